@@ -77,7 +77,7 @@ test-model: ## 40 real jobs on a small model on this machine: one shot and loop,
 	+$(MAKE) all tools
 	BUILD=$(BUILD) tests/model/run
 
-check: ## the rules of the house: layers, purity, sizes, words, format, warnings
+check: ## the rules of the house: layers, purity, words, format, warnings
 	+scripts/check
 
 bench: $(BUILD)/bench/bench_step $(BUILD)/bench/bench_check ## CPU times of steps at the size caps and MB a second of checks, in the build for use

@@ -1,6 +1,6 @@
 /*
  * app/metrics.h - what a worker counts since its start, for Prometheus: one table, from which the text of /metrics follows, and
- * which README.md is checked against (scripts/check-metrics). Plain memory of the loop's thread.
+ * which config/README.md is checked against (scripts/check-metrics). Plain memory of the loop's thread.
  *
  * Label values come from closed lists and from the settings alone, so their number has a bound and no text of a job is among them. A
  * model's name is one of its own from when it is first met, as the settings may change under a worker.

@@ -9,7 +9,7 @@
 #include "app/run.h"
 
 /* The log tells what became of it: each fault with its place, and each key whose new value waits for a restart. @start: the settings
- * that the worker began with; what is not said to change in README.md stays as they say. */
+ * that the worker began with; what is not said to change in config/README.md stays as they say. */
 void reload(struct runs *, const struct settings *start);
 
 #endif

@@ -262,7 +262,7 @@ def test_a_password_on_the_command_line_or_in_the_file_is_refused(stack, conninf
 
 def test_with_roles_made_beforehand_a_plain_user_does_the_rest():
     """What README gives a DBA to run, then `migrate`, or its script by psql, as a user without any power over the server."""
-    with open("README.md") as readme:
+    with open("sql/README.md") as readme:
         (sql,) = re.findall(r"```sql\n(create role draftmill_owner.*?)```", readme.read(), re.S)
     with started_stack() as stack:
         for statement in ("ROLE deployer LOGIN", "DATABASE draftmill", "DATABASE printed"):

@@ -52,12 +52,12 @@ static void a_mistyped_type_gets_a_suggestion(void **state)
 {
 	assert_refused(
 		"{\"name\": \"c\", \"type\": \"grapheme\"}",
-		"check \"c\": unknown type \"grapheme\"; did you mean \"graphemes\"?; README.md lists the types");
+		"check \"c\": unknown type \"grapheme\"; did you mean \"graphemes\"?; config/README.md lists the types");
 	assert_refused(
 		"{\"name\": \"c\", \"type\": \"must-include\"}",
-		"check \"c\": unknown type \"must-include\"; did you mean \"must_include\"?; README.md lists the types");
+		"check \"c\": unknown type \"must-include\"; did you mean \"must_include\"?; config/README.md lists the types");
 	assert_refused("{\"name\": \"c\", \"type\": \"zzz\"}",
-		       "check \"c\": unknown type \"zzz\"; README.md lists the types");
+		       "check \"c\": unknown type \"zzz\"; config/README.md lists the types");
 }
 
 static void an_unknown_key_is_refused_with_those_allowed(void **state)
@@ -391,9 +391,10 @@ static void a_long_detail_is_cut_between_characters(void **state)
 
 static void a_message_cuts_a_name_between_characters(void **state)
 {
-	assert_refused("{\"name\": \"c\", \"type\": \"ああああああああああああああ\"}",
-		       "check \"c\": unknown type \"あああああああああああああ\"; README.md lists "
-		       "the types");
+	assert_refused(
+		"{\"name\": \"c\", \"type\": \"ああああああああああああああ\"}",
+		"check \"c\": unknown type \"あああああああああああああ\"; config/README.md lists "
+		"the types");
 }
 
 int main(void)

@@ -76,10 +76,10 @@ static enum status unknown_type(struct str name, struct err *err)
 
 	for (size_t i = 0; (t = check_type_at(i)); i++)
 		suggest_offer(&meant, str_c(t->name));
-	return err_set(err, ST_INVALID, "unknown type \"%.*s\"%s%.*s%s; README.md lists the types",
-		       STR_ARG(str_cut(name, NAME_BYTES_MAX)),
-		       meant.best.p ? "; did you mean \"" : "", STR_ARG(meant.best),
-		       meant.best.p ? "\"?" : "");
+	return err_set(
+		err, ST_INVALID, "unknown type \"%.*s\"%s%.*s%s; config/README.md lists the types",
+		STR_ARG(str_cut(name, NAME_BYTES_MAX)), meant.best.p ? "; did you mean \"" : "",
+		STR_ARG(meant.best), meant.best.p ? "\"?" : "");
 }
 
 static enum status unknown_key(const struct check_type *type, struct str key, struct err *err)
