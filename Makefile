@@ -165,6 +165,7 @@ $T/obj/%.o: %.c $T/flags
 # What base/embed.h puts into them.
 $(BUILD)/obj/src/core/check/language.o $T/obj/src/core/check/language.o: src/core/check/language.data
 $(BUILD)/obj/src/app/migrate.o $T/obj/src/app/migrate.o: $(wildcard sql/*.sql)
+$(BUILD)/obj/src/app/verify.o $T/obj/src/app/verify.o: sql/invariants.sql
 $(BUILD)/obj/src/app/profiles.o $T/obj/src/app/profiles.o: config/schema/job.schema.json
 
 # The command lines as text: when they change, what they made is made again.

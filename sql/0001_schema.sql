@@ -1,23 +1,24 @@
 -- draftmill's database, for PostgreSQL 15 or later. `draftmill migrate` runs it once, in one transaction, as a superuser or,
--- where the four roles exist, as a member of draftmill_owner that may create a schema in this database. Everything lives in the
+-- where the five roles exist, as a member of draftmill_owner that may create a schema in this database. Everything lives in the
 -- schema draftmill and belongs to draftmill_owner. Settings of the workers' sessions are in src/io/pg_loop.c.
 --
 -- Two kinds of table:
 --   the trail        written once, never changed: the workers have insert and select, nothing else
 --   the bookkeeping  changes all the time, and can be lost or rebuilt without losing a job
--- 21 tables; a new one needs another privilege, lifetime or cardinality than these have, else it is a column.
+-- A new table needs another privilege, lifetime or cardinality than these have, else it is a column.
 
 -- ---- roles ----
--- draftmill_owner   owns everything, cannot log in
--- draftmill_worker  `draftmill work`: adds to the trail, does the bookkeeping
--- draftmill_reader  reports and panels: reads everything but the salts
--- draftmill_reviewer  a person's tool: reads cases, adds decisions
+-- draftmill_owner     owns everything and cannot log in
+-- draftmill_worker    `draftmill work`: adds to the trail and does the bookkeeping
+-- draftmill_operator  `submit`, `report`, `show`, `verify`: reads what these commands need
+-- draftmill_reader    panels, auditors and your own SQL: reads everything
+-- draftmill_reviewer  reads cases and adds decisions; give each person a login in this role
 -- They have no passwords: give them some, or certificates, by your own rules. Roles that exist already are left as they are.
 do $$
 declare
 	name text;
 begin
-	foreach name in array array['draftmill_owner', 'draftmill_worker', 'draftmill_reader', 'draftmill_reviewer'] loop
+	foreach name in array array['draftmill_owner', 'draftmill_worker', 'draftmill_operator', 'draftmill_reader', 'draftmill_reviewer'] loop
 		if not exists (select from pg_roles where rolname = name) then
 			execute format('create role %I %s', name, case name when 'draftmill_owner' then 'nologin' else 'login' end);
 		end if;
@@ -26,13 +27,38 @@ begin
 		execute format('grant draftmill_owner to %I', current_user);
 	end if;
 exception when insufficient_privilege then
-	raise exception 'this user may not create the roles draftmill_owner, draftmill_worker, draftmill_reader and draftmill_reviewer, or is no member of draftmill_owner'
+	raise exception 'this user may not create the roles draftmill_owner, draftmill_worker, draftmill_operator, draftmill_reader and draftmill_reviewer, or is no member of draftmill_owner'
 		using hint = 'run migrate as a superuser, or let one create the roles and grant draftmill_owner to this user';
 end $$;
 
 create schema draftmill authorization draftmill_owner;
 set role draftmill_owner;
 set search_path = draftmill;
+
+-- ---- personal columns ----
+-- A column of one of these types may hold a person's text, or a hash by which it can be guessed.
+-- erase() finds the columns by their type, so it cannot forget one.
+create domain personal_text as text;
+create domain personal_bytea as bytea;
+create domain personal_uuid as uuid;
+
+create function personal_columns(of_table regclass) returns setof name language sql stable as $$
+	select attname from pg_attribute where attrelid = of_table and atttypid = any(array[
+		'draftmill.personal_text', 'draftmill.personal_bytea', 'draftmill.personal_uuid']::regtype[])
+$$;
+
+-- The planner's statistics keep sample values, which pg_stats would show after an erasure. An id
+-- and its key may be a hash of the job's content.
+create function keep_no_samples(of_table regclass) returns void language plpgsql as $$
+declare
+	column_name name;
+begin
+	for column_name in select draftmill.personal_columns(of_table)
+		union select attname from pg_attribute where attrelid = of_table and attname in ('id', 'key')
+	loop
+		execute format('alter table %s alter %I set statistics 0', of_table, column_name);
+	end loop;
+end $$;
 
 -- ---- numbers and times ----
 -- job_no: milliseconds since 2025-01-01 UTC << 20 | a sequence. One bigint is identity, partition key and roughly the age; a
@@ -80,12 +106,14 @@ create table worker_lease (
 	lease_until timestamptz not null
 ) with (fillfactor = 10, autovacuum_vacuum_threshold = 50);
 
--- The only global uniqueness: an identity (source, id, revision) becomes one job. The key is 128 bits of its SHA-256. It must
--- outlive the retention of the job topics.
+-- The only global uniqueness: an identity (source, id, revision) becomes one job. The key is 128 bits of its SHA-256. It
+-- outlives the month of its job.
 create table job_key (
-	key    uuid primary key,
-	sha    bytea not null,                         -- SHA-256 of the record's value: tells a duplicate from a conflict
-	job_no bigint not null
+	key        uuid primary key,
+	sha        personal_bytea,                     -- SHA-256 of the record's value: tells a duplicate from a conflict
+	job_no     bigint not null,
+	subject    personal_text,                      -- erase() needs these two when the job's month is gone
+	of_content boolean not null default false      -- the id is a hash of the job's content
 );
 create index job_key_job_no on job_key (job_no);
 
@@ -149,89 +177,96 @@ create table critic_baseline (
 create table job (
 	job_no      bigint primary key,
 	source      text not null,
-	id          text not null,
+	id          text,                              -- null: it was a hash of the content, and is erased
 	revision    bigint not null,
 	batch       text,
 	tenant      text,
-	subject     text,                              -- the person written about
-	tags        text,                              -- JSON array
-	attributes  text,                              -- further CloudEvents attributes, JSON object
+	subject     personal_text,                     -- the person written about
+	tags        personal_text,                     -- JSON array
+	attributes  personal_text,                     -- further CloudEvents attributes, JSON object
 	traceparent text,
 	profile     text not null,
 	profile_sha bytea not null,
 	arm         text,                              -- of an A/B comparison, chosen by the hash of the id (core/arm.h); null: the profile has none
 	stakes      text not null,                     -- low normal high
-	not_after   timestamptz,
-	salt        bytea,                             -- 16 bytes; null once the person's texts are erased
+	not_after   timestamptz(3),
+	salt        personal_bytea,                    -- 16 bytes; null once the person's texts are erased
 	cluster     text not null,
 	topic       text not null,
 	part        int not null,
 	"offset"    bigint not null,
 	worker_id   bigint not null,
-	at          timestamptz not null,
-	payload     bytea compression lz4,             -- the record's value as received
-	payload_sha bytea not null,
-	stakes_by   text                               -- what set the stakes: job, profile, or the rule, as stakes_rules[0] VARIABLE
+	at          timestamptz(3) not null,
+	payload     personal_bytea compression lz4,    -- the record's value as received
+	seal        bytea not null,
+	stakes_by   text,                              -- what set the stakes: job, profile, or the rule, as stakes_rules[0] VARIABLE
+	hash        bytea                              -- the start of the chain
 ) partition by range (job_no);
 create index job_id on job (id);                   -- `draftmill show ID`
 
 -- The fact log. Fed in again, in order, it gives the same decisions.
 create table step (
-	job_no         bigint,
-	step_no        int,
-	fact           text not null,                  -- started replied call_failed resumed stopped
-	profile_sha    bytea not null,                 -- the version of prompts, models and rules that it was made under: its job's, table profile
-	call_no        smallint,
-	worker_id      bigint not null,
-	at             timestamptz not null,
-	active_ms      bigint not null,
-	stop           text,
-	lost           smallint,
-	n_maybe_billed smallint,
-	intents        smallint,                       -- bit i: the i-th call of the action may have been sent after this commit
-	role           text,
-	model_asked    text,
-	model          text,                           -- that answered, and is priced
-	request_id     text,
-	class          text,
-	finish_reason  text,
-	http_status    smallint,
-	headers        text,
-	whole          boolean,
-	tokens_in      bigint,
-	tokens_cached  bigint,
-	tokens_out     bigint,
-	cost_micro_usd bigint,
-	latency_ms     bigint,
-	n_kept         int,                            -- of a refiner's reply: hunks that touch what was flagged, and others
-	n_reverted     int,
-	rejected       text,                           -- why it did not become a draft: unflagged check:NAME fragment number name address quotation uncounted
-	reply          bytea compression lz4,          -- the body as received
-	reply_sha      bytea not null,                 -- of salt and body
-	action         text not null,                  -- call ROLE CALLNO[, ROLE CALLNO] | wait | finish OUTCOME REASON
-	digest         bytea not null,                 -- of the draft, critique and issues that the step made
-	hash           bytea not null,                 -- of the step before it and this one: the chain
-	better         text,                           -- of a critic's comparison of two candidates: first second tie, or invalid
-	better_reasons text,                           -- the critic's; of an invalid comparison what is wrong with it
-	chosen_draft_no smallint,                     -- the candidate that the loop goes on with
-	chosen_by      text,                           -- alone equal checks both_orders one_order tie_rule
+	job_no          bigint,
+	step_no         int,
+	fact            text not null,                 -- started replied call_failed resumed stopped
+	profile_sha     bytea not null,                -- the version of prompts, models and rules that it was made under: its job's, table profile
+	call_no         smallint,
+	worker_id       bigint not null,
+	at              timestamptz(3) not null,
+	active_ms       bigint not null,
+	stop            text,
+	lost            smallint,
+	n_maybe_billed  smallint,
+	intents         smallint,                      -- bit i: the i-th call of the action may have been sent after this commit
+	role            text,
+	model_asked     text,
+	model           text,                          -- that answered, and is priced
+	request_id      personal_text,
+	class           text,
+	finish_reason   personal_text,
+	http_status     smallint,
+	headers         personal_text,
+	whole           boolean not null default false,
+	tokens_in       bigint,
+	tokens_cached   bigint,
+	tokens_out      bigint,
+	cost_micro_usd  bigint,
+	latency_ms      bigint,
+	n_kept          int,                           -- of a refiner's reply: hunks that touch what was flagged, and others
+	n_reverted      int,
+	rejected        text,                          -- why it did not become a draft: unflagged check:NAME fragment number name address quotation uncounted
+	reply           personal_bytea compression lz4, -- the body as received
+	seal            bytea not null,
+	action          text not null,                 -- call ROLE CALLNO[, ROLE CALLNO] | wait | finish OUTCOME REASON
+	draft_sha       bytea,                         -- of the step's rows in that table; null: it has none
+	critique_sha    bytea,
+	issue_sha       bytea,
+	attempt_sha     bytea,
+	hash            bytea not null,                -- of the step before it and this one: the chain
+	better          text,                          -- of a critic's comparison of two candidates: first second tie, or invalid
+	better_reasons  personal_text,                 -- the critic's; of an invalid comparison what is wrong with it
+	chosen_draft_no smallint,                      -- the candidate that the loop goes on with
+	chosen_by       text,                          -- alone equal checks both_orders one_order tie_rule
 	primary key (job_no, step_no)
 ) partition by range (job_no);
 create unique index step_call on step (job_no, call_no) where call_no is not null; -- a call has one stored reply, ever
 
 create index step_critic on step (profile_sha, job_no, step_no) where role = 'critic'; -- first_critic_input()
 
--- The intent to send a call again, or late. The first intent of a call stands in the step that opens it.
+-- What happened to a call between two steps. A row is an intent to send it, or closes the intent
+-- before it. The first intent of a call usually stands in the step that opens it.
 create table attempt (
 	job_no      bigint,
 	call_no     smallint,
 	attempt_no  int,
 	worker_id   bigint not null,
-	at          timestamptz not null,
-	why         text not null,
-	http_status smallint,                          -- these three: of the attempt before it
+	at          timestamptz(3) not null,
+	why         text not null,                     -- intent, withdrawn (nothing was sent), or the class of a failure
+	http_status smallint,                          -- these three: of a failure
 	latency_ms  bigint,
-	detail      text,
+	detail      personal_text,
+	step_no     int,                               -- the next step, which takes the row into the chain
+	seal        bytea,
 	primary key (job_no, call_no, attempt_no)
 ) partition by range (job_no);
 
@@ -240,10 +275,9 @@ create table draft (
 	draft_no            smallint,
 	step_no             int not null,
 	from_draft_no       smallint,                  -- the draft it refines
-	body                text compression lz4,
-	body_sha            bytea not null,
-	checks              text compression lz4,      -- JSON array, one result a check
-	checks_sha          bytea not null,
+	body                personal_text compression lz4,
+	checks              personal_text compression lz4, -- JSON array, one result a check
+	seal                bytea not null,
 	n_hard_failed       int not null,
 	n_failed            int not null,
 	changed_permille    smallint,
@@ -253,19 +287,19 @@ create table draft (
 ) partition by range (job_no);
 
 create table critique (
-	job_no    bigint,
-	step_no   int,
-	draft_no  smallint not null,
-	valid     boolean not null,
-	fault     text,
-	score     smallint,                            -- 0..100; null: not valid, or none is asked for
-	verdict   text,
-	reasons   text compression lz4,
-	text_sha  bytea not null,
-	n_issue   smallint not null,
-	n_ignored int not null,
-	shape     text,                                -- of the reply: whole fence prose thinking; copied: not valid
-	n_cut     int not null default 0,              -- issues over five
+	job_no         bigint,
+	step_no        int,
+	draft_no       smallint not null,
+	valid          boolean not null,
+	fault          personal_text,
+	score          smallint,                       -- 0..100; null: not valid, or none is asked for
+	verdict        text,
+	reasons        personal_text compression lz4,
+	seal           bytea not null,
+	n_issue        smallint not null,
+	n_ignored      int not null,
+	shape          text,                           -- of the reply: whole fence prose thinking; copied: not valid
+	n_cut          int not null default 0,         -- issues over five
 	n_unconsidered smallint not null default 0,    -- categories without a line
 	primary key (job_no, step_no)
 ) partition by range (job_no);
@@ -274,15 +308,15 @@ create table issue (
 	job_no     bigint,
 	step_no    int,
 	n          smallint,
-	category   text not null,
+	category   personal_text,
 	severity   smallint not null,
 	at         int,                                -- span in the draft, bytes
 	length     int,
-	snippet    text compression lz4,
-	suggestion text compression lz4,
-	text_sha   bytea not null,                     -- of the salt and these four texts
-	source     text,                               -- id of the job's source that the critic cites
-	miscited   text,                               -- what it cites instead, and the job has none of that id: against the critic
+	snippet    personal_text compression lz4,
+	suggestion personal_text compression lz4,
+	seal       bytea not null,
+	source     personal_text,                      -- id of the job's source that the critic cites
+	miscited   personal_text,                      -- what it cites instead, and the job has none of that id: against the critic
 	primary key (job_no, step_no, n)
 ) partition by range (job_no);
 
@@ -300,7 +334,7 @@ create table outcome (
 	cost_micro_usd bigint not null,
 	active_ms      bigint not null,
 	worker_id      bigint not null,
-	at             timestamptz not null,
+	at             timestamptz(3) not null,
 	head           bytea not null                  -- the chain's end
 ) partition by range (job_no);
 
@@ -308,12 +342,13 @@ create table outcome (
 create table outbox (
 	job_no      bigint,
 	kind        text,
-	event_id    uuid not null,
+	event_id    personal_uuid,
 	topic       text not null,
-	key         bytea,
-	payload     bytea compression lz4,             -- null for a dead letter: its row has the bytes
-	payload_sha bytea not null,
+	key         personal_bytea,
+	payload     personal_bytea compression lz4,    -- null for a dead letter: its row has the bytes
+	seal        bytea not null,
 	traceparent text,
+	hash        bytea,
 	primary key (job_no, kind)
 ) partition by range (job_no);
 
@@ -322,7 +357,8 @@ create table outbox_sent (
 	kind     text,
 	part     int not null,
 	"offset" bigint not null,
-	at       timestamptz not null,
+	at       timestamptz(3) not null,
+	hash     bytea,
 	primary key (job_no, kind)
 ) partition by range (job_no);
 
@@ -330,16 +366,39 @@ create table outbox_sent (
 create table decision (
 	job_no      bigint,
 	n           smallint,
-	decision_id uuid not null,
-	reviewer    text not null,
+	decision_id uuid not null default gen_random_uuid(),
+	reviewer    text not null default session_user,
 	verdict     text not null,
 	score       smallint,
-	body        text compression lz4,
-	note        text,
+	body        personal_text compression lz4,
+	note        personal_text,
 	at          timestamptz not null default clock_timestamp(),
 	primary key (job_no, n),
 	unique (job_no, decision_id)
 ) partition by range (job_no);
+
+-- Admits a decision only for an escalated job, and numbers it. The grants leave name and time to
+-- the database.
+create function admit_decision() returns trigger
+language plpgsql security definer set search_path = draftmill, pg_temp as $$
+begin
+	perform from job join outcome using (job_no)
+		where job_no = new.job_no and outcome = 'escalated' and salt is not null for update of job;
+	if not found then
+		raise exception 'job % is not an escalated job, or it is erased', new.job_no
+			using errcode = 'foreign_key_violation';
+	end if;
+	new.n := (select coalesce(max(n) + 1, 0) from decision where job_no = new.job_no);
+	return new;
+end $$;
+create trigger admit before insert on decision for each row execute function admit_decision();
+
+-- Who erased a job or a dead letter, and when.
+create table erasure (
+	job_no bigint primary key,
+	login  text not null default session_user,
+	at     timestamptz not null default clock_timestamp()
+);
 
 -- Messages that are no jobs. Not partitioned: where a record stood in Kafka, with its SHA-256, makes one letter, ever.
 create table dead_letter (
@@ -348,21 +407,28 @@ create table dead_letter (
 	topic        text not null,
 	part         int not null,
 	"offset"     bigint not null,
-	value_sha    bytea not null,
+	value_sha    personal_bytea,
 	reason       text not null,
-	detail       text,
-	key          bytea compression lz4,
-	value        bytea compression lz4,
-	headers      text compression lz4,             -- JSON array of [key, hex of the value or null]
-	source       text,
-	id           text,
+	detail       personal_text,
+	key          personal_bytea compression lz4,
+	value        personal_bytea compression lz4,
+	headers      personal_text compression lz4,    -- JSON array of [key, hex of the value or null]
+	source       personal_text,
+	id           personal_text,
 	revision     bigint,
 	first_job_no bigint,                           -- conflict: the job that has the identity, and its payload's SHA-256
-	first_sha    bytea,
+	first_sha    personal_bytea,
 	worker_id    bigint not null,
-	at           timestamptz not null,
+	at           timestamptz(3) not null,
+	subject      personal_text,
+	salt         personal_bytea,
+	seal         bytea,
+	hash         bytea,
 	unique (cluster, topic, part, "offset", value_sha)
 );
+
+select keep_no_samples(oid) from pg_class
+where relnamespace = 'draftmill'::regnamespace and relkind in ('r', 'p');
 
 -- ---- months ----
 -- Makes the partitions of this month and of @ahead months after it, where they are missing; gives their number. A worker may
@@ -394,6 +460,7 @@ begin
 			continue when to_regclass('draftmill.' || child) is not null;
 			execute format('create table %I (like %I including all, constraint %I check (job_no >= %s and job_no < %s))',
 				child, parent, child || '_range', low, high);
+			perform keep_no_samples(child::regclass);
 			execute format('alter table %I attach partition %I for values from (%s) to (%s)', parent, child, low, high);
 			execute format('alter table %I drop constraint %I', child, child || '_range');
 			n_made := n_made + 1;
@@ -437,47 +504,108 @@ begin
 end $$;
 
 -- ---- a person's texts ----
--- Takes those of all jobs about @person (their `subject`) away, and the salts, so that nobody can try out guesses; the chains still
--- verify. Gives the number of jobs. One that is under way, or has events to send, stays: ask again. For the owner alone.
-create function erase(person text) returns bigint language plpgsql set search_path = draftmill, pg_temp as $$
+-- Erases the jobs and dead letters with these numbers, and returns how many were not erased yet.
+-- Their chains still verify. It erases all or nothing. Only the owner may call it.
+create function erase_numbers(variadic numbers bigint[]) returns bigint
+language plpgsql set search_path = draftmill, pg_temp as $$
 declare
-	about bigint[] := array(select job_no from job j where subject = person and salt is not null
-		and not exists (select from todo t where t.job_no = j.job_no));
+	content_id constant text := '^content-[0-9a-f]{32}$';
+	busy bigint := (select min(job_no) from todo where job_no = any(numbers));
+	statement text;
+	n_erased bigint;
 begin
-	update job set payload = null, salt = null where job_no = any(about);
-	update step set reply = null, better_reasons = null where job_no = any(about);
-	update draft set body = null, checks = null where job_no = any(about);
-	update critique set reasons = null where job_no = any(about);
-	update issue set snippet = null, suggestion = null where job_no = any(about);
-	update outbox set payload = null where job_no = any(about);
-	update decision set body = null, note = null where job_no = any(about);
-	return cardinality(about);
+	if busy is not null then
+		raise exception 'nothing was erased: job or dead letter % is still under way', busy
+			using hint = 'let a worker finish it, then erase again';
+	end if;
+	insert into erasure (job_no)
+		select job_no from job_key where job_no = any(numbers)
+		union select letter_no from dead_letter where letter_no = any(numbers)
+		on conflict do nothing;
+	get diagnostics n_erased = row_count;
+	perform from job where job_no = any(numbers) for update; -- waits for a decision under way
+	update job set id = null where job_no = any(numbers) and id ~ content_id;
+	delete from job_key where job_no = any(numbers) and of_content;
+	for statement in
+		select format('update %I set %s where %I = any($1)', relname,
+			string_agg(format('%I = null', personal), ', '),
+			case relname when 'dead_letter' then 'letter_no' else 'job_no' end)
+		from pg_class, personal_columns(oid) as personal
+		where relnamespace = 'draftmill'::regnamespace and relkind in ('r', 'p') and not relispartition
+		group by relname
+	loop
+		execute statement using numbers;
+	end loop;
+	return n_erased;
+end $$;
+
+-- A pattern for @word in a broken message, after encode(message, 'escape'). Each character may stand
+-- as UTF-8 or as a JSON escape.
+create function word_pattern(word text) returns text language sql immutable as $$
+	select string_agg(format('(?:\\*%s|\\\\u(?:%s|%s))',
+		regexp_replace(encode(convert_to(letter, 'UTF8'), 'escape'), '\W', '\\\&', 'g'),
+		hex, upper(hex)), '' order by place)
+	from string_to_table(word, null) with ordinality as w (letter, place),
+		lpad(to_hex(ascii(letter)), 4, '0') as hex
+$$;
+
+-- Erases all jobs and dead letters whose `subject` is @person, and the dead letters with the identity
+-- of such a job. A dead letter without a readable subject goes if it has @person as a word.
+create function erase(person text) returns bigint
+language plpgsql strict set search_path = draftmill, pg_temp as $$
+declare
+	jobs bigint[] := array(select job_no from job_key where subject = person);
+	has_person text := '(^|[^\w-]|\\\d{3})' || word_pattern(person) || '($|[^\w-])';
+	letters bigint[];
+begin
+	with theirs as materialized (
+		select source, id, '"id"\s*:\s*"' || word_pattern(id) || '"' as has_id
+		from job where job_no = any(jobs))
+	select array_agg(letter_no) into letters from dead_letter l
+	where l.subject = person or first_job_no = any(jobs)
+		or (l.source, l.id) in (select source, id from theirs)
+		or (l.subject is null and (encode(value, 'escape') ~ has_person
+			or encode(key, 'escape') ~ has_person
+			or headers like '%"' || encode(convert_to(person, 'UTF8'), 'hex') || '"]%'))
+		or (l.subject is null and l.id is null and exists (select from theirs t
+			where key = convert_to(t.id, 'UTF8') or encode(value, 'escape') ~ t.has_id));
+	return erase_numbers(variadic jobs || letters);
 end $$;
 
 -- ---- privileges: no more than the statements need ----
 revoke all on all functions in schema draftmill from public;
-grant usage on schema draftmill to draftmill_worker, draftmill_reader, draftmill_reviewer;
-grant execute on function job_no_at(timestamptz), job_time(bigint) to draftmill_worker, draftmill_reader, draftmill_reviewer;
-grant execute on function draw_block(), timeline(), ensure_months(int), note_baselines(), fence(bigint) to draftmill_worker;
-grant execute on function first_critic_input(bytea) to draftmill_worker, draftmill_reader;
+grant usage on schema draftmill
+	to draftmill_worker, draftmill_operator, draftmill_reader, draftmill_reviewer;
+
+-- Reading. `show` and `verify` need the salts. A salt tells nothing to a login that can read the
+-- text beside it, and it is erased with that text.
+grant select on migration, worker, job_key, todo, stop_reason, profile, critic_baseline, job, step,
+	attempt, draft, critique, issue, outcome, outbox, outbox_sent, decision, erasure, dead_letter
+	to draftmill_worker, draftmill_operator, draftmill_reader;
+grant select on worker_lease, strike, intake_mark to draftmill_worker, draftmill_reader;
+grant execute on function job_no_at(timestamptz), job_time(bigint), first_critic_input(bytea)
+	to draftmill_worker, draftmill_operator, draftmill_reader;
+
+-- The worker alone adds to the trail and does the bookkeeping.
+grant insert on job_key, job, step, attempt, draft, critique, issue, outcome, outbox, outbox_sent,
+	dead_letter to draftmill_worker;
+grant insert (profile_sha, name, body) on profile to draftmill_worker;
+grant insert (profile_sha, n_call, tokens_in) on critic_baseline to draftmill_worker;
+grant insert (host, pid, version, topics), update (died_at, died_of) on worker to draftmill_worker;
+grant insert, update (lease_until), delete on worker_lease to draftmill_worker;
+grant insert, update (worker_id), delete on todo to draftmill_worker;
+grant insert (incident, what) on strike to draftmill_worker;
+grant insert, update (next_offset) on intake_mark to draftmill_worker;
+grant execute on function draw_block(), timeline(), ensure_months(int), note_baselines(), fence(bigint)
+	to draftmill_worker;
 grant usage on sequence job_block to draftmill_worker;
 
-grant select, insert on job_key, profile, critic_baseline, job, step, attempt, draft, critique, issue, outcome, outbox, outbox_sent, decision,
-	dead_letter to draftmill_worker;
-grant select, insert (host, pid, version, topics), update (died_at, died_of) on worker to draftmill_worker;
-grant select, insert, update (lease_until), delete on worker_lease to draftmill_worker;
-grant select, insert, update (worker_id), delete on todo to draftmill_worker;
-grant select, insert on strike to draftmill_worker;
-grant select, insert, update (next_offset) on intake_mark to draftmill_worker;
-grant select on migration, stop_reason to draftmill_worker;
-
-grant select on migration, worker, worker_lease, job_key, todo, strike, intake_mark, stop_reason, profile, critic_baseline, step, attempt,
-	draft, critique, issue, outcome, outbox, outbox_sent, decision, dead_letter to draftmill_reader;
--- All of job but the salt: who has it can try out guesses of an erased text.
-grant select (job_no, source, id, revision, batch, tenant, subject, tags, attributes, traceparent, profile, profile_sha, arm, stakes,
-	stakes_by, not_after, cluster, topic, part, "offset", worker_id, at, payload, payload_sha) on job to draftmill_reader, draftmill_reviewer;
-grant select on profile, step, draft, critique, issue, outcome, outbox, decision, stop_reason to draftmill_reviewer;
-grant insert on decision to draftmill_reviewer;
+-- The reviewer alone adds decisions.
+grant select (job_no, source, id, revision, batch, tenant, subject, tags, attributes, profile,
+	profile_sha, arm, stakes, stakes_by, not_after, at, payload) on job to draftmill_reviewer;
+grant select on profile, step, draft, critique, issue, outcome, outbox, decision, stop_reason
+	to draftmill_reviewer;
+grant insert (job_no, decision_id, verdict, score, body, note) on decision to draftmill_reviewer;
 
 reset search_path;
 reset role;

@@ -11,7 +11,7 @@ select s.job_no, j.batch, j.profile, s.profile_sha, j.arm, s.call_no, s.step_no,
 from step s join job j using (job_no)
 where s.call_no is not null;
 
--- One row an attempt that brought no answer: tried again, as the attempt after it tells, or the last of a call that was given up.
+-- One row an attempt that brought no answer: one that is tried again, or the last of a call that was given up.
 -- Of a call that is still open the model is not in a step yet; its job's profile has it, by the role that the call was opened for.
 create view v_failure as
 select s.job_no, j.batch, s.call_no, s.role, s.model_asked, s.class, s.http_status, s.at
@@ -26,7 +26,7 @@ left join lateral (
 	from step s cross join lateral string_to_table(substr(s.action, 6), ', ') as w (words)
 	where s.job_no = a.job_no and s.action like 'call %' and split_part(w.words, ' ', 2)::int = a.call_no
 	order by s.step_no limit 1) c on true
-where a.why <> 'waited';
+where a.why not in ('intent', 'withdrawn');
 
 -- One row an intent: from its commit on the call may have been sent. Of a step, for the i-th call of its action bit i of
 -- intents; of an attempt, its row. attempt_no is 0 for a step's.
@@ -38,7 +38,7 @@ cross join lateral string_to_table(substr(s.action, 6), ', ') with ordinality as
 where s.action like 'call %' and (s.intents >> (c.i::int - 1)) & 1 = 1
 union all
 select a.job_no, null, a.call_no, a.attempt_no, null, a.worker_id, a.at
-from attempt a;
+from attempt a where a.why = 'intent';
 
 -- One row a critique that could be read: its issues, and how many of them quote what is not in the draft, or cite a source that the job
 -- has not; both count against its critic.
@@ -171,8 +171,10 @@ select profile_sha, name, body::json ->> 'mode' as mode, coalesce(body::json ->>
 from profile;
 
 revoke all on function share_interval(bigint, bigint), arms(text), critic_input(text) from public;
-grant execute on function share_interval(bigint, bigint), arms(text), critic_input(text) to draftmill_reader, draftmill_worker;
-grant select on v_call, v_critique, v_failure, v_intent, v_unanswered, v_job, v_text, v_profile, v_violation, v_arm, v_critic_input to draftmill_reader, draftmill_worker;
+grant execute on function share_interval(bigint, bigint), arms(text), critic_input(text)
+	to draftmill_worker, draftmill_operator, draftmill_reader;
+grant select on v_call, v_critique, v_failure, v_intent, v_unanswered, v_job, v_text, v_profile, v_violation, v_arm, v_critic_input
+	to draftmill_worker, draftmill_operator, draftmill_reader;
 grant select on v_call, v_job to draftmill_reviewer;
 
 reset search_path;

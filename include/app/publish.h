@@ -22,7 +22,8 @@ void publisher_free(struct publisher *); /* drops what is not on its topic yet; 
 /* Copies. @letter: the dead letter whose bytes the event carries; NULL for other kinds. */
 void publish(struct publisher *, const struct outbox_row *, const struct dead_letter_row *letter);
 
-int publisher_count(const struct publisher *); /* not yet on their topics */
+int publisher_count(const struct publisher *);	  /* not yet on their topics */
+size_t publisher_bytes(const struct publisher *); /* the memory of those events */
 bool publisher_has(const struct publisher *, int64_t job_no, struct str kind);
 
 #endif

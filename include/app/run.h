@@ -63,6 +63,8 @@ enum status runs_new(const struct runs_config *, struct runs **out, struct err *
 void runs_free(struct runs *);
 
 int runs_count(const struct runs *);
+/* An estimate of the memory that the jobs hold or will soon hold, in bytes. */
+size_t runs_bytes(const struct runs *);
 /* Begins no call any more: those on the wire end and are stored, the rest is left to whoever takes the jobs over. */
 void runs_stop(struct runs *);
 /* Jobs with a call on the wire or a write unanswered: what is worth waiting for after runs_stop(). */

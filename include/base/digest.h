@@ -21,8 +21,6 @@ void digest_null(struct digest *);
 void digest_end(struct digest *, uint8_t out[SHA_BYTES]); /* frees it */
 
 void sha256(struct str, uint8_t out[SHA_BYTES]);
-/* SHA-256 of salt || text: how a person's text enters a chain, so that text and salt can be erased. */
-void sha256_salted(const uint8_t salt[SALT_BYTES], struct str text, uint8_t out[SHA_BYTES]);
 
 void uuid5(const uint8_t space[UUID_BYTES], struct str name, uint8_t out[UUID_BYTES]);
 void uuid_text(const uint8_t uuid[UUID_BYTES], char out[UUID_TEXT + 1]);

@@ -2,6 +2,10 @@
  * core/row.h - the rows of the trail: one list of columns each. From it follow the struct, the INSERT and SELECT, the canonical
  * bytes of the hash chain and the check of the migration, so a column is named once.
  *
+ * Each column is plain, personal or unhashed. A row's `seal` is a salted hash of its personal
+ * columns, and its digest covers the plain columns and the seal. Erasing a person takes the
+ * personal columns and the salt away: the digests still hold, and nobody can test a guess.
+ *
  * An integer column that may be NULL holds ROW_NULL; an absent str is NULL. Strings are borrowed.
  */
 #ifndef CORE_ROW_H
@@ -19,15 +23,25 @@ enum column_type {
 	COL_BOOLEAN, /* bool */
 	COL_TEXT,    /* struct str, UTF-8 without NUL */
 	COL_BYTES,   /* struct str; bytea */
-	COL_SHA,     /* uint8_t[32], never NULL; bytea */
-	COL_SALT,    /* uint8_t[16], never NULL; bytea */
-	COL_UUID,    /* uint8_t[16], never NULL */
+	COL_SHA,     /* uint8_t[32]; bytea. NULL reads as zeros */
+	COL_SALT,    /* uint8_t[16]; bytea. NULL reads as zeros */
+	COL_UUID,    /* uint8_t[16]. NULL reads as zeros */
 };
+
+enum column_use {
+	USE_UNHASHED, /* a salt, or the row's own hash */
+	USE_PLAIN,
+	USE_PERSONAL, /* may hold a person's text, or an unsalted hash of it; NULL once erased */
+	USE_ID,	      /* a job's id: plain, but personal if it is a hash of the job's content */
+};
+
+/* An id that `submit` makes for a job without one: this prefix and 32 hex digits. */
+#define CONTENT_ID_PREFIX "content-"
 
 struct column {
 	const char *name;
 	enum column_type type;
-	bool hashed; /* enters row_digest(). Texts of persons do not: their salted SHA-256 stands beside them and does */
+	enum column_use use;
 	size_t offset;
 };
 
@@ -41,19 +55,26 @@ struct table {
 /* A struct table of these columns. */
 #define TABLE(name, ...) \
 	{name, (const struct column[]){__VA_ARGS__}, sizeof((struct column[]){__VA_ARGS__}) / sizeof(struct column)}
-#define COLUMN(type, row, name) {#name, COL_##type, false, offsetof(row, name)}
+#define COLUMN(type, row, name) {#name, COL_##type, USE_UNHASHED, offsetof(row, name)}
 
-/* The tables' columns in order: H enters row_digest(), U does not, T is a time (which does), its field is named NAME_ms. */
-#define JOB_ROW(H, U, T) \
-	H(BIGINT, job_no) H(TEXT, source) H(TEXT, id) H(BIGINT, revision) \
-	H(TEXT, batch) H(TEXT, tenant) U(TEXT, subject) U(TEXT, tags) /* JSON array or NULL */ U(TEXT, attributes) \
+/* The tables' columns in order. H is plain, P personal, I an id, U unhashed. T is a plain time;
+ * its field is named NAME_ms. */
+#define JOB_ROW(H, P, I, U, T) \
+	H(BIGINT, job_no) H(TEXT, source) I(TEXT, id) H(BIGINT, revision) \
+	H(TEXT, batch) H(TEXT, tenant) P(TEXT, subject) P(TEXT, tags) /* JSON array or NULL */ P(TEXT, attributes) \
 	H(TEXT, traceparent) H(TEXT, profile) H(SHA, profile_sha) \
 	H(TEXT, arm) /* see core/arm.h; NULL: the profile has none */ H(TEXT, stakes) H(TEXT, stakes_by) T(not_after) \
 	U(SALT, salt) /* goes with the texts when a person's are erased */ \
 	H(TEXT, cluster) H(TEXT, topic) H(INTEGER, part) H(BIGINT, offset) H(BIGINT, worker_id) T(at) \
-	U(BYTES, payload) /* the record's value as received */ H(SHA, payload_sha)
+	P(BYTES, payload) /* the record's value as received */ H(SHA, seal) \
+	U(SHA, hash) /* the start of the chain */
 
-#define STEP_ROW(H, U, T) \
+/* What makes a job unique. It follows from the job's row, and it outlives that row's month. */
+#define KEY_ROW(H, P, I, U, T) \
+	H(UUID, key) P(SHA, sha) /* of the payload */ H(BIGINT, job_no) \
+	P(TEXT, subject) H(BOOLEAN, of_content) /* for erase(), when the job's row is gone */
+
+#define STEP_ROW(H, P, I, U, T) \
 	H(BIGINT, job_no) H(INTEGER, step_no) \
 	H(TEXT, fact) /* started replied call_failed resumed stopped */ \
 	H(SHA, profile_sha) /* the version that decided it: its job's */ \
@@ -62,65 +83,74 @@ struct table {
 	H(SMALLINT, lost) /* RESUMED, STOPPED: lost attempts of the open call */ \
 	H(SMALLINT, n_maybe_billed) /* REPLIED, CALL_FAILED: earlier attempts of this call that may have been billed */ \
 	H(SMALLINT, intents) /* bit i = the i-th call of the action carries its intent in this row */ \
-	H(TEXT, role) H(TEXT, model_asked) H(TEXT, model) H(TEXT, request_id) H(TEXT, class) H(TEXT, finish_reason) \
-	H(SMALLINT, http_status) H(TEXT, headers) /* of the provider, by a fixed list: no person's */ H(BOOLEAN, whole) \
+	H(TEXT, role) H(TEXT, model_asked) H(TEXT, model) P(TEXT, request_id) H(TEXT, class) P(TEXT, finish_reason) \
+	H(SMALLINT, http_status) P(TEXT, headers) /* of the provider, by a fixed list */ H(BOOLEAN, whole) \
 	H(BIGINT, tokens_in) H(BIGINT, tokens_cached) H(BIGINT, tokens_out) H(BIGINT, cost_micro_usd) H(BIGINT, latency_ms) \
 	H(INTEGER, n_kept) H(INTEGER, n_reverted) H(TEXT, rejected) /* of a revision: its hunks; why it is no draft, see core/refine.h */ \
 	H(TEXT, better) /* of a comparison: first second tie, or invalid */ \
-	U(TEXT, better_reasons) /* the critic's; of an invalid one what is wrong with it */ \
+	P(TEXT, better_reasons) /* the critic's; of an invalid one what is wrong with it */ \
 	H(SMALLINT, chosen_draft_no) H(TEXT, chosen_by) /* the candidate that was chosen, and why: core/compare.h */ \
-	U(BYTES, reply) /* body as received */ \
-	H(SHA, reply_sha) /* salted; of the empty text where there is no reply */ \
-	H(TEXT, action) H(SHA, digest) /* of what the step made: draft, critique, issues */ \
+	P(BYTES, reply) /* body as received */ \
+	H(SHA, seal) H(TEXT, action) \
+	/* The folds of the step's rows in four tables; NULL: it has none there. */ \
+	H(BYTES, attempt_sha) H(BYTES, draft_sha) H(BYTES, critique_sha) H(BYTES, issue_sha) \
 	U(SHA, hash) /* SHA-256 over the previous hash and the hashed columns */
 
-/* An intent of its own: a call that had to wait for its slot, or a retry. */
-#define ATTEMPT_ROW(H, U, T) \
-	H(BIGINT, job_no) H(SMALLINT, call_no) H(INTEGER, attempt_no) /* 1.. ; 0 is the intent in the step */ \
-	H(BIGINT, worker_id) T(at) \
-	H(TEXT, why) /* "waited", or the class that ended the attempt before; of that one are the next, too */ \
-	H(SMALLINT, http_status) H(BIGINT, latency_ms) U(TEXT, detail) /* the provider's words */
+/* What happened to a call between two steps. A row is an intent, or it closes the intent before it:
+ * `why` is one of these words, or the class of a failure that will be retried. */
+#define ATTEMPT_INTENT "intent"
+#define ATTEMPT_WITHDRAWN "withdrawn" /* nothing was sent */
+#define ATTEMPT_ROW(H, P, I, U, T) \
+	H(BIGINT, job_no) H(SMALLINT, call_no) H(INTEGER, attempt_no) /* counts the call's rows from 1 */ \
+	H(BIGINT, worker_id) T(at) H(TEXT, why) \
+	H(SMALLINT, http_status) H(BIGINT, latency_ms) P(TEXT, detail) /* the provider's words */ \
+	H(INTEGER, step_no) /* the next step, which takes the row into the chain */ H(SHA, seal)
 
-#define DRAFT_ROW(H, U, T) \
+#define DRAFT_ROW(H, P, I, U, T) \
 	H(BIGINT, job_no) H(SMALLINT, draft_no) H(INTEGER, step_no) H(SMALLINT, from_draft_no) \
-	U(TEXT, body) H(SHA, body_sha) /* salted */ \
-	U(TEXT, checks) /* JSON array of {name, type, hard, severity, ok, detail, at, n} */ H(SHA, checks_sha) /* salted */ \
+	P(TEXT, body) \
+	P(TEXT, checks) /* JSON array of {name, type, hard, severity, ok, detail, at, n} */ H(SHA, seal) \
 	H(INTEGER, n_hard_failed) H(INTEGER, n_failed) H(SMALLINT, changed_permille) H(SMALLINT, confidence_permille) \
 	H(TEXT, fields) /* where the profile names parts: JSON object {NAME: [first byte in body, bytes]} */
 
-#define CRITIQUE_ROW(H, U, T) \
-	H(BIGINT, job_no) H(INTEGER, step_no) H(SMALLINT, draft_no) H(BOOLEAN, valid) H(TEXT, fault) \
-	H(SMALLINT, score) H(TEXT, verdict) U(TEXT, reasons) H(SHA, text_sha) /* salted, of reasons */ \
+#define CRITIQUE_ROW(H, P, I, U, T) \
+	H(BIGINT, job_no) H(INTEGER, step_no) H(SMALLINT, draft_no) H(BOOLEAN, valid) P(TEXT, fault) \
+	H(SMALLINT, score) H(TEXT, verdict) P(TEXT, reasons) H(SHA, seal) \
 	H(SMALLINT, n_issue) H(INTEGER, n_ignored) \
 	H(TEXT, shape) /* of the reply, see core/unwrap.h */ H(INTEGER, n_cut) H(SMALLINT, n_unconsidered)
 
-#define ISSUE_ROW(H, U, T) \
-	H(BIGINT, job_no) H(INTEGER, step_no) H(SMALLINT, n) H(TEXT, category) H(SMALLINT, severity) \
+#define ISSUE_ROW(H, P, I, U, T) \
+	H(BIGINT, job_no) H(INTEGER, step_no) H(SMALLINT, n) P(TEXT, category) H(SMALLINT, severity) \
 	H(INTEGER, at) H(INTEGER, length) /* span in the draft, bytes; NULL: not found there */ \
-	U(TEXT, snippet) U(TEXT, suggestion) H(SHA, text_sha) /* salted, of these and the next two, "\n" between; NULL: nothing */ \
-	U(TEXT, source) /* the job's, that it cites */ U(TEXT, miscited) /* what it cites, and the job has not */
+	P(TEXT, snippet) P(TEXT, suggestion) H(SHA, seal) \
+	P(TEXT, source) /* the job's, that it cites */ P(TEXT, miscited) /* what it cites, and the job has not */
 
-#define OUTCOME_ROW(H, U, T) \
+#define OUTCOME_ROW(H, P, I, U, T) \
 	H(BIGINT, job_no) H(TEXT, outcome) H(TEXT, stop_reason) H(SMALLINT, draft_no) H(SMALLINT, score) \
 	H(SMALLINT, n_iterations) H(SMALLINT, n_calls) H(BIGINT, tokens_in) H(BIGINT, tokens_cached) H(BIGINT, tokens_out) \
 	H(BIGINT, cost_micro_usd) H(BIGINT, active_ms) H(BIGINT, worker_id) T(at) \
 	U(SHA, head) /* SHA-256 over the last step's hash and the hashed columns */
 
-#define OUTBOX_ROW(H, U, T) \
-	H(BIGINT, job_no) H(TEXT, kind) H(UUID, event_id) H(TEXT, topic) U(BYTES, key) \
-	U(BYTES, payload) /* NULL: a dead letter's, see its row */ H(SHA, payload_sha) H(TEXT, traceparent)
+#define OUTBOX_ROW(H, P, I, U, T) \
+	H(BIGINT, job_no) H(TEXT, kind) P(UUID, event_id) H(TEXT, topic) P(BYTES, key) \
+	P(BYTES, payload) /* NULL: a dead letter's, see its row */ H(SHA, seal) H(TEXT, traceparent) \
+	U(SHA, hash) /* follows the outcome's head, or the dead letter's hash */
 
-#define SENT_ROW(H, U, T) \
-	H(BIGINT, job_no) H(TEXT, kind) H(INTEGER, part) H(BIGINT, offset) T(at)
+#define SENT_ROW(H, P, I, U, T) \
+	H(BIGINT, job_no) H(TEXT, kind) H(INTEGER, part) H(BIGINT, offset) T(at) U(SHA, hash)
 
-#define DEAD_LETTER_ROW(H, U, T) \
+#define DEAD_LETTER_ROW(H, P, I, U, T) \
 	H(BIGINT, letter_no) /* drawn like a job number; names it in outbox and todo */ \
 	H(TEXT, cluster) H(TEXT, topic) H(INTEGER, part) H(BIGINT, offset) \
-	H(SHA, value_sha) /* of the empty text for a null value */ H(TEXT, reason) U(TEXT, detail) \
-	U(BYTES, key) U(BYTES, value) U(TEXT, headers) /* as received; headers as JSON array of [key, hex of the value or null] */ \
-	H(TEXT, source) H(TEXT, id) H(BIGINT, revision) /* where they could be read */ \
-	H(BIGINT, first_job_no) H(BYTES, first_sha) /* conflict: the job that has the identity, its payload's SHA-256 */ \
-	H(BIGINT, worker_id) T(at)
+	P(SHA, value_sha) /* of the empty text for a null value */ H(TEXT, reason) P(TEXT, detail) \
+	P(BYTES, key) P(BYTES, value) P(TEXT, headers) /* as received; headers as JSON array of [key, hex of the value or null] */ \
+	P(TEXT, source) P(TEXT, id) H(BIGINT, revision) P(TEXT, subject) /* where they could be read */ \
+	H(BIGINT, first_job_no) P(BYTES, first_sha) /* conflict: the job that has the identity, its payload's SHA-256 */ \
+	H(BIGINT, worker_id) T(at) U(SALT, salt) H(SHA, seal) U(SHA, hash)
+
+/* erase() writes it. */
+#define ERASURE_ROW(H, P, I, U, T) \
+	H(BIGINT, job_no) H(TEXT, login) T(at)
 
 /* The fields of these columns. */
 #define ROW_FIELD(type, name) ROW_##type(name);
@@ -134,9 +164,10 @@ struct table {
 #define ROW_SHA(name) uint8_t name[SHA_BYTES]
 #define ROW_SALT(name) uint8_t name[SALT_BYTES]
 #define ROW_UUID(name) uint8_t name[UUID_BYTES]
-#define ROW(LIST) {LIST(ROW_FIELD, ROW_FIELD, ROW_TIME)}
+#define ROW(LIST) {LIST(ROW_FIELD, ROW_FIELD, ROW_FIELD, ROW_FIELD, ROW_TIME)}
 
 struct job_row ROW(JOB_ROW);
+struct key_row ROW(KEY_ROW);
 struct step_row ROW(STEP_ROW);
 struct attempt_row ROW(ATTEMPT_ROW);
 struct draft_row ROW(DRAFT_ROW);
@@ -146,15 +177,33 @@ struct outcome_row ROW(OUTCOME_ROW);
 struct outbox_row ROW(OUTBOX_ROW);
 struct sent_row ROW(SENT_ROW);
 struct dead_letter_row ROW(DEAD_LETTER_ROW);
+struct erasure_row ROW(ERASURE_ROW);
 #undef ROW
 /* clang-format on */
 
-extern const struct table job_table, step_table, attempt_table, draft_table, critique_table,
-	issue_table, outcome_table, outbox_table, sent_table, dead_letter_table;
+extern const struct table job_table, key_table, step_table, attempt_table, draft_table,
+	critique_table, issue_table, outcome_table, outbox_table, sent_table, dead_letter_table,
+	erasure_table;
 
-/* SHA-256 over the canonical fields: "draftmill/TABLE/1", @previous (NULL = null), then the hashed columns in table
- * order: integers and times as integers, booleans as 0 or 1, the rest as bytes. */
+/* @key: job_key() of its identity. Borrows from @job. */
+struct key_row key_row_of(const struct job_row *job, const uint8_t key[UUID_BYTES]);
+
+/* SHA-256 over canonical fields (base/digest.h): "draftmill/TABLE/2", @previous (NULL is null), then
+ * the plain columns in table order. Times are Unix milliseconds, and booleans are 0 or 1. */
 void row_digest(const struct table *, const void *row, const uint8_t *previous,
 		uint8_t out[SHA_BYTES]);
+/* The same over "draftmill/seal/2", @salt and the personal columns. */
+void row_seal(const struct table *, const void *row, const uint8_t salt[SALT_BYTES],
+	      uint8_t out[SHA_BYTES]);
+/* Whether all personal columns are NULL. */
+bool row_is_erased(const struct table *, const void *row);
+
+/* The digest of a list of rows: each row's digest follows the one before it. Zeroed, it is empty. */
+struct fold {
+	bool has_rows;
+	uint8_t sha[SHA_BYTES];
+};
+void fold_add(struct fold *, const struct table *, const void *row);
+struct str fold_view(const struct fold *); /* borrowed; absent without rows */
 
 #endif

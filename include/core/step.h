@@ -133,10 +133,17 @@ struct history;
 /* The action of @out as one line, in @a. */
 struct str step_action(struct arena *a, const struct loop_output *out);
 
-/* Fills *rows from fact and output, in the history's arena: the profile's hash, digest, salted hashes, hash over @previous, and with a finish
- * the outcome and its head. @previous: of the step before; of the first one row_digest() of the job's row. @job_no, @worker_id: whose. @intent: whether out->call may be sent once the step is stored. */
+/* Where a job's hash chain stands. */
+struct chain {
+	uint8_t hash[SHA_BYTES]; /* of the last step; before the first step, of the job's row */
+	struct fold attempts;	 /* the rows of the table attempt since then */
+};
+struct chain chain_from(const uint8_t hash[SHA_BYTES]);
+
+/* Fills *rows from fact and output, in the history's arena. The rows are sealed and continue the
+ * chain. A finish also makes the outcome. @intent: out->call may be sent once the step is stored. */
 void step_rows(const struct history *, const struct fact *, const struct loop_output *,
-	       int64_t job_no, int64_t worker_id, bool intent, const uint8_t previous[SHA_BYTES],
+	       int64_t job_no, int64_t worker_id, bool intent, const struct chain *,
 	       struct step_rows *rows);
 
 /* Replay: whether the stored row has the action and the digest that @out and its fact give today. ST_DIVERGED: *err says which. */

@@ -8,6 +8,7 @@
 #define IO_CLUSTER_H
 
 #include "base/arena.h"
+#include "core/message.h"
 #include "io/kafka_option.h"
 
 struct cluster;
@@ -49,5 +50,11 @@ enum status cluster_ends(struct cluster *, const char *const *name, int n_name, 
 /* Fills in what the group has committed there; @n may be 0. ST_INVALID: the user may not ask, and so not join it. */
 enum status cluster_committed(struct cluster *, const char *group, struct partition_end *, int n,
 			      struct err *err) MUST_CHECK;
+
+/* Gives each record in [low, end) of the partitions to @take, borrowed and without headers. It
+ * joins no group and commits nothing. ST_INVALID: the user may not read the topic. */
+enum status cluster_read(struct cluster *, const struct partition_end *, int n,
+			 void (*take)(void *owner, const struct record *), void *owner,
+			 struct err *err) MUST_CHECK;
 
 #endif

@@ -1,10 +1,11 @@
 /*
  * io/consumer.h - job messages from Kafka, over librdkafka: a plain consumer group with an eager assignor.
  *
- * Offsets are stored by consumer_store() only after PostgreSQL has the record, and committed by librdkafka once a second. On
+ * Offsets are stored by consumer_store() only after PostgreSQL has the record, and committed once a second. On
  * assignment a partition's start is min(committed, mark): the caller is asked for the mark, and may only lower the start. With
  * no mark or nothing committed a partition starts at its beginning. The broker is asked for what is committed without waiting:
- * until it answers, nothing comes.
+ * until it answers, the partitions of the assignment before are read on. So a rebalance stops no
+ * intake, and the records that were read during it come once more.
  *
  * Nothing here waits for a broker but what says so. Some calls wait for librdkafka's main thread, which waits for nobody.
  */
@@ -43,13 +44,14 @@ enum status consumer_open(struct reactor *, const struct consumer_config *,
 			  const struct consumer_events *, void *owner, struct consumer **out,
 			  struct err *err) MUST_CHECK;
 
-/* Gives up to @n_want records, one at a time; returns how many it gave. To be called each turn; with @n_want 0 it pauses
- * fetching (with hysteresis: after a second of wanting none) and still serves the group. It has turns of its own twice a second. */
+/* Gives up to @n_want records, one at a time, and returns their number. Call it each turn. The
+ * consumer stays in its group while no record is wanted. */
 int consumer_poll(struct consumer *, int n_want);
-/* More may be waiting than the last poll gave; false when it wanted none. */
+/* More may be waiting than the last poll gave. */
 bool consumer_ready(const struct consumer *);
 
-/* The next offset to read after a restart. Ignored for a partition that is not assigned. */
+/* The next offset to read after a restart. Ignored during a rebalance, and for a partition that is
+ * not assigned. */
 void consumer_store(struct consumer *, struct str topic, int32_t partition, int64_t next_offset);
 
 /* The group has said what this member reads, which may be nothing where there are more members than partitions. */

@@ -3,8 +3,9 @@
  * of its own, so that a heartbeat never waits for a commit of the trail.
  *
  * A worker incarnation has a row and a lease in database time. A worker whose lease has run out is ended by the others in three
- * statements: its connections are terminated, it is marked dead, and (a later snapshot) its todo rows are orphaned. Who lost its own
- * lease, as in an outage of the database, spares the others for a lease's time after.
+ * statements: its connections are terminated, it is marked dead, and (a later snapshot) its todo rows are orphaned.
+ * A worker ends others only after the database has answered its heartbeats without a break for
+ * pg_reconnect_ms() plus one lease. So neither a newcomer nor an outage ends a healthy worker.
  */
 #ifndef IO_FLEET_H
 #define IO_FLEET_H
@@ -57,6 +58,8 @@ struct fleet_events {
 	/* The receiver's, who frees it: orphan_free(). */
 	void (*job)(void *owner, struct orphan_job *);
 	void (*event)(void *owner, const struct orphan_event *);
+	/* Asked before each orphan is loaded. True: loading waits for the next fleet_adopt(). May be NULL. */
+	bool (*is_full)(void *owner);
 };
 
 /* Only then the next is loaded: memory holds one more trail than jobs, not all. */
@@ -83,6 +86,8 @@ int64_t fleet_lease_until_mono_ms(const struct fleet *);
 int64_t fleet_number(struct fleet *);
 int64_t fleet_n_numbers(const struct fleet *); /* how many are left just now */
 
+/* Orphans that this worker has claimed wait for memory. They go before new jobs. */
+bool fleet_waits_for_room(const struct fleet *);
 /* Takes over up to @n_jobs orphaned jobs and up to 256 orphaned events, if the last heartbeat saw any: ->job and ->event follow,
  * from the loop, one by one. A call while that goes on is ignored. */
 void fleet_adopt(struct fleet *, int n_jobs);

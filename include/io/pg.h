@@ -62,7 +62,7 @@ struct pg_events {
 	void (*down)(
 		void *owner,
 		const char *
-			why); /* gone, or could not connect; reconnects by itself (backoff to 5 s) */
+			why); /* gone, or could not connect; reconnects by itself (backoff to 1 s) */
 	/* One statement's answer, in order of sending; not committed before synced(). @rows are the owner's now; NULL with an
 	 * error, or when the batch was already aborted. */
 	void (*answer)(void *owner, struct pg_rows *rows);
@@ -72,6 +72,8 @@ struct pg_events {
 struct pg *pg_open(struct reactor *, const char *conninfo, const char *application_name,
 		   const struct pg_events *, void *owner);
 bool pg_is_up(const struct pg *);
+/* The longest time from the end of an outage to the first attempt to connect that can succeed. */
+int64_t pg_reconnect_ms(void);
 /* Queues; one implicit transaction until pg_sync(). An unnamed or a prepared statement: with @name (which lives as long as @pg) the
  * text is prepared once a connection. Values are copied. Both do nothing while the connection is down. */
 void pg_send(struct pg *, const char *name, const char *sql, const struct pg_param *, int n_param);

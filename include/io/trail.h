@@ -66,7 +66,7 @@ void trail_intake(struct trail *, const struct intake *, stored_fn *, void *owne
 /* A step and what it made; with an outcome also the outbox rows, and the todo row turns into one for each event. */
 void trail_step(struct trail *, const struct step_rows *, stored_fn *, void *owner);
 
-/* An intent of its own. */
+/* An intent of its own, or the end of an intent. */
 void trail_attempt(struct trail *, const struct attempt_row *, stored_fn *, void *owner);
 
 /* A message that is no job, with its outbox and todo rows. */

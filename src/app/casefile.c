@@ -4,7 +4,7 @@
 #include "core/outcome.h"
 
 /* clang-format off */
-/* $1 number or null, $2 name, $3 source or null. No `select *` from job: a reader may not see its salt. */
+/* $1 number or null, $2 name, $3 source or null. */
 static const char candidates_sql[] =
 	"select json_build_object( "
 	"'jobs', (select coalesce(json_agg(x), '[]') from ( "
@@ -28,8 +28,7 @@ static const char case_sql[] =
 	"'job', (select row_to_json(x) from ( "
 	"  select job_no::text, source, id, revision, batch, tenant, subject, tags::json, profile, "
 	"    (select body::json ->> 'mode' from draftmill.profile p where p.profile_sha = job.profile_sha) as mode, "
-	"    encode(profile_sha, 'hex') as profile_sha, arm, stakes, stakes_by, not_after, topic, part as partition, \"offset\", at, "
-	"    encode(payload_sha, 'hex') as payload_sha "
+	"    encode(profile_sha, 'hex') as profile_sha, arm, stakes, stakes_by, not_after, topic, part as partition, \"offset\", at "
 	"  from draftmill.job where job_no = $1::bigint) x), "
 	"'request', (select case when p -> 'specversion' is null then p else p -> 'data' end from ( "
 	"  select ltrim(convert_from(payload, 'UTF8'), chr(65279))::json as p "

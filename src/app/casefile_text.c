@@ -6,6 +6,7 @@
 #include "core/refine.h"
 #include "core/similarity.h"
 #include "core/unwrap.h"
+#include "core/wire.h"
 
 #define RECORD "{topic} partition {partition} offset {offset}"
 
@@ -103,7 +104,9 @@ static struct str part(const struct json *draft, const char *name)
 {
 	const struct json *place = json_get(json_get(draft, "fields"), name);
 
-	if (json_kind(place) != JSON_ARRAY)
+	if (json_kind(place) != JSON_ARRAY || json_size(place) != 2 ||
+	    json_kind(json_item(place, 0)) != JSON_INT ||
+	    json_kind(json_item(place, 1)) != JSON_INT)
 		return str_c(NULL);
 	return str_sub(ask_text(draft, "text"), (size_t)json_int(json_item(place, 0)),
 		       (size_t)json_int(json_item(place, 1)));
@@ -138,7 +141,9 @@ static void put_draft(struct page *p, const struct json *drafts, const struct js
 {
 	const int64_t from_no =
 		ask_number(d, "from_draft_no"); /* they are numbered as they stand */
-	const struct json *from = from_no < 0 ? NULL : json_item(drafts, (size_t)from_no);
+	const struct json *from = from_no < 0 || (size_t)from_no >= json_size(drafts)
+					  ? NULL
+					  : json_item(drafts, (size_t)from_no);
 	const struct json *checks = json_get(d, "checks");
 	struct str text = ask_text(d, "text");
 
@@ -246,7 +251,7 @@ static void put_story(struct page *p, const struct json *file)
 
 /* ---- calls ---- */
 
-static const char attempt_form[] = "     again at {at@}, after {why}[ (HTTP {http_status})]"
+static const char attempt_form[] = "     failed at {at@}: {why}[ (HTTP {http_status})]"
 				   " in {latency_ms} ms[: {detail}]\n";
 
 static void put_call(struct page *p, const struct json *call)
@@ -269,7 +274,7 @@ static void put_call(struct page *p, const struct json *call)
 	}
 	page_printf(p, "\n");
 	for (size_t i = 0; i < json_size(attempts); i++) {
-		if (!str_is(ask_text(json_item(attempts, i), "why"), "waited"))
+		if (reply_class_read(ask_text(json_item(attempts, i), "why")) < N_REPLY_CLASSES)
 			page_fill(p, json_item(attempts, i), attempt_form);
 	}
 }

@@ -22,6 +22,7 @@ struct event { /* one on its way */
 	int n_header, n_received; /* received: the first ones, of a dead letter */
 	bool with_producer;
 	int64_t since_mono_ms;
+	size_t bytes; /* ours and those of the producer's copy */
 };
 
 struct publisher {
@@ -34,6 +35,7 @@ struct publisher {
 	LIST_HEAD(, event) all;
 	void *by_key; /* the same by job and kind, as a tree of search.h */
 	int n;
+	size_t bytes;
 };
 
 /* ---- headers ---- */
@@ -131,6 +133,7 @@ static void event_free(struct event *e)
 	LIST_REMOVE(e, link);
 	tdelete(e, &e->publisher->by_key, by_key);
 	e->publisher->n--;
+	e->publisher->bytes -= e->bytes;
 	arena_free(e->arena);
 }
 
@@ -200,11 +203,12 @@ static void on_delivered(void *owner, void *cookie, enum status s, const char *w
 
 	e->with_producer = false;
 	if (s == ST_OK) {
-		const struct sent_row sent = {.job_no = e->row.job_no,
-					      .kind = e->row.kind,
-					      .part = partition,
-					      .offset = offset,
-					      .at_ms = clock_unix_ms()};
+		struct sent_row sent = {.job_no = e->row.job_no,
+					.kind = e->row.kind,
+					.part = partition,
+					.offset = offset,
+					.at_ms = clock_unix_ms()};
+		row_digest(&sent_table, &sent, NULL, sent.hash);
 		trail_sent(p->trail, &sent);
 		metrics_observe(p->metrics, stage_seconds, clock_mono_ms() - e->since_mono_ms,
 				STAGE_publish);
@@ -241,6 +245,8 @@ void publish(struct publisher *p, const struct outbox_row *row,
 	LIST_INSERT_HEAD(&p->all, e, link);
 	mem_must(tsearch(e, &p->by_key, by_key));
 	p->n++;
+	e->bytes = 2 * arena_bytes(a);
+	p->bytes += e->bytes;
 	send_event(e);
 }
 
@@ -275,6 +281,11 @@ void publisher_free(struct publisher *p)
 int publisher_count(const struct publisher *p)
 {
 	return p->n;
+}
+
+size_t publisher_bytes(const struct publisher *p)
+{
+	return p->bytes;
 }
 
 bool publisher_has(const struct publisher *p, int64_t job_no, struct str kind)

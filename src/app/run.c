@@ -9,6 +9,8 @@
 
 /* So long the turns that are due are taken one after another, however small they are */
 enum { TURN_MS = 1 };
+/* A token is about 4 bytes. A job keeps a text as a reply, as a draft and in two events. */
+enum { KEPT_BYTES_A_TOKEN = 16 };
 
 /* ---- turns ---- */
 
@@ -74,10 +76,29 @@ void run_free(struct run *r)
 	if (r->job_no)
 		tdelete(r, &r->runs->by_number, by_number);
 	r->runs->n--;
+	r->runs->bytes -= r->bytes;
 	buf_release(&r->reply);
 	replay_free(r->replay);
 	profiles_free(r->profiles);
 	arena_free(r->arena);
+}
+
+/* What it holds counts twice, because a request or a write copies it. A job grows with each reply,
+ * so it weighs at least as much as the replies that its profile allows. */
+void run_weigh(struct run *r)
+{
+	size_t bytes = 2 * arena_bytes(r->arena);
+
+	if (r->loop) {
+		const int64_t *cap = r->profile->output_tokens;
+		const int64_t tokens =
+			r->profile->candidates * cap[ROLE_GENERATOR] +
+			r->job->limits.iterations * (cap[ROLE_CRITIC] + cap[ROLE_REFINER]);
+		const size_t expected = (size_t)tokens * KEPT_BYTES_A_TOKEN;
+		bytes = bytes > expected ? bytes : expected;
+	}
+	r->runs->bytes += bytes - r->bytes;
+	r->bytes = bytes;
 }
 
 int64_t run_active_ms(const struct run *r)
@@ -92,8 +113,10 @@ static bool take_slot(struct run *r)
 {
 	const struct call *c = r->out.call;
 
-	return c && !r->runs->stopping &&
-	       limit_take(service_of(r->runs, c->model)->limit, c->reserve_tokens);
+	if (!c)
+		return false;
+	const struct service *service = service_of(r->runs, c->model);
+	return call_may_send(r->runs, service) && limit_take(service->limit, c->reserve_tokens);
 }
 
 static void make_events(struct run *r)
@@ -109,7 +132,7 @@ static void make_rows(struct run *r, const struct history *h)
 {
 	r->history = h;
 	step_rows(h, &r->fact, &r->out, r->job_no, trail_worker_id(r->runs->c.trail), take_slot(r),
-		  r->head, &r->rows);
+		  &r->chain, &r->rows);
 	if (r->out.finished)
 		call_drop(r);
 }
@@ -135,6 +158,7 @@ static void store(struct run *r)
 {
 	struct intake in = {.job = &r->row, .first = &r->rows, .profile = r->profile};
 
+	run_weigh(r);
 	if (!r->message) {
 		trail_step(r->runs->c.trail, &r->rows, run_stored, r);
 		return;
@@ -287,7 +311,7 @@ void run_stored(void *owner, enum stored how, const struct stored_why *why)
 		refused(r, why);
 		return;
 	}
-	memcpy(r->head, r->rows.step.hash, SHA_BYTES);
+	r->chain = chain_from(r->rows.step.hash);
 	buf_release(&r->reply);
 	count_stored(r);
 	if (hooks->stepped)
@@ -322,6 +346,11 @@ int runs_busy(const struct runs *rs)
 int runs_count(const struct runs *rs)
 {
 	return rs->n;
+}
+
+size_t runs_bytes(const struct runs *rs)
+{
+	return rs->bytes;
 }
 
 bool runs_has(const struct runs *rs, int64_t job_no)

@@ -1,6 +1,10 @@
 /*
  * app/run_call.c - one open call: slot, send, reply, and again by the class of its failure. The loop sees the answer, or the
  * end of trying.
+ *
+ * Whoever takes a job over charges an open intent, because the call may have been sent. So an
+ * intent is stored only when the call may be sent at once, and a row closes it as soon as the
+ * attempt fails or turns out not to be sent.
  */
 #include "run_private.h"
 
@@ -68,57 +72,15 @@ static void ring(struct run_call *c, reactor_fn *fn, int64_t delay_ms)
 	timer_start(c->timer, delay_ms, 0);
 }
 
-/* Never buy what could not be stored, nor without a lease. */
-static void send_call(void *owner)
+bool call_may_send(struct runs *rs, const struct service *service)
 {
-	struct run_call *c = owner;
-	const struct runs_config *cfg = &c->run->runs->c;
-
-	if (c->run->runs->stopping)
-		return;
-	if (trail_is_up(cfg->trail) && cfg->hooks->may_act(cfg->owner) &&
-	    (model_is_tool(c->call.model) || credential_ready(c->service->credential)))
-		begin_attempt(c);
-	else
-		ring(c, send_call, ASK_AGAIN_MS);
+	return !rs->stopping && trail_is_up(rs->c.trail) && rs->c.hooks->may_act(rs->c.owner) &&
+	       (service == &rs->tools || credential_ready(service->credential));
 }
 
-/* ---- an intent of its own: for a call that waited, and for each retry ---- */
+/* ---- rows of the table attempt ---- */
 
-static void store_attempt(void *owner)
-{
-	struct run_call *c = owner;
-	struct run *r = c->run;
-
-	c->wait = NULL;
-	c->has_slot = true;
-	metrics_observe(r->runs->c.metrics, stage_seconds, clock_mono_ms() - c->asked_mono_ms,
-			STAGE_slot);
-	if (r->runs->stopping)
-		return;
-	if (r->storing)
-		BUG("a write while another is unanswered: the loop opens one call at a time");
-	c->attempt_no++;
-	c->attempt.job_no = r->job_no;
-	c->attempt.call_no = c->call.no;
-	c->attempt.attempt_no = c->attempt_no;
-	c->attempt.worker_id = trail_worker_id(r->runs->c.trail);
-	c->attempt.at_ms = clock_unix_ms();
-	r->storing = true;
-	trail_attempt(r->runs->c.trail, &c->attempt, call_stored, c);
-}
-
-static void take_slot(void *owner)
-{
-	struct run_call *c = owner;
-
-	if (c->run->runs->stopping)
-		return;
-	c->asked_mono_ms = clock_mono_ms();
-	c->wait = limit_wait(c->service->limit, c->call.reserve_tokens, store_attempt, c);
-}
-
-void call_stored(void *owner, enum stored how, const struct stored_why *why)
+static void attempt_stored(void *owner, enum stored how, const struct stored_why *why)
 {
 	struct run_call *c = owner;
 	struct run *r = c->run;
@@ -128,11 +90,82 @@ void call_stored(void *owner, enum stored how, const struct stored_why *why)
 		log_error("attempt_refused", L_INT("job_no", r->job_no),
 			  L_STR("sqlstate", why->sqlstate), L_STR("text", why->text));
 		r->stop = STOP_poison;
+	} else {
+		fold_add(&r->chain.attempts, &attempt_table, &c->attempt);
 	}
 	if (run_is_stopped(r))
 		run_heed_stop(r);
 	else
-		send_call(c);
+		c->when_stored(c);
+}
+
+static struct attempt_row attempt_of(const char *why)
+{
+	return (struct attempt_row){
+		.why = str_c(why), .http_status = ROW_NULL, .latency_ms = ROW_NULL};
+}
+
+static void store_attempt(struct run_call *c, struct attempt_row row, reactor_fn *when_stored)
+{
+	struct run *r = c->run;
+
+	if (r->storing)
+		BUG("a write while another is unanswered: the loop opens one call at a time");
+	row.job_no = r->job_no;
+	row.step_no = r->out.step_no + 1;
+	row.call_no = c->call.no;
+	row.attempt_no = ++c->attempt_no;
+	row.worker_id = trail_worker_id(r->runs->c.trail);
+	row.at_ms = clock_unix_ms();
+	row_seal(&attempt_table, &row, r->job->salt, row.seal);
+	c->attempt = row;
+	c->when_stored = when_stored;
+	r->storing = true;
+	trail_attempt(r->runs->c.trail, &c->attempt, attempt_stored, c);
+}
+
+static reactor_fn store_intent;
+
+/* Its intent is stored. The lease or the key may have ended during that commit. */
+static void send_call(void *owner)
+{
+	struct run_call *c = owner;
+
+	if (call_may_send(c->run->runs, c->service))
+		begin_attempt(c);
+	else
+		store_attempt(c, attempt_of(ATTEMPT_WITHDRAWN), store_intent);
+}
+
+static void store_intent(void *owner)
+{
+	struct run_call *c = owner;
+
+	if (call_may_send(c->run->runs, c->service))
+		store_attempt(c, attempt_of(ATTEMPT_INTENT), send_call);
+	else
+		ring(c, store_intent, ASK_AGAIN_MS);
+}
+
+static void on_slot(void *owner)
+{
+	struct run_call *c = owner;
+
+	c->wait = NULL;
+	c->has_slot = true;
+	metrics_observe(c->run->runs->c.metrics, stage_seconds, clock_mono_ms() - c->asked_mono_ms,
+			STAGE_slot);
+	store_intent(c);
+}
+
+static void take_slot(void *owner)
+{
+	struct run_call *c = owner;
+
+	if (c->run->runs->stopping)
+		return;
+	c->asked_mono_ms = clock_mono_ms();
+	c->wait = limit_wait(c->service->limit, c->call.reserve_tokens, on_slot, c);
 }
 
 void call_begin(struct run *r, const struct call *call, bool has_slot, int attempt_no)
@@ -145,8 +178,6 @@ void call_begin(struct run *r, const struct call *call, bool has_slot, int attem
 			       .attempt_no = attempt_no,
 			       .service = service_of(r->runs, call->model),
 			       .has_slot = has_slot};
-	c->attempt = (struct attempt_row){
-		.http_status = ROW_NULL, .latency_ms = ROW_NULL, .why = STR_OF("waited")};
 	if (has_slot) {
 		metrics_observe(r->runs->c.metrics, stage_seconds, 0, STAGE_slot);
 		send_call(c);
@@ -235,14 +266,14 @@ static bool retry(struct run_call *c, const struct http_reply *http, const struc
 		run_heed_stop(r);
 		return true;
 	}
-	c->attempt.why = str_c(reply_class_names[reply->class]);
-	c->attempt.http_status = http->status ? http->status : ROW_NULL;
-	c->attempt.latency_ms = in_vain ? ROW_NULL : latency_ms;
+	struct attempt_row failure = attempt_of(reply_class_names[reply->class]);
+	failure.http_status = http->status ? http->status : ROW_NULL;
+	failure.latency_ms = in_vain ? ROW_NULL : latency_ms;
 	snprintf(c->detail, sizeof(c->detail), "%.*s", STR_ARG(str_cut(reply->detail, 300)));
-	c->attempt.detail = str_c(reply->detail.p ? c->detail : NULL);
+	failure.detail = str_c(reply->detail.p ? c->detail : NULL);
 	c->again_mono_ms = clock_mono_ms() + wait_ms;
 	c->listens = reply_maybe_billed(reply->class) && reply->retry_after_ms < 0;
-	pause_call(c);
+	store_attempt(c, failure, pause_call);
 	return true;
 }
 

@@ -81,6 +81,7 @@ static void dead(struct run *r, enum dead_reason reason, struct str detail,
 					.headers = headers_json(r->arena, m),
 					.source = r->job ? r->job->source : str_c(NULL),
 					.id = r->job ? r->job->id : str_c(NULL),
+					.subject = r->job ? r->job->subject : str_c(NULL),
 					.revision = first ? r->row.revision : ROW_NULL,
 					.first_job_no = first ? first->first_job_no : ROW_NULL,
 					.worker_id = trail_worker_id(c->trail),
@@ -89,6 +90,9 @@ static void dead(struct run *r, enum dead_reason reason, struct str detail,
 	if (first)
 		row->first_sha = arena_str(r->arena,
 					   (struct str){(const char *)first->first_sha, SHA_BYTES});
+	arc4random_buf(row->salt, SALT_BYTES);
+	row_seal(&dead_letter_table, row, row->salt, row->seal);
+	row_digest(&dead_letter_table, row, NULL, row->hash);
 	r->letter_event =
 		(struct outbox_row){.job_no = row->letter_no,
 				    .kind = STR_OF(DEAD_LETTER_KIND),
@@ -96,7 +100,9 @@ static void dead(struct run *r, enum dead_reason reason, struct str detail,
 							  c->settings->kafka_topic_prefix),
 				    .key = row->key};
 	dead_letter_id(row, r->letter_event.event_id);
-	memcpy(r->letter_event.payload_sha, row->value_sha, SHA_BYTES);
+	row_seal(&outbox_table, &r->letter_event, row->salt, r->letter_event.seal);
+	row_digest(&outbox_table, &r->letter_event, row->hash, r->letter_event.hash);
+	run_weigh(r);
 	log_warn("dead_letter", L_STRN("reason", row->reason), L_STRN("topic", row->topic),
 		 L_INT("partition", row->part), L_INT("offset", row->offset));
 	trail_dead_letter(c->trail, row, &r->letter_event, letter_stored, r);
@@ -181,7 +187,8 @@ static void fill_job_row(struct run *r)
 				  .payload = m->value};
 	memcpy(r->row.profile_sha, r->profile->sha, SHA_BYTES);
 	memcpy(r->row.salt, job->salt, SALT_BYTES);
-	sha256(m->value, r->row.payload_sha);
+	row_seal(&job_table, &r->row, job->salt, r->row.seal);
+	row_digest(&job_table, &r->row, NULL, r->row.hash);
 }
 
 static enum dead_reason read_job(struct run *r, struct err *err)
@@ -210,7 +217,7 @@ static void take_in(struct run *r)
 	r->fact = (struct fact){.type = FACT_started, .at_ms = clock_unix_ms(), .call_no = -1};
 	run_set_number(r, r->runs->c.hooks->number(r->runs->c.owner));
 	fill_job_row(r);
-	row_digest(&job_table, &r->row, NULL, r->head);
+	r->chain = chain_from(r->row.hash);
 	r->loop = loop_new(r->arena, r->job, r->profile);
 	failpoint("start", r->job->id);
 	run_step(r);

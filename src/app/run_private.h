@@ -35,6 +35,7 @@ struct runs {
 	TAILQ_HEAD(, run) due; /* those with a turn, in their order */
 	void *by_number;       /* the same that have a number, as a tree of search.h */
 	int n, n_workers;
+	size_t bytes;  /* see runs_bytes() */
 	bool stopping; /* no call is begun any more */
 };
 
@@ -42,9 +43,10 @@ struct run_call { /* an open call's driver: its intent is stored */
 	struct run *run;
 	struct call call;
 	struct service *service;
-	int attempt_no;	  /* of the last intent: 0 is the step's, 1.. have rows of their own */
-	char detail[304]; /* behind the row's */
+	int attempt_no;		    /* of its last row in the table attempt; 0: none */
+	char detail[304];	    /* behind the row's */
 	struct attempt_row attempt; /* the row being stored */
+	reactor_fn *when_stored;
 	struct retry_state retry;
 	int64_t n_answered;	   /* the model's answers until it was first sent, or last failed */
 	int64_t asked_mono_ms;	   /* for its slot */
@@ -84,10 +86,11 @@ struct run {
 	struct loop_output out;
 	const struct history *history;
 	struct step_rows rows;
-	struct buf reply;	 /* the bytes behind fact.http */
-	uint8_t head[SHA_BYTES]; /* hash of the last stored step */
-	bool storing;		 /* a step is being made or a write is unanswered */
-	enum stop_reason stop;	 /* wanted from outside; a level, read again after each store */
+	struct buf reply;      /* the bytes behind fact.http */
+	struct chain chain;    /* as far as it is stored */
+	size_t bytes;	       /* its share of runs->bytes */
+	bool storing;	       /* a step is being made or a write is unanswered */
+	enum stop_reason stop; /* wanted from outside; a level, read again after each store */
 
 	struct run_call *call; /* the open one, or NULL */
 	struct replay *replay; /* of a job taken over, until its steps are fed; else NULL */
@@ -100,6 +103,8 @@ struct run {
 struct run *run_new(struct runs *);
 void run_set_number(struct run *, int64_t job_no); /* once */
 void run_free(struct run *);
+/* Counts its memory anew, see runs_bytes(). */
+void run_weigh(struct run *);
 /* Once, soon, when others have had theirs: what takes long for a large text has a turn of its own. */
 void run_next_turn(struct run *, run_fn *);
 /* Before and after what a faulty message or job could crash. */
@@ -146,7 +151,7 @@ void call_begin(struct run *, const struct call *, bool has_slot, int attempt_no
 model_done call_replied;
 /* Drops the open call, if there is one, with whatever it waits for, and gives its slot back. */
 void call_drop(struct run *);
-/* A write about a call of this job (an attempt) is answered. */
-stored_fn call_stored;
+/* Whether a call may be sent now: the worker has its lease and a key, and can store the reply. */
+bool call_may_send(struct runs *, const struct service *);
 
 #endif

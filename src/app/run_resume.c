@@ -10,9 +10,8 @@
 #include "core/stakes.h"
 
 struct replay {
-	struct orphan_job *orphan;     /* owned */
-	int n_fed;		       /* of its steps */
-	const struct step_row *opened; /* the latest step that opened a call */
+	struct orphan_job *orphan; /* owned */
+	int n_fed;		   /* of its steps */
 };
 
 void replay_free(struct replay *p)
@@ -152,33 +151,30 @@ static enum status replay_step(struct run *r, const struct step_row *s, struct e
 		return err_set(err, ST_DIVERGED, "step %d answers no open call", (int)s->step_no);
 	if (step_compare(loop_history(r->loop), &r->out, s, err) != ST_OK)
 		return ST_DIVERGED;
-	if (r->out.call)
-		r->replay->opened = s;
 	return ST_OK;
 }
 
-/* What the last worker left of the open call: its attempts that may have been billed. A row of an attempt tells how the one before
- * it ended; how the last one did is unknown. What the others took is added to the active time. */
+/* Counts the attempts since the last step that may have been billed: those that broke off, and an
+ * intent that no row has closed. Adds their time to the job's. */
 static int lost_attempts(struct run *r, int call_no)
 {
-	const struct replay *p = r->replay;
-	bool last = p->opened->intents;
+	const struct orphan_job *o = r->replay->orphan;
+	bool is_open = o->step[o->n_step - 1].intents;
 	int n_maybe_billed = 0;
 
-	for (int i = 0; i < p->orphan->n_attempt; i++) {
-		const struct attempt_row *t = &p->orphan->attempt[i];
+	for (int i = 0; i < o->n_attempt; i++) {
+		const struct attempt_row *t = &o->attempt[i];
 		const enum reply_class class = reply_class_read(t->why);
 
-		if (t->call_no != call_no)
+		if (t->call_no == call_no)
+			r->last_attempt = (int)t->attempt_no;
+		if (t->step_no != o->n_step)
 			continue;
-		r->last_attempt = (int)t->attempt_no;
-		if (t->worker_id != p->opened->worker_id)
-			continue;
-		last = true;
+		is_open = str_is(t->why, ATTEMPT_INTENT);
 		r->active_ms += known(t->latency_ms);
 		n_maybe_billed += class < N_REPLY_CLASSES && reply_maybe_billed(class);
 	}
-	return n_maybe_billed + last;
+	return n_maybe_billed + is_open;
 }
 
 /* ---- turn by turn ---- */
@@ -244,7 +240,10 @@ void runs_orphan(struct runs *rs, struct orphan_job *o)
 	r->replay->orphan = o;
 	job_of_row(r, o->job);
 	if (o->n_step)
-		memcpy(r->head, o->step[o->n_step - 1].hash, SHA_BYTES);
+		r->chain = chain_from(o->step[o->n_step - 1].hash);
+	for (int i = 0; i < o->n_attempt; i++)
+		if (o->attempt[i].step_no == o->n_step)
+			fold_add(&r->chain.attempts, &attempt_table, &o->attempt[i]);
 	if (o->n_strike >= STRIKES_MAX) {
 		end_outside(r, STOP_poison);
 		return;

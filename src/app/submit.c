@@ -157,11 +157,11 @@ static void heed_known(struct submit *s, const struct pg_rows *rows, int row)
 	uint8_t key[UUID_BYTES], sha[SHA_BYTES];
 	struct err why;
 
-	if (!hex_read(pg_text(rows, row, 0), key, sizeof(key)) ||
-	    !hex_read(pg_text(rows, row, 1), sha, sizeof(sha)))
+	if (!hex_read(pg_text(rows, row, 0), key, sizeof(key)))
 		BUG("job_key: no hex");
 	struct item *item = item_of(s, key);
-	if (memcmp(sha, item->sha, SHA_BYTES) == 0) {
+	const bool is_erased = !hex_read(pg_text(rows, row, 1), sha, sizeof(sha));
+	if (is_erased || memcmp(sha, item->sha, SHA_BYTES) == 0) {
 		item->state = ITEM_KNOWN;
 		s->counts->n_duplicate++;
 		return;

@@ -8,7 +8,7 @@ static struct str content_id(struct arena *a, struct str line)
 
 	digest_bytes(d, line);
 	digest_end(d, sha);
-	return arena_printf(a, "content-%s", arena_hex(a, sha, SHA_BYTES / 2).p);
+	return arena_printf(a, CONTENT_ID_PREFIX "%s", arena_hex(a, sha, UUID_BYTES).p);
 }
 
 static void put_default(struct json_out *o, const struct json *body, const char *key,

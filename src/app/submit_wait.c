@@ -17,7 +17,8 @@ static const char ended_sql[] =
 	"  j as materialized (select job_no, topic, part, \"offset\" from draftmill.job "
 	"    where job_no = any(array(select job_no from k))) "
 	"select w.n, o.outcome, j.topic = $5 and j.part = w.part and j.\"offset\" = w.\"offset\", null "
-	"from w join k using (key, sha) join o using (job_no) join j using (job_no) "
+	"from w join k using (key) join o using (job_no) join j using (job_no) "
+	"where k.sha = w.sha or k.sha is null " /* erased */
 	"union all "
 	"select w.n, 'dead', true, concat_ws(': ', l.reason, l.detail) from w join draftmill.dead_letter l "
 	"  on l.topic = $5 and l.part = w.part and l.\"offset\" = w.\"offset\" and encode(l.value_sha, 'hex') = w.sha";

@@ -23,6 +23,8 @@ enum {
 	RECORDS_A_TURN = 64, /* so that a turn stays short */
 	BYTES_A_TURN = 8 << 20,
 	BYTES_QUEUED = 64 << 20, /* waiting for PostgreSQL; over it nothing is taken in */
+	/* Of jobs and events together. MemoryMax in config/systemd/draftmill.service follows it. */
+	BYTES_IN_MEMORY = 384 << 20,
 	CLUSTER_WAIT_MS = 10000,
 	LEAVE_MS = 5000,
 	PROGRESS_TICKS = 20,
@@ -230,8 +232,16 @@ static void on_orphan_event(void *owner, const struct orphan_event *o)
 		publish(w->publisher, o->event, o->letter);
 }
 
+static bool is_full(void *owner)
+{
+	const struct worker *w = owner;
+
+	return w->state == LEAVING ||
+	       runs_bytes(w->runs) + publisher_bytes(w->publisher) >= BYTES_IN_MEMORY;
+}
+
 static const struct fleet_events fleet_events = {on_ready, on_fenced, on_orphan_job,
-						 on_orphan_event};
+						 on_orphan_event, is_full};
 
 static bool in_memory(void *owner, int64_t job_no, struct str what)
 {
@@ -367,7 +377,8 @@ static int n_wanted(const struct worker *w)
 	const int64_t numbers = (fleet_n_numbers(w->fleet) - in_memory) / 2;
 
 	if (w->state != WORKING || w->n_uncounted || !trail_is_up(w->trail) ||
-	    !fleet_may_act(w->fleet) || trail_bytes(w->trail) > BYTES_QUEUED)
+	    !fleet_may_act(w->fleet) || trail_bytes(w->trail) > BYTES_QUEUED ||
+	    fleet_waits_for_room(w->fleet))
 		return 0;
 	n = n < numbers ? n : numbers;
 	n = n < RECORDS_A_TURN ? n : RECORDS_A_TURN;
@@ -382,7 +393,8 @@ static void take_records(struct worker *w, int n)
 	w->turn_bytes = 0;
 	if (n == 0)
 		consumer_poll(w->consumer, 0);
-	while (n_taken < n && w->turn_bytes < BYTES_A_TURN && consumer_poll(w->consumer, 1))
+	while (n_taken < n && w->turn_bytes < BYTES_A_TURN && !is_full(w) &&
+	       consumer_poll(w->consumer, 1))
 		n_taken++;
 	if (n_taken && consumer_ready(w->consumer))
 		reactor_again(w->reactor);

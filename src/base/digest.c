@@ -100,15 +100,6 @@ void sha256(struct str s, uint8_t out[SHA_BYTES])
 	hash_end(ctx, out);
 }
 
-void sha256_salted(const uint8_t salt[SALT_BYTES], struct str text, uint8_t out[SHA_BYTES])
-{
-	EVP_MD_CTX *ctx = hash_begin(&sha256_kind);
-
-	hash_add(ctx, salt, SALT_BYTES);
-	hash_add(ctx, text.p, text.n);
-	hash_end(ctx, out);
-}
-
 void uuid5(const uint8_t space[UUID_BYTES], struct str name, uint8_t out[UUID_BYTES])
 {
 	uint8_t sha1[SHA1_BYTES];

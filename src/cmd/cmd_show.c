@@ -1,20 +1,19 @@
 /* `draftmill show JOB`: the case file of one job: why was this sent? */
 #include "command.h"
 
+#include "app/ask.h"
 #include "app/casefile.h"
+#include "app/verify.h"
 
-static int show(const struct command *self, const struct command_line *line)
+#include <stdio.h>
+
+static int print_case(const struct command *self, const struct command_line *line, struct pg *pg)
 {
-	struct pg *pg = command_connect(self, line);
 	struct json *file;
 	struct err err;
 
-	if (!pg)
-		return EXIT_UNAVAILABLE;
-	enum status status =
-		casefile_load(pg, line->operand[0], command_value(line, "source"), &file, &err);
-	pg_free(pg);
-	if (status != ST_OK)
+	if (casefile_load(pg, line->operand[0], command_value(line, "source"), &file, &err) !=
+	    ST_OK)
 		return command_fail(self, EXIT_UNAVAILABLE, err.text);
 	enum casefile kind = casefile_kind(file);
 	int exit_status = kind == CASEFILE_NONE
@@ -27,6 +26,43 @@ static int show(const struct command *self, const struct command_line *line)
 			"several have this id: name one by its number, or give --source");
 	json_free(file);
 	return exit_status;
+}
+
+static void put_warning(const struct json *result, struct page *p)
+{
+	page_ink(p, INK_RED);
+	page_printf(p, "THIS JOB DOES NOT VERIFY. Do not trust what follows.\n");
+	page_ink(p, INK_PLAIN);
+	verify_put_faults(result, p);
+	page_printf(p, "\n");
+}
+
+/* Verifies first, because a changed row may keep the case from loading. Both see one snapshot. */
+static int show(const struct command *self, const struct command_line *line)
+{
+	const struct verify_scope scope = {.job = line->operand[0],
+					   .source = command_value(line, "source")};
+	struct pg *pg = command_connect(self, line);
+	struct json *result;
+	struct err err;
+
+	if (!pg)
+		return EXIT_UNAVAILABLE;
+	if (verify_run(pg, &scope, &result, &err) != ST_OK) {
+		pg_free(pg);
+		return command_fail(self, EXIT_UNAVAILABLE, err.text);
+	}
+	const bool verifies = ask_number(result, "n_faults") == 0;
+	if (!verifies && !command_value(line, "json"))
+		command_print(self, line, result, put_warning);
+	const int exit_status = print_case(self, line, pg);
+	json_free(result);
+	pg_free(pg);
+	if (verifies)
+		return exit_status;
+	fflush(stdout);
+	return command_fail(self, EXIT_NO,
+			    "this job does not verify; `draftmill verify` names the rows");
 }
 
 static const struct option options[] = {

@@ -30,6 +30,7 @@ static const struct command *const commands[] = {
 	&submit_command,
 	&topics_command,
 	&try_command,
+	&verify_command,
 	&work_command,
 };
 /* clang-format on */

@@ -331,7 +331,7 @@ static void write_opened(const struct ending *e, const uint8_t event_id[UUID_BYT
 /* ---- the table ---- */
 
 static const struct event_kind kinds[] = {
-	{"outcome", "results", NULL, write_outcome},
+	{RESULT_KIND, RESULTS_TOPIC, NULL, write_outcome},
 	{"opened", "review", is_escalated, write_opened},
 };
 
@@ -393,7 +393,8 @@ static void fill_row(const struct ending *e, const struct event_kind *kind, stru
 	if (body.full)
 		BUG("an event without texts over %d bytes", EVENT_BYTES_MAX);
 	r->payload = arena_take(a, &body);
-	sha256(r->payload, r->payload_sha);
+	row_seal(&outbox_table, r, e->history->job->salt, r->seal);
+	row_digest(&outbox_table, r, e->outcome->head, r->hash);
 }
 
 const struct outbox_row *event_rows(const struct ending *e, struct str topic_prefix, int *n)

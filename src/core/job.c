@@ -126,7 +126,6 @@ static void read_labels(struct arena *a, const struct json *body, struct job *jo
 
 	job->batch = text_of(a, body, "batch");
 	job->tenant = text_of(a, body, "tenant");
-	job->subject = text_of(a, body, "subject");
 	for (size_t i = 0; i < json_size(tags) && i < JOB_TAGS_MAX; i++)
 		job->tag[job->n_tag++] = arena_str(a, json_str(json_item(tags, i)));
 }
@@ -196,6 +195,7 @@ static enum dead_reason read_message(struct arena *a, const struct message *m,
 
 	enum dead_reason reason = read_identity(a, m, job, fault == SCHEMA_FITS ? err : NULL);
 
+	job->subject = text_of(a, m->body, "subject"); /* a dead letter is erased by it, too */
 	if (fault != SCHEMA_FITS)
 		return reasons[fault];
 	return reason == DEAD_NONE ? read_body(a, m, job, err) : reason;

@@ -1,50 +1,64 @@
+/*
+ * Describes the tables of the trail, and hashes their rows.
+ * The worker and `draftmill verify` both go through these functions.
+ */
 #include "core/row.h"
 
 #include <stdio.h>
 
 /* clang-format off */
-#define H(type, name) {#name, COL_##type, true, offsetof(ROW, name)},
-#define U(type, name) {#name, COL_##type, false, offsetof(ROW, name)},
-#define T(name) {#name, COL_TIME, true, offsetof(ROW, name##_ms)},
+#define H(type, name) {#name, COL_##type, USE_PLAIN, offsetof(ROW, name)},
+#define P(type, name) {#name, COL_##type, USE_PERSONAL, offsetof(ROW, name)},
+#define I(type, name) {#name, COL_##type, USE_ID, offsetof(ROW, name)},
+#define U(type, name) {#name, COL_##type, USE_UNHASHED, offsetof(ROW, name)},
+#define T(name) {#name, COL_TIME, USE_PLAIN, offsetof(ROW, name##_ms)},
 
 #define ROW struct job_row
-const struct table job_table = TABLE("job", JOB_ROW(H, U, T));
+const struct table job_table = TABLE("job", JOB_ROW(H, P, I, U, T));
+#undef ROW
+
+#define ROW struct key_row
+const struct table key_table = TABLE("job_key", KEY_ROW(H, P, I, U, T));
 #undef ROW
 
 #define ROW struct step_row
-const struct table step_table = TABLE("step", STEP_ROW(H, U, T));
+const struct table step_table = TABLE("step", STEP_ROW(H, P, I, U, T));
 #undef ROW
 
 #define ROW struct attempt_row
-const struct table attempt_table = TABLE("attempt", ATTEMPT_ROW(H, U, T));
+const struct table attempt_table = TABLE("attempt", ATTEMPT_ROW(H, P, I, U, T));
 #undef ROW
 
 #define ROW struct draft_row
-const struct table draft_table = TABLE("draft", DRAFT_ROW(H, U, T));
+const struct table draft_table = TABLE("draft", DRAFT_ROW(H, P, I, U, T));
 #undef ROW
 
 #define ROW struct critique_row
-const struct table critique_table = TABLE("critique", CRITIQUE_ROW(H, U, T));
+const struct table critique_table = TABLE("critique", CRITIQUE_ROW(H, P, I, U, T));
 #undef ROW
 
 #define ROW struct issue_row
-const struct table issue_table = TABLE("issue", ISSUE_ROW(H, U, T));
+const struct table issue_table = TABLE("issue", ISSUE_ROW(H, P, I, U, T));
 #undef ROW
 
 #define ROW struct outcome_row
-const struct table outcome_table = TABLE("outcome", OUTCOME_ROW(H, U, T));
+const struct table outcome_table = TABLE("outcome", OUTCOME_ROW(H, P, I, U, T));
 #undef ROW
 
 #define ROW struct outbox_row
-const struct table outbox_table = TABLE("outbox", OUTBOX_ROW(H, U, T));
+const struct table outbox_table = TABLE("outbox", OUTBOX_ROW(H, P, I, U, T));
 #undef ROW
 
 #define ROW struct sent_row
-const struct table sent_table = TABLE("outbox_sent", SENT_ROW(H, U, T));
+const struct table sent_table = TABLE("outbox_sent", SENT_ROW(H, P, I, U, T));
 #undef ROW
 
 #define ROW struct dead_letter_row
-const struct table dead_letter_table = TABLE("dead_letter", DEAD_LETTER_ROW(H, U, T));
+const struct table dead_letter_table = TABLE("dead_letter", DEAD_LETTER_ROW(H, P, I, U, T));
+#undef ROW
+
+#define ROW struct erasure_row
+const struct table erasure_table = TABLE("erasure", ERASURE_ROW(H, P, I, U, T));
 #undef ROW
 /* clang-format on */
 
@@ -87,17 +101,98 @@ static void add_column(struct digest *d, const struct column *c, const void *row
 	BUG("column %s of no type", c->name);
 }
 
+static bool id_is_of_content(struct str id)
+{
+	const struct str hex = str_sub(id, strlen(CONTENT_ID_PREFIX), id.n);
+
+	return str_starts(id, CONTENT_ID_PREFIX) && hex.n == 2 * UUID_BYTES &&
+	       str_only(hex, "0123456789abcdef");
+}
+
+struct key_row key_row_of(const struct job_row *job, const uint8_t key[UUID_BYTES])
+{
+	struct key_row row = {.job_no = job->job_no,
+			      .subject = job->subject,
+			      .of_content = id_is_of_content(job->id)};
+
+	memcpy(row.key, key, UUID_BYTES);
+	if (job->payload.p)
+		sha256(job->payload, row.sha);
+	return row;
+}
+
+static enum column_use use_of(const struct column *c, const void *row)
+{
+	if (c->use != USE_ID)
+		return c->use;
+	const struct str *id = (const void *)((const char *)row + c->offset);
+	return !id->p || id_is_of_content(*id) ? USE_PERSONAL : USE_PLAIN;
+}
+
+static void add_columns(struct digest *d, const struct table *table, const void *row,
+			enum column_use use)
+{
+	for (int i = 0; i < table->n_column; i++)
+		if (use_of(&table->column[i], row) == use)
+			add_column(d, &table->column[i], row);
+}
+
 void row_digest(const struct table *table, const void *row, const uint8_t *previous,
 		uint8_t out[SHA_BYTES])
 {
 	char label[64];
 
-	snprintf(label, sizeof(label), "draftmill/%s/1", table->name);
+	snprintf(label, sizeof(label), "draftmill/%s/2", table->name);
 	struct digest *d = digest_begin(label);
 	digest_bytes(d, (struct str){(const char *)previous, previous ? SHA_BYTES : 0});
-	for (int i = 0; i < table->n_column; i++) {
-		if (table->column[i].hashed)
-			add_column(d, &table->column[i], row);
-	}
+	add_columns(d, table, row, USE_PLAIN);
 	digest_end(d, out);
+}
+
+void row_seal(const struct table *table, const void *row, const uint8_t salt[SALT_BYTES],
+	      uint8_t out[SHA_BYTES])
+{
+	struct digest *d = digest_begin("draftmill/seal/2");
+
+	digest_bytes(d, (struct str){(const char *)salt, SALT_BYTES});
+	add_columns(d, table, row, USE_PERSONAL);
+	digest_end(d, out);
+}
+
+static bool is_null(const struct column *c, const void *row)
+{
+	static const uint8_t zeros[SHA_BYTES];
+	const void *field = (const char *)row + c->offset;
+
+	switch (c->type) {
+	case COL_TEXT:
+	case COL_BYTES:
+		return !((const struct str *)field)->p;
+	case COL_SHA:
+		return !memcmp(field, zeros, SHA_BYTES);
+	case COL_UUID:
+		return !memcmp(field, zeros, UUID_BYTES);
+	default:
+		BUG("column %s has a type that cannot be personal", c->name);
+	}
+}
+
+bool row_is_erased(const struct table *table, const void *row)
+{
+	for (int i = 0; i < table->n_column; i++)
+		if (use_of(&table->column[i], row) == USE_PERSONAL &&
+		    !is_null(&table->column[i], row))
+			return false;
+	return true;
+}
+
+void fold_add(struct fold *f, const struct table *table, const void *row)
+{
+	row_digest(table, row, f->has_rows ? f->sha : NULL, f->sha);
+	f->has_rows = true;
+}
+
+struct str fold_view(const struct fold *f)
+{
+	return f->has_rows ? (struct str){(const char *)f->sha, SHA_BYTES} : str_c(NULL);
 }

@@ -93,8 +93,7 @@ static const struct draft_row *draft_made(const struct history *h, int64_t job_n
 				.n_failed = d->n_failed,
 				.changed_permille = d->changed_permille,
 				.confidence_permille = or_null(d->confidence_permille)};
-	sha256_salted(h->job->salt, r->body, r->body_sha);
-	sha256_salted(h->job->salt, r->checks, r->checks_sha);
+	row_seal(&draft_table, r, h->job->salt, r->seal);
 	return r;
 }
 
@@ -120,7 +119,7 @@ static const struct critique_row *critique_made(const struct history *h, int64_t
 		.shape = str_c(c->valid || c->shape == SHAPE_copied ? shape_names[c->shape] : NULL),
 		.n_cut = c->n_cut,
 		.n_unconsidered = c->n_unconsidered};
-	sha256_salted(h->job->salt, r->reasons, r->text_sha);
+	row_seal(&critique_table, r, h->job->salt, r->seal);
 	return r;
 }
 
@@ -144,56 +143,36 @@ static const struct issue_row *issues_made(const struct history *h, int64_t job_
 					    .suggestion = i->suggestion,
 					    .source = i->source,
 					    .miscited = i->miscited};
-		sha256_salted(h->job->salt,
-			      arena_printf(h->arena, "%.*s\n%.*s\n%.*s\n%.*s", STR_ARG(i->snippet),
-					   STR_ARG(i->suggestion), STR_ARG(i->source),
-					   STR_ARG(i->miscited)),
-			      row[n].text_sha);
+		row_seal(&issue_table, &row[n], h->job->salt, row[n].seal);
 	}
 	return row;
 }
 
-/* Rows with what the step made. */
+/* The rows that the step made. Of the step's own row it fills what a replay must give again. */
 static struct step_rows what_was_made(const struct history *h, int64_t job_no,
 				      const struct loop_output *out)
 {
 	struct step_rows rows = {0};
+	struct fold drafts = {0}, critiques = {0}, issues = {0};
 
-	if (out->draft)
+	if (out->draft) {
 		rows.draft = draft_made(h, job_no, out);
+		fold_add(&drafts, &draft_table, rows.draft);
+	}
 	if (out->critique) {
 		rows.critique = critique_made(h, job_no, out);
+		fold_add(&critiques, &critique_table, rows.critique);
 		rows.issue = issues_made(h, job_no, out);
 		rows.n_issue = out->critique->n_issue;
 	}
+	for (int i = 0; i < rows.n_issue; i++)
+		fold_add(&issues, &issue_table, &rows.issue[i]);
+	rows.step.draft_sha = arena_str(h->arena, fold_view(&drafts));
+	rows.step.critique_sha = arena_str(h->arena, fold_view(&critiques));
+	rows.step.issue_sha = arena_str(h->arena, fold_view(&issues));
+	rows.step.better = str_c(out->comparison ? better_names[out->comparison->better] : NULL);
+	rows.step.chosen_draft_no = out->choice ? out->choice->draft_no : ROW_NULL;
 	return rows;
-}
-
-static void add_row(struct digest *d, const struct table *table, const void *row)
-{
-	uint8_t sha[SHA_BYTES];
-
-	row_digest(table, row, NULL, sha);
-	digest_bytes(d, (struct str){(const char *)sha, SHA_BYTES});
-}
-
-/* Over the row digests of draft, critique and issues, in this order; then comparison and choice, if any. */
-static void made_digest(const struct step_rows *m, const struct loop_output *made,
-			uint8_t out[SHA_BYTES])
-{
-	struct digest *d = digest_begin("draftmill/made/1");
-
-	if (m->draft)
-		add_row(d, &draft_table, m->draft);
-	if (m->critique)
-		add_row(d, &critique_table, m->critique);
-	for (int i = 0; i < m->n_issue; i++)
-		add_row(d, &issue_table, &m->issue[i]);
-	if (made->comparison)
-		digest_bytes(d, str_c(better_names[made->comparison->better]));
-	if (made->choice)
-		digest_int(d, made->choice->draft_no);
-	digest_end(d, out);
 }
 
 /* ---- rows ---- */
@@ -239,11 +218,9 @@ static void fill_reply(const struct fact *f, const struct loop_output *out, stru
 	r->n_kept = out->refinement ? out->refinement->n_kept : ROW_NULL;
 	r->n_reverted = out->refinement ? out->refinement->n_reverted : ROW_NULL;
 	r->rejected = out->refinement ? out->refinement->rejected : str_c(NULL);
-	r->better = str_c(out->comparison ? better_names[out->comparison->better] : NULL);
 	r->better_reasons = !out->comparison	       ? str_c(NULL)
 			    : out->comparison->fault.p ? out->comparison->fault
 						       : out->comparison->reasons;
-	r->chosen_draft_no = out->choice ? out->choice->draft_no : ROW_NULL;
 	r->chosen_by = out->choice ? out->choice->why : str_c(NULL);
 }
 
@@ -272,8 +249,16 @@ outcome_made(const struct history *h, const struct loop_output *out, const struc
 	return r;
 }
 
+struct chain chain_from(const uint8_t hash[SHA_BYTES])
+{
+	struct chain chain = {0};
+
+	memcpy(chain.hash, hash, SHA_BYTES);
+	return chain;
+}
+
 void step_rows(const struct history *h, const struct fact *f, const struct loop_output *out,
-	       int64_t job_no, int64_t worker_id, bool intent, const uint8_t previous[SHA_BYTES],
+	       int64_t job_no, int64_t worker_id, bool intent, const struct chain *chain,
 	       struct step_rows *rows)
 {
 	struct step_row *r = &rows->step;
@@ -287,9 +272,9 @@ void step_rows(const struct history *h, const struct fact *f, const struct loop_
 	r->action = out->action;
 	fill_fact(f, r);
 	fill_reply(f, out, r);
-	sha256_salted(h->job->salt, r->reply, r->reply_sha);
-	made_digest(rows, out, r->digest);
-	row_digest(&step_table, r, previous, r->hash);
+	r->attempt_sha = arena_str(h->arena, fold_view(&chain->attempts));
+	row_seal(&step_table, r, h->job->salt, r->seal);
+	row_digest(&step_table, r, chain->hash, r->hash);
 	if (out->finished)
 		rows->outcome = outcome_made(h, out, r);
 }
@@ -299,14 +284,15 @@ void step_rows(const struct history *h, const struct fact *f, const struct loop_
 enum status step_compare(const struct history *h, const struct loop_output *out,
 			 const struct step_row *stored, struct err *err)
 {
-	const struct step_rows m = what_was_made(h, stored->job_no, out);
-	uint8_t digest[SHA_BYTES];
+	const struct step_row today = what_was_made(h, stored->job_no, out).step;
 
 	if (!str_eq(out->action, stored->action))
 		return err_set(err, ST_DIVERGED, "step %d: stored \"%.*s\", today \"%.*s\"",
 			       out->step_no, STR_ARG(stored->action), STR_ARG(out->action));
-	made_digest(&m, out, digest);
-	if (memcmp(digest, stored->digest, SHA_BYTES) != 0)
+	if (!str_eq(today.draft_sha, stored->draft_sha) ||
+	    !str_eq(today.critique_sha, stored->critique_sha) ||
+	    !str_eq(today.issue_sha, stored->issue_sha) || !str_eq(today.better, stored->better) ||
+	    today.chosen_draft_no != stored->chosen_draft_no)
 		return err_set(err, ST_DIVERGED,
 			       "step %d: draft, checks or critique differ from what is stored",
 			       out->step_no);

@@ -1,28 +1,41 @@
-#include "base/clock.h"
+/*
+ * Reads the job topics through two librdkafka clients: a group member and a reader.
+ *
+ * A member must give up its partitions when a rebalance begins, and a rebalance waits until the
+ * session of a killed member ends. So the member fetches nothing. It tells the reader what to read,
+ * and the reader keeps its partitions until the next assignment is known. Two workers may then
+ * read one record; PostgreSQL takes it once. The reader belongs to no group, so it needs no pause:
+ * when nobody polls it, its queue fills up and it stops fetching.
+ */
 #include "base/log.h"
 #include "base/memory.h"
 #include "kafka.h"
 
-/* Pausing throws away what was fetched ahead, so it is done only after the caller wanted nothing for a while. */
-enum { PAUSE_AFTER_MS = 1000 };
-enum { ASK_AGAIN_MS = 1000 };
+enum { ASK_AGAIN_MS = 1000, COMMIT_MS = 1000 };
+
+enum membership {
+	OUTSIDE,     /* before the first poll */
+	REBALANCING, /* waits for an assignment */
+	ASKING,	     /* has an assignment and waits for its committed offsets */
+	ASSIGNED,    /* the reader reads the assignment */
+};
 
 struct consumer {
-	rd_kafka_t *rk;
-	rd_kafka_queue_t *queue;   /* of group and records */
+	rd_kafka_t *member, *reader;
+	rd_kafka_queue_t *group_events, *records;
 	rd_kafka_queue_t *answers; /* of committed offsets */
-	rd_kafka_queue_t *closing; /* in place of the first while the group is left, else NULL */
+	rd_kafka_queue_t *closing; /* replaces group_events while the member leaves, else NULL */
 	rd_kafka_topic_partition_list_t *topics;
-	rd_kafka_topic_partition_list_t *coming; /* assigned, starts not known yet, or NULL */
-	struct timer *ask_again;
+	rd_kafka_topic_partition_list_t *granted; /* by the group */
+	rd_kafka_topic_partition_list_t *reading; /* with their start offsets */
+	rd_kafka_topic_partition_list_t *stored;  /* offsets for the next commit */
+	struct timer *ask_again, *commit;
 	char *group;
-	bool joined, assigned;
+	enum membership membership;
 	struct bell bell;
 	struct consumer_events events;
 	void *owner;
 	bool ready;	       /* there may be something to poll */
-	bool paused;	       /* all assigned partitions are */
-	int64_t full_since_ms; /* by clock_mono_ms(), when nothing was wanted; 0: something is */
 	struct header *header; /* of the record being given */
 	size_t n_header_max;
 	struct kafka_trouble trouble;
@@ -41,7 +54,7 @@ static bool is_cooperative(rd_kafka_t *rk)
 static void warn_error(struct consumer *c, rd_kafka_error_t *error)
 {
 	if (error)
-		kafka_warn(&c->trouble, c->rk, rd_kafka_error_code(error),
+		kafka_warn(&c->trouble, c->member, rd_kafka_error_code(error),
 			   rd_kafka_error_string(error));
 	rd_kafka_error_destroy(error);
 }
@@ -49,7 +62,7 @@ static void warn_error(struct consumer *c, rd_kafka_error_t *error)
 static void warn_code(struct consumer *c, rd_kafka_resp_err_t code)
 {
 	if (code)
-		kafka_warn(&c->trouble, c->rk, code, rd_kafka_err2str(code));
+		kafka_warn(&c->trouble, c->member, code, rd_kafka_err2str(code));
 }
 
 /* min(committed, mark). Without a mark the database knows nothing of the partition, perhaps since it was set back. With nothing
@@ -73,35 +86,45 @@ static void set_start(struct consumer *c, rd_kafka_topic_partition_t *p,
 		 L_INT("start", p->offset));
 }
 
-static void assign(struct consumer *c, rd_kafka_topic_partition_list_t *list)
+static void clear(rd_kafka_topic_partition_list_t *list)
 {
-	if (is_cooperative(c->rk))
-		warn_error(c, rd_kafka_incremental_assign(c->rk, list));
-	else
-		warn_code(c, rd_kafka_assign(c->rk, list));
-	if (c->paused)
-		warn_code(c, rd_kafka_pause_partitions(c->rk, list));
-	c->assigned = true;
+	while (list->cnt)
+		rd_kafka_topic_partition_list_del_by_idx(list, list->cnt - 1);
 }
 
-/* rd_kafka_committed() would wait for the broker. Until the answer the member stays alive to its group, by librdkafka's thread,
- * and the group's next change waits for our assign(). */
+static void stop_reading(struct consumer *c)
+{
+	for (int i = 0; i < c->reading->cnt; i++)
+		c->events.revoked(c->owner, str_c(c->reading->elems[i].topic),
+				  c->reading->elems[i].partition);
+	clear(c->reading);
+	warn_code(c, rd_kafka_assign(c->reader, NULL));
+}
+
+/* Moves the reader to the partitions of @committed. */
+static void start_reading(struct consumer *c, const rd_kafka_topic_partition_list_t *committed)
+{
+	stop_reading(c);
+	for (int i = 0; i < committed->cnt; i++) {
+		const rd_kafka_topic_partition_t *p = &committed->elems[i];
+		set_start(c, rd_kafka_topic_partition_list_add(c->reading, p->topic, p->partition),
+			  p);
+	}
+	warn_code(c, rd_kafka_assign(c->reader, c->reading));
+	c->membership = ASSIGNED;
+}
+
+/* rd_kafka_committed() would block the loop. */
 static void ask_committed(void *owner)
 {
 	struct consumer *c = owner;
+
+	if (c->membership != ASKING)
+		return;
 	rd_kafka_ListConsumerGroupOffsets_t *of =
-		rd_kafka_ListConsumerGroupOffsets_new(c->group, c->coming);
-
-	rd_kafka_ListConsumerGroupOffsets(c->rk, &of, 1, NULL, c->answers);
+		rd_kafka_ListConsumerGroupOffsets_new(c->group, c->granted);
+	rd_kafka_ListConsumerGroupOffsets(c->member, &of, 1, NULL, c->answers);
 	rd_kafka_ListConsumerGroupOffsets_destroy(of);
-}
-
-static void forget_coming(struct consumer *c)
-{
-	timer_stop(c->ask_again);
-	if (c->coming)
-		rd_kafka_topic_partition_list_destroy(c->coming);
-	c->coming = NULL;
 }
 
 /* The answer's partitions; NULL: it is an error. */
@@ -112,33 +135,34 @@ static const rd_kafka_topic_partition_list_t *committed_of(struct consumer *c,
 	rd_kafka_resp_err_t code = rd_kafka_event_error(answer);
 
 	if (code) {
-		kafka_warn(&c->trouble, c->rk, code, rd_kafka_event_error_string(answer));
+		kafka_warn(&c->trouble, c->member, code, rd_kafka_event_error_string(answer));
 		return NULL;
 	}
 	return rd_kafka_group_result_partitions(*rd_kafka_ListConsumerGroupOffsets_result_groups(
 		rd_kafka_event_ListConsumerGroupOffsets_result(answer), &n));
 }
 
+static bool has_same_partitions(const rd_kafka_topic_partition_list_t *a,
+				const rd_kafka_topic_partition_list_t *b)
+{
+	for (int i = 0; i < a->cnt; i++)
+		if (!rd_kafka_topic_partition_list_find(b, a->elems[i].topic,
+							a->elems[i].partition))
+			return false;
+	return a->cnt == b->cnt;
+}
+
+/* The answer may belong to an earlier assignment. */
 static void serve_answer(struct consumer *c, rd_kafka_event_t *answer)
 {
 	const rd_kafka_topic_partition_list_t *committed = committed_of(c, answer);
 
-	if (!c->coming)
+	if (c->membership != ASKING)
 		return;
-	for (int i = 0; i < c->coming->cnt; i++) {
-		rd_kafka_topic_partition_t *p = &c->coming->elems[i];
-		const rd_kafka_topic_partition_t *found =
-			committed ? rd_kafka_topic_partition_list_find(committed, p->topic,
-								       p->partition)
-				  : NULL;
-		if (!found) {
-			timer_start(c->ask_again, ASK_AGAIN_MS, 0);
-			return;
-		}
-		set_start(c, p, found);
-	}
-	assign(c, c->coming);
-	forget_coming(c);
+	if (committed && has_same_partitions(c->granted, committed))
+		start_reading(c, committed);
+	else
+		timer_start(c->ask_again, ASK_AGAIN_MS, 0);
 }
 
 static void serve_answers(struct consumer *c)
@@ -151,51 +175,54 @@ static void serve_answers(struct consumer *c)
 	}
 }
 
-static void assigned(struct consumer *c, rd_kafka_topic_partition_list_t *list)
+/* A commit that fails costs only duplicates, and the next one makes up for it. */
+static void commit(void *owner)
 {
-	forget_coming(c);
-	if (list->cnt == 0) { /* more members than partitions */
-		assign(c, list);
-		return;
-	}
-	c->coming = rd_kafka_topic_partition_list_copy(list);
-	ask_committed(c);
+	struct consumer *c = owner;
+	const int async = 1;
+
+	if (c->stored->cnt)
+		warn_code(c, rd_kafka_commit(c->member, c->stored, async));
+	clear(c->stored);
 }
 
-static void revoke(struct consumer *c, rd_kafka_topic_partition_list_t *list)
+/* librdkafka waits for one of these calls. The member takes no partition by them. */
+static void confirm_rebalance(struct consumer *c, bool grants)
 {
-	forget_coming(c);
-	c->assigned = false;
-	for (int i = 0; i < list->cnt; i++)
-		c->events.revoked(c->owner, str_c(list->elems[i].topic), list->elems[i].partition);
-	if (c->paused) /* else it would come back paused */
-		warn_code(c, rd_kafka_resume_partitions(c->rk, list));
-	if (is_cooperative(c->rk))
-		warn_error(c, rd_kafka_incremental_unassign(c->rk, list));
+	rd_kafka_topic_partition_list_t *none = rd_kafka_topic_partition_list_new(0);
+
+	if (!is_cooperative(c->member))
+		warn_code(c, rd_kafka_assign(c->member, grants ? none : NULL));
+	else if (grants)
+		warn_error(c, rd_kafka_incremental_assign(c->member, none));
 	else
-		warn_code(c, rd_kafka_assign(c->rk, NULL));
+		warn_error(c, rd_kafka_incremental_unassign(c->member, none));
+	rd_kafka_topic_partition_list_destroy(none);
 }
 
 static void on_rebalance(rd_kafka_t *rk, rd_kafka_resp_err_t code,
 			 rd_kafka_topic_partition_list_t *list, void *owner)
 {
-	if (code == RD_KAFKA_RESP_ERR__ASSIGN_PARTITIONS)
-		assigned(owner, list);
+	struct consumer *c = owner;
+	const bool grants = code == RD_KAFKA_RESP_ERR__ASSIGN_PARTITIONS;
+
+	if (rd_kafka_assignment_lost(rk))
+		clear(c->stored);
+	commit(c);
+	if (!is_cooperative(rk))
+		clear(c->granted);
+	for (int i = 0; i < list->cnt; i++) {
+		const rd_kafka_topic_partition_t *p = &list->elems[i];
+		rd_kafka_topic_partition_list_del(c->granted, p->topic, p->partition);
+		if (grants)
+			rd_kafka_topic_partition_list_add(c->granted, p->topic, p->partition);
+	}
+	confirm_rebalance(c, grants);
+	c->membership = grants && !c->closing ? ASKING : REBALANCING;
+	if (c->membership == ASKING && c->granted->cnt == 0) /* more members than partitions */
+		start_reading(c, c->granted);
 	else
-		revoke(owner, list);
-}
-
-static void pause_all(struct consumer *c, bool pause)
-{
-	rd_kafka_topic_partition_list_t *list = NULL;
-
-	c->paused = pause;
-	warn_code(c, rd_kafka_assignment(c->rk, &list));
-	if (!list)
-		return;
-	warn_code(c, pause ? rd_kafka_pause_partitions(c->rk, list)
-			   : rd_kafka_resume_partitions(c->rk, list));
-	rd_kafka_topic_partition_list_destroy(list);
+		ask_committed(c);
 }
 
 /* --- opening --- */
@@ -206,15 +233,16 @@ static void on_error(rd_kafka_t *rk, int code, const char *text, void *owner)
 	kafka_warn(&c->trouble, rk, (rd_kafka_resp_err_t)code, text);
 }
 
-static rd_kafka_conf_t *make_conf(const struct consumer_config *config, struct err *err)
+/* NULL: an option is wrong. */
+static rd_kafka_t *open_client(struct consumer *c, const struct consumer_config *config,
+			       struct err *err)
 {
 	const struct kafka_option own[] = {
 		{"group.id", config->group},
-		{"enable.auto.commit", "true"},
+		{"enable.auto.commit", "false"},
 		{"enable.auto.offset.store", "false"},
 		{"auto.offset.reset", "earliest"},
 		{"enable.partition.eof", "true"},
-		{"auto.commit.interval.ms", "1000"},
 		/* As the lease's default: what a crashed worker held is free again after both. Heartbeats come from a thread
 		 * of librdkafka, so this is no limit to our turns. */
 		{"session.timeout.ms", "10000"},
@@ -222,9 +250,26 @@ static rd_kafka_conf_t *make_conf(const struct consumer_config *config, struct e
 		{"queued.max.messages.kbytes", "16384"},
 		{"topic.metadata.refresh.interval.ms", "10000"},
 	};
+	rd_kafka_conf_t *conf = kafka_conf(config->brokers, own, sizeof(own) / sizeof(*own),
+					   config->option, config->n_option, err);
+	char why[256];
 
-	return kafka_conf(config->brokers, own, sizeof(own) / sizeof(*own), config->option,
-			  config->n_option, err);
+	if (!conf)
+		return NULL;
+	rd_kafka_conf_set_opaque(conf, c);
+	rd_kafka_conf_set_rebalance_cb(conf, on_rebalance);
+	rd_kafka_conf_set_error_cb(conf, on_error);
+	rd_kafka_t *rk = rd_kafka_new(RD_KAFKA_CONSUMER, conf, why, sizeof(why));
+	if (rk)
+		return rk;
+	rd_kafka_conf_destroy(conf);
+	return ERR_SET(err, NULL, "kafka.options: %s", why);
+}
+
+static void close_client(rd_kafka_t *rk)
+{
+	if (rk)
+		rd_kafka_destroy_flags(rk, RD_KAFKA_DESTROY_F_NO_CONSUMER_CLOSE);
 }
 
 static void on_bell(void *owner);
@@ -244,45 +289,36 @@ static enum status set_topics(struct consumer *c, const struct consumer_config *
 	return ST_OK;
 }
 
-/* Not before the first poll: a member that does not poll holds up the join of all others. */
-static void join(struct consumer *c)
-{
-	if (c->joined)
-		return;
-	c->joined = true;
-	warn_code(c, rd_kafka_subscribe(c->rk, c->topics));
-}
-
 enum status consumer_open(struct reactor *r, const struct consumer_config *config,
 			  const struct consumer_events *events, void *owner, struct consumer **out,
 			  struct err *err)
 {
-	rd_kafka_conf_t *conf = make_conf(config, err);
-	char why[256];
-
-	if (!conf)
-		return ST_INVALID;
 	struct consumer *c = mem_new(struct consumer);
+
+	c->member = open_client(c, config, err);
+	c->reader = c->member ? open_client(c, config, err) : NULL;
+	if (!c->reader) {
+		close_client(c->member);
+		free(c);
+		return ST_INVALID;
+	}
 	c->events = *events;
 	c->owner = owner;
 	c->group = mem_must(strdup(config->group));
-	rd_kafka_conf_set_opaque(conf, c);
-	rd_kafka_conf_set_rebalance_cb(conf, on_rebalance);
-	rd_kafka_conf_set_error_cb(conf, on_error);
-	c->rk = rd_kafka_new(RD_KAFKA_CONSUMER, conf, why, sizeof(why));
-	if (!c->rk) {
-		rd_kafka_conf_destroy(conf);
-		free(c->group);
-		free(c);
-		return err_set(err, ST_INVALID, "kafka.options: %s", why);
-	}
-	rd_kafka_poll_set_consumer(c->rk);
-	c->queue = rd_kafka_queue_get_consumer(c->rk);
+	c->granted = rd_kafka_topic_partition_list_new(0);
+	c->reading = rd_kafka_topic_partition_list_new(0);
+	c->stored = rd_kafka_topic_partition_list_new(0);
+	rd_kafka_poll_set_consumer(c->member);
+	c->group_events = rd_kafka_queue_get_consumer(c->member);
+	c->answers = rd_kafka_queue_new(c->member);
+	c->records = rd_kafka_queue_get_consumer(c->reader);
 	bell_open(&c->bell, r, on_bell, c);
-	bell_tie(&c->bell, c->queue);
-	c->answers = rd_kafka_queue_new(c->rk);
+	bell_tie(&c->bell, c->group_events);
 	bell_tie(&c->bell, c->answers);
+	bell_tie(&c->bell, c->records);
 	c->ask_again = timer_new(r, ask_committed, c);
+	c->commit = timer_new(r, commit, c);
+	timer_start(c->commit, COMMIT_MS, COMMIT_MS);
 	enum status status = set_topics(c, config, err);
 	if (status != ST_OK) {
 		consumer_free(c);
@@ -325,7 +361,7 @@ static bool give(struct consumer *c, const rd_kafka_message_t *m)
 		return false;
 	}
 	if (m->err) {
-		kafka_warn(&c->trouble, c->rk, m->err, rd_kafka_message_errstr(m));
+		kafka_warn(&c->trouble, c->reader, m->err, rd_kafka_message_errstr(m));
 		return false;
 	}
 	struct record record = {
@@ -341,34 +377,18 @@ static bool give(struct consumer *c, const rd_kafka_message_t *m)
 	return true;
 }
 
-/* Whether librdkafka is to be asked now. Without a pause that would bring records nobody wants. */
-static bool may_poll(struct consumer *c, int n_want)
-{
-	if (n_want > 0) {
-		c->full_since_ms = 0;
-		if (c->paused)
-			pause_all(c, false);
-		return true;
-	}
-	int64_t now_ms = clock_mono_ms();
-	if (!c->full_since_ms)
-		c->full_since_ms = now_ms;
-	if (!c->paused && now_ms - c->full_since_ms >= PAUSE_AFTER_MS)
-		pause_all(c, true);
-	return c->paused;
-}
-
 int consumer_poll(struct consumer *c, int n_want)
 {
 	int n_given = 0;
 
 	if (c->closing)
 		return 0;
-	join(c);
-	if (!may_poll(c, n_want))
-		return 0;
-	while (c->ready && (n_given < n_want || c->paused)) {
-		rd_kafka_message_t *m = rd_kafka_consumer_poll(c->rk, 0);
+	if (c->membership == OUTSIDE) {
+		c->membership = REBALANCING;
+		warn_code(c, rd_kafka_subscribe(c->member, c->topics));
+	}
+	while (c->ready && n_given < n_want) {
+		rd_kafka_message_t *m = rd_kafka_consumer_poll(c->reader, 0);
 		if (m) {
 			n_given += give(c, m);
 			rd_kafka_message_destroy(m);
@@ -381,24 +401,23 @@ int consumer_poll(struct consumer *c, int n_want)
 
 bool consumer_ready(const struct consumer *c)
 {
-	return c->ready && !c->full_since_ms;
+	return c->ready;
 }
 
 void consumer_store(struct consumer *c, struct str topic, int32_t partition, int64_t next_offset)
 {
 	char name[TOPIC_NAME_BYTES];
 
-	if (!kafka_topic(topic, name))
+	if (c->membership != ASSIGNED || !kafka_topic(topic, name) ||
+	    !rd_kafka_topic_partition_list_find(c->reading, name, partition))
 		return;
-	rd_kafka_topic_partition_list_t *list = rd_kafka_topic_partition_list_new(1);
-	rd_kafka_topic_partition_list_add(list, name, partition)->offset = next_offset;
-	rd_kafka_offsets_store(c->rk, list); /* refuses what is not assigned */
-	rd_kafka_topic_partition_list_destroy(list);
+	rd_kafka_topic_partition_list_del(c->stored, name, partition);
+	rd_kafka_topic_partition_list_add(c->stored, name, partition)->offset = next_offset;
 }
 
 bool consumer_is_assigned(const struct consumer *c)
 {
-	return c->assigned;
+	return c->membership == ASSIGNED;
 }
 
 /* Of one partition. What was never fetched of has no end known, and none was given; its start is a record's place or a word. */
@@ -406,7 +425,8 @@ static int64_t lag_of(struct consumer *c, const rd_kafka_topic_partition_t *p, i
 {
 	int64_t low, end;
 
-	if (rd_kafka_get_watermark_offsets(c->rk, p->topic, p->partition, &low, &end) || end < 0)
+	if (rd_kafka_get_watermark_offsets(c->reader, p->topic, p->partition, &low, &end) ||
+	    end < 0)
 		return 0;
 	if (position < 0)
 		position = p->offset >= 0 ? p->offset : low;
@@ -415,14 +435,12 @@ static int64_t lag_of(struct consumer *c, const rd_kafka_topic_partition_t *p, i
 
 int consumer_lag(struct consumer *c, const char *topic, int64_t *n_behind)
 {
-	rd_kafka_topic_partition_list_t *list = NULL, *position;
+	const rd_kafka_topic_partition_list_t *list = c->reading;
+	rd_kafka_topic_partition_list_t *position = rd_kafka_topic_partition_list_copy(list);
 	int n = 0;
 
 	*n_behind = 0;
-	if (rd_kafka_assignment(c->rk, &list) || !list)
-		return 0;
-	position = rd_kafka_topic_partition_list_copy(list);
-	rd_kafka_position(c->rk, position);
+	rd_kafka_position(c->reader, position);
 	for (int i = 0; i < list->cnt; i++) {
 		if (strcmp(list->elems[i].topic, topic) != 0)
 			continue;
@@ -430,7 +448,6 @@ int consumer_lag(struct consumer *c, const char *topic, int64_t *n_behind)
 		n++;
 	}
 	rd_kafka_topic_partition_list_destroy(position);
-	rd_kafka_topic_partition_list_destroy(list);
 	return n;
 }
 
@@ -440,7 +457,8 @@ int consumer_lag(struct consumer *c, const char *topic, int64_t *n_behind)
 static bool is_closed(struct consumer *c)
 {
 	char why[256];
-	return rd_kafka_consumer_closed(c->rk) || rd_kafka_fatal_error(c->rk, why, sizeof(why));
+	return rd_kafka_consumer_closed(c->member) ||
+	       rd_kafka_fatal_error(c->member, why, sizeof(why));
 }
 
 static void serve_close(struct consumer *c)
@@ -456,47 +474,66 @@ static void serve_close(struct consumer *c)
 	closed(c->closed_owner); /* may free us */
 }
 
+/* The poll runs on_rebalance() and keeps the member in its group. It returns only errors. */
+static void serve_group(struct consumer *c)
+{
+	rd_kafka_message_t *m;
+
+	while ((m = rd_kafka_consumer_poll(c->member, 0))) {
+		kafka_warn(&c->trouble, c->member, m->err, rd_kafka_message_errstr(m));
+		rd_kafka_message_destroy(m);
+	}
+}
+
 static void on_bell(void *owner)
 {
 	struct consumer *c = owner;
 
 	c->ready = true;
 	serve_answers(c);
+	rd_kafka_poll(c->reader, 0); /* its errors */
 	if (c->closing)
 		serve_close(c);
+	else
+		serve_group(c);
 }
 
 void consumer_close(struct consumer *c, reactor_fn *done, void *owner)
 {
 	c->closed = done;
 	c->closed_owner = owner;
-	if (c->coming) { /* librdkafka waits for what comes of it */
-		rd_kafka_topic_partition_list_t *none = rd_kafka_topic_partition_list_new(0);
-		forget_coming(c);
-		assign(c, none);
-		rd_kafka_topic_partition_list_destroy(none);
-	}
-	c->closing = rd_kafka_queue_new(c->rk);
+	commit(c);
+	stop_reading(c);
+	c->membership = REBALANCING;
+	c->closing = rd_kafka_queue_new(c->member);
 	bell_tie(&c->bell, c->closing);
-	warn_error(c, rd_kafka_consumer_close_queue(c->rk, c->closing));
+	warn_error(c, rd_kafka_consumer_close_queue(c->member, c->closing));
+}
+
+static void close_queue(rd_kafka_queue_t *queue)
+{
+	if (!queue)
+		return;
+	bell_untie(queue);
+	rd_kafka_queue_destroy(queue);
 }
 
 void consumer_free(struct consumer *c)
 {
 	if (!c)
 		return;
-	bell_untie(c->queue);
-	rd_kafka_queue_destroy(c->queue);
-	bell_untie(c->answers);
-	rd_kafka_queue_destroy(c->answers);
-	forget_coming(c);
+	close_queue(c->group_events);
+	close_queue(c->records);
+	close_queue(c->answers);
+	close_queue(c->closing);
 	timer_close(c->ask_again);
-	if (c->closing) {
-		bell_untie(c->closing);
-		rd_kafka_queue_destroy(c->closing);
-	}
+	timer_close(c->commit);
 	rd_kafka_topic_partition_list_destroy(c->topics);
-	rd_kafka_destroy_flags(c->rk, RD_KAFKA_DESTROY_F_NO_CONSUMER_CLOSE);
+	rd_kafka_topic_partition_list_destroy(c->granted);
+	rd_kafka_topic_partition_list_destroy(c->reading);
+	rd_kafka_topic_partition_list_destroy(c->stored);
+	close_client(c->reader);
+	close_client(c->member);
 	bell_close(&c->bell);
 	free(c->header);
 	free(c->group);

@@ -62,6 +62,19 @@ int64_t fleet_n_numbers(const struct fleet *f)
 
 /* ---- heartbeat ---- */
 
+/* Counts an answered heartbeat. Returns whether every healthy worker has had the time to connect
+ * and to renew its lease. An expired lease proves nothing before that: the database may have been
+ * away. A database that hangs breaks no connection, so a late answer counts as an outage too. */
+static bool count_beat(struct fleet *f, const struct op *op)
+{
+	const int64_t now_ms = clock_mono_ms();
+
+	if (!f->last_beat_mono_ms || now_ms - f->last_beat_mono_ms > f->lease_ms / 2)
+		f->first_beat_mono_ms = now_ms;
+	f->last_beat_mono_ms = now_ms;
+	return op->sent_mono_ms - f->first_beat_mono_ms >= pg_reconnect_ms() + f->lease_ms;
+}
+
 static void beat_finish(struct fleet *f, struct op *op)
 {
 	const struct pg_rows *rows = op->rows[0];
@@ -78,15 +91,13 @@ static void beat_finish(struct fleet *f, struct op *op)
 		fleet_fence(f, "the database is on another timeline: a standby was promoted");
 		return;
 	}
-	/* What kept this one from its heartbeats may have kept the others: they have a lease's time to come back. */
-	if (f->lease_until_mono_ms && op->sent_mono_ms > f->lease_until_mono_ms)
-		f->spare_until_mono_ms = op->sent_mono_ms + f->lease_ms;
+	const bool leases_count = count_beat(f, op);
 	f->lease_until_mono_ms = op->sent_mono_ms + f->lease_ms;
 	f->n_alive = pg_int(rows, 0, 0);
 	f->n_orphans = pg_int(rows, 0, 2);
 	f->orphan_events = str_is(pg_text(rows, 0, 3), "t");
-	if (pg_int(rows, 0, 1) > 0 && op->sent_mono_ms >= f->spare_until_mono_ms)
-		fleet_reap(f);
+	if (pg_int(rows, 0, 1) > 0) /* a lease of -infinity was ended on purpose */
+		fleet_reap(f, leases_count ? pg_text(rows, 0, 5) : STR_OF("-infinity"));
 	fleet_get_ready(f);
 }
 
@@ -107,7 +118,7 @@ static const struct op_kind beat = {
 		  " (select count(*) from (select from draftmill.todo"
 		  " where worker_id is null and what = 'run' limit $3) o),"
 		  " exists (select from draftmill.todo where worker_id is null and what <> 'run'),"
-		  " draftmill.timeline(),"
+		  " draftmill.timeline(), now(),"
 		  " set_config('application_name', 'draftmill-control/' || $1, false)",
 		  NULL}},
 	.finish = beat_finish,

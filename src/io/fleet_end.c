@@ -5,6 +5,9 @@
  *	mark        dead: from here on the fence stops its commits; one that is under way is let through, and marked the next time
  *	orphan      its todo rows: a later snapshot, which sees all that it ever committed
  *
+ * The heartbeat that saw the lease run out gives the time to compare with. An outage may delay
+ * these statements; the leases that run out meanwhile do not count.
+ *
  * A reaper that dies on the way is no matter: the lease stays, run out, until the last of the three.
  */
 #include "fleet_op.h"
@@ -57,7 +60,7 @@ static const struct op_kind mark = {
 		{{"fleet_reap_mark",
 		  "with dead as (select l.worker_id from draftmill.worker_lease l"
 		  " join draftmill.worker w on w.worker_id = l.worker_id"
-		  " where l.worker_id <> $1 and l.lease_until < clock_timestamp() and w.died_at is null"
+		  " where l.worker_id <> $1 and l.lease_until <= $3::timestamptz and w.died_at is null"
 		  " order by 1 limit $2 for update skip locked),"
 		  " lease as (update draftmill.worker_lease l set lease_until = '-infinity'"
 		  " from dead where l.worker_id = dead.worker_id)"
@@ -72,7 +75,11 @@ static const struct op_kind mark = {
 
 static void terminate_finish(struct fleet *f, struct op *op)
 {
-	fleet_queue(f, op_new(&mark, f->worker_id, MARK_MAX));
+	struct op *next = op_new(&mark, f->worker_id, MARK_MAX);
+	const struct str expired_by = op->param[op->n_param - 1].value;
+
+	op_text(next, expired_by);
+	fleet_queue(f, next);
 }
 
 static const struct op_kind terminate = {
@@ -82,7 +89,7 @@ static const struct op_kind terminate = {
 		  "select pg_terminate_backend(a.pid, $2) from draftmill.worker_lease l"
 		  " join pg_stat_activity a on a.application_name"
 		  " in ('draftmill-trail/' || l.worker_id, 'draftmill-control/' || l.worker_id)"
-		  " where l.worker_id <> $1 and l.lease_until < clock_timestamp()"
+		  " where l.worker_id <> $1 and l.lease_until <= $4::timestamptz"
 		  " and a.datname = current_database() and a.usename = current_user"
 		  " and a.pid <> pg_backend_pid() limit $3",
 		  NULL}},
@@ -90,10 +97,13 @@ static const struct op_kind terminate = {
 	.once = true,
 };
 
-void fleet_reap(struct fleet *f)
+void fleet_reap(struct fleet *f, struct str expired_by)
 {
-	if (!f->reaping)
-		fleet_queue(f, op_new(&terminate, f->worker_id, TERMINATE_MS, TERMINATE_MAX));
+	if (f->reaping)
+		return;
+	struct op *op = op_new(&terminate, f->worker_id, TERMINATE_MS, TERMINATE_MAX);
+	op_text(op, expired_by);
+	fleet_queue(f, op);
 	f->reaping = true;
 }
 

@@ -67,7 +67,7 @@ struct todo_list {
 };
 
 struct take { /* fleet_take.c: from the database into memory, one at a time */
-	bool busy;
+	bool busy, waits_for_room;
 	struct todo_list list; /* to be loaded; the first @next are */
 	int next;
 	struct todo_list suspect;	      /* ours but not in memory, at the last look */
@@ -102,8 +102,9 @@ struct fleet { /* fleet.c */
 	int64_t worker_id; /* 0: not registered */
 	char timeline[16];
 	int64_t lease_until_mono_ms,
-		months_mono_ms;	     /* 0: no answer yet; when months are made ahead next */
-	int64_t spare_until_mono_ms; /* nobody is ended before */
+		months_mono_ms; /* 0: no answer yet; when months are made ahead next */
+	/* The first and the last answer of an unbroken run of heartbeats; last 0: the run is broken. */
+	int64_t first_beat_mono_ms, last_beat_mono_ms;
 	int64_t n_alive, n_orphans, n_ended;
 	int64_t last_month_ms; /* where the last month that is made ahead begins, Unix time; 0: none is */
 	bool orphan_events;
@@ -132,7 +133,8 @@ void fleet_get_ready(struct fleet *);		   /* if all is there */
 void fleet_fence(struct fleet *, const char *why); /* it is over */
 
 /* ---- fleet_end.c ---- */
-void fleet_reap(struct fleet *);
+/* Ends the workers whose lease ended at or before @expired_by, a timestamptz as text. */
+void fleet_reap(struct fleet *, struct str expired_by);
 
 /* ---- fleet_take.c ---- */
 void fleet_look(struct fleet *);       /* if it is time */

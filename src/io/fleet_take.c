@@ -154,11 +154,14 @@ static void load_next(struct fleet *f)
 {
 	struct take *t = &f->take;
 	if (t->next == t->list.n || f->leaving) {
-		t->busy = false;
+		t->busy = t->waits_for_room = false;
 		t->next = 0;
 		list_release(&t->list);
 		return;
 	}
+	t->waits_for_room = f->events.is_full && f->events.is_full(f->owner);
+	if (t->waits_for_room)
+		return;
 	const struct todo_ref *row = &t->list.row[t->next++];
 	const struct op_kind *kind = str_is(row->what, "run") ? &load_job : &load_event;
 	struct op *op = op_new(kind, f->worker_id, row->job_no);
@@ -200,8 +203,15 @@ static const struct op_kind adopt = {
 	.finish = adopt_finish,
 };
 
+bool fleet_waits_for_room(const struct fleet *f)
+{
+	return f->take.waits_for_room;
+}
+
 void fleet_adopt(struct fleet *f, int n_jobs)
 {
+	if (f->take.waits_for_room)
+		load_next(f);
 	bool any = (n_jobs > 0 && f->n_orphans) || f->orphan_events;
 	if (!any || !f->ready || f->take.busy || f->fenced || f->leaving)
 		return;

@@ -100,8 +100,14 @@ enum status cluster_open(const char *brokers, const struct kafka_option *option,
 			 int timeout_ms, struct cluster **out, struct err *err)
 {
 	/* A consumer that joins nothing: a client without a group crashes when one's coordinator has moved (librdkafka 5040). */
-	const struct kafka_option own = {"group.id", "draftmill"};
-	rd_kafka_conf_t *conf = kafka_conf(brokers, &own, 1, option, n_option, err);
+	const struct kafka_option own[] = {
+		{"group.id", "draftmill"},
+		{"enable.auto.commit", "false"},
+		{"enable.partition.eof", "true"},
+		{"auto.offset.reset", "earliest"},
+	};
+	rd_kafka_conf_t *conf =
+		kafka_conf(brokers, own, sizeof(own) / sizeof(*own), option, n_option, err);
 	char why[256];
 
 	if (!conf)
@@ -410,4 +416,54 @@ enum status cluster_ends(struct cluster *c, const char *const *name, int n_name,
 	}
 	buf_release(&ends);
 	return status;
+}
+
+/* --- records --- */
+
+enum status cluster_read(struct cluster *c, const struct partition_end *end, int n,
+			 void (*take)(void *owner, const struct record *), void *owner,
+			 struct err *err)
+{
+	rd_kafka_topic_partition_list_t *unread = rd_kafka_topic_partition_list_new(n);
+	int64_t heard_mono_ms = clock_mono_ms();
+
+	for (int i = 0; i < n; i++) {
+		if (end[i].low == end[i].end)
+			continue;
+		rd_kafka_topic_partition_t *p =
+			rd_kafka_topic_partition_list_add(unread, end[i].topic.p, end[i].partition);
+		p->offset = end[i].low;
+		p->opaque = (void *)&end[i];
+	}
+	rd_kafka_resp_err_t code = rd_kafka_assign(c->rk, unread);
+	while (!code && unread->cnt) {
+		rd_kafka_message_t *m = rd_kafka_consumer_poll(c->rk, AGAIN_MS);
+		const rd_kafka_topic_partition_t *p = NULL;
+
+		if (m && m->rkt) /* else it is about the group, which a reader does not need */
+			p = rd_kafka_topic_partition_list_find(unread, rd_kafka_topic_name(m->rkt),
+							       m->partition);
+		if (p) {
+			const struct partition_end *of = p->opaque;
+			heard_mono_ms = clock_mono_ms();
+			if (!m->err && m->offset < of->end)
+				take(owner, &(struct record){.topic = of->topic,
+							     .partition = m->partition,
+							     .offset = m->offset,
+							     .key = {m->key, m->key_len},
+							     .value = {m->payload, m->len}});
+			else if (!m->err || m->err == RD_KAFKA_RESP_ERR__PARTITION_EOF)
+				rd_kafka_topic_partition_list_del(unread, of->topic.p,
+								  of->partition);
+			else
+				code = m->err;
+		} else if (clock_mono_ms() - heard_mono_ms > c->timeout_ms) {
+			code = RD_KAFKA_RESP_ERR__TIMED_OUT;
+		}
+		if (m)
+			rd_kafka_message_destroy(m);
+	}
+	rd_kafka_assign(c->rk, NULL);
+	rd_kafka_topic_partition_list_destroy(unread);
+	return status_of(c, code, err);
 }

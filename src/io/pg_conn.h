@@ -54,7 +54,7 @@ struct pg {
 
 /* What libpq is told, the last of each key: our defaults, the conninfo as "dbname", and what follows it. Strings are borrowed. */
 struct pg_params {
-	const char *key[16], *value[16];
+	const char *key[20], *value[20];
 	int n;
 };
 /* @session: of which kind, NULL: any. */

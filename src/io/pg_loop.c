@@ -13,11 +13,13 @@
 static const char session_settings[] =
 	"-c statement_timeout=30s -c lock_timeout=5s -c idle_in_transaction_session_timeout=30s"
 	" -c synchronous_commit=on -c search_path=draftmill -c timezone=UTC"
+	/* The server ends a session that we gave up in a network outage, and so frees its locks. */
+	" -c tcp_keepalives_idle=10 -c tcp_keepalives_interval=5 -c tcp_keepalives_count=4"
 	" -c plan_cache_mode=force_generic_plan -c jit=off"
 	" -c enable_seqscan=off -c enable_nestloop=off -c enable_mergejoin=off";
 
 enum { OPTIONS_MAX = 10000 };
-enum { CONNECT_MS = 10000, DELAY_MIN_MS = 100, DELAY_MAX_MS = 5000 };
+enum { CONNECT_MS = 5000, DELAY_MIN_MS = 100, DELAY_MAX_MS = 1000 };
 
 static void start(struct pg *pg);
 static void on_watch(void *owner, int events);
@@ -66,7 +68,7 @@ static void on_timer(void *owner)
 	if (pg->state == PG_WAITING)
 		start(pg);
 	else if (pg->state == PG_CONNECTING)
-		lose(pg, "PostgreSQL did not answer within 10 s");
+		lose(pg, "PostgreSQL did not answer within 5 s");
 	else if (pg->state == PG_BROKEN)
 		lose(pg, PQerrorMessage(pg->conn));
 }
@@ -126,7 +128,13 @@ static void connect_on(struct pg *pg)
 static void connect_with(struct pg *pg, const char *password)
 {
 	struct pg_params params;
+	char silence_ms[16];
 	params_init(&params, pg->conninfo, pg->application_name, "read-write");
+	/* A silent network ends a connection as soon as it ends an attempt to connect. */
+	snprintf(silence_ms, sizeof silence_ms, "%d", CONNECT_MS);
+	params_put(&params, "tcp_user_timeout", silence_ms);
+	params_put(&params, "keepalives_idle", "2");
+	params_put(&params, "keepalives_interval", "1");
 	params_put(&params, "options", pg->options.p);
 	params_put(&params, "hostaddr", pg->hostaddr);
 	params_put(&params, "password", password);
@@ -250,6 +258,11 @@ void pg_free(struct pg *pg)
 	free(pg->expected);
 	free(pg->prepared);
 	free(pg);
+}
+
+int64_t pg_reconnect_ms(void)
+{
+	return CONNECT_MS + DELAY_MAX_MS + (password_command() ? PASSWORD_MS : 0);
 }
 
 bool pg_is_up(const struct pg *pg)

@@ -110,7 +110,7 @@ void row_columns(struct buf *out, const struct table *t)
 		const char *before = "\"", *after = "\"";
 		if (t->column[i].type == COL_TIME) {
 			before = "(extract(epoch from \"";
-			after = "\") * 1000)::bigint";
+			after = "\") * 1000)"; /* no cast: it would fail on infinity */
 		} else if (t->column[i].type == COL_UUID) {
 			before = "uuid_send(\"";
 			after = "\")";

@@ -29,6 +29,7 @@ struct write { /* of one kind: an intake and its first step, a step, an attempt,
 	int64_t job_no, call_no; /* the order of rows in a batch */
 	size_t bytes;
 	struct intake intake;
+	struct key_row key;
 	const struct step_rows *step;
 	const struct attempt_row *attempt;
 	const struct dead_letter_row *letter;
@@ -227,12 +228,9 @@ static void add_intake(struct trail *t, struct write *w)
 	const struct step_rows *first = w->step;
 	if (first->draft || first->critique || first->n_issue)
 		BUG("a first step that makes more than calls or an outcome");
-	struct key_row *key = arena_array(t->arena, struct key_row, 1);
-	memcpy(key->key, w->intake.key, UUID_BYTES);
-	memcpy(key->sha, job->payload_sha, SHA_BYTES);
-	key->job_no = job->job_no;
-	trail_sql_add(t->sql, KEY, key);
-	trail_sql_add(t->sql, KEY_TOLD, key);
+	w->key = key_row_of(job, w->intake.key);
+	trail_sql_add(t->sql, KEY, &w->key);
+	trail_sql_add(t->sql, KEY_TOLD, &w->key);
 	t->intake[t->n_intake++] = w;
 	add_profile(t, w->intake.profile);
 	trail_sql_add(t->sql, NEW_JOB, job);
@@ -460,9 +458,12 @@ static void read_key(struct trail *t, const struct pg_rows *rows, int i)
 		return;
 	struct str sha = pg_bytes(rows, t->arena, i, 2);
 	w->why.first_job_no = first;
-	memcpy(w->why.first_sha, sha.p, SHA_BYTES);
-	bool same = memcmp(sha.p, w->intake.job->payload_sha, SHA_BYTES) == 0;
-	w->stored = same ? STORED_DUPLICATE : STORED_CONFLICT;
+	/* An erased job has no hash. A conflict would store the person's text again. */
+	w->stored = STORED_DUPLICATE;
+	if (sha.n == SHA_BYTES && memcmp(sha.p, w->key.sha, SHA_BYTES) != 0) {
+		w->stored = STORED_CONFLICT;
+		memcpy(w->why.first_sha, sha.p, SHA_BYTES);
+	}
 }
 
 static void on_answer(void *owner, struct pg_rows *rows)

@@ -5,8 +5,6 @@
 #include "io/pg_row.h"
 
 /* clang-format off */
-static const struct table key_table = TABLE("job_key",
-	COLUMN(UUID, struct key_row, key), COLUMN(SHA, struct key_row, sha), COLUMN(BIGINT, struct key_row, job_no));
 static const struct table profile_table = TABLE("profile",
 	COLUMN(SHA, struct profile_row, profile_sha), COLUMN(TEXT, struct profile_row, name),
 	COLUMN(TEXT, struct profile_row, body));
@@ -106,7 +104,7 @@ static const struct spec {
 			      " where intake_mark.next_offset < excluded.next_offset"},
 };
 
-enum { COLUMNS_MAX = 40, ARRAYS_BYTES_MAX = 256 << 20 };
+enum { COLUMNS_MAX = 48, ARRAYS_BYTES_MAX = 256 << 20 };
 
 struct rows {
 	const void **row;

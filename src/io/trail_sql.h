@@ -39,11 +39,6 @@ enum statement {
 	N_STATEMENTS
 };
 
-struct key_row {
-	uint8_t key[UUID_BYTES], sha[SHA_BYTES];
-	int64_t job_no;
-};
-
 struct profile_row {
 	uint8_t profile_sha[SHA_BYTES];
 	struct str name, body;

@@ -271,7 +271,7 @@ static void bench_checks(struct arena *a)
 /* From the bytes of a message to the first call's prompt and the rows to be stored. */
 static void op_intake(struct arena *a, const void *args)
 {
-	static const uint8_t head[SHA_BYTES];
+	static const struct chain chain;
 	const struct profile *profile = case_profile(a, case_file(a, "tests/data/profile.json"));
 	const struct fact started = {.type = FACT_started, .call_no = -1};
 	struct job *job = case_job(a, profile, *(const struct str *)args);
@@ -283,7 +283,7 @@ static void op_intake(struct arena *a, const void *args)
 	sha256(*(const struct str *)args, sha);
 	if (loop_step(loop, &started, &out) != ST_OK)
 		case_die("not started");
-	step_rows(loop_history(loop), &started, &out, 1, 1, 0, head, &rows);
+	step_rows(loop_history(loop), &started, &out, 1, 1, 0, &chain, &rows);
 }
 
 static void bench_intake(struct arena *a)
@@ -388,7 +388,7 @@ static void end(const struct loop *loop, const struct outcome_row *outcome, stru
 static void play(const struct profile *profile, const struct job *job,
 		 const struct str body[N_REPLIES], struct turns *t)
 {
-	static const uint8_t head[SHA_BYTES];
+	static const struct chain chain;
 	struct arena *a = arena_new();
 	struct loop *loop = loop_new(a, job, profile);
 	struct loop_output out;
@@ -407,7 +407,7 @@ static void play(const struct profile *profile, const struct job *job,
 		begin_ms = cpu_ms();
 		if (loop_step(loop, &f, &out) != ST_OK)
 			case_die("no step");
-		step_rows(loop_history(loop), &f, &out, 1, 1, 0, head, &rows);
+		step_rows(loop_history(loop), &f, &out, 1, 1, 0, &chain, &rows);
 		keep_best(&t->step[i], begin_ms);
 		if (out.finished != (i == N_REPLIES - 1))
 			case_die("%s: %.*s", reply_name[i], STR_ARG(out.action));

@@ -191,11 +191,11 @@ def test_a_conflict_names_both_hashes(trail):
     (first,) = [one for one in trail.jobs if one["id"] == "conflict"]
     (letter,) = [letter for letter in trail.letters if letter["reason"] == "conflict"]
     second = body(id="conflict", task="Something else.")
-    assert first["payload_sha"] == hashlib.sha256(body(id="conflict")).digest() == letter["first_sha"]
+    assert hashlib.sha256(first["payload"]).digest() == hashlib.sha256(body(id="conflict")).digest() == letter["first_sha"]
     assert (letter["value"], letter["value_sha"]) == (second, hashlib.sha256(second).digest())
     assert letter["first_job_no"] == first["job_no"]
     headers = next(verify.headers_of(record) for record in trail.dlq.values() if record.value == second)
-    assert headers["first_sha256"] == first["payload_sha"].hex() and headers["value_sha256"] == hashlib.sha256(second).hexdigest()
+    assert headers["first_sha256"] == letter["first_sha"].hex() and headers["value_sha256"] == hashlib.sha256(second).hexdigest()
 
 
 def test_all_again_makes_nothing_new_but_the_job_whose_profile_is_mended(stack, trail, tmp_path):

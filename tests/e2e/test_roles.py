@@ -5,7 +5,7 @@ import psycopg2
 import pytest
 from stack import Stack
 
-TRAIL = "job_key profile critic_baseline job step attempt draft critique issue outcome outbox outbox_sent decision dead_letter".split()
+TRAIL = "job_key profile critic_baseline job step attempt draft critique issue outcome outbox outbox_sent decision erasure dead_letter".split()
 BOOKKEEPING = "worker worker_lease todo strike intake_mark".split()
 
 
@@ -49,9 +49,11 @@ def test_the_worker_cannot_change_a_month_of_the_trail_either(stack):
         refused(stack, "draftmill_worker", f"UPDATE {name} SET job_no = job_no")
 
 
-@pytest.mark.parametrize("role", ["draftmill_worker", "draftmill_reader", "draftmill_reviewer"])
+@pytest.mark.parametrize("role", ["draftmill_worker", "draftmill_operator", "draftmill_reader", "draftmill_reviewer"])
 def test_nobody_but_the_owner_makes_or_drops(stack, role):
     for statement in ("CREATE TABLE draftmill.mine (x int)", "DROP TABLE draftmill.job", "ALTER TABLE draftmill.step ADD x int",
+                      "SELECT draftmill.erase('p')", "SELECT draftmill.erase_numbers(1)", "SELECT draftmill.requeue()",
+                      "UPDATE draftmill.worker SET host = ''", "INSERT INTO draftmill.erasure VALUES (1)",
                       "SET ROLE draftmill_owner", "TRUNCATE draftmill.todo",
                       "CREATE TRIGGER t BEFORE INSERT ON draftmill.step EXECUTE FUNCTION suppress_redundant_updates_trigger()"):
         refused(stack, role, statement)
@@ -59,26 +61,31 @@ def test_nobody_but_the_owner_makes_or_drops(stack, role):
 
 
 @pytest.mark.parametrize("table", TRAIL + BOOKKEEPING)
-def test_the_reader_reads_only(stack, table):
+def test_the_reader_and_the_operator_change_nothing(stack, table):
     column = column_of(stack, table)
     stack.sql(f"SELECT {column} FROM draftmill.{table}", role="draftmill_reader")
-    refused(stack, "draftmill_reader", f"INSERT INTO draftmill.{table} DEFAULT VALUES")
-    refused(stack, "draftmill_reader", f"UPDATE draftmill.{table} SET {column} = {column}")
-    refused(stack, "draftmill_reader", f"DELETE FROM draftmill.{table}")
+    for role in ("draftmill_reader", "draftmill_operator"):
+        refused(stack, role, f"INSERT INTO draftmill.{table} DEFAULT VALUES")
+        refused(stack, role, f"UPDATE draftmill.{table} SET {column} = {column}")
+        refused(stack, role, f"DELETE FROM draftmill.{table}")
 
 
-@pytest.mark.parametrize("role", ["draftmill_reader", "draftmill_reviewer"])
-def test_the_salt_is_the_workers(stack, role):
-    assert stack.sql("SELECT id, payload FROM draftmill.job", role=role)
-    refused(stack, role, "SELECT salt FROM draftmill.job")
-    refused(stack, role, "SELECT * FROM draftmill.job")
-    assert len(stack.sql("SELECT salt FROM draftmill.job", role="draftmill_worker")) == 1
+def test_the_reviewer_decides_real_cases_in_its_own_name_and_nothing_else(stack):
+    def decide(column="note", value="'fine'", job_no="job_no"):
+        return (f"INSERT INTO draftmill.decision (job_no, verdict, {column}) "
+                f"SELECT {job_no}, 'approve', {value} FROM draftmill.job")
 
-
-def test_the_reviewer_adds_decisions_and_nothing_else(stack):
-    stack.sql("INSERT INTO draftmill.decision (job_no, n, decision_id, reviewer, verdict) "
-              "SELECT job_no, 0, gen_random_uuid(), 'ann', 'approve' FROM draftmill.job", role="draftmill_reviewer")
-    assert stack.sql("SELECT reviewer FROM draftmill.decision") == [("ann",)]
+    for job_no in ("job_no", "job_no + 1"):  # The one is not escalated, the other is no job.
+        with pytest.raises(psycopg2.errors.ForeignKeyViolation):
+            stack.sql(decide(job_no=job_no), role="draftmill_reviewer")
+    stack.sql("INSERT INTO draftmill.outcome SELECT job_no, 'escalated', 'budget', NULL, NULL, "
+              "0, 0, 0, 0, 0, 0, 0, 1, now(), '' FROM draftmill.job")
+    for column, value in (("reviewer", "'ann'"), ("at", "'2020-01-01'"), ("n", "-1")):
+        refused(stack, "draftmill_reviewer", decide(column, value))
+    refused(stack, "draftmill_worker", decide())
+    stack.sql(decide(), role="draftmill_reviewer")
+    assert stack.sql("SELECT n, reviewer FROM draftmill.decision") == [(0, "draftmill_reviewer")]
+    refused(stack, "draftmill_reviewer", "SELECT salt FROM draftmill.job")
     refused(stack, "draftmill_reviewer", "UPDATE draftmill.decision SET verdict = 'reject'")
     refused(stack, "draftmill_reviewer", "DELETE FROM draftmill.decision")
     for table in set(TRAIL + BOOKKEEPING) - {"decision"}:

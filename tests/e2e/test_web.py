@@ -106,7 +106,7 @@ def test_calls_agree_with_the_trail(stack, port):
     trail = collections.Counter()
     rows = stack.sql("SELECT model_asked, role, class FROM draftmill.step WHERE call_no IS NOT NULL UNION ALL "
                      "SELECT s.model_asked, s.role, a.why FROM draftmill.attempt a JOIN draftmill.step s USING (job_no, call_no) "
-                     "WHERE a.why <> 'waited'")
+                     "WHERE a.why NOT IN ('intent', 'withdrawn')")
     names = {id: name for name, id in MODEL_IDS.items()}
     for model, role, result in rows:
         trail[names[model], role, result] += 1

@@ -230,14 +230,14 @@ static void any_replies_end(struct fuzz *f)
 	struct loop *l = loop_new(f->a, jobs[i], p);
 	struct fact fact = {.type = FACT_started, .at_ms = 1700000000000, .call_no = -1};
 	struct loop_output out = {.finished = false};
-	uint8_t head[SHA_BYTES] = {0};
+	struct chain chain = {0};
 	struct step_rows rows;
 
 	for (int n = 0; !out.finished; n++) {
 		FUZZ_TRUE(f, n <= CALLS_MAX);
 		FUZZ_TRUE(f, loop_step(l, &fact, &out) == ST_OK);
-		step_rows(loop_history(l), &fact, &out, 1, 1, 0, head, &rows);
-		memcpy(head, rows.step.hash, SHA_BYTES);
+		step_rows(loop_history(l), &fact, &out, 1, 1, 0, &chain, &rows);
+		chain = chain_from(rows.step.hash);
 		check_step(f, p, &out, loop_history(l));
 		if (!out.finished)
 			reply(f, p, l, &fact);

@@ -37,27 +37,42 @@ def sha256(data):
     return hashlib.sha256(data or b"").digest()
 
 
-def salted(salt, text):
-    return sha256(bytes(salt) + ((text.encode() if isinstance(text, str) else text) or b""))
-
-
-# What enters the chain, in this order. Texts of persons do not: their salted hashes do.
-HASHED = {
+# A row's digest covers the plain columns and its seal covers the personal ones, in this order.
+PLAIN = {
     "job": "job_no source id revision batch tenant traceparent profile profile_sha arm stakes stakes_by not_after cluster topic part offset "
-           "worker_id at payload_sha",
-    "step": "job_no step_no fact profile_sha call_no worker_id at active_ms stop lost n_maybe_billed intents role model_asked model request_id "
-            "class finish_reason http_status headers whole tokens_in tokens_cached tokens_out cost_micro_usd latency_ms n_kept n_reverted rejected better "
-            "chosen_draft_no chosen_by reply_sha action digest",
-    "draft": "job_no draft_no step_no from_draft_no body_sha checks_sha n_hard_failed n_failed changed_permille confidence_permille fields",
-    "critique": "job_no step_no draft_no valid fault score verdict text_sha n_issue n_ignored shape n_cut n_unconsidered",
-    "issue": "job_no step_no n category severity at length text_sha",
+           "worker_id at seal",
+    "step": "job_no step_no fact profile_sha call_no worker_id at active_ms stop lost n_maybe_billed intents role model_asked model "
+            "class http_status whole tokens_in tokens_cached tokens_out cost_micro_usd latency_ms n_kept n_reverted rejected better "
+            "chosen_draft_no chosen_by seal action attempt_sha draft_sha critique_sha issue_sha",
+    "attempt": "job_no call_no attempt_no worker_id at why http_status latency_ms step_no seal",
+    "draft": "job_no draft_no step_no from_draft_no seal n_hard_failed n_failed changed_permille confidence_permille fields",
+    "critique": "job_no step_no draft_no valid score verdict seal n_issue n_ignored shape n_cut n_unconsidered",
+    "issue": "job_no step_no n severity at length seal",
     "outcome": "job_no outcome stop_reason draft_no score n_iterations n_calls tokens_in tokens_cached tokens_out cost_micro_usd "
                "active_ms worker_id at",
 }
+PERSONAL = {
+    "job": "subject tags attributes payload",
+    "step": "request_id finish_reason headers better_reasons reply",
+    "attempt": "detail",
+    "draft": "body checks",
+    "critique": "fault reasons",
+    "issue": "category snippet suggestion source miscited",
+}
+
+
+def has_content_id(row):
+    return re.fullmatch("content-[0-9a-f]{32}", row.get("id", ""))
 
 
 def row_digest(table, row, previous=None):
-    return digest(f"draftmill/{table}/1", previous, *(row[name] for name in HASHED[table].split()))
+    names = [name for name in PLAIN[table].split() if not (name == "id" and has_content_id(row))]
+    return digest(f"draftmill/{table}/2", previous, *(row[name] for name in names))
+
+
+def row_seal(table, row, salt):
+    names = (["id"] if has_content_id(row) else []) + PERSONAL[table].split()
+    return digest("draftmill/seal/2", salt, *(row[name] for name in names))
 
 
 EVENT_SPACE = bytes.fromhex("5b0c1e7a93d44c8fa621f03b6d58e947")
@@ -117,37 +132,35 @@ class Faults(list):
 # --- the trail by itself
 
 
-def made_digest(trail, job_no, step_no):
-    made = [row_digest(table, row) for table, group in (("draft", trail.drafts), ("critique", trail.critiques), ("issue", trail.issues))
-            for row in group[job_no] if row["step_no"] == step_no]
-    step = next(row for row in trail.steps[job_no] if row["step_no"] == step_no)
-    chosen = [step[name] for name in ("better", "chosen_draft_no") if step[name] is not None]
-    return digest("draftmill/made/1", *made, *chosen)
+def children(trail, job_no):
+    return {"attempt": trail.attempts[job_no], "draft": trail.drafts[job_no],
+            "critique": trail.critiques[job_no], "issue": trail.issues[job_no]}
+
+
+def fold(table, group, step_no):
+    previous = None
+    for row in group:
+        if row["step_no"] == step_no:
+            previous = row_digest(table, row, previous)
+    return previous
 
 
 def check_texts(trail, job, faults):
-    job_no, salt = job["job_no"], job["salt"]
-    for row in trail.steps[job_no]:
-        faults.want(row["reply_sha"] == salted(salt, row["reply"]), f"{job_no}: reply_sha of step {row['step_no']}")
-    for row in trail.drafts[job_no]:
-        faults.want(row["body_sha"] == salted(salt, row["body"]), f"{job_no}: body_sha of draft {row['draft_no']}")
-        faults.want(row["checks_sha"] == salted(salt, row["checks"]), f"{job_no}: checks_sha of draft {row['draft_no']}")
-    for row in trail.critiques[job_no]:
-        faults.want(row["text_sha"] == salted(salt, row["reasons"]), f"{job_no}: text_sha of critique {row['step_no']}")
-    for row in trail.issues[job_no]:
-        text = f"{row['snippet'] or ''}\n{row['suggestion'] or ''}\n{row['source'] or ''}\n{row['miscited'] or ''}"
-        faults.want(row["text_sha"] == salted(salt, text), f"{job_no}: text_sha of issue {row['step_no']}/{row['n']}")
+    job_no = job["job_no"]
+    for table, group in {"job": [job], "step": trail.steps[job_no], **children(trail, job_no)}.items():
+        for row in group:
+            faults.want(row["seal"] == row_seal(table, row, job["salt"]), f"{job_no}: seal of {table} {row.get('step_no')}")
 
 
 def check_chain(trail, job, faults):
     """Every link from the job's row to the outcome's head."""
     job_no = job["job_no"]
-    faults.want(job["payload_sha"] == sha256(job["payload"]), f"{job_no}: payload_sha")
     previous = row_digest("job", job)
     for number, step in enumerate(trail.steps[job_no]):
         faults.want(step["step_no"] == number, f"{job_no}: step {step['step_no']} in the place of {number}")
         faults.want(step["profile_sha"] == job["profile_sha"], f"{job_no}: version of step {number}")
-        faults.want(step["digest"] == made_digest(trail, job_no, number), f"{job_no}: digest of step {number}")
+        for table, group in children(trail, job_no).items():
+            faults.want(step[f"{table}_sha"] == fold(table, group, number), f"{job_no}: {table}_sha of step {number}")
         faults.want(step["hash"] == row_digest("step", step, previous), f"{job_no}: hash of step {number}")
         previous = step["hash"]
     outcome = trail.outcomes.get(job_no)
@@ -184,15 +197,12 @@ def check_trail(stack, trail, faults):
         check_money(trail, job, faults)
     for letter in trail.letters:
         faults.want(letter["value_sha"] == sha256(letter["value"]), f"dead letter {letter['letter_no']}: value_sha")
-    with open(f"{ROOT}/sql/invariants.sql") as file:
-        statements = re.sub(r"--[^\n]*", "", file.read()).split(";")
-    connection = stack.connect()
-    with connection.cursor() as cursor:
-        for statement in filter(str.strip, statements):
-            cursor.execute(statement)
-            for breach in cursor.fetchall() if cursor.description else []:
-                faults.append(breach)
-    connection.close()
+    # These two clocks are the same only in a test.
+    faults += stack.sql("SELECT job_no, 'a step after its worker''s death' FROM draftmill.step "
+                        "JOIN draftmill.worker USING (worker_id) WHERE at > died_at")
+    if trail.jobs or trail.letters:  # The command runs the invariants, and must raise no false alarm.
+        done = stack.draftmill("verify", "--database.conninfo", stack.conninfo_of("draftmill_operator"), check=False)
+        faults.want(done.returncode == 0, f"draftmill verify: {done.stdout}{done.stderr}")
 
 
 # --- Kafka
@@ -253,7 +263,7 @@ def check_event(trail, record, job, row, schemas, faults):
     identity = (job["source"], job["id"], job["revision"])
     faults.want(row["event_id"] == event_uuid("draftmill/event/1", *identity, row["kind"], 0), f"{what}: event id is not of its identity")
     faults.want(record.key == job["id"].encode(), f"{what}: key {record.key}")
-    faults.want(record.value == row["payload"] and sha256(record.value) == row["payload_sha"], f"{what}: other bytes on the topic")
+    faults.want(record.value == row["payload"], f"{what}: other bytes on the topic")
     faults.want((headers.get("ce_specversion"), headers.get("ce_type")) == ("1.0", f"draftmill.{row['kind']}"), f"{what}: headers {headers}")
     faults.want(headers.get("traceparent") == job["traceparent"], f"{what}: traceparent")
     event = json.loads(record.value)
@@ -309,7 +319,7 @@ def intents(trail, job_no):
             roles[int(number)] = role
             counts[int(number)] += (step["intents"] or 0) >> bit & 1
     for attempt in trail.attempts[job_no]:
-        counts[attempt["call_no"]] += 1
+        counts[attempt["call_no"]] += {"intent": 1, "withdrawn": -1}.get(attempt["why"], 0)
     return counts, roles
 
 

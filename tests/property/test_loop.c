@@ -80,7 +80,8 @@ static enum status feed(struct game *g, struct loop *l, const struct fact *f,
 
 	if (status != ST_OK)
 		return status;
-	step_rows(loop_history(l), f, out, 1, 1, 0, head, &rows);
+	const struct chain chain = chain_from(head);
+	step_rows(loop_history(l), f, out, 1, 1, 0, &chain, &rows);
 	memcpy(head, rows.step.hash, SHA_BYTES);
 	return ST_OK;
 }

@@ -122,11 +122,12 @@ static bool make_fact(struct play *p, const struct trace_step *s, struct fact *f
 
 static bool take(struct play *p, const struct fact *f, int line)
 {
-	const uint8_t *previous = p->n_row ? p->rows[p->n_row - 1].step.hash : first_hash;
+	const struct chain chain =
+		chain_from(p->n_row ? p->rows[p->n_row - 1].step.hash : first_hash);
 
 	if (loop_step(p->loop, f, &p->out) != ST_OK)
 		return wrong(p, line, "the loop does not take this fact");
-	step_rows(loop_history(p->loop), f, &p->out, 7, 1, 0, previous, &p->rows[p->n_row++]);
+	step_rows(loop_history(p->loop), f, &p->out, 7, 1, 0, &chain, &p->rows[p->n_row++]);
 	return true;
 }
 
@@ -254,7 +255,7 @@ static bool notices_a_change(const struct play *stored)
 	struct err err;
 
 	play_begin(&p, stored->t);
-	row.digest[0] ^= 1;
+	row.draft_sha = STR_OF("another");
 	bool ok = step_fact(p.a, &row, NULL, &f, &err) == ST_OK && take(&p, &f, 0) &&
 		  step_compare(loop_history(p.loop), &p.out, &row, &err) == ST_DIVERGED;
 	play_end(&p);

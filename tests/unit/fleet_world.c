@@ -87,7 +87,7 @@ bool is_done(struct world *w)
 
 void open_worker(struct world *w, int i, const char *conninfo)
 {
-	static const struct fleet_events events = {on_ready, on_fenced, on_job, on_event};
+	static const struct fleet_events events = {on_ready, on_fenced, on_job, on_event, NULL};
 	struct fleet_config config = {conninfo, "host-a", "1.2.3", "", LEASE_MS};
 	w->worker[i].fleet = fleet_open(w->reactor, &config, &events, &w->worker[i]);
 }
@@ -139,8 +139,8 @@ int64_t other_worker(bool expired)
 	return sql_int("with w as (insert into draftmill.worker (host, pid, version)"
 		       " values ('b', 1, 'x') returning worker_id)"
 		       " insert into draftmill.worker_lease (worker_id, lease_until)"
-		       " select worker_id, now() %s from w returning worker_id",
-		       expired ? "- interval '1 second'" : "+ interval '1 hour'");
+		       " select worker_id, %s from w returning worker_id",
+		       expired ? "'-infinity'" : "now() + interval '1 hour'");
 }
 
 bool is_dead(int64_t worker_id)
@@ -154,7 +154,7 @@ int64_t plain_job(int64_t worker_id, int64_t offset)
 {
 	return sql_int(
 		"with j as (insert into draftmill.job (job_no, source, id, revision, profile,"
-		" profile_sha, stakes, cluster, topic, part, \"offset\", worker_id, at, payload_sha)"
+		" profile_sha, stakes, cluster, topic, part, \"offset\", worker_id, at, seal)"
 		" values (draftmill.draw_block(), '', 'x', 0, 'p', '', 'normal', 'c', 'jobs', 0,"
 		" %lld, 1, now(), sha256('')) returning job_no)"
 		" insert into draftmill.todo (job_no, what, worker_id)"

@@ -119,13 +119,13 @@ static void with_colours_changes_are_red_and_green_without_brackets(void **state
 
 #define JOB(no, source, id, payload)                                                                                         \
 	"insert into draftmill.job (job_no, source, id, revision, profile, profile_sha, stakes, salt, cluster, topic, part," \
-	" \"offset\", worker_id, at, payload, payload_sha) values (" no ", '" source "', '" id                               \
+	" \"offset\", worker_id, at, payload, seal) values (" no ", '" source "', '" id                                      \
 	"', 0, 'p', '\\x00', 'normal', '\\x01', 'c', 'jobs', 3, 8, 1, '2026-11-30 12:00:00.123Z', " payload                  \
 	", '\\x02');"
-#define STEP(job, no, fact, columns, values)                                                                                          \
-	"insert into draftmill.step (job_no, step_no, fact, worker_id, at, active_ms, reply_sha, digest, hash, profile_sha, " columns \
-	")"                                                                                                                           \
-	" values (" job ", " no ", '" fact                                                                                            \
+#define STEP(job, no, fact, columns, values)                                                                                        \
+	"insert into draftmill.step (job_no, step_no, fact, worker_id, at, active_ms, seal, draft_sha, hash, profile_sha, " columns \
+	")"                                                                                                                         \
+	" values (" job ", " no ", '" fact                                                                                          \
 	"', 1, '2026-11-30 12:00:01Z', 0, '', '', '', '', " values ");"
 
 static const char rows[] =
@@ -147,8 +147,8 @@ static const char rows[] =
 		STEP("5", "2", "resumed", "lost, cost_micro_usd, action, intents",
 		     "257, 9, 'call critic 1, refiner 2', 2")
 			STEP("5", "3", "replied", "call_no, role, class, action",
-			     "1, 'critic', 'complete', 'finish escalated budget'") "insert into draftmill.attempt values (5, 1, 1, 1, now(), 'waited', null, null, null);"
-										   "insert into draftmill.draft values (5, 0, 1, null, 'Text', '', '[{\"name\":\"length\",\"ok\":true}]', '', 0, 0, 0, null);"
+			     "1, 'critic', 'complete', 'finish escalated budget'") "insert into draftmill.attempt values (5, 1, 1, 1, now(), 'intent', null, null, null);"
+										   "insert into draftmill.draft values (5, 0, 1, null, 'Text', '[{\"name\":\"length\",\"ok\":true}]', '', 0, 0, 0, null);"
 										   "insert into draftmill.critique values (5, 3, 0, true, null, 70, 'fail', null, '', 1, 0);"
 										   "insert into draftmill.issue values (5, 3, 0, 'tone', 2, 0, 4, 'Text', 'Better', '');"
 										   "insert into draftmill.outcome values (5, 'escalated', 'budget', 0, 70, 1, 3, 1, 2, 3, 16, 5, 1, now(), '\\xabcd');"
@@ -238,7 +238,7 @@ static void calls_count_every_intent(void **state)
 			 2); /* step 1 and its attempt row */
 	assert_int_equal(ask_number(item(file, "calls", 2), "n_attempts"), 1); /* step 2 */
 	assert_text(item(file, "calls", 2), "role", "refiner");
-	assert_text(json_item(json_get(item(file, "calls", 1), "attempts"), 0), "why", "waited");
+	assert_text(json_item(json_get(item(file, "calls", 1), "attempts"), 0), "why", "intent");
 	assert_int_equal(ask_number(item(file, "takeovers", 0), "n_lost"), 2);
 	json_free(file);
 }

@@ -108,7 +108,7 @@ static void turn(void *owner)
 	assert_true(w->n_want >= 0 && n >= 0);
 	if (w->enough(w))
 		reactor_stop(w->reactor);
-	else if (consumer_ready(w->consumer))
+	else if (n && consumer_ready(w->consumer))
 		reactor_again(w->reactor);
 }
 
@@ -310,12 +310,12 @@ static bool time_is_over(struct world *w)
 	return clock_mono_ms() >= w->until_ms;
 }
 
-static void want_nothing_until_paused(struct world *w)
+static void want_nothing_for_a_while(struct world *w)
 {
 	int n_before = w->n_records;
 
 	w->n_want = 0;
-	w->until_ms = clock_mono_ms() + 1600; /* a second, and a turn of the consumer's own */
+	w->until_ms = clock_mono_ms() + 600; /* a turn of the consumer's own */
 	run_until(w, time_is_over);
 	assert_int_equal(w->n_records, n_before);
 }
@@ -331,7 +331,7 @@ static void a_pause_loses_nothing_and_gives_nothing_twice(void **state)
 	w->n_want = 37;
 	run_until(w, n_want_is_0);
 	assert_int_equal(w->n_records, 37);
-	want_nothing_until_paused(w);
+	want_nothing_for_a_while(w);
 	assert_lag(w, "jobs", N_PARTITIONS, N_RECORDS - 37);
 	w->n_want = 1;
 	run_until(w, n_want_is_0);
@@ -358,9 +358,9 @@ static bool has_its_half(struct world *w)
 	return n_held(w) == N_PARTITIONS / 2;
 }
 
-static bool has_none(struct world *w)
+static bool has_all(struct world *w)
 {
-	return n_held(w) == 0;
+	return n_held(w) == N_PARTITIONS;
 }
 
 static bool never(struct world *w)
@@ -368,8 +368,8 @@ static bool never(struct world *w)
 	return false;
 }
 
-/* librdkafka remembers a partition's pause while somebody else has it. Each member's half comes in its own time. */
-static void what_went_while_paused_and_comes_when_not_is_not_stuck(void **state)
+/* Each member's half comes in its own time. */
+static void a_member_that_wants_nothing_follows_a_rebalance(void **state)
 {
 	struct world *w = *state, *other = &other_member;
 
@@ -381,7 +381,7 @@ static void what_went_while_paused_and_comes_when_not_is_not_stuck(void **state)
 	other->enough = never;
 	run_until(w, has_its_half);
 	consumer_close(other->consumer, on_closed, other);
-	run_until(w, has_none);
+	run_until(w, has_all);
 	assert_int_equal(w->n_records, 0);
 
 	w->n_want = 10 * N_RECORDS; /* what a further rebalance brings again counts, too */
@@ -488,7 +488,7 @@ int main(void)
 	const struct CMUnitTest tests[] = {
 		TEST(an_option_that_would_lose_records_is_refused),
 		TEST(a_consumer_that_never_joined_closes_too),
-		STORY(what_went_while_paused_and_comes_when_not_is_not_stuck),
+		STORY(a_member_that_wants_nothing_follows_a_rebalance),
 		STORY(what_was_stored_does_not_come_again_but_a_lower_mark_brings_it_back),
 		TEST(a_silent_broker_at_a_rebalance_does_not_hold_up_the_loop),
 		STORY(a_record_comes_as_it_is),

@@ -72,16 +72,6 @@ static void absent_is_not_empty(void **state)
 }
 
 /* By Python's hashlib: the bytes 0 to 15, then the text. */
-static void the_salt_stands_before_the_text(void **state)
-{
-	uint8_t salt[SALT_BYTES], sha[SHA_BYTES];
-
-	for (uint8_t i = 0; i < SALT_BYTES; i++)
-		salt[i] = i;
-	sha256_salted(salt, str_c("敬具"), sha);
-	check_sha(sha, "03f3ad009f26d6e9ffc5033065b74052fd652c058a0df5a3d9afe47b7a0cfa0a");
-}
-
 /* RFC 9562, appendix A.4. */
 static void uuid5_gives_the_published_value(void **state)
 {
@@ -118,7 +108,6 @@ int main(void)
 		cmocka_unit_test(fields_carry_their_length),
 		cmocka_unit_test(two_fields_are_not_one),
 		cmocka_unit_test(absent_is_not_empty),
-		cmocka_unit_test(the_salt_stands_before_the_text),
 		cmocka_unit_test(uuid5_gives_the_published_value),
 		cmocka_unit_test(hex_is_read_whole_or_not_at_all),
 	};

@@ -100,13 +100,13 @@ static void play(struct fixture *f, const char *job_json, const char *const *rep
 	struct loop *loop = loop_new(f->a, job, profile);
 	struct fact fact = {.type = FACT_started, .at_ms = 1700000000000, .call_no = -1};
 	struct loop_output out = {.finished = false};
-	uint8_t head[SHA_BYTES] = {0};
+	struct chain chain = {0};
 
 	f->job = job;
 	while (!out.finished) {
 		assert_int_equal(loop_step(loop, &fact, &out), ST_OK);
-		step_rows(loop_history(loop), &fact, &out, 4711, 1, 0, head, &f->last);
-		memcpy(head, f->last.step.hash, SHA_BYTES);
+		step_rows(loop_history(loop), &fact, &out, 4711, 1, 0, &chain, &f->last);
+		chain = chain_from(f->last.step.hash);
 		fact.type = *reply ? FACT_replied : FACT_stopped;
 		fact.call_no = *reply ? out.call->no : -1;
 		fact.stop = STOP_cancelled;
@@ -228,8 +228,8 @@ static void rows_name_topic_key_and_digest(void **state)
 		assert_true(str_is(r->topic, i ? "mill.review" : "mill.results"));
 		assert_true(str_is(r->key, "order-7"));
 		assert_int_equal(r->job_no, 4711);
-		sha256(r->payload, sha);
-		assert_memory_equal(r->payload_sha, sha, SHA_BYTES);
+		row_digest(&outbox_table, r, f->last.outcome->head, sha);
+		assert_memory_equal(r->hash, sha, SHA_BYTES);
 		event_id(f->job, i ? "opened" : "outcome", 0, id);
 		assert_memory_equal(r->event_id, id, UUID_BYTES);
 		uuid_text(id, text);

@@ -169,7 +169,8 @@ static void test_without_a_database_the_lease_runs_out_and_comes_back(void **sta
 	database_run("alter role draftmill_worker connection limit 0");
 	cut_connections();
 	bool ran_out = happens(w, may_not_act, SOON_MS);
-	int64_t fellow = other_worker(true);
+	int64_t fellow = other_worker(false);
+	database_run("update draftmill.worker_lease set lease_until = now()");
 	struct strike message = {STR("jobs"), 1, 7};
 	fleet_strike(w->worker[0].fleet, &message, "crash", on_done, &w->worker[0]);
 	database_run("alter role draftmill_worker connection limit -1");
@@ -180,9 +181,8 @@ static void test_without_a_database_the_lease_runs_out_and_comes_back(void **sta
 	assert_int_equal(w->worker[0].n_ready, 1);
 	assert_int_equal(w->worker[0].n_fenced, 0);
 	assert_true(fleet_number(w->worker[0].fleet) > 0);
-	assert_false(happens(w, never, LEASE_MS / 2));
-	assert_int_equal(is_dead(fellow),
-			 0); /* whom the same outage hit; a lease later it is dead */
+	assert_false(happens(w, never, pg_reconnect_ms()));
+	assert_false(is_dead(fellow)); /* the same outage may have hit it */
 	w->n = fellow;
 	assert_true(happens(w, other_is_dead, SOON_MS));
 }

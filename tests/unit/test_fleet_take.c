@@ -158,15 +158,15 @@ static const char WHOLE_JOB[] =
 	" decode(repeat('22', 16), 'hex'), 'c', 'jobs', 4, 5000000000, 9,"
 	" '2026-11-30 12:00:00.123+00', '\\x7b00ff7d', " SHA("33") ");"
 	"insert into draftmill.step (job_no, step_no, fact, call_no, worker_id, at, active_ms,"
-	" n_maybe_billed, intents, role, http_status, whole, tokens_in, reply, reply_sha, action,"
-	" digest, hash, profile_sha) values"
+	" n_maybe_billed, intents, role, http_status, whole, tokens_in, reply, seal, action,"
+	" draft_sha, hash, profile_sha) values"
 	" (%1$lld, 1, 'replied', 0, 9, '2026-11-30 12:00:01+00', 7, 2, 1, 'generator', 200, true, 12,"
 	" '\\x00', " SHA("44") ", 'call critic 1', " SHA("55") ", " SHA("66") ", " SHA("11") "),"
 	" (%1$lld, 0, 'started', null, 9, '2026-11-30 12:00:00+00', 0, null, 1, null, null, false, null,"
 	" null, " SHA("77") ", 'call generator 0', " SHA("88") ", " SHA("99") ", " SHA("11") ");"
 	"insert into draftmill.attempt values"
 	" (%1$lld, 0, 2, 9, '2026-11-30 12:00:03+00', 'server_error', 503, 80, '過負荷'),"
-	" (%1$lld, 0, 1, 9, '2026-11-30 12:00:02+00', 'waited', null, null, null);"
+	" (%1$lld, 0, 1, 9, '2026-11-30 12:00:02+00', 'intent', null, null, null);"
 	"insert into draftmill.todo values (%1$lld, 'run', null)";
 /* clang-format on */
 
@@ -179,7 +179,7 @@ static void is_whole_step(const struct step_row *step)
 	assert_true(step[0].call_no == ROW_NULL);
 	assert_false(step[0].whole);
 	assert_null(step[0].reply.p);
-	is_filled(step[0].reply_sha, 0x77, SHA_BYTES);
+	is_filled(step[0].seal, 0x77, SHA_BYTES);
 	assert_int_equal(step[1].step_no, 1);
 	is_text(step[1].fact, "replied");
 	assert_int_equal(step[1].call_no, 0);
@@ -191,7 +191,7 @@ static void is_whole_step(const struct step_row *step)
 	assert_int_equal(step[1].reply.n, 1);
 	assert_int_equal(step[1].reply.p[0], 0);
 	is_text(step[1].action, "call critic 1");
-	is_filled(step[1].digest, 0x55, SHA_BYTES);
+	is_filled((const uint8_t *)step[1].draft_sha.p, 0x55, SHA_BYTES);
 	is_filled(step[1].hash, 0x66, SHA_BYTES);
 	is_filled(step[1].profile_sha, 0x11, SHA_BYTES);
 }
@@ -270,7 +270,7 @@ static void is_outcome(const struct orphan_event *e)
 	is_text(e->event->topic, "draftmill.results");
 	is_text(e->event->key, "crm-1");
 	is_text(e->event->payload, "{}");
-	is_filled(e->event->payload_sha, 0x33, SHA_BYTES);
+	is_filled(e->event->seal, 0x33, SHA_BYTES);
 	assert_null(e->event->traceparent.p);
 }
 

@@ -67,10 +67,10 @@ static void add_job(int no, const char *batch, int wall, int ms, int lost)
 	snprintf(
 		sql, sizeof(sql),
 		"insert into draftmill.job (job_no, source, id, revision, batch, profile, profile_sha, stakes, cluster, topic, part,"
-		" \"offset\", worker_id, at, payload_sha) values (%d, '', 'j%d', 0, '%s', 'p', '', 'normal', 'c', 't', 0, %d, 1,"
+		" \"offset\", worker_id, at, seal) values (%d, '', 'j%d', 0, '%s', 'p', '', 'normal', 'c', 't', 0, %d, 1,"
 		" '2026-11-30 12:00:00Z', '');"
 		"insert into draftmill.step (job_no, step_no, fact, call_no, worker_id, at, active_ms, role, latency_ms,"
-		" cost_micro_usd, reply_sha, action, digest, hash, profile_sha) values (%d, 1, 'replied', 0, 1, now(), 0, 'generator', %d, 10, '',"
+		" cost_micro_usd, seal, action, draft_sha, hash, profile_sha) values (%d, 1, 'replied', 0, 1, now(), 0, 'generator', %d, 10, '',"
 		" 'wait', '', '', '');"
 		"insert into draftmill.attempt values (%d, 0, 1, 1, now(), 'rate_limited', 429, %d, null);"
 		"insert into draftmill.outcome values (%d, 'passed', 'no_issues', 1, 90, 1, 2, 100, 40, 20, 30, 5, 1,"
@@ -94,9 +94,9 @@ static int start_with_rows(void **state)
 		add_job(i, "b", 5 + 11 * i, 10 * i, 5);
 	add_job(21, "other", 9999, 9999, 0);
 	database_run(/* 20 first drafts, every second with a red check; one still red at its end */
-		     "insert into draftmill.draft select n, 0, 1, null, 'x', '', '[]', '', 0, n % 2, 0, null from"
+		     "insert into draftmill.draft select n, 0, 1, null, 'x', '[]', '', 0, n % 2, 0, null from"
 		     " generate_series(1, 20) n;"
-		     "insert into draftmill.draft select n, 1, 2, 0, 'x', '', '[]', '', 0, (n = 3)::int, 0, null from"
+		     "insert into draftmill.draft select n, 1, 2, 0, 'x', '[]', '', 0, (n = 3)::int, 0, null from"
 		     " generate_series(1, 20) n;"
 		     /* scores 90 and 61; \"95\" as a text is no score: stored as null, not valid */
 		     "insert into draftmill.critique values (1, 2, 0, true, null, 90, 'pass', null, '', 0, 0, 'whole', 0, 3),"
@@ -104,7 +104,7 @@ static int start_with_rows(void **state)
 		     " (4, 2, 0, true, null, null, 'pass', null, '', 0, 0, 'thinking', 0, 1);"
 		     "insert into draftmill.profile values ('', 'p', '{\"mode\":\"reflect\"}');"
 		     "insert into draftmill.job (job_no, source, id, revision, batch, profile, profile_sha, stakes, cluster, topic, part,"
-		     " \"offset\", worker_id, at, payload_sha) values (22, '', 'open', 0, 'b', 'p', '', 'normal', 'c', 't', 0, 22, 1, now(), '');"
+		     " \"offset\", worker_id, at, seal) values (22, '', 'open', 0, 'b', 'p', '', 'normal', 'c', 't', 0, 22, 1, now(), '');"
 		     "insert into draftmill.dead_letter (letter_no, cluster, topic, part, \"offset\", value_sha, reason, worker_id, at)"
 		     " values (1, 'c', 't', 0, 0, '', 'not_json', 1, now())");
 	return 0;
@@ -189,9 +189,9 @@ static void a_loop_under_a_schema_stands_beside_its_control(void **state)
 {
 	static const char job[] =
 		"insert into draftmill.job (job_no, source, id, revision, batch, profile, profile_sha, stakes, cluster, topic, part,"
-		" \"offset\", worker_id, at, payload_sha) select n, '', 'k' || n, 0, 'arms', 'q', %s, 'normal', 'c', 't', 0, n, 1,"
+		" \"offset\", worker_id, at, seal) select n, '', 'k' || n, 0, 'arms', 'q', %s, 'normal', 'c', 't', 0, n, 1,"
 		" '2026-11-30 12:00:00Z', '' from generate_series(%d, %d) n;"
-		"insert into draftmill.draft select n, 0, 1, null, 'x', '', '[]', '', 0, 1, 0, null from generate_series(%d, %d) n;"
+		"insert into draftmill.draft select n, 0, 1, null, 'x', '[]', '', 0, 1, 0, null from generate_series(%d, %d) n;"
 		"insert into draftmill.outcome select n, 'passed', 'no_issues', 0, 90, 1, 2, 100, 40, 20, 30, 5, 1,"
 		" timestamptz '2026-11-30 12:00:00Z' + n * interval '1 ms', '' from generate_series(%d, %d) n";
 	char sql[3000];
@@ -265,12 +265,12 @@ static void attempts_that_failed_are_counted_by_model_and_class(void **state)
 		"begin;"
 		"insert into draftmill.profile values ('\\x01', 'q', '{\"models\":{\"critic\":{\"id\":\"judge\"},\"refiner\":{\"id\":\"writer\"}}}');"
 		"insert into draftmill.job (job_no, source, id, revision, batch, profile, profile_sha, stakes, cluster, topic, part,"
-		" \"offset\", worker_id, at, payload_sha) values (30, '', 'f', 0, 'failing', 'q', '\\x01', 'normal', 'c', 't', 0, 30, 1, now(), '');"
-		"insert into draftmill.step (job_no, step_no, fact, call_no, worker_id, at, active_ms, role, model_asked, class, reply_sha, action, digest, hash, profile_sha)"
+		" \"offset\", worker_id, at, seal) values (30, '', 'f', 0, 'failing', 'q', '\\x01', 'normal', 'c', 't', 0, 30, 1, now(), '');"
+		"insert into draftmill.step (job_no, step_no, fact, call_no, worker_id, at, active_ms, role, model_asked, class, seal, action, draft_sha, hash, profile_sha)"
 		" values (30, 0, 'started', null, 1, now(), 0, null, null, null, '', 'call critic 0', '', '', ''),"
 		" (30, 1, 'replied', 0, 1, now(), 0, 'critic', 'judge', 'complete', '', 'call critic 1, refiner 2', '', '', ''),"
 		" (30, 2, 'call_failed', 1, 1, now(), 0, 'critic', 'judge', 'broken_off', '', 'wait', '', '', '');"
-		"insert into draftmill.attempt values (30, 0, 1, 1, now(), 'waited', null, null, null),"
+		"insert into draftmill.attempt values (30, 0, 1, 1, now(), 'intent', null, null, null),"
 		" (30, 0, 2, 1, now(), 'overloaded', 503, null, null), (30, 1, 1, 1, now(), 'broken_off', null, null, null),"
 		" (30, 2, 1, 1, now(), 'unsent', null, null, null);"
 		"commit");

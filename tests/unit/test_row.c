@@ -115,13 +115,13 @@ static void the_digest_is_over_the_canonical_fields(void **state)
 
 	for (int i = 0; i < UUID_BYTES; i++)
 		outbox.event_id[i] = (uint8_t)i;
-	memset(outbox.payload_sha, 0xAA, SHA_BYTES);
+	memset(outbox.seal, 0xAA, SHA_BYTES);
 	check_digest(&outbox_table, &outbox, NULL,
-		     "a766546c841fcfa497ae6a0d2a20907204943977f2838d07fe1907f6c697bc74");
-	memset(critique.text_sha, 0xBB, SHA_BYTES);
+		     "d59d93ef072b8184baac36b94300e3693670435d155acaa122ea98f4e0b0074b");
+	memset(critique.seal, 0xBB, SHA_BYTES);
 	memset(previous, 0x01, SHA_BYTES);
 	check_digest(&critique_table, &critique, previous,
-		     "5c786f798ee015e83ca4c577dea2df6e61fea7f39a0e020baac77d6438480615");
+		     "cc55266c69273b4365845b5c8d5ca68c2256cb1401a85422ee59cfd6323b3488");
 }
 
 /* Sets a field to another value than zeros are. */
@@ -146,31 +146,23 @@ static void the_digest_moves_with_each_hashed_column_and_no_other(void **state)
 			change(row, &table->column[i]);
 			row_digest(table, row, NULL, after);
 			assert_int_equal(memcmp(before, after, SHA_BYTES) != 0,
-					 table->column[i].hashed);
+					 table->column[i].use == USE_PLAIN ||
+						 table->column[i].use == USE_ID);
 		}
 	}
 }
 
-/* A list of its own, against a slip in the tables: texts of persons, what is erased with them, and the digests themselves. */
-static void what_can_be_erased_is_not_hashed(void **state)
+static void only_salts_and_hashes_are_unhashed(void **state)
 {
-	static const char erasable[] =
-		" job.subject job.tags job.attributes job.salt job.payload step.reply step.better_reasons step.hash"
-		" attempt.detail draft.body draft.checks critique.reasons issue.snippet"
-		" issue.suggestion issue.source issue.miscited outcome.head outbox.key outbox.payload dead_letter.detail"
-		" dead_letter.key dead_letter.value dead_letter.headers ";
-	int n = 0;
+	static const char *const names[] = {"salt", "hash", "head", NULL};
 
 	for (int t = 0; t < N_TABLES; t++) {
 		for (int i = 0; i < tables[t].table->n_column; i++) {
 			const struct column *c = &tables[t].table->column[i];
-			char name[64];
-			snprintf(name, sizeof(name), " %s.%s ", tables[t].table->name, c->name);
-			assert_int_equal(strstr(erasable, name) == NULL, c->hashed);
-			n += !c->hashed;
+			assert_int_equal(str_among(str_c(c->name), names) >= 0,
+					 c->use == USE_UNHASHED);
 		}
 	}
-	assert_int_equal(n, 23);
 }
 
 int main(void)
@@ -180,7 +172,7 @@ int main(void)
 		cmocka_unit_test(times_are_named_without_their_unit),
 		cmocka_unit_test(the_digest_is_over_the_canonical_fields),
 		cmocka_unit_test(the_digest_moves_with_each_hashed_column_and_no_other),
-		cmocka_unit_test(what_can_be_erased_is_not_hashed),
+		cmocka_unit_test(only_salts_and_hashes_are_unhashed),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);

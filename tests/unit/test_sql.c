@@ -1,5 +1,5 @@
 /* tests/unit/test_sql.c - the views, the invariants and the rebuilding of the queue, over one job written out by hand: two
- * drafts, a retry, passed. And what the roles of readers may see. */
+ * drafts, a retry, passed. */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stdio.h>
@@ -21,10 +21,10 @@ static const char JOB[] =
 	"create table n as select job_no_at(now()) as j;"
 	"insert into job_key select gen_random_uuid(), '\\x02', j from n;"
 	"insert into job (job_no, source, id, revision, batch, profile, profile_sha, arm, stakes, salt, cluster,"
-	" topic, part, \"offset\", worker_id, at, payload_sha) select j, '', 'a', 0, 'b', 'p', '\\x01', 'arm', 'low',"
+	" topic, part, \"offset\", worker_id, at, seal) select j, '', 'a', 0, 'b', 'p', '\\x01', 'arm', 'low',"
 	" '\\x00', 'c', 't', 0, 0, 1, '2026-11-30 12:00:00Z', '\\x02' from n;"
 	"insert into step (job_no, step_no, fact, call_no, worker_id, at, active_ms, intents, role, model,"
-	" cost_micro_usd, latency_ms, action, reply_sha, digest, hash, profile_sha)"
+	" cost_micro_usd, latency_ms, action, seal, draft_sha, hash, profile_sha)"
 	" select j, s.*, '', '', '', '\\x01' from n, (values"
 	" (0, 'started', null::int, 1, timestamptz '2026-11-30 12:00:00Z', 0, 1, null, null, 0, null::int,"
 	"  'call generator 0'),"
@@ -33,10 +33,11 @@ static const char JOB[] =
 	" (3, 'replied', 2, 1, '2026-11-30 12:00:06Z', 0, 1, 'refiner', 'g', 10, 1000, 'call critic 3'),"
 	" (4, 'replied', 3, 1, '2026-11-30 12:00:10Z', 0, 0, 'critic', 'c', 5, 1000,"
 	"  'finish passed no_issues')) s;"
-	"insert into attempt select j, 2, 1, 1, '2026-11-30 12:00:05Z', 'waited' from n;"
+	"insert into attempt select j, 2, 1, 1, '2026-11-30 12:00:05Z', 'intent' from n;"
 	"insert into attempt select j, 2, 2, 1, '2026-11-30 12:00:05.5Z', 'server_error', 503, 500 from n;"
-	"insert into draft select j, 0, 1, null, 'x', '', '[]', '', 1, 2 from n;"
-	"insert into draft select j, 1, 3, 0, 'y', '', '[]', '', 0, 1 from n;"
+	"insert into attempt select j, 2, 3, 1, '2026-11-30 12:00:05.6Z', 'intent' from n;"
+	"insert into draft select j, 0, 1, null, 'x', '[]', '', 1, 2 from n;"
+	"insert into draft select j, 1, 3, 0, 'y', '[]', '', 0, 1 from n;"
 	"insert into critique select j, 2, 0, true, null, 60, 'fail', null, '', 1, 0 from n;"
 	"insert into critique select j, 4, 1, true, null, 90, 'pass', null, '', 0, 0 from n;"
 	"insert into issue select j, 2, 0, 'tone', 3, null, null, null, null, '' from n;"
@@ -104,7 +105,7 @@ static void test_what_the_critic_reads_is_told_against_its_first_calls(void **st
 	assert_int_equal(database_int("select growth_permille from v_critic_input"), 1130);
 	database_run(
 		"insert into step (job_no, step_no, fact, call_no, worker_id, at, active_ms, role, tokens_in,"
-		" cost_micro_usd, action, reply_sha, digest, hash, profile_sha) select j, i, 'replied', i, 1, now(), 0,"
+		" cost_micro_usd, action, seal, draft_sha, hash, profile_sha) select j, i, 'replied', i, 1, now(), 0,"
 		" 'critic', 200, 0, 'wait', '', '', '', '\\x01' from n, generate_series(10, 29) i");
 	assert_int_equal(database_int("select note_baselines()"), 1);
 	assert_int_equal(database_int("select note_baselines()"), 0); /* once */
@@ -134,9 +135,8 @@ static void test_the_interval_of_a_share_is_wilsons(void **state)
 static void test_two_calls_of_one_action_have_an_intent_each(void **state)
 {
 	database_run(
-		"begin; insert into step select j, 9, 'resumed', '\\x01', null, 1, now(), 0, null, null, null, 2, null,"
-		" null, null, null, null, null, null, null, null, null, null, null, null, null, null, null, null, null, '',"
-		" 'call critic 7, critic 8', '', '' from n");
+		"begin; insert into step (job_no, step_no, fact, profile_sha, worker_id, at, active_ms, intents,"
+		" action, seal, hash) select j, 9, 'resumed', '', 1, now(), 0, 2, 'call critic 7, critic 8', '', '' from n");
 	assert_int_equal(database_int("select call_no from v_intent where step_no = 9"), 8);
 	database_run("rollback");
 }
@@ -153,25 +153,24 @@ static const char *broken(struct pg *pg)
 	text[fread(text, 1, sizeof text - 1, f)] = '\0';
 	fclose(f);
 	out[0] = '\0';
-	int n_query = 0;
-	for (char *end, *at = text; (end = strchr(at, ';')); at = end + 1) {
-		struct pg_rows *rows;
-		*end = '\0';
-		if (pg_query(pg, at, NULL, 0, &rows, &err) != ST_OK)
-			fail_msg("%s: %s", at, err.text);
-		for (int i = 0; i < pg_n(rows); i++) {
-			char name[10];
-			snprintf(name, sizeof name, "%.*s ", STR_ARG(pg_text(rows, i, 0)));
-			if (!strstr(out, name))
-				strcat(out, name);
-		}
-		pg_rows_free(rows);
-		n_query++;
+	struct pg_rows *rows;
+	if (pg_query(pg, text, NULL, 0, &rows, &err) != ST_OK)
+		fail_msg("%s", err.text);
+	for (int i = 0; i < pg_n(rows); i++) {
+		char name[10];
+		snprintf(name, sizeof name, "%.*s ", STR_ARG(pg_text(rows, i, 0)));
+		if (!strstr(out, name))
+			strcat(out, name);
 	}
-	assert_true(n_query > 25);
+	pg_rows_free(rows);
 	return out;
 }
 
+/* Gives the profile its true hash. */
+#define REHASH                                                                                     \
+	"update profile set profile_sha = sha256(convert_to(body, 'UTF8'));"                       \
+	"update job set profile_sha = p.profile_sha from profile p;"                               \
+	"update step set profile_sha = p.profile_sha from profile p"
 #define PAYLOAD                                                                                    \
 	"update draftmill.job set payload = "                                                      \
 	"'{\"specversion\":\"1.0\",\"data\":{\"sources\":[{\"id\":\"S1\"}]}}'; "
@@ -182,10 +181,9 @@ static void test_each_breach_is_found_by_its_invariant(void **state)
 		const char *breach, *invariant;
 	} c[] = {
 		{"select 1", ""},
-		{"delete from draftmill.job", "I2 "},
-		{"update draftmill.job_key set sha = ''", "I2 "},
+		{"delete from outcome; delete from step where step_no = 4", "I2 "},
 		{"insert into draftmill.todo select j, 'run', 1 from draftmill.n", "I2 "},
-		{"delete from draftmill.step where step_no = 0", "I3 I15 "},
+		{"delete from draftmill.step where step_no = 0", "I15 "},
 		{"update draftmill.step set profile_sha = '\\x07' where step_no = 3", "I3 "},
 		{"delete from draftmill.profile", "I3 "},
 		{"insert into draftmill.critic_baseline values ('\\x07', 20, 900)", "I3 "},
@@ -197,9 +195,9 @@ static void test_each_breach_is_found_by_its_invariant(void **state)
 		{PAYLOAD "update draftmill.issue set source = 'S2'", "I4 "},
 		{"update draftmill.job set payload = '{}'; update draftmill.issue set source = 'S1'",
 		 "I4 "},
-		{"update draftmill.profile set body = replace(body, ':2', ':1')", "I4 "},
+		{"update draftmill.profile set body = replace(body, ':2', ':1');" REHASH, "I4 "},
+		{"update profile set body = 'no JSON'", "I3 "},
 		{"update draftmill.step set worker_id = 2 where step_no = 3", "I5 "},
-		{"update draftmill.worker set died_at = '2026-11-30 12:00:09Z'", "I5 "},
 		{"update draftmill.step set cost_micro_usd = 11 where step_no = 1", "I6 "},
 		{"delete from draftmill.todo", "I7 "},
 		{"insert into draftmill.outbox_sent select j, 'outcome', 0, 0, now() from draftmill.n",
@@ -211,6 +209,11 @@ static void test_each_breach_is_found_by_its_invariant(void **state)
 		{"update draftmill.critique set verdict = 'fail' where step_no = 4", "I8 "},
 		{"update draftmill.critique set valid = false where step_no = 4", "I8 I9 "},
 		{"update draftmill.step set fact = 'call_failed' where step_no = 2", "I9 "},
+		{"update step set fact = 'call_failed', chosen_draft_no = 0 where step_no = 2", ""},
+		{"set local session_replication_role = replica;"
+		 "insert into decision (job_no, n, verdict) select j, 0, 'approve' from n",
+		 "I10 "},
+		{"grant insert on outbox to draftmill_operator", "I11 "},
 		{"grant update on draftmill.step to draftmill_worker", "I11 "},
 		{"grant draftmill_owner to draftmill_reader", "I11 "},
 		{"update draftmill.outcome set draft_no = 5", "I8 I14 "},
@@ -223,7 +226,12 @@ static void test_each_breach_is_found_by_its_invariant(void **state)
 	struct err err;
 	assert_int_equal(pg_connect(database_conninfo(), "test", &pg, &err), ST_OK);
 	for (size_t i = 0; i < sizeof c / sizeof *c; i++) {
-		assert_int_equal(pg_script(pg, "begin", &err), ST_OK);
+		assert_int_equal(
+			pg_script(pg,
+				  "begin; set local search_path = draftmill; set local jit = off;"
+				  "set local max_parallel_workers_per_gather = 0;" REHASH,
+				  &err),
+			ST_OK);
 		if (pg_script(pg, c[i].breach, &err) != ST_OK)
 			fail_msg("%s: %s", c[i].breach, err.text);
 		const char *found = broken(pg);
@@ -254,22 +262,6 @@ static void test_requeue_makes_the_rows_that_the_trail_asks_for(void **state)
 	database_run("rollback");
 }
 
-/* ---- a person's texts ---- */
-
-static void test_the_texts_of_a_person_are_erased_once_all_is_sent(void **state)
-{
-	database_run("begin; update job set subject = 'p-7', payload = '{}'");
-	assert_int_equal(database_int("select erase('p-7')"), 0);
-	database_run("delete from todo");
-	assert_int_equal(database_int("select erase('p-8')"), 0);
-	assert_int_equal(database_int("select erase('p-7')"), 1);
-	assert_int_equal(database_int("select count(*) from job join draft using (job_no)"
-				      " where coalesce(payload, salt, body::bytea) is not null"),
-			 0);
-	assert_int_equal(database_int("select erase('p-7')"), 0);
-	database_run("rollback");
-}
-
 static void test_requeue_waits_for_the_end_of_all_workers(void **state)
 {
 	struct pg *pg;
@@ -289,41 +281,6 @@ static void test_requeue_waits_for_the_end_of_all_workers(void **state)
 	pg_free(pg);
 }
 
-/* ---- roles ---- */
-
-static void expect(const char *role, const char *sql, bool allowed)
-{
-	char text[300];
-	struct pg *pg;
-	struct err err = {""};
-	assert_int_equal(pg_connect(database_conninfo(), "test", &pg, &err), ST_OK);
-	snprintf(text, sizeof text, "set role draftmill_%s", role);
-	assert_int_equal(pg_script(pg, text, &err), ST_OK);
-	if ((pg_script(pg, sql, &err) == ST_OK) != allowed)
-		fail_msg("%s: %s: %s", role, sql, allowed ? err.text : "was allowed");
-	if (!allowed)
-		assert_non_null(strstr(err.text, "(42501)"));
-	pg_free(pg);
-}
-
-static void test_readers_see_all_but_the_salt_and_change_nothing(void **state)
-{
-	expect("reader", "select payload from draftmill.job", true);
-	expect("reader", "select salt from draftmill.job", false);
-	expect("reader", "insert into draftmill.todo values (1, 'run')", false);
-	expect("reader", "select draftmill.requeue()", false);
-	expect("worker", "select draftmill.requeue()", false);
-	expect("reviewer", "select draftmill.erase('p')", false);
-	expect("worker", "update draftmill.worker set host = ''", false);
-	expect("worker", "create table draftmill.x (i int)", false);
-	expect("reviewer", "select salt from draftmill.job", false);
-	expect("reviewer",
-	       "insert into draftmill.decision select job_no, 0, gen_random_uuid(), 'r', 'approve' from draftmill.job",
-	       true);
-	expect("reviewer", "update draftmill.decision set verdict = 'reject'", false);
-	database_run("delete from decision");
-}
-
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
@@ -334,9 +291,7 @@ int main(void)
 		cmocka_unit_test(test_two_calls_of_one_action_have_an_intent_each),
 		cmocka_unit_test(test_each_breach_is_found_by_its_invariant),
 		cmocka_unit_test(test_requeue_makes_the_rows_that_the_trail_asks_for),
-		cmocka_unit_test(test_the_texts_of_a_person_are_erased_once_all_is_sent),
 		cmocka_unit_test(test_requeue_waits_for_the_end_of_all_workers),
-		cmocka_unit_test(test_readers_see_all_but_the_salt_and_change_nothing),
 	};
 	return cmocka_run_group_tests(tests, start, database_stop);
 }

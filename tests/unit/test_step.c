@@ -50,7 +50,7 @@ static struct job *job_with_all_checks(struct arena *a, const struct profile *pr
 static void write_draft(struct arena *a, const struct job *job, const struct profile *profile,
 			struct step_rows *rows)
 {
-	static const uint8_t previous[SHA_BYTES];
+	static const struct chain chain;
 	struct loop *loop = loop_new(a, job, profile);
 	struct loop_output out;
 	struct fact fact = {.type = FACT_started, .call_no = -1};
@@ -61,7 +61,7 @@ static void write_draft(struct arena *a, const struct job *job, const struct pro
 				       .text = STR("Dear Ms Tanaka"),
 				       .usage = {.in = 1, .out = 1}}};
 	assert_int_equal(loop_step(loop, &fact, &out), ST_OK);
-	step_rows(loop_history(loop), &fact, &out, 1, 1, 0, previous, rows);
+	step_rows(loop_history(loop), &fact, &out, 1, 1, 0, &chain, rows);
 }
 
 static void the_results_of_all_checks_are_stored_whole(void **state)

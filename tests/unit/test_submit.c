@@ -169,7 +169,7 @@ static void take_in(int job_no, const char *id, const char *value, int offset, c
 		sql, sizeof(sql),
 		"insert into draftmill.job_key values ('%s', '\\x%s', %d);"
 		"insert into draftmill.job (job_no, source, id, revision, profile, profile_sha, stakes, cluster, topic, part, \"offset\","
-		" worker_id, at, payload_sha) values (%d, '', '%s', 0, 'p', '', 'normal', 'c', '" TOPIC
+		" worker_id, at, seal) values (%d, '', '%s', 0, 'p', '', 'normal', 'c', '" TOPIC
 		"', 3, %d, 1, now(), '')",
 		uuid, hex, job_no, job_no, id, offset);
 	database_run(sql);

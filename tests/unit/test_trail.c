@@ -32,7 +32,9 @@ static void test_one_batch_tells_new_duplicate_and_conflict(void **state)
 	assert_int_equal(w.why[3].first_job_no, w.base + 1);
 	assert_int_equal(w.stored[4], STORED_CONFLICT);
 	assert_int_equal(w.why[4].first_job_no, w.base + 2);
-	assert_memory_equal(w.why[4].first_sha, job[2].job.payload_sha, SHA_BYTES);
+	uint8_t sha[SHA_BYTES];
+	sha256(job[2].job.payload, sha);
+	assert_memory_equal(w.why[4].first_sha, sha, SHA_BYTES);
 	assert_int_equal(count("job", &w), 3);
 	assert_int_equal(count("step", &w), 3);
 	assert_int_equal(count_todo(&w, "run"), 3);

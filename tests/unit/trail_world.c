@@ -144,7 +144,6 @@ void make_job(struct job_rows *j, const struct world *w, int64_t job_no, int key
 				       .worker_id = w->worker_id,
 				       .at_ms = 1796000000123,
 				       .payload = str_c(payload)}};
-	sha256(j->job.payload, j->job.payload_sha);
 	make_step(&j->first, w, job_no, 0);
 	j->intake = (struct intake){.job = &j->job, .first = &j->first, .profile = &profile};
 	/* Keys of different tests differ, those of one test by @key. */

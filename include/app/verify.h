@@ -1,0 +1,41 @@
+/*
+ * app/verify.h - checks the trail: the hash chains (core/audit.h), sql/invariants.sql and, if asked,
+ * the events on the results topic. It only reads, and workers may run meanwhile.
+ * Memory holds one job at a time, and about 150 bytes for each event that is compared.
+ */
+#ifndef APP_VERIFY_H
+#define APP_VERIFY_H
+
+#include "app/page.h"
+#include "io/cluster.h"
+#include "io/pg.h"
+
+/* What to check. At most one of job, batch and month is set; none means everything. */
+struct verify_scope {
+	const char *job;    /* the number or id of a job or a dead letter */
+	const char *source; /* of that id; NULL: any */
+	const char *batch;
+	const char *month;	 /* YYYY-MM in UTC, as the trail is partitioned */
+	struct cluster *cluster; /* NULL: the topic is not read */
+	const char *results_topic;
+};
+
+enum { VERIFY_FAULTS_LISTED = 10000 }; /* further faults are only counted */
+
+/*
+ * Gives one JSON object, which the caller frees:
+ *
+ *	faults      [{job_no, id, step_no, table, what}]; all but the last may be null
+ *	n_faults, n_rows, n_jobs, n_dead_letters, n_erased
+ *	results     with a cluster: {topic, n_events, n_expired}; expired events have left the topic
+ *
+ * Faults are ST_OK. ST_DOWN, ST_INVALID: the database or the broker could not be read.
+ * The connection stays in a read-only transaction, so later queries see the rows that were checked.
+ */
+enum status verify_run(struct pg *, const struct verify_scope *, struct json **out,
+		       struct err *err) MUST_CHECK;
+
+/* The faults of that object, one a line. */
+void verify_put_faults(const struct json *, struct page *);
+
+#endif

@@ -1,0 +1,360 @@
+/*
+ * Reads the trail in one snapshot, job by job, and reports what does not fit.
+ * One cursor per table runs in the order of job numbers, so memory holds one job at a time.
+ */
+#include "verify_private.h"
+
+#include "app/ask.h"
+#include "base/embed.h"
+#include "base/memory.h"
+#include "io/pg_row.h"
+
+EMBED(invariants_sql, "sql/invariants.sql");
+
+enum { SQL_BYTES_MAX = 64 << 10, TEXT_BYTES_MAX = 1024 };
+enum { FETCH_ROWS = 100 }; /* a row may have a megabyte */
+
+void verify_fault(void *owner, int64_t step_no, const char *table, const char *what)
+{
+	struct verify *v = owner;
+
+	if (++v->n_faults > VERIFY_FAULTS_LISTED)
+		return;
+	json_open(&v->out, NULL, '{');
+	json_put_str(&v->out, "job_no",
+		     v->job_no == ROW_NULL ? str_c(NULL)
+					   : arena_printf(v->arena, "%lld", (long long)v->job_no));
+	json_put_str(&v->out, "id", v->id.p ? str_cut(v->id, TEXT_BYTES_MAX) : v->id);
+	if (step_no == ROW_NULL)
+		json_put_null(&v->out, "step_no");
+	else
+		json_put_int(&v->out, "step_no", step_no);
+	json_put_str(&v->out, "table", str_c(table));
+	json_put_str(&v->out, "what", str_cut(str_c(what), TEXT_BYTES_MAX));
+	json_close(&v->out, '}');
+}
+
+/* ---- the scope ---- */
+
+/* clang-format off */
+/* With row_security off, a row that is hidden from us is an error. */
+static const char begin_sql[] =
+	"begin isolation level repeatable read, read only;"
+	"set local search_path = draftmill; set local timezone = 'UTC'; set local jit = off;"
+	"set local row_security = off; set local bytea_output = hex; set local cursor_tuple_fraction = 1";
+
+static const char oldest_month_sql[] =
+	"select job_no_at(to_timestamp(min(right(inhrelid::regclass::text, 7)), 'YYYY_MM')) "
+	"from pg_inherits where inhparent = 'draftmill.job'::regclass";
+
+/* Each of the next three gives low, high and numbers of struct verify. */
+#define NUMBERS(query) \
+	"select coalesce(min(n), 0), coalesce(max(n), 0), coalesce(array_agg(n), '{}') " \
+	"from (" query ") as found (n) where n is not null"
+
+/* $1 id, $2 source or null, $3 number or null */
+static const char job_sql[] = NUMBERS(
+	"select job_no from job where id = $1 and ($2::text is null or source = $2) "
+	"union select letter_no from dead_letter "
+	"  where (id = $1 or key = convert_to($1, 'UTF8')) and ($2::text is null or source = $2) "
+	"union select $3::bigint");
+
+/* A job's event names its batch too. So a job stays in it when its row is changed or deleted. */
+static const char batch_sql[] = NUMBERS(
+	"select job_no from job where batch = $1 "
+	"union select job_no from outbox, convert_to('\"batch\":' || to_json($1::text), 'UTF8') as member "
+	"  where kind = 'outcome' and position(member in payload) > 0 "
+	"  and position('\"attributes\":' in payload) not between 1 and position(member in payload) "
+	"  and position('\"job_no\":' in payload) > position(member in payload)");
+
+static const char month_sql[] =
+	"select job_no_at(first), job_no_at(first + interval '1 month') - 1, null "
+	"from to_timestamp($1, 'YYYY-MM') as first";
+/* clang-format on */
+
+static enum status find_scope(struct verify *v, struct err *err)
+{
+	const struct verify_scope *s = v->scope;
+	struct pg_rows *rows;
+	int64_t number;
+	enum status status = pg_query(v->pg, oldest_month_sql, NULL, 0, &rows, err);
+
+	if (status != ST_OK)
+		return status;
+	v->oldest_month = pg_int(rows, 0, 0);
+	pg_rows_free(rows);
+	if (s->job) {
+		const bool is_number = str_to_int(str_c(s->job), 0, INT64_MAX, &number);
+		const char *param[] = {s->job, s->source, is_number ? s->job : NULL};
+		status = pg_query(v->pg, job_sql, param, 3, &rows, err);
+	} else if (s->batch) {
+		status = pg_query(v->pg, batch_sql, &s->batch, 1, &rows, err);
+	} else if (s->month) {
+		status = pg_query(v->pg, month_sql, &s->month, 1, &rows, err);
+	} else {
+		return ST_OK;
+	}
+	if (status != ST_OK)
+		return status;
+	v->low = pg_int(rows, 0, 0);
+	v->high = pg_int(rows, 0, 1);
+	v->numbers = arena_str(v->arena, pg_text(rows, 0, 2)).p;
+	pg_rows_free(rows);
+	return ST_OK;
+}
+
+/* ---- cursors ---- */
+
+struct cursor {
+	const char *fetch;    /* the statement */
+	struct pg_rows *rows; /* of the last fetch */
+	int next;	      /* in these; past their end, the cursor is exhausted */
+};
+
+static bool has_row(const struct cursor *c)
+{
+	return c->next < pg_n(c->rows);
+}
+
+static enum status fetch(struct verify *v, struct cursor *c, struct err *err)
+{
+	pg_rows_free(c->rows);
+	c->next = 0;
+	return pg_query(v->pg, c->fetch, NULL, 0, &c->rows, err);
+}
+
+static enum status advance(struct verify *v, struct cursor *c, struct err *err)
+{
+	return ++c->next == FETCH_ROWS ? fetch(v, c, err) : ST_OK;
+}
+
+/* Opens @select for the rows whose column @number is in the scope, in the order of that column. */
+static enum status open_cursor(struct verify *v, struct cursor *c, const char *name,
+			       const char *select, const char *number, const char *order,
+			       struct err *err)
+{
+	struct buf sql = BUF(SQL_BYTES_MAX);
+
+	buf_printf(&sql, "declare of_%s no scroll cursor for %s", name, select);
+	if (v->numbers ||
+	    v->scope->month) /* one job gets `=`, which the planner carries into joins */
+		buf_printf(&sql, " where %s %s %lld and %s <= %lld", number,
+			   v->low == v->high ? "=" : ">=", (long long)v->low, number,
+			   (long long)v->high);
+	if (v->numbers)
+		buf_printf(&sql, " and %s in (select unnest($1::bigint[]))", number);
+	buf_printf(&sql, " order by %s, %s", number, order);
+	enum status status = pg_query(v->pg, sql.p, &v->numbers, v->numbers ? 1 : 0, NULL, err);
+	buf_release(&sql);
+	c->fetch = arena_printf(v->arena, "fetch %d of_%s", FETCH_ROWS, name).p;
+	return status == ST_OK ? fetch(v, c, err) : status;
+}
+
+/* ---- the chains ---- */
+
+#define X(name, number, order) TABLE_##name,
+enum { AUDITED_TABLES(X) N_TABLES };
+#undef X
+
+#define X(name, number, order) {&name##_table, sizeof(struct name##_row), number, order},
+static const struct audited {
+	const struct table *table;
+	size_t row_bytes;
+	const char *number, *order;
+} audited[N_TABLES] = {AUDITED_TABLES(X)};
+#undef X
+
+/* The job's number stands once more behind the table's columns. */
+static enum status open_table(struct verify *v, const struct audited *t, struct cursor *c,
+			      struct err *err)
+{
+	struct buf select = BUF(SQL_BYTES_MAX);
+
+	buf_puts(&select, "select ");
+	row_columns(&select, t->table);
+	buf_printf(&select, ", %s from draftmill.%s", t->number, t->table->name);
+	return open_cursor(v, c, t->table->name, arena_take(v->arena, &select).p, t->number,
+			   t->order, err);
+}
+
+static int64_t number_at(const struct audited *t, const struct cursor *c)
+{
+	return pg_int(c->rows, c->next, t->table->n_column);
+}
+
+/* Sets v->job_no to the lowest number that a table or the topic has left. False: none is left. */
+static bool find_next_job(struct verify *v, const struct cursor cursor[N_TABLES])
+{
+	bool found = results_next_job(&v->results, &v->job_no);
+
+	for (int i = 0; i < N_TABLES; i++) {
+		if (has_row(&cursor[i]) &&
+		    (!found || number_at(&audited[i], &cursor[i]) < v->job_no)) {
+			v->job_no = number_at(&audited[i], &cursor[i]);
+			found = true;
+		}
+	}
+	return found;
+}
+
+static enum status check_job(struct verify *v, struct cursor cursor[N_TABLES], struct arena *a,
+			     struct err *err)
+{
+	struct str read[N_TABLES]; /* arrays of the tables' structs */
+	enum status status = ST_OK;
+
+	for (int i = 0; i < N_TABLES; i++) {
+		const struct audited *t = &audited[i];
+		struct cursor *c = &cursor[i];
+		struct buf array = BUF(PTRDIFF_MAX);
+		void *row = arena_alloc(a, t->row_bytes);
+
+		while (status == ST_OK && has_row(c) && number_at(t, c) == v->job_no) {
+			row_read(t->table, c->rows, c->next, a, row);
+			buf_put(&array, row, t->row_bytes);
+			v->n_rows++;
+			status = advance(v, c, err);
+		}
+		read[i] = arena_take(a, &array);
+	}
+	if (status != ST_OK)
+		return status;
+
+	struct audit_rows rows = {.job_no = v->job_no,
+				  .month_is_dropped = v->job_no < v->oldest_month};
+#define X(name, number, order)                                                                     \
+	rows.name = (const void *)read[TABLE_##name].p;                                            \
+	rows.n_##name = (int)(read[TABLE_##name].n / sizeof(*rows.name));
+	AUDITED_TABLES(X)
+#undef X
+	v->id = rows.n_job ? rows.job->id : str_c(NULL);
+	v->n_jobs += rows.n_job;
+	v->n_dead_letters += rows.n_dead_letter;
+	v->n_erased += rows.n_erasure;
+	audit_job(&rows, verify_fault, v);
+	if (v->scope->cluster)
+		results_compare(v, &rows);
+	return ST_OK;
+}
+
+static enum status check_chains(struct verify *v, struct err *err)
+{
+	struct cursor cursor[N_TABLES] = {0};
+	enum status status = ST_OK;
+
+	for (int i = 0; i < N_TABLES && status == ST_OK; i++)
+		status = open_table(v, &audited[i], &cursor[i], err);
+	while (status == ST_OK && find_next_job(v, cursor)) {
+		struct arena *a = arena_new();
+		status = check_job(v, cursor, a, err);
+		arena_free(a);
+	}
+	for (int i = 0; i < N_TABLES; i++)
+		pg_rows_free(cursor[i].rows);
+	return status;
+}
+
+/* ---- the invariants ---- */
+
+static enum status check_invariants(struct verify *v, struct err *err)
+{
+	const struct str select = arena_printf(
+		v->arena,
+		"select job_no, (select min(id) from job j where j.job_no = b.job_no), step_no,"
+		" \"table\", concat(breach, ' (', invariant, ')') from (%s) b",
+		invariants_sql);
+	struct cursor c = {0};
+	enum status status = pg_script(v->pg, "savepoint invariants", err);
+
+	if (status == ST_OK)
+		status = open_cursor(v, &c, "invariants", select.p, "job_no", "step_no", err);
+	for (; status == ST_OK && has_row(&c); status = advance(v, &c, err)) {
+		v->job_no = pg_int(c.rows, c.next, 0);
+		v->id = pg_text(c.rows, c.next, 1);
+		verify_fault(v, pg_int(c.rows, c.next, 2), pg_text(c.rows, c.next, 3).p,
+			     pg_text(c.rows, c.next, 4).p);
+	}
+	pg_rows_free(c.rows);
+	if (status != ST_INVALID || !v->n_faults)
+		return status;
+	/* A changed row can make the query fail. The faults that were found must still be told. */
+	v->job_no = ROW_NULL;
+	v->id = str_c(NULL);
+	err_at(err, "the invariants could not be checked: ");
+	verify_fault(v, ROW_NULL, NULL, err->text);
+	return pg_script(v->pg, "rollback to invariants", err);
+}
+
+/* ---- the whole ---- */
+
+static void put_counts(struct verify *v)
+{
+	json_put_int(&v->out, "n_faults", v->n_faults);
+	json_put_int(&v->out, "n_rows", v->n_rows);
+	json_put_int(&v->out, "n_jobs", v->n_jobs);
+	json_put_int(&v->out, "n_dead_letters", v->n_dead_letters);
+	json_put_int(&v->out, "n_erased", v->n_erased);
+	if (!v->scope->cluster)
+		return;
+	json_open(&v->out, "results", '{');
+	json_put_str(&v->out, "topic", str_c(v->scope->results_topic));
+	json_put_int(&v->out, "n_events", v->results.n_compared);
+	json_put_int(&v->out, "n_expired", v->results.n_expired);
+	json_close(&v->out, '}');
+}
+
+enum status verify_run(struct pg *pg, const struct verify_scope *scope, struct json **out,
+		       struct err *err)
+{
+	struct buf text = BUF(PAGE_BYTES_MAX);
+	struct verify v = {.arena = arena_new(),
+			   .pg = pg,
+			   .scope = scope,
+			   .high = INT64_MAX,
+			   .job_no = ROW_NULL,
+			   .out = {.buf = &text}};
+
+	json_open(&v.out, NULL, '{');
+	json_open(&v.out, "faults", '[');
+	enum status status = scope->cluster ? results_begin(&v, err) : ST_OK;
+	if (status == ST_OK)
+		status = pg_script(pg, begin_sql, err);
+	if (status == ST_OK)
+		status = find_scope(&v, err);
+	if (status == ST_OK && scope->cluster)
+		status = results_read(&v, err);
+	if (status == ST_OK)
+		status = check_chains(&v, err);
+	if (status == ST_OK)
+		status = check_invariants(&v, err);
+	json_close(&v.out, ']');
+	put_counts(&v);
+	json_close(&v.out, '}');
+	if (status == ST_OK && json_read(buf_view(&text), out, err) != JSON_FINE)
+		BUG("verify wrote no JSON: %s", err->text);
+	buf_release(&text);
+	free(v.results.event);
+	arena_free(v.arena);
+	return status;
+}
+
+void verify_put_faults(const struct json *result, struct page *p)
+{
+	const struct json *faults = json_get(result, "faults");
+	const int64_t n_unlisted = ask_number(result, "n_faults") - (int64_t)json_size(faults);
+
+	for (size_t i = 0; i < json_size(faults); i++) {
+		const struct json *fault = json_item(faults, i);
+
+		if (ask_text(fault, "job_no").p)
+			page_fill(p, fault, "job {job_no}[ ({id})], ");
+		if (ask_number(fault, "step_no") != ROW_NULL)
+			page_fill(p, fault, "step {step_no}, ");
+		page_fill(p, fault, "[table {table}: ]{what}\n");
+	}
+	if (n_unlisted)
+		page_printf(
+			p,
+			"%lld more faults are not listed. Verify one batch or month at a time.\n",
+			(long long)n_unlisted);
+}

@@ -1,0 +1,42 @@
+/*
+ * verify_private.h - what verify.c and verify_results.c share.
+ */
+#ifndef VERIFY_PRIVATE_H
+#define VERIFY_PRIVATE_H
+
+#include "app/verify.h"
+#include "core/audit.h"
+
+struct results {			      /* the events on the topic that are in the scope */
+	struct partition_end *before, *after; /* the topic before and after the snapshot began */
+	int n_before, n_after;
+	struct result *event; /* by job number; from malloc */
+	size_t n, cap, next;
+	int64_t n_compared, n_expired;
+};
+
+struct verify {
+	struct arena *arena;
+	struct pg *pg;
+	const struct verify_scope *scope;
+	int64_t low, high;    /* the job numbers in the scope lie between these, inclusive */
+	const char *numbers;  /* a bigint[] of them; NULL: all numbers in that range */
+	int64_t oldest_month; /* the first job number of the oldest partition */
+	struct results results;
+
+	int64_t job_no; /* the job that faults are about now; ROW_NULL: none */
+	struct str id;
+	struct json_out out;
+	int64_t n_faults, n_rows, n_jobs, n_dead_letters, n_erased;
+};
+
+audit_fault_fn verify_fault; /* the owner is a struct verify; copies its texts */
+
+/* Call the first before the database's snapshot begins, and the second after. */
+enum status results_begin(struct verify *, struct err *) MUST_CHECK;
+enum status results_read(struct verify *, struct err *) MUST_CHECK;
+bool results_next_job(const struct results *, int64_t *job_no); /* false: none is left */
+/* Compares the rows with the job's events. Jobs come in the order of their numbers. */
+void results_compare(struct verify *, const struct audit_rows *);
+
+#endif

@@ -1,0 +1,157 @@
+/*
+ * Compares the trail with the events on the results topic, in both directions.
+ * This shows a job that was deleted whole, and a chain that someone has computed anew.
+ *
+ * A row is committed before its event is sent, and an event is sent before outbox_sent says so. So
+ * an event from before the snapshot must have its rows, and a row of outbox_sent must have its event
+ * on the topic as it is after the snapshot began.
+ */
+#include "verify_private.h"
+
+#include "app/ask.h"
+#include "base/memory.h"
+#include "core/event.h"
+
+struct result {
+	int64_t job_no;
+	struct str id;
+	int32_t partition;
+	int64_t offset;
+	uint8_t head[SHA_BYTES], value_sha[SHA_BYTES];
+};
+
+/* A partition that does not exist is empty. */
+static struct partition_end end_of(const struct partition_end *end, int n, int64_t partition)
+{
+	return partition >= 0 && partition < n ? end[partition] : (struct partition_end){0};
+}
+
+/* The event's own words decide, because the database may have lost the job. */
+static bool is_in_scope(const struct verify *v, const struct json *event, int64_t job_no)
+{
+	const struct verify_scope *s = v->scope;
+	const struct json *job = json_get(event, "job");
+
+	if (s->batch)
+		return ask_text(job, "batch").p && str_is(ask_text(job, "batch"), s->batch);
+	if (!s->job)
+		return job_no >= v->low && job_no <= v->high;
+	return str_is(ask_text(event, "job_no"), s->job) ||
+	       (str_is(ask_text(job, "id"), s->job) &&
+		(!s->source || str_is(ask_text(job, "source"), s->source)));
+}
+
+static void take_record(void *owner, const struct record *m)
+{
+	struct verify *v = owner;
+	struct results *r = &v->results;
+	struct result e = {.partition = m->partition, .offset = m->offset};
+	struct json *event = NULL;
+	struct err err;
+
+	if (!m->value.p || json_read(m->value, &event, &err) != JSON_FINE ||
+	    !str_to_int(ask_text(event, "job_no"), 0, INT64_MAX, &e.job_no) ||
+	    !hex_read(ask_text(event, "chain_head"), e.head, SHA_BYTES)) {
+		(void)err_set(
+			&err, ST_INVALID,
+			"the record in partition %d at offset %lld of %.*s is no event of a job",
+			(int)m->partition, (long long)m->offset, STR_ARG(m->topic));
+		if (!v->numbers)
+			verify_fault(v, ROW_NULL, outbox_table.name, err.text);
+	} else if (is_in_scope(v, event, e.job_no)) {
+		e.id = arena_str(v->arena, ask_text(json_get(event, "job"), "id"));
+		sha256(m->value, e.value_sha);
+		mem_room(r->event, r->n, r->cap);
+		r->event[r->n++] = e;
+	}
+	json_free(event);
+}
+
+static int by_job(const void *a, const void *b)
+{
+	const struct result *x = a, *y = b;
+
+	return (x->job_no > y->job_no) - (x->job_no < y->job_no);
+}
+
+enum status results_begin(struct verify *v, struct err *err)
+{
+	return cluster_ends(v->scope->cluster, &v->scope->results_topic, 1, v->arena,
+			    &v->results.before, &v->results.n_before, err);
+}
+
+enum status results_read(struct verify *v, struct err *err)
+{
+	const struct verify_scope *s = v->scope;
+	struct results *r = &v->results;
+	enum status status = cluster_ends(s->cluster, &s->results_topic, 1, v->arena, &r->after,
+					  &r->n_after, err);
+
+	if (status == ST_OK)
+		status = cluster_read(s->cluster, r->after, r->n_after, take_record, v, err);
+	if (status == ST_OK) /* retention may have deleted records meanwhile */
+		status = cluster_ends(s->cluster, &s->results_topic, 1, v->arena, &r->after,
+				      &r->n_after, err);
+	if (status != ST_OK)
+		err_at(err, "%s: ", s->results_topic);
+	if (r->n)
+		qsort(r->event, r->n, sizeof(*r->event), by_job);
+	return status;
+}
+
+bool results_next_job(const struct results *r, int64_t *job_no)
+{
+	if (r->next == r->n)
+		return false;
+	*job_no = r->event[r->next].job_no;
+	return true;
+}
+
+static void compare_event(struct verify *v, const struct audit_rows *rows, const struct result *e)
+{
+	struct results *r = &v->results;
+	uint8_t sha[SHA_BYTES];
+
+	if (!rows->n_outcome && e->offset >= end_of(r->before, r->n_before, e->partition).end)
+		return; /* the job ended after the snapshot began */
+	r->n_compared++;
+	if (!rows->n_job) {
+		v->id = e->id;
+		verify_fault(v, ROW_NULL, job_table.name,
+			     "the job is missing, but its result is on the topic");
+	} else if (!rows->n_outcome || memcmp(rows->outcome->head, e->head, SHA_BYTES) != 0) {
+		verify_fault(v, ROW_NULL, outcome_table.name,
+			     "the chain does not end in the head that is on the topic");
+	}
+	for (int i = 0; i < rows->n_outbox && !rows->n_erasure; i++) {
+		if (!str_is(rows->outbox[i].kind, RESULT_KIND))
+			continue;
+		sha256(rows->outbox[i].payload, sha);
+		if (memcmp(sha, e->value_sha, SHA_BYTES) != 0)
+			verify_fault(v, ROW_NULL, outbox_table.name,
+				     "the event differs from the one on the topic");
+	}
+}
+
+void results_compare(struct verify *v, const struct audit_rows *rows)
+{
+	struct results *r = &v->results;
+	bool has_event = false;
+
+	for (; r->next < r->n && r->event[r->next].job_no == rows->job_no; r->next++) {
+		compare_event(v, rows, &r->event[r->next]);
+		has_event = true;
+	}
+	for (int i = 0; i < rows->n_sent && !has_event; i++) {
+		const struct sent_row *sent = &rows->sent[i];
+
+		if (!str_is(sent->kind, RESULT_KIND))
+			continue;
+		if (sent->offset >= 0 &&
+		    sent->offset < end_of(r->after, r->n_after, sent->part).low)
+			r->n_expired++;
+		else
+			verify_fault(v, ROW_NULL, sent_table.name,
+				     "the result counts as sent, but it is not on the topic");
+	}
+}

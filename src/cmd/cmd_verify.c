@@ -1,0 +1,119 @@
+/*
+ * `draftmill verify`: is the trail as the workers wrote it?
+ * Reads the command line, and turns the result of app/verify.h into text and an exit status.
+ */
+#include "command.h"
+
+#include "app/ask.h"
+#include "app/verify.h"
+#include "base/clock.h"
+#include "core/event.h"
+
+enum { BROKER_TIMEOUT_MS = 10000 };
+
+/* Why a result without faults proves nothing; NULL: it does. */
+static const char *why_empty(const struct json *result)
+{
+	if (ask_number(result, "n_jobs") + ask_number(result, "n_dead_letters") == 0)
+		return "nothing was verified: found no job and no dead letter; check the name and database.conninfo";
+	if (ask_number(json_get(result, "results"), "n_events") == 0)
+		return "nothing was compared: the topic has no result of these jobs; leave out --results";
+	return NULL;
+}
+
+static void put_result(const struct json *result, struct page *p)
+{
+	const struct json *results = json_get(result, "results");
+	const bool has_faults = ask_number(result, "n_faults") > 0;
+
+	verify_put_faults(result, p);
+	if (has_faults)
+		page_printf(p, "\n");
+	page_fill(
+		p, result,
+		"Checked {n_rows#row} of {n_jobs#job}[ and {n_dead_letters#dead letter}][, {n_erased} erased].\n");
+	if (results)
+		page_fill(
+			p, results,
+			"Compared {n_events#event} on {topic}[; {n_expired} more expired there].\n");
+	if (!has_faults && why_empty(result))
+		return;
+	page_ink(p, has_faults ? INK_RED : INK_GREEN);
+	page_fill(p, result,
+		  has_faults ? "The trail does not verify: {n_faults#fault}.\n"
+			     : "The trail verifies.\n");
+	page_ink(p, INK_PLAIN);
+}
+
+static int verify_and_print(const struct command *self, const struct command_line *line,
+			    const struct verify_scope *scope)
+{
+	struct pg *pg = command_connect(self, line);
+	struct json *result;
+	struct err err;
+
+	if (!pg)
+		return EXIT_UNAVAILABLE;
+	const enum status status = verify_run(pg, scope, &result, &err);
+	pg_free(pg);
+	if (status != ST_OK)
+		return command_fail(self, EXIT_UNAVAILABLE, err.text);
+	int exit_status = command_print(self, line, result, put_result);
+	if (ask_number(result, "n_faults"))
+		exit_status = EXIT_NO;
+	else if (why_empty(result))
+		exit_status = command_fail(self, EXIT_DATA, why_empty(result));
+	json_free(result);
+	return exit_status;
+}
+
+static int verify(const struct command *self, const struct command_line *line)
+{
+	const struct settings *s = &line->settings;
+	struct verify_scope scope = {
+		.job = line->operand[0],
+		.source = command_value(line, "source"),
+		.batch = command_value(line, "batch"),
+		.month = command_value(line, "month"),
+		.results_topic = arena_printf(line->a, "%s" RESULTS_TOPIC, s->kafka_topic_prefix).p,
+	};
+	int64_t month_ms;
+	struct err err;
+
+	if (!!scope.job + !!scope.batch + !!scope.month > 1)
+		return command_fail(self, EXIT_USAGE, "give only one of JOB, --batch and --month");
+	if (scope.source && !scope.job)
+		return command_fail(self, EXIT_USAGE, "--source needs a job's id");
+	if (scope.month &&
+	    !time_read(arena_printf(line->a, "%s-01T00:00:00Z", scope.month), &month_ms))
+		return command_fail(self, EXIT_USAGE, "--month: write it like 2026-12");
+	if (command_value(line, "results") &&
+	    cluster_open(s->kafka_brokers, s->kafka_option, s->n_kafka_option, BROKER_TIMEOUT_MS,
+			 &scope.cluster, &err) != ST_OK)
+		return command_fail(self, EXIT_CONFIG, err.text);
+	const int exit_status = verify_and_print(self, line, &scope);
+	cluster_close(scope.cluster);
+	return exit_status;
+}
+
+static const struct option options[] = {
+	{"batch", "BATCH", "only its jobs"},
+	{"month", "YYYY-MM", "only this month of the trail, in UTC"},
+	{"source", "SOURCE", "only a job of this source"},
+	{"results", NULL, "also compare with the events on the results topic"},
+	{"json", NULL, "as one JSON object"},
+	{.name = NULL},
+};
+
+const struct command verify_command = {
+	.name = "verify",
+	.usage = "[--results] [--json] [--batch BATCH | --month YYYY-MM | [--source SOURCE] JOB]",
+	.summary = "Checks the audit trail, and names each row that was changed, deleted or added",
+	.option = options,
+	.operands_max = 1,
+	.operands = "it takes at most one job: its number or its id",
+	.run = verify,
+	.notes =
+		"Without JOB, --batch or --month it checks everything. It only reads.\n"
+		"Only --results can show a job that was deleted whole, or a chain that was computed anew.",
+};

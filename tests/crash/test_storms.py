@@ -1,0 +1,194 @@
+"""Storms in which nothing may be bought twice, charged in vain or held up."""
+import contextlib
+import os
+import signal
+import time
+
+import pytest
+from crashes import assert_sound, crash_stack, end, jobs_of, n_facts, wait_all_ended
+from jobs import events, send
+from stack import HELD_MS, wait_until
+
+LEASE_S = 3
+LEASE = f"--worker.lease_ms={1000 * LEASE_S}"
+
+
+@pytest.fixture
+def stack():
+    with crash_stack() as started:
+        yield started
+
+
+def count(stack, rows):
+    return stack.sql(f"SELECT count(*) FROM draftmill.{rows}")[0][0]
+
+
+def ready(*workers):
+    for worker in workers:
+        wait_until(lambda: events(worker, "worker_ready"), what="worker_ready")
+    return list(workers)
+
+
+def hold_calls(stack):
+    """Sends jobs and returns them when each has a call in flight."""
+    batch = jobs_of("held", *["clean"] * 24)
+    stack.model.control(latency_ms=HELD_MS)
+    send(stack, *batch)
+    wait_until(lambda: stack.model.stats()["in_flight"] == len(batch), what="calls in flight")
+    return batch
+
+
+def assert_all_survive(stack, workers, batch):
+    wait_all_ended(stack, batch)
+    assert count(stack, "worker WHERE died_of = 'lease'") == 0
+    end(*workers)
+    assert n_facts(stack, "resumed") == 0
+    assert_sound(stack, batch, lost=0)
+
+
+@contextlib.contextmanager
+def frozen(pids):
+    """Stops processes of this test: their connections stay open and say nothing."""
+    try:
+        for pid in pids:
+            os.kill(pid, signal.SIGSTOP)
+        yield
+    finally:
+        for pid in pids:
+            with contextlib.suppress(ProcessLookupError):
+                os.kill(pid, signal.SIGCONT)
+
+
+def control_session(stack, worker):
+    name = f"draftmill-control/{events(worker, 'worker_ready')[0]['worker_id']}"
+    return stack.sql("SELECT pid FROM pg_stat_activity WHERE datname = current_database() "
+                     "AND application_name = %s", [name])[0]
+
+
+# --- outages of the database
+
+
+def test_a_newcomer_reaps_nobody_who_is_still_coming_back(stack):
+    """The proxy keeps the old workers away until the newcomer has seen their expired leases."""
+    direct = {"DRAFTMILL_DATABASE_CONNINFO": stack.conninfo_of("draftmill_worker")}
+    stack.start_proxy()
+    workers = ready(*(stack.start_worker(LEASE) for _ in range(3)))
+    batch = hold_calls(stack)
+    with frozen([stack.proxy.pid]):
+        stack.stop_pg()
+        stack.model.control(latency_ms=5)  # The replies arrive and cannot be stored.
+        time.sleep(LEASE_S + 1)
+        stack.start_pg()
+        workers += ready(stack.start_worker(LEASE, env=direct))
+        time.sleep(1)
+    assert_all_survive(stack, workers, batch)
+
+
+def test_a_worker_may_take_longer_than_a_lease_to_connect_again(stack):
+    quick = stack.start_worker(LEASE)
+    stack.start_proxy()
+    workers = ready(quick, stack.start_worker(LEASE))
+    batch = hold_calls(stack)
+    with frozen([stack.proxy.pid]):
+        stack.stop_pg()
+        stack.model.control(latency_ms=5)
+        time.sleep(LEASE_S + 1)
+        stack.start_pg()
+        wait_until(lambda: len(events(quick, "fleet_up")) > 1, what="the first worker")
+        time.sleep(LEASE_S + 2)
+    assert_all_survive(stack, workers, batch)
+
+
+def test_a_database_that_hangs_is_an_outage_too(stack):
+    """No connection breaks. One worker's heartbeat is answered a second before the other's."""
+    workers = ready(*(stack.start_worker(LEASE) for _ in range(2)))
+    batch = hold_calls(stack)
+    with frozen(control_session(stack, workers[0])):
+        with frozen(control_session(stack, workers[1])):
+            stack.model.control(latency_ms=5)
+            time.sleep(LEASE_S + 1)
+        time.sleep(1)
+    assert_all_survive(stack, workers, batch)
+
+
+# --- only what may have been sent is charged
+
+
+def assert_the_heir_charges_nothing(stack, dead, batch):
+    stack.bury(dead)
+    heir = stack.start_worker()
+    wait_all_ended(stack, batch)
+    end(heir)
+    assert stack.sql("SELECT count(*) > 0, sum(lost), sum(cost_micro_usd) FROM draftmill.step "
+                     "WHERE fact = 'resumed'") == [(True, 0, 0)]
+    assert_sound(stack, batch, lost=0)
+
+
+def test_calls_that_were_turned_away_cost_nothing_after_a_kill(stack):
+    batch = jobs_of("refused", *["clean"] * 27)
+    stack.model.control("429", retry_after="600")
+    worker = stack.start_worker()
+    send(stack, *batch)
+    wait_until(lambda: count(stack, "v_failure") == len(batch), what="a stored end of each attempt")
+    worker.kill()
+    stack.model.control("none")
+    assert_the_heir_charges_nothing(stack, worker, batch)
+
+
+def test_a_worker_without_a_lease_leaves_no_intent(stack):
+    """It stores the drafts, but it may not ask the critic."""
+    (worker,) = ready(stack.start_worker(LEASE))
+    batch = hold_calls(stack)
+    with frozen(control_session(stack, worker)):
+        time.sleep(LEASE_S + 1)
+        stack.model.control(latency_ms=5)
+        wait_until(lambda: count(stack, "draft") == len(batch), what="the drafts")
+        worker.kill()
+    assert_the_heir_charges_nothing(stack, worker, batch)
+
+
+def test_a_worker_that_stops_withdraws_the_intents_it_has_not_used(stack):
+    """SIGTERM comes while the commit with the intent waits for a lock."""
+    (worker,) = ready(stack.start_worker())
+    batch = jobs_of("stopped", "clean")
+    with contextlib.closing(stack.connect()) as holder:
+        holder.cursor().execute("BEGIN; LOCK draftmill.job_key")
+        send(stack, *batch)
+        wait_until(lambda: stack.sql("SELECT FROM pg_stat_activity WHERE wait_event_type = 'Lock' "
+                                     "AND datname = current_database()"), what="the commit")
+        worker.send(signal.SIGTERM)
+        wait_until(lambda: events(worker, "worker_stopping"))
+    assert worker.wait() == 0
+    assert stack.model.stats()["requests"] == 0
+    assert_the_heir_charges_nothing(stack, worker, batch)
+
+
+# --- rebalances
+
+
+def test_work_goes_on_while_the_group_waits_for_a_killed_member(stack):
+    """Each worker holds two jobs, so the others must also take new jobs in during the rebalance."""
+    def start():
+        return stack.start_worker("--worker.in_flight=2", "--kafka.options.session.timeout.ms=8000")
+
+    workers = [start() for _ in range(3)]
+    wait_until(lambda: all(events(worker, "partition_assigned") for worker in workers))
+    stack.model.control(latency_ms=250)
+    batch = jobs_of("flow", *["clean"] * 400)
+    for partition in range(8):
+        send(stack, *batch[partition::8], partition=partition)
+    wait_until(lambda: count(stack, "outcome") > 6, what="work")
+    killed, began = workers.pop(), time.time()
+    killed.kill()
+    workers.append(start())
+    wait_until(lambda: events(workers[-1], "partition_assigned"), what="the end of the rebalance")
+    ends = stack.sql("SELECT extract(epoch FROM at)::float FROM draftmill.outcome ORDER BY at")
+    times = [began, *(at for (at,) in ends if at > began), time.time()]
+    longest_s = max(after - before for before, after in zip(times, times[1:]))
+    print(f"the rebalance took {times[-1] - began:.1f} s, the longest pause {longest_s:.1f} s")
+    assert times[-1] - began > 6 and longest_s < 3
+    stack.bury(killed)
+    stack.model.control(latency_ms=1)
+    wait_all_ended(stack, batch)
+    end(*workers)
+    assert_sound(stack, batch, lost=2)

@@ -1,0 +1,96 @@
+"""After erase() the database holds nothing of a person, and no hash to test a guess against.
+
+The tests follow one story, in their order.
+"""
+import hashlib
+import json
+
+import psycopg2
+import pytest
+from jobs import drain, job, send
+
+NAME, PERSON = "Quackenbush", "顧客-47"
+
+
+def theirs(id, case="clean", **fields):
+    return job(id, case, {"customer": NAME}, subject=PERSON, tags=[NAME], **fields)
+
+
+def erase(stack, person):
+    return stack.sql("SET ROLE draftmill_owner; SELECT draftmill.erase(%s)", [person])[0][0]
+
+
+def holders(stack, *needles):
+    """The tables, the planner's samples among them, that hold one of these as text or as bytes."""
+    forms = [form for needle in needles for form in (needle, needle.encode().hex())]
+    tables = stack.sql("SELECT oid::regclass::text FROM pg_class WHERE relkind IN ('r', 'p') "
+                       "AND relnamespace = 'draftmill'::regnamespace AND NOT relispartition")
+    dumps = {table: str(stack.sql(f"SELECT t::text FROM {table} t")) for (table,) in [*tables, ("pg_stats",)]}
+    return {table.removeprefix("draftmill.") for table, dump in dumps.items() if any(form in dump for form in forms)}
+
+
+@pytest.fixture(scope="module", autouse=True)
+def hashes(stack):
+    """Runs 3 jobs and 6 dead letters of the person, and 1 and 2 of another. Returns what a guess gives."""
+    stack.model.control("503", count=1, of="R-first")
+    send(stack, theirs("first", "stubborn"), theirs("second", "nonsense"), theirs("first", "tone"),
+         theirs("misspelt", colour="red"), job("other", subject=f"{PERSON}11"), partition=0)
+    stack.produce("draftmill.jobs", json.dumps(theirs("cut"))[:-3], json.dumps(theirs("cut"), ensure_ascii=False)[:-3],
+                  f'{{"id": "second", "task": "{NAME}', f'{{"subject": "{PERSON}11"', "garbage")
+    stack.produce("draftmill.jobs", f"Dear {NAME}", key=PERSON, headers=[("to", NAME)])
+    without_id = {key: value for key, value in theirs("none").items() if key != "id"}
+    stack.draftmill("submit", "--profile", "customer-letter", "-", input=json.dumps(without_id))
+    drain(stack)
+    stack.sql("INSERT INTO draftmill.decision (job_no, verdict, note) SELECT job_no, 'reject', %s "
+              "FROM draftmill.job WHERE id = 'first'", [NAME], role="draftmill_reviewer")
+    # Providers and critics may quote the text in these, which the scripted model does not.
+    stack.sql("UPDATE draftmill.attempt SET detail = %(name)s; UPDATE draftmill.issue SET category = %(name)s;"
+              "UPDATE draftmill.critique SET fault = %(name)s WHERE NOT valid; ANALYZE", {"name": NAME})
+    values = [record.value for topic in ("jobs", "results", "review") for record in stack.consume(f"draftmill.{topic}")]
+    (of_content,) = stack.sql("SELECT id, k.key::text, event_id::text FROM draftmill.job JOIN draftmill.job_key k "
+                              "USING (job_no) JOIN draftmill.outbox USING (job_no) WHERE of_content")
+    letter_ids = [dict(record.headers)["event_id"].decode() for record in stack.consume("draftmill.jobs.dlq")
+                  if NAME.encode() in record.value]
+    return [*(hashlib.sha256(value).hexdigest() for value in values if NAME.encode() in value), *of_content, *letter_ids]
+
+
+def test_it_erases_nothing_while_a_job_is_under_way(stack):
+    with pytest.raises(psycopg2.errors.RaiseException, match="still under way"):
+        stack.sql("INSERT INTO draftmill.todo SELECT job_no, 'outcome' FROM draftmill.job WHERE id = 'first';"
+                  "SELECT draftmill.erase(%s)", [PERSON])
+
+
+def test_no_text_and_no_hash_is_left(stack, hashes):
+    assert holders(stack, NAME) == set("job step attempt draft critique issue outbox decision dead_letter".split())
+    assert holders(stack, *hashes) == {"job", "job_key", "outbox", "dead_letter"}
+    assert [erase(stack, "nobody"), erase(stack, ""), erase(stack, PERSON), erase(stack, PERSON)] == [0, 0, 9, 0]
+    assert not holders(stack, NAME, *hashes)
+
+
+def test_others_keep_their_texts(stack):
+    assert stack.sql("SELECT id FROM draftmill.v_text WHERE text IS NOT NULL") == [("other",)]
+    assert stack.sql("SELECT count(value) FROM draftmill.dead_letter") == [(2,)]
+
+
+def test_the_chain_still_verifies(stack):
+    assert "4 jobs and 8 dead letters, 9 erased" in stack.draftmill("verify", "--results").stdout
+    for (number,) in stack.sql("SELECT job_no::text FROM draftmill.erasure"):
+        assert NAME not in stack.draftmill("show", number).stdout
+    stack.draftmill("report")
+
+
+def test_a_job_that_is_sent_again_stays_erased(stack):
+    stack.draftmill("submit", "--profile", "customer-letter", "--wait", "-", input=json.dumps(theirs("second")))
+    send(stack, theirs("first", "minor"))
+    drain(stack)
+    assert not holders(stack, NAME)
+
+
+def test_a_key_is_erased_after_its_month_is_dropped(stack):
+    for (table,) in stack.sql("SELECT oid::regclass::text FROM pg_class WHERE relkind = 'r' AND relname ~ (SELECT "
+                              "to_char(draftmill.job_time(min(job_no)) AT TIME ZONE 'UTC', 'YYYY_MM') FROM draftmill.job)"):
+        stack.sql(f"DROP TABLE {table}")
+    assert erase(stack, f"{PERSON}11") == 2
+    assert stack.sql("SELECT count(sha) FROM draftmill.job_key") == [(0,)]
+    assert not holders(stack, PERSON)
+    stack.draftmill("verify")

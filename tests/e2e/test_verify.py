@@ -1,0 +1,163 @@
+"""`draftmill verify` names what a superuser did to the trail. All commands run as the operator."""
+import contextlib
+import json
+
+import pytest
+import verify
+from jobs import drain, job, send
+
+TABLES = "job job_key step attempt draft critique issue outcome outbox outbox_sent".split()
+VICTIM = "(SELECT job_no FROM public.job WHERE id = 'victim')"
+
+
+@pytest.fixture(scope="module", autouse=True)
+def trail(stack):
+    """Three jobs and a dead letter. The schema public keeps a copy of each table."""
+    stack.model.control("503", count=1, of="R-victim")
+    send(stack, job("victim", "stubborn", batch="may", subject="c-1"),
+         job("fellow", "tone", batch="may"), job("stranger", batch="june"), {"id": "letter"})
+    drain(stack)
+    stack.settings["DRAFTMILL_DATABASE_CONNINFO"] = stack.conninfo_of("draftmill_operator")
+    for table in (*TABLES, "dead_letter", "profile", "erasure"):
+        stack.sql(f"CREATE TABLE public.{table} AS TABLE draftmill.{table}")
+    return verify.everything(stack)
+
+
+@contextlib.contextmanager
+def tampered(stack, statements, parameters=None):
+    stack.sql(f"SET search_path = draftmill; {statements}", parameters)
+    try:
+        yield
+    finally:
+        stack.sql(";".join(f"DELETE FROM draftmill.{table}; INSERT INTO draftmill.{table} TABLE public.{table}"
+                           for table in (*TABLES, "dead_letter", "profile", "erasure")))
+
+
+def run(stack, *words, status=0):
+    done = stack.draftmill("verify", "--json", *words, check=False)
+    assert done.returncode == status, done.stdout + done.stderr
+    return json.loads(done.stdout)
+
+
+def named(stack, *words):
+    return {(fault["id"], fault["step_no"], fault["table"]) for fault in run(stack, *words, status=1)["faults"]}
+
+
+def test_it_says_how_many_rows_it_saw(stack):
+    n_rows = sum(stack.sql(f"SELECT count(*) FROM draftmill.{table}")[0][0] for table in (*TABLES, "dead_letter"))
+    assert stack.draftmill("verify", "--results").stdout == (
+        f"Checked {n_rows} rows of 3 jobs and 1 dead letter.\n"
+        "Compared 3 events on draftmill.results.\nThe trail verifies.\n")
+
+
+def test_a_job_a_batch_or_a_month(stack):
+    ((job_no, month),) = stack.sql(
+        f"SELECT {VICTIM}::text, to_char(draftmill.job_time({VICTIM}) AT TIME ZONE 'UTC', 'YYYY-MM')")
+    for words, n in ((["victim"], 1), ([job_no], 1), (["--batch", "may"], 2), (["--month", month], 3)):
+        result = run(stack, "--results", *words)
+        assert result["n_jobs"] == result["results"]["n_events"] == n
+
+
+@pytest.mark.parametrize("words", ["nobody", "7", "--source crm victim", "--batch july", "--month 2025-02"])
+def test_it_fails_when_it_saw_no_row(stack, words):
+    assert run(stack, *words.split(), status=65)["n_rows"] == 0
+
+
+@pytest.mark.parametrize("words", ["--month 2026-13", "--month may", "--batch may victim", "--source crm"])
+def test_wrong_usage(stack, words):
+    assert stack.draftmill("verify", *words.split(), check=False).returncode == 64
+
+
+OTHER_VALUE = {
+    "text": "coalesce({}, '') || 'x'", "bytea": "coalesce({}, '') || 'x'::bytea", "boolean": "NOT {}",
+    "uuid": "gen_random_uuid()", "timestamp with time zone": "coalesce({}, now()) + interval '1 ms'",
+}
+
+
+@pytest.mark.parametrize("table", [*TABLES, "dead_letter"])
+def test_a_change_of_any_column_names_its_table(stack, table):
+    columns = stack.sql("SELECT column_name, data_type FROM information_schema.columns "
+                        "WHERE table_schema = 'draftmill' AND table_name = %s", [table])
+    rows = "true" if table == "dead_letter" else f"job_no = {VICTIM}"
+    assert columns
+    for column, kind in columns:
+        value = OTHER_VALUE.get(kind, "coalesce({}, 0) + 100").format(f'"{column}"')
+        with tampered(stack, f'UPDATE {table} SET "{column}" = {value} WHERE {rows}'):
+            assert table in {table for _, _, table in named(stack)}, column
+
+
+@pytest.mark.parametrize("table", [*TABLES, "profile"])
+def test_deleted_rows_name_their_table(stack, table):
+    with tampered(stack, f"DELETE FROM {table}" + (f" WHERE job_no = {VICTIM}" if table != "profile" else "")):
+        assert table in {table for _, _, table in named(stack, "--batch", "may")}
+
+
+@pytest.mark.parametrize("statement, step_no, table", [
+    ("UPDATE draft SET body = 'Free for ever.' WHERE draft_no = 1", 3, "draft"),
+    ("UPDATE draft SET body = NULL WHERE draft_no = 0", 1, "draft"),
+    ("UPDATE critique SET score = 99 WHERE step_no = 2", 2, "critique"),
+    ("UPDATE step SET at = 'infinity' WHERE step_no = 2", 2, "step"),
+    ("UPDATE job SET batch = 'june' WHERE true", None, "job"),
+    ("DELETE FROM attempt WHERE attempt_no = 1", 1, "attempt"),
+    ("DELETE FROM issue WHERE step_no = 4", 4, "issue"),
+    ("INSERT INTO draft SELECT job_no, 7, 2, NULL, body, checks, seal, 0, 0 FROM draft WHERE draft_no = 0", 2, "draft"),
+    ("INSERT INTO draft SELECT job_no, 7, 9, NULL, body, checks, seal, 0, 0 FROM draft WHERE draft_no = 0", 9, "draft"),
+])
+def test_only_the_row_at_fault_is_named(stack, statement, step_no, table):
+    with tampered(stack, f"{statement} AND job_no = {VICTIM}"):
+        assert named(stack, "--batch", "may") == {("victim", step_no, table)}
+        run(stack, "fellow")
+
+
+def test_texts_swapped_together_with_their_seals(stack):
+    with tampered(stack, "UPDATE draft d SET body = o.body, checks = o.checks, seal = o.seal FROM public.draft o "
+                         f"WHERE d.job_no = {VICTIM} AND o.job_no = d.job_no AND o.draft_no = 1 - d.draft_no"):
+        assert named(stack) == {("victim", 1, "draft"), ("victim", 3, "draft")}
+
+
+@pytest.mark.parametrize("step_no", [0, 2, 4])
+def test_a_deleted_step(stack, step_no):
+    with tampered(stack, f"DELETE FROM step WHERE job_no = {VICTIM} AND step_no = {step_no}"):
+        assert ("victim", step_no, "step") in named(stack)
+
+
+def test_a_change_cannot_pose_as_an_erasure(stack):
+    with tampered(stack, "SELECT erase('c-1'); UPDATE draft SET body = 'Free for ever.' "
+                         f"WHERE job_no = {VICTIM} AND draft_no = 0"):
+        assert named(stack) == {("victim", 1, "draft")}
+
+
+def test_a_job_that_is_missing_whole_shows_against_the_topic(stack):
+    with tampered(stack, ";".join(f"DELETE FROM {table} WHERE job_no = {VICTIM}" for table in TABLES)):
+        run(stack)
+        for words in ([], ["victim"], ["--batch", "may"]):
+            assert named(stack, "--results", *words) == {("victim", None, "job")}
+        run(stack, "--results", "--batch", "june")
+
+
+def test_a_head_that_was_computed_anew_shows_against_the_topic(stack, trail):
+    ((job_no,),) = stack.sql(f"SELECT {VICTIM}")
+    head = verify.row_digest("outcome", {**trail.outcomes[job_no], "score": 99}, trail.steps[job_no][-1]["hash"])
+    with tampered(stack, f"UPDATE outcome SET score = 99, head = %s WHERE job_no = {VICTIM}", [head]):
+        assert named(stack, "--results") - named(stack) == {("victim", None, "outcome")}
+
+
+def test_a_result_that_never_reached_the_topic(stack):
+    stack.produce("other.results", "no event")
+    assert named(stack, "--results", "--kafka.topic_prefix=other.", "victim") == {("victim", None, "outbox_sent")}
+
+
+@pytest.mark.parametrize("change", ["draft SET body = 'Free.', from_draft_no = 9", "job SET payload = 'no JSON'"])
+def test_show_says_when_its_job_does_not_verify(stack, change):
+    with tampered(stack, f"UPDATE {change} WHERE job_no = {VICTIM}"):
+        text, as_json = (stack.draftmill("show", *words, "victim", check=False) for words in ([], ["--json"]))
+        assert text.stdout.startswith("THIS JOB DOES NOT VERIFY") and f"table {change.split()[0]}" in text.stdout
+        assert text.returncode == as_json.returncode == 1 and "does not verify" in as_json.stderr
+        assert "VERIFY" not in stack.draftmill("show", "fellow").stdout
+
+
+def test_the_operator_submits_and_reports(stack):
+    stack.draftmill("report", "--batch", "may")
+    done = stack.draftmill("submit", "--profile", "customer-letter", "--wait", "--json", "-",
+                           input=json.dumps(job("stranger", batch="june")))
+    assert json.loads(done.stdout)["n_duplicate"] == 1 and "PostgreSQL" not in done.stderr
