@@ -1,4 +1,4 @@
-"""One stack a module: PostgreSQL, broker, model, all private, and the schema in it."""
+"""One stack a module: a migrated database, a broker and a model."""
 import pytest
 from jobs import QUICK_GROUP, QUICK_MODEL
 from stack import Stack
@@ -8,8 +8,7 @@ from stack import Stack
 def stack():
     with Stack() as started:
         started.settings.update(QUICK_GROUP, DRAFTMILL_WORKER_STATE_DIR=f"{started.folder}/state")
-        started.start_pg()
+        started.create_database()
         started.start_broker()
         started.start_model(**QUICK_MODEL)
-        started.migrate()
         yield started

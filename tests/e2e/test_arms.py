@@ -46,10 +46,9 @@ def stack():
         with open(profile_of(stack), "a") as file:
             file.write(ARMS)
         stack.settings.update(QUICK_GROUP)
-        stack.start_pg()
+        stack.create_database()
         stack.start_broker()
         stack.start_model(**QUICK_MODEL)
-        stack.migrate()
         jobs = [job(id, "tone" if i % 3 == 0 else "clean", batch="ab") for i, id in enumerate(IDS)]
         send(stack, *jobs, *jobs[:5])  # some come twice
         drain(stack, n=2)

@@ -18,9 +18,8 @@ OUTAGE_S = 9
 def started_stack():
     with Stack() as stack:
         stack.settings.update(QUICK_GROUP, DRAFTMILL_MODELS_DRAFTING_TIMEOUT_MS=str(HUNG_MS), DRAFTMILL_MODELS_CRITIQUING_TIMEOUT_MS=str(HUNG_MS))
-        stack.start_pg()
+        stack.create_database()
         stack.start_broker()
-        stack.migrate()
         stack.start_model(**QUICK_MODEL)
         yield stack
 

@@ -25,8 +25,7 @@ def config(tmp_path_factory):
 def stack(config):
     with Stack(config=str(config / "draftmill.yaml")) as stack:
         stack.settings.update(QUICK_GROUP)
-        stack.start_pg()
-        stack.migrate()
+        stack.create_database()
         stack.start_broker()
         stack.start_model(**QUICK_MODEL)
         send(stack, *(job(f"{case}-{language}", case, language=language, variables={} if language == "en" else {"customer": "佐藤"})

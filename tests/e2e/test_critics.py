@@ -36,8 +36,7 @@ def stack(tmp_path_factory):
     for name, more in {**FORMS, "citing": CITING}.items():
         (folder / f"config/profiles/{name}.yaml").write_text(profile(name, more))
     with Stack(config=str(folder / "config/draftmill.yaml")) as stack:
-        stack.start_pg()
-        stack.migrate()
+        stack.create_database()
         stack.start_broker()
         stack.start_model(**QUICK_MODEL)
         send(stack, *({**job(f"citing-{cites}", case, {"cites": cites}, sources=[RULES]), "profile": "citing"} for cites, case in

@@ -40,8 +40,7 @@ def config(tmp_path_factory):
 @pytest.fixture(scope="module")
 def stack(config):
     with Stack(config=str(config / "draftmill.yaml")) as stack:
-        stack.start_pg()
-        stack.migrate()
+        stack.create_database()
         stack.start_broker()
         stack.start_model(**QUICK_MODEL)
         send(stack, *({**job(f"{name}-{case}", case), "profile": name, "batch": name if name == "mended" else "rest"}

@@ -22,8 +22,7 @@ def payloads():
 @pytest.fixture(scope="module")
 def stack(tmp_path_factory):
     with Stack() as stack:
-        stack.start_pg()
-        stack.migrate()
+        stack.create_database()
         stack.start_broker()
         stack.start_model(**QUICK_MODEL)
         yield stack
@@ -86,8 +85,7 @@ def test_no_word_of_a_job_is_in_a_prompt_of_another(tmp_path):
     env = {**QUICK_GROUP, **{f"DRAFTMILL_MODELS_{model}_CONCURRENCY": str(N_JOBS) for model in ("DRAFTING", "CRITIQUING")}}
     with Stack(config=own_config(tmp_path)) as stack:
         widen_caps(stack.config)
-        stack.start_pg()
-        stack.migrate()
+        stack.create_database()
         stack.start_broker()
         stack.start_model(prompts=prompts, **QUICK_MODEL)
         stack.model.control(latency_ms=HELD_MS)

@@ -15,10 +15,9 @@ def log():
     """All that a worker says at the most talkative, while it meets canaries in good jobs, bad messages and failed calls."""
     with Stack() as stack:
         stack.settings.update(QUICK_GROUP, DRAFTMILL_WORKER_STATE_DIR=f"{stack.folder}/state", DRAFTMILL_LOG_LEVEL="debug")
-        stack.start_pg()
+        stack.create_database()
         stack.start_broker()
         stack.start_model(key=KEY, **QUICK_MODEL)
-        stack.migrate()
         stack.model.control("401", count=1)
         canaries = {"customer": CUSTOMER}
         send(stack, *(job(f"canary-{case}", case, canaries, task=TASK) for case in ("clean", "forbidden", "nonsense", "rejected", "refused")))

@@ -24,8 +24,7 @@ def stack(tmp_path_factory):
     (folder / "config/profiles/parts.yaml").write_text(
         text.replace("name: customer-letter\n", f"name: parts\nfields: [{', '.join(PARTS)}]\n"))
     with Stack(config=str(folder / "config/draftmill.yaml")) as stack:
-        stack.start_pg()
-        stack.migrate()
+        stack.create_database()
         stack.start_broker()
         stack.start_model(**QUICK_MODEL)
         # What the middle lacks is in the part behind it.

@@ -8,8 +8,7 @@ from stack import KAFKA, Stack
 def stack():
     with Stack() as started:
         started.settings.update(QUICK_GROUP)
-        started.start_pg()
+        started.create_database()
         started.start_broker(version=KAFKA or "4.4.0")
         started.start_model(**QUICK_MODEL)
-        started.migrate()
         yield started

@@ -13,10 +13,9 @@ from stack import Stack
 def stack(request):
     with Stack() as started:
         started.settings.update(QUICK_GROUP)
-        started.start_pg()
+        started.create_database()
         started.start_broker(version=request.param)
         started.start_model(**QUICK_MODEL)
-        started.migrate()
         grant(started.broker, "work", "submit")
         yield started
 

@@ -1,15 +1,17 @@
 """stack - starts what a worker needs, and workers, for one test; ends all of it by pid and removes its folder.
 
     with Stack() as stack:
-        stack.start_pg()
+        stack.create_database()
         stack.start_broker()
         stack.start_model(generator_ms=5)
-        stack.migrate()
         worker = stack.start_worker()
         stack.produce("draftmill.jobs", json.dumps(job))
         wait_until(lambda: stack.sql("SELECT count(*) FROM draftmill.outcome")[0][0] == 1)
 
-Everything is private: a folder of its own below /tmp (kept with KEEP=1 in the environment), free ports, no system service.
+A test that stops PostgreSQL or alters roles calls start_pg() and migrate() instead of
+create_database().
+
+Everything else is private: a folder of its own below /tmp (kept with KEEP=1 in the environment), free ports, no system service.
 BUILD names the folder of the build (build); DRAFTMILL another program than BUILD/test/draftmill. KAFKA=4.4.0 takes a real Kafka of
 that version for the mock broker.
 """
@@ -39,6 +41,7 @@ ROOT = os.path.dirname(os.path.dirname(os.path.dirname(os.path.abspath(__file__)
 BUILD = os.path.join(ROOT, os.environ.get("BUILD", "build"))
 DRAFTMILL = os.environ.get("DRAFTMILL", f"{BUILD}/test/draftmill")
 KAFKA = os.environ.get("KAFKA")
+SHARED_SERVER = os.environ.get("TEST_CONNINFO")  # tests/run starts it
 
 # Partitions by topic. A group join on the mock takes 3 s, whatever their number.
 TOPICS = {"draftmill.jobs": 8, "draftmill.results": 4, "draftmill.review": 4, "draftmill.jobs.dlq": 2, "draftmill.urgent": 1}
@@ -230,7 +233,7 @@ class Stack:
     def __exit__(self, *_):
         for process in reversed(self._processes):
             process.end()
-        if self.conninfo:
+        if os.path.isdir(f"{self.folder}/pg"):
             self.stop_pg()
         if os.environ.get("KEEP"):
             print(f"kept: {self.folder}")
@@ -243,8 +246,22 @@ class Stack:
 
     # --- PostgreSQL
 
+    def create_database(self):
+        """Copies the migrated template on the shared server, which removes the copy when it ends.
+        Outside of tests/run, or with KEEP=1, it starts and migrates a private server."""
+        if not SHARED_SERVER or os.environ.get("KEEP"):
+            self.start_pg()
+            self.migrate()
+            return
+        name = f"test_{os.urandom(8).hex()}"
+        self.conninfo = SHARED_SERVER
+        self.sql(f"CREATE DATABASE {name} TEMPLATE migrated")
+        self.conninfo = SHARED_SERVER.replace("dbname=postgres", f"dbname={name}")
+        self.settings["DRAFTMILL_DATABASE_CONNINFO"] = self.conninfo_of("draftmill_worker")
+
     def start_pg(self):
-        """Also starts again what stop_pg() stopped, on the same port. `conninfo` is the owner's."""
+        """Starts an empty private server, or restarts it on the same port after stop_pg().
+        `conninfo` is the owner's."""
         os.makedirs(f"{self.folder}/pg", exist_ok=True)
         script = subprocess.run([f"{ROOT}/scripts/pg-up", f"{self.folder}/pg"], check=True, text=True, stdout=subprocess.PIPE,
                                 env={**os.environ, "PG_FSYNC": "off"})  # others write to the same disk
@@ -252,6 +269,7 @@ class Stack:
         self.settings["DRAFTMILL_DATABASE_CONNINFO"] = self.conninfo_of("draftmill_worker")
 
     def stop_pg(self, mode="immediate"):
+        assert os.path.isdir(f"{self.folder}/pg"), "the server is shared; use start_pg()"
         subprocess.run([f"{ROOT}/scripts/pg-down", f"{self.folder}/pg", mode], check=True)
 
     def conninfo_of(self, role, through_proxy=False):

@@ -10,6 +10,7 @@
 #include <cmocka.h>
 
 #include "app/migrate.h"
+#include "base/clock.h"
 
 /* The shell outlives this process until it has read the end of our pipe: so the server never stays behind. */
 static const char SERVER[] =
@@ -69,37 +70,44 @@ static void run_migrations(void)
 	arena_free(a);
 }
 
-int database_start(void **state)
+static void create_database(const char *template)
 {
-	const char *given = getenv("TEST_CONNINFO");
-	char sql[200];
-	if (given)
-		snprintf(admin, sizeof admin, "%s", given);
-	else
-		start_server();
-	/* Roles are the server's: one test program at a time makes them. */
+	const long long unique = (long long)clock_mono_ms(); /* a process id can come again */
 	struct pg *server = connect_to(admin);
-	run(server, "set client_min_messages = error; select pg_advisory_lock(1)");
-	snprintf(sql, sizeof sql, "drop database if exists test_%d", getpid());
+	char name[64], sql[200];
+
+	snprintf(name, sizeof name, "test_%d_%lld", getpid(), unique);
+	snprintf(sql, sizeof sql, "create database %s template %s", name, template);
 	run(server, sql);
-	snprintf(sql, sizeof sql, "create database test_%d", getpid());
-	run(server, sql);
-	snprintf(conninfo, sizeof conninfo, "%s dbname=test_%d", admin, getpid());
+	pg_free(server);
+	snprintf(conninfo, sizeof conninfo, "%s dbname=%s", admin, name);
 	snprintf(worker, sizeof worker, "%s user=draftmill_worker", conninfo);
 	own = connect_to(conninfo);
+}
+
+int database_start_private(void **state)
+{
+	start_server();
+	create_database("template1");
 	run_migrations();
-	pg_free(server);
 	return 0;
 }
 
+int database_start(void **state)
+{
+	const char *shared = getenv("TEST_CONNINFO");
+
+	if (!shared)
+		return database_start_private(state);
+	snprintf(admin, sizeof admin, "%s", shared);
+	create_database("migrated");
+	return 0;
+}
+
+/* The database goes with its server. Dropping it would force a checkpoint. */
 int database_stop(void **state)
 {
-	char sql[200];
 	pg_free(own);
-	struct pg *server = connect_to(admin);
-	snprintf(sql, sizeof sql, "drop database test_%d with (force)", getpid());
-	run(server, sql);
-	pg_free(server);
 	return 0;
 }
 

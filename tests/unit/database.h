@@ -1,6 +1,6 @@
 /*
- * tests/unit/database.h - a PostgreSQL of the test program's own: a private cluster that ends with the process, however that
- * ends, or the server that TEST_CONNINFO names; in it a fresh database with draftmill's schema.
+ * tests/unit/database.h - a fresh database with draftmill's schema. Under tests/run it is a copy of
+ * the template on the shared server. Otherwise it is on a private server that ends with the process.
  */
 #ifndef TESTS_DATABASE_H
 #define TESTS_DATABASE_H
@@ -9,6 +9,7 @@
 
 /* cmocka group fixtures. */
 int database_start(void **state);
+int database_start_private(void **state); /* for tests that alter roles or end sessions by name */
 int database_stop(void **state);
 
 const char *database_conninfo(void);	    /* as superuser */

@@ -340,5 +340,5 @@ int main(void)
 		FLEET_TEST(test_leaving_before_it_has_registered_is_quick),
 	};
 	log_set_level(LOG_ERROR);
-	return cmocka_run_group_tests(tests, database_start, database_stop);
+	return cmocka_run_group_tests(tests, database_start_private, database_stop);
 }

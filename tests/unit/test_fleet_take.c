@@ -417,5 +417,5 @@ int main(void)
 		FLEET_TEST(test_a_lost_answer_to_an_adoption_loses_no_job),
 	};
 	log_set_level(LOG_ERROR);
-	return cmocka_run_group_tests(tests, database_start, database_stop);
+	return cmocka_run_group_tests(tests, database_start_private, database_stop);
 }

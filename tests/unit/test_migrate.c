@@ -256,5 +256,5 @@ int main(void)
 		TEST(they_make_the_schema),
 	};
 
-	return cmocka_run_group_tests(tests, database_start, database_stop);
+	return cmocka_run_group_tests(tests, database_start_private, database_stop);
 }

@@ -492,5 +492,5 @@ int main(void)
 		cmocka_unit_test(test_arrays_mean_what_their_rows_say),
 		cmocka_unit_test(test_an_integer_that_does_not_fit_is_refused_as_data),
 	};
-	return cmocka_run_group_tests(tests, database_start, database_stop);
+	return cmocka_run_group_tests(tests, database_start_private, database_stop);
 }

@@ -15,7 +15,7 @@
 static const char JOB[] =
 	"set search_path = draftmill;"
 	"insert into worker (host, pid, version) values ('h', 1, 'v');"
-	"insert into stop_reason values ('no_issues', 'passed', 0);"
+	"insert into stop_reason values ('no_issues', 'passed', 0) on conflict do nothing;"
 	"insert into profile values ('\\x01', 'p', '{\"limits\":{\"iterations\":2},\"pass_score\":80,"
 	"\"severity_threshold\":3}');"
 	"create table n as select job_no_at(now()) as j;"

@@ -193,5 +193,5 @@ int main(void)
 		cmocka_unit_test(test_a_step_stored_otherwise_fences),
 	};
 	log_set_level(LOG_ERROR);
-	return cmocka_run_group_tests(tests, database_start, database_stop);
+	return cmocka_run_group_tests(tests, database_start_private, database_stop);
 }
