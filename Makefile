@@ -16,7 +16,7 @@ endif
 
 # Asked once, and only when a compiler runs: the packages may not be there before install-packages.
 once = $(eval $(1) := $$(shell $(2)))$($(1))
-PACKAGES = libuv rdkafka libcurl libmicrohttpd json-c libpq libpcre2-8 libutf8proc libcmark yaml-0.1 libcrypto
+PACKAGES = libuv rdkafka libcurl libmicrohttpd json-c libpq libpcre2-8 libutf8proc libcmark yaml-0.1 libcrypto libseccomp
 PKG_CFLAGS = $(call once,PKG_CFLAGS,pkg-config --cflags $(PACKAGES))
 PKG_LIBS   = $(call once,PKG_LIBS,pkg-config --libs $(PACKAGES))
 DESCRIBE   = $(call once,DESCRIBE,git describe --always --dirty --exclude '*' 2>/dev/null)
@@ -164,6 +164,7 @@ $T/obj/%.o: %.c $T/flags
 
 # What base/embed.h puts into them.
 $(BUILD)/obj/src/core/check/language.o $T/obj/src/core/check/language.o: src/core/check/language.data
+$(BUILD)/obj/src/app/sandbox.o $T/obj/src/app/sandbox.o: src/app/sandbox.sh
 $(BUILD)/obj/src/app/migrate.o $T/obj/src/app/migrate.o: $(wildcard sql/*.sql)
 $(BUILD)/obj/src/app/profiles.o $T/obj/src/app/profiles.o: config/schema/job.schema.json
 

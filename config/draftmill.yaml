@@ -30,8 +30,8 @@ worker:
   lease_ms: 10000
   # duration in ms, default 30000: after SIGTERM, time for the calls that are open
   drain_ms: 30000
-  # path, default /var/tmp/draftmill: folder for notes on what was in hand at a crash
-  state_dir: /var/tmp/draftmill
+  # path, default ~/.local/state/draftmill: private folder for crash notes
+  state_dir: ~/.local/state/draftmill
 
 web:
   # address, default 127.0.0.1:9464: IP:PORT of /metrics, /healthz and /readyz, open to whoever reaches it; "" is off
@@ -40,11 +40,6 @@ web:
 log:
   # text, default info: debug, info, warn or error
   level: info
-
-# Commands that profiles name to examine each draft; the README tells what they may do.
-tools:
-  # list: program and arguments before the command of every tool, without a shell; without it bubblewrap, as the README tells; [env] is none
-  #sandbox: [bwrap, --unshare-all, --ro-bind, /usr, /usr, --symlink, usr/lib64, /lib64, --]
 
 # Whom to ask, by names of your own. A server on this machine needs no key: base_url http://127.0.0.1:8080/v1 alone will do.
 providers:

@@ -1,45 +1,82 @@
-"""c_tests.py [TESTS.c] - compiles the blocks fenced as c, with the tests if any are given, and runs the program.
+"""c_tests.py [TESTS.c...] - compiles the blocks fenced as c with the tests, and runs the program.
 
-It has to end with status 0 within 5 seconds. Blocks without a main, and no tests, are compiled alone. What the compiler calls an error is a fault of severity 5, a warning one of 3.
+The program must end with status 0 within 5 seconds. Tests bring the main function, and they must
+end the program themselves. Blocks without a main and without tests are only compiled.
+A compiler error has severity 5, and a warning has severity 3.
 """
-import ctypes
+import os
 import re
+import signal
 import subprocess
 import sys
 
 from findings import answer, draft, fenced, finding
 
-PR_SET_DUMPABLE = 4
-PROGRAM, SOURCE = "/tmp/program", "/tmp/draft.c"
-DIAGNOSTIC = re.compile(rf"^{SOURCE}:(\d+):\d+: (?:fatal )?(error|warning): (.*)", re.M)
+SECONDS, OUTPUT_BYTES = 5, 1 << 16
+SHARED = "/untrusted/tmp"  # the working directory of untrusted commands
+GCC = ["gcc", "-std=c11", "-Wall", "-Wextra", "-O1"]
+DIAGNOSTIC = re.compile(r"^draft\.c:(\d{1,9}):\d+: (?:fatal )?(error|warning): (.*)", re.M)
+# Any code can call exit(0). So the tests leave a directory with a random name when they pass.
+PASSED = "passed_" + os.urandom(16).hex()
+HARNESS = f"""
+#include <stdlib.h>
+#include <sys/stat.h>
+int {PASSED}_main(int, char **, char **);
+void {PASSED}_exit(int status) {{ exit(status ? status : mkdir("/tmp/{PASSED}", 0700)); }}
+int main(int n, char **words, char **env) {{ {PASSED}_exit({PASSED}_main(n, words, env)); }}
+"""
 
 
-def run(*command):
-    """How it failed, if it did, and its output; a child that goes on for ever is ended."""
-    try:
-        done = subprocess.run(command, stdin=subprocess.DEVNULL, stdout=subprocess.PIPE, stderr=subprocess.STDOUT, timeout=5)
-    except subprocess.TimeoutExpired:
-        return "did not end within 5 s", ""
-    return done.returncode and f"ended with status {done.returncode}", done.stdout.decode("utf-8", "replace")
+def run_untrusted(*command):
+    """Returns how the command failed, if it did, and the start and the end of its output."""
+    with subprocess.Popen(["untrusted", *command], stdin=subprocess.DEVNULL,
+                          stderr=subprocess.PIPE) as child:
+        signal.signal(signal.SIGALRM, lambda *_: child.kill())
+        signal.alarm(SECONDS)
+        start, end = child.stderr.read(OUTPUT_BYTES), b""
+        while more := child.stderr.read(OUTPUT_BYTES):
+            end = (end + more)[-OUTPUT_BYTES:]
+    signal.alarm(0)
+    if child.returncode == -signal.SIGKILL:
+        return f"did not end within {SECONDS} s", ""
+    said = (start + end).decode("utf-8", "replace").replace("\0", "")
+    return child.returncode and f"ended with status {child.returncode}", said
 
 
-def faults(code):
-    with open(SOURCE, "w", encoding="utf-8") as file:
+def build_tests(tests):
+    """Compiles the tests and the harness into tests.o. These commands do not read the draft."""
+    subprocess.run([*GCC, "-r", "-o", "own.o", *tests], check=True)
+    subprocess.run(["objcopy", f"--redefine-sym=main={PASSED}_main",
+                    f"--redefine-sym=exit={PASSED}_exit", "own.o"], check=True)
+    subprocess.run([*GCC, "-r", "-o", f"{SHARED}/tests.o", "own.o", "-xc", "-"],
+                   input=HARNESS, text=True, check=True)
+
+
+def faults(code, tests):
+    if tests:
+        build_tests(tests)
+    with open(f"{SHARED}/draft.c", "w", encoding="utf-8") as file:
         file.write(code)
-    only = [] if sys.argv[1:] or re.search(r"\bmain\s*\(", code) else ["-c"]
-    failed, said = run("gcc", "-std=c11", "-Wall", "-Wextra", "-O1", *only, "-o", PROGRAM, SOURCE, *sys.argv[1:], "-lm")
-    lines = code.split("\n")
-    found = [finding(5 if kind == "error" else 3, f"gcc: {kind}: {message}", lines[int(line) - 1])
+    runs = tests or re.search(r"\bmain\s*\(", code)
+    more = ["tests.o"] if tests else [] if runs else ["-c"]
+    failed, said = run_untrusted(*GCC, "-o", "program", "draft.c", *more, "-lm")
+    lines = dict(enumerate(code.split("\n"), 1))
+    found = [finding(5 if kind == "error" else 3, f"gcc: {kind}: {message}", lines.get(int(line)))
              for line, kind, message in DIAGNOSTIC.findall(said)]
-    if failed:
-        return found if any(f["severity"] == 5 for f in found) else [*found, finding(5, f"gcc: {said.strip()}")]
-    failed, said = (0, "") if only else run(PROGRAM)
-    if failed:
-        found.append(finding(5, f"the program {failed}: {said.strip()[-500:]}"))
-    return found
+    if failed and not any(f["severity"] == 5 for f in found):
+        found.append(finding(5, f"gcc {failed}: {said.strip()}"))
+    if runs and not failed:
+        failed, said = run_untrusted("./program")
+        if tests and not failed and not os.path.isdir(f"{SHARED}/{PASSED}"):
+            failed = "ended before its tests passed"
+        if failed:
+            found.append(finding(5, f"the program {failed}: {said.strip()[-500:]}"))
+    # The answer is cut, and many warnings must not push an error out of it.
+    return sorted(found, key=lambda f: -f["severity"])
 
 
-ctypes.CDLL(None).prctl(PR_SET_DUMPABLE, 0)  # the program may not write an answer of its own into this process
 text = draft()
-blocks = fenced(text, "c")
-answer(faults("\n".join(blocks)) if blocks else [finding(5, "there is no block fenced as c")] if text.strip() else [])
+if blocks := fenced(text, "c"):
+    answer(faults("\n".join(blocks), sys.argv[1:]))
+else:
+    answer([finding(5, "there is no block fenced as c")] if text.strip() else [])

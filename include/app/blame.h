@@ -13,7 +13,8 @@
 
 struct blame;
 
-/* Creates the directory if it is missing. ST_INVALID: it cannot be written, named. */
+/* Creates the directory if it is missing. ST_INVALID: state_dir_open() refuses it, or the disk
+ * is full. The caller closes *out. */
 enum status blame_open(const char *state_dir, struct blame **out, struct err *err) MUST_CHECK;
 void blame_close(struct blame *); /* removes the file; NULL is fine */
 

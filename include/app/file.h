@@ -25,4 +25,7 @@ enum status file_list(struct arena *a, const char *folder, const char *suffix,
 /* "folder/name"; @name itself if it is absolute. */
 const char *file_path(struct arena *a, const char *folder, const char *name);
 
+/* Returns $HOME, or else the home directory of our account. It is valid until the next call. */
+const char *file_home(void);
+
 #endif

@@ -1,10 +1,9 @@
 /*
- * app/sandbox.h - a tool's command inside its sandbox: what is really run.
+ * app/sandbox.h - runs a tool's command in its sandbox. There is no way to run a tool without it.
  *
- * The settings' tools.sandbox stands before the command; without it bubblewrap: no network, no process but its own, /usr and the tools read-only,
- * nothing else but an empty /tmp of 64 MiB; a process may take 1 GiB of memory and 60 s of processor time. The
- * environment is empty but for PATH, HOME and LANG, whatever the sandbox: there are keys in ours. The time limit is the call's, the limit of
- * the output CHILD_OUTPUT_MAX.
+ * The tool never runs as root. It has no network, no /proc and none of our environment. It reads
+ * /usr and /tools and writes /tmp. It has 8 processes of 256 MiB, and they end with the worker.
+ * The command `untrusted` separates a draft's code from the tool. config/README.md has the details.
  */
 #ifndef APP_SANDBOX_H
 #define APP_SANDBOX_H
@@ -13,11 +12,14 @@
 #include "core/tool.h"
 #include "io/child.h"
 
-/* Everything but input and time limit; in @a. */
+/* Returns how many sandboxes a worker runs at once: one per processor, at most 4. */
+int sandbox_at_once(void);
+
+/* Fills *out except for input and time limit. It lives in @a and borrows from the tool. */
 void sandbox_how(struct arena *a, const struct settings *, const struct tool *,
 		 struct child_how *out);
 
-/* Whether the tool answers an empty text, run here and now. ST_INVALID: *err tells what is wrong with it or its sandbox, and the mend. */
+/* Runs the tool on an empty text and waits. ST_INVALID: *err names the fault and the fix. */
 enum status sandbox_try(const struct settings *, const struct tool *, struct err *err) MUST_CHECK;
 
 #endif

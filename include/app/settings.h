@@ -61,8 +61,6 @@ struct settings {
 	const char *state_dir;	/* for the blame file */
 	const char *web_listen; /* IP:PORT; NULL: off */
 	const char *log_level;
-	const char *const *sandbox; /* of tools, NULL at its end; NULL: bubblewrap */
-	int n_sandbox;
 
 	const struct provider *provider;
 	int n_provider;

@@ -20,6 +20,8 @@ struct child_how {
 				    Borrowed until the callback */
 	const char *const *environment; /* "NAME=value", ends with NULL; NULL: this process's */
 	struct str input;		/* all of its standard input; not kept */
+	struct str input_3;		/* if present, what it reads from descriptor 3; not kept */
+	const char *name;		/* for errors; NULL: argv[0]. Borrowed until the callback */
 	int64_t limit_ms;
 };
 

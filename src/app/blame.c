@@ -1,7 +1,11 @@
+/*
+ * app/blame.c - notes the current message or job in a mapped file, and reads dead workers' notes.
+ * All access goes through the descriptor of the checked state directory.
+ */
 #include "app/blame.h"
 
+#include "app/state_dir.h"
 #include "base/clock.h"
-#include "base/log.h"
 #include "base/memory.h"
 
 #include <dirent.h>
@@ -23,19 +27,11 @@ struct page {	      /* the mapped file; read on the machine that wrote it */
 };
 
 struct blame {
-	char dir[PATH_MAX / 2], file[NAME_MAX];
+	DIR *dir;
+	char file[NAME_MAX];
 	int fd;
 	struct page *page;
 };
-
-static enum status make_dir(const char *dir, struct err *err)
-{
-	if (mkdir(dir, 0700) == 0 || errno == EEXIST)
-		return ST_OK;
-	return err_set(err, ST_INVALID,
-		       "worker.state_dir %s: %s; name a directory that can be made and written",
-		       dir, strerror(errno));
-}
 
 static enum status cannot_map(const char *path, int why, struct err *err)
 {
@@ -45,16 +41,12 @@ static enum status cannot_map(const char *path, int why, struct err *err)
 		strerror(why));
 }
 
-static enum status map(struct blame *b, struct err *err)
+static enum status map(struct blame *b, const char *path, struct err *err)
 {
-	char path[PATH_MAX];
-
-	snprintf(path, sizeof(path), "%s/%s", b->dir, b->file);
-	b->fd = open(path, O_RDWR | O_CREAT | O_EXCL | O_CLOEXEC, 0600);
+	b->fd = openat(dirfd(b->dir), b->file, O_RDWR | O_CREAT | O_EXCL | O_CLOEXEC, 0600);
 	if (b->fd < 0)
 		return cannot_map(path, errno, err);
-	/* It may have to wait for somebody who just looks whether its owner is dead. */
-	int why = flock(b->fd, LOCK_EX) != 0 ? errno : 0;
+	int why = flock(b->fd, LOCK_EX | LOCK_NB) != 0 ? errno : 0;
 	if (!why)
 		why = posix_fallocate(b->fd, 0, sizeof(struct page)); /* leaves errno alone */
 	if (!why) {
@@ -64,7 +56,7 @@ static enum status map(struct blame *b, struct err *err)
 	}
 	if (!why)
 		return ST_OK;
-	(void)unlink(path);
+	blame_forget(b, b->file);
 	return cannot_map(path, why, err);
 }
 
@@ -73,25 +65,23 @@ enum status blame_open(const char *state_dir, struct blame **out, struct err *er
 	struct blame *b = mem_new(struct blame);
 
 	b->fd = -1;
-	snprintf(b->dir, sizeof(b->dir), "%s", state_dir);
 	snprintf(b->file, sizeof(b->file), "blame.%d.%lld", (int)getpid(),
 		 (long long)clock_unix_ms());
-	if (make_dir(b->dir, err) == ST_OK && map(b, err) == ST_OK) {
+	if (state_dir_open(state_dir, &b->dir, err) == ST_OK && map(b, state_dir, err) == ST_OK) {
 		*out = b;
 		return ST_OK;
 	}
 	if (b->fd >= 0)
 		close(b->fd);
+	if (b->dir)
+		closedir(b->dir);
 	free(b);
 	return ST_INVALID;
 }
 
 void blame_forget(struct blame *b, const char *incident)
 {
-	char path[PATH_MAX];
-
-	snprintf(path, sizeof(path), "%s/%s", b->dir, incident);
-	unlink(path);
+	unlinkat(dirfd(b->dir), incident, 0);
 }
 
 void blame_close(struct blame *b)
@@ -101,6 +91,7 @@ void blame_close(struct blame *b)
 	blame_forget(b, b->file);
 	munmap(b->page, sizeof(*b->page));
 	close(b->fd);
+	closedir(b->dir);
 	free(b);
 }
 
@@ -141,32 +132,23 @@ static void tell(struct blame *b, const struct page *p, const char *file, blame_
 
 static void look(struct blame *b, const char *file, blame_found_fn *found, void *owner)
 {
-	char path[PATH_MAX];
-	struct page p = {0};
-	int fd;
+	const int fd = openat(dirfd(b->dir), file, O_RDONLY | O_NOFOLLOW | O_NONBLOCK | O_CLOEXEC);
+	struct page p;
+	struct stat st;
 
-	snprintf(path, sizeof(path), "%s/%s", b->dir, file);
-	fd = open(path, O_RDONLY | O_CLOEXEC);
 	if (fd < 0)
 		return;
-	/* A file too short to hold a page is being made by a worker that is not yet its owner, or was left so. */
-	if (flock(fd, LOCK_EX | LOCK_NB) == 0 && read(fd, &p, sizeof(p)) == sizeof(p))
+	/* A starting worker locks its file before it gives it the size of a page. */
+	if (fstat(fd, &st) == 0 && !state_dir_fault(&st) && st.st_size == sizeof(p) &&
+	    flock(fd, LOCK_EX | LOCK_NB) == 0 && read(fd, &p, sizeof(p)) == sizeof(p))
 		tell(b, &p, file, found, owner);
 	close(fd);
 }
 
 void blame_collect(struct blame *b, blame_found_fn *found, void *owner)
 {
-	DIR *d = opendir(b->dir);
-	const struct dirent *e;
-
-	if (!d) {
-		log_warn("state_dir_unreadable", L_STR("dir", b->dir),
-			 L_STR("why", strerror(errno)));
-		return;
-	}
-	while ((e = readdir(d)))
+	rewinddir(b->dir);
+	for (const struct dirent *e; (e = readdir(b->dir));)
 		if (strncmp(e->d_name, "blame.", 6) == 0 && strcmp(e->d_name, b->file) != 0)
 			look(b, e->d_name, found, owner);
-	closedir(d);
 }

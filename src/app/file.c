@@ -5,6 +5,7 @@
 #include <dirent.h>
 #include <errno.h>
 #include <fcntl.h>
+#include <pwd.h>
 #include <stdio.h>
 #include <sys/stat.h>
 #include <unistd.h>
@@ -97,6 +98,16 @@ enum status file_list(struct arena *a, const char *folder, const char *suffix,
 	free(entry);
 	*name = names;
 	return ST_OK;
+}
+
+const char *file_home(void)
+{
+	const char *home = getenv("HOME");
+
+	if (home && home[0] == '/')
+		return home;
+	const struct passwd *user = getpwuid(geteuid());
+	return user ? user->pw_dir : "/nonexistent";
 }
 
 const char *file_path(struct arena *a, const char *folder, const char *name)

@@ -4,9 +4,8 @@
  */
 #include "run_private.h"
 
+#include "app/sandbox.h"
 #include "core/tool.h"
-
-#include <unistd.h>
 
 static bool is_one_model(const struct model *a, const struct model *b)
 {
@@ -226,11 +225,10 @@ enum status runs_use(struct runs *rs, struct profiles *p, struct err *err)
 	return ST_OK;
 }
 
-/* As many run at once as there are processors. */
 void services_open(struct runs *rs)
 {
 	static const struct model any;
-	const struct rates most = {.concurrency = sysconf(_SC_NPROCESSORS_ONLN)};
+	const struct rates most = {.concurrency = sandbox_at_once()};
 
 	TAILQ_INIT(&rs->services);
 	rs->tools = (struct service){.model = &any};

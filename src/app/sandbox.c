@@ -1,59 +1,71 @@
+/*
+ * app/sandbox.c - makes the command line that gives up root and runs a tool through sandbox.sh.
+ * Each program of that line executes the next, so a step that fails runs no tool.
+ */
 #include "app/sandbox.h"
 
 #include "app/file.h"
+#include "base/embed.h"
+#include "io/syscalls.h"
 
-#include <stdlib.h>
+#include <inttypes.h>
+#include <unistd.h>
 
-static const char *const bubblewrap[] = {
-	"bwrap", "--unshare-all", "--die-with-parent", "--new-session", "--cap-drop", "ALL",
-	/* what is there: programs and the tools' own files */
-	"--ro-bind", "/usr", "/usr", "--symlink", "usr/bin", "/bin", "--symlink", "usr/lib", "/lib",
-	"--symlink", "usr/lib64", "/lib64", "--proc", "/proc", "--dev", "/dev", "--remount-ro",
-	"/dev", "--size", "67108864", "--tmpfs", "/tmp", "--ro-bind-try", TOOLS_DIR, TOOLS_DIR,
-	"--chdir", "/tmp", "--remount-ro", "/", "--",
-	/* what each process may take; their number does not bind root */
-	"prlimit", "--as=1073741824", "--cpu=60", "--fsize=67108864", "--core=0", "--nofile=256",
-	"--nproc=64", "--"};
-enum { N_BUBBLEWRAP = sizeof(bubblewrap) / sizeof(bubblewrap[0]) };
+enum {
+	AT_ONCE_MAX = 4,
+	GRACE_S =
+		5, /* after the tool's timeout; then the sandbox of a stopped worker ends itself */
+};
 
-static const char *const environment[] = {"PATH=/usr/local/bin:/usr/bin:/bin", "HOME=/tmp",
-					  "LANG=C.UTF-8", NULL};
+EMBED(sandbox_script, "src/app/sandbox.sh");
 
-/* A sandbox may start in another folder: the path is whole. */
-static const char *whole_path(struct arena *a, const char *path)
+int sandbox_at_once(void)
 {
-	char *whole = realpath(path, NULL);
-	const char *kept = arena_str(a, str_c(whole ? whole : path)).p;
+	const long processors = sysconf(_SC_NPROCESSORS_ONLN);
 
-	free(whole);
-	return kept;
-}
-
-static const char *filled_in(struct arena *a, struct str word, const char *dir)
-{
-	if (!str_starts(word, TOOLS_DIR))
-		return word.p;
-	return arena_printf(a, "%s%s", dir, word.p + strlen(TOOLS_DIR)).p;
+	return processors < AT_ONCE_MAX ? (int)processors : AT_ONCE_MAX;
 }
 
 void sandbox_how(struct arena *a, const struct settings *s, const struct tool *tool,
 		 struct child_how *out)
 {
-	const char *dir = whole_path(a, file_path(a, s->directory, "tools"));
-	const char *const *before = s->n_sandbox ? s->sandbox : bubblewrap;
-	const int n_before = s->n_sandbox ? s->n_sandbox : N_BUBBLEWRAP;
+	static const char *const environment[] = {"PATH=/usr/bin:/bin", NULL};
+	const char *tools = file_path(a, s->directory, "tools");
+	const bool has_tools = access(tools, F_OK) == 0, is_root = geteuid() == 0;
+	const char *worker = arena_printf(a, "%d", (int)getpid()).p;
+	const char *seconds =
+		arena_printf(a, "%" PRId64, tool->model.timeout_ms / 1000 + GRACE_S).p;
+	const char *const before[] = {
+		/* Enter the tools folder while we still have the right to. */
+		"/usr/bin/env", "--chdir", has_tools ? tools : "/",
+		/* Root becomes nobody. */
+		"setpriv", "--no-new-privs", "--pdeathsig=ALRM", is_root ? "--reuid=65534" : NULL,
+		is_root ? "--regid=65534" : NULL, is_root ? "--clear-groups" : NULL,
+		/* The script needs namespaces to mount in. */
+		"unshare", "--map-root-user", "--mount", "bash", "-c", sandbox_script, "sandbox",
+		worker, seconds, has_tools ? "." : ""};
+	const int n_before = sizeof(before) / sizeof(*before);
 	const char **argv = arena_array(a, const char *, n_before + tool->n_command + 1);
 	int n = 0;
 
 	for (int i = 0; i < n_before; i++)
-		argv[n++] = filled_in(a, str_c(before[i]), dir);
-	for (int i = 0; i < tool->n_command; i++)
-		argv[n++] = filled_in(a, tool->command[i], dir);
+		if (before[i])
+			argv[n++] = before[i];
+	for (int i = 0; i < tool->n_command; i++) {
+		struct str word = tool->command[i];
+
+		if (str_starts(word, TOOLS_DIR))
+			word = arena_printf(a, "/tools%s", word.p + strlen(TOOLS_DIR));
+		argv[n++] = word.p;
+	}
 	out->argv = argv;
+	out->name = tool->command[0].p;
 	out->environment = environment;
+	out->input_3 = syscalls_filter();
 }
 
-enum status sandbox_try(const struct settings *s, const struct tool *tool, struct err *err)
+static enum status ask_empty_text(const struct settings *s, const struct tool *tool,
+				  struct err *err)
 {
 	struct arena *a = arena_new();
 	struct buf answer = BUF(CHILD_OUTPUT_MAX);
@@ -67,12 +79,30 @@ enum status sandbox_try(const struct settings *s, const struct tool *tool, struc
 		if (!found.valid)
 			status = err_set(err, ST_INVALID, "its answer: %.*s", STR_ARG(found.fault));
 	}
-	if (status != ST_OK)
-		err_at(err,
-		       "tool %.*s does not answer an empty text; mend its command or "
-		       "tools.sandbox: ",
-		       STR_ARG(tool->name));
 	buf_release(&answer);
 	arena_free(a);
 	return status;
+}
+
+enum status sandbox_try(const struct settings *s, const struct tool *tool, struct err *err)
+{
+	static const struct str echo[] = {STR("echo"), STR("[]")};
+	struct tool probe = *tool; /* it tells a broken sandbox from a broken tool */
+
+	if (ask_empty_text(s, tool, err) == ST_OK)
+		return ST_OK;
+	probe.command = echo;
+	probe.n_command = 2;
+	if (ask_empty_text(s, &probe, &(struct err){""}) == ST_OK)
+		err_at(err, "tool %.*s does not answer an empty text; fix its command: ",
+		       STR_ARG(tool->name));
+	else
+		err_at(err,
+		       "tool %.*s cannot run without its sandbox; install bubblewrap and allow "
+		       "unprivileged user namespaces (config/README.md, \"The sandbox\"): ",
+		       STR_ARG(tool->name));
+	if (geteuid() == 0 && strstr(err->text, "ermission denied"))
+		err_at(err,
+		       "root runs tools as nobody, so run chmod -R o+rX %s/tools: ", s->directory);
+	return ST_INVALID;
 }

@@ -43,13 +43,11 @@ static const struct setting table[] = {
 	INTEGER("jobs", 1, 8000, "worker.in_flight", "2000", "most jobs in memory at once", SETTINGS(in_flight)),
 	MS(1000, 600000, "worker.lease_ms", "10000", "a worker silent for so long is taken for dead", SETTINGS(lease_ms)),
 	MS(0, DAY_MS, "worker.drain_ms", "30000", "after SIGTERM, time for the calls that are open", SETTINGS(drain_ms)),
-	PATH("worker.state_dir", "/var/tmp/draftmill", "folder for notes on what was in hand at a crash", SETTINGS(state_dir)),
+	PATH("worker.state_dir", "~/.local/state/draftmill", "private folder for crash notes", SETTINGS(state_dir)),
 
 	ROW("address", "", LISTEN, "web.listen", "127.0.0.1:9464", "IP:PORT of /metrics, /healthz and /readyz, open to whoever reaches it; \"\" is off", SETTINGS(web_listen)),
 
 	TEXT("log.level", "info", "debug, info, warn or error", SETTINGS(log_level), .choice = log_levels),
-
-	ROW("list", "", LIST, "tools.sandbox", "", "program and arguments before the command of every tool, without a shell; without it bubblewrap, as the README tells; [env] is none", SETTINGS(sandbox)),
 
 	ROW("url", "", URL, "providers.NAME.base_url", "", "https, or http to this machine; without it the address of the wire's maker, for the provider openai OPENAI_BASE_URL before it", PROVIDER(base_url)),
 	KEY("providers.NAME.key", "env:VARIABLE, file:PATH (read again when it changes), or a command as a list, [PROGRAM, ARGUMENT, ..]: what it prints, asked again before that expires", PROVIDER(key)),

@@ -205,6 +205,8 @@ static enum status store_scalar(struct arena *a, const struct setting *setting, 
 		*(const char **)field = text.p;
 		return ST_OK;
 	case SETTING_PATH:
+		if (str_starts(text, "~/"))
+			text = arena_printf(a, "%s%s", file_home(), text.p + 1);
 		*(const char **)field = folder ? file_path(a, folder, text.p) : text.p;
 		return ST_OK;
 	case SETTING_STR:

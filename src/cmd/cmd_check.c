@@ -2,6 +2,7 @@
 #include "command.h"
 
 #include "app/preflight.h"
+#include "app/state_dir.h"
 #include "base/clock.h"
 #include "core/cost.h"
 #include "io/pg.h"
@@ -40,6 +41,9 @@ static struct profiles *check_all(const struct inspection *c, struct settings *s
 		put_line(c, "profiles and connections: not looked at; mend the settings first");
 		return NULL;
 	}
+	struct err err;
+	if (state_dir_check(s->state_dir, &err) != ST_OK)
+		faults_add(faults, NULL, "%s", err.text);
 	struct profiles *profiles = profiles_open(s, NULL, faults);
 	if (profiles)
 		preflight_tools(s, profiles, faults);

@@ -25,7 +25,7 @@ struct stream { /* what the child writes to one descriptor */
 };
 
 struct child {
-	const char *const *argv;
+	const char *name;
 	int64_t limit_ms;
 	child_fn *fn;
 	void *owner;
@@ -88,14 +88,14 @@ static void fail(struct child *c, const char *format, ...)
 	va_start(args, format);
 	err_setv(&c->why, format, args);
 	va_end(args);
-	err_at(&c->why, "the command %s ", c->argv[0]);
+	err_at(&c->why, "the command %s ", c->name);
 	c->status = c->pid_fd < 0 ? ST_DOWN : ST_INVALID;
 }
 
 /* Reads what is there. False: there is more than may be. */
 static bool stream_read(struct stream *s)
 {
-	char beyond[512];
+	char beyond[16 << 10];
 	while (s->fd >= 0) {
 		bool full = s->n == s->max;
 		ssize_t n = read(s->fd, full ? beyond : s->bytes + s->n,
@@ -108,9 +108,9 @@ static bool stream_read(struct stream *s)
 			stream_close(s);
 			return true;
 		}
-		if (full && !s->keeps_front)
-			return false;
-		s->n += full ? 0 : (size_t)n;
+		if (full) /* an endless writer must not keep the event loop here */
+			return s->keeps_front;
+		s->n += (size_t)n;
 	}
 	return true;
 }
@@ -169,7 +169,7 @@ static int stream_open(struct stream *s, struct child *c, char *bytes, size_t ma
 /* A file in memory: whoever reads it slowly, or not at all, holds up nobody. -1: there is none, errno tells why. */
 static int input_open(struct str input)
 {
-	int fd = memfd_create("input", MFD_CLOEXEC);
+	int fd = memfd_create("input", MFD_CLOEXEC | MFD_ALLOW_SEALING);
 	size_t n = 0;
 	while (fd >= 0 && n < input.n) {
 		ssize_t more = write(fd, input.p + n, input.n - n);
@@ -179,14 +179,19 @@ static int input_open(struct str input)
 		}
 		n += more > 0 ? (size_t)more : 0;
 	}
-	if (fd >= 0)
+	if (fd >= 0) {
+		fcntl(fd, F_ADD_SEALS, F_SEAL_WRITE | F_SEAL_GROW | F_SEAL_SHRINK);
 		lseek(fd, 0, SEEK_SET);
+	}
 	return fd;
 }
 
 /* The child gets signals as a program does at its start, whatever this one ignores or blocks. */
-static int spawn(struct child *c, const char *const *environment, int in, int out, int error)
+static int spawn(struct child *c, const struct child_how *how, int in, int out, int error)
 {
+	const int in_3 = how->input_3.p ? input_open(how->input_3) : -1;
+	if (how->input_3.p && in_3 < 0)
+		return errno;
 	posix_spawn_file_actions_t files;
 	posix_spawnattr_t attributes;
 	sigset_t all, none;
@@ -196,14 +201,19 @@ static int spawn(struct child *c, const char *const *environment, int in, int ou
 	posix_spawn_file_actions_adddup2(&files, in, 0);
 	posix_spawn_file_actions_adddup2(&files, out, 1);
 	posix_spawn_file_actions_adddup2(&files, error, 2);
-	posix_spawn_file_actions_addclosefrom_np(&files, 3);
+	if (in_3 >= 0)
+		posix_spawn_file_actions_adddup2(&files, in_3, 3);
+	posix_spawn_file_actions_addclosefrom_np(&files, in_3 >= 0 ? 4 : 3);
 	posix_spawnattr_init(&attributes);
 	posix_spawnattr_setflags(&attributes, POSIX_SPAWN_SETPGROUP | POSIX_SPAWN_SETSIGDEF |
 						      POSIX_SPAWN_SETSIGMASK);
 	posix_spawnattr_setsigdefault(&attributes, &all);
 	posix_spawnattr_setsigmask(&attributes, &none);
-	int fault = posix_spawnp(&c->pid, c->argv[0], &files, &attributes, (char *const *)c->argv,
-				 environment ? (char *const *)environment : environ);
+	int fault =
+		posix_spawnp(&c->pid, how->argv[0], &files, &attributes, (char *const *)how->argv,
+			     how->environment ? (char *const *)how->environment : environ);
+	if (in_3 >= 0)
+		close(in_3);
 	posix_spawn_file_actions_destroy(&files);
 	posix_spawnattr_destroy(&attributes);
 	if (fault)
@@ -215,7 +225,7 @@ struct child *child_start(struct reactor *reactor, const struct child_how *how, 
 			  void *owner)
 {
 	struct child *c = mem_new(struct child);
-	c->argv = how->argv;
+	c->name = how->name ? how->name : how->argv[0];
 	c->limit_ms = how->limit_ms;
 	c->fn = fn;
 	c->owner = owner;
@@ -226,7 +236,7 @@ struct child *child_start(struct reactor *reactor, const struct child_how *how, 
 	int error = stream_open(&c->error, c, c->error_bytes, sizeof c->error_bytes);
 	c->error.keeps_front = true;
 	int in = out < 0 || error < 0 ? -1 : input_open(how->input);
-	int fault = in < 0 ? errno : spawn(c, how->environment, in, out, error);
+	int fault = in < 0 ? errno : spawn(c, how, in, out, error);
 	if (in >= 0)
 		close(in);
 	if (out >= 0)

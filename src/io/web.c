@@ -1,3 +1,7 @@
+/*
+ * io/web.c - serves the monitoring endpoints with libmicrohttpd on the event loop.
+ * The oldest client leaves at its deadline or when a new one needs its place.
+ */
 #include "io/web.h"
 
 #include "base/clock.h"
@@ -7,12 +11,15 @@
 #include <errno.h>
 #include <microhttpd.h>
 #include <netdb.h>
+#include <netinet/tcp.h>
 #include <sys/queue.h>
+#include <sys/resource.h>
 
 enum {
-	CONNECTIONS_MAX = 32,
-	SILENCE_S = 10,
-	LIFE_MS = 20000,
+	CLIENTS_MAX = 1024,
+	CLIENTS_SPARE = 32,   /* places for new clients while the oldest are being closed */
+	FILES_PER_CLIENT = 4, /* clients get a quarter of the file descriptor limit */
+	LIFE_MS = 10000,
 	REQUEST_BYTES_MAX = 8 << 10,
 	ANSWER_BYTES_MAX = 4 << 20,
 };
@@ -26,8 +33,9 @@ struct client { /* a connection */
 struct web {
 	struct MHD_Daemon *daemon;
 	struct watch *watch;	      /* of its epoll, which has all its sockets */
-	struct timer *timer;	      /* of its own time limits */
+	struct timer *timer;	      /* of the oldest client's deadline */
 	TAILQ_HEAD(, client) clients; /* the oldest first */
+	unsigned int n_clients, max_clients;
 	web_fn *answer;
 	void *owner;
 };
@@ -130,44 +138,40 @@ static void on_connection(void *owner, struct MHD_Connection *c, void **socket_c
 			MHD_get_connection_info(c, MHD_CONNECTION_INFO_CONNECTION_FD)->connect_fd;
 		client->until_mono_ms = clock_mono_ms() + LIFE_MS;
 		TAILQ_INSERT_TAIL(&w->clients, client, link);
+		w->n_clients++;
+		/* The kernel also drops an answer that the client does not read. */
+		setsockopt(client->fd, IPPROTO_TCP, TCP_USER_TIMEOUT, &(int){LIFE_MS}, sizeof(int));
 	} else {
 		TAILQ_REMOVE(&w->clients, client, link);
+		w->n_clients--;
 		free(client);
 	}
 }
 
-/* One that says a byte now and then is never silent for long. MHD takes a shut socket for the client's own end. */
-static void end_old(struct web *w)
-{
-	const int64_t now = clock_mono_ms();
-	const struct client *client;
-
-	TAILQ_FOREACH(client, &w->clients, link) {
-		if (client->until_mono_ms > now)
-			break;
-		shutdown(client->fd, SHUT_RDWR);
-	}
-}
-
-static unsigned int n_connections(const struct web *w)
-{
-	return MHD_get_daemon_info(w->daemon, MHD_DAEMON_INFO_CURRENT_CONNECTIONS)->num_connections;
-}
-
-/* A daemon that was full listens again only in the run after the one in which a place came free. */
+/* Does one round of work, so that a flood of clients cannot keep the event loop from the jobs. */
 static void serve(void *owner)
 {
 	struct web *w = owner;
+	const unsigned int n_before = w->n_clients;
+	const struct client *client;
 	MHD_UNSIGNED_LONG_LONG ms;
-	unsigned int n;
 
-	end_old(w);
-	do {
-		n = n_connections(w);
-		MHD_run(w->daemon);
-	} while (n_connections(w) < n);
-	if (MHD_get_timeout(w->daemon, &ms) == MHD_YES)
-		timer_start(w->timer, (int64_t)ms, 0);
+	MHD_run(w->daemon);
+
+	const int64_t now = clock_mono_ms();
+	unsigned int n = w->n_clients;
+	TAILQ_FOREACH(client, &w->clients, link) {
+		if (client->until_mono_ms > now && n <= w->max_clients)
+			break;
+		shutdown(client->fd, SHUT_RDWR); /* the next round closes it */
+		n--;
+	}
+	/* A daemon that was full listens again one round after a place came free. The daemon has no
+	 * time limits of its own, so it reports a timeout only when it has work left. */
+	if (w->n_clients < n_before || MHD_get_timeout(w->daemon, &ms) == MHD_YES)
+		timer_start(w->timer, 1, 0);
+	else if (client)
+		timer_start(w->timer, client->until_mono_ms - now, 0);
 	else
 		timer_stop(w->timer);
 }
@@ -183,14 +187,18 @@ static void on_ready(void *owner, int events)
 static struct MHD_Daemon *start(struct web *w, const struct addrinfo *a)
 {
 	const unsigned flags = MHD_USE_EPOLL | (a->ai_family == AF_INET6 ? MHD_USE_DUAL_STACK : 0);
+	struct rlimit files;
 
+	w->max_clients = CLIENTS_MAX;
+	if (getrlimit(RLIMIT_NOFILE, &files) == 0 &&
+	    files.rlim_cur / FILES_PER_CLIENT < CLIENTS_MAX)
+		w->max_clients = (unsigned int)(files.rlim_cur / FILES_PER_CLIENT);
 	return MHD_start_daemon(flags, 0, NULL, NULL, on_request, w, MHD_OPTION_SOCK_ADDR,
-				a->ai_addr, MHD_OPTION_LISTEN_BACKLOG_SIZE,
-				(unsigned int)CONNECTIONS_MAX, MHD_OPTION_NOTIFY_CONNECTION,
-				on_connection, w, MHD_OPTION_CONNECTION_LIMIT,
-				(unsigned int)CONNECTIONS_MAX, MHD_OPTION_CONNECTION_TIMEOUT,
-				(unsigned int)SILENCE_S, MHD_OPTION_CONNECTION_MEMORY_LIMIT,
-				(size_t)REQUEST_BYTES_MAX, MHD_OPTION_END);
+				a->ai_addr, MHD_OPTION_LISTEN_BACKLOG_SIZE, (unsigned int)SOMAXCONN,
+				MHD_OPTION_NOTIFY_CONNECTION, on_connection, w,
+				MHD_OPTION_CONNECTION_LIMIT, w->max_clients + CLIENTS_SPARE,
+				MHD_OPTION_CONNECTION_MEMORY_LIMIT, (size_t)REQUEST_BYTES_MAX,
+				MHD_OPTION_END);
 }
 
 enum status web_open(struct reactor *reactor, const char *listen, web_fn *answer, void *owner,

@@ -398,3 +398,16 @@ def test_sigterm_ends_also_when_the_broker_never_comes_back(stack):
     finally:
         stack.broker.sigcont()
     assert "Sanitizer" not in worker.log()
+
+
+def test_check_config_and_the_worker_refuse_a_shared_state_dir(stack, tmp_path):
+    env = {"HOME": str(tmp_path), "DRAFTMILL_WORKER_STATE_DIR": "~/state"}
+    state = tmp_path / "state"
+    stack.draftmill("check", "config", "--offline", env=env)
+    assert not state.exists(), "a check changes nothing"
+    state.mkdir()
+    state.chmod(0o777)
+    for words in ["check", "config", "--offline"], ["work", "--drain"]:
+        done = stack.draftmill(*words, env=env, check=False)
+        assert done.returncode == 78
+        assert f"{state} can be written by others; run chmod go-w" in done.stdout + done.stderr

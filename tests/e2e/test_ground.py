@@ -1,11 +1,12 @@
 """Tools through a worker: they look at every draft, and what they cannot say passes nothing."""
 import json
+import os
 import subprocess
 
 import pytest
 from jobs import drain, ends, events, job, send, wait_ended
 from jsonschema import Draft202012Validator
-from stack import ROOT, own_config, wait_until
+from stack import BUILD, ROOT, own_config, wait_until
 
 NO_SANDBOX = subprocess.run(["bwrap", "--unshare-all", "--ro-bind", "/", "/", "true"], capture_output=True, text=True)
 needs_bubblewrap = pytest.mark.skipif(NO_SANDBOX.returncode != 0, reason=f"bubblewrap cannot run here: {NO_SANDBOX.stderr.strip()}")
@@ -53,6 +54,7 @@ def tools(stack, tmp_path):
             lines += [f"  - name: {name}", f"    command: {json.dumps(command)}", f"    timeout_ms: {timeout_ms}"]
         with open(tmp_path / "config/profiles/customer-letter.yaml", "a") as profile:
             profile.write("\n".join(lines) + "\n")
+        subprocess.run(["chmod", "-R", "a+rX", tmp_path / "config/tools"], check=True)
         return {"DRAFTMILL_CONFIG": config, **more}
 
     return make
@@ -121,14 +123,14 @@ def test_a_tool_without_an_answer_passes_nothing(stack, tools, name, script, arg
 
 @needs_bubblewrap
 def test_a_killed_worker_leaves_no_tool_and_no_stored_answer_is_asked_for_again(stack, tools, tmp_path):
-    env = tools(("quick", TONE), ("waits", WAITS, "{tools}/not-yet"))
+    env = tools(("quick", TONE), ("waits", WAITS, "{tools}/not-yet", str(tmp_path)))
     (tmp_path / "config/tools/not-yet").touch()
     send(stack, job("ground-killed"))
     worker = stack.start_worker(env=env)
     wait_until(lambda: [row for row in steps(stack, "ground-killed", "action") if row == ("call tool 2",)], what="the second tool's call")
 
     def running(program=""):
-        return subprocess.run(["pgrep", "-f", f"{program}{tmp_path}/config/tools"], stdout=subprocess.DEVNULL).returncode == 0
+        return subprocess.run(["pgrep", "-f", f"{program}.*not-yet {tmp_path}"], stdout=subprocess.DEVNULL).returncode == 0
 
     wait_until(lambda: running("^/usr/bin/python3 "), what="the second tool, in its sandbox")  # which by then ends with its parent
     worker.kill()
@@ -152,18 +154,21 @@ def test_many_jobs_share_few_tools(stack, tools):
     assert set(wait_ended(stack, *ids).values()) == {("passed", "no_issues")}
 
 
-def test_no_tool_runs_without_its_sandbox(stack, tools, tmp_path):
-    env = tools(("tone", TONE), DRAFTMILL_TOOLS_SANDBOX="false")
-    done = stack.draftmill("check", "config", "--offline", env=env, check=False)
-    assert done.returncode == 78
-    assert ("customer-letter: tool tone does not answer an empty text; mend its command or tools.sandbox: "
-            "the command false ended with status 1\n") in done.stdout
-    worker = stack.start_worker("--drain", env=env)
-    assert worker.wait() == 78 and "tool tone does not answer" in worker.log()
+@needs_bubblewrap
+@pytest.mark.parametrize("wrapper, why", [
+    ("unshare --map-root-user", "setpriv"),  # there is no other user to become
+    ("bwrap --unshare-user --uid 1000 --disable-userns --dev-bind / /", "unshare"),
+    pytest.param("unshare --map-user=1000 --map-group=1000", "",  # root under another name
+                 marks=pytest.mark.skipif(os.geteuid() != 0, reason="needs root"))])
+def test_no_tool_runs_without_its_sandbox(stack, tools, wrapper, why):
+    env = stack.environment(**tools(("tone", TONE)))
+    for words in ["check", "config", "--offline"], ["work", "--drain"]:
+        done = subprocess.run([*wrapper.split(), f"{BUILD}/draftmill", *words], env=env, text=True,
+                              stdout=subprocess.PIPE, stderr=subprocess.STDOUT)
+        assert done.returncode == 78
+        assert "tool tone cannot run without its sandbox" in done.stdout and why in done.stdout
 
 
-def test_another_sandbox_or_none_is_asked_for_by_name(stack, tools):
-    env = tools(("tone", TONE), DRAFTMILL_TOOLS_SANDBOX="env")
-    send(stack, job("ground-env"))
-    drain(stack, env=env)
-    assert ends(stack, "ground-env") == {"ground-env": ("passed", "no_issues")}
+def test_no_setting_turns_the_sandbox_off(stack):
+    done = stack.draftmill("check", "config", "--offline", "--tools.sandbox=env", check=False)
+    assert done.returncode != 0 and "tools.sandbox" in done.stdout + done.stderr

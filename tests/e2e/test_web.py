@@ -1,9 +1,13 @@
 """What a worker tells its monitors: /metrics agrees with the trail, /readyz with the world, and no client holds it up."""
 import collections
+import contextlib
 import http.client
+import os
 import re
+import resource
 import signal
 import socket
+import statistics
 import subprocess
 import time
 from decimal import Decimal
@@ -12,6 +16,7 @@ import pytest
 from jobs import QUICK_GROUP, QUICK_MODEL, demo_batch, events, job, send, wait_ended
 from stack import BUILD, PATIENCE_S, ROOT, Stack, wait_until
 
+TCP_ESTABLISHED = 1
 ANY_PORT = {"DRAFTMILL_WEB_LISTEN": "127.0.0.1:0"}
 MODEL_IDS = dict(re.findall(r"^  (\w+):\n(?:    .*\n)*?    id: (\S+)", open(f"{ROOT}/config/draftmill.yaml").read(), re.M))
 
@@ -179,39 +184,59 @@ def test_other_paths_and_methods(port):
         raise ConnectionError
 
 
-def test_silent_clients_hold_up_nothing(stack, port):
-    clients = [socket.create_connection(("127.0.0.1", port)) for _ in range(40)]
-    try:
-        for client in clients[::2]:
-            client.sendall(b"GET /metrics HTTP/1.1\r\nHost: x\r\n")
-        send(stack, job("web-beside"))
-        wait_ended(stack, "web-beside")
-        clients[0].setblocking(False)
-        with pytest.raises(BlockingIOError):  # it is there still
-            clients[0].recv(1)
-        assert metrics(port)["jobs_in_flight"] == {(): 0}  # as soon as the silent ones are thrown out
-    finally:
-        for client in clients:
-            client.close()
+@pytest.fixture
+def hang_on(port):
+    """Gives a function that opens n slow clients of all kinds and returns {socket: start time}."""
+    openings = [b"", b"GET /", b"GET /metrics HTTP/1.1\r\nHost: ",
+                b"GET /metrics HTTP/1.1\r\nHost: x\r\nConnection: keep-alive\r\n\r\n",
+                b"POST / HTTP/1.1\r\nHost: x\r\nContent-Length: 9999\r\n\r\n"]
+    hard = resource.getrlimit(resource.RLIMIT_NOFILE)[1]
+    resource.setrlimit(resource.RLIMIT_NOFILE, (hard, hard))
+    clients = {}
+
+    def connect(n):
+        for i in range(n):
+            start = time.monotonic()
+            client = socket.create_connection(("127.0.0.1", port), timeout=9)
+            clients[client] = start
+            client.sendall(openings[i % len(openings)])
+        return clients
+
+    yield connect
+    for client in clients:
+        client.close()
 
 
-def test_who_says_a_byte_now_and_then_is_ended_too(port):
-    clients = [socket.create_connection(("127.0.0.1", port), timeout=0.01) for _ in range(32)]
-    start, ended = time.monotonic(), set()
-    while len(ended) < len(clients):
-        assert time.monotonic() - start < PATIENCE_S
-        for client in set(clients) - ended:
-            try:
-                client.sendall(b"G")
-                if not client.recv(1):
-                    ended.add(client)
-            except TimeoutError:
-                pass
-            except ConnectionError:
-                ended.add(client)
-        time.sleep(1)
-    assert time.monotonic() - start > 15
-    assert ask(port, "/healthz")[0] == 200
+@pytest.mark.parametrize("n", [900, 3000])  # three of five stay connected
+def test_slow_clients_hold_up_nothing(stack, port, hang_on, n):
+    hang_on(n)
+    seconds = []
+    for _ in range(21):
+        start = time.monotonic()
+        assert ask(port, "/healthz")[0] == 200
+        seconds.append(time.monotonic() - start)
+    # A busy machine may delay some probes, but none may wait for a client's deadline.
+    assert statistics.median(seconds) < 0.1 and max(seconds) < 7
+    assert len(os.listdir(f"/proc/{stack.workers[0].pid}/fd")) < 1500
+    send(stack, job(f"web-beside-{n}"))
+    wait_ended(stack, f"web-beside-{n}")
+
+
+def test_a_slow_client_loses_its_connection_after_10_s(hang_on):
+    clients, lived = hang_on(5), {}
+    silent, in_path, in_header, *_ = clients
+
+    def all_closed():
+        for client in clients.keys() - lived.keys():
+            if client.getsockopt(socket.IPPROTO_TCP, socket.TCP_INFO, 1)[0] != TCP_ESTABLISHED:
+                lived[client] = time.monotonic() - clients[client]
+            elif client is not silent:
+                with contextlib.suppress(ConnectionError):
+                    client.send(b"x")
+        return len(lived) == len(clients)
+
+    wait_until(all_closed, what="the end of every connection")
+    assert min(lived[silent], lived[in_path], lived[in_header]) > 9.9 and max(lived.values()) < 17
 
 
 def test_readyz_follows_the_database(stack, port):

@@ -10,6 +10,7 @@
 #include <stdlib.h>
 #include <string.h>
 #include <sys/resource.h>
+#include <sys/stat.h>
 #include <sys/wait.h>
 #include <unistd.h>
 
@@ -219,12 +220,10 @@ static void other_files_are_left_alone(void **state)
 
 static void a_folder_that_cannot_be_made_is_named(void **state)
 {
-	struct world *w = *state;
 	struct blame *none = NULL;
-	char dir[128];
+	const char *dir = "/proc/missing/deeper";
 	struct err err = {""};
 
-	snprintf(dir, sizeof(dir), "%s/missing/deeper", w->dir);
 	assert_int_equal(blame_open(dir, &none, &err), ST_INVALID);
 	assert_null(none);
 	assert_non_null(strstr(err.text, dir));
@@ -266,6 +265,87 @@ static void the_folder_is_made_if_it_is_missing(void **state)
 	assert_int_equal(rmdir(dir), 0);
 }
 
+static void shell(const struct world *w, const char *script)
+{
+	char command[512];
+
+	snprintf(command, sizeof(command), "set -e; cd %s; %s", w->dir, script);
+	assert_int_equal(system(command), 0);
+}
+
+/* Runs @script on a private directory a/state, and then opens that. @why NULL: it is accepted. */
+static void opens_after(const struct world *w, const char *script, const char *why)
+{
+	struct blame *b = NULL;
+	struct err err = {""};
+	char dir[128];
+
+	snprintf(dir, sizeof(dir), "%s/a/state", w->dir);
+	shell(w, "mkdir -p a/state");
+	shell(w, script);
+	const enum status status = blame_open(dir, &b, &err);
+	blame_close(b);
+	shell(w, "rm -rf a");
+	if (why ? status != ST_INVALID || !strstr(err.text, why) : status != ST_OK)
+		fail_msg("after `%s`: \"%s\"", script, err.text);
+}
+
+static void a_folder_that_others_can_change_is_refused(void **state)
+{
+	opens_after(*state, "chmod 1777 a/state", "/a/state can be written by others");
+	opens_after(*state, "chmod 770 a/state", "/a/state can be written by others");
+	opens_after(*state, "chmod 777 a", "/a can be written by others");
+	opens_after(*state, "cd a; mkdir -m 777 b; mv state b; ln -s $PWD/b/state", "/a/b can be");
+	opens_after(*state, "cd a/state; touch x; chmod 666 x", "/x can be written by others");
+	opens_after(*state, "mkfifo a/state/x", "/x is not a regular file");
+	opens_after(*state, "ln -s /dev/zero a/state/x", "/x is not a regular file");
+	opens_after(*state, "touch a/x; ln a/x a/state", "/x has a second hard link");
+	opens_after(*state, "rmdir a/state; mkfifo a/state", strerror(ENOTDIR));
+	opens_after(*state, "rmdir a/state; ln -s state a/state", strerror(ELOOP));
+	opens_after(*state, "chmod 1777 a", NULL);
+	opens_after(*state, "rm -r a", NULL);
+	/* systemd makes this for a DynamicUser. */
+	opens_after(*state, "cd a; mkdir private; mv state private; ln -s private/state", NULL);
+}
+
+static void what_another_user_owns_is_refused(void **state)
+{
+	if (geteuid() != 0)
+		skip();
+	opens_after(*state, "chown 1234 a/state", "/a/state belongs to another user");
+	opens_after(*state, "chown 1234 a", "/a belongs to another user");
+	opens_after(*state, "touch a/state/x; chown 1234 a/state/x", "/x belongs to another user");
+	opens_after(*state, "cd a; mv state b; ln -s b state; chown -h 1234 state",
+		    "/a/state belongs to another user");
+}
+
+static void what_is_planted_later_is_ignored(void **state)
+{
+	struct world *w = *state;
+
+	live_and_die(w, die_stepping);
+	collect(w);
+	setenv("NOTE", w->incident, 1);
+	shell(w, "mv $NOTE x; ln -s x blame.1.1; cp x y; ln y blame.1.2; mkfifo blame.1.3; "
+		 "install -m 666 x blame.1.4; cat x x >blame.1.5; mkdir blame.1.6");
+	alarm(30); /* a fifo must not block */
+	collect(w);
+	alarm(0);
+	shell(w, "rm -r x y blame.1.?");
+	assert_string_equal(w->told, "");
+}
+
+static void a_folder_that_is_swapped_later_is_not_read(void **state)
+{
+	struct world *w = *state;
+
+	shell(w, "mv $PWD $PWD.ours");
+	live_and_die(w, die_stepping);
+	collect(w);
+	shell(w, "rm -r $PWD; mv $PWD.ours $PWD");
+	assert_string_equal(w->told, "");
+}
+
 int main(void)
 {
 #define TEST(f) cmocka_unit_test_setup_teardown(f, setup, teardown)
@@ -280,6 +360,12 @@ int main(void)
 		TEST(a_folder_that_cannot_be_made_is_named),
 		TEST(without_room_it_says_so_and_leaves_no_file),
 		TEST(the_folder_is_made_if_it_is_missing),
+		TEST(a_folder_that_others_can_change_is_refused),
+		TEST(what_another_user_owns_is_refused),
+		TEST(a_folder_that_is_swapped_later_is_not_read),
+		TEST(what_is_planted_later_is_ignored),
 	};
+
+	umask(077);
 	return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -1,17 +1,22 @@
-/* tests/unit/test_sandbox.c - tools in bubblewrap: the shipped ones do what they say, and none can do more than it may. */
+/*
+ * tests/unit/test_sandbox.c - the shipped tools do their work, and attacks on the sandbox fail.
+ * The tools lie below a directory that only its owner can enter, as they do in /root.
+ */
 #include "app/sandbox.h"
 
 #include <setjmp.h>
+#include <signal.h>
 #include <stdio.h>
 #include <stdlib.h>
-#include <sys/stat.h>
+#include <sys/wait.h>
 #include <unistd.h>
 
 #include <cmocka.h>
 
 enum { LIMIT_MS = 60000 };
 
-static struct settings settings = {.directory = "config"};
+static char directory[] = "/tmp/draftmill-tools-XXXXXX";
+static struct settings settings = {.directory = directory};
 
 /* The command's own output, whatever it is; "" and @why if it failed. */
 static struct str run(struct arena *a, const char *json_command, const char *text, struct err *why)
@@ -37,17 +42,24 @@ static struct str run(struct arena *a, const char *json_command, const char *tex
 
 static bool works;
 
-/* Whether bubblewrap can do its work here: in some containers it cannot. */
-static int look_for_bubblewrap(void **state)
+/* Some containers forbid user namespaces. A broken sandbox of ours skips nothing. */
+static int setup(void **state)
 {
-	struct arena *a = arena_new();
-	struct err why;
-
-	works = str_is(run(a, "[\"echo\",\"fine\"]", "", &why), "fine\n");
+	works = system("bwrap --unshare-all --unshare-user --ro-bind / / true") == 0;
 	if (!works)
-		printf("# SKIPPED, nothing is tested: %s\n", why.text);
-	arena_free(a);
-	return 0;
+		printf("# SKIPPED, nothing is tested: bubblewrap cannot run here\n");
+	setenv("DIR", mkdtemp(directory), 1);
+	return system("cp -r config/tools $DIR && cp tests/unit/sandbox_attacks.py $DIR/tools && "
+		      "cd $DIR/tools && "
+		      "echo 'create table orders (id integer, total numeric);' >shop.sql && "
+		      "echo 'int two(void); int main(void) { return two() != 2; }' >returns.c && "
+		      "echo 'void exit(int); int main(void) { exit(0); }' >exits.c && "
+		      "chmod -R a+rX .");
+}
+
+static int teardown(void **state)
+{
+	return system("rm -r $DIR");
 }
 
 #define NEEDS_BUBBLEWRAP()                                                                         \
@@ -75,15 +87,14 @@ static void it_sees_the_draft_and_nothing_of_ours(void **state)
 	expect("cat; pwd", "a draft\n", "a draft\n/tmp\n");
 	setenv("OPENAI_API_KEY", "secret", 1);
 	expect("env | grep -v ^PWD= | sort", "",
-	       "HOME=/tmp\nLANG=C.UTF-8\nPATH=/usr/local/bin:/usr/bin:/bin\n");
-	expect("ls -d /etc /home /root /run /var /srv 2>/dev/null", "", "");
-	expect("set -- /proc/[0-9]*; echo $#", "", "2\n"); /* bubblewrap and sh */
+	       "HOME=/tmp\nLANG=C.UTF-8\nPATH=/usr/local/bin:/usr/bin:/bin:/opt/bin\n");
+	expect("ls -d /etc /home /proc /root /run /sys /var 2>/dev/null; echo end", "", "end\n");
 }
 
 static void it_cannot_write_but_in_tmp(void **state)
 {
 	NEEDS_BUBBLEWRAP();
-	expect("for d in / /usr /dev /dev/shm; do touch $d/x 2>/dev/null && echo $d; done; echo a "
+	expect("for d in / /usr /dev /dev/shm /tools /untrusted; do touch $d/x 2>/dev/null && echo $d; done; echo a "
 	       ">/tmp/x; cat /tmp/x",
 	       "", "a\n");
 	expect("ls /tmp/x 2>/dev/null", "", ""); /* not that of the run before */
@@ -94,7 +105,6 @@ static void it_cannot_write_but_in_tmp(void **state)
 static void it_has_no_network(void **state)
 {
 	NEEDS_BUBBLEWRAP();
-	expect("cut -d: -f1 /proc/net/dev | tail -n +3 | tr -d ' '", "", "lo\n");
 	expect("python3 -c 'import socket; socket.create_connection((\\\"127.0.0.1\\\", 22), 1)' "
 	       "2>/dev/null || echo unreachable",
 	       "", "unreachable\n");
@@ -103,8 +113,8 @@ static void it_has_no_network(void **state)
 static void its_memory_has_a_limit(void **state)
 {
 	NEEDS_BUBBLEWRAP();
-	expect("python3 -c 'bytearray(500 << 20)' && echo enough", "", "enough\n");
-	expect("python3 -c 'bytearray(2 << 30)' 2>/dev/null || echo too much", "", "too much\n");
+	expect("python3 -c 'bytearray(200 << 20)' && echo enough", "", "enough\n");
+	expect("python3 -c 'bytearray(256 << 20)' 2>/dev/null || echo too much", "", "too much\n");
 }
 
 static void its_failures_are_told(void **state)
@@ -114,10 +124,10 @@ static void its_failures_are_told(void **state)
 
 	if (works) {
 		(void)run(a, "[\"sh\",\"-c\",\"echo no schema >&2; exit 3\"]", "", &why);
-		assert_string_equal(why.text, "the command bwrap ended with status 3: no schema");
+		assert_string_equal(why.text, "the command sh ended with status 3: no schema");
 		(void)run(a, "[\"yes\"]", "", &why);
 		assert_string_equal(why.text,
-				    "the command bwrap printed more than 65536 bytes; mend it");
+				    "the command yes printed more than 65536 bytes; mend it");
 		(void)run(a, "[\"nowhere\"]", "", &why);
 		assert_non_null(strstr(why.text, "nowhere"));
 	}
@@ -202,18 +212,9 @@ static void arithmetic_is_recomputed(void **state)
 
 static void sql_is_explained(void **state)
 {
-	char dir[] = "/tmp/draftmill-tools-XXXXXX";
 	const char *sql = "[\"python3\",\"{tools}/sql_explain.py\",\"{tools}/shop.sql\"]";
-	char command[300];
 
 	NEEDS_BUBBLEWRAP();
-	assert_non_null(mkdtemp(dir));
-	snprintf(command, sizeof(command),
-		 "cp -r config/tools %s; echo 'create table orders (id integer, total numeric);' "
-		 ">%s/tools/shop.sql",
-		 dir, dir);
-	assert_int_equal(system(command), 0);
-	settings.directory = dir;
 	finds(sql, "", NULL, NULL);
 	finds(sql, "SELECT sum(total) FROM orders", NULL, NULL);
 	finds(sql, "Here:\n```sql\nSELECT totl FROM orders;\n```\n", "SELECT totl FROM orders",
@@ -224,9 +225,6 @@ static void sql_is_explained(void **state)
 	finds(sql, "```sql\nSELECT 1; SELECT 'a;b'\n```\n", NULL, NULL);
 	finds(sql, "```SQL\nSELECT id FROM orders WHERE id = :id; -- by its id\n```\n", NULL, NULL);
 	finds(sql, "```sql\nSELECT id FROM order_ WHERE id = ?\n```\n", NULL, "no such table");
-	settings.directory = "config";
-	snprintf(command, sizeof(command), "rm -r %s", dir);
-	assert_int_equal(system(command), 0);
 }
 
 #define C_TESTS "[\"python3\",\"{tools}/c_tests.py\"]"
@@ -256,32 +254,128 @@ static void c_is_compiled_and_run(void **state)
 	      NULL, "ended with status 9");
 }
 
-/* ---- another sandbox, and none ---- */
+/* ---- attacks ---- */
 
-static void the_settings_may_name_another(void **state)
+#define C_TESTS_WITH(file) "[\"python3\",\"{tools}/c_tests.py\",\"{tools}/" file "\"]"
+
+static void a_draft_cannot_skip_its_tests(void **state)
 {
-	static const char *const none[] = {"env", NULL}, *const broken[] = {"false", NULL};
-	struct arena *a = arena_new();
-	struct err err;
+	const char *tool = C_TESTS_WITH("returns.c");
 
-	settings.sandbox = none;
-	settings.n_sandbox = 1;
-	expect("cat", "a draft", "a draft");
-	expect("env | grep -c OPENAI", "", ""); /* our keys are nobody's */
-	const struct str sums = STR("echo");
+	NEEDS_BUBBLEWRAP();
+	finds(tool, BLOCK("int two(void) { return 2; }"), NULL, NULL);
+	finds(C_TESTS_WITH("exits.c"), BLOCK("int two;"), NULL, NULL);
+	finds(tool, BLOCK("int two(void) { return 3; }"), NULL, "status 1");
+	finds(tool,
+	      BLOCK("void exit(int);\n__attribute__((constructor)) int two(void) { exit(0); }"),
+	      NULL, "before its tests passed");
+	finds(tool,
+	      BLOCK("void _exit(int);\nint two(void) { return 3; }\n"
+		    "__attribute__((destructor)) void end(void) { _exit(0); }"),
+	      NULL, "before its tests passed");
+}
+
+static void a_draft_cannot_break_its_tool(void **state)
+{
+	NEEDS_BUBBLEWRAP();
+	finds(C_TESTS, BLOCK("#line 9999\n#error far"), NULL, "far");
+	finds(C_TESTS, BLOCK("#include \"/tools/exits.c\""), NULL, "No such file");
+	finds(C_TESTS,
+	      BLOCK("int kill(int, int), getppid(void);\n"
+		    "int main(void) { kill(getppid(), 9); return 4; }"),
+	      NULL, "status 4");
+}
+
+#define ATTACK(name) "[\"python3\",\"{tools}/sandbox_attacks.py\",\"" name "\"]"
+
+static void achieves(const char *json_command, const char *output)
+{
+	NEEDS_BUBBLEWRAP();
+	struct arena *a = arena_new();
+	struct err why;
+	struct str said = run(a, json_command, "", &why);
+
+	assert_string_equal(why.text, "");
+	assert_string_equal(said.n ? said.p : "", output);
+	arena_free(a);
+}
+
+static void it_cannot_reach_the_machine(void **state)
+{
+	achieves(ATTACK("machine"), "");
+}
+
+static void it_gets_no_uncounted_memory(void **state)
+{
+	achieves(ATTACK("memory"), "");
+}
+
+static void untrusted_code_cannot_reach_its_tool(void **state)
+{
+	achieves(ATTACK("careless_tool"), "7 ['[]']\n");
+}
+
+/* Starts a worker whose tool holds all the processes it can get. Their last argument is $DIR. */
+static pid_t start_fork_bomb(void)
+{
+	const pid_t worker = fork();
+
+	assert_true(worker >= 0);
+	if (worker)
+		return worker;
+	struct arena *a = arena_new();
+	run(a, arena_printf(a, ATTACK("processes\",\"%s"), directory).p, "", &(struct err){""});
+	_exit(0);
+}
+
+static void kill_worker(pid_t worker)
+{
+	kill(worker, SIGKILL);
+	waitpid(worker, NULL, 0);
+}
+
+/* Waits until the number of processes with the argument $DIR meets a condition of test(1). */
+#define AWAIT_PROCESSES(condition)                                                                 \
+	assert_int_equal(system("timeout 30 sh -c 'until [ $(echo $DIR | grep -lszxFf - "          \
+				"/proc/[0-9]*/cmdline | wc -l) " condition                         \
+				" ]; do sleep 0.02; done'"),                                       \
+			 0)
+
+static void each_sandbox_has_its_own_process_limit(void **state)
+{
+	achieves(ATTACK("processes"), "7\n");
+	const pid_t worker = start_fork_bomb();
+	AWAIT_PROCESSES("-ge 8");
+	achieves(ATTACK("processes"), "7\n");
+	kill_worker(worker);
+	AWAIT_PROCESSES("-eq 0");
+}
+
+static void a_worker_that_dies_during_the_start_leaves_no_tool(void **state)
+{
+	NEEDS_BUBBLEWRAP();
+	for (int delay_us = 500; delay_us < 50000; delay_us += delay_us / 8) {
+		const pid_t worker = start_fork_bomb();
+
+		usleep(delay_us);
+		kill_worker(worker);
+	}
+	AWAIT_PROCESSES("-eq 0");
+}
+
+static void a_trial_tells_what_is_wrong(void **state)
+{
+	const struct settings without_tools_folder = {.directory = "/nowhere"};
+	const struct str echo = STR("echo");
 	const struct tool tool = {.name = STR("it"),
-				  .command = &sums,
+				  .command = &echo,
 				  .n_command = 1,
 				  .model = {.timeout_ms = LIMIT_MS}};
-	assert_int_equal(sandbox_try(&settings, &tool, &err), ST_INVALID);
+	struct err err;
+
+	NEEDS_BUBBLEWRAP();
+	assert_int_equal(sandbox_try(&without_tools_folder, &tool, &err), ST_INVALID);
 	assert_non_null(strstr(err.text, "its answer: not exactly one JSON array"));
-	settings.sandbox = broken;
-	assert_int_equal(sandbox_try(&settings, &tool, &err), ST_INVALID);
-	assert_string_equal(err.text, "tool it does not answer an empty text; mend its command or "
-				      "tools.sandbox: the command false ended with status 1");
-	settings.sandbox = NULL;
-	settings.n_sandbox = 0;
-	arena_free(a);
 }
 
 int main(void)
@@ -295,8 +389,15 @@ int main(void)
 		cmocka_unit_test(arithmetic_is_recomputed),
 		cmocka_unit_test(sql_is_explained),
 		cmocka_unit_test(c_is_compiled_and_run),
-		cmocka_unit_test(the_settings_may_name_another),
+		cmocka_unit_test(a_draft_cannot_skip_its_tests),
+		cmocka_unit_test(a_draft_cannot_break_its_tool),
+		cmocka_unit_test(it_cannot_reach_the_machine),
+		cmocka_unit_test(it_gets_no_uncounted_memory),
+		cmocka_unit_test(untrusted_code_cannot_reach_its_tool),
+		cmocka_unit_test(each_sandbox_has_its_own_process_limit),
+		cmocka_unit_test(a_worker_that_dies_during_the_start_leaves_no_tool),
+		cmocka_unit_test(a_trial_tells_what_is_wrong),
 	};
 
-	return cmocka_run_group_tests(tests, look_for_bubblewrap, NULL);
+	return cmocka_run_group_tests(tests, setup, teardown);
 }
