@@ -69,6 +69,6 @@ const struct command check_text_command = {
 	.run = check_text,
 	.notes =
 		"Without FILE, or for -, standard input. A text is UTF-8 of at most 64 MiB; a place is line:column. A profile\n"
-		"with fields wants a JSON object of them, as {\"subject\": \"..\", \"body\": \"..\"}; places are those of the field. README lists the\n"
+		"with fields wants a JSON object of them, as {\"subject\": \"..\", \"body\": \"..\"}; places are those of the field. config/README.md lists the\n"
 		"types of checks; those with a colon in their name are IFEval's.",
 };

@@ -20,7 +20,7 @@
 #define JOB_FORM_NOTES                                                                                              \
 	"CSV: the first row names the columns. Columns named id, source, revision, profile, task, language,\n"      \
 	"stakes, not_after, batch, tenant or subject are the job's own; all others become variables. Every value\n" \
-	"is text as written. A line or row without id gets one made of its content. README says more."
+	"is text as written. A line or row without id gets one made of its content. config/README.md says more."
 
 /* As the line says it; borrows from it. */
 struct jobfile_form job_form(const struct command_line *);

@@ -151,7 +151,7 @@ static const struct {
 	{"Failed to resolve", 0,
 	 "mend the host in kafka.brokers, or the broker's advertised.listeners"},
 	{"Topic authorization failed", 0,
-	 "let this user read or write the topic by kafka-acls (README, \"Your broker\")"},
+	 "let this user read or write the topic by kafka-acls (config/README.md, \"Your broker\")"},
 	{"Unknown topic", 0, "make the topic by `draftmill topics --create`, or mend its name"},
 	{"Message size too large", 0,
 	 "raise the topic's max.message.bytes; if the record is smaller, keep kafka.options.batch.size under it"},

@@ -81,7 +81,7 @@ def test_a_change_of_any_column_names_its_table(stack, table):
     rows = "true" if table == "dead_letter" else f"job_no = {VICTIM}"
     assert columns
     for column, kind in columns:
-        value = OTHER_VALUE.get(kind, "coalesce({}, 0) + 100").format(f'"{column}"')
+        value = OTHER_VALUE.get(kind, "coalesce({} + 100, 99)").format(f'"{column}"')
         with tampered(stack, f'UPDATE {table} SET "{column}" = {value} WHERE {rows}'):
             assert table in {table for _, _, table in named(stack)}, column
 
@@ -160,4 +160,4 @@ def test_the_operator_submits_and_reports(stack):
     stack.draftmill("report", "--batch", "may")
     done = stack.draftmill("submit", "--profile", "customer-letter", "--wait", "--json", "-",
                            input=json.dumps(job("stranger", batch="june")))
-    assert json.loads(done.stdout)["n_duplicate"] == 1 and "PostgreSQL" not in done.stderr
+    assert json.loads(done.stdout)["duplicates"] == 1 and "PostgreSQL" not in done.stderr

@@ -130,7 +130,7 @@ static void test_a_job_goes_from_intake_to_sent(void **state)
 	assert_int_equal(count_todo(&w, "outcome"), 1);
 	assert_int_equal(count_todo(&w, "opened"), 1);
 	char kind[] = "outcome";
-	struct sent_row sent = {w.base, str_c(kind), 1, 17, 1796000001000};
+	struct sent_row sent = {w.base, str_c(kind), 1, 17, 1796000001000, {0}};
 	trail_sent(w.trail, &sent);
 	kind[0] = 'x'; /* it was copied */
 	assert_false(trail_is_idle(w.trail));
