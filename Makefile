@@ -59,25 +59,38 @@ FUZZ     := $(call programs,tests/fuzz/*.c)
 FAKES    := $(call objects,$T,$(filter-out $(wildcard tests/unit/test_*.c),$(wildcard tests/unit/*.c)))
 fakes_of  = $(filter $(FAKES),$(patsubst %,$T/obj/tests/unit/%.o,$(shell sed -n 's/^\#include "\([a-z_]*\)\.h".*/\1/p' $(1))))
 
-.PHONY: all test test-kafka test-model check bench demo format install clean help objects tools unit trace property fuzz guided e2e crash kafka FORCE
+.PHONY: all test test-all test-slow test-kafka test-model test-debian check bench demo format install \
+	clean help objects tools unit trace property corpus smoke fuzz guided e2e crash kafka FORCE
 .DELETE_ON_ERROR:
 
 all: $(BUILD)/draftmill ## the program, build/draftmill
 
-test: ## all tests: unit, traces, end-to-end, crash
-	scripts/install-packages
+test: ## the quick suite: unit tests, traces, properties, the fuzz corpus, the main end-to-end tests
+	scripts/install-packages --test
 	+tests/run
 
-test-kafka: ## end-to-end and crash tests on a real Apache Kafka, and what only that can show
+test-all: ## make test, then the four targets below
+	+scripts/run-stages test test-slow test-kafka test-model test-debian
+
+test-slow: ## the other end-to-end tests, all crash tests, random and guided fuzzing
+	scripts/install-packages
+	+tests/run guided fuzz e2e crash
+
+test-kafka: ## on Apache Kafka: the main job, a kill, a take-over, and what only a real broker shows
 	scripts/install-packages --kafka
-	+KAFKA=4.4.0 tests/run e2e crash kafka
+	+KAFKA=4.4.0 tests/run kafka
+
+test-debian: ## make demo and make test on a fresh Debian of the other release (12 or 13)
+	scripts/install-packages --all
+	timeout --foreground 25m scripts/try-other-debian
 
 test-model: ## 40 real jobs on a small model on this machine: one shot and loop, each with and without a schema, side by side
 	scripts/install-packages
 	+$(MAKE) all tools
-	BUILD=$(BUILD) tests/model/run
+	BUILD=$(BUILD) timeout --foreground -k 60 20m tests/model/run
 
 check: ## the rules of the house: layers, purity, words, format, warnings
+	scripts/install-packages
 	+scripts/check
 
 bench: $(BUILD)/bench/bench_step $(BUILD)/bench/bench_check ## CPU times of steps at the size caps and MB a second of checks, in the build for use
@@ -111,10 +124,10 @@ help: ## this list
 unit:     $(UNIT)
 trace:    $(TRACE)
 property: $(PROPERTY)
-fuzz:     $(FUZZ)
+corpus fuzz: $(FUZZ)
 guided: # scripts/fuzz builds it, with clang
 tools:    $(TOOLS)
-e2e crash: $(BUILD)/draftmill $T/draftmill $(TOOLS)
+smoke e2e crash: $(BUILD)/draftmill $T/draftmill $(TOOLS)
 kafka: e2e # and a second program, with a librdkafka newer than the system's
 	scripts/build-librdkafka $(BUILD)/librdkafka
 	+PKG_CONFIG_PATH=$(abspath $(BUILD)/librdkafka/lib/pkgconfig) $(MAKE) BUILD=$(BUILD)/newer

@@ -1,5 +1,6 @@
 #include "app/limit.h"
 
+#include "app/speedup.h"
 #include "base/clock.h"
 #include "base/log.h"
 #include "base/memory.h"
@@ -241,7 +242,7 @@ static void count_failure(struct limit *l, const struct attempt_end *end)
 	l->break_ms = !l->break_ms	       ? BREAK_FIRST_MS
 		      : 2 * l->break_ms > last ? last
 					       : 2 * l->break_ms;
-	l->open_until_mono_ms = clock_mono_ms() + l->break_ms;
+	l->open_until_mono_ms = clock_mono_ms() + speedup_ms(l->break_ms);
 	log_warn("breaker_open", L_STR("model", l->name), L_INT("for_ms", l->break_ms));
 }
 

@@ -1,5 +1,7 @@
 #include "app/retry.h"
 
+#include "app/speedup.h"
+
 enum {
 	BACKOFF_FIRST_MS = 500,
 	BACKOFF_LAST_MS = 60000,
@@ -20,6 +22,7 @@ static int64_t backoff_ms(int n_failed, int64_t floor_ms, uint32_t random)
 		ceiling *= 2;
 	if (ceiling > BACKOFF_LAST_MS)
 		ceiling = BACKOFF_LAST_MS;
+	ceiling = 2 * speedup_ms(ceiling / 2); /* the jitter needs a half above zero */
 	if (floor_ms > RETRY_AFTER_MAX_MS)
 		floor_ms = RETRY_AFTER_MAX_MS;
 	spread = floor_ms > ceiling ? floor_ms / 2 : ceiling / 2;
@@ -38,7 +41,7 @@ static int64_t billed_floor_ms(int n_maybe_billed)
 
 	while (--n_maybe_billed > 0 && ms < BILLED_LAST_MS)
 		ms *= 4;
-	return ms < BILLED_LAST_MS ? ms : BILLED_LAST_MS;
+	return speedup_ms(ms < BILLED_LAST_MS ? ms : BILLED_LAST_MS);
 }
 
 int64_t retry_after_ms(struct retry_state *s, enum reply_class class, int64_t floor_ms,

@@ -359,7 +359,8 @@ def test_try_ends_when_the_provider_gives_no_answer(only_model, tmp_path, fault,
         only_model.model.control(fault, retry_after="600")
     jobs = tmp_path / "jobs.jsonl"
     jobs.write_text("".join(json.dumps(bare(f"t-{fault}-{number}")) + "\n" for number in range(2)))
-    done = only_model.draftmill("try", *PROFILE, *words, str(jobs), check=False)
+    done = only_model.draftmill("try", *PROFILE, *words, str(jobs), check=False,
+                                env={"TEST_SPEEDUP": "20"})
     only_model.model.control("none")
     assert done.returncode == 75 and done.stdout.count("attempt failed") == n, done.stdout
     assert f"provider openai gives no answer, {n} attempt" in done.stdout and "--- line 1" in done.stdout and "--- line 2" not in done.stdout

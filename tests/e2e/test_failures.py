@@ -1,6 +1,5 @@
 """What goes wrong around a worker: the model, the database, the broker. One worker lives through most of it."""
 import datetime
-import email.utils
 import time
 
 import pytest
@@ -82,31 +81,6 @@ def test_retry_after_is_a_floor(stack):
     assert [(why, status) for why, status, _ in tries] == [("rate_limited", 429)] * 2
     assert tries[0][2] - start >= 1.9 and tries[1][2] - tries[0][2] >= 1.9
     assert idle_ms(stack, "wait-2") < 500  # waiting is not counted
-
-
-def ago(seconds):
-    return email.utils.formatdate(time.time() - seconds, usegmt=True)
-
-
-@pytest.mark.parametrize("text", [None, "0", "-1", ago(10)], ids=["absent", "zero", "negative", "past"])
-def test_a_retry_after_that_says_nothing_is_as_if_it_were_not_there(stack, text):
-    """Own backoff: 0.25 to 0.5 s, then twice that, and so on."""
-    before = stack.model.stats()["requests"]
-    stack.model.control("429", retry_after=text)
-    id = f"nothing {text}"
-    send(stack, job(id))
-    wait_until(lambda: stack.model.stats()["requests"] - before == 5)
-    stack.model.control("none")
-    assert wait_ended(stack, id)[id] == PASSED
-    at = [at for *_, at in attempts(stack, id)]
-    assert len(at) >= 4 and all(later - sooner > 0.49 * 2**n for n, (sooner, later) in enumerate(zip(at, at[1:])))
-
-
-def test_server_errors_are_outlived(stack):
-    stack.model.control("500", count=4)
-    assert run(stack, "burst") == PASSED
-    assert [(why, status) for why, status, _ in attempts(stack, "burst")] == [("server_error", 500)] * 4
-    assert outcome(stack, "burst")["n_calls"] == 2
 
 
 def test_the_breaker_spares_a_model_that_is_down(stack):

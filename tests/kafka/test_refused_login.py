@@ -1,4 +1,5 @@
 """What `check config` and a worker say when the broker does not let them in."""
+import confluent_kafka
 import pytest
 import stack as stacks
 from access import NEWER, SYSTEM, login, problems, shown
@@ -14,6 +15,8 @@ FAULTS = {
     "TLS to the plain listener": ({"brokers": "plain"}, "security.protocol"),
     OLD_LIBRARY: ({"sasl_mechanism": "SCRAM-SHA-256"}, "too old for SCRAM to Kafka 4"),
 }
+if confluent_kafka.libversion()[1] >= 0x02060100:  # 2.6.1 fixed it; Debian 13 has 2.8
+    del FAULTS[OLD_LIBRARY]
 
 
 @pytest.mark.parametrize("program, fault", [

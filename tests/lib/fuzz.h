@@ -9,6 +9,7 @@
  *			are played before all else, and so libFuzzer, which looks for new ones by the code that they reach, plays in a build
  *			with FUZZ_GUIDED: scripts/fuzz.
  * TEST=name is one test alone, its name with - for its blanks.
+ * CORPUS_ONLY=1 plays the files and no random rounds.
  */
 #ifndef TESTS_LIB_FUZZ_H
 #define TESTS_LIB_FUZZ_H
@@ -420,7 +421,8 @@ static inline int fuzz_main(const struct fuzz_test *test, int n_test, const char
 			if (fuzz_setting("ROUND", -1) < 0)
 				fuzz_replay(&test[i], program);
 			*at = 0;
-			fuzz_rounds(&test[i], i, at);
+			if (!fuzz_setting("CORPUS_ONLY", 0))
+				fuzz_rounds(&test[i], i, at);
 			exit(0);
 		}
 		if (child < 0 || waitpid(child, &status, 0) != child)

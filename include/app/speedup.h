@@ -1,0 +1,24 @@
+/*
+ * app/speedup.h - time as a parameter of the test build. TEST_SPEEDUP=N in the environment makes
+ * retry waits and breaker pauses N times shorter. Other builds do not read the variable.
+ */
+#ifndef APP_SPEEDUP_H
+#define APP_SPEEDUP_H
+
+#include <stdint.h>
+#include <stdlib.h>
+
+/* It rounds up, so that no wait becomes zero. */
+static inline int64_t speedup_ms(int64_t ms)
+{
+#ifdef DRAFTMILL_FAILPOINTS
+	const char *given = getenv("TEST_SPEEDUP");
+	const int factor = given ? atoi(given) : 1;
+
+	if (factor > 1)
+		return (ms + factor - 1) / factor;
+#endif
+	return ms;
+}
+
+#endif

@@ -1,0 +1,55 @@
+"""Retry waits and breaker pauses grow as documented. The worker's waits are sped up."""
+import email.utils
+
+import pytest
+import verify
+from jobs import events, job, send, wait_ended
+from stack import wait_until
+
+PASSED = ("passed", "no_issues")
+SPEEDUP = 8
+
+
+@pytest.fixture(scope="module", autouse=True)
+def worker(stack):
+    return stack.start_worker(env={"TEST_SPEEDUP": str(SPEEDUP)})
+
+
+def retries(stack, id, columns):
+    return stack.sql(f"SELECT {columns} FROM draftmill.attempt JOIN draftmill.job USING (job_no) "
+                     "WHERE id = %s ORDER BY call_no, attempt_no", [id])
+
+
+@pytest.mark.parametrize("header", [None, "0", "-1", email.utils.formatdate(1e9, usegmt=True)],
+                         ids=["absent", "zero", "negative", "past"])
+def test_a_useless_retry_after_is_ignored(stack, header):
+    """The worker's own backoff is 0.25 to 0.5 s, and it doubles with each failure."""
+    id = f"useless {header}"
+    stack.model.control("429", count=5, retry_after=header)
+    send(stack, job(id))
+    assert wait_ended(stack, id) == {id: PASSED}
+    at = [at for at, in retries(stack, id, "extract(epoch FROM attempt.at)::float")]
+    assert len(at) == 5
+    for n, (sooner, later) in enumerate(zip(at, at[1:])):
+        assert (later - sooner) * SPEEDUP > 0.4 * 2**n
+
+
+def test_a_job_outlives_server_errors(stack):
+    stack.model.control("500", count=4)
+    send(stack, job("burst"))
+    assert wait_ended(stack, "burst") == {"burst": PASSED}
+    assert retries(stack, "burst", "why, http_status") == [("server_error", 500)] * 4
+    assert stack.sql("SELECT n_calls FROM draftmill.v_job WHERE id = 'burst'") == [(2,)]
+
+
+def test_the_breaker_doubles_its_pause_up_to_a_minute(stack, worker):
+    before = len(events(worker, "breaker_open"))
+    ids = [f"down-{number}" for number in range(10)]
+    stack.model.control("503")
+    send(stack, *map(job, ids))
+    wait_until(lambda: len(events(worker, "breaker_open")) >= before + 7, what="seven pauses")
+    stack.model.control("none")
+    pauses_s = [line["for_ms"] / 1000 for line in events(worker, "breaker_open")[before:]]
+    assert pauses_s[:7] == [1, 2, 4, 8, 16, 32, 60]
+    assert set(wait_ended(stack, *ids).values()) == {PASSED}
+    verify.everything(stack)

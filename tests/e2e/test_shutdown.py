@@ -1,0 +1,54 @@
+"""SIGTERM ends a worker in order, and another worker finishes its jobs."""
+import time
+
+import verify
+from jobs import drain, ends, events, job, send
+from stack import HELD_MS, wait_until
+
+
+def start_held_jobs(stack, prefix, *words):
+    """A worker with ten jobs in flight, whose replies come when the test says so."""
+    stack.model.control(latency_ms=HELD_MS)
+    worker = stack.start_worker(*words)
+    send(stack, *(job(f"{prefix}-{number}") for number in range(10)))
+    wait_until(lambda: stack.model.stats()["in_flight"] == 10, what="ten calls in flight")
+    return worker
+
+
+def test_sigterm_stores_the_open_calls_and_begins_none(stack):
+    worker = start_held_jobs(stack, "term", "--worker.in_flight=10")  # the late job waits: it is not to begin before the signal
+    send(stack, job("term-late"))
+    before = stack.model.stats()["requests"]
+    worker.send(15)
+    wait_until(lambda: events(worker, "worker_stopping"))
+    stack.model.control(latency_ms=-1)
+    assert worker.wait() == 0
+    assert stack.model.stats()["requests"] == before
+    assert stack.sql("SELECT count(*) FROM draftmill.step WHERE fact = 'replied'")[0][0] >= 10
+    drain(stack)
+    assert set(ends(stack, "term-").values()) == {("passed", "no_issues")} and len(ends(stack, "term-")) == 11
+    verify.everything(stack)  # no answer was lost, none bought twice
+
+
+def test_sigterm_leaves_to_others_what_takes_too_long(stack):
+    worker = start_held_jobs(stack, "limit", "--worker.drain_ms=500")
+    start = time.monotonic()
+    assert worker.terminate() == 0
+    assert time.monotonic() - start < 25  # without that setting it waits for 30 s
+    assert ends(stack, "limit-") == {}
+    stack.model.control(latency_ms=-1)
+    drain(stack)
+    assert set(ends(stack, "limit-").values()) == {("passed", "no_issues")} and len(ends(stack, "limit-")) == 10
+    verify.everything(stack, lost=True)
+
+
+def test_a_second_sigterm_ends_at_once(stack):
+    worker = start_held_jobs(stack, "twice")
+    worker.send(15)
+    wait_until(lambda: events(worker, "worker_stopping"))
+    assert worker.terminate() == 75  # 0 if it waits for them
+    stack.bury(worker)
+    stack.model.control(latency_ms=-1)
+    drain(stack)
+    assert set(ends(stack, "twice-").values()) == {("passed", "no_issues")} and len(ends(stack, "twice-")) == 10
+    verify.everything(stack, lost=True)
