@@ -64,24 +64,19 @@ void easy_must(CURLcode rc)
 		BUG("libcurl refuses an option: %s", curl_easy_strerror(rc));
 }
 
-/* libcurl 7.88 decodes these two as if they stood in a URL. */
-static void set_escaped(CURL *easy, CURLoption option, struct str value)
-{
-	char *escaped = mem_must(curl_easy_escape(easy, value.p, (int)value.n));
-
-	easy_must(curl_easy_setopt(easy, option, escaped));
-	curl_free(escaped);
-}
-
+/* Every libcurl URL-decodes this option. Only 7.88, not 8.14, decodes CURLOPT_PROXYPASSWORD. */
 static void set_login(CURL *easy, const struct endpoint *e)
 {
-	const int64_t colon = str_find(e->proxy_login, STR_OF(":"), 0);
-
-	if (colon < 0)
+	if (str_find(e->proxy_login, STR_OF(":"), 0) < 0)
 		return;
-	set_escaped(easy, CURLOPT_PROXYUSERNAME, str_sub(e->proxy_login, 0, (size_t)colon));
-	set_escaped(easy, CURLOPT_PROXYPASSWORD,
-		    str_sub(e->proxy_login, (size_t)colon + 1, e->proxy_login.n));
+	char *login = mem_must(curl_easy_escape(easy, e->proxy_login.p, (int)e->proxy_login.n));
+	char *colon = strstr(login, "%3A"); /* the first one ends the user name */
+	const char *password = colon + strlen("%3A");
+
+	*colon = ':';
+	memmove(colon + 1, password, strlen(password) + 1);
+	easy_must(curl_easy_setopt(easy, CURLOPT_PROXYUSERPWD, login));
+	curl_free(login);
 }
 
 static void set_proxy(CURL *easy, const struct endpoint *e, bool loopback)
