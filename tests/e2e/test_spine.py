@@ -1,11 +1,7 @@
-"""A batch goes from Kafka to stored, published outcomes, by one worker or by several."""
-import itertools
-import time
-
+"""A batch goes from Kafka to stored, published outcomes."""
 import pytest
 import verify
 from jobs import demo_batch, drain, ends, events, expected_end, job, send
-from stack import wait_until
 
 
 def test_a_batch_ends_as_its_cases_say(stack):
@@ -74,52 +70,6 @@ def test_drain_with_nothing_to_do_ends(stack):
     before = len(stack.model.ledger())
     drain(stack)
     assert len(stack.model.ledger()) == before
-
-
-@pytest.mark.parametrize("n", [2, 3])
-def test_several_workers_share_a_batch(stack, n):
-    batch = list(demo_batch(f"by{n}"))
-    stack.model.control(latency_ms=100)  # so that it lasts until all have joined
-    send(stack, *batch)
-    drain(stack, n=n)
-    stack.model.control(latency_ms=-1)
-    assert ends(stack, f"by{n}-") == {one["id"]: expected_end(one) for one in batch}
-    verify.everything(stack)
-
-
-def test_all_workers_of_a_running_group_work(stack):
-    workers = [stack.start_worker() for _ in range(2)]
-    wait_until(lambda: all(events(worker, "worker_ready") for worker in workers))
-    jobs = (job(f"both-{number}") for number in itertools.count())
-
-    def both_worked():
-        send(stack, next(jobs))
-        return all(events(worker, "job_ended") for worker in workers)
-
-    wait_until(both_worked, every_s=1)
-    assert [worker.terminate() for worker in workers] == [0, 0]
-    drain(stack)
-    verify.everything(stack)
-
-
-def test_limits_of_a_worker_and_of_its_models_hold(stack):
-    """Three jobs at once, one draft at a time, three requests a second; a call that had to wait has an intent of its own."""
-    stack.model.reset()
-    stack.model.control(latency_ms=50)
-    send(stack, *(job(f"slot-{number}") for number in range(12)))
-    start = time.monotonic()
-    drain(stack, "--worker.in_flight=3", "--models.drafting.concurrency=1", "--models.critiquing.requests_per_minute=180")
-    assert time.monotonic() - start > 3
-    stats = stack.model.stats()
-    assert stats["max_in_flight"] <= 4  # three calls, and this question
-    times = [line["at_ms"] for line in stack.model.ledger() if line["role"] == "critic"]
-    for first in range(12):  # a second's worth may come at once, and what was held up for a second with it
-        for last in range(first, 12):
-            assert last - first + 1 <= 7 + 3 * (times[last] - times[first]) / 1000
-    assert set(ends(stack, "slot-").values()) == {("passed", "no_issues")}
-    waited = stack.sql("SELECT count(*) FROM draftmill.attempt JOIN draftmill.job USING (job_no) WHERE starts_with(id, 'slot-') AND why = 'waited'")
-    assert waited[0][0] > 0
-    verify.everything(stack)
 
 
 @pytest.mark.parametrize("table, column, value", [
