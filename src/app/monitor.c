@@ -9,7 +9,12 @@
 
 enum { AGAIN_MS = 5000 };
 
+enum { WINDOW_MS = 100, RENDERS_PER_WINDOW = 5 };
+
 struct monitor {
+	struct buf page; /* the latest /metrics */
+	int64_t window_end_mono_ms;
+	int n_renders; /* in this window */
 	struct monitored of;
 	struct web *web;
 	struct timer *again;
@@ -111,17 +116,34 @@ static void look_up(const struct monitor *m)
 
 /* ---- the server ---- */
 
+/* A crowd of clients shares one page. Rendering one for each would delay probes and jobs. */
+static int tell_metrics(struct monitor *m, struct buf *body)
+{
+	const int64_t now = clock_mono_ms();
+
+	if (now >= m->window_end_mono_ms) {
+		m->window_end_mono_ms = now + WINDOW_MS;
+		m->n_renders = 0;
+	}
+	if (m->n_renders < RENDERS_PER_WINDOW) {
+		m->n_renders++;
+		buf_release(&m->page);
+		m->page = (struct buf)BUF(body->max);
+		look_up(m);
+		metrics_render(m->of.metrics, &m->page);
+	}
+	buf_str(body, buf_view(&m->page));
+	return m->page.full ? 500 : 200;
+}
+
 static int answer(void *owner, const char *path, struct buf *body)
 {
 	struct monitor *m = owner;
 
 	if (strcmp(path, "/readyz") == 0)
 		return tell_ready(m, body);
-	if (strcmp(path, "/metrics") == 0) {
-		look_up(m);
-		metrics_render(m->of.metrics, body);
-		return body->full ? 500 : 200;
-	}
+	if (strcmp(path, "/metrics") == 0)
+		return tell_metrics(m, body);
 	if (strcmp(path, "/healthz") == 0) {
 		buf_puts(body, "ok\n"); /* who answers is alive, and so is the loop */
 		return 200;
@@ -165,6 +187,7 @@ void monitor_free(struct monitor *m)
 	if (!m)
 		return;
 	web_free(m->web);
+	buf_release(&m->page);
 	timer_close(m->again);
 	free(m);
 }

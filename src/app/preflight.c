@@ -261,14 +261,11 @@ enum status preflight_start(const struct settings *s, const struct profiles *pro
 			    struct err *err)
 {
 	struct faults faults = {.tell = NULL};
-	enum status status = check_database(s, err);
 
-	if (status != ST_OK)
-		return status;
 	preflight_tools(s, profiles, &faults);
 	if (faults.n)
 		*err = faults.first;
-	return faults.n ? ST_INVALID : ST_OK;
+	return faults.n ? ST_INVALID : check_database(s, err);
 }
 
 /* --- providers --- */

@@ -70,7 +70,7 @@ static bool add_rules(scmp_filter_ctx filter)
 	failed |= allow_if(filter, SCMP_SYS(clone), 0, namespaces, 0);
 	failed |= allow_if(filter, SCMP_SYS(prlimit64), 0, UINT32_MAX, 0); /* the caller only */
 	failed |= seccomp_rule_add(
-		filter, SCMP_ACT_ALLOW, SCMP_SYS(socketpair), 2, SCMP_A0(SCMP_CMP_EQ, AF_UNIX),
+		filter, SCMP_ACT_ALLOW, SCMP_SYS(socketpair), 2, SCMP_A0(SCMP_CMP_EQ, AF_UNIX, 0),
 		SCMP_A1(SCMP_CMP_MASKED_EQ, ~(SOCK_CLOEXEC | SOCK_NONBLOCK), SOCK_STREAM));
 	/* Shared anonymous memory stays allocated while one page of it is mapped. */
 	failed |= allow_if(filter, SCMP_SYS(mmap), 3, MAP_SHARED | MAP_HUGETLB, 0);

@@ -260,7 +260,7 @@ def test_breaker_and_parked_jobs(stack, port):
     finally:
         stack.model.control("none")
     wait_ended(stack, *(f"web-parked-{i}" for i in range(6)))
-    assert not any(metrics(port)["breaker"].values())
+    wait_until(lambda: not any(metrics(port)["breaker"].values()))
 
 
 def test_a_taken_port_stops_no_worker(stack, port):
