@@ -170,7 +170,7 @@ def test_none_comes_before_retry_after_and_then_not_all_at_once(stack):
     assert set(wait_ended(stack, *ids).values()) == {PASSED}
     waits = [wait for (wait,) in stack.sql(
         "SELECT extract(epoch FROM min(attempt.at) - job.at)::float FROM draftmill.attempt JOIN draftmill.job USING (job_no) "
-        "WHERE starts_with(id, 'told-') AND why = 'rate_limited' GROUP BY job_no, job.at")]
+        "WHERE starts_with(id, 'told-') AND why = 'intent' AND attempt_no > 1 GROUP BY job_no, job.at")]
     assert len(waits) > 40 and min(waits) >= 3
     assert max(waits) - min(waits) > 0.8  # over 1.5 s
 

@@ -51,8 +51,10 @@ def run(stack, id, **fields):
 
 def attempts(stack, id):
     """Why and when each further attempt was made, and the status of the one before."""
-    return stack.sql("SELECT why, http_status, extract(epoch FROM attempt.at)::float FROM draftmill.attempt JOIN draftmill.job USING "
-                     "(job_no) WHERE id = %s ORDER BY call_no, attempt_no", [id])
+    return stack.sql("SELECT failure.why, failure.http_status, extract(epoch FROM intent.at)::float "
+                     "FROM draftmill.attempt failure JOIN draftmill.attempt intent USING (job_no, call_no) "
+                     "JOIN draftmill.job USING (job_no) WHERE id = %s AND intent.why = 'intent' "
+                     "AND intent.attempt_no = failure.attempt_no + 1 ORDER BY call_no, intent.attempt_no", [id])
 
 
 def outcome(stack, id):

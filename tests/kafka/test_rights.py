@@ -4,7 +4,7 @@ import json
 import pytest
 import verify
 from access import grant, login, problems
-from jobs import ends, events, job, send, wait_ended
+from jobs import drain, ends, events, job, send, wait_ended
 from stack import wait_until
 
 
@@ -69,3 +69,13 @@ def test_an_event_that_may_not_be_written_waits_for_the_right(stack, env, withou
     wait_ended(stack, "waits")
     assert worker.terminate() == 0
     verify.everything(stack)
+
+
+def test_verify_needs_only_the_right_to_read_results(stack, env, without):
+    send(stack, job("audited"))
+    drain(stack, env=env)
+    without("Read", "--group", "draftmill")
+    refused = stack.draftmill("verify", "--results", "audited", env=env, check=False)
+    assert refused.returncode == 69 and "draftmill.results: Broker: Topic authorization" in refused.stderr
+    grant(stack.broker, "verify --results")
+    assert "Compared 1 event" in stack.draftmill("verify", "--results", "audited", env=env).stdout
