@@ -185,6 +185,8 @@ static const char *critique_form(const struct json *c)
 
 static const char *issue_form(const struct json *issue)
 {
+	if (!ask_text(issue, "category").p)
+		return "  severity {severity}: (erased)\n";
 	if (ask_number(issue, "at") >= 0)
 		return ISSUE "\"{snippet}\" -> {suggestion}\n";
 	return text_trim(ask_text(issue, "snippet")).n ? ISSUE
