@@ -447,7 +447,8 @@ begin
 	if ahead not between 0 and 24 then
 		raise exception 'ahead is %, allowed is 0 to 24', ahead;
 	end if;
-	perform pg_advisory_xact_lock(hashtext('draftmill.ensure_months'));
+	-- One caller at a time. Any login could hold an advisory lock; only the owner can hold this one.
+	lock table migration in share update exclusive mode;
 	for i in 0..ahead loop
 		month := date_trunc('month', now() at time zone 'UTC') + make_interval(months => i);
 		low := job_no_at(month at time zone 'UTC');
@@ -504,16 +505,46 @@ begin
 end $$;
 
 -- ---- a person's texts ----
--- Erases the jobs and dead letters with these numbers, and returns how many were not erased yet.
--- Their chains still verify. It erases all or nothing. Only the owner may call it.
+-- A pattern for @word in a broken message, after encode(message, 'escape'). Each character may stand
+-- as UTF-8 or as a JSON escape, which is a surrogate pair from U+10000 on (RFC 8259, section 7).
+create function word_pattern(word text) returns text language sql immutable as $$
+	select string_agg(format('(?:\\*%s|%s|%s)',
+		regexp_replace(encode(convert_to(letter, 'UTF8'), 'escape'), '\W', '\\\&', 'g'),
+		escaped, translate(escaped, 'abcdef', 'ABCDEF')), '' order by place)
+	from string_to_table(word, null) with ordinality as w (letter, place),
+		lateral (select ascii(letter) - x'10000'::int) as b (beyond),
+		concat('\\\\u', case when beyond < 0 then lpad(to_hex(ascii(letter)), 4, '0')
+			else to_hex(x'd800'::int + beyond / 1024) || '\\\\u' || to_hex(x'dc00'::int + beyond % 1024)
+		end) as escaped
+$$;
+
+-- The dead letters that have the id of one of these jobs.
+create function dead_letters_of(jobs bigint[]) returns setof bigint language sql stable as $$
+	with theirs as materialized (
+		select source, id, '"id"\s*:\s*"' || draftmill.word_pattern(id) || '"' as has_id
+		from draftmill.job where job_no = any(jobs))
+	select letter_no from draftmill.dead_letter l
+	where first_job_no = any(jobs) or (l.source, l.id) in (select source, id from theirs)
+		or (l.subject is null and l.id is null and exists (select from theirs t
+			where key = convert_to(t.id, 'UTF8') or encode(value, 'escape') ~ t.has_id))
+$$;
+
+-- Erases the jobs and dead letters with these numbers, and the dead letters of those jobs. Returns
+-- how many were not erased yet. It erases all or nothing. Only the owner may call it.
 create function erase_numbers(variadic numbers bigint[]) returns bigint
 language plpgsql set search_path = draftmill, pg_temp as $$
 declare
 	content_id constant text := '^content-[0-9a-f]{32}$';
-	busy bigint := (select min(job_no) from todo where job_no = any(numbers));
+	busy bigint;
 	statement text;
 	n_erased bigint;
 begin
+	if current_setting('transaction_isolation') <> 'read committed' then
+		raise exception 'nothing was erased: this transaction may not see the newest rows'
+			using hint = 'set transaction isolation level read committed';
+	end if;
+	numbers := numbers || array(select dead_letters_of(numbers));
+	busy := (select min(job_no) from todo where job_no = any(numbers));
 	if busy is not null then
 		raise exception 'nothing was erased: job or dead letter % is still under way', busy
 			using hint = 'let a worker finish it, then erase again';
@@ -539,37 +570,20 @@ begin
 	return n_erased;
 end $$;
 
--- A pattern for @word in a broken message, after encode(message, 'escape'). Each character may stand
--- as UTF-8 or as a JSON escape.
-create function word_pattern(word text) returns text language sql immutable as $$
-	select string_agg(format('(?:\\*%s|\\\\u(?:%s|%s))',
-		regexp_replace(encode(convert_to(letter, 'UTF8'), 'escape'), '\W', '\\\&', 'g'),
-		hex, upper(hex)), '' order by place)
-	from string_to_table(word, null) with ordinality as w (letter, place),
-		lpad(to_hex(ascii(letter)), 4, '0') as hex
-$$;
-
--- Erases all jobs and dead letters whose `subject` is @person, and the dead letters with the identity
--- of such a job. A dead letter without a readable subject goes if it has @person as a word.
+-- Erases all jobs and dead letters whose `subject` is @person. A dead letter without a readable
+-- subject goes if @person stands in it between quotes, blanks or punctuation.
 create function erase(person text) returns bigint
 language plpgsql strict set search_path = draftmill, pg_temp as $$
 declare
-	jobs bigint[] := array(select job_no from job_key where subject = person);
-	has_person text := '(^|[^\w-]|\\\d{3})' || word_pattern(person) || '($|[^\w-])';
-	letters bigint[];
+	boundary constant text := '(?:^|$|[][\s"'',:;=(){}<>]|\\\\[nrt"])';
+	has_person constant text := boundary || word_pattern(person) || '\.?' || boundary;
 begin
-	with theirs as materialized (
-		select source, id, '"id"\s*:\s*"' || word_pattern(id) || '"' as has_id
-		from job where job_no = any(jobs))
-	select array_agg(letter_no) into letters from dead_letter l
-	where l.subject = person or first_job_no = any(jobs)
-		or (l.source, l.id) in (select source, id from theirs)
-		or (l.subject is null and (encode(value, 'escape') ~ has_person
-			or encode(key, 'escape') ~ has_person
-			or headers like '%"' || encode(convert_to(person, 'UTF8'), 'hex') || '"]%'))
-		or (l.subject is null and l.id is null and exists (select from theirs t
-			where key = convert_to(t.id, 'UTF8') or encode(value, 'escape') ~ t.has_id));
-	return erase_numbers(variadic jobs || letters);
+	return erase_numbers(variadic array(
+		select job_no from job_key where subject = person
+		union all
+		select letter_no from dead_letter where subject = person or (subject is null and (
+			encode(value, 'escape') ~ has_person or encode(key, 'escape') ~ has_person
+			or headers like '%"' || encode(convert_to(nullif(person, ''), 'UTF8'), 'hex') || '"]%'))));
 end $$;
 
 -- ---- privileges: no more than the statements need ----

@@ -136,19 +136,26 @@ union all
 select 'I10', job_no, null, 'decision', 'the decision belongs to no escalated job'
 from decision d
 where not exists (select from outcome o where o.job_no = d.job_no and o.outcome = 'escalated')
-
--- I11: no login may change the trail. Reviewers add decisions, and workers add the rest.
 union all
-select 'I11', null, null, relname::text collate "default", login || ' has more rights than it needs'
-from pg_class c, unnest(array['draftmill_worker', 'draftmill_operator', 'draftmill_reader',
-	'draftmill_reviewer']) as login
-where relnamespace = 'draftmill'::regnamespace and relkind in ('r', 'p')
-	and not (login = 'draftmill_worker' and relname in ('worker', 'worker_lease', 'todo', 'intake_mark'))
-	and (has_table_privilege(login, c.oid, 'delete, truncate, trigger')
-		or has_any_column_privilege(login, c.oid, 'update, references')
-		or pg_has_role(login, relowner, 'member')
-		or (has_any_column_privilege(login, c.oid, 'insert') and login <>
-			case relname when 'decision' then 'draftmill_reviewer' else 'draftmill_worker' end))
+select 'I10', job_no, null, 'decision', 'the decision holds a text although its job was erased'
+from decision join erasure using (job_no) where body is not null or note is not null
+
+-- I11: no login may change the trail. Reviewers add decisions, and workers add the rest. This holds
+-- for members of our roles too, unless they are administrators.
+union all
+select distinct 'I11', null::bigint, null::int, relname::text collate "default",
+	rolname::text collate "default" || ' has more rights than it needs'
+from pg_class c, pg_roles login, unnest(array['draftmill_worker', 'draftmill_operator',
+	'draftmill_reader', 'draftmill_reviewer']) as ours
+where relnamespace = 'draftmill'::regnamespace and relkind in ('r', 'p') and (rolname = ours
+		or (pg_has_role(login.oid, ours, 'usage') and not pg_has_role(login.oid, relowner, 'member')))
+	and not (pg_has_role(login.oid, 'draftmill_worker', 'usage')
+		and relname in ('worker', 'worker_lease', 'todo', 'intake_mark'))
+	and (has_table_privilege(login.oid, c.oid, 'delete, truncate, trigger')
+		or has_any_column_privilege(login.oid, c.oid, 'update, references')
+		or pg_has_role(login.oid, relowner, 'member')
+		or (has_any_column_privilege(login.oid, c.oid, 'insert') and not pg_has_role(login.oid,
+			case relname when 'decision' then 'draftmill_reviewer' else 'draftmill_worker' end, 'usage')))
 
 -- I14: an outcome names a stored draft.
 union all

@@ -63,6 +63,9 @@ enum status runs_new(const struct runs_config *, struct runs **out, struct err *
 void runs_free(struct runs *);
 
 int runs_count(const struct runs *);
+/* A worker takes no jobs in over this many bytes. If long replies make the jobs in memory twice as
+ * large, only a few of them make calls. MemoryMax in config/systemd/draftmill.service follows it. */
+enum { BYTES_IN_MEMORY = 384 << 20 };
 /* An estimate of the memory that the jobs hold or will soon hold, in bytes. */
 size_t runs_bytes(const struct runs *);
 /* Begins no call any more: those on the wire end and are stored, the rest is left to whoever takes the jobs over. */

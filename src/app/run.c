@@ -11,6 +11,7 @@
 enum { TURN_MS = 1 };
 /* A token is about 4 bytes. A job keeps a text as a reply, as a draft and in two events. */
 enum { KEPT_BYTES_A_TOKEN = 16 };
+enum { FAVOURED_MAX = 32 };
 
 /* ---- turns ---- */
 
@@ -76,6 +77,7 @@ void run_free(struct run *r)
 	if (r->job_no)
 		tdelete(r, &r->runs->by_number, by_number);
 	r->runs->n--;
+	r->runs->n_favoured -= r->is_favoured;
 	r->runs->bytes -= r->bytes;
 	buf_release(&r->reply);
 	replay_free(r->replay);
@@ -101,6 +103,17 @@ void run_weigh(struct run *r)
 	r->bytes = bytes;
 }
 
+bool run_may_grow(struct run *r)
+{
+	struct runs *rs = r->runs;
+
+	if (rs->bytes < 2 * BYTES_IN_MEMORY || r->is_favoured)
+		return true;
+	r->is_favoured = rs->n_favoured < FAVOURED_MAX;
+	rs->n_favoured += r->is_favoured;
+	return r->is_favoured;
+}
+
 int64_t run_active_ms(const struct run *r)
 {
 	return r->active_ms + (r->is_on_wire ? clock_mono_ms() - r->active_since_mono_ms : 0);
@@ -113,7 +126,7 @@ static bool take_slot(struct run *r)
 {
 	const struct call *c = r->out.call;
 
-	if (!c)
+	if (!c || !run_may_grow(r))
 		return false;
 	const struct service *service = service_of(r->runs, c->model);
 	return call_may_send(r->runs, service) && limit_take(service->limit, c->reserve_tokens);

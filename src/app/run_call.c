@@ -124,7 +124,7 @@ static void store_attempt(struct run_call *c, struct attempt_row row, reactor_fn
 	trail_attempt(r->runs->c.trail, &c->attempt, attempt_stored, c);
 }
 
-static reactor_fn store_intent;
+static reactor_fn store_intent, take_slot;
 
 /* Its intent is stored. The lease or the key may have ended during that commit. */
 static void send_call(void *owner)
@@ -152,6 +152,11 @@ static void on_slot(void *owner)
 	struct run_call *c = owner;
 
 	c->wait = NULL;
+	if (!run_may_grow(c->run)) { /* a job that may grow needs the slot */
+		limit_return(c->service->limit, c->call.reserve_tokens);
+		ring(c, take_slot, ASK_AGAIN_MS);
+		return;
+	}
 	c->has_slot = true;
 	metrics_observe(c->run->runs->c.metrics, stage_seconds, clock_mono_ms() - c->asked_mono_ms,
 			STAGE_slot);
@@ -165,7 +170,10 @@ static void take_slot(void *owner)
 	if (c->run->runs->stopping)
 		return;
 	c->asked_mono_ms = clock_mono_ms();
-	c->wait = limit_wait(c->service->limit, c->call.reserve_tokens, on_slot, c);
+	if (run_may_grow(c->run))
+		c->wait = limit_wait(c->service->limit, c->call.reserve_tokens, on_slot, c);
+	else
+		ring(c, take_slot, ASK_AGAIN_MS);
 }
 
 void call_begin(struct run *r, const struct call *call, bool has_slot, int attempt_no)

@@ -35,7 +35,8 @@ struct runs {
 	TAILQ_HEAD(, run) due; /* those with a turn, in their order */
 	void *by_number;       /* the same that have a number, as a tree of search.h */
 	int n, n_workers;
-	size_t bytes;  /* see runs_bytes() */
+	size_t bytes; /* see runs_bytes() */
+	int n_favoured;
 	bool stopping; /* no call is begun any more */
 };
 
@@ -89,6 +90,7 @@ struct run {
 	struct buf reply;      /* the bytes behind fact.http */
 	struct chain chain;    /* as far as it is stored */
 	size_t bytes;	       /* its share of runs->bytes */
+	bool is_favoured;      /* it may grow while memory is short */
 	bool storing;	       /* a step is being made or a write is unanswered */
 	enum stop_reason stop; /* wanted from outside; a level, read again after each store */
 
@@ -105,6 +107,8 @@ void run_set_number(struct run *, int64_t job_no); /* once */
 void run_free(struct run *);
 /* Counts its memory anew, see runs_bytes(). */
 void run_weigh(struct run *);
+/* Whether memory allows one more reply. A few jobs may always go on, end, and so make room. */
+bool run_may_grow(struct run *);
 /* Once, soon, when others have had theirs: what takes long for a large text has a turn of its own. */
 void run_next_turn(struct run *, run_fn *);
 /* Before and after what a faulty message or job could crash. */

@@ -23,8 +23,6 @@ enum {
 	RECORDS_A_TURN = 64, /* so that a turn stays short */
 	BYTES_A_TURN = 8 << 20,
 	BYTES_QUEUED = 64 << 20, /* waiting for PostgreSQL; over it nothing is taken in */
-	/* Of jobs and events together. MemoryMax in config/systemd/draftmill.service follows it. */
-	BYTES_IN_MEMORY = 384 << 20,
 	CLUSTER_WAIT_MS = 10000,
 	LEAVE_MS = 5000,
 	PROGRESS_TICKS = 20,
@@ -92,6 +90,14 @@ static bool may_act(void *owner)
 
 /* ---- jobs ---- */
 
+/* Each job that ends adds events, and these stay in memory while the broker is away. */
+static bool may_call(void *owner)
+{
+	const struct worker *w = owner;
+
+	return may_act(owner) && publisher_bytes(w->publisher) < BYTES_IN_MEMORY;
+}
+
 static int64_t new_number(void *owner)
 {
 	struct worker *w = owner;
@@ -135,7 +141,7 @@ static void dead(void *owner, const struct outbox_row *event, const struct dead_
 
 static const struct run_hooks hooks = {
 	.number = new_number,
-	.may_act = may_act,
+	.may_act = may_call,
 	.in_hand = in_hand,
 	.settled = settled,
 	.ended = ended,

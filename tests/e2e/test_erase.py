@@ -2,6 +2,7 @@
 
 The tests follow one story, in their order.
 """
+import contextlib
 import hashlib
 import json
 
@@ -60,6 +61,11 @@ def test_it_erases_nothing_while_a_job_is_under_way(stack):
                   "SELECT draftmill.erase(%s)", [PERSON])
 
 
+def test_it_erases_nothing_from_an_old_snapshot(stack):
+    with pytest.raises(psycopg2.errors.RaiseException, match="newest rows"):
+        stack.sql("BEGIN ISOLATION LEVEL REPEATABLE READ; SELECT draftmill.erase(%s)", [PERSON])
+
+
 def test_no_text_and_no_hash_is_left(stack, hashes):
     assert holders(stack, NAME) == set("job step attempt draft critique issue outbox decision dead_letter".split())
     assert holders(stack, *hashes) == {"job", "job_key", "outbox", "dead_letter"}
@@ -83,6 +89,25 @@ def test_a_job_that_is_sent_again_stays_erased(stack):
     stack.draftmill("submit", "--profile", "customer-letter", "--wait", "-", input=json.dumps(theirs("second")))
     send(stack, theirs("first", "minor"))
     drain(stack)
+    assert not holders(stack, NAME)
+
+
+@pytest.mark.parametrize("person, message, n_erased", [
+    ("森", '{"subject": "森田"', 0), ("ann@x.com", '{"subject": "jo.ann@x.com"', 0),
+    ("a.c", '{"subject": "abc"', 0), ("𠮷田-1", json.dumps("𠮷田-1"), 1),
+    ("c-2", json.dumps("customer:\nc-2"), 1), ("c+(3)", "It is about c+(3).", 1),
+])
+def test_a_broken_message_goes_only_with_its_own_person(stack, person, message, n_erased):
+    with contextlib.closing(stack.connect()) as connection, connection.cursor() as cursor:
+        cursor.execute("BEGIN; UPDATE draftmill.dead_letter SET value = %s WHERE value = 'garbage';"
+                       "SELECT draftmill.erase(%s)", [message.encode(), person])
+        assert cursor.fetchall() == [(n_erased,)]
+
+
+def test_a_job_without_a_subject_goes_by_its_number_with_its_conflict(stack):
+    send(stack, *(job("twice", case, {"customer": NAME}) for case in ("clean", "tone")), partition=0)
+    drain(stack)
+    assert stack.sql("SELECT draftmill.erase_numbers(job_no) FROM draftmill.job WHERE id = 'twice'") == [(2,)]
     assert not holders(stack, NAME)
 
 

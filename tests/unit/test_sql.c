@@ -213,6 +213,9 @@ static void test_each_breach_is_found_by_its_invariant(void **state)
 		{"set local session_replication_role = replica;"
 		 "insert into decision (job_no, n, verdict) select j, 0, 'approve' from n",
 		 "I10 "},
+		{"create role ana in role draftmill_reviewer", ""},
+		{"create role ana in role draftmill_reviewer; grant update on draft to ana",
+		 "I11 "},
 		{"grant insert on outbox to draftmill_operator", "I11 "},
 		{"grant update on draftmill.step to draftmill_worker", "I11 "},
 		{"grant draftmill_owner to draftmill_reader", "I11 "},
