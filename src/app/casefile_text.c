@@ -185,6 +185,8 @@ static const char *critique_form(const struct json *c)
 
 static const char *issue_form(const struct json *issue)
 {
+	if (!ask_text(issue, "category").p)
+		return "  severity {severity}: (erased)\n";
 	if (ask_number(issue, "at") >= 0)
 		return ISSUE "\"{snippet}\" -> {suggestion}\n";
 	return text_trim(ask_text(issue, "snippet")).n ? ISSUE
@@ -399,7 +401,7 @@ void casefile_text(const struct json *file, struct page *p)
 	page_fill(p, json_get(file, "job"), job_form);
 	if (str_is(ask_text(json_get(file, "job"), "mode"), "reflect"))
 		page_printf(p, "  judged by   the model that wrote it (mode reflect), "
-			       "which is weak evidence: see the README\n");
+			       "which is weak evidence: see config/README.md\n");
 	put_request(p, json_get(file, "request"));
 	put_story(p, file);
 	put_calls(p, file);
