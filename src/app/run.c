@@ -89,7 +89,7 @@ void run_free(struct run *r)
  * so it weighs at least as much as the replies that its profile allows. */
 void run_weigh(struct run *r)
 {
-	size_t bytes = 2 * arena_bytes(r->arena);
+	size_t bytes = 2 * arena_bytes(r->arena) + r->reply.cap;
 
 	if (r->loop) {
 		const int64_t *cap = r->profile->output_tokens;
@@ -212,6 +212,7 @@ void run_feed(struct run *r, const struct fact *f)
 		BUG("a fact while a step is unstored");
 	r->fact = *f;
 	r->storing = true;
+	run_weigh(r); /* replies can come faster than their steps are made */
 	run_next_turn(r, step_turn);
 }
 
@@ -326,6 +327,7 @@ void run_stored(void *owner, enum stored how, const struct stored_why *why)
 	}
 	r->chain = chain_from(r->rows.step.hash);
 	buf_release(&r->reply);
+	run_weigh(r);
 	count_stored(r);
 	if (hooks->stepped)
 		hooks->stepped(r->runs->c.owner, &r->rows, &r->out,

@@ -1,7 +1,11 @@
 """A worker holds fewer jobs when they are large, whether they come from Kafka or from a dead worker."""
+import http.server
+import json
 import re
+import threading
 import time
 
+import pytest
 from crashes import crash_stack
 from jobs import ends, events, job, send
 from stack import BUILD, HELD_MS, ROOT, TOPICS, wait_until
@@ -25,8 +29,13 @@ def settled(count):
     return wait_until(stands_still)
 
 
+@pytest.fixture(autouse=True)
+def without_sanitizers(monkeypatch):
+    """They keep freed memory."""
+    monkeypatch.setattr("stack.DRAFTMILL", f"{BUILD}/draftmill")
+
+
 def test_jobs_of_a_megabyte(monkeypatch):
-    monkeypatch.setattr("stack.DRAFTMILL", f"{BUILD}/draftmill")  # The sanitizers keep freed memory.
     # The mock broker keeps 5 MiB of a partition.
     monkeypatch.setitem(TOPICS, "draftmill.jobs", N_JOBS // 4)
     with crash_stack() as stack:
@@ -54,3 +63,32 @@ def test_jobs_of_a_megabyte(monkeypatch):
         with open(f"{ROOT}/config/systemd/draftmill.service") as unit:
             limit = int(re.search(r"^MemoryMax=(\d+)M", unit.read(), re.M)[1]) * MIB
         assert peak_bytes(heir) < limit / 2
+
+
+class Talker(http.server.BaseHTTPRequestHandler):
+    """Writes drafts of 245 KB whatever the cap says, and tells the critic to come back later."""
+    DRAFT = json.dumps({"choices": [{"finish_reason": "stop", "message": {"content": "Welcome. " * 27000}}],
+                        "usage": {"prompt_tokens": 100, "completion_tokens": 100}}).encode()
+
+    def do_POST(self):
+        has_draft = len(self.rfile.read(int(self.headers["Content-Length"]))) > len(self.DRAFT) / 2
+        self.send_response_only(429 if has_draft else 200)
+        self.send_header("Retry-After", "600")
+        self.end_headers()
+        self.wfile.write(b"{}" if has_draft else self.DRAFT)
+
+
+def test_small_jobs_stop_growing_by_long_replies():
+    with crash_stack() as stack, http.server.HTTPServer(("127.0.0.1", 0), Talker) as server:
+        def n_drafts():
+            return stack.sql("SELECT count(*) FROM draftmill.draft")[0][0]
+
+        server.socket.listen(512)
+        send(stack, *(job(f"small-{number}") for number in range(2000)))
+        worker = stack.start_worker(f"--providers.openai.base_url=http://127.0.0.1:{server.server_port}")
+        wait_until(lambda: stack.sql("SELECT count(*) FROM draftmill.job") == [(2000,)])
+        threading.Thread(target=server.serve_forever, daemon=True).start()
+        wait_until(lambda: n_drafts() > 400, every_s=0.5)
+        assert settled(n_drafts) < 1900 and peak_bytes(worker) < 768 * MIB
+        print(f"{n_drafts()} drafts, peak {peak_bytes(worker) // MIB} MiB")
+        server.shutdown()
