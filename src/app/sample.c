@@ -64,7 +64,8 @@ static void read_end(struct sample_reader *r, const struct yaml *y, struct sampl
 
 	out->why = why ? stop_read(why->text) : STOP_NONE;
 	if (out->why == STOP_NONE)
-		fault(r, why ? why->line : y->line, "stop_reason: give one of the list in src/README.md");
+		fault(r, why ? why->line : y->line,
+		      "stop_reason: give one of the list in src/README.md");
 	else if (!outcome || !str_is(outcome->text, outcome_names[outcome_of(out->why)]))
 		fault(r, outcome ? outcome->line : y->line, "outcome: that of %s is %s",
 		      stop_names[out->why], outcome_names[outcome_of(out->why)]);

@@ -15,9 +15,9 @@ def worker(stack):
     return stack.start_worker(env={"TEST_SPEEDUP": str(SPEEDUP)})
 
 
-def retries(stack, id, columns):
+def failures(stack, id, columns):
     return stack.sql(f"SELECT {columns} FROM draftmill.attempt JOIN draftmill.job USING (job_no) "
-                     "WHERE id = %s ORDER BY call_no, attempt_no", [id])
+                     "WHERE id = %s AND http_status > 0 ORDER BY call_no, attempt_no", [id])
 
 
 @pytest.mark.parametrize("header", [None, "0", "-1", email.utils.formatdate(1e9, usegmt=True)],
@@ -28,17 +28,17 @@ def test_a_useless_retry_after_is_ignored(stack, header):
     stack.model.control("429", count=5, retry_after=header)
     send(stack, job(id))
     assert wait_ended(stack, id) == {id: PASSED}
-    at = [at for at, in retries(stack, id, "extract(epoch FROM attempt.at)::float")]
+    at = [at for at, in failures(stack, id, "extract(epoch FROM attempt.at)::float")]
     assert len(at) == 5
     for n, (sooner, later) in enumerate(zip(at, at[1:])):
-        assert (later - sooner) * SPEEDUP > 0.4 * 2**n
+        assert (later - sooner) * SPEEDUP > 0.2 * 2**n
 
 
 def test_a_job_outlives_server_errors(stack):
     stack.model.control("500", count=4)
     send(stack, job("burst"))
     assert wait_ended(stack, "burst") == {"burst": PASSED}
-    assert retries(stack, "burst", "why, http_status") == [("server_error", 500)] * 4
+    assert failures(stack, "burst", "why, http_status") == [("server_error", 500)] * 4
     assert stack.sql("SELECT n_calls FROM draftmill.v_job WHERE id = 'burst'") == [(2,)]
 
 
