@@ -84,7 +84,7 @@ test-debian: ## make demo and make test on a fresh Debian of the other release (
 	scripts/install-packages --all
 	timeout --foreground 25m scripts/try-other-debian
 
-test-model: ## 40 real jobs on a small model on this machine: one shot and loop, each with and without a schema, side by side
+test-model: ## 24 real jobs on a small model on this machine: one shot and loop, each with and without a schema, side by side
 	scripts/install-packages
 	+$(MAKE) all tools
 	BUILD=$(BUILD) timeout --foreground -k 60 20m tests/model/run
