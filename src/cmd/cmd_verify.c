@@ -17,7 +17,7 @@ static const char *why_empty(const struct json *result)
 	if (ask_number(result, "n_jobs") + ask_number(result, "n_dead_letters") == 0)
 		return "nothing was verified: found no job and no dead letter; check the name and database.conninfo";
 	if (ask_number(json_get(result, "results"), "n_events") == 0)
-		return "nothing was compared: the topic has no result of these jobs; leave out --results";
+		return "nothing was compared: the results of these jobs are not on the topic yet, or have expired; try later, or leave out --results";
 	return NULL;
 }
 
