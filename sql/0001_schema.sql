@@ -120,12 +120,41 @@ create index job_key_job_no on job_key (job_no);
 -- The one queue. `what` is run for a job that has no outcome yet, else the kind of an event that is not on its topic yet.
 -- It can be rebuilt from the trail: sql/0003_requeue.sql.
 create table todo (
-	job_no    bigint,
-	what      text,
-	worker_id bigint,                              -- null: an orphan, anyone may take it
+	job_no       bigint,
+	what         text,
+	worker_id    bigint,                           -- null: an orphan or parked
+	parked_for   text,                             -- the reason; null: it is not parked
+	parked_on    text,                             -- a key for what it waits on
+	parked_until timestamptz(3),                   -- it resumes no sooner; kept afterwards
+	not_after    timestamptz(3),                   -- of a parked job
 	primary key (job_no, what)
 ) with (fillfactor = 80);
-create index todo_orphan on todo (job_no) where worker_id is null;
+create index todo_orphan on todo (job_no) where worker_id is null and parked_for is null;
+create index todo_parked on todo (parked_on, parked_until) where parked_for is not null;
+create index todo_deadline on todo (not_after) where not_after is not null;
+
+-- Up to @most parked jobs that a worker may resume. It passes by the keys in @held, one a line,
+-- except for jobs whose deadline has passed. It jumps from key to key in the index, so the number
+-- of held jobs does not matter.
+create function due_jobs(held text, most bigint) returns bigint[] language plpgsql stable as $$
+declare
+	due bigint[] := array(select job_no from draftmill.todo where not_after <= now()
+		order by not_after limit most);
+	waits_on text := '';
+begin
+	while cardinality(due) < most loop
+		waits_on := (select parked_on from draftmill.todo
+			where parked_for is not null and parked_on > waits_on
+			order by parked_on limit 1);
+		exit when waits_on is null;
+		continue when waits_on = any(string_to_array(held, E'\n'));
+		due := due || array(select job_no from draftmill.todo
+			where parked_for is not null and parked_on = waits_on
+				and parked_until <= now()
+			order by parked_until limit most - cardinality(due));
+	end loop;
+	return due;
+end $$;
 
 -- What was in hand when a worker crashed: topic/partition/offset of a message, or a job's number. Three make poison.
 create table strike (
@@ -216,6 +245,7 @@ create table step (
 	active_ms       bigint not null,
 	stop            text,
 	lost            smallint,
+	models          text compression lz4,          -- resumed: the model rows from here on
 	n_maybe_billed  smallint,
 	intents         smallint,                      -- bit i: the i-th call of the action may have been sent after this commit
 	role            text,
@@ -607,7 +637,9 @@ grant insert (profile_sha, name, body) on profile to draftmill_worker;
 grant insert (profile_sha, n_call, tokens_in) on critic_baseline to draftmill_worker;
 grant insert (host, pid, version, topics), update (died_at, died_of) on worker to draftmill_worker;
 grant insert, update (lease_until), delete on worker_lease to draftmill_worker;
-grant insert, update (worker_id), delete on todo to draftmill_worker;
+grant insert, update (worker_id, parked_for, parked_on, parked_until, not_after), delete on todo
+	to draftmill_worker;
+grant execute on function due_jobs(text, bigint) to draftmill_worker;
 grant insert (incident, what) on strike to draftmill_worker;
 grant insert, update (next_offset) on intake_mark to draftmill_worker;
 grant execute on function draw_block(), timeline(), ensure_months(int), note_baselines(), fence(bigint)

@@ -11,14 +11,15 @@ select s.job_no, j.batch, j.profile, s.profile_sha, j.arm, s.call_no, s.step_no,
 from step s join job j using (job_no)
 where s.call_no is not null;
 
--- One row an attempt that brought no answer: one that is tried again, or the last of a call that was given up.
--- Of a call that is still open the model is not in a step yet; its job's profile has it, by the role that the call was opened for.
+-- One row an attempt that brought no answer. The last `resumed` step before it names the model,
+-- or else the job's profile does.
 create view v_failure as
-select s.job_no, j.batch, s.call_no, s.role, s.model_asked, s.class, s.http_status, s.at
-from step s join job j using (job_no)
-where s.fact = 'call_failed'
-union all
-select a.job_no, j.batch, a.call_no, c.role, p.body::json #>> array['models', c.role, 'id'], a.why, a.http_status, a.at
+select a.job_no, j.batch, a.call_no, c.role,
+	coalesce((select s.models::json from step s
+		where s.job_no = a.job_no and s.step_no < a.step_no and s.models is not null
+		order by s.step_no desc limit 1), p.body::json -> 'models') #>> array[c.role, 'id']
+		as model_asked,
+	a.why as class, a.http_status, a.at
 from attempt a join job j using (job_no)
 left join profile p using (profile_sha)
 left join lateral (
@@ -68,7 +69,8 @@ from job j
 left join outcome o using (job_no)
 cross join lateral (select (extract(epoch from o.at - j.at) * 1000)::bigint as elapsed_ms) e
 cross join lateral (
-	select coalesce((select sum(s.latency_ms) from step s where s.job_no = j.job_no), 0)::bigint
+	select coalesce((select sum(s.latency_ms) from step s
+			where s.job_no = j.job_no and s.fact = 'replied'), 0)::bigint
 		+ coalesce((select sum(a.latency_ms) from attempt a where a.job_no = j.job_no), 0)::bigint as model_ms) c;
 
 -- One row a job that has ended: its variables, and its text with the parts of it, which are null unless it may be sent.

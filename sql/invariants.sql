@@ -20,6 +20,10 @@ where not exists (select from outcome o where o.job_no = j.job_no)
 union all
 select 'I2', job_no, null, 'todo', 'the job has ended but is still in the queue'
 from todo join outcome using (job_no) where what = 'run'
+union all
+select 'I2', job_no, null, 'todo', 'a parked job must have a key, a time and no worker'
+from todo where parked_for is not null and (what <> 'run' or worker_id is not null
+	or coalesce(parked_on, '') = '' or parked_until is null)
 
 -- I3: no reply is stored twice, and all steps ran under the job's stored profile.
 union all

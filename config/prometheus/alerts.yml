@@ -14,15 +14,16 @@ groups:
         annotations:
           summary: "{{ $labels.instance }} does not answer"
 
-      - alert: DraftmillBreakerOpen
-        expr: min_over_time(draftmill_breaker[5m]) > 0
+      - alert: DraftmillModelAtFault
+        expr: min_over_time(draftmill_model_at_fault[5m]) > 0
         annotations:
-          summary: "the model {{ $labels.model }} has not answered for 5 minutes; its jobs are parked"
+          summary: "the jobs of {{ $labels.model }} are parked; see model_at_fault in the log"
 
-      - alert: DraftmillCredentialsRefused
-        expr: increase(draftmill_calls_total{class="credentials"}[10m]) > 0
+      - alert: DraftmillJobsParked
+        expr: max(draftmill_jobs_parked) > 0
+        for: 30m
         annotations:
-          summary: "the provider of {{ $labels.model }} refuses the key, or does not know the model"
+          summary: "jobs have been parked for 30 minutes; todo.parked_for says why"
 
       - alert: DraftmillBehind
         expr: sum by (topic) (draftmill_queue_lag_records) > 0 and on () sum(rate(draftmill_jobs_ended_total[15m])) == 0

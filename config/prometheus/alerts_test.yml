@@ -7,8 +7,10 @@ tests:
     input_series:
       - series: 'draftmill_ready{instance="a", part="months"}'
         values: "1x5 0x10"
-      - series: 'draftmill_breaker{instance="a", model="judging"}'
-        values: "0x5 2 1 2x8"
+      - series: 'draftmill_model_at_fault{instance="a", model="judging"}'
+        values: "0x5 1x10"
+      - series: 'draftmill_jobs_parked{instance="a"}'
+        values: "3x60"
       - series: 'draftmill_queue_lag_records{instance="a", topic="draftmill.jobs"}'
         values: "5x60"
       - series: 'draftmill_jobs_ended_total{instance="a", outcome="passed", stop_reason="no_issues"}'
@@ -22,14 +24,19 @@ tests:
         exp_alerts:
           - exp_labels: {instance: a, part: months}
             exp_annotations: {summary: "a: months is not ready; /readyz says why"}
-      - alertname: DraftmillBreakerOpen
+      - alertname: DraftmillModelAtFault
         eval_time: 9m
         exp_alerts: []
-      - alertname: DraftmillBreakerOpen
+      - alertname: DraftmillModelAtFault
         eval_time: 12m
         exp_alerts:
           - exp_labels: {instance: a, model: judging}
-            exp_annotations: {summary: "the model judging has not answered for 5 minutes; its jobs are parked"}
+            exp_annotations: {summary: "the jobs of judging are parked; see model_at_fault in the log"}
+      - alertname: DraftmillJobsParked
+        eval_time: 31m
+        exp_alerts:
+          - exp_annotations:
+              summary: "jobs have been parked for 30 minutes; todo.parked_for says why"
       - alertname: DraftmillBehind
         eval_time: 40m
         exp_alerts:

@@ -31,13 +31,16 @@
 	X(cpu_seconds_total,       counter,   1000000, (NONE), "processor time of the process, all threads") \
 	X(ready,                   gauge,     1,       (PART), "1 for each part that is ready: database, broker, months, worker") \
 	X(messages_total,          counter,   1,       (RESULT), "records of the job topics whose row is committed") \
-	X(jobs_taken_over_total,   counter,   1,       (NONE), "jobs that another worker left") \
+	X(jobs_taken_over_total,   counter,   1,       (NONE), "jobs that another worker left or that were parked") \
 	X(jobs_ended_total,        counter,   1,       (OUTCOME_AND_STOP_REASON), "jobs whose outcome this worker has committed") \
 	X(jobs_in_flight,          gauge,     1,       (NONE), "jobs and messages in memory") \
-	X(jobs_parked,             gauge,     1,       (NONE), "of these, jobs that wait for a slot, the time of a retry, or leave to send") \
+	X(jobs_waiting,            gauge,     1,       (NONE), "of these, jobs that wait for a slot, a retry or a probe") \
+	X(jobs_parked,             gauge,     1,       (NONE), "jobs of the whole fleet that wait in the database") \
 	X(calls_total,             counter,   1,       (MODEL, ROLE, CLASS), "attempts of calls that have ended, retried ones too, by the class of the reply") \
 	X(calls_open,              gauge,     1,       (MODEL), "slots taken: calls on the wire or just before") \
-	X(breaker,                 gauge,     1,       (MODEL), "0: closed, 1: one call at a time probes, 2: open, no call is sent") \
+	X(model_at_fault,          gauge,     1,       (MODEL), "1: this worker parks the model's jobs") \
+	X(probes_total,            counter,   1,       (MODEL, CLASS), "probes that have ended") \
+	X(probe_cost_usd_total,    counter,   1000000, (MODEL), "money spent on probes; no job is charged") \
 	X(tokens_total,            counter,   1,       (MODEL, KIND), "tokens that replies told; cached ones are part of the input") \
 	X(cost_usd_total,          counter,   1000000, (MODEL), "money charged to jobs; model \"\": reserves of attempts that a crash or an end cut off") \
 	X(stage_seconds,           histogram, 1000,    (STAGE), "time of a call's wait for its slot, of an attempt by role, of a commit, of an event's way to its topic, of all calls of a job") \

@@ -1,6 +1,6 @@
 /*
- * app/preflight.h - what only asking can tell: whether a worker with these settings would find what it needs. Nothing is changed and no
- * model is called.
+ * app/preflight.h - asks whether a worker with these settings would find what it needs.
+ * It changes nothing. Only preflight_models() costs money.
  */
 #ifndef APP_PREFLIGHT_H
 #define APP_PREFLIGHT_H
@@ -32,9 +32,14 @@ void preflight_options(const struct settings *, struct faults *notes);
 /* What a profile is worth less for: mode reflect; and a rule of stakes whose variable none of its sample jobs gives: mistyped, it never holds. */
 void preflight_profiles(const struct profiles *, struct faults *notes);
 
-/* Of each provider that a profile uses: the credential can be had, and a connection leads there, with its proxy, TLS and certificate.
- * @offline: variables and files alone. */
-void preflight_providers(const struct settings *, const struct profiles *, bool offline,
-			 struct faults *);
+struct probe_bill {
+	int n_probes;
+	int64_t micro_usd;
+};
+
+/* Each model that a profile uses has its key, and answers a probe for each kind of call that the
+ * profiles make. @offline: it only looks at the variables and files of the keys. */
+struct probe_bill preflight_models(const struct settings *, const struct profiles *, bool offline,
+				   struct faults *);
 
 #endif

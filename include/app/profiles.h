@@ -37,6 +37,9 @@ enum status profiles_take_arm(struct profiles *, struct str arm, struct err *err
 enum status profiles_pinned(struct profiles *, const uint8_t sha[SHA_BYTES], struct str json,
 			    const struct profile **out, struct err *err) MUST_CHECK;
 
+/* Whether any of them calls this model. */
+bool profiles_use(const struct profiles *, const struct model *);
+
 const struct schema *profiles_job_schema(const struct profiles *);
 const struct settings *profiles_settings(const struct profiles *); /* that they were made with */
 

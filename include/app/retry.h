@@ -1,26 +1,30 @@
 /*
- * app/retry.h - what to do with an attempt that brought no answer: the one retry function.
- *
- * rate_limited, overloaded, server_error, credentials, unsent: again without end (backoff 0.5 s doubling to 60 s, its upper half jitter;
- * Retry-After as a floor, with jitter of up to half of it more), the job's active time stopped meanwhile; but the sixth server_error of a
- * request while the model answers others ends it. unreadable, broken_off (maybe billed): twice more while it answers others; in vain for
- * everybody they are not held against the request, and its job's caps end it. The job pays for each: no sooner than after 1 s, then four
- * times as long each time, to 15 minutes. rejected: never. What reply_is_answer() is no failure.
+ * app/retry.h - which failures may be a job's fault, and how long to wait after a failure.
+ * All times are milliseconds.
  */
 #ifndef APP_RETRY_H
 #define APP_RETRY_H
 
 #include "core/wire.h"
 
-struct retry_state {  /* of one call; zero at first */
-	int n_failed; /* attempts without an answer */
-	int n_maybe_billed;
-	int n_server_error, n_broken; /* held against the request: its own fault, it seems */
+enum {
+	ATTEMPTS_MAX = 3,	  /* failures of a call whose probes were answered */
+	LONG_WAIT_MS = 60 * 1000, /* a job that must wait longer is parked */
 };
 
-/* Counts the failure in; returns milliseconds to wait, or -1: stop trying. @in_vain: it seems the model's, as app/limit.h has it, or the
- * breaker is not closed. @random: 32 random bits. */
-int64_t retry_after_ms(struct retry_state *, enum reply_class, int64_t retry_after_floor_ms,
-		       bool in_vain, uint32_t random);
+/* Whether the content of a request can cause this failure. Only a probe can tell if it did. */
+bool retry_may_be_own_fault(enum reply_class);
+
+/* Whether a call asks for a probe after its @n_failed-th failure, which is this reply. */
+bool retry_wants_probe(const struct reply *, int n_failed);
+
+/* The wait after a call's @n_failed-th failure. It doubles from half a second to a minute, stays
+ * there for some minutes, and then doubles to an hour. Its upper half is jitter, taken from the 32
+ * bits of @random. @retry_after_ms is the provider's floor, or -1. */
+int64_t retry_wait_ms(int n_failed, int64_t retry_after_ms, uint32_t random);
+
+/* The pause after the @n_failed-th probe or trial in a row has failed. It doubles from a second to
+ * @most_ms. Where failures may be billed, it grows fourfold and to four times as much. */
+int64_t retry_pause_ms(int n_failed, enum reply_class, int64_t most_ms);
 
 #endif

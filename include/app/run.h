@@ -3,6 +3,8 @@
  *
  *	message --> STORING --> WAITING for a slot --> CALLING --> STORING --> ... --> STORING --> gone
  *
+ * A job that must wait long is parked: it leaves memory, and comes back as an orphan does.
+ *
  * A job has at most one write unanswered. What a step asks for is done only after PostgreSQL has the step: run_stored(). A reply is
  * parsed, a step is made of it, and the events of an ended job are written each in a turn of the loop of its own, so that none of a job
  * at the caps holds up the others for 20 ms (`make bench`).
@@ -43,12 +45,18 @@ struct run_hooks {
 	/* An attempt brought no answer; it may be tried again. For `try`. May be NULL. */
 	void (*attempt_failed)(void *owner, const struct model *, const struct reply *,
 			       int http_status);
+	/* Takes the place of the alarm in the log; for `try`. May be NULL. */
+	void (*model_at_fault)(void *owner, const struct model *, enum reply_class,
+			       struct str setting);
+	/* A job was parked; for `try`. May be NULL. */
+	void (*parked)(void *owner);
 };
 
 struct runs_config {
 	struct reactor *reactor;
 	const struct settings *settings;
-	struct profiles *profiles; /* made with these settings; held */
+	struct profiles *profiles;  /* made with these settings; held */
+	const struct profile *only; /* only its models need keys; NULL: those of all profiles */
 	struct trail *trail;
 	struct models *models;
 	const char *cluster;
@@ -73,16 +81,15 @@ void runs_stop(struct runs *);
 /* Jobs with a call on the wire or a write unanswered: what is worth waiting for after runs_stop(). */
 int runs_busy(const struct runs *);
 bool runs_has(const struct runs *, int64_t job_no);
-/* Of the i-th model of those that the settings have or had, the latest last; NULL past the end. */
-const struct limit *runs_limit(const struct runs *, int i, const struct model **);
+/* Sets the gauges that have a model as their label. */
+void runs_measure_models(const struct runs *);
 void runs_set_fleet(struct runs *, int n_workers); /* shares the models' rates */
 
 /* From now on jobs are taken in under these profiles and all jobs are served by their settings' limits and providers. Jobs in memory keep
  * their profile, and the model that it names, also where the settings do not have it any more. Fails as runs_new() does: then nothing has changed. */
 enum status runs_use(struct runs *, struct profiles *, struct err *err) MUST_CHECK;
-/* How many of @n new jobs may be taken in: none while each profile has a model whose breaker is not closed. What is in memory waits and
- * probes; if that is nothing, one job, and where calls hang, a second. */
-int runs_may_begin(struct runs *, int n);
+/* Writes the keys of the parked jobs that cannot go on at this worker, one a line. */
+void runs_held(const struct runs *, struct buf *keys);
 
 /* A record: a job, or a dead letter. @n_strike: how often it was in hand at a crash. Copies what it keeps. */
 void runs_message(struct runs *, const struct record *, int n_strike);
@@ -90,7 +97,7 @@ void runs_message(struct runs *, const struct record *, int n_strike);
 /* A job that another worker left, or that this one lost sight of; it is taken over. Its steps are fed in a turn each. */
 void runs_orphan(struct runs *, struct orphan_job *);
 
-/* Ends what has expired; once a second. */
+/* Ends what has expired, and parks what waits for a model at fault. Call it each second. */
 void runs_sweep(struct runs *, int64_t unix_ms);
 
 #endif

@@ -1,6 +1,6 @@
 /*
  * app/speedup.h - time as a parameter of the test build. TEST_SPEEDUP=N in the environment makes
- * retry waits and breaker pauses N times shorter. Other builds do not read the variable.
+ * retry waits and probe pauses N times shorter. Other builds do not read the variable.
  */
 #ifndef APP_SPEEDUP_H
 #define APP_SPEEDUP_H

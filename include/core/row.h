@@ -81,6 +81,7 @@ struct table {
 	H(SMALLINT, call_no) H(BIGINT, worker_id) T(at) H(BIGINT, active_ms) \
 	H(TEXT, stop) /* STOPPED: why */ \
 	H(SMALLINT, lost) /* RESUMED, STOPPED: lost attempts of the open call */ \
+	H(TEXT, models) /* RESUMED: the model rows from here on, JSON by role */ \
 	H(SMALLINT, n_maybe_billed) /* REPLIED, CALL_FAILED: earlier attempts of this call that may have been billed */ \
 	H(SMALLINT, intents) /* bit i = the i-th call of the action carries its intent in this row */ \
 	H(TEXT, role) H(TEXT, model_asked) H(TEXT, model) P(TEXT, request_id) H(TEXT, class) P(TEXT, finish_reason) \
@@ -97,7 +98,7 @@ struct table {
 	U(SHA, hash) /* SHA-256 over the previous hash and the hashed columns */
 
 /* What happened to a call between two steps. A row is an intent, or it closes the intent before it:
- * `why` is one of these words, or the class of a failure that will be retried. */
+ * `why` is one of these words, or the class of a failure. */
 #define ATTEMPT_INTENT "intent"
 #define ATTEMPT_WITHDRAWN "withdrawn" /* nothing was sent */
 #define ATTEMPT_ROW(H, P, I, U, T) \

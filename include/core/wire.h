@@ -20,9 +20,9 @@
 	X(blocked,      true)  /* a filter of the provider stopped the prompt or the text */ \
 	X(rate_limited, false) /* too much asked in too short a time: 429 */ \
 	X(overloaded,   false) /* no room, whoever asks: 503, 529 */ \
-	X(server_error, false) /* other 5xx, 409; a firewall's page with 403 */ \
-	X(credentials,  false) /* key, model or path is wrong, or the account's money or quota of the day is used up, whatever the job: 401 to 405, 412, 3xx; or who stands before it refuses us */ \
-	X(rejected,     false) /* any other status: this very request is at fault */ \
+	X(server_error, false) /* other 5xx, 409 */ \
+	X(credentials,  false) /* key, account or address: 401, 402, 405, 412, 3xx */ \
+	X(rejected,     false) /* any other status; a probe tells whose fault it is */ \
 	X(unreadable,   true)  /* 200, but not whole, no JSON, or another shape */ \
 	X(unsent,       false) /* no byte of the request left: resolve, connect, TLS */ \
 	X(broken_off,   true)  /* cut or timed out after the request, by us or by a server on the way: 408, 499, 504, 524, or a finish reason that says so */
@@ -56,6 +56,14 @@ struct prompt { /* built by core/prompt.h */
 	struct buf system, user;
 	enum want want;
 	struct buf schema; /* of the reply, in the model's dialect; empty for WANT_TEXT */
+};
+
+enum {
+	HTTP_UNAUTHORIZED = 401,
+	HTTP_PAYMENT_REQUIRED = 402,
+	HTTP_FORBIDDEN = 403,
+	HTTP_NOT_FOUND = 404,
+	HTTP_TOO_MANY_REQUESTS = 429,
 };
 
 /* An HTTP reply as received, as far as it is kept. */

@@ -44,6 +44,7 @@ struct orphan_job {
 	const struct draft_row *draft; /* by number */
 	int n_draft;
 	int n_strike; /* crashes with this job in hand */
+	bool was_parked;
 };
 struct orphan_event {
 	const struct outbox_row *event;	      /* payload of a dead letter filled from its row */
@@ -60,6 +61,9 @@ struct fleet_events {
 	void (*event)(void *owner, const struct orphan_event *);
 	/* Asked before each orphan is loaded. True: loading waits for the next fleet_adopt(). May be NULL. */
 	bool (*is_full)(void *owner);
+	/* Writes the keys whose parked jobs this worker passes by, one a line. Any other parked job
+	 * counts as an orphan once its time has come. May be NULL. */
+	void (*held)(void *owner, struct buf *keys);
 };
 
 /* Only then the next is loaded: memory holds one more trail than jobs, not all. */
@@ -97,6 +101,9 @@ typedef bool fleet_known_fn(void *owner, int64_t job_no, struct str what);
 void fleet_knows(struct fleet *, fleet_known_fn *, void *owner);
 /* Jobs, by the last heartbeat and what was taken over since, and all that is still being loaded; intake leaves room for them. */
 int64_t fleet_n_orphans(const struct fleet *);
+
+/* The parked jobs of the whole fleet, as counted within the last seconds. */
+int64_t fleet_n_parked(const struct fleet *);
 
 /* The mark of a partition as last read from the database, -1: none. Read at ready and every heartbeat. */
 int64_t fleet_mark(const struct fleet *, const char *cluster, struct str topic, int32_t partition);

@@ -69,6 +69,21 @@ void trail_step(struct trail *, const struct step_rows *, stored_fn *, void *own
 /* An intent of its own, or the end of an intent. */
 void trail_attempt(struct trail *, const struct attempt_row *, stored_fn *, void *owner);
 
+/* Why a job is parked. */
+#define PARKED_FOR_MODEL "model"       /* its model is at fault, or has to answer a probe first */
+#define PARKED_FOR_RETRY "retry"       /* its next attempt is more than a minute away */
+#define PARKED_FOR_SETTINGS "settings" /* it failed under settings that have been replaced */
+
+struct parking {
+	int64_t job_no, worker_id;
+	struct str reason;
+	struct str key;	      /* what it waits on, not empty; see fleet_events.held */
+	int64_t until_ms;     /* Unix time; it resumes no sooner */
+	int64_t not_after_ms; /* Unix time; then it is taken over in any case. ROW_NULL: never */
+};
+/* The worker gives the job up. Only its todo row changes, so the trail does not grow. */
+void trail_park(struct trail *, const struct parking *, stored_fn *, void *owner);
+
 /* A message that is no job, with its outbox and todo rows. */
 void trail_dead_letter(struct trail *, const struct dead_letter_row *, const struct outbox_row *,
 		       stored_fn *, void *owner);

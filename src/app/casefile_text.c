@@ -293,7 +293,7 @@ static void put_calls(struct page *p, const struct json *file)
 		put_call(p, json_item(calls, i));
 	page_fill_each(p, json_get(file, "takeovers"),
 		       "  worker {worker_id} took the job over at {at@}: {n_lost#attempt} lost, "
-		       "{cost_micro_usd} micro-USD charged for them\n");
+		       "{cost_micro_usd} micro-USD charged for them[; it asked {model_asked}]\n");
 }
 
 /* ---- the end ---- */
@@ -314,6 +314,12 @@ static void put_waits(struct page *p, const struct json *file)
 	page_fill(p, file, "\n*STILL RUNNING*\n");
 	if (json_kind(waits) != JSON_OBJECT) {
 		page_printf(p, "  it is not in the queue: run sql/0003_requeue.sql\n");
+		return;
+	}
+	if (ask_text(waits, "parked_for").p) {
+		page_fill(p, waits,
+			  "  parked (reason: {parked_for}), at least until {parked_until@}\n"
+			  "  waits on {parked_on}\n");
 		return;
 	}
 	if (!ask_true(waits, "alive")) {

@@ -1,19 +1,16 @@
+/*
+ * app/limit.c - gives slots to the calls of one model.
+ * Two token buckets keep its rates, and a counter keeps its concurrency.
+ */
 #include "app/limit.h"
 
-#include "app/speedup.h"
 #include "base/clock.h"
-#include "base/log.h"
 #include "base/memory.h"
 
 #include <sys/queue.h>
 
 enum {
-	BREAK_AFTER = 5, /* failures in a row */
-	BREAK_FIRST_MS = 1000,
-	BREAK_LAST_MS = 60000,
-	BREAK_BILLED_LAST_MS = 300000, /* where a probe may cost */
-	SILENT_MS = 10000,	       /* several wait for so long, and none is answered */
-	RAMP_FIRST = 2,		       /* calls at once when it closes */
+	RAMP_FIRST = 2, /* calls at once in a slow start */
 	RAMP_LAST = 1000,
 	MICRO = 1000000,
 };
@@ -34,7 +31,6 @@ struct bucket {		     /* of requests or of tokens: a rate and what may be spent 
 
 struct limit {
 	struct timer *timer;
-	char *name;
 	struct bucket requests, tokens;
 	int64_t concurrency; /* 0 = none */
 	int n_workers;
@@ -43,13 +39,7 @@ struct limit {
 
 	TAILQ_HEAD(, limit_wait) waiting;
 
-	int64_t n_answered;
-	int64_t several_mono_ms; /* since when more than one waits for an answer and none has come */
-	int64_t slowest_ms;	 /* of the answers of late: each takes an eighth off an older one */
-	int n_failed;		 /* in a row */
-	bool is_refused;	 /* the last failure was one of credentials */
-	int64_t break_ms, open_until_mono_ms; /* of the breaker; break_ms 0: closed */
-	int64_t ramp; /* since it closed, most calls at once; 0: as many as the limits allow */
+	int64_t ramp; /* most calls at once in a slow start; 0: there is none */
 };
 
 /* ---- rates: a bucket holds one second's worth, at least one ---- */
@@ -114,8 +104,6 @@ static int64_t most_out(const struct limit *l)
 {
 	const int64_t most = l->concurrency ? l->concurrency : INT64_MAX;
 
-	if (l->break_ms)
-		return 1; /* one probe at a time */
 	return l->ramp && l->ramp < most ? l->ramp : most;
 }
 
@@ -125,8 +113,6 @@ static int64_t wait_ms(struct limit *l, int64_t tokens)
 	const int64_t now = clock_mono_ms();
 	int64_t requests_ms, tokens_ms;
 
-	if (l->break_ms && now < l->open_until_mono_ms)
-		return l->open_until_mono_ms - now;
 	if (l->n_out >= most_out(l))
 		return -1;
 	requests_ms = bucket_wait_ms(&l->requests, 1, l->n_workers, now);
@@ -136,8 +122,7 @@ static int64_t wait_ms(struct limit *l, int64_t tokens)
 
 static void take(struct limit *l, int64_t tokens)
 {
-	if (l->n_out++ == 1)
-		l->several_mono_ms = clock_mono_ms();
+	l->n_out++;
 	bucket_spend(&l->requests, 1);
 	bucket_spend(&l->tokens, tokens);
 }
@@ -185,6 +170,15 @@ struct limit_wait *limit_wait(struct limit *l, int64_t tokens, slot_fn *slot, vo
 	return w;
 }
 
+struct limit_wait *limit_wait_first(struct limit *l, int64_t tokens, slot_fn *slot, void *owner)
+{
+	struct limit_wait *w = limit_wait(l, tokens, slot, owner);
+
+	TAILQ_REMOVE(&l->waiting, w, link);
+	TAILQ_INSERT_HEAD(&l->waiting, w, link);
+	return w;
+}
+
 void limit_cancel(struct limit_wait *w)
 {
 	if (!w)
@@ -200,103 +194,25 @@ void limit_return(struct limit *l, int64_t unused_tokens)
 	serve_soon(l);
 }
 
-/* ---- the breaker ---- */
-
-enum breaker limit_breaker(const struct limit *l)
+void limit_give(struct limit *l, int64_t tokens, const struct reply *reply)
 {
-	if (!l->break_ms)
-		return BREAKER_CLOSED;
-	return clock_mono_ms() < l->open_until_mono_ms ? BREAKER_OPEN : BREAKER_PROBING;
-}
+	int64_t used = reply_maybe_billed(reply->class) ? tokens : 0;
 
-bool limit_fails(const struct limit *l)
-{
-	return l->break_ms && !l->is_refused;
-}
-
-static bool is_silent(const struct limit *l)
-{
-	const int64_t ms = clock_mono_ms() - l->several_mono_ms;
-
-	return ms >= SILENT_MS && ms >= l->slowest_ms;
-}
-
-/* A key does not become right by asking again. Of several that hang, the first that gives up speaks for all; one alone can tell whether it
- * was in vain. */
-static bool is_proof(const struct limit *l, const struct attempt_end *end)
-{
-	if (!reply_maybe_billed(end->class))
-		return end->class == REPLY_credentials;
-	return l->n_out > 1 ? is_silent(l) : end->in_vain;
-}
-
-/* Calls that were under way when it opened fail as well: they are of the same outage. */
-static void count_failure(struct limit *l, const struct attempt_end *end)
-{
-	const int64_t last = reply_maybe_billed(end->class) ? BREAK_BILLED_LAST_MS : BREAK_LAST_MS;
-
-	l->is_refused = end->class == REPLY_credentials;
-	l->n_failed = is_proof(l, end) ? BREAK_AFTER : l->n_failed + 1;
-	if (l->n_failed < BREAK_AFTER || limit_breaker(l) == BREAKER_OPEN)
-		return;
-	l->break_ms = !l->break_ms	       ? BREAK_FIRST_MS
-		      : 2 * l->break_ms > last ? last
-					       : 2 * l->break_ms;
-	l->open_until_mono_ms = clock_mono_ms() + speedup_ms(l->break_ms);
-	log_warn("breaker_open", L_STR("model", l->name), L_INT("for_ms", l->break_ms));
-}
-
-/* It is heard; but who asks too much is no reason to let out more. */
-static void count_answer(struct limit *l, const struct attempt_end *end)
-{
-	const bool answer = reply_is_answer(end->class);
-
-	l->n_answered += answer;
-	if (answer)
-		l->slowest_ms -= l->slowest_ms / 8;
-	if (answer && end->latency_ms > l->slowest_ms)
-		l->slowest_ms = end->latency_ms;
-	l->several_mono_ms = clock_mono_ms();
-	l->n_failed = 0;
-	if (l->break_ms) {
-		log_info("breaker_closed", L_STR("model", l->name));
-		l->break_ms = 0;
-		l->ramp = RAMP_FIRST;
-	} else if (l->ramp && answer && ++l->ramp > RAMP_LAST) {
+	if (reply->usage.in >= 0 && reply->usage.out >= 0)
+		used = reply->usage.in + reply->usage.out;
+	if (l->ramp && reply_is_answer(reply->class) && ++l->ramp > RAMP_LAST)
 		l->ramp = 0;
-	}
+	limit_return(l, used < tokens ? tokens - used : 0);
 }
 
-void limit_give(struct limit *l, const struct attempt_end *end)
+void limit_start_slowly(struct limit *l)
 {
-	switch (end->class) {
-	case REPLY_unsent:
-	case REPLY_overloaded:
-	case REPLY_server_error:
-	case REPLY_credentials:
-	case REPLY_unreadable:
-	case REPLY_broken_off:
-		count_failure(l, end);
-		break;
-	default:
-		count_answer(l, end);
-	}
-	limit_return(l, end->unused_tokens);
+	l->ramp = RAMP_FIRST;
 }
 
 int64_t limit_n_out(const struct limit *l)
 {
 	return l->n_out;
-}
-
-int64_t limit_n_answered(const struct limit *l)
-{
-	return l->n_answered;
-}
-
-int64_t limit_slowest_ms(const struct limit *l)
-{
-	return l->slowest_ms;
 }
 
 void limit_set_fleet(struct limit *l, int n_workers)
@@ -312,11 +228,10 @@ void limit_set(struct limit *l, const struct rates *most)
 	serve_soon(l);
 }
 
-struct limit *limit_new(struct reactor *reactor, const char *name, const struct rates *most)
+struct limit *limit_new(struct reactor *reactor, const struct rates *most)
 {
 	struct limit *l = mem_new(struct limit);
 
-	l->name = mem_must(strdup(name));
 	l->timer = timer_new(reactor, serve, l);
 	l->requests = bucket_of(most->requests_per_minute);
 	l->tokens = bucket_of(most->tokens_per_minute);
@@ -331,6 +246,5 @@ void limit_free(struct limit *l)
 	while (!TAILQ_EMPTY(&l->waiting))
 		limit_cancel(TAILQ_FIRST(&l->waiting));
 	timer_close(l->timer);
-	free(l->name);
 	free(l);
 }

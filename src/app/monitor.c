@@ -89,7 +89,8 @@ static void look_up(const struct monitor *m)
 
 	metrics_set(of->metrics, cpu_seconds_total, cpu_us(), 0);
 	metrics_set(of->metrics, jobs_in_flight, n_in_flight, 0);
-	metrics_set(of->metrics, jobs_parked, n_in_flight - runs_busy(of->runs), 0);
+	metrics_set(of->metrics, jobs_parked, fleet_n_parked(of->fleet), 0);
+	metrics_set(of->metrics, jobs_waiting, n_in_flight - runs_busy(of->runs), 0);
 	metrics_set(of->metrics, trail_waiting_bytes, (int64_t)trail_bytes(of->trail), 0);
 	metrics_set(of->metrics, events_unpublished, publisher_count(of->publisher), 0);
 	metrics_set(of->metrics, workers_alive, fleet_n_alive(of->fleet), 0);
@@ -97,14 +98,7 @@ static void look_up(const struct monitor *m)
 	metrics_set(of->metrics, fences_total, fleet_n_ended(of->fleet), 0);
 	for (int i = 0; i < N_READY_PARTS; i++)
 		metrics_set(of->metrics, ready, !lacking(m, (enum ready_part)i), i);
-	const struct limit *limit;
-	const struct model *model;
-	for (int i = 0; (limit = runs_limit(of->runs, i, &model)); i++) {
-		const int name = metrics_model(of->metrics, model);
-
-		metrics_set(of->metrics, calls_open, limit_n_out(limit), name);
-		metrics_set(of->metrics, breaker, limit_breaker(limit), name);
-	}
+	runs_measure_models(of->runs);
 	for (int i = 0; i < of->settings->n_job_topic; i++) {
 		int64_t n_behind;
 		const int n = consumer_lag(of->consumer, of->settings->job_topic[i], &n_behind);

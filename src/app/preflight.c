@@ -1,6 +1,5 @@
 #include "app/preflight.h"
 
-#include "app/credential.h"
 #include "app/migrate.h"
 #include "app/sample.h"
 #include "app/sandbox.h"
@@ -266,56 +265,4 @@ enum status preflight_start(const struct settings *s, const struct profiles *pro
 	if (faults.n)
 		*err = faults.first;
 	return faults.n ? ST_INVALID : check_database(s, err);
-}
-
-/* --- providers --- */
-
-/* A model of the provider that a profile uses; NULL: none. */
-static const struct model *used_model(const struct settings *settings,
-				      const struct profiles *profiles,
-				      const struct provider *provider)
-{
-	const struct profile *p;
-
-	for (int i = 0; (p = profiles_at(profiles, i)); i++) {
-		for (int role = 0; role < N_ROLES; role++) {
-			if (str_eq(p->model[role].provider, provider->name))
-				return settings_model(settings, p->model[role].name);
-		}
-	}
-	return NULL;
-}
-
-/* All that a call needs, without a call; @offline: as far as this machine can tell. */
-static enum status check_provider(const struct settings *s, const struct provider *p,
-				  const struct model *model, bool offline, struct err *err)
-{
-	struct credential *credential;
-	struct endpoint endpoint;
-
-	if (settings_endpoint(s, s->arena, model, &endpoint, err) != ST_OK)
-		return ST_INVALID;
-	enum status status = offline ? credential_look(p, err)
-				     : credential_open(NULL, p, true, &credential, err);
-	if (status == ST_OK && !offline) {
-		credential_put(credential, &endpoint);
-		status = endpoint_reach(&endpoint, err);
-		credential_close(credential);
-	}
-	if (status != ST_OK)
-		err_at(err, "providers.%.*s: ", STR_ARG(p->name));
-	return status;
-}
-
-void preflight_providers(const struct settings *settings, const struct profiles *profiles,
-			 bool offline, struct faults *faults)
-{
-	struct err err;
-
-	for (int i = 0; i < settings->n_provider; i++) {
-		const struct provider *p = &settings->provider[i];
-		const struct model *model = used_model(settings, profiles, p);
-		if (model && check_provider(settings, p, model, offline, &err) != ST_OK)
-			faults_add(faults, NULL, "%s", err.text);
-	}
 }

@@ -74,16 +74,13 @@ void profiles_free(struct profiles *p)
 		arena_free(p->a);
 }
 
-static bool is_used(const struct profiles *p, const struct model *model)
+bool profiles_use(const struct profiles *p, const struct model *model)
 {
 	const struct profile *profile;
 
-	for (int i = 0; (profile = profiles_at(p, i)); i++) {
-		for (int role = 0; role < N_ROLES; role++) {
-			if (str_eq(profile->model[role].name, model->name))
-				return true;
-		}
-	}
+	for (int i = 0; (profile = profiles_at(p, i)); i++)
+		if (profile_uses(profile, model->name))
+			return true;
 	return false;
 }
 
@@ -94,7 +91,7 @@ static void tell_sunsets(const struct profiles *p, const struct settings *settin
 
 	for (int i = 0; i < settings->n_model; i++) {
 		const struct model *m = &settings->model[i];
-		if (m->sunset_ms && m->sunset_ms - now < SUNSET_WARN_MS && is_used(p, m))
+		if (m->sunset_ms && m->sunset_ms - now < SUNSET_WARN_MS && profiles_use(p, m))
 			log_warn("model_sunset", L_STRN("model", m->name),
 				 L_INT("days_left", (m->sunset_ms - now) / DAY_MS));
 	}

@@ -1,75 +1,65 @@
+/*
+ * app/retry.c - sorts failures by whose fault they can be, and computes the waits after them.
+ * It keeps no state.
+ */
 #include "app/retry.h"
 
 #include "app/speedup.h"
 
 enum {
-	BACKOFF_FIRST_MS = 500,
-	BACKOFF_LAST_MS = 60000,
-	SERVER_ERRORS_MAX = 6, /* of one request while the model answers others */
-	BROKEN_MAX = 3,	       /* likewise: the first and two more */
-	BILLED_FIRST_MS = 1000,
-	BILLED_LAST_MS = 15 * 60 * 1000,
+	WAIT_FIRST_MS = 500,
+	WAIT_LAST_MS = 60 * 60 * 1000,
+	SHORT_WAITS = 15, /* so many waits of a call stay under LONG_WAIT_MS */
 	RETRY_AFTER_MAX_MS = 24 * 60 * 60 * 1000,
+	PAUSE_FIRST_MS = 1000,
+	BILLED_FACTOR = 4,
+	/* A busy provider causes some failures in normal work. They are not worth a probe. */
+	USUAL_FAILURES = 1,
+	USUAL_RATE_LIMITS = 5,
 };
 
-/* Half of the step's ceiling, or a longer floor, and jitter of up to the other half: so many attempts in so much time, whatever the jitter.
- * Many calls are told the same floor at the same moment: they are spread over half of it, up to 30 s. */
-static int64_t backoff_ms(int n_failed, int64_t floor_ms, uint32_t random)
+bool retry_may_be_own_fault(enum reply_class class)
 {
-	int64_t ceiling = BACKOFF_FIRST_MS, spread;
-
-	for (int i = 1; i < n_failed && ceiling < BACKOFF_LAST_MS; i++)
-		ceiling *= 2;
-	if (ceiling > BACKOFF_LAST_MS)
-		ceiling = BACKOFF_LAST_MS;
-	ceiling = 2 * speedup_ms(ceiling / 2); /* the jitter needs a half above zero */
-	if (floor_ms > RETRY_AFTER_MAX_MS)
-		floor_ms = RETRY_AFTER_MAX_MS;
-	spread = floor_ms > ceiling ? floor_ms / 2 : ceiling / 2;
-	if (spread > BACKOFF_LAST_MS / 2)
-		spread = BACKOFF_LAST_MS / 2;
-	if (floor_ms < ceiling / 2)
-		floor_ms = ceiling / 2;
-	return floor_ms + (int64_t)(random % (uint32_t)spread);
+	return class == REPLY_rejected || class == REPLY_server_error ||
+	       class == REPLY_unreadable || class == REPLY_broken_off;
 }
 
-/* Before what may be billed again: a second, then four times as long each time, so that an hour of silence takes less than ten of a
- * job's reserves. */
-static int64_t billed_floor_ms(int n_maybe_billed)
+bool retry_wants_probe(const struct reply *reply, int n_failed)
 {
-	int64_t ms = BILLED_FIRST_MS;
-
-	while (--n_maybe_billed > 0 && ms < BILLED_LAST_MS)
-		ms *= 4;
-	return speedup_ms(ms < BILLED_LAST_MS ? ms : BILLED_LAST_MS);
+	if (retry_may_be_own_fault(reply->class) || reply->class == REPLY_credentials ||
+	    reply->retry_after_ms > LONG_WAIT_MS)
+		return true;
+	return n_failed > (reply->class == REPLY_rate_limited ? USUAL_RATE_LIMITS : USUAL_FAILURES);
 }
 
-int64_t retry_after_ms(struct retry_state *s, enum reply_class class, int64_t floor_ms,
-		       bool in_vain, uint32_t random)
+static int64_t grown_ms(int64_t ms, int factor, int n_times, int64_t most_ms)
 {
-	s->n_failed++;
-	s->n_maybe_billed += reply_maybe_billed(class);
-	switch (class) {
-	case REPLY_rate_limited:
-	case REPLY_overloaded:
-	case REPLY_credentials:
-	case REPLY_unsent:
-		break;
-	case REPLY_server_error:
-		s->n_server_error += !in_vain;
-		if (s->n_server_error == SERVER_ERRORS_MAX)
-			return -1;
-		break;
-	case REPLY_unreadable:
-	case REPLY_broken_off:
-		s->n_broken += !in_vain;
-		if (s->n_broken == BROKEN_MAX)
-			return -1;
-		if (floor_ms < billed_floor_ms(s->n_maybe_billed))
-			floor_ms = billed_floor_ms(s->n_maybe_billed);
-		break;
-	default:
-		return -1;
-	}
-	return backoff_ms(s->n_failed, floor_ms, random);
+	while (n_times-- > 0 && ms < most_ms)
+		ms *= factor;
+	return ms < most_ms ? ms : most_ms;
+}
+
+int64_t retry_wait_ms(int n_failed, int64_t retry_after_ms, uint32_t random)
+{
+	const int64_t short_ms = grown_ms(WAIT_FIRST_MS, 2, n_failed - 1, LONG_WAIT_MS);
+	const int64_t ceiling_ms = grown_ms(short_ms, 2, n_failed - SHORT_WAITS, WAIT_LAST_MS);
+	const int64_t half_ms = speedup_ms(ceiling_ms / 2);
+	int64_t floor_ms =
+		retry_after_ms < RETRY_AFTER_MAX_MS ? retry_after_ms : RETRY_AFTER_MAX_MS;
+	/* Many calls get the same Retry-After at once. They must not come back together. */
+	int64_t spread_ms = (floor_ms < LONG_WAIT_MS ? floor_ms : LONG_WAIT_MS) / 2;
+
+	if (spread_ms < half_ms)
+		spread_ms = half_ms;
+	if (floor_ms < half_ms)
+		floor_ms = half_ms;
+	return floor_ms + random % spread_ms;
+}
+
+int64_t retry_pause_ms(int n_failed, enum reply_class class, int64_t most_ms)
+{
+	if (reply_maybe_billed(class))
+		return speedup_ms(grown_ms(PAUSE_FIRST_MS, BILLED_FACTOR, n_failed - 1,
+					   BILLED_FACTOR * most_ms));
+	return speedup_ms(grown_ms(PAUSE_FIRST_MS, 2, n_failed - 1, most_ms));
 }

@@ -1,3 +1,7 @@
+/*
+ * app/run.c - drives the jobs in memory: it makes a step, stores it, and only then acts on it.
+ * A job leaves memory when it ends or is parked.
+ */
 #include "run_private.h"
 
 #include "app/failpoint.h"
@@ -129,7 +133,8 @@ static bool take_slot(struct run *r)
 	if (!c || !run_may_grow(r))
 		return false;
 	const struct service *service = service_of(r->runs, c->model);
-	return call_may_send(r->runs, service) && limit_take(service->limit, c->reserve_tokens);
+	return health_is_sound(r, service, c) && call_may_send(r->runs, service) &&
+	       limit_take(service->limit, c->reserve_tokens);
 }
 
 static void make_events(struct run *r)
@@ -231,6 +236,73 @@ void run_end_outside(struct run *r, const struct loop_output *end, const struct 
 	run_store(r);
 }
 
+/* ---- park and resume ---- */
+
+/* If the write was refused, the row is still ours, and the fleet will find it again. */
+static void parked(void *owner, enum stored how, const struct stored_why *why)
+{
+	struct run *r = owner;
+
+	if (r->runs->c.hooks->parked)
+		r->runs->c.hooks->parked(r->runs->c.owner);
+	run_free(r);
+}
+
+void run_park(struct run *r, const char *reason, struct str key, int64_t wait_ms)
+{
+	if (r->storing)
+		BUG("job %lld is parked while a write is unanswered", (long long)r->job_no);
+	r->parking = (struct parking){.job_no = r->job_no,
+				      .worker_id = trail_worker_id(r->runs->c.trail),
+				      .reason = str_c(reason),
+				      .key = arena_str(r->arena, key),
+				      .until_ms = clock_unix_ms() + wait_ms,
+				      .not_after_ms = r->job->not_after_ms ? r->job->not_after_ms
+									   : ROW_NULL};
+	log_debug("job_parked", L_INT("job_no", r->job_no), L_STR("reason", reason));
+	call_drop(r);
+	r->storing = true;
+	trail_park(r->runs->c.trail, &r->parking, parked, r);
+}
+
+bool run_is_outdated(const struct run *r)
+{
+	return r->profiles != r->runs->c.profiles;
+}
+
+void run_park_outdated(struct run *r)
+{
+	const int64_t left_ms = r->call ? r->call->again_mono_ms - clock_mono_ms() : 0;
+
+	run_park(r, PARKED_FOR_SETTINGS, STR_OF(PARKED_FOR_SETTINGS), left_ms > 0 ? left_ms : 0);
+}
+
+void run_resume(struct run *r, const struct fact *resumed, bool was_parked)
+{
+	const int open_no = loop_open(r->loop)->no;
+
+	r->fact = *resumed;
+	run_take_up(r);
+	failpoint("step", r->job->id);
+	if (loop_step(r->loop, &r->fact, &r->out) != ST_OK)
+		BUG("job %lld cannot resume", (long long)r->job_no);
+	run_put_down(r);
+
+	const struct call *call = r->out.call;
+	if (call && call->no != open_no)
+		r->tried = (struct tried){0};
+	/* This worker may be new to the fault. It sends a probe before it risks a job's money. */
+	if (was_parked && call && call->role != ROLE_TOOL && !run_is_stopped(r)) {
+		const struct str key = health_admit(r, call);
+		if (key.p) {
+			run_park(r, PARKED_FOR_MODEL, key, 0);
+			return;
+		}
+	}
+	make_rows(r, loop_history(r->loop));
+	run_store(r);
+}
+
 /* ---- stored: now, and only now, act ---- */
 
 /* What ends it from outside is a level: it holds until the loop has heard it. Its call ends before that, for it comes later: an answer
@@ -246,7 +318,7 @@ void run_heed_stop(struct run *r)
 	if (r->stop == STOP_NONE || r->storing)
 		return;
 	if (r->call)
-		f.n_lost = r->call->retry.n_maybe_billed + r->call->in_flight;
+		f.n_lost = r->call->n_maybe_billed + r->call->in_flight;
 	call_drop(r);
 	run_feed(r, &f);
 }
@@ -277,8 +349,7 @@ static void act(struct run *r)
 		run_return_slot(r);
 		run_heed_stop(r);
 	} else {
-		call_begin(r, r->out.call, r->rows.step.intents, r->last_attempt);
-		r->last_attempt = 0;
+		call_begin(r, r->out.call, r->rows.step.intents);
 	}
 }
 
@@ -373,31 +444,6 @@ bool runs_has(const struct runs *rs, int64_t job_no)
 	return tfind(&(struct run){.job_no = job_no}, &rs->by_number, by_number);
 }
 
-static bool is_down(struct runs *rs, const struct profile *p)
-{
-	for (int role = 0; role < N_ROLES; role++) {
-		const struct model *m = &p->model[role];
-		if (m->name.p && limit_breaker(service_of(rs, m)->limit) != BREAKER_CLOSED)
-			return true;
-	}
-	return false;
-}
-
-int runs_may_begin(struct runs *rs, int n)
-{
-	const struct profile *p;
-	const struct service *s;
-
-	for (int i = 0; n > 0 && (p = profiles_at(rs->c.profiles, i)); i++)
-		if (!is_down(rs, p))
-			return n;
-	/* Somebody must probe; unless a key is refused one more, for the request of a single job may be at fault itself. */
-	TAILQ_FOREACH(s, &rs->services, link)
-		if (limit_fails(s->limit))
-			return n > 0 && rs->n < 2;
-	return n > 0 && rs->n < 1;
-}
-
 void runs_sweep(struct runs *rs, int64_t unix_ms)
 {
 	for (struct run *r = LIST_FIRST(&rs->all), *next; r; r = next) {
@@ -407,6 +453,8 @@ void runs_sweep(struct runs *rs, int64_t unix_ms)
 		r->stop = STOP_expired;
 		run_heed_stop(r);
 	}
+	calls_heed_health(rs);
+	health_sweep(rs);
 }
 
 enum status runs_new(const struct runs_config *c, struct runs **out, struct err *err)

@@ -1,6 +1,6 @@
 /*
- * app/run_call.c - one open call: slot, send, reply, and again by the class of its failure. The loop sees the answer, or the
- * end of trying.
+ * app/run_call.c - drives one open call: slot, intent, request, reply.
+ * After a failure it asks for a probe, and then tries again, gives up, or parks the job.
  *
  * Whoever takes a job over charges an open intent, because the call may have been sent. So an
  * intent is stored only when the call may be sent at once, and a row closes it as soon as the
@@ -9,19 +9,15 @@
 #include "run_private.h"
 
 #include "app/failpoint.h"
+#include "app/probe.h"
 #include "base/clock.h"
 #include "base/log.h"
-#include "base/text.h"
 #include "core/tool.h"
 
-#include <stdio.h>
 #include <stdlib.h>
 
-enum {
-	ASK_AGAIN_MS = 500, /* until lease, database and credential let it be sent */
-	LISTEN_MS = 60000,  /* in a long pause: whether the model is heard again */
-	TELL_AGAIN_MS = 60000
-};
+/* A job is parked at least this long, so that the next trial takes another one. */
+enum { PARKED_MIN_MS = 1000 };
 
 /* ---- send ---- */
 
@@ -30,6 +26,7 @@ static void on_wire(struct run *r, bool is_on_wire)
 	r->active_ms = run_active_ms(r);
 	r->active_since_mono_ms = clock_mono_ms();
 	r->is_on_wire = is_on_wire;
+	r->call->service->n_on_wire[r->call->call.role] += is_on_wire ? 1 : -1;
 }
 
 static void post(struct run_call *c, int64_t timeout_ms)
@@ -57,8 +54,7 @@ static void begin_attempt(struct run_call *c)
 		timeout_ms = 1;
 	c->in_flight = true;
 	on_wire(r, true);
-	if (!c->retry.n_failed)
-		c->n_answered = limit_n_answered(c->service->limit);
+	c->active_before_ms = r->active_ms;
 	if (model_is_tool(c->call.model))
 		tool_run(c, timeout_ms);
 	else
@@ -114,7 +110,7 @@ static void store_attempt(struct run_call *c, struct attempt_row row, reactor_fn
 	row.job_no = r->job_no;
 	row.step_no = r->out.step_no + 1;
 	row.call_no = c->call.no;
-	row.attempt_no = ++c->attempt_no;
+	row.attempt_no = ++r->tried.attempt_no;
 	row.worker_id = trail_worker_id(r->runs->c.trail);
 	row.at_ms = clock_unix_ms();
 	row_seal(&attempt_table, &row, r->job->salt, row.seal);
@@ -147,6 +143,25 @@ static void store_intent(void *owner)
 		ring(c, store_intent, ASK_AGAIN_MS);
 }
 
+/* Parks the job if its model is at fault. True: it has, and the call is dropped. */
+static bool park_if_held(struct run_call *c)
+{
+	struct run *r = c->run;
+	const int64_t left_ms = c->again_mono_ms - clock_mono_ms();
+
+	if (health_is_sound(r, c->service, &c->call))
+		return false;
+	if (run_is_outdated(r)) {
+		run_park_outdated(r);
+		return true;
+	}
+	const struct str key = health_admit(r, &c->call);
+	if (key.p)
+		run_park(r, PARKED_FOR_MODEL, key,
+			 left_ms > PARKED_MIN_MS ? left_ms : PARKED_MIN_MS);
+	return key.p != NULL;
+}
+
 static void on_slot(void *owner)
 {
 	struct run_call *c = owner;
@@ -158,6 +173,8 @@ static void on_slot(void *owner)
 		return;
 	}
 	c->has_slot = true;
+	if (park_if_held(c))
+		return;
 	metrics_observe(c->run->runs->c.metrics, stage_seconds, clock_mono_ms() - c->asked_mono_ms,
 			STAGE_slot);
 	store_intent(c);
@@ -167,7 +184,7 @@ static void take_slot(void *owner)
 {
 	struct run_call *c = owner;
 
-	if (c->run->runs->stopping)
+	if (c->run->runs->stopping || park_if_held(c))
 		return;
 	c->asked_mono_ms = clock_mono_ms();
 	if (run_may_grow(c->run))
@@ -176,14 +193,13 @@ static void take_slot(void *owner)
 		ring(c, take_slot, ASK_AGAIN_MS);
 }
 
-void call_begin(struct run *r, const struct call *call, bool has_slot, int attempt_no)
+void call_begin(struct run *r, const struct call *call, bool has_slot)
 {
 	struct run_call *c = arena_alloc(r->arena, sizeof(*c));
 
 	r->call = c;
 	*c = (struct run_call){.run = r,
 			       .call = *call,
-			       .attempt_no = attempt_no,
 			       .service = service_of(r->runs, call->model),
 			       .has_slot = has_slot};
 	if (has_slot) {
@@ -211,141 +227,145 @@ void call_drop(struct run *r)
 	r->call = NULL;
 }
 
-/* ---- reply ---- */
+/* ---- after an attempt ---- */
 
-/* The answer, or the end of trying: a fact. The bytes are kept until its step is stored. */
-static void feed(struct run_call *c, const struct http_reply *http, const struct reply *reply,
-		 int64_t at_ms, int64_t latency_ms, bool answered)
+/* Gives the loop the answer, or the last failure. */
+static void feed(struct run_call *c)
 {
 	struct run *r = c->run;
-	struct fact f = {.type = answered ? FACT_replied : FACT_call_failed,
-			 .at_ms = at_ms,
-			 .active_ms = r->active_ms,
-			 .call_no = c->call.no,
-			 .reply = *reply,
-			 .latency_ms = latency_ms,
-			 .n_maybe_billed = c->retry.n_maybe_billed};
 
-	if (http->status || http->body.p) {
-		buf_clear(&r->reply);
-		buf_str(&r->reply, http->body);
-		f.http = (struct http_reply){http->status, arena_str(r->arena, http->headers),
-					     buf_view(&r->reply), http->whole};
-	}
+	r->tried = (struct tried){0};
+	r->is_trial = false;
 	call_drop(r);
-	run_feed(r, &f);
+	run_feed(r, &c->last);
 }
 
-/* The model answered nobody else; and if the call's own time was up, it had at least the time that answers take. */
-static bool seems_in_vain(const struct run_call *c, enum reply_class class, int64_t latency_ms)
+/* Tries again after the call's pause, if the job's caps allow it. */
+static void retry(struct run_call *c)
 {
-	const struct limit *l = c->service->limit;
-
-	return class != REPLY_rejected && limit_n_answered(l) == c->n_answered &&
-	       (c->run->active_ms < c->call.end_ms || latency_ms > limit_slowest_ms(l));
-}
-
-/* A pause for the sake of money is over when others are answered. */
-static void pause_call(void *owner)
-{
-	struct run_call *c = owner;
+	struct run *r = c->run;
 	const int64_t left_ms = c->again_mono_ms - clock_mono_ms();
 
-	if (left_ms <= 0 || (c->listens && limit_n_answered(c->service->limit) > c->n_answered))
-		take_slot(c);
+	if (loop_may_retry(r->loop, c->n_maybe_billed, r->active_ms) != STOP_NONE)
+		feed(c);
+	else if (left_ms > LONG_WAIT_MS)
+		run_park(r, PARKED_FOR_RETRY, STR_OF(PARKED_FOR_RETRY), left_ms);
 	else
-		ring(c, pause_call, left_ms < LISTEN_MS ? left_ms : LISTEN_MS);
+		ring(c, take_slot, left_ms > 0 ? left_ms : 0);
 }
 
-/* True: it will be tried again after a while, or its job ends because the provider lets it wait past its not_after. */
-static bool retry(struct run_call *c, const struct http_reply *http, const struct reply *reply,
-		  bool in_vain, int64_t latency_ms)
+/* The time of an attempt counts only if its failure is the job's fault. */
+static void excuse(struct run_call *c)
+{
+	c->run->active_ms = c->last.active_ms = c->active_before_ms;
+	retry(c);
+}
+
+static void heed_health(struct run_call *c)
+{
+	if (park_if_held(c) || !c->probe_no)
+		return;
+	if (run_is_outdated(c->run)) {
+		run_park_outdated(c->run);
+		return;
+	}
+	const enum verdict verdict = health_verdict(c);
+	if (verdict == VERDICT_PENDING)
+		return;
+	c->probe_no = 0;
+	if (verdict == VERDICT_MODEL || c->run->is_trial ||
+	    !retry_may_be_own_fault(c->last.reply.class))
+		excuse(c);
+	else if (++c->n_own_faults < ATTEMPTS_MAX)
+		retry(c);
+	else
+		feed(c);
+}
+
+void calls_heed_health(struct runs *rs)
+{
+	struct run *r;
+
+	LIST_FOREACH(r, &rs->all, link)
+		if (r->call && !r->call->has_slot && !r->storing)
+			heed_health(r->call);
+}
+
+static void failure_stored(void *owner)
+{
+	struct run_call *c = owner;
+	struct run *r = c->run;
+	const struct reply *reply = &c->last.reply;
+	const bool is_tool = c->call.role == ROLE_TOOL;
+
+	if (is_tool && reply->class != REPLY_unsent) {
+		feed(c);
+	} else if (is_tool || c->has_new_key || !retry_wants_probe(reply, r->tried.n_failed)) {
+		excuse(c);
+	} else if (run_is_outdated(r)) { /* a probe would test a row that may have been fixed */
+		run_park_outdated(r);
+	} else {
+		/* A long Retry-After may be meant for this request alone. The probe finds out. */
+		const bool waits =
+			reply->retry_after_ms > 0 && reply->retry_after_ms <= LONG_WAIT_MS;
+		c->probe_no = health_ask_probe(c, waits ? reply->retry_after_ms : 0);
+		heed_health(c);
+	}
+}
+
+/* The log gets the provider's words only where they cannot quote a text or a key. */
+static void tell_failure(const struct run_call *c, const struct reply *reply, int status)
+{
+	const struct runs_config *config = &c->run->runs->c;
+	const bool is_harmless = status == 0 || status == HTTP_NOT_FOUND;
+
+	if (config->hooks->attempt_failed && !c->has_new_key)
+		config->hooks->attempt_failed(config->owner, c->call.model, reply, status);
+	else
+		log_warn("call_failed", L_INT("job_no", c->run->job_no),
+			 L_INT("call_no", c->call.no), L_STRN("model", c->call.model->id),
+			 L_STR("class", reply_class_names[reply->class]),
+			 L_INT("http_status", status),
+			 L_STRN("detail", is_harmless ? reply->detail : str_c(NULL)));
+}
+
+static bool tells_of_health(const struct run_call *c)
+{
+	return c->call.role != ROLE_TOOL && !run_is_outdated(c->run);
+}
+
+/* Counts the failure, and stores the row that closes the attempt's intent. */
+static void failed(struct run_call *c)
 {
 	struct run *r = c->run;
-	const int64_t wait_ms = retry_after_ms(&c->retry, reply->class, reply->retry_after_ms,
-					       in_vain, arc4random());
-
-	c->n_answered = limit_n_answered(c->service->limit);
-	if (wait_ms < 0 ||
-	    loop_may_retry(r->loop, c->retry.n_maybe_billed, r->active_ms) != STOP_NONE)
-		return false;
-	if (r->stop == STOP_NONE && run_has_expired(r, clock_unix_ms() + reply->retry_after_ms)) {
-		r->stop = STOP_expired;
-		run_heed_stop(r);
-		return true;
-	}
+	const struct reply *reply = &c->last.reply;
+	const int status = c->last.http.status;
+	const bool is_suspect = retry_may_be_own_fault(reply->class);
 	struct attempt_row failure = attempt_of(reply_class_names[reply->class]);
-	failure.http_status = http->status ? http->status : ROW_NULL;
-	failure.latency_ms = in_vain ? ROW_NULL : latency_ms;
-	snprintf(c->detail, sizeof(c->detail), "%.*s", STR_ARG(str_cut(reply->detail, 300)));
-	failure.detail = str_c(reply->detail.p ? c->detail : NULL);
-	c->again_mono_ms = clock_mono_ms() + wait_ms;
-	c->listens = reply_maybe_billed(reply->class) && reply->retry_after_ms < 0;
-	store_attempt(c, failure, pause_call);
-	return true;
-}
 
-/* Whether the settings have another model in its place today, or other parameters: what is wrong with it will not be mended. */
-static bool is_outdated(const struct run_call *c)
-{
-	const struct settings *now = profiles_settings(c->run->runs->c.profiles);
-	const struct model *was = c->call.model, *is = settings_model(now, was->name);
+	c->has_new_key = status == HTTP_UNAUTHORIZED &&
+			 credential_refused(c->service->credential, c->key_no);
+	tell_failure(c, reply, status);
+	r->tried.n_failed++;
+	if (is_suspect && !r->tried.suspect_since_ms)
+		r->tried.suspect_since_ms = c->last.at_ms;
+	if (is_suspect && tells_of_health(c))
+		health_failed(c, reply, status);
+	r->is_trial = false;
 
-	return !is || !str_eq(is->id, was->id) || !str_eq(is->provider, was->provider) ||
-	       !str_eq(is->thinking, was->thinking) || is->sampling != was->sampling ||
-	       is->temperature_milli != was->temperature_milli ||
-	       !str_eq(is->max_tokens_field, was->max_tokens_field) ||
-	       is->schema_mode != was->schema_mode;
-}
+	/* A job's three attempts are counted in memory, so the waits between them must be short. */
+	const int64_t wait_ms = retry_wait_ms(is_suspect ? c->n_own_faults + 1 : r->tried.n_failed,
+					      reply->retry_after_ms, arc4random());
+	c->again_mono_ms =
+		clock_mono_ms() + (is_suspect && wait_ms > LONG_WAIT_MS ? LONG_WAIT_MS : wait_ms);
+	if (r->stop == STOP_NONE && run_has_expired(r, c->last.at_ms + reply->retry_after_ms))
+		r->stop = STOP_expired;
 
-static void classify(struct arena *a, const struct run_call *c, enum sent sent,
-		     const struct http_reply *http, int64_t at_ms, const char *why,
-		     struct reply *out)
-{
-	*out = (struct reply){.usage = {.in = -1, .out = -1}, .retry_after_ms = -1};
-	if (sent == SENT_WHOLE) {
-		c->call.model->wire->reply(http, at_ms, a, out);
-		if (out->detail.p && credential_is_quoted(c->service->credential, out->detail))
-			out->detail = STR_OF("(it quotes the key)");
-		if (http->status == 404)
-			out->detail = arena_printf(a, "%s: %.*s", c->service->endpoint.url,
-						   STR_ARG(out->detail));
-		if (out->class == REPLY_credentials &&
-		    (http->status == 400 || http->status == 404) && is_outdated(c))
-			out->class = REPLY_rejected;
-		return;
-	}
-	out->class = sent == SENT_NOTHING   ? REPLY_unsent
-		     : sent == SENT_REFUSED ? REPLY_credentials
-					    : REPLY_broken_off;
-	out->detail = text_to_utf8(a, arena_str(a, str_c(why)));
-}
-
-/* The provider's words only where they cannot quote a text or a key. */
-static void log_failure(const struct run_call *c, const struct reply *reply, int status)
-{
-	const struct str detail = status == 0 || status == 404 ? reply->detail : str_c(NULL);
-
-	log_warn("call_failed", L_INT("job_no", c->run->job_no), L_INT("call_no", c->call.no),
-		 L_STRN("model", c->call.model->id),
-		 L_STR("class", reply_class_names[reply->class]), L_INT("http_status", status),
-		 L_STRN("detail", detail));
-}
-
-/* Each minute, as long as it is so: nothing goes on until a person has mended it. */
-static void tell_credentials(struct service *s, const struct reply *reply, int status)
-{
-	const int64_t now = clock_mono_ms();
-
-	if (reply->class != REPLY_credentials ||
-	    (s->told_credentials_mono_ms && now - s->told_credentials_mono_ms < TELL_AGAIN_MS))
-		return;
-	s->told_credentials_mono_ms = now;
-	log_error(
-		"credentials_refused", L_STRN("provider", s->model->provider),
-		L_STRN("model", s->model->id), L_INT("http_status", status),
-		L_STR("mend",
-		      "the key, the account's money or rights, the address, or the model's id or parameters, which `draftmill try` names; its jobs wait, none is taken in"));
+	failure.http_status = status ? status : ROW_NULL;
+	failure.latency_ms = c->last.latency_ms;
+	if (reply->detail.p)
+		failure.detail = str_cut(reply->detail, FAILURE_WORDS_BYTES);
+	store_attempt(c, failure, failure_stored);
 }
 
 /* Said once: an alias would say it with each reply. */
@@ -370,66 +390,45 @@ static void count_attempt(const struct run_call *c, enum reply_class class, int6
 	metrics_observe(m, stage_seconds, latency_ms, STAGE_generator + (int)c->call.role);
 }
 
-/* What an answer used; all that may have been, where that is not told. */
-static int64_t unused_tokens(const struct run_call *c, const struct reply *reply)
-{
-	const int64_t reserve = c->call.reserve_tokens;
-	int64_t used = reply_maybe_billed(reply->class) ? reserve : 0;
-
-	if (reply->usage.in >= 0 && reply->usage.out >= 0)
-		used = reply->usage.in + reply->usage.out;
-	return used < reserve ? reserve - used : 0;
-}
-
 void call_replied(void *owner, enum sent sent, const struct http_reply *http, int64_t latency_ms,
 		  const char *why)
 {
-	static const struct http_reply none;
 	struct run_call *c = owner;
-	const struct runs_config *cfg = &c->run->runs->c;
-	const int64_t at_ms = clock_unix_ms();
 	struct run *r = c->run;
-	const int64_t active_before_ms = r->active_ms;
-	struct arena *scratch; /* of failures: an outage of hours must not grow the job */
-	struct reply reply;
-	bool answered, renews, in_vain;
 
 	c->transfer = NULL;
+	c->has_slot = c->in_flight = false;
 	on_wire(r, false);
-	if (sent != SENT_WHOLE)
-		http = &none;
-	scratch = http->status == 200 ? NULL : arena_new();
 	run_take_up(r);
 	failpoint("reply", r->job->id);
-	classify(scratch ? scratch : r->arena, c, sent, http, at_ms, why, &reply);
+	const struct reply reply = attempt_reply(r->arena, c->call.model, c->service->credential,
+						 &c->service->endpoint, sent, http, why);
 	run_put_down(r);
-	c->has_slot = c->in_flight = false;
-	renews = http->status == 401 && credential_refused(c->service->credential, c->key_no);
-	in_vain = seems_in_vain(c, reply.class, latency_ms);
-	if (renews) /* the model is not at fault, and no alarm is due */
-		limit_return(c->service->limit, unused_tokens(c, &reply));
-	else
-		limit_give(c->service->limit,
-			   &(struct attempt_end){reply.class, in_vain, latency_ms,
-						 unused_tokens(c, &reply)});
+	limit_give(c->service->limit, c->call.reserve_tokens, &reply);
 	count_attempt(c, reply.class, latency_ms);
-	answered = reply_is_answer(reply.class);
-	if (answered) {
-		tell_other_model(c->service, &reply);
-	} else if (!renews && cfg->hooks->attempt_failed) {
-		cfg->hooks->attempt_failed(cfg->owner, c->call.model, &reply, http->status);
-	} else {
-		log_failure(c, &reply, http->status);
-		if (!renews)
-			tell_credentials(c->service, &reply, http->status);
+
+	const bool is_answer = reply_is_answer(reply.class);
+	c->n_maybe_billed += !is_answer && reply_maybe_billed(reply.class);
+	c->last = (struct fact){.type = is_answer ? FACT_replied : FACT_call_failed,
+				.at_ms = clock_unix_ms(),
+				.active_ms = r->active_ms,
+				.call_no = c->call.no,
+				.reply = reply,
+				.latency_ms = latency_ms,
+				.n_maybe_billed = c->n_maybe_billed};
+	if (sent == SENT_WHOLE) { /* the bytes are kept until a step has stored them */
+		buf_clear(&r->reply);
+		buf_str(&r->reply, http->body);
+		c->last.http = (struct http_reply){http->status, arena_str(r->arena, http->headers),
+						   buf_view(&r->reply), http->whole};
 	}
-	in_vain = !answered && (in_vain || limit_breaker(c->service->limit) != BREAKER_CLOSED);
-	if (in_vain)
-		r->active_ms = active_before_ms; /* the time of an outage is not the job's */
-	if (answered || !retry(c, http, &reply, in_vain, latency_ms)) {
-		if (scratch)
-			classify(r->arena, c, sent, http, at_ms, why, &reply);
-		feed(c, http, &reply, at_ms, latency_ms, answered);
+	if (!is_answer) {
+		run_weigh(r);
+		failed(c);
+		return;
 	}
-	arena_free(scratch);
+	tell_other_model(c->service, &reply);
+	if (tells_of_health(c))
+		health_answered(c);
+	feed(c);
 }

@@ -14,23 +14,45 @@
 /* Crashes with a message or a job in hand; then it is not touched again */
 enum { STRIKES_MAX = 3 };
 
+enum { ASK_AGAIN_MS = 500 }; /* until lease, database and credential let a request be sent */
+enum { FAILURE_WORDS_BYTES = 300 };
+
+/* An untried job is the better trial, because a job that has failed may be at fault itself. */
+enum trial_kind { TRIAL_UNTRIED, TRIAL_REPEAT, N_TRIAL_KINDS };
+
+/* The jobs that have failed since a model last answered a real call of one role. */
+struct streak {
+	int n_jobs;
+	enum reply_class class; /* of the last one */
+	int http_status;
+	char words[FAILURE_WORDS_BYTES]; /* what the provider said to all of them */
+	size_t n_word_bytes;
+	int n_trials[N_TRIAL_KINDS];
+	int64_t trial_mono_ms[N_TRIAL_KINDS]; /* when the next one is due */
+	bool trial_has_failed;
+};
+
 struct service { /* a model ready to be called: each that the settings have or had */
 	TAILQ_ENTRY(service) link;
 	const struct model *model; /* name, id, provider and wire, which never change */
 	struct profiles *profiles; /* held: the endpoint is in the memory of their settings */
 	struct endpoint endpoint;
-	struct credential *credential; /* held: its provider's */
+	struct credential *credential; /* held: its provider's; NULL until service_open() */
 	struct limit *limit;	       /* shared by those of one provider and id */
 	bool owns_limit;
-	bool told_other;		  /* that another model answers in its place */
-	int64_t told_credentials_mono_ms; /* when it was told that they are refused; 0: never */
+	bool told_other;  /* that another model answers in its place */
+	bool is_at_fault; /* its alarm is raised */
+	struct streak streak[N_ROLES];
+	int64_t answered_ms[N_ROLES]; /* Unix time of the last real answer */
+	int n_on_wire[ROLE_NONE];
 };
 
 struct runs {
 	struct runs_config c;
 	struct arena *arena;
 	TAILQ_HEAD(services, service) services; /* those of the settings of now are the last */
-	struct service tools; /* no model of the settings: their limit alone counts */
+	struct service tools;	   /* no model of the settings: their limit alone counts */
+	LIST_HEAD(, route) routes; /* see run_health.c */
 	LIST_HEAD(, run) all;
 	TAILQ_HEAD(, run) due; /* those with a turn, in their order */
 	void *by_number;       /* the same that have a number, as a tree of search.h */
@@ -44,12 +66,15 @@ struct run_call { /* an open call's driver: its intent is stored */
 	struct run *run;
 	struct call call;
 	struct service *service;
-	int attempt_no;		    /* of its last row in the table attempt; 0: none */
-	char detail[304];	    /* behind the row's */
 	struct attempt_row attempt; /* the row being stored */
 	reactor_fn *when_stored;
-	struct retry_state retry;
-	int64_t n_answered;	   /* the model's answers until it was first sent, or last failed */
+	struct fact last;	  /* how its last attempt ended */
+	int64_t active_before_ms; /* the job's active time before that attempt */
+	int64_t probe_no;	  /* the probe that will judge that attempt; 0: it waits for none */
+	int n_own_faults;	  /* failures whose probe was answered */
+	int n_maybe_billed;
+	bool is_in_streak;
+	bool has_new_key;	   /* its key was refused, and another one is there or will come */
 	int64_t asked_mono_ms;	   /* for its slot */
 	int64_t again_mono_ms;	   /* end of the pause before its next attempt */
 	struct limit_wait *wait;   /* in the queue for a slot */
@@ -59,9 +84,15 @@ struct run_call { /* an open call's driver: its intent is stored */
 	struct child *child;	   /* a tool's */
 	struct child_how how;	   /* of it; argv NULL: not made yet */
 	int64_t run_mono_ms;	   /* it runs since */
-	bool listens;		   /* the pause ends sooner if the model is heard */
 	bool has_slot;
 	bool in_flight; /* an attempt was begun and its end is not stored */
+};
+
+/* What the table attempt says of the open call. A resumed job reads it from there. */
+struct tried {
+	int attempt_no; /* of the last row; 0: there is none */
+	int n_failed;
+	int64_t suspect_since_ms; /* Unix time of the first failure that may be its fault, or 0 */
 };
 
 typedef void run_fn(struct run *);
@@ -96,7 +127,9 @@ struct run {
 
 	struct run_call *call; /* the open one, or NULL */
 	struct replay *replay; /* of a job taken over, until its steps are fed; else NULL */
-	int last_attempt;      /* after a take-over: the last number that its open call used */
+	struct tried tried;
+	bool is_trial;		/* its next attempt may go to a model that is at fault */
+	struct parking parking; /* being stored */
 	int64_t active_ms, active_since_mono_ms;
 	bool is_on_wire; /* its call is, since then */
 };
@@ -135,11 +168,43 @@ void run_return_slot(struct run *);
  * cost_micro_usd, finish. */
 void run_end_outside(struct run *, const struct loop_output *end, const struct history *);
 
+/* The one way to wait long: the job leaves memory. It resumes after @wait_ms, at a worker that does
+ * not hold @key (runs_held()). It must have no write unanswered and no intent open. */
+void run_park(struct run *, const char *reason, struct str key, int64_t wait_ms);
+/* Whether the settings were read again since it came into memory. */
+bool run_is_outdated(const struct run *);
+/* Parks such a job until its next attempt, which it makes under today's rows. */
+void run_park_outdated(struct run *);
+/* Makes the `resumed` step and stores it. If the model cannot be called, the job is parked instead,
+ * and nothing is added to its trail. */
+void run_resume(struct run *, const struct fact *resumed, bool was_parked);
+
+/* ---- run_health.c; only the first function takes a tool's call or an outdated job ---- */
+/* True: nothing speaks against sending the call. */
+bool health_is_sound(const struct run *, const struct service *, const struct call *);
+/* Decides on a call whose model is in doubt. Returns the key to park its job under, borrowed.
+ * Absent: it may go, perhaps as a trial. */
+struct str health_admit(struct run *, const struct call *);
+void health_answered(const struct run_call *);
+/* Counts a failure that may be the job's own fault. */
+void health_failed(struct run_call *, const struct reply *, int http_status);
+/* Returns the number of the next probe with the call's parameters. calls_heed_health() follows. */
+int64_t health_ask_probe(const struct run_call *, int64_t delay_ms);
+/* Whose fault the last failure was, by that probe. */
+enum verdict { VERDICT_PENDING, VERDICT_JOB, VERDICT_MODEL };
+enum verdict health_verdict(const struct run_call *);
+void health_sweep(struct runs *); /* frees what is not needed any more */
+void health_forget(struct runs *);
+
 /* ---- run_resume.c ---- */
 void replay_free(struct replay *); /* NULL is fine */
 
 /* ---- run_service.c ---- */
-/* Of the model as the job has pinned it; else the same one under another name, or the one that has its name now. NULL: none. */
+/* Today's row with this model's name, or else with its id and provider. NULL: there is none. */
+const struct model *runs_model_today(const struct runs *, const struct model *);
+/* Gets the key of a model that only older profile versions use. Fails as runs_new() does. */
+enum status service_open(struct runs *, struct service *, struct err *err) MUST_CHECK;
+/* Of a tool, or of a row that this worker's settings have or had. */
 struct service *service_of(struct runs *, const struct model *);
 void services_open(struct runs *);
 void services_free(struct runs *);
@@ -150,7 +215,9 @@ void tool_run(struct run_call *, int64_t timeout_ms);
 
 /* ---- run_call.c ---- */
 /* Begins the call that a stored step opened; @has_slot: its intent is in that step. */
-void call_begin(struct run *, const struct call *, bool has_slot, int attempt_no);
+void call_begin(struct run *, const struct call *, bool has_slot);
+/* Lets all waiting calls act on what is known of their models now. */
+void calls_heed_health(struct runs *);
 /* How its attempt ended. */
 model_done call_replied;
 /* Drops the open call, if there is one, with whatever it waits for, and gives its slot back. */

@@ -1,6 +1,6 @@
 /*
- * app/run_resume.c - a job that another worker left: its stored steps are fed in again, a turn each, and acted on by nobody, then
- * RESUMED, a step like any other, opens what is unanswered.
+ * app/run_resume.c - resumes an orphaned or parked job: it replays the stored steps, one a turn.
+ * Then a `resumed` step puts today's model rows in force and opens the unanswered call again.
  */
 #include "run_private.h"
 
@@ -103,23 +103,28 @@ static void end_outside(struct run *r, enum stop_reason why)
 /* ---- with the loop ---- */
 
 /* The profile is of its time, the settings are of today. */
-static enum status find_models(struct run *r, struct err *err)
+static enum status find_models(struct run *r, struct fact *resumed, struct err *err)
 {
-	for (int i = 0; i < N_ROLES; i++) {
-		const struct model *m = &r->profile->model[i];
+	const struct profile *profile = loop_history(r->loop)->profile;
+	struct model *models = arena_array(r->arena, struct model, N_ROLES);
 
-		if (m->name.p && !service_of(r->runs, m))
+	for (int role = 0; role < profile_n_roles(profile); role++) {
+		const struct model *today = runs_model_today(r->runs, &profile->model[role]);
+
+		if (!today)
 			return err_set(err, ST_DIVERGED,
-				       "its %s \"%.*s\" is no model of the settings", role_names[i],
-				       STR_ARG(m->name));
+				       "its %s \"%.*s\" is no model of the settings",
+				       role_names[role], STR_ARG(profile->model[role].name));
+		models[role] = *today;
 	}
+	resumed->models = models;
 	return ST_OK;
 }
 
 static enum status read_job(struct run *r, const struct orphan_job *o, struct err *err)
 {
 	const struct job_row *row = o->job;
-	struct profiles *profiles = r->runs->c.profiles;
+	struct profiles *profiles = r->profiles;
 	struct job *job = arena_alloc(r->arena, sizeof(*job));
 	const struct profile *profile;
 
@@ -131,7 +136,7 @@ static enum status read_job(struct run *r, const struct orphan_job *o, struct er
 		return ST_DIVERGED;
 	stakes_stored(r->arena, job, row);
 	r->job = job;
-	return find_models(r, err);
+	return ST_OK;
 }
 
 static const struct model *model_asked(const struct loop *l, const struct step_row *s)
@@ -154,11 +159,28 @@ static enum status replay_step(struct run *r, const struct step_row *s, struct e
 	return ST_OK;
 }
 
-/* Counts the attempts since the last step that may have been billed: those that broke off, and an
- * intent that no row has closed. Adds their time to the job's. */
-static int lost_attempts(struct run *r, int call_no)
+static struct tried tried_of(const struct orphan_job *o, int call_no)
 {
-	const struct orphan_job *o = r->replay->orphan;
+	struct tried tried = {0};
+
+	for (int i = 0; i < o->n_attempt; i++) {
+		const struct attempt_row *t = &o->attempt[i];
+		const enum reply_class class = reply_class_read(t->why);
+
+		if (t->call_no != call_no)
+			continue;
+		tried.attempt_no = (int)t->attempt_no;
+		tried.n_failed += class < N_REPLY_CLASSES;
+		if (!tried.suspect_since_ms && retry_may_be_own_fault(class))
+			tried.suspect_since_ms = t->at_ms;
+	}
+	return tried;
+}
+
+/* Counts the attempts since the last step that may have been billed: those that broke off, and an
+ * intent that no row has closed. Their money is charged, but their time is not. */
+static int lost_attempts(const struct orphan_job *o)
+{
 	bool is_open = o->step[o->n_step - 1].intents;
 	int n_maybe_billed = 0;
 
@@ -166,12 +188,9 @@ static int lost_attempts(struct run *r, int call_no)
 		const struct attempt_row *t = &o->attempt[i];
 		const enum reply_class class = reply_class_read(t->why);
 
-		if (t->call_no == call_no)
-			r->last_attempt = (int)t->attempt_no;
 		if (t->step_no != o->n_step)
 			continue;
 		is_open = str_is(t->why, ATTEMPT_INTENT);
-		r->active_ms += known(t->latency_ms);
 		n_maybe_billed += class < N_REPLY_CLASSES && reply_maybe_billed(class);
 	}
 	return n_maybe_billed + is_open;
@@ -190,9 +209,10 @@ static enum status resume(struct run *r, struct fact *resumed, struct err *err)
 	*resumed = (struct fact){.type = FACT_resumed,
 				 .at_ms = clock_unix_ms(),
 				 .call_no = -1,
-				 .n_lost = lost_attempts(r, open->no)};
+				 .n_lost = lost_attempts(o)};
 	resumed->active_ms = r->active_ms;
-	return ST_OK;
+	r->tried = tried_of(o, open->no);
+	return find_models(r, resumed, err);
 }
 
 /* The job, then each of its steps, then RESUMED. */
@@ -226,8 +246,12 @@ static void replay_turn(struct run *r)
 		end_outside(r, STOP_diverged);
 		return;
 	}
+	const bool was_parked = o->was_parked;
 	leave_replay(r);
-	run_feed(r, &resumed);
+	if (run_is_outdated(r))
+		run_park_outdated(r);
+	else
+		run_resume(r, &resumed, was_parked);
 }
 
 void runs_orphan(struct runs *rs, struct orphan_job *o)

@@ -27,14 +27,16 @@ static struct service *service_same(const struct runs *rs, const struct model *m
 	return NULL;
 }
 
-const struct limit *runs_limit(const struct runs *rs, int i, const struct model **model)
+void runs_measure_models(const struct runs *rs)
 {
-	const struct service *v = TAILQ_FIRST(&rs->services);
+	const struct service *v;
 
-	while (v && i-- > 0)
-		v = TAILQ_NEXT(v, link);
-	*model = v ? v->model : NULL;
-	return v ? v->limit : NULL;
+	TAILQ_FOREACH(v, &rs->services, link) {
+		const int name = metrics_model(rs->c.metrics, v->model);
+
+		metrics_set(rs->c.metrics, calls_open, limit_n_out(v->limit), name);
+		metrics_set(rs->c.metrics, model_at_fault, v->is_at_fault, name);
+	}
 }
 
 void runs_set_fleet(struct runs *rs, int n_workers)
@@ -46,7 +48,7 @@ void runs_set_fleet(struct runs *rs, int n_workers)
 		limit_set_fleet(v->limit, n_workers);
 }
 
-/* Rows of one model, as with another `thinking`, share its limit and its breaker. */
+/* Rows of one model, as with another `thinking`, share its limit. */
 static struct limit *shared_limit(const struct runs *rs, const struct model *m)
 {
 	struct service *v;
@@ -91,7 +93,7 @@ static struct service *service_new(struct runs *rs, const struct model *m, const
 	v->limit = shared_limit(rs, own);
 	v->owns_limit = !v->limit;
 	if (v->owns_limit)
-		v->limit = limit_new(rs->c.reactor, own->name.p, most);
+		v->limit = limit_new(rs->c.reactor, most);
 	limit_set_fleet(v->limit, rs->n_workers);
 	return v;
 }
@@ -110,7 +112,7 @@ static struct credential *credential_of(const struct runs *rs, const struct prov
 	const struct service *v;
 
 	for (int i = 0; i < n_way; i++)
-		if (credential_is_of(way[i].credential, p))
+		if (way[i].credential && credential_is_of(way[i].credential, p))
 			return credential_hold(way[i].credential);
 	TAILQ_FOREACH(v, &rs->services, link)
 		if (v->credential && credential_is_of(v->credential, p))
@@ -146,7 +148,7 @@ static void move(struct runs *rs, struct service *v, struct profiles *p, const s
 	v->credential = way->credential;
 }
 
-/* Those that the settings do not have any more follow their provider, for a key may be another: jobs in memory need them. */
+/* Jobs in memory may need models that no profile uses any more. These follow their provider. */
 static void move_gone(struct runs *rs, struct profiles *p)
 {
 	const struct settings *s = profiles_settings(p);
@@ -155,41 +157,43 @@ static void move_gone(struct runs *rs, struct profiles *p)
 	struct err err;
 
 	TAILQ_FOREACH(v, &rs->services, link)
-		if (v->profiles != p && find_way(rs, s, v->model, &way, 0, &err) == ST_OK)
+		if (v->credential && v->profiles != p &&
+		    find_way(rs, s, v->model, &way, 0, &err) == ST_OK)
 			move(rs, v, p, &way);
 }
 
-/* The row @now has another model today. A job that began with @m goes on with it, by a breaker of its own: if it is refused for ever, because
- * its id was mended, nobody else waits for it. */
-static struct service *service_gone(struct runs *rs, const struct model *m, const struct model *now)
+enum status service_open(struct runs *rs, struct service *v, struct err *err)
 {
-	const struct settings *s = profiles_settings(rs->c.profiles);
-	const struct rates most = rates_of(s, now);
 	struct way way;
-	struct err err;
 
-	if (find_way(rs, s, m, &way, 0, &err) != ST_OK)
-		return NULL;
-	struct service *v = service_new(rs, m, &most);
-	TAILQ_INSERT_HEAD(&rs->services, v, link);
-	move(rs, v, rs->c.profiles, &way);
-	return v;
+	if (v->credential)
+		return ST_OK;
+	enum status status =
+		find_way(rs, profiles_settings(rs->c.profiles), v->model, &way, 0, err);
+	if (status == ST_OK)
+		move(rs, v, rs->c.profiles, &way);
+	return status;
 }
 
 struct service *service_of(struct runs *rs, const struct model *m)
 {
-	struct service *v = model_is_tool(m) ? &rs->tools : service_same(rs, m);
+	return model_is_tool(m) ? &rs->tools : service_same(rs, m);
+}
 
-	if (v)
-		return v;
-	TAILQ_FOREACH_REVERSE(v, &rs->services, services, link)
-		if (is_one_model(v->model, m) &&
-		    v->model->wire == m->wire) /* its row has another name now */
-			return v;
-	TAILQ_FOREACH_REVERSE(v, &rs->services, services, link)
-		if (str_eq(v->model->name, m->name))
-			return service_gone(rs, m, v->model);
-	return NULL;
+const struct model *runs_model_today(const struct runs *rs, const struct model *m)
+{
+	const struct settings *s = profiles_settings(rs->c.profiles);
+	const struct model *today = settings_model(s, m->name);
+
+	for (int i = 0; !today && i < s->n_model; i++)
+		if (is_one_model(&s->model[i], m))
+			today = &s->model[i];
+	return today;
+}
+
+static bool needs_key(const struct runs *rs, const struct profiles *p, const struct model *m)
+{
+	return rs->c.only ? profile_uses(rs->c.only, m->name) : profiles_use(p, m);
 }
 
 enum status runs_use(struct runs *rs, struct profiles *p, struct err *err)
@@ -198,6 +202,8 @@ enum status runs_use(struct runs *rs, struct profiles *p, struct err *err)
 	struct way *way = arena_array(s->arena, struct way, s->n_model);
 
 	for (int i = 0; i < s->n_model; i++) {
+		if (!needs_key(rs, p, &s->model[i]))
+			continue;
 		enum status status = find_way(rs, s, &s->model[i], way, i, err);
 		if (status == ST_OK)
 			continue;
@@ -205,6 +211,7 @@ enum status runs_use(struct runs *rs, struct profiles *p, struct err *err)
 			credential_close(way[i].credential);
 		return status;
 	}
+	health_forget(rs);
 	for (int i = 0; i < s->n_model; i++) {
 		const struct model *m = &s->model[i];
 		const struct rates most = rates_of(s, m);
@@ -216,7 +223,8 @@ enum status runs_use(struct runs *rs, struct profiles *p, struct err *err)
 			v = service_new(rs, m, &most);
 		TAILQ_INSERT_TAIL(&rs->services, v, link);
 		limit_set(v->limit, &most);
-		move(rs, v, p, &way[i]);
+		if (way[i].credential)
+			move(rs, v, p, &way[i]);
 	}
 	move_gone(rs, p);
 	profiles_hold(p);
@@ -232,13 +240,14 @@ void services_open(struct runs *rs)
 
 	TAILQ_INIT(&rs->services);
 	rs->tools = (struct service){.model = &any};
-	rs->tools.limit = limit_new(rs->c.reactor, "tools", &most);
+	rs->tools.limit = limit_new(rs->c.reactor, &most);
 }
 
 void services_free(struct runs *rs)
 {
 	struct service *v;
 
+	health_forget(rs);
 	limit_free(rs->tools.limit);
 	TAILQ_FOREACH(v, &rs->services, link) {
 		if (v->owns_limit)

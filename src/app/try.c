@@ -10,18 +10,11 @@
 #include <sysexits.h>
 #include <unistd.h>
 
-enum { /* in a row, then nobody waits at a terminal any longer */
-       FAILED_MAX = 8,
-       BILLED_MAX = 3, /* of these, that may cost */
-       WAIT_MS_MAX = 120000
-};
-
 struct trial {
 	const struct try_config *c;
 	struct reactor *reactor;
 	struct page page;
 	int64_t n_number;
-	int n_failed, n_maybe_billed; /* attempts since the last answer */
 	int exit_status;
 };
 
@@ -147,7 +140,6 @@ static void stepped(void *owner, const struct step_rows *rows, const struct loop
 {
 	struct trial *t = owner;
 
-	t->n_failed = t->n_maybe_billed = 0;
 	if (rows->step.call_no != ROW_NULL)
 		print_reply(&t->page, &rows->step);
 	if (out->refinement)
@@ -170,13 +162,6 @@ static void stepped(void *owner, const struct step_rows *rows, const struct loop
 	show_page(t);
 }
 
-static void end(struct trial *t, int exit_status)
-{
-	t->exit_status = exit_status;
-	reactor_stop(t->reactor);
-}
-
-/* Nobody waits at a terminal for a key to become right, or for the end of an outage. */
 static void attempt_failed(void *owner, const struct model *m, const struct reply *reply,
 			   int http_status)
 {
@@ -186,26 +171,31 @@ static void attempt_failed(void *owner, const struct model *m, const struct repl
 		    "  attempt failed: %s, HTTP status %d: ", reply_class_names[reply->class],
 		    http_status);
 	page_say(&t->page, "{}\n", reply->detail);
-	t->n_failed++;
-	t->n_maybe_billed += reply_maybe_billed(reply->class);
-	if (reply->class == REPLY_credentials) {
-		page_say(
-			&t->page,
-			"provider {}, or a server on the way, refuses the credential, has no money left for it, "
-			"or does not know the address, the model {} or a parameter; mend `providers` or `models` "
-			"in the settings, the key, or the account\n",
-			m->provider, m->id);
-		end(t, EX_CONFIG);
-	} else if (t->n_failed == FAILED_MAX || t->n_maybe_billed == BILLED_MAX ||
-		   reply->retry_after_ms > WAIT_MS_MAX) {
-		page_say(&t->page, "provider {} gives no answer, ", m->provider);
-		page_count(&t->page, t->n_failed, "attempt");
-		page_printf(&t->page,
-			    " in a row; a worker would ask on. Mend `providers` in the settings "
-			    "or the way there, or try again later\n");
-		end(t, EX_TEMPFAIL);
-	}
 	show_page(t);
+}
+
+/* Nobody waits at a terminal for a key to become right, or for the end of an outage. */
+static void model_at_fault(void *owner, const struct model *m, enum reply_class class,
+			   struct str setting)
+{
+	struct trial *t = owner;
+
+	page_say(&t->page, "the model {} of provider {} does not answer a probe either; check {}\n",
+		 m->id, m->provider, setting);
+	show_page(t);
+	t->exit_status =
+		class == REPLY_credentials || class == REPLY_rejected ? EX_CONFIG : EX_TEMPFAIL;
+}
+
+static void parked(void *owner)
+{
+	struct trial *t = owner;
+
+	page_printf(&t->page, "a worker would park this job and go on with it later\n");
+	show_page(t);
+	if (t->exit_status != EX_CONFIG)
+		t->exit_status = EX_TEMPFAIL;
+	reactor_stop(t->reactor);
 }
 
 /* ---- the driver's other wishes ---- */
@@ -256,20 +246,23 @@ static const struct run_hooks hooks = {
 	.dead = dead,
 	.stepped = stepped,
 	.attempt_failed = attempt_failed,
+	.model_at_fault = model_at_fault,
+	.parked = parked,
 };
 static const struct trail_events trail_events = {.fenced = fenced, .marked = marked};
 
 /* One job, whole; returns the exit status. */
-static int try_job(const struct try_config *config, struct str job)
+static int try_job(const struct try_config *config, const struct submit_line *job)
 {
 	struct trial t = {config, reactor_new(), .page = PAGE(false), .exit_status = EX_SOFTWARE};
 	struct runs_config c = {.reactor = t.reactor,
 				.settings = config->settings,
 				.profiles = config->profiles,
+				.only = job->profile,
 				.cluster = "",
 				.hooks = &hooks,
 				.owner = &t};
-	const struct record m = {.topic = STR_OF("try"), .value = job};
+	const struct record m = {.topic = STR_OF("try"), .value = job->value};
 	struct err err;
 
 	c.trail = trail_open(t.reactor, NULL, &trail_events, &t);
@@ -309,7 +302,7 @@ static int try_text(const struct try_config *c, const struct jobfile_line *from)
 			printf("\n--- line %lld\n", (long long)from->line_no);
 		if (line.arm.p)
 			printf("under the arm %.*s\n", STR_ARG(line.arm));
-		exit_status = try_job(c, line.value);
+		exit_status = try_job(c, &line);
 	}
 	arena_free(a);
 	return exit_status;

@@ -226,7 +226,9 @@ static void on_orphan_job(void *owner, struct orphan_job *o)
 		orphan_free(o);
 		return;
 	}
-	log_info("job_taken_over", L_INT("job_no", o->job->job_no), L_INT("n_step", o->n_step));
+	if (!o->was_parked)
+		log_info("job_taken_over", L_INT("job_no", o->job->job_no),
+			 L_INT("n_step", o->n_step));
 	runs_orphan(w->runs, o);
 }
 
@@ -246,8 +248,16 @@ static bool is_full(void *owner)
 	       runs_bytes(w->runs) + publisher_bytes(w->publisher) >= BYTES_IN_MEMORY;
 }
 
-static const struct fleet_events fleet_events = {on_ready, on_fenced, on_orphan_job,
-						 on_orphan_event, is_full};
+static void held(void *owner, struct buf *keys)
+{
+	const struct worker *w = owner;
+
+	if (w->runs)
+		runs_held(w->runs, keys);
+}
+
+static const struct fleet_events fleet_events = {on_ready,	  on_fenced, on_orphan_job,
+						 on_orphan_event, is_full,   held};
 
 static bool in_memory(void *owner, int64_t job_no, struct str what)
 {
@@ -283,6 +293,7 @@ static void log_progress(const struct worker *w, const char *event)
 		 L_INT("n_job", w->n_settled[SETTLED_JOB]),
 		 L_INT("n_duplicate", w->n_settled[SETTLED_DUPLICATE]),
 		 L_INT("n_dead_letter", w->n_settled[SETTLED_DEAD]), L_INT("n_ended", w->n_ended),
+		 L_INT("n_parked", fleet_n_parked(w->fleet)),
 		 L_INT("n_unpublished", w->publisher ? publisher_count(w->publisher) : 0));
 }
 
@@ -388,7 +399,7 @@ static int n_wanted(const struct worker *w)
 		return 0;
 	n = n < numbers ? n : numbers;
 	n = n < RECORDS_A_TURN ? n : RECORDS_A_TURN;
-	return runs_may_begin(w->runs, (int)n);
+	return n > 0 ? (int)n : 0;
 }
 
 /* By bytes too: a record may be large. */

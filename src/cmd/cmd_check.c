@@ -14,6 +14,7 @@ enum { REFERENCE_IN_TOKENS = 1000, REFERENCE_OUT_TOKENS = 200, REPORT_BYTES_MAX 
 
 struct inspection {
 	bool offline, as_json;
+	struct probe_bill probes;
 	const char *before;   /* each line */
 	struct json_out json; /* the report, written in either case */
 };
@@ -33,7 +34,7 @@ static void on_fault(void *owner, const struct err *err)
 }
 
 /* Settings first: profiles need them, and connections both. Gives the profiles, to be freed, or NULL. */
-static struct profiles *check_all(const struct inspection *c, struct settings *s,
+static struct profiles *check_all(struct inspection *c, struct settings *s,
 				  const struct command_line *line, struct faults *faults)
 {
 	if (!settings_read(line->a, line->config, line->flag, line->n_flag, s, faults)) {
@@ -48,7 +49,7 @@ static struct profiles *check_all(const struct inspection *c, struct settings *s
 	if (profiles)
 		preflight_tools(s, profiles, faults);
 	if (profiles)
-		preflight_providers(s, profiles, c->offline, faults);
+		c->probes = preflight_models(s, profiles, c->offline, faults);
 	if (c->offline) {
 		put_line(c, "connections: not tried (--offline)");
 		return profiles;
@@ -106,6 +107,11 @@ static int check_config(const struct command *self, const struct command_line *l
 	profiles_free(profiles);
 	json_close(&c.json, ']');
 	put_prices(&c, &s);
+	json_put_int(&c.json, "n_probes", c.probes.n_probes);
+	json_put_int(&c.json, "probes_micro_usd", c.probes.micro_usd);
+	if (c.probes.n_probes && !c.as_json)
+		printf("probes: %d sent, for %" PRId64 " micro-USD\n", c.probes.n_probes,
+		       c.probes.micro_usd);
 	json_put_bool(&c.json, "connections_tried", !c.offline);
 	json_put_str(&c.json, "file", str_c(s.path));
 	json_close(&c.json, '}');
@@ -119,7 +125,7 @@ static int check_config(const struct command *self, const struct command_line *l
 }
 
 static const struct option options[] = {
-	{"offline", NULL, "try no connections"},
+	{"offline", NULL, "try no connections, and send the models no probes"},
 	{"json", NULL, "as one JSON object"},
 	{.name = NULL},
 };

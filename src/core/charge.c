@@ -12,6 +12,8 @@ static void reserve(const struct history *h, int64_t at_ms, struct call *c)
 		c->model = &p->model[c->role];
 	if (!c->max_output_tokens && c->role != ROLE_TOOL)
 		c->max_output_tokens = p->output_tokens[c->role];
+	if (c->max_output_tokens > c->model->max_output_tokens)
+		c->max_output_tokens = c->model->max_output_tokens;
 	const int64_t bytes = call_prompt_bytes(h, c);
 	c->reserve_tokens = reserve_tokens(c->model, bytes, c->max_output_tokens);
 	c->reserve_micro_usd = reserve_micro_usd(c->model, bytes, c->max_output_tokens, at_ms);
@@ -29,6 +31,21 @@ void charge_ahead(const struct history *h, int64_t at_ms, struct call *c)
 	reserve(h, at_ms, &critique);
 	c->ahead_tokens = critique.reserve_tokens;
 	c->ahead_micro_usd = critique.reserve_micro_usd;
+}
+
+void charge_under_new_models(struct history *h, const struct fact *f, struct call *open)
+{
+	struct profile *today = arena_alloc(h->arena, sizeof(*today));
+
+	*today = *h->profile;
+	for (int role = 0; role < N_ROLES; role++)
+		if (f->models[role].name.p)
+			today->model[role] = f->models[role];
+	h->profile = today;
+	if (open->role == ROLE_TOOL)
+		return;
+	open->model = &today->model[open->role];
+	charge_ahead(h, f->at_ms, open);
 }
 
 void charge_reserve(struct history *h, const struct call *c, int n)

@@ -18,4 +18,7 @@ void charge_reserve(struct history *, const struct call *, int n);
 /* A reply, by its usage and the prices of the model that answered, where the profile has them; without usage its reserve. */
 void charge_reply(struct history *, const struct fact *, const struct call *);
 
+/* Puts the rows of a `resumed` fact in force, and reserves the open call anew under them. */
+void charge_under_new_models(struct history *, const struct fact *, struct call *open);
+
 #endif

@@ -341,9 +341,11 @@ static void failed(struct loop *l, const struct call *c)
 /* What the last worker's attempts may have cost is charged; the open call is sent again. */
 static void resumed(struct loop *l)
 {
-	const struct call c = l->open;
+	struct call c = l->open;
 
 	charge_reserve(&l->history, &c, l->fact->n_lost);
+	if (l->fact->models)
+		charge_under_new_models(&l->history, l->fact, &c);
 	const enum stop_reason why = send(l, c);
 	if (why != STOP_NONE)
 		in_vain(l, &c, why);

@@ -11,6 +11,7 @@
 #define DAY_MS INT64_C(86400000)
 
 enum { VERSION = 1 };
+enum { MODELS_JSON_BYTES_MAX = 16 << 20 };
 
 /* By the values of their enums; NULL at the end. */
 static const char *const mode_names[] = {"oneshot", "critic_refiner", "reflect", NULL};
@@ -161,6 +162,53 @@ void model_put(struct json_out *o, const char *key, const struct model *m)
 	}
 	json_close(o, ']');
 	json_close(o, '}');
+}
+
+int profile_n_roles(const struct profile *p)
+{
+	return p->mode == MODE_ONESHOT ? 1 : N_ROLES;
+}
+
+bool profile_uses(const struct profile *p, struct str model_name)
+{
+	for (int role = 0; role < profile_n_roles(p); role++)
+		if (str_eq(p->model[role].name, model_name))
+			return true;
+	return false;
+}
+
+struct str role_models_json(struct arena *a, const struct model model[N_ROLES])
+{
+	struct buf text = BUF(MODELS_JSON_BYTES_MAX);
+	struct json_out o = {.buf = &text};
+
+	json_open(&o, NULL, '{');
+	for (int role = 0; role < N_ROLES; role++)
+		if (model[role].name.p)
+			model_put(&o, role_names[role], &model[role]);
+	json_close(&o, '}');
+	return arena_take(a, &text);
+}
+
+const struct model *role_models_read(struct arena *a, struct str json)
+{
+	struct faults faults = {.tell = NULL};
+	const struct reader r = {a, &faults, ""};
+	struct model *model = arena_array(a, struct model, N_ROLES);
+	struct json *root;
+	struct err err;
+
+	if (json_read(json, &root, &err) != JSON_FINE)
+		return NULL;
+	for (int role = 0; role < N_ROLES; role++) {
+		const struct json *row = json_get(root, role_names[role]);
+		if (json_kind(row) != JSON_OBJECT)
+			continue;
+		members_read(&r, row, model_fields, &model[role]);
+		read_prices(&r, row, &model[role]);
+	}
+	json_free(root);
+	return faults.n ? NULL : model;
 }
 
 /* --- prompts --- */

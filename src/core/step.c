@@ -272,6 +272,10 @@ void step_rows(const struct history *h, const struct fact *f, const struct loop_
 	r->action = out->action;
 	fill_fact(f, r);
 	fill_reply(f, out, r);
+	if (f->models)
+		r->models = role_models_json(h->arena, f->models);
+	if (f->models && out->call)
+		r->model_asked = out->call->model->id;
 	r->attempt_sha = arena_str(h->arena, fold_view(&chain->attempts));
 	row_seal(&step_table, r, h->job->salt, r->seal);
 	row_digest(&step_table, r, chain->hash, r->hash);
@@ -312,6 +316,9 @@ enum status step_fact(struct arena *a, const struct step_row *r, const struct mo
 	if (f->type == N_FACT_TYPES || (f->type == FACT_stopped && f->stop == STOP_NONE))
 		return err_set(err, ST_DIVERGED, "step %d: no fact \"%.*s\" \"%.*s\"",
 			       (int)r->step_no, STR_ARG(r->fact), STR_ARG(r->stop));
+	if (r->models.p && !(f->models = role_models_read(a, r->models)))
+		return err_set(err, ST_DIVERGED, "step %d: its model rows cannot be read",
+			       (int)r->step_no);
 	if (f->call_no < 0)
 		return ST_OK;
 	if (!model)

@@ -116,8 +116,10 @@ static const struct op_kind beat = {
 		  " (select count(*) from draftmill.worker_lease o"
 		  " where o.worker_id <> $1 and o.lease_until < clock_timestamp()),"
 		  " (select count(*) from (select from draftmill.todo"
-		  " where worker_id is null and what = 'run' limit $3) o),"
-		  " exists (select from draftmill.todo where worker_id is null and what <> 'run'),"
+		  " where worker_id is null and parked_for is null and what = 'run' limit $3) o)"
+		  " + cardinality(draftmill.due_jobs($4, $3)),"
+		  " exists (select from draftmill.todo"
+		  " where worker_id is null and parked_for is null and what <> 'run'),"
 		  " draftmill.timeline(), now(),"
 		  " set_config('application_name', 'draftmill-control/' || $1, false)",
 		  NULL}},
@@ -158,11 +160,13 @@ static void on_tick(void *owner)
 	struct fleet *f = owner;
 	if (f->worker_id && !f->leaving && !f->fenced) {
 		if (!f->beating)
-			fleet_queue(f, op_new(&beat, f->worker_id, f->lease_ms, ORPHANS_MAX));
+			fleet_queue(f, op_with_held(f, op_new(&beat, f->worker_id, f->lease_ms,
+							      ORPHANS_MAX)));
 		f->beating = true;
 		fleet_read_ledger(f);
 		make_months(f);
 		fleet_look(f);
+		fleet_count_parked(f);
 	}
 	fleet_send(f);
 }

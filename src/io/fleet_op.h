@@ -72,6 +72,7 @@ struct take { /* fleet_take.c: from the database into memory, one at a time */
 	int next;
 	struct todo_list suspect;	      /* ours but not in memory, at the last look */
 	int64_t looked_mono_ms, look_mono_ms; /* when it was, when the next is due */
+	int64_t n_parked, count_mono_ms;      /* when they are counted next */
 	fleet_known_fn *knows;
 	void *knows_owner;
 };
@@ -137,8 +138,11 @@ void fleet_fence(struct fleet *, const char *why); /* it is over */
 void fleet_reap(struct fleet *, struct str expired_by);
 
 /* ---- fleet_take.c ---- */
-void fleet_look(struct fleet *);       /* if it is time */
-void fleet_look_again(struct fleet *); /* soon: answers may be lost */
+void fleet_look(struct fleet *);	 /* if it is time */
+void fleet_look_again(struct fleet *);	 /* soon: answers may be lost */
+void fleet_count_parked(struct fleet *); /* if it is time */
+/* Adds the keys that the worker holds as the next parameter, and returns the operation. */
+struct op *op_with_held(struct fleet *, struct op *);
 void take_release(struct take *);
 
 /* ---- fleet_ledger.c ---- */

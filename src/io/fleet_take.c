@@ -10,7 +10,7 @@
 /* A row may be unknown because the answer to its commit is still under way; so it is lost only when two looks, this far apart,
  * find it unknown. */
 enum { LOOK_AGAIN_MS = 5000, LOOK_MS = 30000 };
-enum { EVENTS_MAX = 256 };
+enum { EVENTS_MAX = 256, COUNT_PARKED_MS = 5000, HELD_BYTES_MAX = 1 << 20 };
 
 static void load_next(struct fleet *f);
 
@@ -81,6 +81,7 @@ static struct orphan_job *read_job(struct fleet *f, const struct op *op)
 		.draft = read_rows(a, op, 3, &draft_table, sizeof(struct draft_row)),
 		.n_draft = pg_n(op->rows[3]),
 		.n_strike = (int)pg_int(op->rows[4], 0, 0),
+		.was_parked = pg_int(op->rows[4], 0, 1) > 0,
 	};
 	return o;
 }
@@ -122,7 +123,9 @@ static const struct op_kind load_job = {
 		  "select @ from draftmill.draft where job_no = $2 order by draft_no",
 		  &draft_table},
 		 {"fleet_job_strikes",
-		  "select count(*) from draftmill.strike where what = $2::text", NULL}},
+		  "select count(*), (select count(parked_until) from draftmill.todo"
+		  " where job_no = $2) from draftmill.strike where what = $2::text",
+		  NULL}},
 	.finish = job_finish,
 };
 
@@ -169,6 +172,45 @@ static void load_next(struct fleet *f)
 	fleet_queue(f, op);
 }
 
+/* ---- parked jobs ---- */
+
+struct op *op_with_held(struct fleet *f, struct op *op)
+{
+	struct buf keys = BUF(HELD_BYTES_MAX);
+
+	if (f->events.held)
+		f->events.held(f->owner, &keys);
+	op_text(op, buf_view(&keys));
+	buf_release(&keys);
+	return op;
+}
+
+static void count_finish(struct fleet *f, struct op *op)
+{
+	f->take.n_parked = pg_int(op->rows[0], 0, 0);
+	f->take.count_mono_ms = clock_mono_ms() + COUNT_PARKED_MS;
+}
+
+static const struct op_kind count_parked = {
+	.name = "count_parked",
+	.statement = {{"fleet_parked",
+		       "select count(*) from draftmill.todo where parked_for is not null", NULL}},
+	.finish = count_finish,
+};
+
+void fleet_count_parked(struct fleet *f)
+{
+	if (clock_mono_ms() < f->take.count_mono_ms)
+		return;
+	f->take.count_mono_ms = INT64_MAX; /* until it is answered */
+	fleet_queue(f, op_new(&count_parked));
+}
+
+int64_t fleet_n_parked(const struct fleet *f)
+{
+	return f->take.n_parked;
+}
+
 /* ---- orphans ---- */
 
 static void adopt_finish(struct fleet *f, struct op *op)
@@ -192,13 +234,20 @@ static const struct op_kind adopt = {
 	.statement =
 		{{"fleet_fence", "select draftmill.fence($1)", NULL},
 		 {"fleet_adopt",
-		  "with mine as (update draftmill.todo"
-		  " set worker_id = $1 where ctid = any("
-		  "array(select ctid from draftmill.todo where worker_id is null and what = 'run'"
-		  " order by job_no limit $2 for update skip locked) || "
-		  "array(select ctid from draftmill.todo where worker_id is null and what <> 'run'"
-		  " order by job_no limit $3 for update skip locked)) returning job_no, what)"
-		  " select job_no, what from mine order by job_no, what",
+		  "with job as (select ctid from draftmill.todo"
+		  " where worker_id is null and parked_for is null and what = 'run'"
+		  " order by job_no limit $2 for update skip locked),"
+		  " parked as (select ctid from draftmill.todo where job_no = any(array("
+		  "select unnest(draftmill.due_jobs($4, $2 - (select count(*) from job)))))"
+		  " and what = 'run' and worker_id is null for update skip locked),"
+		  " event as (select ctid from draftmill.todo"
+		  " where worker_id is null and parked_for is null and what <> 'run'"
+		  " order by job_no limit $3 for update skip locked),"
+		  " mine as (update draftmill.todo"
+		  " set worker_id = $1, parked_for = null, parked_on = null, not_after = null"
+		  " where ctid = any(array(table job) || array(table parked) || array(table event))"
+		  " returning job_no, what, parked_until)"
+		  " select job_no, what from mine order by parked_until nulls first, job_no, what",
 		  NULL}},
 	.finish = adopt_finish,
 };
@@ -216,7 +265,7 @@ void fleet_adopt(struct fleet *f, int n_jobs)
 	if (!any || !f->ready || f->take.busy || f->fenced || f->leaving)
 		return;
 	f->take.busy = true;
-	fleet_queue(f, op_new(&adopt, f->worker_id, n_jobs, EVENTS_MAX));
+	fleet_queue(f, op_with_held(f, op_new(&adopt, f->worker_id, n_jobs, EVENTS_MAX)));
 }
 
 /* ---- lost ones ---- */

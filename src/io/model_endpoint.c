@@ -156,22 +156,3 @@ enum sent endpoint_sent(const struct endpoint *e, CURL *easy, bool was_sent, cha
 		return SENT_REFUSED;
 	return was_sent ? SENT_MAYBE : SENT_NOTHING;
 }
-
-enum status endpoint_reach(const struct endpoint *e, struct err *err)
-{
-	char why[CURL_ERROR_SIZE] = "";
-	CURL *easy = mem_must(curl_easy_init());
-	CURLcode rc;
-
-	endpoint_apply(e, easy);
-	easy_must(curl_easy_setopt(easy, CURLOPT_ERRORBUFFER, why));
-	easy_must(curl_easy_setopt(easy, CURLOPT_CONNECT_ONLY, 1L));
-	rc = curl_easy_perform(easy);
-	if (rc != CURLE_OK)
-		(void)endpoint_sent(e, easy, false, why);
-	curl_easy_cleanup(easy);
-	if (rc == CURLE_OK)
-		return ST_OK;
-	return err_set(err, ST_DOWN, "%s cannot be reached: %s", e->url,
-		       why[0] ? why : curl_easy_strerror(rc));
-}

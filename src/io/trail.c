@@ -32,6 +32,7 @@ struct write { /* of one kind: an intake and its first step, a step, an attempt,
 	struct key_row key;
 	const struct step_rows *step;
 	const struct attempt_row *attempt;
+	const struct parking *parking;
 	const struct dead_letter_row *letter;
 	const struct outbox_row *event; /* the letter's */
 	struct sent_row sent;
@@ -135,6 +136,12 @@ void trail_step(struct trail *t, const struct step_rows *rows, stored_fn *fn, vo
 void trail_attempt(struct trail *t, const struct attempt_row *row, stored_fn *fn, void *owner)
 {
 	const struct write w = {.job_no = row->job_no, .call_no = row->call_no, .attempt = row};
+	queue_write(t, &w, fn, owner);
+}
+
+void trail_park(struct trail *t, const struct parking *parking, stored_fn *fn, void *owner)
+{
+	const struct write w = {.job_no = parking->job_no, .parking = parking};
 	queue_write(t, &w, fn, owner);
 }
 
@@ -278,6 +285,8 @@ static void add_write(struct trail *t, struct write *w)
 		add_step(t, w->step);
 	else if (w->attempt)
 		trail_sql_add(t->sql, ATTEMPT, w->attempt);
+	else if (w->parking)
+		trail_sql_add(t->sql, PARK, w->parking);
 	else if (w->letter)
 		add_letter(t, w);
 	else if (w->mark.topic.p)

@@ -3,6 +3,7 @@
 #include "base/memory.h"
 
 #include "io/pg_row.h"
+#include "io/trail.h"
 
 /* clang-format off */
 static const struct table profile_table = TABLE("profile",
@@ -11,6 +12,10 @@ static const struct table profile_table = TABLE("profile",
 static const struct table todo_table = TABLE("todo",
 	COLUMN(BIGINT, struct todo_row, job_no), COLUMN(TEXT, struct todo_row, what),
 	COLUMN(BIGINT, struct todo_row, worker_id));
+static const struct table park_table = TABLE("todo",
+	COLUMN(BIGINT, struct parking, job_no), COLUMN(BIGINT, struct parking, worker_id),
+	COLUMN(TEXT, struct parking, reason), COLUMN(TEXT, struct parking, key),
+	COLUMN(TIME, struct parking, until_ms), COLUMN(TIME, struct parking, not_after_ms));
 static const struct table mark_table = TABLE("intake_mark",
 	COLUMN(TEXT, struct mark_row, cluster), COLUMN(TEXT, struct mark_row, topic),
 	COLUMN(INTEGER, struct mark_row, part), COLUMN(BIGINT, struct mark_row, next_offset));
@@ -78,6 +83,19 @@ static const struct spec {
 		      .n_param = 1,
 		      .sql = "delete from draftmill.todo where job_no = any($1::bigint[])"
 			     " and what = 'run'"},
+	/* A batch that is sent again must not take the job from whoever has resumed it meanwhile.
+	 * That may be this worker; then the row still has the same time. */
+	[PARK] = {.name = "park",
+		  .table = &park_table,
+		  .n_param = 6,
+		  .sql = "update draftmill.todo d set worker_id = null, parked_for = t.reason,"
+			 " parked_on = t.key, parked_until = t.until, not_after = t.not_after"
+			 " from unnest($1::bigint[], $2::bigint[], $3::text[], $4::text[],"
+			 " $5::timestamptz[], $6::timestamptz[])"
+			 " as t (job_no, worker_id, reason, key, until, not_after)"
+			 " where d.job_no = any($1) and d.job_no = t.job_no and d.what = 'run'"
+			 " and d.worker_id = t.worker_id"
+			 " and d.parked_until is distinct from t.until"},
 	[EVENT_TODO] = {.name = "todo", .table = &todo_table},
 	[STEP_SAME] = {.name = "step_same",
 		       .table = &same_table,

@@ -31,6 +31,7 @@ enum statement {
 	OUTCOME,
 	OUTBOX,
 	RUN_GONE, /* struct outcome_row: its todo row `run` is deleted */
+	PARK,	  /* struct parking */
 	EVENT_TODO,
 	STEP_SAME, /* the STEP rows of a batch that is sent again; answer: those whose stored hash differs */
 	SENT,

@@ -72,7 +72,7 @@ def assert_sound(stack, jobs, lost):
     assert_ends(stack, jobs)
     trail = verify.everything(stack, lost=lost > 0)
     n_intents = sum(sum(verify.intents(trail, one["job_no"])[0].values()) for one in trail.jobs)
-    n_requests = stack.model.stats()["requests"]
+    n_requests = stack.model.stats()["requests"] - stack.model.stats()["probes"]
     print(f"{trail.n_lost} answers lost, {lost} allowed; {n_requests} requests by {n_intents} intents; "
           f"{n_facts(stack, 'resumed')} times resumed")
     assert trail.n_lost <= lost and n_requests <= n_intents

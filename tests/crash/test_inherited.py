@@ -1,4 +1,5 @@
 """What the last worker of a job has spent, and what it ran under, is heeded by who takes the job over."""
+import pathlib
 import shutil
 
 import pytest
@@ -20,7 +21,7 @@ def start(stack):
 
 
 def called(stack):
-    return stack.model.stats()["in_flight"] == 1
+    return stack.model.stats()["roles"]["generator"] == 1
 
 
 def test_attempts_that_broke_off_before_are_charged_as_well(stack):
@@ -75,19 +76,25 @@ def test_a_job_whose_model_is_gone_from_the_settings_goes_to_a_person(stack, tmp
     assert "drafting" in told["why"]
 
 
-@pytest.mark.parametrize("key, wrong", [("ID", "gpt-tpyo"), ("THINKING", "xhigh")])
-def test_a_model_that_nobody_knows_holds_up_nobody_once_its_row_is_mended(stack, key, wrong):
-    """The jobs that began with it end, and at once: one after each pause of a breaker, many would fill the worker for hours."""
-    stack.model.control(fail="404", of=f'"{wrong}"')
-    send(stack, *jobs_of("typo", *["clean"] * 12))
-    worker = stack.start_worker(env={f"DRAFTMILL_MODELS_DRAFTING_{key}": wrong})
-    wait_until(lambda: stack.sql("SELECT FROM draftmill.attempt WHERE why = 'credentials'") or events(worker, "attempt_refused"))
-    assert not ends(stack) and events(worker, "credentials_refused") and not events(worker, "attempt_refused")
-    worker.kill()
-    began = {id for (id,) in stack.sql("SELECT id FROM draftmill.job")}  # the others stayed with Kafka
-    worker, batch = start(stack), jobs_of("mended", "clean")
+def test_a_job_waits_for_a_key_that_only_its_old_profile_needs(stack, tmp_path):
+    batch = jobs_of("old", "clean")
+    stack.model.control("400", of='"severity"')
     send(stack, *batch)
-    wait_all_ended(stack, batch)
-    wait_until(lambda: len(ends(stack, "typo")) == 12)
-    assert {id for id, end in ends(stack, "typo").items() if end == ("escalated", "request_failed")} == began
+    worker = start(stack)
+    wait_until(lambda: stack.sql("SELECT FROM draftmill.todo WHERE parked_for = 'model'"))
     end(worker)
+    stack.model.control("none")
+    for path in pathlib.Path(stack.config).parent.glob("profiles/*.yaml"):
+        if path.stem == "customer-letter":
+            path.write_text(path.read_text().replace("mode: critic_refiner", "mode: oneshot"))
+        else:
+            path.unlink()
+    worker = stack.start_worker(f"--providers.other.key=file:{tmp_path}/key",
+                                f"--providers.other.base_url={stack.model.url}/v1",
+                                "--models.critiquing.provider=other")
+    (alarm,) = wait_until(lambda: events(worker, "model_at_fault"))
+    assert f"{tmp_path}/key" in alarm["provider_says"]
+    (tmp_path / "key").write_text("test-key")
+    wait_all_ended(stack, batch)
+    end(worker)
+    assert set(ends(stack).values()) == {("passed", "no_issues")}

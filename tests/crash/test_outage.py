@@ -107,20 +107,20 @@ def test_the_model_is_killed_and_started_again(stack, batch):
     stack.start_model(generator_ms=5, critic_ms=3, refiner_ms=4, port=port)
     wait_all_ended(stack, batch)
     end(worker)
-    assert events(worker, "breaker_open")
+    assert events(worker, "probe")
     assert_sound(stack, batch, lost=lost + len(batch))
 
 
 def test_a_worker_with_parked_jobs_is_killed_while_the_model_is_down(stack, batch):
-    """What waited in its memory for an open breaker is taken over as any other, and waits again."""
+    """The kill meets it while it parks its jobs. The heir parks the rest."""
     before = stack.model.stats()["answers"]
     stack.model.control("503", latency_ms=5)
     first = stack.start_worker()
-    wait_until(lambda: events(first, "breaker_open"), what="an open breaker")
+    wait_until(lambda: events(first, "model_at_fault"), every_s=0.005)
     first.kill()
     stack.bury(first)
     heir = stack.start_worker()
-    wait_until(lambda: events(heir, "job_taken_over") and events(heir, "breaker_open"), what="an heir at the same closed door")
+    wait_until(lambda: events(heir, "model_at_fault"))
     assert stack.model.stats()["answers"] == before
     stack.model.control("none", latency_ms=5)
     wait_all_ended(stack, batch)

@@ -1,10 +1,8 @@
-"""Retry waits and breaker pauses grow as documented. The worker's waits are sped up."""
+"""Retry waits grow as documented. The worker's waits are sped up."""
 import email.utils
 
 import pytest
-import verify
-from jobs import events, job, send, wait_ended
-from stack import wait_until
+from jobs import job, send, wait_ended
 
 PASSED = ("passed", "no_issues")
 SPEEDUP = 8
@@ -35,21 +33,8 @@ def test_a_useless_retry_after_is_ignored(stack, header):
 
 
 def test_a_job_outlives_server_errors(stack):
-    stack.model.control("500", count=4)
+    stack.model.control("500", count=2, of="R-burst")
     send(stack, job("burst"))
     assert wait_ended(stack, "burst") == {"burst": PASSED}
-    assert failures(stack, "burst", "why, http_status") == [("server_error", 500)] * 4
+    assert failures(stack, "burst", "why, http_status") == [("server_error", 500)] * 2
     assert stack.sql("SELECT n_calls FROM draftmill.v_job WHERE id = 'burst'") == [(2,)]
-
-
-def test_the_breaker_doubles_its_pause_up_to_a_minute(stack, worker):
-    before = len(events(worker, "breaker_open"))
-    ids = [f"down-{number}" for number in range(10)]
-    stack.model.control("503")
-    send(stack, *map(job, ids))
-    wait_until(lambda: len(events(worker, "breaker_open")) >= before + 7, what="seven pauses")
-    stack.model.control("none")
-    pauses_s = [line["for_ms"] / 1000 for line in events(worker, "breaker_open")[before:]]
-    assert pauses_s[:7] == [1, 2, 4, 8, 16, 32, 60]
-    assert set(wait_ended(stack, *ids).values()) == {PASSED}
-    verify.everything(stack)

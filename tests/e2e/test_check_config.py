@@ -3,7 +3,8 @@ import json
 import subprocess
 
 import pytest
-from stack import Stack
+from jobs import job
+from stack import Stack, own_config
 
 CONFIG = ["--config", "config/draftmill.yaml"]
 
@@ -62,6 +63,40 @@ def test_broker_and_credential_that_are_not_there_are_named(stack):
     assert "OPENAI_API_KEY is not set" in found[0] and "kafka.brokers" in found[1]
     assert problems(stack, "--offline", "--kafka.brokers=127.0.0.1:1", env={"OPENAI_API_KEY": ""}) == found[:1]
     assert problems(stack, "--offline", "--kafka.brokers=127.0.0.1:1", "--providers.openai.base_url=http://127.0.0.1:1/v1") == []
+
+
+@pytest.mark.parametrize("fault, of, model, setting", [
+    ("404", '"retired"', "critiquing", "models.critiquing.id"),
+    ("400", '"severity"', "critiquing", "schema_mode json_schema"),
+    ("400", '"subject"', "drafting", "model_decommissioned")])
+def test_a_probe_shows_a_retired_model_and_a_refused_schema(stack, fault, of, model, setting):
+    stack.migrate()
+    stack.model.control(fault, of=of)
+    found = problems(stack, "--models.critiquing.id=retired")
+    stack.model.reset()
+    assert [line for line in found if line.startswith(f"models.{model}: ") and setting in line]
+
+
+def test_probes_show_a_wrong_key_once_for_each_model_but_not_offline(stack):
+    stack.migrate()
+    stack.model.reset()
+    assert problems(stack, "--offline", env={"OPENAI_API_KEY": "wrong"}) == []
+    assert stack.model.stats()["requests"] == 0
+    found = problems(stack, env={"OPENAI_API_KEY": "wrong"})
+    assert len(found) == stack.model.stats()["requests"] == 2
+    assert all("Incorrect API key provided; check providers.openai.key" in line for line in found)
+    report = json.loads(stack.draftmill("check", "config", "--json").stdout)
+    assert report["n_probes"] == stack.model.stats()["probes"] and report["probes_micro_usd"] > 0
+
+
+def test_try_needs_only_the_keys_of_its_own_models(stack, tmp_path):
+    words = ["--config", own_config(tmp_path), "--providers.other.key=env:NO_SUCH_KEY",
+             "--models.critiquing.provider=other"]
+    done = stack.draftmill("try", *words, input=json.dumps(job("keys")), check=False)
+    assert done.returncode == 78 and "NO_SUCH_KEY" in done.stderr
+    profile = tmp_path / "config/profiles/customer-letter.yaml"
+    profile.write_text(profile.read_text().replace("mode: critic_refiner", "mode: oneshot"))
+    stack.draftmill("try", *words, input=json.dumps(job("keys")))
 
 
 def test_an_option_is_named_with_its_place(stack):

@@ -72,7 +72,7 @@ def idle_ms(stack, id):
 def test_a_model_that_was_not_there_was_asked_until_it_was(stack):
     assert ends(stack, "early") == {"early": PASSED}
     assert outcome(stack, "early")["n_calls"] == 2 and idle_ms(stack, "early") < 500
-    assert {why for why, _, _ in attempts(stack, "early")} == {"unsent"}
+    assert stack.sql("SELECT DISTINCT class FROM draftmill.v_failure") == [("unsent",)]
 
 
 def test_retry_after_is_a_floor(stack):
@@ -85,18 +85,6 @@ def test_retry_after_is_a_floor(stack):
     assert idle_ms(stack, "wait-2") < 500  # waiting is not counted
 
 
-def test_the_breaker_spares_a_model_that_is_down(stack):
-    stack.model.control("503")
-    before = stack.model.stats()["requests"]
-    send(stack, *(job(f"down-{number}") for number in range(20)))
-    wait_until(lambda: any(line["model"] == "drafting" for line in events(stack.worker, "breaker_open")), what="an open breaker")
-    time.sleep(4)
-    assert stack.model.stats()["requests"] - before <= 20 + 12  # each once, a few twice until it opens, then probes
-    stack.model.control("none")
-    ids = [f"down-{number}" for number in range(20)]
-    assert set(wait_ended(stack, *ids).values()) == {PASSED}
-
-
 @pytest.mark.parametrize("fault, class_", [("cut", "unreadable"), ("html", "unreadable"), ("garbage", "unreadable"), ("drop", "broken_off")])
 def test_what_may_be_billed_is_charged_and_tried_again(stack, fault, class_):
     plain = stack.sql("SELECT cost_micro_usd FROM draftmill.outcome JOIN draftmill.job USING (job_no) WHERE id = 'early'")[0][0]
@@ -104,48 +92,6 @@ def test_what_may_be_billed_is_charged_and_tried_again(stack, fault, class_):
     assert run(stack, fault) == PASSED
     assert [why for why, _, _ in attempts(stack, fault)] == [class_]
     assert outcome(stack, fault)["cost_micro_usd"] > plain + 1200 * 10  # the reserve of the output alone
-
-
-def run_beside_others(stack, id, **fields):
-    """Sends one job, and when it is with the model one more each half second until it has ended."""
-    before = stack.model.stats()["requests"]
-    send(stack, job(id, **fields))
-    wait_until(lambda: stack.model.stats()["requests"] > before, every_s=0.02)
-    beside = []
-    while id not in ends(stack, id):
-        beside.append(f"beside {id} {len(beside)}")
-        send(stack, job(beside[-1]))
-        time.sleep(0.5)
-        assert len(beside) < 120
-    assert set(wait_ended(stack, *beside).values()) == {PASSED}
-    return ends(stack, id)[id]
-
-
-def test_a_request_that_hangs_while_others_are_answered_is_given_up_at_the_third_time(stack):
-    stack.model.control("hang", of="R-poison")
-    assert run_beside_others(stack, "poison") == ("escalated", "request_failed")
-    assert [why for why, _, _ in attempts(stack, "poison")] == ["broken_off"] * 2
-    assert outcome(stack, "poison")["active_ms"] >= 3 * 0.95 * HUNG_MS
-    assert outcome(stack, "poison")["draft_no"] is None
-
-
-def test_a_model_that_hangs_costs_no_active_time(stack):
-    stack.model.control("hang", count=1)
-    assert run(stack, "hang") == PASSED
-    assert [why for why, _, _ in attempts(stack, "hang")] == ["broken_off"]
-    assert idle_ms(stack, "hang") < 500
-
-
-@pytest.mark.parametrize("fault, status", [("401", 401), ("quota", 429)])
-def test_a_wrong_key_or_an_empty_account_fails_no_job(stack, fault, status):
-    stack.model.control(fault)
-    send(stack, *(job(f"{fault}-{number}") for number in range(3)))
-    wait_until(lambda: [line for line in events(stack.worker, "call_failed")
-                        if (line["class"], line["http_status"]) == ("credentials", status)], what=fault)
-    time.sleep(2)
-    assert ends(stack, f"{fault}-") == {}
-    stack.model.control("none")
-    assert set(wait_ended(stack, *(f"{fault}-{number}" for number in range(3))).values()) == {PASSED}
 
 
 def test_a_filter_ends_its_own_job_alone(stack):
@@ -156,12 +102,6 @@ def test_a_filter_ends_its_own_job_alone(stack):
     rows = stack.sql("SELECT class, http_status FROM draftmill.step JOIN draftmill.job USING (job_no) WHERE id = 'filtered' AND call_no = 0")
     assert rows == [("blocked", 400)]
     assert run(stack, "beside") == PASSED
-
-
-def test_a_request_that_is_rejected_is_not_asked_again(stack):
-    before = stack.model.stats()["requests"]
-    assert run(stack, "rejected", case="rejected") == ("escalated", "request_failed")
-    assert stack.model.stats()["requests"] - before == 1
 
 
 def test_caps_hold_before_a_call_is_sent(stack):
@@ -179,19 +119,19 @@ def test_caps_hold_before_a_call_is_sent(stack):
 
 def test_time_with_a_call_open_is_limited(stack):
     stack.model.control("hang", of="R-time")
-    assert run_beside_others(stack, "time", limits={"active_ms": 5600}) == ("escalated", "timeout")
+    assert run(stack, "time", limits={"active_ms": 5600}) == ("escalated", "timeout")
     assert 3450 <= outcome(stack, "time")["active_ms"] < 5600  # three eighths are for what would follow the draft: 3500 ms
     assert outcome(stack, "time")["draft_no"] is None and attempts(stack, "time") == []
-    assert run_beside_others(stack, "time-1", limits={"active_ms": 4800, "iterations": 1}) == ("escalated", "timeout")
+    assert run(stack, "time-1", limits={"active_ms": 4800, "iterations": 1}) == ("escalated", "timeout")
     assert 3550 <= outcome(stack, "time-1")["active_ms"] < 4800  # one quarter is for a critique: 3600 ms
 
 
 def test_a_model_that_answers_too_late_for_a_job_is_not_down(stack):
     stack.model.control(latency_ms=700)
     assert run(stack, "in time") == PASSED
-    n_open = len(events(stack.worker, "breaker_open"))
+    n_alarms = len(events(stack.worker, "model_at_fault"))
     assert run(stack, "late", limits={"active_ms": 500}) == ("escalated", "timeout")
-    assert attempts(stack, "late") == [] and len(events(stack.worker, "breaker_open")) == n_open
+    assert attempts(stack, "late") == [] and len(events(stack.worker, "model_at_fault")) == n_alarms
 
 
 def moment(seconds):
@@ -226,7 +166,7 @@ def test_what_broke_off_before_a_deadline_is_charged(stack):
     stack.model.control("cut", count=1, latency_ms=HELD_MS)
     send(stack, job("broken", not_after=moment(300)))
     wait_until(lambda: stack.model.stats()["requests"] == before + 1)
-    stack.model.control("429", retry_after="600", latency_ms=5)
+    stack.model.control("429", of="R-broken", retry_after="600", latency_ms=5)
     assert wait_ended(stack, "broken") == {"broken": ("escalated", "expired")}
     assert [why for why, *_ in attempts(stack, "broken")] == ["unreadable"]
     assert outcome(stack, "broken")["cost_micro_usd"] > 0

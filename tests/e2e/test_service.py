@@ -128,6 +128,18 @@ def test_a_job_in_flight_goes_on_with_a_new_key(stack):
     assert wait_ended(stack, "locked-out")["locked-out"] == ("passed", "no_issues")
 
 
+def test_a_parked_job_goes_on_when_its_row_is_fixed(stack):
+    text = change(stack, "draftmill.yaml", "id: gpt-6-luna", "id: mistyped")
+    stack.model.control("400", of='"mistyped"')
+    reload(stack)
+    send(stack, job("typo"))
+    wait_until(lambda: stack.sql("SELECT FROM draftmill.todo WHERE parked_for = 'model'"))
+    write(stack.config, text)
+    reload(stack)
+    assert wait_ended(stack, "typo")["typo"] == ("passed", "no_issues")
+    stack.model.control("none")
+
+
 def test_a_job_keeps_the_profile_that_it_began_under(stack):
     """The new one has no critic; its price is tenfold, and the model's name is another."""
     stack.model.control(latency_ms=HELD_MS)

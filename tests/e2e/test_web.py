@@ -139,7 +139,7 @@ def test_all_is_idle_afterwards(stack, port):
         assert told[name] == {(): 0}, name
     assert told["queue_lag_records"] == {("draftmill.jobs",): 0} and told["partitions_assigned"] == {("draftmill.jobs",): 8}
     assert told["workers_alive"] == {(): 1} and set(told["ready"].values()) == {1}
-    assert not any([*told["calls_open"].values(), *told["breaker"].values()])
+    assert not any([*told["calls_open"].values(), *told["model_at_fault"].values()])
     n_events = stack.sql("SELECT count(*) FROM draftmill.outbox_sent")[0][0]
     assert told["stage_seconds_count"]["publish",] == n_events
     assert told["commit_writes_count"][()] == told["stage_seconds_count"]["commit",] > 10
@@ -250,17 +250,19 @@ def test_readyz_follows_the_database(stack, port):
     wait_ended(stack, "web-after")
 
 
-def test_breaker_and_parked_jobs(stack, port):
-    stack.model.control("500")
+def test_a_model_at_fault_and_parked_jobs(stack, port):
+    stack.model.control("401")
     try:
         send(stack, *(job(f"web-parked-{i}") for i in range(6)))
-        wait_until(lambda: max(metrics(port)["breaker"].values()) == 2)
-        wait_until(lambda: metrics(port)["jobs_parked"][()] == 6, every_s=0.01)
-        assert metrics(port)["jobs_in_flight"] == {(): 6}
+        wait_until(lambda: max(metrics(port)["model_at_fault"].values()) == 1)
+        wait_until(lambda: metrics(port)["jobs_parked"][()] == 6)
+        assert metrics(port)["jobs_in_flight"] == {(): 0}
     finally:
         stack.model.control("none")
     wait_ended(stack, *(f"web-parked-{i}" for i in range(6)))
-    wait_until(lambda: not any(metrics(port)["breaker"].values()))
+    wait_until(lambda: not any(metrics(port)["model_at_fault"].values()))
+    assert sum(metrics(port)["probes_total"].values()) >= 2
+    assert sum(metrics(port)["probe_cost_usd_total"].values()) > 0
 
 
 def test_a_taken_port_stops_no_worker(stack, port):

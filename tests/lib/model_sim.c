@@ -39,6 +39,7 @@ enum fault {
 	F529,
 	F401,
 	F404,
+	F400,
 	QUOTA,
 	FILTER,
 	CUT,
@@ -64,6 +65,7 @@ static const struct {
 	[F529] = {.name = "529", .status = 529, .type = "overloaded_error"},
 	[F401] = {.name = "401", .status = 401, .type = "invalid_request_error", .code = "invalid_api_key"},
 	[F404] = {.name = "404", .status = 404, .type = "invalid_request_error", .code = "model_not_found"},
+	[F400] = {.name = "400", .status = 400, .type = "invalid_request_error", .code = "model_decommissioned"},
 	[QUOTA] = {.name = "quota", .status = 429, .type = "insufficient_quota", .code = "insufficient_quota"},
 	[FILTER] = {.name = "filter", .status = 400, .type = "invalid_request_error", .code = "content_filter"},
 	[CUT] = {.name = "cut", .delivery = HALF},
@@ -88,7 +90,7 @@ static struct {
 
 static enum dialect dialect; /* of the request in hand */
 static struct {
-	long n_requests, by_role[N_ROLES], by_fault[N_FAULTS];
+	long n_requests, n_probes, by_role[N_ROLES], by_fault[N_FAULTS];
 } stats;
 
 /* --- refusals --- */
@@ -314,6 +316,13 @@ static uint64_t latency_ms(uint64_t request, enum fault fault, const struct answ
 	return control.latency_ms >= 0 ? (uint64_t)control.latency_ms : (uint64_t)ms;
 }
 
+/* A probe belongs to no job, so the ledger leaves it out. Its answer ends at the cap, as that of
+ * a reasoning model may. */
+static bool is_probe(const struct question *q)
+{
+	return strstr(q->system, "This is a connection test.") == q->system;
+}
+
 static void prepare_completion(struct client *c, json_object *root, uint64_t request,
 			       const struct question *q, const struct answer *a)
 {
@@ -323,7 +332,8 @@ static void prepare_completion(struct client *c, json_object *root, uint64_t req
 		format("x-request-id: req_sim_%ld\r\nopenai-processing-ms: 1\r\n", ++n_completions);
 	json_object *reply = completion(n_completions, model, q, a);
 
-	c->note = note_for(request, reply, a, q->schema);
+	if (!is_probe(q))
+		c->note = note_for(request, reply, a, q->schema);
 	reply = dialect_reply(dialect, reply);
 	client_prepare(c, 200, extra, json_text(reply));
 	json_object_put(reply);
@@ -341,7 +351,11 @@ static void complete(struct client *c, const char *path, const char *body)
 	stats.n_requests++;
 	if (!authorized(c) || !read_question(c, root, &q))
 		goto out;
-	script_answer(&q, &a);
+	if (is_probe(&q))
+		a = (struct answer){.role = OTHER, .text = strdup("{}"), .finish_reason = "length"};
+	else
+		script_answer(&q, &a);
+	stats.n_probes += is_probe(&q);
 	stats.by_role[a.role]++;
 	prompts_note(&q, &a);
 	fault = choose_fault(request, body);
@@ -413,6 +427,7 @@ static void tell_stats(struct client *c)
 	json_object *root = json_object_new_object(), *part;
 
 	add_int(root, "requests", stats.n_requests);
+	add_int(root, "probes", stats.n_probes); /* of these */
 	add_int(root, "answers", ledger.n_answers);
 	add_int(root, "answered_again", ledger.n_again);
 	add_int(root, "abandoned", http_stats.n_abandoned); /* the client left before its answer */

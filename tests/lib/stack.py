@@ -155,7 +155,7 @@ class Model(Process):
             return json.load(answer)
 
     def control(self, fail=None, count=-1, of=None, retry_after=None, latency_ms=None):
-        """`fail`: 429 500 503 504 529 401 404 quota filter cut drop hang html garbage none; `count` requests, -1 until changed; only those
+        """`fail`: 429 500 503 504 529 400 401 404 quota filter cut drop hang html garbage none; `count` requests, -1 until changed; only those
         with the text `of` in them. `latency_ms` of all answers, of those that wait, too; -1 gives them back their own. With HELD_MS a test
         has them wait until it lets them go."""
         wishes = {"fail": fail, "count": count if fail else None, "of": of, "retry_after": retry_after, "latency_ms": latency_ms}

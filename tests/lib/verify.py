@@ -41,7 +41,7 @@ def sha256(data):
 PLAIN = {
     "job": "job_no source id revision batch tenant traceparent profile profile_sha arm stakes stakes_by not_after cluster topic part offset "
            "worker_id at seal",
-    "step": "job_no step_no fact profile_sha call_no worker_id at active_ms stop lost n_maybe_billed intents role model_asked model "
+    "step": "job_no step_no fact profile_sha call_no worker_id at active_ms stop lost models n_maybe_billed intents role model_asked model "
             "class http_status whole tokens_in tokens_cached tokens_out cost_micro_usd latency_ms n_kept n_reverted rejected better "
             "chosen_draft_no chosen_by seal action attempt_sha draft_sha critique_sha issue_sha",
     "attempt": "job_no call_no attempt_no worker_id at why http_status latency_ms step_no seal",
@@ -183,6 +183,8 @@ def price(profile, model_id, step):
 def check_money(trail, job, faults):
     job_no, profile = job["job_no"], json.loads(trail.profiles[job["profile_sha"]]["body"])
     for step in trail.steps[job_no]:
+        if step["models"]:
+            profile["models"] = json.loads(step["models"])
         if step["fact"] == "replied" and step["tokens_in"] is not None and not step["n_maybe_billed"]:
             cost = price(profile, step["model"], step)
             faults.want(cost == step["cost_micro_usd"], f"{job_no}: step {step['step_no']} costs {cost}, not {step['cost_micro_usd']}")

@@ -1,4 +1,4 @@
-/* tests/unit/test_limit.c - slots by concurrency and rate, their queue, and the breaker. */
+/* tests/unit/test_limit.c - slots by concurrency and rate, their queue, and the slow start. */
 #include "app/limit.h"
 #include "base/clock.h"
 #include "fake_time.h"
@@ -59,22 +59,15 @@ static void take(struct world *w, int n)
 		assert_true(limit_take(w->limit, 0));
 }
 
-/* An attempt of no time that had others answered beside it. */
 static void give(struct world *w, enum reply_class class, int64_t unused_tokens)
 {
-	limit_give(w->limit, &(struct attempt_end){.class = class, .unused_tokens = unused_tokens});
+	limit_give(w->limit, unused_tokens, &(struct reply){.class = class});
 }
 
 static struct limit *limit_of(struct world *w, int64_t requests_per_minute, int64_t concurrency)
 {
-	return limit_new(NULL, "m",
-			 &(struct rates){.requests_per_minute = requests_per_minute,
-					 .concurrency = concurrency});
-}
-
-static bool is_open(const struct world *w)
-{
-	return limit_breaker(w->limit) == BREAKER_OPEN;
+	return limit_new(NULL, &(struct rates){.requests_per_minute = requests_per_minute,
+					       .concurrency = concurrency});
 }
 
 static void no_limit_gives_always(void **state)
@@ -194,77 +187,25 @@ static void give_n(struct world *w, enum reply_class class, int n)
 		give(w, class, 0);
 }
 
-static void five_failures_in_a_row_open_the_breaker(void **state)
+static void a_probe_goes_first(void **state)
 {
-	static const enum reply_class of_a_model[] = {REPLY_unsent, REPLY_overloaded,
-						      REPLY_server_error, REPLY_unreadable,
-						      REPLY_broken_off};
 	struct world *w = *state;
+	struct waiter call = {w, 'c'}, probe = {w, 'p'};
 
-	for (int i = 0; i < 5; i++) {
-		if (w->limit)
-			limit_free(w->limit);
-		w->limit = limit_of(w, 0, 0);
-		take(w, 12);
-		give_n(w, of_a_model[i], 4);
-		give(w, REPLY_complete, 0); /* no row of five any more */
-		give_n(w, of_a_model[i], 4);
-		assert_int_equal(limit_breaker(w->limit), BREAKER_CLOSED);
-		take(w, 1);
-		give_n(w, of_a_model[i], 1);
-		assert_true(is_open(w));
-		assert_false(limit_take(w->limit, 0));
-	}
+	w->limit = limit_of(w, 0, 1);
+	limit_wait(w->limit, 0, on_slot, &call);
+	limit_wait_first(w->limit, 0, on_slot, &probe);
+	run(w, 2, 30);
+	assert_string_equal(w->served, "p");
 }
 
-static void one_refused_key_opens_the_breaker(void **state)
+static void a_slow_start_grows_with_each_answer(void **state)
 {
 	struct world *w = *state;
 
 	w->limit = limit_of(w, 0, 0);
-	take(w, 1);
-	give(w, REPLY_credentials, 0);
-	assert_true(is_open(w));
-}
-
-static void the_fault_of_a_request_opens_nothing(void **state)
-{
-	static const enum reply_class of_a_request[] = {REPLY_rejected, REPLY_blocked,
-							REPLY_refused, REPLY_rate_limited};
-	struct world *w = *state;
-
-	w->limit = limit_of(w, 0, 0);
-	for (int i = 0; i < 4; i++) {
-		take(w, 10);
-		give_n(w, of_a_request[i], 10);
-		assert_int_equal(limit_breaker(w->limit), BREAKER_CLOSED);
-	}
-}
-
-/* All calls that were under way when a model went down fail at once: that is one outage, so the first pause is a second. */
-static void then_one_probes_after_a_second_and_its_answer_lets_out_more_and_more(void **state)
-{
-	struct world *w = *state;
-	struct waiter a = {w, 'a'}, b = {w, 'b'};
-	int64_t took_ms;
-
-	w->limit = limit_of(w, 0, 0);
-	take(w, 50);
-	give_n(w, REPLY_unsent, 50);
-	limit_wait(w->limit, 0, on_slot, &a);
-	limit_wait(w->limit, 0, on_slot, &b);
-	took_ms = run(w, 2, 1300);
-	assert_string_equal(w->served, "a"); /* b waits for the probe's end */
-	assert_int_equal(limit_n_out(w->limit), 1);
-	assert_int_equal(limit_breaker(w->limit), BREAKER_PROBING);
-	assert_int_equal(took_ms, 1300);
-	assert_int_equal(limit_breaker(w->limit), BREAKER_PROBING);
-	assert_false(limit_take(w->limit, 0));
-	give(w, REPLY_complete, 0);
-	run(w, 1, 500);
-	assert_string_equal(w->served, "ab");
-	assert_int_equal(limit_breaker(w->limit), BREAKER_CLOSED);
-	take(w, 1);
+	limit_start_slowly(w->limit);
+	take(w, 2);
 	assert_false(limit_take(w->limit, 0)); /* two at once */
 	give(w, REPLY_rate_limited, 0);
 	take(w, 1);
@@ -281,7 +222,7 @@ static void tokens_are_limited_at_their_worst_case_and_corrected(void **state)
 	struct waiter a = {w, 'a'};
 	int64_t took_ms;
 
-	w->limit = limit_new(NULL, "m", &(struct rates){.tokens_per_minute = 60000});
+	w->limit = limit_new(NULL, &(struct rates){.tokens_per_minute = 60000});
 	assert_true(limit_take(w->limit, 1300));
 	assert_false(limit_take(w->limit, 200));
 	limit_wait(w->limit, 200, on_slot, &a);
@@ -291,17 +232,6 @@ static void tokens_are_limited_at_their_worst_case_and_corrected(void **state)
 	give(w, REPLY_complete, 900);
 	assert_true(limit_take(w->limit, 700));
 	assert_false(limit_take(w->limit, 500));
-}
-
-static void only_answers_are_counted(void **state)
-{
-	struct world *w = *state;
-
-	w->limit = limit_of(w, 0, 0);
-	take(w, N_REPLY_CLASSES);
-	for (int class = 0; class < N_REPLY_CLASSES; class ++)
-		give(w, (enum reply_class) class, 0);
-	assert_int_equal(limit_n_answered(w->limit), 4); /* complete, truncated, refused, blocked */
 }
 
 int main(void)
@@ -315,12 +245,9 @@ int main(void)
 		TEST(the_queue_comes_before_a_newcomer),
 		TEST(the_rate_is_kept_after_one_seconds_worth),
 		TEST(a_fleet_shares_the_rate),
-		TEST(five_failures_in_a_row_open_the_breaker),
-		TEST(one_refused_key_opens_the_breaker),
-		TEST(the_fault_of_a_request_opens_nothing),
-		TEST(then_one_probes_after_a_second_and_its_answer_lets_out_more_and_more),
+		TEST(a_probe_goes_first),
+		TEST(a_slow_start_grows_with_each_answer),
 		TEST(tokens_are_limited_at_their_worst_case_and_corrected),
-		TEST(only_answers_are_counted),
 	};
 	return cmocka_run_group_tests(tests, NULL, NULL);
 }

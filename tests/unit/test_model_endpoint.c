@@ -96,22 +96,17 @@ static struct end post(void)
 	return end;
 }
 
-/* That a call by way of the proxy ends so, and a look at it tells the same. */
+/* That a call by way of the proxy ends so. */
 static void assert_end(const struct fake_act *act, enum sent sent, const char *told)
 {
 	char why[400];
-	struct err err;
 
-	fake_http_start(&proxy, act, 2);
+	fake_http_start(&proxy, act, 1);
 	struct end end = post();
 	assert_int_equal(end.sent, sent);
 	snprintf(why, sizeof(why), told, proxy_url);
 	assert_string_equal(end.why, why);
-	assert_int_equal(endpoint_reach(&e, &err), ST_DOWN);
-	assert_non_null(strstr(err.text, "https://models.test/v1 cannot be reached: "));
-	assert_non_null(strstr(err.text, why));
-	assert_null(strstr(err.text, "p%40"));
-	assert_int_equal(proxy.n_requests, 2);
+	assert_int_equal(proxy.n_requests, 1);
 	assert_non_null(strstr(proxy.request, "CONNECT models.test:443 HTTP/1.1\r\n"));
 	/* base64 of what the login is, byte for byte */
 	assert_non_null(
@@ -123,7 +118,6 @@ static void assert_end(const struct fake_act *act, enum sent sent, const char *t
 static void a_login_that_a_proxy_refuses_is_ours_to_mend(void **state)
 {
 	static const struct fake_act act[] = {
-		{SAY("HTTP/1.1 407 No\r\nProxy-Authenticate: Basic\r\n" NO_BODY), CLOSE},
 		{SAY("HTTP/1.1 407 No\r\nProxy-Authenticate: Basic\r\n" NO_BODY), CLOSE}};
 
 	assert_end(act, SENT_REFUSED, "the proxy %s answered CONNECT with 407; mend its login");
@@ -131,16 +125,14 @@ static void a_login_that_a_proxy_refuses_is_ours_to_mend(void **state)
 
 static void a_host_that_a_proxy_refuses_is_ours_to_mend(void **state)
 {
-	static const struct fake_act act[] = {{SAY("HTTP/1.1 403 No\r\n" NO_BODY), CLOSE},
-					      {SAY("HTTP/1.1 403 No\r\n" NO_BODY), CLOSE}};
+	static const struct fake_act act[] = {{SAY("HTTP/1.1 403 No\r\n" NO_BODY), CLOSE}};
 
 	assert_end(act, SENT_REFUSED, "the proxy %s answered CONNECT with 403");
 }
 
 static void a_proxy_that_cannot_reach_the_host_sent_nothing(void **state)
 {
-	static const struct fake_act act[] = {{SAY("HTTP/1.1 503 No\r\n" NO_BODY), CLOSE},
-					      {SAY("HTTP/1.1 503 No\r\n" NO_BODY), CLOSE}};
+	static const struct fake_act act[] = {{SAY("HTTP/1.1 503 No\r\n" NO_BODY), CLOSE}};
 
 	assert_end(act, SENT_NOTHING, "the proxy %s answered CONNECT with 503");
 }
@@ -156,7 +148,6 @@ static void this_machine_is_reached_without_a_proxy(void **state)
 	fake_http_start(&proxy, act, 1);
 	assert_int_equal(post().sent, SENT_WHOLE);
 	assert_null(strstr(proxy.request, "Proxy-Authorization"));
-	assert_int_equal(endpoint_reach(&e, NULL), ST_OK);
 }
 
 int main(void)

@@ -384,8 +384,8 @@ static void the_status_decides_whose_fault_it_is(void **state)
 		     {503, REPLY_overloaded},  {529, REPLY_overloaded},	  {502, REPLY_server_error},
 		     {408, REPLY_broken_off},  {499, REPLY_broken_off},	  {504, REPLY_broken_off},
 		     {524, REPLY_broken_off},  {409, REPLY_server_error}, {402, REPLY_credentials},
-		     {401, REPLY_credentials}, {403, REPLY_credentials},  {400, REPLY_rejected},
-		     {404, REPLY_credentials}, {413, REPLY_rejected},	  {422, REPLY_rejected},
+		     {401, REPLY_credentials}, {403, REPLY_rejected},	  {400, REPLY_rejected},
+		     {404, REPLY_rejected},    {413, REPLY_rejected},	  {422, REPLY_rejected},
 		     {204, REPLY_rejected},    {301, REPLY_credentials},  {307, REPLY_credentials},
 		     {405, REPLY_credentials}, {412, REPLY_credentials}};
 	struct str good =

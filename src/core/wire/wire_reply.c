@@ -94,21 +94,11 @@ static const struct ending words[] = {
 	{"UNAVAILABLE", REPLY_overloaded},
 	{"DEADLINE_EXCEEDED", REPLY_broken_off},
 	{"timeout_error", REPLY_broken_off},
+	/* These come with 429, but mean an empty account. */
 	{"insufficient_quota", REPLY_credentials},
 	{"credit_balance_exhausted", REPLY_credentials},
 	{"billing_hard_limit_reached", REPLY_credentials},
-	{"billing_not_active", REPLY_credentials},
-	{"billing_error", REPLY_credentials},
-	{"organization_restricted", REPLY_credentials},
 	{"enforced_spend_limit_reached", REPLY_credentials},
-	{"budget_exceeded", REPLY_credentials},
-	{"invalid_api_key", REPLY_credentials},
-	{"API_KEY_INVALID", REPLY_credentials},
-	{"FAILED_PRECONDITION", REPLY_credentials}, /* region, or billing is off */
-	{"model_not_found", REPLY_credentials},
-	{"no_db_connection", REPLY_credentials},      /* LiteLLM, of a key that is not its own */
-	{"unsupported_parameter", REPLY_credentials}, /* the model's row is wrong, for all jobs */
-	{"unsupported_value", REPLY_credentials},
 	{"content_filter", REPLY_blocked},
 	{"content_policy_violation", REPLY_blocked},
 	{NULL, REPLY_rejected},
@@ -116,14 +106,7 @@ static const struct ending words[] = {
 
 /* What has no code of its own, by how its message or its page begins. */
 static const struct ending said[] = {
-	{"Your credit balance is too low", REPLY_credentials},	      /* Anthropic */
-	{"You have reached your specified ", REPLY_credentials},      /* Anthropic */
-	{"Incorrect API key provided", REPLY_credentials},	      /* xAI */
-	{"Content violates usage guidelines", REPLY_blocked},	      /* xAI, with 403 */
-	{"litellm.UnsupportedParamsError", REPLY_credentials},	      /* LiteLLM */
-	{"/chat/completions: Invalid model name", REPLY_credentials}, /* LiteLLM */
-	{"400 No required SSL certificate", REPLY_credentials},	      /* nginx */
-	{"400 The SSL certificate error", REPLY_credentials},	      /* nginx */
+	{"Content violates usage guidelines", REPLY_blocked}, /* xAI, with 403 */
 };
 
 static bool is_known(struct str word, enum reply_class *class)
@@ -214,9 +197,11 @@ static enum reply_class class_of_status(int64_t status)
 		return REPLY_broken_off;
 	if (status >= 500 || status == 409)
 		return REPLY_server_error;
-	/* A redirection, 404 and 405 speak of the address or the model, 412 of the account (Fireworks): no job is at fault. */
-	const bool ours = status < 400 || (status > 400 && status <= 405) || status == 412;
-	return ours && status >= 300 ? REPLY_credentials : REPLY_rejected;
+	/* A redirection and 405 speak of the address, 412 of the account (Fireworks). */
+	if ((status >= 300 && status < 400) || status == HTTP_UNAUTHORIZED ||
+	    status == HTTP_PAYMENT_REQUIRED || status == 405 || status == 412)
+		return REPLY_credentials;
+	return REPLY_rejected;
 }
 
 /* "CODE: MESSAGE" of an error object, or the mere string that some send. */
@@ -273,9 +258,6 @@ static void read_error(struct arena *a, const struct json *root, const struct ht
 		(void)json_get_str(error, "message", &message);
 	if (!class_of_body(error, message, &class))
 		class = by_status ? class_of_status(status) : REPLY_unreadable;
-	if (status == 403 && !root &&
-	    message.p) /* a firewall's page, and perhaps for what one job says */
-		class = REPLY_server_error;
 	reply_fail(a, class,
 		   place.p ? arena_printf(a, "it leads to %.*s", STR_ARG(place))
 		   : root  ? error_text(a, root, error)

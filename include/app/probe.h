@@ -1,0 +1,39 @@
+/*
+ * app/probe.h - a probe is a request with the parameters of a call and a short fixed text.
+ * If the model answers it, then address, key, model, schema, thinking level and cap are right.
+ * The worker and `check config` send the same probes.
+ */
+#ifndef APP_PROBE_H
+#define APP_PROBE_H
+
+#include "app/credential.h"
+#include "core/step.h"
+
+struct probe {
+	const struct model *model; /* borrowed */
+	enum role role;
+	int64_t max_output_tokens;
+	struct str body; /* of the request; equal parameters give equal bytes */
+	int64_t reserve_tokens;
+};
+
+/* The probe for a call under this profile. Its body lives in @a. */
+struct probe probe_of(struct arena *a, const struct profile *, const struct call *);
+
+/* Sends it as model_post() does, with the model's time limit. */
+struct transfer *probe_post(const struct probe *, struct models *, const struct endpoint *,
+			    model_done *, void *owner);
+
+/* What it cost. A reply that may be billed but tells no usage counts at the worst case. */
+int64_t probe_cost_micro_usd(const struct probe *, const struct reply *);
+
+/* The settings to look at after this failure, as a text in @a. @http_status 0: there was none. */
+struct str probe_setting(struct arena *a, const struct probe *, enum reply_class, int http_status);
+
+/* How a request ended, a probe or a real one, from what model_done gives. The reply lives in @a,
+ * and its detail never quotes the key. @credential is NULL for a tool. */
+struct reply attempt_reply(struct arena *a, const struct model *, const struct credential *,
+			   const struct endpoint *, enum sent, const struct http_reply *,
+			   const char *why);
+
+#endif

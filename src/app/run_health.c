@@ -1,0 +1,445 @@
+/*
+ * app/run_health.c - finds out whether a model is at fault, and holds its jobs back while it is.
+ * Each worker finds this out for itself and forgets it when it reads its settings again.
+ *
+ * A model is at fault in one of two ways:
+ *
+ *  - It does not answer a probe. All calls with the same parameters share one `struct route` and
+ *    its probes. The probe is repeated until it is answered. No job pays for that.
+ *  - It answers probes, but ten jobs have failed in a row: a `struct streak`. Only a real answer
+ *    ends that, so now and then one job is sent as a trial.
+ *
+ * Jobs are parked under the key of their route. runs_held() tells take-over which keys to pass by.
+ */
+#include "run_private.h"
+
+#include "app/probe.h"
+#include "app/speedup.h"
+#include "base/clock.h"
+#include "base/log.h"
+
+enum {
+	STREAK_JOBS = 10,
+	PROBE_BURST = 10,	  /* a route sends so many probes at once, */
+	PROBE_EVERY_MS = 10000,	  /* and then one in this time */
+	PAUSE_MAX_MS = 60 * 1000, /* between probes, and between trials of untried jobs */
+	REPEAT_PAUSE_MAX_MS = 15 * 60 * 1000, /* between trials of jobs that have failed before */
+	RETRY_AFTER_MAX_MS = 60 * 60 * 1000,
+	IDLE_MS = 60 * 1000, /* then a sound route is forgotten */
+	KEY_SHA_BYTES = 4,
+	/* So many probes must fail in a row, unless one is refused outright. */
+	BILLED_PROBES = 2,
+	UNBILLED_PROBES = 3,
+	RATE_LIMITED_PROBES = 6,
+};
+
+struct route {
+	LIST_ENTRY(route) link;
+	struct runs *runs;
+	struct arena *arena;
+	struct service *service;
+	uint8_t profile_sha[SHA_BYTES];
+	bool compares;
+	struct probe probe;
+	struct str key[N_TRIAL_KINDS]; /* of its parked jobs */
+
+	/* Probes are numbered from 1. A failure is judged by a probe that was sent after it. */
+	int64_t sent_no, wanted_no, answered_no, failed_no;
+	int n_failed; /* in a row */
+	bool is_down;
+	int64_t paced_mono_ms, used_mono_ms;
+
+	/* The probe under way waits for its time, then for its slot, then for its reply. */
+	struct timer *timer;
+	struct limit_wait *wait;
+	struct transfer *transfer;
+	int key_no; /* of the credential that it carries */
+};
+
+static reactor_fn queue_probe;
+
+/* ---- routes ---- */
+
+static struct route *route_find(const struct run *r, const struct service *service,
+				const struct call *call)
+{
+	struct route *route;
+
+	LIST_FOREACH(route, &r->runs->routes, link)
+		if (route->service == service && route->probe.role == call->role &&
+		    route->compares == call->compares &&
+		    route->probe.max_output_tokens == call->max_output_tokens &&
+		    memcmp(route->profile_sha, r->profile->sha, SHA_BYTES) == 0)
+			return route;
+	return NULL;
+}
+
+/* Makes the route if it is new. The job must run under today's settings. */
+static struct route *route_of(const struct run *r, struct service *service, const struct call *call)
+{
+	struct route *route = route_find(r, service, call);
+
+	if (route)
+		return route;
+	struct runs *rs = r->runs;
+	struct arena *a = arena_new();
+	route = arena_alloc(a, sizeof(*route));
+	*route = (struct route){.runs = rs,
+				.arena = a,
+				.service = service,
+				.compares = call->compares,
+				.probe = probe_of(a, r->profile, call),
+				.timer = timer_new(rs->c.reactor, queue_probe, route)};
+	route->probe.model = runs_model_today(rs, call->model); /* it outlives the job's copy */
+	memcpy(route->profile_sha, r->profile->sha, SHA_BYTES);
+	route->key[TRIAL_UNTRIED] = arena_printf(
+		a, "%.*s/%s/%s-%d-%lld", STR_ARG(call->model->name), role_names[call->role],
+		arena_hex(a, route->profile_sha, KEY_SHA_BYTES).p, (int)call->compares,
+		(long long)call->max_output_tokens);
+	route->key[TRIAL_REPEAT] = arena_printf(a, "%s/failed", route->key[TRIAL_UNTRIED].p);
+	LIST_INSERT_HEAD(&rs->routes, route, link);
+	return route;
+}
+
+static void route_free(struct route *route)
+{
+	timer_close(route->timer);
+	limit_cancel(route->wait);
+	model_drop(route->transfer);
+	if (route->transfer)
+		limit_return(route->service->limit, 0);
+	LIST_REMOVE(route, link);
+	arena_free(route->arena);
+}
+
+static struct streak *streak_of(const struct route *route)
+{
+	return &route->service->streak[route->probe.role];
+}
+
+static bool is_probing(const struct route *route)
+{
+	return route->wanted_no > route->answered_no;
+}
+
+static bool is_full(const struct streak *streak)
+{
+	return streak->n_jobs >= STREAK_JOBS;
+}
+
+/* ---- the alarm: one for a model, however many of its routes fail ---- */
+
+static void raise_alarm(const struct route *route, const char *why, enum reply_class class,
+			int http_status, struct str words)
+{
+	const struct runs_config *config = &route->runs->c;
+	const struct model *model = route->probe.model;
+
+	if (route->service->is_at_fault)
+		return;
+	route->service->is_at_fault = true;
+	struct arena *a = arena_new();
+	const struct str setting = probe_setting(a, &route->probe, class, http_status);
+	if (config->hooks->model_at_fault)
+		config->hooks->model_at_fault(config->owner, model, class, setting);
+	else
+		log_error("model_at_fault", L_STRN("model", model->name), L_STRN("id", model->id),
+			  L_STRN("provider", model->provider),
+			  L_STR("role", role_names[route->probe.role]), L_STR("why", why),
+			  L_STR("class", reply_class_names[class]),
+			  L_INT("http_status", http_status), L_STRN("provider_says", words),
+			  L_STRN("setting", setting));
+	arena_free(a);
+}
+
+static void end_alarm_if_sound(struct runs *rs, struct service *service)
+{
+	const struct route *route;
+
+	if (!service->is_at_fault)
+		return;
+	LIST_FOREACH(route, &rs->routes, link)
+		if (route->service == service && (route->is_down || is_full(streak_of(route))))
+			return;
+	service->is_at_fault = false;
+	limit_start_slowly(service->limit);
+	log_info("model_recovered", L_STRN("model", service->model->name));
+}
+
+/* ---- probes ---- */
+
+static void plan_probe(struct route *route, int64_t delay_ms)
+{
+	const int64_t now_ms = clock_mono_ms(), every_ms = speedup_ms(PROBE_EVERY_MS);
+
+	if (route->paced_mono_ms < now_ms)
+		route->paced_mono_ms = now_ms;
+	route->paced_mono_ms += every_ms;
+	const int64_t paced_ms = route->paced_mono_ms - PROBE_BURST * every_ms - now_ms;
+	timer_start(route->timer, paced_ms > delay_ms ? paced_ms : delay_ms, 0);
+}
+
+static int64_t want_probe(struct route *route, int64_t delay_ms)
+{
+	if (!is_probing(route))
+		plan_probe(route, delay_ms);
+	route->wanted_no = route->sent_no + 1;
+	return route->wanted_no;
+}
+
+static void probe_answered(struct route *route)
+{
+	struct streak *streak = streak_of(route);
+
+	route->answered_no = route->sent_no;
+	route->used_mono_ms = clock_mono_ms();
+	route->n_failed = 0;
+	if (route->is_down) {
+		route->is_down = false;
+		*streak = (struct streak){0}; /* the outage explains those failures */
+		end_alarm_if_sound(route->runs, route->service);
+	} else if (streak->trial_has_failed) {
+		raise_alarm(route, "ten jobs failed in a row; `draftmill show JOB` has each reply",
+			    streak->class, streak->http_status,
+			    (struct str){streak->words, streak->n_word_bytes});
+	}
+	if (is_probing(route))
+		plan_probe(route, 0);
+}
+
+/* A sound model drops a request now and then, and a busy one limits its rate. */
+static int n_probes_for_proof(const struct reply *reply)
+{
+	if (reply->class == REPLY_rejected || reply->class == REPLY_credentials ||
+	    reply->retry_after_ms > LONG_WAIT_MS)
+		return 1;
+	if (reply->class == REPLY_rate_limited)
+		return RATE_LIMITED_PROBES;
+	return reply_maybe_billed(reply->class) ? BILLED_PROBES : UNBILLED_PROBES;
+}
+
+static void probe_failed(struct route *route, const struct reply *reply, int http_status)
+{
+	int64_t pause_ms = retry_pause_ms(++route->n_failed, reply->class, PAUSE_MAX_MS);
+
+	if (reply->class != REPLY_rate_limited)
+		route->failed_no = route->sent_no;
+	if (route->n_failed >= n_probes_for_proof(reply)) {
+		route->is_down = true;
+		raise_alarm(route, "it does not answer a probe", reply->class, http_status,
+			    reply->detail);
+	}
+	if (pause_ms < reply->retry_after_ms)
+		pause_ms = reply->retry_after_ms;
+	plan_probe(route, pause_ms < RETRY_AFTER_MAX_MS ? pause_ms : RETRY_AFTER_MAX_MS);
+}
+
+static void probe_ended(void *owner, enum sent sent, const struct http_reply *http,
+			int64_t latency_ms, const char *why)
+{
+	struct route *route = owner;
+	const struct probe *probe = &route->probe;
+	struct service *service = route->service;
+	struct metrics *metrics = route->runs->c.metrics;
+	struct arena *a = arena_new();
+	const int http_status = sent == SENT_WHOLE ? http->status : 0;
+	const struct reply reply = attempt_reply(a, probe->model, service->credential,
+						 &service->endpoint, sent, http, why);
+	const int64_t cost = probe_cost_micro_usd(probe, &reply);
+
+	route->transfer = NULL;
+	limit_give(service->limit, probe->reserve_tokens, &reply);
+	metrics_add(metrics, probes_total, 1, metrics_model(metrics, probe->model), reply.class);
+	metrics_add(metrics, probe_cost_usd_total, cost, metrics_model(metrics, probe->model));
+	log_info("probe", L_STRN("model", probe->model->name),
+		 L_STR("role", role_names[probe->role]),
+		 L_STR("class", reply_class_names[reply.class]), L_INT("http_status", http_status),
+		 L_STRN("provider_says", reply.detail), L_INT("cost_micro_usd", cost));
+	if (reply_is_answer(reply.class))
+		probe_answered(route);
+	else if (http_status == HTTP_UNAUTHORIZED &&
+		 credential_refused(service->credential, route->key_no))
+		plan_probe(route, 0); /* with the new key */
+	else
+		probe_failed(route, &reply, http_status);
+	arena_free(a);
+	calls_heed_health(route->runs);
+}
+
+static void send_probe(void *owner)
+{
+	struct route *route = owner;
+	struct service *service = route->service;
+	struct err err;
+
+	route->wait = NULL;
+	if (service_open(route->runs, service, &err) != ST_OK) {
+		probe_ended(route, SENT_REFUSED, NULL, 0, err.text);
+	} else if (!call_may_send(route->runs, service)) {
+		limit_return(service->limit, route->probe.reserve_tokens);
+		timer_start(route->timer, ASK_AGAIN_MS, 0);
+	} else {
+		route->sent_no++;
+		route->key_no = credential_put(service->credential, &service->endpoint);
+		route->transfer = probe_post(&route->probe, route->runs->c.models,
+					     &service->endpoint, probe_ended, route);
+	}
+}
+
+static void queue_probe(void *owner)
+{
+	struct route *route = owner;
+
+	route->wait = limit_wait_first(route->service->limit, route->probe.reserve_tokens,
+				       send_probe, route);
+}
+
+int64_t health_ask_probe(const struct run_call *c, int64_t delay_ms)
+{
+	return want_probe(route_of(c->run, c->service, &c->call), delay_ms);
+}
+
+enum verdict health_verdict(const struct run_call *c)
+{
+	const struct route *route = route_of(c->run, c->service, &c->call);
+
+	if (route->answered_no < c->probe_no)
+		return VERDICT_PENDING;
+	return route->failed_no >= c->probe_no ? VERDICT_MODEL : VERDICT_JOB;
+}
+
+/* ---- ten in a row ---- */
+
+static enum trial_kind trial_kind_of(const struct run *r)
+{
+	return r->tried.suspect_since_ms ? TRIAL_REPEAT : TRIAL_UNTRIED;
+}
+
+static void plan_trial(struct streak *streak, enum trial_kind kind)
+{
+	const int64_t most_ms = kind == TRIAL_REPEAT ? REPEAT_PAUSE_MAX_MS : PAUSE_MAX_MS;
+
+	streak->trial_mono_ms[kind] =
+		clock_mono_ms() + retry_pause_ms(++streak->n_trials[kind], streak->class, most_ms);
+}
+
+/* A provider may quote a job's text, which no log may show. So the alarm gets only the beginning
+ * that the replies to all ten jobs have in common. */
+static void keep_common_words(struct streak *streak, struct str words)
+{
+	size_t n = 0;
+
+	for (; n < words.n && n < sizeof(streak->words); n++) {
+		if (streak->n_jobs == 0)
+			streak->words[n] = words.p[n];
+		else if (n == streak->n_word_bytes || streak->words[n] != words.p[n])
+			break;
+	}
+	streak->n_word_bytes = str_cut(words, n).n;
+}
+
+void health_failed(struct run_call *c, const struct reply *reply, int http_status)
+{
+	struct streak *streak = &c->service->streak[c->call.role];
+	const struct run *r = c->run;
+
+	if (is_full(streak)) {
+		streak->trial_has_failed |= r->is_trial;
+		return;
+	}
+	/* A real answer since the job's first failure has ended the streak that it belonged to. */
+	if (c->is_in_streak || r->tried.suspect_since_ms <= c->service->answered_ms[c->call.role])
+		return;
+	c->is_in_streak = true;
+	keep_common_words(streak, reply->detail);
+	streak->class = reply->class;
+	streak->http_status = http_status;
+	if (++streak->n_jobs == STREAK_JOBS) {
+		plan_trial(streak, TRIAL_UNTRIED);
+		plan_trial(streak, TRIAL_REPEAT);
+	}
+}
+
+void health_answered(const struct run_call *c)
+{
+	struct route *route = route_find(c->run, c->service, &c->call);
+
+	c->service->streak[c->call.role] = (struct streak){0};
+	c->service->answered_ms[c->call.role] = clock_unix_ms();
+	if (route && !route->is_down) {
+		route->n_failed = 0;
+		route->used_mono_ms = clock_mono_ms();
+	}
+	end_alarm_if_sound(c->run->runs, c->service);
+}
+
+/* ---- who may go on ---- */
+
+static bool holds(const struct route *route, enum trial_kind kind)
+{
+	const struct streak *streak = streak_of(route);
+
+	if (route->is_down || !route->answered_no)
+		return true;
+	if (!is_full(streak))
+		return false;
+	/* An open call may still be answered, and errors come sooner than answers. */
+	return is_probing(route) || route->service->n_on_wire[route->probe.role] > 0 ||
+	       clock_mono_ms() < streak->trial_mono_ms[kind];
+}
+
+bool health_is_sound(const struct run *r, const struct service *service, const struct call *call)
+{
+	if (call->role == ROLE_TOOL)
+		return true;
+	const struct route *route = route_find(r, service, call);
+	return service->credential && !(route && route->is_down) &&
+	       (r->is_trial || !is_full(&service->streak[call->role]));
+}
+
+struct str health_admit(struct run *r, const struct call *call)
+{
+	struct route *route = route_of(r, service_of(r->runs, call->model), call);
+	const enum trial_kind kind = trial_kind_of(r);
+
+	if (!route->wanted_no)
+		want_probe(route, 0);
+	if (holds(route, kind))
+		return route->key[kind];
+	r->is_trial = is_full(streak_of(route));
+	if (r->is_trial)
+		plan_trial(streak_of(route), kind);
+	return str_c(NULL);
+}
+
+void runs_held(const struct runs *rs, struct buf *keys)
+{
+	const struct route *route;
+
+	LIST_FOREACH(route, &rs->routes, link)
+		for (int kind = 0; kind < N_TRIAL_KINDS; kind++)
+			if (holds(route, (enum trial_kind)kind))
+				buf_printf(keys, "%s\n", route->key[kind].p);
+}
+
+void health_sweep(struct runs *rs)
+{
+	for (struct route *route = LIST_FIRST(&rs->routes), *next; route; route = next) {
+		next = LIST_NEXT(route, link);
+		if (!is_probing(route) && !is_full(streak_of(route)) &&
+		    clock_mono_ms() - route->used_mono_ms > IDLE_MS)
+			route_free(route);
+	}
+}
+
+void health_forget(struct runs *rs)
+{
+	struct service *service;
+
+	while (!LIST_EMPTY(&rs->routes))
+		route_free(LIST_FIRST(&rs->routes));
+	TAILQ_FOREACH(service, &rs->services, link) {
+		memset(service->streak, 0, sizeof(service->streak));
+		service->is_at_fault = false;
+	}
+}

@@ -1,0 +1,271 @@
+"""Whose fault a failure is, and how jobs wait for a model at fault. Waits are sped up."""
+import datetime
+import json
+
+import pytest
+import verify
+from jobs import QUICK_MODEL, drain, ends, events, job, send, wait_ended
+from stack import HELD_MS, wait_until
+
+PASSED, FAILED = ("passed", "no_issues"), ("escalated", "request_failed")
+HUNG_MS = 1500
+QUICK = {"TEST_SPEEDUP": "20", "DRAFTMILL_MODELS_DRAFTING_TIMEOUT_MS": str(HUNG_MS)}
+
+
+@pytest.fixture(scope="module", autouse=True)
+def worker(stack):
+    stack.worker = stack.start_worker(env=QUICK)
+
+
+@pytest.fixture(autouse=True)
+def undisturbed(stack):
+    stack.model.reset()
+    stack.n_logged = len(events(stack.worker))
+
+
+def logged(stack, name):
+    """Since the test began."""
+    return [line for line in events(stack.worker)[stack.n_logged:] if line["event"] == name]
+
+
+def moment(seconds):
+    now = datetime.datetime.now(datetime.timezone.utc)
+    return (now + datetime.timedelta(seconds=seconds)).isoformat()
+
+
+def send_many(stack, prefix, n, **fields):
+    ids = [f"{prefix}-{number}" for number in range(n)]
+    send(stack, *(job(id, **fields) for id in ids))
+    return ids
+
+
+def select(stack, columns, table, prefix, where="true"):
+    return stack.sql(f"SELECT {columns} FROM draftmill.{table} JOIN draftmill.job USING (job_no) "
+                     f"WHERE starts_with(id, %s) AND {where}", [prefix])
+
+
+def wait_parked(stack, n, reason="model"):
+    query = "SELECT count(*) FROM draftmill.todo WHERE parked_for = %s AND worker_id IS NULL"
+    wait_until(lambda: stack.sql(query, [reason]) == [(n,)], what=f"{n} parked jobs")
+
+
+def wait_alarm(stack):
+    return wait_until(lambda: logged(stack, "model_at_fault"), what="an alarm")[0]
+
+
+def wait_probes(stack, n):
+    before = len(logged(stack, "probe"))
+    wait_until(lambda: len(logged(stack, "probe")) >= before + n, what="further probes")
+
+
+def n_rows(stack):
+    return [stack.sql(f"SELECT count(*) FROM draftmill.{table}") for table in ("step", "attempt")]
+
+
+def all_pass(stack, ids):
+    assert set(wait_ended(stack, *ids).values()) == {PASSED}
+
+
+def restart(stack, *words, env=None):
+    stack.worker.kill()
+    stack.bury(stack.worker)
+    stack.worker, stack.n_logged = stack.start_worker(*words, env={**QUICK, **(env or {})}), 0
+
+
+@pytest.mark.parametrize("fault, n, setting", [
+    ("400", 100, "models.drafting (id "), ("401", 3, "providers.openai.key"),
+    ("quota", 3, "credit"), ("429", 3, "quota"), ("503", 12, "providers.openai"),
+    ("hang", 12, "models.drafting.timeout_ms"), ("html", 1, "providers.openai")])
+def test_a_model_at_fault_raises_one_alarm_and_escalates_nothing(stack, fault, n, setting):
+    stack.model.control(fault)
+    ids = send_many(stack, f"{fault}-early", n)
+    alarm = wait_alarm(stack)
+    assert (alarm["level"], alarm["model"]) == ("error", "drafting") and setting in alarm["setting"]
+    assert fault != "400" or alarm["provider_says"].startswith("model_decommissioned: ")
+    ids += send_many(stack, f"{fault}-late", 3)
+    wait_parked(stack, len(ids))
+    assert select(stack, "call_no", "v_intent", f"{fault}-late") == []
+    before = n_rows(stack)
+    wait_probes(stack, 1)
+    assert n_rows(stack) == before and ends(stack, fault) == {}
+
+    stack.model.control("none")
+    all_pass(stack, ids)
+    assert len(logged(stack, "model_at_fault")) == len(logged(stack, "model_recovered")) == 1
+    assert stack.model.stats()["probes"] < 25, "the jobs share their probes"
+    resumed = select(stack, "active_ms, lost", "step", f"{fault}-early", "fact = 'resumed'")
+    assert set(resumed) == {(0, int(fault in ("hang", "html")))}
+
+
+@pytest.mark.parametrize("fault", ["400", "404", "500", "hang", "garbage"])
+def test_a_lone_job_at_fault_ends_after_three_attempts(stack, fault):
+    id = f"lone-{fault}"
+    stack.model.control(fault, of=f"R-{id}")
+    send(stack, job(id))
+    assert wait_ended(stack, id) == {id: FAILED}
+    assert stack.model.stats()["faults"][fault] == 3
+    assert select(stack, "count(*)", "v_failure", id) == [(3,)]
+    assert [line["cost_micro_usd"] > 0 for line in logged(stack, "probe")] == [True] * 3
+    assert not logged(stack, "model_at_fault")
+
+
+def test_a_rate_limited_probe_decides_nothing(stack):
+    stack.model.control("429", count=4, of="connection test")
+    send(stack, job("limited", "rejected"))
+    assert wait_ended(stack, "limited") == {"limited": FAILED}
+    assert stack.model.stats()["probes"] == 4 + 3 and not logged(stack, "model_at_fault")
+    all_pass(stack, send_many(stack, "after-limited", 1))
+
+
+def test_a_batch_that_fails_though_probes_are_answered_is_parked(stack):
+    stack.model.control("400", of="R-all-")
+    ids = send_many(stack, "all", 40)
+    alarm = wait_alarm(stack)
+    assert "ten jobs" in alarm["why"] and "model_decommissioned" in alarm["provider_says"]
+    restart(stack)
+    wait_alarm(stack)
+    assert ends(stack, "all-") == {}
+    stack.model.control("none")
+    all_pass(stack, ids)
+
+
+def test_jobs_that_fail_one_by_one_are_parked_from_the_tenth_on(stack):
+    first = send_many(stack, "row-first", 9, case="rejected")
+    assert set(wait_ended(stack, *first).values()) == {FAILED}
+    later = send_many(stack, "row-tenth", 1, case="rejected")
+    wait_alarm(stack)
+    later += send_many(stack, "row-later", 12, case="rejected")
+    wait_probes(stack, 3)
+    assert len(ends(stack, "row-")) == 9
+    wait_until(lambda: len(select(stack, "DISTINCT id", "attempt", "row-later")) >= 4)
+    all_pass(stack, send_many(stack, "row-good", 1))  # a real answer: it was their own fault
+    assert set(wait_ended(stack, *later).values()) == {FAILED}
+
+
+def test_bad_jobs_that_fail_sooner_than_a_good_one_is_answered_raise_no_alarm(stack):
+    restart(stack, env={"DRAFTMILL_MODELS_DRAFTING_TIMEOUT_MS": "60000"})
+    stack.model.control("400", of="R-fast-")
+    good = send_many(stack, "slow", 1, case="slow")
+    wait_until(lambda: stack.model.stats()["requests"])
+    bad = send_many(stack, "fast", 15)
+    all_pass(stack, good)
+    assert set(wait_ended(stack, *bad).values()) == {FAILED}
+    assert not logged(stack, "model_at_fault")
+
+
+def test_a_filter_ends_one_of_fifty(stack):
+    stack.model.control("filter", count=1)
+    got = list(wait_ended(stack, *send_many(stack, "filter", 50)).values())
+    assert got.count(("escalated", "refused")) == 1 and got.count(PASSED) == 49
+    assert stack.model.stats()["probes"] == 0
+
+
+def test_none_comes_before_retry_after_and_then_not_all_at_once(stack):
+    ids = [f"told-{number}" for number in range(60)]
+    stack.model.control("429", count=60, retry_after="3")
+    send(stack, *(job(id) for id in ids))
+    assert set(wait_ended(stack, *ids).values()) == {PASSED}
+    waits = [wait for (wait,) in stack.sql(
+        "SELECT extract(epoch FROM min(attempt.at) - job.at)::float FROM draftmill.attempt JOIN draftmill.job USING (job_no) "
+        "WHERE starts_with(id, 'told-') AND why = 'intent' AND attempt_no > 1 GROUP BY job_no, job.at")]
+    assert len(waits) > 40 and min(waits) >= 3
+    assert max(waits) - min(waits) > 0.8  # over 1.5 s
+
+
+def test_a_job_told_to_wait_past_its_deadline_ends_at_once(stack):
+    stack.model.control("429", retry_after="6000")
+    send(stack, job("told-6000", not_after=moment(3000)))
+    assert wait_ended(stack, "told-6000") == {"told-6000": ("escalated", "expired")}
+
+
+def test_a_job_told_to_wait_long_is_parked_until_then(stack):
+    stack.model.control("429", count=1, retry_after="600")
+    ids = send_many(stack, "long", 1)
+    wait_parked(stack, 1, "retry")
+    assert select(stack, "parked_until > now() + '9 min'", "todo", "long") == [(True,)]
+    assert "parked (reason: retry)" in stack.draftmill("show", "long-0").stdout
+    stack.sql("UPDATE draftmill.todo SET parked_until = now()")
+    all_pass(stack, ids)
+
+
+def test_a_parked_job_ends_at_its_deadline(stack):
+    stack.model.control("401")
+    ids = send_many(stack, "patient", 1)
+    wait_parked(stack, 1)
+    send(stack, job("hurried", not_after=moment(2)))
+    assert wait_until(lambda: ends(stack, "hurried")) == {"hurried": ("escalated", "expired")}
+    assert select(stack, "cost_micro_usd", "outcome", "hurried") == [(0,)]
+    stack.model.control("none")
+    all_pass(stack, ids)
+
+
+def test_parked_jobs_leave_their_room_to_other_profiles(stack):
+    restart(stack, "--worker.in_flight=4")
+    stack.model.control("400", of='"subject"')  # only the schema of mails has it
+    mails = send_many(stack, "mail", 8, profile="customer-email")
+    wait_parked(stack, 8)
+    send_many(stack, "letter", 6)
+    wait_until(lambda: list(ends(stack, "letter-").values()) == [PASSED] * 6)
+    assert ends(stack, "mail-") == {} and not logged(stack, "model_recovered")
+    stack.model.control("none")
+    all_pass(stack, mails)
+
+
+def test_paid_drafts_are_used_under_todays_rows(stack):
+    """Both rows get another wire. So each stored reply must be read by the row of its time."""
+    assert stack.worker.terminate() == 0
+    ids = send_many(stack, "paid", 12)
+    stack.model.control("400", of='"retired"')
+    restart(stack, "--drain", "--models.critiquing.id=retired")
+    wait_parked(stack, 12)
+    before = n_rows(stack)
+    restart(stack, "--drain", "--models.critiquing.id=retired")
+    assert wait_alarm(stack)["model"] == "critiquing"
+    wait_parked(stack, 12)
+    assert n_rows(stack) == before, "a new worker probes before it resumes a job"
+    assert stack.worker.alive, "a drain waits for parked jobs"
+    verify.everything(stack, lost=True, drained=False)
+
+    stack.worker.kill()
+    stack.bury(stack.worker)
+    stack.sql("DELETE FROM draftmill.todo")
+    assert stack.sql("SELECT draftmill.requeue()") == [(12,)]
+    today = ["--models.critiquing.id=successor", "--models.critiquing.wire=anthropic",
+             "--models.critiquing.thinking=low", "--models.drafting.wire=gemini"]
+    stack.model.control(latency_ms=HELD_MS)
+    restart(stack, *today)
+    wait_until(lambda: stack.model.stats()["in_flight"] == 12)
+    stack.worker.kill()  # the next ones replay a `resumed` step
+    stack.bury(stack.worker)
+    stack.model.control(latency_ms=-1)
+    drain(stack, *today, n=2)
+    all_pass(stack, ids)
+    assert stack.model.stats()["roles"]["generator"] == 12
+    for asked, rows in select(stack, "model_asked, models", "step", "paid", "fact = 'resumed'"):
+        assert (asked, json.loads(rows)["critic"]["wire"]) == ("successor", "anthropic")
+    assert select(stack, "DISTINCT model", "step", "paid", "role = 'critic'") == [("successor",)]
+    assert select(stack, "DISTINCT model_asked", "v_failure", "paid") == [("retired",)]
+
+
+def test_a_worker_with_a_good_key_finishes_what_one_with_a_bad_key_has_parked(stack):
+    stack.start_model(key="good-key", **QUICK_MODEL)
+    ids = send_many(stack, "shared", 6)
+    restart(stack, env={"OPENAI_API_KEY": "bad-key"})
+    wait_parked(stack, 6)
+    drain(stack)
+    all_pass(stack, ids)
+    assert stack.worker.terminate() == 0
+    verify.everything(stack, lost=True)
+
+
+def test_tokens_per_minute_are_kept(stack):
+    """Ten drafts at 20,000 a minute; the last one is a debt that nobody pays any more."""
+    send(stack, *(job(f"tokens-{number}") for number in range(10)))
+    drain(stack, "--models.drafting.tokens_per_minute=20000")
+    (tokens,) = stack.sql("SELECT sum(tokens_in + tokens_out)::int FROM draftmill.step JOIN draftmill.job USING (job_no) "
+                          "WHERE starts_with(id, 'tokens-') AND role = 'generator'")[0]
+    at = [at for (at,) in stack.sql("SELECT extract(epoch FROM step.at)::float FROM draftmill.step JOIN draftmill.job USING (job_no) "
+                                    "WHERE starts_with(id, 'tokens-') AND step.role = 'generator' ORDER BY 1")]
+    n_a_second = 20000 / 60
+    assert at[-1] - at[0] >= (tokens * 0.8) / n_a_second - 1
+    assert set(ends(stack, "tokens-").values()) == {PASSED}
