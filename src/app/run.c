@@ -272,9 +272,7 @@ bool run_is_outdated(const struct run *r)
 
 void run_park_outdated(struct run *r)
 {
-	const int64_t left_ms = r->call ? r->call->again_mono_ms - clock_mono_ms() : 0;
-
-	run_park(r, PARKED_FOR_SETTINGS, STR_OF(PARKED_FOR_SETTINGS), left_ms > 0 ? left_ms : 0);
+	run_park(r, PARKED_FOR_SETTINGS, STR_OF(PARKED_FOR_SETTINGS), call_pause_ms(r->call));
 }
 
 void run_resume(struct run *r, const struct fact *resumed, bool was_parked)

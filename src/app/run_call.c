@@ -16,9 +16,6 @@
 
 #include <stdlib.h>
 
-/* A job is parked at least this long, so that the next trial takes another one. */
-enum { PARKED_MIN_MS = 1000 };
-
 /* ---- send ---- */
 
 static void on_wire(struct run *r, bool is_on_wire)
@@ -143,11 +140,17 @@ static void store_intent(void *owner)
 		ring(c, store_intent, ASK_AGAIN_MS);
 }
 
+int64_t call_pause_ms(const struct run_call *c)
+{
+	const int64_t left_ms = c ? c->again_mono_ms - clock_mono_ms() : 0;
+
+	return left_ms > 0 ? left_ms : 0;
+}
+
 /* Parks the job if its model is at fault. True: it has, and the call is dropped. */
 static bool park_if_held(struct run_call *c)
 {
 	struct run *r = c->run;
-	const int64_t left_ms = c->again_mono_ms - clock_mono_ms();
 
 	if (health_is_sound(r, c->service, &c->call))
 		return false;
@@ -158,7 +161,7 @@ static bool park_if_held(struct run_call *c)
 	const struct str key = health_admit(r, &c->call);
 	if (key.p)
 		run_park(r, PARKED_FOR_MODEL, key,
-			 left_ms > PARKED_MIN_MS ? left_ms : PARKED_MIN_MS);
+			 call_pause_ms(c));
 	return key.p != NULL;
 }
 
@@ -244,14 +247,13 @@ static void feed(struct run_call *c)
 static void retry(struct run_call *c)
 {
 	struct run *r = c->run;
-	const int64_t left_ms = c->again_mono_ms - clock_mono_ms();
 
 	if (loop_may_retry(r->loop, c->n_maybe_billed, r->active_ms) != STOP_NONE)
 		feed(c);
-	else if (left_ms > LONG_WAIT_MS)
-		run_park(r, PARKED_FOR_RETRY, STR_OF(PARKED_FOR_RETRY), left_ms);
+	else if (call_pause_ms(c) > LONG_WAIT_MS)
+		run_park(r, PARKED_FOR_RETRY, STR_OF(PARKED_FOR_RETRY), call_pause_ms(c));
 	else
-		ring(c, take_slot, left_ms > 0 ? left_ms : 0);
+		ring(c, take_slot, call_pause_ms(c));
 }
 
 /* The time of an attempt counts only if its failure is the job's fault. */

@@ -216,6 +216,8 @@ void tool_run(struct run_call *, int64_t timeout_ms);
 /* ---- run_call.c ---- */
 /* Begins the call that a stored step opened; @has_slot: its intent is in that step. */
 void call_begin(struct run *, const struct call *, bool has_slot);
+/* The time until its next attempt is due; 0 for NULL. */
+int64_t call_pause_ms(const struct run_call *);
 /* Lets all waiting calls act on what is known of their models now. */
 void calls_heed_health(struct runs *);
 /* How its attempt ended. */

@@ -228,7 +228,8 @@ static void adopt_finish(struct fleet *f, struct op *op)
 	load_next(f);
 }
 
-/* By the rows' addresses: they are locked, so nobody moves them; and two kinds of limit go into one statement. */
+/* By the rows' addresses: they are locked, so nobody moves them; and two kinds of limit go into one statement.
+ * Parked jobs load in random order. The first may be a model's trial, and bad jobs come in runs. */
 static const struct op_kind adopt = {
 	.name = "adopt",
 	.statement =
@@ -247,7 +248,8 @@ static const struct op_kind adopt = {
 		  " set worker_id = $1, parked_for = null, parked_on = null, not_after = null"
 		  " where ctid = any(array(table job) || array(table parked) || array(table event))"
 		  " returning job_no, what, parked_until)"
-		  " select job_no, what from mine order by parked_until nulls first, job_no, what",
+		  " select job_no, what from mine"
+" order by case when parked_until is null then 0 else random() end, job_no, what",
 		  NULL}},
 	.finish = adopt_finish,
 };

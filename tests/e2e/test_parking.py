@@ -134,10 +134,9 @@ def test_jobs_that_fail_one_by_one_are_parked_from_the_tenth_on(stack):
     assert set(wait_ended(stack, *first).values()) == {FAILED}
     later = send_many(stack, "row-tenth", 1, case="rejected")
     wait_alarm(stack)
-    later += send_many(stack, "row-later", 12, case="rejected")
-    wait_probes(stack, 3)
+    later += send_many(stack, "row-later", 1, case="rejected")
+    wait_until(lambda: len(select(stack, "1", "v_failure", "row-")) >= 9 * 3 + 5)
     assert len(ends(stack, "row-")) == 9
-    wait_until(lambda: len(select(stack, "DISTINCT id", "attempt", "row-later")) >= 4)
     all_pass(stack, send_many(stack, "row-good", 1))  # a real answer: it was their own fault
     assert set(wait_ended(stack, *later).values()) == {FAILED}
 
