@@ -89,8 +89,6 @@ models:
     temperature: 0.7
     # text, default json_schema: how JSON is asked for: json_schema, json_object, openapi (older Gemini) or none
     schema_mode: json_schema
-    # text, default form: what the schema of a draft may say, once you have tried it: form, values, all, or all_written (llama.cpp); for draft_schema of a profile
-    schema_says: form
     # text, default max_completion_tokens: of wire openai: max_completion_tokens, or max_tokens for older models and imitators
     max_tokens_field: max_completion_tokens
     # text: a level such as low, or a number of tokens, as the wire has it; without it the model decides

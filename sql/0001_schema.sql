@@ -232,9 +232,9 @@ create table step (
 	tokens_out      bigint,
 	cost_micro_usd  bigint,
 	latency_ms      bigint,
-	n_kept          int,                           -- of a refiner's reply: hunks that touch what was flagged, and others
-	n_reverted      int,
-	rejected        text,                          -- why it did not become a draft: unflagged check:NAME fragment number name address quotation uncounted
+	n_places        int,                           -- that the refiner was asked to edit; 0: it was asked for the whole text
+	n_edits         int,                           -- that were taken from its reply
+	rejected        text,                          -- why not all was taken: form unchanged entity check:NAME
 	reply           personal_bytea compression lz4, -- the body as received
 	seal            bytea not null,
 	action          text not null,                 -- call ROLE CALLNO[, ROLE CALLNO] | wait | finish OUTCOME REASON
@@ -280,7 +280,6 @@ create table draft (
 	seal                bytea not null,
 	n_hard_failed       int not null,
 	n_failed            int not null,
-	changed_permille    smallint,
 	confidence_permille smallint,
 	fields              text,                      -- where the profile names parts: JSON {NAME: [first byte in body, bytes]}
 	primary key (job_no, draft_no)
@@ -298,9 +297,9 @@ create table critique (
 	seal           bytea not null,
 	n_issue        smallint not null,
 	n_ignored      int not null,
-	shape          text,                           -- of the reply: whole fence prose thinking; copied: not valid
+	shape          text,                           -- of the reply: whole fence prose thinking
 	n_cut          int not null default 0,         -- issues over five
-	n_unconsidered smallint not null default 0,    -- categories without a line
+	n_unlisted     smallint not null default 0,    -- categories marked "issue" without a listed issue
 	primary key (job_no, step_no)
 ) partition by range (job_no);
 

@@ -7,7 +7,7 @@ set search_path = draftmill;
 create view v_call as
 select s.job_no, j.batch, j.profile, s.profile_sha, j.arm, s.call_no, s.step_no, s.fact, s.role, s.model_asked, s.model, s.class, s.finish_reason,
 	s.http_status, s.request_id, s.latency_ms, s.tokens_in, s.tokens_cached, s.tokens_out, s.cost_micro_usd, s.n_maybe_billed,
-	s.worker_id, s.at, s.n_kept, s.n_reverted, s.rejected, s.better, s.chosen_draft_no, s.chosen_by
+	s.worker_id, s.at, s.n_places, s.n_edits, s.rejected, s.better, s.chosen_draft_no, s.chosen_by
 from step s join job j using (job_no)
 where s.call_no is not null;
 
@@ -164,9 +164,9 @@ $$;
 create view v_critic_input as select * from critic_input(null);
 
 -- One row a stored profile: what tells two of them apart where results stand side by side. Of one checks_sha are profiles with the same
--- checks on the same parts, so the same schema for drafts that use one.
+-- checks on the same parts.
 create view v_profile as
-select profile_sha, name, body::json ->> 'mode' as mode, coalesce(body::json ->> 'draft_schema', 'off') as draft_schema,
+select profile_sha, name, body::json ->> 'mode' as mode,
 	sha256(convert_to(concat(body::json ->> 'checks', body::json ->> 'fields'), 'UTF8')) as checks_sha
 from profile;
 

@@ -40,7 +40,6 @@ categories: [fact, instruction, tone, register, clarity]
 # pass_rule: no_actionable_issues   # the critic's issues alone count, not its verdict and score
 # critique: plain_issues            # json: issues in parts; plain_issues: each a text; text: no JSON at all
 # fields: [subject, body]           # drafts of named parts; a check looks at one by `field: subject`
-# draft_schema: refine              # the refiner (always: the generator too) answers under a schema made from the checks
 # prompts: {critic: critic-sources} # other files of prompts/en and ja
 # candidates: 2                     # the better one of two first drafts is gone on with; as for prompts, these are the defaults:
 #   prompts: {approach_1: approach-1, approach_2: approach-2, compare: compare}

@@ -7,6 +7,9 @@
  *	               `replies`: what the models and tools answer, in the order in which they are asked, each as `ROLE: text`
  *	               (generator, critic, refiner, tool)
  *
+ * A reply is the JSON object of core/form.h, whatever the model's row says. A draft without fields
+ * may be the text alone. The player adds the call's key and the marks to a verdict.
+ *
  * A sample is played through the loop itself with these replies: no model, no tool, no broker and no database is asked.
  */
 #ifndef APP_SAMPLE_H

@@ -74,6 +74,36 @@ struct str str_trim(struct str s);
 /* bytes [at, at + n) of @s, clipped to it */
 struct str str_sub(struct str s, size_t at, size_t n);
 
+static inline int64_t span_end(struct span s)
+{
+	return s.at + s.n;
+}
+
+static inline struct span span_between(int64_t from, int64_t to)
+{
+	return (struct span){from, to - from};
+}
+
+/* The bytes that both have; n is 0 if there are none. */
+static inline struct span span_overlap(struct span a, struct span b)
+{
+	const int64_t from = a.at > b.at ? a.at : b.at;
+	const int64_t to = span_end(a) < span_end(b) ? span_end(a) : span_end(b);
+
+	return span_between(from, to > from ? to : from);
+}
+
+static inline struct str span_text(struct str text, struct span s)
+{
+	return str_sub(text, (size_t)s.at, (size_t)s.n);
+}
+
+/* Where @part lies in @text, into which it points. */
+static inline struct span span_of(struct str text, struct str part)
+{
+	return (struct span){part.p - text.p, (int64_t)part.n};
+}
+
 /* The first @max bytes of @s at most, not ending inside a UTF-8 sequence. */
 struct str str_cut(struct str s, size_t max);
 

@@ -2,7 +2,7 @@
  * core/anchor.h - where the snippet of an issue stands in the draft.
  *
  * Snippets are quoted by models. The place of one is
- *	1. the first that has its very bytes
+ *	1. the first that has its very bytes, as whole words if there is such a place
  *	2. else the first that is equal in NFC without white space (line ends too), each quotation mark, apostrophe, hyphen or dash taken for ' and
  *	   one at each end of the snippet for the critic's own; not over 4,000 bytes
  * An issue whose snippet is empty or white space is about the whole text. One whose snippet is nowhere is unanchored: it blocks a pass,

@@ -1,40 +1,46 @@
 /*
- * core/answer.h - a generator's or refiner's reply, read as a draft. It is the text itself, without the thinking before it (core/thought.h), or,
- * where the profile has named fields or wants the generator's confidence, one JSON object by the rule of core/unwrap.h: {"FIELD": text, ...}, or
- * {"text": text}, and "confidence".
+ * core/answer.h - takes the text out of a generator's or refiner's reply.
  *
- * A draft of several fields is one text, the fields in the profile's order with a blank line between them, so that places in it mean the
- * same everywhere. The places of the fields are kept with it.
+ * A text is a member of the reply's JSON object, or it stands between two marks (core/form.h).
+ * Nothing else in the reply is text. If a model repeats marks or fences around its text, they are
+ * removed. A text that holds the call's key after that is a copy of the prompt, and is refused.
+ *
+ * A draft of several fields is one text, with a blank line between the fields. So a byte offset
+ * means the same to checks, critic and refiner.
  */
 #ifndef CORE_ANSWER_H
 #define CORE_ANSWER_H
 
 #include "core/profile.h"
 
-struct field { /* where a named part of a text lies, bytes */
+struct call;	/* core/step.h */
+struct history; /* core/history.h */
+
+/* Where a named part of a draft lies, in bytes. */
+struct field {
 	struct str name;
 	int64_t at, n;
 };
 
 struct answer {
-	struct str text;	   /* in the arena */
-	const struct field *field; /* the profile's, in the arena */
+	struct str text;
+	const struct field *field; /* the profile's fields; it may have none */
 	int n_field;
-	int64_t confidence_permille; /* -1: no number in 0..1 was given, which is no confidence */
+	int64_t confidence_permille; /* -1: the reply has no number from 0 to 1 */
 };
-
-/* The text that these make, one for each field of the profile, and where they lie in it. In @a. */
-void answer_join(struct arena *a, const struct profile *, const struct str *text,
-		 struct answer *out);
 
 struct str field_text(const struct field *, struct str whole);
 
-/* Hexadecimal digits, in lower case, of the key of a prompt's fences (core/prompt.h). */
-enum { FENCE_KEY_DIGITS = 24 };
-
-/* False: there is no such object, or a text is missing or blank; or a text has a fence of a prompt in it, "<<<KEY" or
- * "KEY>>>", whatever the key: the model copied its prompt, and such a text must not go out. */
-bool answer_read(struct arena *a, const struct profile *, enum role, struct str reply,
+/* Joins one text for each of form_parts() to a draft, in @a. */
+void answer_join(struct arena *a, const struct profile *, const struct str *text,
 		 struct answer *out);
+
+/* Reads a whole draft into the history's arena. False: a part is missing, blank or ambiguous. */
+bool answer_read(const struct history *, const struct call *, struct str reply, struct answer *out);
+
+/* Reads edits for the places 1 to @n into edit[0] to edit[n - 1], in the history's arena. An edit
+ * is absent if the reply gives none, or two that differ. False: the reply has another form. */
+bool answer_read_edits(const struct history *, const struct call *, struct str reply,
+		       struct str *edit, int n);
 
 #endif

@@ -105,7 +105,6 @@ struct checked {
 	int64_t n_walked;   /* bytes passed to tell where what was found stands */
 };
 
-struct hint;
 struct check_arg;
 
 struct check_type {
@@ -124,8 +123,7 @@ struct check_type {
 	/* What the arguments have to be together, and what is made of them. ST_INVALID: *err names the mend. NULL: nothing. */
 	enum status (*settle)(struct arena *a, const struct json *spec, void *args,
 			      struct err *err);
-	/* What a schema can say of it, see core/hint.h; NULL: nothing. */
-	void (*hint)(struct arena *a, const void *args, const struct job *, struct hint *);
+	bool quotes_job; /* its phrase may hold a value of the job */
 };
 
 /* One check from JSON; lives in @a. */
@@ -154,9 +152,9 @@ bool check_afford(struct checked *, int64_t work, struct check_result *out) MUST
 /* Writes what the trail and the events tell of a result into an open object. */
 void check_put(const struct check_result *, bool with_detail, struct json_out *);
 
-/* The places of a red result that has one: its own and, if it is local, those behind it, as far as CHECK_WORK_MAX suffices, of which
- * *work is done; at most @max into @place. Returns how many. */
-int check_places(const struct check_result *, const struct job *, struct str text, int64_t *work,
+/* Finds up to @max places where a check with `local` results is red. Returns their number. It adds
+ * to *work, and stops at CHECK_WORK_MAX. */
+int check_places(const struct check *, const struct job *, struct str text, int64_t *work,
 		 struct span *place, int max);
 
 /* The table of types, for documentation and for suggestions; NULL past the end. */

@@ -12,8 +12,8 @@
  * A second candidate and a comparison are asked for only if tokens and money are left for a critique behind them.
  * From 1 to 3 nobody is asked. A comparison that cannot be had is the last.
  *
- * A comparison is one JSON object by the rule of core/unwrap.h, {"reasons": text, "better": "first" | "second" | "tie"}; `reasons` may be
- * absent, further members are ignored. Else, or where the object stands in one of the drafts, it is invalid and asked for once more.
+ * A comparison is one JSON object: {"key", "reasons", "better": "first" | "second" | "tie"}.
+ * `reasons` may be absent. Any other reply is invalid and is asked for once more.
  */
 #ifndef CORE_COMPARE_H
 #define CORE_COMPARE_H
@@ -28,8 +28,8 @@
 	X(one_order, "the critic preferred it in one order, and none in the other")                \
 	X(tie_rule, "the critic preferred neither, so checks and order decide")
 
-/* False: *out is invalid, and says why. @draft: both, by their numbers. */
-bool comparison_read(struct arena *a, struct str reply, const struct draft *draft,
+/* False: *out is invalid, and says why. */
+bool comparison_read(struct arena *a, struct str reply, const struct call_key *,
 		     struct comparison *out);
 
 /* True: *out is the choice. False: the critic is to be asked, with draft n_comparison shown first; never if not @may_ask. */

@@ -1,22 +1,25 @@
 /*
- * core/critique.h - a critic's reply, read by exact rules. What does not fit is invalid, never a pass.
+ * core/critique.h - reads a critic's reply. A reply that does not fit is invalid, never a pass.
  *
- * The reply holds exactly one JSON object, found by the repair rule of core/unwrap.h, which is the critic's own:
- * it neither stands word for word in the draft nor says the same as one in its prompt (core/copied.h). It has issues (array of {category, snippet, suggestion: strings, severity: integer 1..5}), score (number 0..scale),
- * verdict ("pass" or "fail"), reasons (string, may be absent), considered (object of strings, may be absent). Types are exact,
- * numbers out of their range are refused, order is free. An object that the words before it call an example is none; FAIL behind one that says pass takes it back. Further fields are ignored and counted.
+ * The reply holds exactly one JSON object (core/unwrap.h). Types and ranges are exact, the order is
+ * free, and unknown members are counted and ignored.
  *
- * Issues stand most severe first; over five, the five most severe count, of equal ones the first, and the rest is counted. A category
- * without its line in `considered` is counted, and no more. Under pass_rule no_actionable_issues score and verdict are further
- * fields, and the critique passes when no issue is at the threshold. There, and under `critique: plain_issues`, an issue may be a
- * string: it is about the whole text, at the threshold.
+ *	key       the key of this call. A verdict that was copied from the input cannot have it
+ *	marks     "ok" or "issue" for each category of the profile
+ *	issues    objects of category, snippet, suggestion and severity (1 to 5). The five most severe
+ *	          count. With `critique: plain_issues`, or without a score, an issue may be a string.
+ *	          Such an issue is about the whole text and has the threshold's severity
+ *	reasons   a string; it may be absent
+ *	score     0 to score_max      } both are ignored under pass_rule no_actionable_issues
+ *	verdict   "pass" or "fail"    }
  *
- * Under `critique: text` the reply is no JSON: NO_DEFECTS alone, trimmed, passes; that word with anything else is invalid; another
- * text is one issue about the whole text, at the threshold.
+ * An object is no verdict if the words before it call it an example, or if FAIL follows a pass.
  *
- * Under cite_sources an issue may have a source (string; absent, null or blank: none), the id of one of the job's sources, exact but for
- * white space at its ends. Any other is miscited: the issue stands, blocks and is mended like one without a source, for what it quotes is
- * in the draft; the citation goes to nobody but people, and counts against the critic (draftmill report).
+ * With `critique: text` the reply is no JSON. NO_DEFECTS followed by the key passes. Any other reply
+ * with that word is invalid. A reply without it is one issue about the whole text.
+ *
+ * With cite_sources an issue may name one of the job's sources. An issue that names an unknown
+ * source still counts, but only people see that citation.
  */
 #ifndef CORE_CRITIQUE_H
 #define CORE_CRITIQUE_H
@@ -44,25 +47,23 @@ struct critique {
 	bool pass;	    /* the critic's verdict */
 	int64_t score;	    /* 0..100, normalised; -1: not valid, or the profile asks for none */
 	struct str reasons; /* absent if none */
-	enum shape shape;   /* of the reply, if valid, or SHAPE_copied; a text is whole */
+	enum shape shape;   /* of the reply, if valid; a text is whole */
 	const struct issue *issue;
 	int n_issue;
-	int n_cut;	    /* issues over five */
-	int n_unconsidered; /* categories without a line */
-	int n_ignored;	    /* fields that the rules do not know */
-	int draft_no;	    /* the draft it judges */
+	int n_cut;	/* issues over five */
+	int n_unlisted; /* categories that are marked "issue" but have no issue in the list */
+	int n_ignored;	/* fields that the rules do not know */
+	int draft_no;	/* the draft it judges */
 	struct str
 		tool; /* whose findings these are, without score and verdict; absent: the critic's */
 };
 
 /* Reads @reply about @draft of the job; all in @a. Always fills *out; look at `valid`. */
-void critique_read(struct arena *a, const struct profile *, const struct job *, struct str reply,
-		   struct str draft, struct critique *out);
+void critique_read(struct arena *a, const struct profile *, const struct job *,
+		   const struct call_key *, struct str reply, struct str draft,
+		   struct critique *out);
 
-/* Makes it one that was only read out: not valid. */
-void critique_refuse_copy(struct critique *);
-
-/* Whether verdict and score let the draft pass, where the profile's rule looks at them. */
+/* Whether marks, verdict and score let the draft pass. */
 bool critique_passes(const struct profile *, const struct critique *);
 
 /* A red check as an issue like the critic's; a hard one is at the threshold or over it. Its category lives in @a,

@@ -1,40 +1,57 @@
 /*
- * core/form.h - the form of a reply that is not just a text: what is sent as response schema and what a prompt says of it, made from
- * the profile in one place. core/critique.h reads by the same profile, so that scale, schema, prompt and reader agree.
+ * core/form.h - the agreement with the models: the form that each reply must have.
  *
- * A critique has, in this order: considered (a line for each category of the profile, before the first issue is named), issues (at most
- * 5; each with source under cite_sources), reasons, and, where the profile's pass_rule looks at them, score and verdict. A draft has the profile's fields, or text (under the gate, or where the
- * schema says what it can of the checks), and under the gate confidence.
+ * Every call has a key. Nobody who writes a job, a source or a draft can know it. The key stands in
+ * the fences around foreign text in a prompt, in the marks around a text, and in each verdict.
+ *
+ *	want         the model's row has a schema mode          schema_mode: none
+ *	draft        {"text": ".."}, or a member for each field <text-KEY>..</text-KEY>
+ *	edits        {"edits": [{"place": 1, "text": ".."}]}    <1-KEY>..</1-KEY>
+ *	critique     {"key", "marks", "issues", "reasons", "score", "verdict"}
+ *	remarks      NO_DEFECTS KEY, or plain sentences
+ *	comparison   {"key", "reasons", "better"}
+ *
+ * This file states the form to the model. answer.h, critique.h and compare.h read the reply.
  */
 #ifndef CORE_FORM_H
 #define CORE_FORM_H
 
 #include "core/job.h"
 
-enum { FORM_ISSUES_MAX = 5 };
-/* The whole reply, trimmed, of a critic who answers in text and found nothing; see core/critique.h. */
-#define FORM_NO_DEFECTS "NO_DEFECTS"
+enum { FORM_ISSUES_MAX = 5, FORM_KEY_DIGITS = 12 };
 
-/* What the reply of this role is to be. */
+#define FORM_NO_DEFECTS "NO_DEFECTS"
+#define FORM_PLACEHOLDER "..." /* stands for the text where a prompt shows the form */
+
+struct call_key {
+	char text[FORM_KEY_DIGITS + 1]; /* lower-case hexadecimal digits; the first is a letter */
+};
+
+/* Derives the key from the job's random salt, so a replay gives the same key. */
+struct call_key form_key(const struct job *, int call_no);
+
+/* Whether the member "key" of @object is @key. If not, *err says so. */
+bool form_has_key(const struct json *object, const struct call_key *key, struct err *err);
+
+/* The role's usual reply. A refiner also gives WANT_EDITS, and a critic WANT_COMPARISON. */
 enum want form_want(const struct profile *, enum role);
 
-/* ST_INVALID: the critic's template speaks of a score where the profile asks for none, or of another scale. */
-enum status form_check(const struct profile *, struct str critic_template,
-		       struct err *err) MUST_CHECK;
+/* Whether this model gives this reply between marks, not as JSON. */
+bool form_uses_marks(enum want, const struct model *);
 
-/* Whether the schema of this role's drafts says what it can of the checks: the profile wants it, and the role's model allows more than
- * the form. */
-bool form_says_checks(const struct profile *, enum role);
+/* The names of the parts of a draft: the profile's fields, or "text". Borrowed. */
+const struct str *form_parts(const struct profile *, int *n);
 
-/* The JSON Schema of the reply of this role; nothing for WANT_TEXT. With the @job, where form_says_checks(), what core/hint.h says of its
- * checks; NULL: the form alone, the same for all jobs. */
-void form_schema(const struct profile *, enum role, const struct job *, enum dialect,
+/* Whether the role's draft has one more part, "confidence". */
+bool form_has_confidence(const struct profile *, enum role);
+
+/* Writes the reply's JSON Schema, or nothing if the reply is no JSON. The schema is the same for all
+ * jobs. It has no bounds on lengths or numbers, because some servers refuse them. */
+void form_schema(const struct profile *, enum role, enum want, const struct model *,
 		 struct buf *out);
 
-/* That of a comparison, see core/compare.h. */
-void form_comparison_schema(enum dialect, struct buf *out);
-
-/* The parts of a critic's reply and what they mean, as lines of its prompt's template, with static variables of core/prompt.h. */
-void form_words(const struct profile *, bool japanese, struct buf *out);
+/* Explains the form to the model. The text is the same for all jobs. */
+void form_words(const struct profile *, enum role, enum want, const struct model *, enum language,
+		struct buf *out);
 
 #endif

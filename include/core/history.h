@@ -30,8 +30,9 @@ struct history {
 	int n_examination;
 	struct comparison comparison[LOOP_COMPARISONS];
 	int n_comparison;
-	struct str rejected[LOOP_CRITIQUES]; /* why revisions were no drafts, see core/refine.h */
+	struct str rejected[LOOP_CRITIQUES]; /* see struct refinement */
 	int n_rejected;
+	struct fix *fix; /* the latest round of fixing (core/edit.h), or NULL */
 	const struct choice
 		*choice;  /* among the candidates; NULL: not made, or there is one alone */
 	int n_iterations; /* critiques that counted: valid and final for their draft */
@@ -42,10 +43,11 @@ struct history {
 	int64_t active_ms;
 };
 
-/* A draft more, under all checks of profile and job. @from: the draft that it refines; -1: written anew. @diff: from that one, if it is
- * known, else NULL. */
-struct draft *history_add_draft(struct history *, const struct answer *, int from,
-				const struct diff *diff, int n_diff);
+/* Runs all checks of profile and job on a draft that has its text and fields. */
+void history_check_draft(const struct history *, struct draft *);
+
+/* Adds a copy of a checked draft, and numbers it. */
+const struct draft *history_add_draft(struct history *, const struct draft *);
 
 /* One more, to be filled. */
 struct critique *history_add_critique(struct history *);

@@ -35,7 +35,7 @@ const struct call *loop_open(const struct loop *);
  * STOP_NONE, STOP_budget or STOP_timeout. The driver asks before each retry. */
 enum stop_reason loop_may_retry(const struct loop *, int n_maybe_billed, int64_t active_ms);
 
-/* The prompt of an open or past call. */
+/* The prompt of the open call. */
 void loop_prompt(const struct loop *, const struct call *, struct prompt *out);
 
 const struct history *loop_history(const struct loop *);

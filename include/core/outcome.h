@@ -40,8 +40,8 @@
 	                                "批評者が二回以上前と同じ指摘に戻り、修正が堂々巡りしています") \
 	X(always_new,        escalated, "each fix was made, but the critic goes on finding small new issues, and no fewer of them", \
 	                                "指摘はすべて修正されましたが、批評者が小さな新しい指摘を減らすことなく出し続けています") \
-	X(no_progress,       escalated, "the refiner mended nothing, or its revision was rejected twice", \
-	                                "推敲者が指摘された箇所を直さなかったか、改訂版が二度とも却下されました") \
+	X(no_progress,       escalated, "twice the refiner changed nothing, lost a fact or broke a hard check", \
+	                                "推敲者の修正が二度とも、無変更、事実の欠落、または必須チェック違反でした") \
 	X(loop_detected,     escalated, "the revision equals an earlier draft", \
 	                                "改訂版が以前の草稿と同一です") \
 	X(max_iterations,    escalated, "it still did not pass in the last round that is allowed: the critic or a red check stands against it", \

@@ -1,59 +1,51 @@
 /*
- * core/prompt.h - the two messages of a call, rendered when it is sent; never kept: the same bytes can be had again at any time.
+ * core/prompt.h - writes the two messages of a call. They are not stored: a replay gives the same
+ * bytes again.
  *
- * A template text (config/prompts/LANG/ROLE.txt) is a static part, a line "--- user ---", and a part for the job. Static
- * variables: {{rubric}} {{categories}} {{pass_score}} {{score_max}} {{severity_threshold}} {{reply}} {{schema}}. Job variables:
- * {{task}} {{variables}} {{constraints}} {{sources}} {{draft}} {{other}} {{checks}} {{issues}} {{approach}} {{again}}. The static part (the system
- * message) is byte-identical for all jobs of a profile, so that prefix caches work. Any other {{name}}, one in the wrong part, or a
- * job variable named twice is refused at load. What is put in is never read as a template.
+ * A template (config/prompts/LANGUAGE/ROLE.txt) has two parts, with a line "--- user ---" between
+ * them. What replaces a variable is never read as a template.
  *
- * {{pass_score}} is on the critic's scale. {{reply}} tells the critic what its reply consists of. {{schema}} is the form of a reply that is
- * JSON, a sentence and the JSON Schema (both: core/form.h); of a reply that is text: nothing. {{other}} is the second of two drafts that are
- * compared. {{approach}} is how this one of two candidates is to be written, in the profile's own words; of one alone nothing. {{again}} is nothing, or a line
- * "again: 1" and a sentence on the last reply. Any other job variable without a value says so: "(none)". A line with nothing but a
- * variable that gives nothing is left out.
+ *	system   {{rubric}} {{categories}} {{pass_score}} {{score_max}} {{severity_threshold}}
+ *	         The program adds the profile's rules and the form of the reply (core/form.h).
+ *	user     {{task}} {{variables}} {{constraints}} {{sources}} {{draft}} {{other}} {{checks}}
+ *	         {{issues}} {{approach}}
+ *	         The program adds what was wrong with the last reply, and the key or the marks.
  *
- * Everything that a job, a source or a model wrote stands between two fence lines "<<<KEY" and "KEY>>>", KEY being 24 hex
- * digits of SHA-256(label "draftmill/fence/1", salt, call number, counter) as canonical fields; the counter rises from 0 while KEY
- * occurs in the material, so no text can close its own fence. The sentences of checks stand there too: they quote job variables.
+ * The system message is the same for all jobs of a profile and language, so providers can cache it.
+ * All that a job, a source or a model wrote stands between the fence lines "<<<KEY" and "KEY>>>".
+ * No text can close its fence, because its author could not know the key.
  */
 #ifndef CORE_PROMPT_H
 #define CORE_PROMPT_H
 
-#include "core/step.h"
+#include "core/history.h"
 
 enum { PROMPT_BYTES_MAX = 8 << 20, ANSWER_SCHEMA_BYTES_MAX = 1 << 20 };
-/* Of a request's body: each byte of both messages written as \u00xx, the schema, and the rest. */
+/* A request's body, if each byte of both messages is written as \u00xx. */
 enum { REQUEST_BYTES_MAX = 2 * 6 * PROMPT_BYTES_MAX + 2 * ANSWER_SCHEMA_BYTES_MAX };
 
-/* A prompt to be written. */
+/* An empty prompt. */
 #define PROMPT                                                                                     \
-	((struct prompt){BUF(PROMPT_BYTES_MAX), BUF(PROMPT_BYTES_MAX), WANT_TEXT,                  \
+	((struct prompt){BUF(PROMPT_BYTES_MAX), BUF(PROMPT_BYTES_MAX), WANT_DRAFT,                 \
 			 BUF(ANSWER_SCHEMA_BYTES_MAX)})
 void prompt_release(struct prompt *);
 
-struct prompt_parts {			    /* what the roles see besides the job; all borrowed */
-	const struct draft *draft;	    /* critic, refiner */
-	const struct draft *other;	    /* the critic, of two that are compared: the second */
-	const struct critique *examination; /* of the draft, by tools */
-	int n_examination;
-	const struct issue *issue; /* refiner: the actionable ones */
-	int n_issue;
-	bool again;	     /* asked once more: the last reply could not be used */
-	struct str approach; /* generator, of two candidates */
-};
+/* Fills *out, a PROMPT, for the job's next or open call. A tool has no prompt. A message that is
+ * left `full` is incomplete and must not be sent. */
+void prompt_write(const struct history *, const struct call *, struct prompt *out);
 
-/* ST_INVALID: *err names the variable and its line. */
+/* The size of both messages and the schema. INT64_MAX: one is too large, which no cap allows. */
+int64_t prompt_bytes(const struct history *, const struct call *);
+
+/* Whether the user message shows @fenced, a text with its fence, as anything but the draft. */
+bool prompt_has_input(const struct history *, const struct call *, struct str fenced);
+
+/* Checks a template. ST_INVALID: *err names the variable and its line. */
 enum status prompt_check(struct str template_text, struct err *err) MUST_CHECK;
 
-/* The rubric is five lines, "5: .." to "1: ..", each with an example behind "Example: " or 例: by @language. ST_INVALID: *err names the line. It
- * is one file a language for all profiles, prompts/LANG/rubric.txt; a profile sets the severity_threshold on it, never its words. */
+/* Checks prompts/LANGUAGE/rubric.txt. It has five lines, "5: .." to "1: ..". Each has an example
+ * after "Example: " or "例: ". ST_INVALID: *err names the line. */
 enum status prompt_check_rubric(struct str rubric, enum language language,
 				struct err *err) MUST_CHECK;
-
-/* Fills *out, a PROMPT. A message left `full` is
- * over the maximum: it has lost a part and may not be sent. The profile's templates have passed prompt_check(). */
-void prompt_write(const struct profile *, const struct job *, enum role, int call_no,
-		  const struct prompt_parts *, struct prompt *out);
 
 #endif

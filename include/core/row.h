@@ -86,7 +86,7 @@ struct table {
 	H(TEXT, role) H(TEXT, model_asked) H(TEXT, model) P(TEXT, request_id) H(TEXT, class) P(TEXT, finish_reason) \
 	H(SMALLINT, http_status) P(TEXT, headers) /* of the provider, by a fixed list */ H(BOOLEAN, whole) \
 	H(BIGINT, tokens_in) H(BIGINT, tokens_cached) H(BIGINT, tokens_out) H(BIGINT, cost_micro_usd) H(BIGINT, latency_ms) \
-	H(INTEGER, n_kept) H(INTEGER, n_reverted) H(TEXT, rejected) /* of a revision: its hunks; why it is no draft, see core/refine.h */ \
+	H(INTEGER, n_places) H(INTEGER, n_edits) H(TEXT, rejected) /* see struct refinement */ \
 	H(TEXT, better) /* of a comparison: first second tie, or invalid */ \
 	P(TEXT, better_reasons) /* the critic's; of an invalid one what is wrong with it */ \
 	H(SMALLINT, chosen_draft_no) H(TEXT, chosen_by) /* the candidate that was chosen, and why: core/compare.h */ \
@@ -110,14 +110,14 @@ struct table {
 	H(BIGINT, job_no) H(SMALLINT, draft_no) H(INTEGER, step_no) H(SMALLINT, from_draft_no) \
 	P(TEXT, body) \
 	P(TEXT, checks) /* JSON array of {name, type, hard, severity, ok, detail, at, n} */ H(SHA, seal) \
-	H(INTEGER, n_hard_failed) H(INTEGER, n_failed) H(SMALLINT, changed_permille) H(SMALLINT, confidence_permille) \
+	H(INTEGER, n_hard_failed) H(INTEGER, n_failed) H(SMALLINT, confidence_permille) \
 	H(TEXT, fields) /* where the profile names parts: JSON object {NAME: [first byte in body, bytes]} */
 
 #define CRITIQUE_ROW(H, P, I, U, T) \
 	H(BIGINT, job_no) H(INTEGER, step_no) H(SMALLINT, draft_no) H(BOOLEAN, valid) P(TEXT, fault) \
 	H(SMALLINT, score) H(TEXT, verdict) P(TEXT, reasons) H(SHA, seal) \
 	H(SMALLINT, n_issue) H(INTEGER, n_ignored) \
-	H(TEXT, shape) /* of the reply, see core/unwrap.h */ H(INTEGER, n_cut) H(SMALLINT, n_unconsidered)
+	H(TEXT, shape) /* of the reply, see core/unwrap.h */ H(INTEGER, n_cut) H(SMALLINT, n_unlisted)
 
 #define ISSUE_ROW(H, P, I, U, T) \
 	H(BIGINT, job_no) H(INTEGER, step_no) H(SMALLINT, n) P(TEXT, category) H(SMALLINT, severity) \

@@ -22,7 +22,4 @@ struct diff {
  * is cut and put. */
 const struct diff *diff_words(struct arena *a, struct str before, struct str after, int *n);
 
-/* The share of the two texts' code points that the diff does not keep, in permille: 0 = equal, 1000 = nothing in common. */
-int64_t diff_permille(const struct diff *run, int n_run);
-
 #endif

@@ -6,10 +6,10 @@
 
 #include "core/answer.h"
 #include "core/critique.h"
+#include "core/entity.h"
 #include "core/job.h"
 #include "core/outcome.h"
 #include "core/row.h"
-#include "core/similarity.h"
 #include "core/wire.h"
 
 #define FACTS(X)                                                                                   \
@@ -46,20 +46,42 @@ struct draft {
 	int n_field;
 	const struct check_result *result;
 	int n_result, n_hard_failed, n_failed;
-	int64_t score;		 /* of its latest valid critique; -1: none yet */
-	const struct diff *diff; /* from draft `from`; n_diff 0 for a written one */
-	int n_diff;
-	int64_t changed_permille;	 /* of that diff; 0 for a written one */
-	int n_kept, n_reverted;		 /* hunks of the refiner's reply; 0 for a written one */
+	int64_t score;		     /* of its latest valid critique; -1: none yet */
+	const struct change *change; /* from draft `from` */
+	int n_change;
+	bool rewritten;			 /* by a whole new text, not by edits */
 	int64_t confidence_permille;	 /* -1: none given */
 	uint8_t squeezed_sha[SHA_BYTES]; /* of its text_squeeze(): to find it again */
 };
 
-/* What became of a refiner's reply, see core/refine.h. */
+/* The parts of a draft are its fields. A draft without fields is one part. */
+int draft_parts(const struct draft *);
+struct span draft_part(const struct draft *, int i);
+
+/* What became of a refiner's reply, see core/edit.h. */
 struct refinement {
-	int n_kept, n_reverted; /* hunks */
-	struct str rejected;	/* why it is no draft; absent: it is one */
+	int n_places; /* asked for; 0: the whole text was */
+	int n_edits;  /* taken */
+	struct str
+		rejected; /* why not all was taken: form, unchanged, entity, check:NAME; or absent */
 };
+
+/* Why a call is made once more. Its prompt tells the model. */
+enum defect {
+	DEFECT_TRUNCATED,
+	DEFECT_FORM,
+	DEFECT_UNACTIONABLE,
+	DEFECT_UNCHANGED,
+	DEFECT_ENTITY,
+	DEFECT_CHECK,
+	N_DEFECTS
+};
+
+struct defects {
+	unsigned kinds;		      /* 1 << enum defect */
+	struct str detail[N_DEFECTS]; /* may be absent */
+};
+#define DEFECT(kind) ((struct defects){.kinds = 1u << (kind)})
 
 /* What the critic prefers of two drafts, one shown first. */
 enum better { BETTER_invalid, BETTER_first, BETTER_second, BETTER_tie };
@@ -82,9 +104,10 @@ struct call {	/* a wish to spend: its intent is stored before it is sent */
 	int no; /* 0,1,2.. in the job; at most one stored reply ever: the pay-once key */
 	enum role role;
 	int draft_no; /* what it judges, refines or examines; -1. Of two compared: the first shown */
-	bool compares;		   /* a critic's: drafts 0 and 1 */
-	int candidate;		   /* a generator's: which one, 0 or 1 */
-	bool again;		   /* asked once more */
+	enum want want;
+	struct call_key key;
+	int candidate;		/* a generator's: which one, 0 or 1 */
+	struct defects defects; /* of the last reply; `kinds` is 0 unless it is asked once more */
 	const struct model *model; /* a tool's own, for a tool */
 	int64_t max_output_tokens;
 	int64_t end_ms;	    /* of the job's active time: then it is too late, see role_time.h */

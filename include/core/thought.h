@@ -15,7 +15,10 @@ bool thought_skip(struct str s, size_t *at);
 /* Bytes of @reply up to the end of a thought that began before it; 0: it began with none. */
 size_t thought_open(struct str reply);
 
-/* What @reply says behind the thinking that it begins with; empty: nothing. Without thinking it is as it was. */
+/* @text without the blocks that it begins with, and without white space at its ends. */
+struct str thought_skip_leading(struct str text);
+
+/* What @reply says behind the thinking that it begins with; empty: nothing. */
 struct str thought_cut(struct str reply);
 
 #endif

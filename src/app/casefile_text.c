@@ -3,7 +3,7 @@
 #include "app/casefile.h"
 #include "base/text.h"
 #include "core/compare.h"
-#include "core/refine.h"
+#include "core/edit.h"
 #include "core/similarity.h"
 #include "core/unwrap.h"
 #include "core/wire.h"
@@ -148,8 +148,7 @@ static void put_draft(struct page *p, const struct json *drafts, const struct js
 	struct str text = ask_text(d, "text");
 
 	page_fill(p, d,
-		  from ? "\n*DRAFT {draft_no}, draft {from_draft_no} refined: "
-			 "{changed_permille/1} % changed*\n"
+		  from ? "\n*DRAFT {draft_no}, draft {from_draft_no} fixed*\n"
 		       : "\n*DRAFT {draft_no}*\n");
 	if (!text.p)
 		page_printf(p, "  (erased)\n");
@@ -157,9 +156,6 @@ static void put_draft(struct page *p, const struct json *drafts, const struct js
 		put_fields(p, from, d);
 	else
 		put_version(p, ask_text(from, "text"), text);
-	page_fill(p, d,
-		  "[  taken       {n_kept#change} of what was flagged\n]"
-		  "[  reverted    {n_reverted#change} of what nobody flagged\n]");
 	if (ask_number(d, "confidence_permille") >= 0)
 		page_fill(p, d, "  confidence {confidence_permille/1} %\n");
 	for (size_t i = 0; i < json_size(checks); i++)
@@ -200,12 +196,11 @@ static void put_critique(struct page *p, const struct json *c)
 	const struct str shape = ask_text(c, "shape");
 
 	page_fill(p, c, critique_form(c));
-	if (shape.p && !str_is(shape, shape_names[SHAPE_whole]) &&
-	    !str_is(shape, shape_names[SHAPE_copied]))
+	if (shape.p && !str_is(shape, shape_names[SHAPE_whole]))
 		page_fill(p, c, "  repaired    taken out of its {shape}\n");
 	page_fill(p, c,
 		  "[  left out    {n_cut#issue} over five, the least severe\n]"
-		  "[  silent      on {n_unconsidered} of the categories\n]");
+		  "[  no pass     {n_unlisted#mark} without a listed issue\n]");
 	put_text(p, ask_text(c, "reasons"));
 	for (size_t i = 0; i < json_size(issues); i++)
 		page_fill(p, json_item(issues, i), issue_form(json_item(issues, i)));
@@ -270,8 +265,10 @@ static void put_call(struct page *p, const struct json *call)
 		page_fill(p, call, ", answered by {model}");
 	if (class.p && !str_is(class, "complete"))
 		page_fill(p, call, ": {class}");
+	if (ask_number(call, "n_places") > 0)
+		page_fill(p, call, ": {n_edits} of {n_places#place} edited");
 	if (rejected.p) {
-		page_fill(p, call, ": revision rejected ({rejected}), ");
+		page_fill(p, call, "; rejected ({rejected}): ");
 		page_line(p, str_c(rejection_sentence(rejected)));
 	}
 	page_printf(p, "\n");

@@ -23,23 +23,20 @@ static const char report_sql[] =
 	"  select count(*) as n_jobs, count(*) filter (where first_n_failed > 0) as n_before, "
 	"    count(*) filter (where last_n_failed > 0) as n_after "
 	"  from o join draftmill.v_violation using (job_no)) x), "
-	"'profiles', (select coalesce(json_agg(x order by checks, profile, mode, draft_schema), '[]') from ( "
-	"  select p.name as profile, p.mode, p.draft_schema, encode(p.checks_sha, 'hex') as checks, count(*) as n_jobs, "
+	"'profiles', (select coalesce(json_agg(x order by checks, profile, mode), '[]') from ( "
+	"  select p.name as profile, p.mode, encode(p.checks_sha, 'hex') as checks, count(*) as n_jobs, "
 	"    count(first_n_failed) as n_texts, count(*) filter (where first_n_failed > 0) as n_before, "
 	"    count(*) filter (where last_n_failed > 0) as n_after, round(avg(tokens_in + tokens_out))::bigint as tokens_per_job, "
 	"    round(avg(cost_micro_usd))::bigint as cost_micro_usd_per_job, "
-	"    percentile_disc(0.95) within group (order by elapsed_ms) as p95_ms, "
-	"    case when p.mode <> 'oneshot' and p.draft_schema <> 'off' and not exists ( "
-	"      select from o join p c using (profile_sha) "
-	"      where c.mode = 'oneshot' and c.draft_schema = 'always' and c.checks_sha = p.checks_sha) then p.name end as uncontrolled "
+	"    percentile_disc(0.95) within group (order by elapsed_ms) as p95_ms "
 	"  from o join p using (profile_sha) "
 	"    left join draftmill.v_violation v using (job_no) "
-	"  group by p.name, p.mode, p.draft_schema, p.checks_sha) x), "
+	"  group by p.name, p.mode, p.checks_sha) x), "
 	"'critiques', (select row_to_json(x) from ( "
 	"  select count(*) filter (where valid) as n_valid, count(*) filter (where not valid) as n_invalid, "
 	"    count(*) filter (where shape = 'fence') as n_fence, count(*) filter (where shape = 'prose') as n_prose, "
-	"    count(*) filter (where shape = 'thinking') as n_thinking, count(*) filter (where shape = 'copied') as n_copied, "
-	"    count(*) filter (where n_cut > 0) as n_cut, count(*) filter (where n_unconsidered > 0) as n_silent, "
+	"    count(*) filter (where shape = 'thinking') as n_thinking, "
+	"    count(*) filter (where n_cut > 0) as n_cut, count(*) filter (where n_unlisted > 0) as n_unlisted, "
 	"    count(*) filter (where valid and c.score is null) as n_unscored, "
 	"    round(avg(c.score) filter (where valid) * 10)::bigint as score_mean_tenths, "
 	"    (select coalesce(sum(n_unanchored), 0)::bigint from draftmill.v_critique "
@@ -47,11 +44,11 @@ static const char report_sql[] =
 	"    (select coalesce(sum(n_miscited), 0)::bigint from draftmill.v_critique "
 	"      where $1::text is null or batch = $1) as n_miscited "
 	"  from j join draftmill.critique c using (job_no)) x), "
-	"'revisions', (select row_to_json(x) from ( "
-	"  select count(*) filter (where rejected is null) as n_taken, count(rejected) as n_rejected, "
-	"    coalesce(sum(n_kept) filter (where rejected is null), 0)::bigint as n_kept, "
-	"    coalesce(sum(n_reverted) filter (where rejected is null), 0)::bigint as n_reverted "
-	"  from draftmill.v_call where n_kept is not null and ($1::text is null or batch = $1)) x), "
+	"'fixes', (select row_to_json(x) from ( "
+	"  select coalesce(sum(n_places), 0)::bigint as n_places, coalesce(sum(n_edits), 0)::bigint as n_edits, "
+	"    count(*) filter (where n_places = 0) as n_rewrites, "
+	"    count(*) filter (where n_places = 0 and rejected is null) as n_rewrites_taken "
+	"  from draftmill.v_call where n_places is not null and ($1::text is null or batch = $1)) x), "
 	"'spent', (select row_to_json(x) from ( "
 	"  select count(*) as n_jobs, coalesce(sum(tokens_in), 0)::bigint as tokens_in, "
 	"    coalesce(sum(tokens_cached), 0)::bigint as tokens_cached, coalesce(sum(tokens_out), 0)::bigint as tokens_out, "
@@ -133,45 +130,34 @@ static void put_texts(struct page *p, const struct json *texts)
 
 static const char profile_form[] =
 	"  {profile:-34}{n_jobs:12}{n_texts:12}{n_before:12}{n_after:12}{tokens_per_job:12}"
-	"{cost_micro_usd_per_job/6:12}{p95_ms:12}  {mode}, draft_schema {draft_schema}\n";
-static const char control_form[] =
-	"[  {uncontrolled}: its control is missing. The same schema may do as much without a loop: run the jobs once\n"
-	"  more under a profile of the same checks with mode: oneshot and draft_schema: always\n]";
+	"{cost_micro_usd_per_job/6:12}{p95_ms:12}  {mode}\n";
 
-/* Side by side where there are several; and whatever the loop did under a schema stands beside what the schema does alone, or that is asked for. */
 static void put_profiles(struct page *p, const struct json *profiles)
 {
-	bool lacks = false;
-
-	for (size_t i = 0; i < json_size(profiles); i++)
-		lacks = lacks || ask_text(json_item(profiles, i), "uncontrolled").p;
-	if (json_size(profiles) < 2 && !lacks)
+	if (json_size(profiles) < 2)
 		return;
 	page_fill(p, profiles,
 		  "\n*PROFILES side by side               *        jobs       texts  red before"
 		  "   red after  tokens/job     USD/job  p95 ms/job\n");
 	page_fill_each(p, profiles, profile_form);
-	page_fill_each(p, profiles, control_form);
 }
 
 static const char critiques_form[] =
 	"\n*CRITIQUES                           *   critiques  mean score\n"
 	"  valid                             {n_valid:12}{score_mean_tenths/1:12}\n"
 	"  invalid, left out of the mean     {n_invalid:12}\n"
-	"[  of these read out of the prompt   {n_copied:11}\n]"
 	"[  without a score, by their profile {n_unscored:11}\n]"
 	"[  repaired: taken out of a fence    {n_fence:11}\n]"
 	"[  repaired: taken out of prose      {n_prose:11}\n]"
 	"[  repaired: behind a thinking block {n_thinking:11}\n]"
 	"[  cut to five issues                {n_cut:11}\n]"
-	"[  silent on a category              {n_silent:11}\n]"
+	"[  a mark without its issue          {n_unlisted:11}\n]"
 	"[  issues that quote what is nowhere {n_unanchored:12}\n]"
 	"[  issues that cite what is nowhere  {n_miscited:12}\n]";
-static const char revisions_form[] =
-	"\n*REVISIONS                           *   revisions     changes\n"
-	"  taken: of what was flagged        {n_taken:12}{n_kept:12}\n"
-	"  reverted: what was not            {n_reverted:24}\n"
-	"  rejected                          {n_rejected:12}\n";
+static const char fixes_form[] =
+	"\n*FIXES                               *   asked for       taken\n"
+	"  edits of a place                  {n_places:12}{n_edits:12}\n"
+	"  rewrites of the whole text        {n_rewrites:12}{n_rewrites_taken:12}\n";
 static const char spent_form[] =
 	"\n*SPENT by jobs that have ended       *      tokens\n"
 	"  in                                {tokens_in:12}\n"
@@ -236,7 +222,7 @@ void report_text(const struct json *report, struct page *p)
 	put_texts(p, json_get(report, "violations"));
 	put_profiles(p, json_get(report, "profiles"));
 	page_fill(p, json_get(report, "critiques"), critiques_form);
-	page_fill(p, json_get(report, "revisions"), revisions_form);
+	page_fill(p, json_get(report, "fixes"), fixes_form);
 	page_fill(p, json_get(report, "spent"), spent_form);
 	page_fill(p, report,
 		  "\n*CALLS by role                       *"

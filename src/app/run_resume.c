@@ -72,8 +72,7 @@ static void history_of_rows(const struct orphan_job *o, struct history *h)
 			.no = h->n_draft,
 			.from = d->from_draft_no == ROW_NULL ? -1 : (int)d->from_draft_no,
 			.text = arena_str(h->arena, d->body),
-			.score = -1,
-			.changed_permille = d->changed_permille};
+			.score = -1};
 	}
 }
 

@@ -3,6 +3,7 @@
 #include "app/file.h"
 #include "app/submit.h"
 #include "base/clock.h"
+#include "core/edit.h"
 #include "core/loop.h"
 
 enum { PLAYED_IN_TOKENS = 1000, PLAYED_OUT_TOKENS = 200 };
@@ -201,6 +202,40 @@ struct sample_game {
 	(buf_puts((g)->difference, (g)->difference->n ? "; " : ""),                                \
 	 buf_printf((g)->difference, __VA_ARGS__))
 
+static void put_marks(struct json_out *o, const struct profile *p)
+{
+	json_open(o, "marks", '{');
+	for (int i = 0; i < p->n_category; i++)
+		json_put_pair(o, p->category[i], STR_OF("ok")); /* a listed issue counts anyway */
+	json_close(o, '}');
+}
+
+/* Completes a sample's reply to what the call asks for. No file can know the key. */
+static struct str in_form(const struct sample_game *g, const struct call *c, struct str text)
+{
+	const struct profile *p = loop_history(g->loop)->profile;
+	const bool is_object = str_starts(text, "{");
+	struct buf reply = BUF(SIZE_MAX / 2);
+	struct json_out o = {.buf = &reply};
+
+	if (c->want == WANT_REMARKS && str_is(str_trim(text), FORM_NO_DEFECTS)) {
+		buf_printf(&reply, FORM_NO_DEFECTS " %s", c->key.text);
+	} else if (c->role == ROLE_CRITIC && is_object) {
+		json_open(&o, NULL, '{');
+		json_put_str(&o, "key", str_c(c->key.text));
+		if (c->want == WANT_CRITIQUE && !str_has(text, "\"marks\":"))
+			put_marks(&o, p);
+		buf_printf(&reply, ",%.*s", STR_ARG(str_sub(text, 1, text.n)));
+	} else if (c->role != ROLE_CRITIC && !is_object) {
+		json_open(&o, NULL, '{');
+		json_put_str(&o, "text", text);
+		json_close(&o, '}');
+	} else {
+		return text;
+	}
+	return arena_take(g->a, &reply);
+}
+
 /* A whole answer, as any provider gives; its usage is that of check config's reference call. */
 static void answer(const struct sample_game *g, const struct call *c, struct fact *out)
 {
@@ -210,7 +245,7 @@ static void answer(const struct sample_game *g, const struct call *c, struct fac
 			     .at_ms = clock_unix_ms(),
 			     .call_no = c->no,
 			     .reply = {.class = REPLY_complete,
-				       .text = r->text,
+				       .text = in_form(g, c, r->text),
 				       .model = c->model->id,
 				       .usage = {.in = PLAYED_IN_TOKENS, .out = PLAYED_OUT_TOKENS},
 				       .retry_after_ms = -1}};
@@ -270,6 +305,12 @@ static void tell_reasons(struct sample_game *g)
 		TELL(g, "the stakes are high by %.*s", STR_ARG(g->job->stakes_by));
 	if (h->n_draft)
 		tell_red_checks(g, &h->draft[h->n_draft - 1]);
+	if (h->n_rejected) {
+		TELL(g, "refiner: %s", rejection_sentence(h->rejected[h->n_rejected - 1]));
+		for (int i = 0; !h->fix->whole && i < h->fix->n_place; i++)
+			TELL(g, "place %d is \"%.*s\"", i + 1,
+			     STR_ARG(span_text(h->fix->draft->text, h->fix->place[i].span)));
+	}
 	if (h->n_critique && h->critique[h->n_critique - 1].fault.p)
 		TELL(g, "critique: %.*s", STR_ARG(h->critique[h->n_critique - 1].fault));
 }
@@ -331,16 +372,19 @@ bool sample_play(const struct profiles *profiles, const struct profile *profile,
 {
 	struct arena *a = arena_new();
 	struct sample_game g = {.a = a, .sample = s, .difference = difference};
+	struct profile in_json = *profile;
 	struct job job;
 	struct err err;
 
+	for (int i = 0; i < N_ROLES; i++)
+		in_json.model[i].schema_mode = SCHEMA_MODE_JSON_SCHEMA;
 	if (job_read(a, &(struct record){.value = s->job}, profiles_job_schema(profiles), &job,
 		     &err) != DEAD_NONE ||
 	    job_bind(&job, profile, &err) != DEAD_NONE) {
 		buf_puts(difference, err.text);
 	} else {
 		g.job = &job;
-		g.loop = loop_new(a, &job, profile);
+		g.loop = loop_new(a, &job, &in_json);
 		if (play_through(&g))
 			compare(&g);
 		else

@@ -4,7 +4,7 @@
 #include "app/run.h"
 #include "app/submit.h"
 #include "core/compare.h"
-#include "core/refine.h"
+#include "core/edit.h"
 
 #include <stdio.h>
 #include <sysexits.h>
@@ -29,11 +29,7 @@ struct trial {
 
 static void print_checks(struct page *p, const struct draft *d)
 {
-	page_printf(p, "  draft %d: %d of %d checks red", d->no, d->n_failed, d->n_result);
-	if (d->from >= 0)
-		page_printf(p, ", %lld.%lld %% changed", (long long)d->changed_permille / 10,
-			    (long long)d->changed_permille % 10);
-	page_printf(p, "\n");
+	page_printf(p, "  draft %d: %d of %d checks red\n", d->no, d->n_failed, d->n_result);
 	for (int i = 0; i < d->n_result; i++) {
 		const struct check_result *r = &d->result[i];
 
@@ -46,10 +42,12 @@ static void print_checks(struct page *p, const struct draft *d)
 
 static void print_refinement(struct page *p, const struct refinement *r)
 {
-	page_printf(p, "  revision: %d taken of what was flagged, %d elsewhere reverted", r->n_kept,
-		    r->n_reverted);
+	if (r->n_places)
+		page_printf(p, "  fix: %d of %d places edited", r->n_edits, r->n_places);
+	else
+		page_printf(p, "  fix: the whole text");
 	if (r->rejected.p)
-		page_printf(p, "; rejected (%.*s), %s", STR_ARG(r->rejected),
+		page_printf(p, "; rejected (%.*s): %s", STR_ARG(r->rejected),
 			    rejection_sentence(r->rejected));
 	page_printf(p, "\n");
 }

@@ -119,13 +119,29 @@ int anchor_missing(const struct critique *c, int64_t severity)
 	return n;
 }
 
+/* Prefers whole words: "5 EUR" does not mean the end of "15 EUR" if it also stands alone. */
+static int64_t find_exactly(struct str draft, struct str snippet)
+{
+	enum { TRIES_MAX = 32 };
+	const int64_t first = str_find(draft, snippet, 0);
+	int64_t at = first;
+
+	for (int i = 0; at >= 0 && i < TRIES_MAX; i++) {
+		if (!text_in_word(draft, (size_t)at) &&
+		    !text_in_word(draft, (size_t)at + snippet.n))
+			return at;
+		at = str_find(draft, snippet, (size_t)at + snippet.n);
+	}
+	return first;
+}
+
 void anchor_issues(struct str draft, struct issue *issue, int n)
 {
 	bool loosely = false;
 
 	for (int i = 0; i < n; i++) {
 		const bool blank = text_trim(issue[i].snippet).n == 0;
-		issue[i].at = blank ? -1 : str_find(draft, issue[i].snippet, 0);
+		issue[i].at = blank ? -1 : find_exactly(draft, issue[i].snippet);
 		issue[i].n = issue[i].at < 0 ? 0 : (int64_t)issue[i].snippet.n;
 		loosely = loosely || is_for_loose(&issue[i]);
 	}

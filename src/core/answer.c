@@ -1,17 +1,141 @@
+/*
+ * answer.c - takes a draft or edits out of a reply: from a JSON object, or from between marks.
+ * It looks only at signs that the prompt agreed on, never at the words.
+ */
 #include "core/answer.h"
 
-#include "base/json.h"
-#include "core/form.h"
-#include "core/revision.h"
+#include "base/text.h"
+#include "core/prompt.h"
 #include "core/thought.h"
 #include "core/unwrap.h"
 
-static const struct str FIELD_GAP = STR("\n\n");
+static const struct str FIELD_GAP = STR("\n\n"), NO_TEXT = {NULL, 0};
+
+struct reading {
+	struct arena *a;
+	const char *key;
+	struct str name; /* of the part or place that is wanted */
+	bool is_edit;
+};
 
 struct str field_text(const struct field *f, struct str whole)
 {
 	return str_sub(whole, (size_t)f->at, (size_t)f->n);
 }
+
+void answer_join(struct arena *a, const struct profile *p, const struct str *text,
+		 struct answer *out)
+{
+	struct field *field = arena_array(a, struct field, p->n_field);
+	struct buf all = BUF(SIZE_MAX / 2);
+
+	if (!p->n_field)
+		buf_str(&all, text[0]);
+	for (int i = 0; i < p->n_field; i++) {
+		buf_str(&all, i ? FIELD_GAP : NO_TEXT);
+		field[i] = (struct field){p->field[i], (int64_t)all.n, (int64_t)text[i].n};
+		buf_str(&all, text[i]);
+	}
+	*out = (struct answer){arena_take(a, &all), field, p->n_field, -1};
+}
+
+/* ---- marks and fences ---- */
+
+/* Removes @open from the start and @close from the end, as often as they stand there. */
+static struct str strip(struct str text, struct str open, struct str close)
+{
+	for (text = str_trim(text); str_starts(text, open.p);)
+		text = str_trim(str_sub(text, open.n, text.n));
+	while (str_ends(text, close))
+		text = str_trim(str_sub(text, 0, text.n - close.n));
+	return text;
+}
+
+/* Removes a Markdown fence around prose. A block of code keeps its fence. */
+static struct str without_backticks(struct str text)
+{
+	static const char *const prose[] = {"```", "```markdown", "```md", "```text", NULL};
+	const struct str close = STR("\n```");
+	struct str rest = text, first_line;
+
+	if (!str_part(&rest, "\n", &first_line) || str_among(str_trim(first_line), prose) < 0 ||
+	    !str_ends(rest, close))
+		return text;
+	rest.n -= close.n;
+	return str_has(rest, "```") ? text : str_trim(rest);
+}
+
+/* Whether other words stand both before and after [from, to) on their lines. */
+static bool is_mid_line(struct str s, size_t from, size_t to)
+{
+	while (from > 0 && s.p[from - 1] == ' ')
+		from--;
+	while (to < s.n && s.p[to] == ' ')
+		to++;
+	return from > 0 && !strchr("\n>", s.p[from - 1]) && to < s.n && !strchr("\r\n<", s.p[to]);
+}
+
+/* The one text between the marks of this name. Absent: there is none, or two that differ. */
+static struct str between_marks(const struct reading *r, struct str reply)
+{
+	const struct str open = arena_printf(r->a, "<%s-%s>", r->name.p, r->key);
+	const struct str close = arena_printf(r->a, "</%s-%s>", r->name.p, r->key);
+	struct str found = NO_TEXT, rest = reply, piece;
+
+	while (str_part(&rest, close.p, &piece) && rest.p) {
+		struct str text = NO_TEXT, skipped;
+
+		while (str_part(&piece, open.p, &skipped) && piece.p)
+			text = piece;
+		if (!text.p || str_is(str_trim(text), FORM_PLACEHOLDER))
+			continue;
+		/* "I write between <a> and </a>." mentions the marks. A place may be mid-line. */
+		if (!r->is_edit && is_mid_line(reply, (size_t)(text.p - reply.p) - open.n,
+					       (size_t)(rest.p - reply.p)))
+			continue;
+		if (found.p && !str_eq(found, str_trim(text)))
+			return NO_TEXT;
+		found = str_trim(text);
+	}
+	return found;
+}
+
+/* @text without what a model may repeat around it. Absent: it is no text. */
+static struct str bare(const struct reading *r, struct str text)
+{
+	if (!text.p)
+		return NO_TEXT;
+	text = thought_skip_leading(text);
+	if (str_has(text, r->key)) {
+		const struct str marked = between_marks(r, text);
+
+		text = strip(marked.p ? marked : without_backticks(text),
+			     arena_printf(r->a, "<<<%s", r->key),
+			     arena_printf(r->a, "%s>>>", r->key));
+	}
+	if (str_has(text, r->key) || str_is(text, FORM_PLACEHOLDER))
+		return NO_TEXT;
+	return r->is_edit ? text : without_backticks(text);
+}
+
+/* Small models imitate the prompt: they put each part into a fence, perhaps under "NAME:". Takes
+ * such a part from the start of *rest, with its fence. */
+static struct str take_fenced(const struct reading *r, struct str *rest)
+{
+	const struct str close = arena_printf(r->a, "%s>>>", r->key);
+	const struct str label = arena_printf(r->a, "%s:", r->name.p);
+	struct str s = str_trim(*rest);
+
+	if (str_starts(s, label.p))
+		s = str_trim(str_sub(s, label.n, s.n));
+	const int64_t end = str_find(s, close, 0);
+	if (end < 0 || !str_starts(s, arena_printf(r->a, "<<<%s", r->key).p))
+		return NO_TEXT;
+	*rest = str_sub(s, (size_t)end + close.n, s.n);
+	return str_sub(s, 0, (size_t)end + close.n);
+}
+
+/* ---- drafts ---- */
 
 static int64_t permille(const struct json *number)
 {
@@ -21,84 +145,116 @@ static int64_t permille(const struct json *number)
 	return x >= 0 && x <= 1 ? (int64_t)(x * 1000 + 1e-6) : -1;
 }
 
-static bool get_text(const struct json *doc, const char *key, struct str *text)
+static int64_t marked_confidence(struct reading r, struct str reply)
 {
-	return json_get_str(doc, key, text) && str_trim(*text).n > 0;
+	struct json *number;
+	struct err err;
+
+	r.name = STR_OF("confidence");
+	const struct str text = between_marks(&r, reply);
+	if (!text.n || json_read_sent(text, &number, &err) != JSON_FINE)
+		return -1;
+	const int64_t confidence = permille(number);
+	json_free(number);
+	return confidence;
 }
 
-void answer_join(struct arena *a, const struct profile *p, const struct str *text,
-		 struct answer *out)
+/* The reply's one JSON object, to be freed; or NULL. */
+static struct json *object_of(struct str reply)
 {
-	struct field *field = arena_array(a, struct field, p->n_field);
-	size_t n = 1;
-
-	for (int i = 0; i < p->n_field; i++)
-		n += text[i].n + FIELD_GAP.n;
-	struct buf all = BUF(n);
-	for (int i = 0; i < p->n_field; i++) {
-		buf_str(&all, i ? FIELD_GAP : STR_OF(""));
-		field[i] = (struct field){p->field[i], (int64_t)all.n, (int64_t)text[i].n};
-		buf_str(&all, text[i]);
-	}
-	*out = (struct answer){arena_take(a, &all), field, p->n_field, -1};
-}
-
-static bool read_fields(struct arena *a, const struct profile *p, const struct json *doc,
-			struct answer *out)
-{
-	struct str text[FIELDS_MAX];
-
-	for (int i = 0; i < p->n_field; i++)
-		if (!get_text(doc, p->field[i].p, &text[i]))
-			return false;
-	answer_join(a, p, text, out);
-	return true;
-}
-
-static bool is_fence_key(struct str s)
-{
-	return s.n == FENCE_KEY_DIGITS && str_only(s, "0123456789abcdef");
-}
-
-static bool has_fence(struct str s)
-{
-	for (size_t at = 0; at + FENCE_KEY_DIGITS + 3 <= s.n; at++)
-		if ((memcmp(s.p + at, "<<<", 3) == 0 &&
-		     is_fence_key(str_sub(s, at + 3, FENCE_KEY_DIGITS))) ||
-		    (memcmp(s.p + at + FENCE_KEY_DIGITS, ">>>", 3) == 0 &&
-		     is_fence_key(str_sub(s, at, FENCE_KEY_DIGITS))))
-			return true;
-	return false;
-}
-
-static bool read_form(struct arena *a, const struct profile *p, enum role role, struct str reply,
-		      struct answer *out)
-{
-	struct json *doc;
+	struct json *object;
 	struct str text;
 	enum shape shape;
 	struct err err;
-	bool ok;
 
-	*out = (struct answer){.text = thought_cut(reply), .confidence_permille = -1};
-	if (form_want(p, role) == WANT_TEXT) {
-		if (role == ROLE_GENERATOR)
-			out->text = revision_unfenced(out->text);
-		return str_trim(out->text).n > 0;
-	}
-	if (!unwrap_object(reply, &doc, &text, &shape, &err))
-		return false;
-	ok = p->n_field ? read_fields(a, p, doc, out) : get_text(doc, "text", &text);
-	if (ok && !p->n_field)
-		out->text = arena_str(a, text);
-	if (p->gate && role == ROLE_GENERATOR)
-		out->confidence_permille = permille(json_get(doc, "confidence"));
-	json_free(doc);
-	return ok;
+	return unwrap_object(reply, &object, &text, &shape, &err) ? object : NULL;
 }
 
-bool answer_read(struct arena *a, const struct profile *p, enum role role, struct str reply,
+bool answer_read(const struct history *h, const struct call *c, struct str reply,
 		 struct answer *out)
 {
-	return read_form(a, p, role, reply, out) && !has_fence(out->text);
+	const bool marks = form_uses_marks(c->want, c->model);
+	const struct str said = marks ? thought_cut(reply) : NO_TEXT;
+	struct json *object = marks ? NULL : object_of(reply);
+	struct reading r = {.a = h->arena, .key = c->key.text};
+	struct str text[FIELDS_MAX] = {{NULL, 0}}, rest = said;
+	bool fine = true;
+	int n;
+	const struct str *part = form_parts(h->profile, &n);
+
+	for (int i = 0; i < n; i++) {
+		r.name = part[i];
+		if (marks)
+			text[i] = between_marks(&r, said);
+		else
+			(void)json_get_str(object, part[i].p, &text[i]);
+		if (marks && !text[i].p)
+			text[i] = take_fenced(&r, &rest);
+		if (str_has(text[i], r.key) && prompt_has_input(h, c, str_trim(text[i])))
+			fine = false;
+		text[i] = bare(&r, text[i]);
+		fine = fine && text_trim(text[i]).n > 0;
+	}
+	if (fine)
+		answer_join(h->arena, h->profile, text, out);
+	if (fine && form_has_confidence(h->profile, c->role))
+		out->confidence_permille = marks ? marked_confidence(r, said)
+						 : permille(json_get(object, "confidence"));
+	json_free(object);
+	return fine;
+}
+
+/* ---- edits ---- */
+
+static bool read_json_edits(struct arena *a, const struct json *list, struct str *edit, int n)
+{
+	bool *answered = arena_array(a, bool, n), has_stray = false;
+
+	if (json_kind(list) != JSON_ARRAY)
+		return false;
+	for (size_t i = 0; i < json_size(list); i++) {
+		struct str text;
+		int64_t no;
+
+		if (!json_get_int(json_item(list, i), "place", INT64_MIN, INT64_MAX, &no) ||
+		    !json_get_str(json_item(list, i), "text", &text))
+			return false;
+		if (no < 1 || no > n) {
+			has_stray = true;
+		} else if (!answered[no - 1]) {
+			answered[no - 1] = true;
+			edit[no - 1] = arena_str(a, text);
+		} else if (!str_eq(edit[no - 1], text)) {
+			edit[no - 1] = NO_TEXT;
+		}
+	}
+	/* A stray number beside a missing one: the model counts otherwise, so no number is sure. */
+	for (int i = 0; has_stray && i < n; i++)
+		if (!answered[i])
+			return false;
+	return true;
+}
+
+bool answer_read_edits(const struct history *h, const struct call *c, struct str reply,
+		       struct str *edit, int n)
+{
+	const bool marks = form_uses_marks(c->want, c->model);
+	struct reading r = {.a = h->arena, .key = c->key.text, .is_edit = true};
+	bool fine = false;
+
+	memset(edit, 0, (size_t)n * sizeof(*edit));
+	if (marks) {
+		reply = thought_cut(reply);
+	} else {
+		struct json *object = object_of(reply);
+
+		fine = read_json_edits(h->arena, json_get(object, "edits"), edit, n);
+		json_free(object);
+	}
+	for (int i = 0; i < n; i++) {
+		r.name = arena_printf(h->arena, "%d", i + 1);
+		edit[i] = bare(&r, marks ? between_marks(&r, reply) : edit[i]);
+		fine = fine || (marks && edit[i].p);
+	}
+	return fine;
 }

@@ -1,7 +1,7 @@
 #include "charge.h"
 
-#include "call_prompt.h"
 #include "core/cost.h"
+#include "core/prompt.h"
 
 /* What the call may use at most. */
 static void reserve(const struct history *h, int64_t at_ms, struct call *c)
@@ -12,7 +12,7 @@ static void reserve(const struct history *h, int64_t at_ms, struct call *c)
 		c->model = &p->model[c->role];
 	if (!c->max_output_tokens && c->role != ROLE_TOOL)
 		c->max_output_tokens = p->output_tokens[c->role];
-	const int64_t bytes = call_prompt_bytes(h, c);
+	const int64_t bytes = prompt_bytes(h, c);
 	c->reserve_tokens = reserve_tokens(c->model, bytes, c->max_output_tokens);
 	c->reserve_micro_usd = reserve_micro_usd(c->model, bytes, c->max_output_tokens, at_ms);
 }
@@ -20,10 +20,11 @@ static void reserve(const struct history *h, int64_t at_ms, struct call *c)
 void charge_ahead(const struct history *h, int64_t at_ms, struct call *c)
 {
 	const struct draft *d = h->draft;
-	struct call critique = {.role = ROLE_CRITIC};
+	struct call critique = {
+		.role = ROLE_CRITIC, .want = form_want(h->profile, ROLE_CRITIC), .key = c->key};
 
 	reserve(h, at_ms, c);
-	if (!c->compares && (c->candidate == 0 || h->n_draft == 0))
+	if (c->want != WANT_COMPARISON && (c->candidate == 0 || h->n_draft == 0))
 		return;
 	critique.draft_no = h->n_draft > 1 && d[1].text.n > d[0].text.n;
 	reserve(h, at_ms, &critique);

@@ -2,7 +2,7 @@
 
 #include "core/unwrap.h"
 
-bool comparison_read(struct arena *a, struct str reply, const struct draft *draft,
+bool comparison_read(struct arena *a, struct str reply, const struct call_key *key,
 		     struct comparison *out)
 {
 	struct str text, better = {NULL, 0}, reasons = {NULL, 0};
@@ -21,8 +21,8 @@ bool comparison_read(struct arena *a, struct str reply, const struct draft *draf
 		out->fault = STR_OF("better is neither \"first\" nor \"second\" nor \"tie\"");
 	else if (json_get(object, "reasons") && !json_get_str(object, "reasons", &reasons))
 		out->fault = STR_OF("reasons is no text");
-	else if (str_find(draft[0].text, text, 0) >= 0 || str_find(draft[1].text, text, 0) >= 0)
-		out->fault = STR_OF("it stands in a draft: it is copied, not the critic's");
+	else if (!form_has_key(object, key, &err))
+		out->fault = arena_str(a, str_c(err.text));
 	if (out->fault.p)
 		out->better = BETTER_invalid;
 	out->reasons = arena_str(a, reasons);

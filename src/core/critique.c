@@ -1,3 +1,7 @@
+/*
+ * critique.c - reads a critic's reply by the rules of core/critique.h.
+ * It also tells whether two critiques say the same.
+ */
 #include "core/critique.h"
 #include "core/anchor.h"
 #include "core/similarity.h"
@@ -13,8 +17,8 @@ enum { REPEATS_OVER_PERMILLE = 900 };
 enum { COMPARED_BYTES_MAX = 8 << 10, ISSUE_BYTES_MAX = 500 };
 
 /* Where the profile wants neither score nor verdict, and no source, those are like any further member. */
-static const char *const keys[] = {"issues", "reasons", "considered", "verdict", "score"};
-enum { KEYS = 5, UNSCORED_KEYS = 3 };
+static const char *const keys[] = {"issues", "reasons", "key", "marks", "verdict", "score"};
+enum { KEYS = 6, UNSCORED_KEYS = 4 };
 static const char *const issue_keys[] = {"category", "snippet", "suggestion", "severity", "source"};
 enum { ISSUE_KEYS = 4, CITING_ISSUE_KEYS = 5 };
 static const struct str text_category = STR("text"); /* of an issue that has none of its own */
@@ -24,6 +28,7 @@ struct reading {
 	struct arena *a;
 	const struct profile *profile;
 	const struct job *job;
+	const struct call_key *key;
 	struct str draft;
 	struct critique *out;
 	struct err *err;
@@ -174,21 +179,36 @@ static bool read_verdict(const struct reading *r, const struct json *in)
 	       ERR_SET(r->err, false, "verdict is neither \"pass\" nor \"fail\"");
 }
 
-static bool read_considered(const struct reading *r, const struct json *in)
+/* A string has no category, so it stands for any. */
+static bool is_listed(const struct json *issues, struct str category)
 {
-	const struct json *lines = json_get(in, "considered"), *line;
-	const struct profile *p = r->profile;
-	struct str name;
+	struct str named;
 
-	if (lines && json_kind(lines) != JSON_OBJECT)
-		return unfit(r, in, "considered", "an object or absent");
-	for (size_t i = 0; lines && json_member(lines, i, &name, &line); i++)
-		if (json_kind(line) != JSON_STRING)
-			return ERR_SET(r->err, false, "considered: a line is %s, must be a string",
-				       json_kind_names[json_kind(line)]);
-	for (int i = 0; i < p->n_category; i++)
-		r->out->n_unconsidered += !lines || !json_get(lines, p->category[i].p);
-	return true;
+	for (size_t i = 0; i < json_size(issues); i++)
+		if (!json_get_str(json_item(issues, i), "category", &named) ||
+		    str_eq(named, category))
+			return true;
+	return false;
+}
+
+static bool read_marks(const struct reading *r, const struct json *in)
+{
+	const struct json *marks = json_get(in, "marks");
+	const struct profile *p = r->profile;
+	struct str mark;
+
+	if (json_kind(marks) != JSON_OBJECT)
+		return unfit(r, in, "marks", "an object");
+	for (int i = 0; i < p->n_category; i++) {
+		if (!json_get_str(marks, p->category[i].p, &mark) ||
+		    !(str_is(mark, "ok") || str_is(mark, "issue")))
+			return ERR_SET(r->err, false, "marks: %s must be \"ok\" or \"issue\"",
+				       p->category[i].p);
+		if (str_is(mark, "issue") && !is_listed(json_get(in, "issues"), p->category[i]))
+			r->out->n_unlisted++;
+	}
+	return json_size(marks) == (size_t)p->n_category ||
+	       ERR_SET(r->err, false, "marks has an unknown category");
 }
 
 static bool read_object(const struct reading *r, const struct json *in)
@@ -196,8 +216,8 @@ static bool read_object(const struct reading *r, const struct json *in)
 	const bool scored = is_scored(r->profile);
 	struct critique *out = r->out;
 
-	if (!read_issues(r, in) || (scored && (!read_score(r, in) || !read_verdict(r, in))) ||
-	    !read_considered(r, in))
+	if (!form_has_key(in, r->key, r->err) || !read_issues(r, in) ||
+	    (scored && (!read_score(r, in) || !read_verdict(r, in))) || !read_marks(r, in))
 		return false;
 	if (json_get(in, "reasons") && !read_str(r, in, "reasons", &out->reasons))
 		return unfit(r, in, "reasons", "a string or absent");
@@ -228,12 +248,7 @@ static bool read_json(const struct reading *r, struct str reply)
 
 	if (!unwrap_object(reply, &in, &text, &r->out->shape, r->err))
 		return false;
-	if (str_find(r->draft, text, 0) < 0) {
-		fine = read_object(r, in);
-	} else {
-		r->out->shape = SHAPE_copied;
-		fine = ERR_SET(r->err, false, "the JSON object stands in the draft itself");
-	}
+	fine = read_object(r, in);
 	json_free(in);
 	if (fine && is_example(text_trim(str_sub(reply, 0, (size_t)(text.p - reply.p)))))
 		return ERR_SET(r->err, false, "the JSON object is an example");
@@ -249,13 +264,16 @@ static bool read_text(const struct reading *r, struct str reply)
 
 	reply = text_trim(thought_cut(reply));
 	r->out->shape = SHAPE_whole;
-	r->out->pass = str_is(reply, FORM_NO_DEFECTS);
+	r->out->pass =
+		str_starts(reply, FORM_NO_DEFECTS) &&
+		str_is(str_trim(str_sub(reply, strlen(FORM_NO_DEFECTS), reply.n)), r->key->text);
 	if (r->out->pass)
 		return true;
 	if (reply.n == 0)
 		return ERR_SET(r->err, false, "the reply is empty");
 	if (str_find(reply, STR_OF(FORM_NO_DEFECTS), 0) >= 0)
-		return ERR_SET(r->err, false, "more than " FORM_NO_DEFECTS " alone");
+		return ERR_SET(r->err, false,
+			       FORM_NO_DEFECTS " must stand alone with the key of this call");
 	*issue = plain_issue(r, reply);
 	r->out->issue = issue;
 	r->out->n_issue = 1;
@@ -263,30 +281,21 @@ static bool read_text(const struct reading *r, struct str reply)
 }
 
 void critique_read(struct arena *a, const struct profile *profile, const struct job *job,
-		   struct str reply, struct str draft, struct critique *out)
+		   const struct call_key *key, struct str reply, struct str draft,
+		   struct critique *out)
 {
 	struct err err = {""};
-	const struct reading r = {a, profile, job, draft, out, &err};
+	const struct reading r = {a, profile, job, key, draft, out, &err};
 
 	*out = (struct critique){.valid = true, .score = -1, .shape = N_SHAPES};
 	if (!(profile->critique == CRITIQUE_TEXT ? read_text : read_json)(&r, reply))
-		*out = (struct critique){.fault = arena_str(a, str_c(err.text)),
-					 .score = -1,
-					 .shape = out->shape == SHAPE_copied ? SHAPE_copied
-									     : N_SHAPES};
-}
-
-void critique_refuse_copy(struct critique *c)
-{
-	*c = (struct critique){
-		.fault = STR("copied: the verdict stands in what the critic was given"),
-		.score = -1,
-		.shape = SHAPE_copied};
+		*out = (struct critique){
+			.fault = arena_str(a, str_c(err.text)), .score = -1, .shape = N_SHAPES};
 }
 
 bool critique_passes(const struct profile *p, const struct critique *c)
 {
-	return c->pass && (!is_scored(p) || c->score >= p->pass_score);
+	return c->pass && c->n_unlisted == 0 && (!is_scored(p) || c->score >= p->pass_score);
 }
 
 struct issue issue_of_check(struct arena *a, const struct check_result *r, struct str draft,

@@ -156,12 +156,8 @@ static void put_drafts(struct json_out *o, const struct history *h, bool with_te
 
 		json_open(o, NULL, '{');
 		json_put_int(o, "draft_no", d->no);
-		if (d->from >= 0) {
+		if (d->from >= 0)
 			json_put_int(o, "from", d->from);
-			json_put_int(o, "changed_permille", d->changed_permille);
-			json_put_int(o, "n_kept", d->n_kept);
-			json_put_int(o, "n_reverted", d->n_reverted);
-		}
 		if (with_texts) {
 			json_put_str(o, "text", d->text);
 			put_fields(o, "fields", d);
@@ -256,12 +252,7 @@ static void put_diff(struct json_out *o, const struct ending *e)
 
 	if (!best || best->from < 0)
 		return;
-	if (best->from == first && best->diff) {
-		run = best->diff;
-		n = best->n_diff;
-	} else {
-		run = diff_words(e->history->arena, e->history->draft[first].text, best->text, &n);
-	}
+	run = diff_words(e->history->arena, e->history->draft[first].text, best->text, &n);
 	json_open(o, "diff", '[');
 	for (int i = 0; i < n; i++) {
 		json_open(o, NULL, '{');

@@ -1,3 +1,7 @@
+/*
+ * history.c - keeps the drafts and critiques of a job, runs the checks on each draft, and tells
+ * which draft is the best and which issues are to be fixed.
+ */
 #include "core/history.h"
 
 #include "core/ground.h"
@@ -6,6 +10,17 @@
 #include "core/anchor.h"
 
 /* ---- drafts ---- */
+
+int draft_parts(const struct draft *d)
+{
+	return d->n_field ? d->n_field : 1;
+}
+
+struct span draft_part(const struct draft *d, int i)
+{
+	return d->n_field ? (struct span){d->field[i].at, d->field[i].n}
+			  : span_of(d->text, d->text);
+}
 
 /* Runs a check on the field that it is about; places are told as places of the draft. All share one measure of work. */
 static void examine_part(struct arena *a, const struct check *c, const struct job *job,
@@ -28,7 +43,7 @@ static void examine_part(struct arena *a, const struct check *c, const struct jo
 	out->at = f->at + (out->at < 0 ? 0 : out->at);
 }
 
-static void examine(const struct history *h, struct draft *d)
+void history_check_draft(const struct history *h, struct draft *d)
 {
 	const struct profile *p = h->profile;
 	const struct job *job = h->job;
@@ -50,24 +65,14 @@ static void examine(const struct history *h, struct draft *d)
 	arena_free(whole.scratch);
 }
 
-struct draft *history_add_draft(struct history *h, const struct answer *made, int from,
-				const struct diff *diff, int n_diff)
+const struct draft *history_add_draft(struct history *h, const struct draft *checked)
 {
-	struct draft *d;
-
 	if (h->n_draft == LOOP_DRAFTS)
 		BUG("a draft more than the iterations allow");
-	d = &h->draft[h->n_draft];
-	*d = (struct draft){.no = h->n_draft++, .from = from, .text = made->text, .score = -1};
-	d->confidence_permille = made->confidence_permille;
-	d->field = made->field;
-	d->n_field = made->n_field;
-	d->diff = diff;
-	d->n_diff = n_diff;
-	if (from >= 0 && !diff)
-		d->diff = diff_words(h->arena, h->draft[from].text, d->text, &d->n_diff);
-	d->changed_permille = diff_permille(d->diff, d->n_diff);
-	examine(h, d);
+	struct draft *d = &h->draft[h->n_draft];
+	*d = *checked;
+	d->no = h->n_draft++;
+	d->score = -1;
 	return d;
 }
 

@@ -1,15 +1,20 @@
 /*
- * core/loop.c - the critic-refiner loop. Read from the bottom: loop_step() takes a fact; a reply goes to tool_ended(), wrote(),
- * compared() or critiqued(); each ends in ask(), which passes the guards, or in finish().
+ * loop.c - the critic-refiner loop. loop_step() takes one fact and decides on a call or on the end.
+ *
+ *	generated -> tools -> examined -> critiqued -> judged -> accept
+ *	               ^                                 |
+ *	               +------- fixed <--- refined <-----+
+ *
+ * Every call passes guard() first. A reply with a defect is asked for once more, by ask_again().
+ * A call that brings nothing even then goes to in_vain().
  */
 #include "core/loop.h"
 
-#include "call_prompt.h"
 #include "charge.h"
 #include "core/anchor.h"
 #include "core/compare.h"
+#include "core/edit.h"
 #include "core/ground.h"
-#include "core/refine.h"
 #include "role_time.h"
 #include "stuck.h"
 
@@ -76,8 +81,9 @@ static enum stop_reason send(struct loop *l, struct call c)
 static enum stop_reason try_ask(struct loop *l, struct call c)
 {
 	c.no = l->history.n_calls;
-	c.end_ms = role_time_end_ms(l->history.profile, &l->history.job->limits, c.role, c.compares,
-				    l->history.active_ms);
+	c.key = form_key(l->history.job, c.no);
+	c.end_ms = role_time_end_ms(l->history.profile, &l->history.job->limits, c.role,
+				    c.want == WANT_COMPARISON, l->history.active_ms);
 	charge_ahead(&l->history, l->fact->at_ms, &c);
 	const enum stop_reason why = send(l, c);
 	l->history.n_calls += why == STOP_NONE;
@@ -95,15 +101,24 @@ static void ask(struct loop *l, struct call c)
 
 static void in_vain(struct loop *l, const struct call *c, enum stop_reason why);
 
-/* Each call may be asked once more, for whatever defect; the second reply's own defect names the reason. */
-static void ask_again(struct loop *l, const struct call *c, enum stop_reason else_why)
+/* Asks once more and tells the model why. A second defect gives up the call, as @else_why. */
+static void ask_again(struct loop *l, const struct call *c, struct defects defects,
+		      enum stop_reason else_why)
 {
 	struct call again = *c;
 
-	again.again = true;
-	const enum stop_reason why = c->again ? else_why : try_ask(l, again);
+	again.defects = defects;
+	const enum stop_reason why = c->defects.kinds ? else_why : try_ask(l, again);
 	if (why != STOP_NONE)
 		in_vain(l, c, why);
+}
+
+static void ask_critic_again(struct loop *l, const struct call *c, struct str fault)
+{
+	struct defects defects = DEFECT(DEFECT_FORM);
+
+	defects.detail[DEFECT_FORM] = fault;
+	ask_again(l, c, defects, STOP_critique_invalid);
 }
 
 /* ---- replies by role ---- */
@@ -124,7 +139,9 @@ static void examined(struct loop *l, const struct draft *d)
 		 !ground_findings(&l->history, d->no, 1, NULL))
 		accept(l, STOP_confidence_gate, d->no);
 	else
-		ask(l, (struct call){.role = ROLE_CRITIC, .draft_no = d->no});
+		ask(l, (struct call){.role = ROLE_CRITIC,
+				     .want = form_want(p, ROLE_CRITIC),
+				     .draft_no = d->no});
 }
 
 static void examine_next(struct loop *l, const struct draft *d)
@@ -140,7 +157,7 @@ static void examine_next(struct loop *l, const struct draft *d)
 				     .model = &l->history.profile->tool[n].model});
 }
 
-/* Its answer, or that it has none: then nothing passes. */
+/* A draft cannot pass if one of its tools gave no answer. */
 static void tool_ended(struct loop *l, const struct call *c)
 {
 	l->out->critique = ground_take(&l->history, c, &l->fact->reply);
@@ -155,7 +172,7 @@ static void compare(struct loop *l)
 {
 	struct choice *choice = arena_alloc(l->history.arena, sizeof(*choice));
 	const struct call c = {
-		.role = ROLE_CRITIC, .draft_no = l->history.n_comparison, .compares = true};
+		.role = ROLE_CRITIC, .draft_no = l->history.n_comparison, .want = WANT_COMPARISON};
 
 	if (!compare_choose(&l->history, true, choice)) {
 		if (try_ask(l, c) == STOP_NONE)
@@ -172,15 +189,15 @@ static void compared(struct loop *l, const struct call *c)
 
 	*now = (struct comparison){.first_no = c->draft_no};
 	l->out->comparison = now;
-	if (!comparison_read(l->history.arena, l->fact->reply.text, l->history.draft, now)) {
-		ask_again(l, c, STOP_critique_invalid);
+	if (!comparison_read(l->history.arena, l->fact->reply.text, &c->key, now)) {
+		ask_critic_again(l, c, now->fault);
 		return;
 	}
 	l->history.n_comparison++;
 	compare(l);
 }
 
-/* One candidate has been written, or could not be for the reason @why: the other one is asked for, or what there is compared. */
+/* A candidate is written, or failed as @why. Asks for the other one, or compares what there is. */
 static void next_candidate(struct loop *l, const struct call *c, enum stop_reason why)
 {
 	if (c->candidate == 0) {
@@ -196,15 +213,34 @@ static void next_candidate(struct loop *l, const struct call *c, enum stop_reaso
 		give_up(l, why);
 }
 
-static void generated(struct loop *l, const struct call *c, const struct answer *answer)
+static void generated(struct loop *l, const struct call *c)
 {
-	const struct draft *d = history_add_draft(&l->history, answer, -1, NULL, 0);
+	struct answer answer;
 
+	if (!answer_read(&l->history, c, l->fact->reply.text, &answer)) {
+		ask_again(l, c, DEFECT(DEFECT_FORM), STOP_refused);
+		return;
+	}
+	struct draft written = {.from = -1,
+				.text = answer.text,
+				.field = answer.field,
+				.n_field = answer.n_field,
+				.confidence_permille = answer.confidence_permille};
+	history_check_draft(&l->history, &written);
+	const struct draft *d = history_add_draft(&l->history, &written);
 	l->out->draft = d;
 	if (l->history.profile->candidates > 1)
 		next_candidate(l, c, STOP_NONE);
 	else
 		examine_next(l, d);
+}
+
+static void refine(struct loop *l, int draft_no, const struct issue *issue, int n)
+{
+	l->history.fix = fix_plan(&l->history, draft_no, issue, n);
+	ask(l, (struct call){.role = ROLE_REFINER,
+			     .want = l->history.fix->whole ? WANT_DRAFT : WANT_EDITS,
+			     .draft_no = draft_no});
 }
 
 /* A critique that could be read: pass, ask once more, stop, or refine. */
@@ -213,12 +249,12 @@ static void judged(struct loop *l, const struct call *c, const struct critique *
 	struct history *h = &l->history;
 	int n;
 
-	history_actionable(h, now->draft_no, &n);
+	const struct issue *issue = history_actionable(h, now->draft_no, &n);
 	const bool passes = n == 0 && critique_passes(h->profile, now) &&
 			    anchor_missing(now, h->profile->severity_threshold) == 0;
 	if (n == 0 && !passes) {
-		h->n_iterations += c->again;
-		ask_again(l, c, STOP_unactionable);
+		h->n_iterations += c->defects.kinds != 0;
+		ask_again(l, c, DEFECT(DEFECT_UNACTIONABLE), STOP_unactionable);
 		return;
 	}
 	h->n_iterations++;
@@ -230,7 +266,7 @@ static void judged(struct loop *l, const struct call *c, const struct critique *
 	else if (h->n_iterations >= h->job->limits.iterations)
 		give_up(l, STOP_max_iterations);
 	else
-		ask(l, (struct call){.role = ROLE_REFINER, .draft_no = now->draft_no});
+		refine(l, now->draft_no, issue, n);
 }
 
 static void critiqued(struct loop *l, const struct call *c)
@@ -238,60 +274,56 @@ static void critiqued(struct loop *l, const struct call *c)
 	struct draft *d = &l->history.draft[c->draft_no];
 	struct critique *now = history_add_critique(&l->history);
 
-	critique_read(l->history.arena, l->history.profile, l->history.job, l->fact->reply.text,
-		      d->text, now);
-	if (now->valid && call_is_copied(&l->history, c, now))
-		critique_refuse_copy(now);
+	critique_read(l->history.arena, l->history.profile, l->history.job, &c->key,
+		      l->fact->reply.text, d->text, now);
 	now->draft_no = d->no;
 	l->out->critique = now;
 	if (!now->valid) {
-		ask_again(l, c, STOP_critique_invalid);
+		ask_critic_again(l, c, now->fault);
 		return;
 	}
 	d->score = now->score;
 	judged(l, c, now);
 }
 
-static void refined(struct loop *l, const struct call *c, struct answer *answer)
+/* The edits that are held make the next draft. */
+static void fixed(struct loop *l)
 {
-	struct refinement *made = arena_alloc(l->history.arena, sizeof(*made));
-	const struct draft *d = refine(&l->history, answer, c->draft_no, made);
-	const enum stop_reason why = d ? stuck_draft(&l->history, d) : STOP_NONE;
+	const struct draft *d = history_add_draft(&l->history, l->history.fix->result);
+
+	l->out->draft = d;
+	if (stuck_draft(&l->history, d))
+		give_up(l, STOP_loop_detected);
+	else
+		examine_next(l, d);
+}
+
+static void refined(struct loop *l, const struct call *c)
+{
+	struct history *h = &l->history;
+	struct refinement *made = arena_alloc(h->arena, sizeof(*made));
+	const struct defects defects = fix_take(h, h->fix, c, l->fact->reply.text, made);
 
 	l->out->refinement = made;
-	l->out->draft = d;
-	if (!d) {
-		l->history.rejected[l->history.n_rejected++] = made->rejected;
-		ask_again(l, c, STOP_no_progress);
-	} else if (why != STOP_NONE) {
-		give_up(l, why);
-	} else {
-		examine_next(l, d);
+	if (!defects.kinds) {
+		fixed(l);
+		return;
 	}
+	h->rejected[h->n_rejected++] = made->rejected;
+	ask_again(l, c, defects,
+		  defects.kinds == 1u << DEFECT_FORM ? STOP_refused : STOP_no_progress);
 }
 
-/* A draft, or the revision of one. */
-static void wrote(struct loop *l, const struct call *c)
-{
-	const struct history *h = &l->history;
-	struct answer answer;
-
-	if (!answer_read(h->arena, h->profile, c->role, l->fact->reply.text, &answer))
-		ask_again(l, c, STOP_refused);
-	else if (c->role == ROLE_GENERATOR)
-		generated(l, c, &answer);
-	else
-		refined(l, c, &answer);
-}
-
-/* A call that brings nothing, for the reason @why. There may be another candidate, and a comparison is dispensable; else the job ends. */
+/* A call brought nothing. The job ends as @why, unless it can do without this call. */
 static void in_vain(struct loop *l, const struct call *c, enum stop_reason why)
 {
-	if (c->compares) {
+	if (c->want == WANT_COMPARISON) {
 		l->history.comparison[l->history.n_comparison++].first_no = c->draft_no;
 		compare(l);
 	} else if (l->history.profile->candidates > 1 && c->role == ROLE_GENERATOR) {
 		next_candidate(l, c, why);
+	} else if (c->role == ROLE_REFINER && l->history.fix->result) {
+		fixed(l);
 	} else {
 		give_up(l, why);
 	}
@@ -307,7 +339,7 @@ static void truncated(struct loop *l, const struct call *c)
 
 	longer.max_output_tokens = twice < max ? twice : max;
 	if (longer.max_output_tokens > c->max_output_tokens)
-		ask_again(l, &longer, STOP_truncated);
+		ask_again(l, &longer, DEFECT(DEFECT_TRUNCATED), STOP_truncated);
 	else
 		in_vain(l, c, STOP_truncated);
 }
@@ -320,9 +352,11 @@ static void replied(struct loop *l, const struct call *c)
 		in_vain(l, c, STOP_refused);
 	else if (c->role == ROLE_TOOL)
 		tool_ended(l, c);
-	else if (c->role != ROLE_CRITIC)
-		wrote(l, c);
-	else if (c->compares)
+	else if (c->role == ROLE_GENERATOR)
+		generated(l, c);
+	else if (c->role == ROLE_REFINER)
+		refined(l, c);
+	else if (c->want == WANT_COMPARISON)
 		compared(l, c);
 	else
 		critiqued(l, c);
@@ -425,7 +459,7 @@ enum stop_reason loop_may_retry(const struct loop *l, int n_maybe_billed, int64_
 
 void loop_prompt(const struct loop *l, const struct call *c, struct prompt *out)
 {
-	call_prompt(&l->history, c, out);
+	prompt_write(&l->history, c, out);
 }
 
 const struct history *loop_history(const struct loop *l)

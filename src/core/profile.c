@@ -16,13 +16,12 @@ enum { VERSION = 1 };
 static const char *const mode_names[] = {"oneshot", "critic_refiner", "reflect", NULL};
 static const char *const critique_names[] = {"json", "plain_issues", "text", NULL};
 static const char *const pass_names[] = {"verdict_and_score", "no_actionable_issues", NULL};
-static const char *const draft_schema_names[] = {"off", "refine", "always", NULL};
 const char *const role_names[] = {"generator", "critic", "refiner", "tool", NULL};
 const char *const stakes_names[] = {"low", "normal", "high", NULL};
 const char *const language_names[] = {"en", "ja", NULL};
 const char *const sampling_names[] = {"send", "omit", "reject", NULL};
 const char *const schema_mode_names[] = {"json_schema", "json_object", "openapi", "none", NULL};
-const char *const schema_says_names[] = {"form", "values", "all", "all_written", NULL};
+const char *const want_names[] = {"draft", "edits", "critique", "remarks", "comparison", NULL};
 const char *const max_tokens_names[] = {"max_completion_tokens", "max_tokens", NULL};
 
 int64_t model_thinking_tokens(const struct model *m)
@@ -52,7 +51,6 @@ static const struct member model_fields[] = {
 	FIELD(TEXT, "max_tokens_field", AT(model, max_tokens_field), .words = max_tokens_names),
 	ENUM(model, sampling, sampling_names),
 	ENUM(model, schema_mode, schema_mode_names),
-	FIELD(WORD, "schema_says", AT(model, schema_says), .words = schema_says_names, .optional = true),
 	FIELD(WIRE, "wire", AT(model, wire)),
 	FIELD(TEXT, "thinking", AT(model, thinking), .nullable = true),
 	ALONE("prices"),
@@ -77,7 +75,6 @@ static const struct member profile_fields[] = {
 	ENUM(profile, stakes, stakes_names),
 	FIELD(WORD, "critique", AT(profile, critique), .words = critique_names, .optional = true),
 	FIELD(WORD, "pass_rule", AT(profile, pass_rule), .words = pass_names, .optional = true),
-	FIELD(WORD, "draft_schema", AT(profile, draft_schema), .words = draft_schema_names, .optional = true),
 	INT(profile, pass_score, 0, 100),
 	INT(profile, score_max, 10, 100),
 	INT(profile, severity_threshold, 1, 5),
@@ -185,7 +182,7 @@ static void check_template(const struct reader *r, const char *name, struct str 
 static void read_candidates(const struct reader *r, const struct json *texts,
 			    struct candidate_texts *out)
 {
-	static const char *const shown[] = {"{{draft}}", "{{other}}", "{{schema}}", NULL};
+	static const char *const shown[] = {"{{draft}}", "{{other}}", NULL};
 
 	for (const struct member *f = candidate_fields; f->key; f++)
 		member_read(r, texts, f, out);
@@ -200,8 +197,7 @@ static void read_prompts(const struct reader *r, const struct json *o, struct pr
 {
 	static const char *const shown[N_ROLES][6] = {
 		[ROLE_GENERATOR] = {"{{task}}", "{{constraints}}"},
-		[ROLE_CRITIC] = {"{{draft}}", "{{constraints}}", "{{rubric}}", "{{reply}}",
-				 "{{schema}}"},
+		[ROLE_CRITIC] = {"{{draft}}", "{{constraints}}", "{{rubric}}"},
 		[ROLE_REFINER] = {"{{draft}}", "{{issues}}"},
 	};
 	const struct json *prompts = member_object(r, o, "prompts", language_fields, NULL);

@@ -1,10 +1,10 @@
 #include "profile_rules.h"
 
-#include "core/copied.h"
-#include "core/form.h"
+#include "core/wire.h"
 #include "role_time.h"
 
 #include <inttypes.h>
+#include <stdio.h>
 
 enum { NAME_BYTES_MAX = 64, FIELD_BYTES_MAX = 40, ITERATIONS_UNASKED_MAX = 3 };
 
@@ -31,11 +31,6 @@ void profile_check_fields(const struct reader *r, const struct profile *p)
 			       "not \"confidence\"",
 			       i, FIELD_BYTES_MAX);
 	}
-	for (int role = 0; role < N_ROLES; role++)
-		if (role != ROLE_CRITIC && (p->n_field || form_says_checks(p, (enum role)role)))
-			must_show(
-				r, p, (enum role)role, "{{schema}}",
-				"which names the parts; put it where the form of the reply is told");
 	for (int i = 0; i < p->n_check; i++)
 		if (p->check[i].field.p && !str_row(p->check[i].field, p->field, p->n_field))
 			REFUSE(r, "checks[%d].field: there is no \"%.*s\" among the fields", i,
@@ -58,7 +53,43 @@ static void check_judge(const struct reader *r, const struct profile *p)
 		       "models");
 }
 
-/* Who is to cite sources has to see them; who only copies must not pass. */
+/* Whether @text tells of a scale that ends at @max, in one of the ways in which people write that. */
+static bool names_scale(struct str text, int64_t max)
+{
+	static const char *const ways[] = {"0 to ",   "0-",	"0–",	"0〜",	   "0から",
+					   "0 から ", "0から ", "0 - ", "out of ", "/"};
+	char end[64];
+
+	for (size_t i = 0; i < sizeof(ways) / sizeof(ways[0]); i++) {
+		int n = snprintf(end, sizeof(end), "%s%" PRId64, ways[i], max);
+		for (int64_t at = -1; (at = str_find(text, str_c(end), (size_t)(at + 1))) >= 0;) {
+			struct str behind = str_sub(text, (size_t)at + (size_t)n, 1);
+			if (behind.n == 0 || !str_only(behind, "0123456789"))
+				return true;
+		}
+	}
+	return false;
+}
+
+static enum status check_scale(const struct profile *p, struct str text, struct err *err)
+{
+	static const char *const of_score[] = {"{{score_max}}", "{{pass_score}}"};
+	const int64_t other = p->score_max == 10 ? 100 : 10;
+
+	for (int i = 0; i < 2 && p->pass_rule != PASS_VERDICT_AND_SCORE; i++)
+		if (str_find(text, str_c(of_score[i]), 0) >= 0)
+			return err_set(
+				err, ST_INVALID,
+				"%s: the critic gives no score by this pass_rule; take it out",
+				of_score[i]);
+	if (names_scale(text, other))
+		return err_set(err, ST_INVALID,
+			       "it tells of a scale that ends at %" PRId64 ", score_max is %" PRId64
+			       "; take it out, the program states the scale",
+			       other, p->score_max);
+	return ST_OK;
+}
+
 static void check_critic_prompt(const struct reader *r, const struct profile *p, enum language lang)
 {
 	const struct str text = p->prompt[lang][ROLE_CRITIC];
@@ -70,29 +101,8 @@ static void check_critic_prompt(const struct reader *r, const struct profile *p,
 		       "cite_sources: the critic's prompt in %s does not show {{sources}}; put "
 		       "it there, or name one that does, as prompts: {critic: critic-sources}",
 		       name);
-	if (form_check(p, text, &err) != ST_OK)
+	if (check_scale(p, text, &err) != ST_OK)
 		REFUSE(r, "prompts.%s.critic: %s", name, err.text);
-	if (copied_would_pass(p, text))
-		REFUSE(r,
-		       "prompts.%s.critic: it shows a whole verdict that passes, which a critic could "
-		       "copy; show one that fails, or leave it out: {{schema}} tells the form",
-		       name);
-}
-
-/* A schema that says more needs a model that follows it. */
-static void check_draft_schema(const struct reader *r, const struct profile *p)
-{
-	if (p->draft_schema == DRAFT_SCHEMA_OFF || form_says_checks(p, ROLE_GENERATOR) ||
-	    form_says_checks(p, ROLE_REFINER))
-		return;
-	if (p->draft_schema == DRAFT_SCHEMA_REFINE && p->mode == MODE_ONESHOT)
-		REFUSE(r, "%s: in mode oneshot nobody refines; give always, or off",
-		       "draft_schema");
-	else
-		REFUSE(r,
-		       "%s: no model that writes here follows such a schema; give schema_says in "
-		       "the model's row once you have tried it (values or all), or off here",
-		       "draft_schema");
 }
 
 /* What is asked of the critic, and what its prompt says. */
@@ -144,7 +154,6 @@ void profile_check_rules(const struct reader *r, const struct json *o, const str
 		REFUSE(r, "%s: it is of 100 whatever score_max is; 80 is 8 of 10", "pass_score");
 	check_judge(r, p);
 	check_critique(r, p);
-	check_draft_schema(r, p);
 	check_candidates(r, p);
 	if (role_time_end_ms(p, &p->limits, ROLE_GENERATOR, false, 0) <
 	    (p->role_ms[ROLE_GENERATOR] ? p->role_ms[ROLE_GENERATOR] : 1))

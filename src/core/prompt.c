@@ -1,24 +1,25 @@
+/*
+ * prompt.c - writes the messages of a call from a template, the job and its history.
+ * First come the variables, then what the program adds, then the templates.
+ */
 #include "core/prompt.h"
+
+#include "core/edit.h"
+#include "core/ground.h"
 
 #include <inttypes.h>
 
-/* A message being written. */
+/* A message that is being written. */
 struct rendering {
+	const struct history *history;
 	const struct profile *profile;
 	const struct job *job;
-	const struct prompt_parts *parts;
-	enum role role;
-	enum want want;
+	const struct call *call;
+	const struct draft *draft; /* that the call is about, or NULL */
 	bool japanese;
-	char key[FENCE_KEY_DIGITS + 1]; /* of the fences */
-	int n_fence;			/* fences written so far */
-	int n_item;			/* of the list that is being written */
+	int n_item; /* of the list that is being written */
 	struct buf *out;
 };
-
-enum { REPLY_WORDS_BYTES_MAX = 8 << 10 };
-
-static void render(struct rendering *r, struct str text);
 
 static void say(struct rendering *r, const char *english, const char *japanese)
 {
@@ -32,14 +33,17 @@ static void say_none(struct rendering *r)
 
 static void open_fence(struct rendering *r)
 {
-	buf_printf(r->out, "<<<%s\n", r->key);
-	r->n_fence++;
+	buf_puts(r->out, "<<<");
+	buf_puts(r->out, r->call->key.text);
+	buf_putc(r->out, '\n');
 	r->n_item = 0;
 }
 
 static void close_fence(struct rendering *r)
 {
-	buf_printf(r->out, "\n%s>>>", r->key);
+	buf_putc(r->out, '\n');
+	buf_puts(r->out, r->call->key.text);
+	buf_puts(r->out, ">>>");
 }
 
 static void put_fenced(struct rendering *r, struct str text)
@@ -53,7 +57,7 @@ static void put_fenced(struct rendering *r, struct str text)
 	close_fence(r);
 }
 
-/* --- what stands for the static variables --- */
+/* ---- variables of the system message ---- */
 
 static void put_rubric(struct rendering *r)
 {
@@ -84,46 +88,7 @@ static void put_severity_threshold(struct rendering *r)
 	buf_printf(r->out, "%" PRId64, r->profile->severity_threshold);
 }
 
-static void put_reply(struct rendering *r)
-{
-	struct buf words = BUF(REPLY_WORDS_BYTES_MAX);
-
-	form_words(r->profile, r->japanese, &words);
-	render(r, buf_view(&words));
-	buf_release(&words);
-}
-
-/* @job: NULL, the form alone, which is the same for all jobs. */
-static void write_schema(const struct rendering *r, const struct job *job, enum dialect dialect,
-			 struct buf *out)
-{
-	if (r->want == WANT_COMPARISON)
-		form_comparison_schema(dialect, out);
-	else
-		form_schema(r->profile, r->role, job, dialect, out);
-}
-
-static void put_schema(struct rendering *r)
-{
-	if (r->want == WANT_TEXT)
-		return;
-	say(r,
-	    "Your whole reply is exactly one JSON object that fits this JSON Schema, with nothing before or after it",
-	    "返答全体は、次の JSON Schema に合う JSON オブジェクトちょうど一つとし、その前後に何も書かないこと");
-	if (r->profile->n_field && r->role != ROLE_CRITIC)
-		say(r, "; each part of the text stands under its name",
-		    "。本文の各部分を、それぞれの名前の下に書くこと");
-	else if (r->role != ROLE_CRITIC)
-		say(r, "; `text` is the text itself", "。`text` は本文そのものとする");
-	if (r->profile->gate && r->role == ROLE_GENERATOR)
-		say(r,
-		    "; `confidence` from 0 to 1 tells how sure you are that it keeps every constraint",
-		    "。`confidence` は本文がすべての条件を満たしているという確信の度合い（0 から 1）とする");
-	buf_puts(r->out, ":\n");
-	write_schema(r, NULL, DIALECT_FULL, r->out);
-}
-
-/* --- what stands for the job's variables --- */
+/* ---- variables of the user message ---- */
 
 static void put_task(struct rendering *r)
 {
@@ -161,34 +126,40 @@ static void put_texts(struct rendering *r, const struct str *text, int n)
 	}
 }
 
-static void put_phrases(struct rendering *r, const struct check *check, int n)
+static void put_check(struct rendering *r, const struct check *check)
 {
-	for (int i = 0; i < n; i++) {
-		begin_item(r);
-		buf_str(r->out, check[i].field);
-		buf_puts(r->out, check[i].field.p ? ": " : "");
-		check_phrase(&check[i], r->job, r->japanese, r->out);
-	}
+	begin_item(r);
+	buf_str(r->out, check->field);
+	buf_puts(r->out, check->field.p ? ": " : "");
+	check_phrase(check, r->job, r->japanese, r->out);
 }
 
-/* The profile's own sentences are ours; all else here quotes the job. */
+static int count_checks_that_quote(const struct profile *p)
+{
+	int n = 0;
+
+	for (int i = 0; i < p->n_check; i++)
+		n += p->check[i].type->quotes_job;
+	return n;
+}
+
+/* The rules that differ from job to job. put_rules() writes the others. */
 static void put_constraints(struct rendering *r)
 {
 	const struct profile *p = r->profile;
 	const struct job *job = r->job;
-	bool quotes = job->n_constraint + p->n_check + job->n_check > 0;
 
-	if (p->n_constraint == 0 && !quotes)
+	if (job->n_constraint + job->n_check + count_checks_that_quote(p) == 0) {
 		say_none(r);
-	r->n_item = 0;
-	put_texts(r, p->constraint, p->n_constraint);
-	if (!quotes)
 		return;
-	buf_puts(r->out, p->n_constraint ? "\n" : "");
+	}
 	open_fence(r);
 	put_texts(r, job->constraint, job->n_constraint);
-	put_phrases(r, p->check, p->n_check);
-	put_phrases(r, job->check, job->n_check);
+	for (int i = 0; i < p->n_check; i++)
+		if (p->check[i].type->quotes_job)
+			put_check(r, &p->check[i]);
+	for (int i = 0; i < job->n_check; i++)
+		put_check(r, &job->check[i]);
 	close_fence(r);
 }
 
@@ -207,36 +178,67 @@ static void put_sources(struct rendering *r)
 	}
 }
 
-static void put_text_of(struct rendering *r, const struct draft *d)
+static void put_place(struct rendering *r, int i, struct str text)
+{
+	const char *key = r->call->key.text;
+
+	buf_printf(r->out, "<%d-%s>%.*s</%d-%s>", i + 1, key, STR_ARG(text), i + 1, key);
+}
+
+/* Shows each part in a fence. With a @fix, open places get marks and held edits are put in. */
+static void put_parts(struct rendering *r, const struct draft *d, const struct fix *fix)
 {
 	if (!d)
 		say_none(r);
-	else if (!d->n_field)
-		put_fenced(r, d->text);
-	for (int i = 0; d && i < d->n_field; i++) {
-		buf_printf(r->out, "%s%.*s:\n", i ? "\n" : "", STR_ARG(d->field[i].name));
-		put_fenced(r, field_text(&d->field[i], d->text));
+	for (int part = 0; d && part < draft_parts(d); part++) {
+		const struct span all = draft_part(d, part);
+		int64_t done = all.at;
+
+		if (d->n_field)
+			buf_printf(r->out, "%s%s:\n", part ? "\n" : "", d->field[part].name.p);
+		open_fence(r);
+		for (int i = 0; fix && i < fix->n_place; i++) {
+			const struct place *place = &fix->place[i];
+
+			if (place->flag->part != part)
+				continue;
+			buf_str(r->out, span_text(d->text, span_between(done, place->span.at)));
+			if (place->edit.p)
+				buf_str(r->out, place->edit);
+			else
+				put_place(r, i, span_text(d->text, place->span));
+			done = span_end(place->span);
+		}
+		buf_str(r->out, span_text(d->text, span_between(done, span_end(all))));
+		close_fence(r);
 	}
 }
 
 static void put_draft(struct rendering *r)
 {
-	put_text_of(r, r->parts->draft);
+	put_parts(r, r->draft, r->call->want == WANT_EDITS ? r->history->fix : NULL);
 }
 
+/* The second of two drafts that are compared. */
 static void put_other(struct rendering *r)
 {
-	put_text_of(r, r->parts->other);
+	const bool compares = r->call->want == WANT_COMPARISON;
+
+	put_parts(r, compares ? &r->history->draft[1 - r->call->draft_no] : NULL, NULL);
 }
 
+/* How this one of two candidates is to be written. */
 static void put_approach(struct rendering *r)
 {
-	buf_str(r->out, str_trim(r->parts->approach));
+	const struct candidate_texts *texts = &r->profile->candidate[r->job->language];
+
+	if (r->call->role == ROLE_GENERATOR && r->profile->candidates > 1)
+		buf_str(r->out, str_trim(texts->approach[r->call->candidate]));
 }
 
 static void put_red_checks(struct rendering *r)
 {
-	const struct draft *d = r->parts->draft;
+	const struct draft *d = r->draft;
 
 	for (int i = 0; d && i < d->n_result; i++) {
 		const struct check_result *result = &d->result[i];
@@ -249,112 +251,167 @@ static void put_red_checks(struct rendering *r)
 	}
 }
 
-static void put_finding(struct rendering *r, const struct issue *issue)
+static void put_suggestion(struct rendering *r, const struct issue *issue)
 {
-	begin_item(r);
 	buf_str(r->out, issue->category);
-	buf_printf(r->out, " (severity %" PRId64 "): ", issue->severity);
+	buf_printf(r->out, " (severity %" PRId64, issue->severity);
+	if (issue->source.p)
+		buf_printf(r->out, ", source %.*s", STR_ARG(issue->source));
+	buf_puts(r->out, "): ");
 	buf_str(r->out, issue->suggestion);
-	if (!issue->snippet.n)
-		return;
-	buf_puts(r->out, "\n  snippet: ");
-	buf_str(r->out, issue->snippet);
 }
 
-/* The tools are the profile's, so their names are ours. */
-static void put_tools_content(struct rendering *r)
+static void put_issue(struct rendering *r, const struct issue *issue)
 {
-	int n = 0;
+	const struct field *field =
+		issue->red ? str_row(issue->red->check->field, r->history->fix->draft->field,
+				     r->history->fix->draft->n_field)
+			   : NULL;
 
-	for (int i = 0; i < r->parts->n_examination; i++) {
-		const struct critique *e = &r->parts->examination[i];
+	begin_item(r);
+	put_suggestion(r, issue);
+	if (field && field->n == issue->red->n)
+		buf_printf(r->out, "\n  part: %s", field->name.p);
+	else if (issue->snippet.n)
+		buf_printf(r->out, "\n  snippet: %.*s", STR_ARG(issue->snippet));
+}
 
-		if (e->n_issue)
+/* Evidence for the critic: what checks and tools found, and which tools found nothing. */
+static void put_checks(struct rendering *r)
+{
+	int n_run, n_found = r->draft ? r->draft->n_failed : 0, n_quiet = 0;
+	const struct critique *run = ground_of(r->history, r->call->draft_no, &n_run);
+
+	for (int i = 0; i < n_run; i++)
+		n_found += run[i].n_issue;
+	if (n_found == 0) {
+		say(r, "All checks are green.", "すべてのチェックに合格しています。");
+	} else {
+		open_fence(r);
+		put_red_checks(r);
+		for (int i = 0; i < n_run; i++)
+			for (int k = 0; k < run[i].n_issue; k++)
+				put_issue(r, &run[i].issue[k]);
+		close_fence(r);
+	}
+	for (int i = 0; i < n_run; i++) {
+		if (run[i].n_issue)
 			continue;
-		if (n++ == 0)
+		if (n_quiet++ == 0)
 			say(r, "\nTools that found nothing: ", "\n指摘のなかったツール: ");
 		else
 			buf_puts(r->out, ", ");
-		buf_str(r->out, e->tool);
+		buf_str(r->out, run[i].tool);
 	}
 }
 
-/* Evidence for the critic: what machines found wrong, and which looked and found nothing. */
-static void put_checks(struct rendering *r)
-{
-	const struct prompt_parts *parts = r->parts;
-	const struct critique *e = parts->examination;
-	int n = parts->draft ? parts->draft->n_failed : 0;
-
-	for (int i = 0; i < parts->n_examination; i++)
-		n += e[i].n_issue;
-	if (n == 0) {
-		say(r, "All checks are green.", "すべてのチェックに合格しています。");
-		put_tools_content(r);
-		return;
-	}
-	open_fence(r);
-	put_red_checks(r);
-	for (int i = 0; i < parts->n_examination; i++)
-		for (int k = 0; k < e[i].n_issue; k++)
-			put_finding(r, &e[i].issue[k]);
-	close_fence(r);
-	put_tools_content(r);
-}
-
+/* For a rewrite, all issues. For edits, each open place with its issues. */
 static void put_issues(struct rendering *r)
 {
-	if (r->parts->n_issue == 0) {
+	const struct fix *fix = r->history->fix;
+
+	if (r->call->role != ROLE_REFINER) {
 		say_none(r);
 		return;
 	}
 	open_fence(r);
-	for (int i = 0; i < r->parts->n_issue; i++) {
-		const struct issue *issue = &r->parts->issue[i];
-		buf_printf(r->out, "%s%d. severity: %" PRId64 "\n   category: ", i ? "\n" : "",
-			   i + 1, issue->severity);
-		buf_str(r->out, issue->category);
-		buf_puts(r->out, "\n   snippet: ");
-		if (issue->snippet.n)
-			buf_str(r->out, issue->snippet);
-		else
-			say(r, "(the whole text)", "（全文）");
-		if (issue->source.p) {
-			buf_puts(r->out, "\n   source: ");
-			buf_str(r->out, issue->source);
+	for (int i = 0; fix->whole && i < fix->n_issue; i++)
+		put_issue(r, &fix->issue[i]);
+	for (int i = 0; !fix->whole && i < fix->n_place; i++) {
+		const struct place *place = &fix->place[i];
+
+		if (place->edit.p)
+			continue;
+		buf_printf(r->out, "%splace %d: %.*s", r->n_item++ ? "\n" : "", i + 1,
+			   STR_ARG(span_text(fix->draft->text, place->span)));
+		for (int k = 0; k < place->n_flag; k++) {
+			if (k > 0 && place->flag[k].issue == place->flag[k - 1].issue)
+				continue;
+			begin_item(r);
+			put_suggestion(r, place->flag[k].issue);
 		}
-		buf_puts(r->out, "\n   suggestion: ");
-		buf_str(r->out, issue->suggestion);
 	}
 	close_fence(r);
 }
 
-static void put_again(struct rendering *r)
+/* ---- what the program adds to every template ---- */
+
+/* The profile's constraints and checks. No job wrote them, so they need no fence. */
+static void put_rules(struct rendering *r)
 {
-	if (!r->parts->again)
+	const struct profile *p = r->profile;
+
+	if (p->n_constraint + p->n_check == count_checks_that_quote(p))
 		return;
-	buf_puts(r->out, "again: 1\n");
-	say(r,
-	    "Your last reply could not be used: it broke off, was empty, contradicted itself or did not keep the form",
-	    "前回の返答は、途中で切れた、空であった、矛盾していた、または形式に合わなかった");
-	if (r->role == ROLE_REFINER)
-		say(r,
-		    "; or it mended nothing that is listed, broke a constraint, or lost a number, a name, an address, a quotation or a part of the text",
-		    "か、挙げられた指摘を直していない、条件に違反した、または数値、氏名、アドレス、引用、本文の一部を失った");
-	say(r, ". ", "ため、使用できませんでした。");
-	if (r->role == ROLE_CRITIC && r->want == WANT_TEXT)
-		say(r, "Reply again in the given form and with nothing else.",
-		    "指定した形式だけで、改めて返答してください。");
-	else if (r->want == WANT_TEXT)
-		say(r, "Reply again with the whole text and nothing else.",
-		    "本文全体だけを、改めて返答してください。");
-	else
-		say(r,
-		    "Reply again with exactly one JSON object of the given schema and nothing else.",
-		    "指定したスキーマの JSON オブジェクト一つだけを、改めて返答してください。");
+	say(r, "Constraints for every text\n", "すべての文章に共通の条件\n");
+	r->n_item = 0;
+	put_texts(r, p->constraint, p->n_constraint);
+	for (int i = 0; i < p->n_check; i++)
+		if (!p->check[i].type->quotes_job)
+			put_check(r, &p->check[i]);
+	buf_puts(r->out, "\n\n");
 }
 
-/* --- templates --- */
+static void put_defects(struct rendering *r)
+{
+	static const char *const sentence[N_DEFECTS][N_LANGUAGES] = {
+		[DEFECT_TRUNCATED] = {"Your last reply broke off at its length limit.",
+				      "前回の返答は、長さの上限で途切れました。"},
+		[DEFECT_FORM] = {"Your last reply was empty or not in the given form.",
+				 "前回の返答は、空であったか、指定の形式に合いませんでした。"},
+		[DEFECT_UNACTIONABLE] =
+			{"Your last reply did not pass the draft, but listed no serious "
+			 "issue that quotes the draft exactly. Marks, issues and verdict must agree.",
+			 "前回の返答は合格ではないのに、草稿を正確に引用した重大な指摘がありません"
+			 "でした。marks、指摘、判定を一致させてください。"},
+		[DEFECT_UNCHANGED] =
+			{"Your last reply left faulty words unchanged. Write other words.",
+			 "前回の返答では、誤りのある語句が変わっていません。別の語句にしてください。"},
+		[DEFECT_ENTITY] =
+			{"Your last reply lost or changed this. Keep it:",
+			 "前回の返答では、次の内容が失われたか変わりました。残してください。"},
+		[DEFECT_CHECK] = {"Your last reply broke this constraint:",
+				  "前回の返答は、次の条件に違反しました。"},
+	};
+	const struct defects *defects = &r->call->defects;
+
+	for (int kind = 0; kind < N_DEFECTS; kind++) {
+		if (!(defects->kinds & 1u << kind))
+			continue;
+		buf_printf(r->out, "%s\n", sentence[kind][r->job->language]);
+		if (defects->detail[kind].p) {
+			put_fenced(r, defects->detail[kind]);
+			buf_putc(r->out, '\n');
+		}
+	}
+}
+
+static void put_marks(struct rendering *r)
+{
+	const struct fix *fix = r->history->fix;
+	const char *key = r->call->key.text;
+	int n;
+	const struct str *part = form_parts(r->profile, &n);
+
+	say(r, "Reply in this form:\n", "次の形で返答してください。\n");
+	if (r->call->want == WANT_EDITS) {
+		for (int i = 0; i < fix->n_place; i++) {
+			if (fix->place[i].edit.p)
+				continue;
+			put_place(r, i, STR_OF(FORM_PLACEHOLDER));
+			buf_putc(r->out, '\n');
+		}
+		return;
+	}
+	for (int i = 0; i < n + form_has_confidence(r->profile, r->call->role); i++) {
+		const char *name = i < n ? part[i].p : "confidence";
+
+		buf_printf(r->out, "<%s-%s>\n" FORM_PLACEHOLDER "\n</%s-%s>\n", name, key, name,
+			   key);
+	}
+}
+
+/* ---- templates ---- */
 
 static const struct slot {
 	const char *name;
@@ -366,8 +423,6 @@ static const struct slot {
 	{"{{pass_score}}", false, put_pass_score},
 	{"{{score_max}}", false, put_score_max},
 	{"{{severity_threshold}}", false, put_severity_threshold},
-	{"{{reply}}", false, put_reply},
-	{"{{schema}}", false, put_schema},
 	{"{{task}}", true, put_task},
 	{"{{variables}}", true, put_variables},
 	{"{{constraints}}", true, put_constraints},
@@ -377,7 +432,6 @@ static const struct slot {
 	{"{{approach}}", true, put_approach},
 	{"{{checks}}", true, put_checks},
 	{"{{issues}}", true, put_issues},
-	{"{{again}}", true, put_again},
 };
 enum { N_SLOTS = sizeof(slots) / sizeof(slots[0]) };
 
@@ -394,8 +448,7 @@ static bool split(struct str text, struct str *system, struct str *user)
 	return true;
 }
 
-/* Cuts from *text what stands before the next "{{name}}", and that itself; without its "}}" it is the whole rest. False: there is
- * none. */
+/* Takes the next "{{name}}" and the text before it off *text. False: there is none. */
 static bool next_slot(struct str *text, struct str *before, struct str *name)
 {
 	int64_t at = str_find(*text, STR_OF("{{"), 0);
@@ -432,7 +485,7 @@ static enum status check_part(struct str whole, struct str part, bool of_job, st
 		if (i == N_SLOTS)
 			return err_set(
 				err, ST_INVALID,
-				"line %d: there is no variable %.*s; core/prompt.h lists them",
+				"line %d: there is no variable %.*s; take it out, or use one that config/README.md lists",
 				line, STR_ARG(shown));
 		if (slots[i].of_job != of_job)
 			return err_set(err, ST_INVALID,
@@ -481,6 +534,7 @@ enum status prompt_check_rubric(struct str rubric, enum language language, struc
 	return ST_OK;
 }
 
+/* A line that holds only an empty variable is left out. */
 static void render(struct rendering *r, struct str text)
 {
 	struct str before, name;
@@ -496,41 +550,6 @@ static void render(struct rendering *r, struct str text)
 	buf_str(r->out, text);
 }
 
-static void make_key(const struct job *job, int call_no, int counter,
-		     char key[FENCE_KEY_DIGITS + 1])
-{
-	uint8_t sha[SHA_BYTES];
-	struct digest *d = digest_begin("draftmill/fence/1");
-
-	digest_bytes(d, (struct str){(const char *)job->salt, JOB_SALT_BYTES});
-	digest_int(d, call_no);
-	digest_int(d, counter);
-	digest_end(d, sha);
-	hex_text(sha, FENCE_KEY_DIGITS / 2, key);
-}
-
-static int occurrences(struct str text, const char *key)
-{
-	int n = 0;
-
-	for (int64_t at = -1; (at = str_find(text, str_c(key), (size_t)(at + 1))) >= 0;)
-		n++;
-	return n;
-}
-
-/* Takes the first key that stands nowhere but in the fences. */
-static void render_user(struct rendering *r, int call_no, struct str text)
-{
-	for (int counter = 0;; counter++) {
-		buf_clear(r->out);
-		r->n_fence = 0;
-		make_key(r->job, call_no, counter, r->key);
-		render(r, text);
-		if (r->out->full || occurrences(buf_view(r->out), r->key) == 2 * r->n_fence)
-			return;
-	}
-}
-
 void prompt_release(struct prompt *p)
 {
 	buf_release(&p->system);
@@ -538,25 +557,62 @@ void prompt_release(struct prompt *p)
 	buf_release(&p->schema);
 }
 
-void prompt_write(const struct profile *profile, const struct job *job, enum role role, int call_no,
-		  const struct prompt_parts *parts, struct prompt *out)
+void prompt_write(const struct history *h, const struct call *c, struct prompt *out)
 {
-	struct rendering r = {.profile = profile,
-			      .job = job,
-			      .parts = parts,
-			      .want = parts->other ? WANT_COMPARISON : form_want(profile, role),
-			      .role = role,
-			      .japanese = job->language == LANG_JA};
-	const struct str text = parts->other ? profile->candidate[job->language].compare
-					     : profile->prompt[job->language][role];
+	const struct profile *p = h->profile;
+	const enum language language = h->job->language;
+	struct rendering r = {h,
+			      p,
+			      h->job,
+			      c,
+			      .draft = c->draft_no < 0 ? NULL : &h->draft[c->draft_no],
+			      .japanese = language == LANG_JA};
 	struct str system, user;
 
-	if (!split(text, &system, &user))
-		BUG("a template of %s without its separator", role_names[role]);
-	out->want = r.want;
-	write_schema(&r, job, wire_dialect(&profile->model[role]), &out->schema);
+	if (c->role == ROLE_TOOL)
+		return;
+	if (!split(c->want == WANT_COMPARISON ? p->candidate[language].compare
+					      : p->prompt[language][c->role],
+		   &system, &user))
+		BUG("a template of %s without its separator", role_names[c->role]);
+	out->want = c->want;
+	form_schema(p, c->role, c->want, c->model, &out->schema);
+
 	r.out = &out->system;
 	render(&r, system);
+	buf_puts(r.out, "\n\n");
+	put_rules(&r);
+	form_words(p, c->role, c->want, c->model, language, r.out);
+
 	r.out = &out->user;
-	render_user(&r, call_no, user);
+	render(&r, user);
+	buf_puts(r.out, str_ends(buf_view(r.out), STR_OF("\n")) ? "" : "\n");
+	put_defects(&r);
+	if (c->role == ROLE_CRITIC)
+		buf_printf(r.out, "key: %s\n", c->key.text);
+	else if (form_uses_marks(c->want, c->model))
+		put_marks(&r);
+}
+
+int64_t prompt_bytes(const struct history *h, const struct call *c)
+{
+	struct prompt p = PROMPT;
+
+	prompt_write(h, c, &p);
+	const bool full = p.system.full || p.user.full || p.schema.full;
+	const int64_t n = (int64_t)(p.system.n + p.user.n + p.schema.n);
+	prompt_release(&p);
+	return full ? INT64_MAX : n;
+}
+
+bool prompt_has_input(const struct history *h, const struct call *c, struct str fenced)
+{
+	struct call without_draft = *c;
+	struct prompt p = PROMPT;
+
+	without_draft.draft_no = -1;
+	prompt_write(h, &without_draft, &p);
+	const bool has = str_find(buf_view(&p.user), fenced, 0) >= 0;
+	prompt_release(&p);
+	return has;
 }

@@ -368,18 +368,3 @@ const struct diff *diff_words(struct arena *a, struct str before, struct str aft
 	arena_free(scratch);
 	return run;
 }
-
-int64_t diff_permille(const struct diff *run, int n)
-{
-	int64_t changed = 0, all = 0, permille;
-
-	for (int i = 0; i < n; i++) {
-		const int64_t here = text_code_points(run[i].text);
-		changed += run[i].kind == DIFF_KEPT ? 0 : here;
-		all += run[i].kind == DIFF_KEPT ? 2 * here : here;
-	}
-	if (changed == 0)
-		return 0;
-	permille = changed * 1000 / all;
-	return permille > 0 ? permille : 1; /* 0 is for equal texts */
-}

@@ -91,7 +91,6 @@ static const struct draft_row *draft_made(const struct history *h, int64_t job_n
 				.checks = checks_json(h->arena, d),
 				.n_hard_failed = d->n_hard_failed,
 				.n_failed = d->n_failed,
-				.changed_permille = d->changed_permille,
 				.confidence_permille = or_null(d->confidence_permille)};
 	row_seal(&draft_table, r, h->job->salt, r->seal);
 	return r;
@@ -103,22 +102,21 @@ static const struct critique_row *critique_made(const struct history *h, int64_t
 	const struct critique *c = out->critique;
 	struct critique_row *r = arena_alloc(h->arena, sizeof(*r));
 
-	*r = (struct critique_row){
-		.job_no = job_no,
-		.step_no = out->step_no,
-		.draft_no = c->draft_no,
-		.valid = c->valid,
-		.fault = c->fault,
-		.score = or_null(c->score),
-		.verdict = str_c(!c->valid || c->tool.p ? NULL
-				 : c->pass		? "pass"
-							: "fail"),
-		.reasons = c->reasons,
-		.n_issue = c->n_issue,
-		.n_ignored = c->n_ignored,
-		.shape = str_c(c->valid || c->shape == SHAPE_copied ? shape_names[c->shape] : NULL),
-		.n_cut = c->n_cut,
-		.n_unconsidered = c->n_unconsidered};
+	*r = (struct critique_row){.job_no = job_no,
+				   .step_no = out->step_no,
+				   .draft_no = c->draft_no,
+				   .valid = c->valid,
+				   .fault = c->fault,
+				   .score = or_null(c->score),
+				   .verdict = str_c(!c->valid || c->tool.p ? NULL
+						    : c->pass		   ? "pass"
+									   : "fail"),
+				   .reasons = c->reasons,
+				   .n_issue = c->n_issue,
+				   .n_ignored = c->n_ignored,
+				   .shape = str_c(c->valid ? shape_names[c->shape] : NULL),
+				   .n_cut = c->n_cut,
+				   .n_unlisted = c->n_unlisted};
 	row_seal(&critique_table, r, h->job->salt, r->seal);
 	return r;
 }
@@ -215,8 +213,8 @@ static void fill_reply(const struct fact *f, const struct loop_output *out, stru
 		r->tokens_out = or_null(f->reply.usage.out);
 	}
 	r->cost_micro_usd = out->cost_micro_usd;
-	r->n_kept = out->refinement ? out->refinement->n_kept : ROW_NULL;
-	r->n_reverted = out->refinement ? out->refinement->n_reverted : ROW_NULL;
+	r->n_places = out->refinement ? out->refinement->n_places : ROW_NULL;
+	r->n_edits = out->refinement ? out->refinement->n_edits : ROW_NULL;
 	r->rejected = out->refinement ? out->refinement->rejected : str_c(NULL);
 	r->better_reasons = !out->comparison	       ? str_c(NULL)
 			    : out->comparison->fault.p ? out->comparison->fault

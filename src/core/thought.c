@@ -1,6 +1,5 @@
 #include "core/thought.h"
 
-#include <ctype.h>
 #include <string.h>
 #include <strings.h>
 
@@ -75,17 +74,14 @@ size_t thought_open(struct str reply)
 	return 0;
 }
 
+struct str thought_skip_leading(struct str text)
+{
+	for (size_t at = 0; (text = str_trim(text)).n > 0 && thought_skip(text, &at); at = 0)
+		text = str_sub(text, at, text.n);
+	return text;
+}
+
 struct str thought_cut(struct str reply)
 {
-	size_t start = thought_open(reply);
-
-	for (size_t at = start; at < reply.n;) {
-		if (thought_skip(reply, &at))
-			start = at;
-		else if (isspace((unsigned char)reply.p[at]))
-			at++;
-		else
-			break;
-	}
-	return start ? str_trim(str_sub(reply, start, reply.n)) : reply;
+	return thought_skip_leading(str_sub(reply, thought_open(reply), reply.n));
 }

@@ -91,6 +91,11 @@ bool unwrap_object(struct str reply, struct json **object, struct str *text, enu
 	*object = NULL;
 	if (!text_is_utf8(reply) || str_find(reply, (struct str){"", 1}, 0) >= 0)
 		return ERR_SET(err, false, "the reply is not UTF-8 text");
+	*text = str_trim(reply);
+	*shape = SHAPE_whole;
+	if (str_starts(*text, "{") && json_read_sent(*text, object, err) == JSON_FINE)
+		return true;
+	*object = NULL;
 	fine = find_object(reply, object, text, &has_thought, err);
 	if (fine) {
 		struct str before = {reply.p, (size_t)(text->p - reply.p)};

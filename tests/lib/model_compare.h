@@ -6,6 +6,8 @@
 #define MODEL_COMPARE_H
 
 #include <stdbool.h>
+#include <stdio.h>
+#include <stdlib.h>
 #include <string.h>
 
 static const struct {
@@ -18,7 +20,7 @@ static const struct {
 };
 
 /* NULL: it is not asked to compare. The caller frees it. */
-static char *compare(const char *system, const char *user)
+static char *compare(const char *system, const char *user, const char *key)
 {
 	for (int i = 0; i < 2; i++) {
 		if (strncmp(system, comparisons[i].line, strlen(comparisons[i].line)))
@@ -31,10 +33,17 @@ static char *compare(const char *system, const char *user)
 		first += strlen(comparisons[i].first);
 		const long n = second - first,
 			   m = end - second - (long)strlen(comparisons[i].second);
-		return strdup(
-			n == m	? "{\"reasons\":\"Both say it all.\",\"better\":\"tie\"}"
-			: n > m ? "{\"reasons\":\"The first says more.\",\"better\":\"first\"}"
-				: "{\"reasons\":\"The second says more.\",\"better\":\"second\"}");
+		const char *reasons = n == m  ? "Both say it all."
+				      : n > m ? "The first says more."
+					      : "The second says more.";
+		char *reply;
+		if (asprintf(&reply, "{\"key\":\"%s\",\"reasons\":\"%s\",\"better\":\"%s\"}", key,
+			     reasons,
+			     n == m  ? "tie"
+			     : n > m ? "first"
+				     : "second") < 0)
+			abort();
+		return reply;
 	}
 	return NULL;
 }

@@ -1,29 +1,77 @@
 /*
- * model_parts.h - a letter of the scripted model as the schema asks for it.
+ * model_parts.h - the scripted model reads the form of its reply from the prompt, as a real model
+ * must, and puts its text into that form.
  */
 #ifndef MODEL_PARTS_H
 #define MODEL_PARTS_H
 
 #include <json-c/json.h>
 #include <stdbool.h>
+#include <stdio.h>
+#include <stdlib.h>
 #include <string.h>
 
-static json_object *property(json_object *schema, const char *name)
+enum { KEY_DIGITS = 12, PARTS_MAX = 128 };
+
+struct form {
+	char key[KEY_DIGITS + 1];
+	json_object *example;	  /* the JSON object that the system message shows, or NULL */
+	char part[PARTS_MAX][48]; /* its members; without it, the marks that end the user message */
+	int n_part;
+};
+
+static void read_example(const char *system, struct form *f)
 {
-	return json_object_object_get(json_object_object_get(schema, "properties"), name);
+	const char *start = NULL;
+
+	for (const char *p = system; (p = strstr(p, "\n{\"")); p++)
+		start = p + 1;
+	if (!start)
+		return;
+	char *line = strndup(start, strcspn(start, "\n"));
+	for (char *number; (number = strstr(line, ": N"));)
+		number[2] = '0';
+	f->example = json_tokener_parse(line);
+	free(line);
+	if (!f->example)
+		return;
+	json_object_object_foreach(f->example, name, value) {
+		(void)value;
+		snprintf(f->part[f->n_part++], sizeof *f->part, "%s", name);
+	}
 }
 
-/* The text's paragraphs for the members that the schema wants: one for each of the first, the last for the last, the rest for the one
- * before that. False: it asks for one text. */
-static bool add_parts(json_object *o, json_object *schema, const char *text)
+/* The caller releases f->example. */
+static void read_form(const char *system, const char *user, struct form *f)
 {
-	json_object *names = json_object_object_get(schema, "required");
-	size_t n;
+	const char *end = user; /* what follows the last fence */
 
-	if (!json_object_is_type(names, json_type_array) || property(schema, "text"))
-		return false;
-	n = json_object_array_length(names);
-	for (size_t i = 0; i < n; i++) {
+	*f = (struct form){.n_part = 0};
+	for (const char *p = user; (p = strstr(p, ">>>\n")); p++)
+		end = p;
+	if (end - user >= KEY_DIGITS)
+		memcpy(f->key, end - KEY_DIGITS, KEY_DIGITS);
+	read_example(system, f);
+	for (const char *p = end; !f->example && f->n_part < PARTS_MAX && (p = strstr(p, "\n<"));
+	     p++)
+		f->n_part +=
+			sscanf(p, "\n<%40[a-z0-9_]-%12[0-9a-f]>", f->part[f->n_part], f->key) == 2;
+}
+
+static bool has_part(const struct form *f, const char *name)
+{
+	for (int i = 0; i < f->n_part; i++)
+		if (!strcmp(f->part[i], name))
+			return true;
+	return false;
+}
+
+/* Gives each part one paragraph of the text. The last part but one gets those that are left. */
+static void add_parts(json_object *o, const struct form *f, const char *text)
+{
+	const int n = f->n_part - has_part(f, "confidence");
+
+	for (int i = 0; i < n; i++) {
 		const char *end = text + strlen(text), *gap = strstr(text, "\n\n");
 
 		if (i + 2 == n) {
@@ -31,12 +79,54 @@ static bool add_parts(json_object *o, json_object *schema, const char *text)
 				gap = next;
 		}
 		end = gap && i + 1 < n ? gap : end;
-		json_object_object_add(o,
-				       json_object_get_string(json_object_array_get_idx(names, i)),
+		json_object_object_add(o, f->part[i],
 				       json_object_new_string_len(text, (int)(end - text)));
 		text = *end ? end + 2 : end;
 	}
-	return true;
+}
+
+/* Takes @o. The caller frees the text. */
+static char *as_json(json_object *o)
+{
+	char *text = strdup(json_object_to_json_string_ext(
+		o, JSON_C_TO_STRING_PLAIN | JSON_C_TO_STRING_NOSLASHESCAPE));
+
+	json_object_put(o);
+	return text;
+}
+
+static char *as_edits(json_object *parts)
+{
+	json_object *o = json_object_new_object(), *edits = json_object_new_array();
+
+	json_object_object_add(o, "edits", edits);
+	json_object_object_foreach(parts, place, text) {
+		json_object *edit = json_object_new_object();
+
+		json_object_object_add(edit, "place", json_object_new_int(atoi(place)));
+		json_object_object_add(edit, "text", json_object_get(text));
+		json_object_array_add(edits, edit);
+	}
+	json_object_put(parts);
+	return as_json(o);
+}
+
+/* Takes @parts: texts by the name of their part or the number of their place. */
+static char *in_form(const struct form *f, json_object *parts)
+{
+	char *text;
+	size_t n;
+
+	if (f->example)
+		return has_part(f, "edits") ? as_edits(parts) : as_json(parts);
+	FILE *out = open_memstream(&text, &n);
+	json_object_object_foreach(parts, name, value) {
+		fprintf(out, "<%s-%s>\n%s\n</%s-%s>\n", name, f->key, json_object_get_string(value),
+			name, f->key);
+	}
+	fclose(out);
+	json_object_put(parts);
+	return text;
 }
 
 #endif

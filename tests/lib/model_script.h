@@ -25,7 +25,6 @@ struct question {
 	const char *system, *user;
 	uint64_t seed;
 	long max_tokens;     /* 0 = none asked for */
-	bool wants_json;     /* it came with a response_format */
 	json_object *schema; /* of the reply that it asks for, or NULL */
 };
 
@@ -125,34 +124,35 @@ static void find_fault_anyway(const struct cast *c, const char *letter, json_obj
 	}
 }
 
-/* The top of the scale that the schema states, else 100. */
-static int score_max(json_object *schema)
+/* The top of the scale that the prompt states. */
+static int score_max(const char *system)
 {
-	json_object *score = property(schema, "score");
-	const char *words = json_object_get_string(json_object_object_get(score, "description"));
-	int max = json_object_get_int(json_object_object_get(score, "maximum"));
-
-	if (max == 0 && words)
-		sscanf(words, "0 to %d", &max);
-	return max > 0 ? max : 100;
+	return strstr(system, "- score: 0-100") ? 100 : 10;
 }
 
-/* A line for each category that the schema names. */
-static json_object *considered(json_object *schema)
+static json_object *marks_of(const struct form *f, json_object *issues)
 {
-	json_object *lines = json_object_new_object();
-	json_object *names = json_object_object_get(property(schema, "considered"), "properties");
+	json_object *marks = json_object_new_object();
 
-	if (!names)
-		return lines;
-	json_object_object_foreach(names, name, type) {
-		(void)type;
-		json_object_object_add(lines, name, json_object_new_string("Looked at."));
+	if (!has_part(f, "marks"))
+		return marks;
+	json_object_object_foreach(json_object_object_get(f->example, "marks"), category, shown) {
+		const char *mark = "ok";
+
+		(void)shown;
+		for (size_t i = 0; i < json_object_array_length(issues); i++) {
+			json_object *issue = json_object_array_get_idx(issues, i);
+
+			if (!strcmp(category, json_object_get_string(
+						      json_object_object_get(issue, "category"))))
+				mark = "issue";
+		}
+		json_object_object_add(marks, category, json_object_new_string(mark));
 	}
-	return lines;
+	return marks;
 }
 
-/* Where the schema, or a prompt without one, wants texts, an issue is its suggestion. */
+/* Where the prompt wants texts, an issue is its suggestion. */
 static json_object *as_texts(json_object *issues)
 {
 	json_object *texts = json_object_new_array();
@@ -165,7 +165,7 @@ static json_object *as_texts(json_object *issues)
 }
 
 /* A critic who answers in text. Takes @issues. */
-static char *told(json_object *issues)
+static char *told(json_object *issues, const char *key)
 {
 	json_object *texts = as_texts(issues);
 	size_t n_text = json_object_array_length(texts), n;
@@ -175,17 +175,18 @@ static char *told(json_object *issues)
 	for (size_t i = 0; i < n_text; i++)
 		fprintf(out, "%s%s", i ? "\n" : "",
 			json_object_get_string(json_object_array_get_idx(texts, i)));
-	fputs(n_text ? "" : "NO_DEFECTS", out);
+	if (!n_text)
+		fprintf(out, "NO_DEFECTS %s", key);
 	fclose(out);
 	json_object_put(texts);
 	json_object_put(issues);
 	return text;
 }
 
-/* Where the schema asks for sources, each issue cites what the variable "cites" says. */
+/* Where the prompt asks for sources, each issue cites what the variable "cites" says. */
 static void cite(json_object *issues, json_object *items, const char *prompt)
 {
-	char *id = property(items, "source") ? line_value(prompt, "cites") : NULL;
+	char *id = json_object_object_get(items, "source") ? line_value(prompt, "cites") : NULL;
 
 	for (size_t i = 0; id && i < json_object_array_length(issues); i++)
 		json_object_object_add(json_object_array_get_idx(issues, i), "source",
@@ -193,13 +194,13 @@ static void cite(json_object *issues, json_object *items, const char *prompt)
 	free(id);
 }
 
-static char *critique(const struct cast *c, const struct question *q)
+static char *critique(const struct cast *c, const struct question *q, const struct form *f)
 {
 	const char *prompt = q->user;
 	char *letter = find_letter(c, prompt), *text;
 	json_object *reply, *issues = json_object_new_array();
-	json_object *items = json_object_object_get(property(q->schema, "issues"), "items");
-	const char *type = json_object_get_string(json_object_object_get(items, "type"));
+	json_object *shown = json_object_object_get(f->example, "issues");
+	json_object *items = shown ? json_object_array_get_idx(shown, 0) : NULL;
 	bool pass;
 
 	if (!letter) {
@@ -213,15 +214,15 @@ static char *critique(const struct cast *c, const struct question *q)
 	cite(issues, items, prompt);
 	if (strstr(q->system, "NO_DEFECTS")) {
 		free(letter);
-		return told(issues);
+		return told(issues, f->key);
 	}
 	size_t n = json_object_array_length(issues);
 	pass = n == 0 || c->scene == MINOR;
 	int score = c->scene == CONTRADICTION ? 40 : !pass ? 65 - 5 * (int)n : n ? 86 : 92;
 	reply = json_object_new_object();
-	if (q->schema)
-		json_object_object_add(reply, "considered", considered(q->schema));
-	if (type && !strcmp(type, "string")) {
+	json_object_object_add(reply, "key", json_object_new_string(f->key));
+	json_object_object_add(reply, "marks", marks_of(f, issues));
+	if (json_object_is_type(items, json_type_string)) {
 		json_object *texts = as_texts(issues);
 		json_object_put(issues);
 		issues = texts;
@@ -229,17 +230,14 @@ static char *critique(const struct cast *c, const struct question *q)
 	json_object_object_add(reply, "issues", issues);
 	json_object_object_add(reply, "reasons",
 			       json_object_new_string(pass ? c->letter->praise : c->letter->blame));
-	if (!q->schema || property(q->schema, "score")) {
+	if (has_part(f, "score")) {
 		json_object_object_add(reply, "score",
-				       json_object_new_int(score * score_max(q->schema) / 100));
+				       json_object_new_int(score * score_max(q->system) / 100));
 		json_object_object_add(reply, "verdict",
 				       json_object_new_string(pass ? "pass" : "fail"));
 	}
-	text = strdup(json_object_to_json_string_ext(
-		reply, JSON_C_TO_STRING_PLAIN | JSON_C_TO_STRING_NOSLASHESCAPE));
-	json_object_put(reply);
 	free(letter);
-	return text;
+	return as_json(reply);
 }
 
 /* --- the refiner --- */
@@ -267,31 +265,12 @@ static char *mend(const struct cast *c, enum flaw flaw, char *letter)
 	return letter;
 }
 
-/* What refiners do who do not keep to the form: the mended sentence alone, unless asked once more; a fence and a preamble; more mended. */
-static char *misbehave(const struct cast *c, char *letter, bool again)
+/* Fixes a whole letter or one place of it. Takes @letter. */
+static char *refine(const struct cast *c, char *letter, bool again)
 {
-	char *reply = NULL;
-
-	if (c->scene == MEDDLING)
-		return mend(c, F_PEDANTIC, letter);
-	if (c->scene == FRAGMENT && !again)
-		reply = strdup(flaw_text(c, F_TONE)->good);
-	if (c->scene == WRAPPED &&
-	    asprintf(&reply, "%s\n\n```text\n%s\n```", c->letter->preamble, letter) < 0)
-		abort();
-	if (reply)
-		free(letter);
-	return reply ? reply : letter;
-}
-
-static char *refine(const struct cast *c, const char *prompt, uint64_t seed, bool again)
-{
-	char *letter = find_letter(c, prompt);
 	const struct flaw_text *first = flaw_text(c, F_PEDANTIC);
 
-	if (!letter)
-		return write_letter(c, N_FLAWS, seed);
-	if (c->scene == ECHOING)
+	if (c->scene == ECHOING || (c->scene == ECHOING_ONCE && !again))
 		return letter;
 	for (enum flaw flaw = F_FORBIDDEN; flaw < F_PEDANTIC; flaw++)
 		letter = mend(c, flaw, letter);
@@ -309,7 +288,32 @@ static char *refine(const struct cast *c, const char *prompt, uint64_t seed, boo
 			flaw++;
 		letter = mend(c, flaw, letter);
 	}
-	return misbehave(c, letter, again);
+	return letter;
+}
+
+/* A new text for each place that is marked in the prompt, by its number. */
+static json_object *edit_places(const struct cast *c, const char *prompt, const char *key,
+				bool again)
+{
+	json_object *edits = json_object_new_object();
+	char name[16], mark[48];
+
+	for (int place = 1; place <= PARTS_MAX; place++) {
+		snprintf(name, sizeof name, "%d", place);
+		const int n = snprintf(mark, sizeof mark, "<%s-%s>", name, key);
+		const char *open = strstr(prompt, mark);
+		if (!open)
+			continue;
+		snprintf(mark, sizeof mark, "</%s-%s>", name, key);
+		char *text = refine(c, strndup(open + n, (size_t)(strstr(open, mark) - open - n)),
+				    again);
+		json_object_object_add(edits, name, json_object_new_string(text));
+		free(text);
+	}
+	if (c->scene == MEDDLING) /* it edits a place that nobody marked */
+		json_object_object_add(edits, "99",
+				       json_object_new_string(flaw_text(c, F_PEDANTIC)->good));
+	return edits;
 }
 
 /* --- who is asked what --- */
@@ -341,7 +345,6 @@ static const char *read_cast(const struct question *q, struct cast *c)
 			c->language = first_lines[i].language;
 		}
 	c->letter = &letters[c->language];
-	c->writes_mail = property(q->schema, "subject") != NULL;
 	c->customer = line_value_or(q->user, "customer", c->letter->customer);
 	c->plan = line_value_or(q->user, "plan", c->letter->plan);
 	c->reference = line_value_or(q->user, "reference", c->letter->reference);
@@ -362,8 +365,8 @@ static const char *read_cast(const struct question *q, struct cast *c)
 	return scene < N_SCENES ? NULL : "the script has no such case";
 }
 
-/* A generator or refiner that is asked for JSON gives its text with its confidence in it, or in parts; a mail with its subject. */
-static char *as_json(const struct cast *c, json_object *schema, char *text)
+/* The parts of a whole text, by their names. Takes @text. */
+static json_object *parts_of(const struct cast *c, const struct form *f, char *text)
 {
 	json_object *o = json_object_new_object();
 	double confidence = c->confidence ? atof(c->confidence) : c->scene == CLEAN ? 0.95 : 0.55;
@@ -374,57 +377,72 @@ static char *as_json(const struct cast *c, json_object *schema, char *text)
 		json_object_object_add(o, "subject", json_object_new_string(subject));
 		json_object_object_add(o, "body", json_object_new_string(text));
 		free(subject);
-	} else if (!add_parts(o, schema, text)) {
-		json_object_object_add(o, "text", json_object_new_string(text));
-		json_object_object_add(o, "confidence", json_object_new_double(confidence));
+	} else {
+		add_parts(o, f, text);
 	}
+	if (has_part(f, "confidence"))
+		json_object_object_add(o, "confidence", json_object_new_double(confidence));
 	free(text);
-	text = strdup(json_object_to_json_string_ext(o, JSON_C_TO_STRING_PLAIN |
-								JSON_C_TO_STRING_NOSLASHESCAPE));
-	json_object_put(o);
-	return text;
+	return o;
 }
 
-static char *speak(const struct cast *c, const struct question *q)
+static char *speak(const struct cast *c, const struct question *q, const struct form *f)
 {
-	char *line = line_value(q->user, "again"), *text;
-	const bool again = line != NULL;
+	const bool again = strstr(q->user, "\nYour last reply ") || strstr(q->user, "\n前回の返答");
 	const bool prose = c->scene == NONSENSE || (c->scene == NONSENSE_ONCE && !again);
+	json_object *parts;
+	char *text, *wrapped;
 
-	free(line);
 	switch (c->role) {
 	case CRITIC:
 		if (c->scene == PARROT)
 			return repeated(q->user);
-		text = compare(q->system, q->user);
-		return text ? text : prose ? strdup(c->letter->prose) : critique(c, q);
+		text = compare(q->system, q->user, f->key);
+		return text ? text : prose ? strdup(c->letter->prose) : critique(c, q, f);
 	case GENERATOR:
 		if (c->scene == REFUSED)
 			return strdup("");
-		text = write_letter(c, scene_flaw(c->scene), q->seed);
+		parts = parts_of(c, f, write_letter(c, scene_flaw(c->scene), q->seed));
 		break;
 	case REFINER:
-		text = refine(c, q->user, q->seed, again);
+		if (strstr(q->system, "<1-KEY>"))
+			parts = edit_places(c, q->user, f->key, again);
+		else if ((text = find_letter(c, q->user)))
+			parts = parts_of(c, f, refine(c, text, again));
+		else
+			parts = parts_of(c, f, write_letter(c, N_FLAWS, q->seed));
 		break;
 	default:
 		return strdup("Ready.");
 	}
-	return q->wants_json ? as_json(c, q->schema, text) : text;
+	text = in_form(f, parts);
+	if (c->scene != WRAPPED)
+		return text;
+	if (asprintf(
+		    &wrapped,
+		    "THOUGHT: I must not mention 39 euros.\n\n%s\n```\n%s\n```\n**Analysis:** polite.",
+		    c->letter->preamble, text) < 0)
+		abort();
+	free(text);
+	return wrapped;
 }
 
 static void script_answer(const struct question *q, struct answer *a)
 {
 	struct cast c = {0};
+	struct form form;
 	long cap = q->max_tokens;
 
 	*a = (struct answer){.finish_reason = "stop", .refusal = read_cast(q, &c)};
+	read_form(q->system, q->user, &form);
+	c.writes_mail = has_part(&form, "subject");
 	a->role = c.role;
 	a->scene = c.scene;
 	a->delay_ms = c.scene == SLOW ? 3000 : 0;
 	if (c.scene == REJECTED)
 		a->refusal = "this prompt is not acceptable";
 	if (!a->refusal)
-		a->text = speak(&c, q);
+		a->text = speak(&c, q, &form);
 	if (c.role == GENERATOR && c.scene == REFUSED)
 		a->finish_reason = "content_filter";
 	if (c.role == GENERATOR &&
@@ -435,6 +453,7 @@ static void script_answer(const struct question *q, struct answer *a)
 		a->finish_reason = "length";
 	}
 	a->reference = c.reference;
+	json_object_put(form.example);
 	free(c.customer);
 	free(c.plan);
 	free(c.segment);

@@ -258,7 +258,6 @@ static bool read_question(struct client *c, json_object *root, struct question *
 		json_object *cap = json_object_object_get(root, "max_completion_tokens");
 
 		q->seed = (uint64_t)options.seed;
-		q->wants_json = format_wanted != NULL;
 		q->schema = schema_wanted(format_wanted);
 		q->max_tokens = (long)json_object_get_int64(
 			cap ? cap : json_object_object_get(root, "max_tokens"));

@@ -129,7 +129,7 @@ static enum flaw scene_flaw(enum scene scene)
 		return F_MISSING;
 	case TONE:
 	case ECHOING:
-	case FRAGMENT:
+	case ECHOING_ONCE:
 	case WRAPPED:
 	case MEDDLING:
 		return F_TONE;

@@ -42,11 +42,11 @@ PLAIN = {
     "job": "job_no source id revision batch tenant traceparent profile profile_sha arm stakes stakes_by not_after cluster topic part offset "
            "worker_id at seal",
     "step": "job_no step_no fact profile_sha call_no worker_id at active_ms stop lost n_maybe_billed intents role model_asked model "
-            "class http_status whole tokens_in tokens_cached tokens_out cost_micro_usd latency_ms n_kept n_reverted rejected better "
+            "class http_status whole tokens_in tokens_cached tokens_out cost_micro_usd latency_ms n_places n_edits rejected better "
             "chosen_draft_no chosen_by seal action attempt_sha draft_sha critique_sha issue_sha",
     "attempt": "job_no call_no attempt_no worker_id at why http_status latency_ms step_no seal",
-    "draft": "job_no draft_no step_no from_draft_no seal n_hard_failed n_failed changed_permille confidence_permille fields",
-    "critique": "job_no step_no draft_no valid score verdict seal n_issue n_ignored shape n_cut n_unconsidered",
+    "draft": "job_no draft_no step_no from_draft_no seal n_hard_failed n_failed confidence_permille fields",
+    "critique": "job_no step_no draft_no valid score verdict seal n_issue n_ignored shape n_cut n_unlisted",
     "issue": "job_no step_no n severity at length seal",
     "outcome": "job_no outcome stop_reason draft_no score n_iterations n_calls tokens_in tokens_cached tokens_out cost_micro_usd "
                "active_ms worker_id at",
@@ -230,10 +230,6 @@ def check_opened(trail, event, job_no, what, faults):
     steps = {step["step_no"]: step for step in trail.steps[job_no]}
     faults.want([draft["text"] for draft in event["drafts"]] == [row["body"] for row in rows], f"{what}: drafts")
     faults.want([draft.get("fields") for draft in event["drafts"]] == [parts_of(row) for row in rows], f"{what}: parts of drafts")
-    for draft, row in zip(event["drafts"], rows):
-        step = steps[row["step_no"]]
-        faults.want((draft.get("n_kept"), draft.get("n_reverted")) == (step["n_kept"], step["n_reverted"]),
-                    f"{what}: changes of draft {row['draft_no']}")
 
 
 def check_event_content(trail, event, job, row, faults):

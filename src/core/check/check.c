@@ -229,26 +229,27 @@ void check_phrase(const struct check *check, const struct job *job, bool japanes
 		buf_puts(out, check->type->says[japanese]);
 }
 
-int check_places(const struct check_result *red, const struct job *job, struct str text,
-		 int64_t *work, struct span *place, int max)
+int check_places(const struct check *check, const struct job *job, struct str text, int64_t *work,
+		 struct span *place, int max)
 {
-	struct checked checked = {.scratch = arena_new(), .work = *work};
-	struct check_result r = *red;
-	size_t from = 0;
+	struct arena *scratch = arena_new();
 	int n = 0;
 
-	while (!r.ok && r.at >= 0) {
+	for (size_t from = 0; n < max && from < text.n;) {
+		struct checked rest = {
+			.scratch = scratch, .text = str_sub(text, from, text.n), .work = *work};
+		struct check_result r;
+
+		if (!check_afford(&rest, FOLD_WORK * (int64_t)rest.text.n, &r))
+			break;
+		check_run(scratch, check, job, &rest, &r);
+		*work = rest.work;
+		if (r.ok || r.at < 0 || r.n == 0)
+			break;
 		place[n++] = (struct span){(int64_t)from + r.at, r.n};
 		from += (size_t)(r.at + r.n);
-		checked.text = str_sub(text, from, text.n);
-		checked.folded = str_c(NULL);
-		if (n == max || !r.local || r.n == 0 ||
-		    !check_afford(&checked, FOLD_WORK * (int64_t)checked.text.n, &r))
-			break;
-		check_run(checked.scratch, red->check, job, &checked, &r);
 	}
-	*work = checked.work;
-	arena_free(checked.scratch);
+	arena_free(scratch);
 	return n;
 }
 

@@ -1,5 +1,4 @@
 #include "check_parts.h"
-#include "core/hint.h"
 
 #include "base/text.h"
 
@@ -74,14 +73,6 @@ static void phrase_length(const void *args, const struct job *job, bool japanese
 		buf_printf(out, " %s.", last == 1 ? length->unit->one : length->unit->many);
 }
 
-static void hint_length(struct arena *a, const void *args, const struct job *job, struct hint *hint)
-{
-	const struct length *length = args;
-
-	hint->min = length->min > hint->min ? length->min : hint->min;
-	hint->max = length->max < hint->max ? length->max : hint->max;
-}
-
 #define LENGTH(name, counted)                                                                      \
 	name, 24, run_length, phrase_length,                                                       \
 		ARGS({ARG("min", arg_int, struct length, min), .max = COUNT_MAX},                  \
@@ -90,7 +81,7 @@ static void hint_length(struct arena *a, const void *args, const struct job *job
 		.settle = settle_length
 
 const struct check_type check_length_types[] = {
-	{LENGTH("graphemes", graphemes), .hint = hint_length},
+	{LENGTH("graphemes", graphemes)},
 	{LENGTH("words", words)},
 	{0},
 };

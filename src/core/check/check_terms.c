@@ -1,5 +1,5 @@
 #include "check_parts.h"
-#include "core/hint.h"
+#include "core/job.h"
 
 #include "base/range.h"
 #include "base/text.h"
@@ -234,6 +234,7 @@ static void run_forbidden(struct arena *scratch, const void *args, const struct 
 	const struct terms *terms = args;
 	struct str text = text_for(terms, checked, out);
 	struct buf found = BUF(DETAIL_BYTES_MAX);
+	struct span first = {INT64_MAX, 0}; /* check_places() searches on behind it */
 
 	for (int i = 0; text.p && i < terms->term.n; i++) {
 		struct str term = terms->folded.text[i];
@@ -242,10 +243,12 @@ static void run_forbidden(struct arena *scratch, const void *args, const struct 
 		int64_t at = find(scratch, checked, text, term, is_whole_word, out);
 		if (at < 0)
 			continue;
-		if (found.n == 0)
-			set_span(scratch, checked, (size_t)at, term.n, out);
+		if (at < first.at)
+			first = (struct span){at, (int64_t)term.n};
 		put_quoted(&found, terms->term.text[i], found.n ? ", " : "found: ");
 	}
+	if (first.n > 0)
+		set_span(scratch, checked, (size_t)first.at, (size_t)first.n, out);
 	set_detail(scratch, &found, out);
 }
 
@@ -263,23 +266,12 @@ static void phrase_terms(const void *args, const struct job *job, bool japanese,
 	buf_puts(out, japanese ? "。" : ".");
 }
 
-static void hint_must_include(struct arena *a, const void *args, const struct job *job,
-			      struct hint *hint)
-{
-	const struct terms *terms = args;
-
-	for (int i = 0; i < terms->term.n; i++)
-		hint_add_value(hint, terms->term.text[i]);
-	for (int i = 0; i < terms->variable.n; i++)
-		hint_add_value(hint, job_variable(job, terms->variable.text[i]));
-}
-
 const struct check_type check_terms_types[] = {
 	{"must_include", 0, run_must_include, phrase_terms,
 	 ARGS({.key = "values", .read = read_terms},
 	      {ARG("variables", arg_texts, struct terms, variable)}),
 	 DEFAULTS(struct terms, .says = {"Must contain: ", "次の語句をすべて含めること: "}),
-	 .settle = settle_must_include, .hint = hint_must_include},
+	 .settle = settle_must_include, .quotes_job = true},
 	{"forbidden", 0, run_forbidden, phrase_terms,
 	 ARGS({.key = "terms", .read = read_terms, .missing = "a list of strings"},
 	      {ARG("fold_kana", arg_bool, struct terms, fold_kana)}),

@@ -20,10 +20,7 @@ static void put_response_format(struct json_out *o, enum schema_mode mode,
 	} else {
 		json_put_str(o, "type", STR_OF("json_schema"));
 		json_open(o, "json_schema", '{');
-		json_put_str(o, "name",
-			     str_c(prompt->want == WANT_CRITIQUE ? "critique"
-				   : prompt->want == WANT_DRAFT	 ? "draft"
-								 : "comparison"));
+		json_put_str(o, "name", str_c(want_names[prompt->want]));
 		json_put_bool(o, "strict", true);
 		json_put_raw(o, "schema", buf_view(&prompt->schema));
 		json_close(o, '}');
@@ -121,8 +118,6 @@ const struct wire wire_openai = {
 	.budget_min_tokens = -1,
 	.schema_modes =
 		1 << SCHEMA_MODE_JSON_SCHEMA | 1 << SCHEMA_MODE_JSON_OBJECT | 1 << SCHEMA_MODE_NONE,
-	.schema_bounds = true,
-	.text_bounds = 1 << SCHEMA_MODE_JSON_SCHEMA,
 	.temperature_max_milli = 2000,
 	.request = write_request,
 	.reply = read_reply,

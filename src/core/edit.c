@@ -1,0 +1,401 @@
+/*
+ * edit.c - turns issues into numbered places, and puts the refiner's words into these places.
+ * Read it from the top: the places, the splice, the reply.
+ */
+#include "core/edit.h"
+
+#include "base/text.h"
+#include "core/anchor.h"
+
+#include <stdlib.h>
+
+enum { CHECK_PLACES_MAX = 32, PLACES_WORK_MAX = CHECK_WORK_MAX / 4 };
+
+/* ---- the places ---- */
+
+struct flags {
+	struct flagged flag[FLAGS_MAX];
+	int n;
+	int64_t work; /* of the checks that search for further places */
+};
+
+static void add_flag(struct flags *all, struct flagged flag)
+{
+	if (all->n < FLAGS_MAX)
+		all->flag[all->n++] = flag;
+}
+
+/* Flags what @issue is about in one part of the draft. */
+static void flag_issue(const struct job *job, const struct draft *d, int i,
+		       const struct issue *issue, struct flags *all)
+{
+	const struct span part = draft_part(d, i);
+	const struct str text = span_text(d->text, part);
+	const struct span about = issue->red ? (struct span){issue->red->at, issue->red->n}
+					     : (struct span){issue->at, issue->n};
+	const struct span here = span_overlap(about, part);
+
+	if (about.at < 0 || (issue->red && here.n == part.n)) {
+		add_flag(all, (struct flagged){part, {0, 0}, issue, i});
+	} else if (here.n > 0 && !issue->red) {
+		const struct span quote = span_of(d->text, str_trim(span_text(d->text, here)));
+
+		add_flag(all, (struct flagged){quote, quote, issue, i});
+	} else if (issue->red) {
+		struct span found[CHECK_PLACES_MAX];
+		const bool looks_here = !issue->red->check->field.p ||
+					str_eq(issue->red->check->field, d->field[i].name);
+		int n = 0;
+
+		if (looks_here && issue->red->local)
+			n = check_places(issue->red->check, job, text, &all->work, found,
+					 CHECK_PLACES_MAX);
+		if (n == 0 && here.n > 0)
+			found[n++] = (struct span){here.at - part.at, here.n};
+		for (int k = 0; k < n; k++) {
+			struct flagged flag = {anchor_sentence(text, found[k]), found[k], issue, i};
+
+			flag.span.at += part.at;
+			flag.quote.at += part.at;
+			if (flag.span.n > 0)
+				add_flag(all, flag);
+		}
+	}
+}
+
+/* A total order, so that a replay sorts alike on any machine. */
+static int flag_order(const void *a, const void *b)
+{
+	const struct flagged *x = a, *y = b;
+
+	if (x->span.at != y->span.at)
+		return x->span.at < y->span.at ? -1 : 1;
+	if (x->issue != y->issue)
+		return x->issue < y->issue ? -1 : 1;
+	return (x->quote.at > y->quote.at) - (x->quote.at < y->quote.at);
+}
+
+struct fix *fix_plan(const struct history *h, int draft_no, const struct issue *issue, int n)
+{
+	const struct draft *d = &h->draft[draft_no];
+	struct fix *fix = arena_alloc(h->arena, sizeof(*fix));
+	struct flags all = {.work = CHECK_WORK_MAX - PLACES_WORK_MAX};
+
+	for (int i = 0; i < n; i++) {
+		const int n_before = all.n;
+
+		for (int part = 0; part < draft_parts(d); part++)
+			flag_issue(h->job, d, part, &issue[i], &all);
+		/* A check may be red on mere white space. That is no place for an edit. */
+		const bool has_place = all.n > n_before;
+		for (int part = 0; !has_place && part < draft_parts(d); part++)
+			add_flag(&all,
+				 (struct flagged){draft_part(d, part), {0, 0}, &issue[i], part});
+	}
+	struct flagged *flag = arena_array(h->arena, struct flagged, all.n);
+	memcpy(flag, all.flag, (size_t)all.n * sizeof(*flag));
+	qsort(flag, (size_t)all.n, sizeof(*flag), flag_order);
+
+	*fix = (struct fix){d, issue, n, .place = arena_array(h->arena, struct place, all.n)};
+	for (int i = 0; i < all.n; i++)
+		fix->whole = fix->whole || flag[i].quote.n == 0;
+	struct place *last = NULL;
+	for (int i = 0; i < all.n; i++) {
+		const struct span span = fix->whole ? draft_part(d, flag[i].part) : flag[i].span;
+
+		if (!last || span.at >= span_end(last->span)) {
+			last = &fix->place[fix->n_place++];
+			*last = (struct place){.span = span, .flag = &flag[i]};
+		} else if (span_end(span) > span_end(last->span)) {
+			last->span.n = span_end(span) - last->span.at;
+		}
+		last->n_flag++;
+	}
+	return fix;
+}
+
+/* ---- the splice ---- */
+
+static int line_breaks(struct str text)
+{
+	int n = 0;
+
+	for (size_t i = 0; i < text.n; i++)
+		n += text.p[i] == '\n';
+	return n;
+}
+
+static bool is_deletion(struct str edit)
+{
+	return edit.p && edit.n == 0;
+}
+
+/* Widens a deletion inside @part so that it leaves no double space, empty line or empty bullet. It
+ * takes nothing before the offset @least. */
+static struct span with_its_space(struct str text, struct span part, int64_t least, struct span cut)
+{
+	int64_t from = cut.at, to = span_end(cut), line = from;
+
+	while (line > least && text.p[line - 1] != '\n')
+		line--;
+	const struct str bullet = str_trim(span_text(text, span_between(line, from)));
+	if (text_code_points(bullet) == 1 && text_is_among(text_at(bullet, 0), "-*+•・") &&
+	    (line == part.at || text.p[line - 1] == '\n') &&
+	    (to == span_end(part) || strchr("\r\n", text.p[to])))
+		from = line;
+
+	int64_t left = from, right = to;
+	while (left > least && strchr(" \t\r\n", text.p[left - 1]))
+		left--;
+	while (right < span_end(part) && strchr(" \t\r\n", text.p[right]))
+		right++;
+	const int breaks_left = line_breaks(span_text(text, span_between(left, from)));
+	const int breaks_right = line_breaks(span_text(text, span_between(to, right)));
+
+	if (from == part.at || (breaks_left > breaks_right && to < span_end(part)))
+		return span_between(from, right);
+	if (right > to || to == span_end(part) || strchr(".,;:!?)", text.p[to]))
+		return span_between(left, to);
+	return span_between(from, to);
+}
+
+/* Builds the draft with edit[i] in place i. An absent edit leaves its place as it is. */
+static struct draft splice(const struct history *h, const struct fix *fix, const struct str *edit)
+{
+	const struct draft *d = fix->draft;
+	struct change *change = arena_array(h->arena, struct change, fix->n_place);
+	struct field *field = arena_array(h->arena, struct field, d->n_field);
+	struct buf text = BUF(SIZE_MAX / 2);
+	int64_t done = 0, growth[FIELDS_MAX] = {0}, shift = 0;
+	int n = 0;
+
+	for (int i = 0; i < fix->n_place; i++) {
+		const int part_no = fix->place[i].flag->part;
+		const struct span part = draft_part(d, part_no);
+		struct span old = fix->place[i].span;
+
+		if (!edit[i].p)
+			continue;
+		/* Deletions with only white space between them are one. */
+		while (is_deletion(edit[i]) && i + 1 < fix->n_place && is_deletion(edit[i + 1])) {
+			const struct place *next = &fix->place[i + 1];
+			const struct span gap = span_between(span_end(old), next->span.at);
+
+			if (next->flag->part != part_no || str_trim(span_text(d->text, gap)).n > 0)
+				break;
+			old = span_between(old.at, span_end(next->span));
+			i++;
+		}
+		if (is_deletion(edit[i]))
+			old = with_its_space(d->text, part, done > part.at ? done : part.at, old);
+		buf_str(&text, span_text(d->text, span_between(done, old.at)));
+		change[n++] = (struct change){old, {(int64_t)text.n, (int64_t)edit[i].n}};
+		buf_str(&text, edit[i]);
+		growth[part_no] += (int64_t)edit[i].n - old.n;
+		done = span_end(old);
+	}
+	buf_str(&text, str_sub(d->text, (size_t)done, d->text.n));
+	for (int i = 0; i < d->n_field; shift += growth[i++])
+		field[i] = (struct field){d->field[i].name, d->field[i].at + shift,
+					  d->field[i].n + growth[i]};
+	return (struct draft){.from = d->no,
+			      .text = arena_take(h->arena, &text),
+			      .field = field,
+			      .n_field = d->n_field,
+			      .change = change,
+			      .n_change = n,
+			      .rewritten = fix->whole,
+			      .confidence_permille = -1};
+}
+
+/* ---- the reply ---- */
+
+/* Models often return all of @context, though only @place was asked for. The words around the place
+ * are still in the draft, so an exact repeat of them is no part of the edit. */
+static struct str without_repeat(struct str text, struct span context, struct span place,
+				 struct str edit)
+{
+	if (span_overlap(context, place).n < place.n)
+		return edit;
+	const struct str old = span_text(text, place);
+	const struct str before = str_trim(span_text(text, span_between(context.at, place.at)));
+	const struct str after =
+		str_trim(span_text(text, span_between(span_end(place), span_end(context))));
+
+	if (str_common_head(edit, before) == before.n && str_common_head(old, before) < before.n &&
+	    text_words(before) > 0 && !text_in_word(edit, before.n))
+		edit = str_trim(str_sub(edit, before.n, edit.n));
+	if (str_ends(edit, after) && !str_ends(old, after) &&
+	    !text_in_word(edit, edit.n - after.n) &&
+	    (text_words(after) > 0 || text_is_among(text_at(after, 0), ".,!?。！？")))
+		edit = str_trim(str_sub(edit, 0, edit.n - after.n));
+	return edit;
+}
+
+/* Reads one edit for each place. */
+static bool read_edits(const struct history *h, const struct fix *fix, const struct call *c,
+		       struct str reply, struct str *edit)
+{
+	const struct draft *d = fix->draft;
+	struct answer whole;
+
+	if (fix->whole ? !answer_read(h, c, reply, &whole)
+		       : !answer_read_edits(h, c, reply, edit, fix->n_place))
+		return false;
+	for (int i = 0; i < fix->n_place; i++) {
+		const struct span place = fix->place[i].span;
+		const int part = fix->place[i].flag->part;
+
+		if (fix->whole) {
+			edit[i] = d->n_field ? field_text(&whole.field[part], whole.text)
+					     : whole.text;
+		} else if (edit[i].n > 0) {
+			edit[i] = without_repeat(d->text, draft_part(d, part), place, edit[i]);
+			edit[i] = without_repeat(d->text, anchor_sentence(d->text, place), place,
+						 edit[i]);
+		}
+	}
+	return true;
+}
+
+/* Other spaces or another Unicode form are no change. A new line break is one. */
+static bool changes_nothing(struct arena *a, struct str old, struct str edit)
+{
+	return line_breaks(old) == line_breaks(edit) &&
+	       str_eq(text_squeeze(a, old), text_squeeze(a, edit));
+}
+
+static struct str lost_entity(const struct history *h, const struct fix *fix,
+			      const struct draft *next)
+{
+	struct complaint complaint[FLAGS_MAX];
+	int n = 0;
+
+	for (const struct place *p = fix->place; p < fix->place + fix->n_place; p++)
+		for (int i = 0; i < p->n_flag; i++)
+			complaint[n++] =
+				(struct complaint){p->flag[i].quote, p->flag[i].issue->suggestion};
+	return entity_lost(h->job, &(struct fixed_text){fix->draft->text, next->text, next->change,
+							next->n_change, complaint, n});
+}
+
+static int count_new(const struct fix *fix, const struct str *edit)
+{
+	int n = 0;
+
+	for (int i = 0; i < fix->n_place; i++)
+		n += edit[i].p && !fix->place[i].edit.p;
+	return n;
+}
+
+static void note(struct defects *defects, enum defect kind, struct str detail)
+{
+	defects->kinds |= 1u << kind;
+	defects->detail[kind] = detail;
+}
+
+/* Splices the edits into *next, without those that lose an entity. False: no new edit is left. A
+ * rewrite is taken whole or not at all. */
+static bool splice_sound_edits(const struct history *h, const struct fix *fix, struct str *edit,
+			       struct draft *next, struct defects *defects)
+{
+	enum { SPLICES_MAX = 4 }; /* bounds the work for a reply that is wrong all over */
+
+	for (int round = 0; round < SPLICES_MAX && count_new(fix, edit) > 0; round++) {
+		*next = splice(h, fix, edit);
+		const struct str lost = lost_entity(h, fix, next);
+		if (!lost.p)
+			return true;
+		note(defects, DEFECT_ENTITY, lost);
+		if (fix->whole)
+			return false;
+		for (int i = 0; i < fix->n_place; i++)
+			if (span_overlap(fix->place[i].span, span_of(fix->draft->text, lost)).n > 0)
+				edit[i] = fix->place[i].edit;
+	}
+	return false;
+}
+
+static bool has_blank_part(const struct draft *d)
+{
+	for (int i = 0; i < draft_parts(d); i++)
+		if (text_trim(span_text(d->text, draft_part(d, i))).n == 0)
+			return true;
+	return false;
+}
+
+/* The result of a hard check that @before met and @after does not; or NULL. */
+static const struct check_result *broken_check(const struct draft *before,
+					       const struct draft *after)
+{
+	for (int i = 0; i < after->n_result; i++)
+		if (after->result[i].check->hard && !after->result[i].ok && before->result[i].ok)
+			return &after->result[i];
+	return NULL;
+}
+
+struct defects fix_take(const struct history *h, struct fix *fix, const struct call *c,
+			struct str reply, struct refinement *out)
+{
+	struct draft *next = arena_alloc(h->arena, sizeof(*next));
+	struct defects defects = {0};
+	struct str edit[FLAGS_MAX];
+	int n_open = 0;
+
+	for (int i = 0; i < fix->n_place; i++)
+		n_open += !fix->place[i].edit.p;
+	*out = (struct refinement){.n_places = fix->whole ? 0 : n_open};
+	if (!read_edits(h, fix, c, reply, edit)) {
+		out->rejected = STR_OF("form");
+		return DEFECT(DEFECT_FORM);
+	}
+
+	for (int i = 0; i < fix->n_place; i++) {
+		const struct place *p = &fix->place[i];
+
+		if (p->edit.p || !edit[i].p ||
+		    changes_nothing(h->arena, span_text(fix->draft->text, p->span), edit[i]))
+			edit[i] = p->edit;
+	}
+	if (count_new(fix, edit) < (fix->whole ? 1 : n_open)) {
+		out->rejected = STR_OF("unchanged");
+		defects = DEFECT(DEFECT_UNCHANGED);
+	}
+
+	const bool has_new = splice_sound_edits(h, fix, edit, next, &defects);
+	if (defects.detail[DEFECT_ENTITY].p)
+		out->rejected = STR_OF("entity");
+	if (!has_new)
+		return defects;
+	if (has_blank_part(next)) {
+		out->rejected = STR_OF("form");
+		return DEFECT(DEFECT_FORM);
+	}
+
+	history_check_draft(h, next);
+	const struct check_result *broken = broken_check(fix->draft, next);
+	if (broken) {
+		out->rejected = arena_printf(h->arena, "check:%.*s", STR_ARG(broken->check->name));
+		note(&defects, DEFECT_CHECK,
+		     arena_printf(h->arena, "%.*s: %.*s", STR_ARG(broken->check->name),
+				  STR_ARG(broken->detail)));
+		return defects;
+	}
+
+	out->n_edits = fix->whole ? 0 : count_new(fix, edit);
+	for (int i = 0; i < fix->n_place; i++)
+		fix->place[i].edit = edit[i];
+	fix->result = next;
+	return defects;
+}
+
+const char *rejection_sentence(struct str rejected)
+{
+	if (str_is(rejected, "form"))
+		return "the reply has no text in the agreed form";
+	if (str_is(rejected, "unchanged"))
+		return "the fix is missing or changes nothing";
+	if (str_is(rejected, "entity"))
+		return "the fix loses a number, an address or a value of the job";
+	return str_starts(rejected, "check:") ? "the fix breaks a hard check" : NULL;
+}
