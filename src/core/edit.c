@@ -271,10 +271,16 @@ static struct str lost_entity(const struct history *h, const struct fix *fix,
 	struct complaint complaint[FLAGS_MAX];
 	int n = 0;
 
-	for (const struct place *p = fix->place; p < fix->place + fix->n_place; p++)
-		for (int i = 0; i < p->n_flag; i++)
-			complaint[n++] =
-				(struct complaint){p->flag[i].quote, p->flag[i].issue->suggestion};
+	for (const struct place *p = fix->place; p < fix->place + fix->n_place; p++) {
+		for (const struct flagged *f = p->flag; f < p->flag + p->n_flag; f++) {
+			/* A critic of plain issues has no way to quote, so it quotes everything. */
+			const bool plain =
+				h->profile->critique == CRITIQUE_PLAIN_ISSUES && !f->issue->red;
+
+			complaint[n++] = (struct complaint){plain ? f->span : f->quote,
+							    f->issue->suggestion};
+		}
+	}
 	return entity_lost(h->job, &(struct fixed_text){fix->draft->text, next->text, next->change,
 							next->n_change, complaint, n});
 }
