@@ -63,12 +63,13 @@ static void probe_call(struct prober *p, const struct profile *profile, const st
 static void probe_role(struct prober *p, const struct profile *profile, enum role role)
 {
 	struct call call = {.role = role,
+			    .want = form_want(profile, role),
 			    .model = &profile->model[role],
 			    .max_output_tokens = profile->output_tokens[role]};
 
 	probe_call(p, profile, &call);
-	call.compares = true;
-	if (role == ROLE_CRITIC && profile->candidates > 1)
+	call.want = role == ROLE_REFINER ? WANT_EDITS : WANT_COMPARISON;
+	if (role == ROLE_REFINER || (role == ROLE_CRITIC && profile->candidates > 1))
 		probe_call(p, profile, &call);
 }
 

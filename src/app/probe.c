@@ -24,11 +24,8 @@ struct probe probe_of(struct arena *a, const struct profile *profile, const stru
 
 	buf_puts(&prompt.system, PROBE_SYSTEM);
 	buf_puts(&prompt.user, PROBE_USER);
-	prompt.want = call->compares ? WANT_COMPARISON : form_want(profile, call->role);
-	if (call->compares)
-		form_comparison_schema(wire_dialect(model), &prompt.schema);
-	else
-		form_schema(profile, call->role, NULL, wire_dialect(model), &prompt.schema);
+	prompt.want = call->want;
+	form_schema(profile, call->role, call->want, model, &prompt.schema);
 	model->wire->request(model, &prompt, probe.max_output_tokens, &body);
 	prompt_release(&prompt);
 	probe.body = arena_take(a, &body);

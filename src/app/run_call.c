@@ -160,8 +160,7 @@ static bool park_if_held(struct run_call *c)
 	}
 	const struct str key = health_admit(r, &c->call);
 	if (key.p)
-		run_park(r, PARKED_FOR_MODEL, key,
-			 call_pause_ms(c));
+		run_park(r, PARKED_FOR_MODEL, key, call_pause_ms(c));
 	return key.p != NULL;
 }
 

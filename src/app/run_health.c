@@ -39,7 +39,8 @@ struct route {
 	struct arena *arena;
 	struct service *service;
 	uint8_t profile_sha[SHA_BYTES];
-	bool compares;
+	enum want want;
+	int64_t cap_class;
 	struct probe probe;
 	struct str key[N_TRIAL_KINDS]; /* of its parked jobs */
 
@@ -60,6 +61,23 @@ static reactor_fn queue_probe;
 
 /* ---- routes ---- */
 
+/* Caps differ from job to job. Those up to the same power of two share a route, and its probe has
+ * the highest one that failed. */
+static int64_t cap_class_of(const struct call *call)
+{
+	int64_t tokens = 1;
+
+	while (tokens < call->max_output_tokens)
+		tokens *= 2;
+	return tokens;
+}
+
+static void write_probe(struct route *route, const struct run *r, const struct call *call)
+{
+	route->probe = probe_of(route->arena, r->profile, call);
+	route->probe.model = runs_model_today(r->runs, call->model); /* it outlives the job */
+}
+
 static struct route *route_find(const struct run *r, const struct service *service,
 				const struct call *call)
 {
@@ -67,8 +85,7 @@ static struct route *route_find(const struct run *r, const struct service *servi
 
 	LIST_FOREACH(route, &r->runs->routes, link)
 		if (route->service == service && route->probe.role == call->role &&
-		    route->compares == call->compares &&
-		    route->probe.max_output_tokens == call->max_output_tokens &&
+		    route->want == call->want && route->cap_class == cap_class_of(call) &&
 		    memcmp(route->profile_sha, r->profile->sha, SHA_BYTES) == 0)
 			return route;
 	return NULL;
@@ -87,15 +104,15 @@ static struct route *route_of(const struct run *r, struct service *service, cons
 	*route = (struct route){.runs = rs,
 				.arena = a,
 				.service = service,
-				.compares = call->compares,
-				.probe = probe_of(a, r->profile, call),
+				.want = call->want,
+				.cap_class = cap_class_of(call),
 				.timer = timer_new(rs->c.reactor, queue_probe, route)};
-	route->probe.model = runs_model_today(rs, call->model); /* it outlives the job's copy */
+	write_probe(route, r, call);
 	memcpy(route->profile_sha, r->profile->sha, SHA_BYTES);
 	route->key[TRIAL_UNTRIED] = arena_printf(
-		a, "%.*s/%s/%s-%d-%lld", STR_ARG(call->model->name), role_names[call->role],
-		arena_hex(a, route->profile_sha, KEY_SHA_BYTES).p, (int)call->compares,
-		(long long)call->max_output_tokens);
+		a, "%.*s/%s/%s/%lld/%s", STR_ARG(call->model->name), role_names[call->role],
+		want_names[call->want], (long long)route->cap_class,
+		arena_hex(a, route->profile_sha, KEY_SHA_BYTES).p);
 	route->key[TRIAL_REPEAT] = arena_printf(a, "%s/failed", route->key[TRIAL_UNTRIED].p);
 	LIST_INSERT_HEAD(&rs->routes, route, link);
 	return route;
@@ -296,7 +313,11 @@ static void queue_probe(void *owner)
 
 int64_t health_ask_probe(const struct run_call *c, int64_t delay_ms)
 {
-	return want_probe(route_of(c->run, c->service, &c->call), delay_ms);
+	struct route *route = route_of(c->run, c->service, &c->call);
+
+	if (c->call.max_output_tokens > route->probe.max_output_tokens)
+		write_probe(route, c->run, &c->call);
+	return want_probe(route, delay_ms);
 }
 
 enum verdict health_verdict(const struct run_call *c)

@@ -249,7 +249,7 @@ static const struct op_kind adopt = {
 		  " where ctid = any(array(table job) || array(table parked) || array(table event))"
 		  " returning job_no, what, parked_until)"
 		  " select job_no, what from mine"
-" order by case when parked_until is null then 0 else random() end, job_no, what",
+		  " order by case when parked_until is null then 0 else random() end, job_no, what",
 		  NULL}},
 	.finish = adopt_finish,
 };

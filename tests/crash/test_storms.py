@@ -126,7 +126,7 @@ def assert_the_heir_charges_nothing(stack, dead, batch):
 
 def test_calls_that_were_turned_away_cost_nothing_after_a_kill(stack):
     batch = jobs_of("refused", *["clean"] * 27)
-    stack.model.control("429", retry_after="600")
+    stack.model.control("429", retry_after="30")
     worker = stack.start_worker()
     send(stack, *batch)
     wait_until(lambda: count(stack, "v_failure") == len(batch), what="a stored end of each attempt")

@@ -68,6 +68,7 @@ def test_broker_and_credential_that_are_not_there_are_named(stack):
 @pytest.mark.parametrize("fault, of, model, setting", [
     ("404", '"retired"', "critiquing", "models.critiquing.id"),
     ("400", '"severity"', "critiquing", "schema_mode json_schema"),
+    ("400", '"edits"', "drafting", "a probe as refiner"),
     ("400", '"subject"', "drafting", "model_decommissioned")])
 def test_a_probe_shows_a_retired_model_and_a_refused_schema(stack, fault, of, model, setting):
     stack.migrate()

@@ -346,12 +346,12 @@ def test_try_shows_text_from_outside_harmlessly(only_model):
 
 @pytest.mark.parametrize("fault, said", [("401", "invalid_api_key"), ("404", "/v1/chat/completions: model_not_found")])
 def test_try_ends_when_the_provider_refuses_the_key_or_the_model(only_model, fault, said):
-    only_model.model.control(fail=fault, count=1)
+    only_model.model.control(fail=fault, count=2)
     done = only_model.draftmill("try", *PROFILE, "--models.drafting.id", 400 * "m", "-", input=json.dumps(bare("t-4")), check=False)
-    assert done.returncode == 78 and "refuses the credential" in done.stdout and said in done.stdout
+    assert done.returncode == 78 and "does not answer a probe" in done.stdout and said in done.stdout
 
 
-@pytest.mark.parametrize("fault, n", [("nobody", 8), ("hang", 3), ("429", 1)])
+@pytest.mark.parametrize("fault, n", [("nobody", 2), ("hang", 1), ("429", 1)])
 def test_try_ends_when_the_provider_gives_no_answer(only_model, tmp_path, fault, n):
     """Of several jobs, at the first."""
     words = ["--providers.openai.base_url=http://127.0.0.1:1/v1"] if fault == "nobody" else ["--models.drafting.timeout_ms=300"]
@@ -363,7 +363,7 @@ def test_try_ends_when_the_provider_gives_no_answer(only_model, tmp_path, fault,
                                 env={"TEST_SPEEDUP": "20"})
     only_model.model.control("none")
     assert done.returncode == 75 and done.stdout.count("attempt failed") == n, done.stdout
-    assert f"provider openai gives no answer, {n} attempt" in done.stdout and "--- line 1" in done.stdout and "--- line 2" not in done.stdout
+    assert "would park this job" in done.stdout and "--- line 1" in done.stdout and "--- line 2" not in done.stdout
 
 
 class HalfUsage(http.server.BaseHTTPRequestHandler):

@@ -388,7 +388,7 @@ def test_a_token_is_renewed_once_after_a_401(stack, way, gateway, tokens):
     # The next one is refused too, and no other can be had: its job waits for a person.
     gateway.keys = []
     send(stack, job("once-3"))
-    wait_until(lambda: len(events(worker, "call_failed")) >= 3)
+    wait_until(lambda: len(events(worker, "probe")) >= 2)
     time.sleep(1)
     assert tokens.n_runs() == 2 and stack.sql("SELECT 1 FROM draftmill.job JOIN draftmill.outcome USING (job_no) WHERE id = 'once-3'") == []
     gateway.keys = ["token-bravo"]

@@ -107,9 +107,9 @@ def test_ends_agree_with_the_trail(stack, port):
 
 
 def test_calls_agree_with_the_trail(stack, port):
-    """A call's end is a step; an attempt that was tried again is told by the row of the next."""
+    """An answer is a step, and each failure is a row of the table attempt."""
     trail = collections.Counter()
-    rows = stack.sql("SELECT model_asked, role, class FROM draftmill.step WHERE call_no IS NOT NULL UNION ALL "
+    rows = stack.sql("SELECT model_asked, role, class FROM draftmill.step WHERE fact = 'replied' UNION ALL "
                      "SELECT s.model_asked, s.role, a.why FROM draftmill.attempt a JOIN draftmill.step s USING (job_no, call_no) "
                      "WHERE a.why NOT IN ('intent', 'withdrawn')")
     names = {id: name for name, id in MODEL_IDS.items()}

@@ -273,6 +273,7 @@ static void attempts_that_failed_are_counted_by_model_and_class(void **state)
 		" (30, 2, 'call_failed', 1, 1, now(), 0, 'critic', 'judge', 'broken_off', '', 'wait', '', '', '');"
 		"insert into draftmill.attempt values (30, 0, 1, 1, now(), 'intent', null, null, null),"
 		" (30, 0, 2, 1, now(), 'overloaded', 503, null, null), (30, 1, 1, 1, now(), 'broken_off', null, null, null),"
+		" (30, 1, 2, 1, now(), 'broken_off', null, null, null),"
 		" (30, 2, 1, 1, now(), 'unsent', null, null, null);"
 		"commit");
 	struct json *r = load("failing");

@@ -298,6 +298,34 @@ static void test_without_a_conninfo_all_is_acknowledged_and_nothing_kept(void **
 	close_world(&w);
 }
 
+/* A batch is sent again when the answer to its commit is lost. */
+static void test_a_parking_sent_again_leaves_a_resumed_job_with_its_worker(void **state)
+{
+	struct world w;
+	struct job_rows job[1];
+	char resume[200];
+
+	open_world(&w, database_conninfo_worker());
+	take_in(&w, job, 1);
+	struct parking parking = {w.base, w.worker_id, STR("model"), STR("k"), 1000, ROW_NULL};
+	trail_park(w.trail, &parking, stored, &slot[1]);
+	run(&w, 2);
+	assert_int_equal(count_todo(&w, "run"), 0);
+	snprintf(resume, sizeof resume,
+		 "update draftmill.todo set worker_id = %lld, parked_for = null"
+		 " where parked_on = 'k'",
+		 (long long)w.worker_id);
+	database_run(resume);
+	trail_park(w.trail, &parking, stored, &slot[2]);
+	run(&w, 3);
+	assert_int_equal(count_todo(&w, "run"), 1);
+	parking.until_ms++;
+	trail_park(w.trail, &parking, stored, &slot[3]);
+	run(&w, 4);
+	assert_int_equal(count_todo(&w, "run"), 0);
+	close_world(&w);
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
@@ -305,6 +333,7 @@ int main(void)
 		cmocka_unit_test(test_a_first_step_may_end_the_job),
 		cmocka_unit_test(test_two_racing_workers_share_the_jobs_out),
 		cmocka_unit_test(test_a_job_goes_from_intake_to_sent),
+		cmocka_unit_test(test_a_parking_sent_again_leaves_a_resumed_job_with_its_worker),
 		cmocka_unit_test(test_values_come_back_as_they_were),
 		cmocka_unit_test(test_of_two_marks_the_database_keeps_the_higher),
 		cmocka_unit_test(test_the_same_record_makes_one_dead_letter),
