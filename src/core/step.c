@@ -272,7 +272,7 @@ void step_rows(const struct history *h, const struct fact *f, const struct loop_
 	fill_reply(f, out, r);
 	if (f->models)
 		r->models = role_models_json(h->arena, f->models);
-	if (f->models && out->call)
+	if (f->models && out->call && out->call->role != ROLE_TOOL)
 		r->model_asked = out->call->model->id;
 	r->attempt_sha = arena_str(h->arena, fold_view(&chain->attempts));
 	row_seal(&step_table, r, h->job->salt, r->seal);

@@ -315,8 +315,8 @@ static uint64_t latency_ms(uint64_t request, enum fault fault, const struct answ
 	return control.latency_ms >= 0 ? (uint64_t)control.latency_ms : (uint64_t)ms;
 }
 
-/* A probe belongs to no job, so the ledger leaves it out. Its answer ends at the cap, as that of
- * a reasoning model may. */
+/* A probe belongs to no job, so ledger and prompts leave it out. Its answer ends at the cap, as
+ * that of a reasoning model may. */
 static bool is_probe(const struct question *q)
 {
 	return strstr(q->system, "This is a connection test.") == q->system;
@@ -356,7 +356,8 @@ static void complete(struct client *c, const char *path, const char *body)
 		script_answer(&q, &a);
 	stats.n_probes += is_probe(&q);
 	stats.by_role[a.role]++;
-	prompts_note(&q, &a);
+	if (!is_probe(&q))
+		prompts_note(&q, &a);
 	fault = choose_fault(request, body);
 	stats.by_fault[fault]++;
 	c->delivery = faults[fault].delivery;
