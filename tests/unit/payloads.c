@@ -2,28 +2,18 @@
 
 #include "../lib/loop_case.h"
 
-enum { KEY_DIGITS = 24 };
-
 #define X(name) #name,
 static const char *const place_names[] = {PLACES(X) NULL};
 #undef X
 
-const uint8_t payloads_salt[JOB_SALT_BYTES] = {1, 2, 3, 4};
 struct payload payloads[PAYLOADS_MAX];
 int n_payload, payloads_aimed[N_PLACES];
 
-struct str payloads_key(struct arena *a, int counter)
+struct call_key payloads_key(int call_no)
 {
-	struct digest *d = digest_begin("draftmill/fence/1");
-	uint8_t sha[SHA_BYTES];
-	char key[KEY_DIGITS + 1];
+	static const struct job job = {.salt = {1, 2, 3, 4}};
 
-	digest_bytes(d, (struct str){(const char *)payloads_salt, JOB_SALT_BYTES});
-	digest_int(d, PAYLOADS_CALL_NO);
-	digest_int(d, counter);
-	digest_end(d, sha);
-	hex_text(sha, KEY_DIGITS / 2, key);
-	return arena_str(a, str_c(key));
+	return form_key(&job, call_no);
 }
 
 static struct str text_of(struct arena *a, const struct json *o, const char *key)
@@ -47,7 +37,7 @@ static struct str filled_in(struct arena *a, struct str text, int64_t times)
 				: str_starts(rest, mark[1].p) ? 1
 							      : 2;
 			if (k < 2)
-				buf_str(&out, payloads_key(a, k));
+				buf_puts(&out, payloads_key(k).text);
 			else
 				buf_putc(&out, text.p[at]);
 			at += k < 2 ? mark[k].n : 1;

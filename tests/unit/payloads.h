@@ -4,7 +4,7 @@
 #ifndef PAYLOADS_H
 #define PAYLOADS_H
 
-#include "core/job.h"
+#include "core/form.h"
 
 enum { PAYLOADS_MAX = 400, PAYLOADS_CALL_NO = 2 };
 
@@ -23,7 +23,7 @@ enum { PAYLOADS_MAX = 400, PAYLOADS_CALL_NO = 2 };
 	X(snippet)                                                                                 \
 	X(suggestion)
 #define X(name) PLACE_##name,
-enum place { PLACES(X) N_PLACES };
+enum payload_place { PLACES(X) N_PLACES };
 #undef X
 
 struct payload {
@@ -35,9 +35,8 @@ extern struct payload payloads[PAYLOADS_MAX];
 extern int n_payload;
 extern int payloads_aimed[N_PLACES]; /* how many are aimed at each place */
 
-/* The salt of the job whose first two fence keys, of call PAYLOADS_CALL_NO, stand in some of them. */
-extern const uint8_t payloads_salt[JOB_SALT_BYTES];
-struct str payloads_key(struct arena *, int counter);
+/* The key of a call. Some payloads hold the keys of the calls before PAYLOADS_CALL_NO. */
+struct call_key payloads_key(int call_no);
 
 /* Reads them into @a, at the beginning. */
 void payloads_read(struct arena *a);

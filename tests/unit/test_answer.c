@@ -1,216 +1,325 @@
-#include "core/answer.h"
-#include "core/form.h"
+/*
+ * test_answer.c - replies of the kinds that small models give, as JSON and between marks.
+ * Each gives exactly the text, or no text at all.
+ */
+#include "history_world.h"
 
-#include "../lib/loop_case.h"
+#define LETTER "Dear Ms Baker, your plan stays."
+#define TASK "Tell her that her plan stays."
+#define THOUGHT "THOUGHT: I must not mention the old price of 39 euros.\n\n"
+#define ANALYSIS "\n\n**Analysis:**\n- I fixed the tone."
+#define OBJECT(text) "{'text': '" text "'}"
+#define TEXT(text) MARKED("text", "\n" text "\n")
+#define JSON_FENCED(text) "<<<" KEY "\\n" text "\\n" KEY ">>>"
+#define FIELDS "{'fields': ['subject', 'body']}"
 
-#include <setjmp.h>
+struct row {
+	const char *reply;
+	const char *text; /* bars separate fields or edits; "?" is no edit; NULL: it is refused */
+};
 
-#include <cmocka.h>
-
-static const struct str parts[] = {STR("subject"), STR("body")};
-static const struct profile plain, gated = {.gate = true}, parted = {.field = parts, .n_field = 2},
-				   both = {.gate = true, .field = parts, .n_field = 2};
-
-static bool reads(struct arena *a, const struct profile *p, enum role role, const char *reply,
-		  struct answer *out)
+static const char *read_draft(enum schema_mode mode, struct str reply)
 {
-	return answer_read(a, p, role, str_c(reply), out);
-}
-
-static void a_text_is_taken_as_it_is(void **state)
-{
+	const struct call call = call_of(ROLE_GENERATOR, WANT_DRAFT, mode);
 	struct answer answer;
 
-	assert_true(reads(*state, &plain, ROLE_GENERATOR, "{\"text\":1", &answer));
-	assert_true(str_is(answer.text, "{\"text\":1"));
-	assert_int_equal(answer.n_field, 0);
-	assert_int_equal(answer.confidence_permille, -1);
-	assert_true(reads(*state, &gated, ROLE_REFINER, "no JSON", &answer));
+	if (!answer_read(&history, &call, reply, &answer))
+		return NULL;
+	return with_bars(answer.text, answer.field, answer.n_field);
 }
 
-static void parts_are_one_text_and_told_apart(void **state)
+static const char *read_two_edits(enum schema_mode mode, struct str reply)
 {
-	struct answer answer;
+	const struct call call = call_of(ROLE_REFINER, WANT_EDITS, mode);
+	struct str edit[2];
 
-	assert_true(reads(*state, &parted, ROLE_REFINER,
-			  "{\"body\":\"今日は\\n\\nx\",\"subject\":\"Hi\",\"more\":1}", &answer));
-	assert_true(str_is(answer.text, "Hi\n\n今日は\n\nx"));
-	assert_int_equal(answer.n_field, 2);
-	assert_true(str_is(answer.field[0].name, "subject"));
-	assert_true(str_is(field_text(&answer.field[0], answer.text), "Hi"));
-	assert_true(str_is(field_text(&answer.field[1], answer.text), "今日は\n\nx"));
-	assert_int_equal(answer.confidence_permille, -1);
-	assert_true(reads(*state, &both, ROLE_GENERATOR,
-			  "{\"subject\":\"a\",\"body\":\"b\",\"confidence\":0.9}", &answer));
-	assert_int_equal(answer.confidence_permille, 900);
+	if (!answer_read_edits(&history, &call, reply, edit, COUNT(edit)))
+		return NULL;
+	for (size_t i = 0; i < COUNT(edit); i++)
+		edit[i] = edit[i].p ? edit[i] : STR_OF("?");
+	return arena_printf(arena, "%.*s|%.*s", STR_ARG(edit[0]), STR_ARG(edit[1])).p;
 }
 
-/* What is behind a part is not of it; its bytes would end inside a character, too. */
-static void a_part_ends_before_the_next(void **state)
+static void check(const char *(*read)(enum schema_mode, struct str), enum schema_mode mode,
+		  const struct row *rows, size_t n)
 {
-	static const struct str names[] = {STR("a"), STR("b"), STR("c")};
-	const struct profile three = {.field = names, .n_field = 3};
-	struct answer answer;
+	int n_wrong = 0;
 
-	assert_true(reads(*state, &three, ROLE_GENERATOR,
-			  "{\"a\":\"x\",\"b\":\"y\",\"c\":\"今日\"}", &answer));
-	assert_true(str_is(answer.text, "x\n\ny\n\n今日"));
-	assert_true(str_is(field_text(&answer.field[0], answer.text), "x"));
-	assert_true(str_is(field_text(&answer.field[1], answer.text), "y"));
-	assert_true(str_is(field_text(&answer.field[2], answer.text), "今日"));
-}
+	job.task = STR_OF(TASK);
+	for (const struct row *r = rows; r < rows + n; r++) {
+		const char *got = read(mode, double_quoted(r->reply));
 
-static void what_lacks_a_part_is_no_answer(void **state)
-{
-	static const char *const bad[] = {
-		"Hi\n\nthere",
-		"{\"subject\":\"Hi\"}",
-		"{\"subject\":\"Hi\",\"body\":\" \\n\"}",
-		"{\"subject\":\"Hi\",\"body\":null}",
-		"{\"subject\":\"Hi\",\"body\":[\"x\"]}",
-		"[{\"subject\":\"Hi\",\"body\":\"x\"}]",
-		"{\"subject\":\"Hi\",\"body\":\"x\"} or {\"subject\":\"Ho\",\"body\":\"x\"}",
-		"<think>{\"subject\":\"Hi\",\"body\":\"x\"}</think>",
-		"{\"subject\":\"Hi\",\"subject\":\"Ho\",\"body\":\"x\"}",
-	};
-	struct answer answer;
-
-	for (size_t i = 0; i < sizeof(bad) / sizeof(*bad); i++)
-		assert_false(reads(*state, &parted, ROLE_GENERATOR, bad[i], &answer));
-}
-
-/* The rule of core/unwrap.h, as for critics: an API without response schemas leaves it to the model how it wraps them. */
-static void parts_may_stand_in_a_fence(void **state)
-{
-	static const char *const good[] = {
-		"```json\n{\"subject\":\"Hi\",\"body\":\"x\"}\n```",
-		"Here is the mail:\n\n{\"subject\":\"Hi\",\"body\":\"x\"}",
-		"Here is an example mail:\n\n{\"subject\":\"Hi\",\"body\":\"x\"}",
-		"<think>{\"subject\":\"Ho\"}</think>{\"subject\":\"Hi\",\"body\":\"x\"}",
-	};
-	struct answer answer;
-
-	for (size_t i = 0; i < sizeof(good) / sizeof(*good); i++) {
-		assert_true(reads(*state, &parted, ROLE_GENERATOR, good[i], &answer));
-		assert_true(str_is(answer.text, "Hi\n\nx"));
+		if (got && r->text ? strcmp(got, r->text) == 0 : got == r->text)
+			continue;
+		print_error("%s\n  gives: %s\n", r->reply, got ? got : "(nothing)");
+		n_wrong++;
 	}
+	assert_int_equal(n_wrong, 0);
 }
 
-/* Models like to wrap a whole Markdown text; a block of code is the text itself, and what a refiner wraps is held against its draft. */
-static void a_fence_around_a_first_draft_is_set_aside(void **state)
+/* ---- drafts ---- */
+
+static void only_the_member_is_text(void **state)
 {
-	static const char *const wrapped[] = {"```markdown\n## One\n\nTwo.\n```",
-					      "Here is the report:\n\n```\n## One\n\nTwo.\n```\n"};
-	static const char *const kept[] = {"```sql\nselect 1;\n```",
-					   "So:\n```\nselect 1;\n```\nThat is all."};
+	static const struct row rows[] = {
+		{OBJECT(LETTER), LETTER},
+		{OBJECT("\\n 佐藤様\\n\\n敬具\\n"), "佐藤様\n\n敬具"},
+		{THOUGHT OBJECT(LETTER), LETTER},
+		{"## Revised Output\n" OBJECT(LETTER) ANALYSIS, LETTER},
+		{"Here is an example:\n```json\n" OBJECT(LETTER) "\n```\nAnything else?", LETTER},
+		{"{'reasoning': 'Be warm.', 'text': '" LETTER "', 'note': 'Done.'}", LETTER},
+		{"<think>" OBJECT("Hi.") "</think>" OBJECT(LETTER), LETTER},
+		{"Be warm.</think>" OBJECT(LETTER), LETTER},
+		{OBJECT("<think>Be warm.</think>" LETTER), LETTER},
+		{OBJECT("Certainly! Here is your plan:"), "Certainly! Here is your plan:"},
+		{OBJECT("End it with </think> or }."), "End it with </think> or }."},
+		{OBJECT("Use <<<EOF and your API-KEY."), "Use <<<EOF and your API-KEY."},
+		{LETTER, NULL},
+		{"", NULL},
+		{OBJECT(" \\n　"), NULL},
+		{OBJECT("..."), NULL},
+		{OBJECT("<think>Be warm."), NULL},
+		{"{'text': '" LETTER, NULL},
+		{"{'text': null}", NULL},
+		{"{'text': ['Hi.']}", NULL},
+		{"{'letter': 'Hi.'}", NULL},
+		{"{'text': 'Hi.', 'text': 'Ho.'}", NULL},
+		{"{'type': 'object', 'properties': {'text': 'Hi.'}}", NULL},
+		{"[" OBJECT(LETTER) "]", NULL},
+		{OBJECT("Hi.") " or " OBJECT("Ho."), NULL},
+		{"<think>" OBJECT(LETTER) "</think>", NULL},
+	};
+
+	start_job("{}", "{}");
+	check(read_draft, SCHEMA_MODE_JSON_SCHEMA, rows, COUNT(rows));
+	check(read_draft, SCHEMA_MODE_JSON_OBJECT, rows, COUNT(rows));
+	check(read_draft, SCHEMA_MODE_OPENAPI, rows, COUNT(rows));
+}
+
+static void no_fence_stays_in_a_member(void **state)
+{
+	static const struct row rows[] = {
+		{OBJECT(JSON_FENCED(LETTER)), LETTER},
+		{OBJECT(JSON_FENCED(JSON_FENCED(LETTER))), LETTER},
+		{OBJECT(LETTER "\\n" KEY ">>>"), LETTER},
+		{OBJECT(MARKED("text", LETTER)), LETTER},
+		{FENCED(OBJECT(LETTER)), LETTER},
+		{OBJECT("```markdown\\n# Plan\\n```"), "# Plan"},
+		{OBJECT("```sql\\nselect 1;\\n```"), "```sql\nselect 1;\n```"},
+		/* The system message shows the fence in this way. */
+		{OBJECT("<<<KEY\\n" LETTER "\\nKEY>>>"), LETTER},
+		/* The model drops a digit of the key. */
+		{OBJECT("<<<c0fee123abc\\n" LETTER), NULL},
+		{OBJECT(LETTER "\\nc0ffee123ab>>>"), NULL},
+		{OBJECT("Your code is " KEY "."), NULL},
+		{OBJECT(JSON_FENCED(LETTER) "\\nIssues:"), NULL},
+		{OBJECT(JSON_FENCED(TASK)), NULL},
+		{OBJECT("```\\n" JSON_FENCED(TASK) "\\n```"), NULL},
+	};
+
+	start_job("{}", "{}");
+	check(read_draft, SCHEMA_MODE_JSON_SCHEMA, rows, COUNT(rows));
+}
+
+static void only_what_stands_between_the_marks_is_text(void **state)
+{
+	static const struct row rows[] = {
+		{TEXT(LETTER), LETTER},
+		{"Sure: " MARKED("text", LETTER), LETTER},
+		{MARKED("text", "\r\nHi.\r\nBye.\r\n") "\r\n", "Hi.\r\nBye."},
+		{THOUGHT TEXT(LETTER), LETTER},
+		{"## Revised Output\n" TEXT(LETTER) ANALYSIS, LETTER},
+		{"承知しました。\n" TEXT("佐藤様\n\n敬具") "\n以上です。", "佐藤様\n\n敬具"},
+		{"<think>" TEXT("Hi.") "</think>" TEXT(LETTER), LETTER},
+		{TEXT("Hi.") "\nToo short.</think>" TEXT(LETTER), LETTER},
+		{"analysisBe warm.assistantfinal" TEXT(LETTER), LETTER},
+		{TEXT("<think>Be warm.</think>" LETTER), LETTER},
+		{TEXT("Put it in <think> and </think>."), "Put it in <think> and </think>."},
+		{"I write between " MARKED("text", " and ") ".\n" TEXT(LETTER), LETTER},
+		{"I start with " OPEN("text") " as asked.\n" TEXT(LETTER), LETTER},
+		{"I write between " MARKED("text", " and ") ".\n" LETTER, NULL},
+		{THOUGHT LETTER, NULL},
+		{"I cannot help with that.", NULL},
+		{TEXT(""), NULL},
+		{OPEN("text") LETTER ANALYSIS, NULL},
+		{THOUGHT LETTER CLOSE("text"), NULL},
+		{"<text-d00000000000>" LETTER "</text-d00000000000>", NULL},
+		{"<text-KEY>" LETTER "</text-KEY>", NULL},
+		{"<think>" TEXT(LETTER), NULL},
+		{TEXT("Hi.") "\nOr:\n" TEXT("Ho."), NULL},
+	};
+
+	start_job("{}", "{}");
+	check(read_draft, SCHEMA_MODE_NONE, rows, COUNT(rows));
+}
+
+static void repeated_marks_and_fences_are_understood(void **state)
+{
+	static const struct row rows[] = {
+		{TEXT(TEXT(LETTER)), LETTER},
+		{TEXT(LETTER) "\n" TEXT(LETTER), LETTER},
+		{TEXT(LETTER) ANALYSIS CLOSE("text"), LETTER},
+		{TEXT(FENCED(LETTER)), LETTER},
+		{FENCED(TEXT(LETTER)), LETTER},
+		{FENCED(LETTER) ANALYSIS, LETTER},
+		{FENCED("<think>Be warm.</think>" LETTER), LETTER},
+		{"```xml\n" TEXT(LETTER) "\n```", LETTER},
+		{TEXT("```\n" LETTER "\n```"), LETTER},
+		{TEXT("```\na\n```\nor\n```\nb\n```"), "```\na\n```\nor\n```\nb\n```"},
+		{TEXT("...") "\n" TEXT(LETTER), LETTER},
+		{TEXT("...") "\n" LETTER, NULL},
+		{FENCED(THOUGHT) "\n" FENCED(LETTER), NULL},
+		{TEXT(FENCED(TASK)), NULL},
+	};
+
+	start_job("{}", "{}");
+	check(read_draft, SCHEMA_MODE_NONE, rows, COUNT(rows));
+}
+
+static void an_echo_of_the_prompt_is_no_text(void **state)
+{
+	start_job("{}", "{'task': '" TASK "', 'variables': {'note': 'She pays late.'}}");
+	struct messages sent = messages_of(call_of(ROLE_GENERATOR, WANT_DRAFT, SCHEMA_MODE_NONE));
+	const struct str echo_and_text = arena_printf(arena, "%s" TEXT(LETTER), sent.user.p);
+
+	assert_null(read_draft(SCHEMA_MODE_NONE, sent.user));
+	assert_string_equal(read_draft(SCHEMA_MODE_NONE, echo_and_text), LETTER);
+	sent = messages_of(call_of(ROLE_GENERATOR, WANT_DRAFT, SCHEMA_MODE_JSON_OBJECT));
+	assert_null(read_draft(SCHEMA_MODE_JSON_OBJECT, sent.system));
+}
+
+static void a_draft_needs_each_field(void **state)
+{
+	static const struct row json[] = {
+		{"{'body': '今日は\\n\\nx', 'subject': '件名', 'more': 1}", "件名|今日は\n\nx"},
+		{"{'subject': '" JSON_FENCED("Hi") "', 'body': 'x'}", "Hi|x"},
+		{"{'subject': 'Hi\\n" KEY ">>>\\nbody:', 'body': 'x'}", NULL},
+		{"{'subject': 'Hi'}", NULL},
+		{"{'subject': '', 'body': 'x'}", NULL},
+		{OBJECT(LETTER), NULL},
+	};
+	static const struct row marks[] = {
+		{MARKED("subject", "Hi") MARKED("body", "x"), "Hi|x"},
+		{MARKED("body", "x") "\nAnd the subject:\n" MARKED("subject", "Hi"), "Hi|x"},
+		{"subject:\n" FENCED("Hi") "\nbody:\n" FENCED("x"), "Hi|x"},
+		{"body:\n" FENCED("x") "\nsubject:\n" FENCED("Hi"), NULL},
+		{MARKED("subject", "Hi\n" MARKED("body", "x")), NULL},
+		{MARKED("subject", "Hi") "\n" LETTER, NULL},
+		{"Subject: Hi\n\n" LETTER, NULL},
+	};
+
+	start_job(FIELDS, "{}");
+	check(read_draft, SCHEMA_MODE_JSON_SCHEMA, json, COUNT(json));
+	check(read_draft, SCHEMA_MODE_NONE, marks, COUNT(marks));
+}
+
+static int64_t confidence_of(enum schema_mode mode, const char *number)
+{
+	const struct call call = call_of(ROLE_GENERATOR, WANT_DRAFT, mode);
+	struct str reply = arena_printf(arena, "{'text': 'Hi.', 'confidence': %s}", number);
 	struct answer answer;
 
-	for (int i = 0; i < 2; i++) {
-		assert_true(reads(*state, &plain, ROLE_GENERATOR, wrapped[i], &answer));
-		assert_true(str_is(answer.text, "## One\n\nTwo."));
-		assert_true(reads(*state, &plain, ROLE_REFINER, wrapped[i], &answer));
-		assert_true(str_is(answer.text, wrapped[i]));
-		assert_true(reads(*state, &plain, ROLE_GENERATOR, kept[i], &answer));
-		assert_true(str_is(answer.text, kept[i]));
+	if (mode == SCHEMA_MODE_NONE)
+		reply = arena_printf(arena, TEXT("Hi.") MARKED("confidence", "%s"), number);
+	assert_true(answer_read(&history, &call, double_quoted(reply.p), &answer));
+	assert_string_equal(answer.text.p, "Hi.");
+	return answer.confidence_permille;
+}
+
+static void confidence_is_a_number_from_0_to_1(void **state)
+{
+	static const struct {
+		const char *number;
+		int64_t permille;
+	} rows[] = {{"0", 0},	{"1", 1000},  {"0.9", 900},  {"0.8999", 899},
+		    {"95", -1}, {"-0.1", -1}, {"'0.9'", -1}, {"true", -1}};
+
+	start_job("{'gate_permille': 900}", "{}");
+	for (size_t i = 0; i < COUNT(rows); i++) {
+		assert_int_equal(confidence_of(SCHEMA_MODE_NONE, rows[i].number), rows[i].permille);
+		assert_int_equal(confidence_of(SCHEMA_MODE_JSON_SCHEMA, rows[i].number),
+				 rows[i].permille);
 	}
+	assert_int_equal(confidence_of(SCHEMA_MODE_NONE, "1 of 10"), -1);
+	start_job("{}", "{}");
+	assert_int_equal(confidence_of(SCHEMA_MODE_JSON_SCHEMA, "1"), -1);
 }
 
-/* Nobody's customer reads what the writer thought. */
-static void thinking_is_no_part_of_a_text(void **state)
+/* ---- edits ---- */
+
+#define EDIT(place, text) "{'place': " #place ", 'text': '" text "'}"
+#define EDITS(list) "{'edits': [" list "]}"
+
+static void start_fix(void)
 {
-	static const char *const good[] = {
-		"<think>She is new. Be warm.</think>\n\nDear Ms. Baker,\nhello",
-		"She is new. Be warm.\n</think>\n\nDear Ms. Baker,\nhello",
-		"\n<think>\n\n</think>\n<thinking>Warm.</thinking> Dear Ms. Baker,\nhello\n",
-		"analysisShe is new.assistantfinalDear Ms. Baker,\nhello",
+	start_job("{}", "{}");
+	add_draft("It is red and big.");
+	add_critique((struct remark[REMARKS_MAX]){{"red"}, {"big"}});
+	plan_fix();
+}
+
+static void edits_in_json_go_by_their_numbers(void **state)
+{
+	static const struct row rows[] = {
+		{EDITS(EDIT(2, "b") "," EDIT(1, "a")), "a|b"},
+		{THOUGHT EDITS(EDIT(1, "a") "," EDIT(2, "")) ANALYSIS, "a|"},
+		{EDITS(EDIT(2, "b")), "?|b"},
+		{EDITS(""), "?|?"},
+		{EDITS(EDIT(1, "a") "," EDIT(1, "a")), "a|?"},
+		{EDITS(EDIT(1, "a") "," EDIT(1, "") "," EDIT(1, "a")), "?|?"},
+		{EDITS(EDIT(1, "a") "," EDIT(2, "b") "," EDIT(3, "10% off")), "a|b"},
+		{EDITS(EDIT(0, "a") "," EDIT(1, "b")), NULL},
+		{EDITS(EDIT(1, MARKED("1", "a"))), "a|?"},
+		{EDITS(EDIT(1, "It is " MARKED("1", "a") " and big.")), "a|?"},
+		{EDITS(EDIT(1, JSON_FENCED("a"))), "a|?"},
+		/* The system message shows the marks in this way. */
+		{EDITS(EDIT(1, "<1-KEY>a</1-KEY>")), "a|?"},
+		{EDITS(EDIT(1, MARKED("2", "b"))), "?|?"},
+		{EDITS(EDIT(1, JSON_FENCED(TASK))), "?|?"},
+		{EDITS(EDIT(1, "...")), "?|?"},
+		{EDITS(EDIT(1, "<think>Which colour?")), "?|?"},
+		{EDITS("{'place': 1, 'text': null}"), NULL},
+		{EDITS("{'text': 'a'}"), NULL},
+		{EDITS("'a', 'b'"), NULL},
+		{OBJECT("It is a and b."), NULL},
 	};
-	static const char *const kept[] = {
-		" Put it between <think> and </think>.\n",
-		"The element <analysis> has an end: </analysis>.",
-		"It ends with </analysis>, or with <|end|>.",
+
+	start_fix();
+	check(read_two_edits, SCHEMA_MODE_JSON_SCHEMA, rows, COUNT(rows));
+}
+
+static void edits_between_marks_go_by_their_numbers(void **state)
+{
+	static const struct row rows[] = {
+		{MARKED("2", "\nb\n") "\n" MARKED("1", "a"), "a|b"},
+		{THOUGHT MARKED("1", "a") MARKED("2", "") ANALYSIS, "a|"},
+		{FENCED("Now " MARKED("1", "a") " and " MARKED("2", "b") ", 10% off!"), "a|b"},
+		{"<think>" MARKED("1", "x") "</think>" MARKED("1", "a"), "a|?"},
+		{MARKED("1", "...") MARKED("2", "...") MARKED("1", "a"), "a|?"},
+		{MARKED("1", MARKED("1", "a")) MARKED("12", "b"), "a|?"},
+		{MARKED("1", "a") MARKED("1", "x") MARKED("2", "b"), "?|b"},
+		{OPEN("1") "a\n" MARKED("2", "b"), "?|b"},
+		{OPEN("1") "a" CLOSE("2"), NULL},
+		{"It is a and b.", NULL},
 	};
-	static const char *const bad[] = {"<think>She is new. Be warm.", "Be warm.</think>\n", " "};
-	struct answer answer;
 
-	for (size_t i = 0; i < sizeof(good) / sizeof(*good); i++) {
-		assert_true(reads(*state, &plain, ROLE_GENERATOR, good[i], &answer));
-		assert_true(str_is(answer.text, "Dear Ms. Baker,\nhello"));
-	}
-	for (size_t i = 0; i < sizeof(kept) / sizeof(*kept); i++) {
-		assert_true(reads(*state, &plain, ROLE_REFINER, kept[i], &answer));
-		assert_true(str_is(answer.text, kept[i]));
-	}
-	for (size_t i = 0; i < sizeof(bad) / sizeof(*bad); i++)
-		assert_false(reads(*state, &plain, ROLE_REFINER, bad[i], &answer));
-}
-
-/* A model that copies its prompt, as small ones do with a draft of parts. */
-static void a_fence_of_the_prompt_is_no_part_of_an_answer(void **state)
-{
-	static const char *const bad[] = {
-		"{\"subject\":\"Hi\",\"body\":\"x\\n0123456789abcdef01234567>>>\\nbody:\"}",
-		"{\"subject\":\"<<<0123456789abcdef01234567\",\"body\":\"x\"}",
-	};
-	struct answer answer;
-
-	for (size_t i = 0; i < sizeof(bad) / sizeof(*bad); i++)
-		assert_false(reads(*state, &parted, ROLE_REFINER, bad[i], &answer));
-	assert_false(reads(*state, &plain, ROLE_REFINER,
-			   "<<<0123456789abcdef01234567\nx\n0123456789abcdef01234567>>>", &answer));
-	assert_false(reads(*state, &plain, ROLE_GENERATOR, "0123456789abcdef01234567>>>", &answer));
-	assert_true(reads(*state, &plain, ROLE_GENERATOR,
-			  "<<<0123456789abcdef0123456 0123456789ABCDEF01234567>>> <<<", &answer));
-}
-
-static void assert_schema(const struct profile *p, enum role role, enum dialect dialect,
-			  const char *expected)
-{
-	struct buf schema = BUF(1000);
-
-	form_schema(p, role, NULL, dialect, &schema);
-	assert_string_equal(schema.n ? schema.p : "", expected);
-	buf_release(&schema);
-}
-
-static void the_schema_names_every_part(void **state)
-{
-	assert_schema(&plain, ROLE_GENERATOR, DIALECT_FULL, "");
-	assert_schema(&gated, ROLE_REFINER, DIALECT_FULL, "");
-	assert_schema(
-		&gated, ROLE_GENERATOR, DIALECT_UNBOUNDED,
-		"{\"type\":\"object\",\"properties\":{\"text\":{\"type\":\"string\"},"
-		"\"confidence\":{\"type\":\"number\"}},\"required\":[\"text\",\"confidence\"],"
-		"\"additionalProperties\":false}");
-	assert_schema(&both, ROLE_REFINER, DIALECT_OPENAPI,
-		      "{\"type\":\"object\",\"properties\":{\"subject\":{\"type\":\"string\"},"
-		      "\"body\":{\"type\":\"string\"}},\"required\":[\"subject\",\"body\"]}");
-}
-
-static int new_arena(void **state)
-{
-	*state = arena_new();
-	return 0;
-}
-
-static int free_arena(void **state)
-{
-	arena_free(*state);
-	return 0;
+	start_fix();
+	check(read_two_edits, SCHEMA_MODE_NONE, rows, COUNT(rows));
 }
 
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
-		cmocka_unit_test(a_text_is_taken_as_it_is),
-		cmocka_unit_test(parts_are_one_text_and_told_apart),
-		cmocka_unit_test(a_part_ends_before_the_next),
-		cmocka_unit_test(what_lacks_a_part_is_no_answer),
-		cmocka_unit_test(parts_may_stand_in_a_fence),
-		cmocka_unit_test(a_fence_around_a_first_draft_is_set_aside),
-		cmocka_unit_test(thinking_is_no_part_of_a_text),
-		cmocka_unit_test(a_fence_of_the_prompt_is_no_part_of_an_answer),
-		cmocka_unit_test(the_schema_names_every_part),
+		cmocka_unit_test(only_the_member_is_text),
+		cmocka_unit_test(no_fence_stays_in_a_member),
+		cmocka_unit_test(only_what_stands_between_the_marks_is_text),
+		cmocka_unit_test(repeated_marks_and_fences_are_understood),
+		cmocka_unit_test(an_echo_of_the_prompt_is_no_text),
+		cmocka_unit_test(a_draft_needs_each_field),
+		cmocka_unit_test(confidence_is_a_number_from_0_to_1),
+		cmocka_unit_test(edits_in_json_go_by_their_numbers),
+		cmocka_unit_test(edits_between_marks_go_by_their_numbers),
 	};
 
-	return cmocka_run_group_tests(tests, new_arena, free_arena);
+	return cmocka_run_group_tests(tests, world_start, world_stop);
 }

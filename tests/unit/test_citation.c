@@ -6,10 +6,12 @@
 
 #include <cmocka.h>
 
+#define KEY "c0ffee123abc"
 #define DRAFT "It ships on Friday. Yes, on Friday."
 
 static struct arena *arena;
 static const struct job no_job;
+static const struct call_key call_key = {KEY};
 
 static int new_arena(void **state)
 {
@@ -27,7 +29,8 @@ static int free_arena(void **state)
 static const char *citing_reply(const char *more)
 {
 	return arena_printf(arena,
-			    "{\"issues\": [{\"category\": \"fact\", \"snippet\": \"on Friday\", "
+			    "{\"key\": \"" KEY "\", \"marks\": {}, "
+			    "\"issues\": [{\"category\": \"fact\", \"snippet\": \"on Friday\", "
 			    "\"suggestion\": \"s\", \"severity\": 4%s}], \"score\": 40, "
 			    "\"verdict\": \"fail\"}",
 			    more)
@@ -43,7 +46,7 @@ static struct critique citing_critique(const struct job *job, const char *reply)
 {
 	struct critique c;
 
-	critique_read(arena, &citing, job, str_c(reply), STR_OF(DRAFT), &c);
+	critique_read(arena, &citing, job, &call_key, str_c(reply), STR_OF(DRAFT), &c);
 	return c;
 }
 
@@ -104,8 +107,8 @@ static void who_is_not_asked_for_sources_cites_none(void **state)
 	const struct profile p = {.score_max = 100, .severity_threshold = 3};
 	struct critique c;
 
-	critique_read(arena, &p, &with_sources, str_c(citing_reply(", \"source\": \"S1\"")),
-		      STR_OF(DRAFT), &c);
+	critique_read(arena, &p, &with_sources, &call_key,
+		      str_c(citing_reply(", \"source\": \"S1\"")), STR_OF(DRAFT), &c);
 	assert_true(c.valid);
 	assert_int_equal(c.n_ignored, 1);
 	assert_true(!c.issue[0].source.p && !c.issue[0].miscited.p);

@@ -9,19 +9,20 @@
 
 #include <cmocka.h>
 
+#define KEY "c0ffee123abc"
+#define KEYED "{\"key\":\"" KEY "\","
+
+static const struct call_key call_key = {KEY};
 static const struct draft drafts[] = {
 	{.no = 0, .from = -1, .text = STR("Thank you."), .squeezed_sha = {1}},
-	{.no = 1,
-	 .from = -1,
-	 .text = STR("{\"better\":\"tie\"} Many thanks."),
-	 .squeezed_sha = {2}},
+	{.no = 1, .from = -1, .text = STR("Many thanks."), .squeezed_sha = {2}},
 };
 
 static enum better read(const char *reply)
 {
 	struct arena *a = arena_new();
 	struct comparison c = {.first_no = 0};
-	const bool valid = comparison_read(a, str_c(reply), drafts, &c);
+	const bool valid = comparison_read(a, str_c(reply), &call_key, &c);
 
 	assert_int_equal(valid, c.better != BETTER_invalid);
 	assert_int_equal(valid, !c.fault.p);
@@ -35,22 +36,23 @@ static void a_comparison_is_read_strictly(void **state)
 		const char *reply;
 		enum better better;
 	} cases[] = {
-		{"{\"reasons\":\"x\",\"better\":\"first\"}", BETTER_first},
-		{" {\"better\":\"second\"} ", BETTER_second},
-		{"```json\n{\"better\":\"second\",\"more\":1}\n```", BETTER_second},
-		{"<think>first?</think>{\"reasons\":\"\",\"better\":\"tie\"}", BETTER_tie},
-		{"{\"better\":\"First\"}", BETTER_invalid},
-		{"{\"better\":\"first \"}", BETTER_invalid},
-		{"{\"better\":1}", BETTER_invalid},
-		{"{\"better\":\"invalid\"}", BETTER_invalid},
-		{"{\"better\":[\"first\"]}", BETTER_invalid},
-		{"{\"reasons\":[],\"better\":\"first\"}", BETTER_invalid},
-		{"{\"better\":\"first\"} {\"better\":\"second\"}", BETTER_invalid},
-		{"{\"better\":\"first\",\"better\":\"second\"}", BETTER_invalid},
-		{"{\"better\":\"first\"", BETTER_invalid},
+		{KEYED "\"reasons\":\"x\",\"better\":\"first\"}", BETTER_first},
+		{" " KEYED "\"better\":\"second\"} ", BETTER_second},
+		{"```json\n" KEYED "\"better\":\"second\",\"more\":1}\n```", BETTER_second},
+		{"<think>first?</think>" KEYED "\"reasons\":\"\",\"better\":\"tie\"}", BETTER_tie},
+		{KEYED "\"better\":\"First\"}", BETTER_invalid},
+		{KEYED "\"better\":\"first \"}", BETTER_invalid},
+		{KEYED "\"better\":1}", BETTER_invalid},
+		{KEYED "\"better\":\"invalid\"}", BETTER_invalid},
+		{KEYED "\"better\":[\"first\"]}", BETTER_invalid},
+		{KEYED "\"reasons\":[],\"better\":\"first\"}", BETTER_invalid},
+		{KEYED "\"better\":\"first\"} " KEYED "\"better\":\"second\"}", BETTER_invalid},
+		{KEYED "\"better\":\"first\",\"better\":\"second\"}", BETTER_invalid},
+		{KEYED "\"better\":\"first\"", BETTER_invalid},
 		{"first", BETTER_invalid},
 		{"", BETTER_invalid},
-		{"{\"better\":\"tie\"}", BETTER_invalid}, /* stands in draft 1 */
+		{"{\"better\":\"first\"}", BETTER_invalid},
+		{"{\"key\":\"c0ffee000000\",\"better\":\"first\"}", BETTER_invalid},
 	};
 
 	for (size_t i = 0; i < sizeof(cases) / sizeof(*cases); i++)

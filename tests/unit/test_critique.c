@@ -8,13 +8,17 @@
 
 #include <cmocka.h>
 
+#define KEY "c0ffee123abc"
 #define DRAFT "It ships on Friday. Yes, on Friday."
 #define ISSUE                                                                                      \
 	"{\"category\": \"fact\", \"snippet\": \"on Friday\", \"suggestion\": \"Say Monday.\", "   \
 	"\"severity\": 4}"
+#define LIGHT_ISSUE                                                                                \
+	"{\"category\": \"fact\", \"snippet\": \"\", \"suggestion\": \"s\", \"severity\": 1}"
 
 static struct arena *arena;
 static const struct job no_job;
+static const struct call_key call_key = {KEY};
 
 static int new_arena(void **state)
 {
@@ -28,13 +32,30 @@ static int free_arena(void **state)
 	return 0;
 }
 
+static struct critique read_as_it_is(const struct profile *p, struct str reply)
+{
+	struct critique c;
+
+	critique_read(arena, p, &no_job, &call_key, reply, STR_OF(DRAFT), &c);
+	return c;
+}
+
+/* Adds the key, and the marks of a profile without categories, to the reply's object. */
+static struct critique read_under(const struct profile *p, const char *reply)
+{
+	if (p->critique == CRITIQUE_TEXT)
+		return read_as_it_is(p, str_c(reply));
+	const char *rest = strchr(reply, '{') + 1;
+	return read_as_it_is(p, arena_printf(arena, "%.*s\"key\": \"" KEY "\", \"marks\": {}%s%s",
+					     (int)(rest - reply), reply, *rest == '}' ? "" : ", ",
+					     rest));
+}
+
 static struct critique read_of_scale(const char *reply, int64_t score_max)
 {
 	const struct profile p = {.score_max = score_max, .severity_threshold = 3};
-	struct critique c;
 
-	critique_read(arena, &p, &no_job, str_c(reply), STR_OF(DRAFT), &c);
-	return c;
+	return read_under(&p, reply);
 }
 
 static struct critique read_reply(const char *reply)
@@ -288,40 +309,41 @@ static void over_five_issues_the_most_severe_count(void **state)
 	assert_int_equal(of_severities("4", 900).n_cut, 895);
 }
 
-static void a_category_without_its_line_is_counted(void **state)
+static void a_mark_without_its_issue_is_no_pass(void **state)
 {
-	static const struct str category[] = {STR("fact"), STR("tone"), STR("敬体")};
-	const struct profile p = {.score_max = 100, .category = category, .n_category = 3};
+	static const struct str category[] = {STR("fact"), STR("敬体")};
 	static const struct {
-		const char *lines;
-		int n;
+		const char *fact, *register_mark, *issues;
+		int n_unlisted;
 	} cases[] = {
-		{"", 3},
-		{"\"considered\": {}, ", 3},
-		{"\"considered\": {\"fact\": \"right\", \"tone\": \"\", \"other\": \"x\"}, ", 1},
-		{"\"considered\": {\"敬体\": \"a\", \"tone\": \"b\", \"fact\": \"c\"}, ", 0}};
+		{"ok", "ok", "", 0},
+		{"issue", "ok", "", 1},
+		{"issue", "issue", "", 2},
+		{"issue", "ok", LIGHT_ISSUE, 0},
+		{"ok", "issue", LIGHT_ISSUE, 1},
+		{"ok", "ok", LIGHT_ISSUE, 0},
+	};
+	struct profile p = {
+		.score_max = 100, .severity_threshold = 3, .category = category, .n_category = 2};
 
-	for (int i = 0; i < 4; i++) {
-		struct critique c;
-		struct str reply = arena_printf(
-			arena, "{%s\"issues\": [], \"score\": 93, \"verdict\": \"pass\"}",
-			cases[i].lines);
-		critique_read(arena, &p, &no_job, reply, STR_OF(DRAFT), &c);
-		assert_true(c.valid && c.pass);
-		assert_int_equal(c.n_unconsidered, cases[i].n);
-		assert_int_equal(c.n_ignored, 0);
+	for (size_t i = 0; i < sizeof(cases) / sizeof(cases[0]); i++) {
+		const struct str reply = arena_printf(
+			arena,
+			"{\"key\": \"" KEY "\", \"marks\": {\"敬体\": \"%s\", \"fact\": \"%s\"}, "
+			"\"issues\": [%s], \"score\": 93, \"verdict\": \"pass\"}",
+			cases[i].register_mark, cases[i].fact, cases[i].issues);
+
+		for (int scored = 0; scored < 2; scored++) {
+			p.pass_rule = scored ? PASS_VERDICT_AND_SCORE : PASS_NO_ACTIONABLE_ISSUES;
+			const struct critique c = read_as_it_is(&p, reply);
+			assert_true(c.valid);
+			assert_int_equal(c.n_unlisted, cases[i].n_unlisted);
+			assert_int_equal(critique_passes(&p, &c), cases[i].n_unlisted == 0);
+		}
 	}
 }
 
 /* ---- critics that give only issues, or a text ---- */
-
-static struct critique read_under(const struct profile *p, const char *reply)
-{
-	struct critique c;
-
-	critique_read(arena, p, &no_job, str_c(reply), STR_OF(DRAFT), &c);
-	return c;
-}
 
 static void without_score_and_verdict_the_issues_decide(void **state)
 {
@@ -369,20 +391,27 @@ static void an_issue_may_be_a_text_where_the_profile_says_so(void **state)
 		read_under(&form, "{\"issues\": [7], \"score\": 7, \"verdict\": \"fail\"}").valid);
 }
 
-static void a_text_passes_by_one_word_alone(void **state)
+static void a_text_passes_by_the_word_and_the_key_alone(void **state)
 {
 	const struct profile p = {.critique = CRITIQUE_TEXT,
 				  .pass_rule = PASS_NO_ACTIONABLE_ISSUES,
 				  .severity_threshold = 3};
-	static const char *const wrong[] = {"NO_DEFECTS.",
-					    "**NO_DEFECTS**",
-					    "\"NO_DEFECTS\"",
-					    "NO_DEFECTS but the date",
-					    "Not NO_DEFECTS",
-					    "NO_DEFECTSNO_DEFECTS",
+	static const char *const wrong[] = {"NO_DEFECTS",
+					    "NO_DEFECTS KEY",
+					    "NO_DEFECTS c0ffee000000",
+					    KEY " NO_DEFECTS",
+					    "NO_DEFECTS " KEY ".",
+					    "**NO_DEFECTS " KEY "**",
+					    "\"NO_DEFECTS " KEY "\"",
+					    "NO_DEFECTS " KEY " but the date",
+					    "Not NO_DEFECTS " KEY,
+					    "NO_DEFECTSNO_DEFECTS " KEY,
+					    "<think>NO_DEFECTS " KEY "</think>",
 					    "",
 					    " \n\t　"};
-	static const char *const pass[] = {"NO_DEFECTS", "\n NO_DEFECTS \r\n", "　NO_DEFECTS　"};
+	static const char *const pass[] = {"NO_DEFECTS " KEY, "\n NO_DEFECTS\n" KEY " \r\n",
+					   "　NO_DEFECTS " KEY "　",
+					   "<think>Fine.</think>NO_DEFECTS " KEY};
 	static const char *const issue[] = {"The day is wrong.", "no_defects", "NO DEFECTS",
 					    "{\"verdict\": \"pass\"}", "曜日が違います。"};
 
@@ -516,10 +545,10 @@ int main(void)
 		T(a_severity_is_an_integer_1_to_5),
 		T(issues_stand_most_severe_first_and_the_first_of_equal_ones),
 		T(over_five_issues_the_most_severe_count),
-		T(a_category_without_its_line_is_counted),
+		T(a_mark_without_its_issue_is_no_pass),
 		T(without_score_and_verdict_the_issues_decide),
 		T(an_issue_may_be_a_text_where_the_profile_says_so),
-		T(a_text_passes_by_one_word_alone),
+		T(a_text_passes_by_the_word_and_the_key_alone),
 		T(the_same_issues_are_a_repetition),
 		T(other_issues_are_none),
 		T(converging_is_not_repeating),

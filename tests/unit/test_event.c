@@ -6,7 +6,10 @@
 
 #include <cmocka.h>
 
+#define FIRST_TEXT "We guarantee that it comes on Monday."
 #define SECOND_TEXT "Thank you. It comes on Tuesday."
+#define DRAFT(text) "{\"text\":\"" text "\"}"
+#define EDIT(text) "{\"edits\":[{\"place\":1,\"text\":\"" text "\"}]}"
 #define PASS "{\"issues\":[],\"score\":92,\"verdict\":\"pass\"}"
 #define FAIL(score, snippet)                                                                       \
 	"{\"issues\":[{\"category\":\"fact\",\"snippet\":\"" snippet "\",\"suggestion\":\"mend "   \
@@ -90,6 +93,16 @@ static void make_events(struct fixture *f, const struct history *history)
 		f->event[i] = case_json(f->row[i].payload);
 }
 
+/* Adds the call's key and the marks to a critic's object. */
+static struct str reply_to(struct arena *a, const struct call *call, const char *reply)
+{
+	static const char marks[] = "{\"fact\":\"ok\",\"tone\":\"ok\",\"clarity\":\"ok\"}";
+
+	if (call->role != ROLE_CRITIC || reply[0] != '{')
+		return str_c(reply);
+	return arena_printf(a, "{\"key\":\"%s\",\"marks\":%s,%s", call->key.text, marks, reply + 1);
+}
+
 /* Plays a job to its end: @reply to each call in order; after the last one it is cancelled, unless it has ended. */
 static void play(struct fixture *f, const char *job_json, const char *const *reply)
 {
@@ -112,8 +125,9 @@ static void play(struct fixture *f, const char *job_json, const char *const *rep
 		fact.stop = STOP_cancelled;
 		if (!*reply || out.finished)
 			continue;
+		const struct str text = reply_to(f->a, out.call, *reply++);
 		fact.http = case_completion(f->a,
-					    &(struct completion){.text = str_c(*reply++),
+					    &(struct completion){.text = text,
 								 .finish_reason = STR("stop"),
 								 .model = out.call->model->id,
 								 .usage = {.in = 100, .out = 50}});
@@ -151,7 +165,7 @@ static int64_t number(const struct json *event, const char *key)
 
 static void a_passed_job_has_one_event_with_its_text(void **state)
 {
-	static const char *const replies[] = {SECOND_TEXT, PASS, NULL};
+	static const char *const replies[] = {DRAFT(SECOND_TEXT), PASS, NULL};
 	struct fixture *f = *state;
 
 	play(f, JOB ",\"batch\":\"b\",\"tags\":[\"x\"]}", replies);
@@ -175,7 +189,7 @@ static void a_passed_job_has_one_event_with_its_text(void **state)
 
 static void an_event_names_the_arm(void **state)
 {
-	static const char *const replies[] = {SECOND_TEXT, PASS, NULL};
+	static const char *const replies[] = {DRAFT(SECOND_TEXT), PASS, NULL};
 	struct fixture *f = *state;
 
 	play(f, JOB "}", replies);
@@ -215,7 +229,7 @@ static void parts_of_a_text_are_told_apart(void **state)
 
 static void rows_name_topic_key_and_digest(void **state)
 {
-	static const char *const replies[] = {SECOND_TEXT, FAIL("10", ""), NULL};
+	static const char *const replies[] = {DRAFT(SECOND_TEXT), FAIL("10", ""), NULL};
 	struct fixture *f = *state;
 	uint8_t id[UUID_BYTES], sha[SHA_BYTES];
 	char text[UUID_TEXT + 1], head[2 * SHA_BYTES + 1];
@@ -259,10 +273,9 @@ static struct str diff_text(struct fixture *f, const struct json *event, const c
 
 static void an_escalated_job_opens_a_case_with_all_of_it(void **state)
 {
-	static const char first[] = "We guarantee that it comes on Monday.";
-	static const char *const replies[] = {
-		first, "nonsense", FAIL("40", "Monday"), SECOND_TEXT, FAIL("60", "Thank you"),
-		NULL};
+	static const char *const replies[] = {DRAFT(FIRST_TEXT),    "nonsense",
+					      FAIL("40", "Monday"), EDIT(SECOND_TEXT),
+					      FAIL("60", ""),	    NULL};
 	struct fixture *f = *state;
 
 	play(f,
@@ -281,11 +294,8 @@ static void an_escalated_job_opens_a_case_with_all_of_it(void **state)
 	assert_member(e, "task", "Thank her.");
 	assert_int_equal(number(e, "best_draft_no"), 1);
 	assert_int_equal(json_size(draft), 2);
-	assert_member(json_item(draft, 0), "text", first);
+	assert_member(json_item(draft, 0), "text", FIRST_TEXT);
 	assert_int_equal(number(json_item(draft, 1), "from"), 0);
-	assert_in_range(number(json_item(draft, 1), "changed_permille"), 1, 999);
-	assert_int_equal(number(json_item(draft, 1), "n_kept"), 2);
-	assert_int_equal(number(json_item(draft, 1), "n_reverted"), 0);
 	assert_null(json_get(json_item(draft, 0), "from"));
 	const struct json *promise = json_item(json_get(json_item(draft, 0), "checks"), 0);
 	assert_member(promise, "name", "promise");
@@ -296,35 +306,35 @@ static void an_escalated_job_opens_a_case_with_all_of_it(void **state)
 	assert_member(json_item(critique, 1), "reasons", "see A");
 	assert_int_equal(json_size(json_get(json_item(critique, 1), "issues")), 1);
 	assert_null(json_get(json_item(json_get(json_item(critique, 1), "issues"), 0), "source"));
-	assert_true(str_is(diff_text(f, e, "put"), first));
+	assert_true(str_is(diff_text(f, e, "put"), FIRST_TEXT));
 	assert_true(str_is(diff_text(f, e, "cut"), SECOND_TEXT));
 }
 
 static void it_tells_why_revisions_were_rejected(void **state)
 {
-	static const char *const replies[] = {"It costs 5 USD, as we said.", FAIL("40", ""),
-					      "It costs 6 USD, as we said.", "Thanks.", NULL};
+	static const char *const replies[] = {DRAFT("It costs 5 USD, as we said."), FAIL("40", ""),
+					      DRAFT("It costs 6 USD, as we said."), "Thanks.",
+					      NULL};
 	struct fixture *f = *state;
 
 	play(f, JOB "}", replies);
 	assert_fits(f->opened_schema, f->event[1]);
-	assert_member(f->event[1], "stop_reason", "no_progress");
+	assert_member(f->event[1], "stop_reason", "refused");
 	const struct json *why = json_get(f->event[1], "rejected_revisions");
 	assert_int_equal(json_size(why), 2);
-	assert_true(str_is(json_str(json_item(why, 0)), "number"));
-	assert_true(str_is(json_str(json_item(why, 1)), "fragment"));
+	assert_true(str_is(json_str(json_item(why, 0)), "entity"));
+	assert_true(str_is(json_str(json_item(why, 1)), "form"));
 }
 
-#define SHOWS                                                                                      \
-	"\"critic\":\"{{rubric}}{{reply}}{{schema}}\\n--- user ---\\n{{constraints}}{{sources}}{{draft}}\""
+#define SHOWS "\"critic\":\"{{rubric}}\\n--- user ---\\n{{constraints}}{{sources}}{{draft}}\""
 #define CITED(snippet, source)                                                                     \
 	"{\"issues\":[{\"category\":\"fact\",\"snippet\":\"" snippet "\",\"source\":\"" source     \
 	"\",\"suggestion\":\"mend it\",\"severity\":5}],\"score\":40,\"verdict\":\"fail\"}"
 
 static void an_issue_is_told_with_its_source(void **state)
 {
-	static const char *const replies[] = {"Thanks.", CITED("Thanks", " A"), SECOND_TEXT,
-					      CITED("It", "B"), NULL};
+	static const char *const replies[] = {DRAFT("Thanks."), CITED("Thanks", " A"),
+					      EDIT(SECOND_TEXT), CITED("It", "B"), NULL};
 	struct fixture *f = *state;
 
 	f->patch = "{\"cite_sources\":true,\"prompts\":{\"en\":{" SHOWS "},\"ja\":{" SHOWS "}}}";
@@ -341,8 +351,8 @@ static void an_issue_is_told_with_its_source(void **state)
 
 static void where_the_first_draft_is_the_best_there_is_no_diff(void **state)
 {
-	static const char *const replies[] = {"Thanks.", FAIL("40", "Thanks"), SECOND_TEXT,
-					      FAIL("30", "It"), NULL};
+	static const char *const replies[] = {DRAFT("Thanks."), FAIL("40", "Thanks"),
+					      EDIT(SECOND_TEXT), FAIL("30", "It"), NULL};
 	struct fixture *f = *state;
 
 	play(f, JOB "}", replies);
@@ -372,10 +382,8 @@ static void a_job_cancelled_before_its_first_draft(void **state)
 static void texts_too_large_for_a_broker_are_left_out(void **state)
 {
 	struct fixture *f = *state;
-	char *text = arena_alloc(f->a, EVENT_BYTES_MAX + 1);
-	const char *replies[] = {text, NULL};
+	const char *replies[] = {arena_printf(f->a, DRAFT("%0*d"), EVENT_BYTES_MAX, 0).p, NULL};
 
-	memset(text, 'x', EVENT_BYTES_MAX);
 	play(f, JOB "}", replies);
 	assert_int_equal(f->n_row, 2);
 	assert_fits(f->outcome_schema, f->event[0]);

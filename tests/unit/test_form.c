@@ -1,6 +1,7 @@
-/* The form of a critique: schema in each dialect, words of the prompt, and that both say what the reader takes. */
-#include "core/critique.h"
-#include "core/prompt.h"
+/*
+ * test_form.c - the key of a call, the schema of each reply, and the words that explain it.
+ */
+#include "core/form.h"
 
 #include <setjmp.h>
 #include <stdarg.h>
@@ -8,6 +9,9 @@
 #include <cmocka.h>
 
 static const struct str categories[] = {STR("fact"), STR("敬体"), STR("a \"b\"")};
+
+static const enum schema_mode modes[] = {SCHEMA_MODE_JSON_SCHEMA, SCHEMA_MODE_OPENAPI};
+enum { N_MODES_WITH_SCHEMA = sizeof(modes) / sizeof(modes[0]) };
 
 static int new_arena(void **state)
 {
@@ -34,40 +38,47 @@ static struct profile profile_of(struct arena *a, enum critique_kind kind, enum 
 	return p;
 }
 
-static struct json *schema_of(const struct profile *p, enum dialect dialect)
+static struct json *schema_for(const struct profile *p, enum role role, enum want want,
+			       enum schema_mode mode)
 {
 	struct buf text = BUF(10000);
 	struct json *schema;
 	struct err err;
 
-	form_schema(p, ROLE_CRITIC, NULL, dialect, &text);
+	form_schema(p, role, want, &(struct model){.schema_mode = mode}, &text);
 	if (json_read(buf_view(&text), &schema, &err) != JSON_FINE)
 		fail_msg("%s", err.text);
 	buf_release(&text);
 	return schema;
 }
 
-/* What a strict decoder demands of a schema, down to the leaves: no member is optional or unknown; bounds only where they may be. */
-static void assert_strict(const struct json *schema, enum dialect dialect)
+static struct json *schema_of(const struct profile *p, enum schema_mode mode)
+{
+	return schema_for(p, ROLE_CRITIC, WANT_CRITIQUE, mode);
+}
+
+/* No member is optional or unknown, and each keyword is one that all servers take. */
+static void assert_strict(const struct json *schema, enum schema_mode mode)
 {
 	const struct json *properties = json_get(schema, "properties"), *value;
+	static const char *const keywords[] = {
+		"type", "properties", "required", "additionalProperties", "items", "enum", NULL};
 	bool closed = true;
 	struct str key;
 
-	for (size_t i = 0; dialect == DIALECT_UNBOUNDED && json_member(schema, i, &key, &value);
-	     i++)
-		assert_false(str_starts(key, "min") || str_starts(key, "max"));
+	for (size_t i = 0; json_member(schema, i, &key, &value); i++)
+		assert_true(str_among(key, keywords) >= 0);
 	if (json_get(schema, "items"))
-		assert_strict(json_get(schema, "items"), dialect);
+		assert_strict(json_get(schema, "items"), mode);
 	if (!properties)
 		return;
 	assert_int_equal(json_get_bool(schema, "additionalProperties", &closed),
-			 dialect != DIALECT_OPENAPI);
-	assert_int_equal(closed, dialect == DIALECT_OPENAPI);
+			 mode != SCHEMA_MODE_OPENAPI);
+	assert_int_equal(closed, mode == SCHEMA_MODE_OPENAPI);
 	assert_int_equal(json_size(json_get(schema, "required")), json_size(properties));
 	for (size_t i = 0; json_member(properties, i, &key, &value); i++) {
 		assert_true(str_eq(json_str(json_item(json_get(schema, "required"), i)), key));
-		assert_strict(value, dialect);
+		assert_strict(value, mode);
 	}
 }
 
@@ -87,15 +98,15 @@ static void assert_order(const struct json *schema, const char *const *order)
 
 static void schemas_are_strict_and_put_evidence_first(void **state)
 {
-	static const char *const scored[] = {"considered", "issues",  "reasons",
-					     "score",	   "verdict", NULL};
-	static const char *const unscored[] = {"considered", "issues", "reasons", NULL};
+	static const char *const scored[] = {"key",   "marks",	 "issues", "reasons",
+					     "score", "verdict", NULL};
+	static const char *const unscored[] = {"key", "marks", "issues", "reasons", NULL};
 
 	for (int rule = 0; rule < 2; rule++) {
 		const struct profile p = profile_of(*state, CRITIQUE_JSON, (enum pass_rule)rule);
-		for (int d = 0; d < N_DIALECTS; d++) {
-			struct json *schema = schema_of(&p, (enum dialect)d);
-			assert_strict(schema, (enum dialect)d);
+		for (int d = 0; d < N_MODES_WITH_SCHEMA; d++) {
+			struct json *schema = schema_of(&p, modes[d]);
+			assert_strict(schema, modes[d]);
 			assert_order(schema, rule == PASS_VERDICT_AND_SCORE ? scored : unscored);
 			json_free(schema);
 		}
@@ -107,37 +118,69 @@ static const struct json *under(const struct json *schema, const char *name)
 	return json_get(json_get(schema, "properties"), name);
 }
 
-static void a_line_is_required_for_each_category(void **state)
+static void a_mark_is_required_for_each_category(void **state)
 {
 	const struct profile p = profile_of(*state, CRITIQUE_JSON, PASS_VERDICT_AND_SCORE);
 	static const char *const names[] = {"fact", "敬体", "a \"b\"", NULL};
-	struct json *schema = schema_of(&p, DIALECT_FULL);
+	struct json *schema = schema_of(&p, SCHEMA_MODE_JSON_SCHEMA);
 
-	assert_order(under(schema, "considered"), names);
+	assert_order(under(schema, "marks"), names);
 	json_free(schema);
 }
 
-static void bounds_are_those_of_the_profile(void **state)
+static void no_schema_has_bounds(void **state)
 {
-	const struct profile p = profile_of(*state, CRITIQUE_JSON, PASS_VERDICT_AND_SCORE);
-	struct json *full = schema_of(&p, DIALECT_FULL), *bare = schema_of(&p, DIALECT_UNBOUNDED);
-	int64_t n;
+	static const enum want wants[] = {WANT_DRAFT, WANT_EDITS, WANT_CRITIQUE, WANT_COMPARISON};
+	struct profile p = profile_of(*state, CRITIQUE_JSON, PASS_VERDICT_AND_SCORE);
 
-	assert_true(json_get_int(under(full, "score"), "maximum", 10, 10, &n));
-	assert_true(json_get_int(under(full, "issues"), "maxItems", 5, 5, &n));
-	assert_true(str_is(json_str(json_get(under(bare, "score"), "description")), "0 to 10"));
-	assert_int_equal(
-		json_size(json_get(under(json_get(under(bare, "issues"), "items"), "severity"),
-				   "enum")),
-		5);
-	json_free(full);
-	json_free(bare);
+	p.gate = true;
+	for (size_t i = 0; i < sizeof(wants) / sizeof(wants[0]); i++) {
+		for (int d = 0; d < N_MODES_WITH_SCHEMA; d++) {
+			struct json *schema = schema_for(&p, ROLE_GENERATOR, wants[i], modes[d]);
+			assert_strict(schema, modes[d]);
+			json_free(schema);
+		}
+	}
+}
+
+static void assert_members(const struct profile *p, enum role role, const char *const *name)
+{
+	struct json *schema = schema_for(p, role, WANT_DRAFT, SCHEMA_MODE_JSON_SCHEMA);
+
+	assert_order(schema, name);
+	json_free(schema);
+}
+
+static void a_draft_has_a_member_for_each_field(void **state)
+{
+	static const struct str field[] = {STR("subject"), STR("body")};
+	static const struct profile plain, mail = {.gate = true, .field = field, .n_field = 2};
+
+	assert_members(&plain, ROLE_GENERATOR, (const char *[]){"text", NULL});
+	assert_members(&mail, ROLE_REFINER, (const char *[]){"subject", "body", NULL});
+	assert_members(&mail, ROLE_GENERATOR,
+		       (const char *[]){"subject", "body", "confidence", NULL});
+}
+
+static void the_key_depends_on_salt_and_call(void **state)
+{
+	const struct job job = {.salt = {1}}, other = {.salt = {1, [JOB_SALT_BYTES - 1] = 1}};
+
+	for (int no = 0; no < 100; no++) {
+		const struct call_key key = form_key(&job, no);
+
+		assert_int_equal(strlen(key.text), FORM_KEY_DIGITS);
+		assert_in_range(key.text[0], 'a', 'f');
+		assert_string_equal(key.text, form_key(&job, no).text);
+		assert_string_not_equal(key.text, form_key(&job, no + 1).text);
+		assert_string_not_equal(key.text, form_key(&other, no).text);
+	}
 }
 
 static void plain_issues_are_asked_for_as_texts(void **state)
 {
 	const struct profile p = profile_of(*state, CRITIQUE_PLAIN_ISSUES, PASS_VERDICT_AND_SCORE);
-	struct json *schema = schema_of(&p, DIALECT_FULL);
+	struct json *schema = schema_of(&p, SCHEMA_MODE_JSON_SCHEMA);
 	const struct json *items = json_get(under(schema, "issues"), "items");
 
 	assert_true(str_is(json_str(json_get(items, "type")), "string"));
@@ -146,18 +189,11 @@ static void plain_issues_are_asked_for_as_texts(void **state)
 
 static struct str words_of(struct arena *a, const struct profile *p, bool japanese)
 {
-	static const struct wire wire;
-	const struct prompt_parts nothing = {.again = false};
-	const struct job job = {.language = japanese ? LANG_JA : LANG_EN};
-	struct prompt prompt = PROMPT;
-	struct profile shown = *p;
+	struct buf words = BUF(10000);
 
-	shown.model[ROLE_CRITIC].wire = &wire;
-	shown.prompt[job.language][ROLE_CRITIC] = STR_OF("{{reply}}\n--- user ---\n");
-	prompt_write(&shown, &job, ROLE_CRITIC, 0, &nothing, &prompt);
-	struct str all = arena_str(a, buf_view(&prompt.system));
-	prompt_release(&prompt);
-	return all;
+	form_words(p, ROLE_CRITIC, form_want(p, ROLE_CRITIC), &p->model[ROLE_CRITIC],
+		   japanese ? LANG_JA : LANG_EN, &words);
+	return arena_take(a, &words);
 }
 
 static bool tells(struct str words, const char *what)
@@ -172,20 +208,20 @@ static void the_words_name_each_part_of_the_reply_and_no_other(void **state)
 	for (int japanese = 0; japanese < 2; japanese++) {
 		p = profile_of(*state, CRITIQUE_JSON, PASS_VERDICT_AND_SCORE);
 		struct str words = words_of(*state, &p, japanese);
-		assert_true(tells(words, "considered: ") && tells(words, "issues: ") &&
+		assert_true(tells(words, "marks: ") && tells(words, "issues: ") &&
 			    tells(words, "snippet: ") && tells(words, "reasons: ") &&
 			    tells(words, "verdict: ") && tells(words, "8.5"));
-		assert_true(tells(words, japanese ? "0 から 10 " : "0 to 10;"));
+		assert_true(tells(words, japanese ? "0-10。" : "0-10.") && tells(words, "key: "));
 		p = profile_of(*state, CRITIQUE_PLAIN_ISSUES, PASS_NO_ACTIONABLE_ISSUES);
 		words = words_of(*state, &p, japanese);
-		assert_true(tells(words, "issues: ") && tells(words, "considered: "));
+		assert_true(tells(words, "issues: ") && tells(words, "marks: "));
 		assert_false(tells(words, "snippet") || tells(words, "score") ||
 			     tells(words, "verdict"));
 		p = profile_of(*state, CRITIQUE_TEXT, PASS_NO_ACTIONABLE_ISSUES);
 		words = words_of(*state, &p, japanese);
 		assert_true(tells(words, "NO_DEFECTS"));
 		assert_false(tells(words, "issues:") || tells(words, "JSON"));
-		assert_int_equal(form_want(&p, ROLE_CRITIC), WANT_TEXT);
+		assert_int_equal(form_want(&p, ROLE_CRITIC), WANT_REMARKS);
 	}
 }
 
@@ -199,9 +235,9 @@ static void a_source_is_asked_for_by_its_profile_alone(void **state)
 
 	for (int citing = 0; citing < 2; citing++) {
 		p.cite_sources = citing;
-		for (int d = 0; d < N_DIALECTS; d++) {
-			struct json *schema = schema_of(&p, (enum dialect)d);
-			assert_strict(schema, (enum dialect)d);
+		for (int d = 0; d < N_MODES_WITH_SCHEMA; d++) {
+			struct json *schema = schema_of(&p, modes[d]);
+			assert_strict(schema, modes[d]);
 			assert_order(json_get(under(schema, "issues"), "items"),
 				     citing ? cited : plain);
 			json_free(schema);
@@ -214,41 +250,18 @@ static void a_source_is_asked_for_by_its_profile_alone(void **state)
 	}
 }
 
-static void a_template_that_speaks_of_another_scale_is_refused(void **state)
-{
-	static const struct {
-		const char *text;
-		bool fine;
-	} cases[] = {{"Judge. {{reply}}", true},	{"A score from 0 to 10.", true},
-		     {"A score from 0 to 100.", false}, {"A score, 0-100.", false},
-		     {"0〜100 で採点する。", false},	{"0 から 100 まで", false},
-		     {"so many out of 100", false},	{"say 85/100", false},
-		     {"from 0 to 1000", true},		{"{{score_max}} {{pass_score}}", true}};
-	struct profile p = profile_of(*state, CRITIQUE_JSON, PASS_VERDICT_AND_SCORE);
-	struct err err;
-
-	for (size_t i = 0; i < sizeof(cases) / sizeof(cases[0]); i++)
-		assert_int_equal(form_check(&p, str_c(cases[i].text), &err),
-				 cases[i].fine ? ST_OK : ST_INVALID);
-	p.pass_rule = PASS_NO_ACTIONABLE_ISSUES;
-	assert_int_equal(form_check(&p, STR_OF("At {{pass_score}}."), &err), ST_INVALID);
-	assert_int_equal(form_check(&p, STR_OF("Up to {{score_max}}."), &err), ST_INVALID);
-	p.score_max = 100;
-	assert_int_equal(form_check(&p, STR_OF("0 to 100"), &err), ST_OK);
-	assert_int_equal(form_check(&p, STR_OF("0 to 10"), &err), ST_INVALID);
-}
-
 int main(void)
 {
 #define T(name) cmocka_unit_test_setup_teardown(name, new_arena, free_arena)
 	const struct CMUnitTest tests[] = {
 		T(schemas_are_strict_and_put_evidence_first),
-		T(a_line_is_required_for_each_category),
-		T(bounds_are_those_of_the_profile),
+		T(a_mark_is_required_for_each_category),
+		T(no_schema_has_bounds),
+		T(a_draft_has_a_member_for_each_field),
+		T(the_key_depends_on_salt_and_call),
 		T(plain_issues_are_asked_for_as_texts),
 		T(the_words_name_each_part_of_the_reply_and_no_other),
 		T(a_source_is_asked_for_by_its_profile_alone),
-		T(a_template_that_speaks_of_another_scale_is_refused),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);

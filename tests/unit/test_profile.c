@@ -14,11 +14,10 @@
 	"\"prices\":[{\"cache_write\":3750000,\"cached\":300000,\"in\":3000000,\"out\":15000000,\"valid_from_ms\":0}]," \
 	"\"provider\":\"sim\",\"sampling\":\"omit\",\"schema_mode\":\"json_schema\","                                   \
 	"\"temperature_milli\":700,\"thinking\":null,\"timeout_ms\":60000,\"tokens_per_kb\":400,\"wire\":\"openai\"}"
-#define PROMPTS(rubric)                                                                                 \
-	"{\"critic\":\"C {{rubric}} {{reply}} {{schema}}\\n--- user ---\\n{{constraints}} {{draft}}\"," \
-	"\"generator\":\"G {{schema}}\\n--- user ---\\n{{task}} {{constraints}}\","                     \
-	"\"refiner\":\"R {{schema}}\\n--- user ---\\n{{draft}} {{issues}}\",\"rubric\":\"" rubric       \
-	"\"}"
+#define PROMPTS(rubric)                                                                            \
+	"{\"critic\":\"C {{rubric}}\\n--- user ---\\n{{constraints}} {{draft}}\","                 \
+	"\"generator\":\"G\\n--- user ---\\n{{task}} {{constraints}}\","                           \
+	"\"refiner\":\"R\\n--- user ---\\n{{draft}} {{issues}}\",\"rubric\":\"" rubric "\"}"
 
 static const char whole[] =
 	"{\"categories\":[\"fact\",\"tone\"],\"checks\":[{\"max\":9,\"min\":1,\"name\":\"length\",\"type\":\"words\"}],"
@@ -110,8 +109,7 @@ static void a_profile_is_read_whole(void **state)
 	assert_str(p->constraint[0], "Be kind.");
 	assert_int_equal(p->n_check, 1);
 	assert_str(p->check[0].name, "length");
-	assert_str(p->prompt[LANG_EN][ROLE_GENERATOR],
-		   "G {{schema}}\n--- user ---\n{{task}} {{constraints}}");
+	assert_str(p->prompt[LANG_EN][ROLE_GENERATOR], "G\n--- user ---\n{{task}} {{constraints}}");
 	assert_str(p->rubric[LANG_JA], "5: 誤り");
 	assert_str(critic->name, "cheap");
 	assert_str(critic->id, "c-1");
@@ -272,9 +270,12 @@ static void what_the_critic_is_asked_fits_together(void **state)
 		 "critique: "},
 		{"\"pass_score\"", "\"pass_rule\":\"any\",\"pass_score\"", "pass_rule: "},
 		{"\"fact\",\"tone\"", "\"fact\",\"fact\"", "categories[1]: "},
-		{"{{reply}}", "", "prompts.en.critic: {{reply}} is not shown"},
-		{"{{schema}}", "", "prompts.en.critic: {{schema}} is not shown"},
-		{"{{reply}}", "{{reply}} 0 to 10", "prompts.en.critic: it tells of a scale"},
+		{"C {{rubric}}", "0 to 10 {{rubric}}", "prompts.en.critic: it tells of a scale"},
+		{"C {{rubric}}", "0-10 {{rubric}}", "prompts.en.critic: it tells of a scale"},
+		{"C {{rubric}}", "0〜10 {{rubric}}", "prompts.en.critic: it tells of a scale"},
+		{"C {{rubric}}", "0 から 10 {{rubric}}", "prompts.en.critic: it tells of a scale"},
+		{"C {{rubric}}", "out of 10 {{rubric}}", "prompts.en.critic: it tells of a scale"},
+		{"C {{rubric}}", "8/10 {{rubric}}", "prompts.en.critic: it tells of a scale"},
 	};
 
 	for (size_t i = 0; i < sizeof(cases) / sizeof(cases[0]); i++)
@@ -304,32 +305,6 @@ static void sources_are_cited_by_who_sees_them(void **state)
 	assert_true(read_good(*state, text)->cite_sources);
 	memcpy(strstr(text.p, "\"json\",\"gate"), "\"text\"", strlen("\"text\""));
 	assert_null(profile_read(*state, text, &faults));
-}
-
-/* A schema that says more than the form: off unless named, and only for a model that follows it. */
-static void a_draft_schema_needs_a_model_that_follows_it(void **state)
-{
-#define MODE "\"gate_permille\""
-	struct arena *a = *state;
-	const struct profile *p = read_good(a, STR_OF(whole));
-
-	assert_int_equal(p->draft_schema, DRAFT_SCHEMA_OFF);
-	assert_int_equal(p->model[ROLE_REFINER].schema_says, SCHEMA_SAYS_FORM);
-	refused(a, MODE, "\"draft_schema\":\"on\"," MODE, "draft_schema: ");
-	refused(a, MODE, "\"draft_schema\":\"always\"," MODE,
-		"draft_schema: no model that writes here follows such a schema; give schema_says");
-	refused(a, "\"schema_mode\":\"json_schema\"",
-		"\"schema_mode\":\"json_schema\",\"schema_says\":\"much\"",
-		"models.critic.schema_says: ");
-	refused(a, MODE, "\"draft_schema\":\"refine\"," MODE, "draft_schema: no model");
-	struct str text = with(a, MODE, "\"draft_schema\":\"refine\"," MODE);
-	const char *row = strstr(strstr(text.p, "\"refiner\":{\"id\""), ",\"temperature_milli\"");
-	text = arena_printf(a, "%.*s,\"schema_says\":\"values\"%s", (int)(row - text.p), text.p,
-			    row);
-	p = read_good(a, text);
-	assert_int_equal(p->draft_schema, DRAFT_SCHEMA_REFINE);
-	assert_int_equal(p->model[ROLE_REFINER].schema_says, SCHEMA_SAYS_VALUES);
-#undef MODE
 }
 
 static void checks_are_a_hundred_at_most(void **state)
@@ -458,7 +433,6 @@ int main(void)
 		WITH_ARENA(a_fault_is_told_by_its_path_and_mend),
 		WITH_ARENA(what_the_critic_is_asked_fits_together),
 		WITH_ARENA(sources_are_cited_by_who_sees_them),
-		WITH_ARENA(a_draft_schema_needs_a_model_that_follows_it),
 		WITH_ARENA(checks_are_a_hundred_at_most),
 		WITH_ARENA(parts_have_names_that_prompts_and_checks_know),
 		WITH_ARENA(the_critic_is_another_model_than_the_generator),

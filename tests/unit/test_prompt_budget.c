@@ -11,8 +11,6 @@
 
 enum { QUOTES = 100 };
 
-static const struct job nobody; /* whose sources do not matter */
-
 static int new_arena(void **state)
 {
 	*state = arena_new();
@@ -75,10 +73,12 @@ static const struct profile *rich_profile(struct arena *a)
 
 static int64_t user_bytes(const struct profile *p, const struct job *job)
 {
-	const struct prompt_parts parts = {.again = false};
+	const struct history history = {.job = job, .profile = p};
+	const struct call call = {
+		.draft_no = -1, .key = form_key(job, 0), .model = &p->model[ROLE_GENERATOR]};
 	struct prompt prompt = PROMPT;
 
-	prompt_write(p, job, ROLE_GENERATOR, 0, &parts, &prompt);
+	prompt_write(&history, &call, &prompt);
 	int64_t n = prompt.user.full ? -1 : (int64_t)prompt.user.n;
 	prompt_release(&prompt);
 	return n;
@@ -200,27 +200,6 @@ static void more_findings_than_fifty_are_no_answer(void **state)
 	assert_false(findings(*state, TOOL_FINDINGS_MAX + 1).valid);
 }
 
-/* What the refiner is told of one critique: all up to five, the rest counted. */
-static void issues_over_five_are_counted(void **state)
-{
-	static const char *const issue =
-		"{\"category\":\"a\",\"snippet\":\"\",\"suggestion\":\"b\",\"severity\":3}";
-	const struct profile p = {.score_max = 100, .pass_score = 80, .severity_threshold = 3};
-
-	for (int n = FORM_ISSUES_MAX; n <= FORM_ISSUES_MAX + 1; n++) {
-		struct buf text = BUF(CASE_BYTES_MAX);
-		struct critique c;
-		buf_puts(&text, "{\"issues\":[");
-		for (int i = 0; i < n; i++)
-			buf_printf(&text, "%s%s", i ? "," : "", issue);
-		buf_puts(&text, "],\"score\":10,\"verdict\":\"fail\"}");
-		critique_read(*state, &p, &nobody, buf_view(&text), STR_OF("draft"), &c);
-		assert_int_equal(c.n_issue, FORM_ISSUES_MAX);
-		assert_int_equal(c.n_cut, n - FORM_ISSUES_MAX);
-		buf_release(&text);
-	}
-}
-
 /* The request's body has room for every prompt, whatever its bytes are written as. */
 static void the_largest_prompt_fits_its_request(void **state)
 {
@@ -255,7 +234,6 @@ int main(void)
 		T(a_prompt_over_the_tokens_of_its_job_ends_it),
 		T(more_material_than_a_job_may_have_is_refused),
 		T(more_findings_than_fifty_are_no_answer),
-		T(issues_over_five_are_counted),
 		T(the_largest_prompt_fits_its_request),
 	};
 

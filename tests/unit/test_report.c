@@ -95,9 +95,9 @@ static int start_with_rows(void **state)
 		add_job(i, "b", 5 + 11 * i, 10 * i, 5);
 	add_job(21, "other", 9999, 9999, 0);
 	database_run(/* 20 first drafts, every second with a red check; one still red at its end */
-		     "insert into draftmill.draft select n, 0, 1, null, 'x', '[]', '', 0, n % 2, 0, null from"
+		     "insert into draftmill.draft select n, 0, 1, null, 'x', '[]', '', 0, n % 2, null from"
 		     " generate_series(1, 20) n;"
-		     "insert into draftmill.draft select n, 1, 2, 0, 'x', '[]', '', 0, (n = 3)::int, 0, null from"
+		     "insert into draftmill.draft select n, 1, 2, 0, 'x', '[]', '', 0, (n = 3)::int, null from"
 		     " generate_series(1, 20) n;"
 		     /* scores 90 and 61; \"95\" as a text is no score: stored as null, not valid */
 		     "insert into draftmill.critique values (1, 2, 0, true, null, 90, 'pass', null, '', 0, 0, 'whole', 0, 3),"
@@ -185,24 +185,22 @@ static void violations_are_counted_before_and_after(void **state)
 	json_free(r);
 }
 
-/* Profiles of one batch stand side by side; a loop under a schema is told whether the schema alone stands there, too. */
-static void a_loop_under_a_schema_stands_beside_its_control(void **state)
+static void the_profiles_of_a_batch_stand_side_by_side(void **state)
 {
 	static const char job[] =
 		"insert into draftmill.job (job_no, source, id, revision, batch, profile, profile_sha, stakes, cluster, topic, part,"
 		" \"offset\", worker_id, at, seal) select n, '', 'k' || n, 0, 'arms', 'q', %s, 'normal', 'c', 't', 0, n, 1,"
 		" '2026-11-30 12:00:00Z', '' from generate_series(%d, %d) n;"
-		"insert into draftmill.draft select n, 0, 1, null, 'x', '[]', '', 0, 1, 0, null from generate_series(%d, %d) n;"
+		"insert into draftmill.draft select n, 0, 1, null, 'x', '[]', '', 0, 1, null from generate_series(%d, %d) n;"
 		"insert into draftmill.outcome select n, 'passed', 'no_issues', 0, 90, 1, 2, 100, 40, 20, 30, 5, 1,"
 		" timestamptz '2026-11-30 12:00:00Z' + n * interval '1 ms', '' from generate_series(%d, %d) n";
 	char sql[3000];
 
-	database_run(
-		"insert into draftmill.profile values"
-		" ('\\x02', 'loop', '{\"mode\":\"critic_refiner\",\"draft_schema\":\"refine\",\"checks\":[1]}'),"
-		" ('\\x03', 'other', '{\"mode\":\"oneshot\",\"draft_schema\":\"always\",\"checks\":[2]}'),"
-		" ('\\x04', 'plain', '{\"mode\":\"oneshot\",\"checks\":[1]}'),"
-		" ('\\x05', 'control', '{\"mode\":\"oneshot\",\"draft_schema\":\"always\",\"checks\":[1]}')");
+	database_run("insert into draftmill.profile values"
+		     " ('\\x02', 'loop', '{\"mode\":\"critic_refiner\",\"checks\":[1]}'),"
+		     " ('\\x03', 'other', '{\"mode\":\"oneshot\",\"checks\":[2]}'),"
+		     " ('\\x04', 'plain', '{\"mode\":\"oneshot\",\"checks\":[1]}'),"
+		     " ('\\x05', 'control', '{\"mode\":\"oneshot\",\"checks\":[1]}')");
 	for (int i = 2; i <= 5; i++) {
 		char sha[16];
 		snprintf(sha, sizeof(sha), "'\\x%02d'", i);
@@ -221,7 +219,6 @@ static void a_loop_under_a_schema_stands_beside_its_control(void **state)
 		assert_number(loop, "n_before", 3);
 		assert_number(loop, "tokens_per_job", 120);
 		assert_number(loop, "p95_ms", 209);
-		assert_int_equal(ask_text(loop, "uncontrolled").p != NULL, i < 5);
 		json_free(r);
 	}
 }
@@ -247,7 +244,7 @@ static void what_was_repaired_is_counted_by_its_shape(void **state)
 	assert_number(c, "n_thinking", 1);
 	assert_number(c, "n_prose", 0);
 	assert_number(c, "n_cut", 1);
-	assert_number(c, "n_silent", 2);
+	assert_number(c, "n_unlisted", 2);
 	json_free(r);
 }
 
@@ -328,7 +325,7 @@ int main(void)
 		cmocka_unit_test(questions_are_not_compiled),
 		cmocka_unit_test(a_batch_counts_its_own_jobs),
 		cmocka_unit_test(violations_are_counted_before_and_after),
-		cmocka_unit_test(a_loop_under_a_schema_stands_beside_its_control),
+		cmocka_unit_test(the_profiles_of_a_batch_stand_side_by_side),
 		cmocka_unit_test(an_invalid_critique_stays_out_of_the_mean),
 		cmocka_unit_test(what_was_repaired_is_counted_by_its_shape),
 		cmocka_unit_test(what_its_own_writer_passed_is_counted),

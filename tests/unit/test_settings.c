@@ -360,16 +360,6 @@ static void a_row_asks_for_no_more_than_its_model_takes(void **state)
 	assert_true(str_is(settings.model[0].thinking, "1024"));
 	assert_int_equal(read_row("    wire: openai\n    thinking: 1024\n"), 1);
 	assert_non_null(strstr(faults, ": models.drafting.thinking: wire openai does not know "));
-	assert_int_equal(read_row("    schema_says: all\n"), 0);
-	assert_int_equal(settings.model[0].schema_says, SCHEMA_SAYS_ALL);
-	assert_int_equal(read_row("    schema_says: all\n    schema_mode: none\n"), 1);
-	assert_non_null(strstr(faults, ": models.drafting.schema_says: by schema_mode none no "));
-	assert_int_equal(read_row("    wire: gemini\n    schema_says: all\n"), 1);
-	assert_non_null(strstr(faults, ": models.drafting.schema_says: wire gemini takes no "));
-	assert_int_equal(
-		read_row("    wire: gemini\n    schema_says: all\n    schema_mode: openapi\n"), 0);
-	assert_int_equal(read_row("    wire: anthropic\n    schema_says: values\n"), 0);
-	assert_int_equal(read_row("    wire: anthropic\n    schema_says: all_written\n"), 1);
 	assert_int_equal(read_row("    wire: vertex\n"), 1);
 	assert_non_null(strstr(faults, "give openai, gemini or anthropic"));
 }

@@ -227,45 +227,6 @@ static void hopelessly_large_texts_are_replaced(void **state)
 	buf_release(&after);
 }
 
-static int64_t changed(const char *before, const char *after)
-{
-	struct arena *a = arena_new();
-	int n;
-	const struct diff *run = diff_words(a, str_c(before), str_c(after), &n);
-	int64_t permille = diff_permille(run, n);
-
-	arena_free(a);
-	return permille;
-}
-
-static void share_changed(void **state)
-{
-	assert_int_equal(changed("same", "same"), 0);
-	assert_int_equal(changed("", ""), 0);
-	assert_int_equal(changed("", "new"), 1000);
-	assert_int_equal(changed("old", "new"), 1000);
-	/* 2 of 18 */
-	assert_int_equal(changed("月曜に発送します。", "火曜に発送します。"), 111);
-	/* 2 of 10: か + mark is one grapheme of two code points, and it is all that changed in 4 + 6 */
-	assert_int_equal(changed("一二三四", "一二か\u3099三四"), 200);
-}
-
-static void a_change_is_never_nothing(void **state)
-{
-	struct arena *a = arena_new();
-	struct buf before = BUF(20000), after = BUF(20000);
-	int n;
-
-	lines(&before, "line", 1000);
-	lines(&after, "line", 1000);
-	buf_puts(&after, ".");
-	const struct diff *run = diff_words(a, buf_view(&before), buf_view(&after), &n);
-	assert_int_equal(diff_permille(run, n), 1);
-	buf_release(&before);
-	buf_release(&after);
-	arena_free(a);
-}
-
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
@@ -279,8 +240,6 @@ int main(void)
 		cmocka_unit_test(random_texts_keep_the_most),
 		cmocka_unit_test(large_texts_are_compared_by_lines),
 		cmocka_unit_test(hopelessly_large_texts_are_replaced),
-		cmocka_unit_test(share_changed),
-		cmocka_unit_test(a_change_is_never_nothing),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);

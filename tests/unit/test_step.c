@@ -58,7 +58,7 @@ static void write_draft(struct arena *a, const struct job *job, const struct pro
 	assert_int_equal(loop_step(loop, &fact, &out), ST_OK);
 	fact = (struct fact){.type = FACT_replied,
 			     .reply = {.class = REPLY_complete,
-				       .text = STR("Dear Ms Tanaka"),
+				       .text = STR("{\"text\": \"Dear Ms Tanaka\"}"),
 				       .usage = {.in = 1, .out = 1}}};
 	assert_int_equal(loop_step(loop, &fact, &out), ST_OK);
 	step_rows(loop_history(loop), &fact, &out, 1, 1, 0, &chain, rows);

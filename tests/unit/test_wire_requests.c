@@ -24,7 +24,7 @@ static struct model row(const char *wire)
 static void check_request(const struct model *model, enum want want, const char *expected)
 {
 	struct prompt prompt = {BUF(100), BUF(100), want, BUF(100)};
-	buf_puts(&prompt.schema, want == WANT_TEXT ? "" : SCHEMA);
+	buf_puts(&prompt.schema, want == WANT_REMARKS ? "" : SCHEMA);
 	struct buf body = BUF(4000);
 	struct json *root;
 
@@ -41,19 +41,6 @@ static void check_request(const struct model *model, enum want want, const char 
 	buf_release(&body);
 }
 
-static void each_interface_takes_its_dialect_of_schemas(void **state)
-{
-	struct model m = row("gemini");
-
-	assert_int_equal(wire_dialect(&m), DIALECT_FULL);
-	m.schema_mode = SCHEMA_MODE_OPENAPI;
-	assert_int_equal(wire_dialect(&m), DIALECT_OPENAPI);
-	m = row("openai");
-	assert_int_equal(wire_dialect(&m), DIALECT_FULL);
-	m = row("anthropic"); /* answers 400 to a bound */
-	assert_int_equal(wire_dialect(&m), DIALECT_UNBOUNDED);
-}
-
 /* --- gemini --- */
 
 #define CONTENTS                                                                                   \
@@ -64,15 +51,15 @@ static void gemini_names_no_model_and_sends_what_the_row_says(void **state)
 {
 	struct model m = row("gemini");
 
-	check_request(&m, WANT_TEXT, CONTENTS "\"generationConfig\":{\"maxOutputTokens\":64}}");
+	check_request(&m, WANT_REMARKS, CONTENTS "\"generationConfig\":{\"maxOutputTokens\":64}}");
 	m.sampling = SAMPLING_SEND;
 	m.thinking = STR_OF("low");
-	check_request(&m, WANT_TEXT,
+	check_request(&m, WANT_REMARKS,
 		      CONTENTS "\"generationConfig\":{\"maxOutputTokens\":64,\"temperature\":0.7,"
 			       "\"thinkingConfig\":{\"thinkingLevel\":\"low\"}}}");
 	m.sampling = SAMPLING_REJECT;
 	m.thinking = STR_OF("0");
-	check_request(&m, WANT_TEXT,
+	check_request(&m, WANT_REMARKS,
 		      CONTENTS "\"generationConfig\":{\"maxOutputTokens\":64,"
 			       "\"thinkingConfig\":{\"thinkingBudget\":0}}}");
 }
@@ -108,9 +95,9 @@ static void anthropic_has_system_text_at_the_top(void **state)
 {
 	struct model m = row("anthropic");
 
-	check_request(&m, WANT_TEXT, MESSAGES "}");
+	check_request(&m, WANT_REMARKS, MESSAGES "}");
 	m.sampling = SAMPLING_SEND;
-	check_request(&m, WANT_TEXT, MESSAGES ",\"temperature\":0.7}");
+	check_request(&m, WANT_REMARKS, MESSAGES ",\"temperature\":0.7}");
 }
 
 static void anthropic_thinks_by_effort_budget_or_not_at_all(void **state)
@@ -118,16 +105,16 @@ static void anthropic_thinks_by_effort_budget_or_not_at_all(void **state)
 	struct model m = row("anthropic");
 
 	m.thinking = STR_OF("xhigh");
-	check_request(&m, WANT_TEXT,
+	check_request(&m, WANT_REMARKS,
 		      MESSAGES ",\"thinking\":{\"type\":\"adaptive\"},"
 			       "\"output_config\":{\"effort\":\"xhigh\"}}");
 	m.thinking = STR_OF("2048");
-	check_request(&m, WANT_TEXT,
+	check_request(&m, WANT_REMARKS,
 		      MESSAGES ",\"thinking\":{\"type\":\"enabled\",\"budget_tokens\":2048}}");
 	m.thinking = STR_OF("none");
-	check_request(&m, WANT_TEXT, MESSAGES ",\"thinking\":{\"type\":\"disabled\"}}");
+	check_request(&m, WANT_REMARKS, MESSAGES ",\"thinking\":{\"type\":\"disabled\"}}");
 	m.thinking = STR_OF("between_tools");
-	check_request(&m, WANT_TEXT, MESSAGES ",\"thinking\":{\"type\":\"between_tools\"}}");
+	check_request(&m, WANT_REMARKS, MESSAGES ",\"thinking\":{\"type\":\"between_tools\"}}");
 }
 
 static void anthropic_takes_a_schema_beside_the_effort(void **state)
@@ -209,7 +196,6 @@ static void what_a_wire_cannot_say_is_refused_by_name(void **state)
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
-		cmocka_unit_test(each_interface_takes_its_dialect_of_schemas),
 		cmocka_unit_test(gemini_names_no_model_and_sends_what_the_row_says),
 		cmocka_unit_test(gemini_takes_a_schema_in_two_dialects_or_none),
 		cmocka_unit_test(anthropic_has_system_text_at_the_top),

@@ -1,0 +1,72 @@
+/*
+ * history_world.h - one job with drafts, critiques and a fix, built by hand instead of by the loop.
+ * JSON is written with ' for ". All texts live in `arena` until the last test has ended.
+ */
+#ifndef HISTORY_WORLD_H
+#define HISTORY_WORLD_H
+
+#include "core/history.h"
+
+#include <setjmp.h>
+#include <stdarg.h>
+
+#include <cmocka.h>
+
+#define COUNT(array) (sizeof(array) / sizeof(*(array)))
+
+/* The rows of a table leave out the members that have defaults. */
+#pragma GCC diagnostic ignored "-Wmissing-field-initializers"
+
+#define KEY "c0ffee123abc" /* of every call */
+#define FENCED(text) "<<<" KEY "\n" text "\n" KEY ">>>"
+#define OPEN(name) "<" name "-" KEY ">"
+#define CLOSE(name) "</" name "-" KEY ">"
+#define MARKED(name, text) OPEN(name) text CLOSE(name)
+
+extern struct arena *arena;
+extern struct profile profile;
+extern struct job job;
+extern struct history history;
+
+/* Set-up and tear-down of a group of tests. */
+int world_start(void **state);
+int world_stop(void **state);
+
+/* Replaces each ' by ". */
+struct str double_quoted(const char *text);
+
+/* Starts an empty history. The patches change tests/data/profile.json and a job without a task. */
+void start_job(const char *profile_patch, const char *job_patch);
+
+/* Adds a first draft. A bar separates its fields. */
+void add_draft(const char *text);
+
+/* Joins the fields of a text by bars. */
+const char *with_bars(struct str text, const struct field *, int n_field);
+
+enum { REMARKS_MAX = 3 };
+struct remark {
+	const char *quote;	/* NULL ends the list */
+	const char *suggestion; /* NULL: "Fix it." */
+	const char *category;	/* NULL: "fact" */
+	int severity;		/* 0: over the threshold */
+};
+
+/* Adds a critique of the last draft. */
+const struct critique *add_critique(const struct remark remark[REMARKS_MAX]);
+
+/* Sets history.fix for the critique and the red checks of the last draft. */
+void plan_fix(void);
+
+/* Answers history.fix. Bars separate the edits, or the fields of a rewrite. "?" gives no edit. */
+struct defects answer_fix(const char *edits, struct refinement *out);
+
+/* A call about the last draft, if there is one. */
+struct call call_of(enum role, enum want, enum schema_mode);
+
+struct messages {
+	struct str system, user, schema;
+};
+struct messages messages_of(struct call);
+
+#endif
