@@ -12,6 +12,8 @@
 static const struct str FIELD_GAP = STR("\n\n"), NO_TEXT = {NULL, 0};
 
 struct reading {
+	const struct history *history;
+	const struct call *call;
 	struct arena *a;
 	const char *key;
 	struct str name; /* of the part or place that is wanted */
@@ -100,20 +102,43 @@ static struct str between_marks(const struct reading *r, struct str reply)
 	return found;
 }
 
-/* @text without what a model may repeat around it. Absent: it is no text. */
-static struct str bare(const struct reading *r, struct str text)
+/* Removes the marks and fences of @key around @text. Absent: it is a copy of the job's input. */
+static struct str unwrapped(struct reading r, const char *key, struct str text)
+{
+	if (!str_has(text, key))
+		return text;
+	r.key = key;
+	const struct str marked = between_marks(&r, text);
+	text = marked.p ? marked : without_backticks(text);
+	if (str_has(text, r.call->key.text) && prompt_has_input(r.history, r.call, text))
+		return NO_TEXT;
+	return strip(text, arena_printf(r.a, "<<<%s", key), arena_printf(r.a, "%s>>>", key));
+}
+
+/* Absent: @text is nothing but reasoning. That must not count as an empty edit. */
+static struct str without_reasoning(struct str text)
 {
 	if (!text.p)
 		return NO_TEXT;
-	text = thought_skip_leading(text);
-	if (str_has(text, r->key)) {
-		const struct str marked = between_marks(r, text);
+	const struct str rest = thought_skip_leading(text);
+	return rest.n == 0 && str_trim(text).n > 0 ? NO_TEXT : rest;
+}
 
-		text = strip(marked.p ? marked : without_backticks(text),
-			     arena_printf(r->a, "<<<%s", r->key),
-			     arena_printf(r->a, "%s>>>", r->key));
-	}
-	if (str_has(text, r->key) || str_is(text, FORM_PLACEHOLDER))
+/* A key that a model copied with one mistake still has one right half. */
+static bool has_half_of(struct str text, const char *key)
+{
+	enum { HALF = FORM_KEY_DIGITS / 2 };
+
+	return str_find(text, (struct str){key, HALF}, 0) >= 0 || str_has(text, key + HALF);
+}
+
+/* @text without what a model may repeat around it. Absent: it is no text. */
+static struct str bare(const struct reading *r, struct str text)
+{
+	text = unwrapped(*r, r->key, without_reasoning(text));
+	text = unwrapped(*r, "KEY", text); /* The system message shows this word for the key. */
+	text = without_reasoning(text);
+	if (!text.p || has_half_of(text, r->key) || str_is(text, FORM_PLACEHOLDER))
 		return NO_TEXT;
 	return r->is_edit ? text : without_backticks(text);
 }
@@ -176,7 +201,7 @@ bool answer_read(const struct history *h, const struct call *c, struct str reply
 	const bool marks = form_uses_marks(c->want, c->model);
 	const struct str said = marks ? thought_cut(reply) : NO_TEXT;
 	struct json *object = marks ? NULL : object_of(reply);
-	struct reading r = {.a = h->arena, .key = c->key.text};
+	struct reading r = {.history = h, .call = c, .a = h->arena, .key = c->key.text};
 	struct str text[FIELDS_MAX] = {{NULL, 0}}, rest = said;
 	bool fine = true;
 	int n;
@@ -190,11 +215,12 @@ bool answer_read(const struct history *h, const struct call *c, struct str reply
 			(void)json_get_str(object, part[i].p, &text[i]);
 		if (marks && !text[i].p)
 			text[i] = take_fenced(&r, &rest);
-		if (str_has(text[i], r.key) && prompt_has_input(h, c, str_trim(text[i])))
-			fine = false;
 		text[i] = bare(&r, text[i]);
 		fine = fine && text_trim(text[i]).n > 0;
 	}
+	/* With more fences than parts, nobody can tell which of them is the text. */
+	if (rest.p != said.p && take_fenced(&r, &rest).p)
+		fine = false;
 	if (fine)
 		answer_join(h->arena, h->profile, text, out);
 	if (fine && form_has_confidence(h->profile, c->role))
@@ -239,7 +265,8 @@ bool answer_read_edits(const struct history *h, const struct call *c, struct str
 		       struct str *edit, int n)
 {
 	const bool marks = form_uses_marks(c->want, c->model);
-	struct reading r = {.a = h->arena, .key = c->key.text, .is_edit = true};
+	struct reading r = {
+		.history = h, .call = c, .a = h->arena, .key = c->key.text, .is_edit = true};
 	bool fine = false;
 
 	memset(edit, 0, (size_t)n * sizeof(*edit));

@@ -35,7 +35,7 @@ static void flag_issue(const struct job *job, const struct draft *d, int i,
 					     : (struct span){issue->at, issue->n};
 	const struct span here = span_overlap(about, part);
 
-	if (about.at < 0 || (issue->red && here.n == part.n)) {
+	if (about.at < 0 || (issue->red && !issue->red->local && here.n == part.n)) {
 		add_flag(all, (struct flagged){part, {0, 0}, issue, i});
 	} else if (here.n > 0 && !issue->red) {
 		const struct span quote = span_of(d->text, str_trim(span_text(d->text, here)));
@@ -130,6 +130,35 @@ static bool is_deletion(struct str edit)
 	return edit.p && edit.n == 0;
 }
 
+static bool is_bullet(struct str text)
+{
+	text = str_trim(text);
+	return text_code_points(text) == 1 && text_is_among(text_at(text, 0), "-*+•・");
+}
+
+static bool starts_line(struct str text, int64_t at)
+{
+	return at == 0 || text.p[at - 1] == '\n';
+}
+
+static bool ends_line(struct str text, int64_t at)
+{
+	return at == (int64_t)text.n || strchr("\r\n", text.p[at]);
+}
+
+/* Whether two deletions can take the gap between them along. That must not join two lines. */
+static bool are_one_deletion(struct str text, struct span first, struct span next)
+{
+	const struct str gap = span_text(text, span_between(span_end(first), next.at));
+	const bool blank = str_trim(gap).n == 0;
+
+	if (line_breaks(gap) == 0)
+		return blank;
+	if (ends_line(text, span_end(next)))
+		return blank || is_bullet(gap);
+	return blank && starts_line(text, first.at);
+}
+
 /* Widens a deletion inside @part so that it leaves no double space, empty line or empty bullet. It
  * takes nothing before the offset @least. */
 static struct span with_its_space(struct str text, struct span part, int64_t least, struct span cut)
@@ -138,10 +167,8 @@ static struct span with_its_space(struct str text, struct span part, int64_t lea
 
 	while (line > least && text.p[line - 1] != '\n')
 		line--;
-	const struct str bullet = str_trim(span_text(text, span_between(line, from)));
-	if (text_code_points(bullet) == 1 && text_is_among(text_at(bullet, 0), "-*+•・") &&
-	    (line == part.at || text.p[line - 1] == '\n') &&
-	    (to == span_end(part) || strchr("\r\n", text.p[to])))
+	if (is_bullet(span_text(text, span_between(line, from))) && starts_line(text, line) &&
+	    ends_line(text, to))
 		from = line;
 
 	int64_t left = from, right = to;
@@ -152,7 +179,8 @@ static struct span with_its_space(struct str text, struct span part, int64_t lea
 	const int breaks_left = line_breaks(span_text(text, span_between(left, from)));
 	const int breaks_right = line_breaks(span_text(text, span_between(to, right)));
 
-	if (from == part.at || (breaks_left > breaks_right && to < span_end(part)))
+	if (from == part.at || text.p[from - 1] == '(' ||
+	    (breaks_left > breaks_right && to < span_end(part)))
 		return span_between(from, right);
 	if (right > to || to == span_end(part) || strchr(".,;:!?)", text.p[to]))
 		return span_between(left, to);
@@ -176,12 +204,11 @@ static struct draft splice(const struct history *h, const struct fix *fix, const
 
 		if (!edit[i].p)
 			continue;
-		/* Deletions with only white space between them are one. */
 		while (is_deletion(edit[i]) && i + 1 < fix->n_place && is_deletion(edit[i + 1])) {
 			const struct place *next = &fix->place[i + 1];
-			const struct span gap = span_between(span_end(old), next->span.at);
 
-			if (next->flag->part != part_no || str_trim(span_text(d->text, gap)).n > 0)
+			if (next->flag->part != part_no ||
+			    !are_one_deletion(d->text, old, next->span))
 				break;
 			old = span_between(old.at, span_end(next->span));
 			i++;

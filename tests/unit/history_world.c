@@ -1,13 +1,12 @@
 /*
  * history_world.c - builds the history of one job for the tests of prompts, answers and edits.
  */
-#include "history_world.h"
-
 #include "core/anchor.h"
 #include "core/edit.h"
 #include "core/prompt.h"
 
 #include "../lib/loop_case.h"
+#include "history_world.h"
 
 struct arena *arena;
 struct profile profile;

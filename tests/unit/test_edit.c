@@ -119,6 +119,8 @@ static void a_deletion_leaves_no_gap(void **state)
 		{"Hi. [Oh.]\n\nBye.", {{"Oh."}}, "", "Hi.\n\nBye."},
 		{"Hi.\r\n[Oh.]\r\nBye.", {{"Oh."}}, "", "Hi.\r\nBye."},
 		{"Hi.\n\n[Oh.] [Ah.]\n\nBye.", {{"Oh."}, {"Ah."}}, "|", "Hi.\n\nBye."},
+		{"Hi. [Oh.]\n\n[Ah.] Bye.", {{"Oh."}, {"Ah."}}, "|", "Hi.\n\nBye."},
+		{"[Oh.]\n\n[Ah.] Bye.", {{"Oh."}, {"Ah."}}, "|", "Bye."},
 		{"[Oh.] [Ah.] Bye.", {{"Oh."}, {"Ah."}}, "|Hi.", "Hi. Bye."},
 		{"- car\n- [van]\n- bus", {{"van"}}, "", "- car\n- bus"},
 		{"- [car]\n- [van]\n- bus", {{"car"}, {"van"}}, "|", "- bus"},

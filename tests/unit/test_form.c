@@ -57,6 +57,16 @@ static struct json *schema_of(const struct profile *p, enum schema_mode mode)
 	return schema_for(p, ROLE_CRITIC, WANT_CRITIQUE, mode);
 }
 
+static bool is_required(const struct json *schema, struct str name)
+{
+	const struct json *required = json_get(schema, "required");
+
+	for (size_t i = 0; i < json_size(required); i++)
+		if (str_eq(json_str(json_item(required, i)), name))
+			return true;
+	return false;
+}
+
 /* No member is optional or unknown, and each keyword is one that all servers take. */
 static void assert_strict(const struct json *schema, enum schema_mode mode)
 {
@@ -77,7 +87,7 @@ static void assert_strict(const struct json *schema, enum schema_mode mode)
 	assert_int_equal(closed, mode == SCHEMA_MODE_OPENAPI);
 	assert_int_equal(json_size(json_get(schema, "required")), json_size(properties));
 	for (size_t i = 0; json_member(properties, i, &key, &value); i++) {
-		assert_true(str_eq(json_str(json_item(json_get(schema, "required"), i)), key));
+		assert_true(is_required(schema, key));
 		assert_strict(value, mode);
 	}
 }
@@ -208,7 +218,7 @@ static void the_words_name_each_part_of_the_reply_and_no_other(void **state)
 	for (int japanese = 0; japanese < 2; japanese++) {
 		p = profile_of(*state, CRITIQUE_JSON, PASS_VERDICT_AND_SCORE);
 		struct str words = words_of(*state, &p, japanese);
-		assert_true(tells(words, "marks: ") && tells(words, "issues: ") &&
+		assert_true(tells(words, "marks: ") && tells(words, "\"issues\": ") &&
 			    tells(words, "snippet: ") && tells(words, "reasons: ") &&
 			    tells(words, "verdict: ") && tells(words, "8.5"));
 		assert_true(tells(words, japanese ? "0-10。" : "0-10.") && tells(words, "key: "));
