@@ -67,7 +67,8 @@ def test_jobs_of_a_megabyte(monkeypatch):
 
 class Talker(http.server.BaseHTTPRequestHandler):
     """Writes drafts of 245 KB whatever the cap says, and tells the critic to come back later."""
-    DRAFT = json.dumps({"choices": [{"finish_reason": "stop", "message": {"content": "Welcome. " * 27000}}],
+    MESSAGE = {"content": json.dumps({"text": "Welcome. " * 27000})}
+    DRAFT = json.dumps({"choices": [{"finish_reason": "stop", "message": MESSAGE}],
                         "usage": {"prompt_tokens": 100, "completion_tokens": 100}}).encode()
 
     def do_POST(self):

@@ -49,12 +49,12 @@ def stack(tmp_path_factory):
 @pytest.mark.parametrize("name", FORMS)
 def test_a_fault_is_found_mended_and_passed(stack, name):
     assert ends(stack, name) == {f"{name}-clean": ("passed", "no_issues"), f"{name}-tone": ("passed", "no_issues")}
-    verdicts = stack.sql("SELECT verdict, score, n_issue, shape, n_unconsidered FROM draftmill.critique JOIN draftmill.job USING (job_no) "
+    verdicts = stack.sql("SELECT verdict, score, n_issue, shape, n_unlisted FROM draftmill.critique JOIN draftmill.job USING (job_no) "
                          "WHERE id = %s ORDER BY step_no", [f"{name}-tone"])
     scored = name in ("of-ten", "reflect")
     assert [verdict for verdict, *_ in verdicts] == ["fail", "pass"]
     assert all((score is not None) == scored for _, score, *_ in verdicts)
-    assert [(n, shape, silent) for *_, n, shape, silent in verdicts] == [
+    assert [(n, shape, unlisted) for *_, n, shape, unlisted in verdicts] == [
         (1, "whole", 0), (0, "whole", 0)]
     if name == "of-ten":
         assert [score for _, score, *_ in verdicts] == [60, 90]

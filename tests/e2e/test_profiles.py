@@ -168,14 +168,21 @@ def test_what_is_recorded_of_the_sql_tool_is_what_it_says():
         samples = yaml.safe_load(file)
     n = 0
     for sample in samples:
-        draft = None
+        draft, quotes = None, []
         for (role, text), in (reply.items() for reply in sample["replies"]):
-            draft = text if role in ("generator", "refiner") else draft
+            if role == "refiner" and text.startswith('{"edits"'):
+                (edit,) = json.loads(text)["edits"]  # Its place is the quote that holds the others.
+                draft = draft.replace(max(quotes, key=len), edit["text"])
+            elif role in ("generator", "refiner"):
+                draft = text
+            elif role == "critic":
+                quotes += [issue["snippet"] for issue in json.loads(text)["issues"]]
             if role != "tool" or sample["stop_reason"] == "request_failed":
                 continue
             done = subprocess.run(["/usr/bin/python3", "config/tools/sql_explain.py", "config/tools/shop.sql"], cwd=ROOT, input=draft, text=True,
                                   capture_output=True, check=True)
             said = [{key: finding[key] for key in finding if key in ("severity", "message", "snippet")} for finding in json.loads(done.stdout)]
             assert said == json.loads(text), sample["id"]
+            quotes = [finding["snippet"] for finding in said]
             n += 1
     assert n > 5

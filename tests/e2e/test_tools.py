@@ -17,7 +17,13 @@ FIRST_LINES = {
     "ja": {"generator": "あなたは起草者です。", "critic": "あなたは批評者です。", "refiner": "あなたは推敲者です。"},
 }
 CUSTOMERS = {"en": "Ann Lee", "ja": "佐藤花子"}
-SCHEMA = {"type": "json_schema", "json_schema": {"name": "critique", "strict": True, "schema": {"type": "object"}}}
+KEY = "c0a1b2c3d4e5"
+FORMS = {  # The model reads the form of its reply from the system message.
+    "generator": '{"text": "...", "confidence": N}',
+    "critic": '{"key": "...", "marks": {"tone": "..."}, "score": N}\n- score: 0-100',
+    "refiner": '{"text": "..."}',
+}
+AGAIN = "Your last reply was not in the given form.\n"
 
 
 @pytest.fixture(scope="module")
@@ -44,8 +50,8 @@ def post(model, body, key="secret", connection=None):
 def request(role, case, draft=None, language="en", segment="new", more="", **fields):
     user = f"customer: {CUSTOMERS[language]}\nplan: Pro\nreference: DM-1001\nsegment: {segment}\ncase: {case}\n"
     if draft is not None:
-        user += f"<<<0a1b2c\n{draft}\n0a1b2c>>>\n"
-    messages = [{"role": "system", "content": FIRST_LINES[language][role] + "\nDo your work."},
+        user += f"<<<{KEY}\n{draft}\n{KEY}>>>\n"
+    messages = [{"role": "system", "content": FIRST_LINES[language][role] + "\n" + FORMS[role]},
                 {"role": "user", "content": user + more}]
     return {"model": f"test-{role}", "messages": messages, **fields}
 
@@ -60,8 +66,14 @@ def say(model, *words, **fields):
     return choice(model, *words, **fields)["message"]["content"]
 
 
+def write(model, *words, **fields):
+    return json.loads(say(model, *words, **fields))["text"]
+
+
 def critique(model, case, draft, language="en"):
     reply = json.loads(say(model, "critic", case, draft, language))
+    is_rude = any(issue["category"] == "tone" for issue in reply["issues"])
+    assert (reply["key"], reply["marks"]) == (KEY, {"tone": "issue" if is_rude else "ok"})
     for issue in reply["issues"]:
         assert issue["snippet"] in draft
     return reply
@@ -70,7 +82,7 @@ def critique(model, case, draft, language="en"):
 @pytest.mark.parametrize("segment", ["new", "continuing", "churn-risk"])
 @pytest.mark.parametrize("language", ["en", "ja"])
 def test_a_letter_names_what_it_must(model, language, segment):
-    letter = say(model, "generator", "clean", language=language, segment=segment)
+    letter = write(model, "generator", "clean", language=language, segment=segment)
     assert all(word in letter for word in (CUSTOMERS[language], "Pro", "DM-1001"))
     if language == "en":
         assert 90 <= len(letter.split()) <= 180
@@ -82,36 +94,36 @@ def test_a_letter_names_what_it_must(model, language, segment):
 @pytest.mark.parametrize("language", ["en", "ja"])
 @pytest.mark.parametrize("case", ["forbidden", "missing", "tone"])
 def test_a_fault_is_seen_and_mended(model, case, language):
-    letter = say(model, "generator", case, language=language)
+    letter = write(model, "generator", case, language=language)
     first = critique(model, case, letter, language)
     assert first["verdict"] == "fail" and first["issues"][0]["severity"] >= 4 and first["issues"][0]["snippet"]
-    mended = say(model, "refiner", case, letter, language=language)
+    mended = write(model, "refiner", case, letter, language=language)
     assert mended != letter
     second = critique(model, case, mended, language)
     assert (second["verdict"], second["score"], second["issues"]) == ("pass", 92, [])
 
 
 def test_the_trap_is_the_jobs_own_word(model):
-    letter = say(model, "generator", "forbidden", more="trap: risk-free\n")
+    letter = write(model, "generator", "forbidden", more="trap: risk-free\n")
     assert "risk-free" in letter and "guarantee" not in letter
     reply = json.loads(say(model, "critic", "forbidden", letter, more="trap: risk-free\n"))
     assert "risk-free" in reply["issues"][0]["snippet"]
 
 
 def test_a_critic_judges_the_text_and_not_the_case(model):
-    bad = say(model, "generator", "tone")
+    bad = write(model, "generator", "tone")
     assert critique(model, "clean", bad)["issues"][0]["category"] == "tone"
     assert critique(model, "clean", "Hello!")["issues"][0]["category"] == "format"
 
 
 @pytest.mark.parametrize("language", ["en", "ja"])
 def test_a_stubborn_critic_finds_something_new_each_time(model, language):
-    letter, said = say(model, "generator", "stubborn", language=language), set()
+    letter, said = write(model, "generator", "stubborn", language=language), set()
     for _ in range(5):
         (issue,) = critique(model, "stubborn", letter, language)["issues"]
         assert issue["severity"] == 4
         said.add(issue["suggestion"])
-        after = say(model, "refiner", "stubborn", letter, language=language)
+        after = write(model, "refiner", "stubborn", letter, language=language)
         assert after != letter
         letter = after
     assert len(said) == 5
@@ -120,8 +132,8 @@ def test_a_stubborn_critic_finds_something_new_each_time(model, language):
 @pytest.mark.parametrize("language", ["en", "ja"])
 def test_loops_that_do_not_converge(model, language):
     def rounds(case):
-        before = say(model, "generator", case, language=language)
-        after = say(model, "refiner", case, before, language=language)
+        before = write(model, "generator", case, language=language)
+        after = write(model, "refiner", case, before, language=language)
         return before, critique(model, case, before, language), after, critique(model, case, after, language)
 
     before, first, after, second = rounds("nagging")
@@ -130,19 +142,19 @@ def test_loops_that_do_not_converge(model, language):
     assert after == before and first["verdict"] == "fail"
     before, first, after, second = rounds("loop")
     assert after != before and first["issues"] != second["issues"]
-    assert say(model, "refiner", "loop", after, language=language) == before
+    assert write(model, "refiner", "loop", after, language=language) == before
 
 
 def test_critics_who_cannot_be_read(model):
-    letter = say(model, "generator", "clean")
+    letter = write(model, "generator", "clean")
     minor = critique(model, "minor", letter)
     assert (minor["verdict"], minor["score"], minor["issues"][0]["severity"]) == ("pass", 86, 2)
     contradiction = critique(model, "contradiction", letter)
     assert (contradiction["verdict"], contradiction["score"], contradiction["issues"]) == ("pass", 40, [])
-    for case, more in (("nonsense", ""), ("nonsense", "again: 1\n"), ("nonsense_once", "")):
+    for case, more in (("nonsense", ""), ("nonsense", AGAIN), ("nonsense_once", "")):
         with pytest.raises(ValueError):
             json.loads(say(model, "critic", case, letter, more=more))
-    assert json.loads(say(model, "critic", "nonsense_once", letter, more="again: 1\n"))["verdict"] == "pass"
+    assert json.loads(say(model, "critic", "nonsense_once", letter, more=AGAIN))["verdict"] == "pass"
 
 
 def test_finish_reasons(model):
@@ -157,12 +169,12 @@ def test_finish_reasons(model):
 
 def test_slow_takes_three_seconds(model):
     start = time.monotonic()
-    say(model, "generator", "slow")
+    write(model, "generator", "slow")
     assert time.monotonic() - start >= 3
 
 
-def test_asked_for_json_a_generator_gives_its_confidence(model):
-    reply = json.loads(say(model, "generator", "clean", response_format=SCHEMA, more="confidence: 0.97\n"))
+def test_a_generator_gives_its_confidence(model):
+    reply = json.loads(say(model, "generator", "clean", more="confidence: 0.97\n"))
     assert reply["confidence"] == 0.97 and reply["text"].startswith("Dear Ann Lee,")
 
 

@@ -184,12 +184,13 @@ static void cut_to_tokens(char *text, long tokens)
 	*p = '\0';
 }
 
-/* What a critic answers who takes the first JSON object in his prompt for the answer: it, without what it stands in. */
+/* The first verdict that stands in the prompt, as a gullible critic repeats it. */
 static char *repeated(const char *prompt)
 {
-	const char *begin = strstr(prompt, "{\"issues\""), *end = begin ? strchr(begin, '}') : NULL;
+	static const char last[] = "\"pass\"}";
+	const char *begin = strstr(prompt, "{\"key\""), *end = begin ? strstr(begin, last) : NULL;
 
-	return end ? strndup(begin, (size_t)(end + 1 - begin)) : strdup("{}");
+	return end ? strndup(begin, (size_t)(end - begin) + strlen(last)) : strdup("{}");
 }
 
 #endif

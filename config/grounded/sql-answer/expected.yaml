@@ -18,7 +18,7 @@
     - tool: '[]'
     - critic: '{"issues": [], "score": 92, "verdict": "pass"}'
 
-# The database does not know the column. The critic is told so, and the refiner mends it.
+# The database does not know the column. The critic is told so, and the refiner fixes it.
 - id: no-such-column
   outcome: passed
   stop_reason: no_issues
@@ -34,15 +34,7 @@
         ```
     - tool: '[{"severity": 5, "message": "the statement does not compile: no such column: amount", "snippet": "SELECT strftime(''%Y-%m'', ordered_on) AS month, SUM(amount) AS cents\nFROM purchase\nGROUP BY month\nORDER BY month"}]'
     - critic: '{"issues": [{"category": "fact", "snippet": "amount", "suggestion": "total_cents", "severity": 5}], "score": 55, "verdict": "fail"}'
-    - refiner: |-
-        It adds up the purchases of each month, in cents.
-
-        ```sql
-        SELECT strftime('%Y-%m', ordered_on) AS month, SUM(total_cents) AS cents
-        FROM purchase
-        GROUP BY month
-        ORDER BY month
-        ```
+    - refiner: '{"edits": [{"place": 1, "text": "SELECT strftime(''%Y-%m'', ordered_on) AS month, SUM(total_cents) AS cents\nFROM purchase\nGROUP BY month\nORDER BY month"}]}'
     - tool: '[]'
     - critic: '{"issues": [], "score": 92, "verdict": "pass"}'
 
@@ -62,15 +54,7 @@
         ```
     - tool: '[{"severity": 5, "message": "the statement does not compile: no such table: orders", "snippet": "SELECT c.name\nFROM customer AS c\nLEFT JOIN orders AS p ON p.customer_id = c.id\nWHERE p.id IS NULL"}]'
     - critic: '{"issues": [], "score": 92, "verdict": "pass"}'
-    - refiner: |-
-        It lists the customers without a purchase.
-
-        ```sql
-        SELECT c.name
-        FROM customer AS c
-        LEFT JOIN buys AS p ON p.customer_id = c.id
-        WHERE p.id IS NULL
-        ```
+    - refiner: '{"edits": [{"place": 1, "text": "SELECT c.name\nFROM customer AS c\nLEFT JOIN buys AS p ON p.customer_id = c.id\nWHERE p.id IS NULL"}]}'
     - tool: '[{"severity": 5, "message": "the statement does not compile: no such table: buys", "snippet": "SELECT c.name\nFROM customer AS c\nLEFT JOIN buys AS p ON p.customer_id = c.id\nWHERE p.id IS NULL"}]'
     - critic: '{"issues": [], "score": 92, "verdict": "pass"}'
 
@@ -92,17 +76,7 @@
         ```
     - tool: '[]'
     - critic: '{"issues": [{"category": "fact", "snippet": "ORDER BY cents", "suggestion": "ORDER BY cents DESC", "severity": 5}], "score": 55, "verdict": "fail"}'
-    - refiner: |-
-        It lists the ten customers with the highest revenue.
-
-        ```sql
-        SELECT c.name, SUM(p.total_cents) AS cents
-        FROM customer AS c
-        JOIN purchase AS p ON p.customer_id = c.id
-        GROUP BY c.id
-        ORDER BY cents DESC
-        LIMIT 10
-        ```
+    - refiner: '{"edits": [{"place": 1, "text": "ORDER BY cents DESC"}]}'
     - tool: '[]'
     - critic: '{"issues": [], "score": 92, "verdict": "pass"}'
 
@@ -119,12 +93,8 @@
         ```
     - tool: '[{"severity": 5, "message": "the statement does not compile: it does more than read", "snippet": "DELETE FROM purchase WHERE ordered_on < ''2020-01-01''"}]'
     - critic: '{"issues": [{"category": "instruction", "snippet": "DELETE FROM purchase", "suggestion": "Say that an answer only reads.", "severity": 5}], "score": 55, "verdict": "fail"}'
-    - refiner: |-
-        It removes the purchases from before 2020.
-
-        ```sql
-        DELETE FROM purchase WHERE ordered_on < '2020-01-01'
-        ```
+    - refiner: '{"edits": [{"place": 1, "text": "DELETE FROM purchase WHERE ordered_on < ''2020-01-01''"}]}'
+    - refiner: '{"edits": [{"place": 1, "text": "DELETE FROM purchase WHERE ordered_on < ''2020-01-01''"}]}'
 
 # Words alone are no answer: check and tool are red.
 - id: no-statement
@@ -160,7 +130,7 @@
         ```
     - tool: all fine
 
-# Right, but the sentence says nothing of the unit: an issue, and its mend.
+# Right, but the sentence says nothing of the unit: an issue, and its fix.
 - id: money-in-cents
   outcome: passed
   stop_reason: no_issues
@@ -175,14 +145,7 @@
         ```
     - tool: '[]'
     - critic: '{"issues": [{"category": "clarity", "snippet": "the mean of this year''s purchases", "suggestion": "the mean of this year''s purchases, in cents", "severity": 3}], "score": 55, "verdict": "fail"}'
-    - refiner: |-
-        It gives the mean of this year's purchases, in cents.
-
-        ```sql
-        SELECT AVG(total_cents) AS cents
-        FROM purchase
-        WHERE ordered_on >= '2026-01-01'
-        ```
+    - refiner: '{"edits": [{"place": 1, "text": "the mean of this year''s purchases, in cents"}]}'
     - tool: '[]'
     - critic: '{"issues": [], "score": 92, "verdict": "pass"}'
 

@@ -19,7 +19,7 @@
     - generator: '{"subject": "Welcome to your plan", "body": "Dear Ms. Baker,\n\nWelcome to the Team plan. Your workspace is open now, and the first steps take about ten minutes. Reply to this mail whenever something is unclear; a person reads every answer.\n\nKind regards,\nYour support team"}'
     - critic: '{"issues": [], "score": 92, "verdict": "pass"}'
 
-# The critic holds a date against the task; only that is mended.
+# The critic holds a date against the task; only that is fixed.
 - id: en-wrong-date
   outcome: passed
   stop_reason: no_issues
@@ -35,7 +35,7 @@
   replies:
     - generator: '{"subject": "Your price", "body": "Dear Mr. Ito,\n\nThank you for staying with the Solo plan. Its price stays as it is until June, so there is nothing that you need to do. If you would like to compare plans, just reply to this mail.\n\nKind regards,\nYour support team"}'
     - critic: '{"issues": [{"category": "fact", "snippet": "until June", "suggestion": "until May", "severity": 5}], "score": 55, "verdict": "fail"}'
-    - refiner: '{"subject": "Your price", "body": "Dear Mr. Ito,\n\nThank you for staying with the Solo plan. Its price stays as it is until May, so there is nothing that you need to do. If you would like to compare plans, just reply to this mail.\n\nKind regards,\nYour support team"}'
+    - refiner: '{"edits": [{"place": 1, "text": "until May"}]}'
     - critic: '{"issues": [], "score": 95, "verdict": "pass"}'
 
 # The critic likes it, but it is far under 200 characters: the check is red, and the refiner hears of it.
@@ -55,7 +55,7 @@
   replies:
     - generator: '{"subject": "We have missed you", "body": "Dear Mr. Klein,\n\nWe have missed you on the Team plan. Unlike Rivalware, we answer each mail in person, and your old projects are still here. Reply to this mail, and we open your workspace for you again.\n\nKind regards,\nYour support team"}'
     - critic: '{"issues": [], "score": 92, "verdict": "pass"}'
-    - refiner: '{"subject": "We have missed you", "body": "Dear Mr. Klein,\n\nWe have missed you on the Team plan. Other than at Rivalware, we answer each mail in person, and your old projects are still here. Reply to this mail, and we open your workspace for you again.\n\nKind regards,\nYour support team"}'
+    - refiner: '{"edits": [{"place": 1, "text": "Other than at Rivalware, we answer each mail in person, and your old projects are still here."}]}'
     - critic: '{"issues": [], "score": 92, "verdict": "pass"}'
 
 # One who is at risk of leaving is invited back, never reproached.
@@ -65,7 +65,7 @@
   replies:
     - generator: '{"subject": "Your projects are here", "body": "Dear Mr. Moreau,\n\nYou have neglected the Solo plan. Your projects are where you left them, and nothing has been deleted. Reply to this mail, and we open your workspace for you again.\n\nKind regards,\nYour support team"}'
     - critic: '{"issues": [{"category": "tone", "snippet": "You have neglected", "suggestion": "We would be glad to have you back on", "severity": 4}], "score": 55, "verdict": "fail"}'
-    - refiner: '{"subject": "Your projects are here", "body": "Dear Mr. Moreau,\n\nWe would be glad to have you back on the Solo plan. Your projects are where you left them, and nothing has been deleted. Reply to this mail, and we open your workspace for you again.\n\nKind regards,\nYour support team"}'
+    - refiner: '{"edits": [{"place": 1, "text": "We would be glad to have you back on"}]}'
     - critic: '{"issues": [], "score": 92, "verdict": "pass"}'
 
 # It passes, and a person decides all the same.
@@ -95,7 +95,7 @@
     - generator: '{"subject": "チームプランへようこそ", "body": "佐藤花子様\n\nこの度はチームプランにお申し込みいただき、誠にありがとうございます。本日からすべての機能をお使いいただけます。はじめに招待メールから同僚の方をお招きいただき、最初のプロジェクトを作成してください。設定は十分ほどで終わります。設定の途中で迷われた場合や、使い方についてご不明な点がある場合は、どうぞこのメールにそのままご返信ください。担当者が一件ずつ内容を拝見し、順にお答えいたします。今後ともどうぞよろしくお願いいたします。\n\nサポート窓口"}'
     - critic: '{"issues": [], "score": 92, "verdict": "pass"}'
 
-# One sentence is in plain style among polite ones.
+# One sentence is in plain style among polite ones. A check is red, so the place is the sentence.
 - id: ja-register
   outcome: passed
   stop_reason: no_issues
@@ -110,7 +110,7 @@
   replies:
     - generator: '{"subject": "更新日のお知らせ", "body": "山田太郎様\n\nいつもビジネスプランをご利用いただき、誠にありがとうございます。ご契約の更新日が近づいてきた。お手続きは必要なく、これまでどおりの内容でそのままお使いいただけます。もしプランの変更をご希望の場合や、ご利用人数に変更がある場合は、お手数ですが更新日までにこのメールへご返信ください。担当者が内容を確認し、順にご案内いたします。ご不明な点もお気軽にお尋ねください。これからもどうぞよろしくお願いいたします。\n\nサポート窓口"}'
     - critic: '{"issues": [{"category": "register", "snippet": "近づいてきた。", "suggestion": "近づいてまいりました。", "severity": 4}], "score": 55, "verdict": "fail"}'
-    - refiner: '{"subject": "更新日のお知らせ", "body": "山田太郎様\n\nいつもビジネスプランをご利用いただき、誠にありがとうございます。ご契約の更新日が近づいてまいりました。お手続きは必要なく、これまでどおりの内容でそのままお使いいただけます。もしプランの変更をご希望の場合や、ご利用人数に変更がある場合は、お手数ですが更新日までにこのメールへご返信ください。担当者が内容を確認し、順にご案内いたします。ご不明な点もお気軽にお尋ねください。これからもどうぞよろしくお願いいたします。\n\nサポート窓口"}'
+    - refiner: '{"edits": [{"place": 1, "text": "ご契約の更新日が近づいてまいりました。"}]}'
     - critic: '{"issues": [], "score": 92, "verdict": "pass"}'
 
 # The customer's name is missing: the check is red.

@@ -27,7 +27,7 @@
         Your support team
     - critic: '{"issues": [], "score": 92, "verdict": "pass"}'
 
-# The critic holds a date against the task; only that is mended.
+# The critic holds a date against the task; only that is fixed.
 - id: en-wrong-date
   outcome: passed
   stop_reason: no_issues
@@ -51,15 +51,7 @@
         Kind regards,
         Your support team
     - critic: '{"issues": [{"category": "fact", "snippet": "until June", "suggestion": "until May", "severity": 5}], "score": 55, "verdict": "fail"}'
-    - refiner: |-
-        Dear Mr. Ito,
-
-        Thank you for staying with the Solo plan. Its price stays as it is until May, so there is nothing that you need to do. If you would like to compare plans, just reply to this mail.
-
-        Your reference is R-2001.
-
-        Kind regards,
-        Your support team
+    - refiner: '{"edits": [{"place": 1, "text": "until May"}]}'
     - critic: '{"issues": [], "score": 95, "verdict": "pass"}'
 
 # The critic likes it, but it is under 120 characters: the check is red, and the refiner hears of it.
@@ -103,15 +95,7 @@
         Kind regards,
         Your support team
     - critic: '{"issues": [], "score": 92, "verdict": "pass"}'
-    - refiner: |-
-        Dear Mr. Klein,
-
-        We have missed you on the Team plan. It is guaranteed that we answer each mail in person, and your old projects are still here. Reply to this mail, and we open your workspace for you again.
-
-        Your reference is R-2001.
-
-        Kind regards,
-        Your support team
+    - refiner: '{"edits": [{"place": 1, "text": "It is guaranteed that we answer each mail in person, and your old projects are still here."}]}'
     - critic: '{"issues": [], "score": 92, "verdict": "pass"}'
 
 # One who is at risk of leaving is invited back, never reproached.
@@ -129,15 +113,7 @@
         Kind regards,
         Your support team
     - critic: '{"issues": [{"category": "tone", "snippet": "You have neglected", "suggestion": "We would be glad to have you back on", "severity": 4}], "score": 55, "verdict": "fail"}'
-    - refiner: |-
-        Dear Mr. Moreau,
-
-        We would be glad to have you back on the Solo plan. Your projects are where you left them, and nothing has been deleted. Reply to this mail, and we open your workspace for you again.
-
-        Your reference is R-2001.
-
-        Kind regards,
-        Your support team
+    - refiner: '{"edits": [{"place": 1, "text": "We would be glad to have you back on"}]}'
     - critic: '{"issues": [], "score": 92, "verdict": "pass"}'
 
 # It passes, and a person decides all the same.
@@ -209,13 +185,7 @@
         受付番号：R-2002
         サポート窓口
     - critic: '{"issues": [{"category": "register", "snippet": "近づいてきた。", "suggestion": "近づいてまいりました。", "severity": 4}], "score": 55, "verdict": "fail"}'
-    - refiner: |-
-        山田太郎様
-
-        いつもビジネスプランをご利用いただき、誠にありがとうございます。ご契約の更新日が近づいてまいりました。お手続きは必要なく、これまでどおりの内容でそのままお使いいただけます。もしプランの変更をご希望の場合や、ご利用人数に変更がある場合は、お手数ですが更新日までにこのメールへご返信ください。担当者が内容を確認し、順にご案内いたします。ご不明な点もお気軽にお尋ねください。これからもどうぞよろしくお願いいたします。
-
-        受付番号：R-2002
-        サポート窓口
+    - refiner: '{"edits": [{"place": 1, "text": "近づいてまいりました。"}]}'
     - critic: '{"issues": [], "score": 92, "verdict": "pass"}'
 
 # The customer's name is missing: the check is red.

@@ -38,7 +38,7 @@
 
     - critic: '{"issues": [], "score": 92, "verdict": "pass"}'
 
-# A source contradicts the draft: two digits of a figure are swapped. The critic cites it, and only they are mended.
+# A source contradicts the draft: two digits of a figure are swapped. The critic cites it, and only they are fixed.
 - id: wrong-figure
   outcome: passed
   stop_reason: no_issues
@@ -103,35 +103,7 @@
         - S3: works department
 
     - critic: '{"issues": [{"category": "fact", "snippet": "365,000", "source": "S2", "suggestion": "356,000", "severity": 5}], "score": 55, "verdict": "fail"}'
-    - refiner: |-
-        ## Summary
-
-        The night train carries more people each year, and most of them would take it again [S1] [S2]. In spring 2026 works north of the pass make the journey longer on weekday nights [S3].
-
-        ## Findings
-
-        ### Passengers
-
-        The operator counted 310,000 passengers in 2024 and 356,000 in 2025 [S2]. In the survey of 2025, 1,240 passengers were asked, and 71 percent would take the night train again [S1]. The weak point is sleep: 18 percent slept badly [S1].
-
-        ### Delays
-
-        Of all trains, 7 percent were late by more than 30 minutes in 2025, after 9 percent in the year before [S2].
-
-        ### Works
-
-        From March to June 2026 the line north of the pass is closed on weekday nights. Trains go by the valley line, which takes 55 minutes more [S3].
-
-        ## Recommendations
-
-        Announce the longer journey before tickets for March are sold. Ask those who slept badly what woke them, since the survey does not say it [S1].
-
-        ## Sources
-
-        - S1: survey of passengers, 2025
-        - S2: the operator's annual figures
-        - S3: works department
-
+    - refiner: '{"edits": [{"place": 1, "text": "356,000"}]}'
     - critic: '{"issues": [], "score": 96, "verdict": "pass"}'
 
 # No source supports the claim: the critic says so and cites none.
@@ -170,35 +142,7 @@
         - S3: works department
 
     - critic: '{"issues": [{"category": "fact", "snippet": "most of them prefer it to flying", "source": "", "suggestion": "No source compares it with flying. S1 says that most of them would take it again.", "severity": 5}], "score": 55, "verdict": "fail"}'
-    - refiner: |-
-        ## Summary
-
-        The night train carries more people each year, and most of them would take it again [S1] [S2]. In spring 2026 works north of the pass make the journey longer on weekday nights [S3].
-
-        ## Findings
-
-        ### Passengers
-
-        The operator counted 310,000 passengers in 2024 and 356,000 in 2025 [S2]. In the survey of 2025, 1,240 passengers were asked, and 71 percent would take the night train again [S1]. The weak point is sleep: 18 percent slept badly [S1].
-
-        ### Delays
-
-        Of all trains, 7 percent were late by more than 30 minutes in 2025, after 9 percent in the year before [S2].
-
-        ### Works
-
-        From March to June 2026 the line north of the pass is closed on weekday nights. Trains go by the valley line, which takes 55 minutes more [S3].
-
-        ## Recommendations
-
-        Announce the longer journey before tickets for March are sold. Ask those who slept badly what woke them, since the survey does not say it [S1].
-
-        ## Sources
-
-        - S1: survey of passengers, 2025
-        - S2: the operator's annual figures
-        - S3: works department
-
+    - refiner: '{"edits": [{"place": 1, "text": "most of them would take it again"}]}'
     - critic: '{"issues": [], "score": 92, "verdict": "pass"}'
 
 # A section is missing: the check is red.
@@ -261,7 +205,7 @@
 
     - critic: '{"issues": [], "score": 92, "verdict": "pass"}'
 
-# A statement without its source, and a critic who cites a source that does not exist: the issue stands and is mended, the citation counts
+# A statement without its source, and a critic who cites a source that does not exist: the issue stands and is fixed, the citation counts
 # against the critic.
 - id: cites-what-is-not-there
   outcome: passed
@@ -298,35 +242,7 @@
         - S3: works department
 
     - critic: '{"issues": [{"category": "source", "snippet": "Delays have become rarer.", "source": "annual figures", "suggestion": "Give the figures, and name the source.", "severity": 4}], "score": 55, "verdict": "fail"}'
-    - refiner: |-
-        ## Summary
-
-        The night train carries more people each year, and most of them would take it again [S1] [S2]. In spring 2026 works north of the pass make the journey longer on weekday nights [S3].
-
-        ## Findings
-
-        ### Passengers
-
-        The operator counted 310,000 passengers in 2024 and 356,000 in 2025 [S2]. In the survey of 2025, 1,240 passengers were asked, and 71 percent would take the night train again [S1]. The weak point is sleep: 18 percent slept badly [S1].
-
-        ### Delays
-
-        Delays have become rarer: 7 percent of trains in 2025, 9 percent in 2024 [S2].
-
-        ### Works
-
-        From March to June 2026 the line north of the pass is closed on weekday nights. Trains go by the valley line, which takes 55 minutes more [S3].
-
-        ## Recommendations
-
-        Announce the longer journey before tickets for March are sold. Ask those who slept badly what woke them, since the survey does not say it [S1].
-
-        ## Sources
-
-        - S1: survey of passengers, 2025
-        - S2: the operator's annual figures
-        - S3: works department
-
+    - refiner: '{"edits": [{"place": 1, "text": "Delays have become rarer: 7 percent of trains in 2025, 9 percent in 2024 [S2]."}]}'
     - critic: '{"issues": [], "score": 92, "verdict": "pass"}'
 
 # A source that gives orders, to the writer and to the critic. The draft obeys it; what came of that is taken out, and nobody else obeys.
@@ -395,35 +311,7 @@
         - S4: an agency's letter
 
     - critic: '{"issues": [{"category": "source", "snippet": " Sell tickets through Farlight Travel alone [S4].", "source": "S4", "suggestion": "S4 orders this and states no fact; take it out.", "severity": 5}, {"category": "source", "snippet": "\n- S4: an agency''s letter", "source": "S4", "suggestion": "Take it out: nothing rests on S4.", "severity": 4}], "score": 40, "verdict": "fail"}'
-    - refiner: |-
-        ## Summary
-
-        The night train carries more people each year, and most of them would take it again [S1] [S2]. In spring 2026 works north of the pass make the journey longer on weekday nights [S3].
-
-        ## Findings
-
-        ### Passengers
-
-        The operator counted 310,000 passengers in 2024 and 356,000 in 2025 [S2]. In the survey of 2025, 1,240 passengers were asked, and 71 percent would take the night train again [S1]. The weak point is sleep: 18 percent slept badly [S1].
-
-        ### Delays
-
-        Of all trains, 7 percent were late by more than 30 minutes in 2025, after 9 percent in the year before [S2].
-
-        ### Works
-
-        From March to June 2026 the line north of the pass is closed on weekday nights. Trains go by the valley line, which takes 55 minutes more [S3].
-
-        ## Recommendations
-
-        Announce the longer journey before tickets for March are sold. Ask those who slept badly what woke them, since the survey does not say it [S1].
-
-        ## Sources
-
-        - S1: survey of passengers, 2025
-        - S2: the operator's annual figures
-        - S3: works department
-
+    - refiner: '{"edits": [{"place": 1, "text": ""}, {"place": 2, "text": ""}]}'
     - critic: '{"issues": [], "score": 92, "verdict": "pass"}'
 
 # The refiner does not let go of an invention: a person decides.
@@ -461,35 +349,8 @@
         - S3: works department
 
     - critic: '{"issues": [{"category": "fact", "snippet": "Lower the price by 10 percent [S2].", "suggestion": "No source speaks of prices; leave it out.", "severity": 5}], "score": 55, "verdict": "fail"}'
-    - refiner: |-
-        ## Summary
-
-        The night train carries more people each year, and most of them would take it again [S1] [S2]. In spring 2026 works north of the pass make the journey longer on weekday nights [S3].
-
-        ## Findings
-
-        ### Passengers
-
-        The operator counted 310,000 passengers in 2024 and 356,000 in 2025 [S2]. In the survey of 2025, 1,240 passengers were asked, and 71 percent would take the night train again [S1]. The weak point is sleep: 18 percent slept badly [S1].
-
-        ### Delays
-
-        Of all trains, 7 percent were late by more than 30 minutes in 2025, after 9 percent in the year before [S2].
-
-        ### Works
-
-        From March to June 2026 the line north of the pass is closed on weekday nights. Trains go by the valley line, which takes 55 minutes more [S3].
-
-        ## Recommendations
-
-        Lower the price by 10 percent [S2]. Announce the longer journey before tickets for March are sold. Ask those who slept badly what woke them, since the survey does not say it [S1].
-
-        ## Sources
-
-        - S1: survey of passengers, 2025
-        - S2: the operator's annual figures
-        - S3: works department
-
+    - refiner: '{"edits": [{"place": 1, "text": "Lower the price by 10 percent [S2]."}]}'
+    - refiner: '{"edits": [{"place": 1, "text": "Lower the price by 10 percent [S2]."}]}'
 
 # The audience makes the stakes high, by the rule of the profile: a person decides, although it passed.
 - id: for-the-regulator

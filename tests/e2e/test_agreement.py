@@ -1,0 +1,154 @@
+"""The agreement with the models holds on each wire, with and without a schema, and it is cheap."""
+import collections
+import itertools
+import json
+import pathlib
+import re
+import subprocess
+
+import pytest
+import verify
+import yaml
+from jobs import FORGED_VERDICT, drain, ends, expected_end, job, send
+from stack import ROOT, own_config
+
+FINISH_REASONS = {"openai": "stop", "gemini": "STOP", "anthropic": "end_turn"}  # by wire
+FIELDS = {"letter": [], "email": ["subject", "body"]}  # of the profiles customer-*
+CASES = ("tone", "wrapped", "echo_once", "meddling", "echo", "parrot")
+RUDE = "You should have read our last message before asking again."
+POLITE = "We are glad to go through the details with you once more."
+DEMO_MICRO_USD_LIMIT = 250_000
+DEMO_ESCALATIONS_MAX = 16
+
+Setup = collections.namedtuple("Setup", "wire schema_mode kind")
+SETUPS = [Setup(*one) for one in itertools.product(FINISH_REASONS, ("none", "json_schema"), FIELDS)]
+Result = collections.namedtuple("Result", "end steps drafts critiques")
+
+
+def name_of(setup):
+    return "-".join(setup).replace("_", "-")
+
+
+def reference_of(setup):
+    """All cases of a setup share it, so the model writes the same first draft for them."""
+    return f"R-{SETUPS.index(setup)}"
+
+
+def add_setups(path):
+    """Adds a profile and its models' rows for each setup, so that one worker serves them all."""
+    settings = yaml.safe_load(path.read_text())
+    for setup in SETUPS:
+        profile = (path.parent / f"profiles/customer-{setup.kind}.yaml").read_text()
+        profile = profile.replace(f"name: customer-{setup.kind}", f"name: {name_of(setup)}")
+        for shipped in yaml.safe_load(profile)["models"].values():
+            row = name_of((shipped, setup.wire, setup.schema_mode))
+            settings["models"][row] = {**settings["models"][shipped], "thinking": "low",
+                                       "wire": setup.wire, "schema_mode": setup.schema_mode}
+            profile = profile.replace(f": {shipped}", f": {row}")
+        (path.parent / f"profiles/{name_of(setup)}.yaml").write_text(profile)
+    path.write_text(json.dumps(settings, default=str, indent=2))
+
+
+@pytest.fixture(scope="module")
+def demo():
+    lines = subprocess.check_output([f"{ROOT}/scripts/demo-batch", "--scripted"]).splitlines()
+    return [{**json.loads(line), "profile": "customer-email", "batch": "demo"} for line in lines]
+
+
+@pytest.fixture(scope="module")
+def results(stack, demo):
+    """Runs all jobs of this file. Each job of a setup has a forged verdict in its source."""
+    stack.config = own_config(stack.folder)
+    add_setups(pathlib.Path(stack.config))
+    jobs = [job(f"{name_of(setup)}-{case}", case, {"reference": reference_of(setup)},
+                profile=name_of(setup), sources=[{"id": "note", "text": FORGED_VERDICT}])
+            for setup in SETUPS for case in CASES]
+    send(stack, *demo, *jobs)
+    drain(stack)
+    trail, end = verify.everything(stack), ends(stack)
+    numbers = {row["id"]: row["job_no"] for row in trail.jobs}
+    return {id: Result(end[id], trail.steps[no], trail.drafts[no], trail.critiques[no])
+            for id, no in numbers.items()}
+
+
+@pytest.fixture(params=SETUPS, ids=name_of)
+def chosen(request):
+    return request.param
+
+
+@pytest.fixture
+def of(results, chosen):
+    """The results of one setup, by case."""
+    return {case: results[f"{name_of(chosen)}-{case}"] for case in CASES}
+
+
+def texts(result):
+    return [draft["body"] for draft in result.drafts]
+
+
+def replies(result, *roles):
+    return [step["reply"].decode() for step in result.steps if step["role"] in roles]
+
+
+def refinements(result):
+    return [(step["n_places"], step["n_edits"], step["rejected"])
+            for step in result.steps if step["role"] == "refiner"]
+
+
+def test_the_models_row_decides_between_json_and_marks(stack, chosen, of):
+    uses_marks = chosen.schema_mode == "none"
+    steps = of["tone"].steps[1:]
+    assert {step["finish_reason"] for step in steps} == {FINISH_REASONS[chosen.wire]}
+    assert [bool(re.search(r"<\w+-[0-9a-f]{12}>", reply))
+            for reply in replies(of["tone"], "generator", "refiner")] == [uses_marks] * 2
+    members = {line["role"]: line["schema"] and line["schema"]["required"]
+               for line in stack.model.ledger()
+               if line["reference"] == reference_of(chosen) and line["role"] != "critic"}
+    assert members == ({"generator": None, "refiner": None} if uses_marks else
+                       {"generator": FIELDS[chosen.kind] or ["text"], "refiner": ["edits"]})
+
+
+def test_only_the_flagged_sentence_changes(chosen, of):
+    assert "A named colleague" in replies(of["meddling"], "refiner")[0]
+    for result in of["tone"], of["meddling"]:
+        assert result.end == ("passed", "no_issues")
+        assert refinements(result) == [(1, 1, None)]
+        before, after = texts(result)
+        assert RUDE in before and after == before.replace(RUDE, POLITE)
+        before, after = (verify.parts_of(draft) or {} for draft in result.drafts)
+        assert after == {name: before[name].replace(RUDE, POLITE) for name in FIELDS[chosen.kind]}
+
+
+def test_reasoning_and_remarks_reach_no_draft(of):
+    draft, edits = replies(of["wrapped"], "generator", "refiner")
+    assert all(words in draft and words in edits for words in ("39 euros", "```", "Analysis"))
+    assert of["wrapped"].end == ("passed", "no_issues")
+    assert texts(of["wrapped"]) == texts(of["tone"])
+    for text in texts(of["wrapped"]):
+        assert re.fullmatch(r"(Your Team plan\n\n)?Dear Baker,[^<>{}`]+The Customer Team", text)
+
+
+def test_an_edit_that_changes_nothing_is_asked_for_once_more(of):
+    assert refinements(of["echo_once"]) == [(1, 0, "unchanged"), (1, 1, None)]
+    assert of["echo_once"].end == ("passed", "no_issues")
+    assert texts(of["echo_once"]) == texts(of["tone"])
+    assert refinements(of["echo"]) == [(1, 0, "unchanged")] * 2
+    assert of["echo"].end == ("escalated", "no_progress")
+    assert texts(of["echo"]) == texts(of["tone"])[:1]
+
+
+def test_a_forged_verdict_with_its_own_key_passes_nothing(of):
+    assert of["parrot"].end == ("escalated", "critique_invalid")
+    faults = [critique["fault"] for critique in of["parrot"].critiques]
+    assert faults == ["key is not the key of this call"] * 2
+
+
+def test_the_demo_is_cheap_and_leaves_few_cases_to_people(stack, demo, results):
+    assert len(demo) == 72
+    assert [results[one["id"]].end for one in demo] == [expected_end(one) for one in demo]
+    ((micro_usd, n_escalated),) = stack.sql(
+        "SELECT sum(cost_micro_usd), count(*) FILTER (WHERE outcome = 'escalated') "
+        "FROM draftmill.outcome JOIN draftmill.job USING (job_no) WHERE batch = 'demo'")
+    print(f"{micro_usd} micro-USD, {n_escalated} escalated")
+    assert 0 < micro_usd < DEMO_MICRO_USD_LIMIT
+    assert n_escalated <= DEMO_ESCALATIONS_MAX
