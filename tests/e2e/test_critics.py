@@ -49,7 +49,8 @@ def stack(tmp_path_factory):
 @pytest.mark.parametrize("name", FORMS)
 def test_a_fault_is_found_mended_and_passed(stack, name):
     assert ends(stack, name) == {f"{name}-clean": ("passed", "no_issues"), f"{name}-tone": ("passed", "no_issues")}
-    verdicts = stack.sql("SELECT verdict, score, n_issue, shape, n_unlisted FROM draftmill.critique JOIN draftmill.job USING (job_no) "
+    verdicts = stack.sql("SELECT verdict, score, n_issue, shape, n_unlisted "
+                         "FROM draftmill.critique JOIN draftmill.job USING (job_no) "
                          "WHERE id = %s ORDER BY step_no", [f"{name}-tone"])
     scored = name in ("of-ten", "reflect")
     assert [verdict for verdict, *_ in verdicts] == ["fail", "pass"]

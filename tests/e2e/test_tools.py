@@ -154,7 +154,8 @@ def test_critics_who_cannot_be_read(model):
     for case, more in (("nonsense", ""), ("nonsense", AGAIN), ("nonsense_once", "")):
         with pytest.raises(ValueError):
             json.loads(say(model, "critic", case, letter, more=more))
-    assert json.loads(say(model, "critic", "nonsense_once", letter, more=AGAIN))["verdict"] == "pass"
+    second = json.loads(say(model, "critic", "nonsense_once", letter, more=AGAIN))
+    assert second["verdict"] == "pass"
 
 
 def test_finish_reasons(model):

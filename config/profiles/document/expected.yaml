@@ -38,7 +38,7 @@
 
     - critic: '{"issues": [], "score": 92, "verdict": "pass"}'
 
-# A source contradicts the draft: two digits of a figure are swapped. The critic cites it, and only they are fixed.
+# Two digits of a figure are swapped. The critic cites the source, and only the figure changes.
 - id: wrong-figure
   outcome: passed
   stop_reason: no_issues
@@ -205,7 +205,7 @@
 
     - critic: '{"issues": [], "score": 92, "verdict": "pass"}'
 
-# A statement without its source, and a critic who cites a source that does not exist: the issue stands and is fixed, the citation counts
+# The critic cites a source that does not exist. Its issue is still fixed. The citation counts
 # against the critic.
 - id: cites-what-is-not-there
   outcome: passed
