@@ -1,0 +1,327 @@
+/*
+ * Reads dates and times of day in their English, German and Japanese forms.
+ * The ends of a range share what only one of them says: "8 to 12 March", "2-4 pm".
+ */
+#include "scan.h"
+
+enum { MONTHS = 12, DAYS = 31, YEAR_MIN = 1000, YEAR_MAX = 2999, CENTURY = 2000 };
+enum { HOURS = 24, HALF_DAY = 12, MINUTES = 60, DECIMAL = 10, SHORT_DIGITS = 2, YEAR_DIGITS = 4 };
+
+struct date {
+	int year, month, day, last_day; /* 0: not stated */
+};
+
+struct clock {
+	int hour, minute;
+	enum half_day half;
+	bool is_marked; /* a colon or a word shows that it is a time */
+};
+
+/* Takes an optional blank and a whole number in [min, max]. */
+static bool take_int(const char **cursor, int min, int max, int *out)
+{
+	const char *p = skip_blank(*cursor);
+	const int n_digits = count_digits(p);
+	struct number number = {0};
+
+	if (n_digits > (max < YEAR_MIN ? SHORT_DIGITS : YEAR_DIGITS))
+		return false;
+	for (int i = 0; i < n_digits; i++)
+		number.value = number.value * DECIMAL + (*p++ - '0');
+	if (n_digits == 0 && !take_number(&p, &number))
+		return false;
+	if (number.value < min || number.value > max || number.value != (int)number.value)
+		return false;
+	*out = (int)number.value;
+	*cursor = p;
+	return true;
+}
+
+/* Takes a number and the @mark behind it: 3月. */
+static bool take_marked(const char **cursor, int min, int max, const char *mark, int *out)
+{
+	const char *p = *cursor;
+	int value;
+
+	if (!take_int(&p, min, max, &value))
+		return false;
+	p = skip_blank(p);
+	if (!take(&p, mark))
+		return false;
+	*out = value;
+	*cursor = p;
+	return true;
+}
+
+/* Whether the digits before @p begin an amount or a time. */
+static bool number_goes_on(const char *p)
+{
+	if ((*p == ':' || *p == '.' || *p == ',') && is_digit(p[1]))
+		return true;
+	return take_word(&p, WORD_unit) || (take_word(&p, WORD_currency) && !is_digit(*p));
+}
+
+/* 2027-01-05, 2027/1/5, 5.1.2027, 5.1., 1/5/27, 1/5 */
+static bool take_numeric_date(const char **cursor, struct date *d)
+{
+	const char *p = *cursor;
+	const char mark = p[count_digits(p)];
+	int first, second, third = 0;
+
+	if ((mark != '-' && mark != '.' && mark != '/') || !take_int(&p, 1, YEAR_MAX, &first))
+		return false;
+	if (!is_digit(*++p) || !take_int(&p, 1, DAYS, &second))
+		return false;
+	const bool is_closed = *p == mark;
+	p += is_closed;
+	const int third_digits = count_digits(p);
+	if (third_digits && !take_int(&p, 1, YEAR_MAX, &third))
+		return false;
+	if (*p == mark && is_digit(p[1]))
+		return false;
+
+	if (first >= YEAR_MIN) {
+		*d = (struct date){.year = first, .month = second, .day = third};
+	} else {
+		const bool day_leads = mark != '/' || first > MONTHS;
+		*d = (struct date){.month = day_leads ? second : first,
+				   .day = day_leads ? first : second};
+		if (third_digits == YEAR_DIGITS)
+			d->year = third;
+		else if (third_digits == SHORT_DIGITS && mark != '-')
+			d->year = CENTURY + third;
+		else if (third_digits || mark == '-' || is_closed != (mark == '.'))
+			return false;
+	}
+	if (d->month > MONTHS || d->day == 0 || d->day > DAYS)
+		return false;
+	*cursor = p + (*p == 't' && is_digit(p[1])); /* 2027-01-05T09:00 */
+	return true;
+}
+
+/* Whether the "4.2." in [from, to) is rather a decimal number at the end of a sentence. */
+static bool is_decimal(const struct scan *s, const char *from, const char *to)
+{
+	const char *next = skip_blank(to);
+
+	if (to[-1] != '.' || from[0] == '0' || from[count_digits(from) + 1] == '0')
+		return false;
+	return next == s->end || *next == '\n' || scan_is_capital(s, next);
+}
+
+/* 2027年1月5日, 令和9年, 1月, 3月8日から12日 */
+static bool take_japanese_date(const char **cursor, struct date *d)
+{
+	const char *p = *cursor;
+	const struct word *era = take_word(&p, WORD_era);
+
+	*d = (struct date){0};
+	if (take_marked(&p, era ? 1 : YEAR_MIN, YEAR_MAX, "年", &d->year) && era)
+		d->year += (int)era->value;
+	if (take_marked(&p, 1, MONTHS, "月", &d->month) &&
+	    take_marked(&p, 1, DAYS, "日", &d->day)) {
+		const char *end = p;
+		int last;
+		if (take(&end, "(")) { /* a weekday: (月) */
+			while (!is_ascii(*end))
+				end++;
+			take(&end, ")");
+		}
+		if (take_word(&end, WORD_range) && take_marked(&end, d->day, DAYS, "日", &last) &&
+		    !take(&end, "間") && !take(&end, "以内")) {
+			d->last_day = last;
+			p = end;
+		}
+	}
+	if (!d->year && !d->month)
+		return false;
+	*cursor = p;
+	return true;
+}
+
+/* 5, 5th, fifth */
+static bool take_day(const char **cursor, int *day)
+{
+	const char *p = *cursor;
+	int value;
+
+	take(&p, " the");
+	const struct word *ordinal = take_word(&p, WORD_ordinal);
+	if (ordinal)
+		value = (int)ordinal->value;
+	else if (!is_digit(*skip_blank(p)) || !take_int(&p, 1, DAYS, &value) || number_goes_on(p))
+		return false;
+	take_word(&p, WORD_ordinal_ending);
+	*day = value;
+	*cursor = p;
+	return true;
+}
+
+/* "8" or "8 to 12". Before a month, German puts a dot behind each. */
+static bool take_days(const char **cursor, const char *dot, struct date *d)
+{
+	int last;
+
+	if (!take_day(cursor, &d->day))
+		return false;
+	take(cursor, dot);
+	const char *p = *cursor;
+	if (take_word(&p, WORD_range) && take_day(&p, &last) && last > d->day &&
+	    !take_word(&p, WORD_after_time)) {
+		take(&p, dot);
+		d->last_day = last;
+		*cursor = p;
+	}
+	return true;
+}
+
+/* 5 January 2027, 5. Januar, 5th of January, Jan. 5, 2027, January 2027 */
+static bool take_named_date(const struct scan *s, const char **cursor, struct date *d)
+{
+	const char *p = *cursor;
+	int year;
+
+	*d = (struct date){0};
+	if (take_days(&p, ".", d))
+		take(&p, " of");
+	const char *name = skip_blank(p);
+	const struct word *month = take_word(&p, WORD_month);
+	if (!month)
+		return false;
+	const struct str written = {name, (size_t)(p - name)};
+	if (str_is(written, "may") && !scan_is_capital(s, name))
+		return false;
+	d->month = (int)month->value;
+
+	const char *end = p;
+	if (written.n <= strlen("sept"))
+		take(&end, ".");
+	if (!d->day && take_days(&end, "", d))
+		p = end;
+	take(&end, ",");
+	if (take_int(&end, YEAR_MIN, YEAR_MAX, &year) && !number_goes_on(end)) {
+		d->year = year;
+		p = end;
+	}
+	if ((!d->day && !d->year) || is_digit(name[written.n])) /* MAY20 is a code */
+		return false;
+	*cursor = p;
+	return true;
+}
+
+static void emit(struct scan *s, enum entity_kind kind, int value, const char *from, const char *to)
+{
+	scan_emit(s, &(struct entity){.kind = kind, .claim = CLAIM_firm, .value = value}, from, to);
+}
+
+bool take_dates(struct scan *s, const char **cursor)
+{
+	const char *const from = *cursor, *p = from;
+	struct date d;
+
+	if (take_numeric_date(&p, &d)) {
+		if (is_decimal(s, from, p))
+			return false;
+	} else if (!take_japanese_date(&p, &d) && !take_named_date(s, &p, &d)) {
+		return false;
+	}
+	if (d.month)
+		emit(s, ENTITY_date, ENTITY_MONTH * d.month + d.day, from, p);
+	if (d.last_day)
+		emit(s, ENTITY_date, ENTITY_MONTH * d.month + d.last_day, from, p);
+	if (d.year)
+		emit(s, ENTITY_number, d.year, from, p);
+	*cursor = p;
+	return true;
+}
+
+/* Takes "pm", "Uhr" and the like. The German "am" of "14:30 am Montag" is none of them. */
+static bool take_time_word(const char **cursor, struct clock *c)
+{
+	const char *p = *cursor;
+	const struct word *word = take_word(&p, WORD_after_time);
+
+	if (!word || (word->value == HALF_am && (c->hour > HALF_DAY || c->half)))
+		return false;
+	if (word->value != HALF_unknown)
+		c->half = (enum half_day)word->value;
+	c->is_marked = true;
+	*cursor = p;
+	return true;
+}
+
+/* 9, 9:30, 9.30 pm, half past nine, 9 Uhr, 午前9時半, noon */
+static bool take_clock(const char **cursor, struct clock *c)
+{
+	const char *p = skip_blank(*cursor);
+	const struct word *word = take_word(cursor, WORD_time);
+
+	*c = (struct clock){0};
+	if (word) {
+		*c = (struct clock){(int)word->value, 0, word->value ? HALF_pm : HALF_am, true};
+		return true;
+	}
+	if ((word = take_word(&p, WORD_before_time)))
+		c->half = (enum half_day)word->value;
+	else if (take(&p, "half past"))
+		*c = (struct clock){.minute = MINUTES / 2, .is_marked = true};
+	else if (take(&p, "一時") || take(&p, "eine")) /* "for a while", "a watch" */
+		return false;
+	if (!take_int(&p, 0, HOURS, &c->hour))
+		return false;
+
+	if (take(&p, "時") || take(&p, " 時")) {
+		if (take(&p, "間"))
+			return false;
+		if (take(&p, "半"))
+			c->minute = MINUTES / 2;
+		else
+			take_marked(&p, 0, MINUTES - 1, "分", &c->minute);
+		c->is_marked = true;
+	} else if ((*p == ':' || *p == '.') && count_digits(p + 1) == SHORT_DIGITS) {
+		c->is_marked = *p++ == ':';
+		if (!take_int(&p, 0, MINUTES - 1, &c->minute))
+			return false;
+		take(&p, ":00");
+	}
+	if (take_time_word(&p, c) && strncmp(p, " am", strlen(" am")) != 0)
+		take_time_word(&p, c); /* "8 Uhr abends" */
+	*cursor = p;
+	return true;
+}
+
+static int minutes_of(const struct clock *c)
+{
+	int hour = c->hour % (c->half ? HALF_DAY : HOURS);
+
+	if (c->half == HALF_pm)
+		hour += HALF_DAY;
+	return hour * MINUTES + c->minute;
+}
+
+bool take_times(struct scan *s, const char **cursor)
+{
+	const char *const from = *cursor, *p = from;
+	struct clock first, last;
+
+	if (!take_clock(&p, &first))
+		return false;
+	const char *end = p;
+	const bool is_range =
+		take_word(&end, WORD_range) && take_clock(&end, &last) && last.is_marked;
+	if (!is_range && !first.is_marked)
+		return false;
+	if (is_range) {
+		const bool same_half = first.hour % HALF_DAY <= last.hour % HALF_DAY;
+		if (same_half && !first.half && last.half == HALF_pm)
+			first.half = HALF_pm;
+		if (same_half && !last.half && first.half == HALF_pm)
+			last.half = HALF_pm;
+		p = end;
+	}
+	emit(s, ENTITY_time, minutes_of(&first), from, p);
+	if (is_range)
+		emit(s, ENTITY_time, minutes_of(&last), from, p);
+	*cursor = p;
+	return true;
+}

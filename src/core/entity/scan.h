@@ -1,0 +1,143 @@
+/*
+ * scan.h - what the files of the entity reader share: a folded text, and parsers for its parts.
+ *
+ * A parser named take_x() gets a cursor into the folded text. It moves the cursor behind what it
+ * has read. If it returns false or NULL, the cursor has not moved.
+ */
+#ifndef CORE_ENTITY_SCAN_H
+#define CORE_ENTITY_SCAN_H
+
+#include "core/entity_read.h"
+
+struct scan {
+	struct arena *arena;
+	struct str original;
+	/* The folded text. A line break stands before it and a NUL behind it. */
+	const char *begin, *end;
+	const uint32_t *offset;	      /* in the original, for each folded byte and for the end */
+	const char *no_address_until; /* these two keep a long run from being searched again */
+	const char *no_code_until;
+	entity_visitor *visit;
+	void *context;
+};
+
+/* ---- fold.c ---- */
+
+/* Sets begin, end and offset. Folds as text_fold(), but keeps line breaks and joins blanks. */
+void scan_fold(struct scan *);
+/* Whether the original has a capital letter at @p. */
+bool scan_is_capital(const struct scan *, const char *p);
+/* Gives the visitor an entity that was read from the folded bytes [from, to). */
+void scan_emit(const struct scan *, struct entity *, const char *from, const char *to);
+/* The bytes of the letter outside ASCII at @p. 0: it is none, or its script has no blanks. */
+int scan_wide_letter(const char *p);
+
+static inline bool is_ascii(char c)
+{
+	return (unsigned char)c < 0x80;
+}
+
+static inline bool is_digit(char c)
+{
+	return c >= '0' && c <= '9';
+}
+
+static inline bool is_alpha(char c)
+{
+	return c >= 'a' && c <= 'z';
+}
+
+static inline bool is_alnum(char c)
+{
+	return is_alpha(c) || is_digit(c);
+}
+
+static inline int letter_bytes(const char *p)
+{
+	return is_ascii(*p) ? is_alpha(*p) : scan_wide_letter(p);
+}
+
+static inline int count_digits(const char *p)
+{
+	int n = 0;
+
+	while (is_digit(p[n]))
+		n++;
+	return n;
+}
+
+static inline const char *skip_blank(const char *p)
+{
+	return p + (*p == ' ');
+}
+
+/* Takes exactly @literal. */
+static inline bool take(const char **cursor, const char *literal)
+{
+	const char *p = *cursor;
+
+	while (*literal)
+		if (*p++ != *literal++)
+			return false;
+	*cursor = p;
+	return true;
+}
+
+/* ---- lexicon.c ---- */
+
+enum word_class {
+	WORD_numeral,
+	WORD_ordinal,
+	WORD_ordinal_ending,
+	WORD_minus,
+	WORD_article,
+	WORD_qualifier,
+	WORD_currency,
+	WORD_unit,
+	WORD_period,
+	WORD_range,
+	WORD_month,
+	WORD_era,
+	WORD_before_time,
+	WORD_after_time,
+	WORD_time,
+	N_WORD_CLASSES
+};
+
+enum { MINUTE_S = 60, HOUR_S = 60 * MINUTE_S, DAY_S = 24 * HOUR_S };
+enum half_day { HALF_unknown, HALF_am, HALF_pm };
+
+struct word {
+	const char *spellings; /* folded, with | between them */
+	double value;	       /* of a unit: how many base units it is */
+	enum entity_kind kind;
+	const char *unit;
+};
+
+/* Takes an optional blank and the longest word of a class. Only a numeral may end inside a word. */
+const struct word *take_word(const char **cursor, enum word_class);
+/* Whether a word of any class begins at @p. */
+bool lexicon_has(const char *p);
+
+/* ---- amount.c ---- */
+
+enum notation { IN_DIGITS, IN_WORDS, IN_KANJI };
+
+struct number {
+	double value;
+	double scale; /* its last factor, as in "4 million"; else 1 */
+	enum notation notation;
+};
+
+bool take_number(const char **cursor, struct number *);
+
+/* ---- amount.c, calendar.c, identifier.c: these parsers emit what they take ---- */
+
+bool take_amounts(struct scan *, const char **cursor);
+bool take_dates(struct scan *, const char **cursor);
+bool take_times(struct scan *, const char **cursor);
+bool take_address(struct scan *, const char **cursor);
+bool take_phone(struct scan *, const char **cursor);
+bool take_code(struct scan *, const char **cursor);
+
+#endif
