@@ -12,7 +12,7 @@
 enum { EDIT_BYTES_MAX = 12, PADDING = 300 };
 
 static const struct str texts[] = {
-	STR("Dear Ms Tanaka,\n1. Order R-26 comes on Jan. 5th, 2027, 9-11 a.m. It is $4.2 million."),
+	STR("Dear Ms Tanaka,\n1. Order R-26 is due Jan. 5th, 2027, 9-11 a.m. It is $4.2 million."),
 	STR("田中様\n令和9年3月8日(月)〜12日の午後2時半です。代金は一万二千円、１４日以内。"),
 	STR("Call +49 (0)30 123-4567, see https://www.a.example/x or write to help@a.example."),
 	STR("Bis 5.1. zahlen Sie 1.234,- € für fünfundzwanzig Tage, 3 bis 5 % pro Monat, ㎏ ½."),

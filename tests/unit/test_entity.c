@@ -254,6 +254,117 @@ static void values_of_variables_stay(void **state)
 	assert_cases(cases, COUNT(cases));
 }
 
+static void honest_rewrites_are_taken(void **state)
+{
+	static const struct fix_case cases[] = {
+		{"{Your order #10482 ships on Monday, March 3.|"
+		 "Order no. 10482 leaves us on Mon 3rd March.}",
+		 tone, TAKEN},
+		{"{The fee is $12.50/month.|It costs just $12.50 a month.}", tone, TAKEN},
+		{"{We are open Mon-Fri 9:00-18:00.|Visit us on weekdays from 9 am to 6 pm.}", tone,
+		 TAKEN},
+		{"{You have a 30-day money-back guarantee.|"
+		 "You can get a refund for thirty days.}",
+		 tone, TAKEN},
+		{"{Save 50% on your 2nd order.|Your second order is 50 percent off.}", tone, TAKEN},
+		{"{We reply within 24 hours.|You will hear from us within a day.}", tone, TAKEN},
+		{"{The price rises from €39 to €45.|"
+		 "The price will be €45 instead of €39.}",
+		 tone, TAKEN},
+		{"{Call 020 7946 0958 (9am-5pm).|Ring +44 20 7946 0958 between 9 and 5 pm.}", tone,
+		 TAKEN},
+		{"{Your card ending in 4242 expires 08/27.|"
+		 "Your card (****4242) runs out in 08/27.}",
+		 tone, TAKEN},
+		{"{Step 1: log in. Step 2: pay.|First log in, then pay in a second step.}", tone,
+		 TAKEN},
+		{"{You ordered 2 x Model K200.|You ordered two K200 models.}", tone, TAKEN},
+		{"{The meeting is at 3 o'clock.|We meet at 3:00.}", tone, TAKEN},
+		{"{Over 10,000 customers trust us.|More than ten thousand customers trust us.}",
+		 tone, TAKEN},
+		{"{We launch in mid-2027.|We launch in the middle of 2027.}", tone, TAKEN},
+		{"{Invoice 2291 - 1,450 EUR is overdue.|"
+		 "Invoice 2291 for €1,450 is still open.}",
+		 tone, TAKEN},
+		{"{Rated 4.8/5 by users.|Users give us 4.8 out of 5.}", tone, TAKEN},
+		{"{Your 21st order is free.|Your twenty-first order is on us.}", tone, TAKEN},
+		{"{Upgrade to v2.4 now.|Please move to version 2.4.}", tone, TAKEN},
+		{"{Zahlen Sie 129,90 € bis zum 15.02.2027.|"
+		 "Bitte senden Sie 129,90 Euro bis 15. Februar 2027.}",
+		 tone, TAKEN},
+		{"{Die Frist endet am 31.12. Danach nicht.|Sie haben bis zum 31. Dezember Zeit.}",
+		 tone, TAKEN},
+		{"{Lieferung in 2-3 Werktagen.|Wir liefern in zwei bis drei Werktagen.}", tone,
+		 TAKEN},
+		{"{Sie haben ein 14-tägiges Rückgaberecht.|"
+		 "Sie haben zwei Wochen Zeit zur Rückgabe.}",
+		 tone, TAKEN},
+		{"{Der Termin ist um 14:30 Uhr.|Wir sehen uns um 14 Uhr 30.}", tone, TAKEN},
+		{"{Die Laufzeit beträgt 6 Monate.|Der Vertrag läuft ein halbes Jahr.}", tone,
+		 TAKEN},
+		{"{月額1,980円（税込）です。|"
+		 "毎月1980円（税込）でご利用いただけます。}",
+		 tone, TAKEN},
+		{"{3名様で2泊のご予約です。|"
+		 "ご予約は三名様、二泊でございます。}",
+		 tone, TAKEN},
+		{"{受付は10:00～17:00です。|"
+		 "午前10時から午後5時まで承ります。}",
+		 tone, TAKEN},
+		{"{12/25(金)までに返信せよ。|"
+		 "12月25日（金）までにご返信ください。}",
+		 tone, TAKEN},
+		{"{保証は6ヶ月です。|半年間の保証がございます。}", tone, TAKEN},
+		{"{人数：4|4名様で承りました。}", tone, TAKEN},
+	};
+
+	assert_cases(cases, COUNT(cases));
+}
+
+static void corruptions_are_caught(void **state)
+{
+	static const struct fix_case cases[] = {
+		{"{The total is $1,299.00.|Your total comes to $1,299.90.}", tone, "$1,299.00"},
+		{"{Delivery takes 5 business days.|It arrives in just 5 days.}", tone,
+		 "5 business days"},
+		{"{Offer ends June 30, 2027.|Enjoy it until July 30, 2027.}", tone,
+		 "June 30, 2027"},
+		{"{Offer ends June 30, 2027.|Enjoy it until June 30, 2028.}", tone,
+		 "June 30, 2027"},
+		{"{Use code SPRING25.|Just enter SPRING20.}", tone, "SPRING25"},
+		{"{Write to billing@acme.example.|Write to support@acme.example.}", tone,
+		 "billing@acme.example"},
+		{"{Call +44 20 7946 0958.|Ring +44 20 7946 0985.}", tone, "+44 20 7946 0958"},
+		{"{Take 5 mg twice a day.|Please take 5 g twice a day.}", tone, "5 mg"},
+		{"{The rate is 3.5%.|The rate is only 35%.}", tone, "3.5%"},
+		{"{The rate is 1.125%.|The rate is 1125%.}", tone, "1.125%"},
+		{"{Check-out is at 12 pm.|Please leave by 12 am.}", tone, "12 pm"},
+		{"{The call is at 10:00 CET.|We talk at 10:00 EST.}", tone, "CET"},
+		{"{Your balance is -€20.|Your balance is €20.}", tone, "-€20"},
+		{"{You earned 500 points.|You earned 500 dollars.}", tone, "500"},
+		{"{You get 5 licences.|You get a few licences.}", tone, "5"},
+		{"{The limit is 50 km/h.|The limit is 50 mph.}", tone, "50 km/h"},
+		{"{It takes 2-4 weeks.|It takes just 2 weeks.}", tone, "2-4 weeks"},
+		{"{See https://s.example/aB3x now.|See https://s.example/ab3X now.}", tone,
+		 "https://s.example/aB3x"},
+		{"{It is $9 per user and month.|It is free.}", tone, "$9"},
+		{"{Use a 12 V supply.|Please use a 12 A supply.}", tone, "12 V"},
+		{"{Der Umsatz war 3 Mio. Euro.|Wir setzten 3 Mrd. Euro um.}", tone, "3 Mio. Euro"},
+		{"{Die Frist ist drei Monate.|Sie haben drei Wochen Zeit.}", tone, "drei Monate"},
+		{"{Die Frist ist ein Monat.|Sie haben ein Jahr Zeit.}", tone, "ein Monat"},
+		{"{IBAN DE89 3704 0044 0532 0130 00|IBAN DE89 3740 0044 0532 0130 00}", tone,
+		 "3704"},
+		{"{Es kostet 80 CHF.|Es kostet nur 80 Euro.}", tone, "80 CHF"},
+		{"{料金は五千円です。|料金は五万円でございます。}", tone, "五千円"},
+		{"{午前10時に来い。|午後10時にお越しください。}", tone, "午前10時"},
+		{"{月額980円です。|年額980円でございます。}", tone, "月額"},
+		{"{保証は一年です。|保証は一か月でございます。}", tone, "一年"},
+		{"{商品を3箱送ります。|商品を3個お送りします。}", tone, "3箱"},
+	};
+
+	assert_cases(cases, COUNT(cases));
+}
+
 static struct str repeated(struct arena *a, const char *part, size_t bytes, const char *end)
 {
 	struct buf text = BUF(2 * JOB_BYTES);
@@ -297,6 +408,8 @@ int main(void)
 		cmocka_unit_test(what_no_issue_is_about_stays),
 		cmocka_unit_test(an_issue_frees_what_it_is_about),
 		cmocka_unit_test(values_of_variables_stay),
+		cmocka_unit_test(honest_rewrites_are_taken),
+		cmocka_unit_test(corruptions_are_caught),
 		cmocka_unit_test(hostile_texts_take_linear_time),
 	};
 

@@ -31,6 +31,8 @@ static bool take_digits(const char **cursor, double *value)
 		while (*p == mark && count_digits(p + 1) == GROUP_DIGITS &&
 		       p - *cursor < DIGITS_MAX)
 			p += 1 + GROUP_DIGITS;
+	if (p == *cursor + strlen("1.125") && *skip_blank(p) == '%') /* a rate has no thousands */
+		p = *cursor + count_digits(*cursor);
 	if ((*p == '.' || *p == ',') && is_digit(p[1]))
 		for (p++; is_digit(*p); p++)
 			divisor *= TEN;
@@ -135,6 +137,23 @@ bool take_number(const char **cursor, struct number *out)
 	return *cursor > from;
 }
 
+bool take_ordinal(const char **cursor, int *value)
+{
+	const char *p = *cursor;
+	const struct word *tens = take_word(&p, WORD_numeral);
+
+	if (!tens || tens->value <= TEN || tens->value >= HUNDRED || !take(&p, "-")) {
+		tens = NULL;
+		p = *cursor;
+	}
+	const struct word *ordinal = take_word(&p, WORD_ordinal);
+	if (!ordinal)
+		return false;
+	*value = (int)(ordinal->value + (tens ? tens->value : 0));
+	*cursor = p;
+	return true;
+}
+
 static const struct word *take_unit(const char **cursor)
 {
 	const char *p = *cursor;
@@ -218,8 +237,10 @@ static enum entity_claim claim_of(const struct amount *a, struct str written)
 	if (a->number.value > 1)
 		return a->unit && a->unit->kind != ENTITY_number ? CLAIM_firm : CLAIM_loose;
 	/* "One" is also an article, a pronoun, and a part of words such as 一度 and 一人. */
-	if (!a->unit || (a->number.notation == IN_KANJI && written.n == strlen("一度")))
+	if (!a->unit || a->unit->kind == ENTITY_number || str_is(written, "一度"))
 		return CLAIM_none;
+	if (a->number.notation == IN_KANJI && written.n == strlen("一日"))
+		return CLAIM_loose;
 	return str_starts(written, "ein") && a->unit->kind == ENTITY_duration ? CLAIM_loose
 									      : CLAIM_firm;
 }
@@ -264,11 +285,11 @@ static bool take_amount(const char **cursor, struct amount *a)
 /* An amount without a cardinal number: "third", "monthly", "a week". */
 static bool take_implied(const char **cursor, struct amount *a)
 {
-	const struct word *ordinal = take_word(cursor, WORD_ordinal);
 	const char *p = *cursor;
+	int ordinal;
 
-	if (ordinal) {
-		*a = (struct amount){.number.value = ordinal->value, .claim = CLAIM_none};
+	if (take_ordinal(cursor, &ordinal)) {
+		*a = (struct amount){.number.value = ordinal, .claim = CLAIM_none};
 		return true;
 	}
 	*a = (struct amount){.number.value = 1, .claim = CLAIM_loose};
@@ -316,8 +337,9 @@ static bool take_range_end(const char **cursor, struct amount *first, struct amo
 	if ((first->unit && !first->unit_leads) || !take_word(&p, WORD_range))
 		return false;
 	const bool is_joined = p == *cursor + 1;
+	const int fall_max = p[-1] == '-' ? 1 : RANGE_FALL_MAX;
 	p = skip_blank(p);
-	if (!take_amount(&p, second) || first->number.value > RANGE_FALL_MAX * second->number.value)
+	if (!take_amount(&p, second) || first->number.value > fall_max * second->number.value)
 		return false;
 	const double scale = second->number.scale;
 	const bool shares_scale =
@@ -326,7 +348,7 @@ static bool take_range_end(const char **cursor, struct amount *first, struct amo
 		first->unit = second->unit;
 	else if (first->unit && !second->unit && is_joined)
 		second->unit = first->unit;
-	else if (!shares_scale || first->unit != second->unit)
+	else if (!shares_scale || first->unit_leads != second->unit_leads)
 		return false;
 	if (shares_scale)
 		first->number.value *= scale;
@@ -352,12 +374,12 @@ bool take_amounts(struct scan *s, const char **cursor)
 	struct amount first, second;
 	bool is_range = false;
 
-	if (take_amount(&p, &first)) {
+	if (!take_implied(&p, &first)) {
+		if (!take_amount(&p, &first))
+			return false;
 		if (!first.unit && is_digit(p[-1]) && code_goes_on(s, p))
 			return false;
 		is_range = take_range_end(&p, &first, &second);
-	} else if (!take_implied(&p, &first)) {
-		return false;
 	}
 	emit_amount(s, &first, *cursor, p);
 	if (is_range)

@@ -104,7 +104,8 @@ static bool is_decimal(const struct scan *s, const char *from, const char *to)
 {
 	const char *next = skip_blank(to);
 
-	if (to[-1] != '.' || from[0] == '0' || from[count_digits(from) + 1] == '0')
+	if (to[-1] != '.' || from[0] == '0' ||
+	    count_digits(from + count_digits(from) + 1) == SHORT_DIGITS)
 		return false;
 	return next == s->end || *next == '\n' || scan_is_capital(s, next);
 }
@@ -146,11 +147,12 @@ static bool take_day(const char **cursor, int *day)
 	int value;
 
 	take(&p, " the");
-	const struct word *ordinal = take_word(&p, WORD_ordinal);
-	if (ordinal)
-		value = (int)ordinal->value;
-	else if (!is_digit(*skip_blank(p)) || !take_int(&p, 1, DAYS, &value) || number_goes_on(p))
+	if (is_digit(*skip_blank(p))) {
+		if (!take_int(&p, 1, DAYS, &value) || number_goes_on(p))
+			return false;
+	} else if (!take_ordinal(&p, &value) || value > DAYS) {
 		return false;
+	}
 	take_word(&p, WORD_ordinal_ending);
 	*day = value;
 	*cursor = p;
@@ -240,12 +242,23 @@ static bool take_time_word(const char **cursor, struct clock *c)
 {
 	const char *p = *cursor;
 	const struct word *word = take_word(&p, WORD_after_time);
+	const bool follows_word = is_alpha((*cursor)[-1]) && c->is_marked;
 
-	if (!word || (word->value == HALF_am && (c->hour > HALF_DAY || c->half)))
+	if (!word || (word->value == HALF_am && (c->hour > HALF_DAY || follows_word)))
 		return false;
 	if (word->value != HALF_unknown)
 		c->half = (enum half_day)word->value;
 	c->is_marked = true;
+	*cursor = p;
+	return true;
+}
+
+static bool take_uhr(const char **cursor)
+{
+	const char *p = *cursor;
+
+	if (!take(&p, " uhr") || letter_bytes(p))
+		return false;
 	*cursor = p;
 	return true;
 }
@@ -283,9 +296,18 @@ static bool take_clock(const char **cursor, struct clock *c)
 		if (!take_int(&p, 0, MINUTES - 1, &c->minute))
 			return false;
 		take(&p, ":00");
+	} else if (take_uhr(&p)) {
+		const char *end = p;
+		int minute;
+		if (take_int(&end, DECIMAL, MINUTES - 1, &minute) &&
+		    !letter_bytes(skip_blank(end)) && !number_goes_on(end)) {
+			c->minute = minute; /* "14 Uhr 30", but not "14 Uhr 30 Gäste" */
+			p = end;
+		}
+		c->is_marked = true;
 	}
-	if (take_time_word(&p, c) && strncmp(p, " am", strlen(" am")) != 0)
-		take_time_word(&p, c); /* "8 Uhr abends" */
+	if (take_time_word(&p, c))
+		take_time_word(&p, c); /* "8:30 Uhr abends" */
 	*cursor = p;
 	return true;
 }
@@ -322,6 +344,17 @@ bool take_times(struct scan *s, const char **cursor)
 	emit(s, ENTITY_time, minutes_of(&first), from, p);
 	if (is_range)
 		emit(s, ENTITY_time, minutes_of(&last), from, p);
+
+	const char *zone = skip_blank(p);
+	take(&zone, "(");
+	end = zone;
+	if (take_word(&end, WORD_zone)) {
+		struct entity code = {.kind = ENTITY_code,
+				      .claim = CLAIM_firm,
+				      .text = {zone, (size_t)(end - zone)}};
+		scan_emit(s, &code, zone, end);
+		p = end;
+	}
 	*cursor = p;
 	return true;
 }

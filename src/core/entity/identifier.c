@@ -35,6 +35,22 @@ static bool is_host(const struct scan *s, const char *from, const char *to)
 	       scan_is_capital(s, last) == scan_is_capital(s, last + 1);
 }
 
+/* Copies an address and gives its path the original's capitals, because servers mind them. */
+static struct str with_path_case(const struct scan *s, const char *from, const char *to)
+{
+	const size_t n = (size_t)(to - from);
+	char *copy = arena_alloc(s->arena, n);
+	bool in_path = false;
+
+	for (size_t i = 0; i < n; i++) {
+		in_path |= from[i] == '/';
+		copy[i] = from[i];
+		if (in_path && is_alpha(from[i]) && scan_is_capital(s, from + i))
+			copy[i] += 'A' - 'a';
+	}
+	return (struct str){copy, n};
+}
+
 bool take_address(struct scan *s, const char **cursor)
 {
 	const char *from = *cursor;
@@ -57,7 +73,7 @@ bool take_address(struct scan *s, const char **cursor)
 	} else {
 		return false;
 	}
-	emit(s, ENTITY_address, (struct str){from, (size_t)(p - from)}, *cursor, p);
+	emit(s, ENTITY_address, with_path_case(s, from, p), *cursor, p);
 	*cursor = p;
 	return true;
 }
@@ -134,6 +150,9 @@ static bool joins_code(const struct scan *s, const char *p, bool has_digit)
 		return is_digit(p[-1]) && is_digit(p[1]);
 	if ((*p != '-' && *p != '_') || !is_alnum(p[1]))
 		return false;
+	if (!has_digit && count_digits(p + 1) > 0 && !scan_is_capital(s, p - 1) &&
+	    is_alpha(p[-2]) && is_alpha(p[-3]))
+		return false; /* "mid-2027" is a word and a number */
 	const char *end = p + 1;
 	while (is_alpha(*end))
 		end++;
@@ -147,6 +166,8 @@ bool take_code(struct scan *s, const char **cursor)
 	size_t n = 0;
 
 	if (p < s->no_code_until || !is_alnum(*p))
+		return false;
+	if (*p == 'v' && is_digit(p[1]) && !scan_is_capital(s, p)) /* "v2.4" is version 2.4 */
 		return false;
 	for (; is_alnum(*p) || joins_code(s, p, has_digit); p++)
 		has_digit |= is_digit(*p);

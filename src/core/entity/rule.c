@@ -248,6 +248,10 @@ static void count_arrivals(struct judge *j, struct mentions new, struct arrivals
 		if (m->claim == CLAIM_none || t->gain <= 0 || t->local_gain <= 0 || t->counted)
 			continue;
 		t->counted = true;
+		if (m->kind == ENTITY_number && figure->local_gain < 0) { /* 4 became 4名 */
+			figure->replaced = true;
+			continue;
+		}
 		/* A plain 14 does not support "14 weeks" in the place of "14 days". */
 		const bool is_new_unit = figure->figure_left;
 		if (is_new_unit ? t->named : is_named(j, m)) {
@@ -262,7 +266,7 @@ static void count_arrivals(struct judge *j, struct mentions new, struct arrivals
 	}
 }
 
-/* Applies the three parts of the rule to a missing entity. It uses up the value that replaces it. */
+/* Applies the rule to a missing entity. It uses up the value that replaces it. */
 static bool may_go(struct judge *j, const struct mention *m, enum quoting quoting,
 		   struct arrivals *a)
 {
@@ -386,7 +390,7 @@ static struct str first_lost(struct judge *j, struct finder *finder)
 		note_named(j, finder_read(finder, fix->complaint[i].says));
 		j->quote[i] = words_of(fix->before, fix->complaint[i].quote);
 	}
-	/* Each change answers for the text since the one before, and for entities that it splits. */
+	/* Each change answers for the text since the one before, and for entities it splits. */
 	for (int i = 0; i < fix->n_change; i++) {
 		const struct change *c = &fix->change[i];
 		int64_t beyond = (int64_t)fix->before.n;

@@ -101,15 +101,14 @@ enum word_class {
 	WORD_before_time,
 	WORD_after_time,
 	WORD_time,
-	N_WORD_CLASSES
+	WORD_zone,
 };
 
 enum { MINUTE_S = 60, HOUR_S = 60 * MINUTE_S, DAY_S = 24 * HOUR_S };
 enum half_day { HALF_unknown, HALF_am, HALF_pm };
 
 struct word {
-	const char *spellings; /* folded, with | between them */
-	double value;	       /* of a unit: how many base units it is */
+	double value; /* of a unit: how many base units it is */
 	enum entity_kind kind;
 	const char *unit;
 };
@@ -130,6 +129,8 @@ struct number {
 };
 
 bool take_number(const char **cursor, struct number *);
+/* Takes an optional blank and "fifth" or "twenty-first". */
+bool take_ordinal(const char **cursor, int *value);
 
 /* ---- amount.c, calendar.c, identifier.c: these parsers emit what they take ---- */
 
