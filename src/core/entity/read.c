@@ -26,20 +26,42 @@ static bool take_list_number(const char **cursor)
 	return true;
 }
 
+/* Whether @p is inside a run of kanji numerals. The run began no entity, so its rest is none. */
+static bool continues_numeral(const struct scan *s, const char *p)
+{
+	const size_t kanji_bytes = strlen("一");
+
+	if (is_ascii(*p) || (size_t)(p - s->begin) < kanji_bytes)
+		return false;
+	const char *before = p - kanji_bytes;
+	return !is_ascii(*before) && take_word(&before, WORD_numeral) &&
+	       take_word(&p, WORD_numeral);
+}
+
+/* A quick test that spares most numbers the parsers of dates and times. */
+static bool may_be_calendar(const char *p)
+{
+	if (!is_digit(*p))
+		return is_alpha(*p) || !is_ascii(*p);
+	p = skip_blank(p + count_digits(p));
+	return !is_digit(*p) && *p != ',' && *p != '\n';
+}
+
 static bool take_numeric(struct scan *s, const char **cursor)
 {
 	const char *p = *cursor;
 
 	if (*p == '+' || *p == '(')
 		return take_phone(s, cursor);
-	if (!is_digit(*p) && !lexicon_has(p))
+	if (!is_digit(*p) && (!lexicon_has(p) || continues_numeral(s, p)))
 		return false;
 	if (take(&p, "24/7") && *p != '/' && !is_digit(*p)) { /* "always", not a day in July */
 		*cursor = p;
 		return true;
 	}
-	return take_dates(s, cursor) || take_list_number(cursor) || take_times(s, cursor) ||
-	       take_phone(s, cursor) || take_amounts(s, cursor);
+	if (may_be_calendar(*cursor) && (take_dates(s, cursor) || take_times(s, cursor)))
+		return true;
+	return take_list_number(cursor) || take_phone(s, cursor) || take_amounts(s, cursor);
 }
 
 /* Emits the word at @from, or skips one other character. Returns the end. */

@@ -7,7 +7,9 @@
 #include "base/text.h"
 #include "core/entity.h"
 
-enum { REACH_BYTES = 24 }; /* from a change to the number or unit that it can affect */
+#include <ctype.h>
+
+enum { FULL_WORD_LETTERS = 5 }; /* a dot behind fewer may end an abbreviation: "4 Mio. Euro" */
 enum { BRANCHES = 4 };
 
 /* What is known of one value. The tallies form a trie over the bits of their keys. */
@@ -53,22 +55,36 @@ static struct str between(struct str text, int64_t from, int64_t to)
 
 /* ---- the quick look ---- */
 
-/* Moves @at by @step until it meets white space, a Japanese full stop or @limit. */
+/* Whether a clause ends at byte @at. No entity reaches across such a place. */
+static bool ends_clause(struct str text, size_t at)
+{
+	const struct str rest = {text.p + at, text.n - at};
+
+	if (rest.n < strlen(". A") || (rest.p[1] != ' ' && rest.p[1] != '\n'))
+		return str_starts(rest, "。");
+	if (rest.p[0] != '.')
+		return str_starts(rest, "\n\n") ||
+		       (rest.p[0] == ',' && isalpha((unsigned char)rest.p[2]));
+	for (size_t i = 1; i <= FULL_WORD_LETTERS; i++)
+		if (i > at || !isalpha((unsigned char)text.p[at - i]))
+			return false;
+	return true;
+}
+
+/* Moves @at by @step until it meets the end of a clause or @limit. */
 static int64_t next_gap(struct str text, int64_t at, int step, int64_t limit)
 {
-	for (; (limit - at) * step > 0; at += step) {
-		const struct str rest = {text.p + at, text.n - (size_t)at};
-		if (rest.p[0] == ' ' || rest.p[0] == '\n' || str_starts(rest, "。"))
+	for (; (limit - at) * step > 0; at += step)
+		if (ends_clause(text, (size_t)at))
 			return at;
-	}
 	return limit;
 }
 
+/* True: the clauses around each change keep their entities. False: the rule must decide. */
 static bool same_around_changes(struct finder *finder, const struct fixed_text *fix)
 {
 	/* A draft may spell a value at greater length than the job does. */
-	const int64_t value_reach = 2 * (int64_t)finder_longest(finder);
-	const int64_t reach = value_reach > REACH_BYTES ? value_reach : REACH_BYTES;
+	const int64_t reach = 2 * (int64_t)finder_longest(finder) + FULL_WORD_LETTERS;
 	int64_t to = 0;
 
 	for (int i = 0; i < fix->n_change;) {
@@ -80,6 +96,8 @@ static bool same_around_changes(struct finder *finder, const struct fixed_text *
 				to = next_gap(fix->before, end_of(last->before) + reach, 1,
 					      (int64_t)fix->before.n);
 		} while (i < fix->n_change && fix->change[i].before.at - reach < to);
+		if (to - from > (int64_t)fix->before.n / 2) /* the quick look would save nothing */
+			return false;
 
 		const int64_t new_from = from + first->after.at - first->before.at;
 		const int64_t new_to = to + end_of(last->after) - end_of(last->before);
@@ -230,6 +248,10 @@ static void count_arrivals(struct judge *j, struct mentions new, struct arrivals
 		if (m->claim == CLAIM_none || t->gain <= 0 || t->local_gain <= 0 || t->counted)
 			continue;
 		t->counted = true;
+		if (m->kind == ENTITY_number && figure->local_gain < 0) { /* 4 became 4名 */
+			figure->replaced = true;
+			continue;
+		}
 		/* A plain 14 does not support "14 weeks" in the place of "14 days". */
 		const bool is_new_unit = figure->figure_left;
 		if (is_new_unit ? t->named : is_named(j, m)) {
@@ -244,7 +266,7 @@ static void count_arrivals(struct judge *j, struct mentions new, struct arrivals
 	}
 }
 
-/* Applies the three parts of the rule to a missing entity. It uses up the value that replaces it. */
+/* Applies the rule to a missing entity. It uses up the value that replaces it. */
 static bool may_go(struct judge *j, const struct mention *m, enum quoting quoting,
 		   struct arrivals *a)
 {
@@ -263,6 +285,17 @@ static bool may_go(struct judge *j, const struct mention *m, enum quoting quotin
 	if (a->invented >= m->claim || tally_of(j, m->figure)->figure_reused)
 		return false;
 	return named || t->stands || m->claim == CLAIM_loose || (quoted && !is_of_job(j, m));
+}
+
+/* Removes the mentions of values that both drafts have equally often. It overwrites @list. */
+static struct mentions keep_changed(struct judge *j, struct mentions list)
+{
+	struct mentions kept = {.item = list.item};
+
+	for (size_t i = 0; i < list.n; i++)
+		if (tally_of(j, list.item[i].key)->gain != 0)
+			kept.item[kept.n++] = list.item[i];
+	return kept;
 }
 
 static void count_locally(struct judge *j, struct mentions list, int gain)
@@ -288,13 +321,20 @@ static const struct mention *lost_in(struct judge *j, struct mentions old, struc
 	enum { AT_ISSUE, OTHERS, N_TURNS }; /* what an issue is about gets the new values first */
 	struct arrivals arrivals[N_ENTITY_KINDS] = {0};
 	const struct mention *lost = NULL;
+	bool any_missing = false;
 
+	old = keep_changed(j, old);
+	new = keep_changed(j, new);
 	count_locally(j, old, -1);
 	count_locally(j, new, 1);
-	for (size_t i = 0; i < old.n; i++)
-		if (is_missing(j, &old.item[i]))
+	for (size_t i = 0; i < old.n; i++) {
+		if (is_missing(j, &old.item[i])) {
 			tally_of(j, old.item[i].figure)->figure_left = true;
-	count_arrivals(j, new, arrivals);
+			any_missing = true;
+		}
+	}
+	if (any_missing) /* only then is the job worth reading */
+		count_arrivals(j, new, arrivals);
 
 	for (int turn = AT_ISSUE; turn < N_TURNS; turn++) {
 		for (size_t i = 0; i < old.n && &old.item[i] != lost; i++) {
@@ -350,7 +390,7 @@ static struct str first_lost(struct judge *j, struct finder *finder)
 		note_named(j, finder_read(finder, fix->complaint[i].says));
 		j->quote[i] = words_of(fix->before, fix->complaint[i].quote);
 	}
-	/* Each change answers for the text since the one before, and for entities that it splits. */
+	/* Each change answers for the text since the one before, and for entities it splits. */
 	for (int i = 0; i < fix->n_change; i++) {
 		const struct change *c = &fix->change[i];
 		int64_t beyond = (int64_t)fix->before.n;
