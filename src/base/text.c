@@ -472,7 +472,12 @@ struct str text_close_cjk(struct arena *a, struct str s)
 {
 	struct buf closed = BUF(s.n + 1);
 	int32_t before = -1;
+	size_t n_ascii = 0;
 
+	while (n_ascii < s.n && (unsigned char)s.p[n_ascii] < 0x80)
+		n_ascii++;
+	if (n_ascii == s.n && s.p)
+		return arena_str(a, s);
 	for (size_t at = 0, from = 0; from < s.n; from = at) {
 		int32_t c;
 		while ((c = text_next(s, &at)) >= 0 && text_is_space(c))

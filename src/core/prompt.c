@@ -329,6 +329,10 @@ static void put_issues(struct rendering *r)
 				continue;
 			begin_item(r);
 			put_suggestion(r, place->flag[k].issue);
+			if (place->flag[k].span.n < place->span.n) /* else the rest gets lost */
+				buf_printf(
+					r->out, "\n  only about: %.*s",
+					STR_ARG(span_text(fix->draft->text, place->flag[k].span)));
 		}
 	}
 	close_fence(r);
