@@ -6,21 +6,26 @@
 
 #include "base/text.h"
 
-enum { BUCKETS = 64, FIRST_ROOM = 8, GROWTH = 4 };
+enum { BUCKETS = 32, FIRST_ROOM = 8, GROWTH = 4 };
 enum { SHRINK_MAX = 3 }; /* a value in full width has three times the bytes of its ASCII form */
 enum { NESTED_MAX = 4 }; /* values that count at one word: "Anna", "Anna Berg" */
 static const uint64_t HASH_BASE = 0xD6E8FEB86659FD93; /* any large odd number */
 
 struct value {
-	struct value *next; /* in its bucket */
 	size_t n_terms;
 	uint64_t key, power; /* the rolling hash of the terms, and HASH_BASE ^ n_terms */
 	bool has_capital;
 };
 
+struct bucket {
+	struct value *value; /* with room for all variables */
+	int n;
+};
+
 struct finder {
 	struct arena *arena;
-	struct value *bucket[BUCKETS]; /* by the key of the first term */
+	struct bucket bucket[BUCKETS]; /* by the key of the first term */
+	int n_variable;
 	size_t longest;
 	struct mentions terms; /* of the latest text */
 };
@@ -80,15 +85,16 @@ static void add_value(struct finder *f, struct str text)
 	}
 	if (value.n_terms == 0 || (has_firm && !has_word)) /* "49 EUR" is protected as an entity */
 		return;
-	struct value **link = &f->bucket[f->terms.item[0].key % BUCKETS];
-	while (*link && (*link)->key != value.key)
-		link = &(*link)->next;
-	if (*link) {
-		(*link)->has_capital &= value.has_capital;
-		return;
+	struct bucket *b = &f->bucket[f->terms.item[0].key % BUCKETS];
+	for (int i = 0; i < b->n; i++) {
+		if (b->value[i].key == value.key) {
+			b->value[i].has_capital &= value.has_capital;
+			return;
+		}
 	}
-	*link = arena_array(f->arena, struct value, 1);
-	**link = value;
+	if (!b->value)
+		b->value = arena_array(f->arena, struct value, f->n_variable);
+	b->value[b->n++] = value;
 	if (text.n > f->longest)
 		f->longest = text.n;
 }
@@ -98,6 +104,7 @@ struct finder *finder_new(struct arena *a, const struct job *job, size_t text_by
 	struct finder *f = arena_array(a, struct finder, 1);
 
 	f->arena = a;
+	f->n_variable = job->n_variable;
 	for (int i = 0; i < job->n_variable; i++)
 		if (job->variable[i].value.n <= SHRINK_MAX * text_bytes)
 			add_value(f, job->variable[i].value);
@@ -132,10 +139,11 @@ struct mentions finder_read(struct finder *f, struct str text)
 		prefix[i + 1] = (prefix[i] + term[i].key) * HASH_BASE;
 
 	for (size_t i = 0; i < n; i++) {
-		const struct value *v = f->bucket[term[i].key % BUCKETS];
+		const struct bucket b = f->bucket[term[i].key % BUCKETS];
 		if (term[i].kind != ENTITY_word)
 			append(f->arena, &found, term[i]);
-		for (int nested = 0; v && nested < NESTED_MAX; v = v->next) {
+		for (int k = 0, nested = 0; k < b.n && nested < NESTED_MAX; k++) {
+			const struct value *v = &b.value[k];
 			const size_t end = i + v->n_terms;
 			if (end > n || prefix[end] - prefix[i] * v->power != v->key)
 				continue;
