@@ -266,9 +266,9 @@ static void a_legal_word_that_contains_a_term_is_no_hit(void **state)
 	assert_red(FORBIDDEN "[\"100%\"]", "100%sure", "found: \"100%\"", "100%");
 }
 
-static void all_terms_found_are_named_and_the_first_is_placed(void **state)
+static void all_terms_found_are_named_and_the_first_in_the_text_is_placed(void **state)
 {
-	assert_red(FORBIDDEN "[\"x\", \"b\", \"a\"]", "a b", "found: \"b\", \"a\"", "b");
+	assert_red(FORBIDDEN "[\"x\", \"b\", \"a\"]", "a b", "found: \"b\", \"a\"", "a");
 	assert_green(FORBIDDEN "[\"x\"]", "");
 }
 
@@ -423,7 +423,7 @@ int main(void)
 		T(forbidden_terms_are_found_in_disguise),
 		T(the_place_is_in_bytes_of_the_text_as_it_is),
 		T(a_legal_word_that_contains_a_term_is_no_hit),
-		T(all_terms_found_are_named_and_the_first_is_placed),
+		T(all_terms_found_are_named_and_the_first_in_the_text_is_placed),
 		T(forbidden_is_phrased),
 		T(a_pattern_must_be_found),
 		T(a_pattern_must_not_be_found),
