@@ -242,6 +242,13 @@ static void the_second_request_is_about_the_open_places_alone(void **state)
 	assert_string_equal(result().p, "A small van.");
 }
 
+static void a_joined_place_tells_what_each_issue_is_about(void **state)
+{
+	assert_true(plan("{}", "[We guarantee a red car.]", (struct remark[REMARKS_MAX]){{"red"}}));
+	const struct call call = call_of(ROLE_REFINER, WANT_EDITS, SCHEMA_MODE_NONE);
+	assert_true(str_has(messages_of(call).user, "Fix it.\n  only about: red\n"));
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
@@ -252,6 +259,7 @@ int main(void)
 		cmocka_unit_test(an_issue_without_a_place_asks_for_a_rewrite),
 		cmocka_unit_test(a_bad_edit_leaves_its_place_open),
 		cmocka_unit_test(the_second_request_is_about_the_open_places_alone),
+		cmocka_unit_test(a_joined_place_tells_what_each_issue_is_about),
 	};
 
 	return cmocka_run_group_tests(tests, world_start, world_stop);

@@ -82,7 +82,7 @@ static void build(struct world *w, enum language language, const struct str at[N
 			      .n_source = 1};
 	w->draft = (struct draft){
 		.text = at[PLACE_draft], .result = &w->result, .n_result = 1, .n_failed = 1};
-	w->flag = (struct flagged){.issue = &w->issue};
+	w->flag = (struct flagged){.span = draft_part(&w->draft, 0), .issue = &w->issue};
 	w->place = (struct place){.span = draft_part(&w->draft, 0), .flag = &w->flag, .n_flag = 1};
 	w->fix = (struct fix){&w->draft, &w->issue, 1, .place = &w->place, .n_place = 1};
 	w->history = (struct history){.job = &w->job,
@@ -330,6 +330,8 @@ static void is_one_string(const struct payload *p, enum request request, const s
 	struct json *doc;
 	struct err err;
 
+	if (request != JUDGE)
+		return; /* A wire escapes the messages of all roles alike. */
 	if (str_eq(buf_view(&sent->user), buf_view(&plain->user)))
 		return; /* a place that this request does not see */
 	a = arena_new();

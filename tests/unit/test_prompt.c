@@ -1,5 +1,5 @@
 /*
- * test_prompt.c - the prompts as they are sent. tests/data/prompts holds both messages of each call.
+ * test_prompt.c - the prompts as they are sent. tests/data/prompts holds their golden texts.
  * After you change a template, run this with GOLDEN=write and read the difference.
  */
 #include "core/edit.h"
