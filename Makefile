@@ -97,10 +97,10 @@ bench: $(BUILD)/bench/bench_step $(BUILD)/bench/bench_check ## CPU times of step
 	$(BUILD)/bench/bench_step
 	$(BUILD)/bench/bench_check
 
-demo: ## a real batch on a private database, a mock broker and a scripted model (MODEL=local: a small real one)
+demo: ## a real batch on a private database, a mock broker and a scripted model (real models: see README.md)
 	scripts/install-packages --demo
 	+$(MAKE) all tools
-	MODEL=$(MODEL) scripts/demo
+	MODEL='$(MODEL)' scripts/demo
 
 format: ## rewrites the C files in the committed style
 	find src include tests -name '*.[ch]' -exec clang-format -i {} +

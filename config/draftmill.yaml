@@ -66,6 +66,9 @@ providers:
     #proxy_key: env:PROXY_USERPWD
     # text: hosts that are reached without it, commas between
     #no_proxy: models.example
+  # You need a provider's key only if a profile uses one of its models.
+  gemini: {key: "env:GEMINI_API_KEY"}
+  anthropic: {key: "env:ANTHROPIC_API_KEY"}
 
 # What to ask, by names of your own; profiles use these. A profile's critic must be another model than its generator. Prices and
 # limits are the provider's: look them up before you spend money. A model without a price is refused.
@@ -79,10 +82,10 @@ models:
     wire: openai
     # integer in tokens, default 600: upper estimate of the input tokens in 1,000 bytes; caps are reserved by it
     tokens_per_kb: 600
-    # integer in tokens, default 16384: most the model writes in one reply
+    # integer in tokens, default 16384: most the model may write in one reply, reasoning included
     max_output_tokens: 16384
-    # duration in ms, default 60000: longest time of one call
-    timeout_ms: 60000
+    # duration in ms, default 300000: longest time of one call
+    timeout_ms: 300000
     # text, default omit: send the temperature, omit it where the model heeds none, or reject a row that gives one
     sampling: omit
     # decimal, default 0.7: 0 to 2, with sampling: send
@@ -96,17 +99,19 @@ models:
     # text: a level such as low, or a number of tokens, as the wire has it; without it the model decides
     thinking: low
     # date: day, UTC, from which on the maker does not serve it: refused then, warned of 30 days before
-    #sunset: 2027-11-17
+    #sunset: YYYY-MM-DD
     # integer in requests, default 0: limit of all workers together; 0 is none
     requests_per_minute: 0
     # integer in tokens, default 0: the same of tokens, input and output: reserved at their worst case, corrected by the reply; 0 is none
     tokens_per_minute: 0
     # integer in calls, default 128: calls open at once in one worker; 0 is no limit
     concurrency: 128
-    # list, required: list prices, a row for each day from which they hold
+    # list, required: list prices, a row for each day from which they hold and for each step by prompt length
     prices:
         # date, required: first day, UTC; the rows stand in this order
       - valid_from: 2026-11-17
+        # integer in tokens, default 0: the row prices the whole call if its input is longer; each day starts with a row of 0
+        over_prompt_tokens: 0
         # decimal in USD per million tokens, required: input
         in_usd_per_mtok: 2.00
         # decimal in USD per million tokens: input read from the provider's cache; without it the price of input
@@ -115,6 +120,11 @@ models:
         #cache_write_usd_per_mtok: 2.50
         # decimal in USD per million tokens, required: output, all that is billed as such
         out_usd_per_mtok: 10.00
+      - valid_from: 2026-11-17
+        over_prompt_tokens: 272000
+        in_usd_per_mtok: 4.00
+        cached_usd_per_mtok: 0.20
+        out_usd_per_mtok: 15.00
 
   # The next tier up, for work that cannot miss: in a profile, `models: {generator: careful, critic: drafting}`. It costs four times as much.
   #careful:
@@ -129,8 +139,62 @@ models:
     id: gpt-6-luna
     provider: openai
     thinking: none
+    timeout_ms: 60000
     prices:
       - valid_from: 2026-09-22
         in_usd_per_mtok: 0.10
         cached_usd_per_mtok: 0.01
         out_usd_per_mtok: 0.50
+
+  # The same two tiers from Google and from Anthropic. To use them, name them in a profile:
+  # `models: {generator: drafting-gemini, critic: critiquing-gemini}`.
+  drafting-gemini:
+    id: gemini-4-neon
+    provider: gemini
+    wire: gemini
+    thinking: low
+    prices:
+      - valid_from: 2026-11-19
+        in_usd_per_mtok: 3.00
+        cached_usd_per_mtok: 0.15
+        out_usd_per_mtok: 15.00
+
+  critiquing-gemini:
+    id: gemini-3.5-flash-lite
+    provider: gemini
+    wire: gemini
+    thinking: minimal
+    timeout_ms: 60000
+    prices:
+      - valid_from: 2026-07-21
+        in_usd_per_mtok: 0.30
+        cached_usd_per_mtok: 0.03
+        out_usd_per_mtok: 2.50
+
+  drafting-anthropic:
+    id: claude-sonnet-5-5
+    provider: anthropic
+    wire: anthropic
+    thinking: low
+    prices:
+      - valid_from: 2026-10-07
+        in_usd_per_mtok: 2.00
+        cached_usd_per_mtok: 0.10
+        out_usd_per_mtok: 10.00
+
+  critiquing-anthropic:
+    id: claude-haiku-5-5
+    provider: anthropic
+    wire: anthropic
+    thinking: none
+    timeout_ms: 60000
+    prices:
+      - valid_from: 2026-10-07
+        in_usd_per_mtok: 0.10
+        cached_usd_per_mtok: 0.01
+        out_usd_per_mtok: 0.50
+      - valid_from: 2026-10-07
+        over_prompt_tokens: 100000
+        in_usd_per_mtok: 0.50
+        cached_usd_per_mtok: 0.05
+        out_usd_per_mtok: 2.50

@@ -335,7 +335,8 @@ create table outcome (
 	active_ms      bigint not null,
 	worker_id      bigint not null,
 	at             timestamptz(3) not null,
-	head           bytea not null                  -- the chain's end
+	head           bytea not null,                 -- the chain's end
+	cap            text                            -- the setting to raise, if a cap ended the job
 ) partition by range (job_no);
 
 -- Events to publish: of a job's end, or of a dead letter (job_no is then its letter_no).

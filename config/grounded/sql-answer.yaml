@@ -14,8 +14,8 @@ models:
 limits:
   iterations: 2
   tokens: 60000
-  micro_usd: 200000             # 0.20 USD
-  active_ms: 90000
+  micro_usd: 400000             # 0.40 USD
+  active_ms: 300000
 
 pass_score: 80
 severity_threshold: 3

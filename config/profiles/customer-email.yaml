@@ -12,8 +12,8 @@ models:
 limits:
   iterations: 2
   tokens: 40000
-  micro_usd: 150000             # 0.15 USD
-  active_ms: 30000
+  micro_usd: 300000             # 0.30 USD
+  active_ms: 240000
 
 pass_score: 80
 severity_threshold: 3

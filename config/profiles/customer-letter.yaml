@@ -13,8 +13,8 @@ models:
 limits:
   iterations: 2                 # critiques that count; 4 or 5 want iterations_over_3: true beside `limits`
   tokens: 50000                 # in and out, all calls together
-  micro_usd: 200000             # 0.20 USD
-  active_ms: 30000              # time with a call open; waiting does not count
+  micro_usd: 400000             # 0.40 USD
+  active_ms: 240000             # time with a call open; waiting does not count
 # role_ms:                      # longest time of one call, and what is held back for it
 #   generator: 12000
 #   critic: 5000
@@ -48,7 +48,8 @@ categories: [fact, instruction, tone, register, clarity]
 # tools:                            # commands that examine each draft
 #   - {name: sums, command: [/usr/bin/python3, "{tools}/arithmetic.py"]}
 
-# Longest first reply of each role, in tokens; one that was cut is asked for again with twice as much.
+# Tokens for the text of each role's reply. Room for a model's reasoning comes on top.
+# A truncated reply is asked for once more, with more room.
 output_tokens:
   generator: 1200
   critic: 800

@@ -11,8 +11,8 @@ models:
 limits:
   iterations: 3
   tokens: 80000
-  micro_usd: 300000             # 0.30 USD
-  active_ms: 90000
+  micro_usd: 400000             # 0.40 USD
+  active_ms: 360000
 
 critique: plain_issues          # an issue is a sentence about the whole assessment
 score_max: 10

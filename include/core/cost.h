@@ -9,13 +9,25 @@
 
 #define COST_MAX (INT64_C(1) << 53)
 
-/* A call's usage priced by the row in force at @at_ms (the first row before any is). Both its counts are known, or it is a bug: a
- * call whose usage the reply does not tell is charged at its reserve. */
+/* Whether @row may stand after @before, which is NULL for the first row. Rows go by day. A day
+ * opens with its base price, and its steps follow by rising prompt length. */
+bool price_follows(const struct price *before, const struct price *row);
+
+/* Prices a call by the row for its input's length at @at_ms. The first day's rows also hold before
+ * that day. Unknown counts are a bug: the caller charges such a call at its reserve. */
 int64_t cost_micro_usd(const struct model *, struct usage, int64_t at_ms);
 
-/* The worst case of a call with @prompt_bytes: all input fresh or written to the cache, the whole output cap. */
+/* An upper estimate of the tokens in so many bytes. */
+int64_t estimate_tokens(const struct model *, int64_t bytes);
+
+/* The worst case of a call: no input from the cache, the whole output cap, and the highest price
+ * that can apply within a day. */
 int64_t reserve_tokens(const struct model *, int64_t prompt_bytes, int64_t max_output_tokens);
 int64_t reserve_micro_usd(const struct model *, int64_t prompt_bytes, int64_t max_output_tokens,
 			  int64_t at_ms);
+
+/* The highest output cap whose reserve is within @micro_usd; 0 if there is none. */
+int64_t affordable_output_tokens(const struct model *, int64_t prompt_bytes, int64_t micro_usd,
+				 int64_t at_ms);
 
 #endif

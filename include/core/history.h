@@ -40,6 +40,7 @@ struct history {
 		tokens_out; /* as billed; maybe-billed attempts at their reserve, in tokens_in */
 	int64_t cost_micro_usd;
 	int64_t active_ms;
+	int64_t reasoning_tokens[N_ROLES]; /* the most that each role's model was seen to need */
 };
 
 /* A draft more, under all checks of profile and job. @from: the draft that it refines; -1: written anew. @diff: from that one, if it is

@@ -7,7 +7,7 @@
 #ifndef CORE_OUTCOME_H
 #define CORE_OUTCOME_H
 
-#include "base/str.h"
+#include "base/arena.h"
 
 #define OUTCOMES(X)                                                                                \
 	X(passed)    /* checked by machine and critic */                                           \
@@ -77,5 +77,9 @@ extern const char *const outcome_names[], *const stop_names[]; /* NULL at the en
 enum outcome outcome_of(enum stop_reason);
 const char *stop_sentence(enum stop_reason, bool japanese); /* why, for a person */
 enum stop_reason stop_read(struct str name);		    /* STOP_NONE: no such reason */
+
+/* The reason's sentence, and the advice to raise @cap unless that is absent. Lives in the arena. */
+struct str stop_explain(struct arena *, enum stop_reason, struct str cap, bool japanese);
+#define STOP_ADVICE "; raise " /* between the two in English */
 
 #endif

@@ -55,6 +55,7 @@ extern const char *const schema_says_names[], *const max_tokens_names[];
 struct price {		       /* micro-USD per million tokens = micro-micro-USD a token */
 	int64_t valid_from_ms; /* Unix time */
 	int64_t in, cached, out, cache_write;
+	int64_t over_prompt_tokens; /* the row prices a whole call whose input is longer */
 };
 
 struct wire;	    /* core/wire.h */
@@ -75,7 +76,7 @@ struct model {		     /* capability row */
 	enum schema_says schema_says;
 	struct str max_tokens_field; /* "max_completion_tokens" or "max_tokens" */
 	struct str thinking;	     /* a level's word, or tokens in digits; absent = not sent */
-	const struct price *price;   /* by valid_from, at least one */
+	const struct price *price;   /* at least one, in the order of price_follows() */
 	int n_price;
 	/* Of the settings, no part of a profile; 0: none */
 	int64_t sunset_ms; /* Unix time from which on it is not served */
@@ -119,7 +120,7 @@ struct profile {
 	const struct stakes_rule *stakes_rule;
 	int n_stakes_rule;
 	struct model model[N_ROLES];
-	int64_t output_tokens[N_ROLES]; /* first cap of a call, up to the model's */
+	int64_t output_tokens[N_ROLES]; /* for the text of a reply, see core/cap.h */
 	int64_t role_ms
 		[N_ROLES]; /* longest active time of one call; 0: not named, see role_time.h */
 	struct str prompt[N_LANGUAGES][N_ROLES]; /* template texts, see core/prompt.h */
@@ -141,7 +142,7 @@ struct profile {
 
 /* Reads a resolved profile; lives in @a. NULL: there are faults, each "models.critic.id: what is wrong; the mend". Checks rules among
  * keys too: critic and generator of one id are refused but in mode reflect, which wants one id for all, iterations over 3 need "iterations_over_3": true, temperature_milli is
- * 0..2000, a model has a price, output tokens leave room beside a thinking budget, role_ms fit into limits.active_ms, unknown template variables. */
+ * 0..2000, a model has a price, role_ms fit into limits.active_ms, unknown template variables. */
 const struct profile *profile_read(struct arena *a, struct str canonical_json,
 				   struct faults *) MUST_CHECK;
 

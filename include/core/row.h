@@ -129,7 +129,8 @@ struct table {
 	H(BIGINT, job_no) H(TEXT, outcome) H(TEXT, stop_reason) H(SMALLINT, draft_no) H(SMALLINT, score) \
 	H(SMALLINT, n_iterations) H(SMALLINT, n_calls) H(BIGINT, tokens_in) H(BIGINT, tokens_cached) H(BIGINT, tokens_out) \
 	H(BIGINT, cost_micro_usd) H(BIGINT, active_ms) H(BIGINT, worker_id) T(at) \
-	U(SHA, head) /* SHA-256 over the last step's hash and the hashed columns */
+	U(SHA, head) /* SHA-256 over the last step's hash and the hashed columns */ \
+	H(TEXT, cap) /* the setting that ended the job, see core/cap.h */
 
 #define OUTBOX_ROW(H, P, I, U, T) \
 	H(BIGINT, job_no) H(TEXT, kind) P(UUID, event_id) H(TEXT, topic) P(BYTES, key) \

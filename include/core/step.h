@@ -78,6 +78,9 @@ struct choice {
 	struct str why; /* of CHOICES */
 };
 
+/* What keeps a call's max_output_tokens from being higher. */
+enum capped_by { CAPPED_BY_PROFILE, CAPPED_BY_ROW, CAPPED_BY_TOKENS, CAPPED_BY_MONEY };
+
 struct call {	/* a wish to spend: its intent is stored before it is sent */
 	int no; /* 0,1,2.. in the job; at most one stored reply ever: the pay-once key */
 	enum role role;
@@ -87,6 +90,9 @@ struct call {	/* a wish to spend: its intent is stored before it is sent */
 	bool again;		   /* asked once more */
 	const struct model *model; /* a tool's own, for a tool */
 	int64_t max_output_tokens;
+	enum capped_by capped_by;
+	int64_t min_output_tokens; /* after a truncated reply: a lower cap is of no use */
+	bool needs_all_room;	   /* after a reply that was truncated while the model reasoned */
 	int64_t end_ms;	    /* of the job's active time: then it is too late, see role_time.h */
 	int64_t timeout_ms; /* what is left until then, at most the model's */
 	int64_t reserve_tokens, reserve_micro_usd;
@@ -96,7 +102,8 @@ struct call {	/* a wish to spend: its intent is stored before it is sent */
 
 struct finish {
 	enum stop_reason why;
-	int draft_no; /* the best; -1: none */
+	int draft_no;	/* the best; -1: none */
+	struct str cap; /* the setting that ended the job, see cap_name(); else absent */
 };
 
 /* What loop_step() gives: one step, and a call or a finish. Lives in the job's arena until the next step. */

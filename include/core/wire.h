@@ -14,9 +14,9 @@
 /* clang-format off */
 #define REPLY_CLASSES(X) \
 	/* class,      maybe billed */ \
-	X(complete,     true)  /* 200, whole, JSON of the expected shape, a known good finish reason, a text that is not empty */ \
+	X(complete,     true)  /* 200, whole, JSON of the expected shape, a known good finish reason; the text may be empty */ \
 	X(truncated,    true)  /* ended at its length limit */ \
-	X(refused,      true)  /* the model declined, an unknown finish reason, or no text */ \
+	X(refused,      true)  /* the model declined, or an unknown finish reason */ \
 	X(blocked,      true)  /* a filter of the provider stopped the prompt or the text */ \
 	X(rate_limited, false) /* too much asked in too short a time: 429 */ \
 	X(overloaded,   false) /* no room, whoever asks: 503, 529 */ \

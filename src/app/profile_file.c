@@ -35,7 +35,7 @@ struct profile_key {
 #define END {.key = NULL}
 
 static const struct profile_key limits[] = {
-	KEY("iterations", PLAIN, "2"), KEY("tokens", PLAIN, "50000"), KEY("micro_usd", PLAIN, NULL), KEY("active_ms", PLAIN, "30000"), END,
+	KEY("iterations", PLAIN, "2"), KEY("tokens", PLAIN, "50000"), KEY("micro_usd", PLAIN, NULL), KEY("active_ms", PLAIN, "240000"), END,
 };
 static const struct profile_key output_tokens[] = {
 	KEY("generator", PLAIN, "2000"), KEY("critic", PLAIN, "1000"), KEY("refiner", PLAIN, "2000"), END,

@@ -56,6 +56,8 @@ static const char report_sql[] =
 	"  select count(*) as n_jobs, coalesce(sum(tokens_in), 0)::bigint as tokens_in, "
 	"    coalesce(sum(tokens_cached), 0)::bigint as tokens_cached, coalesce(sum(tokens_out), 0)::bigint as tokens_out, "
 	"    coalesce(sum(cost_micro_usd), 0)::bigint as cost_micro_usd, "
+	"    round(sum(cost_micro_usd) / nullif(count(*) filter ( "
+	"      where outcome in ('passed', 'direct')), 0))::bigint as cost_micro_usd_per_sendable, "
 	"    round(avg(cost_micro_usd))::bigint as cost_micro_usd_per_job from o) x), "
 	"'calls', (select coalesce(json_agg(x order by first), '[]') from ( "
 	"  select role, count(*) as n, count(*) filter (where fact <> 'replied') as n_failed, "
@@ -179,7 +181,8 @@ static const char spent_form[] =
 	"  out                               {tokens_out:12}\n"
 	"\n*                                    *         USD\n"
 	"  in all                            {cost_micro_usd/6:12}\n"
-	"  a job                             {cost_micro_usd_per_job/6:12}\n";
+	"  a job                             {cost_micro_usd_per_job/6:12}\n"
+	"  a text that may be sent           {cost_micro_usd_per_sendable/6:12}\n";
 static const char call_form[] =
 	"  {role:-34}{n:12}{n_failed:12}{p50_ms:12}{p95_ms:12}{cost_micro_usd:12}\n";
 

@@ -110,7 +110,7 @@ static struct credential *credential_of(const struct runs *rs, const struct prov
 	const struct service *v;
 
 	for (int i = 0; i < n_way; i++)
-		if (credential_is_of(way[i].credential, p))
+		if (way[i].credential && credential_is_of(way[i].credential, p))
 			return credential_hold(way[i].credential);
 	TAILQ_FOREACH(v, &rs->services, link)
 		if (v->credential && credential_is_of(v->credential, p))
@@ -186,10 +186,20 @@ struct service *service_of(struct runs *rs, const struct model *m)
 		if (is_one_model(v->model, m) &&
 		    v->model->wire == m->wire) /* its row has another name now */
 			return v;
-	TAILQ_FOREACH_REVERSE(v, &rs->services, services, link)
-		if (str_eq(v->model->name, m->name))
-			return service_gone(rs, m, v->model);
-	return NULL;
+	const struct model *row = settings_model(profiles_settings(rs->c.profiles), m->name);
+	return row ? service_gone(rs, m, row) : NULL;
+}
+
+/* Only the rows that a profile names need a key. */
+static bool is_used(const struct profiles *profiles, const struct model *m)
+{
+	const struct profile *p;
+
+	for (int i = 0; (p = profiles_at(profiles, i)); i++)
+		for (int role = 0; role < N_ROLES; role++)
+			if (str_eq(p->model[role].name, m->name))
+				return true;
+	return false;
 }
 
 enum status runs_use(struct runs *rs, struct profiles *p, struct err *err)
@@ -198,6 +208,8 @@ enum status runs_use(struct runs *rs, struct profiles *p, struct err *err)
 	struct way *way = arena_array(s->arena, struct way, s->n_model);
 
 	for (int i = 0; i < s->n_model; i++) {
+		if (!is_used(p, &s->model[i]))
+			continue;
 		enum status status = find_way(rs, s, &s->model[i], way, i, err);
 		if (status == ST_OK)
 			continue;
@@ -210,6 +222,8 @@ enum status runs_use(struct runs *rs, struct profiles *p, struct err *err)
 		const struct rates most = rates_of(s, m);
 		struct service *v = service_same(rs, m);
 
+		if (!is_used(p, m))
+			continue;
 		if (v)
 			TAILQ_REMOVE(&rs->services, v, link);
 		else

@@ -2,6 +2,7 @@
 
 #include "app/topics.h"
 #include "base/suggest.h"
+#include "core/cost.h"
 #include "io/pg.h"
 
 #include <stdlib.h>
@@ -226,9 +227,10 @@ static void set_prices(struct settings_reader *r, struct str key, const struct y
 	model->n_price = n;
 	for (const struct yaml *y = value->child; y; y = y->next, price++) {
 		read_price(r, key, y, price);
-		if (price > model->price && price->valid_from_ms <= price[-1].valid_from_ms)
+		if (!price_follows(price > model->price ? price - 1 : NULL, price))
 			faults_add(r->faults, settings_line(r, y).place,
-				   "%.*s: not after the row before; order the rows by day",
+				   "%.*s: not after the row before; order the rows by day, "
+				   "and those of a day by over_prompt_tokens, starting at 0",
 				   STR_ARG(key));
 	}
 }

@@ -114,7 +114,7 @@ static void print_reply(struct page *p, const struct step_row *s)
 static void print_end(struct page *p, const struct outcome_row *o, const struct history *h)
 {
 	page_printf(p, "\n%.*s: %.*s (%s)\n", STR_ARG(o->outcome), STR_ARG(o->stop_reason),
-		    stop_sentence(stop_read(o->stop_reason), false));
+		    stop_explain(h->arena, stop_read(o->stop_reason), o->cap, false).p);
 	page_count(p, o->n_calls, "call");
 	page_printf(p, ", ");
 	page_count(p, o->tokens_in, "token");

@@ -8,8 +8,9 @@
 
 #include "core/history.h"
 
-/* Completes a call that is to be opened: model and output cap, unless given, and its reserves: for itself and, where the job can do without it
- * (a second candidate, a comparison), for the critique that must still fit behind it. */
+/* Completes a call before it is opened or reopened: its model unless given, its output cap and its
+ * reserves. The job can do without a second candidate or a comparison. Such a call also holds back
+ * the reserve of the critique that must follow. */
 void charge_ahead(const struct history *, int64_t at_ms, struct call *);
 
 /* @n attempts of @c that may have been billed. */

@@ -1,6 +1,12 @@
+/*
+ * Prices a call by its date and the length of its prompt.
+ * Computes the worst case that is reserved before a call is sent.
+ */
 #include "core/cost.h"
 
-enum { TOKENS_A_PRICE = 1000000, BYTES_A_RATE = 1000 };
+#include <sys/param.h>
+
+enum { TOKENS_A_PRICE = 1000000, BYTES_A_RATE = 1000, DAY_MS = 24 * 60 * 60 * 1000 };
 
 /* Counts and prices are never negative: only the upper end can be passed. */
 static int64_t add(int64_t a, int64_t b)
@@ -28,18 +34,49 @@ static int64_t at_most(int64_t n)
 	return n < COST_MAX ? n : COST_MAX;
 }
 
-static const struct price *price_at(const struct model *model, int64_t at_ms)
+bool price_follows(const struct price *before, const struct price *row)
 {
-	const struct price *price = model->price;
+	if (!before || row->valid_from_ms > before->valid_from_ms)
+		return row->over_prompt_tokens == 0;
+	return row->valid_from_ms == before->valid_from_ms &&
+	       row->over_prompt_tokens > before->over_prompt_tokens;
+}
 
-	for (int i = 1; i < model->n_price && model->price[i].valid_from_ms <= at_ms; i++)
-		price = &model->price[i];
-	return price;
+static bool applies(const struct model *model, const struct price *row, int64_t prompt_tokens,
+		    int64_t at_ms)
+{
+	return row->valid_from_ms <= MAX(at_ms, model->price[0].valid_from_ms) &&
+	       (row->over_prompt_tokens == 0 || prompt_tokens > row->over_prompt_tokens);
+}
+
+static const struct price *price_at(const struct model *model, int64_t prompt_tokens, int64_t at_ms)
+{
+	const struct price *row = &model->price[model->n_price - 1];
+
+	while (!applies(model, row, prompt_tokens, at_ms))
+		row--;
+	return row;
+}
+
+/* The real prompt may be shorter than its estimate, and the reply may come on the next day.
+ * So this takes the highest prices of all rows that could apply. */
+static struct price worst_price(const struct model *model, int64_t prompt_tokens, int64_t at_ms)
+{
+	const struct price *end = model->price + model->n_price;
+	struct price worst = {0};
+
+	for (const struct price *row = price_at(model, 0, at_ms); row < end; row++) {
+		if (!applies(model, row, prompt_tokens, add(at_ms, DAY_MS)))
+			continue;
+		worst.in = MAX(worst.in, MAX(row->in, row->cache_write));
+		worst.out = MAX(worst.out, row->out);
+	}
+	return worst;
 }
 
 int64_t cost_micro_usd(const struct model *model, struct usage usage, int64_t at_ms)
 {
-	const struct price *price = price_at(model, at_ms);
+	const struct price *price = price_at(model, usage.in, at_ms);
 
 	if (usage.in < 0 || usage.out < 0 || usage.cached < 0 || usage.cached > usage.in ||
 	    usage.cache_write < 0 || usage.cache_write > usage.in - usage.cached)
@@ -53,24 +90,34 @@ int64_t cost_micro_usd(const struct model *model, struct usage usage, int64_t at
 	return at_most(divide_up(add(add(in, cached), out), TOKENS_A_PRICE));
 }
 
-/* An upper estimate of the input. */
-static int64_t prompt_tokens(const struct model *model, int64_t prompt_bytes)
+int64_t estimate_tokens(const struct model *model, int64_t bytes)
 {
-	return divide_up(multiply(prompt_bytes, model->tokens_per_kb), BYTES_A_RATE);
+	return at_most(divide_up(multiply(bytes, model->tokens_per_kb), BYTES_A_RATE));
 }
 
 int64_t reserve_tokens(const struct model *model, int64_t prompt_bytes, int64_t max_output_tokens)
 {
-	return at_most(add(prompt_tokens(model, prompt_bytes), max_output_tokens));
+	return at_most(add(estimate_tokens(model, prompt_bytes), max_output_tokens));
 }
 
 int64_t reserve_micro_usd(const struct model *model, int64_t prompt_bytes,
 			  int64_t max_output_tokens, int64_t at_ms)
 {
-	const struct price *price = price_at(model, at_ms);
-	struct usage worst = {.in = prompt_tokens(model, prompt_bytes), .out = max_output_tokens};
+	const int64_t in = estimate_tokens(model, prompt_bytes);
+	const struct price price = worst_price(model, in, at_ms);
+	const int64_t sum = add(multiply(in, price.in), multiply(max_output_tokens, price.out));
 
-	if (price->cache_write > price->in)
-		worst.cache_write = worst.in;
-	return cost_micro_usd(model, worst, at_ms);
+	return at_most(divide_up(sum, TOKENS_A_PRICE));
+}
+
+int64_t affordable_output_tokens(const struct model *model, int64_t prompt_bytes, int64_t micro_usd,
+				 int64_t at_ms)
+{
+	const int64_t in = estimate_tokens(model, prompt_bytes);
+	const struct price price = worst_price(model, in, at_ms);
+	const int64_t left = multiply(MAX(micro_usd, 0), TOKENS_A_PRICE) - multiply(in, price.in);
+
+	if (left < 0)
+		return 0;
+	return price.out ? at_most(left / price.out) : COST_MAX;
 }

@@ -7,6 +7,7 @@
 #include "call_prompt.h"
 #include "charge.h"
 #include "core/anchor.h"
+#include "core/cap.h"
 #include "core/compare.h"
 #include "core/ground.h"
 #include "core/refine.h"
@@ -17,6 +18,7 @@ struct loop {
 	struct history history;
 	struct call open; /* the one that waits for its answer */
 	bool is_open;	  /* false after the first step: the job has ended */
+	struct call last; /* the latest that was opened, or that a guard refused */
 	int n_step;
 	const struct fact *fact; /* of the step that is being made */
 	struct loop_output *out;
@@ -29,7 +31,8 @@ static void finish(struct loop *l, enum stop_reason why, int draft_no)
 	l->is_open = false;
 	l->out->call = NULL;
 	l->out->finished = true;
-	l->out->finish = (struct finish){why, draft_no};
+	l->out->finish =
+		(struct finish){why, draft_no, cap_name(&l->history, why, &l->last, l->fact)};
 }
 
 static void give_up(struct loop *l, enum stop_reason why)
@@ -63,6 +66,7 @@ static enum stop_reason send(struct loop *l, struct call c)
 	const enum stop_reason why = guard(l, &c, 1, l->history.active_ms);
 	const int64_t left_ms = c.end_ms - l->history.active_ms;
 
+	l->last = c;
 	if (why != STOP_NONE)
 		return why;
 	c.timeout_ms = c.model->timeout_ms < left_ms ? c.model->timeout_ms : left_ms;
@@ -184,10 +188,12 @@ static void compared(struct loop *l, const struct call *c)
 static void next_candidate(struct loop *l, const struct call *c, enum stop_reason why)
 {
 	if (c->candidate == 0) {
+		const struct call first = l->last;
 		const enum stop_reason no = try_ask(
 			l, (struct call){.role = ROLE_GENERATOR, .draft_no = -1, .candidate = 1});
 		if (no == STOP_NONE)
 			return;
+		l->last = first; /* without a draft, its cap is the one to name */
 		why = why == STOP_NONE ? no : why;
 	}
 	if (l->history.n_draft)
@@ -302,11 +308,9 @@ static void in_vain(struct loop *l, const struct call *c, enum stop_reason why)
 /* With the same cap it would end the same. */
 static void truncated(struct loop *l, const struct call *c)
 {
-	const int64_t twice = 2 * c->max_output_tokens, max = c->model->max_output_tokens;
 	struct call longer = *c;
 
-	longer.max_output_tokens = twice < max ? twice : max;
-	if (longer.max_output_tokens > c->max_output_tokens)
+	if (cap_widen(&l->history, &l->fact->reply, &longer))
 		ask_again(l, &longer, STOP_truncated);
 	else
 		in_vain(l, c, STOP_truncated);
@@ -341,9 +345,10 @@ static void failed(struct loop *l, const struct call *c)
 /* What the last worker's attempts may have cost is charged; the open call is sent again. */
 static void resumed(struct loop *l)
 {
-	const struct call c = l->open;
+	struct call c = l->open;
 
 	charge_reserve(&l->history, &c, l->fact->n_lost);
+	charge_ahead(&l->history, l->fact->at_ms, &c);
 	const enum stop_reason why = send(l, c);
 	if (why != STOP_NONE)
 		in_vain(l, &c, why);
@@ -360,6 +365,7 @@ static bool answered(struct loop *l)
 	charge_reserve(&l->history, &c, l->fact->n_maybe_billed);
 	if (l->fact->type == FACT_replied) {
 		charge_reply(&l->history, l->fact, &c);
+		cap_learn(&l->history, &c, &l->fact->reply);
 		replied(l, &c);
 	} else {
 		failed(l, &c);

@@ -29,3 +29,14 @@ enum stop_reason stop_read(struct str name)
 
 	return place < 0 ? STOP_NONE : (enum stop_reason)place;
 }
+
+struct str stop_explain(struct arena *a, enum stop_reason reason, struct str cap, bool japanese)
+{
+	const char *sentence = stop_sentence(reason, japanese);
+
+	if (!cap.p)
+		return str_c(sentence);
+	if (japanese)
+		return arena_printf(a, "%s。%.*s を引き上げてください", sentence, STR_ARG(cap));
+	return arena_printf(a, "%s" STOP_ADVICE "%.*s", sentence, STR_ARG(cap));
+}

@@ -1,5 +1,6 @@
 #include "core/profile.h"
 
+#include "core/cost.h"
 #include "core/prompt.h"
 #include "core/stakes.h"
 #include "core/tool.h"
@@ -38,6 +39,7 @@ static const struct member price_fields[] = {
 	INT(price, cached, 0, MICRO_USD_MAX),
 	INT(price, in, 0, MICRO_USD_MAX),
 	INT(price, out, 0, MICRO_USD_MAX),
+	FIELD(INTEGER, "over_prompt_tokens", AT(price, over_prompt_tokens), RANGE(0, TOKENS_MAX), .optional = true),
 	INT(price, valid_from_ms, 0, INT64_MAX),
 	{.key = NULL},
 };
@@ -121,10 +123,10 @@ static void read_prices(const struct reader *r, const struct json *o, struct mod
 			continue;
 		}
 		members_read(&PART(r, "prices[%d].", i), item, price_fields, &price[i]);
-		if (i > 0 && price[i].valid_from_ms <= price[i - 1].valid_from_ms)
+		if (!price_follows(i > 0 ? &price[i - 1] : NULL, &price[i]))
 			REFUSE(r,
 			       "prices[%d].valid_from_ms: not after the row before; order the rows "
-			       "by time",
+			       "by time, then by over_prompt_tokens from 0",
 			       i);
 	}
 	out->price = price;

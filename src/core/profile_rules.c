@@ -156,10 +156,5 @@ void profile_check_rules(const struct reader *r, const struct json *o, const str
 			REFUSE(r,
 			       "output_tokens.%s: over the model's max_output_tokens; at most %" PRId64,
 			       role_names[i], m->max_output_tokens);
-		if (m->id.p && p->output_tokens[i] <= model_thinking_tokens(m))
-			REFUSE(r,
-			       "output_tokens.%s: the model may use them all for thinking; give "
-			       "more than its thinking tokens, %" PRId64,
-			       role_names[i], model_thinking_tokens(m));
 	}
 }

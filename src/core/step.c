@@ -233,6 +233,7 @@ outcome_made(const struct history *h, const struct loop_output *out, const struc
 	*r = (struct outcome_row){.job_no = last->job_no,
 				  .outcome = str_c(outcome_names[outcome_of(out->finish.why)]),
 				  .stop_reason = str_c(stop_names[out->finish.why]),
+				  .cap = out->finish.cap,
 				  .draft_no = or_null(no),
 				  .score = no >= 0 && no < h->n_draft ? or_null(h->draft[no].score)
 								      : ROW_NULL,

@@ -149,7 +149,7 @@ def test_the_shipped_configuration_is_sound(run):
 
 def test_a_models_sunset_is_warned_of_and_then_refused(alone, config):
     soon = datetime.datetime.now(datetime.timezone.utc).date() + datetime.timedelta(days=10)
-    spoil(config, "draftmill.yaml", "#sunset: 2027-11-17", f"sunset: {soon}")
+    spoil(config, "draftmill.yaml", "#sunset: YYYY-MM-DD", f"sunset: {soon}")
     words = ["check", "config", "--offline", "--config", str(config / "draftmill.yaml")]
     (line,) = alone.draftmill(*words).stderr.splitlines()
     told = json.loads(line)

@@ -121,8 +121,7 @@ static void a_reply_has_a_class_whatever_it_is(struct fuzz *f)
 		FUZZ_TRUE(f, http.status == 200 && http.whole && text_is_utf8(r.text));
 	else
 		FUZZ_TRUE(f, r.text.n == 0);
-	FUZZ_TRUE(f, r.class != REPLY_complete ||
-			     (may_be_complete(format->wire, &http) && str_trim(r.text).n > 0));
+	FUZZ_TRUE(f, r.class != REPLY_complete || may_be_complete(format->wire, &http));
 	const struct str words[] = {r.model, r.request_id, r.finish_reason, r.detail};
 	for (int i = 0; i < 4; i++)
 		FUZZ_TRUE(f, text_is_utf8(words[i]) && words[i].n <= 300);

@@ -102,7 +102,7 @@ static json_object *from_anthropic(json_object *root)
 
 	take(request, "model", root, "model");
 	json_object_object_add(request, "messages", messages);
-	add_message(messages, "system", member(root, "system"));
+	add_message(messages, "system", member(item(member(root, "system"), 0), "text"));
 	add_message(messages, "user", member(item(member(root, "messages"), 0), "content"));
 	take(request, "max_tokens", root, "max_tokens");
 	take(request, "temperature", root, "temperature");

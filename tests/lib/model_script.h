@@ -428,7 +428,7 @@ static void script_answer(const struct question *q, struct answer *a)
 	if (c.role == GENERATOR && c.scene == REFUSED)
 		a->finish_reason = "content_filter";
 	if (c.role == GENERATOR &&
-	    (c.scene == TRUNCATED || (c.scene == TRUNCATED_ONCE && cap < 1500)))
+	    (c.scene == TRUNCATED || (c.scene == TRUNCATED_ONCE && cap < 3500)))
 		cap = 40;
 	if (a->text && cap > 0 && count_tokens(a->text) > cap) {
 		cut_to_tokens(a->text, cap);

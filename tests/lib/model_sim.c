@@ -5,6 +5,10 @@
  *   model_sim [--port N] [--seed N] [--key KEY] [--keep 1] [--ledger FILE] [--prompts FILE] [--shares CASE=N,CASE=N,..]
  *             [--generator-ms N] [--critic-ms N] [--refiner-ms N] [--scale F] [--retry-after TEXT] [--fail-429 P] [--fail-500 P]
  *             [--cut P] [--drop P] [--hang P] [--html P] [--garbage P]
+ *             [--reasoning TOKENS] [--inline 1]
+ *
+ * --reasoning: generator and refiner spend so much of the cap before their text. The usage does not
+ * count it apart. With --inline 1 it stands in the text. --key "" wants no key.
  *
  * Prints {"port":N} when it listens; ends on SIGTERM, SIGINT, and when its parent dies (not with --keep 1).
  *
@@ -44,6 +48,9 @@ enum fault {
 	CUT,
 	DROP,
 	HANG,
+	EMPTY,
+	BROKEN,
+	STREAM,
 	HTML,
 	GARBAGE,
 	N_FAULTS
@@ -69,6 +76,9 @@ static const struct {
 	[CUT] = {.name = "cut", .delivery = HALF},
 	[DROP] = {.name = "drop", .delivery = CLOSED},
 	[HANG] = {.name = "hang", .delivery = SILENT},
+	[EMPTY] = {.name = "empty"},
+	[BROKEN] = {.name = "broken"},
+	[STREAM] = {.name = "stream"},
 	[HTML] = {.name = "html"},
 	[GARBAGE] = {.name = "garbage"},
 };
@@ -76,6 +86,7 @@ static const struct {
 
 static struct {
 	double port, seed, keep, scale, role_ms[N_ROLES], share[N_FAULTS];
+	double reasoning, is_inline;
 	const char *key, *ledger, *prompts, *shares, *retry_after;
 } options = {.seed = 1, .scale = 1, .role_ms = {60, 25, 40, 1}};
 
@@ -130,6 +141,8 @@ static bool authorized(struct client *c)
 	bool is = key && *key && (!options.key || !strcmp(key, options.key)) &&
 		  (dialect != CHAT || key != given);
 
+	if (options.key && !*options.key)
+		is = !given;
 	free(given);
 	if (is && dialect == ANTHROPIC && !header_is(c->head, "anthropic-version", "2023-06-01")) {
 		refuse(c, "missing_header", NULL, "anthropic-version: header is required");
@@ -267,11 +280,39 @@ static bool read_question(struct client *c, json_object *root, struct question *
 	return false;
 }
 
+static long reasoning_tokens(const struct question *q, const struct answer *a)
+{
+	const long wanted =
+		a->role == GENERATOR || a->role == REFINER ? (long)options.reasoning : 0;
+
+	return wanted < q->max_tokens ? wanted : q->max_tokens;
+}
+
+/* Leaves the text only what the reasoning has not taken of the cap. */
+static void reason(const struct question *q, struct answer *a)
+{
+	enum { BYTES_A_TOKEN = 4 };
+	const long tokens = reasoning_tokens(q, a);
+	char *text = a->text;
+
+	if (!tokens || !text)
+		return;
+	if (tokens + count_tokens(text) > q->max_tokens) {
+		cut_to_tokens(text, q->max_tokens - tokens);
+		a->finish_reason = "length";
+	}
+	if (options.is_inline) {
+		a->text = format("<think>%0*d%s%s", (int)tokens * BYTES_A_TOKEN, 0,
+				 *text ? "</think>\n" : "", text);
+		free(text);
+	}
+}
+
 static json_object *completion(long number, const char *model, const struct question *q,
 			       const struct answer *a)
 {
 	long prompt = count_tokens(q->system) + count_tokens(q->user) + 8,
-	     reply = count_tokens(a->text);
+	     reply = count_tokens(a->text) + (options.is_inline ? 0 : reasoning_tokens(q, a));
 	json_object *root = json_object_new_object(), *choices = json_object_new_array();
 	json_object *choice = json_object_new_object(), *message, *usage;
 	char *id = format("chatcmpl-sim-%d-%ld", (int)getpid(), number);
@@ -342,21 +383,26 @@ static void complete(struct client *c, const char *path, const char *body)
 	if (!authorized(c) || !read_question(c, root, &q))
 		goto out;
 	script_answer(&q, &a);
+	reason(&q, &a);
 	stats.by_role[a.role]++;
 	prompts_note(&q, &a);
 	fault = choose_fault(request, body);
 	stats.by_fault[fault]++;
 	c->delivery = faults[fault].delivery;
+	if (a.text && (fault == EMPTY || fault == BROKEN))
+		cut_to_tokens(a.text, fault == EMPTY ? 0 : count_tokens(a.text) / 2);
 	if (faults[fault].status)
 		prepare_error(
 			c, faults[fault].status, faults[fault].type, faults[fault].code, NULL,
 			"ここで失敗します。ここで失敗します。ここで失敗します。ここで失敗します。ここで失敗します。ここで失敗します。ここで失敗します。ここで失敗します。ここで失敗します。ここで失敗します。ここで失敗します。ここで失敗します。");
 	else if (a.refusal)
-		prepare_error(c, 400, "invalid_request_error", "invalid_prompt", "messages",
+		prepare_error(c, 400, "invalid_request_error", "invalid_value", "messages",
 			      a.refusal);
 	else if (fault == HTML)
 		client_prepare(c, 200, "",
 			       "<html><body>Please log in to the network.</body></html>");
+	else if (fault == STREAM)
+		client_prepare(c, 200, "", "data: {}\n\ndata: [DONE]\n\n");
 	else if (fault == GARBAGE)
 		client_prepare(c, 200, "", "{\"hello\":\"world\"}");
 	else
@@ -518,6 +564,8 @@ static void read_options(int argc, char **argv)
 		{"--port", &options.port, NULL},
 		{"--seed", &options.seed, NULL},
 		{"--keep", &options.keep, NULL},
+		{"--reasoning", &options.reasoning, NULL},
+		{"--inline", &options.is_inline, NULL},
 		{"--scale", &options.scale, NULL},
 		{"--generator-ms", &options.role_ms[GENERATOR], NULL},
 		{"--critic-ms", &options.role_ms[CRITIC], NULL},

@@ -365,7 +365,7 @@ class Stack:
 
     def environment(self, **more):
         """What draftmill is run with: ours without its settings, the stack's, then `more`."""
-        clean = {name: value for name, value in os.environ.items() if not name.startswith(("DRAFTMILL_", "OPENAI_"))}
+        clean = {name: value for name, value in os.environ.items() if not name.startswith(("DRAFTMILL_", "OPENAI_", "GEMINI_", "ANTHROPIC_"))}
         return {**clean, "DRAFTMILL_CONFIG": self.config, **self.settings, **more}
 
     def draftmill(self, *words, input=None, env=None, check=True, timeout_s=PATIENCE_S):

@@ -49,7 +49,7 @@ PLAIN = {
     "critique": "job_no step_no draft_no valid score verdict seal n_issue n_ignored shape n_cut n_unconsidered",
     "issue": "job_no step_no n severity at length seal",
     "outcome": "job_no outcome stop_reason draft_no score n_iterations n_calls tokens_in tokens_cached tokens_out cost_micro_usd "
-               "active_ms worker_id at",
+               "active_ms worker_id at cap",
 }
 PERSONAL = {
     "job": "subject tags attributes payload",
@@ -173,7 +173,8 @@ def price(profile, model_id, step):
     for model in profile["models"].values():
         if model["id"] != model_id:
             continue
-        row = [p for p in model["prices"] if p["valid_from_ms"] <= step["at"]][-1:] or model["prices"][:1]
+        rows = [p for p in model["prices"] if p["over_prompt_tokens"] < step["tokens_in"]]
+        row = [p for p in rows if p["valid_from_ms"] <= step["at"]][-1:] or rows[:1]
         cached = step["tokens_cached"]
         micro = (step["tokens_in"] - cached) * row[0]["in"] + cached * row[0]["cached"] + step["tokens_out"] * row[0]["out"]
         return -(-micro // 1_000_000)

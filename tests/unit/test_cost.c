@@ -6,10 +6,12 @@
 
 #include <cmocka.h>
 
-/* USD 3 in, 0.30 cached, 15 out for a million tokens; all twice as dear from the moment 1000 on. */
+enum { DAY_MS = 86400000, RISE_MS = 10 * DAY_MS };
+
+/* USD 3 in, 0.30 cached, 15 out for a million tokens; all twice as dear from RISE_MS on. */
 static const struct price prices[] = {
 	{.valid_from_ms = 500, .in = 3000000, .cached = 300000, .out = 15000000},
-	{.valid_from_ms = 1000, .in = 6000000, .cached = 600000, .out = 30000000},
+	{.valid_from_ms = RISE_MS, .in = 6000000, .cached = 600000, .out = 30000000},
 };
 static const struct model model = {.tokens_per_kb = 400, .price = prices, .n_price = 2};
 
@@ -45,8 +47,8 @@ static void the_row_in_force_at_the_time_counts(void **state)
 {
 	const struct usage u = {.in = 1000};
 
-	assert_int_equal(cost_micro_usd(&model, u, 999), 3000);
-	assert_int_equal(cost_micro_usd(&model, u, 1000), 6000);
+	assert_int_equal(cost_micro_usd(&model, u, RISE_MS - 1), 3000);
+	assert_int_equal(cost_micro_usd(&model, u, RISE_MS), 6000);
 	assert_int_equal(cost_micro_usd(&model, u, INT64_MAX), 6000);
 	assert_int_equal(cost_micro_usd(&model, u, 0), 3000); /* before any row: the first */
 }
@@ -70,7 +72,8 @@ static void a_reserve_is_the_worst_case(void **state)
 	assert_int_equal(reserve_tokens(&model, 1000, 200), 600);
 	assert_int_equal(reserve_tokens(&model, 1001, 200), 601);
 	assert_int_equal(reserve_micro_usd(&model, 1001, 200, 700), 401 * 3 + 200 * 15);
-	assert_int_equal(reserve_micro_usd(&model, 1001, 200, 1000), 2 * (401 * 3 + 200 * 15));
+	assert_int_equal(reserve_micro_usd(&model, 1001, 200, RISE_MS - 1),
+			 2 * (401 * 3 + 200 * 15));
 }
 
 /* 1,000 in, of which 600 are read from the cache and 300 written to it: 100 * 3 + 600 * 0.3 + 300 * 3.75 = 1605. */
@@ -86,6 +89,39 @@ static void what_is_written_to_the_cache_has_its_own_price(void **state)
 	assert_int_equal(reserve_micro_usd(&writer, 1000, 200, 0), 400 * 3750 / 1000 + 200 * 15);
 }
 
+static const struct price steps[] = {
+	{.valid_from_ms = 500, .in = 1000000, .out = 2000000},
+	{.valid_from_ms = 500, .over_prompt_tokens = 100, .in = 5000000, .out = 10000000},
+	{.valid_from_ms = RISE_MS, .in = 3000000, .out = 3000000},
+};
+static const struct model stepped = {.tokens_per_kb = 1000, .price = steps, .n_price = 3};
+
+static void a_long_prompt_raises_the_price_of_the_whole_call(void **state)
+{
+	const struct usage at = {.in = 100, .out = 10}, over = {.in = 101, .out = 10};
+
+	assert_int_equal(cost_micro_usd(&stepped, at, 700), 120);
+	assert_int_equal(cost_micro_usd(&stepped, over, 700), 605);
+	assert_int_equal(cost_micro_usd(&stepped, over, 0), 605);
+	assert_int_equal(cost_micro_usd(&stepped, over, RISE_MS), 333);
+	assert_int_equal(reserve_micro_usd(&stepped, 100, 10, 700), 120);
+	assert_int_equal(reserve_micro_usd(&stepped, 101, 10, 700), 605);
+	assert_int_equal(reserve_micro_usd(&stepped, 101, 10, RISE_MS), 333);
+	assert_int_equal(affordable_output_tokens(&stepped, 101, 605, 700), 10);
+	assert_int_equal(affordable_output_tokens(&stepped, 101, 604, 700), 9);
+	assert_int_equal(affordable_output_tokens(&stepped, 101, -1, 700), 0);
+}
+
+static void a_day_opens_with_its_base_price(void **state)
+{
+	assert_true(price_follows(NULL, &steps[0]));
+	assert_true(price_follows(&steps[0], &steps[1]));
+	assert_true(price_follows(&steps[1], &steps[2]));
+	assert_false(price_follows(NULL, &steps[1]));
+	assert_false(price_follows(&steps[1], &steps[1]));
+	assert_false(price_follows(&steps[2], &steps[1]));
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
@@ -96,6 +132,8 @@ int main(void)
 		cmocka_unit_test(what_cannot_be_counted_is_the_maximum),
 		cmocka_unit_test(a_reserve_is_the_worst_case),
 		cmocka_unit_test(what_is_written_to_the_cache_has_its_own_price),
+		cmocka_unit_test(a_long_prompt_raises_the_price_of_the_whole_call),
+		cmocka_unit_test(a_day_opens_with_its_base_price),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);

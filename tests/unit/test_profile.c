@@ -161,17 +161,12 @@ static void what_is_left_open_is_null(void **state)
 	assert_false(p->gate);
 }
 
-/* The cap of output is the sum of thoughts and text. */
-static void thinking_leaves_room_for_a_text(void **state)
+static void thinking_may_exceed_the_tokens_of_the_text(void **state)
 {
-	const struct profile *p = read_good(*state, THINKING("\"799\""));
-	struct faults faults = {.tell = NULL};
+	const struct profile *p = read_good(*state, THINKING("\"2000\""));
 
-	assert_int_equal(model_thinking_tokens(&p->model[ROLE_CRITIC]), 799);
+	assert_int_equal(model_thinking_tokens(&p->model[ROLE_CRITIC]), 2000);
 	assert_int_equal(model_thinking_tokens(&p->model[ROLE_GENERATOR]), -1);
-	assert_null(profile_read(*state, THINKING("\"800\""), &faults));
-	assert_true(str_starts(str_c(faults.first.text),
-			       "output_tokens.critic: the model may use them all "));
 }
 
 /* The same meaning in other bytes would be another hash. */
@@ -452,7 +447,7 @@ int main(void)
 		WITH_ARENA(the_hash_is_of_the_text),
 		WITH_ARENA(nothing_is_borrowed_from_the_text),
 		WITH_ARENA(what_is_left_open_is_null),
-		WITH_ARENA(thinking_leaves_room_for_a_text),
+		WITH_ARENA(thinking_may_exceed_the_tokens_of_the_text),
 		WITH_ARENA(only_canonical_text_is_a_profile),
 		WITH_ARENA(a_bar_on_the_scale_of_ten_is_refused),
 		WITH_ARENA(a_fault_is_told_by_its_path_and_mend),

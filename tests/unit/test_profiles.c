@@ -153,7 +153,7 @@ static void what_is_left_out_has_its_default(void **state)
 	assert_int_equal(p->limits.iterations, 2);
 	assert_int_equal(p->limits.tokens, 50000);
 	assert_int_equal(p->limits.micro_usd, 100000);
-	assert_int_equal(p->limits.active_ms, 30000);
+	assert_int_equal(p->limits.active_ms, 240000);
 	assert_int_equal(p->pass_score, 80);
 	assert_int_equal(p->severity_threshold, 3);
 	assert_int_equal(p->stakes, STAKES_NORMAL);

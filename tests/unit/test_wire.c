@@ -310,13 +310,13 @@ static void the_finish_reason_decides(void **state)
 		REPLY_refused);
 }
 
-static void no_text_is_a_refusal_unless_it_was_cut(void **state)
+static void no_text_has_the_class_of_its_finish_reason(void **state)
 {
 	static const char *const empty[] = {"{\"content\":\"\"}", "{\"content\":\" \\n\"}",
 					    "{\"content\":null}", "{}"};
 
 	for (int i = 0; i < 4; i++) {
-		assert_int_equal(read_choice(*state, empty[i], "\"stop\"").class, REPLY_refused);
+		assert_int_equal(read_choice(*state, empty[i], "\"stop\"").class, REPLY_complete);
 		assert_int_equal(read_choice(*state, empty[i], "\"length\"").class,
 				 REPLY_truncated);
 	}
@@ -527,7 +527,7 @@ int main(void)
 		WITH_ARENA(a_whole_good_reply_is_complete),
 		WITH_ARENA(without_a_header_the_body_names_the_request),
 		WITH_ARENA(the_finish_reason_decides),
-		WITH_ARENA(no_text_is_a_refusal_unless_it_was_cut),
+		WITH_ARENA(no_text_has_the_class_of_its_finish_reason),
 		WITH_ARENA(a_refusal_is_told_in_the_models_words),
 		WITH_ARENA(a_200_of_another_shape_is_unreadable),
 		WITH_ARENA(a_body_that_broke_off_is_unreadable_even_if_it_parses),

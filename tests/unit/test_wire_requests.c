@@ -101,7 +101,9 @@ static void gemini_takes_a_schema_in_two_dialects_or_none(void **state)
 /* --- anthropic --- */
 
 #define MESSAGES                                                                                   \
-	"{\"model\":\"m-1\",\"max_tokens\":64,\"system\":\"Judge.\","                              \
+	"{\"model\":\"m-1\",\"max_tokens\":64,"                                                    \
+	"\"system\":[{\"type\":\"text\",\"text\":\"Judge.\","                                      \
+	"\"cache_control\":{\"type\":\"ephemeral\"}}],"                                            \
 	"\"messages\":[{\"role\":\"user\",\"content\":\"Say \\\"hi\\\"\"}]"
 
 static void anthropic_has_system_text_at_the_top(void **state)

@@ -45,6 +45,20 @@ static void put_output_config(struct json_out *o, const struct model *model, boo
 	json_close(o, '}');
 }
 
+/* Jobs share the system message. This API caches only what is marked, and refuses a blank block. */
+static void put_system(struct json_out *o, struct str text)
+{
+	if (str_trim(text).n == 0)
+		return;
+	json_open(o, "system", '[');
+	json_open(o, NULL, '{');
+	json_put_str(o, "type", STR_OF("text"));
+	json_put_str(o, "text", text);
+	json_put_raw(o, "cache_control", STR_OF("{\"type\":\"ephemeral\"}"));
+	json_close(o, '}');
+	json_close(o, ']');
+}
+
 static void write_request(const struct model *model, const struct prompt *prompt,
 			  int64_t max_output_tokens, struct buf *body)
 {
@@ -55,7 +69,7 @@ static void write_request(const struct model *model, const struct prompt *prompt
 	json_open(&o, NULL, '{');
 	json_put_str(&o, "model", model->id);
 	json_put_int(&o, "max_tokens", max_output_tokens);
-	json_put_str(&o, "system", buf_view(&prompt->system));
+	put_system(&o, buf_view(&prompt->system));
 	json_open(&o, "messages", '[');
 	json_open(&o, NULL, '{');
 	json_put_str(&o, "role", STR_OF("user"));

@@ -95,6 +95,7 @@ static void read_candidate(struct arena *a, const struct json *candidate, struct
 {
 	static const struct ending endings[] = {{"STOP", REPLY_complete},
 						{"MAX_TOKENS", REPLY_truncated},
+						{"CONTINUATION", REPLY_truncated},
 						{"SAFETY", REPLY_blocked},
 						{"RECITATION", REPLY_blocked},
 						{"BLOCKLIST", REPLY_blocked},
@@ -114,9 +115,6 @@ static void read_candidate(struct arena *a, const struct json *candidate, struct
 		return;
 	}
 	reply_end(a, endings, reply_join(a, parts, is_text), out);
-	/* A stop without a text is a known hiccup of the service, and no decision of the model. */
-	if (out->class == REPLY_refused && str_is(out->finish_reason, "STOP"))
-		out->class = REPLY_unreadable;
 }
 
 static void answer_of(struct arena *a, const struct json *root, struct reply *out)

@@ -73,10 +73,7 @@ void reply_end(struct arena *a, const struct ending *ending, struct str text, st
 	while (ending->word && !str_is(why, ending->word))
 		ending++;
 	out->class = ending->word ? ending->class : REPLY_refused;
-	if (out->class == REPLY_complete && str_trim(text).n == 0)
-		reply_fail(a, REPLY_refused,
-			   arena_printf(a, "finish_reason %.*s, but no text", STR_ARG(why)), out);
-	else if (out->class == REPLY_complete || out->class == REPLY_truncated)
+	if (out->class == REPLY_complete || out->class == REPLY_truncated)
 		out->text = arena_str(a, text);
 	else
 		out->detail = arena_printf(a, "finish_reason %.*s",
@@ -110,6 +107,7 @@ static const struct ending words[] = {
 	{"unsupported_parameter", REPLY_credentials}, /* the model's row is wrong, for all jobs */
 	{"unsupported_value", REPLY_credentials},
 	{"content_filter", REPLY_blocked},
+	{"invalid_prompt", REPLY_blocked},
 	{"content_policy_violation", REPLY_blocked},
 	{NULL, REPLY_rejected},
 };
@@ -285,6 +283,19 @@ static void read_error(struct arena *a, const struct json *root, const struct ht
 		out->retry_after_ms = retry_delay_ms(error);
 }
 
+static const struct str EVENT_STREAM = STR(
+	"the reply is an event stream, but none was asked for; set stream to false on the "
+	"server or gateway, or set the provider's base_url or path to one that does not stream");
+
+/* Server-sent events, by their content type or their first line. A colon opens a comment. */
+static bool is_event_stream(const struct http_reply *http)
+{
+	const struct str body = str_trim(http->body);
+
+	return str_starts(http_header(http->headers, "content-type"), "text/event-stream") ||
+	       str_starts(body, "data:") || str_starts(body, "event:") || str_starts(body, ":");
+}
+
 void reply_read(read_usage *usage, read_answer *answer, const struct http_reply *http,
 		int64_t received_ms, struct arena *a, struct reply *out)
 {
@@ -306,6 +317,8 @@ void reply_read(read_usage *usage, read_answer *answer, const struct http_reply 
 			      .retry_after_ms = http_retry_after_ms(http->headers, received_ms)};
 	if (http->status != 200)
 		read_error(a, root, http, title, out);
+	else if (!readable && is_event_stream(http))
+		reply_fail(a, REPLY_unreadable, EVENT_STREAM, out);
 	else if (!http->whole)
 		reply_fail(a, REPLY_unreadable, STR_OF("the body broke off"), out);
 	else if (!readable)

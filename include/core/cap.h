@@ -1,0 +1,32 @@
+/*
+ * core/cap.h - the output cap of a call, and the name of the cap that ended a job.
+ *
+ * An API has one cap for reasoning and text together. A profile's `output_tokens` is for the text
+ * alone, so a call asks for that plus room for reasoning. All counts are tokens.
+ */
+#ifndef CORE_CAP_H
+#define CORE_CAP_H
+
+#include "core/history.h"
+
+/* The cap of a role's first call to this model, where the job's budget is ample. */
+int64_t cap_first(const struct profile *, enum role, const struct model *);
+
+/* Sets max_output_tokens and capped_by of a model's call. @by_tokens and @by_money are the output
+ * that the job can still afford. The room for reasoning shrinks to fit them. The room for the text
+ * does not, so the result may still be over the budget. */
+void cap_fit(const struct history *, int64_t by_tokens, int64_t by_money, struct call *);
+
+/* Notes how much the model reasoned in this reply. The job's later calls get room for that. */
+void cap_learn(struct history *, const struct call *, const struct reply *);
+
+/* Makes the call ask for more after its reply was truncated. False: the row allows no more. */
+bool cap_widen(const struct history *, const struct reply *, struct call *);
+
+/* Names the setting that ended a job, where it stands and its value, in the history's arena:
+ * "limits.tokens (profile letter: 40000)". Absent if no cap ended the job.
+ * @last: the call that was last opened, or refused by a guard. @fact: of the last step. */
+struct str cap_name(const struct history *, enum stop_reason, const struct call *last,
+		    const struct fact *fact);
+
+#endif

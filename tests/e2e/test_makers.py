@@ -1,0 +1,135 @@
+"""The shipped rows of three makers, and a server of one's own: reasoning, caps, slips and keys."""
+import contextlib
+import json
+import re
+import subprocess
+
+import pytest
+import verify
+from jobs import QUICK_MODEL, drain, job, send
+from stack import BUILD, ROOT, Stack
+
+MAKERS = ("openai", "gemini", "anthropic")
+OWN = "qwen3:8b"
+
+
+def reach(maker, model):
+    """The environment of a user who has this maker's key and no other."""
+    if maker == OWN:
+        return {"OPENAI_API_KEY": "", "OPENAI_BASE_URL": f"{model.url}/v1"}
+    return {"OPENAI_API_KEY": "", f"{maker.upper()}_API_KEY": "k",
+            f"DRAFTMILL_PROVIDERS_{maker.upper()}_BASE_URL": f"{model.url}/v1"}
+
+
+@contextlib.contextmanager
+def served(maker, **options):
+    with Stack() as stack:
+        model = stack.start_model(key="" if maker == OWN else "k", **QUICK_MODEL, **options)
+        del stack.settings["DRAFTMILL_PROVIDERS_OPENAI_BASE_URL"]
+        stack.settings.update(reach(maker, model))
+        stack.config = subprocess.check_output([f"{ROOT}/scripts/demo-config", stack.folder, maker],
+                                               env=stack.environment(), text=True).strip()
+        yield stack
+
+
+def write(stack, *flags, case="clean", **fields):
+    """Runs one mail by `try`. Returns its event and the number of its calls."""
+    out = f"{stack.folder}/out.jsonl"
+    one = job("m", case, profile="customer-email", **fields)
+    done = stack.draftmill("try", "--profile", "customer-email", "--out", out, *flags, "-",
+                           input=json.dumps(one), check=False)
+    calls = re.search(r"^(\d+) calls?, ", done.stdout, re.M)
+    assert calls, done.stdout + done.stderr
+    with open(out, encoding="utf-8") as file:
+        event = json.load(file)
+    assert event["why"] in done.stdout
+    return event, int(calls[1])
+
+
+@pytest.mark.parametrize("maker", [*MAKERS, OWN])
+def test_a_reasoning_model_writes_the_shipped_profile_without_a_wasted_call(maker):
+    with served(maker, reasoning=1700) as stack:
+        event, calls = write(stack, case="forbidden")
+        assert (event["outcome"], calls) == ("passed", 4)
+
+
+@pytest.mark.parametrize("maker, inline", [("gemini", 0), (OWN, 1)])
+def test_long_reasoning_costs_a_job_one_more_call(maker, inline):
+    with served(maker, reasoning=7000, inline=inline) as stack:
+        event, calls = write(stack, case="forbidden")
+        assert (event["outcome"], calls) == ("passed", 5)
+
+
+@pytest.mark.parametrize("limits", [{"micro_usd": 26000}, {"tokens": 9000}])
+def test_the_room_for_reasoning_shrinks_to_the_budget(limits):
+    with served("openai", reasoning=1700) as stack:
+        event, calls = write(stack, "--models.drafting.thinking=high", limits=limits)
+        assert (event["outcome"], calls) == ("passed", 2)
+
+
+@pytest.mark.parametrize("reasoning, fields, reason, cap", [
+    (0, {"case": "truncated"}, "truncated", "output_tokens.generator (profile customer-email: 800)"),
+    (20000, {}, "truncated", "models.drafting.max_output_tokens (settings: 16384)"),
+    (20000, {"limits": {"micro_usd": 100000}}, "truncated", "limits.micro_usd (job: 100000)"),
+    (20000, {"limits": {"tokens": 12000}}, "truncated", "limits.tokens (job: 12000)"),
+    (20000, {"limits": {"micro_usd": 40000}}, "budget", "limits.micro_usd (job: 40000)"),
+    (0, {"limits": {"tokens": 900}}, "budget", "limits.tokens (job: 900)"),
+    (0, {"case": "stubborn"}, "max_iterations", "limits.iterations (profile customer-email: 2)"),
+])
+def test_the_cap_that_ends_a_job_is_named(reasoning, fields, reason, cap):
+    with served("openai", reasoning=reasoning) as stack:
+        event, _ = write(stack, **fields)
+        assert (event["stop_reason"], event["why"].split("; raise ")[-1]) == (reason, cap)
+
+
+@pytest.mark.parametrize("maker", MAKERS)
+@pytest.mark.parametrize("slip", ["empty", "broken"])
+@pytest.mark.parametrize("count, end", [(1, ("no_issues", 3)), (2, ("refused", 2))])
+def test_a_slip_is_asked_for_once_more(maker, slip, count, end):
+    with served(maker) as stack:
+        stack.model.control(fail=slip, count=count)
+        event, calls = write(stack)
+        assert (event["stop_reason"], calls) == end
+
+
+def test_try_names_an_event_stream():
+    with served("openai") as stack:
+        stack.model.control(fail="stream")
+        done = stack.draftmill("try", "--profile", "customer-email", "-", check=False,
+                               input=json.dumps(job("m", profile="customer-email")),
+                               env={"TEST_SPEEDUP": "100"})
+        assert re.search("event stream.*set stream to false", done.stdout + done.stderr)
+
+
+def test_the_trail_tells_the_cap_and_the_cost_of_a_text_that_may_be_sent(stack):
+    send(stack, job("c-1"), job("c-2"), job("c-3", "truncated", language="ja"))
+    drain(stack)
+    cap = "output_tokens.generator (profile customer-letter: 1200)"
+    assert f"; raise {cap}" in stack.draftmill("show", "c-3").stdout
+    assert "; raise" not in stack.draftmill("show", "c-1").stdout
+    (review,) = stack.consume("draftmill.review")
+    assert json.loads(review.value)["why"].endswith(f"{cap} を引き上げてください")
+    spent = json.loads(stack.draftmill("report", "--json").stdout)["spent"]
+    assert spent["cost_micro_usd_per_sendable"] == (spent["cost_micro_usd"] + 1) // 2
+    verify.everything(stack)
+
+
+def demo(stack, **env):
+    return subprocess.run([f"{ROOT}/scripts/demo"], capture_output=True, text=True, timeout=300,
+                          env=stack.environment(**{"BUILD": BUILD, "MODEL": "", **env}))
+
+
+@pytest.mark.parametrize("maker, writer, n_jobs", [
+    ("gemini", "gemini-4-neon", 72), ("anthropic", "claude-sonnet-5-5", 72), (OWN, OWN, 12)])
+def test_the_demo_runs_with_one_key_or_none(maker, writer, n_jobs):
+    with served(maker, shares="clean=1") as stack:
+        done = demo(stack, MODEL=OWN if maker == OWN else "")
+        assert done.returncode == 0, done.stdout[-2000:] + done.stderr
+        assert int(re.search(r"passed +no_issues +(\d+)", done.stdout)[1]) > 0.9 * n_jobs
+        assert writer in done.stdout.split("One case in full")[1]
+
+
+def test_the_demo_does_not_choose_between_two_keys():
+    with Stack() as stack:
+        done = demo(stack, GEMINI_API_KEY="k")
+        assert done.returncode == 64 and "openai gemini scripted" in done.stderr

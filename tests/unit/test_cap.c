@@ -1,0 +1,110 @@
+/*
+ * Tests the caps that end-to-end tests cannot reach quickly:
+ * the three caps of time, a fixed reasoning budget, and replies without usage.
+ */
+#include "../lib/loop_case.h"
+#include "core/cap.h"
+#include "core/loop.h"
+
+#include <setjmp.h>
+
+#include <cmocka.h>
+
+static struct arena *arena;
+static struct loop *loop;
+
+static struct loop_output step(struct fact fact)
+{
+	struct loop_output out;
+
+	assert_int_equal(loop_step(loop, &fact, &out), ST_OK);
+	return out;
+}
+
+static struct loop_output start(const char *patch)
+{
+	const struct str base = case_file(arena, "tests/data/profile.json");
+	const struct profile *p = case_profile(arena, case_patch(arena, base, str_c(patch)));
+	const struct str job = STR("{\"id\":\"a\",\"profile\":\"letter\",\"task\":\"Write.\"}");
+
+	loop = loop_new(arena, case_job(arena, p, job), p);
+	return step((struct fact){.type = FACT_started});
+}
+
+static const char *cap_after_break(const char *patch, int64_t ms)
+{
+	const struct fact broken = {.type = FACT_call_failed,
+				    .reply.class = REPLY_broken_off,
+				    .active_ms = ms,
+				    .latency_ms = ms};
+
+	start(patch);
+	return step(broken).finish.cap.p;
+}
+
+static void each_cap_of_time_has_its_name(void **state)
+{
+	const char *impatient = "{\"models\":{\"generator\":{\"timeout_ms\":900}}}";
+
+	assert_string_equal(cap_after_break("{}", 19000),
+			    "limits.active_ms (profile letter: 30000)");
+	assert_string_equal(cap_after_break("{\"role_ms\":{\"generator\":500}}", 500),
+			    "role_ms.generator (profile letter: 500)");
+	assert_string_equal(cap_after_break(impatient, 900),
+			    "models.writer.timeout_ms (settings: 900)");
+	assert_null(cap_after_break(impatient, 100));
+}
+
+#define THINKING(level, tokens)                                                                    \
+	"{\"models\":{\"generator\":{\"thinking\":\"" level "\"}},\"limits\":{\"tokens\":" #tokens \
+	"}}"
+
+static void a_level_shrinks_and_a_number_does_not(void **state)
+{
+	assert_int_equal(start(THINKING("2048", 9000)).call->max_output_tokens, 1000 + 2048);
+	assert_int_equal(start(THINKING("2048", 3000)).finish.why, STOP_budget);
+	assert_int_equal(start(THINKING("low", 3000)).call->reserve_tokens, 3000);
+}
+
+static void a_resumed_call_shrinks_to_what_its_lost_attempt_left(void **state)
+{
+	const int64_t lost = start(THINKING("low", 6000)).call->reserve_tokens;
+	const struct call *call = step((struct fact){.type = FACT_resumed, .n_lost = 1}).call;
+
+	assert_non_null(call);
+	assert_int_equal(call->reserve_tokens, 6000 - lost);
+}
+
+static int64_t cap_after_truncation(struct str text, int64_t out)
+{
+	const struct reply cut = {REPLY_truncated, text, .usage = {.in = 100, .out = out}};
+
+	start("{}");
+	return step((struct fact){.type = FACT_replied, .reply = cut}).call->max_output_tokens;
+}
+
+static void only_reasoning_gets_all_that_the_row_allows(void **state)
+{
+	const struct str long_text = arena_printf(arena, "{\"text\":\"%04000d", 0);
+
+	assert_int_equal(cap_after_truncation(long_text, 1000), 2000);
+	assert_int_equal(cap_after_truncation(long_text, -1), 2000);
+	assert_int_equal(cap_after_truncation(STR_OF("{\"text\":\"Dear"), 1000), 4000);
+	assert_int_equal(cap_after_truncation(STR_OF("Let me see"), -1), 4000);
+	assert_int_equal(cap_after_truncation(STR_OF(""), 0), 4000);
+}
+
+int main(void)
+{
+	const struct CMUnitTest tests[] = {
+		cmocka_unit_test(each_cap_of_time_has_its_name),
+		cmocka_unit_test(a_level_shrinks_and_a_number_does_not),
+		cmocka_unit_test(a_resumed_call_shrinks_to_what_its_lost_attempt_left),
+		cmocka_unit_test(only_reasoning_gets_all_that_the_row_allows),
+	};
+
+	arena = arena_new();
+	const int n_failed = cmocka_run_group_tests(tests, NULL, NULL);
+	arena_free(arena);
+	return n_failed;
+}
