@@ -62,19 +62,26 @@ void cap_fit(const struct history *h, int64_t by_tokens, int64_t by_money, struc
 	c->max_output_tokens = cap;
 }
 
-/* The output that was not the answer. Many servers do not count it apart, and some put it into the
- * text. An answer opens with its object, a code fence or its mark; other text counts as reasoning.
- * The estimate only sizes later calls. */
+/* Whether the text begins with a JSON object, a code fence, or a mark with the call's key. */
+static bool opens_answer(const struct call *c, struct str text)
+{
+	struct str tag;
+
+	if (str_starts(text, "<") && str_part(&text, ">", &tag))
+		return str_find(tag, str_c(c->key.text), 0) >= 0;
+	return str_starts(text, "{") || str_starts(text, "```");
+}
+
+/* Estimates the output that was not the answer. Many servers do not count it apart, and some put it
+ * before the answer. Then all of the text counts. The estimate only sizes later calls. */
 static int64_t reasoning_tokens(const struct call *c, const struct reply *reply)
 {
 	const struct str text = str_trim(reply->text);
-	const bool is_answer =
-		str_starts(text, "{") || str_starts(text, "```") || str_starts(text, "<<");
 	int64_t out = reply->usage.out;
 
 	if (reply->class == REPLY_truncated && (out < 0 || text.n == 0))
 		out = c->max_output_tokens;
-	return is_answer ? out - estimate_tokens(c->model, (int64_t)text.n) : out;
+	return opens_answer(c, text) ? out - estimate_tokens(c->model, (int64_t)text.n) : out;
 }
 
 void cap_learn(struct history *h, const struct call *c, const struct reply *reply)
@@ -149,8 +156,8 @@ static struct str time_cap_name(const struct history *h, const struct call *c)
 {
 	const struct limits *max = &h->job->limits;
 	/* A call opened this late is bounded by the job's time alone. */
-	const int64_t latest_end_ms =
-		role_time_end_ms(h->profile, max, c->role, c->compares, max->active_ms);
+	const int64_t latest_end_ms = role_time_end_ms(h->profile, max, c->role,
+						       c->want == WANT_COMPARISON, max->active_ms);
 
 	if (c->end_ms < latest_end_ms)
 		return in_profile(h, "role_ms", role_names[c->role], h->profile->role_ms[c->role]);

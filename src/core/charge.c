@@ -4,9 +4,9 @@
  */
 #include "charge.h"
 
-#include "call_prompt.h"
 #include "core/cap.h"
 #include "core/cost.h"
+#include "core/prompt.h"
 
 /* Fits the call to these tokens and this money as far as it can shrink, and sets its reserves. */
 static void reserve(const struct history *h, int64_t at_ms, int64_t tokens, int64_t micro_usd,
@@ -14,7 +14,7 @@ static void reserve(const struct history *h, int64_t at_ms, int64_t tokens, int6
 {
 	if (!c->model)
 		c->model = &h->profile->model[c->role];
-	const int64_t bytes = call_prompt_bytes(h, c);
+	const int64_t bytes = prompt_bytes(h, c);
 	if (c->role != ROLE_TOOL)
 		cap_fit(h, tokens - estimate_tokens(c->model, bytes),
 			affordable_output_tokens(c->model, bytes, micro_usd, at_ms), c);
@@ -28,9 +28,10 @@ void charge_ahead(const struct history *h, int64_t at_ms, struct call *c)
 	const struct draft *d = h->draft;
 	const int64_t tokens = max->tokens - h->tokens_in - h->tokens_out;
 	const int64_t micro_usd = max->micro_usd - h->cost_micro_usd;
-	struct call critique = {.role = ROLE_CRITIC};
+	struct call critique = {
+		.role = ROLE_CRITIC, .want = form_want(h->profile, ROLE_CRITIC), .key = c->key};
 
-	if (c->compares || (c->candidate > 0 && h->n_draft > 0)) {
+	if (c->want == WANT_COMPARISON || (c->candidate > 0 && h->n_draft > 0)) {
 		critique.draft_no = h->n_draft > 1 && d[1].text.n > d[0].text.n;
 		reserve(h, at_ms, tokens, micro_usd, &critique);
 	}

@@ -135,7 +135,7 @@ def test_a_job_keeps_the_profile_that_it_began_under(stack):
     wait_until(lambda: stack.model.stats()["in_flight"] > 0, what="its first call")
     change(stack, "profiles/customer-letter.yaml", "mode: critic_refiner ", "mode: oneshot ")
     change(stack, "draftmill.yaml", "id: gpt-6.2-sol", "id: gpt-7")
-    change(stack, "draftmill.yaml", "out_usd_per_mtok: 10.00", "out_usd_per_mtok: 100.00")
+    change(stack, "draftmill.yaml", "such\n        out_usd_per_mtok: 10.00", "such\n        out_usd_per_mtok: 100.00")
     (line,) = reload(stack)
     assert (line["event"], line["n_profile"], line["n_model"]) == ("reloaded", 1, 2)
     stack.model.control(latency_ms=-1)

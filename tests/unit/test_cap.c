@@ -86,8 +86,11 @@ static int64_t cap_after_truncation(struct str text, int64_t out)
 static void only_reasoning_gets_all_that_the_row_allows(void **state)
 {
 	const struct str long_text = arena_printf(arena, "{\"text\":\"%04000d", 0);
+	const struct str marked =
+		arena_printf(arena, "<text-%s>%04000d", start("{}").call->key.text, 0);
 
 	assert_int_equal(cap_after_truncation(long_text, 1000), 2000);
+	assert_int_equal(cap_after_truncation(marked, 1000), 2000);
 	assert_int_equal(cap_after_truncation(long_text, -1), 2000);
 	assert_int_equal(cap_after_truncation(STR_OF("{\"text\":\"Dear"), 1000), 4000);
 	assert_int_equal(cap_after_truncation(STR_OF("Let me see"), -1), 4000);
