@@ -52,7 +52,7 @@ BAD = {
     "no time": (body(id="bad-time", not_after="tomorrow"), "out_of_range"),
     "a pattern that does not compile": (body(id="bad-regex", checks=[{"name": "r", "type": "regex", "pattern": "("}]), "out_of_range"),
     "more tokens than the profile": (body(id="bad-limits", limits={"tokens": 50001}), "limits_loosened"),
-    "more time than the profile": (body(id="bad-limits-2", limits={"active_ms": 30001}), "limits_loosened"),
+    "more time than the profile": (body(id="bad-limits-2", limits={"active_ms": 240001}), "limits_loosened"),
     "an event of another version": (b'{"specversion":"0.3","id":"a","source":"s","type":"t","data":{}}', "out_of_range"),
     "an event without data": (b'{"specversion":"1.0","id":"a","source":"s","type":"t"}', "missing_field"),
     "an unknown profile": (body(id="late-profile", profile="mended"), "unknown_profile"),
