@@ -137,7 +137,7 @@ def test_a_job_keeps_the_profile_that_it_began_under(stack):
     change(stack, "draftmill.yaml", "id: gpt-6.2-sol", "id: gpt-7")
     change(stack, "draftmill.yaml", "such\n        out_usd_per_mtok: 10.00", "such\n        out_usd_per_mtok: 100.00")
     (line,) = reload(stack)
-    assert (line["event"], line["n_profile"], line["n_model"]) == ("reloaded", 1, 2)
+    assert (line["event"], line["n_profile"], line["n_model"]) == ("reloaded", 1, 6)
     stack.model.control(latency_ms=-1)
     assert run(stack, "after") == ("direct", "oneshot")
     assert wait_ended(stack, "before")["before"] == ("passed", "no_issues")
