@@ -12,7 +12,7 @@ limits:
   iterations: 3
   tokens: 200000
   micro_usd: 1000000            # 1 USD
-  active_ms: 900000
+  active_ms: 840000
 
 stakes_rules:                   # what a person reads, however good it is
   - variable: audience
