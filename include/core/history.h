@@ -41,7 +41,12 @@ struct history {
 		tokens_out; /* as billed; maybe-billed attempts at their reserve, in tokens_in */
 	int64_t cost_micro_usd;
 	int64_t active_ms;
+	int64_t reasoning_tokens[N_ROLES]; /* the most that each role's model was seen to need */
 };
+
+/* Puts these rows in force. A role whose row has no name keeps its own. The profile keeps its hash,
+ * and earlier calls keep their rows. What the rows point to must outlive the job. */
+void history_use_models(struct history *, const struct model model[N_ROLES]);
 
 /* Runs all checks of profile and job on a draft that has its text and fields. */
 void history_check_draft(const struct history *, struct draft *);

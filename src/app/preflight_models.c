@@ -6,6 +6,7 @@
 
 #include "app/probe.h"
 #include "base/memory.h"
+#include "core/cap.h"
 
 struct prober {
 	const struct settings *settings;
@@ -65,7 +66,7 @@ static void probe_role(struct prober *p, const struct profile *profile, enum rol
 	struct call call = {.role = role,
 			    .want = form_want(profile, role),
 			    .model = &profile->model[role],
-			    .max_output_tokens = profile->output_tokens[role]};
+			    .max_output_tokens = cap_first(profile, role, &profile->model[role])};
 
 	probe_call(p, profile, &call);
 	call.want = role == ROLE_REFINER ? WANT_EDITS : WANT_COMPARISON;

@@ -129,3 +129,16 @@ const struct issue *history_actionable(const struct history *h, int draft_no, in
 			all[(*n)++] = c->issue[i];
 	return all;
 }
+
+/* ---- models ---- */
+
+void history_use_models(struct history *h, const struct model model[N_ROLES])
+{
+	struct profile *today = arena_alloc(h->arena, sizeof(*today));
+
+	*today = *h->profile;
+	for (int role = 0; role < N_ROLES; role++)
+		if (model[role].name.p)
+			today->model[role] = model[role];
+	h->profile = today;
+}

@@ -109,6 +109,15 @@ def test_a_lone_job_at_fault_ends_after_three_attempts(stack, fault):
     assert not logged(stack, "model_at_fault")
 
 
+def test_jobs_whose_budgets_give_them_different_caps_share_probes(stack):
+    stack.model.control("400")
+    send(stack, *(job(f"caps-{n}", limits={"micro_usd": 28000 + 50 * n}) for n in range(30)))
+    wait_parked(stack, 30)
+    assert len(select(stack, "DISTINCT parked_on", "todo", "caps")) <= 4
+    stack.model.control("none")
+    all_pass(stack, [f"caps-{n}" for n in range(30)])
+
+
 def test_a_rate_limited_probe_decides_nothing(stack):
     stack.model.control("429", count=4, of="connection test")
     send(stack, job("limited", "rejected"))
