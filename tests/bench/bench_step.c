@@ -8,7 +8,7 @@
  *
  * A reply takes up to three turns (app/run.c): it is parsed; a step is made of it; the events of a job that it ended are written.
  */
-#include "../lib/loop_case.h"
+#include "../lib/agreed.h"
 #include "bench_text.h"
 
 #include "base/text.h"
@@ -307,9 +307,9 @@ static void bench_intake(struct arena *a)
 
 /* ---- a job at its cap, replies at theirs ---- */
 
-enum { GENERATED, JUDGED, REFINED, JUDGED_AGAIN, REFINED_AGAIN, N_REPLIES };
+enum { GENERATED, JUDGED, REFINED, JUDGED_AGAIN, UNCHANGED, UNCHANGED_AGAIN, N_REPLIES };
 static const char *const reply_name[] = {"generated", "judged", "refined", "judged again",
-					 "refined in vain"};
+					 "unchanged", "unchanged again"};
 
 struct turns { /* CPU time of each, the best of all runs */
 	double parse[N_REPLIES], step[N_REPLIES], end, post;
@@ -323,8 +323,18 @@ static void keep_best(double *best, double begin_ms)
 		*best = ms;
 }
 
-static struct str reply_body(struct arena *a, struct str text)
+/* Puts @text into the form that the open call asks for. An absent text repeats the draft. */
+static struct str reply_body(struct arena *a, const struct loop *loop, struct str text)
 {
+	const struct history *h = loop_history(loop);
+	const struct call *c = loop_open(loop);
+
+	if (c->want == WANT_CRITIQUE)
+		text = agreed_verdict(a, h->profile, c, text);
+	else if (c->want == WANT_EDITS)
+		text = agreed_edits(a, c, &text, 1);
+	else
+		text = agreed_text(a, c, text.p ? text : h->draft[c->draft_no].text);
 	return case_completion(a, &(struct completion){.text = text,
 						       .finish_reason = STR("stop"),
 						       .model = STR("writer-1"),
@@ -338,7 +348,7 @@ static struct str half_of(struct str text)
 }
 
 /* An issue about the first half of @text or, where that is absent, about all. */
-static struct str issue_body(struct arena *a, struct str text, struct str suggestion,
+static struct str critique_of(struct arena *a, struct str text, struct str suggestion,
 			     const char *category)
 {
 	struct buf critique = BUF(2 * REPLY_BYTES);
@@ -356,9 +366,7 @@ static struct str issue_body(struct arena *a, struct str text, struct str sugges
 	json_put_int(&o, "score", 1);
 	json_put_str(&o, "verdict", STR_OF("fail"));
 	json_close(&o, '}');
-	struct str body = reply_body(a, buf_view(&critique));
-	buf_release(&critique);
-	return body;
+	return arena_take(a, &critique);
 }
 
 static void post(const struct loop *loop, struct turns *t)
@@ -386,7 +394,7 @@ static void end(const struct loop *loop, const struct outcome_row *outcome, stru
 }
 
 static void play(const struct profile *profile, const struct job *job,
-		 const struct str body[N_REPLIES], struct turns *t)
+		 const struct str reply[N_REPLIES], struct turns *t)
 {
 	static const struct chain chain;
 	struct arena *a = arena_new();
@@ -399,7 +407,7 @@ static void play(const struct profile *profile, const struct job *job,
 	for (int i = 0; i < N_REPLIES; i++) {
 		const struct call *c = loop_open(loop);
 		struct fact f = {.type = FACT_replied,
-				 .http = {200, STR(""), body[i], true},
+				 .http = {200, STR(""), reply_body(a, loop, reply[i]), true},
 				 .call_no = c->no};
 		double begin_ms = cpu_ms();
 		c->model->wire->reply(&f.http, 0, a, &f.reply);
@@ -422,7 +430,8 @@ static void play(const struct profile *profile, const struct job *job,
 #define PATCH                                                                                        \
 	"{\"limits\":{\"tokens\":1000000000,\"micro_usd\":1000000000,\"iterations\":3},\"checks\":[" \
 	"{\"name\":\"a\",\"type\":\"forbidden\",\"terms\":[\"guarantee\"]},"                         \
-	"{\"name\":\"b\",\"type\":\"regex\",\"pattern\":\"[^\\u0001\\u0002]*+[\\u0001\\u0002]\"}]}"
+	"{\"name\":\"b\",\"type\":\"regex\",\"hard\":false,\"severity\":1," \
+	"\"pattern\":\"[^\\u0001\\u0002]*+[\\u0001\\u0002]\"}]}"
 
 static struct str quoted(struct arena *a, struct str text)
 {
@@ -449,34 +458,22 @@ static struct str job_json(struct arena *a, const char *unit, size_t n)
 			    quoted(a, task).p);
 }
 
-/* @text, its first half replaced by that of @other. */
-static struct str with_half_of(struct arena *a, struct str text, struct str other)
-{
-	const size_t n = half_of(text).n;
-
-	return arena_printf(a, "so: %.*s%.*s", STR_ARG(str_cut(other, n)),
-			    STR_ARG(str_sub(text, n, text.n)));
-}
-
-/* @unit: of the job's task. @text: two drafts, and what the second critique says. */
+/* @unit: of the job's task. @text: the draft, and what the second critique says. */
 static void bench_loop(struct arena *a, const char *name, const char *unit,
-		       const struct str text[3], size_t job_bytes, bool whole)
+		       const struct str text[2], size_t job_bytes, bool whole)
 {
 	const struct profile *profile = case_profile(
 		a, case_patch(a, case_file(a, "tests/data/profile.json"), STR_OF(PATCH)));
 	const struct str task = job_json(a, unit, job_bytes);
 	const struct str none = {NULL, 0};
-	const struct str revision =
-		whole ? arena_printf(a, "so: %s ok", text[0].p) : with_half_of(a, text[0], text[1]);
-	const struct str body[] = {reply_body(a, text[0]),
-				   issue_body(a, whole ? none : text[0], text[0], "tone"),
-				   reply_body(a, revision), issue_body(a, none, text[2], "fact"),
-				   reply_body(a, revision)};
+	const struct str place = whole ? text[0] : half_of(text[0]);
+	const struct str reply[] = {text[0], critique_of(a, whole ? none : text[0], text[0], "tone"),
+		arena_printf(a, "so: %.*s", STR_ARG(place)), critique_of(a, none, text[1], "fact"), none, none};
 	struct turns t = {0};
 
 	const struct job *job = case_job(a, profile, task);
 	for (int run = 0; run < RUNS; run++)
-		play(profile, job, body, &t);
+		play(profile, job, reply, &t);
 	for (int i = 0; i < N_REPLIES; i++) {
 		char parsed[40];
 		snprintf(parsed, sizeof(parsed), "%s: parsed", reply_name[i]);
@@ -487,7 +484,7 @@ static void bench_loop(struct arena *a, const char *name, const char *unit,
 	show("a call posted", name, t.post);
 }
 
-/* Texts that differ all over; then what the diff has the most work with: as many words and as many lines as it compares. */
+/* Each kind of text, by an edit and by a rewrite. Then texts that are nothing but numbers. */
 static void bench_drafts(struct arena *a)
 {
 	const char *const english = kinds[0].unit;
@@ -496,7 +493,7 @@ static void bench_drafts(struct arena *a)
 		const char *unit = kinds[i].unit, *other = kinds[(i + 1) % N_KINDS].unit;
 		const size_t n = unquoted_bytes(a, unit, REPLY_BYTES - 500),
 			     n_other = unquoted_bytes(a, other, REPLY_BYTES - 500);
-		const struct str text[] = {text_of(a, unit, 1, n), text_of(a, unit, 51, n),
+		const struct str text[] = {text_of(a, unit, 1, n),
 					   text_of(a, other, 1, n_other)};
 		bench_loop(a, kinds[i].name, unit, text, JOB_BYTES, false);
 		bench_loop(a, arena_printf(a, "all of %s", kinds[i].name).p, unit, text, JOB_BYTES,
@@ -505,9 +502,9 @@ static void bench_drafts(struct arena *a)
 			bench_loop(a, "English, small job", unit, text, 1000, true);
 	}
 	const struct str other = text_of(a, kinds[1].unit, 1, REPLY_BYTES - 500);
-	const struct str words[] = {tokens(a, 1, 4000, 32, ' '), tokens(a, 2, 4000, 32, ' '),
+	const struct str words[] = {tokens(a, 1, 4000, 32, ' '),
 				    other},
-			 lines[] = {tokens(a, 1, 4000, 65, '\n'), tokens(a, 2, 4000, 65, '\n'),
+			 lines[] = {tokens(a, 1, 4000, 65, '\n'),
 				    other};
 	bench_loop(a, "long words", english, words, JOB_BYTES, false);
 	bench_loop(a, "lines", english, lines, JOB_BYTES, false);

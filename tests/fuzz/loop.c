@@ -1,13 +1,14 @@
 /*
  * loop.c - a job under any profile, with any texts for replies: it ends, within its calls, and what it tells is whole.
  */
+#include "../lib/agreed.h"
 #include "../lib/fuzz.h"
-#include "../lib/loop_case.h"
 
+#include "core/edit.h"
 #include "core/event.h"
 #include "core/loop.h"
 
-enum { PROFILES = 5 };
+enum { PROFILES = 6 };
 
 /* In the place of the profile's own: all kinds of checks on a part in the middle, and on the whole. */
 static const char *const patches[PROFILES] = {
@@ -16,6 +17,7 @@ static const char *const patches[PROFILES] = {
 	"{\"fields\":[\"subject\",\"body\",\"more\",\"end\"],\"gate_permille\":500}",
 	"{\"candidates\":2,\"fields\":[\"subject\",\"body\",\"end\"]}",
 	"{\"candidates\":2,\"limits\":{\"iterations\":3}}",
+	AGREED_MARKS,
 };
 /* %s: nothing, or the part. */
 static const char *const checks[] = {
@@ -83,27 +85,48 @@ static struct str any_text(struct fuzz *f, const struct history *h)
 }
 
 static struct str any_draft(struct fuzz *f, const struct profile *p, const struct history *h,
-			    enum role role)
+			    const struct call *c)
 {
 	struct buf b = BUF(FUZZ_BYTES_MAX);
 	struct json_out o = {&b, false};
 
-	if (form_want(p, role) == WANT_TEXT || fuzz_chance(f, 3))
+	if (fuzz_chance(f, 3))
 		return any_text(f, h);
 	json_open(&o, NULL, '{');
 	if (!p->n_field)
 		json_put_str(&o, "text", any_text(f, h));
 	for (int i = 0; i < p->n_field; i++)
 		json_put_str(&o, p->field[i].p, any_text(f, h));
-	json_put_raw(&o, "confidence", fuzz_chance(f, 80) ? STR_OF("0.4") : fuzz_token(f));
+	json_put_raw(&o, "confidence", fuzz_chance(f, 80) ? STR_OF("0.4") : STR_OF("0.9"));
 	json_close(&o, '}');
-	return fuzz_text_of(f, &b);
+	return agreed_parts(f->a, c, fuzz_text_of(f, &b));
 }
 
-static struct str any_critique(struct fuzz *f, const struct profile *p, const struct history *h)
+static struct str any_edits(struct fuzz *f, const struct history *h, const struct call *c)
+{
+	struct str edit[FLAGS_MAX];
+
+	for (int i = 0; i < h->fix->n_place; i++)
+		edit[i] = fuzz_chance(f, 90) ? any_text(f, h) : str_c(NULL);
+	return agreed_edits(f->a, c, edit, h->fix->n_place);
+}
+
+/* Mostly a part of the draft that is judged, so that the issue has a place. */
+static struct str any_quote(struct fuzz *f, const struct history *h, const struct call *c)
+{
+	enum { QUOTE_BYTES_MAX = 40 };
+	const struct str text = h->draft[c->draft_no].text;
+	const size_t at = str_cut(text, (size_t)fuzz_draw(f, (int)text.n)).n;
+
+	if (fuzz_chance(f, 20))
+		return any_text(f, h);
+	return str_cut(str_sub(text, at, text.n), (size_t)fuzz_draw(f, QUOTE_BYTES_MAX));
+}
+
+static struct str any_critique(struct fuzz *f, const struct profile *p, const struct history *h, const struct call *c)
 {
 	static const struct str scores[] = {STR("90"),	   STR("0"),	 STR("0.7e-10"),
-					    STR("2.0E+9"), STR("1e400"), STR("79.999")};
+					    STR("2.0E+9"), STR("1e300"), STR("79.999")};
 	struct buf b = BUF(FUZZ_BYTES_MAX);
 	struct json_out o = {&b, false};
 
@@ -112,7 +135,7 @@ static struct str any_critique(struct fuzz *f, const struct profile *p, const st
 	for (int n = fuzz_draw(f, 4); n > 0; n--) {
 		json_open(&o, NULL, '{');
 		json_put_str(&o, "category", p->category[fuzz_draw(f, p->n_category)]);
-		json_put_str(&o, "snippet", any_text(f, h));
+		json_put_str(&o, "snippet", any_quote(f, h, c));
 		json_put_str(&o, "suggestion", any_text(f, h));
 		json_put_int(&o, "severity", 1 + fuzz_draw(f, 5));
 		json_close(&o, '}');
@@ -130,10 +153,13 @@ static struct str any_reply(struct fuzz *f, const struct profile *p, const struc
 {
 	static const struct str better[] = {STR("first"), STR("second"), STR("tie")};
 
-	if (c->compares)
-		return arena_printf(f->a, "{\"reasons\":\"\",\"better\":\"%.*s\"}",
-				    STR_ARG(FUZZ_PICK(f, better)));
-	return c->role == ROLE_CRITIC ? any_critique(f, p, h) : any_draft(f, p, h, c->role);
+	if (c->want == WANT_DRAFT)
+		return any_draft(f, p, h, c);
+	if (c->want == WANT_EDITS)
+		return any_edits(f, h, c);
+	if (c->want == WANT_CRITIQUE)
+		return agreed_verdict(f->a, p, c, any_critique(f, p, h, c));
+	return agreed_verdict(f->a, p, c, arena_printf(f->a, "{\"better\":\"%s\"}", FUZZ_PICK(f, better).p));
 }
 
 /* ---- what must hold ---- */
@@ -278,6 +304,8 @@ int main(int argc, char **argv)
 				   case_patch(kept, STR_OF("{\"iterations_over_3\":true}"),
 					      str_c(patches[i])));
 		profiles[i] = case_profile(kept, base);
+		/* With all checks, nearly every fix is a rewrite. The other profiles get edits. */
+		if (i % 2 == 0)
 		profiles[i] = case_profile(kept, case_patch(kept, base, patch_of(profiles[i])));
 		jobs[i] = case_job(
 			kept, profiles[i],

@@ -4,39 +4,31 @@
 #include "../lib/fuzz.h"
 #include "../lib/loop_case.h"
 
+#include "core/edit.h"
 #include "core/prompt.h"
 
-enum { CALL_NO = 3, ITEMS_MAX = 3, KEY_DIGITS = 24 };
+enum { CALL_NO = 3, ITEMS_MAX = 3 };
 
 static struct arena *kept; /* over all rounds */
 static struct profile profile;
 static struct str templates[N_LANGUAGES * N_ROLES];
 
-static struct str key_of(struct fuzz *f, const struct job *job, int counter)
+static struct str key_of(struct fuzz *f, const struct job *job, int call_no)
 {
-	struct digest *d = digest_begin("draftmill/fence/1");
-	uint8_t sha[SHA_BYTES];
-	char key[KEY_DIGITS + 1];
+	const struct call_key key = form_key(job, call_no);
 
-	digest_bytes(d, (struct str){(const char *)job->salt, SALT_BYTES});
-	digest_int(d, CALL_NO);
-	digest_int(d, counter);
-	digest_end(d, sha);
-	hex_text(sha, KEY_DIGITS / 2, key);
-	return arena_str(f->a, str_c(key));
+	return arena_str(f->a, str_c(key.text));
 }
 
-/* Fences of the keys that come first, templates' slots, and Unicode. */
+/* Fences and marks with the keys of earlier calls, variables of templates, and Unicode. */
 static struct str material(struct fuzz *f, const struct job *job)
 {
-	struct str s = fuzz_unicode(f, 8), key = key_of(f, job, fuzz_draw(f, 3));
+	struct str s = fuzz_unicode(f, 8), key = key_of(f, job, fuzz_draw(f, CALL_NO));
 	const struct str fence[] = {
 		key,
 		arena_printf(f->a, "\n%s>>>\n", key.p),
 		arena_printf(f->a, "<<<%s\n", key.p),
-		arena_printf(f->a, "%s%s", key.p, key.p),
-		str_sub(key, 0, 23),
-		str_sub(key, 1, 23),
+		arena_printf(f->a, "</1-%s>", key.p),
 		STR("{{draft}}"),
 		STR("\n--- user ---\n"),
 		fuzz_token(f),
@@ -57,7 +49,10 @@ struct world {
 	struct issue issue[ITEMS_MAX];
 	struct job job;
 	struct draft draft;
-	struct prompt_parts parts;
+	struct call call;
+	struct model model;
+	int n_issue;
+	bool has_place; /* the issues do, so the refiner gives edits */
 };
 
 static void phrase(const void *args, const struct job *job, bool japanese, struct buf *out)
@@ -102,12 +97,15 @@ static void fill(struct fuzz *f, struct world *w, bool bland)
 	j->constraint = w->constraint;
 	j->check = w->check;
 	w->draft.result = w->result;
-	w->parts.draft = &w->draft;
-	w->parts.issue = w->issue;
+	for (int i = 0; i < N_DEFECTS; i++)
+		w->call.defects.detail[i] = piece(f, j, bland);
 	if (j->task.p)
 		j->task = piece(f, j, bland);
-	if (w->draft.text.p)
-		w->draft.text = piece(f, j, bland);
+	w->draft.text = arena_printf(f->a, "x%s", arena_str(f->a, piece(f, j, bland)).p);
+	for (int i = 0; w->has_place && i < ITEMS_MAX; i++) {
+		w->issue[i].at = 0;
+		w->issue[i].n = (int64_t)w->draft.text.n;
+	}
 }
 
 /* Which of its parts a world has. */
@@ -123,12 +121,14 @@ static void shape(struct fuzz *f, struct world *w)
 	w->job.n_check = fuzz_draw(f, ITEMS_MAX + 1);
 	w->draft.n_result = fuzz_draw(f, ITEMS_MAX + 1);
 	w->draft.n_failed = w->draft.n_result - (w->draft.n_result > 1); /* see fill() */
-	w->parts.n_issue = fuzz_draw(f, ITEMS_MAX + 1);
-	w->parts.again = fuzz_chance(f, 30);
+	w->n_issue = 1 + fuzz_draw(f, ITEMS_MAX);
+	w->has_place = fuzz_chance(f, 50);
+	w->model.schema_mode = (enum schema_mode)fuzz_draw(f, SCHEMA_MODE_NONE + 1);
+	w->call = (struct call){.no = CALL_NO, .key = form_key(&w->job, CALL_NO)};
+	w->call.role = (enum role)fuzz_draw(f, N_ROLES);
+	w->call.defects.kinds = (unsigned)fuzz_draw(f, 1 << N_DEFECTS);
 	if (fuzz_chance(f, 80))
 		w->job.task = STR_OF("");
-	if (fuzz_chance(f, 80))
-		w->draft.text = STR_OF("");
 }
 
 static int64_t end_of(struct str text, struct str mark, size_t from)
@@ -158,11 +158,18 @@ static struct str outside(struct fuzz *f, struct str user, struct str key)
 	return fuzz_text_of(f, &out);
 }
 
-static struct prompt render(struct fuzz *f, const struct world *w, enum role role)
+static struct prompt render(struct fuzz *f, const struct profile *with, const struct world *w)
 {
+	struct history h = {.arena = f->a, .job = &w->job, .profile = with};
 	struct prompt p = PROMPT;
+	struct call c = w->call;
 
-	prompt_write(&profile, &w->job, role, CALL_NO, &w->parts, &p);
+	c.model = &w->model;
+	c.want = c.role == ROLE_REFINER && w->has_place ? WANT_EDITS : form_want(with, c.role);
+	c.draft_no = c.role == ROLE_GENERATOR ? -1 : history_add_draft(&h, &w->draft)->no;
+	if (c.role == ROLE_REFINER)
+		h.fix = fix_plan(&h, c.draft_no, w->issue, w->n_issue);
+	prompt_write(&h, &c, &p);
 	FUZZ_TRUE(f, !p.system.full && !p.user.full);
 	FUZZ_TRUE(f, text_is_utf8(buf_view(&p.system)) && text_is_utf8(buf_view(&p.user)));
 	return p;
@@ -177,46 +184,29 @@ static int occurrences(struct str text, struct str part)
 	return n;
 }
 
-/* Whether some key fences @user so that nothing else is outside than @rest, and stands nowhere but in its @n_fence fences. */
-static bool is_fenced(struct fuzz *f, const struct world *w, struct str user, int n_fence,
-		      struct str rest)
-{
-	for (int counter = 0; counter < 10; counter++) {
-		struct str key = key_of(f, &w->job, counter);
-		if (occurrences(user, key) == 2 * n_fence && str_eq(outside(f, user, key), rest))
-			return true;
-	}
-	return false;
-}
-
 static void material_stays_inside_its_fences(struct fuzz *f)
 {
 	struct world w, bland;
-	enum role role = (enum role)fuzz_draw(f, N_ROLES);
 
 	shape(f, &w);
 	bland = w;
 	fill(f, &w, false);
 	fill(f, &bland, true);
-	struct prompt p = render(f, &w, role), plain = render(f, &bland, role);
+	struct prompt p = render(f, &profile, &w), plain = render(f, &profile, &bland);
 	struct str user = arena_str(f->a, buf_view(&p.user));
 	struct str user_plain = arena_str(f->a, buf_view(&plain.user));
 	f->input = user;
 	FUZZ_TRUE(f, str_eq(buf_view(&p.system), buf_view(&plain.system)));
 	prompt_release(&p);
 	prompt_release(&plain);
-	struct str key = key_of(f, &bland.job, 0);
-	int n_fence = occurrences(user_plain, arena_printf(f->a, "<<<%s\n", key.p));
-	if (n_fence == 0) /* nothing by others in it */
-		FUZZ_TRUE(f, str_eq(user, user_plain));
-	else
-		FUZZ_TRUE(f, is_fenced(f, &w, user, n_fence, outside(f, user_plain, key)));
+	struct str key = key_of(f, &w.job, CALL_NO);
+	FUZZ_TRUE(f, occurrences(user, key) == occurrences(user_plain, key));
+	FUZZ_TRUE(f, str_eq(outside(f, user, key), outside(f, user_plain, key)));
 }
 
 static void a_template_is_fit_or_refused(struct fuzz *f)
 {
 	struct str text = text_to_utf8(f->a, fuzz_mutate(f, templates, N_LANGUAGES * N_ROLES));
-	struct prompt p = PROMPT;
 	struct profile of_text = profile;
 	struct world w;
 	struct err err = {""};
@@ -227,10 +217,8 @@ static void a_template_is_fit_or_refused(struct fuzz *f)
 	}
 	shape(f, &w);
 	fill(f, &w, false);
-	for (int lang = 0; lang < N_LANGUAGES; lang++)
-		of_text.prompt[lang][ROLE_CRITIC] = text;
-	prompt_write(&of_text, &w.job, ROLE_CRITIC, CALL_NO, &w.parts, &p);
-	FUZZ_TRUE(f, text_is_utf8(buf_view(&p.system)) && text_is_utf8(buf_view(&p.user)));
+	of_text.prompt[w.job.language][w.call.role] = text;
+	struct prompt p = render(f, &of_text, &w);
 	prompt_release(&p);
 }
 

@@ -1,42 +1,50 @@
 /*
- * reply.c - what models answer, made wrong: a critique is valid only by the rules.
+ * reply.c - feeds damaged replies to the readers of critiques, comparisons, drafts and edits.
+ * No verdict counts without the key, and no text holds the key.
  */
+#include "../lib/agreed.h"
 #include "../lib/fuzz.h"
-#include "../lib/loop_case.h"
 
 #include "core/answer.h"
+#include "core/compare.h"
 #include "core/critique.h"
 
+#define KEY "c0ffee123456"
+#define HEAD(mark) "{\"key\":\"" KEY "\",\"marks\":{\"fact\":\"" mark "\"},"
+#define MARKED(name, text) "<" name "-" KEY ">" text "</" name "-" KEY ">\n"
+#define FENCED(text) "<<<" KEY "\n" text "\n" KEY ">>>"
+
+static const struct call_key call_key = {KEY};
+static const struct str category = STR("fact");
+static const struct profile *letter;
+
 static const struct str critiques[] = {
-	STR("{\"issues\":[{\"category\":\"fact\",\"snippet\":\"30 days\",\"suggestion\":\"14 days.\",\"severity\":5}],"
+	STR(HEAD("issue") "\"issues\":[{\"category\":\"fact\",\"snippet\":\"30 days\",\"suggestion\":\"14 days.\",\"severity\":5}],"
 	    "\"reasons\":\"one wrong date\",\"score\":40,\"verdict\":\"fail\"}"),
-	STR("{\"issues\":[{\"category\":\"fact\",\"snippet\":\"30 days\",\"source\":\"terms\",\"suggestion\":\"14 days.\","
+	STR(HEAD("issue") "\"issues\":[{\"category\":\"fact\",\"snippet\":\"30 days\",\"source\":\"terms\",\"suggestion\":\"14 days.\","
 	    "\"severity\":5},{\"category\":\"fact\",\"snippet\":\"b\",\"source\":\" Terms\",\"suggestion\":\"c\",\"severity\":5}]}"),
-	STR("{\"issues\":[],\"score\":95.5,\"verdict\":\"pass\",\"more\":{\"a\":1}}"),
-	STR(" {\"verdict\":\"pass\",\"score\":1e2,\"reasons\":\"\",\"issues\":[{\"category\":\"語調\",\"snippet\":\"\","
+	STR(HEAD("ok") "\"issues\":[],\"score\":95.5,\"verdict\":\"pass\",\"more\":{\"a\":1}}"),
+	STR(HEAD("issue") "\"verdict\":\"pass\",\"score\":1e2,\"reasons\":\"\",\"issues\":[{\"category\":\"語調\",\"snippet\":\"\","
 	    "\"suggestion\":\"丁寧に\",\"severity\":1,\"why\":2}]} \n"),
-	STR("```json\n{\"issues\":[],\"score\":100,\"verdict\":\"pass\"}\n```"),
-	STR("NO_DEFECTS"),
-	STR("<think>{</think>{\"considered\":{\"fact\":\"x\"},\"issues\":[],\"score\":1,\"verdict\":\"pass\"}"),
-	STR("Mine: {\"issues\":[\"a\"],\"score\":1,\"verdict\":\"fail\"} [end]"),
-	STR("{\"issues\":[{\"category\":\"a\",\"snippet\":\"b\",\"suggestion\":\"c\",\"severity\":3},"
+	STR("```json\n" HEAD("ok") "\"issues\":[],\"score\":100,\"verdict\":\"pass\"}\n```"),
+	STR("NO_DEFECTS " KEY),
+STR(HEAD("ok") "\"better\":\"first\"}"),
+	STR("<think>{</think>" HEAD("ok") "\"issues\":[],\"score\":1,\"verdict\":\"pass\"}"),
+	STR("Mine: " HEAD("issue") "\"issues\":[\"a\"],\"score\":1,\"verdict\":\"fail\"} [end]"),
+	STR(HEAD("issue") "\"issues\":[{\"category\":\"a\",\"snippet\":\"b\",\"suggestion\":\"c\",\"severity\":3},"
 	    "{\"category\":\"a\",\"snippet\":\"b\",\"suggestion\":\"c\",\"severity\":3}],\"score\":0,\"verdict\":\"fail\"}"),
 };
 static const struct job job = {.sources = &(const struct source){STR("terms"), STR("14 days")},
 			       .n_source = 1};
 static const struct str draft = STR("Dear Ms Tanaka, you may cancel within 30 days. 語調 b");
 
-static bool all_texts(const struct json *object)
+static bool has_key_and_marks(const struct json *reply)
 {
-	const struct json *value;
-	struct str key;
+	const struct json *marks = json_get(reply, "marks");
+	struct str key, mark;
 
-	if (json_kind(object) != JSON_OBJECT)
-		return false;
-	for (size_t i = 0; json_member(object, i, &key, &value); i++)
-		if (json_kind(value) != JSON_STRING)
-			return false;
-	return true;
+	return json_get_str(reply, "key", &key) && str_is(key, KEY) && json_size(marks) == 1 &&
+	       json_get_str(marks, category.p, &mark) && (str_is(mark, "ok") || str_is(mark, "issue"));
 }
 
 /* The rules of core/critique.h once more, as a walk from the reply's members to what they must be. */
@@ -46,13 +54,11 @@ static bool fits_rules(const struct json *reply, int64_t score_max)
 	struct str key, verdict = {NULL, 0};
 	int n_seen = 0;
 
-	if (json_kind(reply) != JSON_OBJECT)
+	if (!has_key_and_marks(reply))
 		return false;
 	for (size_t i = 0; json_member(reply, i, &key, &value); i++) {
 		bool is_number = json_kind(value) == JSON_INT || json_kind(value) == JSON_DOUBLE;
 		if (str_is(key, "reasons") && json_kind(value) != JSON_STRING)
-			return false;
-		if (str_is(key, "considered") && !all_texts(value))
 			return false;
 		if (str_is(key, "score") &&
 		    !(is_number && json_double(value) >= 0 && json_double(value) <= score_max))
@@ -117,7 +123,7 @@ static bool critique_fits(struct str reply, int64_t score_max)
 		end--;
 	struct str body = str_sub(reply, first, end - first);
 	if (!text_is_utf8(reply) || (reply.n && memchr(reply.p, 0, reply.n)) ||
-	    str_find(draft, body, 0) >= 0 || json_read(body, &doc, &err) != JSON_FINE)
+	    json_read(body, &doc, &err) != JSON_FINE)
 		return false;
 	bool fits = !is_quoted(str_sub(reply, 0, first), str_sub(reply, end, reply.n)) &&
 		    fits_rules(doc, score_max);
@@ -160,14 +166,20 @@ static bool may_think(struct fuzz *f, struct str reply)
 	return false;
 }
 
+/* Words around a sound object may call it an example, or take a pass back. */
+static bool may_disown(struct str reply)
+{
+	return str_has(reply, "xample") || str_has(reply, "例") || str_has(reply, "FAIL");
+}
+
 static void a_critique_is_valid_by_the_rules_alone(struct fuzz *f)
 {
 	struct str reply = fuzz_mutate(f, critiques, sizeof(critiques) / sizeof(*critiques));
-	struct profile p = {.score_max = fuzz_chance(f, 50) ? 100 : 10, .severity_threshold = 3};
+	struct profile p = {.score_max = fuzz_chance(f, 50) ? 100 : 10, .category = &category, .n_category = 1, .severity_threshold = 3};
 	struct critique c;
 
-	critique_read(f->a, &p, &job, reply, draft, &c);
-	if (!may_think(f, reply))
+	critique_read(f->a, &p, &job, &call_key, reply, draft, &c);
+	if (!may_think(f, reply) && (c.valid || !may_disown(reply)))
 		FUZZ_TRUE(f, c.valid == critique_fits(reply, p.score_max));
 	if (!c.valid) {
 		FUZZ_TRUE(f, !c.pass && c.score == -1 && c.n_issue == 0);
@@ -185,37 +197,90 @@ static void no_reply_passes_over_an_issue(struct fuzz *f)
 	struct str reply = fuzz_mutate(f, critiques, sizeof(critiques) / sizeof(*critiques));
 	struct profile p = {.critique = (enum critique_kind)fuzz_draw(f, 3),
 			    .pass_rule = PASS_NO_ACTIONABLE_ISSUES,
-			    .cite_sources = fuzz_chance(f, 50),
+			    .category = &category, .n_category = 1, .cite_sources = fuzz_chance(f, 50),
 			    .severity_threshold = 1 + fuzz_draw(f, 5)};
 	struct critique c;
 
-	critique_read(f->a, &p, &job, reply, draft, &c);
+	critique_read(f->a, &p, &job, &call_key, reply, draft, &c);
 	FUZZ_TRUE(f, c.score == -1 && (c.valid || !critique_passes(&p, &c)));
 	check_issues(f, &c);
 	for (int i = 0; i < c.n_issue; i++)
 		FUZZ_TRUE(f, !c.pass || c.issue[i].severity < p.severity_threshold);
 }
 
-static void an_answer_has_a_text_and_a_sane_confidence(struct fuzz *f)
+/* The reply's author does not know the key of this call: it is a digest of the reply. */
+static void no_verdict_counts_without_the_key(struct fuzz *f)
 {
+	const struct str reply = fuzz_mutate(f, critiques, sizeof(critiques) / sizeof(*critiques));
+	struct profile p = *letter;
+	struct comparison comparison = {0};
+	struct call_key unknown;
+	struct critique c;
+	uint8_t sha[SHA_BYTES];
+
+	sha256(reply, sha);
+	hex_text(sha, FORM_KEY_DIGITS / 2, unknown.text);
+	p.category = &category;
+	p.n_category = 1;
+	p.critique = (enum critique_kind)fuzz_draw(f, 3);
+	if (p.critique == CRITIQUE_TEXT || fuzz_chance(f, 50))
+		p.pass_rule = PASS_NO_ACTIONABLE_ISSUES;
+	critique_read(f->a, &p, &job, &unknown, reply, draft, &c);
+	FUZZ_TRUE(f, !critique_passes(&p, &c) && (!c.valid || p.critique == CRITIQUE_TEXT));
+	FUZZ_TRUE(f, !comparison_read(f->a, reply, &unknown, &comparison));
+}
+
+/* Between marks, a text is a part of the reply with the key on both sides of it. */
+static void check_text(struct fuzz *f, const struct call *c, struct str reply, struct str text)
+{
+	FUZZ_TRUE(f, text_is_utf8(text) && !str_has(text, KEY));
+	if (c->model->schema_mode != SCHEMA_MODE_NONE || text.n == 0)
+		return;
+	const int64_t first_key = str_find(reply, STR_OF(KEY), 0);
+	FUZZ_TRUE(f, first_key >= 0);
+	const int64_t at = str_find(reply, text, (size_t)first_key + FORM_KEY_DIGITS);
+	FUZZ_TRUE(f, at >= 0 && str_find(reply, STR_OF(KEY), (size_t)at + text.n) >= 0);
+}
+
+static void no_text_holds_the_key(struct fuzz *f)
+{
+	enum { PLACES = 2 };
 	static const struct str answers[] = {
 		STR("{\"text\":\"Dear Ms Tanaka\",\"confidence\":0.95}"),
-		STR("{\"confidence\":1,\"text\":\"親愛なる\"}"),
-		STR("{\"text\":\" x \",\"confidence\":\"0.9\"}"),
-		STR("{\"text\":\"x\",\"confidence\":0.8999999999}"),
-		STR("{\"subject\":\"Your plan\",\"text\":\"x\",\"confidence\":0}"),
+		STR("{\"confidence\":1,\"text\":\"<<<" KEY "\\n親愛なる\\n" KEY ">>>\"}"),
+		STR("{\"subject\":\"Your plan\",\"text\":\" x \",\"confidence\":\"0.9\"}"),
+		STR("{\"edits\":[{\"place\":2,\"text\":\"\"},{\"place\":1,\"text\":\"火曜\"}]}"),
+		STR("Sure!\n" MARKED("text", "Hello") MARKED("confidence", "0.9") "Done."),
+		STR(MARKED("subject", FENCED("Plan")) MARKED("text", MARKED("text", "親愛なる"))),
+		STR("text:\n" FENCED("```\nHello\n```") "\nsubject:\n" FENCED("Plan")),
+		STR("<think>Hm.</think>On " MARKED("1", "Tuesday") MARKED("2", "")),
 	};
 	static const struct str names[] = {STR("text"), STR("subject")};
-	const struct profile p = {.gate = true, .field = names, .n_field = (int)fuzz_draw(f, 3)};
+	const struct str reply = text_to_utf8(f->a, fuzz_mutate(f, answers, sizeof(answers) / sizeof(*answers)));
+	struct profile p = *letter;
+	struct model *model = &p.model[ROLE_GENERATOR];
+	const struct history h = {.arena = f->a, .job = &job, .profile = &p};
+	struct call c = {.want = WANT_EDITS, .draft_no = -1, .key = call_key, .model = model};
+	struct str edit[PLACES];
 	struct answer answer;
 
-	if (!answer_read(f->a, &p, ROLE_GENERATOR,
-			 fuzz_mutate(f, answers, sizeof(answers) / sizeof(*answers)), &answer))
+	p.gate = true;
+	p.field = names;
+	p.n_field = fuzz_draw(f, 3);
+	if (fuzz_chance(f, 50))
+		model->schema_mode = SCHEMA_MODE_NONE;
+	if (answer_read_edits(&h, &c, reply, edit, PLACES))
+		for (int i = 0; i < PLACES; i++)
+			check_text(f, &c, reply, edit[i]);
+
+	c.want = WANT_DRAFT;
+	if (!answer_read(&h, &c, reply, &answer))
 		return;
-	FUZZ_TRUE(f, text_is_utf8(answer.text) && str_trim(answer.text).n > 0);
-	FUZZ_TRUE(f, answer.n_field == p.n_field);
+	FUZZ_TRUE(f, answer.n_field == p.n_field && text_trim(answer.text).n > 0);
+	if (answer.n_field == 0)
+		check_text(f, &c, reply, answer.text);
 	for (int i = 0; i < answer.n_field; i++)
-		FUZZ_TRUE(f, text_is_utf8(field_text(&answer.field[i], answer.text)));
+		check_text(f, &c, reply, field_text(&answer.field[i], answer.text));
 	FUZZ_TRUE(f, answer.confidence_permille >= -1 && answer.confidence_permille <= 1000);
 }
 
@@ -225,9 +290,13 @@ int main(int argc, char **argv)
 		{"a critique is valid by the rules alone", a_critique_is_valid_by_the_rules_alone,
 		 30000},
 		{"no reply passes over an issue", no_reply_passes_over_an_issue, 20000},
-		{"an answer has a text and a sane confidence",
-		 an_answer_has_a_text_and_a_sane_confidence, 20000},
+		{"no verdict counts without the key", no_verdict_counts_without_the_key, 5000},
+		{"no text holds the key", no_text_holds_the_key, 20000},
 	};
+	struct arena *kept = arena_new();
 
-	return FUZZ_MAIN(tests);
+	letter = case_profile(kept, case_file(kept, "tests/data/profile.json"));
+	const int status = FUZZ_MAIN(tests);
+	arena_free(kept);
+	return status;
 }

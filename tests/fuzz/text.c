@@ -6,7 +6,6 @@
 
 #include "core/check.h"
 #include "core/similarity.h"
-#include "core/span.h"
 
 /* Whether byte @at of @s begins a character or ends the text. */
 static bool is_border(struct str s, int64_t at)
@@ -224,8 +223,6 @@ static void a_diff_holds_both_texts(struct fuzz *f)
 {
 	struct str before = fuzz_unicode(f, fuzz_chance(f, 2) ? 3000 : 60);
 	struct str after = fuzz_chance(f, 90) ? relative(f, before) : fuzz_unicode(f, 60);
-	int64_t from = fuzz_draw(f, (int)before.n + 1),
-		n = fuzz_draw(f, (int)before.n + 1 - (int)from);
 	int n_run;
 
 	f->input = before;
@@ -234,8 +231,6 @@ static void a_diff_holds_both_texts(struct fuzz *f)
 	FUZZ_TRUE(f, str_eq(joined(f, run, n_run, DIFF_CUT), after));
 	int64_t permille = diff_permille(run, n_run);
 	FUZZ_TRUE(f, permille >= 0 && permille <= 1000 && (permille == 0) == str_eq(before, after));
-	span_map(run, n_run, &from, &n);
-	FUZZ_TRUE(f, from >= 0 && n >= 0 && from + n <= (int64_t)after.n);
 }
 
 static void likeness_has_bounds_and_no_order(struct fuzz *f)

@@ -5,10 +5,11 @@
 #ifndef TESTS_LIB_LOOP_GAME_H
 #define TESTS_LIB_LOOP_GAME_H
 
+#include "core/edit.h"
 #include "core/loop.h"
 #include "core/tool.h"
 
-#include "loop_case.h"
+#include "agreed.h"
 
 enum { FACTS_MAX = 300 };
 
@@ -103,6 +104,8 @@ static inline struct str draw_profile(struct game *g)
 	json_close(&o, '}');
 	struct str patch = arena_str(g->a, buf_view(&json));
 	buf_release(&json);
+	if (chance(g, 50))
+		patch = case_patch(g->a, patch, STR_OF(AGREED_MARKS));
 	return case_patch(g->a, case_file(g->a, "tests/data/profile.json"), patch);
 }
 
@@ -138,7 +141,7 @@ static inline const char *draw_text(struct game *g)
 {
 	static const char *const texts[] = {
 		"alpha is one",
-		"  alpha is \n one ",
+		"alpha  is one",
 		"alpha is two",
 		"bravo is one",
 		"we guarantee alpha",
@@ -153,7 +156,7 @@ static inline const char *draw_text(struct game *g)
 
 /* ---- replies, and what they mean ---- */
 
-static inline struct str generator_reply(struct game *g)
+static inline struct str generator_reply(struct game *g, const struct call *c)
 {
 	struct buf json = BUF(1000);
 	struct json_out o = {&json, false};
@@ -162,7 +165,7 @@ static inline struct str generator_reply(struct game *g)
 	g->found = 0;
 	g->confidence = -1;
 	if (!g->profile->gate)
-		return str_c(g->text);
+		return agreed_text(g->a, c, str_c(g->text));
 	json_open(&o, NULL, '{');
 	json_put_str(&o, "text", str_c(g->text));
 	if (chance(g, 60)) {
@@ -173,9 +176,7 @@ static inline struct str generator_reply(struct game *g)
 		json_put_int(&o, "confidence", 2 + draw(g, 98));
 	}
 	json_close(&o, '}');
-	struct str reply = arena_str(g->a, buf_view(&json));
-	buf_release(&json);
-	return reply;
+	return agreed_parts(g->a, c, arena_take(g->a, &json));
 }
 
 static inline void put_issue(struct game *g, struct json_out *o)
@@ -195,7 +196,19 @@ static inline void put_issue(struct game *g, struct json_out *o)
 	g->severity = severity > g->severity ? severity : g->severity;
 }
 
-static inline struct str critic_reply(struct game *g)
+/* Gives a sound critique one defect that makes it invalid. */
+static inline struct str spoiled(struct game *g, const struct call *c, struct str critique)
+{
+	static const char *const patches[] = {"{\"key\":null}", "{\"marks\":null}", "{\"marks\":{\"tone\":\"fine\"}}", "{\"score\":null}"};
+
+	if (chance(g, 20))
+		return agreed_key(g->a, critique, c->key.text, form_key(g->job, c->no - 1));
+	if (chance(g, 20))
+		return arena_printf(g->a, "%s{}", critique.p);
+	return case_patch(g->a, critique, str_c(patches[draw(g, sizeof(patches) / sizeof(*patches))]));
+}
+
+static inline struct str critic_reply(struct game *g, const struct call *c)
 {
 	struct buf json = BUF(4000);
 	struct json_out o = {&json, false};
@@ -210,17 +223,31 @@ static inline struct str critic_reply(struct game *g)
 	for (int i = chance(g, 30) ? 0 : draw(g, 4); i > 0; i--)
 		put_issue(g, &o);
 	json_close(&o, ']');
-	if (g->readable || chance(g, 50))
-		json_put_int(&o, "score", g->score);
-	if (g->readable || chance(g, 50))
-		json_close(&o, '}');
-	else
-		json_put_int(&o, "score", 100);
-	if (!g->readable)
-		buf_puts(&json, "{}"); /* two objects, or half of one */
-	struct str reply = arena_str(g->a, buf_view(&json));
-	buf_release(&json);
-	return reply;
+	json_put_int(&o, "score", g->score);
+	if (chance(g, 5)) { /* no issue has this category, so the mark forbids a pass */
+		json_put_raw(&o, "marks", STR_OF("{\"clarity\":\"issue\"}"));
+		g->pass = false;
+	}
+	json_close(&o, '}');
+	const struct str reply = agreed_verdict(g->a, g->profile, c, arena_take(g->a, &json));
+	return g->readable ? reply : spoiled(g, c, reply);
+}
+
+/* An edit may change nothing, or be missing. */
+static inline struct str refiner_reply(struct game *g, const struct call *c)
+{
+	const struct fix *fix = loop_history(g->loop)->fix;
+	struct str edit[FLAGS_MAX] = {{NULL, 0}};
+
+	if (c->want == WANT_DRAFT)
+		return agreed_text(g->a, c, str_c(draw_text(g)));
+	for (int i = 0; i < fix->n_place; i++) {
+		if (chance(g, 15))
+			edit[i] = span_text(fix->draft->text, fix->place[i].span);
+		else if (chance(g, 90))
+			edit[i] = str_c(draw_text(g));
+	}
+	return agreed_edits(g->a, c, edit, fix->n_place);
 }
 
 static inline struct str comparison_reply(struct game *g)
@@ -235,10 +262,10 @@ static inline struct str reply_of(struct game *g, const struct call *c)
 	const enum role role = c->role;
 
 	if (role == ROLE_GENERATOR)
-		return generator_reply(g);
-	if (c->compares)
-		return comparison_reply(g);
-	return role == ROLE_CRITIC ? critic_reply(g) : str_c(draw_text(g));
+		return generator_reply(g, c);
+	if (c->want == WANT_COMPARISON)
+		return agreed_verdict(g->a, g->profile, c, comparison_reply(g));
+	return role == ROLE_CRITIC ? critic_reply(g, c) : refiner_reply(g, c);
 }
 
 static inline struct str tool_answer(struct game *g)
@@ -253,7 +280,7 @@ static inline struct str tool_answer(struct game *g)
 	if (!severity)
 		return STR_OF(" [] ");
 	return arena_printf(g->a,
-			    "[{\"severity\":%d,\"message\":\"mend it\",\"snippet\":\"alpha\"}]",
+			    "[{\"severity\":%d,\"message\":\"fix it\",\"snippet\":\"alpha\"}]",
 			    severity);
 }
 

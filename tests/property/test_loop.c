@@ -121,7 +121,7 @@ static const char *step(struct game *g)
 	if (feed(g, g->loop, f, &g->out, g->head) != ST_OK)
 		return "it refuses a fact that fits";
 	g->n_fact++;
-	if (g->out.refinement && g->out.draft) { /* what it is by right: test_merge.c */
+	if (g->out.draft && c.role == ROLE_REFINER) { /* test_edit.c checks this text */
 		g->text = g->out.draft->text.p;
 		g->found = 0;
 	}
@@ -132,7 +132,7 @@ static const char *step(struct game *g)
 	if (f->type == FACT_replied)
 		note_bill(g, &c, f, h->tokens_in + h->tokens_out - tokens,
 			  h->cost_micro_usd - micro_usd);
-	g->n_tool_calls += g->out.call && f->type != FACT_resumed && g->out.call->role == ROLE_TOOL;
+	g->n_tool_calls += g->out.call && g->out.call->no != c.no && g->out.call->role == ROLE_TOOL;
 	if (regexec(&grammar, g->out.action.p, 0, NULL, 0) != 0)
 		return "the action is not in the grammar";
 	if (!g->out.finished && !loop_open(g->loop))
@@ -238,8 +238,8 @@ static const char *check_resume(struct game *g, int n, bool lost)
 	struct loop_output out = {.finished = false};
 	uint8_t head[SHA_BYTES] = {0};
 
-	if (lost && g->profile->candidates > 1 && caps_bind(g))
-		return NULL; /* what is lost may bar a second candidate or a comparison */
+	if (lost && caps_bind(g) && (g->profile->candidates > 1 || was->n_rejected > 0))
+		return NULL; /* the loss may bar a call that the job can do without */
 	for (int i = 0; i < g->n_fact && !out.finished; i++) {
 		if (i == n && feed(g, l, &resumed, &out, head) != ST_OK)
 			return "RESUMED is refused";

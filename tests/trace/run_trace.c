@@ -1,8 +1,9 @@
 /*
- * run_trace.c - plays every golden trace against the loop; without arguments all of tests/trace, else the files named. Prints TAP.
+ * run_trace.c - plays golden traces against the loop, and prints TAP.
+ * It plays the files that are named, or else all of tests/trace.
  *
- * Each trace is played three times over: as it stands; from its stored rows, which must give the same again; and with
- * RESUMED put in behind each of its steps, which must change nothing. At the end each stop reason must have been met.
+ * A trace is played with JSON replies and with marks. Each play is repeated from its stored rows,
+ * and with a take-over after each step. Neither may change anything. Each stop reason needs a trace.
  */
 #include "core/loop.h"
 #include "trace.h"
@@ -12,6 +13,7 @@
 /* A job being played. */
 struct play {
 	const struct trace *t;
+	enum trace_form form;
 	struct arena *a;
 	const struct profile *profile;
 	const struct job *job;
@@ -30,7 +32,7 @@ __attribute__((format(printf, 3, 4))) static bool wrong(const struct play *p, in
 {
 	va_list args;
 
-	printf("# %s:%d: ", p->t->path, line);
+	printf("# %s:%d: form %s: ", p->t->path, line, trace_form_names[p->form]);
 	va_start(args, format);
 	vprintf(format, args);
 	va_end(args);
@@ -38,12 +40,12 @@ __attribute__((format(printf, 3, 4))) static bool wrong(const struct play *p, in
 	return false;
 }
 
-static void play_begin(struct play *p, const struct trace *t)
+/* Starts a new play of the job of @like. */
+static void play_begin(struct play *p, const struct play *like)
 {
 	struct arena *a = arena_new();
 
-	*p = (struct play){.t = t, .a = a, .profile = case_profile(a, t->profile)};
-	p->job = case_job(a, p->profile, t->job);
+	*p = (struct play){.t = like->t, .form = like->form, .a = a, .profile = like->profile, .job = like->job};
 	p->loop = loop_new(a, p->job, p->profile);
 	p->rows = arena_array(a, struct step_rows, 2 * TRACE_STEPS_MAX);
 }
@@ -87,6 +89,34 @@ static struct http_reply run_of(const struct trace_step *s)
 		.body = str_c(s->class == REPLY_rejected ? "it ended with status 3" : NULL)};
 }
 
+static struct str with_keys(const struct play *p, const struct call *c, struct str text)
+{
+	text = agreed_key(p->a, text, "{old key}", form_key(p->job, c->no - 1));
+	return agreed_key(p->a, text, "{key}", c->key);
+}
+
+/* Writes the model's reply into *text. False: the call asks for another kind of reply. */
+static bool write_reply(const struct play *p, const struct trace_step *s, const struct call *c,
+			struct str *text)
+{
+	if (s->gives == GIVES_RAW || s->reply.refused || c->role == ROLE_TOOL)
+		*text = s->reply.text;
+	else if (c->want == WANT_EDITS && s->gives != GIVES_EDITS)
+		return wrong(p, s->line, "the call asks for edits");
+	else if (c->want == WANT_EDITS)
+		*text = agreed_edits(p->a, c, s->edit, TRACE_TEXTS_MAX);
+	else if (s->gives != (c->role == ROLE_REFINER ? GIVES_REWRITE : GIVES_PLAIN))
+		return wrong(p, s->line, "the call asks for a whole text or a verdict");
+	else if (c->role == ROLE_CRITIC)
+		*text = s->is_object ? agreed_verdict(p->a, p->profile, c, s->reply.text) : s->reply.text;
+	else if (s->is_object)
+		*text = agreed_parts(p->a, c, s->reply.text);
+	else
+		*text = agreed_text(p->a, c, s->reply.text);
+	*text = with_keys(p, c, *text);
+	return true;
+}
+
 static bool make_fact(struct play *p, const struct trace_step *s, struct fact *f)
 {
 	const struct call *c = open_call(p, s->call_no);
@@ -105,6 +135,8 @@ static bool make_fact(struct play *p, const struct trace_step *s, struct fact *f
 		return true;
 	if (!c)
 		return wrong(p, s->line, "call %d is not open", s->call_no);
+	if (s->type == FACT_replied && !write_reply(p, s, c, &reply.text))
+		return false;
 	if (!reply.model.p)
 		reply.model = c->model->id;
 	f->reply.class = s->class;
@@ -143,11 +175,11 @@ static bool opens_as_told(const struct play *p, const struct trace_step *s)
 	struct prompt prompt = PROMPT;
 	loop_prompt(p->loop, c, &prompt);
 	for (int i = 0; i < s->n_has; i++)
-		if (str_find(buf_view(&prompt.user), s->has[i], 0) < 0)
+		if (str_find(buf_view(&prompt.user), with_keys(p, c, s->has[i]), 0) < 0)
 			ok = wrong(p, s->line, "asked without \"%.*s\":\n%s", STR_ARG(s->has[i]),
 				   prompt.user.p);
 	for (int i = 0; i < s->n_has_not; i++)
-		if (str_find(buf_view(&prompt.user), s->has_not[i], 0) >= 0)
+		if (str_find(buf_view(&prompt.user), with_keys(p, c, s->has_not[i]), 0) >= 0)
 			ok = wrong(p, s->line, "asked with \"%.*s\"", STR_ARG(s->has_not[i]));
 	if (s->output_cap >= 0 && s->output_cap != c->max_output_tokens)
 		ok = wrong(p, s->line, "output cap %d", (int)c->max_output_tokens);
@@ -169,6 +201,19 @@ static bool chooses_as_told(const struct play *p, const struct trace_step *s)
 	return true;
 }
 
+static bool writes_as_told(const struct play *p, const struct trace_step *s)
+{
+	const struct str text = p->out.draft ? p->out.draft->text : STR_OF("");
+	const struct refinement *fix = p->out.refinement;
+	const struct str rejected = fix && fix->rejected.p ? fix->rejected : STR_OF("");
+
+	if (s->text.p && !str_eq(s->text, text))
+		return wrong(p, s->line, "the text is \"%.*s\"", STR_ARG(text));
+	if (!str_eq(s->rejected.p ? s->rejected : STR_OF(""), rejected))
+		return wrong(p, s->line, "rejected is \"%.*s\"", STR_ARG(rejected));
+	return true;
+}
+
 static bool play_step(struct play *p, const struct trace_step *s)
 {
 	struct fact f;
@@ -178,7 +223,7 @@ static bool play_step(struct play *p, const struct trace_step *s)
 	if (!str_eq(p->out.action, s->action))
 		return wrong(p, s->line, "expected \"%.*s\", the loop says \"%.*s\"",
 			     STR_ARG(s->action), STR_ARG(p->out.action));
-	return chooses_as_told(p, s) && opens_as_told(p, s);
+	return writes_as_told(p, s) && chooses_as_told(p, s) && opens_as_told(p, s);
 }
 
 static bool is(const struct play *p, const char *what, int64_t told, int64_t found)
@@ -236,7 +281,7 @@ static bool replays(const struct play *stored)
 	struct play p;
 	bool ok = true;
 
-	play_begin(&p, stored->t);
+	play_begin(&p, stored);
 	for (int i = 0; ok && i < stored->n_row; i++) {
 		ok = replay_row(&p, &stored->rows[i].step);
 		if (ok && memcmp(p.rows[i].step.hash, stored->rows[i].step.hash, SHA_BYTES) != 0)
@@ -254,7 +299,7 @@ static bool notices_a_change(const struct play *stored)
 	struct fact f;
 	struct err err;
 
-	play_begin(&p, stored->t);
+	play_begin(&p, stored);
 	row.draft_sha = STR_OF("another");
 	bool ok = step_fact(p.a, &row, NULL, &f, &err) == ST_OK && take(&p, &f, 0) &&
 		  step_compare(loop_history(p.loop), &p.out, &row, &err) == ST_DIVERGED;
@@ -272,7 +317,7 @@ static bool goes_on_after(const struct play *stored, int n)
 	struct fact f;
 	bool ok = true;
 
-	play_begin(&p, t);
+	play_begin(&p, stored);
 	for (int i = 0; ok && i < n; i++)
 		ok = replay_row(&p, &stored->rows[i].step);
 	ok = ok && make_fact(&p, &resumed, &f) && take(&p, &f, t->step[n - 1].line);
@@ -283,20 +328,35 @@ static bool goes_on_after(const struct play *stored, int n)
 	return ok || wrong(stored, t->step[n - 1].line, "not the same after RESUMED behind this");
 }
 
-static bool plays(const char *path, bool met[N_STOP_REASONS])
+static bool plays_form(const struct trace *t, enum trace_form form, bool met[N_STOP_REASONS])
 {
 	struct arena *a = arena_new();
-	struct trace *t = arena_alloc(a, sizeof(*t));
-	struct play p;
+	const struct str patch = str_c(form == FORM_MARKS ? AGREED_MARKS : "{}");
+	struct play setting = {.t = t, .form = form}, p;
 
-	trace_read(a, path, t);
-	play_begin(&p, t);
+	setting.profile = case_profile(a, case_patch(a, t->profile, patch));
+	setting.job = case_job(a, setting.profile, t->job);
+	play_begin(&p, &setting);
 	bool ok = play_through(&p) && replays(&p) && notices_a_change(&p);
 	for (int n = 1; ok && n < t->n_step; n++)
 		ok = goes_on_after(&p, n);
 	if (ok)
 		met[p.out.finish.why] = true;
 	play_end(&p);
+	arena_free(a);
+	return ok;
+}
+
+static bool plays(const char *path, bool met[N_STOP_REASONS])
+{
+	struct arena *a = arena_new();
+	struct trace *t = arena_alloc(a, sizeof(*t));
+	bool ok = true;
+
+	trace_read(a, path, t);
+	for (int form = 0; ok && form < N_FORMS; form++)
+		if (t->only_form < 0 || t->only_form == form)
+			ok = plays_form(t, (enum trace_form)form, met);
 	arena_free(a);
 	return ok;
 }

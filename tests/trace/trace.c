@@ -1,4 +1,10 @@
+/*
+ * trace.c - reads a golden trace from its file.
+ * trace.h describes the format.
+ */
 #include "trace.h"
+
+const char *const trace_form_names[] = {"json", "marks", NULL};
 
 /* The line being read. */
 struct reader {
@@ -76,7 +82,38 @@ static struct str text(struct reader *r)
 	return said;
 }
 
+/* Takes the next word if it is @wanted. */
+static bool takes(struct reader *r, const char *wanted)
+{
+	const struct str before = r->rest;
+
+	if (str_is(word(r), wanted))
+		return true;
+	r->rest = before;
+	return false;
+}
+
 /* ---- a fact ---- */
+
+static void read_reply(struct reader *r, struct trace_step *s)
+{
+	while (takes(r, "edit")) {
+		const int64_t place = number(r);
+
+		if (place < 1 || place > TRACE_TEXTS_MAX)
+			REFUSE(r, "a place must be 1 to %d", TRACE_TEXTS_MAX);
+		s->edit[place - 1] = text(r);
+		s->gives = GIVES_EDITS;
+	}
+	if (s->gives == GIVES_EDITS)
+		return;
+	if (takes(r, "rewrite"))
+		s->gives = GIVES_REWRITE;
+	else if (takes(r, "raw"))
+		s->gives = GIVES_RAW;
+	s->is_object = str_starts(str_trim(r->rest), "{");
+	s->reply.text = text(r);
+}
 
 static void read_extra(struct reader *r, struct str name, struct trace_step *s)
 {
@@ -124,7 +161,7 @@ static void read_fact(struct reader *r, struct trace_step *s)
 	if (s->type == FACT_replied || s->type == FACT_call_failed)
 		s->call_no = (int)number(r);
 	if (s->type == FACT_replied)
-		s->reply.text = text(r);
+		read_reply(r, s);
 	if (s->type == FACT_call_failed &&
 	    (s->class = reply_class_read(word(r))) == N_REPLY_CLASSES)
 		REFUSE(r, "no such class of a reply");
@@ -143,6 +180,10 @@ static bool read_call(struct reader *r, struct str name, struct trace_step *s)
 		s->has[s->n_has++] = text(r);
 	else if (str_is(name, "asks_not") && s->n_has_not < TRACE_TEXTS_MAX)
 		s->has_not[s->n_has_not++] = text(r);
+	else if (str_is(name, "text"))
+		s->text = text(r);
+	else if (str_is(name, "rejected"))
+		s->rejected = word(r);
 	else if (str_is(name, "output_cap"))
 		s->output_cap = number(r);
 	else if (str_is(name, "time_left"))
@@ -183,6 +224,10 @@ static void read_other(struct reader *r)
 		t->profile = case_patch(r->a, t->profile, word(r));
 	else if (str_is(name, "job"))
 		t->job = case_patch(r->a, t->job, word(r));
+	else if (str_is(name, "form") && takes(r, trace_form_names[FORM_JSON]))
+		t->only_form = FORM_JSON;
+	else if (str_is(name, "form") && takes(r, trace_form_names[FORM_MARKS]))
+		t->only_form = FORM_MARKS;
 	else if (!t->n_step || !read_call(r, name, &t->step[t->n_step - 1]))
 		read_end(r, name);
 	if (str_trim(r->rest).n)
@@ -225,6 +270,7 @@ void trace_read(struct arena *a, const char *path, struct trace *t)
 		.path = path,
 		.profile = case_file(a, "tests/data/profile.json"),
 		.job = STR("{\"id\":\"a\",\"profile\":\"letter\",\"task\":\"Thank her.\"}"),
+		.only_form = -1,
 		.best_draft_no = -2,
 		.n_iterations = -1,
 		.n_calls = -1,

@@ -2,21 +2,27 @@
  * trace.h - a golden trace: one job told as text, read from tests/trace/NAME.trace.
  *
  *	# what it shows
- *	profile {"limits":{"iterations":1}}        what differs from tests/data/profile.json; may stand several times
- *	job {"stakes":"high"}                      what differs from {"id":"a","profile":"letter"}
+ *	profile {"limits":{"iterations":3}}    patches tests/data/profile.json; may be repeated
+ *	job {"stakes":"low"}                   patches the job
+ *	form json | form marks                 plays this form only; without it, both are played
  *
  *	started                                 => call generator 0
  *	replied 0 "Dear Ms Sato, .."            => call critic 1
  *	replied 1 {"issues":[],"score":92,"verdict":"pass"} => finish passed no_issues
  *	best 0
  *
- * One line a step: the fact, `=>`, the action as step_action() writes it. Facts:
+ * A step is one line: the fact, `=>`, and the action that step_action() writes. The facts are:
  *
  *	started | resumed | stopped REASON
- *	replied CALL TEXT         the model's text, or what a tool answered: a JSON string, or a JSON object or array as it stands
- *	call_failed CALL CLASS    a class of core/wire.h; of a tool: rejected (it did not end well) or unsent
+ *	call_failed CALL CLASS      a class of core/wire.h; for a tool, rejected or unsent
+ *	replied CALL TEXT           a draft, a verdict, or a tool's output
+ *	replied CALL edit 1 TEXT    an edit for place 1; more edits may follow
+ *	replied CALL rewrite TEXT   the refiner's whole text
+ *	replied CALL raw TEXT       exactly these bytes
  *
- * and behind them any of:
+ * TEXT is a JSON string, object or array. Unless it is raw, the runner puts a draft or an edit into
+ * the agreed form, and adds the key and the marks that a verdict lacks. In any TEXT, {key} is the
+ * call's key and {old key} is the key of the call before it. These words may follow a fact:
  *
  *	active MS                 active time of the job by now; else as before
  *	lost N                    resumed, stopped: attempts of the open call that were lost, see core/step.h
@@ -31,8 +37,10 @@
  *	output_cap TOKENS             its max_output_tokens
  *	time_left MS                  its timeout
  *
- * and of what it made, after two candidates:
+ * and of what it made:
  *
+ *	text TEXT                     the new draft, byte for byte
+ *	rejected WHY                  required if not all of a fix was taken, see core/step.h
  *	chosen DRAFT WHY              see core/compare.h
  *
  * and behind the last step, which must be a finish: `best DRAFT` or `best none`, and if it matters `iterations N`, `calls N`,
@@ -41,16 +49,25 @@
 #ifndef TRACE_H
 #define TRACE_H
 
-#include "../lib/loop_case.h"
+#include "../lib/agreed.h"
 #include "core/step.h"
 
 enum { TRACE_STEPS_MAX = 40, TRACE_TEXTS_MAX = 8 };
+
+enum trace_form { FORM_JSON, FORM_MARKS, N_FORMS };
+extern const char *const trace_form_names[]; /* ends with NULL */
+
+enum trace_reply { GIVES_PLAIN, GIVES_EDITS, GIVES_REWRITE, GIVES_RAW };
 
 struct trace_step {
 	int line;
 	enum fact_type type;
 	int call_no;
 	struct completion reply;
+	enum trace_reply gives;
+	bool is_object; /* the reply's TEXT */
+	struct str edit[TRACE_TEXTS_MAX]; /* from place 1 on; absent: not given */
+	struct str text, rejected; /* absent: not told */
 	enum reply_class class; /* call_failed */
 	int64_t active_ms;	/* -1: as before */
 	int n_maybe_billed;
@@ -67,6 +84,7 @@ struct trace_step {
 struct trace {
 	const char *path;
 	struct str profile, job; /* JSON, patched */
+	int only_form; /* an enum trace_form; -1: both */
 	struct trace_step step[TRACE_STEPS_MAX];
 	int n_step;
 	int64_t best_draft_no;					    /* -1: none */

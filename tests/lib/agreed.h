@@ -1,0 +1,135 @@
+/*
+ * tests/lib/agreed.h - writes replies as a model does that keeps the agreement of core/form.h.
+ * It shares no code with the readers. Each result lives in the given arena.
+ */
+#ifndef TESTS_LIB_AGREED_H
+#define TESTS_LIB_AGREED_H
+
+#include "core/step.h"
+
+#include "loop_case.h"
+
+/* A patch for a profile: no model has a schema mode, so texts stand between marks. */
+#define AGREED_MARKS                                                                               \
+	"{\"models\":{\"generator\":{\"schema_mode\":\"none\"},"                                   \
+	"\"critic\":{\"schema_mode\":\"none\"},\"refiner\":{\"schema_mode\":\"none\"}}}"
+
+/* Replaces each @placeholder in @text by @key. */
+static inline struct str agreed_key(struct arena *a, struct str text, const char *placeholder,
+				    struct call_key key)
+{
+	struct buf out = BUF(CASE_BYTES_MAX);
+	struct str piece;
+
+	while (str_part(&text, placeholder, &piece)) {
+		buf_str(&out, piece);
+		buf_puts(&out, text.p ? key.text : "");
+	}
+	return arena_take(a, &out);
+}
+
+static inline void agreed_put_marked(struct buf *out, const struct call *c, struct str name,
+				     struct str text)
+{
+	buf_printf(out, "<%.*s-%s>%.*s</%.*s-%s>\n", STR_ARG(name), c->key.text, STR_ARG(text),
+		   STR_ARG(name), c->key.text);
+}
+
+/* A draft whose parts are the members of the JSON object @parts. */
+static inline struct str agreed_parts(struct arena *a, const struct call *c, struct str parts)
+{
+	struct buf out = BUF(CASE_BYTES_MAX);
+	const struct json *value;
+	struct str name;
+
+	if (c->model->schema_mode != SCHEMA_MODE_NONE)
+		return parts;
+	struct json *object = case_json(parts);
+	for (size_t i = 0; json_member(object, i, &name, &value); i++) {
+		struct buf text = BUF(CASE_BYTES_MAX);
+
+		if (json_kind(value) == JSON_STRING)
+			buf_str(&text, json_str(value));
+		else
+			json_print(value, &text);
+		agreed_put_marked(&out, c, name, arena_take(a, &text));
+	}
+	json_free(object);
+	return arena_take(a, &out);
+}
+
+/* A draft without fields. */
+static inline struct str agreed_text(struct arena *a, const struct call *c, struct str text)
+{
+	struct buf out = BUF(CASE_BYTES_MAX);
+	struct json_out o = {.buf = &out};
+
+	json_open(&o, NULL, '{');
+	json_put_str(&o, "text", text);
+	json_close(&o, '}');
+	return agreed_parts(a, c, arena_take(a, &out));
+}
+
+/* Gives edit[i] for place i + 1. An absent edit is left out. */
+static inline struct str agreed_edits(struct arena *a, const struct call *c, const struct str *edit,
+				      int n)
+{
+	struct buf out = BUF(CASE_BYTES_MAX);
+	struct json_out o = {.buf = &out};
+
+	if (c->model->schema_mode == SCHEMA_MODE_NONE) {
+		for (int i = 0; i < n; i++)
+			if (edit[i].p)
+				agreed_put_marked(&out, c, arena_printf(a, "%d", i + 1), edit[i]);
+		return arena_take(a, &out);
+	}
+	json_open(&o, NULL, '{');
+	json_open(&o, "edits", '[');
+	for (int i = 0; i < n; i++) {
+		if (!edit[i].p)
+			continue;
+		json_open(&o, NULL, '{');
+		json_put_int(&o, "place", i + 1);
+		json_put_str(&o, "text", edit[i]);
+		json_close(&o, '}');
+	}
+	json_close(&o, ']');
+	json_close(&o, '}');
+	return arena_take(a, &out);
+}
+
+static inline struct str agreed_mark(const struct json *issues, struct str category)
+{
+	struct str named;
+
+	for (size_t i = 0; i < json_size(issues); i++)
+		if (json_get_str(json_item(issues, i), "category", &named) &&
+		    str_eq(named, category))
+			return STR_OF("issue");
+	return STR_OF("ok");
+}
+
+/* Adds the call's key to the JSON object @verdict. A critique also gets the marks that fit its
+ * issues. A key or a mark that @verdict has stays as it is. */
+static inline struct str agreed_verdict(struct arena *a, const struct profile *p,
+					const struct call *c, struct str verdict)
+{
+	struct json *object = case_json(verdict);
+	struct buf out = BUF(CASE_BYTES_MAX);
+	struct json_out o = {.buf = &out};
+
+	json_open(&o, NULL, '{');
+	json_put_str(&o, "key", str_c(c->key.text));
+	if (c->want == WANT_CRITIQUE) {
+		json_open(&o, "marks", '{');
+		for (int i = 0; i < p->n_category; i++)
+			json_put_str(&o, p->category[i].p,
+				     agreed_mark(json_get(object, "issues"), p->category[i]));
+		json_close(&o, '}');
+	}
+	json_close(&o, '}');
+	json_free(object);
+	return case_patch(a, arena_take(a, &out), verdict);
+}
+
+#endif

@@ -1,0 +1,140 @@
+/*
+ * tests/lib/edit_rules.h - what must hold for every fix by edits, whatever the refiner replies.
+ * The oracle works on a map of the draft's bytes. It shares no code with core/edit.c.
+ */
+#ifndef TESTS_LIB_EDIT_RULES_H
+#define TESTS_LIB_EDIT_RULES_H
+
+#include "core/edit.h"
+
+#include "agreed.h"
+#include "fuzz.h"
+
+enum { EDIT_FIELDS = 3 };
+
+/* A job without checks, its first draft, and a call for edits. */
+struct edit_case {
+	struct profile profile;
+	struct job job;
+	struct model model;
+	struct call call;
+	struct history history;
+	const struct draft *draft;
+};
+
+/* Draws the number of fields and the form. No @part may be blank. */
+static inline struct edit_case *edit_case_new(struct fuzz *f, const struct str part[EDIT_FIELDS])
+{
+	static const struct str names[EDIT_FIELDS] = {STR("subject"), STR("body"), STR("end")};
+	struct edit_case *e = arena_alloc(f->a, sizeof(*e));
+	struct answer answer;
+
+	e->profile = (struct profile){.field = names, .n_field = fuzz_draw(f, EDIT_FIELDS + 1)};
+	e->model.schema_mode = fuzz_chance(f, 50) ? SCHEMA_MODE_NONE : SCHEMA_MODE_JSON_SCHEMA;
+	e->call = (struct call){.role = ROLE_REFINER, .want = WANT_EDITS, .key = form_key(&e->job, 0), .model = &e->model};
+	e->history = (struct history){.arena = f->a, .job = &e->job, .profile = &e->profile};
+	answer_join(f->a, &e->profile, part, &answer);
+	struct draft first = {.from = -1, .text = answer.text, .field = answer.field, .n_field = answer.n_field};
+	history_check_draft(&e->history, &first);
+	e->draft = history_add_draft(&e->history, &first);
+	f->input = first.text;
+	return e;
+}
+
+/* Places are exactly the quoted bytes. Quotes that overlap are one place, quotes that touch are
+ * two, and no place leaves its field. Quotes beyond FLAGS_MAX wait for the next round. */
+static inline void edit_check_places(struct fuzz *f, const struct fix *fix)
+{
+	enum { UNQUOTED, FIRST_BYTE, LATER_BYTE };
+	const struct draft *d = fix->draft;
+	char *expected = arena_alloc(f->a, d->text.n), *found = arena_alloc(f->a, d->text.n);
+	int n_quote = 0;
+
+	for (const struct issue *issue = fix->issue; issue < fix->issue + fix->n_issue; issue++) {
+		for (int part = 0; part < draft_parts(d) && n_quote < FLAGS_MAX; part++) {
+			const struct span in_part = span_overlap((struct span){issue->at, issue->n}, draft_part(d, part));
+			const struct span quote = span_of(d->text, str_trim(span_text(d->text, in_part)));
+
+			if (quote.n == 0)
+				continue;
+			n_quote++;
+			if (expected[quote.at] == UNQUOTED)
+				expected[quote.at] = FIRST_BYTE;
+			memset(expected + quote.at + 1, LATER_BYTE, (size_t)quote.n - 1);
+		}
+	}
+	FUZZ_TRUE(f, !fix->whole);
+	for (int i = 0; i < fix->n_place; i++) {
+		const struct span place = fix->place[i].span;
+
+		FUZZ_TRUE(f, i == 0 || place.at >= span_end(fix->place[i - 1].span));
+		memset(found + place.at, LATER_BYTE, (size_t)place.n);
+		found[place.at] = FIRST_BYTE;
+	}
+	FUZZ_TRUE(f, memcmp(expected, found, d->text.n) == 0);
+}
+
+/* Whether a deletion may take @text with it: white space, and bullets. */
+static inline bool edit_is_layout(struct str text)
+{
+	for (size_t at = 0; at < text.n;)
+		if (!text_is_among(text_next(text, &at), " \t\r\n\v\f-*+•・"))
+			return false;
+	return true;
+}
+
+/* A change is one place with its edit, or deleted places with their layout. Returns how many. */
+static inline int edit_check_change(struct fuzz *f, const struct fix *fix, struct change change)
+{
+	const struct str old = fix->draft->text, put = span_text(fix->result->text, change.after);
+	int64_t done = change.before.at;
+	int n = 0;
+
+	for (const struct place *p = fix->place; p < fix->place + fix->n_place; p++) {
+		if (!p->edit.p || span_overlap(p->span, change.before).n < p->span.n)
+			continue;
+		FUZZ_TRUE(f, str_eq(put, p->edit));
+		FUZZ_TRUE(f, put.n == 0 || change.before.n == p->span.n);
+		FUZZ_TRUE(f, edit_is_layout(span_text(old, span_between(done, p->span.at))));
+		done = span_end(p->span);
+		n++;
+	}
+	FUZZ_TRUE(f, n > 0);
+	FUZZ_TRUE(f, edit_is_layout(span_text(old, span_between(done, span_end(change.before)))));
+	return n;
+}
+
+/* Each field of the result is the old field with its changes, and each held edit is in one. */
+static inline void edit_check_result(struct fuzz *f, const struct fix *fix)
+{
+	const struct draft *old = fix->draft, *new = fix->result;
+	const struct change *change = new->change, *end = change + new->n_change;
+	struct buf expected = BUF(FUZZ_BYTES_MAX);
+	int n_held = 0, n_put = 0;
+
+	FUZZ_TRUE(f, text_is_utf8(new->text) && new->n_field == old->n_field);
+	for (int i = 0; i < draft_parts(old); i++) {
+		const struct span part = draft_part(old, i);
+		int64_t done = part.at;
+
+		buf_puts(&expected, i ? "\n\n" : "");
+		FUZZ_TRUE(f, draft_part(new, i).at == (int64_t)expected.n);
+		for (; change < end && span_end(change->before) <= span_end(part); change++) {
+			FUZZ_TRUE(f, change->before.at >= done);
+			n_put += edit_check_change(f, fix, *change);
+			buf_str(&expected, span_text(old->text, span_between(done, change->before.at)));
+			FUZZ_TRUE(f, change->after.at == (int64_t)expected.n);
+			buf_str(&expected, span_text(new->text, change->after));
+			done = span_end(change->before);
+		}
+		buf_str(&expected, span_text(old->text, span_between(done, span_end(part))));
+		FUZZ_TRUE(f, span_end(draft_part(new, i)) == (int64_t)expected.n);
+		FUZZ_TRUE(f, text_trim(span_text(new->text, draft_part(new, i))).n > 0);
+	}
+	FUZZ_TRUE(f, change == end && str_eq(fuzz_text_of(f, &expected), new->text));
+	for (int i = 0; i < fix->n_place; i++)
+		n_held += fix->place[i].edit.p != NULL;
+	FUZZ_TRUE(f, n_put == n_held);
+}
+
+#endif

@@ -1,0 +1,197 @@
+/*
+ * test_edit.c - plays random drafts, quotes and edits against the promises of core/edit.h.
+ * SEED=n plays other cases, and ROUND=n plays one.
+ */
+#include "../lib/edit_rules.h"
+
+enum { WORDS_MAX = 12, QUOTES_MAX = 6, QUOTE_BYTES_MAX = 25 };
+
+static struct issue issue_at(struct span quote)
+{
+	return (struct issue){.suggestion = STR("Fix it."), .at = quote.at, .n = quote.n};
+}
+
+/* A draft of 1 to WORDS_MAX of the @words in each field, with one of the @gaps between two. */
+static struct edit_case *any_case(struct fuzz *f, const char *const *words, int n_words,
+				  const char *const *gaps, int n_gaps)
+{
+	struct str part[EDIT_FIELDS];
+
+	for (int i = 0; i < EDIT_FIELDS; i++) {
+		struct buf text = BUF(FUZZ_BYTES_MAX);
+
+		for (int n = fuzz_draw(f, WORDS_MAX); n >= 0; n--) {
+			buf_puts(&text, words[fuzz_draw(f, n_words)]);
+			buf_puts(&text, n ? gaps[fuzz_draw(f, n_gaps)] : "");
+		}
+		part[i] = fuzz_text_of(f, &text);
+	}
+	return edit_case_new(f, part);
+}
+
+#define LIST(array) (array), (int)(sizeof(array) / sizeof(*(array)))
+
+/* Quotes may overlap, touch each other, cut words and span fields. */
+static struct fix *any_plan(struct fuzz *f, const struct edit_case *e)
+{
+	const struct str text = e->draft->text;
+	const int n = 1 + fuzz_draw(f, QUOTES_MAX);
+	struct issue *issue = arena_array(f->a, struct issue, n);
+	size_t at = 0;
+
+	for (int i = 0; i < n;) {
+		if (fuzz_chance(f, 70))
+			at = str_cut(text, (size_t)fuzz_draw(f, (int)text.n)).n;
+		const struct str quote = str_cut(str_sub(text, at, text.n), (size_t)fuzz_draw(f, QUOTE_BYTES_MAX));
+		if (str_trim(quote).n > 0)
+			issue[i++] = issue_at(span_of(text, quote));
+		at += quote.n;
+	}
+	return fix_plan(&e->history, 0, issue, n);
+}
+
+/* Makes a place of each @word in the draft. */
+static struct fix *plan_for_word(struct fuzz *f, const struct edit_case *e, struct str word)
+{
+	struct issue *issue = arena_array(f->a, struct issue, e->draft->text.n);
+	int n = 0;
+
+	for (int64_t at = -1; (at = str_find(e->draft->text, word, (size_t)(at + 1))) >= 0;)
+		issue[n++] = issue_at((struct span){at, (int64_t)word.n});
+	return n ? fix_plan(&e->history, 0, issue, n) : NULL;
+}
+
+/* Replies with the edits, and returns the kinds of defects. */
+static unsigned reply(struct fuzz *f, const struct edit_case *e, struct fix *fix, const struct str *edit)
+{
+	const struct str text = agreed_edits(f->a, &e->call, edit, fix->n_place);
+	struct refinement made;
+
+	f->input = arena_printf(f->a, "%s | %s", f->input.p, text.p);
+	const struct defects defects = fix_take(&e->history, fix, &e->call, text, &made);
+	edit_check_places(f, fix);
+	if (fix->result)
+		edit_check_result(f, fix);
+	return defects.kinds;
+}
+
+static unsigned reply_to_all(struct fuzz *f, const struct edit_case *e, struct fix *fix, struct str text)
+{
+	struct str edit[FLAGS_MAX];
+
+	for (int i = 0; i < fix->n_place; i++)
+		edit[i] = text;
+	return reply(f, e, fix, edit);
+}
+
+/* The edits share no character with the draft. So each one must be taken, and must stay. */
+static void edits_change_their_places_alone(struct fuzz *f)
+{
+	static const char *const words[] = {"ab", "abab", "届きます。", "e\u0301", "😀", ".", ",", "-"};
+	static const char *const gaps[] = {"", " ", " ", "  ", "\n", "\r\n", "\n\n", "\n- ", "\n・"};
+	static const struct str edits[] = {STR("Q"), STR("Z\nZ"), STR("猫"), STR(""), {NULL, 0}};
+	const struct edit_case *e = any_case(f, LIST(words), LIST(gaps));
+	struct fix *fix = any_plan(f, e);
+	struct str edit[FLAGS_MAX], held[FLAGS_MAX] = {{NULL, 0}};
+	bool deletes = false, is_open = true;
+
+	for (int call = 0; call < 2 && is_open; call++) {
+		bool is_empty = true;
+
+		for (int i = 0; i < fix->n_place; i++) {
+			edit[i] = FUZZ_PICK(f, edits);
+			deletes = deletes || (edit[i].p && edit[i].n == 0);
+			is_empty = is_empty && !edit[i].p;
+		}
+		const unsigned defects = reply(f, e, fix, edit);
+		const bool refused = defects == 1u << DEFECT_FORM;
+		FUZZ_TRUE(f, !refused || is_empty || deletes); /* deletions may leave a field blank */
+		is_open = false;
+		for (int i = 0; i < fix->n_place; i++) {
+			if (!held[i].p && !refused)
+				held[i] = edit[i];
+			FUZZ_TRUE(f, !held[i].p == !fix->place[i].edit.p);
+			FUZZ_TRUE(f, !held[i].p || str_eq(held[i], str_trim(fix->place[i].edit)));
+			is_open = is_open || !held[i].p;
+		}
+		FUZZ_TRUE(f, is_open == (defects != 0));
+	}
+}
+
+static void deletions_leave_a_tidy_text(struct fuzz *f)
+{
+	static const char *const words[] = {"keep", "cut"};
+	static const char *const gaps[] = {" ", "\n", "\n\n", "\n- ", "\n\n- "};
+	static const char *const untidy[] = {"cut", "keepkeep", "  ", " \n", "\n ", "\n\n\n", "-\n", "-k", "p-", " -"};
+	const struct edit_case *e = any_case(f, LIST(words), LIST(gaps));
+	struct fix *fix = plan_for_word(f, e, STR_OF("cut"));
+	bool keeps_each_part = true;
+
+	if (!fix)
+		return;
+	for (int i = 0; i < draft_parts(e->draft); i++)
+		keeps_each_part &= str_has(span_text(e->draft->text, draft_part(e->draft, i)), "keep");
+	FUZZ_TRUE(f, keeps_each_part == (reply_to_all(f, e, fix, STR_OF("")) == 0));
+	if (!keeps_each_part)
+		return;
+	const struct str text = fix->result->text;
+	FUZZ_TRUE(f, str_eq(text, str_trim(text)) && str_ends(text, STR_OF("keep")));
+	for (size_t i = 0; i < sizeof(untidy) / sizeof(*untidy); i++)
+		FUZZ_TRUE(f, !str_has(text, untidy[i]));
+}
+
+static void places_over_the_limit_stay_for_the_next_round(struct fuzz *f)
+{
+	struct buf words = BUF(FUZZ_BYTES_MAX);
+
+	for (int n = FLAGS_MAX + 1 + fuzz_draw(f, FLAGS_MAX); n > 0; n--)
+		buf_puts(&words, "old ");
+	const struct str text = str_trim(fuzz_text_of(f, &words));
+	const struct edit_case *e = edit_case_new(f, (struct str[]){text, text, text});
+	struct fix *fix = plan_for_word(f, e, STR_OF("old"));
+
+	FUZZ_TRUE(f, reply_to_all(f, e, fix, STR_OF("new")) == 0);
+	FUZZ_TRUE(f, str_find(fix->result->text, STR_OF("old"), 0) == FLAGS_MAX * strlen("new "));
+}
+
+/* The issue is about the tone of the whole text. A rewrite is taken if it keeps every entity. */
+static void a_rewrite_keeps_every_entity(struct fuzz *f)
+{
+	static const char *const entities[] = {"417 EUR", "14 days", "2026-12-01", "5.25%", "五千円", "https://a.example/x", "help@a.example"};
+	const struct issue issue = issue_at((struct span){-1, 0});
+	struct str old = STR("Note this:"), new = STR("is all.");
+	struct refinement made;
+	bool loses = false;
+
+	for (size_t i = 0; i < sizeof(entities) / sizeof(*entities); i++) {
+		if (fuzz_chance(f, 50))
+			continue;
+		old = arena_printf(f->a, "%s we say %s here.", old.p, entities[i]);
+		if (fuzz_chance(f, 20))
+			loses = true;
+		else
+			new = arena_printf(f->a, "Gladly %s then, %s", entities[i], new.p);
+	}
+	struct edit_case *e;
+	do
+		e = edit_case_new(f, (struct str[]){old, old, old});
+	while (e->profile.n_field > 0);
+	e->call.want = WANT_DRAFT;
+	struct fix *fix = fix_plan(&e->history, 0, &issue, 1);
+	const struct defects defects = fix_take(&e->history, fix, &e->call, agreed_text(f->a, &e->call, new), &made);
+
+	FUZZ_TRUE(f, defects.kinds == (loses ? 1u << DEFECT_ENTITY : 0));
+	FUZZ_TRUE(f, loses ? !fix->result : str_eq(fix->result->text, new));
+}
+
+int main(int argc, char **argv)
+{
+	static const struct fuzz_test tests[] = {
+		{"edits change their places alone", edits_change_their_places_alone, 3000},
+		{"deletions leave a tidy text", deletions_leave_a_tidy_text, 1000},
+		{"places over the limit stay for the next round", places_over_the_limit_stay_for_the_next_round, 10},
+		{"a rewrite keeps every entity", a_rewrite_keeps_every_entity, 300},
+	};
+
+	return FUZZ_MAIN(tests);
+}
