@@ -152,7 +152,7 @@ static void a_request_is_json_whatever_the_prompt(struct fuzz *f)
 	static const struct str texts[] = {STR("Judge \"this\".\n"), STR("丁寧に\xF0\x9F\x98\x80"),
 					   STR("\x01\\")};
 	static const struct str thoughts[] = {STR("low"), STR("none"), STR("2048"), {NULL, 0}};
-	static const enum want wants[] = {WANT_TEXT, WANT_CRITIQUE, WANT_DRAFT};
+	static const enum want wants[] = {WANT_REMARKS, WANT_CRITIQUE, WANT_DRAFT};
 	struct model m = {.id = STR("m-1"),
 			  .wire = wire_named(str_c(FUZZ_PICK(f, formats).wire)),
 			  .max_output_tokens = 4096,
