@@ -146,32 +146,63 @@ static bool ends_line(struct str text, int64_t at)
 	return at == (int64_t)text.n || strchr("\r\n", text.p[at]);
 }
 
-/* Whether two deletions can take the gap between them along. That must not join two lines. */
-static bool are_one_deletion(struct str text, struct span first, struct span next)
+/* Whether the place after place @i is deleted, and lies in the same part. */
+static bool deletion_follows(const struct fix *fix, const struct str *edit, int i)
 {
-	const struct str gap = span_text(text, span_between(span_end(first), next.at));
-	const bool blank = str_trim(gap).n == 0;
-
-	if (line_breaks(gap) == 0)
-		return blank;
-	if (ends_line(text, span_end(next)))
-		return blank || is_bullet(gap);
-	return blank && starts_line(text, first.at);
+	return i + 1 < fix->n_place && is_deletion(edit[i + 1]) &&
+	       fix->place[i + 1].flag->part == fix->place[i].flag->part;
 }
 
-/* Widens a deletion inside @part so that it leaves no double space, empty line or empty bullet. It
- * takes nothing before the offset @least. */
+/* Joins the deletions from place *i on that have only spaces between them, and moves *i to the last
+ * one. If they are a whole list item, its bullet goes too. */
+static struct span deleted_words(const struct fix *fix, const struct str *edit, int *i)
+{
+	const struct str text = fix->draft->text;
+	const int64_t least = *i > 0 ? span_end(fix->place[*i - 1].span) : 0;
+	int64_t from = fix->place[*i].span.at, to = span_end(fix->place[*i].span), line = from;
+
+	while (deletion_follows(fix, edit, *i)) {
+		const struct str gap =
+			span_text(text, span_between(to, fix->place[*i + 1].span.at));
+
+		if (str_trim(gap).n > 0 || line_breaks(gap) > 0)
+			break;
+		to = span_end(fix->place[++*i].span);
+	}
+	while (line > least && !starts_line(text, line))
+		line--;
+	if (starts_line(text, line) && ends_line(text, to) &&
+	    is_bullet(span_text(text, span_between(line, from))))
+		from = line;
+	return span_between(from, to);
+}
+
+/* Like deleted_words(), but also joins the deleted lines that follow. */
+static struct span deleted_lines(const struct fix *fix, const struct str *edit, int *i)
+{
+	const struct str text = fix->draft->text;
+	struct span cut = deleted_words(fix, edit, i);
+
+	while (deletion_follows(fix, edit, *i)) {
+		int last = *i + 1;
+		const struct span next = deleted_words(fix, edit, &last);
+		const struct str gap = span_text(text, span_between(span_end(cut), next.at));
+
+		if (str_trim(gap).n > 0 || !ends_line(text, span_end(next)))
+			break;
+		cut = span_between(cut.at, span_end(next));
+		*i = last;
+	}
+	return cut;
+}
+
+/* Widens a deletion inside @part so that it leaves no double space or empty line. It takes nothing
+ * before the offset @least. */
 static struct span with_its_space(struct str text, struct span part, int64_t least, struct span cut)
 {
-	int64_t from = cut.at, to = span_end(cut), line = from;
-
-	while (line > least && text.p[line - 1] != '\n')
-		line--;
-	if (is_bullet(span_text(text, span_between(line, from))) && starts_line(text, line) &&
-	    ends_line(text, to))
-		from = line;
-
+	const int64_t from = cut.at, to = span_end(cut);
 	int64_t left = from, right = to;
+
 	while (left > least && strchr(" \t\r\n", text.p[left - 1]))
 		left--;
 	while (right < span_end(part) && strchr(" \t\r\n", text.p[right]))
@@ -180,6 +211,7 @@ static struct span with_its_space(struct str text, struct span part, int64_t lea
 	const int breaks_right = line_breaks(span_text(text, span_between(to, right)));
 
 	if (from == part.at || text.p[from - 1] == '(' ||
+	    (starts_line(text, from) && !ends_line(text, to)) ||
 	    (breaks_left > breaks_right && to < span_end(part)))
 		return span_between(from, right);
 	if (right > to || to == span_end(part) || strchr(".,;:!?)", text.p[to]))
@@ -204,17 +236,9 @@ static struct draft splice(const struct history *h, const struct fix *fix, const
 
 		if (!edit[i].p)
 			continue;
-		while (is_deletion(edit[i]) && i + 1 < fix->n_place && is_deletion(edit[i + 1])) {
-			const struct place *next = &fix->place[i + 1];
-
-			if (next->flag->part != part_no ||
-			    !are_one_deletion(d->text, old, next->span))
-				break;
-			old = span_between(old.at, span_end(next->span));
-			i++;
-		}
 		if (is_deletion(edit[i]))
-			old = with_its_space(d->text, part, done > part.at ? done : part.at, old);
+			old = with_its_space(d->text, part, done > part.at ? done : part.at,
+					     deleted_lines(fix, edit, &i));
 		buf_str(&text, span_text(d->text, span_between(done, old.at)));
 		change[n++] = (struct change){old, {(int64_t)text.n, (int64_t)edit[i].n}};
 		buf_str(&text, edit[i]);
@@ -259,6 +283,19 @@ static struct str without_repeat(struct str text, struct span context, struct sp
 	return edit;
 }
 
+/* A place such as ", at no cost" holds the space after the word before it. An edit that starts with
+ * a word needs that space too. */
+static struct str with_leading_space(struct arena *a, struct str old, struct str edit)
+{
+	size_t first_end = 0;
+
+	text_next(edit, &first_end);
+	if (old.n > 1 && strchr(",;:.", old.p[0]) && old.p[1] == ' ' &&
+	    text_words(str_sub(edit, 0, first_end)) > 0)
+		return arena_printf(a, " %.*s", STR_ARG(edit));
+	return edit;
+}
+
 /* Reads one edit for each place. */
 static bool read_edits(const struct history *h, const struct fix *fix, const struct call *c,
 		       struct str reply, struct str *edit)
@@ -280,6 +317,7 @@ static bool read_edits(const struct history *h, const struct fix *fix, const str
 			edit[i] = without_repeat(d->text, draft_part(d, part), place, edit[i]);
 			edit[i] = without_repeat(d->text, anchor_sentence(d->text, place), place,
 						 edit[i]);
+			edit[i] = with_leading_space(h->arena, span_text(d->text, place), edit[i]);
 		}
 	}
 	return true;

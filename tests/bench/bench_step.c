@@ -141,9 +141,8 @@ static void op_diff(struct arena *a, const void *args)
 {
 	const struct str *two = args;
 	int n;
-	const struct diff *run = diff_words(a, two[0], two[1], &n);
 
-	diff_permille(run, n);
+	(void)diff_words(a, two[0], two[1], &n);
 }
 
 static void op_similarity(struct arena *a, const void *args)
@@ -308,8 +307,8 @@ static void bench_intake(struct arena *a)
 /* ---- a job at its cap, replies at theirs ---- */
 
 enum { GENERATED, JUDGED, REFINED, JUDGED_AGAIN, UNCHANGED, UNCHANGED_AGAIN, N_REPLIES };
-static const char *const reply_name[] = {"generated", "judged", "refined", "judged again",
-					 "unchanged", "unchanged again"};
+static const char *const reply_name[] = {"generated",	 "judged",    "refined",
+					 "judged again", "unchanged", "unchanged again"};
 
 struct turns { /* CPU time of each, the best of all runs */
 	double parse[N_REPLIES], step[N_REPLIES], end, post;
@@ -349,7 +348,7 @@ static struct str half_of(struct str text)
 
 /* An issue about the first half of @text or, where that is absent, about all. */
 static struct str critique_of(struct arena *a, struct str text, struct str suggestion,
-			     const char *category)
+			      const char *category)
 {
 	struct buf critique = BUF(2 * REPLY_BYTES);
 	struct json_out o = {&critique, false};
@@ -430,7 +429,7 @@ static void play(const struct profile *profile, const struct job *job,
 #define PATCH                                                                                        \
 	"{\"limits\":{\"tokens\":1000000000,\"micro_usd\":1000000000,\"iterations\":3},\"checks\":[" \
 	"{\"name\":\"a\",\"type\":\"forbidden\",\"terms\":[\"guarantee\"]},"                         \
-	"{\"name\":\"b\",\"type\":\"regex\",\"hard\":false,\"severity\":1," \
+	"{\"name\":\"b\",\"type\":\"regex\",\"hard\":false,\"severity\":1,"                          \
 	"\"pattern\":\"[^\\u0001\\u0002]*+[\\u0001\\u0002]\"}]}"
 
 static struct str quoted(struct arena *a, struct str text)
@@ -467,8 +466,12 @@ static void bench_loop(struct arena *a, const char *name, const char *unit,
 	const struct str task = job_json(a, unit, job_bytes);
 	const struct str none = {NULL, 0};
 	const struct str place = whole ? text[0] : half_of(text[0]);
-	const struct str reply[] = {text[0], critique_of(a, whole ? none : text[0], text[0], "tone"),
-		arena_printf(a, "so: %.*s", STR_ARG(place)), critique_of(a, none, text[1], "fact"), none, none};
+	const struct str reply[] = {text[0],
+				    critique_of(a, whole ? none : text[0], text[0], "tone"),
+				    arena_printf(a, "so: %.*s", STR_ARG(place)),
+				    critique_of(a, none, text[1], "fact"),
+				    none,
+				    none};
 	struct turns t = {0};
 
 	const struct job *job = case_job(a, profile, task);
@@ -493,8 +496,7 @@ static void bench_drafts(struct arena *a)
 		const char *unit = kinds[i].unit, *other = kinds[(i + 1) % N_KINDS].unit;
 		const size_t n = unquoted_bytes(a, unit, REPLY_BYTES - 500),
 			     n_other = unquoted_bytes(a, other, REPLY_BYTES - 500);
-		const struct str text[] = {text_of(a, unit, 1, n),
-					   text_of(a, other, 1, n_other)};
+		const struct str text[] = {text_of(a, unit, 1, n), text_of(a, other, 1, n_other)};
 		bench_loop(a, kinds[i].name, unit, text, JOB_BYTES, false);
 		bench_loop(a, arena_printf(a, "all of %s", kinds[i].name).p, unit, text, JOB_BYTES,
 			   true);
@@ -502,10 +504,8 @@ static void bench_drafts(struct arena *a)
 			bench_loop(a, "English, small job", unit, text, 1000, true);
 	}
 	const struct str other = text_of(a, kinds[1].unit, 1, REPLY_BYTES - 500);
-	const struct str words[] = {tokens(a, 1, 4000, 32, ' '),
-				    other},
-			 lines[] = {tokens(a, 1, 4000, 65, '\n'),
-				    other};
+	const struct str words[] = {tokens(a, 1, 4000, 32, ' '), other},
+			 lines[] = {tokens(a, 1, 4000, 65, '\n'), other};
 	bench_loop(a, "long words", english, words, JOB_BYTES, false);
 	bench_loop(a, "lines", english, lines, JOB_BYTES, false);
 }

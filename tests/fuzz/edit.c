@@ -31,15 +31,17 @@ static const struct str snippets[] = {
 
 #define CORPUS(c) (c), (int)(sizeof(c) / sizeof(*(c)))
 
+/* UTF-8 without NUL, because the JSON reader lets no other text into a reply. */
 static struct str any_text(struct fuzz *f, const struct str *corpus, int n)
 {
-	return arena_str(f->a, text_to_utf8(f->a, fuzz_mutate(f, corpus, n)));
+	return arena_str(f->a, text_to_utf8(f->a, str_c(fuzz_mutate(f, corpus, n).p)));
 }
 
 /* Each line is the quote of one issue. Returns their number. */
 static int any_issues(struct fuzz *f, struct str draft, struct issue *issue)
 {
-	struct str lines = fuzz_chance(f, 50) ? any_text(f, CORPUS(snippets)) : any_text(f, &draft, 1);
+	struct str lines =
+		fuzz_chance(f, 50) ? any_text(f, CORPUS(snippets)) : any_text(f, &draft, 1);
 	int n = 0;
 
 	for (int64_t end = 0; n < ISSUES && end >= 0; n++) {
@@ -79,7 +81,7 @@ static void only_places_change(struct fuzz *f)
 
 	if (text_trim(text).n == 0)
 		return;
-	const struct edit_case *e = edit_case_new(f, (struct str[]){text, drafts[0], drafts[1]});
+	struct edit_case *e = edit_case_new(f, (struct str[]){text, drafts[0], drafts[1]});
 	const int n = any_issues(f, e->draft->text, issue);
 	for (int i = 0; i < n; i++) {
 		check_anchor(f, e->draft->text, &issue[i]);
@@ -89,10 +91,12 @@ static void only_places_change(struct fuzz *f)
 	if (n_placed == 0)
 		return;
 	struct fix *fix = fix_plan(&e->history, 0, issue, n_placed);
+	e->history.fix = fix;
 	edit_check_places(f, fix);
 	for (int call = 0; call < 2; call++) {
 		for (int i = 0; i < fix->n_place; i++)
-			edit[i] = agreed_key(f->a, any_text(f, CORPUS(edits)), "{key}", e->call.key);
+			edit[i] =
+				agreed_key(f->a, any_text(f, CORPUS(edits)), "{key}", e->call.key);
 		const struct str reply = agreed_edits(f->a, &e->call, edit, fix->n_place);
 		const struct defects defects = fix_take(&e->history, fix, &e->call, reply, &made);
 

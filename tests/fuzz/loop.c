@@ -123,7 +123,8 @@ static struct str any_quote(struct fuzz *f, const struct history *h, const struc
 	return str_cut(str_sub(text, at, text.n), (size_t)fuzz_draw(f, QUOTE_BYTES_MAX));
 }
 
-static struct str any_critique(struct fuzz *f, const struct profile *p, const struct history *h, const struct call *c)
+static struct str any_critique(struct fuzz *f, const struct profile *p, const struct history *h,
+			       const struct call *c)
 {
 	static const struct str scores[] = {STR("90"),	   STR("0"),	 STR("0.7e-10"),
 					    STR("2.0E+9"), STR("1e300"), STR("79.999")};
@@ -159,7 +160,8 @@ static struct str any_reply(struct fuzz *f, const struct profile *p, const struc
 		return any_edits(f, h, c);
 	if (c->want == WANT_CRITIQUE)
 		return agreed_verdict(f->a, p, c, any_critique(f, p, h, c));
-	return agreed_verdict(f->a, p, c, arena_printf(f->a, "{\"better\":\"%s\"}", FUZZ_PICK(f, better).p));
+	return agreed_verdict(f->a, p, c,
+			      arena_printf(f->a, "{\"better\":\"%s\"}", FUZZ_PICK(f, better).p));
 }
 
 /* ---- what must hold ---- */
@@ -306,7 +308,8 @@ int main(int argc, char **argv)
 		profiles[i] = case_profile(kept, base);
 		/* With all checks, nearly every fix is a rewrite. The other profiles get edits. */
 		if (i % 2 == 0)
-		profiles[i] = case_profile(kept, case_patch(kept, base, patch_of(profiles[i])));
+			profiles[i] =
+				case_profile(kept, case_patch(kept, base, patch_of(profiles[i])));
 		jobs[i] = case_job(
 			kept, profiles[i],
 			STR_OF("{\"id\":\"a\",\"profile\":\"letter\",\"variables\":{\"customer\":\"田中\"},"

@@ -8,6 +8,7 @@
 #include "core/answer.h"
 #include "core/compare.h"
 #include "core/critique.h"
+#include "core/edit.h"
 
 #define KEY "c0ffee123456"
 #define HEAD(mark) "{\"key\":\"" KEY "\",\"marks\":{\"fact\":\"" mark "\"},"
@@ -19,20 +20,24 @@ static const struct str category = STR("fact");
 static const struct profile *letter;
 
 static const struct str critiques[] = {
-	STR(HEAD("issue") "\"issues\":[{\"category\":\"fact\",\"snippet\":\"30 days\",\"suggestion\":\"14 days.\",\"severity\":5}],"
-	    "\"reasons\":\"one wrong date\",\"score\":40,\"verdict\":\"fail\"}"),
-	STR(HEAD("issue") "\"issues\":[{\"category\":\"fact\",\"snippet\":\"30 days\",\"source\":\"terms\",\"suggestion\":\"14 days.\","
-	    "\"severity\":5},{\"category\":\"fact\",\"snippet\":\"b\",\"source\":\" Terms\",\"suggestion\":\"c\",\"severity\":5}]}"),
+	STR(HEAD(
+		"issue") "\"issues\":[{\"category\":\"fact\",\"snippet\":\"30 days\",\"suggestion\":\"14 days.\",\"severity\":5}],"
+			 "\"reasons\":\"one wrong date\",\"score\":40,\"verdict\":\"fail\"}"),
+	STR(HEAD(
+		"issue") "\"issues\":[{\"category\":\"fact\",\"snippet\":\"30 days\",\"source\":\"terms\",\"suggestion\":\"14 days.\","
+			 "\"severity\":5},{\"category\":\"fact\",\"snippet\":\"b\",\"source\":\" Terms\",\"suggestion\":\"c\",\"severity\":5}]}"),
 	STR(HEAD("ok") "\"issues\":[],\"score\":95.5,\"verdict\":\"pass\",\"more\":{\"a\":1}}"),
-	STR(HEAD("issue") "\"verdict\":\"pass\",\"score\":1e2,\"reasons\":\"\",\"issues\":[{\"category\":\"語調\",\"snippet\":\"\","
-	    "\"suggestion\":\"丁寧に\",\"severity\":1,\"why\":2}]} \n"),
+	STR(HEAD(
+		"issue") "\"verdict\":\"pass\",\"score\":1e2,\"reasons\":\"\",\"issues\":[{\"category\":\"語調\",\"snippet\":\"\","
+			 "\"suggestion\":\"丁寧に\",\"severity\":1,\"why\":2}]} \n"),
 	STR("```json\n" HEAD("ok") "\"issues\":[],\"score\":100,\"verdict\":\"pass\"}\n```"),
 	STR("NO_DEFECTS " KEY),
-STR(HEAD("ok") "\"better\":\"first\"}"),
+	STR(HEAD("ok") "\"better\":\"first\"}"),
 	STR("<think>{</think>" HEAD("ok") "\"issues\":[],\"score\":1,\"verdict\":\"pass\"}"),
 	STR("Mine: " HEAD("issue") "\"issues\":[\"a\"],\"score\":1,\"verdict\":\"fail\"} [end]"),
-	STR(HEAD("issue") "\"issues\":[{\"category\":\"a\",\"snippet\":\"b\",\"suggestion\":\"c\",\"severity\":3},"
-	    "{\"category\":\"a\",\"snippet\":\"b\",\"suggestion\":\"c\",\"severity\":3}],\"score\":0,\"verdict\":\"fail\"}"),
+	STR(HEAD(
+		"issue") "\"issues\":[{\"category\":\"a\",\"snippet\":\"b\",\"suggestion\":\"c\",\"severity\":3},"
+			 "{\"category\":\"a\",\"snippet\":\"b\",\"suggestion\":\"c\",\"severity\":3}],\"score\":0,\"verdict\":\"fail\"}"),
 };
 static const struct job job = {.sources = &(const struct source){STR("terms"), STR("14 days")},
 			       .n_source = 1};
@@ -44,7 +49,8 @@ static bool has_key_and_marks(const struct json *reply)
 	struct str key, mark;
 
 	return json_get_str(reply, "key", &key) && str_is(key, KEY) && json_size(marks) == 1 &&
-	       json_get_str(marks, category.p, &mark) && (str_is(mark, "ok") || str_is(mark, "issue"));
+	       json_get_str(marks, category.p, &mark) &&
+	       (str_is(mark, "ok") || str_is(mark, "issue"));
 }
 
 /* The rules of core/critique.h once more, as a walk from the reply's members to what they must be. */
@@ -175,7 +181,10 @@ static bool may_disown(struct str reply)
 static void a_critique_is_valid_by_the_rules_alone(struct fuzz *f)
 {
 	struct str reply = fuzz_mutate(f, critiques, sizeof(critiques) / sizeof(*critiques));
-	struct profile p = {.score_max = fuzz_chance(f, 50) ? 100 : 10, .category = &category, .n_category = 1, .severity_threshold = 3};
+	struct profile p = {.score_max = fuzz_chance(f, 50) ? 100 : 10,
+			    .category = &category,
+			    .n_category = 1,
+			    .severity_threshold = 3};
 	struct critique c;
 
 	critique_read(f->a, &p, &job, &call_key, reply, draft, &c);
@@ -197,7 +206,9 @@ static void no_reply_passes_over_an_issue(struct fuzz *f)
 	struct str reply = fuzz_mutate(f, critiques, sizeof(critiques) / sizeof(*critiques));
 	struct profile p = {.critique = (enum critique_kind)fuzz_draw(f, 3),
 			    .pass_rule = PASS_NO_ACTIONABLE_ISSUES,
-			    .category = &category, .n_category = 1, .cite_sources = fuzz_chance(f, 50),
+			    .category = &category,
+			    .n_category = 1,
+			    .cite_sources = fuzz_chance(f, 50),
 			    .severity_threshold = 1 + fuzz_draw(f, 5)};
 	struct critique c;
 
@@ -256,10 +267,12 @@ static void no_text_holds_the_key(struct fuzz *f)
 		STR("<think>Hm.</think>On " MARKED("1", "Tuesday") MARKED("2", "")),
 	};
 	static const struct str names[] = {STR("text"), STR("subject")};
-	const struct str reply = text_to_utf8(f->a, fuzz_mutate(f, answers, sizeof(answers) / sizeof(*answers)));
+	const struct str reply =
+		text_to_utf8(f->a, fuzz_mutate(f, answers, sizeof(answers) / sizeof(*answers)));
 	struct profile p = *letter;
 	struct model *model = &p.model[ROLE_GENERATOR];
-	const struct history h = {.arena = f->a, .job = &job, .profile = &p};
+	struct fix fix = {0};
+	const struct history h = {.arena = f->a, .job = &job, .profile = &p, .fix = &fix};
 	struct call c = {.want = WANT_EDITS, .draft_no = -1, .key = call_key, .model = model};
 	struct str edit[PLACES];
 	struct answer answer;

@@ -30,11 +30,17 @@ static inline struct edit_case *edit_case_new(struct fuzz *f, const struct str p
 	struct answer answer;
 
 	e->profile = (struct profile){.field = names, .n_field = fuzz_draw(f, EDIT_FIELDS + 1)};
+	e->profile.prompt[LANG_EN][ROLE_REFINER] =
+		STR_OF("Fix.\n--- user ---\n{{draft}}{{issues}}");
 	e->model.schema_mode = fuzz_chance(f, 50) ? SCHEMA_MODE_NONE : SCHEMA_MODE_JSON_SCHEMA;
-	e->call = (struct call){.role = ROLE_REFINER, .want = WANT_EDITS, .key = form_key(&e->job, 0), .model = &e->model};
+	e->call = (struct call){.role = ROLE_REFINER,
+				.want = WANT_EDITS,
+				.key = form_key(&e->job, 0),
+				.model = &e->model};
 	e->history = (struct history){.arena = f->a, .job = &e->job, .profile = &e->profile};
 	answer_join(f->a, &e->profile, part, &answer);
-	struct draft first = {.from = -1, .text = answer.text, .field = answer.field, .n_field = answer.n_field};
+	struct draft first = {
+		.from = -1, .text = answer.text, .field = answer.field, .n_field = answer.n_field};
 	history_check_draft(&e->history, &first);
 	e->draft = history_add_draft(&e->history, &first);
 	f->input = first.text;
@@ -52,8 +58,10 @@ static inline void edit_check_places(struct fuzz *f, const struct fix *fix)
 
 	for (const struct issue *issue = fix->issue; issue < fix->issue + fix->n_issue; issue++) {
 		for (int part = 0; part < draft_parts(d) && n_quote < FLAGS_MAX; part++) {
-			const struct span in_part = span_overlap((struct span){issue->at, issue->n}, draft_part(d, part));
-			const struct span quote = span_of(d->text, str_trim(span_text(d->text, in_part)));
+			const struct span in_part = span_overlap((struct span){issue->at, issue->n},
+								 draft_part(d, part));
+			const struct span quote =
+				span_of(d->text, str_trim(span_text(d->text, in_part)));
 
 			if (quote.n == 0)
 				continue;
@@ -122,7 +130,8 @@ static inline void edit_check_result(struct fuzz *f, const struct fix *fix)
 		for (; change < end && span_end(change->before) <= span_end(part); change++) {
 			FUZZ_TRUE(f, change->before.at >= done);
 			n_put += edit_check_change(f, fix, *change);
-			buf_str(&expected, span_text(old->text, span_between(done, change->before.at)));
+			buf_str(&expected,
+				span_text(old->text, span_between(done, change->before.at)));
 			FUZZ_TRUE(f, change->after.at == (int64_t)expected.n);
 			buf_str(&expected, span_text(new->text, change->after));
 			done = span_end(change->before);

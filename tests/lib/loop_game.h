@@ -199,13 +199,16 @@ static inline void put_issue(struct game *g, struct json_out *o)
 /* Gives a sound critique one defect that makes it invalid. */
 static inline struct str spoiled(struct game *g, const struct call *c, struct str critique)
 {
-	static const char *const patches[] = {"{\"key\":null}", "{\"marks\":null}", "{\"marks\":{\"tone\":\"fine\"}}", "{\"score\":null}"};
+	static const char *const patches[] = {"{\"key\":null}", "{\"marks\":null}",
+					      "{\"marks\":{\"tone\":\"fine\"}}",
+					      "{\"score\":null}"};
 
 	if (chance(g, 20))
 		return agreed_key(g->a, critique, c->key.text, form_key(g->job, c->no - 1));
 	if (chance(g, 20))
 		return arena_printf(g->a, "%s{}", critique.p);
-	return case_patch(g->a, critique, str_c(patches[draw(g, sizeof(patches) / sizeof(*patches))]));
+	return case_patch(g->a, critique,
+			  str_c(patches[draw(g, sizeof(patches) / sizeof(*patches))]));
 }
 
 static inline struct str critic_reply(struct game *g, const struct call *c)
@@ -279,9 +282,8 @@ static inline struct str tool_answer(struct game *g)
 	g->found = severity > g->found ? severity : g->found;
 	if (!severity)
 		return STR_OF(" [] ");
-	return arena_printf(g->a,
-			    "[{\"severity\":%d,\"message\":\"fix it\",\"snippet\":\"alpha\"}]",
-			    severity);
+	return arena_printf(
+		g->a, "[{\"severity\":%d,\"message\":\"fix it\",\"snippet\":\"alpha\"}]", severity);
 }
 
 static inline void make_reply(struct game *g, const struct call *c, struct fact *f)

@@ -42,7 +42,8 @@ static struct fix *any_plan(struct fuzz *f, const struct edit_case *e)
 	for (int i = 0; i < n;) {
 		if (fuzz_chance(f, 70))
 			at = str_cut(text, (size_t)fuzz_draw(f, (int)text.n)).n;
-		const struct str quote = str_cut(str_sub(text, at, text.n), (size_t)fuzz_draw(f, QUOTE_BYTES_MAX));
+		const struct str quote =
+			str_cut(str_sub(text, at, text.n), (size_t)fuzz_draw(f, QUOTE_BYTES_MAX));
 		if (str_trim(quote).n > 0)
 			issue[i++] = issue_at(span_of(text, quote));
 		at += quote.n;
@@ -62,7 +63,8 @@ static struct fix *plan_for_word(struct fuzz *f, const struct edit_case *e, stru
 }
 
 /* Replies with the edits, and returns the kinds of defects. */
-static unsigned reply(struct fuzz *f, const struct edit_case *e, struct fix *fix, const struct str *edit)
+static unsigned reply(struct fuzz *f, const struct edit_case *e, struct fix *fix,
+		      const struct str *edit)
 {
 	const struct str text = agreed_edits(f->a, &e->call, edit, fix->n_place);
 	struct refinement made;
@@ -75,7 +77,8 @@ static unsigned reply(struct fuzz *f, const struct edit_case *e, struct fix *fix
 	return defects.kinds;
 }
 
-static unsigned reply_to_all(struct fuzz *f, const struct edit_case *e, struct fix *fix, struct str text)
+static unsigned reply_to_all(struct fuzz *f, const struct edit_case *e, struct fix *fix,
+			     struct str text)
 {
 	struct str edit[FLAGS_MAX];
 
@@ -87,8 +90,10 @@ static unsigned reply_to_all(struct fuzz *f, const struct edit_case *e, struct f
 /* The edits share no character with the draft. So each one must be taken, and must stay. */
 static void edits_change_their_places_alone(struct fuzz *f)
 {
-	static const char *const words[] = {"ab", "abab", "届きます。", "e\u0301", "😀", ".", ",", "-"};
-	static const char *const gaps[] = {"", " ", " ", "  ", "\n", "\r\n", "\n\n", "\n- ", "\n・"};
+	static const char *const words[] = {"ab", "abab", "届きます。", "e\u0301",
+					    "😀",  ".",	  ",",		"-"};
+	static const char *const gaps[] = {"",	   " ",	   " ",	   "  ",  "\n",
+					   "\r\n", "\n\n", "\n- ", "\n・"};
 	static const struct str edits[] = {STR("Q"), STR("Z\nZ"), STR("猫"), STR(""), {NULL, 0}};
 	const struct edit_case *e = any_case(f, LIST(words), LIST(gaps));
 	struct fix *fix = any_plan(f, e);
@@ -105,7 +110,8 @@ static void edits_change_their_places_alone(struct fuzz *f)
 		}
 		const unsigned defects = reply(f, e, fix, edit);
 		const bool refused = defects == 1u << DEFECT_FORM;
-		FUZZ_TRUE(f, !refused || is_empty || deletes); /* deletions may leave a field blank */
+		FUZZ_TRUE(f,
+			  !refused || is_empty || deletes); /* deletions may leave a field blank */
 		is_open = false;
 		for (int i = 0; i < fix->n_place; i++) {
 			if (!held[i].p && !refused)
@@ -122,7 +128,8 @@ static void deletions_leave_a_tidy_text(struct fuzz *f)
 {
 	static const char *const words[] = {"keep", "cut"};
 	static const char *const gaps[] = {" ", "\n", "\n\n", "\n- ", "\n\n- "};
-	static const char *const untidy[] = {"cut", "keepkeep", "  ", " \n", "\n ", "\n\n\n", "-\n", "-k", "p-", " -"};
+	static const char *const untidy[] = {"cut",    "keepkeep", "  ", " \n", "\n ",
+					     "\n\n\n", "-\n",	   "-k", "p-",	" -"};
 	const struct edit_case *e = any_case(f, LIST(words), LIST(gaps));
 	struct fix *fix = plan_for_word(f, e, STR_OF("cut"));
 	bool keeps_each_part = true;
@@ -130,7 +137,8 @@ static void deletions_leave_a_tidy_text(struct fuzz *f)
 	if (!fix)
 		return;
 	for (int i = 0; i < draft_parts(e->draft); i++)
-		keeps_each_part &= str_has(span_text(e->draft->text, draft_part(e->draft, i)), "keep");
+		keeps_each_part &=
+			str_has(span_text(e->draft->text, draft_part(e->draft, i)), "keep");
 	FUZZ_TRUE(f, keeps_each_part == (reply_to_all(f, e, fix, STR_OF("")) == 0));
 	if (!keeps_each_part)
 		return;
@@ -157,7 +165,9 @@ static void places_over_the_limit_stay_for_the_next_round(struct fuzz *f)
 /* The issue is about the tone of the whole text. A rewrite is taken if it keeps every entity. */
 static void a_rewrite_keeps_every_entity(struct fuzz *f)
 {
-	static const char *const entities[] = {"417 EUR", "14 days", "2026-12-01", "5.25%", "五千円", "https://a.example/x", "help@a.example"};
+	static const char *const entities[] = {"417 EUR",	"14 days", "2026-12-01",
+					       "5.25%",		"五千円",  "https://a.example/x",
+					       "help@a.example"};
 	const struct issue issue = issue_at((struct span){-1, 0});
 	struct str old = STR("Note this:"), new = STR("is all.");
 	struct refinement made;
@@ -178,7 +188,8 @@ static void a_rewrite_keeps_every_entity(struct fuzz *f)
 	while (e->profile.n_field > 0);
 	e->call.want = WANT_DRAFT;
 	struct fix *fix = fix_plan(&e->history, 0, &issue, 1);
-	const struct defects defects = fix_take(&e->history, fix, &e->call, agreed_text(f->a, &e->call, new), &made);
+	const struct defects defects =
+		fix_take(&e->history, fix, &e->call, agreed_text(f->a, &e->call, new), &made);
 
 	FUZZ_TRUE(f, defects.kinds == (loses ? 1u << DEFECT_ENTITY : 0));
 	FUZZ_TRUE(f, loses ? !fix->result : str_eq(fix->result->text, new));
@@ -189,7 +200,8 @@ int main(int argc, char **argv)
 	static const struct fuzz_test tests[] = {
 		{"edits change their places alone", edits_change_their_places_alone, 3000},
 		{"deletions leave a tidy text", deletions_leave_a_tidy_text, 1000},
-		{"places over the limit stay for the next round", places_over_the_limit_stay_for_the_next_round, 10},
+		{"places over the limit stay for the next round",
+		 places_over_the_limit_stay_for_the_next_round, 10},
 		{"a rewrite keeps every entity", a_rewrite_keeps_every_entity, 300},
 	};
 

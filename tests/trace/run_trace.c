@@ -45,7 +45,11 @@ static void play_begin(struct play *p, const struct play *like)
 {
 	struct arena *a = arena_new();
 
-	*p = (struct play){.t = like->t, .form = like->form, .a = a, .profile = like->profile, .job = like->job};
+	*p = (struct play){.t = like->t,
+			   .form = like->form,
+			   .a = a,
+			   .profile = like->profile,
+			   .job = like->job};
 	p->loop = loop_new(a, p->job, p->profile);
 	p->rows = arena_array(a, struct step_rows, 2 * TRACE_STEPS_MAX);
 }
@@ -108,7 +112,8 @@ static bool write_reply(const struct play *p, const struct trace_step *s, const 
 	else if (s->gives != (c->role == ROLE_REFINER ? GIVES_REWRITE : GIVES_PLAIN))
 		return wrong(p, s->line, "the call asks for a whole text or a verdict");
 	else if (c->role == ROLE_CRITIC)
-		*text = s->is_object ? agreed_verdict(p->a, p->profile, c, s->reply.text) : s->reply.text;
+		*text = s->is_object ? agreed_verdict(p->a, p->profile, c, s->reply.text)
+				     : s->reply.text;
 	else if (s->is_object)
 		*text = agreed_parts(p->a, c, s->reply.text);
 	else

@@ -65,11 +65,11 @@ struct trace_step {
 	int call_no;
 	struct completion reply;
 	enum trace_reply gives;
-	bool is_object; /* the reply's TEXT */
+	bool is_object;			  /* the reply's TEXT */
 	struct str edit[TRACE_TEXTS_MAX]; /* from place 1 on; absent: not given */
-	struct str text, rejected; /* absent: not told */
-	enum reply_class class; /* call_failed */
-	int64_t active_ms;	/* -1: as before */
+	struct str text, rejected;	  /* absent: not told */
+	enum reply_class class;		  /* call_failed */
+	int64_t active_ms;		  /* -1: as before */
 	int n_maybe_billed;
 	int n_lost;
 	enum stop_reason stop;
@@ -84,7 +84,7 @@ struct trace_step {
 struct trace {
 	const char *path;
 	struct str profile, job; /* JSON, patched */
-	int only_form; /* an enum trace_form; -1: both */
+	int only_form;		 /* an enum trace_form; -1: both */
 	struct trace_step step[TRACE_STEPS_MAX];
 	int n_step;
 	int64_t best_draft_no;					    /* -1: none */

@@ -1,4 +1,4 @@
-/* Where the snippet of an issue stands: a draft, a snippet, and what is there. What any texts must keep: tests/fuzz/merge.c. */
+/* Where the snippet of an issue stands: a draft, a snippet, and what is there. What any texts must keep: tests/fuzz/edit.c. */
 #include "core/anchor.h"
 
 #include <setjmp.h>
