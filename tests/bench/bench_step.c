@@ -420,6 +420,8 @@ static void play(const struct profile *profile, const struct job *job,
 			case_die("%s: %.*s", reply_name[i], STR_ARG(out.action));
 		if (i == JUDGED)
 			post(loop, t);
+		if (i == REFINED && !out.draft)
+			i = UNCHANGED; /* The fix was rejected, so one more reply ends the job. */
 	}
 	end(loop, rows.outcome, t);
 	arena_free(a);
@@ -479,6 +481,9 @@ static void bench_loop(struct arena *a, const char *name, const char *unit,
 		play(profile, job, reply, &t);
 	for (int i = 0; i < N_REPLIES; i++) {
 		char parsed[40];
+
+		if (t.step[i] == 0)
+			continue;
 		snprintf(parsed, sizeof(parsed), "%s: parsed", reply_name[i]);
 		show(parsed, name, t.parse[i]);
 		show(reply_name[i], name, t.step[i]);
