@@ -501,7 +501,8 @@ static void bench_drafts(struct arena *a)
 		const char *unit = kinds[i].unit, *other = kinds[(i + 1) % N_KINDS].unit;
 		const size_t n = unquoted_bytes(a, unit, REPLY_BYTES - 500),
 			     n_other = unquoted_bytes(a, other, REPLY_BYTES - 500);
-		const struct str text[] = {text_of(a, unit, 1, n), text_of(a, other, 1, n_other)};
+		const struct str text[] = {str_trim(text_of(a, unit, 1, n)),
+					   text_of(a, other, 1, n_other)};
 		bench_loop(a, kinds[i].name, unit, text, JOB_BYTES, false);
 		bench_loop(a, arena_printf(a, "all of %s", kinds[i].name).p, unit, text, JOB_BYTES,
 			   true);
