@@ -110,12 +110,15 @@ create table worker_lease (
 -- outlives the month of its job.
 create table job_key (
 	key        uuid primary key,
-	sha        personal_bytea,                     -- SHA-256 of the record's value: tells a duplicate from a conflict
+	sha        personal_bytea,                     -- of the content: tells a duplicate from a change
 	job_no     bigint not null,
 	subject    personal_text,                      -- erase() needs these two when the job's month is gone
-	of_content boolean not null default false      -- the id is a hash of the job's content
+	of_content boolean not null default false,     -- the id is a hash of the job's content
+	revision   bigint not null default 0,
+	first_key  uuid                                -- of revision 0; submit finds later ones by it
 );
 create index job_key_job_no on job_key (job_no);
+create index job_key_first_key on job_key (first_key) where revision > 0;
 
 -- The one queue. `what` is run for a job that has no outcome yet, else the kind of an event that is not on its topic yet.
 -- It can be rebuilt from the trail: sql/0003_requeue.sql.

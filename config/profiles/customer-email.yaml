@@ -1,4 +1,4 @@
-# A short mail to one customer, subject and body apart, in English or Japanese, as the job's `language` says. The folder of the same name
+# A short mail to one customer, subject and body apart, in the job's `language`. The folder of the same name
 # has sample jobs and what must become of them: `draftmill profile test` plays them. A job gives the variables customer, plan and segment
 # (new, continuing or churn-risk).
 

@@ -1,4 +1,4 @@
-# A letter to one customer, in English or Japanese, as the job's `language` says. It shows every key that a profile can have; those that
+# A letter to one customer, in the job's `language`. It shows every key that a profile can have; those that
 # this one does without stand in comments. `draftmill check config` tells what is wrong here.
 
 name: customer-letter

@@ -30,6 +30,11 @@ groups:
         annotations:
           summary: "{{ $labels.topic }} has jobs, and none has ended for 15 minutes"
 
+      - alert: DraftmillJobsLost
+        expr: draftmill_offsets_lost_total unless draftmill_offsets_lost_total == draftmill_offsets_lost_total offset 1h
+        annotations:
+          summary: "the broker deleted unread jobs of {{ $labels.topic }}; the log has offsets_lost"
+
       - alert: DraftmillEscalates
         expr: sum(rate(draftmill_jobs_ended_total{outcome="escalated"}[1h])) > 0.3 * sum(rate(draftmill_jobs_ended_total[1h]))
         for: 30m

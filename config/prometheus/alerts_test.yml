@@ -13,7 +13,17 @@ tests:
         values: "5x60"
       - series: 'draftmill_jobs_ended_total{instance="a", outcome="passed", stop_reason="no_issues"}'
         values: "7x60"
+      - series: 'draftmill_offsets_lost_total{topic="jobs", partition="1"}'
+        values: "40x90"
     alert_rule_test:
+      - alertname: DraftmillJobsLost
+        eval_time: 5m
+        exp_alerts:
+          - exp_labels: {topic: jobs, partition: "1"}
+            exp_annotations: {summary: "the broker deleted unread jobs of jobs; the log has offsets_lost"}
+      - alertname: DraftmillJobsLost
+        eval_time: 70m
+        exp_alerts: []
       - alertname: DraftmillNotReady
         eval_time: 9m
         exp_alerts: []

@@ -2,9 +2,8 @@
  * app/jobfile.h - a file of jobs, JSON lines or CSV with a header, as the JSON text of one job after the other.
  *
  *	JSON lines: a line that is not empty is a job, without white space at its ends and the file's byte order mark.
- *	CSV: a row with any value in it is a job; last columns without a name are to be empty. A column that is named as a text member of a job (or revision) fills that, all others are variables; every
- *	value is a string as written. An empty value of a member other than id says nothing. Names come from the header, or from
- *	`map`.
+ *	CSV: a row with any value in it is a job. A column fills a member of the job or a variable;
+ *	config/README.md says which. Values are strings as written. Empty cells are left out.
  *
  * A CSV file is read twice. What makes it doubtful where rows begin or what its bytes mean is found the first time, so that such a file gives
  * no job at all; what is not a file but a pipe is copied to an unnamed temporary file for it.
@@ -26,6 +25,9 @@ struct jobfile_form {	    /* as the command line says it; all zero: by the file'
 	const char *const *
 		map; /* "NAME=COLUMN": the column's name is another one. A column may get several. */
 	int n_map;
+	const char *columns;	   /* "A,B": the columns to read; NULL: all */
+	const struct str *literal; /* "NAME=VALUE", for the job's member "literal" */
+	int n_literal;
 	bool is_one_job; /* JSON over many lines: the whole file */
 };
 

@@ -46,6 +46,7 @@
 	X(events_unpublished,      gauge,     1,       (NONE), "events committed and not on their topic yet") \
 	X(partitions_assigned,     gauge,     1,       (TOPIC), "partitions that this worker reads") \
 	X(queue_lag_records,       gauge,     1,       (TOPIC), "records of these that are not taken in, by the last fetch; stands still while the worker is full") \
+	X(offsets_lost_total,      counter,   1,       (TOPIC, PARTITION), "offsets that the broker deleted before a worker read them") \
 	X(workers_alive,           gauge,     1,       (NONE), "workers with a lease, by the last heartbeat") \
 	X(jobs_orphaned,           gauge,     1,       (NONE), "jobs that wait for a worker to take them over") \
 	X(fences_total,            counter,   1,       (NONE), "workers that this one ended because their lease had run out")
@@ -63,6 +64,7 @@ enum ready_part { READY_PARTS(X) N_READY_PARTS };
 enum token_kind { TOKENS_INPUT, TOKENS_CACHED, TOKENS_OUTPUT };
 
 enum { METRIC_LABELS = 3 };
+enum { METRIC_PARTITIONS = 1024 }; /* the last one also counts for all higher ones */
 
 struct metrics;
 

@@ -12,6 +12,7 @@
 #include "core/schema.h"
 
 enum { JOB_TAGS_MAX = 8, JOB_ID_BYTES_MAX = 512, JOB_SALT_BYTES = SALT_BYTES };
+enum { JOB_VARIABLES_MAX = 200 }; /* that have a value */
 /* Of all its checks together: they are compiled while other jobs wait, for up to 5 ms */
 enum { JOB_SCHEMA_BYTES_MAX = 16 << 10 };
 
@@ -26,11 +27,14 @@ struct job {
 	struct str source, id; /* source may be empty, never absent */
 	int64_t revision;      /* >= 0 */
 	struct str profile_name;
-	struct str task; /* absent = the profile's prompt says it all */
-	enum language
-		language; /* of "language": "ja", "ja-JP".. = LANG_JA; absent and all else = LANG_EN */
-	const struct variable *variable;
+	struct str task;	/* absent = the profile's prompt says it all */
+	enum language language; /* of the prompts: LANG_JA for Japanese, else LANG_EN */
+	struct str language_code, language_name; /* see core/locale.h; absent: the job names none */
+	const struct variable *variable;	 /* those that have a value */
 	int n_variable;
+	const struct variable
+		*null; /* variables, task or language that say nan, NULL or the like */
+	int n_null;
 	const struct str *constraint; /* the job's own, after the profile's */
 	int n_constraint;
 	const struct check *check; /* the job's own, after the profile's */
@@ -65,8 +69,12 @@ enum dead_reason job_read_stored(struct arena *a, const struct job_row *,
  * profile names a variable that the job gives no value. */
 enum dead_reason job_bind(struct job *, const struct profile *, struct err *err) MUST_CHECK;
 
-/* The value of a variable; absent if there is none. */
+/* The value of a variable; absent if there is none. A name in another case counts too, so that a
+ * rule about "amount" cannot miss "Amount". */
 struct str job_variable(const struct job *, struct str name);
+
+/* Whether the text is to be in a language other than English and Japanese. */
+bool job_has_other_language(const struct job *);
 
 /* First 128 bits of SHA-256 over (label "draftmill/job_key/1", source, id, revision): the key that makes a job unique. */
 void job_key(const struct job *, uint8_t out[UUID_BYTES]);

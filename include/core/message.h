@@ -22,7 +22,7 @@
 	X(out_of_range) /* length, number, enum, time, or a check that does not compile */         \
 	X(unknown_profile)                                                                         \
 	X(limits_loosened) /* the job asks for more than its profile allows */                     \
-	X(conflict)	   /* its identity is known with other bytes */                            \
+	X(conflict)	   /* its identity is known with other content */                          \
 	X(poison)	   /* it crashed the worker three times; not parsed */
 
 #define X(name) DEAD_##name,

@@ -71,8 +71,9 @@ struct table {
 
 /* What makes a job unique. It follows from the job's row, and it outlives that row's month. */
 #define KEY_ROW(H, P, I, U, T) \
-	H(UUID, key) P(SHA, sha) /* of the payload */ H(BIGINT, job_no) \
-	P(TEXT, subject) H(BOOLEAN, of_content) /* for erase(), when the job's row is gone */
+	H(UUID, key) P(SHA, sha) /* content_sha() */ H(BIGINT, job_no) \
+	P(TEXT, subject) H(BOOLEAN, of_content) /* for erase(), when the job's row is gone */ \
+	H(BIGINT, revision) H(UUID, first_key) /* the key of revision 0 */
 
 #define STEP_ROW(H, P, I, U, T) \
 	H(BIGINT, job_no) H(INTEGER, step_no) \
@@ -145,7 +146,7 @@ struct table {
 	P(SHA, value_sha) /* of the empty text for a null value */ H(TEXT, reason) P(TEXT, detail) \
 	P(BYTES, key) P(BYTES, value) P(TEXT, headers) /* as received; headers as JSON array of [key, hex of the value or null] */ \
 	P(TEXT, source) P(TEXT, id) H(BIGINT, revision) P(TEXT, subject) /* where they could be read */ \
-	H(BIGINT, first_job_no) P(BYTES, first_sha) /* conflict: the job that has the identity, its payload's SHA-256 */ \
+	H(BIGINT, first_job_no) P(BYTES, first_sha) /* conflict: the job that has the identity, its content_sha() */ \
 	H(BIGINT, worker_id) T(at) U(SALT, salt) H(SHA, seal) U(SHA, hash)
 
 /* erase() writes it. */

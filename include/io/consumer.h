@@ -37,6 +37,8 @@ struct consumer_events {
 	void (*revoked)(void *owner, struct str topic, int32_t partition);
 	/* The position has reached the end: all records under @next_offset were given or do not exist (control records, gaps). */
 	void (*at_end)(void *owner, struct str topic, int32_t partition, int64_t next_offset);
+	/* The broker deleted @n offsets before anybody read them. The consumer has logged it. */
+	void (*lost)(void *owner, struct str topic, int32_t partition, int64_t n);
 };
 
 /* It joins the group with the first consumer_poll(), not before. ST_INVALID: an option is wrong (named). */

@@ -21,13 +21,13 @@ struct trail;
 enum stored {
 	STORED,
 	STORED_DUPLICATE, /* intake: identity and value are known; dead letter: known */
-	STORED_CONFLICT,  /* intake: the identity is known with another value */
+	STORED_CONFLICT,  /* intake: the identity is known with other content */
 	STORED_REFUSED, /* PostgreSQL refuses the data; *why has the SQLSTATE. Nothing of this write is kept */
 };
 
 struct stored_why {
 	int64_t first_job_no;	      /* CONFLICT, DUPLICATE: the job that has the identity */
-	uint8_t first_sha[SHA_BYTES]; /* CONFLICT: its payload's hash */
+	uint8_t first_sha[SHA_BYTES]; /* CONFLICT: its content_sha() */
 	const char *sqlstate;	      /* REFUSED */
 	const char *text;
 };

@@ -72,6 +72,9 @@ static const char *fault_of(const struct jobfile_form *form)
 		if (!equals || equals == form->map[i] || !equals[1])
 			return "--map: takes NAME=COLUMN";
 	}
+	for (int i = 0; i < form->n_literal; i++)
+		if (!str_has(form->literal[i], "="))
+			return "--literal: takes NAME=VALUE, as in country=NA";
 	return NULL;
 }
 
@@ -83,8 +86,10 @@ enum status jobfile_check(const struct jobfile_form *form, const char *const *na
 
 	for (int i = 0; i < n_name; i++)
 		n_csv += is_csv(form, name[i]);
-	if (!fault && n_csv == 0 && (form->delimiter || form->encoding || form->n_map))
-		fault = "--delimiter, --encoding and --map are for CSV, and no file is: say --format csv";
+	if (!fault && n_csv == 0 &&
+	    (form->delimiter || form->encoding || form->n_map || form->columns || form->n_literal))
+		fault = "--delimiter, --encoding, --columns, --map and --literal are for CSV, "
+			"and no file is: say --format csv";
 	return fault ? err_set(err, ST_INVALID, "%s", fault) : ST_OK;
 }
 
@@ -175,10 +180,13 @@ static enum status read_over(struct jobfile *j, const struct jobfile_form *form)
 
 	if (status == ST_OK)
 		status = columns_read(j->a, &row, form, &j->columns, &j->fault.why);
+	while (status == ST_OK && row.n_field) {
+		status = csv_next(j->csv, &row, &j->fault.why);
+		if (status == ST_OK)
+			status = columns_check(&j->columns, &row, &j->fault.why);
+	}
 	if (status == ST_OK)
 		columns_tell(&j->columns, &j->told);
-	while (status == ST_OK && row.n_field)
-		status = csv_next(j->csv, &row, &j->fault.why);
 	j->fault.line_no = row.line_no;
 	if (status == ST_INVALID)
 		err_at(&j->fault.why, "nothing of this file is sent: ");

@@ -1,7 +1,14 @@
+/*
+ * jobfile_columns.c - decides what each column of a CSV file becomes.
+ * It then writes each row as the JSON text of a job.
+ */
 #include "jobfile_private.h"
 
 #include "base/json.h"
 #include "base/suggest.h"
+#include "base/text.h"
+#include "core/content.h"
+#include "core/job.h"
 
 /* Members of a job that one value can fill, and those that it cannot: a column of such a name is a mistake. */
 static const char *const members[] = {"id",    "source",   "revision", "profile",
@@ -10,7 +17,12 @@ static const char *const members[] = {"id",    "source",   "revision", "profile"
 static const char *const structures[] = {"variables", "constraints", "checks", "sources",
 					 "limits",    "tags",	     NULL};
 
-enum { COLUMNS_MAX = 1000 }; /* more than any job can hold */
+/* These members are found in any case. "Subject" or "Profile" in an export means something else. */
+static const char *const in_any_case[] = {"id", "task", "language", "stakes", "not_after", NULL};
+/* These need --map. Otherwise an edit of a lead's source would make a second job of the row. */
+static const char *const by_map_only[] = {"source", "revision", NULL};
+
+enum { COLUMNS_MAX = 5000, TOLD_MAX = 20 };
 
 /* "NAME=COLUMN"; jobfile_check() has seen the "=". */
 static struct str map_name(const char *map)
@@ -20,48 +32,81 @@ static struct str map_name(const char *map)
 
 static struct str map_column(const char *map)
 {
-	return str_c(strchr(map, '=') + 1);
+	return text_trim(str_c(strchr(map, '=') + 1));
 }
 
-static enum status add(struct columns *c, int field, struct str name, struct err *err)
+static enum status add(struct columns *c, int field, struct str name, bool is_mapped,
+		       struct err *err)
 {
-	if (str_row(name, c->target, c->n_target))
-		return err_set(err, ST_INVALID,
-			       "two columns are named \"%.*s\"; rename one by --map",
-			       STR_ARG(name));
+	const bool is_member =
+		str_among(name, members) >= 0 && (is_mapped || str_among(name, by_map_only) < 0);
+
+	for (int i = 0; i < c->n_target; i++)
+		if (str_eq(c->target[i].name, name) && c->target[i].is_member == is_member)
+			return err_set(err, ST_INVALID,
+				       "two columns are named \"%.*s\"; rename one by --map",
+				       STR_ARG(name));
 	if (str_among(name, structures) >= 0)
 		return err_set(
 			err, ST_INVALID,
 			"a column cannot hold a job's %.*s; rename it by --map, or send JSON lines",
 			STR_ARG(name));
-	c->target[c->n_target++] = (struct target){name, field, str_among(name, members) >= 0};
+	c->target[c->n_target++] = (struct target){name, field, is_member, is_mapped};
 	return ST_OK;
 }
 
-/* The names of one column: those that the map gives it, else its own. */
-static enum status add_column(struct columns *c, int field, const struct jobfile_form *form,
-			      struct err *err)
+static bool is_chosen(const struct jobfile_form *form, struct str column)
 {
-	struct str own = c->field[field];
-	enum status status = ST_OK;
-	int n = 0;
+	struct str rest = str_c(form->columns), name;
 
-	if (own.n == 0)
-		return err_set(err, ST_INVALID, "column %d of the header has no name", field + 1);
-	if (str_row(own, c->field, field))
-		return err_set(err, ST_INVALID, "the header names \"%.*s\" twice", STR_ARG(own));
-	for (int i = 0; i < form->n_map && status == ST_OK; i++) {
-		if (!str_eq(map_column(form->map[i]), own))
-			continue;
-		status = add(c, field, map_name(form->map[i]), err);
-		n++;
-	}
-	return n || status != ST_OK ? status : add(c, field, own, err);
+	while (str_part(&rest, ",", &name))
+		if (str_eq(str_trim(name), column))
+			return true;
+	return !form->columns;
 }
 
-static enum status find_mapped(const struct columns *c, const char *map, struct err *err)
+/* Returns "id" for "ID", unless the header or --map has an "id" already. */
+static struct str name_of(struct arena *a, const struct columns *c, struct str column)
 {
-	struct str column = map_column(map);
+	const struct str lower = text_lower(a, column);
+
+	if (str_among(lower, in_any_case) < 0 || str_row(lower, c->field, c->n_field))
+		return column;
+	for (int i = 0; i < c->form->n_map; i++)
+		if (str_eq(map_name(c->form->map[i]), lower))
+			return column;
+	return lower;
+}
+
+/* The names of one column: those that the map gives it, else its own. */
+static enum status add_column(struct arena *a, struct columns *c, int field, struct err *err)
+{
+	const struct str own = c->field[field], name = name_of(a, c, own);
+	const int n_before = c->n_target;
+
+	for (int i = 0; i < c->form->n_map; i++)
+		if (str_eq(map_column(c->form->map[i]), own) &&
+		    add(c, field, map_name(c->form->map[i]), true, err) != ST_OK)
+			return ST_INVALID;
+	if (c->n_target > n_before)
+		return ST_OK;
+	/* --columns cannot drop the id or the language by oversight. */
+	const bool is_own = str_among(name, members) >= 0 && str_among(name, by_map_only) < 0;
+	if (!is_own && !is_chosen(c->form, own))
+		return ST_OK;
+	if (own.n == 0)
+		return err_set(err, ST_INVALID,
+			       "column %d of the header has no name; choose others by --columns",
+			       field + 1);
+	if (str_row(own, c->field, field))
+		return err_set(err, ST_INVALID, "the header names \"%.*s\" twice", STR_ARG(own));
+	return add(c, field, name, false, err);
+}
+
+/* Checks that the header has the @column that "@option @value" names. */
+static enum status find_column(const struct columns *c, const char *option, struct str value,
+			       struct str column, struct err *err)
+{
 	struct suggest near = {.wanted = column};
 
 	for (int i = 0; i < c->n_field; i++) {
@@ -69,8 +114,8 @@ static enum status find_mapped(const struct columns *c, const char *map, struct 
 			return ST_OK;
 		suggest_offer(&near, c->field[i]);
 	}
-	return err_set(err, ST_INVALID, "--map %s: the header has no such column%s%.*s%s", map,
-		       near.best.p ? "; did you mean \"" : "", STR_ARG(near.best),
+	return err_set(err, ST_INVALID, "%s %.*s: the header has no such column%s%.*s%s", option,
+		       STR_ARG(value), near.best.p ? "; did you mean \"" : "", STR_ARG(near.best),
 		       near.best.p ? "\"?" : "");
 }
 
@@ -82,6 +127,12 @@ static struct str split(const struct columns *c, const struct csv_row *row)
 	for (int i = 0; i < c->n_field; i++)
 		c->field[i] = csv_field(&rest);
 	return rest;
+}
+
+/* Splits the row if it has the header's fields. Spreadsheets put delimiters behind the last. */
+static bool split_fits(const struct columns *c, const struct csv_row *row)
+{
+	return row->n_field >= c->n_field && split(c, row).n == (size_t)(row->n_field - c->n_field);
 }
 
 enum status columns_read(struct arena *a, const struct csv_row *header,
@@ -105,41 +156,92 @@ enum status columns_read(struct arena *a, const struct csv_row *header,
 		return err_set(err, ST_INVALID, "the header is one column: say --delimiter %s",
 			       has_tab ? "tab" : "';'");
 	*out = (struct columns){
+		.form = form,
 		.n_field = row.n_field,
 		.target = arena_array(a, struct target, row.n_field + form->n_map),
 		.field = arena_array(a, struct str, row.n_field),
 	};
 	(void)split(out, &row);
+	for (int i = 0; i < out->n_field; i++)
+		out->field[i] = text_trim(out->field[i]);
 	while (out->n_field > 1 && out->field[out->n_field - 1].n == 0)
 		out->n_field--;
 	for (int i = 0; i < form->n_map && status == ST_OK; i++)
-		status = find_mapped(out, form->map[i], err);
+		status = find_column(out, "--map", str_c(form->map[i]), map_column(form->map[i]),
+				     err);
+	struct str chosen = str_c(form->columns), name;
+	while (status == ST_OK && str_part(&chosen, ",", &name))
+		status = find_column(out, "--columns", name, str_trim(name), err);
 	for (int i = 0; i < out->n_field && status == ST_OK; i++)
-		status = add_column(out, i, form, err);
+		status = add_column(a, out, i, err);
 	return status;
+}
+
+/* A key is one word of ASCII. */
+static bool is_key(struct str value)
+{
+	for (size_t i = 0; i < value.n; i++)
+		if (value.p[i] <= ' ' || value.p[i] > '~')
+			return false;
+	return true;
+}
+
+enum status columns_check(const struct columns *c, const struct csv_row *row, struct err *err)
+{
+	int n_filled = 0;
+
+	/* The second reading names a broken row. */
+	if (row->is_too_long || row->has_stray_quote || !split_fits(c, row))
+		return ST_OK;
+	for (const struct target *t = c->target; t < c->target + c->n_target; t++) {
+		const struct str value = str_trim(c->field[t->field]);
+
+		if (content_is_null(value))
+			continue;
+		n_filled += !t->is_member;
+		if (str_is(t->name, "subject") && !t->is_mapped && !is_key(value))
+			return err_set(
+				err, ST_INVALID,
+				"a job's subject is the key by which a person is erased; say "
+				"--map topic=subject if this column is for the writer, or "
+				"--map subject=subject if it is such a key");
+	}
+	if (n_filled > JOB_VARIABLES_MAX)
+		return err_set(err, ST_INVALID,
+			       "%d columns have a value; choose at most %d by --columns A,B,C",
+			       n_filled, JOB_VARIABLES_MAX);
+	return ST_OK;
 }
 
 static void tell(const struct columns *c, bool is_member, const char *what, struct buf *out)
 {
-	const char *between = what;
+	int n = 0;
 
-	for (int i = 0; i < c->n_target; i++) {
-		if (c->target[i].is_member != is_member)
-			continue;
-		buf_printf(out, "%s%.*s", between, STR_ARG(c->target[i].name));
-		between = ", ";
-	}
+	for (int i = 0; i < c->n_target; i++)
+		if (c->target[i].is_member == is_member && n++ < TOLD_MAX)
+			buf_printf(out, "%s%.*s", n == 1 ? what : ", ", STR_ARG(c->target[i].name));
+	if (n > TOLD_MAX)
+		buf_printf(out, " and %d more", n - TOLD_MAX);
 }
 
 void columns_tell(const struct columns *c, struct buf *out)
 {
+	static const char *const offered[] = {"task", "language", "stakes", "not_after", NULL};
+
 	tell(c, true, "of the job: ", out);
 	tell(c, false, out->n ? "; variables: " : "variables: ", out);
+	if (str_row(STR_OF("subject"), c->target, c->n_target))
+		buf_puts(out, "; subject is the key for erasing, which the writer does not see");
+	if (str_row(STR_OF("profile"), c->target, c->n_target))
+		buf_puts(out, "; --profile holds only where the column profile is empty");
+	/* The rows go out now. Advice must not change their identity, or they go out twice. */
+	if (!str_row(STR_OF("id"), c->target, c->n_target))
+		return;
 	for (int i = 0; i < c->n_target; i++) {
 		const struct str name = c->target[i].name;
 		struct suggest near = {.wanted = name};
 
-		for (const char *const *m = members; *m && !c->target[i].is_member; m++)
+		for (const char *const *m = offered; *m && !c->target[i].is_member; m++)
 			suggest_offer(&near, str_c(*m));
 		if (near.best.p)
 			buf_printf(out, "; did you mean the job's own? --map %.*s=\"%.*s\"",
@@ -149,11 +251,14 @@ void columns_tell(const struct columns *c, struct buf *out)
 
 static void put_member(struct json_out *o, const struct target *t, struct str value)
 {
+	static const char *const judged_by_job[] = {"task", "language", "source", NULL};
+	const bool is_left_out =
+		str_among(t->name, judged_by_job) >= 0 ? value.n == 0 : content_is_null(value);
 	int64_t number;
 
 	if (str_is(t->name, "revision") && str_to_int(value, 0, INT64_MAX, &number))
 		json_put_int(o, "revision", number);
-	else if (value.n || str_is(t->name, "id"))
+	else if (!is_left_out || str_is(t->name, "id"))
 		json_put_pair(o, t->name, value);
 }
 
@@ -162,17 +267,18 @@ enum status columns_job(const struct columns *c, const struct csv_row *row, stru
 {
 	struct json_out o = {.buf = job};
 
-	/* Spreadsheets put delimiters behind the last field of a row. */
-	if (row->n_field < c->n_field || split(c, row).n != (size_t)(row->n_field - c->n_field))
+	if (!split_fits(c, row))
 		return err_set(err, ST_INVALID, "%d fields, but the header has %d", row->n_field,
 			       c->n_field);
 	json_open(&o, NULL, '{');
 	for (int i = 0; i < c->n_target; i++)
 		if (c->target[i].is_member)
 			put_member(&o, &c->target[i], c->field[c->target[i].field]);
+	if (c->form->n_literal)
+		json_put_strs(&o, "literal", c->form->literal, c->form->n_literal);
 	json_open(&o, "variables", '{');
 	for (int i = 0; i < c->n_target; i++)
-		if (!c->target[i].is_member)
+		if (!c->target[i].is_member && c->field[c->target[i].field].n)
 			json_put_pair(&o, c->target[i].name, c->field[c->target[i].field]);
 	json_close(&o, '}');
 	json_close(&o, '}');

@@ -12,9 +12,11 @@ struct target { /* what a column becomes */
 	struct str name;
 	int field;
 	bool is_member; /* of the job, else a variable */
+	bool is_mapped; /* --map gave the name */
 };
 
 struct columns {
+	const struct jobfile_form *form;
 	int n_field; /* of the header */
 	int n_target;
 	struct target *target;
@@ -25,6 +27,10 @@ struct columns {
 enum status columns_read(struct arena *, const struct csv_row *header, const struct jobfile_form *,
 			 struct columns *out, struct err *err) MUST_CHECK;
 void columns_tell(const struct columns *, struct buf *out);
+
+/* ST_INVALID: the row shows that the choice of columns is wrong for the whole file. */
+enum status columns_check(const struct columns *, const struct csv_row *,
+			  struct err *err) MUST_CHECK;
 
 /* The row as a job into @job (full: too long). ST_INVALID: it has not the header's number of fields. */
 enum status columns_job(const struct columns *, const struct csv_row *, struct buf *job,

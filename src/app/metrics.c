@@ -16,6 +16,7 @@ enum dimension {
 	KIND,
 	STAGE,
 	TOPIC,
+	PARTITION,
 	N_DIMENSIONS
 };
 
@@ -43,6 +44,7 @@ static const struct label {
 	[KIND] = {"kind", VALUES(kinds)},
 	[STAGE] = {"stage", VALUES(stages)},
 	[TOPIC] = {"topic", NULL, 0}, /* of the settings */
+	[PARTITION] = {"partition", NULL, METRIC_PARTITIONS},
 };
 
 #define UNPACK(...)                                                                                \
@@ -211,7 +213,10 @@ static void put_name(struct buf *b, const struct metrics *m, const struct family
 				  outcome_names[outcome_of((enum stop_reason)i)]);
 			before = ',';
 		}
-		put_label(b, before, l->name, l->value[i]);
+		if (d == PARTITION)
+			buf_printf(b, "%c%s=\"%d\"", before, l->name, i);
+		else
+			put_label(b, before, l->name, l->value[i]);
 		before = ',';
 	}
 	if (le == LE_INF)

@@ -113,10 +113,10 @@ static void dead(struct run *r, enum dead_reason reason, struct str detail,
 static void conflict(struct run *r, const struct stored_why *why)
 {
 	dead(r, DEAD_conflict,
-	     arena_printf(r->arena,
-			  "this source, id and revision came before as job %lld with SHA-256 %s",
-			  (long long)why->first_job_no,
-			  arena_hex(r->arena, why->first_sha, SHA_BYTES).p),
+	     arena_printf(
+		     r->arena,
+		     "this source, id and revision came before with other content, as job %lld",
+		     (long long)why->first_job_no),
 	     why);
 }
 

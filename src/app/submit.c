@@ -12,8 +12,8 @@
 #include "core/job.h"
 
 enum {
-	CHUNK = 500,	       /* jobs that are looked up and sent together.. */
-	CHUNK_BYTES = 8 << 20, /* ..or so many bytes of theirs */
+	CHUNK_BYTES = 8 << 20, /* a chunk is sent early at this size */
+	NULLS_NAMED_MAX = 10,  /* rows */
 	QUEUED_MAX = 20 * CHUNK,
 	STALL_MS = 30000, /* without a delivery report: the broker is not there */
 	PROGRESS_MS = 2000,
@@ -21,18 +21,7 @@ enum {
 	TICK_MS = 100,
 };
 
-/* profile and batch are among the bytes */
-#define NEW_JOB                                                                                    \
-	"submit it under the same profile and batch, or as a new job by a higher revision or another --source"
-
-static const char NOT_LOOKED_UP[] = "jobs that are known already may be sent again";
-
-struct chunk { /* read, not sent yet */
-	struct arena *a;
-	struct item *item[CHUNK];
-	struct str id[CHUNK], value[CHUNK];
-	int n;
-};
+static const char NOT_LOOKED_UP[] = "the workers will skip known rows, cancelled ones too";
 
 /* ---- items ---- */
 
@@ -146,57 +135,6 @@ void put_keys(struct buf *out, struct item *const *item, int n)
 	buf_putc(out, '}');
 }
 
-/* Arrays are compared with `any`, so that an index serves however the role's plans are set. */
-static const char known_sql[] =
-	"with k as materialized (select key, sha, job_no from draftmill.job_key where key = any($1::uuid[])), "
-	"  j as (select job_no, profile, batch from draftmill.job where job_no = any(array(select job_no from k))) "
-	"select encode(uuid_send(key), 'hex'), encode(sha, 'hex'), job_no, profile, batch from k left join j using (job_no)";
-
-static void heed_known(struct submit *s, const struct pg_rows *rows, int row)
-{
-	uint8_t key[UUID_BYTES], sha[SHA_BYTES];
-	struct err why;
-
-	if (!hex_read(pg_text(rows, row, 0), key, sizeof(key)))
-		BUG("job_key: no hex");
-	struct item *item = item_of(s, key);
-	const bool is_erased = !hex_read(pg_text(rows, row, 1), sha, sizeof(sha));
-	if (is_erased || memcmp(sha, item->sha, SHA_BYTES) == 0) {
-		item->state = ITEM_KNOWN;
-		s->counts->n_duplicate++;
-		return;
-	}
-	item->state = ITEM_OVER;
-	struct str batch = pg_text(rows, row, 4);
-	(void)err_set(
-		&why, ST_INVALID,
-		"its identity is known with other bytes, as job %.*s (profile %.*s, %s%.*s); " NEW_JOB,
-		STR_ARG(pg_text(rows, row, 2)), STR_ARG(pg_text(rows, row, 3)),
-		batch.p ? "batch " : "no batch", STR_ARG(batch));
-	refuse(s, item, dead_names[DEAD_conflict], why.text);
-}
-
-static void find_known(struct submit *s, const struct chunk *c)
-{
-	struct buf keys = BUF(CHUNK * 64);
-	struct pg_rows *rows;
-	struct err err;
-
-	put_keys(&keys, c->item, c->n);
-	enum status status =
-		pg_query(s->pg, known_sql, (const char *const[]){keys.p}, 1, &rows, &err);
-	if (status == ST_OK) {
-		for (int i = 0; i < pg_n(rows); i++)
-			heed_known(s, rows, i);
-		pg_rows_free(rows);
-	} else {
-		submit_say(s, NULL, NOT_LOOKED_UP, err.text);
-		pg_free(s->pg);
-		s->pg = NULL;
-	}
-	buf_release(&keys);
-}
-
 /* ---- the broker ---- */
 
 static void tell_undelivered(struct submit *s, struct item *item, const char *why, const char *mend)
@@ -247,6 +185,7 @@ static void send_item(struct submit *s, struct item *item, struct str id, struct
 	if (!producer_queued(s->producer))
 		s->reported_mono_ms = clock_mono_ms();
 	item->state = ITEM_SENT;
+	sha256(value, item->value_sha);
 	while (!s->stalled) {
 		status = producer_send(s->producer, s->topic, id, value, NULL, 0, item, &err);
 		if (status != ST_AGAIN || !breathe(s))
@@ -259,11 +198,19 @@ static void send_item(struct submit *s, struct item *item, struct str id, struct
 
 static void send_chunk(struct submit *s, struct chunk *c)
 {
-	if (c->n && s->pg)
-		find_known(s, c);
-	for (int i = 0; i < c->n; i++)
+	struct err err;
+
+	if (c->n && s->pg && submit_find_known(s, c, &err) != ST_OK) {
+		submit_say(s, NULL, NOT_LOOKED_UP, err.text);
+		pg_free(s->pg);
+		s->pg = NULL;
+	}
+	for (int i = 0; i < c->n; i++) {
+		if (!s->pg && s->c->rewrites)
+			tell_undelivered(s, c->item[i], "no database", "submit it again");
 		if (c->item[i]->state == ITEM_READ)
-			send_item(s, c->item[i], c->id[i], c->value[i]);
+			send_item(s, c->item[i], c->line[i].job.id, c->line[i].value);
+	}
 	while (producer_queued(s->producer) > QUEUED_MAX && !s->stalled && breathe(s))
 		;
 	arena_free(c->a);
@@ -290,8 +237,8 @@ static void meet_again(struct submit *s, const struct item *first, const struct 
 
 	(void)err_set(&err, ST_INVALID, "%s:%lld %s", file_name(s, first->file),
 		      (long long)first->line_no,
-		      is_same ? "is the same; to send both, give each an id"
-			      : "has its identity with other bytes; " NEW_JOB);
+		      is_same ? "is the same"
+			      : "has the same id with other content, and only that row counts");
 	if (!is_same) {
 		refuse(s, now, dead_names[DEAD_conflict], err.text);
 		return;
@@ -299,6 +246,36 @@ static void meet_again(struct submit *s, const struct item *first, const struct 
 	s->counts->n_duplicate++;
 	if (is_id_made)
 		submit_say(s, now, "duplicate", err.text);
+}
+
+/* Names the first rows that say NULL or the like where the profile needs no value. */
+static void tell_nulls(struct submit *s, const struct item *item, const struct job *job)
+{
+	struct err why;
+
+	if (job->n_null == 0 || s->n_with_null++ >= NULLS_NAMED_MAX)
+		return;
+	(void)err_set(&why, ST_INVALID, "%.*s is \"%.*s\" and is left out%s",
+		      STR_ARG(job->null->name), STR_ARG(job->null->value),
+		      job->n_null > 1 ? ", like others in this row" : "");
+	submit_say(s, item, "no value", why.text);
+}
+
+static void tell_of_all_rows(struct submit *s)
+{
+	if (s->n_with_null)
+		submit_say(s, NULL, "rows with a word for no value",
+			   arena_printf(s->a,
+					"%lld; --literal NAME=VALUE keeps a real value of CSV",
+					(long long)s->n_with_null)
+				   .p);
+	if (s->n_without_id)
+		submit_say(s, NULL, "rows without id",
+			   arena_printf(s->a,
+					"%lld; such a row gets a second text if its cells or "
+					"columns change",
+					(long long)s->n_without_id)
+				   .p);
 }
 
 static void take_line(struct submit *s, struct chunk *c, struct item *item, struct str text)
@@ -312,16 +289,18 @@ static void take_line(struct submit *s, struct chunk *c, struct item *item, stru
 		refuse(s, item, dead_names[reason], err.text);
 		return;
 	}
+	tell_nulls(s, item, &line.job);
+	s->n_without_id += line.is_id_made;
+	memcpy(item->line_key, line.key, UUID_BYTES);
 	memcpy(item->key, line.key, UUID_BYTES);
 	memcpy(item->sha, line.sha, SHA_BYTES);
-	const struct item *first = item_of(s, item->key);
+	const struct item *first = item_of(s, item->line_key);
 	if (first) {
 		meet_again(s, first, item, line.is_id_made);
 		return;
 	}
 	c->item[c->n] = add_item(s, item);
-	c->id[c->n] = line.job.id;
-	c->value[c->n++] = line.value;
+	c->line[c->n++] = line;
 }
 
 static void read_lines(struct submit *s, struct chunk *c, int file)
@@ -395,6 +374,7 @@ static void read_files(struct submit *s)
 			(void)fclose(f);
 	}
 	send_chunk(s, c);
+	tell_of_all_rows(s);
 	arena_free(c->a);
 	free(c);
 }
@@ -427,7 +407,7 @@ enum status submit_run(const struct submit_config *config, struct submit_counts 
 	if (!s.topic.p)
 		s.topic = str_c(set->job_topic[0]);
 	if (!submit_database(&s, err)) {
-		if (config->wait)
+		if (config->wait || config->rewrites)
 			return ST_DOWN;
 		submit_say(&s, NULL, NOT_LOOKED_UP, err->text);
 	}

@@ -1,14 +1,55 @@
+/*
+ * submit_line.c - makes a job message of one line and the options of the command line.
+ * It checks the message with the functions that the worker uses.
+ */
 #include "app/submit.h"
 
-/* The same line always has the same id. 128 bits: nobody meets a second line of one. */
+#include "core/content.h"
+
 static struct str content_id(struct arena *a, struct str line)
 {
-	struct digest *d = digest_begin("draftmill/content_id/1");
 	uint8_t sha[SHA_BYTES];
 
-	digest_bytes(d, line);
-	digest_end(d, sha);
+	content_sha(line, sha);
 	return arena_printf(a, CONTENT_ID_PREFIX "%s", arena_hex(a, sha, UUID_BYTES).p);
+}
+
+/* Writes the members of @object, without @left_out unless that is NULL. */
+static void put_members_but(struct json_out *o, const struct json *object, const char *left_out)
+{
+	const struct json *value;
+	struct str key;
+
+	for (size_t i = 0; json_member(object, i, &key, &value); i++) {
+		if (left_out && str_is(key, left_out))
+			continue;
+		json_put_raw(o, key.p, STR_OF(""));
+		json_print(value, o->buf);
+	}
+}
+
+struct str submit_with_revision(struct arena *a, struct str message, int64_t revision)
+{
+	struct buf text = BUF(2 * MESSAGE_BYTES_MAX);
+	struct json_out o = {.buf = &text};
+	struct message m;
+	struct err err;
+
+	if (message_read(a, &(struct record){.value = message}, &m, &err) != DEAD_NONE)
+		BUG("a valid job: %s", err.text);
+	const bool is_event = m.body != m.doc;
+	json_open(&o, NULL, '{');
+	if (is_event) {
+		put_members_but(&o, m.doc, "data");
+		json_open(&o, "data", '{');
+	}
+	json_put_int(&o, "revision", revision);
+	put_members_but(&o, m.body, "revision");
+	if (is_event)
+		json_close(&o, '}');
+	json_close(&o, '}');
+	json_free(m.doc);
+	return arena_take(a, &text);
 }
 
 static void put_default(struct json_out *o, const struct json *body, const char *key,
@@ -18,30 +59,22 @@ static void put_default(struct json_out *o, const struct json *body, const char 
 		json_put_str(o, key, value);
 }
 
-/* What is missing comes in behind the first bracket; the rest stays as it is, byte by byte. */
-static struct str with_defaults(struct arena *a, const struct submit_defaults *d, struct str line,
-				struct str made_id)
+/* --batch wins over the line's own, so that pausing the batch stops all that was sent with it. */
+static struct str with_defaults(struct arena *a, const struct submit_defaults *d,
+				const struct json *body, struct str made_id)
 {
 	struct buf text = BUF(2 * MESSAGE_BYTES_MAX);
 	struct json_out o = {.buf = &text};
-	struct json *body;
-	struct err err;
 
-	if (json_read(line, &body, &err) != JSON_FINE)
-		return line;
-	if (json_kind(body) == JSON_OBJECT && !json_get(body, "specversion")) {
-		json_open(&o, NULL, '{');
-		put_default(&o, body, "profile", d->profile);
-		put_default(&o, body, "batch", d->batch);
-		put_default(&o, body, "source", d->source);
-		put_default(&o, body, "id", made_id);
-		if (o.comma && json_size(body))
-			buf_putc(&text, ',');
-		buf_str(&text, str_sub(line, (size_t)str_find(line, STR_OF("{"), 0) + 1, line.n));
-		line = arena_take(a, &text);
-	}
-	json_free(body);
-	return line;
+	json_open(&o, NULL, '{');
+	put_default(&o, body, "profile", d->profile);
+	if (d->batch.p)
+		json_put_str(&o, "batch", d->batch);
+	put_default(&o, body, "source", d->source);
+	put_default(&o, body, "id", made_id);
+	put_members_but(&o, body, d->batch.p ? "batch" : NULL);
+	json_close(&o, '}');
+	return arena_take(a, &text);
 }
 
 enum dead_reason submit_read_line(struct arena *a, const struct profiles *profiles,
@@ -49,21 +82,34 @@ enum dead_reason submit_read_line(struct arena *a, const struct profiles *profil
 				  struct submit_line *out, struct err *err)
 {
 	struct job *job = &out->job;
-	struct str made_id = content_id(a, line);
-	out->value = with_defaults(a, d, line, made_id);
-	out->arm = str_c(NULL);
-	enum dead_reason reason = job_read(a, &(struct record){.value = out->value},
-					   profiles_job_schema(profiles), job, err);
+	struct message m;
+	enum dead_reason reason = message_read(a, &(struct record){.value = line}, &m, err);
+
 	if (reason != DEAD_NONE)
 		return reason;
+	const bool is_event = m.body != m.doc;
+	out->has_revision = json_get(m.body, "revision");
+	out->is_id_made = !is_event && !json_get(m.body, "id");
+	const struct str made_id = out->is_id_made ? content_id(a, line) : str_c(NULL);
+	out->value = is_event ? arena_str(a, line) : with_defaults(a, d, m.body, made_id);
+	out->arm = str_c(NULL);
+	json_free(m.doc);
+	reason = job_read(a, &(struct record){.value = out->value}, profiles_job_schema(profiles),
+			  job, err);
+	if (reason != DEAD_NONE)
+		return reason;
+	if (d->source.p && !str_eq(job->source, content_clean_id(a, d->source)))
+		return ERR_SET(err, DEAD_conflict,
+			       "#/source: is \"%.*s\", but --source says \"%.*s\"; send the lines "
+			       "that name a source apart, without the option",
+			       STR_ARG(job->source), STR_ARG(d->source));
 	out->profile = profiles_of_job(profiles, job->profile_name, job->id, &out->arm, err);
 	if (!out->profile) {
 		err_at(err, "#/profile: ");
 		return DEAD_unknown_profile;
 	}
 	reason = job_bind(job, out->profile, err);
-	out->is_id_made = str_eq(job->id, made_id);
 	job_key(job, out->key);
-	sha256(out->value, out->sha);
+	content_sha(out->value, out->sha);
 	return reason;
 }

@@ -17,9 +17,11 @@ enum item_state {
 	ITEM_OVER /* nothing more becomes of it: invalid, not delivered, or ended */
 };
 
-struct item {			 /* a job of the input */
-	uint8_t key[UUID_BYTES]; /* first: it is found by it */
-	uint8_t sha[SHA_BYTES];
+struct item {			      /* a job of the input */
+	uint8_t line_key[UUID_BYTES]; /* of the line's identity; first, since it is found by it */
+	uint8_t key[UUID_BYTES];      /* of the revision that is sent or awaited */
+	uint8_t sha[SHA_BYTES];	      /* of the content */
+	uint8_t value_sha[SHA_BYTES]; /* of the message that was sent */
 	int file;
 	int64_t line_no;
 	enum item_state state;
@@ -27,12 +29,22 @@ struct item {			 /* a job of the input */
 	struct item *next;    /* as they were read */
 };
 
+enum { CHUNK = 500 };
+
+struct chunk { /* jobs that are looked up and sent together */
+	struct arena *a;
+	struct item *item[CHUNK];
+	struct submit_line line[CHUNK];
+	int n;
+};
+
 struct submit {
 	const struct submit_config *c;
 	struct submit_counts *counts;
 	struct arena *a; /* of the items.. */
 	struct item *first, **end;
-	void *by_key; /* ..and a tree of them, see tsearch(3) */
+	void *by_key;			   /* ..and a tree of them, see tsearch(3) */
+	int64_t n_with_null, n_without_id; /* valid rows */
 	struct str topic;
 	struct pg *pg; /* NULL: not reachable */
 	struct producer *producer;
@@ -53,6 +65,10 @@ void submit_progress(struct submit *, int64_t part, int64_t whole, const char *f
 
 /* Connects if there is no connection. */
 bool submit_database(struct submit *, struct err *);
+
+/* Counts the duplicates and the changed rows of the chunk. What is to be sent stays ITEM_READ,
+ * perhaps with a new revision. After an error of the database the chunk is as it was. */
+enum status submit_find_known(struct submit *, struct chunk *, struct err *) MUST_CHECK;
 
 /* Fills in what ended. */
 void submit_wait(struct submit *);

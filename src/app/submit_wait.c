@@ -4,54 +4,58 @@
 
 #include "base/clock.h"
 
-enum { POLL_MS = 500, ASKED_AT_ONCE = 2000 };
+enum { POLL_MS = 500, ASKED_AT_ONCE = 2000, N_ARRAYS = 5 };
 
-/* $1 keys, $2 hashes, $3 partitions, $4 offsets, $5 topic. The place in the arrays from 1, outcome or `dead`, and whether the job came from
- * this very record. Arrays are compared with `any`, so that an index serves however the role's plans are set. */
+/* $1 keys, $2 hashes of the messages, $3 partitions, $4 offsets, $5 topic, $6 hashes of content.
+ * Returns the place in the arrays from 1, outcome or `dead`, and whether the job came from this
+ * very record.
+ * Arrays are compared with `any`, so that an index serves however the role's plans are set. */
 /* clang-format off */
 static const char ended_sql[] =
-	"with w as (select * from unnest($1::uuid[], $2::text[], $3::int[], $4::bigint[]) with ordinality "
-	"    w(key, sha, part, \"offset\", n)), "
+	"with w as (select * from unnest($1::uuid[], $2::text[], $3::int[], $4::bigint[], $6::text[]) "
+	"    with ordinality w(key, sha, part, \"offset\", content, n)), "
 	"  k as materialized (select key, encode(sha, 'hex') as sha, job_no from draftmill.job_key where key = any($1::uuid[])), "
 	"  o as materialized (select job_no, outcome from draftmill.outcome where job_no = any(array(select job_no from k))), "
 	"  j as materialized (select job_no, topic, part, \"offset\" from draftmill.job "
 	"    where job_no = any(array(select job_no from k))) "
 	"select w.n, o.outcome, j.topic = $5 and j.part = w.part and j.\"offset\" = w.\"offset\", null "
 	"from w join k using (key) join o using (job_no) join j using (job_no) "
-	"where k.sha = w.sha or k.sha is null " /* erased */
+	"where k.sha = w.content or k.sha is null " /* erased */
 	"union all "
 	"select w.n, 'dead', true, concat_ws(': ', l.reason, l.detail) from w join draftmill.dead_letter l "
 	"  on l.topic = $5 and l.part = w.part and l.\"offset\" = w.\"offset\" and encode(l.value_sha, 'hex') = w.sha";
 /* clang-format on */
 
-static void put_arrays(struct buf array[4], struct item *const *item, int n)
+static void put_arrays(struct buf array[N_ARRAYS], struct item *const *item, int n)
 {
 	put_keys(&array[0], item, n);
-	for (int k = 1; k < 4; k++)
+	for (int k = 1; k < N_ARRAYS; k++)
 		buf_putc(&array[k], '{');
 	for (int i = 0; i < n; i++) {
 		const char *comma = i ? "," : "";
 		buf_puts(&array[1], comma);
-		buf_hex(&array[1], item[i]->sha, SHA_BYTES);
+		buf_hex(&array[1], item[i]->value_sha, SHA_BYTES);
 		buf_printf(&array[2], "%s%lld", comma, (long long)item[i]->part);
 		buf_printf(&array[3], "%s%lld", comma, (long long)item[i]->offset);
+		buf_puts(&array[4], comma);
+		buf_hex(&array[4], item[i]->sha, SHA_BYTES);
 	}
-	for (int k = 1; k < 4; k++)
+	for (int k = 1; k < N_ARRAYS; k++)
 		buf_putc(&array[k], '}');
 }
 
 static enum status ask_ended(struct submit *s, struct item *const *item, int n,
 			     struct pg_rows **rows, struct err *err)
 {
-	struct buf array[4], topic = BUF(1024);
+	struct buf array[N_ARRAYS], topic = BUF(1024);
 
-	for (int k = 0; k < 4; k++)
+	for (int k = 0; k < N_ARRAYS; k++)
 		buf_init(&array[k], 1 << 20);
 	put_arrays(array, item, n);
 	buf_str(&topic, s->topic);
-	const char *param[] = {array[0].p, array[1].p, array[2].p, array[3].p, topic.p};
-	enum status status = pg_query(s->pg, ended_sql, param, 5, rows, err);
-	for (int k = 0; k < 4; k++)
+	const char *param[] = {array[0].p, array[1].p, array[2].p, array[3].p, topic.p, array[4].p};
+	enum status status = pg_query(s->pg, ended_sql, param, N_ARRAYS + 1, rows, err);
+	for (int k = 0; k < N_ARRAYS; k++)
 		buf_release(&array[k]);
 	buf_release(&topic);
 	return status;
@@ -62,6 +66,20 @@ static bool is_awaited(const struct item *item)
 	return item->state == ITEM_KNOWN || item->state == ITEM_DELIVERED;
 }
 
+/* The row's id was still on the topic, with other content, when submit looked it up. */
+static void count_late_change(struct submit *s, const struct item *item)
+{
+	s->counts->n_sent--;
+	if (s->c->rewrites) {
+		s->counts->n_undelivered++;
+		submit_say(s, item, "changed",
+			   "an earlier version was still unread; submit it again");
+	} else {
+		s->counts->n_changed++;
+		submit_say(s, item, "changed", "skipped: its id came before with other content");
+	}
+}
+
 static void count_end(struct submit *s, struct item *item, const struct pg_rows *rows, int row)
 {
 	struct str how = pg_text(rows, row, 1);
@@ -70,7 +88,9 @@ static void count_end(struct submit *s, struct item *item, const struct pg_rows 
 	if (!is_awaited(item))
 		return;
 	s->counts->n_open--;
-	if (str_is(how, "dead")) {
+	if (str_starts(pg_text(rows, row, 3), dead_names[DEAD_conflict])) {
+		count_late_change(s, item);
+	} else if (str_is(how, "dead")) {
 		s->counts->n_dead++;
 		submit_say(s, item, "dead letter", pg_text(rows, row, 3).p);
 	}

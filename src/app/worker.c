@@ -176,7 +176,18 @@ static void on_end(void *owner, struct str topic, int32_t partition, int64_t nex
 	marks_pass(((struct worker *)owner)->marks, topic, partition, next_offset);
 }
 
-static const struct consumer_events consumer_events = {on_record, on_assigned, on_revoked, on_end};
+static void on_lost(void *owner, struct str topic, int32_t partition, int64_t n)
+{
+	struct worker *w = owner;
+	const int label = partition < METRIC_PARTITIONS ? partition : METRIC_PARTITIONS - 1;
+
+	for (int i = 0; i < w->settings->n_job_topic; i++)
+		if (str_is(topic, w->settings->job_topic[i]))
+			metrics_add(w->metrics, offsets_lost_total, n, i, label);
+}
+
+static const struct consumer_events consumer_events = {on_record, on_assigned, on_revoked, on_end,
+						       on_lost};
 
 static void on_raised(void *owner, struct str topic, int32_t partition, int64_t next_offset)
 {

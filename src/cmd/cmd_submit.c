@@ -11,6 +11,7 @@ static void put_text(const struct json *n, struct page *p)
 {
 	page_fill(p, n,
 		  "read {read}, sent {sent}, duplicates {duplicates}, invalid {invalid}"
+		  "[, changed and skipped {changed}][, new revisions {revised}]"
 		  "[, NOT DELIVERED {undelivered}]\n");
 	if (!json_get(n, "ended"))
 		return;
@@ -32,6 +33,8 @@ static struct json *as_json(const struct submit_counts *n, bool waited)
 	json_put_int(&o, "sent", n->n_sent);
 	json_put_int(&o, "duplicates", n->n_duplicate);
 	json_put_int(&o, "invalid", n->n_invalid);
+	json_put_int(&o, "changed", n->n_changed);
+	json_put_int(&o, "revised", n->n_revised);
 	json_put_int(&o, "undelivered", n->n_undelivered);
 	if (waited) {
 		json_open(&o, "ended", '{');
@@ -85,6 +88,7 @@ static int submit(const struct command *self, const struct command_line *line,
 static const char *read_line(const struct command_line *line, struct submit_config *c)
 {
 	const char *timeout = command_value(line, "timeout");
+	const char *changed = command_value(line, "changed");
 	int64_t seconds = 0;
 
 	c->settings = &line->settings;
@@ -98,6 +102,9 @@ static const char *read_line(const struct command_line *line, struct submit_conf
 	c->n_file = line->n_operand;
 	if (!c->defaults.profile.p)
 		return "--profile is missing: for jobs that name none";
+	c->rewrites = changed && strcmp(changed, "rewrite") == 0;
+	if (changed && !c->rewrites && strcmp(changed, "skip") != 0)
+		return "--changed: takes skip or rewrite";
 	if (timeout && !c->wait)
 		return "--timeout goes with --wait";
 	if (timeout && !str_to_int(str_c(timeout), 1, WAIT_SECONDS_MAX, &seconds))
@@ -116,8 +123,10 @@ static int run(const struct command *self, const struct command_line *line)
 
 static const struct option options[] = {
 	{"profile", "PROFILE", "of jobs that name none"},
-	{"batch", "BATCH", "of jobs that name none"},
-	{"source", "SOURCE", "of jobs that name none"},
+	{"batch", "BATCH", "of all jobs; it wins over a row's own"},
+	{"source", "SOURCE", "whose ids these are; keep it the same from run to run"},
+	{"changed", "skip|rewrite",
+	 "skip a known row whose content has changed (default), or write a second text"},
 	{"topic", "TOPIC", "whole name; else the first of kafka.job_topics"},
 	{"format", "csv|jsonl",
 	 "of the files; else csv for names in .csv and .tsv, jsonl for all others"},
@@ -131,6 +140,7 @@ static const struct option options[] = {
 const struct command submit_command = {
 	.name = "submit",
 	.usage = "--profile PROFILE [--batch B] [--source S] [--topic T] " JOB_FORM_USAGE
+		 " [--changed skip|rewrite]"
 		 " [--wait [--timeout SECONDS]] [--json] FILE...",
 	.summary =
 		"Sends jobs from JSON lines or CSV (- is standard input) to the job topic; tells what is invalid or known already",

@@ -127,6 +127,8 @@ static void check_key(const struct audit *a)
 		key);
 	const struct key_row expected = key_row_of(job, key);
 	if (memcmp(stored->key, expected.key, UUID_BYTES) != 0 ||
+	    memcmp(stored->first_key, expected.first_key, UUID_BYTES) != 0 ||
+	    stored->revision != expected.revision ||
 	    memcmp(stored->sha, expected.sha, SHA_BYTES) != 0 ||
 	    !str_eq(stored->subject, expected.subject) || stored->of_content != expected.of_content)
 		report(a, ROW_NULL, &key_table, "the key does not match its job");

@@ -1,6 +1,14 @@
+/*
+ * job.c - reads a message into a job, and joins the job with its profile.
+ * submit and the worker both use it, so they refuse the same jobs.
+ */
 #include "core/job.h"
 
 #include "base/clock.h"
+#include "base/suggest.h"
+#include "base/text.h"
+#include "core/content.h"
+#include "core/locale.h"
 #include "core/stakes.h"
 
 #include <inttypes.h>
@@ -29,12 +37,20 @@ static int64_t integer_of(const struct json *object, const char *key)
 	return value ? json_int(value) : 0;
 }
 
-/* The part of a language tag before the first '-' decides (RFC 5646: in any case). */
-static enum language language_of(struct str tag)
+/* Whether @value means "no value". The member "literal" lists exceptions as NAME=VALUE. */
+static bool is_null(const struct json *body, struct str name, struct str value)
 {
-	bool ja = tag.n >= 2 && (tag.p[0] | 0x20) == 'j' && (tag.p[1] | 0x20) == 'a';
+	const struct json *literal = json_get(body, "literal");
 
-	return ja && (tag.n == 2 || tag.p[2] == '-') ? LANG_JA : LANG_EN;
+	if (!content_is_null(value))
+		return false;
+	for (size_t i = 0; value.n && i < json_size(literal); i++) {
+		struct str rest = json_str(json_item(literal, i)), left;
+
+		if (str_part(&rest, "=", &left) && str_eq(left, name) && str_eq(rest, value))
+			return false;
+	}
+	return true;
 }
 
 static const struct str *texts_of(struct arena *a, const struct json *array, int *n)
@@ -47,17 +63,61 @@ static const struct str *texts_of(struct arena *a, const struct json *array, int
 	return text;
 }
 
-static void read_variables(struct arena *a, const struct json *object, struct job *job)
+/* Returns the text of @json, or absent. Adds a word such as NULL to the list @null. */
+static struct str value_of(struct arena *a, const struct json *body, struct str name,
+			   const struct json *json, struct variable *null, int *n_null)
 {
-	size_t n = json_size(object);
+	const struct str text = content_text(a, json);
+
+	if (!is_null(body, name, text))
+		return text;
+	if (text.n && text_trim(text).n)
+		null[(*n_null)++] = (struct variable){arena_str(a, name), text};
+	return str_c(NULL);
+}
+
+static enum dead_reason read_language(struct arena *a, struct str text, struct job *job,
+				      struct err *err)
+{
+	struct locale locale = {0};
+
+	if (text.p && !locale_read(a, text, &locale))
+		return ERR_SET(err, DEAD_out_of_range,
+			       "#/language: \"%.*s\" names no language for sure; write it like de, "
+			       "pt-BR or Korean. If this column is a fact, rename it",
+			       STR_ARG(text));
+	job->language_code = locale.code;
+	job->language_name = locale.name;
+	job->language = str_is(locale.code, "ja") ? LANG_JA : LANG_EN;
+	return DEAD_NONE;
+}
+
+/* Reads variables, task and language. */
+static enum dead_reason read_values(struct arena *a, const struct json *body, struct job *job,
+				    struct err *err)
+{
+	const struct json *object = json_get(body, "variables"), *json;
+	const size_t n = json_size(object);
 	struct variable *variable = arena_array(a, struct variable, n);
-	const struct json *value;
+	struct variable *null = arena_array(a, struct variable, n + json_size(body));
 	struct str name;
 
-	for (size_t i = 0; i < n && json_member(object, i, &name, &value); i++)
-		variable[i] = (struct variable){arena_str(a, name), arena_str(a, json_str(value))};
 	job->variable = variable;
-	job->n_variable = (int)n;
+	job->null = null;
+	for (size_t i = 0; i < n && json_member(object, i, &name, &json); i++) {
+		const struct str value = value_of(a, body, name, json, null, &job->n_null);
+
+		if (value.p)
+			variable[job->n_variable++] = (struct variable){arena_str(a, name), value};
+	}
+	if (job->n_variable > JOB_VARIABLES_MAX)
+		return ERR_SET(err, DEAD_out_of_range,
+			       "#/variables: %d have a value; send at most %d", job->n_variable,
+			       JOB_VARIABLES_MAX);
+	job->task = value_of(a, body, STR_OF("task"), json_get(body, "task"), null, &job->n_null);
+	json = json_get(body, "language");
+	name = value_of(a, body, STR_OF("language"), json, null, &job->n_null);
+	return read_language(a, name, job, err);
 }
 
 /* A critic cites a source by its id, white space around it aside: no two may have one. */
@@ -125,7 +185,7 @@ static void read_labels(struct arena *a, const struct json *body, struct job *jo
 	const struct json *tags = json_get(body, "tags");
 
 	job->batch = text_of(a, body, "batch");
-	job->tenant = text_of(a, body, "tenant");
+	job->tenant = content_text(a, json_get(body, "tenant"));
 	for (size_t i = 0; i < json_size(tags) && i < JOB_TAGS_MAX; i++)
 		job->tag[job->n_tag++] = arena_str(a, json_str(json_item(tags, i)));
 }
@@ -137,13 +197,16 @@ static enum dead_reason read_identity(struct arena *a, const struct message *m, 
 	struct str source = m->source.p ? m->source : STR_OF(""), id = m->id;
 
 	(void)json_get_str(m->body, "source", &source);
-	(void)json_get_str(m->body, "id", &id);
+	if (json_kind(json_get(m->body, "id")) == JSON_DOUBLE) /* 7.0 would be a second job for 7 */
+		return out_of_range("id", "a string, or an integer without a point", err);
+	if (json_get(m->body, "id"))
+		id = content_text(a, json_get(m->body, "id"));
 	if (id.n < 1 || id.n > JOB_ID_BYTES_MAX)
 		return out_of_range("id", "1 to 512 bytes", err);
 	if (source.n > JOB_ID_BYTES_MAX)
 		return out_of_range("source", "at most 512 bytes", err);
-	job->source = arena_str(a, source);
-	job->id = arena_str(a, id);
+	job->source = arena_str(a, content_clean_id(a, source));
+	job->id = arena_str(a, content_clean_id(a, id));
 	return DEAD_NONE;
 }
 
@@ -162,6 +225,12 @@ static enum dead_reason read_body(struct arena *a, const struct message *m, stru
 {
 	enum dead_reason reason = read_not_after(m->body, job, err);
 
+	if (is_null(m->body, STR_OF("id"), job->id))
+		return ERR_SET(err, DEAD_missing_field,
+			       "#/id: \"%.*s\" means no value; give the row its id",
+			       STR_ARG(job->id));
+	if (reason == DEAD_NONE)
+		reason = read_values(a, m->body, job, err);
 	if (reason == DEAD_NONE)
 		reason = read_checks(a, json_get(m->body, "checks"), job, err);
 	if (reason == DEAD_NONE)
@@ -170,9 +239,6 @@ static enum dead_reason read_body(struct arena *a, const struct message *m, stru
 		return reason;
 	job->revision = integer_of(m->body, "revision");
 	job->profile_name = text_of(a, m->body, "profile");
-	job->task = text_of(a, m->body, "task");
-	job->language = language_of(text_of(a, m->body, "language"));
-	read_variables(a, json_get(m->body, "variables"), job);
 	job->constraint = texts_of(a, json_get(m->body, "constraints"), &job->n_constraint);
 	read_limits(json_get(m->body, "limits"), &job->limits);
 	read_stakes(m->body, job);
@@ -195,7 +261,8 @@ static enum dead_reason read_message(struct arena *a, const struct message *m,
 
 	enum dead_reason reason = read_identity(a, m, job, fault == SCHEMA_FITS ? err : NULL);
 
-	job->subject = text_of(a, m->body, "subject"); /* a dead letter is erased by it, too */
+	/* A dead letter is erased by its subject, too. */
+	job->subject = content_text(a, json_get(m->body, "subject"));
 	if (fault != SCHEMA_FITS)
 		return reasons[fault];
 	return reason == DEAD_NONE ? read_body(a, m, job, err) : reason;
@@ -253,6 +320,30 @@ static bool bind_limit(const char *name, int64_t *own, int64_t allowed, struct e
 	return true;
 }
 
+/* Says why the variable @name has no value, and what may be meant. */
+static enum dead_reason explain_missing(const struct job *job, const struct check *check,
+					struct str name, struct err *err)
+{
+	const struct variable *null = str_row(name, job->null, job->n_null);
+	struct suggest near = {.wanted = name};
+	struct err hint = {""};
+
+	for (int i = 0; i < job->n_variable; i++)
+		suggest_offer(&near, job->variable[i].name);
+	if (null)
+		(void)err_set(&hint, ST_INVALID,
+			      "; exports write \"%.*s\" for a missing value, so fill it in",
+			      STR_ARG(null->value));
+	else if (near.best.p && near.distance < name.n && !str_eq(near.best, name))
+		(void)err_set(&hint, ST_INVALID,
+			      "; if \"%.*s\" is meant, rename it (CSV: --map '%.*s=%.*s')",
+			      STR_ARG(near.best), STR_ARG(name), STR_ARG(near.best));
+	return ERR_SET(err, DEAD_missing_field,
+		       "#/variables/%.*s: has no value, the profile's check \"%.*s\" "
+		       "wants it in the text%s",
+		       STR_ARG(name), STR_ARG(check->name), hint.text);
+}
+
 /* Without it the check could not be met, whatever is bought. */
 static enum dead_reason variable_missing(const struct job *job, const struct profile *profile,
 					 struct err *err)
@@ -261,11 +352,7 @@ static enum dead_reason variable_missing(const struct job *job, const struct pro
 		const struct check *c = &profile->check[i];
 		const struct str name = c->hard ? check_lacks(c, job) : str_c(NULL);
 		if (name.p)
-			return ERR_SET(
-				err, DEAD_missing_field,
-				"#/variables/%.*s: has no value, the profile's check \"%.*s\" "
-				"wants it in the text",
-				STR_ARG(name), STR_ARG(c->name));
+			return explain_missing(job, c, name, err);
 	}
 	return DEAD_NONE;
 }
@@ -297,7 +384,19 @@ struct str job_variable(const struct job *job, struct str name)
 {
 	const struct variable *v = str_row(name, job->variable, job->n_variable);
 
+	for (int i = 0; !v && i < job->n_variable; i++) {
+		const struct str other = job->variable[i].name;
+
+		if (other.n == name.n && strncasecmp(other.p, name.p, name.n) == 0)
+			v = &job->variable[i];
+	}
 	return v ? v->value : (struct str){0};
+}
+
+bool job_has_other_language(const struct job *job)
+{
+	return job->language_code.p && job->language != LANG_JA &&
+	       !str_is(job->language_code, "en");
 }
 
 void job_key(const struct job *job, uint8_t out[UUID_BYTES])

@@ -176,6 +176,29 @@ static enum dead_reason read_envelope(struct arena *a, const struct record *reco
 		       json_kind_names[json_kind(m->body)]);
 }
 
+/* The views read a payload as jsonb, and fail at a number that PostgreSQL cannot hold. */
+static bool has_huge_number(const struct json *json)
+{
+	enum { NUMBER_BYTES_MAX = 255, EXPONENT_MAX = 324 /* of a double */ };
+	const enum json_kind kind = json_kind(json);
+	const struct json *member;
+	char room[JSON_INT_ROOM];
+	struct str key;
+
+	for (size_t i = 0; kind == JSON_ARRAY && i < json_size(json); i++)
+		if (has_huge_number(json_item(json, i)))
+			return true;
+	for (size_t i = 0; kind == JSON_OBJECT && json_member(json, i, &key, &member); i++)
+		if (has_huge_number(member))
+			return true;
+	if (kind != JSON_DOUBLE)
+		return false;
+	const struct str number = json_number(json, room);
+	const char *e = strpbrk(number.p, "eE");
+	const double exponent = e ? strtod(e + 1, NULL) : 0;
+	return number.n > NUMBER_BYTES_MAX || exponent > EXPONENT_MAX || exponent < -EXPONENT_MAX;
+}
+
 /* The record's value as JSON, in the order of the reasons. */
 static enum dead_reason read_value(struct str value, struct json **doc, struct err *err)
 {
@@ -194,7 +217,10 @@ static enum dead_reason read_value(struct str value, struct json **doc, struct e
 	if (value.n > MESSAGE_BYTES_MAX)
 		return ERR_SET(err, DEAD_too_large, "%zu bytes, at most %d", value.n,
 			       MESSAGE_BYTES_MAX);
-	return reasons[json_read_sent(value, doc, err)];
+	const enum json_fault fault = json_read_exact(value, doc, err);
+	if (fault == JSON_FINE && has_huge_number(*doc))
+		return ERR_SET(err, DEAD_not_json, "number out of range; send it as a string");
+	return reasons[fault];
 }
 
 enum dead_reason message_read(struct arena *a, const struct record *record, struct message *out,

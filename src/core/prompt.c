@@ -356,6 +356,16 @@ static void put_rules(struct rendering *r)
 	buf_puts(r->out, "\n\n");
 }
 
+/* The templates ask for plain English or Japanese. The name needs no fence: see core/locale.h. */
+static void put_language(struct rendering *r)
+{
+	const struct str name = r->job->language_name;
+
+	if (name.p && !r->japanese && !str_is(name, "English"))
+		buf_printf(r->out, "Constraint: every part of the text must be in %.*s.\n",
+			   STR_ARG(name));
+}
+
 static void put_defects(struct rendering *r)
 {
 	static const char *const sentence[N_DEFECTS][N_LANGUAGES] = {
@@ -591,6 +601,7 @@ void prompt_write(const struct history *h, const struct call *c, struct prompt *
 	r.out = &out->user;
 	render(&r, user);
 	buf_puts(r.out, str_ends(buf_view(r.out), STR_OF("\n")) ? "" : "\n");
+	put_language(&r);
 	put_defects(&r);
 	if (c->role == ROLE_CRITIC)
 		buf_printf(r.out, "key: %s\n", c->key.text);

@@ -4,6 +4,9 @@
  */
 #include "core/row.h"
 
+#include "core/content.h"
+#include "core/job.h"
+
 #include <stdio.h>
 
 /* clang-format off */
@@ -113,11 +116,13 @@ struct key_row key_row_of(const struct job_row *job, const uint8_t key[UUID_BYTE
 {
 	struct key_row row = {.job_no = job->job_no,
 			      .subject = job->subject,
+			      .revision = job->revision,
 			      .of_content = id_is_of_content(job->id)};
 
 	memcpy(row.key, key, UUID_BYTES);
+	job_key(&(struct job){.source = job->source, .id = job->id}, row.first_key);
 	if (job->payload.p)
-		sha256(job->payload, row.sha);
+		content_sha(job->payload, row.sha);
 	return row;
 }
 

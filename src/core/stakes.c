@@ -203,12 +203,15 @@ static void raise_to(struct job *job, enum stakes stakes, struct str by)
 
 static void apply(struct judging *j, const struct stakes_rule *rule, struct job *job)
 {
-	const struct str value = job_variable(job, rule->variable);
+	const struct variable *null = str_row(rule->variable, job->null, job->n_null);
+	struct str value = job_variable(job, rule->variable);
 
 	if (text_trim(value).n == 0) {
 		if (rule->has_absent)
 			raise_to(job, rule->absent, rule->by_absence);
-		return;
+		if (!null)
+			return;
+		value = null->value; /* "#REF!" may hide any amount */
 	}
 	const enum verdict verdict = judge(j, rule, value);
 	if (verdict != HOLDS_NOT)

@@ -11,6 +11,8 @@
 #include "base/memory.h"
 #include "kafka.h"
 
+#include <sys/param.h>
+
 enum { ASK_AGAIN_MS = 1000, COMMIT_MS = 1000 };
 
 enum membership {
@@ -29,6 +31,7 @@ struct consumer {
 	rd_kafka_topic_partition_list_t *granted; /* by the group */
 	rd_kafka_topic_partition_list_t *reading; /* with their start offsets */
 	rd_kafka_topic_partition_list_t *stored;  /* offsets for the next commit */
+	rd_kafka_topic_partition_list_t *unread;  /* the first offsets that nobody has read */
 	struct timer *ask_again, *commit;
 	char *group;
 	enum membership membership;
@@ -81,6 +84,8 @@ static void set_start(struct consumer *c, rd_kafka_topic_partition_t *p,
 	int64_t mark = c->events.assigned(c->owner, str_c(p->topic), p->partition);
 
 	p->offset = start_offset(mark, committed);
+	rd_kafka_topic_partition_list_add(c->unread, p->topic, p->partition)->offset =
+		MAX(0, MAX(mark, committed->offset));
 	log_info("partition_assigned", L_STR("topic", p->topic), L_INT("partition", p->partition),
 		 L_INT("mark", mark), L_INT("committed", committed->offset),
 		 L_INT("start", p->offset));
@@ -98,6 +103,7 @@ static void stop_reading(struct consumer *c)
 		c->events.revoked(c->owner, str_c(c->reading->elems[i].topic),
 				  c->reading->elems[i].partition);
 	clear(c->reading);
+	clear(c->unread);
 	warn_code(c, rd_kafka_assign(c->reader, NULL));
 }
 
@@ -307,6 +313,7 @@ enum status consumer_open(struct reactor *r, const struct consumer_config *confi
 	c->group = mem_must(strdup(config->group));
 	c->granted = rd_kafka_topic_partition_list_new(0);
 	c->reading = rd_kafka_topic_partition_list_new(0);
+	c->unread = rd_kafka_topic_partition_list_new(0);
 	c->stored = rd_kafka_topic_partition_list_new(0);
 	rd_kafka_poll_set_consumer(c->member);
 	c->group_events = rd_kafka_queue_get_consumer(c->member);
@@ -352,10 +359,37 @@ static int borrow_headers(struct consumer *c, const rd_kafka_message_t *m)
 	return (int)n;
 }
 
+/* Reports offsets before @m, a record or a partition's end, that the broker deleted unread.
+ * Transactions and compaction leave gaps too, but those lie above the start of the log. */
+static void notice_loss(struct consumer *c, struct str topic, const rd_kafka_message_t *m)
+{
+	rd_kafka_topic_partition_t *unread =
+		rd_kafka_topic_partition_list_find(c->unread, topic.p, m->partition);
+	int64_t log_start, log_end;
+
+	if (!unread)
+		return;
+	const int64_t from = unread->offset;
+	unread->offset = m->err ? m->offset : m->offset + 1;
+	if (m->offset <= from ||
+	    rd_kafka_get_watermark_offsets(c->reader, topic.p, m->partition, &log_start, &log_end))
+		return;
+	const int64_t n = MIN(log_start, m->offset) - from;
+	if (n <= 0)
+		return;
+	log_error("offsets_lost", L_STRN("topic", topic), L_INT("partition", m->partition),
+		  L_INT("from", from), L_INT("count", n),
+		  L_STR("fix", "the broker deleted unread jobs; raise the topic's retention, and "
+			       "send the same jobs again: known ones are skipped"));
+	c->events.lost(c->owner, topic, m->partition, n);
+}
+
 static bool give(struct consumer *c, const rd_kafka_message_t *m)
 {
 	struct str topic = str_c(m->rkt ? rd_kafka_topic_name(m->rkt) : "");
 
+	if (!m->err || m->err == RD_KAFKA_RESP_ERR__PARTITION_EOF)
+		notice_loss(c, topic, m);
 	if (m->err == RD_KAFKA_RESP_ERR__PARTITION_EOF) {
 		c->events.at_end(c->owner, topic, m->partition, m->offset);
 		return false;
@@ -531,6 +565,7 @@ void consumer_free(struct consumer *c)
 	rd_kafka_topic_partition_list_destroy(c->topics);
 	rd_kafka_topic_partition_list_destroy(c->granted);
 	rd_kafka_topic_partition_list_destroy(c->reading);
+	rd_kafka_topic_partition_list_destroy(c->unread);
 	rd_kafka_topic_partition_list_destroy(c->stored);
 	close_client(c->reader);
 	close_client(c->member);

@@ -50,9 +50,10 @@ def hashes(stack):
     values = [record.value for topic in ("jobs", "results", "review") for record in stack.consume(f"draftmill.{topic}")]
     (of_content,) = stack.sql("SELECT id, k.key::text, event_id::text FROM draftmill.job JOIN draftmill.job_key k "
                               "USING (job_no) JOIN draftmill.outbox USING (job_no) WHERE of_content")
+    contents = [sha for (sha,) in stack.sql("SELECT encode(sha, 'hex') FROM draftmill.job_key WHERE subject = %s", [PERSON])]
     letter_ids = [dict(record.headers)["event_id"].decode() for record in stack.consume("draftmill.jobs.dlq")
                   if NAME.encode() in record.value]
-    return [*(hashlib.sha256(value).hexdigest() for value in values if NAME.encode() in value), *of_content, *letter_ids]
+    return [*(hashlib.sha256(value).hexdigest() for value in values if NAME.encode() in value), *of_content, *contents, *letter_ids]
 
 
 def test_it_erases_nothing_while_a_job_is_under_way(stack):

@@ -187,11 +187,12 @@ def test_another_source_is_another_job(trail):
     assert len([one for one in trail.jobs if one["id"] == "double" and one["source"] == "other"]) == 1
 
 
-def test_a_conflict_names_both_hashes(trail):
+def test_a_conflict_names_both_hashes(stack, trail):
     (first,) = [one for one in trail.jobs if one["id"] == "conflict"]
     (letter,) = [letter for letter in trail.letters if letter["reason"] == "conflict"]
     second = body(id="conflict", task="Something else.")
-    assert hashlib.sha256(first["payload"]).digest() == hashlib.sha256(body(id="conflict")).digest() == letter["first_sha"]
+    ((content,),) = stack.sql("SELECT sha FROM draftmill.job_key WHERE job_no = %s", [first["job_no"]])
+    assert bytes(content) == letter["first_sha"]
     assert (letter["value"], letter["value_sha"]) == (second, hashlib.sha256(second).digest())
     assert letter["first_job_no"] == first["job_no"]
     headers = next(verify.headers_of(record) for record in trail.dlq.values() if record.value == second)

@@ -6,6 +6,11 @@
 static const char *const cases[][2] = {
 	{"Dear {{name}},", "{{name}}"},
 	{"Dear {{ customer.first_name }},", "{{ customer.first_name }}"},
+	{"Dear Ms nan,", "nan"},
+	{"Dear None, welcome", "None"},
+	{"NULL様", "NULL"},
+	{"料金は#REF!円です。", "#REF!"},
+	{"Dear Nan Null,\n\nNone of it is null and void: ask nan.li@x.com or a nanny.", NULL},
 	{"{% if vip %}Hello", "{% if vip %}"},
 	{"<%= name %>", "<%= name %>"},
 	{"Hi ${user.name}!", "${user.name}"},

@@ -92,6 +92,11 @@ static void on_at_end(void *owner, struct str topic, int32_t partition, int64_t 
 	w->seen[partition].end = next_offset;
 }
 
+static void on_lost(void *owner, struct str topic, int32_t partition, int64_t n)
+{
+	fail_msg("partition %d has lost nothing", partition);
+}
+
 static void on_closed(void *owner)
 {
 	struct world *w = owner;
@@ -129,8 +134,8 @@ static const struct kafka_option quick[] = {
 static enum status try_open(struct world *w, const struct kafka_option *option, int n_option,
 			    struct err *err)
 {
-	static const struct consumer_events events = {on_record, on_assigned, on_revoked,
-						      on_at_end};
+	static const struct consumer_events events = {on_record, on_assigned, on_revoked, on_at_end,
+						      on_lost};
 	static const char *const topic[] = {"jobs"};
 	struct consumer_config config = {
 		.brokers = fake_kafka_brokers(w->kafka),

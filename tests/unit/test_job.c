@@ -95,7 +95,7 @@ static void a_job_with_everything(void **state)
 		reason_of(
 			f,
 			JOB("\"source\":\"s\",\"revision\":2.0,\"task\":\"t\",\"language\":\"ja-JP\","
-			    "\"variables\":{\"k\":\"v\",\"name\":\"\"},\"constraints\":[\"c1\",\"c2\"],"
+			    "\"variables\":{\"k\":\"v\",\"name\":12.50},\"constraints\":[\"c1\",\"c2\"],"
 			    "\"checks\":[{\"name\":\"len\",\"type\":\"words\",\"max\":9}],"
 			    "\"sources\":[{\"id\":\"d\",\"text\":\"e\"}],"
 			    "\"limits\":{\"iterations\":1,\"tokens\":2,\"micro_usd\":3,\"active_ms\":4},"
@@ -108,7 +108,7 @@ static void a_job_with_everything(void **state)
 	assert_int_equal(job->language, LANG_JA);
 	assert_int_equal(job->n_variable, 2);
 	assert_str(job_variable(job, STR_OF("k")), "v");
-	assert_str(job_variable(job, STR_OF("name")), "");
+	assert_str(job_variable(job, STR_OF("NAME")), "12.50");
 	assert_null(job_variable(job, STR_OF("K")).p);
 	assert_int_equal(job->n_constraint, 2);
 	assert_str(job->constraint[1], "c2");
@@ -129,6 +129,22 @@ static void a_job_with_everything(void **state)
 	assert_str(job->subject, "u");
 	assert_int_equal(job->n_tag, 2);
 	assert_str(job->tag[1], "y");
+}
+
+static void values_are_text_or_absent(void **state)
+{
+	struct fixture *f = *state;
+
+	assert_string_equal(
+		reason_of(f, JOB("\"language\":null,\"stakes\":null,\"literal\":[\"country=NA\"],"
+				 "\"variables\":{\"sim\":89490200001234567890,\"vip\":true,"
+				 "\"country\":\"NA\",\"fax\":\"NA\",\"note\":null}")),
+		"none");
+	assert_int_equal(f->job.n_variable, 3);
+	assert_str(job_variable(&f->job, STR_OF("sim")), "89490200001234567890");
+	assert_str(job_variable(&f->job, STR_OF("vip")), "true");
+	assert_str(job_variable(&f->job, STR_OF("country")), "NA");
+	assert_null(f->job.language_code.p);
 }
 
 static void the_language_is_japanese_or_english(void **state)
@@ -162,7 +178,7 @@ static void each_fault_has_its_reason(void **state)
 		{"{\"id\":\"a\\u0000\"}", "not_json", ""},
 		{"{\"id\":\"a\",\"id\":\"b\"" PROFILE "}", "duplicate_key", ""},
 		{"\"a\"", "wrong_type", ""},
-		{"{\"id\":1" PROFILE "}", "wrong_type", "#/id: "},
+		{"{\"id\":true" PROFILE "}", "wrong_type", "#/id: "},
 		{"{\"id\":null" PROFILE "}", "wrong_type", "#/id: "},
 		{"{\"id\":\"\"" PROFILE "}", "out_of_range", "#/id: "},
 		{"{\"profile\":\"p\"}", "missing_field", "#/id: "},
@@ -184,7 +200,11 @@ static void each_fault_has_its_reason(void **state)
 		{JOB("\"tags\":[\"x\",2]"), "wrong_type", "#/tags/1: "},
 		{JOB("\"not_after\":\"tomorrow\""), "out_of_range", "#/not_after: "},
 		{JOB("\"not_after\":\"2026-11-30T12:00:00\""), "out_of_range", "#/not_after: "},
-		{JOB("\"variables\":{\"n\":1}"), "wrong_type", "#/variables/n: "},
+		{JOB("\"variables\":{\"n\":[]}"), "wrong_type", "#/variables/n: "},
+		{JOB("\"variables\":{\"n\":1e-99999}"), "not_json", "number out of range"},
+		{JOB("\"language\":\"Python\""), "out_of_range", "#/language: "},
+		{"{\"id\":\"nan\"" PROFILE "}", "missing_field", "#/id: "},
+		{"{\"id\":7.0" PROFILE "}", "out_of_range", "#/id: "},
 		{JOB("\"limits\":{\"tokens\":0}"), "out_of_range", "#/limits/tokens: "},
 		{JOB("\"limits\":{\"iterations\":6}"), "out_of_range", "#/limits/iterations: "},
 		{JOB("\"stakes\":\"medium\""), "out_of_range", "#/stakes: "},
@@ -480,6 +500,7 @@ int main(void)
 	const struct CMUnitTest tests[] = {
 		TEST(the_smallest_job),
 		TEST(a_job_with_everything),
+		TEST(values_are_text_or_absent),
 		TEST(the_language_is_japanese_or_english),
 		TEST(each_fault_has_its_reason),
 		TEST(an_id_has_512_bytes_at_most),

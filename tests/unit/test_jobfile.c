@@ -99,9 +99,9 @@ static void columns_with_a_jobs_names_are_the_jobs_the_others_variables(void **s
 	ASSERT_CSV(
 		"plan,id,source,revision,profile,task,language,stakes,not_after,batch,tenant,subject,name\n"
 		"P,1,s,2,p,t,ja,high,n,b,te,su,N\n",
-		"2|{\"id\":\"1\",\"source\":\"s\",\"revision\":2,\"profile\":\"p\",\"task\":\"t\",\"language\":\"ja\","
+		"2|{\"id\":\"1\",\"profile\":\"p\",\"task\":\"t\",\"language\":\"ja\","
 		"\"stakes\":\"high\",\"not_after\":\"n\",\"batch\":\"b\",\"tenant\":\"te\",\"subject\":\"su\","
-		"\"variables\":{\"plan\":\"P\",\"name\":\"N\"}}\n");
+		"\"variables\":{\"plan\":\"P\",\"source\":\"s\",\"revision\":\"2\",\"name\":\"N\"}}\n");
 }
 
 static void numbers_and_dates_are_text_as_written(void **state)
@@ -112,18 +112,18 @@ static void numbers_and_dates_are_text_as_written(void **state)
 		"\"flag\":\"true\",\"none\":\" null\"}}\n");
 }
 
-static void an_empty_value_says_nothing_of_the_job_but_is_a_variables_text(void **state)
+static void an_empty_cell_is_left_out(void **state)
 {
 	ASSERT_CSV("stakes,x,id,revision,y\n,,,,z\n",
-		   "2|{\"id\":\"\",\"variables\":{\"x\":\"\",\"y\":\"z\"}}\n");
+		   "2|{\"id\":\"\",\"variables\":{\"y\":\"z\"}}\n");
 }
 
 /* What is no number stays text: the schema refuses it then. */
 static void a_revision_is_the_only_number(void **state)
 {
-	ASSERT_CSV("id,revision\n1,07\n1,7\n",
-		   "2|{\"id\":\"1\",\"revision\":\"07\",\"variables\":{}}\n"
-		   "3|{\"id\":\"1\",\"revision\":7,\"variables\":{}}\n");
+	assert_mapped((const char *const[]){"revision=revision"}, 1, "id,revision\n1,07\n1,7\n",
+		      "2|{\"id\":\"1\",\"revision\":\"07\",\"variables\":{}}\n"
+		      "3|{\"id\":\"1\",\"revision\":7,\"variables\":{}}\n");
 }
 
 static void a_map_gives_a_column_another_name_or_several(void **state)
@@ -189,7 +189,8 @@ static void a_header_that_cannot_be_is_refused(void **state)
 	const char *const unknown[] = {"id=nmae"}, *const met[] = {"name=id"};
 
 	ASSERT_CSV("\n", "2!refused: " NONE "the file is empty: a header is missing\n");
-	ASSERT_CSV("id,,x\n", "1!refused: " NONE "column 2 of the header has no name\n");
+	ASSERT_CSV("id,,x\n", "1!refused: " NONE
+			      "column 2 of the header has no name; choose others by --columns\n");
 	ASSERT_CSV("id,x,id\n", "1!refused: " NONE "the header names \"id\" twice\n");
 	ASSERT_CSV("id;task\n1;x\n",
 		   "1!refused: " NONE "the header is one column: say --delimiter ';'\n");
@@ -211,10 +212,10 @@ static void a_header_of_too_many_columns_is_refused(void **state)
 {
 	struct buf text = BUF(1 << 20);
 
-	for (int i = 0; i <= 1000; i++)
+	for (int i = 0; i <= 5000; i++)
 		buf_printf(&text, "%sc%d", i ? "," : "", i);
 	assert_read("x.csv", &by_name, text.p, text.n,
-		    "1!refused: " NONE "the header has 1001 columns, at most 1000 can be\n");
+		    "1!refused: " NONE "the header has 5001 columns, at most 5000 can be\n");
 	buf_release(&text);
 }
 
@@ -328,7 +329,7 @@ int main(void)
 		cmocka_unit_test(a_line_over_1_mib_is_a_fault_and_the_next_is_read),
 		cmocka_unit_test(columns_with_a_jobs_names_are_the_jobs_the_others_variables),
 		cmocka_unit_test(numbers_and_dates_are_text_as_written),
-		cmocka_unit_test(an_empty_value_says_nothing_of_the_job_but_is_a_variables_text),
+		cmocka_unit_test(an_empty_cell_is_left_out),
 		cmocka_unit_test(a_revision_is_the_only_number),
 		cmocka_unit_test(a_map_gives_a_column_another_name_or_several),
 		cmocka_unit_test(a_row_that_does_not_fit_is_a_fault_of_its_own),

@@ -98,6 +98,17 @@ static void each_shipped_prompt_is_sent_as_its_golden_text(void **state)
 	}
 }
 
+static void each_role_is_told_the_language(void **state)
+{
+	for (const struct request *r = requests; r < requests + COUNT(requests); r++) {
+		const struct call call = reach_in_full_job(r, LANG_EN);
+
+		job.language_name = STR_OF("German");
+		assert_true(str_has(messages_of(call).user, "must be in German.\n"));
+		assert_false(str_has(messages_of(call).system, "German"));
+	}
+}
+
 static void system_message_and_schema_are_the_same_for_all_jobs(void **state)
 {
 	for (enum language lang = 0; lang < N_LANGUAGES; lang++) {
@@ -243,6 +254,7 @@ int main(void)
 {
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(each_shipped_prompt_is_sent_as_its_golden_text),
+		cmocka_unit_test(each_role_is_told_the_language),
 		cmocka_unit_test(system_message_and_schema_are_the_same_for_all_jobs),
 		cmocka_unit_test(system_variables_come_from_the_profile),
 		cmocka_unit_test(what_the_job_lacks_is_said),

@@ -10,6 +10,7 @@
 #include <unistd.h>
 
 #include "base/clock.h"
+#include "core/content.h"
 #include "core/job.h"
 #include "database.h"
 #include "fake_producer.h"
@@ -45,37 +46,37 @@ static void what_a_line_does_not_say_is_put_in_front(void **state)
 {
 	assert_sent_as(
 		"{ \"id\":\"1\" , \"task\":\"{x}\"}",
-		"{\"profile\":\"customer-letter\",\"batch\":\"b1\",\"source\":\"crm\", \"id\":\"1\" , \"task\":\"{x}\"}");
+		"{\"profile\":\"customer-letter\",\"batch\":\"b1\",\"source\":\"crm\",\"id\":\"1\",\"task\":\"{x}\"}");
 	assert_sent_as(
 		"{\"id\":\"1\",\"batch\":\"own\",\"profile\":\"customer-letter\"}",
-		"{\"source\":\"crm\",\"id\":\"1\",\"batch\":\"own\",\"profile\":\"customer-letter\"}");
-	assert_sent_as(
-		"{\"source\":\"\",\"id\":\"1\",\"batch\":\"own\",\"profile\":\"customer-letter\"}",
-		"{\"source\":\"\",\"id\":\"1\",\"batch\":\"own\",\"profile\":\"customer-letter\"}");
+		"{\"batch\":\"b1\",\"source\":\"crm\",\"id\":\"1\",\"profile\":\"customer-letter\"}");
 }
 
 static void a_cloudevent_is_sent_as_it_is(void **state)
 {
 	static const char event[] =
-		"{\"specversion\":\"1.0\",\"id\":\"1\",\"source\":\"s\",\"type\":\"t\","
+		"{\"specversion\":\"1.0\",\"id\":\"1\",\"source\":\"crm\",\"type\":\"t\","
 		"\"data\":{\"profile\":\"customer-letter\"}}";
 
 	assert_sent_as(event, event);
+	assert_true(str_ends(
+		submit_with_revision(a, str_c(event), 2),
+		STR_OF("\"t\",\"data\":{\"revision\":2,\"profile\":\"customer-letter\"}}")));
 }
 
-/* The id worked out apart: SHA-256 of the fields "draftmill/content_id/1" and the line, each behind its length. */
+/* Another program computed this id. If it changes, every row without id gets a second text. */
 static void a_line_without_id_gets_one_of_its_content(void **state)
 {
 	struct submit_line line, other;
 
 	assert_sent_as(
 		"{\"task\":\"t\"}",
-		"{\"profile\":\"customer-letter\",\"batch\":\"b1\",\"source\":\"crm\",\"id\":\"content-2b4f1afb5b95c6f7b17a61d48ee94ed2\",\"task\":\"t\"}");
+		"{\"profile\":\"customer-letter\",\"batch\":\"b1\",\"source\":\"crm\",\"id\":\"content-c68676298155fcf8e0f53a005517e30f\",\"task\":\"t\"}");
 	assert_int_equal(read_line("{\"task\":\"t\"}", &line), DEAD_NONE);
 	assert_true(line.is_id_made);
 	assert_int_equal(read_line("{\"task\":\"u\"}", &other), DEAD_NONE);
 	assert_false(str_eq(line.job.id, other.job.id));
-	assert_int_equal(read_line("{\"id\":\"content-2b4f1afb5b95c6f7b17a61d48ee94ed2\"}", &other),
+	assert_int_equal(read_line("{\"id\":\"content-c68676298155fcf8e0f53a005517e30f\"}", &other),
 			 DEAD_NONE);
 	assert_false(other.is_id_made);
 	assert_int_equal(read_line("{\"id\":\"\"}", &line), DEAD_out_of_range);
@@ -163,7 +164,7 @@ static void take_in(int job_no, const char *id, const char *value, int offset, c
 
 	job_key(&job, key);
 	uuid_text(key, uuid);
-	sha256(str_c(value), sha);
+	content_sha(str_c(value), sha);
 	hex_text(sha, SHA_BYTES, hex);
 	snprintf(
 		sql, sizeof(sql),
@@ -189,7 +190,7 @@ static void valid_lines_are_sent_and_the_others_named(void **state)
 	struct outcome_of_run r;
 
 	run(BOM
-	    "{\"id\":\"1\"}\r\n\n{\"id\":2}\n{\"id\":\"1\"}\n{\"id\":\"1\",\"task\":\"t\"}\n{\"id\":\"3\"}",
+	    "{\"id\":\"1\"}\r\n\n{\"id\":[]}\n{\"id\":\"1\"}\n{\"id\":\"1\",\"task\":\"t\"}\n{\"id\":\"3\"}",
 	    false, database_conninfo(), &r);
 	assert_counts(&r, 5, 2, 1, 2);
 	assert_int_equal(fake_broker.n, 2);
@@ -199,7 +200,7 @@ static void valid_lines_are_sent_and_the_others_named(void **state)
 	assert_string_equal(fake_broker.record[1].value, VALUE("3"));
 	assert_non_null(strstr(r.said, ":3: wrong_type: #/id"));
 	assert_non_null(strstr(r.said, ":5: conflict: "));
-	assert_non_null(strstr(r.said, ":1 has its identity with other bytes"));
+	assert_non_null(strstr(r.said, ":1 has the same id with other content"));
 }
 
 static void with_or_without_a_mark_the_messages_are_the_same(void **state)
@@ -221,21 +222,51 @@ static void the_same_line_twice_without_id_is_told(void **state)
 	    database_conninfo(), &r);
 	assert_counts(&r, 4, 2, 2, 0);
 	assert_non_null(strstr(r.said, ":2: duplicate: "));
-	assert_non_null(strstr(r.said, ":1 is the same; to send both, give each an id\n"));
+	assert_non_null(strstr(r.said, ":1 is the same\n"));
 	assert_null(strstr(r.said, ":4: "));
 }
 
-static void a_known_identity_with_other_bytes_is_invalid(void **state)
+static void a_cancelled_row_is_the_next_revision(void **state)
 {
 	struct outcome_of_run r;
 
-	take_in(3, "old", VALUE("old"), 2, NULL);
-	run("{\"id\":\"old\",\"task\":\"new\"}\n", false, database_conninfo(), &r);
-	assert_counts(&r, 1, 0, 0, 1);
-	assert_non_null(strstr(
-		r.said,
-		":1: conflict: its identity is known with other bytes, as job 3 (profile p, no batch); "
-		"submit it under the same profile and batch, or as a new job by"));
+	take_in(3, "cancelled", VALUE("cancelled"), 2, "failed");
+	take_in(4, "poison", VALUE("poison"), 3, "failed");
+	take_in(5, "erased", VALUE("erased"), 4, "failed");
+	database_run(
+		"update draftmill.outcome set stop_reason = 'cancelled' where job_no in (3, 5);"
+		"update draftmill.job_key set sha = null where job_no = 5");
+	run(VALUE("cancelled") "\n" VALUE("poison") "\n" VALUE("erased"), false,
+	    database_conninfo(), &r);
+	assert_counts(&r, 3, 1, 2, 0);
+	assert_string_equal(fake_broker.record[0].key, "cancelled");
+	assert_non_null(strstr(fake_broker.record[0].value, "\"revision\":1,"));
+}
+
+static void a_cancelled_rewrite_leaves_the_first_text_standing(void **state)
+{
+	struct outcome_of_run r;
+
+	take_in(6, "mailed", VALUE("mailed"), 5, "passed");
+	take_in(7, "its rewrite", "{}", 6, "failed");
+	database_run("update draftmill.outcome set stop_reason = 'cancelled' where job_no = 7;"
+		     "update draftmill.job_key set revision = 1, first_key ="
+		     " (select key from draftmill.job_key where job_no = 6) where job_no = 7");
+	run(VALUE("mailed"), false, database_conninfo(), &r);
+	assert_counts(&r, 1, 0, 1, 0);
+}
+
+static void a_change_that_only_the_worker_sees_is_no_error(void **state)
+{
+	struct outcome_of_run r;
+
+	database_run("insert into draftmill.dead_letter (letter_no, cluster, topic, part,"
+		     " \"offset\", value_sha, reason, worker_id, at) values (8, 'c', '" TOPIC "',"
+		     " 3, 0, sha256('" VALUE("late") "'), 'conflict', 1, now())");
+	run(VALUE("late"), true, database_conninfo(), &r);
+	assert_counts(&r, 1, 0, 0, 0);
+	assert_int_equal(r.counts.n_changed, 1);
+	assert_int_equal(r.counts.n_dead + r.counts.n_open, 0);
 }
 
 static void without_a_database_it_says_so_and_sends(void **state)
@@ -244,7 +275,7 @@ static void without_a_database_it_says_so_and_sends(void **state)
 
 	run("{\"id\":\"1\"}\n", false, "host=/nonexistent", &r);
 	assert_counts(&r, 1, 1, 0, 0);
-	assert_non_null(strstr(r.said, "may be sent again: no connection to PostgreSQL"));
+	assert_non_null(strstr(r.said, "cancelled ones too: no connection to PostgreSQL"));
 	run("{\"id\":\"1\"}\n", true, "host=/nonexistent", &r);
 	assert_int_equal(r.status, ST_DOWN);
 	assert_int_equal(fake_broker.n, 0);
@@ -356,7 +387,9 @@ int main(void)
 		cmocka_unit_test(valid_lines_are_sent_and_the_others_named),
 		cmocka_unit_test(with_or_without_a_mark_the_messages_are_the_same),
 		cmocka_unit_test(the_same_line_twice_without_id_is_told),
-		cmocka_unit_test(a_known_identity_with_other_bytes_is_invalid),
+		cmocka_unit_test(a_cancelled_row_is_the_next_revision),
+		cmocka_unit_test(a_cancelled_rewrite_leaves_the_first_text_standing),
+		cmocka_unit_test(a_change_that_only_the_worker_sees_is_no_error),
 		cmocka_unit_test(without_a_database_it_says_so_and_sends),
 		cmocka_unit_test(a_record_that_the_broker_refuses_is_told_by_its_line),
 		cmocka_unit_test(waiting_counts_ends_and_who_was_known),

@@ -51,10 +51,29 @@ static bool is_japanese_han(int32_t c)
 		       sizeof(han_others[0]), by_number);
 }
 
-static bool is_foreign(int32_t c, enum language language)
+/* Control characters, private use, and the sign of a broken encoding. */
+static const struct range broken[] = {
+	{0, 0x1F}, {0x7F, 0x9F}, {0xE000, 0xF8FF}, {0xFFFD, 0xFFFF}, {0xF0000, 0x10FFFF}};
+/* Han, kana and Hangul: the letters that models mix into other languages. */
+static const struct range east_asian[] = {{0x3000, 0x9FFF}, {0xAC00, 0xD7AF}, {0x20000, 0x323AF}};
+
+enum { OTHER_LANGUAGE = N_LANGUAGES };
+
+static bool is_foreign_to_other(int32_t c, struct str code)
+{
+	static const char *const of_east_asia[] = {"ko", "yue", "zh", NULL};
+
+	if (IS_IN(c, east_asian))
+		return str_among(code, of_east_asia) < 0;
+	return IS_IN(c, broken) && !IS_IN(c, common);
+}
+
+static bool is_foreign(int32_t c, int language, const struct job *job)
 {
 	if (c >= ' ' && c <= '~')
 		return false;
+	if (language == OTHER_LANGUAGE)
+		return is_foreign_to_other(c, job->language_code);
 	if (language == LANG_JA && (IS_IN(c, japanese) || is_japanese_han(c)))
 		return false;
 	return !IS_IN(c, common);
@@ -65,9 +84,12 @@ struct glyphs {
 	struct str allow;
 };
 
-static enum language language_of(const struct glyphs *glyphs, const struct job *job)
+/* Returns an enum language, or OTHER_LANGUAGE. */
+static int language_of(const struct glyphs *glyphs, const struct job *job)
 {
-	return glyphs->language == N_LANGUAGES ? job->language : (enum language)glyphs->language;
+	if (glyphs->language != N_LANGUAGES)
+		return glyphs->language;
+	return job_has_other_language(job) ? OTHER_LANGUAGE : (int)job->language;
 }
 
 enum { CODE_POINTS = 0x110000, WORD_BITS = 64 };
@@ -98,7 +120,8 @@ static void run_glyphs(struct arena *scratch, const void *args, const struct job
 		       struct checked *checked, struct check_result *out)
 {
 	const struct glyphs *glyphs = args;
-	const enum language language = language_of(glyphs, job);
+	const int language = language_of(glyphs, job);
+	const struct str names[] = {STR("English"), STR("Japanese"), job->language_name};
 	struct str text = checked->text;
 	struct buf detail = BUF(4 * CHECK_DETAIL_BYTES_MAX);
 	struct text_place place = PLACE_BEGIN;
@@ -112,12 +135,11 @@ static void run_glyphs(struct arena *scratch, const void *args, const struct job
 		return;
 	const uint64_t *allowed = allowed_of(scratch, glyphs, job);
 	for (size_t at = 0, from = 0; (c = text_next(text, &at)) >= 0; from = at) {
-		if (!is_foreign(c, language) || allowed[c / WORD_BITS] >> c % WORD_BITS & 1 ||
+		if (!is_foreign(c, language, job) || allowed[c / WORD_BITS] >> c % WORD_BITS & 1 ||
 		    n++ >= NAMED_MAX)
 			continue;
 		if (n == 1) {
-			buf_printf(&detail,
-				   "foreign to %s: ", language == LANG_JA ? "Japanese" : "English");
+			buf_printf(&detail, "foreign to %.*s: ", STR_ARG(names[language]));
 			set_place(out, (struct span){(int64_t)from, (int64_t)(at - from)});
 		}
 		place_move(&place, text, from);
@@ -137,6 +159,8 @@ static void phrase_glyphs(const void *args, const struct job *job, bool japanese
 		{"Use only characters that are written in Japanese: no simplified Chinese or other "
 		 "foreign characters.",
 		 "日本語で使わない文字(簡体字やハングルなど)を使わないこと。"},
+		{"Use only characters that are written in the language of the text.",
+		 "その言語で使わない文字を使わないこと。"},
 	};
 
 	buf_puts(out, sentences[language_of(args, job)][japanese_prompt]);

@@ -1,6 +1,7 @@
 #include "check_parts.h"
 
 #include "base/text.h"
+#include "core/job.h"
 
 #include <ctype.h>
 
@@ -295,6 +296,65 @@ static size_t placeholder_bytes(struct str s, int32_t c, int32_t before)
 	return text_is_among(c, "FLTl") ? word_bytes(s, before) : 0;
 }
 
+/* Whether the word at [@from, @end) stands where a greeting has the name. */
+static bool is_greeted(struct str text, size_t from, size_t end)
+{
+	static const char *const greetings[] = {"Dear ", "Hi ",	 "Hello ", "Hallo ", "Mr ", "Ms ",
+						"Mrs ",	 "Mr. ", "Ms. ",   "Mrs. ",  NULL};
+	const struct str after = str_sub(text, end + (sign_at(text, end) == ' '), text.n);
+
+	return ending_bytes(str_sub(text, 0, from), greetings) || begins_with(after, honorifics) ||
+	       str_starts(after, ",\n\n");
+}
+
+/* Returns the bytes at @from that an export wrote for a missing value. They come in as part of a
+ * task or a value, as in "Ms nan". A word that prose also has counts only in a greeting. */
+static size_t null_bytes(const struct job *job, struct str text, size_t from, int32_t before)
+{
+	static const struct {
+		struct str word;
+		enum { NEVER, IN_OTHER_LANGUAGES, ALWAYS } is_prose;
+	} nulls[] = {
+		{STR("#N/A"), NEVER},
+		{STR("#REF!"), NEVER},
+		{STR("#VALUE!"), NEVER},
+		{STR("#DIV/0!"), NEVER},
+		{STR("#NAME?"), NEVER},
+		{STR("#NUM!"), NEVER},
+		{STR("<NA>"), NEVER},
+		{STR("[object Object]"), NEVER},
+		{STR("NaN"), NEVER},
+		{STR("NaT"), NEVER},
+		{STR("nan"), IN_OTHER_LANGUAGES},
+		{STR("None"), ALWAYS},
+		{STR("NULL"), ALWAYS},
+		{STR("null"), ALWAYS},
+		{STR("undefined"), ALWAYS},
+		{STR("N/A"), ALWAYS},
+	};
+
+	if (is_word_sign(before) || !strchr("#<[Nnu", text.p[from]) ||
+	    text_is_among(before, "-./@"))
+		return 0;
+	for (size_t i = 0; i < sizeof(nulls) / sizeof(*nulls); i++) {
+		const struct str word = nulls[i].word;
+		const size_t end = from + word.n;
+
+		if (!str_eq(str_sub(text, from, word.n), word) || text_in_word(text, from) ||
+		    text_in_word(text, end) || sign_at(text, end) == '@' ||
+		    (sign_at(text, end) == '.' && is_word_sign(sign_at(text, end + 1))))
+			continue;
+		for (int k = 0; k < job->n_variable; k++)
+			if (str_eq(job->variable[k].value, word))
+				return 0; /* the job lists it as literal */
+		if (nulls[i].is_prose == ALWAYS ||
+		    (nulls[i].is_prose == IN_OTHER_LANGUAGES && job_has_other_language(job)))
+			return is_greeted(text, from, end) ? word.n : 0;
+		return word.n;
+	}
+	return 0;
+}
+
 static void run_leftover(struct arena *scratch, const void *args, const struct job *job,
 			 struct checked *checked, struct check_result *out)
 {
@@ -308,6 +368,8 @@ static void run_leftover(struct arena *scratch, const void *args, const struct j
 		if (is_opening(c) && !check_afford(checked, SIGN_WORK, out))
 			break;
 		size_t n = placeholder_bytes(str_sub(text, from, text.n), c, before);
+		if (n == 0)
+			n = null_bytes(job, text, from, before);
 		struct str found = str_sub(text, from, n);
 		at = n > 0 ? from + n : at;
 		if (n == 0 || str_row(found, leftovers->allow.text, leftovers->allow.n) ||

@@ -284,8 +284,10 @@ struct str check_lacks(const struct check *c, const struct job *job)
 	const struct terms *terms = c->args;
 	const bool wants = c->type->run == run_must_include;
 
+	/* The name must be exact: the profile's constraints and tools use it too. */
 	for (int i = 0; wants && i < terms->variable.n; i++)
-		if (!has_value(job, terms->variable.text[i]))
+		if (!str_row(terms->variable.text[i], job->variable, job->n_variable) ||
+		    !has_value(job, terms->variable.text[i]))
 			return terms->variable.text[i];
 	return (struct str){0};
 }

@@ -1,0 +1,155 @@
+/*
+ * content.c - reads values as exports write them, and hashes what a job says.
+ * Two messages with one hash ask for the same text.
+ */
+#include "core/content.h"
+
+#include "base/text.h"
+#include "core/job.h"
+#include "core/locale.h"
+
+#include <ctype.h>
+#include <stdlib.h>
+
+/* clang-format off */
+static const char *const nulls[] = {
+	/* Python, R, JavaScript, Go, Ruby */
+	"nan", "NaN", "NAN", "-nan", "NaT", "None", "<NA>", "NA", "undefined", "[object Object]",
+	"Invalid Date", "<nil>", "<no value>", "nil",
+	/* databases and their clients */
+	"NULL", "null", "\\N", "(null)", "(NULL)", "<null>", "[NULL]", "[null]", "0000-00-00",
+	"0000-00-00 00:00:00",
+	/* spreadsheets, also German, French and Spanish ones */
+	"#N/A", "#NA", "#REF!", "#VALUE!", "#DIV/0!", "#NAME?", "#NUM!", "#NULL!", "#SPILL!",
+	"#CALC!", "#ERROR!", "#NV", "#WERT!", "#BEZUG!", "#VALEUR!", "#NOM?", "#N/D", "#¡REF!",
+	"#¡VALOR!",
+	/* reports and people */
+	"N/A", "n/a", "(blank)", "(empty)", "(none)", "(not set)", "-", "--", "—",
+	NULL};
+/* clang-format on */
+
+struct str content_text(struct arena *a, const struct json *value)
+{
+	char room[JSON_INT_ROOM];
+
+	switch (json_kind(value)) {
+	case JSON_STRING:
+		return arena_str(a, json_str(value));
+	case JSON_INT:
+	case JSON_DOUBLE:
+		return arena_str(a, json_number(value, room));
+	case JSON_BOOL:
+		return str_c(json_bool(value) ? "true" : "false");
+	default:
+		return str_c(NULL);
+	}
+}
+
+bool content_is_null(struct str text)
+{
+	enum { JOINED_BYTES_MAX = 64 };
+	struct str rest = text.n ? text_trim(text) : text, word;
+
+	if (rest.n > JOINED_BYTES_MAX)
+		return false;
+	if (rest.n == 0 || str_among(rest, nulls) >= 0)
+		return true;
+	/* A first and a last name that are both missing give "nan nan". */
+	while (str_part(&rest, " ", &word))
+		if (word.n && str_among(word, nulls) < 0)
+			return false;
+	return true;
+}
+
+struct str content_clean_id(struct arena *a, struct str id)
+{
+	char *visible = arena_alloc(a, id.n + 1);
+	size_t n = 0;
+	int32_t c;
+
+	for (size_t from = 0, at = 0; (c = text_next(id, &at)) >= 0; from = at) {
+		const struct str sign = str_sub(id, from, at - from);
+		const bool is_invisible = isascii(c) ? iscntrl(c) : text_fold(a, sign).n == 0;
+
+		if (is_invisible && !text_is_space(c))
+			continue;
+		memcpy(visible + n, sign.p, sign.n);
+		n += sign.n;
+	}
+	return text_squeeze(a, (struct str){visible, n});
+}
+
+static struct str normal_text(struct arena *a, const struct json *value)
+{
+	const struct str text = content_text(a, value);
+
+	return content_is_null(text) ? str_c(NULL) : text_squeeze(a, text);
+}
+
+static int by_name_and_value(const void *x, const void *y)
+{
+	const struct variable *a = x, *b = y;
+	const int order = str_cmp(a->name, b->name);
+
+	return order ? order : str_cmp(a->value, b->value);
+}
+
+static void digest_variables(struct digest *d, struct arena *a, const struct json *object)
+{
+	struct variable *variable = arena_array(a, struct variable, json_size(object));
+	const struct json *value;
+	struct str name;
+	size_t n = 0;
+
+	if (json_kind(object) != JSON_OBJECT)
+		return;
+	for (size_t i = 0; json_member(object, i, &name, &value); i++) {
+		const struct str text = normal_text(a, value);
+
+		if (text.p)
+			variable[n++] = (struct variable){text_lower(a, name), text};
+	}
+	qsort(variable, n, sizeof(*variable), by_name_and_value);
+	for (size_t i = 0; i < n; i++) {
+		digest_bytes(d, variable[i].name);
+		digest_bytes(d, variable[i].value);
+	}
+}
+
+static void hash_body(struct arena *a, const struct json *body, uint8_t out[SHA_BYTES])
+{
+	static const char *const texts[] = {"profile", "task", "stakes", "tenant", "subject", NULL};
+	static const char *const lists[] = {"constraints", "checks", "sources", NULL};
+	struct digest *d = digest_begin("draftmill/content/1");
+	struct locale locale;
+
+	for (const char *const *key = texts; *key; key++)
+		digest_bytes(d, normal_text(a, json_get(body, *key)));
+	for (const char *const *key = lists; *key; key++) {
+		struct buf list = BUF(2 * MESSAGE_BYTES_MAX);
+
+		if (json_size(json_get(body, *key)))
+			json_normal(json_get(body, *key), &list);
+		digest_bytes(d, buf_view(&list));
+		buf_release(&list);
+	}
+	if (!locale_read(a, normal_text(a, json_get(body, "language")), &locale))
+		locale.code = STR_OF("en");
+	digest_bytes(d, locale.code);
+	digest_variables(d, a, json_get(body, "variables"));
+	digest_end(d, out);
+}
+
+void content_sha(struct str message, uint8_t out[SHA_BYTES])
+{
+	struct arena *a = arena_new();
+	struct message m;
+	struct err unused;
+
+	if (message_read(a, &(struct record){.value = message}, &m, &unused) == DEAD_NONE)
+		hash_body(a, m.body, out);
+	else
+		sha256(message, out);
+	json_free(m.doc);
+	arena_free(a);
+}
