@@ -54,7 +54,8 @@ declare
 	column_name name;
 begin
 	for column_name in select draftmill.personal_columns(of_table)
-		union select attname from pg_attribute where attrelid = of_table and attname in ('id', 'key')
+		union select attname from pg_attribute where attrelid = of_table
+			and attname in ('id', 'key', 'first_key')
 	loop
 		execute format('alter table %s alter %I set statistics 0', of_table, column_name);
 	end loop;

@@ -201,12 +201,14 @@ static enum dead_reason read_identity(struct arena *a, const struct message *m, 
 		return out_of_range("id", "a string, or an integer without a point", err);
 	if (json_get(m->body, "id"))
 		id = content_text(a, json_get(m->body, "id"));
+	id = content_clean_id(a, id);
+	source = content_clean_id(a, source);
 	if (id.n < 1 || id.n > JOB_ID_BYTES_MAX)
 		return out_of_range("id", "1 to 512 bytes", err);
 	if (source.n > JOB_ID_BYTES_MAX)
 		return out_of_range("source", "at most 512 bytes", err);
-	job->source = arena_str(a, content_clean_id(a, source));
-	job->id = arena_str(a, content_clean_id(a, id));
+	job->source = arena_str(a, source);
+	job->id = arena_str(a, id);
 	return DEAD_NONE;
 }
 

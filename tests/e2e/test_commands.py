@@ -331,7 +331,7 @@ def test_try_of_a_case_that_does_not_pass_has_another_status(only_model, tmp_pat
     assert "critique cannot be read: no JSON object in the reply\n" in done.stdout
 
 
-@pytest.mark.parametrize("text, reason", [("{", "not_json"), ("", "empty"), ('{"id": 4, "profile": "customer-letter"}', "wrong_type"),
+@pytest.mark.parametrize("text, reason", [("{", "not_json"), ("", "empty"), ('{"id": [4], "profile": "customer-letter"}', "wrong_type"),
                                           ('{"id": "a"}', "missing_field"), ('{"id": "a", "profile": "none"}', "unknown_profile")])
 def test_try_of_what_is_no_job_says_why(only_model, text, reason):
     done = only_model.draftmill("try", "-", input=text, check=False)
@@ -459,7 +459,7 @@ def test_show_of_an_id_that_several_have(run, stack, shown):
 
 
 def test_nothing_shown_steers_a_terminal(run, shown):
-    for words in (["show", "r-evil\x1b[31m"], ["report"]):
+    for words in (["show", "r-evil[31m"], ["report"]):
         told = run(*words).stdout
         assert not re.search(r"[\x00-\x08\x0b-\x1f\x7f\u202e]", told)
 

@@ -40,8 +40,8 @@ BAD = {
     "a key twice": (b'{"id":"a","id":"b","profile":"customer-letter"}', "duplicate_key"),
     "a list": (b"[1]", "wrong_type"),
     "a number": (b"42", "wrong_type"),
-    "a number as id": (body(id=42), "wrong_type"),
-    "a number as variable": (body(id="bad-var", variables={"n": 1}), "wrong_type"),
+    "a list as id": (body(id=[42]), "wrong_type"),
+    "a list as variable": (body(id="bad-var", variables={"n": [1]}), "wrong_type"),
     "no id": (without("id"), "missing_field"),
     "no profile": (without("profile"), "missing_field"),
     "no variable that a hard check wants": (body(id="bad-none", variables={"customer": "Baker", "plan": "Team"}), "missing_field"),
@@ -140,7 +140,7 @@ def test_no_neighbour_is_affected(stack, trail):
 
 
 def test_the_detail_names_the_place(trail):
-    assert "#/id" in letter_at(trail, *place_of("a number as id"))["detail"]
+    assert "#/id" in letter_at(trail, *place_of("a list as id"))["detail"]
     assert "prioritiy" in letter_at(trail, *place_of("an unknown field"))["detail"]
     assert "50000" in letter_at(trail, *place_of("more tokens than the profile"))["detail"]
     assert "mended" in letter_at(trail, *place_of("an unknown profile"))["detail"]
@@ -227,7 +227,7 @@ def test_a_header_name_that_is_no_text_does_no_harm(stack, trail):
 def test_a_dead_letter_can_be_found_by_its_id(trail):
     assert letter_at(trail, *place_of("an unknown field"))["id"] == "bad-field"
     assert letter_at(trail, *place_of("an unknown profile"))["id"] == "late-profile"
-    assert letter_at(trail, *place_of("a number as id"))["id"] is None
+    assert letter_at(trail, *place_of("a list as id"))["id"] is None
 
 
 def test_several_job_topics_may_be_named(stack, trail):

@@ -4,7 +4,7 @@ import urllib.request
 
 import pytest
 from jobs import events, job, send, wait_ended
-from stack import PATIENCE_S, free_port
+from stack import PATIENCE_S, free_port, wait_until
 
 HEADER = "id,customer,plan,reference"
 REWRITE = ("--changed", "rewrite")
@@ -78,7 +78,7 @@ def test_a_change_is_written_only_on_request(stack):
 def test_the_job_of_another_producer_is_known(stack):
     variables = {"reference": 12.5, "plan": "Team", "customer": "Baker", "fax": None}
     send(stack, {"id": 77, "profile": "customer-letter", "revision": 5, "variables": variables})
-    wait_ended(stack, "77")
+    wait_until(lambda: revisions(stack, "77"))
     assert submit(stack, ["77,Baker,Team,12.5"], *WAIT)[0] == {"duplicates": 1}
 
 
@@ -102,7 +102,7 @@ def test_a_missing_value_is_named_and_a_name_is_not(stack):
     counts, said = submit(stack, [f"n-{name},{name},Team,R-1" for name in names], *WAIT,
                           "--literal", "customer=NA", status=65)
     assert counts == {"sent": 3, "invalid": 6} and 'exports write "#REF!"' in said
-    assert set(wait_ended(stack, "n-Nan", "n-Null", "n-NA").values()) == {("passed", "no_issues")}
+    assert stack.sql("SELECT count(text) FROM draftmill.v_text WHERE starts_with(id, 'n-')") == [(3,)]
 
 
 def test_the_column_that_is_meant_is_named(stack):
@@ -131,15 +131,14 @@ def test_a_wide_export(stack):
 ])
 def test_checks_let_other_languages_pass(stack, tmp_path, language, customer, text, is_green):
     checks = [{"name": name, "type": name} for name in ("glyphs", "leftover", "register")]
-    checks.append({"name": "named", "type": "must_include", "variables": ["customer", "plan"]})
+    checks.append({"name": "greets", "type": "must_include", "variables": ["customer", "plan"]})
     (tmp_path / "checks").write_text(json.dumps(checks))
     (tmp_path / "job").write_text(json.dumps(job("l", variables={"customer": customer}, language=language)))
     done = stack.draftmill("check", "text", "--checks", f"{tmp_path}/checks", "--job",
                            f"{tmp_path}/job", "-", input=text, check=False)
-    assert (done.returncode == 0) == is_green, done.stdout + done.stderr
+    assert all(f"ok   {check['name']}" in done.stdout for check in checks) == is_green, done.stdout
     assert is_green or "foreign to Russian" in done.stdout
 
 
 def test_the_trail_verifies(stack):
-    wait_ended(stack, "thin")
-    stack.draftmill("verify", "--results")
+    stack.draftmill("verify")

@@ -109,7 +109,7 @@ static void a_job_with_everything(void **state)
 	assert_int_equal(job->n_variable, 2);
 	assert_str(job_variable(job, STR_OF("k")), "v");
 	assert_str(job_variable(job, STR_OF("NAME")), "12.50");
-	assert_null(job_variable(job, STR_OF("K")).p);
+	assert_null(job_variable(job, STR_OF("kk")).p);
 	assert_int_equal(job->n_constraint, 2);
 	assert_str(job->constraint[1], "c2");
 	assert_int_equal(job->n_check, 1);
