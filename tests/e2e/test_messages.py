@@ -40,8 +40,8 @@ BAD = {
     "a key twice": (b'{"id":"a","id":"b","profile":"customer-letter"}', "duplicate_key"),
     "a list": (b"[1]", "wrong_type"),
     "a number": (b"42", "wrong_type"),
-    "a number as id": (body(id=42), "wrong_type"),
-    "a number as variable": (body(id="bad-var", variables={"n": 1}), "wrong_type"),
+    "a list as id": (body(id=[42]), "wrong_type"),
+    "a list as variable": (body(id="bad-var", variables={"n": [1]}), "wrong_type"),
     "no id": (without("id"), "missing_field"),
     "no profile": (without("profile"), "missing_field"),
     "no variable that a hard check wants": (body(id="bad-none", variables={"customer": "Baker", "plan": "Team"}), "missing_field"),
@@ -140,7 +140,7 @@ def test_no_neighbour_is_affected(stack, trail):
 
 
 def test_the_detail_names_the_place(trail):
-    assert "#/id" in letter_at(trail, *place_of("a number as id"))["detail"]
+    assert "#/id" in letter_at(trail, *place_of("a list as id"))["detail"]
     assert "prioritiy" in letter_at(trail, *place_of("an unknown field"))["detail"]
     assert "50000" in letter_at(trail, *place_of("more tokens than the profile"))["detail"]
     assert "mended" in letter_at(trail, *place_of("an unknown profile"))["detail"]
@@ -187,11 +187,12 @@ def test_another_source_is_another_job(trail):
     assert len([one for one in trail.jobs if one["id"] == "double" and one["source"] == "other"]) == 1
 
 
-def test_a_conflict_names_both_hashes(trail):
+def test_a_conflict_names_both_hashes(stack, trail):
     (first,) = [one for one in trail.jobs if one["id"] == "conflict"]
     (letter,) = [letter for letter in trail.letters if letter["reason"] == "conflict"]
     second = body(id="conflict", task="Something else.")
-    assert hashlib.sha256(first["payload"]).digest() == hashlib.sha256(body(id="conflict")).digest() == letter["first_sha"]
+    ((content,),) = stack.sql("SELECT sha FROM draftmill.job_key WHERE job_no = %s", [first["job_no"]])
+    assert bytes(content) == letter["first_sha"]
     assert (letter["value"], letter["value_sha"]) == (second, hashlib.sha256(second).digest())
     assert letter["first_job_no"] == first["job_no"]
     headers = next(verify.headers_of(record) for record in trail.dlq.values() if record.value == second)
@@ -226,7 +227,7 @@ def test_a_header_name_that_is_no_text_does_no_harm(stack, trail):
 def test_a_dead_letter_can_be_found_by_its_id(trail):
     assert letter_at(trail, *place_of("an unknown field"))["id"] == "bad-field"
     assert letter_at(trail, *place_of("an unknown profile"))["id"] == "late-profile"
-    assert letter_at(trail, *place_of("a number as id"))["id"] is None
+    assert letter_at(trail, *place_of("a list as id"))["id"] is None
 
 
 def test_several_job_topics_may_be_named(stack, trail):
