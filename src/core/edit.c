@@ -9,7 +9,7 @@
 
 #include <stdlib.h>
 
-enum { CHECK_PLACES_MAX = 32, PLACES_WORK_MAX = CHECK_WORK_MAX / 4 };
+enum { CHECK_PLACES_MAX = 32, PLACES_WORK_MAX = CHECK_WORK_MAX / 4, REPEATED_WORDS_MAX = 4 };
 
 /* ---- the places ---- */
 
@@ -283,6 +283,22 @@ static struct str without_repeat(struct str text, struct span context, struct sp
 	return edit;
 }
 
+/* Widens @place by up to @n words on each side, within @limit. */
+static struct span with_neighbours(struct str text, struct span limit, struct span place, int n)
+{
+	int64_t from = place.at, to = span_end(place);
+
+	for (int i = 0; i < n; i++) {
+		if (from > limit.at && text.p[from - 1] == ' ')
+			for (from--; from > limit.at && text.p[from - 1] != ' ';)
+				from--;
+		if (to < span_end(limit) && text.p[to] == ' ')
+			for (to++; to < span_end(limit) && !strchr(" .,;:!?", text.p[to]);)
+				to++;
+	}
+	return span_between(from, to);
+}
+
 /* A place such as ", at no cost" holds the space after the word before it. An edit that starts with
  * a word needs that space too. */
 static struct str with_leading_space(struct arena *a, struct str old, struct str edit)
@@ -314,9 +330,14 @@ static bool read_edits(const struct history *h, const struct fix *fix, const str
 			edit[i] = d->n_field ? field_text(&whole.field[part], whole.text)
 					     : whole.text;
 		} else if (edit[i].n > 0) {
+			const struct span sentence = anchor_sentence(d->text, place);
+
 			edit[i] = without_repeat(d->text, draft_part(d, part), place, edit[i]);
-			edit[i] = without_repeat(d->text, anchor_sentence(d->text, place), place,
-						 edit[i]);
+			edit[i] = without_repeat(d->text, sentence, place, edit[i]);
+			for (int n = REPEATED_WORDS_MAX; n > 0; n--)
+				edit[i] = without_repeat(
+					d->text, with_neighbours(d->text, sentence, place, n),
+					place, edit[i]);
 			edit[i] = with_leading_space(h->arena, span_text(d->text, place), edit[i]);
 		}
 	}

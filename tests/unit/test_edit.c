@@ -138,6 +138,11 @@ static void a_deletion_leaves_no_gap(void **state)
 static void repeated_context_is_not_doubled(void **state)
 {
 	static const struct row rows[] = {
+		{"It comes on [Monday].", {{"Monday"}}, "on Friday", "It comes on Friday."},
+		{"We meet [today] in Linden.",
+		 {{"today"}},
+		 "soon in Linden",
+		 "We meet soon in Linden."},
 		{"Hi. It is [red] now.", {{"red"}}, "It is blue now.", "Hi. It is blue now."},
 		{"Hi. It is [red]. Bye.",
 		 {{"red"}},
