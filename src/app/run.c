@@ -364,7 +364,7 @@ static void refused(struct run *r, const struct stored_why *why)
 	run_end_outside(r,
 			&(struct loop_output){.step_no = r->out.step_no,
 					      .cost_micro_usd = r->out.cost_micro_usd,
-					      .finish = {STOP_poison, -1}},
+					      .finish = {.why = STOP_poison, .draft_no = -1}},
 			loop_history(r->loop));
 }
 

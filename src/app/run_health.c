@@ -17,6 +17,7 @@
 #include "app/speedup.h"
 #include "base/clock.h"
 #include "base/log.h"
+#include "core/cap.h"
 
 enum {
 	STREAK_JOBS = 10,
@@ -62,14 +63,17 @@ static reactor_fn queue_probe;
 /* ---- routes ---- */
 
 /* Caps differ from job to job. Those up to the same power of two share a route, and its probe has
- * the highest one that failed. */
-static int64_t cap_class_of(const struct call *call)
+ * the highest one that failed. A cap over the usual one never shares a route with it, so a server
+ * that refuses one long call does not stop the other jobs. */
+static int64_t cap_class_of(const struct run *r, const struct call *call)
 {
+	const int64_t usual =
+		call->role == ROLE_TOOL ? 0 : cap_first(r->profile, call->role, call->model);
 	int64_t tokens = 1;
 
 	while (tokens < call->max_output_tokens)
 		tokens *= 2;
-	return tokens;
+	return call->max_output_tokens <= usual && usual < tokens ? usual : tokens;
 }
 
 static void write_probe(struct route *route, const struct run *r, const struct call *call)
@@ -85,7 +89,7 @@ static struct route *route_find(const struct run *r, const struct service *servi
 
 	LIST_FOREACH(route, &r->runs->routes, link)
 		if (route->service == service && route->probe.role == call->role &&
-		    route->want == call->want && route->cap_class == cap_class_of(call) &&
+		    route->want == call->want && route->cap_class == cap_class_of(r, call) &&
 		    memcmp(route->profile_sha, r->profile->sha, SHA_BYTES) == 0)
 			return route;
 	return NULL;
@@ -105,7 +109,7 @@ static struct route *route_of(const struct run *r, struct service *service, cons
 				.arena = a,
 				.service = service,
 				.want = call->want,
-				.cap_class = cap_class_of(call),
+				.cap_class = cap_class_of(r, call),
 				.timer = timer_new(rs->c.reactor, queue_probe, route)};
 	write_probe(route, r, call);
 	memcpy(route->profile_sha, r->profile->sha, SHA_BYTES);

@@ -92,16 +92,17 @@ static void end_outside(struct run *r, enum stop_reason why)
 	*h = (struct history){.arena = r->arena, .job = r->job, .profile = r->profile};
 	history_of_rows(r->replay->orphan, h);
 	leave_replay(r);
-	run_end_outside(
-		r,
-		&(struct loop_output){.step_no = n_step,
-				      .finish = {why, why == STOP_poison ? -1 : h->n_draft - 1}},
-		h);
+	run_end_outside(r,
+			&(struct loop_output){
+				.step_no = n_step,
+				.finish = {.why = why,
+					   .draft_no = why == STOP_poison ? -1 : h->n_draft - 1}},
+			h);
 }
 
 /* ---- with the loop ---- */
 
-/* The profile is of its time, the settings are of today. */
+/* Takes today's rows of the job's models. If one is gone, takes all those of today's profile. */
 static enum status find_models(struct run *r, struct fact *resumed, struct err *err)
 {
 	const struct profile *profile = loop_history(r->loop)->profile;
@@ -109,7 +110,13 @@ static enum status find_models(struct run *r, struct fact *resumed, struct err *
 
 	for (int role = 0; role < profile_n_roles(profile); role++) {
 		const struct model *today = runs_model_today(r->runs, &profile->model[role]);
+		const struct profile *successor =
+			today ? NULL : profiles_named(r->runs->c.profiles, profile->name, err);
 
+		if (successor && successor->mode == profile->mode) {
+			memcpy(models, successor->model, sizeof(successor->model));
+			break;
+		}
 		if (!today)
 			return err_set(err, ST_DIVERGED,
 				       "its %s \"%.*s\" is no model of the settings",

@@ -8,6 +8,7 @@
 #include "core/anchor.h"
 
 #include <stdlib.h>
+#include <sys/param.h>
 
 enum { CHECK_PLACES_MAX = 32, PLACES_WORK_MAX = CHECK_WORK_MAX / 4, REPEATED_WORDS_MAX = 4 };
 
@@ -274,7 +275,8 @@ static struct str without_repeat(struct str text, struct span context, struct sp
 		str_trim(span_text(text, span_between(span_end(place), span_end(context))));
 
 	if (str_common_head(edit, before) == before.n && str_common_head(old, before) < before.n &&
-	    text_words(before) > 0 && !text_in_word(edit, before.n))
+	    text_words(before) > 0 && !text_in_word(edit, before.n) &&
+	    !text_is_among(text_at(edit, before.n), "'’-"))
 		edit = str_trim(str_sub(edit, before.n, edit.n));
 	if (str_ends(edit, after) && !str_ends(old, after) &&
 	    !text_in_word(edit, edit.n - after.n) &&
@@ -334,7 +336,10 @@ static bool read_edits(const struct history *h, const struct fix *fix, const str
 
 			edit[i] = without_repeat(d->text, draft_part(d, part), place, edit[i]);
 			edit[i] = without_repeat(d->text, sentence, place, edit[i]);
-			for (int n = REPEATED_WORDS_MAX; n > 0; n--)
+			/* Only a longer edit can hold a repeat: "sign in" + "in May" is sound. */
+			const int64_t more =
+				text_words(edit[i]) - text_words(span_text(d->text, place));
+			for (int n = (int)MIN(more, REPEATED_WORDS_MAX); n > 0; n--)
 				edit[i] = without_repeat(
 					d->text, with_neighbours(d->text, sentence, place, n),
 					place, edit[i]);

@@ -51,6 +51,13 @@ static void say_edits(bool marks, enum language language, struct buf *out)
 	    "草稿では、箇所 1 を <1-KEY> と </1-KEY> で囲んであります（2 以降も同様）。箇所ごとに、"
 	    "その箇所だけの新しい語句を一つ返すこと。前後の語句は残るので繰り返さず、文が自然につながる"
 	    "ようにすること。空にするとその箇所は削除されます。\n");
+	SAY("Examples\n"
+	    "- \"on Monday\", issue \"The source says Tuesday.\": the edit is \"on Tuesday\".\n"
+	    "- \"Be on time for once.\", issue \"Rude.\": the edit is \"Please be on time.\"\n"
+	    "- \"Lunch is on us.\", issue \"Invented. Remove it.\": the edit is \"\".\n",
+	    "例\n"
+	    "- 「月曜日に」、指摘「資料では火曜日」: 修正は「火曜日に」。\n"
+	    "- 「昼食は無料です。」、指摘「根拠がないため削除」: 修正は空。\n");
 	if (marks) {
 		say_marks(language, out);
 	} else {

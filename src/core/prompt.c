@@ -322,7 +322,7 @@ static void put_issues(struct rendering *r)
 
 		if (place->edit.p)
 			continue;
-		buf_printf(r->out, "%splace %d: %.*s", r->n_item++ ? "\n" : "", i + 1,
+		buf_printf(r->out, "%splace %d is wrong: \"%.*s\"", r->n_item++ ? "\n" : "", i + 1,
 			   STR_ARG(span_text(fix->draft->text, place->span)));
 		for (int k = 0; k < place->n_flag; k++) {
 			if (k > 0 && place->flag[k].issue == place->flag[k - 1].issue)
@@ -602,6 +602,9 @@ void prompt_write(const struct history *h, const struct call *c, struct prompt *
 	render(&r, user);
 	buf_puts(r.out, str_ends(buf_view(r.out), STR_OF("\n")) ? "" : "\n");
 	put_language(&r);
+	if (c->want == WANT_EDITS)
+		say(&r, "Give the corrected words for each place, not the wrong ones.\n",
+		    "箇所ごとに、誤った語句ではなく、直した語句を返してください。\n");
 	put_defects(&r);
 	if (c->role == ROLE_CRITIC)
 		buf_printf(r.out, "key: %s\n", c->key.text);

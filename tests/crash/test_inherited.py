@@ -69,8 +69,14 @@ def test_a_job_goes_on_with_its_model_under_another_name(stack, tmp_path):
     assert set(ends(stack).values()) == {("passed", "no_issues")}
 
 
-def test_a_job_whose_model_is_gone_from_the_settings_goes_to_a_person(stack, tmp_path):
-    worker = inherit(stack, tmp_path, "gone", ("id: gpt-6.2-sol", "id: gpt-7"))
+def test_a_job_whose_model_was_replaced_goes_on_with_the_successor(stack, tmp_path):
+    inherit(stack, tmp_path, "replaced", ("id: gpt-6.2-sol", "id: gpt-7"))
+    assert set(ends(stack).values()) == {("passed", "no_issues")}
+    assert stack.sql("SELECT model_asked FROM draftmill.step WHERE role = 'generator'") == [("gpt-7",)]
+
+
+def test_a_job_whose_model_has_no_successor_goes_to_a_person(stack, tmp_path):
+    worker = inherit(stack, tmp_path, "gone", ("id: gpt-6.2-sol", "id: gpt-7"), ("mode: critic_refiner", "mode: oneshot"))
     assert set(ends(stack).values()) == {("escalated", "diverged")}
     (told,) = events(worker, "job_diverged")
     assert "drafting" in told["why"]

@@ -163,7 +163,7 @@ def test_finish_reasons(model):
     assert (refused["finish_reason"], refused["message"]["content"]) == ("content_filter", "")
     assert choice(model, "generator", "truncated", max_completion_tokens=4000)["finish_reason"] == "length"
     assert choice(model, "generator", "truncated_once", max_completion_tokens=800)["finish_reason"] == "length"
-    assert choice(model, "generator", "truncated_once", max_completion_tokens=1600)["finish_reason"] == "stop"
+    assert choice(model, "generator", "truncated_once", max_completion_tokens=4000)["finish_reason"] == "stop"
     short = choice(model, "generator", "clean", max_tokens=20)
     assert short["finish_reason"] == "length" and len(short["message"]["content"]) <= 80
 

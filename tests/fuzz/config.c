@@ -100,7 +100,9 @@ static void check_settings(struct fuzz *f, const struct settings *s)
 		for (int k = 0; k < m->n_price; k++) {
 			const struct price *p = &m->price[k];
 			FUZZ_TRUE(f, p->in >= 0 && p->cached >= 0 && p->out >= 0);
-			FUZZ_TRUE(f, k == 0 || p->valid_from_ms > p[-1].valid_from_ms);
+			FUZZ_TRUE(f, k == 0 || p->valid_from_ms > p[-1].valid_from_ms ||
+					     (p->valid_from_ms == p[-1].valid_from_ms &&
+					      p->over_prompt_tokens > p[-1].over_prompt_tokens));
 		}
 	}
 }

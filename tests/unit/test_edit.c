@@ -138,6 +138,8 @@ static void a_deletion_leaves_no_gap(void **state)
 static void repeated_context_is_not_doubled(void **state)
 {
 	static const struct row rows[] = {
+		{"Do sign in [at once].", {{"at once"}}, "in time", "Do sign in in time."},
+		{"We [shall] call.", {{"shall"}}, "will", "We will call."},
 		{"It comes on [Monday].", {{"Monday"}}, "on Friday", "It comes on Friday."},
 		{"We meet [today] in Linden.",
 		 {{"today"}},
