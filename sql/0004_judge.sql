@@ -1,0 +1,120 @@
+-- What `draftmill judge` asked an independent model about finished jobs, and what it answered.
+-- These tables hold no text, and they are no part of a job's hash chain.
+set role draftmill_owner;
+set search_path = draftmill;
+
+-- The jobs that were drawn for a question:
+--   loop        Is the final text better than the first draft?
+--   last_round  Is the last draft better than the one before it?
+--   passed      Does a stricter critic find a real issue?
+create table judge_sample (
+	job_no     bigint,
+	kind       text check (kind in ('loop', 'last_round', 'passed')),
+	later_no   smallint not null,                  -- numbers of drafts
+	earlier_no smallint not null,                  -- passed: the same as later_no
+	primary key (job_no, kind)
+);
+
+-- One request, stored before it is sent. It names drafts and not a kind, so two questions about
+-- the same pair share their verdicts.
+create table judgement (
+	judgement_no   bigint generated always as identity primary key,
+	job_no         bigint not null,
+	first_no       smallint not null,              -- the drafts in the order shown
+	second_no      smallint not null,              -- the same number: a critique of one draft
+	model          text not null,
+	verdict        text check (verdict in          -- null: on its way, or lost in a crash
+		('first', 'second', 'tie', 'sound', 'flawed', 'unreadable', 'failed')),
+	counts         boolean generated always as (verdict not in ('unreadable', 'failed')) stored,
+	cost_micro_usd bigint not null check (cost_micro_usd >= 0), -- until it ends, the worst case
+	login          text not null default session_user,
+	at             timestamptz not null default clock_timestamp()
+);
+create index judgement_job on judgement (job_no);
+create unique index judgement_once on judgement (job_no, first_no, second_no) where counts;
+
+-- Draws up to @most jobs of a batch, or (null) of today and the seven days before. The draw is by
+-- a hash of the job's number, so a second run gets the same jobs, and a larger sample holds a
+-- smaller one.
+create function draw_judge_sample(of_kind text, of_batch text, most int) returns setof judge_sample
+language sql security definer set search_path = draftmill, pg_temp as $$
+	with rounds as materialized (
+		select profile_sha, (body::json -> 'limits' ->> 'iterations')::int as allowed
+		from profile),
+	shuffled as (
+		select job_no, o.draft_no
+		from job j join outcome o using (job_no) join rounds r using (profile_sha)
+		where j.salt is not null and o.outcome <> 'failed'
+			and (j.batch = of_batch or (of_batch is null
+				and job_no >= job_no_at(date_trunc('day', now(), 'UTC') - interval '168 hours')))
+			and case of_kind
+				when 'passed' then o.outcome = 'passed'
+				when 'last_round' then o.n_iterations >= r.allowed or o.stop_reason = 'max_iterations'
+				else o.n_iterations > 0 end
+		order by md5(job_no::text)),
+	drawn as (
+		select job_no, of_kind,
+			case of_kind when 'last_round' then d.last_no else s.draft_no end,
+			case of_kind when 'last_round' then d.before_last_no when 'loop' then d.first_no
+				else s.draft_no end
+		from shuffled s cross join lateral (
+			select min(from_draft_no) as first_no, max(from_draft_no) as before_last_no,
+				max(draft_no) as last_no
+			from draft where job_no = s.job_no) d
+		where case of_kind when 'loop' then s.draft_no <> d.first_no
+			when 'last_round' then d.first_no is not null else true end
+		order by md5(job_no::text) limit most),
+	kept as (insert into judge_sample select * from drawn on conflict do nothing)
+	select * from drawn
+$$;
+
+create function begin_judgement(job bigint, first_draft int, second_draft int, model_id text,
+	worst_micro_usd bigint) returns bigint
+language sql security definer set search_path = draftmill, pg_temp as $$
+	insert into judgement (job_no, first_no, second_no, model, cost_micro_usd)
+	values (job, first_draft, second_draft, model_id, worst_micro_usd) returning judgement_no
+$$;
+
+create function end_judgement(number bigint, said text, micro_usd bigint) returns void
+language sql security definer set search_path = draftmill, pg_temp as $$
+	update judgement set verdict = said, cost_micro_usd = micro_usd
+	where judgement_no = number and verdict is null and login = session_user
+$$;
+
+-- One row for each answered question. The later draft wins or loses only if both orders agree.
+create view v_judged as
+select s.job_no, j.id, j.batch, j.profile, j.at, s.kind, s.earlier_no, s.later_no,
+	case when s.kind = 'passed' then one.verdict
+		when (one.verdict, other.verdict) = ('first', 'second') then 'win'
+		when (one.verdict, other.verdict) = ('second', 'first') then 'loss'
+		else 'tie' end as result
+from judge_sample s
+join job j using (job_no)
+join judgement one on one.counts
+	and (one.job_no, one.first_no, one.second_no) = (s.job_no, s.later_no, s.earlier_no)
+join judgement other on other.counts
+	and (other.job_no, other.first_no, other.second_no) = (s.job_no, s.earlier_no, s.later_no);
+
+-- The win rate is the share of wins among the pairs that are no tie, in permille, with its 95 %
+-- interval. It is settled when the interval leaves out one half: (wins - losses)^2 > z^2 (wins +
+-- losses). n_more is the number of further pairs that would settle it if the shares stayed as they
+-- are; 0: it is settled; null: wins and losses are level.
+create function win_rate(n_win bigint, n_tie bigint, n_loss bigint,
+	out rate int, out low int, out high int, out n_more bigint)
+language sql immutable parallel safe as $$
+	select round(1000.0 * n_win / nullif(n_win + n_loss, 0))::int, i.low, i.high,
+		case when n_win <> n_loss then greatest(0,
+			floor(n * 1.959964 ^ 2 * (n_win + n_loss) / (n_win - n_loss) ^ 2) + 1 - n)::bigint end
+	from draftmill.share_interval(n_win, n_win + n_loss) i, (select n_win + n_tie + n_loss as n) pairs
+$$;
+
+revoke all on function draw_judge_sample, begin_judgement, end_judgement, win_rate from public;
+grant execute on function draw_judge_sample, begin_judgement, end_judgement
+	to draftmill_worker, draftmill_operator;
+grant select on judge_sample, judgement to draftmill_worker, draftmill_operator, draftmill_reader;
+grant select on v_judged to draftmill_worker, draftmill_operator, draftmill_reader, draftmill_reviewer;
+grant execute on function win_rate, share_interval
+	to draftmill_worker, draftmill_operator, draftmill_reader, draftmill_reviewer;
+
+reset search_path;
+reset role;
