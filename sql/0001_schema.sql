@@ -116,6 +116,7 @@ create table job_key (
 	subject    personal_text,                      -- erase() needs these two when the job's month is gone
 	of_content boolean not null default false,     -- the id is a hash of the job's content
 	revision   bigint not null default 0,
+	round      smallint not null default 0,        -- see table job
 	first_key  uuid                                -- of revision 0; submit finds later ones by it
 );
 create index job_key_job_no on job_key (job_no);
@@ -233,9 +234,13 @@ create table job (
 	payload     personal_bytea compression lz4,    -- the record's value as received
 	seal        bytea not null,
 	stakes_by   text,                              -- what set the stakes: job, profile, or the rule, as stakes_rules[0] VARIABLE
+	round       smallint not null default 0,       -- 1 or 2: a person sent the text back
+	parent_no   bigint,                            -- the round before it; null in round 0
+	brought_draft boolean not null default false,  -- draft 0 came with the job
 	hash        bytea                              -- the start of the chain
 ) partition by range (job_no);
 create index job_id on job (id);                   -- `draftmill show ID`
+create index job_parent on job (parent_no) where parent_no is not null;
 
 -- The fact log. Fed in again, in order, it gives the same decisions.
 create table step (
@@ -652,7 +657,8 @@ grant usage on sequence job_block to draftmill_worker;
 
 -- The reviewer alone adds decisions.
 grant select (job_no, source, id, revision, batch, tenant, subject, tags, attributes, profile,
-	profile_sha, arm, stakes, stakes_by, not_after, at, payload) on job to draftmill_reviewer;
+	profile_sha, arm, stakes, stakes_by, not_after, at, payload, round, parent_no, brought_draft)
+	on job to draftmill_reviewer;
 grant select on profile, step, draft, critique, issue, outcome, outbox, decision, stop_reason
 	to draftmill_reviewer;
 grant insert (job_no, decision_id, verdict, score, body, note) on decision to draftmill_reviewer;

@@ -34,7 +34,8 @@ struct event_kind {
 
 const struct event_kind *event_kind_at(int i); /* NULL past the end */
 
-/* UUIDv5 over the canonical fields (source, id, revision, kind, n); the same after a restore. */
+/* UUIDv5 over the canonical fields source, id, revision, kind, n, and the round unless it is 0.
+ * It is the same after a restore. */
 void event_id(const struct job *, const char *kind, int n, uint8_t out[UUID_BYTES]);
 /* Of a dead letter: over (cluster, topic, partition, offset, SHA-256 of the value). */
 void dead_letter_id(const struct dead_letter_row *, uint8_t out[UUID_BYTES]);

@@ -26,6 +26,7 @@ struct source {
 struct job {
 	struct str source, id; /* source may be empty, never absent */
 	int64_t revision;      /* >= 0 */
+	int round;	       /* how often a person has sent it back; never from a message */
 	struct str profile_name;
 	struct str task;	/* absent = the profile's prompt says it all */
 	enum language language; /* of the prompts: LANG_JA for Japanese, else LANG_EN */
@@ -76,7 +77,8 @@ struct str job_variable(const struct job *, struct str name);
 /* Whether the text is to be in a language other than English and Japanese. */
 bool job_has_other_language(const struct job *);
 
-/* First 128 bits of SHA-256 over (label "draftmill/job_key/1", source, id, revision): the key that makes a job unique. */
+/* The key that makes a job unique: the first 128 bits of SHA-256 over "draftmill/job_key/1",
+ * source, id, revision, and the round unless it is 0. */
 void job_key(const struct job *, uint8_t out[UUID_BYTES]);
 
 #endif

@@ -67,13 +67,14 @@ struct table {
 	U(SALT, salt) /* goes with the texts when a person's are erased */ \
 	H(TEXT, cluster) H(TEXT, topic) H(INTEGER, part) H(BIGINT, offset) H(BIGINT, worker_id) T(at) \
 	P(BYTES, payload) /* the record's value as received */ H(SHA, seal) \
+	H(SMALLINT, round) H(BIGINT, parent_no) H(BOOLEAN, brought_draft) \
 	U(SHA, hash) /* the start of the chain */
 
 /* What makes a job unique. It follows from the job's row, and it outlives that row's month. */
 #define KEY_ROW(H, P, I, U, T) \
 	H(UUID, key) P(SHA, sha) /* content_sha() */ H(BIGINT, job_no) \
 	P(TEXT, subject) H(BOOLEAN, of_content) /* for erase(), when the job's row is gone */ \
-	H(BIGINT, revision) H(UUID, first_key) /* the key of revision 0 */
+	H(BIGINT, revision) H(SMALLINT, round) H(UUID, first_key) /* the key of revision 0 */
 
 #define STEP_ROW(H, P, I, U, T) \
 	H(BIGINT, job_no) H(INTEGER, step_no) \

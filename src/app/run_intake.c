@@ -167,6 +167,7 @@ static void fill_job_row(struct run *r)
 				  .source = job->source,
 				  .id = job->id,
 				  .revision = job->revision,
+				  .parent_no = ROW_NULL,
 				  .batch = job->batch,
 				  .tenant = job->tenant,
 				  .subject = job->subject,

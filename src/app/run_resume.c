@@ -33,6 +33,7 @@ static void job_of_row(struct run *r, const struct job_row *row)
 	job->source = arena_str(r->arena, row->source);
 	job->id = arena_str(r->arena, row->id);
 	job->revision = row->revision;
+	job->round = (int)row->round;
 	job->batch = arena_str(r->arena, row->batch);
 	job->tenant = arena_str(r->arena, row->tenant);
 	job->subject = arena_str(r->arena, row->subject);

@@ -9,7 +9,7 @@
 /* clang-format off */
 static const char known_sql[] =
 	"with k as materialized (select * from draftmill.job_key "
-	"    where key = any($1::uuid[]) or (revision > 0 and first_key = any($1))), "
+	"    where key = any($1::uuid[]) or (revision > 0 and round = 0 and first_key = any($1))), "
 	"  cancelled as materialized (select job_no from draftmill.outcome "
 	"    where job_no = any(array(select job_no from k)) and stop_reason = 'cancelled') "
 	"select w.n - 1, k.revision, encode(k.sha, 'hex'), k.job_no, cancelled.job_no "

@@ -123,12 +123,15 @@ static void check_key(const struct audit *a)
 		report(a, ROW_NULL, &key_table, a->rows->n_key < n_expected ? DELETED : ADDED);
 	if (a->rows->n_key != 1 || !n_expected)
 		return;
-	job_key(&(struct job){.source = job->source, .id = job->id, .revision = job->revision},
+	job_key(&(struct job){.source = job->source,
+			      .id = job->id,
+			      .revision = job->revision,
+			      .round = (int)job->round},
 		key);
 	const struct key_row expected = key_row_of(job, key);
 	if (memcmp(stored->key, expected.key, UUID_BYTES) != 0 ||
 	    memcmp(stored->first_key, expected.first_key, UUID_BYTES) != 0 ||
-	    stored->revision != expected.revision ||
+	    stored->revision != expected.revision || stored->round != expected.round ||
 	    memcmp(stored->sha, expected.sha, SHA_BYTES) != 0 ||
 	    !str_eq(stored->subject, expected.subject) || stored->of_content != expected.of_content)
 		report(a, ROW_NULL, &key_table, "the key does not match its job");

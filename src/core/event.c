@@ -349,6 +349,8 @@ void event_id(const struct job *job, const char *kind, int n, uint8_t out[UUID_B
 	digest_int(d, job->revision);
 	digest_bytes(d, str_c(kind));
 	digest_int(d, n);
+	if (job->round)
+		digest_int(d, job->round);
 	id_of(d, out);
 }
 

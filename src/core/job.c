@@ -306,6 +306,7 @@ enum dead_reason job_read_stored(struct arena *a, const struct job_row *row,
 	out->source = arena_str(a, row->source);
 	out->id = arena_str(a, row->id);
 	out->revision = row->revision;
+	out->round = (int)row->round;
 	memcpy(out->salt, row->salt, SALT_BYTES);
 	return reason;
 }
@@ -409,6 +410,8 @@ void job_key(const struct job *job, uint8_t out[UUID_BYTES])
 	digest_bytes(d, job->source);
 	digest_bytes(d, job->id);
 	digest_int(d, job->revision);
+	if (job->round)
+		digest_int(d, job->round);
 	digest_end(d, sha);
 	memcpy(out, sha, UUID_BYTES);
 }

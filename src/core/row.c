@@ -117,6 +117,7 @@ struct key_row key_row_of(const struct job_row *job, const uint8_t key[UUID_BYTE
 	struct key_row row = {.job_no = job->job_no,
 			      .subject = job->subject,
 			      .revision = job->revision,
+			      .round = job->round,
 			      .of_content = id_is_of_content(job->id)};
 
 	memcpy(row.key, key, UUID_BYTES);
