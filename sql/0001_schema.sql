@@ -199,6 +199,21 @@ create table profile (
 	at          timestamptz not null default clock_timestamp()
 );
 
+-- Stores a version for `submit`. Views cast these members, so one bad row would break them for all.
+create function store_profile(body text) returns void
+language plpgsql strict security definer set search_path = draftmill, pg_temp as $$
+declare
+	given constant json := body::json;
+begin
+	if octet_length(body) > 4 << 20 or num_nulls(body::jsonb, (given ->> 'pass_score')::int,
+		(given ->> 'severity_threshold')::int, (given #>> '{limits,iterations}')::int) > 0
+	then
+		raise exception 'this is no profile version' using hint = 'use `draftmill submit`';
+	end if;
+	insert into profile values (sha256(convert_to(body, 'UTF8')), given ->> 'name', body)
+		on conflict do nothing;
+end $$;
+
 -- What a version's critic read in its first 20 calls, in input tokens a call, however long those jobs are kept: growth is told against it
 -- (view v_critic_input). Small, so not partitioned.
 create table critic_baseline (
@@ -376,6 +391,13 @@ create table outcome (
 	head           bytea not null,                 -- the chain's end
 	cap            text                            -- the setting to raise, if a cap ended the job
 ) partition by range (job_no);
+
+-- Since when the text of a job may be sent. Only release_text() adds rows.
+create table release (
+	job_no   bigint primary key,
+	ready_at timestamptz(3) not null
+) partition by range (job_no);
+create index release_ready_at on release (ready_at);
 
 -- Events to publish: of a job's end, or of a dead letter (job_no is then its letter_no).
 create table outbox (
@@ -638,6 +660,8 @@ grant select on migration, worker, job_key, todo, stop_reason, profile, critic_b
 grant select on worker_lease, strike, intake_mark to draftmill_worker, draftmill_reader;
 grant execute on function job_no_at(timestamptz), job_time(bigint), first_critic_input(bytea)
 	to draftmill_worker, draftmill_operator, draftmill_reader;
+
+grant execute on function store_profile(text) to draftmill_operator, draftmill_worker;
 
 -- The worker alone adds to the trail and does the bookkeeping.
 grant insert on job_key, job, step, attempt, draft, critique, issue, outcome, outbox, outbox_sent,

@@ -37,6 +37,10 @@ enum status profiles_take_arm(struct profiles *, struct str arm, struct err *err
 enum status profiles_pinned(struct profiles *, const uint8_t sha[SHA_BYTES], struct str json,
 			    const struct profile **out, struct err *err) MUST_CHECK;
 
+/* Reads the stored text of version @sha into @a. NULL: @json is absent, invalid or another one. */
+const struct profile *profile_read_stored(struct arena *a, const uint8_t sha[SHA_BYTES],
+					  struct str json, struct err *err);
+
 /* Whether any of them calls this model. */
 bool profiles_use(const struct profiles *, const struct model *);
 

@@ -30,11 +30,16 @@ struct submit_line {	  /* a valid one; in the arena */
 	uint8_t sha[SHA_BYTES];	       /* content_sha() */
 };
 
-/* DEAD_NONE, or why the worker would not take it. */
+/* DEAD_NONE, or why the worker would not take it. out->value names today's version of its profile,
+ * whatever the line has named. Call profile_store(out->profile) before it is sent. */
 enum dead_reason submit_read_line(struct arena *a, const struct profiles *,
 				  const struct submit_defaults *, struct str line,
 				  struct submit_line *out, struct err *err) MUST_CHECK;
 
+/* Returns the job @message in @a, with other values for @keys, which end with NULL. An absent value
+ * removes its member. What is no job message is returned as it is. */
+struct str submit_with_members(struct arena *a, struct str message, const char *const *keys,
+			       const struct str *json_values);
 /* Returns the valid job @message with another revision, in @a. */
 struct str submit_with_revision(struct arena *a, struct str message, int64_t revision);
 

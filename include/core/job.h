@@ -28,6 +28,8 @@ struct job {
 	int64_t revision;      /* >= 0 */
 	int round;	       /* how often a person has sent it back; never from a message */
 	struct str profile_name;
+	const uint8_t *profile_version; /* SHA_BYTES; NULL: the sender names none */
+	struct str profile_arm;		/* of that version; absent: it is no arm */
 	struct str task;	/* absent = the profile's prompt says it all */
 	enum language language; /* of the prompts: LANG_JA for Japanese, else LANG_EN */
 	struct str language_code, language_name; /* see core/locale.h; absent: the job names none */

@@ -272,3 +272,18 @@ const struct settings *profiles_settings(const struct profiles *p)
 {
 	return p->settings;
 }
+
+const struct profile *profile_read_stored(struct arena *a, const uint8_t sha[SHA_BYTES],
+					  struct str json, struct err *err)
+{
+	struct faults faults = {.tell = NULL};
+
+	if (!json.p)
+		return ERR_SET(err, NULL, "this database has no such profile version");
+	const struct profile *profile = profile_read(a, json, &faults);
+	if (!profile)
+		return ERR_SET(err, NULL, "%s", faults.first.text);
+	if (!is_named(profile, sha))
+		return ERR_SET(err, NULL, "the stored profile is not the one that its hash names");
+	return profile;
+}

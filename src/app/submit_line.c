@@ -14,21 +14,25 @@ static struct str content_id(struct arena *a, struct str line)
 	return arena_printf(a, CONTENT_ID_PREFIX "%s", arena_hex(a, sha, UUID_BYTES).p);
 }
 
-/* Writes the members of @object, without @left_out unless that is NULL. */
-static void put_members_but(struct json_out *o, const struct json *object, const char *left_out)
+#define KEYS(...) ((const char *const[]){__VA_ARGS__, NULL})
+
+/* Writes the members of @object, except those named in @left_out, which ends with NULL. */
+static void put_members_but(struct json_out *o, const struct json *object,
+			    const char *const *left_out)
 {
 	const struct json *value;
 	struct str key;
 
 	for (size_t i = 0; json_member(object, i, &key, &value); i++) {
-		if (left_out && str_is(key, left_out))
+		if (str_among(key, left_out) >= 0)
 			continue;
 		json_put_raw(o, key.p, STR_OF(""));
 		json_print(value, o->buf);
 	}
 }
 
-struct str submit_with_revision(struct arena *a, struct str message, int64_t revision)
+struct str submit_with_members(struct arena *a, struct str message, const char *const *keys,
+			       const struct str *json_values)
 {
 	struct buf text = BUF(2 * MESSAGE_BYTES_MAX);
 	struct json_out o = {.buf = &text};
@@ -36,20 +40,39 @@ struct str submit_with_revision(struct arena *a, struct str message, int64_t rev
 	struct err err;
 
 	if (message_read(a, &(struct record){.value = message}, &m, &err) != DEAD_NONE)
-		BUG("a valid job: %s", err.text);
+		return message;
 	const bool is_event = m.body != m.doc;
 	json_open(&o, NULL, '{');
 	if (is_event) {
-		put_members_but(&o, m.doc, "data");
+		put_members_but(&o, m.doc, KEYS("data"));
 		json_open(&o, "data", '{');
 	}
-	json_put_int(&o, "revision", revision);
-	put_members_but(&o, m.body, "revision");
+	for (int i = 0; keys[i]; i++)
+		if (json_values[i].p)
+			json_put_raw(&o, keys[i], json_values[i]);
+	put_members_but(&o, m.body, keys);
 	if (is_event)
 		json_close(&o, '}');
 	json_close(&o, '}');
 	json_free(m.doc);
 	return arena_take(a, &text);
+}
+
+struct str submit_with_revision(struct arena *a, struct str message, int64_t revision)
+{
+	const struct str value = arena_printf(a, "%lld", (long long)revision);
+
+	return submit_with_members(a, message, KEYS("revision"), &value);
+}
+
+/* Returns the line's message, pinned to the version that submit_read_line() has found for it. */
+static struct str with_version(struct arena *a, const struct submit_line *line)
+{
+	const struct str values[] = {
+		arena_printf(a, "\"%s\"", arena_hex(a, line->profile->sha, SHA_BYTES).p),
+		line->arm.p ? arena_printf(a, "\"%.*s\"", STR_ARG(line->arm)) : str_c(NULL)};
+
+	return submit_with_members(a, line->value, KEYS("profile_version", "profile_arm"), values);
 }
 
 static void put_default(struct json_out *o, const struct json *body, const char *key,
@@ -72,7 +95,7 @@ static struct str with_defaults(struct arena *a, const struct submit_defaults *d
 		json_put_str(&o, "batch", d->batch);
 	put_default(&o, body, "source", d->source);
 	put_default(&o, body, "id", made_id);
-	put_members_but(&o, body, d->batch.p ? "batch" : NULL);
+	put_members_but(&o, body, KEYS(d->batch.p ? "batch" : NULL));
 	json_close(&o, '}');
 	return arena_take(a, &text);
 }
@@ -111,5 +134,10 @@ enum dead_reason submit_read_line(struct arena *a, const struct profiles *profil
 	reason = job_bind(job, out->profile, err);
 	job_key(job, out->key);
 	content_sha(out->value, out->sha);
+	out->value = with_version(a, out);
+	if (out->value.n > MESSAGE_BYTES_MAX)
+		return ERR_SET(err, DEAD_too_large,
+			       "#: with its profile version it is over %d bytes; shorten it",
+			       MESSAGE_BYTES_MAX);
 	return reason;
 }

@@ -222,6 +222,21 @@ static enum dead_reason read_not_after(const struct json *body, struct job *job,
 	return DEAD_NONE;
 }
 
+static enum dead_reason read_profile_version(struct arena *a, const struct json *body,
+					     struct job *job, struct err *err)
+{
+	struct str hex;
+
+	if (!json_get_str(body, "profile_version", &hex))
+		return DEAD_NONE;
+	uint8_t *sha = arena_alloc(a, SHA_BYTES);
+	if (!hex_read(hex, sha, SHA_BYTES))
+		return out_of_range("profile_version", "64 hexadecimal digits", err);
+	job->profile_version = sha;
+	job->profile_arm = text_of(a, body, "profile_arm");
+	return DEAD_NONE;
+}
+
 static enum dead_reason read_body(struct arena *a, const struct message *m, struct job *job,
 				  struct err *err)
 {
@@ -231,6 +246,8 @@ static enum dead_reason read_body(struct arena *a, const struct message *m, stru
 		return ERR_SET(err, DEAD_missing_field,
 			       "#/id: \"%.*s\" means no value; give the row its id",
 			       STR_ARG(job->id));
+	if (reason == DEAD_NONE)
+		reason = read_profile_version(a, m->body, job, err);
 	if (reason == DEAD_NONE)
 		reason = read_values(a, m->body, job, err);
 	if (reason == DEAD_NONE)
