@@ -69,12 +69,14 @@
 #include "base/json.h"
 
 struct job;
+struct facts;
 struct check_type;
 
 enum {
 	CHECKS_MAX = 100,	       /* of a profile; of a job as well (job.schema.json) */
 	CHECK_DETAIL_BYTES_MAX = 1000, /* what is over it ends in "..." */
 	CHECK_WORK_MAX = 16000000,     /* of all checks of one text: about 8 ms */
+	CHECK_PLACES_MAX = 32,	       /* that one red check points to */
 };
 
 struct check {
@@ -91,13 +93,19 @@ struct check_result {
 	bool ok;
 	struct str detail; /* for a person and for the refiner: what is wrong; absent when ok */
 	int64_t at, n;	   /* bytes of the text concerned; at -1 = the whole text */
-	bool local; /* these make it red, whatever stands elsewhere: behind them may be others */
+	bool local;  /* these make it red, whatever stands elsewhere: behind them may be others */
+	bool unsure; /* the finding is soft, even if the check is hard */
+	struct span *place; /* all places, from a type that finds them in one run */
+	int n_place;
+	struct str for_reader[2]; /* in English and Japanese; absent: see check_sentence() */
 };
 
 /* A text under all its checks, one after another. */
 struct checked {
 	struct arena *scratch; /* of what the checks share; freed by the caller */
 	struct str text;
+	struct span subject; /* the field of that name, if it is a part of `text` */
+	struct facts *facts; /* see core/facts.h; NULL: a check reads them from the job alone */
 	/* Each made for the first check that asks: text_fold() of it; of that text_close_cjk() and text_katakana(). */
 	struct str folded, closed, katakana;
 	int64_t work;	    /* done so far, up to check_work_max() */
@@ -123,7 +131,8 @@ struct check_type {
 	/* What the arguments have to be together, and what is made of them. ST_INVALID: *err names the mend. NULL: nothing. */
 	enum status (*settle)(struct arena *a, const struct json *spec, void *args,
 			      struct err *err);
-	bool quotes_job; /* its phrase may hold a value of the job */
+	bool quotes_job;      /* its phrase may hold a value of the job */
+	const char *fault[2]; /* for readers, before the quoted places; in English and Japanese */
 };
 
 /* One check from JSON; lives in @a. */
@@ -136,6 +145,13 @@ enum status check_read_list(struct arena *a, const struct json *array, const str
 
 void check_run(struct arena *a, const struct check *, const struct job *, struct checked *,
 	       struct check_result *out);
+
+bool check_is_hard(const struct check_result *);
+
+/* Tells a reader what is wrong with @text, in @a. It is the result's `for_reader`, or the type's
+ * `fault` with the words at the places, or else the rule that is not met. */
+struct str check_sentence(struct arena *a, const struct check_result *, const struct job *,
+			  struct str text, const struct span *place, int n_place, bool japanese);
 
 /* Its sentence for a prompt. */
 void check_phrase(const struct check *, const struct job *, bool japanese, struct buf *out);
@@ -152,10 +168,10 @@ bool check_afford(struct checked *, int64_t work, struct check_result *out) MUST
 /* Writes what the trail and the events tell of a result into an open object. */
 void check_put(const struct check_result *, bool with_detail, struct json_out *);
 
-/* Finds up to @max places where a check with `local` results is red. Returns their number. It adds
- * to *work, and stops at CHECK_WORK_MAX. */
-int check_places(const struct check *, const struct job *, struct str text, int64_t *work,
-		 struct span *place, int max);
+/* Finds the places of a `local` result within @part of @text, as bytes of @text. Returns their
+ * number. It adds to *work, and stops at CHECK_WORK_MAX. */
+int check_places(const struct check_result *, const struct job *, struct str text, struct span part,
+		 int64_t *work, struct span place[CHECK_PLACES_MAX]);
 
 /* The table of types, for documentation and for suggestions; NULL past the end. */
 const struct check_type *check_type_at(size_t i);

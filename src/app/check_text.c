@@ -176,7 +176,7 @@ static void print_result(struct page *p, const struct answer *answer, const stru
 	page_printf(p, r->ok ? "   " : "  ");
 	if (answer->n_field && r->check->field.p)
 		page_say(p, "{}: ", r->check->field);
-	page_say(p, r->check->hard ? "{}" : "{} (soft)", r->check->name);
+	page_say(p, check_is_hard(r) ? "{}" : "{} (soft)", r->check->name);
 	if (!r->ok)
 		page_say(p, ": {}", r->detail);
 	if (r->at >= 0) {
@@ -251,7 +251,7 @@ static bool run(struct arena *a, const struct check_text *c, const struct answer
 		const struct field *f = str_row(c->check[i]->field, answer->field, answer->n_field);
 		check_run(a, c->check[i], &c->job, f ? &part[f - answer->field] : &whole,
 			  &result[i]);
-		green = green && (result[i].ok || !result[i].check->hard);
+		green = green && (result[i].ok || !check_is_hard(&result[i]));
 	}
 	return green;
 }

@@ -28,7 +28,7 @@ static void print_checks(struct page *p, const struct draft *d)
 
 		if (r->ok)
 			continue;
-		page_say(p, r->check->hard ? "    hard {}: {}\n" : "    soft {}: {}\n",
+		page_say(p, check_is_hard(r) ? "    hard {}: {}\n" : "    soft {}: {}\n",
 			 r->check->name, r->detail);
 	}
 }

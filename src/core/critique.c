@@ -302,13 +302,15 @@ struct issue issue_of_check(struct arena *a, const struct check_result *r, struc
 			    int64_t threshold)
 {
 	const struct check *c = r->check;
-	const bool raised = c->hard && c->severity < threshold;
+	const bool raised = check_is_hard(r) && c->severity < threshold;
 	struct issue issue = {.category = arena_printf(a, "check:%.*s", STR_ARG(c->name)),
 			      .suggestion = r->detail,
 			      .severity = raised ? threshold : c->severity,
 			      .at = -1,
 			      .red = r};
 
+	if (r->unsure) /* the critic sees it and decides */
+		issue.severity = 1;
 	if (r->at >= 0) {
 		const struct span s = anchor_sentence(draft, (struct span){r->at, r->n});
 		issue.at = s.at;

@@ -10,7 +10,7 @@
 #include <stdlib.h>
 #include <sys/param.h>
 
-enum { CHECK_PLACES_MAX = 32, PLACES_WORK_MAX = CHECK_WORK_MAX / 4, REPEATED_WORDS_MAX = 4 };
+enum { PLACES_WORK_MAX = CHECK_WORK_MAX / 4, REPEATED_WORDS_MAX = 4 };
 
 /* ---- the places ---- */
 
@@ -49,15 +49,14 @@ static void flag_issue(const struct job *job, const struct draft *d, int i,
 		int n = 0;
 
 		if (looks_here && issue->red->local)
-			n = check_places(issue->red->check, job, text, &all->work, found,
-					 CHECK_PLACES_MAX);
+			n = check_places(issue->red, job, d->text, part, &all->work, found);
 		if (n == 0 && here.n > 0)
-			found[n++] = (struct span){here.at - part.at, here.n};
+			found[n++] = here;
 		for (int k = 0; k < n; k++) {
-			struct flagged flag = {anchor_sentence(text, found[k]), found[k], issue, i};
+			const struct span in_part = {found[k].at - part.at, found[k].n};
+			struct flagged flag = {anchor_sentence(text, in_part), found[k], issue, i};
 
 			flag.span.at += part.at;
-			flag.quote.at += part.at;
 			if (flag.span.n > 0)
 				add_flag(all, flag);
 		}
@@ -426,7 +425,8 @@ static const struct check_result *broken_check(const struct draft *before,
 					       const struct draft *after)
 {
 	for (int i = 0; i < after->n_result; i++)
-		if (after->result[i].check->hard && !after->result[i].ok && before->result[i].ok)
+		if (check_is_hard(&after->result[i]) && !after->result[i].ok &&
+		    before->result[i].ok)
 			return &after->result[i];
 	return NULL;
 }

@@ -41,6 +41,8 @@ static void examine_part(struct arena *a, const struct check *c, const struct jo
 		return;
 	out->n = out->at < 0 ? f->n : out->n;
 	out->at = f->at + (out->at < 0 ? 0 : out->at);
+	for (int i = 0; i < out->n_place; i++)
+		out->place[i].at += f->at;
 }
 
 void history_check_draft(const struct history *h, struct draft *d)
@@ -59,7 +61,7 @@ void history_check_draft(const struct history *h, struct draft *d)
 		const struct check *c = i < p->n_check ? &p->check[i] : &job->check[i - p->n_check];
 		examine_part(h->arena, c, job, d, &whole, part, r);
 		d->n_failed += !r->ok;
-		d->n_hard_failed += !r->ok && c->hard;
+		d->n_hard_failed += !r->ok && check_is_hard(r);
 	}
 	sha256(text_squeeze(whole.scratch, d->text), d->squeezed_sha);
 	arena_free(whole.scratch);

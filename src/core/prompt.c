@@ -246,7 +246,7 @@ static void put_red_checks(struct rendering *r)
 			continue;
 		begin_item(r);
 		buf_printf(r->out, "%.*s (%sseverity %" PRId64 "): ", STR_ARG(result->check->name),
-			   result->check->hard ? "hard, " : "", result->check->severity);
+			   check_is_hard(result) ? "hard, " : "", result->check->severity);
 		buf_str(r->out, result->detail);
 	}
 }

@@ -218,6 +218,11 @@ void check_run(struct arena *a, const struct check *check, const struct job *job
 			a, "%.*s...", STR_ARG(str_cut(out->detail, CHECK_DETAIL_BYTES_MAX - 3)));
 	else
 		out->detail = arena_str(a, out->detail);
+	set_for_reader(out, arena_str(a, out->for_reader[0]).p, arena_str(a, out->for_reader[1]).p);
+	if (out->n_place > 0) {
+		const size_t bytes = (size_t)out->n_place * sizeof(*out->place);
+		out->place = memcpy(arena_alloc(a, bytes), out->place, bytes);
+	}
 	arena_free(scratch);
 }
 
@@ -229,20 +234,54 @@ void check_phrase(const struct check *check, const struct job *job, bool japanes
 		buf_puts(out, check->type->says[japanese]);
 }
 
-int check_places(const struct check *check, const struct job *job, struct str text, int64_t *work,
-		 struct span *place, int max)
+bool check_is_hard(const struct check_result *r)
 {
-	struct arena *scratch = arena_new();
+	return r->check->hard && !r->unsure;
+}
+
+struct str check_sentence(struct arena *a, const struct check_result *r, const struct job *job,
+			  struct str text, const struct span *place, int n_place, bool japanese)
+{
+	struct buf out = BUF(CHECK_DETAIL_BYTES_MAX * CHECK_PLACES_MAX);
+	const char *fault = r->check->type->fault[japanese];
+
+	if (r->for_reader[japanese].p)
+		return r->for_reader[japanese];
+	if (fault) {
+		buf_puts(&out, fault);
+		buf_puts(&out, n_place ? ": " : japanese ? "。" : ".");
+		put_places(&out, text, place, n_place, japanese);
+	} else {
+		buf_puts(&out,
+			 japanese ? "次の条件を満たしていません。" : "This rule is not met. ");
+		check_phrase(r->check, job, japanese, &out);
+	}
+	return arena_take(a, &out);
+}
+
+int check_places(const struct check_result *red, const struct job *job, struct str text,
+		 struct span part, int64_t *work, struct span place[CHECK_PLACES_MAX])
+{
 	int n = 0;
 
-	for (size_t from = 0; n < max && from < text.n;) {
+	for (int i = 0; i < red->n_place; i++) {
+		place[n] = span_overlap(red->place[i], part);
+		n += place[n].n > 0;
+	}
+	if (red->n_place > 0)
+		return n;
+
+	/* The type tells one place a run, so it runs again on the rest. */
+	struct arena *scratch = arena_new();
+	text.n = (size_t)span_end(part);
+	for (size_t from = (size_t)part.at; n < CHECK_PLACES_MAX && from < text.n;) {
 		struct checked rest = {
 			.scratch = scratch, .text = str_sub(text, from, text.n), .work = *work};
 		struct check_result r;
 
 		if (!check_afford(&rest, FOLD_WORK * (int64_t)rest.text.n, &r))
 			break;
-		check_run(scratch, check, job, &rest, &r);
+		check_run(scratch, red->check, job, &rest, &r);
 		*work = rest.work;
 		if (r.ok || r.at < 0 || r.n == 0)
 			break;
@@ -271,6 +310,8 @@ bool check_afford(struct checked *checked, int64_t work, struct check_result *ou
 	}
 	out->ok = false;
 	out->detail = STR_OF("could not be decided: too many checks for so long a text");
+	set_for_reader(out, "The text is too long to be checked.",
+		       "文章が長すぎて確認できません。");
 	return false;
 }
 
@@ -280,7 +321,7 @@ void check_put(const struct check_result *r, bool with_detail, struct json_out *
 	json_put_str(o, "type", str_c(r->check->type->name));
 	if (r->check->field.p)
 		json_put_str(o, "field", r->check->field);
-	json_put_bool(o, "hard", r->check->hard);
+	json_put_bool(o, "hard", check_is_hard(r));
 	json_put_int(o, "severity", r->check->severity);
 	json_put_bool(o, "ok", r->ok);
 	if (with_detail && r->detail.p)

@@ -172,6 +172,8 @@ const struct check_type check_glyphs_types[] = {
 	{"glyphs", 0, run_glyphs, phrase_glyphs,
 	 ARGS({ARG("language", arg_choice, struct glyphs, language), .names = languages},
 	      {ARG("allow", arg_text, struct glyphs, allow), .max = ALLOW_BYTES_MAX}),
-	 DEFAULTS(struct glyphs, .language = N_LANGUAGES)},
+	 DEFAULTS(struct glyphs, .language = N_LANGUAGES),
+	 .fault = {"These characters are foreign to the language",
+		   "この言語では使わない文字があります"}},
 	{0},
 };

@@ -391,6 +391,7 @@ const struct check_type check_leftover_types[] = {
 	 .says = {"No placeholder is left over, such as {{name}}, [NAME] or TBD.",
 		  "{{name}}、[NAME]、〇〇様、TBDのような未記入の箇所を残さないこと。"},
 	 ARGS({ARG("allow", arg_texts, struct leftovers, allow)}),
-	 DEFAULTS(struct leftovers, .allow = {0})},
+	 DEFAULTS(struct leftovers, .allow = {0}),
+	 .fault = {"A placeholder is not filled in", "未記入の箇所があります"}},
 	{0},
 };

@@ -44,6 +44,15 @@ static void run_length(struct arena *a, const void *args, const struct job *job,
 	buf_number(&detail, n < length->min ? length->min : length->max);
 	buf_puts(&detail, " wanted");
 	out->detail = arena_take(a, &detail);
+
+	const bool is_short = n < length->min;
+	const long long limit = is_short ? length->min : length->max;
+	const struct str english =
+		arena_printf(a, "Too %s: %s.", is_short ? "short" : "long", out->detail.p);
+	const struct str japanese =
+		arena_printf(a, "%lld%sあります。%lld%s%sにしてください。", (long long)n,
+			     unit->japanese, limit, unit->japanese, is_short ? "以上" : "以下");
+	set_for_reader(out, english.p, japanese.p);
 }
 
 static void phrase_length(const void *args, const struct job *job, bool japanese, struct buf *out)

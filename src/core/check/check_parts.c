@@ -3,7 +3,7 @@
 #include "base/text.h"
 
 enum { FOLD_WORK = 24, SLOW_FOLD_WORK = 100 };
-enum { SHOWN_BYTES = 60 };
+enum { SHOWN_BYTES = 60, QUOTED_BYTES = 200 };
 /* On all such ways in one text; further on the place is the whole text */
 enum { WALKED_BYTES = 64 << 10 };
 
@@ -111,10 +111,22 @@ enum status arg_pattern(struct arena *a, const struct check_arg *arg, const stru
 	return ST_INVALID;
 }
 
+void pattern_for_reader(struct arena *scratch, const struct described *pattern,
+			struct check_result *out)
+{
+	const struct str rule = pattern->describe;
+
+	if (rule.p)
+		set_for_reader(
+			out, arena_printf(scratch, "This rule is not met. %.*s", STR_ARG(rule)).p,
+			arena_printf(scratch, "次の条件を満たしていません。%.*s", STR_ARG(rule)).p);
+}
+
 void pattern_fail(struct arena *scratch, const struct described *pattern, const char *what,
 		  struct check_result *out)
 {
 	out->ok = false;
+	pattern_for_reader(scratch, pattern, out);
 	out->detail = arena_printf(scratch, "the pattern /%.*s/ %s",
 				   STR_ARG(pattern->regex.pattern), what);
 	if (pattern->describe.p)
@@ -145,6 +157,12 @@ void check_fail(struct check_result *out, const char *detail)
 {
 	out->ok = false;
 	out->detail = str_c(detail);
+}
+
+void set_for_reader(struct check_result *out, const char *english, const char *japanese)
+{
+	out->for_reader[0] = str_c(english);
+	out->for_reader[1] = str_c(japanese);
 }
 
 bool check_fold(struct arena *a, struct checked *checked, struct str text, struct str *folded,
@@ -188,6 +206,19 @@ void put_list(struct buf *out, const struct texts *list, bool japanese)
 {
 	for (int i = 0; i < list->n; i++)
 		put_item(out, list->text[i], japanese, i == 0);
+}
+
+void put_places(struct buf *out, struct str text, const struct span *place, int n, bool japanese)
+{
+	for (int i = 0; i < n; i++) {
+		const struct str words = span_text(text, place[i]);
+		int first = 0;
+
+		while (!str_eq(span_text(text, place[first]), words))
+			first++;
+		if (first == i)
+			put_item(out, str_cut(words, QUOTED_BYTES), japanese, i == 0);
+	}
 }
 
 void place_move(struct text_place *place, struct str text, size_t at)

@@ -64,6 +64,9 @@ enum status arg_refuse(const struct check_arg *, struct err *, const char *forma
 /* Red, with a detail that stays. */
 void check_fail(struct check_result *out, const char *detail);
 
+/* Sets the sentence for readers. Both texts must live until the type's run() has returned. */
+void set_for_reader(struct check_result *out, const char *english, const char *japanese);
+
 /* text_fold() at its price. False, and the check is red: too much work. */
 bool check_fold(struct arena *a, struct checked *, struct str text, struct str *folded,
 		struct check_result *out) MUST_CHECK;
@@ -75,6 +78,8 @@ void put_quoted(struct buf *out, struct str item, const char *before);
 /* An item of a list in a phrase: "a", "b"; in Japanese 「a」、「b」. */
 void put_item(struct buf *out, struct str item, bool japanese, bool first);
 void put_list(struct buf *out, const struct texts *, bool japanese);
+/* The words at the places as such a list. It cuts long ones and repeats none. */
+void put_places(struct buf *out, struct str text, const struct span *place, int n, bool japanese);
 
 /* Lines and characters (code points) from 1, counted on from the last place asked for: places come in order. */
 struct text_place {
@@ -97,6 +102,9 @@ enum regex_result pattern_find(struct arena *scratch, const struct described *, 
 /* Makes a check red: "the pattern /x/ is not found", with its description before it. @what: "is not found". */
 void pattern_fail(struct arena *scratch, const struct described *, const char *what,
 		  struct check_result *);
+
+/* Tells readers the pattern's description, if it has one. They never see the pattern. */
+void pattern_for_reader(struct arena *scratch, const struct described *, struct check_result *);
 
 /* cmark's name and version. */
 void markdown_library(struct buf *out);

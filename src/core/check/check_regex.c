@@ -40,6 +40,7 @@ static void phrase_regex(const void *args, const struct job *job, bool japanese,
 const struct check_type check_regex_types[] = {
 	{"regex", 0, run_regex, phrase_regex,
 	 ARGS(PATTERN(struct wanted, pattern), {ARG("match", arg_bool, struct wanted, match)}),
-	 DEFAULTS(struct wanted, .match = true)},
+	 DEFAULTS(struct wanted, .match = true),
+	 .fault = {"The wording is not as required", "決められた書き方になっていません"}},
 	{0},
 };

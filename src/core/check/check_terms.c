@@ -221,6 +221,11 @@ static void run_must_include(struct arena *scratch, const void *args, const stru
 		else if (closed && lacks_value(scratch, checked, value, out))
 			put_quoted(&missing, value, missing.n ? ", " : "missing: ");
 	}
+	if (missing.n) {
+		const char *items = missing.p + strlen("missing: ");
+		set_for_reader(out, arena_printf(scratch, "Missing: %s", items).p,
+			       arena_printf(scratch, "必要な語句がありません: %s", items).p);
+	}
 	if (missing.n && unknown.n)
 		buf_puts(&missing, "; ");
 	buf_str(&missing, buf_view(&unknown));
@@ -275,7 +280,8 @@ const struct check_type check_terms_types[] = {
 	{"forbidden", 0, run_forbidden, phrase_terms,
 	 ARGS({.key = "terms", .read = read_terms, .missing = "a list of strings"},
 	      {ARG("fold_kana", arg_bool, struct terms, fold_kana)}),
-	 DEFAULTS(struct terms, .says = {"Must not contain: ", "次の語句を使わないこと: "})},
+	 DEFAULTS(struct terms, .says = {"Must not contain: ", "次の語句を使わないこと: "}),
+	 .fault = {"These words are not allowed", "使えない語句があります"}},
 	{0},
 };
 

@@ -319,6 +319,8 @@ const struct check_type check_url_types[] = {
 	{"urls", 0, run_urls, phrase_urls,
 	 ARGS({ARG("hosts", read_hosts, struct urls, host), .max = HOSTS_MAX},
 	      {ARG("mail", arg_bool, struct urls, mail)}),
-	 DEFAULTS(struct urls, .mail = false)},
+	 DEFAULTS(struct urls, .mail = false),
+	 .fault = {"A link leads to a site that is not allowed",
+		   "許可されていないリンク先があります"}},
 	{0},
 };

@@ -209,6 +209,7 @@ const struct check_type check_value_types[] = {
 	{"number", 0, run_number, phrase_number,
 	 ARGS(PATTERN(struct range, pattern), {ARG("min", read_bound, struct range, min)},
 	      {ARG("max", read_bound, struct range, max)}),
-	 DEFAULTS(struct range, .min = {.text = {NULL, 0}}), .settle = settle_range},
+	 DEFAULTS(struct range, .min = {.text = {NULL, 0}}), .settle = settle_range,
+	 .fault = {"A number is missing or out of range", "数値がないか、範囲外です"}},
 	{0},
 };

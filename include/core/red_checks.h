@@ -1,0 +1,31 @@
+/*
+ * core/red_checks.h - checks any text as the loop checks a draft, and tells a person what is red.
+ *
+ * It is pure and runs no tools. The same profile, job and text give the same result everywhere.
+ */
+#ifndef CORE_RED_CHECKS_H
+#define CORE_RED_CHECKS_H
+
+#include "core/answer.h"
+#include "core/job.h"
+
+struct red_check {
+	const struct check *check; /* its name and its field */
+	bool hard;		   /* use this one: a hard check can have a soft finding */
+	/* For readers, by enum language, without check names or patterns. It does not name the
+	 * field. It can quote the text and the job, so it is personal data. */
+	struct str sentence[N_LANGUAGES];
+	const struct span *place; /* bytes of the joined text, in reading order */
+	int n_place;		  /* 0: the fault is about the whole text or field */
+};
+
+struct red_checks {
+	const struct red_check *red; /* those of the profile first, then the job's own */
+	int n, n_hard;
+};
+
+/* @text comes from answer_join() and is valid UTF-8. The result lives in @a. It cannot fail. */
+struct red_checks red_checks_of(struct arena *a, const struct profile *, const struct job *,
+				const struct answer *text);
+
+#endif
