@@ -30,8 +30,8 @@ struct job {
 	struct str profile_name;
 	const uint8_t *profile_version; /* SHA_BYTES; NULL: the sender names none */
 	struct str profile_arm;		/* of that version; absent: it is no arm */
-	struct str task;	/* absent = the profile's prompt says it all */
-	enum language language; /* of the prompts: LANG_JA for Japanese, else LANG_EN */
+	struct str task;		/* absent = the profile's prompt says it all */
+	enum language language;		/* of the prompts: LANG_JA for Japanese, else LANG_EN */
 	struct str language_code, language_name; /* see core/locale.h; absent: the job names none */
 	const struct variable *variable;	 /* those that have a value */
 	int n_variable;
