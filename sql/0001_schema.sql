@@ -178,6 +178,17 @@ create table intake_mark (
 	primary key (cluster, topic, part)
 ) with (fillfactor = 10);
 
+-- The last row of batch_change for each batch. A batch without a row runs and has no budget.
+create table batch (
+	batch      text primary key,
+	state      text not null default 'running',    -- running paused cancelled
+	why        text,                               -- it does not run: person budget escalations
+	detail     text,                               -- of escalations: the commonest stop reason
+	budget     bigint,                             -- micro-USD
+	changed_at timestamptz not null default clock_timestamp(),
+	swept_at   timestamptz                         -- when a cancelled batch had no parked job left
+);
+
 -- How a job can end, for reports; filled by migrate from the program's own list.
 create table stop_reason (
 	name    text primary key,
@@ -239,6 +250,7 @@ create table job (
 	brought_draft boolean not null default false,  -- draft 0 came with the job
 	hash        bytea                              -- the start of the chain
 ) partition by range (job_no);
+create index job_batch on job (batch) where batch is not null;
 create index job_id on job (id);                   -- `draftmill show ID`
 create index job_parent on job (parent_no) where parent_no is not null;
 
@@ -431,6 +443,19 @@ begin
 	return new;
 end $$;
 create trigger admit before insert on decision for each row execute function admit_decision();
+
+-- A batch as it was after each change. `who` is the name that the caller gave; `login` is proven.
+create table batch_change (
+	change_no bigint generated always as identity primary key,
+	batch     text not null,
+	state     text not null,
+	why       text,
+	detail    text,
+	budget    bigint,
+	who       text not null,
+	login     text not null default session_user,
+	at        timestamptz not null
+);
 
 -- Who erased a job or a dead letter, and when.
 create table erasure (
