@@ -120,7 +120,7 @@ create table job_key (
 	first_key  uuid                                -- of revision 0; submit finds later ones by it
 );
 create index job_key_job_no on job_key (job_no);
-create index job_key_first_key on job_key (first_key) where revision > 0;
+create index job_key_first_key on job_key (first_key) where revision > 0 or round > 0;
 
 -- The one queue. `what` is run for a job that has no outcome yet, else the kind of an event that is not on its topic yet.
 -- It can be rebuilt from the trail: sql/0003_requeue.sql.
@@ -263,6 +263,7 @@ create table job (
 	round       smallint not null default 0,       -- 1 or 2: a person sent the text back
 	parent_no   bigint,                            -- the round before it; null in round 0
 	brought_draft boolean not null default false,  -- draft 0 came with the job
+	language    text,                              -- ISO 639 code; null: the job names none
 	hash        bytea                              -- the start of the chain
 ) partition by range (job_no);
 create index job_batch on job (batch) where batch is not null;
@@ -435,37 +436,6 @@ create table outbox_sent (
 	primary key (job_no, kind)
 ) partition by range (job_no);
 
--- What people decide about escalated jobs.
-create table decision (
-	job_no      bigint,
-	n           smallint,
-	decision_id uuid not null default gen_random_uuid(),
-	reviewer    text not null default session_user,
-	verdict     text not null,
-	score       smallint,
-	body        personal_text compression lz4,
-	note        personal_text,
-	at          timestamptz not null default clock_timestamp(),
-	primary key (job_no, n),
-	unique (job_no, decision_id)
-) partition by range (job_no);
-
--- Admits a decision only for an escalated job, and numbers it. The grants leave name and time to
--- the database.
-create function admit_decision() returns trigger
-language plpgsql security definer set search_path = draftmill, pg_temp as $$
-begin
-	perform from job join outcome using (job_no)
-		where job_no = new.job_no and outcome = 'escalated' and salt is not null for update of job;
-	if not found then
-		raise exception 'job % is not an escalated job, or it is erased', new.job_no
-			using errcode = 'foreign_key_violation';
-	end if;
-	new.n := (select coalesce(max(n) + 1, 0) from decision where job_no = new.job_no);
-	return new;
-end $$;
-create trigger admit before insert on decision for each row execute function admit_decision();
-
 -- A batch as it was after each change. `who` is the name that the caller gave; `login` is proven.
 create table batch_change (
 	change_no bigint generated always as identity primary key,
@@ -630,6 +600,8 @@ begin
 			using hint = 'set transaction isolation level read committed';
 	end if;
 	numbers := numbers || array(select dead_letters_of(numbers));
+	-- This waits for a decision, or its events, under way.
+	perform from job where job_no = any(numbers) order by job_no for update;
 	busy := (select min(job_no) from todo where job_no = any(numbers));
 	if busy is not null then
 		raise exception 'nothing was erased: job or dead letter % is still under way', busy
@@ -640,7 +612,6 @@ begin
 		union select letter_no from dead_letter where letter_no = any(numbers)
 		on conflict do nothing;
 	get diagnostics n_erased = row_count;
-	perform from job where job_no = any(numbers) for update; -- waits for a decision under way
 	update job set id = null where job_no = any(numbers) and id ~ content_id;
 	delete from job_key where job_no = any(numbers) and of_content;
 	for statement in
@@ -680,7 +651,7 @@ grant usage on schema draftmill
 -- Reading. `show` and `verify` need the salts. A salt tells nothing to a login that can read the
 -- text beside it, and it is erased with that text.
 grant select on migration, worker, job_key, todo, stop_reason, profile, critic_baseline, job, step,
-	attempt, draft, critique, issue, outcome, outbox, outbox_sent, decision, erasure, dead_letter
+	attempt, draft, critique, issue, outcome, outbox, outbox_sent, erasure, dead_letter
 	to draftmill_worker, draftmill_operator, draftmill_reader;
 grant select on worker_lease, strike, intake_mark to draftmill_worker, draftmill_reader;
 grant execute on function job_no_at(timestamptz), job_time(bigint), first_critic_input(bytea)
@@ -704,13 +675,12 @@ grant execute on function draw_block(), timeline(), ensure_months(int), note_bas
 	to draftmill_worker;
 grant usage on sequence job_block to draftmill_worker;
 
--- The reviewer alone adds decisions.
+-- The reviewer reads cases, and decides by the function decide().
 grant select (job_no, source, id, revision, batch, tenant, subject, tags, attributes, profile,
-	profile_sha, arm, stakes, stakes_by, not_after, at, payload, round, parent_no, brought_draft)
-	on job to draftmill_reviewer;
-grant select on profile, step, draft, critique, issue, outcome, outbox, decision, stop_reason
+	profile_sha, arm, stakes, stakes_by, not_after, at, payload, round, parent_no, brought_draft,
+	language) on job to draftmill_reviewer;
+grant select on profile, step, draft, critique, issue, outcome, outbox, stop_reason
 	to draftmill_reviewer;
-grant insert (job_no, decision_id, verdict, score, body, note) on decision to draftmill_reviewer;
 
 reset search_path;
 reset role;

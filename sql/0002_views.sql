@@ -73,16 +73,6 @@ cross join lateral (
 			where s.job_no = j.job_no and s.fact = 'replied'), 0)::bigint
 		+ coalesce((select sum(a.latency_ms) from attempt a where a.job_no = j.job_no), 0)::bigint as model_ms) c;
 
--- One row a job that has ended: its variables, and its text with the parts of it, which are null unless it may be sent.
-create view v_text as
-select j.job_no, j.source, j.id, j.revision, j.batch, j.profile, o.outcome, o.stop_reason,
-	e.event ->> 'text' as text, e.event -> 'fields' as fields, coalesce(m.message -> 'data', m.message) -> 'variables' as variables
-from job j
-join outcome o using (job_no)
-join outbox b on b.job_no = j.job_no and b.kind = 'outcome'
-cross join lateral (select convert_from(b.payload, 'UTF8')::json as event) e
-cross join lateral (select convert_from(j.payload, 'UTF8')::json as message) m;
-
 -- One row a job that has a draft: failed checks of the first draft, of two candidates the chosen one, and of the one its outcome names (without one: the latest).
 create view v_violation as
 select j.job_no, j.batch, j.profile, first.n_failed as first_n_failed, first.n_hard_failed as first_n_hard_failed,
@@ -175,7 +165,7 @@ from profile;
 revoke all on function share_interval(bigint, bigint), arms(text), critic_input(text) from public;
 grant execute on function share_interval(bigint, bigint), arms(text), critic_input(text)
 	to draftmill_worker, draftmill_operator, draftmill_reader;
-grant select on v_call, v_critique, v_failure, v_intent, v_unanswered, v_job, v_text, v_profile, v_violation, v_arm, v_critic_input
+grant select on v_call, v_critique, v_failure, v_intent, v_unanswered, v_job, v_profile, v_violation, v_arm, v_critic_input
 	to draftmill_worker, draftmill_operator, draftmill_reader;
 grant select on v_call, v_job to draftmill_reviewer;
 

@@ -1,6 +1,7 @@
 -- Rebuilds the queue from the trail, as after a restore without it: the todo table holds nothing that the trail does not say.
 -- For the owner alone, while no worker is alive: `set role draftmill_owner; select draftmill.requeue();` gives the number of
 -- rows made. All of them are orphans; the next workers take them over. Rows that are there stay as they are.
+-- It rebuilds the queue of cases, open_case, too.
 set role draftmill_owner;
 
 create function draftmill.requeue() returns bigint
@@ -21,6 +22,9 @@ begin
 		where not exists (select from outbox_sent s where s.job_no = e.job_no and s.kind = e.kind)
 	on conflict do nothing;
 	get diagnostics n_made = row_count;
+	perform refresh_case(job_no) from (select job_no from outcome o where outcome = 'escalated'
+		and not exists (select from outbox b where b.job_no = o.job_no and b.kind = 'closed')) c,
+		lock_job(c.job_no);
 	return n_made;
 end $$;
 revoke all on function draftmill.requeue() from public;

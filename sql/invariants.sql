@@ -144,7 +144,7 @@ union all
 select 'I10', job_no, null, 'decision', 'the decision holds a text although its job was erased'
 from decision join erasure using (job_no) where body is not null or note is not null
 
--- I11: no login may change the trail. Reviewers add decisions, and workers add the rest. This holds
+-- I11: no login may change the trail. Only workers add to it without a function. This holds
 -- for members of our roles too, unless they are administrators.
 union all
 select distinct 'I11', null::bigint, null::int, relname::text collate "default",
@@ -158,8 +158,9 @@ where relnamespace = 'draftmill'::regnamespace and relkind in ('r', 'p') and (ro
 	and (has_table_privilege(login.oid, c.oid, 'delete, truncate, trigger')
 		or has_any_column_privilege(login.oid, c.oid, 'update, references')
 		or pg_has_role(login.oid, relowner, 'member')
-		or (has_any_column_privilege(login.oid, c.oid, 'insert') and not pg_has_role(login.oid,
-			case relname when 'decision' then 'draftmill_reviewer' else 'draftmill_worker' end, 'usage')))
+		or (has_any_column_privilege(login.oid, c.oid, 'insert')
+			and (relname in ('decision', 'revocation', 'case_end', 'undo_time')
+				or not pg_has_role(login.oid, 'draftmill_worker', 'usage'))))
 
 -- I14: an outcome names a stored draft.
 union all

@@ -67,7 +67,7 @@ struct table {
 	U(SALT, salt) /* goes with the texts when a person's are erased */ \
 	H(TEXT, cluster) H(TEXT, topic) H(INTEGER, part) H(BIGINT, offset) H(BIGINT, worker_id) T(at) \
 	P(BYTES, payload) /* the record's value as received */ H(SHA, seal) \
-	H(SMALLINT, round) H(BIGINT, parent_no) H(BOOLEAN, brought_draft) \
+	H(SMALLINT, round) H(BIGINT, parent_no) H(BOOLEAN, brought_draft) H(TEXT, language) \
 	U(SHA, hash) /* the start of the chain */
 
 /* What makes a job unique. It follows from the job's row, and it outlives that row's month. */

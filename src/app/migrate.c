@@ -15,7 +15,8 @@ static const char begin[] =
 
 /* The files in sql/ whose names begin with a number, in its order. */
 #define MIGRATIONS(X)                                                                              \
-	X(0001_schema) X(0002_views) X(0003_requeue) X(0004_judge) X(0005_batch) X(0006_release)
+	X(0001_schema)                                                                             \
+	X(0002_views) X(0003_requeue) X(0004_judge) X(0005_batch) X(0006_release) X(0007_cases)
 
 #define X(name) EMBED(sql_##name, "sql/" #name ".sql");
 MIGRATIONS(X)

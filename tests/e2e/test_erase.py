@@ -8,6 +8,7 @@ import json
 
 import psycopg2
 import pytest
+from cases import case_of, decide, set_undo_seconds
 from jobs import drain, job, send
 
 NAME, PERSON = "Quackenbush", "顧客-47"
@@ -42,8 +43,8 @@ def hashes(stack):
     without_id = {key: value for key, value in theirs("none").items() if key != "id"}
     stack.draftmill("submit", "--profile", "customer-letter", "-", input=json.dumps(without_id))
     drain(stack)
-    stack.sql("INSERT INTO draftmill.decision (job_no, verdict, note) SELECT job_no, 'reject', %s "
-              "FROM draftmill.job WHERE id = 'first'", [NAME], role="draftmill_reviewer")
+    set_undo_seconds(stack, 3600)
+    assert decide(stack, case_of(stack, "first"), "edit", text=NAME, note=NAME).state == "pending"
     # Providers and critics may quote the text in these, which the scripted model does not.
     stack.sql("UPDATE draftmill.attempt SET detail = %(name)s; UPDATE draftmill.issue SET category = %(name)s;"
               "UPDATE draftmill.critique SET fault = %(name)s WHERE NOT valid; ANALYZE", {"name": NAME})

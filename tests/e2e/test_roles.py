@@ -5,8 +5,8 @@ import psycopg2
 import pytest
 from stack import Stack
 
-TRAIL = "job_key profile critic_baseline job step attempt draft critique issue outcome outbox outbox_sent decision erasure dead_letter".split()
-BOOKKEEPING = "worker worker_lease todo strike intake_mark".split()
+TRAIL = "job_key profile critic_baseline job step attempt draft critique issue outcome outbox outbox_sent decision revocation case_end refusal erasure dead_letter".split()
+BOOKKEEPING = "worker worker_lease todo strike open_case undo_time intake_mark".split()
 
 
 @pytest.fixture(scope="module")
@@ -70,25 +70,22 @@ def test_the_reader_and_the_operator_change_nothing(stack, table):
         refused(stack, role, f"DELETE FROM draftmill.{table}")
 
 
-def test_the_reviewer_decides_real_cases_in_its_own_name_and_nothing_else(stack):
-    def decide(column="note", value="'fine'", job_no="job_no"):
-        return (f"INSERT INTO draftmill.decision (job_no, verdict, {column}) "
-                f"SELECT {job_no}, 'approve', {value} FROM draftmill.job")
-
-    for job_no in ("job_no", "job_no + 1"):  # The one is not escalated, the other is no job.
-        with pytest.raises(psycopg2.errors.ForeignKeyViolation):
-            stack.sql(decide(job_no=job_no), role="draftmill_reviewer")
+def test_decisions_come_by_one_function_and_the_reviewer_may_do_nothing_else(stack):
+    decide = ("SELECT state, reason, login FROM draftmill.job j, "
+              "draftmill.decide(j.job_no, 'reject', encode(sha256(''), 'hex'))")
+    assert stack.sql(decide, role="draftmill_reviewer") == [("refused", "no_case", "draftmill_reviewer")]
     stack.sql("INSERT INTO draftmill.outcome SELECT job_no, 'escalated', 'budget', NULL, NULL, "
               "0, 0, 0, 0, 0, 0, 0, 1, now(), '' FROM draftmill.job")
-    for column, value in (("reviewer", "'ann'"), ("at", "'2020-01-01'"), ("n", "-1")):
-        refused(stack, "draftmill_reviewer", decide(column, value))
-    refused(stack, "draftmill_worker", decide())
-    stack.sql(decide(), role="draftmill_reviewer")
-    assert stack.sql("SELECT n, reviewer FROM draftmill.decision") == [(0, "draftmill_reviewer")]
+    refused(stack, "draftmill_reader", decide)
+    assert stack.sql(decide, role="draftmill_reviewer") == [("pending", None, "draftmill_reviewer")]
+    for table in ("decision", "revocation", "case_end", "undo_time"):
+        refused(stack, "draftmill_worker", f"INSERT INTO draftmill.{table} DEFAULT VALUES")
+    for call in ("settle_decision(1, 0)", "refuse_decision(1, 0, '')", "close_case(1, '')", "take_cases(1)"):
+        refused(stack, "draftmill_reviewer", f"SELECT draftmill.{call}")
     refused(stack, "draftmill_reviewer", "SELECT salt FROM draftmill.job")
     refused(stack, "draftmill_reviewer", "UPDATE draftmill.decision SET verdict = 'reject'")
     refused(stack, "draftmill_reviewer", "DELETE FROM draftmill.decision")
-    for table in set(TRAIL + BOOKKEEPING) - {"decision"}:
+    for table in TRAIL + BOOKKEEPING:
         refused(stack, "draftmill_reviewer", f"INSERT INTO draftmill.{table} DEFAULT VALUES")
         refused(stack, "draftmill_reviewer", f"DELETE FROM draftmill.{table}")
 

@@ -40,7 +40,7 @@ def sha256(data):
 # A row's digest covers the plain columns and its seal covers the personal ones, in this order.
 PLAIN = {
     "job": "job_no source id revision batch tenant traceparent profile profile_sha arm stakes stakes_by not_after cluster topic part offset "
-           "worker_id at seal round parent_no brought_draft",
+           "worker_id at seal round parent_no brought_draft language",
     "step": "job_no step_no fact profile_sha call_no worker_id at active_ms stop lost models n_maybe_billed intents role model_asked model "
             "class http_status whole tokens_in tokens_cached tokens_out cost_micro_usd latency_ms n_places n_edits rejected better "
             "chosen_draft_no chosen_by seal action attempt_sha draft_sha critique_sha issue_sha",

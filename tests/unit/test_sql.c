@@ -208,7 +208,8 @@ static void test_each_breach_is_found_by_its_invariant(void **state)
 		{"update draftmill.step set fact = 'call_failed' where step_no = 2", "I9 "},
 		{"update step set fact = 'call_failed', chosen_draft_no = 0 where step_no = 2", ""},
 		{"set local session_replication_role = replica;"
-		 "insert into decision (job_no, n, verdict) select j, 0, 'approve' from n",
+		 "insert into decision select j, 0, gen_random_uuid(), 'approve', '', '', now(),"
+		 " now(), '', null, null, null, null, '', '' from n",
 		 "I10 "},
 		{"create role ana in role draftmill_reviewer", ""},
 		{"create role ana in role draftmill_reviewer; grant update on draft to ana",

@@ -1,0 +1,600 @@
+-- Cases, and what people decide about them. Each escalated job is a case.
+--
+--   open --decide()--> pending --a worker, after the undo time--> ended, with its events
+--    | ^                  |
+--    | +------------------+  undo(), or the worker finds a red check
+--    +--> ended undecided: see case_bar()
+--
+-- Only the functions of this file write its tables. Each takes the lock on the job's row before it
+-- reads the state of the case.
+set role draftmill_owner;
+set search_path = draftmill;
+
+-- ---- the trail of a case ----
+-- Its hash chain is: outcome, decision 0, revocation 0, decision 1, ..., case_end.
+
+create table decision (
+	job_no      bigint,
+	n           int,                               -- counts from 0
+	decision_id uuid not null,                     -- the caller chooses it
+	verdict     text not null,                     -- approve edit reject back
+	reviewer    text not null,                     -- the name that the caller gave
+	login       text not null,                     -- who called
+	at          timestamptz(3) not null,
+	due_at      timestamptz(3) not null,           -- the end of the undo time
+	shown_sha   personal_bytea,                    -- SHA-256 of the text that the person saw
+	body        personal_text compression lz4,     -- of an edit
+	fields      text,                              -- where its parts lie, as in table draft
+	note        personal_text,
+	anyway      text,                              -- JSON array: hard checks that may be red
+	seal        bytea not null,
+	hash        bytea not null,
+	primary key (job_no, n)
+) partition by range (job_no);
+create index decision_by_id on decision (decision_id);
+create index decision_by_reviewer on decision (reviewer, at);
+create index decision_by_time on decision (at);
+
+-- The decision with this number never takes effect.
+create table revocation (
+	job_no bigint,
+	n      int,
+	reason text not null,                          -- undone red_check unchecked, or a case_bar()
+	detail text not null,                          -- a sentence; it quotes no text
+	at     timestamptz(3) not null,
+	hash   bytea not null,
+	primary key (job_no, n)
+) partition by range (job_no);
+
+create table case_end (
+	job_no bigint primary key,
+	why    text not null,                          -- a verdict, a case_bar(), or `again`
+	n      int,                                    -- the decision that holds; null: undecided
+	at     timestamptz(3) not null,
+	hash   bytea not null
+) partition by range (job_no);
+create index case_end_undecided on case_end (at) where n is null;
+
+-- What decide() did not accept, so that the caller can look it up. The job need not exist.
+create table refusal (
+	decision_id uuid primary key,
+	job_no      bigint,
+	reason      text not null,
+	detail      text not null,
+	login       text not null default session_user,
+	at          timestamptz(3) not null default clock_timestamp()
+);
+
+select keep_no_samples('decision'), ensure_months();
+
+-- ---- bookkeeping ----
+
+-- The queue of cases: one row until the event `closed` is made. refresh_case() computes it.
+create table open_case (
+	job_no    bigint primary key,
+	state     text not null,                       -- open pending closing
+	wake_at   timestamptz not null,                -- when a worker looks at it next
+	batch     text,
+	language  text not null,
+	not_after timestamptz(3),
+	draft_no  smallint,                            -- the text to show; null: there is none
+	back_to   text,                                -- the reviewer who sent it back
+	opened_at timestamptz(3) not null
+) with (autovacuum_vacuum_scale_factor = 0.02);
+create index open_case_wake on open_case (state, wake_at);
+create index open_case_batch on open_case (batch);
+
+-- A row here overrides `undo_seconds` of all profiles, also for the cases that are open.
+create table undo_time (
+	seconds int not null check (seconds >= 0)
+);
+create unique index undo_time_is_one_row on undo_time ((true));
+
+-- ---- hashes, as include/core/row.h defines them ----
+
+create function hash_field(text) returns bytea language sql stable as
+$$ select convert_to($1, 'UTF8') $$;
+create function hash_field(bigint) returns bytea language sql immutable as
+$$ select int8send($1) $$;
+create function hash_field(timestamptz) returns bytea language sql stable as
+$$ select int8send((extract(epoch from $1) * 1000)::bigint) $$;
+
+create function hash_of(label text, variadic fields bytea[]) returns bytea
+language plpgsql stable as $$
+declare
+	whole bytea := '';
+	field bytea;
+begin
+	foreach field in array hash_field('draftmill/' || label || '/2') || fields loop
+		whole := whole || coalesce(int4send(length(field)) || field, int4send(-1));
+	end loop;
+	return sha256(whole);
+end $$;
+
+-- ---- the state of a case ----
+
+-- The decision that is pending or holds; all null: there is none.
+create function standing_decision(number bigint) returns decision language plpgsql stable as $$
+begin
+	return (select d from decision d where job_no = number
+		and n > (select coalesce(max(n), -1) from revocation where job_no = number));
+end $$;
+
+-- The newest hash of a case that has not ended.
+create function case_head(number bigint) returns bytea language plpgsql stable as $$
+begin
+	return coalesce((standing_decision(number)).hash,
+		(select hash from revocation where job_no = number order by n desc limit 1),
+		(select head from outcome where job_no = number));
+end $$;
+
+-- Why no text may come of this case any more; null: one may.
+create function case_bar(number bigint) returns text language plpgsql as $$
+declare
+	identity constant uuid := (select first_key from job_key where job_no = number);
+begin
+	return (select case
+		when salt is null then 'erased'
+		when (select state from batch b where b.batch = job.batch) = 'cancelled' then 'cancelled'
+		when revision < (select max(k.revision) from job_key k
+			where k.first_key = identity and k.revision > 0) then 'superseded'
+		when not_after <= clock_timestamp() then 'expired' end
+		from job where job_no = number);
+end $$;
+
+create function why_closed(why text) returns text language sql immutable as $$
+	select 'The case is closed: ' || case why
+		when 'erased' then 'the person''s data were erased.'
+		when 'cancelled' then 'its batch was cancelled.'
+		when 'expired' then 'its not_after has passed.'
+		else 'a newer revision exists.' end
+$$;
+
+create function lock_job(number bigint) returns void language plpgsql as $$
+begin
+	if current_setting('transaction_isolation') not like 'read %' then
+		raise exception 'nothing was changed: this transaction may not see the newest rows'
+			using hint = 'set transaction isolation level read committed';
+	end if;
+	perform from job where job_no = number for update;
+end $$;
+
+-- Computes the row of open_case from the trail. A worker looks at an open case again whenever its
+-- age has doubled. That finds a newer revision which committed while this function ran.
+create function refresh_case(number bigint) returns void language plpgsql as $$
+declare
+	pending_until constant timestamptz := (standing_decision(number)).due_at;
+	is_closing constant boolean :=
+		exists (select from case_end where job_no = number) or case_bar(number) is not null;
+	ended outcome;
+begin
+	select * into ended from outcome where job_no = number and outcome = 'escalated';
+	if not found or exists (select from outbox where job_no = number and kind = 'closed') then
+		delete from open_case where job_no = number;
+		return;
+	end if;
+	insert into open_case
+	select number,
+		case when is_closing then 'closing' when pending_until is null then 'open'
+			else 'pending' end,
+		case when is_closing then now() else least(not_after,
+			coalesce(pending_until, now() + greatest(now() - ended.at, '1 minute'))) end,
+		batch, coalesce(language, 'en'), not_after, ended.draft_no,
+		case when round > 0 then (standing_decision(parent_no)).reviewer end, ended.at
+	from job where job_no = number
+	on conflict (job_no) do update set state = excluded.state, wake_at = excluded.wake_at;
+end $$;
+
+create function on_case_changed() returns trigger
+language plpgsql security definer set search_path = draftmill, pg_temp as $$
+begin
+	perform refresh_case(new.job_no);
+	return null;
+end $$;
+create trigger refresh after insert on outcome for each row when (new.outcome = 'escalated')
+	execute function on_case_changed();
+create trigger refresh after insert on decision for each row execute function on_case_changed();
+create trigger refresh after insert on revocation for each row execute function on_case_changed();
+create trigger refresh after insert on case_end for each row execute function on_case_changed();
+create trigger refresh after insert on outbox for each row when (new.kind = 'closed')
+	execute function on_case_changed();
+create trigger refresh after update of salt on job for each row execute function on_case_changed();
+
+-- Intake must not wait for a reviewer, so this passes by a case that somebody has in hand.
+create function on_new_revision() returns trigger
+language plpgsql security definer set search_path = draftmill, pg_temp as $$
+declare
+	older constant bigint[] := array(select job_no from job_key where revision < new.revision
+		and (key = new.first_key or (first_key = new.first_key and (revision > 0 or round > 0))));
+begin
+	perform refresh_case(job_no) from (select job_no from job
+		where job_no = any(array(select job_no from open_case where job_no = any(older)))
+		for update skip locked) free;
+	return null;
+end $$;
+create trigger supersede after insert on job_key for each row when (new.revision > 0)
+	execute function on_new_revision();
+
+-- The caller of these two holds the job's lock.
+create function add_revocation(d decision, reason text, detail text) returns void
+language plpgsql as $$
+declare
+	at constant timestamptz(3) := clock_timestamp();
+begin
+	insert into revocation values (d.job_no, d.n, reason, detail, at,
+		hash_of('revocation', d.hash, hash_field(d.job_no), hash_field(d.n),
+			hash_field(reason), hash_field(detail), hash_field(at)));
+end $$;
+
+create function add_case_end(number bigint, why text, n int) returns void language plpgsql as $$
+declare
+	at constant timestamptz(3) := clock_timestamp();
+begin
+	insert into case_end values (number, why, n, at, hash_of('case_end', case_head(number),
+		hash_field(number), hash_field(why), hash_field(n), hash_field(at)));
+end $$;
+
+-- Ends a case undecided; a worker then makes the event `closed`. False: the job is no case, the
+-- case has ended, or a decision is pending.
+create function close_case(number bigint, why text) returns boolean
+language plpgsql set search_path = draftmill, pg_temp as $$
+begin
+	perform lock_job(number);
+	if not exists (select from outcome where job_no = number and outcome = 'escalated')
+		or exists (select from case_end where job_no = number)
+		or (standing_decision(number)).n is not null then
+		return false;
+	end if;
+	perform add_case_end(number, why, null);
+	return true;
+end $$;
+
+-- ---- views ----
+
+-- The parts of a text by their names. @places is a column `fields`.
+create function split_fields(body text, places text) returns json language sql stable strict as $$
+	select json_object_agg(key, convert_from(
+		substr(convert_to(body, 'UTF8'), (value ->> 0)::int + 1, (value ->> 1)::int), 'UTF8'))
+	from json_each(places::json)
+$$;
+
+-- One row a case that waits for a person. A query pays only for the columns that it names.
+create view v_case as
+select c.job_no, (select j.id from job j where j.job_no = c.job_no) as id,
+	c.batch, c.language, c.not_after, c.back_to, c.opened_at, c.draft_no,
+	(select o.stop_reason from outcome o where o.job_no = c.job_no) as stop_reason,
+	(select d.body::text from draft d
+		where (d.job_no, d.draft_no) = (c.job_no, c.draft_no)) as text,
+	(select split_fields(d.body, d.fields) from draft d
+		where (d.job_no, d.draft_no) = (c.job_no, c.draft_no)) as fields,
+	encode(sha256(convert_to(coalesce((select d.body::text from draft d
+		where (d.job_no, d.draft_no) = (c.job_no, c.draft_no)), ''), 'UTF8')), 'hex') as shown
+from open_case c
+where c.state = 'open' and (c.not_after is null or c.not_after > now())
+	and (c.batch is null or c.batch not in (select batch from batch where state = 'cancelled'));
+
+-- One row for each decision id. state: pending, final, undone or refused.
+create view v_decision as
+select d.decision_id, d.job_no,
+	case when r.reason = 'undone' then 'undone' when r.reason is not null then 'refused'
+		when e.n is not null then 'final' else 'pending' end as state,
+	nullif(r.reason, 'undone') as reason, r.detail,
+	d.n, d.verdict, d.reviewer, d.login, d.at, d.due_at
+from decision d left join revocation r using (job_no, n) left join case_end e using (job_no, n)
+union all
+select decision_id, job_no, 'refused', reason, detail, null, null, null, login, at, null
+from refusal;
+
+-- One row for each (source, id, revision), with its last round. state and why:
+--   running
+--   ready       the text may be sent; the stop reason, or `approve` or `edit`
+--   for_person  the case is open, or its decision is pending; the stop reason
+--   rejected    `reject`
+--   closed      the case ended undecided; case_end.why
+--   failed      the stop reason
+create view v_row as
+select j.source, j.id, j.revision, j.batch, j.profile, j.job_no, j.round,
+	case when o.outcome is null then 'running'
+		when o.outcome in ('passed', 'direct') or e.why in ('approve', 'edit') then 'ready'
+		when o.outcome = 'failed' then 'failed'
+		when e.why is null then 'for_person'
+		when e.why = 'reject' then 'rejected'
+		else 'closed' end as state,
+	coalesce(e.why, o.stop_reason) as why
+from job j left join outcome o using (job_no) left join case_end e using (job_no)
+where e.why is distinct from 'back';
+
+-- The rows of v_row that have ended, with their variables. text and fields are null unless the
+-- text may be sent.
+create view v_text as
+select j.job_no, j.source, j.id, j.revision, j.batch, j.profile, o.outcome, o.stop_reason,
+	p.verdict, p.reviewer, coalesce(p.body, d.body)::text as text,
+	split_fields(coalesce(p.body, d.body), coalesce(p.fields, d.fields)) as fields,
+	coalesce(m.message -> 'data', m.message) -> 'variables' as variables, r.ready_at
+from job j
+join outcome o using (job_no)
+left join case_end e using (job_no)
+left join decision p using (job_no, n)
+left join release r using (job_no)
+left join draft d on (d.job_no, d.draft_no) = (j.job_no, o.draft_no)
+	and (o.outcome in ('passed', 'direct') or e.why = 'approve')
+cross join lateral (select ltrim(convert_from(j.payload, 'UTF8'), chr(65279))::json as message) m
+where e.why is distinct from 'back';
+
+-- ---- deciding ----
+
+create function decision_by_id(id uuid) returns v_decision
+language plpgsql set enable_nestloop = on as $$
+begin
+	return (select v from v_decision v where decision_id = id order by at limit 1);
+end $$;
+
+-- An answer that is not stored.
+create function refused(id uuid, number bigint, reason text, detail text) returns v_decision
+language plpgsql as $$
+declare
+	answer v_decision;
+begin
+	select id, number, 'refused', reason, detail
+	into answer.decision_id, answer.job_no, answer.state, answer.reason, answer.detail;
+	return answer;
+end $$;
+
+-- Joins an edit as the loop joins a draft. @names: the profile's fields. body is null unless the
+-- edit has exactly these, or a @whole text where there are none, and nothing is blank.
+create function join_edit(names text[], whole text, parts jsonb, out body text, out places text)
+language plpgsql immutable as $$
+declare
+	gap constant text := E'\n\n';
+	name text;
+begin
+	if names = '{}' then
+		body := case when parts is null and whole ~ '[^\s\u00a0\u3000]' then whole end;
+		return;
+	elsif whole is not null or jsonb_typeof(parts) is distinct from 'object' then
+		return;
+	elsif parts - names <> '{}' or not parts ?& names or exists (select from jsonb_each(parts)
+		where jsonb_typeof(value) <> 'string' or parts ->> key !~ '[^\s\u00a0\u3000]') then
+		return;
+	end if;
+	foreach name in array names loop
+		body := coalesce(body || gap, '');
+		places := concat_ws(',', places,
+			format('"%s":[%s,%s]', name, octet_length(body), octet_length(parts ->> name)));
+		body := body || (parts ->> name);
+	end loop;
+	places := '{' || places || '}';
+end $$;
+
+-- Why @d cannot be accepted, as {reason, sentence}; null: it can.
+create function decision_fault(d decision, brings_text boolean, field_names text[]) returns text[]
+language plpgsql as $$
+declare
+	first constant decision := standing_decision(d.job_no);
+	closed constant text :=
+		coalesce((select why from case_end where job_no = d.job_no), case_bar(d.job_no));
+	ended outcome;
+	shown draft;
+	red text;
+begin
+	select * into ended from outcome where job_no = d.job_no;
+	select * into shown from draft where job_no = d.job_no and draft_no = ended.draft_no;
+	select string_agg(c ->> 'name', ', ') into red from json_array_elements(shown.checks::json) c
+	where c ->> 'hard' = 'true' and c ->> 'ok' = 'false'
+		and not coalesce(d.anyway, '[]')::jsonb ? (c ->> 'name');
+	return case
+	when coalesce(d.verdict, '') not in ('approve', 'edit', 'reject', 'back') then
+		array['no_verdict', 'The verdict must be approve, edit, reject or back.']
+	when d.reviewer !~ '^[^[:cntrl:]]{1,200}$' or d.reviewer !~ '\S' then
+		array['invalid', 'The reviewer must be a name of 1 to 200 characters on one line.']
+	when ended.outcome is distinct from 'escalated' then
+		array['no_case', 'This job_no is not the number of an escalated job.']
+	when first.n is not null then
+		array['already_decided', format('%s decided first: %s.', first.reviewer, first.verdict)]
+	when closed is not null then array[closed, why_closed(closed)]
+	when d.shown_sha is distinct from sha256(hash_field(coalesce(shown.body::text, ''))) then
+		array['other_text', '`shown` is not the SHA-256 of this case''s text. Read the case again.']
+	when d.verdict <> 'edit' and brings_text then
+		array['other_text', 'Only the verdict edit brings a text.']
+	when d.verdict = 'edit' and d.body is null and field_names = '{}' then
+		array['no_text', 'An edit needs `text`, not blank, and no `fields`.']
+	when d.verdict = 'edit' and d.body is null then
+		array['no_text', format('An edit needs `fields` with %s, none blank, and no `text`.',
+			array_to_string(field_names, ', '))]
+	when d.verdict = 'approve' and shown.body is null then
+		array['no_text', 'The case has no text to approve. Write one with the verdict edit.']
+	when octet_length(d.body) > 2000000 or length(d.note) > 10000 then
+		array['invalid', 'A text may have 2,000,000 bytes, and a note 10,000 characters.']
+	when d.anyway !~ '^\[("[a-z0-9_-]{1,40}",?)+\]$' or length(d.anyway) > 10000 then
+		array['invalid', '`anyway` must be a list of names of checks.']
+	when d.verdict = 'approve' and red is not null then array['red_check', why_red(red)]
+	when d.verdict = 'back' and coalesce(d.note::text, '') !~ '\S' then
+		array['no_note', 'The verdict back needs a note that says what to change.']
+	when d.verdict = 'back' and (select round from job where job_no = d.job_no) >= 2 then
+		array['no_more_rounds', 'This text went back twice. Approve, edit or reject it.']
+	end;
+end $$;
+
+create function why_red(checks text) returns text language sql immutable as $$
+	select 'These hard checks are red: ' || checks || '. Fix the text, or name them in `anyway`.'
+$$;
+
+-- The one rule behind the desk, the topic and SQL. It returns a refusal and does not raise it.
+-- @shown is v_case.shown. The same @decision_id again returns the state that it has by now.
+create function decide(job_no bigint, verdict text, shown text, reviewer text default null,
+	note text default null, text text default null, fields jsonb default null,
+	anyway text[] default null, decision_id uuid default null) returns v_decision
+language plpgsql security definer set search_path = draftmill, pg_temp as $$
+#variable_conflict use_column
+declare
+	d decision;
+	earlier decision;
+	job_salt bytea;
+	rules json;
+	field_names text[];
+	fault text[];
+begin
+	d.job_no := job_no;
+	d.decision_id := coalesce(decision_id, gen_random_uuid());
+	d.verdict := verdict;
+	d.reviewer := coalesce(reviewer, session_user);
+	d.login := session_user;
+	d.shown_sha := case when shown ~* '^[0-9a-f]{64}$' then decode(shown, 'hex') end;
+	d.note := nullif(note, '');
+	d.anyway := to_json(nullif(anyway, '{}'));
+
+	perform lock_job(d.job_no);
+	select salt, (select body::json from profile p where p.profile_sha = j.profile_sha)
+	into job_salt, rules from job j where job_no = d.job_no;
+	field_names := array(select json_array_elements_text(rules -> 'fields'));
+	select body, places into d.body, d.fields from join_edit(field_names, decide.text, fields);
+	d.seal := hash_of('seal', job_salt, d.shown_sha, hash_field(d.body), hash_field(d.note));
+
+	select * into earlier from decision where decision_id = d.decision_id;
+	if found and ((earlier.job_no, earlier.verdict, earlier.reviewer, earlier.anyway)
+			is distinct from (d.job_no, d.verdict, d.reviewer, d.anyway)
+		or (earlier.seal <> d.seal and job_salt is not null)) then
+		return refused(d.decision_id, d.job_no, 'id_in_use',
+			'Another decision has this decision_id. Choose a new one.');
+	elsif found or exists (select from refusal where decision_id = d.decision_id) then
+		return decision_by_id(d.decision_id);
+	end if;
+
+	fault := decision_fault(d, num_nonnulls(decide.text, fields) > 0, field_names);
+	if fault is not null then
+		insert into refusal values (d.decision_id, d.job_no, fault[1], fault[2])
+			on conflict do nothing;
+		perform refresh_case(d.job_no); -- it may have been offered although it is barred
+		return decision_by_id(d.decision_id);
+	end if;
+
+	d.n := (select count(*) from decision where job_no = d.job_no);
+	d.at := clock_timestamp();
+	d.due_at := d.at + make_interval(
+		secs => coalesce((select seconds from undo_time), (rules ->> 'undo_seconds')::int, 30));
+	d.hash := hash_of('decision', case_head(d.job_no), hash_field(d.job_no), hash_field(d.n),
+		uuid_send(d.decision_id), hash_field(d.verdict), hash_field(d.reviewer),
+		hash_field(d.login), hash_field(d.at), hash_field(d.due_at), hash_field(d.fields),
+		hash_field(d.anyway), d.seal);
+	insert into decision values (d.*);
+	return decision_by_id(d.decision_id);
+end $$;
+
+-- Takes back a pending decision of the same login and reviewer, and opens the case again. The
+-- state in the answer is `undone`, or `refused`: then nothing has changed.
+create function undo(decision_id uuid, reviewer text default null) returns v_decision
+language plpgsql security definer set search_path = draftmill, pg_temp as $$
+declare
+	d v_decision := decision_by_id(decision_id);
+begin
+	perform lock_job(d.job_no);
+	d := decision_by_id(decision_id);
+	if d.n is null then
+		return refused(decision_id, null, 'no_decision', 'No decision has this decision_id.');
+	elsif (d.login, d.reviewer) <> (session_user::text, coalesce(reviewer, session_user)) then
+		return refused(decision_id, d.job_no, 'not_yours',
+			format('Only %s can undo this decision, with the login %s.', d.reviewer, d.login));
+	elsif d.state in ('undone', 'refused') then
+		return d;
+	elsif d.state = 'final' or d.due_at <= clock_timestamp() then
+		return refused(decision_id, d.job_no, 'too_late', 'The time to undo it has passed.');
+	end if;
+	perform add_revocation(standing_decision(d.job_no), 'undone', 'The reviewer took it back.');
+	return decision_by_id(decision_id);
+end $$;
+
+-- ---- for workers ----
+
+-- Locks up to @most cases whose time has come, decided ones first, and ends those that are barred.
+-- is_due: the caller must settle the case, and make its events, in this transaction.
+create function take_cases(most int) returns table (number bigint, is_due boolean)
+language plpgsql security definer set search_path = draftmill, pg_temp as $$
+declare
+	n_tried constant int := 16 * most; -- other workers may hold the first ones
+	standing decision;
+	bar text;
+begin
+	for number in
+		(select job_no from open_case where state = 'pending' and wake_at <= now()
+			order by wake_at limit n_tried)
+		union all (select job_no from open_case where state = 'closing' and wake_at <= now()
+			order by wake_at limit n_tried)
+		union all (select job_no from open_case where state = 'open' and wake_at <= now()
+			order by wake_at limit n_tried)
+		union all (select job_no from open_case where state <> 'closing' and wake_at > now()
+			and batch = any(array(select batch from batch where state = 'cancelled'))
+			limit n_tried)
+	loop
+		perform from job where job_no = number for update skip locked;
+		continue when not found and exists (select from job where job_no = number);
+		standing := standing_decision(number);
+		bar := case_bar(number);
+		if bar is not null and not exists (select from case_end where job_no = number) then
+			if standing.n is not null then
+				perform add_revocation(standing, bar, why_closed(bar));
+			end if;
+			perform add_case_end(number, bar, null);
+		end if;
+		perform refresh_case(number);
+		is_due := exists (select from open_case where job_no = number and wake_at <= now());
+		return next;
+		most := most - 1;
+		exit when most = 0;
+	end loop;
+end $$;
+
+-- The worker could not settle this case. It must not hold up the others.
+create function postpone_case(number bigint) returns void
+language sql security definer set search_path = draftmill, pg_temp as $$
+	update open_case set wake_at = now() + '1 minute',
+		state = case when case_bar(number) is null then state else 'closing' end
+	where job_no = number
+$$;
+
+-- Lets a decision hold. The caller has checked its text, and adds its events in this transaction.
+create function settle_decision(number bigint, decision_n int) returns void
+language plpgsql security definer set search_path = draftmill, pg_temp as $$
+declare
+	d decision;
+begin
+	perform lock_job(number);
+	d := standing_decision(number);
+	if d.n is distinct from decision_n or d.due_at > clock_timestamp()
+		or case_bar(number) is not null then
+		raise exception 'decision % of job % is not due', decision_n, number
+			using errcode = 'serialization_failure';
+	end if;
+	perform add_case_end(number, d.verdict, d.n);
+	if d.verdict in ('approve', 'edit') then
+		perform release_text(number);
+	end if;
+end $$;
+
+-- Revokes a pending decision whose text fails these checks; null: it could not be checked.
+create function refuse_decision(number bigint, decision_n int, checks text) returns v_decision
+language plpgsql security definer set search_path = draftmill, pg_temp as $$
+declare
+	d decision;
+begin
+	perform lock_job(number);
+	d := standing_decision(number);
+	if d.n = decision_n and not exists (select from case_end where job_no = number) then
+		perform add_revocation(d, case when checks is null then 'unchecked' else 'red_check' end,
+			coalesce(why_red(checks), 'The worker cannot read the job or its profile version.'));
+	end if;
+	return decision_by_id(d.decision_id);
+end $$;
+
+-- ---- privileges ----
+revoke all on all functions in schema draftmill from public;
+grant select on decision, revocation, case_end, refusal, open_case, undo_time,
+	v_case, v_decision, v_row, v_text
+	to draftmill_worker, draftmill_operator, draftmill_reader, draftmill_reviewer;
+grant execute on function split_fields, why_closed
+	to draftmill_worker, draftmill_operator, draftmill_reader, draftmill_reviewer;
+grant execute on function decide, undo to draftmill_worker, draftmill_operator, draftmill_reviewer;
+grant execute on function take_cases, postpone_case, settle_decision, refuse_decision
+	to draftmill_worker;
+
+reset search_path;
+reset role;

@@ -1,0 +1,46 @@
+"""cases - decides cases by SQL, as a reviewer's tool does."""
+import collections
+import json
+
+Answer = collections.namedtuple("Answer", "decision_id state reason detail")
+Case = collections.namedtuple("Case", "job_no shown text fields")
+REVIEWER = "draftmill_reviewer"
+
+
+def set_undo_seconds(stack, seconds):
+    """For the decisions from now on. None: as the profiles say."""
+    stack.sql("DELETE FROM draftmill.undo_time; "
+              "INSERT INTO draftmill.undo_time SELECT %(s)s WHERE %(s)s::int IS NOT NULL",
+              {"s": seconds})
+
+
+def case_of(stack, id):
+    """The open case of the job with this id, or None."""
+    found = stack.sql("SELECT job_no, shown, text, fields FROM draftmill.v_case WHERE id = %s",
+                      [id], role=REVIEWER)
+    assert len(found) <= 1, f"{id} has two open cases"
+    return Case(*found[0]) if found else None
+
+
+def call(stack, function, role, **given):
+    names = ", ".join(f"{name} => %({name})s" for name in given)
+    query = f"SELECT decision_id, state, reason, detail FROM draftmill.{function}({names})"
+    return Answer(*stack.sql(query, given, role=role)[0])
+
+
+def decide(stack, case, verdict, role=REVIEWER, **more):
+    """`more` are further arguments of draftmill.decide()."""
+    if "fields" in more:
+        more["fields"] = json.dumps(more["fields"])
+    return call(stack, "decide", role, job_no=case.job_no, verdict=verdict, shown=case.shown, **more)
+
+
+def undo(stack, decision_id, role=REVIEWER, **more):
+    return call(stack, "undo", role, decision_id=decision_id, **more)
+
+
+def state_of(stack, decision_id):
+    """(state, reason), or None for an unknown id."""
+    found = stack.sql("SELECT state, reason FROM draftmill.v_decision WHERE decision_id = %s",
+                      [decision_id], role=REVIEWER)
+    return found[0] if found else None
