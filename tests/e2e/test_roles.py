@@ -16,7 +16,7 @@ def stack():
         started.start_pg()
         started.migrate()
         started.sql("INSERT INTO draftmill.job SELECT draftmill.draw_block(), '', 'j', 0, NULL, NULL, NULL, NULL, NULL, NULL, 'p', '', "
-                    "NULL, 'normal', NULL, 'salt', '', '', 0, 0, 1, now(), '', ''")
+                    "NULL, 'normal', NULL, 'salt', '', '', 0, 0, 1, now(), '{}', ''")
         yield started
 
 
