@@ -282,7 +282,7 @@ create table step (
 	active_ms       bigint not null,
 	stop            text,
 	lost            smallint,
-	models          text compression lz4,          -- resumed: the model rows from here on
+	models          text compression lz4,          -- the model rows from here on
 	n_maybe_billed  smallint,
 	intents         smallint,                      -- bit i: the i-th call of the action may have been sent after this commit
 	role            text,

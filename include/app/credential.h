@@ -11,7 +11,7 @@
 
 #include "app/settings.h"
 
-struct credential; /* of one provider */
+struct credential; /* of one provider, which it borrows */
 
 /* @waits: it has its values when this returns, a command has half a minute; else the command runs on the loop, and calls wait for it.
  * @reactor NULL: only to look, nothing is renewed. ST_INVALID: *err says what lacks, without the provider's name; ST_DOWN: the command gave nothing. */
@@ -21,9 +21,6 @@ enum status credential_open(struct reactor *, const struct provider *, bool wait
 enum status credential_look(const struct provider *, struct err *err) MUST_CHECK;
 struct credential *credential_hold(struct credential *); /* the same, to be closed once more */
 void credential_close(struct credential *);		 /* NULL is fine */
-
-/* Whether @p has its name and its sources. */
-bool credential_is_of(const struct credential *, const struct provider *p);
 
 /* False: there is no key, or it was refused, and the command runs for one; to be asked again in a moment. */
 bool credential_ready(const struct credential *);

@@ -19,8 +19,6 @@ struct rates { /* of one model; 0: no limit */
 
 struct limit *limit_new(struct reactor *, const struct rates *);
 void limit_free(struct limit *);
-/* Other numbers from now on; what is out stays out, who waits keeps its place. */
-void limit_set(struct limit *, const struct rates *);
 void limit_set_fleet(struct limit *, int n_workers);
 
 /* @tokens: what the call may use, its reserve. True: taken now. */

@@ -39,6 +39,7 @@
 	X(calls_total,             counter,   1,       (MODEL, ROLE, CLASS), "attempts of calls that have ended, retried ones too, by the class of the reply") \
 	X(calls_open,              gauge,     1,       (MODEL), "slots taken: calls on the wire or just before") \
 	X(model_at_fault,          gauge,     1,       (MODEL), "1: this worker parks the model's jobs") \
+	X(profile_faults,          gauge,     1,       (NONE), "faults that keep changed profile files out of force") \
 	X(probes_total,            counter,   1,       (MODEL, CLASS), "probes that have ended") \
 	X(probe_cost_usd_total,    counter,   1000000, (MODEL), "money spent on probes; no job is charged") \
 	X(tokens_total,            counter,   1,       (MODEL, KIND), "tokens that replies told; cached ones are part of the input") \

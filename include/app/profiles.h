@@ -1,8 +1,8 @@
 /*
- * app/profiles.h - the profiles a process knows: the files in profiles/ beside that of the settings, resolved with prompt files and model rows;
- * and by hash those that jobs of the trail have pinned.
+ * app/profiles.h - the profile versions that a process knows. Some come from the files in profiles/
+ * and prompts/ beside the settings. Others come from the database, because jobs are pinned to them.
  *
- * They live as long as somebody holds them: who opened them, the driver, and each job that began under them.
+ * A version never changes, and it lives until profiles_free().
  */
 #ifndef APP_PROFILES_H
 #define APP_PROFILES_H
@@ -16,10 +16,12 @@ struct profiles;
  * NULL: those of all. */
 struct profiles *profiles_open(const struct settings *, const char *only,
 			       struct faults *) MUST_CHECK;
-/* The same anew: the settings are read again from where these came from, and the profiles with them, both in one memory. */
-struct profiles *profiles_again(const struct settings *, struct faults *) MUST_CHECK;
-struct profiles *profiles_hold(struct profiles *); /* one holder more; returns them */
-void profiles_free(struct profiles *);		   /* one less, the last one frees; NULL is fine */
+void profiles_free(struct profiles *); /* NULL is fine */
+
+/* Looks at the files; call it once a second. It reads them again when they have changed and then
+ * stood still since the last call, and returns true. It takes all of them or, with faults, none.
+ * The names of arms that were returned earlier become invalid. */
+bool profiles_refresh(struct profiles *, struct faults *);
 
 /* Without its arms. NULL: there is none, and *err says so, with a suggestion. */
 const struct profile *profiles_named(const struct profiles *, struct str name, struct err *err);
@@ -33,9 +35,14 @@ struct str profiles_name_at(const struct profiles *, int i);
 /* From now on all jobs run under the arm of this name, where their profile has it. ST_INVALID: none has. */
 enum status profiles_take_arm(struct profiles *, struct str arm, struct err *err) MUST_CHECK;
 
-/* The profile of a stored job: one that is loaded, or read from its stored text and kept. ST_INVALID: this program cannot read it. */
+/* NULL: this version is not in memory. */
+const struct profile *profiles_version(const struct profiles *, const uint8_t sha[SHA_BYTES]);
+/* The same, but a new version is read from its stored text and kept. ST_INVALID: that fails. */
 enum status profiles_pinned(struct profiles *, const uint8_t sha[SHA_BYTES], struct str json,
 			    const struct profile **out, struct err *err) MUST_CHECK;
+
+/* Whether a profile file has had a tool with this very command since profiles_open(). */
+bool profiles_allow_tool(const struct profiles *, const struct tool *);
 
 /* Reads the stored text of version @sha into @a. NULL: @json is absent, invalid or another one. */
 const struct profile *profile_read_stored(struct arena *a, const uint8_t sha[SHA_BYTES],

@@ -55,7 +55,7 @@ struct run_hooks {
 struct runs_config {
 	struct reactor *reactor;
 	const struct settings *settings;
-	struct profiles *profiles;  /* made with these settings; held */
+	struct profiles *profiles;  /* made with these settings; borrowed */
 	const struct profile *only; /* only its models need keys; NULL: those of all profiles */
 	struct trail *trail;
 	struct models *models;
@@ -85,9 +85,10 @@ bool runs_has(const struct runs *, int64_t job_no);
 void runs_measure_models(const struct runs *);
 void runs_set_fleet(struct runs *, int n_workers); /* shares the models' rates */
 
-/* From now on jobs are taken in under these profiles and all jobs are served by their settings' limits and providers. Jobs in memory keep
- * their profile, and the model that it names, also where the settings do not have it any more. Fails as runs_new() does: then nothing has changed. */
-enum status runs_use(struct runs *, struct profiles *, struct err *err) MUST_CHECK;
+/* Takes changed profile files for the jobs that name no version. Call it once a second. */
+void runs_follow_files(struct runs *);
+/* True: a message waits for its profile version. Give no other one, since that could overtake it. */
+bool runs_wait_for_profile(const struct runs *);
 /* Writes the keys of the parked jobs that cannot go on at this worker, one a line. */
 void runs_held(const struct runs *, struct buf *keys);
 

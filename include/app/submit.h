@@ -73,8 +73,8 @@ struct submit_counts { /* n_read = n_sent + n_duplicate + n_changed + n_invalid 
 enum status submit_check(const struct submit_config *, struct err *err) MUST_CHECK;
 
 /* Tells stderr what became of the columns, which lines are invalid, were not delivered or (wait) became dead letters and why, and how
- * far it is. ST_INVALID: a setting is wrong; ST_DOWN: no database
- * to wait at or to compare with; in both cases nothing was sent. Else the counts say how it went. */
+ * far it is. ST_INVALID: a setting is wrong; ST_DOWN: no database;
+ * in both cases nothing was sent. Else the counts say how it went. */
 enum status submit_run(const struct submit_config *, struct submit_counts *out,
 		       struct err *err) MUST_CHECK;
 

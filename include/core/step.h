@@ -37,7 +37,7 @@ struct fact {
 	int n_lost; /* resumed, stopped: attempts of the open call that may have been billed and that no step tells of: what was
 		       under way and what broke off before */
 	enum stop_reason stop; /* stopped */
-	/* resumed: the rows of all roles from this step on; they outlive the job. NULL: as before. */
+	/* started, resumed: the rows of all roles from now on, borrowed. NULL: as before. */
 	const struct model *models;
 };
 

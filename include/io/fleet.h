@@ -37,6 +37,7 @@ struct orphan_job {
 	struct arena *arena; /* of all this */
 	const struct job_row *job;
 	struct str profile_json;
+	int64_t profile_stored_ms;   /* Unix time */
 	const struct step_row *step; /* by number */
 	int n_step;
 	const struct attempt_row *attempt; /* by call, then number */

@@ -9,7 +9,7 @@
 
 #include "io/reactor.h"
 
-/* @state: "READY=1", "RELOADING=1", "STOPPING=1". */
+/* @state: "READY=1", "STOPPING=1". */
 void notify(const char *state);
 
 /* Tells WATCHDOG=1 from the loop, twice in the time that WATCHDOG_USEC allows for one. NULL: the manager watches nobody, or not this

@@ -53,9 +53,6 @@ void resolving_drop(struct resolving *); /* before its callback; NULL is fine */
 typedef void signal_fn(void *owner, int signal_no);
 void reactor_signal(struct reactor *, int signal_no, signal_fn *, void *owner);
 
-/* From now until reactor_signal() is asked for it, the signal waits: where it would end the program before there is a handler. */
-void reactor_hold_signal(int signal_no);
-
 void reactor_run(struct reactor *);  /* until reactor_stop() */
 void reactor_stop(struct reactor *); /* after the current turn */
 

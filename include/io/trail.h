@@ -30,6 +30,8 @@ struct stored_why {
 	uint8_t first_sha[SHA_BYTES]; /* CONFLICT: its content_sha() */
 	const char *sqlstate;	      /* REFUSED */
 	const char *text;
+	struct str profile_json;   /* of trail_find_profile(); absent: there is none */
+	int64_t profile_stored_ms; /* Unix time */
 };
 
 /* Runs once for each write, from the loop, never inside the call that queued it. */
@@ -63,6 +65,9 @@ struct intake {
 /* Key, job, todo row, first step with its intents: one commit. Copies the struct, not its rows. */
 void trail_intake(struct trail *, const struct intake *, stored_fn *, void *owner);
 
+/* Reads a profile version with the next batch. */
+void trail_find_profile(struct trail *, const uint8_t sha[SHA_BYTES], stored_fn *, void *owner);
+
 /* A step and what it made; with an outcome also the outbox rows, and the todo row turns into one for each event. */
 void trail_step(struct trail *, const struct step_rows *, stored_fn *, void *owner);
 
@@ -72,7 +77,7 @@ void trail_attempt(struct trail *, const struct attempt_row *, stored_fn *, void
 /* Why a job is parked. */
 #define PARKED_FOR_MODEL "model"       /* its model is at fault, or has to answer a probe first */
 #define PARKED_FOR_RETRY "retry"       /* its next attempt is more than a minute away */
-#define PARKED_FOR_SETTINGS "settings" /* it failed under settings that have been replaced */
+#define PARKED_FOR_SETTINGS "settings" /* the worker lacks one of its models or tools */
 
 struct parking {
 	int64_t job_no, worker_id;

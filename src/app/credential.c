@@ -33,8 +33,7 @@ struct secret {
 
 struct credential {
 	int n_holder;
-	struct arena *arena; /* behind the name and both sources */
-	struct str name;     /* of the provider */
+	struct str name; /* of the provider */
 	struct reactor *reactor;
 	struct secret key, proxy;
 	struct child *child; /* the command, running */
@@ -261,31 +260,6 @@ static enum status run_first(struct credential *c, struct err *err)
 
 /* ---- both ---- */
 
-/* The settings may be read again. */
-static struct key_source copy(struct arena *a, const struct key_source *from)
-{
-	const char **word = arena_array(a, const char *, from->n_word + 1);
-
-	for (int i = 0; i < from->n_word; i++)
-		word[i] = arena_str(a, str_c(from->word[i])).p;
-	return (struct key_source){word, from->n_word, from->kind};
-}
-
-static bool is_same(const struct key_source *a, const struct key_source *b)
-{
-	bool same = a->kind == b->kind && a->n_word == b->n_word;
-
-	for (int i = 0; same && i < a->n_word; i++)
-		same = strcmp(a->word[i], b->word[i]) == 0;
-	return same;
-}
-
-bool credential_is_of(const struct credential *c, const struct provider *p)
-{
-	return str_eq(c->name, p->name) && is_same(&c->key.from, &p->key) &&
-	       is_same(&c->proxy.from, &p->proxy_key);
-}
-
 static enum status start_command(struct credential *c, bool waits, struct err *err)
 {
 	if (c->reactor)
@@ -320,13 +294,10 @@ enum status credential_open(struct reactor *reactor, const struct provider *p, b
 			    struct credential **out, struct err *err)
 {
 	struct credential *c = mem_new(struct credential);
-	struct arena *a = arena_new();
-	const struct provider own = {.key = copy(a, &p->key), .proxy_key = copy(a, &p->proxy_key)};
 
-	*c = (struct credential){
-		.n_holder = 1, .arena = a, .name = arena_str(a, p->name), .reactor = reactor};
-	enum status status = take_all(c, &own, err);
-	if (status == ST_OK && own.key.kind == KEY_COMMAND)
+	*c = (struct credential){.n_holder = 1, .name = p->name, .reactor = reactor};
+	enum status status = take_all(c, p, err);
+	if (status == ST_OK && p->key.kind == KEY_COMMAND)
 		status = start_command(c, waits, err);
 	*out = c;
 	if (status == ST_OK)
@@ -350,7 +321,6 @@ void credential_close(struct credential *c)
 	timer_close(c->timer);
 	forget(&c->key);
 	forget(&c->proxy);
-	arena_free(c->arena);
 	free(c);
 }
 

@@ -100,6 +100,15 @@ enum status file_list(struct arena *a, const char *folder, const char *suffix,
 	return ST_OK;
 }
 
+int64_t file_modified_ms(const char *path)
+{
+	struct stat seen;
+
+	if (stat(path, &seen) != 0)
+		return 0;
+	return seen.st_mtim.tv_sec * INT64_C(1000) + seen.st_mtim.tv_nsec / 1000000;
+}
+
 const char *file_home(void)
 {
 	const char *home = getenv("HOME");

@@ -220,14 +220,6 @@ void limit_set_fleet(struct limit *l, int n_workers)
 	l->n_workers = n_workers > 0 ? n_workers : 1;
 }
 
-void limit_set(struct limit *l, const struct rates *most)
-{
-	l->requests.per_minute = most->requests_per_minute;
-	l->tokens.per_minute = most->tokens_per_minute;
-	l->concurrency = most->concurrency;
-	serve_soon(l);
-}
-
 struct limit *limit_new(struct reactor *reactor, const struct rates *most)
 {
 	struct limit *l = mem_new(struct limit);

@@ -1,3 +1,7 @@
+/*
+ * app/profiles.c - reads all profile files, reads them again when they change, and keeps each
+ * version that it has met, so that running jobs keep theirs.
+ */
 #include "app/profiles.h"
 
 #include "app/file.h"
@@ -5,6 +9,7 @@
 #include "base/embed.h"
 #include "base/log.h"
 #include "base/suggest.h"
+#include "core/tool.h"
 #include "profile_file.h"
 
 #define DAY_MS (24 * 3600 * INT64_C(1000))
@@ -12,20 +17,68 @@
 
 EMBED(job_schema, "config/schema/job.schema.json");
 
-struct kept { /* a profile that some job has pinned and that is not loaded */
+struct version {
+	struct version *next;
+	struct arena *a; /* of the profile; NULL: it was read at the start */
 	const struct profile *profile;
-	struct kept *next;
+	bool is_of_file; /* else only the database has had it */
 };
 
 struct profiles {
 	struct arena *a;
-	int n_hold;
 	const struct settings *settings;
 	struct profile_file *file;
 	int n_file;
-	struct kept *kept;
+	struct arena *file_arena;    /* of @file once it was read again; else NULL */
+	uint8_t read_sha[SHA_BYTES]; /* of all files when they were last read */
+	uint8_t seen_sha[SHA_BYTES]; /* of all files at the last look */
+	struct version *versions;
 	const struct schema *job_schema;
 };
+
+static bool is_named(const struct profile *profile, const uint8_t sha[SHA_BYTES])
+{
+	return memcmp(profile->sha, sha, SHA_BYTES) == 0;
+}
+
+static struct version *find_version(const struct profiles *p, const uint8_t sha[SHA_BYTES])
+{
+	struct version *version = p->versions;
+
+	while (version && !is_named(version->profile, sha))
+		version = version->next;
+	return version;
+}
+
+static void add_version(struct profiles *p, struct arena *a, const struct profile *profile)
+{
+	struct version *version = arena_alloc(p->a, sizeof(*version));
+
+	*version = (struct version){.next = p->versions, .a = a, .profile = profile};
+	p->versions = version;
+}
+
+/* Replaces *profile, which a file has just given, with the same version in lasting memory. */
+static void keep(struct profiles *p, const struct profile **profile)
+{
+	struct err err;
+
+	if (!p->file_arena && !find_version(p, (*profile)->sha))
+		add_version(p, NULL, *profile);
+	if (profiles_pinned(p, (*profile)->sha, (*profile)->json, profile, &err) != ST_OK)
+		BUG("a profile cannot be read twice: %s", err.text);
+	find_version(p, (*profile)->sha)->is_of_file = true;
+}
+
+static void keep_versions(struct profiles *p)
+{
+	for (struct profile_file *f = p->file; f < p->file + p->n_file; f++) {
+		if (f->profile)
+			keep(p, &f->profile);
+		for (int i = 0; i < f->n_arm; i++)
+			keep(p, &f->arm[i].profile);
+	}
+}
 
 static void read_job_schema(struct profiles *p)
 {
@@ -62,16 +115,14 @@ static void read_profiles(struct profiles *p, const char *only, struct faults *f
 	}
 }
 
-struct profiles *profiles_hold(struct profiles *p)
-{
-	p->n_hold++;
-	return p;
-}
-
 void profiles_free(struct profiles *p)
 {
-	if (p && --p->n_hold == 0)
-		arena_free(p->a);
+	if (!p)
+		return;
+	for (const struct version *version = p->versions; version; version = version->next)
+		arena_free(version->a);
+	arena_free(p->file_arena);
+	arena_free(p->a);
 }
 
 bool profiles_use(const struct profiles *p, const struct model *model)
@@ -97,38 +148,87 @@ static void tell_sunsets(const struct profiles *p, const struct settings *settin
 	}
 }
 
-static struct profiles *open_in(struct arena *a, const struct settings *settings, const char *only,
-				struct faults *faults)
+static void digest_folder(struct digest *d, struct arena *a, const char *folder, const char *suffix)
 {
-	struct profiles *p = arena_array(a, struct profiles, 1);
-	const int n_before = faults->n;
+	const char *const *name;
+	struct str text;
+	int n;
 
-	*p = (struct profiles){.a = a, .n_hold = 1, .settings = settings};
-	read_job_schema(p);
-	read_profiles(p, only, faults);
-	if (faults->n > n_before) {
-		profiles_free(p);
-		return NULL;
+	if (file_list(a, folder, suffix, &name, &n, NULL) != ST_OK)
+		return;
+	for (int i = 0; i < n; i++) {
+		const char *path = file_path(a, folder, name[i]);
+
+		digest_bytes(d, str_c(path));
+		digest_bytes(d, file_read(a, path, &text, NULL) == ST_OK ? text : str_c(NULL));
 	}
-	tell_sunsets(p, settings);
-	return p;
+}
+
+/* Hashes the contents, because a deployment may keep a file's size and time. */
+static void digest_files(const char *directory, uint8_t out[SHA_BYTES])
+{
+	struct digest *d = digest_begin("draftmill/files/1");
+	struct arena *a = arena_new();
+	const char *prompts = file_path(a, directory, "prompts");
+
+	digest_folder(d, a, file_path(a, directory, "profiles"), ".yaml");
+	for (int i = 0; i < N_LANGUAGES; i++)
+		digest_folder(d, a, file_path(a, prompts, language_names[i]), ".txt");
+	digest_end(d, out);
+	arena_free(a);
 }
 
 struct profiles *profiles_open(const struct settings *settings, const char *only,
 			       struct faults *faults)
 {
-	return open_in(arena_new(), settings, only, faults);
+	struct arena *a = arena_new();
+	struct profiles *p = arena_array(a, struct profiles, 1);
+	const int n_before = faults->n;
+
+	*p = (struct profiles){.a = a, .settings = settings};
+	read_job_schema(p);
+	digest_files(settings->directory, p->read_sha);
+	read_profiles(p, only, faults);
+	if (faults->n > n_before) {
+		profiles_free(p);
+		return NULL;
+	}
+	keep_versions(p);
+	tell_sunsets(p, settings);
+	return p;
 }
 
-struct profiles *profiles_again(const struct settings *old, struct faults *faults)
+static bool files_stood_still(struct profiles *p)
 {
-	struct arena *a = arena_new();
-	struct settings *s = arena_array(a, struct settings, 1);
+	uint8_t before[SHA_BYTES];
 
-	if (settings_read(a, old->path, old->flag, old->n_flag, s, faults))
-		return open_in(a, s, NULL, faults);
-	arena_free(a);
-	return NULL;
+	memcpy(before, p->seen_sha, SHA_BYTES);
+	digest_files(p->settings->directory, p->seen_sha);
+	return memcmp(before, p->seen_sha, SHA_BYTES) == 0;
+}
+
+bool profiles_refresh(struct profiles *p, struct faults *faults)
+{
+	const int n_before = faults->n;
+
+	if (!files_stood_still(p) || memcmp(p->seen_sha, p->read_sha, SHA_BYTES) == 0)
+		return false;
+	struct profiles fresh = {.a = arena_new(), .settings = p->settings};
+	read_profiles(&fresh, NULL, faults);
+	const bool is_whole = files_stood_still(p);
+	if (is_whole)
+		memcpy(p->read_sha, p->seen_sha, SHA_BYTES);
+	if (!is_whole || faults->n > n_before) {
+		arena_free(fresh.a);
+		return is_whole;
+	}
+	arena_free(p->file_arena);
+	p->file_arena = fresh.a;
+	p->file = fresh.file;
+	p->n_file = fresh.n_file;
+	keep_versions(p);
+	tell_sunsets(p, p->settings);
+	return true;
 }
 
 static struct profile_file *file_named(const struct profiles *p, struct str name, struct err *err)
@@ -221,46 +321,45 @@ enum status profiles_take_arm(struct profiles *p, struct str arm, struct err *er
 		       near.best.p ? "\"?" : "");
 }
 
-static bool is_named(const struct profile *profile, const uint8_t sha[SHA_BYTES])
+const struct profile *profiles_version(const struct profiles *p, const uint8_t sha[SHA_BYTES])
 {
-	return memcmp(profile->sha, sha, SHA_BYTES) == 0;
-}
+	const struct version *version = find_version(p, sha);
 
-/* Also one whose file has arms by now. */
-static const struct profile *known(const struct profiles *p, const uint8_t sha[SHA_BYTES])
-{
-	for (const struct profile_file *f = p->file; f < p->file + p->n_file; f++) {
-		if (f->profile && is_named(f->profile, sha))
-			return f->profile;
-		for (int i = 0; i < f->n_arm; i++)
-			if (is_named(f->arm[i].profile, sha))
-				return f->arm[i].profile;
-	}
-	for (const struct kept *kept = p->kept; kept; kept = kept->next)
-		if (is_named(kept->profile, sha))
-			return kept->profile;
-	return NULL;
+	return version ? version->profile : NULL;
 }
 
 enum status profiles_pinned(struct profiles *p, const uint8_t sha[SHA_BYTES], struct str json,
 			    const struct profile **out, struct err *err)
 {
-	struct faults faults = {.tell = NULL};
-
-	*out = known(p, sha);
+	*out = profiles_version(p, sha);
 	if (*out)
 		return ST_OK;
-	struct kept *kept = arena_array(p->a, struct kept, 1);
-	kept->profile = profile_read(p->a, json, &faults);
-	if (!kept->profile)
-		return err_set(err, ST_INVALID, "%s", faults.first.text);
-	if (memcmp(kept->profile->sha, sha, SHA_BYTES) != 0)
-		return err_set(err, ST_INVALID,
-			       "the stored profile is not the one that its hash names");
-	kept->next = p->kept;
-	p->kept = kept;
-	*out = kept->profile;
+	struct arena *a = arena_new();
+	*out = profile_read_stored(a, sha, json, err);
+	if (!*out) {
+		arena_free(a);
+		return ST_INVALID;
+	}
+	add_version(p, a, *out);
 	return ST_OK;
+}
+
+static bool has_same_command(const struct tool *a, const struct tool *b)
+{
+	bool is_same = a->n_command == b->n_command;
+
+	for (int i = 0; is_same && i < a->n_command; i++)
+		is_same = str_eq(a->command[i], b->command[i]);
+	return is_same;
+}
+
+bool profiles_allow_tool(const struct profiles *p, const struct tool *tool)
+{
+	for (const struct version *version = p->versions; version; version = version->next)
+		for (int i = 0; version->is_of_file && i < version->profile->n_tool; i++)
+			if (has_same_command(&version->profile->tool[i], tool))
+				return true;
+	return false;
 }
 
 const struct schema *profiles_job_schema(const struct profiles *p)

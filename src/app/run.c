@@ -51,7 +51,6 @@ struct run *run_new(struct runs *rs)
 
 	r->runs = rs;
 	r->arena = a;
-	r->profiles = profiles_hold(rs->c.profiles);
 	r->stop = STOP_NONE;
 	buf_init(&r->reply, REPLY_BYTES_MAX);
 	LIST_INSERT_HEAD(&rs->all, r, link);
@@ -85,7 +84,6 @@ void run_free(struct run *r)
 	r->runs->bytes -= r->bytes;
 	buf_release(&r->reply);
 	replay_free(r->replay);
-	profiles_free(r->profiles);
 	arena_free(r->arena);
 }
 
@@ -130,7 +128,7 @@ static bool take_slot(struct run *r)
 {
 	const struct call *c = r->out.call;
 
-	if (!c || !run_may_grow(r))
+	if (!c || r->unfit_key.p || !run_may_grow(r))
 		return false;
 	const struct service *service = service_of(r->runs, c->model);
 	return health_is_sound(r, service, c) && call_may_send(r->runs, service) &&
@@ -265,16 +263,6 @@ void run_park(struct run *r, const char *reason, struct str key, int64_t wait_ms
 	trail_park(r->runs->c.trail, &r->parking, parked, r);
 }
 
-bool run_is_outdated(const struct run *r)
-{
-	return r->profiles != r->runs->c.profiles;
-}
-
-void run_park_outdated(struct run *r)
-{
-	run_park(r, PARKED_FOR_SETTINGS, STR_OF(PARKED_FOR_SETTINGS), call_pause_ms(r->call));
-}
-
 void run_resume(struct run *r, const struct fact *resumed, bool was_parked)
 {
 	const int open_no = loop_open(r->loop)->no;
@@ -289,6 +277,10 @@ void run_resume(struct run *r, const struct fact *resumed, bool was_parked)
 	const struct call *call = r->out.call;
 	if (call && call->no != open_no)
 		r->tried = (struct tried){0};
+	if (call && r->unfit_key.p && !run_is_stopped(r)) {
+		run_park(r, PARKED_FOR_SETTINGS, r->unfit_key, 0);
+		return;
+	}
 	/* This worker may be new to the fault. It sends a probe before it risks a job's money. */
 	if (was_parked && call && call->role != ROLE_TOOL && !run_is_stopped(r)) {
 		const struct str key = health_admit(r, call);
@@ -346,6 +338,8 @@ static void act(struct run *r)
 	if (run_is_stopped(r)) {
 		run_return_slot(r);
 		run_heed_stop(r);
+	} else if (r->unfit_key.p) {
+		run_park(r, PARKED_FOR_SETTINGS, r->unfit_key, 0);
 	} else {
 		call_begin(r, r->out.call, r->rows.step.intents);
 	}
@@ -461,12 +455,10 @@ enum status runs_new(const struct runs_config *c, struct runs **out, struct err 
 	struct runs *rs = arena_alloc(a, sizeof(*rs));
 
 	*rs = (struct runs){.c = *c, .arena = a};
-	services_open(rs);
 	TAILQ_INIT(&rs->due);
 	reactor_turn(c->reactor, take_turns, rs);
-	rs->c.profiles = NULL;
 	*out = rs;
-	enum status status = runs_use(rs, c->profiles, err);
+	enum status status = services_open(rs, err);
 	if (status == ST_OK)
 		return ST_OK;
 	runs_free(rs);
@@ -482,6 +474,5 @@ void runs_free(struct runs *rs)
 		run_free(LIST_FIRST(&rs->all));
 	reactor_turn_end(rs->c.reactor, rs);
 	services_free(rs);
-	profiles_free(rs->c.profiles);
 	arena_free(rs->arena);
 }

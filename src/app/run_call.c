@@ -154,10 +154,6 @@ static bool park_if_held(struct run_call *c)
 
 	if (health_is_sound(r, c->service, &c->call))
 		return false;
-	if (run_is_outdated(r)) {
-		run_park_outdated(r);
-		return true;
-	}
 	const struct str key = health_admit(r, &c->call);
 	if (key.p)
 		run_park(r, PARKED_FOR_MODEL, key, call_pause_ms(c));
@@ -266,10 +262,6 @@ static void heed_health(struct run_call *c)
 {
 	if (park_if_held(c) || !c->probe_no)
 		return;
-	if (run_is_outdated(c->run)) {
-		run_park_outdated(c->run);
-		return;
-	}
 	const enum verdict verdict = health_verdict(c);
 	if (verdict == VERDICT_PENDING)
 		return;
@@ -303,8 +295,6 @@ static void failure_stored(void *owner)
 		feed(c);
 	} else if (is_tool || c->has_new_key || !retry_wants_probe(reply, r->tried.n_failed)) {
 		excuse(c);
-	} else if (run_is_outdated(r)) { /* a probe would test a row that may have been fixed */
-		run_park_outdated(r);
 	} else {
 		/* A long Retry-After may be meant for this request alone. The probe finds out. */
 		const bool waits =
@@ -330,11 +320,6 @@ static void tell_failure(const struct run_call *c, const struct reply *reply, in
 			 L_STRN("detail", is_harmless ? reply->detail : str_c(NULL)));
 }
 
-static bool tells_of_health(const struct run_call *c)
-{
-	return c->call.role != ROLE_TOOL && !run_is_outdated(c->run);
-}
-
 /* Counts the failure, and stores the row that closes the attempt's intent. */
 static void failed(struct run_call *c)
 {
@@ -350,7 +335,7 @@ static void failed(struct run_call *c)
 	r->tried.n_failed++;
 	if (is_suspect && !r->tried.suspect_since_ms)
 		r->tried.suspect_since_ms = c->last.at_ms;
-	if (is_suspect && tells_of_health(c))
+	if (is_suspect && c->call.role != ROLE_TOOL)
 		health_failed(c, reply, status);
 	r->is_trial = false;
 
@@ -429,7 +414,7 @@ void call_replied(void *owner, enum sent sent, const struct http_reply *http, in
 		return;
 	}
 	tell_other_model(c->service, &reply);
-	if (tells_of_health(c))
+	if (c->call.role != ROLE_TOOL)
 		health_answered(c);
 	feed(c);
 }

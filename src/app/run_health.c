@@ -1,6 +1,6 @@
 /*
  * app/run_health.c - finds out whether a model is at fault, and holds its jobs back while it is.
- * Each worker finds this out for itself and forgets it when it reads its settings again.
+ * Each worker finds this out for itself.
  *
  * A model is at fault in one of two ways:
  *
@@ -95,7 +95,7 @@ static struct route *route_find(const struct run *r, const struct service *servi
 	return NULL;
 }
 
-/* Makes the route if it is new. The job must run under today's settings. */
+/* Makes the route if it is new. */
 static struct route *route_of(const struct run *r, struct service *service, const struct call *call)
 {
 	struct route *route = route_find(r, service, call);
@@ -445,6 +445,7 @@ void runs_held(const struct runs *rs, struct buf *keys)
 		for (int kind = 0; kind < N_TRIAL_KINDS; kind++)
 			if (holds(route, (enum trial_kind)kind))
 				buf_printf(keys, "%s\n", route->key[kind].p);
+	fits_held(rs, keys);
 }
 
 void health_sweep(struct runs *rs)
@@ -457,14 +458,8 @@ void health_sweep(struct runs *rs)
 	}
 }
 
-void health_forget(struct runs *rs)
+void health_free(struct runs *rs)
 {
-	struct service *service;
-
 	while (!LIST_EMPTY(&rs->routes))
 		route_free(LIST_FIRST(&rs->routes));
-	TAILQ_FOREACH(service, &rs->services, link) {
-		memset(service->streak, 0, sizeof(service->streak));
-		service->is_at_fault = false;
-	}
 }

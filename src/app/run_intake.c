@@ -193,30 +193,44 @@ static void fill_job_row(struct run *r)
 	row_digest(&job_table, &r->row, NULL, r->row.hash);
 }
 
-static enum dead_reason read_job(struct run *r, struct err *err)
+/* Finds the version that the job names, or else that of the files. @stored: what the database has
+ * said of the named one. */
+static enum dead_reason bind_profile(struct run *r, const struct stored_why *stored,
+				     struct err *err)
 {
-	const struct profiles *profiles = r->runs->c.profiles;
-	enum dead_reason reason;
+	struct profiles *profiles = r->runs->c.profiles;
+	const struct job *job = r->job;
+	struct str arm = job->profile_arm;
 
-	r->job = arena_alloc(r->arena, sizeof(*r->job));
-	failpoint("parse", r->message->value);
-	reason = job_read(r->arena, r->message, profiles_job_schema(profiles), r->job, err);
-	if (reason != DEAD_NONE)
-		return reason;
-	r->profile = profiles_of_job(profiles, r->job->profile_name, r->job->id, &r->arm, err);
-	if (!r->profile) {
-		err_at(err, "#/profile: ");
+	if (!job->profile_version) {
+		r->profile = profiles_of_job(profiles, job->profile_name, job->id, &arm, err);
+		if (!r->profile) {
+			err_at(err, "#/profile: ");
+			return DEAD_unknown_profile;
+		}
+	} else if (profiles_pinned(profiles, job->profile_version, stored->profile_json,
+				   &r->profile, err) != ST_OK) {
+		err_at(err, "#/profile_version: submit the job again or leave this out: ");
 		return DEAD_unknown_profile;
+	} else if (!str_eq(r->profile->name, job->profile_name)) {
+		return ERR_SET(err, DEAD_unknown_profile,
+			       "#/profile_version: is a version of \"%.*s\"; leave it out",
+			       STR_ARG(r->profile->name));
 	}
+	r->arm = arena_str(r->arena, arm);
 	return job_bind(r->job, r->profile, err);
 }
 
 /* The first step is made before the job is stored: job, step and first intent are one commit. The message is in hand, not the job:
  * nobody would ever ask for its number again. */
-static void take_in(struct run *r)
+static void take_in(struct run *r, const struct fit *fit)
 {
 	arc4random_buf(r->job->salt, SALT_BYTES);
 	r->fact = (struct fact){.type = FACT_started, .at_ms = clock_unix_ms(), .call_no = -1};
+	if (fit->status != ST_OK)
+		r->unfit_key = fit->key;
+	else if (fit->has_other_models)
+		r->fact.models = fit->models;
 	run_set_number(r, r->runs->c.hooks->number(r->runs->c.owner));
 	fill_job_row(r);
 	r->chain = chain_from(r->row.hash);
@@ -224,6 +238,32 @@ static void take_in(struct run *r)
 	failpoint("start", r->job->id);
 	run_step(r);
 	run_store(r);
+}
+
+static void start(struct run *r, const struct stored_why *stored)
+{
+	struct err err = {""};
+
+	run_take_up(r);
+	const enum dead_reason reason = bind_profile(r, stored, &err);
+	if (reason == DEAD_NONE)
+		take_in(r, run_fit(r, stored->profile_stored_ms));
+	run_put_down(r);
+	if (reason != DEAD_NONE)
+		dead(r, reason, str_c(err.text), NULL);
+}
+
+static void looked_up(void *owner, enum stored how, const struct stored_why *stored)
+{
+	struct run *r = owner;
+
+	r->runs->n_lookups--;
+	start(r, stored);
+}
+
+bool runs_wait_for_profile(const struct runs *rs)
+{
+	return rs->n_lookups > 0;
 }
 
 static const struct record *keep_record(struct arena *a, const struct record *m)
@@ -256,10 +296,18 @@ void runs_message(struct runs *rs, const struct record *m, int n_strike)
 		return;
 	}
 	run_take_up(r);
-	reason = read_job(r, &err);
-	if (reason == DEAD_NONE)
-		take_in(r);
+	r->job = arena_alloc(r->arena, sizeof(*r->job));
+	failpoint("parse", r->message->value);
+	reason = job_read(r->arena, r->message, profiles_job_schema(rs->c.profiles), r->job, &err);
 	run_put_down(r);
-	if (reason != DEAD_NONE)
+
+	const uint8_t *version = r->job->profile_version;
+	if (reason != DEAD_NONE) {
 		dead(r, reason, str_c(err.text), NULL);
+	} else if (version && !run_has_fit(r, profiles_version(rs->c.profiles, version))) {
+		rs->n_lookups++;
+		trail_find_profile(rs->c.trail, version, looked_up, r);
+	} else {
+		start(r, &(struct stored_why){.profile_stored_ms = 0});
+	}
 }

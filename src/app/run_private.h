@@ -32,10 +32,23 @@ struct streak {
 	bool trial_has_failed;
 };
 
-struct service { /* a model ready to be called: each that the settings have or had */
+/* How this worker can run a profile version. */
+struct fit {
+	struct fit *next;
+	const struct profile *profile;
+	bool is_pinned;	    /* a sender named the version; else some worker's files gave it */
+	int64_t stored_ms;  /* Unix time at which the database got it */
+	bool is_current;    /* false: the profile files have changed since the rest was found */
+	enum status status; /* ST_AGAIN: another worker must run it; ST_DIVERGED: none can */
+	struct err why;
+	struct str key;		    /* of its parked jobs */
+	const struct model *models; /* the worker's rows, by role */
+	bool has_other_models;	    /* these differ from the version's */
+};
+
+struct service { /* a model of the settings, ready to be called */
 	TAILQ_ENTRY(service) link;
-	const struct model *model; /* name, id, provider and wire, which never change */
-	struct profiles *profiles; /* held: the endpoint is in the memory of their settings */
+	const struct model *model;
 	struct endpoint endpoint;
 	struct credential *credential; /* held: its provider's; NULL until service_open() */
 	struct limit *limit;	       /* shared by those of one provider and id */
@@ -50,9 +63,11 @@ struct service { /* a model ready to be called: each that the settings have or h
 struct runs {
 	struct runs_config c;
 	struct arena *arena;
-	TAILQ_HEAD(services, service) services; /* those of the settings of now are the last */
+	TAILQ_HEAD(services, service) services;
 	struct service tools;	   /* no model of the settings: their limit alone counts */
 	LIST_HEAD(, route) routes; /* see run_health.c */
+	struct fit *fits;
+	int n_lookups; /* messages that wait for their profile version */
 	LIST_HEAD(, run) all;
 	TAILQ_HEAD(, run) due; /* those with a turn, in their order */
 	void *by_number;       /* the same that have a number, as a tree of search.h */
@@ -101,13 +116,13 @@ struct run {
 	struct runs *runs;
 	LIST_ENTRY(run) link;
 	TAILQ_ENTRY(run) due;
-	run_fn *turn;		   /* what it does in its next turn; NULL: none is due */
-	struct arena *arena;	   /* the job, the loop and everything they made */
-	struct profiles *profiles; /* held: those that it began under */
+	run_fn *turn;	     /* what it does in its next turn; NULL: none is due */
+	struct arena *arena; /* the job, the loop and everything they made */
 	int64_t job_no;
 	struct job *job;
 	const struct profile *profile;
-	struct str arm; /* of that profile; absent: it has none */
+	struct str arm;	      /* of that profile; absent: it has none */
+	struct str unfit_key; /* present: this worker stores the job, but cannot run it */
 	struct loop *loop;
 	const struct record *message;  /* until its row is stored; NULL for one taken over */
 	struct job_row row;	       /* likewise */
@@ -171,15 +186,11 @@ void run_end_outside(struct run *, const struct loop_output *end, const struct h
 /* The one way to wait long: the job leaves memory. It resumes after @wait_ms, at a worker that does
  * not hold @key (runs_held()). It must have no write unanswered and no intent open. */
 void run_park(struct run *, const char *reason, struct str key, int64_t wait_ms);
-/* Whether the settings were read again since it came into memory. */
-bool run_is_outdated(const struct run *);
-/* Parks such a job until its next attempt, which it makes under today's rows. */
-void run_park_outdated(struct run *);
 /* Makes the `resumed` step and stores it. If the model cannot be called, the job is parked instead,
  * and nothing is added to its trail. */
 void run_resume(struct run *, const struct fact *resumed, bool was_parked);
 
-/* ---- run_health.c; only the first function takes a tool's call or an outdated job ---- */
+/* ---- run_health.c; only the first function takes a tool's call ---- */
 /* True: nothing speaks against sending the call. */
 bool health_is_sound(const struct run *, const struct service *, const struct call *);
 /* Decides on a call whose model is in doubt. Returns the key to park its job under, borrowed.
@@ -194,7 +205,13 @@ int64_t health_ask_probe(const struct run_call *, int64_t delay_ms);
 enum verdict { VERDICT_PENDING, VERDICT_JOB, VERDICT_MODEL };
 enum verdict health_verdict(const struct run_call *);
 void health_sweep(struct runs *); /* frees what is not needed any more */
-void health_forget(struct runs *);
+void health_free(struct runs *);
+
+/* ---- run_profile.c ---- */
+/* How this worker can run r->profile. @stored_ms counts only while run_has_fit() is false. */
+const struct fit *run_fit(const struct run *, int64_t stored_ms);
+bool run_has_fit(const struct run *, const struct profile *);
+void fits_held(const struct runs *, struct buf *keys); /* part of runs_held() */
 
 /* ---- run_resume.c ---- */
 void replay_free(struct replay *); /* NULL is fine */
@@ -202,11 +219,11 @@ void replay_free(struct replay *); /* NULL is fine */
 /* ---- run_service.c ---- */
 /* Today's row with this model's name, or else with its id and provider. NULL: there is none. */
 const struct model *runs_model_today(const struct runs *, const struct model *);
-/* Gets the key of a model that only older profile versions use. Fails as runs_new() does. */
+/* Gets the key of a model that no profile file used at the start. Fails as runs_new() does. */
 enum status service_open(struct runs *, struct service *, struct err *err) MUST_CHECK;
-/* Of a tool, or of a row that this worker's settings have or had. */
+/* Of a tool, or of a row of this worker's settings. */
 struct service *service_of(struct runs *, const struct model *);
-void services_open(struct runs *);
+enum status services_open(struct runs *, struct err *err) MUST_CHECK; /* fails as runs_new() does */
 void services_free(struct runs *);
 
 /* ---- run_tool.c ---- */

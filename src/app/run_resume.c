@@ -103,35 +103,10 @@ static void end_outside(struct run *r, enum stop_reason why)
 
 /* ---- with the loop ---- */
 
-/* Takes today's rows of the job's models. If one is gone, takes all those of today's profile. */
-static enum status find_models(struct run *r, struct fact *resumed, struct err *err)
-{
-	const struct profile *profile = loop_history(r->loop)->profile;
-	struct model *models = arena_array(r->arena, struct model, N_ROLES);
-
-	for (int role = 0; role < profile_n_roles(profile); role++) {
-		const struct model *today = runs_model_today(r->runs, &profile->model[role]);
-		const struct profile *successor =
-			today ? NULL : profiles_named(r->runs->c.profiles, profile->name, err);
-
-		if (successor && successor->mode == profile->mode) {
-			memcpy(models, successor->model, sizeof(successor->model));
-			break;
-		}
-		if (!today)
-			return err_set(err, ST_DIVERGED,
-				       "its %s \"%.*s\" is no model of the settings",
-				       role_names[role], STR_ARG(profile->model[role].name));
-		models[role] = *today;
-	}
-	resumed->models = models;
-	return ST_OK;
-}
-
 static enum status read_job(struct run *r, const struct orphan_job *o, struct err *err)
 {
 	const struct job_row *row = o->job;
-	struct profiles *profiles = r->profiles;
+	struct profiles *profiles = r->runs->c.profiles;
 	struct job *job = arena_alloc(r->arena, sizeof(*job));
 	const struct profile *profile;
 
@@ -219,7 +194,14 @@ static enum status resume(struct run *r, struct fact *resumed, struct err *err)
 				 .n_lost = lost_attempts(o)};
 	resumed->active_ms = r->active_ms;
 	r->tried = tried_of(o, open->no);
-	return find_models(r, resumed, err);
+	const struct fit *fit = run_fit(r, o->profile_stored_ms);
+	if (fit->status == ST_DIVERGED)
+		return err_set(err, ST_DIVERGED, "%s", fit->why.text);
+	if (fit->status == ST_OK)
+		resumed->models = fit->models;
+	else
+		r->unfit_key = fit->key;
+	return ST_OK;
 }
 
 /* The job, then each of its steps, then RESUMED. */
@@ -255,10 +237,7 @@ static void replay_turn(struct run *r)
 	}
 	const bool was_parked = o->was_parked;
 	leave_replay(r);
-	if (run_is_outdated(r))
-		run_park_outdated(r);
-	else
-		run_resume(r, &resumed, was_parked);
+	run_resume(r, &resumed, was_parked);
 }
 
 void runs_orphan(struct runs *rs, struct orphan_job *o)

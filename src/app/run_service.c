@@ -1,6 +1,6 @@
 /*
- * app/run_service.c - the models that jobs in memory call: where they are reached, and their limits; also when the settings are read
- * again.
+ * app/run_service.c - the models of the settings, ready to be called.
+ * Each has an endpoint, its provider's key and a limit.
  */
 #include "run_private.h"
 
@@ -80,99 +80,45 @@ static struct rates rates_of(const struct settings *s, const struct model *m)
 	return most;
 }
 
-static struct service *service_new(struct runs *rs, const struct model *m, const struct rates *most)
+static struct service *service_add(struct runs *rs, const struct model *m)
 {
 	struct service *v = arena_alloc(rs->arena, sizeof(*v));
-	struct model *own = arena_alloc(rs->arena, sizeof(*own));
+	const struct rates most = rates_of(rs->c.settings, m);
 
-	own->name = arena_str(rs->arena, m->name);
-	own->id = arena_str(rs->arena, m->id);
-	own->provider = arena_str(rs->arena, m->provider);
-	own->wire = m->wire;
-	v->model = own;
-	v->limit = shared_limit(rs, own);
+	v->model = m;
+	v->limit = shared_limit(rs, m);
 	v->owns_limit = !v->limit;
 	if (v->owns_limit)
-		v->limit = limit_new(rs->c.reactor, most);
-	limit_set_fleet(v->limit, rs->n_workers);
+		v->limit = limit_new(rs->c.reactor, &most);
+	TAILQ_INSERT_TAIL(&rs->services, v, link);
 	return v;
 }
 
-/* How a model is reached. */
-struct way {
-	struct endpoint endpoint;
-	struct credential *credential; /* held */
-};
-
-/* One of @way or of a service that goes on as it is, renewed or not: all models of a provider share it, and a reload starts no command
- * anew. NULL: there is none. */
-static struct credential *credential_of(const struct runs *rs, const struct provider *p,
-					const struct way *way, int n_way)
+/* All models of a provider share one credential. @waits: as for credential_open(). */
+static enum status connect_service(struct runs *rs, struct service *v, bool waits, struct err *err)
 {
-	const struct service *v;
+	const struct settings *s = rs->c.settings;
+	const struct service *other;
 
-	for (int i = 0; i < n_way; i++)
-		if (way[i].credential && credential_is_of(way[i].credential, p))
-			return credential_hold(way[i].credential);
-	TAILQ_FOREACH(v, &rs->services, link)
-		if (v->credential && credential_is_of(v->credential, p))
-			return credential_hold(v->credential);
-	return NULL;
-}
-
-static enum status find_way(const struct runs *rs, const struct settings *s, const struct model *m,
-			    struct way *way, int n_way, struct err *err)
-{
-	const bool waits = !rs->c.profiles; /* a reload may not: the lease would run out */
-	struct way *w = &way[n_way];
-
-	if (settings_endpoint(s, s->arena, m, &w->endpoint, err) != ST_OK)
+	if (settings_endpoint(s, rs->arena, v->model, &v->endpoint, err) != ST_OK)
 		return ST_INVALID;
-	const struct provider *p = settings_provider(s, m->provider);
-	w->credential = credential_of(rs, p, way, n_way);
-	if (w->credential)
-		return ST_OK;
-	enum status status = credential_open(rs->c.reactor, p, waits, &w->credential, err);
+	TAILQ_FOREACH(other, &rs->services, link) {
+		if (other->credential && str_eq(other->model->provider, v->model->provider)) {
+			v->credential = credential_hold(other->credential);
+			return ST_OK;
+		}
+	}
+	const struct provider *p = settings_provider(s, v->model->provider);
+	const enum status status = credential_open(rs->c.reactor, p, waits, &v->credential, err);
 	if (status != ST_OK)
 		err_at(err, "providers.%.*s: ", STR_ARG(p->name));
 	return status;
 }
 
-static void move(struct runs *rs, struct service *v, struct profiles *p, const struct way *way)
-{
-	profiles_hold(p);
-	profiles_free(v->profiles);
-	v->profiles = p;
-	v->endpoint = way->endpoint;
-	credential_close(v->credential);
-	v->credential = way->credential;
-}
-
-/* Jobs in memory may need models that no profile uses any more. These follow their provider. */
-static void move_gone(struct runs *rs, struct profiles *p)
-{
-	const struct settings *s = profiles_settings(p);
-	struct way way;
-	struct service *v;
-	struct err err;
-
-	TAILQ_FOREACH(v, &rs->services, link)
-		if (v->credential && v->profiles != p &&
-		    find_way(rs, s, v->model, &way, 0, &err) == ST_OK)
-			move(rs, v, p, &way);
-}
-
+/* A running worker must not wait for a key's command: its lease would run out. */
 enum status service_open(struct runs *rs, struct service *v, struct err *err)
 {
-	struct way way;
-
-	if (v->credential)
-		return ST_OK;
-	enum status status =
-		find_way(rs, profiles_settings(rs->c.profiles), v->model, &way, 0, err);
-	if (status == ST_OK)
-		move(rs, v, rs->c.profiles, &way);
-	return status;
+	return v->credential ? ST_OK : connect_service(rs, v, false, err);
 }
 
 struct service *service_of(struct runs *rs, const struct model *m)
@@ -182,7 +128,7 @@ struct service *service_of(struct runs *rs, const struct model *m)
 
 const struct model *runs_model_today(const struct runs *rs, const struct model *m)
 {
-	const struct settings *s = profiles_settings(rs->c.profiles);
+	const struct settings *s = rs->c.settings;
 	const struct model *today = settings_model(s, m->name);
 
 	for (int i = 0; !today && i < s->n_model; i++)
@@ -191,68 +137,38 @@ const struct model *runs_model_today(const struct runs *rs, const struct model *
 	return today;
 }
 
-static bool needs_key(const struct runs *rs, const struct profiles *p, const struct model *m)
+static bool needs_key(const struct runs *rs, const struct model *m)
 {
-	return rs->c.only ? profile_uses(rs->c.only, m->name) : profiles_use(p, m);
+	return rs->c.only ? profile_uses(rs->c.only, m->name) : profiles_use(rs->c.profiles, m);
 }
 
-enum status runs_use(struct runs *rs, struct profiles *p, struct err *err)
-{
-	const struct settings *s = profiles_settings(p);
-	struct way *way = arena_array(s->arena, struct way, s->n_model);
-
-	for (int i = 0; i < s->n_model; i++) {
-		if (!needs_key(rs, p, &s->model[i]))
-			continue;
-		enum status status = find_way(rs, s, &s->model[i], way, i, err);
-		if (status == ST_OK)
-			continue;
-		while (i-- > 0)
-			credential_close(way[i].credential);
-		return status;
-	}
-	health_forget(rs);
-	for (int i = 0; i < s->n_model; i++) {
-		const struct model *m = &s->model[i];
-		const struct rates most = rates_of(s, m);
-		struct service *v = service_same(rs, m);
-
-		if (v)
-			TAILQ_REMOVE(&rs->services, v, link);
-		else
-			v = service_new(rs, m, &most);
-		TAILQ_INSERT_TAIL(&rs->services, v, link);
-		limit_set(v->limit, &most);
-		if (way[i].credential)
-			move(rs, v, p, &way[i]);
-	}
-	move_gone(rs, p);
-	profiles_hold(p);
-	profiles_free(rs->c.profiles);
-	rs->c.profiles = p;
-	return ST_OK;
-}
-
-void services_open(struct runs *rs)
+enum status services_open(struct runs *rs, struct err *err)
 {
 	static const struct model any;
 	const struct rates most = {.concurrency = sandbox_at_once()};
+	enum status status = ST_OK;
 
 	TAILQ_INIT(&rs->services);
 	rs->tools = (struct service){.model = &any};
 	rs->tools.limit = limit_new(rs->c.reactor, &most);
+	for (int i = 0; status == ST_OK && i < rs->c.settings->n_model; i++) {
+		struct service *v = service_add(rs, &rs->c.settings->model[i]);
+
+		if (needs_key(rs, v->model))
+			status = connect_service(rs, v, true, err);
+	}
+	return status;
 }
 
 void services_free(struct runs *rs)
 {
 	struct service *v;
 
-	health_forget(rs);
+	health_free(rs);
 	limit_free(rs->tools.limit);
 	TAILQ_FOREACH(v, &rs->services, link) {
 		if (v->owns_limit)
 			limit_free(v->limit);
 		credential_close(v->credential);
-		profiles_free(v->profiles);
 	}
 }

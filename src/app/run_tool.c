@@ -23,8 +23,7 @@ void tool_run(struct run_call *c, int64_t timeout_ms)
 	struct run *r = c->run;
 
 	if (!c->how.argv)
-		sandbox_how(r->arena, profiles_settings(r->profiles), tool_of(c->call.model),
-			    &c->how);
+		sandbox_how(r->arena, r->runs->c.settings, tool_of(c->call.model), &c->how);
 	c->how.input = loop_history(r->loop)->draft[c->call.draft_no].text;
 	c->how.limit_ms = timeout_ms;
 	c->run_mono_ms = clock_mono_ms();

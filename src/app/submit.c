@@ -7,6 +7,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include "app/profile_store.h"
 #include "base/clock.h"
 #include "base/memory.h"
 #include "core/job.h"
@@ -20,8 +21,6 @@ enum {
 	PROGRESS_IN_PLACE_MS = 200,
 	TICK_MS = 100,
 };
-
-static const char NOT_LOOKED_UP[] = "the workers will skip known rows, cancelled ones too";
 
 /* ---- items ---- */
 
@@ -196,17 +195,34 @@ static void send_item(struct submit *s, struct item *item, struct str id, struct
 	tell_undelivered(s, item, err.text, "");
 }
 
+/* A worker must find the version that a job names, so it is stored before the job is sent. */
+static enum status store_versions(struct submit *s, const struct chunk *c, struct err *err)
+{
+	enum status status = ST_OK;
+
+	for (int i = 0; status == ST_OK && i < c->n; i++) {
+		int first = 0;
+
+		while (c->line[first].profile != c->line[i].profile)
+			first++;
+		if (first == i)
+			status = profile_store(s->pg, c->line[i].profile, err);
+	}
+	return status;
+}
+
 static void send_chunk(struct submit *s, struct chunk *c)
 {
 	struct err err;
 
-	if (c->n && s->pg && submit_find_known(s, c, &err) != ST_OK) {
-		submit_say(s, NULL, NOT_LOOKED_UP, err.text);
+	if (c->n && s->pg &&
+	    (store_versions(s, c, &err) != ST_OK || submit_find_known(s, c, &err) != ST_OK)) {
+		submit_say(s, NULL, "no more is sent", err.text);
 		pg_free(s->pg);
 		s->pg = NULL;
 	}
 	for (int i = 0; i < c->n; i++) {
-		if (!s->pg && s->c->rewrites)
+		if (!s->pg)
 			tell_undelivered(s, c->item[i], "no database", "submit it again");
 		if (c->item[i]->state == ITEM_READ)
 			send_item(s, c->item[i], c->line[i].job.id, c->line[i].value);
@@ -406,11 +422,8 @@ enum status submit_run(const struct submit_config *config, struct submit_counts 
 	*counts = (struct submit_counts){0};
 	if (!s.topic.p)
 		s.topic = str_c(set->job_topic[0]);
-	if (!submit_database(&s, err)) {
-		if (config->wait || config->rewrites)
-			return ST_DOWN;
-		submit_say(&s, NULL, NOT_LOOKED_UP, err->text);
-	}
+	if (!submit_database(&s, err))
+		return ST_DOWN;
 	s.a = arena_new();
 	s.end = &s.first;
 	struct reactor *reactor = reactor_new();

@@ -7,7 +7,6 @@
 #include "app/monitor.h"
 #include "app/preflight.h"
 #include "app/publish.h"
-#include "app/reload.h"
 #include "app/run.h"
 #include "base/clock.h"
 #include "base/log.h"
@@ -25,6 +24,7 @@ enum {
 	BYTES_QUEUED = 64 << 20, /* waiting for PostgreSQL; over it nothing is taken in */
 	CLUSTER_WAIT_MS = 10000,
 	LEAVE_MS = 5000,
+	FILE_TICKS = 1000 / TICK_MS,
 	PROGRESS_TICKS = 20,
 };
 
@@ -365,16 +365,11 @@ static void on_signal(void *owner, int signal_no)
 	stop(w, strsignal(signal_no));
 }
 
+/* People expect SIGHUP to reload a daemon, so it neither kills this one nor passes in silence. */
 static void on_hangup(void *owner, int signal_no)
 {
-	struct worker *w = owner;
-
-	if (w->state == WORKING)
-		notify("RELOADING=1");
-	if (w->state < STOPPING)
-		reload(w->runs, w->settings);
-	if (w->state == WORKING)
-		notify("READY=1");
+	log_warn("sighup_ignored", L_STR("why", "changed profiles and key files are read anyway; "
+						"restart the worker for changed settings"));
 }
 
 static void on_drained(void *owner, bool drained, int64_t n_left)
@@ -406,7 +401,7 @@ static int n_wanted(const struct worker *w)
 
 	if (w->state != WORKING || w->n_uncounted || !trail_is_up(w->trail) ||
 	    !fleet_may_act(w->fleet) || trail_bytes(w->trail) > BYTES_QUEUED ||
-	    fleet_waits_for_room(w->fleet))
+	    fleet_waits_for_room(w->fleet) || runs_wait_for_profile(w->runs))
 		return 0;
 	n = n < numbers ? n : numbers;
 	n = n < RECORDS_A_TURN ? n : RECORDS_A_TURN;
@@ -422,7 +417,7 @@ static void take_records(struct worker *w, int n)
 	if (n == 0)
 		consumer_poll(w->consumer, 0);
 	while (n_taken < n && w->turn_bytes < BYTES_A_TURN && !is_full(w) &&
-	       consumer_poll(w->consumer, 1))
+	       !runs_wait_for_profile(w->runs) && consumer_poll(w->consumer, 1))
 		n_taken++;
 	if (n_taken && consumer_ready(w->consumer))
 		reactor_again(w->reactor);
@@ -480,6 +475,8 @@ static void tick(void *owner)
 		fleet_adopt(w->fleet, (int)n_free(w));
 	if (++w->n_tick % 2 == 0 && !w->n_uncounted)
 		blame_collect(w->blame, on_blame, w);
+	if (w->n_tick % FILE_TICKS == 0)
+		runs_follow_files(w->runs);
 	if (w->n_tick % PROGRESS_TICKS == 0) {
 		log_progress(w, "progress");
 		marks_tell_again(w->marks); /* a drain may have lowered one under us */

@@ -2,14 +2,9 @@
 #include "command.h"
 
 #include "app/worker.h"
-#include "io/reactor.h"
-
-#include <signal.h>
 
 static int work(const struct command *self, const struct command_line *line)
 {
-	/* Until the worker listens to it, it would end it, and systemd takes that for an end in order. */
-	reactor_hold_signal(SIGHUP);
 	struct profiles *profiles = command_profiles(line, NULL);
 
 	if (!profiles)

@@ -424,6 +424,8 @@ enum status loop_step(struct loop *l, const struct fact *f, struct loop_output *
 		l->history.active_ms = f->active_ms;
 	switch (f->type) {
 	case FACT_started:
+		if (f->models)
+			history_use_models(&l->history, f->models);
 		ask(l, (struct call){.role = ROLE_GENERATOR, .draft_no = -1});
 		break;
 	case FACT_replied:

@@ -74,6 +74,7 @@ static struct orphan_job *read_job(struct fleet *f, const struct op *op)
 		.arena = a,
 		.job = read_rows(a, op, 0, &job_table, sizeof(struct job_row)),
 		.profile_json = arena_str(a, pg_text(op->rows[0], 0, job_table.n_column)),
+		.profile_stored_ms = pg_int(op->rows[0], 0, job_table.n_column + 1),
 		.step = read_rows(a, op, 1, &step_table, sizeof(struct step_row)),
 		.n_step = pg_n(op->rows[1]),
 		.attempt = read_rows(a, op, 2, &attempt_table, sizeof(struct attempt_row)),
@@ -111,7 +112,9 @@ static const struct op_kind load_job = {
 	.name = "load_job",
 	.statement =
 		{{"fleet_job",
-		  "select @, (select p.body from draftmill.profile p where p.profile_sha = j.profile_sha)"
+		  "select @, (select p.body from draftmill.profile p where p.profile_sha = j.profile_sha),"
+		  " (select (extract(epoch from p.at) * 1000)::bigint from draftmill.profile p"
+		  " where p.profile_sha = j.profile_sha)"
 		  " from draftmill.job j where j.job_no = $2" IS_OURS,
 		  &job_table},
 		 {"fleet_steps", "select @ from draftmill.step where job_no = $2 order by step_no",

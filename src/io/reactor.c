@@ -312,20 +312,6 @@ static void on_signal(uv_signal_t *handle, int signal_no)
 	s->fn(s->owner, signal_no);
 }
 
-static void mask(int how, int signal_no)
-{
-	sigset_t set;
-
-	sigemptyset(&set);
-	sigaddset(&set, signal_no);
-	must(-pthread_sigmask(how, &set, NULL), "a signal's mask");
-}
-
-void reactor_hold_signal(int signal_no)
-{
-	mask(SIG_BLOCK, signal_no);
-}
-
 void reactor_signal(struct reactor *r, int signal_no, signal_fn *fn, void *owner)
 {
 	struct signal_watch *s = mem_new(struct signal_watch);
@@ -336,7 +322,6 @@ void reactor_signal(struct reactor *r, int signal_no, signal_fn *fn, void *owner
 	must(uv_signal_init(&r->loop, &s->handle), "reactor_signal");
 	s->handle.data = s;
 	must(uv_signal_start(&s->handle, on_signal, signal_no), "reactor_signal");
-	mask(SIG_UNBLOCK, signal_no);
 }
 
 void reactor_run(struct reactor *r)

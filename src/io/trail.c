@@ -30,6 +30,7 @@ struct write { /* of one kind: an intake and its first step, a step, an attempt,
 	size_t bytes;
 	struct intake intake;
 	struct key_row key;
+	const uint8_t *wanted_profile; /* its hash */
 	const struct step_rows *step;
 	const struct attempt_row *attempt;
 	const struct parking *parking;
@@ -127,6 +128,11 @@ void trail_intake(struct trail *t, const struct intake *in, stored_fn *fn, void 
 	queue_write(t, &w, fn, owner);
 }
 
+void trail_find_profile(struct trail *t, const uint8_t sha[SHA_BYTES], stored_fn *fn, void *owner)
+{
+	queue_write(t, &(struct write){.wanted_profile = sha}, fn, owner);
+}
+
 void trail_step(struct trail *t, const struct step_rows *rows, stored_fn *fn, void *owner)
 {
 	const struct write w = {.job_no = rows->step.job_no, .step = rows};
@@ -213,6 +219,13 @@ static void add_profile(struct trail *t, const struct profile *p)
 	trail_sql_add(t->sql, PROFILE, row);
 }
 
+static void add_wanted_profile(struct trail *t, const uint8_t sha[SHA_BYTES])
+{
+	struct profile_row *row = arena_array(t->arena, struct profile_row, 1);
+	memcpy(row->profile_sha, sha, SHA_BYTES);
+	trail_sql_add(t->sql, PROFILE_FOUND, row);
+}
+
 static void add_todo(struct trail *t, enum statement which, int64_t job_no, struct str what)
 {
 	struct todo_row *row = arena_array(t->arena, struct todo_row, 1);
@@ -283,6 +296,8 @@ static void add_write(struct trail *t, struct write *w)
 		add_intake(t, w);
 	else if (w->step)
 		add_step(t, w->step);
+	else if (w->wanted_profile)
+		add_wanted_profile(t, w->wanted_profile);
 	else if (w->attempt)
 		trail_sql_add(t->sql, ATTEMPT, w->attempt);
 	else if (w->parking)
@@ -475,6 +490,18 @@ static void read_key(struct trail *t, const struct pg_rows *rows, int i)
 	}
 }
 
+static void read_profile(struct trail *t, const struct pg_rows *rows, int i)
+{
+	const struct str sha = pg_bytes(rows, t->arena, i, 0);
+	for (int k = 0; k < t->n_batch; k++) {
+		struct write *w = t->batch[k];
+		if (!w->wanted_profile || memcmp(w->wanted_profile, sha.p, SHA_BYTES) != 0)
+			continue;
+		w->why.profile_json = arena_str(t->arena, pg_text(rows, i, 1));
+		w->why.profile_stored_ms = pg_int(rows, i, 2);
+	}
+}
+
 static void on_answer(void *owner, struct pg_rows *rows)
 {
 	struct trail *t = owner;
@@ -482,6 +509,8 @@ static void on_answer(void *owner, struct pg_rows *rows)
 	for (int i = 0; i < pg_n(rows); i++) {
 		if (which == KEY_TOLD)
 			read_key(t, rows, i);
+		else if (which == PROFILE_FOUND)
+			read_profile(t, rows, i);
 		else if (which == LETTER_TOLD)
 			t->letter[pg_int(rows, i, 0) - 1]->stored = STORED;
 		else if (which == STEP_SAME)

@@ -55,6 +55,12 @@ static const struct spec {
 		     .table = &profile_table,
 		     .order = "profile_sha",
 		     .conflict = OR_NOTHING},
+	[PROFILE_FOUND] =
+		{.name = "profile_found",
+		 .table = &profile_table,
+		 .n_param = 1,
+		 .sql = "select profile_sha, body, (extract(epoch from at) * 1000)::bigint"
+			" from draftmill.profile where profile_sha = any($1::bytea[])"},
 	[LETTER] = {.name = "letter",
 		    .table = &dead_letter_table,
 		    .order = "cluster, topic, part, \"offset\", value_sha",

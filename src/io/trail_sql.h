@@ -13,8 +13,9 @@ enum statement {
 	FENCE, /* no rows */
 	KEY,   /* struct key_row; one that is known is passed over */
 	KEY_TOLD, /* the same rows; answer: row's number from 1, job_no and sha of the job that has the key */
-	PROFILE, /* struct profile_row */
-	LETTER,	 /* struct dead_letter_row */
+	PROFILE,       /* struct profile_row */
+	PROFILE_FOUND, /* struct profile_row; answer: hash, body and time of those that exist */
+	LETTER,	       /* struct dead_letter_row */
 	LETTER_TOLD, /* the same rows; answer: row's number from 1, if it was this letter_no that went in */
 	NEW_JOB, /* the NEW_ rows go in only where their job_no has the key */
 	NEW_STEP,

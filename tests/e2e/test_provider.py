@@ -2,7 +2,6 @@
 import base64
 import http.server
 import json
-import signal
 import socket
 import socketserver
 import ssl
@@ -361,10 +360,7 @@ def test_a_token_is_renewed_before_it_expires(stack, way, gateway, tokens):
     wait_until(lambda: tokens.n_runs() == 2)
     pass_job(stack, "renew-2")
     assert keys_of(gateway)[0] == "token-one" and keys_of(gateway)[-1] == "token-two"
-    worker.send(signal.SIGHUP)  # a reload keeps what comes from the same place
-    wait_until(lambda: events(worker, "reloaded"))
-    pass_job(stack, "renew-3")
-    assert keys_of(gateway)[-1] == "token-two" and tokens.n_runs() == 2
+    assert tokens.n_runs() == 2
     assert worker.terminate() == 0
     assert not events(worker, "call_failed") and not events(worker, "credential_failed")
 

@@ -1,4 +1,4 @@
-"""A worker as a service: what it tells its manager, SIGHUP with good and bad files, and the unit that is installed."""
+"""A worker as a service: what it tells its manager, a new key file, and its unit."""
 import os
 import re
 import shutil
@@ -75,24 +75,6 @@ def change(stack, name, old, new):
     return text
 
 
-def reload(stack):
-    """SIGHUP; the lines of the log since, when the manager has heard of its end."""
-    n_told, n_logged = len(stack.manager.states()), len(events(stack.worker))
-    stack.worker.send(signal.SIGHUP)
-    wait_until(lambda: len(stack.manager.states()) >= n_told + 2, what="the end of a reload")
-    assert stack.manager.states()[n_told:] == ["RELOADING=1", "READY=1"]
-    return [e for e in events(stack.worker)[n_logged:] if e["event"].startswith(("reload", "setting"))]
-
-
-def pinned(stack, id):
-    return stack.sql("SELECT encode(profile_sha, 'hex') FROM draftmill.job WHERE id = %s", [id])[0][0]
-
-
-def run(stack, id):
-    send(stack, job(id))
-    return wait_ended(stack, id)[id]
-
-
 def test_ready_is_told_when_it_takes_work(stack):
     wait_until(lambda: stack.manager.states(), what="the first word")
     assert stack.manager.states() == ["READY=1"]
@@ -124,135 +106,25 @@ def test_a_job_in_flight_goes_on_with_a_new_key(stack):
     send(stack, job("locked-out"))
     wait_until(lambda: [e for e in events(stack.worker, "call_failed") if e["class"] == "credentials"], what="a refused key")
     write(f"{stack.folder}/key", f"{KEY}\n")
-    assert [e["event"] for e in reload(stack)] == ["reloaded"]
     assert wait_ended(stack, "locked-out")["locked-out"] == ("passed", "no_issues")
 
 
-def test_a_parked_job_goes_on_when_its_row_is_fixed(stack):
-    text = change(stack, "draftmill.yaml", "id: gpt-6-luna", "id: mistyped")
-    stack.model.control("400", of='"mistyped"')
-    reload(stack)
-    send(stack, job("typo"))
-    wait_until(lambda: stack.sql("SELECT FROM draftmill.todo WHERE parked_for = 'model'"))
-    write(stack.config, text)
-    reload(stack)
-    assert wait_ended(stack, "typo")["typo"] == ("passed", "no_issues")
-    stack.model.control("none")
+def test_sighup_only_says_what_to_do(stack):
+    stack.worker.send(signal.SIGHUP)
+    (line,) = wait_until(lambda: events(stack.worker, "sighup_ignored"))
+    assert "restart" in line["why"] and stack.manager.states() == ["READY=1"]
 
 
-def test_a_job_keeps_the_profile_that_it_began_under(stack):
-    """The new one has no critic; its price is tenfold, and the model's name is another."""
-    stack.model.control(latency_ms=HELD_MS)
-    send(stack, job("before"))
-    wait_until(lambda: stack.model.stats()["in_flight"] > 0, what="its first call")
-    change(stack, "profiles/customer-letter.yaml", "mode: critic_refiner ", "mode: oneshot ")
-    change(stack, "draftmill.yaml", "id: gpt-6.2-sol", "id: gpt-7")
-    change(stack, "draftmill.yaml", "such\n        out_usd_per_mtok: 10.00", "such\n        out_usd_per_mtok: 100.00")
-    (line,) = reload(stack)
-    assert (line["event"], line["n_profile"], line["n_model"]) == ("reloaded", 1, 6)
-    stack.model.control(latency_ms=-1)
-    assert run(stack, "after") == ("direct", "oneshot")
-    assert wait_ended(stack, "before")["before"] == ("passed", "no_issues")
-    assert pinned(stack, "before") == pinned(stack, "locked-out") != pinned(stack, "after")
-    asked = {id: models for id, models in stack.sql(
-        "SELECT id, array_agg(model ORDER BY step_no) FROM draftmill.job JOIN draftmill.step USING (job_no) "
-        "WHERE step_no > 0 AND id IN ('before', 'after') GROUP BY id")}
-    assert asked == {"before": ["gpt-6.2-sol", "gpt-6-luna"], "after": ["gpt-7"]}
-    cost = dict(stack.sql("SELECT id, cost_micro_usd FROM draftmill.job JOIN draftmill.outcome USING (job_no)"))
-    assert abs(cost["before"] - cost["locked-out"]) < 100 and cost["after"] > 5 * cost["before"]
-
-
-def test_limits_hold_from_now_on(stack):
-    free, one_by_one = ([f"{name}-{i}" for i in range(4)] for name in ("free", "one-by-one"))
-    stack.model.control(latency_ms=HELD_MS)
-    send(stack, *map(job, free))
-    wait_until(lambda: stack.model.stats()["in_flight"] == 4, what="all at once")
-    stack.model.control(latency_ms=-1)
-    wait_ended(stack, *free)
-    change(stack, "draftmill.yaml", "concurrency: 128", "concurrency: 1")
-    reload(stack)
-    stack.model.reset()
-    send(stack, *map(job, one_by_one))
-    wait_ended(stack, *one_by_one)
-    assert stack.model.stats()["max_in_flight"] == 1
-
-
-def refusal(stack):
-    (line,) = reload(stack)
-    assert (line["event"], line["level"]) == ("reload_refused", "error")
-    return line["why"]
-
-
-@pytest.mark.parametrize("name, old, new, what", [
-    ("profiles/customer-letter.yaml", "pass_score: 80", "pass_scor: 80", "pass_scor"),
-    ("draftmill.yaml", "  level: info", "  level: loud", "log.level"),
-    ("draftmill.yaml", " key: file:/tmp", " key: file:/nowhere", "providers.openai: "),
-    ("prompts/en/generator.txt", "{{task}}", "{{tasks}}", "tasks"),
-])
-def test_what_is_bad_is_named_with_its_place_and_changes_nothing(stack, name, old, new, what):
-    text = change(stack, name, old, new)
-    try:
-        why = refusal(stack)
-        assert what in why
-        if not what.startswith("providers"):  # a file that is not there is the place itself
-            assert re.match(rf"{re.escape(stack.folder)}/config/{re.escape(name)}:( line )?\d+: ", why), why
-        id = f"after-bad-{re.sub('[^a-z]', '', what)}"
-        assert run(stack, id) == ("direct", "oneshot")
-        assert pinned(stack, id) == pinned(stack, "after")
-    finally:
-        write(f"{stack.folder}/config/{name}", text)
-
-
-def test_what_waits_for_a_restart_is_told_by_its_key(stack):
-    text = change(stack, "draftmill.yaml", "in_flight: 2000", "in_flight: 1999")
-    change(stack, "draftmill.yaml", "job_topics: [jobs]", "job_topics: [jobs, urgent]")
-    change(stack, "draftmill.yaml", "  level: info", "  level: warn")  # not that: it is taken
-    lines = reload(stack)
-    assert [(e["event"], e["key"]) for e in lines] == [("setting_waits_for_restart", "kafka.job_topics"),
-                                                       ("setting_waits_for_restart", "worker.in_flight")]
-    write(f"{stack.folder}/config/draftmill.yaml", text)
-    assert [e["event"] for e in reload(stack)] == ["reloaded"]
-
-
-def test_a_model_that_is_gone_serves_those_who_have_it(stack):
-    stack.model.control("cut", count=1, latency_ms=HELD_MS)
-    send(stack, job("has-it"))
-    wait_until(lambda: stack.model.stats()["in_flight"] > 0, what="its call")
-    change(stack, "draftmill.yaml", "  drafting:\n", "  writing:\n")
-    change(stack, "profiles/customer-letter.yaml", "generator: drafting", "generator: writing")
-    assert [e["event"] for e in reload(stack)] == ["reloaded"]
-    stack.model.control(latency_ms=-1)  # it asks again, when its model is no more
-    assert wait_ended(stack, "has-it")["has-it"] == ("direct", "oneshot")
-    assert run(stack, "has-the-new") == ("direct", "oneshot")
-
-
-def test_sighup_at_the_start_waits_until_the_worker_listens(stack):
-    """It would end it, and `Restart=on-failure` starts nothing again that SIGHUP has ended."""
-    state = f"{stack.folder}/state-of-a-late-one"
-    stack.broker.sigstop()  # a start waits for its answer
-    try:
-        worker = stack.start_worker(env={"DRAFTMILL_WORKER_STATE_DIR": state})
-        wait_until(lambda: os.path.isdir(state) and os.listdir(state), what="the first that it does")
-        worker.send(signal.SIGHUP)
-        time.sleep(0.1)
-    finally:
-        stack.broker.sigcont()
-    wait_until(lambda: events(worker, "reloaded") or not worker.alive, what="the reload")
-    assert worker.terminate() == 0
-
-
-def test_stopping_is_told_and_nothing_is_read_after(stack):
+def test_stopping_is_told(stack):
     n = len(stack.manager.states())
     stack.model.control(latency_ms=HELD_MS)
     send(stack, job("last"))
     wait_until(lambda: stack.model.stats()["in_flight"] > 0, what="a call to wait for")
     stack.worker.send(signal.SIGTERM)
     wait_until(lambda: len(stack.manager.states()) > n, what="the word of its end")
-    stack.worker.send(signal.SIGHUP)
     stack.model.control(latency_ms=-1)
     assert stack.worker.wait() == 0
     assert stack.manager.states()[n:] == ["STOPPING=1"]
-    assert not [e for e in events(stack.worker)[-5:] if e["event"] == "reloaded"]
 
 
 # ---- the unit

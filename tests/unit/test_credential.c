@@ -328,24 +328,10 @@ static void calls_wait_for_a_command_that_runs_on_the_loop(void **state)
 	assert_false(credential_ready(c)); /* nothing goes out without a key */
 }
 
-static void it_is_of_a_provider_with_the_same_sources(void **state)
+static void it_lives_while_it_is_held(void **state)
 {
-	static const char *other[] = {"sh", "other", NULL};
-
 	command("echo k-1\n");
 	open_fine();
-	struct provider p = provider;
-	assert_true(credential_is_of(c, &p));
-	p.ca_file = "ca.pem"; /* no source of it */
-	assert_true(credential_is_of(c, &p));
-	p.key.word = other;
-	assert_false(credential_is_of(c, &p));
-	p = provider;
-	p.proxy_key = by_file;
-	assert_false(credential_is_of(c, &p));
-	p = provider;
-	p.name = STR_OF("q");
-	assert_false(credential_is_of(c, &p));
 	credential_close(credential_hold(c));
 	expect_key("k-1");
 }
@@ -381,7 +367,7 @@ int main(void)
 		TEST(the_old_token_goes_on_when_none_is_printed),
 		TEST(a_quoted_key_is_known),
 		TEST(calls_wait_for_a_command_that_runs_on_the_loop),
-		TEST(it_is_of_a_provider_with_the_same_sources),
+		TEST(it_lives_while_it_is_held),
 		TEST(it_can_be_closed_while_a_command_runs),
 		TEST(to_look_renews_nothing),
 	};

@@ -387,25 +387,31 @@ static void a_pinned_profile_outlives_its_file(void **state)
 	profiles_free(after);
 }
 
-static void read_again_they_are_other_ones_and_the_old_live_while_held(void **state)
+static void changed_files_are_taken_when_they_stand_still(void **state)
 {
-	struct profiles *before = open_note("pass_score: 90\n"), *held = profiles_hold(before);
+	struct profiles *profiles = open_note("pass_score: 90\n");
 	struct faults f = {.tell = keep_fault};
 
+	write_note("pass_score: 7\n"); /* half written */
+	assert_false(profiles_refresh(profiles, &f));
 	write_note("pass_score: 70\n");
-	struct profiles *after = profiles_again(&settings, &f);
-	assert_non_null(after);
-	assert_ptr_not_equal(profiles_settings(after), &settings);
-	assert_string_equal(profiles_settings(after)->path, settings_path);
-	profiles_free(before);
-	assert_int_equal(profiles_at(held, 0)->pass_score, 90);
-	assert_int_equal(profiles_at(after, 0)->pass_score, 70);
-	profiles_free(held);
-	profiles_free(after);
+	assert_false(profiles_refresh(profiles, &f));
+	assert_true(profiles_refresh(profiles, &f));
+	const struct profile *second = profiles_at(profiles, 0);
 
 	write_note("pass_score: 7O\n");
-	assert_null(profiles_again(&settings, &f));
+	assert_false(profiles_refresh(profiles, &f));
+	assert_true(profiles_refresh(profiles, &f));
 	assert_non_null(strstr(f.first.text, "note.yaml:8: pass_score"));
+	assert_false(profiles_refresh(profiles, &f)); /* a fault is told once */
+	assert_ptr_equal(profiles_at(profiles, 0), second);
+
+	write_note("pass_score: 60\n");
+	assert_false(profiles_refresh(profiles, &f));
+	assert_true(profiles_refresh(profiles, &f));
+	assert_int_equal(profiles_at(profiles, 0)->pass_score, 60);
+	assert_int_equal(second->pass_score, 70); /* a running job may have it */
+	profiles_free(profiles);
 }
 
 /* ---- arms ---- */
@@ -536,7 +542,7 @@ int main(void)
 		TEST(missing_folders_and_prompts_are_named),
 		TEST(who_was_given_one_profile_minds_no_other),
 		TEST(a_pinned_profile_outlives_its_file),
-		TEST(read_again_they_are_other_ones_and_the_old_live_while_held),
+		TEST(changed_files_are_taken_when_they_stand_still),
 		TEST(an_arm_is_the_profile_with_its_keys_put_over),
 		TEST(arms_change_no_version_of_what_they_leave),
 		TEST(a_job_has_the_arm_of_its_id_each_time),

@@ -285,17 +285,6 @@ static void got_signal(void *owner, int signal_no)
 	reactor_stop(w->reactor);
 }
 
-static void a_signal_that_is_held_waits_for_its_callback(void **state)
-{
-	struct world *w = *state;
-
-	reactor_hold_signal(SIGUSR2);
-	raise(SIGUSR2);
-	reactor_signal(w->reactor, SIGUSR2, got_signal, w);
-	reactor_run(w->reactor);
-	assert_int_equal(w->n, SIGUSR2);
-}
-
 static void a_signal_is_a_callback(void **state)
 {
 	struct world *w = *state;
@@ -322,7 +311,6 @@ int main(void)
 		TEST(what_is_no_name_gives_the_absent_address),
 		TEST(no_answer_comes_after_the_end),
 		TEST(a_signal_is_a_callback),
-		TEST(a_signal_that_is_held_waits_for_its_callback),
 	};
 	return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -33,13 +33,24 @@ static enum dead_reason read_line(const char *text, struct submit_line *out)
 	return submit_read_line(a, profiles, &defaults, str_c(text), out, &err);
 }
 
+/* @message with the version of the profile as the first member of its job. */
+static const char *pinned(const char *message)
+{
+	const struct profile *profile = profiles_named(profiles, STR_OF("customer-letter"), NULL);
+	const char *data = strstr(message, "\"data\":");
+	const char *members = strchr(data ? data : message, '{') + 1;
+
+	return arena_printf(a, "%.*s\"profile_version\":\"%s\",%s", (int)(members - message),
+			    message, arena_hex(a, profile->sha, SHA_BYTES).p, members)
+		.p;
+}
+
 static void assert_sent_as(const char *text, const char *want)
 {
 	struct submit_line line;
 
 	assert_int_equal(read_line(text, &line), DEAD_NONE);
-	assert_int_equal(line.value.n, strlen(want));
-	assert_memory_equal(line.value.p, want, line.value.n);
+	assert_string_equal(line.value.p, pinned(want));
 }
 
 static void what_a_line_does_not_say_is_put_in_front(void **state)
@@ -52,7 +63,7 @@ static void what_a_line_does_not_say_is_put_in_front(void **state)
 		"{\"batch\":\"b1\",\"source\":\"crm\",\"id\":\"1\",\"profile\":\"customer-letter\"}");
 }
 
-static void a_cloudevent_is_sent_as_it_is(void **state)
+static void a_cloudevent_gets_only_its_profile_version(void **state)
 {
 	static const char event[] =
 		"{\"specversion\":\"1.0\",\"id\":\"1\",\"source\":\"crm\",\"type\":\"t\","
@@ -196,8 +207,8 @@ static void valid_lines_are_sent_and_the_others_named(void **state)
 	assert_int_equal(fake_broker.n, 2);
 	assert_string_equal(fake_broker.record[0].topic, TOPIC);
 	assert_string_equal(fake_broker.record[0].key, "1");
-	assert_string_equal(fake_broker.record[0].value, VALUE("1"));
-	assert_string_equal(fake_broker.record[1].value, VALUE("3"));
+	assert_string_equal(fake_broker.record[0].value, pinned(VALUE("1")));
+	assert_string_equal(fake_broker.record[1].value, pinned(VALUE("3")));
 	assert_non_null(strstr(r.said, ":3: wrong_type: #/id"));
 	assert_non_null(strstr(r.said, ":5: conflict: "));
 	assert_non_null(strstr(r.said, ":1 has the same id with other content"));
@@ -256,27 +267,33 @@ static void a_cancelled_rewrite_leaves_the_first_text_standing(void **state)
 	assert_counts(&r, 1, 0, 1, 0);
 }
 
+/* The dead letter that a worker would have made of @message at this offset. */
+static void refuse(int letter_no, int offset, const char *message, const char *reason)
+{
+	static const char sql[] =
+		"insert into draftmill.dead_letter (letter_no, cluster, topic, part, \"offset\","
+		" value_sha, reason, detail, worker_id, at) values (%d, 'c', '" TOPIC "', 3, %d,"
+		" sha256('%s'), '%s', '#/profile: \"x\"', 1, now())";
+
+	database_run(arena_printf(a, sql, letter_no, offset, message, reason).p);
+}
+
 static void a_change_that_only_the_worker_sees_is_no_error(void **state)
 {
 	struct outcome_of_run r;
 
-	database_run("insert into draftmill.dead_letter (letter_no, cluster, topic, part,"
-		     " \"offset\", value_sha, reason, worker_id, at) values (8, 'c', '" TOPIC "',"
-		     " 3, 0, sha256('" VALUE("late") "'), 'conflict', 1, now())");
+	refuse(8, 0, pinned(VALUE("late")), "conflict");
 	run(VALUE("late"), true, database_conninfo(), &r);
 	assert_counts(&r, 1, 0, 0, 0);
 	assert_int_equal(r.counts.n_changed, 1);
 	assert_int_equal(r.counts.n_dead + r.counts.n_open, 0);
 }
 
-static void without_a_database_it_says_so_and_sends(void **state)
+static void without_a_database_nothing_is_sent(void **state)
 {
 	struct outcome_of_run r;
 
 	run("{\"id\":\"1\"}\n", false, "host=/nonexistent", &r);
-	assert_counts(&r, 1, 1, 0, 0);
-	assert_non_null(strstr(r.said, "cancelled ones too: no connection to PostgreSQL"));
-	run("{\"id\":\"1\"}\n", true, "host=/nonexistent", &r);
 	assert_int_equal(r.status, ST_DOWN);
 	assert_int_equal(fake_broker.n, 0);
 }
@@ -300,12 +317,8 @@ static void workers_answer(void)
 	fake_broker.reported = NULL;
 	take_in(11, "w-new", VALUE("w-new"), 0, "passed");
 	take_in(12, "w-known", VALUE("w-known"), 77, "escalated");
-	database_run(
-		"insert into draftmill.dead_letter (letter_no, cluster, topic, part, \"offset\", value_sha, reason, detail, worker_id, at)"
-		" values (13, 'c', '" TOPIC "', 3, 2, sha256('" VALUE(
-			"w-dead") "'), 'unknown_profile', '#/profile: \"x\"', 1, now()),"
-				  " (14, 'c', '" TOPIC
-				  "', 3, 3, 'of an older topic', 'not_json', null, 1, now())");
+	refuse(13, 2, pinned(VALUE("w-dead")), "unknown_profile");
+	refuse(14, 3, "of an older topic", "not_json");
 }
 
 static void waiting_counts_ends_and_who_was_known(void **state)
@@ -365,6 +378,7 @@ static int start_all(void **state)
 	if (database_start(state))
 		return 1;
 	database_run("create table draftmill.months partition of draftmill.job default;"
+		     "create table draftmill.months_r partition of draftmill.release default;"
 		     "create table draftmill.months_o partition of draftmill.outcome default");
 	return 0;
 }
@@ -381,7 +395,7 @@ int main(void)
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(what_a_line_does_not_say_is_put_in_front),
 		cmocka_unit_test(a_line_without_id_gets_one_of_its_content),
-		cmocka_unit_test(a_cloudevent_is_sent_as_it_is),
+		cmocka_unit_test(a_cloudevent_gets_only_its_profile_version),
 		cmocka_unit_test(a_line_keeps_its_own_profile_and_answers_for_it),
 		cmocka_unit_test(a_line_is_judged_as_by_the_worker),
 		cmocka_unit_test(valid_lines_are_sent_and_the_others_named),
@@ -390,7 +404,7 @@ int main(void)
 		cmocka_unit_test(a_cancelled_row_is_the_next_revision),
 		cmocka_unit_test(a_cancelled_rewrite_leaves_the_first_text_standing),
 		cmocka_unit_test(a_change_that_only_the_worker_sees_is_no_error),
-		cmocka_unit_test(without_a_database_it_says_so_and_sends),
+		cmocka_unit_test(without_a_database_nothing_is_sent),
 		cmocka_unit_test(a_record_that_the_broker_refuses_is_told_by_its_line),
 		cmocka_unit_test(waiting_counts_ends_and_who_was_known),
 		cmocka_unit_test(waiting_also_waits_for_what_was_known_already),

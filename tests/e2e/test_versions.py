@@ -1,0 +1,170 @@
+"""A job runs under the profile version that was in force when it was submitted.
+
+The worker and the sender have configurations of their own, as on two machines.
+"""
+import json
+import pathlib
+
+import psycopg2
+import pytest
+import verify
+from jobs import QUICK_GROUP, QUICK_MODEL, events, job, send, wait_ended
+from stack import HELD_MS, Stack, own_config, wait_until, widen_caps
+
+PROFILE = "profiles/customer-letter.yaml"
+ONESHOT = (PROFILE, "mode: critic_refiner", "mode: oneshot")
+PASSED, DIRECT = ("passed", "no_issues"), ("direct", "oneshot")
+
+
+@pytest.fixture(scope="module")
+def stack():
+    with Stack() as stack:
+        stack.config = own_config(stack.folder)
+        widen_caps(stack.config)
+        stack.settings.update(QUICK_GROUP)
+        stack.create_database()
+        stack.start_broker()
+        stack.start_model(**QUICK_MODEL)
+        stack.worker = stack.start_worker()
+        yield stack
+
+
+@pytest.fixture
+def sender(tmp_path):
+    return own_config(tmp_path)
+
+
+def edit(config, name, old, new):
+    path = pathlib.Path(config).parent / name
+    assert old in path.read_text()
+    path.write_text(path.read_text().replace(old, new))
+
+
+def edit_worker(stack, *change, event="profiles_read"):
+    """Edits a file of the worker, and returns the line that it logs."""
+    n_before = len(events(stack.worker, event))
+    edit(stack.config, *change)
+    return wait_until(lambda: events(stack.worker, event)[n_before:], what=event)[0]
+
+
+def submit(stack, config, *jobs):
+    login = stack.conninfo_of("draftmill_operator")
+    stack.draftmill("submit", "--profile", "customer-letter", "--config", config,
+                    "--database.conninfo", login, "-", input="\n".join(map(json.dumps, jobs)))
+
+
+def end_of(stack, id):
+    return wait_ended(stack, id)[id]
+
+
+def version_of(stack, id):
+    return stack.sql("SELECT profile_sha FROM draftmill.job WHERE id = %s", [id])[0][0].hex()
+
+
+def generator_of(stack, id):
+    return stack.sql("SELECT model_asked, cost_micro_usd FROM draftmill.job JOIN draftmill.step "
+                     "USING (job_no) WHERE id = %s AND role = 'generator'", [id])[0]
+
+
+def wait_parked(stack):
+    wait_until(lambda: stack.sql("SELECT FROM draftmill.todo WHERE parked_for = 'settings'"))
+    return events(stack.worker, "profile_cannot_run")[-1]["why"]
+
+
+def test_an_edit_holds_at_once_and_only_for_what_is_submitted_afterwards(stack, sender):
+    submit(stack, sender, job("before"))
+    edit(sender, *ONESHOT)
+    submit(stack, sender, job("after"))
+    assert wait_ended(stack, "before", "after") == {"before": PASSED, "after": DIRECT}
+
+
+def test_a_worker_needs_no_file_of_the_profile(stack, sender):
+    edit(sender, PROFILE, "name: customer-letter", "name: mine\narms: [{name: a, share: 1}, "
+         "{name: b, share: 1, mode: oneshot}]")
+    folder = pathlib.Path(sender).parent
+    (folder / "profiles/mine.yaml").write_text((folder / PROFILE).read_text())
+    edit(sender, PROFILE, "name: mine", "name: customer-letter")
+    ids = [f"mine-{i}" for i in range(12)]
+    submit(stack, sender, *(job(id, profile="mine") for id in ids))
+    wait_ended(stack, *ids)
+    assert stack.sql("SELECT DISTINCT arm, outcome FROM draftmill.job JOIN draftmill.outcome "
+                     "USING (job_no) WHERE profile = 'mine' ORDER BY 1") == [
+        ("a", "passed"), ("b", "direct")]
+
+
+def test_the_workers_model_and_price_hold(stack, sender):
+    edit(sender, "draftmill.yaml", "id: gpt-6.2-sol", "id: gpt-7")
+    edit(sender, "draftmill.yaml", "out_usd_per_mtok: 10.00", "out_usd_per_mtok: 0.01")
+    submit(stack, sender, job("priced"))
+    assert end_of(stack, "priced") == PASSED
+    model, cost = generator_of(stack, "before")
+    assert generator_of(stack, "priced") == (model, pytest.approx(cost, rel=0.1))
+    assert events(stack.worker, "profile_has_other_models")
+
+
+def test_a_version_must_be_stored_valid_and_of_that_profile(stack):
+    with pytest.raises(psycopg2.Error, match="no profile version"):
+        stack.sql("""SELECT draftmill.store_profile('{"name": "x"}')""", role="draftmill_operator")
+    ((_, broken),) = stack.sql(
+        "SELECT draftmill.store_profile(bad), encode(sha256(convert_to(bad, 'UTF8')), 'hex') "
+        "FROM draftmill.profile, replace(body, '{{draft}}', '') bad WHERE profile_sha = %s",
+        [bytes.fromhex(version_of(stack, "before"))])
+    said = {"0" * 64: "no such profile version", "z" * 64: "hexadecimal",
+            version_of(stack, "mine-0"): 'a version of "mine"', broken: "{{draft}} is not shown"}
+    send(stack, *(job(sha, profile_version=sha) for sha in said), job("next"), partition=0)
+    assert end_of(stack, "next") == PASSED
+    details = dict(stack.sql("SELECT id, detail FROM draftmill.dead_letter"))
+    assert all(words in details[sha] for sha, words in said.items()), details
+
+
+def test_changed_files_are_taken_whole_or_not_at_all(stack):
+    stack.model.control(latency_ms=HELD_MS)
+    send(stack, job("running"))
+    wait_until(lambda: stack.model.stats()["in_flight"] == 1)
+    prompt = "prompts/ja/generator.txt"
+    refusal = edit_worker(stack, prompt, "{{task}}", "{{tasks}}", event="profiles_refused")
+    assert prompt in refusal["why"] and "tasks" in refusal["why"]
+    edit_worker(stack, *ONESHOT, event="profiles_refused")
+    send(stack, job("meanwhile"))
+    wait_until(lambda: stack.model.stats()["in_flight"] == 2)
+    edit_worker(stack, prompt, "{{tasks}}", "{{task}}")
+    stack.model.control(latency_ms=-1)
+    send(stack, job("fixed"), job("pinned", profile_version=version_of(stack, "running")))
+    assert wait_ended(stack, "running", "meanwhile", "fixed", "pinned") == {
+        "running": PASSED, "meanwhile": PASSED, "fixed": DIRECT, "pinned": PASSED}
+    edit_worker(stack, PROFILE, "mode: oneshot", "mode: critic_refiner")
+
+
+def test_a_sender_cannot_bring_a_command(stack, sender):
+    def tool(program):
+        return "\nchecks:", f"\ntools: [{{name: t, command: [{program}, '[]']}}]\nchecks:"
+
+    edit_worker(stack, "profiles/document.yaml", *tool("printf"))
+    edit(sender, PROFILE, *tool("echo"))
+    submit(stack, sender, job("tool"))
+    assert 'tool "t"' in wait_parked(stack)
+    edit_worker(stack, "profiles/document.yaml", "printf", "echo")
+    assert end_of(stack, "tool") == PASSED
+
+
+def test_a_new_model_waits_for_a_restart_and_a_retired_one_has_a_successor(stack, sender):
+    def replace_model(config):
+        edit(config, "draftmill.yaml", "  drafting:", "  writing:")
+        edit(config, "draftmill.yaml", "id: gpt-6.2-sol", "id: gpt-7")
+        for path in pathlib.Path(config).parent.glob("profiles/*.yaml"):
+            path.write_text(path.read_text().replace(": drafting", ": writing"))
+
+    replace_model(sender)
+    submit(stack, sender, job("new"))
+    assert '"writing" is no model of this worker' in wait_parked(stack)
+    assert stack.worker.terminate() == 0
+    submit(stack, stack.config, job("retired"))
+    replace_model(stack.config)
+    stack.worker = stack.start_worker()
+    assert wait_ended(stack, "new", "retired") == {"new": PASSED, "retired": PASSED}
+    assert generator_of(stack, "new")[0] == generator_of(stack, "retired")[0] == "gpt-7"
+
+
+def test_the_trail_verifies(stack):
+    assert stack.worker.terminate() == 0
+    verify.everything(stack)
