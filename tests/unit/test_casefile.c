@@ -136,6 +136,7 @@ static const char rows[] =
 	"create table draftmill.months_c partition of draftmill.critique default;"
 	"create table draftmill.months_i partition of draftmill.issue default;"
 	"create table draftmill.months_o partition of draftmill.outcome default;"
+	"create table draftmill.months_r partition of draftmill.release default;"
 	"create table draftmill.months_b partition of draftmill.outbox default;"
 	"create table draftmill.months_t partition of draftmill.outbox_sent default;"
 	/* 5 has ended: draft, critique asked at once with a refinement, both after a take-over */

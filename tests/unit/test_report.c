@@ -89,6 +89,7 @@ static int start_with_rows(void **state)
 		     "create table draftmill.months_d partition of draftmill.draft default;"
 		     "create table draftmill.months_c partition of draftmill.critique default;"
 		     "create table draftmill.months_o partition of draftmill.outcome default;"
+		     "create table draftmill.months_r partition of draftmill.release default;"
 		     "insert into draftmill.stop_reason values ('no_issues', 'passed', 0)"
 		     " on conflict do nothing");
 	for (int i = 1; i <= 20; i++) /* calls of 10, 20 .. 200 ms; own part 1 .. 20 ms */
