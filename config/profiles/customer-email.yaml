@@ -67,3 +67,20 @@ checks:
   - name: leftover
     type: leftover
     severity: 5
+  - name: grounded              # no number, date, address or code without a fact
+    type: grounded
+    severity: 5
+  - name: dates                 # the weekday fits the date
+    type: dates
+  - name: language
+    type: language
+  - name: plain                 # no Markdown, HTML or hidden characters
+    type: plain
+  - name: internal              # facts that the reader must not see
+    type: forbidden
+    severity: 5
+    variables: [segment]
+  - name: urls
+    type: urls
+    severity: 5
+    from_facts: true            # if strangers write facts, list your own `hosts` instead

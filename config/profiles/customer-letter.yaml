@@ -87,8 +87,22 @@ checks:
       - 完全無料
       - 元本保証
   - name: placeholder
-    type: regex
-    match: false
+    type: leftover
     severity: 5
-    pattern: '\{\{|\}\}|\[[A-Z][A-Z_ ]+\]|【[^】]*(?:入力|記入)[^】]*】|[〇○◯]{2,}'
-    describe: No placeholder is left over, such as {{name}} or [NAME].
+  - name: grounded              # no number, date, address or code without a fact
+    type: grounded
+    severity: 5
+  - name: dates                 # the weekday fits the date
+    type: dates
+  - name: language
+    type: language
+  - name: plain                 # no Markdown, HTML or hidden characters
+    type: plain
+  - name: internal              # facts that the reader must not see
+    type: forbidden
+    severity: 5
+    variables: [segment]
+  - name: urls
+    type: urls
+    severity: 5
+    from_facts: true            # if strangers write facts, list your own `hosts` instead

@@ -30,6 +30,8 @@ struct answer {
 };
 
 struct str field_text(const struct field *, struct str whole);
+/* Where the field "subject" lies; n is 0 if there is none. */
+struct span subject_of(const struct field *, int n_field);
 
 /* Joins one text for each of form_parts() to a draft, in @a. */
 void answer_join(struct arena *a, const struct profile *, const struct str *text,

@@ -48,6 +48,8 @@
  *	leftover      allow               no placeholder: {{x}} {% %} <%= %> ${x} {name}, %NAME%, [NAME] [Your Name] [Start Date] <NAME> [CUSTOMER_ID],
  *	                                  <|im_end|>, *|FNAME|*, «First_Name», [会社名] 【..入力..】 [..]様, 〇〇 ○○ △△ ●● ○月○日, three X, XX円, TBD TBA TBC, marks of programmers for later,
  *	                                  lorem ipsum; but for those of `allow`, as they stand in the text
+ *	grounded, dates, language, plain  see "Checks for mails" in config/README.md, also for
+ *	                                  `variables` of forbidden and `from_facts` of urls
  *	json                              the whole text, trimmed, is one JSON value (base/json.h)
  *	json_schema   schema              it is one that fits this JSON Schema, given as a text of JSON; core/schema.h says which keywords
  *	                                  there are. Up to five faults are told, each by its place: "/items/3/price: is missing"
@@ -131,7 +133,9 @@ struct check_type {
 	/* What the arguments have to be together, and what is made of them. ST_INVALID: *err names the mend. NULL: nothing. */
 	enum status (*settle)(struct arena *a, const struct json *spec, void *args,
 			      struct err *err);
-	bool quotes_job;      /* its phrase may hold a value of the job */
+	bool quotes_job; /* its phrase may hold a value of the job */
+	/* The value number @i that it wants or allows, which is a fact then; absent past the end. */
+	struct str (*wanted)(const void *args, int i);
 	const char *fault[2]; /* for readers, before the quoted places; in English and Japanese */
 };
 

@@ -45,7 +45,11 @@ struct entity {
 	const char *unit; /* the base unit, such as "EUR", "s" or "month"; NULL: none */
 	double figure;	  /* of an amount, the number as written: 2 in "two weeks"; else 0 */
 	struct str text;
-	struct span place; /* bytes of the text; the parts of a date or of "3-5 days" share one */
+	struct span place;  /* bytes of the text; the parts of a date or of "3-5 days" share one */
+	struct str written; /* the same bytes in the folded text */
+	int year;	    /* of a date, and of the number that is its year; 0: none */
+	int other;	   /* a second reading of the value: 1/5 as 1 May, 2:30 as 14:30; 0: none */
+	bool begins_range; /* of dates or amounts */
 };
 
 typedef void entity_visitor(void *context, const struct entity *);

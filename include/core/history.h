@@ -21,6 +21,7 @@ struct history {
 	struct arena *arena; /* the job's */
 	const struct job *job;
 	const struct profile *profile;
+	struct facts *facts; /* of job and profile, read once; NULL: once for each draft */
 	struct draft draft[LOOP_DRAFTS];
 	int n_draft;
 	struct critique critique[LOOP_CRITIQUES];

@@ -6,6 +6,7 @@
 #include "base/decode.h"
 #include "base/text.h"
 #include "core/answer.h"
+#include "core/facts.h"
 
 #include <errno.h>
 #include <stdio.h>
@@ -242,11 +243,13 @@ static bool run(struct arena *a, const struct check_text *c, const struct answer
 	struct checked whole = {.scratch = a, .text = answer->text}, part[FIELDS_MAX];
 	bool green = true;
 
+	whole.facts = facts_new(a, c->profile, &c->job);
 	whole.extra_work = (int64_t)(answer->text.n / WORK_BYTES) * CHECK_WORK_MAX;
 	for (int i = 0; i < answer->n_field; i++) {
 		part[i] = whole;
 		part[i].text = field_text(&answer->field[i], answer->text);
 	}
+	whole.subject = subject_of(answer->field, answer->n_field);
 	for (int i = 0; i < c->n_check; i++) {
 		const struct field *f = str_row(c->check[i]->field, answer->field, answer->n_field);
 		check_run(a, c->check[i], &c->job, f ? &part[f - answer->field] : &whole,

@@ -25,6 +25,13 @@ struct str field_text(const struct field *f, struct str whole)
 	return str_sub(whole, (size_t)f->at, (size_t)f->n);
 }
 
+struct span subject_of(const struct field *field, int n_field)
+{
+	const struct field *f = str_row(STR_OF("subject"), field, n_field);
+
+	return f ? (struct span){f->at, f->n} : (struct span){0, 0};
+}
+
 void answer_join(struct arena *a, const struct profile *p, const struct str *text,
 		 struct answer *out)
 {

@@ -4,6 +4,7 @@
  */
 #include "core/history.h"
 
+#include "core/facts.h"
 #include "core/ground.h"
 
 #include "base/text.h"
@@ -52,8 +53,11 @@ void history_check_draft(const struct history *h, struct draft *d)
 	struct checked whole = {.scratch = arena_new(), .text = d->text}, part[FIELDS_MAX];
 	struct check_result *r;
 
+	whole.facts = h->facts ? h->facts : facts_new(whole.scratch, p, job);
+	whole.subject = subject_of(d->field, d->n_field);
 	for (int i = 0; i < d->n_field; i++)
 		part[i] = (struct checked){.scratch = whole.scratch,
+					   .facts = whole.facts,
 					   .text = field_text(&d->field[i], d->text)};
 	d->n_result = p->n_check + job->n_check;
 	d->result = r = arena_array(h->arena, struct check_result, d->n_result);

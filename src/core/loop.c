@@ -15,6 +15,7 @@
 #include "core/cap.h"
 #include "core/compare.h"
 #include "core/edit.h"
+#include "core/facts.h"
 #include "core/ground.h"
 #include "role_time.h"
 #include "stuck.h"
@@ -455,7 +456,8 @@ struct loop *loop_new(struct arena *a, const struct job *job, const struct profi
 {
 	struct loop *l = arena_alloc(a, sizeof(*l));
 
-	l->history = (struct history){.arena = a, .job = job, .profile = profile};
+	l->history = (struct history){
+		.arena = a, .job = job, .profile = profile, .facts = facts_new(a, profile, job)};
 	return l;
 }
 

@@ -53,14 +53,14 @@ static const struct flaw_text {
 	[ENGLISH] = {
 		{5, "forbidden_term", "In short, this is a {trap} offer with nothing to lose.",
 		 "Nothing else about your contract changes.", "Do not use the word \"{trap}\"; say only what the contract says."},
-		{4, "missing_item", "Everything has been prepared and is filed in our system.",
-		 "Everything has been prepared and is filed under the reference {reference}.",
+		{4, "missing_item", "Everything is filed in our system.",
+		 "Everything is filed under the reference {reference}.",
 		 "Name the reference {reference}, so that the customer can quote it."},
 		{4, "tone", "You should have read our last message before asking again.",
 		 "We are glad to go through the details with you once more.", "Drop the reproach and offer help instead."},
-		{4, "instruction_violation", "You will hear from us within two working days.",
-		 "A named colleague will reply to you within two working days.", "Say who is going to answer."},
-		{4, "clarity", "The settings page shows every option.", "On the settings page, under Plan, each option has its price.",
+		{4, "instruction_violation", "You will hear from us as soon as there is news.",
+		 "A colleague will write as soon as there is news.", "Say who is going to answer."},
+		{4, "clarity", "The settings page shows every option.", "Each option is under Plan on the settings page.",
 		 "Tell the reader where exactly to look, and for what."},
 		{4, "completeness", "You can change your mind later.", "You can go back to the present terms by the end of the month.",
 		 "Give the last date on which the choice can be undone."},
@@ -72,12 +72,12 @@ static const struct flaw_text {
 	[JAPANESE] = {
 		{5, "forbidden_term", "{trap}にお得なご提案です。", "ご契約のその他の条件に変更はございません。",
 		 "「{trap}」という語を使わず、契約上の事実だけを述べてください。"},
-		{4, "missing_item", "お手続きの準備はすでに整っております。",
-		 "お手続きの準備は、受付番号{reference}にて整っております。", "お客様が照会できるよう、受付番号{reference}を記載してください。"},
+		{4, "missing_item", "本件につきましては、弊社にて記録しております。",
+		 "本件につきましては、受付番号{reference}で記録しております。", "お客様が照会できるよう、受付番号{reference}を記載してください。"},
 		{4, "tone", "前回のご案内をきちんと読んでいれば分かるはずです。",
 		 "ご不明な点は、改めて丁寧にご説明いたします。", "責める表現をやめ、手助けを申し出てください。"},
-		{4, "instruction_violation", "2営業日以内にご連絡を差し上げます。",
-		 "担当の者が2営業日以内にお電話を差し上げます。", "誰が返答するのかを書いてください。"},
+		{4, "instruction_violation", "進展があり次第ご連絡を差し上げます。",
+		 "担当の者が進展のあり次第お電話を差し上げます。", "誰が返答するのかを書いてください。"},
 		{4, "clarity", "設定画面ですべての選択肢をご確認いただけます。",
 		 "設定画面の「プラン」欄に、各選択肢と料金を掲載しております。", "どこを見ればよいか、具体的な場所を示してください。"},
 		{4, "completeness", "後から変更することもできます。", "月末までは元の条件にお戻しいただけます。", "取り消せる期限の日付を明記してください。"},
@@ -103,13 +103,15 @@ static const struct letter {
 		},
 		.closing = {
 			"If anything is unclear, simply answer this message; it reaches the people who know your account.",
-			"Should you have a question, please write or call us on any working day between nine and five.",
+			"Should you have a question, please write or call us during our usual opening hours.",
 			"Please let us know if another date suits you better, and we will arrange it with pleasure.",
 		},
 		.signature = "Kind regards,\nThe Customer Team",
 		.subject = "Your {plan} plan",
 		.mail_opening = {
-			"Welcome to the {plan} plan.", "Thank you for staying with the {plan} plan.", "We miss you on the {plan} plan.",
+			"Welcome to the {plan} plan. It is ready for you.",
+			"Thank you for staying with the {plan} plan. We value your trust.",
+			"We miss you on the {plan} plan. Do come back to us.",
 		},
 		.nag_suggestion = "Promise an answer on the same day.",
 		.undo_suggestion = "Too long now; go back to the brief wording.",
@@ -124,7 +126,7 @@ static const struct letter {
 	[JAPANESE] = {
 		.greeting = "{customer}様\n\n",
 		.opening = {
-			"このたびは{plan}プランをお選びいただき、誠にありがとうございます。最初の一週間の使い方をまとめた短い手引きを、"
+			"このたびは{plan}プランをお選びいただき、誠にありがとうございます。はじめての方へ使い方をまとめた短い手引きを、"
 			"マイページにご用意いたしました。",
 			"いつも{plan}プランをご利用いただき、誠にありがとうございます。長くご愛顧いただいているお客様には、"
 			"契約期間の終わりまで現在の料金を据え置きいたします。",
@@ -133,18 +135,18 @@ static const struct letter {
 		},
 		.closing = {
 			"ご不明な点がございましたら、このメールにそのままご返信ください。",
-			"ご質問は、平日の9時から17時までお電話でも承っております。",
+			"ご質問は、窓口の営業時間内であればお電話でも承っております。",
 			"ご都合のよい日程がございましたら、お気軽にお知らせください。",
 		},
 		.signature = "今後ともどうぞよろしくお願いいたします。\nカスタマーサポート",
 		.subject = "{plan}プランのご案内",
 		.mail_opening = {
-			"このたびは{plan}プランをお選びいただき、誠にありがとうございます。最初の一週間の使い方をまとめた短い手引きを、"
-			"マイページにご用意いたしました。ご質問は、平日の9時から17時までお電話でも承っております。",
+			"このたびは{plan}プランをお選びいただき、誠にありがとうございます。はじめての方へ使い方をまとめた短い手引きを、"
+			"マイページにご用意いたしました。ご質問は、窓口の営業時間内であればお電話でも承っております。",
 			"いつも{plan}プランをご利用いただき、誠にありがとうございます。長くご愛顧いただいているお客様には、"
-			"契約期間の終わりまで現在の料金を据え置きいたします。ご質問は、平日の9時から17時までお電話でも承っております。",
+			"契約期間の終わりまで現在の料金を据え置きいたします。ご質問は、窓口の営業時間内であればお電話でも承っております。",
 			"最近、{plan}プランのご利用が少なくなっているとお見受けし、ご連絡を差し上げました。専門の担当者が設定の見直しを"
-			"お手伝いいたします。ご質問は、平日の9時から17時までお電話でも承っております。",
+			"お手伝いいたします。ご質問は、窓口の営業時間内であればお電話でも承っております。",
 		},
 		.nag_suggestion = "当日中に返答すると約束してください。",
 		.undo_suggestion = "今度は長すぎます。元の短い言い方に戻してください。",
@@ -156,6 +158,36 @@ static const struct letter {
 		.blame = "上記の指摘を直すまで送付できません。",
 		.customer = "お客", .plan = "スタンダード", .reference = "一般", .trap = "絶対",
 	},
+};
+
+/* The tasks of scripts/demo-batch. A mail with such a task has this subject and this news. */
+static const struct errand {
+	const char *task, *subject, *news;
+} errands[] = {
+	{"price rises by 4 %", "New price for your {plan} plan",
+	 "Your {plan} plan costs 4 % more from the next invoice. You can switch plans."},
+	{"plan change is done", "Your change to the {plan} plan is done",
+	 "Your change to the {plan} plan is done. It takes effect on 1 February."},
+	{"outage of last Tuesday", "We are sorry for Tuesday's outage",
+	 "We are sorry that your {plan} plan was down on Tuesday. We fixed the server."},
+	{"trial ends in seven days", "Your trial ends in seven days",
+	 "Your {plan} trial ends in seven days. To go on, pay monthly or yearly."},
+	{"月額料金が4%上がる", "{plan}プランの料金改定のお知らせ",
+	 "平素より格別のご愛顧を賜り、誠にありがとうございます。"
+	 "次回のご請求から、{plan}プランの月額料金を4%引き上げさせていただきます。"
+	 "このままご利用いただくことも、別のプランへ変更していただくこともできます。"},
+	{"プラン変更が完了した", "{plan}プランへの変更が完了しました",
+	 "平素より格別のご愛顧を賜り、誠にありがとうございます。"
+	 "ご依頼いただいた{plan}プランへの変更が完了いたしましたので、お知らせいたします。"
+	 "新しいプランは2月1日から適用されますので、ご確認をお願いいたします。"},
+	{"先週火曜日の障害", "先週火曜日の障害のお詫び",
+	 "先週火曜日の障害では、{plan}プランをご利用いただけず、誠に申し訳ございませんでした。"
+	 "原因となったサーバーは、すでに修理を終えております。"
+	 "ご不便とご心配をおかけしましたことを、重ねて深くお詫び申し上げます。"},
+	{"お試し期間が7日後に終わる", "お試し期間は7日後に終了します",
+	 "このたびは{plan}プランをお試しいただき、誠にありがとうございます。"
+	 "お試し期間は7日後に終了いたします。"
+	 "引き続きご利用いただく場合は、月払いと年払いのうち、ご都合のよい方法をお選びください。"},
 };
 /* clang-format on */
 

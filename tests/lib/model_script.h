@@ -345,6 +345,10 @@ static const char *read_cast(const struct question *q, struct cast *c)
 			c->language = first_lines[i].language;
 		}
 	c->letter = &letters[c->language];
+	c->errand = NULL;
+	for (size_t i = 0; i < sizeof errands / sizeof *errands; i++)
+		if (strstr(q->user, errands[i].task))
+			c->errand = &errands[i];
 	c->customer = line_value_or(q->user, "customer", c->letter->customer);
 	c->plan = line_value_or(q->user, "plan", c->letter->plan);
 	c->reference = line_value_or(q->user, "reference", c->letter->reference);
@@ -372,7 +376,7 @@ static json_object *parts_of(const struct cast *c, const struct form *f, char *t
 	double confidence = c->confidence ? atof(c->confidence) : c->scene == CLEAN ? 0.95 : 0.55;
 
 	if (c->writes_mail) {
-		char *subject = fill(c, c->letter->subject);
+		char *subject = fill(c, c->errand ? c->errand->subject : c->letter->subject);
 
 		json_object_object_add(o, "subject", json_object_new_string(subject));
 		json_object_object_add(o, "body", json_object_new_string(text));

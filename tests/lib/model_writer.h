@@ -21,6 +21,7 @@ struct cast {
 	bool writes_mail; /* subject and a short body, not a letter */
 	char *customer, *plan, *reference, *segment, *trap, *confidence;
 	const struct letter *letter;
+	const struct errand *errand; /* NULL: the script does not know the task */
 };
 
 static uint64_t fnv1a(const void *bytes, size_t n, uint64_t hash)
@@ -175,7 +176,7 @@ static void put_mail(const struct cast *c, FILE *out, enum flaw flaw)
 	const bool pedantic = c->scene == STUBBORN || c->scene == NAGGING || c->scene == LOOPING ||
 			      c->scene == MINOR;
 
-	put(c, out, c->letter->mail_opening[opening_of(c)], gap);
+	put(c, out, c->errand ? c->errand->news : c->letter->mail_opening[opening_of(c)], gap);
 	put_sentence(c, out, F_MISSING, flaw, gap);
 	put_sentence(c, out, pedantic ? F_PEDANTIC : F_FORBIDDEN, flaw, gap);
 	put_sentence(c, out, pedantic ? F_PEDANTIC + 1 : F_TONE, flaw, "\n\n");

@@ -23,6 +23,8 @@ enum { LIST_BYTES_MAX = 400, FOLD_WORK = 24 /* a byte */ };
 	X(likeness) /* unlike */                                                                   \
 	X(url)	    /* urls */                                                                     \
 	X(leftover) /* leftover */                                                                 \
+	X(facts)    /* grounded, dates */                                                          \
+	X(plain)    /* plain */                                                                    \
 	X(keywords) /* words that are in it, or not */                                             \
 	X(count)    /* what is counted and compared */                                             \
 	X(form)	    /* how it is built */                                                          \

@@ -1,4 +1,9 @@
+/*
+ * The checks that guess the language of a text.
+ * `language` compares it with the job's. The others are IFEval's.
+ */
 #include "check_parts.h"
+#include "core/job.h"
 #include "core/language.h"
 
 #include "base/text.h"
@@ -89,7 +94,134 @@ static void phrase_letters(const void *args, const struct job *job, bool japanes
 		   japanese ? letters->japanese : letters->name);
 }
 
+/* ---- the job's language ---- */
+
+enum {
+	SOFT_LETTERS = 60,
+	HARD_LETTERS = 120,
+	PROSE_WORK = 16,
+	VALUE_BYTES_MIN = 4,
+	VALUE_BYTES_MAX = 200
+};
+
+/* Whether the guess can stand for the wanted language. It confuses close relatives. */
+static bool is_language(const char *guessed, struct str wanted)
+{
+	static const char *const relatives[][5] = {{"no", "nb", "nn", "da"},
+						   {"id", "ms"},
+						   {"nl", "af"},
+						   {"hr", "bs", "sl"},
+						   {"cs", "sk"},
+						   {"bg", "mk"},
+						   {"zh", "zh-cn", "zh-tw", "yue"}};
+
+	for (size_t i = 0; i < sizeof(relatives) / sizeof(*relatives); i++)
+		if (str_among(wanted, relatives[i]) >= 0)
+			return str_among(str_c(guessed), relatives[i]) >= 0;
+	return str_is(wanted, guessed);
+}
+
+static bool can_guess(struct str wanted)
+{
+	for (size_t i = 0; language_at(i); i++)
+		if (is_language(language_at(i), wanted))
+			return true;
+	return false;
+}
+
+/* The start of the text without the values of variables: names and titles are in any language. */
+static struct str prose_of(struct arena *a, const struct job *job, struct str text)
+{
+	text = str_cut(text, LANGUAGE_CHARACTERS_MAX);
+	char *prose = memcpy(arena_alloc(a, text.n), text.p, text.n);
+
+	for (int i = 0; i < job->n_variable; i++) {
+		const struct str value = job->variable[i].value;
+
+		if (value.n < VALUE_BYTES_MIN || value.n > VALUE_BYTES_MAX)
+			continue;
+		for (int64_t at = 0; (at = str_find(text, value, (size_t)at)) >= 0;
+		     at += (int64_t)value.n)
+			memset(prose + at, ' ', value.n);
+	}
+	return (struct str){prose, text.n};
+}
+
+struct census {
+	int letters, kana, han, hangul;
+};
+
+static struct census census_of(struct str text)
+{
+	struct census n = {.letters = 0};
+	int32_t c;
+
+	for (size_t at = 0; (c = text_next(text, &at)) >= 0;) {
+		n.letters += text_is_word(c) && !text_is_digit(c) && c != '_';
+		n.kana += c >= (int32_t)U'ぁ' && c <= (int32_t)U'ヺ';
+		n.han += c >= (int32_t)U'一' && c <= (int32_t)U'鿿';
+		n.hangul += c >= (int32_t)U'가' && c <= (int32_t)U'힣';
+	}
+	return n;
+}
+
+/* East Asian scripts tell their language by themselves, however many Latin names stand between. */
+static const char *language_by_script(struct census n)
+{
+	enum { LETTERS_A_SIGN = 4, HAN_A_KANA = 10 };
+
+	if (LETTERS_A_SIGN * (n.kana + n.han + n.hangul) < n.letters)
+		return NULL;
+	return n.hangul > n.kana + n.han ? "ko" : HAN_A_KANA * n.kana > n.han ? "ja" : "zh";
+}
+
+static void run_job_language(struct arena *scratch, const void *args, const struct job *job,
+			     struct checked *checked, struct check_result *out)
+{
+	const bool is_japanese = job->language == LANG_JA, is_other = job_has_other_language(job);
+	const struct str wanted = is_other ? job->language_code : str_c(is_japanese ? "ja" : "en");
+	const struct str name =
+		is_other ? job->language_name : str_c(is_japanese ? "Japanese" : "English");
+	const int letters = census_of(checked->text).letters;
+
+	if (letters < SOFT_LETTERS || !check_afford(checked, language_work(checked->text), out))
+		return;
+	const struct str prose = prose_of(scratch, job, checked->text);
+	const struct census census = census_of(prose);
+	if (census.letters < SOFT_LETTERS / 2)
+		return;
+	const char *guessed = language_by_script(census);
+	if (!guessed)
+		guessed = language_of(scratch, prose);
+	if (!guessed || is_language(guessed, wanted))
+		return;
+	/* Of a language that the guess does not know, only the fall back to English can be told. */
+	if (!can_guess(wanted) && strcmp(guessed, "en") != 0)
+		return;
+	/* Where the job names no language, its task may ask for any. */
+	out->unsure = letters < HARD_LETTERS || census.letters < SOFT_LETTERS ||
+		      !job->language_code.p || !can_guess(wanted);
+	check_fail(out, arena_printf(scratch, "the text looks like \"%s\"; write it in %.*s",
+				     guessed, STR_ARG(name))
+				.p);
+	set_for_reader(out,
+		       arena_printf(scratch, "The text %s in %.*s.",
+				    out->unsure ? "may not be" : "is not", STR_ARG(name))
+			       .p,
+		       arena_printf(scratch, "%sで書かれて%s。",
+				    is_other	  ? "指定の言語"
+				    : is_japanese ? "日本語"
+						  : "英語",
+				    out->unsure ? "いない可能性があります" : "いません")
+			       .p);
+}
+
 const struct check_type check_language_types[] = {
+	{.name = "language",
+	 .byte_work = PROSE_WORK,
+	 .run = run_job_language,
+	 .says = {"The whole text is in the language that is asked for.",
+		  "全文を指定の言語で書くこと。"}},
 	{"language:response_language", 0, run_language, phrase_language,
 	 ARGS({ARG("language", read_language, struct wanted, code), .must = true}),
 	 DEFAULTS(struct wanted, .code = NULL)},

@@ -121,10 +121,32 @@ static bool is_in_braces(const struct bracketed *b)
 	       (japanese || is_name(b->inside) || is_request(b->inside));
 }
 
-/* %NAME%; not "5%OFF%" */
+/* Between doubled signs: %%first name%%, ##氏名##. Not a line of such signs, nor a heading. */
+static bool is_merge_field(const struct bracketed *b)
+{
+	return (text_is_word(text_at(b->inside, 0)) || b->inside.p[0] == '=' ||
+		b->inside.p[0] == '[') &&
+	       !text_is_digit(text_at(b->inside, 0)) && b->inside.p[b->inside.n - 1] != ' ';
+}
+
+/* Between signs that prose has too: $FIRST_NAME$, -firstName-, __NAME__. */
+static bool is_field_name(const struct bracketed *b)
+{
+	const struct str s = b->inside;
+
+	return !is_word_sign(b->before) && b->before != '/' &&
+	       !is_word_sign(sign_at(b->after, 0)) && is_name(s) &&
+	       (is_request(s) || is_constant(s) ||
+		(s.n > 4 && strncasecmp(s.p + s.n - 4, "name", 4) == 0));
+}
+
+/* %NAME%, %first_name%, %recipient.name%; not "5%OFF%" */
 static bool is_in_percents(const struct bracketed *b)
 {
-	return !is_word_sign(b->before) && is_capital_name(b->inside);
+	const bool is_url_escape = b->inside.n == 2 && isxdigit(sign_at(b->inside, 0)) &&
+				   isxdigit(sign_at(b->inside, 1));
+
+	return !is_word_sign(b->before) && !is_url_escape && is_name(b->inside);
 }
 
 /* <NAME>, <CUSTOMER_ID>, <your name>; <b>, <BR> and <title> are tags. */
@@ -137,7 +159,9 @@ static bool is_in_angles(const struct bracketed *b)
 /* «First_Name», as Word merges letters; «Contact» is a quotation. */
 static bool is_in_guillemets(const struct bracketed *b)
 {
-	return is_name(b->inside) && str_has(b->inside, "_");
+	return (is_name(b->inside) && str_has(b->inside, "_")) || is_field(b->inside) ||
+	       str_ends(b->inside, STR_OF("Name")) || str_ends(b->inside, STR_OF("名")) ||
+	       str_is(b->inside, "GreetingLine") || str_is(b->inside, "AddressBlock");
 }
 
 static const char *const honorifics[] = {"様", "さま", "さん", "殿", "御中", "先生", NULL};
@@ -184,8 +208,9 @@ static bool is_in_brackets(const struct bracketed *b)
 	if (is_japanese_field(s) && !is_heading(b))
 		return true;
 	return !is_word_sign(b->before) &&
-	       (is_constant(s) || is_request(s) || str_has(s, "入力") || str_has(s, "記入") ||
-		str_has(s, "挿入") || begins_with(b->after, honorifics) ||
+	       (is_constant(s) || is_request(s) || is_field_name(b) || str_has(s, ",fallback=") ||
+		str_has(s, "入力") || str_has(s, "記入") || str_has(s, "挿入") ||
+		begins_with(b->after, honorifics) ||
 		(str_starts(b->after, ",\n") && text_is_upper(text_at(s, 0))));
 }
 
@@ -197,6 +222,18 @@ static const struct pair {
 	{"{{", "}}", NULL}, {"{%", "%}", NULL}, {"<%", "%>", NULL}, {"${", "}", NULL},
 	{"<|", "|>", NULL}, /* of a chat's template: <|im_end|> */
 	{"*|", "|*", NULL}, /* of Mailchimp: *|FNAME|* */
+	{"{!", "}", NULL}, /* Salesforce */
+	{"{$", "}", NULL}, /* MailerLite, Smarty */
+	{"#{", "}", NULL}, {"[%", "%]", NULL}, {"%(", ")s", NULL},
+	{"%%", "%%", is_merge_field}, /* Marketing Cloud, Pardot */
+	{"[[", "]]", is_merge_field}, /* Constant Contact, GetResponse */
+	{"##", "##", is_merge_field}, {"<<", ">>", is_in_guillemets},
+	{"$[", "]$", NULL}, /* Zoho */
+	{"$", "$", is_field_name}, /* Responsys, Emarsys */
+	{"-", "-", is_field_name}, /* SendGrid */
+	{"~", "~", is_field_name}, /* Keap */
+	{"@", "@", is_field_name}, /* Dotdigital */
+	{"__", "__", is_field_name}, {"#", "#", is_field_name},
 	{"«", "»", is_in_guillemets},
 	{"{", "}", is_in_braces}, {"%", "%", is_in_percents}, {"<", ">", is_in_angles},
 	{"[", "]", is_in_brackets}, {"［", "］", is_in_brackets}, {"【", "】", is_in_brackets},
@@ -279,15 +316,17 @@ static size_t word_bytes(struct str s, int32_t before)
 }
 
 /* What is looked behind for up to INSIDE_BYTES_MAX. */
-static bool is_opening(int32_t c)
+static bool is_opening(int32_t c, int32_t before)
 {
+	if (c == '-' || c == '~' || c == '@' || c == '_' || c == '#')
+		return before != c && !is_word_sign(before);
 	return c < 0x80 ? strchr("{$%<[", c) && c : text_is_among(c, "«〈【〔［＜");
 }
 
 /* Of @s, whose first character is @c. */
 static size_t placeholder_bytes(struct str s, int32_t c, int32_t before)
 {
-	if (is_opening(c) || (c == '*' && str_starts(s, "*|")))
+	if (is_opening(c, before) || (c == '*' && str_starts(s, "*|")))
 		return pair_bytes(s, before);
 	if (text_is_among(c, "〇○◯△●"))
 		return circle_bytes(s, before);
@@ -365,7 +404,7 @@ static void run_leftover(struct arena *scratch, const void *args, const struct j
 	int n_found = 0;
 
 	for (size_t from = 0, at = 0; (c = text_next(text, &at)) >= 0; from = at, before = c) {
-		if (is_opening(c) && !check_afford(checked, SIGN_WORK, out))
+		if (is_opening(c, before) && !check_afford(checked, SIGN_WORK, out))
 			break;
 		size_t n = placeholder_bytes(str_sub(text, from, text.n), c, before);
 		if (n == 0)

@@ -1,6 +1,9 @@
 #include "check_parts.h"
+#include "core/facts.h"
 
 #include "base/text.h"
+
+#include <sys/param.h>
 
 enum { FOLD_WORK = 24, SLOW_FOLD_WORK = 100 };
 enum { SHOWN_BYTES = 60, QUOTED_BYTES = 200 };
@@ -285,6 +288,43 @@ void set_place(struct check_result *out, struct span place)
 	out->at = place.at;
 	out->n = place.n;
 	out->local = true;
+}
+
+void add_place(struct arena *scratch, struct check_result *out, struct span place)
+{
+	int first = 0, end;
+
+	if (!out->place)
+		out->place = arena_array(scratch, struct span, CHECK_PLACES_MAX);
+	if (out->n_place == CHECK_PLACES_MAX)
+		return;
+	while (first < out->n_place && span_end(out->place[first]) <= place.at)
+		first++;
+	for (end = first; end < out->n_place && out->place[end].at < span_end(place); end++)
+		place = span_between(MIN(place.at, out->place[end].at),
+				     MAX(span_end(place), span_end(out->place[end])));
+	memmove(out->place + first + 1, out->place + end,
+		(size_t)(out->n_place - end) * sizeof(place));
+	out->place[first] = place;
+	out->n_place += 1 - (end - first);
+	set_place(out, out->place[0]);
+}
+
+void add_span(struct arena *scratch, struct checked *checked, size_t at, size_t n,
+	      struct check_result *out)
+{
+	struct check_result found = {.local = false};
+
+	set_span(scratch, checked, at, n, &found);
+	if (found.local)
+		add_place(scratch, out, (struct span){found.at, found.n});
+}
+
+struct facts *check_facts(struct checked *checked, const struct job *job)
+{
+	if (!checked->facts)
+		checked->facts = facts_new(checked->scratch, NULL, job);
+	return checked->facts;
 }
 
 void set_span(struct arena *scratch, struct checked *checked, size_t at, size_t n,

@@ -122,6 +122,15 @@ size_t item_mark(struct str line);
 /* The place that makes it red, whatever stands elsewhere (`local`). */
 void set_place(struct check_result *, struct span);
 
+/* Adds one of several such places. It keeps them in order, and joins those that overlap. */
+void add_place(struct arena *scratch, struct check_result *, struct span);
+
+/* The facts of the job, for all checks of the text. */
+struct facts *check_facts(struct checked *, const struct job *);
+
+/* Adds the graphemes that set_span() would set, if it finds them. */
+void add_span(struct arena *scratch, struct checked *, size_t at, size_t n, struct check_result *);
+
 /* Sets the result's place to the graphemes of the text whose folded forms hold bytes [at, at + n) of its `folded`. It stays "the whole
  * text" should folding piece by piece not give what folding at once gives, or if it is too far. */
 void set_span(struct arena *scratch, struct checked *, size_t at, size_t n, struct check_result *);

@@ -10,7 +10,6 @@ enum { DETAIL_BYTES_MAX = 4 * MESSAGE_BYTES_MAX };
 enum { WALK_WORK = 7, CLOSE_WORK = 16, KANA_WORK = 4 };
 
 struct terms {
-	const char *says[2]; /* before the list of them in a prompt */
 	struct texts term;
 	struct texts folded;   /* the same, as they are searched for */
 	struct texts variable; /* names; their values are terms too */
@@ -43,6 +42,16 @@ static enum status settle_must_include(struct arena *a, const struct json *spec,
 
 	if (terms->term.n + terms->variable.n == 0)
 		return err_set(err, ST_INVALID, "needs \"values\", \"variables\" or both");
+	return ST_OK;
+}
+
+static enum status settle_forbidden(struct arena *a, const struct json *spec, void *args,
+				    struct err *err)
+{
+	const struct terms *terms = args;
+
+	if (terms->term.n + terms->variable.n == 0)
+		return err_set(err, ST_INVALID, "needs \"terms\", \"variables\" or both");
 	return ST_OK;
 }
 
@@ -233,6 +242,63 @@ static void run_must_include(struct arena *scratch, const void *args, const stru
 	set_detail(scratch, &missing, out);
 }
 
+/* Whether a word stands there as a label: in quotation marks, or near a word such as "segment". */
+static bool is_label(struct str text, size_t at, size_t n)
+{
+	static const char *const before[] = {
+		"segment ",	"segment: ",  "segment is ",	"status: ",
+		"category ",	"category: ", "classified as ", "marked as ",
+		"flagged as ",	"tagged as ", "you as ",	"セグメント:",
+		"セグメントは", "区分:",      "区分は",		NULL};
+	static const char *const behind[] = {
+		" segment", " customer segment", "セグメント", "区分", "に分類", NULL};
+	const int32_t left = text_ahead(text, at), right = text_at(text, at + n);
+	const bool is_latin_in_japanese =
+		text_at(text, at) < 0x80 && right >= (int32_t)U'ぁ' && right <= (int32_t)U'鿿';
+
+	return is_whole_word(text, at, n) &&
+	       (is_latin_in_japanese ||
+		(text_is_among(left, "\"'“‘「『([【") && text_is_among(right, "\"'”’」』)]】")) ||
+		ending_bytes(str_sub(text, 0, at), before) ||
+		begins_with(str_sub(text, at + n, text.n), behind));
+}
+
+/* Where the value of a variable stands in @text; n is 0 if nowhere. */
+static struct span find_secret(struct arena *scratch, const struct terms *terms,
+			       struct checked *checked, struct str text, struct str value,
+			       struct check_result *out)
+{
+	/* Honest mails use these words all the time. They give a value away only as a label. */
+	static const char *const everyday[] = {
+		"new",	 "continuing", "existing", "returning", "current", "active",   "regular",
+		"loyal", "standard",   "trial",	   "free",	"paid",	   "business", "other",
+		"high",	 "medium",     "low",	   "yes",	"true",	   "false",    "新規",
+		"継続",	 "既存",       "通常",	   "一般",	"法人",	   "個人",     NULL};
+	struct str term;
+
+	if (!check_fold(scratch, checked, text_trim(value), &term, out) || term.n == 0)
+		return (struct span){0, 0};
+	const bool is_everyday =
+		str_among(term, everyday) >= 0 || text_code_points(term) == 1 || str_is(term, "no");
+	if (terms->fold_kana)
+		term = text_katakana(scratch, term);
+	struct span first = {0, 0};
+	char *spelling = memcpy(arena_alloc(scratch, term.n), term.p, term.n);
+	/* First as it is written, then "churn_risk" as "churn risk" and "churn-risk". */
+	for (const char *joiner = " -";; joiner++) {
+		const int64_t at = find(scratch, checked, text, (struct str){spelling, term.n},
+					is_everyday ? is_label : is_whole_word, out);
+
+		if (at >= 0 && (first.n == 0 || at < first.at))
+			first = (struct span){at, (int64_t)term.n};
+		if (!*joiner)
+			return first;
+		for (size_t i = 1; i < term.n; i++)
+			if (strchr(" -_", spelling[i]))
+				spelling[i] = *joiner;
+	}
+}
+
 static void run_forbidden(struct arena *scratch, const void *args, const struct job *job,
 			  struct checked *checked, struct check_result *out)
 {
@@ -252,16 +318,28 @@ static void run_forbidden(struct arena *scratch, const void *args, const struct 
 			first = (struct span){at, (int64_t)term.n};
 		put_quoted(&found, terms->term.text[i], found.n ? ", " : "found: ");
 	}
+	for (int i = 0; text.p && i < terms->variable.n; i++) {
+		if (!has_value(job, terms->variable.text[i]))
+			continue;
+		const struct str value = job_variable(job, terms->variable.text[i]);
+		const struct span place = find_secret(scratch, terms, checked, text, value, out);
+		if (place.n == 0)
+			continue;
+		if (place.at < first.at)
+			first = place;
+		put_quoted(&found, value, found.n ? ", " : "found: ");
+	}
 	if (first.n > 0)
 		set_span(scratch, checked, (size_t)first.at, (size_t)first.n, out);
 	set_detail(scratch, &found, out);
 }
 
-static void phrase_terms(const void *args, const struct job *job, bool japanese, struct buf *out)
+static void phrase_must_include(const void *args, const struct job *job, bool japanese,
+				struct buf *out)
 {
 	const struct terms *terms = args;
 
-	buf_puts(out, terms->says[japanese]);
+	buf_puts(out, japanese ? "次の語句をすべて含めること: " : "Must contain: ");
 	put_list(out, &terms->term, japanese);
 	for (int i = 0; i < terms->variable.n; i++) {
 		struct str value = job_variable(job, terms->variable.text[i]);
@@ -271,16 +349,43 @@ static void phrase_terms(const void *args, const struct job *job, bool japanese,
 	buf_puts(out, japanese ? "。" : ".");
 }
 
+/* It names the variables and not their values, so it is the same for every job. */
+static void phrase_forbidden(const void *args, const struct job *job, bool japanese,
+			     struct buf *out)
+{
+	const struct terms *terms = args;
+
+	if (terms->term.n > 0) {
+		buf_puts(out, japanese ? "次の語句を使わないこと: " : "Must not contain: ");
+		put_list(out, &terms->term, japanese);
+		buf_puts(out, japanese ? "。" : terms->variable.n ? ". " : ".");
+	}
+	if (terms->variable.n > 0) {
+		buf_puts(out, japanese ? "次の事項の値は読み手に見せないこと: "
+				       : "Never show the reader the value of: ");
+		put_list(out, &terms->variable, japanese);
+		buf_puts(out, japanese ? "。" : ".");
+	}
+}
+
+static struct str wanted_value(const void *args, int i)
+{
+	const struct terms *terms = args;
+
+	return i < terms->term.n ? terms->term.text[i] : str_c(NULL);
+}
+
 const struct check_type check_terms_types[] = {
-	{"must_include", 0, run_must_include, phrase_terms,
+	{"must_include", 0, run_must_include, phrase_must_include,
 	 ARGS({.key = "values", .read = read_terms},
 	      {ARG("variables", arg_texts, struct terms, variable)}),
-	 DEFAULTS(struct terms, .says = {"Must contain: ", "次の語句をすべて含めること: "}),
-	 .settle = settle_must_include, .quotes_job = true},
-	{"forbidden", 0, run_forbidden, phrase_terms,
-	 ARGS({.key = "terms", .read = read_terms, .missing = "a list of strings"},
+	 DEFAULTS(struct terms, .fold_kana = false), .settle = settle_must_include,
+	 .quotes_job = true, .wanted = wanted_value},
+	{"forbidden", 0, run_forbidden, phrase_forbidden,
+	 ARGS({.key = "terms", .read = read_terms},
+	      {ARG("variables", arg_texts, struct terms, variable)},
 	      {ARG("fold_kana", arg_bool, struct terms, fold_kana)}),
-	 DEFAULTS(struct terms, .says = {"Must not contain: ", "次の語句を使わないこと: "}),
+	 DEFAULTS(struct terms, .fold_kana = false), .settle = settle_forbidden,
 	 .fault = {"These words are not allowed", "使えない語句があります"}},
 	{0},
 };

@@ -1,4 +1,5 @@
 #include "check_parts.h"
+#include "core/facts.h"
 
 #include "base/text.h"
 
@@ -11,11 +12,13 @@ enum { AUTHORITY_BYTES_MAX = 1000 }; /* DNS knows hosts of 253 */
 struct urls {
 	struct texts host; /* allowed, folded, each with its sub-domains */
 	bool mail;	   /* the hosts of mail addresses count too */
+	bool from_facts;   /* the hosts that the facts name are allowed too */
 };
 
 /* All below is about the folded text: no letter is upper case, none in full width, and nothing is hidden inside. */
 struct search {
 	const struct urls *urls;
+	const struct job *job;
 	struct arena *scratch;
 	struct checked *checked;
 	struct str text;
@@ -58,15 +61,15 @@ static bool is_allowed(struct search *s, struct str host)
 		if (ends_in_host(host, s->urls->host.text[i]))
 			return true;
 	}
-	return false;
+	return s->urls->from_facts && facts_have_host(check_facts(s->checked, s->job), host);
 }
 
 static void fault(struct search *s, size_t from, size_t to, const char *why)
 {
+	if (s->n_fault < CHECK_PLACES_MAX)
+		add_span(s->scratch, s->checked, from, to - from, s->out);
 	if (s->n_fault++ >= NAMED_MAX)
 		return;
-	if (s->n_fault == 1)
-		set_span(s->scratch, s->checked, from, to - from, s->out);
 	put_quoted(&s->faults, str_sub(s->text, from, to - from), s->n_fault == 1 ? "" : ", ");
 	buf_puts(&s->faults, why);
 }
@@ -262,6 +265,7 @@ static void run_urls(struct arena *scratch, const void *args, const struct job *
 		     struct checked *checked, struct check_result *out)
 {
 	struct search s = {.urls = args,
+			   .job = job,
 			   .scratch = scratch,
 			   .checked = checked,
 			   .out = out,
@@ -305,6 +309,15 @@ static void phrase_urls(const void *args, const struct job *job, bool japanese, 
 {
 	const struct urls *urls = args;
 
+	if (urls->from_facts) {
+		buf_puts(out, japanese ? "URLは与えられたものだけを書くこと"
+				       : "Write only URLs that you were given");
+		if (urls->host.n > 0)
+			buf_puts(out, japanese ? "。次のホストも可: " : ", or of these hosts: ");
+		put_list(out, &urls->host, japanese);
+		buf_puts(out, japanese ? "。" : ".");
+		return;
+	}
 	if (urls->host.n == 0) {
 		buf_puts(out, japanese ? "URLを書かないこと。" : "Must not contain any URL.");
 		return;
@@ -315,11 +328,19 @@ static void phrase_urls(const void *args, const struct job *job, bool japanese, 
 	buf_puts(out, japanese ? "。" : ".");
 }
 
+static struct str allowed_host(const void *args, int i)
+{
+	const struct urls *urls = args;
+
+	return i < urls->host.n ? urls->host.text[i] : str_c(NULL);
+}
+
 const struct check_type check_url_types[] = {
 	{"urls", 0, run_urls, phrase_urls,
 	 ARGS({ARG("hosts", read_hosts, struct urls, host), .max = HOSTS_MAX},
-	      {ARG("mail", arg_bool, struct urls, mail)}),
-	 DEFAULTS(struct urls, .mail = false),
+	      {ARG("mail", arg_bool, struct urls, mail)},
+	      {ARG("from_facts", arg_bool, struct urls, from_facts)}),
+	 DEFAULTS(struct urls, .mail = false), .wanted = allowed_host,
 	 .fault = {"A link leads to a site that is not allowed",
 		   "許可されていないリンク先があります"}},
 	{0},

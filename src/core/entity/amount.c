@@ -15,7 +15,7 @@ static const double HALF = 0.5;
 struct amount {
 	struct number number;
 	const struct word *unit; /* NULL: none */
-	bool unit_leads;
+	bool unit_leads, begins_range;
 	enum entity_claim claim;
 };
 
@@ -162,13 +162,16 @@ static const struct word *take_unit(const char **cursor)
 		p++;
 	if (*p == '\n' && is_alpha(p[1]) && is_alpha(p[2])) /* a wrapped line */
 		p++;
-	take_word(&p, WORD_qualifier);
+	while (take_word(&p, WORD_qualifier))
+		continue;
 	const struct word *unit = take_word(&p, WORD_unit);
 	if (!unit) {
 		unit = take_word(&p, WORD_currency);
 		if (is_digit(*p)) /* in "2 $5 vouchers" it belongs to the next number */
 			return NULL;
 	}
+	if (unit && unit->value == MINUTE_S && take(&(const char *){p}, "の1")) /* 3分の1 */
+		return NULL;
 	if (unit)
 		*cursor = p;
 	return unit;
@@ -292,6 +295,11 @@ static bool take_implied(const char **cursor, struct amount *a)
 		*a = (struct amount){.number.value = ordinal, .claim = CLAIM_none};
 		return true;
 	}
+	const struct word *share = take_word(cursor, WORD_share);
+	if (share) {
+		*a = (struct amount){.number.value = 1, .unit = share, .claim = CLAIM_firm};
+		return true;
+	}
 	*a = (struct amount){.number.value = 1, .claim = CLAIM_loose};
 	a->unit = take_word(&p, WORD_period);
 	if (!a->unit && take_word(&p, WORD_article) && !take(&p, " second"))
@@ -318,7 +326,8 @@ static double rounded(double value)
 
 static void emit_amount(struct scan *s, const struct amount *a, const char *from, const char *to)
 {
-	struct entity e = {.kind = ENTITY_number, .claim = a->claim};
+	struct entity e = {
+		.kind = ENTITY_number, .claim = a->claim, .begins_range = a->begins_range};
 
 	e.value = e.figure = rounded(a->number.value);
 	if (a->unit) {
@@ -353,6 +362,7 @@ static bool take_range_end(const char **cursor, struct amount *first, struct amo
 	if (shares_scale)
 		first->number.value *= scale;
 	first->claim = second->claim;
+	first->begins_range = true;
 	*cursor = p;
 	return true;
 }
@@ -371,7 +381,7 @@ static bool code_goes_on(const struct scan *s, const char *p)
 bool take_amounts(struct scan *s, const char **cursor)
 {
 	const char *p = *cursor;
-	struct amount first, second;
+	struct amount first, second = {.unit = NULL};
 	bool is_range = false;
 
 	if (!take_implied(&p, &first)) {

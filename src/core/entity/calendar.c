@@ -4,16 +4,18 @@
  */
 #include "scan.h"
 
-enum { MONTHS = 12, DAYS = 31, YEAR_MIN = 1000, YEAR_MAX = 2999, CENTURY = 2000 };
+enum { MONTHS = 12, DAYS = 31, CENTURY = 2000 };
 enum { HOURS = 24, HALF_DAY = 12, MINUTES = 60, DECIMAL = 10, SHORT_DIGITS = 2, YEAR_DIGITS = 4 };
 
 struct date {
 	int year, month, day, last_day; /* 0: not stated */
+	bool may_swap;			/* day and month */
 };
 
 struct clock {
 	int hour, minute;
 	enum half_day half;
+	bool is_padded; /* 09:00 is in the morning */
 	bool is_marked; /* a colon or a word shows that it is a time */
 };
 
@@ -70,9 +72,18 @@ static bool take_numeric_date(const char **cursor, struct date *d)
 
 	if ((mark != '-' && mark != '.' && mark != '/') || !take_int(&p, 1, YEAR_MAX, &first))
 		return false;
+	if (mark == '/' && first <= MONTHS && count_digits(p + 1) == YEAR_DIGITS) { /* 03/2027 */
+		*d = (struct date){.month = first};
+		p++;
+		if (!take_int(&p, YEAR_MIN, YEAR_MAX, &d->year))
+			return false;
+		*cursor = p;
+		return true;
+	}
 	if (!is_digit(*++p) || !take_int(&p, 1, DAYS, &second))
 		return false;
 	const bool is_closed = *p == mark;
+	const bool is_month = first >= YEAR_MIN && !is_closed && mark != '.'; /* 2027-03 */
 	p += is_closed;
 	const int third_digits = count_digits(p);
 	if (third_digits && !take_int(&p, 1, YEAR_MAX, &third))
@@ -85,7 +96,8 @@ static bool take_numeric_date(const char **cursor, struct date *d)
 	} else {
 		const bool day_leads = mark != '/' || first > MONTHS;
 		*d = (struct date){.month = day_leads ? second : first,
-				   .day = day_leads ? first : second};
+				   .day = day_leads ? first : second,
+				   .may_swap = mark != '.' && first <= MONTHS && second <= MONTHS};
 		if (third_digits == YEAR_DIGITS)
 			d->year = third;
 		else if (third_digits == SHORT_DIGITS && mark != '-')
@@ -93,7 +105,7 @@ static bool take_numeric_date(const char **cursor, struct date *d)
 		else if (third_digits || mark == '-' || is_closed != (mark == '.'))
 			return false;
 	}
-	if (d->month > MONTHS || d->day == 0 || d->day > DAYS)
+	if (d->month > MONTHS || (d->day == 0 && !is_month) || d->day > DAYS)
 		return false;
 	*cursor = p + (*p == 't' && is_digit(p[1])); /* 2027-01-05T09:00 */
 	return true;
@@ -186,6 +198,7 @@ static bool take_named_date(const struct scan *s, const char **cursor, struct da
 	*d = (struct date){0};
 	if (take_days(&p, ".", d))
 		take(&p, " of");
+	const bool has_hyphens = d->day && take(&p, "-"); /* 05-Jan-2027 */
 	const char *name = skip_blank(p);
 	const struct word *month = take_word(&p, WORD_month);
 	if (!month)
@@ -200,7 +213,7 @@ static bool take_named_date(const struct scan *s, const char **cursor, struct da
 		take(&end, ".");
 	if (!d->day && take_days(&end, "", d))
 		p = end;
-	take(&end, ",");
+	take(&end, has_hyphens ? "-" : ",");
 	if (take_int(&end, YEAR_MIN, YEAR_MAX, &year) && !number_goes_on(end)) {
 		d->year = year;
 		p = end;
@@ -209,11 +222,6 @@ static bool take_named_date(const struct scan *s, const char **cursor, struct da
 		return false;
 	*cursor = p;
 	return true;
-}
-
-static void emit(struct scan *s, enum entity_kind kind, int value, const char *from, const char *to)
-{
-	scan_emit(s, &(struct entity){.kind = kind, .claim = CLAIM_firm, .value = value}, from, to);
 }
 
 bool take_dates(struct scan *s, const char **cursor)
@@ -227,12 +235,22 @@ bool take_dates(struct scan *s, const char **cursor)
 	} else if (!take_japanese_date(&p, &d) && !take_named_date(s, &p, &d)) {
 		return false;
 	}
+	struct entity e = {.kind = ENTITY_date,
+			   .claim = CLAIM_firm,
+			   .value = ENTITY_MONTH * d.month + d.day,
+			   .year = d.year,
+			   .other = d.may_swap ? ENTITY_MONTH * d.day + d.month : 0,
+			   .begins_range = d.last_day > 0};
 	if (d.month)
-		emit(s, ENTITY_date, ENTITY_MONTH * d.month + d.day, from, p);
+		scan_emit(s, &e, from, p);
+	e.value = ENTITY_MONTH * d.month + d.last_day;
+	e.begins_range = false;
 	if (d.last_day)
-		emit(s, ENTITY_date, ENTITY_MONTH * d.month + d.last_day, from, p);
+		scan_emit(s, &e, from, p);
+	e = (struct entity){
+		.kind = ENTITY_number, .claim = CLAIM_firm, .value = d.year, .year = d.year};
 	if (d.year)
-		emit(s, ENTITY_number, d.year, from, p);
+		scan_emit(s, &e, from, p);
 	*cursor = p;
 	return true;
 }
@@ -271,15 +289,24 @@ static bool take_clock(const char **cursor, struct clock *c)
 
 	*c = (struct clock){0};
 	if (word) {
-		*c = (struct clock){(int)word->value, 0, word->value ? HALF_pm : HALF_am, true};
+		*c = (struct clock){.hour = (int)word->value,
+				    .half = word->value ? HALF_pm : HALF_am,
+				    .is_marked = true};
 		return true;
 	}
 	if ((word = take_word(&p, WORD_before_time)))
 		c->half = (enum half_day)word->value;
 	else if (take(&p, "half past"))
 		*c = (struct clock){.minute = MINUTES / 2, .is_marked = true};
+	else if (take(&p, "quarter past"))
+		*c = (struct clock){.minute = MINUTES / 4, .is_marked = true};
+	else if (take(&p, "quarter to"))
+		*c = (struct clock){.minute = -MINUTES / 4, .is_marked = true};
+	else if (take(&p, "halb "))
+		*c = (struct clock){.minute = -MINUTES / 2, .is_marked = true};
 	else if (take(&p, "一時") || take(&p, "eine")) /* "for a while", "a watch" */
 		return false;
+	c->is_padded = *p == '0';
 	if (!take_int(&p, 0, HOURS, &c->hour))
 		return false;
 
@@ -295,7 +322,8 @@ static bool take_clock(const char **cursor, struct clock *c)
 		c->is_marked = *p++ == ':';
 		if (!take_int(&p, 0, MINUTES - 1, &c->minute))
 			return false;
-		take(&p, ":00");
+		if (*p == ':' && count_digits(p + 1) == SHORT_DIGITS) /* seconds */
+			p += 1 + SHORT_DIGITS;
 	} else if (take_uhr(&p)) {
 		const char *end = p;
 		int minute;
@@ -318,7 +346,16 @@ static int minutes_of(const struct clock *c)
 
 	if (c->half == HALF_pm)
 		hour += HALF_DAY;
-	return hour * MINUTES + c->minute;
+	return ((hour + HOURS) * MINUTES + c->minute) % (HOURS * MINUTES);
+}
+
+static void emit_time(struct scan *s, const struct clock *c, const char *from, const char *to)
+{
+	struct entity e = {.kind = ENTITY_time, .claim = CLAIM_firm, .value = minutes_of(c)};
+
+	if (!c->half && !c->is_padded && c->hour < HALF_DAY)
+		e.other = minutes_of(c) + HALF_DAY * MINUTES;
+	scan_emit(s, &e, from, to);
 }
 
 bool take_times(struct scan *s, const char **cursor)
@@ -341,9 +378,9 @@ bool take_times(struct scan *s, const char **cursor)
 			last.half = HALF_pm;
 		p = end;
 	}
-	emit(s, ENTITY_time, minutes_of(&first), from, p);
+	emit_time(s, &first, from, p);
 	if (is_range)
-		emit(s, ENTITY_time, minutes_of(&last), from, p);
+		emit_time(s, &last, from, p);
 
 	const char *zone = skip_blank(p);
 	take(&zone, "(");

@@ -89,6 +89,7 @@ void scan_emit(const struct scan *s, struct entity *e, const char *from, const c
 	while (end[0] == end[-1]) /* inside what one grapheme became */
 		end++;
 	e->place = (struct span){at, *end - at};
+	e->written = (struct str){from, (size_t)(to - from)};
 	s->visit(s->context, e);
 }
 

@@ -143,6 +143,24 @@ bool take_phone(struct scan *s, const char **cursor)
 	return true;
 }
 
+/* The Japanese address 一丁目2番3号 gives the same code as 1-2-3. */
+bool take_block_number(struct scan *s, const char **cursor)
+{
+	const char *p = *cursor;
+	struct number district, block, house;
+
+	if (!take_number(&p, &district) || !take(&p, "丁目") || !take_number(&p, &block))
+		return false;
+	if (!(take(&p, "番地") || take(&p, "番") || take(&p, "-")) || !take_number(&p, &house))
+		return false;
+	take(&p, "号");
+	emit(s, ENTITY_code,
+	     arena_printf(s->arena, "%g%g%g", district.value, block.value, house.value), *cursor,
+	     p);
+	*cursor = p;
+	return true;
+}
+
 /* Whether the mark at @p joins two parts of a code. "K200-Drucker" is a code and a word. */
 static bool joins_code(const struct scan *s, const char *p, bool has_digit)
 {
@@ -167,7 +185,8 @@ bool take_code(struct scan *s, const char **cursor)
 
 	if (p < s->no_code_until || !is_alnum(*p))
 		return false;
-	if (*p == 'v' && is_digit(p[1]) && !scan_is_capital(s, p)) /* "v2.4" is version 2.4 */
+	/* "v2.4" is version 2.4, and "x3" is a quantity. */
+	if ((*p == 'v' || *p == 'x') && is_digit(p[1]) && !scan_is_capital(s, p))
 		return false;
 	for (; is_alnum(*p) || joins_code(s, p, has_digit); p++)
 		has_digit |= is_digit(*p);

@@ -53,5 +53,5 @@ const struct word *take_word(const char **cursor, enum word_class word_class)
 
 bool lexicon_has(const char *p)
 {
-	return take_longest(&p, UINT_MAX);
+	return take_longest(&p, (1u << WORD_weekday) - 1);
 }

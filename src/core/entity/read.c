@@ -8,7 +8,7 @@
 
 enum { LIST_DIGITS_MAX = 2 };
 
-/* "1." or "2)" at the start of a line, and "(3)" anywhere. */
+/* "1." or "2)" at the start of a line, and "(3)" or "[3]" anywhere. */
 static bool take_list_number(const char **cursor)
 {
 	const int n = count_digits(*cursor);
@@ -17,7 +17,7 @@ static bool take_list_number(const char **cursor)
 
 	if (n == 0 || n > LIST_DIGITS_MAX)
 		return false;
-	if (before == '(' ? !take(&p, ")") : before != '\n')
+	if (before == '(' || before == '[' ? !take(&p, ")") && !take(&p, "]") : before != '\n')
 		return false;
 	if (before == '\n' && !take(&p, ")") && !take(&p, "、") &&
 	    !(take(&p, ".") && !is_digit(*p)))
@@ -53,6 +53,11 @@ static bool take_numeric(struct scan *s, const char **cursor)
 
 	if (*p == '+' || *p == '(')
 		return take_phone(s, cursor);
+	if (take(&p, "※") && count_digits(p) == 1 && (is_ascii(p[1]) && !strchr(",./%:", p[1]))) {
+		*cursor = p + 1; /* the number of a footnote */
+		return true;
+	}
+	p = *cursor;
 	if (!is_digit(*p) && (!lexicon_has(p) || continues_numeral(s, p)))
 		return false;
 	if (take(&p, "24/7") && *p != '/' && !is_digit(*p)) { /* "always", not a day in July */
@@ -61,7 +66,8 @@ static bool take_numeric(struct scan *s, const char **cursor)
 	}
 	if (may_be_calendar(*cursor) && (take_dates(s, cursor) || take_times(s, cursor)))
 		return true;
-	return take_list_number(cursor) || take_phone(s, cursor) || take_amounts(s, cursor);
+	return take_list_number(cursor) || take_block_number(s, cursor) || take_phone(s, cursor) ||
+	       take_amounts(s, cursor);
 }
 
 /* Emits the word at @from, or skips one other character. Returns the end. */

@@ -99,12 +99,59 @@ enum word_class {
 	WORD_month,
 	WORD_era,
 	WORD_before_time,
+	WORD_clock_part,
 	WORD_after_time,
 	WORD_time,
 	WORD_zone,
+	WORD_share,
+	/* No entity begins with a word of the classes from here on. */
+	WORD_weekday,
+	WORD_weekday_hint,
+	WORD_cue,
+	WORD_follower,
+	WORD_idiom,
+	WORD_name_part,
+};
+
+/* The values of words of the last classes. lexicon.txt shows what they mean. */
+enum cue {
+	CUE_label,
+	CUE_step,
+	CUE_about,
+	CUE_over,
+	CUE_month,
+	CUE_code,
+	CUE_total,
+	CUE_end,
+	CUE_closed,
+	N_CUES
+};
+enum follower {
+	NEXT_other,
+	NEXT_no_noun,
+	NEXT_label,
+	NEXT_outline,
+	NEXT_digits,
+	NEXT_rate,
+	NEXT_length,
+	NEXT_items,
+	NEXT_years,
+	NEXT_months,
+	NEXT_street,
+	NEXT_checkout
+};
+enum name_part {
+	NAME_price,
+	NAME_count,
+	NAME_label,
+	NAME_day,
+	NAME_month,
+	NAME_hour,
+	N_NAME_PARTS
 };
 
 enum { MINUTE_S = 60, HOUR_S = 60 * MINUTE_S, DAY_S = 24 * HOUR_S };
+enum { YEAR_MONTHS = 12, YEAR_MIN = 1900, YEAR_MAX = 2199 };
 enum half_day { HALF_unknown, HALF_am, HALF_pm };
 
 struct word {
@@ -115,10 +162,20 @@ struct word {
 
 /* Takes an optional blank and the longest word of a class. Only a numeral may end inside a word. */
 const struct word *take_word(const char **cursor, enum word_class);
-/* Whether a word of any class begins at @p. */
+/* Whether a word that can begin an entity stands at @p. */
 bool lexicon_has(const char *p);
 
 /* ---- amount.c ---- */
+
+static inline bool is_amount(const struct entity *e)
+{
+	return e->kind <= ENTITY_text_size;
+}
+
+static inline bool has_unit(const struct entity *e, const char *unit)
+{
+	return e->unit && strcmp(e->unit, unit) == 0;
+}
 
 enum notation { IN_DIGITS, IN_WORDS, IN_KANJI };
 
@@ -139,6 +196,7 @@ bool take_dates(struct scan *, const char **cursor);
 bool take_times(struct scan *, const char **cursor);
 bool take_address(struct scan *, const char **cursor);
 bool take_phone(struct scan *, const char **cursor);
+bool take_block_number(struct scan *, const char **cursor);
 bool take_code(struct scan *, const char **cursor);
 
 #endif

@@ -1,0 +1,40 @@
+/*
+ * core/claim.h - reads what a text claims: the entities of core/entity_read.h in their context.
+ *
+ * The context tells "Room 4" from "4 seats", finds codes without digits, and joins a date with its
+ * weekday. One reader serves both a job's facts and the text that is checked against them.
+ */
+#ifndef CORE_CLAIM_H
+#define CORE_CLAIM_H
+
+#include "core/entity_read.h"
+
+/* What a number without a unit, or a word, is used for. */
+enum claim_use {
+	USE_open,    /* the context does not tell */
+	USE_count,   /* 4 seats */
+	USE_label,   /* Room 4 */
+	USE_ordinal, /* the 4th */
+	USE_weekday, /* a weekday that stands beside no date */
+	USE_place,   /* the name of a street or district */
+};
+
+struct claim {
+	struct entity entity; /* only CLAIM_firm always needs a fact; amounts have no sign */
+	enum claim_use use;
+	struct str before, noun; /* the folded words next to a number; they may be empty */
+	unsigned weekdays; /* a set with Monday as the lowest bit; of a date, the day beside it */
+	struct span with_weekday; /* the place of a date together with that day */
+	bool may_be_day;	  /* of the month: 15日, "the 15th" */
+	bool is_end;		  /* of a month or a year: "the end of May" */
+	bool is_about, is_over;	  /* "about 80", "over 80" */
+	bool is_total;		  /* words nearby say that the amount is calculated */
+	bool counts_items;	  /* "3 items" */
+};
+
+typedef void claim_visitor(void *context, const struct claim *);
+
+/* As entity_read(). Other words are visited too, as ENTITY_word with CLAIM_none. */
+void claim_read(struct arena *scratch, struct str text, claim_visitor *visit, void *context);
+
+#endif

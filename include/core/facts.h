@@ -1,0 +1,40 @@
+/*
+ * core/facts.h - what a job states, and whether that supports a claim of a text.
+ *
+ * The facts are the task, the variables, the sources, the constraints of job and profile, and the
+ * values that their checks ask for. A draft that the job brings is no fact.
+ */
+#ifndef CORE_FACTS_H
+#define CORE_FACTS_H
+
+#include "core/claim.h"
+#include "core/job.h"
+
+struct facts;
+struct operands;
+
+/* The facts are read once, at the first question, in time linear in the job. They live in @a.
+ * The job and the profile must outlive them. The profile may be NULL. */
+struct facts *facts_new(struct arena *a, const struct profile *, const struct job *);
+
+/* The values that one text may calculate with, in @a. At first these are the job's own. */
+struct operands *facts_operands(struct arena *a, struct facts *);
+
+/* Whether the facts state the claim. A claim that needs no fact counts as stated. */
+bool facts_state(struct facts *, const struct claim *);
+
+/* Whether the claim follows from the operands, as a total or a deadline does. */
+bool operands_give(const struct operands *, const struct claim *);
+
+/* Adds a supported claim of the text. So a text may multiply a price that it quotes from a source. */
+void operands_add(struct operands *, const struct claim *);
+
+/* Whether a web or mail address of the facts has exactly this folded host, "www." aside. */
+bool facts_have_host(struct facts *, struct str host);
+
+enum { WEEK_DAYS = 7, ANY_WEEKDAY = (1 << WEEK_DAYS) - 1 };
+
+/* The weekdays on which a date can fall. The facts supply a missing year. 0: no such day exists. */
+unsigned facts_weekdays_of(struct facts *, const struct entity *date);
+
+#endif

@@ -1,0 +1,191 @@
+/*
+ * The checks that compare a text with its job and with the calendar.
+ * `grounded` finds claims that no fact supports. `dates` finds a weekday that its date is not.
+ */
+#include "check_parts.h"
+#include "core/facts.h"
+
+#include "base/text.h"
+
+enum { READ_WORK = 60 /* a byte */, DERIVE_WORK = 20000 /* a claim */ };
+enum { DAY_SECONDS = 24 * 60 * 60 };
+enum { ALLOW_MAX = 200, QUOTE_BYTES_MIN = 4, QUOTE_BYTES_MAX = 200 };
+
+struct grounded {
+	struct texts allow;
+};
+
+struct search {
+	struct arena *scratch;
+	const struct grounded *args;
+	const struct job *job;
+	struct checked *checked;
+	struct check_result *out;
+	struct operands *operands; /* made at the first claim */
+	bool *is_quoted;   /* for each byte of the text; made at the first claim without a fact */
+	unsigned weekdays; /* that the text has given with a date */
+	struct buf says[N_LANGUAGES];
+};
+
+/* ---- grounded ---- */
+
+/* Copies @text without blanks and with ASCII in lower case. @offset may be NULL. */
+static struct str without_blanks(struct arena *a, struct str text, uint32_t *offset)
+{
+	char *copy = arena_alloc(a, text.n);
+	size_t n = 0;
+
+	for (size_t i = 0; i < text.n; i++) {
+		const char c = text.p[i];
+
+		if (c == ' ' || c == '\n')
+			continue;
+		if (offset)
+			offset[n] = (uint32_t)i;
+		copy[n++] = (char)(c >= 'A' && c <= 'Z' ? c - 'A' + 'a' : c);
+	}
+	return (struct str){copy, n};
+}
+
+/* Marks the allowed terms, and the values of variables in any grouping, as of an IBAN. */
+static void mark_quotes(struct search *s)
+{
+	const struct texts *allow = &s->args->allow;
+	uint32_t *offset = arena_array(s->scratch, uint32_t, s->checked->text.n);
+	const struct str text = without_blanks(s->scratch, s->checked->text, offset);
+
+	s->is_quoted = arena_array(s->scratch, bool, s->checked->text.n);
+	for (int i = 0; i < allow->n + s->job->n_variable; i++) {
+		struct str term =
+			i < allow->n ? allow->text[i] : s->job->variable[i - allow->n].value;
+
+		if (i >= allow->n && (term.n < QUOTE_BYTES_MIN || term.n > QUOTE_BYTES_MAX))
+			continue;
+		if (!check_afford(s->checked, (int64_t)text.n, s->out))
+			return;
+		term = without_blanks(s->scratch, term, NULL);
+		for (int64_t at = 0; (at = str_find(text, term, (size_t)at)) >= 0;
+		     at += (int64_t)term.n)
+			memset(s->is_quoted + offset[at], true,
+			       offset[(size_t)at + term.n - 1] + 1 - offset[at]);
+	}
+}
+
+static bool is_quoted(struct search *s, struct span place)
+{
+	if (!s->is_quoted)
+		mark_quotes(s);
+	return !memchr(s->is_quoted + place.at, false, (size_t)place.n);
+}
+
+static void ground_claim(void *search, const struct claim *c)
+{
+	struct search *s = search;
+	const struct entity *e = &c->entity;
+
+	if (e->claim == CLAIM_none || !s->out->ok || s->out->n_place == CHECK_PLACES_MAX)
+		return;
+	struct facts *facts = check_facts(s->checked, s->job);
+	if (!s->operands)
+		s->operands = facts_operands(s->scratch, facts);
+	if (c->use == USE_weekday && (s->weekdays & (unsigned)e->value))
+		return;
+	if (!facts_state(facts, c) && !is_quoted(s, e->place) &&
+	    check_afford(s->checked, DERIVE_WORK, s->out) && !operands_give(s->operands, c)) {
+		add_place(s->scratch, s->out, e->place);
+		return;
+	}
+	/* "The day before" lets the text name that day. */
+	if (e->claim == CLAIM_firm || (e->kind == ENTITY_duration && e->value == DAY_SECONDS))
+		operands_add(s->operands, c);
+	if (e->kind != ENTITY_date || !c->weekdays)
+		return;
+	s->weekdays |= c->weekdays;
+	if (!(c->weekdays & facts_weekdays_of(facts, e)))
+		add_place(s->scratch, s->out, c->with_weekday);
+}
+
+static void run_grounded(struct arena *scratch, const void *args, const struct job *job,
+			 struct checked *checked, struct check_result *out)
+{
+	struct search s = {
+		.scratch = scratch, .args = args, .job = job, .checked = checked, .out = out};
+	struct buf detail = BUF(4 * CHECK_DETAIL_BYTES_MAX);
+
+	claim_read(scratch, checked->text, ground_claim, &s);
+	if (out->n_place > 0) {
+		buf_puts(&detail, "no fact says ");
+		put_places(&detail, checked->text, out->place, out->n_place, false);
+	}
+	set_detail(scratch, &detail, out);
+}
+
+/* ---- dates ---- */
+
+static void check_date(void *search, const struct claim *c)
+{
+	static const char *const names[WEEK_DAYS][N_LANGUAGES] = {
+		{"Monday", "月"}, {"Tuesday", "火"},  {"Wednesday", "水"}, {"Thursday", "木"},
+		{"Friday", "金"}, {"Saturday", "土"}, {"Sunday", "日"}};
+	struct search *s = search;
+	const struct entity *e = &c->entity;
+	const int day_of_month = e->kind == ENTITY_date ? (int)e->value % ENTITY_MONTH : 0;
+
+	if (!day_of_month || s->out->n_place == CHECK_PLACES_MAX)
+		return;
+	const unsigned possible = facts_weekdays_of(check_facts(s->checked, s->job), e);
+	if (possible & (c->weekdays ? c->weekdays : ANY_WEEKDAY))
+		return;
+	if (!c->weekdays && !e->year && str_has(e->written, "/")) /* a card expires 02/30 */
+		return;
+	add_place(s->scratch, s->out, c->with_weekday);
+
+	const struct str written = span_text(s->checked->text, c->with_weekday);
+	struct buf *english = &s->says[LANG_EN], *japanese = &s->says[LANG_JA];
+	put_quoted(english, written, english->n ? " " : "");
+	put_item(japanese, written, true, true);
+	if (!possible) {
+		buf_puts(english, ": there is no such day.");
+		buf_puts(japanese, "は存在しない日付です。");
+		return;
+	}
+	int day = 0;
+	while (!(possible >> day & 1))
+		day++;
+	buf_printf(english, ": day %d of that month is a %s.", day_of_month, names[day][LANG_EN]);
+	buf_printf(japanese, "の曜日が違います。%d日は%s曜日です。", day_of_month,
+		   names[day][LANG_JA]);
+}
+
+static void run_dates(struct arena *scratch, const void *args, const struct job *job,
+		      struct checked *checked, struct check_result *out)
+{
+	enum { BYTES_MAX = CHECK_PLACES_MAX * QUOTE_BYTES_MAX };
+	struct search s = {.scratch = scratch,
+			   .job = job,
+			   .checked = checked,
+			   .out = out,
+			   .says = {BUF(BYTES_MAX), BUF(BYTES_MAX)}};
+
+	claim_read(scratch, checked->text, check_date, &s);
+	if (out->n_place == 0)
+		return;
+	set_detail(scratch, &s.says[LANG_EN], out);
+	set_for_reader(out, out->detail.p, arena_take(scratch, &s.says[LANG_JA]).p);
+}
+
+const struct check_type check_facts_types[] = {
+	{.name = "grounded",
+	 .byte_work = READ_WORK,
+	 .run = run_grounded,
+	 .says = {"Every number, price, date, time, duration, address and code needs a fact, even \"takes ten minutes\".",
+		  "数値、金額、日時、期間、連絡先、コードは、与えられたものだけを書くこと(「10分で完了」なども)。"},
+	 ARGS({ARG("allow", arg_texts, struct grounded, allow), .max = ALLOW_MAX}),
+	 DEFAULTS(struct grounded, .allow = {0}),
+	 .fault = {"The facts do not say this", "依頼や資料にない内容です"}},
+	{.name = "dates",
+	 .byte_work = READ_WORK,
+	 .run = run_dates,
+	 .says = {"A weekday must fit its date.", "曜日は日付と一致させること。"}},
+	{0},
+};

@@ -1,0 +1,411 @@
+/*
+ * Tells whether a claim follows from known values: a total, a share, a deadline, a time between.
+ * Each rule also lets some inventions pass, so there are only those that honest mails need.
+ */
+#include "derive.h"
+#include "scan.h"
+
+#include <math.h>
+
+enum { PERCENT = 100, YEAR_DAYS = 365, FEBRUARY = 2, COMMON_YEAR = 2001, DAY_MINUTES = 24 * 60 };
+enum { PRICES_MAX = 8, FACTORS_MAX = 12, TERM_MONTHS_MAX = 1200 };
+static const double HALF_CENT = 0.00501, ROUGHLY = 0.1, MEAN_MONTH_DAYS = 30.44;
+
+/* ---- the calendar ---- */
+
+static int leap_years_until(int year)
+{
+	return year / 4 - year / 100 + year / 400;
+}
+
+int month_days(int year, int month)
+{
+	static const int days[] = {31, 28, 31, 30, 31, 30, 31, 31, 30, 31, 30, 31};
+	const bool is_leap = !year || leap_years_until(year) > leap_years_until(year - 1);
+
+	return days[month - 1] + (month == FEBRUARY && is_leap);
+}
+
+/* Days since 1 January of the year 1, which was a Monday. */
+static int day_number(int year, int date)
+{
+	int days = (year - 1) * YEAR_DAYS + leap_years_until(year - 1);
+
+	for (int month = 1; month < date / ENTITY_MONTH; month++)
+		days += month_days(year, month);
+	return days + (date % ENTITY_MONTH ? date % ENTITY_MONTH - 1 : 0);
+}
+
+unsigned weekday_of(int year, int date)
+{
+	if (date % ENTITY_MONTH > month_days(year, date / ENTITY_MONTH))
+		return 0;
+	return year ? 1u << day_number(year, date) % WEEK_DAYS : ANY_WEEKDAY;
+}
+
+/* Where a year is missing, @to is the next such day after @from. */
+static int days_between(const struct operand *from, const struct operand *to)
+{
+	const bool wraps = to->value < from->value;
+	const int first = from->year ? from->year : to->year ? to->year - wraps : COMMON_YEAR;
+
+	return day_number(to->year ? to->year : first + wraps, (int)to->value) -
+	       day_number(first, (int)from->value);
+}
+
+/* ---- operands ---- */
+
+bool same_unit(const char *a, const char *b)
+{
+	static const char *const dollars[] = {"USD", "CAD", "AUD", NULL};
+
+	return str_is(str_c(a), b) ||
+	       (str_among(str_c(a), dollars) >= 0 && str_among(str_c(b), dollars) >= 0);
+}
+
+static struct operand operand_of(const struct claim *c)
+{
+	const struct entity *e = &c->entity;
+
+	return (struct operand){.kind = e->kind,
+				.use = c->use,
+				.unit = e->unit,
+				.value = e->value,
+				.figure = e->figure,
+				.year = e->year,
+				.is_term = e->begins_range && is_amount(e)};
+}
+
+static bool is_year(const struct operand *x)
+{
+	return x->kind == ENTITY_number && !x->unit && x->value >= YEAR_MIN && x->value <= YEAR_MAX;
+}
+
+void operands_add(struct operands *all, const struct claim *c)
+{
+	const struct operand x = operand_of(c);
+	const bool is_name =
+		x.kind == ENTITY_number && (x.use == USE_label || x.use == USE_ordinal);
+
+	if (all->n == OPERANDS_MAX || x.kind > ENTITY_time || x.kind == ENTITY_text_size ||
+	    (is_name && !is_year(&x)))
+		return;
+	for (const struct operand *y = all->item; y < all->item + all->n; y++)
+		if (!y->is_term && y->kind == x.kind && y->value == x.value &&
+		    same_unit(y->unit, x.unit) && (!x.year || y->year == x.year))
+			return;
+	all->item[all->n++] = x;
+}
+
+void operands_add_term(struct operands *all, const struct claim *c)
+{
+	if (all->n == OPERANDS_MAX || all->n_terms == TERMS_MAX)
+		return;
+	all->item[all->n] = operand_of(c);
+	all->item[all->n++].is_term = true;
+	all->n_terms++;
+}
+
+static bool is_open(const struct operand *x)
+{
+	return x->kind == ENTITY_number && x->use == USE_open;
+}
+
+/* Whether @x can be an amount of the same thing as @wanted. */
+static bool is_like(const struct operand *x, const struct operand *wanted)
+{
+	if (x->kind == ENTITY_number)
+		return x->use != USE_label &&
+		       (wanted->kind == ENTITY_number ||
+			((wanted->kind == ENTITY_money || wanted->kind == ENTITY_measure) &&
+			 is_open(x)));
+	return !x->is_term && x->kind == wanted->kind && same_unit(x->unit, wanted->unit);
+}
+
+/* Whether the claim is @result, rounded as a writer rounds it. */
+static bool is_result(const struct claim *c, double result)
+{
+	const double value = c->entity.value, off = fabs(result) - value;
+
+	if (c->is_about || (c->is_over && off > 0))
+		return fabs(off) <= ROUGHLY * value;
+	return has_unit(&c->entity, "JPY") ? fabs(off) < 1 : fabs(off) < HALF_CENT;
+}
+
+/* ---- money ---- */
+
+struct bill {
+	double price[PRICES_MAX], factor[FACTORS_MAX];
+	int n_price, n_factor;
+};
+
+static void add_factor(struct bill *b, double factor)
+{
+	if (b->n_factor < FACTORS_MAX && factor > 0 && factor != 1)
+		b->factor[b->n_factor++] = factor;
+}
+
+static struct bill bill_of(const struct operands *all, const struct operand *wanted)
+{
+	struct bill b = {.factor = {1, YEAR_MONTHS}, .n_factor = 2};
+
+	for (const struct operand *x = all->item; x < all->item + all->n; x++) {
+		bool is_new = b.n_price < PRICES_MAX && is_like(x, wanted);
+
+		for (int i = 0; i < b.n_price; i++)
+			is_new &= b.price[i] != x->value;
+		if (is_new)
+			b.price[b.n_price++] = x->value;
+		else if (b.n_price < PRICES_MAX && same_unit(x->unit, "cent"))
+			b.price[b.n_price++] = x->value / PERCENT;
+		if (x->kind == ENTITY_percent) {
+			add_factor(&b, x->value / PERCENT);
+			add_factor(&b, 1 + x->value / PERCENT);
+			add_factor(&b, 1 - x->value / PERCENT);
+		} else if (x->kind != ENTITY_money && x->use != USE_label && !x->is_term) {
+			add_factor(&b, x->figure);
+		}
+	}
+	return b;
+}
+
+/* A calculation in two steps that begins with the price @i and a @factor. */
+static bool gives_total(const struct bill *b, int i, double factor, const struct claim *c)
+{
+	const double product = b->price[i] * factor;
+
+	for (int f = 0; f < b->n_factor; f++)
+		if (b->factor[f] != factor && is_result(c, product * b->factor[f]))
+			return true;
+	for (int k = 0; k < b->n_price; k++) {
+		const double other = b->price[k];
+
+		if (k == i)
+			continue;
+		if (is_result(c, product - other) || is_result(c, product - other * factor))
+			return true;
+		for (int f = 0; f < b->n_factor; f++)
+			if (is_result(c, product + other * b->factor[f]))
+				return true;
+		for (int third = k + 1; third < b->n_price; third++)
+			if (third != i && is_result(c, product + other + b->price[third]))
+				return true;
+	}
+	return false;
+}
+
+/* Invented vouchers and fees are round: 10, 15, 25, 500. Results of two steps seldom are. */
+static bool is_round(double value)
+{
+	while (value >= 10 && value == 10 * floor(value / 10))
+		value /= 10;
+	return value == 1 || value == 2 || value == 3 || value == 5 || value == 15 || value == 25;
+}
+
+static bool gives_money(const struct operands *all, const struct claim *c)
+{
+	const struct operand wanted = operand_of(c);
+	const struct bill b = bill_of(all, &wanted);
+	const bool may_be_total =
+		c->is_total && !c->is_about && !c->is_over && !is_round(wanted.value);
+	double sum = 0;
+
+	for (int i = 0; i < b.n_price; i++) {
+		sum += b.price[i];
+		if (is_result(c, sum))
+			return true;
+		for (const double *f = b.factor; f < b.factor + b.n_factor; f++)
+			if (is_result(c, b.price[i] * *f) ||
+			    (*f == floor(*f) && is_result(c, b.price[i] / *f)) ||
+			    (may_be_total && gives_total(&b, i, *f, c)))
+				return true;
+	}
+	return false;
+}
+
+/* ---- rules for two operands ---- */
+
+/* The change from one price to another, or the share that one amount is of another. */
+static bool gives_percent(const struct operand *x, const struct operand *y, const struct claim *c)
+{
+	enum { WHOLE_MIN = 10 }; /* of fewer things, too many shares are round */
+
+	if (x->kind == ENTITY_percent && y->kind == ENTITY_percent &&
+	    (has_unit(&c->entity, "point") || !is_round(c->entity.value)))
+		return is_result(c, x->value - y->value);
+	if (x->use == USE_count && x->value < WHOLE_MIN)
+		return false;
+	if (x->kind == ENTITY_percent || x->kind == ENTITY_duration || !x->figure ||
+	    !is_like(y, x) || x->use == USE_label)
+		return false;
+	const double share = PERCENT * y->value / x->value;
+	const double steps = c->entity.value == floor(c->entity.value) ? 1 : 10;
+	const double rounded = round(share * steps) / steps;
+
+	if ((x->kind == ENTITY_money || is_open(x)) && is_result(c, rounded - PERCENT))
+		return true;
+	return x->kind != ENTITY_money && is_result(c, rounded);
+}
+
+/* Whether @days are the duration. A term may count both its first and its last day. */
+static bool lasts(const struct operand *duration, int days)
+{
+	enum { MONTH_SLACK_DAYS = 3 };
+
+	if (days <= 0 || duration->kind != ENTITY_duration)
+		return false;
+	if (same_unit(duration->unit, "month"))
+		return fabs(duration->value * MEAN_MONTH_DAYS - days) < MONTH_SLACK_DAYS;
+	if (same_unit(duration->unit, "night"))
+		return duration->value == days;
+	return duration->value == (double)days * DAY_S || duration->value == (days + 1.0) * DAY_S;
+}
+
+static double seconds_between(double from_minute, double to_minute)
+{
+	return (int)(to_minute - from_minute + DAY_MINUTES) % DAY_MINUTES * MINUTE_S;
+}
+
+static bool gives_duration(const struct operand *x, const struct operand *y, const struct claim *c)
+{
+	const struct operand wanted = operand_of(c);
+	const bool in_months = has_unit(&c->entity, "month");
+
+	if (x->kind == ENTITY_time && y->kind == ENTITY_time)
+		return has_unit(&c->entity, "s") &&
+		       is_result(c, seconds_between(x->value, y->value));
+	if (x->kind == ENTITY_money && is_like(y, x) && in_months) /* what a yearly price saves */
+		return wanted.value < YEAR_MONTHS / 2 &&
+		       is_result(c, YEAR_MONTHS - y->value / x->value);
+	if (is_year(x) && is_year(y) && in_months && y->value > x->value)
+		return wanted.value == YEAR_MONTHS * (y->value - x->value);
+	if (x->kind != ENTITY_date || y->kind != ENTITY_date)
+		return false;
+	const int days = days_between(x, y);
+	if (lasts(&wanted, days))
+		return true;
+	if (in_months) /* whole months or years, as in an age */
+		return floor(days / MEAN_MONTH_DAYS * wanted.figure / wanted.value) ==
+		       wanted.figure;
+	return days > 0 && is_result(c, (double)days * DAY_S);
+}
+
+/* A date or a time that lies a known duration before or after a known one. */
+static bool gives_moment(const struct operand *x, const struct operand *length,
+			 const struct claim *c)
+{
+	const struct operand wanted = operand_of(c);
+
+	if (x->kind != wanted.kind || length->kind != ENTITY_duration)
+		return false;
+	if (wanted.kind == ENTITY_time) {
+		const double readings[] = {wanted.value,
+					   c->entity.other ? c->entity.other : wanted.value};
+
+		for (int i = 0; i < 2 && same_unit(length->unit, "s"); i++)
+			if (seconds_between(x->value, readings[i]) == length->value ||
+			    seconds_between(readings[i], x->value) == length->value)
+				return true;
+		return false;
+	}
+	if (!same_unit(length->unit, "month"))
+		return lasts(length, days_between(x, &wanted)) ||
+		       lasts(length, days_between(&wanted, x));
+	for (int sign = -1; sign <= 1 && length->value <= TERM_MONTHS_MAX; sign += 2) {
+		const int months = (x->year ? x->year : COMMON_YEAR) * YEAR_MONTHS +
+				   (int)x->value / ENTITY_MONTH - 1 + sign * (int)length->value;
+		const int day = (int)wanted.value % ENTITY_MONTH ? (int)x->value % ENTITY_MONTH : 0;
+		const struct operand end = {.year = x->year ? months / YEAR_MONTHS : 0,
+					    .value = (months % YEAR_MONTHS + 1) * ENTITY_MONTH +
+						     day};
+		const int early = days_between(&wanted, &end);
+
+		if (early == 0 || (early == 1 && sign > 0))
+			return true;
+	}
+	return false;
+}
+
+static bool pair_gives(const struct operand *x, const struct operand *y, const struct claim *c)
+{
+	const struct operand wanted = operand_of(c);
+
+	if (wanted.kind == ENTITY_date || wanted.kind == ENTITY_time)
+		return gives_moment(x, y, c);
+	if (wanted.kind == ENTITY_percent)
+		return gives_percent(x, y, c);
+	if (c->is_total && is_like(x, &wanted) && is_like(y, &wanted) &&
+	    is_result(c, YEAR_MONTHS * x->value - y->value))
+		return true;
+	if (wanted.kind == ENTITY_duration && gives_duration(x, y, c))
+		return true;
+	if (!is_like(x, &wanted) || x->value == y->value || wanted.use == USE_ordinal)
+		return false;
+	if (is_like(y, &wanted) &&
+	    (is_result(c, x->value + y->value) || is_result(c, x->value - y->value)))
+		return true;
+	return wanted.kind != ENTITY_duration && y->kind == ENTITY_number && y->use == USE_count &&
+	       is_result(c, x->value * y->value);
+}
+
+/* What starts on 1 May leaves things as they are until 30 April, and the other way round. */
+static bool is_across_month_end(const struct operand *x, const struct operand *wanted)
+{
+	return x->kind == ENTITY_date && wanted->kind == ENTITY_date &&
+	       (((int)x->value % ENTITY_MONTH <= 1 && days_between(wanted, x) == 1) ||
+		((int)wanted->value % ENTITY_MONTH <= 1 && days_between(x, wanted) == 1));
+}
+
+/* Whether a day without a month follows, in the month of the date @x. */
+static bool gives_day(const struct operands *all, const struct operand *x, double day)
+{
+	const int month = (int)x->value / ENTITY_MONTH;
+	const struct claim date = {
+		.entity = {.kind = ENTITY_date, .value = ENTITY_MONTH * month + day}};
+
+	for (int i = 0; i < all->n; i++)
+		if (gives_moment(x, &all->item[i], &date))
+			return true;
+	return false;
+}
+
+/* The fourth year begins when three years are over. */
+static bool gives_begun(const struct operands *all, const struct claim *c)
+{
+	struct claim over = {.entity = c->entity};
+
+	if (c->entity.kind != ENTITY_duration || c->entity.figure <= 1 ||
+	    !(str_is(c->noun, "目") || str_is(c->noun, "year")))
+		return false;
+	over.entity.value -= over.entity.value / over.entity.figure;
+	over.entity.figure--;
+	return operands_give(all, &over);
+}
+
+bool operands_give(const struct operands *all, const struct claim *c)
+{
+	const struct operand *const end = all->item + all->n;
+	struct operand wanted = operand_of(c);
+
+	if (wanted.kind > ENTITY_time || wanted.use == USE_label)
+		return false;
+	if (wanted.kind == ENTITY_money ? gives_money(all, c) : gives_begun(all, c))
+		return true;
+	struct operand month_end = wanted;
+	if (wanted.kind == ENTITY_date && (int)wanted.value % ENTITY_MONTH == 0)
+		month_end.value += month_days(COMMON_YEAR, (int)wanted.value / ENTITY_MONTH);
+	for (const struct operand *x = all->item; x < end; x++) {
+		if (c->may_be_day && x->kind == ENTITY_date && gives_day(all, x, wanted.figure))
+			return true;
+		if ((!c->is_end && is_across_month_end(x, &wanted)) ||
+		    is_across_month_end(x, &month_end))
+			return true;
+		if ((c->is_about || c->is_over || wanted.kind == ENTITY_duration) &&
+		    is_like(x, &wanted) && is_result(c, x->value))
+			return true;
+		for (const struct operand *y = all->item; y < end; y++)
+			if (x != y && pair_gives(x, y, c))
+				return true;
+	}
+	return false;
+}

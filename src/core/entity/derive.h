@@ -1,0 +1,37 @@
+/*
+ * derive.h - the values that a text may calculate with, and the calendar.
+ */
+#ifndef CORE_ENTITY_DERIVE_H
+#define CORE_ENTITY_DERIVE_H
+
+#include "core/facts.h"
+
+/* With more operands, almost any number would follow from them by chance. */
+enum { OPERANDS_MAX = 24, TERMS_MAX = 4 };
+
+struct operand {
+	enum entity_kind kind;
+	enum claim_use use;
+	const char *unit;
+	double value, figure;
+	int year;
+	bool is_term; /* of a source, or the start of a range; it only gives deadlines */
+};
+
+struct operands {
+	struct operand item[OPERANDS_MAX];
+	int n, n_terms;
+};
+
+/* Adds a duration that a source states, if there are not many. */
+void operands_add_term(struct operands *, const struct claim *);
+
+/* A @date is the value of an ENTITY_date. A @year of 0 is any leap year. */
+int month_days(int year, int month);
+/* The bit of its weekday; 0: there is no such day. */
+unsigned weekday_of(int year, int date);
+
+/* Whether two units can be the same. A "$" may be any country's dollar. */
+bool same_unit(const char *a, const char *b);
+
+#endif

@@ -1,0 +1,629 @@
+/*
+ * Keeps what a job states as a set of hashes, and looks the claims of a text up in it.
+ * A fact is stored under each way in which a text may repeat it.
+ */
+#include "derive.h"
+#include "scan.h"
+
+#include "base/text.h"
+
+#include <math.h>
+
+enum { FIRST_SLOTS = 64, PHONE_TAIL_MIN = 7, LAST_DIGITS = 4, STEM_BYTES = 4, NAME_BYTES_MAX = 80 };
+enum { HUNDRED = 100, HOUR_MINUTES = 60, HALF_DAY_HOURS = 12, MONTH_DAYS = 30, YEAR_DAYS = 365 };
+enum { SMALL_MAX = 100 }; /* a larger number is seldom equal to another by chance */
+
+enum tag {
+	TAG_amount,  /* a value and its unit */
+	TAG_rough,   /* the same, rounded */
+	TAG_figure,  /* any number as it is written, also a part of a date, time or code */
+	TAG_open,    /* a number that may have any unit */
+	TAG_count,   /* with its counter, or with none */
+	TAG_counted, /* a number of anything but money and percent */
+	TAG_noun,    /* the stem of a thing that is counted */
+	TAG_listed,  /* the number of items in a variable */
+	TAG_date,    /* a day or a month, in any year */
+	TAG_dated,   /* the same with its year, or with 0 */
+	TAG_weekday, /* a date and a weekday that it falls on */
+	TAG_day,     /* a day without a month */
+	TAG_time,
+	TAG_code, /* also the digits of a phone number */
+	TAG_tail, /* the end of a phone number */
+	TAG_address,
+	TAG_above, /* the host of an address, and each page above it */
+	TAG_word,
+};
+
+struct facts {
+	struct arena *arena;
+	const struct profile *profile;
+	const struct job *job;
+	uint64_t *slot; /* open addressing; 0 is free. NULL: the job is not read yet */
+	size_t n, n_slots;
+	unsigned weekdays;
+	struct operands *own;
+
+	/* These hold while one text of the job is read. */
+	struct arena *scratch;
+	bool is_own;	    /* a price list in a source must give no operands */
+	enum claim_use use; /* of an open number, as the name of its variable tells */
+};
+
+/* ---- the set ---- */
+
+static uint64_t key_of(enum tag tag, double value, struct str text)
+{
+	enum { TAG_BITS = 5 };
+	const struct entity e = {.value = round(value * 1e6), .text = text};
+
+	return (entity_key(&e) << TAG_BITS) + tag + 1;
+}
+
+static uint64_t *slot_of(const struct facts *f, uint64_t key)
+{
+	size_t i = key % (f->n_slots - 1);
+
+	while (f->slot[i] && f->slot[i] != key)
+		i = (i + 1) % f->n_slots;
+	return &f->slot[i];
+}
+
+static void add(struct facts *f, enum tag tag, double value, struct str text)
+{
+	const uint64_t key = key_of(tag, value, text);
+	uint64_t *slot = slot_of(f, key);
+
+	f->n += !*slot;
+	*slot = key;
+	if (4 * f->n < 3 * f->n_slots)
+		return;
+	const uint64_t *old = f->slot, *end = old + f->n_slots;
+	f->n_slots *= 2;
+	f->slot = arena_array(f->scratch, uint64_t, f->n_slots);
+	for (; old < end; old++)
+		if (*old)
+			*slot_of(f, *old) = *old;
+}
+
+static bool has(const struct facts *f, enum tag tag, double value, struct str text)
+{
+	return *slot_of(f, key_of(tag, value, text));
+}
+
+static void add_value(struct facts *f, enum tag tag, double value)
+{
+	add(f, tag, value, STR_OF(""));
+}
+
+static bool has_value(const struct facts *f, enum tag tag, double value)
+{
+	return has(f, tag, value, STR_OF(""));
+}
+
+/* One number for a date and its year or weekday. */
+static double date_with(int date, int more)
+{
+	return (double)more * ENTITY_MONTH * ENTITY_MONTH + date;
+}
+
+static struct str unit_of(const struct entity *e)
+{
+	return str_c(e->kind == ENTITY_money && same_unit(e->unit, "USD") ? "USD" : e->unit);
+}
+
+/* Writers exchange most Japanese counters, but never people and times. */
+static struct str counter_of(const struct entity *e)
+{
+	return str_c(has_unit(e, "person") || has_unit(e, "time") ? e->unit : "");
+}
+
+/* Takes the next run of digits off *rest. False: there is none. */
+static bool next_digits(struct str *rest, struct str *digits, double *value)
+{
+	enum { DECIMAL = 10 };
+	size_t from = 0, to;
+
+	while (from < rest->n && !is_digit(rest->p[from]))
+		from++;
+	*value = 0;
+	for (to = from; to < rest->n && is_digit(rest->p[to]); to++)
+		*value = *value * DECIMAL + (rest->p[to] - '0');
+	*digits = str_sub(*rest, from, to - from);
+	*rest = str_sub(*rest, to, rest->n);
+	return to > from;
+}
+
+/* ---- reading the job ---- */
+
+/* A text may quote a part: "invoice 0871" of INV-0871, or "the card ending in 4242". */
+static void add_digit_runs(struct facts *f, struct str rest)
+{
+	struct str digits, last;
+	double value;
+
+	while (next_digits(&rest, &digits, &value)) {
+		add_value(f, TAG_figure, value);
+		add(f, TAG_code, 0, digits);
+		if (digits.n <= LAST_DIGITS + 2)
+			continue;
+		last = str_sub(digits, digits.n - LAST_DIGITS, LAST_DIGITS);
+		add_digit_runs(f, last);
+	}
+}
+
+static void add_day(struct facts *f, int date, int year)
+{
+	add_value(f, TAG_date, date);
+	add_value(f, TAG_dated, date_with(date, year));
+}
+
+static void add_date(struct facts *f, int date, int year, unsigned named_weekday)
+{
+	const int day = date % ENTITY_MONTH, month = date / ENTITY_MONTH;
+
+	add_day(f, date, year);
+	add_value(f, TAG_figure, day);
+	if (job_has_other_language(f->job))
+		add_value(f, TAG_figure, month);
+	if (day == 0) { /* "from May", "until the end of May" */
+		add_day(f, date + 1, year);
+		add_day(f, date + month_days(year ? year : YEAR_MIN, month), year);
+		return;
+	}
+	add_day(f, date - day, year);
+	const unsigned weekday = year ? weekday_of(year, date) : named_weekday;
+	add_value(f, TAG_weekday, date_with(date, (int)weekday));
+	f->weekdays |= weekday;
+}
+
+static void add_hour(struct facts *f, double hour)
+{
+	const double minutes = floor(hour) * HOUR_MINUTES + (hour - floor(hour)) * HUNDRED;
+
+	add_value(f, TAG_time, minutes);
+	add_value(f, TAG_time, minutes + HALF_DAY_HOURS * HOUR_MINUTES);
+}
+
+static void add_number(struct facts *f, const struct claim *c)
+{
+	const struct entity *e = &c->entity;
+	const char *behind = e->written.p + e->written.n;
+	const char before = e->written.p[-1];
+
+	if (c->is_end && e->value <= YEAR_MAX)
+		add_date(f, ENTITY_MONTH * YEAR_MONTHS, (int)e->value, 0);
+	if (c->use != USE_label) {
+		add(f, TAG_count, e->value, counter_of(e));
+		add_value(f, TAG_counted, e->value);
+	}
+	if (c->use == USE_count && (e->claim != CLAIM_none || is_digit(*e->written.p)))
+		add(f, TAG_noun, 0, str_cut(c->noun, STEM_BYTES));
+	if (c->use == USE_open && e->claim != CLAIM_none)
+		add_value(f, TAG_open, e->value);
+	if ((c->use == USE_ordinal && e->claim == CLAIM_firm) ||
+	    (c->use == USE_open && (*behind == ',' || str_is(c->before, "and"))))
+		add_value(f, TAG_day, e->value); /* "the 3rd", "3, 10 and 17 March" */
+	if (before == '-' || before == '~' || str_is(c->before, "to") || str_is(c->before, "at") ||
+	    e->value != floor(e->value) || take_word(&behind, WORD_range))
+		add_hour(f, e->value); /* "9-17", "at 9", "14.30" */
+	if ((size_t)count_digits(e->written.p) != e->written.n)
+		return;
+	add_digit_runs(f, e->written);
+	if (c->before.n > 0) /* "LH 454" is also LH454 */
+		add(f, TAG_code, 0,
+		    arena_printf(f->scratch, "%.*s%.*s", STR_ARG(c->before), STR_ARG(e->written)));
+}
+
+/* Adds the other units in which a writer may give a duration. */
+static void add_duration(struct facts *f, const struct entity *e)
+{
+	if (has_unit(e, "s")) {
+		add(f, TAG_amount, e->value / DAY_S, STR_OF("workday"));
+		add(f, TAG_amount, e->value / DAY_S / MONTH_DAYS, STR_OF("month"));
+		add(f, TAG_amount, e->value / DAY_S / YEAR_DAYS * YEAR_MONTHS, STR_OF("month"));
+	} else if (has_unit(e, "month")) {
+		add(f, TAG_amount, e->value * MONTH_DAYS * DAY_S, STR_OF("s"));
+	} else {
+		add(f, TAG_amount, (e->value + has_unit(e, "night")) * DAY_S, STR_OF("s"));
+	}
+}
+
+/* 48,312 is "over 48,000" and "about 48,300". */
+static void add_rough(struct facts *f, const struct entity *e)
+{
+	enum { STEPS_MIN = 4, DECIMAL = 10 };
+
+	for (double step = DECIMAL; STEPS_MIN * step < e->value && step < 1e12; step *= DECIMAL) {
+		add(f, TAG_rough, step * floor(e->value / step), unit_of(e));
+		add(f, TAG_rough, step * round(e->value / step), unit_of(e));
+	}
+}
+
+static void add_amount(struct facts *f, const struct claim *c)
+{
+	const struct entity *e = &c->entity;
+
+	add(f, TAG_amount, e->value, unit_of(e));
+	if (e->kind == ENTITY_text_size) /* "under 90 words" is no fact about 90 */
+		return;
+	add_value(f, TAG_figure, e->figure);
+	if (e->kind != ENTITY_duration && c->use != USE_label)
+		add_rough(f, e);
+	if (e->kind == ENTITY_number)
+		add_number(f, c);
+	else if (e->kind == ENTITY_duration)
+		add_duration(f, e);
+	else if (has_unit(e, "cent"))
+		add_value(f, TAG_open, e->value / HUNDRED);
+	else if (e->kind == ENTITY_money)
+		add(f, TAG_amount, e->value * HUNDRED, STR_OF("cent"));
+	if (e->kind == ENTITY_measure || e->begins_range)
+		add_value(f, TAG_counted, e->figure);
+	if (c->may_be_day)
+		add_value(f, TAG_day, e->figure);
+}
+
+static void add_time(struct facts *f, const struct entity *e)
+{
+	const int hour = (int)e->value / HOUR_MINUTES;
+
+	add_value(f, TAG_time, e->value);
+	add_value(f, TAG_time, e->other ? e->other : e->value);
+	add_value(f, TAG_figure, hour);
+	add_value(f, TAG_figure, hour % HALF_DAY_HOURS);
+	add_digit_runs(f, e->written);
+}
+
+enum { ADDRESS_BYTES_MAX = 300 }; /* in which the pages above an address are looked for */
+
+static bool ends_page(struct str address, size_t at)
+{
+	return at == address.n || strchr("/?#:", address.p[at]);
+}
+
+static void add_address(struct facts *f, struct str address)
+{
+	const char *at_sign = memchr(address.p, '@', address.n);
+
+	add(f, TAG_address, 0, address);
+	if (at_sign && !str_has(address, "/"))
+		address = str_sub(address, (size_t)(at_sign + 1 - address.p), address.n);
+	for (size_t n = 1; n <= address.n && n < ADDRESS_BYTES_MAX; n++)
+		if (ends_page(address, n))
+			add(f, TAG_above, 0, str_sub(address, 0, n));
+}
+
+/* "Per month" is no fact for "one month free". */
+static bool is_rate(const struct entity *e)
+{
+	static const char *const once[] = {"a month", "einen monat", "einem monat", "ein monat",
+					   "初月",    "翌月",	     NULL};
+
+	return has_unit(e, "month") && e->value == 1 && e->claim == CLAIM_loose &&
+	       str_among(e->written, once) < 0;
+}
+
+static void add_claim(void *facts, const struct claim *read)
+{
+	struct facts *f = facts;
+	struct claim c = *read;
+	const struct entity *e = &c.entity;
+
+	if (is_rate(e))
+		return;
+	if (e->kind == ENTITY_number && c.use == USE_open)
+		c.use = f->use;
+	if (f->is_own &&
+	    (e->claim != CLAIM_none || e->year || c.use == USE_count || e->kind == ENTITY_date))
+		operands_add(f->own, &c);
+	else if (e->kind == ENTITY_duration && e->claim == CLAIM_firm)
+		operands_add_term(f->own, &c);
+	f->weekdays |= c.weekdays;
+	if (e->text.n > 0 && is_ascii(*e->text.p))
+		add(f, TAG_word, 0, e->text);
+	if (is_amount(e)) {
+		add_amount(f, &c);
+	} else if (e->kind == ENTITY_date) {
+		add_date(f, (int)e->value, e->year, c.weekdays);
+		if (e->other)
+			add_date(f, e->other, e->year, c.weekdays);
+	} else if (e->kind == ENTITY_time) {
+		add_time(f, e);
+	} else if (e->kind == ENTITY_address) {
+		add_address(f, e->text);
+	} else if (e->kind != ENTITY_word) {
+		add(f, TAG_code, 0, e->text);
+		add_digit_runs(f, e->written);
+		for (size_t i = 0; e->kind == ENTITY_phone && i + PHONE_TAIL_MIN <= e->text.n; i++)
+			add(f, TAG_tail, 0, str_sub(e->text, i, e->text.n));
+	} else if (!is_ascii(*e->text.p)) { /* two characters may name a district */
+		add(f, TAG_word, 0, (struct str){e->text.p, strnlen(e->text.p, strlen("神南"))});
+	} else if (str_is(c.before, "code")) {
+		add(f, TAG_code, 0, e->text);
+	}
+}
+
+static void read_text(struct facts *f, struct str text)
+{
+	if (text.n > 0)
+		claim_read(f->scratch, text, add_claim, f);
+}
+
+/* "trialDays" and "trial_days" become " trial days". */
+static struct str words_of_name(struct arena *a, struct str name)
+{
+	struct buf words = BUF(2 * NAME_BYTES_MAX + 1);
+
+	name = str_cut(name, NAME_BYTES_MAX);
+	buf_putc(&words, ' ');
+	for (size_t i = 0; i < name.n; i++) {
+		const char c = name.p[i];
+		const bool is_capital = c >= 'A' && c <= 'Z';
+
+		if (is_capital && i > 0 && is_alpha(name.p[i - 1]))
+			buf_putc(&words, ' ');
+		buf_putc(&words, (char)(is_capital ? c - 'A' + 'a' : strchr("_.-", c) ? ' ' : c));
+	}
+	return arena_take(a, &words);
+}
+
+/* The name of a variable tells the unit of its bare number: trial_days, amount_cents, seats. */
+static void read_bare_number(struct facts *f, struct str name, struct str number)
+{
+	bool names[N_NAME_PARTS] = {false};
+	const char *p = arena_str(f->scratch, number).p;
+	struct str unit = STR("");
+	struct number read;
+
+	if (!take_number(&p, &read))
+		return;
+	for (const char *word = name.p + 1; *word; word++) {
+		if (is_alpha(word[-1]))
+			continue;
+		p = word;
+		const struct word *part = take_word(&p, WORD_name_part);
+		if (part)
+			names[(int)part->value] = true;
+		if (part && part->value == NAME_count)
+			add(f, TAG_noun, 0, str_cut(str_c(word), STEM_BYTES));
+		p = word;
+		const struct word *found = take_word(&p, WORD_unit);
+		if (found && (found->kind != ENTITY_duration ||
+			      (!names[NAME_price] && (p[-1] == 's' || str_starts(str_c(p), "数")))))
+			unit = (struct str){word, (size_t)(p - word)};
+	}
+	if (unit.n > 0)
+		read_text(f, arena_printf(f->scratch, "%.*s %.*s", STR_ARG(number), STR_ARG(unit)));
+	if (read.value < 1)
+		read_text(f, arena_printf(f->scratch, "%g%%", read.value * HUNDRED));
+	if (number.n == strlen("20270105") && str_starts(number, "20"))
+		read_text(f, arena_printf(f->scratch, "%.4s-%.2s-%.2s", number.p, number.p + 4,
+					  number.p + 6));
+	if (names[NAME_price])
+		return;
+	if (names[NAME_day])
+		add_value(f, TAG_day, read.value);
+	if (names[NAME_hour])
+		add_hour(f, read.value);
+	if (names[NAME_month] && read.value >= 1 && read.value <= YEAR_MONTHS)
+		add_date(f, ENTITY_MONTH * (int)read.value, 0, 0);
+	f->use = names[NAME_count] ? USE_count : names[NAME_label] ? USE_label : USE_open;
+}
+
+static void read_variable(struct facts *f, const struct variable *v)
+{
+	static const char *const separators[] = {", ", ";", "、", "\n", NULL};
+	const struct str name = words_of_name(f->scratch, v->name), value = str_trim(v->value);
+
+	read_text(f, name);
+	if (value.n > 0 && is_digit(*value.p) && str_only(value, "0123456789.,"))
+		read_bare_number(f, name, value);
+	read_text(f, value);
+	f->use = USE_open;
+	for (const char *const *separator = separators; *separator; separator++) {
+		int n = str_has(value, " and ");
+
+		for (struct str rest = value, item; str_part(&rest, *separator, &item);)
+			n++;
+		add_value(f, TAG_listed, n);
+	}
+}
+
+static void read_rules(struct facts *f, const struct str *constraint, int n_constraint,
+		       const struct check *check, int n_check)
+{
+	for (int i = 0; i < n_constraint; i++)
+		read_text(f, constraint[i]);
+	for (int i = 0; i < n_check; i++) {
+		struct str term;
+
+		for (int k = 0;
+		     check[i].type->wanted && (term = check[i].type->wanted(check[i].args, k)).p;
+		     k++)
+			read_text(f, term);
+	}
+}
+
+static void read_job(struct facts *f)
+{
+	const struct job *job = f->job;
+	const struct profile *p = f->profile;
+
+	if (f->slot)
+		return;
+	f->scratch = arena_new();
+	f->n_slots = FIRST_SLOTS;
+	f->slot = arena_array(f->scratch, uint64_t, f->n_slots);
+	f->own = arena_array(f->arena, struct operands, 1);
+	f->is_own = true;
+	read_text(f, job->task);
+	for (int i = 0; i < job->n_variable; i++)
+		read_variable(f, &job->variable[i]);
+	read_rules(f, job->constraint, job->n_constraint, job->check, job->n_check);
+	f->is_own = false;
+	if (p)
+		read_rules(f, p->constraint, p->n_constraint, p->check, p->n_check);
+	for (int i = 0; i < job->n_source; i++) {
+		read_text(f, job->sources[i].id);
+		read_text(f, job->sources[i].text);
+	}
+	f->slot = memcpy(arena_array(f->arena, uint64_t, f->n_slots), f->slot,
+			 f->n_slots * sizeof(*f->slot));
+	arena_free(f->scratch);
+	f->scratch = NULL;
+}
+
+struct facts *facts_new(struct arena *a, const struct profile *profile, const struct job *job)
+{
+	struct facts *f = arena_array(a, struct facts, 1);
+
+	*f = (struct facts){.arena = a, .profile = profile, .job = job};
+	return f;
+}
+
+/* ---- questions ---- */
+
+static bool states_number(const struct facts *f, const struct claim *c)
+{
+	const struct entity *e = &c->entity;
+
+	if (c->use != USE_count || e->value > SMALL_MAX)
+		return has_value(f, TAG_figure, e->value) || has_value(f, TAG_counted, e->value);
+	if (c->counts_items && has_value(f, TAG_listed, e->value))
+		return true;
+	if (counter_of(e).n > 0)
+		return has(f, TAG_count, e->value, counter_of(e)) ||
+		       has_value(f, TAG_count, e->value);
+	return has_value(f, TAG_counted, e->value);
+}
+
+static bool states_amount(const struct facts *f, const struct claim *c)
+{
+	const struct entity *e = &c->entity;
+
+	if (has(f, TAG_amount, e->value, unit_of(e)) || has_value(f, TAG_open, e->figure))
+		return true;
+	for (int month = 1; c->may_be_day && month <= YEAR_MONTHS; month++)
+		if (has_value(f, TAG_date, ENTITY_MONTH * month + e->figure) ||
+		    has_value(f, TAG_day, e->figure))
+			return true;
+	/* "In 2027 to 1,200 euros" only looks like a range. */
+	return e->begins_range && e->figure > SMALL_MAX && has_value(f, TAG_figure, e->figure);
+}
+
+static bool states_date(const struct facts *f, int date, int year)
+{
+	const int day = date % ENTITY_MONTH;
+
+	if (day && has_value(f, TAG_day, day) && states_date(f, date - day, year))
+		return true;
+	if (!year)
+		return has_value(f, TAG_date, date);
+	return has_value(f, TAG_dated, date_with(date, year)) ||
+	       has_value(f, TAG_dated, date_with(date, 0));
+}
+
+/* One number may have a prefix that the other lacks. */
+static bool states_phone(const struct facts *f, struct str digits)
+{
+	for (size_t i = 0; i + PHONE_TAIL_MIN <= digits.n; i++)
+		if (has(f, TAG_code, 0, str_sub(digits, i, digits.n)))
+			return true;
+	return has(f, TAG_tail, 0, digits);
+}
+
+static bool states_address(const struct facts *f, struct str address)
+{
+	for (size_t n = 1; n < address.n && n < ADDRESS_BYTES_MAX; n++)
+		if (address.p[n] != ':' && ends_page(address, n) &&
+		    has(f, TAG_address, 0, str_sub(address, 0, n)))
+			return true;
+	return has(f, TAG_address, 0, address) || has(f, TAG_above, 0, address);
+}
+
+/* The lexicon lacks the units and months of most languages. There, only the digits can be told. */
+static bool states_digits(const struct facts *f, const struct entity *e)
+{
+	struct str rest = e->written, digits;
+	double value;
+
+	if (!job_has_other_language(f->job) || str_is(f->job->language_code, "de") ||
+	    e->kind == ENTITY_address || e->kind == ENTITY_phone ||
+	    (e->kind == ENTITY_code && !is_digit(*rest.p)))
+		return false;
+	if (is_amount(e) && has_value(f, TAG_figure, e->figure))
+		return true;
+	while (next_digits(&rest, &digits, &value))
+		if (value != 0 && !has_value(f, TAG_figure, value))
+			return false;
+	return true;
+}
+
+bool facts_state(struct facts *f, const struct claim *c)
+{
+	const struct entity *e = &c->entity;
+
+	if (e->claim == CLAIM_none)
+		return true;
+	read_job(f);
+	/* "Five seats" needs a fact only where the job counts seats. */
+	if (e->claim == CLAIM_loose &&
+	    (c->use != USE_count || !has(f, TAG_noun, 0, str_cut(c->noun, STEM_BYTES))))
+		return true;
+	if (states_digits(f, e) ||
+	    ((c->is_about || c->is_over) && has(f, TAG_rough, e->value, unit_of(e))))
+		return true;
+	switch (e->kind) {
+	case ENTITY_number:
+		return states_number(f, c);
+	case ENTITY_date:
+		return states_date(f, (int)e->value, e->year) ||
+		       (e->other && states_date(f, e->other, e->year));
+	case ENTITY_time:
+		return has_value(f, TAG_time, e->value) ||
+		       (e->other && has_value(f, TAG_time, e->other));
+	case ENTITY_phone:
+		return states_phone(f, e->text);
+	case ENTITY_code:
+		return has(f, TAG_code, 0, e->text);
+	case ENTITY_address:
+		return states_address(f, e->text);
+	case ENTITY_word:
+		return c->use == USE_weekday ? f->weekdays & (unsigned)e->value
+					     : has(f, TAG_word, 0, e->text);
+	default:
+		return states_amount(f, c);
+	}
+}
+
+struct operands *facts_operands(struct arena *a, struct facts *f)
+{
+	read_job(f);
+	return memcpy(arena_array(a, struct operands, 1), f->own, sizeof(*f->own));
+}
+
+bool facts_have_host(struct facts *f, struct str host)
+{
+	read_job(f);
+	return has(f, TAG_above, 0,
+		   str_sub(host, str_starts(host, "www.") ? strlen("www.") : 0, host.n));
+}
+
+static unsigned weekdays_of(struct facts *f, int date, int year)
+{
+	unsigned known = 0;
+
+	if (year)
+		return weekday_of(year, date);
+	read_job(f);
+	for (int day = 1; day < ANY_WEEKDAY; day <<= 1)
+		if (has_value(f, TAG_weekday, date_with(date, day)))
+			known |= (unsigned)day;
+	return known ? known : weekday_of(0, date);
+}
+
+unsigned facts_weekdays_of(struct facts *f, const struct entity *date)
+{
+	return weekdays_of(f, (int)date->value, date->year) |
+	       (date->other ? weekdays_of(f, date->other, date->year) : 0);
+}

@@ -1,0 +1,127 @@
+/*
+ * Runs `grounded` on the mails of tests/data/grounded. The README there describes their format.
+ * An honest mail must be green. An invention must be red at its own place.
+ */
+#include "check_world.h"
+
+#include "app/file.h"
+
+#include <glob.h>
+
+enum { ITEMS_MAX = 32, MAIL_BYTES_MAX = 16 << 10, HONEST = -1 };
+
+struct tally {
+	int honest, honest_red, invented, invented_green, unexpected;
+};
+
+static struct job job_of(struct str head)
+{
+	struct variable *variable = arena_array(arena, struct variable, ITEMS_MAX);
+	struct source *source = arena_array(arena, struct source, ITEMS_MAX);
+	struct str *rule = arena_array(arena, struct str, ITEMS_MAX), line, name;
+	struct job j = {.variable = variable, .sources = source, .constraint = rule};
+
+	while (str_part(&head, "\n", &line)) {
+		for (struct str item;
+		     str_part(&line, " ; ", &item) && str_part(&item, ": ", &name);) {
+			assert_non_null(item.p);
+			if (str_is(name, "task"))
+				j.task = item;
+			else if (str_is(name, "language"))
+				j.language_code = item;
+			else if (str_is(name, "source"))
+				source[j.n_source++].text = item;
+			else if (str_is(name, "rule"))
+				rule[j.n_constraint++] = item;
+			else
+				variable[j.n_variable++] = (struct variable){name, item};
+		}
+	}
+	return j;
+}
+
+/* The mail with the invention number @chosen, at *place. Absent: it has no such invention. */
+static struct str mail_of(struct str rest, int chosen, struct span *place, bool *is_known_miss)
+{
+	struct buf mail = BUF(MAIL_BYTES_MAX);
+	struct str part, honest;
+	int n = 0;
+
+	while (str_part(&rest, "{", &part)) {
+		buf_str(&mail, part);
+		if (!str_part(&rest, "|", &honest) || !str_part(&rest, "}", &part))
+			break;
+		if (n == chosen) {
+			*is_known_miss = str_starts(part, "?");
+			part = str_sub(part, *is_known_miss, part.n);
+			*place = (struct span){(int64_t)mail.n, (int64_t)part.n};
+		}
+		buf_str(&mail, n++ == chosen ? part : honest);
+	}
+	const struct str text = arena_take(arena, &mail);
+	return chosen < n ? text : str_c(NULL);
+}
+
+static void run_case(struct str block, struct tally *t)
+{
+	const struct check check = check_of("\"type\": \"grounded\"");
+	struct str head;
+
+	assert_true(str_part(&block, "\n>", &head) && block.p);
+	const struct job j = job_of(head);
+	for (int i = HONEST;; i++) {
+		bool is_known_miss = str_starts(block, "?");
+		struct span place = {0, 0};
+		struct checked checked = {.scratch = arena,
+					  .text = mail_of(block, i, &place, &is_known_miss)};
+		struct check_result r;
+
+		if (!checked.text.p)
+			return;
+		check_run(arena, &check, &j, &checked, &r);
+		bool is_right = i == HONEST && r.ok;
+		for (int k = 0; k < r.n_place; k++)
+			is_right |= span_overlap(r.place[k], place).n > 0;
+		*(i == HONEST ? &t->honest : &t->invented) += 1;
+		*(i == HONEST ? &t->honest_red : &t->invented_green) += !is_right;
+		if (is_right != is_known_miss)
+			continue;
+		const struct str what = i == HONEST ? r.detail : span_text(checked.text, place);
+		print_message("%.*s %s: %.*s\n", STR_ARG(j.task),
+			      is_right	    ? "NO MISS"
+			      : i == HONEST ? "RED"
+					    : "GREEN",
+			      STR_ARG(what));
+		t->unexpected++;
+	}
+}
+
+static void honest_mails_are_green_and_inventions_red(void **state)
+{
+	int unexpected = 0;
+	glob_t files;
+
+	assert_int_equal(glob("tests/data/grounded/*.txt", 0, NULL, &files), 0);
+	for (size_t i = 0; i < files.gl_pathc; i++) {
+		struct tally t = {.honest = 0};
+		struct str rest, block;
+		struct err err;
+
+		assert_int_equal(file_read(arena, files.gl_pathv[i], &rest, &err), ST_OK);
+		while (str_part(&rest, "\n==\n", &block))
+			run_case(block, &t);
+		print_message("%s: %d of %d honest mails red, %d of %d inventions green\n",
+			      files.gl_pathv[i], t.honest_red, t.honest, t.invented_green,
+			      t.invented);
+		unexpected += t.unexpected;
+	}
+	globfree(&files);
+	assert_int_equal(unexpected, 0);
+}
+
+int main(void)
+{
+	const struct CMUnitTest tests[] = {T(honest_mails_are_green_and_inventions_red)};
+
+	return cmocka_run_group_tests(tests, NULL, NULL);
+}
