@@ -348,6 +348,8 @@ create table draft (
 	n_failed            int not null,
 	confidence_permille smallint,
 	fields              text,                      -- where the profile names parts: JSON {NAME: [first byte in body, bytes]}
+	n_bytes             int not null default 0,    -- of the body
+	n_changed           int not null default 0,    -- bytes that its edits changed, see v_edit_share
 	primary key (job_no, draft_no)
 ) partition by range (job_no);
 

@@ -50,6 +50,7 @@ where not exists (select from draft d where d.job_no = c.job_no and d.draft_no =
 union all
 select 'I4', job_no, step_no, 'draft', 'the draft was refined without a critique or a red check'
 from draft d where from_draft_no is not null
+	and not exists (select from job j where j.job_no = d.job_no and brought_draft and d.from_draft_no = 0)
 	and not exists (select from critique c where c.job_no = d.job_no and c.draft_no = d.from_draft_no)
 	and not exists (select from draft f
 		where f.job_no = d.job_no and f.draft_no = d.from_draft_no and f.n_failed > 0)
@@ -108,6 +109,9 @@ where outcome in ('passed', 'direct') and n_hard_failed is distinct from 0
 union all
 select 'I8', job_no, null, 'outcome', 'the text shipped although its stakes are high'
 from outcome join job using (job_no) where outcome in ('passed', 'direct') and stakes = 'high'
+union all
+select 'I8', job_no, null, 'outcome', 'the text shipped although a person had sent it back'
+from outcome join job using (job_no) where outcome in ('passed', 'direct') and round > 0
 union all
 select 'I8', o.job_no, c.step_no, 'outcome', 'the text passed without a critique that says so'
 from outcome o join job j using (job_no) join version p using (profile_sha)

@@ -57,7 +57,10 @@ const struct draft *history_add_draft(struct history *, const struct draft *);
 /* One more, to be filled. */
 struct critique *history_add_critique(struct history *);
 
-/* The one that counts for a draft that was judged: its latest valid one. */
+/* Whether the draft came with the job and had issues. Then no critic has judged it. */
+bool history_has_given_issues(const struct history *, int draft_no);
+
+/* The latest valid critique of a draft that was judged; an empty one if its issues were given. */
 const struct critique *history_critique_of(const struct history *, int draft_no);
 
 /* The best draft's number, which every exit names that did not pass one: fewest failed hard checks, then score, then latest; not a candidate

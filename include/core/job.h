@@ -23,6 +23,10 @@ struct source {
 	struct str id, text;
 };
 
+struct given_issue {
+	struct str snippet, suggestion; /* an empty snippet: it is about the whole draft */
+};
+
 struct job {
 	struct str source, id; /* source may be empty, never absent */
 	int64_t revision;      /* >= 0 */
@@ -44,6 +48,10 @@ struct job {
 	int n_check;
 	const struct source *sources;
 	int n_source;
+	const struct variable *draft; /* the parts of its own draft, see core/given.h */
+	int n_draft_part;	      /* 0: the generator writes the draft */
+	const struct given_issue *issue;
+	int n_issue;
 	struct limits limits; /* 0 = the profile's; after job_bind() the effective ones */
 	enum stakes stakes;   /* after job_bind() the highest of job, profile and its rules */
 	bool has_stakes;

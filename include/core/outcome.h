@@ -24,6 +24,8 @@
 	                                "重要度が低く、生成側の確信度が高く、全チェックに合格したため、批評は省かれました") \
 	X(oneshot,           direct,    "mode oneshot: every hard check is green, no critic was asked", \
 	                                "oneshot モード: 必須チェックに合格し、批評は行いません") \
+	X(returned,          escalated, "a person sent it back, and the new text passed", \
+	                                "差し戻しを受けて修正し、合格しました") \
 	X(high_stakes,       escalated, "it passed, but its stakes want a person", \
 	                                "合格しましたが、重要度が高いため人の確認が必要です") \
 	X(checks_failed,     escalated, "mode oneshot: a hard check is red, or a tool found fault", \

@@ -31,6 +31,8 @@ enum want { WANT_DRAFT, WANT_EDITS, WANT_CRITIQUE, WANT_REMARKS, WANT_COMPARISON
 enum critique_kind { CRITIQUE_JSON, CRITIQUE_PLAIN_ISSUES, CRITIQUE_TEXT };
 /* What passes, besides green checks: no actionable issue, a verdict and a score that say so; or no actionable issue alone. */
 enum pass_rule { PASS_VERDICT_AND_SCORE, PASS_NO_ACTIONABLE_ISSUES };
+/* What the results topic carries of a job: its outcome, or its drafts before that too. */
+enum events { EVENTS_OUTCOME, EVENTS_DRAFTS };
 /* By the values of their enums; NULL at the end. max_tokens_names: what max_tokens_field may be. */
 extern const char *const role_names[], *const stakes_names[], *const language_names[];
 extern const char *const sampling_names[], *const schema_mode_names[];
@@ -92,6 +94,7 @@ struct profile {
 	struct limits limits;
 	enum critique_kind critique;
 	enum pass_rule pass_rule;
+	enum events events;
 	bool cite_sources;	    /* an issue of the critic may name the source it rests on */
 	int64_t severity_threshold; /* 1..5 */
 	int64_t pass_score;	    /* 0..100 */
@@ -130,6 +133,8 @@ const struct profile *profile_read(struct arena *a, struct str canonical_json,
 
 /* How many roles it calls, from ROLE_GENERATOR on. */
 int profile_n_roles(const struct profile *);
+/* The model that plays a role. In mode oneshot the generator's model fixes given issues. */
+const struct model *profile_model(const struct profile *, enum role);
 /* Whether one of these roles has a model of this name. */
 bool profile_uses(const struct profile *, struct str model_name);
 

@@ -114,6 +114,7 @@ struct table {
 	P(TEXT, body) \
 	P(TEXT, checks) /* JSON array of {name, type, hard, severity, ok, detail, at, n} */ H(SHA, seal) \
 	H(INTEGER, n_hard_failed) H(INTEGER, n_failed) H(SMALLINT, confidence_permille) \
+	H(INTEGER, n_bytes) H(INTEGER, n_changed) \
 	H(TEXT, fields) /* where the profile names parts: JSON object {NAME: [first byte in body, bytes]} */
 
 #define CRITIQUE_ROW(H, P, I, U, T) \

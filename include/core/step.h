@@ -56,6 +56,9 @@ struct draft {
 	uint8_t squeezed_sha[SHA_BYTES]; /* of its text_squeeze(): to find it again */
 };
 
+/* A first draft, not checked yet. It borrows from the answer. */
+struct draft draft_of_answer(const struct answer *);
+
 /* The parts of a draft are its fields. A draft without fields is one part. */
 int draft_parts(const struct draft *);
 struct span draft_part(const struct draft *, int i);
@@ -156,7 +159,7 @@ struct step_rows {
 	const struct issue_row *issue;
 	int n_issue;
 	const struct outcome_row *outcome;
-	const struct outbox_row *event; /* of a finish: core/event.h makes them */
+	const struct outbox_row *event; /* core/event.h makes them */
 	int n_event;
 };
 

@@ -18,9 +18,11 @@ static const char *const structures[] = {"variables", "constraints", "checks", "
 					 "limits",    "tags",	     NULL};
 
 /* These members are found in any case. "Subject" or "Profile" in an export means something else. */
-static const char *const in_any_case[] = {"id", "task", "language", "stakes", "not_after", NULL};
+static const char *const in_any_case[] = {"id", "task", "language", "stakes", "not_after", "draft", NULL};
 /* These need --map. Otherwise an edit of a lead's source would make a second job of the row. */
 static const char *const by_map_only[] = {"source", "revision", NULL};
+
+#define DRAFT_FIELD "draft." /* before the name of a field */
 
 enum { COLUMNS_MAX = 5000, TOLD_MAX = 20 };
 
@@ -35,17 +37,35 @@ static struct str map_column(const char *map)
 	return text_trim(str_c(strchr(map, '=') + 1));
 }
 
+static bool is_draft(struct str name)
+{
+	return str_is(name, "draft") || str_starts(name, DRAFT_FIELD);
+}
+
+/* Without a draft, a column "issues" is a fact like any other. */
+static bool is_of_job(const struct columns *c, struct str name)
+{
+	return str_among(name, members) >= 0 || is_draft(name) ||
+	       (str_is(name, "issues") && c->has_draft);
+}
+
 static enum status add(struct columns *c, int field, struct str name, bool is_mapped,
 		       struct err *err)
 {
 	const bool is_member =
-		str_among(name, members) >= 0 && (is_mapped || str_among(name, by_map_only) < 0);
+		is_of_job(c, name) && (is_mapped || str_among(name, by_map_only) < 0);
 
 	for (int i = 0; i < c->n_target; i++)
 		if (str_eq(c->target[i].name, name) && c->target[i].is_member == is_member)
 			return err_set(err, ST_INVALID,
 				       "two columns are named \"%.*s\"; rename one by --map",
 				       STR_ARG(name));
+	for (int i = 0; i < c->n_target && is_draft(name); i++)
+		if (is_draft(c->target[i].name) &&
+		    str_is(name, "draft") != str_is(c->target[i].name, "draft"))
+			return err_set(err, ST_INVALID,
+				       "give a column draft, or a column draft.FIELD for each "
+				       "field, but not both; rename one by --map");
 	if (str_among(name, structures) >= 0)
 		return err_set(
 			err, ST_INVALID,
@@ -78,6 +98,20 @@ static struct str name_of(struct arena *a, const struct columns *c, struct str c
 	return lower;
 }
 
+static bool becomes_draft(struct arena *a, const struct columns *c, struct str column)
+{
+	bool is_mapped = false;
+
+	for (int i = 0; i < c->form->n_map; i++) {
+		if (!str_eq(map_column(c->form->map[i]), column))
+			continue;
+		if (is_draft(map_name(c->form->map[i])))
+			return true;
+		is_mapped = true;
+	}
+	return !is_mapped && is_draft(name_of(a, c, column));
+}
+
 /* The names of one column: those that the map gives it, else its own. */
 static enum status add_column(struct arena *a, struct columns *c, int field, struct err *err)
 {
@@ -91,7 +125,7 @@ static enum status add_column(struct arena *a, struct columns *c, int field, str
 	if (c->n_target > n_before)
 		return ST_OK;
 	/* --columns cannot drop the id or the language by oversight. */
-	const bool is_own = str_among(name, members) >= 0 && str_among(name, by_map_only) < 0;
+	const bool is_own = is_of_job(c, name) && str_among(name, by_map_only) < 0;
 	if (!is_own && !is_chosen(c->form, own))
 		return ST_OK;
 	if (own.n == 0)
@@ -172,6 +206,8 @@ enum status columns_read(struct arena *a, const struct csv_row *header,
 	struct str chosen = str_c(form->columns), name;
 	while (status == ST_OK && str_part(&chosen, ",", &name))
 		status = find_column(out, "--columns", name, str_trim(name), err);
+	for (int i = 0; i < out->n_field; i++)
+		out->has_draft = out->has_draft || becomes_draft(a, out, out->field[i]);
 	for (int i = 0; i < out->n_field && status == ST_OK; i++)
 		status = add_column(a, out, i, err);
 	return status;
@@ -199,6 +235,12 @@ enum status columns_check(const struct columns *c, const struct csv_row *row, st
 		if (content_is_null(value))
 			continue;
 		n_filled += !t->is_member;
+		if (str_is(t->name, "draft") && !t->is_mapped && is_key(value))
+			return err_set(
+				err, ST_INVALID,
+				"a job's draft is the text to judge, but this is one word; say "
+				"--map state=draft if this column is a fact, or "
+				"--map draft=draft if it is the text");
 		if (str_is(t->name, "subject") && !t->is_mapped && !is_key(value))
 			return err_set(
 				err, ST_INVALID,
@@ -258,8 +300,20 @@ static void put_member(struct json_out *o, const struct target *t, struct str va
 
 	if (str_is(t->name, "revision") && str_to_int(value, 0, INT64_MAX, &number))
 		json_put_int(o, "revision", number);
-	else if (!is_left_out || str_is(t->name, "id"))
+	else if (str_is(t->name, "issues"))
+		json_put_strs(o, "issues", &value, is_left_out ? 0 : 1);
+	else if (!is_left_out || str_is(t->name, "id") || str_is(t->name, "draft"))
 		json_put_pair(o, t->name, value);
+}
+
+static void put_draft_fields(struct json_out *o, const struct columns *c)
+{
+	json_open(o, "draft", '{');
+	for (const struct target *t = c->target; t < c->target + c->n_target; t++)
+		if (str_starts(t->name, DRAFT_FIELD))
+			json_put_pair(o, str_sub(t->name, strlen(DRAFT_FIELD), t->name.n),
+				      c->field[t->field]);
+	json_close(o, '}');
 }
 
 enum status columns_job(const struct columns *c, const struct csv_row *row, struct buf *job,
@@ -272,8 +326,10 @@ enum status columns_job(const struct columns *c, const struct csv_row *row, stru
 			       c->n_field);
 	json_open(&o, NULL, '{');
 	for (int i = 0; i < c->n_target; i++)
-		if (c->target[i].is_member)
+		if (c->target[i].is_member && !str_starts(c->target[i].name, DRAFT_FIELD))
 			put_member(&o, &c->target[i], c->field[c->target[i].field]);
+	if (c->has_draft && !str_row(STR_OF("draft"), c->target, c->n_target))
+		put_draft_fields(&o, c);
 	if (c->form->n_literal)
 		json_put_strs(&o, "literal", c->form->literal, c->form->n_literal);
 	json_open(&o, "variables", '{');

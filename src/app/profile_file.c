@@ -66,6 +66,7 @@ static const struct profile_key keys[] = {
 	KEY("checks", MAPS, NULL),
 	KEY("tools", MAPS, NULL),
 	{.key = "fields", .kind = TEXTS, .optional = true},
+	{.key = "events", .kind = TEXT, .optional = true},
 	{.key = "cite_sources", .kind = PLAIN, .optional = true},
 	{.key = "candidates", .kind = PLAIN, .optional = true},
 	{.key = "stakes_rules", .kind = MAPS, .optional = true},

@@ -13,7 +13,7 @@ static void reserve(const struct history *h, int64_t at_ms, int64_t tokens, int6
 		    struct call *c)
 {
 	if (!c->model)
-		c->model = &h->profile->model[c->role];
+		c->model = profile_model(h->profile, c->role);
 	const int64_t bytes = prompt_bytes(h, c);
 	if (c->role != ROLE_TOOL)
 		cap_fit(h, tokens - estimate_tokens(c->model, bytes),

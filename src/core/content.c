@@ -116,6 +116,34 @@ static void digest_variables(struct digest *d, struct arena *a, const struct jso
 	}
 }
 
+static void digest_list(struct digest *d, const struct json *array)
+{
+	struct buf list = BUF(2 * MESSAGE_BYTES_MAX);
+
+	if (json_size(array))
+		json_normal(array, &list);
+	digest_bytes(d, buf_view(&list));
+	buf_release(&list);
+}
+
+/* A job without a draft gets no field for it. A null field sets the draft apart from variables. */
+static void digest_given(struct digest *d, struct arena *a, const struct json *body)
+{
+	const struct json *draft = json_get(body, "draft"), *part;
+	const struct str text = normal_text(a, draft);
+	bool has_text = text.p;
+	struct str name;
+
+	for (size_t i = 0; json_kind(draft) == JSON_OBJECT && json_member(draft, i, &name, &part); i++)
+		has_text = has_text || !content_is_null(content_text(a, part));
+	if (!has_text)
+		return;
+	digest_bytes(d, str_c(NULL));
+	digest_list(d, json_get(body, "issues"));
+	digest_bytes(d, text);
+	digest_variables(d, a, draft);
+}
+
 static void hash_body(struct arena *a, const struct json *body, uint8_t out[SHA_BYTES])
 {
 	static const char *const texts[] = {"profile", "task", "stakes", "tenant", "subject", NULL};
@@ -125,18 +153,13 @@ static void hash_body(struct arena *a, const struct json *body, uint8_t out[SHA_
 
 	for (const char *const *key = texts; *key; key++)
 		digest_bytes(d, normal_text(a, json_get(body, *key)));
-	for (const char *const *key = lists; *key; key++) {
-		struct buf list = BUF(2 * MESSAGE_BYTES_MAX);
-
-		if (json_size(json_get(body, *key)))
-			json_normal(json_get(body, *key), &list);
-		digest_bytes(d, buf_view(&list));
-		buf_release(&list);
-	}
+	for (const char *const *key = lists; *key; key++)
+		digest_list(d, json_get(body, *key));
 	if (!locale_read(a, normal_text(a, json_get(body, "language")), &locale))
 		locale.code = STR_OF("en");
 	digest_bytes(d, locale.code);
 	digest_variables(d, a, json_get(body, "variables"));
+	digest_given(d, a, body);
 	digest_end(d, out);
 }
 

@@ -358,14 +358,18 @@ static bool changes_nothing(struct arena *a, struct str old, struct str edit)
 static struct str lost_entity(const struct history *h, const struct fix *fix,
 			      const struct draft *next)
 {
+	const bool is_given = history_has_given_issues(h, fix->draft->no);
 	struct complaint complaint[FLAGS_MAX];
 	int n = 0;
 
+	/* A reviewer may ask to drop any fact, and reads the result before it can ship. */
+	if (is_given && h->job->round)
+		return str_c(NULL);
 	for (const struct place *p = fix->place; p < fix->place + fix->n_place; p++) {
 		for (const struct flagged *f = p->flag; f < p->flag + p->n_flag; f++) {
-			/* A critic of plain issues has no way to quote, so it quotes everything. */
+			/* An issue that is a plain sentence counts as a quote of everything. */
 			const bool plain =
-				h->profile->critique == CRITIQUE_PLAIN_ISSUES && !f->issue->red;
+				(is_given || h->profile->critique == CRITIQUE_PLAIN_ISSUES) && !f->issue->red;
 
 			complaint[n++] = (struct complaint){plain ? f->span : f->quote,
 							    f->issue->suggestion};

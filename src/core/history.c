@@ -8,8 +8,18 @@
 
 #include "base/text.h"
 #include "core/anchor.h"
+#include "core/given.h"
 
 /* ---- drafts ---- */
+
+struct draft draft_of_answer(const struct answer *answer)
+{
+	return (struct draft){.from = -1,
+			      .text = answer->text,
+			      .field = answer->field,
+			      .n_field = answer->n_field,
+			      .confidence_permille = answer->confidence_permille};
+}
 
 int draft_parts(const struct draft *d)
 {
@@ -102,8 +112,17 @@ struct critique *history_add_critique(struct history *h)
 	return &h->critique[h->n_critique++];
 }
 
+bool history_has_given_issues(const struct history *h, int draft_no)
+{
+	return draft_no == 0 && h->job->n_draft_part && h->job->n_issue;
+}
+
 const struct critique *history_critique_of(const struct history *h, int draft_no)
 {
+	static const struct critique empty = {.valid = true, .score = -1};
+
+	if (history_has_given_issues(h, draft_no))
+		return &empty;
 	for (int i = h->n_critique - 1; i >= 0; i--)
 		if (h->critique[i].draft_no == draft_no && h->critique[i].valid)
 			return &h->critique[i];
@@ -116,9 +135,9 @@ const struct issue *history_actionable(const struct history *h, int draft_no, in
 	const struct draft *d = &h->draft[draft_no];
 	const struct critique *c = history_critique_of(h, draft_no);
 	const int n_found = ground_findings(h, draft_no, threshold, NULL);
-	struct issue *all = arena_array(h->arena, struct issue, d->n_result + n_found + c->n_issue);
+	struct issue *all = arena_array(h->arena, struct issue, h->job->n_issue + d->n_result + n_found + c->n_issue);
 
-	*n = 0;
+	*n = history_has_given_issues(h, draft_no) ? given_issues(h->job, d->text, all) : 0;
 	for (int i = 0; i < d->n_result; i++) {
 		if (d->result[i].ok)
 			continue;

@@ -8,6 +8,7 @@
 #include "base/suggest.h"
 #include "base/text.h"
 #include "core/content.h"
+#include "core/given.h"
 #include "core/locale.h"
 #include "core/stakes.h"
 
@@ -254,6 +255,8 @@ static enum dead_reason read_body(struct arena *a, const struct message *m, stru
 		reason = read_checks(a, json_get(m->body, "checks"), job, err);
 	if (reason == DEAD_NONE)
 		reason = read_sources(a, json_get(m->body, "sources"), job, err);
+	if (reason == DEAD_NONE)
+		reason = given_read(a, m->body, job, err);
 	if (reason != DEAD_NONE)
 		return reason;
 	job->revision = integer_of(m->body, "revision");
@@ -295,7 +298,7 @@ static enum dead_reason read_record(struct arena *a, const struct record *record
 	struct message m;
 	enum dead_reason reason = message_read(a, record, &m, err);
 
-	*out = (struct job){0};
+	*out = (struct job){.round = row ? (int)row->round : 0};
 	if (reason != DEAD_NONE)
 		return reason;
 	if (row) {
@@ -323,7 +326,6 @@ enum dead_reason job_read_stored(struct arena *a, const struct job_row *row,
 	out->source = arena_str(a, row->source);
 	out->id = arena_str(a, row->id);
 	out->revision = row->revision;
-	out->round = (int)row->round;
 	memcpy(out->salt, row->salt, SALT_BYTES);
 	return reason;
 }
@@ -397,7 +399,8 @@ enum dead_reason job_bind(struct job *job, const struct profile *profile, struct
 	    !bind_limit("active_ms", &own->active_ms, allowed->active_ms, err))
 		return DEAD_limits_loosened;
 	stakes_settle(job, profile);
-	return variable_missing(job, profile, err);
+	const enum dead_reason reason = variable_missing(job, profile, err);
+	return reason == DEAD_NONE ? given_bind(job, profile, err) : reason;
 }
 
 struct str job_variable(const struct job *job, struct str name)

@@ -5,6 +5,7 @@
  *	               ^                                 |
  *	               +------- fixed <--- refined <-----+
  *
+ * A job's own draft starts at the tools, or at the refiner if it came with issues.
  * Every call passes guard() first. A reply with a defect is asked for once more, by ask_again().
  * A call that brings nothing even then goes to in_vain().
  */
@@ -15,6 +16,7 @@
 #include "core/cap.h"
 #include "core/compare.h"
 #include "core/edit.h"
+#include "core/given.h"
 #include "core/ground.h"
 #include "role_time.h"
 #include "stuck.h"
@@ -45,10 +47,14 @@ static void give_up(struct loop *l, enum stop_reason why)
 	finish(l, why, history_best_draft(&l->history));
 }
 
-/* A draft that may ship, if its stakes allow. */
+/* A draft that may ship, unless a person waits for it or its stakes are high. */
 static void accept(struct loop *l, enum stop_reason why, int draft_no)
 {
-	finish(l, l->history.job->stakes == STAKES_HIGH ? STOP_high_stakes : why, draft_no);
+	if (l->history.job->round)
+		why = STOP_returned;
+	else if (l->history.job->stakes == STAKES_HIGH)
+		why = STOP_high_stakes;
+	finish(l, why, draft_no);
 }
 
 /* STOP_NONE: the call may be sent @n times. */
@@ -131,7 +137,7 @@ static void ask_critic_again(struct loop *l, const struct call *c, struct str fa
 static void examined(struct loop *l, const struct draft *d)
 {
 	const struct profile *p = l->history.profile;
-	const bool written = d->from < 0, oneshot = written && p->mode == MODE_ONESHOT;
+	const bool written = d->from < 0, oneshot = p->mode == MODE_ONESHOT;
 
 	if (oneshot &&
 	    (d->n_hard_failed || ground_findings(&l->history, d->no, p->severity_threshold, NULL)))
@@ -219,6 +225,13 @@ static void next_candidate(struct loop *l, const struct call *c, enum stop_reaso
 		give_up(l, why);
 }
 
+static const struct draft *add_first_draft(struct loop *l, struct draft first)
+{
+	history_check_draft(&l->history, &first);
+	l->out->draft = history_add_draft(&l->history, &first);
+	return l->out->draft;
+}
+
 static void generated(struct loop *l, const struct call *c)
 {
 	struct answer answer;
@@ -227,14 +240,7 @@ static void generated(struct loop *l, const struct call *c)
 		ask_again(l, c, DEFECT(DEFECT_FORM), STOP_refused);
 		return;
 	}
-	struct draft written = {.from = -1,
-				.text = answer.text,
-				.field = answer.field,
-				.n_field = answer.n_field,
-				.confidence_permille = answer.confidence_permille};
-	history_check_draft(&l->history, &written);
-	const struct draft *d = history_add_draft(&l->history, &written);
-	l->out->draft = d;
+	const struct draft *d = add_first_draft(l, draft_of_answer(&answer));
 	if (l->history.profile->candidates > 1)
 		next_candidate(l, c, STOP_NONE);
 	else
@@ -337,6 +343,24 @@ static void in_vain(struct loop *l, const struct call *c, enum stop_reason why)
 
 /* ---- facts ---- */
 
+static void started(struct loop *l)
+{
+	const struct history *h = &l->history;
+	int n;
+
+	if (!h->job->n_draft_part) {
+		ask(l, (struct call){.role = ROLE_GENERATOR, .draft_no = -1});
+		return;
+	}
+	const struct draft *d = add_first_draft(l, given_draft(h->arena, h->job, h->profile));
+	if (!history_has_given_issues(h, d->no)) {
+		examine_next(l, d);
+		return;
+	}
+	const struct issue *issue = history_actionable(h, d->no, &n);
+	refine(l, d->no, issue, n);
+}
+
 /* With the same cap it would end the same. */
 static void truncated(struct loop *l, const struct call *c)
 {
@@ -385,7 +409,7 @@ static void resumed(struct loop *l)
 	if (l->fact->models)
 		history_use_models(&l->history, l->fact->models);
 	if (c.role != ROLE_TOOL)
-		c.model = &l->history.profile->model[c.role];
+		c.model = profile_model(l->history.profile, c.role);
 	charge_ahead(&l->history, l->fact->at_ms, &c);
 	const enum stop_reason why = send(l, c);
 	if (why != STOP_NONE)
@@ -424,7 +448,7 @@ enum status loop_step(struct loop *l, const struct fact *f, struct loop_output *
 		l->history.active_ms = f->active_ms;
 	switch (f->type) {
 	case FACT_started:
-		ask(l, (struct call){.role = ROLE_GENERATOR, .draft_no = -1});
+		started(l);
 		break;
 	case FACT_replied:
 	case FACT_call_failed:

@@ -18,6 +18,7 @@ enum { MODELS_JSON_BYTES_MAX = 16 << 20 };
 static const char *const mode_names[] = {"oneshot", "critic_refiner", "reflect", NULL};
 static const char *const critique_names[] = {"json", "plain_issues", "text", NULL};
 static const char *const pass_names[] = {"verdict_and_score", "no_actionable_issues", NULL};
+static const char *const events_names[] = {"outcome", "drafts", NULL};
 const char *const role_names[] = {"generator", "critic", "refiner", "tool", NULL};
 const char *const stakes_names[] = {"low", "normal", "high", NULL};
 const char *const language_names[] = {"en", "ja", NULL};
@@ -78,6 +79,7 @@ static const struct member profile_fields[] = {
 	ENUM(profile, stakes, stakes_names),
 	FIELD(WORD, "critique", AT(profile, critique), .words = critique_names, .optional = true),
 	FIELD(WORD, "pass_rule", AT(profile, pass_rule), .words = pass_names, .optional = true),
+	FIELD(WORD, "events", AT(profile, events), .words = events_names, .optional = true),
 	INT(profile, pass_score, 0, 100),
 	INT(profile, score_max, 10, 100),
 	INT(profile, severity_threshold, 1, 5),
@@ -166,6 +168,11 @@ void model_put(struct json_out *o, const char *key, const struct model *m)
 int profile_n_roles(const struct profile *p)
 {
 	return p->mode == MODE_ONESHOT ? 1 : N_ROLES;
+}
+
+const struct model *profile_model(const struct profile *p, enum role role)
+{
+	return &p->model[p->mode == MODE_ONESHOT ? ROLE_GENERATOR : role];
 }
 
 bool profile_uses(const struct profile *p, struct str model_name)

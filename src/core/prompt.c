@@ -143,13 +143,24 @@ static int count_checks_that_quote(const struct profile *p)
 	return n;
 }
 
+static void put_given_issue(struct rendering *r, const struct given_issue *issue)
+{
+	begin_item(r);
+	say(r, "An editor asked for this change", "編集者からの修正依頼");
+	if (issue->snippet.n) {
+		say(r, " to the words ", " 対象 ");
+		buf_printf(r->out, "\"%.*s\"", STR_ARG(issue->snippet));
+	}
+	buf_printf(r->out, ": %.*s", STR_ARG(issue->suggestion));
+}
+
 /* The rules that differ from job to job. put_rules() writes the others. */
 static void put_constraints(struct rendering *r)
 {
 	const struct profile *p = r->profile;
 	const struct job *job = r->job;
 
-	if (job->n_constraint + job->n_check + count_checks_that_quote(p) == 0) {
+	if (job->n_constraint + job->n_check + job->n_issue + count_checks_that_quote(p) == 0) {
 		say_none(r);
 		return;
 	}
@@ -160,6 +171,8 @@ static void put_constraints(struct rendering *r)
 			put_check(r, &p->check[i]);
 	for (int i = 0; i < job->n_check; i++)
 		put_check(r, &job->check[i]);
+	for (int i = 0; i < job->n_issue; i++)
+		put_given_issue(r, &job->issue[i]);
 	close_fence(r);
 }
 

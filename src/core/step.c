@@ -76,6 +76,23 @@ static int64_t or_null(int64_t n)
 	return n < 0 ? ROW_NULL : n;
 }
 
+/* Each edit counts from its first to its last difference, on the longer side. */
+static int64_t changed_bytes(const struct history *h, const struct draft *d)
+{
+	size_t n = 0;
+
+	for (int i = 0; i < d->n_change; i++) {
+		const struct str old = span_text(h->draft[d->from].text, d->change[i].before);
+		const struct str new = span_text(d->text, d->change[i].after);
+		const size_t head = str_common_head(old, new);
+		const size_t tail =
+			str_common_tail(str_sub(old, head, old.n), str_sub(new, head, new.n));
+
+		n += (old.n > new.n ? old.n : new.n) - head - tail;
+	}
+	return (int64_t)n;
+}
+
 static const struct draft_row *draft_made(const struct history *h, int64_t job_no,
 					  const struct loop_output *out)
 {
@@ -87,6 +104,8 @@ static const struct draft_row *draft_made(const struct history *h, int64_t job_n
 				.step_no = out->step_no,
 				.from_draft_no = or_null(d->from),
 				.body = d->text,
+				.n_bytes = (int64_t)d->text.n,
+				.n_changed = changed_bytes(h, d),
 				.fields = fields_json(h->arena, d),
 				.checks = checks_json(h->arena, d),
 				.n_hard_failed = d->n_hard_failed,

@@ -233,8 +233,8 @@ static void add_intake(struct trail *t, struct write *w)
 {
 	const struct job_row *job = w->intake.job;
 	const struct step_rows *first = w->step;
-	if (first->draft || first->critique || first->n_issue)
-		BUG("a first step that makes more than calls or an outcome");
+	if (first->critique || first->n_issue)
+		BUG("a first step that makes a critique");
 	w->key = key_row_of(job, w->intake.key);
 	trail_sql_add(t->sql, KEY, &w->key);
 	trail_sql_add(t->sql, KEY_TOLD, &w->key);
@@ -242,6 +242,8 @@ static void add_intake(struct trail *t, struct write *w)
 	add_profile(t, w->intake.profile);
 	trail_sql_add(t->sql, NEW_JOB, job);
 	trail_sql_add(t->sql, NEW_STEP, &first->step);
+	if (first->draft)
+		trail_sql_add(t->sql, NEW_DRAFT, first->draft);
 	if (first->outcome)
 		trail_sql_add(t->sql, NEW_OUTCOME, first->outcome);
 	else

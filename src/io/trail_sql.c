@@ -66,6 +66,7 @@ static const struct spec {
 				" as t (job_no, n) where t." LETTER_IS_IN},
 	[NEW_JOB] = {.name = "new_job", .table = &job_table, .where = HAS_KEY},
 	[NEW_STEP] = {.name = "new_step", .table = &step_table, .where = HAS_KEY},
+	[NEW_DRAFT] = {.name = "new_draft", .table = &draft_table, .where = HAS_KEY},
 	[NEW_OUTCOME] = {.name = "new_outcome", .table = &outcome_table, .where = HAS_KEY},
 	[NEW_OUTBOX] = {.name = "new_outbox", .table = &outbox_table, .where = HAS_KEY},
 	[NEW_TODO] = {.name = "new_todo", .table = &todo_table, .where = HAS_KEY},

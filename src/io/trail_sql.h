@@ -18,6 +18,7 @@ enum statement {
 	LETTER_TOLD, /* the same rows; answer: row's number from 1, if it was this letter_no that went in */
 	NEW_JOB, /* the NEW_ rows go in only where their job_no has the key */
 	NEW_STEP,
+	NEW_DRAFT,
 	NEW_OUTCOME,
 	NEW_OUTBOX,
 	NEW_TODO,
