@@ -155,6 +155,14 @@ create function critic_input(of_batch text) returns table (profile text, arm tex
 $$;
 create view v_critic_input as select * from critic_input(null);
 
+-- One row an ended job with a draft: the bytes of its longest draft, and how many the edits changed.
+-- An edit counts from its first to its last difference.
+create view v_edit_share as
+select job_no, max(n_bytes) as n_bytes, least(sum(n_changed), max(n_bytes)) as n_changed
+from draft join outcome using (job_no) join job using (job_no)
+where round = 0 group by job_no;
+grant select on v_edit_share to draftmill_worker, draftmill_operator, draftmill_reader, draftmill_reviewer;
+
 -- One row a stored profile: what tells two of them apart where results stand side by side. Of one checks_sha are profiles with the same
 -- checks on the same parts.
 create view v_profile as

@@ -5,6 +5,7 @@
 -- The profile versions that match their hash. Only these are parsed, and each of them once.
 with version as materialized (
 	select profile_sha, name, body::json ->> 'pass_rule' as pass_rule,
+		body::json ->> 'events' as events, (body::json ->> 'candidates')::int as candidates,
 		(body::json ->> 'pass_score')::int as pass_score,
 		(body::json ->> 'severity_threshold')::int as severity_threshold,
 		(body::json -> 'limits' ->> 'iterations')::int as iterations
@@ -92,6 +93,14 @@ union all
 select 'I7', job_no, null, 'outbox', 'an escalated job has an event `opened`, and no other job has'
 from outcome o where (outcome = 'escalated')
 	<> exists (select from outbox b where b.job_no = o.job_no and b.kind = 'opened')
+union all
+select 'I7', job_no, step_no, 'outbox', 'the early event of draft ' || draft_no || ' is missing'
+from draft d join job using (job_no) join version using (profile_sha)
+where events = 'drafts' and round = 0
+	and (from_draft_no is not null or brought_draft or candidates is distinct from 2
+		or exists (select from step s where s.job_no = d.job_no and chosen_draft_no = draft_no))
+	and not exists (select from outbox b where b.job_no = d.job_no
+		and kind = case when from_draft_no is null then 'draft' else 'edits.' || draft_no end)
 union all
 select 'I7', job_no, null, 'outbox_sent', 'the event `' || kind || '` must be either sent or queued'
 from outbox b

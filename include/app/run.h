@@ -35,11 +35,11 @@ struct run_hooks {
 	void (*in_hand)(void *owner, const struct record *, int64_t job_no);
 	/* The message's row is committed. */
 	void (*settled)(void *owner, const struct record *, enum settled);
-	/* The job has ended and its last rows are committed, borrowed: events to publish. */
+	/* The job has ended and its last rows are committed. Borrowed. */
 	void (*ended)(void *owner, const struct step_rows *last);
 	/* A dead letter is committed: publish it. Borrowed. */
 	void (*dead)(void *owner, const struct outbox_row *, const struct dead_letter_row *);
-	/* A step is committed; for `try`. May be NULL. */
+	/* A step is committed, with its events to publish. Borrowed. May be NULL. */
 	void (*stepped)(void *owner, const struct step_rows *, const struct loop_output *,
 			const struct history *);
 	/* An attempt brought no answer; it may be tried again. For `try`. May be NULL. */

@@ -14,6 +14,12 @@ enum { EVENT_BYTES_MAX = 900000 };
 #define RESULTS_TOPIC "results"
 #define RESULT_KIND "outcome"
 
+/* Under `events: drafts` early events go before the outcome: the first draft, then the edits that
+ * make draft N. Shape: config/schema/early.schema.json. Their kinds sort in that order, and before
+ * those of the job's end. NULL ends the list. */
+extern const char *const early_kinds[LOOP_DRAFTS + 1];
+bool event_is_early(struct str kind);
+
 /* The dead letters' topic, behind the prefix, and their kind in outbox and todo. */
 #define DEAD_LETTER_TOPIC "jobs.dlq"
 #define DEAD_LETTER_KIND "dead_letter"
@@ -42,5 +48,10 @@ void dead_letter_id(const struct dead_letter_row *, uint8_t out[UUID_BYTES]);
 
 /* The rows of all due events of an ended job, in its arena; topics are @topic_prefix + suffix. */
 const struct outbox_row *event_rows(const struct ending *, struct str topic_prefix, int *n);
+
+/* Puts the step's early event, if it has one, before the events in *rows. It lives in the history's
+ * arena. The step must be the latest of the history. */
+void event_add_early(const struct history *, const struct loop_output *, struct str topic_prefix,
+		     struct step_rows *rows);
 
 #endif

@@ -139,7 +139,7 @@ struct table {
 #define OUTBOX_ROW(H, P, I, U, T) \
 	H(BIGINT, job_no) H(TEXT, kind) P(UUID, event_id) H(TEXT, topic) P(BYTES, key) \
 	P(BYTES, payload) /* NULL: a dead letter's, see its row */ H(SHA, seal) H(TEXT, traceparent) \
-	U(SHA, hash) /* follows the outcome's head, or the dead letter's hash */
+	U(SHA, hash) /* follows the outcome's head or the dead letter's hash; an early event's, nothing */
 
 #define SENT_ROW(H, P, I, U, T) \
 	H(BIGINT, job_no) H(TEXT, kind) H(INTEGER, part) H(BIGINT, offset) T(at) U(SHA, hash)

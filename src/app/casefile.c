@@ -11,6 +11,8 @@ static const char candidates_sql[] =
 	"  select j.job_no::text, source, id, revision, j.at, batch, outcome "
 	"  from draftmill.job j left join draftmill.outcome o on o.job_no = j.job_no "
 	"  where (j.job_no = $1::bigint or id = $2) and ($3::text is null or source = $3) "
+	"    and (j.job_no = $1::bigint " /* an id names the last round */
+	"      or not exists (select from draftmill.job n where n.parent_no = j.job_no)) "
 	"  order by j.job_no limit 100) x), "
 	"'dead_letters', (select coalesce(json_agg(x), '[]') from ( "
 	"  select letter_no::text, source, id, revision, l.at, reason, detail, l.topic, l.part as partition, l.\"offset\", "
@@ -27,6 +29,7 @@ static const char case_sql[] =
 	"select json_build_object( "
 	"'job', (select row_to_json(x) from ( "
 	"  select job_no::text, source, id, revision, batch, tenant, subject, tags::json, profile, "
+	"    nullif(round, 0) as round, parent_no::text, "
 	"    (select body::json ->> 'mode' from draftmill.profile p where p.profile_sha = job.profile_sha) as mode, "
 	"    encode(profile_sha, 'hex') as profile_sha, arm, stakes, stakes_by, not_after, topic, part as partition, \"offset\", at "
 	"  from draftmill.job where job_no = $1::bigint) x), "

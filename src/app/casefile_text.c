@@ -16,6 +16,7 @@ static const char job_form[] = "*JOB {job_no}*\n"
 			       "[  id          {id}\n]"
 			       "[  source      {source}\n]"
 			       "[  revision    {revision}\n]"
+			       "[  round       {round}, after a person sent back job {parent_no}\n]"
 			       "[  batch       {batch}\n]"
 			       "[  tenant      {tenant}\n]"
 			       "[  subject     {subject}\n]"
@@ -30,6 +31,19 @@ static void put_text(struct page *p, struct str text)
 {
 	page_text(p, text);
 	page_text_end(p);
+}
+
+static void put_given_issues(struct page *p, const struct json *issues)
+{
+	if (json_size(issues))
+		page_fill(p, issues, "\n*CHANGES THAT WERE ASKED FOR*\n");
+	for (size_t i = 0; i < json_size(issues); i++) {
+		const struct json *issue = json_item(issues, i);
+
+		page_fill(p, issue,
+			  json_kind(issue) == JSON_STRING ? "  - {}\n"
+							  : "  - [\"{snippet}\" -> ]{suggestion}\n");
+	}
 }
 
 static void put_request(struct page *p, const struct json *request)
@@ -51,6 +65,7 @@ static void put_request(struct page *p, const struct json *request)
 	if (json_size(constraints))
 		page_fill(p, request, "\n*CONSTRAINTS OF ITS OWN*\n");
 	page_fill_each(p, constraints, "  - {}\n");
+	put_given_issues(p, json_get(request, "issues"));
 	for (size_t i = 0; i < json_size(sources); i++) {
 		const struct json *source = json_item(sources, i);
 		page_ink(p, INK_BOLD);
@@ -149,6 +164,7 @@ static void put_draft(struct page *p, const struct json *drafts, const struct js
 
 	page_fill(p, d,
 		  from ? "\n*DRAFT {draft_no}, draft {from_draft_no} fixed*\n"
+		  : ask_number(d, "step_no") == 0 ? "\n*DRAFT {draft_no}, which came with the job*\n"
 		       : "\n*DRAFT {draft_no}*\n");
 	if (!text.p)
 		page_printf(p, "  (erased)\n");

@@ -19,6 +19,7 @@ struct columns {
 	const struct jobfile_form *form;
 	int n_field; /* of the header */
 	int n_target;
+	bool has_draft; /* a column holds the job's draft, or a field of it */
 	struct target *target;
 	struct str *field; /* room for a row's */
 };

@@ -21,6 +21,9 @@ struct event { /* one on its way */
 	struct header *header;
 	int n_header, n_received; /* received: the first ones, of a dead letter */
 	bool with_producer;
+	bool is_held; /* until an early event of its job is delivered */
+	SLIST_HEAD(, event) held; /* the events that wait for this one */
+	SLIST_ENTRY(event) held_link;
 	int64_t since_mono_ms;
 	size_t bytes; /* ours and those of the producer's copy */
 };
@@ -34,7 +37,7 @@ struct publisher {
 	void *owner;
 	LIST_HEAD(, event) all;
 	void *by_key; /* the same by job and kind, as a tree of search.h */
-	int n;
+	int n, n_early;
 	size_t bytes;
 };
 
@@ -53,12 +56,15 @@ static void add_number(struct event *e, const char *key, int64_t n)
 /* CloudEvents 1.0 in binary mode. */
 static void own_headers(struct event *e, struct str id)
 {
+	struct str kind = e->row.kind, type;
+
+	(void)str_part(&kind, ".", &type); /* edits.1 is of the type edits */
 	e->header = arena_array(e->arena, struct header, OWN_HEADERS);
 	add_header(e, "content-type", STR_OF("application/json"));
 	add_header(e, "ce_specversion", STR_OF("1.0"));
 	add_header(e, "ce_id", id);
 	add_header(e, "ce_source", STR_OF("/draftmill"));
-	add_header(e, "ce_type", arena_printf(e->arena, "draftmill.%.*s", STR_ARG(e->row.kind)));
+	add_header(e, "ce_type", arena_printf(e->arena, "draftmill.%.*s", STR_ARG(type)));
 	if (e->row.traceparent.p)
 		add_header(e, "traceparent", e->row.traceparent);
 }
@@ -133,6 +139,7 @@ static void event_free(struct event *e)
 	LIST_REMOVE(e, link);
 	tdelete(e, &e->publisher->by_key, by_key);
 	e->publisher->n--;
+	e->publisher->n_early -= event_is_early(e->row.kind);
 	e->publisher->bytes -= e->bytes;
 	arena_free(e->arena);
 }
@@ -191,8 +198,38 @@ static void send_waiting(void *owner)
 	struct event *e;
 
 	LIST_FOREACH(e, &p->all, link)
-		if (!e->with_producer)
+		if (!e->with_producer && !e->is_held)
 			send_event(e);
+}
+
+/* The producer keeps the order only while no delivery fails. So an event waits for the latest early
+ * event that must go before it. */
+static void send_in_order(struct event *e)
+{
+	struct publisher *p = e->publisher;
+
+	for (int i = LOOP_DRAFTS - 1; p->n_early && i >= 0; i--) {
+		const struct event key = {
+			.row = {.job_no = e->row.job_no, .kind = str_c(early_kinds[i])}};
+		struct event **earlier = tfind(&key, &p->by_key, by_key);
+
+		if (earlier && by_key(*earlier, e) < 0) {
+			e->is_held = true;
+			SLIST_INSERT_HEAD(&(*earlier)->held, e, held_link);
+			return;
+		}
+	}
+	send_event(e);
+}
+
+static void send_held(struct event *delivered)
+{
+	struct event *e;
+
+	SLIST_FOREACH(e, &delivered->held, held_link) {
+		e->is_held = false;
+		send_event(e);
+	}
 }
 
 static void on_delivered(void *owner, void *cookie, enum status s, const char *why,
@@ -212,6 +249,7 @@ static void on_delivered(void *owner, void *cookie, enum status s, const char *w
 		trail_sent(p->trail, &sent);
 		metrics_observe(p->metrics, stage_seconds, clock_mono_ms() - e->since_mono_ms,
 				STAGE_publish);
+		send_held(e);
 		event_free(e);
 		return;
 	}
@@ -245,9 +283,10 @@ void publish(struct publisher *p, const struct outbox_row *row,
 	LIST_INSERT_HEAD(&p->all, e, link);
 	mem_must(tsearch(e, &p->by_key, by_key));
 	p->n++;
+	p->n_early += event_is_early(row->kind);
 	e->bytes = 2 * arena_bytes(a);
 	p->bytes += e->bytes;
-	send_event(e);
+	send_in_order(e);
 }
 
 /* ---- the publisher ---- */

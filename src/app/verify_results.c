@@ -15,6 +15,7 @@
 struct result {
 	int64_t job_no;
 	struct str id;
+	bool is_early; /* then it has no head */
 	int32_t partition;
 	int64_t offset;
 	uint8_t head[SHA_BYTES], value_sha[SHA_BYTES];
@@ -41,6 +42,15 @@ static bool is_in_scope(const struct verify *v, const struct json *event, int64_
 		(!s->source || str_is(ask_text(job, "source"), s->source)));
 }
 
+static bool read_result(const struct json *event, struct result *e)
+{
+	const struct str kind = ask_text(event, "kind");
+
+	e->is_early = str_is(kind, "draft") || str_is(kind, "edits");
+	return str_to_int(ask_text(event, "job_no"), 0, INT64_MAX, &e->job_no) &&
+	       (e->is_early || hex_read(ask_text(event, "chain_head"), e->head, SHA_BYTES));
+}
+
 static void take_record(void *owner, const struct record *m)
 {
 	struct verify *v = owner;
@@ -50,8 +60,7 @@ static void take_record(void *owner, const struct record *m)
 	struct err err;
 
 	if (!m->value.p || json_read(m->value, &event, &err) != JSON_FINE ||
-	    !str_to_int(ask_text(event, "job_no"), 0, INT64_MAX, &e.job_no) ||
-	    !hex_read(ask_text(event, "chain_head"), e.head, SHA_BYTES)) {
+	    !read_result(event, &e)) {
 		(void)err_set(
 			&err, ST_INVALID,
 			"the record in partition %d at offset %lld of %.*s is no event of a job",
@@ -133,12 +142,32 @@ static void compare_event(struct verify *v, const struct audit_rows *rows, const
 	}
 }
 
+static void compare_early(struct verify *v, const struct audit_rows *rows, const struct result *e)
+{
+	struct results *r = &v->results;
+	uint8_t sha[SHA_BYTES];
+
+	if (rows->n_erasure || e->offset >= end_of(r->before, r->n_before, e->partition).end)
+		return;
+	r->n_compared++;
+	for (int i = 0; i < rows->n_outbox; i++) {
+		sha256(rows->outbox[i].payload, sha);
+		if (memcmp(sha, e->value_sha, SHA_BYTES) == 0)
+			return;
+	}
+	verify_fault(v, ROW_NULL, outbox_table.name, "an early event on the topic has no equal row");
+}
+
 void results_compare(struct verify *v, const struct audit_rows *rows)
 {
 	struct results *r = &v->results;
 	bool has_event = false;
 
 	for (; r->next < r->n && r->event[r->next].job_no == rows->job_no; r->next++) {
+		if (r->event[r->next].is_early) {
+			compare_early(v, rows, &r->event[r->next]);
+			continue;
+		}
 		compare_event(v, rows, &r->event[r->next]);
 		has_event = true;
 	}

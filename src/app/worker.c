@@ -130,8 +130,15 @@ static void ended(void *owner, const struct step_rows *last)
 	log_info("job_ended", L_INT("job_no", o->job_no), L_STRN("outcome", o->outcome),
 		 L_STRN("stop_reason", o->stop_reason), L_INT("n_calls", o->n_calls),
 		 L_INT("cost_micro_usd", o->cost_micro_usd));
-	for (int i = 0; i < last->n_event; i++)
-		publish(w->publisher, &last->event[i], NULL);
+}
+
+static void stepped(void *owner, const struct step_rows *rows, const struct loop_output *out,
+		    const struct history *history)
+{
+	struct worker *w = owner;
+
+	for (int i = 0; i < rows->n_event; i++)
+		publish(w->publisher, &rows->event[i], NULL);
 }
 
 static void dead(void *owner, const struct outbox_row *event, const struct dead_letter_row *letter)
@@ -144,6 +151,7 @@ static const struct run_hooks hooks = {
 	.may_act = may_call,
 	.in_hand = in_hand,
 	.settled = settled,
+	.stepped = stepped,
 	.ended = ended,
 	.dead = dead,
 };

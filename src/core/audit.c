@@ -4,7 +4,7 @@
  */
 #include "core/audit.h"
 
-#include "core/job.h"
+#include "core/event.h"
 
 static const char CHANGED[] = "the row was changed or added";
 static const char DELETED[] = "the row was deleted";
@@ -175,7 +175,9 @@ static void check_events(const struct audit *a, const uint8_t *previous)
 
 	for (const struct outbox_row *event = r->outbox; event < r->outbox + r->n_outbox; event++) {
 		check_seal(a, ROW_NULL, &outbox_table, event, event->seal);
-		if (previous)
+		if (event_is_early(event->kind))
+			check_hash(a, ROW_NULL, &outbox_table, event, NULL, event->hash);
+		else if (previous)
 			check_hash(a, ROW_NULL, &outbox_table, event, previous, event->hash);
 		else
 			report(a, ROW_NULL, &outbox_table, "the event belongs to no outcome");

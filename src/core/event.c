@@ -402,3 +402,102 @@ const struct outbox_row *event_rows(const struct ending *e, struct str topic_pre
 			fill_row(e, kind, topic_prefix, &row[(*n)++]);
 	return row;
 }
+
+/* ---- early events ---- */
+
+const char *const early_kinds[] = {"draft", "edits.1", "edits.2", "edits.3", "edits.4", "edits.5", NULL};
+_Static_assert(LOOP_DRAFTS == 6, "one early kind for each draft");
+
+bool event_is_early(struct str kind)
+{
+	return str_among(kind, early_kinds) >= 0;
+}
+
+/* Places count in bytes of the draft before, from the start of their field. */
+static void put_edits(struct json_out *o, const struct draft *before, const struct draft *after)
+{
+	int part = 0;
+
+	json_open(o, "edits", '[');
+	for (const struct change *c = after->change; c < after->change + after->n_change; c++) {
+		while (c->before.at > span_end(draft_part(before, part)))
+			part++;
+		json_open(o, NULL, '{');
+		if (before->n_field)
+			json_put_str(o, "field", before->field[part].name);
+		json_put_int(o, "at", c->before.at - draft_part(before, part).at);
+		json_put_int(o, "length", c->before.n);
+		json_put_str(o, "old", span_text(before->text, c->before));
+		json_put_str(o, "new", span_text(after->text, c->after));
+		json_close(o, '}');
+	}
+	json_close(o, ']');
+}
+
+/* It has no member `text` or `fields`, so that nobody sends it by mistake. */
+static void write_early(const struct history *h, const struct draft *d,
+			const struct outbox_row *row, bool with_texts, struct buf *out)
+{
+	struct json_out o = {.buf = out};
+	char id[UUID_TEXT + 1];
+
+	uuid_text(row->event_id, id);
+	buf_clear(out);
+	json_open(&o, NULL, '{');
+	json_put_str(&o, "event_id", str_c(id));
+	json_put_str(&o, "kind", str_c(d->from < 0 ? "draft" : "edits"));
+	put_job(&o, h->job);
+	json_put_str(&o, "job_no", arena_printf(h->arena, "%lld", (long long)row->job_no));
+	json_put_int(&o, "draft_no", d->no);
+	put_known(&o, "from", d->from);
+	json_put_int(&o, "n_hard_failed", d->n_hard_failed);
+	if (!with_texts) {
+		json_put_bool(&o, "texts_omitted", true);
+	} else if (d->from < 0) {
+		json_put_str(&o, "draft", d->text);
+		put_fields(&o, "draft_fields", d);
+	} else {
+		put_edits(&o, &h->draft[d->from], d);
+	}
+	json_close(&o, '}');
+}
+
+/* The draft that a screen gets after this step, or NULL. Of two candidates it gets the chosen one.
+ * A later round is only for the reviewer. */
+static const struct draft *early_draft(const struct history *h, const struct loop_output *out)
+{
+	if (h->profile->events != EVENTS_DRAFTS || h->job->round)
+		return NULL;
+	if (out->choice)
+		return &h->draft[out->choice->draft_no];
+	return out->role == ROLE_GENERATOR && h->profile->candidates > 1 ? NULL : out->draft;
+}
+
+void event_add_early(const struct history *h, const struct loop_output *out,
+		     struct str topic_prefix, struct step_rows *rows)
+{
+	const struct draft *d = early_draft(h, out);
+	struct buf body = BUF(EVENT_BYTES_MAX);
+
+	if (!d)
+		return;
+	struct outbox_row *row = arena_array(h->arena, struct outbox_row, 1 + rows->n_event);
+	*row = (struct outbox_row){
+		.job_no = rows->step.job_no,
+		.kind = str_c(early_kinds[d->from < 0 ? 0 : d->no]),
+		.topic = arena_printf(h->arena, "%.*s" RESULTS_TOPIC, STR_ARG(topic_prefix)),
+		.key = h->job->id,
+		.traceparent = h->job->traceparent};
+	event_id(h->job, row->kind.p, 0, row->event_id);
+	write_early(h, d, row, true, &body);
+	if (body.full)
+		write_early(h, d, row, false, &body);
+	row->payload = arena_take(h->arena, &body);
+	row_seal(&outbox_table, row, h->job->salt, row->seal);
+	row_digest(&outbox_table, row, NULL, row->hash);
+
+	for (int i = 0; i < rows->n_event; i++)
+		row[1 + i] = rows->event[i];
+	rows->event = row;
+	rows->n_event++;
+}

@@ -13,7 +13,7 @@
 
 #include <sys/queue.h>
 
-enum { STATEMENTS_MAX = 5 };
+enum { STATEMENTS_MAX = 6 };
 
 struct op;
 

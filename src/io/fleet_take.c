@@ -94,8 +94,24 @@ void orphan_free(struct orphan_job *o)
 	load_next(f);
 }
 
+/* The job's early events that are not sent yet, whoever has them (core/event.h). This worker sends
+ * them too, before anything later. So the first copies are in order on the topic. */
+static const char early_sql[] =
+	"select @ from draftmill.outbox where job_no = $2 and kind < $3 and kind = any(array("
+	"select what from draftmill.todo where job_no = $2"
+	" and (what = 'draft' or what like 'edits.%'))) order by kind";
+
+static void send_early(struct fleet *f, struct op *op, int answer)
+{
+	struct outbox_row *event = read_rows(op->arena, op, answer, &outbox_table, sizeof *event);
+
+	for (int i = 0; i < pg_n(op->rows[answer]) && !f->leaving; i++)
+		f->events.event(f->owner, &(struct orphan_event){.event = &event[i]});
+}
+
 static void job_finish(struct fleet *f, struct op *op)
 {
+	send_early(f, op, 5);
 	if (pg_n(op->rows[0]) && !f->leaving)
 		f->events.job(f->owner, read_job(f, op));
 	else
@@ -125,7 +141,8 @@ static const struct op_kind load_job = {
 		 {"fleet_job_strikes",
 		  "select count(*), (select count(parked_until) from draftmill.todo"
 		  " where job_no = $2) from draftmill.strike where what = $2::text",
-		  NULL}},
+		  NULL},
+		 {"fleet_early", early_sql, &outbox_table}},
 	.finish = job_finish,
 };
 
@@ -138,6 +155,7 @@ static void event_finish(struct fleet *f, struct op *op)
 		letter = NULL;
 	else
 		event->payload = letter->value;
+	send_early(f, op, 2);
 	if (pg_n(op->rows[0]) && !f->leaving)
 		f->events.event(f->owner, &(struct orphan_event){event, letter});
 	load_next(f);
@@ -149,7 +167,8 @@ static const struct op_kind load_event = {
 		       "select @ from draftmill.outbox where job_no = $2 and kind = $3" IS_OURS,
 		       &outbox_table},
 		      {"fleet_letter", "select @ from draftmill.dead_letter where letter_no = $2",
-		       &dead_letter_table}},
+		       &dead_letter_table},
+		      {"fleet_early", early_sql, &outbox_table}},
 	.finish = event_finish,
 };
 

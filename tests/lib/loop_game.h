@@ -109,24 +109,6 @@ static inline struct str draw_profile(struct game *g)
 	return case_patch(g->a, case_file(g->a, "tests/data/profile.json"), patch);
 }
 
-static inline void begin(struct game *g, uint64_t seed, int job_no)
-{
-	*g = (struct game){.random = (seed + 1) * 0x9E3779B97F4A7C15u +
-				     (uint64_t)job_no * 0xD1342543DE82EF95u,
-			   .a = arena_new()};
-	for (int i = 0; i < 8; i++)
-		draw(g, 2);
-	g->profile = case_profile(g->a, draw_profile(g));
-	const char *stakes = stakes_names[draw(g, N_STAKES)];
-	int iterations = 1 + draw(g, (int)g->profile->limits.iterations);
-	g->job = case_job(g->a, g->profile,
-			  arena_printf(g->a,
-				       "{\"id\":\"%d\",\"profile\":\"letter\",\"stakes\":\"%s\","
-				       "\"limits\":{\"iterations\":%d}}",
-				       job_no, stakes, iterations));
-	g->loop = loop_new(g->a, g->job, g->profile);
-}
-
 static inline bool has_promise(const char *text)
 {
 	return strstr(text, "guarantee") != NULL;
@@ -152,6 +134,45 @@ static inline const char *draw_text(struct game *g)
 
 	return chance(g, 60) ? texts[draw(g, 8)]
 			     : arena_printf(g->a, "delta is %d", draw(g, 1000)).p;
+}
+
+/* The job brings a draft, perhaps with an issue, perhaps from a reviewer. */
+static inline void give_draft(struct game *g, struct job *job)
+{
+	static const struct given_issue issue = {.snippet = STR(""), .suggestion = STR("Other.")};
+	struct variable *part = arena_alloc(g->a, sizeof(*part));
+
+	do
+		g->text = draw_text(g);
+	while (!str_trim(str_c(g->text)).n);
+	g->confidence = -1;
+	*part = (struct variable){STR_OF("text"), str_c(g->text)};
+	job->draft = part;
+	job->n_draft_part = 1;
+	job->issue = &issue;
+	job->n_issue = chance(g, 60);
+	job->round = job->n_issue && chance(g, 50);
+}
+
+static inline void begin(struct game *g, uint64_t seed, int job_no)
+{
+	*g = (struct game){.random = (seed + 1) * 0x9E3779B97F4A7C15u +
+				     (uint64_t)job_no * 0xD1342543DE82EF95u,
+			   .a = arena_new()};
+	for (int i = 0; i < 8; i++)
+		draw(g, 2);
+	g->profile = case_profile(g->a, draw_profile(g));
+	const char *stakes = stakes_names[draw(g, N_STAKES)];
+	int iterations = 1 + draw(g, (int)g->profile->limits.iterations);
+	struct job *job = case_job(g->a, g->profile,
+			  arena_printf(g->a,
+				       "{\"id\":\"%d\",\"profile\":\"letter\",\"stakes\":\"%s\","
+				       "\"limits\":{\"iterations\":%d}}",
+				       job_no, stakes, iterations));
+	if (chance(g, 25))
+		give_draft(g, job);
+	g->job = job;
+	g->loop = loop_new(g->a, g->job, g->profile);
 }
 
 /* ---- replies, and what they mean ---- */

@@ -257,18 +257,43 @@ def check_event_content(trail, event, job, row, faults):
         check_opened(trail, event, job["job_no"], what, faults)
 
 
+def apply_edits(texts, edits):
+    """What a screen does. @texts: by field, or by None."""
+    texts = {name: text.encode() for name, text in texts.items()}
+    for edit in reversed(edits):
+        text, at, end = texts[edit.get("field")], edit["at"], edit["at"] + edit["length"]
+        assert text[at:end] == edit["old"].encode()
+        texts[edit.get("field")] = text[:at] + edit["new"].encode() + text[end:]
+    return {name: text.decode() for name, text in texts.items()}
+
+
+def check_early(drafts, event, what, faults):
+    if "texts_omitted" in event:
+        return
+    texts = [parts_of(draft) or {None: draft["body"]} for draft in drafts]
+    if event["kind"] == "draft":
+        shown = event.get("draft_fields") or {None: event["draft"]}
+    else:
+        shown = apply_edits(texts[event["from"]], event["edits"])
+    faults.want(shown == texts[event["draft_no"]], f"{what}: it does not give its draft")
+
+
 def check_event(trail, record, job, row, schemas, faults):
     what = f"{row['job_no']}/{row['kind']}"
     headers = headers_of(record)
     identity = (job["source"], job["id"], job["revision"])
-    faults.want(row["event_id"] == event_uuid("draftmill/event/1", *identity, row["kind"], 0), f"{what}: event id is not of its identity")
+    kind, later = row["kind"].partition(".")[0], [job["round"]] if job["round"] else []
+    faults.want(row["event_id"] == event_uuid("draftmill/event/1", *identity, row["kind"], 0, *later), f"{what}: event id is not of its identity")
     faults.want(record.key == job["id"].encode(), f"{what}: key {record.key}")
     faults.want(record.value == row["payload"], f"{what}: other bytes on the topic")
-    faults.want((headers.get("ce_specversion"), headers.get("ce_type")) == ("1.0", f"draftmill.{row['kind']}"), f"{what}: headers {headers}")
+    faults.want((headers.get("ce_specversion"), headers.get("ce_type")) == ("1.0", f"draftmill.{kind}"), f"{what}: headers {headers}")
     faults.want(headers.get("traceparent") == job["traceparent"], f"{what}: traceparent")
     event = json.loads(record.value)
-    faults += [f"{what}: {fault.json_path}: {fault.message[:200]}" for fault in schemas[row["kind"]].iter_errors(event)]
-    check_event_content(trail, event, job, row, faults)
+    faults += [f"{what}: {fault.json_path}: {fault.message[:200]}" for fault in schemas[kind].iter_errors(event)]
+    if kind in ("draft", "edits"):
+        check_early(trail.drafts[job["job_no"]], event, what, faults)
+    else:
+        check_event_content(trail, event, job, row, faults)
 
 
 def check_letter(record, letter, row, schemas, faults):
@@ -289,6 +314,7 @@ def check_letter(record, letter, row, schemas, faults):
 def check_topics(stack, trail, faults):
     """Each event is on its topic, where outbox_sent says, and nothing else is; copies of an event are equal."""
     schemas = {"outcome": schema("outcome"), "opened": schema("review-opened"), "dead_letter": schema("dead-letter")}
+    schemas["draft"] = schemas["edits"] = schema("early")
     jobs, letters = {job["job_no"]: job for job in trail.jobs}, {letter["letter_no"]: letter for letter in trail.letters}
     by_id = collections.defaultdict(list)
     for topic in ("draftmill.results", "draftmill.review", "draftmill.jobs.dlq"):

@@ -161,8 +161,18 @@ static bool names_the_text(const struct game *g)
 static const char *check_release(const struct game *g, const struct promise *p)
 {
 	const bool oneshot = g->profile->mode == MODE_ONESHOT;
+	const enum outcome outcome = outcome_of(g->out.finish.why);
+	const bool ships = outcome == OUTCOME_passed || outcome == OUTCOME_direct;
 
+	if (ships && g->job->round)
+		return "a text that was sent back ships unseen";
+	if (ships && g->job->n_issue && g->out.finish.draft_no == 0)
+		return "a draft ships with the issue that it came with";
+	if (outcome == OUTCOME_escalated && g->job->n_draft_part && g->out.finish.draft_no < 0)
+		return "the job's own draft is lost";
 	switch (g->out.finish.why) {
+	case STOP_returned:
+		return g->job->round && (oneshot || may_pass(g, p)) ? NULL : "returned without a pass";
 	case STOP_no_issues:
 		if (!may_pass(g, p) || !names_the_text(g))
 			return "passed without the four conditions";

@@ -340,7 +340,9 @@ static bool plays_form(const struct trace *t, enum trace_form form, bool met[N_S
 	struct play setting = {.t = t, .form = form}, p;
 
 	setting.profile = case_profile(a, case_patch(a, t->profile, patch));
-	setting.job = case_job(a, setting.profile, t->job);
+	struct job *job = case_job(a, setting.profile, t->job);
+	job->round = t->is_sent_back;
+	setting.job = job;
 	play_begin(&p, &setting);
 	bool ok = play_through(&p) && replays(&p) && notices_a_change(&p);
 	for (int n = 1; ok && n < t->n_step; n++)

@@ -222,6 +222,8 @@ static void read_other(struct reader *r)
 
 	if (str_is(name, "profile"))
 		t->profile = case_patch(r->a, t->profile, word(r));
+	else if (str_is(name, "sent_back"))
+		t->is_sent_back = true;
 	else if (str_is(name, "job"))
 		t->job = case_patch(r->a, t->job, word(r));
 	else if (str_is(name, "form") && takes(r, trace_form_names[FORM_JSON]))

@@ -4,6 +4,7 @@
  *	# what it shows
  *	profile {"limits":{"iterations":3}}    patches tests/data/profile.json; may be repeated
  *	job {"stakes":"low"}                   patches the job
+ *	sent_back                              the job is in round 1
  *	form json | form marks                 plays this form only; without it, both are played
  *
  *	started                                 => call generator 0
@@ -87,6 +88,7 @@ struct trace {
 	int only_form;		 /* an enum trace_form; -1: both */
 	struct trace_step step[TRACE_STEPS_MAX];
 	int n_step;
+	bool is_sent_back;
 	int64_t best_draft_no;					    /* -1: none */
 	int64_t n_iterations, n_calls, used_tokens, cost_micro_usd; /* -1: not told */
 };
