@@ -43,6 +43,7 @@ categories: [fact, instruction, tone, register, clarity]
 # prompts: {critic: critic-sources} # other files of prompts/en and ja
 # candidates: 2                     # the better one of two first drafts is gone on with; as for prompts, these are the defaults:
 #   prompts: {approach_1: approach-1, approach_2: approach-2, compare: compare}
+# events: drafts                    # publish the first draft and its edits before the outcome
 # cite_sources: true                # an issue names the source that shows the fault; with critic-sources
 # tools:                            # commands that examine each draft
 #   - {name: sums, command: [/usr/bin/python3, "{tools}/arithmetic.py"]}

@@ -239,8 +239,8 @@ enum status columns_check(const struct columns *c, const struct csv_row *row, st
 			return err_set(
 				err, ST_INVALID,
 				"a job's draft is the text to judge, but this is one word; say "
-				"--map state=draft if this column is a fact, or "
-				"--map draft=draft if it is the text");
+				"--map state=COLUMN if this column is a fact, or "
+				"--map draft=COLUMN if it is the text");
 		if (str_is(t->name, "subject") && !t->is_mapped && !is_key(value))
 			return err_set(
 				err, ST_INVALID,

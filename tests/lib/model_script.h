@@ -291,6 +291,25 @@ static char *refine(const struct cast *c, char *letter, bool again)
 	return letter;
 }
 
+/* Obeys an issue that came with the job: adds the words that it quotes, or else thanks. Takes
+ * @letter. */
+static char *obey(const struct cast *c, char *letter, const char *prompt)
+{
+	char *request = line_value(prompt, "- request (severity 5)"), *end;
+	const char *quote = request ? strchr(request, '"') : NULL;
+	const char *thanks = c->language == JAPANESE ? "ありがとうございます。" : "Thank you.";
+	const char *words = quote ? quote + 1 : thanks;
+
+	if (request && c->scene != ECHOING) {
+		if (asprintf(&end, "%.*s\n\n%s", (int)strcspn(words, "\""), words, c->letter->signature) < 0)
+			abort();
+		letter = replace(letter, c->letter->signature, end);
+		free(end);
+	}
+	free(request);
+	return letter;
+}
+
 /* A new text for each place that is marked in the prompt, by its number. */
 static json_object *edit_places(const struct cast *c, const char *prompt, const char *key,
 				bool again)
@@ -408,7 +427,7 @@ static char *speak(const struct cast *c, const struct question *q, const struct 
 		if (strstr(q->system, "<1-KEY>"))
 			parts = edit_places(c, q->user, f->key, again);
 		else if ((text = find_letter(c, q->user)))
-			parts = parts_of(c, f, refine(c, text, again));
+			parts = parts_of(c, f, obey(c, refine(c, text, again), q->user));
 		else
 			parts = parts_of(c, f, write_letter(c, N_FLAWS, q->seed));
 		break;

@@ -1,0 +1,38 @@
+# Judges and fixes texts that people or other systems wrote. A job gives the text as `draft`, the
+# facts to hold it against as variables or sources, and perhaps `issues`: changes that you want.
+# A text without faults comes out as it went in. The recipe is config/recipes/proofread.md.
+
+name: proofread
+mode: critic_refiner
+
+models:
+  generator: drafting           # makes the fixes
+  critic: critiquing
+
+limits:
+  iterations: 2
+  tokens: 50000
+  micro_usd: 300000             # 0.30 USD
+  active_ms: 240000
+
+pass_score: 80
+severity_threshold: 3           # matters of taste (1 and 2) stay as the author wrote them
+categories: [fact, instruction, tone, spelling, clarity]
+
+constraints:
+  - The author's wording and style stay. Only real faults count.
+  - The author knows more than the facts say. A statement is wrong only if it contradicts the task,
+    a fact, a source or the text itself.
+  - Spelling and grammar are correct.
+  - The text is polite and never blames the reader.
+
+checks:
+  - name: promises
+    type: forbidden
+    severity: 5
+    terms: [guarantee, guarantees, guaranteed, risk-free, 絶対, 必ず返金]
+  - name: leftover
+    type: leftover
+    severity: 5
+  # - name: grounded            # if your jobs give every number and date as a fact
+  #   type: grounded

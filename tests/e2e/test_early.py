@@ -1,0 +1,87 @@
+"""`events: drafts`: a screen gets the first draft, then the edits, then the outcome."""
+import json
+import pathlib
+
+import pytest
+import verify
+from jobs import QUICK_GROUP, QUICK_MODEL, drain, ends, job, send
+from stack import HELD_MS, Stack, own_config, wait_until
+
+LETTER = ("Dear Baker,\n\nYour Team plan is filed as R-{id}. You should have read our last message "
+          "before asking again.\n\nKind regards,\nThe Customer Team")
+
+
+@pytest.fixture(scope="module")
+def stack(tmp_path_factory):
+    config = pathlib.Path(own_config(tmp_path_factory.mktemp("early")))
+    for name, more in (("customer-email", ""), ("customer-letter", "candidates: 2\n")):
+        with open(config.parent / f"profiles/{name}.yaml", "a") as file:
+            file.write("events: drafts\n" + more)
+    with Stack(config=str(config)) as stack:
+        stack.settings.update(QUICK_GROUP, DRAFTMILL_WORKER_STATE_DIR=f"{stack.folder}/state")
+        stack.create_database()
+        stack.start_broker()
+        stack.start_model(**QUICK_MODEL)
+        yield stack
+
+
+def mail(id, case, **more):
+    return job(id, case, profile="customer-email", **more)
+
+
+def kinds(stack, id):
+    """Of the first copies, as they stand on the topic."""
+    events = (json.loads(record.value) for record in stack.consume("draftmill.results"))
+    return list({e["event_id"]: e["kind"] for e in events if e["job"]["id"] == id}.values())
+
+
+def test_the_edits_turn_the_draft_into_the_text(stack):
+    send(stack, mail("clean", "clean"), mail("ja", "tone", language="ja"), job("two", "tone"),
+         mail("whole", "missing"), mail("none", "refused"),
+         job("poor", draft="Dear Baker", limits={"tokens": 1}))
+    drain(stack)
+    assert kinds(stack, "clean") == kinds(stack, "poor") == ["draft", "outcome"]
+    assert kinds(stack, "none") == ["outcome"]
+    for id in ("ja", "two", "whole"):
+        assert kinds(stack, id) == ["draft", "edits", "outcome"], id
+    verify.everything(stack)  # It applies the edits.
+    stack.draftmill("verify", "--results")
+
+
+def test_the_share_counts_what_differs(stack):
+    share = dict(stack.sql("SELECT id, array[n_changed, n_bytes] "
+                           "FROM draftmill.v_edit_share JOIN draftmill.job USING (job_no)"))
+    assert share["poor"] == [0, len("Dear Baker")] and share["clean"][0] == 0
+    assert share["two"][0] == len("You should have read our last message before asking again")
+    assert 0 < share["whole"][0] < share["whole"][1] / 4
+
+
+@pytest.mark.parametrize("has_ended", [False, True])
+def test_the_order_holds_when_another_worker_has_the_earlier_events(stack, has_ended):
+    id = f"split-{has_ended}"
+
+    def queue():
+        return {what for what, in stack.sql("SELECT what FROM draftmill.todo")}
+
+    # The first worker's producer keeps all that it gets.
+    first = stack.start_worker(env={"DRAFTMILL_KAFKA_OPTIONS_LINGER_MS": "250000"})
+    stack.model.control(latency_ms=0 if has_ended else HELD_MS)
+    send(stack, job(id, "tone", draft=LETTER.format(id=id)))
+    wait_until(lambda: {"draft", "outcome" if has_ended else "run"} <= queue())
+    first.kill()
+    assert kinds(stack, id) == []
+    stack.sql("UPDATE draftmill.todo SET worker_id = -1 WHERE what IN ('draft', 'edits.1')")
+    stack.bury(first)
+    stack.model.control(latency_ms=0)
+    second = stack.start_worker()
+    wait_until(lambda: id in ends(stack) and "outcome" not in queue())
+    assert second.terminate() == 0
+    assert kinds(stack, id) == ["draft", "edits", "outcome"]
+
+
+def test_verify_misses_no_early_event(stack):
+    stack.sql("DELETE FROM draftmill.outbox WHERE kind = 'edits.1'; "
+              "DELETE FROM draftmill.outbox_sent WHERE kind = 'edits.1'")
+    told = stack.draftmill("verify", "--results", check=False).stdout
+    assert "the early event of draft 1 is missing" in told
+    assert "an early event on the topic has no equal row" in told

@@ -1,0 +1,89 @@
+"""A job brings its own draft and issues: by message, from CSV, and through the recipe."""
+import json
+import pathlib
+import re
+
+import pytest
+import verify
+from jobs import drain, ends, job, send
+from stack import ROOT
+
+BODY = ("Dear Baker,\n\nWelcome to the Team plan. Everything has been prepared, and we have filed "
+        "it under the reference R-{id}. Please write to us if anything is unclear.\n\n"
+        "Kind regards,\nThe Customer Team\n\nWe read every answer.")
+
+
+def mail(id, **more):
+    draft = {"subject": "Your plan", "body": BODY.format(id=id)}
+    return job(id, **{"profile": "customer-email", "draft": draft, **more})
+
+
+def roles(stack, id):
+    return [role for role, in stack.sql(
+        "SELECT role FROM draftmill.step JOIN draftmill.job USING (job_no) "
+        "WHERE id = %s AND role IS NOT NULL ORDER BY step_no", [id])]
+
+
+def test_a_draft_is_content_and_is_stored_once(stack):
+    send(stack, mail("m"), mail("m"), mail("m", issues=["Be warmer."]),
+         mail("m", draft=mail("other")["draft"]), mail("poor", limits={"tokens": 1}), partition=0)
+    drain(stack)
+    assert ends(stack) == {"m": ("passed", "no_issues"), "poor": ("escalated", "budget")}
+    assert roles(stack, "m") == ["critic"]
+    assert stack.sql("SELECT reason FROM draftmill.dead_letter") == [("conflict",)] * 2
+    assert stack.sql("SELECT fields FROM draftmill.v_text") == [(mail("m")["draft"],)]
+    assert stack.sql("SELECT fields FROM draftmill.v_case") == [(mail("poor")["draft"],)]
+    assert stack.sql("SELECT DISTINCT brought_draft FROM draftmill.job") == [(True,)]
+    verify.everything(stack)
+
+
+def test_the_recipe_does_what_it_says(stack):
+    recipe = pathlib.Path(ROOT, "config/recipes/proofread.md").read_text()
+    worker = stack.start_worker()
+    told = {line.split()[0]: stack.draftmill(*line.split()).stdout
+            for line in re.findall(r"^    draftmill (.*)", recipe, re.M)}
+    assert worker.terminate() == 0
+    print(told["try"], told["show"])
+    assert "3 passed" in told["try"]
+    assert "DRAFT 0, which came with the job" in told["show"] and "[-You should" in told["show"]
+    assert "Your case is R-18. We are glad" in told["texts"] and "Thank you." in told["texts"]
+    assert [roles(stack, f"reply-{n}") for n in (1, 2, 3)] == [
+        ["critic"], ["critic", "refiner", "critic"], ["refiner", "critic"]]
+    assert "- Thank the customer." in stack.draftmill("show", "reply-3").stdout
+
+
+@pytest.mark.parametrize("more, message", [
+    ({"draft": "One text."}, "#/draft/subject: has no value"),
+    ({"draft": {"subject": "Hello", "body": "nan"}}, "#/draft/body: has no value"),
+    ({"draft": {"subject": "a", "body": "b", "footer": "c"}}, "#/draft/footer: the profile has no"),
+    ({"draft": {"subject": 1}}, "#/draft/subject"),
+    ({"profile": "proofread"}, "give the draft as one text"),
+    ({"draft": " ", "task": None}, "or a task to write it from"),
+    ({"draft": None, "issues": ["Shorter."]}, "the text that the issues are about"),
+    ({"issues": [{"snippet": "Monday", "suggestion": "Tuesday"}]}, "#/issues/0/snippet: is not in"),
+    ({"issues": [{"snippet": "Team"}]}, "suggestion"),
+    ({"issues": ["Shorter."] * 21}, "send at most 20"),
+    ({"round": 1}, "round"),
+])
+def test_what_does_not_fit_is_refused_with_its_place(stack, more, message):
+    done = stack.draftmill("try", "-", input=json.dumps(mail("bad", **more)), check=False)
+    assert done.returncode == 65 and message in done.stderr, done.stderr
+
+
+@pytest.mark.parametrize("header, row, options, status, message", [
+    ("draft.subject,draft.body", f'Your plan,"{BODY}"', "", 0, "call critic 0"),
+    ("issues,Head,Text", f'Thank her.,Your plan,"{BODY}"',
+     "--map draft.subject=Head --map draft.body=Text", 0, "call refiner 0"),
+    ("draft.subject,draft.body,issues", ",NULL,", "", 0, "call generator 0"),
+    ("issues", "3", "", 0, "case, issues"),
+    ("Draft", "false", "", 65, "--map state=COLUMN"),
+    ("draft,issues", "false,3", "--map state=draft", 0, "case, state, issues"),
+    ("draft,draft.body", "a b,c d", "", 65, "not both"),
+], ids=["fields", "mapped", "empty", "a count", "a flag", "a flag mapped", "both"])
+def test_columns(stack, tmp_path, header, row, options, status, message):
+    path = tmp_path / "rows.csv"
+    path.write_text(f"id,task,customer,plan,reference,case,{header}\n"
+                    f"c,Confirm the change of plan.,Baker,Team,R-c,clean,{row.format(id='c')}\n")
+    done = stack.draftmill("try", "--profile", "customer-email", *options.split(), str(path),
+                           check=False)
+    assert done.returncode == status and message in done.stdout + done.stderr, done
