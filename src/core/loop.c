@@ -448,6 +448,8 @@ enum status loop_step(struct loop *l, const struct fact *f, struct loop_output *
 		l->history.active_ms = f->active_ms;
 	switch (f->type) {
 	case FACT_started:
+		if (f->models)
+			history_use_models(&l->history, f->models);
 		started(l);
 		break;
 	case FACT_replied:

@@ -295,7 +295,7 @@ static char *refine(const struct cast *c, char *letter, bool again)
  * @letter. */
 static char *obey(const struct cast *c, char *letter, const char *prompt)
 {
-	char *request = line_value(prompt, "- request (severity 5)"), *end;
+	char *request = line_value(prompt, "request (severity 5)"), *end;
 	const char *quote = request ? strchr(request, '"') : NULL;
 	const char *thanks = c->language == JAPANESE ? "ありがとうございます。" : "Thank you.";
 	const char *words = quote ? quote + 1 : thanks;
