@@ -41,8 +41,9 @@ static void put_given_issues(struct page *p, const struct json *issues)
 		const struct json *issue = json_item(issues, i);
 
 		page_fill(p, issue,
-			  json_kind(issue) == JSON_STRING ? "  - {}\n"
-							  : "  - [\"{snippet}\" -> ]{suggestion}\n");
+			  json_kind(issue) == JSON_STRING
+				  ? "  - {}\n"
+				  : "  - [\"{snippet}\" -> ]{suggestion}\n");
 	}
 }
 
@@ -164,8 +165,9 @@ static void put_draft(struct page *p, const struct json *drafts, const struct js
 
 	page_fill(p, d,
 		  from ? "\n*DRAFT {draft_no}, draft {from_draft_no} fixed*\n"
-		  : ask_number(d, "step_no") == 0 ? "\n*DRAFT {draft_no}, which came with the job*\n"
-		       : "\n*DRAFT {draft_no}*\n");
+		  : ask_number(d, "step_no") == 0
+			  ? "\n*DRAFT {draft_no}, which came with the job*\n"
+			  : "\n*DRAFT {draft_no}*\n");
 	if (!text.p)
 		page_printf(p, "  (erased)\n");
 	else if (json_kind(json_get(d, "fields")) == JSON_OBJECT)

@@ -18,7 +18,8 @@ static const char *const structures[] = {"variables", "constraints", "checks", "
 					 "limits",    "tags",	     NULL};
 
 /* These members are found in any case. "Subject" or "Profile" in an export means something else. */
-static const char *const in_any_case[] = {"id", "task", "language", "stakes", "not_after", "draft", NULL};
+static const char *const in_any_case[] = {"id",	       "task",	"language", "stakes",
+					  "not_after", "draft", NULL};
 /* These need --map. Otherwise an edit of a lead's source would make a second job of the row. */
 static const char *const by_map_only[] = {"source", "revision", NULL};
 

@@ -21,7 +21,7 @@ struct event { /* one on its way */
 	struct header *header;
 	int n_header, n_received; /* received: the first ones, of a dead letter */
 	bool with_producer;
-	bool is_held; /* until an early event of its job is delivered */
+	bool is_held;		  /* until an early event of its job is delivered */
 	SLIST_HEAD(, event) held; /* the events that wait for this one */
 	SLIST_ENTRY(event) held_link;
 	int64_t since_mono_ms;

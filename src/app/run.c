@@ -174,7 +174,8 @@ static void store(struct run *r)
 {
 	struct intake in = {.job = &r->row, .first = &r->rows, .profile = r->profile};
 
-	event_add_early(r->history, &r->out, str_c(r->runs->c.settings->kafka_topic_prefix), &r->rows);
+	event_add_early(r->history, &r->out, str_c(r->runs->c.settings->kafka_topic_prefix),
+			&r->rows);
 	run_weigh(r);
 	if (!r->message) {
 		trail_step(r->runs->c.trail, &r->rows, run_stored, r);

@@ -155,7 +155,8 @@ static void compare_early(struct verify *v, const struct audit_rows *rows, const
 		if (memcmp(sha, e->value_sha, SHA_BYTES) == 0)
 			return;
 	}
-	verify_fault(v, ROW_NULL, outbox_table.name, "an early event on the topic has no equal row");
+	verify_fault(v, ROW_NULL, outbox_table.name,
+		     "an early event on the topic has no equal row");
 }
 
 void results_compare(struct verify *v, const struct audit_rows *rows)

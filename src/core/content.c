@@ -134,7 +134,8 @@ static void digest_given(struct digest *d, struct arena *a, const struct json *b
 	bool has_text = text.p;
 	struct str name;
 
-	for (size_t i = 0; json_kind(draft) == JSON_OBJECT && json_member(draft, i, &name, &part); i++)
+	for (size_t i = 0; json_kind(draft) == JSON_OBJECT && json_member(draft, i, &name, &part);
+	     i++)
 		has_text = has_text || !content_is_null(content_text(a, part));
 	if (!has_text)
 		return;

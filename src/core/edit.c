@@ -369,7 +369,8 @@ static struct str lost_entity(const struct history *h, const struct fix *fix,
 		for (const struct flagged *f = p->flag; f < p->flag + p->n_flag; f++) {
 			/* An issue that is a plain sentence counts as a quote of everything. */
 			const bool plain =
-				(is_given || h->profile->critique == CRITIQUE_PLAIN_ISSUES) && !f->issue->red;
+				(is_given || h->profile->critique == CRITIQUE_PLAIN_ISSUES) &&
+				!f->issue->red;
 
 			complaint[n++] = (struct complaint){plain ? f->span : f->quote,
 							    f->issue->suggestion};

@@ -405,7 +405,8 @@ const struct outbox_row *event_rows(const struct ending *e, struct str topic_pre
 
 /* ---- early events ---- */
 
-const char *const early_kinds[] = {"draft", "edits.1", "edits.2", "edits.3", "edits.4", "edits.5", NULL};
+const char *const early_kinds[] = {"draft",   "edits.1", "edits.2", "edits.3",
+				   "edits.4", "edits.5", NULL};
 _Static_assert(LOOP_DRAFTS == 6, "one early kind for each draft");
 
 bool event_is_early(struct str kind)

@@ -135,7 +135,8 @@ const struct issue *history_actionable(const struct history *h, int draft_no, in
 	const struct draft *d = &h->draft[draft_no];
 	const struct critique *c = history_critique_of(h, draft_no);
 	const int n_found = ground_findings(h, draft_no, threshold, NULL);
-	struct issue *all = arena_array(h->arena, struct issue, h->job->n_issue + d->n_result + n_found + c->n_issue);
+	struct issue *all = arena_array(h->arena, struct issue,
+					h->job->n_issue + d->n_result + n_found + c->n_issue);
 
 	*n = history_has_given_issues(h, draft_no) ? given_issues(h->job, d->text, all) : 0;
 	for (int i = 0; i < d->n_result; i++) {

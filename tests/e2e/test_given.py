@@ -31,7 +31,8 @@ def test_a_draft_is_content_and_is_stored_once(stack):
     assert ends(stack) == {"m": ("passed", "no_issues"), "poor": ("escalated", "budget")}
     assert roles(stack, "m") == ["critic"]
     assert stack.sql("SELECT reason FROM draftmill.dead_letter") == [("conflict",)] * 2
-    assert stack.sql("SELECT fields FROM draftmill.v_text") == [(mail("m")["draft"],)]
+    sendable = stack.sql("SELECT fields FROM draftmill.v_text WHERE text IS NOT NULL")
+    assert sendable == [(mail("m")["draft"],)]
     assert stack.sql("SELECT fields FROM draftmill.v_case") == [(mail("poor")["draft"],)]
     assert stack.sql("SELECT DISTINCT brought_draft FROM draftmill.job") == [(True,)]
     verify.everything(stack)

@@ -164,11 +164,12 @@ static inline void begin(struct game *g, uint64_t seed, int job_no)
 	g->profile = case_profile(g->a, draw_profile(g));
 	const char *stakes = stakes_names[draw(g, N_STAKES)];
 	int iterations = 1 + draw(g, (int)g->profile->limits.iterations);
-	struct job *job = case_job(g->a, g->profile,
-			  arena_printf(g->a,
-				       "{\"id\":\"%d\",\"profile\":\"letter\",\"stakes\":\"%s\","
-				       "\"limits\":{\"iterations\":%d}}",
-				       job_no, stakes, iterations));
+	struct job *job =
+		case_job(g->a, g->profile,
+			 arena_printf(g->a,
+				      "{\"id\":\"%d\",\"profile\":\"letter\",\"stakes\":\"%s\","
+				      "\"limits\":{\"iterations\":%d}}",
+				      job_no, stakes, iterations));
 	if (chance(g, 25))
 		give_draft(g, job);
 	g->job = job;

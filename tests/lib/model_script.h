@@ -301,7 +301,8 @@ static char *obey(const struct cast *c, char *letter, const char *prompt)
 	const char *words = quote ? quote + 1 : thanks;
 
 	if (request && c->scene != ECHOING) {
-		if (asprintf(&end, "%.*s\n\n%s", (int)strcspn(words, "\""), words, c->letter->signature) < 0)
+		if (asprintf(&end, "%.*s\n\n%s", (int)strcspn(words, "\""), words,
+			     c->letter->signature) < 0)
 			abort();
 		letter = replace(letter, c->letter->signature, end);
 		free(end);

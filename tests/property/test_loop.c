@@ -172,7 +172,8 @@ static const char *check_release(const struct game *g, const struct promise *p)
 		return "the job's own draft is lost";
 	switch (g->out.finish.why) {
 	case STOP_returned:
-		return g->job->round && (oneshot || may_pass(g, p)) ? NULL : "returned without a pass";
+		return g->job->round && (oneshot || may_pass(g, p)) ? NULL
+								    : "returned without a pass";
 	case STOP_no_issues:
 		if (!may_pass(g, p) || !names_the_text(g))
 			return "passed without the four conditions";
