@@ -31,4 +31,10 @@ bool decimal_is_multiple(const struct decimal *d, const struct decimal *unit);
 /* Digits and exponent: equal numbers become equal texts. 1, 1.0 and 10e-1 are 1e0. */
 void decimal_put(const struct decimal *, struct buf *out);
 
+/* Reads a plain decimal times @scale, a power of ten. False: it has a sign, an exponent, or a digit
+ * that @scale does not hold. */
+bool str_to_scaled(struct str, int64_t scale, int64_t *out) MUST_CHECK;
+/* The same for US dollars, such as 120 or 0.50. */
+bool usd_read(struct str, int64_t *micro_usd) MUST_CHECK;
+
 #endif

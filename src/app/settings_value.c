@@ -2,34 +2,13 @@
 
 #include "app/file.h"
 #include "base/clock.h"
+#include "base/decimal.h"
 #include "core/wire.h"
 #include "io/web.h"
 
 enum { SHOWN_BYTES = 60 }; /* of a value in a message */
 
 #define SHOWN(s) STR_ARG(str_cut((s), SHOWN_BYTES))
-
-/* Decimal text times @scale (a power of ten), exactly: no sign, no exponent, no digit that @scale does not hold. */
-static bool read_decimal(struct str s, int64_t scale, int64_t *out)
-{
-	const char *dot = memchr(s.p, '.', s.n);
-	size_t n_whole = dot ? (size_t)(dot - s.p) : s.n;
-	int64_t value;
-
-	if (!str_to_int(str_sub(s, 0, n_whole), 0, INT64_MAX / scale - 1, &value) ||
-	    n_whole + 1 == s.n)
-		return false;
-	for (size_t i = n_whole + 1; i < s.n; i++) {
-		if (s.p[i] < '0' || s.p[i] > '9' || (scale == 1 && s.p[i] != '0'))
-			return false;
-		if (scale == 1)
-			continue;
-		value = value * 10 + (s.p[i] - '0');
-		scale /= 10;
-	}
-	*out = value * scale;
-	return true;
-}
 
 static enum status refuse_number(const struct setting *setting, struct str text, const char *what,
 				 struct err *err)
@@ -52,7 +31,7 @@ static enum status store_number(const struct setting *setting, struct str text, 
 {
 	int64_t value;
 	bool fine = setting->kind == SETTING_DECIMAL
-			    ? read_decimal(text, setting->scale, &value)
+			    ? str_to_scaled(text, setting->scale, &value)
 			    : str_to_int(text, INT64_MIN, INT64_MAX, &value);
 
 	if (!fine)

@@ -115,3 +115,31 @@ void decimal_put(const struct decimal *d, struct buf *out)
 		buf_str(out, str_sub(d->digits, point + 1, d->digits.n));
 	buf_printf(out, "%se%" PRId64, d->n_digit ? "" : "0", d->exponent);
 }
+
+bool str_to_scaled(struct str s, int64_t scale, int64_t *out)
+{
+	const char *dot = memchr(s.p, '.', s.n);
+	size_t n_whole = dot ? (size_t)(dot - s.p) : s.n;
+	int64_t value;
+
+	if (!str_to_int(str_sub(s, 0, n_whole), 0, INT64_MAX / scale - 1, &value) ||
+	    n_whole + 1 == s.n)
+		return false;
+	for (size_t i = n_whole + 1; i < s.n; i++) {
+		if (s.p[i] < '0' || s.p[i] > '9' || (scale == 1 && s.p[i] != '0'))
+			return false;
+		if (scale == 1)
+			continue;
+		value = value * 10 + (s.p[i] - '0');
+		scale /= 10;
+	}
+	*out = value * scale;
+	return true;
+}
+
+bool usd_read(struct str text, int64_t *micro_usd)
+{
+	enum { MICRO = 1000000 };
+
+	return str_to_scaled(text, MICRO, micro_usd);
+}
