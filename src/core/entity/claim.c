@@ -328,7 +328,8 @@ static void read_number(const struct reader *r, struct claim *c, enum follower n
 		e->claim = CLAIM_firm;
 	/* A writer counts two or three things without a fact. "2 free bags" is an offer. */
 	if (e->claim == CLAIM_firm && c->use == USE_count && e->value <= FEW_MAX &&
-	    (!has_counter || c->counts_items) &&
+	    (!has_counter || times > end_of(e) ||
+	     (c->counts_items && !str_ends(e->written, STR_OF("枚")))) &&
 	    !take_word(&(const char *){end_of(e)}, WORD_qualifier))
 		e->claim = CLAIM_loose;
 	if (has_counter && e->unit)
@@ -344,8 +345,9 @@ static void read_amount(struct reader *r, struct claim *c)
 	e->value = fabs(e->value);
 	e->figure = e->year ? e->value : fabs(e->figure);
 	c->noun = noun_at(end_of(e));
-	c->is_about = has_cue(r, CUE_about, e);
-	c->is_over = has_cue(r, CUE_over, e);
+	c->is_about = has_cue(r, CUE_about, e) || cue_follows(end_of(e), CUE_about, 1);
+	c->is_over = has_cue(r, CUE_over, e) ||
+		     (*end_of(e) != ' ' && cue_follows(end_of(e), CUE_over, 1));
 	c->is_total = e->kind == ENTITY_money && (is_near(r->cue_end[CUE_total], e, TOTAL_REACH) ||
 						  cue_follows(end_of(e), CUE_total, CUE_AHEAD));
 	c->may_be_day = e->kind == ENTITY_duration && str_ends(e->written, STR_OF("日")) &&
@@ -363,6 +365,10 @@ static void read_amount(struct reader *r, struct claim *c)
 	if (str_is(e->written, "one day") && !str_is(c->before, "within") &&
 	    !str_is(c->before, "in"))
 		e->claim = CLAIM_loose;
+	if (e->kind == ENTITY_number && c->use != USE_count && e->value >= YEAR_MIN &&
+	    e->value <= YEAR_MAX &&
+	    (has_cue(r, CUE_greeting, e) || cue_follows(end_of(e), CUE_greeting, 1)))
+		e->claim = CLAIM_none; /* "a happy 2027" */
 	if ((e->figure == 1 && next == NEXT_rate) || (e->value == 0 && e->kind != ENTITY_percent))
 		e->claim = CLAIM_none;
 }

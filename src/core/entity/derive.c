@@ -275,8 +275,8 @@ static bool gives_duration(const struct operand *x, const struct operand *y, con
 		return has_unit(&c->entity, "s") &&
 		       is_result(c, seconds_between(x->value, y->value));
 	if (x->kind == ENTITY_money && is_like(y, x) && in_months) /* what a yearly price saves */
-		return wanted.value < YEAR_MONTHS / 2 &&
-		       is_result(c, YEAR_MONTHS - y->value / x->value);
+		return 2 * wanted.value < YEAR_MONTHS &&
+		       fabs((YEAR_MONTHS - wanted.value) * x->value - y->value) < HALF_CENT;
 	if (is_year(x) && is_year(y) && in_months && y->value > x->value)
 		return wanted.value == YEAR_MONTHS * (y->value - x->value);
 	if (x->kind != ENTITY_date || y->kind != ENTITY_date)
@@ -344,8 +344,10 @@ static bool pair_gives(const struct operand *x, const struct operand *y, const s
 	if (is_like(y, &wanted) &&
 	    (is_result(c, x->value + y->value) || is_result(c, x->value - y->value)))
 		return true;
-	return wanted.kind != ENTITY_duration && y->kind == ENTITY_number && y->use == USE_count &&
-	       is_result(c, x->value * y->value);
+	return wanted.kind != ENTITY_duration &&
+	       (y->use == USE_count ||
+		(wanted.kind == ENTITY_measure && y->kind == ENTITY_duration)) &&
+	       is_result(c, x->value * y->figure);
 }
 
 /* What starts on 1 May leaves things as they are until 30 April, and the other way round. */

@@ -16,7 +16,8 @@ enum { SMALL_MAX = 100 }; /* a larger number is seldom equal to another by chanc
 enum tag {
 	TAG_amount,  /* a value and its unit */
 	TAG_rough,   /* the same, rounded */
-	TAG_figure,  /* any number as it is written, also a part of a date, time or code */
+	TAG_figure,  /* any number as it is written, also a part of a code */
+	TAG_part,    /* of a date or a time */
 	TAG_open,    /* a number that may have any unit */
 	TAG_count,   /* with its counter, or with none */
 	TAG_counted, /* a number of anything but money and percent */
@@ -162,9 +163,9 @@ static void add_date(struct facts *f, int date, int year, unsigned named_weekday
 	const int day = date % ENTITY_MONTH, month = date / ENTITY_MONTH;
 
 	add_day(f, date, year);
-	add_value(f, TAG_figure, day);
+	add_value(f, TAG_part, day);
 	if (job_has_other_language(f->job))
-		add_value(f, TAG_figure, month);
+		add_value(f, TAG_part, month);
 	if (day == 0) { /* "from May", "until the end of May" */
 		add_day(f, date + 1, year);
 		add_day(f, date + month_days(year ? year : YEAR_MIN, month), year);
@@ -265,13 +266,15 @@ static void add_amount(struct facts *f, const struct claim *c)
 
 static void add_time(struct facts *f, const struct entity *e)
 {
-	const int hour = (int)e->value / HOUR_MINUTES;
+	const int hour = (int)e->value / HOUR_MINUTES, minute = (int)e->value % HOUR_MINUTES;
 
 	add_value(f, TAG_time, e->value);
 	add_value(f, TAG_time, e->other ? e->other : e->value);
-	add_value(f, TAG_figure, hour);
-	add_value(f, TAG_figure, hour % HALF_DAY_HOURS);
-	add_digit_runs(f, e->written);
+	add_value(f, TAG_part, hour);
+	add_value(f, TAG_part, hour % HALF_DAY_HOURS);
+	add_value(f, TAG_part, minute);
+	add_value(f, TAG_part, hour + (double)minute / HUNDRED); /* "at 14.30" */
+	add_value(f, TAG_part, hour % HALF_DAY_HOURS + (double)minute / HUNDRED);
 }
 
 enum { ADDRESS_BYTES_MAX = 300 }; /* in which the pages above an address are looked for */
@@ -444,6 +447,19 @@ static void read_rules(struct facts *f, const struct str *constraint, int n_cons
 	}
 }
 
+/* A date without a year may be in the year of another date, so a text may name that weekday. */
+static void add_likely_weekdays(struct facts *f)
+{
+	const struct operand *const first = f->own->item, *const end = first + f->own->n;
+
+	for (const struct operand *x = first; x < end; x++) {
+		if (x->kind != ENTITY_date || x->year || (int)x->value % ENTITY_MONTH == 0)
+			continue;
+		for (const struct operand *y = first; y < end; y++)
+			f->weekdays |= y->year ? weekday_of(y->year, (int)x->value) : 0;
+	}
+}
+
 static void read_job(struct facts *f)
 {
 	const struct job *job = f->job;
@@ -460,6 +476,7 @@ static void read_job(struct facts *f)
 	for (int i = 0; i < job->n_variable; i++)
 		read_variable(f, &job->variable[i]);
 	read_rules(f, job->constraint, job->n_constraint, job->check, job->n_check);
+	add_likely_weekdays(f);
 	f->is_own = false;
 	if (p)
 		read_rules(f, p->constraint, p->n_constraint, p->check, p->n_check);
@@ -487,6 +504,9 @@ static bool states_number(const struct facts *f, const struct claim *c)
 {
 	const struct entity *e = &c->entity;
 
+	if ((c->use == USE_open || c->use == USE_ordinal || str_is(c->before, "at")) &&
+	    has_value(f, TAG_part, e->value))
+		return true;
 	if (c->use != USE_count || e->value > SMALL_MAX)
 		return has_value(f, TAG_figure, e->value) || has_value(f, TAG_counted, e->value);
 	if (c->counts_items && has_value(f, TAG_listed, e->value))
@@ -554,7 +574,8 @@ static bool states_digits(const struct facts *f, const struct entity *e)
 	if (is_amount(e) && has_value(f, TAG_figure, e->figure))
 		return true;
 	while (next_digits(&rest, &digits, &value))
-		if (value != 0 && !has_value(f, TAG_figure, value))
+		if (value != 0 && !has_value(f, TAG_figure, value) &&
+		    !has_value(f, TAG_part, value))
 			return false;
 	return true;
 }

@@ -124,6 +124,7 @@ enum cue {
 	CUE_total,
 	CUE_end,
 	CUE_closed,
+	CUE_greeting,
 	N_CUES
 };
 enum follower {
