@@ -41,7 +41,7 @@ LIBS         = -Wl,--as-needed $(PKG_LIBS) -pthread -lm
 # Sources, and the objects and programs made of them.
 CORE_C := $(wildcard src/base/*.c src/core/*.c src/core/*/*.c)
 MAIN_C := $(wildcard src/cmd/main.c)
-REST_C := $(filter-out $(MAIN_C),$(wildcard src/io/*.c src/app/*.c src/cmd/*.c))
+REST_C := $(filter-out $(MAIN_C),$(wildcard src/io/*.c src/app/*.c src/desk/*.c src/cmd/*.c))
 TEST_C := $(wildcard tests/unit/*.c tests/trace/*.c tests/property/*.c tests/fuzz/*.c)
 TOOL_C := $(wildcard tests/lib/*.c)
 
@@ -179,6 +179,7 @@ $T/obj/%.o: %.c $T/flags
 $(BUILD)/obj/src/core/check/language.o $T/obj/src/core/check/language.o: src/core/check/language.data
 $(BUILD)/obj/src/app/sandbox.o $T/obj/src/app/sandbox.o: src/app/sandbox.sh
 $(BUILD)/obj/src/app/migrate.o $T/obj/src/app/migrate.o: $(wildcard sql/*.sql)
+$(BUILD)/obj/src/desk/files.o $T/obj/src/desk/files.o: $(wildcard src/desk/pages/*)
 $(BUILD)/obj/src/app/verify.o $T/obj/src/app/verify.o: sql/invariants.sql
 $(BUILD)/obj/src/app/profiles.o $T/obj/src/app/profiles.o: config/schema/job.schema.json
 

@@ -21,6 +21,7 @@
 static const struct command *const commands[] = {
 	&check_config_command,
 	&check_text_command,
+	&desk_command,
 	&help_command,
 	&migrate_command,
 	&profile_new_command,

@@ -7,6 +7,7 @@
 #include "base/clock.h"
 #include "base/log.h"
 #include "base/memory.h"
+#include "listener.h"
 
 #include <errno.h>
 #include <microhttpd.h>
@@ -42,41 +43,10 @@ struct web {
 
 /* ---- the address ---- */
 
-static bool read_address(struct str listen, struct addrinfo **out)
-{
-	const struct addrinfo hints = {.ai_socktype = SOCK_STREAM,
-				       .ai_flags = AI_NUMERICHOST | AI_NUMERICSERV};
-	const char *colon = memrchr(listen.p, ':', listen.n);
-	struct str host = str_sub(listen, 0, colon ? (size_t)(colon - listen.p) : 0);
-	char ip[64];
-	int64_t port;
-
-	if (!colon || !str_to_int(str_c(colon + 1), 0, 65535, &port))
-		return false;
-	if (str_starts(host, "[") && host.p[host.n - 1] == ']')
-		host = str_sub(host, 1, host.n - 2);
-	else if (memchr(host.p, ':', host.n)) /* where does it end? */
-		return false;
-	if (host.n == 0 || host.n >= sizeof(ip))
-		return false;
-	memcpy(ip, host.p, host.n);
-	ip[host.n] = '\0';
-	return getaddrinfo(ip, colon + 1, &hints, out) == 0;
-}
-
-static enum status parse(const char *listen, struct addrinfo **out, struct err *err)
-{
-	if (read_address(str_c(listen), out))
-		return ST_OK;
-	return err_set(err, ST_INVALID,
-		       "\"%s\" is no address; give IP:PORT, as 127.0.0.1:9464 or [::1]:9464",
-		       listen);
-}
-
 enum status web_check(const char *listen, struct err *err)
 {
 	struct addrinfo *address = NULL;
-	enum status status = parse(listen, &address, err);
+	enum status status = listener_parse(listen, &address, err);
 
 	if (address)
 		freeaddrinfo(address);
@@ -207,7 +177,7 @@ enum status web_open(struct reactor *reactor, const char *listen, web_fn *answer
 	struct addrinfo *address = NULL;
 	struct web *w;
 
-	if (parse(listen, &address, err) != ST_OK)
+	if (listener_parse(listen, &address, err) != ST_OK)
 		return ST_INVALID;
 	w = mem_new(struct web);
 	w->answer = answer;

@@ -1,0 +1,30 @@
+/*
+ * desk/desk.h - the pages on which people decide cases, score a sample, and watch batches.
+ *
+ * The desk keeps nothing of its own. It may be killed at any time, and several may run.
+ */
+#ifndef DESK_DESK_H
+#define DESK_DESK_H
+
+#include "base/err.h"
+
+struct desk;
+
+/* The reviewer is `name`. Without it a proxy names the reviewer, and the proxy must come by the
+ * socket or know the secret. The desk borrows all strings. */
+struct desk_setup {
+	const char *conninfo;
+	const char *listen, *socket_path; /* see io/site.h */
+	const char *name;
+	const char *name_header;
+	struct str secret;  /* absent: none */
+	const char *origin; /* as browsers see the desk; NULL: the Host header tells it */
+};
+
+/* Serves in threads of its own until desk_free(). ST_INVALID: the setup, the schema or the login
+ * is wrong. ST_DOWN: the database does not answer, or the address is taken. */
+enum status desk_open(const struct desk_setup *, struct desk **out, struct err *err) MUST_CHECK;
+void desk_free(struct desk *);
+const char *desk_address(const struct desk *); /* lives as long as the desk */
+
+#endif

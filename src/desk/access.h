@@ -1,0 +1,20 @@
+/*
+ * access.h - who may use the desk, and under which name.
+ */
+#ifndef DESK_ACCESS_H
+#define DESK_ACCESS_H
+
+#include "visit.h"
+
+/* ST_INVALID: the setup would let anybody choose a name, or a value has the wrong form. */
+enum status access_check_setup(const struct desk_setup *, struct err *err) MUST_CHECK;
+
+/* Judges a request by its headers. Returns why it is refused, or NULL. */
+const char *access_refusal(const struct desk_setup *, struct exchange *);
+
+/* Of a request that was admitted. The strings live as long as the exchange. */
+const char *access_reviewer(const struct desk_setup *, struct exchange *);
+const char *access_token(const struct visit *);
+bool access_has_token(const struct visit *);
+
+#endif

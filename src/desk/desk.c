@@ -1,0 +1,171 @@
+/*
+ * desk/desk.c - starts the desk, and leads each request to its page.
+ * A request passes io/site.c, access.c, the routes here, visit.c, its page, and template.c.
+ */
+#include "desk/desk.h"
+
+#include "access.h"
+#include "app/migrate.h"
+#include "files.h"
+#include "pool.h"
+
+static const struct route {
+	const char *method, *path;
+	void (*page)(struct visit *);
+	bool is_prefix;
+} routes[] = {
+	{.method = "GET", .path = "/batches", .page = batches_get},
+	{.method = "POST", .path = "/batch", .page = batch_post},
+};
+
+static const struct {
+	const char *path, *type;
+} assets[] = {
+	{.path = "/style.css", .type = "text/css; charset=utf-8"},
+	{.path = "/desk.js", .type = "text/javascript; charset=utf-8"},
+};
+enum { N_ROUTES = sizeof(routes) / sizeof(*routes), N_ASSETS = sizeof(assets) / sizeof(*assets) };
+
+static const struct site_pair headers[] = {
+	{"Content-Security-Policy",
+	 "default-src 'none'; style-src 'self'; script-src 'self'; connect-src 'self'; "
+	 "img-src data:; form-action 'self'; base-uri 'none'; frame-ancestors 'none'"},
+	{"Cross-Origin-Opener-Policy", "same-origin"},
+	{"Cross-Origin-Resource-Policy", "same-origin"},
+	{"Referrer-Policy", "same-origin"},
+	{"X-Content-Type-Options", "nosniff"},
+	{.name = NULL},
+};
+
+static void admit(void *owner, struct exchange *x)
+{
+	const struct desk *desk = owner;
+	const char *refusal = access_refusal(&desk->setup, x);
+
+	if (refusal)
+		site_refuse(x, 403, refusal);
+}
+
+static void not_found(struct visit *v)
+{
+	visit_trouble(v, 404, say(v, "There is no such page.", NULL));
+}
+
+static void answer(void *owner, struct exchange *x)
+{
+	const struct desk *desk = owner;
+	const struct str path = str_c(x->path);
+	const struct str method = str_c(strcmp(x->method, "HEAD") == 0 ? "GET" : x->method);
+	void (*page)(struct visit *) = not_found;
+
+	for (int i = 0; i < N_ASSETS; i++) {
+		if (str_is(method, "GET") && str_is(path, assets[i].path)) {
+			x->status = 200;
+			x->type = assets[i].type;
+			x->body = desk_file(assets[i].path + 1);
+			x->immutable = true;
+			return;
+		}
+	}
+	for (const struct route *route = routes; route < routes + N_ROUTES; route++) {
+		if (str_is(method, route->method) &&
+		    (route->is_prefix ? str_starts(path, route->path) : str_is(path, route->path)))
+			page = route->page;
+	}
+	visit_run(desk, x, page);
+}
+
+static void read_files(struct desk *desk)
+{
+	struct digest *digest = digest_begin("draftmill/desk_files/1");
+	uint8_t sha[SHA_BYTES];
+	struct err err;
+
+	for (int i = 0; i < N_ASSETS; i++)
+		digest_bytes(digest, desk_file(assets[i].path + 1));
+	digest_end(digest, sha);
+	desk->version = arena_hex(desk->a, sha, VERSION_BYTES);
+	if (json_read(desk_file("words.json"), &desk->words, &err) != JSON_FINE)
+		BUG("words.json: %s", err.text);
+}
+
+/* A server that people reach must not hold a login that can write the trail. */
+static enum status read_login(struct desk *desk, struct pg *pg, struct err *err)
+{
+	static const char rights_sql[] =
+		"select json_build_object('login', session_user,"
+		" 'too_strong', has_table_privilege('step', 'insert'),"
+		" 'reviewer', pg_has_role('draftmill_reviewer', 'usage'),"
+		" 'operator', pg_has_role('draftmill_operator', 'usage'))";
+	struct json *rights = NULL, *key = NULL;
+	int n;
+	const struct migration *known = migrations(desk->a, &n);
+	enum status status = migrate_check(pg, known, n, err);
+
+	if (status == ST_OK)
+		status = ask(pg, rights_sql, NULL, 0, &rights, err);
+	desk->may_steer = ask_true(rights, "operator");
+	const bool may_decide = desk->may_steer || ask_true(rights, "reviewer");
+	if (status == ST_OK && (!may_decide || ask_true(rights, "too_strong")))
+		status = err_set(err, ST_INVALID,
+				 "the login %s is not for the desk; give --database.conninfo with "
+				 "user=draftmill_reviewer, or user=draftmill_operator to steer batches",
+				 ask_text(rights, "login").p);
+	if (status == ST_OK)
+		status = ask(pg, "select to_json(desk_key())", NULL, 0, &key, err);
+	if (status == ST_OK)
+		desk->key = arena_str(desk->a, json_str(key));
+	json_free(rights);
+	json_free(key);
+	return status;
+}
+
+static enum status start(struct desk *desk, struct err *err)
+{
+	const struct site_setup site = {
+		.listen = desk->setup.listen,
+		.socket_path = desk->setup.socket_path,
+		.headers = headers,
+		.admit = admit,
+		.answer = answer,
+		.owner = desk,
+	};
+
+	if (access_check_setup(&desk->setup, err) != ST_OK)
+		return ST_INVALID;
+	struct pg *pg = pool_take(desk->pool, err);
+	if (!pg)
+		return ST_DOWN;
+	const enum status status = read_login(desk, pg, err);
+	pool_give(desk->pool, pg, status != ST_OK);
+	return status == ST_OK ? site_open(&site, &desk->site, err) : status;
+}
+
+enum status desk_open(const struct desk_setup *setup, struct desk **out, struct err *err)
+{
+	struct arena *a = arena_new();
+	struct desk *desk = arena_array(a, struct desk, 1);
+
+	*desk = (struct desk){.setup = *setup, .a = a, .pool = pool_new(setup->conninfo)};
+	read_files(desk);
+
+	const enum status status = start(desk, err);
+	if (status == ST_OK)
+		*out = desk;
+	else
+		desk_free(desk);
+	return status;
+}
+
+void desk_free(struct desk *desk)
+{
+	site_free(desk->site);
+	pool_free(desk->pool);
+	json_free(desk->words);
+	arena_free(desk->a);
+}
+
+const char *desk_address(const struct desk *desk)
+{
+	return site_address(desk->site);
+}

@@ -1,0 +1,19 @@
+/*
+ * pool.h - the few database connections that the desk's threads share.
+ */
+#ifndef DESK_POOL_H
+#define DESK_POOL_H
+
+#include "io/pg.h"
+
+struct pool;
+
+struct pool *pool_new(const char *conninfo); /* borrows it; connects on demand */
+void pool_free(struct pool *);		     /* all connections must be back */
+
+/* Waits for its turn and returns a live connection. NULL: *err says why there is none. */
+struct pg *pool_take(struct pool *, struct err *err);
+/* Gives it back. After an error its state is unknown, so it is closed. */
+void pool_give(struct pool *, struct pg *, bool had_error);
+
+#endif

@@ -1,0 +1,100 @@
+/*
+ * visit.h - one request of a known reviewer, as the code of a page sees it.
+ *
+ * A page asks the database, writes its data, and ends with visit_page() or visit_go(). After a
+ * database error every later question gives NULL, and the reviewer gets an error page instead of
+ * the answer. Visits run in threads. All that a visit returns lives until the visit ends.
+ */
+#ifndef DESK_VISIT_H
+#define DESK_VISIT_H
+
+#include "app/ask.h"
+#include "core/job.h"
+#include "desk/desk.h"
+#include "io/site.h"
+
+enum { PAGE_BYTES_MAX = 64 << 20, VERSION_BYTES = 6 };
+
+/* What visits share. It is constant; the pool and the tallies have their own locks. */
+struct desk {
+	struct desk_setup setup;
+	struct arena *a;
+	struct site *site;
+	struct pool *pool;
+	struct tallies *tallies;
+	struct json *words; /* pages/words.json */
+	const struct schema *job_schema;
+	struct str version; /* a hash of the style sheet and the script */
+	struct str key;	    /* of the tokens */
+	bool may_steer;	    /* the login may change batches */
+};
+
+struct visit {
+	const struct desk *desk;
+	struct exchange *exchange;
+	struct arena *a;
+	struct pg *pg;
+	const char *reviewer;
+	enum language language; /* of the page */
+	const char *reads;	/* the browser's languages as an SQL array; NULL: all */
+	struct json_out data;	/* inside the object that the template gets */
+	bool failed;
+	struct document *documents;
+};
+
+/* The value of a field of the form or the query. NULL: it is missing or empty. */
+const char *visit_field(const struct visit *, const char *name);
+/* The same for a field that must be a number from 0 to @max, or a UUID. NULL: it is not. */
+const char *visit_number(const struct visit *, const char *name, int64_t max);
+const char *visit_uuid(const struct visit *, const char *name);
+
+/* Runs a query that gives one JSON value. NULL: no row, SQL's null, or an error. */
+#define visit_ask(visit, sql, ...)                                                                 \
+	visit_query((visit), (sql), (const char *[]){__VA_ARGS__},                                 \
+		    sizeof((const char *[]){__VA_ARGS__}) / sizeof(const char *))
+const struct json *visit_query(struct visit *, const char *sql, const char *const *param, int n);
+/* Parses JSON that the database made. NULL: @text is absent, or the visit has failed. */
+const struct json *visit_parse(struct visit *, struct str text);
+void visit_fail(struct visit *, const struct err *); /* logs it */
+
+/* Adds a string to the data. NULL is null. */
+void visit_put(struct visit *, const char *name, const char *text);
+/* Adds a new `decision_id`, by which the database knows a form that is sent twice. */
+void visit_put_form_id(struct visit *);
+/* Adds the help on keys: pairs of a key and English words. NULL ends them. */
+void visit_put_keys(struct visit *, const char *const *pairs);
+/* Adds what the reviewer wrote in the form, for a page that does not show that form again. */
+void visit_put_written(struct visit *);
+
+/* Answers with pages/TEMPLATE.html: as a piece, or as a whole page with its navigation. */
+void visit_piece(struct visit *, int status, const char *template);
+void visit_page(struct visit *, int status, const char *template, const char *title);
+/* Answers with a page of one sentence. It drops the data that was added before. */
+void visit_trouble(struct visit *, int status, const char *sentence);
+void visit_bad_form(struct visit *);
+void visit_go(struct visit *, const char *location);
+/* Returns @link with one more query argument, or as it is if @value is NULL. */
+const char *visit_link(struct visit *, const char *link, const char *name, const char *value);
+
+/* Gives a page its visit and a database connection, and frees both afterwards. */
+void visit_run(const struct desk *, struct exchange *, void (*page)(struct visit *));
+
+/* ---- words.c ---- */
+
+/* Sets `language` and `reads` by Accept-Language. */
+void words_choose(struct visit *);
+/* The translation of @english, or @english itself. */
+const char *words_find(const struct json *words, enum language, const char *english);
+/* The entry for @name in a table of words.json such as "reasons", or @name itself. */
+const char *words_entry(const struct visit *, const char *table, const char *name);
+/* Translates, and fills the holes: say(v, "{n} of {total}", "n", "1", "total", "9", NULL). */
+const char *say(struct visit *, const char *english, ...) __attribute__((sentinel));
+const char *say_number(struct visit *, int64_t); /* 1,234 */
+const char *say_both(struct visit *, const char *first_sentence, const char *second_sentence);
+
+/* ---- the pages; desk.c has their paths ---- */
+
+void batches_get(struct visit *);
+void batch_post(struct visit *);
+
+#endif

@@ -1,0 +1,25 @@
+/*
+ * listener.h - listening sockets, and who is at the other end of their connections.
+ */
+#ifndef IO_LISTENER_H
+#define IO_LISTENER_H
+
+#include "base/buf.h"
+#include "base/err.h"
+
+#include <netdb.h>
+
+/* Reads IP:PORT. The caller frees *out with freeaddrinfo(). ST_INVALID: it has another form. */
+enum status listener_parse(const char *text, struct addrinfo **out, struct err *err) MUST_CHECK;
+
+/* Both give a non-blocking socket, which the caller closes, and put its address into @url.
+ * ST_INVALID: the address is not allowed. ST_DOWN: it cannot be used now. */
+enum status listener_on_loopback(const char *text, int *fd, struct buf *url,
+				 struct err *err) MUST_CHECK;
+enum status listener_on_path(const char *path, int *fd, struct buf *url,
+			     struct err *err) MUST_CHECK;
+
+/* The user id of the local peer of a connection, or -1. */
+int64_t listener_peer_user(int connection);
+
+#endif

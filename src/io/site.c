@@ -1,0 +1,344 @@
+/*
+ * io/site.c - turns HTTP requests into exchanges, with libmicrohttpd and a thread a connection.
+ * It bounds connections and memory, and lets only well-formed fields through.
+ */
+#include "io/site.h"
+
+#include "base/memory.h"
+#include "base/text.h"
+#include "listener.h"
+
+#include <microhttpd.h>
+#include <pthread.h>
+#include <stdatomic.h>
+#include <strings.h>
+#include <sys/queue.h>
+
+enum {
+	CLIENTS_MAX = 256,
+	CLIENTS_SPARE = 256, /* places for new clients while the oldest are being closed */
+	IDLE_S = 30,
+	ALL_FORMS_BYTES_MAX = 128 << 20,
+	URL_BYTES_MAX = 200,
+};
+
+struct client {
+	TAILQ_ENTRY(client) link;
+	int fd;
+	bool is_listed;
+	int64_t user; /* -1: not known */
+};
+
+struct site {
+	struct site_setup setup;
+	struct MHD_Daemon *daemon;
+	struct buf url;
+	atomic_size_t form_bytes; /* of all requests that are being read */
+	pthread_mutex_t lock;	  /* of the list */
+	TAILQ_HEAD(, client) waiting;
+	int n_waiting;
+};
+
+struct request {
+	struct exchange exchange; /* first, so that a callback's pointer leads here */
+	struct MHD_Connection *connection;
+	struct client *client;
+	struct buf form;
+};
+
+/* ---- connections ---- */
+
+static void unlist(struct site *site, struct client *client)
+{
+	TAILQ_REMOVE(&site->waiting, client, link);
+	client->is_listed = false;
+	site->n_waiting--;
+}
+
+/* Only a client that we wait for can be displaced. */
+static void set_waiting(struct site *site, struct client *client, bool is_waiting)
+{
+	pthread_mutex_lock(&site->lock);
+	if (client->is_listed)
+		unlist(site, client);
+	if (is_waiting) {
+		TAILQ_INSERT_TAIL(&site->waiting, client, link);
+		client->is_listed = true;
+		site->n_waiting++;
+	}
+	if (site->n_waiting > CLIENTS_MAX) {
+		shutdown(TAILQ_FIRST(&site->waiting)->fd, SHUT_RDWR);
+		unlist(site, TAILQ_FIRST(&site->waiting));
+	}
+	pthread_mutex_unlock(&site->lock);
+}
+
+static void on_connection(void *site, struct MHD_Connection *c, void **context,
+			  enum MHD_ConnectionNotificationCode what)
+{
+	if (what == MHD_CONNECTION_NOTIFY_CLOSED) {
+		set_waiting(site, *context, false);
+		free(*context);
+		return;
+	}
+	struct client *client = *context = mem_new(struct client);
+	client->fd = MHD_get_connection_info(c, MHD_CONNECTION_INFO_CONNECTION_FD)->connect_fd;
+	client->user = -1;
+	set_waiting(site, client, true);
+}
+
+int64_t site_peer_user(struct exchange *x)
+{
+	struct client *client = ((struct request *)x)->client;
+
+	if (client->user < 0)
+		client->user = listener_peer_user(client->fd);
+	return client->user;
+}
+
+/* ---- headers and fields ---- */
+
+struct header_search {
+	const char *name;
+	struct str value;
+	int n_found;
+};
+
+static enum MHD_Result on_header(void *owner, enum MHD_ValueKind kind, const char *name,
+				 const char *value)
+{
+	struct header_search *search = owner;
+
+	if (strcasecmp(name, search->name) == 0) {
+		search->value = str_c(value);
+		search->n_found++;
+	}
+	return MHD_YES;
+}
+
+struct str site_header(struct exchange *x, const char *name)
+{
+	struct header_search search = {.name = name};
+
+	MHD_get_connection_values(((struct request *)x)->connection, MHD_HEADER_KIND, on_header,
+				  &search);
+	return search.n_found == 1 ? search.value : str_c(NULL);
+}
+
+const char *site_field(const struct exchange *x, const char *name)
+{
+	for (int i = 0; i < x->n_field; i++) {
+		if (strcmp(x->field[i].name, name) == 0)
+			return x->field[i].value;
+	}
+	return NULL;
+}
+
+void site_refuse(struct exchange *x, int status, const char *text)
+{
+	x->status = status;
+	x->type = NULL;
+	x->body = arena_printf(x->a, "%s\n", text);
+}
+
+static bool is_text(struct str s)
+{
+	return strlen(s.p) == s.n && text_is_utf8(s);
+}
+
+static void add_field(struct exchange *x, struct str name, struct str value)
+{
+	if (!is_text(name) || !is_text(value))
+		site_refuse(x, MHD_HTTP_BAD_REQUEST, "A field is not UTF-8 text.");
+	else if (x->n_field == SITE_FIELDS_MAX || site_field(x, name.p))
+		site_refuse(x, MHD_HTTP_BAD_REQUEST, "A field is repeated, or there are too many.");
+	else
+		x->field[x->n_field++] = (struct site_pair){.name = name.p, .value = value.p};
+}
+
+static enum MHD_Result on_argument(void *exchange, enum MHD_ValueKind kind, const char *name,
+				   size_t n_name, const char *value, size_t n_value)
+{
+	if (name && value)
+		add_field(exchange, (struct str){name, n_name}, (struct str){value, n_value});
+	return MHD_YES;
+}
+
+/* Also undoes the CR LF that a browser sends for each line break. */
+static struct str decode(struct arena *a, struct str encoded)
+{
+	char *text = arena_alloc(a, encoded.n + 1);
+	size_t n = 0;
+
+	for (size_t i = 0; i < encoded.n; i++) {
+		uint8_t byte = encoded.p[i] == '+' ? ' ' : (uint8_t)encoded.p[i], escaped;
+
+		if (byte == '%' && hex_read(str_sub(encoded, i + 1, 2), &escaped, 1)) {
+			byte = escaped;
+			i += 2;
+		}
+		if (byte == '\n' && n > 0 && text[n - 1] == '\r')
+			n--;
+		text[n++] = (char)byte;
+	}
+	return (struct str){text, n};
+}
+
+static void read_form(struct exchange *x, struct str form)
+{
+	struct str pair, name;
+
+	while (!x->status && str_part(&form, "&", &pair)) {
+		if (pair.n && str_part(&pair, "=", &name))
+			add_field(x, decode(x->a, name), decode(x->a, pair));
+	}
+}
+
+/* ---- requests ---- */
+
+static enum MHD_Result send_answer(const struct site *site, struct request *request)
+{
+	const struct exchange *x = &request->exchange;
+	struct MHD_Response *response = mem_must(MHD_create_response_from_buffer(
+		x->body.n, (void *)x->body.p, MHD_RESPMEM_MUST_COPY));
+
+	MHD_add_response_header(response, "Content-Type",
+				x->type ? x->type : "text/plain; charset=utf-8");
+	MHD_add_response_header(response, "Cache-Control",
+				x->immutable ? "max-age=31536000, immutable" : "no-store");
+	if (x->location)
+		MHD_add_response_header(response, "Location", x->location);
+	for (const struct site_pair *header = site->setup.headers; header->name; header++)
+		MHD_add_response_header(response, header->name, header->value);
+	const enum MHD_Result result =
+		MHD_queue_response(request->connection, (unsigned int)x->status, response);
+	MHD_destroy_response(response);
+	return result;
+}
+
+static struct request *begin_request(struct site *site, struct MHD_Connection *c,
+				     const char *method, const char *path)
+{
+	struct request *request = mem_new(struct request);
+	struct exchange *x = &request->exchange;
+	int64_t n;
+
+	*x = (struct exchange){.a = arena_new(), .method = method, .path = path};
+	request->connection = c;
+	request->client =
+		MHD_get_connection_info(c, MHD_CONNECTION_INFO_SOCKET_CONTEXT)->socket_context;
+	buf_init(&request->form, SITE_FORM_BYTES_MAX);
+	site->setup.admit(site->setup.owner, x);
+
+	const struct str length = site_header(x, "Content-Length");
+	if (!x->status && length.p && !str_to_int(length, 0, SITE_FORM_BYTES_MAX, &n))
+		site_refuse(x, 413, "The form is too large. Go back and shorten the text.");
+	return request;
+}
+
+/* The library calls this after the headers, for each piece of the body, and at the end. */
+static enum MHD_Result on_request(void *owner, struct MHD_Connection *c, const char *path,
+				  const char *method, const char *version, const char *upload,
+				  size_t *n_upload, void **state)
+{
+	struct site *site = owner;
+	struct request *request = *state;
+
+	if (!request) {
+		*state = request = begin_request(site, c, method, path);
+		return request->exchange.status ? send_answer(site, request) : MHD_YES;
+	}
+	if (*n_upload) {
+		buf_put(&request->form, upload, *n_upload);
+		if (request->form.full || (site->form_bytes += *n_upload) > ALL_FORMS_BYTES_MAX)
+			return MHD_NO;
+		*n_upload = 0;
+		return MHD_YES;
+	}
+
+	struct exchange *x = &request->exchange;
+	if (strcmp(method, MHD_HTTP_METHOD_POST) == 0)
+		read_form(x, buf_view(&request->form));
+	else
+		MHD_get_connection_values_n(c, MHD_GET_ARGUMENT_KIND, on_argument, x);
+	if (!x->status) {
+		set_waiting(site, request->client, false);
+		site->setup.answer(site->setup.owner, x);
+		set_waiting(site, request->client, true);
+	}
+	return send_answer(site, request);
+}
+
+static void on_completed(void *owner, struct MHD_Connection *c, void **state,
+			 enum MHD_RequestTerminationCode why)
+{
+	struct site *site = owner;
+	struct request *request = *state;
+
+	if (!request)
+		return;
+	site->form_bytes -= request->form.n;
+	buf_release(&request->form);
+	arena_free(request->exchange.a);
+	free(request);
+	*state = NULL;
+}
+
+/* ---- the server ---- */
+
+static enum status start(struct site *site, struct err *err)
+{
+	const struct site_setup *setup = &site->setup;
+	int fd;
+	const enum status status =
+		setup->socket_path ? listener_on_path(setup->socket_path, &fd, &site->url, err)
+				   : listener_on_loopback(setup->listen, &fd, &site->url, err);
+
+	if (status != ST_OK)
+		return status;
+	/* clang-format off */
+	site->daemon = MHD_start_daemon(
+		MHD_USE_THREAD_PER_CONNECTION | MHD_USE_POLL_INTERNAL_THREAD | MHD_USE_ITC,
+		0, NULL, NULL, on_request, site,
+		MHD_OPTION_LISTEN_SOCKET, fd,
+		MHD_OPTION_STRICT_FOR_CLIENT, 1,
+		MHD_OPTION_NOTIFY_CONNECTION, on_connection, site,
+		MHD_OPTION_NOTIFY_COMPLETED, on_completed, site,
+		MHD_OPTION_CONNECTION_LIMIT, (unsigned int)(CLIENTS_MAX + CLIENTS_SPARE),
+		MHD_OPTION_CONNECTION_TIMEOUT, (unsigned int)IDLE_S,
+		MHD_OPTION_END);
+	/* clang-format on */
+	return site->daemon ? ST_OK : err_set(err, ST_DOWN, "libmicrohttpd cannot start a thread");
+}
+
+enum status site_open(const struct site_setup *setup, struct site **out, struct err *err)
+{
+	struct site *site = mem_new(struct site);
+
+	site->setup = *setup;
+	buf_init(&site->url, URL_BYTES_MAX);
+	pthread_mutex_init(&site->lock, NULL);
+	TAILQ_INIT(&site->waiting);
+
+	const enum status status = start(site, err);
+	if (status == ST_OK)
+		*out = site;
+	else
+		site_free(site);
+	return status;
+}
+
+void site_free(struct site *site)
+{
+	if (!site)
+		return;
+	if (site->daemon)
+		MHD_stop_daemon(site->daemon);
+	buf_release(&site->url);
+	free(site);
+}
+
+const char *site_address(const struct site *site)
+{
+	return site->url.p;
+}
