@@ -120,7 +120,7 @@ create table job_key (
 	first_key  uuid                                -- of revision 0; submit finds later ones by it
 );
 create index job_key_job_no on job_key (job_no);
-create index job_key_first_key on job_key (first_key) where revision > 0;
+create index job_key_first_key on job_key (first_key) where revision > 0 or round > 0;
 
 -- The one queue. `what` is run for a job that has no outcome yet, else the kind of an event that is not on its topic yet.
 -- It can be rebuilt from the trail: sql/0003_requeue.sql.
@@ -178,6 +178,17 @@ create table intake_mark (
 	primary key (cluster, topic, part)
 ) with (fillfactor = 10);
 
+-- The last row of batch_change for each batch. A batch without a row runs and has no budget.
+create table batch (
+	batch      text primary key,
+	state      text not null default 'running',    -- running paused cancelled
+	why        text,                               -- it does not run: person budget escalations
+	detail     text,                               -- of escalations: the commonest stop reason
+	budget     bigint,                             -- micro-USD
+	changed_at timestamptz not null default clock_timestamp(),
+	swept_at   timestamptz                         -- when a cancelled batch had no parked job left
+);
+
 -- How a job can end, for reports; filled by migrate from the program's own list.
 create table stop_reason (
 	name    text primary key,
@@ -198,6 +209,21 @@ create table profile (
 	body        text compression lz4 not null,
 	at          timestamptz not null default clock_timestamp()
 );
+
+-- Stores a version for `submit`. Views cast these members, so one bad row would break them for all.
+create function store_profile(body text) returns void
+language plpgsql strict security definer set search_path = draftmill, pg_temp as $$
+declare
+	given constant json := body::json;
+begin
+	if octet_length(body) > 4 << 20 or num_nulls(body::jsonb, (given ->> 'pass_score')::int,
+		(given ->> 'severity_threshold')::int, (given #>> '{limits,iterations}')::int) > 0
+	then
+		raise exception 'this is no profile version' using hint = 'use `draftmill submit`';
+	end if;
+	insert into profile values (sha256(convert_to(body, 'UTF8')), given ->> 'name', body)
+		on conflict do nothing;
+end $$;
 
 -- What a version's critic read in its first 20 calls, in input tokens a call, however long those jobs are kept: growth is told against it
 -- (view v_critic_input). Small, so not partitioned.
@@ -237,8 +263,10 @@ create table job (
 	round       smallint not null default 0,       -- 1 or 2: a person sent the text back
 	parent_no   bigint,                            -- the round before it; null in round 0
 	brought_draft boolean not null default false,  -- draft 0 came with the job
+	language    text,                              -- ISO 639 code; null: the job names none
 	hash        bytea                              -- the start of the chain
 ) partition by range (job_no);
+create index job_batch on job (batch) where batch is not null;
 create index job_id on job (id);                   -- `draftmill show ID`
 create index job_parent on job (parent_no) where parent_no is not null;
 
@@ -377,6 +405,13 @@ create table outcome (
 	cap            text                            -- the setting to raise, if a cap ended the job
 ) partition by range (job_no);
 
+-- Since when the text of a job may be sent. Only release_text() adds rows.
+create table release (
+	job_no   bigint primary key,
+	ready_at timestamptz(3) not null
+) partition by range (job_no);
+create index release_ready_at on release (ready_at);
+
 -- Events to publish: of a job's end, or of a dead letter (job_no is then its letter_no).
 create table outbox (
 	job_no      bigint,
@@ -401,36 +436,18 @@ create table outbox_sent (
 	primary key (job_no, kind)
 ) partition by range (job_no);
 
--- What people decide about escalated jobs.
-create table decision (
-	job_no      bigint,
-	n           smallint,
-	decision_id uuid not null default gen_random_uuid(),
-	reviewer    text not null default session_user,
-	verdict     text not null,
-	score       smallint,
-	body        personal_text compression lz4,
-	note        personal_text,
-	at          timestamptz not null default clock_timestamp(),
-	primary key (job_no, n),
-	unique (job_no, decision_id)
-) partition by range (job_no);
-
--- Admits a decision only for an escalated job, and numbers it. The grants leave name and time to
--- the database.
-create function admit_decision() returns trigger
-language plpgsql security definer set search_path = draftmill, pg_temp as $$
-begin
-	perform from job join outcome using (job_no)
-		where job_no = new.job_no and outcome = 'escalated' and salt is not null for update of job;
-	if not found then
-		raise exception 'job % is not an escalated job, or it is erased', new.job_no
-			using errcode = 'foreign_key_violation';
-	end if;
-	new.n := (select coalesce(max(n) + 1, 0) from decision where job_no = new.job_no);
-	return new;
-end $$;
-create trigger admit before insert on decision for each row execute function admit_decision();
+-- A batch as it was after each change. `who` is the name that the caller gave; `login` is proven.
+create table batch_change (
+	change_no bigint generated always as identity primary key,
+	batch     text not null,
+	state     text not null,
+	why       text,
+	detail    text,
+	budget    bigint,
+	who       text not null,
+	login     text not null default session_user,
+	at        timestamptz not null
+);
 
 -- Who erased a job or a dead letter, and when.
 create table erasure (
@@ -583,6 +600,8 @@ begin
 			using hint = 'set transaction isolation level read committed';
 	end if;
 	numbers := numbers || array(select dead_letters_of(numbers));
+	-- This waits for a decision, or its events, under way.
+	perform from job where job_no = any(numbers) order by job_no for update;
 	busy := (select min(job_no) from todo where job_no = any(numbers));
 	if busy is not null then
 		raise exception 'nothing was erased: job or dead letter % is still under way', busy
@@ -593,7 +612,6 @@ begin
 		union select letter_no from dead_letter where letter_no = any(numbers)
 		on conflict do nothing;
 	get diagnostics n_erased = row_count;
-	perform from job where job_no = any(numbers) for update; -- waits for a decision under way
 	update job set id = null where job_no = any(numbers) and id ~ content_id;
 	delete from job_key where job_no = any(numbers) and of_content;
 	for statement in
@@ -633,11 +651,13 @@ grant usage on schema draftmill
 -- Reading. `show` and `verify` need the salts. A salt tells nothing to a login that can read the
 -- text beside it, and it is erased with that text.
 grant select on migration, worker, job_key, todo, stop_reason, profile, critic_baseline, job, step,
-	attempt, draft, critique, issue, outcome, outbox, outbox_sent, decision, erasure, dead_letter
+	attempt, draft, critique, issue, outcome, outbox, outbox_sent, erasure, dead_letter
 	to draftmill_worker, draftmill_operator, draftmill_reader;
 grant select on worker_lease, strike, intake_mark to draftmill_worker, draftmill_reader;
 grant execute on function job_no_at(timestamptz), job_time(bigint), first_critic_input(bytea)
 	to draftmill_worker, draftmill_operator, draftmill_reader;
+
+grant execute on function store_profile(text) to draftmill_operator, draftmill_worker;
 
 -- The worker alone adds to the trail and does the bookkeeping.
 grant insert on job_key, job, step, attempt, draft, critique, issue, outcome, outbox, outbox_sent,
@@ -655,13 +675,12 @@ grant execute on function draw_block(), timeline(), ensure_months(int), note_bas
 	to draftmill_worker;
 grant usage on sequence job_block to draftmill_worker;
 
--- The reviewer alone adds decisions.
+-- The reviewer reads cases, and decides by the function decide().
 grant select (job_no, source, id, revision, batch, tenant, subject, tags, attributes, profile,
-	profile_sha, arm, stakes, stakes_by, not_after, at, payload, round, parent_no, brought_draft)
-	on job to draftmill_reviewer;
-grant select on profile, step, draft, critique, issue, outcome, outbox, decision, stop_reason
+	profile_sha, arm, stakes, stakes_by, not_after, at, payload, round, parent_no, brought_draft,
+	language) on job to draftmill_reviewer;
+grant select on profile, step, draft, critique, issue, outcome, outbox, stop_reason
 	to draftmill_reviewer;
-grant insert (job_no, decision_id, verdict, score, body, note) on decision to draftmill_reviewer;
 
 reset search_path;
 reset role;
