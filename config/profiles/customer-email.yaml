@@ -26,6 +26,12 @@ output_tokens:
 
 fields: [subject, body]
 
+labels:                         # what the desk calls the facts
+  - {name: customer, ja: お客様}
+  - {name: plan, ja: プラン}
+  - {name: reference, ja: 受付番号}
+  - {name: segment, ja: 区分}
+
 constraints:
   - The subject says in a few words what the mail is about. The body is all from the greeting to the signature.
   - Greet the customer by the name in the fact "customer" (in Japanese with 様), and name the plan exactly as the facts give it.

@@ -55,6 +55,12 @@ output_tokens:
   refiner: 1200
 
 # Sentences that generator and critic read. They hold in both languages.
+labels:                         # what the desk calls the facts
+  - {name: customer, ja: お客様}
+  - {name: plan, ja: プラン}
+  - {name: reference, ja: 受付番号}
+  - {name: segment, ja: 区分}
+
 constraints:
   - The text is the body of one e-mail to one customer, from the greeting to the signature, without a subject line.
   - Greet the customer by the name in the fact "customer" (in Japanese with 様).

@@ -84,6 +84,12 @@ struct candidate_texts {		     /* in one language */
 	struct str compare;		     /* template, see core/prompt.h */
 };
 
+/* What the desk calls a fact or a field. */
+struct label {
+	struct str name;
+	struct str text[N_LANGUAGES]; /* absent: the name itself */
+};
+
 struct profile {
 	uint8_t sha[SHA_BYTES];
 	struct str json; /* the canonical text */
@@ -113,6 +119,8 @@ struct profile {
 	int n_category;
 	const struct str *constraint; /* sentences that generator and critic both see */
 	int n_constraint;
+	const struct label *label;
+	int n_label;
 	const struct check *check;
 	int n_check;
 	const struct str *

@@ -63,6 +63,7 @@ static const struct profile_key keys[] = {
 	KEY("iterations_over_3", PLAIN, "false"),
 	KEY("categories", TEXTS, NULL),
 	KEY("constraints", TEXTS, NULL),
+	{.key = "labels", .kind = MAPS, .optional = true},
 	KEY("checks", MAPS, NULL),
 	KEY("tools", MAPS, NULL),
 	{.key = "fields", .kind = TEXTS, .optional = true},

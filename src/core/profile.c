@@ -74,6 +74,7 @@ static const struct member output_fields[] = {EACH_ROLE(TOKENS_MAX, .optional = 
 static const struct member role_ms_fields[] = {EACH_ROLE(DAY_MS, .nullable = true, .optional = true)};
 static const struct member profile_fields[] = {
 	STRING(profile, name),
+	ALONE("labels"),
 	ENUM(profile, mode, mode_names),
 	ENUM(profile, stakes, stakes_names),
 	FIELD(WORD, "critique", AT(profile, critique), .words = critique_names, .optional = true),
@@ -85,6 +86,12 @@ static const struct member profile_fields[] = {
 	FIELD(INTEGER, "gate_permille", AT(profile, gate_permille), RANGE(0, 1000), .nullable = true),
 	ALONE("categories"), ALONE("checks"), ALONE("cite_sources"), ALONE("constraints"), ALONE("fields"), ALONE("iterations_over_3"), ALONE("limits"),
 	ALONE("models"), ALONE("output_tokens"), ALONE("prompts"), ALONE("role_ms"), ALONE("stakes_rules"), ALONE("tools"), ALONE("version"),
+	{.key = NULL},
+};
+static const struct member label_fields[] = {
+	STRING(label, name),
+	FIELD(TEXT, "en", AT(label, text[LANG_EN]), .optional = true),
+	FIELD(TEXT, "ja", AT(label, text[LANG_JA]), .optional = true),
 	{.key = NULL},
 };
 static const struct member role_fields[] = {ALONE("generator"), ALONE("critic"), ALONE("refiner"), {.key = NULL}};
@@ -292,6 +299,16 @@ static void read_checks(const struct reader *r, const struct json *o, struct pro
 	out->check = check;
 }
 
+static void read_labels(const struct reader *r, const struct json *o, struct profile *out)
+{
+	const struct json *array = member_array(r, o, "labels", 0, &out->n_label);
+	struct label *label = arena_array(r->a, struct label, out->n_label);
+
+	for (int i = 0; i < out->n_label; i++)
+		members_read(&PART(r, "labels[%d].", i), json_item(array, (size_t)i), label_fields, &label[i]);
+	out->label = label;
+}
+
 static void read_all(const struct reader *r, const struct json *o, struct profile *out)
 {
 	const int n_before = r->faults->n;
@@ -312,6 +329,8 @@ static void read_all(const struct reader *r, const struct json *o, struct profil
 	out->constraint = member_texts(r, o, "constraints", 0, &out->n_constraint);
 	if (json_get(o, "fields"))
 		out->field = member_texts(r, o, "fields", 1, &out->n_field);
+	if (json_get(o, "labels"))
+		read_labels(r, o, out);
 	read_checks(r, o, out);
 	out->stakes_rule = stakes_rules_read(r->a, json_get(o, "stakes_rules"), &out->n_stakes_rule,
 					     r->faults);

@@ -6,14 +6,23 @@
 
 #include "access.h"
 #include "app/migrate.h"
+#include "app/profiles.h"
 #include "files.h"
 #include "pool.h"
+#include "queue.h"
 
 static const struct route {
 	const char *method, *path;
 	void (*page)(struct visit *);
 	bool is_prefix;
 } routes[] = {
+	{.method = "GET", .path = "/", .page = next_case_get},
+	{.method = "GET", .path = "/case/", .page = case_get, .is_prefix = true},
+	{.method = "POST", .path = "/decide", .page = decide_post},
+	{.method = "POST", .path = "/check", .page = check_post},
+	{.method = "POST", .path = "/undo", .page = undo_post},
+	{.method = "GET", .path = "/sample", .page = sample_get},
+	{.method = "POST", .path = "/score", .page = score_post},
 	{.method = "GET", .path = "/batches", .page = batches_get},
 	{.method = "POST", .path = "/batch", .page = batch_post},
 };
@@ -147,6 +156,8 @@ enum status desk_open(const struct desk_setup *setup, struct desk **out, struct 
 	struct desk *desk = arena_array(a, struct desk, 1);
 
 	*desk = (struct desk){.setup = *setup, .a = a, .pool = pool_new(setup->conninfo)};
+	desk->tallies = tallies_new();
+	desk->job_schema = job_schema_read(a);
 	read_files(desk);
 
 	const enum status status = start(desk, err);
@@ -161,6 +172,7 @@ void desk_free(struct desk *desk)
 {
 	site_free(desk->site);
 	pool_free(desk->pool);
+	tallies_free(desk->tallies);
 	json_free(desk->words);
 	arena_free(desk->a);
 }

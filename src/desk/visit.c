@@ -7,6 +7,7 @@
 #include "base/log.h"
 #include "desk/template.h"
 #include "pool.h"
+#include "queue.h"
 
 #include <ctype.h>
 #include <stdlib.h>
@@ -182,8 +183,8 @@ static void put_navigation(struct visit *v, const char *current)
 		const char *template, *href, *name;
 		int64_t (*count_waiting)(struct visit *);
 	} pages[] = {
-		{"case", "/", "Cases", NULL},
-		{"sample", "/sample", "Sample", NULL},
+		{"case", "/", "Cases", queue_waiting},
+		{"sample", "/sample", "Sample", sample_waiting},
 		{"figures", "/figures", "Figures", NULL},
 		{"batches", "/batches", "Batches", NULL},
 	};

@@ -39,7 +39,8 @@ struct visit {
 	const char *reads;	/* the browser's languages as an SQL array; NULL: all */
 	struct json_out data;	/* inside the object that the template gets */
 	bool failed;
-	struct document *documents;
+	struct document *documents; /* visit.c frees them */
+	const struct json *tally; /* queue.c asks for it once */
 };
 
 /* The value of a field of the form or the query. NULL: it is missing or empty. */
@@ -93,6 +94,17 @@ const char *say_number(struct visit *, int64_t); /* 1,234 */
 const char *say_both(struct visit *, const char *first_sentence, const char *second_sentence);
 
 /* ---- the pages; desk.c has their paths ---- */
+
+void next_case_get(struct visit *);
+void case_get(struct visit *);
+void decide_post(struct visit *);
+void check_post(struct visit *);
+void undo_post(struct visit *);
+
+void sample_get(struct visit *);
+void score_post(struct visit *);
+int64_t sample_waiting(struct visit *); /* texts that the reviewer has not scored today */
+bool score_undo(struct visit *, const char *job_no); /* false: the text is in no sample */
 
 void batches_get(struct visit *);
 void batch_post(struct visit *);

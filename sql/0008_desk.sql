@@ -1,0 +1,217 @@
+-- What `draftmill desk` needs: each reviewer's order of cases, the daily sample, and a key.
+set role draftmill_owner;
+set search_path = draftmill;
+
+-- ---- the order of cases ----
+-- Each reviewer has an order of their own, so two people seldom meet. Sorting all cases for each
+-- page would be slow. So a hash deals the cases into 256 lanes. A reviewer takes the lanes in a
+-- personal order, and only the lane at hand is sorted.
+-- A case's place in that order is one number: its tier, its lane's place, its place in the lane.
+
+create function lane_of(job_no bigint) returns int language sql immutable
+	return hashint8(job_no) & 255;
+
+create index open_case_lane on open_case (lane_of(job_no), not_after) where state = 'open';
+create index open_case_due on open_case (not_after) where not_after is not null;
+create index open_case_returned on open_case (back_to) where back_to is not null;
+
+-- What is due within a day comes first. Among equals, a text that came back goes first for the
+-- person who sent it back, and last for all others.
+create function tier_of(person text, not_after timestamptz, back_to text) returns bigint
+language sql stable
+	return case when not_after < now() + '24 hours' then 0 else 3 end
+		+ case when back_to = person then 0 when back_to is null then 1 else 2 end;
+
+create function lane_start(person text, tier bigint, lane int) returns bigint language sql immutable
+	return (tier << 56) | ((hashtextextended(person, lane) & 65535) << 40) | (lane::bigint << 32);
+
+create function place_of(person text, job_no bigint, not_after timestamptz, back_to text)
+returns bigint language sql stable
+	return lane_start(person, tier_of(person, not_after, back_to), lane_of(job_no))
+		| (hashtextextended(person, job_no) & 4294967295);
+
+-- The same for any job, also after its case has ended.
+create function job_place(person text, number bigint) returns bigint language plpgsql stable
+security definer set search_path = draftmill, pg_temp as $$
+begin
+	return (select place_of(person, number, not_after,
+		case when round > 0 then (standing_decision(parent_no)).reviewer end)
+		from job where job_no = number);
+end $$;
+
+-- Null stands for all languages, or all batches.
+create function offered_cases(languages text[], of_batch text) returns setof v_case
+language sql stable as $$
+	select * from draftmill.v_case where (languages is null or language = any(languages))
+		and (of_batch is null or batch = of_batch)
+$$;
+
+-- The first @most open cases whose places lie between @low and @high, in the person's order.
+-- One plan serves all calls, and it must stay good when the queue grows.
+create function cases_between(person text, languages text[], of_batch text, low bigint, high bigint,
+	most int) returns setof bigint language plpgsql stable
+security definer set search_path = draftmill, pg_temp
+set plan_cache_mode = force_generic_plan set enable_seqscan = off set jit = off as $$
+begin
+	return query
+	with lanes as (
+		select is_due, lane, start
+		from unnest('{true, false}'::boolean[]) is_due, generate_series(0, 255) lane,
+			lane_start(person, tier_of(person, case when is_due then now() end, null), lane) start
+		where start >> 32 between low >> 32 and high >> 32
+		order by start
+	), found as (
+		(select job_no, place from lanes, lateral (
+			select job_no, place_of(person, job_no, not_after, back_to) as place
+			from (select * from offered_cases(languages, of_batch)
+					where is_due and not_after < now() + '24 hours'
+				union all select * from offered_cases(languages, of_batch) where not is_due) c
+			where lane_of(job_no) = lane order by place) in_lane
+		where place >> 32 = start >> 32 and place > low and place < high
+		order by start fetch first (most) rows with ties)
+		union all
+		select job_no, place_of(person, job_no, not_after, back_to)
+		from offered_cases(languages, of_batch) where back_to is not null)
+	select job_no from found where place > low and place < high order by place limit most;
+end $$;
+
+-- Whether a case has come back or become due since @since, and belongs before the tier of @number.
+create function is_overtaken(person text, languages text[], of_batch text, number bigint,
+	since timestamptz) returns boolean language plpgsql stable
+security definer set search_path = draftmill, pg_temp as $$
+declare
+	tier constant bigint := job_place(person, number) >> 56;
+begin
+	return exists (select from offered_cases(languages, of_batch)
+			where back_to = person and opened_at > since
+				and tier_of(person, not_after, back_to) < tier)
+		or (tier >= tier_of(person, null, person)
+			and exists (select from offered_cases(languages, of_batch)
+				where not_after < now() + '24 hours'
+					and greatest(opened_at, not_after - interval '24 hours') > since));
+end $$;
+
+-- Whether the person made another decision within the last half second, as a double click does.
+-- The lock lines up one person's decisions.
+create function is_hasty(person text, id uuid) returns boolean language plpgsql
+security definer set search_path = draftmill, pg_temp as $$
+begin
+	perform pg_advisory_xact_lock(hashtextextended(desk_key() || person, 0));
+	return exists (select from decision where reviewer = person
+			and at between now() - interval '0.5 s' and clock_timestamp() + '1 s')
+		and not exists (select from decision where decision_id = id);
+end $$;
+
+-- ---- the sample ----
+
+-- The passed texts that everybody is asked to score on a day (UTC).
+create table sample (
+	job_no bigint primary key,
+	day    date not null
+);
+create index sample_day on sample (day);
+
+-- A person's newest row for a text counts.
+create table score (
+	job_no   bigint,
+	score_id uuid,                                 -- a form that is sent twice makes one row
+	reviewer text not null,                        -- the name that the caller gave
+	login    text not null default session_user,
+	score    smallint check (score between 1 and 5), -- null: the person took the score back
+	note     personal_text,
+	at       timestamptz not null default clock_timestamp(),
+	primary key (job_no, score_id)
+) partition by range (job_no);
+select keep_no_samples('score'), ensure_months();
+
+create view v_score as
+select job_no, j.batch, j.profile, s.reviewer, s.score, s.note::text, s.at
+from (select distinct on (job_no, reviewer) * from score order by job_no, reviewer, at desc) s
+join job j using (job_no)
+where s.score is not null;
+
+-- Fills today's sample up to 30 texts. It draws from the last 24 hours, or else from the last
+-- week, so that Monday has Friday's texts. The draw is stored, so new texts cannot shift it.
+create function draw_sample(today date) returns void language plpgsql as $$
+declare
+	wanted constant int := 30;
+	reach interval;
+	drawn bigint[];
+begin
+	foreach reach in array '{24 hours, 7 days}'::interval[] loop
+		exit when (select count(*) from sample where day = today) >= wanted;
+		drawn := array(select job_no from release r where ready_at > now() - reach
+			and not exists (select from case_end e where e.job_no = r.job_no)
+			and not exists (select from erasure e where e.job_no = r.job_no)
+			and not exists (select from sample s where s.job_no = r.job_no)
+			order by random() limit wanted);
+		continue when drawn = '{}';
+		lock table sample in share row exclusive mode;
+		insert into sample select unnest(drawn), today
+			limit greatest(wanted - (select count(*) from sample where day = today), 0)
+			on conflict do nothing;
+	end loop;
+end $$;
+
+-- Today's sample in these languages, with the person's scores.
+create function sample_of(person text, languages text[])
+returns table (job_no bigint, score smallint, at timestamptz)
+language plpgsql security definer set search_path = draftmill, pg_temp
+set plan_cache_mode = force_generic_plan as $$
+declare
+	today constant date := now() at time zone 'UTC';
+begin
+	perform draw_sample(today);
+	return query select d.job_no, s.score, s.at from sample d
+	left join lateral (select * from score s where s.job_no = d.job_no and reviewer = person
+		order by s.at desc limit 1) s on true
+	where day = today and (select salt is not null
+			and (languages is null or coalesce(language, 'en') = any(languages))
+		from job j where j.job_no = d.job_no);
+end $$;
+
+-- Scores a text of a sample. Null @points take the person's score back.
+-- False: the text is in no sample, or it is erased.
+create function add_score(number bigint, id uuid, person text, points int, remark text)
+returns boolean language plpgsql security definer set search_path = draftmill, pg_temp as $$
+begin
+	if length(person) not between 1 and 200 or length(remark) > 10000 then
+		raise exception 'a name has 1 to 200 characters, and a note at most 10,000';
+	end if;
+	perform from job join sample using (job_no)
+		where job_no = number and salt is not null for share of job; -- waits for erase()
+	if not found then
+		return false;
+	end if;
+	insert into score (job_no, score_id, reviewer, score, note)
+		values (number, id, person, points, remark) on conflict do nothing;
+	return true;
+end $$;
+
+-- ---- the key of the forms' tokens ----
+-- The database keeps it, so an open form outlives a restart and works on a second desk.
+
+create table desk_secret (
+	secret uuid not null
+);
+insert into desk_secret values (gen_random_uuid());
+
+-- Each login gets another key, so a reviewer cannot make the tokens of an operator's desk.
+create function desk_key() returns text language sql stable
+security definer set search_path = draftmill, pg_temp as $$
+	select encode(hash_of('desk_key', uuid_send(secret), hash_field(session_user::text)), 'hex')
+	from desk_secret
+$$;
+
+revoke all on all functions in schema draftmill from public;
+grant execute on function job_place, cases_between, is_overtaken, is_hasty, sample_of, add_score,
+	desk_key to draftmill_operator, draftmill_reviewer;
+-- The planner inlines the function of an index only for a login that may call it.
+grant execute on function lane_of
+	to draftmill_worker, draftmill_operator, draftmill_reader, draftmill_reviewer;
+grant select on sample, score, v_score
+	to draftmill_worker, draftmill_operator, draftmill_reader, draftmill_reviewer;
+grant select on migration to draftmill_reviewer;
+
+reset search_path;
+reset role;
