@@ -177,6 +177,8 @@ void case_show_next(struct visit *v, int status, const char *after, const char *
 	while ((after = queue_next(v, after))) {
 		sheet_load(v, after, &s);
 		if (!s.row || ask_true(s.row, "is_open")) {
+			if (notice)
+ notice = say_both(v, notice, say(v, "Here is the next case.", NULL));
 			case_show(v, status, &s, NULL, notice);
 			return;
 		}

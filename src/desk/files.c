@@ -10,7 +10,8 @@
 #define FILES(X) \
 	X(batches, html) X(case, html) X(figures, html) X(sample, html) X(trouble, html) \
 	X(foot, html) X(head, html) X(hidden, html) X(keys, html) X(last, html) X(notice, html) \
-	X(red, html) X(run, html) X(verdict, html) X(style, css) X(desk, js) X(words, json)
+	X(actions, html) X(editor, html) X(facts, html) X(mail, html) X(run, html) \
+	X(verdict, html) X(style, css) X(desk, js) X(words, json)
 /* clang-format on */
 
 #define X(name, type) EMBED(file_##name, "src/desk/pages/" #name "." #type);
