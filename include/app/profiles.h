@@ -52,6 +52,8 @@ const struct profile *profile_read_stored(struct arena *a, const uint8_t sha[SHA
 bool profiles_use(const struct profiles *, const struct model *);
 
 const struct schema *profiles_job_schema(const struct profiles *);
+/* The same for a command that reads no profile files. It lives in @a. */
+const struct schema *job_schema_read(struct arena *a);
 const struct settings *profiles_settings(const struct profiles *); /* that they were made with */
 
 #endif

@@ -87,7 +87,7 @@ struct candidate_texts {		     /* in one language */
 };
 
 /* What the desk calls a fact or a field. */
-struct label {
+struct name_label {
 	struct str name;
 	struct str text[N_LANGUAGES]; /* absent: the name itself */
 };
@@ -122,7 +122,7 @@ struct profile {
 	int n_category;
 	const struct str *constraint; /* sentences that generator and critic both see */
 	int n_constraint;
-	const struct label *label;
+	const struct name_label *label;
 	int n_label;
 	const struct check *check;
 	int n_check;

@@ -80,13 +80,15 @@ static void keep_versions(struct profiles *p)
 	}
 }
 
-static void read_job_schema(struct profiles *p)
+const struct schema *job_schema_read(struct arena *a)
 {
+	const struct schema *schema;
 	const struct str text = {job_schema, (size_t)(job_schema_end - job_schema)};
 	struct err err;
 
-	if (schema_read(p->a, text, &p->job_schema, &err) != ST_OK)
+	if (schema_read(a, text, &schema, &err) != ST_OK)
 		BUG("job.schema.json: %s", err.text);
+	return schema;
 }
 
 /* @only NULL: each of them has to be fine. */
@@ -186,7 +188,7 @@ struct profiles *profiles_open(const struct settings *settings, const char *only
 	const int n_before = faults->n;
 
 	*p = (struct profiles){.a = a, .settings = settings};
-	read_job_schema(p);
+	p->job_schema = job_schema_read(p->a);
 	digest_files(settings->directory, p->read_sha);
 	read_profiles(p, only, faults);
 	if (faults->n > n_before) {

@@ -41,7 +41,8 @@ static enum status read_setup(const struct command_line *line, struct desk_setup
 	if (setup->name && setup->name_header)
 		return err_set(err, ST_INVALID, "give --as or --name-header, not both");
 
-	const bool has_proxy = secret_file || setup->socket_path || setup->name_header || setup->origin;
+	const bool has_proxy =
+		secret_file || setup->socket_path || setup->name_header || setup->origin;
 	const struct passwd *account = getpwuid(geteuid());
 	if (!has_proxy && !setup->name && account)
 		setup->name = arena_str(line->a, str_c(account->pw_name)).p;
@@ -70,7 +71,8 @@ static int serve(const struct command *self, const struct command_line *line)
 
 	const enum status status = desk_open(&setup, &desk, &err);
 	if (status != ST_OK)
-		return command_fail(self, status == ST_DOWN ? EXIT_UNAVAILABLE : EXIT_CONFIG, err.text);
+		return command_fail(self, status == ST_DOWN ? EXIT_UNAVAILABLE : EXIT_CONFIG,
+				    err.text);
 	printf("The desk is open at %s\n", desk_address(desk));
 	fflush(stdout);
 	sigwait(&endings, &(int){0});
@@ -94,6 +96,7 @@ const struct command desk_command = {
 	.summary = "Serves the pages on which people decide cases and score texts",
 	.option = options,
 	.run = serve,
-	.notes = "It needs the database login draftmill_reviewer. With draftmill_operator, everybody\n"
-		 "at this desk can also pause, resume and cancel batches.",
+	.notes =
+		"It needs the database login draftmill_reviewer. With draftmill_operator, everybody\n"
+		"at this desk can also pause, resume and cancel batches.",
 };

@@ -91,9 +91,9 @@ static const struct member profile_fields[] = {
 	{.key = NULL},
 };
 static const struct member label_fields[] = {
-	STRING(label, name),
-	FIELD(TEXT, "en", AT(label, text[LANG_EN]), .optional = true),
-	FIELD(TEXT, "ja", AT(label, text[LANG_JA]), .optional = true),
+	STRING(name_label, name),
+	FIELD(TEXT, "en", AT(name_label, text[LANG_EN]), .optional = true),
+	FIELD(TEXT, "ja", AT(name_label, text[LANG_JA]), .optional = true),
 	{.key = NULL},
 };
 static const struct member role_fields[] = {ALONE("generator"), ALONE("critic"), ALONE("refiner"), {.key = NULL}};
@@ -309,10 +309,11 @@ static void read_checks(const struct reader *r, const struct json *o, struct pro
 static void read_labels(const struct reader *r, const struct json *o, struct profile *out)
 {
 	const struct json *array = member_array(r, o, "labels", 0, &out->n_label);
-	struct label *label = arena_array(r->a, struct label, out->n_label);
+	struct name_label *label = arena_array(r->a, struct name_label, out->n_label);
 
 	for (int i = 0; i < out->n_label; i++)
-		members_read(&PART(r, "labels[%d].", i), json_item(array, (size_t)i), label_fields, &label[i]);
+		members_read(&PART(r, "labels[%d].", i), json_item(array, (size_t)i), label_fields,
+			     &label[i]);
 	out->label = label;
 }
 

@@ -90,7 +90,8 @@ static bool is_own_user(int64_t user)
 
 	if (user == 0 || user == geteuid())
 		return true;
-	return str_to_int(str_c(getenv("SUDO_UID")), 0, UINT32_MAX, &sudo_user) && user == sudo_user;
+	return str_to_int(str_c(getenv("SUDO_UID")), 0, UINT32_MAX, &sudo_user) &&
+	       user == sudo_user;
 }
 
 static bool has_own_origin(const struct desk_setup *setup, struct exchange *x)
@@ -113,7 +114,8 @@ const char *access_refusal(const struct desk_setup *setup, struct exchange *x)
 	if (setup->secret.p && !is_same_secret(site_header(x, "X-Desk-Secret"), setup->secret))
 		return "The proxy must send the shared secret in X-Desk-Secret.";
 	if (!setup->name && !is_name(site_header(x, setup->name_header)))
-		return arena_printf(x->a, "The proxy must send one name in %s.", setup->name_header).p;
+		return arena_printf(x->a, "The proxy must send one name in %s.", setup->name_header)
+			.p;
 	if (setup->name) {
 		if (!is_loopback_host(site_header(x, "Host")))
 			return "Open this desk by the address that it printed at its start.";

@@ -44,7 +44,8 @@ static void put_batch(struct visit *v, const struct json *row)
 	json_put_bool(&v->data, "live", is_paused || str_is(state, "running"));
 	json_put_bool(&v->data, "paused", is_paused);
 	visit_put(v, "loses",
-		  say(v, "{n} texts will not be written, and open cases close. This cannot be undone.",
+		  say(v,
+		      "{n} texts will not be written, and open cases close. This cannot be undone.",
 		      "n", say_number(v, n_jobs - n_done), NULL));
 	visit_put(v, "confirm", say(v, "Cancel {batch}", "batch", name, NULL));
 	json_close(&v->data, '}');
@@ -64,7 +65,8 @@ static void show(struct visit *v, int status, const char *notice)
 	visit_put(v, "notice", notice);
 	json_put_bool(&v->data, "may_steer", v->desk->may_steer);
 	json_put_bool(&v->data, "has_batches", n > 0);
-	json_put_bool(&v->data, "has_more", n > 0 && ask_number(json_item(rows, 0), "n_batches") > (int64_t)n);
+	json_put_bool(&v->data, "has_more",
+		      n > 0 && ask_number(json_item(rows, 0), "n_batches") > (int64_t)n);
 	json_open(&v->data, "batches", '[');
 	for (size_t i = 0; i < n; i++)
 		put_batch(v, json_item(rows, i));
@@ -81,10 +83,9 @@ void batch_post(struct visit *v)
 {
 	static const char *const actions[] = {"pause", "resume", "cancel", NULL};
 	static const char *const states[] = {"paused", "running", "cancelled"};
-	static const char sql[] =
-		"select to_json(change_batch($1, $2, null, $3))"
-		" where exists (select from batch where batch = $1)"
-		"  or exists (select from job where batch = $1)";
+	static const char sql[] = "select to_json(change_batch($1, $2, null, $3))"
+				  " where exists (select from batch where batch = $1)"
+				  "  or exists (select from job where batch = $1)";
 	const int action = str_among(str_c(visit_field(v, "do")), actions);
 	const struct json *state = NULL;
 

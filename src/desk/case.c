@@ -117,16 +117,18 @@ static void put_objections(struct visit *v, const struct sheet *s, const struct 
 	json_put_bool(&v->data, "to_fix", checks.n > 0 || !has_text);
 	json_put_bool(&v->data, "objections", json_size(issues) > 0);
 	if (has_text && checks.n == 0 && json_size(issues) == 0)
-		visit_put(v, "nothing",
-			  issues ? say(v, "All checks are green, and the critic names nothing.", NULL)
-				 : say(v, "All checks are green. No critic has judged it.", NULL));
+		visit_put(
+			v, "nothing",
+			issues ? say(v, "All checks are green, and the critic names nothing.", NULL)
+			       : say(v, "All checks are green. No critic has judged it.", NULL));
 }
 
 static void put_decision(struct visit *v, const struct sheet *s)
 {
 	json_put_str(&v->data, "their_note", ask_text(s->row, "note"));
 	if (ask_true(s->row, "is_final"))
-		visit_put(v, "consequence", words_entry(v, "afterwards", ask_text(s->row, "verdict").p));
+		visit_put(v, "consequence",
+			  words_entry(v, "afterwards", ask_text(s->row, "verdict").p));
 }
 
 void case_show(struct visit *v, int status, const struct sheet *s, const struct answer *typed,
@@ -143,7 +145,9 @@ void case_show(struct visit *v, int status, const struct sheet *s, const struct 
 	if (!typed)
 		visit_put_written(v);
 	if (!s->profile) {
-		const char *why = fate ? fate : say(v, "This version of the desk cannot read the case.", NULL);
+		const char *why =
+			fate ? fate
+			     : say(v, "This version of the desk cannot read the case.", NULL);
 
 		visit_page(v, status, "trouble", notice ? say_both(v, notice, why) : why);
 		return;
@@ -152,7 +156,8 @@ void case_show(struct visit *v, int status, const struct sheet *s, const struct 
 
 	put_frame(v, notice);
 	visit_put(v, "position", position);
-	visit_put(v, "why", fate ? fate : words_entry(v, "reasons", ask_text(s->row, "stop_reason").p));
+	visit_put(v, "why",
+		  fate ? fate : words_entry(v, "reasons", ask_text(s->row, "stop_reason").p));
 	visit_put(v, "here", queue_link_to(v, s->job_no));
 	visit_put(v, "since", now);
 	json_put_str(&v->data, "draft_no", ask_text(s->row, "draft_no"));
@@ -178,7 +183,8 @@ void case_show_next(struct visit *v, int status, const char *after, const char *
 		sheet_load(v, after, &s);
 		if (!s.row || ask_true(s.row, "is_open")) {
 			if (notice)
- notice = say_both(v, notice, say(v, "Here is the next case.", NULL));
+				notice =
+					say_both(v, notice, say(v, "Here is the next case.", NULL));
 			case_show(v, status, &s, NULL, notice);
 			return;
 		}

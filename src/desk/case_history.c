@@ -33,7 +33,8 @@ static const char history_sql[] =
 
 static void put_changes(struct visit *v, struct str first, struct str shown)
 {
-	static const char *const kind[] = {[DIFF_KEPT] = "keep", [DIFF_CUT] = "cut", [DIFF_PUT] = "put"};
+	static const char *const kind[] = {
+		[DIFF_KEPT] = "keep", [DIFF_CUT] = "cut", [DIFF_PUT] = "put"};
 	int n;
 
 	if (!first.p || !shown.p)
@@ -106,7 +107,8 @@ static void put_wish(struct visit *v, const struct sheet *s)
 		" where job_no = (select parent_no from job where job_no = $1)) t";
 	const struct json *back = s->job.round > 0 ? visit_ask(v, sql, s->job_no) : NULL;
 
-	visit_put(v, "wisher", say(v, "Sent back by {who}", "who", ask_text(back, "reviewer").p, NULL));
+	visit_put(v, "wisher",
+		  say(v, "Sent back by {who}", "who", ask_text(back, "reviewer").p, NULL));
 	json_put_str(&v->data, "wish", ask_text(back, "note"));
 }
 

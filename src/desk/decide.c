@@ -96,7 +96,8 @@ static const char *red_names(struct visit *v, struct red_checks checks)
 
 	for (int i = 0; i < checks.n; i++) {
 		if (checks.red[i].hard)
-			buf_printf(&names, "%s%.*s", names.n ? "," : "", STR_ARG(checks.red[i].check->name));
+			buf_printf(&names, "%s%.*s", names.n ? "," : "",
+				   STR_ARG(checks.red[i].check->name));
 	}
 	return arena_take(v->a, &names).p;
 }
@@ -209,6 +210,7 @@ void undo_post(struct visit *v)
 		const bool is_foreign = !undone || str_is(ask_text(undone, "reason"), "not_yours");
 
 		sheet_load(v, job_no, &s);
-		case_show(v, 409, &s, NULL, words_entry(v, "refusals", is_foreign ? "not_yours" : "too_late"));
+		case_show(v, 409, &s, NULL,
+			  words_entry(v, "refusals", is_foreign ? "not_yours" : "too_late"));
 	}
 }

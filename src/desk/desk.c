@@ -101,11 +101,10 @@ static void read_files(struct desk *desk)
 /* A server that people reach must not hold a login that can write the trail. */
 static enum status read_login(struct desk *desk, struct pg *pg, struct err *err)
 {
-	static const char rights_sql[] =
-		"select json_build_object('login', session_user,"
-		" 'too_strong', has_table_privilege('step', 'insert'),"
-		" 'reviewer', pg_has_role('draftmill_reviewer', 'usage'),"
-		" 'operator', pg_has_role('draftmill_operator', 'usage'))";
+	static const char rights_sql[] = "select json_build_object('login', session_user,"
+					 " 'too_strong', has_table_privilege('step', 'insert'),"
+					 " 'reviewer', pg_has_role('draftmill_reviewer', 'usage'),"
+					 " 'operator', pg_has_role('draftmill_operator', 'usage'))";
 	struct json *rights = NULL, *key = NULL;
 	int n;
 	const struct migration *known = migrations(desk->a, &n);
@@ -116,10 +115,11 @@ static enum status read_login(struct desk *desk, struct pg *pg, struct err *err)
 	desk->may_steer = ask_true(rights, "operator");
 	const bool may_decide = desk->may_steer || ask_true(rights, "reviewer");
 	if (status == ST_OK && (!may_decide || ask_true(rights, "too_strong")))
-		status = err_set(err, ST_INVALID,
-				 "the login %s is not for the desk; give --database.conninfo with "
-				 "user=draftmill_reviewer, or user=draftmill_operator to steer batches",
-				 ask_text(rights, "login").p);
+		status = err_set(
+			err, ST_INVALID,
+			"the login %s is not for the desk; give --database.conninfo with "
+			"user=draftmill_reviewer, or user=draftmill_operator to steer batches",
+			ask_text(rights, "login").p);
 	if (status == ST_OK)
 		status = ask(pg, "select to_json(desk_key())", NULL, 0, &key, err);
 	if (status == ST_OK)

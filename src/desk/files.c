@@ -28,7 +28,8 @@ struct str desk_file(const char *name)
 {
 	for (size_t i = 0; i < sizeof(files) / sizeof(*files); i++) {
 		if (strcmp(files[i].name, name) == 0)
-			return (struct str){files[i].begin, (size_t)(files[i].end - files[i].begin)};
+			return (struct str){files[i].begin,
+					    (size_t)(files[i].end - files[i].begin)};
 	}
 	BUG("the desk has no file %s", name);
 }

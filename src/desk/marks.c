@@ -64,7 +64,8 @@ static struct marks find_marks(struct visit *v, const struct sheet *s, struct re
 	for (int i = 0; i < checks.n; i++) {
 		const struct red_check *red = &checks.red[i];
 
-		m.remark[m.n_remark++] = (struct remark){.sentence = sheet_fault(v, s, red), .is_red = true};
+		m.remark[m.n_remark++] =
+			(struct remark){.sentence = sheet_fault(v, s, red), .is_red = true};
 		for (int k = 0; k < red->n_place; k++)
 			add_mark(&m, s, red->place[k]);
 	}
@@ -72,7 +73,8 @@ static struct marks find_marks(struct visit *v, const struct sheet *s, struct re
 		const struct json *issue = json_item(issues, i);
 
 		m.remark[m.n_remark++].sentence = ask_text(issue, "advice").p;
-		add_mark(&m, s, (struct span){ask_number(issue, "at"), ask_number(issue, "length")});
+		add_mark(&m, s,
+			 (struct span){ask_number(issue, "at"), ask_number(issue, "length")});
 	}
 	qsort(m.mark, (size_t)m.n_mark, sizeof(*m.mark), by_end);
 	for (int i = 0, no = 0; i < m.n_mark; i++) {

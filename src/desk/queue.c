@@ -110,9 +110,8 @@ int64_t queue_waiting(struct visit *v)
 
 const char *queue_next(struct visit *v, const char *after)
 {
-	static const char sql[] =
-		"select to_json(job_no::text) from cases_between($1, $2, $3,"
-		" coalesce(job_place($1, $4), -1), 1::bigint << 62, 1) as job_no";
+	static const char sql[] = "select to_json(job_no::text) from cases_between($1, $2, $3,"
+				  " coalesce(job_place($1, $4), -1), 1::bigint << 62, 1) as job_no";
 	const struct json *next =
 		visit_ask(v, sql, v->reviewer, v->reads, visit_field(v, "batch"), after);
 
@@ -127,7 +126,8 @@ const char *queue_resume(struct visit *v, const char *job_no)
 		"select 1 where is_overtaken($1, $2, $3, $4, to_timestamp($5 / 1000.0))";
 	const char *since = visit_number(v, "since", TIME_MS_MAX);
 
-	if (since && visit_ask(v, sql, v->reviewer, v->reads, visit_field(v, "batch"), job_no, since))
+	if (since &&
+	    visit_ask(v, sql, v->reviewer, v->reads, visit_field(v, "batch"), job_no, since))
 		return NULL;
 	return job_no;
 }

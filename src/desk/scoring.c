@@ -21,8 +21,9 @@ static const char *const keys[] = {
 
 int64_t sample_waiting(struct visit *v)
 {
-	const struct json *n = visit_ask(
-		v, "select count(*) from sample_of($1, $2) where score is null", v->reviewer, v->reads);
+	const struct json *n =
+		visit_ask(v, "select count(*) from sample_of($1, $2) where score is null",
+			  v->reviewer, v->reads);
 
 	return n ? json_int(n) : 0;
 }
@@ -73,8 +74,9 @@ void sample_get(struct visit *v)
 			  say(v, "You scored {n}, with {mean} of 5 on average.", "n",
 			      say_number(v, n_scored), "mean", ask_text(today, "mean").p, NULL));
 	visit_page(v, 200, "sample",
-		   n_scored > 0 ? say(v, "Today's sample is done.", NULL)
-				: say(v, "There is nothing to score in your languages today.", NULL));
+		   n_scored > 0
+			   ? say(v, "Today's sample is done.", NULL)
+			   : say(v, "There is nothing to score in your languages today.", NULL));
 }
 
 void score_post(struct visit *v)
@@ -87,7 +89,8 @@ void score_post(struct visit *v)
 	if (!job_no || !id || !score || strcmp(score, "0") == 0 ||
 	    text_code_points(str_c(note)) > NOTE_CHARACTERS_MAX)
 		visit_bad_form(v);
-	else if (visit_ask(v, "select 1 where add_score($1, $2, $3, $4, $5)", job_no, id, v->reviewer, score, note))
+	else if (visit_ask(v, "select 1 where add_score($1, $2, $3, $4, $5)", job_no, id,
+			   v->reviewer, score, note))
 		visit_go(v, "/sample");
 	else
 		visit_trouble(v, 409, say(v, "This text is not in the sample.", NULL));
@@ -95,6 +98,6 @@ void score_post(struct visit *v)
 
 bool score_undo(struct visit *v, const char *job_no)
 {
-	return visit_ask(v, "select 1 where add_score($1, gen_random_uuid(), $2, null, null)", job_no,
-			 v->reviewer);
+	return visit_ask(v, "select 1 where add_score($1, gen_random_uuid(), $2, null, null)",
+			 job_no, v->reviewer);
 }

@@ -5,14 +5,13 @@
 
 #include "base/log.h"
 
-
 /* The decision on job $1 that is pending or holds. */
 #define STANDING_SQL                                                                               \
 	" left join decision p on p.job_no = $1"                                                   \
 	"  and p.n > (select coalesce(max(n), -1) from revocation where job_no = $1)"
-#define TEXT_SQL                                                                                   \
-	" from job j join outcome o using (job_no) left join draft d using (job_no, draft_no)"     \
-	STANDING_SQL " where j.job_no = $1"
+#define TEXT_SQL                                                                                            \
+	" from job j join outcome o using (job_no) left join draft d using (job_no, draft_no)" STANDING_SQL \
+	" where j.job_no = $1"
 
 static const char load_sql[] =
 	"select to_json(t) from (select j.source, j.id, j.revision, j.round, j.batch, j.profile,"
@@ -65,7 +64,8 @@ bool sheet_load(struct visit *v, const char *job_no, struct sheet *out)
 	if (!stored.payload.p)
 		return false;
 	if (job_read_stored(v->a, &stored, v->desk->job_schema, &out->job, &err) == DEAD_NONE)
-		out->profile = profile_read(v->a, ask_text(row, "version"), &(struct faults){.n = 0});
+		out->profile =
+			profile_read(v->a, ask_text(row, "version"), &(struct faults){.n = 0});
 	if (!out->profile) {
 		log_error("desk_job_unreadable", L_STR("job_no", job_no),
 			  L_STR("fix", "run the same version of draftmill as the workers"));
@@ -84,7 +84,7 @@ struct span sheet_part(const struct answer *text, int i)
 
 static const char *own_label(const struct visit *v, const struct sheet *s, struct str name)
 {
-	const struct label *label = str_row(name, s->profile->label, s->profile->n_label);
+	const struct name_label *label = str_row(name, s->profile->label, s->profile->n_label);
 
 	return label ? label->text[v->language].p : NULL;
 }
@@ -103,7 +103,8 @@ const char *sheet_fault(struct visit *v, const struct sheet *s, const struct red
 	if (!red->check->field.p)
 		return arena_str(v->a, sentence).p;
 	return arena_printf(v->a, "%s: %.*s", sheet_label(v, s, red->check->field),
-			    STR_ARG(sentence)).p;
+			    STR_ARG(sentence))
+		.p;
 }
 
 const char *sheet_caption(struct visit *v, const char *job_no)
@@ -112,7 +113,8 @@ const char *sheet_caption(struct visit *v, const char *job_no)
 		"select to_json(concat_ws(' · ', left(coalesce(facts ->> 'customer', facts ->> 'name',"
 		"  subject, id), 60), nullif(split_part(left(body, 60), E'\\n', 1), '')))"
 		" from (select j.id, j.subject, coalesce(p.body, d.body) as body,"
-		"  ltrim(convert_from(j.payload, 'UTF8'), chr(65279))::json as message" TEXT_SQL ") t,"
+		"  ltrim(convert_from(j.payload, 'UTF8'), chr(65279))::json as message" TEXT_SQL
+		") t,"
 		" json_extract_path(coalesce(message -> 'data', message), 'variables') as facts";
 	const struct json *caption = visit_ask(v, sql, job_no);
 
@@ -127,7 +129,8 @@ void sheet_put_request(struct visit *v, const struct sheet *s)
 	visit_put(v, "job_no", s->job_no);
 	visit_put_form_id(v);
 	json_put_str(&v->data, "task", job->task);
-	json_put_str(&v->data, "text_lang", job->language_code.p ? job->language_code : str_c("en"));
+	json_put_str(&v->data, "text_lang",
+		     job->language_code.p ? job->language_code : str_c("en"));
 	json_put_bool(&v->data, "has_facts", job->n_variable > 0);
 	json_open(&v->data, "facts", '[');
 	for (int i = 0; i < job->n_variable; i++) {

@@ -12,7 +12,8 @@ struct sheet {
 	const struct json *row; /* see sheet.c for its members; NULL: no such job has ended */
 	const struct profile *profile; /* the job's own version */
 	struct job job;
-	struct answer text; /* a person's edit if one stands; text.text is absent if there is none */
+	struct answer
+		text; /* a person's edit if one stands; text.text is absent if there is none */
 };
 
 /* False: there is no such job, it is erased, or this program cannot read it. @job_no may be NULL. */

@@ -235,7 +235,8 @@ void visit_go(struct visit *v, const char *location)
 void visit_run(const struct desk *desk, struct exchange *x, void (*page)(struct visit *))
 {
 	struct buf data = BUF(PAGE_BYTES_MAX);
-	struct visit *v = &(struct visit){.desk = desk, .exchange = x, .a = x->a, .data.buf = &data};
+	struct visit *v =
+		&(struct visit){.desk = desk, .exchange = x, .a = x->a, .data.buf = &data};
 	struct err err;
 
 	v->reviewer = access_reviewer(&desk->setup, x);
@@ -249,7 +250,8 @@ void visit_run(const struct desk *desk, struct exchange *x, void (*page)(struct 
 	else
 		page(v);
 	if (v->failed)
-		visit_trouble(v, 503, say(v, "The database does not answer. Reload in a moment.", NULL));
+		visit_trouble(v, 503,
+			      say(v, "The database does not answer. Reload in a moment.", NULL));
 	if (v->pg)
 		pool_give(desk->pool, v->pg, v->failed);
 	for (struct document *document = v->documents; document; document = document->next)

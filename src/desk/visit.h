@@ -40,7 +40,7 @@ struct visit {
 	struct json_out data;	/* inside the object that the template gets */
 	bool failed;
 	struct document *documents; /* visit.c frees them */
-	const struct json *tally; /* queue.c asks for it once */
+	const struct json *tally;   /* queue.c asks for it once */
 };
 
 /* The value of a field of the form or the query. NULL: it is missing or empty. */

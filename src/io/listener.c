@@ -169,7 +169,8 @@ int64_t listener_peer_user(int connection)
 	    getpeername(connection, &peer.any, &(socklen_t){sizeof(peer)}) != 0)
 		return -1;
 	if (own.any.sa_family == AF_UNIX) {
-		if (getsockopt(connection, SOL_SOCKET, SO_PEERCRED, &who, &(socklen_t){sizeof(who)}))
+		if (getsockopt(connection, SOL_SOCKET, SO_PEERCRED, &who,
+			       &(socklen_t){sizeof(who)}))
 			return -1;
 		return who.uid;
 	}
