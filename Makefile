@@ -100,7 +100,7 @@ bench: $(BUILD)/bench/bench_step $(BUILD)/bench/bench_check ## CPU times of step
 demo: ## a real batch on a private database, a mock broker and a scripted model (real models: see README.md)
 	scripts/install-packages --demo
 	+$(MAKE) all tools
-	MODEL='$(MODEL)' scripts/demo
+	MODEL='$(MODEL)' DESK='$(DESK)' scripts/demo
 
 format: ## rewrites the C files in the committed style
 	find src include tests -name '*.[ch]' -exec clang-format -i {} +
