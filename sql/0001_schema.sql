@@ -574,13 +574,14 @@ create function word_pattern(word text) returns text language sql immutable as $
 		end) as escaped
 $$;
 
--- The dead letters that have the id of one of these jobs.
+-- The dead letters that have the id of one of these jobs, or that are decisions about one.
 create function dead_letters_of(jobs bigint[]) returns setof bigint language sql stable as $$
 	with theirs as materialized (
 		select source, id, '"id"\s*:\s*"' || draftmill.word_pattern(id) || '"' as has_id
 		from draftmill.job where job_no = any(jobs))
 	select letter_no from draftmill.dead_letter l
 	where first_job_no = any(jobs) or (l.source, l.id) in (select source, id from theirs)
+		or substring(encode(value, 'escape') from '"job_no"\s*:\s*"?(\d+)') = any(jobs::text[])
 		or (l.subject is null and l.id is null and exists (select from theirs t
 			where key = convert_to(t.id, 'UTF8') or encode(value, 'escape') ~ t.has_id))
 $$;

@@ -505,7 +505,34 @@ end $$;
 
 -- ---- for workers ----
 
--- Locks up to @most cases whose time has come, decided ones first, and ends those that are barred.
+-- The topic's door: @m fits config/schema/decision.schema.json.
+create function decide_message(m jsonb) returns v_decision language plpgsql as $$
+declare
+	id constant uuid := m ->> 'decision_id';
+begin
+	if m ->> 'verdict' = 'undo' then
+		return draftmill.undo(id, m ->> 'reviewer');
+	end if;
+	return draftmill.decide((m ->> 'job_no')::bigint, m ->> 'verdict', m ->> 'shown',
+		m ->> 'reviewer', m ->> 'note', m ->> 'text', m -> 'fields',
+		array(select jsonb_array_elements_text(m -> 'anyway')), id);
+end $$;
+
+-- The cases whose time has come, decided ones first, and up to @most of each kind.
+create function due_cases(most int) returns setof bigint language sql stable as $$
+	(select job_no from draftmill.open_case where state = 'pending' and wake_at <= now()
+		order by wake_at limit most)
+	union all (select job_no from draftmill.open_case where state = 'closing' and wake_at <= now()
+		order by wake_at limit most)
+	union all (select job_no from draftmill.open_case where state = 'open' and wake_at <= now()
+		order by wake_at limit most)
+	union all (select job_no from draftmill.open_case
+		where batch = any(array(select batch from draftmill.batch where state = 'cancelled'))
+			and state <> 'closing' and wake_at - now() > '0' -- no index on wake_at must serve
+		limit most)
+$$;
+
+-- Locks up to @most due cases, and ends those that are barred.
 -- is_due: the caller must settle the case, and make its events, in this transaction.
 create function take_cases(most int) returns table (number bigint, is_due boolean)
 language plpgsql security definer set search_path = draftmill, pg_temp as $$
@@ -514,17 +541,9 @@ declare
 	standing decision;
 	bar text;
 begin
-	for number in
-		(select job_no from open_case where state = 'pending' and wake_at <= now()
-			order by wake_at limit n_tried)
-		union all (select job_no from open_case where state = 'closing' and wake_at <= now()
-			order by wake_at limit n_tried)
-		union all (select job_no from open_case where state = 'open' and wake_at <= now()
-			order by wake_at limit n_tried)
-		union all (select job_no from open_case where state <> 'closing' and wake_at > now()
-			and batch = any(array(select batch from batch where state = 'cancelled'))
-			limit n_tried)
-	loop
+	for number in select due_cases(n_tried) loop
+		-- `closed` must not overtake `opened`.
+		continue when exists (select from todo where job_no = number);
 		perform from job where job_no = number for update skip locked;
 		continue when not found and exists (select from job where job_no = number);
 		standing := standing_decision(number);
@@ -593,8 +612,8 @@ grant select on decision, revocation, case_end, refusal, open_case, undo_time,
 grant execute on function split_fields, why_closed
 	to draftmill_worker, draftmill_operator, draftmill_reader, draftmill_reviewer;
 grant execute on function decide, undo to draftmill_worker, draftmill_operator, draftmill_reviewer;
-grant execute on function take_cases, postpone_case, settle_decision, refuse_decision
-	to draftmill_worker;
+grant execute on function decide_message, due_cases, take_cases, postpone_case, settle_decision,
+	refuse_decision to draftmill_worker;
 
 reset search_path;
 reset role;

@@ -16,6 +16,7 @@ limits:
   active_ms: 240000
 
 pass_score: 80
+undo_seconds: 60                # a reviewer can undo a decision for so long; the default is 30
 severity_threshold: 3
 categories: [fact, instruction, tone, register, clarity]
 

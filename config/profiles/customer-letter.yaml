@@ -22,6 +22,7 @@ limits:
 
 # The critic's word: it passes at this score, with no issue of this severity or more.
 pass_score: 80
+undo_seconds: 60                # a reviewer can undo a decision for so long; the default is 30
 score_max: 100
 severity_threshold: 3
 

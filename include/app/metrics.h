@@ -30,12 +30,13 @@
 	X(start_time_seconds,      gauge,     1000,    (NONE), "Unix time of the worker's start") \
 	X(cpu_seconds_total,       counter,   1000000, (NONE), "processor time of the process, all threads") \
 	X(ready,                   gauge,     1,       (PART), "1 for each part that is ready: database, broker, months, worker") \
-	X(messages_total,          counter,   1,       (RESULT), "records of the job topics whose row is committed") \
+	X(messages_total,          counter,   1,       (RESULT), "records of the topics of jobs and decisions whose row is committed") \
 	X(jobs_taken_over_total,   counter,   1,       (NONE), "jobs that another worker left or that were parked") \
 	X(jobs_ended_total,        counter,   1,       (OUTCOME_AND_STOP_REASON), "jobs whose outcome this worker has committed") \
 	X(jobs_in_flight,          gauge,     1,       (NONE), "jobs and messages in memory") \
 	X(jobs_waiting,            gauge,     1,       (NONE), "of these, jobs that wait for a slot, a retry or a probe") \
 	X(jobs_parked,             gauge,     1,       (NONE), "jobs of the whole fleet that wait in the database") \
+	X(cases_ended_total,       counter,   1,       (WHY), "cases whose events this worker has committed, by the verdict or by what closed them") \
 	X(calls_total,             counter,   1,       (MODEL, ROLE, CLASS), "attempts of calls that have ended, retried ones too, by the class of the reply") \
 	X(calls_open,              gauge,     1,       (MODEL), "slots taken: calls on the wire or just before") \
 	X(model_at_fault,          gauge,     1,       (MODEL), "1: this worker parks the model's jobs") \

@@ -24,7 +24,9 @@
 struct runs; /* all jobs of the process */
 
 /* A message has reached its row: which one. */
-enum settled { SETTLED_JOB, SETTLED_DUPLICATE, SETTLED_DEAD };
+enum { STRIKES_MAX = 3 }; /* crashes with a message or job in hand that make it poison */
+
+enum settled { SETTLED_JOB, SETTLED_DUPLICATE, SETTLED_DEAD, SETTLED_DECISION, N_SETTLED };
 
 struct run_hooks {
 	/* Of a new job or dead letter; > 0. */
@@ -94,6 +96,8 @@ void runs_held(const struct runs *, struct buf *keys);
 
 /* A record: a job, or a dead letter. @n_strike: how often it was in hand at a crash. Copies what it keeps. */
 void runs_message(struct runs *, const struct record *, int n_strike);
+/* Stores a record as a dead letter. Copies what it keeps. */
+void runs_dead_letter(struct runs *, const struct record *, struct str reason, struct str detail);
 
 /* A job that another worker left, or that this one lost sight of; it is taken over. Its steps are fed in a turn each. */
 void runs_orphan(struct runs *, struct orphan_job *);

@@ -15,6 +15,8 @@ struct topic_need {
 
 /* Of jobs, of events, of dead letters; in the settings' arena. */
 const struct topic_need *topics_needed(const struct settings *, int *n);
+/* What a worker reads: first the decisions, then the job topics. It lives with the settings. */
+const char *const *topics_read(const struct settings *, int *n);
 
 /* What is wrong with the topic, and the mend: a command. False: nothing. */
 bool topic_fault(const struct settings *, const struct topic_need *, enum topic_state,

@@ -2,7 +2,7 @@
  * core/audit.h - checks the stored rows of one job against their hashes (core/row.h).
  *
  *	job -> step 0 -> step 1 -> ... -> outcome -> events        dead letter -> event
- *	                   ^
+ *	                   ^                 +-> decision 0 -> revocation 0 -> ... -> case_end
  *	                   attempts, draft, critique, issues
  *
  * The hashes have no secret. Someone who may write the tables can compute a whole new chain; only
@@ -23,6 +23,9 @@
 	X(critique, "job_no", "step_no")                                                           \
 	X(issue, "job_no", "step_no, n")                                                           \
 	X(outcome, "job_no", "job_no")                                                             \
+	X(decision, "job_no", "n")                                                                 \
+	X(revocation, "job_no", "n")                                                               \
+	X(case_end, "job_no", "job_no")                                                            \
 	X(outbox, "job_no", "kind")                                                                \
 	X(sent, "job_no", "kind")                                                                  \
 	X(erasure, "job_no", "job_no")                                                             \

@@ -14,6 +14,8 @@ enum { EVENT_BYTES_MAX = 900000 };
 #define RESULTS_TOPIC "results"
 #define RESULT_KIND "outcome"
 
+#define REVIEW_TOPIC "review" /* of the cases */
+
 /* The dead letters' topic, behind the prefix, and their kind in outbox and todo. */
 #define DEAD_LETTER_TOPIC "jobs.dlq"
 #define DEAD_LETTER_KIND "dead_letter"
@@ -33,6 +35,10 @@ struct event_kind {
 };
 
 const struct event_kind *event_kind_at(int i); /* NULL past the end */
+
+/* Members as all events write them: an absent text is left out, and a time is RFC 3339 in UTC. */
+void event_put_some(struct json_out *, const char *key, struct str);
+void event_put_time(struct json_out *, const char *key, int64_t unix_ms);
 
 /* UUIDv5 over the canonical fields source, id, revision, kind, n, and the round unless it is 0.
  * It is the same after a restore. */

@@ -56,6 +56,8 @@ struct job {
 	uint8_t salt[JOB_SALT_BYTES];	    /* drawn by the caller at intake, stored with the job */
 };
 
+extern const enum dead_reason dead_of_schema_fault[]; /* by enum schema_fault */
+
 /* A record's value to a job. DEAD_NONE, or the reason and in *err the place. *out copies what it needs into @a; the salt stays
  * zero. After a failure it holds id and source where they could be read, for the dead letter. @job_schema is that of
  * config/schema: its types are relied on. */

@@ -52,6 +52,8 @@ struct record {
 	int n_header;
 };
 
+const struct record *record_copy(struct arena *a, const struct record *); /* all of it, into @a */
+
 /* What the envelope says; strings live as long as the record and @doc. */
 struct message {
 	struct json *doc;	 /* json_free() it; NULL after a failure */

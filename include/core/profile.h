@@ -101,6 +101,7 @@ struct profile {
 	enum stakes stakes;	    /* unless the job or a rule says higher */
 	const struct stakes_rule *stakes_rule;
 	int n_stakes_rule;
+	int64_t undo_seconds; /* only checked here: decide() in SQL reads it from the JSON */
 	struct model model[N_ROLES];
 	int64_t output_tokens[N_ROLES]; /* for the text of a reply, see core/cap.h */
 	int64_t role_ms

@@ -114,7 +114,8 @@ int fleet_strikes(const struct fleet *, struct str topic, int32_t partition, int
 void fleet_strike(struct fleet *, const struct strike *, const char *incident, reactor_fn *done,
 		  void *owner);
 
-/* Whether all records under the ends are settled and none of their jobs or events is left in todo. Answered later. */
+/* Whether all records under the ends are settled and none of their jobs or events is left in todo,
+ * and no case is due. Answered later. */
 typedef void drained_fn(void *owner, bool drained, int64_t n_left);
 void fleet_drained(struct fleet *, const char *cluster, const struct partition_end *, int n,
 		   drained_fn *, void *owner);

@@ -18,6 +18,9 @@ const char *array_type(enum column_type);
  * is written so that the server refuses it (22P03), like any other fault of the data. */
 void array_column(struct buf *out, const struct column *, const void *const *row, int n);
 
+/* Writes an insert that takes one such array for each column. */
+void row_insert(struct buf *sql, const struct table *);
+
 /* Single values. @room holds the bytes until pg_send(). */
 struct pg_param param_int8(uint8_t room[8], int64_t value);
 struct pg_param param_text(struct str); /* absent = NULL */

@@ -1,5 +1,6 @@
 #include "app/drain.h"
 
+#include "app/topics.h"
 #include "base/log.h"
 #include "io/pg.h"
 
@@ -54,7 +55,8 @@ static enum status lower_stale(struct pg *pg, const char *cluster, const struct 
 enum status drain_start(const struct settings *s, struct cluster *cluster, struct arena *a,
 			struct partition_end **end, int *n, struct err *err)
 {
-	const char *id;
+	int n_topic;
+	const char *id, *const *topic = topics_read(s, &n_topic);
 	struct pg *pg = NULL;
 	struct pg_rows *marks = NULL;
 	enum status status = cluster_id(cluster, &id, err);
@@ -64,7 +66,7 @@ enum status drain_start(const struct settings *s, struct cluster *cluster, struc
 	if (status == ST_OK)
 		status = pg_query(pg, marks_sql, &id, 1, &marks, err);
 	if (status == ST_OK)
-		status = cluster_ends(cluster, s->job_topic, s->n_job_topic, a, end, n, err);
+		status = cluster_ends(cluster, topic, n_topic, a, end, n, err);
 	if (status == ST_OK)
 		status = cluster_committed(cluster, s->kafka_group, *end, *n, err);
 	if (status == ST_OK)

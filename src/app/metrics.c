@@ -1,6 +1,7 @@
 #include "app/metrics.h"
 
 #include "base/memory.h"
+#include "core/decision.h"
 #include "core/outcome.h"
 
 /* What is told of a label. Two that go together are one. */
@@ -14,6 +15,7 @@ enum dimension {
 	ROLE,
 	CLASS,
 	KIND,
+	WHY,
 	STAGE,
 	TOPIC,
 	PARTITION,
@@ -24,8 +26,9 @@ enum dimension {
 static const char *const parts[] = {READY_PARTS(X)}, *const stages[] = {STAGES(X)};
 #undef X
 static const char *const versions[] = {DRAFTMILL_VERSION};
-static const char *const results[] = {"job", "duplicate", "dead_letter"}; /* by enum settled */
-static const char *const kinds[] = {"input", "cached", "output"};	  /* by enum token_kind */
+static const char *const results[] = {"job", "duplicate", "dead_letter",
+				      "decision"};		  /* enum settled */
+static const char *const kinds[] = {"input", "cached", "output"}; /* by enum token_kind */
 
 #define VALUES(array) (array), sizeof(array) / sizeof(*(array))
 static const struct label {
@@ -42,6 +45,7 @@ static const struct label {
 	[ROLE] = {"role", &stages[STAGE_generator], ROLE_NONE},
 	[CLASS] = {"class", reply_class_names, N_REPLY_CLASSES},
 	[KIND] = {"kind", VALUES(kinds)},
+	[WHY] = {"why", case_end_names, N_CASE_ENDS},
 	[STAGE] = {"stage", VALUES(stages)},
 	[TOPIC] = {"topic", NULL, 0}, /* of the settings */
 	[PARTITION] = {"partition", NULL, METRIC_PARTITIONS},

@@ -59,6 +59,7 @@ static const struct profile_key keys[] = {
 	KEY("score_max", PLAIN, "100"),
 	KEY("severity_threshold", PLAIN, "3"),
 	KEY("stakes", TEXT, "normal"),
+	KEY("undo_seconds", PLAIN, NULL),
 	KEY("gate_permille", PLAIN, NULL),
 	KEY("iterations_over_3", PLAIN, "false"),
 	KEY("categories", TEXTS, NULL),

@@ -61,8 +61,8 @@ static struct str headers_json(struct arena *a, const struct record *m)
 }
 
 /* @first: of the job that has the identity; NULL: the message is at fault alone. */
-static void dead(struct run *r, enum dead_reason reason, struct str detail,
-		 const struct stored_why *first)
+static void store_letter(struct run *r, struct str reason, struct str detail,
+			 const struct stored_why *first)
 {
 	const struct record *m = r->message;
 	const struct runs_config *c = &r->runs->c;
@@ -73,7 +73,7 @@ static void dead(struct run *r, enum dead_reason reason, struct str detail,
 					.topic = m->topic,
 					.part = m->partition,
 					.offset = m->offset,
-					.reason = str_c(dead_names[reason]),
+					.reason = arena_str(r->arena, reason),
 					.detail =
 						arena_str(r->arena, text_to_utf8(r->arena, detail)),
 					.key = m->key,
@@ -106,6 +106,20 @@ static void dead(struct run *r, enum dead_reason reason, struct str detail,
 	log_warn("dead_letter", L_STRN("reason", row->reason), L_STRN("topic", row->topic),
 		 L_INT("partition", row->part), L_INT("offset", row->offset));
 	trail_dead_letter(c->trail, row, &r->letter_event, letter_stored, r);
+}
+
+static void dead(struct run *r, enum dead_reason reason, struct str detail,
+		 const struct stored_why *first)
+{
+	store_letter(r, str_c(dead_names[reason]), detail, first);
+}
+
+void runs_dead_letter(struct runs *rs, const struct record *m, struct str reason, struct str detail)
+{
+	struct run *r = run_new(rs);
+
+	r->message = record_copy(r->arena, m);
+	store_letter(r, reason, detail, NULL);
 }
 
 /* ---- a message that is a job ---- */
@@ -266,29 +280,13 @@ bool runs_wait_for_profile(const struct runs *rs)
 	return rs->n_lookups > 0;
 }
 
-static const struct record *keep_record(struct arena *a, const struct record *m)
-{
-	struct record *own = arena_alloc(a, sizeof(*own));
-	struct header *h = arena_array(a, struct header, m->n_header);
-
-	for (int i = 0; i < m->n_header; i++)
-		h[i] = (struct header){arena_str(a, m->header[i].key),
-				       arena_str(a, m->header[i].value)};
-	*own = *m;
-	own->topic = arena_str(a, m->topic);
-	own->key = arena_str(a, m->key);
-	own->value = arena_str(a, m->value);
-	own->header = h;
-	return own;
-}
-
 void runs_message(struct runs *rs, const struct record *m, int n_strike)
 {
 	struct run *r = run_new(rs);
 	struct err err = {""};
 	enum dead_reason reason;
 
-	r->message = keep_record(r->arena, m);
+	r->message = record_copy(r->arena, m);
 	if (n_strike >= STRIKES_MAX) {
 		dead(r, DEAD_poison,
 		     arena_printf(r->arena, "it was in hand at %d crashes; not parsed", n_strike),

@@ -12,7 +12,6 @@
 #include <sys/queue.h>
 
 /* Crashes with a message or a job in hand; then it is not touched again */
-enum { STRIKES_MAX = 3 };
 
 enum { ASK_AGAIN_MS = 500 }; /* until lease, database and credential let a request be sent */
 enum { FAILURE_WORDS_BYTES = 300 };

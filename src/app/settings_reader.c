@@ -301,8 +301,9 @@ static void check_topics(struct settings_reader *r)
 		if (same < n)
 			faults_add(
 				r->faults, NULL, "kafka.job_topics: %s %s", need[i].name,
-				same < r->out->n_job_topic
-					? "stands there twice; name it once"
+				same < r->out->n_job_topic ? "stands there twice; name it once"
+				: same == n - 1
+					? "is the topic of decisions; leave it out"
 					: "is written by the workers themselves; leave it out, "
 					  "and send what is to be read again to a topic of jobs");
 	}

@@ -1,5 +1,6 @@
 #include "app/topics.h"
 
+#include "core/decision.h"
 #include "core/event.h"
 
 #define DAY_MS (24LL * 3600 * 1000)
@@ -14,6 +15,7 @@ static const struct {
 	{"results", 6, 14},
 	{"review", 3, 30},
 	{DEAD_LETTER_TOPIC, 1, 30},
+	{DECISIONS_TOPIC, 1, 30},
 };
 
 static struct topic_need need_of(const struct settings *s, const char *suffix)
@@ -36,7 +38,7 @@ const struct topic_need *topics_needed(const struct settings *s, int *n)
 	while (event_kind_at(n_kind))
 		n_kind++;
 	struct topic_need *need =
-		arena_array(s->arena, struct topic_need, s->n_job_topic + n_kind + 1);
+		arena_array(s->arena, struct topic_need, s->n_job_topic + n_kind + 2);
 	for (*n = 0; *n < s->n_job_topic; (*n)++) {
 		need[*n] = need_of(s, "");
 		need[*n].name = s->job_topic[*n];
@@ -45,7 +47,19 @@ const struct topic_need *topics_needed(const struct settings *s, int *n)
 	for (int i = 0; i < n_kind; i++)
 		need[(*n)++] = need_of(s, event_kind_at(i)->topic);
 	need[(*n)++] = need_of(s, DEAD_LETTER_TOPIC);
+	need[*n] = need_of(s, DECISIONS_TOPIC);
+	need[(*n)++].operation = "Read";
 	return need;
+}
+
+const char *const *topics_read(const struct settings *s, int *n)
+{
+	const char **topic = arena_array(s->arena, const char *, 1 + s->n_job_topic);
+
+	topic[0] = need_of(s, DECISIONS_TOPIC).name;
+	for (*n = 1; *n <= s->n_job_topic; (*n)++)
+		topic[*n] = s->job_topic[*n - 1];
+	return topic;
 }
 
 static void denied(const struct settings *s, const char *what, const char *operation,

@@ -1,6 +1,7 @@
 #include "app/worker.h"
 
 #include "app/blame.h"
+#include "app/cases.h"
 #include "app/drain.h"
 #include "app/lease.h"
 #include "app/marks.h"
@@ -8,6 +9,7 @@
 #include "app/preflight.h"
 #include "app/publish.h"
 #include "app/run.h"
+#include "app/topics.h"
 #include "base/clock.h"
 #include "base/log.h"
 #include "io/cluster.h"
@@ -39,6 +41,7 @@ struct worker {
 	struct trail *trail;
 	struct models *models;
 	struct runs *runs;
+	struct cases *cases;
 	struct consumer *consumer;
 	struct publisher *publisher;
 	struct marks *marks;
@@ -48,7 +51,7 @@ struct worker {
 	struct timer *watchdog, *tick, *limit; /* limit: of STOPPING, then of LEAVING */
 	bool left, broker_is_silent;	       /* silent: it does not answer the farewell */
 	struct arena *arena;		       /* of what lives as long as the worker */
-	const char *cluster;
+	const char *cluster, *decisions_topic;
 
 	bool drain, asks_drained;
 	struct partition_end *end;
@@ -58,7 +61,7 @@ struct worker {
 	size_t turn_bytes;
 	int n_uncounted; /* crashes found whose strikes are not committed */
 	int64_t last_wake_mono_ms;
-	int64_t n_settled[3], n_ended; /* by enum settled */
+	int64_t n_settled[N_SETTLED], n_ended; /* by enum settled */
 };
 
 /* ---- a worker that slept past its lease must not act ---- */
@@ -156,7 +159,11 @@ static void on_record(void *owner, const struct record *m)
 
 	w->turn_bytes += m->key.n + m->value.n;
 	marks_begin(w->marks, m->topic, m->partition, m->offset);
-	runs_message(w->runs, m, fleet_strikes(w->fleet, m->topic, m->partition, m->offset));
+	const int n_strike = fleet_strikes(w->fleet, m->topic, m->partition, m->offset);
+	if (str_is(m->topic, w->decisions_topic) && n_strike < STRIKES_MAX)
+		cases_message(w->cases, m);
+	else
+		runs_message(w->runs, m, n_strike);
 }
 
 static int64_t on_assigned(void *owner, struct str topic, int32_t partition)
@@ -256,7 +263,8 @@ static bool is_full(void *owner)
 	const struct worker *w = owner;
 
 	return w->state == LEAVING ||
-	       runs_bytes(w->runs) + publisher_bytes(w->publisher) >= BYTES_IN_MEMORY;
+	       runs_bytes(w->runs) + cases_bytes(w->cases) + publisher_bytes(w->publisher) >=
+		       BYTES_IN_MEMORY;
 }
 
 static void held(void *owner, struct buf *keys)
@@ -312,10 +320,12 @@ static void log_progress(const struct worker *w, const char *event)
 static void close_work(struct worker *w)
 {
 	monitor_free(w->monitor);
+	cases_free(w->cases);
 	publisher_free(w->publisher);
 	trail_free(w->trail);
 	runs_free(w->runs);
 	w->monitor = NULL;
+	w->cases = NULL;
 	w->publisher = NULL;
 	w->trail = NULL;
 	w->runs = NULL;
@@ -351,6 +361,7 @@ static void stop(struct worker *w, const char *why)
 	log_info("worker_stopping", L_STR("why", why), L_INT("n_in_flight", runs_count(w->runs)));
 	w->state = STOPPING;
 	runs_stop(w->runs);
+	cases_stop(w->cases);
 	notify("STOPPING=1");
 	monitor_stopping(w->monitor);
 	timer_start(w->limit, w->settings->drain_ms, 0);
@@ -395,7 +406,7 @@ static int64_t n_free(const struct worker *w)
 /* Free slots only, so Kafka holds the backlog; orphans go first. A conflict takes a second number. */
 static int n_wanted(const struct worker *w)
 {
-	const int in_memory = runs_count(w->runs);
+	const int in_memory = runs_count(w->runs) + cases_n_waiting(w->cases);
 	int64_t n = n_free(w) - fleet_n_orphans(w->fleet);
 	const int64_t numbers = (fleet_n_numbers(w->fleet) - in_memory) / 2;
 
@@ -432,7 +443,7 @@ static void turn(void *owner)
 	lease_extend(fleet_lease_until_mono_ms(w->fleet));
 	take_records(w, n_wanted(w));
 	if (w->state == STOPPING && !runs_busy(w->runs) && !publisher_count(w->publisher) &&
-	    trail_is_idle(w->trail))
+	    trail_is_idle(w->trail) && !cases_busy(w->cases))
 		leave(w);
 }
 
@@ -473,6 +484,8 @@ static void tick(void *owner)
 	if (w->state == WORKING && !w->n_uncounted &&
 	    publisher_count(w->publisher) < w->settings->in_flight)
 		fleet_adopt(w->fleet, (int)n_free(w));
+	if (!w->n_uncounted)
+		cases_tick(w->cases);
 	if (++w->n_tick % 2 == 0 && !w->n_uncounted)
 		blame_collect(w->blame, on_blame, w);
 	if (w->n_tick % FILE_TICKS == 0)
@@ -513,13 +526,16 @@ static enum status ask_cluster(struct worker *w, struct err *err)
 static enum status open_kafka(struct worker *w, struct err *err)
 {
 	const struct settings *s = w->settings;
+	int n_topic;
+	const char *const *topic = topics_read(s, &n_topic);
 	const struct consumer_config c = {.brokers = s->kafka_brokers,
 					  .group = s->kafka_group,
-					  .topic = s->job_topic,
-					  .n_topic = s->n_job_topic,
+					  .topic = topic,
+					  .n_topic = n_topic,
 					  .option = s->kafka_option,
 					  .n_option = s->n_kafka_option};
 
+	w->decisions_topic = topic[0];
 	enum status status = ask_cluster(w, err);
 	if (status != ST_OK)
 		return status;
@@ -575,6 +591,16 @@ static enum status open_all(struct worker *w, struct err *err)
 	if (s != ST_OK)
 		return s;
 	open_fleet(w);
+	w->cases = cases_new(&(struct cases_config){.reactor = w->reactor,
+						    .settings = w->settings,
+						    .profiles = w->profiles,
+						    .fleet = w->fleet,
+						    .runs = w->runs,
+						    .publisher = w->publisher,
+						    .blame = w->blame,
+						    .metrics = w->metrics,
+						    .settled = settled,
+						    .owner = w});
 	w->monitor =
 		monitor_new(&(struct monitored){w->reactor, w->settings, w->metrics, w->runs,
 						w->consumer, w->fleet, w->trail, w->publisher});

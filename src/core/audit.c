@@ -4,6 +4,7 @@
  */
 #include "core/audit.h"
 
+#include "core/decision.h"
 #include "core/job.h"
 
 static const char CHANGED[] = "the row was changed or added";
@@ -168,13 +169,54 @@ static void check_steps(const struct audit *a)
 		report(a, next_no, &step_table, DELETED);
 }
 
+/* Each decision but the last has a revocation. */
+static void check_case(const struct audit *a, const uint8_t *previous)
+{
+	const struct audit_rows *r = a->rows;
+	int n_revoked = 0;
+
+	for (int i = 0; i < r->n_decision; i++) {
+		const struct decision_row *d = &r->decision[i];
+
+		check_seal(a, ROW_NULL, &decision_table, d, d->seal);
+		check_hash(a, ROW_NULL, &decision_table, d, previous, d->hash);
+		previous = d->hash;
+		if (n_revoked < r->n_revocation && r->revocation[n_revoked].n == d->n) {
+			const struct revocation_row *v = &r->revocation[n_revoked++];
+
+			check_hash(a, ROW_NULL, &revocation_table, v, previous, v->hash);
+			previous = v->hash;
+		} else if (i + 1 < r->n_decision) {
+			report(a, ROW_NULL, &revocation_table, DELETED);
+		}
+	}
+	if (n_revoked < r->n_revocation)
+		report(a, ROW_NULL, &revocation_table, "the row belongs to no decision");
+	for (int i = 0; i < r->n_case_end; i++)
+		check_hash(a, ROW_NULL, &case_end_table, &r->case_end[i], previous,
+			   r->case_end[i].hash);
+}
+
+/* An erasure closes the open case. That event is sealed without a salt, and holds nothing personal. */
+static bool follows_erasure(const struct audit *a, const struct outbox_row *event)
+{
+	static const uint8_t no_salt[SALT_BYTES];
+	uint8_t seal[SHA_BYTES];
+
+	if (!a->rows->n_erasure || !str_is(event->kind, CLOSED_KIND))
+		return false;
+	row_seal(&outbox_table, event, no_salt, seal);
+	return memcmp(seal, event->seal, SHA_BYTES) == 0;
+}
+
 /* @previous NULL: nothing has happened that makes an event. */
 static void check_events(const struct audit *a, const uint8_t *previous)
 {
 	const struct audit_rows *r = a->rows;
 
 	for (const struct outbox_row *event = r->outbox; event < r->outbox + r->n_outbox; event++) {
-		check_seal(a, ROW_NULL, &outbox_table, event, event->seal);
+		if (!follows_erasure(a, event))
+			check_seal(a, ROW_NULL, &outbox_table, event, event->seal);
 		if (previous)
 			check_hash(a, ROW_NULL, &outbox_table, event, previous, event->hash);
 		else
@@ -238,5 +280,6 @@ void audit_job(const struct audit_rows *r, audit_fault_fn *fault, void *owner)
 	check_children(&a, CHILDREN(r, draft));
 	check_children(&a, CHILDREN(r, critique));
 	check_children(&a, CHILDREN(r, issue));
+	check_case(&a, r->n_outcome ? r->outcome->head : NULL);
 	check_events(&a, r->n_outcome ? r->outcome->head : NULL);
 }

@@ -15,7 +15,7 @@ static const struct draft *best_of(const struct ending *e)
 	return no == ROW_NULL ? NULL : &e->history->draft[no];
 }
 
-static void put_some(struct json_out *o, const char *key, struct str s)
+void event_put_some(struct json_out *o, const char *key, struct str s)
 {
 	if (s.p)
 		json_put_str(o, key, s);
@@ -38,7 +38,7 @@ static void put_fields(struct json_out *o, const char *key, const struct draft *
 	json_close(o, '}');
 }
 
-static void put_time(struct json_out *o, const char *key, int64_t unix_ms)
+void event_put_time(struct json_out *o, const char *key, int64_t unix_ms)
 {
 	struct buf text = BUF(64);
 
@@ -55,9 +55,9 @@ static void put_job(struct json_out *o, const struct job *job)
 	json_put_str(o, "source", job->source);
 	json_put_str(o, "id", job->id);
 	json_put_int(o, "revision", job->revision);
-	put_some(o, "batch", job->batch);
-	put_some(o, "tenant", job->tenant);
-	put_some(o, "subject", job->subject);
+	event_put_some(o, "batch", job->batch);
+	event_put_some(o, "tenant", job->tenant);
+	event_put_some(o, "subject", job->subject);
 	if (job->n_tag)
 		json_put_strs(o, "tags", job->tag, job->n_tag);
 	if (job->attributes.p)
@@ -109,7 +109,7 @@ static void put_tail(struct json_out *o, const struct ending *e)
 	json_close(o, '}');
 	json_put_int(o, "cost_micro_usd", end->cost_micro_usd);
 	json_put_int(o, "active_ms", end->active_ms);
-	put_time(o, "at", end->at_ms);
+	event_put_time(o, "at", end->at_ms);
 	json_put_str(o, "chain_head", arena_hex(e->history->arena, end->head, SHA_BYTES));
 }
 
@@ -182,8 +182,8 @@ static void put_issue(struct json_out *o, const struct issue *i)
 	json_put_int(o, "severity", i->severity);
 	json_put_str(o, "snippet", i->snippet);
 	json_put_str(o, "suggestion", i->suggestion);
-	put_some(o, "source", i->source);
-	put_some(o, "miscited", i->miscited);
+	event_put_some(o, "source", i->source);
+	event_put_some(o, "miscited", i->miscited);
 	json_put_bool(o, "anchored", i->at >= 0);
 	json_close(o, '}');
 }
@@ -191,16 +191,16 @@ static void put_issue(struct json_out *o, const struct issue *i)
 static void put_critique(struct json_out *o, const struct critique *c, bool with_texts)
 {
 	json_open(o, NULL, '{');
-	put_some(o, "tool", c->tool);
+	event_put_some(o, "tool", c->tool);
 	json_put_int(o, "draft_no", c->draft_no);
 	json_put_bool(o, "valid", c->valid);
-	put_some(o, "fault", c->fault);
+	event_put_some(o, "fault", c->fault);
 	if (c->valid && !c->tool.p) {
 		json_put_str(o, "verdict", str_c(c->pass ? "pass" : "fail"));
 		put_known(o, "score", c->score);
 	}
 	if (with_texts)
-		put_some(o, "reasons", c->reasons);
+		event_put_some(o, "reasons", c->reasons);
 	json_open(o, "issues", '[');
 	for (int i = 0; with_texts && i < c->n_issue; i++)
 		put_issue(o, &c->issue[i]);
@@ -227,9 +227,9 @@ static void put_comparisons(struct json_out *o, const struct history *h, bool wi
 		json_open(o, NULL, '{');
 		json_put_int(o, "first_draft_no", c->first_no);
 		json_put_str(o, "better", str_c(better_names[c->better]));
-		put_some(o, "fault", c->fault);
+		event_put_some(o, "fault", c->fault);
 		if (with_texts)
-			put_some(o, "reasons", c->reasons);
+			event_put_some(o, "reasons", c->reasons);
 		json_close(o, '}');
 	}
 	json_close(o, ']');
@@ -267,7 +267,7 @@ static void put_request(struct json_out *o, const struct ending *e)
 {
 	const struct job *job = e->history->job;
 
-	put_some(o, "task", job->task);
+	event_put_some(o, "task", job->task);
 	json_open(o, "variables", '{');
 	for (int i = 0; i < job->n_variable; i++)
 		json_put_pair(o, job->variable[i].name, job->variable[i].value);
@@ -295,11 +295,12 @@ static void write_opened(const struct ending *e, const uint8_t event_id[UUID_BYT
 {
 	const struct history *h = e->history;
 	struct json_out o = {out, false};
+	uint8_t shown[SHA_BYTES];
 
 	json_open(&o, NULL, '{');
 	put_head(&o, e, "opened", event_id);
 	json_put_str(&o, "stakes", str_c(stakes_names[e->history->job->stakes]));
-	put_some(&o, "stakes_by", e->history->job->stakes_by);
+	event_put_some(&o, "stakes_by", e->history->job->stakes_by);
 	if (with_texts)
 		put_request(&o, e);
 	put_drafts(&o, h, with_texts);
@@ -315,6 +316,8 @@ static void write_opened(const struct ending *e, const uint8_t event_id[UUID_BYT
 	else
 		json_put_bool(&o, "texts_omitted", true);
 	put_known(&o, "best_draft_no", e->outcome->draft_no);
+	sha256(best_of(e) ? best_of(e)->text : STR_OF(""), shown);
+	json_put_str(&o, "shown", arena_hex(h->arena, shown, SHA_BYTES));
 	put_tail(&o, e);
 	json_close(&o, '}');
 }
@@ -323,7 +326,7 @@ static void write_opened(const struct ending *e, const uint8_t event_id[UUID_BYT
 
 static const struct event_kind kinds[] = {
 	{RESULT_KIND, RESULTS_TOPIC, NULL, write_outcome},
-	{"opened", "review", is_escalated, write_opened},
+	{"opened", REVIEW_TOPIC, is_escalated, write_opened},
 };
 
 const struct event_kind *event_kind_at(int i)

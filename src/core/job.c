@@ -267,15 +267,19 @@ static enum dead_reason read_body(struct arena *a, const struct message *m, stru
 	return DEAD_NONE;
 }
 
+const enum dead_reason dead_of_schema_fault[] = {
+	[SCHEMA_FITS] = DEAD_NONE,
+	[SCHEMA_TYPE] = DEAD_wrong_type,
+	[SCHEMA_MISSING] = DEAD_missing_field,
+	[SCHEMA_UNKNOWN] = DEAD_unknown_field,
+	[SCHEMA_RANGE] = DEAD_out_of_range,
+	[SCHEMA_UNDECIDED] = DEAD_out_of_range,
+};
+
 static enum dead_reason read_message(struct arena *a, const struct message *m,
 				     const struct schema *job_schema, struct job *job,
 				     struct err *err)
 {
-	static const enum dead_reason reasons[] = {
-		[SCHEMA_TYPE] = DEAD_wrong_type,	[SCHEMA_MISSING] = DEAD_missing_field,
-		[SCHEMA_UNKNOWN] = DEAD_unknown_field,	[SCHEMA_RANGE] = DEAD_out_of_range,
-		[SCHEMA_UNDECIDED] = DEAD_out_of_range,
-	};
 	enum schema_fault fault = schema_check(job_schema, m->body, m->id.p ? "id" : NULL, err);
 
 	enum dead_reason reason = read_identity(a, m, job, fault == SCHEMA_FITS ? err : NULL);
@@ -283,7 +287,7 @@ static enum dead_reason read_message(struct arena *a, const struct message *m,
 	/* A dead letter is erased by its subject, too. */
 	job->subject = content_text(a, json_get(m->body, "subject"));
 	if (fault != SCHEMA_FITS)
-		return reasons[fault];
+		return dead_of_schema_fault[fault];
 	return reason == DEAD_NONE ? read_body(a, m, job, err) : reason;
 }
 

@@ -238,3 +238,19 @@ enum dead_reason message_read(struct arena *a, const struct record *record, stru
 	*out = (struct message){0};
 	return reason;
 }
+
+const struct record *record_copy(struct arena *a, const struct record *m)
+{
+	struct record *own = arena_alloc(a, sizeof(*own));
+	struct header *h = arena_array(a, struct header, m->n_header);
+
+	for (int i = 0; i < m->n_header; i++)
+		h[i] = (struct header){arena_str(a, m->header[i].key),
+				       arena_str(a, m->header[i].value)};
+	*own = *m;
+	own->topic = arena_str(a, m->topic);
+	own->key = arena_str(a, m->key);
+	own->value = arena_str(a, m->value);
+	own->header = h;
+	return own;
+}

@@ -82,6 +82,7 @@ static const struct member profile_fields[] = {
 	INT(profile, score_max, 10, 100),
 	INT(profile, severity_threshold, 1, 5),
 	FIELD(INTEGER, "candidates", AT(profile, candidates), RANGE(1, CANDIDATES_MAX), .optional = true),
+	FIELD(INTEGER, "undo_seconds", AT(profile, undo_seconds), RANGE(0, DAY_MS / 1000), .nullable = true, .optional = true),
 	FIELD(INTEGER, "gate_permille", AT(profile, gate_permille), RANGE(0, 1000), .nullable = true),
 	ALONE("categories"), ALONE("checks"), ALONE("cite_sources"), ALONE("constraints"), ALONE("fields"), ALONE("iterations_over_3"), ALONE("limits"),
 	ALONE("models"), ALONE("output_tokens"), ALONE("prompts"), ALONE("role_ms"), ALONE("stakes_rules"), ALONE("tools"), ALONE("version"),

@@ -60,6 +60,18 @@ const struct table sent_table = TABLE("outbox_sent", SENT_ROW(H, P, I, U, T));
 const struct table dead_letter_table = TABLE("dead_letter", DEAD_LETTER_ROW(H, P, I, U, T));
 #undef ROW
 
+#define ROW struct decision_row
+const struct table decision_table = TABLE("decision", DECISION_ROW(H, P, I, U, T));
+#undef ROW
+
+#define ROW struct revocation_row
+const struct table revocation_table = TABLE("revocation", REVOCATION_ROW(H, P, I, U, T));
+#undef ROW
+
+#define ROW struct case_end_row
+const struct table case_end_table = TABLE("case_end", CASE_END_ROW(H, P, I, U, T));
+#undef ROW
+
 #define ROW struct erasure_row
 const struct table erasure_table = TABLE("erasure", ERASURE_ROW(H, P, I, U, T));
 #undef ROW

@@ -88,7 +88,8 @@ static const struct op_kind terminate = {
 		{{"fleet_terminate",
 		  "select pg_terminate_backend(a.pid, $2) from draftmill.worker_lease l"
 		  " join pg_stat_activity a on a.application_name"
-		  " in ('draftmill-trail/' || l.worker_id, 'draftmill-control/' || l.worker_id)"
+		  " in ('draftmill-trail/' || l.worker_id, 'draftmill-control/' || l.worker_id,"
+		  " 'draftmill-cases/' || l.worker_id)"
 		  " where l.worker_id <> $1 and l.lease_until <= $4::timestamptz"
 		  " and a.datname = current_database() and a.usename = current_user"
 		  " and a.pid <> pg_backend_pid() limit $3",

@@ -152,7 +152,7 @@ static const struct op_kind ask_drained = {
 		  " on m.cluster = e.cluster and m.topic = e.topic and m.part = e.part"
 		  " where e.high > e.low and coalesce(m.next_offset, 0) < e.high),"
 		  " (select count(*) from message m join e using (cluster, topic, part)"
-		  " where m.\"offset\" < e.high)",
+		  " where m.\"offset\" < e.high) + (select count(*) from draftmill.due_cases(1))",
 		  NULL}},
 	.finish = drained_finish,
 };

@@ -90,6 +90,18 @@ void array_column(struct buf *out, const struct column *c, const void *const *ro
 		put_field(out, c->type, (const char *)row[i] + c->offset);
 }
 
+void row_insert(struct buf *sql, const struct table *t)
+{
+	struct buf names = BUF(4096);
+	for (int i = 0; i < t->n_column; i++)
+		buf_printf(&names, "%s\"%s\"", i ? ", " : "", t->column[i].name);
+	buf_printf(sql, "insert into draftmill.%s (%s) select * from unnest(", t->name, names.p);
+	for (int i = 0; i < t->n_column; i++)
+		buf_printf(sql, "%s$%d::%s[]", i ? ", " : "", i + 1, array_type(t->column[i].type));
+	buf_printf(sql, ") as t (%s)", names.p);
+	buf_release(&names);
+}
+
 struct pg_param param_int8(uint8_t room[8], int64_t value)
 {
 	uint64_t be = htobe64((uint64_t)value);

@@ -150,14 +150,7 @@ struct trail_sql {
 /* insert into step (job_no, ..) select * from unnest($1::bigint[], ..) as t (job_no, ..) where .. order by .. on conflict .. */
 static void write_insert(struct buf *sql, const struct spec *s, bool again)
 {
-	const struct table *t = s->table;
-	struct buf names = BUF(4096);
-	for (int i = 0; i < t->n_column; i++)
-		buf_printf(&names, "%s\"%s\"", i ? ", " : "", t->column[i].name);
-	buf_printf(sql, "insert into draftmill.%s (%s) select * from unnest(", t->name, names.p);
-	for (int i = 0; i < t->n_column; i++)
-		buf_printf(sql, "%s$%d::%s[]", i ? ", " : "", i + 1, array_type(t->column[i].type));
-	buf_printf(sql, ") as t (%s)", names.p);
+	row_insert(sql, s->table);
 	if (s->where)
 		buf_printf(sql, " where %s", s->where);
 	if (s->order)
@@ -166,7 +159,6 @@ static void write_insert(struct buf *sql, const struct spec *s, bool again)
 		buf_puts(sql, s->conflict);
 	else if (again)
 		buf_puts(sql, OR_NOTHING);
-	buf_release(&names);
 }
 
 struct trail_sql *trail_sql_new(void)

@@ -127,7 +127,7 @@ def test_the_topics_are_shown(stack):
     done = stack.draftmill("topics", "--json", *CONFIG)
     assert {topic["topic"]: (topic["state"], topic["partitions"]) for topic in json.loads(done.stdout)} == {
         name: ("there", stack.topics[name])
-        for name in ("draftmill.jobs", "draftmill.results", "draftmill.review", "draftmill.jobs.dlq")}
+        for name in ("draftmill.jobs", "draftmill.results", "draftmill.review", "draftmill.jobs.dlq", "draftmill.decisions")}
     done = stack.draftmill("topics", *CONFIG, "--kafka.brokers=127.0.0.1:1", check=False)
     assert done.returncode == 69 and "Connection refused" in done.stderr and "mend the port in kafka.brokers" in done.stderr
 

@@ -38,7 +38,7 @@ def test_topics_are_there_when_their_making_is_told(stack):
         stack.draftmill("topics", "--config", stack.config, "--create", env={"DRAFTMILL_KAFKA_TOPIC_PREFIX": f"made-{number}."})
         known = stack.broker.admin.list_topics(timeout=PATIENCE_S).topics
         assert {name for name in known if name.startswith(f"made-{number}.")} == {
-            f"made-{number}.{name}" for name in ("jobs", "results", "review", "jobs.dlq")}
+            f"made-{number}.{name}" for name in ("jobs", "results", "review", "jobs.dlq", "decisions")}
 
 
 def test_submit_to_a_topic_that_is_not_there_says_what_makes_it(stack):

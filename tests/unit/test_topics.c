@@ -29,14 +29,14 @@ static void each_topic_is_needed_with_one_right(void **state)
 	} wanted[] = {
 		{"t.urgent", "Read", 12, 14},	{"t.jobs", "Read", 12, 14},
 		{"t.results", "Write", 6, 14},	{"t.review", "Write", 3, 30},
-		{"t.jobs.dlq", "Write", 1, 30},
+		{"t.jobs.dlq", "Write", 1, 30}, {"t.decisions", "Read", 1, 30},
 	};
 	struct arena *a = arena_new();
 	struct settings s = with(a);
 	int n;
 	const struct topic_need *need = topics_needed(&s, &n);
 
-	assert_int_equal(n, 5);
+	assert_int_equal(n, 6);
 	for (int i = 0; i < n; i++) {
 		assert_string_equal(need[i].name, wanted[i].name);
 		assert_string_equal(need[i].operation, wanted[i].operation);

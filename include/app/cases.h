@@ -1,0 +1,47 @@
+/*
+ * app/cases.h - the worker's part in a case. It stores the decisions that come by the topic, lets
+ * decisions hold when their undo time is over, and makes the events of each case that ends.
+ *
+ * It has a connection of its own, so a reviewer's open transaction delays no job and no heartbeat.
+ */
+#ifndef APP_CASES_H
+#define APP_CASES_H
+
+#include "app/blame.h"
+#include "app/publish.h"
+#include "app/run.h"
+
+struct cases;
+
+struct cases_config { /* the struct is copied; what it points to must outlive the cases */
+	struct reactor *reactor;
+	const struct settings *settings;
+	struct profiles *profiles;
+	struct fleet *fleet;
+	struct runs *runs; /* stores the dead letters */
+	struct publisher *publisher;
+	struct blame *blame;
+	struct metrics *metrics;
+	void (*settled)(void *owner, const struct record *, enum settled); /* as in run_hooks */
+	void *owner;
+};
+
+struct cases *cases_new(const struct cases_config *);
+/* A transaction that is open rolls back, and another worker repeats it. NULL is fine. */
+void cases_free(struct cases *);
+
+/* Looks for cases that are due. Call it a few times a second while the worker is registered. */
+void cases_tick(struct cases *);
+/* Begins no further transaction. */
+void cases_stop(struct cases *);
+/* Whether a transaction is open. */
+bool cases_busy(const struct cases *);
+
+/* Copies a record of the decisions topic. Its mark is settled once the decision or its dead letter
+ * is stored. Decisions are stored in the order of these calls. */
+void cases_message(struct cases *, const struct record *);
+/* The records that wait, and their memory. Each may need a number for a dead letter. */
+int cases_n_waiting(const struct cases *);
+size_t cases_bytes(const struct cases *);
+
+#endif

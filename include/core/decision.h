@@ -1,0 +1,50 @@
+/*
+ * core/decision.h - a person's decision: its message, the checks of its text, and its events.
+ *
+ * The rule that accepts or refuses a decision is the SQL function decide(). The shapes are in
+ * config/schema: decision, reviewed and review-closed.
+ */
+#ifndef CORE_DECISION_H
+#define CORE_DECISION_H
+
+#include "core/answer.h"
+#include "core/job.h"
+
+#define DECISIONS_TOPIC "decisions" /* behind the prefix */
+#define REVIEWED_KIND "reviewed"
+#define CLOSED_KIND "closed"
+
+/* The values of case_end.why; NULL at the end. */
+enum { N_CASE_ENDS = 9 };
+extern const char *const case_end_names[N_CASE_ENDS + 1];
+
+/* Reads a record of the decisions topic, and puts its decision into @a as a JSON object that fits
+ * @schema. Returns DEAD_NONE, or the reason and in *err the place. */
+enum dead_reason decision_read(struct arena *a, const struct record *, const struct schema *schema,
+			       struct str *json, struct err *err) MUST_CHECK;
+
+/* A stored text with its parts. @fields is the column of that name. The result borrows @body and
+ * lives in @a. */
+struct answer stored_text(struct arena *a, struct str body, struct str fields);
+
+/* The names of the hard checks that an edit fails and that its `anyway` does not name, with commas,
+ * in @a. Empty: the edit may be sent. */
+struct str decision_red_checks(struct arena *a, const struct profile *, const struct job *,
+			       const struct decision_row *edit);
+
+struct case_ending { /* all is borrowed */
+	const struct job_row *job;
+	const uint8_t *outcome_head;
+	struct str closed_why; /* of a case that ends undecided; absent: the decision holds */
+	/* With @closed_why: the decision that was pending then, or NULL. */
+	const struct decision_row *decision;
+	struct answer text; /* the edit, or else the draft that was shown */
+	int64_t at_ms;	    /* Unix time */
+};
+
+/* Makes `reviewed` if a decision holds, and `closed`. Returns their number. They live in @a. */
+enum { CASE_EVENTS_MAX = 2 };
+int case_events(struct arena *a, const struct case_ending *, struct str topic_prefix,
+		struct outbox_row out[CASE_EVENTS_MAX]);
+
+#endif

@@ -1,0 +1,558 @@
+/*
+ * Runs the worker's two transactions on cases, one at a time:
+ *
+ *	a message    fence, decide()      load the case    check an edit                    commit
+ *	due cases    fence, take_cases()  load the cases   check, settle, add the events    commit
+ *
+ * The first function locks the jobs, so nothing changes between loading and the commit. After a
+ * failure or a crash the whole transaction is repeated.
+ */
+#include "app/cases.h"
+
+#include "app/failpoint.h"
+#include "base/clock.h"
+#include "base/embed.h"
+#include "base/log.h"
+#include "base/memory.h"
+#include "core/decision.h"
+#include "io/pg_row.h"
+
+#include <sys/queue.h>
+
+EMBED(decision_schema, "config/schema/decision.schema.json");
+
+enum {
+	CASES_AT_ONCE = 16,
+	UNPUBLISHED_MAX = 1024, /* events; from here on no case is taken */
+	SQL_BYTES_MAX = 8 << 10,
+};
+
+struct waiting { /* a message of the decisions topic */
+	STAILQ_ENTRY(waiting) link;
+	struct arena *arena; /* of all this */
+	struct record record;
+	struct str json;
+};
+
+struct taken { /* a case that the transaction has locked */
+	struct job_row job;
+	struct decision_row decision;
+	struct case_ending ending;
+	struct str profile_json;
+	int64_t n_strike;
+	struct outbox_row event[CASE_EVENTS_MAX];
+	int n_event;
+};
+
+typedef void answered_fn(struct cases *);
+
+struct cases {
+	struct cases_config c;
+	struct arena *own;
+	const struct schema *schema;
+	struct pg *pg; /* NULL before the first tick */
+	STAILQ_HEAD(, waiting) waiting;
+	int n_waiting;
+	size_t waiting_bytes;
+	bool should_look, is_stopped;
+	int n_singly; /* after a failure, so many transactions take one case each */
+
+	/* the transaction */
+	answered_fn *answered; /* NULL: none is open */
+	bool is_for_message;
+	struct arena *arena;
+	struct pg_rows **answer; /* to the statements that were sent last */
+	int n_answer, cap_answer;
+	struct taken taken[CASES_AT_ONCE];
+	int n_taken;
+	struct str reason, detail; /* why the message is refused; absent: it is not */
+	struct str stand_in;	   /* for its value, if its job is erased */
+};
+
+static void go_on(struct cases *cs);
+
+/* ---- statements ---- */
+
+/* Queues a statement with the parameters that follow. */
+#define SEND(cs, name, sql, ...)                                                                   \
+	pg_send((cs)->pg, name, sql, (struct pg_param[]){__VA_ARGS__},                             \
+		sizeof((struct pg_param[]){__VA_ARGS__}) / sizeof(struct pg_param))
+#define NUMBER(value) param_int8((uint8_t[8]){0}, value)
+
+static void drop_answers(struct cases *cs)
+{
+	while (cs->n_answer)
+		pg_rows_free(cs->answer[--cs->n_answer]);
+}
+
+/* Sends the statements that are queued. @next runs if all of them succeed. */
+static void then(struct cases *cs, answered_fn *next)
+{
+	drop_answers(cs);
+	cs->answered = next;
+	pg_sync(cs->pg);
+}
+
+static void begin(struct cases *cs)
+{
+	arena_free(cs->arena);
+	cs->arena = arena_new();
+	pg_send(cs->pg, NULL, "begin isolation level read committed", NULL, 0);
+	SEND(cs, "fence", "select draftmill.fence($1)", NUMBER(fleet_worker_id(cs->c.fleet)));
+}
+
+static void commit(struct cases *cs, answered_fn *next)
+{
+	pg_send(cs->pg, NULL, "commit", NULL, 0);
+	then(cs, next);
+}
+
+static const struct pg_rows *last_answer(const struct cases *cs)
+{
+	return cs->answer[cs->n_answer - 1];
+}
+
+static void insert_row(struct cases *cs, const struct table *table, const void *row)
+{
+	struct pg_param *param = arena_array(cs->arena, struct pg_param, table->n_column);
+	struct buf sql = BUF(SQL_BYTES_MAX);
+
+	for (int i = 0; i < table->n_column; i++) {
+		struct buf array = BUF(SIZE_MAX / 2);
+
+		array_column(&array, &table->column[i], &row, 1);
+		param[i].value = arena_take(cs->arena, &array);
+	}
+	row_insert(&sql, table);
+	pg_send(cs->pg, table->name, sql.p, param, table->n_column);
+	buf_release(&sql);
+}
+
+/* ---- loading and checking a case ---- */
+
+/* clang-format off */
+/* Both follow the columns of their table. */
+static const char job_sql[] =
+	", (select head from draftmill.outcome where job_no = $1),"
+	" (select why from draftmill.case_end where job_no = $1),"
+	" (select count(*) from draftmill.strike where what = $1::text)"
+	" from draftmill.job where job_no = $1";
+enum { OUTCOME_HEAD, CLOSED_WHY, N_STRIKE };
+
+/* The decision that is pending, or that was pending when the case closed. */
+#define OF_SHOWN_DRAFT \
+	" from draftmill.draft where job_no = $1" \
+	" and draft_no = (select draft_no from draftmill.outcome where job_no = $1)"
+static const char decision_sql[] =
+	", (select body" OF_SHOWN_DRAFT "), (select fields" OF_SHOWN_DRAFT "),"
+	" (select body from draftmill.profile"
+	"   where profile_sha = (select profile_sha from draftmill.job where job_no = $1))"
+	" from draftmill.decision where job_no = $1 and n not in ("
+	"   select n from draftmill.revocation where job_no = $1"
+	"   and reason not in (select why from draftmill.case_end where job_no = $1))";
+enum { DRAFT_BODY, DRAFT_FIELDS, PROFILE_JSON };
+/* clang-format on */
+
+static void select_row(struct cases *cs, const char *name, const struct table *table,
+		       const char *rest, int64_t job_no)
+{
+	struct buf sql = BUF(SQL_BYTES_MAX);
+
+	buf_puts(&sql, "select ");
+	row_columns(&sql, table);
+	buf_puts(&sql, rest);
+	SEND(cs, name, sql.p, NUMBER(job_no));
+	buf_release(&sql);
+}
+
+static void load_case(struct cases *cs, int64_t job_no)
+{
+	cs->taken[cs->n_taken++] = (struct taken){.job.job_no = job_no};
+	select_row(cs, "load_job", &job_table, job_sql, job_no);
+	select_row(cs, "load_decision", &decision_table, decision_sql, job_no);
+}
+
+/* Reads the answers to the @i-th load_case(). */
+static struct taken *read_case(struct cases *cs, int i)
+{
+	const struct pg_rows *job = cs->answer[2 * i], *decision = cs->answer[2 * i + 1];
+	const int after_job = job_table.n_column, after_decision = decision_table.n_column;
+	struct arena *a = cs->arena;
+	struct taken *t = &cs->taken[i];
+	const struct str stored_head = pg_bytes(job, a, 0, after_job + OUTCOME_HEAD);
+
+	row_read(&job_table, job, 0, a, &t->job);
+	t->n_strike = pg_int(job, 0, after_job + N_STRIKE);
+	t->ending = (struct case_ending){
+		.job = &t->job,
+		.outcome_head = stored_head.n == SHA_BYTES ? (const uint8_t *)stored_head.p : NULL,
+		.closed_why = arena_str(a, pg_text(job, 0, after_job + CLOSED_WHY)),
+		.at_ms = clock_unix_ms()};
+	if (!pg_n(decision))
+		return t;
+	row_read(&decision_table, decision, 0, a, &t->decision);
+	t->ending.decision = &t->decision;
+	t->profile_json = arena_str(a, pg_text(decision, 0, after_decision + PROFILE_JSON));
+	if (t->decision.body.p)
+		t->ending.text = stored_text(a, t->decision.body, t->decision.fields);
+	else
+		t->ending.text = stored_text(
+			a, arena_str(a, pg_text(decision, 0, after_decision + DRAFT_BODY)),
+			pg_text(decision, 0, after_decision + DRAFT_FIELDS));
+	return t;
+}
+
+/* As decision_red_checks(). Absent: the text cannot be checked, and *err says why. */
+static struct str check_edit(struct cases *cs, const struct taken *t, struct err *err)
+{
+	struct profiles *profiles = cs->c.profiles;
+	const struct profile *profile;
+	struct job job;
+
+	if (t->n_strike >= STRIKES_MAX)
+		return ERR_SET(err, str_c(NULL), "the job was in hand at %d crashes", STRIKES_MAX);
+	failpoint("edit", t->decision.body);
+	if (profiles_pinned(profiles, t->job.profile_sha, t->profile_json, &profile, err) !=
+		    ST_OK ||
+	    job_read_stored(cs->arena, &t->job, profiles_job_schema(profiles), &job, err) !=
+		    DEAD_NONE)
+		return str_c(NULL);
+	return decision_red_checks(cs->arena, profile, &job, &t->decision);
+}
+
+/* Revokes the pending decision if it is an edit that may not be sent. decide() itself has compared
+ * an approval with the stored checks of its draft. */
+static bool refuse_if_red(struct cases *cs, const struct taken *t)
+{
+	struct err err = {""};
+
+	if (!t->decision.body.p)
+		return false;
+	blame_set(cs->c.blame, NULL, t->job.job_no);
+	const struct str red = check_edit(cs, t, &err);
+	blame_set(cs->c.blame, NULL, 0);
+	if (red.p && !red.n)
+		return false;
+	log_warn("edit_refused", L_INT("job_no", t->job.job_no),
+		 L_STR(red.p ? "red_checks" : "why", red.p ? red.p : err.text));
+	SEND(cs, "refuse", "select reason, detail from draftmill.refuse_decision($1, $2::int, $3)",
+	     NUMBER(t->job.job_no), NUMBER(t->decision.n), param_text(red));
+	return true;
+}
+
+/* ---- cases that are due ---- */
+
+static void settle(struct cases *cs, struct taken *t)
+{
+	if (!t->ending.closed_why.p) {
+		if (refuse_if_red(cs, t))
+			return;
+		SEND(cs, "settle", "select draftmill.settle_decision($1, $2::int)",
+		     NUMBER(t->job.job_no), NUMBER(t->decision.n));
+	}
+	t->n_event = case_events(cs->arena, &t->ending, str_c(cs->c.settings->kafka_topic_prefix),
+				 t->event);
+	for (const struct outbox_row *event = t->event; event < t->event + t->n_event; event++) {
+		insert_row(cs, &outbox_table, event);
+		SEND(cs, "queue",
+		     "insert into draftmill.todo (job_no, what, worker_id) values ($1, $2, $3)",
+		     NUMBER(event->job_no), param_text(event->kind),
+		     NUMBER(fleet_worker_id(cs->c.fleet)));
+	}
+}
+
+/* If this answer is lost, the fleet finds the events among this worker's rows of todo. */
+static void on_settled(struct cases *cs)
+{
+	for (const struct taken *t = cs->taken; t < cs->taken + cs->n_taken; t++) {
+		const struct str why =
+			t->ending.closed_why.p ? t->ending.closed_why : t->decision.verdict;
+
+		if (!t->n_event)
+			continue;
+		log_info("case_ended", L_INT("job_no", t->job.job_no), L_STRN("why", why));
+		for (int i = 0; i < N_CASE_ENDS; i++)
+			metrics_add(cs->c.metrics, cases_ended_total,
+				    str_is(why, case_end_names[i]), i);
+		for (int i = 0; i < t->n_event; i++)
+			if (!publisher_has(cs->c.publisher, t->job.job_no, t->event[i].kind))
+				publish(cs->c.publisher, &t->event[i], NULL);
+	}
+	cs->n_singly -= cs->n_singly > 0;
+	go_on(cs);
+}
+
+static void on_cases_loaded(struct cases *cs)
+{
+	for (int i = 0; i < cs->n_taken; i++)
+		settle(cs, read_case(cs, i));
+	commit(cs, on_settled);
+}
+
+static void on_taken(struct cases *cs)
+{
+	const struct pg_rows *rows = last_answer(cs);
+
+	for (int i = 0; i < pg_n(rows); i++)
+		if (str_is(pg_text(rows, i, 1), "t"))
+			load_case(cs, pg_int(rows, i, 0));
+	cs->should_look = pg_n(rows) > 0;
+	then(cs, on_cases_loaded);
+}
+
+static void on_looked(struct cases *cs)
+{
+	if (!pg_n(last_answer(cs))) {
+		go_on(cs);
+		return;
+	}
+	begin(cs);
+	SEND(cs, "take", "select number, is_due from draftmill.take_cases($1::int)",
+	     NUMBER(cs->n_singly ? 1 : CASES_AT_ONCE));
+	then(cs, on_taken);
+}
+
+/* ---- messages ---- */
+
+/* clang-format off */
+/* The dead letter of an erased job keeps only the ids: the person's text must not return. */
+static const char decide_sql[] =
+	"select reason, detail, job_no, state = 'pending' and verdict = 'edit',"
+	" json_build_object('decision_id', decision_id, 'job_no', job_no::text)"
+	" from draftmill.decide_message($1::jsonb)";
+static const char is_erased_sql[] =
+	"select from draftmill.erasure where job_no = ($1::json ->> 'job_no')::bigint";
+enum { REASON, DETAIL, JOB_NO, NEEDS_CHECK, IDS };
+/* clang-format on */
+
+static void drop_message(struct cases *cs)
+{
+	struct waiting *w = STAILQ_FIRST(&cs->waiting);
+
+	STAILQ_REMOVE_HEAD(&cs->waiting, link);
+	cs->n_waiting--;
+	cs->waiting_bytes -= arena_bytes(w->arena);
+	arena_free(w->arena);
+}
+
+static void read_refusal(struct cases *cs, const struct pg_rows *rows)
+{
+	cs->reason = arena_str(cs->arena, pg_text(rows, 0, REASON));
+	cs->detail = arena_str(cs->arena, pg_text(rows, 0, DETAIL));
+}
+
+static void on_message_stored(struct cases *cs)
+{
+	struct record m = STAILQ_FIRST(&cs->waiting)->record;
+
+	if (cs->stand_in.p)
+		m = (struct record){.topic = m.topic,
+				    .partition = m.partition,
+				    .offset = m.offset,
+				    .value = cs->stand_in};
+	metrics_add(cs->c.metrics, messages_total, !cs->reason.p, SETTLED_DECISION);
+	if (cs->reason.p)
+		runs_dead_letter(cs->c.runs, &m, cs->reason, cs->detail);
+	else
+		cs->c.settled(cs->c.owner, &m, SETTLED_DECISION);
+	drop_message(cs);
+	go_on(cs);
+}
+
+static void on_edit_refused(struct cases *cs)
+{
+	read_refusal(cs, cs->answer[0]);
+	on_message_stored(cs);
+}
+
+static void on_edit_loaded(struct cases *cs)
+{
+	commit(cs, refuse_if_red(cs, read_case(cs, 0)) ? on_edit_refused : on_message_stored);
+}
+
+static void on_decided(struct cases *cs)
+{
+	const struct pg_rows *rows = cs->answer[cs->n_answer - 2];
+	const bool is_erased = pg_n(last_answer(cs)) > 0;
+
+	read_refusal(cs, rows);
+	if (is_erased)
+		cs->stand_in = arena_str(cs->arena, pg_text(rows, 0, IDS));
+	if (str_is(pg_text(rows, 0, NEEDS_CHECK), "t")) {
+		load_case(cs, pg_int(rows, 0, JOB_NO));
+		then(cs, on_edit_loaded);
+	} else {
+		commit(cs, on_message_stored);
+	}
+}
+
+void cases_message(struct cases *cs, const struct record *m)
+{
+	struct arena *a = arena_new();
+	struct waiting *w = arena_alloc(a, sizeof(*w));
+	struct err err = {""};
+
+	blame_set(cs->c.blame, m, 0);
+	const enum dead_reason reason = decision_read(a, m, cs->schema, &w->json, &err);
+	blame_set(cs->c.blame, NULL, 0);
+	if (reason != DEAD_NONE) {
+		runs_dead_letter(cs->c.runs, m, str_c(dead_names[reason]), str_c(err.text));
+		arena_free(a);
+		return;
+	}
+	w->arena = a;
+	w->record = *record_copy(a, m);
+	STAILQ_INSERT_TAIL(&cs->waiting, w, link);
+	cs->n_waiting++;
+	cs->waiting_bytes += arena_bytes(a);
+	go_on(cs);
+}
+
+/* ---- the connection ---- */
+
+/* Messages and due cases take turns. */
+static void go_on(struct cases *cs)
+{
+	if (cs->answered || cs->is_stopped || !cs->pg || !pg_is_up(cs->pg))
+		return;
+	const bool may_look = cs->should_look && publisher_count(cs->c.publisher) < UNPUBLISHED_MAX;
+
+	cs->n_taken = 0;
+	cs->is_for_message = cs->n_waiting && !(may_look && cs->is_for_message);
+	if (cs->is_for_message) {
+		const struct pg_param json = param_text(STAILQ_FIRST(&cs->waiting)->json);
+
+		begin(cs);
+		cs->stand_in = str_c(NULL);
+		SEND(cs, "decide", decide_sql, json);
+		SEND(cs, "is_erased", is_erased_sql, json);
+		then(cs, on_decided);
+	} else if (may_look) {
+		cs->should_look = false;
+		pg_send(cs->pg, "look", "select from draftmill.due_cases(1)", NULL, 0);
+		then(cs, on_looked);
+	}
+}
+
+/* The next tick tries again. */
+static void roll_back(struct cases *cs, const struct pg_error *error)
+{
+	const bool is_bad_data = strncmp(error->sqlstate, "22", 2) == 0;
+	const bool has_lost_a_race = strncmp(error->sqlstate, "40", 2) == 0;
+
+	log_warn("cases_trouble", L_STR("sqlstate", error->sqlstate), L_STR("text", error->text),
+		 L_INT("job_no", cs->n_taken == 1 ? cs->taken[0].job.job_no : 0));
+	pg_send(cs->pg, NULL, "rollback", NULL, 0);
+	if (cs->is_for_message && is_bad_data) {
+		cs->reason = str_c(dead_names[DEAD_poison]);
+		cs->detail = arena_printf(cs->arena, "PostgreSQL refuses it: %s", error->text);
+		then(cs, on_message_stored);
+		return;
+	}
+	if (!cs->is_for_message && !has_lost_a_race) {
+		if (cs->n_singly && cs->n_taken)
+			SEND(cs, "postpone", "select draftmill.postpone_case($1)",
+			     NUMBER(cs->taken[0].job.job_no));
+		cs->n_singly = CASES_AT_ONCE;
+	}
+	cs->n_taken = 0;
+	then(cs, drop_answers);
+}
+
+static void on_up(void *owner)
+{
+	go_on(owner);
+}
+
+static void on_down(void *owner, const char *why)
+{
+	struct cases *cs = owner;
+
+	log_warn("cases_down", L_STR("why", why));
+	cs->answered = NULL;
+}
+
+static void on_answer(void *owner, struct pg_rows *rows)
+{
+	struct cases *cs = owner;
+
+	mem_room(cs->answer, cs->n_answer, cs->cap_answer);
+	cs->answer[cs->n_answer++] = rows;
+}
+
+static void on_synced(void *owner, const struct pg_error *error)
+{
+	struct cases *cs = owner;
+	answered_fn *next = cs->answered;
+
+	cs->answered = NULL;
+	if (error)
+		roll_back(cs, error);
+	else
+		next(cs);
+}
+
+struct cases *cases_new(const struct cases_config *c)
+{
+	const struct str schema = {decision_schema,
+				   (size_t)(decision_schema_end - decision_schema)};
+	struct cases *cs = mem_new(struct cases);
+	struct err err;
+
+	cs->c = *c;
+	cs->own = arena_new();
+	STAILQ_INIT(&cs->waiting);
+	if (schema_read(cs->own, schema, &cs->schema, &err) != ST_OK)
+		BUG("decision.schema.json: %s", err.text);
+	return cs;
+}
+
+void cases_tick(struct cases *cs)
+{
+	static const struct pg_events events = {
+		.up = on_up, .down = on_down, .answer = on_answer, .synced = on_synced};
+
+	if (!cs->pg) {
+		/* Whoever ends this worker finds the connection by its name. */
+		const struct str name = arena_printf(cs->own, "draftmill-cases/%lld",
+						     (long long)fleet_worker_id(cs->c.fleet));
+		cs->pg = pg_open(cs->c.reactor, cs->c.settings->database_conninfo, name.p, &events,
+				 cs);
+	}
+	cs->should_look = true;
+	go_on(cs);
+}
+
+void cases_stop(struct cases *cs)
+{
+	cs->is_stopped = true;
+}
+
+bool cases_busy(const struct cases *cs)
+{
+	return cs->answered != NULL;
+}
+
+int cases_n_waiting(const struct cases *cs)
+{
+	return cs->n_waiting;
+}
+
+size_t cases_bytes(const struct cases *cs)
+{
+	return cs->waiting_bytes;
+}
+
+void cases_free(struct cases *cs)
+{
+	if (!cs)
+		return;
+	pg_free(cs->pg);
+	while (cs->n_waiting)
+		drop_message(cs);
+	drop_answers(cs);
+	free(cs->answer);
+	arena_free(cs->arena);
+	arena_free(cs->own);
+	free(cs);
+}
