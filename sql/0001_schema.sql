@@ -122,7 +122,7 @@ create table job_key (
 create index job_key_job_no on job_key (job_no);
 create index job_key_first_key on job_key (first_key) where revision > 0 or round > 0;
 
--- The one queue. `what` is run for a job that has no outcome yet, else the kind of an event that is not on its topic yet.
+-- The queue of work. `what` is run for a job that has no outcome yet, else the kind of an event that is not on its topic yet.
 -- It can be rebuilt from the trail: sql/0003_requeue.sql.
 create table todo (
 	job_no       bigint,
@@ -349,6 +349,8 @@ create table draft (
 	n_failed            int not null,
 	confidence_permille smallint,
 	fields              text,                      -- where the profile names parts: JSON {NAME: [first byte in body, bytes]}
+	n_bytes             int not null default 0,    -- of the body
+	n_changed           int not null default 0,    -- bytes that its edits changed, see v_edit_share
 	primary key (job_no, draft_no)
 ) partition by range (job_no);
 

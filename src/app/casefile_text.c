@@ -16,6 +16,7 @@ static const char job_form[] = "*JOB {job_no}*\n"
 			       "[  id          {id}\n]"
 			       "[  source      {source}\n]"
 			       "[  revision    {revision}\n]"
+			       "[  round       {round}, after a person sent back job {parent_no}\n]"
 			       "[  batch       {batch}\n]"
 			       "[  tenant      {tenant}\n]"
 			       "[  subject     {subject}\n]"
@@ -30,6 +31,20 @@ static void put_text(struct page *p, struct str text)
 {
 	page_text(p, text);
 	page_text_end(p);
+}
+
+static void put_given_issues(struct page *p, const struct json *issues)
+{
+	if (json_size(issues))
+		page_fill(p, issues, "\n*CHANGES THAT WERE ASKED FOR*\n");
+	for (size_t i = 0; i < json_size(issues); i++) {
+		const struct json *issue = json_item(issues, i);
+
+		page_fill(p, issue,
+			  json_kind(issue) == JSON_STRING
+				  ? "  - {}\n"
+				  : "  - [\"{snippet}\" -> ]{suggestion}\n");
+	}
 }
 
 static void put_request(struct page *p, const struct json *request)
@@ -51,6 +66,7 @@ static void put_request(struct page *p, const struct json *request)
 	if (json_size(constraints))
 		page_fill(p, request, "\n*CONSTRAINTS OF ITS OWN*\n");
 	page_fill_each(p, constraints, "  - {}\n");
+	put_given_issues(p, json_get(request, "issues"));
 	for (size_t i = 0; i < json_size(sources); i++) {
 		const struct json *source = json_item(sources, i);
 		page_ink(p, INK_BOLD);
@@ -149,7 +165,9 @@ static void put_draft(struct page *p, const struct json *drafts, const struct js
 
 	page_fill(p, d,
 		  from ? "\n*DRAFT {draft_no}, draft {from_draft_no} fixed*\n"
-		       : "\n*DRAFT {draft_no}*\n");
+		  : ask_number(d, "step_no") == 0
+			  ? "\n*DRAFT {draft_no}, which came with the job*\n"
+			  : "\n*DRAFT {draft_no}*\n");
 	if (!text.p)
 		page_printf(p, "  (erased)\n");
 	else if (json_kind(json_get(d, "fields")) == JSON_OBJECT)
@@ -334,6 +352,45 @@ static void put_waits(struct page *p, const struct json *file)
 	}
 }
 
+static void put_decision(struct page *p, const struct json *shown, const struct json *d)
+{
+	const struct json *anyway = json_get(d, "anyway");
+
+	page_fill(p, d, "\n*DECISION {verdict} by {reviewer}: {state}*\n"
+			"[  why         {detail}\n]"
+			"  id          {decision_id}\n"
+			"  at          {at@}, with the login {login}\n"
+			"  undo until  {due_at@}\n"
+			"[  note        {note}\n]");
+	page_fill_each(p, anyway, "  anyway      the check {} may be red\n");
+	if (!ask_text(d, "text").p)
+		return;
+	if (json_size(json_get(d, "fields")))
+		put_fields(p, shown, d);
+	else
+		put_version(p, ask_text(shown, "text"), ask_text(d, "text"));
+}
+
+static void put_case(struct page *p, const struct json *file)
+{
+	const struct json *outcome = json_get(file, "outcome"), *end = json_get(file, "case_end");
+	const struct json *drafts = json_get(file, "drafts"), *decisions = json_get(file, "decisions");
+	const size_t draft_no = (size_t)ask_number(outcome, "draft_no");
+	const struct json *shown = draft_no < json_size(drafts) ? json_item(drafts, draft_no) : NULL;
+	bool is_open = str_is(ask_text(outcome, "outcome"), "escalated");
+
+	for (size_t i = 0; i < json_size(decisions); i++) {
+		put_decision(p, shown, json_item(decisions, i));
+		is_open = !str_is(ask_text(json_item(decisions, i), "state"), "pending");
+	}
+	if (ask_text(end, "detail").p)
+		page_fill(p, end, "\n*CLOSED UNDECIDED*\n  why         {detail}\n  at          {at@}\n");
+	else if (ask_true(end, "may_be_sent"))
+		page_fill(p, end, "\n*READY*\n  The text may be sent since {at@}.\n");
+	else if (is_open && !ask_text(end, "why").p)
+		page_fill(p, file, "\n*WAITS FOR A PERSON*\n  `draftmill desk` shows the case.\n");
+}
+
 static void put_events(struct page *p, const struct json *file)
 {
 	const struct json *events = json_get(file, "events");
@@ -412,5 +469,6 @@ void casefile_text(const struct json *file, struct page *p)
 		page_fill(p, json_get(file, "outcome"), end_form);
 	else
 		put_waits(p, file);
+	put_case(p, file);
 	put_events(p, file);
 }

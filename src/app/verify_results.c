@@ -10,11 +10,14 @@
 
 #include "app/ask.h"
 #include "base/memory.h"
+#include "core/decision.h"
 #include "core/event.h"
 
 struct result {
 	int64_t job_no;
 	struct str id;
+	bool is_early; /* then it has no head */
+	bool is_reviewed; /* then its head is the last decision's hash */
 	int32_t partition;
 	int64_t offset;
 	uint8_t head[SHA_BYTES], value_sha[SHA_BYTES];
@@ -41,6 +44,16 @@ static bool is_in_scope(const struct verify *v, const struct json *event, int64_
 		(!s->source || str_is(ask_text(job, "source"), s->source)));
 }
 
+static bool read_result(const struct json *event, struct result *e)
+{
+	const struct str kind = ask_text(event, "kind");
+
+	e->is_reviewed = str_is(kind, REVIEWED_KIND);
+	e->is_early = str_is(kind, "draft") || str_is(kind, "edits");
+	return str_to_int(ask_text(event, "job_no"), 0, INT64_MAX, &e->job_no) &&
+	       (e->is_early || hex_read(ask_text(event, "chain_head"), e->head, SHA_BYTES));
+}
+
 static void take_record(void *owner, const struct record *m)
 {
 	struct verify *v = owner;
@@ -50,8 +63,7 @@ static void take_record(void *owner, const struct record *m)
 	struct err err;
 
 	if (!m->value.p || json_read(m->value, &event, &err) != JSON_FINE ||
-	    !str_to_int(ask_text(event, "job_no"), 0, INT64_MAX, &e.job_no) ||
-	    !hex_read(ask_text(event, "chain_head"), e.head, SHA_BYTES)) {
+	    !read_result(event, &e)) {
 		(void)err_set(
 			&err, ST_INVALID,
 			"the record in partition %d at offset %lld of %.*s is no event of a job",
@@ -110,21 +122,26 @@ bool results_next_job(const struct results *r, int64_t *job_no)
 static void compare_event(struct verify *v, const struct audit_rows *rows, const struct result *e)
 {
 	struct results *r = &v->results;
+	const uint8_t *head = NULL;
 	uint8_t sha[SHA_BYTES];
 
-	if (!rows->n_outcome && e->offset >= end_of(r->before, r->n_before, e->partition).end)
-		return; /* the job ended after the snapshot began */
+	if (e->is_reviewed && rows->n_case_end && rows->n_decision)
+		head = rows->decision[rows->n_decision - 1].hash;
+	else if (!e->is_reviewed && rows->n_outcome)
+		head = rows->outcome->head;
+	if (!head && e->offset >= end_of(r->before, r->n_before, e->partition).end)
+		return; /* the job or case ended after the snapshot began */
 	r->n_compared++;
 	if (!rows->n_job) {
 		v->id = e->id;
 		verify_fault(v, ROW_NULL, job_table.name,
 			     "the job is missing, but its result is on the topic");
-	} else if (!rows->n_outcome || memcmp(rows->outcome->head, e->head, SHA_BYTES) != 0) {
-		verify_fault(v, ROW_NULL, outcome_table.name,
+	} else if (!head || memcmp(head, e->head, SHA_BYTES) != 0) {
+		verify_fault(v, ROW_NULL, e->is_reviewed ? decision_table.name : outcome_table.name,
 			     "the chain does not end in the head that is on the topic");
 	}
 	for (int i = 0; i < rows->n_outbox && !rows->n_erasure; i++) {
-		if (!str_is(rows->outbox[i].kind, RESULT_KIND))
+		if (!str_is(rows->outbox[i].kind, e->is_reviewed ? REVIEWED_KIND : RESULT_KIND))
 			continue;
 		sha256(rows->outbox[i].payload, sha);
 		if (memcmp(sha, e->value_sha, SHA_BYTES) != 0)
@@ -133,19 +150,43 @@ static void compare_event(struct verify *v, const struct audit_rows *rows, const
 	}
 }
 
+static void compare_early(struct verify *v, const struct audit_rows *rows, const struct result *e)
+{
+	struct results *r = &v->results;
+	uint8_t sha[SHA_BYTES];
+
+	if (rows->n_erasure || e->offset >= end_of(r->before, r->n_before, e->partition).end)
+		return;
+	r->n_compared++;
+	for (int i = 0; i < rows->n_outbox; i++) {
+		sha256(rows->outbox[i].payload, sha);
+		if (memcmp(sha, e->value_sha, SHA_BYTES) == 0)
+			return;
+	}
+	verify_fault(v, ROW_NULL, outbox_table.name,
+		     "an early event on the topic has no equal row");
+}
+
 void results_compare(struct verify *v, const struct audit_rows *rows)
 {
 	struct results *r = &v->results;
-	bool has_event = false;
+	bool has_outcome = false, has_reviewed = false;
 
 	for (; r->next < r->n && r->event[r->next].job_no == rows->job_no; r->next++) {
+		if (r->event[r->next].is_early) {
+			compare_early(v, rows, &r->event[r->next]);
+			continue;
+		}
 		compare_event(v, rows, &r->event[r->next]);
-		has_event = true;
+		has_reviewed |= r->event[r->next].is_reviewed;
+		has_outcome |= !r->event[r->next].is_reviewed;
 	}
-	for (int i = 0; i < rows->n_sent && !has_event; i++) {
+	for (int i = 0; i < rows->n_sent; i++) {
 		const struct sent_row *sent = &rows->sent[i];
+		const bool is_missing = (str_is(sent->kind, RESULT_KIND) && !has_outcome) ||
+			(str_is(sent->kind, REVIEWED_KIND) && !has_reviewed);
 
-		if (!str_is(sent->kind, RESULT_KIND))
+		if (!is_missing)
 			continue;
 		if (sent->offset >= 0 &&
 		    sent->offset < end_of(r->after, r->n_after, sent->part).low)

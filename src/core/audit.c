@@ -5,7 +5,7 @@
 #include "core/audit.h"
 
 #include "core/decision.h"
-#include "core/job.h"
+#include "core/event.h"
 
 static const char CHANGED[] = "the row was changed or added";
 static const char DELETED[] = "the row was deleted";
@@ -217,7 +217,9 @@ static void check_events(const struct audit *a, const uint8_t *previous)
 	for (const struct outbox_row *event = r->outbox; event < r->outbox + r->n_outbox; event++) {
 		if (!follows_erasure(a, event))
 			check_seal(a, ROW_NULL, &outbox_table, event, event->seal);
-		if (previous)
+		if (event_is_early(event->kind))
+			check_hash(a, ROW_NULL, &outbox_table, event, NULL, event->hash);
+		else if (previous)
 			check_hash(a, ROW_NULL, &outbox_table, event, previous, event->hash);
 		else
 			report(a, ROW_NULL, &outbox_table, "the event belongs to no outcome");

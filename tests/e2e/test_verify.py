@@ -4,9 +4,11 @@ import json
 
 import pytest
 import verify
+from cases import case_of, decide, set_undo_seconds, undo
 from jobs import drain, job, send
 
-TABLES = "job job_key step attempt draft critique issue outcome outbox outbox_sent".split()
+TABLES = "job job_key step attempt draft critique issue outcome outbox outbox_sent decision revocation case_end".split()
+NO_TRIGGERS = "SET session_replication_role = replica;"
 VICTIM = "(SELECT job_no FROM public.job WHERE id = 'victim')"
 
 
@@ -17,6 +19,11 @@ def trail(stack):
     send(stack, job("victim", "stubborn", batch="may", subject="c-1"),
          job("fellow", "tone", batch="may"), job("stranger", batch="june"), {"id": "letter"})
     drain(stack)
+    case = case_of(stack, "victim")
+    undo(stack, decide(stack, case, "edit", text="A slip", anyway=["length"]).decision_id)
+    set_undo_seconds(stack, 0)
+    decide(stack, case, "reject", note="Not this one")
+    drain(stack)
     stack.settings["DRAFTMILL_DATABASE_CONNINFO"] = stack.conninfo_of("draftmill_operator")
     for table in (*TABLES, "dead_letter", "profile", "erasure"):
         stack.sql(f"CREATE TABLE public.{table} AS TABLE draftmill.{table}")
@@ -25,11 +32,11 @@ def trail(stack):
 
 @contextlib.contextmanager
 def tampered(stack, statements, parameters=None):
-    stack.sql(f"SET search_path = draftmill; {statements}", parameters)
+    stack.sql(f"{NO_TRIGGERS} SET search_path = draftmill; {statements}", parameters)
     try:
         yield
     finally:
-        stack.sql(";".join(f"DELETE FROM draftmill.{table}; INSERT INTO draftmill.{table} TABLE public.{table}"
+        stack.sql(NO_TRIGGERS + ";".join(f"DELETE FROM draftmill.{table}; INSERT INTO draftmill.{table} TABLE public.{table}"
                            for table in (*TABLES, "dead_letter", "profile", "erasure")))
 
 
@@ -47,7 +54,7 @@ def test_it_says_how_many_rows_it_saw(stack):
     n_rows = sum(stack.sql(f"SELECT count(*) FROM draftmill.{table}")[0][0] for table in (*TABLES, "dead_letter"))
     assert stack.draftmill("verify", "--results").stdout == (
         f"Checked {n_rows} rows of 3 jobs and 1 dead letter.\n"
-        "Compared 3 events on draftmill.results.\nThe trail verifies.\n")
+        "Compared 4 events on draftmill.results.\nThe trail verifies.\n")
 
 
 def test_a_job_a_batch_or_a_month(stack):
@@ -55,7 +62,7 @@ def test_a_job_a_batch_or_a_month(stack):
         f"SELECT {VICTIM}::text, to_char(draftmill.job_time({VICTIM}) AT TIME ZONE 'UTC', 'YYYY-MM')")
     for words, n in ((["victim"], 1), ([job_no], 1), (["--batch", "may"], 2), (["--month", month], 3)):
         result = run(stack, "--results", *words)
-        assert result["n_jobs"] == result["results"]["n_events"] == n
+        assert (result["n_jobs"], result["results"]["n_events"]) == (n, n + 1)  # with `reviewed`
 
 
 @pytest.mark.parametrize("words", ["nobody", "7", "--source crm victim", "--batch july", "--month 2025-02"])
@@ -140,6 +147,11 @@ def test_a_head_that_was_computed_anew_shows_against_the_topic(stack, trail):
     head = verify.row_digest("outcome", {**trail.outcomes[job_no], "score": 99}, trail.steps[job_no][-1]["hash"])
     with tampered(stack, f"UPDATE outcome SET score = 99, head = %s WHERE job_no = {VICTIM}", [head]):
         assert named(stack, "--results") - named(stack) == {("victim", None, "outcome")}
+
+
+def test_a_case_that_was_opened_again_shows_against_the_topic(stack):
+    with tampered(stack, "DELETE FROM case_end; DELETE FROM decision WHERE n = 1"):
+        assert named(stack, "--results") - named(stack) == {("victim", None, "decision")}
 
 
 def test_a_result_that_never_reached_the_topic(stack):

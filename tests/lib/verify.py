@@ -45,7 +45,7 @@ PLAIN = {
             "class http_status whole tokens_in tokens_cached tokens_out cost_micro_usd latency_ms n_places n_edits rejected better "
             "chosen_draft_no chosen_by seal action attempt_sha draft_sha critique_sha issue_sha",
     "attempt": "job_no call_no attempt_no worker_id at why http_status latency_ms step_no seal",
-    "draft": "job_no draft_no step_no from_draft_no seal n_hard_failed n_failed confidence_permille fields",
+    "draft": "job_no draft_no step_no from_draft_no seal n_hard_failed n_failed confidence_permille n_bytes n_changed fields",
     "critique": "job_no step_no draft_no valid score verdict seal n_issue n_ignored shape n_cut n_unlisted",
     "issue": "job_no step_no n severity at length seal",
     "outcome": "job_no outcome stop_reason draft_no score n_iterations n_calls tokens_in tokens_cached tokens_out cost_micro_usd "
@@ -112,6 +112,8 @@ class Trail:
         self.steps, self.attempts = by_job("step", "step_no"), by_job("attempt", "call_no, attempt_no")
         self.drafts, self.critiques, self.issues = by_job("draft", "draft_no"), by_job("critique", "step_no"), by_job("issue", "step_no, n")
         self.outcomes = {row["job_no"]: row for row in rows(stack, "outcome", "job_no")}
+        self.decisions = by_job("decision", "n")
+        self.case_ends = {row["job_no"]: row for row in rows(stack, "case_end", "job_no")}
         self.profiles = {row["profile_sha"]: row for row in rows(stack, "profile", "name")}
         self.letters = rows(stack, "dead_letter", "letter_no")
         self.outbox = rows(stack, "outbox", "job_no, kind")
@@ -236,10 +238,31 @@ def check_opened(trail, event, job_no, what, faults):
     faults.want([draft.get("fields") for draft in event["drafts"]] == [parts_of(row) for row in rows], f"{what}: parts of drafts")
 
 
+def check_case_end(trail, event, job_no, faults):
+    """The events `reviewed` and `closed` say what the decision that holds says."""
+    end, draft_no = trail.case_ends[job_no], trail.outcomes[job_no]["draft_no"]
+    decision = {} if end["n"] is None else trail.decisions[job_no][end["n"]]
+    wanted = {key: decision.get(key) for key in ("decision_id", "reviewer")}
+    if event["kind"] == "closed":
+        wanted["why"] = end["why"]
+    else:
+        wanted.update(verdict=end["why"], chain_head=decision["hash"].hex(), note=decision["note"],
+                      anyway=json.loads(decision["anyway"] or "null"))
+        if end["why"] in ("approve", "edit") and "texts_omitted" not in event:
+            text = decision if end["why"] == "edit" else trail.drafts[job_no][draft_no]
+            wanted.update(text=text["body"], fields=parts_of(text))
+    faults += [f"{job_no}/{event['kind']}: {key}" for key in wanted if event.get(key) != wanted[key]]
+
+
 def check_event_content(trail, event, job, row, faults):
     what, outcome = f"{job['job_no']}/{row['kind']}", trail.outcomes[job["job_no"]]
     drafts = {draft["draft_no"]: draft["body"] for draft in trail.drafts[job["job_no"]]}
     faults.want(event["event_id"] == row["event_id"], f"{what}: event_id")
+    if row["kind"] in ("reviewed", "closed"):
+        check_case_end(trail, event, job["job_no"], faults)
+        return
+    if row["kind"] == "opened":
+        faults.want(event["shown"] == sha256(drafts.get(outcome["draft_no"], "").encode()).hex(), f"{what}: shown")
     faults.want(event["chain_head"] == outcome["head"].hex(), f"{what}: chain_head")
     faults.want((event["outcome"], event["stop_reason"]) == (outcome["outcome"], outcome["stop_reason"]), f"{what}: outcome")
     faults.want(event["profile"] == {"name": job["profile"], "sha256": job["profile_sha"].hex(), **({"arm": job["arm"]} if job["arm"] else {})},
@@ -257,18 +280,43 @@ def check_event_content(trail, event, job, row, faults):
         check_opened(trail, event, job["job_no"], what, faults)
 
 
+def apply_edits(texts, edits):
+    """What a screen does. @texts: by field, or by None."""
+    texts = {name: text.encode() for name, text in texts.items()}
+    for edit in reversed(edits):
+        text, at, end = texts[edit.get("field")], edit["at"], edit["at"] + edit["length"]
+        assert text[at:end] == edit["old"].encode()
+        texts[edit.get("field")] = text[:at] + edit["new"].encode() + text[end:]
+    return {name: text.decode() for name, text in texts.items()}
+
+
+def check_early(drafts, event, what, faults):
+    if "texts_omitted" in event:
+        return
+    texts = [parts_of(draft) or {None: draft["body"]} for draft in drafts]
+    if event["kind"] == "draft":
+        shown = event.get("draft_fields") or {None: event["draft"]}
+    else:
+        shown = apply_edits(texts[event["from"]], event["edits"])
+    faults.want(shown == texts[event["draft_no"]], f"{what}: it does not give its draft")
+
+
 def check_event(trail, record, job, row, schemas, faults):
     what = f"{row['job_no']}/{row['kind']}"
     headers = headers_of(record)
     identity = (job["source"], job["id"], job["revision"])
-    faults.want(row["event_id"] == event_uuid("draftmill/event/1", *identity, row["kind"], 0), f"{what}: event id is not of its identity")
+    kind, later = row["kind"].partition(".")[0], [job["round"]] if job["round"] else []
+    faults.want(row["event_id"] == event_uuid("draftmill/event/1", *identity, row["kind"], 0, *later), f"{what}: event id is not of its identity")
     faults.want(record.key == job["id"].encode(), f"{what}: key {record.key}")
     faults.want(record.value == row["payload"], f"{what}: other bytes on the topic")
-    faults.want((headers.get("ce_specversion"), headers.get("ce_type")) == ("1.0", f"draftmill.{row['kind']}"), f"{what}: headers {headers}")
+    faults.want((headers.get("ce_specversion"), headers.get("ce_type")) == ("1.0", f"draftmill.{kind}"), f"{what}: headers {headers}")
     faults.want(headers.get("traceparent") == job["traceparent"], f"{what}: traceparent")
     event = json.loads(record.value)
-    faults += [f"{what}: {fault.json_path}: {fault.message[:200]}" for fault in schemas[row["kind"]].iter_errors(event)]
-    check_event_content(trail, event, job, row, faults)
+    faults += [f"{what}: {fault.json_path}: {fault.message[:200]}" for fault in schemas[kind].iter_errors(event)]
+    if kind in ("draft", "edits"):
+        check_early(trail.drafts[job["job_no"]], event, what, faults)
+    else:
+        check_event_content(trail, event, job, row, faults)
 
 
 def check_letter(record, letter, row, schemas, faults):
@@ -289,7 +337,9 @@ def check_letter(record, letter, row, schemas, faults):
 def check_topics(stack, trail, faults):
     """Each event is on its topic, where outbox_sent says, and nothing else is; copies of an event are equal."""
     schemas = {"outcome": schema("outcome"), "opened": schema("review-opened"), "dead_letter": schema("dead-letter")}
+    schemas["draft"] = schemas["edits"] = schema("early")
     jobs, letters = {job["job_no"]: job for job in trail.jobs}, {letter["letter_no"]: letter for letter in trail.letters}
+    schemas.update(reviewed=schema("reviewed"), closed=schema("review-closed"))
     by_id = collections.defaultdict(list)
     for topic in ("draftmill.results", "draftmill.review", "draftmill.jobs.dlq"):
         for record in stack.consume(topic):
