@@ -356,12 +356,13 @@ static void put_decision(struct page *p, const struct json *shown, const struct 
 {
 	const struct json *anyway = json_get(d, "anyway");
 
-	page_fill(p, d, "\n*DECISION {verdict} by {reviewer}: {state}*\n"
-			"[  why         {detail}\n]"
-			"  id          {decision_id}\n"
-			"  at          {at@}, with the login {login}\n"
-			"  undo until  {due_at@}\n"
-			"[  note        {note}\n]");
+	page_fill(p, d,
+		  "\n*DECISION {verdict} by {reviewer}: {state}*\n"
+		  "[  why         {detail}\n]"
+		  "  id          {decision_id}\n"
+		  "  at          {at@}, with the login {login}\n"
+		  "  undo until  {due_at@}\n"
+		  "[  note        {note}\n]");
 	page_fill_each(p, anyway, "  anyway      the check {} may be red\n");
 	if (!ask_text(d, "text").p)
 		return;
@@ -374,9 +375,11 @@ static void put_decision(struct page *p, const struct json *shown, const struct 
 static void put_case(struct page *p, const struct json *file)
 {
 	const struct json *outcome = json_get(file, "outcome"), *end = json_get(file, "case_end");
-	const struct json *drafts = json_get(file, "drafts"), *decisions = json_get(file, "decisions");
+	const struct json *drafts = json_get(file, "drafts"),
+			  *decisions = json_get(file, "decisions");
 	const size_t draft_no = (size_t)ask_number(outcome, "draft_no");
-	const struct json *shown = draft_no < json_size(drafts) ? json_item(drafts, draft_no) : NULL;
+	const struct json *shown =
+		draft_no < json_size(drafts) ? json_item(drafts, draft_no) : NULL;
 	bool is_open = str_is(ask_text(outcome, "outcome"), "escalated");
 
 	for (size_t i = 0; i < json_size(decisions); i++) {
@@ -384,7 +387,8 @@ static void put_case(struct page *p, const struct json *file)
 		is_open = !str_is(ask_text(json_item(decisions, i), "state"), "pending");
 	}
 	if (ask_text(end, "detail").p)
-		page_fill(p, end, "\n*CLOSED UNDECIDED*\n  why         {detail}\n  at          {at@}\n");
+		page_fill(p, end,
+			  "\n*CLOSED UNDECIDED*\n  why         {detail}\n  at          {at@}\n");
 	else if (ask_true(end, "may_be_sent"))
 		page_fill(p, end, "\n*READY*\n  The text may be sent since {at@}.\n");
 	else if (is_open && !ask_text(end, "why").p)

@@ -16,7 +16,7 @@
 struct result {
 	int64_t job_no;
 	struct str id;
-	bool is_early; /* then it has no head */
+	bool is_early;	  /* then it has no head */
 	bool is_reviewed; /* then its head is the last decision's hash */
 	int32_t partition;
 	int64_t offset;
@@ -184,7 +184,7 @@ void results_compare(struct verify *v, const struct audit_rows *rows)
 	for (int i = 0; i < rows->n_sent; i++) {
 		const struct sent_row *sent = &rows->sent[i];
 		const bool is_missing = (str_is(sent->kind, RESULT_KIND) && !has_outcome) ||
-			(str_is(sent->kind, REVIEWED_KIND) && !has_reviewed);
+					(str_is(sent->kind, REVIEWED_KIND) && !has_reviewed);
 
 		if (!is_missing)
 			continue;

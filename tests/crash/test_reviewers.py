@@ -19,7 +19,10 @@ from stack import PATIENCE_S, TOPICS, Stack, own_config, wait_until
 N_CASES = int(os.environ.get("N_CASES", 5000))
 N_REVIEWERS, N_ON_TOPIC, N_BLOWS = 50, 5, 10
 PROFILE = """
+name: quick
 mode: oneshot
+models: {generator: drafting, critic: critiquing}
+categories: [tone]
 stakes: high
 checks: [{name: promises, type: forbidden, terms: [guaranteed]}]
 """
