@@ -112,6 +112,8 @@ class Trail:
         self.steps, self.attempts = by_job("step", "step_no"), by_job("attempt", "call_no, attempt_no")
         self.drafts, self.critiques, self.issues = by_job("draft", "draft_no"), by_job("critique", "step_no"), by_job("issue", "step_no, n")
         self.outcomes = {row["job_no"]: row for row in rows(stack, "outcome", "job_no")}
+        self.decisions = by_job("decision", "n")
+        self.case_ends = {row["job_no"]: row for row in rows(stack, "case_end", "job_no")}
         self.profiles = {row["profile_sha"]: row for row in rows(stack, "profile", "name")}
         self.letters = rows(stack, "dead_letter", "letter_no")
         self.outbox = rows(stack, "outbox", "job_no, kind")
@@ -236,10 +238,31 @@ def check_opened(trail, event, job_no, what, faults):
     faults.want([draft.get("fields") for draft in event["drafts"]] == [parts_of(row) for row in rows], f"{what}: parts of drafts")
 
 
+def check_case_end(trail, event, job_no, faults):
+    """The events `reviewed` and `closed` say what the decision that holds says."""
+    end, draft_no = trail.case_ends[job_no], trail.outcomes[job_no]["draft_no"]
+    decision = {} if end["n"] is None else trail.decisions[job_no][end["n"]]
+    wanted = {key: decision.get(key) for key in ("decision_id", "reviewer")}
+    if event["kind"] == "closed":
+        wanted["why"] = end["why"]
+    else:
+        wanted.update(verdict=end["why"], chain_head=decision["hash"].hex(), note=decision["note"],
+                      anyway=json.loads(decision["anyway"] or "null"))
+        if end["why"] in ("approve", "edit") and "texts_omitted" not in event:
+            text = decision if end["why"] == "edit" else trail.drafts[job_no][draft_no]
+            wanted.update(text=text["body"], fields=parts_of(text))
+    faults += [f"{job_no}/{event['kind']}: {key}" for key in wanted if event.get(key) != wanted[key]]
+
+
 def check_event_content(trail, event, job, row, faults):
     what, outcome = f"{job['job_no']}/{row['kind']}", trail.outcomes[job["job_no"]]
     drafts = {draft["draft_no"]: draft["body"] for draft in trail.drafts[job["job_no"]]}
     faults.want(event["event_id"] == row["event_id"], f"{what}: event_id")
+    if row["kind"] in ("reviewed", "closed"):
+        check_case_end(trail, event, job["job_no"], faults)
+        return
+    if row["kind"] == "opened":
+        faults.want(event["shown"] == sha256(drafts.get(outcome["draft_no"], "").encode()).hex(), f"{what}: shown")
     faults.want(event["chain_head"] == outcome["head"].hex(), f"{what}: chain_head")
     faults.want((event["outcome"], event["stop_reason"]) == (outcome["outcome"], outcome["stop_reason"]), f"{what}: outcome")
     faults.want(event["profile"] == {"name": job["profile"], "sha256": job["profile_sha"].hex(), **({"arm": job["arm"]} if job["arm"] else {})},
@@ -316,6 +339,7 @@ def check_topics(stack, trail, faults):
     schemas = {"outcome": schema("outcome"), "opened": schema("review-opened"), "dead_letter": schema("dead-letter")}
     schemas["draft"] = schemas["edits"] = schema("early")
     jobs, letters = {job["job_no"]: job for job in trail.jobs}, {letter["letter_no"]: letter for letter in trail.letters}
+    schemas.update(reviewed=schema("reviewed"), closed=schema("review-closed"))
     by_id = collections.defaultdict(list)
     for topic in ("draftmill.results", "draftmill.review", "draftmill.jobs.dlq"):
         for record in stack.consume(topic):
