@@ -33,6 +33,10 @@ worker:
   # path, default ~/.local/state/draftmill: private folder for crash notes
   state_dir: ~/.local/state/draftmill
 
+spend:
+  # decimal in USD: most that all workers together may spend in a day, UTC; without it there is no cap
+  #day_usd: 200
+
 web:
   # address, default 127.0.0.1:9464: IP:PORT of /metrics, /healthz and /readyz, open to whoever reaches it; "" is off
   listen: 127.0.0.1:9464
@@ -96,6 +100,12 @@ models:
     max_tokens_field: max_completion_tokens
     # text: a level such as low, or a number of tokens, as the wire has it; without it the model decides
     thinking: low
+    # text, default standard: standard, or flex: the provider's slow and cheap tier
+    tier: standard
+    # integer in percent, default 50: what an answer of the flex tier costs, of the prices below
+    flex_price_percent: 50
+    # text: a standard model that takes a job over when flex has refused its call five times
+    #fallback: careful
     # date: day, UTC, from which on the maker does not serve it: refused then, warned of 30 days before
     #sunset: YYYY-MM-DD
     # integer in requests, default 0: limit of all workers together; 0 is none

@@ -104,8 +104,40 @@ create table worker (
 -- Apart from worker, so that a heartbeat never waits for a commit.
 create table worker_lease (
 	worker_id   bigint primary key,
-	lease_until timestamptz not null
+	lease_until timestamptz not null,
+	day_cap     bigint,                            -- its spend.day_usd, in micro-USD
+	alarms      text not null default ''           -- its models at fault, one a line
 ) with (fillfactor = 10, autovacuum_vacuum_threshold = 50);
+
+-- A worker's part of one cap, in micro-USD. draw_money() writes it in the commit that stores the
+-- worker's steps and intents. It cannot be rebuilt, because probes leave no trail.
+create table slice (
+	worker_id     bigint,                          -- 0: a command, see charge_day()
+	slice_no      bigint,
+	commit_no     bigint not null,
+	batch         text,                            -- null: it is a slice of the day's cap
+	day           date not null,                   -- of the last commit, UTC
+	spent         bigint not null,
+	spent_earlier bigint not null default 0,       -- the part of it before that day
+	reserved      bigint not null,                 -- the worst case of the open requests
+	granted       bigint not null,                 -- spent and reserved stay within it
+	primary key (worker_id, slice_no)
+) with (fillfactor = 50);
+create index slice_batch on slice (batch, day);
+
+-- Settles the slices of dead workers: their open requests count in full, and the rest is free.
+-- A worker's lease is deleted only after the fence has stopped its commits.
+create view v_slice as
+select worker_id, slice_no, batch, day, spent_earlier,
+	case when lives then spent else spent + reserved end as spent,
+	case when lives then reserved else 0 end as reserved,
+	case when lives then granted else spent + reserved end as granted
+from (select *, worker_id in (select worker_id from worker_lease) as lives from slice) s;
+
+-- What counts against each batch's budget.
+create view v_spend as
+select batch, sum(spent)::bigint as spent, sum(reserved)::bigint as reserved
+from v_slice where batch is not null group by batch;
 
 -- The only global uniqueness: an identity (source, id, revision) becomes one job. The key is 128 bits of its SHA-256. It
 -- outlives the month of its job.
@@ -665,7 +697,7 @@ grant insert on job_key, job, step, attempt, draft, critique, issue, outcome, ou
 grant insert (profile_sha, name, body) on profile to draftmill_worker;
 grant insert (profile_sha, n_call, tokens_in) on critic_baseline to draftmill_worker;
 grant insert (host, pid, version, topics), update (died_at, died_of) on worker to draftmill_worker;
-grant insert, update (lease_until), delete on worker_lease to draftmill_worker;
+grant insert, update (lease_until, alarms), delete on worker_lease to draftmill_worker;
 grant insert, update (worker_id, parked_for, parked_on, parked_until, not_after), delete on todo
 	to draftmill_worker;
 grant execute on function due_jobs(text, bigint) to draftmill_worker;

@@ -43,6 +43,7 @@
 	X(probe_cost_usd_total,    counter,   1000000, (MODEL), "money spent on probes; no job is charged") \
 	X(tokens_total,            counter,   1,       (MODEL, KIND), "tokens that replies told; cached ones are part of the input") \
 	X(cost_usd_total,          counter,   1000000, (MODEL), "money charged to jobs; model \"\": reserves of attempts that a crash or an end cut off") \
+	X(caps_reached,            gauge,     1,       (CAP), "caps that this worker parks jobs for: budgets of batches, or the day's") \
 	X(stage_seconds,           histogram, 1000,    (STAGE), "time of a call's wait for its slot, of an attempt by role, of a commit, of an event's way to its topic, of all calls of a job") \
 	X(commit_writes,           histogram, 1,       (NONE), "writes in one commit of the trail") \
 	X(trail_waiting_bytes,     gauge,     1,       (NONE), "bytes of writes that wait for PostgreSQL, about") \

@@ -15,15 +15,18 @@ struct probe {
 	int64_t max_output_tokens;
 	struct str body; /* of the request; equal parameters give equal bytes */
 	int64_t reserve_tokens;
+	int64_t timeout_ms; /* the model's, unless the caller lowers it */
 };
 
 /* The probe for a call under this profile. Its body lives in @a. */
 struct probe probe_of(struct arena *a, const struct profile *, const struct call *);
 
-/* Sends it as model_post() does, with the model's time limit. */
+/* Sends it as model_post() does. */
 struct transfer *probe_post(const struct probe *, struct models *, const struct endpoint *,
 			    model_done *, void *owner);
 
+/* The most that it can cost. */
+int64_t probe_bound_micro_usd(const struct probe *);
 /* What it cost. A reply that may be billed but tells no usage counts at the worst case. */
 int64_t probe_cost_micro_usd(const struct probe *, const struct reply *);
 

@@ -9,6 +9,7 @@
 
 enum {
 	ATTEMPTS_MAX = 3,	  /* failures of a call whose probes were answered */
+	FLEX_REFUSALS_MAX = 5, /* of one call; then its row's fallback takes over */
 	LONG_WAIT_MS = 60 * 1000, /* a job that must wait longer is parked */
 };
 
@@ -22,6 +23,9 @@ bool retry_wants_probe(const struct reply *, int n_failed);
  * there for some minutes, and then doubles to an hour. Its upper half is jitter, taken from the 32
  * bits of @random. @retry_after_ms is the provider's floor, or -1. */
 int64_t retry_wait_ms(int n_failed, int64_t retry_after_ms, uint32_t random);
+
+/* The same after the flex tier's @n_refused-th refusal. It doubles from 30 s to 15 minutes. */
+int64_t retry_flex_wait_ms(int n_refused, int64_t retry_after_ms, uint32_t random);
 
 /* The pause after the @n_failed-th probe or trial in a row has failed. It doubles from a second to
  * @most_ms. Where failures may be billed, it grows fourfold and to four times as much. */

@@ -16,6 +16,7 @@
 #include "app/metrics.h"
 #include "app/profiles.h"
 #include "app/settings.h"
+#include "app/spend.h"
 #include "core/event.h"
 #include "io/fleet.h"
 #include "io/model.h"
@@ -58,6 +59,7 @@ struct runs_config {
 	struct profiles *profiles;  /* made with these settings; held */
 	const struct profile *only; /* only its models need keys; NULL: those of all profiles */
 	struct trail *trail;
+	struct spend *spend; /* NULL: nothing is capped */
 	struct models *models;
 	const char *cluster;
 	const struct run_hooks *hooks;
@@ -90,6 +92,8 @@ void runs_set_fleet(struct runs *, int n_workers); /* shares the models' rates *
 enum status runs_use(struct runs *, struct profiles *, struct err *err) MUST_CHECK;
 /* Writes the keys of the parked jobs that cannot go on at this worker, one a line. */
 void runs_held(const struct runs *, struct buf *keys);
+/* Writes one line for each model at fault: what is wrong, and which setting to check. */
+void runs_alarms(const struct runs *, struct buf *lines);
 
 /* A record: a job, or a dead letter. @n_strike: how often it was in hand at a crash. Copies what it keeps. */
 void runs_message(struct runs *, const struct record *, int n_strike);

@@ -17,6 +17,11 @@ bool price_follows(const struct price *before, const struct price *row);
  * that day. Unknown counts are a bug: the caller charges such a call at its reserve. */
 int64_t cost_micro_usd(const struct model *, struct usage, int64_t at_ms);
 
+/* Prices a reply to @asked by the tier that answered, and by the model that answered if that is
+ * one of the profile's. The profile may be NULL. -1: the reply tells no usage. */
+int64_t reply_micro_usd(const struct profile *, const struct model *asked, const struct reply *,
+			int64_t at_ms);
+
 /* An upper estimate of the tokens in so many bytes. */
 int64_t estimate_tokens(const struct model *, int64_t bytes);
 
@@ -25,6 +30,11 @@ int64_t estimate_tokens(const struct model *, int64_t bytes);
 int64_t reserve_tokens(const struct model *, int64_t prompt_bytes, int64_t max_output_tokens);
 int64_t reserve_micro_usd(const struct model *, int64_t prompt_bytes, int64_t max_output_tokens,
 			  int64_t at_ms);
+
+/* The same without an estimate, for the fleet's caps: each byte may be a token. It holds for any
+ * text, if the provider heeds the output cap and charges the row's prices. */
+int64_t bound_micro_usd(const struct model *, int64_t prompt_bytes, int64_t max_output_tokens,
+			int64_t at_ms);
 
 /* The highest output cap whose reserve is within @micro_usd; 0 if there is none. */
 int64_t affordable_output_tokens(const struct model *, int64_t prompt_bytes, int64_t micro_usd,

@@ -19,6 +19,7 @@ enum role { ROLE_GENERATOR, ROLE_CRITIC, ROLE_REFINER, N_ROLES, ROLE_TOOL = N_RO
 enum stakes { STAKES_LOW, STAKES_NORMAL, STAKES_HIGH, N_STAKES };
 enum language { LANG_EN, LANG_JA, N_LANGUAGES };
 enum sampling { SAMPLING_SEND, SAMPLING_OMIT, SAMPLING_REJECT }; /* of temperature */
+enum tier { TIER_STANDARD, TIER_FLEX };
 enum schema_mode {
 	SCHEMA_MODE_JSON_SCHEMA,
 	SCHEMA_MODE_JSON_OBJECT,
@@ -33,7 +34,7 @@ enum critique_kind { CRITIQUE_JSON, CRITIQUE_PLAIN_ISSUES, CRITIQUE_TEXT };
 enum pass_rule { PASS_VERDICT_AND_SCORE, PASS_NO_ACTIONABLE_ISSUES };
 /* By the values of their enums; NULL at the end. max_tokens_names: what max_tokens_field may be. */
 extern const char *const role_names[], *const stakes_names[], *const language_names[];
-extern const char *const sampling_names[], *const schema_mode_names[];
+extern const char *const sampling_names[], *const schema_mode_names[], *const tier_names[];
 extern const char *const want_names[], *const max_tokens_names[];
 
 struct price {		       /* micro-USD per million tokens = micro-micro-USD a token */
@@ -61,11 +62,17 @@ struct model {		     /* capability row */
 	struct str thinking;	     /* a level's word, or tokens in digits; absent = not sent */
 	const struct price *price;   /* at least one, in the order of price_follows() */
 	int n_price;
+	enum tier tier; /* that is asked for */
+	int64_t flex_price_percent; /* of `price`, where that tier has answered */
 	/* Of the settings, no part of a profile; 0: none */
+	struct str fallback; /* the name of a standard row */
 	int64_t sunset_ms; /* Unix time from which on it is not served */
 	int64_t requests_per_minute, tokens_per_minute,
 		concurrency; /* limits of all workers together, of one worker */
 };
+
+/* The longest time of one request. The flex tier gets at least what its makers advise. */
+int64_t model_timeout_ms(const struct model *);
 
 /* `thinking` as a number of tokens; -1: it is none. */
 int64_t model_thinking_tokens(const struct model *);

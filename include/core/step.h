@@ -121,6 +121,7 @@ struct call {	/* a wish to spend: its intent is stored before it is sent */
 	int64_t end_ms;	    /* of the job's active time: then it is too late, see role_time.h */
 	int64_t timeout_ms; /* what is left until then, at most the model's */
 	int64_t reserve_tokens, reserve_micro_usd;
+	int64_t prompt_bytes;
 	int64_t ahead_tokens,
 		ahead_micro_usd; /* to be left for what must follow, where the job can do without this call; else 0 */
 };

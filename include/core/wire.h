@@ -48,9 +48,13 @@ struct reply {
 	struct str model; /* that answered, as its id; absent if not told */
 	struct str request_id, finish_reason;
 	struct usage usage;
+	bool is_flex; /* it says that this tier has answered */
 	int64_t retry_after_ms; /* a floor; -1: absent, 0, past, negative or nonsense */
 	struct str detail; /* a failure in the provider's words, cut at 300 bytes; never a prompt */
 };
+
+/* Whether a failure of this class means that the model's flex tier has no room. */
+bool flex_has_no_room(const struct model *, enum reply_class);
 
 struct prompt { /* built by core/prompt.h */
 	struct buf system, user;
@@ -87,6 +91,7 @@ struct wire {
 	int64_t budget_min_tokens; /* of `thinking` as a number of tokens; -1: it takes none */
 	unsigned schema_modes;	   /* 1 << enum schema_mode */
 	int64_t temperature_max_milli;
+	bool has_flex;
 	bool thinking_bars_temperature; /* unless `thinking` is "none" */
 
 	/* The body of one call. Structured output in this API's dialect for the wants that have a schema, as the model's schema_mode says. */

@@ -23,6 +23,7 @@ struct fleet_config {
 	const char *
 		topics; /* cluster and prefix; a fleet whose living workers have others fences this one */
 	int64_t lease_ms; /* beats come every third of it, at most 1 s apart */
+	int64_t day_micro_usd; /* spend.day_usd; 0: none */
 };
 
 struct strike {		  /* a message or a job that was in hand at a crash */
@@ -64,6 +65,8 @@ struct fleet_events {
 	/* Writes the keys whose parked jobs this worker passes by, one a line. Any other parked job
 	 * counts as an orphan once its time has come. May be NULL. */
 	void (*held)(void *owner, struct buf *keys);
+	/* Writes what is wrong with models, one a line, for `submit --wait`. May be NULL. */
+	void (*alarms)(void *owner, struct buf *lines);
 };
 
 /* Only then the next is loaded: memory holds one more trail than jobs, not all. */

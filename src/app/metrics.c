@@ -14,6 +14,7 @@ enum dimension {
 	ROLE,
 	CLASS,
 	KIND,
+	CAP,
 	STAGE,
 	TOPIC,
 	PARTITION,
@@ -26,6 +27,7 @@ static const char *const parts[] = {READY_PARTS(X)}, *const stages[] = {STAGES(X
 static const char *const versions[] = {DRAFTMILL_VERSION};
 static const char *const results[] = {"job", "duplicate", "dead_letter"}; /* by enum settled */
 static const char *const kinds[] = {"input", "cached", "output"};	  /* by enum token_kind */
+static const char *const caps[] = {"budget", "day"}; /* by enum cap_kind */
 
 #define VALUES(array) (array), sizeof(array) / sizeof(*(array))
 static const struct label {
@@ -42,6 +44,7 @@ static const struct label {
 	[ROLE] = {"role", &stages[STAGE_generator], ROLE_NONE},
 	[CLASS] = {"class", reply_class_names, N_REPLY_CLASSES},
 	[KIND] = {"kind", VALUES(kinds)},
+	[CAP] = {"cap", VALUES(caps)},
 	[STAGE] = {"stage", VALUES(stages)},
 	[TOPIC] = {"topic", NULL, 0}, /* of the settings */
 	[PARTITION] = {"partition", NULL, METRIC_PARTITIONS},

@@ -28,6 +28,7 @@ struct probe probe_of(struct arena *a, const struct profile *profile, const stru
 	form_schema(profile, call->role, call->want, model, &prompt.schema);
 	model->wire->request(model, &prompt, probe.max_output_tokens, &body);
 	prompt_release(&prompt);
+	probe.timeout_ms = model_timeout_ms(model);
 	probe.body = arena_take(a, &body);
 	probe.reserve_tokens =
 		reserve_tokens(model, (int64_t)probe.body.n, probe.max_output_tokens);
@@ -40,17 +41,22 @@ struct transfer *probe_post(const struct probe *probe, struct models *models,
 	struct buf body = BUF(REQUEST_BYTES_MAX);
 
 	buf_str(&body, probe->body);
-	return model_post(models, endpoint, &body, probe->model->timeout_ms, done, owner);
+	return model_post(models, endpoint, &body, probe->timeout_ms, done, owner);
+}
+
+int64_t probe_bound_micro_usd(const struct probe *probe)
+{
+	return bound_micro_usd(probe->model, (int64_t)probe->body.n, probe->max_output_tokens,
+			       clock_unix_ms());
 }
 
 int64_t probe_cost_micro_usd(const struct probe *probe, const struct reply *reply)
 {
+	const int64_t cost = reply_micro_usd(NULL, probe->model, reply, clock_unix_ms());
+
 	if (!reply_maybe_billed(reply->class))
 		return 0;
-	if (reply->usage.in >= 0 && reply->usage.out >= 0)
-		return cost_micro_usd(probe->model, reply->usage, clock_unix_ms());
-	return reserve_micro_usd(probe->model, (int64_t)probe->body.n, probe->max_output_tokens,
-				 clock_unix_ms());
+	return cost < 0 ? probe_bound_micro_usd(probe) : cost;
 }
 
 struct str probe_setting(struct arena *a, const struct probe *probe, enum reply_class class,
@@ -73,11 +79,11 @@ struct str probe_setting(struct arena *a, const struct probe *probe, enum reply_
 		return arena_printf(a, "providers.%.*s and whether its server is up",
 				    STR_ARG(m->provider));
 	return arena_printf(a,
-			    "models.%.*s (id %.*s, schema_mode %s, thinking %.*s, sampling %s, "
+			    "models.%.*s (id %.*s, schema_mode %s, thinking %.*s, sampling %s, %s"
 			    "asked for %lld tokens) and providers.%.*s.key",
 			    STR_ARG(m->name), STR_ARG(m->id), schema_mode_names[m->schema_mode],
 			    STR_ARG(m->thinking.p ? m->thinking : STR_OF("unset")),
-			    sampling_names[m->sampling], (long long)probe->max_output_tokens,
+			    sampling_names[m->sampling], m->tier == TIER_FLEX ? "tier flex, " : "", (long long)probe->max_output_tokens,
 			    STR_ARG(m->provider));
 }
 

@@ -11,6 +11,8 @@ enum {
 	WAIT_LAST_MS = 60 * 60 * 1000,
 	SHORT_WAITS = 15, /* so many waits of a call stay under LONG_WAIT_MS */
 	RETRY_AFTER_MAX_MS = 24 * 60 * 60 * 1000,
+	FLEX_FIRST_MS = 30 * 1000,
+	FLEX_LAST_MS = 15 * 60 * 1000,
 	PAUSE_FIRST_MS = 1000,
 	BILLED_FACTOR = 4,
 	/* A busy provider causes some failures in normal work. They are not worth a probe. */
@@ -39,10 +41,8 @@ static int64_t grown_ms(int64_t ms, int factor, int n_times, int64_t most_ms)
 	return ms < most_ms ? ms : most_ms;
 }
 
-int64_t retry_wait_ms(int n_failed, int64_t retry_after_ms, uint32_t random)
+static int64_t jittered_ms(int64_t ceiling_ms, int64_t retry_after_ms, uint32_t random)
 {
-	const int64_t short_ms = grown_ms(WAIT_FIRST_MS, 2, n_failed - 1, LONG_WAIT_MS);
-	const int64_t ceiling_ms = grown_ms(short_ms, 2, n_failed - SHORT_WAITS, WAIT_LAST_MS);
 	const int64_t half_ms = speedup_ms(ceiling_ms / 2);
 	int64_t floor_ms =
 		retry_after_ms < RETRY_AFTER_MAX_MS ? retry_after_ms : RETRY_AFTER_MAX_MS;
@@ -54,6 +54,18 @@ int64_t retry_wait_ms(int n_failed, int64_t retry_after_ms, uint32_t random)
 	if (floor_ms < half_ms)
 		floor_ms = half_ms;
 	return floor_ms + random % spread_ms;
+}
+
+int64_t retry_wait_ms(int n_failed, int64_t retry_after_ms, uint32_t random)
+{
+	const int64_t short_ms = grown_ms(WAIT_FIRST_MS, 2, n_failed - 1, LONG_WAIT_MS);
+
+	return jittered_ms(grown_ms(short_ms, 2, n_failed - SHORT_WAITS, WAIT_LAST_MS), retry_after_ms, random);
+}
+
+int64_t retry_flex_wait_ms(int n_refused, int64_t retry_after_ms, uint32_t random)
+{
+	return jittered_ms(grown_ms(FLEX_FIRST_MS, 2, n_refused - 1, FLEX_LAST_MS), retry_after_ms, random);
 }
 
 int64_t retry_pause_ms(int n_failed, enum reply_class class, int64_t most_ms)

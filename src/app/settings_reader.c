@@ -264,6 +264,19 @@ void settings_set(struct settings_reader *r, struct str key, const struct yaml *
 
 /* --- what only all sources together can tell --- */
 
+static void check_fallback(struct settings_reader *r, const struct model *model, const char *place)
+{
+	const struct model *fallback = str_row(model->fallback, r->model, r->out->n_model);
+	const char *fault = NULL;
+
+	if (model->tier != TIER_FLEX)
+		fault = "only a row with `tier: flex` falls back; leave it out";
+	else if (!fallback || fallback->tier != TIER_STANDARD)
+		fault = "name one of `models` whose tier is standard";
+	if (fault)
+		faults_add(r->faults, place, "models.%.*s.fallback: %s", STR_ARG(model->name), fault);
+}
+
 static void check_model(struct settings_reader *r, const struct instance *instance)
 {
 	const struct model *model = instance->row;
@@ -275,6 +288,8 @@ static void check_model(struct settings_reader *r, const struct instance *instan
 	if (setting_check_model(model, instance->given, &err) != ST_OK)
 		faults_add(r->faults, origin.place, "models.%.*s.%s", STR_ARG(model->name),
 			   err.text);
+	if (model->fallback.n)
+		check_fallback(r, model, origin.place);
 	if (!model->provider.p)
 		return;
 	for (int i = 0; i < r->out->n_provider; i++) {

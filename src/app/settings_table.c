@@ -45,6 +45,8 @@ static const struct setting table[] = {
 	MS(0, DAY_MS, "worker.drain_ms", "30000", "after SIGTERM, time for the calls that are open", SETTINGS(drain_ms)),
 	PATH("worker.state_dir", "~/.local/state/draftmill", "private folder for crash notes", SETTINGS(state_dir)),
 
+	ROW("decimal", "USD", DECIMAL, "spend.day_usd", "", "most that all workers together may spend in a day, UTC; without it there is no cap", SETTINGS(day_micro_usd), .scale = MICRO, .min = 1, .max = 1000000000 * MICRO),
+
 	ROW("address", "", LISTEN, "web.listen", "127.0.0.1:9464", "IP:PORT of /metrics, /healthz and /readyz, open to whoever reaches it; \"\" is off", SETTINGS(web_listen)),
 
 	TEXT("log.level", "info", "debug, info, warn or error", SETTINGS(log_level), .choice = log_levels),
@@ -71,6 +73,9 @@ static const struct setting table[] = {
 	ROW("text", "", CHOICE, "models.NAME.schema_mode", "json_schema", "how JSON is asked for: json_schema, json_object, openapi (older Gemini) or none", MODEL(schema_mode), .choice = schema_mode_names),
 	STRING("models.NAME.max_tokens_field", "max_completion_tokens", "of wire openai: max_completion_tokens, or max_tokens for older models and imitators", MODEL(max_tokens_field), .choice = max_tokens_names),
 	STRING("models.NAME.thinking", "", "a level such as low, or a number of tokens, as the wire has it; without it the model decides", MODEL(thinking)),
+	ROW("text", "", CHOICE, "models.NAME.tier", "standard", "standard, or flex: the provider's slow and cheap tier", MODEL(tier), .choice = tier_names),
+	INTEGER("percent", 1, 100, "models.NAME.flex_price_percent", "50", "what an answer of the flex tier costs, of the prices below", MODEL(flex_price_percent)),
+	STRING("models.NAME.fallback", "", "a standard model that takes a job over when flex has refused its call five times", MODEL(fallback)),
 	ROW("date", "", DATE, "models.NAME.sunset", "", "day, UTC, from which on the maker does not serve it: refused then, warned of 30 days before", MODEL(sunset_ms)),
 	INTEGER("requests", 0, 1000000000, "models.NAME.requests_per_minute", "0", "limit of all workers together; 0 is none", MODEL(requests_per_minute)),
 	INTEGER("tokens", 0, 1000000000, "models.NAME.tokens_per_minute", "0", "the same of tokens, input and output: reserved at their worst case, corrected by the reply; 0 is none", MODEL(tokens_per_minute)),

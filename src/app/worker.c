@@ -39,6 +39,7 @@ struct worker {
 	struct trail *trail;
 	struct models *models;
 	struct runs *runs;
+	struct spend *spend;
 	struct consumer *consumer;
 	struct publisher *publisher;
 	struct marks *marks;
@@ -267,8 +268,16 @@ static void held(void *owner, struct buf *keys)
 		runs_held(w->runs, keys);
 }
 
+static void alarms(void *owner, struct buf *lines)
+{
+	const struct worker *w = owner;
+
+	if (w->runs)
+		runs_alarms(w->runs, lines);
+}
+
 static const struct fleet_events fleet_events = {on_ready,	  on_fenced, on_orphan_job,
-						 on_orphan_event, is_full,   held};
+						 on_orphan_event, is_full,   held, alarms};
 
 static bool in_memory(void *owner, int64_t job_no, struct str what)
 {
@@ -315,6 +324,8 @@ static void close_work(struct worker *w)
 	publisher_free(w->publisher);
 	trail_free(w->trail);
 	runs_free(w->runs);
+	spend_free(w->spend);
+	w->spend = NULL;
 	w->monitor = NULL;
 	w->publisher = NULL;
 	w->trail = NULL;
@@ -540,6 +551,7 @@ static void open_fleet(struct worker *w)
 		.host = host,
 		.version = DRAFTMILL_VERSION,
 		.topics = arena_printf(w->arena, "%s* of cluster %s", prefix, w->cluster).p,
+		.day_micro_usd = w->settings->day_micro_usd,
 		.lease_ms = w->settings->lease_ms};
 
 	gethostname(host, sizeof(host) - 1);
@@ -561,6 +573,7 @@ static enum status open_all(struct worker *w, struct err *err)
 		     w); /* before the trail's: what a turn makes goes out with it */
 	w->trail = c.trail =
 		trail_open(w->reactor, w->settings->database_conninfo, &trail_events, w);
+	w->spend = c.spend = spend_new(w->reactor, w->trail, w->metrics);
 	w->models = c.models = models_open(w->reactor, (int)w->settings->in_flight);
 	w->marks = marks_new(on_raised, w);
 	w->tick = timer_new(w->reactor, tick, w);

@@ -167,7 +167,7 @@ static struct str time_cap_name(const struct history *h, const struct call *c)
 static bool timed_out(const struct call *c, const struct fact *f)
 {
 	return c->role != ROLE_TOOL && f->reply.class == REPLY_broken_off &&
-	       f->latency_ms + TIMER_SLACK_MS >= c->model->timeout_ms;
+	       f->latency_ms + TIMER_SLACK_MS >= model_timeout_ms(c->model);
 }
 
 struct str cap_name(const struct history *h, enum stop_reason why, const struct call *last,
@@ -184,6 +184,6 @@ struct str cap_name(const struct history *h, enum stop_reason why, const struct 
 	if (why == STOP_max_iterations && h->job->limits.iterations < ITERATIONS_MAX)
 		return LIMIT(h, iterations);
 	if (why == STOP_request_failed && timed_out(last, fact))
-		return in_row(h, last->model, "timeout_ms", last->model->timeout_ms);
+		return in_row(h, last->model, "timeout_ms", model_timeout_ms(last->model));
 	return str_c(NULL);
 }

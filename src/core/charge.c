@@ -18,6 +18,7 @@ static void reserve(const struct history *h, int64_t at_ms, int64_t tokens, int6
 	if (c->role != ROLE_TOOL)
 		cap_fit(h, tokens - estimate_tokens(c->model, bytes),
 			affordable_output_tokens(c->model, bytes, micro_usd, at_ms), c);
+	c->prompt_bytes = bytes;
 	c->reserve_tokens = reserve_tokens(c->model, bytes, c->max_output_tokens);
 	c->reserve_micro_usd = reserve_micro_usd(c->model, bytes, c->max_output_tokens, at_ms);
 }
@@ -48,19 +49,15 @@ void charge_reserve(struct history *h, const struct call *c, int n)
 
 void charge_reply(struct history *h, const struct fact *f, const struct call *c)
 {
-	const struct model *known = h->profile->model;
 	const struct usage *u = &f->reply.usage;
-	const struct model *answered = c->model;
+	const int64_t cost = reply_micro_usd(h->profile, c->model, &f->reply, f->at_ms);
 
-	if (u->in < 0 || u->out < 0) {
+	if (cost < 0) {
 		charge_reserve(h, c, 1);
 		return;
 	}
-	for (int i = 0; i < N_ROLES && !model_is(answered, f->reply.model); i++)
-		if (model_is(&known[i], f->reply.model))
-			answered = &known[i];
 	h->tokens_in += u->in;
 	h->tokens_cached += u->cached;
 	h->tokens_out += u->out;
-	h->cost_micro_usd += cost_micro_usd(answered, *u, f->at_ms);
+	h->cost_micro_usd += cost;
 }

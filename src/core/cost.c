@@ -7,6 +7,8 @@
 #include <sys/param.h>
 
 enum { TOKENS_A_PRICE = 1000000, BYTES_A_RATE = 1000, DAY_MS = 24 * 60 * 60 * 1000 };
+enum { PERCENT = 100 };
+enum { FRAMING_TOKENS = 1024 }; /* what a provider adds: roles, and instructions for a schema */
 
 /* Counts and prices are never negative: only the upper end can be passed. */
 static int64_t add(int64_t a, int64_t b)
@@ -90,6 +92,22 @@ int64_t cost_micro_usd(const struct model *model, struct usage usage, int64_t at
 	return at_most(divide_up(add(add(in, cached), out), TOKENS_A_PRICE));
 }
 
+int64_t reply_micro_usd(const struct profile *profile, const struct model *asked,
+			const struct reply *reply, int64_t at_ms)
+{
+	const struct model *answered = asked;
+
+	if (reply->usage.in < 0 || reply->usage.out < 0)
+		return -1;
+	for (int i = 0; profile && i < N_ROLES && !model_is(answered, reply->model); i++)
+		if (model_is(&profile->model[i], reply->model))
+			answered = &profile->model[i];
+	const int64_t standard = cost_micro_usd(answered, reply->usage, at_ms);
+	if (asked->tier != TIER_FLEX || !reply->is_flex)
+		return standard;
+	return divide_up(standard * asked->flex_price_percent, PERCENT);
+}
+
 int64_t estimate_tokens(const struct model *model, int64_t bytes)
 {
 	return at_most(divide_up(multiply(bytes, model->tokens_per_kb), BYTES_A_RATE));
@@ -100,14 +118,26 @@ int64_t reserve_tokens(const struct model *model, int64_t prompt_bytes, int64_t 
 	return at_most(add(estimate_tokens(model, prompt_bytes), max_output_tokens));
 }
 
+static int64_t worst_micro_usd(const struct model *model, int64_t in, int64_t out, int64_t at_ms)
+{
+	const struct price price = worst_price(model, in, at_ms);
+	const int64_t sum = add(multiply(in, price.in), multiply(out, price.out));
+
+	return at_most(divide_up(sum, TOKENS_A_PRICE));
+}
+
 int64_t reserve_micro_usd(const struct model *model, int64_t prompt_bytes,
 			  int64_t max_output_tokens, int64_t at_ms)
 {
-	const int64_t in = estimate_tokens(model, prompt_bytes);
-	const struct price price = worst_price(model, in, at_ms);
-	const int64_t sum = add(multiply(in, price.in), multiply(max_output_tokens, price.out));
+	return worst_micro_usd(model, estimate_tokens(model, prompt_bytes), max_output_tokens, at_ms);
+}
 
-	return at_most(divide_up(sum, TOKENS_A_PRICE));
+int64_t bound_micro_usd(const struct model *model, int64_t prompt_bytes, int64_t max_output_tokens,
+			int64_t at_ms)
+{
+	const int64_t in = MAX(prompt_bytes, estimate_tokens(model, prompt_bytes));
+
+	return worst_micro_usd(model, add(in, FRAMING_TOKENS), max_output_tokens, at_ms);
 }
 
 int64_t affordable_output_tokens(const struct model *model, int64_t prompt_bytes, int64_t micro_usd,

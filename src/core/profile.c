@@ -12,6 +12,7 @@
 #define DAY_MS INT64_C(86400000)
 
 enum { VERSION = 1 };
+enum { FLEX_TIMEOUT_MS = 20 * 60 * 1000 };
 enum { MODELS_JSON_BYTES_MAX = 16 << 20 };
 
 /* By the values of their enums; NULL at the end. */
@@ -23,8 +24,14 @@ const char *const stakes_names[] = {"low", "normal", "high", NULL};
 const char *const language_names[] = {"en", "ja", NULL};
 const char *const sampling_names[] = {"send", "omit", "reject", NULL};
 const char *const schema_mode_names[] = {"json_schema", "json_object", "openapi", "none", NULL};
+const char *const tier_names[] = {"standard", "flex", NULL};
 const char *const want_names[] = {"draft", "edits", "critique", "remarks", "comparison", NULL};
 const char *const max_tokens_names[] = {"max_completion_tokens", "max_tokens", NULL};
+
+int64_t model_timeout_ms(const struct model *m)
+{
+	return m->tier == TIER_FLEX && m->timeout_ms < FLEX_TIMEOUT_MS ? FLEX_TIMEOUT_MS : m->timeout_ms;
+}
 
 int64_t model_thinking_tokens(const struct model *m)
 {
@@ -56,6 +63,8 @@ static const struct member model_fields[] = {
 	ENUM(model, schema_mode, schema_mode_names),
 	FIELD(WIRE, "wire", AT(model, wire)),
 	FIELD(TEXT, "thinking", AT(model, thinking), .nullable = true),
+	FIELD(WORD, "tier", AT(model, tier), .words = tier_names, .optional = true),
+	ALONE("flex_price_percent"),
 	ALONE("prices"),
 	{.key = NULL},
 };
@@ -103,6 +112,7 @@ static const struct member candidate_fields[] = {
 	STRING(candidate_texts, compare),
 	{.key = NULL},
 };
+static const struct member flex_price_field = INT(model, flex_price_percent, 1, 100);
 static const struct member rubric_field = FIELD(TEXT, "rubric", .offset = 0);
 static const struct member version_field = FIELD(INTEGER, "version", RANGE(VERSION, VERSION));
 /* clang-format on */
@@ -128,6 +138,8 @@ static void read_prices(const struct reader *r, const struct json *o, struct mod
 			       i);
 	}
 	out->price = price;
+	if (out->tier == TIER_FLEX)
+		member_read(r, o, &flex_price_field, out);
 }
 
 /* In mode oneshot nobody but the generator needs a model: null leaves the row empty. */
@@ -153,6 +165,8 @@ void model_put(struct json_out *o, const char *key, const struct model *m)
 {
 	json_open(o, key, '{');
 	members_put(o, model_fields, m);
+	if (m->tier == TIER_FLEX)
+		json_put_int(o, flex_price_field.key, m->flex_price_percent);
 	json_open(o, "prices", '[');
 	for (int i = 0; i < m->n_price; i++) {
 		json_open(o, NULL, '{');

@@ -12,6 +12,7 @@
 #include "base/memory.h"
 
 enum { BEAT_MS_MAX = 1000, DAY_MS = 24 * 3600 * 1000, ORPHANS_MAX = 10000 };
+enum { ALARMS_BYTES_MAX = 1 << 20 };
 
 /* ---- numbers ---- */
 
@@ -108,7 +109,8 @@ static const struct op_kind beat = {
 	.statement =
 		{{"fleet_beat",
 		  "update draftmill.worker_lease"
-		  " set lease_until = clock_timestamp() + $2 * interval '1 millisecond'"
+		  " set lease_until = clock_timestamp() + $2 * interval '1 millisecond',"
+		  " alarms = $5"
 		  " where worker_id = $1 and lease_until > '-infinity'"
 		  " and (select w.died_at from draftmill.worker w where w.worker_id = $1) is null"
 		  " returning (select 1 + count(*) from draftmill.worker_lease o"
@@ -125,6 +127,18 @@ static const struct op_kind beat = {
 		  NULL}},
 	.finish = beat_finish,
 };
+
+static void queue_beat(struct fleet *f)
+{
+	struct op *op = op_with_held(f, op_new(&beat, f->worker_id, f->lease_ms, ORPHANS_MAX));
+	struct buf alarms = BUF(ALARMS_BYTES_MAX);
+
+	if (f->events.alarms)
+		f->events.alarms(f->owner, &alarms);
+	op_text(op, buf_view(&alarms));
+	buf_release(&alarms);
+	fleet_queue(f, op);
+}
 
 /* ---- months ---- */
 
@@ -160,8 +174,7 @@ static void on_tick(void *owner)
 	struct fleet *f = owner;
 	if (f->worker_id && !f->leaving && !f->fenced) {
 		if (!f->beating)
-			fleet_queue(f, op_with_held(f, op_new(&beat, f->worker_id, f->lease_ms,
-							      ORPHANS_MAX)));
+			queue_beat(f);
 		f->beating = true;
 		fleet_read_ledger(f);
 		make_months(f);
@@ -195,12 +208,13 @@ static const struct op_kind registration = {
 		{{"fleet_register",
 		  "with o as (select host, topics from draftmill.worker"
 		  " join draftmill.worker_lease using (worker_id)"
-		  " where lease_until >= clock_timestamp() and topics <> $5 limit 1),"
+		  " where lease_until >= clock_timestamp() and topics <> $6 limit 1),"
 		  " w as (insert into draftmill.worker (host, pid, version, topics)"
-		  " select $3, $1::int, $4, $5 where not exists (select from o)"
+		  " select $4, $1::int, $5, $6 where not exists (select from o)"
 		  " returning worker_id, timeline),"
-		  " l as (insert into draftmill.worker_lease (worker_id, lease_until)"
-		  " select worker_id, clock_timestamp() + $2 * interval '1 millisecond' from w)"
+		  " l as (insert into draftmill.worker_lease (worker_id, lease_until, day_cap)"
+		  " select worker_id, clock_timestamp() + $2 * interval '1 millisecond',"
+		  " nullif($3, 0) from w)"
 		  " select worker_id, timeline, null, null from w"
 		  " union all select 0, '', host, topics from o",
 		  NULL}},
@@ -243,7 +257,7 @@ struct fleet *fleet_open(struct reactor *reactor, const struct fleet_config *con
 	f->tick = timer_new(reactor, on_tick, f);
 	timer_start(f->tick, beat_ms, beat_ms);
 
-	struct op *op = op_new(&registration, getpid(), f->lease_ms);
+	struct op *op = op_new(&registration, getpid(), f->lease_ms, config->day_micro_usd);
 	op_text(op, str_c(config->host));
 	op_text(op, str_c(config->version));
 	op_text(op, str_c(config->topics));

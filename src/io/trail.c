@@ -63,7 +63,12 @@ struct trail {
 	int64_t pause_ms;
 	bool paused;
 
+	reactor_fn *add_slices, *slices_stored; /* may be NULL */
+	void *slices_owner;
+
 	/* the batch */
+	struct slice_row **slice;
+	int n_slice, cap_slice;
 	struct write *batch[BATCH_WRITES];
 	int n_batch;
 	bool out, again;
@@ -193,6 +198,40 @@ static void on_rides_due(void *owner)
 {
 	struct trail *t = owner;
 	t->rides_due = true;
+}
+
+/* ---- slices ---- */
+
+void trail_carry_slices(struct trail *t, reactor_fn *add, reactor_fn *stored, void *owner)
+{
+	t->add_slices = add;
+	t->slices_stored = stored;
+	t->slices_owner = owner;
+}
+
+void trail_slice(struct trail *t, struct slice_row *row)
+{
+	mem_room(t->slice, t->n_slice, t->cap_slice);
+	t->slice[t->n_slice++] = row;
+	trail_sql_add(t->sql, SLICE, row);
+}
+
+void trail_commit_soon(struct trail *t)
+{
+	t->rides_due = true;
+	reactor_again(t->reactor);
+}
+
+static void read_slice(struct trail *t, const struct pg_rows *rows, int i)
+{
+	struct slice_row *row = t->slice[pg_int(rows, i, 0) - 1];
+
+	row->granted = pg_int(rows, i, 1);
+	row->has_drawn = str_is(pg_text(rows, i, 2), "t");
+	row->draw = (struct draw){.cap = pg_int(rows, i, 3),
+				  .room = pg_int(rows, i, 4),
+				  .unspent = pg_int(rows, i, 5),
+				  .is_cancelled = str_is(pg_text(rows, i, 6), "t")};
 }
 
 /* ---- a batch: its rows ---- */
@@ -349,6 +388,9 @@ static void send_batch(struct trail *t)
 	t->step_differs = false;
 	for (int i = 0; i < t->n_batch; i++)
 		add_write(t, t->batch[i]);
+	t->n_slice = 0;
+	if (t->add_slices)
+		t->add_slices(t->slices_owner);
 	t->out = true;
 	t->sent_mono_ms = clock_mono_ms();
 	trail_sql_send(t->sql, t->pg, t->worker_id, t->again);
@@ -389,6 +431,8 @@ static void on_committed(struct trail *t)
 	t->n_new_profile = 0;
 	if (t->events.committed)
 		t->events.committed(t->owner, n, clock_mono_ms() - t->sent_mono_ms);
+	if (t->slices_stored)
+		t->slices_stored(t->slices_owner);
 	end_batch(t);
 }
 
@@ -484,6 +528,8 @@ static void on_answer(void *owner, struct pg_rows *rows)
 			read_key(t, rows, i);
 		else if (which == LETTER_TOLD)
 			t->letter[pg_int(rows, i, 0) - 1]->stored = STORED;
+		else if (which == SLICE)
+			read_slice(t, rows, i);
 		else if (which == STEP_SAME)
 			t->step_differs = true;
 	}
@@ -571,7 +617,7 @@ bool trail_is_up(const struct trail *t)
 
 bool trail_is_idle(const struct trail *t)
 {
-	return !has_work(t) && STAILQ_EMPTY(&t->riding);
+	return !has_work(t) && !t->out && STAILQ_EMPTY(&t->riding);
 }
 
 size_t trail_bytes(const struct trail *t)
@@ -601,6 +647,7 @@ void trail_free(struct trail *t)
 		free(t->batch[i]);
 	arena_free(t->arena);
 	free(t->profile);
+	free(t->slice);
 	free(t->conninfo);
 	free(t);
 }

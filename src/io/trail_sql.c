@@ -22,6 +22,12 @@ static const struct table mark_table = TABLE("intake_mark",
 static const struct table same_table = TABLE("step",
 	COLUMN(BIGINT, struct step_row, job_no), COLUMN(INTEGER, struct step_row, step_no),
 	COLUMN(SHA, struct step_row, hash));
+static const struct table slice_table = TABLE("slice",
+	COLUMN(BIGINT, struct slice_row, worker_id), COLUMN(BIGINT, struct slice_row, slice_no),
+	COLUMN(BIGINT, struct slice_row, commit_no), COLUMN(TEXT, struct slice_row, batch),
+	COLUMN(BIGINT, struct slice_row, spent), COLUMN(BIGINT, struct slice_row, reserved),
+	COLUMN(BIGINT, struct slice_row, sent), COLUMN(BIGINT, struct slice_row, refused),
+	COLUMN(BOOLEAN, struct slice_row, draws), COLUMN(BOOLEAN, struct slice_row, draws_ahead));
 /* clang-format on */
 
 /* Looked up by `= any` and joined by hash: the worker role's settings allow no nested loop. */
@@ -120,6 +126,15 @@ static const struct spec {
 		  .conflict = " on conflict (cluster, topic, part) do update"
 			      " set next_offset = excluded.next_offset"
 			      " where intake_mark.next_offset < excluded.next_offset"},
+	[SLICE] = {.name = "slice",
+		   .table = &slice_table,
+		   .n_param = 10,
+		   .sql = "select t.n, d.* from unnest($1::bigint[], $2::bigint[], $3::bigint[],"
+			  " $4::text[], $5::bigint[], $6::bigint[], $7::bigint[], $8::bigint[],"
+			  " $9::boolean[], $10::boolean[]) with ordinality as t (worker, slice_no,"
+			  " commit_no, batch, spent, reserved, sent, refused, draws, ahead, n),"
+			  " draftmill.draw_money(worker, slice_no, commit_no, batch, spent,"
+			  " reserved, sent, refused, draws, ahead) d"},
 };
 
 enum { COLUMNS_MAX = 48, ARRAYS_BYTES_MAX = 256 << 20 };

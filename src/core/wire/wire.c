@@ -49,12 +49,30 @@ static enum status check_thinking(const struct model *m, struct err *err)
 		       STR_ARG(str_cut(m->thinking, 60)), words, number);
 }
 
+/* OpenAI is retiring the tier: gpt-6.2 and later models have none (its flex guide, 2026-11). */
+static bool is_too_new_for_flex(struct str id)
+{
+	const struct str version = str_sub(id, strlen("gpt-"), id.n);
+
+	return str_starts(id, "gpt-") && str_cmp(version, STR_OF("6.2")) >= 0 &&
+	       str_only(str_sub(version, 0, 1), "6789");
+}
+
+static enum status check_tier(const struct model *m, struct err *err)
+{
+	if (m->tier != TIER_FLEX || (m->wire->has_flex && !is_too_new_for_flex(m->id)))
+		return ST_OK;
+	return err_set(err, ST_INVALID,
+		       "tier: %.*s has no flex tier; give standard, or choose another model",
+		       STR_ARG(m->id));
+}
+
 enum status wire_check(const struct model *m, struct err *err)
 {
 	const struct wire *w = m->wire;
 	const bool thinks = m->thinking.p && !str_is(m->thinking, "none");
 
-	if (check_thinking(m, err) != ST_OK)
+	if (check_thinking(m, err) != ST_OK || check_tier(m, err) != ST_OK)
 		return ST_INVALID;
 	if (!(w->schema_modes >> m->schema_mode & 1))
 		return err_set(err, ST_INVALID,
@@ -117,6 +135,11 @@ enum reply_class reply_class_read(struct str name)
 	const int place = str_among(name, reply_class_names);
 
 	return place < 0 ? N_REPLY_CLASSES : (enum reply_class)place;
+}
+
+bool flex_has_no_room(const struct model *m, enum reply_class class)
+{
+	return m->tier == TIER_FLEX && (class == REPLY_rate_limited || class == REPLY_overloaded);
 }
 
 bool reply_maybe_billed(enum reply_class class)

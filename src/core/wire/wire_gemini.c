@@ -51,6 +51,8 @@ static void write_request(const struct model *model, const struct prompt *prompt
 	json_open(&o, "contents", '[');
 	put_content(&o, NULL, "user", &prompt->user);
 	json_close(&o, ']');
+	if (model->tier == TIER_FLEX)
+		json_put_str(&o, "serviceTier", STR_OF("flex"));
 	json_open(&o, "generationConfig", '{');
 	json_put_int(&o, "maxOutputTokens", max_output_tokens);
 	put_temperature(&o, model);
@@ -121,7 +123,10 @@ static void answer_of(struct arena *a, const struct json *root, struct reply *ou
 {
 	const struct json *candidates = json_get(root, "candidates");
 	struct str why = reply_word(a, json_get(root, "promptFeedback"), "blockReason");
+	const struct json *usage = json_get(root, "usageMetadata");
 
+	out->is_flex = str_is(reply_word(a, usage, "serviceTier"), "flex") ||
+		       str_is(reply_word(a, usage, "trafficType"), "ON_DEMAND_FLEX"); /* Vertex */
 	if (json_kind(candidates) == JSON_ARRAY && json_size(candidates) > 0)
 		read_candidate(a, json_item(candidates, 0), out);
 	else if (why.p)
@@ -149,6 +154,7 @@ const struct wire wire_gemini = {
 	.schema_modes = 1 << SCHEMA_MODE_JSON_SCHEMA | 1 << SCHEMA_MODE_JSON_OBJECT |
 			1 << SCHEMA_MODE_OPENAPI | 1 << SCHEMA_MODE_NONE,
 	.temperature_max_milli = 2000,
+	.has_flex = true,
 	.request = write_request,
 	.reply = read_reply,
 };

@@ -43,6 +43,8 @@ static void write_request(const struct model *model, const struct prompt *prompt
 	put_temperature(&o, model);
 	if (model->thinking.p)
 		json_put_str(&o, "reasoning_effort", model->thinking);
+	if (model->tier == TIER_FLEX)
+		json_put_str(&o, "service_tier", STR_OF("flex"));
 	put_response_format(&o, model->schema_mode, prompt);
 	json_close(&o, '}');
 }
@@ -84,6 +86,7 @@ static void answer_of(struct arena *a, const struct json *root, struct reply *ou
 		choice = json_item(choices, 0);
 	const struct json *message = json_get(choice, "message");
 	const struct json *parts = json_get(message, "content");
+	out->is_flex = str_is(reply_word(a, root, "service_tier"), "flex");
 	out->finish_reason = reply_word(a, choice, "finish_reason");
 	if (json_kind(parts) == JSON_ARRAY) /* Mistral's, of a model that thinks */
 		content = reply_join(a, parts, part_is_text);
@@ -119,6 +122,7 @@ const struct wire wire_openai = {
 	.schema_modes =
 		1 << SCHEMA_MODE_JSON_SCHEMA | 1 << SCHEMA_MODE_JSON_OBJECT | 1 << SCHEMA_MODE_NONE,
 	.temperature_max_milli = 2000,
+	.has_flex = true,
 	.request = write_request,
 	.reply = read_reply,
 };

@@ -87,6 +87,8 @@ static const struct ending words[] = {
 	{"rate_limit_exceeded", REPLY_rate_limited},
 	{"slow_down", REPLY_overloaded},
 	{"resource_unavailable", REPLY_overloaded},
+	{"flex_unavailable", REPLY_overloaded},
+	{"capacity_exceeded", REPLY_overloaded}, /* Groq, with 498 */
 	{"overloaded_error", REPLY_overloaded},
 	{"UNAVAILABLE", REPLY_overloaded},
 	{"DEADLINE_EXCEEDED", REPLY_broken_off},
