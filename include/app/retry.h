@@ -9,7 +9,7 @@
 
 enum {
 	ATTEMPTS_MAX = 3,	  /* failures of a call whose probes were answered */
-	FLEX_REFUSALS_MAX = 5, /* of one call; then its row's fallback takes over */
+	FLEX_REFUSALS_MAX = 5,	  /* of one call; then its row's fallback takes over */
 	LONG_WAIT_MS = 60 * 1000, /* a job that must wait longer is parked */
 };
 

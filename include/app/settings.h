@@ -58,7 +58,7 @@ struct settings {
 
 	int64_t in_flight; /* jobs in memory */
 	int64_t lease_ms, drain_ms;
-	int64_t day_micro_usd; /* the fleet's cap; 0: none */
+	int64_t day_micro_usd;	/* the fleet's cap; 0: none */
 	const char *state_dir;	/* for the blame file */
 	const char *web_listen; /* IP:PORT; NULL: off */
 	const char *log_level;

@@ -28,7 +28,7 @@ struct bill {
 };
 
 /* One request's claim on the caps. Zeroed, it is empty. It must be empty before it is freed.
- * Its members belong to spend.c. */
+ * Only spend.c writes its members. */
 struct claim {
 	enum { CLAIM_EMPTY, CLAIM_WAITING, CLAIM_RESERVED, CLAIM_SENT } state;
 	int64_t micro_usd;

@@ -62,11 +62,11 @@ struct model {		     /* capability row */
 	struct str thinking;	     /* a level's word, or tokens in digits; absent = not sent */
 	const struct price *price;   /* at least one, in the order of price_follows() */
 	int n_price;
-	enum tier tier; /* that is asked for */
+	enum tier tier;		    /* that is asked for */
 	int64_t flex_price_percent; /* of `price`, where that tier has answered */
 	/* Of the settings, no part of a profile; 0: none */
 	struct str fallback; /* the name of a standard row */
-	int64_t sunset_ms; /* Unix time from which on it is not served */
+	int64_t sunset_ms;   /* Unix time from which on it is not served */
 	int64_t requests_per_minute, tokens_per_minute,
 		concurrency; /* limits of all workers together, of one worker */
 };

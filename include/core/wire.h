@@ -48,7 +48,7 @@ struct reply {
 	struct str model; /* that answered, as its id; absent if not told */
 	struct str request_id, finish_reason;
 	struct usage usage;
-	bool is_flex; /* it says that this tier has answered */
+	bool is_flex;		/* it says that this tier has answered */
 	int64_t retry_after_ms; /* a floor; -1: absent, 0, past, negative or nonsense */
 	struct str detail; /* a failure in the provider's words, cut at 300 bytes; never a prompt */
 };

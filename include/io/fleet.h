@@ -22,7 +22,7 @@ struct fleet_config {
 	const char *conninfo, *host, *version;
 	const char *
 		topics; /* cluster and prefix; a fleet whose living workers have others fences this one */
-	int64_t lease_ms; /* beats come every third of it, at most 1 s apart */
+	int64_t lease_ms;      /* beats come every third of it, at most 1 s apart */
 	int64_t day_micro_usd; /* spend.day_usd; 0: none */
 };
 

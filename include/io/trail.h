@@ -73,9 +73,9 @@ void trail_attempt(struct trail *, const struct attempt_row *, stored_fn *, void
 #define PARKED_FOR_MODEL "model"       /* its model is at fault, or has to answer a probe first */
 #define PARKED_FOR_RETRY "retry"       /* its next attempt is more than a minute away */
 #define PARKED_FOR_SETTINGS "settings" /* it failed under settings that have been replaced */
-#define PARKED_FOR_BUDGET "budget" /* its call does not fit into its batch's budget */
-#define PARKED_FOR_DAY "day" /* its call does not fit into spend.day_usd */
-#define PARKED_FOR_FLEX "flex" /* the slow tier has no room */
+#define PARKED_FOR_BUDGET "budget"     /* its call does not fit into its batch's budget */
+#define PARKED_FOR_DAY "day"	       /* its call does not fit into spend.day_usd */
+#define PARKED_FOR_FLEX "flex"	       /* the slow tier has no room */
 
 struct parking {
 	int64_t job_no, worker_id;
@@ -89,9 +89,9 @@ void trail_park(struct trail *, const struct parking *, stored_fn *, void *owner
 
 /* How a cap stood when a worker drew on it. Micro-USD. */
 struct draw {
-	int64_t cap; /* ROW_NULL: there is none, and the next two mean nothing */
-	int64_t room; /* the slice could grow to this */
-	int64_t unspent; /* of the cap, by the whole fleet; reserves do not count */
+	int64_t cap;	   /* ROW_NULL: there is none, and the next two mean nothing */
+	int64_t room;	   /* the slice could grow to this */
+	int64_t unspent;   /* of the cap, by the whole fleet; reserves do not count */
 	bool is_cancelled; /* the batch */
 };
 
@@ -100,9 +100,9 @@ struct slice_row {
 	int64_t worker_id, slice_no, commit_no;
 	struct str batch; /* absent: the cap is the day's */
 	int64_t spent, reserved;
-	int64_t sent; /* the part of `reserved` that is on the wire */
-	int64_t refused; /* the cheapest call that was parked for this cap; 0: none */
-	bool draws; /* even if the slice is large enough */
+	int64_t sent;	  /* the part of `reserved` that is on the wire */
+	int64_t refused;  /* the cheapest call that was parked for this cap; 0: none */
+	bool draws;	  /* even if the slice is large enough */
 	bool draws_ahead; /* more than it needs now */
 
 	/* The answer. It holds once the commit is acknowledged. */

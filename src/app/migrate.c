@@ -16,7 +16,8 @@ static const char begin[] =
 /* The files in sql/ whose names begin with a number, in its order. */
 #define MIGRATIONS(X)                                                                              \
 	X(0001_schema)                                                                             \
-	X(0002_views) X(0003_requeue) X(0004_judge) X(0005_batch) X(0006_release) X(0007_cases)
+	X(0002_views)                                                                              \
+	X(0003_requeue) X(0004_judge) X(0005_batch) X(0006_release) X(0007_cases) X(0008_spend)
 
 #define X(name) EMBED(sql_##name, "sql/" #name ".sql");
 MIGRATIONS(X)

@@ -83,8 +83,8 @@ struct str probe_setting(struct arena *a, const struct probe *probe, enum reply_
 			    "asked for %lld tokens) and providers.%.*s.key",
 			    STR_ARG(m->name), STR_ARG(m->id), schema_mode_names[m->schema_mode],
 			    STR_ARG(m->thinking.p ? m->thinking : STR_OF("unset")),
-			    sampling_names[m->sampling], m->tier == TIER_FLEX ? "tier flex, " : "", (long long)probe->max_output_tokens,
-			    STR_ARG(m->provider));
+			    sampling_names[m->sampling], m->tier == TIER_FLEX ? "tier flex, " : "",
+			    (long long)probe->max_output_tokens, STR_ARG(m->provider));
 }
 
 struct reply attempt_reply(struct arena *a, const struct model *model,

@@ -60,12 +60,14 @@ int64_t retry_wait_ms(int n_failed, int64_t retry_after_ms, uint32_t random)
 {
 	const int64_t short_ms = grown_ms(WAIT_FIRST_MS, 2, n_failed - 1, LONG_WAIT_MS);
 
-	return jittered_ms(grown_ms(short_ms, 2, n_failed - SHORT_WAITS, WAIT_LAST_MS), retry_after_ms, random);
+	return jittered_ms(grown_ms(short_ms, 2, n_failed - SHORT_WAITS, WAIT_LAST_MS),
+			   retry_after_ms, random);
 }
 
 int64_t retry_flex_wait_ms(int n_refused, int64_t retry_after_ms, uint32_t random)
 {
-	return jittered_ms(grown_ms(FLEX_FIRST_MS, 2, n_refused - 1, FLEX_LAST_MS), retry_after_ms, random);
+	return jittered_ms(grown_ms(FLEX_FIRST_MS, 2, n_refused - 1, FLEX_LAST_MS), retry_after_ms,
+			   random);
 }
 
 int64_t retry_pause_ms(int n_failed, enum reply_class class, int64_t most_ms)

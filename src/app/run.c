@@ -118,9 +118,12 @@ bool run_may_grow(struct run *r)
 	return r->is_favoured;
 }
 
+/* A call of the flex tier mostly waits in the provider's queue, and waiting costs no active time. */
 int64_t run_active_ms(const struct run *r)
 {
-	return r->active_ms + (r->is_on_wire ? clock_mono_ms() - r->active_since_mono_ms : 0);
+	const bool is_active = r->is_on_wire && r->call->call.model->tier != TIER_FLEX;
+
+	return r->active_ms + (is_active ? clock_mono_ms() - r->active_since_mono_ms : 0);
 }
 
 /* ---- step, store ---- */
@@ -133,8 +136,12 @@ static bool take_slot(struct run *r)
 	if (!c || !run_may_grow(r))
 		return false;
 	const struct service *service = service_of(r->runs, c->model);
-	return health_is_sound(r, service, c) && call_may_send(r->runs, service) &&
-	       limit_take(service->limit, c->reserve_tokens);
+	const struct bill bill = run_bill(r, c);
+	if (!health_is_sound(r, service, c) || !call_may_send(r->runs, service) ||
+	    !spend_fits(r->runs->c.spend, bill) || !limit_take(service->limit, c->reserve_tokens))
+		return false;
+	spend_reserve(r->runs->c.spend, bill, &r->claim);
+	return true;
 }
 
 static void make_events(struct run *r)
@@ -275,6 +282,15 @@ void run_park_outdated(struct run *r)
 	run_park(r, PARKED_FOR_SETTINGS, STR_OF(PARKED_FOR_SETTINGS), call_pause_ms(r->call));
 }
 
+/* This worker may be new to the fault. It sends a probe before it risks a parked job's money.
+ * On the flex tier parking is normal, and a probe may take minutes. */
+static bool wants_probe_first(struct run *r, const struct call *call)
+{
+	if (call->model->tier == TIER_FLEX)
+		return !health_is_sound(r, service_of(r->runs, call->model), call);
+	return call->role != ROLE_TOOL;
+}
+
 void run_resume(struct run *r, const struct fact *resumed, bool was_parked)
 {
 	const int open_no = loop_open(r->loop)->no;
@@ -289,8 +305,9 @@ void run_resume(struct run *r, const struct fact *resumed, bool was_parked)
 	const struct call *call = r->out.call;
 	if (call && call->no != open_no)
 		r->tried = (struct tried){0};
-	/* This worker may be new to the fault. It sends a probe before it risks a job's money. */
-	if (was_parked && call && call->role != ROLE_TOOL && !run_is_stopped(r)) {
+	if (call && !run_is_stopped(r) && run_park_at_cap(r, call))
+		return;
+	if (was_parked && call && wants_probe_first(r, call) && !run_is_stopped(r)) {
 		const struct str key = health_admit(r, call);
 		if (key.p) {
 			run_park(r, PARKED_FOR_MODEL, key, 0);
@@ -325,6 +342,7 @@ void run_return_slot(struct run *r)
 {
 	const struct call *c = r->out.call;
 
+	spend_drop(&r->claim);
 	if (r->rows.step.intents)
 		limit_return(service_of(r->runs, c->model)->limit, c->reserve_tokens);
 }

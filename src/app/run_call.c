@@ -49,6 +49,8 @@ static void begin_attempt(struct run_call *c)
 		timeout_ms = c->call.timeout_ms;
 	if (timeout_ms < 1)
 		timeout_ms = 1;
+	if (c->call.model->tier == TIER_FLEX)
+		timeout_ms = model_timeout_ms(c->call.model);
 	c->in_flight = true;
 	on_wire(r, true);
 	c->active_before_ms = r->active_ms;
@@ -119,25 +121,46 @@ static void store_attempt(struct run_call *c, struct attempt_row row, reactor_fn
 
 static reactor_fn store_intent, take_slot;
 
-/* Its intent is stored. The lease or the key may have ended during that commit. */
+/* Makes the call wait if its bill does not fit. It waits without a slot, because other batches may
+ * have money. A job that has begun goes first, so that the money buys finished texts. */
+static bool waits_for_money(struct run_call *c)
+{
+	struct run *r = c->run;
+	const struct bill bill = run_bill(r, &c->call);
+
+	if (spend_fits(r->runs->c.spend, bill))
+		return false;
+	if (c->has_slot)
+		limit_return(c->service->limit, c->call.reserve_tokens);
+	c->has_slot = false;
+	spend_wait(r->runs->c.spend, bill, c->call.no > 0, &r->claim, take_slot, c);
+	return true;
+}
+
+/* Its intent is stored. The lease, the key or the money may have ended during that commit. */
 static void send_call(void *owner)
 {
 	struct run_call *c = owner;
 
-	if (call_may_send(c->run->runs, c->service))
+	if (call_may_send(c->run->runs, c->service) &&
+	    spend_start(c->run->runs->c.spend, &c->run->claim)) {
 		begin_attempt(c);
-	else
-		store_attempt(c, attempt_of(ATTEMPT_WITHDRAWN), store_intent);
+		return;
+	}
+	spend_drop(&c->run->claim);
+	store_attempt(c, attempt_of(ATTEMPT_WITHDRAWN), store_intent);
 }
 
 static void store_intent(void *owner)
 {
 	struct run_call *c = owner;
 
-	if (call_may_send(c->run->runs, c->service))
-		store_attempt(c, attempt_of(ATTEMPT_INTENT), send_call);
-	else
+	if (!call_may_send(c->run->runs, c->service)) {
 		ring(c, store_intent, ASK_AGAIN_MS);
+	} else if (!waits_for_money(c)) {
+		spend_reserve(c->run->runs->c.spend, run_bill(c->run, &c->call), &c->run->claim);
+		store_attempt(c, attempt_of(ATTEMPT_INTENT), send_call);
+	}
 }
 
 int64_t call_pause_ms(const struct run_call *c)
@@ -147,11 +170,13 @@ int64_t call_pause_ms(const struct run_call *c)
 	return left_ms > 0 ? left_ms : 0;
 }
 
-/* Parks the job if its model is at fault. True: it has, and the call is dropped. */
+/* Parks the job at a cap, or if its model is at fault. True: it has, and the call is dropped. */
 static bool park_if_held(struct run_call *c)
 {
 	struct run *r = c->run;
 
+	if (run_park_at_cap(r, &c->call))
+		return true;
 	if (health_is_sound(r, c->service, &c->call))
 		return false;
 	if (run_is_outdated(r)) {
@@ -186,7 +211,7 @@ static void take_slot(void *owner)
 {
 	struct run_call *c = owner;
 
-	if (c->run->runs->stopping || park_if_held(c))
+	if (c->run->runs->stopping || park_if_held(c) || waits_for_money(c))
 		return;
 	c->asked_mono_ms = clock_mono_ms();
 	if (run_may_grow(c->run))
@@ -216,6 +241,7 @@ void call_drop(struct run *r)
 {
 	struct run_call *c = r->call;
 
+	spend_drop(&r->claim);
 	if (!c)
 		return;
 	limit_cancel(c->wait);
@@ -301,6 +327,10 @@ static void failure_stored(void *owner)
 
 	if (is_tool && reply->class != REPLY_unsent) {
 		feed(c);
+	} else if (flex_has_no_room(c->call.model, reply->class)) {
+		run_park(r, PARKED_FOR_FLEX, STR_OF(PARKED_FOR_FLEX),
+			 retry_flex_wait_ms(++r->tried.n_no_room, reply->retry_after_ms,
+					    arc4random()));
 	} else if (is_tool || c->has_new_key || !retry_wants_probe(reply, r->tried.n_failed)) {
 		excuse(c);
 	} else if (run_is_outdated(r)) { /* a probe would test a row that may have been fixed */
@@ -322,7 +352,7 @@ static void tell_failure(const struct run_call *c, const struct reply *reply, in
 
 	if (config->hooks->attempt_failed && !c->has_new_key)
 		config->hooks->attempt_failed(config->owner, c->call.model, reply, status);
-	else
+	else if (!flex_has_no_room(c->call.model, reply->class))
 		log_warn("call_failed", L_INT("job_no", c->run->job_no),
 			 L_INT("call_no", c->call.no), L_STRN("model", c->call.model->id),
 			 L_STR("class", reply_class_names[reply->class]),
@@ -406,6 +436,7 @@ void call_replied(void *owner, enum sent sent, const struct http_reply *http, in
 						 &c->service->endpoint, sent, http, why);
 	run_put_down(r);
 	limit_give(c->service->limit, c->call.reserve_tokens, &reply);
+	run_pay(r, &c->call, &reply);
 	count_attempt(c, reply.class, latency_ms);
 
 	const bool is_answer = reply_is_answer(reply.class);

@@ -28,6 +28,7 @@ enum {
 	RETRY_AFTER_MAX_MS = 60 * 60 * 1000,
 	IDLE_MS = 60 * 1000, /* then a sound route is forgotten */
 	KEY_SHA_BYTES = 4,
+	BATCH_BYTES_MAX = 4096,
 	/* So many probes must fail in a row, unless one is refused outright. */
 	BILLED_PROBES = 2,
 	UNBILLED_PROBES = 3,
@@ -51,7 +52,12 @@ struct route {
 	bool is_down;
 	int64_t paced_mono_ms, used_mono_ms;
 
-	/* The probe under way waits for its time, then for its slot, then for its reply. */
+	struct buf payer; /* the batch of the last job that needed a probe; empty: it had none */
+	bool lacks_payer; /* that batch has reached its budget, so the probe waits for another job */
+
+	/* The probe under way waits for its time, its slot, its money, and then for its reply. */
+	struct claim claim;
+	bool has_slot;
 	struct timer *timer;
 	struct limit_wait *wait;
 	struct transfer *transfer;
@@ -109,6 +115,7 @@ static struct route *route_of(const struct run *r, struct service *service, cons
 				.arena = a,
 				.service = service,
 				.want = call->want,
+				.payer = BUF(BATCH_BYTES_MAX),
 				.cap_class = cap_class_of(r, call),
 				.timer = timer_new(rs->c.reactor, queue_probe, route)};
 	write_probe(route, r, call);
@@ -127,7 +134,9 @@ static void route_free(struct route *route)
 	timer_close(route->timer);
 	limit_cancel(route->wait);
 	model_drop(route->transfer);
-	if (route->transfer)
+	spend_drop(&route->claim);
+	buf_release(&route->payer);
+	if (route->has_slot)
 		limit_return(route->service->limit, 0);
 	LIST_REMOVE(route, link);
 	arena_free(route->arena);
@@ -161,6 +170,10 @@ static void raise_alarm(const struct route *route, const char *why, enum reply_c
 	route->service->is_at_fault = true;
 	struct arena *a = arena_new();
 	const struct str setting = probe_setting(a, &route->probe, class, http_status);
+	const bool is_key = class == REPLY_credentials || http_status == HTTP_FORBIDDEN;
+	(void)err_set(&route->service->alarm, ST_DOWN, "%s: %.*s (%s); check %s",
+		      is_key ? "key refused" : "model down", STR_ARG(model->name),
+		      reply_class_names[class], setting.p);
 	if (config->hooks->model_at_fault)
 		config->hooks->model_at_fault(config->owner, model, class, setting);
 	else
@@ -187,7 +200,31 @@ static void end_alarm_if_sound(struct runs *rs, struct service *service)
 	log_info("model_recovered", L_STRN("model", service->model->name));
 }
 
+void runs_alarms(const struct runs *rs, struct buf *lines)
+{
+	const struct service *service;
+
+	TAILQ_FOREACH(service, &rs->services, link)
+		if (service->is_at_fault)
+			buf_printf(lines, "%s\n", service->alarm.text);
+}
+
 /* ---- probes ---- */
+
+static void set_payer(struct route *route, const struct run *r)
+{
+	buf_clear(&route->payer);
+	buf_str(&route->payer, r->job->batch);
+	if (route->lacks_payer)
+		timer_start(route->timer, 0, 0);
+	route->lacks_payer = false;
+}
+
+static struct bill bill_of(const struct route *route)
+{
+	return (struct bill){.batch = route->payer.n ? buf_view(&route->payer) : str_c(NULL),
+			     .micro_usd = probe_bound_micro_usd(&route->probe)};
+}
 
 static void plan_probe(struct route *route, int64_t delay_ms)
 {
@@ -269,6 +306,8 @@ static void probe_ended(void *owner, enum sent sent, const struct http_reply *ht
 	const int64_t cost = probe_cost_micro_usd(probe, &reply);
 
 	route->transfer = NULL;
+	route->has_slot = false;
+	spend_settle(&route->claim, cost);
 	limit_give(service->limit, probe->reserve_tokens, &reply);
 	metrics_add(metrics, probes_total, 1, metrics_model(metrics, probe->model), reply.class);
 	metrics_add(metrics, probe_cost_usd_total, cost, metrics_model(metrics, probe->model));
@@ -276,7 +315,11 @@ static void probe_ended(void *owner, enum sent sent, const struct http_reply *ht
 		 L_STR("role", role_names[probe->role]),
 		 L_STR("class", reply_class_names[reply.class]), L_INT("http_status", http_status),
 		 L_STRN("provider_says", reply.detail), L_INT("cost_micro_usd", cost));
-	if (reply_is_answer(reply.class))
+	/* A full flex tier is not at fault, and proves nothing against a job. */
+	const bool has_no_room = flex_has_no_room(probe->model, reply.class);
+	if (has_no_room)
+		route->failed_no = route->sent_no;
+	if (reply_is_answer(reply.class) || has_no_room)
 		probe_answered(route);
 	else if (http_status == HTTP_UNAUTHORIZED &&
 		 credential_refused(service->credential, route->key_no))
@@ -287,32 +330,65 @@ static void probe_ended(void *owner, enum sent sent, const struct http_reply *ht
 	calls_heed_health(route->runs);
 }
 
+static void put_probe_off(struct route *route)
+{
+	spend_drop(&route->claim);
+	route->has_slot = false;
+	limit_return(route->service->limit, route->probe.reserve_tokens);
+	timer_start(route->timer, ASK_AGAIN_MS, 0);
+}
+
 static void send_probe(void *owner)
 {
 	struct route *route = owner;
 	struct service *service = route->service;
+	const bool has_grown = bill_of(route).micro_usd > route->claim.micro_usd;
+
+	if (has_grown || !call_may_send(route->runs, service) ||
+	    !spend_start(route->runs->c.spend, &route->claim)) {
+		put_probe_off(route);
+		return;
+	}
+	route->sent_no++;
+	route->key_no = credential_put(service->credential, &service->endpoint);
+	route->transfer = probe_post(&route->probe, route->runs->c.models, &service->endpoint,
+				     probe_ended, route);
+}
+
+static void reserve_probe(void *owner)
+{
+	struct route *route = owner;
+	struct spend *spend = route->runs->c.spend;
 	struct err err;
 
 	route->wait = NULL;
-	if (service_open(route->runs, service, &err) != ST_OK) {
+	route->has_slot = true;
+	if (service_open(route->runs, route->service, &err) != ST_OK) {
 		probe_ended(route, SENT_REFUSED, NULL, 0, err.text);
-	} else if (!call_may_send(route->runs, service)) {
-		limit_return(service->limit, route->probe.reserve_tokens);
-		timer_start(route->timer, ASK_AGAIN_MS, 0);
+	} else if (!call_may_send(route->runs, route->service) ||
+		   !spend_fits(spend, bill_of(route))) {
+		put_probe_off(route);
 	} else {
-		route->sent_no++;
-		route->key_no = credential_put(service->credential, &service->endpoint);
-		route->transfer = probe_post(&route->probe, route->runs->c.models,
-					     &service->endpoint, probe_ended, route);
+		spend_reserve(spend, bill_of(route), &route->claim);
+		spend_when_stored(spend, &route->claim, send_probe, route);
 	}
 }
 
 static void queue_probe(void *owner)
 {
 	struct route *route = owner;
+	struct spend *spend = route->runs->c.spend;
+	const char *refused_for = spend_refuses(spend, bill_of(route)).reason;
 
-	route->wait = limit_wait_first(route->service->limit, route->probe.reserve_tokens,
-				       send_probe, route);
+	if (str_is(str_c(refused_for), PARKED_FOR_BUDGET))
+		route->lacks_payer = true;
+	else if (refused_for)
+		timer_start(route->timer, ASK_AGAIN_MS, 0);
+	else if (!spend_fits(spend, bill_of(route)))
+		spend_wait(spend, bill_of(route), true, &route->claim, queue_probe, route);
+	else
+		route->wait = limit_wait_first(route->service->limit, route->probe.reserve_tokens,
+					       reserve_probe, route);
 }
 
 int64_t health_ask_probe(const struct run_call *c, int64_t delay_ms)
@@ -321,13 +397,15 @@ int64_t health_ask_probe(const struct run_call *c, int64_t delay_ms)
 
 	if (c->call.max_output_tokens > route->probe.max_output_tokens)
 		write_probe(route, c->run, &c->call);
+	set_payer(route, c->run);
 	return want_probe(route, delay_ms);
 }
 
 enum verdict health_verdict(const struct run_call *c)
 {
-	const struct route *route = route_of(c->run, c->service, &c->call);
+	struct route *route = route_of(c->run, c->service, &c->call);
 
+	set_payer(route, c->run);
 	if (route->answered_no < c->probe_no)
 		return VERDICT_PENDING;
 	return route->failed_no >= c->probe_no ? VERDICT_MODEL : VERDICT_JOB;
@@ -427,6 +505,7 @@ struct str health_admit(struct run *r, const struct call *call)
 	struct route *route = route_of(r, service_of(r->runs, call->model), call);
 	const enum trial_kind kind = trial_kind_of(r);
 
+	set_payer(route, r);
 	if (!route->wanted_no)
 		want_probe(route, 0);
 	if (holds(route, kind))
@@ -441,9 +520,10 @@ void runs_held(const struct runs *rs, struct buf *keys)
 {
 	const struct route *route;
 
+	spend_held(rs->c.spend, keys);
 	LIST_FOREACH(route, &rs->routes, link)
 		for (int kind = 0; kind < N_TRIAL_KINDS; kind++)
-			if (holds(route, (enum trial_kind)kind))
+			if (!route->lacks_payer && holds(route, (enum trial_kind)kind))
 				buf_printf(keys, "%s\n", route->key[kind].p);
 }
 

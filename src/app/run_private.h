@@ -42,6 +42,7 @@ struct service { /* a model ready to be called: each that the settings have or h
 	bool owns_limit;
 	bool told_other;  /* that another model answers in its place */
 	bool is_at_fault; /* its alarm is raised */
+	struct err alarm; /* what runs_alarms() says of it */
 	struct streak streak[N_ROLES];
 	int64_t answered_ms[N_ROLES]; /* Unix time of the last real answer */
 	int n_on_wire[ROLE_NONE];
@@ -92,6 +93,7 @@ struct run_call { /* an open call's driver: its intent is stored */
 struct tried {
 	int attempt_no; /* of the last row; 0: there is none */
 	int n_failed;
+	int n_no_room;		  /* the failures that were a rate limit or an overload */
 	int64_t suspect_since_ms; /* Unix time of the first failure that may be its fault, or 0 */
 };
 
@@ -128,6 +130,7 @@ struct run {
 	struct run_call *call; /* the open one, or NULL */
 	struct replay *replay; /* of a job taken over, until its steps are fed; else NULL */
 	struct tried tried;
+	struct claim claim;	/* of its next attempt, or of the one on the wire */
 	bool is_trial;		/* its next attempt may go to a model that is at fault */
 	struct parking parking; /* being stored */
 	int64_t active_ms, active_since_mono_ms;
@@ -208,6 +211,14 @@ enum status service_open(struct runs *, struct service *, struct err *err) MUST_
 struct service *service_of(struct runs *, const struct model *);
 void services_open(struct runs *);
 void services_free(struct runs *);
+
+/* ---- run_money.c ---- */
+/* The most that one attempt of the call can cost, and who pays. */
+struct bill run_bill(const struct run *, const struct call *);
+/* Parks the job if a cap of the fleet refuses the call. True: it has. */
+bool run_park_at_cap(struct run *, const struct call *);
+/* Books the attempt that this reply ends. */
+void run_pay(struct run *, const struct call *, const struct reply *);
 
 /* ---- run_tool.c ---- */
 /* Runs the tool that the call asks; call_replied() follows. */

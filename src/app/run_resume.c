@@ -103,6 +103,22 @@ static void end_outside(struct run *r, enum stop_reason why)
 
 /* ---- with the loop ---- */
 
+/* After repeated refusals of the open call, the flex row's fallback takes all of that row's roles
+ * for the rest of the job. */
+static void fall_back(struct run *r, struct model models[N_ROLES])
+{
+	const enum role refused = loop_open(r->loop)->role;
+
+	if (refused == ROLE_TOOL || r->tried.n_no_room < FLEX_REFUSALS_MAX)
+		return;
+	const struct model flex = models[refused];
+	const struct model *standard =
+		flex.fallback.n ? settings_model(r->runs->c.settings, flex.fallback) : NULL;
+	for (int role = 0; standard && role < N_ROLES; role++)
+		if (str_eq(models[role].name, flex.name))
+			models[role] = *standard;
+}
+
 /* Takes today's rows of the job's models. If one is gone, takes all those of today's profile. */
 static enum status find_models(struct run *r, struct fact *resumed, struct err *err)
 {
@@ -124,6 +140,7 @@ static enum status find_models(struct run *r, struct fact *resumed, struct err *
 				       role_names[role], STR_ARG(profile->model[role].name));
 		models[role] = *today;
 	}
+	fall_back(r, models);
 	resumed->models = models;
 	return ST_OK;
 }
@@ -178,6 +195,7 @@ static struct tried tried_of(const struct orphan_job *o, int call_no)
 			continue;
 		tried.attempt_no = (int)t->attempt_no;
 		tried.n_failed += class < N_REPLY_CLASSES;
+		tried.n_no_room += class == REPLY_rate_limited || class == REPLY_overloaded;
 		if (!tried.suspect_since_ms && retry_may_be_own_fault(class))
 			tried.suspect_since_ms = t->at_ms;
 	}

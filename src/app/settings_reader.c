@@ -274,7 +274,8 @@ static void check_fallback(struct settings_reader *r, const struct model *model,
 	else if (!fallback || fallback->tier != TIER_STANDARD)
 		fault = "name one of `models` whose tier is standard";
 	if (fault)
-		faults_add(r->faults, place, "models.%.*s.fallback: %s", STR_ARG(model->name), fault);
+		faults_add(r->faults, place, "models.%.*s.fallback: %s", STR_ARG(model->name),
+			   fault);
 }
 
 static void check_model(struct settings_reader *r, const struct instance *instance)

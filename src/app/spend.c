@@ -35,8 +35,8 @@ struct slice {
 	struct draw draw; /* the last one */
 	bool is_reached;  /* and the log has said so */
 
-	bool has_changed;      /* since its row was made */
-	bool is_in_commit;     /* its row is not known to be stored */
+	bool has_changed;  /* since its row was made */
+	bool is_in_commit; /* its row is not known to be stored */
 	struct slice_row row;
 	int64_t drawn_mono_ms, used_mono_ms;
 };
@@ -75,7 +75,8 @@ static struct slice *slice_new(struct spend *sp, struct str batch)
 	LIST_INSERT_HEAD(&sp->slices, s, link);
 	if (batch.p) {
 		sha256(batch, sha);
-		s->key = arena_printf(a, PARKED_FOR_BUDGET ":%s", arena_hex(a, sha, KEY_SHA_BYTES).p);
+		s->key = arena_printf(a, PARKED_FOR_BUDGET ":%s",
+				      arena_hex(a, sha, KEY_SHA_BYTES).p);
 		mem_must(tsearch(s, &sp->by_batch, by_batch));
 	}
 	return s;
@@ -329,17 +330,17 @@ static void add_rows(void *owner)
 	LIST_FOREACH(s, &sp->slices, link) {
 		if (!needs_commit(s, now_ms))
 			continue;
-		s->row = (struct slice_row){
-			.worker_id = trail_worker_id(sp->trail),
-			.slice_no = s->no,
-			.commit_no = sp->sent_no,
-			.batch = s->batch,
-			.spent = s->spent,
-			.reserved = s->reserved,
-			.sent = s->sent,
-			.refused = s->refused,
-			.draws_ahead = s->has_changed,
-			.draws = !is_capped(s) || !s->reserved || is_stale(s, now_ms)};
+		s->row = (struct slice_row){.worker_id = trail_worker_id(sp->trail),
+					    .slice_no = s->no,
+					    .commit_no = sp->sent_no,
+					    .batch = s->batch,
+					    .spent = s->spent,
+					    .reserved = s->reserved,
+					    .sent = s->sent,
+					    .refused = s->refused,
+					    .draws_ahead = s->has_changed,
+					    .draws = !is_capped(s) || !s->reserved ||
+						     is_stale(s, now_ms)};
 		s->has_changed = false;
 		s->is_in_commit = true;
 		s->used_mono_ms = now_ms;
@@ -356,7 +357,8 @@ static void set_reached(struct spend *sp, struct slice *s, bool is_reached)
 	if (is_reached == s->is_reached)
 		return;
 	s->is_reached = is_reached;
-	metrics_add(sp->metrics, caps_reached, is_reached ? 1 : -1, s->batch.p ? CAP_BATCH : CAP_DAY);
+	metrics_add(sp->metrics, caps_reached, is_reached ? 1 : -1,
+		    s->batch.p ? CAP_BATCH : CAP_DAY);
 	if (is_reached)
 		log_warn("cap_reached", L_STR("cap", cap), L_STRN("batch", s->batch),
 			 L_INT("cap_micro_usd", s->draw.cap),

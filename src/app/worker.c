@@ -276,8 +276,8 @@ static void alarms(void *owner, struct buf *lines)
 		runs_alarms(w->runs, lines);
 }
 
-static const struct fleet_events fleet_events = {on_ready,	  on_fenced, on_orphan_job,
-						 on_orphan_event, is_full,   held, alarms};
+static const struct fleet_events fleet_events = {
+	on_ready, on_fenced, on_orphan_job, on_orphan_event, is_full, held, alarms};
 
 static bool in_memory(void *owner, int64_t job_no, struct str what)
 {

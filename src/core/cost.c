@@ -129,7 +129,8 @@ static int64_t worst_micro_usd(const struct model *model, int64_t in, int64_t ou
 int64_t reserve_micro_usd(const struct model *model, int64_t prompt_bytes,
 			  int64_t max_output_tokens, int64_t at_ms)
 {
-	return worst_micro_usd(model, estimate_tokens(model, prompt_bytes), max_output_tokens, at_ms);
+	return worst_micro_usd(model, estimate_tokens(model, prompt_bytes), max_output_tokens,
+			       at_ms);
 }
 
 int64_t bound_micro_usd(const struct model *model, int64_t prompt_bytes, int64_t max_output_tokens,

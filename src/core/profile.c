@@ -30,7 +30,8 @@ const char *const max_tokens_names[] = {"max_completion_tokens", "max_tokens", N
 
 int64_t model_timeout_ms(const struct model *m)
 {
-	return m->tier == TIER_FLEX && m->timeout_ms < FLEX_TIMEOUT_MS ? FLEX_TIMEOUT_MS : m->timeout_ms;
+	return m->tier == TIER_FLEX && m->timeout_ms < FLEX_TIMEOUT_MS ? FLEX_TIMEOUT_MS
+								       : m->timeout_ms;
 }
 
 int64_t model_thinking_tokens(const struct model *m)

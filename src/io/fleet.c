@@ -204,20 +204,19 @@ static void register_finish(struct fleet *f, struct op *op)
 /* Workers take over each other's jobs, so all that live have the same topics. */
 static const struct op_kind registration = {
 	.name = "register",
-	.statement =
-		{{"fleet_register",
-		  "with o as (select host, topics from draftmill.worker"
-		  " join draftmill.worker_lease using (worker_id)"
-		  " where lease_until >= clock_timestamp() and topics <> $6 limit 1),"
-		  " w as (insert into draftmill.worker (host, pid, version, topics)"
-		  " select $4, $1::int, $5, $6 where not exists (select from o)"
-		  " returning worker_id, timeline),"
-		  " l as (insert into draftmill.worker_lease (worker_id, lease_until, day_cap)"
-		  " select worker_id, clock_timestamp() + $2 * interval '1 millisecond',"
-		  " nullif($3, 0) from w)"
-		  " select worker_id, timeline, null, null from w"
-		  " union all select 0, '', host, topics from o",
-		  NULL}},
+	.statement = {{"fleet_register",
+		       "with o as (select host, topics from draftmill.worker"
+		       " join draftmill.worker_lease using (worker_id)"
+		       " where lease_until >= clock_timestamp() and topics <> $6 limit 1),"
+		       " w as (insert into draftmill.worker (host, pid, version, topics)"
+		       " select $4, $1::int, $5, $6 where not exists (select from o)"
+		       " returning worker_id, timeline),"
+		       " l as (insert into draftmill.worker_lease (worker_id, lease_until, day_cap)"
+		       " select worker_id, clock_timestamp() + $2 * interval '1 millisecond',"
+		       " nullif($3, 0) from w)"
+		       " select worker_id, timeline, null, null from w"
+		       " union all select 0, '', host, topics from o",
+		       NULL}},
 	.finish = register_finish,
 };
 

@@ -37,7 +37,7 @@ enum statement {
 	SENT,
 	SENT_GONE, /* the same rows: their todo rows are deleted */
 	MARK,	   /* struct mark_row; a lower one changes nothing */
-	SLICE, /* struct slice_row; the last one, because a draw holds the fleet's lock */
+	SLICE,	   /* struct slice_row; the last one, because a draw holds the fleet's lock */
 	N_STATEMENTS
 };
 

@@ -5,7 +5,10 @@
  *   model_sim [--port N] [--seed N] [--key KEY] [--keep 1] [--ledger FILE] [--prompts FILE] [--shares CASE=N,CASE=N,..]
  *             [--generator-ms N] [--critic-ms N] [--refiner-ms N] [--scale F] [--retry-after TEXT] [--fail-429 P] [--fail-500 P]
  *             [--cut P] [--drop P] [--hang P] [--html P] [--garbage P]
- *             [--reasoning TOKENS] [--inline 1]
+ *             [--reasoning TOKENS] [--inline 1] [--bill FILE] [--flex 0]
+ *
+ * --bill: gets each completion as soon as it is made, as a provider would charge it: probes too,
+ * and those that never reach the client. --flex 0: the standard tier answers requests for flex.
  *
  * --reasoning: generator and refiner spend so much of the cap before their text. The usage does not
  * count it apart. With --inline 1 it stands in the text. --key "" wants no key.
@@ -88,9 +91,9 @@ static const struct {
 
 static struct {
 	double port, seed, keep, scale, role_ms[N_ROLES], share[N_FAULTS];
-	double reasoning, is_inline;
-	const char *key, *ledger, *prompts, *shares, *retry_after;
-} options = {.seed = 1, .scale = 1, .role_ms = {60, 25, 40, 1}};
+	double reasoning, is_inline, flex;
+	const char *key, *bill, *ledger, *prompts, *shares, *retry_after;
+} options = {.seed = 1, .flex = 1, .scale = 1, .role_ms = {60, 25, 40, 1}};
 
 static struct {
 	enum fault fault;
@@ -322,7 +325,6 @@ static json_object *completion(long number, const char *model, const struct ques
 	add_text(root, "object", "chat.completion");
 	add_int(root, "created", time(NULL));
 	add_text(root, "model", strncmp(model, "alias-", 6) ? model : model + 6);
-	add_text(root, "service_tier", "default");
 	json_object_object_add(root, "choices", choices);
 	json_object_array_add(choices, choice);
 	add_int(choice, "index", 0);
@@ -363,6 +365,23 @@ static bool is_probe(const struct question *q)
 	return strstr(q->system, "This is a connection test.") == q->system;
 }
 
+static bool is_flex(json_object *request)
+{
+	const char *tier = json_object_get_string(json_object_object_get(request, "service_tier"));
+
+	return tier && !strcmp(tier, "flex");
+}
+
+static void bill_note(json_object *reply)
+{
+	FILE *bill = options.bill ? fopen(options.bill, "a") : NULL;
+
+	if (!bill)
+		return;
+	fprintf(bill, "%s\n", json_text(reply));
+	fclose(bill);
+}
+
 static void prepare_completion(struct client *c, json_object *root, uint64_t request,
 			       const struct question *q, const struct answer *a)
 {
@@ -372,6 +391,8 @@ static void prepare_completion(struct client *c, json_object *root, uint64_t req
 		format("x-request-id: req_sim_%ld\r\nopenai-processing-ms: 1\r\n", ++n_completions);
 	json_object *reply = completion(n_completions, model, q, a);
 
+	add_text(reply, "service_tier", is_flex(root) && options.flex ? "flex" : "default");
+	bill_note(reply);
 	if (!is_probe(q))
 		c->note = note_for(request, reply, a, q->schema);
 	reply = dialect_reply(dialect, reply);
@@ -594,6 +615,8 @@ static void read_options(int argc, char **argv)
 		{"--garbage", &options.share[GARBAGE], NULL},
 		{"--retry-after", NULL, &options.retry_after},
 		{"--key", NULL, &options.key},
+		{"--bill", NULL, &options.bill},
+		{"--flex", &options.flex, NULL},
 		{"--ledger", NULL, &options.ledger},
 		{"--prompts", NULL, &options.prompts},
 		{"--shares", NULL, &options.shares},

@@ -1,0 +1,134 @@
+-- The fleet's caps: a batch's budget and spend.day_usd. Money is in micro-USD.
+-- Workers draw slices of a cap, one worker at a time, and the slices never add up to more than the
+-- cap. Within its slice a worker spends without a lock: src/app/spend.c.
+set role draftmill_owner;
+set search_path = draftmill;
+
+-- Whoever draws locks this table. It has no rows, so no vacuum competes for the lock.
+create table draw_lock ();
+
+create function utc_day() returns date language sql volatile as
+$$ select (clock_timestamp() at time zone 'UTC')::date $$;
+
+-- The lowest spend.day_usd of the workers that have not ended; null: none has one.
+create function day_cap() returns bigint language plpgsql stable as $$
+begin
+	return (select min(l.day_cap) from draftmill.worker_lease l where lease_until > '-infinity');
+end $$;
+
+-- What all slices but one have of a batch's budget, or else of today's cap. `held` is the most
+-- that they can come to. A request that is open at midnight counts on the new day too.
+create function other_slices(of_batch text, today date, but_worker bigint, but_slice bigint,
+	out spent numeric, out reserved numeric, out held numeric) language plpgsql stable as $$
+begin
+	select coalesce(sum(s.spent - earlier), 0), coalesce(sum(s.reserved), 0),
+		coalesce(sum(s.granted - earlier), 0) into spent, reserved, held
+	from (select v.*, 0 as earlier from draftmill.v_slice v where v.batch = of_batch
+		union all
+		select v.*, case when v.day < today then v.spent else v.spent_earlier end
+		from draftmill.v_slice v
+		where of_batch is null and v.batch is null and v.day >= today - 1) s
+	where (s.worker_id, s.slice_no) <> (but_worker, but_slice);
+end $$;
+
+-- The last statement of a worker's commit. It stores the totals of one slice, and draws if the
+-- worker asks for that or the slice is too small. `struct slice_row` in include/io/trail.h
+-- explains the arguments and the results. Totals are absolute, so a commit may be sent again.
+create function draw_money(worker bigint, number bigint, commit_no bigint, name text,
+	spent bigint, reserved bigint, sent bigint, refused bigint, draws boolean,
+	draws_ahead boolean, out granted bigint, out has_drawn boolean, out cap bigint,
+	out room bigint, out unspent bigint, out is_cancelled boolean)
+language plpgsql security definer set search_path = draftmill, pg_temp as $$
+#variable_conflict use_variable
+declare
+	needed constant bigint := spent + reserved;
+	today date := utc_day();
+	state text;
+	mine slice;
+	rest record;
+begin
+	if name is null then
+		cap := day_cap();
+	else
+		select b.budget, b.state into cap, state from batch b where b.batch = name;
+	end if;
+	is_cancelled := state is not distinct from 'cancelled';
+	granted := needed;
+	has_drawn := true;
+
+	if cap is not null then
+		select * into mine from slice s where s.worker_id = worker and s.slice_no = number
+			for update;
+		has_drawn := not found or draws or needed > mine.granted or mine.day < today;
+		granted := mine.granted;
+	end if;
+	if cap is not null and has_drawn then
+		lock table draw_lock in exclusive mode;
+		today := utc_day();
+		rest := other_slices(name, today, worker, number);
+		room := cap + case when name is not null or mine.day is null then 0
+			when mine.day < today then mine.spent else mine.spent_earlier end;
+		unspent := greatest(room - rest.spent - spent, 0);
+		room := greatest(room - rest.held, 0);
+		-- It draws one more round of calls ahead, but leaves most of what is free to others.
+		granted := least(room, needed + case when draws_ahead
+			then least(reserved, greatest(room - needed, 0) / 4) else 0 end);
+		granted := greatest(granted, spent + sent); -- a lowered cap cannot call these back
+
+		-- The pause waits for the open calls, so that cheaper calls can finish their jobs.
+		if state = 'running' and refused > unspent and reserved + rest.reserved = 0 then
+			if (lock_batch(name)).budget = cap then
+				perform pause_batch(name, 'budget');
+			end if;
+		end if;
+	end if;
+
+	insert into slice as s (worker_id, slice_no, commit_no, batch, day, spent, reserved, granted)
+	values (worker, number, commit_no, name, today, spent, least(needed, granted) - spent, granted)
+	on conflict on constraint slice_pkey do update set commit_no = excluded.commit_no,
+		spent_earlier = case when s.day < today then s.spent else s.spent_earlier end,
+		day = greatest(s.day, today), spent = excluded.spent, reserved = excluded.reserved,
+		granted = excluded.granted
+	where s.commit_no < excluded.commit_no; -- a lost connection may still deliver an older one
+end $$;
+
+-- Charges a day for a request that no worker sends. False: it does not fit, and nothing is charged.
+-- A negative amount is a refund. @own_cap is the caller's spend.day_usd.
+create function charge_day(micro_usd bigint, on_day date default utc_day(),
+	own_cap bigint default null) returns boolean
+language plpgsql set search_path = draftmill, pg_temp as $$
+begin
+	lock table draw_lock in exclusive mode;
+	if micro_usd > 0
+		and (other_slices(null, on_day, 0, 0)).held + micro_usd > least(day_cap(), own_cap) then
+		return false;
+	end if;
+	insert into slice as s (worker_id, slice_no, commit_no, day, spent, reserved, granted)
+	values (0, on_day - date '1970-01-01', 0, on_day, micro_usd, 0, micro_usd)
+	on conflict on constraint slice_pkey do update
+		set spent = s.spent + micro_usd, granted = s.granted + micro_usd;
+	return true;
+end $$;
+
+-- What the fleet has used of today's cap.
+create view v_spend_today as
+select (select min(day_cap) from worker_lease where lease_until > '-infinity') as cap,
+	coalesce(sum(spent - spent_earlier) filter (where day >= today), 0)::bigint as spent,
+	coalesce(sum(reserved), 0)::bigint as reserved
+from v_slice, cast(now() at time zone 'UTC' as date) as today
+where batch is null and day >= today - 1;
+
+-- The workers that are alive, and what each says of models at fault.
+create view v_worker as
+select worker_id, host, pid, version, born_at, day_cap, alarms
+from worker join worker_lease using (worker_id) where lease_until >= clock_timestamp();
+
+revoke all on function utc_day, day_cap, other_slices, draw_money, charge_day from public;
+grant execute on function draw_money to draftmill_worker;
+grant select on slice, draw_lock, v_slice to draftmill_reader;
+grant select on v_spend_today, v_worker to draftmill_worker, draftmill_operator, draftmill_reader;
+grant select on v_spend
+	to draftmill_worker, draftmill_operator, draftmill_reader, draftmill_reviewer;
+
+reset search_path;
+reset role;
