@@ -103,52 +103,29 @@ static void end_outside(struct run *r, enum stop_reason why)
 
 /* ---- with the loop ---- */
 
-/* After repeated refusals of the open call, the flex row's fallback takes all of that row's roles
- * for the rest of the job. */
-static void fall_back(struct run *r, struct model models[N_ROLES])
+/* Returns the rows to go on with. After repeated refusals of a call, its flex row's fallback takes
+ * all roles of that row for the rest of the job. */
+static const struct model *with_fallbacks(struct run *r, const struct model rows[N_ROLES])
 {
-	const enum role refused = loop_open(r->loop)->role;
-
-	if (refused == ROLE_TOOL || r->tried.n_no_room < FLEX_REFUSALS_MAX)
-		return;
-	const struct model flex = models[refused];
-	const struct model *standard =
-		flex.fallback.n ? settings_model(r->runs->c.settings, flex.fallback) : NULL;
-	for (int role = 0; standard && role < N_ROLES; role++)
-		if (str_eq(models[role].name, flex.name))
-			models[role] = *standard;
-}
-
-/* Takes today's rows of the job's models. If one is gone, takes all those of today's profile. */
-static enum status find_models(struct run *r, struct fact *resumed, struct err *err)
-{
-	const struct profile *profile = loop_history(r->loop)->profile;
+	const struct model *before = loop_history(r->loop)->profile->model;
+	const struct str asked = loop_open(r->loop)->model->name;
 	struct model *models = arena_array(r->arena, struct model, N_ROLES);
 
-	for (int role = 0; role < profile_n_roles(profile); role++) {
-		const struct model *today = runs_model_today(r->runs, &profile->model[role]);
-		const struct profile *successor =
-			today ? NULL : profiles_named(r->runs->c.profiles, profile->name, err);
+	for (int role = 0; role < N_ROLES; role++) {
+		const struct model *row = &rows[role];
+		const bool is_refused = str_eq(row->name, asked) && r->tried.n_no_room >= FLEX_REFUSALS_MAX;
 
-		if (successor && successor->mode == profile->mode) {
-			memcpy(models, successor->model, sizeof(successor->model));
-			break;
-		}
-		if (!today)
-			return err_set(err, ST_DIVERGED,
-				       "its %s \"%.*s\" is no model of the settings",
-				       role_names[role], STR_ARG(profile->model[role].name));
-		models[role] = *today;
+		if (row->fallback.n && (is_refused || str_eq(before[role].name, row->fallback)))
+			row = settings_model(r->runs->c.settings, row->fallback);
+		models[role] = *row;
 	}
-	fall_back(r, models);
-	resumed->models = models;
-	return ST_OK;
+	return models;
 }
 
 static enum status read_job(struct run *r, const struct orphan_job *o, struct err *err)
 {
 	const struct job_row *row = o->job;
-	struct profiles *profiles = r->profiles;
+	struct profiles *profiles = r->runs->c.profiles;
 	struct job *job = arena_alloc(r->arena, sizeof(*job));
 	const struct profile *profile;
 
@@ -237,7 +214,14 @@ static enum status resume(struct run *r, struct fact *resumed, struct err *err)
 				 .n_lost = lost_attempts(o)};
 	resumed->active_ms = r->active_ms;
 	r->tried = tried_of(o, open->no);
-	return find_models(r, resumed, err);
+	const struct fit *fit = run_fit(r, o->profile_stored_ms);
+	if (fit->status == ST_DIVERGED)
+		return err_set(err, ST_DIVERGED, "%s", fit->why.text);
+	if (fit->status == ST_OK)
+		resumed->models = with_fallbacks(r, fit->models);
+	else
+		r->unfit_key = fit->key;
+	return ST_OK;
 }
 
 /* The job, then each of its steps, then RESUMED. */
@@ -273,10 +257,7 @@ static void replay_turn(struct run *r)
 	}
 	const bool was_parked = o->was_parked;
 	leave_replay(r);
-	if (run_is_outdated(r))
-		run_park_outdated(r);
-	else
-		run_resume(r, &resumed, was_parked);
+	run_resume(r, &resumed, was_parked);
 }
 
 void runs_orphan(struct runs *rs, struct orphan_job *o)

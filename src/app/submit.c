@@ -7,12 +7,13 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include "app/profile_store.h"
 #include "base/clock.h"
 #include "base/memory.h"
 #include "core/job.h"
 
 enum {
-	CHUNK_BYTES = 8 << 20, /* a chunk is sent early at this size */
+	CHUNK_BYTES = 8 << 20, /* a chunk ends early at this size */
 	NULLS_NAMED_MAX = 10,  /* rows */
 	QUEUED_MAX = 20 * CHUNK,
 	STALL_MS = 30000, /* without a delivery report: the broker is not there */
@@ -20,8 +21,6 @@ enum {
 	PROGRESS_IN_PLACE_MS = 200,
 	TICK_MS = 100,
 };
-
-static const char NOT_LOOKED_UP[] = "the workers will skip known rows, cancelled ones too";
 
 /* ---- items ---- */
 
@@ -107,11 +106,14 @@ void submit_progress(struct submit *s, int64_t part, int64_t whole, const char *
 	s->is_line_open = s->in_place;
 }
 
+static void tell_read(struct submit *s)
+{
+	submit_progress(s, s->done_bytes + jobfile_bytes(s->reading), s->all_bytes, "%lld read", (long long)s->counts->n_read);
+}
+
 static void tell_delivered(struct submit *s)
 {
-	int64_t read_bytes = s->done_bytes + (s->reading ? jobfile_bytes(s->reading) : 0);
-
-	submit_progress(s, read_bytes, s->all_bytes, "%lld delivered, %lld under way",
+	submit_progress(s, s->counts->n_sent, s->counts->forecast.n_jobs, "%lld delivered, %lld under way",
 			(long long)s->counts->n_sent, (long long)producer_queued(s->producer));
 }
 
@@ -184,6 +186,8 @@ static void send_item(struct submit *s, struct item *item, struct str id, struct
 
 	if (!producer_queued(s->producer))
 		s->reported_mono_ms = clock_mono_ms();
+	while (producer_queued(s->producer) > QUEUED_MAX && !s->stalled && breathe(s))
+		;
 	item->state = ITEM_SENT;
 	sha256(value, item->value_sha);
 	while (!s->stalled) {
@@ -196,23 +200,38 @@ static void send_item(struct submit *s, struct item *item, struct str id, struct
 	tell_undelivered(s, item, err.text, "");
 }
 
-static void send_chunk(struct submit *s, struct chunk *c)
+/* A worker must find the version that a job names, so it is stored before the job is sent. */
+static enum status store_versions(struct submit *s, const struct chunk *c, struct err *err)
+{
+	enum status status = ST_OK;
+
+	for (int i = 0; status == ST_OK && !s->c->is_dry_run && i < c->n; i++) {
+		int first = 0;
+
+		while (c->line[first].profile != c->line[i].profile)
+			first++;
+		if (first == i)
+			status = profile_store(s->pg, c->line[i].profile, err);
+	}
+	return status;
+}
+
+static void plan_chunk(struct submit *s, struct chunk *c)
 {
 	struct err err;
 
-	if (c->n && s->pg && submit_find_known(s, c, &err) != ST_OK) {
-		submit_say(s, NULL, NOT_LOOKED_UP, err.text);
+	if (c->n && s->pg &&
+	    (store_versions(s, c, &err) != ST_OK || submit_find_known(s, c, &err) != ST_OK)) {
+		submit_say(s, NULL, "no more is sent", err.text);
 		pg_free(s->pg);
 		s->pg = NULL;
 	}
 	for (int i = 0; i < c->n; i++) {
-		if (!s->pg && s->c->rewrites)
+		if (!s->pg)
 			tell_undelivered(s, c->item[i], "no database", "submit it again");
 		if (c->item[i]->state == ITEM_READ)
-			send_item(s, c->item[i], c->line[i].job.id, c->line[i].value);
+			plan_add(s, c->item[i], &c->line[i]);
 	}
-	while (producer_queued(s->producer) > QUEUED_MAX && !s->stalled && breathe(s))
-		;
 	arena_free(c->a);
 	*c = (struct chunk){.a = arena_new()};
 }
@@ -224,6 +243,8 @@ static void await_reports(struct submit *s)
 	for (struct item *item = s->first; item; item = item->next)
 		if (item->state == ITEM_SENT)
 			tell_undelivered(s, item, "the broker does not answer", "submit it again");
+		else if (item->state == ITEM_READ)
+			tell_undelivered(s, item, "a file in /tmp is unreadable", "submit it again");
 }
 
 /* ---- the input ---- */
@@ -289,6 +310,13 @@ static void take_line(struct submit *s, struct chunk *c, struct item *item, stru
 		refuse(s, item, dead_names[reason], err.text);
 		return;
 	}
+	if (s->c->has_budget && !str_eq(line.job.batch, s->c->defaults.batch)) {
+		refuse(s, item, dead_names[DEAD_conflict], "--budget would not cover this event; give it the batch of --batch");
+		return;
+	}
+	if (!str_eq(line.job.batch, s->last_batch))
+		s->last_batch = arena_str(s->a, line.job.batch);
+	item->batch = s->last_batch;
 	tell_nulls(s, item, &line.job);
 	s->n_without_id += line.is_id_made;
 	memcpy(item->line_key, line.key, UUID_BYTES);
@@ -317,8 +345,8 @@ static void read_lines(struct submit *s, struct chunk *c, int file)
 		else
 			refuse(s, &item, line.fault, line.why.text);
 		if (c->n == CHUNK || arena_bytes(c->a) > CHUNK_BYTES)
-			send_chunk(s, c);
-		tell_delivered(s);
+			plan_chunk(s, c);
+		tell_read(s);
 	}
 	if (got == JOBFILE_UNREAD) {
 		s->counts->n_unread++;
@@ -373,7 +401,7 @@ static void read_files(struct submit *s)
 		if (!is_stdin)
 			(void)fclose(f);
 	}
-	send_chunk(s, c);
+	plan_chunk(s, c);
 	tell_of_all_rows(s);
 	arena_free(c->a);
 	free(c);
@@ -393,6 +421,25 @@ enum status submit_check(const struct submit_config *c, struct err *err)
 	return jobfile_check(&c->form, c->file, c->n_file, err);
 }
 
+static enum status send_planned(struct submit *s, struct err *err)
+{
+	const struct settings *set = s->c->settings;
+	struct reactor *reactor = reactor_new();
+
+	clear_line(s);
+	if (s->counts->forecast.n_jobs || s->c->has_budget)
+		forecast_print(&s->counts->forecast, stderr);
+	const enum status status = producer_open(reactor, set->kafka_brokers, set->kafka_option,
+					   set->n_kafka_option, on_delivery, s, &s->producer, err);
+	if (status == ST_OK) {
+		plan_send(s, send_item);
+		await_reports(s);
+	}
+	producer_free(s->producer);
+	reactor_free(reactor);
+	return status;
+}
+
 enum status submit_run(const struct submit_config *config, struct submit_counts *counts,
 		       struct err *err)
 {
@@ -406,23 +453,19 @@ enum status submit_run(const struct submit_config *config, struct submit_counts 
 	*counts = (struct submit_counts){0};
 	if (!s.topic.p)
 		s.topic = str_c(set->job_topic[0]);
-	if (!submit_database(&s, err)) {
-		if (config->wait || config->rewrites)
-			return ST_DOWN;
-		submit_say(&s, NULL, NOT_LOOKED_UP, err->text);
-	}
+	if (!submit_database(&s, err))
+		return ST_DOWN;
 	s.a = arena_new();
 	s.end = &s.first;
-	struct reactor *reactor = reactor_new();
-	enum status status = producer_open(reactor, set->kafka_brokers, set->kafka_option,
-					   set->n_kafka_option, on_delivery, &s, &s.producer, err);
+	enum status status = plan_open(&s, err);
 	if (status == ST_OK) {
 		read_files(&s);
-		await_reports(&s);
+		status = plan_finish(&s, err);
+		if (status == ST_OK && !config->is_dry_run)
+			status = send_planned(&s, err);
+		(void)fclose(s.kept);
 	}
-	producer_free(s.producer);
-	reactor_free(reactor);
-	if (status == ST_OK && config->wait)
+	if (status == ST_OK && config->wait && !config->is_dry_run)
 		submit_wait(&s);
 	clear_line(&s);
 	pg_free(s.pg);
