@@ -86,6 +86,10 @@ struct setting_doc {
 const struct setting_doc *setting_doc_at(int i);
 
 const struct model *settings_model(const struct settings *, struct str name);	    /* NULL: none */
+/* The fallback of the row that a profile names; NULL: it has none. */
+const struct model *settings_fallback(const struct settings *, const struct model *named);
+/* Whether @row is that row or its fallback. */
+bool settings_may_ask(const struct settings *, const struct model *named, const struct model *row);
 const struct provider *settings_provider(const struct settings *, struct str name); /* NULL: none */
 
 /* The endpoint of a model, in @a, without what app/credential.h puts in. ST_INVALID: the provider's entry is wrong, named. */

@@ -8,6 +8,8 @@
 #include "base/memory.h"
 #include "core/cap.h"
 
+enum { FLEX_PROBE_MS = 10000 }; /* a model without the tier says so at once */
+
 struct prober {
 	const struct settings *settings;
 	struct faults *faults;
@@ -35,6 +37,15 @@ static void probe_ended(void *owner, enum sent sent, const struct http_reply *ht
 	reactor_stop(p->reactor);
 	p->bill.n_probes++;
 	p->bill.micro_usd += probe_cost_micro_usd(probe, &reply);
+	const bool is_flex = probe->model->tier == TIER_FLEX;
+	if (flex_has_no_room(probe->model, reply.class) || (is_flex && reply.class == REPLY_broken_off))
+		return;
+	if (is_flex && (reply.class == REPLY_rejected || (reply_is_answer(reply.class) && !reply.is_flex))) {
+		faults_add(p->faults, NULL, "models.%.*s.tier: %.*s has no flex tier (%.*s); give standard",
+			   STR_ARG(probe->model->name), STR_ARG(probe->model->id),
+			   STR_ARG(reply.detail.p ? reply.detail : STR_OF("another tier answered")));
+		return;
+	}
 	p->has_failed = !reply_is_answer(reply.class);
 	if (!p->has_failed)
 		return;
@@ -49,8 +60,10 @@ static void probe_ended(void *owner, enum sent sent, const struct http_reply *ht
 /* Sends the call's probe and waits for it, unless an equal one was sent. */
 static void probe_call(struct prober *p, const struct profile *profile, const struct call *call)
 {
-	const struct probe probe = probe_of(p->arena, profile, call);
+	struct probe probe = probe_of(p->arena, profile, call);
 
+	if (call->model->tier == TIER_FLEX)
+		probe.timeout_ms = FLEX_PROBE_MS;
 	for (int i = 0; i < p->n_sent; i++)
 		if (p->has_failed || str_eq(p->sent[i].body, probe.body))
 			return;
@@ -61,12 +74,14 @@ static void probe_call(struct prober *p, const struct profile *profile, const st
 	reactor_run(p->reactor);
 }
 
-static void probe_role(struct prober *p, const struct profile *profile, enum role role)
+static struct call first_call(const struct profile *profile, enum role role, const struct model *m)
 {
-	struct call call = {.role = role,
-			    .want = form_want(profile, role),
-			    .model = &profile->model[role],
-			    .max_output_tokens = cap_first(profile, role, &profile->model[role])};
+	return (struct call){.role = role, .want = form_want(profile, role), .model = m, .max_output_tokens = cap_first(profile, role, m)};
+}
+
+static void probe_role(struct prober *p, const struct profile *profile, enum role role, const struct model *m)
+{
+	struct call call = first_call(profile, role, m);
 
 	probe_call(p, profile, &call);
 	call.want = role == ROLE_REFINER ? WANT_EDITS : WANT_COMPARISON;
@@ -74,16 +89,25 @@ static void probe_role(struct prober *p, const struct profile *profile, enum rol
 		probe_call(p, profile, &call);
 }
 
+/* The flex tier may take minutes. So the standard tier tests the row, and one probe the tier. */
 static void probe_model(struct prober *p, const struct profiles *profiles, const struct model *m)
 {
-	const struct profile *profile;
+	const struct profile *profile, *last_profile = NULL;
+	struct model standard = *m;
+	struct call last_call;
 
+	standard.tier = TIER_STANDARD;
 	p->n_sent = 0;
 	p->has_failed = false;
 	for (int i = 0; (profile = profiles_at(profiles, i)); i++)
 		for (int role = 0; role < profile_n_roles(profile); role++)
-			if (str_eq(profile->model[role].name, m->name))
-				probe_role(p, profile, (enum role)role);
+			if (settings_may_ask(p->settings, &profile->model[role], m)) {
+				probe_role(p, profile, (enum role)role, &standard);
+				last_profile = profile;
+				last_call = first_call(profile, (enum role)role, m);
+			}
+	if (last_profile && m->tier == TIER_FLEX)
+		probe_call(p, last_profile, &last_call);
 }
 
 static enum status check_provider(struct prober *p, const struct profiles *profiles,

@@ -377,6 +377,21 @@ static const struct profile *resolve(struct reader *r, struct str text)
 	return profile;
 }
 
+/* A fallback must not make a writer its own critic. */
+static void check_fallbacks(struct reader *r, const struct profile *p)
+{
+	const struct model *writer = &p->model[ROLE_GENERATOR], *critic = &p->model[ROLE_CRITIC];
+	const struct model *writers[] = {writer, settings_fallback(r->settings, writer), NULL};
+	const struct model *critics[] = {critic, settings_fallback(r->settings, critic), NULL};
+
+	for (int i = 0; writers[i]; i++)
+		for (int k = 0; critics[k]; k++)
+			if (model_same(writers[i], critics[k]))
+				faults_add(r->faults, place(r, line_of(r, "models:")),
+					   "models: after a fallback %.*s would judge its own "
+					   "text; name another fallback", STR_ARG(critics[k]->id));
+}
+
 /* The profile that r->root says; NULL: faults were told. */
 static const struct profile *read_whole(struct reader *r, struct str stem)
 {
@@ -390,6 +405,8 @@ static const struct profile *read_whole(struct reader *r, struct str stem)
 			   "with its prompts it is over 4 MiB; shorten them");
 	else if (r->is_whole)
 		profile = resolve(r, buf_view(&json));
+	if (profile && profile->mode == MODE_CRITIC_REFINER)
+		check_fallbacks(r, profile);
 	buf_release(&json);
 	return profile;
 }

@@ -130,8 +130,9 @@ bool profiles_use(const struct profiles *p, const struct model *model)
 	const struct profile *profile;
 
 	for (int i = 0; (profile = profiles_at(p, i)); i++)
-		if (profile_uses(profile, model->name))
-			return true;
+		for (int role = 0; role < profile_n_roles(profile); role++)
+			if (settings_may_ask(p->settings, &profile->model[role], model))
+				return true;
 	return false;
 }
 

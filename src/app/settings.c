@@ -208,6 +208,18 @@ const struct model *settings_model(const struct settings *s, struct str name)
 	return str_row(name, s->model, s->n_model);
 }
 
+const struct model *settings_fallback(const struct settings *s, const struct model *named)
+{
+	const struct model *row = settings_model(s, named->name);
+
+	return row && row->fallback.n ? settings_model(s, row->fallback) : NULL;
+}
+
+bool settings_may_ask(const struct settings *s, const struct model *named, const struct model *row)
+{
+	return str_eq(named->name, row->name) || settings_fallback(s, named) == row;
+}
+
 const struct provider *settings_provider(const struct settings *s, struct str name)
 {
 	return str_row(name, s->provider, s->n_provider);

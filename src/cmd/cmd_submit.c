@@ -5,7 +5,7 @@
 
 #include <limits.h>
 
-enum { WAIT_SECONDS_MAX = 30 * 24 * 3600, MICRO_USD_A_USD = 1000000 };
+enum { WAIT_SECONDS_MAX = 30 * 24 * 3600 };
 
 static void put_text(const struct json *n, struct page *p)
 {
@@ -129,7 +129,7 @@ static const char *read_line(const struct command_line *line, struct submit_conf
 	c->has_budget = budget != NULL;
 	if (budget && !c->defaults.batch.n)
 		return "--budget goes with --batch";
-	if (budget && !str_to_decimal(str_c(budget), MICRO_USD_A_USD, &c->budget_micro_usd))
+	if (budget && !usd_read(str_c(budget), &c->budget_micro_usd))
 		return "--budget: takes US dollars, as 120 or 0.50";
 	if (timeout && !c->wait)
 		return "--timeout goes with --wait";

@@ -1,0 +1,84 @@
+"""The providers' slow tier: price, patience, fallback, and what `check config` says of it."""
+import time
+
+import pytest
+import verify
+from jobs import events, job, send, wait_ended
+from money import submit
+from stack import HELD_MS, Model, wait_until
+
+PASSED = ("passed", "no_issues")
+# The writer has a fallback at another provider. The critic has none.
+FLEX = {"DRAFTMILL_MODELS_DRAFTING_ID": "gemini-4-argon",
+        "DRAFTMILL_MODELS_DRAFTING_WIRE": "gemini",
+        "DRAFTMILL_MODELS_DRAFTING_TIER": "flex", "DRAFTMILL_MODELS_DRAFTING_TIMEOUT_MS": "30000",
+        "DRAFTMILL_MODELS_DRAFTING_FALLBACK": "drafting-anthropic", "ANTHROPIC_API_KEY": "test-key",
+        "DRAFTMILL_MODELS_CRITIQUING_TIER": "flex", "TEST_SPEEDUP": "2000"}
+
+
+@pytest.fixture(scope="module", autouse=True)
+def worker(stack):
+    stack.settings.update(FLEX, DRAFTMILL_PROVIDERS_ANTHROPIC_BASE_URL=f"{stack.model.url}/v1")
+    return stack.start_worker("--models.drafting.timeout_ms", "200")
+
+
+def replies(stack, id, columns):
+    return stack.sql(f"SELECT {columns} FROM draftmill.step JOIN draftmill.job USING (job_no) "
+                     "WHERE id = %s AND fact = 'replied' ORDER BY step_no", [id])
+
+
+def test_a_slow_answer_passes_the_time_limits_and_costs_half(stack):
+    stack.model.control(latency_ms=HELD_MS)
+    send(stack, job("slow", limits={"active_ms": 1000}))
+    wait_until(lambda: stack.model.stats()["in_flight"], what="the call")
+    time.sleep(1.2)
+    stack.model.control(latency_ms=-1)
+    assert wait_ended(stack, "slow") == {"slow": PASSED}
+    assert stack.model.stats()["requests"] == 2
+    steps = replies(stack, "slow", "cost_micro_usd, tokens_in - tokens_cached, tokens_cached, tokens_out")
+    for (cost, *tokens), prices in zip(steps, [(2, 0.1, 10), (0.1, 0.01, 0.5)], strict=True):
+        assert cost == pytest.approx(sum(n * usd for n, usd in zip(tokens, prices)) / 2, abs=1)
+
+
+def test_five_refusals_lead_to_the_fallback(stack):
+    stack.model.control(fail="503", of="serviceTier")
+    send(stack, job("fallen", "tone"))
+    assert wait_ended(stack, "fallen") == {"fallen": PASSED}
+    assert stack.model.stats()["faults"]["503"] == 5
+    assert replies(stack, "fallen", "model") == [("claude-sonnet-5-5",), ("gpt-6-luna",)] * 2
+
+
+def test_without_a_fallback_a_job_waits_and_raises_no_alarm(stack, worker):
+    stack.model.control(fail="429", of="service_tier")
+    wait_until(lambda: "the flex tier has no room"
+               in submit(stack, "night", [job("patient")], "--wait", "--timeout", "2").stderr)
+    wait_until(lambda: stack.model.stats()["faults"]["429"] > 6, what="seven refusals")
+    stack.model.control(fail="none")
+    assert wait_ended(stack, "patient") == {"patient": PASSED}
+    assert not events(worker, "model_at_fault")
+    verify.everything(stack)
+
+
+@pytest.mark.parametrize("setting, words", [
+    ("critiquing.id=gpt-6.2-sol", "gpt-6.2-sol has no flex tier"),
+    ("critiquing-anthropic.tier=flex", "claude-haiku-5-5 has no flex tier"),
+    ("drafting.fallback=critiquing", "whose tier is standard"),
+    ("drafting.fallback=nobody", "whose tier is standard"),
+    ("drafting.tier=standard", "only a row with `tier: flex` falls back"),
+    ("critiquing.fallback=drafting-anthropic", "would judge its own text")])
+def test_a_wrong_row_is_refused(stack, setting, words):
+    done = stack.draftmill("check", "config", "--offline", f"--models.{setting}", check=False)
+    assert done.returncode == 78 and words in done.stdout + done.stderr
+
+
+@pytest.mark.parametrize("fail, flex, has_none", [("429", 1, False), ("400", 1, True), ("none", 0, True)])
+def test_check_config_asks_the_provider(stack, fail, flex, has_none):
+    model = Model(stack.folder, flex=flex)
+    try:
+        model.control(fail=fail, of="service_tier")
+        done = stack.draftmill("check", "config", f"--providers.openai.base_url={model.url}/v1", check=False)
+    finally:
+        model.end()
+    said = done.stdout + done.stderr
+    assert ("models.critiquing.tier: gpt-6-luna has no flex tier" in said) == has_none, said
+    assert "a probe as" not in said

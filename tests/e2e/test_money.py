@@ -1,0 +1,148 @@
+"""The forecast, budgets, the day's cap, and why `submit --wait` says that nothing moves."""
+import json
+import urllib.request
+
+import pytest
+import verify
+from jobs import QUICK_MODEL, ends, events, job, wait_ended
+from money import billed, n_parked, spent, start_billing_model, submit
+from stack import HELD_MS, free_port, wait_until
+
+PAUSED, AGAIN = 3, 75
+
+
+@pytest.fixture(scope="module", autouse=True)
+def billing(stack):
+    start_billing_model(stack, **QUICK_MODEL)
+
+
+def jobs_of(batch, n):
+    return [job(f"{batch}-{number}") for number in range(n)]
+
+
+def start_worker(stack, *words):
+    stack.address = f"127.0.0.1:{free_port()}"
+    stack.worker = stack.start_worker("--web.listen", stack.address, *words,
+                                      env={"TEST_SPEEDUP": "20"})
+
+
+def metrics(stack):
+    with urllib.request.urlopen(f"http://{stack.address}/metrics") as answer:
+        return answer.read().decode()
+
+
+def wait_says(stack, batch, n, words):
+    def says():
+        done = submit(stack, batch, jobs_of(batch, n), "--wait", "--timeout", "2")
+        assert done.returncode == AGAIN, done.stderr
+        print(done.stderr)
+        return words in done.stderr
+
+    wait_until(says, what=words)
+
+
+def test_a_dry_run_says_the_most_and_changes_nothing(stack):
+    jobs = jobs_of("dry", 10) + [job("dry-cheap", limits={"micro_usd": 50000})]
+    done = submit(stack, "dry", jobs, "--dry-run", "--budget", "2.5", "--wait")
+    assert (done.returncode, done.stderr) == (0, "")
+    assert done.stdout == ("cost: at most 4.05 USD for 11 new jobs\n"
+                           "budget: the batch pauses at 2.50 USD\n")
+    assert not stack.consume("draftmill.jobs")
+    assert not stack.sql("SELECT FROM draftmill.batch UNION ALL SELECT FROM draftmill.profile")
+
+
+@pytest.mark.parametrize("budget", ["-1", "ten", "1e3", ""])
+def test_a_wrong_budget_sends_nothing(stack, budget):
+    assert submit(stack, "wrong", jobs_of("wrong", 1), f"--budget={budget}").returncode == 64
+
+
+def test_wait_says_that_there_is_no_worker(stack):
+    wait_says(stack, "first", 5, "waiting: no worker is alive")
+    start_worker(stack)
+    assert submit(stack, "first", jobs_of("first", 5), "--wait").returncode == 0
+    wait_until(lambda: stack.sql("SELECT sum(cost_micro_usd) FROM draftmill.outcome")
+               == [(spent(stack, "first"),)], what="the outcomes' cost and no more")
+
+
+def test_the_forecast_goes_by_earlier_jobs_and_leaves_known_rows_out(stack):
+    done = submit(stack, "next", jobs_of("first", 105), "--dry-run", "--json")
+    assert json.loads(done.stdout)["forecast"] == {
+        "jobs": 100, "most_micro_usd": 40_000_000, "probable_micro_usd": 20 * spent(stack, "first")}
+
+
+def test_a_budget_pauses_its_batch_alone_and_a_higher_one_resumes_it(stack):
+    jobs, before = jobs_of("tight", 60), billed(stack)
+    done = submit(stack, "tight", jobs, "--budget", "0.10", "--wait")
+    print(done.stderr, done.stdout)
+    assert done.returncode == PAUSED and "draftmill batch budget" in done.stderr
+    assert "that is probably not enough" in done.stderr
+    assert 30_000 < billed(stack) - before <= spent(stack, "tight") <= 100_000
+    assert len(ends(stack, "tight")) >= 10, "the money has bought whole texts"
+    assert submit(stack, "other", jobs_of("other", 3), "--wait").returncode == 0
+    assert submit(stack, "tomorrow", jobs, "--wait").returncode == PAUSED
+    assert [line["batch"] for line in events(stack.worker, "cap_reached")] == ["tight"]
+    assert 'draftmill_caps_reached{cap="budget"} 1' in metrics(stack)
+
+    assert submit(stack, "tight", jobs, "--budget", "1", "--wait").returncode == 0
+    assert set(ends(stack, "tight").values()) == {("passed", "no_issues")}
+    assert 'draftmill_caps_reached{cap="budget"} 0' in metrics(stack)
+
+
+def test_a_budget_under_one_call_buys_nothing_and_a_cancel_ends_its_jobs(stack):
+    before = stack.model.stats()["requests"]
+    assert submit(stack, "none", jobs_of("none", 3), "--budget", "0.01", "--wait").returncode == PAUSED
+    stack.draftmill("batch", "cancel", "none")
+    assert set(wait_ended(stack, "none-0", "none-1", "none-2").values()) == {("failed", "cancelled")}
+    assert stack.model.stats()["requests"] == before
+
+
+@pytest.mark.parametrize("fail, words", [("401", "key refused"), ("503", "model down")])
+def test_wait_names_a_model_at_fault(stack, fail, words):
+    stack.model.control(fail=fail)
+    wait_says(stack, fail, 2, f"waiting: {words}: drafting")
+    stack.model.control(fail="none")
+    wait_ended(stack, f"{fail}-0", f"{fail}-1")
+    verify.everything(stack)
+
+
+def test_probes_stay_within_the_budget_and_another_batch_takes_them_over(stack):
+    stack.model.control(fail="cut")
+    before = stack.model.stats()["requests"]
+    done = submit(stack, "probed", jobs_of("probed", 1), "--budget", "0.15", "--wait")
+    assert done.returncode == PAUSED and spent(stack, "probed") <= 150_000
+    assert 2 <= stack.model.stats()["requests"] - before <= 4
+    stack.model.control(fail="none")
+    assert submit(stack, "heir", jobs_of("heir", 2), "--wait").returncode == 0
+
+
+def test_a_killed_worker_is_charged_its_open_calls_and_no_more(stack):
+    stack.model.control(latency_ms=HELD_MS)
+    before = billed(stack)
+    submit(stack, "lost", jobs_of("lost", 3), "--budget", "50")
+    wait_until(lambda: stack.model.stats()["in_flight"] == 3, what="three open calls")
+    reserved = spent(stack, "lost")
+    stack.worker.kill()
+    stack.bury(stack.worker)
+    stack.model.control(latency_ms=-1)
+    start_worker(stack, "--spend.day_usd", "0.1")  # today's earlier jobs have used that up
+    wait_until(lambda: n_parked(stack, "day") == 3, what="the take-over")
+    wait_until(lambda: stack.sql("SELECT sum(spent), sum(granted) FROM draftmill.v_slice "
+                                 "WHERE batch = 'lost'") == [(reserved, reserved)], what="settling")
+    assert 0 < billed(stack) - before < reserved
+
+
+def test_the_days_cap_parks_until_the_next_day_or_a_higher_cap(stack):
+    wait_says(stack, "daily", 80, "waiting: cap: spend.day_usd is reached")
+    wait_until(lambda: n_parked(stack, "day") == 83, what="all jobs parked")
+    assert 'draftmill_caps_reached{cap="day"} 1' in metrics(stack)
+    for day in (1, 2):
+        before = billed(stack)
+        stack.sql("UPDATE draftmill.slice SET day = day - 1")
+        wait_until(lambda: len(events(stack.worker, "cap_reached")) > day, what="the next day's cap")
+        wait_until(lambda: not stack.sql("SELECT FROM draftmill.todo WHERE worker_id > 0"))
+        today = stack.sql("SELECT spent + reserved FROM draftmill.v_spend_today")[0][0]
+        assert 30_000 < billed(stack) - before <= today <= 100_000
+    assert stack.sql("SELECT draftmill.charge_day(100000), draftmill.charge_day(1)") == [(False, True)]
+    assert stack.worker.terminate() == 0
+    start_worker(stack, "--spend.day_usd", "5")
+    assert submit(stack, "daily", jobs_of("daily", 80), "--wait").returncode == 0

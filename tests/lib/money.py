@@ -1,0 +1,39 @@
+"""money - what the scripted model would charge, and batches with a budget. Sums are micro-USD."""
+import json
+
+# USD per million tokens in config/draftmill.yaml: input, cached input, output.
+PRICES = {"gpt-6.2-sol": (2, 0.1, 10), "gpt-6-luna": (0.1, 0.01, 0.5)}
+
+
+def start_billing_model(stack, **options):
+    open(f"{stack.folder}/bill.jsonl", "w").close()
+    stack.start_model(bill=f"{stack.folder}/bill.jsonl", **options)
+
+
+def billed(stack):
+    """By the server's own record, with probes and with answers that never arrived."""
+    total = 0
+    with open(f"{stack.folder}/bill.jsonl", errors="replace") as lines:
+        for reply in (json.loads(line) for line in lines if line.endswith("\n")):
+            usage = reply["usage"]
+            cached = usage["prompt_tokens_details"]["cached_tokens"]
+            tokens = (usage["prompt_tokens"] - cached, cached, usage["completion_tokens"])
+            total += sum(n * price for n, price in zip(tokens, PRICES[reply["model"]]))
+    return total
+
+
+def submit(stack, batch, jobs, *words):
+    """As the operator. `--wait` gives its reasons each second."""
+    env = {"DRAFTMILL_DATABASE_CONNINFO": stack.conninfo_of("draftmill_operator"),
+           "TEST_SPEEDUP": "10"}
+    return stack.draftmill("submit", "--profile", "customer-letter", "--batch", batch, *words, "-",
+                           input="\n".join(map(json.dumps, jobs)), env=env, check=False)
+
+
+def spent(stack, batch):
+    return stack.sql("SELECT coalesce(sum(spent + reserved), 0)::bigint FROM draftmill.v_spend "
+                     "WHERE batch = %s", [batch])[0][0]
+
+
+def n_parked(stack, reason):
+    return stack.sql("SELECT count(*) FROM draftmill.todo WHERE parked_for = %s", [reason])[0][0]
