@@ -85,7 +85,7 @@ struct setting_doc {
 };
 const struct setting_doc *setting_doc_at(int i);
 
-const struct model *settings_model(const struct settings *, struct str name);	    /* NULL: none */
+const struct model *settings_model(const struct settings *, struct str name); /* NULL: none */
 /* The fallback of the row that a profile names; NULL: it has none. */
 const struct model *settings_fallback(const struct settings *, const struct model *named);
 /* Whether @row is that row or its fallback. */

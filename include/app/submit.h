@@ -54,7 +54,7 @@ struct submit_config {
 	bool rewrites; /* a changed row becomes the next revision; else it is skipped */
 	bool wait; /* until everything that was sent, or was known already, has its outcome or dead letter */
 	int64_t timeout_ms; /* of the waiting; 0: none */
-	bool is_dry_run; /* it makes the forecast, and neither stores nor sends anything */
+	bool is_dry_run;    /* it makes the forecast, and neither stores nor sends anything */
 	bool has_budget;
 	int64_t budget_micro_usd; /* of defaults.batch */
 };
@@ -63,7 +63,7 @@ struct submit_config {
 struct forecast {
 	int64_t n_jobs;
 	int64_t most_micro_usd; /* the sum of their limits */
-	int64_t n_seen; /* earlier jobs; 0: a profile has none, so nothing is probable */
+	int64_t n_seen;		/* earlier jobs; 0: a profile has none, so nothing is probable */
 	int64_t probable_micro_usd;
 	int64_t budget_micro_usd, spent_micro_usd; /* of the batch; ROW_NULL: it has no budget */
 };
@@ -80,7 +80,7 @@ struct submit_counts { /* n_read = n_sent + n_duplicate + n_changed + n_invalid 
 	int64_t n_unread;		       /* files that could not be read to their end */
 	int64_t n_open;			       /* wait: neither outcome nor dead letter yet */
 	int64_t n_dead, n_outcome[N_OUTCOMES]; /* wait */
-	bool is_paused; /* wait: all open jobs belong to paused batches */
+	bool is_paused;			       /* wait: all open jobs belong to paused batches */
 	struct forecast forecast;
 };
 

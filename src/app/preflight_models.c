@@ -38,12 +38,16 @@ static void probe_ended(void *owner, enum sent sent, const struct http_reply *ht
 	p->bill.n_probes++;
 	p->bill.micro_usd += probe_cost_micro_usd(probe, &reply);
 	const bool is_flex = probe->model->tier == TIER_FLEX;
-	if (flex_has_no_room(probe->model, reply.class) || (is_flex && reply.class == REPLY_broken_off))
+	if (flex_has_no_room(probe->model, reply.class) ||
+	    (is_flex && reply.class == REPLY_broken_off))
 		return;
-	if (is_flex && (reply.class == REPLY_rejected || (reply_is_answer(reply.class) && !reply.is_flex))) {
-		faults_add(p->faults, NULL, "models.%.*s.tier: %.*s has no flex tier (%.*s); give standard",
-			   STR_ARG(probe->model->name), STR_ARG(probe->model->id),
-			   STR_ARG(reply.detail.p ? reply.detail : STR_OF("another tier answered")));
+	if (is_flex &&
+	    (reply.class == REPLY_rejected || (reply_is_answer(reply.class) && !reply.is_flex))) {
+		faults_add(
+			p->faults, NULL,
+			"models.%.*s.tier: %.*s has no flex tier (%.*s); give standard",
+			STR_ARG(probe->model->name), STR_ARG(probe->model->id),
+			STR_ARG(reply.detail.p ? reply.detail : STR_OF("another tier answered")));
 		return;
 	}
 	p->has_failed = !reply_is_answer(reply.class);
@@ -76,10 +80,14 @@ static void probe_call(struct prober *p, const struct profile *profile, const st
 
 static struct call first_call(const struct profile *profile, enum role role, const struct model *m)
 {
-	return (struct call){.role = role, .want = form_want(profile, role), .model = m, .max_output_tokens = cap_first(profile, role, m)};
+	return (struct call){.role = role,
+			     .want = form_want(profile, role),
+			     .model = m,
+			     .max_output_tokens = cap_first(profile, role, m)};
 }
 
-static void probe_role(struct prober *p, const struct profile *profile, enum role role, const struct model *m)
+static void probe_role(struct prober *p, const struct profile *profile, enum role role,
+		       const struct model *m)
 {
 	struct call call = first_call(profile, role, m);
 

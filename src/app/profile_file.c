@@ -390,7 +390,8 @@ static void check_fallbacks(struct reader *r, const struct profile *p)
 			if (model_same(writers[i], critics[k]))
 				faults_add(r->faults, place(r, line_of(r, "models:")),
 					   "models: after a fallback %.*s would judge its own "
-					   "text; name another fallback", STR_ARG(critics[k]->id));
+					   "text; name another fallback",
+					   STR_ARG(critics[k]->id));
 }
 
 /* The profile that r->root says; NULL: faults were told. */

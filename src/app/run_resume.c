@@ -113,7 +113,8 @@ static const struct model *with_fallbacks(struct run *r, const struct model rows
 
 	for (int role = 0; role < N_ROLES; role++) {
 		const struct model *row = &rows[role];
-		const bool is_refused = str_eq(row->name, asked) && r->tried.n_no_room >= FLEX_REFUSALS_MAX;
+		const bool is_refused =
+			str_eq(row->name, asked) && r->tried.n_no_room >= FLEX_REFUSALS_MAX;
 
 		if (row->fallback.n && (is_refused || str_eq(before[role].name, row->fallback)))
 			row = settings_model(r->runs->c.settings, row->fallback);

@@ -108,13 +108,15 @@ void submit_progress(struct submit *s, int64_t part, int64_t whole, const char *
 
 static void tell_read(struct submit *s)
 {
-	submit_progress(s, s->done_bytes + jobfile_bytes(s->reading), s->all_bytes, "%lld read", (long long)s->counts->n_read);
+	submit_progress(s, s->done_bytes + jobfile_bytes(s->reading), s->all_bytes, "%lld read",
+			(long long)s->counts->n_read);
 }
 
 static void tell_delivered(struct submit *s)
 {
-	submit_progress(s, s->counts->n_sent, s->counts->forecast.n_jobs, "%lld delivered, %lld under way",
-			(long long)s->counts->n_sent, (long long)producer_queued(s->producer));
+	submit_progress(s, s->counts->n_sent, s->counts->forecast.n_jobs,
+			"%lld delivered, %lld under way", (long long)s->counts->n_sent,
+			(long long)producer_queued(s->producer));
 }
 
 /* ---- the database: what is known already ---- */
@@ -244,7 +246,8 @@ static void await_reports(struct submit *s)
 		if (item->state == ITEM_SENT)
 			tell_undelivered(s, item, "the broker does not answer", "submit it again");
 		else if (item->state == ITEM_READ)
-			tell_undelivered(s, item, "a file in /tmp is unreadable", "submit it again");
+			tell_undelivered(s, item, "a file in /tmp is unreadable",
+					 "submit it again");
 }
 
 /* ---- the input ---- */
@@ -311,7 +314,8 @@ static void take_line(struct submit *s, struct chunk *c, struct item *item, stru
 		return;
 	}
 	if (s->c->has_budget && !str_eq(line.job.batch, s->c->defaults.batch)) {
-		refuse(s, item, dead_names[DEAD_conflict], "--budget would not cover this event; give it the batch of --batch");
+		refuse(s, item, dead_names[DEAD_conflict],
+		       "--budget would not cover this event; give it the batch of --batch");
 		return;
 	}
 	if (!str_eq(line.job.batch, s->last_batch))
@@ -429,8 +433,9 @@ static enum status send_planned(struct submit *s, struct err *err)
 	clear_line(s);
 	if (s->counts->forecast.n_jobs || s->c->has_budget)
 		forecast_print(&s->counts->forecast, stderr);
-	const enum status status = producer_open(reactor, set->kafka_brokers, set->kafka_option,
-					   set->n_kafka_option, on_delivery, s, &s->producer, err);
+	const enum status status =
+		producer_open(reactor, set->kafka_brokers, set->kafka_option, set->n_kafka_option,
+			      on_delivery, s, &s->producer, err);
 	if (status == ST_OK) {
 		plan_send(s, send_item);
 		await_reports(s);

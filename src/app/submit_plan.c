@@ -67,7 +67,8 @@ void plan_send(struct submit *s, plan_send_fn *send)
 		char *bytes = mem_must(malloc(head.n_id + head.n_value));
 
 		if (fread(bytes, head.n_id + head.n_value, 1, s->kept) == 1)
-			send(s, head.item, (struct str){bytes, head.n_id}, (struct str){bytes + head.n_id, head.n_value});
+			send(s, head.item, (struct str){bytes, head.n_id},
+			     (struct str){bytes + head.n_id, head.n_value});
 		free(bytes);
 	}
 }
@@ -130,7 +131,8 @@ static enum status set_budget(struct submit *s, struct err *err)
 			       arena_printf(s->a, "%lld", (long long)s->c->budget_micro_usd).p};
 	struct pg_rows *rows;
 
-	if (pg_query(s->pg, "select draftmill.change_batch($1, null, $2)", param, 2, &rows, err) != ST_OK)
+	if (pg_query(s->pg, "select draftmill.change_batch($1, null, $2)", param, 2, &rows, err) !=
+	    ST_OK)
 		return ST_DOWN;
 	pg_rows_free(rows);
 	return ST_OK;
@@ -148,9 +150,11 @@ void forecast_print(const struct forecast *f, FILE *out)
 {
 	struct arena *a = arena_new();
 
-	fprintf(out, "cost: at most %s for %lld new job%s", usd(a, f->most_micro_usd), (long long)f->n_jobs, f->n_jobs == 1 ? "" : "s");
+	fprintf(out, "cost: at most %s for %lld new job%s", usd(a, f->most_micro_usd),
+		(long long)f->n_jobs, f->n_jobs == 1 ? "" : "s");
 	if (f->n_seen)
-		fprintf(out, "; probably %s, going by %lld earlier", usd(a, f->probable_micro_usd), (long long)f->n_seen);
+		fprintf(out, "; probably %s, going by %lld earlier", usd(a, f->probable_micro_usd),
+			(long long)f->n_seen);
 	fputc('\n', out);
 	if (f->budget_micro_usd != ROW_NULL) {
 		fprintf(out, "budget: the batch pauses at %s", usd(a, f->budget_micro_usd));
@@ -169,7 +173,8 @@ enum status plan_finish(struct submit *s, struct err *err)
 
 	if (fflush(s->kept) != 0 || ferror(s->kept))
 		return err_set(err, ST_DOWN, "nothing was sent: /tmp has no room for the jobs");
-	if (!submit_database(s, err) || find_probable(s, f, err) != ST_OK || find_budget(s, f, err) != ST_OK ||
+	if (!submit_database(s, err) || find_probable(s, f, err) != ST_OK ||
+	    find_budget(s, f, err) != ST_OK ||
 	    (s->c->has_budget && !s->c->is_dry_run && set_budget(s, err) != ST_OK)) {
 		err_at(err, "nothing was sent: ");
 		return ST_DOWN;

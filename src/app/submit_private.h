@@ -48,7 +48,7 @@ struct submit {
 	int64_t n_with_null, n_without_id; /* valid rows */
 	struct str topic;
 	struct str last_batch; /* items share one copy of the name */
-	FILE *kept; /* see submit_plan.c */
+	FILE *kept;	       /* see submit_plan.c */
 	struct share *shares;
 	struct pg *pg; /* NULL: not reachable */
 	struct producer *producer;

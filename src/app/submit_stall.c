@@ -53,7 +53,8 @@ static const struct reason {
 };
 /* clang-format on */
 
-static enum status ask_jobs(struct submit *s, struct item *const *item, int n, struct pg_rows **rows, struct err *err)
+static enum status ask_jobs(struct submit *s, struct item *const *item, int n,
+			    struct pg_rows **rows, struct err *err)
 {
 	struct buf text = BUF(ASKED_BYTES_MAX);
 	struct json_out o = {.buf = &text};
@@ -65,7 +66,8 @@ static enum status ask_jobs(struct submit *s, struct item *const *item, int n, s
 		json_put_str(&o, key, item[i]->batch);
 	}
 	json_close(&o, '}');
-	const enum status status = pg_query(s->pg, jobs_sql, (const char *[]){text.p}, 1, rows, err);
+	const enum status status =
+		pg_query(s->pg, jobs_sql, (const char *[]){text.p}, 1, rows, err);
 	buf_release(&text);
 	return status;
 }
@@ -80,7 +82,8 @@ static bool are_all_paused(const struct pg_rows *jobs)
 
 static void say_reason(struct submit *s, const struct pg_rows *jobs, int row)
 {
-	const struct str word = pg_text(jobs, row, 0), batch = pg_text(jobs, row, 1), detail = pg_text(jobs, row, 2);
+	const struct str word = pg_text(jobs, row, 0), batch = pg_text(jobs, row, 1),
+			 detail = pg_text(jobs, row, 2);
 	const struct reason *reason = reasons;
 	struct page p = PAGE(false);
 
@@ -91,7 +94,8 @@ static void say_reason(struct submit *s, const struct pg_rows *jobs, int row)
 		return;
 	}
 	page_say(&p, detail.p ? "batch {} (mostly {})" : "batch {}", batch, detail);
-	page_say(&p, ": {} {}{}", str_c(reason->why), batch, str_c(str_is(word, "paused budget") ? " USD" : ""));
+	page_say(&p, ": {} {}{}", str_c(reason->why), batch,
+		 str_c(str_is(word, "paused budget") ? " USD" : ""));
 	submit_say(s, NULL, reason->what, p.text.p);
 	buf_release(&p.text);
 }

@@ -161,10 +161,11 @@ void submit_wait(struct submit *s)
 			s->counts->is_paused = submit_is_paused(s, is_stalled);
 		if (has_moved || is_stalled)
 			quiet_since = clock_mono_ms();
-		last = s->counts->n_open == 0 || s->counts->is_paused || status == ST_INVALID || clock_mono_ms() >= until;
+		last = s->counts->n_open == 0 || s->counts->is_paused || status == ST_INVALID ||
+		       clock_mono_ms() >= until;
 		int64_t n_ended = all - s->counts->n_open;
 		if (has_moved || s->in_place)
 			submit_progress(s, n_ended, all, "%lld of %lld ended", (long long)n_ended,
-				(long long)all);
+					(long long)all);
 	}
 }

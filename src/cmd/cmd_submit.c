@@ -2,6 +2,7 @@
 #include "job_form.h"
 
 #include "app/submit.h"
+#include "base/decimal.h"
 
 #include <limits.h>
 
@@ -167,9 +168,10 @@ static const struct option options[] = {
 
 const struct command submit_command = {
 	.name = "submit",
-	.usage = "--profile PROFILE [--batch B [--budget USD]] [--source S] [--topic T] " JOB_FORM_USAGE
-		 " [--changed skip|rewrite] [--dry-run]"
-		 " [--wait [--timeout SECONDS]] [--json] FILE...",
+	.usage =
+		"--profile PROFILE [--batch B [--budget USD]] [--source S] [--topic T] " JOB_FORM_USAGE
+		" [--changed skip|rewrite] [--dry-run]"
+		" [--wait [--timeout SECONDS]] [--json] FILE...",
 	.summary =
 		"Sends jobs from JSON lines or CSV (- is standard input) to the job topic; tells what is invalid or known already",
 	.option = options,

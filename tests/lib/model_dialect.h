@@ -88,7 +88,8 @@ static json_object *from_gemini(const char *path, json_object *root)
 	if (member(config, "responseMimeType"))
 		add_schema(request, schema ? schema : member(config, "responseSchema"));
 	take(request, "service_tier", root, "serviceTier");
-	refuse_strangers(request, root, " systemInstruction contents generationConfig serviceTier ");
+	refuse_strangers(request, root,
+			 " systemInstruction contents generationConfig serviceTier ");
 	refuse_strangers(request, config,
 			 " maxOutputTokens temperature responseMimeType responseJsonSchema"
 			 " responseSchema thinkingConfig ");
@@ -135,7 +136,7 @@ static json_object *to_gemini(json_object *reply, const char *text, const char *
 	add_text(part, "text", text);
 	add_text(candidate, "finishReason", word_for(finish, "STOP", "MAX_TOKENS", "SAFETY"));
 	usage = add_object(root, "usageMetadata");
-	take(usage, "serviceTier", chat, "service_tier");
+	take(usage, "serviceTier", reply, "service_tier");
 	take(usage, "promptTokenCount", counts, "prompt_tokens");
 	take(usage, "candidatesTokenCount", counts, "completion_tokens");
 	take(usage, "totalTokenCount", counts, "total_tokens");

@@ -122,6 +122,26 @@ static void a_day_opens_with_its_base_price(void **state)
 	assert_false(price_follows(&steps[2], &steps[1]));
 }
 
+static void the_bound_holds_when_each_byte_is_a_token(void **state)
+{
+	assert_true(reserve_micro_usd(&model, 50000, 200, 700) < cost(50000, 0, 200));
+	assert_true(bound_micro_usd(&model, 50000, 200, 700) >= cost(50000 + 1000, 0, 200));
+	assert_int_equal(bound_micro_usd(&model, INT64_MAX, 200, 700), COST_MAX);
+}
+
+static void the_tier_that_answered_sets_the_price(void **state)
+{
+	struct model flex = model;
+	struct reply reply = {.usage = {.in = 1000, .out = 200}};
+
+	flex.tier = TIER_FLEX;
+	flex.flex_price_percent = 50;
+	assert_int_equal(reply_micro_usd(NULL, &flex, &reply, 700), 6000);
+	assert_true(bound_micro_usd(&flex, 0, 200, 700) >= 6000);
+	reply.is_flex = true;
+	assert_int_equal(reply_micro_usd(NULL, &flex, &reply, 700), 3000);
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
@@ -133,6 +153,8 @@ int main(void)
 		cmocka_unit_test(a_reserve_is_the_worst_case),
 		cmocka_unit_test(what_is_written_to_the_cache_has_its_own_price),
 		cmocka_unit_test(a_long_prompt_raises_the_price_of_the_whole_call),
+		cmocka_unit_test(the_bound_holds_when_each_byte_is_a_token),
+		cmocka_unit_test(the_tier_that_answered_sets_the_price),
 		cmocka_unit_test(a_day_opens_with_its_base_price),
 	};
 
