@@ -138,7 +138,8 @@ def test_the_days_cap_parks_until_the_next_day_or_a_higher_cap(stack):
     for day in (1, 2):
         before = billed(stack)
         stack.sql("UPDATE draftmill.slice SET day = day - 1")
-        wait_until(lambda: len(events(stack.worker, "cap_reached")) > day, what="the next day's cap")
+        wait_until(lambda: sum(line["cap"] == "spend.day_usd"
+                               for line in events(stack.worker, "cap_reached")) == day + 1)
         wait_until(lambda: not stack.sql("SELECT FROM draftmill.todo WHERE worker_id > 0"))
         today = stack.sql("SELECT spent + reserved FROM draftmill.v_spend_today")[0][0]
         assert 30_000 < billed(stack) - before <= today <= 100_000
