@@ -154,7 +154,7 @@ create table job_key (
 create index job_key_job_no on job_key (job_no);
 create index job_key_first_key on job_key (first_key) where revision > 0 or round > 0;
 
--- The one queue. `what` is run for a job that has no outcome yet, else the kind of an event that is not on its topic yet.
+-- The queue of work. `what` is run for a job that has no outcome yet, else the kind of an event that is not on its topic yet.
 -- It can be rebuilt from the trail: sql/0003_requeue.sql.
 create table todo (
 	job_no       bigint,
@@ -608,13 +608,14 @@ create function word_pattern(word text) returns text language sql immutable as $
 		end) as escaped
 $$;
 
--- The dead letters that have the id of one of these jobs.
+-- The dead letters that have the id of one of these jobs, or that are decisions about one.
 create function dead_letters_of(jobs bigint[]) returns setof bigint language sql stable as $$
 	with theirs as materialized (
 		select source, id, '"id"\s*:\s*"' || draftmill.word_pattern(id) || '"' as has_id
 		from draftmill.job where job_no = any(jobs))
 	select letter_no from draftmill.dead_letter l
 	where first_job_no = any(jobs) or (l.source, l.id) in (select source, id from theirs)
+		or substring(encode(value, 'escape') from '"job_no"\s*:\s*"?(\d+)') = any(jobs::text[])
 		or (l.subject is null and l.id is null and exists (select from theirs t
 			where key = convert_to(t.id, 'UTF8') or encode(value, 'escape') ~ t.has_id))
 $$;
