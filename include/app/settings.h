@@ -57,6 +57,7 @@ struct settings {
 
 	int64_t in_flight; /* jobs in memory */
 	int64_t lease_ms, drain_ms;
+	int64_t day_micro_usd;	/* the fleet's cap; 0: none */
 	const char *state_dir;	/* for the blame file */
 	const char *web_listen; /* IP:PORT; NULL: off */
 	const char *log_level;
@@ -84,7 +85,11 @@ struct setting_doc {
 };
 const struct setting_doc *setting_doc_at(int i);
 
-const struct model *settings_model(const struct settings *, struct str name);	    /* NULL: none */
+const struct model *settings_model(const struct settings *, struct str name); /* NULL: none */
+/* The fallback of the row that a profile names; NULL: it has none. */
+const struct model *settings_fallback(const struct settings *, const struct model *named);
+/* Whether @row is that row or its fallback. */
+bool settings_may_ask(const struct settings *, const struct model *named, const struct model *row);
 const struct provider *settings_provider(const struct settings *, struct str name); /* NULL: none */
 
 /* The endpoint of a model, in @a, without what app/credential.h puts in. ST_INVALID: the provider's entry is wrong, named. */

@@ -103,6 +103,26 @@ static void end_outside(struct run *r, enum stop_reason why)
 
 /* ---- with the loop ---- */
 
+/* Returns the rows to go on with. After repeated refusals of a call, its flex row's fallback takes
+ * all roles of that row for the rest of the job. */
+static const struct model *with_fallbacks(struct run *r, const struct model rows[N_ROLES])
+{
+	const struct model *before = loop_history(r->loop)->profile->model;
+	const struct str asked = loop_open(r->loop)->model->name;
+	struct model *models = arena_array(r->arena, struct model, N_ROLES);
+
+	for (int role = 0; role < N_ROLES; role++) {
+		const struct model *row = &rows[role];
+		const bool is_refused =
+			str_eq(row->name, asked) && r->tried.n_no_room >= FLEX_REFUSALS_MAX;
+
+		if (row->fallback.n && (is_refused || str_eq(before[role].name, row->fallback)))
+			row = settings_model(r->runs->c.settings, row->fallback);
+		models[role] = *row;
+	}
+	return models;
+}
+
 static enum status read_job(struct run *r, const struct orphan_job *o, struct err *err)
 {
 	const struct job_row *row = o->job;
@@ -153,6 +173,7 @@ static struct tried tried_of(const struct orphan_job *o, int call_no)
 			continue;
 		tried.attempt_no = (int)t->attempt_no;
 		tried.n_failed += class < N_REPLY_CLASSES;
+		tried.n_no_room += class == REPLY_rate_limited || class == REPLY_overloaded;
 		if (!tried.suspect_since_ms && retry_may_be_own_fault(class))
 			tried.suspect_since_ms = t->at_ms;
 	}
@@ -198,7 +219,7 @@ static enum status resume(struct run *r, struct fact *resumed, struct err *err)
 	if (fit->status == ST_DIVERGED)
 		return err_set(err, ST_DIVERGED, "%s", fit->why.text);
 	if (fit->status == ST_OK)
-		resumed->models = fit->models;
+		resumed->models = with_fallbacks(r, fit->models);
 	else
 		r->unfit_key = fit->key;
 	return ST_OK;

@@ -13,7 +13,7 @@
 #include "core/job.h"
 
 enum {
-	CHUNK_BYTES = 8 << 20, /* a chunk is sent early at this size */
+	CHUNK_BYTES = 8 << 20, /* a chunk ends early at this size */
 	NULLS_NAMED_MAX = 10,  /* rows */
 	QUEUED_MAX = 20 * CHUNK,
 	STALL_MS = 30000, /* without a delivery report: the broker is not there */
@@ -106,12 +106,17 @@ void submit_progress(struct submit *s, int64_t part, int64_t whole, const char *
 	s->is_line_open = s->in_place;
 }
 
+static void tell_read(struct submit *s)
+{
+	submit_progress(s, s->done_bytes + jobfile_bytes(s->reading), s->all_bytes, "%lld read",
+			(long long)s->counts->n_read);
+}
+
 static void tell_delivered(struct submit *s)
 {
-	int64_t read_bytes = s->done_bytes + (s->reading ? jobfile_bytes(s->reading) : 0);
-
-	submit_progress(s, read_bytes, s->all_bytes, "%lld delivered, %lld under way",
-			(long long)s->counts->n_sent, (long long)producer_queued(s->producer));
+	submit_progress(s, s->counts->n_sent, s->counts->forecast.n_jobs,
+			"%lld delivered, %lld under way", (long long)s->counts->n_sent,
+			(long long)producer_queued(s->producer));
 }
 
 /* ---- the database: what is known already ---- */
@@ -183,6 +188,8 @@ static void send_item(struct submit *s, struct item *item, struct str id, struct
 
 	if (!producer_queued(s->producer))
 		s->reported_mono_ms = clock_mono_ms();
+	while (producer_queued(s->producer) > QUEUED_MAX && !s->stalled && breathe(s))
+		;
 	item->state = ITEM_SENT;
 	sha256(value, item->value_sha);
 	while (!s->stalled) {
@@ -200,7 +207,7 @@ static enum status store_versions(struct submit *s, const struct chunk *c, struc
 {
 	enum status status = ST_OK;
 
-	for (int i = 0; status == ST_OK && i < c->n; i++) {
+	for (int i = 0; status == ST_OK && !s->c->is_dry_run && i < c->n; i++) {
 		int first = 0;
 
 		while (c->line[first].profile != c->line[i].profile)
@@ -211,7 +218,7 @@ static enum status store_versions(struct submit *s, const struct chunk *c, struc
 	return status;
 }
 
-static void send_chunk(struct submit *s, struct chunk *c)
+static void plan_chunk(struct submit *s, struct chunk *c)
 {
 	struct err err;
 
@@ -225,10 +232,8 @@ static void send_chunk(struct submit *s, struct chunk *c)
 		if (!s->pg)
 			tell_undelivered(s, c->item[i], "no database", "submit it again");
 		if (c->item[i]->state == ITEM_READ)
-			send_item(s, c->item[i], c->line[i].job.id, c->line[i].value);
+			plan_add(s, c->item[i], &c->line[i]);
 	}
-	while (producer_queued(s->producer) > QUEUED_MAX && !s->stalled && breathe(s))
-		;
 	arena_free(c->a);
 	*c = (struct chunk){.a = arena_new()};
 }
@@ -240,6 +245,9 @@ static void await_reports(struct submit *s)
 	for (struct item *item = s->first; item; item = item->next)
 		if (item->state == ITEM_SENT)
 			tell_undelivered(s, item, "the broker does not answer", "submit it again");
+		else if (item->state == ITEM_READ)
+			tell_undelivered(s, item, "a file in /tmp is unreadable",
+					 "submit it again");
 }
 
 /* ---- the input ---- */
@@ -305,6 +313,14 @@ static void take_line(struct submit *s, struct chunk *c, struct item *item, stru
 		refuse(s, item, dead_names[reason], err.text);
 		return;
 	}
+	if (s->c->has_budget && !str_eq(line.job.batch, s->c->defaults.batch)) {
+		refuse(s, item, dead_names[DEAD_conflict],
+		       "--budget would not cover this event; give it the batch of --batch");
+		return;
+	}
+	if (!str_eq(line.job.batch, s->last_batch))
+		s->last_batch = arena_str(s->a, line.job.batch);
+	item->batch = s->last_batch;
 	tell_nulls(s, item, &line.job);
 	s->n_without_id += line.is_id_made;
 	memcpy(item->line_key, line.key, UUID_BYTES);
@@ -333,8 +349,8 @@ static void read_lines(struct submit *s, struct chunk *c, int file)
 		else
 			refuse(s, &item, line.fault, line.why.text);
 		if (c->n == CHUNK || arena_bytes(c->a) > CHUNK_BYTES)
-			send_chunk(s, c);
-		tell_delivered(s);
+			plan_chunk(s, c);
+		tell_read(s);
 	}
 	if (got == JOBFILE_UNREAD) {
 		s->counts->n_unread++;
@@ -389,7 +405,7 @@ static void read_files(struct submit *s)
 		if (!is_stdin)
 			(void)fclose(f);
 	}
-	send_chunk(s, c);
+	plan_chunk(s, c);
 	tell_of_all_rows(s);
 	arena_free(c->a);
 	free(c);
@@ -409,6 +425,26 @@ enum status submit_check(const struct submit_config *c, struct err *err)
 	return jobfile_check(&c->form, c->file, c->n_file, err);
 }
 
+static enum status send_planned(struct submit *s, struct err *err)
+{
+	const struct settings *set = s->c->settings;
+	struct reactor *reactor = reactor_new();
+
+	clear_line(s);
+	if (s->counts->forecast.n_jobs || s->c->has_budget)
+		forecast_print(&s->counts->forecast, stderr);
+	const enum status status =
+		producer_open(reactor, set->kafka_brokers, set->kafka_option, set->n_kafka_option,
+			      on_delivery, s, &s->producer, err);
+	if (status == ST_OK) {
+		plan_send(s, send_item);
+		await_reports(s);
+	}
+	producer_free(s->producer);
+	reactor_free(reactor);
+	return status;
+}
+
 enum status submit_run(const struct submit_config *config, struct submit_counts *counts,
 		       struct err *err)
 {
@@ -426,16 +462,15 @@ enum status submit_run(const struct submit_config *config, struct submit_counts 
 		return ST_DOWN;
 	s.a = arena_new();
 	s.end = &s.first;
-	struct reactor *reactor = reactor_new();
-	enum status status = producer_open(reactor, set->kafka_brokers, set->kafka_option,
-					   set->n_kafka_option, on_delivery, &s, &s.producer, err);
+	enum status status = plan_open(&s, err);
 	if (status == ST_OK) {
 		read_files(&s);
-		await_reports(&s);
+		status = plan_finish(&s, err);
+		if (status == ST_OK && !config->is_dry_run)
+			status = send_planned(&s, err);
+		(void)fclose(s.kept);
 	}
-	producer_free(s.producer);
-	reactor_free(reactor);
-	if (status == ST_OK && config->wait)
+	if (status == ST_OK && config->wait && !config->is_dry_run)
 		submit_wait(&s);
 	clear_line(&s);
 	pg_free(s.pg);

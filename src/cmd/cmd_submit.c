@@ -2,6 +2,7 @@
 #include "job_form.h"
 
 #include "app/submit.h"
+#include "base/decimal.h"
 
 #include <limits.h>
 
@@ -21,7 +22,19 @@ static void put_text(const struct json *n, struct page *p)
 	page_fill(p, n, "; still open {open}\n");
 }
 
-static struct json *as_json(const struct submit_counts *n, bool waited)
+static void put_forecast(struct json_out *o, const struct forecast *f)
+{
+	json_open(o, "forecast", '{');
+	json_put_int(o, "jobs", f->n_jobs);
+	json_put_int(o, "most_micro_usd", f->most_micro_usd);
+	if (f->n_seen)
+		json_put_int(o, "probable_micro_usd", f->probable_micro_usd);
+	if (f->budget_micro_usd != ROW_NULL)
+		json_put_int(o, "budget_micro_usd", f->budget_micro_usd);
+	json_close(o, '}');
+}
+
+static struct json *as_json(const struct submit_counts *n, const struct submit_config *c)
 {
 	struct buf text = BUF(4096);
 	struct json_out o = {.buf = &text};
@@ -36,7 +49,9 @@ static struct json *as_json(const struct submit_counts *n, bool waited)
 	json_put_int(&o, "changed", n->n_changed);
 	json_put_int(&o, "revised", n->n_revised);
 	json_put_int(&o, "undelivered", n->n_undelivered);
-	if (waited) {
+	if (c->is_dry_run) {
+		put_forecast(&o, &n->forecast);
+	} else if (c->wait) {
 		json_open(&o, "ended", '{');
 		for (int i = 0; i < N_OUTCOMES; i++)
 			json_put_int(&o, outcome_names[i], n->n_outcome[i]);
@@ -54,8 +69,10 @@ static struct json *as_json(const struct submit_counts *n, bool waited)
 /* What is still to be done by whoever called comes before what he did wrong. */
 static int exit_of(const struct submit_counts *n)
 {
-	if (n->n_undelivered || n->n_open || n->n_unread)
+	if (n->n_undelivered || n->n_unread)
 		return EXIT_TEMPORARY;
+	if (n->n_open)
+		return n->is_paused ? EXIT_PAUSED : EXIT_TEMPORARY;
 	return n->n_invalid || n->n_dead ? EXIT_DATA : 0;
 }
 
@@ -78,8 +95,11 @@ static int submit(const struct command *self, const struct command_line *line,
 	if (status != ST_OK)
 		return command_fail(self, status == ST_INVALID ? invalid : EXIT_TEMPORARY,
 				    err.text);
-	struct json *told = as_json(&counts, c->wait);
-	(void)command_print(self, line, told, put_text);
+	struct json *told = as_json(&counts, c);
+	if (c->is_dry_run && !command_value(line, "json"))
+		forecast_print(&counts.forecast, stdout);
+	else
+		(void)command_print(self, line, told, put_text);
 	json_free(told);
 	return exit_of(&counts);
 }
@@ -89,6 +109,7 @@ static const char *read_line(const struct command_line *line, struct submit_conf
 {
 	const char *timeout = command_value(line, "timeout");
 	const char *changed = command_value(line, "changed");
+	const char *budget = command_value(line, "budget");
 	int64_t seconds = 0;
 
 	c->settings = &line->settings;
@@ -105,6 +126,12 @@ static const char *read_line(const struct command_line *line, struct submit_conf
 	c->rewrites = changed && strcmp(changed, "rewrite") == 0;
 	if (changed && !c->rewrites && strcmp(changed, "skip") != 0)
 		return "--changed: takes skip or rewrite";
+	c->is_dry_run = command_value(line, "dry-run");
+	c->has_budget = budget != NULL;
+	if (budget && !c->defaults.batch.n)
+		return "--budget goes with --batch";
+	if (budget && !usd_read(str_c(budget), &c->budget_micro_usd))
+		return "--budget: takes US dollars, as 120 or 0.50";
 	if (timeout && !c->wait)
 		return "--timeout goes with --wait";
 	if (timeout && !str_to_int(str_c(timeout), 1, WAIT_SECONDS_MAX, &seconds))
@@ -124,6 +151,8 @@ static int run(const struct command *self, const struct command_line *line)
 static const struct option options[] = {
 	{"profile", "PROFILE", "of jobs that name none"},
 	{"batch", "BATCH", "of all jobs; it wins over a row's own"},
+	{"budget", "USD", "most that the whole batch may cost; it pauses there"},
+	{"dry-run", NULL, "say what the new jobs would cost, and send nothing"},
 	{"source", "SOURCE", "whose ids these are; keep it the same from run to run"},
 	{"changed", "skip|rewrite",
 	 "skip a known row whose content has changed (default), or write a second text"},
@@ -131,7 +160,7 @@ static const struct option options[] = {
 	{"format", "csv|jsonl",
 	 "of the files; else csv for names in .csv and .tsv, jsonl for all others"},
 	JOB_FORM_OPTIONS,
-	{"wait", NULL, "until each has its outcome or is a dead letter"},
+	{"wait", NULL, "until each has its outcome or is a dead letter, or its batch is paused"},
 	{"timeout", "SECONDS", "end the waiting then, with status 75"},
 	{"json", NULL, "the counts as one JSON object"},
 	{.name = NULL},
@@ -139,9 +168,10 @@ static const struct option options[] = {
 
 const struct command submit_command = {
 	.name = "submit",
-	.usage = "--profile PROFILE [--batch B] [--source S] [--topic T] " JOB_FORM_USAGE
-		 " [--changed skip|rewrite]"
-		 " [--wait [--timeout SECONDS]] [--json] FILE...",
+	.usage =
+		"--profile PROFILE [--batch B [--budget USD]] [--source S] [--topic T] " JOB_FORM_USAGE
+		" [--changed skip|rewrite] [--dry-run]"
+		" [--wait [--timeout SECONDS]] [--json] FILE...",
 	.summary =
 		"Sends jobs from JSON lines or CSV (- is standard input) to the job topic; tells what is invalid or known already",
 	.option = options,
