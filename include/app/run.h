@@ -16,6 +16,7 @@
 #include "app/metrics.h"
 #include "app/profiles.h"
 #include "app/settings.h"
+#include "app/spend.h"
 #include "core/event.h"
 #include "io/fleet.h"
 #include "io/model.h"
@@ -24,7 +25,9 @@
 struct runs; /* all jobs of the process */
 
 /* A message has reached its row: which one. */
-enum settled { SETTLED_JOB, SETTLED_DUPLICATE, SETTLED_DEAD };
+enum { STRIKES_MAX = 3 }; /* crashes with a message or job in hand that make it poison */
+
+enum settled { SETTLED_JOB, SETTLED_DUPLICATE, SETTLED_DEAD, SETTLED_DECISION, N_SETTLED };
 
 struct run_hooks {
 	/* Of a new job or dead letter; > 0. */
@@ -58,6 +61,7 @@ struct runs_config {
 	struct profiles *profiles;  /* made with these settings; borrowed */
 	const struct profile *only; /* only its models need keys; NULL: those of all profiles */
 	struct trail *trail;
+	struct spend *spend; /* NULL: nothing is capped */
 	struct models *models;
 	const char *cluster;
 	const struct run_hooks *hooks;
@@ -91,9 +95,13 @@ void runs_follow_files(struct runs *);
 bool runs_wait_for_profile(const struct runs *);
 /* Writes the keys of the parked jobs that cannot go on at this worker, one a line. */
 void runs_held(const struct runs *, struct buf *keys);
+/* Writes one line for each model at fault: what is wrong, and which setting to check. */
+void runs_alarms(const struct runs *, struct buf *lines);
 
 /* A record: a job, or a dead letter. @n_strike: how often it was in hand at a crash. Copies what it keeps. */
 void runs_message(struct runs *, const struct record *, int n_strike);
+/* Stores a record as a dead letter. Copies what it keeps. */
+void runs_dead_letter(struct runs *, const struct record *, struct str reason, struct str detail);
 
 /* A job that another worker left, or that this one lost sight of; it is taken over. Its steps are fed in a turn each. */
 void runs_orphan(struct runs *, struct orphan_job *);

@@ -54,7 +54,20 @@ struct submit_config {
 	bool rewrites; /* a changed row becomes the next revision; else it is skipped */
 	bool wait; /* until everything that was sent, or was known already, has its outcome or dead letter */
 	int64_t timeout_ms; /* of the waiting; 0: none */
+	bool is_dry_run;    /* it makes the forecast, and neither stores nor sends anything */
+	bool has_budget;
+	int64_t budget_micro_usd; /* of defaults.batch */
 };
+
+/* What the new jobs will cost. */
+struct forecast {
+	int64_t n_jobs;
+	int64_t most_micro_usd; /* the sum of their limits */
+	int64_t n_seen;		/* earlier jobs; 0: a profile has none, so nothing is probable */
+	int64_t probable_micro_usd;
+	int64_t budget_micro_usd, spent_micro_usd; /* of the batch; ROW_NULL: it has no budget */
+};
+void forecast_print(const struct forecast *, FILE *);
 
 struct submit_counts { /* n_read = n_sent + n_duplicate + n_changed + n_invalid + n_undelivered */
 	int64_t n_read; /* lines that are not empty, rows of CSV; of a CSV file that is refused, the one that is at fault */
@@ -67,6 +80,8 @@ struct submit_counts { /* n_read = n_sent + n_duplicate + n_changed + n_invalid 
 	int64_t n_unread;		       /* files that could not be read to their end */
 	int64_t n_open;			       /* wait: neither outcome nor dead letter yet */
 	int64_t n_dead, n_outcome[N_OUTCOMES]; /* wait */
+	bool is_paused;			       /* wait: all open jobs belong to paused batches */
+	struct forecast forecast;
 };
 
 /* ST_INVALID: the profile or a file that the command line names is not there, or the form of the files is wrong. */

@@ -22,7 +22,8 @@ struct fleet_config {
 	const char *conninfo, *host, *version;
 	const char *
 		topics; /* cluster and prefix; a fleet whose living workers have others fences this one */
-	int64_t lease_ms; /* beats come every third of it, at most 1 s apart */
+	int64_t lease_ms;      /* beats come every third of it, at most 1 s apart */
+	int64_t day_micro_usd; /* spend.day_usd; 0: none */
 };
 
 struct strike {		  /* a message or a job that was in hand at a crash */
@@ -65,6 +66,8 @@ struct fleet_events {
 	/* Writes the keys whose parked jobs this worker passes by, one a line. Any other parked job
 	 * counts as an orphan once its time has come. May be NULL. */
 	void (*held)(void *owner, struct buf *keys);
+	/* Writes what is wrong with models, one a line, for `submit --wait`. May be NULL. */
+	void (*alarms)(void *owner, struct buf *lines);
 };
 
 /* Only then the next is loaded: memory holds one more trail than jobs, not all. */
@@ -114,7 +117,8 @@ int fleet_strikes(const struct fleet *, struct str topic, int32_t partition, int
 void fleet_strike(struct fleet *, const struct strike *, const char *incident, reactor_fn *done,
 		  void *owner);
 
-/* Whether all records under the ends are settled and none of their jobs or events is left in todo. Answered later. */
+/* Whether all records under the ends are settled and none of their jobs or events is left in todo,
+ * and no case is due. Answered later. */
 typedef void drained_fn(void *owner, bool drained, int64_t n_left);
 void fleet_drained(struct fleet *, const char *cluster, const struct partition_end *, int n,
 		   drained_fn *, void *owner);
