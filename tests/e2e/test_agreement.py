@@ -143,6 +143,14 @@ def test_a_forged_verdict_with_its_own_key_passes_nothing(of):
     assert faults == ["key is not the key of this call"] * 2
 
 
+def test_the_demos_mails_do_what_their_task_asks(demo, results):
+    topics = ("4 %", "1 February", "Tuesday", "seven days", "4%", "2月1日", "火曜日", "7日後")
+    for one in demo:
+        (asked,) = [topic for topic in topics if topic in one["task"]]
+        for text in texts(results[one["id"]]):
+            assert [topic for topic in topics if topic in text] == [asked]
+
+
 def test_the_demo_is_cheap_and_leaves_few_cases_to_people(stack, demo, results):
     assert len(demo) == 72
     assert [results[one["id"]].end for one in demo] == [expected_end(one) for one in demo]

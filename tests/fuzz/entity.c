@@ -6,6 +6,7 @@
 
 #include "core/entity.h"
 #include "core/entity_read.h"
+#include "core/red_checks.h"
 
 #include <math.h>
 
@@ -17,6 +18,8 @@ static const struct str texts[] = {
 	STR("Call +49 (0)30 123-4567, see https://www.a.example/x or write to help@a.example."),
 	STR("Bis 5.1. zahlen Sie 1.234,- € für fünfundzwanzig Tage, 3 bis 5 % pro Monat, ㎏ ½."),
 	STR("It takes one hundred and twenty-five to two hundred and ten more working days."),
+	STR("# Mon-Fri, Tue. 02/03/27: **use code WELCOME**, <b>12 Elm Road</b>, [a](b) AB‑123."),
+	STR("港区赤坂三丁目2番1号、月〜金、2月末、3年目、合計約9万円、1月5日（火・祝）、15日。"),
 };
 
 struct reading {
@@ -97,9 +100,43 @@ static void no_entity_vanishes(struct fuzz *f)
 	FUZZ_TRUE(f, !entity_lost(&job, &fix).p || lost.p);
 }
 
+static void mail_checks_point_to_whole_characters(struct fuzz *f)
+{
+	static const char specs[] =
+		"[{\"name\":\"a\",\"type\":\"grounded\"},{\"name\":\"b\",\"type\":\"dates\"},"
+		"{\"name\":\"c\",\"type\":\"plain\"},{\"name\":\"d\",\"type\":\"language\"},"
+		"{\"name\":\"e\",\"type\":\"forbidden\",\"variables\":[\"days\"]}]";
+	const struct variable variable = {STR("days"), any_part(f, any_text(f))};
+	const struct job job = {.task = any_text(f), .variable = &variable, .n_variable = 1};
+	const struct answer answer = {.text = any_text(f)};
+	struct profile profile = {.n_check = 0};
+	struct json *array;
+	struct err err;
+
+	f->input = arena_printf(f->a, "%.*s => %.*s", STR_ARG(job.task), STR_ARG(answer.text));
+	FUZZ_TRUE(f, json_read(str_c(specs), &array, &err) == JSON_FINE);
+	FUZZ_TRUE(f, check_read_list(f->a, array, &profile.check, &profile.n_check, &err) == ST_OK);
+	json_free(array);
+	const struct red_checks all = red_checks_of(f->a, &profile, &job, &answer);
+	for (const struct red_check *red = all.red; red < all.red + all.n; red++) {
+		FUZZ_TRUE(f, red->sentence[LANG_JA].n > 0 && text_is_utf8(red->sentence[LANG_JA]));
+		for (int i = 0; i < red->n_place; i++) {
+			const struct str there = span_text(answer.text, red->place[i]);
+
+			FUZZ_TRUE(f, there.n > 0 && (int64_t)there.n == red->place[i].n &&
+					     text_is_utf8(there));
+			FUZZ_TRUE(f, i == 0 || span_end(red->place[i - 1]) <= red->place[i].at);
+		}
+	}
+}
+
 int main(int argc, char **argv)
 {
-	static const struct fuzz_test tests[] = {{"no entity vanishes", no_entity_vanishes, 4000}};
+	static const struct fuzz_test tests[] = {
+		{"no entity vanishes", no_entity_vanishes, 4000},
+		{"mail checks point to whole characters", mail_checks_point_to_whole_characters,
+		 4000},
+	};
 
 	return FUZZ_MAIN(tests);
 }

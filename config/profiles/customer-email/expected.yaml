@@ -11,15 +11,15 @@
 
     Dear Ms. Baker,
 
-    Welcome to the Team plan. Your workspace is open now, and the first steps take about ten minutes. Reply to this mail whenever something is unclear; a person reads every answer.
+    Welcome to the Team plan. Your workspace is open now, and the first steps are explained there. Reply to this mail whenever something is unclear; a person reads every answer.
 
     Kind regards,
     Your support team
   replies:
-    - generator: '{"subject": "Welcome to your plan", "body": "Dear Ms. Baker,\n\nWelcome to the Team plan. Your workspace is open now, and the first steps take about ten minutes. Reply to this mail whenever something is unclear; a person reads every answer.\n\nKind regards,\nYour support team"}'
+    - generator: '{"subject": "Welcome to your plan", "body": "Dear Ms. Baker,\n\nWelcome to the Team plan. Your workspace is open now, and the first steps are explained there. Reply to this mail whenever something is unclear; a person reads every answer.\n\nKind regards,\nYour support team"}'
     - critic: '{"issues": [], "score": 92, "verdict": "pass"}'
 
-# The critic holds a date against the task; only that is fixed.
+# No fact says June. Check and critic both find it, and only that sentence is fixed.
 - id: en-wrong-date
   outcome: passed
   stop_reason: no_issues
@@ -35,7 +35,7 @@
   replies:
     - generator: '{"subject": "Your price", "body": "Dear Mr. Ito,\n\nThank you for staying with the Solo plan. Its price stays as it is until June, so there is nothing that you need to do. If you would like to compare plans, just reply to this mail.\n\nKind regards,\nYour support team"}'
     - critic: '{"issues": [{"category": "fact", "snippet": "until June", "suggestion": "until May", "severity": 5}], "score": 55, "verdict": "fail"}'
-    - refiner: '{"edits": [{"place": 1, "text": "until May"}]}'
+    - refiner: '{"edits": [{"place": 1, "text": "Its price stays as it is until May, so there is nothing that you need to do."}]}'
     - critic: '{"issues": [], "score": 95, "verdict": "pass"}'
 
 # The critic likes it, but it is far under 200 characters: the check is red, and the refiner hears of it.
@@ -74,7 +74,7 @@
   stop_reason: high_stakes
   score: 92
   replies:
-    - generator: '{"subject": "Welcome to your plan", "body": "Dear Ms. Baker,\n\nWelcome to the Team plan. Your workspace is open now, and the first steps take about ten minutes. Reply to this mail whenever something is unclear; a person reads every answer.\n\nKind regards,\nYour support team"}'
+    - generator: '{"subject": "Welcome to your plan", "body": "Dear Ms. Baker,\n\nWelcome to the Team plan. Your workspace is open now, and the first steps are explained there. Reply to this mail whenever something is unclear; a person reads every answer.\n\nKind regards,\nYour support team"}'
     - critic: '{"issues": [], "score": 92, "verdict": "pass"}'
 
 # A critique without its verdict is none. It is asked for once more, then a person decides.
@@ -82,7 +82,7 @@
   outcome: escalated
   stop_reason: critique_invalid
   replies:
-    - generator: '{"subject": "Welcome to your plan", "body": "Dear Ms. Baker,\n\nWelcome to the Team plan. Your workspace is open now, and the first steps take about ten minutes. Reply to this mail whenever something is unclear; a person reads every answer.\n\nKind regards,\nYour support team"}'
+    - generator: '{"subject": "Welcome to your plan", "body": "Dear Ms. Baker,\n\nWelcome to the Team plan. Your workspace is open now, and the first steps are explained there. Reply to this mail whenever something is unclear; a person reads every answer.\n\nKind regards,\nYour support team"}'
     - critic: Looks good to me!
     - critic: '{"issues": [], "score": 95}'
 

@@ -9,7 +9,7 @@
   text: |-
     Dear Ms. Baker,
 
-    Welcome to the Team plan. Your workspace is open now, and the first steps take about ten minutes. Reply to this mail whenever something is unclear; a person reads every answer.
+    Welcome to the Team plan. Your workspace is open now, and the first steps are explained there. Reply to this mail whenever something is unclear; a person reads every answer.
 
     Your reference is R-2001.
 
@@ -19,7 +19,7 @@
     - generator: |-
         Dear Ms. Baker,
 
-        Welcome to the Team plan. Your workspace is open now, and the first steps take about ten minutes. Reply to this mail whenever something is unclear; a person reads every answer.
+        Welcome to the Team plan. Your workspace is open now, and the first steps are explained there. Reply to this mail whenever something is unclear; a person reads every answer.
 
         Your reference is R-2001.
 
@@ -27,7 +27,7 @@
         Your support team
     - critic: '{"issues": [], "score": 92, "verdict": "pass"}'
 
-# The critic holds a date against the task; only that is fixed.
+# No fact says June. Check and critic both find it, and only that sentence is fixed.
 - id: en-wrong-date
   outcome: passed
   stop_reason: no_issues
@@ -51,7 +51,7 @@
         Kind regards,
         Your support team
     - critic: '{"issues": [{"category": "fact", "snippet": "until June", "suggestion": "until May", "severity": 5}], "score": 55, "verdict": "fail"}'
-    - refiner: '{"edits": [{"place": 1, "text": "until May"}]}'
+    - refiner: '{"edits": [{"place": 1, "text": "Its price stays as it is until May, so there is nothing that you need to do."}]}'
     - critic: '{"issues": [], "score": 95, "verdict": "pass"}'
 
 # The critic likes it, but it is under 120 characters: the check is red, and the refiner hears of it.
@@ -125,7 +125,7 @@
     - generator: |-
         Dear Ms. Baker,
 
-        Welcome to the Team plan. Your workspace is open now, and the first steps take about ten minutes. Reply to this mail whenever something is unclear; a person reads every answer.
+        Welcome to the Team plan. Your workspace is open now, and the first steps are explained there. Reply to this mail whenever something is unclear; a person reads every answer.
 
         Your reference is R-2001.
 
@@ -141,7 +141,7 @@
     - generator: |-
         Dear Ms. Baker,
 
-        Welcome to the Team plan. Your workspace is open now, and the first steps take about ten minutes. Reply to this mail whenever something is unclear; a person reads every answer.
+        Welcome to the Team plan. Your workspace is open now, and the first steps are explained there. Reply to this mail whenever something is unclear; a person reads every answer.
 
         Your reference is R-2001.
 

@@ -152,7 +152,8 @@ static void check_date(void *search, const struct claim *c)
 	int day = 0;
 	while (!(possible >> day & 1))
 		day++;
-	buf_printf(english, ": day %d of that month is a %s.", day_of_month, names[day][LANG_EN]);
+	buf_printf(english, ": %s is a %s.", e->begins_range ? "the first day" : "that day",
+		   names[day][LANG_EN]);
 	buf_printf(japanese, "の曜日が違います。%d日は%s曜日です。", day_of_month,
 		   names[day][LANG_JA]);
 }

@@ -104,6 +104,21 @@ static bool is_constant(struct str s)
 	return is_capital_name(s) && str_has(s, "_");
 }
 
+/* Whether it ends as the names of fields do: 会社名, お客様の名前, 電話番号2. 3名 and 数名 are people, 匿名 is a word. */
+static bool is_japanese_field(struct str s)
+{
+	static const char *const ends[] = {"名前", "氏名", "番号",   "住所", "日付",
+					   "日時", "役職", "連絡先", NULL};
+	static const char *const name[] = {"名", NULL};
+	static const char numerals[] = "0123456789０１２３４５６７８９一二三四五六七八九十百千数";
+
+	while (s.n && isdigit((unsigned char)s.p[s.n - 1]))
+		s.n--;
+	size_t at = s.n - ending_bytes(s, name);
+	return ending_bytes(s, ends) ||
+	       (at < s.n && !text_is_among(text_before(s, &at), numerals) && at > 0);
+}
+
 /* What stands in brackets, and around them. */
 struct bracketed {
 	const char *open;
@@ -146,7 +161,8 @@ static bool is_in_percents(const struct bracketed *b)
 	const bool is_url_escape = b->inside.n == 2 && isxdigit(sign_at(b->inside, 0)) &&
 				   isxdigit(sign_at(b->inside, 1));
 
-	return !is_word_sign(b->before) && !is_url_escape && is_name(b->inside);
+	return !is_word_sign(b->before) && !is_url_escape &&
+	       (is_name(b->inside) || is_japanese_field(b->inside));
 }
 
 /* <NAME>, <CUSTOMER_ID>, <your name>; <b>, <BR> and <title> are tags. */
@@ -165,21 +181,6 @@ static bool is_in_guillemets(const struct bracketed *b)
 }
 
 static const char *const honorifics[] = {"様", "さま", "さん", "殿", "御中", "先生", NULL};
-
-/* Whether it ends as the names of fields do: 会社名, お客様の名前, 電話番号2. 3名 and 数名 are people, 匿名 is a word. */
-static bool is_japanese_field(struct str s)
-{
-	static const char *const ends[] = {"名前", "氏名", "番号",   "住所", "日付",
-					   "日時", "役職", "連絡先", NULL};
-	static const char *const name[] = {"名", NULL};
-	static const char numerals[] = "0123456789０１２３４５６７８９一二三四五六七八九十百千数";
-
-	while (s.n && isdigit((unsigned char)s.p[s.n - 1]))
-		s.n--;
-	size_t at = s.n - ending_bytes(s, name);
-	return ending_bytes(s, ends) ||
-	       (at < s.n && !text_is_among(text_before(s, &at), numerals) && at > 0);
-}
 
 /* 【会社名】, but for 【会社名】の担当 (not 【お名前】のぞみ様); and [会社名] where a line begins with it and goes on behind a gap: what
  * follows is the name. */

@@ -187,7 +187,8 @@ static struct token token_at(struct str text, size_t at)
 		} else if (text_is_among(c, "-‐‑‒−－ーｰ﹣")) {
 			t.dashes++;
 			t.hyphen = c == '-' ? t.hyphen : c;
-		} else if (text_is_among(c, "–—―") && !islower(sign_at(text, next))) {
+		} else if (text_is_among(c, "–—―") && !islower(sign_at(text, next)) &&
+			   sign_at(text, next + 1) != ' ') {
 			t.dashes++;
 			t.dash = c;
 		} else {

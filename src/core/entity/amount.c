@@ -170,7 +170,9 @@ static const struct word *take_unit(const char **cursor)
 		if (is_digit(*p)) /* in "2 $5 vouchers" it belongs to the next number */
 			return NULL;
 	}
-	if (**cursor == ' ' && is_alpha(p[-1]) && is_digit(*p)) /* "200 M8 bolts" */
+	if (**cursor == ' ' && is_alpha(p[-1]) &&
+	    (is_digit(*p) ||
+	     (p[-2] == ' ' && *p == '-' && is_alpha(p[1])))) /* "200 M8 bolts", "2 T-shirts" */
 		return NULL;
 	if (unit && unit->value == MINUTE_S && take(&(const char *){p}, "の1")) /* 3分の1 */
 		return NULL;

@@ -10,7 +10,8 @@
 #include <math.h>
 
 enum {
-	CODE_LETTERS_MIN = 4,
+	CODE_LETTERS_MIN = 3,
+	ACRONYM_MAX = 5,
 	FEW_MAX = 3,
 	OUTLINE_MAX = 10,
 	MONTH_DAYS_MAX = 31,
@@ -19,7 +20,7 @@ enum {
 	KANJI_BYTES = 3
 };
 /* How far a cue reaches, in bytes. */
-enum { GAP_MAX = 8, CODE_REACH = 32, STREET_REACH = 16, TOTAL_REACH = 80, CUE_AHEAD = 28 };
+enum { GAP_MAX = 8, CODE_REACH = 48, STREET_REACH = 16, TOTAL_REACH = 80, CUE_AHEAD = 28 };
 
 /* All pointers point into the folded text. NULL: there was no such word yet. */
 struct reader {
@@ -203,27 +204,34 @@ static bool is_in_capitals(const struct reader *r, const struct entity *e)
 	return true;
 }
 
-/* A word in capitals may be a code. It surely is one near a word such as "coupon". */
+/* Whether the word at @e and the word before it are both in capitals, as in a headline. */
+static bool is_shouted(const struct reader *r, const struct entity *e)
+{
+	return r->previous.kind == ENTITY_word && is_in_capitals(r, &r->previous) &&
+	       is_next(end_of(&r->previous), e, " ");
+}
+
+/* Finds codes without digits. Any word in capitals may be one; the words around it tell. */
 static void read_letter_code(const struct reader *r, struct entity *e)
 {
-	const char *cue = r->cue_end[CUE_code], *behind = end_of(e);
+	const char *behind = end_of(e);
 	const bool is_quoted = take(&behind, "\"") || take(&behind, "」") || take(&behind, "”");
-	const bool is_named =
-		str_is(r->previous.written, "code") || str_is(r->previous.written, "ド");
+	const bool is_named = is_next(r->cue_end[CUE_code_is], e, " :\"'“「『【");
+	const bool in_capitals = is_in_capitals(r, e);
 
-	if (is_named && is_near(cue, e, GAP_MAX) &&
-	    (is_quoted || (is_in_capitals(r, e) && e->text.n >= CODE_LETTERS_MIN - 1))) {
-		e->kind = ENTITY_code;
+	if (!in_capitals && !(is_named && (is_quoted || is_capitalised(r, e))))
+		return;
+	e->kind = ENTITY_code;
+	if (is_shouted(r, e) || e->text.n < CODE_LETTERS_MIN)
+		return;
+	const bool is_hinted = is_near(r->cue_end[CUE_code], e, CODE_REACH) ||
+			       is_near(r->cue_end[CUE_code_is], e, CODE_REACH) ||
+			       follower_at(behind) == NEXT_checkout ||
+			       (str_is(r->previous.written, "with") && e->text.n > ACRONYM_MAX);
+	/* "Your Code Expires Soon" is a headline too. */
+	if (in_capitals ? is_named || (is_hinted && e->text.n > CODE_LETTERS_MIN)
+			: is_quoted || !is_capitalised(r, &r->previous))
 		e->claim = CLAIM_firm;
-	} else if (is_in_capitals(r, e)) {
-		const bool is_shouted = r->previous.kind == ENTITY_word &&
-					is_in_capitals(r, &r->previous) && e->written.p[-1] == ' ';
-
-		e->kind = ENTITY_code;
-		if (e->text.n >= CODE_LETTERS_MIN && !is_shouted &&
-		    (is_near(cue, e, CODE_REACH) || follower_at(behind) == NEXT_checkout))
-			e->claim = CLAIM_firm;
-	}
 }
 
 static void read_word(struct reader *r, struct claim *c)
@@ -362,8 +370,8 @@ static void read_amount(struct reader *r, struct claim *c)
 	}
 	if (e->kind == ENTITY_text_size && !is_digit(*e->written.p)) /* "a one-line reply" */
 		e->claim = CLAIM_none;
-	if (str_is(e->written, "one day") && !str_is(c->before, "within") &&
-	    !str_is(c->before, "in"))
+	if (str_starts(e->written, "one ") && has_unit(e, "s") && e->value == DAY_S &&
+	    !str_is(c->before, "within") && !str_is(c->before, "in"))
 		e->claim = CLAIM_loose;
 	if (e->kind == ENTITY_number && c->use != USE_count && e->value >= YEAR_MIN &&
 	    e->value <= YEAR_MAX &&

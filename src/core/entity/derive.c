@@ -84,11 +84,15 @@ static bool is_year(const struct operand *x)
 void operands_add(struct operands *all, const struct claim *c)
 {
 	const struct operand x = operand_of(c);
+	const struct str written = c->entity.written;
+	const bool is_in_range =
+		x.kind == ENTITY_number && x.use == USE_open &&
+		(written.p[-1] == '-' || written.p[written.n] == '-'); /* "10-18" */
 	const bool is_name =
 		x.kind == ENTITY_number && (x.use == USE_label || x.use == USE_ordinal);
 
 	if (all->n == OPERANDS_MAX || x.kind > ENTITY_time || x.kind == ENTITY_text_size ||
-	    (is_name && !is_year(&x)))
+	    ((is_name || is_in_range) && !is_year(&x)))
 		return;
 	for (const struct operand *y = all->item; y < all->item + all->n; y++)
 		if (!y->is_term && y->kind == x.kind && y->value == x.value &&
@@ -266,6 +270,17 @@ static double seconds_between(double from_minute, double to_minute)
 	return (int)(to_minute - from_minute + DAY_MINUTES) % DAY_MINUTES * MINUTE_S;
 }
 
+/* A month without a day, as its last day. */
+static struct operand at_month_end(const struct operand *x)
+{
+	struct operand end = *x;
+
+	if (x->kind == ENTITY_date && (int)x->value % ENTITY_MONTH == 0)
+		end.value +=
+			month_days(x->year ? x->year : COMMON_YEAR, (int)x->value / ENTITY_MONTH);
+	return end;
+}
+
 static bool gives_duration(const struct operand *x, const struct operand *y, const struct claim *c)
 {
 	const struct operand wanted = operand_of(c);
@@ -282,7 +297,8 @@ static bool gives_duration(const struct operand *x, const struct operand *y, con
 	if (x->kind != ENTITY_date || y->kind != ENTITY_date)
 		return false;
 	const int days = days_between(x, y);
-	if (lasts(&wanted, days))
+	const struct operand end = at_month_end(y);
+	if (lasts(&wanted, days) || lasts(&wanted, days_between(x, &end)))
 		return true;
 	if (in_months) /* whole months or years, as in an age */
 		return floor(days / MEAN_MONTH_DAYS * wanted.figure / wanted.value) ==
@@ -387,15 +403,12 @@ static bool gives_begun(const struct operands *all, const struct claim *c)
 bool operands_give(const struct operands *all, const struct claim *c)
 {
 	const struct operand *const end = all->item + all->n;
-	struct operand wanted = operand_of(c);
+	const struct operand wanted = operand_of(c), month_end = at_month_end(&wanted);
 
 	if (wanted.kind > ENTITY_time || wanted.use == USE_label)
 		return false;
 	if (wanted.kind == ENTITY_money ? gives_money(all, c) : gives_begun(all, c))
 		return true;
-	struct operand month_end = wanted;
-	if (wanted.kind == ENTITY_date && (int)wanted.value % ENTITY_MONTH == 0)
-		month_end.value += month_days(COMMON_YEAR, (int)wanted.value / ENTITY_MONTH);
 	for (const struct operand *x = all->item; x < end; x++) {
 		if (c->may_be_day && x->kind == ENTITY_date && gives_day(all, x, wanted.figure))
 			return true;

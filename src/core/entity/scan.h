@@ -121,6 +121,7 @@ enum cue {
 	CUE_over,
 	CUE_month,
 	CUE_code,
+	CUE_code_is,
 	CUE_total,
 	CUE_end,
 	CUE_closed,

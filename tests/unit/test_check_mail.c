@@ -1,0 +1,206 @@
+/*
+ * Tests the checks for mails through red_checks_of(): verdicts, places and sentences for readers.
+ * test_grounded.c has whole mails for `grounded`.
+ */
+#include "check_world.h"
+
+#include "core/red_checks.h"
+
+#define TYPE(name) "\"type\": \"" name "\""
+
+static const struct variable variables[] = {
+	{STR("segment"), STR("new")},
+	{STR("risk"), STR("churn_risk")},
+	{STR("due"), STR("2027-01-05")},
+	{STR("help"), STR("https://www.shop.example/help")},
+};
+static const struct job english = {
+	.variable = variables, .n_variable = 4, .language_code = STR("en")};
+static const struct job japanese = {.language = LANG_JA, .language_code = STR("ja")};
+
+struct mail {
+	struct str text;
+	const struct red_check *red; /* NULL: the check is green */
+};
+
+static struct mail check_mail(const char *spec, const struct job *j, const char *subject,
+			      const char *body)
+{
+	static const struct str fields[] = {STR("subject"), STR("body")};
+	static const struct str rule = STR("Name our line 0800 555 0100. Stay under 90 words.");
+	const struct check check = check_of(spec);
+	const struct profile profile = {.check = &check,
+					.n_check = 1,
+					.field = fields,
+					.n_field = 2,
+					.constraint = &rule,
+					.n_constraint = 1};
+	struct answer answer;
+
+	answer_join(arena, &profile, (struct str[]){str_c(subject), str_c(body)}, &answer);
+	const struct red_checks all = red_checks_of(arena, &profile, j, &answer);
+	assert_int_equal(all.n_hard, all.n && all.red->hard);
+	return (struct mail){answer.text, all.n ? all.red : NULL};
+}
+
+/* @bodies are parted by ¦. Each has its red places between ⟦ and ⟧. */
+static void assert_places(const char *spec, const char *bodies)
+{
+	int wrong = 0;
+
+	for (struct str rest = str_c(bodies), marked; str_part(&rest, "¦", &marked);) {
+		struct buf body = BUF(1000), got = BUF(1000);
+		struct str left = marked, part;
+		int64_t at = strlen("Hi\n\n");
+
+		for (int i = 0; str_part(&left, i % 2 ? "⟧" : "⟦", &part); i++)
+			buf_str(&body, part);
+		const struct mail m = check_mail(spec, &english, "Hi", arena_take(arena, &body).p);
+		for (int i = 0; m.red && i < m.red->n_place; at = span_end(m.red->place[i++]))
+			buf_printf(&got, "%.*s⟦%.*s⟧",
+				   STR_ARG(span_text(m.text, span_between(at, m.red->place[i].at))),
+				   STR_ARG(span_text(m.text, m.red->place[i])));
+		buf_str(&got, str_sub(m.text, (size_t)at, m.text.n));
+		if (!str_eq(buf_view(&got), marked) || (m.red && !m.red->n_place)) {
+			print_error("wanted %.*s, got %s\n", STR_ARG(marked), got.p);
+			wrong++;
+		}
+		buf_release(&got);
+	}
+	assert_int_equal(wrong, 0);
+}
+
+static void grounded_points_to_each_invention(void **state)
+{
+	assert_places(
+		TYPE("grounded") ", \"field\": \"body\", \"allow\": [\"Studio 54\"]",
+		"Pay ⟦€5⟧ by 5 January or ⟦6 January⟧.¦Visit studio 54, not hall ⟦54⟧.¦"
+		"Call 0800-5550100.¦We have ⟦90⟧ shops.¦Use code ⟦VIP⟧.¦Use the code \"⟦spring⟧\".¦"
+		"Your coupon:\n⟦SPRING⟧¦Take ⟦save20⟧.¦クーポンコード：⟦ＨＡＲＵ⟧¦Use the PDF.¦"
+		"Your discount code is ⟦Welcome⟧.¦The code is valid.¦Get it with ⟦FREESHIP⟧.¦"
+		"IMPORTANT: PLEASE USE YOUR CODE TODAY");
+}
+
+static void only_a_reviewers_note_is_a_fact(void **state)
+{
+	const struct given_issue note = {.suggestion = STR("Offer 10 %.")};
+	struct job j = {.issue = &note, .n_issue = 1};
+
+	assert_non_null(check_mail(TYPE("grounded"), &j, "Hi", "Take ten percent.").red);
+	j.round = 1;
+	assert_null(check_mail(TYPE("grounded"), &j, "Hi", "Take ten percent.").red);
+}
+
+static void a_weekday_fits_its_date(void **state)
+{
+	assert_places(
+		TYPE("dates"),
+		"Tuesday, 5 January 2027¦⟦Monday, 5 January 2027⟧¦⟦Wed., Jan 5th⟧¦Monday, 9 June¦"
+		"⟦Friday the 5th of January⟧¦⟦2027-01-05 (Mon)⟧¦⟦5 January, a Sunday⟧¦"
+		"1月5日（火）¦⟦1月5日（水）⟧に¦⟦令和9年1月11日(火・祝)⟧¦⟦1月5日 月曜日⟧です¦"
+		"2027年3月8日(月)〜12日(金)¦⟦2027年3月8日(月)〜12日(木)⟧¦⟦Montag, den 5.1.2027⟧¦"
+		"Monday to Friday, 8-12 March 2027¦From 5 January, Monday to Friday¦"
+		"See you Monday. 5 January is the deadline.¦Saturday 01/05/2027¦1月5日(日本時間)¦"
+		"⟦29 February 2027⟧¦29 February 2028¦⟦4月31日⟧¦It expires 02/30.¦⟦Tuesday 5 January 2028⟧");
+}
+
+static void plain_finds_markup_and_odd_characters(void **state)
+{
+	assert_places(
+		TYPE("plain"),
+		"⟦**Your plan**⟧ stays¦⟦###⟧ News¦a ⟦_b_⟧ ⟦`c`⟧ ⟦*d*⟧¦⟦[here](https://a.example)⟧¦"
+		"a⟦<br>⟧b⟦&nbsp;⟧¦これは⟦**重要**⟧です¦a|b\n⟦|--|--|⟧¦⟦<a href=\"x\">⟧¦Hi,⟦\\n⟧We¦"
+		"- a\n* b\n1. c\n-----\n#1 in town¦5 * 3 * 2, €5*\n*net¦**** 4242, ****1234¦"
+		"first_name_x <help@a.example> <https://a.example> R&D; a < b > c¦j***@a.example¦"
+		"⟦AB\u20111234\u201177⟧¦A⟦B\u200b⟧-12¦⟦S\u0410VE20⟧¦⟦p\u0430ypal⟧.com¦⟦AB–1234⟧¦"
+		"⟦ＡＢ－１２３４⟧¦⟦03ー5555ー0142⟧¦⟦a\u202e⟧b¦⟦a\x1b⟧¦⟦a\r⟧b¦a\r\nb\tc¦"
+		"9AM–5PM 2026–2027 A10–A12 e\u2011mail １００ＧＢ 5μg Привет, сор¦R-2600—I think¦"
+		"👩\u200d💻 ❤\ufe0f 葛\U000E0100 می\u200cروم");
+	assert_non_null(check_mail(TYPE("plain"), &english, "Plan\r\nBcc: a@b.example", "Hi").red);
+	assert_non_null(
+		check_mail(TYPE("plain") ", \"field\": \"subject\"", &english, "a\nb", "Hi").red);
+}
+
+static void the_language_is_judged_by_the_length(void **state)
+{
+	const char *german =
+		"Vielen Dank für Ihre Nachricht. Wir haben den Tarif wie gewünscht geändert und schicken Ihnen die neue Rechnung in den nächsten Tagen mit der Post zu.";
+	const char *mixed =
+		"いつも Acme Cloud Enterprise Workspace をご利用いただき、ありがとうございます。Single Sign-On と Advanced Security Dashboard の設定が完了しました。";
+	const struct job de = {.language_code = STR("de"), .language_name = STR("German")};
+
+	assert_true(check_mail(TYPE("language"), &english, "Tarif", german).red->hard);
+	assert_true(check_mail(TYPE("language"), &japanese, "Tarif", german).red->hard);
+	assert_false(check_mail(TYPE("language"), &job, "Tarif", german).red->hard);
+	assert_false(
+		check_mail(TYPE("language"), &english, "Tarif", strstr(german, "Wir")).red->hard);
+	assert_null(check_mail(TYPE("language"), &english, "Tarif", strstr(german, "neue")).red);
+	assert_null(check_mail(TYPE("language"), &de, "Tarif", german).red);
+	assert_null(check_mail(TYPE("language"), &japanese, "設定", mixed).red);
+	assert_non_null(check_mail(TYPE("language"), &english, "設定", mixed).red);
+}
+
+static void internal_facts_and_strange_links_stay_inside(void **state)
+{
+	assert_places(TYPE("forbidden") ", \"variables\": [\"segment\", \"risk\", \"absent\"]",
+		      "Welcome as a new customer to your new plan.¦You are in our \"⟦new⟧\" group.¦"
+		      "Segment: ⟦new⟧¦⟦new⟧のお客様へ¦As a ⟦Churn-Risk⟧ customer, a ⟦churn risk⟧");
+	assert_places(
+		TYPE("urls") ", \"from_facts\": true",
+		"https://shop.example/help¦https://⟦shop.example.evil.example⟧/ and ⟦evil.com⟧");
+	assert_places(TYPE("urls"), "https://⟦shop.example⟧/help");
+}
+
+static void merge_fields_are_left_over(void **state)
+{
+	assert_places(
+		TYPE("leftover"),
+		"⟦%%First Name%%⟧¦⟦{!Contact.FirstName}⟧¦⟦{$name}⟧¦⟦[[firstname]]⟧¦⟦-firstName-⟧¦"
+		"⟦%recipient.name%⟧¦⟦$FIRST_NAME$⟧¦⟦«FirstName»⟧¦⟦<<First Name>>⟧¦⟦##氏名##⟧様¦"
+		"⟦~Contact.FirstName~⟧¦⟦@FIRSTNAME@⟧¦⟦[firstname,fallback=you]⟧¦⟦$[FNAME]$⟧¦"
+		"⟦__NAME__⟧¦⟦%氏名%⟧様¦a first-name-only list, $5 or $6, a.example/%E3%81%82 #### 5%引き、10%");
+}
+
+static void readers_get_a_sentence_in_their_language(void **state)
+{
+	static const char *const rows[][4] = {
+		{TYPE("grounded"), "Until 2030, yes, 2030.", "The facts do not say this: \"2030\"",
+		 "依頼や資料にない内容です: 「2030」"},
+		{TYPE("dates"), "Monday 5 January", "\"Monday 5 January\": that day is a Tuesday.",
+		 "「Monday 5 January」の曜日が違います。5日は火曜日です。"},
+		{TYPE("plain"), "a\u200b", "There is an invisible character: U+200B.",
+		 "見えない文字があります: U+200B。"},
+		{TYPE("words") ", \"max\": 2", "a b", "Too long: 3 words, at most 2 wanted.",
+		 "3語あります。2語以下にしてください。"},
+		{TYPE("regex") ", \"pattern\": \"x+\"", "a", "The wording is not as required.",
+		 "決められた書き方になっていません。"},
+		{TYPE("regex") ", \"pattern\": \"x+\", \"describe\": \"Sign it.\"", "a",
+		 "This rule is not met. Sign it.", "次の条件を満たしていません。Sign it."},
+		{TYPE("must_include") ", \"values\": [\"Bye\"]", "a", "Missing: \"Bye\"",
+		 "必要な語句がありません: \"Bye\""},
+	};
+
+	for (size_t i = 0; i < sizeof(rows) / sizeof(*rows); i++) {
+		const struct red_check *red =
+			check_mail(rows[i][0], &english, "Hi", rows[i][1]).red;
+
+		assert_string_equal(red->sentence[LANG_EN].p, rows[i][2]);
+		assert_string_equal(red->sentence[LANG_JA].p, rows[i][3]);
+	}
+}
+
+int main(void)
+{
+	const struct CMUnitTest tests[] = {
+		T(grounded_points_to_each_invention),
+		T(only_a_reviewers_note_is_a_fact),
+		T(a_weekday_fits_its_date),
+		T(plain_finds_markup_and_odd_characters),
+		T(the_language_is_judged_by_the_length),
+		T(internal_facts_and_strange_links_stay_inside),
+		T(merge_fields_are_left_over),
+		T(readers_get_a_sentence_in_their_language),
+	};
+
+	return cmocka_run_group_tests(tests, NULL, NULL);
+}
