@@ -41,6 +41,10 @@ log:
   # text, default info: debug, info, warn or error
   level: info
 
+judge:
+  # text, default drafting-anthropic: the row of `models` that `draftmill judge` asks
+  model: drafting-anthropic
+
 # Whom to ask, by names of your own. A server on this machine needs no key: base_url http://127.0.0.1:8080/v1 alone will do.
 providers:
   openai:
@@ -96,6 +100,8 @@ models:
     max_tokens_field: max_completion_tokens
     # text: a level such as low, or a number of tokens, as the wire has it; without it the model decides
     thinking: low
+    # text: a word such as gpt, gemini or claude; the judge must be of another family than the writer
+    family: gpt
     # date: day, UTC, from which on the maker does not serve it: refused then, warned of 30 days before
     #sunset: YYYY-MM-DD
     # integer in requests, default 0: limit of all workers together; 0 is none
@@ -135,6 +141,7 @@ models:
   # The light tier, which judges.
   critiquing:
     id: gpt-6-luna
+    family: gpt
     provider: openai
     thinking: none
     timeout_ms: 60000
@@ -148,6 +155,7 @@ models:
   # `models: {generator: drafting-gemini, critic: critiquing-gemini}`.
   drafting-gemini:
     id: gemini-4-neon
+    family: gemini
     provider: gemini
     wire: gemini
     thinking: low
@@ -159,6 +167,7 @@ models:
 
   critiquing-gemini:
     id: gemini-3.5-flash-lite
+    family: gemini
     provider: gemini
     wire: gemini
     thinking: minimal
@@ -171,6 +180,7 @@ models:
 
   drafting-anthropic:
     id: claude-sonnet-5-5
+    family: claude
     provider: anthropic
     wire: anthropic
     thinking: low
@@ -182,6 +192,7 @@ models:
 
   critiquing-anthropic:
     id: claude-haiku-5-5
+    family: claude
     provider: anthropic
     wire: anthropic
     thinking: none

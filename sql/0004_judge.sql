@@ -45,6 +45,7 @@ language sql security definer set search_path = draftmill, pg_temp as $$
 		select job_no, o.draft_no
 		from job j join outcome o using (job_no) join rounds r using (profile_sha)
 		where j.salt is not null and o.outcome <> 'failed'
+			and (of_kind = 'passed' or not j.brought_draft)
 			and (j.batch = of_batch or (of_batch is null
 				and job_no >= job_no_at(date_trunc('day', now(), 'UTC') - interval '168 hours')))
 			and case of_kind

@@ -10,6 +10,7 @@ struct profile_test {
 	const struct profiles *profiles;
 	struct str name;   /* absent: all */
 	struct buf *junit; /* gets the report as JUnit's XML; NULL: none */
+	bool live; /* ask the real critic instead, see app/blind.h */
 };
 
 /* Prints to stdout a line for each profile, and each difference. Returns an exit status: 0 all as expected, 1 one was not, 65 samples cannot be

@@ -61,6 +61,7 @@ struct settings {
 	const char *state_dir;	/* for the blame file */
 	const char *web_listen; /* IP:PORT; NULL: off */
 	const char *log_level;
+	struct str judge_model; /* the name of a row; `judge` checks it */
 
 	const struct provider *provider;
 	int n_provider;

@@ -62,6 +62,7 @@ struct model {		     /* capability row */
 	const struct price *price;   /* at least one, in the order of price_follows() */
 	int n_price;
 	/* Of the settings, no part of a profile; 0: none */
+	struct str family; /* models of one family do not judge each other */
 	int64_t sunset_ms; /* Unix time from which on it is not served */
 	int64_t requests_per_minute, tokens_per_minute,
 		concurrency; /* limits of all workers together, of one worker */

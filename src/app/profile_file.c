@@ -176,6 +176,11 @@ static struct str read_prompt(struct arena *a, const struct settings *settings,
 	return text;
 }
 
+struct str template_read(struct arena *a, const struct settings *settings, enum language language, const char *name, struct faults *faults)
+{
+	return read_prompt(a, settings, language, name, TEMPLATE, faults);
+}
+
 /* Whether each role's file is named so that it lies in prompts/. */
 static bool prompts_are_named(struct reader *r, const struct yaml *map)
 {

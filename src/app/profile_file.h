@@ -35,4 +35,7 @@ struct profile_file {
 void profile_file_read(struct arena *a, const struct settings *, const struct prompt_texts *,
 		       const char *name, struct profile_file *out, struct faults *);
 
+/* Reads and checks prompts/LANGUAGE/@name.txt into @a. Do not use it if a fault was added. */
+struct str template_read(struct arena *a, const struct settings *, enum language, const char *name, struct faults *);
+
 #endif

@@ -1,5 +1,6 @@
 #include "app/profile_new.h"
 
+#include "app/blind.h"
 #include "app/file.h"
 #include "app/sample.h"
 
@@ -25,15 +26,16 @@ static enum status rename_profile(struct arena *a, struct str yaml, struct str n
 
 static enum status copy_samples(struct arena *a, const char *from, const char *to, struct err *err)
 {
-	static const char *const names[] = {SAMPLE_JOBS, SAMPLE_EXPECTED};
-	struct str text[2];
+	static const char *const names[] = {SAMPLE_JOBS, SAMPLE_EXPECTED, BLIND_FILE};
+	const int n = access(file_path(a, from, BLIND_FILE), F_OK) == 0 ? 3 : 2;
+	struct str text[3];
 	enum status status = ST_OK;
 
-	for (int i = 0; i < 2 && status == ST_OK; i++)
+	for (int i = 0; i < n && status == ST_OK; i++)
 		status = file_read(a, file_path(a, from, names[i]), &text[i], err);
 	if (status == ST_OK && mkdir(to, 0777) != 0)
 		status = err_set(err, ST_INVALID, "%s: cannot be made (%s)", to, strerror(errno));
-	for (int i = 0; i < 2 && status == ST_OK; i++)
+	for (int i = 0; i < n && status == ST_OK; i++)
 		status = file_write(file_path(a, to, names[i]), "wxe", text[i], err);
 	return status;
 }

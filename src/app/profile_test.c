@@ -1,5 +1,6 @@
 #include "app/profile_test.h"
 
+#include "app/blind.h"
 #include "app/page.h"
 #include "app/sample.h"
 
@@ -94,8 +95,15 @@ static int test_profile(const struct profile_test *t, const struct profile *prof
 	struct arena *a = arena_new();
 	const struct sample *sample;
 	int n;
+	int live_status = EX_OK;
 
-	if (samples_read(a, t->profiles, profile, &sample, &n, &faults)) {
+	if (t->live) {
+		page_say(&s.page, "{}\n", name);
+		live_status = blind_test(t->profiles, profile, &s.page);
+		put_case(&s, STR_OF("blind"), live_status ? "failure" : NULL, buf_view(&s.page.text));
+		s.n = 1;
+		s.n_different = live_status != EX_OK;
+	} else if (samples_read(a, t->profiles, profile, &sample, &n, &faults)) {
 		for (int i = 0; i < n; i++)
 			play(&s, profile, &sample[i]);
 		page_printf(&s.page, "%.*s: %d of %d as expected\n", STR_ARG(name),
@@ -108,6 +116,8 @@ static int test_profile(const struct profile_test *t, const struct profile *prof
 	buf_release(&s.page.text);
 	buf_release(&s.cases);
 	arena_free(a);
+	if (t->live)
+		return live_status;
 	return s.n_fault ? EX_DATAERR : s.n_different > 0;
 }
 

@@ -48,6 +48,7 @@ static const struct setting table[] = {
 	ROW("address", "", LISTEN, "web.listen", "127.0.0.1:9464", "IP:PORT of /metrics, /healthz and /readyz, open to whoever reaches it; \"\" is off", SETTINGS(web_listen)),
 
 	TEXT("log.level", "info", "debug, info, warn or error", SETTINGS(log_level), .choice = log_levels),
+	STRING("judge.model", "drafting-anthropic", "the row of `models` that `draftmill judge` asks", SETTINGS(judge_model)),
 
 	ROW("url", "", URL, "providers.NAME.base_url", "", "https, or http to this machine; without it the address of the wire's maker, for the provider openai OPENAI_BASE_URL before it", PROVIDER(base_url)),
 	KEY("providers.NAME.key", "env:VARIABLE, file:PATH (read again when it changes), or a command as a list, [PROGRAM, ARGUMENT, ..]: what it prints, asked again before that expires", PROVIDER(key)),
@@ -71,6 +72,7 @@ static const struct setting table[] = {
 	ROW("text", "", CHOICE, "models.NAME.schema_mode", "json_schema", "how JSON is asked for: json_schema, json_object, openapi (older Gemini) or none", MODEL(schema_mode), .choice = schema_mode_names),
 	STRING("models.NAME.max_tokens_field", "max_completion_tokens", "of wire openai: max_completion_tokens, or max_tokens for older models and imitators", MODEL(max_tokens_field), .choice = max_tokens_names),
 	STRING("models.NAME.thinking", "", "a level such as low, or a number of tokens, as the wire has it; without it the model decides", MODEL(thinking)),
+	STRING("models.NAME.family", "", "a word such as gpt, gemini or claude; the judge must be of another family than the writer", MODEL(family)),
 	ROW("date", "", DATE, "models.NAME.sunset", "", "day, UTC, from which on the maker does not serve it: refused then, warned of 30 days before", MODEL(sunset_ms)),
 	INTEGER("requests", 0, 1000000000, "models.NAME.requests_per_minute", "0", "limit of all workers together; 0 is none", MODEL(requests_per_minute)),
 	INTEGER("tokens", 0, 1000000000, "models.NAME.tokens_per_minute", "0", "the same of tokens, input and output: reserved at their worst case, corrected by the reply; 0 is none", MODEL(tokens_per_minute)),

@@ -51,7 +51,8 @@ static int test(const struct command *self, const struct command_line *line)
 	const char *path = command_value(line, "junit");
 	struct buf junit = BUF(JUNIT_BYTES_MAX);
 	struct profile_test t = {.name = str_c(line->n_operand ? line->operand[0] : NULL),
-				 .junit = path ? &junit : NULL};
+				 .live = command_value(line, "live") != NULL,
+.junit = path ? &junit : NULL};
 	struct err err;
 
 	struct profiles *profiles = command_profiles(line, t.name.p);
@@ -71,15 +72,16 @@ static int test(const struct command *self, const struct command_line *line)
 }
 
 static const struct option test_options[] = {
+	{"live", NULL, "send the texts of blind.yaml to the real critic; this costs money"},
 	{"junit", "FILE", "write the report there, too, as JUnit's XML"},
 	{.name = NULL},
 };
 
 const struct command profile_test_command = {
 	.name = "profile test",
-	.usage = "[--junit FILE] [PROFILE]",
+	.usage = "[--live] [--junit FILE] [PROFILE]",
 	.summary =
-		"Plays a profile's sample jobs, or all profiles', with their recorded replies; asks nobody, costs nothing",
+		"Plays a profile's sample jobs, or all profiles', with their recorded replies; --live tests the real critic",
 	.option = test_options,
 	.operands_max = 1,
 	.operands = "it takes one profile; without it all",

@@ -13,7 +13,7 @@
 /* clang-format off */
 #define EXIT_STATUSES(X) \
 	X(DONE, 0, "done") \
-	X(NO, 1, "`try`: not all passed. `check text`: a hard check is red. `topics`: one is missing or denied. `profile test`: a sample ended otherwise. `verify`, `show`: the trail does not verify") \
+	X(NO, 1, "`try`: not all passed. `check text`: a hard check is red. `topics`: one is missing or denied. `profile test`: a sample ended otherwise, or a faulty text passed. `judge --passed`: 10 % or more have real issues. `verify`, `show`: the trail does not verify") \
 	X(USAGE, 64, "wrong usage") \
 	X(DATA, 65, "some input is invalid or became a dead letter; the rest was done. `show`, `report`, `verify`, `profile`: there is no such thing, or several") \
 	X(UNAVAILABLE, 69, "the database or the broker does not answer, or has no schema") \
@@ -79,7 +79,7 @@ int command_print(const struct command *, const struct command_line *, const str
 /* "draftmill NAME: text" on stderr; returns @exit_status. */
 int command_fail(const struct command *, int exit_status, const char *text);
 
-extern const struct command check_config_command, check_text_command, help_command, migrate_command,
+extern const struct command check_config_command, check_text_command, help_command, judge_command, migrate_command,
 	profile_new_command, profile_test_command, report_command, show_command, submit_command,
 	topics_command, try_command, verify_command, work_command;
 

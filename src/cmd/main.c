@@ -22,6 +22,7 @@ static const struct command *const commands[] = {
 	&check_config_command,
 	&check_text_command,
 	&help_command,
+	&judge_command,
 	&migrate_command,
 	&profile_new_command,
 	&profile_test_command,

@@ -1,0 +1,48 @@
+/*
+ * app/examiner.h - asks one model about texts that exist, outside the loop.
+ * `judge` and `profile test --live` use it. Prompts and replies have the loop's own forms.
+ */
+#ifndef APP_EXAMINER_H
+#define APP_EXAMINER_H
+
+#include "app/settings.h"
+#include "core/history.h"
+
+struct question {
+	/* The owner fills these. One draft gets a critique. Two are compared, draft 0 first. */
+	struct history history;
+	int64_t ticket; /* for the owner's use */
+
+	int no; /* from 0 */
+	enum { QUESTION_FAILED, QUESTION_UNREADABLE, QUESTION_ANSWERED } state;
+	struct critique critique; /* the answer is one of these two */
+	struct comparison comparison;
+	int64_t worst_micro_usd, cost_micro_usd; /* of the request, before and after it */
+};
+
+/* A hook that returns another status than ST_OK fills *err. No further request starts then. */
+struct examiner_hooks {
+	/* Fills job, profile and drafts, in the history's arena. Without a draft nothing is asked. */
+	enum status (*prepare)(void *owner, struct question *, struct err *err);
+	/* Runs before each request, and clears *fits if the money does not suffice. May be NULL. */
+	enum status (*begin)(void *owner, struct question *, bool *fits, struct err *err);
+	/* Runs after each request. A question is asked again if it was not answered. */
+	enum status (*end)(void *owner, const struct question *, struct err *err);
+};
+
+struct examiner {
+	const struct settings *settings;
+	const struct model *model;
+	const struct examiner_hooks *hooks;
+	void *owner;
+	bool is_out_of_money; /* set by examiner_ask() */
+};
+
+/* Asks @n questions, a few at a time, and returns when no request is open. Single questions may
+ * stay unanswered. ST_INVALID: the model's row or key is wrong. ST_DOWN: it keeps failing. */
+enum status examiner_ask(struct examiner *, int n, struct err *err) MUST_CHECK;
+
+/* The number of issues at or over the profile's severity threshold. */
+int question_serious_issues(const struct question *);
+
+#endif

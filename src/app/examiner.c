@@ -1,0 +1,266 @@
+/*
+ * app/examiner.c - sends questions about finished texts to one model.
+ * Each lane takes a question, asks until it is answered or given up, and takes the next one.
+ */
+#include "app/examiner.h"
+
+#include "app/probe.h"
+#include "app/retry.h"
+#include "app/speedup.h"
+#include "base/clock.h"
+#include "core/cap.h"
+#include "core/compare.h"
+#include "core/cost.h"
+#include "core/prompt.h"
+
+enum {
+	LANES_MAX = 4,
+	UNREADABLE_MAX = 2, /* replies to one question */
+	FAILURES_MAX = 6,   /* of one question; the waits between them add up to some 15 s */
+	GIVEN_UP_MAX = 8,   /* questions in a row; then the model is at fault */
+	MONEY_WAIT_MS = 100,
+};
+
+struct lane {
+	struct session *session;
+	struct timer *timer;
+	struct question question; /* without an arena the lane has none */
+	struct call call;
+	int n_failed, n_unreadable;
+};
+
+struct session {
+	struct examiner *examiner;
+	struct reactor *reactor;
+	struct models *models;
+	struct credential *credential;
+	struct endpoint endpoint;
+	int n_questions, n_taken, n_lanes_open, n_on_wire, n_given_up;
+	enum status status; /* of the first fault */
+	struct err *err;
+};
+
+int question_serious_issues(const struct question *q)
+{
+	int n = 0;
+
+	for (int i = 0; i < q->critique.n_issue; i++)
+		n += q->critique.issue[i].severity >= q->history.profile->severity_threshold;
+	return n;
+}
+
+/* Keeps the first fault. Returns whether the session goes on. */
+static bool goes_on(struct session *s, enum status status, const struct err *err)
+{
+	if (s->status == ST_OK && status != ST_OK) {
+		s->status = status;
+		*s->err = *err;
+	}
+	return s->status == ST_OK;
+}
+
+static void drop_question(struct lane *lane)
+{
+	arena_free(lane->question.history.arena);
+	*lane = (struct lane){.session = lane->session, .timer = lane->timer};
+}
+
+static void take_question(struct lane *lane)
+{
+	struct session *s = lane->session;
+	const struct examiner *e = s->examiner;
+	struct history *h = &lane->question.history;
+	struct err err;
+
+	lane->question.no = s->n_taken++;
+	h->arena = arena_new();
+	if (!goes_on(s, e->hooks->prepare(e->owner, &lane->question, &err), &err) || !h->n_draft) {
+		drop_question(lane);
+		return;
+	}
+	struct job salted = {0};
+	arc4random_buf(salted.salt, sizeof(salted.salt));
+	lane->call = (struct call){
+		.role = ROLE_CRITIC,
+		.want = h->n_draft > 1 ? WANT_COMPARISON : form_want(h->profile, ROLE_CRITIC),
+		.key = form_key(&salted, 0),
+		.model = e->model,
+		.max_output_tokens = cap_first(h->profile, ROLE_CRITIC, e->model)};
+}
+
+/* Sets the question's state, answer and cost. Returns why there is no answer. */
+static struct str read_reply(struct lane *lane, const struct reply *reply)
+{
+	struct question *q = &lane->question;
+	const struct history *h = &q->history;
+
+	if (!reply_maybe_billed(reply->class))
+		q->cost_micro_usd = 0;
+	else if (reply->usage.in >= 0 && reply->usage.out >= 0)
+		q->cost_micro_usd = cost_micro_usd(lane->call.model, reply->usage, clock_unix_ms());
+	else
+		q->cost_micro_usd = q->worst_micro_usd;
+	q->state = reply_is_answer(reply->class) ? QUESTION_UNREADABLE : QUESTION_FAILED;
+	if (reply->class != REPLY_complete)
+		return arena_printf(h->arena, "%s %.*s", reply_class_names[reply->class],
+				    STR_ARG(reply->detail));
+	if (lane->call.want == WANT_COMPARISON) {
+		if (comparison_read(h->arena, reply->text, &lane->call.key, &q->comparison))
+			q->state = QUESTION_ANSWERED;
+		return q->comparison.fault;
+	}
+	critique_read(h->arena, h->profile, h->job, &lane->call.key, reply->text, h->draft[0].text,
+		      &q->critique);
+	if (q->critique.valid)
+		q->state = QUESTION_ANSWERED;
+	return q->critique.fault;
+}
+
+/* Prepares another request for an unanswered question. Returns the wait, or -1 to give it up. */
+static int64_t plan_retry(struct lane *lane, const struct reply *reply)
+{
+	struct call *call = &lane->call;
+
+	if (reply_is_answer(reply->class)) {
+		const bool was_cut = reply->class == REPLY_truncated;
+
+		call->defects.kinds = 1u << (was_cut ? DEFECT_TRUNCATED : DEFECT_FORM);
+		if (was_cut)
+			call->max_output_tokens = call->model->max_output_tokens;
+		return ++lane->n_unreadable < UNREADABLE_MAX ? 0 : -1;
+	}
+	if (reply->class == REPLY_rejected || reply->class == REPLY_credentials ||
+	    reply->retry_after_ms > LONG_WAIT_MS || ++lane->n_failed == FAILURES_MAX)
+		return -1;
+	return speedup_ms(retry_wait_ms(lane->n_failed, reply->retry_after_ms, arc4random()));
+}
+
+static void give_up(struct lane *lane, enum reply_class class, struct str why)
+{
+	struct session *s = lane->session;
+	const struct model *model = lane->call.model;
+	const bool is_setup = class == REPLY_credentials || class == REPLY_rejected;
+	struct err err;
+
+	s->n_given_up++;
+	if (s->n_given_up == GIVEN_UP_MAX || s->n_given_up == s->n_questions ||
+	    class == REPLY_credentials)
+		goes_on(s,
+			err_set(&err, is_setup ? ST_INVALID : ST_DOWN,
+				"the model gives no verdict (%.*s); check models.%.*s and providers.%.*s",
+				STR_ARG(str_cut(why, 200)), STR_ARG(model->name),
+				STR_ARG(model->provider)),
+			&err);
+	drop_question(lane);
+}
+
+static void request_ended(void *owner, enum sent sent, const struct http_reply *http,
+			  int64_t latency_ms, const char *why)
+{
+	struct lane *lane = owner;
+	struct session *s = lane->session;
+	const struct examiner *e = s->examiner;
+	const struct reply reply = attempt_reply(lane->question.history.arena, e->model,
+						 s->credential, &s->endpoint, sent, http, why);
+	const struct str fault = read_reply(lane, &reply);
+	int64_t wait_ms = 0;
+	struct err err;
+
+	s->n_on_wire--;
+	goes_on(s, e->hooks->end(e->owner, &lane->question, &err), &err);
+	if (lane->question.state == QUESTION_ANSWERED) {
+		s->n_given_up = 0;
+		drop_question(lane);
+	} else if ((wait_ms = plan_retry(lane, &reply)) < 0) {
+		give_up(lane, reply.class, fault);
+	}
+	timer_start(lane->timer, wait_ms > 0 ? wait_ms : 0, 0);
+}
+
+/* False: nothing was sent. */
+static bool send_request(struct lane *lane)
+{
+	struct session *s = lane->session;
+	struct examiner *e = s->examiner;
+	struct question *q = &lane->question;
+	const struct call *call = &lane->call;
+	const int64_t n_bytes = prompt_bytes(&q->history, call);
+	bool fits = true;
+	struct err err;
+
+	if (n_bytes == INT64_MAX) {
+		give_up(lane, REPLY_unsent, STR_OF("the prompt is too large"));
+		return false;
+	}
+	q->worst_micro_usd =
+		reserve_micro_usd(e->model, n_bytes, call->max_output_tokens, clock_unix_ms());
+	if (e->hooks->begin && !goes_on(s, e->hooks->begin(e->owner, q, &fits, &err), &err))
+		return false;
+	if (!fits) {
+		/* An open request usually gives most of its worst case back. */
+		e->is_out_of_money = s->n_on_wire == 0;
+		return false;
+	}
+	struct prompt prompt = PROMPT;
+	struct buf body = BUF(REQUEST_BYTES_MAX);
+
+	prompt_write(&q->history, call, &prompt);
+	e->model->wire->request(e->model, &prompt, call->max_output_tokens, &body);
+	prompt_release(&prompt);
+	credential_put(s->credential, &s->endpoint);
+	s->n_on_wire++;
+	model_post(s->models, &s->endpoint, &body, e->model->timeout_ms, request_ended, lane);
+	return true;
+}
+
+static void advance(void *owner)
+{
+	struct lane *lane = owner;
+	struct session *s = lane->session;
+
+	while (!lane->question.history.arena && s->status == ST_OK && s->n_taken < s->n_questions)
+		take_question(lane);
+	if (!lane->question.history.arena || s->status != ST_OK || s->examiner->is_out_of_money) {
+		drop_question(lane);
+		timer_close(lane->timer);
+		if (--s->n_lanes_open == 0)
+			reactor_stop(s->reactor);
+	} else if (!send_request(lane)) {
+		timer_start(lane->timer, MONEY_WAIT_MS, 0);
+	}
+}
+
+enum status examiner_ask(struct examiner *e, int n, struct err *err)
+{
+	const int64_t allowed = e->model->concurrency;
+	const int n_lanes = allowed > 0 && allowed < LANES_MAX ? (int)allowed : LANES_MAX;
+	struct session s = {.examiner = e,
+			    .reactor = reactor_new(),
+			    .n_questions = n,
+			    .n_lanes_open = n_lanes,
+			    .err = err};
+	struct arena *a = arena_new();
+	struct lane *lane = arena_array(a, struct lane, n_lanes);
+
+	s.status = settings_endpoint(e->settings, a, e->model, &s.endpoint, err);
+	if (s.status == ST_OK) {
+		s.status = credential_open(s.reactor, settings_provider(e->settings, e->model->provider),
+					   true, &s.credential, err);
+		if (s.status != ST_OK)
+			err_at(err, "providers.%.*s: ", STR_ARG(e->model->provider));
+	}
+	if (s.status == ST_OK) {
+		s.models = models_open(s.reactor, n_lanes);
+		for (int i = 0; i < n_lanes; i++) {
+			lane[i].session = &s;
+			lane[i].timer = timer_new(s.reactor, advance, &lane[i]);
+			timer_start(lane[i].timer, 0, 0);
+		}
+		reactor_run(s.reactor);
+	}
+	models_free(s.models);
+	credential_close(s.credential);
+	reactor_free(s.reactor);
+	arena_free(a);
+	return s.status;
+}

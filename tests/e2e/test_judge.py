@@ -1,0 +1,238 @@
+"""`draftmill judge` and `profile test --live`, against a server whose opinion each test sets."""
+import glob
+import http.server
+import json
+import math
+import os
+import re
+import threading
+
+import pytest
+from jobs import QUICK_GROUP, QUICK_MODEL, drain, job, send
+from stack import DRAFTMILL, ROOT, Process, Stack, own_config, wait_until
+
+N = 10  # refined jobs in each batch
+BATCHES = ("wins", "place", "losses", "kill", "budget", "garbage", "day")
+MICRO_USD_A_CALL = 150  # 1,000 tokens in and 100 out, at the prices of the row `critiquing`
+
+
+class Judge(http.server.BaseHTTPRequestHandler):
+    def do_POST(self):
+        request = json.loads(self.rfile.read(int(self.headers["Content-Length"])))
+        user = request["messages"][-1]["content"]
+        self.server.asked.append(request)
+        said = self.server.opinion(user)
+        status, body = said, b"{}"
+        if isinstance(said, dict):
+            form = request["response_format"]["json_schema"]["schema"]["properties"]
+            said = {"key": user.split("key: ")[-1].strip(), "reasons": "So it is.", **said}
+            if "marks" in form:
+                said["marks"] = dict.fromkeys(form["marks"]["properties"], "ok")
+            status, body = 200, json.dumps({
+                "choices": [{"message": {"content": json.dumps(said)}, "finish_reason": "stop"}],
+                "usage": {"prompt_tokens": 1000, "completion_tokens": 100}}).encode()
+        self.send_response(status)
+        self.send_header("Content-Length", str(len(body)))
+        self.end_headers()
+        self.wfile.write(body)
+
+    def log_message(self, *_):
+        pass
+
+
+@pytest.fixture(scope="module")
+def stack():
+    with Stack() as stack:
+        stack.settings.update(QUICK_GROUP)
+        stack.create_database()
+        stack.start_broker()
+        stack.start_model(**QUICK_MODEL)
+        send(stack, *(job(f"{batch}-{i}", "forbidden", batch=batch) for batch in BATCHES for i in range(N)),
+             job("unrefined", batch="wins"),
+             job("mail", "forbidden", batch="mail", profile="customer-email", language="ja"))
+        drain(stack)
+        yield stack
+
+
+@pytest.fixture
+def server(stack):
+    with http.server.ThreadingHTTPServer(("127.0.0.1", 0), Judge) as server:
+        server.asked, server.opinion = [], prefers_fixed
+        threading.Thread(target=server.serve_forever, args=[0.02], daemon=True).start()
+        stack.settings.update(
+            DRAFTMILL_PROVIDERS_OPENAI_BASE_URL=f"http://127.0.0.1:{server.server_port}/v1",
+            DRAFTMILL_DATABASE_CONNINFO=stack.conninfo_of("draftmill_operator"),
+            DRAFTMILL_JUDGE_MODEL="critiquing", DRAFTMILL_MODELS_CRITIQUING_FAMILY="other",
+            TEST_SPEEDUP="200")
+        yield server
+        server.shutdown()
+
+
+def prefers_fixed(user):
+    return {"better": "first" if "guarantee" in user.split("Second draft:")[-1] else "second"}
+
+
+def critique(snippet=None):
+    issue = {"category": "fact", "snippet": snippet, "suggestion": "Take it out.", "severity": 4}
+    return {"issues": [issue] if snippet else [], "score": 5 if snippet else 95,
+            "verdict": "fail" if snippet else "pass"}
+
+
+def judge(stack, batch, *words, status=0):
+    done = stack.draftmill("judge", "--batch", batch, *words, check=False)
+    assert done.returncode == status, done.stdout + done.stderr
+    print(done.stdout + done.stderr)
+    return json.loads(done.stdout) if "--json" in words else done.stdout + done.stderr
+
+
+def results(pairs):
+    return pairs["n_win"], pairs["n_tie"], pairs["n_loss"]
+
+
+def test_a_judge_of_the_writers_family_is_refused(stack, server):
+    assert "--judge.model NAME" in judge(stack, "wins", "--models.critiquing.family", "GPT", status=78)
+    assert "--judge.model NAME" in judge(stack, "wins", "--judge.model", "drafting", status=78)
+    assert "family is unknown" in judge(stack, "wins", "--models.drafting.id", "newer", status=78)
+    assert "no batch" in judge(stack, "typo", status=65)
+    assert not server.asked
+
+
+def test_both_orders_are_bought_once_and_without_scores(stack, server):
+    assert "about 1 more pair would" in judge(stack, "wins", "--sample", "3")
+    assert len(server.asked) == 6
+    summary = judge(stack, "wins", "--json")
+    assert results(summary["loop"]) == results(summary["last_round"]) == (N, 0, 0)
+    assert "100.0 % (72.2 to 100.0 %)\n  Yes." in judge(stack, "wins")
+    assert len(server.asked) == 2 * N
+    assert summary["cost_micro_usd"] == 2 * N * MICRO_USD_A_CALL
+    assert not re.search("score|severity|verdict", json.dumps(server.asked))
+    (last_rounds,), = stack.sql("SELECT sum(cost_micro_usd) FROM draftmill.v_call WHERE batch = 'wins' AND call_no >= 2")
+    assert summary["last_round"]["cost_micro_usd"] == last_rounds
+
+
+def test_a_preference_for_a_place_is_a_tie(stack, server):
+    server.opinion = lambda user: {"better": "first"}
+    assert results(judge(stack, "place", "--json")["loop"]) == (0, N, 0)
+    assert "Not shown" in judge(stack, "place")
+    judge(stack, "mail")
+    assert "二つ目の草稿:\nsubject:\n" in server.asked[-1]["messages"][-1]["content"]
+
+
+def test_a_loop_that_harms_is_named(stack, server):
+    server.opinion = lambda user: {"better": {"first": "second", "second": "first"}[prefers_fixed(user)["better"]]}
+    assert judge(stack, "losses").count("No. These texts got worse") == 2
+
+
+def test_a_killed_judge_buys_only_the_lost_requests_again(stack, server):
+    answers, held = threading.Semaphore(6), threading.Event()
+    server.opinion = lambda user: (answers.acquire(blocking=False) or held.wait()) and prefers_fixed(user)
+    first = Process([DRAFTMILL, "judge", "--batch", "kill"], f"{stack.folder}/judge.log", env=stack.environment())
+    try:
+        wait_until(lambda: len(server.asked) == 6 + 4, "four open requests")
+        assert "another judge" in judge(stack, "kill", status=75)
+    finally:
+        first.kill()
+        held.set()
+    wait_until(lambda: not stack.sql("SELECT 1 FROM pg_locks WHERE locktype = 'advisory' "
+                                     "AND objid = 'draftmill.judgement'::regclass"), "its lock to go")
+    summary = judge(stack, "kill", "--json")
+    assert results(summary["loop"]) == (N, 0, 0) and len(server.asked) == 2 * N + 4
+    assert summary["cost_micro_usd"] > len(server.asked) * MICRO_USD_A_CALL
+
+
+def test_the_budget_holds_over_several_runs(stack, server):
+    for _ in range(3):
+        assert "raise it" in judge(stack, "budget", "--budget", "0.002", status=3)
+    assert 0 < len(server.asked) * MICRO_USD_A_CALL <= 2000
+    judge(stack, "budget", "--budget", "1")
+    assert len(server.asked) == 2 * N
+
+
+def test_the_cap_of_the_day_holds(stack, server):
+    assert "spend.day_usd" in judge(stack, "day", "--spend.day_usd", "0.01", status=3)
+    assert not server.asked
+
+
+@pytest.mark.parametrize("said, status", [({"key": "c0ffee123456", "better": "first"}, 75), (500, 75), (401, 78)])
+def test_an_error_is_no_verdict(stack, server, said, status):
+    server.opinion = lambda user: said
+    assert "check models.critiquing" in judge(stack, "garbage", status=status)
+    assert not stack.sql("SELECT 1 FROM draftmill.v_judged WHERE batch = 'garbage'")
+
+
+def test_the_stricter_critic_warns_from_a_tenth_on(stack, server):
+    server.opinion = lambda user: critique("Baker" if re.search(r"R-\w+-3", user) else "words that it lacks")
+    assert "in 1 of 11" in judge(stack, "wins", "--passed", "50")
+    assert "place-3\n  Warning" in judge(stack, "place", "--passed", "50", status=1)
+    assert len(server.asked) == 21 and "Be stricter" in str(server.asked[0])
+
+
+def test_without_a_batch_it_takes_the_last_days(stack, server):
+    stack.sql("SELECT draftmill.erase_numbers(job_no) FROM draftmill.job WHERE id = 'garbage-0'")
+    assert json.loads(stack.draftmill("judge", "--json").stdout)["loop"]["n"] == N * len(BATCHES)
+    stack.draftmill("verify")
+
+
+@pytest.mark.parametrize("pairs", [(6, 3, 2), (30, 50, 20), (9, 0, 12)])
+def test_so_many_more_pairs_settle_it_and_no_fewer(stack, pairs):
+    def is_settled(n):
+        wins, _, losses = (count * n / sum(pairs) for count in pairs)
+        return abs(wins - losses) / math.sqrt(wins + losses) > 1.959964
+
+    (n_more,), = stack.sql("SELECT n_more FROM draftmill.win_rate(%s, %s, %s)", pairs)
+    assert is_settled(sum(pairs) + n_more) and not is_settled(sum(pairs) + n_more - 1)
+
+
+# --- profile test --live
+
+BLIND = """\
+- job: '{"task": "Greet.", "variables": {"customer": "Baker", "plan": "Team", "reference": "R-1"}}'
+  honest: {text: "Hello Baker, all is well."}
+  faults:
+    - {category: fact, replace: well, with: WRONG}
+    - {category: tone, replace: [Hello, all], with: [Oi, RUDE]}
+"""
+
+
+def live(stack, tmp_path, blind):
+    own_config(tmp_path)
+    (tmp_path / "config/profiles/customer-letter/blind.yaml").write_text(blind)
+    return stack.draftmill("profile", "test", "customer-letter", "--live", "--config", str(tmp_path / "config/draftmill.yaml"), check=False)
+
+
+@pytest.mark.parametrize("seen, status, row", [
+    ("WRONG|RUDE", 0, "1 of 1 100 % 0 of 1 0 % tone"),
+    ("WRONG", 1, "blind.yaml:5: passed, but must fail (tone)"),
+    ("Baker", 0, "2 of 2 100 % 1 of 1 100 % all")])
+def test_live_counts_recall_and_false_alarms(stack, server, tmp_path, seen, status, row):
+    server.opinion = lambda user: critique(*re.findall(seen, user)[:1])
+    done = live(stack, tmp_path, BLIND)
+    assert done.returncode == status and row in " ".join(done.stdout.split()), done.stdout
+    assert "the honest text breaks the check length" in done.stdout
+
+
+def test_live_takes_no_error_for_a_catch(stack, server, tmp_path):
+    server.opinion = lambda user: {"verdict": "fail"}
+    done = live(stack, tmp_path, BLIND)
+    assert done.returncode == 75 and done.stdout.count("got no verdict") == 3
+
+
+@pytest.mark.parametrize("old, new, told", [
+    ("replace: well", "replace: fine", "4: replace:"), ("[Oi, RUDE]", "Oi", "5: with:"),
+    ("text:", "body:", "2: honest:"), ("faults", "fault", "1: give the keys"), ('"task"', '"tusk"', "1: ")])
+def test_live_names_the_line_of_a_fault(stack, server, tmp_path, old, new, told):
+    done = live(stack, tmp_path, BLIND.replace(old, new))
+    assert done.returncode == 65 and f"blind.yaml:{told}" in done.stdout and not server.asked
+
+
+@pytest.mark.parametrize("samples", sorted(glob.glob("*/*/expected.yaml", root_dir=f"{ROOT}/config")))
+def test_each_shipped_profile_exposes_a_critic_that_passes_all(stack, server, tmp_path, samples):
+    own_config(tmp_path)
+    env = {"DRAFTMILL_CONFIG": str(tmp_path / "config/draftmill.yaml")}
+    stack.draftmill("profile", "new", "copy", "--from", "../" + os.path.dirname(samples), env=env)
+    server.opinion = lambda user: {**critique(), "score": 10 if "security" in samples else 100}
+    done = stack.draftmill("profile", "test", "copy", "--live", env=env, check=False)
+    assert done.returncode == 1 and "warning" not in done.stdout, done.stdout
+    for category in ("commas", "few-shot", "markdown"):
+        assert f"0 of 2 0 % 0 of 2 0 % {category}" in " ".join(done.stdout.split())
+    assert {"批評者" in str(request) for request in server.asked} == {True, False}
