@@ -35,11 +35,11 @@ struct run_hooks {
 	void (*in_hand)(void *owner, const struct record *, int64_t job_no);
 	/* The message's row is committed. */
 	void (*settled)(void *owner, const struct record *, enum settled);
-	/* The job has ended and its last rows are committed, borrowed: events to publish. */
+	/* The job has ended and its last rows are committed. Borrowed. */
 	void (*ended)(void *owner, const struct step_rows *last);
 	/* A dead letter is committed: publish it. Borrowed. */
 	void (*dead)(void *owner, const struct outbox_row *, const struct dead_letter_row *);
-	/* A step is committed; for `try`. May be NULL. */
+	/* A step is committed, with its events to publish. Borrowed. May be NULL. */
 	void (*stepped)(void *owner, const struct step_rows *, const struct loop_output *,
 			const struct history *);
 	/* An attempt brought no answer; it may be tried again. For `try`. May be NULL. */
@@ -55,7 +55,7 @@ struct run_hooks {
 struct runs_config {
 	struct reactor *reactor;
 	const struct settings *settings;
-	struct profiles *profiles;  /* made with these settings; held */
+	struct profiles *profiles;  /* made with these settings; borrowed */
 	const struct profile *only; /* only its models need keys; NULL: those of all profiles */
 	struct trail *trail;
 	struct models *models;
@@ -85,9 +85,10 @@ bool runs_has(const struct runs *, int64_t job_no);
 void runs_measure_models(const struct runs *);
 void runs_set_fleet(struct runs *, int n_workers); /* shares the models' rates */
 
-/* From now on jobs are taken in under these profiles and all jobs are served by their settings' limits and providers. Jobs in memory keep
- * their profile, and the model that it names, also where the settings do not have it any more. Fails as runs_new() does: then nothing has changed. */
-enum status runs_use(struct runs *, struct profiles *, struct err *err) MUST_CHECK;
+/* Takes changed profile files for the jobs that name no version. Call it once a second. */
+void runs_follow_files(struct runs *);
+/* True: a message waits for its profile version. Give no other one, since that could overtake it. */
+bool runs_wait_for_profile(const struct runs *);
 /* Writes the keys of the parked jobs that cannot go on at this worker, one a line. */
 void runs_held(const struct runs *, struct buf *keys);
 

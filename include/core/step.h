@@ -37,7 +37,7 @@ struct fact {
 	int n_lost; /* resumed, stopped: attempts of the open call that may have been billed and that no step tells of: what was
 		       under way and what broke off before */
 	enum stop_reason stop; /* stopped */
-	/* resumed: the rows of all roles from this step on; they outlive the job. NULL: as before. */
+	/* started, resumed: the rows of all roles from now on, borrowed. NULL: as before. */
 	const struct model *models;
 };
 
@@ -55,6 +55,9 @@ struct draft {
 	int64_t confidence_permille;	 /* -1: none given */
 	uint8_t squeezed_sha[SHA_BYTES]; /* of its text_squeeze(): to find it again */
 };
+
+/* A first draft, not checked yet. It borrows from the answer. */
+struct draft draft_of_answer(const struct answer *);
 
 /* The parts of a draft are its fields. A draft without fields is one part. */
 int draft_parts(const struct draft *);
@@ -156,7 +159,7 @@ struct step_rows {
 	const struct issue_row *issue;
 	int n_issue;
 	const struct outcome_row *outcome;
-	const struct outbox_row *event; /* of a finish: core/event.h makes them */
+	const struct outbox_row *event; /* core/event.h makes them */
 	int n_event;
 };
 

@@ -74,6 +74,7 @@ static struct orphan_job *read_job(struct fleet *f, const struct op *op)
 		.arena = a,
 		.job = read_rows(a, op, 0, &job_table, sizeof(struct job_row)),
 		.profile_json = arena_str(a, pg_text(op->rows[0], 0, job_table.n_column)),
+		.profile_stored_ms = pg_int(op->rows[0], 0, job_table.n_column + 1),
 		.step = read_rows(a, op, 1, &step_table, sizeof(struct step_row)),
 		.n_step = pg_n(op->rows[1]),
 		.attempt = read_rows(a, op, 2, &attempt_table, sizeof(struct attempt_row)),
@@ -94,8 +95,24 @@ void orphan_free(struct orphan_job *o)
 	load_next(f);
 }
 
+/* The job's early events that are not sent yet, whoever has them (core/event.h). This worker sends
+ * them too, before anything later. So the first copies are in order on the topic. */
+static const char early_sql[] =
+	"select @ from draftmill.outbox where job_no = $2 and kind < $3 and kind = any(array("
+	"select what from draftmill.todo where job_no = $2"
+	" and (what = 'draft' or what like 'edits.%'))) order by kind";
+
+static void send_early(struct fleet *f, struct op *op, int answer)
+{
+	struct outbox_row *event = read_rows(op->arena, op, answer, &outbox_table, sizeof *event);
+
+	for (int i = 0; i < pg_n(op->rows[answer]) && !f->leaving; i++)
+		f->events.event(f->owner, &(struct orphan_event){.event = &event[i]});
+}
+
 static void job_finish(struct fleet *f, struct op *op)
 {
+	send_early(f, op, 5);
 	if (pg_n(op->rows[0]) && !f->leaving)
 		f->events.job(f->owner, read_job(f, op));
 	else
@@ -111,7 +128,9 @@ static const struct op_kind load_job = {
 	.name = "load_job",
 	.statement =
 		{{"fleet_job",
-		  "select @, (select p.body from draftmill.profile p where p.profile_sha = j.profile_sha)"
+		  "select @, (select p.body from draftmill.profile p where p.profile_sha = j.profile_sha),"
+		  " (select (extract(epoch from p.at) * 1000)::bigint from draftmill.profile p"
+		  " where p.profile_sha = j.profile_sha)"
 		  " from draftmill.job j where j.job_no = $2" IS_OURS,
 		  &job_table},
 		 {"fleet_steps", "select @ from draftmill.step where job_no = $2 order by step_no",
@@ -125,7 +144,8 @@ static const struct op_kind load_job = {
 		 {"fleet_job_strikes",
 		  "select count(*), (select count(parked_until) from draftmill.todo"
 		  " where job_no = $2) from draftmill.strike where what = $2::text",
-		  NULL}},
+		  NULL},
+		 {"fleet_early", early_sql, &outbox_table}},
 	.finish = job_finish,
 };
 
@@ -138,6 +158,7 @@ static void event_finish(struct fleet *f, struct op *op)
 		letter = NULL;
 	else
 		event->payload = letter->value;
+	send_early(f, op, 2);
 	if (pg_n(op->rows[0]) && !f->leaving)
 		f->events.event(f->owner, &(struct orphan_event){event, letter});
 	load_next(f);
@@ -149,7 +170,8 @@ static const struct op_kind load_event = {
 		       "select @ from draftmill.outbox where job_no = $2 and kind = $3" IS_OURS,
 		       &outbox_table},
 		      {"fleet_letter", "select @ from draftmill.dead_letter where letter_no = $2",
-		       &dead_letter_table}},
+		       &dead_letter_table},
+		      {"fleet_early", early_sql, &outbox_table}},
 	.finish = event_finish,
 };
 

@@ -55,6 +55,12 @@ static const struct spec {
 		     .table = &profile_table,
 		     .order = "profile_sha",
 		     .conflict = OR_NOTHING},
+	[PROFILE_FOUND] =
+		{.name = "profile_found",
+		 .table = &profile_table,
+		 .n_param = 1,
+		 .sql = "select profile_sha, body, (extract(epoch from at) * 1000)::bigint"
+			" from draftmill.profile where profile_sha = any($1::bytea[])"},
 	[LETTER] = {.name = "letter",
 		    .table = &dead_letter_table,
 		    .order = "cluster, topic, part, \"offset\", value_sha",
@@ -66,6 +72,7 @@ static const struct spec {
 				" as t (job_no, n) where t." LETTER_IS_IN},
 	[NEW_JOB] = {.name = "new_job", .table = &job_table, .where = HAS_KEY},
 	[NEW_STEP] = {.name = "new_step", .table = &step_table, .where = HAS_KEY},
+	[NEW_DRAFT] = {.name = "new_draft", .table = &draft_table, .where = HAS_KEY},
 	[NEW_OUTCOME] = {.name = "new_outcome", .table = &outcome_table, .where = HAS_KEY},
 	[NEW_OUTBOX] = {.name = "new_outbox", .table = &outbox_table, .where = HAS_KEY},
 	[NEW_TODO] = {.name = "new_todo", .table = &todo_table, .where = HAS_KEY},
