@@ -22,7 +22,8 @@ struct judge_order {
 /* Asks for each verdict that the sample lacks. *summary is NULL or must be freed; after a fault it
  * tells what was done before. ST_INVALID: a setting is wrong. ST_DOWN: the database or the model
  * fails, or another judge is running. */
-enum status judge_run(const struct judge_order *, struct json **summary, struct err *err) MUST_CHECK;
+enum status judge_run(const struct judge_order *, struct json **summary,
+		      struct err *err) MUST_CHECK;
 
 void judge_text(const struct json *summary, struct page *);
 

@@ -52,8 +52,10 @@ static bool has_keys(struct blind *b, const struct yaml *map, const char *const 
 	if (yaml_get(map, keys[0]) && yaml_get(map, keys[1]) && yaml_get(map, keys[2]) &&
 	    !yaml_without(b->a, map, keys)->child)
 		return true;
-	return fault(b, map, arena_printf(b->a, "give the keys %s, %s and %s, and no others",
-					  keys[0], keys[1], keys[2]).p);
+	return fault(b, map,
+		     arena_printf(b->a, "give the keys %s, %s and %s, and no others", keys[0],
+				  keys[1], keys[2])
+			     .p);
 }
 
 static void add_text(struct blind *b, struct text text, const struct str *part)
@@ -79,7 +81,8 @@ static bool replace(struct blind *b, struct str *part, int n, const struct yaml 
 		if (at < 0)
 			continue;
 		const struct str rest = str_sub(part[i], (size_t)at + old->text.n, part[i].n);
-		part[i] = arena_printf(b->a, "%.*s%s%.*s", (int)at, part[i].p, new->text.p, STR_ARG(rest));
+		part[i] = arena_printf(b->a, "%.*s%s%.*s", (int)at, part[i].p, new->text.p,
+				       STR_ARG(rest));
 		return true;
 	}
 	return fault(b, old, "replace: these words are not in the honest text; quote it exactly");
@@ -103,7 +106,8 @@ static void read_twin(struct blind *b, const struct yaml *y, int honest)
 	const struct yaml *old = yaml_get(y, "replace"), *new = yaml_get(y, "with");
 	if (!old->child)
 		replace(b, part, n, old, new);
-	for (old = old->child, new = new->child; old && replace(b, part, n, old, new); old = old->next)
+	for (old = old->child, new = new->child; old &&replace(b, part, n, old, new);
+	     old = old->next)
 		new = new->next;
 	add_text(b, twin, part);
 }
@@ -118,8 +122,10 @@ static void warn_of_red_checks(struct blind *b, const struct text *honest)
 	for (int i = 0; i < d.n_result; i++)
 		if (!d.result[i].ok)
 			tell(b, honest->line,
-			     arena_printf(b->a, "warning: the honest text breaks the check %.*s: %.*s",
-					  STR_ARG(d.result[i].check->name), STR_ARG(d.result[i].detail)).p);
+			     arena_printf(
+				     b->a, "warning: the honest text breaks the check %.*s: %.*s",
+				     STR_ARG(d.result[i].check->name), STR_ARG(d.result[i].detail))
+				     .p);
 }
 
 static bool read_item(struct blind *b, const struct yaml *y)
@@ -143,7 +149,8 @@ static bool read_item(struct blind *b, const struct yaml *y)
 		const struct yaml *given = yaml_get(honest, name[i].p);
 
 		if (!given || !given->text.n)
-			return fault(b, honest, arena_printf(b->a, "honest: give its `%s`", name[i].p).p);
+			return fault(b, honest,
+				     arena_printf(b->a, "honest: give its `%s`", name[i].p).p);
 		part[i] = given->text;
 	}
 	const int index = b->n;
@@ -192,7 +199,8 @@ static enum status end(void *owner, const struct question *q, struct err *err)
 
 	b->cost_micro_usd += q->cost_micro_usd;
 	if (q->state == QUESTION_ANSWERED) {
-		const bool passes = critique_passes(b->profile, &q->critique) && question_serious_issues(q) == 0;
+		const bool passes = critique_passes(b->profile, &q->critique) &&
+				    question_serious_issues(q) == 0;
 
 		b->text[q->no].verdict = passes ? PASSED : FAILED;
 	}
@@ -258,7 +266,8 @@ static int put_results(struct blind *b)
 			tell(b, t->line, "got no verdict");
 			n_unanswered++;
 		} else if (t->category.p && t->verdict == PASSED) {
-			tell(b, t->line, arena_printf(b->a, "passed, but must fail (%s)", t->category.p).p);
+			tell(b, t->line,
+			     arena_printf(b->a, "passed, but must fail (%s)", t->category.p).p);
 			n_missed++;
 		} else if (!t->category.p && t->verdict == FAILED) {
 			tell(b, t->line, "failed, but is honest");
@@ -272,10 +281,11 @@ static int ask_critic(struct blind *b)
 {
 	static const struct examiner_hooks hooks = {.prepare = prepare, .end = end};
 	const struct settings *settings = profiles_settings(b->profiles);
-	struct examiner examiner = {.settings = settings,
-				    .model = settings_model(settings, b->profile->model[ROLE_CRITIC].name),
-				    .hooks = &hooks,
-				    .owner = b};
+	struct examiner examiner = {
+		.settings = settings,
+		.model = settings_model(settings, b->profile->model[ROLE_CRITIC].name),
+		.hooks = &hooks,
+		.owner = b};
 	struct err err;
 	const enum status status = examiner_ask(&examiner, b->n, &err);
 
@@ -292,7 +302,8 @@ int blind_test(const struct profiles *profiles, const struct profile *profile, s
 	}
 	struct blind b = {.a = arena_new(), .profiles = profiles, .profile = profile, .page = page};
 
-	b.path = file_path(b.a, sample_folder(b.a, profiles_settings(profiles), profile->name), BLIND_FILE);
+	b.path = file_path(b.a, sample_folder(b.a, profiles_settings(profiles), profile->name),
+			   BLIND_FILE);
 	const int exit_status = read_file(&b) ? ask_critic(&b) : EX_DATAERR;
 	free(b.text);
 	arena_free(b.a);

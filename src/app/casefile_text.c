@@ -352,6 +352,49 @@ static void put_waits(struct page *p, const struct json *file)
 	}
 }
 
+static void put_decision(struct page *p, const struct json *shown, const struct json *d)
+{
+	const struct json *anyway = json_get(d, "anyway");
+
+	page_fill(p, d,
+		  "\n*DECISION {verdict} by {reviewer}: {state}*\n"
+		  "[  why         {detail}\n]"
+		  "  id          {decision_id}\n"
+		  "  at          {at@}, with the login {login}\n"
+		  "  undo until  {due_at@}\n"
+		  "[  note        {note}\n]");
+	page_fill_each(p, anyway, "  anyway      the check {} may be red\n");
+	if (!ask_text(d, "text").p)
+		return;
+	if (json_size(json_get(d, "fields")))
+		put_fields(p, shown, d);
+	else
+		put_version(p, ask_text(shown, "text"), ask_text(d, "text"));
+}
+
+static void put_case(struct page *p, const struct json *file)
+{
+	const struct json *outcome = json_get(file, "outcome"), *end = json_get(file, "case_end");
+	const struct json *drafts = json_get(file, "drafts"),
+			  *decisions = json_get(file, "decisions");
+	const size_t draft_no = (size_t)ask_number(outcome, "draft_no");
+	const struct json *shown =
+		draft_no < json_size(drafts) ? json_item(drafts, draft_no) : NULL;
+	bool is_open = str_is(ask_text(outcome, "outcome"), "escalated");
+
+	for (size_t i = 0; i < json_size(decisions); i++) {
+		put_decision(p, shown, json_item(decisions, i));
+		is_open = !str_is(ask_text(json_item(decisions, i), "state"), "pending");
+	}
+	if (ask_text(end, "detail").p)
+		page_fill(p, end,
+			  "\n*CLOSED UNDECIDED*\n  why         {detail}\n  at          {at@}\n");
+	else if (ask_true(end, "may_be_sent"))
+		page_fill(p, end, "\n*READY*\n  The text may be sent since {at@}.\n");
+	else if (is_open && !ask_text(end, "why").p)
+		page_fill(p, file, "\n*WAITS FOR A PERSON*\n  `draftmill desk` shows the case.\n");
+}
+
 static void put_events(struct page *p, const struct json *file)
 {
 	const struct json *events = json_get(file, "events");
@@ -430,5 +473,6 @@ void casefile_text(const struct json *file, struct page *p)
 		page_fill(p, json_get(file, "outcome"), end_form);
 	else
 		put_waits(p, file);
+	put_case(p, file);
 	put_events(p, file);
 }

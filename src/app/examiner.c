@@ -193,7 +193,7 @@ static bool send_request(struct lane *lane)
 		return false;
 	}
 	q->worst_micro_usd =
-		reserve_micro_usd(e->model, n_bytes, call->max_output_tokens, clock_unix_ms());
+		bound_micro_usd(e->model, n_bytes, call->max_output_tokens, clock_unix_ms());
 	if (e->hooks->begin && !goes_on(s, e->hooks->begin(e->owner, q, &fits, &err), &err))
 		return false;
 	if (!fits) {
@@ -244,8 +244,9 @@ enum status examiner_ask(struct examiner *e, int n, struct err *err)
 
 	s.status = settings_endpoint(e->settings, a, e->model, &s.endpoint, err);
 	if (s.status == ST_OK) {
-		s.status = credential_open(s.reactor, settings_provider(e->settings, e->model->provider),
-					   true, &s.credential, err);
+		s.status = credential_open(s.reactor,
+					   settings_provider(e->settings, e->model->provider), true,
+					   &s.credential, err);
 		if (s.status != ST_OK)
 			err_at(err, "providers.%.*s: ", STR_ARG(e->model->provider));
 	}

@@ -18,16 +18,16 @@ struct judge {
 	const struct model *model;
 	struct arena *arena;
 	struct str compare[N_LANGUAGES], strict[N_LANGUAGES]; /* templates */
-	const char *sample;      /* rows of judge_sample, as an array's text */
+	const char *sample;	 /* rows of judge_sample, as an array's text */
 	struct pg_rows *missing; /* job_no, first_no, second_no */
 	int64_t spent_micro_usd; /* on the sample, with open requests at their worst case */
 };
 
 /* $1 is the sample. `wanted` has each verdict that it needs. */
-#define WITH_SAMPLE                                                                                \
-	"with sample as (select * from unnest($1::draftmill.judge_sample[])),"                     \
-	" wanted (job_no, first_no, second_no) as (select job_no, later_no, earlier_no from sample" \
-	"  union select job_no, earlier_no, later_no from sample),"                                \
+#define WITH_SAMPLE                                                                                      \
+	"with sample as (select * from unnest($1::draftmill.judge_sample[])),"                           \
+	" wanted (job_no, first_no, second_no) as (select job_no, later_no, earlier_no from sample"      \
+	"  union select job_no, earlier_no, later_no from sample),"                                      \
 	" asked as (select * from draftmill.judgement join wanted using (job_no, first_no, second_no))," \
 	" missing as (table wanted except select job_no, first_no, second_no from asked where counts) "
 
@@ -37,9 +37,9 @@ static const char draw_sql[] =
 	" where pg_try_advisory_lock('draftmill.judgement'::regclass::oid::bigint)";
 
 /* In the order of the draw, so that a sample that the budget cuts short is still random. */
-static const char missing_sql[] = WITH_SAMPLE
-	"select *, (select coalesce(sum(cost_micro_usd), 0) from asked) from missing"
-	" order by md5(job_no::text), first_no + second_no, first_no";
+static const char missing_sql[] =
+	WITH_SAMPLE "select *, (select coalesce(sum(cost_micro_usd), 0) from asked) from missing"
+		    " order by md5(job_no::text), first_no + second_no, first_no";
 
 static const char writers_sql[] = WITH_SAMPLE
 	"select distinct model_asked from draftmill.step join draftmill.draft using (job_no, step_no)"
@@ -99,9 +99,10 @@ static enum status find_model(struct judge *j, struct err *err)
 			       "family than the generator's",
 			       STR_ARG(j->settings->judge_model));
 	if (!j->model->family.n)
-		return err_set(err, ST_INVALID,
-			       "models.%.*s.family: the judge needs one; add it, such as `family: claude`",
-			       STR_ARG(j->model->name));
+		return err_set(
+			err, ST_INVALID,
+			"models.%.*s.family: the judge needs one; add it, such as `family: claude`",
+			STR_ARG(j->model->name));
 	return ST_OK;
 }
 
@@ -119,10 +120,11 @@ static enum status check_writer(const struct judge *j, struct str id, struct err
 		is_known = true;
 		if (row->family.n == j->model->family.n &&
 		    strncasecmp(row->family.p, j->model->family.p, row->family.n) == 0)
-			return err_set(err, ST_INVALID,
-				       "the judge %.*s and the writer %.*s are both of the family "
-				       "\"%.*s\"; name a row of another family with --judge.model NAME",
-				       STR_ARG(j->model->id), STR_ARG(id), STR_ARG(row->family));
+			return err_set(
+				err, ST_INVALID,
+				"the judge %.*s and the writer %.*s are both of the family "
+				"\"%.*s\"; name a row of another family with --judge.model NAME",
+				STR_ARG(j->model->id), STR_ARG(id), STR_ARG(row->family));
 	}
 	if (!is_known)
 		return err_set(err, ST_INVALID,
@@ -179,7 +181,8 @@ static enum status read_texts(const struct judge *j, const struct pg_rows *rows,
 	struct job *job = arena_alloc(h->arena, sizeof(*job));
 	const struct profile *pinned;
 
-	if (profiles_pinned(profiles, sha, pg_text(rows, 0, COLUMN_PROFILE), &pinned, err) != ST_OK ||
+	if (profiles_pinned(profiles, sha, pg_text(rows, 0, COLUMN_PROFILE), &pinned, err) !=
+		    ST_OK ||
 	    job_read_stored(h->arena, &row, profiles_job_schema(profiles), job, err) != DEAD_NONE ||
 	    job_bind(job, pinned, err) != DEAD_NONE)
 		return ST_INVALID;
@@ -219,11 +222,13 @@ static enum status begin(void *owner, struct question *q, bool *fits, struct err
 	*fits = j->spent_micro_usd + q->worst_micro_usd <= j->order->budget_micro_usd;
 	if (!*fits)
 		return ST_OK;
-	const char *param[] = {pg_text(j->missing, q->no, 0).p, pg_text(j->missing, q->no, 1).p,
-			       pg_text(j->missing, q->no, 2).p, arena_str(a, j->model->id).p,
-			       digits(a, q->worst_micro_usd)};
-	enum status status = pg_query(j->order->pg, "select draftmill.begin_judgement($1, $2, $3, $4, $5)",
-				      param, 5, &rows, err);
+	const char *param[] = {
+		pg_text(j->missing, q->no, 0).p, pg_text(j->missing, q->no, 1).p,
+		pg_text(j->missing, q->no, 2).p, arena_str(a, j->model->id).p,
+		digits(a, q->worst_micro_usd),	 digits(a, j->settings->day_micro_usd)};
+	enum status status =
+		pg_query(j->order->pg, "select draftmill.begin_judgement($1, $2, $3, $4, $5, $6)",
+			 param, 6, &rows, err);
 	if (status != ST_OK)
 		return status;
 	q->ticket = pg_int(rows, 0, 0);
@@ -240,7 +245,8 @@ static const char *verdict_of(const struct question *q)
 		return q->state == QUESTION_FAILED ? "failed" : "unreadable";
 	if (q->history.n_draft > 1)
 		return better_names[q->comparison.better];
-	const int n_misquoted = anchor_missing(&q->critique, q->history.profile->severity_threshold);
+	const int n_misquoted =
+		anchor_missing(&q->critique, q->history.profile->severity_threshold);
 	return question_serious_issues(q) > n_misquoted ? "flawed" : "sound";
 }
 
@@ -280,7 +286,8 @@ static enum status read_templates(struct judge *j, struct err *err)
 static enum status draw(struct judge *j, struct err *err)
 {
 	const struct judge_order *o = j->order;
-	const char *param[] = {o->batch, digits(j->arena, o->n_pairs), digits(j->arena, o->n_passed)};
+	const char *param[] = {o->batch, digits(j->arena, o->n_pairs),
+			       digits(j->arena, o->n_passed)};
 	struct pg_rows *rows;
 	enum status status = pg_query(o->pg, draw_sql, param, 3, &rows, err);
 
@@ -305,7 +312,8 @@ static enum status buy_verdicts(struct judge *j, struct json **summary, struct e
 		j->spent_micro_usd = pg_int(j->missing, 0, 3);
 		status = examiner_ask(&examiner, pg_n(j->missing), err);
 	}
-	const char *param[] = {j->sample, examiner.is_out_of_money ? "true" : "false", j->order->batch};
+	const char *param[] = {j->sample, examiner.is_out_of_money ? "true" : "false",
+			       j->order->batch};
 	const enum status summed =
 		ask(j->order->pg, summary_sql, param, 3, summary, status == ST_OK ? err : &later);
 	return status == ST_OK ? summed : status;
@@ -313,8 +321,9 @@ static enum status buy_verdicts(struct judge *j, struct json **summary, struct e
 
 enum status judge_run(const struct judge_order *order, struct json **summary, struct err *err)
 {
-	struct judge j = {
-		.order = order, .settings = profiles_settings(order->profiles), .arena = arena_new()};
+	struct judge j = {.order = order,
+			  .settings = profiles_settings(order->profiles),
+			  .arena = arena_new()};
 	enum status status = find_model(&j, err);
 
 	*summary = NULL;
@@ -345,14 +354,16 @@ static void put_pairs(struct page *p, const struct json *pairs, const char *head
 	page_fill(p, pairs, heading);
 	page_fill(p, pairs, "  {n#pair}: {n_win} better, {n_tie} tied, {n_loss} worse\n");
 	if (ask_number(pairs, "rate") != ROW_NULL)
-		page_fill(p, pairs, "  win rate without ties: {rate/1} % ({low/1} to {high/1} %)\n");
+		page_fill(p, pairs,
+			  "  win rate without ties: {rate/1} % ({low/1} to {high/1} %)\n");
 	if (n_more == 0 && ask_number(pairs, "n_win") > ask_number(pairs, "n_loss"))
 		page_fill(p, pairs, "  Yes. One more better text cost {micro_usd_a_gain/6} USD.\n");
 	else if (n_more == 0)
 		page_fill(p, pairs, "  No. These texts got worse, for {cost_micro_usd/6} USD.\n");
 	else if (ask_number(pairs, "wins_at_most") < SELDOM_PERMILLE)
-		page_fill(p, pairs,
-			  "  No. At most {wins_at_most/1} % get better; these cost {cost_micro_usd/6} USD.\n");
+		page_fill(
+			p, pairs,
+			"  No. At most {wins_at_most/1} % get better; these cost {cost_micro_usd/6} USD.\n");
 	else if (n_more == ROW_NULL)
 		page_printf(p, "  Not shown: neither side leads.\n");
 	else
@@ -369,8 +380,10 @@ static void put_passed(struct page *p, const struct json *passed)
 		  "  in {n_flawed} of {n}: {rate/1} % ({low/1} to {high/1} %)\n");
 	page_fill_each(p, json_get(passed, "flawed"), "    {}\n");
 	if (ask_true(passed, "warns"))
-		page_printf(p, "  Warning: that is 10 %% or more. Read them with `draftmill show ID`,\n"
-			       "  then test the critic with `draftmill profile test PROFILE --live`.\n");
+		page_printf(
+			p,
+			"  Warning: that is 10 %% or more. Read them with `draftmill show ID`,\n"
+			"  then test the critic with `draftmill profile test PROFILE --live`.\n");
 	page_printf(p, "\n");
 }
 
@@ -380,16 +393,19 @@ void judge_text(const struct json *summary, struct page *p)
 		page_printf(p, "No finished job fits the question, so nothing was judged.\n");
 		return;
 	}
-	put_pairs(p, json_get(summary, "loop"), "*Is the final text better than the first draft?*\n");
+	put_pairs(p, json_get(summary, "loop"),
+		  "*Is the final text better than the first draft?*\n");
 	put_pairs(p, json_get(summary, "last_round"),
 		  "*Was the last round worth its money, where every round was used?*\n");
 	put_passed(p, json_get(summary, "passed"));
-	page_fill(p, summary, "[Judged by {model}. ]This sample has cost {cost_micro_usd/6} USD.\n");
+	page_fill(p, summary,
+		  "[Judged by {model}. ]This sample has cost {cost_micro_usd/6} USD.\n");
 	if (ask_number(summary, "n_missing") == 0)
 		return;
 	page_fill(p, summary, "It lacks {n_missing} of {n_wanted#verdict}. ");
-	page_printf(p, "%s\n",
-		    ask_true(summary, "is_out_of_money")
-			    ? "The next one could pass --budget or spend.day_usd; raise it to go on."
-			    : "Run this again to ask for them.");
+	page_printf(
+		p, "%s\n",
+		ask_true(summary, "is_out_of_money")
+			? "The next one could pass --budget or spend.day_usd; raise it to go on."
+			: "Run this again to ask for them.");
 }

@@ -100,7 +100,8 @@ static int test_profile(const struct profile_test *t, const struct profile *prof
 	if (t->live) {
 		page_say(&s.page, "{}\n", name);
 		live_status = blind_test(t->profiles, profile, &s.page);
-		put_case(&s, STR_OF("blind"), live_status ? "failure" : NULL, buf_view(&s.page.text));
+		put_case(&s, STR_OF("blind"), live_status ? "failure" : NULL,
+			 buf_view(&s.page.text));
 		s.n = 1;
 		s.n_different = live_status != EX_OK;
 	} else if (samples_read(a, t->profiles, profile, &sample, &n, &faults)) {

@@ -22,6 +22,7 @@ struct item {			      /* a job of the input */
 	uint8_t key[UUID_BYTES];      /* of the revision that is sent or awaited */
 	uint8_t sha[SHA_BYTES];	      /* of the content */
 	uint8_t value_sha[SHA_BYTES]; /* of the message that was sent */
+	struct str batch;
 	int file;
 	int64_t line_no;
 	enum item_state state;
@@ -29,7 +30,7 @@ struct item {			      /* a job of the input */
 	struct item *next;    /* as they were read */
 };
 
-enum { CHUNK = 500 };
+enum { CHUNK = 500, ASKED_AT_ONCE = 2000 };
 
 struct chunk { /* jobs that are looked up and sent together */
 	struct arena *a;
@@ -46,6 +47,9 @@ struct submit {
 	void *by_key;			   /* ..and a tree of them, see tsearch(3) */
 	int64_t n_with_null, n_without_id; /* valid rows */
 	struct str topic;
+	struct str last_batch; /* items share one copy of the name */
+	FILE *kept;	       /* see submit_plan.c */
+	struct share *shares;
 	struct pg *pg; /* NULL: not reachable */
 	struct producer *producer;
 	struct jobfile *reading;       /* NULL: none */
@@ -72,6 +76,19 @@ enum status submit_find_known(struct submit *, struct chunk *, struct err *) MUS
 
 /* Fills in what ended. */
 void submit_wait(struct submit *);
+/* Collects the next open items and moves *from behind them. Returns their number. */
+int submit_next_awaited(struct item **from, struct item *out[ASKED_AT_ONCE]);
+/* Whether all open jobs are in paused batches. Then, or with @says_why, it says why they wait. */
+bool submit_is_paused(struct submit *, bool says_why);
+
+/* Opens submit.kept, which the caller closes. ST_DOWN: it cannot. */
+enum status plan_open(struct submit *, struct err *) MUST_CHECK;
+void plan_add(struct submit *, struct item *, const struct submit_line *);
+/* Completes the forecast and commits the budget. ST_DOWN: nothing may be sent. */
+enum status plan_finish(struct submit *, struct err *) MUST_CHECK;
+typedef void plan_send_fn(struct submit *, struct item *, struct str id, struct str value);
+/* Passes each job on, in order. After an error of the file the rest stays ITEM_READ. */
+void plan_send(struct submit *, plan_send_fn *);
 
 /* {a,b,c} for an array parameter. */
 void put_keys(struct buf *, struct item *const *, int n);

@@ -3,6 +3,7 @@
 
 #include "app/ask.h"
 #include "app/judge.h"
+#include "base/decimal.h"
 
 enum { PAIRS_DEFAULT = 100, SAMPLE_MAX = 100000, BUDGET_DEFAULT_MICRO_USD = 5000000 };
 
@@ -19,7 +20,7 @@ static const char *read_order(const struct command_line *line, struct judge_orde
 		return "--sample: give a number from 1 to 100000";
 	if (passed && !str_to_int(str_c(passed), 1, SAMPLE_MAX, &out->n_passed))
 		return "--passed: give a number from 1 to 100000";
-	if (budget && !USD_READ(str_c(budget), &out->budget_micro_usd))
+	if (budget && !usd_read(str_c(budget), &out->budget_micro_usd))
 		return "--budget: give an amount in USD, such as 2.50";
 	return NULL;
 }
@@ -42,11 +43,13 @@ static int judge_and_print(const struct command *self, const struct command_line
 	int exit_status = EXIT_DONE;
 
 	if (summary && !ask_true(summary, "is_batch_known"))
-		exit_status = command_fail(self, EXIT_DATA, "--batch: no batch has this name; see `draftmill batch`");
+		exit_status = command_fail(
+			self, EXIT_DATA, "--batch: no batch has this name; see `draftmill batch`");
 	else if (summary)
 		exit_status = command_print(self, line, summary, judge_text);
 	if (status != ST_OK)
-		exit_status = command_fail(self, status == ST_DOWN ? EXIT_TEMPORARY : EXIT_CONFIG, err.text);
+		exit_status = command_fail(self, status == ST_DOWN ? EXIT_TEMPORARY : EXIT_CONFIG,
+					   err.text);
 	else if (exit_status == EXIT_DONE)
 		exit_status = exit_status_of(summary);
 	json_free(summary);

@@ -52,7 +52,7 @@ static int test(const struct command *self, const struct command_line *line)
 	struct buf junit = BUF(JUNIT_BYTES_MAX);
 	struct profile_test t = {.name = str_c(line->n_operand ? line->operand[0] : NULL),
 				 .live = command_value(line, "live") != NULL,
-.junit = path ? &junit : NULL};
+				 .junit = path ? &junit : NULL};
 	struct err err;
 
 	struct profiles *profiles = command_profiles(line, t.name.p);

@@ -1,6 +1,9 @@
 """cases - decides cases by SQL, as a reviewer's tool does."""
 import collections
 import json
+import uuid
+
+from patience import wait_until
 
 Answer = collections.namedtuple("Answer", "decision_id state reason detail")
 Case = collections.namedtuple("Case", "job_no shown text fields")
@@ -44,3 +47,16 @@ def state_of(stack, decision_id):
     found = stack.sql("SELECT state, reason FROM draftmill.v_decision WHERE decision_id = %s",
                       [decision_id], role=REVIEWER)
     return found[0] if found else None
+
+
+def message(case, verdict, **more):
+    """A decision for the topic."""
+    return {"decision_id": str(uuid.uuid4()), "job_no": str(case.job_no), "shown": case.shown,
+            "verdict": verdict, "reviewer": "Tom", **more}
+
+
+def wait_settled(stack):
+    """Until no decision is pending, no case is due, and all events are on their topics."""
+    wait_until(lambda: not stack.sql(
+        "SELECT FROM draftmill.open_case WHERE state <> 'open' UNION ALL SELECT FROM draftmill.todo "
+        "UNION ALL SELECT FROM draftmill.due_cases(1)"), every_s=0.1, what="the end of the cases")

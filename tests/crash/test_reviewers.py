@@ -1,0 +1,174 @@
+"""50 scripted reviewers race over 5,000 cases while workers, connections and PostgreSQL die.
+N_CASES in the environment sets another size."""
+import collections
+import concurrent.futures
+import contextlib
+import json
+import os
+import random
+import threading
+import time
+
+import confluent_kafka
+import psycopg2
+from cases import REVIEWER, Case, message, set_undo_seconds, wait_settled
+from crashes import seeded
+from jobs import QUICK_GROUP, QUICK_MODEL, job, send
+from stack import PATIENCE_S, TOPICS, Stack, own_config, wait_until
+
+N_CASES = int(os.environ.get("N_CASES", 5000))
+N_REVIEWERS, N_ON_TOPIC, N_BLOWS = 50, 5, 10
+PROFILE = """
+name: quick
+mode: oneshot
+models: {generator: drafting, critic: critiquing}
+categories: [tone]
+stakes: high
+checks: [{name: promises, type: forbidden, terms: [guaranteed]}]
+"""
+DECIDE = ("SELECT state FROM draftmill.decide(%(job_no)s, %(verdict)s, %(shown)s, %(reviewer)s, "
+          "text => %(text)s, decision_id => %(decision_id)s)")
+
+
+class Reviewer:
+    """Decides one of the first open cases, where the others are too, and notes each answer."""
+
+    def __init__(self, stack, name, seed, producer):
+        self.stack, self.name, self.random, self.producer = stack, name, random.Random(seed), producer
+        self.connection = None
+        self.decisions = []  # (message, the last state that it was told, or None)
+
+    def ask(self, query, parameters=None):
+        """Repeats the statement until it is answered."""
+        def answer():
+            try:
+                self.connection = self.connection or self.stack.connect(REVIEWER)
+                cursor = self.connection.cursor()
+                cursor.execute(query, parameters)
+                return [cursor.fetchall()]
+            except psycopg2.Error:
+                if self.connection and not self.connection.closed:
+                    raise
+                self.connection = None
+                return None
+
+        return wait_until(answer, every_s=0.2, what="an answer of PostgreSQL")[0]
+
+    def decide(self, case):
+        verdict = self.random.choice(["approve", "edit", "reject"])
+        one = message(case, verdict, reviewer=self.name)
+        if verdict == "edit":
+            one["text"] = f"{one['decision_id']} is {self.random.choice(['fine', 'fine', 'guaranteed'])}."
+        if self.producer is not None:
+            for _ in range(self.random.choice([1, 2])):
+                self.producer.produce("draftmill.decisions", json.dumps(one), key=one["job_no"])
+            time.sleep(0.1)  # It has no answer to wait for.
+            return one, None
+        ((state,),) = self.ask(DECIDE, {"text": None, **one})
+        if state == "pending" and self.random.random() < 0.1:
+            time.sleep(self.random.uniform(0.5, 1.1))  # near the end of the undo time
+            if self.ask("SELECT state FROM draftmill.undo(%(decision_id)s, %(reviewer)s)", one) == [("undone",)]:
+                state = "undone"
+        return one, state
+
+    def work(self, is_over):
+        while not is_over.is_set():
+            found = self.ask("SELECT job_no, shown FROM draftmill.v_case WHERE job_no = (SELECT max(job_no) FROM "
+                             "(SELECT job_no FROM draftmill.v_case ORDER BY job_no LIMIT %s) c)",
+                             [self.random.randint(1, 2 * N_REVIEWERS)])
+            if found:
+                self.decisions.append(self.decide(Case(*found[0], None, None)))
+            else:
+                is_over.wait(0.5)
+        if self.connection:
+            self.connection.close()
+
+
+@contextlib.contextmanager
+def stack_with_cases():
+    # The mock broker keeps 5 MB of a partition.
+    with Stack(topics={**TOPICS, "draftmill.results": 8, "draftmill.review": 8}) as stack:
+        stack.config = own_config(stack.folder)
+        with open(f"{stack.folder}/config/profiles/quick.yaml", "w") as file:
+            file.write(PROFILE)
+        stack.settings.update(QUICK_GROUP)
+        stack.start_pg()
+        stack.migrate()
+        stack.start_broker()
+        stack.start_model(**QUICK_MODEL)
+        set_undo_seconds(stack, 1)
+        send(stack, *(job(f"c{i}", profile="quick") for i in range(N_CASES)))
+        stack.start_worker()
+        stack.start_worker()
+        for tenth in range(1, 11):
+            wait_for_rows(stack, "outcome", N_CASES * tenth // 10)
+        yield stack
+
+
+def wait_for_rows(stack, table, n):
+    """Also starts workers for those that have ended, as systemd would."""
+    def has_them():
+        stack.bury(*(worker for worker in stack.workers if not worker.alive))
+        if sum(worker.alive for worker in stack.workers) < 2:
+            stack.start_worker()
+        return stack.sql(f"SELECT count(*) FROM draftmill.{table}")[0][0] >= n
+
+    wait_until(has_them, every_s=0.2, what=f"{n} rows of {table}")
+
+
+def deal_blows(stack, chance):
+    for blow in range(1, N_BLOWS + 1):
+        wait_for_rows(stack, "decision", N_CASES * blow // N_BLOWS)
+        if blow == N_BLOWS // 2:
+            stack.stop_pg()
+            stack.start_pg()
+        stack.sql("SELECT pg_terminate_backend(pid) FROM pg_stat_activity WHERE random() < 0.3 "
+                  "AND (usename = %s OR application_name LIKE 'draftmill-cases/%%')", [REVIEWER])
+        chance.choice([worker for worker in stack.workers if worker.alive]).kill()
+    for tenth in range(1, 11):
+        wait_for_rows(stack, "case_end", N_CASES * tenth // 10)
+
+
+def one_event_a_case(stack, topic, kind):
+    copies = {record.value for record in stack.consume(topic)}
+    found = [event for event in map(json.loads, copies) if event["kind"] == kind]
+    assert len(found) == len({event["job_no"] for event in found}) == N_CASES
+    return {event["decision_id"]: event for event in found}
+
+
+def test_one_decision_holds_for_each_case_and_none_is_lost():
+    chance, is_over = seeded(), threading.Event()
+    with stack_with_cases() as stack, concurrent.futures.ThreadPoolExecutor(N_REVIEWERS) as pool:
+        drafts = dict(stack.sql("SELECT job_no::text, text FROM draftmill.v_case"))
+        producer = confluent_kafka.Producer({"bootstrap.servers": stack.brokers})
+        reviewers = [Reviewer(stack, f"r{i}", chance.random(), producer if i < N_ON_TOPIC else None)
+                     for i in range(N_REVIEWERS)]
+        at_work = [pool.submit(reviewer.work, is_over) for reviewer in reviewers]
+        try:
+            deal_blows(stack, chance)
+        finally:
+            is_over.set()
+            for one in at_work:
+                one.result()
+        assert producer.flush(PATIENCE_S) == 0
+        n_sent = len(stack.consume("draftmill.decisions"))
+        assert n_sent > 0
+        wait_until(lambda: stack.sql("SELECT sum(next_offset) FROM draftmill.intake_mark "
+                                     "WHERE topic = 'draftmill.decisions'") == [(n_sent,)], every_s=0.2)
+        wait_settled(stack)
+
+        stack.draftmill("verify", "--results")
+        reviewed = one_event_a_case(stack, "draftmill.results", "reviewed")
+        assert one_event_a_case(stack, "draftmill.review", "closed").keys() == reviewed.keys()
+        dead = {json.loads(record.value)["decision_id"] for record in stack.consume("draftmill.jobs.dlq")}
+        ends = dict(stack.sql("SELECT decision_id, coalesce(reason, state) FROM draftmill.v_decision"))
+        print(collections.Counter(ends.values()), len(dead), "refused on the topic")
+        assert set(ends.values()) >= {"final", "undone", "already_decided", "red_check"}
+        for one, told in (pair for reviewer in reviewers for pair in reviewer.decisions):
+            id, is_red = one["decision_id"], "guaranteed" in one.get("text", "")
+            must_hold = id not in dead if told is None else told in ("pending", "final") and not is_red
+            assert (id in reviewed) == (ends[id] == "final") == must_hold, (one, told)
+            if must_hold:
+                text = drafts[one["job_no"]] if one["verdict"] == "approve" else one.get("text")
+                assert reviewed[id].get("text") == text and not is_red
+        assert not [worker for worker in stack.workers if "Sanitizer" in worker.log()]
