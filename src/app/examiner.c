@@ -93,17 +93,16 @@ static struct str read_reply(struct lane *lane, const struct reply *reply)
 {
 	struct question *q = &lane->question;
 	const struct history *h = &q->history;
+	const int64_t billed = reply_micro_usd(NULL, lane->call.model, reply, clock_unix_ms());
 
 	if (!reply_maybe_billed(reply->class))
 		q->cost_micro_usd = 0;
-	else if (reply->usage.in >= 0 && reply->usage.out >= 0)
-		q->cost_micro_usd = cost_micro_usd(lane->call.model, reply->usage, clock_unix_ms());
 	else
-		q->cost_micro_usd = q->worst_micro_usd;
+		q->cost_micro_usd = billed >= 0 ? billed : q->worst_micro_usd;
 	q->state = reply_is_answer(reply->class) ? QUESTION_UNREADABLE : QUESTION_FAILED;
 	if (reply->class != REPLY_complete)
-		return arena_printf(h->arena, "%s %.*s", reply_class_names[reply->class],
-				    STR_ARG(reply->detail));
+		return arena_printf(h->arena, "%s%s%.*s", reply_class_names[reply->class],
+				    reply->detail.n ? ": " : "", STR_ARG(reply->detail));
 	if (lane->call.want == WANT_COMPARISON) {
 		if (comparison_read(h->arena, reply->text, &lane->call.key, &q->comparison))
 			q->state = QUESTION_ANSWERED;

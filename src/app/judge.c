@@ -36,10 +36,12 @@ static const char draw_sql[] =
 	"  ('loop', $2::int), ('last_round', $2::int), ('passed', $3::int)) as q (kind, n))"
 	" where pg_try_advisory_lock('draftmill.judgement'::regclass::oid::bigint)";
 
-/* In the order of the draw, so that a sample that the budget cuts short is still random. */
+/* In the order of the draw, so that a sample that the budget cuts short is still random.
+ * Jobs whose requests have failed come last, so that they cannot stop every run. */
 static const char missing_sql[] =
 	WITH_SAMPLE "select *, (select coalesce(sum(cost_micro_usd), 0) from asked) from missing"
-		    " order by md5(job_no::text), first_no + second_no, first_no";
+		    " order by job_no in (select job_no from asked where not counts),"
+		    "  md5(job_no::text), first_no + second_no, first_no";
 
 static const char writers_sql[] = WITH_SAMPLE
 	"select distinct model_asked from draftmill.step join draftmill.draft using (job_no, step_no)"
@@ -357,7 +359,9 @@ static void put_pairs(struct page *p, const struct json *pairs, const char *head
 		page_fill(p, pairs,
 			  "  win rate without ties: {rate/1} % ({low/1} to {high/1} %)\n");
 	if (n_more == 0 && ask_number(pairs, "n_win") > ask_number(pairs, "n_loss"))
-		page_fill(p, pairs, "  Yes. One more better text cost {micro_usd_a_gain/6} USD.\n");
+		page_fill(
+			p, pairs,
+			"  Yes. Each better text cost {micro_usd_a_gain/6} USD, net of the worse ones.\n");
 	else if (n_more == 0)
 		page_fill(p, pairs, "  No. These texts got worse, for {cost_micro_usd/6} USD.\n");
 	else if (ask_number(pairs, "wins_at_most") < SELDOM_PERMILLE)

@@ -81,7 +81,6 @@ def critique(snippet=None):
 def judge(stack, batch, *words, status=0):
     done = stack.draftmill("judge", "--batch", batch, *words, check=False)
     assert done.returncode == status, done.stdout + done.stderr
-    print(done.stdout + done.stderr)
     return json.loads(done.stdout) if "--json" in words else done.stdout + done.stderr
 
 
@@ -128,13 +127,13 @@ def test_a_killed_judge_buys_only_the_lost_requests_again(stack, server):
     server.opinion = lambda user: (answers.acquire(blocking=False) or held.wait()) and prefers_fixed(user)
     first = Process([DRAFTMILL, "judge", "--batch", "kill"], f"{stack.folder}/judge.log", env=stack.environment())
     try:
-        wait_until(lambda: len(server.asked) == 6 + 4, "four open requests")
+        wait_until(lambda: len(server.asked) == 6 + 4, what="four open requests")
         assert "another judge" in judge(stack, "kill", status=75)
     finally:
         first.kill()
         held.set()
     wait_until(lambda: not stack.sql("SELECT 1 FROM pg_locks WHERE locktype = 'advisory' "
-                                     "AND objid = 'draftmill.judgement'::regclass"), "its lock to go")
+                                     "AND objid = 'draftmill.judgement'::regclass"), what="its lock to go")
     summary = judge(stack, "kill", "--json")
     assert results(summary["loop"]) == (N, 0, 0) and len(server.asked) == 2 * N + 4
     assert summary["cost_micro_usd"] > len(server.asked) * MICRO_USD_A_CALL
