@@ -588,8 +588,16 @@ create function dead_letters_of(jobs bigint[]) returns setof bigint language sql
 			where key = convert_to(t.id, 'UTF8') or encode(value, 'escape') ~ t.has_id))
 $$;
 
--- Erases the jobs and dead letters with these numbers, and the dead letters of those jobs. Returns
--- how many were not erased yet. It erases all or nothing. Only the owner may call it.
+-- All rounds of these jobs. Each round holds a copy of the text before it.
+create function rounds_of(jobs bigint[]) returns setof bigint language sql stable as $$
+	select r.job_no from draftmill.job_key own join draftmill.job_key r on r.revision = own.revision
+		and (r.key = own.first_key or (r.first_key = own.first_key and (r.revision > 0 or r.round > 0)))
+	where own.job_no = any(jobs)
+$$;
+
+-- Erases the jobs and dead letters with these numbers, and the rounds and dead letters of those
+-- jobs. Returns how many were not erased yet. It erases all or nothing.
+-- Only the owner may call it.
 create function erase_numbers(variadic numbers bigint[]) returns bigint
 language plpgsql set search_path = draftmill, pg_temp as $$
 declare
@@ -602,9 +610,11 @@ begin
 		raise exception 'nothing was erased: this transaction may not see the newest rows'
 			using hint = 'set transaction isolation level read committed';
 	end if;
+	numbers := numbers || array(select rounds_of(numbers));
 	numbers := numbers || array(select dead_letters_of(numbers));
 	-- This waits for a decision, or its events, under way.
 	perform from job where job_no = any(numbers) order by job_no for update;
+	numbers := numbers || array(select rounds_of(numbers)); -- That decision may have added one.
 	busy := (select min(job_no) from todo where job_no = any(numbers));
 	if busy is not null then
 		raise exception 'nothing was erased: job or dead letter % is still under way', busy

@@ -412,6 +412,10 @@ begin
 		array['no_note', 'The verdict back needs a note that says what to change.']
 	when d.verdict = 'back' and (select round from job where job_no = d.job_no) >= 2 then
 		array['no_more_rounds', 'This text went back twice. Approve, edit or reject it.']
+	-- The round is a job, and a job has at most 1 MiB.
+	when d.verdict = 'back' and octet_length(json_build_array(shown.body, d.note)::text)
+		+ (select octet_length(payload) from job where job_no = d.job_no) > 1040000 then
+		array['invalid', 'This case is too large to send back. Approve, edit or reject it.']
 	end;
 end $$;
 

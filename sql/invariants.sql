@@ -231,3 +231,20 @@ union all
 select 'I15', job_no, null, 'outcome', 'no step ends the job with this outcome'
 from outcome o where not exists (select from step s
 	where s.job_no = o.job_no and s.action = 'finish ' || o.outcome || ' ' || o.stop_reason)
+
+-- I16: the verdict `back` starts exactly one round of the same job, from the text that was shown.
+union all
+select 'I16', e.job_no, null, 'job', 'the text was sent back, but ' || count(r.job_no) || ' rounds follow'
+from case_end e left join job r on r.parent_no = e.job_no
+where e.why = 'back' group by e.job_no having count(r.job_no) <> 1
+union all
+select 'I16', r.job_no, null, 'job', 'the round does not continue a job that was sent back'
+from job r join job p on p.job_no = r.parent_no left join case_end e on e.job_no = p.job_no
+where r.round > 2 or (e.why, r.round - 1, r.source, r.id, r.revision, r.batch, r.profile_sha)
+	is distinct from ('back', p.round, p.source, p.id, p.revision, p.batch, p.profile_sha)
+union all
+select 'I16', r.job_no, 0, 'draft', 'the round does not begin with the text that was shown'
+from job r join outcome o on o.job_no = r.parent_no
+join draft shown on shown.job_no = o.job_no and shown.draft_no = o.draft_no
+join draft first on first.job_no = r.job_no and first.draft_no = 0
+where first.body is distinct from shown.body

@@ -5,7 +5,7 @@
  * is no source of facts. Its issues are fixed before the critic is asked. They stay in the prompts
  * as constraints, so the critic sees whether they were fixed and does not ask to undo them.
  *
- * In a later round (core/round.h) only the last issue is open: it is the reviewer's note.
+ * After the verdict `back` only the last issue is open: it is the reviewer's note.
  */
 #ifndef CORE_GIVEN_H
 #define CORE_GIVEN_H

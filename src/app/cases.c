@@ -10,6 +10,7 @@
 #include "app/cases.h"
 
 #include "app/failpoint.h"
+#include "app/round.h"
 #include "base/clock.h"
 #include "base/embed.h"
 #include "base/log.h"
@@ -40,6 +41,7 @@ struct taken { /* a case that the transaction has locked */
 	struct case_ending ending;
 	struct str profile_json;
 	int64_t n_strike;
+	int64_t round_no; /* the number for the next round; ROW_NULL unless the verdict is back */
 	struct outbox_row event[CASE_EVENTS_MAX];
 	int n_event;
 };
@@ -146,11 +148,12 @@ enum { OUTCOME_HEAD, CLOSED_WHY, N_STRIKE };
 static const char decision_sql[] =
 	", (select body" OF_SHOWN_DRAFT "), (select fields" OF_SHOWN_DRAFT "),"
 	" (select body from draftmill.profile"
-	"   where profile_sha = (select profile_sha from draftmill.job where job_no = $1))"
+	"   where profile_sha = (select profile_sha from draftmill.job where job_no = $1)),"
+	" case verdict when 'back' then draftmill.draw_block() end"
 	" from draftmill.decision where job_no = $1 and n not in ("
 	"   select n from draftmill.revocation where job_no = $1"
 	"   and reason not in (select why from draftmill.case_end where job_no = $1))";
-enum { DRAFT_BODY, DRAFT_FIELDS, PROFILE_JSON };
+enum { DRAFT_BODY, DRAFT_FIELDS, PROFILE_JSON, ROUND_NO };
 /* clang-format on */
 
 static void select_row(struct cases *cs, const char *name, const struct table *table,
@@ -192,6 +195,7 @@ static struct taken *read_case(struct cases *cs, int i)
 		return t;
 	row_read(&decision_table, decision, 0, a, &t->decision);
 	t->ending.decision = &t->decision;
+	t->round_no = pg_int(decision, 0, after_decision + ROUND_NO);
 	t->profile_json = arena_str(a, pg_text(decision, 0, after_decision + PROFILE_JSON));
 	if (t->decision.body.p)
 		t->ending.text = stored_text(a, t->decision.body, t->decision.fields);
@@ -242,6 +246,18 @@ static bool refuse_if_red(struct cases *cs, const struct taken *t)
 
 /* ---- cases that are due ---- */
 
+/* The round is queued as an orphan, so any worker with room begins it. */
+static void add_round(struct cases *cs, const struct taken *t)
+{
+	const struct round next =
+		round_after(cs->arena, &t->ending, t->round_no, fleet_worker_id(cs->c.fleet));
+
+	insert_row(cs, &key_table, &next.key);
+	insert_row(cs, &job_table, &next.job);
+	SEND(cs, "queue_round", "insert into draftmill.todo (job_no, what) values ($1, 'run')",
+	     NUMBER(t->round_no));
+}
+
 static void settle(struct cases *cs, struct taken *t)
 {
 	if (!t->ending.closed_why.p) {
@@ -249,6 +265,8 @@ static void settle(struct cases *cs, struct taken *t)
 			return;
 		SEND(cs, "settle", "select draftmill.settle_decision($1, $2::int)",
 		     NUMBER(t->job.job_no), NUMBER(t->decision.n));
+		if (str_is(t->decision.verdict, "back"))
+			add_round(cs, t);
 	}
 	t->n_event = case_events(cs->arena, &t->ending, str_c(cs->c.settings->kafka_topic_prefix),
 				 t->event);

@@ -236,16 +236,21 @@ static enum dead_reason bind_profile(struct run *r, const struct stored_why *sto
 	return job_bind(r->job, r->profile, err);
 }
 
-/* The first step is made before the job is stored: job, step and first intent are one commit. The message is in hand, not the job:
- * nobody would ever ask for its number again. */
-static void take_in(struct run *r, const struct fit *fit)
+void run_set_started(struct run *r, const struct fit *fit)
 {
-	arc4random_buf(r->job->salt, SALT_BYTES);
 	r->fact = (struct fact){.type = FACT_started, .at_ms = clock_unix_ms(), .call_no = -1};
 	if (fit->status != ST_OK)
 		r->unfit_key = fit->key;
 	else if (fit->has_other_models)
 		r->fact.models = fit->models;
+}
+
+/* The first step is made before the job is stored: job, step and first intent are one commit. The message is in hand, not the job:
+ * nobody would ever ask for its number again. */
+static void take_in(struct run *r, const struct fit *fit)
+{
+	arc4random_buf(r->job->salt, SALT_BYTES);
+	run_set_started(r, fit);
 	run_set_number(r, r->runs->c.hooks->number(r->runs->c.owner));
 	fill_job_row(r);
 	r->chain = chain_from(r->row.hash);

@@ -212,6 +212,10 @@ const struct fit *run_fit(const struct run *, int64_t stored_ms);
 bool run_has_fit(const struct run *, const struct profile *);
 void fits_held(const struct runs *, struct buf *keys); /* part of runs_held() */
 
+/* ---- run_intake.c ---- */
+/* Sets the fact of the first step, with this worker's model rows. */
+void run_set_started(struct run *, const struct fit *);
+
 /* ---- run_resume.c ---- */
 void replay_free(struct replay *); /* NULL is fine */
 

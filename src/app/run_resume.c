@@ -204,6 +204,18 @@ static enum status resume(struct run *r, struct fact *resumed, struct err *err)
 	return ST_OK;
 }
 
+/* A round has no step when it is adopted (app/round.h). */
+static void start_round(struct run *r)
+{
+	run_set_started(r, run_fit(r, r->replay->orphan->profile_stored_ms));
+	leave_replay(r);
+	run_take_up(r);
+	failpoint("start", r->job->id);
+	run_step(r);
+	run_put_down(r);
+	run_store(r);
+}
+
 /* The job, then each of its steps, then RESUMED. */
 static void replay_turn(struct run *r)
 {
@@ -225,6 +237,10 @@ static void replay_turn(struct run *r)
 	run_put_down(r);
 	if (status == ST_OK && p->n_fed < o->n_step) {
 		run_next_turn(r, replay_turn);
+		return;
+	}
+	if (status == ST_OK && o->job->round && !o->n_step) {
+		start_round(r);
 		return;
 	}
 	if (status == ST_OK)
@@ -249,8 +265,7 @@ void runs_orphan(struct runs *rs, struct orphan_job *o)
 	r->replay = arena_alloc(r->arena, sizeof(*r->replay));
 	r->replay->orphan = o;
 	job_of_row(r, o->job);
-	if (o->n_step)
-		r->chain = chain_from(o->step[o->n_step - 1].hash);
+	r->chain = chain_from(o->n_step ? o->step[o->n_step - 1].hash : o->job->hash);
 	for (int i = 0; i < o->n_attempt; i++)
 		if (o->attempt[i].step_no == o->n_step)
 			fold_add(&r->chain.attempts, &attempt_table, &o->attempt[i]);

@@ -165,7 +165,7 @@ static void check_steps(const struct audit *a)
 		report(a, next_no - 1, &outcome_table, DELETED);
 	else if (r->n_outcome)
 		report(a, next_no, &step_table, "the row was deleted, or the outcome was added");
-	else if (!r->n_step)
+	else if (!r->n_step && !r->job->round) /* a round is stored before its first step */
 		report(a, next_no, &step_table, DELETED);
 }
 

@@ -55,6 +55,8 @@ static void put_job(struct json_out *o, const struct job *job)
 	json_put_str(o, "source", job->source);
 	json_put_str(o, "id", job->id);
 	json_put_int(o, "revision", job->revision);
+	if (job->round)
+		json_put_int(o, "round", job->round);
 	event_put_some(o, "batch", job->batch);
 	event_put_some(o, "tenant", job->tenant);
 	event_put_some(o, "subject", job->subject);
@@ -263,6 +265,18 @@ static void put_diff(struct json_out *o, const struct ending *e)
 	json_close(o, ']');
 }
 
+static void put_given_issues(struct json_out *o, const struct job *job)
+{
+	json_open(o, "issues", '[');
+	for (int i = 0; i < job->n_issue; i++) {
+		json_open(o, NULL, '{');
+		json_put_str(o, "snippet", job->issue[i].snippet);
+		json_put_str(o, "suggestion", job->issue[i].suggestion);
+		json_close(o, '}');
+	}
+	json_close(o, ']');
+}
+
 static void put_request(struct json_out *o, const struct ending *e)
 {
 	const struct job *job = e->history->job;
@@ -278,6 +292,8 @@ static void put_request(struct json_out *o, const struct ending *e)
 	for (int i = 0; i < job->n_constraint; i++)
 		json_put_str(o, NULL, job->constraint[i]);
 	json_close(o, ']');
+	if (job->n_issue)
+		put_given_issues(o, job);
 	if (!job->n_source)
 		return;
 	json_open(o, "sources", '[');

@@ -22,10 +22,14 @@ static void read_draft(struct arena *a, const struct json *draft, struct job *jo
 		part[n++] = (struct variable){name, json_str(text)};
 
 	job->draft = part;
-	for (int i = 0; i < n; i++)
-		if (job->round || !content_is_null(part[i].value))
-			part[job->n_draft_part++] = (struct variable){
-				arena_str(a, part[i].name), arena_str(a, str_trim(part[i].value))};
+	for (int i = 0; i < n; i++) {
+		/* A text that was sent back is no export: it stays exactly as it was shown. */
+		const struct str value = job->round ? part[i].value : str_trim(part[i].value);
+
+		if (job->round || !content_is_null(value))
+			part[job->n_draft_part++] =
+				(struct variable){arena_str(a, part[i].name), arena_str(a, value)};
+	}
 }
 
 static void read_issues(struct arena *a, const struct json *list, struct job *job)
