@@ -16,6 +16,7 @@ enum dimension {
 	CLASS,
 	KIND,
 	WHY,
+	CAP,
 	STAGE,
 	TOPIC,
 	PARTITION,
@@ -29,6 +30,7 @@ static const char *const versions[] = {DRAFTMILL_VERSION};
 static const char *const results[] = {"job", "duplicate", "dead_letter",
 				      "decision"};		  /* enum settled */
 static const char *const kinds[] = {"input", "cached", "output"}; /* by enum token_kind */
+static const char *const caps[] = {"budget", "day"};			  /* by enum cap_kind */
 
 #define VALUES(array) (array), sizeof(array) / sizeof(*(array))
 static const struct label {
@@ -46,6 +48,7 @@ static const struct label {
 	[CLASS] = {"class", reply_class_names, N_REPLY_CLASSES},
 	[KIND] = {"kind", VALUES(kinds)},
 	[WHY] = {"why", case_end_names, N_CASE_ENDS},
+	[CAP] = {"cap", VALUES(caps)},
 	[STAGE] = {"stage", VALUES(stages)},
 	[TOPIC] = {"topic", NULL, 0}, /* of the settings */
 	[PARTITION] = {"partition", NULL, METRIC_PARTITIONS},

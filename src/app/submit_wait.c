@@ -2,9 +2,10 @@
 
 #include <poll.h>
 
+#include "app/speedup.h"
 #include "base/clock.h"
 
-enum { POLL_MS = 500, ASKED_AT_ONCE = 2000, N_ARRAYS = 5 };
+enum { POLL_MS = 500, STALL_MS = 10000, N_ARRAYS = 5 };
 
 /* $1 keys, $2 hashes of the messages, $3 partitions, $4 offsets, $5 topic, $6 hashes of content.
  * Returns the place in the arrays from 1, outcome or `dead`, and whether the job came from this
@@ -103,17 +104,24 @@ static void count_end(struct submit *s, struct item *item, const struct pg_rows 
 	item->state = ITEM_OVER;
 }
 
+int submit_next_awaited(struct item **from, struct item *out[ASKED_AT_ONCE])
+{
+	int n = 0;
+
+	for (; *from && n < ASKED_AT_ONCE; *from = (*from)->next)
+		if (is_awaited(*from))
+			out[n++] = *from;
+	return n;
+}
+
 /* Up to ASKED_AT_ONCE open items from *from on, which moves behind them. */
 static enum status look(struct submit *s, struct item **from)
 {
 	struct item *asked[ASKED_AT_ONCE];
 	struct pg_rows *rows;
 	struct err err;
-	int n = 0;
+	const int n = submit_next_awaited(from, asked);
 
-	for (; *from && n < ASKED_AT_ONCE; *from = (*from)->next)
-		if (is_awaited(*from))
-			asked[n++] = *from;
 	if (n == 0)
 		return ST_OK;
 	enum status status = ask_ended(s, asked, n, &rows, &err);
@@ -133,18 +141,31 @@ void submit_wait(struct submit *s)
 {
 	int64_t until = s->c->timeout_ms ? clock_mono_ms() + s->c->timeout_ms : INT64_MAX;
 	int64_t all = 0;
+	int64_t quiet_since = clock_mono_ms();
 	struct err err;
 
 	for (const struct item *item = s->first; item; item = item->next)
 		all += is_awaited(item);
 	s->counts->n_open = all;
 	for (bool last = false; !last; poll(NULL, 0, last ? 0 : POLL_MS)) {
+		const int64_t n_open_before = s->counts->n_open;
+		const bool is_stalled = clock_mono_ms() - quiet_since >= speedup_ms(STALL_MS);
 		enum status status = submit_database(s, &err) ? ST_OK : ST_DOWN;
+
+		if (status != ST_OK && is_stalled)
+			submit_say(s, NULL, "waiting for the database", err.text);
 		for (struct item *from = s->first; status == ST_OK && from;)
 			status = look(s, &from);
-		last = s->counts->n_open == 0 || status == ST_INVALID || clock_mono_ms() >= until;
+		const bool has_moved = s->counts->n_open < n_open_before;
+		if (status == ST_OK && !has_moved)
+			s->counts->is_paused = submit_is_paused(s, is_stalled);
+		if (has_moved || is_stalled)
+			quiet_since = clock_mono_ms();
+		last = s->counts->n_open == 0 || s->counts->is_paused || status == ST_INVALID ||
+		       clock_mono_ms() >= until;
 		int64_t n_ended = all - s->counts->n_open;
-		submit_progress(s, n_ended, all, "%lld of %lld ended", (long long)n_ended,
-				(long long)all);
+		if (has_moved || s->in_place)
+			submit_progress(s, n_ended, all, "%lld of %lld ended", (long long)n_ended,
+					(long long)all);
 	}
 }

@@ -179,7 +179,9 @@ def price(profile, model_id, step):
         row = [p for p in rows if p["valid_from_ms"] <= step["at"]][-1:] or rows[:1]
         cached = step["tokens_cached"]
         micro = (step["tokens_in"] - cached) * row[0]["in"] + cached * row[0]["cached"] + step["tokens_out"] * row[0]["out"]
-        return -(-micro // 1_000_000)
+        standard = -(-micro // 1_000_000)
+        is_flex = model.get("tier") == "flex" and b'"flex"' in bytes(step["reply"])
+        return -(-standard * model["flex_price_percent"] // 100) if is_flex else standard
     return None
 
 
