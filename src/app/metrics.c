@@ -30,7 +30,7 @@ static const char *const versions[] = {DRAFTMILL_VERSION};
 static const char *const results[] = {"job", "duplicate", "dead_letter",
 				      "decision"};		  /* enum settled */
 static const char *const kinds[] = {"input", "cached", "output"}; /* by enum token_kind */
-static const char *const caps[] = {"budget", "day"};			  /* by enum cap_kind */
+static const char *const caps[] = {"budget", "day"};		  /* by enum cap_kind */
 
 #define VALUES(array) (array), sizeof(array) / sizeof(*(array))
 static const struct label {
