@@ -40,7 +40,7 @@ def rounds(stack, id):
 
 def test_a_text_goes_back_twice_and_is_sent_once(stack):
     row = json.dumps(job("twice", "nonsense_once", stakes="high"))
-    stack.draftmill("submit", "--batch", "may", "-", input=row)
+    stack.draftmill("submit", "--profile", "customer-letter", "--batch", "may", "-", input=row)
     first = next_case(stack, "twice")
     second = send_back(stack, "twice", first, 'Add "Your code is SAVE20."')
     assert second.text.replace("Your code is SAVE20.\n\n", "") == first.text != second.text
@@ -62,7 +62,7 @@ def test_a_text_goes_back_twice_and_is_sent_once(stack):
     assert [event["text"] for event in results if "text" in event] == [third.text]
     assert stack.sql("SELECT n_jobs, n_done, spent = (SELECT sum(cost_micro_usd) "
                      "FROM draftmill.outcome) FROM draftmill.v_batch") == [(1, 1, True)]
-    again = stack.draftmill("submit", "--wait", "-", input=row)
+    again = stack.draftmill("submit", "--profile", "customer-letter", "--wait", "-", input=row)
     print(again.stdout, again.stderr, stack.draftmill("show", "twice").stdout, stack.draftmill("report").stdout)
     assert len(rounds(stack, "twice")) == 3
     assert f"sent back job {second.job_no}" in stack.draftmill("show", "twice").stdout

@@ -1,0 +1,43 @@
+"""Every case goes back twice while workers are killed and their connections are cut."""
+import verify
+from cases import REVIEWER, set_undo_seconds
+from crashes import seeded
+from jobs import QUICK_GROUP, QUICK_MODEL, drain, job, send
+from stack import Stack, wait_until
+
+N_JOBS, ROUNDS_A_BLOW = 100, 25
+SEND_BACK = """
+SELECT draftmill.decide(job_no, 'back', shown, note => 'Thank her.') FROM (
+    SELECT job_no, shown FROM draftmill.v_case JOIN draftmill.job USING (job_no)
+    WHERE round < 2 ORDER BY job_no LIMIT 5) c"""
+
+
+def test_no_round_is_lost_or_doubled():
+    chance = seeded()
+    with Stack() as stack:
+        stack.settings.update(QUICK_GROUP)
+        stack.start_pg()
+        stack.migrate()
+        stack.start_broker()
+        stack.start_model(**QUICK_MODEL)
+        set_undo_seconds(stack, 0)
+        send(stack, *(job(f"r{i}", stakes="high") for i in range(N_JOBS)))
+        drain(stack)
+
+        def has_rounds(n):
+            stack.sql(SEND_BACK, role=REVIEWER)
+            if chance.random() < 0.05:
+                stack.sql("SELECT pg_terminate_backend(pid) FROM pg_stat_activity "
+                          "WHERE application_name LIKE 'draftmill-cases/%'")
+            return stack.sql("SELECT count(parent_no) FROM draftmill.job")[0][0] >= n
+
+        for n in range(ROUNDS_A_BLOW, 2 * N_JOBS + 1, ROUNDS_A_BLOW):
+            worker = stack.start_worker()
+            wait_until(lambda: has_rounds(n), every_s=0.1, what=f"{n} rounds")
+            worker.kill()
+            stack.bury(worker)
+        drain(stack)
+
+        texts = [text for text, in stack.sql("SELECT text FROM draftmill.v_case")]
+        assert [text.count("Thank you.\n") for text in texts] == [2] * N_JOBS
+        assert len(verify.everything(stack, lost=True).jobs) == 3 * N_JOBS
