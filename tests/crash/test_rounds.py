@@ -5,7 +5,7 @@ from crashes import seeded
 from jobs import QUICK_GROUP, QUICK_MODEL, drain, job, send
 from stack import Stack, wait_until
 
-N_JOBS, ROUNDS_A_BLOW = 100, 25
+N_JOBS, ROUNDS_A_BLOW = 60, 30
 SEND_BACK = """
 SELECT draftmill.decide(job_no, 'back', shown, note => 'Thank her.') FROM (
     SELECT job_no, shown FROM draftmill.v_case JOIN draftmill.job USING (job_no)

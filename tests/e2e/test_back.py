@@ -63,7 +63,6 @@ def test_a_text_goes_back_twice_and_is_sent_once(stack):
     assert stack.sql("SELECT n_jobs, n_done, spent = (SELECT sum(cost_micro_usd) "
                      "FROM draftmill.outcome) FROM draftmill.v_batch") == [(1, 1, True)]
     again = stack.draftmill("submit", "--profile", "customer-letter", "--wait", "-", input=row)
-    print(again.stdout, again.stderr, stack.draftmill("show", "twice").stdout, stack.draftmill("report").stdout)
     assert len(rounds(stack, "twice")) == 3
     assert f"sent back job {second.job_no}" in stack.draftmill("show", "twice").stdout
 
