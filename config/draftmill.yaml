@@ -45,6 +45,10 @@ log:
   # text, default info: debug, info, warn or error
   level: info
 
+judge:
+  # text, default drafting-anthropic: the row of `models` that `draftmill judge` asks
+  model: drafting-anthropic
+
 # Whom to ask, by names of your own. A server on this machine needs no key: base_url http://127.0.0.1:8080/v1 alone will do.
 providers:
   openai:
@@ -100,6 +104,8 @@ models:
     max_tokens_field: max_completion_tokens
     # text: a level such as low, or a number of tokens, as the wire has it; without it the model decides
     thinking: low
+    # text: a word such as gpt, gemini or claude; the judge must be of another family than the writer
+    family: gpt
     # text, default standard: standard, or flex: the provider's slow and cheap tier
     tier: standard
     # integer in percent, default 50: what an answer of the flex tier costs, of the prices below
@@ -145,6 +151,7 @@ models:
   # The light tier, which judges.
   critiquing:
     id: gpt-6-luna
+    family: gpt
     provider: openai
     thinking: none
     timeout_ms: 60000
@@ -158,6 +165,7 @@ models:
   # `models: {generator: drafting-gemini, critic: critiquing-gemini}`.
   drafting-gemini:
     id: gemini-4-neon
+    family: gemini
     provider: gemini
     wire: gemini
     thinking: low
@@ -169,6 +177,7 @@ models:
 
   critiquing-gemini:
     id: gemini-3.5-flash-lite
+    family: gemini
     provider: gemini
     wire: gemini
     thinking: minimal
@@ -181,6 +190,7 @@ models:
 
   drafting-anthropic:
     id: claude-sonnet-5-5
+    family: claude
     provider: anthropic
     wire: anthropic
     thinking: low
@@ -192,6 +202,7 @@ models:
 
   critiquing-anthropic:
     id: claude-haiku-5-5
+    family: claude
     provider: anthropic
     wire: anthropic
     thinking: none
