@@ -221,7 +221,7 @@ static void terms_are_lists_of_visible_strings(void **state)
 	assert_refused("{\"name\": \"c\", \"type\": \"must_include\", \"values\": \"A\"}",
 		       "check \"c\": key \"values\": must be a list of strings, not empty");
 	assert_refused("{\"name\": \"c\", \"type\": \"forbidden\"}",
-		       "check \"c\": needs \"terms\", a list of strings");
+		       "check \"c\": needs \"terms\", \"variables\" or both");
 	assert_refused("{\"name\": \"c\", \"type\": \"forbidden\", \"terms\": []}",
 		       "check \"c\": key \"terms\": must be a list of strings, not empty");
 	assert_refused("{\"name\": \"c\", \"type\": \"forbidden\", \"terms\": [\"a\", 1]}",

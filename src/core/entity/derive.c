@@ -248,7 +248,8 @@ static bool gives_percent(const struct operand *x, const struct operand *y, cons
 
 	if ((x->kind == ENTITY_money || is_open(x)) && is_result(c, rounded - PERCENT))
 		return true;
-	return x->kind != ENTITY_money && is_result(c, rounded);
+	return (x->kind != ENTITY_money || (!is_round(rounded) && rounded > PERCENT / 2.0)) &&
+	       is_result(c, rounded);
 }
 
 /* Whether @days are the duration. A term may count both its first and its last day. */
@@ -298,7 +299,8 @@ static bool gives_duration(const struct operand *x, const struct operand *y, con
 		return false;
 	const int days = days_between(x, y);
 	const struct operand end = at_month_end(y);
-	if (lasts(&wanted, days) || lasts(&wanted, days_between(x, &end)))
+	if (lasts(&wanted, days) ||
+	    ((int)x->value % ENTITY_MONTH == 0 && lasts(&wanted, days_between(x, &end))))
 		return true;
 	if (in_months) /* whole months or years, as in an age */
 		return floor(days / MEAN_MONTH_DAYS * wanted.figure / wanted.value) ==

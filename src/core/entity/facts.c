@@ -48,6 +48,7 @@ struct facts {
 	struct arena *scratch;
 	bool is_own;	    /* a price list in a source must give no operands */
 	enum claim_use use; /* of an open number, as the name of its variable tells */
+	int range_begin;    /* the 8 March of "8-10 March", not of "8 and 10 March"; else 0 */
 };
 
 /* ---- the set ---- */
@@ -328,6 +329,12 @@ static void add_claim(void *facts, const struct claim *read)
 		add_amount(f, &c);
 	} else if (e->kind == ENTITY_date) {
 		add_date(f, (int)e->value, e->year, c.weekdays);
+		for (int day = f->range_begin; day && day < (int)e->value; day++)
+			add_date(f, day, e->year, 0);
+		f->range_begin = e->begins_range && !str_has(e->written, "nd ") &&
+						 !str_has(e->written, " or ")
+					 ? (int)e->value
+					 : 0;
 		if (e->other)
 			add_date(f, e->other, e->year, c.weekdays);
 	} else if (e->kind == ENTITY_time) {
