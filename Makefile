@@ -180,6 +180,7 @@ $(BUILD)/obj/src/core/check/language.o $T/obj/src/core/check/language.o: src/cor
 $(BUILD)/obj/src/app/sandbox.o $T/obj/src/app/sandbox.o: src/app/sandbox.sh
 $(BUILD)/obj/src/app/migrate.o $T/obj/src/app/migrate.o: $(wildcard sql/*.sql)
 $(BUILD)/obj/src/app/verify.o $T/obj/src/app/verify.o: sql/invariants.sql
+$(BUILD)/obj/src/app/report.o $T/obj/src/app/report.o: sql/report.sql
 $(BUILD)/obj/src/app/profiles.o $T/obj/src/app/profiles.o: config/schema/job.schema.json
 
 # The command lines as text: when they change, what they made is made again.

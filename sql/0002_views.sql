@@ -96,65 +96,6 @@ create function share_interval(k bigint, n bigint, out low int, out high int) la
 	where n > 0
 $$;
 
--- Arms of A/B comparisons side by side, of a batch or (null) of all jobs: a row for each version (profile_sha) of an arm, so that what
--- was changed on the way is not mixed. Shares are of ended jobs, in permille with their intervals: delivered is passed or direct; a red
--- check is one of the first draft (before), of the draft that the outcome names (after). Sums and p95_ms are of ended jobs, too.
-create function arms(of_batch text) returns table (profile text, arm text, profile_sha bytea, n_jobs bigint, n_open bigint, n_passed bigint,
-	n_direct bigint, n_escalated bigint, n_failed bigint, delivered_permille int, delivered_low int, delivered_high int, n_drafted bigint,
-	n_red_before bigint, n_red_after bigint, red_after_permille int, red_after_low int, red_after_high int, tokens_in bigint,
-	tokens_out bigint, cost_micro_usd bigint, cost_micro_usd_per_job bigint, p95_ms bigint) language sql stable as $$
-	select a.profile, a.arm, a.profile_sha, a.n_jobs, a.n_jobs - a.n_ended, a.n_passed, a.n_direct, a.n_escalated, a.n_failed,
-		1000 * (a.n_passed + a.n_direct) / nullif(a.n_ended, 0), d.low, d.high,
-		a.n_drafted, a.n_red_before, a.n_red_after, 1000 * a.n_red_after / nullif(a.n_drafted, 0), r.low, r.high,
-		a.tokens_in, a.tokens_out, a.cost_micro_usd, a.cost_micro_usd / nullif(a.n_ended, 0), a.p95_ms
-	from (
-		select j.profile, j.arm, j.profile_sha, count(*) as n_jobs, count(j.outcome) as n_ended,
-			count(*) filter (where j.outcome = 'passed') as n_passed, count(*) filter (where j.outcome = 'direct') as n_direct,
-			count(*) filter (where j.outcome = 'escalated') as n_escalated, count(*) filter (where j.outcome = 'failed') as n_failed,
-			count(v.job_no) filter (where j.outcome is not null) as n_drafted,
-			count(*) filter (where j.outcome is not null and v.first_n_failed > 0) as n_red_before,
-			count(*) filter (where j.outcome is not null and v.last_n_failed > 0) as n_red_after,
-			coalesce(sum(j.tokens_in), 0)::bigint as tokens_in, coalesce(sum(j.tokens_out), 0)::bigint as tokens_out,
-			coalesce(sum(j.cost_micro_usd), 0)::bigint as cost_micro_usd,
-			percentile_disc(0.95) within group (order by j.elapsed_ms) as p95_ms
-		from draftmill.v_job j left join draftmill.v_violation v using (job_no)
-		where j.arm is not null and (of_batch is null or j.batch = of_batch)
-		group by 1, 2, 3) a
-	left join lateral draftmill.share_interval(a.n_passed + a.n_direct, a.n_ended) d on true
-	left join lateral draftmill.share_interval(a.n_red_after, a.n_drafted) r on true
-$$;
-create view v_arm as select * from arms(null);
-
--- What the critic reads, in input tokens a call, by version, of a batch or (null) of all jobs. baseline: of the version's first calls, all
--- batches together (critic_baseline; while it has had fewer than 20, of those there are). first: a job's first critique; later: those after
--- it, whose draft has been refined. last_day: the latest day, UTC, with a call. growth: that day's mean by the baseline, in permille.
-create function critic_input(of_batch text) returns table (profile text, arm text, profile_sha bytea, n_calls bigint, baseline bigint,
-	mean bigint, first_mean bigint, later_mean bigint, last_day date, last_day_mean bigint, growth_permille bigint) language sql stable as $$
-	with c as (
-		select v.profile, v.arm, v.profile_sha, v.tokens_in, (v.at at time zone 'UTC')::date as day,
-			row_number() over (partition by v.job_no order by v.call_no) = 1 as is_first
-		from draftmill.v_call v
-		where v.role = 'critic' and v.tokens_in is not null and (of_batch is null or v.batch = of_batch)
-	), d as (
-		select c.profile, c.arm, c.profile_sha, c.day, count(*) as n, sum(c.tokens_in) as tokens,
-			count(*) filter (where c.is_first) as n_first, coalesce(sum(c.tokens_in) filter (where c.is_first), 0) as first_tokens
-		from c group by 1, 2, 3, 4
-	), g as (
-		select d.profile, d.arm, d.profile_sha, sum(d.n)::bigint as n_calls, round(sum(d.tokens) / sum(d.n))::bigint as mean,
-			round(sum(d.first_tokens) / nullif(sum(d.n_first), 0))::bigint as first_mean,
-			round(sum(d.tokens - d.first_tokens) / nullif(sum(d.n - d.n_first), 0))::bigint as later_mean, max(d.day) as last_day,
-			(array_agg(round(d.tokens / d.n)::bigint order by d.day desc))[1] as last_day_mean
-		from d group by 1, 2, 3
-	)
-	select g.profile, g.arm, g.profile_sha, g.n_calls, b.tokens_in, g.mean, g.first_mean, g.later_mean, g.last_day, g.last_day_mean,
-		round(1000 * g.last_day_mean / nullif(b.tokens_in, 0)::numeric)::bigint
-	from g
-	left join draftmill.critic_baseline s using (profile_sha)
-	cross join lateral (
-		select coalesce(s.tokens_in, (draftmill.first_critic_input(g.profile_sha)).tokens_in) as tokens_in) b
-$$;
-create view v_critic_input as select * from critic_input(null);
-
 -- One row a stored profile: what tells two of them apart where results stand side by side. Of one checks_sha are profiles with the same
 -- checks on the same parts.
 create view v_profile as
@@ -162,10 +103,10 @@ select profile_sha, name, body::json ->> 'mode' as mode,
 	sha256(convert_to(concat(body::json ->> 'checks', body::json ->> 'fields'), 'UTF8')) as checks_sha
 from profile;
 
-revoke all on function share_interval(bigint, bigint), arms(text), critic_input(text) from public;
-grant execute on function share_interval(bigint, bigint), arms(text), critic_input(text)
+revoke all on function share_interval(bigint, bigint) from public;
+grant execute on function share_interval(bigint, bigint)
 	to draftmill_worker, draftmill_operator, draftmill_reader;
-grant select on v_call, v_critique, v_failure, v_intent, v_unanswered, v_job, v_profile, v_violation, v_arm, v_critic_input
+grant select on v_call, v_critique, v_failure, v_intent, v_unanswered, v_job, v_profile, v_violation
 	to draftmill_worker, draftmill_operator, draftmill_reader;
 grant select on v_call, v_job to draftmill_reviewer;
 

@@ -33,12 +33,18 @@
 	X(messages_total,          counter,   1,       (RESULT), "records of the job topics whose row is committed") \
 	X(jobs_taken_over_total,   counter,   1,       (NONE), "jobs that another worker left or that were parked") \
 	X(jobs_ended_total,        counter,   1,       (OUTCOME_AND_STOP_REASON), "jobs whose outcome this worker has committed") \
+	X(red_first_drafts_total,  counter,   1,       (NONE), "of these, jobs with a loop whose first draft had a red check") \
+	X(red_final_texts_total,   counter,   1,       (NONE), "jobs with a loop whose final text has a red check") \
+	X(critiques_total,         counter,   1,       (NONE), "critiques by the critic whose input tokens are known") \
+	X(critic_tokens_total,     counter,   1,       (NONE), "input tokens of these") \
+	X(issues_total,            counter,   1,       (SEVERITY), "issues that the critic has named") \
 	X(jobs_in_flight,          gauge,     1,       (NONE), "jobs and messages in memory") \
 	X(jobs_waiting,            gauge,     1,       (NONE), "of these, jobs that wait for a slot, a retry or a probe") \
 	X(jobs_parked,             gauge,     1,       (NONE), "jobs of the whole fleet that wait in the database") \
 	X(calls_total,             counter,   1,       (MODEL, ROLE, CLASS), "attempts of calls that have ended, retried ones too, by the class of the reply") \
 	X(calls_open,              gauge,     1,       (MODEL), "slots taken: calls on the wire or just before") \
 	X(model_at_fault,          gauge,     1,       (MODEL), "1: this worker parks the model's jobs") \
+	X(model_sunset_seconds,    gauge,     1000,    (MODEL), "Unix time from which the model is not served; 0: its row names none") \
 	X(probes_total,            counter,   1,       (MODEL, CLASS), "probes that have ended") \
 	X(probe_cost_usd_total,    counter,   1000000, (MODEL), "money spent on probes; no job is charged") \
 	X(tokens_total,            counter,   1,       (MODEL, KIND), "tokens that replies told; cached ones are part of the input") \

@@ -1,21 +1,29 @@
 /*
- * app/report.h - what became of a batch, or of everything: figures of the trail, made by one query, so of one moment.
+ * app/report.h - what became of a batch, or of all jobs, and which alarms are on.
  *
- * Jobs by outcome and stop reason; texts with a red check before (first draft) and after (the draft that the outcome names, else
- * the latest), of jobs that have ended; tokens and money as the outcomes state them; calls by role; time of a job from intake to
- * outcome, and `own`, the part of it without model calls (the views v_job, v_violation, v_call of sql/ say what is counted).
- * A dead letter has no batch: they are counted for all. Percentiles are values that occurred.
+ * One query makes a report, so all its figures are of one moment. sql/report.sql is that query,
+ * and sql/README.md says what is counted.
  */
 #ifndef APP_REPORT_H
 #define APP_REPORT_H
 
 #include "app/page.h"
+#include "app/settings.h"
 #include "base/json.h"
 #include "io/pg.h"
 
-/* @batch NULL: everything. json_free(*out). */
+/* @batch NULL: all jobs. The caller frees *out with json_free(). */
 enum status report_load(struct pg *, const char *batch, struct json **out,
 			struct err *err) MUST_CHECK;
 void report_text(const struct json *, struct page *);
+
+/* The list "alarms" in *out holds those that are on. The settings tell the sunsets of the models.
+ * The caller frees *out with json_free(). */
+enum status report_load_alarms(struct pg *, const struct settings *, struct json **out,
+			       struct err *err) MUST_CHECK;
+void report_alarms_text(const struct json *, struct page *);
+
+/* Whether so many jobs are not in the sums by day that a report will be slow. */
+bool report_will_be_slow(struct pg *);
 
 #endif

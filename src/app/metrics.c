@@ -14,6 +14,7 @@ enum dimension {
 	ROLE,
 	CLASS,
 	KIND,
+	SEVERITY,
 	STAGE,
 	TOPIC,
 	PARTITION,
@@ -24,6 +25,7 @@ enum dimension {
 static const char *const parts[] = {READY_PARTS(X)}, *const stages[] = {STAGES(X)};
 #undef X
 static const char *const versions[] = {DRAFTMILL_VERSION};
+static const char *const severities[] = {"1", "2", "3", "4", "5"};
 static const char *const results[] = {"job", "duplicate", "dead_letter"}; /* by enum settled */
 static const char *const kinds[] = {"input", "cached", "output"};	  /* by enum token_kind */
 
@@ -42,6 +44,7 @@ static const struct label {
 	[ROLE] = {"role", &stages[STAGE_generator], ROLE_NONE},
 	[CLASS] = {"class", reply_class_names, N_REPLY_CLASSES},
 	[KIND] = {"kind", VALUES(kinds)},
+	[SEVERITY] = {"severity", VALUES(severities)},
 	[STAGE] = {"stage", VALUES(stages)},
 	[TOPIC] = {"topic", NULL, 0}, /* of the settings */
 	[PARTITION] = {"partition", NULL, METRIC_PARTITIONS},
@@ -112,6 +115,10 @@ struct metrics *metrics_new(const struct settings *settings)
 	m->label[MODEL].n = 0;
 	(void)metrics_model(m, &(struct model){.name = STR("")});
 	metrics_set(m, build_info, 1, 0);
+	for (int i = 0; i < settings->n_model; i++)
+		if (settings->model[i].sunset_ms)
+			metrics_set(m, model_sunset_seconds, settings->model[i].sunset_ms,
+				    metrics_model(m, &settings->model[i]));
 	return m;
 }
 

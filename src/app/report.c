@@ -1,82 +1,33 @@
+/* Loads the report and the alarms from the database, and prints them for a terminal. */
 #include "app/report.h"
 
 #include "app/ask.h"
+#include "app/panels.h"
+#include "base/embed.h"
 
-/* clang-format off */
-/* $1 batch or null. Critiques that are not valid have no score and stay out of its mean. */
-static const char report_sql[] =
-	"with j as materialized (select * from draftmill.v_job where $1::text is null or batch = $1), "
-	"  o as (select * from j where outcome is not null), "
-	"  p as materialized (select * from draftmill.v_profile) " /* which reads each body, once */
-	"select json_build_object( "
-	"'batch', $1::text, "
-	"'n_jobs', (select count(*) from j), "
-	"'n_open', (select count(*) from j where outcome is null), "
-	"'n_reflect', (select count(*) from o where o.outcome = 'passed' and profile_sha in ( "
-	"  select profile_sha from draftmill.profile where body::json ->> 'mode' = 'reflect')), "
-	"'outcomes', (select coalesce(json_agg(x order by rank, stop_reason), '[]') from ( "
-	"  select o.outcome, stop_reason, count(*) as n, min(rank) as rank "
-	"  from o left join draftmill.stop_reason on name = stop_reason group by 1, 2) x), "
-	"'dead_letters', (select coalesce(json_agg(x order by n desc, reason), '[]') from ( "
-	"  select reason, count(*) as n from draftmill.dead_letter group by 1) x), "
-	"'violations', (select row_to_json(x) from ( "
-	"  select count(*) as n_jobs, count(*) filter (where first_n_failed > 0) as n_before, "
-	"    count(*) filter (where last_n_failed > 0) as n_after "
-	"  from o join draftmill.v_violation using (job_no)) x), "
-	"'profiles', (select coalesce(json_agg(x order by checks, profile, mode), '[]') from ( "
-	"  select p.name as profile, p.mode, encode(p.checks_sha, 'hex') as checks, count(*) as n_jobs, "
-	"    count(first_n_failed) as n_texts, count(*) filter (where first_n_failed > 0) as n_before, "
-	"    count(*) filter (where last_n_failed > 0) as n_after, round(avg(tokens_in + tokens_out))::bigint as tokens_per_job, "
-	"    round(avg(cost_micro_usd))::bigint as cost_micro_usd_per_job, "
-	"    percentile_disc(0.95) within group (order by elapsed_ms) as p95_ms "
-	"  from o join p using (profile_sha) "
-	"    left join draftmill.v_violation v using (job_no) "
-	"  group by p.name, p.mode, p.checks_sha) x), "
-	"'critiques', (select row_to_json(x) from ( "
-	"  select count(*) filter (where valid) as n_valid, count(*) filter (where not valid) as n_invalid, "
-	"    count(*) filter (where shape = 'fence') as n_fence, count(*) filter (where shape = 'prose') as n_prose, "
-	"    count(*) filter (where shape = 'thinking') as n_thinking, "
-	"    count(*) filter (where n_cut > 0) as n_cut, count(*) filter (where n_unlisted > 0) as n_unlisted, "
-	"    count(*) filter (where valid and c.score is null) as n_unscored, "
-	"    round(avg(c.score) filter (where valid) * 10)::bigint as score_mean_tenths, "
-	"    (select coalesce(sum(n_unanchored), 0)::bigint from draftmill.v_critique "
-	"      where $1::text is null or batch = $1) as n_unanchored, "
-	"    (select coalesce(sum(n_miscited), 0)::bigint from draftmill.v_critique "
-	"      where $1::text is null or batch = $1) as n_miscited "
-	"  from j join draftmill.critique c using (job_no)) x), "
-	"'fixes', (select row_to_json(x) from ( "
-	"  select coalesce(sum(n_places), 0)::bigint as n_places, coalesce(sum(n_edits), 0)::bigint as n_edits, "
-	"    count(*) filter (where n_places = 0) as n_rewrites, "
-	"    count(*) filter (where n_places = 0 and rejected is null) as n_rewrites_taken "
-	"  from draftmill.v_call where n_places is not null and ($1::text is null or batch = $1)) x), "
-	"'spent', (select row_to_json(x) from ( "
-	"  select count(*) as n_jobs, coalesce(sum(tokens_in), 0)::bigint as tokens_in, "
-	"    coalesce(sum(tokens_cached), 0)::bigint as tokens_cached, coalesce(sum(tokens_out), 0)::bigint as tokens_out, "
-	"    coalesce(sum(cost_micro_usd), 0)::bigint as cost_micro_usd, "
-	"    round(sum(cost_micro_usd) / nullif(count(*) filter ( "
-	"      where outcome in ('passed', 'direct')), 0))::bigint as cost_micro_usd_per_sendable, "
-	"    round(avg(cost_micro_usd))::bigint as cost_micro_usd_per_job from o) x), "
-	"'calls', (select coalesce(json_agg(x order by first), '[]') from ( "
-	"  select role, count(*) as n, count(*) filter (where fact <> 'replied') as n_failed, "
-	"    coalesce(sum(tokens_in), 0)::bigint as tokens_in, coalesce(sum(tokens_out), 0)::bigint as tokens_out, "
-	"    coalesce(sum(cost_micro_usd), 0)::bigint as cost_micro_usd, min(call_no) as first, "
-	"    percentile_disc(0.5) within group (order by latency_ms) as p50_ms, "
-	"    percentile_disc(0.95) within group (order by latency_ms) as p95_ms "
-	"  from draftmill.v_call where $1::text is null or batch = $1 group by role) x), "
-	"'failures', (select coalesce(json_agg(x order by model, n desc, class), '[]') from ( "
-	"  select coalesce(model_asked, role) as model, class, count(*) as n "
-	"  from draftmill.v_failure where $1::text is null or batch = $1 group by 1, 2) x), "
-	"'elapsed', (select row_to_json(x) from ( "
-	"  select count(*) as n, percentile_disc(0.5) within group (order by elapsed_ms) as p50_ms, "
-	"    percentile_disc(0.95) within group (order by elapsed_ms) as p95_ms from o) x), "
-	"'critic_input', (select coalesce(json_agg(x order by profile, arm, n_calls desc), '[]') from ( "
-	"  select c.*, encode(profile_sha, 'hex') as version from draftmill.critic_input($1) c) x), "
-	"'arms', (select coalesce(json_agg(x order by profile, arm, n_jobs desc), '[]') from ( "
-	"  select a.*, encode(profile_sha, 'hex') as version from draftmill.arms($1) a) x), "
-	"'own', (select row_to_json(x) from ( "
-	"  select count(*) as n, percentile_disc(0.5) within group (order by own_ms) as p50_ms, "
-	"    percentile_disc(0.95) within group (order by own_ms) as p95_ms from o) x))";
-/* clang-format on */
+#include <ctype.h>
+
+enum { LINE_COLUMNS = 96, NAME_COLUMNS = 22, CELL_COLUMNS = 12 };
+enum { WEEKS_SHOWN = 4 };
+enum { EDITS_PERMILLE_MAX = 100 }; /* over it, early drafts mislead their readers */
+enum { SUNSETS_BYTES_MAX = 1 << 20 };
+
+EMBED(report_sql, "sql/report.sql");
+
+bool report_will_be_slow(struct pg *pg)
+{
+	struct json *answer;
+	struct err err;
+
+	if (ask(pg, "select to_json(exists (select from draftmill.unsummed offset 20000))", NULL, 0,
+		&answer, &err) != ST_OK)
+		return false; /* the report itself will tell the error */
+
+	const bool is_behind = json_bool(answer);
+
+	json_free(answer);
+	return is_behind;
+}
 
 enum status report_load(struct pg *pg, const char *batch, struct json **out, struct err *err)
 {
@@ -91,6 +42,23 @@ static void put_share(struct page *p, int64_t n, int64_t of)
 
 	page_printf(p, "%12lld%8lld.%lld %%\n", (long long)n, (long long)permille / 10,
 		    (long long)permille % 10);
+}
+
+static void put_people(struct page *p, const struct json *report)
+{
+	const struct json *cases = json_get(report, "cases"), *sample = json_get(report, "sample");
+
+	if (json_size(cases) || ask_number(report, "n_cases_waiting") > 0) {
+		page_fill(p, report,
+			  "\n*CASES                               *       cases\n"
+			  "  waiting                           {n_cases_waiting:12}\n");
+		page_fill_each(p, cases, "  {state:-17}{why:-17}{n:12}\n");
+	}
+	if (ask_number(sample, "n_scores") > 0)
+		page_fill(p, sample,
+			  "\n*SAMPLE of passed texts              *      scores        mean     under 3\n"
+			  "  scored by people, 1 to 5          {n_scores:12}{mean_hundredths/2:12}"
+			  "{under_3_permille/1:10} %\n");
 }
 
 static void put_jobs(struct page *p, const struct json *report, bool of_all)
@@ -110,6 +78,9 @@ static void put_jobs(struct page *p, const struct json *report, bool of_all)
 	page_fill(p, report,
 		  "  all                               {n_jobs:12}\n"
 		  "[  passed by their own writer alone  {n_reflect:11}  (mode reflect)\n]");
+	page_printf(p, "  texts that may be sent            ");
+	put_share(p, ask_number(report, "n_sendable"), n_job);
+	put_people(p, report);
 	page_fill(p, report,
 		  of_all ? "\n*DEAD LETTERS                        *    messages\n"
 			 : "\n*DEAD LETTERS of all batches         *    messages\n");
@@ -216,6 +187,91 @@ static void put_critic_input(struct page *p, const struct json *versions)
 		       "{growth_permille/1:12}\n");
 }
 
+static void put_early_drafts(struct page *p, const struct json *drafts)
+{
+	if (ask_number(drafts, "n_jobs") <= 0)
+		return;
+	page_fill(p, drafts,
+		  "\n*EARLY DRAFTS                        *        jobs       share\n"
+		  "  text that the edits change        {n_jobs:12}{changed_permille/1:10} %\n");
+	if (ask_number(drafts, "changed_permille") > EDITS_PERMILLE_MAX)
+		page_printf(p, "  That is over 10 %%: do not show these drafts early.\n");
+}
+
+static void put_judge(struct page *p, const struct json *questions)
+{
+	if (!json_size(questions))
+		return;
+	page_fill(p, questions,
+		  "\n*JUDGE, all weeks        *        wins        ties      losses  win rate %"
+		  "        95 %  more pairs\n");
+	page_fill_each(p, questions,
+		       "  {kind:-22}{n_win:12}{n_tie:12}{n_loss:12}{rate/1:12}{low/1:6}-{high/1:5}"
+		       "{n_more:12}\n");
+}
+
+/* ---- the panels ---- */
+
+/* Breaks the text at blanks, but not between a number and the word after it. */
+static void put_paragraph(struct page *p, const char *text)
+{
+	while (strlen(text) > LINE_COLUMNS) {
+		int n = LINE_COLUMNS;
+
+		while (n > 1 && (text[n] != ' ' || isdigit((unsigned char)text[n - 1])))
+			n--;
+		page_printf(p, "  %.*s\n", n, text);
+		text += n + 1;
+	}
+	page_printf(p, "  %s\n", text);
+}
+
+static void put_heading(struct page *p, const char *heading)
+{
+	page_printf(p, "\n");
+	page_ink(p, INK_BOLD);
+	for (; *heading; heading++)
+		page_printf(p, "%c", toupper((unsigned char)*heading));
+	page_ink(p, INK_PLAIN);
+	page_printf(p, "\n");
+}
+
+static void put_cell(struct page *p, const char *text)
+{
+	/* The cent sign takes two bytes and one column. */
+	page_printf(p, "%*s", CELL_COLUMNS + (strstr(text, "¢") ? 1 : 0), text);
+}
+
+static void put_panel(struct page *p, const struct wording *w, const struct panel *panel,
+		      int n_shown)
+{
+	put_heading(p, panel->heading);
+	put_paragraph(p, panel->sentence);
+	if (panel->n_row == 0)
+		return;
+	page_printf(p, "  %-*s", NAME_COLUMNS, "");
+	for (int c = 0; c < panel->n_column; c++)
+		put_cell(p, panel->column[c].head);
+	for (int r = panel->n_row > n_shown ? panel->n_row - n_shown : 0; r < panel->n_row; r++) {
+		page_printf(p, "\n  %-*s", NAME_COLUMNS, panel->row[r].name);
+		for (int c = 0; c < panel->n_column; c++)
+			put_cell(p, panel_value(w, panel->column[c].unit, panel->row[r].value[c]));
+	}
+	page_printf(p, "\n");
+}
+
+static void put_panels(struct page *p, const struct json *figures)
+{
+	const struct wording english = {.a = arena_new()};
+
+	for (enum panel_kind kind = 0; kind < N_PANELS; kind++)
+		put_panel(p, &english, panel_make(&english, figures, kind),
+			  kind == PANEL_ENDS ? PANEL_ROWS : WEEKS_SHOWN);
+	put_heading(p, "Is it worth it here?");
+	put_paragraph(p, panels_worth(&english, figures));
+	arena_free(english.a);
+}
+
 void report_text(const struct json *report, struct page *p)
 {
 	bool of_all = json_kind(json_get(report, "batch")) != JSON_STRING;
@@ -226,6 +282,7 @@ void report_text(const struct json *report, struct page *p)
 	put_profiles(p, json_get(report, "profiles"));
 	page_fill(p, json_get(report, "critiques"), critiques_form);
 	page_fill(p, json_get(report, "fixes"), fixes_form);
+	put_early_drafts(p, json_get(report, "early_drafts"));
 	page_fill(p, json_get(report, "spent"), spent_form);
 	page_fill(p, report,
 		  "\n*CALLS by role                       *"
@@ -239,4 +296,64 @@ void report_text(const struct json *report, struct page *p)
 		  "  in all                            {n:12}{p50_ms:12}{p95_ms:12}\n");
 	page_fill(p, json_get(report, "own"),
 		  "  without its model calls           {n:12}{p50_ms:12}{p95_ms:12}\n");
+	put_judge(p, json_get(report, "judge"));
+	put_panels(p, json_get(report, "panels"));
+}
+
+/* ---- alarms ---- */
+
+/* $1 maps the names of models to their sunsets, in Unix milliseconds. */
+static const char alarms_sql[] =
+	"select json_build_object("
+	" 'profiles', array(select to_json(p) from draftmill.v_alarm_period p order by profile),"
+	" 'alarms', array(select to_json(x) from ("
+	"  select alarm, profile, finding, meaning, fix,"
+	"   replace(command, 'PROFILE', coalesce(profile, '')) as command"
+	"  from (select * from draftmill.v_alarm"
+	"   union all"
+	"   select alarm, null, format('the sunset of model %s is on %s', key, sunset::date)"
+	"   from json_each_text($1), to_timestamp(value::bigint / 1000) as sunset,"
+	"    draftmill.alarm_rule"
+	"   where alarm = 'sunset' and sunset < now() + threshold * interval '1 day') found"
+	"  join draftmill.alarm_rule using (alarm) order by profile, alarm, finding) x))";
+
+enum status report_load_alarms(struct pg *pg, const struct settings *settings, struct json **out,
+			       struct err *err)
+{
+	struct buf sunsets = BUF(SUNSETS_BYTES_MAX);
+	struct json_out o = {.buf = &sunsets};
+
+	json_open(&o, NULL, '{');
+	for (int i = 0; i < settings->n_model; i++)
+		if (settings->model[i].sunset_ms)
+			json_put_int(&o, settings->model[i].name.p, settings->model[i].sunset_ms);
+	json_close(&o, '}');
+
+	const enum status status = ask(pg, alarms_sql, (const char *[]){sunsets.p}, 1, out, err);
+
+	buf_release(&sunsets);
+	return status;
+}
+
+void report_alarms_text(const struct json *answer, struct page *p)
+{
+	const struct json *alarms = json_get(answer, "alarms");
+	const struct json *profiles = json_get(answer, "profiles");
+
+	page_fill_each(p, alarms,
+		       "*ALARM {alarm}*[, profile {profile}]\n"
+		       "  found  {finding}\n"
+		       "  means  {meaning}\n"
+		       "  first  {command}\n"
+		       "  fix    {fix}\n\n");
+	for (size_t i = 0; i < json_size(profiles); i++) {
+		const struct json *profile = json_item(profiles, i);
+
+		page_fill(p, profile, "Profile {profile} has {n_jobs#job} since {since}");
+		page_printf(p, "%s.\n", ask_true(profile, "has_enough") ? "" : ": too few to judge");
+	}
+	if (!json_size(profiles))
+		page_printf(p, "No job has ended in the last 7 days.\n");
+	page_count(p, (int64_t)json_size(alarms), "alarm");
+	page_printf(p, ".\n");
 }

@@ -368,6 +368,31 @@ static void refused(struct run *r, const struct stored_why *why)
 			loop_history(r->loop));
 }
 
+/* Counts what the alerts about the quality of the loop need. */
+static void count_quality(const struct run *r)
+{
+	struct metrics *m = r->runs->c.metrics;
+	const struct critique *critique = r->out.role == ROLE_critic ? r->out.critique : NULL;
+
+	if (critique && r->rows.step.tokens_in != ROW_NULL) {
+		metrics_add(m, critiques_total, 1, 0);
+		metrics_add(m, critic_tokens_total, r->rows.step.tokens_in, 0);
+	}
+	for (int i = 0; critique && critique->valid && i < critique->n_issue; i++)
+		metrics_add(m, issues_total, 1, (int)critique->issue[i].severity - 1);
+	if (!r->out.finished || r->out.finish.draft_no < 0 || !r->loop)
+		return;
+
+	const struct history *h = loop_history(r->loop);
+	const struct draft *first = &h->draft[h->choice ? h->choice->draft_no : 0];
+	const struct draft *final = &h->draft[r->out.finish.draft_no];
+
+	if (h->profile->mode != MODE_oneshot && h->job->round == 0) {
+		metrics_add(m, red_first_drafts_total, first->n_failed > 0, 0);
+		metrics_add(m, red_final_texts_total, final->n_failed > 0, 0);
+	}
+}
+
 static void count_stored(const struct run *r)
 {
 	struct metrics *m = r->runs->c.metrics;
@@ -375,6 +400,7 @@ static void count_stored(const struct run *r)
 	const int64_t n[] = {s->tokens_in, s->tokens_cached, s->tokens_out}; /* enum token_kind */
 	const int model = metrics_model(m, r->out.model);
 
+	count_quality(r);
 	metrics_add(m, cost_usd_total, s->cost_micro_usd, model);
 	for (int i = 0; i < 3; i++)
 		metrics_add(m, tokens_total, n[i] == ROW_NULL ? 0 : n[i], model, i);

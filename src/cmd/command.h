@@ -13,7 +13,7 @@
 /* clang-format off */
 #define EXIT_STATUSES(X) \
 	X(DONE, 0, "done") \
-	X(NO, 1, "`try`: not all passed. `check text`: a hard check is red. `topics`: one is missing or denied. `profile test`: a sample ended otherwise. `verify`, `show`: the trail does not verify") \
+	X(NO, 1, "`try`: not all passed. `check text`: a hard check is red. `report --alarms`: an alarm is on. `topics`: one is missing or denied. `profile test`: a sample ended otherwise. `verify`, `show`: the trail does not verify") \
 	X(USAGE, 64, "wrong usage") \
 	X(DATA, 65, "some input is invalid or became a dead letter; the rest was done. `show`, `report`, `verify`, `profile`: there is no such thing, or several") \
 	X(UNAVAILABLE, 69, "the database or the broker does not answer, or has no schema") \

@@ -238,6 +238,7 @@ struct fleet *fleet_open(struct reactor *reactor, const struct fleet_config *con
 	f->n_alive = 1;
 	STAILQ_INIT(&f->queue);
 	snprintf(name, sizeof name, "draftmill-control/%.32s:%d", config->host, (int)getpid());
+	f->sums = sums_new(reactor, config->conninfo);
 	f->pg = pg_open(reactor, config->conninfo, name, &fleet_connection, f);
 	int64_t beat_ms = f->lease_ms / 3 < BEAT_MS_MAX ? f->lease_ms / 3 : BEAT_MS_MAX;
 	f->tick = timer_new(reactor, on_tick, f);
@@ -256,6 +257,7 @@ void fleet_free(struct fleet *f)
 	if (!f)
 		return;
 	pg_free(f->pg);
+	sums_free(f->sums);
 	timer_close(f->tick);
 	timer_close(f->leave_limit);
 	op_queue_release(&f->queue);

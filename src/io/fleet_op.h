@@ -9,6 +9,7 @@
 #define FLEET_OP_H
 
 #include "io/fleet.h"
+#include "io/sums.h"
 #include "io/pg_row.h"
 
 #include <sys/queue.h>
@@ -97,6 +98,7 @@ struct fleet { /* fleet.c */
 	void *owner;
 	int64_t lease_ms;
 	struct pg *pg;
+	struct sums *sums;
 	struct timer *tick;
 	struct op_queue queue;
 

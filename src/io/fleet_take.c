@@ -189,12 +189,15 @@ static void count_finish(struct fleet *f, struct op *op)
 {
 	f->take.n_parked = pg_int(op->rows[0], 0, 0);
 	f->take.count_mono_ms = clock_mono_ms() + COUNT_PARKED_MS;
+	if (str_is(pg_text(op->rows[0], 0, 1), "t"))
+		sums_catch_up(f->sums);
 }
 
 static const struct op_kind count_parked = {
 	.name = "count_parked",
 	.statement = {{"fleet_parked",
-		       "select count(*) from draftmill.todo where parked_for is not null", NULL}},
+		       "select count(*), draftmill.sums_are_due()"
+" from draftmill.todo where parked_for is not null", NULL}},
 	.finish = count_finish,
 };
 

@@ -1,0 +1,256 @@
+-- Sums by day, so that reports need not read millions of jobs.
+--
+-- The commit that ends a job or a case also queues it in `unsummed`. A worker moves queued jobs
+-- into `day_sum`, in one transaction. A reader adds the queued jobs to the stored sums. So each
+-- snapshot counts each job exactly once, whether a worker runs or not.
+set role draftmill_owner;
+set search_path = draftmill;
+
+create table unsummed (
+	job_no bigint,
+	ended  text,                                   -- the table with the new row: outcome, case_end
+	primary key (job_no, ended)
+);
+
+create function queue_for_sums() returns trigger
+language plpgsql security definer set search_path = draftmill, pg_temp as $$
+begin
+	insert into unsummed select job_no, tg_table_name from added on conflict do nothing;
+	return null;
+end $$;
+create trigger queue_for_sums after insert on outcome referencing new table as added
+	for each statement execute function queue_for_sums();
+create trigger queue_for_sums after insert on case_end referencing new table as added
+	for each statement execute function queue_for_sums();
+
+-- It holds no personal data, and it outlives the months of the trail.
+create table day_sum (
+	batch       text collate "C",                  -- '': all jobs, with a batch or without
+	measure     text collate "C",                  -- these three: see job_measures()
+	kind        text collate "C",
+	item        text collate "C",
+	day         date,                              -- UTC; when the job or the case ended
+	profile     text collate "C",
+	profile_sha bytea,
+	arm         text collate "C",                  -- '': none
+	bin         int,                               -- times fall into bins that are 2 % wide
+	n           bigint not null,                   -- these four describe the values
+	total       bigint not null,
+	squares     float8 not null,
+	largest     bigint not null,
+	primary key (measure, batch, kind, day, profile_sha, bin, item, profile, arm)
+) with (fillfactor = 90);
+
+-- The values that an ended job adds to the sums. A null value is not counted. A round after `back`
+-- adds its money, calls and critiques, but it is no further text.
+create function job_measures(number bigint, job_round int, taken_at timestamptz, o outcome)
+returns table (measure text, kind text, item text, value bigint) language sql stable as $$
+	select 'end', o.outcome, o.stop_reason, 0::bigint where job_round = 0
+	union all
+	select 'usage', v.kind, '', v.value
+	from (values ('tokens_in', o.tokens_in), ('tokens_cached', o.tokens_cached),
+		('tokens_out', o.tokens_out), ('cost', o.cost_micro_usd)) v (kind, value)
+	union all
+	-- The checks of the first draft and of the final text. The value is 1 if it was refined.
+	select 'checks', case when first.n_failed > 0 then 'red' else 'green' end,
+		case when final.n_failed > 0 then 'red' else 'green' end,
+		(final.from_draft_no is not null)::int
+	from (select n_failed from draftmill.draft where job_no = number and draft_no = (
+			select coalesce(sum(chosen_draft_no), 0) from draftmill.step
+			where job_no = number)) first,
+		(select n_failed, from_draft_no from draftmill.draft
+			where job_no = number and draft_no = coalesce(o.draft_no, draft_no)
+			order by draft_no desc limit 1) final
+	where job_round = 0
+	union all
+	-- One shot is what the generator cost up to its first draft. A job that never asked the
+	-- generator has nothing to compare.
+	select 'cost', v.kind, '', v.value
+	from (select sum(cost_micro_usd)::bigint as one_shot from draftmill.step
+		where job_no = number and role = 'generator' and step_no <= coalesce((select step_no
+			from draftmill.draft where job_no = number and draft_no = 0), step_no)) s,
+		lateral (values ('one_shot', s.one_shot),
+			('job', case when s.one_shot is not null then o.cost_micro_usd end),
+			('later_round', case when job_round > 0 then o.cost_micro_usd end)) v (kind, value)
+	union all
+	select 'time', role, '', latency_ms from draftmill.step
+	where job_no = number and call_no is not null
+	union all
+	select 'time', 'job', '', o.active_ms where job_round = 0 and o.n_calls > 0
+	union all
+	-- As elapsed_ms and own_ms of v_job.
+	select 'wall_time', v.kind, '', greatest(v.value, 0)
+	from cast(extract(epoch from o.at - taken_at) * 1000 as bigint) as elapsed,
+		(select coalesce(sum(latency_ms), 0)::bigint as ms from draftmill.step
+			where job_no = number and fact = 'replied') replies,
+		(select coalesce(sum(latency_ms), 0)::bigint as ms from draftmill.attempt
+			where job_no = number) attempts,
+		lateral (values ('elapsed', elapsed),
+			('own', elapsed - replies.ms - attempts.ms)) v (kind, value)
+	where job_round = 0
+	union all
+	select 'call', role, v.item, v.value
+	from draftmill.step, lateral (values ('cost', coalesce(cost_micro_usd, 0)),
+		('tokens_in', tokens_in), ('tokens_out', tokens_out),
+		('failed', case when fact <> 'replied' then 1 end),
+		('places', n_places), ('edits', n_edits),
+		('rewrites_taken', case when n_places = 0 then (rejected is null)::int end)) v (item, value)
+	where job_no = number and call_no is not null
+	union all
+	select 'critic_input',
+		case row_number() over (order by step_no) when 1 then 'first' else 'later' end, '', tokens_in
+	from draftmill.step where job_no = number and role || '' = 'critic' -- not by step_critic
+		and tokens_in is not null
+	union all
+	select 'critique', v.kind, '', v.value
+	from draftmill.critique, lateral (values
+		(case when valid then 'valid' else 'invalid' end, 0),
+		('score', case when valid then score end), (nullif(shape, 'whole'), 0),
+		('unscored', case when valid and score is null then 0 end),
+		('cut', nullif(n_cut, 0)), ('unlisted', nullif(n_unlisted, 0))) v (kind, value)
+	where job_no = number and v.kind is not null
+	union all
+	select 'issue', v.kind, v.item, 0
+	from draftmill.issue i, lateral (select role = 'critic' as by_critic from draftmill.step
+			where job_no = number and step_no = i.step_no limit 1) s,
+		lateral (values ('severity', severity::text, by_critic), ('category', category, by_critic),
+			('unanchored', '', i.at is null and snippet ~ '\S'),
+			('miscited', '', miscited is not null)) v (kind, item, counts)
+	where i.job_no = number and v.counts
+	union all
+	select 'edits', v.kind, '', v.value
+	from draftmill.v_edit_share,
+		lateral (values ('bytes', n_bytes), ('changed', n_changed)) v (kind, value)
+	where job_no = number and n_bytes > 0
+	union all
+	select 'failure', coalesce(model_asked, role), class, 0 from draftmill.v_failure
+	where job_no = number and exists (select from draftmill.attempt where job_no = number)
+$$;
+
+-- The sums of these jobs and cases by batch; null means any measure, batch or profile. The settings
+-- pin the plan: it looks each job up by its number, however small the tables were when it was made.
+create function sums_of(queued unsummed[], of_measure text, of_batch text, of_profile text)
+returns setof day_sum language plpgsql stable security definer
+set search_path = draftmill, pg_temp set plan_cache_mode = force_generic_plan set jit = off
+set enable_seqscan = off set enable_bitmapscan = off set enable_nestloop = on
+set enable_hashjoin = off set enable_mergejoin = off set enable_sort = off set work_mem = '32MB' as $$
+begin
+	return query
+	with jobs as (
+		select * from unnest(queued) q, lateral (
+			select batch, profile, profile_sha, arm, round, at as taken_at from job
+			where job_no = q.job_no limit 1) j
+		where (of_batch is null or batch = of_batch) and (of_profile is null or profile = of_profile)),
+	measured as (
+		select j.batch, j.profile, j.profile_sha, j.arm, e.day, m.*
+		from jobs j, lateral (select o, (o.at at time zone 'UTC')::date as day from outcome o
+				where o.job_no = j.job_no limit 1) e,
+			job_measures(j.job_no, j.round, j.taken_at, e.o) m
+		where j.ended = 'outcome' and (of_measure is null or m.measure = of_measure)
+		union all
+		select j.batch, j.profile, j.profile_sha, j.arm, (c.at at time zone 'UTC')::date,
+			'case', case when c.n is not null then 'decided' when c.why = 'again' then 'replaced'
+				else 'closed undecided' end, c.why, 0
+		from jobs j, lateral (select * from case_end where job_no = j.job_no limit 1) c
+		where j.ended = 'case_end' and coalesce(of_measure, 'case') = 'case')
+	select batch, measure, coalesce(kind, ''),
+		-- A category that the critic made up may quote the text, so it is not kept.
+		case when (measure, kind) <> ('issue', 'category') or exists (select from profile p
+			where p.profile_sha = m.profile_sha and p.body::jsonb -> 'categories' ? item)
+			then item else '' end,
+		day, profile, profile_sha, coalesce(arm, ''),
+		case when measure in ('time', 'wall_time')
+			then floor(ln(greatest(value, 0.5::float8)) / ln(1.02::float8))::int else 0 end as bin,
+		count(*), sum(value)::bigint, sum(value::float8 * value), max(value)
+	from measured m where value is not null
+	group by batch, measure, kind, item, day, profile, profile_sha, arm, bin;
+end $$;
+
+-- The sums of one measure as they are now, for a batch and a profile; null means all. Several rows
+-- may have the same key.
+create function sums(of_measure text, of_batch text, of_profile text) returns setof day_sum
+language sql stable as $$
+	select * from draftmill.day_sum
+	where batch = coalesce(of_batch, '') and measure = of_measure
+		and (of_profile is null or profile = of_profile)
+	union all
+	select * from draftmill.sums_of(array(select q from draftmill.unsummed q),
+		of_measure, of_batch, of_profile)
+$$;
+
+-- The same for each batch by itself.
+create function batch_sums(of_measure text) returns setof day_sum language sql stable as $$
+	select * from (
+		select * from draftmill.day_sum where measure = of_measure
+		union all
+		select * from draftmill.sums_of(array(select q from draftmill.unsummed q),
+			of_measure, null, null)) s
+	where batch <> ''
+$$;
+
+-- Whether so many jobs are queued that readers would feel it.
+create function sums_are_due() returns boolean language sql stable as $$
+	select exists (select from draftmill.unsummed order by job_no offset 1000)
+$$;
+
+-- Moves up to @most queued jobs into the sums, and returns their number. Several sessions may call
+-- it at once: each takes other jobs, and all lock the sums in the same order.
+create function add_to_sums(most int default 2000) returns int
+language plpgsql security definer set search_path = draftmill, pg_temp
+set enable_nestloop = on set jit = off as $$
+declare
+	taken unsummed[];
+begin
+	lock table day_sum in row exclusive mode; -- waits for reset_sums()
+	with gone as (
+		delete from unsummed q where ctid = any(array(
+			select ctid from unsummed order by job_no limit most for update skip locked))
+		returning q)
+	select array(select q from gone) into taken;
+
+	insert into day_sum as old
+	select scope, measure, kind, item, day, profile, profile_sha, arm, bin,
+		sum(n), sum(total), sum(squares), max(largest)
+	from sums_of(taken, null, null, null), unnest(array['', nullif(batch, '')]) as scope
+	where scope is not null
+	group by 1, 2, 3, 4, 5, 6, 7, 8, 9 order by 1, 2, 3, 4, 5, 6, 7, 8, 9
+	on conflict on constraint day_sum_pkey do update
+	set n = old.n + excluded.n, total = old.total + excluded.total,
+		squares = old.squares + excluded.squares, largest = greatest(old.largest, excluded.largest);
+	return cardinality(taken);
+end $$;
+
+-- Does the workers' summing by hand, as after a bulk load.
+create procedure add_all_to_sums() language plpgsql as $$
+begin
+	while draftmill.add_to_sums(10000) > 0 loop
+		commit;
+	end loop;
+end $$;
+
+-- Forgets the sums and queues the whole trail again. Workers may go on. Only the owner may call it.
+create function reset_sums() returns void language sql set search_path = draftmill, pg_temp as $$
+	lock table day_sum in exclusive mode;
+	delete from day_sum;
+	insert into unsummed
+		select job_no, 'outcome' from outcome union all select job_no, 'case_end' from case_end
+		on conflict do nothing;
+$$;
+
+-- One row a job that has not ended. It reads the queue and not all jobs.
+create view v_running as
+select t.job_no, j.* from todo t, lateral (
+	select batch, profile, profile_sha, arm, round from job where job_no = t.job_no limit 1) j
+where t.what = 'run';
+
+revoke all on routine queue_for_sums, job_measures, sums_of, sums, batch_sums, sums_are_due,
+	add_to_sums, add_all_to_sums, reset_sums from public;
+grant select on unsummed, day_sum, v_running
+	to draftmill_worker, draftmill_operator, draftmill_reader, draftmill_reviewer;
+grant execute on function sums_of, sums, batch_sums
+	to draftmill_worker, draftmill_operator, draftmill_reader, draftmill_reviewer;
+grant execute on routine sums_are_due, add_to_sums, add_all_to_sums
+	to draftmill_worker, draftmill_operator;
+
+reset search_path;
+reset role;

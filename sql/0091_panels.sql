@@ -1,0 +1,307 @@
+-- The five panels, and the other figures that `report` and the desk show. All read the sums by day.
+--
+-- A panel is a function of a batch and a profile, where null means all, and a view of all jobs. It
+-- has rows for each week with jobs. Weeks begin on Monday, UTC. `changed` compares a week with the
+-- last one before it that has rows, and is true only where chance is ruled out with 95 % confidence.
+set role draftmill_owner;
+set search_path = draftmill;
+
+-- ---- statistics: @z is the width of an interval in standard deviations ----
+
+create function week_of(day date) returns date language sql immutable parallel safe as
+$$ select day - (day - date '1970-01-05') % 7 $$;
+
+-- How far Wilson's interval of the share k / n reaches below it.
+create function margin_below(k float8, n float8, z float8) returns float8
+language sql immutable parallel safe as $$
+	select case when n > 0
+		then k / n - (k + z * z / 2 - z * sqrt(k * (n - k) / n + z * z / 4)) / (n + z * z) end
+$$;
+
+-- Whether the interval of the difference of two shares leaves out zero (Newcombe 1998, method 10).
+create function shares_differ(k1 float8, n1 float8, k2 float8, n2 float8, z float8 default 1.96)
+returns boolean language sql immutable parallel safe set search_path = draftmill as $$
+	select case when n1 > 0 and n2 > 0 then
+		k1 / n1 - k2 / n2 > sqrt(margin_below(k1, n1, z) ^ 2 + margin_below(n2 - k2, n2, z) ^ 2)
+		or k2 / n2 - k1 / n1 > sqrt(margin_below(k2, n2, z) ^ 2 + margin_below(n1 - k1, n1, z) ^ 2) end
+$$;
+
+-- The squared standard error of a mean. It is null under 30 values, where it cannot be trusted.
+create function variance_of_mean(n float8, total float8, squares float8) returns float8
+language sql immutable parallel safe as
+$$ select case when n >= 30 then greatest(squares - total * total / n, 0) / (n - 1) / n end $$;
+
+-- A percentile of binned times: the largest time in the bin that holds it. That is a time that
+-- occurred, at most 2 % over the exact one. With @z it is an end of the percentile's interval, or
+-- null if there are too few times to have one.
+create function percentile(share numeric, counts numeric[], largest bigint[], z numeric default 0)
+returns bigint language sql immutable parallel safe as $$
+	select min(ms) from (
+		select ms, sum(n) over (order by ms) as n_within, sum(n) over () as n_all
+		from unnest(counts, largest) as bins (n, ms)) b
+	where n_within >= share * n_all + z * sqrt(share * (1 - share) * n_all)
+$$;
+
+-- Jobs that their owner took back say nothing about the loop.
+create function is_withdrawn(stop_reason text) returns boolean language sql immutable parallel safe as
+$$ select stop_reason in ('cancelled', 'superseded') $$;
+
+-- ---- the five panels ----
+
+-- How jobs end. n_alone of the week's n_jobs gave a text without a person; `changed` is about them.
+create function panel_ends(of_batch text default null, of_profile text default null)
+returns table (week date, outcome text, stop_reason text, n bigint, percent float8, n_jobs bigint,
+	n_alone bigint, alone_percent float8, changed boolean) language sql stable as $$
+	with ends as (
+		select draftmill.week_of(day) as week, kind as outcome, item as stop_reason, sum(n) as n
+		from draftmill.sums('end', of_batch, of_profile)
+		where not draftmill.is_withdrawn(item) group by 1, 2, 3),
+	weeks as (
+		select week, sum(n) as n_jobs, sum(n * (outcome in ('passed', 'direct'))::int) as n_alone
+		from ends group by 1)
+	select week, outcome, stop_reason, n, 100 * n / n_jobs, n_jobs, n_alone, 100 * n_alone / n_jobs,
+		changed
+	from ends join (
+		select *, draftmill.shares_differ(n_alone, n_jobs, lag(n_alone) over w, lag(n_jobs) over w)
+			as changed
+		from weeks window w as (order by week)) compared using (week)
+$$;
+
+-- Texts with a red check before the loop and after it. `changed` is about either share;
+-- 2.24 standard deviations give 95 % confidence for the two tests together.
+create function panel_checks(of_batch text default null, of_profile text default null)
+returns table (week date, n_texts bigint, n_before bigint, n_after bigint, before_percent float8,
+	after_percent float8, changed boolean) language sql stable as $$
+	select *, 100 * n_before / n, 100 * n_after / n,
+		draftmill.shares_differ(n_before, n, lag(n_before) over w, lag(n) over w, 2.24)
+		or draftmill.shares_differ(n_after, n, lag(n_after) over w, lag(n) over w, 2.24)
+	from (select draftmill.week_of(day) as week, sum(n) as n,
+			sum(n * (kind = 'red')::int) as n_before, sum(n * (item = 'red')::int) as n_after
+		from draftmill.sums('checks', of_batch, of_profile) group by 1) weeks
+	window w as (order by week)
+$$;
+
+-- The judge's verdicts on final text against first draft, by the week in which the job came.
+-- win_rate() explains the rate and n_more.
+create function panel_wins(of_batch text default null, of_profile text default null)
+returns table (week date, n_win bigint, n_tie bigint, n_loss bigint, win_percent float8,
+	low_percent float8, high_percent float8, n_more bigint, changed boolean) language sql stable as $$
+	select weeks.*, r.rate / 10.0, r.low / 10.0, r.high / 10.0, r.n_more,
+		draftmill.shares_differ(n_win, n_win + n_loss, lag(n_win) over w, lag(n_win + n_loss) over w)
+	from (select draftmill.week_of((at at time zone 'UTC')::date) as week,
+			count(*) filter (where result = 'win') as n_win,
+			count(*) filter (where result = 'tie') as n_tie,
+			count(*) filter (where result = 'loss') as n_loss
+		from draftmill.v_judged
+		where kind = 'loop' and (of_batch is null or batch = of_batch)
+			and (of_profile is null or profile = of_profile)
+		group by 1) weeks, draftmill.win_rate(n_win, n_tie, n_loss) r
+	window w as (order by week)
+$$;
+
+-- The 95th percentile of one call by role. The stage `job` is all active time of a job, so pauses
+-- and queues do not count. A change is at least a tenth, and the two intervals do not meet.
+create function panel_times(of_batch text default null, of_profile text default null)
+returns table (week date, stage text, n bigint, p95_ms bigint, changed boolean)
+language sql stable as $$
+	select week, stage, n, p95, abs(p95 - lag(p95) over w) >= lag(p95) over w / 10.0
+		and (low > lag(high) over w or high < lag(low) over w) and least(n, lag(n) over w) >= 30
+	from (select week, stage, sum(n) as n,
+			draftmill.percentile(0.95, array_agg(n), array_agg(largest)) as p95,
+			draftmill.percentile(0.95, array_agg(n), array_agg(largest), -1.96) as low,
+			draftmill.percentile(0.95, array_agg(n), array_agg(largest), 1.96) as high
+		from (select draftmill.week_of(day) as week, kind as stage, sum(n) as n, max(largest) as largest
+			from draftmill.sums('time', of_batch, of_profile) group by 1, 2, bin) bins
+		group by 1, 2) weeks
+	window w as (partition by stage order by week)
+$$;
+
+-- The mean cost of a job with all its rounds, and of its first draft alone. Jobs that brought
+-- their own draft are left out. A change is at least a tenth.
+create function panel_cost(of_batch text default null, of_profile text default null)
+returns table (week date, n_jobs bigint, job_micro_usd float8, one_shot_micro_usd float8,
+	changed boolean) language sql stable as $$
+	select week, n, job, one_shot, abs(job - lag(job) over w) >= lag(job) over w / 10
+		and abs(job - lag(job) over w) > 1.96 * sqrt(variance + lag(variance) over w)
+	from (select draftmill.week_of(day) as week, sum(n) filter (where kind = 'job') as n,
+			sum(total) filter (where kind <> 'one_shot') / sum(n) filter (where kind = 'job') as job,
+			sum(total) filter (where kind = 'one_shot') / sum(n) filter (where kind = 'job') as one_shot,
+			draftmill.variance_of_mean(sum(n) filter (where kind = 'job'),
+				sum(total) filter (where kind = 'job'),
+				sum(squares) filter (where kind = 'job')) as variance
+		from draftmill.sums('cost', of_batch, of_profile) group by 1) weeks
+	where n > 0
+	window w as (order by week)
+$$;
+
+create view v_panel_ends as select * from panel_ends();
+create view v_panel_checks as select * from panel_checks();
+create view v_panel_wins as select * from panel_wins();
+create view v_panel_times as select * from panel_times();
+create view v_panel_cost as select * from panel_cost();
+
+-- ---- is it worth it? ----
+
+-- What the loop gained and what it cost, for a batch or else for the newest 28 days with jobs.
+-- Profiles in mode oneshot are left out. sql/README.md explains the verdicts.
+create function worth(of_batch text default null, of_profile text default null)
+returns table (verdict text, since date, n_texts bigint, n_fixed bigint, n_refined bigint,
+	n_better bigint, n_for_person bigint, extra_micro_usd float8, break_even_micro_usd float8,
+	n_more bigint) language sql stable set search_path = draftmill set jit = off as $$
+	with period as (
+		select case when of_batch is null and min(day) <= max(day) - 28 then max(day) - 27 end as since
+		from sums('end', of_batch, of_profile)),
+	looped as (
+		select * from (
+			select * from sums('end', of_batch, of_profile)
+			union all select * from sums('checks', of_batch, of_profile)
+			union all select * from sums('usage', of_batch, of_profile) where kind = 'cost'
+			union all select * from sums('cost', of_batch, of_profile) where kind = 'one_shot') s
+		where day >= (select coalesce(since, '-infinity') from period)
+			and profile_sha not in (select profile_sha from v_profile where mode = 'oneshot')),
+	counted as (
+		select coalesce(sum(n) filter (where measure = 'checks'), 0) as n_texts,
+			sum(n * ((kind = 'red')::int - (item = 'red')::int)) as n_fixed, -- less the broken ones
+			sum(n * ((kind = 'red') <> (item = 'red'))::int) as n_flipped,
+			sum(total) filter (where measure = 'checks') as n_refined,
+			sum(n * (kind = 'escalated')::int) as n_for_person,
+			sum(case kind when 'cost' then total when 'one_shot' then -total end) as extra
+		from looped),
+	judged as (
+		select count(*) as n_pairs, count(*) filter (where result = 'win') as n_win,
+			count(*) filter (where result = 'loss') as n_loss
+		from v_judged
+		where kind = 'loop' and (of_batch is null or batch = of_batch)
+			and (of_profile is null or profile = of_profile)
+			and (at at time zone 'UTC')::date >= (select coalesce(since, '-infinity') from period)),
+	tested as (
+		select *,
+			-- The sign test holds when n_fixed - 1 >= 1.96 sqrt(n_flipped). This is the number of
+			-- texts at which it would hold. With none fixed, 300 texts put the share under 1 %.
+			case when n_fixed <= 0 then 300 else ceil(n_texts * ((1.96 * sqrt(n_flipped)
+				+ sqrt(1.96 ^ 2 * n_flipped + 4 * n_fixed)) / (2 * n_fixed)) ^ 2) end as n_needed,
+			case when (win_rate(n_win, n_pairs - n_win - n_loss, n_loss)).n_more = 0
+				then round(n_refined * (n_win - n_loss) / n_pairs) end as n_better
+		from counted, judged),
+	decided as (
+		select *, case when n_texts = 0 then 'no_loop'
+			when n_better < 0 then 'worse'
+			when n_fixed > 0 and n_texts >= n_needed and n_fixed >= coalesce(n_better, 0) then 'fixes'
+			when n_better > 0 then 'better'
+			when n_texts < n_needed then 'too_few'
+			when n_pairs = 0 and n_refined > 0 then 'unjudged'
+			else 'no_gain' end as verdict
+		from tested)
+	select verdict, since, n_texts, n_fixed, n_refined, n_better, n_for_person,
+		extra / nullif(n_texts, 0),
+		extra / case verdict when 'fixes' then n_fixed when 'better' then n_better end,
+		case verdict when 'too_few' then n_needed - n_texts end
+	from decided, period
+$$;
+create view v_worth as select * from worth();
+
+-- All of the above from one snapshot, newest week first, for src/app/panels.c.
+create function figures(of_batch text, of_profile text) returns json
+language plpgsql stable set search_path = draftmill set jit = off set work_mem = '32MB'
+set plan_cache_mode = force_custom_plan as $$
+begin
+	return (select json_build_object('this_week', week_of((now() at time zone 'UTC')::date),
+		'ends', array(select p from panel_ends(of_batch, of_profile) p
+			order by week desc, n desc, stop_reason),
+		'checks', array(select p from panel_checks(of_batch, of_profile) p order by week desc),
+		'wins', array(select p from panel_wins(of_batch, of_profile) p order by week desc),
+		'times', array(select p from panel_times(of_batch, of_profile) p order by week desc, stage),
+		'cost', array(select p from panel_cost(of_batch, of_profile) p order by week desc),
+		'worth', (select w from worth(of_batch, of_profile) w),
+		'n_ended', coalesce(sum(n), 0),
+		'n_for_person', coalesce(sum(n) filter (where kind = 'escalated'), 0),
+		'cost_micro_usd', (select coalesce(sum(total), 0) from sums('usage', of_batch, of_profile)
+			where kind = 'cost'))
+	from sums('end', of_batch, of_profile) where not is_withdrawn(item));
+end $$;
+
+-- ---- versions side by side ----
+
+-- The arms of A/B comparisons, for a batch or (null) all jobs. Each version of an arm has its own
+-- row. Shares are in permille of the ended jobs, with their intervals. Delivered is passed or direct.
+create function arms(of_batch text) returns table (profile text, arm text, profile_sha bytea,
+	n_jobs bigint, n_open bigint, n_passed bigint, n_direct bigint, n_escalated bigint,
+	n_failed bigint, delivered_permille int, delivered_low int, delivered_high int, n_drafted bigint,
+	n_red_before bigint, n_red_after bigint, red_after_permille int, red_after_low int,
+	red_after_high int, tokens_in bigint, tokens_out bigint, cost_micro_usd bigint,
+	cost_micro_usd_per_job bigint, p95_ms bigint)
+language sql stable set search_path = draftmill set jit = off as $$
+	with bins as (
+		select profile, arm, profile_sha, measure, kind, item, sum(n) as n, sum(total) as total,
+			max(largest) as largest
+		from (select * from sums('end', of_batch, null)
+			union all select * from sums('checks', of_batch, null)
+			union all select * from sums('usage', of_batch, null)
+			union all select * from sums('wall_time', of_batch, null) where kind = 'elapsed') s
+		where arm <> '' group by 1, 2, 3, 4, 5, 6, bin
+		union all
+		select profile, arm, profile_sha, 'open', '', '', count(*), 0, 0 from v_running
+		where arm is not null and round = 0 and (of_batch is null or batch = of_batch)
+		group by 1, 2, 3),
+	counted as (
+		select profile, arm, profile_sha,
+			sum(n * (measure = 'end')::int)::bigint as n_ended,
+			sum(n * (measure = 'open')::int)::bigint as n_open,
+			sum(n * (kind = 'passed')::int)::bigint as n_passed,
+			sum(n * (kind = 'direct')::int)::bigint as n_direct,
+			sum(n * (kind = 'escalated')::int)::bigint as n_escalated,
+			sum(n * (kind = 'failed')::int)::bigint as n_failed,
+			sum(n * (measure = 'checks')::int)::bigint as n_drafted,
+			sum(n * (kind = 'red')::int)::bigint as n_red_before,
+			sum(n * (item = 'red')::int)::bigint as n_red_after,
+			sum(total * (kind = 'tokens_in')::int)::bigint as tokens_in,
+			sum(total * (kind = 'tokens_out')::int)::bigint as tokens_out,
+			sum(total * (kind = 'cost')::int)::bigint as cost,
+			percentile(0.95, array_agg(n) filter (where kind = 'elapsed'),
+				array_agg(largest) filter (where kind = 'elapsed')) as p95_ms
+		from bins group by 1, 2, 3)
+	select profile, arm, profile_sha, n_ended + n_open, n_open, n_passed, n_direct, n_escalated,
+		n_failed, 1000 * (n_passed + n_direct) / nullif(n_ended, 0), d.low, d.high,
+		n_drafted, n_red_before, n_red_after, 1000 * n_red_after / nullif(n_drafted, 0), r.low, r.high,
+		tokens_in, tokens_out, cost, cost / nullif(n_ended, 0), p95_ms
+	from counted, share_interval(n_passed + n_direct, n_ended) d,
+		share_interval(n_red_after, n_drafted) r
+$$;
+create view v_arm as select * from arms(null);
+
+-- What the critic reads in one call, in tokens, by version, for a batch or (null) all jobs.
+--   baseline         the version's first 20 calls, or those that it has had
+--   first, later     a job's first critique, and those after it
+--   growth_permille  the mean of the last day with jobs, against the baseline
+create function critic_input(of_batch text) returns table (profile text, arm text,
+	profile_sha bytea, n_calls bigint, baseline bigint, mean bigint, first_mean bigint,
+	later_mean bigint, last_day date, last_day_mean bigint, growth_permille bigint)
+language sql stable set search_path = draftmill set jit = off as $$
+	select profile, nullif(arm, ''), profile_sha, n_calls, baseline, mean, first_mean, later_mean,
+		last_day, last_day_mean, 1000 * last_day_mean / nullif(baseline, 0)
+	from (select profile, arm, profile_sha, last_day, sum(n) as n_calls, sum(total) / sum(n) as mean,
+			sum(total) filter (where kind = 'first') / sum(n) filter (where kind = 'first') as first_mean,
+			sum(total) filter (where kind = 'later') / sum(n) filter (where kind = 'later') as later_mean,
+			round(sum(total) filter (where day = last_day) / sum(n) filter (where day = last_day))
+				as last_day_mean
+		from (select *, max(day) over (partition by profile_sha, arm) as last_day
+			from sums('critic_input', of_batch, null)) days
+		group by 1, 2, 3, 4) versions
+	left join critic_baseline stored using (profile_sha),
+		coalesce(stored.tokens_in, (first_critic_input(profile_sha)).tokens_in) as baseline
+$$;
+create view v_critic_input as select * from critic_input(null);
+
+revoke all on function week_of, margin_below, shares_differ, variance_of_mean, percentile,
+	is_withdrawn, panel_ends, panel_checks, panel_wins, panel_times, panel_cost, worth, figures,
+	arms, critic_input from public;
+grant execute on function week_of, margin_below, shares_differ, variance_of_mean, percentile,
+	is_withdrawn, panel_ends, panel_checks, panel_wins, panel_times, panel_cost, worth, figures
+	to draftmill_worker, draftmill_operator, draftmill_reader, draftmill_reviewer;
+grant select on v_panel_ends, v_panel_checks, v_panel_wins, v_panel_times, v_panel_cost, v_worth,
+	v_profile to draftmill_worker, draftmill_operator, draftmill_reader, draftmill_reviewer;
+grant execute on function arms, critic_input to draftmill_worker, draftmill_operator, draftmill_reader;
+grant select on v_arm, v_critic_input to draftmill_worker, draftmill_operator, draftmill_reader;
+
+reset search_path;
+reset role;

@@ -1,0 +1,128 @@
+-- What `draftmill report` prints, as one JSON object from one snapshot. $1 is a batch, or null for
+-- all jobs. The program runs the copy that is built into it.
+with by_version as materialized (
+	select measure, kind, item, profile_sha, bin, sum(n) as n, sum(total) as total,
+		max(largest) as largest
+	from unnest(array['end', 'usage', 'checks', 'time', 'wall_time', 'call', 'critique', 'issue',
+		'failure', 'case', 'edits']) as wanted,
+		lateral (select * from draftmill.sums(wanted, $1, null) offset 0) sums
+	group by 1, 2, 3, 4, 5),
+s as materialized (
+	select measure, kind, item, sum(n) as n, sum(total) as total,
+		draftmill.percentile(0.5, array_agg(n), array_agg(largest)) as p50_ms,
+		draftmill.percentile(0.95, array_agg(n), array_agg(largest)) as p95_ms
+	from (select measure, kind, item, sum(n) as n, sum(total) as total, max(largest) as largest
+		from by_version group by 1, 2, 3, bin) bins
+	group by 1, 2, 3),
+versions as materialized (select * from draftmill.v_profile),
+running as materialized (
+	select job_no, round from draftmill.v_running where $1::text is null or batch = $1),
+jobs as (
+	select coalesce(sum(n) filter (where measure = 'end'), 0) as n_ended,
+		coalesce(sum(n) filter (where kind in ('passed', 'direct') or item in ('approve', 'edit')), 0)
+			as n_sendable,
+		(select count(*) from running where round = 0) as n_open
+	from s where measure in ('end', 'case'))
+
+select json_build_object(
+'batch', $1::text,
+'n_jobs', n_ended + n_open,
+'n_open', n_open,
+'n_sendable', n_sendable,
+'n_reflect', (select coalesce(sum(n), 0) from by_version join versions using (profile_sha)
+	where (measure, kind, mode) = ('end', 'passed', 'reflect')),
+'outcomes', array(select to_json(x) from (
+	select kind as outcome, item as stop_reason, n, rank
+	from s left join draftmill.stop_reason on name = item where measure = 'end'
+	order by rank, item) x),
+'cases', array(select to_json(x) from (
+	select kind as state, item as why, n from s where measure = 'case' order by 1, 2) x),
+'n_cases_waiting', (select count(*) from draftmill.open_case
+	where state <> 'closing' and ($1::text is null or batch = $1)),
+'sample', (select to_json(x) from (
+	select count(*) as n_scores, round(100 * avg(score)) as mean_hundredths,
+		round(1000 * avg((score < 3)::int)) as under_3_permille
+	from draftmill.v_score where $1::text is null or batch = $1) x),
+'judge', array(select to_json(x) from (
+	select * from (select kind, count(*) filter (where result = 'win') as n_win,
+			count(*) filter (where result = 'tie') as n_tie,
+			count(*) filter (where result = 'loss') as n_loss
+		from draftmill.v_judged where kind <> 'passed' and ($1::text is null or batch = $1)
+		group by 1) pairs, draftmill.win_rate(n_win, n_tie, n_loss)
+	order by kind desc) x),
+'dead_letters', array(select to_json(x) from (
+	select reason, count(*) as n from draftmill.dead_letter group by 1 order by n desc, reason) x),
+'violations', (select to_json(x) from (
+	select coalesce(sum(n), 0) as n_jobs, coalesce(sum(n) filter (where kind = 'red'), 0) as n_before,
+		coalesce(sum(n) filter (where item = 'red'), 0) as n_after
+	from s where measure = 'checks') x),
+'profiles', array(select to_json(x) from (
+	select name as profile, mode, encode(checks_sha, 'hex') as checks,
+		sum(n * (measure = 'end')::int) as n_jobs, sum(n * (measure = 'checks')::int) as n_texts,
+		sum(n * (kind = 'red')::int) as n_before, sum(n * (item = 'red')::int) as n_after,
+		round(sum(total) filter (where kind in ('tokens_in', 'tokens_out'))
+			/ sum(n) filter (where measure = 'end')) as tokens_per_job,
+		round(sum(total) filter (where kind = 'cost')
+			/ sum(n) filter (where measure = 'end')) as cost_micro_usd_per_job,
+		draftmill.percentile(0.95, array_agg(n) filter (where kind = 'elapsed'),
+			array_agg(largest) filter (where kind = 'elapsed')) as p95_ms
+	from by_version join versions using (profile_sha)
+	where measure in ('end', 'checks', 'usage', 'wall_time')
+	group by name, mode, checks_sha order by checks, name, mode) x),
+'critiques', (
+	select jsonb_object_agg('n_' || kind, coalesce(n, 0)) || jsonb_build_object('score_mean_tenths',
+		(select round(10 * total / n) from s where (measure, kind) = ('critique', 'score')))
+	from unnest(array['valid', 'invalid', 'unscored', 'fence', 'prose', 'thinking', 'cut', 'unlisted',
+		'unanchored', 'miscited']) as kind
+	left join (select * from s where measure in ('critique', 'issue')) counted using (kind)),
+'fixes', (select to_json(x) from (
+	select coalesce(sum(total) filter (where item = 'places'), 0) as n_places,
+		coalesce(sum(total) filter (where item = 'edits'), 0) as n_edits,
+		coalesce(sum(n) filter (where item = 'rewrites_taken'), 0) as n_rewrites,
+		coalesce(sum(total) filter (where item = 'rewrites_taken'), 0) as n_rewrites_taken
+	from s where measure = 'call') x),
+'early_drafts', (select to_json(x) from (
+	select coalesce(max(n), 0) as n_jobs, round(1000 * sum(total) filter (where kind = 'changed')
+		/ nullif(sum(total) filter (where kind = 'bytes'), 0)) as changed_permille
+	from s where measure = 'edits') x),
+'spent', (select to_json(x) from (
+	select n_ended as n_jobs, coalesce(sum(total) filter (where kind = 'tokens_in'), 0) as tokens_in,
+		coalesce(sum(total) filter (where kind = 'tokens_cached'), 0) as tokens_cached,
+		coalesce(sum(total) filter (where kind = 'tokens_out'), 0) as tokens_out,
+		coalesce(sum(total) filter (where kind = 'cost'), 0) as cost_micro_usd,
+		round(sum(total) filter (where kind = 'cost') / nullif(n_sendable, 0))
+			as cost_micro_usd_per_sendable,
+		round(sum(total) filter (where kind = 'cost') / nullif(n_ended, 0)) as cost_micro_usd_per_job
+	from s where measure = 'usage') x),
+'calls', array(select to_json(x) from (
+	select kind as role, sum(n * (item = 'cost')::int) as n,
+		sum(n * (item = 'failed')::int) as n_failed,
+		sum(total * (item = 'tokens_in')::int) as tokens_in,
+		sum(total * (item = 'tokens_out')::int) as tokens_out,
+		sum(total * (item = 'cost')::int) as cost_micro_usd,
+		max(p50_ms) filter (where measure = 'time') as p50_ms,
+		max(p95_ms) filter (where measure = 'time') as p95_ms
+	from s where measure in ('call', 'time') and kind <> 'job'
+	group by 1 order by array_position(array['generator', 'tool', 'critic', 'refiner'], kind)) x),
+-- Running jobs count here too, because no job ends while a model is down.
+'failures', array(select to_json(x) from (
+	select kind as model, item as class, sum(n) as n
+	from (select kind, item, n from s where measure = 'failure'
+		union all
+		select coalesce(model_asked, role), class, 1
+		from (select job_no from running where job_no in (select job_no from draftmill.attempt
+			where job_no >= (select min(job_no) from running))) r,
+			lateral (select * from draftmill.v_failure where job_no = r.job_no offset 0) f) failed
+	group by 1, 2 order by model, n desc, class) x),
+'critic_input', array(select to_json(x) from (
+	select *, encode(profile_sha, 'hex') as version from draftmill.critic_input($1)
+	order by profile, arm, n_calls desc) x),
+'arms', array(select to_json(x) from (
+	select *, encode(profile_sha, 'hex') as version from draftmill.arms($1)
+	order by profile, arm, n_jobs desc) x),
+'elapsed', (select json_build_object('n', n_ended, 'p50_ms', max(p50_ms), 'p95_ms', max(p95_ms))
+	from s where (measure, kind) = ('wall_time', 'elapsed')),
+'own', (select json_build_object('n', n_ended, 'p50_ms', max(p50_ms), 'p95_ms', max(p95_ms))
+	from s where (measure, kind) = ('wall_time', 'own')),
+'panels', draftmill.figures($1, null))
+from jobs
