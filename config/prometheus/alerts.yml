@@ -41,3 +41,133 @@ groups:
         for: 30m
         annotations:
           summary: "over 30 % of the jobs go to people"
+
+      - alert: DraftmillModelSunset
+        expr: min by (model) (draftmill_model_sunset_seconds > 0) - time() < 30 * 86400
+        annotations:
+          summary: "the sunset of {{ $labels.model }} is less than 30 days away"
+          runbook: >-
+            The maker will stop serving this model. Run `draftmill check config`.
+            Name its successor in the profiles, and remove its row.
+
+      - alert: DraftmillCasesUndecided
+        expr: >-
+          sum by (why) (increase(
+            draftmill_cases_ended_total{why=~"expired|superseded|cancelled|erased"}[6h])) > 0
+        annotations:
+          summary: "cases have closed undecided: {{ $labels.why }}"
+          runbook: >-
+            Nobody decided these cases, so their texts were not sent.
+            Run `draftmill texts --missing`.
+            Decide cases sooner, or give the jobs a later not_after.
+
+  # Does the loop still pay? These rules judge the last 6 hours of the whole fleet, against the 7
+  # days before. They are silent under 200 jobs. `draftmill report --alarms` judges each profile by
+  # itself, needs fewer jobs, and also sees one category of issues take over.
+  - name: draftmill-quality
+    interval: 2m
+    rules:
+      - record: draftmill:jobs:recent
+        expr: sum(increase(draftmill_jobs_ended_total{outcome!="failed"}[6h])) >= 200
+      - record: draftmill:jobs:before
+        expr: sum(increase(draftmill_jobs_ended_total{outcome!="failed"}[7d] offset 6h)) >= 200
+
+      - alert: DraftmillNoIssuesHigh
+        expr: >-
+          sum(increase(draftmill_jobs_ended_total{stop_reason="no_issues"}[6h]))
+            / draftmill:jobs:recent > 0.8
+        for: 30m
+        annotations:
+          summary: "{{ $value | humanizePercentage }} of the jobs end as no_issues"
+          runbook: >-
+            The critic may be too lenient. Run `draftmill judge --passed 50`. Raise pass_score or
+            lower severity_threshold. If the texts are sound, raise this threshold.
+
+      - alert: DraftmillAllPass
+        expr: >-
+          sum(increase(draftmill_jobs_ended_total{stop_reason=~"no_issues|high_stakes"}[6h]))
+            / (sum(increase(draftmill_jobs_ended_total{outcome=~"passed|escalated"}[6h])) >= 200)
+            > 0.95
+        for: 30m
+        annotations:
+          summary: "the critic passes {{ $value | humanizePercentage }} of the texts"
+          runbook: >-
+            The critic objects to next to nothing. Run `draftmill profile test PROFILE --live`.
+            Take a critic of another model family. If the drafts are sound, say mode: oneshot.
+
+      - alert: DraftmillRedChecksStay
+        expr: >-
+          (sum(increase(draftmill_red_final_texts_total[6h])) >= 10)
+            >= sum(increase(draftmill_red_first_drafts_total[6h]))
+          and draftmill:jobs:recent
+        for: 30m
+        annotations:
+          summary: "final texts have red checks as often as first drafts"
+          runbook: >-
+            The loop does not take red checks out. Run `draftmill report`. Look for checks that
+            contradict each other or the task, or take a stronger generator.
+
+      # Half as many again, and 4 points more: at 200 jobs, chance gives less.
+      - alert: DraftmillCapReached
+        expr: >-
+          sum by (stop_reason) (increase(
+            draftmill_jobs_ended_total{stop_reason=~"budget|timeout|max_iterations"}[6h]))
+            / scalar(draftmill:jobs:recent)
+          > 0.04 + 1.5 * sum by (stop_reason) (increase(draftmill_jobs_ended_total[7d] offset 6h))
+            / scalar(draftmill:jobs:before)
+        for: 30m
+        annotations:
+          summary: "{{ $value | humanizePercentage }} of the jobs end as {{ $labels.stop_reason }}"
+          runbook: >-
+            More jobs run into a limit. Run `draftmill report`. Undo the last change of prompt or
+            model, or raise the limit that `draftmill show` names.
+
+      - alert: DraftmillSlow
+        expr: >-
+          histogram_quantile(0.95, sum by (stage, le) (increase(
+            draftmill_stage_seconds_bucket{stage=~"job|generator|critic|refiner"}[6h])))
+          >= 2 * histogram_quantile(0.95, sum by (stage, le) (increase(
+            draftmill_stage_seconds_bucket{stage=~"job|generator|critic|refiner"}[7d] offset 6h)))
+          and sum by (stage) (increase(draftmill_stage_seconds_count[6h])) >= 200
+          and on () draftmill:jobs:before
+        for: 30m
+        annotations:
+          summary: "p95 of the {{ $labels.stage }} is twice last week's"
+          runbook: >-
+            A stage takes much longer. Run `draftmill check config`.
+            Wait for the provider, lower the model's reasoning, or take another model.
+
+      - alert: DraftmillCostUp
+        expr: >-
+          sum(increase(draftmill_cost_usd_total[6h])) / draftmill:jobs:recent
+          > 1.2 * sum(increase(draftmill_cost_usd_total[7d] offset 6h)) / draftmill:jobs:before
+        for: 30m
+        annotations:
+          summary: "a job costs over a fifth more than last week"
+          runbook: >-
+            A job costs more. Run `draftmill report`. Find the role that grew under CALLS, and undo
+            the change of its prompt, model or price.
+
+      - alert: DraftmillCriticInputUp
+        expr: >-
+          sum(increase(draftmill_critic_tokens_total[6h]))
+            / (sum(increase(draftmill_critiques_total[6h])) >= 200)
+          >= 1.5 * sum(increase(draftmill_critic_tokens_total[7d] offset 6h))
+            / (sum(increase(draftmill_critiques_total[7d] offset 6h)) >= 200)
+        for: 30m
+        annotations:
+          summary: "the critic reads half as much again as last week"
+          runbook: >-
+            The critic reads much more. Run `draftmill report`.
+            Shorten the critic's prompt, its examples, or the sources of the jobs.
+
+      - alert: DraftmillOneSeverity
+        expr: >-
+          sum by (severity) (increase(draftmill_issues_total[6h]))
+            / scalar(sum(increase(draftmill_issues_total[6h])) >= 100) > 0.9
+        for: 30m
+        annotations:
+          summary: "over 90 % of the issues have severity {{ $labels.severity }}"
+          runbook: >-
+            The critic no longer tells grave issues from small ones.
+            Run `draftmill profile test PROFILE --live`. Give each level of the rubric an example.

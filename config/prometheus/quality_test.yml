@@ -1,0 +1,217 @@
+# promtool test rules quality_test.yml
+# Each series has 12 healthy hours, and then 8 hours that the test is about.
+rule_files:
+  - alerts.yml
+evaluation_interval: 10m
+tests:
+  - name: quiet just under each threshold
+    interval: 1h
+    input_series:
+      - series: 'draftmill_jobs_ended_total{outcome="passed", stop_reason="no_issues"}'
+        values: 0+70x11 840+78x8
+      - series: 'draftmill_jobs_ended_total{outcome="escalated", stop_reason="no_progress"}'
+        values: 0+24x11 288+8x8
+      - series: 'draftmill_jobs_ended_total{outcome="escalated", stop_reason="max_iterations"}'
+        values: 0+4x11 48+8x8
+      - series: 'draftmill_jobs_ended_total{outcome="escalated", stop_reason="budget"}'
+        values: 0+2x11 24+4x8
+      - series: 'draftmill_jobs_ended_total{outcome="escalated", stop_reason="timeout"}'
+        values: 0+0x11 0+2x8
+      - series: 'draftmill_red_first_drafts_total'
+        values: 0+20x11 240+20x8
+      - series: 'draftmill_red_final_texts_total'
+        values: 0+3x11 36+18x8
+      - series: 'draftmill_stage_seconds_bucket{stage="critic", le="1"}'
+        values: 0+0x11 0+0x8
+      - series: 'draftmill_stage_seconds_bucket{stage="critic", le="2"}'
+        values: 0+100x11 1200+94x8
+      - series: 'draftmill_stage_seconds_bucket{stage="critic", le="5"}'
+        values: 0+100x11 1200+100x8
+      - series: 'draftmill_stage_seconds_bucket{stage="critic", le="+Inf"}'
+        values: 0+100x11 1200+100x8
+      - series: 'draftmill_stage_seconds_count{stage="critic"}'
+        values: 0+100x11 1200+100x8
+      - series: 'draftmill_cost_usd_total'
+        values: 0+10x11 120+11.5x8
+      - series: 'draftmill_critiques_total'
+        values: 0+100x11 1200+100x8
+      - series: 'draftmill_critic_tokens_total'
+        values: 0+100000x11 1200000+140000x8
+      - series: 'draftmill_issues_total{severity="3"}'
+        values: 0+20x11 240+35x8
+      - series: 'draftmill_issues_total{severity="4"}'
+        values: 0+20x11 240+5x8
+    promql_expr_test:
+      - expr: count by (alertname) (ALERTS{alertstate="firing", alertname!="DraftmillEscalates"})
+        eval_time: 20h
+        exp_samples: []
+
+  - name: regressions fire
+    interval: 1h
+    input_series:
+      - series: 'draftmill_jobs_ended_total{outcome="passed", stop_reason="no_issues"}'
+        values: 0+70x11 840+55x8
+      - series: 'draftmill_jobs_ended_total{outcome="escalated", stop_reason="no_progress"}'
+        values: 0+24x11 288+5x8
+      - series: 'draftmill_jobs_ended_total{outcome="escalated", stop_reason="max_iterations"}'
+        values: 0+4x11 48+15x8
+      - series: 'draftmill_jobs_ended_total{outcome="escalated", stop_reason="budget"}'
+        values: 0+2x11 24+15x8
+      - series: 'draftmill_jobs_ended_total{outcome="escalated", stop_reason="timeout"}'
+        values: 0+0x11 0+10x8
+      - series: 'draftmill_red_first_drafts_total'
+        values: 0+20x11 240+20x8
+      - series: 'draftmill_red_final_texts_total'
+        values: 0+3x11 36+20x8
+      - series: 'draftmill_stage_seconds_bucket{stage="critic", le="1"}'
+        values: 0+0x11 0+0x8
+      - series: 'draftmill_stage_seconds_bucket{stage="critic", le="2"}'
+        values: 0+100x11 1200+10x8
+      - series: 'draftmill_stage_seconds_bucket{stage="critic", le="5"}'
+        values: 0+100x11 1200+100x8
+      - series: 'draftmill_stage_seconds_bucket{stage="critic", le="+Inf"}'
+        values: 0+100x11 1200+100x8
+      - series: 'draftmill_stage_seconds_count{stage="critic"}'
+        values: 0+100x11 1200+100x8
+      - series: 'draftmill_cost_usd_total'
+        values: 0+10x11 120+13x8
+      - series: 'draftmill_critiques_total'
+        values: 0+100x11 1200+100x8
+      - series: 'draftmill_critic_tokens_total'
+        values: 0+100000x11 1200000+160000x8
+      - series: 'draftmill_issues_total{severity="3"}'
+        values: 0+20x11 240+39x8
+      - series: 'draftmill_issues_total{severity="4"}'
+        values: 0+20x11 240+1x8
+    promql_expr_test:
+      - expr: count by (alertname) (ALERTS{alertstate="firing", alertname!="DraftmillEscalates"})
+        eval_time: 20h
+        exp_samples:
+          - {labels: '{alertname="DraftmillRedChecksStay"}', value: 1}
+          - {labels: '{alertname="DraftmillCapReached"}', value: 3}
+          - {labels: '{alertname="DraftmillSlow"}', value: 1}
+          - {labels: '{alertname="DraftmillCostUp"}', value: 1}
+          - {labels: '{alertname="DraftmillCriticInputUp"}', value: 1}
+          - {labels: '{alertname="DraftmillOneSeverity"}', value: 1}
+
+  - name: the same regressions in too few jobs
+    interval: 1h
+    input_series:
+      - series: 'draftmill_jobs_ended_total{outcome="passed", stop_reason="no_issues"}'
+        values: 0+70x11 840+11x8
+      - series: 'draftmill_jobs_ended_total{outcome="escalated", stop_reason="no_progress"}'
+        values: 0+24x11 288+1x8
+      - series: 'draftmill_jobs_ended_total{outcome="escalated", stop_reason="max_iterations"}'
+        values: 0+4x11 48+3x8
+      - series: 'draftmill_jobs_ended_total{outcome="escalated", stop_reason="budget"}'
+        values: 0+2x11 24+3x8
+      - series: 'draftmill_jobs_ended_total{outcome="escalated", stop_reason="timeout"}'
+        values: 0+0x11 0+2x8
+      - series: 'draftmill_red_first_drafts_total'
+        values: 0+20x11 240+4x8
+      - series: 'draftmill_red_final_texts_total'
+        values: 0+3x11 36+4x8
+      - series: 'draftmill_stage_seconds_bucket{stage="critic", le="1"}'
+        values: 0+0x11 0+0x8
+      - series: 'draftmill_stage_seconds_bucket{stage="critic", le="2"}'
+        values: 0+100x11 1200+2x8
+      - series: 'draftmill_stage_seconds_bucket{stage="critic", le="5"}'
+        values: 0+100x11 1200+20x8
+      - series: 'draftmill_stage_seconds_bucket{stage="critic", le="+Inf"}'
+        values: 0+100x11 1200+20x8
+      - series: 'draftmill_stage_seconds_count{stage="critic"}'
+        values: 0+100x11 1200+20x8
+      - series: 'draftmill_cost_usd_total'
+        values: 0+10x11 120+2.6x8
+      - series: 'draftmill_critiques_total'
+        values: 0+100x11 1200+20x8
+      - series: 'draftmill_critic_tokens_total'
+        values: 0+100000x11 1200000+32000x8
+      - series: 'draftmill_issues_total{severity="3"}'
+        values: 0+20x11 240+7.8x8
+      - series: 'draftmill_issues_total{severity="4"}'
+        values: 0+20x11 240+0.2x8
+    promql_expr_test:
+      - expr: count by (alertname) (ALERTS{alertstate="firing", alertname!="DraftmillEscalates"})
+        eval_time: 20h
+        exp_samples: []
+
+  - name: many pass
+    interval: 1h
+    input_series:
+      - series: 'draftmill_jobs_ended_total{outcome="passed", stop_reason="no_issues"}'
+        values: 0+70x11 840+85x8
+      - series: 'draftmill_jobs_ended_total{outcome="escalated", stop_reason="no_progress"}'
+        values: 0+24x11 288+9x8
+      - series: 'draftmill_jobs_ended_total{outcome="escalated", stop_reason="max_iterations"}'
+        values: 0+4x11 48+4x8
+      - series: 'draftmill_jobs_ended_total{outcome="escalated", stop_reason="budget"}'
+        values: 0+2x11 24+2x8
+      - series: 'draftmill_jobs_ended_total{outcome="escalated", stop_reason="timeout"}'
+        values: 0+0x11 0+0x8
+    promql_expr_test:
+      - expr: count by (alertname) (ALERTS{alertstate="firing", alertname!="DraftmillEscalates"})
+        eval_time: 20h
+        exp_samples:
+          - {labels: '{alertname="DraftmillNoIssuesHigh"}', value: 1}
+
+  - name: next to all pass
+    interval: 1h
+    input_series:
+      - series: 'draftmill_jobs_ended_total{outcome="passed", stop_reason="no_issues"}'
+        values: 0+70x11 840+98x8
+      - series: 'draftmill_jobs_ended_total{outcome="escalated", stop_reason="no_progress"}'
+        values: 0+24x11 288+1x8
+      - series: 'draftmill_jobs_ended_total{outcome="escalated", stop_reason="max_iterations"}'
+        values: 0+4x11 48+1x8
+      - series: 'draftmill_jobs_ended_total{outcome="escalated", stop_reason="budget"}'
+        values: 0+2x11 24+0x8
+      - series: 'draftmill_jobs_ended_total{outcome="escalated", stop_reason="timeout"}'
+        values: 0+0x11 0+0x8
+    promql_expr_test:
+      - expr: count by (alertname) (ALERTS{alertstate="firing", alertname!="DraftmillEscalates"})
+        eval_time: 20h
+        exp_samples:
+          - {labels: '{alertname="DraftmillNoIssuesHigh"}', value: 1}
+          - {labels: '{alertname="DraftmillAllPass"}', value: 1}
+
+  - name: next to all of too few jobs pass
+    interval: 1h
+    input_series:
+      - series: 'draftmill_jobs_ended_total{outcome="passed", stop_reason="no_issues"}'
+        values: 0+70x11 840+19.6x8
+      - series: 'draftmill_jobs_ended_total{outcome="escalated", stop_reason="no_progress"}'
+        values: 0+24x11 288+0.2x8
+      - series: 'draftmill_jobs_ended_total{outcome="escalated", stop_reason="max_iterations"}'
+        values: 0+4x11 48+0.2x8
+      - series: 'draftmill_jobs_ended_total{outcome="escalated", stop_reason="budget"}'
+        values: 0+2x11 24+0x8
+      - series: 'draftmill_jobs_ended_total{outcome="escalated", stop_reason="timeout"}'
+        values: 0+0x11 0+0x8
+    promql_expr_test:
+      - expr: count by (alertname) (ALERTS{alertstate="firing", alertname!="DraftmillEscalates"})
+        eval_time: 20h
+        exp_samples: []
+
+  - name: a sunset and an undecided case need no jobs
+    interval: 1h
+    input_series:
+      - series: 'draftmill_model_sunset_seconds{model="old"}'
+        values: 2599200x4 # 30 days and 2 hours
+      - series: 'draftmill_model_sunset_seconds{model="without"}'
+        values: 0x4
+      - series: 'draftmill_cases_ended_total{why="expired"}'
+        values: 0 0 0 1 1
+      - series: 'draftmill_cases_ended_total{why="approve"}'
+        values: 0+5x4
+      - series: 'draftmill_cases_ended_total{why="again"}'
+        values: 0+5x4
+    promql_expr_test:
+      - expr: ALERTS
+        eval_time: 1h
+        exp_samples: []
+      - expr: count without (alertstate) (ALERTS{alertstate="firing"})
+        eval_time: 4h
+        exp_samples:
+          - {labels: '{alertname="DraftmillModelSunset", model="old"}', value: 1}
+          - {labels: '{alertname="DraftmillCasesUndecided", why="expired"}', value: 1}
