@@ -61,16 +61,16 @@ groups:
             Run `draftmill texts --missing`.
             Decide cases sooner, or give the jobs a later not_after.
 
-  # Does the loop still pay? These rules judge the last 6 hours of the whole fleet, against the 7
-  # days before. They are silent under 200 jobs. `draftmill report --alarms` judges each profile by
-  # itself, needs fewer jobs, and also sees one category of issues take over.
+  # Does the loop still pay? These rules judge the last 6 hours of the whole fleet, against the week
+  # that ended a day ago. They are silent under 200 jobs. `draftmill report --alarms` judges each
+  # profile by itself, needs fewer jobs, and also sees one category of issues take over.
   - name: draftmill-quality
     interval: 2m
     rules:
       - record: draftmill:jobs:recent
         expr: sum(increase(draftmill_jobs_ended_total{outcome!="failed"}[6h])) >= 200
       - record: draftmill:jobs:before
-        expr: sum(increase(draftmill_jobs_ended_total{outcome!="failed"}[7d] offset 6h)) >= 200
+        expr: sum(increase(draftmill_jobs_ended_total{outcome!="failed"}[7d] offset 1d)) >= 200
 
       - alert: DraftmillNoIssuesHigh
         expr: >-
@@ -113,7 +113,7 @@ groups:
           sum by (stop_reason) (increase(
             draftmill_jobs_ended_total{stop_reason=~"budget|timeout|max_iterations"}[6h]))
             / scalar(draftmill:jobs:recent)
-          > 0.04 + 1.5 * sum by (stop_reason) (increase(draftmill_jobs_ended_total[7d] offset 6h))
+          > 0.04 + 1.5 * sum by (stop_reason) (increase(draftmill_jobs_ended_total[7d] offset 1d))
             / scalar(draftmill:jobs:before)
         for: 30m
         annotations:
@@ -127,7 +127,7 @@ groups:
           histogram_quantile(0.95, sum by (stage, le) (increase(
             draftmill_stage_seconds_bucket{stage=~"job|generator|critic|refiner"}[6h])))
           >= 2 * histogram_quantile(0.95, sum by (stage, le) (increase(
-            draftmill_stage_seconds_bucket{stage=~"job|generator|critic|refiner"}[7d] offset 6h)))
+            draftmill_stage_seconds_bucket{stage=~"job|generator|critic|refiner"}[7d] offset 1d)))
           and sum by (stage) (increase(draftmill_stage_seconds_count[6h])) >= 200
           and on () draftmill:jobs:before
         for: 30m
@@ -140,7 +140,7 @@ groups:
       - alert: DraftmillCostUp
         expr: >-
           sum(increase(draftmill_cost_usd_total[6h])) / draftmill:jobs:recent
-          > 1.2 * sum(increase(draftmill_cost_usd_total[7d] offset 6h)) / draftmill:jobs:before
+          > 1.2 * sum(increase(draftmill_cost_usd_total[7d] offset 1d)) / draftmill:jobs:before
         for: 30m
         annotations:
           summary: "a job costs over a fifth more than last week"
@@ -152,8 +152,8 @@ groups:
         expr: >-
           sum(increase(draftmill_critic_tokens_total[6h]))
             / (sum(increase(draftmill_critiques_total[6h])) >= 200)
-          >= 1.5 * sum(increase(draftmill_critic_tokens_total[7d] offset 6h))
-            / (sum(increase(draftmill_critiques_total[7d] offset 6h)) >= 200)
+          >= 1.5 * sum(increase(draftmill_critic_tokens_total[7d] offset 1d))
+            / (sum(increase(draftmill_critiques_total[7d] offset 1d)) >= 200)
         for: 30m
         annotations:
           summary: "the critic reads half as much again as last week"

@@ -1,5 +1,5 @@
 # promtool test rules quality_test.yml
-# Each series has 12 healthy hours, and then 8 hours that the test is about.
+# Each series has 30 healthy hours, and then 8 hours that the test is about.
 rule_files:
   - alerts.yml
 evaluation_interval: 10m
@@ -8,84 +8,84 @@ tests:
     interval: 1h
     input_series:
       - series: 'draftmill_jobs_ended_total{outcome="passed", stop_reason="no_issues"}'
-        values: 0+70x11 840+78x8
+        values: 0+70x29 2100+78x8
       - series: 'draftmill_jobs_ended_total{outcome="escalated", stop_reason="no_progress"}'
-        values: 0+24x11 288+8x8
+        values: 0+24x29 720+8x8
       - series: 'draftmill_jobs_ended_total{outcome="escalated", stop_reason="max_iterations"}'
-        values: 0+4x11 48+8x8
+        values: 0+4x29 120+8x8
       - series: 'draftmill_jobs_ended_total{outcome="escalated", stop_reason="budget"}'
-        values: 0+2x11 24+4x8
+        values: 0+2x29 60+4x8
       - series: 'draftmill_jobs_ended_total{outcome="escalated", stop_reason="timeout"}'
-        values: 0+0x11 0+2x8
+        values: 0+0x29 0+2x8
       - series: 'draftmill_red_first_drafts_total'
-        values: 0+20x11 240+20x8
+        values: 0+20x29 600+20x8
       - series: 'draftmill_red_final_texts_total'
-        values: 0+3x11 36+18x8
+        values: 0+3x29 90+18x8
       - series: 'draftmill_stage_seconds_bucket{stage="critic", le="1"}'
-        values: 0+0x11 0+0x8
+        values: 0+0x29 0+0x8
       - series: 'draftmill_stage_seconds_bucket{stage="critic", le="2"}'
-        values: 0+100x11 1200+94x8
+        values: 0+100x29 3000+94x8
       - series: 'draftmill_stage_seconds_bucket{stage="critic", le="5"}'
-        values: 0+100x11 1200+100x8
+        values: 0+100x29 3000+100x8
       - series: 'draftmill_stage_seconds_bucket{stage="critic", le="+Inf"}'
-        values: 0+100x11 1200+100x8
+        values: 0+100x29 3000+100x8
       - series: 'draftmill_stage_seconds_count{stage="critic"}'
-        values: 0+100x11 1200+100x8
+        values: 0+100x29 3000+100x8
       - series: 'draftmill_cost_usd_total'
-        values: 0+10x11 120+11.5x8
+        values: 0+10x29 300+11.5x8
       - series: 'draftmill_critiques_total'
-        values: 0+100x11 1200+100x8
+        values: 0+100x29 3000+100x8
       - series: 'draftmill_critic_tokens_total'
-        values: 0+100000x11 1200000+140000x8
+        values: 0+100000x29 3000000+140000x8
       - series: 'draftmill_issues_total{severity="3"}'
-        values: 0+20x11 240+35x8
+        values: 0+20x29 600+35x8
       - series: 'draftmill_issues_total{severity="4"}'
-        values: 0+20x11 240+5x8
+        values: 0+20x29 600+5x8
     promql_expr_test:
       - expr: count by (alertname) (ALERTS{alertstate="firing", alertname!="DraftmillEscalates"})
-        eval_time: 20h
+        eval_time: 38h
         exp_samples: []
 
   - name: regressions fire
     interval: 1h
     input_series:
       - series: 'draftmill_jobs_ended_total{outcome="passed", stop_reason="no_issues"}'
-        values: 0+70x11 840+55x8
+        values: 0+70x29 2100+55x8
       - series: 'draftmill_jobs_ended_total{outcome="escalated", stop_reason="no_progress"}'
-        values: 0+24x11 288+5x8
+        values: 0+24x29 720+5x8
       - series: 'draftmill_jobs_ended_total{outcome="escalated", stop_reason="max_iterations"}'
-        values: 0+4x11 48+15x8
+        values: 0+4x29 120+15x8
       - series: 'draftmill_jobs_ended_total{outcome="escalated", stop_reason="budget"}'
-        values: 0+2x11 24+15x8
+        values: 0+2x29 60+15x8
       - series: 'draftmill_jobs_ended_total{outcome="escalated", stop_reason="timeout"}'
-        values: 0+0x11 0+10x8
+        values: 0+0x29 0+10x8
       - series: 'draftmill_red_first_drafts_total'
-        values: 0+20x11 240+20x8
+        values: 0+20x29 600+20x8
       - series: 'draftmill_red_final_texts_total'
-        values: 0+3x11 36+20x8
+        values: 0+3x29 90+20x8
       - series: 'draftmill_stage_seconds_bucket{stage="critic", le="1"}'
-        values: 0+0x11 0+0x8
+        values: 0+0x29 0+0x8
       - series: 'draftmill_stage_seconds_bucket{stage="critic", le="2"}'
-        values: 0+100x11 1200+10x8
+        values: 0+100x29 3000+10x8
       - series: 'draftmill_stage_seconds_bucket{stage="critic", le="5"}'
-        values: 0+100x11 1200+100x8
+        values: 0+100x29 3000+100x8
       - series: 'draftmill_stage_seconds_bucket{stage="critic", le="+Inf"}'
-        values: 0+100x11 1200+100x8
+        values: 0+100x29 3000+100x8
       - series: 'draftmill_stage_seconds_count{stage="critic"}'
-        values: 0+100x11 1200+100x8
+        values: 0+100x29 3000+100x8
       - series: 'draftmill_cost_usd_total'
-        values: 0+10x11 120+13x8
+        values: 0+10x29 300+13x8
       - series: 'draftmill_critiques_total'
-        values: 0+100x11 1200+100x8
+        values: 0+100x29 3000+100x8
       - series: 'draftmill_critic_tokens_total'
-        values: 0+100000x11 1200000+160000x8
+        values: 0+100000x29 3000000+160000x8
       - series: 'draftmill_issues_total{severity="3"}'
-        values: 0+20x11 240+39x8
+        values: 0+20x29 600+39x8
       - series: 'draftmill_issues_total{severity="4"}'
-        values: 0+20x11 240+1x8
+        values: 0+20x29 600+1x8
     promql_expr_test:
       - expr: count by (alertname) (ALERTS{alertstate="firing", alertname!="DraftmillEscalates"})
-        eval_time: 20h
+        eval_time: 38h
         exp_samples:
           - {labels: '{alertname="DraftmillRedChecksStay"}', value: 1}
           - {labels: '{alertname="DraftmillCapReached"}', value: 3}
@@ -98,60 +98,60 @@ tests:
     interval: 1h
     input_series:
       - series: 'draftmill_jobs_ended_total{outcome="passed", stop_reason="no_issues"}'
-        values: 0+70x11 840+11x8
+        values: 0+70x29 2100+11x8
       - series: 'draftmill_jobs_ended_total{outcome="escalated", stop_reason="no_progress"}'
-        values: 0+24x11 288+1x8
+        values: 0+24x29 720+1x8
       - series: 'draftmill_jobs_ended_total{outcome="escalated", stop_reason="max_iterations"}'
-        values: 0+4x11 48+3x8
+        values: 0+4x29 120+3x8
       - series: 'draftmill_jobs_ended_total{outcome="escalated", stop_reason="budget"}'
-        values: 0+2x11 24+3x8
+        values: 0+2x29 60+3x8
       - series: 'draftmill_jobs_ended_total{outcome="escalated", stop_reason="timeout"}'
-        values: 0+0x11 0+2x8
+        values: 0+0x29 0+2x8
       - series: 'draftmill_red_first_drafts_total'
-        values: 0+20x11 240+4x8
+        values: 0+20x29 600+4x8
       - series: 'draftmill_red_final_texts_total'
-        values: 0+3x11 36+4x8
+        values: 0+3x29 90+4x8
       - series: 'draftmill_stage_seconds_bucket{stage="critic", le="1"}'
-        values: 0+0x11 0+0x8
+        values: 0+0x29 0+0x8
       - series: 'draftmill_stage_seconds_bucket{stage="critic", le="2"}'
-        values: 0+100x11 1200+2x8
+        values: 0+100x29 3000+2x8
       - series: 'draftmill_stage_seconds_bucket{stage="critic", le="5"}'
-        values: 0+100x11 1200+20x8
+        values: 0+100x29 3000+20x8
       - series: 'draftmill_stage_seconds_bucket{stage="critic", le="+Inf"}'
-        values: 0+100x11 1200+20x8
+        values: 0+100x29 3000+20x8
       - series: 'draftmill_stage_seconds_count{stage="critic"}'
-        values: 0+100x11 1200+20x8
+        values: 0+100x29 3000+20x8
       - series: 'draftmill_cost_usd_total'
-        values: 0+10x11 120+2.6x8
+        values: 0+10x29 300+2.6x8
       - series: 'draftmill_critiques_total'
-        values: 0+100x11 1200+20x8
+        values: 0+100x29 3000+20x8
       - series: 'draftmill_critic_tokens_total'
-        values: 0+100000x11 1200000+32000x8
+        values: 0+100000x29 3000000+32000x8
       - series: 'draftmill_issues_total{severity="3"}'
-        values: 0+20x11 240+7.8x8
+        values: 0+20x29 600+7.8x8
       - series: 'draftmill_issues_total{severity="4"}'
-        values: 0+20x11 240+0.2x8
+        values: 0+20x29 600+0.2x8
     promql_expr_test:
       - expr: count by (alertname) (ALERTS{alertstate="firing", alertname!="DraftmillEscalates"})
-        eval_time: 20h
+        eval_time: 38h
         exp_samples: []
 
   - name: many pass
     interval: 1h
     input_series:
       - series: 'draftmill_jobs_ended_total{outcome="passed", stop_reason="no_issues"}'
-        values: 0+70x11 840+85x8
+        values: 0+70x29 2100+85x8
       - series: 'draftmill_jobs_ended_total{outcome="escalated", stop_reason="no_progress"}'
-        values: 0+24x11 288+9x8
+        values: 0+24x29 720+9x8
       - series: 'draftmill_jobs_ended_total{outcome="escalated", stop_reason="max_iterations"}'
-        values: 0+4x11 48+4x8
+        values: 0+4x29 120+4x8
       - series: 'draftmill_jobs_ended_total{outcome="escalated", stop_reason="budget"}'
-        values: 0+2x11 24+2x8
+        values: 0+2x29 60+2x8
       - series: 'draftmill_jobs_ended_total{outcome="escalated", stop_reason="timeout"}'
-        values: 0+0x11 0+0x8
+        values: 0+0x29 0+0x8
     promql_expr_test:
       - expr: count by (alertname) (ALERTS{alertstate="firing", alertname!="DraftmillEscalates"})
-        eval_time: 20h
+        eval_time: 38h
         exp_samples:
           - {labels: '{alertname="DraftmillNoIssuesHigh"}', value: 1}
 
@@ -159,18 +159,18 @@ tests:
     interval: 1h
     input_series:
       - series: 'draftmill_jobs_ended_total{outcome="passed", stop_reason="no_issues"}'
-        values: 0+70x11 840+98x8
+        values: 0+70x29 2100+98x8
       - series: 'draftmill_jobs_ended_total{outcome="escalated", stop_reason="no_progress"}'
-        values: 0+24x11 288+1x8
+        values: 0+24x29 720+1x8
       - series: 'draftmill_jobs_ended_total{outcome="escalated", stop_reason="max_iterations"}'
-        values: 0+4x11 48+1x8
+        values: 0+4x29 120+1x8
       - series: 'draftmill_jobs_ended_total{outcome="escalated", stop_reason="budget"}'
-        values: 0+2x11 24+0x8
+        values: 0+2x29 60+0x8
       - series: 'draftmill_jobs_ended_total{outcome="escalated", stop_reason="timeout"}'
-        values: 0+0x11 0+0x8
+        values: 0+0x29 0+0x8
     promql_expr_test:
       - expr: count by (alertname) (ALERTS{alertstate="firing", alertname!="DraftmillEscalates"})
-        eval_time: 20h
+        eval_time: 38h
         exp_samples:
           - {labels: '{alertname="DraftmillNoIssuesHigh"}', value: 1}
           - {labels: '{alertname="DraftmillAllPass"}', value: 1}
@@ -179,18 +179,18 @@ tests:
     interval: 1h
     input_series:
       - series: 'draftmill_jobs_ended_total{outcome="passed", stop_reason="no_issues"}'
-        values: 0+70x11 840+19.6x8
+        values: 0+70x29 2100+19.6x8
       - series: 'draftmill_jobs_ended_total{outcome="escalated", stop_reason="no_progress"}'
-        values: 0+24x11 288+0.2x8
+        values: 0+24x29 720+0.2x8
       - series: 'draftmill_jobs_ended_total{outcome="escalated", stop_reason="max_iterations"}'
-        values: 0+4x11 48+0.2x8
+        values: 0+4x29 120+0.2x8
       - series: 'draftmill_jobs_ended_total{outcome="escalated", stop_reason="budget"}'
-        values: 0+2x11 24+0x8
+        values: 0+2x29 60+0x8
       - series: 'draftmill_jobs_ended_total{outcome="escalated", stop_reason="timeout"}'
-        values: 0+0x11 0+0x8
+        values: 0+0x29 0+0x8
     promql_expr_test:
       - expr: count by (alertname) (ALERTS{alertstate="firing", alertname!="DraftmillEscalates"})
-        eval_time: 20h
+        eval_time: 38h
         exp_samples: []
 
   - name: a sunset and an undecided case need no jobs

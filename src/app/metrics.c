@@ -62,9 +62,9 @@ static const struct family {
 } families[] = {METRICS(X)};
 #undef X
 
-/* Of all histograms, in what is counted: milliseconds or writes. */
-static const int64_t bounds[] = {1,   2,    5,	  10,	20,    50,    100,   200,
-				 500, 1000, 2000, 5000, 10000, 20000, 50000, 100000};
+/* Of all histograms, in milliseconds or writes. They lie closer where model calls fall, so that an
+ * alert can tell whether a p95 has doubled. */
+static const int64_t bounds[] = {1, 2, 5, 10, 20, 50, 100, 200, 500, 700, 1000, 1500, 2000, 3000, 5000, 7000, 10000, 15000, 20000, 30000, 50000, 70000, 100000, 200000};
 enum {
 	N_BOUNDS = sizeof(bounds) / sizeof(*bounds),
 	N_CELLS = N_BOUNDS + 2

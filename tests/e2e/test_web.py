@@ -163,7 +163,8 @@ def test_promtool_accepts(port):
                               stdout=subprocess.PIPE).stdout.strip()
     check = subprocess.run([promtool, "check", "metrics"], input=ask(port, "/metrics")[2], text=True, capture_output=True)
     assert (check.returncode, check.stdout, check.stderr) == (0, "", "")
-    for words in (["check", "config", "--syntax-only", "prometheus.yml"], ["check", "rules", "alerts.yml"], ["test", "rules", "alerts_test.yml"]):
+    for words in (["check", "config", "--syntax-only", "prometheus.yml"], ["check", "rules", "alerts.yml"],
+                  ["test", "rules", "alerts_test.yml", "quality_test.yml"]):
         check = subprocess.run([promtool, *words], cwd=f"{ROOT}/config/prometheus", text=True, capture_output=True)
         assert check.returncode == 0, check.stdout + check.stderr
 

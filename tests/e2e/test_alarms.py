@@ -1,0 +1,113 @@
+"""`report --alarms` on trails with planted regressions, and on quiet ones."""
+import datetime
+import json
+
+import pytest
+from planted import TODAY, end_cases, plant, sum_all
+from stack import Stack
+
+# Each regression has a profile of its own: what changes today, and the alarms that must follow.
+REGRESSIONS = {
+    "lenient": (dict(escalates=0.1), {"no_issues_high"}),
+    "blind": (dict(escalates=0.005), {"no_issues_high", "all_pass"}),
+    "useless": (dict(stays_red=1), {"red_checks_stay"}),
+    "rounds": (dict(capped=0.7), {"cap_reached"}),
+    "budget": (dict(cap="budget"), {"cap_reached"}),
+    "timeout": (dict(cap="timeout"), {"cap_reached"}),
+    "slow": (dict(slowness=2.3), {"slow"}),
+    "dear": (dict(price=1.4), {"cost_up"}),
+    "wordy": (dict(critic_tokens=1900), {"critic_input_up"}),
+    "flat": (dict(severity=3), {"one_severity"}),
+    "narrow": (dict(category="tone"), {"one_category"})}
+
+
+@pytest.fixture(scope="module")
+def stack():
+    with Stack() as started:
+        started.create_database()
+        started.settings["DRAFTMILL_DATABASE_CONNINFO"] = started.conninfo_of("draftmill_reader")
+        yield started
+
+
+def alarms(stack, *words):
+    """The names of the alarms that are on, by profile."""
+    done = stack.draftmill("report", "--alarms", "--json", *words, check=False)
+    assert not done.stderr
+    found = {}
+    for alarm in json.loads(done.stdout)["alarms"]:
+        found.setdefault(alarm["profile"], set()).add(alarm["alarm"])
+    assert done.returncode == bool(found)
+    return found
+
+
+def test_an_empty_trail_says_so(stack):
+    assert "No job has ended in the last 7 days." in stack.draftmill("report", "--alarms").stdout
+    assert stack.draftmill("report", "--alarms", "--batch", "b", check=False).returncode == 64
+
+
+def test_a_sunset_is_told_30_days_before(stack):
+    for days, expected in ((32, {}), (29, {None: {"sunset"}}), (-1, {None: {"sunset"}})):
+        day = TODAY + datetime.timedelta(days)
+        assert alarms(stack, "--models.drafting.sunset", str(day)) == expected
+
+
+def test_chance_and_harmless_changes_raise_no_alarm(stack):
+    for i in range(20):
+        plant(stack, 250, days_ago=7, profile=f"quiet-{i}")
+        plant(stack, 50 + 10 * i, profile=f"quiet-{i}")
+    for profile, changes in {"better": dict(price=0.5, slowness=0.3, capped=0, stays_red=0),
+                             "drift": dict(price=1.08, slowness=1.4, critic_tokens=1600),
+                             "oneshot": dict(mode="oneshot", escalates=0)}.items():
+        plant(stack, 400, days_ago=7, profile=profile)
+        plant(stack, 400, profile=profile, **changes)
+    plant(stack, 400, days_ago=14, profile="fixed")
+    plant(stack, 400, days_ago=2, profile="fixed", price=3)
+    plant(stack, 400, profile="fixed")
+    sum_all(stack)
+    assert alarms(stack) == {}
+
+
+def test_too_few_jobs_raise_no_alarm(stack):
+    for profile, (changes, _) in REGRESSIONS.items():
+        plant(stack, 400, days_ago=7, profile=profile)
+        plant(stack, 40, profile=profile, **changes)
+    sum_all(stack)
+    text = stack.draftmill("report", "--alarms").stdout
+    assert f"Profile dear has 40 jobs since {TODAY}: too few to judge." in text
+
+
+def test_each_regression_raises_its_alarm_and_no_other(stack):
+    for profile, (changes, _) in REGRESSIONS.items():
+        plant(stack, 360, profile=profile, **changes)
+    expected = {profile: names for profile, (_, names) in REGRESSIONS.items()}
+    assert alarms(stack) == expected
+    sum_all(stack)
+    assert alarms(stack) == expected
+    text = stack.draftmill("report", "--alarms", check=False).stdout
+    assert "first  draftmill profile test blind --live" in text
+
+
+def test_a_slow_growth_of_the_critics_input_shows_against_its_first_calls(stack):
+    for days_ago, tokens in ((60, 1000), (7, 1550), (0, 1650)):
+        plant(stack, 100, days_ago, profile="creeping", critic_tokens=tokens)
+    stack.sql("select draftmill.note_baselines()")
+    assert alarms(stack)["creeping"] == {"critic_input_up"}
+    (growth,), = stack.sql("select growth_permille from draftmill.v_critic_input "
+                           "where profile = 'creeping'")
+    assert growth == pytest.approx(1650, rel=0.08)
+
+
+def test_only_a_case_that_lately_closed_undecided_raises_the_alarm(stack):
+    end_cases(stack, plant(stack, 30, days_ago=3, profile="cases"), 1, "expired")
+    first = plant(stack, 15, profile="cases", escalates=1)
+    for why in ("approve", "reject", "again"):
+        end_cases(stack, first, 1, why)
+    assert "cases" not in alarms(stack)
+    end_cases(stack, first, 1, "expired")
+    assert alarms(stack)["cases"] == {"undecided"}
+
+
+def test_the_owner_can_change_a_threshold(stack):
+    stack.sql("update draftmill.alarm_rule set threshold = 2 where alarm = 'cost_up'")
+    stack.sql("update draftmill.alarm_rule set threshold = null where alarm = 'slow'")
+    assert not alarms(stack).keys() & {"dear", "slow"}

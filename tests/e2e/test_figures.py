@@ -1,0 +1,243 @@
+"""The five panels and the closing sentence. Each figure is computed again from the tables."""
+import collections
+import concurrent.futures
+import contextlib
+import datetime
+import json
+import math
+import re
+
+import pytest
+from planted import TODAY, end_cases, judge, plant, sum_all
+from stack import ROOT, wait_until
+
+PANELS = ["ends", "checks", "wins", "times", "cost"]
+WEEKS = [TODAY - datetime.timedelta(TODAY.weekday() + 7 * ago) for ago in (2, 1, 0)]
+
+
+def rows(stack, query, *parameters):
+    found = stack.sql(f"select to_json(x) from ({query}) x", parameters, role="draftmill_reader")
+    return [row for row, in found]
+
+
+def report(stack, *words):
+    return json.loads(stack.draftmill("report", "--json", *words).stdout)
+
+
+def sentences(stack, batch):
+    """The panels of the report, without line breaks."""
+    text = stack.draftmill("report", "--batch", batch).stdout
+    return " ".join(text[text.index("HOW TEXTS END"):].split())
+
+
+@pytest.fixture(scope="module", autouse=True)
+def three_weeks(stack):
+    """The newest jobs are not in the sums yet."""
+    assert stack.draftmill("report").stdout.endswith("nothing tells whether it pays.\n")
+    for days_ago in (14, 7, 0):
+        judge(stack, plant(stack, 300, days_ago), wins=30 + days_ago, ties=9, losses=11)
+        sum_all(stack)
+        plant(stack, 100, days_ago, batch=None, profile="letters", price=2, arm="a")
+        judge(stack, plant(stack, 80, days_ago, batch="other", slowness=2), 3, 2, 5)
+
+
+@pytest.mark.parametrize("batch, profile", [(None, None), ("nightly", None), (None, "mails")])
+def test_the_views_agree_with_the_tables(stack, batch, profile):
+    jobs = rows(stack, """
+        select o.*, batch, profile, date_trunc('week', o.at at time zone 'UTC')::date as week,
+            array(select s from draftmill.step s where job_no = o.job_no order by step_no) as steps,
+            array(select n_failed from draftmill.draft where job_no = o.job_no order by draft_no)
+                as red,
+            (select string_agg(verdict, ' ' order by first_no) from draftmill.judgement
+                where job_no = o.job_no) as verdicts
+        from draftmill.outcome o join draftmill.job using (job_no)""")
+    for week in map(str, WEEKS):
+        own = [job for job in jobs if job["week"] == week
+               and batch in (None, job["batch"]) and profile in (None, job["profile"])]
+        ends, (checks,), (wins,), times, (cost,) = (
+            rows(stack, f"select * from draftmill.panel_{name}(%s, %s) where week = %s",
+                 batch, profile, week) for name in PANELS)
+
+        def mean(values):
+            return pytest.approx(sum(values) / len(own))
+
+        reasons = collections.Counter(job["stop_reason"] for job in own)
+        assert {row["stop_reason"]: (row["n"], row["percent"]) for row in ends} == {
+            reason: (n, mean([100 * n])) for reason, n in reasons.items()}
+        assert ends[0]["alone_percent"] == mean([100 * reasons["no_issues"]])
+        assert checks["before_percent"] == mean(100 * job["red"][0] for job in own)
+        assert checks["after_percent"] == mean(100 * job["red"][job["draft_no"]] for job in own)
+        verdicts = collections.Counter(job["verdicts"] for job in own)
+        assert [wins["n_win"], wins["n_tie"], wins["n_loss"]] == [
+            verdicts["second first"], verdicts["first first"], verdicts["first second"]]
+        assert cost["job_micro_usd"] == mean(job["cost_micro_usd"] for job in own)
+        assert cost["one_shot_micro_usd"] == mean(job["steps"][0]["cost_micro_usd"] for job in own)
+        stages = collections.defaultdict(list, job=[job["active_ms"] for job in own])
+        for step in (step for job in own for step in job["steps"]):
+            stages[step["role"]].append(step["latency_ms"])
+        assert {row["stage"] for row in times} == stages.keys()
+        for row in times:
+            values = sorted(stages[row["stage"]])
+            exact = values[math.ceil(95 * len(values) / 100) - 1]
+            assert exact <= row["p95_ms"] <= 1.02 * exact and row["p95_ms"] in values
+
+
+def cells_of_views(stack):
+    """The five tables as people must see them, without the names of rows and columns."""
+    ends, checks, wins, times, cost = (
+        rows(stack, f"select * from draftmill.v_panel_{name} order by week") for name in PANELS)
+    share = {(row["week"], row["stop_reason"]): row["percent"] for row in ends}
+    p95 = {(row["week"], row["stage"]): row["p95_ms"] / 1000 for row in times}
+    _, before, now = weeks = list(map(str, WEEKS))
+    reasons = sorted({reason for _, reason in share}, key=lambda name: (-share[now, name], name))
+
+    def percents(*values):
+        return [f"{value:.{int(0 < value < 1)}f} %" for value in values]
+
+    return [
+        [percents(share[now, reason], share[before, reason]) for reason in reasons],
+        [[*percents(r["after_percent"], r["before_percent"]), str(r["n_texts"])] for r in checks],
+        [[*percents(r["win_percent"], r["low_percent"], r["high_percent"]),
+          str(r["n_win"]), str(r["n_tie"]), str(r["n_loss"])] for r in wins],
+        [[f"{p95[week, stage]:.{2 if p95[week, stage] < 10 else 1}f} s"
+          for stage in ("job", "generator", "critic", "refiner")] for week in weeks],
+        [[f"{r['job_micro_usd'] / 1e4:.2f} ¢", f"{r['one_shot_micro_usd'] / 1e4:.2f} ¢",
+          str(r["n_jobs"])] for r in cost]]
+
+
+def test_the_report_shows_the_views_cell_by_cell(stack):
+    blocks = stack.draftmill("report").stdout.split("\n\n")[-6:-1]
+    tables = [re.split(r"\n {24}.*\n", block)[1].splitlines() for block in blocks]
+    assert [[re.split("  +", line.strip())[1:] for line in table]
+            for table in tables] == cells_of_views(stack)
+
+
+def test_the_queries_for_grafana_run(stack):
+    with open(f"{ROOT}/sql/README.md", encoding="utf-8") as manual:
+        queries = re.findall(r"^select week::.*?;", manual.read(), re.M | re.S)
+    assert [re.search(r"v_panel_(\w+)", query)[1] for query in queries] == PANELS
+    between = f"week BETWEEN '{WEEKS[1]}T00:00:00Z' AND '{TODAY}T23:00:00Z'"  # as Grafana puts it
+    for query in queries:
+        found = stack.sql(query.replace("$__timeFilter(week)", between), role="draftmill_reader")
+        assert {row[0].date() for row in found} == set(WEEKS[1:])
+        assert all(row[-1] > 0 for row in found)
+
+
+def test_summing_changes_no_figure_whoever_does_it_and_however_it_ends(stack):
+    end_cases(stack, 0, 5, "approve")
+    expected = report(stack)
+    stack.sql("select draftmill.reset_sums()")
+    assert stack.sql("select count(*) from draftmill.day_sum") == [(0,)]
+    with contextlib.closing(stack.connect("draftmill_worker")) as cut_off:
+        cut_off.cursor().execute("begin; select draftmill.add_to_sums(500)")
+        assert report(stack) == expected
+
+    def sum_in_pieces():
+        while stack.sql("select count(*) from draftmill.unsummed") != [(0,)]:
+            stack.sql("select draftmill.add_to_sums(40)", role="draftmill_worker")
+
+    with concurrent.futures.ThreadPoolExecutor() as pool:
+        summers = [pool.submit(sum_in_pieces) for _ in range(3)]
+        assert report(stack) == expected
+        for summer in summers:
+            summer.result()
+    assert report(stack) == expected
+
+
+def test_a_worker_keeps_the_sums(stack):
+    expected = report(stack)["panels"]
+    stack.sql("update draftmill.open_case set wake_at = 'infinity'")  # planted cases have no job
+    worker = stack.start_worker()
+    for _ in range(2):
+        stack.sql("select draftmill.reset_sums()")
+        wait_until(lambda: stack.sql("select count(*) from draftmill.unsummed") == [(0,)])
+        assert stack.sql("select pg_terminate_backend(pid) from pg_stat_activity where datname = "
+                         "current_database() and application_name = 'draftmill-sums'")
+    assert worker.terminate() == 0
+    assert report(stack)["panels"] == expected
+
+
+def test_a_category_that_the_critic_made_up_is_not_kept(stack):
+    plant(stack, 20, batch="made-up", category="rude to Ms Baker")
+    sum_all(stack)
+    assert stack.sql("select distinct item from draftmill.day_sum "
+                     "where batch = 'made-up' and kind = 'category'") == [("",)]
+
+
+def test_a_change_is_claimed_only_where_chance_is_ruled_out(stack):
+    worse = dict(escalates=0.45, red=0.35, slowness=1.4, price=1.2)
+    for batch, n, changes, pairs in (("quiet", 600, {}, (38, 5, 12)),
+                                     ("worse", 600, worse, (25, 5, 25)),
+                                     ("few", 8, worse, (1, 0, 1))):
+        judge(stack, plant(stack, 600, days_ago=7, batch=batch), 40, 5, 10)
+        judge(stack, plant(stack, n, batch=batch, **changes), *pairs)
+    sum_all(stack)
+    assert sentences(stack, "quiet").count("No clear change from the week before") == 5
+    assert sentences(stack, "worse").count("A clear change from the week before") == 5
+    assert "A clear change" not in sentences(stack, "few")
+
+
+def test_the_test_of_two_shares_matches_newcombes_examples(stack):
+    """Newcombe 1998, table II: the intervals begin at 0.0524, 0.1705 and -0.0381."""
+    for counts, differ in (((56, 70, 48, 80), True), ((3, 10, 9, 10), True), ((5, 56, 0, 29), False)):
+        assert stack.sql("select draftmill.shares_differ(%s, %s, %s, %s)", counts) == [(differ,)]
+
+
+def test_a_past_batch_does_not_say_this_week(stack):
+    for days_ago in (70, 35):
+        plant(stack, 100, days_ago, batch="past")
+    told = sentences(stack, "past")
+    assert "this week" not in told and "the week before" not in told
+    assert "from the week of" in told and "draftmill judge" in told
+    assert report(stack, "--batch", "past")["panels"]["worth"]["n_texts"] == 200
+    everything = report(stack)
+    assert everything["panels"]["worth"]["n_texts"] == everything["n_jobs"] - 200
+
+
+def test_the_closing_sentence_follows_from_the_tables(stack):
+    first = plant(stack, 400, batch="worth")
+    (fixed, refined, people, extra), = stack.sql("""
+        select sum(first_n_failed - last_n_failed), sum(draft_no), sum((outcome = 'escalated')::int),
+            sum(o.cost_micro_usd - s.cost_micro_usd)::float8 / 1e4
+        from draftmill.v_violation join draftmill.outcome o using (job_no)
+        join draftmill.step s using (job_no) where batch = 'worth' and step_no = 1""")
+    plant(stack, 50, batch="worth", mode="oneshot")
+    price = (f"for {extra / 400:.2f} ¢ more a text than one shot, and {people} took a person: "
+             "people's time aside, it pays if a bad text costs you more than")
+    assert sentences(stack, "worth").endswith(
+        f"The loop took the red checks out of {fixed} of 400 texts, {price} {extra / fixed:.2f} ¢.")
+    judge(stack, first, wins=70, ties=20, losses=10)
+    better = round(0.6 * refined)
+    assert sentences(stack, "worth").endswith(
+        f"about {better} of 400 texts better in the judge's eyes, {price} {extra / better:.2f} ¢.")
+
+
+@pytest.mark.parametrize("batch, n, changes, pairs, end", [
+    ("three", 3, dict(red=1, stays_red=0), None, "3 more jobs would tell whether it pays."),
+    ("clean", 100, dict(red=0), None, "200 more jobs would tell whether it pays."),
+    ("unjudged", 300, dict(red=0), None, "whether the rewritten texts are better."),
+    ("level", 300, dict(stays_red=1), (30, 20, 28), "so consider mode: oneshot."),
+    ("harmful", 300, {}, (10, 5, 40), "the judge prefers the first drafts."),
+    ("oneshot", 50, dict(mode="oneshot"), None, "so nothing tells whether it pays.")])
+def test_the_closing_sentence_claims_no_gain_without_proof(stack, batch, n, changes, pairs, end):
+    first = plant(stack, n, batch=batch, **changes)
+    if pairs:
+        judge(stack, first, *pairs)
+    assert sentences(stack, batch).endswith(end)
+
+
+def test_the_report_tells_of_people_the_judge_and_the_edits(stack):
+    first = plant(stack, 20, batch="people", escalates=0, red=1)
+    plant(stack, 20, batch="people", escalates=1)
+    sum_all(stack)  # cases end after their jobs were summed
+    for n, why in ((4, "approve"), (3, "edit"), (2, "reject"), (1, "expired")):
+        end_cases(stack, first, n, why)
+    for i, score in enumerate((5, 4, 3, 2)):
+        stack.sql("insert into draftmill.score (job_no, score_id, reviewer, score) "
+                  "values (%s, gen_random_uuid(), 'ana', %s)", [first + i, score])
+    judge(stack, first, wins=12, ties=5, losses=8)
+    text = " ".join(stack.draftmill("report", "--batch", "people").stdout.split())
+    for line in ("texts that may be sent 27 67.5 %", "waiting 10", "closed undecided expired 1",
+                 "decided edit 3", "1 to 5 4 3.50 25.0 %", "the edits change 40 13.3 % That is over",
+                 "60 % of 20 pairs (39 % to 78 %", "About 96 more pairs would settle it."):
+        assert line in text
