@@ -5,6 +5,7 @@
 -- The profile versions that match their hash. Only these are parsed, and each of them once.
 with version as materialized (
 	select profile_sha, name, body::json ->> 'pass_rule' as pass_rule,
+		body::json ->> 'events' as events, (body::json ->> 'candidates')::int as candidates,
 		(body::json ->> 'pass_score')::int as pass_score,
 		(body::json ->> 'severity_threshold')::int as severity_threshold,
 		(body::json -> 'limits' ->> 'iterations')::int as iterations
@@ -50,6 +51,7 @@ where not exists (select from draft d where d.job_no = c.job_no and d.draft_no =
 union all
 select 'I4', job_no, step_no, 'draft', 'the draft was refined without a critique or a red check'
 from draft d where from_draft_no is not null
+	and not exists (select from job j where j.job_no = d.job_no and brought_draft and d.from_draft_no = 0)
 	and not exists (select from critique c where c.job_no = d.job_no and c.draft_no = d.from_draft_no)
 	and not exists (select from draft f
 		where f.job_no = d.job_no and f.draft_no = d.from_draft_no and f.n_failed > 0)
@@ -92,6 +94,14 @@ select 'I7', job_no, null, 'outbox', 'an escalated job has an event `opened`, an
 from outcome o where (outcome = 'escalated')
 	<> exists (select from outbox b where b.job_no = o.job_no and b.kind = 'opened')
 union all
+select 'I7', job_no, step_no, 'outbox', 'the early event of draft ' || draft_no || ' is missing'
+from draft d join job using (job_no) join version using (profile_sha)
+where events = 'drafts' and round = 0
+	and (from_draft_no is not null or brought_draft or candidates is distinct from 2
+		or exists (select from step s where s.job_no = d.job_no and chosen_draft_no = draft_no))
+	and not exists (select from outbox b where b.job_no = d.job_no
+		and kind = case when from_draft_no is null then 'draft' else 'edits.' || draft_no end)
+union all
 select 'I7', job_no, null, 'outbox_sent', 'the event `' || kind || '` must be either sent or queued'
 from outbox b
 where exists (select from outbox_sent s where s.job_no = b.job_no and s.kind = b.kind)
@@ -108,6 +118,9 @@ where outcome in ('passed', 'direct') and n_hard_failed is distinct from 0
 union all
 select 'I8', job_no, null, 'outcome', 'the text shipped although its stakes are high'
 from outcome join job using (job_no) where outcome in ('passed', 'direct') and stakes = 'high'
+union all
+select 'I8', job_no, null, 'outcome', 'the text shipped although a person had sent it back'
+from outcome join job using (job_no) where outcome in ('passed', 'direct') and round > 0
 union all
 select 'I8', o.job_no, c.step_no, 'outcome', 'the text passed without a critique that says so'
 from outcome o join job j using (job_no) join version p using (profile_sha)

@@ -114,6 +114,7 @@ struct table {
 	P(TEXT, body) \
 	P(TEXT, checks) /* JSON array of {name, type, hard, severity, ok, detail, at, n} */ H(SHA, seal) \
 	H(INTEGER, n_hard_failed) H(INTEGER, n_failed) H(SMALLINT, confidence_permille) \
+	H(INTEGER, n_bytes) H(INTEGER, n_changed) \
 	H(TEXT, fields) /* where the profile names parts: JSON object {NAME: [first byte in body, bytes]} */
 
 #define CRITIQUE_ROW(H, P, I, U, T) \
@@ -138,7 +139,7 @@ struct table {
 #define OUTBOX_ROW(H, P, I, U, T) \
 	H(BIGINT, job_no) H(TEXT, kind) P(UUID, event_id) H(TEXT, topic) P(BYTES, key) \
 	P(BYTES, payload) /* NULL: a dead letter's, see its row */ H(SHA, seal) H(TEXT, traceparent) \
-	U(SHA, hash) /* follows the outcome's head, or the dead letter's hash */
+	U(SHA, hash) /* follows the outcome's head or the dead letter's hash; an early event's, nothing */
 
 #define SENT_ROW(H, P, I, U, T) \
 	H(BIGINT, job_no) H(TEXT, kind) H(INTEGER, part) H(BIGINT, offset) T(at) U(SHA, hash)
