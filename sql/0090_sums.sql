@@ -42,14 +42,17 @@ create table day_sum (
 ) with (fillfactor = 90);
 
 -- The values that an ended job adds to the sums. A null value is not counted. A round after `back`
--- adds its money, calls and critiques, but it is no further text.
-create function job_measures(number bigint, job_round int, taken_at timestamptz, o outcome)
-returns table (measure text, kind text, item text, value bigint) language sql stable as $$
-	select 'end', o.outcome, o.stop_reason, 0::bigint where job_round = 0
+-- adds its money, calls and critiques, but it is no further text. @wanted is a measure, or %.
+create function job_measures(wanted text, number bigint, job_round int, taken_at timestamptz,
+	o outcome) returns table (measure text, kind text, item text, value bigint)
+language sql stable as $$
+	select 'end', o.outcome, o.stop_reason, 0::bigint
+	where 'end' like wanted and job_round = 0
 	union all
 	select 'usage', v.kind, '', v.value
 	from (values ('tokens_in', o.tokens_in), ('tokens_cached', o.tokens_cached),
 		('tokens_out', o.tokens_out), ('cost', o.cost_micro_usd)) v (kind, value)
+	where 'usage' like wanted
 	union all
 	-- The checks of the first draft and of the final text. The value is 1 if it was refined.
 	select 'checks', case when first.n_failed > 0 then 'red' else 'green' end,
@@ -61,7 +64,7 @@ returns table (measure text, kind text, item text, value bigint) language sql st
 		(select n_failed, from_draft_no from draftmill.draft
 			where job_no = number and draft_no = coalesce(o.draft_no, draft_no)
 			order by draft_no desc limit 1) final
-	where job_round = 0
+	where 'checks' like wanted and job_round = 0
 	union all
 	-- One shot is what the generator cost up to its first draft. A job that never asked the
 	-- generator has nothing to compare.
@@ -72,11 +75,13 @@ returns table (measure text, kind text, item text, value bigint) language sql st
 		lateral (values ('one_shot', s.one_shot),
 			('job', case when s.one_shot is not null then o.cost_micro_usd end),
 			('later_round', case when job_round > 0 then o.cost_micro_usd end)) v (kind, value)
+	where 'cost' like wanted
 	union all
 	select 'time', role, '', latency_ms from draftmill.step
-	where job_no = number and call_no is not null
+	where 'time' like wanted and job_no = number and call_no is not null
 	union all
-	select 'time', 'job', '', o.active_ms where job_round = 0 and o.n_calls > 0
+	select 'time', 'job', '', o.active_ms
+	where 'time' like wanted and job_round = 0 and o.n_calls > 0
 	union all
 	-- As elapsed_ms and own_ms of v_job.
 	select 'wall_time', v.kind, '', greatest(v.value, 0)
@@ -87,7 +92,7 @@ returns table (measure text, kind text, item text, value bigint) language sql st
 			where job_no = number) attempts,
 		lateral (values ('elapsed', elapsed),
 			('own', elapsed - replies.ms - attempts.ms)) v (kind, value)
-	where job_round = 0
+	where 'wall_time' like wanted and job_round = 0
 	union all
 	select 'call', role, v.item, v.value
 	from draftmill.step, lateral (values ('cost', coalesce(cost_micro_usd, 0)),
@@ -95,12 +100,13 @@ returns table (measure text, kind text, item text, value bigint) language sql st
 		('failed', case when fact <> 'replied' then 1 end),
 		('places', n_places), ('edits', n_edits),
 		('rewrites_taken', case when n_places = 0 then (rejected is null)::int end)) v (item, value)
-	where job_no = number and call_no is not null
+	where 'call' like wanted and job_no = number and call_no is not null
 	union all
 	select 'critic_input',
 		case row_number() over (order by step_no) when 1 then 'first' else 'later' end, '', tokens_in
-	from draftmill.step where job_no = number and role || '' = 'critic' -- not by step_critic
-		and tokens_in is not null
+	from draftmill.step
+	where 'critic_input' like wanted and job_no = number and tokens_in is not null
+		and role || '' = 'critic' -- keeps the planner off the index step_critic
 	union all
 	select 'critique', v.kind, '', v.value
 	from draftmill.critique, lateral (values
@@ -108,7 +114,7 @@ returns table (measure text, kind text, item text, value bigint) language sql st
 		('score', case when valid then score end), (nullif(shape, 'whole'), 0),
 		('unscored', case when valid and score is null then 0 end),
 		('cut', nullif(n_cut, 0)), ('unlisted', nullif(n_unlisted, 0))) v (kind, value)
-	where job_no = number and v.kind is not null
+	where 'critique' like wanted and job_no = number and v.kind is not null
 	union all
 	select 'issue', v.kind, v.item, 0
 	from draftmill.issue i, lateral (select role = 'critic' as by_critic from draftmill.step
@@ -116,15 +122,16 @@ returns table (measure text, kind text, item text, value bigint) language sql st
 		lateral (values ('severity', severity::text, by_critic), ('category', category, by_critic),
 			('unanchored', '', i.at is null and snippet ~ '\S'),
 			('miscited', '', miscited is not null)) v (kind, item, counts)
-	where i.job_no = number and v.counts
+	where 'issue' like wanted and i.job_no = number and v.counts
 	union all
 	select 'edits', v.kind, '', v.value
 	from draftmill.v_edit_share,
 		lateral (values ('bytes', n_bytes), ('changed', n_changed)) v (kind, value)
-	where job_no = number and n_bytes > 0
+	where 'edits' like wanted and job_no = number and n_bytes > 0
 	union all
 	select 'failure', coalesce(model_asked, role), class, 0 from draftmill.v_failure
-	where job_no = number and exists (select from draftmill.attempt where job_no = number)
+	where 'failure' like wanted and job_no = number
+		and exists (select from draftmill.attempt where job_no = number)
 $$;
 
 -- The sums of these jobs and cases by batch; null means any measure, batch or profile. The settings
@@ -145,8 +152,8 @@ begin
 		select j.batch, j.profile, j.profile_sha, j.arm, e.day, m.*
 		from jobs j, lateral (select o, (o.at at time zone 'UTC')::date as day from outcome o
 				where o.job_no = j.job_no limit 1) e,
-			job_measures(j.job_no, j.round, j.taken_at, e.o) m
-		where j.ended = 'outcome' and (of_measure is null or m.measure = of_measure)
+			job_measures(coalesce(of_measure, '%'), j.job_no, j.round, j.taken_at, e.o) m
+		where j.ended = 'outcome'
 		union all
 		select j.batch, j.profile, j.profile_sha, j.arm, (c.at at time zone 'UTC')::date,
 			'case', case when c.n is not null then 'decided' when c.why = 'again' then 'replaced'

@@ -19,9 +19,10 @@ language sql immutable parallel safe as $$
 $$;
 
 -- Whether the interval of the difference of two shares leaves out zero (Newcombe 1998, method 10).
+-- It is null if either has under 10 cases.
 create function shares_differ(k1 float8, n1 float8, k2 float8, n2 float8, z float8 default 1.96)
 returns boolean language sql immutable parallel safe set search_path = draftmill as $$
-	select case when n1 > 0 and n2 > 0 then
+	select case when n1 >= 10 and n2 >= 10 then
 		k1 / n1 - k2 / n2 > sqrt(margin_below(k1, n1, z) ^ 2 + margin_below(n2 - k2, n2, z) ^ 2)
 		or k2 / n2 - k1 / n1 > sqrt(margin_below(k2, n2, z) ^ 2 + margin_below(n1 - k1, n1, z) ^ 2) end
 $$;
