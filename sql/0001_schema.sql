@@ -534,8 +534,9 @@ select ensure_months();
 create function first_critic_input(version bytea, out n_call int, out tokens_in bigint) language sql stable as $$
 	select count(*)::int, round(avg(c.tokens_in))::bigint from (
 		select s.tokens_in from draftmill.step s
-		where s.profile_sha = version and s.role = 'critic' and s.tokens_in is not null
-		order by s.job_no, s.step_no limit 20) c
+		where s.profile_sha between version and version -- with =, the planner may scan all steps
+			and s.role = 'critic' and s.tokens_in is not null
+		order by s.profile_sha, s.job_no, s.step_no limit 20) c
 $$;
 
 -- Stores the baselines of the versions that have had their calls by now, and gives their number. Workers call it once a day, before

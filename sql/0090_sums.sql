@@ -41,6 +41,10 @@ create table day_sum (
 	primary key (measure, batch, kind, day, profile_sha, bin, item, profile, arm)
 ) with (fillfactor = 90);
 
+-- The Monday of a day's week.
+create function week_of(day date) returns date language sql immutable parallel safe as
+$$ select day - (day - date '1970-01-05') % 7 $$;
+
 -- The values that an ended job adds to the sums. A null value is not counted. A round after `back`
 -- adds its money, calls and critiques, but it is no further text. @wanted is a measure, or %.
 create function job_measures(wanted text, number bigint, job_round int, taken_at timestamptz,
@@ -77,11 +81,12 @@ language sql stable as $$
 			('later_round', case when job_round > 0 then o.cost_micro_usd end)) v (kind, value)
 	where 'cost' like wanted
 	union all
-	select 'time', role, '', latency_ms from draftmill.step
-	where 'time' like wanted and job_no = number and call_no is not null
-	union all
-	select 'time', 'job', '', o.active_ms
-	where 'time' like wanted and job_round = 0 and o.n_calls > 0
+	-- Times fill many bins, so `time` and `wall_time` are summed by week. Alarms need `day_time`.
+	select m.measure, t.stage, '', t.ms
+	from (select role, latency_ms from draftmill.step where job_no = number and call_no is not null
+		union all select 'job', o.active_ms where job_round = 0 and o.n_calls > 0) t (stage, ms),
+		(values ('time'), ('day_time')) m (measure)
+	where wanted in ('%', 'time', 'day_time') and m.measure like wanted
 	union all
 	-- As elapsed_ms and own_ms of v_job.
 	select 'wall_time', v.kind, '', greatest(v.value, 0)
@@ -149,7 +154,8 @@ begin
 			where job_no = q.job_no limit 1) j
 		where (of_batch is null or batch = of_batch) and (of_profile is null or profile = of_profile)),
 	measured as (
-		select j.batch, j.profile, j.profile_sha, j.arm, e.day, m.*
+		select j.batch, j.profile, j.profile_sha, j.arm,
+			case when m.measure in ('time', 'wall_time') then week_of(e.day) else e.day end as day, m.*
 		from jobs j, lateral (select o, (o.at at time zone 'UTC')::date as day from outcome o
 				where o.job_no = j.job_no limit 1) e,
 			job_measures(coalesce(of_measure, '%'), j.job_no, j.round, j.taken_at, e.o) m
@@ -166,7 +172,7 @@ begin
 			where p.profile_sha = m.profile_sha and p.body::jsonb -> 'categories' ? item)
 			then item else '' end,
 		day, profile, profile_sha, coalesce(arm, ''),
-		case when measure in ('time', 'wall_time')
+		case when measure in ('time', 'day_time', 'wall_time')
 			then floor(ln(greatest(value, 0.5::float8)) / ln(1.02::float8))::int else 0 end as bin,
 		count(*), sum(value)::bigint, sum(value::float8 * value), max(value)
 	from measured m where value is not null
@@ -219,7 +225,7 @@ begin
 	select scope, measure, kind, item, day, profile, profile_sha, arm, bin,
 		sum(n), sum(total), sum(squares), max(largest)
 	from sums_of(taken, null, null, null), unnest(array['', nullif(batch, '')]) as scope
-	where scope is not null
+	where scope = '' or (scope is not null and measure <> 'day_time')
 	group by 1, 2, 3, 4, 5, 6, 7, 8, 9 order by 1, 2, 3, 4, 5, 6, 7, 8, 9
 	on conflict on constraint day_sum_pkey do update
 	set n = old.n + excluded.n, total = old.total + excluded.total,
@@ -251,10 +257,10 @@ select t.job_no, j.* from todo t, lateral (
 where t.what = 'run';
 
 revoke all on routine queue_for_sums, job_measures, sums_of, sums, batch_sums, sums_are_due,
-	add_to_sums, add_all_to_sums, reset_sums from public;
+	add_to_sums, add_all_to_sums, reset_sums, week_of from public;
 grant select on unsummed, day_sum, v_running
 	to draftmill_worker, draftmill_operator, draftmill_reader, draftmill_reviewer;
-grant execute on function sums_of, sums, batch_sums
+grant execute on function sums_of, sums, batch_sums, week_of
 	to draftmill_worker, draftmill_operator, draftmill_reader, draftmill_reviewer;
 grant execute on routine sums_are_due, add_to_sums, add_all_to_sums
 	to draftmill_worker, draftmill_operator;

@@ -8,9 +8,6 @@ set search_path = draftmill;
 
 -- ---- statistics: @z is the width of an interval in standard deviations ----
 
-create function week_of(day date) returns date language sql immutable parallel safe as
-$$ select day - (day - date '1970-01-05') % 7 $$;
-
 -- How far Wilson's interval of the share k / n reaches below it.
 create function margin_below(k float8, n float8, z float8) returns float8
 language sql immutable parallel safe as $$
@@ -111,7 +108,7 @@ language sql stable as $$
 			draftmill.percentile(0.95, array_agg(n), array_agg(largest)) as p95,
 			draftmill.percentile(0.95, array_agg(n), array_agg(largest), -1.96) as low,
 			draftmill.percentile(0.95, array_agg(n), array_agg(largest), 1.96) as high
-		from (select draftmill.week_of(day) as week, kind as stage, sum(n) as n, max(largest) as largest
+		from (select day as week, kind as stage, sum(n) as n, max(largest) as largest
 			from draftmill.sums('time', of_batch, of_profile) group by 1, 2, bin) bins
 		group by 1, 2) weeks
 	window w as (partition by stage order by week)
@@ -293,10 +290,10 @@ language sql stable set search_path = draftmill set jit = off as $$
 $$;
 create view v_critic_input as select * from critic_input(null);
 
-revoke all on function week_of, margin_below, shares_differ, variance_of_mean, percentile,
+revoke all on function margin_below, shares_differ, variance_of_mean, percentile,
 	is_withdrawn, panel_ends, panel_checks, panel_wins, panel_times, panel_cost, worth, figures,
 	arms, critic_input from public;
-grant execute on function week_of, margin_below, shares_differ, variance_of_mean, percentile,
+grant execute on function margin_below, shares_differ, variance_of_mean, percentile,
 	is_withdrawn, panel_ends, panel_checks, panel_wins, panel_times, panel_cost, worth, figures
 	to draftmill_worker, draftmill_operator, draftmill_reader, draftmill_reviewer;
 grant select on v_panel_ends, v_panel_checks, v_panel_wins, v_panel_times, v_panel_cost, v_worth,

@@ -58,7 +58,7 @@ language sql stable set search_path = draftmill set jit = off as $$
 		select profile, day >= since as is_recent, measure, kind, item, profile_sha, bin,
 			sum(n) as n, sum(total) as total, sum(squares) as squares, max(largest) as largest,
 			profile_sha not in (select profile_sha from v_profile where mode = 'oneshot') as loops
-		from unnest(array['end', 'checks', 'cost', 'time', 'critic_input', 'issue']) as wanted,
+		from unnest(array['end', 'checks', 'cost', 'day_time', 'critic_input', 'issue']) as wanted,
 			sums(wanted, null, null) join v_alarm_period using (profile)
 		where has_enough and (day >= since or day <@ before) and day > current_date - 44
 			and not is_withdrawn(item)
@@ -98,7 +98,7 @@ language sql stable set search_path = draftmill set jit = off as $$
 	times as (
 		select profile, kind, is_recent, percentile(0.95, array_agg(n), array_agg(largest)) as p95,
 			percentile(0.95, array_agg(n), array_agg(largest), -3) as low
-		from figures where measure = 'time' group by 1, 2, 3 having sum(n) >= 50),
+		from figures where measure = 'day_time' group by 1, 2, 3 having sum(n) >= 50),
 	-- Each finding with the level that is set against the threshold.
 	findings (alarm, profile, level, finding) as (
 		select 'no_issues_high', profile, low, now_text || ' jobs ended as no_issues' || before_text
