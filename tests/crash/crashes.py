@@ -32,7 +32,7 @@ def seeded():
 
 
 def n_left(stack):
-    return stack.sql("SELECT count(*) FROM draftmill.todo")[0][0]
+    return stack.sql("SELECT count(*) + (SELECT count(*) FROM draftmill.due_cases(1)) FROM draftmill.todo")[0][0]
 
 
 def n_facts(stack, fact):
