@@ -1,4 +1,5 @@
-# Samples: change the thresholds to what your batches do.
+# Samples: change the thresholds to what your batches do. Each runbook line says what the alert
+# means, the first command, and the usual fix.
 groups:
   - name: draftmill
     rules:
@@ -7,40 +8,59 @@ groups:
         for: 5m
         annotations:
           summary: "{{ $labels.instance }}: {{ $labels.part }} is not ready; /readyz says why"
+          runbook: >-
+            The worker takes no jobs. Run `curl HOST:9464/readyz`. Restore the part that it names.
 
       - alert: DraftmillDown
         expr: up{job="draftmill"} == 0
         for: 5m
         annotations:
           summary: "{{ $labels.instance }} does not answer"
+          runbook: >-
+            The worker has stopped, and others take its jobs. Run `journalctl -u draftmill`. Fix
+            what its last line says, and start it.
 
       - alert: DraftmillModelAtFault
         expr: min_over_time(draftmill_model_at_fault[5m]) > 0
         annotations:
           summary: "the jobs of {{ $labels.model }} are parked; see model_at_fault in the log"
+          runbook: >-
+            The model fails even a probe. Run `draftmill check config`. Fix the key, the quota or
+            the model's id.
 
       - alert: DraftmillJobsParked
         expr: max(draftmill_jobs_parked) > 0
         for: 30m
         annotations:
           summary: "jobs have been parked for 30 minutes; todo.parked_for says why"
+          runbook: >-
+            Jobs wait for a model, a batch or money. Run `draftmill batch`. Resume the batch or
+            raise its cap.
 
       - alert: DraftmillBehind
         expr: sum by (topic) (draftmill_queue_lag_records) > 0 and on () sum(rate(draftmill_jobs_ended_total[15m])) == 0
         for: 15m
         annotations:
           summary: "{{ $labels.topic }} has jobs, and none has ended for 15 minutes"
+          runbook: >-
+            The workers are stuck. Run `draftmill check config`. Restore the model or the database.
 
       - alert: DraftmillJobsLost
         expr: draftmill_offsets_lost_total unless draftmill_offsets_lost_total == draftmill_offsets_lost_total offset 1h
         annotations:
           summary: "the broker deleted unread jobs of {{ $labels.topic }}; the log has offsets_lost"
+          runbook: >-
+            Jobs outlived the topic's retention. Run `draftmill topics`. Raise the retention and
+            submit the same file again.
 
       - alert: DraftmillEscalates
         expr: sum(rate(draftmill_jobs_ended_total{outcome="escalated"}[1h])) > 0.3 * sum(rate(draftmill_jobs_ended_total[1h]))
         for: 30m
         annotations:
           summary: "over 30 % of the jobs go to people"
+          runbook: >-
+            A profile does not fit its jobs. Run `draftmill report`. Fix the commonest stop reason,
+            then use `draftmill again`.
 
       - alert: DraftmillModelSunset
         expr: min by (model) (draftmill_model_sunset_seconds > 0) - time() < 30 * 86400

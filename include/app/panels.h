@@ -19,6 +19,7 @@ struct wording {
 	struct arena *a; /* holds all that this module returns */
 	const char *(*translate)(void *owner, const char *english); /* NULL: English */
 	void *owner;
+	const char *gap; /* between a number and its unit */
 };
 
 struct panel_column {

@@ -17,6 +17,7 @@ enum dimension {
 	KIND,
 	SEVERITY,
 	WHY,
+	CAP,
 	STAGE,
 	TOPIC,
 	PARTITION,
@@ -31,6 +32,7 @@ static const char *const severities[] = {"1", "2", "3", "4", "5"};
 static const char *const results[] = {"job", "duplicate", "dead_letter",
 				      "decision"};		  /* enum settled */
 static const char *const kinds[] = {"input", "cached", "output"}; /* by enum token_kind */
+static const char *const caps[] = {"budget", "day"};			  /* by enum cap_kind */
 
 #define VALUES(array) (array), sizeof(array) / sizeof(*(array))
 static const struct label {
@@ -49,6 +51,7 @@ static const struct label {
 	[KIND] = {"kind", VALUES(kinds)},
 	[SEVERITY] = {"severity", VALUES(severities)},
 	[WHY] = {"why", case_end_names, N_CASE_ENDS},
+	[CAP] = {"cap", VALUES(caps)},
 	[STAGE] = {"stage", VALUES(stages)},
 	[TOPIC] = {"topic", NULL, 0}, /* of the settings */
 	[PARTITION] = {"partition", NULL, METRIC_PARTITIONS},

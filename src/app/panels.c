@@ -74,9 +74,9 @@ static const char *then(const struct wording *w, const char *first, const char *
 	return phrase(w, "{0} {1}", first, second);
 }
 
-static const char *decimal(const struct wording *w, double value, int n_decimals)
+static const char *amount(const struct wording *w, double value, int n_decimals, const char *unit)
 {
-	return arena_printf(w->a, "%.*f", n_decimals, value).p;
+	return arena_printf(w->a, "%.*f%s%s", n_decimals, value, w->gap, unit).p;
 }
 
 const char *panel_value(const struct wording *w, enum panel_unit unit, double value)
@@ -87,14 +87,13 @@ const char *panel_value(const struct wording *w, enum panel_unit unit, double va
 		return "-";
 	switch (unit) {
 	case PANEL_PERCENT: /* a few must not look like none, nor nearly all like all */
-		return phrase(w, "{0} %",
-			      decimal(w, value, fmod(value, 100) > 0 && (value < 1 || value > 99)));
+		return amount(w, value, fmod(value, 100) > 0 && (value < 1 || value > 99), "%");
 	case PANEL_MS:
-		return phrase(w, "{0} s", decimal(w, value / 1e3, value < 1e4 ? 2 : 1));
+		return amount(w, value / 1e3, value < 1e4 ? 2 : 1, translate(w, "s"));
 	case PANEL_MICRO_USD:
 		if (value >= 1e6)
-			return phrase(w, "{0} USD", decimal(w, value / 1e6, 2));
-		return phrase(w, "{0} ¢", decimal(w, value / 1e4, value > 0 && value < 1e3 ? 3 : 2));
+			return amount(w, value / 1e6, 2, translate(w, "USD"));
+		return amount(w, value / 1e4, value > 0 && value < 1e3 ? 3 : 2, translate(w, "¢"));
 	default:
 		buf_number(&digits, llround(fmax(value, 0)));
 		return arena_take(w->a, &digits).p;

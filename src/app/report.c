@@ -262,7 +262,7 @@ static void put_panel(struct page *p, const struct wording *w, const struct pane
 
 static void put_panels(struct page *p, const struct json *figures)
 {
-	const struct wording english = {.a = arena_new()};
+	const struct wording english = {.a = arena_new(), .gap = " "};
 
 	for (enum panel_kind kind = 0; kind < N_PANELS; kind++)
 		put_panel(p, &english, panel_make(&english, figures, kind),

@@ -8,6 +8,7 @@ import math
 import re
 
 import pytest
+from desk import Desk
 from planted import TODAY, end_cases, judge, plant, sum_all
 from stack import ROOT, wait_until
 
@@ -110,6 +111,32 @@ def test_the_report_shows_the_views_cell_by_cell(stack):
     tables = [re.split(r"\n {24}.*\n", block)[1].splitlines() for block in blocks]
     assert [[re.split("  +", line.strip())[1:] for line in table]
             for table in tables] == cells_of_views(stack)
+
+
+def test_the_desk_shows_the_views_cell_by_cell_and_obeys_its_filter(stack):
+    with Desk(stack) as desk:
+        ana = desk.person("ana")
+        tables = re.findall("<tbody>.*?</tbody>", ana.get("/figures").html, re.S)
+        assert [[re.findall("<td>(.*?)</td>", row.replace("\u00a0", " "))
+                 for row in table.split("<tr>")[1:]] for table in tables] == cells_of_views(stack)
+        other = ana.get("/figures?batch=other").text
+        assert sentences(stack, "other").split("HERE? ")[1] in other
+        assert "In all, 240 texts cost" in other and "of 8 pairs" in other
+        letters = ana.get("/figures?profile=letters")
+        assert "draftmill judge asks one" in letters.text and letters.html.count("<svg") == 4
+        nothing = ana.get("/figures?batch=%3Cb%3E").html
+        assert "There are no figures yet." in nothing and "<b>" not in nothing
+        japanese = desk.person("aki", "ja").get("/figures").html
+        shown = re.sub("<.*?>", "", japanese[japanese.index('<div class="panels">'):])
+        assert "秒" in shown and "セント" in shown and not re.search("[a-z]", shown)
+
+
+def test_every_sentence_of_the_panels_has_its_japanese():
+    with open(f"{ROOT}/src/app/panels.c", encoding="utf-8") as source:
+        code = re.sub(r'"\s+"', "", source.read())
+    said = set(re.findall(r'(?:phrase|translate)\(\s*w,\s*"(.*?)"', code))
+    with open(f"{ROOT}/src/desk/pages/words.json", encoding="utf-8") as words:
+        assert len(said) > 30 and not said - json.load(words)["ja"].keys()
 
 
 def test_the_queries_for_grafana_run(stack):

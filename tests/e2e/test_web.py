@@ -66,7 +66,8 @@ def wait_ready(port, status=200, *says):
 @pytest.fixture(scope="module")
 def stack():
     with Stack() as started:
-        started.settings.update(QUICK_GROUP, **ANY_PORT)
+        started.settings.update(QUICK_GROUP, **ANY_PORT,
+                                DRAFTMILL_MODELS_DRAFTING_SUNSET="2099-01-01")
         started.start_pg()
         started.start_broker()
         started.start_model(**QUICK_MODEL)
@@ -131,6 +132,20 @@ def test_tokens_and_money_agree_with_the_trail(stack, port):
         assert [told["tokens_total"].get((name, kind), 0) for kind in ("input", "cached", "output")] == tokens
         assert told["cost_usd_total"][name,] * 1000000 == cost
     assert sum(told["cost_usd_total"].values()) * 1000000 == stack.sql("SELECT sum(cost_micro_usd) FROM draftmill.outcome")[0][0] > 0
+
+
+def test_the_counters_of_quality_agree_with_the_trail_and_the_report(stack, port):
+    told = metrics(port)
+    red, = stack.sql("SELECT sum((first_n_failed > 0)::int), sum((last_n_failed > 0)::int) "
+                     "FROM draftmill.v_violation")
+    assert (told["red_first_drafts_total"][()], told["red_final_texts_total"][()]) == red != (0, 0)
+    assert stack.sql("SELECT sum(n_before), sum(n_after) FROM draftmill.v_panel_checks") == [red]
+    assert [(told["critiques_total"][()], told["critic_tokens_total"][()])] == stack.sql(
+        "SELECT count(tokens_in), sum(tokens_in) FROM draftmill.step "
+        "JOIN draftmill.critique USING (job_no, step_no)")
+    assert without_zeros(told["issues_total"]) == {(str(severity),): n for severity, n in stack.sql(
+        "SELECT severity, count(*) FROM draftmill.issue GROUP BY 1")}
+    assert without_zeros(told["model_sunset_seconds"]) == {("drafting",): 4070908800}
 
 
 def test_all_is_idle_afterwards(stack, port):
