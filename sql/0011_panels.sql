@@ -167,7 +167,7 @@ returns table (verdict text, since date, n_texts bigint, n_fixed bigint, n_refin
 		from looped),
 	judged as (
 		select count(*) as n_pairs, count(*) filter (where result = 'win') as n_win,
-			count(*) filter (where result = 'loss') as n_loss
+			count(*) filter (where result = 'loss') as n_loss, array_agg(distinct profile) as profiles
 		from v_judged
 		where kind = 'loop' and (of_batch is null or batch = of_batch)
 			and (of_profile is null or profile = of_profile)
@@ -178,8 +178,10 @@ returns table (verdict text, since date, n_texts bigint, n_fixed bigint, n_refin
 			-- texts at which it would hold. With none fixed, 300 texts put the share under 1 %.
 			case when n_fixed <= 0 then 300 else ceil(n_texts * ((1.96 * sqrt(n_flipped)
 				+ sqrt(1.96 ^ 2 * n_flipped + 4 * n_fixed)) / (2 * n_fixed)) ^ 2) end as n_needed,
+			-- The pairs speak only for the profiles that they were drawn from.
 			case when (win_rate(n_win, n_pairs - n_win - n_loss, n_loss)).n_more = 0
-				then round(n_refined * (n_win - n_loss) / n_pairs) end as n_better
+				then (select round(sum(total) * (n_win - n_loss) / n_pairs) from looped
+					where measure = 'checks' and profile = any(profiles)) end as n_better
 		from counted, judged),
 	decided as (
 		select *, case when n_texts = 0 then 'no_loop'
@@ -187,7 +189,7 @@ returns table (verdict text, since date, n_texts bigint, n_fixed bigint, n_refin
 			when n_fixed > 0 and n_texts >= n_needed and n_fixed >= coalesce(n_better, 0) then 'fixes'
 			when n_better > 0 then 'better'
 			when n_texts < n_needed then 'too_few'
-			when n_pairs = 0 and n_refined > 0 then 'unjudged'
+			when n_pairs < least(n_refined, 50) then 'unjudged'
 			else 'no_gain' end as verdict
 		from tested)
 	select verdict, since, n_texts, n_fixed, n_refined, n_better, n_for_person,

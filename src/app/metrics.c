@@ -32,7 +32,7 @@ static const char *const severities[] = {"1", "2", "3", "4", "5"};
 static const char *const results[] = {"job", "duplicate", "dead_letter",
 				      "decision"};		  /* enum settled */
 static const char *const kinds[] = {"input", "cached", "output"}; /* by enum token_kind */
-static const char *const caps[] = {"budget", "day"};			  /* by enum cap_kind */
+static const char *const caps[] = {"budget", "day"};		  /* by enum cap_kind */
 
 #define VALUES(array) (array), sizeof(array) / sizeof(*(array))
 static const struct label {
@@ -71,7 +71,9 @@ static const struct family {
 
 /* Of all histograms, in milliseconds or writes. They lie closer where model calls fall, so that an
  * alert can tell whether a p95 has doubled. */
-static const int64_t bounds[] = {1, 2, 5, 10, 20, 50, 100, 200, 500, 700, 1000, 1500, 2000, 3000, 5000, 7000, 10000, 15000, 20000, 30000, 50000, 70000, 100000, 200000};
+static const int64_t bounds[] = {1,	2,     5,     10,    20,    50,	   100,	   200,
+				 500,	700,   1000,  1500,  2000,  3000,  5000,   7000,
+				 10000, 15000, 20000, 30000, 50000, 70000, 100000, 200000};
 enum {
 	N_BOUNDS = sizeof(bounds) / sizeof(*bounds),
 	N_CELLS = N_BOUNDS + 2

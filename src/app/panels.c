@@ -22,7 +22,7 @@ static const struct layout {
 			   {"texts", PANEL_COUNT, "n_texts", NULL}}},
 	[PANEL_WINS] = {"wins",
 			"Is the final text better than the first draft?",
-			{{"better", PANEL_PERCENT, "win_percent", NULL},
+			{{"win rate", PANEL_PERCENT, "win_percent", NULL},
 			 {"from", PANEL_PERCENT, "low_percent", NULL},
 			 {"to", PANEL_PERCENT, "high_percent", NULL},
 			 {"wins", PANEL_COUNT, "n_win", NULL},
@@ -216,8 +216,9 @@ static void tabulate_weeks(const struct wording *w, const struct json *figures,
 		row->day = monday[week];
 		row->name = week_name(w, figures, row->day);
 		for (int i = 0; i < p->n_column; i++)
-			row->value[i] = number(find_row(rows, row->day, "stage", p->column[i].stage),
-					       p->column[i].member);
+			row->value[i] =
+				number(find_row(rows, row->day, "stage", p->column[i].stage),
+				       p->column[i].member);
 	}
 }
 
@@ -247,11 +248,12 @@ static const char *wins_sentence(const struct wording *w, const struct json *now
 	const double n_more = number(now, "n_more");
 
 	if (n_win + n_loss == 0)
-		return phrase(w, "The judge saw no difference in {0} pairs.", count(w, now, "n_tie"));
+		return phrase(w, "The judge saw no difference in {0} pairs.",
+			      count(w, now, "n_tie"));
 
 	const char *rate = phrase(
 		w,
-		"A judge prefers it in {0} of {1} pairs ({2} to {3}, allowing for chance; ties: {4}).",
+		"A judge prefers it in {0} of {1} pairs ({2} to {3}, allowing for chance; {4} more tied).",
 		percent(w, now, "win_percent"), panel_value(w, PANEL_COUNT, n_win + n_loss),
 		percent(w, now, "low_percent"), percent(w, now, "high_percent"),
 		count(w, now, "n_tie"));
@@ -334,6 +336,9 @@ static const char *worth_gain(const struct wording *w, const struct json *worth)
 	const struct str verdict = ask_text(worth, "verdict");
 	const char *n_texts = count(w, worth, "n_texts");
 
+	if (str_is(verdict, "better") && number(worth, "n_fixed") > 0)
+		return phrase(w, "took the red checks out of {0} of {1} texts and made about {2} "
+"better in the judge's eyes", count(w, worth, "n_fixed"), n_texts, count(w, worth, "n_better"));
 	if (str_is(verdict, "better"))
 		return phrase(w, "made about {0} of {1} texts better in the judge's eyes",
 			      count(w, worth, "n_better"), n_texts);

@@ -55,10 +55,11 @@ static void put_people(struct page *p, const struct json *report)
 		page_fill_each(p, cases, "  {state:-17}{why:-17}{n:12}\n");
 	}
 	if (ask_number(sample, "n_scores") > 0)
-		page_fill(p, sample,
-			  "\n*SAMPLE of passed texts              *      scores        mean     under 3\n"
-			  "  scored by people, 1 to 5          {n_scores:12}{mean_hundredths/2:12}"
-			  "{under_3_permille/1:10} %\n");
+		page_fill(
+			p, sample,
+			"\n*SAMPLE of passed texts              *      scores        mean     under 3\n"
+			"  scored by people, 1 to 5          {n_scores:12}{mean_hundredths/2:12}"
+			"{under_3_permille/1:10} %\n");
 }
 
 static void put_jobs(struct page *p, const struct json *report, bool of_all)
@@ -350,7 +351,8 @@ void report_alarms_text(const struct json *answer, struct page *p)
 		const struct json *profile = json_item(profiles, i);
 
 		page_fill(p, profile, "Profile {profile} has {n_jobs#job} since {since}");
-		page_printf(p, "%s.\n", ask_true(profile, "has_enough") ? "" : ": too few to judge");
+		page_printf(p, "%s.\n",
+			    ask_true(profile, "has_enough") ? "" : ": too few to judge");
 	}
 	if (!json_size(profiles))
 		page_printf(p, "No job has ended in the last 7 days.\n");

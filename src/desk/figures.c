@@ -151,7 +151,9 @@ static void draw_axes(const struct chart *c)
 	const int last = c->panel->n_row - 1;
 	const double middle = y_of(c, c->top / 2);
 	/* The Japanese word for cent does not fit beside the axis. */
-	const struct wording signs = c->kind == PANEL_COST ? (struct wording){.a = v->a, .gap = c->wording->gap} : *c->wording;
+	const struct wording signs = c->kind == PANEL_COST
+					     ? (struct wording){.a = v->a, .gap = c->wording->gap}
+					     : *c->wording;
 
 	put_measure(v, "height", CHART_HEIGHT);
 	json_open(&v->data, "rules_y", '[');
@@ -342,7 +344,8 @@ static void put_choices(struct visit *v, const struct json *answer, const char *
 void figures_get(struct visit *v)
 {
 	const char *batch = visit_field(v, "batch"), *profile = visit_field(v, "profile");
-	const struct wording wording = {.a = v->a, .translate = translate, .owner = v, .gap = translate(v, NO_BREAK_SPACE)};
+	const struct wording wording = {
+		.a = v->a, .translate = translate, .owner = v, .gap = translate(v, NO_BREAK_SPACE)};
 	const struct json *answer = visit_ask(v, figures_sql, batch, profile);
 	const struct json *figures = json_get(answer, "figures");
 

@@ -9,8 +9,8 @@
 #define FLEET_OP_H
 
 #include "io/fleet.h"
-#include "io/sums.h"
 #include "io/pg_row.h"
+#include "io/sums.h"
 
 #include <sys/queue.h>
 

@@ -219,7 +219,8 @@ static const struct op_kind count_parked = {
 	.name = "count_parked",
 	.statement = {{"fleet_parked",
 		       "select count(*), draftmill.sums_are_due()"
-" from draftmill.todo where parked_for is not null", NULL}},
+		       " from draftmill.todo where parked_for is not null",
+		       NULL}},
 	.finish = count_finish,
 };
 

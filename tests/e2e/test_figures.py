@@ -236,7 +236,8 @@ def test_the_closing_sentence_follows_from_the_tables(stack):
     judge(stack, first, wins=70, ties=20, losses=10)
     better = round(0.6 * refined)
     assert sentences(stack, "worth").endswith(
-        f"about {better} of 400 texts better in the judge's eyes, {price} {extra / better:.2f} ¢.")
+        f"{fixed} of 400 texts and made about {better} better in the judge's eyes, "
+        f"{price} {extra / better:.2f} ¢.")
 
 
 @pytest.mark.parametrize("batch, n, changes, pairs, end", [

@@ -91,9 +91,8 @@ static void test_arms_stand_side_by_side(void **state)
 /* Two calls of 100 and 130 tokens; then 20 more, of 200 each, which the baseline does not take in. */
 static void test_what_the_critic_reads_is_told_against_its_first_calls(void **state)
 {
-	database_run(
-		"begin; update step set tokens_in = 100 where step_no = 2;"
-		"update step set tokens_in = 130 where step_no = 4");
+	database_run("begin; update step set tokens_in = 100 where step_no = 2;"
+		     "update step set tokens_in = 130 where step_no = 4");
 	assert_int_equal(database_int("select baseline from v_critic_input"), 115);
 	assert_int_equal(database_int("select note_baselines()"), 0); /* too few */
 	assert_int_equal(database_int("select first_mean * 1000 + later_mean from v_critic_input"),
