@@ -337,8 +337,10 @@ static const char *worth_gain(const struct wording *w, const struct json *worth)
 	const char *n_texts = count(w, worth, "n_texts");
 
 	if (str_is(verdict, "better") && number(worth, "n_fixed") > 0)
-		return phrase(w, "took the red checks out of {0} of {1} texts and made about {2} "
-"better in the judge's eyes", count(w, worth, "n_fixed"), n_texts, count(w, worth, "n_better"));
+		return phrase(w,
+			      "took the red checks out of {0} of {1} texts and made about {2} "
+			      "better in the judge's eyes",
+			      count(w, worth, "n_fixed"), n_texts, count(w, worth, "n_better"));
 	if (str_is(verdict, "better"))
 		return phrase(w, "made about {0} of {1} texts better in the judge's eyes",
 			      count(w, worth, "n_better"), n_texts);

@@ -23,6 +23,7 @@ static const struct command *const commands[] = {
 	&check_text_command,
 	&desk_command,
 	&help_command,
+	&judge_command,
 	&migrate_command,
 	&profile_new_command,
 	&profile_test_command,
