@@ -22,7 +22,11 @@ tests:
         eval_time: 5m
         exp_alerts:
           - exp_labels: {topic: jobs, partition: "1"}
-            exp_annotations: {summary: "the broker deleted unread jobs of jobs; the log has offsets_lost"}
+            exp_annotations:
+              summary: "the broker deleted unread jobs of jobs; the log has offsets_lost"
+              runbook: >-
+                Jobs outlived the topic's retention. Run `draftmill topics`. Raise the retention and
+                submit the same file again.
       - alertname: DraftmillJobsLost
         eval_time: 70m
         exp_alerts: []
@@ -33,7 +37,11 @@ tests:
         eval_time: 12m
         exp_alerts:
           - exp_labels: {instance: a, part: months}
-            exp_annotations: {summary: "a: months is not ready; /readyz says why"}
+            exp_annotations:
+              summary: "a: months is not ready; /readyz says why"
+              runbook: >-
+                The worker takes no jobs. Run `curl HOST:9464/readyz`. Restore the part that it
+                names.
       - alertname: DraftmillModelAtFault
         eval_time: 9m
         exp_alerts: []
@@ -41,14 +49,25 @@ tests:
         eval_time: 12m
         exp_alerts:
           - exp_labels: {instance: a, model: judging}
-            exp_annotations: {summary: "the jobs of judging are parked; see model_at_fault in the log"}
+            exp_annotations:
+              summary: "the jobs of judging are parked; see model_at_fault in the log"
+              runbook: >-
+                The model fails even a probe. Run `draftmill check config`. Fix the key, the quota
+                or the model's id.
       - alertname: DraftmillJobsParked
         eval_time: 31m
         exp_alerts:
           - exp_annotations:
               summary: "jobs have been parked for 30 minutes; todo.parked_for says why"
+              runbook: >-
+                Jobs wait for a model, a batch or money. Run `draftmill batch`. Resume the batch or
+                raise its cap.
       - alertname: DraftmillBehind
         eval_time: 40m
         exp_alerts:
           - exp_labels: {topic: draftmill.jobs}
-            exp_annotations: {summary: "draftmill.jobs has jobs, and none has ended for 15 minutes"}
+            exp_annotations:
+              summary: "draftmill.jobs has jobs, and none has ended for 15 minutes"
+              runbook: >-
+                The workers are stuck. Run `draftmill check config`. Restore the model or the
+                database.

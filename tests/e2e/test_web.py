@@ -66,7 +66,8 @@ def wait_ready(port, status=200, *says):
 @pytest.fixture(scope="module")
 def stack():
     with Stack() as started:
-        started.settings.update(QUICK_GROUP, **ANY_PORT)
+        started.settings.update(QUICK_GROUP, **ANY_PORT,
+                                DRAFTMILL_MODELS_DRAFTING_SUNSET="2099-01-01")
         started.start_pg()
         started.start_broker()
         started.start_model(**QUICK_MODEL)
@@ -133,6 +134,20 @@ def test_tokens_and_money_agree_with_the_trail(stack, port):
     assert sum(told["cost_usd_total"].values()) * 1000000 == stack.sql("SELECT sum(cost_micro_usd) FROM draftmill.outcome")[0][0] > 0
 
 
+def test_the_counters_of_quality_agree_with_the_trail_and_the_report(stack, port):
+    told = metrics(port)
+    red, = stack.sql("SELECT sum((first_n_failed > 0)::int), sum((last_n_failed > 0)::int) "
+                     "FROM draftmill.v_violation")
+    assert (told["red_first_drafts_total"][()], told["red_final_texts_total"][()]) == red != (0, 0)
+    assert stack.sql("SELECT sum(n_before), sum(n_after) FROM draftmill.v_panel_checks") == [red]
+    assert [(told["critiques_total"][()], told["critic_tokens_total"][()])] == stack.sql(
+        "SELECT count(tokens_in), sum(tokens_in) FROM draftmill.step "
+        "JOIN draftmill.critique USING (job_no, step_no)")
+    assert without_zeros(told["issues_total"]) == {(str(severity),): n for severity, n in stack.sql(
+        "SELECT severity, count(*) FROM draftmill.issue GROUP BY 1")}
+    assert without_zeros(told["model_sunset_seconds"]) == {("drafting",): 4070908800}
+
+
 def test_all_is_idle_afterwards(stack, port):
     told = metrics(port)
     for name in ("jobs_in_flight", "jobs_parked", "events_unpublished", "trail_waiting_bytes", "jobs_orphaned"):
@@ -163,7 +178,8 @@ def test_promtool_accepts(port):
                               stdout=subprocess.PIPE).stdout.strip()
     check = subprocess.run([promtool, "check", "metrics"], input=ask(port, "/metrics")[2], text=True, capture_output=True)
     assert (check.returncode, check.stdout, check.stderr) == (0, "", "")
-    for words in (["check", "config", "--syntax-only", "prometheus.yml"], ["check", "rules", "alerts.yml"], ["test", "rules", "alerts_test.yml"]):
+    for words in (["check", "config", "--syntax-only", "prometheus.yml"], ["check", "rules", "alerts.yml"],
+                  ["test", "rules", "alerts_test.yml", "quality_test.yml"]):
         check = subprocess.run([promtool, *words], cwd=f"{ROOT}/config/prometheus", text=True, capture_output=True)
         assert check.returncode == 0, check.stdout + check.stderr
 

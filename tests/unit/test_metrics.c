@@ -155,10 +155,10 @@ static void a_model_has_its_name_when_it_is_met_and_the_201st_the_empty_one(void
 							   "\"complete\"} 2\n"));
 }
 
-/* 1 and 2 are at their bounds, 3 is over 2, 501 over 500, 100000 at the last and 100001 over it: 200,508 in all. */
+/* 1 and 2 are at their bounds, 3 is over 2, 501 over 500, 200000 at the last and 200001 over it: 400,508 in all. */
 static void buckets_count_what_is_at_most_their_bound(void **state)
 {
-	static const int64_t writes[] = {1, 2, 3, 501, 100000, 100001};
+	static const int64_t writes[] = {1, 2, 3, 501, 200000, 200001};
 	struct world *w = *state;
 
 	for (int i = 0; i < 6; i++)
@@ -173,16 +173,24 @@ static void buckets_count_what_is_at_most_their_bound(void **state)
 			    "draftmill_commit_writes_bucket{le=\"100\"} 3\n"
 			    "draftmill_commit_writes_bucket{le=\"200\"} 3\n"
 			    "draftmill_commit_writes_bucket{le=\"500\"} 3\n"
+			    "draftmill_commit_writes_bucket{le=\"700\"} 4\n"
 			    "draftmill_commit_writes_bucket{le=\"1000\"} 4\n"
+			    "draftmill_commit_writes_bucket{le=\"1500\"} 4\n"
 			    "draftmill_commit_writes_bucket{le=\"2000\"} 4\n"
+			    "draftmill_commit_writes_bucket{le=\"3000\"} 4\n"
 			    "draftmill_commit_writes_bucket{le=\"5000\"} 4\n"
+			    "draftmill_commit_writes_bucket{le=\"7000\"} 4\n"
 			    "draftmill_commit_writes_bucket{le=\"10000\"} 4\n"
+			    "draftmill_commit_writes_bucket{le=\"15000\"} 4\n"
 			    "draftmill_commit_writes_bucket{le=\"20000\"} 4\n"
+			    "draftmill_commit_writes_bucket{le=\"30000\"} 4\n"
 			    "draftmill_commit_writes_bucket{le=\"50000\"} 4\n"
-			    "draftmill_commit_writes_bucket{le=\"100000\"} 5\n"
+			    "draftmill_commit_writes_bucket{le=\"70000\"} 4\n"
+			    "draftmill_commit_writes_bucket{le=\"100000\"} 4\n"
+			    "draftmill_commit_writes_bucket{le=\"200000\"} 5\n"
 			    "draftmill_commit_writes_bucket{le=\"+Inf\"} 6\n");
 	assert_string_equal(lines_of(w, "commit_writes_sum"),
-			    "draftmill_commit_writes_sum 200508\n");
+			    "draftmill_commit_writes_sum 400508\n");
 	assert_string_equal(lines_of(w, "commit_writes_count"),
 			    "draftmill_commit_writes_count 6\n");
 }
