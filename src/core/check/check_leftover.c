@@ -251,9 +251,11 @@ static size_t pair_bytes(struct str s, int32_t before)
 	for (size_t i = 0; i < sizeof(pairs) / sizeof(pairs[0]); i++) {
 		const struct pair *p = &pairs[i];
 		const struct str found = inside(s, p->open, p->close);
+		if (!found.p)
+			continue;
 		const size_t n = strlen(p->open) + found.n + strlen(p->close);
 		const struct bracketed b = {p->open, found, str_sub(s, n, s.n), before};
-		if (found.p && (!p->is_left || p->is_left(&b)))
+		if (!p->is_left || p->is_left(&b))
 			return n;
 	}
 	return 0;
