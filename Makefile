@@ -60,7 +60,7 @@ FAKES    := $(call objects,$T,$(filter-out $(wildcard tests/unit/test_*.c),$(wil
 fakes_of  = $(filter $(FAKES),$(patsubst %,$T/obj/tests/unit/%.o,$(shell sed -n 's/^\#include "\([a-z_]*\)\.h".*/\1/p' $(1))))
 
 .PHONY: all test test-all test-slow test-kafka test-model test-debian check bench demo format install \
-	clean help objects tools unit trace property corpus smoke fuzz guided e2e crash kafka FORCE
+	deb test-package clean help objects tools unit trace property corpus smoke fuzz guided e2e crash kafka debian FORCE
 .DELETE_ON_ERROR:
 
 all: $(BUILD)/draftmill ## the program, build/draftmill
@@ -69,8 +69,8 @@ test: ## the quick suite: unit tests, traces, properties, the fuzz corpus, the m
 	scripts/install-packages --test
 	+tests/run
 
-test-all: ## make test, then the four targets below
-	+scripts/run-stages test test-slow test-kafka test-model test-debian
+test-all: ## make test, then the test targets below
+	+scripts/run-stages test test-slow test-kafka test-model test-package test-debian
 
 test-slow: ## the other end-to-end tests, all crash tests, random and guided fuzzing
 	scripts/install-packages
@@ -79,6 +79,10 @@ test-slow: ## the other end-to-end tests, all crash tests, random and guided fuz
 test-kafka: ## on Apache Kafka: the main job, a kill, a take-over, and what only a real broker shows
 	scripts/install-packages --kafka
 	+KAFKA=4.4.0 tests/run kafka
+
+test-package: deb ## installs the package on a fresh Debian 12 and 13, and writes a mail there
+	scripts/install-packages --all
+	+tests/run debian
 
 test-debian: ## make demo and make test on a fresh Debian of the other release (12 or 13)
 	scripts/install-packages --all
@@ -105,14 +109,22 @@ demo: ## a real batch on a private database, a mock broker and a scripted model 
 format: ## rewrites the C files in the committed style
 	find src include tests -name '*.[ch]' -exec clang-format -i {} +
 
+PROGRAM := $(BUILD)/draftmill
 install: all ## into PREFIX (/usr/local), below DESTDIR if that is set
-	install -D -m 755 $(BUILD)/draftmill $(DESTDIR)$(PREFIX)/bin/draftmill
+	install -D -m 755 $(PROGRAM) $(DESTDIR)$(PREFIX)/bin/draftmill
 	install -d $(DESTDIR)$(PREFIX)/share/draftmill $(DESTDIR)$(PREFIX)/share/man/man1 \
 		$(DESTDIR)$(PREFIX)/share/bash-completion/completions $(DESTDIR)$(PREFIX)/lib/systemd/system
-	$(BUILD)/draftmill help --man >$(DESTDIR)$(PREFIX)/share/man/man1/draftmill.1
-	$(BUILD)/draftmill help --bash >$(DESTDIR)$(PREFIX)/share/bash-completion/completions/draftmill
+	$(PROGRAM) help --man >$(DESTDIR)$(PREFIX)/share/man/man1/draftmill.1
+	$(PROGRAM) help --bash >$(DESTDIR)$(PREFIX)/share/bash-completion/completions/draftmill
 	cp -R config sql $(DESTDIR)$(PREFIX)/share/draftmill/
 	sed 's,/usr/local,$(PREFIX),' config/systemd/draftmill.service >$(DESTDIR)$(PREFIX)/lib/systemd/system/draftmill.service
+
+deb: ## the Debian package, in build/deb
+	scripts/install-packages --deb
+	rm -rf $(BUILD)/deb $(BUILD)/package
+	+$(MAKE) $(BUILD)/package/draftmill
+	+$(MAKE) -s -o all install PREFIX=/usr PROGRAM=$(BUILD)/package/draftmill DESTDIR=$(BUILD)/package/root
+	config/package/pack $(BUILD)/package/root $(VERSION) $(BUILD)/deb
 
 clean: ## removes what was built
 	rm -rf $(BUILD)
@@ -126,7 +138,7 @@ trace:    $(TRACE)
 property: $(PROPERTY)
 corpus fuzz: $(FUZZ)
 guided: # scripts/fuzz builds it, with clang
-tools:    $(TOOLS)
+tools debian: $(TOOLS)
 smoke e2e crash: $(BUILD)/draftmill $T/draftmill $(TOOLS)
 kafka: e2e # and a second program, with a librdkafka newer than the system's
 	scripts/build-librdkafka $(BUILD)/librdkafka
@@ -138,6 +150,12 @@ say = @mkdir -p $(@D); echo "$(1) $@"
 $(BUILD)/draftmill: $(OBJECTS)
 	$(call say,LD)
 	$(Q)$(CC) $(LDFLAGS) -o $@ $^ $(LIBS)
+
+# Debian 13 has another soname for utf8proc. With that library built in, one package fits 12 and 13.
+$(BUILD)/package/draftmill: private PREFIX := /usr
+$(BUILD)/package/draftmill: $(filter src/%,$(STATED_C)) $(filter-out $(call objects,$(BUILD),$(STATED_C)),$(OBJECTS))
+	$(call say,LD)
+	$(Q)$(COMPILE) $(STATED) $(LDFLAGS) -o $@ $^ $(subst -lutf8proc,-l:libutf8proc.a,$(LIBS))
 
 $(BUILD)/bench/%: $(BUILD)/obj/tests/bench/%.o $(call objects,$(BUILD),$(CORE_C))
 	$(call say,LD)

@@ -47,10 +47,14 @@ begin
 	raise sqlstate 'DM000';
 exception when sqlstate 'DM000' then
 	return horizon;
+when lock_not_available then
+	raise exception 'a commit with new texts has been open for seconds; run this again';
+when read_only_sql_transaction then
+	raise exception 'a read-only session may miss texts; connect to the primary server';
 end $$;
 
 revoke all on function release_time, release_text, release_passed, texts_horizon from public;
-grant execute on function texts_horizon to draftmill_operator;
+grant execute on function texts_horizon to draftmill_worker, draftmill_operator, draftmill_reader;
 grant select on release
 	to draftmill_worker, draftmill_operator, draftmill_reader, draftmill_reviewer;
 

@@ -5,6 +5,7 @@
 #ifndef APP_TRY_H
 #define APP_TRY_H
 
+#include "app/export.h"
 #include "app/jobfile.h"
 #include "app/profiles.h"
 
@@ -15,7 +16,8 @@ struct try_config {
 	const char *name;	  /* of the file, for messages and its format */
 	struct jobfile_form form; /* a checked one */
 	int n_job_max;
-	FILE *results; /* gets each outcome's event as a line; NULL: nobody does */
+	FILE *results;	     /* gets each outcome's event as a line; NULL: nobody does */
+	struct sheet *sheet; /* collects rows of CSV for @results instead; may be NULL */
 };
 
 /* Prints each step to stdout as it happens, then the outcome and the text. Returns an exit status: 0 all passed or direct, 1 one was

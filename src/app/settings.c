@@ -9,6 +9,7 @@
 #include <unistd.h>
 
 static const char default_path[] = "config/draftmill.yaml";
+static const char system_path[] = "/etc/draftmill/draftmill.yaml";
 static const char installed_path[] = DRAFTMILL_DATADIR "/config/draftmill.yaml";
 static const char env_prefix[] = "DRAFTMILL_";
 
@@ -20,6 +21,8 @@ static const char *find_file(const char *path)
 		path = getenv("DRAFTMILL_CONFIG");
 	if (!path && access(default_path, F_OK) == 0)
 		path = default_path;
+	if (!path && access(system_path, F_OK) == 0)
+		path = system_path;
 	if (!path && access(installed_path, F_OK) == 0)
 		path = installed_path;
 	return path;

@@ -10,6 +10,8 @@
 #include <sysexits.h>
 #include <unistd.h>
 
+enum { ROW_BYTES_MAX = 64 << 20 };
+
 struct trial {
 	const struct try_config *c;
 	struct reactor *reactor;
@@ -133,6 +135,47 @@ static void put_result(FILE *results, struct str event)
 	fprintf(results, "%.*s\n", STR_ARG(event));
 }
 
+/* As in `texts`, a row has a text only if that may be sent. */
+static void add_row(struct sheet *sheet, const struct outcome_row *end, const struct history *h)
+{
+	const enum outcome how = outcome_of(stop_read(end->stop_reason));
+	const struct draft *draft =
+		how == OUTCOME_passed || how == OUTCOME_direct ? &h->draft[end->draft_no] : NULL;
+	struct buf row = BUF(ROW_BYTES_MAX);
+	struct json_out o = {.buf = &row};
+
+	json_open(&o, NULL, '{');
+	json_put_str(&o, "id", h->job->id);
+	json_put_str(&o, "text", draft ? draft->text : str_c(NULL));
+	json_open(&o, "fields", '{');
+	for (int i = 0; i < h->profile->n_field; i++)
+		json_put_pair(&o, h->profile->field[i],
+			      draft ? span_text(draft->text, draft_part(draft, i)) : str_c(NULL));
+	json_close(&o, '}');
+	json_open(&o, "variables", '{');
+	for (int i = 0; i < h->job->n_variable; i++)
+		json_put_pair(&o, h->job->variable[i].name, h->job->variable[i].value);
+	json_close(&o, '}');
+	json_put_str(&o, "outcome", end->outcome);
+	json_put_str(&o, "stop_reason", end->stop_reason);
+	json_close(&o, '}');
+	export_add(sheet, buf_view(&row));
+	buf_release(&row);
+}
+
+/* Writes the whole file anew after each job: a row may bring a column, and Ctrl-C loses none. */
+static bool write_sheet(const struct try_config *c)
+{
+	struct err err;
+
+	rewind(c->results);
+	(void)!ftruncate(fileno(c->results), 0);
+	if (export_write(c->sheet, c->results, &err) == ST_OK)
+		return true;
+	page_complain(NULL, 0, "--out", err.text);
+	return false;
+}
+
 static void stepped(void *owner, const struct step_rows *rows, const struct loop_output *out,
 		    const struct history *h)
 {
@@ -153,9 +196,14 @@ static void stepped(void *owner, const struct step_rows *rows, const struct loop
 
 		print_end(&t->page, rows->outcome, h);
 		for (int i = 0; i < rows->n_event; i++)
-			if (t->c->results && str_is(rows->event[i].kind, "outcome"))
+			if (t->c->results && !t->c->sheet && str_is(rows->event[i].kind, "outcome"))
 				put_result(t->c->results, rows->event[i].payload);
 		t->exit_status = how == OUTCOME_passed || how == OUTCOME_direct ? EX_OK : 1;
+		if (t->c->sheet) {
+			add_row(t->c->sheet, rows->outcome, h);
+			if (!write_sheet(t->c))
+				t->exit_status = EX_IOERR;
+		}
 	}
 	show_page(t);
 }

@@ -5,8 +5,17 @@
 
 #include <errno.h>
 #include <stdio.h>
+#include <sys/stat.h>
 
 enum { FIRST = 10, FIRST_MAX = 1000 };
+
+static bool is_same_file(const char *path, const char *other_path)
+{
+	struct stat one, other;
+
+	return stat(path, &one) == 0 && stat(other_path, &other) == 0 &&
+	       one.st_dev == other.st_dev && one.st_ino == other.st_ino;
+}
 
 static int open_and_try(const struct command *self, struct try_config *c)
 {
@@ -42,6 +51,8 @@ static int try(const struct command *self, const struct command_line *line)
 	c.n_job_max = (int)n;
 	if (!c.form.is_one_job && jobfile_check(&c.form, &c.name, 1, &err) != ST_OK)
 		return command_fail(self, EXIT_USAGE, err.text);
+	if (out && is_same_file(out, c.name))
+		return command_fail(self, EXIT_USAGE, "--out: is the file of jobs; name another");
 	c.profiles = command_profiles(line, profile);
 	if (!c.profiles)
 		return EXIT_CONFIG;
@@ -56,7 +67,12 @@ static int try(const struct command *self, const struct command_line *line)
 		page_complain(NULL, 0, out, strerror(errno));
 		exit_status = EXIT_IO;
 	} else {
+		const char *suffix = out ? strrchr(out, '.') : NULL;
+
+		if (suffix && strcasecmp(suffix, ".csv") == 0)
+			c.sheet = export_new(EXPORT_CSV);
 		exit_status = open_and_try(self, &c);
+		export_free(c.sheet);
 	}
 	profiles_free(c.profiles);
 	return exit_status;
@@ -68,7 +84,7 @@ static const struct option options[] = {
 	 "all jobs under this arm of their profile; else each under the one that its id gives"},
 	{"first", "N", "of a file of jobs: so many of them; else 10"},
 	{"out", "FILE",
-	 "gets the texts: a line of JSON a job, as on the topic of results; the first one takes the place of what was there"},
+	 "is replaced by the texts: CSV if it ends in .csv, else each job's event as JSON"},
 	{"format", "csv|jsonl",
 	 "a file of jobs; else by its name in .csv, .tsv or .jsonl; all others hold one job"},
 	JOB_FORM_OPTIONS,

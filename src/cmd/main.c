@@ -28,6 +28,7 @@ static const struct command *const commands[] = {
 	&report_command,
 	&show_command,
 	&submit_command,
+	&texts_command,
 	&topics_command,
 	&try_command,
 	&verify_command,

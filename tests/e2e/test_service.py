@@ -136,7 +136,7 @@ def unit(tmp_path):
         pytest.skip("there is no systemd-analyze here")
     with open(UNIT) as file:
         text = file.read()
-    assert text.count("/usr/local/bin/draftmill") == 1
+    assert text.count("/usr/local/bin/draftmill") == 2
     path = tmp_path / "draftmill.service"
     path.write_text(text.replace("/usr/local/bin/draftmill", f"{BUILD}/draftmill"))
     return str(path)

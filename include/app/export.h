@@ -1,0 +1,30 @@
+/*
+ * app/export.h - writes rows as JSON lines, or as CSV that Excel opens.
+ *
+ * A row is a JSON object with an "id". In CSV each of its members is a column, and so is each
+ * member of its objects "fields" and "variables". A row with fields has no cell "text".
+ *
+ * Rows wait in a temporary file without a name, so nothing is written before all are there.
+ */
+#ifndef APP_EXPORT_H
+#define APP_EXPORT_H
+
+#include "base/err.h"
+
+#include <stdio.h>
+
+enum export_format { EXPORT_CSV, EXPORT_JSONL };
+
+struct sheet; /* the rows of one export */
+
+struct sheet *export_new(enum export_format);
+void export_free(struct sheet *); /* NULL is fine */
+
+/* Copies the row. export_write() reports what fails here. */
+void export_add(struct sheet *, struct str json);
+int64_t export_count(const struct sheet *);
+
+/* Writes all rows so far, and flushes. ST_DOWN: the output is not complete. */
+enum status export_write(struct sheet *, FILE *out, struct err *err) MUST_CHECK;
+
+#endif

@@ -1,0 +1,224 @@
+/*
+ * app/export.c - collects rows and their columns, then writes them as CSV or JSON lines.
+ * The CSV is RFC 4180 in UTF-8. It begins with a byte order mark, by which Excel knows that.
+ */
+#include "app/export.h"
+
+#include "base/json.h"
+#include "base/memory.h"
+#include "core/content.h"
+
+#include <errno.h>
+
+enum { COLUMNS_MAX = 16384 }; /* Excel's limit */
+enum { ROW_BYTES_MAX = 256 << 20 };
+
+/* Columns stand in this order. */
+enum group { LEADING, FIELDS, VARIABLES, TRAILING, N_GROUPS };
+static const char *const object_names[N_GROUPS] = {[FIELDS] = "fields", [VARIABLES] = "variables"};
+static const char *const leading_names[] = {"id", "text", "state", "reason", "why", NULL};
+
+struct columns {
+	struct str *key;
+	int n, cap;
+};
+
+struct sheet {
+	struct arena *a;
+	enum export_format format;
+	FILE *spool; /* one row a line */
+	int64_t n_rows;
+	struct columns columns[N_GROUPS];
+	int n_columns;
+	struct err fault; /* empty: all rows are in the spool */
+};
+
+/* ---- collecting ---- */
+
+static bool has_column(const struct sheet *s, enum group group, struct str key)
+{
+	return str_row(key, s->columns[group].key, s->columns[group].n) != NULL;
+}
+
+static void add_column(struct sheet *s, enum group group, struct str key)
+{
+	struct columns *columns = &s->columns[group];
+
+	if (has_column(s, group, key))
+		return;
+	mem_room(columns->key, columns->n, columns->cap);
+	columns->key[columns->n++] = arena_str(s->a, key);
+	if (++s->n_columns > COLUMNS_MAX)
+		(void)err_set(&s->fault, ST_DOWN, "over %d columns; export JSON lines",
+			      COLUMNS_MAX);
+}
+
+/* NULL: the row has no such cell. */
+static const struct json *cell_of(const struct json *row, enum group group, struct str key)
+{
+	if (object_names[group])
+		return json_get(json_get(row, object_names[group]), key.p);
+	if (str_is(key, "fields") || str_is(key, "variables") ||
+	    (str_is(key, "text") && json_size(json_get(row, "fields"))))
+		return NULL;
+	return json_get(row, key.p);
+}
+
+static void add_columns(struct sheet *s, const struct json *row)
+{
+	const struct json *value;
+	struct str key;
+
+	for (size_t i = 0; json_member(row, i, &key, &value); i++) {
+		const enum group group = str_among(key, leading_names) >= 0 ? LEADING : TRAILING;
+
+		if (cell_of(row, group, key))
+			add_column(s, group, key);
+	}
+	for (enum group group = FIELDS; group <= VARIABLES; group++) {
+		const struct json *object = json_get(row, object_names[group]);
+
+		for (size_t i = 0; i < json_size(object) && json_member(object, i, &key, &value);
+		     i++)
+			add_column(s, group, key);
+	}
+}
+
+static void spool_failed(struct sheet *s)
+{
+	(void)err_set(&s->fault, ST_DOWN, "no room for the rows in /tmp: %s", strerror(errno));
+}
+
+struct sheet *export_new(enum export_format format)
+{
+	struct arena *a = arena_new();
+	struct sheet *s = arena_alloc(a, sizeof(*s));
+
+	*s = (struct sheet){.a = a, .format = format, .spool = tmpfile()};
+	if (!s->spool)
+		spool_failed(s);
+	add_column(s, LEADING, STR_OF("id"));
+	return s;
+}
+
+void export_free(struct sheet *s)
+{
+	if (!s)
+		return;
+	if (s->spool)
+		(void)fclose(s->spool);
+	for (enum group group = 0; group < N_GROUPS; group++)
+		free(s->columns[group].key);
+	arena_free(s->a);
+}
+
+void export_add(struct sheet *s, struct str json)
+{
+	struct buf line = BUF(ROW_BYTES_MAX);
+	struct json *row;
+
+	s->n_rows++;
+	if (s->fault.text[0] || json_read(json, &row, &s->fault) != JSON_FINE)
+		return;
+	if (s->format == EXPORT_CSV)
+		add_columns(s, row);
+	json_print(row, &line);
+	if (line.full || fprintf(s->spool, "%s\n", line.p) < 0)
+		spool_failed(s);
+	buf_release(&line);
+	json_free(row);
+}
+
+int64_t export_count(const struct sheet *s)
+{
+	return s->n_rows;
+}
+
+/* ---- writing ---- */
+
+/* A spreadsheet would run such a cell. A signed amount or a phone number can call nothing. */
+static bool is_formula(struct str cell)
+{
+	cell = str_trim(cell);
+	return cell.n && strchr("=+-@", cell.p[0]) && !str_only(cell, "+-0123456789 .,()/%");
+}
+
+static void put_cell(FILE *out, struct str cell, bool is_first)
+{
+	if (!is_first)
+		putc(',', out);
+	if (!cell.n)
+		return;
+	const bool is_quoted = strpbrk(cell.p, "\",;\t\r\n") != NULL;
+	if (is_quoted)
+		putc('"', out);
+	if (is_formula(cell))
+		putc('\'', out);
+	for (size_t i = 0; i < cell.n; i++) {
+		if (cell.p[i] == '"')
+			putc('"', out);
+		putc(cell.p[i], out);
+	}
+	if (is_quoted)
+		putc('"', out);
+}
+
+/* A name that is taken gets its object as a prefix: "variables.subject". */
+static struct str title_of(const struct sheet *s, struct arena *a, enum group group, struct str key)
+{
+	const bool is_taken = has_column(s, LEADING, key) || has_column(s, TRAILING, key) ||
+			      (group == VARIABLES && has_column(s, FIELDS, key)) ||
+			      str_starts(key, "fields.") || str_starts(key, "variables.");
+
+	if (!object_names[group] || !is_taken)
+		return key;
+	return arena_printf(a, "%s.%s", object_names[group], key.p);
+}
+
+/* @row NULL: the header. */
+static void put_record(const struct sheet *s, const struct json *row, FILE *out)
+{
+	struct arena *a = arena_new();
+
+	for (enum group group = 0; group < N_GROUPS; group++) {
+		for (int i = 0; i < s->columns[group].n; i++) {
+			const struct str key = s->columns[group].key[i];
+			const struct str cell = row ? content_text(a, cell_of(row, group, key))
+						    : title_of(s, a, group, key);
+
+			put_cell(out, cell, group == LEADING && i == 0);
+		}
+	}
+	fputs("\r\n", out);
+	arena_free(a);
+}
+
+enum status export_write(struct sheet *s, FILE *out, struct err *err)
+{
+	char *line = NULL;
+	size_t cap = 0;
+	struct json *row;
+
+	if (!s->fault.text[0] && fseeko(s->spool, 0, SEEK_SET) != 0)
+		spool_failed(s);
+	if (s->fault.text[0])
+		return err_set(err, ST_DOWN, "%s", s->fault.text);
+	if (s->format == EXPORT_CSV) {
+		fputs("\xEF\xBB\xBF", out);
+		put_record(s, NULL, out);
+	}
+	while (getline(&line, &cap, s->spool) > 0) {
+		if (s->format == EXPORT_JSONL) {
+			fputs(line, out);
+			continue;
+		}
+		if (json_read(str_c(line), &row, err) != JSON_FINE)
+			BUG("a row that we wrote: %s", err->text);
+		put_record(s, row, out);
+		json_free(row);
+	}
+	free(line);
+	if (!feof(s->spool) || fflush(out) != 0 || ferror(out))
+		return err_set(err, ST_DOWN, "the output is not complete: %s", strerror(errno));
+	return ST_OK;
+}

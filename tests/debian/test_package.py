@@ -1,0 +1,55 @@
+"""The package of `make deb` installs on a fresh Debian and writes a mail there.
+
+Database, broker and model stay on this machine, so the fresh system gets only what the package
+depends on. A package that was built on Debian 12 is tried on both releases.
+"""
+import glob
+import json
+import platform
+import subprocess
+
+import pytest
+from jobs import QUICK_GROUP, QUICK_MODEL, job
+from stack import BUILD, ROOT, Stack
+
+IS_DEBIAN_12 = platform.freedesktop_os_release()["VERSION_ID"] == "12"
+SCRIPT = """
+cd /
+cat >/tmp/draftmill.deb
+apt-get -qq update
+apt-get -qq install --no-install-recommends /tmp/draftmill.deb >/dev/null
+zgrep -q texts /usr/share/man/man1/draftmill.1.gz
+grep -qx 'ExecStart=/usr/bin/draftmill work' /usr/lib/systemd/system/draftmill.service
+test "$(stat -c %a /etc/draftmill/environment)" = 600
+
+useradd --create-home mailer
+draftmill() { runuser -u mailer -- draftmill "$@"; }
+draftmill migrate --database.conninfo "$SUPERUSER"
+draftmill check config --offline | grep '^/etc/draftmill/draftmill.yaml: 0 problems'
+draftmill profile test customer-email
+echo "$JOB" | draftmill submit --profile customer-letter -
+draftmill work --drain
+draftmill texts | grep '^packaged,.*Baker'
+
+echo '# mine' >>/etc/draftmill/draftmill.yaml
+dpkg --install /tmp/draftmill.deb
+grep -qx '# mine' /etc/draftmill/draftmill.yaml
+dpkg --purge draftmill
+test ! -e /etc/draftmill
+"""
+
+
+@pytest.mark.parametrize("release", ["bookworm", "trixie"] if IS_DEBIAN_12 else ["trixie"])
+def test_the_package_installs_and_runs(release):
+    (path,) = glob.glob(f"{BUILD}/deb/*.deb")
+    with Stack() as stack, open(path, "rb") as package:
+        stack.start_pg()
+        stack.start_broker()
+        stack.start_model(**QUICK_MODEL)
+        del stack.settings["DRAFTMILL_WORKER_STATE_DIR"]
+        stack.settings["DRAFTMILL_DATABASE_CONNINFO"] += " host=127.0.0.1"
+        env = {**stack.settings, **QUICK_GROUP, "DEBIAN_FRONTEND": "noninteractive",
+               "SUPERUSER": f"{stack.conninfo} host=127.0.0.1", "JOB": json.dumps(job("packaged"))}
+        subprocess.run([f"{ROOT}/scripts/try-other-debian", "--release", release, "env",
+                        *(f"{name}={value}" for name, value in env.items()), "bash", "-exc", SCRIPT],
+                       stdin=package, check=True)

@@ -1,0 +1,125 @@
+"""The files of config/recipes, run as they are shipped. Only their paths are replaced."""
+import csv
+import json
+import os
+import pathlib
+import re
+import subprocess
+
+import pytest
+import yaml
+from jobs import ends, job, send, wait_ended
+from stack import DRAFTMILL, PATIENCE_S, ROOT, wait_until
+
+RECIPES = pathlib.Path(ROOT, "config/recipes")
+PATH = f"{os.path.dirname(DRAFTMILL)}:{RECIPES}:{os.environ['PATH']}"
+NIGHTLY = f"nightly customer-email {RECIPES}/renewals.sql"
+
+
+@pytest.fixture(scope="module", autouse=True)
+def shop(stack):
+    stack.sql("CREATE TABLE subscription (customer_no serial, name text, plan text DEFAULT 'Team', "
+              "language text DEFAULT 'en', renews_on date DEFAULT current_date + 20)")
+    stack.start_worker()
+
+
+def recipe(name):
+    return re.sub(r"/usr/share/draftmill/config/recipes|/(etc/draftmill|query)(?=/renewals)",
+                  str(RECIPES), (RECIPES / name).read_text())
+
+
+def run(stack, command, **more):
+    """The exit status of a shell command that the operator runs."""
+    env = {"PATH": PATH, "SOURCE_CONNINFO": stack.conninfo,
+           "DRAFTMILL_DATABASE_CONNINFO": stack.conninfo_of("draftmill_operator"), **more}
+    return subprocess.run(["bash", "-c", command], cwd=ROOT, env=stack.environment(**env),
+                          timeout=PATIENCE_S).returncode
+
+
+def assert_mails_a_new_customer_once(stack, command, **more):
+    stack.sql("INSERT INTO subscription (name) VALUES ('Baker')")
+    assert run(stack, command, **more) == 0
+    assert len(ends(stack, "renewal-")) == len(stack.sql("SELECT FROM subscription"))
+
+
+def test_a_night_without_rows_is_done(stack):
+    assert run(stack, NIGHTLY) == 0
+
+
+def test_cron(stack):
+    text = recipe("crontab")
+    command = re.search(r"^30 2 \* \* \* mailer ([^%\n]*)$", text, re.M)[1]  # cron cuts at %
+    query = re.search(r"^QUERY=(.*)", text, re.M)[1]
+    assert_mails_a_new_customer_once(stack, command, QUERY=query, LOGIN="/dev/null")
+
+
+def test_systemd(stack, tmp_path):
+    units = [tmp_path / f"draftmill-nightly.{kind}" for kind in ("service", "timer")]
+    for unit in units:
+        unit.write_text(recipe(unit.name))
+    done = subprocess.run(["systemd-analyze", "verify", *units], capture_output=True, text=True)
+    assert (done.returncode, done.stderr) == (0, "")
+    command = re.search(r"^ExecStart=(.*\\\n.*)", units[0].read_text(), re.M)[1]
+    assert_mails_a_new_customer_once(stack, command)
+
+
+def test_the_command_of_kubernetes(stack):
+    pod = yaml.safe_load(recipe("cronjob.yaml"))["spec"]["jobTemplate"]["spec"]["template"]["spec"]
+    (container,) = pod["containers"]
+    assert_mails_a_new_customer_once(stack, " ".join(container["command"] + container["args"]))
+
+
+def test_the_command_of_airflow(stack):
+    words = json.loads(re.search(r"COMMAND = (\[.*?\])", recipe("airflow_dag.py"), re.S)[1])
+    assert_mails_a_new_customer_once(stack, " ".join(words))
+
+
+def test_the_exit_status_says_whether_to_run_again(stack):
+    assert run(stack, NIGHTLY, SOURCE_CONNINFO="host=/nowhere") == 75
+    assert run(stack, NIGHTLY, DRAFTMILL_DATABASE_CONNINFO="host=/nowhere") == 75
+    assert run(stack, "nightly customer-email <(echo 'select from nowhere')") == 78
+    assert run(stack, f"nightly mistyped {RECIPES}/renewals.sql") == 64
+    stack.sql("INSERT INTO subscription (name) VALUES (NULL)")
+    assert run(stack, NIGHTLY) == 65
+    stack.sql("UPDATE subscription SET name = 'Sato' WHERE name IS NULL")
+    assert run(stack, f"{NIGHTLY} --batch poor --budget 0.0001") == 3
+    assert run(stack, "draftmill batch budget poor 5") == 0
+    assert run(stack, f"{NIGHTLY} --batch poor") == 0
+
+
+def test_dead_letters_are_sent_again_once(stack):
+    binary = job("dead-2", profile="renewal")
+    del binary["id"]
+    send(stack, job("dead-1", profile="renewal"))
+    send(stack, binary, headers=[("ce_specversion", "1.0"), ("ce_id", "dead-2"),
+                                 ("ce_source", "crm"), ("ce_type", "job")])
+    wait_until(lambda: len(stack.sql("SELECT FROM draftmill.dead_letter")) == 2)
+    command = re.search(r"^    psql .*reason=.*\n(    .*\n)+", recipe("README.md"), re.M)[0]
+    for _ in range(2):
+        assert run(stack, f"set -o pipefail; {command}") == 0
+    assert stack.sql("SELECT source, id FROM draftmill.v_text WHERE id NOT LIKE 'renewal-%' "
+                     "AND text IS NOT NULL ORDER BY id") == [("", "dead-1"), ("crm", "dead-2")]
+
+
+def test_an_export_that_is_killed_at_any_step_has_each_text_once(stack, tmp_path):
+    command, sent = f"export-texts {tmp_path}", []
+
+    def send_and_remove_the_files():
+        for path in tmp_path.glob("texts-*.csv"):
+            with open(path, encoding="utf-8-sig", newline="") as file:
+                sent.extend(row["id"] for row in csv.DictReader(file))
+            path.unlink()
+
+    assert run(stack, command) == 78
+    (tmp_path / ".since").write_text("2020-01-01\n")
+    for step in (1, 2, 3):
+        send(stack, job(f"export-{step}"))
+        wait_ended(stack, f"export-{step}")
+        deadly = f'mv() {{ n=$((${{n-0}} + 1)); [ $n != {step} ] || kill -9 $$; /bin/mv "$@"; }}'
+        assert run(stack, f"{deadly}; export -f mv; exec {command}") == -9
+        send_and_remove_the_files()
+        assert run(stack, command, DRAFTMILL_DATABASE_CONNINFO="host=/nowhere") == 69
+        assert run(stack, command) == 0
+        send_and_remove_the_files()
+    ready = stack.sql("SELECT id FROM draftmill.v_text WHERE text IS NOT NULL")
+    assert sorted(sent) == sorted(id for id, in ready)
