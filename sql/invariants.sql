@@ -136,6 +136,13 @@ from outcome join critique using (job_no, draft_no) join issue using (job_no, st
 join step using (job_no, step_no) join version p using (profile_sha)
 where outcome in ('passed', 'direct') and role = 'tool'
 	and severity >= p.severity_threshold
+union all
+select 'I8', job_no, null, 'release', 'the text may be sent, but no export has it'
+from v_row r where state = 'ready' and not exists (select from release x where x.job_no = r.job_no)
+union all
+select 'I8', job_no, null, 'release', 'the text was released although it may not be sent'
+from release x
+where not exists (select from v_row r where r.job_no = x.job_no and state = 'ready')
 
 -- I9: an error is never a pass. A job can do without one of two candidates and their comparison.
 union all

@@ -72,8 +72,9 @@ struct flag { /* of the command line: --a.b=V or --a.b V */
 };
 
 /* Reads file, environment and flags; everything lives in @a. False: there are faults, and *out is good for its path alone; unknown
- * keys come with a suggestion. @path NULL: DRAFTMILL_CONFIG, else config/draftmill.yaml here or as installed, where there is one, else
- * none. The environment sets keys of providers and models that the file or a flag names. */
+ * keys come with a suggestion. @path NULL: DRAFTMILL_CONFIG, else config/draftmill.yaml here,
+ * in /etc/draftmill or as installed, else none.
+ * The environment sets keys of providers and models that the file or a flag names. */
 bool settings_read(struct arena *a, const char *path, const struct flag *flag, int n_flag,
 		   struct settings *out, struct faults *) MUST_CHECK;
 

@@ -111,7 +111,7 @@ static void put_man(void)
 	put_term("NO_COLOR", NULL);
 	fputs("Print without colours.\n.SH FILES\n", stdout);
 	put_term("config/draftmill.yaml", NULL);
-	fputs("The settings file here, else the installed one.\n", stdout);
+	fputs("The settings file here, else the one in /etc/draftmill, else the sample.\n", stdout);
 }
 
 /* --- bash --- */

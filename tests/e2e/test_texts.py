@@ -50,7 +50,8 @@ def read_csv(text):
 
 def test_csv_has_the_texts_of_the_events_and_no_formula(stack):
     rows = read_csv(texts(stack, "--batch", "may").stdout)
-    events = {e["id"]: e for e in (json.loads(r.value) for r in stack.consume("draftmill.results"))}
+    published = (json.loads(record.value) for record in stack.consume("draftmill.results"))
+    events = {event["job"]["id"]: event for event in published}
     assert rows.keys() == {"letter", "mail"}
     assert rows["letter"]["text"] == events["letter"]["text"]
     assert rows["mail"].items() >= {
