@@ -33,6 +33,10 @@ worker:
   # path, default ~/.local/state/draftmill: private folder for crash notes
   state_dir: ~/.local/state/draftmill
 
+spend:
+  # decimal in USD: most that all workers together may spend in a day, UTC; without it there is no cap
+  #day_usd: 200
+
 web:
   # address, default 127.0.0.1:9464: IP:PORT of /metrics, /healthz and /readyz, open to whoever reaches it; "" is off
   listen: 127.0.0.1:9464
@@ -40,6 +44,10 @@ web:
 log:
   # text, default info: debug, info, warn or error
   level: info
+
+judge:
+  # text, default drafting-anthropic: the row of `models` that `draftmill judge` asks
+  model: drafting-anthropic
 
 # Whom to ask, by names of your own. A server on this machine needs no key: base_url http://127.0.0.1:8080/v1 alone will do.
 providers:
@@ -96,6 +104,14 @@ models:
     max_tokens_field: max_completion_tokens
     # text: a level such as low, or a number of tokens, as the wire has it; without it the model decides
     thinking: low
+    # text: a word such as gpt, gemini or claude; the judge must be of another family than the writer
+    family: gpt
+    # text, default standard: standard, or flex: the provider's slow and cheap tier
+    tier: standard
+    # integer in percent, default 50: what an answer of the flex tier costs, of the prices below
+    flex_price_percent: 50
+    # text: a standard model that takes a job over when flex has refused its call five times
+    #fallback: careful
     # date: day, UTC, from which on the maker does not serve it: refused then, warned of 30 days before
     #sunset: YYYY-MM-DD
     # integer in requests, default 0: limit of all workers together; 0 is none
@@ -135,6 +151,7 @@ models:
   # The light tier, which judges.
   critiquing:
     id: gpt-6-luna
+    family: gpt
     provider: openai
     thinking: none
     timeout_ms: 60000
@@ -148,6 +165,7 @@ models:
   # `models: {generator: drafting-gemini, critic: critiquing-gemini}`.
   drafting-gemini:
     id: gemini-4-neon
+    family: gemini
     provider: gemini
     wire: gemini
     thinking: low
@@ -159,6 +177,7 @@ models:
 
   critiquing-gemini:
     id: gemini-3.5-flash-lite
+    family: gemini
     provider: gemini
     wire: gemini
     thinking: minimal
@@ -171,6 +190,7 @@ models:
 
   drafting-anthropic:
     id: claude-sonnet-5-5
+    family: claude
     provider: anthropic
     wire: anthropic
     thinking: low
@@ -182,6 +202,7 @@ models:
 
   critiquing-anthropic:
     id: claude-haiku-5-5
+    family: claude
     provider: anthropic
     wire: anthropic
     thinking: none

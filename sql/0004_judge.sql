@@ -45,6 +45,7 @@ language sql security definer set search_path = draftmill, pg_temp as $$
 		select job_no, o.draft_no
 		from job j join outcome o using (job_no) join rounds r using (profile_sha)
 		where j.salt is not null and o.outcome <> 'failed'
+			and (of_kind = 'passed' or not j.brought_draft)
 			and (j.batch = of_batch or (of_batch is null
 				and job_no >= job_no_at(date_trunc('day', now(), 'UTC') - interval '168 hours')))
 			and case of_kind
@@ -68,18 +69,32 @@ language sql security definer set search_path = draftmill, pg_temp as $$
 	select * from drawn
 $$;
 
+-- Charges the day with a request's worst case, and returns the request's number. Null: it does not
+-- fit. @day_micro_usd is the caller's spend.day_usd, or 0.
 create function begin_judgement(job bigint, first_draft int, second_draft int, model_id text,
-	worst_micro_usd bigint) returns bigint
-language sql security definer set search_path = draftmill, pg_temp as $$
-	insert into judgement (job_no, first_no, second_no, model, cost_micro_usd)
-	values (job, first_draft, second_draft, model_id, worst_micro_usd) returning judgement_no
-$$;
+	worst_micro_usd bigint, day_micro_usd bigint, out number bigint)
+language plpgsql security definer set search_path = draftmill, pg_temp as $$
+declare
+	began constant timestamptz := clock_timestamp();
+begin
+	if charge_day(worst_micro_usd, (began at time zone 'UTC')::date, nullif(day_micro_usd, 0)) then
+		insert into judgement (job_no, first_no, second_no, model, cost_micro_usd, at)
+		values (job, first_draft, second_draft, model_id, worst_micro_usd, began)
+		returning judgement_no into number;
+	end if;
+end $$;
 
+-- Stores how a request ended, once, and gives the day back what it did not cost.
 create function end_judgement(number bigint, said text, micro_usd bigint) returns void
-language sql security definer set search_path = draftmill, pg_temp as $$
-	update judgement set verdict = said, cost_micro_usd = micro_usd
-	where judgement_no = number and verdict is null and login = session_user
-$$;
+language plpgsql strict security definer set search_path = draftmill, pg_temp as $$
+declare
+	request judgement;
+begin
+	select * into strict request from judgement
+		where judgement_no = number and verdict is null and login = session_user for update;
+	update judgement set verdict = said, cost_micro_usd = micro_usd where judgement_no = number;
+	perform charge_day(micro_usd - request.cost_micro_usd, (request.at at time zone 'UTC')::date);
+end $$;
 
 -- One row for each answered question. The later draft wins or loses only if both orders agree.
 create view v_judged as

@@ -9,7 +9,12 @@ with version as materialized (
 		(body::json ->> 'pass_score')::int as pass_score,
 		(body::json ->> 'severity_threshold')::int as severity_threshold,
 		(body::json -> 'limits' ->> 'iterations')::int as iterations
-	from profile where profile_sha = sha256(convert_to(body, 'UTF8')))
+	from profile where profile_sha = sha256(convert_to(body, 'UTF8'))),
+
+-- The decisions that are pending or hold.
+effective as not materialized (
+	select * from decision d
+	where not exists (select from revocation r where r.job_no = d.job_no and r.n = d.n))
 
 -- I2: a job has an outcome or waits in the queue.
 select 'I2' as invariant, job_no, null::int as step_no, 'todo' as "table",
@@ -155,7 +160,8 @@ from outcome join step s using (job_no)
 where outcome in ('passed', 'direct') and fact = 'call_failed' and not exists (select from step c
 	where c.job_no = s.job_no and c.step_no >= s.step_no and c.chosen_draft_no is not null)
 
--- I10: people decide about escalated jobs only.
+-- I10: people decide about escalated jobs only. One decision holds, it has its events, and none
+-- is lost.
 union all
 select 'I10', job_no, null, 'decision', 'the decision belongs to no escalated job'
 from decision d
@@ -163,6 +169,35 @@ where not exists (select from outcome o where o.job_no = d.job_no and o.outcome 
 union all
 select 'I10', job_no, null, 'decision', 'the decision holds a text although its job was erased'
 from decision join erasure using (job_no) where body is not null or note is not null
+union all
+select 'I10', job_no, null, 'decision', 'the case has two effective decisions'
+from effective group by job_no having count(*) > 1
+union all
+select 'I10', job_no, null, 'decision', 'the case did not end by its effective decision'
+from case_end e left join effective d using (job_no)
+where e.n is distinct from d.n or e.why <> d.verdict
+union all
+select 'I10', job_no, null, 'case_end', 'the decision took effect within its undo time'
+from case_end e join decision d using (job_no, n) where e.at < d.due_at
+union all
+select 'I10', job_no, null, 'outbox', 'the event `' || wanted || '` is missing'
+from case_end e, unnest(array['reviewed', 'closed']) as wanted where n is not null
+	and not exists (select from outbox b where b.job_no = e.job_no and b.kind = wanted)
+union all
+select 'I10', job_no, null, 'case_end', 'no end of the case explains the event `' || kind || '`'
+from outbox left join case_end e using (job_no)
+where (kind = 'reviewed' and e.n is null) or (kind = 'closed' and e.why is null)
+union all
+select 'I10', job_no, null, 'release', 'a case must be released if it was approved or edited, else not'
+from outcome left join case_end e using (job_no) left join release r using (job_no)
+where outcome = 'escalated' and (r.job_no is null) = coalesce(e.why in ('approve', 'edit'), false)
+union all
+select 'I10', job_no, null, 'open_case',
+	'the queue has lost the case or its decision; draftmill.requeue() rebuilds the queue'
+from outcome o left join open_case c using (job_no) left join effective d using (job_no)
+where outcome = 'escalated'
+	and not exists (select from outbox b where b.job_no = o.job_no and b.kind = 'closed')
+	and (c.state is null or c.state = case when d.n is null then 'pending' else 'open' end)
 
 -- I11: no login may change the trail. Only workers add to it without a function. This holds
 -- for members of our roles too, unless they are administrators.
@@ -203,3 +238,20 @@ union all
 select 'I15', job_no, null, 'outcome', 'no step ends the job with this outcome'
 from outcome o where not exists (select from step s
 	where s.job_no = o.job_no and s.action = 'finish ' || o.outcome || ' ' || o.stop_reason)
+
+-- I16: the verdict `back` starts exactly one round of the same job, from the text that was shown.
+union all
+select 'I16', e.job_no, null, 'job', 'the text was sent back, but ' || count(r.job_no) || ' rounds follow'
+from case_end e left join job r on r.parent_no = e.job_no
+where e.why = 'back' group by e.job_no having count(r.job_no) <> 1
+union all
+select 'I16', r.job_no, null, 'job', 'the round does not continue a job that was sent back'
+from job r join job p on p.job_no = r.parent_no left join case_end e on e.job_no = p.job_no
+where r.round > 2 or (e.why, r.round - 1, r.source, r.id, r.revision, r.batch, r.profile_sha)
+	is distinct from ('back', p.round, p.source, p.id, p.revision, p.batch, p.profile_sha)
+union all
+select 'I16', r.job_no, 0, 'draft', 'the round does not begin with the text that was shown'
+from job r join outcome o on o.job_no = r.parent_no
+join draft shown on shown.job_no = o.job_no and shown.draft_no = o.draft_no
+join draft first on first.job_no = r.job_no and first.draft_no = 0
+where first.body is distinct from shown.body

@@ -16,6 +16,7 @@ limits:
   active_ms: 240000
 
 pass_score: 80
+undo_seconds: 60                # a reviewer can undo a decision for so long; the default is 30
 severity_threshold: 3
 categories: [fact, instruction, tone, register, clarity]
 
@@ -25,6 +26,12 @@ output_tokens:
   refiner: 800
 
 fields: [subject, body]
+
+labels:                         # what the desk calls the facts
+  - {name: customer, ja: お客様}
+  - {name: plan, ja: プラン}
+  - {name: reference, ja: 受付番号}
+  - {name: segment, ja: 区分}
 
 constraints:
   - The subject says in a few words what the mail is about. The body is all from the greeting to the signature.

@@ -59,10 +59,12 @@ static const struct profile_key keys[] = {
 	KEY("score_max", PLAIN, "100"),
 	KEY("severity_threshold", PLAIN, "3"),
 	KEY("stakes", TEXT, "normal"),
+	KEY("undo_seconds", PLAIN, NULL),
 	KEY("gate_permille", PLAIN, NULL),
 	KEY("iterations_over_3", PLAIN, "false"),
 	KEY("categories", TEXTS, NULL),
 	KEY("constraints", TEXTS, NULL),
+	{.key = "labels", .kind = MAPS, .optional = true},
 	KEY("checks", MAPS, NULL),
 	KEY("tools", MAPS, NULL),
 	{.key = "fields", .kind = TEXTS, .optional = true},
@@ -175,6 +177,12 @@ static struct str read_prompt(struct arena *a, const struct settings *settings,
 				  : false)
 		faults_add(faults, path, "%s", err.text);
 	return text;
+}
+
+struct str template_read(struct arena *a, const struct settings *settings, enum language language,
+			 const char *name, struct faults *faults)
+{
+	return read_prompt(a, settings, language, name, TEMPLATE, faults);
 }
 
 /* Whether each role's file is named so that it lies in prompts/. */
@@ -378,6 +386,22 @@ static const struct profile *resolve(struct reader *r, struct str text)
 	return profile;
 }
 
+/* A fallback must not make a writer its own critic. */
+static void check_fallbacks(struct reader *r, const struct profile *p)
+{
+	const struct model *writer = &p->model[ROLE_GENERATOR], *critic = &p->model[ROLE_CRITIC];
+	const struct model *writers[] = {writer, settings_fallback(r->settings, writer), NULL};
+	const struct model *critics[] = {critic, settings_fallback(r->settings, critic), NULL};
+
+	for (int i = 0; writers[i]; i++)
+		for (int k = 0; critics[k]; k++)
+			if (model_same(writers[i], critics[k]))
+				faults_add(r->faults, place(r, line_of(r, "models:")),
+					   "models: after a fallback %.*s would judge its own "
+					   "text; name another fallback",
+					   STR_ARG(critics[k]->id));
+}
+
 /* The profile that r->root says; NULL: faults were told. */
 static const struct profile *read_whole(struct reader *r, struct str stem)
 {
@@ -391,6 +415,8 @@ static const struct profile *read_whole(struct reader *r, struct str stem)
 			   "with its prompts it is over 4 MiB; shorten them");
 	else if (r->is_whole)
 		profile = resolve(r, buf_view(&json));
+	if (profile && profile->mode == MODE_CRITIC_REFINER)
+		check_fallbacks(r, profile);
 	buf_release(&json);
 	return profile;
 }
