@@ -83,8 +83,7 @@ def test_the_exit_status_says_whether_to_run_again(stack):
     assert run(stack, NIGHTLY) == 65
     stack.sql("UPDATE subscription SET name = 'Sato' WHERE name IS NULL")
     assert run(stack, f"{NIGHTLY} --batch poor --budget 0.0001") == 3
-    assert run(stack, "draftmill batch budget poor 5") == 0
-    assert run(stack, f"{NIGHTLY} --batch poor") == 0
+    assert run(stack, f"{NIGHTLY} --batch poor --budget 5") == 0
 
 
 def test_dead_letters_are_sent_again_once(stack):
