@@ -15,6 +15,7 @@ enum dimension {
 	ROLE,
 	CLASS,
 	KIND,
+	SEVERITY,
 	WHY,
 	CAP,
 	STAGE,
@@ -27,6 +28,7 @@ enum dimension {
 static const char *const parts[] = {READY_PARTS(X)}, *const stages[] = {STAGES(X)};
 #undef X
 static const char *const versions[] = {DRAFTMILL_VERSION};
+static const char *const severities[] = {"1", "2", "3", "4", "5"};
 static const char *const results[] = {"job", "duplicate", "dead_letter",
 				      "decision"};		  /* enum settled */
 static const char *const kinds[] = {"input", "cached", "output"}; /* by enum token_kind */
@@ -47,6 +49,7 @@ static const struct label {
 	[ROLE] = {"role", &stages[STAGE_generator], ROLE_NONE},
 	[CLASS] = {"class", reply_class_names, N_REPLY_CLASSES},
 	[KIND] = {"kind", VALUES(kinds)},
+	[SEVERITY] = {"severity", VALUES(severities)},
 	[WHY] = {"why", case_end_names, N_CASE_ENDS},
 	[CAP] = {"cap", VALUES(caps)},
 	[STAGE] = {"stage", VALUES(stages)},
@@ -66,9 +69,11 @@ static const struct family {
 } families[] = {METRICS(X)};
 #undef X
 
-/* Of all histograms, in what is counted: milliseconds or writes. */
-static const int64_t bounds[] = {1,   2,    5,	  10,	20,    50,    100,   200,
-				 500, 1000, 2000, 5000, 10000, 20000, 50000, 100000};
+/* Of all histograms, in milliseconds or writes. They lie closer where model calls fall, so that an
+ * alert can tell whether a p95 has doubled. */
+static const int64_t bounds[] = {1,	2,     5,     10,    20,    50,	   100,	   200,
+				 500,	700,   1000,  1500,  2000,  3000,  5000,   7000,
+				 10000, 15000, 20000, 30000, 50000, 70000, 100000, 200000};
 enum {
 	N_BOUNDS = sizeof(bounds) / sizeof(*bounds),
 	N_CELLS = N_BOUNDS + 2
@@ -119,6 +124,10 @@ struct metrics *metrics_new(const struct settings *settings)
 	m->label[MODEL].n = 0;
 	(void)metrics_model(m, &(struct model){.name = STR("")});
 	metrics_set(m, build_info, 1, 0);
+	for (int i = 0; i < settings->n_model; i++)
+		if (settings->model[i].sunset_ms)
+			metrics_set(m, model_sunset_seconds, settings->model[i].sunset_ms,
+				    metrics_model(m, &settings->model[i]));
 	return m;
 }
 
