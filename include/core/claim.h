@@ -26,7 +26,7 @@ struct claim {
 	unsigned weekdays; /* a set with Monday as the lowest bit; of a date, the day beside it */
 	struct span with_weekday; /* the place of a date together with that day */
 	bool may_be_day;	  /* of the month: 15日, "the 15th" */
-	bool is_end;		  /* of a month or a year: "the end of May" */
+	bool is_start, is_end;	  /* "from May", "the end of 2027" */
 	bool is_about, is_over;	  /* "about 80", "over 80" */
 	bool is_total;		  /* words nearby say that the amount is calculated */
 	bool counts_items;	  /* "3 items" */

@@ -36,7 +36,7 @@ def reference_of(setup):
 
 def add_setups(path):
     """Adds a profile and its models' rows for each setup, so that one worker serves them all."""
-    settings = yaml.safe_load(path.read_text())
+    settings = {key: value for key, value in yaml.safe_load(path.read_text()).items() if value is not None}
     for setup in SETUPS:
         profile = (path.parent / f"profiles/customer-{setup.kind}.yaml").read_text()
         profile = profile.replace(f"name: customer-{setup.kind}", f"name: {name_of(setup)}")

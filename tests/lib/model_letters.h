@@ -59,7 +59,7 @@ static const struct flaw_text {
 		{4, "tone", "You should have read our last message before asking again.",
 		 "We are glad to go through the details with you once more.", "Drop the reproach and offer help instead."},
 		{4, "instruction_violation", "You will hear from us as soon as there is news.",
-		 "A colleague will write as soon as there is news.", "Say who is going to answer."},
+		 "A named colleague will write when there is news.", "Say who is going to answer."},
 		{4, "clarity", "The settings page shows every option.", "Each option is under Plan on the settings page.",
 		 "Tell the reader where exactly to look, and for what."},
 		{4, "completeness", "You can change your mind later.", "You can go back to the present terms by the end of the month.",

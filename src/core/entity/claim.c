@@ -407,8 +407,11 @@ static void read_entity(void *reader, const struct entity *e)
 	} else if (is_amount(e)) {
 		read_amount(r, &c);
 	}
-	if (c.entity.kind == ENTITY_date || e->value >= YEAR_MIN)
-		c.is_end = has_cue(r, CUE_end, e) || cue_follows(end_of(e), CUE_end, 1);
+	if (c.entity.kind == ENTITY_date || e->value >= YEAR_MIN) {
+		c.is_start = str_is(c.before, "from") || cue_follows(end_of(e), CUE_start, 1);
+		c.is_end = str_is(c.before, "until") || has_cue(r, CUE_end, e) ||
+			   cue_follows(end_of(e), CUE_end, 1);
+	}
 	const char *zone = e->written.p;
 	if (is_idiom || str_is(e->written, "midnight") ||
 	    (take_word(&zone, WORD_zone) && zone == end_of(e)))

@@ -369,11 +369,18 @@ static bool pair_gives(const struct operand *x, const struct operand *y, const s
 }
 
 /* What starts on 1 May leaves things as they are until 30 April, and the other way round. */
-static bool is_across_month_end(const struct operand *x, const struct operand *wanted)
+static bool is_across_month_end(const struct operand *x, const struct claim *c)
 {
-	return x->kind == ENTITY_date && wanted->kind == ENTITY_date &&
-	       (((int)x->value % ENTITY_MONTH <= 1 && days_between(wanted, x) == 1) ||
-		((int)wanted->value % ENTITY_MONTH <= 1 && days_between(x, wanted) == 1));
+	if (x->kind != ENTITY_date || c->entity.kind != ENTITY_date)
+		return false;
+	const struct operand wanted = operand_of(c), wanted_end = at_month_end(&wanted),
+			     x_end = at_month_end(x);
+	const int day = (int)x->value % ENTITY_MONTH, wanted_day = (int)wanted.value % ENTITY_MONTH;
+
+	if (day <= 1 && days_between(&wanted_end, x) == 1)
+		return day || wanted_day || c->is_end;
+	return wanted_day <= 1 && days_between(&x_end, &wanted) == 1 && !c->is_end &&
+	       (day || c->is_start);
 }
 
 /* Whether a day without a month follows, in the month of the date @x. */
@@ -405,7 +412,7 @@ static bool gives_begun(const struct operands *all, const struct claim *c)
 bool operands_give(const struct operands *all, const struct claim *c)
 {
 	const struct operand *const end = all->item + all->n;
-	const struct operand wanted = operand_of(c), month_end = at_month_end(&wanted);
+	const struct operand wanted = operand_of(c);
 
 	if (wanted.kind > ENTITY_time || wanted.use == USE_label)
 		return false;
@@ -414,8 +421,7 @@ bool operands_give(const struct operands *all, const struct claim *c)
 	for (const struct operand *x = all->item; x < end; x++) {
 		if (c->may_be_day && x->kind == ENTITY_date && gives_day(all, x, wanted.figure))
 			return true;
-		if ((!c->is_end && is_across_month_end(x, &wanted)) ||
-		    is_across_month_end(x, &month_end))
+		if (is_across_month_end(x, c))
 			return true;
 		if ((c->is_about || c->is_over || wanted.kind == ENTITY_duration) &&
 		    is_like(x, &wanted) && is_result(c, x->value))

@@ -552,6 +552,16 @@ static bool states_date(const struct facts *f, int date, int year)
 	       has_value(f, TAG_dated, date_with(date, 0));
 }
 
+/* Japanese writes 5階 also as 5F. */
+static bool states_floor(const struct facts *f, struct str code)
+{
+	int64_t number;
+
+	return str_ends(code, STR_OF("f")) &&
+	       str_to_int(str_sub(code, 0, code.n - 1), 1, HUNDRED, &number) &&
+	       has(f, TAG_amount, (double)number, STR_OF("floor"));
+}
+
 /* One number may have a prefix that the other lacks. */
 static bool states_phone(const struct facts *f, struct str digits)
 {
@@ -615,7 +625,7 @@ bool facts_state(struct facts *f, const struct claim *c)
 	case ENTITY_phone:
 		return states_phone(f, e->text);
 	case ENTITY_code:
-		return has(f, TAG_code, 0, e->text);
+		return has(f, TAG_code, 0, e->text) || states_floor(f, e->text);
 	case ENTITY_address:
 		return states_address(f, e->text);
 	case ENTITY_word:

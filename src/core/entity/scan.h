@@ -123,6 +123,7 @@ enum cue {
 	CUE_code,
 	CUE_code_is,
 	CUE_total,
+	CUE_start,
 	CUE_end,
 	CUE_closed,
 	CUE_greeting,
