@@ -129,36 +129,60 @@ create table todo (
 	what         text,
 	worker_id    bigint,                           -- null: an orphan or parked
 	parked_for   text,                             -- the reason; null: it is not parked
-	parked_on    text,                             -- a key for what it waits on
+	parked_on    text,                             -- a key for what it waits on; kept afterwards
 	parked_until timestamptz(3),                   -- it resumes no sooner; kept afterwards
-	not_after    timestamptz(3),                   -- of a parked job
+	not_after    timestamptz(3),                   -- then a parked job is loaded, in order to end
 	primary key (job_no, what)
 ) with (fillfactor = 80);
 create index todo_orphan on todo (job_no) where worker_id is null and parked_for is null;
 create index todo_parked on todo (parked_on, parked_until) where parked_for is not null;
 create index todo_deadline on todo (not_after) where not_after is not null;
 
--- Up to @most parked jobs that a worker may resume. It passes by the keys in @held, one a line,
--- except for jobs whose deadline has passed. It jumps from key to key in the index, so the number
--- of held jobs does not matter.
-create function due_jobs(held text, most bigint) returns bigint[] language plpgsql stable as $$
+-- Up to 1,000 keys whose parked jobs may resume. It passes by the keys in @held, one a line. The
+-- key of a lane is lane/RANK/BATCH/TENANT, and a line with BATCH holds all lanes of that batch.
+-- It jumps from key to key in the index, so the number of held jobs does not matter.
+create function due_keys(held text) returns text[] language plpgsql stable as $$
 declare
-	due bigint[] := array(select job_no from draftmill.todo where not_after <= now()
-		order by not_after limit most);
-	waits_on text := '';
+	passed_by constant text[] := string_to_array(held, E'\n');
+	due text[] := '{}';
+	key text := '';
+	soonest timestamptz;
 begin
-	while cardinality(due) < most loop
-		waits_on := (select parked_on from draftmill.todo
-			where parked_for is not null and parked_on > waits_on
-			order by parked_on limit 1);
-		exit when waits_on is null;
-		continue when waits_on = any(string_to_array(held, E'\n'));
-		due := due || array(select job_no from draftmill.todo
-			where parked_for is not null and parked_on = waits_on
-				and parked_until <= now()
-			order by parked_until limit most - cardinality(due));
+	while cardinality(due) < 1000 loop
+		select parked_on, parked_until into key, soonest from draftmill.todo
+			where parked_for is not null and parked_on > key
+			order by parked_on, parked_until limit 1;
+		exit when not found;
+		continue when soonest > now() or key = any(passed_by)
+			or (key like 'lane/%' and split_part(key, '/', 3) = any(passed_by));
+		due := due || key;
 	end loop;
 	return due;
+end $$;
+
+-- Locks up to @most parked jobs that a worker may resume. Lanes of a lower rank go first, and keys
+-- of one rank get equal parts. A few jobs whose deadline has passed come on top, held or not:
+-- they end at once, so they need no room.
+create function lock_due_jobs(held text, most bigint) returns bigint[] language plpgsql as $$
+declare
+	due bigint[] := '{}';
+	key text;
+	n_keys_left bigint;
+begin
+	for key, n_keys_left in
+		select k, row_number() over (partition by rank order by random()) as place
+		from (select k, case when k like 'lane/%' then split_part(k, '/', 2) else '00' end as rank
+			from unnest(draftmill.due_keys(held)) k) ranked
+		order by rank, place desc
+	loop
+		exit when cardinality(due) >= most;
+		due := due || array(select job_no from draftmill.todo
+			where parked_for is not null and parked_on = key and parked_until <= now()
+			order by parked_until limit ceil((most - cardinality(due))::numeric / n_keys_left)
+			for update skip locked);
+	end loop;
+	return due || array(select job_no from draftmill.todo where not_after <= now()
+		order by not_after limit 64 for update skip locked);
 end $$;
 
 -- What was in hand when a worker crashed: topic/partition/offset of a message, or a job's number. Three make poison.
@@ -449,6 +473,14 @@ create table batch_change (
 	at        timestamptz not null
 );
 
+-- A newer revision has taken the place of a job that waited, or of its open case.
+create table replacement (
+	job_no    bigint primary key,
+	by_job_no bigint not null,
+	at        timestamptz not null default clock_timestamp()
+);
+create index replacement_by on replacement (by_job_no);
+
 -- Who erased a job or a dead letter, and when.
 create table erasure (
 	job_no bigint primary key,
@@ -668,7 +700,7 @@ grant insert (host, pid, version, topics), update (died_at, died_of) on worker t
 grant insert, update (lease_until), delete on worker_lease to draftmill_worker;
 grant insert, update (worker_id, parked_for, parked_on, parked_until, not_after), delete on todo
 	to draftmill_worker;
-grant execute on function due_jobs(text, bigint) to draftmill_worker;
+grant execute on function due_keys, lock_due_jobs to draftmill_worker;
 grant insert (incident, what) on strike to draftmill_worker;
 grant insert, update (next_offset) on intake_mark to draftmill_worker;
 grant execute on function draw_block(), timeline(), ensure_months(int), note_baselines(), fence(bigint)

@@ -81,10 +81,112 @@ from batch b full join (
 		sum(cost_micro_usd)::bigint as spent, min(job.at) as began_at
 	from job left join outcome using (job_no) where batch is not null group by batch) j using (batch);
 
-revoke all on function lock_batch, store_batch, change_batch, pause_batch from public;
+-- ---- what workers do for batches ----
+
+-- The first 200 finished jobs of a batch. A fixed profile is a new version, and gets a new sample.
+create table batch_sample (
+	batch       text,
+	profile_sha bytea,
+	jobs        bigint[] not null,
+	primary key (batch, profile_sha)
+);
+
+-- Adds jobs that have ended to their samples. When a sample becomes full and over 30 % of it need
+-- a person, its batch pauses. Returns those batches. Heartbeats wait behind this function, so it
+-- does not wait long for a lock.
+create function sample_batches(ended bigint[]) returns table (name text, percent int, reason text)
+language plpgsql security definer set search_path = draftmill, pg_temp set lock_timeout = 200 as $$
+declare
+	size constant int := 200;
+	version bytea;
+	sample bigint[];
+begin
+	for name, version, sample in
+		select batch, profile_sha, array_agg(job_no) from job
+		where job_no = any(ended) and batch is not null and round = 0 group by 1, 2 order by 1, 2
+	loop
+		continue when exists (select from batch_sample
+			where batch = name and profile_sha = version and cardinality(jobs) = size);
+		insert into batch_sample values (name, version, '{}') on conflict do nothing;
+		update batch_sample set jobs = array(select job_no from outcome
+				where job_no = any(jobs || sample)
+					and stop_reason not in ('cancelled', 'superseded', 'expired')
+				order by at, job_no limit size)
+			where batch = name and profile_sha = version and cardinality(jobs) < size
+			returning jobs into sample;
+		continue when cardinality(sample) is distinct from size;
+		select ceil(100.0 * count(*) / size), mode() within group (order by stop_reason)
+			into percent, reason from outcome
+			where job_no = any(sample) and outcome = 'escalated' and stop_reason <> 'high_stakes';
+		continue when percent <= 30;
+		if pause_batch(name, 'escalations', reason) then
+			return next;
+		end if;
+	end loop;
+end $$;
+
+-- Makes parked jobs of a cancelled batch due, whatever they wait for, and returns their number.
+-- It looks again for a minute, because a worker may have parked a job before it knew.
+create function wake_cancelled() returns bigint
+language plpgsql security definer set search_path = draftmill, pg_temp as $$
+declare
+	name text;
+	n_woken bigint;
+begin
+	select batch into name from batch where state = 'cancelled' and (swept_at is null
+			or swept_at < least(changed_at + '1 minute', now() - interval '2 seconds'))
+		and not exists (select from todo where not_after <= now())
+		order by swept_at nulls first limit 1 for update skip locked;
+	if not found then
+		return 0;
+	end if;
+	update todo set not_after = date_trunc('second', now()) where ctid = any(array(
+		select ctid from todo
+		where parked_for is not null and job_no in (select job_no from job where batch = name)
+		limit 5000 for update skip locked));
+	get diagnostics n_woken = row_count;
+	update batch set swept_at = now() where batch = name and n_woken = 0;
+	return n_woken;
+end $$;
+
+-- Intake calls this before it stores the job @new_no, a later revision. Older revisions that no
+-- worker holds will end as `superseded`. If the job names one that it @replaces, that must be the
+-- newest one, and its open case is closed too. Intake then stores the new job only if the table
+-- replacement names it, so at most one of the two can ever have a text.
+create function replace_job(new_no bigint, identity uuid, new_revision bigint, replaces bigint)
+returns void language plpgsql security definer set search_path = draftmill, pg_temp as $$
+declare
+	older bigint[];
+	newest bigint;
+begin
+	select array_agg(job_no order by revision desc), max(revision) into older, newest from job_key
+		where round = 0 and (key = identity or (first_key = identity and revision > 0));
+	if older is null or newest >= new_revision or replaces <> older[1] then
+		return;
+	end if;
+	if replaces is not null then
+		older := array[replaces];
+		perform from job where job_no = replaces and salt is not null for update;
+		if not found then
+			return; -- an erased person's text must not come back
+		elsif close_case(replaces, 'again') then
+			insert into replacement values (replaces, new_no) on conflict do nothing;
+		end if;
+	end if;
+	with woken as (
+		update todo set not_after = date_trunc('second', now())
+		where job_no = any(older) and what = 'run' and worker_id is null returning job_no)
+	insert into replacement select job_no, new_no from woken on conflict do nothing;
+end $$;
+
+revoke all on function lock_batch, store_batch, change_batch, pause_batch, sample_batches,
+	wake_cancelled, replace_job from public;
+grant select on batch_sample to draftmill_reader;
+grant select on intake_mark to draftmill_operator; -- `again` waits for intake
 grant execute on function change_batch to draftmill_worker, draftmill_operator;
-grant execute on function pause_batch to draftmill_worker;
-grant select on batch, batch_change, v_batch
+grant execute on function pause_batch, sample_batches, wake_cancelled, replace_job
+	to draftmill_worker;
+grant select on batch, batch_change, replacement, v_batch
 	to draftmill_worker, draftmill_operator, draftmill_reader, draftmill_reviewer;
 
 reset search_path;

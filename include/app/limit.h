@@ -1,6 +1,7 @@
 /*
  * app/limit.h - slots for the calls of one model: requests and tokens per minute, and concurrency.
- * Each of n live workers gets 1/n of the rates. Calls wait in the order of their arrival.
+ * Each of n live workers gets 1/n of the rates.
+ * Calls of one party wait in the order of their arrival.
  */
 #ifndef APP_LIMIT_H
 #define APP_LIMIT_H
@@ -17,6 +18,17 @@ struct rates { /* of one model; 0: no limit */
 	int64_t requests_per_minute, tokens_per_minute, concurrency;
 };
 
+struct load { /* of a batch or a tenant; the caller keeps it up to date */
+	int n_calls;
+	int64_t served_no; /* higher: it got a slot more recently */
+};
+/* Whom a call is for. The next slot goes to the lowest rank, then to the fewest calls of batch and
+ * tenant together, then to whoever was served longest ago. */
+struct party {
+	int rank;
+	struct load *batch, *tenant;
+};
+
 struct limit *limit_new(struct reactor *, const struct rates *);
 void limit_free(struct limit *);
 /* Other numbers from now on; what is out stays out, who waits keeps its place. */
@@ -25,10 +37,8 @@ void limit_set_fleet(struct limit *, int n_workers);
 
 /* @tokens: what the call may use, its reserve. True: taken now. */
 bool limit_take(struct limit *, int64_t tokens);
-/* Queues; one callback, from the loop. */
-struct limit_wait *limit_wait(struct limit *, int64_t tokens, slot_fn *, void *owner);
-/* The same, but at the head of the queue. */
-struct limit_wait *limit_wait_first(struct limit *, int64_t tokens, slot_fn *, void *owner);
+/* Queues; one callback, from the loop. Borrows the party. NULL goes before all parties. */
+struct limit_wait *limit_wait(struct limit *, const struct party *, int64_t tokens, slot_fn *, void *owner);
 void limit_cancel(struct limit_wait *); /* before its callback; NULL is fine */
 
 /* Gives a used slot back, with those of its @tokens that the reply has not spent. */

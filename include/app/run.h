@@ -26,7 +26,20 @@ struct runs; /* all jobs of the process */
 /* A message has reached its row: which one. */
 enum settled { SETTLED_JOB, SETTLED_DUPLICATE, SETTLED_DEAD };
 
+struct room { /* for new jobs; either number may be negative */
+	int64_t n_free;  /* places that no job holds and no orphan waits for */
+	int64_t n_spare; /* what is left of spare_places() */
+};
+
+/* Places beyond worker.in_flight, so that a few jobs need not wait until a large batch frees one. */
+static inline int64_t spare_places(const struct settings *s)
+{
+	return 8 + s->in_flight / 8;
+}
+
 struct run_hooks {
+	/* NULL: there is always room. */
+	struct room (*room)(void *owner);
 	/* Of a new job or dead letter; > 0. */
 	int64_t (*number)(void *owner);
 	/* False: nothing may be sent now (lease, database); the job asks again twice a second. */
@@ -48,8 +61,8 @@ struct run_hooks {
 	/* Takes the place of the alarm in the log; for `try`. May be NULL. */
 	void (*model_at_fault)(void *owner, const struct model *, enum reply_class,
 			       struct str setting);
-	/* A job was parked; for `try`. May be NULL. */
-	void (*parked)(void *owner);
+	/* A job was parked. May be NULL. */
+	void (*parked)(void *owner, const struct parking *);
 };
 
 struct runs_config {
@@ -71,6 +84,12 @@ enum status runs_new(const struct runs_config *, struct runs **out, struct err *
 void runs_free(struct runs *);
 
 int runs_count(const struct runs *);
+/* Of those, the jobs that hold a place. The others are only stored, and then parked or ended. */
+int runs_placed(const struct runs *);
+/* Whether intake should read on although memory is full. */
+bool runs_may_read_on(const struct runs *);
+/* These batches are paused or cancelled from now on, and all others run. Copies the list. */
+void runs_set_batches(struct runs *, const struct stopped_batch *, int n);
 /* A worker takes no jobs in over this many bytes. If long replies make the jobs in memory twice as
  * large, only a few of them make calls. MemoryMax in config/systemd/draftmill.service follows it. */
 enum { BYTES_IN_MEMORY = 384 << 20 };
@@ -97,7 +116,7 @@ void runs_message(struct runs *, const struct record *, int n_strike);
 /* A job that another worker left, or that this one lost sight of; it is taken over. Its steps are fed in a turn each. */
 void runs_orphan(struct runs *, struct orphan_job *);
 
-/* Ends what has expired, and parks what waits for a model at fault. Call it each second. */
-void runs_sweep(struct runs *, int64_t unix_ms);
+/* Ends what has expired, and parks what waits for a model at fault. Call it twice a second. */
+void runs_sweep(struct runs *);
 
 #endif

@@ -47,7 +47,7 @@ struct submit_config {
 	const struct settings *settings;
 	struct profiles *profiles;
 	struct submit_defaults defaults;
-	struct str topic; /* absent: the first job topic of the settings */
+	struct str topic; /* absent: the last job topic of the settings */
 	struct jobfile_form form;
 	const char *const *file; /* "-": standard input */
 	int n_file;

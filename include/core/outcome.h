@@ -62,6 +62,8 @@
 	                                "現在のプログラムと設定では、保存済みの手順を引き継げません") \
 	X(cancelled,         failed,    "a person cancelled it", \
 	                                "人が取り消しました") \
+	X(superseded,        failed,    "a newer revision took its place while it waited", \
+	                                "待機中に新しい版に置き換えられました") \
 	X(poison,            failed,    "it crashed the worker three times, or cannot be stored", \
 	                                "ワーカーを三度異常終了させたか、保存できません")
 /* clang-format on */

@@ -22,7 +22,7 @@ struct consumer;
 
 struct consumer_config {
 	const char *brokers, *group;
-	const char *const *topic;
+	const char *const *topic; /* earlier ones go first; all but the last are urgent */
 	int n_topic;
 	const struct kafka_option *option;
 	int n_option;
@@ -49,6 +49,8 @@ enum status consumer_open(struct reactor *, const struct consumer_config *,
 /* Gives up to @n_want records, one at a time, and returns their number. Call it each turn. The
  * consumer stays in its group while no record is wanted. */
 int consumer_poll(struct consumer *, int n_want);
+/* Gives one record of an urgent topic. False: there is none. */
+bool consumer_poll_urgent(struct consumer *);
 /* More may be waiting than the last poll gave. */
 bool consumer_ready(const struct consumer *);
 

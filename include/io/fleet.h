@@ -45,6 +45,8 @@ struct orphan_job {
 	int n_draft;
 	int n_strike; /* crashes with this job in hand */
 	bool was_parked;
+	bool was_in_lane; /* it was parked for its turn or for a pause */
+	bool is_replaced; /* by a newer revision: it must end without a text */
 };
 struct orphan_event {
 	const struct outbox_row *event;	      /* payload of a dead letter filled from its row */
@@ -66,7 +68,7 @@ struct fleet_events {
 	void (*held)(void *owner, struct buf *keys);
 };
 
-/* Only then the next is loaded: memory holds one more trail than jobs, not all. */
+/* Only then the next is loaded: memory holds a few more trails than jobs, not all. */
 void orphan_free(struct orphan_job *);
 
 /* Connects and registers, and makes the months ahead, by itself; the strings of the configuration are copied. A registration
@@ -90,8 +92,6 @@ int64_t fleet_lease_until_mono_ms(const struct fleet *);
 int64_t fleet_number(struct fleet *);
 int64_t fleet_n_numbers(const struct fleet *); /* how many are left just now */
 
-/* Orphans that this worker has claimed wait for memory. They go before new jobs. */
-bool fleet_waits_for_room(const struct fleet *);
 /* Takes over up to @n_jobs orphaned jobs and up to 256 orphaned events, if the last heartbeat saw any: ->job and ->event follow,
  * from the loop, one by one. A call while that goes on is ignored. */
 void fleet_adopt(struct fleet *, int n_jobs);
@@ -101,6 +101,22 @@ typedef bool fleet_known_fn(void *owner, int64_t job_no, struct str what);
 void fleet_knows(struct fleet *, fleet_known_fn *, void *owner);
 /* Jobs, by the last heartbeat and what was taken over since, and all that is still being loaded; intake leaves room for them. */
 int64_t fleet_n_orphans(const struct fleet *);
+
+/* This worker has parked a job that is due at once. */
+void fleet_add_orphan(struct fleet *);
+
+struct stopped_batch {
+	struct str name;
+	bool is_cancelled; /* else it is paused */
+};
+/* Gets all batches that do not run, borrowed, whenever any batch has changed. */
+typedef void batches_fn(void *owner, const struct stopped_batch *, int n);
+void fleet_watch_batches(struct fleet *, batches_fn *);
+/* False: their states are older than this time, so send no call. */
+enum { BATCHES_KNOWN_MS = 2000 };
+bool fleet_knows_batches(const struct fleet *);
+/* The outcome of this job is stored. Its batch may pause itself for that. */
+void fleet_note_end(struct fleet *, int64_t job_no);
 
 /* The parked jobs of the whole fleet, as counted within the last seconds. */
 int64_t fleet_n_parked(const struct fleet *);

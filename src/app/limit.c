@@ -18,6 +18,7 @@ enum {
 struct limit_wait {
 	TAILQ_ENTRY(limit_wait) link;
 	struct limit *limit;
+	const struct party *party;
 	int64_t tokens;
 	slot_fn *slot;
 	void *owner;
@@ -127,14 +128,40 @@ static void take(struct limit *l, int64_t tokens)
 	bucket_spend(&l->tokens, tokens);
 }
 
-/* Gives what is free to those who wait, in their order. */
+static bool goes_before(const struct party *a, const struct party *b)
+{
+	if (a == b || !a || !b)
+		return !a && b;
+	if (a->rank != b->rank)
+		return a->rank < b->rank;
+	const int a_calls = a->batch->n_calls + a->tenant->n_calls;
+	const int b_calls = b->batch->n_calls + b->tenant->n_calls;
+	if (a_calls != b_calls)
+		return a_calls < b_calls;
+	return a->batch->served_no + a->tenant->served_no < b->batch->served_no + b->tenant->served_no;
+}
+
+/* NULL: nobody waits, or all slots are out. */
+static struct limit_wait *next_served(struct limit *l)
+{
+	struct limit_wait *w, *best = TAILQ_FIRST(&l->waiting);
+
+	if (l->n_out >= most_out(l))
+		return NULL;
+	TAILQ_FOREACH(w, &l->waiting, link)
+		if (goes_before(w->party, best->party))
+			best = w;
+	return best;
+}
+
+/* Gives what is free to those who wait. */
 static void serve(void *owner)
 {
 	struct limit *l = owner;
 	struct limit_wait *w;
 	int64_t ms = -1;
 
-	while ((w = TAILQ_FIRST(&l->waiting)) && (ms = wait_ms(l, w->tokens)) == 0) {
+	while ((w = next_served(l)) && (ms = wait_ms(l, w->tokens)) == 0) {
 		slot_fn *slot = w->slot;
 		void *whose = w->owner;
 
@@ -160,22 +187,13 @@ bool limit_take(struct limit *l, int64_t tokens)
 	return true;
 }
 
-struct limit_wait *limit_wait(struct limit *l, int64_t tokens, slot_fn *slot, void *owner)
+struct limit_wait *limit_wait(struct limit *l, const struct party *party, int64_t tokens, slot_fn *slot, void *owner)
 {
 	struct limit_wait *w = mem_new(struct limit_wait);
 
-	*w = (struct limit_wait){.limit = l, .tokens = tokens, .slot = slot, .owner = owner};
+	*w = (struct limit_wait){.limit = l, .party = party, .tokens = tokens, .slot = slot, .owner = owner};
 	TAILQ_INSERT_TAIL(&l->waiting, w, link);
 	serve_soon(l);
-	return w;
-}
-
-struct limit_wait *limit_wait_first(struct limit *l, int64_t tokens, slot_fn *slot, void *owner)
-{
-	struct limit_wait *w = limit_wait(l, tokens, slot, owner);
-
-	TAILQ_REMOVE(&l->waiting, w, link);
-	TAILQ_INSERT_HEAD(&l->waiting, w, link);
 	return w;
 }
 

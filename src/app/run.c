@@ -75,6 +75,7 @@ void run_set_number(struct run *r, int64_t job_no)
 void run_free(struct run *r)
 {
 	call_drop(r);
+	lane_leave(r);
 	if (r->turn)
 		TAILQ_REMOVE(&r->runs->due, r, due);
 	LIST_REMOVE(r, link);
@@ -130,7 +131,7 @@ static bool take_slot(struct run *r)
 {
 	const struct call *c = r->out.call;
 
-	if (!c || !run_may_grow(r))
+	if (!c || !run_may_call(r) || !run_may_grow(r))
 		return false;
 	const struct service *service = service_of(r->runs, c->model);
 	return health_is_sound(r, service, c) && call_may_send(r->runs, service) &&
@@ -182,6 +183,7 @@ static void store(struct run *r)
 		return;
 	}
 	job_key(r->job, in.key);
+	in.replaces = r->job->replaces;
 	trail_intake(r->runs->c.trail, &in, run_taken_in, r);
 }
 
@@ -244,7 +246,7 @@ static void parked(void *owner, enum stored how, const struct stored_why *why)
 	struct run *r = owner;
 
 	if (r->runs->c.hooks->parked)
-		r->runs->c.hooks->parked(r->runs->c.owner);
+		r->runs->c.hooks->parked(r->runs->c.owner, &r->parking);
 	run_free(r);
 }
 
@@ -279,6 +281,8 @@ void run_resume(struct run *r, const struct fact *resumed, bool was_parked)
 {
 	const int open_no = loop_open(r->loop)->no;
 
+	if (!run_is_stopped(r) && run_gate(r))
+		return;
 	r->fact = *resumed;
 	run_take_up(r);
 	failpoint("step", r->job->id);
@@ -336,6 +340,8 @@ bool run_has_expired(const struct run *r, int64_t unix_ms)
 
 bool run_is_stopped(struct run *r)
 {
+	if (r->stop == STOP_NONE && run_is_cancelled(r))
+		r->stop = STOP_cancelled;
 	if (r->stop == STOP_NONE && run_has_expired(r, clock_unix_ms()))
 		r->stop = STOP_expired; /* before anything is bought, not only at the next sweep */
 	return r->stop != STOP_NONE;
@@ -442,16 +448,20 @@ bool runs_has(const struct runs *rs, int64_t job_no)
 	return tfind(&(struct run){.job_no = job_no}, &rs->by_number, by_number);
 }
 
-void runs_sweep(struct runs *rs, int64_t unix_ms)
+void runs_heed_stops(struct runs *rs)
 {
-	for (struct run *r = LIST_FIRST(&rs->all), *next; r; r = next) {
-		next = LIST_NEXT(r, link);
-		if (!r->loop || !run_has_expired(r, unix_ms) || r->stop != STOP_NONE)
-			continue;
-		r->stop = STOP_expired;
-		run_heed_stop(r);
-	}
+	struct run *r;
+
+	LIST_FOREACH(r, &rs->all, link)
+		if (r->loop && r->stop == STOP_NONE && run_is_stopped(r))
+			run_heed_stop(r);
 	calls_heed_health(rs);
+}
+
+void runs_sweep(struct runs *rs)
+{
+	runs_heed_stops(rs);
+	lanes_sweep(rs);
 	health_sweep(rs);
 }
 
@@ -480,6 +490,7 @@ void runs_free(struct runs *rs)
 		return;
 	while (!LIST_EMPTY(&rs->all))
 		run_free(LIST_FIRST(&rs->all));
+	runs_set_batches(rs, NULL, 0); /* frees them */
 	reactor_turn_end(rs->c.reactor, rs);
 	services_free(rs);
 	profiles_free(rs->c.profiles);

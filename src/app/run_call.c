@@ -124,7 +124,7 @@ static void send_call(void *owner)
 {
 	struct run_call *c = owner;
 
-	if (call_may_send(c->run->runs, c->service))
+	if (run_may_call(c->run) && call_may_send(c->run->runs, c->service))
 		begin_attempt(c);
 	else
 		store_attempt(c, attempt_of(ATTEMPT_WITHDRAWN), store_intent);
@@ -134,6 +134,8 @@ static void store_intent(void *owner)
 {
 	struct run_call *c = owner;
 
+	if (run_gate(c->run))
+		return;
 	if (call_may_send(c->run->runs, c->service))
 		store_attempt(c, attempt_of(ATTEMPT_INTENT), send_call);
 	else
@@ -147,11 +149,13 @@ int64_t call_pause_ms(const struct run_call *c)
 	return left_ms > 0 ? left_ms : 0;
 }
 
-/* Parks the job if its model is at fault. True: it has, and the call is dropped. */
+/* Parks the job if its batch or its model holds it back. True: it has, and the call is dropped. */
 static bool park_if_held(struct run_call *c)
 {
 	struct run *r = c->run;
 
+	if (run_gate(r))
+		return true;
 	if (health_is_sound(r, c->service, &c->call))
 		return false;
 	if (run_is_outdated(r)) {
@@ -175,6 +179,7 @@ static void on_slot(void *owner)
 		return;
 	}
 	c->has_slot = true;
+	lane_count_slot(c->run, true);
 	if (park_if_held(c))
 		return;
 	metrics_observe(c->run->runs->c.metrics, stage_seconds, clock_mono_ms() - c->asked_mono_ms,
@@ -190,7 +195,7 @@ static void take_slot(void *owner)
 		return;
 	c->asked_mono_ms = clock_mono_ms();
 	if (run_may_grow(c->run))
-		c->wait = limit_wait(c->service->limit, c->call.reserve_tokens, on_slot, c);
+		c->wait = limit_wait(c->service->limit, lane_party(c->run), c->call.reserve_tokens, on_slot, c);
 	else
 		ring(c, take_slot, ASK_AGAIN_MS);
 }
@@ -205,6 +210,7 @@ void call_begin(struct run *r, const struct call *call, bool has_slot)
 			       .service = service_of(r->runs, call->model),
 			       .has_slot = has_slot};
 	if (has_slot) {
+		lane_count_slot(r, true);
 		metrics_observe(r->runs->c.metrics, stage_seconds, 0, STAGE_slot);
 		send_call(c);
 	} else {
@@ -226,6 +232,7 @@ void call_drop(struct run *r)
 		on_wire(r, false);
 	if (c->has_slot)
 		limit_return(c->service->limit, c->in_flight ? 0 : c->call.reserve_tokens);
+	lane_count_slot(r, false);
 	r->call = NULL;
 }
 
@@ -399,6 +406,7 @@ void call_replied(void *owner, enum sent sent, const struct http_reply *http, in
 
 	c->transfer = NULL;
 	c->has_slot = c->in_flight = false;
+	lane_count_slot(r, false);
 	on_wire(r, false);
 	run_take_up(r);
 	failpoint("reply", r->job->id);

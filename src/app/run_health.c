@@ -311,7 +311,7 @@ static void queue_probe(void *owner)
 {
 	struct route *route = owner;
 
-	route->wait = limit_wait_first(route->service->limit, route->probe.reserve_tokens,
+	route->wait = limit_wait(route->service->limit, NULL, route->probe.reserve_tokens,
 				       send_probe, route);
 }
 
@@ -441,6 +441,7 @@ void runs_held(const struct runs *rs, struct buf *keys)
 {
 	const struct route *route;
 
+	batches_held(rs, keys);
 	LIST_FOREACH(route, &rs->routes, link)
 		for (int kind = 0; kind < N_TRIAL_KINDS; kind++)
 			if (holds(route, (enum trial_kind)kind))

@@ -219,6 +219,7 @@ static void take_in(struct run *r)
 	r->fact = (struct fact){.type = FACT_started, .at_ms = clock_unix_ms(), .call_no = -1};
 	run_set_number(r, r->runs->c.hooks->number(r->runs->c.owner));
 	fill_job_row(r);
+	lane_join(r, r->message->topic);
 	r->chain = chain_from(r->row.hash);
 	r->loop = loop_new(r->arena, r->job, r->profile);
 	failpoint("start", r->job->id);

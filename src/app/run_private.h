@@ -47,8 +47,21 @@ struct service { /* a model ready to be called: each that the settings have or h
 	int n_on_wire[ROLE_NONE];
 };
 
+enum { TENANT_GROUPS = 101 }; /* a prime */
+
+struct lanes { /* see run_batch.c */
+	LIST_HEAD(, batch) batches;
+	void *by_name; /* the same, as a tree of search.h */
+	struct load tenant[TENANT_GROUPS];
+	int64_t n_served;
+	int n_placed;
+	int n_overflow, n_ended; /* since the last sweep: jobs that found no place, or freed one */
+	int n_slow_sweeps;
+};
+
 struct runs {
 	struct runs_config c;
+	struct lanes lanes;
 	struct arena *arena;
 	TAILQ_HEAD(services, service) services; /* those of the settings of now are the last */
 	struct service tools;	   /* no model of the settings: their limit alone counts */
@@ -114,6 +127,10 @@ struct run {
 	struct dead_letter_row letter; /* in the place of these, if the message is no job */
 	struct outbox_row letter_event;
 
+	struct lane *lane; /* NULL: it is no job */
+	bool is_passing; /* it holds no place in memory, and makes no call */
+	bool is_in_load; /* its call counts for its batch and tenant */
+
 	struct fact fact; /* behind the step being stored */
 	struct loop_output out;
 	const struct history *history;
@@ -162,6 +179,8 @@ bool run_has_expired(const struct run *, int64_t unix_ms);
 bool run_is_stopped(struct run *);
 /* Ends it if that is wanted from outside and nothing is being stored. */
 void run_heed_stop(struct run *);
+/* Ends or parks all jobs that may not go on. */
+void runs_heed_stops(struct runs *);
 /* Gives back the slot of a call that r->rows carries the intent of and that will not be sent. */
 void run_return_slot(struct run *);
 /* Ends the job without its loop: it crashed workers, cannot be stored, or its trail is not this program's. Of @end: step_no,
@@ -178,6 +197,20 @@ void run_park_outdated(struct run *);
 /* Makes the `resumed` step and stores it. If the model cannot be called, the job is parked instead,
  * and nothing is added to its trail. */
 void run_resume(struct run *, const struct fact *resumed, bool was_parked);
+
+/* ---- run_batch.c ---- */
+/* Puts r->job into its lane, before its first step here. It came by @topic. */
+void lane_join(struct run *, struct str topic);
+void lane_leave(struct run *);
+const struct party *lane_party(const struct run *);
+void lane_count_slot(struct run *, bool has_slot); /* may be told the same twice */
+void lanes_sweep(struct runs *);
+void batches_held(const struct runs *, struct buf *keys); /* a part of runs_held() */
+bool run_is_cancelled(const struct run *);
+/* Whether its batch runs, it holds a place, and nobody wants it to end. */
+bool run_may_call(const struct run *);
+/* Parks or ends a job that may not call. True: it has, and the call is dropped. See run_park(). */
+bool run_gate(struct run *);
 
 /* ---- run_health.c; only the first function takes a tool's call or an outdated job ---- */
 /* True: nothing speaks against sending the call. */

@@ -253,7 +253,7 @@ static void replay_turn(struct run *r)
 		end_outside(r, STOP_diverged);
 		return;
 	}
-	const bool was_parked = o->was_parked;
+	const bool was_parked = o->was_parked && !o->was_in_lane;
 	leave_replay(r);
 	if (run_is_outdated(r))
 		run_park_outdated(r);
@@ -265,11 +265,14 @@ void runs_orphan(struct runs *rs, struct orphan_job *o)
 {
 	struct run *r = run_new(rs);
 
-	metrics_add(rs->c.metrics, jobs_taken_over_total, 1, 0);
+	metrics_add(rs->c.metrics, jobs_taken_over_total, !o->was_in_lane, 0);
 	run_set_number(r, o->job->job_no);
 	r->replay = arena_alloc(r->arena, sizeof(*r->replay));
 	r->replay->orphan = o;
 	job_of_row(r, o->job);
+	lane_join(r, o->job->topic);
+	if (o->is_replaced)
+		r->stop = STOP_superseded;
 	if (o->n_step)
 		r->chain = chain_from(o->step[o->n_step - 1].hash);
 	for (int i = 0; i < o->n_attempt; i++)

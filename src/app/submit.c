@@ -405,7 +405,7 @@ enum status submit_run(const struct submit_config *config, struct submit_counts 
 
 	*counts = (struct submit_counts){0};
 	if (!s.topic.p)
-		s.topic = str_c(set->job_topic[0]);
+		s.topic = str_c(set->job_topic[set->n_job_topic - 1]);
 	if (!submit_database(&s, err)) {
 		if (config->wait || config->rewrites)
 			return ST_DOWN;

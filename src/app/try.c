@@ -185,7 +185,7 @@ static void model_at_fault(void *owner, const struct model *m, enum reply_class 
 		class == REPLY_credentials || class == REPLY_rejected ? EX_CONFIG : EX_TEMPFAIL;
 }
 
-static void parked(void *owner)
+static void parked(void *owner, const struct parking *parking)
 {
 	struct trial *t = owner;
 

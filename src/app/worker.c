@@ -15,6 +15,7 @@
 #include "io/notify.h"
 
 #include <signal.h>
+#include <sys/param.h>
 #include <sysexits.h>
 #include <unistd.h>
 
@@ -23,6 +24,9 @@ enum {
 	RECORDS_A_TURN = 64, /* so that a turn stays short */
 	BYTES_A_TURN = 8 << 20,
 	BYTES_QUEUED = 64 << 20, /* waiting for PostgreSQL; over it nothing is taken in */
+	PASSING_MAX = 256, /* messages and jobs in memory that hold no place */
+	ADOPTED_MAX = 256, /* jobs at a time, so that a lane that comes late is not far behind */
+	BYTES_SPARE = BYTES_IN_MEMORY / 16, /* for spare places, and as much again to read on */
 	CLUSTER_WAIT_MS = 10000,
 	LEAVE_MS = 5000,
 	PROGRESS_TICKS = 20,
@@ -55,6 +59,7 @@ struct worker {
 	int n_end;
 
 	int n_tick;
+	int n_unsettled; /* messages that were read and have no row yet */
 	size_t turn_bytes;
 	int n_uncounted; /* crashes found whose strikes are not committed */
 	int64_t last_wake_mono_ms;
@@ -95,7 +100,7 @@ static bool may_call(void *owner)
 {
 	const struct worker *w = owner;
 
-	return may_act(owner) && publisher_bytes(w->publisher) < BYTES_IN_MEMORY;
+	return may_act(owner) && fleet_knows_batches(w->fleet) && publisher_bytes(w->publisher) < BYTES_IN_MEMORY;
 }
 
 static int64_t new_number(void *owner)
@@ -118,6 +123,7 @@ static void settled(void *owner, const struct record *m, enum settled how)
 	struct worker *w = owner;
 
 	w->n_settled[how]++;
+	w->n_unsettled--;
 	marks_settle(w->marks, m->topic, m->partition, m->offset);
 }
 
@@ -127,6 +133,7 @@ static void ended(void *owner, const struct step_rows *last)
 	const struct outcome_row *o = last->outcome;
 
 	w->n_ended++;
+	fleet_note_end(w->fleet, o->job_no);
 	log_info("job_ended", L_INT("job_no", o->job_no), L_STRN("outcome", o->outcome),
 		 L_STRN("stop_reason", o->stop_reason), L_INT("n_calls", o->n_calls),
 		 L_INT("cost_micro_usd", o->cost_micro_usd));
@@ -139,7 +146,38 @@ static void dead(void *owner, const struct outbox_row *event, const struct dead_
 	publish(((struct worker *)owner)->publisher, event, letter);
 }
 
+static void parked(void *owner, const struct parking *parking)
+{
+	if (str_is(parking->reason, PARKED_FOR_TURN))
+		fleet_add_orphan(((struct worker *)owner)->fleet);
+}
+
+static size_t bytes_held(const struct worker *w)
+{
+	return runs_bytes(w->runs) + publisher_bytes(w->publisher);
+}
+
+/* An event that the broker does not take holds its place: memory has an end. */
+static int64_t n_free(const struct worker *w)
+{
+	const int64_t n = w->settings->in_flight - runs_placed(w->runs) - publisher_count(w->publisher);
+
+	return bytes_held(w) < BYTES_IN_MEMORY ? MAX(n, 0) : 0;
+}
+
+static struct room room(void *owner)
+{
+	const struct worker *w = owner;
+	const int64_t n_over = MAX(runs_placed(w->runs) - w->settings->in_flight, 0);
+	const bool has_bytes = bytes_held(w) < BYTES_IN_MEMORY + BYTES_SPARE;
+
+	return (struct room){.n_free = n_free(w) - fleet_n_orphans(w->fleet),
+			     .n_spare = has_bytes ? spare_places(w->settings) - n_over : 0};
+}
+
 static const struct run_hooks hooks = {
+	.room = room,
+	.parked = parked,
 	.number = new_number,
 	.may_act = may_call,
 	.in_hand = in_hand,
@@ -156,6 +194,7 @@ static void on_record(void *owner, const struct record *m)
 
 	w->turn_bytes += m->key.n + m->value.n;
 	marks_begin(w->marks, m->topic, m->partition, m->offset);
+	w->n_unsettled++;
 	runs_message(w->runs, m, fleet_strikes(w->fleet, m->topic, m->partition, m->offset));
 }
 
@@ -256,7 +295,7 @@ static bool is_full(void *owner)
 	const struct worker *w = owner;
 
 	return w->state == LEAVING ||
-	       runs_bytes(w->runs) + publisher_bytes(w->publisher) >= BYTES_IN_MEMORY;
+	       bytes_held(w) >= BYTES_IN_MEMORY;
 }
 
 static void held(void *owner, struct buf *keys)
@@ -265,6 +304,14 @@ static void held(void *owner, struct buf *keys)
 
 	if (w->runs)
 		runs_held(w->runs, keys);
+}
+
+static void on_batches(void *owner, const struct stopped_batch *stopped, int n)
+{
+	const struct worker *w = owner;
+
+	if (w->runs)
+		runs_set_batches(w->runs, stopped, n);
 }
 
 static const struct fleet_events fleet_events = {on_ready,	  on_fenced, on_orphan_job,
@@ -388,42 +435,34 @@ static void on_drained(void *owner, bool drained, int64_t n_left)
 
 /* ---- turn and tick ---- */
 
-/* An event that the broker does not take holds its place: memory has an end. */
-static int64_t n_free(const struct worker *w)
+static bool may_take_jobs(const struct worker *w)
 {
-	const int64_t n =
-		w->settings->in_flight - runs_count(w->runs) - publisher_count(w->publisher);
-
-	return n > 0 ? n : 0;
+	return w->state == WORKING && !w->n_uncounted && fleet_knows_batches(w->fleet) &&
+	       publisher_count(w->publisher) < w->settings->in_flight &&
+	       runs_count(w->runs) - runs_placed(w->runs) < PASSING_MAX;
 }
 
-/* Free slots only, so Kafka holds the backlog; orphans go first. A conflict takes a second number. */
-static int n_wanted(const struct worker *w)
+/* Each unsettled message may need a second number, for its dead letter. */
+static bool may_read(const struct worker *w)
 {
-	const int in_memory = runs_count(w->runs);
-	int64_t n = n_free(w) - fleet_n_orphans(w->fleet);
-	const int64_t numbers = (fleet_n_numbers(w->fleet) - in_memory) / 2;
-
-	if (w->state != WORKING || w->n_uncounted || !trail_is_up(w->trail) ||
-	    !fleet_may_act(w->fleet) || trail_bytes(w->trail) > BYTES_QUEUED ||
-	    fleet_waits_for_room(w->fleet))
-		return 0;
-	n = n < numbers ? n : numbers;
-	n = n < RECORDS_A_TURN ? n : RECORDS_A_TURN;
-	return n > 0 ? (int)n : 0;
+	return may_take_jobs(w) && trail_is_up(w->trail) && fleet_may_act(w->fleet) &&
+	       trail_bytes(w->trail) <= BYTES_QUEUED && bytes_held(w) < BYTES_IN_MEMORY + 2 * BYTES_SPARE &&
+	       fleet_n_numbers(w->fleet) >= w->n_unsettled + 2;
 }
 
-/* By bytes too: a record may be large. */
-static void take_records(struct worker *w, int n)
+/* Urgent topics are read even when memory is full. */
+static void take_records(struct worker *w)
 {
 	int n_taken = 0;
 
 	w->turn_bytes = 0;
-	if (n == 0)
-		consumer_poll(w->consumer, 0);
-	while (n_taken < n && w->turn_bytes < BYTES_A_TURN && !is_full(w) &&
-	       consumer_poll(w->consumer, 1))
-		n_taken++;
+	consumer_poll(w->consumer, 0);
+	for (; n_taken < RECORDS_A_TURN && w->turn_bytes < BYTES_A_TURN && may_read(w); n_taken++) {
+		const bool reads_all = room(w).n_free > 0 || runs_may_read_on(w->runs);
+
+		if (!(reads_all ? consumer_poll(w->consumer, 1) : consumer_poll_urgent(w->consumer)))
+			break;
+	}
 	if (n_taken && consumer_ready(w->consumer))
 		reactor_again(w->reactor);
 }
@@ -435,7 +474,9 @@ static void turn(void *owner)
 	if (w->state == STARTING || w->state == LEAVING)
 		return;
 	lease_extend(fleet_lease_until_mono_ms(w->fleet));
-	take_records(w, n_wanted(w));
+	if (may_take_jobs(w))
+		fleet_adopt(w->fleet, (int)MIN(n_free(w), ADOPTED_MAX));
+	take_records(w);
 	if (w->state == STOPPING && !runs_busy(w->runs) && !publisher_count(w->publisher) &&
 	    trail_is_idle(w->trail))
 		leave(w);
@@ -474,10 +515,7 @@ static void tick(void *owner)
 	if (w->state == STARTING || w->state == LEAVING)
 		return;
 	runs_set_fleet(w->runs, fleet_n_alive(w->fleet));
-	runs_sweep(w->runs, clock_unix_ms());
-	if (w->state == WORKING && !w->n_uncounted &&
-	    publisher_count(w->publisher) < w->settings->in_flight)
-		fleet_adopt(w->fleet, (int)n_free(w));
+	runs_sweep(w->runs);
 	if (++w->n_tick % 2 == 0 && !w->n_uncounted)
 		blame_collect(w->blame, on_blame, w);
 	if (w->n_tick % PROGRESS_TICKS == 0) {
@@ -545,6 +583,7 @@ static void open_fleet(struct worker *w)
 	gethostname(host, sizeof(host) - 1);
 	w->fleet = fleet_open(w->reactor, &c, &fleet_events, w);
 	fleet_knows(w->fleet, in_memory, w);
+	fleet_watch_batches(w->fleet, on_batches);
 }
 
 static enum status open_all(struct worker *w, struct err *err)
@@ -561,7 +600,7 @@ static enum status open_all(struct worker *w, struct err *err)
 		     w); /* before the trail's: what a turn makes goes out with it */
 	w->trail = c.trail =
 		trail_open(w->reactor, w->settings->database_conninfo, &trail_events, w);
-	w->models = c.models = models_open(w->reactor, (int)w->settings->in_flight);
+	w->models = c.models = models_open(w->reactor, (int)(w->settings->in_flight + spare_places(w->settings)));
 	w->marks = marks_new(on_raised, w);
 	w->tick = timer_new(w->reactor, tick, w);
 	w->limit = timer_new(w->reactor, on_limit, w);

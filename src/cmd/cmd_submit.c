@@ -127,7 +127,7 @@ static const struct option options[] = {
 	{"source", "SOURCE", "whose ids these are; keep it the same from run to run"},
 	{"changed", "skip|rewrite",
 	 "skip a known row whose content has changed (default), or write a second text"},
-	{"topic", "TOPIC", "whole name; else the first of kafka.job_topics"},
+	{"topic", "TOPIC", "whole name; else the last of kafka.job_topics"},
 	{"format", "csv|jsonl",
 	 "of the files; else csv for names in .csv and .tsv, jsonl for all others"},
 	JOB_FORM_OPTIONS,

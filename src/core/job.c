@@ -256,6 +256,9 @@ static enum dead_reason read_body(struct arena *a, const struct message *m, stru
 		reason = read_sources(a, json_get(m->body, "sources"), job, err);
 	if (reason != DEAD_NONE)
 		return reason;
+	const struct str replaces = text_of(a, m->body, "replaces");
+	if (replaces.p && !str_to_int(replaces, 1, INT64_MAX, &job->replaces))
+		return out_of_range("replaces", "the number of a job", err);
 	job->revision = integer_of(m->body, "revision");
 	job->profile_name = text_of(a, m->body, "profile");
 	job->constraint = texts_of(a, json_get(m->body, "constraints"), &job->n_constraint);

@@ -25,6 +25,8 @@ enum membership {
 struct consumer {
 	rd_kafka_t *member, *reader;
 	rd_kafka_queue_t *group_events, *records;
+	rd_kafka_queue_t **urgent; /* one a topic, so that no backlog stops their fetching */
+	int n_urgent;
 	rd_kafka_queue_t *answers; /* of committed offsets */
 	rd_kafka_queue_t *closing; /* replaces group_events while the member leaves, else NULL */
 	rd_kafka_topic_partition_list_t *topics;
@@ -107,12 +109,24 @@ static void stop_reading(struct consumer *c)
 	warn_code(c, rd_kafka_assign(c->reader, NULL));
 }
 
+static void choose_queue(struct consumer *c, const rd_kafka_topic_partition_t *p)
+{
+	for (int i = 0; i < c->n_urgent; i++) {
+		if (strcmp(p->topic, c->topics->elems[i].topic) != 0)
+			continue;
+		rd_kafka_queue_t *own = mem_must(rd_kafka_queue_get_partition(c->reader, p->topic, p->partition));
+		rd_kafka_queue_forward(own, c->urgent[i]);
+		rd_kafka_queue_destroy(own);
+	}
+}
+
 /* Moves the reader to the partitions of @committed. */
 static void start_reading(struct consumer *c, const rd_kafka_topic_partition_list_t *committed)
 {
 	stop_reading(c);
 	for (int i = 0; i < committed->cnt; i++) {
 		const rd_kafka_topic_partition_t *p = &committed->elems[i];
+		choose_queue(c, p);
 		set_start(c, rd_kafka_topic_partition_list_add(c->reading, p->topic, p->partition),
 			  p);
 	}
@@ -323,6 +337,12 @@ enum status consumer_open(struct reactor *r, const struct consumer_config *confi
 	bell_tie(&c->bell, c->group_events);
 	bell_tie(&c->bell, c->answers);
 	bell_tie(&c->bell, c->records);
+	c->urgent = mem_must(calloc((size_t)config->n_topic, sizeof(*c->urgent)));
+	c->n_urgent = config->n_topic - 1;
+	for (int i = 0; i < c->n_urgent; i++) {
+		c->urgent[i] = rd_kafka_queue_new(c->reader);
+		bell_tie(&c->bell, c->urgent[i]);
+	}
 	c->ask_again = timer_new(r, ask_committed, c);
 	c->commit = timer_new(r, commit, c);
 	timer_start(c->commit, COMMIT_MS, COMMIT_MS);
@@ -411,6 +431,20 @@ static bool give(struct consumer *c, const rd_kafka_message_t *m)
 	return true;
 }
 
+bool consumer_poll_urgent(struct consumer *c)
+{
+	bool is_given = false;
+	rd_kafka_message_t *m;
+
+	for (int i = 0; i < c->n_urgent && c->ready && !c->closing; i++) {
+		while (!is_given && (m = rd_kafka_consume_queue(c->urgent[i], 0))) {
+			is_given = give(c, m);
+			rd_kafka_message_destroy(m);
+		}
+	}
+	return is_given;
+}
+
 int consumer_poll(struct consumer *c, int n_want)
 {
 	int n_given = 0;
@@ -421,6 +455,8 @@ int consumer_poll(struct consumer *c, int n_want)
 		c->membership = REBALANCING;
 		warn_code(c, rd_kafka_subscribe(c->member, c->topics));
 	}
+	while (n_given < n_want && consumer_poll_urgent(c))
+		n_given++;
 	while (c->ready && n_given < n_want) {
 		rd_kafka_message_t *m = rd_kafka_consumer_poll(c->reader, 0);
 		if (m) {
@@ -558,6 +594,9 @@ void consumer_free(struct consumer *c)
 		return;
 	close_queue(c->group_events);
 	close_queue(c->records);
+	for (int i = 0; i < c->n_urgent; i++)
+		close_queue(c->urgent[i]);
+	free(c->urgent);
 	close_queue(c->answers);
 	close_queue(c->closing);
 	timer_close(c->ask_again);

@@ -117,8 +117,11 @@ static const struct op_kind beat = {
 		  " where o.worker_id <> $1 and o.lease_until < clock_timestamp()),"
 		  " (select count(*) from (select from draftmill.todo"
 		  " where worker_id is null and parked_for is null and what = 'run' limit $3) o)"
-		  " + cardinality(draftmill.due_jobs($4, $3)),"
-		  " exists (select from draftmill.todo"
+		  " + (select count(*) from (select from draftmill.todo where parked_for is not null"
+		  " and parked_on = any((select draftmill.due_keys($4))::text[])"
+		  " and parked_until <= now() limit $3) p),"
+		  " exists (select from draftmill.todo where not_after <= now())"
+		  " or exists (select from draftmill.todo"
 		  " where worker_id is null and parked_for is null and what <> 'run'),"
 		  " draftmill.timeline(), now(),"
 		  " set_config('application_name', 'draftmill-control/' || $1, false)",
@@ -259,6 +262,8 @@ void fleet_free(struct fleet *f)
 	timer_close(f->tick);
 	timer_close(f->leave_limit);
 	op_queue_release(&f->queue);
+	timer_close(f->batches.timer);
+	buf_release(&f->batches.ended);
 	take_release(&f->take);
 	ledger_release(&f->ledger);
 	free(f);
@@ -286,7 +291,12 @@ bool fleet_has_next_month(const struct fleet *f, int64_t unix_ms)
 
 int64_t fleet_n_orphans(const struct fleet *f)
 {
-	return f->n_orphans + f->take.list.n - f->take.next;
+	return f->n_orphans + f->take.list.n - f->take.next + f->take.n_asked;
+}
+
+void fleet_add_orphan(struct fleet *f)
+{
+	f->n_orphans++;
 }
 
 int64_t fleet_lease_until_mono_ms(const struct fleet *f)

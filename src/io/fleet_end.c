@@ -151,6 +151,7 @@ void fleet_leave(struct fleet *f, reactor_fn *done, void *owner)
 {
 	if (f->leaving)
 		BUG("a fleet is left once");
+	fleet_tend_batches(f);
 	f->leaving = true;
 	f->left = done;
 	f->left_owner = owner;

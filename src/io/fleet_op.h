@@ -59,6 +59,7 @@ enum { NUMBER_BLOCK = 4096 }; /* what draw_block() gives */
 struct todo_ref { /* a todo row's key */
 	int64_t job_no;
 	struct str what;
+	bool is_in_lane;
 };
 struct todo_list {
 	struct arena *arena;
@@ -66,10 +67,13 @@ struct todo_list {
 	int n;
 };
 
-struct take { /* fleet_take.c: from the database into memory, one at a time */
+struct take { /* fleet_take.c: from the database into memory */
 	bool busy, waits_for_room;
+	bool has_room; /* the last fleet_adopt() asked for jobs */
 	struct todo_list list; /* to be loaded; the first @next are */
 	int next;
+	int n_loading; /* asked for, and not yet freed by their receiver */
+	int n_asked; /* of those, the jobs that the receiver has not got yet */
 	struct todo_list suspect;	      /* ours but not in memory, at the last look */
 	int64_t looked_mono_ms, look_mono_ms; /* when it was, when the next is due */
 	int64_t n_parked, count_mono_ms;      /* when they are counted next */
@@ -91,6 +95,15 @@ struct ledger {		     /* fleet_ledger.c: marks and strikes as read once */
 	int n_strike;
 };
 
+struct batch_watch { /* fleet_batch.c */
+	batches_fn *changed;
+	struct timer *timer;
+	int64_t n_changes; /* rows of batch_change at the last reading */
+	int64_t known_until_mono_ms;
+	struct buf ended; /* job numbers, each followed by a blank */
+	bool is_reading, is_tending, has_cancelled;
+};
+
 struct fleet { /* fleet.c */
 	struct reactor *reactor;
 	struct fleet_events events;
@@ -108,7 +121,7 @@ struct fleet { /* fleet.c */
 	int64_t first_beat_mono_ms, last_beat_mono_ms;
 	int64_t n_alive, n_orphans, n_ended;
 	int64_t last_month_ms; /* where the last month that is made ahead begins, Unix time; 0: none is */
-	bool orphan_events;
+	bool orphan_events; /* or parked jobs that must end: neither needs room */
 	bool beating, reaping, reading_ledger, ready, fenced, leaving;
 	struct number_block {
 		int64_t next, end;
@@ -117,6 +130,7 @@ struct fleet { /* fleet.c */
 
 	struct take take;
 	struct ledger ledger;
+	struct batch_watch batches;
 
 	struct timer *leave_limit; /* fleet_end.c */
 	reactor_fn *left;
@@ -144,6 +158,9 @@ void fleet_count_parked(struct fleet *); /* if it is time */
 /* Adds the keys that the worker holds as the next parameter, and returns the operation. */
 struct op *op_with_held(struct fleet *, struct op *);
 void take_release(struct take *);
+
+/* ---- fleet_batch.c ---- */
+void fleet_tend_batches(struct fleet *); /* if there is anything to do */
 
 /* ---- fleet_ledger.c ---- */
 void fleet_read_ledger(struct fleet *);

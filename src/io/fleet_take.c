@@ -6,13 +6,22 @@
 
 #include "base/clock.h"
 #include "base/log.h"
+#include "io/trail.h"
 
 /* A row may be unknown because the answer to its commit is still under way; so it is lost only when two looks, this far apart,
  * find it unknown. */
 enum { LOOK_AGAIN_MS = 5000, LOOK_MS = 30000 };
 enum { EVENTS_MAX = 256, COUNT_PARKED_MS = 5000, HELD_BYTES_MAX = 1 << 20 };
+/* A whole backlog may come back from its lanes, and such jobs have short trails. */
+enum { LANE_LOADS_MAX = 32 };
 
 static void load_next(struct fleet *f);
+
+static void end_load(struct fleet *f)
+{
+	f->take.n_loading--;
+	load_next(f);
+}
 
 /* ---- lists ---- */
 
@@ -27,7 +36,7 @@ static void list_init(struct todo_list *l, int n_max)
 static void list_add(struct todo_list *l, const struct pg_rows *rows, int i)
 {
 	l->row[l->n++] =
-		(struct todo_ref){pg_int(rows, i, 0), arena_str(l->arena, pg_text(rows, i, 1))};
+		(struct todo_ref){.job_no = pg_int(rows, i, 0), .what = arena_str(l->arena, pg_text(rows, i, 1)), .is_in_lane = str_starts(pg_text(rows, i, 2), LANE_KEY)};
 }
 
 static bool list_has(const struct todo_list *l, int64_t job_no, struct str what)
@@ -81,7 +90,9 @@ static struct orphan_job *read_job(struct fleet *f, const struct op *op)
 		.draft = read_rows(a, op, 3, &draft_table, sizeof(struct draft_row)),
 		.n_draft = pg_n(op->rows[3]),
 		.n_strike = (int)pg_int(op->rows[4], 0, 0),
-		.was_parked = pg_int(op->rows[4], 0, 1) > 0,
+		.was_parked = pg_text(op->rows[4], 0, 1).p != NULL,
+		.was_in_lane = str_starts(pg_text(op->rows[4], 0, 1), LANE_KEY),
+		.is_replaced = pg_int(op->rows[4], 0, 2) > 0,
 	};
 	return o;
 }
@@ -91,15 +102,16 @@ void orphan_free(struct orphan_job *o)
 	struct fleet *f = o->fleet;
 
 	arena_free(o->arena);
-	load_next(f);
+	end_load(f);
 }
 
 static void job_finish(struct fleet *f, struct op *op)
 {
+	f->take.n_asked--;
 	if (pg_n(op->rows[0]) && !f->leaving)
 		f->events.job(f->owner, read_job(f, op));
 	else
-		load_next(f);
+		end_load(f);
 }
 
 /* $1 worker, $2 job, $3 what. No rows: it is not ours any more, so it was not lost after all. */
@@ -123,8 +135,9 @@ static const struct op_kind load_job = {
 		  "select @ from draftmill.draft where job_no = $2 order by draft_no",
 		  &draft_table},
 		 {"fleet_job_strikes",
-		  "select count(*), (select count(parked_until) from draftmill.todo"
-		  " where job_no = $2) from draftmill.strike where what = $2::text",
+		  "select count(*), (select max(parked_on) from draftmill.todo where job_no = $2),"
+		  " (select count(*) from draftmill.replacement where job_no = $2)"
+		  " from draftmill.strike where what = $2::text",
 		  NULL}},
 	.finish = job_finish,
 };
@@ -140,7 +153,7 @@ static void event_finish(struct fleet *f, struct op *op)
 		event->payload = letter->value;
 	if (pg_n(op->rows[0]) && !f->leaving)
 		f->events.event(f->owner, &(struct orphan_event){event, letter});
-	load_next(f);
+	end_load(f);
 }
 
 static const struct op_kind load_event = {
@@ -156,20 +169,28 @@ static const struct op_kind load_event = {
 static void load_next(struct fleet *f)
 {
 	struct take *t = &f->take;
-	if (t->next == t->list.n || f->leaving) {
-		t->busy = t->waits_for_room = false;
-		t->next = 0;
-		list_release(&t->list);
-		return;
+
+	while (t->next < t->list.n && !f->leaving) {
+		const struct todo_ref *row = &t->list.row[t->next];
+		const bool is_job = str_is(row->what, "run");
+
+		if (t->n_loading >= (row->is_in_lane ? LANE_LOADS_MAX : 1))
+			return;
+		t->waits_for_room = f->events.is_full && f->events.is_full(f->owner);
+		if (t->waits_for_room)
+			return;
+		struct op *op = op_new(is_job ? &load_job : &load_event, f->worker_id, row->job_no);
+		op_text(op, row->what);
+		t->next++;
+		t->n_loading++;
+		t->n_asked += is_job;
+		fleet_queue(f, op);
 	}
-	t->waits_for_room = f->events.is_full && f->events.is_full(f->owner);
-	if (t->waits_for_room)
+	if (t->n_loading > 0)
 		return;
-	const struct todo_ref *row = &t->list.row[t->next++];
-	const struct op_kind *kind = str_is(row->what, "run") ? &load_job : &load_event;
-	struct op *op = op_new(kind, f->worker_id, row->job_no);
-	op_text(op, row->what);
-	fleet_queue(f, op);
+	t->busy = t->waits_for_room = false;
+	t->next = 0;
+	list_release(&t->list);
 }
 
 /* ---- parked jobs ---- */
@@ -220,11 +241,18 @@ static void adopt_finish(struct fleet *f, struct op *op)
 	list_init(l, pg_n(rows));
 	for (int i = 0; i < pg_n(rows); i++)
 		list_add(l, rows, i);
-	f->orphan_events = false; /* or the next heartbeat says so */
-	for (int i = 0; i < l->n; i++)
+	int n_orphans = 0;
+	for (int i = 0; i < l->n; i++) {
 		f->n_orphans -= f->n_orphans && str_is(l->row[i].what, "run");
-	if (l->n)
-		log_info("orphans_taken", L_INT("n", l->n));
+		n_orphans += !l->row[i].is_in_lane;
+	}
+	if (l->n == 0) { /* the next heartbeat says when there are more */
+		f->orphan_events = false;
+		if (f->take.has_room)
+			f->n_orphans = 0;
+	}
+	if (n_orphans)
+		log_info("orphans_taken", L_INT("n", n_orphans));
 	load_next(f);
 }
 
@@ -239,25 +267,20 @@ static const struct op_kind adopt = {
 		  " where worker_id is null and parked_for is null and what = 'run'"
 		  " order by job_no limit $2 for update skip locked),"
 		  " parked as (select ctid from draftmill.todo where job_no = any(array("
-		  "select unnest(draftmill.due_jobs($4, $2 - (select count(*) from job)))))"
+		  "select unnest(draftmill.lock_due_jobs($4, $2 - (select count(*) from job)))))"
 		  " and what = 'run' and worker_id is null for update skip locked),"
 		  " event as (select ctid from draftmill.todo"
 		  " where worker_id is null and parked_for is null and what <> 'run'"
 		  " order by job_no limit $3 for update skip locked),"
 		  " mine as (update draftmill.todo"
-		  " set worker_id = $1, parked_for = null, parked_on = null, not_after = null"
+		  " set worker_id = $1, parked_for = null, not_after = null"
 		  " where ctid = any(array(table job) || array(table parked) || array(table event))"
-		  " returning job_no, what, parked_until)"
-		  " select job_no, what from mine"
+		  " returning job_no, what, parked_on, parked_until)"
+		  " select job_no, what, parked_on from mine"
 		  " order by case when parked_until is null then 0 else random() end, job_no, what",
 		  NULL}},
 	.finish = adopt_finish,
 };
-
-bool fleet_waits_for_room(const struct fleet *f)
-{
-	return f->take.waits_for_room;
-}
 
 void fleet_adopt(struct fleet *f, int n_jobs)
 {
@@ -267,6 +290,7 @@ void fleet_adopt(struct fleet *f, int n_jobs)
 	if (!any || !f->ready || f->take.busy || f->fenced || f->leaving)
 		return;
 	f->take.busy = true;
+	f->take.has_room = n_jobs > 0;
 	fleet_queue(f, op_with_held(f, op_new(&adopt, f->worker_id, n_jobs, EVENTS_MAX)));
 }
 
@@ -304,7 +328,8 @@ static void look_finish(struct fleet *f, struct op *op)
 static const struct op_kind look = {
 	.name = "look",
 	.statement = {{"fleet_mine",
-		       "select job_no, what from draftmill.todo where worker_id = $1 order by 1, 2",
+		       "select job_no, what, parked_on from draftmill.todo"
+" where worker_id = $1 order by 1, 2",
 		       NULL}},
 	.finish = look_finish,
 };

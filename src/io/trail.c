@@ -229,6 +229,17 @@ static void add_events(struct trail *t, const struct outbox_row *event, int n,
 	}
 }
 
+static void add_revision(struct trail *t, const struct write *w)
+{
+	struct revision_row *row = arena_array(t->arena, struct revision_row, 1);
+
+	*row = (struct revision_row){.job_no = w->job_no,
+				     .revision = w->key.revision,
+				     .replaces = w->intake.replaces ? w->intake.replaces : ROW_NULL};
+	memcpy(row->first_key, w->key.first_key, UUID_BYTES);
+	trail_sql_add(t->sql, REPLACE, row);
+}
+
 static void add_intake(struct trail *t, struct write *w)
 {
 	const struct job_row *job = w->intake.job;
@@ -236,7 +247,10 @@ static void add_intake(struct trail *t, struct write *w)
 	if (first->draft || first->critique || first->n_issue)
 		BUG("a first step that makes more than calls or an outcome");
 	w->key = key_row_of(job, w->intake.key);
-	trail_sql_add(t->sql, KEY, &w->key);
+	w->stored = STORED_DUPLICATE; /* unless we are told that it has the key */
+	if (job->revision > 0)
+		add_revision(t, w);
+	trail_sql_add(t->sql, w->intake.replaces ? KEY_REPLACING : KEY, &w->key);
 	trail_sql_add(t->sql, KEY_TOLD, &w->key);
 	t->intake[t->n_intake++] = w;
 	add_profile(t, w->intake.profile);
@@ -463,12 +477,13 @@ static void read_key(struct trail *t, const struct pg_rows *rows, int i)
 {
 	struct write *w = t->intake[pg_int(rows, i, 0) - 1];
 	int64_t first = pg_int(rows, i, 1);
-	if (first == w->job_no)
+	if (first == w->job_no) {
+		w->stored = STORED;
 		return;
+	}
 	struct str sha = pg_bytes(rows, t->arena, i, 2);
 	w->why.first_job_no = first;
 	/* An erased job has no hash. A conflict would store the person's text again. */
-	w->stored = STORED_DUPLICATE;
 	if (sha.n == SHA_BYTES && memcmp(sha.p, w->key.sha, SHA_BYTES) != 0) {
 		w->stored = STORED_CONFLICT;
 		memcpy(w->why.first_sha, sha.p, SHA_BYTES);

@@ -16,6 +16,9 @@ static const struct table park_table = TABLE("todo",
 	COLUMN(BIGINT, struct parking, job_no), COLUMN(BIGINT, struct parking, worker_id),
 	COLUMN(TEXT, struct parking, reason), COLUMN(TEXT, struct parking, key),
 	COLUMN(TIME, struct parking, until_ms), COLUMN(TIME, struct parking, not_after_ms));
+static const struct table revision_table = TABLE("replacement",
+	COLUMN(BIGINT, struct revision_row, job_no), COLUMN(UUID, struct revision_row, first_key),
+	COLUMN(BIGINT, struct revision_row, revision), COLUMN(BIGINT, struct revision_row, replaces));
 static const struct table mark_table = TABLE("intake_mark",
 	COLUMN(TEXT, struct mark_row, cluster), COLUMN(TEXT, struct mark_row, topic),
 	COLUMN(INTEGER, struct mark_row, part), COLUMN(BIGINT, struct mark_row, next_offset));
@@ -41,6 +44,18 @@ static const struct spec {
 	bool when_again; /* not sent the first time */
 } spec[N_STATEMENTS] = {
 	[FENCE] = {.name = "fence", .sql = "select draftmill.fence($1::bigint)"},
+	[REPLACE] = {.name = "replace",
+		     .table = &revision_table,
+		     .n_param = 4,
+		     .sql = "select draftmill.replace_job(job_no, first_key, revision, replaces)"
+			    " from unnest($1::bigint[], $2::uuid[], $3::bigint[], $4::bigint[])"
+			    " as t (job_no, first_key, revision, replaces) order by first_key"},
+	[KEY_REPLACING] = {.name = "key_replacing",
+			   .table = &key_table,
+			   .where = "(select count(*) from draftmill.replacement"
+				    " where by_job_no = t.job_no) > 0",
+			   .order = "key, job_no",
+			   .conflict = OR_NOTHING},
 	[KEY] = {.name = "key",
 		 .table = &key_table,
 		 .order = "key, job_no",

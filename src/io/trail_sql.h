@@ -11,6 +11,8 @@
 
 enum statement {
 	FENCE, /* no rows */
+	REPLACE, /* struct revision_row */
+	KEY_REPLACING, /* struct key_row; only where REPLACE has ended the older job */
 	KEY,   /* struct key_row; one that is known is passed over */
 	KEY_TOLD, /* the same rows; answer: row's number from 1, job_no and sha of the job that has the key */
 	PROFILE, /* struct profile_row */
@@ -43,6 +45,12 @@ enum statement {
 struct profile_row {
 	uint8_t profile_sha[SHA_BYTES];
 	struct str name, body;
+};
+
+struct revision_row { /* the arguments of replace_job() */
+	int64_t job_no;
+	uint8_t first_key[UUID_BYTES];
+	int64_t revision, replaces;
 };
 
 struct todo_row {

@@ -9,6 +9,8 @@
 
 #include <cmocka.h>
 
+static const struct party anybody;
+
 struct world {
 	struct limit *limit;
 	char served[16]; /* who got a slot from the queue, in order */
@@ -99,8 +101,8 @@ static void other_numbers_serve_who_waits(void **state)
 
 	w->limit = limit_of(w, 0, 1);
 	take(w, 1);
-	limit_wait(w->limit, 0, on_slot, &a);
-	limit_wait(w->limit, 0, on_slot, &b);
+	limit_wait(w->limit, &anybody, 0, on_slot, &a);
+	limit_wait(w->limit, &anybody, 0, on_slot, &b);
 	limit_set(w->limit, &(struct rates){.concurrency = 2});
 	run(w, 2, 30);
 	assert_string_equal(w->served, "a"); /* two are out now */
@@ -121,9 +123,9 @@ static void those_who_wait_are_served_in_their_order(void **state)
 
 	w->limit = limit_of(w, 0, 2);
 	take(w, 2);
-	limit_wait(w->limit, 0, on_slot, &a);
-	gives_up = limit_wait(w->limit, 0, on_slot, &b);
-	limit_wait(w->limit, 0, on_slot, &c);
+	limit_wait(w->limit, &anybody, 0, on_slot, &a);
+	gives_up = limit_wait(w->limit, &anybody, 0, on_slot, &b);
+	limit_wait(w->limit, &anybody, 0, on_slot, &c);
 	limit_cancel(gives_up);
 	limit_cancel(NULL);
 	give(w, REPLY_complete, 0);
@@ -142,7 +144,7 @@ static void the_queue_comes_before_a_newcomer(void **state)
 
 	w->limit = limit_of(w, 0, 1);
 	take(w, 1);
-	limit_wait(w->limit, 0, on_slot, &a);
+	limit_wait(w->limit, &anybody, 0, on_slot, &a);
 	give(w, REPLY_complete, 0);
 	assert_false(limit_take(w->limit, 0));
 	run(w, 1, 500);
@@ -159,8 +161,8 @@ static void the_rate_is_kept_after_one_seconds_worth(void **state)
 	w->limit = limit_of(w, 1200, 0);
 	take(w, 20);
 	assert_false(limit_take(w->limit, 0));
-	limit_wait(w->limit, 0, on_slot, &a);
-	limit_wait(w->limit, 0, on_slot, &b);
+	limit_wait(w->limit, &anybody, 0, on_slot, &a);
+	limit_wait(w->limit, &anybody, 0, on_slot, &b);
 	took_ms = run(w, 2, 1000);
 	assert_int_equal(w->n_served, 2);
 	assert_in_range(took_ms, 95, 105);
@@ -175,7 +177,7 @@ static void a_fleet_shares_the_rate(void **state)
 	w->limit = limit_of(w, 1200, 0);
 	take(w, 20);
 	limit_set_fleet(w->limit, 5);
-	limit_wait(w->limit, 0, on_slot, &a);
+	limit_wait(w->limit, &anybody, 0, on_slot, &a);
 	took_ms = run(w, 1, 1500);
 	assert_int_equal(w->n_served, 1);
 	assert_in_range(took_ms, 245, 255);
@@ -193,8 +195,8 @@ static void a_probe_goes_first(void **state)
 	struct waiter call = {w, 'c'}, probe = {w, 'p'};
 
 	w->limit = limit_of(w, 0, 1);
-	limit_wait(w->limit, 0, on_slot, &call);
-	limit_wait_first(w->limit, 0, on_slot, &probe);
+	limit_wait(w->limit, &anybody, 0, on_slot, &call);
+	limit_wait(w->limit, NULL, 0, on_slot, &probe);
 	run(w, 2, 30);
 	assert_string_equal(w->served, "p");
 }
@@ -225,7 +227,7 @@ static void tokens_are_limited_at_their_worst_case_and_corrected(void **state)
 	w->limit = limit_new(NULL, &(struct rates){.tokens_per_minute = 60000});
 	assert_true(limit_take(w->limit, 1300));
 	assert_false(limit_take(w->limit, 200));
-	limit_wait(w->limit, 200, on_slot, &a);
+	limit_wait(w->limit, &anybody, 200, on_slot, &a);
 	took_ms = run(w, 1, 1500);
 	assert_int_equal(w->n_served, 1);
 	assert_in_range(took_ms, 495, 505); /* 300 of debt and 200 */
