@@ -1,0 +1,198 @@
+/* `draftmill batch`: lists batches, and pauses, resumes or cancels one, or sets its budget. */
+#include "command.h"
+
+#include "app/ask.h"
+#include "core/cost.h"
+#include "core/outcome.h"
+#include "core/row.h"
+
+#include <pwd.h>
+#include <stdlib.h>
+#include <unistd.h>
+
+/* $1: a batch, or null for all. The newest comes last, next to the prompt. */
+static const char list_sql[] =
+	"select coalesce(json_agg(b order by began_at, batch), '[]') from ("
+	" select batch, state, why, detail as commonest_reason, n_jobs, n_done, n_for_person,"
+	"  spent as spent_micro_usd, budget as budget_micro_usd, began_at, c.who, c.since"
+	" from draftmill.v_batch left join ("
+	"  select distinct on (batch) batch, who, at::timestamptz(0) as since from ("
+	"   select *, lag(state || coalesce(why, '')) over (partition by batch order by change_no)"
+	"    as before from draftmill.batch_change) l"
+	"  where before is distinct from state || coalesce(why, '')"
+	"  order by batch, change_no desc) c using (batch)"
+	" where $1::text is null or batch = $1) b";
+
+static const char change_sql[] = "select draftmill.change_batch($1, $2, $3, $4)";
+
+static void put_usd(struct page *p, int64_t micro_usd)
+{
+	enum { MICRO = 1000000, CENT = MICRO / 100 };
+	const int decimals = micro_usd > 0 && micro_usd < CENT ? 4 : 2;
+
+	if (micro_usd == ROW_NULL)
+		page_printf(p, " %10s", "-");
+	else
+		page_printf(p, " %10.*f", decimals, (double)micro_usd / MICRO);
+}
+
+/* The name comes last, because it may have any width. */
+static void put_row(struct page *p, const struct json *batch)
+{
+	const int64_t n_jobs = ask_number(batch, "n_jobs"), n_done = ask_number(batch, "n_done");
+
+	if (str_is(ask_text(batch, "state"), "running") && n_jobs > 0 && n_done == n_jobs)
+		page_printf(p, "%-9s", "done");
+	else
+		page_fill(p, batch, "{state:-9}");
+	page_fill(p, batch, " {n_done:8} {n_jobs:8}");
+	if (n_done > 0)
+		page_printf(p, " %11.1f %%",
+			    100.0 * (double)ask_number(batch, "n_for_person") / (double)n_done);
+	else
+		page_printf(p, " %13s", "-");
+	put_usd(p, ask_number(batch, "spent_micro_usd"));
+	put_usd(p, ask_number(batch, "budget_micro_usd"));
+	page_fill(p, batch, "  {batch}\n");
+}
+
+static void put_why_paused(struct page *p, const struct json *batch)
+{
+	const struct str why = ask_text(batch, "why");
+	const enum stop_reason reason = stop_read(ask_text(batch, "commonest_reason"));
+
+	if (str_is(why, "person")) {
+		page_fill(p, batch, "\n*{batch}* was paused by {who} at {since@}.\n");
+	} else if (str_is(why, "budget")) {
+		page_fill(p, batch,
+			  "\n*{batch}* has reached its budget. To go on, raise it:\n"
+			  "  draftmill batch budget '{batch}' USD\n");
+	} else {
+		page_fill(p, batch,
+			  "\n*{batch}* paused itself: over 30 % of its first 200 finished jobs need "
+			  "a person.\nThe commonest reason is {commonest_reason}");
+		if (reason != STOP_NONE)
+			page_printf(p, ": %s", stop_sentence(reason, false));
+		page_fill(p, batch,
+			  ".\nFix the profile, then:\n"
+			  "  draftmill again --batch '{batch}'\n"
+			  "  draftmill batch resume '{batch}'\n");
+	}
+}
+
+static void put_text(const struct json *list, struct page *p)
+{
+	if (json_size(list) == 0) {
+		page_printf(p, "There is no batch yet. `draftmill submit --batch NAME` sends one.\n");
+		return;
+	}
+	page_fill(p, list, "*state         done     jobs  for a person  spent USD     budget  batch*\n");
+	for (size_t i = 0; i < json_size(list); i++)
+		put_row(p, json_item(list, i));
+	for (size_t i = 0; i < json_size(list); i++)
+		if (str_is(ask_text(json_item(list, i), "state"), "paused"))
+			put_why_paused(p, json_item(list, i));
+}
+
+struct change { /* the arguments of change_batch(); NULL changes nothing */
+	const char *batch, *state, *budget_micro_usd;
+};
+
+/* Returns NULL, or what is wrong with the line. */
+static const char *read_change(const struct command *self, const struct command_line *line,
+			       struct change *change)
+{
+	static const char *const verbs[] = {"pause", "resume", "cancel", NULL};
+	static const char *const states[] = {"paused", "running", "cancelled"};
+	const int verb = str_among(str_c(line->operand[0]), verbs);
+	int64_t micro_usd;
+
+	if (verb >= 0 && line->n_operand == 2) {
+		change->state = states[verb];
+	} else if (strcmp(line->operand[0], "budget") == 0 && line->n_operand == 3) {
+		if (!usd_read(str_c(line->operand[2]), &micro_usd))
+			return "budget: takes US dollars, such as 120 or 0.50";
+		change->budget_micro_usd = arena_printf(line->a, "%lld", (long long)micro_usd).p;
+	} else {
+		return self->operands;
+	}
+	change->batch = line->operand[1];
+	return *change->batch ? NULL : "the name of the batch is empty";
+}
+
+/* Several people may share one login of the database. NULL: this user has no name. */
+static const char *user_name(void)
+{
+	const char *before_sudo = getenv("SUDO_USER");
+	const struct passwd *user = getpwuid(getuid());
+
+	return before_sudo ? before_sudo : user ? user->pw_name : NULL;
+}
+
+static int make_change(const struct command *self, struct pg *pg, const struct change *change)
+{
+	const char *const param[] = {change->batch, change->state, change->budget_micro_usd, user_name()};
+	struct pg_rows *rows;
+	struct err err;
+
+	if (pg_query(pg, change_sql, param, 4, &rows, &err) != ST_OK)
+		return command_fail(self, EXIT_UNAVAILABLE, err.text);
+	const bool is_cancelled = str_is(pg_text(rows, 0, 0), "cancelled");
+	pg_rows_free(rows);
+	if (is_cancelled && !str_is(str_c(change->state), "cancelled"))
+		return command_fail(self, EXIT_DATA,
+				    "this batch is cancelled for good; submit its rows under "
+				    "another batch name, and those that have a text are skipped");
+	return EXIT_DONE;
+}
+
+static int list(const struct command *self, const struct command_line *line, struct pg *pg,
+		const char *batch)
+{
+	struct json *batches;
+	struct err err;
+
+	if (ask(pg, list_sql, &batch, 1, &batches, &err) != ST_OK)
+		return command_fail(self, EXIT_UNAVAILABLE, err.text);
+	const int exit_status = command_print(self, line, batches, put_text);
+	if (batch && ask_number(json_item(batches, 0), "n_jobs") == 0)
+		page_complain(NULL, 0, batch,
+			      "no job of this batch has been read yet, so check the name; the "
+			      "change holds for those that come");
+	json_free(batches);
+	return exit_status;
+}
+
+static int run(const struct command *self, const struct command_line *line)
+{
+	struct change change = {.batch = NULL};
+	const char *fault = line->n_operand ? read_change(self, line, &change) : NULL;
+
+	if (fault)
+		return command_fail(self, EXIT_USAGE, fault);
+	struct pg *pg = command_connect(self, line);
+	if (!pg)
+		return EXIT_UNAVAILABLE;
+	int exit_status = change.batch ? make_change(self, pg, &change) : EXIT_DONE;
+	if (exit_status == EXIT_DONE)
+		exit_status = list(self, line, pg, change.batch);
+	pg_free(pg);
+	return exit_status;
+}
+
+static const struct option options[] = {
+	{.name = "json", .text = "as one JSON array"},
+	{.name = NULL},
+};
+
+const struct command batch_command = {
+	.name = "batch",
+	.usage = "[--json] [pause|resume|cancel NAME | budget NAME USD]",
+	.summary = "Lists batches; pauses, resumes or cancels one, or sets its budget",
+	.option = options,
+	.operands_max = 3,
+	.operands = "it takes nothing, or pause NAME, resume NAME, cancel NAME or budget NAME USD",
+	.run = run,
+	.notes = "A change holds for all workers within 2 seconds. A pause loses nothing. A cancel "
+		 "cannot be undone; texts that are finished may still be sent.",
+};
