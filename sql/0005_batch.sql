@@ -75,11 +75,46 @@ select batch, coalesce(b.state, 'running') as state, b.why, b.detail,
 	coalesce(j.n_for_person, 0) as n_for_person, coalesce(j.spent, 0) as spent, b.budget,
 	coalesce(j.began_at, b.changed_at) as began_at, b.changed_at
 from batch b full join (
-	select batch, count(*) filter (where round = 0) as n_jobs,
-		count(outcome) filter (where round = 0) as n_done,
-		count(*) filter (where round = 0 and outcome = 'escalated') as n_for_person,
+	select batch, count(*) filter (where round = 0 and by_job_no is null) as n_jobs,
+		count(outcome) filter (where round = 0 and by_job_no is null) as n_done,
+		count(*) filter (where round = 0 and by_job_no is null and outcome = 'escalated') as n_for_person,
 		sum(cost_micro_usd)::bigint as spent, min(job.at) as began_at
-	from job left join outcome using (job_no) where batch is not null group by batch) j using (batch);
+	from job left join outcome using (job_no) left join replacement using (job_no)
+	where batch is not null group by batch) j using (batch);
+
+-- Tells `submit` why a job has no text and may be written anew. Null: it has one, may get one, or
+-- a person has rejected it.
+--   void     it was cancelled or replaced
+--   expired  its not_after passed before it was written or decided
+--   ending   it will be one of these in a moment, unless its text is being stored just now
+create function why_no_text(number bigint) returns text
+language plpgsql stable security definer set search_path = draftmill, pg_temp as $$
+declare
+	reason text;
+	cancelled_at timestamptz;
+	has_expired boolean;
+begin
+	if exists (select from release where job_no = number) then
+		return null;
+	end if;
+	reason := coalesce((select why from case_end where job_no = number),
+		(select stop_reason from outcome where job_no = number));
+	if reason in ('reject', 'poison') then
+		return null;
+	elsif reason in ('cancelled', 'superseded', 'again') then
+		return 'void';
+	end if;
+	select (select changed_at from batch b where b.batch = j.batch and state = 'cancelled'),
+		reason is not null and not_after <= now()
+		into cancelled_at, has_expired from job j where job_no = number;
+	return case
+		when cancelled_at is null and has_expired is not true then null
+		when cancelled_at > now() - interval '2 seconds' -- a worker may not know it yet
+			or exists (select from todo
+				where job_no = number and what = 'run' and worker_id is not null)
+			or ((standing_decision(number)).n is not null) then 'ending'
+		when cancelled_at is null then 'expired' else 'void' end;
+end $$;
 
 -- ---- what workers do for batches ----
 
@@ -180,10 +215,10 @@ begin
 end $$;
 
 revoke all on function lock_batch, store_batch, change_batch, pause_batch, sample_batches,
-	wake_cancelled, replace_job from public;
+	wake_cancelled, replace_job, why_no_text from public;
 grant select on batch_sample to draftmill_reader;
 grant select on intake_mark to draftmill_operator; -- `again` waits for intake
-grant execute on function change_batch to draftmill_worker, draftmill_operator;
+grant execute on function change_batch, why_no_text to draftmill_worker, draftmill_operator;
 grant execute on function pause_batch, sample_batches, wake_cancelled, replace_job
 	to draftmill_worker;
 grant select on batch, batch_change, replacement, v_batch

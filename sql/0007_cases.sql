@@ -285,7 +285,7 @@ union all
 select decision_id, job_no, 'refused', reason, detail, null, null, null, login, at, null
 from refusal;
 
--- One row for each (source, id, revision), with its last round. state and why:
+-- One row for each (source, id, revision), with its last round, unless it was replaced. state and why:
 --   running
 --   ready       the text may be sent; the stop reason, or `approve` or `edit`
 --   for_person  the case is open, or its decision is pending; the stop reason
@@ -302,7 +302,8 @@ select j.source, j.id, j.revision, j.batch, j.profile, j.job_no, j.round,
 		else 'closed' end as state,
 	coalesce(e.why, o.stop_reason) as why
 from job j left join outcome o using (job_no) left join case_end e using (job_no)
-where e.why is distinct from 'back';
+where e.why is distinct from 'back'
+	and not exists (select from replacement x where x.job_no = j.job_no);
 
 -- The rows of v_row that have ended, with their variables. text and fields are null unless the
 -- text may be sent.

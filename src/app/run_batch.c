@@ -130,15 +130,6 @@ bool run_gate(struct run *r)
 
 /* ---- lanes ---- */
 
-static int rank_of(const struct settings *s, struct str topic)
-{
-	int rank = 0;
-
-	while (rank < s->n_job_topic - 1 && !str_is(topic, s->job_topic[rank]))
-		rank++;
-	return rank;
-}
-
 /* Tenants share a fixed number of groups. Else a batch with a tenant for each job would have as
  * many lanes and keys, and would crowd out all other batches. */
 static unsigned group_of(struct str tenant)
@@ -154,7 +145,7 @@ static struct lane *lane_of(struct runs *rs, const struct job *job, struct str t
 {
 	struct batch *batch = batch_named(&rs->lanes, job->batch.p ? job->batch : STR_OF(""));
 	const unsigned group = group_of(job->tenant);
-	const struct party party = {.rank = rank_of(rs->c.settings, topic),
+	const struct party party = {.rank = settings_topic_rank(rs->c.settings, topic),
 				    .batch = &batch->load,
 				    .tenant = &rs->lanes.tenant[group]};
 	struct lane *lane;

@@ -7,7 +7,6 @@
 #include "app/monitor.h"
 #include "app/preflight.h"
 #include "app/publish.h"
-#include "app/reload.h"
 #include "app/run.h"
 #include "base/clock.h"
 #include "base/log.h"
@@ -29,6 +28,7 @@ enum {
 	BYTES_SPARE = BYTES_IN_MEMORY / 16, /* for spare places, and as much again to read on */
 	CLUSTER_WAIT_MS = 10000,
 	LEAVE_MS = 5000,
+	FILE_TICKS = 1000 / TICK_MS,
 	PROGRESS_TICKS = 20,
 };
 
@@ -412,16 +412,11 @@ static void on_signal(void *owner, int signal_no)
 	stop(w, strsignal(signal_no));
 }
 
+/* People expect SIGHUP to reload a daemon, so it neither kills this one nor passes in silence. */
 static void on_hangup(void *owner, int signal_no)
 {
-	struct worker *w = owner;
-
-	if (w->state == WORKING)
-		notify("RELOADING=1");
-	if (w->state < STOPPING)
-		reload(w->runs, w->settings);
-	if (w->state == WORKING)
-		notify("READY=1");
+	log_warn("sighup_ignored", L_STR("why", "changed profiles and key files are read anyway; "
+						"restart the worker for changed settings"));
 }
 
 static void on_drained(void *owner, bool drained, int64_t n_left)
@@ -447,7 +442,7 @@ static bool may_read(const struct worker *w)
 {
 	return may_take_jobs(w) && trail_is_up(w->trail) && fleet_may_act(w->fleet) &&
 	       trail_bytes(w->trail) <= BYTES_QUEUED && bytes_held(w) < BYTES_IN_MEMORY + 2 * BYTES_SPARE &&
-	       fleet_n_numbers(w->fleet) >= w->n_unsettled + 2;
+	       fleet_n_numbers(w->fleet) >= w->n_unsettled + 2 && !runs_wait_for_profile(w->runs);
 }
 
 /* Urgent topics are read even when memory is full. */
@@ -518,6 +513,8 @@ static void tick(void *owner)
 	runs_sweep(w->runs);
 	if (++w->n_tick % 2 == 0 && !w->n_uncounted)
 		blame_collect(w->blame, on_blame, w);
+	if (w->n_tick % FILE_TICKS == 0)
+		runs_follow_files(w->runs);
 	if (w->n_tick % PROGRESS_TICKS == 0) {
 		log_progress(w, "progress");
 		marks_tell_again(w->marks); /* a drain may have lowered one under us */
