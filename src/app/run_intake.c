@@ -234,6 +234,8 @@ static void take_in(struct run *r, const struct fit *fit)
 	run_set_number(r, r->runs->c.hooks->number(r->runs->c.owner));
 	fill_job_row(r);
 	lane_join(r, r->message->topic);
+	if (run_is_cancelled(r))
+		r->fact = (struct fact){.type = FACT_stopped, .at_ms = r->fact.at_ms, .call_no = -1, .stop = STOP_cancelled};
 	r->chain = chain_from(r->row.hash);
 	r->loop = loop_new(r->arena, r->job, r->profile);
 	failpoint("start", r->job->id);

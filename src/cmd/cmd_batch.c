@@ -2,13 +2,14 @@
 #include "command.h"
 
 #include "app/ask.h"
-#include "core/cost.h"
 #include "core/outcome.h"
 #include "core/row.h"
 
 #include <pwd.h>
 #include <stdlib.h>
 #include <unistd.h>
+
+enum { MICRO = 1000000, CENT = MICRO / 100 };
 
 /* $1: a batch, or null for all. The newest comes last, next to the prompt. */
 static const char list_sql[] =
@@ -27,7 +28,6 @@ static const char change_sql[] = "select draftmill.change_batch($1, $2, $3, $4)"
 
 static void put_usd(struct page *p, int64_t micro_usd)
 {
-	enum { MICRO = 1000000, CENT = MICRO / 100 };
 	const int decimals = micro_usd > 0 && micro_usd < CENT ? 4 : 2;
 
 	if (micro_usd == ROW_NULL)
@@ -110,7 +110,7 @@ static const char *read_change(const struct command *self, const struct command_
 	if (verb >= 0 && line->n_operand == 2) {
 		change->state = states[verb];
 	} else if (strcmp(line->operand[0], "budget") == 0 && line->n_operand == 3) {
-		if (!usd_read(str_c(line->operand[2]), &micro_usd))
+		if (!str_to_decimal(str_c(line->operand[2]), MICRO, &micro_usd))
 			return "budget: takes US dollars, such as 120 or 0.50";
 		change->budget_micro_usd = arena_printf(line->a, "%lld", (long long)micro_usd).p;
 	} else {

@@ -94,6 +94,26 @@ static void concurrency_is_kept(void **state)
 	take(w, 1);
 }
 
+static void the_least_served_party_goes_first(void **state)
+{
+	struct world *w = *state;
+	struct load idle = {.n_calls = 0}, recent = {.served_no = 9}, busy = {.n_calls = 3};
+	const struct party party[] = {
+		{.rank = 1, .batch = &busy, .tenant = &busy},
+		{.rank = 1, .batch = &idle, .tenant = &busy},
+		{.rank = 1, .batch = &recent, .tenant = &idle},
+		{.rank = 1, .batch = &idle, .tenant = &idle},
+		{.rank = 0, .batch = &busy, .tenant = &busy},
+	};
+	struct waiter waiter[] = {{w, 'a'}, {w, 'b'}, {w, 'c'}, {w, 'd'}, {w, 'e'}};
+
+	w->limit = limit_of(w, 0, 5);
+	for (int i = 0; i < 5; i++)
+		limit_wait(w->limit, &party[i], 0, on_slot, &waiter[i]);
+	run(w, 5, 1000);
+	assert_string_equal(w->served, "edcba");
+}
+
 static void those_who_wait_are_served_in_their_order(void **state)
 {
 	struct world *w = *state;
@@ -222,6 +242,7 @@ int main(void)
 		TEST(no_limit_gives_always),
 		TEST(concurrency_is_kept),
 		TEST(those_who_wait_are_served_in_their_order),
+		TEST(the_least_served_party_goes_first),
 		TEST(the_queue_comes_before_a_newcomer),
 		TEST(the_rate_is_kept_after_one_seconds_worth),
 		TEST(a_fleet_shares_the_rate),

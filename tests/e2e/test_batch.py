@@ -1,0 +1,297 @@
+"""Batches as their owners run them: pause, cancel, run again, and take turns with others."""
+import collections
+import contextlib
+import datetime
+import json
+import pathlib
+import time
+
+import cases
+import pytest
+import verify
+from jobs import events, job, send
+from stack import HELD_MS, own_config, wait_until, widen_caps
+
+IN_FLIGHT = 20
+
+
+@pytest.fixture(scope="module", autouse=True)
+def fleet(stack):
+    stack.config = own_config(stack.folder)
+    widen_caps(stack.config)
+    stack.settings.update(DRAFTMILL_KAFKA_JOB_TOPICS="urgent,jobs",
+                          DRAFTMILL_WORKER_IN_FLIGHT=str(IN_FLIGHT))
+    stack.start_worker()
+
+
+def operator(stack, *words, status=0, input=None):
+    done = stack.draftmill(*words, input=input, check=False, env={
+        "DRAFTMILL_DATABASE_CONNINFO": stack.conninfo_of("draftmill_operator"), "SUDO_USER": "ana"})
+    assert done.returncode == status, done.stderr
+    return done.stdout
+
+
+def submit(stack, batch, jobs, *words, status=0):
+    return json.loads(operator(stack, "submit", "--profile", "customer-letter", "--batch", batch,
+                               "--json", *words, "-", status=status,
+                               input="\n".join(map(json.dumps, jobs))))
+
+
+def again(stack, batch, *words):
+    counts = json.loads(operator(stack, "again", "--json", "--batch", batch, *words))
+    return {name: n for name, n in counts.items() if n and name not in ("batch", "paused")}
+
+
+def listed(stack, batch):
+    (found,) = [one for one in json.loads(operator(stack, "batch", "--json")) if one["batch"] == batch]
+    return found
+
+
+def many(prefix, n, case="clean", **fields):
+    return [job(f"{prefix}-{number}", case, **fields) for number in range(n)]
+
+
+def count(stack, table, batch, where="true"):
+    return stack.sql(f"SELECT count(*) FROM draftmill.{table} WHERE {where} AND job_no IN "
+                     "(SELECT job_no FROM draftmill.job WHERE batch = %s)", [batch])[0][0]
+
+
+def wait_parked(stack, batch, n):
+    wait_until(lambda: count(stack, "todo", batch, "parked_for IS NOT NULL") == n,
+               every_s=0.1, what=f"{n} parked jobs")
+
+
+def wait_ends(stack, batch, **n_by_reason):
+    n = sum(n_by_reason.values())
+    wait_until(lambda: count(stack, "outcome", batch) >= n, every_s=0.1, what=f"{n} ends")
+    reasons = stack.sql("SELECT stop_reason FROM draftmill.v_job "
+                        "WHERE batch = %s AND outcome IS NOT NULL", [batch])
+    assert collections.Counter(reason for (reason,) in reasons) == n_by_reason
+
+
+def change(stack, verb, batch):
+    """Returns when the change must hold."""
+    operator(stack, "batch", verb, batch)
+    time.sleep(2)
+
+
+def edit_profile(stack):
+    path = pathlib.Path(stack.config).parent / "profiles/customer-letter.yaml"
+    path.write_text(path.read_text().replace("how to reach us.", "how to reach us. Be kind."))
+
+
+@contextlib.contextmanager
+def replies_held(stack):
+    stack.model.control(latency_ms=HELD_MS)
+    try:
+        yield
+    finally:
+        stack.model.control(latency_ms=-1)
+
+
+def wait_calls(stack, n):
+    wait_until(lambda: stack.model.stats()["in_flight"] == n, what=f"{n} open calls")
+
+
+def test_a_pause_starts_no_call_loses_nothing_and_holds_up_nobody(stack):
+    name = "五月\n/a"
+    with replies_held(stack):
+        submit(stack, name, many("pause", 40))
+        wait_calls(stack, IN_FLIGHT)
+        change(stack, "pause", name)
+    submit(stack, name, many("pause-late", 10))
+    wait_parked(stack, name, 50)
+    stack.workers[-1].kill()
+    stack.bury(stack.workers[-1])
+    stack.start_worker()
+    submit(stack, "other", many("other", 30))
+    wait_ends(stack, "other", no_issues=30)
+    assert count(stack, "v_intent", name) == IN_FLIGHT
+    assert "was paused by ana at 20" in operator(stack, "batch")
+
+    operator(stack, "batch", "resume", name)
+    wait_ends(stack, name, no_issues=50)
+    assert count(stack, "v_intent", name) == 2 * 50
+    assert stack.sql("SELECT state, who, login FROM draftmill.batch_change ORDER BY at") == [
+        ("paused", "ana", "draftmill_operator"), ("running", "ana", "draftmill_operator")]
+
+
+def test_a_worker_that_cannot_read_the_states_starts_no_call(stack):
+    with contextlib.closing(stack.connect()) as locker:
+        with replies_held(stack):
+            submit(stack, "blind", [job("blind")])
+            wait_calls(stack, 1)
+            locker.cursor().execute("BEGIN; LOCK draftmill.batch_change")
+            time.sleep(2)
+        wait_until(lambda: count(stack, "draft", "blind"))
+        assert count(stack, "v_intent", "blind") == 1
+    wait_ends(stack, "blind", no_issues=1)
+
+
+def test_cancelled_rows_are_written_as_the_next_revision(stack):
+    cases.set_undo_seconds(stack, 0)
+    first = [job("c-done"), job("c-open", stakes="high"), job("c-rejected", stakes="high")]
+    submit(stack, "wrong", first, "--wait")
+    cases.decide(stack, cases.case_of(stack, "c-rejected"), "reject")
+    wait_until(lambda: count(stack, "case_end", "wrong"))
+    rows = first + many("c", 40)
+    with replies_held(stack):
+        submit(stack, "wrong", rows)
+        wait_parked(stack, "wrong", 40 - IN_FLIGHT)
+        stack.sql("UPDATE draftmill.todo SET parked_on = 'retry', parked_until = now() + '1 day' "
+                  "WHERE parked_for IS NOT NULL AND job_no % 2 = 0")
+        operator(stack, "batch", "cancel", "wrong")
+        counts = submit(stack, "right", rows)  # at once, and its calls fill the memory
+        assert (counts["revised"], counts["duplicates"]) == (41, 2)
+        send(stack, job("c-late", batch="wrong"))
+        wait_ends(stack, "wrong", no_issues=1, high_stakes=2, cancelled=41)
+    assert count(stack, "v_intent", "wrong") == 2 * len(first) + IN_FLIGHT
+    wait_ends(stack, "right", no_issues=40, high_stakes=1)
+    assert submit(stack, "tomorrow", rows)["duplicates"] == len(rows)
+
+
+def test_a_cancel_is_final(stack):
+    operator(stack, "batch", "cancel", "wrong")
+    operator(stack, "batch", "resume", "wrong", status=65)
+    operator(stack, "again", "--batch", "wrong", status=65)
+    assert submit(stack, "wrong", [job("c-late")], status=65)["sent"] == 0
+    assert stack.sql("SELECT draftmill.pause_batch('wrong', 'budget')") == [(False,)]
+
+
+def test_more_money_lifts_only_a_pause_for_money(stack):
+    operator(stack, "batch", "budget", "money", "1.50")
+    for why, usd, state in (("budget", "2", "running"), ("escalations", "3", "paused")):
+        stack.sql("SELECT draftmill.pause_batch('money', %s)", [why])
+        operator(stack, "batch", "budget", "money", usd)
+        assert listed(stack, "money")["state"] == state
+    assert listed(stack, "money")["budget_micro_usd"] == 3_000_000
+
+
+@pytest.mark.parametrize("line", ["batch pause", "batch stop a", "batch budget a lots", "again",
+                                  "again --batch a --reason no_issues"])
+def test_wrong_usage(stack, line):
+    operator(stack, *line.split(), status=64)
+
+
+def test_an_expired_row_is_written_when_it_has_time_again(stack):
+    late = [job("expired", not_after="2020-01-01T00:00:00Z")]
+    submit(stack, "late", late)
+    wait_ends(stack, "late", expired=1)
+    assert submit(stack, "late", late)["duplicates"] == 1
+    tomorrow = datetime.datetime.now(datetime.timezone.utc) + datetime.timedelta(days=1)
+    assert submit(stack, "late", [job("expired", not_after=tomorrow.isoformat())])["revised"] == 1
+    wait_ends(stack, "late", expired=1, no_issues=1)
+
+
+def test_a_batch_pauses_itself_over_30_percent_and_only_once(stack):
+    for batch, n_refused in (("fair", 55), ("bad", 56)):
+        submit(stack, batch, many(f"{batch}-r", n_refused, "refused") + many(f"{batch}-n", 5, "nonsense")
+               + many(f"{batch}-h", 70, stakes="high") + many(batch, 125 - n_refused))
+        wait_until(lambda: count(stack, "outcome", batch) == 200, every_s=0.2)
+    (event,) = wait_until(lambda: events(stack.workers[-1], "batch_paused_itself"))
+    assert (event["batch"], event["commonest_reason"]) == ("bad", "refused")
+    assert "The commonest reason is refused: " in operator(stack, "batch")
+    print(operator(stack, "batch"))
+    operator(stack, "batch", "resume", "bad")
+    submit(stack, "bad", many("bad-more", 5, "refused"), "--wait")
+    time.sleep(1)
+    assert [listed(stack, batch)["state"] for batch in ("fair", "bad")] == ["running"] * 2
+
+
+def test_again_replaces_what_nobody_has_decided_or_begun(stack):
+    cases.set_undo_seconds(stack, 3600)
+    rows = [job("a-done"), job("a-high", stakes="high"), job("a-decided", "nagging"), job("a-open", "nagging")]
+    submit(stack, "fix", rows, "--wait")
+    pending = cases.decide(stack, cases.case_of(stack, "a-decided"), "approve")
+    with replies_held(stack):
+        submit(stack, "fix", [job("a-begun")])
+        wait_calls(stack, 1)
+        change(stack, "pause", "fix")
+    rows += many("a", 30)
+    submit(stack, "fix", rows)
+    event = job("a-event", batch="fix")
+    send(stack, event, headers=[("ce_id", event.pop("id")), ("ce_source", "crm"), ("ce_region", "eu")])
+    wait_parked(stack, "fix", 32)
+    stale = cases.case_of(stack, "a-open")
+
+    edit_profile(stack)
+    only = ("--reason", "repeated_critique")
+    assert again(stack, "fix", *only) == {"cases": 1, "waiting": 31, "begun": 1}
+    assert again(stack, "fix", *only) == {"begun": 1}
+    assert again(stack, "fix", "--begun") == {"cases": 1, "waiting": 1}
+    assert cases.decide(stack, stale, "approve").state == "refused"
+    assert cases.state_of(stack, pending.decision_id) == ("pending", None)
+
+    operator(stack, "batch", "resume", "fix")
+    wait_ends(stack, "fix", superseded=32, no_issues=33, high_stakes=2, repeated_critique=3)
+    assert count(stack, "job JOIN draftmill.profile USING (profile_sha)", "fix",
+                 "(revision = 1) <> (body ~ 'Be kind')") == 0
+    assert stack.sql("SELECT source, attributes FROM draftmill.job WHERE id = 'a-event'") == [
+        ("crm", '{"region":"eu"}')] * 2
+    batch = listed(stack, "fix")
+    assert (batch["n_jobs"], batch["n_done"], batch["n_for_person"]) == (36, 36, 3)
+    assert submit(stack, "next-night", rows)["duplicates"] == len(rows)
+
+
+def test_a_replacement_that_comes_too_late_makes_no_job(stack):
+    """The old job has a text, has a decision, is running, or is somebody else's."""
+    def replacement(id, old_id):
+        ((old,),) = stack.sql("SELECT max(job_no) FROM draftmill.job WHERE id = %s", [old_id])
+        return job(id, batch="too-late", revision=5, replaces=str(old))
+
+    with replies_held(stack):
+        submit(stack, "running", [job("running")])
+        wait_calls(stack, 1)
+        late = [replacement(id, id) for id in ("a-done", "a-decided", "running")]
+        twice = [replacement("a-high", "a-high")] * 2
+        send(stack, *late, *late, replacement("a-done", "a-open"), *twice, partition=0)
+        wait_calls(stack, 2)
+    wait_ends(stack, "too-late", no_issues=1)
+    assert count(stack, "job", "too-late") == 1 and cases.case_of(stack, "a-open")
+
+
+def test_a_rewrite_ends_the_revision_that_still_waits(stack):
+    submit(stack, "money", [job("edit")])
+    wait_parked(stack, "money", 1)
+    submit(stack, "edited", [job("edit", variables={"plan": "Pro"})], "--changed", "rewrite")
+    wait_ends(stack, "money", superseded=1)
+    wait_ends(stack, "edited", no_issues=1)
+
+
+def test_few_jobs_start_although_a_large_batch_holds_all_memory(stack):
+    with replies_held(stack):
+        submit(stack, "large", many("large", 300, tenant="A"))
+        wait_calls(stack, IN_FLIGHT)
+        submit(stack, "small", [job("small")])
+        submit(stack, "large", [job("tenant", tenant="B")])
+        submit(stack, "large", [job("urgent", tenant="A")], "--topic", "draftmill.urgent")
+        wait_parked(stack, "large", 300 - IN_FLIGHT)
+        wait_calls(stack, IN_FLIGHT + 3)
+        submit(stack, "medium", many("medium", 30))
+        wait_until(lambda: count(stack, "job", "medium") == 30)
+        assert stack.model.stats()["in_flight"] <= IN_FLIGHT + 10
+    wait_ends(stack, "large", no_issues=302)
+    order = stack.sql("SELECT batch FROM draftmill.v_job ORDER BY ended_at DESC LIMIT 120")
+    assert set(order) == {("large",)}
+
+
+def test_a_free_slot_goes_to_the_urgent_topic_and_then_to_the_least_served(stack):
+    assert stack.workers[-1].terminate() == 0
+    stack.start_worker("--models.drafting.concurrency=1")
+    with replies_held(stack):
+        submit(stack, "slot", many("slot", 15, tenant="A"))
+        wait_calls(stack, 1)
+        submit(stack, "slot", [job("slot-b", tenant="B")])
+        submit(stack, "slot", [job("slot-urgent", tenant="A")], "--topic", "draftmill.urgent")
+        wait_until(lambda: count(stack, "job", "slot") == 17)
+    wait_ends(stack, "slot", no_issues=17)
+    order = stack.sql("SELECT id FROM draftmill.v_intent i JOIN draftmill.job USING (job_no) "
+                      "WHERE batch = 'slot' AND call_no = 0 ORDER BY i.at")
+    assert order[1:3] == [("slot-urgent",), ("slot-b",)]
+
+
+def test_nobody_has_two_texts_and_the_trail_verifies(stack):
+    wait_until(lambda: not stack.sql("SELECT FROM draftmill.todo"))
+    assert stack.sql("SELECT id FROM draftmill.v_text GROUP BY id HAVING count(text) > 1") == []
+    assert not any(events(worker, "fleet_trouble") for worker in stack.workers)
+    verify.everything(stack, lost=True)
