@@ -168,6 +168,7 @@ static void fill_job_row(struct run *r)
 				  .id = job->id,
 				  .revision = job->revision,
 				  .parent_no = ROW_NULL,
+				  .brought_draft = job->n_draft_part > 0,
 				  .batch = job->batch,
 				  .tenant = job->tenant,
 				  .subject = job->subject,
@@ -234,10 +235,13 @@ static void take_in(struct run *r, const struct fit *fit)
 	run_set_number(r, r->runs->c.hooks->number(r->runs->c.owner));
 	fill_job_row(r);
 	lane_join(r, r->message->topic);
-	if (run_is_cancelled(r))
-		r->fact = (struct fact){.type = FACT_stopped, .at_ms = r->fact.at_ms, .call_no = -1, .stop = STOP_cancelled};
 	r->chain = chain_from(r->row.hash);
 	r->loop = loop_new(r->arena, r->job, r->profile);
+	if (run_is_cancelled(r)) { /* a job that brings its draft could pass without a call */
+		const struct loop_output end = {.finish = {.why = STOP_cancelled, .draft_no = -1}};
+		run_end_outside(r, &end, loop_history(r->loop));
+		return;
+	}
 	failpoint("start", r->job->id);
 	run_step(r);
 	run_store(r);
