@@ -36,7 +36,8 @@ void limit_set_fleet(struct limit *, int n_workers);
 /* @tokens: what the call may use, its reserve. True: taken now. */
 bool limit_take(struct limit *, int64_t tokens);
 /* Queues; one callback, from the loop. Borrows the party. NULL goes before all parties. */
-struct limit_wait *limit_wait(struct limit *, const struct party *, int64_t tokens, slot_fn *, void *owner);
+struct limit_wait *limit_wait(struct limit *, const struct party *, int64_t tokens, slot_fn *,
+			      void *owner);
 void limit_cancel(struct limit_wait *); /* before its callback; NULL is fine */
 
 /* Gives a used slot back, with those of its @tokens that the reply has not spent. */

@@ -26,8 +26,8 @@ struct runs; /* all jobs of the process */
 /* A message has reached its row: which one. */
 enum settled { SETTLED_JOB, SETTLED_DUPLICATE, SETTLED_DEAD };
 
-struct room { /* for new jobs; either number may be negative */
-	int64_t n_free;  /* places that no job holds and no orphan waits for */
+struct room {		 /* for new jobs; either number may be negative */
+	int64_t n_free;	 /* places that no job holds and no orphan waits for */
 	int64_t n_spare; /* what is left of spare_places() */
 };
 

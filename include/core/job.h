@@ -30,7 +30,7 @@ struct given_issue {
 struct job {
 	struct str source, id; /* source may be empty, never absent */
 	int64_t revision;      /* >= 0 */
-	int64_t replaces; /* the number of the job whose place it takes; 0: none */
+	int64_t replaces;      /* the number of the job whose place it takes; 0: none */
 	int round;	       /* how often a person has sent it back; never from a message */
 	struct str profile_name;
 	const uint8_t *profile_version; /* SHA_BYTES; NULL: the sender names none */

@@ -58,8 +58,8 @@ void trail_free(struct trail *); /* not from one of its callbacks; those still o
 
 struct intake {
 	const struct job_row *job;
-	uint8_t key[UUID_BYTES];       /* job_key() */
-	int64_t replaces; /* a job, or 0. If that job stays, this one is STORED_DUPLICATE */
+	uint8_t key[UUID_BYTES]; /* job_key() */
+	int64_t replaces;	 /* a job, or 0. If that job stays, this one is STORED_DUPLICATE */
 	const struct step_rows *first; /* may end the job at once */
 	const struct profile *profile; /* its row is made if it is new to the database */
 };
@@ -79,9 +79,9 @@ void trail_attempt(struct trail *, const struct attempt_row *, stored_fn *, void
 #define PARKED_FOR_MODEL "model"       /* its model is at fault, or has to answer a probe first */
 #define PARKED_FOR_RETRY "retry"       /* its next attempt is more than a minute away */
 #define PARKED_FOR_SETTINGS "settings" /* the worker lacks one of its models or tools */
-#define PARKED_FOR_PAUSE "pause" /* its batch is paused */
-#define PARKED_FOR_TURN "turn" /* memory was full, and its batch had its share */
-#define LANE_KEY "lane/" /* begins the keys of these two */
+#define PARKED_FOR_PAUSE "pause"       /* its batch is paused */
+#define PARKED_FOR_TURN "turn"	       /* memory was full, and its batch had its share */
+#define LANE_KEY "lane/"	       /* begins the keys of these two */
 
 struct parking {
 	int64_t job_no, worker_id;

@@ -48,10 +48,9 @@ enum {
 };
 /* clang-format on */
 
-static const char replaced_sql[] =
-	"select count(*), count(e.job_no) from draftmill.replacement"
-	" left join draftmill.case_end e using (job_no)"
-	" where job_no in (select string_to_table($1, ',')::bigint)";
+static const char replaced_sql[] = "select count(*), count(e.job_no) from draftmill.replacement"
+				   " left join draftmill.case_end e using (job_no)"
+				   " where job_no in (select string_to_table($1, ',')::bigint)";
 
 struct again {
 	const struct again_config *c;
@@ -99,7 +98,8 @@ static enum status await_intake(struct again *g, struct err *err)
 	int n_end;
 
 	if (cluster_id(g->cluster, &cluster, err) != ST_OK ||
-	    cluster_ends(g->cluster, s->job_topic, s->n_job_topic, g->arena, &end, &n_end, err) != ST_OK)
+	    cluster_ends(g->cluster, s->job_topic, s->n_job_topic, g->arena, &end, &n_end, err) !=
+		    ST_OK)
 		return ST_DOWN;
 	for (bool has_told = false;; has_told = true) {
 		int64_t n = 0;
@@ -112,7 +112,8 @@ static enum status await_intake(struct again *g, struct err *err)
 		if (n == 0)
 			return ST_OK;
 		if (!has_told)
-			fprintf(stderr, "waiting for workers to read %lld messages\n", (long long)n);
+			fprintf(stderr, "waiting for workers to read %lld messages\n",
+				(long long)n);
 		if (n < n_before)
 			moved_mono_ms = clock_mono_ms();
 		n_before = n;
@@ -171,7 +172,8 @@ static enum status send_line(struct again *g, struct arena *a, const struct subm
 	g->stored = line->profile;
 	while ((status = producer_send(g->producer, str_c(topic), line->job.id, line->value, header,
 				       n_header, NULL, err)) == ST_AGAIN) {
-		if (clock_mono_ms() > until_mono_ms || producer_flush(g->producer, BROKER_MS) != ST_OK)
+		if (clock_mono_ms() > until_mono_ms ||
+		    producer_flush(g->producer, BROKER_MS) != ST_OK)
 			return ST_DOWN;
 		poll(NULL, 0, POLL_MS);
 	}
@@ -185,9 +187,11 @@ static enum status replace(struct again *g, struct arena *a, const struct pg_row
 {
 	static const char *const keys[] = {"replaces", "revision", "id", "source", NULL};
 	static const struct submit_defaults none;
-	const struct str values[] = {pg_text(rows, row, REPLACES_JSON), pg_text(rows, row, REVISION_JSON),
-				     pg_text(rows, row, ID_JSON), pg_text(rows, row, SOURCE_JSON)};
-	const struct str message = submit_with_members(a, pg_bytes(rows, a, row, PAYLOAD), keys, values);
+	const struct str values[] = {pg_text(rows, row, REPLACES_JSON),
+				     pg_text(rows, row, REVISION_JSON), pg_text(rows, row, ID_JSON),
+				     pg_text(rows, row, SOURCE_JSON)};
+	const struct str message =
+		submit_with_members(a, pg_bytes(rows, a, row, PAYLOAD), keys, values);
 	struct submit_line line;
 	struct err why;
 
@@ -200,7 +204,8 @@ static enum status replace(struct again *g, struct arena *a, const struct pg_row
 		return send_line(g, a, &line, rows, row, err);
 	if (memcmp(pg_bytes(rows, a, row, PROFILE_SHA).p, line.profile->sha, SHA_BYTES) == 0)
 		return ST_OK; /* it runs under today's version already */
-	if (is_true(rows, row, IS_AT_WORKER) || (is_true(rows, row, HAS_REPLY) && !g->c->takes_begun)) {
+	if (is_true(rows, row, IS_AT_WORKER) ||
+	    (is_true(rows, row, HAS_REPLY) && !g->c->takes_begun)) {
 		g->counts->n_begun++;
 		return ST_OK;
 	}
@@ -208,14 +213,16 @@ static enum status replace(struct again *g, struct arena *a, const struct pg_row
 }
 
 /* Takes up to JOBS_AT_ONCE rows of @found, and waits for the broker's reports. */
-static enum status replace_some(struct again *g, const struct pg_rows *found, int from, struct err *err)
+static enum status replace_some(struct again *g, const struct pg_rows *found, int from,
+				struct err *err)
 {
 	struct buf numbers = BUF(LIST_BYTES_MAX);
 	struct pg_rows *rows = NULL;
 
 	for (int i = from; i < pg_n(found) && i < from + JOBS_AT_ONCE; i++)
 		put_number(&numbers, pg_text(found, i, 0));
-	enum status status = pg_query(g->c->pg, load_sql, (const char *const[]){numbers.p}, 1, &rows, err);
+	enum status status =
+		pg_query(g->c->pg, load_sql, (const char *const[]){numbers.p}, 1, &rows, err);
 	buf_release(&numbers);
 	for (int i = 0; i < pg_n(rows) && status == ST_OK; i++) {
 		struct arena *a = arena_new();
@@ -245,8 +252,9 @@ static enum status check_batch(struct again *g, struct err *err)
 	if (status == ST_OK && pg_n(jobs) == 0)
 		status = err_set(err, ST_INVALID, "--batch: no job of this batch is known");
 	if (str_is(name, "cancelled"))
-		status = err_set(err, ST_INVALID,
-				 "--batch: it is cancelled; submit its rows under another batch name");
+		status = err_set(
+			err, ST_INVALID,
+			"--batch: it is cancelled; submit its rows under another batch name");
 	pg_rows_free(state);
 	pg_rows_free(jobs);
 	return status;
@@ -264,7 +272,8 @@ static enum status replace_all(struct again *g, struct err *err)
 	if (status != ST_OK || g->n_sent == 0)
 		return status;
 	if (await_intake(g, err) != ST_OK ||
-	    pg_query(g->c->pg, replaced_sql, (const char *const[]){g->sent.p}, 1, &rows, err) != ST_OK)
+	    pg_query(g->c->pg, replaced_sql, (const char *const[]){g->sent.p}, 1, &rows, err) !=
+		    ST_OK)
 		return ST_DOWN;
 	g->counts->n_cases = pg_int(rows, 0, 1);
 	g->counts->n_waiting = pg_int(rows, 0, 0) - g->counts->n_cases;
@@ -276,7 +285,8 @@ static enum status replace_all(struct again *g, struct err *err)
 enum status again_run(const struct again_config *c, struct again_counts *counts, struct err *err)
 {
 	const struct settings *s = c->settings;
-	struct again g = {.c = c, .counts = counts, .arena = arena_new(), .sent = BUF(LIST_BYTES_MAX)};
+	struct again g = {
+		.c = c, .counts = counts, .arena = arena_new(), .sent = BUF(LIST_BYTES_MAX)};
 	struct reactor *reactor = reactor_new();
 	enum status status = cluster_open(s->kafka_brokers, s->kafka_option, s->n_kafka_option,
 					  BROKER_MS, &g.cluster, err);
@@ -287,8 +297,8 @@ enum status again_run(const struct again_config *c, struct again_counts *counts,
 	if (status == ST_OK)
 		status = check_batch(&g, err);
 	if (status == ST_OK)
-		status = producer_open(reactor, s->kafka_brokers, s->kafka_option, s->n_kafka_option,
-				       on_delivery, &g, &g.producer, err);
+		status = producer_open(reactor, s->kafka_brokers, s->kafka_option,
+				       s->n_kafka_option, on_delivery, &g, &g.producer, err);
 	if (status == ST_OK)
 		status = replace_all(&g, err);
 	producer_free(g.producer);

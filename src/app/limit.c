@@ -138,7 +138,8 @@ static bool goes_before(const struct party *a, const struct party *b)
 	const int b_calls = b->batch->n_calls + b->tenant->n_calls;
 	if (a_calls != b_calls)
 		return a_calls < b_calls;
-	return a->batch->served_no + a->tenant->served_no < b->batch->served_no + b->tenant->served_no;
+	return a->batch->served_no + a->tenant->served_no <
+	       b->batch->served_no + b->tenant->served_no;
 }
 
 /* NULL: nobody waits, or all slots are out. */
@@ -187,11 +188,13 @@ bool limit_take(struct limit *l, int64_t tokens)
 	return true;
 }
 
-struct limit_wait *limit_wait(struct limit *l, const struct party *party, int64_t tokens, slot_fn *slot, void *owner)
+struct limit_wait *limit_wait(struct limit *l, const struct party *party, int64_t tokens,
+			      slot_fn *slot, void *owner)
 {
 	struct limit_wait *w = mem_new(struct limit_wait);
 
-	*w = (struct limit_wait){.limit = l, .party = party, .tokens = tokens, .slot = slot, .owner = owner};
+	*w = (struct limit_wait){
+		.limit = l, .party = party, .tokens = tokens, .slot = slot, .owner = owner};
 	TAILQ_INSERT_TAIL(&l->waiting, w, link);
 	serve_soon(l);
 	return w;

@@ -64,8 +64,9 @@ static struct batch *batch_named(struct lanes *all, struct str name)
 	struct arena *a = arena_new();
 	struct batch *batch = arena_alloc(a, sizeof(*batch));
 	sha256(name, sha);
-	*batch = (struct batch){
-		.name = arena_str(a, name), .arena = a, .hash = arena_hex(a, sha, BATCH_HASH_BYTES)};
+	*batch = (struct batch){.name = arena_str(a, name),
+				.arena = a,
+				.hash = arena_hex(a, sha, BATCH_HASH_BYTES)};
 	LIST_INSERT_HEAD(&all->batches, batch, link);
 	mem_must(tsearch(batch, &all->by_name, by_name));
 	return batch;
@@ -123,7 +124,8 @@ bool run_gate(struct run *r)
 	if (run_is_stopped(r))
 		run_heed_stop(r);
 	else
-		run_park(r, r->lane->batch->state == BATCH_PAUSED ? PARKED_FOR_PAUSE : PARKED_FOR_TURN,
+		run_park(r,
+			 r->lane->batch->state == BATCH_PAUSED ? PARKED_FOR_PAUSE : PARKED_FOR_TURN,
 			 str_c(r->lane->key), call_pause_ms(r->call));
 	return true;
 }

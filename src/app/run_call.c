@@ -191,7 +191,8 @@ static void take_slot(void *owner)
 		return;
 	c->asked_mono_ms = clock_mono_ms();
 	if (run_may_grow(c->run))
-		c->wait = limit_wait(c->service->limit, lane_party(c->run), c->call.reserve_tokens, on_slot, c);
+		c->wait = limit_wait(c->service->limit, lane_party(c->run), c->call.reserve_tokens,
+				     on_slot, c);
 	else
 		ring(c, take_slot, ASK_AGAIN_MS);
 }

@@ -312,7 +312,7 @@ static void queue_probe(void *owner)
 	struct route *route = owner;
 
 	route->wait = limit_wait(route->service->limit, NULL, route->probe.reserve_tokens,
-				       send_probe, route);
+				 send_probe, route);
 }
 
 int64_t health_ask_probe(const struct run_call *c, int64_t delay_ms)

@@ -143,8 +143,8 @@ struct run {
 	struct outbox_row letter_event;
 
 	struct lane *lane; /* NULL: it is no job */
-	bool is_passing; /* it holds no place in memory, and makes no call */
-	bool is_in_load; /* its call counts for its batch and tenant */
+	bool is_passing;   /* it holds no place in memory, and makes no call */
+	bool is_in_load;   /* its call counts for its batch and tenant */
 
 	struct fact fact; /* behind the step being stored */
 	struct loop_output out;

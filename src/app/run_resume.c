@@ -232,7 +232,7 @@ static void replay_turn(struct run *r)
 	if (status != ST_OK) {
 		log_error("job_diverged", L_INT("job_no", r->job_no), L_STR("why", err.text));
 		r->loop = NULL;
-		end_outside(r, STOP_diverged);
+		end_outside(r, run_is_stopped(r) ? r->stop : STOP_diverged);
 		return;
 	}
 	const bool was_parked = o->was_parked && !o->was_in_lane;

@@ -53,7 +53,8 @@ static bool gives_way(const struct job *job, const struct pg_rows *rows, int row
 	const struct str why = pg_text(rows, row, WHY_NO_TEXT);
 	const bool has_time = !job->not_after_ms || job->not_after_ms > clock_unix_ms();
 
-	return !is_erased(rows, row) && (str_is(why, "void") || (str_is(why, "expired") && has_time));
+	return !is_erased(rows, row) &&
+	       (str_is(why, "void") || (str_is(why, "expired") && has_time));
 }
 
 static bool has_ending(const struct pg_rows *rows, int from, int to)
@@ -78,7 +79,8 @@ static void decide(struct submit *s, struct chunk *c, int i, const struct pg_row
 	if (has_ending(rows, from, to)) {
 		item->state = ITEM_OVER;
 		s->counts->n_undelivered++;
-		submit_say(s, item, "not sent", "a worker has yet to end its last job; submit it again");
+		submit_say(s, item, "not sent",
+			   "a worker has yet to end its last job; submit it again");
 		return;
 	}
 	for (int row = from; row < to; row++) {
@@ -87,7 +89,8 @@ static void decide(struct submit *s, struct chunk *c, int i, const struct pg_row
 
 		if (standing < 0 && !gives_way(&line->job, rows, row))
 			standing = row;
-		if (standing >= 0 && is_named && matches(item, rows, row) && !matches(item, rows, standing))
+		if (standing >= 0 && is_named && matches(item, rows, row) &&
+		    !matches(item, rows, standing))
 			standing = row;
 	}
 	if (standing >= 0 && matches(item, rows, standing)) {
@@ -121,12 +124,15 @@ static void refuse_cancelled(struct submit *s, struct chunk *c, struct str batch
 		s->counts->n_invalid++;
 		s->counts->n_revised -= memcmp(item->key, item->line_key, UUID_BYTES) != 0;
 		if (!s->has_told_cancelled)
-			submit_say(s, NULL, batch.p, "this batch is cancelled and takes no jobs; choose another --batch");
+			submit_say(
+				s, NULL, batch.p,
+				"this batch is cancelled and takes no jobs; choose another --batch");
 		s->has_told_cancelled = true;
 	}
 }
 
-static enum status ask_known(struct submit *s, const char *keys, struct pg_rows **rows, struct err *err)
+static enum status ask_known(struct submit *s, const char *keys, struct pg_rows **rows,
+			     struct err *err)
 {
 	enum status status;
 

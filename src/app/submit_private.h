@@ -45,7 +45,7 @@ struct submit {
 	struct item *first, **end;
 	void *by_key;			   /* ..and a tree of them, see tsearch(3) */
 	int64_t n_with_null, n_without_id; /* valid rows */
-	int64_t ending_waited_ms; /* for jobs that were about to end */
+	int64_t ending_waited_ms;	   /* for jobs that were about to end */
 	bool has_told_cancelled;
 	struct str topic;
 	struct pg *pg; /* NULL: not reachable */

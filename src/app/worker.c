@@ -23,7 +23,7 @@ enum {
 	RECORDS_A_TURN = 64, /* so that a turn stays short */
 	BYTES_A_TURN = 8 << 20,
 	BYTES_QUEUED = 64 << 20, /* waiting for PostgreSQL; over it nothing is taken in */
-	PASSING_MAX = 256, /* messages and jobs in memory that hold no place */
+	PASSING_MAX = 256,	 /* messages and jobs in memory that hold no place */
 	ADOPTED_MAX = 256, /* jobs at a time, so that a lane that comes late is not far behind */
 	BYTES_SPARE = BYTES_IN_MEMORY / 16, /* for spare places, and as much again to read on */
 	CLUSTER_WAIT_MS = 10000,
@@ -100,7 +100,8 @@ static bool may_call(void *owner)
 {
 	const struct worker *w = owner;
 
-	return may_act(owner) && fleet_knows_batches(w->fleet) && publisher_bytes(w->publisher) < BYTES_IN_MEMORY;
+	return may_act(owner) && fleet_knows_batches(w->fleet) &&
+	       publisher_bytes(w->publisher) < BYTES_IN_MEMORY;
 }
 
 static int64_t new_number(void *owner)
@@ -167,7 +168,8 @@ static size_t bytes_held(const struct worker *w)
 /* An event that the broker does not take holds its place: memory has an end. */
 static int64_t n_free(const struct worker *w)
 {
-	const int64_t n = w->settings->in_flight - runs_placed(w->runs) - publisher_count(w->publisher);
+	const int64_t n =
+		w->settings->in_flight - runs_placed(w->runs) - publisher_count(w->publisher);
 
 	return bytes_held(w) < BYTES_IN_MEMORY ? MAX(n, 0) : 0;
 }
@@ -302,8 +304,7 @@ static bool is_full(void *owner)
 {
 	const struct worker *w = owner;
 
-	return w->state == LEAVING ||
-	       bytes_held(w) >= BYTES_IN_MEMORY;
+	return w->state == LEAVING || bytes_held(w) >= BYTES_IN_MEMORY;
 }
 
 static void held(void *owner, struct buf *keys)
@@ -449,7 +450,8 @@ static bool may_take_jobs(const struct worker *w)
 static bool may_read(const struct worker *w)
 {
 	return may_take_jobs(w) && trail_is_up(w->trail) && fleet_may_act(w->fleet) &&
-	       trail_bytes(w->trail) <= BYTES_QUEUED && bytes_held(w) < BYTES_IN_MEMORY + 2 * BYTES_SPARE &&
+	       trail_bytes(w->trail) <= BYTES_QUEUED &&
+	       bytes_held(w) < BYTES_IN_MEMORY + 2 * BYTES_SPARE &&
 	       fleet_n_numbers(w->fleet) >= w->n_unsettled + 2 && !runs_wait_for_profile(w->runs);
 }
 
@@ -463,7 +465,8 @@ static void take_records(struct worker *w)
 	for (; n_taken < RECORDS_A_TURN && w->turn_bytes < BYTES_A_TURN && may_read(w); n_taken++) {
 		const bool reads_all = room(w).n_free > 0 || runs_may_read_on(w->runs);
 
-		if (!(reads_all ? consumer_poll(w->consumer, 1) : consumer_poll_urgent(w->consumer)))
+		if (!(reads_all ? consumer_poll(w->consumer, 1)
+				: consumer_poll_urgent(w->consumer)))
 			break;
 	}
 	if (n_taken && consumer_ready(w->consumer))
@@ -605,7 +608,8 @@ static enum status open_all(struct worker *w, struct err *err)
 		     w); /* before the trail's: what a turn makes goes out with it */
 	w->trail = c.trail =
 		trail_open(w->reactor, w->settings->database_conninfo, &trail_events, w);
-	w->models = c.models = models_open(w->reactor, (int)(w->settings->in_flight + spare_places(w->settings)));
+	w->models = c.models =
+		models_open(w->reactor, (int)(w->settings->in_flight + spare_places(w->settings)));
 	w->marks = marks_new(on_raised, w);
 	w->tick = timer_new(w->reactor, tick, w);
 	w->limit = timer_new(w->reactor, on_limit, w);

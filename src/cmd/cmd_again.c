@@ -14,7 +14,9 @@ static void put_text(const struct json *counts, struct page *p)
 		  "[Begun under an older profile: {begun}. In a paused batch, --begun starts "
 		  "them anew too.\n]");
 	if (ask_true(counts, "paused"))
-		page_fill(p, counts, "The batch is still paused. To go on: draftmill batch resume '{batch}'\n");
+		page_fill(
+			p, counts,
+			"The batch is still paused. To go on: draftmill batch resume '{batch}'\n");
 }
 
 static int print(const struct command *self, const struct command_line *line,
@@ -75,14 +77,18 @@ static int run(const struct command *self, const struct command_line *line)
 	pg_free(c.pg);
 	profiles_free(c.profiles);
 	if (status != ST_OK)
-		return command_fail(self, status == ST_INVALID ? EXIT_DATA : EXIT_TEMPORARY, err.text);
+		return command_fail(self, status == ST_INVALID ? EXIT_DATA : EXIT_TEMPORARY,
+				    err.text);
 	return print(self, line, &counts);
 }
 
 static const struct option options[] = {
 	{.name = "batch", .value = "BATCH", .text = "whose jobs run again"},
-	{.name = "reason", .value = "REASON", .text = "of the open cases, only those with this stop reason"},
-	{.name = "begun", .text = "also parked jobs that have begun; their drafts are paid for again"},
+	{.name = "reason",
+	 .value = "REASON",
+	 .text = "of the open cases, only those with this stop reason"},
+	{.name = "begun",
+	 .text = "also parked jobs that have begun; their drafts are paid for again"},
 	{.name = "json", .text = "the counts as one JSON object"},
 	{.name = NULL},
 };
@@ -90,7 +96,8 @@ static const struct option options[] = {
 const struct command again_command = {
 	.name = "again",
 	.usage = "--batch BATCH [--reason REASON] [--begun] [--json]",
-	.summary = "Runs a batch's open cases, and its jobs that have not begun, under the profile as it is now",
+	.summary =
+		"Runs a batch's open cases, and its jobs that have not begun, under the profile as it is now",
 	.option = options,
 	.run = run,
 	.notes = "It needs a running worker. What a person has decided stays decided, and nobody "

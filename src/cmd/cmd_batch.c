@@ -2,6 +2,7 @@
 #include "command.h"
 
 #include "app/ask.h"
+#include "base/decimal.h"
 #include "core/outcome.h"
 #include "core/row.h"
 
@@ -68,9 +69,10 @@ static void put_why_paused(struct page *p, const struct json *batch)
 			  "\n*{batch}* has reached its budget. To go on, raise it:\n"
 			  "  draftmill batch budget '{batch}' USD\n");
 	} else {
-		page_fill(p, batch,
-			  "\n*{batch}* paused itself: over 30 % of its first 200 finished jobs need "
-			  "a person.\nThe commonest reason is {commonest_reason}");
+		page_fill(
+			p, batch,
+			"\n*{batch}* paused itself: over 30 % of its first 200 finished jobs need "
+			"a person.\nThe commonest reason is {commonest_reason}");
 		if (reason != STOP_NONE)
 			page_printf(p, ": %s", stop_sentence(reason, false));
 		page_fill(p, batch,
@@ -83,10 +85,12 @@ static void put_why_paused(struct page *p, const struct json *batch)
 static void put_text(const struct json *list, struct page *p)
 {
 	if (json_size(list) == 0) {
-		page_printf(p, "There is no batch yet. `draftmill submit --batch NAME` sends one.\n");
+		page_printf(p,
+			    "There is no batch yet. `draftmill submit --batch NAME` sends one.\n");
 		return;
 	}
-	page_fill(p, list, "*state         done     jobs  for a person  spent USD     budget  batch*\n");
+	page_fill(p, list,
+		  "*state         done     jobs  for a person  spent USD     budget  batch*\n");
 	for (size_t i = 0; i < json_size(list); i++)
 		put_row(p, json_item(list, i));
 	for (size_t i = 0; i < json_size(list); i++)
@@ -110,7 +114,7 @@ static const char *read_change(const struct command *self, const struct command_
 	if (verb >= 0 && line->n_operand == 2) {
 		change->state = states[verb];
 	} else if (strcmp(line->operand[0], "budget") == 0 && line->n_operand == 3) {
-		if (!str_to_decimal(str_c(line->operand[2]), MICRO, &micro_usd))
+		if (!usd_read(str_c(line->operand[2]), &micro_usd))
 			return "budget: takes US dollars, such as 120 or 0.50";
 		change->budget_micro_usd = arena_printf(line->a, "%lld", (long long)micro_usd).p;
 	} else {
@@ -131,7 +135,8 @@ static const char *user_name(void)
 
 static int make_change(const struct command *self, struct pg *pg, const struct change *change)
 {
-	const char *const param[] = {change->batch, change->state, change->budget_micro_usd, user_name()};
+	const char *const param[] = {change->batch, change->state, change->budget_micro_usd,
+				     user_name()};
 	struct pg_rows *rows;
 	struct err err;
 

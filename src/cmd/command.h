@@ -79,8 +79,8 @@ int command_print(const struct command *, const struct command_line *, const str
 /* "draftmill NAME: text" on stderr; returns @exit_status. */
 int command_fail(const struct command *, int exit_status, const char *text);
 
-extern const struct command again_command, batch_command, check_config_command, check_text_command, help_command, migrate_command,
-	profile_new_command, profile_test_command, report_command, show_command, submit_command,
-	topics_command, try_command, verify_command, work_command;
+extern const struct command again_command, batch_command, check_config_command, check_text_command,
+	help_command, migrate_command, profile_new_command, profile_test_command, report_command,
+	show_command, submit_command, topics_command, try_command, verify_command, work_command;
 
 #endif

@@ -114,7 +114,8 @@ static void choose_queue(struct consumer *c, const rd_kafka_topic_partition_t *p
 	for (int i = 0; i < c->n_urgent; i++) {
 		if (strcmp(p->topic, c->topics->elems[i].topic) != 0)
 			continue;
-		rd_kafka_queue_t *own = mem_must(rd_kafka_queue_get_partition(c->reader, p->topic, p->partition));
+		rd_kafka_queue_t *own =
+			mem_must(rd_kafka_queue_get_partition(c->reader, p->topic, p->partition));
 		rd_kafka_queue_forward(own, c->urgent[i]);
 		rd_kafka_queue_destroy(own);
 	}

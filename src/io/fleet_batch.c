@@ -16,11 +16,11 @@ static void tend_finish(struct fleet *f, struct op *op)
 	f->batches.is_tending = false;
 	f->orphan_events |= pg_int(op->rows[1], 0, 0) > 0;
 	for (int i = 0; i < pg_n(paused); i++)
-		log_warn(
-			"batch_paused_itself", L_STRN("batch", pg_text(paused, i, 0)),
-			L_INT("percent_for_person", pg_int(paused, i, 1)),
-			L_STRN("commonest_reason", pg_text(paused, i, 2)),
-			L_STR("fix", "fix the profile, run `draftmill again`, and resume the batch"));
+		log_warn("batch_paused_itself", L_STRN("batch", pg_text(paused, i, 0)),
+			 L_INT("percent_for_person", pg_int(paused, i, 1)),
+			 L_STRN("commonest_reason", pg_text(paused, i, 2)),
+			 L_STR("fix",
+			       "fix the profile, run `draftmill again`, and resume the batch"));
 }
 
 static const struct op_kind tend = {
@@ -56,10 +56,11 @@ static void read_finish(struct fleet *f, struct op *op)
  * commit in order. */
 static const struct op_kind read_states = {
 	.name = "read_batches",
-	.statement = {{.name = "fleet_batches",
-		       .sql = "select c.n, b.batch, b.state"
-			      " from (select count(*) as n from draftmill.batch_change) c"
-			      " left join draftmill.batch b on b.state <> 'running' where c.n <> $1"}},
+	.statement =
+		{{.name = "fleet_batches",
+		  .sql = "select c.n, b.batch, b.state"
+			 " from (select count(*) as n from draftmill.batch_change) c"
+			 " left join draftmill.batch b on b.state <> 'running' where c.n <> $1"}},
 	.finish = read_finish,
 };
 

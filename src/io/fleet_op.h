@@ -69,12 +69,12 @@ struct todo_list {
 
 struct take { /* fleet_take.c: from the database into memory */
 	bool busy, waits_for_room;
-	bool has_room; /* the last fleet_adopt() asked for jobs */
+	bool has_room;	       /* the last fleet_adopt() asked for jobs */
 	struct todo_list list; /* to be loaded; the first @next are */
 	int next;
-	int n_loading; /* asked for, and not yet freed by their receiver */
-	int n_asked; /* of those, the jobs that the receiver has not got yet */
-	struct todo_list suspect;	      /* ours but not in memory, at the last look */
+	int n_loading;		  /* asked for, and not yet freed by their receiver */
+	int n_asked;		  /* of those, the jobs that the receiver has not got yet */
+	struct todo_list suspect; /* ours but not in memory, at the last look */
 	int64_t looked_mono_ms, look_mono_ms; /* when it was, when the next is due */
 	int64_t n_parked, count_mono_ms;      /* when they are counted next */
 	fleet_known_fn *knows;

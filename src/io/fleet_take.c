@@ -35,8 +35,9 @@ static void list_init(struct todo_list *l, int n_max)
 
 static void list_add(struct todo_list *l, const struct pg_rows *rows, int i)
 {
-	l->row[l->n++] =
-		(struct todo_ref){.job_no = pg_int(rows, i, 0), .what = arena_str(l->arena, pg_text(rows, i, 1)), .is_in_lane = str_starts(pg_text(rows, i, 2), LANE_KEY)};
+	l->row[l->n++] = (struct todo_ref){.job_no = pg_int(rows, i, 0),
+					   .what = arena_str(l->arena, pg_text(rows, i, 1)),
+					   .is_in_lane = str_starts(pg_text(rows, i, 2), LANE_KEY)};
 }
 
 static bool list_has(const struct todo_list *l, int64_t job_no, struct str what)
@@ -351,7 +352,7 @@ static const struct op_kind look = {
 	.name = "look",
 	.statement = {{"fleet_mine",
 		       "select job_no, what, parked_on from draftmill.todo"
-" where worker_id = $1 order by 1, 2",
+		       " where worker_id = $1 order by 1, 2",
 		       NULL}},
 	.finish = look_finish,
 };

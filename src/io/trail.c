@@ -248,7 +248,8 @@ static void add_revision(struct trail *t, const struct write *w)
 
 	*row = (struct revision_row){.job_no = w->job_no,
 				     .revision = w->key.revision,
-				     .replaces = w->intake.replaces ? w->intake.replaces : ROW_NULL};
+				     .replaces =
+					     w->intake.replaces ? w->intake.replaces : ROW_NULL};
 	memcpy(row->first_key, w->key.first_key, UUID_BYTES);
 	trail_sql_add(t->sql, REPLACE, row);
 }

@@ -10,10 +10,10 @@
 #include "io/pg.h"
 
 enum statement {
-	FENCE, /* no rows */
-	REPLACE, /* struct revision_row */
+	FENCE,	       /* no rows */
+	REPLACE,       /* struct revision_row */
 	KEY_REPLACING, /* struct key_row; only where REPLACE has ended the older job */
-	KEY,   /* struct key_row; one that is known is passed over */
+	KEY,	       /* struct key_row; one that is known is passed over */
 	KEY_TOLD, /* the same rows; answer: row's number from 1, job_no and sha of the job that has the key */
 	PROFILE,       /* struct profile_row */
 	PROFILE_FOUND, /* struct profile_row; answer: hash, body and time of those that exist */
