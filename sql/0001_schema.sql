@@ -104,8 +104,40 @@ create table worker (
 -- Apart from worker, so that a heartbeat never waits for a commit.
 create table worker_lease (
 	worker_id   bigint primary key,
-	lease_until timestamptz not null
+	lease_until timestamptz not null,
+	day_cap     bigint,                            -- its spend.day_usd, in micro-USD
+	alarms      text not null default ''           -- its models at fault, one a line
 ) with (fillfactor = 10, autovacuum_vacuum_threshold = 50);
+
+-- A worker's part of one cap, in micro-USD. draw_money() writes it in the commit that stores the
+-- worker's steps and intents. It cannot be rebuilt, because probes leave no trail.
+create table slice (
+	worker_id     bigint,                          -- 0: a command, see charge_day()
+	slice_no      bigint,
+	commit_no     bigint not null,
+	batch         text,                            -- null: it is a slice of the day's cap
+	day           date not null,                   -- of the last commit, UTC
+	spent         bigint not null,
+	spent_earlier bigint not null default 0,       -- the part of it before that day
+	reserved      bigint not null,                 -- the worst case of the open requests
+	granted       bigint not null,                 -- spent and reserved stay within it
+	primary key (worker_id, slice_no)
+) with (fillfactor = 50);
+create index slice_batch on slice (batch, day);
+
+-- Settles the slices of dead workers: their open requests count in full, and the rest is free.
+-- A worker's lease is deleted only after the fence has stopped its commits.
+create view v_slice as
+select worker_id, slice_no, batch, day, spent_earlier,
+	case when lives then spent else spent + reserved end as spent,
+	case when lives then reserved else 0 end as reserved,
+	case when lives then granted else spent + reserved end as granted
+from (select *, worker_id in (select worker_id from worker_lease) as lives from slice) s;
+
+-- What counts against each batch's budget.
+create view v_spend as
+select batch, sum(spent)::bigint as spent, sum(reserved)::bigint as reserved
+from v_slice where batch is not null group by batch;
 
 -- The only global uniqueness: an identity (source, id, revision) becomes one job. The key is 128 bits of its SHA-256. It
 -- outlives the month of its job.
@@ -122,7 +154,7 @@ create table job_key (
 create index job_key_job_no on job_key (job_no);
 create index job_key_first_key on job_key (first_key) where revision > 0 or round > 0;
 
--- The one queue. `what` is run for a job that has no outcome yet, else the kind of an event that is not on its topic yet.
+-- The queue of work. `what` is run for a job that has no outcome yet, else the kind of an event that is not on its topic yet.
 -- It can be rebuilt from the trail: sql/0003_requeue.sql.
 create table todo (
 	job_no       bigint,
@@ -161,8 +193,8 @@ begin
 end $$;
 
 -- Locks up to @most parked jobs that a worker may resume. Lanes of a lower rank go first, and keys
--- of one rank get equal parts. A few jobs whose deadline has passed come on top, held or not:
--- they end at once, so they need no room.
+-- of one rank get equal parts. Other keys share the last rank. A few jobs whose deadline has
+-- passed come on top, held or not: they end at once, so they need no room.
 create function lock_due_jobs(held text, most bigint) returns bigint[] language plpgsql as $$
 declare
 	due bigint[] := '{}';
@@ -171,8 +203,9 @@ declare
 begin
 	for key, n_keys_left in
 		select k, row_number() over (partition by rank order by random()) as place
-		from (select k, case when k like 'lane/%' then split_part(k, '/', 2) else '00' end as rank
-			from unnest(draftmill.due_keys(held)) k) ranked
+		from (select k, coalesce(own_rank, max(own_rank) over ()) as rank
+			from (select k, substring(k, '^lane/(\d+)/') as own_rank
+				from unnest(draftmill.due_keys(held)) k) keys) ranked
 		order by rank, place desc
 	loop
 		exit when cardinality(due) >= most;
@@ -608,13 +641,14 @@ create function word_pattern(word text) returns text language sql immutable as $
 		end) as escaped
 $$;
 
--- The dead letters that have the id of one of these jobs.
+-- The dead letters that have the id of one of these jobs, or that are decisions about one.
 create function dead_letters_of(jobs bigint[]) returns setof bigint language sql stable as $$
 	with theirs as materialized (
 		select source, id, '"id"\s*:\s*"' || draftmill.word_pattern(id) || '"' as has_id
 		from draftmill.job where job_no = any(jobs))
 	select letter_no from draftmill.dead_letter l
 	where first_job_no = any(jobs) or (l.source, l.id) in (select source, id from theirs)
+		or substring(encode(value, 'escape') from '"job_no"\s*:\s*"?(\d+)') = any(jobs::text[])
 		or (l.subject is null and l.id is null and exists (select from theirs t
 			where key = convert_to(t.id, 'UTF8') or encode(value, 'escape') ~ t.has_id))
 $$;
@@ -699,7 +733,7 @@ grant insert on job_key, job, step, attempt, draft, critique, issue, outcome, ou
 grant insert (profile_sha, name, body) on profile to draftmill_worker;
 grant insert (profile_sha, n_call, tokens_in) on critic_baseline to draftmill_worker;
 grant insert (host, pid, version, topics), update (died_at, died_of) on worker to draftmill_worker;
-grant insert, update (lease_until), delete on worker_lease to draftmill_worker;
+grant insert, update (lease_until, alarms), delete on worker_lease to draftmill_worker;
 grant insert, update (worker_id, parked_for, parked_on, parked_until, not_after), delete on todo
 	to draftmill_worker;
 grant execute on function due_keys, lock_due_jobs to draftmill_worker;

@@ -1,20 +1,21 @@
 #include "app/worker.h"
 
 #include "app/blame.h"
+#include "app/cases.h"
 #include "app/drain.h"
 #include "app/lease.h"
 #include "app/marks.h"
 #include "app/monitor.h"
 #include "app/preflight.h"
 #include "app/publish.h"
-#include "app/run.h"
+#include "app/room.h"
+#include "app/topics.h"
 #include "base/clock.h"
 #include "base/log.h"
 #include "io/cluster.h"
 #include "io/notify.h"
 
 #include <signal.h>
-#include <sys/param.h>
 #include <sysexits.h>
 #include <unistd.h>
 
@@ -23,9 +24,6 @@ enum {
 	RECORDS_A_TURN = 64, /* so that a turn stays short */
 	BYTES_A_TURN = 8 << 20,
 	BYTES_QUEUED = 64 << 20, /* waiting for PostgreSQL; over it nothing is taken in */
-	PASSING_MAX = 256,	 /* messages and jobs in memory that hold no place */
-	ADOPTED_MAX = 256, /* jobs at a time, so that a lane that comes late is not far behind */
-	BYTES_SPARE = BYTES_IN_MEMORY / 16, /* for spare places, and as much again to read on */
 	CLUSTER_WAIT_MS = 10000,
 	LEAVE_MS = 5000,
 	FILE_TICKS = 1000 / TICK_MS,
@@ -43,16 +41,19 @@ struct worker {
 	struct trail *trail;
 	struct models *models;
 	struct runs *runs;
+	struct cases *cases;
+	struct spend *spend;
 	struct consumer *consumer;
 	struct publisher *publisher;
 	struct marks *marks;
 	struct blame *blame;
 	struct metrics *metrics;
 	struct monitor *monitor;
+	struct holders holders;
 	struct timer *watchdog, *tick, *limit; /* limit: of STOPPING, then of LEAVING */
 	bool left, broker_is_silent;	       /* silent: it does not answer the farewell */
 	struct arena *arena;		       /* of what lives as long as the worker */
-	const char *cluster;
+	const char *cluster, *decisions_topic;
 
 	bool drain, asks_drained;
 	struct partition_end *end;
@@ -63,7 +64,7 @@ struct worker {
 	size_t turn_bytes;
 	int n_uncounted; /* crashes found whose strikes are not committed */
 	int64_t last_wake_mono_ms;
-	int64_t n_settled[3], n_ended; /* by enum settled */
+	int64_t n_settled[N_SETTLED], n_ended; /* by enum settled */
 };
 
 /* ---- a worker that slept past its lease must not act ---- */
@@ -160,28 +161,9 @@ static void parked(void *owner, const struct parking *parking)
 		fleet_add_orphan(((struct worker *)owner)->fleet);
 }
 
-static size_t bytes_held(const struct worker *w)
-{
-	return runs_bytes(w->runs) + publisher_bytes(w->publisher);
-}
-
-/* An event that the broker does not take holds its place: memory has an end. */
-static int64_t n_free(const struct worker *w)
-{
-	const int64_t n =
-		w->settings->in_flight - runs_placed(w->runs) - publisher_count(w->publisher);
-
-	return bytes_held(w) < BYTES_IN_MEMORY ? MAX(n, 0) : 0;
-}
-
 static struct room room(void *owner)
 {
-	const struct worker *w = owner;
-	const int64_t n_over = MAX(runs_placed(w->runs) - w->settings->in_flight, 0);
-	const bool has_bytes = bytes_held(w) < BYTES_IN_MEMORY + BYTES_SPARE;
-
-	return (struct room){.n_free = n_free(w) - fleet_n_orphans(w->fleet),
-			     .n_spare = has_bytes ? spare_places(w->settings) - n_over : 0};
+	return room_for_new_jobs(&((struct worker *)owner)->holders);
 }
 
 static const struct run_hooks hooks = {
@@ -205,7 +187,11 @@ static void on_record(void *owner, const struct record *m)
 	w->turn_bytes += m->key.n + m->value.n;
 	marks_begin(w->marks, m->topic, m->partition, m->offset);
 	w->n_unsettled++;
-	runs_message(w->runs, m, fleet_strikes(w->fleet, m->topic, m->partition, m->offset));
+	const int n_strike = fleet_strikes(w->fleet, m->topic, m->partition, m->offset);
+	if (str_is(m->topic, w->decisions_topic) && n_strike < STRIKES_MAX)
+		cases_message(w->cases, m);
+	else
+		runs_message(w->runs, m, n_strike);
 }
 
 static int64_t on_assigned(void *owner, struct str topic, int32_t partition)
@@ -304,7 +290,7 @@ static bool is_full(void *owner)
 {
 	const struct worker *w = owner;
 
-	return w->state == LEAVING || bytes_held(w) >= BYTES_IN_MEMORY;
+	return w->state == LEAVING || room_lacks_bytes(&w->holders);
 }
 
 static void held(void *owner, struct buf *keys)
@@ -323,8 +309,16 @@ static void on_batches(void *owner, const struct stopped_batch *stopped, int n)
 		runs_set_batches(w->runs, stopped, n);
 }
 
-static const struct fleet_events fleet_events = {on_ready,	  on_fenced, on_orphan_job,
-						 on_orphan_event, is_full,   held};
+static void alarms(void *owner, struct buf *lines)
+{
+	const struct worker *w = owner;
+
+	if (w->runs)
+		runs_alarms(w->runs, lines);
+}
+
+static const struct fleet_events fleet_events = {
+	on_ready, on_fenced, on_orphan_job, on_orphan_event, is_full, held, alarms};
 
 static bool in_memory(void *owner, int64_t job_no, struct str what)
 {
@@ -368,10 +362,14 @@ static void log_progress(const struct worker *w, const char *event)
 static void close_work(struct worker *w)
 {
 	monitor_free(w->monitor);
+	cases_free(w->cases);
 	publisher_free(w->publisher);
 	trail_free(w->trail);
 	runs_free(w->runs);
+	spend_free(w->spend);
+	w->spend = NULL;
 	w->monitor = NULL;
+	w->cases = NULL;
 	w->publisher = NULL;
 	w->trail = NULL;
 	w->runs = NULL;
@@ -407,6 +405,7 @@ static void stop(struct worker *w, const char *why)
 	log_info("worker_stopping", L_STR("why", why), L_INT("n_in_flight", runs_count(w->runs)));
 	w->state = STOPPING;
 	runs_stop(w->runs);
+	cases_stop(w->cases);
 	notify("STOPPING=1");
 	monitor_stopping(w->monitor);
 	timer_start(w->limit, w->settings->drain_ms, 0);
@@ -442,8 +441,7 @@ static void on_drained(void *owner, bool drained, int64_t n_left)
 static bool may_take_jobs(const struct worker *w)
 {
 	return w->state == WORKING && !w->n_uncounted && fleet_knows_batches(w->fleet) &&
-	       publisher_count(w->publisher) < w->settings->in_flight &&
-	       runs_count(w->runs) - runs_placed(w->runs) < PASSING_MAX;
+	       room_to_pass(&w->holders);
 }
 
 /* Each unsettled message may need a second number, for its dead letter. */
@@ -451,7 +449,7 @@ static bool may_read(const struct worker *w)
 {
 	return may_take_jobs(w) && trail_is_up(w->trail) && fleet_may_act(w->fleet) &&
 	       trail_bytes(w->trail) <= BYTES_QUEUED &&
-	       bytes_held(w) < BYTES_IN_MEMORY + 2 * BYTES_SPARE &&
+
 	       fleet_n_numbers(w->fleet) >= w->n_unsettled + 2 && !runs_wait_for_profile(w->runs);
 }
 
@@ -481,10 +479,10 @@ static void turn(void *owner)
 		return;
 	lease_extend(fleet_lease_until_mono_ms(w->fleet));
 	if (may_take_jobs(w))
-		fleet_adopt(w->fleet, (int)MIN(n_free(w), ADOPTED_MAX));
+		fleet_adopt(w->fleet, room_for_orphans(&w->holders));
 	take_records(w);
 	if (w->state == STOPPING && !runs_busy(w->runs) && !publisher_count(w->publisher) &&
-	    trail_is_idle(w->trail))
+	    trail_is_idle(w->trail) && !cases_busy(w->cases))
 		leave(w);
 }
 
@@ -522,6 +520,8 @@ static void tick(void *owner)
 		return;
 	runs_set_fleet(w->runs, fleet_n_alive(w->fleet));
 	runs_sweep(w->runs);
+	if (!w->n_uncounted)
+		cases_tick(w->cases);
 	if (++w->n_tick % 2 == 0 && !w->n_uncounted)
 		blame_collect(w->blame, on_blame, w);
 	if (w->n_tick % FILE_TICKS == 0)
@@ -562,13 +562,16 @@ static enum status ask_cluster(struct worker *w, struct err *err)
 static enum status open_kafka(struct worker *w, struct err *err)
 {
 	const struct settings *s = w->settings;
+	int n_topic;
+	const char *const *topic = topics_read(s, &n_topic);
 	const struct consumer_config c = {.brokers = s->kafka_brokers,
 					  .group = s->kafka_group,
-					  .topic = s->job_topic,
-					  .n_topic = s->n_job_topic,
+					  .topic = topic,
+					  .n_topic = n_topic,
 					  .option = s->kafka_option,
 					  .n_option = s->n_kafka_option};
 
+	w->decisions_topic = topic[0];
 	enum status status = ask_cluster(w, err);
 	if (status != ST_OK)
 		return status;
@@ -586,6 +589,7 @@ static void open_fleet(struct worker *w)
 		.host = host,
 		.version = DRAFTMILL_VERSION,
 		.topics = arena_printf(w->arena, "%s* of cluster %s", prefix, w->cluster).p,
+		.day_micro_usd = w->settings->day_micro_usd,
 		.lease_ms = w->settings->lease_ms};
 
 	gethostname(host, sizeof(host) - 1);
@@ -608,6 +612,7 @@ static enum status open_all(struct worker *w, struct err *err)
 		     w); /* before the trail's: what a turn makes goes out with it */
 	w->trail = c.trail =
 		trail_open(w->reactor, w->settings->database_conninfo, &trail_events, w);
+	w->spend = c.spend = spend_new(w->reactor, w->trail, w->metrics);
 	w->models = c.models =
 		models_open(w->reactor, (int)(w->settings->in_flight + spare_places(w->settings)));
 	w->marks = marks_new(on_raised, w);
@@ -626,6 +631,17 @@ static enum status open_all(struct worker *w, struct err *err)
 	if (s != ST_OK)
 		return s;
 	open_fleet(w);
+	w->cases = cases_new(&(struct cases_config){.reactor = w->reactor,
+						    .settings = w->settings,
+						    .profiles = w->profiles,
+						    .fleet = w->fleet,
+						    .runs = w->runs,
+						    .publisher = w->publisher,
+						    .blame = w->blame,
+						    .metrics = w->metrics,
+						    .settled = settled,
+						    .owner = w});
+	w->holders = (struct holders){w->settings, w->runs, w->cases, w->publisher, w->fleet};
 	w->monitor =
 		monitor_new(&(struct monitored){w->reactor, w->settings, w->metrics, w->runs,
 						w->consumer, w->fleet, w->trail, w->publisher});

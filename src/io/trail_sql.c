@@ -25,6 +25,12 @@ static const struct table mark_table = TABLE("intake_mark",
 static const struct table same_table = TABLE("step",
 	COLUMN(BIGINT, struct step_row, job_no), COLUMN(INTEGER, struct step_row, step_no),
 	COLUMN(SHA, struct step_row, hash));
+static const struct table slice_table = TABLE("slice",
+	COLUMN(BIGINT, struct slice_row, worker_id), COLUMN(BIGINT, struct slice_row, slice_no),
+	COLUMN(BIGINT, struct slice_row, commit_no), COLUMN(TEXT, struct slice_row, batch),
+	COLUMN(BIGINT, struct slice_row, spent), COLUMN(BIGINT, struct slice_row, reserved),
+	COLUMN(BIGINT, struct slice_row, sent), COLUMN(BIGINT, struct slice_row, refused),
+	COLUMN(BOOLEAN, struct slice_row, draws), COLUMN(BOOLEAN, struct slice_row, draws_ahead));
 /* clang-format on */
 
 /* Looked up by `= any` and joined by hash: the worker role's settings allow no nested loop. */
@@ -142,6 +148,15 @@ static const struct spec {
 		  .conflict = " on conflict (cluster, topic, part) do update"
 			      " set next_offset = excluded.next_offset"
 			      " where intake_mark.next_offset < excluded.next_offset"},
+	[SLICE] = {.name = "slice",
+		   .table = &slice_table,
+		   .n_param = 10,
+		   .sql = "select t.n, d.* from unnest($1::bigint[], $2::bigint[], $3::bigint[],"
+			  " $4::text[], $5::bigint[], $6::bigint[], $7::bigint[], $8::bigint[],"
+			  " $9::boolean[], $10::boolean[]) with ordinality as t (worker, slice_no,"
+			  " commit_no, batch, spent, reserved, sent, refused, draws, ahead, n),"
+			  " draftmill.draw_money(worker, slice_no, commit_no, batch, spent,"
+			  " reserved, sent, refused, draws, ahead) d"},
 };
 
 enum { COLUMNS_MAX = 48, ARRAYS_BYTES_MAX = 256 << 20 };
@@ -166,14 +181,7 @@ struct trail_sql {
 /* insert into step (job_no, ..) select * from unnest($1::bigint[], ..) as t (job_no, ..) where .. order by .. on conflict .. */
 static void write_insert(struct buf *sql, const struct spec *s, bool again)
 {
-	const struct table *t = s->table;
-	struct buf names = BUF(4096);
-	for (int i = 0; i < t->n_column; i++)
-		buf_printf(&names, "%s\"%s\"", i ? ", " : "", t->column[i].name);
-	buf_printf(sql, "insert into draftmill.%s (%s) select * from unnest(", t->name, names.p);
-	for (int i = 0; i < t->n_column; i++)
-		buf_printf(sql, "%s$%d::%s[]", i ? ", " : "", i + 1, array_type(t->column[i].type));
-	buf_printf(sql, ") as t (%s)", names.p);
+	row_insert(sql, s->table);
 	if (s->where)
 		buf_printf(sql, " where %s", s->where);
 	if (s->order)
@@ -182,7 +190,6 @@ static void write_insert(struct buf *sql, const struct spec *s, bool again)
 		buf_puts(sql, s->conflict);
 	else if (again)
 		buf_puts(sql, OR_NOTHING);
-	buf_release(&names);
 }
 
 struct trail_sql *trail_sql_new(void)
