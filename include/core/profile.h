@@ -67,6 +67,7 @@ struct model {		     /* capability row */
 	enum tier tier;		    /* that is asked for */
 	int64_t flex_price_percent; /* of `price`, where that tier has answered */
 	/* Of the settings, no part of a profile; 0: none */
+	struct str family;   /* models of one family do not judge each other */
 	struct str fallback; /* the name of a standard row */
 	int64_t sunset_ms;   /* Unix time from which on it is not served */
 	int64_t requests_per_minute, tokens_per_minute,
@@ -91,6 +92,12 @@ enum { ITERATIONS_MAX = 5, FIELDS_MAX = 8, CANDIDATES_MAX = 2 };
 struct candidate_texts {		     /* in one language */
 	struct str approach[CANDIDATES_MAX]; /* how each is to be written */
 	struct str compare;		     /* template, see core/prompt.h */
+};
+
+/* What the desk calls a fact or a field. */
+struct name_label {
+	struct str name;
+	struct str text[N_LANGUAGES]; /* absent: the name itself */
 };
 
 struct profile {
@@ -124,6 +131,8 @@ struct profile {
 	int n_category;
 	const struct str *constraint; /* sentences that generator and critic both see */
 	int n_constraint;
+	const struct name_label *label;
+	int n_label;
 	const struct check *check;
 	int n_check;
 	const struct str *

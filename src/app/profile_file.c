@@ -64,6 +64,7 @@ static const struct profile_key keys[] = {
 	KEY("iterations_over_3", PLAIN, "false"),
 	KEY("categories", TEXTS, NULL),
 	KEY("constraints", TEXTS, NULL),
+	{.key = "labels", .kind = MAPS, .optional = true},
 	KEY("checks", MAPS, NULL),
 	KEY("tools", MAPS, NULL),
 	{.key = "fields", .kind = TEXTS, .optional = true},
@@ -176,6 +177,12 @@ static struct str read_prompt(struct arena *a, const struct settings *settings,
 				  : false)
 		faults_add(faults, path, "%s", err.text);
 	return text;
+}
+
+struct str template_read(struct arena *a, const struct settings *settings, enum language language,
+			 const char *name, struct faults *faults)
+{
+	return read_prompt(a, settings, language, name, TEMPLATE, faults);
 }
 
 /* Whether each role's file is named so that it lies in prompts/. */

@@ -191,7 +191,6 @@ def test_a_batch_pauses_itself_over_30_percent_and_only_once(stack):
     (event,) = wait_until(lambda: events(stack.workers[-1], "batch_paused_itself"))
     assert (event["batch"], event["commonest_reason"]) == ("bad", "refused")
     assert "The commonest reason is refused: " in operator(stack, "batch")
-    print(operator(stack, "batch"))
     operator(stack, "batch", "resume", "bad")
     submit(stack, "bad", many("bad-more", 5, "refused"), "--wait")
     time.sleep(1)
