@@ -4,21 +4,28 @@
  */
 #include "submit_private.h"
 
+#include "base/clock.h"
+
+#include <poll.h>
+
+/* A run waits so long in all for the jobs of a batch that was cancelled a moment ago. */
+enum { ENDING_POLL_MS = 250, ENDING_WAIT_MS = 5000 };
+
 /* $1: the keys of revision 0. Returns all revisions by the place in $1, the newest first. Arrays
  * are compared with `any`, so that an index serves however the role's plans are set. */
 /* clang-format off */
 static const char known_sql[] =
 	"with k as materialized (select * from draftmill.job_key "
-	"    where key = any($1::uuid[]) or (revision > 0 and round = 0 and first_key = any($1))), "
-	"  cancelled as materialized (select job_no from draftmill.outcome "
-	"    where job_no = any(array(select job_no from k)) and stop_reason = 'cancelled') "
-	"select w.n - 1, k.revision, encode(k.sha, 'hex'), k.job_no, cancelled.job_no "
-	"from unnest($1) with ordinality w(key, n) "
-	"  join k on w.key = case k.revision when 0 then k.key else k.first_key end "
-	"  left join cancelled using (job_no) "
-	"order by w.n, k.revision desc";
+	"    where key = any($1::uuid[]) or ((revision > 0 or round > 0) and first_key = any($1))), "
+	"  r as (select *, first_value(job_no) over "
+	"    (partition by first_key, revision order by round desc) as last_round_no from k) "
+	"select w.n - 1, revision, encode(sha, 'hex'), job_no, draftmill.why_no_text(last_round_no) "
+	"from unnest($1) with ordinality w(key, n) join r on r.first_key = w.key and round = 0 "
+	"order by w.n, revision desc";
 /* clang-format on */
-enum { PLACE, REVISION, SHA, JOB_NO, CANCELLED };
+enum { PLACE, REVISION, SHA, JOB_NO, WHY_NO_TEXT };
+
+static const char cancelled_sql[] = "select batch from draftmill.batch where state = 'cancelled'";
 
 static void set_key(struct item *item, const struct job *job, int64_t revision)
 {
@@ -40,6 +47,24 @@ static bool matches(const struct item *item, const struct pg_rows *rows, int row
 	       memcmp(sha, item->sha, SHA_BYTES) == 0;
 }
 
+/* Whether the known job leaves room for a new one. After an expiry that needs a new deadline. */
+static bool gives_way(const struct job *job, const struct pg_rows *rows, int row)
+{
+	const struct str why = pg_text(rows, row, WHY_NO_TEXT);
+	const bool has_time = !job->not_after_ms || job->not_after_ms > clock_unix_ms();
+
+	return !is_erased(rows, row) &&
+	       (str_is(why, "void") || (str_is(why, "expired") && has_time));
+}
+
+static bool has_ending(const struct pg_rows *rows, int from, int to)
+{
+	for (int row = from; row < to; row++)
+		if (str_is(pg_text(rows, row, WHY_NO_TEXT), "ending"))
+			return true;
+	return false;
+}
+
 /* Decides on item @i, whose known revisions are the rows [@from, @to). */
 static void decide(struct submit *s, struct chunk *c, int i, const struct pg_rows *rows, int from,
 		   int to)
@@ -51,13 +76,21 @@ static void decide(struct submit *s, struct chunk *c, int i, const struct pg_row
 
 	if (line->job.revision > newest) /* the sender asks for a new revision */
 		return;
+	if (has_ending(rows, from, to)) {
+		item->state = ITEM_OVER;
+		s->counts->n_undelivered++;
+		submit_say(s, item, "not sent",
+			   "a worker has yet to end its last job; submit it again");
+		return;
+	}
 	for (int row = from; row < to; row++) {
 		const bool is_named =
 			line->has_revision && pg_int(rows, row, REVISION) == line->job.revision;
 
-		if (pg_text(rows, row, CANCELLED).p && !is_erased(rows, row))
-			continue;
-		if (standing < 0 || (is_named && matches(item, rows, row)))
+		if (standing < 0 && !gives_way(&line->job, rows, row))
+			standing = row;
+		if (standing >= 0 && is_named && matches(item, rows, row) &&
+		    !matches(item, rows, standing))
 			standing = row;
 	}
 	if (standing >= 0 && matches(item, rows, standing)) {
@@ -79,21 +112,54 @@ static void decide(struct submit *s, struct chunk *c, int i, const struct pg_row
 	}
 }
 
+/* Workers would cancel such a job at once, and each run would use up a revision. */
+static void refuse_cancelled(struct submit *s, struct chunk *c, struct str batch)
+{
+	for (int i = 0; i < c->n; i++) {
+		struct item *item = c->item[i];
+
+		if (item->state != ITEM_READ || !str_eq(c->line[i].job.batch, batch))
+			continue;
+		item->state = ITEM_OVER;
+		s->counts->n_invalid++;
+		s->counts->n_revised -= memcmp(item->key, item->line_key, UUID_BYTES) != 0;
+		if (!s->has_told_cancelled)
+			submit_say(
+				s, NULL, batch.p,
+				"this batch is cancelled and takes no jobs; choose another --batch");
+		s->has_told_cancelled = true;
+	}
+}
+
+static enum status ask_known(struct submit *s, const char *keys, struct pg_rows **rows,
+			     struct err *err)
+{
+	enum status status;
+
+	while ((status = pg_query(s->pg, known_sql, &keys, 1, rows, err)) == ST_OK &&
+	       has_ending(*rows, 0, pg_n(*rows)) && s->ending_waited_ms < ENDING_WAIT_MS) {
+		pg_rows_free(*rows);
+		*rows = NULL;
+		poll(NULL, 0, ENDING_POLL_MS);
+		s->ending_waited_ms += ENDING_POLL_MS;
+	}
+	return status;
+}
+
 enum status submit_find_known(struct submit *s, struct chunk *c, struct err *err)
 {
 	struct buf keys = BUF(2 * CHUNK * UUID_TEXT);
-	struct pg_rows *rows;
+	struct pg_rows *rows = NULL, *cancelled = NULL;
 
 	for (int i = 0; i < c->n; i++)
 		set_key(c->item[i], &c->line[i].job, 0);
 	put_keys(&keys, c->item, c->n);
 	for (int i = 0; i < c->n; i++)
 		memcpy(c->item[i]->key, c->line[i].key, UUID_BYTES);
-	enum status status =
-		pg_query(s->pg, known_sql, (const char *const[]){keys.p}, 1, &rows, err);
+	enum status status = pg_query(s->pg, cancelled_sql, NULL, 0, &cancelled, err);
+	if (status == ST_OK)
+		status = ask_known(s, keys.p, &rows, err);
 	buf_release(&keys);
-	if (status != ST_OK)
-		return status;
 	for (int from = 0, to = 0; from < pg_n(rows); from = to) {
 		const int64_t place = pg_int(rows, from, PLACE);
 
@@ -101,6 +167,9 @@ enum status submit_find_known(struct submit *s, struct chunk *c, struct err *err
 			to++;
 		decide(s, c, (int)place, rows, from, to);
 	}
+	for (int i = 0; i < pg_n(cancelled) && status == ST_OK; i++)
+		refuse_cancelled(s, c, pg_text(cancelled, i, 0));
+	pg_rows_free(cancelled);
 	pg_rows_free(rows);
-	return ST_OK;
+	return status;
 }

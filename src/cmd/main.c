@@ -19,6 +19,8 @@
 
 /* clang-format off */
 static const struct command *const commands[] = {
+	&again_command,
+	&batch_command,
 	&check_config_command,
 	&check_text_command,
 	&desk_command,
