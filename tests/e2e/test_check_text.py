@@ -63,10 +63,10 @@ def test_a_profile_is_enough_and_a_job_gives_its_variables(check, tmp_path):
     assert "the job gives no value for" in lacking[0]["detail"]
     variables = {"customer": "Baker", "plan": "Team", "reference": "R-2001", "segment": "continuing"}
     path = tmp_path / "job.json"
-    path.write_text(json.dumps({"task": "Tell it.", "variables": variables, "checks": [NO_COMMA]}))
+    path.write_text(json.dumps({"task": "The price stays until May.", "variables": variables, "checks": [NO_COMMA]}))
     done = check("--profile", "customer-letter", "--job", str(path), input=LETTER, status=1)
     assert done.stdout.startswith("-: 1 of ") and "red  no-comma: has a comma, at 1:11" in done.stdout
-    path.write_text(json.dumps({"profile": "customer-letter", "task": "Tell it.", "variables": variables}))
+    path.write_text(json.dumps({"profile": "customer-letter", "task": "The price stays until May.", "variables": variables}))
     assert check("--job", str(path), input=LETTER).stdout.startswith("-: 0 of ")
 
 

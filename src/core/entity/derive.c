@@ -300,7 +300,7 @@ static bool gives_duration(const struct operand *x, const struct operand *y, con
 	const int days = days_between(x, y);
 	const struct operand end = at_month_end(y);
 	if (lasts(&wanted, days) ||
-	    ((int)x->value % ENTITY_MONTH == 0 && lasts(&wanted, days_between(x, &end))))
+	    ((int)x->value % ENTITY_MONTH == 0 && lasts(&wanted, days_between(x, &end) + 1)))
 		return true;
 	if (in_months) /* whole months or years, as in an age */
 		return floor(days / MEAN_MONTH_DAYS * wanted.figure / wanted.value) ==
