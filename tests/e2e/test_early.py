@@ -4,11 +4,12 @@ import pathlib
 
 import pytest
 import verify
-from jobs import QUICK_GROUP, QUICK_MODEL, drain, ends, job, send
+from jobs import QUICK_GROUP, QUICK_MODEL, drain, ends, events, job, send
 from stack import HELD_MS, Stack, own_config, wait_until
 
 LETTER = ("Dear Baker,\n\nYour Team plan is filed as R-{id}. You should have read our last message "
-          "before asking again.\n\nKind regards,\nThe Customer Team")
+          "before asking again." + " We are here for you." * 80 +
+          "\n\nKind regards,\nThe Customer Team")
 
 
 @pytest.fixture(scope="module")
@@ -31,8 +32,8 @@ def mail(id, case, **more):
 
 def kinds(stack, id):
     """Of the first copies, as they stand on the topic."""
-    events = (json.loads(record.value) for record in stack.consume("draftmill.results"))
-    return list({e["event_id"]: e["kind"] for e in events if e["job"]["id"] == id}.values())
+    found = (json.loads(record.value) for record in stack.consume("draftmill.results"))
+    return list({e["event_id"]: e["kind"] for e in found if e["job"]["id"] == id}.values())
 
 
 def test_the_edits_turn_the_draft_into_the_text(stack):
@@ -63,11 +64,13 @@ def test_the_order_holds_when_another_worker_has_the_earlier_events(stack, has_e
     def queue():
         return {what for what, in stack.sql("SELECT what FROM draftmill.todo")}
 
-    # The first worker's producer keeps all that it gets.
-    first = stack.start_worker(env={"DRAFTMILL_KAFKA_OPTIONS_LINGER_MS": "250000"})
+    # The first worker's producer refuses the long draft. The short edits must not overtake it.
+    first = stack.start_worker(env={"DRAFTMILL_KAFKA_OPTIONS_MESSAGE_MAX_BYTES": "1500"})
     stack.model.control(latency_ms=0 if has_ended else HELD_MS)
     send(stack, job(id, "tone", draft=LETTER.format(id=id)))
     wait_until(lambda: {"draft", "outcome" if has_ended else "run"} <= queue())
+    n_refused = len(events(first, "event_refused"))
+    wait_until(lambda: len(events(first, "event_refused")) > n_refused)
     first.kill()
     assert kinds(stack, id) == []
     stack.sql("UPDATE draftmill.todo SET worker_id = -1 WHERE what IN ('draft', 'edits.1')")
