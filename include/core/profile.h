@@ -67,6 +67,7 @@ struct model {		     /* capability row */
 	enum tier tier;		    /* that is asked for */
 	int64_t flex_price_percent; /* of `price`, where that tier has answered */
 	/* Of the settings, no part of a profile; 0: none */
+	struct str family;   /* models of one family do not judge each other */
 	struct str fallback; /* the name of a standard row */
 	int64_t sunset_ms;   /* Unix time from which on it is not served */
 	int64_t requests_per_minute, tokens_per_minute,

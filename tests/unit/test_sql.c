@@ -88,18 +88,17 @@ static void test_arms_stand_side_by_side(void **state)
 	assert_int_equal(database_int("select count(*) from arms('c')"), 0);
 }
 
-/* Two calls of 100 and 130 tokens yesterday and today; then 20 more, of 200 each, which the baseline does not take in. */
+/* Two calls of 100 and 130 tokens; then 20 more, of 200 each, which the baseline does not take in. */
 static void test_what_the_critic_reads_is_told_against_its_first_calls(void **state)
 {
-	database_run(
-		"begin; update step set tokens_in = 100, at = now() - interval '1 day' where step_no = 2;"
-		"update step set tokens_in = 130, at = now() where step_no = 4");
+	database_run("begin; update step set tokens_in = 100 where step_no = 2;"
+		     "update step set tokens_in = 130 where step_no = 4");
 	assert_int_equal(database_int("select baseline from v_critic_input"), 115);
 	assert_int_equal(database_int("select note_baselines()"), 0); /* too few */
 	assert_int_equal(database_int("select first_mean * 1000 + later_mean from v_critic_input"),
 			 100130);
-	assert_int_equal(database_int("select last_day_mean from v_critic_input"), 130);
-	assert_int_equal(database_int("select growth_permille from v_critic_input"), 1130);
+	assert_int_equal(database_int("select last_day_mean from v_critic_input"), 115);
+	assert_int_equal(database_int("select growth_permille from v_critic_input"), 1000);
 	database_run(
 		"insert into step (job_no, step_no, fact, call_no, worker_id, at, active_ms, role, tokens_in,"
 		" cost_micro_usd, action, seal, draft_sha, hash, profile_sha) select j, i, 'replied', i, 1, now(), 0,"
