@@ -603,7 +603,7 @@ begin
 	d := standing_decision(number);
 	if d.n = decision_n and not exists (select from case_end where job_no = number) then
 		perform add_revocation(d, case when checks is null then 'unchecked' else 'red_check' end,
-			coalesce(why_red(checks), 'The worker cannot read the job or its profile version.'));
+			coalesce(why_red(checks), 'The worker could not check the text. Its log says why.'));
 	end if;
 	return decision_by_id(d.decision_id);
 end $$;

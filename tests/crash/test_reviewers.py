@@ -6,6 +6,7 @@ import contextlib
 import json
 import os
 import random
+import signal
 import threading
 import time
 
@@ -23,6 +24,7 @@ name: quick
 mode: oneshot
 models: {generator: drafting, critic: critiquing}
 categories: [tone]
+limits: {micro_usd: 400000}
 stakes: high
 checks: [{name: promises, type: forbidden, terms: [guaranteed]}]
 """
@@ -108,7 +110,10 @@ def stack_with_cases():
 def wait_for_rows(stack, table, n):
     """Also starts workers for those that have ended, as systemd would."""
     def has_them():
-        stack.bury(*(worker for worker in stack.workers if not worker.alive))
+        ended = [worker for worker in stack.workers if not worker.alive]
+        for worker in ended:
+            assert worker.wait() in (-signal.SIGKILL, os.EX_TEMPFAIL), worker.log()[-3000:]
+        stack.bury(*ended)
         if sum(worker.alive for worker in stack.workers) < 2:
             stack.start_worker()
         return stack.sql(f"SELECT count(*) FROM draftmill.{table}")[0][0] >= n
@@ -171,4 +176,3 @@ def test_one_decision_holds_for_each_case_and_none_is_lost():
             if must_hold:
                 text = drafts[one["job_no"]] if one["verdict"] == "approve" else one.get("text")
                 assert reviewed[id].get("text") == text and not is_red
-        assert not [worker for worker in stack.workers if "Sanitizer" in worker.log()]

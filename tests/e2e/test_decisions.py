@@ -2,6 +2,7 @@
 import contextlib
 import datetime
 import json
+import pathlib
 import uuid
 
 import psycopg2
@@ -9,7 +10,7 @@ import pytest
 import verify
 from cases import REVIEWER, case_of, decide, message, set_undo_seconds, state_of, undo, wait_settled
 from jobs import drain, events, job, send
-from stack import wait_until
+from stack import own_config, wait_until
 
 NEVER = 3600  # an undo time that no test waits for
 KIND, RED = " Thank you.", " This is guaranteed."  # The second fails the check `forbidden`.
@@ -252,6 +253,32 @@ def test_a_rebuilt_queue_comes_to_the_same(stack, worker):
     drain(stack)
     assert [end_of(stack, case)[1]["why"] for case in (due, again)] == ["approve", "again"]
     assert case_of(stack, "rebuilt-1") == undone
+
+
+def test_an_edit_is_checked_by_the_pinned_version_and_not_by_todays(stack, worker):
+    red, green = new_case(stack, "pinned-red"), new_case(stack, "pinned-green")
+    assert worker.terminate() == 0
+    config = own_config(stack.folder)
+    profile = pathlib.Path(config).parent / "profiles/customer-letter.yaml"
+    assert "guaranteed" in profile.read_text()
+    profile.write_text(profile.read_text().replace("guaranteed", "Thank you"))
+    answers = [decide(stack, case, "edit", text=case.text + more) for case, more in ((red, RED), (green, KIND))]
+    drain(stack, env={"DRAFTMILL_CONFIG": config})
+    assert [state_of(stack, one.decision_id)[0] for one in answers] == ["refused", "final"]
+
+
+def test_an_edit_that_crashes_three_workers_is_refused(stack, worker):
+    case = new_case(stack, "deadly")
+    assert worker.terminate() == 0
+    answer = decide(stack, case, "edit", text=case.text + " Boom.")
+    crashing = {"DRAFTMILL_FAILPOINT": "edit:Boom"}
+    for _ in range(3):
+        victim = stack.start_worker(env=crashing)
+        assert victim.wait() != 0
+        stack.bury(victim)
+    stack.start_worker(env=crashing)
+    assert wait_until(lambda: case_of(stack, "deadly")) == case
+    assert state_of(stack, answer.decision_id) == ("refused", "unchecked")
 
 
 def test_the_trail_and_the_topics_agree(stack):
