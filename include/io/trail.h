@@ -58,7 +58,8 @@ void trail_free(struct trail *); /* not from one of its callbacks; those still o
 
 struct intake {
 	const struct job_row *job;
-	uint8_t key[UUID_BYTES];       /* job_key() */
+	uint8_t key[UUID_BYTES]; /* job_key() */
+	int64_t replaces;	 /* a job, or 0. If that job stays, this one is STORED_DUPLICATE */
 	const struct step_rows *first; /* may end the job at once */
 	const struct profile *profile; /* its row is made if it is new to the database */
 };
@@ -81,6 +82,9 @@ void trail_attempt(struct trail *, const struct attempt_row *, stored_fn *, void
 #define PARKED_FOR_BUDGET "budget"     /* its call does not fit into its batch's budget */
 #define PARKED_FOR_DAY "day"	       /* its call does not fit into spend.day_usd */
 #define PARKED_FOR_FLEX "flex"	       /* the slow tier has no room */
+#define PARKED_FOR_PAUSE "pause"       /* its batch is paused */
+#define PARKED_FOR_TURN "turn"	       /* memory was full, and its batch had its share */
+#define LANE_KEY "lane/"	       /* begins the keys of these two */
 
 struct parking {
 	int64_t job_no, worker_id;

@@ -269,10 +269,10 @@ static void replay_turn(struct run *r)
 	if (status != ST_OK) {
 		log_error("job_diverged", L_INT("job_no", r->job_no), L_STR("why", err.text));
 		r->loop = NULL;
-		end_outside(r, STOP_diverged);
+		end_outside(r, run_is_stopped(r) ? r->stop : STOP_diverged);
 		return;
 	}
-	const bool was_parked = o->was_parked;
+	const bool was_parked = o->was_parked && !o->was_in_lane;
 	leave_replay(r);
 	run_resume(r, &resumed, was_parked);
 }
@@ -281,11 +281,14 @@ void runs_orphan(struct runs *rs, struct orphan_job *o)
 {
 	struct run *r = run_new(rs);
 
-	metrics_add(rs->c.metrics, jobs_taken_over_total, 1, 0);
+	metrics_add(rs->c.metrics, jobs_taken_over_total, !o->was_in_lane, 0);
 	run_set_number(r, o->job->job_no);
 	r->replay = arena_alloc(r->arena, sizeof(*r->replay));
 	r->replay->orphan = o;
 	job_of_row(r, o->job);
+	lane_join(r, o->job->topic);
+	if (o->is_replaced)
+		r->stop = STOP_superseded;
 	r->chain = chain_from(o->n_step ? o->step[o->n_step - 1].hash : o->job->hash);
 	for (int i = 0; i < o->n_attempt; i++)
 		if (o->attempt[i].step_no == o->n_step)

@@ -9,6 +9,7 @@
 #include <unistd.h>
 
 static const char default_path[] = "config/draftmill.yaml";
+static const char system_path[] = "/etc/draftmill/draftmill.yaml";
 static const char installed_path[] = DRAFTMILL_DATADIR "/config/draftmill.yaml";
 static const char env_prefix[] = "DRAFTMILL_";
 
@@ -20,6 +21,8 @@ static const char *find_file(const char *path)
 		path = getenv("DRAFTMILL_CONFIG");
 	if (!path && access(default_path, F_OK) == 0)
 		path = default_path;
+	if (!path && access(system_path, F_OK) == 0)
+		path = system_path;
 	if (!path && access(installed_path, F_OK) == 0)
 		path = installed_path;
 	return path;
@@ -201,6 +204,15 @@ bool settings_read(struct arena *a, const char *path, const struct flag *flag, i
 		read_flag(&r, &flag[i]);
 	settings_finish(&r);
 	return faults->n == n_before;
+}
+
+int settings_topic_rank(const struct settings *s, struct str topic)
+{
+	int rank = 0;
+
+	while (rank < s->n_job_topic - 1 && !str_is(topic, s->job_topic[rank]))
+		rank++;
+	return rank;
 }
 
 const struct model *settings_model(const struct settings *s, struct str name)
