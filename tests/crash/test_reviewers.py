@@ -48,8 +48,8 @@ class Reviewer:
                 cursor = self.connection.cursor()
                 cursor.execute(query, parameters)
                 return [cursor.fetchall()]
-            except psycopg2.Error:
-                if self.connection and not self.connection.closed:
+            except psycopg2.Error as error:
+                if error.pgcode and not error.pgcode.startswith("57P"):  # not a lost connection
                     raise
                 self.connection = None
                 return None
