@@ -17,7 +17,7 @@ HENKIN = "返金を希望します"
 
 @pytest.fixture(scope="module")
 def lenient(tmp_path_factory):
-    """The shipped configuration, with a check for the variables that is soft: rows may be short. For submit alone; workers have the shipped one."""
+    """The shipped configuration, with a check for the variables that is soft: rows may be short."""
     config = tmp_path_factory.mktemp("lenient") / "config"
     shutil.copytree(f"{ROOT}/config", config)
     profile = config / "profiles/customer-letter.yaml"
@@ -151,7 +151,8 @@ def test_numbers_that_are_names_stay_as_written(stack, submit):
     """The profile wants the reference in the text: 00042 is, 42 would not be."""
     columns = "id,reference,phone,code,date,customer,plan,case,task"
     row = '{},"00042",+81312345678,1E5,2024-03-01,Baker,Team,{},Confirm the change.'
-    counts, _, jobs = submit("\n".join([columns, row.format("N-clean", "clean"), row.format("N-missing", "missing")]))
+    counts, _, jobs = submit("\n".join([columns, row.format("N-clean", "clean"), row.format("N-missing", "missing")]),
+                             config=stack.config)
     assert counts == [2, 2, 0, 0]
     written = {"reference": "00042", "phone": "+81312345678", "code": "1E5", "date": "2024-03-01"}
     for variables in by_id(jobs, "N-").values():
@@ -171,6 +172,7 @@ def test_columns_are_found_by_name_and_by_map(stack, submit):
                              "--map", "number=Nr", "--map", "revision=revision", name="jobs.tsv")
     assert counts == [1, 1, 0, 0]
     (one,) = [one for one in jobs if one["id"] == "M-1"]
+    del one["profile_version"]
     assert one == {"profile": "customer-letter", "batch": "b", "id": "M-1", "language": "ja", "revision": 2,
                    "variables": {"topic": "Hello", "number": "M-1"}}
     counts, told, _ = submit("id;x\nM-2;a,b\n", "--map", "y=X", "--delimiter", ";", status=65)
@@ -230,16 +232,14 @@ def test_the_same_file_makes_the_same_ids(stack, submit, name, rows):
 # --- what it says meanwhile
 
 
-def test_dead_letters_of_the_batch_are_listed(stack, submit, tmp_path):
-    """A profile that submit knows and the workers do not."""
-    shutil.copytree(f"{ROOT}/config", tmp_path / "config")
-    shipped = (tmp_path / "config/profiles/customer-letter.yaml").read_text()
-    (tmp_path / "config/profiles/later.yaml").write_text(shipped.replace("name: customer-letter", "name: later"))
+def test_dead_letters_of_the_batch_are_listed(stack, submit):
+    """Only the worker finds out that the database refuses this job."""
+    stack.sql("CREATE INDEX ON draftmill.job ((1 / (id <> 'D-2')::int))")
     worker = stack.start_worker()
-    counts, told, _ = submit("id,profile,customer,plan,reference,case\nD-1,,Baker,Team,R-1,clean\nD-2,later,Baker,Team,R-2,clean\n",
-                             "--wait", "--timeout", str(PATIENCE_S), config=tmp_path / "config/draftmill.yaml", status=65)
+    counts, told, _ = submit("id,profile,customer,plan,reference,case\nD-1,,Baker,Team,R-1,clean\nD-2,,Baker,Team,R-2,clean\n",
+                             "--wait", "--timeout", str(PATIENCE_S), status=65)
     assert counts == [2, 2, 0, 0]
-    assert list(told) == [3] and told[3].startswith("dead letter: unknown_profile: ")
+    assert list(told) == [3] and told[3].startswith("dead letter: poison: ")
     assert worker.terminate() == 0
 
 
