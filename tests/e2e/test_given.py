@@ -44,7 +44,6 @@ def test_the_recipe_does_what_it_says(stack):
     told = {line.split()[0]: stack.draftmill(*line.split()).stdout
             for line in re.findall(r"^    draftmill (.*)", recipe, re.M)}
     assert worker.terminate() == 0
-    print(told["try"], told["show"])
     assert "3 passed" in told["try"]
     assert "DRAFT 0, which came with the job" in told["show"] and "[-You should" in told["show"]
     assert "Your case is R-18. We are glad" in told["texts"] and "Thank you." in told["texts"]
