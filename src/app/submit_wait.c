@@ -164,8 +164,7 @@ void submit_wait(struct submit *s)
 		last = s->counts->n_open == 0 || s->counts->is_paused || status == ST_INVALID ||
 		       clock_mono_ms() >= until;
 		int64_t n_ended = all - s->counts->n_open;
-		if (has_moved || s->in_place)
-			submit_progress(s, n_ended, all, "%lld of %lld ended", (long long)n_ended,
-					(long long)all);
+		submit_progress(s, n_ended, all, "%lld of %lld ended", (long long)n_ended,
+				(long long)all);
 	}
 }

@@ -181,8 +181,10 @@ def test_columns_are_found_by_name_and_by_map(stack, submit):
 
 def test_the_columns_are_told(stack, lenient):
     done = stack.draftmill("submit", *PROFILE, "--config", str(lenient), "--format", "csv", "-", input="id,langauge\nC-1,ja\n")
-    assert done.stderr == ("stdin: of the job: id; variables: langauge; did you mean the job's own? "
-                           '--map language="langauge"\n')
+    columns, cost = done.stderr.splitlines()
+    assert columns == ("stdin: of the job: id; variables: langauge; did you mean the job's own? "
+                       '--map language="langauge"')
+    assert cost.startswith("cost: at most 0.40 USD for 1 new job")
 
 
 @pytest.mark.parametrize("words, said", [
@@ -249,7 +251,8 @@ def test_how_far_it_is(stack, tmp_path):
     path.write_text(json.dumps(job("far-1")) + "\n")
     words = [DRAFTMILL, "submit", *PROFILE, "--config", stack.config, "--wait", "--timeout", "3", str(path)]
     plain = subprocess.run(words, cwd=ROOT, env=stack.environment(), text=True, capture_output=True)
-    assert plain.returncode == 75 and set(plain.stderr.splitlines()) == {"0 of 1 ended"}
+    cost, *progress = plain.stderr.splitlines()
+    assert plain.returncode == 75 and cost.startswith("cost: ") and set(progress) == {"0 of 1 ended"}
     terminal, its_end = pty.openpty()
     with subprocess.Popen(words, cwd=ROOT, env=stack.environment(), stdout=subprocess.PIPE, stderr=its_end, text=True) as child:
         os.close(its_end)
