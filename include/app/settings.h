@@ -87,6 +87,9 @@ struct setting_doc {
 };
 const struct setting_doc *setting_doc_at(int i);
 
+/* The topic's place among the job topics, from 0. An unknown one counts as the last. */
+int settings_topic_rank(const struct settings *, struct str topic);
+
 const struct model *settings_model(const struct settings *, struct str name); /* NULL: none */
 /* The fallback of the row that a profile names; NULL: it has none. */
 const struct model *settings_fallback(const struct settings *, const struct model *named);

@@ -206,6 +206,15 @@ bool settings_read(struct arena *a, const char *path, const struct flag *flag, i
 	return faults->n == n_before;
 }
 
+int settings_topic_rank(const struct settings *s, struct str topic)
+{
+	int rank = 0;
+
+	while (rank < s->n_job_topic - 1 && !str_is(topic, s->job_topic[rank]))
+		rank++;
+	return rank;
+}
+
 const struct model *settings_model(const struct settings *s, struct str name)
 {
 	return str_row(name, s->model, s->n_model);

@@ -8,7 +8,7 @@
 #include "app/monitor.h"
 #include "app/preflight.h"
 #include "app/publish.h"
-#include "app/run.h"
+#include "app/room.h"
 #include "app/topics.h"
 #include "base/clock.h"
 #include "base/log.h"
@@ -49,6 +49,7 @@ struct worker {
 	struct blame *blame;
 	struct metrics *metrics;
 	struct monitor *monitor;
+	struct holders holders;
 	struct timer *watchdog, *tick, *limit; /* limit: of STOPPING, then of LEAVING */
 	bool left, broker_is_silent;	       /* silent: it does not answer the farewell */
 	struct arena *arena;		       /* of what lives as long as the worker */
@@ -59,6 +60,7 @@ struct worker {
 	int n_end;
 
 	int n_tick;
+	int n_unsettled; /* messages that were read and have no row yet */
 	size_t turn_bytes;
 	int n_uncounted; /* crashes found whose strikes are not committed */
 	int64_t last_wake_mono_ms;
@@ -99,7 +101,8 @@ static bool may_call(void *owner)
 {
 	const struct worker *w = owner;
 
-	return may_act(owner) && publisher_bytes(w->publisher) < BYTES_IN_MEMORY;
+	return may_act(owner) && fleet_knows_batches(w->fleet) &&
+	       publisher_bytes(w->publisher) < BYTES_IN_MEMORY;
 }
 
 static int64_t new_number(void *owner)
@@ -122,6 +125,7 @@ static void settled(void *owner, const struct record *m, enum settled how)
 	struct worker *w = owner;
 
 	w->n_settled[how]++;
+	w->n_unsettled--;
 	marks_settle(w->marks, m->topic, m->partition, m->offset);
 }
 
@@ -131,6 +135,7 @@ static void ended(void *owner, const struct step_rows *last)
 	const struct outcome_row *o = last->outcome;
 
 	w->n_ended++;
+	fleet_note_end(w->fleet, o->job_no);
 	log_info("job_ended", L_INT("job_no", o->job_no), L_STRN("outcome", o->outcome),
 		 L_STRN("stop_reason", o->stop_reason), L_INT("n_calls", o->n_calls),
 		 L_INT("cost_micro_usd", o->cost_micro_usd));
@@ -150,7 +155,20 @@ static void dead(void *owner, const struct outbox_row *event, const struct dead_
 	publish(((struct worker *)owner)->publisher, event, letter);
 }
 
+static void parked(void *owner, const struct parking *parking)
+{
+	if (str_is(parking->reason, PARKED_FOR_TURN))
+		fleet_add_orphan(((struct worker *)owner)->fleet);
+}
+
+static struct room room(void *owner)
+{
+	return room_for_new_jobs(&((struct worker *)owner)->holders);
+}
+
 static const struct run_hooks hooks = {
+	.room = room,
+	.parked = parked,
 	.number = new_number,
 	.may_act = may_call,
 	.in_hand = in_hand,
@@ -168,6 +186,7 @@ static void on_record(void *owner, const struct record *m)
 
 	w->turn_bytes += m->key.n + m->value.n;
 	marks_begin(w->marks, m->topic, m->partition, m->offset);
+	w->n_unsettled++;
 	const int n_strike = fleet_strikes(w->fleet, m->topic, m->partition, m->offset);
 	if (str_is(m->topic, w->decisions_topic) && n_strike < STRIKES_MAX)
 		cases_message(w->cases, m);
@@ -271,9 +290,7 @@ static bool is_full(void *owner)
 {
 	const struct worker *w = owner;
 
-	return w->state == LEAVING ||
-	       runs_bytes(w->runs) + cases_bytes(w->cases) + publisher_bytes(w->publisher) >=
-		       BYTES_IN_MEMORY;
+	return w->state == LEAVING || room_lacks_bytes(&w->holders);
 }
 
 static void held(void *owner, struct buf *keys)
@@ -282,6 +299,14 @@ static void held(void *owner, struct buf *keys)
 
 	if (w->runs)
 		runs_held(w->runs, keys);
+}
+
+static void on_batches(void *owner, const struct stopped_batch *stopped, int n)
+{
+	const struct worker *w = owner;
+
+	if (w->runs)
+		runs_set_batches(w->runs, stopped, n);
 }
 
 static void alarms(void *owner, struct buf *lines)
@@ -413,42 +438,35 @@ static void on_drained(void *owner, bool drained, int64_t n_left)
 
 /* ---- turn and tick ---- */
 
-/* An event that the broker does not take holds its place: memory has an end. */
-static int64_t n_free(const struct worker *w)
+static bool may_take_jobs(const struct worker *w)
 {
-	const int64_t n =
-		w->settings->in_flight - runs_count(w->runs) - publisher_count(w->publisher);
-
-	return n > 0 ? n : 0;
+	return w->state == WORKING && !w->n_uncounted && fleet_knows_batches(w->fleet) &&
+	       room_to_pass(&w->holders);
 }
 
-/* Free slots only, so Kafka holds the backlog; orphans go first. A conflict takes a second number. */
-static int n_wanted(const struct worker *w)
+/* Each unsettled message may need a second number, for its dead letter. */
+static bool may_read(const struct worker *w)
 {
-	const int in_memory = runs_count(w->runs) + cases_n_waiting(w->cases);
-	int64_t n = n_free(w) - fleet_n_orphans(w->fleet);
-	const int64_t numbers = (fleet_n_numbers(w->fleet) - in_memory) / 2;
+	return may_take_jobs(w) && trail_is_up(w->trail) && fleet_may_act(w->fleet) &&
+	       trail_bytes(w->trail) <= BYTES_QUEUED &&
 
-	if (w->state != WORKING || w->n_uncounted || !trail_is_up(w->trail) ||
-	    !fleet_may_act(w->fleet) || trail_bytes(w->trail) > BYTES_QUEUED ||
-	    fleet_waits_for_room(w->fleet) || runs_wait_for_profile(w->runs))
-		return 0;
-	n = n < numbers ? n : numbers;
-	n = n < RECORDS_A_TURN ? n : RECORDS_A_TURN;
-	return n > 0 ? (int)n : 0;
+	       fleet_n_numbers(w->fleet) >= w->n_unsettled + 2 && !runs_wait_for_profile(w->runs);
 }
 
-/* By bytes too: a record may be large. */
-static void take_records(struct worker *w, int n)
+/* Urgent topics are read even when memory is full. */
+static void take_records(struct worker *w)
 {
 	int n_taken = 0;
 
 	w->turn_bytes = 0;
-	if (n == 0)
-		consumer_poll(w->consumer, 0);
-	while (n_taken < n && w->turn_bytes < BYTES_A_TURN && !is_full(w) &&
-	       !runs_wait_for_profile(w->runs) && consumer_poll(w->consumer, 1))
-		n_taken++;
+	consumer_poll(w->consumer, 0);
+	for (; n_taken < RECORDS_A_TURN && w->turn_bytes < BYTES_A_TURN && may_read(w); n_taken++) {
+		const bool reads_all = room(w).n_free > 0 || runs_may_read_on(w->runs);
+
+		if (!(reads_all ? consumer_poll(w->consumer, 1)
+				: consumer_poll_urgent(w->consumer)))
+			break;
+	}
 	if (n_taken && consumer_ready(w->consumer))
 		reactor_again(w->reactor);
 }
@@ -460,7 +478,9 @@ static void turn(void *owner)
 	if (w->state == STARTING || w->state == LEAVING)
 		return;
 	lease_extend(fleet_lease_until_mono_ms(w->fleet));
-	take_records(w, n_wanted(w));
+	if (may_take_jobs(w))
+		fleet_adopt(w->fleet, room_for_orphans(&w->holders));
+	take_records(w);
 	if (w->state == STOPPING && !runs_busy(w->runs) && !publisher_count(w->publisher) &&
 	    trail_is_idle(w->trail) && !cases_busy(w->cases))
 		leave(w);
@@ -499,10 +519,7 @@ static void tick(void *owner)
 	if (w->state == STARTING || w->state == LEAVING)
 		return;
 	runs_set_fleet(w->runs, fleet_n_alive(w->fleet));
-	runs_sweep(w->runs, clock_unix_ms());
-	if (w->state == WORKING && !w->n_uncounted &&
-	    publisher_count(w->publisher) < w->settings->in_flight)
-		fleet_adopt(w->fleet, (int)n_free(w));
+	runs_sweep(w->runs);
 	if (!w->n_uncounted)
 		cases_tick(w->cases);
 	if (++w->n_tick % 2 == 0 && !w->n_uncounted)
@@ -578,6 +595,7 @@ static void open_fleet(struct worker *w)
 	gethostname(host, sizeof(host) - 1);
 	w->fleet = fleet_open(w->reactor, &c, &fleet_events, w);
 	fleet_knows(w->fleet, in_memory, w);
+	fleet_watch_batches(w->fleet, on_batches);
 }
 
 static enum status open_all(struct worker *w, struct err *err)
@@ -595,7 +613,8 @@ static enum status open_all(struct worker *w, struct err *err)
 	w->trail = c.trail =
 		trail_open(w->reactor, w->settings->database_conninfo, &trail_events, w);
 	w->spend = c.spend = spend_new(w->reactor, w->trail, w->metrics);
-	w->models = c.models = models_open(w->reactor, (int)w->settings->in_flight);
+	w->models = c.models =
+		models_open(w->reactor, (int)(w->settings->in_flight + spare_places(w->settings)));
 	w->marks = marks_new(on_raised, w);
 	w->tick = timer_new(w->reactor, tick, w);
 	w->limit = timer_new(w->reactor, on_limit, w);
@@ -622,6 +641,7 @@ static enum status open_all(struct worker *w, struct err *err)
 						    .metrics = w->metrics,
 						    .settled = settled,
 						    .owner = w});
+	w->holders = (struct holders){w->settings, w->runs, w->cases, w->publisher, w->fleet};
 	w->monitor =
 		monitor_new(&(struct monitored){w->reactor, w->settings, w->metrics, w->runs,
 						w->consumer, w->fleet, w->trail, w->publisher});
