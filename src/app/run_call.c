@@ -133,6 +133,7 @@ static bool waits_for_money(struct run_call *c)
 	if (c->has_slot)
 		limit_return(c->service->limit, c->call.reserve_tokens);
 	c->has_slot = false;
+	lane_count_slot(r, false);
 	spend_wait(r->runs->c.spend, bill, c->call.no > 0, &r->claim, take_slot, c);
 	return true;
 }

@@ -50,6 +50,9 @@ static void read_map(struct settings_reader *r, const struct yaml *map, struct s
 				       settings_line(r, y)))
 			continue;
 		bool is_section = setting_is_section(key);
+		/* Programs that rewrite YAML turn an empty section into this word. */
+		if (is_section && str_is(y->text, "null"))
+			continue;
 		if (is_section && y->kind == YAML_MAP)
 			read_map(r, y, key);
 		else if (!is_section || y->kind == YAML_LIST || y->text.n > 0)

@@ -32,7 +32,7 @@ def test_1000_jobs_that_force_every_retry_stay_under_the_cap(cap):
         if cap == "day":
             stack.settings["DRAFTMILL_SPEND_DAY_USD"] = str(CAP / 1e6)
         jobs = [job(f"dear-{n}", chance.choice(CASES)) for n in range(1000)]
-        # Small batches, or jobs that end late, do not pause themselves for their escalations.
+        # A batch of under 200 jobs never pauses itself for its escalations.
         if cap == "day":
             assert all(submit(stack, f"dear-{n}", jobs[n::6]).returncode == 0 for n in range(6))
         else:

@@ -87,9 +87,13 @@ bool is_done(struct world *w)
 
 void open_worker(struct world *w, int i, const char *conninfo)
 {
-	static const struct fleet_events events = {on_ready, on_fenced, on_job,
-						   on_event, NULL,	NULL};
-	struct fleet_config config = {conninfo, "host-a", "1.2.3", "", LEASE_MS};
+	static const struct fleet_events events = {
+		.ready = on_ready, .fenced = on_fenced, .job = on_job, .event = on_event};
+	struct fleet_config config = {.conninfo = conninfo,
+				      .host = "host-a",
+				      .version = "1.2.3",
+				      .topics = "",
+				      .lease_ms = LEASE_MS};
 	w->worker[i].fleet = fleet_open(w->reactor, &config, &events, &w->worker[i]);
 }
 
