@@ -53,6 +53,11 @@ language sql stable as $$
 	select 'end', o.outcome, o.stop_reason, 0::bigint
 	where 'end' like wanted and job_round = 0
 	union all
+	-- How long before the start of its last day the job came, in ms. It gives a batch's beginning.
+	select 'age', '', '',
+		(extract(epoch from date_trunc('day', o.at, 'UTC') - taken_at) * 1000)::bigint
+	where 'age' like wanted
+	union all
 	select 'usage', v.kind, '', v.value
 	from (values ('tokens_in', o.tokens_in), ('tokens_cached', o.tokens_cached),
 		('tokens_out', o.tokens_out), ('cost', o.cost_micro_usd)) v (kind, value)
@@ -74,8 +79,9 @@ language sql stable as $$
 	-- generator has nothing to compare.
 	select 'cost', v.kind, '', v.value
 	from (select sum(cost_micro_usd)::bigint as one_shot from draftmill.step
-		where job_no = number and role = 'generator' and step_no <= coalesce((select step_no
-			from draftmill.draft where job_no = number and draft_no = 0), step_no)) s,
+		where job_no = number and job_round = 0 and role = 'generator'
+			and step_no <= coalesce((select step_no from draftmill.draft
+				where job_no = number and draft_no = 0), step_no)) s,
 		lateral (values ('one_shot', s.one_shot),
 			('job', case when s.one_shot is not null then o.cost_micro_usd end),
 			('later_round', case when job_round > 0 then o.cost_micro_usd end)) v (kind, value)
@@ -108,7 +114,8 @@ language sql stable as $$
 	where 'call' like wanted and job_no = number and call_no is not null
 	union all
 	select 'critic_input',
-		case row_number() over (order by step_no) when 1 then 'first' else 'later' end, '', tokens_in
+		case row_number() over (order by step_no) when 1 then 'first' else 'later' end, '',
+		tokens_in
 	from draftmill.step
 	where 'critic_input' like wanted and job_no = number and tokens_in is not null
 		and role || '' = 'critic' -- keeps the planner off the index step_critic
@@ -145,17 +152,20 @@ create function sums_of(queued unsummed[], of_measure text, of_batch text, of_pr
 returns setof day_sum language plpgsql stable security definer
 set search_path = draftmill, pg_temp set plan_cache_mode = force_generic_plan set jit = off
 set enable_seqscan = off set enable_bitmapscan = off set enable_nestloop = on
-set enable_hashjoin = off set enable_mergejoin = off set enable_sort = off set work_mem = '32MB' as $$
+set enable_hashjoin = off set enable_mergejoin = off set enable_sort = off
+set work_mem = '32MB' as $$
 begin
 	return query
 	with jobs as (
 		select * from unnest(queued) q, lateral (
 			select batch, profile, profile_sha, arm, round, at as taken_at from job
 			where job_no = q.job_no limit 1) j
-		where (of_batch is null or batch = of_batch) and (of_profile is null or profile = of_profile)),
+		where (of_batch is null or batch = of_batch)
+			and (of_profile is null or profile = of_profile)),
 	measured as (
 		select j.batch, j.profile, j.profile_sha, j.arm,
-			case when m.measure in ('time', 'wall_time') then week_of(e.day) else e.day end as day, m.*
+			case when m.measure in ('time', 'wall_time') then week_of(e.day) else e.day end as day,
+			m.*
 		from jobs j, lateral (select o, (o.at at time zone 'UTC')::date as day from outcome o
 				where o.job_no = j.job_no limit 1) e,
 			job_measures(coalesce(of_measure, '%'), j.job_no, j.round, j.taken_at, e.o) m
@@ -252,9 +262,8 @@ $$;
 
 -- One row a job that has not ended. It reads the queue and not all jobs.
 create view v_running as
-select t.job_no, j.* from todo t, lateral (
-	select batch, profile, profile_sha, arm, round from job where job_no = t.job_no limit 1) j
-where t.what = 'run';
+select job_no, batch, profile, profile_sha, arm, round, at from todo join job using (job_no)
+where what = 'run';
 
 revoke all on routine queue_for_sums, job_measures, sums_of, sums, batch_sums, sums_are_due,
 	add_to_sums, add_all_to_sums, reset_sums, week_of from public;

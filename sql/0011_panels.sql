@@ -2,7 +2,7 @@
 --
 -- A panel is a function of a batch and a profile, where null means all, and a view of all jobs. It
 -- has rows for each week with jobs. Weeks begin on Monday, UTC. `changed` compares a week with the
--- last one before it that has rows, and is true only where chance is ruled out with 95 % confidence.
+-- last one before it that has rows, and is true only where chance is ruled out at 95 %.
 set role draftmill_owner;
 set search_path = draftmill;
 
@@ -21,7 +21,8 @@ create function shares_differ(k1 float8, n1 float8, k2 float8, n2 float8, z floa
 returns boolean language sql immutable parallel safe set search_path = draftmill as $$
 	select case when n1 >= 10 and n2 >= 10 then
 		k1 / n1 - k2 / n2 > sqrt(margin_below(k1, n1, z) ^ 2 + margin_below(n2 - k2, n2, z) ^ 2)
-		or k2 / n2 - k1 / n1 > sqrt(margin_below(k2, n2, z) ^ 2 + margin_below(n1 - k1, n1, z) ^ 2) end
+		or k2 / n2 - k1 / n1
+			> sqrt(margin_below(k2, n2, z) ^ 2 + margin_below(n1 - k1, n1, z) ^ 2) end
 $$;
 
 -- The squared standard error of a mean. It is null under 30 values, where it cannot be trusted.
@@ -41,8 +42,8 @@ returns bigint language sql immutable parallel safe as $$
 $$;
 
 -- Jobs that their owner took back say nothing about the loop.
-create function is_withdrawn(stop_reason text) returns boolean language sql immutable parallel safe as
-$$ select stop_reason in ('cancelled', 'superseded') $$;
+create function is_withdrawn(stop_reason text) returns boolean
+language sql immutable parallel safe as $$ select stop_reason in ('cancelled', 'superseded') $$;
 
 -- ---- the five panels ----
 
@@ -83,9 +84,11 @@ $$;
 -- win_rate() explains the rate and n_more.
 create function panel_wins(of_batch text default null, of_profile text default null)
 returns table (week date, n_win bigint, n_tie bigint, n_loss bigint, win_percent float8,
-	low_percent float8, high_percent float8, n_more bigint, changed boolean) language sql stable as $$
+	low_percent float8, high_percent float8, n_more bigint, changed boolean)
+language sql stable as $$
 	select weeks.*, r.rate / 10.0, r.low / 10.0, r.high / 10.0, r.n_more,
-		draftmill.shares_differ(n_win, n_win + n_loss, lag(n_win) over w, lag(n_win + n_loss) over w)
+		draftmill.shares_differ(n_win, n_win + n_loss, lag(n_win) over w,
+			lag(n_win + n_loss) over w)
 	from (select draftmill.week_of((at at time zone 'UTC')::date) as week,
 			count(*) filter (where result = 'win') as n_win,
 			count(*) filter (where result = 'tie') as n_tie,
@@ -122,8 +125,10 @@ returns table (week date, n_jobs bigint, job_micro_usd float8, one_shot_micro_us
 	select week, n, job, one_shot, abs(job - lag(job) over w) >= lag(job) over w / 10
 		and abs(job - lag(job) over w) > 1.96 * sqrt(variance + lag(variance) over w)
 	from (select draftmill.week_of(day) as week, sum(n) filter (where kind = 'job') as n,
-			sum(total) filter (where kind <> 'one_shot') / sum(n) filter (where kind = 'job') as job,
-			sum(total) filter (where kind = 'one_shot') / sum(n) filter (where kind = 'job') as one_shot,
+			sum(total) filter (where kind <> 'one_shot') / sum(n) filter (where kind = 'job')
+				as job,
+			sum(total) filter (where kind = 'one_shot') / sum(n) filter (where kind = 'job')
+				as one_shot,
 			draftmill.variance_of_mean(sum(n) filter (where kind = 'job'),
 				sum(total) filter (where kind = 'job'),
 				sum(squares) filter (where kind = 'job')) as variance
@@ -147,7 +152,8 @@ returns table (verdict text, since date, n_texts bigint, n_fixed bigint, n_refin
 	n_better bigint, n_for_person bigint, extra_micro_usd float8, break_even_micro_usd float8,
 	n_more bigint) language sql stable set search_path = draftmill set jit = off as $$
 	with period as (
-		select case when of_batch is null and min(day) <= max(day) - 28 then max(day) - 27 end as since
+		select case when of_batch is null and min(day) <= max(day) - 28
+			then max(day) - 27 end as since
 		from sums('end', of_batch, of_profile)),
 	looped as (
 		select * from (
@@ -167,7 +173,8 @@ returns table (verdict text, since date, n_texts bigint, n_fixed bigint, n_refin
 		from looped),
 	judged as (
 		select count(*) as n_pairs, count(*) filter (where result = 'win') as n_win,
-			count(*) filter (where result = 'loss') as n_loss, array_agg(distinct profile) as profiles
+			count(*) filter (where result = 'loss') as n_loss,
+			array_agg(distinct profile) as profiles
 		from v_judged
 		where kind = 'loop' and (of_batch is null or batch = of_batch)
 			and (of_profile is null or profile = of_profile)
@@ -186,7 +193,8 @@ returns table (verdict text, since date, n_texts bigint, n_fixed bigint, n_refin
 	decided as (
 		select *, case when n_texts = 0 then 'no_loop'
 			when n_better < 0 then 'worse'
-			when n_fixed > 0 and n_texts >= n_needed and n_fixed >= coalesce(n_better, 0) then 'fixes'
+			when n_fixed > 0 and n_texts >= n_needed and n_fixed >= coalesce(n_better, 0)
+				then 'fixes'
 			when n_better > 0 then 'better'
 			when n_texts < n_needed then 'too_few'
 			when n_pairs < least(n_refined, 50) then 'unjudged'
@@ -223,10 +231,11 @@ end $$;
 -- ---- versions side by side ----
 
 -- The arms of A/B comparisons, for a batch or (null) all jobs. Each version of an arm has its own
--- row. Shares are in permille of the ended jobs, with their intervals. Delivered is passed or direct.
+-- row. Shares are in permille of the ended jobs, with intervals. Delivered is passed or direct.
 create function arms(of_batch text) returns table (profile text, arm text, profile_sha bytea,
 	n_jobs bigint, n_open bigint, n_passed bigint, n_direct bigint, n_escalated bigint,
-	n_failed bigint, delivered_permille int, delivered_low int, delivered_high int, n_drafted bigint,
+	n_failed bigint, delivered_permille int, delivered_low int, delivered_high int,
+	n_drafted bigint,
 	n_red_before bigint, n_red_after bigint, red_after_permille int, red_after_low int,
 	red_after_high int, tokens_in bigint, tokens_out bigint, cost_micro_usd bigint,
 	cost_micro_usd_per_job bigint, p95_ms bigint)
@@ -262,7 +271,8 @@ language sql stable set search_path = draftmill set jit = off as $$
 		from bins group by 1, 2, 3)
 	select profile, arm, profile_sha, n_ended + n_open, n_open, n_passed, n_direct, n_escalated,
 		n_failed, 1000 * (n_passed + n_direct) / nullif(n_ended, 0), d.low, d.high,
-		n_drafted, n_red_before, n_red_after, 1000 * n_red_after / nullif(n_drafted, 0), r.low, r.high,
+		n_drafted, n_red_before, n_red_after, 1000 * n_red_after / nullif(n_drafted, 0), r.low,
+		r.high,
 		tokens_in, tokens_out, cost, cost / nullif(n_ended, 0), p95_ms
 	from counted, share_interval(n_passed + n_direct, n_ended) d,
 		share_interval(n_red_after, n_drafted) r
@@ -279,9 +289,12 @@ create function critic_input(of_batch text) returns table (profile text, arm tex
 language sql stable set search_path = draftmill set jit = off as $$
 	select profile, nullif(arm, ''), profile_sha, n_calls, baseline, mean, first_mean, later_mean,
 		last_day, last_day_mean, 1000 * last_day_mean / nullif(baseline, 0)
-	from (select profile, arm, profile_sha, last_day, sum(n) as n_calls, sum(total) / sum(n) as mean,
-			sum(total) filter (where kind = 'first') / sum(n) filter (where kind = 'first') as first_mean,
-			sum(total) filter (where kind = 'later') / sum(n) filter (where kind = 'later') as later_mean,
+	from (select profile, arm, profile_sha, last_day, sum(n) as n_calls,
+		sum(total) / sum(n) as mean,
+			sum(total) filter (where kind = 'first') / sum(n) filter (where kind = 'first')
+				as first_mean,
+			sum(total) filter (where kind = 'later') / sum(n) filter (where kind = 'later')
+				as later_mean,
 			round(sum(total) filter (where day = last_day) / sum(n) filter (where day = last_day))
 				as last_day_mean
 		from (select *, max(day) over (partition by profile_sha, arm) as last_day
@@ -300,7 +313,8 @@ grant execute on function margin_below, shares_differ, variance_of_mean, percent
 	to draftmill_worker, draftmill_operator, draftmill_reader, draftmill_reviewer;
 grant select on v_panel_ends, v_panel_checks, v_panel_wins, v_panel_times, v_panel_cost, v_worth,
 	v_profile to draftmill_worker, draftmill_operator, draftmill_reader, draftmill_reviewer;
-grant execute on function arms, critic_input to draftmill_worker, draftmill_operator, draftmill_reader;
+grant execute on function arms, critic_input to draftmill_worker, draftmill_operator,
+	draftmill_reader;
 grant select on v_arm, v_critic_input to draftmill_worker, draftmill_operator, draftmill_reader;
 
 reset search_path;

@@ -13,7 +13,8 @@ create table alarm_rule (
 insert into alarm_rule values
 ('no_issues_high', 0.8, 'The critic may be too lenient.', 'draftmill judge --passed 50',
 	'Raise pass_score or lower severity_threshold. If the texts are sound, raise this threshold.'),
-('all_pass', 0.95, 'The critic objects to next to nothing.', 'draftmill profile test PROFILE --live',
+('all_pass', 0.95, 'The critic objects to next to nothing.',
+	'draftmill profile test PROFILE --live',
 	'Take a critic of another model family. If the drafts are sound, say mode: oneshot.'),
 ('red_checks_stay', 1, 'The loop does not take red checks out.', 'draftmill report',
 	'Look for checks that contradict each other or the task, or take a stronger generator.'),
@@ -39,13 +40,15 @@ insert into alarm_rule values
 --   before  the calendar week before them; if that had under 50 jobs, the 35 days before them
 create view v_alarm_period as
 with days as (
-	select profile, day, sum(n) as n, sum(sum(n)) over (partition by profile order by day desc) as n_since
+	select profile, day, sum(n) as n,
+		sum(sum(n)) over (partition by profile order by day desc) as n_since
 	from sums('end', null, null) where not is_withdrawn(item) group by 1, 2),
 recent as (
 	select profile, min(day) as since, sum(n)::bigint as n_jobs, week_of(min(day)) as monday
 	from days where day > (now() at time zone 'UTC')::date - 7 and n_since - n < 200 group by 1)
 select profile, since, n_jobs, n_jobs >= 50 as has_enough,
-	case when (select sum(n) >= 50 from days d where d.profile = r.profile and week_of(day) = monday - 7)
+	case when (select sum(n) >= 50 from days d where d.profile = r.profile
+		and week_of(day) = monday - 7)
 		then daterange(monday - 7, monday) else daterange(since - 35, since) end as before
 from recent r;
 
@@ -72,13 +75,16 @@ language sql stable set search_path = draftmill set jit = off as $$
 			group by 1, 2, 3) counts
 		window whole as (partition by profile, topic)),
 	tested_shares as (
-		select *, k / n as share, k0 / nullif(n0, 0) as share0, k / n - margin_below(k, n, 1.96) as low,
+		select *, k / n as share, k0 / nullif(n0, 0) as share0,
+			k / n - margin_below(k, n, 1.96) as low,
 			k * n0 > k0 * n and shares_differ(k, n, k0, n0, 3) as has_risen,
 			format('%s %% of %s', round(100 * k / n), n) as now_text,
-			coalesce(', against ' || round(100 * k0 / nullif(n0, 0)) || ' % before', '') as before_text
+			coalesce(', against ' || round(100 * k0 / nullif(n0, 0)) || ' % before', '')
+				as before_text
 		from shares where n >= 50),
 	checks as (
-		select profile, sum(n * (kind = 'red')::int) as n_before, sum(n * (item = 'red')::int) as n_after
+		select profile, sum(n * (kind = 'red')::int) as n_before,
+			sum(n * (item = 'red')::int) as n_after
 		from figures where is_recent and loops and measure = 'checks' group by 1),
 	means as (
 		select profile, measure, is_recent, sum(total) / sum(n) as mean,
@@ -120,15 +126,18 @@ language sql stable set search_path = draftmill set jit = off as $$
 		from tested_shares where topic <> 'end' and (has_risen or (n0 < 50 and item <> ''))
 		union all
 		select 'red_checks_stay', profile, n_after / greatest(n_before, 1),
-			format('%s first drafts had a red check, and %s final texts have one', n_before, n_after)
+			format('%s first drafts had a red check, and %s final texts have one', n_before,
+				n_after)
 		from checks where n_after >= 10
 		union all
-		select 'cost_up', profile, mean / (mean0 + 1e-9), format('a job costs %s cents, against %s before',
+		select 'cost_up', profile, mean / (mean0 + 1e-9),
+			format('a job costs %s cents, against %s before',
 			round(mean / 1e4, 2), round(mean0 / 1e4, 2))
 		from risen_means where measure = 'cost'
 		union all
 		select 'critic_input_up', profile, mean / nullif(mean0, 0),
-			format('the critic reads %s tokens a call, against %s before', round(mean), round(mean0))
+			format('the critic reads %s tokens a call, against %s before', round(mean),
+				round(mean0))
 		from risen_means where measure = 'critic_input'
 		union all
 		select 'slow', profile, a.p95::float8 / greatest(b.p95, 1),
@@ -141,7 +150,8 @@ language sql stable set search_path = draftmill set jit = off as $$
 		from sums('case', null, null)
 		where kind = 'closed undecided' and day >= (now() at time zone 'UTC')::date - 1
 		group by profile, item)
-	select alarm, profile, finding from findings join alarm_rule using (alarm) where level >= threshold
+	select alarm, profile, finding from findings join alarm_rule using (alarm)
+		where level >= threshold
 $$;
 create view v_alarm as select * from alarms();
 

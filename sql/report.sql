@@ -19,7 +19,8 @@ running as materialized (
 	select job_no, round from draftmill.v_running where $1::text is null or batch = $1),
 jobs as (
 	select coalesce(sum(n) filter (where measure = 'end'), 0) as n_ended,
-		coalesce(sum(n) filter (where kind in ('passed', 'direct') or item in ('approve', 'edit')), 0)
+		coalesce(sum(n) filter (where kind in ('passed', 'direct') or item in ('approve', 'edit')),
+			0)
 			as n_sendable,
 		(select count(*) from running where round = 0) as n_open
 	from s where measure in ('end', 'case'))
@@ -53,7 +54,8 @@ select json_build_object(
 'dead_letters', array(select to_json(x) from (
 	select reason, count(*) as n from draftmill.dead_letter group by 1 order by n desc, reason) x),
 'violations', (select to_json(x) from (
-	select coalesce(sum(n), 0) as n_jobs, coalesce(sum(n) filter (where kind = 'red'), 0) as n_before,
+	select coalesce(sum(n), 0) as n_jobs,
+		coalesce(sum(n) filter (where kind = 'red'), 0) as n_before,
 		coalesce(sum(n) filter (where item = 'red'), 0) as n_after
 	from s where measure = 'checks') x),
 'profiles', array(select to_json(x) from (
@@ -72,7 +74,8 @@ select json_build_object(
 'critiques', (
 	select jsonb_object_agg('n_' || kind, coalesce(n, 0)) || jsonb_build_object('score_mean_tenths',
 		(select round(10 * total / n) from s where (measure, kind) = ('critique', 'score')))
-	from unnest(array['valid', 'invalid', 'unscored', 'fence', 'prose', 'thinking', 'cut', 'unlisted',
+	from unnest(array['valid', 'invalid', 'unscored', 'fence', 'prose', 'thinking', 'cut',
+		'unlisted',
 		'unanchored', 'miscited']) as kind
 	left join (select * from s where measure in ('critique', 'issue')) counted using (kind)),
 'fixes', (select to_json(x) from (
@@ -86,13 +89,15 @@ select json_build_object(
 		/ nullif(sum(total) filter (where kind = 'bytes'), 0)) as changed_permille
 	from s where measure = 'edits') x),
 'spent', (select to_json(x) from (
-	select n_ended as n_jobs, coalesce(sum(total) filter (where kind = 'tokens_in'), 0) as tokens_in,
+	select n_ended as n_jobs,
+		coalesce(sum(total) filter (where kind = 'tokens_in'), 0) as tokens_in,
 		coalesce(sum(total) filter (where kind = 'tokens_cached'), 0) as tokens_cached,
 		coalesce(sum(total) filter (where kind = 'tokens_out'), 0) as tokens_out,
 		coalesce(sum(total) filter (where kind = 'cost'), 0) as cost_micro_usd,
 		round(sum(total) filter (where kind = 'cost') / nullif(n_sendable, 0))
 			as cost_micro_usd_per_sendable,
-		round(sum(total) filter (where kind = 'cost') / nullif(n_ended, 0)) as cost_micro_usd_per_job
+		round(sum(total) filter (where kind = 'cost') / nullif(n_ended, 0))
+			as cost_micro_usd_per_job
 	from s where measure = 'usage') x),
 'calls', array(select to_json(x) from (
 	select kind as role, sum(n * (item = 'cost')::int) as n,

@@ -62,6 +62,10 @@ def test_a_text_goes_back_twice_and_is_sent_once(stack):
     assert [event["text"] for event in results if "text" in event] == [third.text]
     assert stack.sql("SELECT n_jobs, n_done, spent = (SELECT sum(cost_micro_usd) "
                      "FROM draftmill.outcome) FROM draftmill.v_batch") == [(1, 1, True)]
+    told = json.loads(stack.draftmill("report", "--json").stdout)
+    assert (told["n_jobs"], told["n_sendable"], told["panels"]["n_for_person"]) == (1, 1, 1)
+    assert [(told["panels"]["cost"][0]["job_micro_usd"],)] == stack.sql(
+        "SELECT sum(cost_micro_usd) FROM draftmill.outcome")
     again = stack.draftmill("submit", "--profile", "customer-letter", "--wait", "-", input=row)
     assert len(rounds(stack, "twice")) == 3
     assert f"sent back job {second.job_no}" in stack.draftmill("show", "twice").stdout

@@ -5,12 +5,15 @@ import contextlib
 import datetime
 import json
 import math
+import pathlib
 import re
 
 import pytest
+import verify
 from desk import Desk
+from jobs import QUICK_GROUP, QUICK_MODEL, drain, job, send
 from planted import TODAY, end_cases, judge, plant, sum_all
-from stack import ROOT, wait_until
+from stack import ROOT, Stack, own_config, wait_until
 
 PANELS = ["ends", "checks", "wins", "times", "cost"]
 WEEKS = [TODAY - datetime.timedelta(TODAY.weekday() + 7 * ago) for ago in (2, 1, 0)]
@@ -206,7 +209,8 @@ def test_a_change_is_claimed_only_where_chance_is_ruled_out(stack):
 
 def test_the_test_of_two_shares_matches_newcombes_examples(stack):
     """Newcombe 1998, table II: the intervals begin at 0.0524, 0.1705 and -0.0381."""
-    for counts, differ in (((56, 70, 48, 80), True), ((3, 10, 9, 10), True), ((5, 56, 0, 29), False)):
+    for counts, differ in (((56, 70, 48, 80), True), ((3, 10, 9, 10), True),
+                           ((5, 56, 0, 29), False)):
         assert stack.sql("select draftmill.shares_differ(%s, %s, %s, %s)", counts) == [(differ,)]
 
 
@@ -224,7 +228,8 @@ def test_a_past_batch_does_not_say_this_week(stack):
 def test_the_closing_sentence_follows_from_the_tables(stack):
     first = plant(stack, 400, batch="worth")
     (fixed, refined, people, extra), = stack.sql("""
-        select sum(first_n_failed - last_n_failed), sum(draft_no), sum((outcome = 'escalated')::int),
+        select sum(first_n_failed - last_n_failed), sum(draft_no),
+            sum((outcome = 'escalated')::int),
             sum(o.cost_micro_usd - s.cost_micro_usd)::float8 / 1e4
         from draftmill.v_violation join draftmill.outcome o using (job_no)
         join draftmill.step s using (job_no) where batch = 'worth' and step_no = 1""")
@@ -266,6 +271,38 @@ def test_the_report_tells_of_people_the_judge_and_the_edits(stack):
     judge(stack, first, wins=12, ties=5, losses=8)
     text = " ".join(stack.draftmill("report", "--batch", "people").stdout.split())
     for line in ("texts that may be sent 27 67.5 %", "waiting 10", "closed undecided expired 1",
-                 "decided edit 3", "1 to 5 4 3.50 25.0 %", "the edits change 40 13.3 % That is over",
+                 "decided edit 3", "1 to 5 4 3.50 25.0 %",
+                 "the edits change 40 13.3 % That is over",
                  "60 % of 20 pairs (39 % to 78 %", "About 96 more pairs would settle it."):
         assert line in text
+
+
+def test_the_list_of_batches_agrees_with_the_tables(stack):
+    plant(stack, 10, batch="nightly")
+    assert stack.sql("select batch, n_jobs, n_done, n_for_person, spent, began_at "
+                     "from draftmill.v_batch order by 1", role="draftmill_reviewer") == stack.sql("""
+        select batch, count(*), count(outcome), count(*) filter (where outcome = 'escalated'),
+            sum(cost_micro_usd), min(job.at)
+        from draftmill.job left join draftmill.outcome using (job_no)
+        where batch is not null group by 1 order by 1""")
+
+
+def test_one_key_turns_the_loop_off_and_leaves_results_desk_and_trail():
+    with Stack() as own:
+        own.config = own_config(own.folder)
+        path = pathlib.Path(own.folder, "config/profiles/customer-email.yaml")
+        path.write_bytes(path.read_bytes().replace(b"mode: critic_refiner", b"mode: oneshot"))
+        own.settings.update(QUICK_GROUP)
+        own.create_database()
+        own.start_broker()
+        own.start_model(**QUICK_MODEL)
+        send(own, *(job(case, case, profile="customer-email") for case in ("clean", "forbidden")))
+        drain(own)
+        verify.everything(own)
+        own.draftmill("verify", "--results")
+        told = report(own)
+        assert [end["stop_reason"] for end in told["outcomes"]] == ["oneshot", "checks_failed"]
+        cost, = told["panels"]["cost"]
+        assert cost["job_micro_usd"] == cost["one_shot_micro_usd"] > 0
+        ana = Desk(own).person("ana")
+        assert ana.get("/").job_no and "of 2 texts needed no person" in ana.get("/figures").text
