@@ -19,6 +19,8 @@
 
 /* clang-format off */
 static const struct command *const commands[] = {
+	&again_command,
+	&batch_command,
 	&check_config_command,
 	&check_text_command,
 	&desk_command,
@@ -30,6 +32,7 @@ static const struct command *const commands[] = {
 	&report_command,
 	&show_command,
 	&submit_command,
+	&texts_command,
 	&topics_command,
 	&try_command,
 	&verify_command,
