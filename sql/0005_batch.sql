@@ -68,20 +68,6 @@ begin
 	return true;
 end $$;
 
--- One row a batch that has a job or was changed. Money is in micro-USD.
-create view v_batch as
-select batch, coalesce(b.state, 'running') as state, b.why, b.detail,
-	coalesce(j.n_jobs, 0) as n_jobs, coalesce(j.n_done, 0) as n_done,
-	coalesce(j.n_for_person, 0) as n_for_person, coalesce(j.spent, 0) as spent, b.budget,
-	coalesce(j.began_at, b.changed_at) as began_at, b.changed_at
-from batch b full join (
-	select batch, count(*) filter (where round = 0 and by_job_no is null) as n_jobs,
-		count(outcome) filter (where round = 0 and by_job_no is null) as n_done,
-		count(*) filter (where round = 0 and by_job_no is null and outcome = 'escalated') as n_for_person,
-		sum(cost_micro_usd)::bigint as spent, min(job.at) as began_at
-	from job left join outcome using (job_no) left join replacement using (job_no)
-	where batch is not null group by batch) j using (batch);
-
 -- Tells `submit` why a job has no text and may be written anew. Null: it has one, may get one, or
 -- a person has rejected it.
 --   void     it was cancelled or replaced
@@ -221,7 +207,7 @@ grant select on intake_mark to draftmill_operator; -- `again` waits for intake
 grant execute on function change_batch, why_no_text to draftmill_worker, draftmill_operator;
 grant execute on function pause_batch, sample_batches, wake_cancelled, replace_job
 	to draftmill_worker;
-grant select on batch, batch_change, replacement, v_batch
+grant select on batch, batch_change, replacement
 	to draftmill_worker, draftmill_operator, draftmill_reader, draftmill_reviewer;
 
 reset search_path;

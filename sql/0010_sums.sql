@@ -265,9 +265,38 @@ create view v_running as
 select job_no, batch, profile, profile_sha, arm, round, at from todo join job using (job_no)
 where what = 'run';
 
+-- One row a batch that has a job or was changed. A job that another has replaced does not count.
+-- Money is in micro-USD; `spent` is what counts against the budget.
+create view v_batch as
+with parts (batch, n_running, n_done, n_for_person, cost, began_at) as (
+	select batch, count(*), 0, 0, 0, min(at) from v_running r
+	where batch is not null and round = 0
+		and not exists (select from replacement where job_no = r.job_no)
+	group by batch
+	union all
+	select batch, 0, n, n * (kind = 'escalated')::int, 0, null from batch_sums('end')
+	where item <> 'superseded'
+	union all
+	select batch, 0, -n, -n, 0, null from batch_sums('case') where kind = 'replaced'
+	union all
+	select batch, 0, 0, 0, total, null from batch_sums('usage') where kind = 'cost'
+	union all
+	select batch, 0, 0, 0, 0, day::timestamp at time zone 'UTC' - largest * interval '1 ms'
+	from batch_sums('age')
+	union all
+	select batch, 0, 0, 0, 0, null from batch)
+select batch, coalesce(b.state, 'running') as state, b.why, b.detail, n_jobs, n_done, n_for_person,
+	greatest(cost, s.spent) as spent, b.budget, coalesce(began_at, b.changed_at) as began_at,
+	b.changed_at
+from (select batch collate "default" as batch, sum(n_running + n_done)::bigint as n_jobs,
+		sum(n_done)::bigint as n_done, sum(n_for_person)::bigint as n_for_person,
+		sum(cost)::bigint as cost, min(began_at) as began_at
+	from parts group by 1) summed
+left join batch b using (batch) left join v_spend s using (batch);
+
 revoke all on routine queue_for_sums, job_measures, sums_of, sums, batch_sums, sums_are_due,
 	add_to_sums, add_all_to_sums, reset_sums, week_of from public;
-grant select on unsummed, day_sum, v_running
+grant select on unsummed, day_sum, v_running, v_batch
 	to draftmill_worker, draftmill_operator, draftmill_reader, draftmill_reviewer;
 grant execute on function sums_of, sums, batch_sums, week_of
 	to draftmill_worker, draftmill_operator, draftmill_reader, draftmill_reviewer;

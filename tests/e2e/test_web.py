@@ -90,7 +90,7 @@ def port(stack):
     wait_ended(stack, *(one["id"] for one in batch))
     send(stack, batch[0])
     stack.produce("draftmill.jobs", b"no job")
-    wait_until(lambda: all(metrics(port)["messages_total"].values()))
+    wait_until(lambda: len(without_zeros(metrics(port)["messages_total"])) == 3)
     wait_until(lambda: stack.sql("SELECT count(*) FROM draftmill.todo") == [(0,)])
     wait_until(lambda: metrics(port)["trail_waiting_bytes"] == {(): 0}, what="the answer to the last commit")
     return port
@@ -102,7 +102,7 @@ def test_ends_agree_with_the_trail(stack, port):
     assert len(trail) > 5
     told = metrics(port)
     assert without_zeros(told["jobs_ended_total"]) == trail
-    assert told["messages_total"] == {("job",): sum(trail.values()), ("duplicate",): 1, ("dead_letter",): 1}
+    assert without_zeros(told["messages_total"]) == {("job",): sum(trail.values()), ("duplicate",): 1, ("dead_letter",): 1}
     assert told["stage_seconds_count"]["job",] == sum(trail.values())
     assert told["stage_seconds_sum"]["job",] * 1000 == stack.sql("SELECT sum(active_ms) FROM draftmill.outcome")[0][0]
 

@@ -93,7 +93,8 @@ static void every_value_of_one_label_is_told_from_the_start(void **state)
 	assert_string_equal(lines_of(w, "messages_total"),
 			    "draftmill_messages_total{result=\"job\"} 0\n"
 			    "draftmill_messages_total{result=\"duplicate\"} 0\n"
-			    "draftmill_messages_total{result=\"dead_letter\"} 3\n");
+			    "draftmill_messages_total{result=\"dead_letter\"} 3\n"
+			    "draftmill_messages_total{result=\"decision\"} 0\n");
 }
 
 static void a_stop_reason_brings_its_outcome(void **state)
