@@ -27,7 +27,7 @@ bool facts_state(struct facts *, const struct claim *);
 /* Whether the claim follows from the operands, as a total or a deadline does. */
 bool operands_give(const struct operands *, const struct claim *);
 
-/* Adds a supported claim of the text. So a text may multiply a price that it quotes from a source. */
+/* Adds a supported claim. So a text may multiply a price that it quotes from a source. */
 void operands_add(struct operands *, const struct claim *);
 
 /* Whether a web or mail address of the facts has exactly this folded host, "www." aside. */

@@ -179,7 +179,8 @@ const struct check_type check_facts_types[] = {
 	{.name = "grounded",
 	 .byte_work = READ_WORK,
 	 .run = run_grounded,
-	 .says = {"Every number, price, date, time, duration, address and code needs a fact, even \"takes ten minutes\".",
+	 .says = {"Every number, price, date, time, duration, address and code needs a fact, "
+		  "even \"takes ten minutes\".",
 		  "数値、金額、日時、期間、連絡先、コードは、与えられたものだけを書くこと(「10分で完了」なども)。"},
 	 ARGS({ARG("allow", arg_texts, struct grounded, allow), .max = ALLOW_MAX}),
 	 DEFAULTS(struct grounded, .allow = {0}),

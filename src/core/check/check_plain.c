@@ -306,8 +306,8 @@ static void run_plain(struct arena *scratch, const void *args, const struct job 
 			end = (size_t)span_end(subject);
 			report(&f, LINE_BREAK, (size_t)subject.at, end, -1);
 		} else if (is_hidden(text, at, end, c)) {
-			size_t from =
-				at; /* with the character before it, so that the place can be seen */
+			/* The place takes in the character before it, so that it can be seen. */
+			size_t from = at;
 
 			if (!begins_line)
 				text_before(text, &from);
