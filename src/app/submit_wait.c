@@ -9,17 +9,25 @@ enum { POLL_MS = 500, STALL_MS = 10000, N_ARRAYS = 5 };
 
 /* $1 keys, $2 hashes of the messages, $3 partitions, $4 offsets, $5 topic, $6 hashes of content.
  * Returns the place in the arrays from 1, outcome or `dead`, and whether the job came from this
- * very record.
+ * very record. `void` takes the place of the outcome if another revision must write the text: the
+ * job was replaced by `again`, or it was cancelled and the copy just sent was its duplicate.
  * Arrays are compared with `any`, so that an index serves however the role's plans are set. */
 /* clang-format off */
 static const char ended_sql[] =
 	"with w as (select * from unnest($1::uuid[], $2::text[], $3::int[], $4::bigint[], $6::text[]) "
 	"    with ordinality w(key, sha, part, \"offset\", content, n)), "
 	"  k as materialized (select key, encode(sha, 'hex') as sha, job_no from draftmill.job_key where key = any($1::uuid[])), "
-	"  o as materialized (select job_no, outcome from draftmill.outcome where job_no = any(array(select job_no from k))), "
+	"  o as materialized (select job_no, outcome, stop_reason from draftmill.outcome "
+	"    where job_no = any(array(select job_no from k))), "
 	"  j as materialized (select job_no, topic, part, \"offset\" from draftmill.job "
 	"    where job_no = any(array(select job_no from k))) "
-	"select w.n, o.outcome, j.topic = $5 and j.part = w.part and j.\"offset\" = w.\"offset\", null "
+	"select w.n, case when (o.stop_reason = 'superseded' and k.sha = (select encode(sha, 'hex') "
+	"    from draftmill.job_key where job_no = "
+	"      (select by_job_no from draftmill.replacement r where r.job_no = o.job_no))) "
+	"  or (o.stop_reason = 'cancelled' "
+	"    and w.part >= 0 and (j.topic, j.part, j.\"offset\") <> ($5, w.part, w.\"offset\")) "
+	"  then 'void' else o.outcome end, "
+	"  j.topic = $5 and j.part = w.part and j.\"offset\" = w.\"offset\", null "
 	"from w join k using (key) join o using (job_no) join j using (job_no) "
 	"where k.sha = w.content or k.sha is null " /* erased */
 	"union all "
@@ -81,6 +89,15 @@ static void count_late_change(struct submit *s, const struct item *item)
 	}
 }
 
+static void count_void(struct submit *s, struct item *item)
+{
+	s->counts->n_sent -= item->state == ITEM_DELIVERED;
+	s->counts->n_duplicate -= item->state == ITEM_KNOWN;
+	s->counts->n_undelivered++;
+	item->state = ITEM_OVER;
+	submit_say(s, item, "no text yet", "its job was cancelled or replaced; submit it again");
+}
+
 static void count_end(struct submit *s, struct item *item, const struct pg_rows *rows, int row)
 {
 	struct str how = pg_text(rows, row, 1);
@@ -89,6 +106,10 @@ static void count_end(struct submit *s, struct item *item, const struct pg_rows 
 	if (!is_awaited(item))
 		return;
 	s->counts->n_open--;
+	if (str_is(how, "void")) {
+		count_void(s, item);
+		return;
+	}
 	if (str_starts(pg_text(rows, row, 3), dead_names[DEAD_conflict])) {
 		count_late_change(s, item);
 	} else if (str_is(how, "dead")) {

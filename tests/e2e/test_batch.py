@@ -1,5 +1,6 @@
 """Batches as their owners run them: pause, cancel, run again, and take turns with others."""
 import collections
+import concurrent.futures
 import contextlib
 import datetime
 import json
@@ -274,9 +275,22 @@ def test_few_jobs_start_although_a_large_batch_holds_all_memory(stack):
     assert set(order) == {("large",)}
 
 
-def test_a_free_slot_goes_to_the_urgent_topic_and_then_to_the_least_served(stack):
+def test_a_row_whose_cancelled_copy_was_still_unread_needs_a_second_run(stack):
+    def n_copies():
+        return [record.key for record in stack.consume("draftmill.jobs")].count(b"unread")
+
     assert stack.workers[-1].terminate() == 0
-    stack.start_worker("--models.drafting.concurrency=1")
+    submit(stack, "unread", [job("unread")])
+    operator(stack, "batch", "cancel", "unread")
+    with concurrent.futures.ThreadPoolExecutor() as pool:
+        waiting = pool.submit(submit, stack, "second", [job("unread")], "--wait", status=75)
+        wait_until(lambda: n_copies() == 2)
+        stack.start_worker("--models.drafting.concurrency=1")  # the next test needs the limit
+        assert waiting.result()["undelivered"] == 1
+    assert submit(stack, "second", [job("unread")], "--wait")["ended"]["passed"] == 1
+
+
+def test_a_free_slot_goes_to_the_urgent_topic_and_then_to_the_least_served(stack):
     with replies_held(stack):
         submit(stack, "slot", many("slot", 15, tenant="A"))
         wait_calls(stack, 1)
