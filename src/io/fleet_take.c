@@ -1,6 +1,7 @@
 /*
  * From the database into memory: orphans, and rows that are ours but that memory does not know, because the answer to their
- * commit was lost. First the list, then each is loaded whole, one at a time, so that memory holds one trail more, not all.
+ * commit was lost. First the list, then each is loaded whole. Orphans load one at a time, so that
+ * memory holds one trail more, not all. Jobs from lanes load several at a time.
  */
 #include "fleet_op.h"
 

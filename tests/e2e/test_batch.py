@@ -276,15 +276,17 @@ def test_few_jobs_start_although_a_large_batch_holds_all_memory(stack):
 
 
 def test_a_row_whose_cancelled_copy_was_still_unread_needs_a_second_run(stack):
-    def n_copies():
-        return [record.key for record in stack.consume("draftmill.jobs")].count(b"unread")
+    def copies():
+        return [record for record in stack.consume("draftmill.jobs") if record.key == b"unread"]
 
     assert stack.workers[-1].terminate() == 0
     submit(stack, "unread", [job("unread")])
+    # These keep the two copies apart. Else the second one could be stored first.
+    send(stack, *[job("c-done")] * 500, partition=copies()[0].partition)
     operator(stack, "batch", "cancel", "unread")
     with concurrent.futures.ThreadPoolExecutor() as pool:
         waiting = pool.submit(submit, stack, "second", [job("unread")], "--wait", status=75)
-        wait_until(lambda: n_copies() == 2)
+        wait_until(lambda: len(copies()) == 2)
         stack.start_worker("--models.drafting.concurrency=1")  # the next test needs the limit
         assert waiting.result()["undelivered"] == 1
     assert submit(stack, "second", [job("unread")], "--wait")["ended"]["passed"] == 1

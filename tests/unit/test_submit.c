@@ -179,11 +179,12 @@ static void take_in(int job_no, const char *id, const char *value, int offset, c
 	hex_text(sha, SHA_BYTES, hex);
 	snprintf(
 		sql, sizeof(sql),
-		"insert into draftmill.job_key values ('%s', '\\x%s', %d);"
+		"insert into draftmill.job_key (key, first_key, sha, job_no)"
+		" values ('%s', '%s', '\\x%s', %d);"
 		"insert into draftmill.job (job_no, source, id, revision, profile, profile_sha, stakes, cluster, topic, part, \"offset\","
 		" worker_id, at, seal) values (%d, '', '%s', 0, 'p', '', 'normal', 'c', '" TOPIC
 		"', 3, %d, 1, now(), '')",
-		uuid, hex, job_no, job_no, id, offset);
+		uuid, uuid, hex, job_no, job_no, id, offset);
 	database_run(sql);
 	if (!outcome)
 		return;
