@@ -23,6 +23,7 @@ static const struct route {
 	{.method = "POST", .path = "/undo", .page = undo_post},
 	{.method = "GET", .path = "/sample", .page = sample_get},
 	{.method = "POST", .path = "/score", .page = score_post},
+	{.method = "GET", .path = "/figures", .page = figures_get},
 	{.method = "GET", .path = "/batches", .page = batches_get},
 	{.method = "POST", .path = "/batch", .page = batch_post},
 };

@@ -106,6 +106,7 @@ void score_post(struct visit *);
 int64_t sample_waiting(struct visit *); /* texts that the reviewer has not scored today */
 bool score_undo(struct visit *, const char *job_no); /* false: the text is in no sample */
 
+void figures_get(struct visit *);
 void batches_get(struct visit *);
 void batch_post(struct visit *);
 
