@@ -130,17 +130,21 @@ from (select distinct on (job_no, reviewer) * from score order by job_no, review
 join job j using (job_no)
 where s.score is not null;
 
--- Fills today's sample up to 30 texts. It draws from the last 24 hours, or else from the last
+-- Fills today's sample up. It draws from the texts of the last 24 hours, or else of the last
 -- week, so that Monday has Friday's texts. The draw is stored, so new texts cannot shift it.
-create function draw_sample(today date) returns void language plpgsql as $$
+-- It tries a random thousandth first, which is enough on a day with millions of texts.
+create function draw_sample(today date, wanted int) returns void
+language plpgsql set plan_cache_mode = force_custom_plan as $$
 declare
-	wanted constant int := 30;
+	seed constant bigint := random() * 1e15;
 	reach interval;
+	one_in int;
 	drawn bigint[];
 begin
-	foreach reach in array '{24 hours, 7 days}'::interval[] loop
+	for reach, one_in in values ('24 h', 1000), ('24 h', 1), ('7 d', 1000), ('7 d', 1) loop
 		exit when (select count(*) from sample where day = today) >= wanted;
 		drawn := array(select job_no from release r where ready_at > now() - reach
+			and (one_in = 1 or hashint8extended(job_no, seed) % one_in = 0)
 			and not exists (select from case_end e where e.job_no = r.job_no)
 			and not exists (select from erasure e where e.job_no = r.job_no)
 			and not exists (select from sample s where s.job_no = r.job_no)
@@ -153,21 +157,23 @@ begin
 	end loop;
 end $$;
 
--- Today's sample in these languages, with the person's scores.
-create function sample_of(person text, languages text[])
-returns table (job_no bigint, score smallint, at timestamptz)
+-- Today's sample, with the person's scores.
+create function sample_of(person text)
+returns table (job_no bigint, language text, score smallint, at timestamptz)
 language plpgsql security definer set search_path = draftmill, pg_temp
 set plan_cache_mode = force_generic_plan as $$
 declare
+	wanted constant int := 30;
 	today constant date := now() at time zone 'UTC';
 begin
-	perform draw_sample(today);
-	return query select d.job_no, s.score, s.at from sample d
+	if (select count(*) from sample where day = today) < wanted then
+		perform draw_sample(today, wanted);
+	end if;
+	return query select d.job_no, coalesce(j.language, 'en'), s.score, s.at from sample d
+	cross join lateral (select * from job j where j.job_no = d.job_no limit 1) j
 	left join lateral (select * from score s where s.job_no = d.job_no and reviewer = person
 		order by s.at desc limit 1) s on true
-	where day = today and (select salt is not null
-			and (languages is null or coalesce(language, 'en') = any(languages))
-		from job j where j.job_no = d.job_no);
+	where day = today and j.salt is not null;
 end $$;
 
 -- Scores a text of a sample. Null @points take the person's score back.

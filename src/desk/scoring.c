@@ -22,8 +22,7 @@ static const char *const keys[] = {
 int64_t sample_waiting(struct visit *v)
 {
 	const struct json *n =
-		visit_ask(v, "select count(*) from sample_of($1, $2) where score is null",
-			  v->reviewer, v->reads);
+		visit_ask(v, "select count(*) from sample_of($1) where score is null", v->reviewer);
 
 	return n ? json_int(n) : 0;
 }
@@ -44,10 +43,10 @@ void sample_get(struct visit *v)
 	static const char sql[] =
 		"select to_json(t) from (select count(*) as n, count(score) as n_scored,"
 		" round(avg(score), 1)::text as mean,"
-		" array_agg(job_no::text order by job_no = $3 desc, hashint8(job_no))"
-		"  filter (where score is null) as waiting,"
+		" array_agg(job_no::text order by job_no = $3 desc, language = any($2) desc,"
+		"  hashint8(job_no)) filter (where score is null) as waiting,"
 		" (array_agg(job_no::text order by at desc) filter (where score > 0))[1] as last"
-		" from sample_of($1, $2)) t";
+		" from sample_of($1)) t";
 	const struct json *today =
 		visit_ask(v, sql, v->reviewer, v->reads, visit_number(v, "job_no", INT64_MAX));
 	const struct json *waiting = json_get(today, "waiting");
@@ -74,9 +73,8 @@ void sample_get(struct visit *v)
 			  say(v, "You scored {n}, with {mean} of 5 on average.", "n",
 			      say_number(v, n_scored), "mean", ask_text(today, "mean").p, NULL));
 	visit_page(v, 200, "sample",
-		   n_scored > 0
-			   ? say(v, "Today's sample is done.", NULL)
-			   : say(v, "There is nothing to score in your languages today.", NULL));
+		   n_scored > 0 ? say(v, "Today's sample is done.", NULL)
+				: say(v, "There is nothing to score today.", NULL));
 }
 
 void score_post(struct visit *v)

@@ -30,12 +30,12 @@ def in_hours(hours):
     return later.isoformat()
 
 
-def skip_through(person, batch):
+def skip_through(person, batch, n_decided=0):
     """The job numbers of one round."""
     seen, page = [], person.get(f"/?batch={batch}")
     while page.job_no not in seen:
         seen.append(page.job_no)
-        assert f"{len(seen)} of " in page.text
+        assert f" {n_decided + len(seen)} of " in page.text
         page = person.get(page.links["s"])
     return seen
 
@@ -56,6 +56,16 @@ def test_a_case_shows_why_the_text_the_remarks_and_the_facts(stack, desk, ana):
         assert words in page.text
     assert f'<mark class="flag">{snippet}</mark>' in page.html
     assert "お客様Baker" in desk.person("佐藤", "ja,en;q=0.5").get("/?batch=shown").text
+
+
+def test_marks_may_overlap_and_are_numbered_as_one_reads(stack, ana):
+    checks = [{"name": f"own-{i}", "type": "forbidden", "terms": [term]}
+              for i, term in enumerate(("guaranteed to", "Your plan"))]
+    run_jobs(stack, "marks", mail(RED_BODY, checks=checks))
+    page = ana.get("/?batch=marks")
+    for words in ("Your plan1 Dear", "changed your plan1 to", "be guaranteed2 to3 help"):
+        assert words in page.text
+    assert sorted(re.findall(r'id="([im]\d)"', page.html)) == ["i1", "i2", "i3", "m1", "m2", "m3"]
 
 
 def test_a_decision_brings_the_next_case_and_can_be_undone(stack, desk, ana):
@@ -134,13 +144,13 @@ def test_a_text_comes_back_to_its_person_first_and_at_most_twice(stack, desk, an
     page = ana.get(f"/case/{number}?batch=back")
     assert ana.decide(page, "back", note=" ").status == 422
     page = ana.get(f"/case/{number}?batch=back")
-    for note in ("Be warmer.", "Be brief."):
+    for n_decided, note in enumerate(("Be warmer.", "Be brief."), 1):
         assert ana.decide(page, "back", note=note).status == 303
         ((number,),) = wait_until(lambda: stack.sql(
             "SELECT job_no FROM draftmill.v_case WHERE back_to IS NOT NULL"))
         page = ana.get("/?batch=back")
         assert page.job_no == number and note in page.text
-        assert skip_through(desk.person("ben"), "back")[-1] == number
+        assert skip_through(desk.person("ben"), "back", n_decided)[-1] == number
     assert "b" not in page.links
     assert "went back twice" in ana.decide(page, "back", note="Once more.").text
 
@@ -169,7 +179,7 @@ def test_everybody_scores_the_same_thirty_texts(stack, desk, ana):
     hers, done = score_all(ana, 2)
     assert len(set(hers)) == 30 and set(hers) < set(passed) and "2.0 of 5" in done.text
     (later,) = run_jobs(stack, "sample", {})
-    assert score_all(desk.person("ben"), 5)[0] == hers
+    assert score_all(desk.person("佐藤", "ja"), 5)[0] == hers
     assert ana.post("/score", first, score=3, job_no=later).status == 409
     assert ana.post("/score", first, score=2).status == 303
     assert stack.sql("SELECT count(*), avg(score) FROM draftmill.v_score") == [(60, 3.5)]

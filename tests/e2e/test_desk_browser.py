@@ -81,6 +81,11 @@ def test_every_verdict_by_keys(stack, sit):
         ("edit", None, f"Your plan\n\n{BODY} here")]
     tab.submit("u")
     assert tab.value(TYPED) == f"{BODY} here"
+    tab.press("e")
+    tab.value("confirm = () => true")
+    tab.tab_to(".discard")
+    tab.submit("Enter")
+    assert tab.value(TYPED) == BODY
 
 
 def test_accidents_approve_nothing(stack, sit):
