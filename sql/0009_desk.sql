@@ -11,7 +11,9 @@ set search_path = draftmill;
 create function lane_of(job_no bigint) returns int language sql immutable
 	return hashint8(job_no) & 255;
 
-create index open_case_lane on open_case (lane_of(job_no), not_after) where state = 'open';
+create index open_case_lane on open_case
+	(lane_of(job_no), coalesce(not_after, 'infinity'), language, coalesce(batch, ''))
+	where state = 'open';
 create index open_case_due on open_case (not_after) where not_after is not null;
 create index open_case_returned on open_case (back_to) where back_to is not null;
 
@@ -43,30 +45,32 @@ end $$;
 create function offered_cases(languages text[], of_batch text) returns setof v_case
 language sql stable as $$
 	select * from draftmill.v_case where (languages is null or language = any(languages))
-		and (of_batch is null or batch = of_batch)
+		and (of_batch is null or coalesce(batch, '') = of_batch)
 $$;
 
 -- The first @most open cases whose places lie between @low and @high, in the person's order.
--- One plan serves all calls, and it must stay good when the queue grows.
+-- The conditions are spelled as in open_case_lane, so that the index alone rules cases out.
 create function cases_between(person text, languages text[], of_batch text, low bigint, high bigint,
 	most int) returns setof bigint language plpgsql stable
 security definer set search_path = draftmill, pg_temp
-set plan_cache_mode = force_generic_plan set enable_seqscan = off set jit = off as $$
+set plan_cache_mode = force_custom_plan set enable_seqscan = off set jit = off as $$
+declare
+	tomorrow constant timestamptz := now() + '24 hours';
 begin
 	return query
 	with lanes as (
-		select is_due, lane, start
-		from unnest('{true, false}'::boolean[]) is_due, generate_series(0, 255) lane,
-			lane_start(person, tier_of(person, case when is_due then now() end, null), lane) start
+		select earliest, latest, lane, start
+		from (values (now(), tomorrow), (tomorrow, 'infinity')) due (earliest, latest),
+			generate_series(0, 255) lane,
+			lane_start(person, tier_of(person, earliest, null), lane) start
 		where start >> 32 between low >> 32 and high >> 32
 		order by start
 	), found as (
 		(select job_no, place from lanes, lateral (
 			select job_no, place_of(person, job_no, not_after, back_to) as place
-			from (select * from offered_cases(languages, of_batch)
-					where is_due and not_after < now() + '24 hours'
-				union all select * from offered_cases(languages, of_batch) where not is_due) c
-			where lane_of(job_no) = lane order by place) in_lane
+			from offered_cases(languages, of_batch) where lane_of(job_no) = lane
+				and coalesce(not_after, 'infinity') between earliest and latest
+			order by place) in_lane
 		where place >> 32 = start >> 32 and place > low and place < high
 		order by start fetch first (most) rows with ties)
 		union all
