@@ -111,7 +111,8 @@ const char *sheet_caption(struct visit *v, const char *job_no)
 {
 	static const char sql[] =
 		"select to_json(concat_ws(' · ', left(coalesce(facts ->> 'customer', facts ->> 'name',"
-		"  subject, id), 60), nullif(split_part(left(body, 60), E'\\n', 1), '')))"
+		"  subject, id), 60), nullif(regexp_replace("
+		"  split_part(left(body, 61), E'\\n', 1), '(.{59})..', '\\1…'), '')))"
 		" from (select j.id, j.subject, coalesce(p.body, d.body) as body,"
 		"  ltrim(convert_from(j.payload, 'UTF8'), chr(65279))::json as message" TEXT_SQL
 		") t,"
