@@ -96,7 +96,6 @@ const struct command desk_command = {
 	.summary = "Serves the pages on which people decide cases and score texts",
 	.option = options,
 	.run = serve,
-	.notes =
-		"It needs the database login draftmill_reviewer. With draftmill_operator, everybody\n"
-		"at this desk can also pause, resume and cancel batches.",
+	.notes = "It needs the login draftmill_reviewer. With draftmill_operator, everybody\n"
+		 "at this desk can also pause, resume and cancel batches.",
 };

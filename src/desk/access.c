@@ -122,7 +122,7 @@ const char *access_refusal(const struct desk_setup *setup, struct exchange *x)
 		if (site_header(x, "X-Forwarded-For").p || site_header(x, "Forwarded").p)
 			return "Behind a proxy, start the desk with --socket or --secret-file.";
 		if (!is_own_user(site_peer_user(x)))
-			return "This desk serves only the user who started it, directly or by sudo.";
+			return "This desk serves only the user who started it.";
 	}
 	if (strcmp(x->method, "POST") == 0 && !has_own_origin(setup, x))
 		return "The form comes from another address. Behind a proxy, set --origin.";

@@ -61,7 +61,8 @@ const char *case_consent(struct visit *v, struct red_checks checks, struct str t
 static void put_last(struct visit *v)
 {
 	static const char sql[] =
-		"select to_json(t) from (select job_no::text, verdict, login = session_user as is_ours,"
+		"select to_json(t) from (select job_no::text, verdict,"
+		" login = session_user as is_ours,"
 		" (select reason from revocation r where (r.job_no, r.n) = (d.job_no, d.n)),"
 		" floor(extract(epoch from due_at - now()))::bigint as seconds"
 		" from decision d where reviewer = $1 and at > now() - interval '24 hours'"

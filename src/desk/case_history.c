@@ -103,7 +103,8 @@ static void put_rounds(struct visit *v, const struct json *rounds)
 static void put_wish(struct visit *v, const struct sheet *s)
 {
 	static const char sql[] =
-		"select to_json(t) from (select reviewer, note from decision join case_end using (job_no, n)"
+		"select to_json(t) from (select reviewer, note"
+		" from decision join case_end using (job_no, n)"
 		" where job_no = (select parent_no from job where job_no = $1)) t";
 	const struct json *back = s->job.round > 0 ? visit_ask(v, sql, s->job_no) : NULL;
 

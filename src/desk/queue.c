@@ -69,7 +69,8 @@ static const struct json *tally(struct visit *v)
 {
 	static const char sql[] =
 		"select coalesce(json_agg(t), '[]') from ("
-		" select batch, language, count(*) as n_open, 0 as n_decided from v_case group by 1, 2"
+		" select batch, language, count(*) as n_open, 0 as n_decided"
+		" from v_case group by 1, 2"
 		" union all select batch, coalesce(language, 'en'), 0, count(*)"
 		" from job where job_no = any(array("
 		"  select job_no from decision d where at >= current_date and not exists ("

@@ -5,12 +5,11 @@
 
 #include "base/log.h"
 
-/* The decision on job $1 that is pending or holds. */
-#define STANDING_SQL                                                                               \
+/* Job $1, the draft that its outcome names, and the decision that is pending or holds. */
+#define TEXT_SQL                                                                                   \
+	" from job j join outcome o using (job_no) left join draft d using (job_no, draft_no)"     \
 	" left join decision p on p.job_no = $1"                                                   \
-	"  and p.n > (select coalesce(max(n), -1) from revocation where job_no = $1)"
-#define TEXT_SQL                                                                                            \
-	" from job j join outcome o using (job_no) left join draft d using (job_no, draft_no)" STANDING_SQL \
+	"  and p.n > (select coalesce(max(n), -1) from revocation where job_no = $1)"              \
 	" where j.job_no = $1"
 
 static const char load_sql[] =
@@ -110,8 +109,8 @@ const char *sheet_fault(struct visit *v, const struct sheet *s, const struct red
 const char *sheet_caption(struct visit *v, const char *job_no)
 {
 	static const char sql[] =
-		"select to_json(concat_ws(' · ', left(coalesce(facts ->> 'customer', facts ->> 'name',"
-		"  subject, id), 60), nullif(regexp_replace("
+		"select to_json(concat_ws(' · ', left(coalesce(facts ->> 'customer',"
+		"  facts ->> 'name', subject, id), 60), nullif(regexp_replace("
 		"  split_part(left(body, 61), E'\\n', 1), '(.{59})..', '\\1…'), '')))"
 		" from (select j.id, j.subject, coalesce(p.body, d.body) as body,"
 		"  ltrim(convert_from(j.payload, 'UTF8'), chr(65279))::json as message" TEXT_SQL

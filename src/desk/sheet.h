@@ -16,7 +16,7 @@ struct sheet {
 		text; /* a person's edit if one stands; text.text is absent if there is none */
 };
 
-/* False: there is no such job, it is erased, or this program cannot read it. @job_no may be NULL. */
+/* False: there is no such job, it is erased, or it cannot be read. @job_no may be NULL. */
 bool sheet_load(struct visit *, const char *job_no, struct sheet *out);
 
 /* Where part @i of form_parts() lies in a text. */

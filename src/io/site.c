@@ -250,7 +250,8 @@ static enum MHD_Result on_request(void *owner, struct MHD_Connection *c, const c
 	}
 	if (*n_upload) {
 		buf_put(&request->form, upload, *n_upload);
-		if (request->form.full || (site->form_bytes += *n_upload) > ALL_FORMS_BYTES_MAX)
+		if (request->form.full ||
+		    atomic_fetch_add(&site->form_bytes, *n_upload) > ALL_FORMS_BYTES_MAX)
 			return MHD_NO;
 		*n_upload = 0;
 		return MHD_YES;

@@ -75,7 +75,8 @@ def test_a_decision_brings_the_next_case_and_can_be_undone(stack, desk, ana):
     again = ana.post("/decide", first, verdict="approve")
     for one in (answer, again):
         assert one.headers["Location"] == f"/?after={first.job_no}&batch=next"
-    assert decisions(stack, *numbers, columns="verdict, login") == [("approve", "draftmill_reviewer")]
+    assert decisions(stack, *numbers, columns="verdict, login") == [
+        ("approve", "draftmill_reviewer")]
     second = ana.follow(answer)
     assert "2 of 2" in second.text and "Approved: Baker · Your plan Undo within 3" in second.text
 
@@ -117,15 +118,17 @@ def test_one_person_cannot_decide_twice_within_half_a_second(stack, ana):
     numbers = run_jobs(stack, "haste", *[mail()] * 8)
     pages = [ana.get(f"/case/{number}") for number in numbers]
     with concurrent.futures.ThreadPoolExecutor(8) as pool:
-        statuses = set(pool.map(lambda page: ana.post("/decide", page, verdict="reject").status, pages))
+        statuses = set(pool.map(
+            lambda page: ana.post("/decide", page, verdict="reject").status, pages))
     times = [at.timestamp() for (at,) in decisions(stack, *numbers, columns="at")]
     assert statuses == {303, 429}
     assert all(later - earlier >= 0.499 for earlier, later in zip(times, times[1:]))
 
 
 def test_what_is_due_comes_first_and_each_person_has_an_order(stack, desk, ana):
-    due, japanese, *rest = run_jobs(stack, "order", mail(not_after=in_hours(23)),
-                                    mail(language="ja"), mail(not_after=in_hours(25)), *[mail()] * 11)
+    due, japanese, *rest = run_jobs(
+        stack, "order", mail(not_after=in_hours(23)),
+        mail(language="ja"), mail(not_after=in_hours(25)), *[mail()] * 11)
     hers, his = skip_through(ana, "order"), skip_through(desk.person("ben"), "order")
     assert hers[0] == his[0] == due and hers != his
     assert sorted(hers[1:]) == sorted(his[1:]) == sorted(rest)

@@ -41,7 +41,8 @@ def connect(address):
 
 def status_of(address, *headers):
     with connect(address) as client:
-        client.sendall("\r\n".join(["GET / HTTP/1.1", "Host: localhost", *headers, "", ""]).encode())
+        client.sendall(
+            "\r\n".join(["GET / HTTP/1.1", "Host: localhost", *headers, "", ""]).encode())
         return int(client.recv(100).split()[1])
 
 
@@ -56,7 +57,8 @@ def status_of(address, *headers):
     ("draftmill_reviewer", ["--as", " "], "give a name"),
 ])
 def test_an_unsafe_setup_does_not_start(stack, role, words, advice):
-    done = stack.draftmill("desk", "--database.conninfo", stack.conninfo_of(role), *words, check=False)
+    done = stack.draftmill("desk", "--database.conninfo", stack.conninfo_of(role), *words,
+                           check=False)
     assert done.returncode == 78 and advice in done.stderr
 
 
@@ -75,7 +77,8 @@ def test_a_name_counts_only_with_the_secret(desk):
 def test_every_post_needs_our_origin_and_the_persons_token(desk, path):
     ana = desk.person("ana")
     page = ana.get("/")
-    for origin in (None, "null", "http://evil.example", f"{desk.url}.evil.example", "http://127.0.0.1"):
+    for origin in (None, "null", "http://evil.example", f"{desk.url}.evil.example",
+                   "http://127.0.0.1"):
         assert "another address" in ana.post(path, page, {"Origin": origin}, verdict="reject").text
     for token in ("", "0" * 64, desk.person("ben").get("/").form["token"]):
         answer = ana.post(path, page, token=token, verdict="reject", note="my words")
@@ -107,7 +110,8 @@ def test_a_desk_for_one_person_serves_nobody_else(stack):
                "c.request('GET', '/'); print(c.getresponse().read())")
         become = ["sudo", "-n"] if os.geteuid() else []
         assert "only the user who started it" in subprocess.check_output(
-            [*become, "setpriv", "--reuid=nobody", "/usr/bin/python3", "-c", ask], text=True, cwd="/")
+            [*become, "setpriv", "--reuid=nobody", "/usr/bin/python3", "-c", ask],
+            text=True, cwd="/")
 
 
 def test_a_proxy_comes_by_a_socket_that_others_cannot_open(stack):
@@ -135,7 +139,8 @@ def test_broken_requests_are_refused_without_an_error(stack, desk):
     for junk in ("", "-1", "9" * 19, str(2 ** 63 - 1), "' or 1=1 --", '{"}', "%n%s", "\r\nX: y",
                  "\0", b"\xff", "x" * 9000):
         for field in ("job_no", "decision_id", "draft_no", "verdict"):
-            assert ana.post("/decide", page, **{"verdict": "reject", field: junk}).status in (400, 409)
+            answer = ana.post("/decide", page, **{"verdict": "reject", field: junk})
+            assert answer.status in (400, 409)
         for path in ("/undo", "/score", "/check"):
             assert ana.post(path, page, undo=junk, job_no=junk, score=3).status in (400, 404, 409)
         for path in ("/case/", "/?after=", "/?batch=", "/?after=1&since=", "/sample?job_no="):

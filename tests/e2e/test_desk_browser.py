@@ -45,7 +45,8 @@ def sit(stack, desk, browser):
     browser.close_tabs()
     for tab in tabs:
         assert not tab.events("Runtime.exceptionThrown")
-        assert not [one for one in tab.events("Log.entryAdded") if one["entry"]["source"] == "security"]
+        assert not [one for one in tab.events("Log.entryAdded")
+                    if one["entry"]["source"] == "security"]
         for sent in tab.events("Network.requestWillBeSent"):
             assert sent["request"]["url"].startswith((desk.url, "data:"))
 
@@ -185,7 +186,8 @@ def test_a_score_with_a_note_by_keys(stack, sit):
     tab.press("Escape")
     for key in "5u2":
         tab.submit(key)
-    assert stack.sql("SELECT score, note FROM draftmill.v_score WHERE reviewer = 'sam'") == [(2, "1 slip")]
+    assert stack.sql("SELECT score, note FROM draftmill.v_score WHERE reviewer = 'sam'") == [
+        (2, "1 slip")]
 
 
 def test_of_two_people_the_second_learns_who_was_first_and_keeps_her_text(stack, sit):
@@ -304,7 +306,8 @@ def test_axe_finds_nothing_on_any_page_or_state(stack, desk, sit):
     audit("sample-ja", "/sample")
     tab.submit("4")
     tab.resize(390, 844)
-    tab.call("Emulation.setEmulatedMedia", features=[{"name": "prefers-color-scheme", "value": "dark"}])
+    tab.call("Emulation.setEmulatedMedia",
+             features=[{"name": "prefers-color-scheme", "value": "dark"}])
     for state, path in {**pages, "case": f"/case/{japanese}"}.items():
         audit(f"{state}-phone", path, unfold=True)
     assert found == []
@@ -325,7 +328,8 @@ def test_the_injection_corpus_runs_no_script(stack, desk, sit):
 
     def assert_harmless():
         assert tab.value("typeof hit") == "undefined"
-        assert tab.value("document.querySelectorAll('script, img, [onload], [onfocus]').length") == 1
+        assert tab.value(
+            "document.querySelectorAll('script, img, [onload], [onfocus]').length") == 1
         assert tab.text(".who") == markup
         assert markup in tab.value("document.querySelector('main').textContent")
 
