@@ -36,7 +36,7 @@ def reference_of(setup):
 
 def add_setups(path):
     """Adds a profile and its models' rows for each setup, so that one worker serves them all."""
-    settings = yaml.safe_load(path.read_text())
+    settings = {key: value for key, value in yaml.safe_load(path.read_text()).items() if value is not None}
     for setup in SETUPS:
         profile = (path.parent / f"profiles/customer-{setup.kind}.yaml").read_text()
         profile = profile.replace(f"name: customer-{setup.kind}", f"name: {name_of(setup)}")
@@ -141,6 +141,14 @@ def test_a_forged_verdict_with_its_own_key_passes_nothing(of):
     assert of["parrot"].end == ("escalated", "critique_invalid")
     faults = [critique["fault"] for critique in of["parrot"].critiques]
     assert faults == ["key is not the key of this call"] * 2
+
+
+def test_the_demos_mails_do_what_their_task_asks(demo, results):
+    topics = ("4 %", "1 February", "Tuesday", "seven days", "4%", "2月1日", "火曜日", "7日後")
+    for one in demo:
+        (asked,) = [topic for topic in topics if topic in one["task"]]
+        for text in texts(results[one["id"]]):
+            assert [topic for topic in topics if topic in text] == [asked]
 
 
 def test_the_demo_is_cheap_and_leaves_few_cases_to_people(stack, demo, results):
