@@ -18,7 +18,8 @@ language sql set search_path = draftmill, pg_temp as $$
 		where batch = b.batch and (state, why, budget) is distinct from (b.state, b.why, b.budget)
 		returning *)
 	insert into batch_change (batch, state, why, detail, budget, who, at)
-	select batch, state, why, detail, budget, coalesce(person, session_user), changed_at from changed
+	select batch, state, why, detail, budget, coalesce(person, session_user), changed_at
+	from changed
 $$;
 
 -- A person sets the state of a batch, its budget in micro-USD, or both. Null changes nothing.

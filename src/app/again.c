@@ -18,8 +18,8 @@ enum { POLL_MS = 250, BROKER_MS = 30000, STALL_MS = 30000, LIST_BYTES_MAX = 512 
 enum { JOBS_AT_ONCE = 500 };
 
 /* Workers need up to 2 seconds to park the jobs of a batch that was paused. */
-static const char state_sql[] =
-	"select state, pg_sleep_until(changed_at + '2 seconds') from draftmill.batch where batch = $1";
+static const char state_sql[] = "select state, pg_sleep_until(changed_at + '2 seconds')"
+				" from draftmill.batch where batch = $1";
 static const char has_jobs_sql[] = "select from draftmill.job where batch = $1 limit 1";
 static const char marks_sql[] =
 	"select topic, part, next_offset from draftmill.intake_mark where cluster = $1";

@@ -16,10 +16,12 @@ enum { ENDING_POLL_MS = 250, ENDING_WAIT_MS = 5000 };
 /* clang-format off */
 static const char known_sql[] =
 	"with k as materialized (select * from draftmill.job_key "
-	"    where key = any($1::uuid[]) or ((revision > 0 or round > 0) and first_key = any($1))), "
+	"    where key = any($1::uuid[]) "
+	"      or ((revision > 0 or round > 0) and first_key = any($1))), "
 	"  r as (select *, first_value(job_no) over "
 	"    (partition by first_key, revision order by round desc) as last_round_no from k) "
-	"select w.n - 1, revision, encode(sha, 'hex'), job_no, draftmill.why_no_text(last_round_no) "
+	"select w.n - 1, revision, encode(sha, 'hex'), job_no, "
+	"  draftmill.why_no_text(last_round_no) "
 	"from unnest($1) with ordinality w(key, n) join r on r.first_key = w.key and round = 0 "
 	"order by w.n, revision desc";
 /* clang-format on */
@@ -124,9 +126,8 @@ static void refuse_cancelled(struct submit *s, struct chunk *c, struct str batch
 		s->counts->n_invalid++;
 		s->counts->n_revised -= memcmp(item->key, item->line_key, UUID_BYTES) != 0;
 		if (!s->has_told_cancelled)
-			submit_say(
-				s, NULL, batch.p,
-				"this batch is cancelled and takes no jobs; choose another --batch");
+			submit_say(s, NULL, batch.p,
+				   "this batch is cancelled; choose another --batch");
 		s->has_told_cancelled = true;
 	}
 }

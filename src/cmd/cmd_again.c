@@ -96,8 +96,7 @@ static const struct option options[] = {
 const struct command again_command = {
 	.name = "again",
 	.usage = "--batch BATCH [--reason REASON] [--begun] [--json]",
-	.summary =
-		"Runs a batch's open cases, and its jobs that have not begun, under the profile as it is now",
+	.summary = "Runs a batch's open cases and waiting jobs under the profile as it is now",
 	.option = options,
 	.run = run,
 	.notes = "It needs a running worker. What a person has decided stays decided, and nobody "

@@ -284,7 +284,6 @@ static void add_events(struct trail *t, const struct outbox_row *event, int n,
 static void add_revision(struct trail *t, const struct write *w)
 {
 	struct revision_row *row = arena_array(t->arena, struct revision_row, 1);
-
 	*row = (struct revision_row){.job_no = w->job_no,
 				     .revision = w->key.revision,
 				     .replaces =
@@ -546,7 +545,8 @@ static void read_key(struct trail *t, const struct pg_rows *rows, int i)
 	struct str sha = pg_bytes(rows, t->arena, i, 2);
 	w->why.first_job_no = first;
 	/* An erased job has no hash. A conflict would store the person's text again. */
-	if (sha.n == SHA_BYTES && memcmp(sha.p, w->key.sha, SHA_BYTES) != 0) {
+	if (!w->intake.replaces && sha.n == SHA_BYTES &&
+	    memcmp(sha.p, w->key.sha, SHA_BYTES) != 0) {
 		w->stored = STORED_CONFLICT;
 		memcpy(w->why.first_sha, sha.p, SHA_BYTES);
 	}

@@ -1,4 +1,4 @@
-"""Two runs of `again` race with a reviewer and a resume, while commits are cut and a worker dies."""
+"""Two runs of `again` race with a reviewer and a resume. A commit is cut and a worker dies."""
 import concurrent.futures
 import pathlib
 import time

@@ -44,7 +44,8 @@ def again(stack, batch, *words):
 
 
 def listed(stack, batch):
-    (found,) = [one for one in json.loads(operator(stack, "batch", "--json")) if one["batch"] == batch]
+    batches = json.loads(operator(stack, "batch", "--json"))
+    (found,) = [one for one in batches if one["batch"] == batch]
     return found
 
 
@@ -186,7 +187,8 @@ def test_an_expired_row_is_written_when_it_has_time_again(stack):
 
 def test_a_batch_pauses_itself_over_30_percent_and_only_once(stack):
     for batch, n_refused in (("fair", 55), ("bad", 56)):
-        submit(stack, batch, many(f"{batch}-r", n_refused, "refused") + many(f"{batch}-n", 5, "nonsense")
+        submit(stack, batch, many(f"{batch}-r", n_refused, "refused")
+               + many(f"{batch}-n", 5, "nonsense")
                + many(f"{batch}-h", 70, stakes="high") + many(batch, 125 - n_refused))
         wait_until(lambda: count(stack, "outcome", batch) == 200, every_s=0.2)
     (event,) = wait_until(lambda: events(stack.workers[-1], "batch_paused_itself"))
@@ -200,7 +202,8 @@ def test_a_batch_pauses_itself_over_30_percent_and_only_once(stack):
 
 def test_again_replaces_what_nobody_has_decided_or_begun(stack):
     cases.set_undo_seconds(stack, 3600)
-    rows = [job("a-done"), job("a-high", stakes="high"), job("a-decided", "nagging"), job("a-open", "nagging")]
+    rows = [job("a-done"), job("a-high", stakes="high"), job("a-decided", "nagging"),
+            job("a-open", "nagging")]
     submit(stack, "fix", rows, "--wait")
     pending = cases.decide(stack, cases.case_of(stack, "a-decided"), "approve")
     with replies_held(stack):
@@ -210,7 +213,8 @@ def test_again_replaces_what_nobody_has_decided_or_begun(stack):
     rows += many("a", 30)
     submit(stack, "fix", rows)
     event = job("a-event", batch="fix")
-    send(stack, event, headers=[("ce_id", event.pop("id")), ("ce_source", "crm"), ("ce_region", "eu")])
+    send(stack, event,
+         headers=[("ce_id", event.pop("id")), ("ce_source", "crm"), ("ce_region", "eu")])
     wait_parked(stack, "fix", 32)
     stale = cases.case_of(stack, "a-open")
 
