@@ -213,7 +213,7 @@ $$;
 
 -- Whether so many jobs are queued that readers would feel it.
 create function sums_are_due() returns boolean language sql stable as $$
-	select exists (select from draftmill.unsummed order by job_no offset 1000)
+	select exists (select from draftmill.unsummed order by job_no offset 500)
 $$;
 
 -- Moves up to @most queued jobs into the sums, and returns their number. Several sessions may call

@@ -146,6 +146,9 @@ def test_the_counters_of_quality_agree_with_the_trail_and_the_report(stack, port
     assert without_zeros(told["issues_total"]) == {(str(severity),): n for severity, n in stack.sql(
         "SELECT severity, count(*) FROM draftmill.issue GROUP BY 1")}
     assert without_zeros(told["model_sunset_seconds"]) == {("drafting",): 4070908800}
+    from_the_trail = stack.draftmill("report").stdout
+    stack.sql("CALL draftmill.add_all_to_sums()")
+    assert stack.draftmill("report").stdout == from_the_trail
 
 
 def test_all_is_idle_afterwards(stack, port):
