@@ -16,7 +16,18 @@ static const char ended_sql[] =
 	"with w as (select * from unnest($1::uuid[], $2::text[], $3::int[], $4::bigint[], $6::text[]) "
 	"    with ordinality w(key, sha, part, \"offset\", content, n)), "
 	"  k as materialized (select key, encode(sha, 'hex') as sha, job_no from draftmill.job_key where key = any($1::uuid[])), "
-	"  o as materialized (select job_no, outcome from draftmill.outcome where job_no = any(array(select job_no from k))), "
+	"  r1 as materialized (select job_no, parent_no from draftmill.job "
+	"    where parent_no = any(array(select job_no from k))), "
+	"  rounds as materialized (select job_no, job_no as first_no from k union all table r1 "
+	"    union all select r2.job_no, r1.parent_no from draftmill.job r2 "
+	"      join r1 on r1.job_no = r2.parent_no "
+	"    where r2.parent_no = any(array(select job_no from r1))), "
+	"  approved as materialized (select first_no from rounds "
+	"    join draftmill.case_end e using (job_no) "
+	"    where e.job_no = any(array(select job_no from rounds)) and why in ('approve', 'edit')), "
+	"  o as materialized (select job_no, stop_reason, "
+	"      case when job_no in (table approved) then 'approved' else outcome end as outcome "
+	"    from draftmill.outcome where job_no = any(array(select job_no from k))), "
 	"  j as materialized (select job_no, topic, part, \"offset\" from draftmill.job "
 	"    where job_no = any(array(select job_no from k))) "
 	"select w.n, o.outcome, j.topic = $5 and j.part = w.part and j.\"offset\" = w.\"offset\", null "
@@ -95,6 +106,7 @@ static void count_end(struct submit *s, struct item *item, const struct pg_rows 
 		s->counts->n_dead++;
 		submit_say(s, item, "dead letter", pg_text(rows, row, 3).p);
 	}
+	s->counts->n_approved += str_is(how, "approved");
 	for (int i = 0; i < N_OUTCOMES; i++)
 		s->counts->n_outcome[i] += str_is(how, outcome_names[i]);
 	if (item->state == ITEM_DELIVERED && !ours) { /* a worker knew it before */

@@ -16,9 +16,9 @@ static void put_text(const struct json *n, struct page *p)
 		  "[, NOT DELIVERED {undelivered}]\n");
 	if (!json_get(n, "ended"))
 		return;
-	page_fill(
-		p, json_get(n, "ended"),
-		"ended: passed {passed}, direct {direct}, escalated {escalated}, failed {failed}, dead letters {dead_letters}");
+	page_fill(p, json_get(n, "ended"),
+		  "ended: passed {passed}, direct {direct}[, approved by a person {approved}], "
+		  "escalated {escalated}, failed {failed}, dead letters {dead_letters}");
 	page_fill(p, n, "; still open {open}\n");
 }
 
@@ -55,6 +55,7 @@ static struct json *as_json(const struct submit_counts *n, const struct submit_c
 		json_open(&o, "ended", '{');
 		for (int i = 0; i < N_OUTCOMES; i++)
 			json_put_int(&o, outcome_names[i], n->n_outcome[i]);
+		json_put_int(&o, "approved", n->n_approved);
 		json_put_int(&o, "dead_letters", n->n_dead);
 		json_close(&o, '}');
 		json_put_int(&o, "open", n->n_open);

@@ -67,7 +67,9 @@ def test_a_text_goes_back_twice_and_is_sent_once(stack):
     assert [(told["panels"]["cost"][0]["job_micro_usd"],)] == stack.sql(
         "SELECT sum(cost_micro_usd) FROM draftmill.outcome")
     again = stack.draftmill("submit", "--profile", "customer-letter", "--wait", "-", input=row)
+    assert "approved by a person 1, escalated 0" in again.stdout
     assert len(rounds(stack, "twice")) == 3
+    assert stack.draftmill("texts", "--batch", "may").stdout.count("SAVE20") == 1
     assert f"sent back job {second.job_no}" in stack.draftmill("show", "twice").stdout
 
 
