@@ -533,7 +533,7 @@ create function due_cases(most int) returns setof bigint language sql stable as 
 		order by wake_at limit most)
 	union all (select job_no from draftmill.open_case
 		where batch = any(array(select batch from draftmill.batch where state = 'cancelled'))
-			and state <> 'closing' and wake_at - now() > '0' -- no index on wake_at must serve
+			and state <> 'closing' and wake_at - now() > '0' -- keeps the plan on the batch's index
 		limit most)
 $$;
 

@@ -84,7 +84,7 @@ static const char case_sql[] =
 	"    parked_for, parked_on, parked_until "
 	"  from draftmill.todo t left join draftmill.worker w using (worker_id) "
 	"  where job_no = $1::bigint and what = 'run') x), "
-	"'events', (select coalesce(json_agg(x order by kind), '[]') from ( "
+	"'events', (select coalesce(json_agg(x order by kind = 'closed', kind), '[]') from ( "
 	"  select kind, event_id, topic, part as partition, \"offset\", at "
 	"  from draftmill.outbox left join draftmill.outbox_sent using (job_no, kind) "
 	"  where job_no = $1::bigint) x), "

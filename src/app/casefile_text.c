@@ -390,7 +390,7 @@ static void put_case(struct page *p, const struct json *file)
 		page_fill(p, end,
 			  "\n*CLOSED UNDECIDED*\n  why         {detail}\n  at          {at@}\n");
 	else if (ask_true(end, "may_be_sent"))
-		page_fill(p, end, "\n*READY*\n  The text may be sent since {at@}.\n");
+		page_fill(p, end, "\n*READY*\n  The text may be sent. It was released at {at@}.\n");
 	else if (is_open && !ask_text(end, "why").p)
 		page_fill(p, file, "\n*WAITS FOR A PERSON*\n  `draftmill desk` shows the case.\n");
 }

@@ -452,7 +452,8 @@ static void go_on(struct cases *cs)
 	}
 }
 
-/* The next tick tries again. */
+/* A message that PostgreSQL cannot take becomes a dead letter. Anything else is tried again at the
+ * next tick. Cases are then taken one by one, and one that fails alone is postponed. */
 static void roll_back(struct cases *cs, const struct pg_error *error)
 {
 	const bool is_bad_data = strncmp(error->sqlstate, "22", 2) == 0;

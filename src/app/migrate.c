@@ -20,8 +20,8 @@ static const char begin[] =
 	X(0003_requeue)                                                                            \
 	X(0004_judge)                                                                              \
 	X(0005_batch)                                                                              \
-	X(0006_release) X(0007_cases) X(0008_spend) X(0009_desk) X(0010_sums) X(0011_panels)       \
-		X(0012_alarms)
+	X(0006_release)                                                                            \
+	X(0007_cases) X(0008_spend) X(0009_desk) X(0010_sums) X(0011_panels) X(0012_alarms)
 
 #define X(name) EMBED(sql_##name, "sql/" #name ".sql");
 MIGRATIONS(X)

@@ -26,6 +26,7 @@ struct item {			      /* a job of the input */
 	int file;
 	int64_t line_no;
 	enum item_state state;
+	bool is_escalated;    /* as --wait has seen */
 	int64_t part, offset; /* ITEM_DELIVERED; else -1 */
 	struct item *next;    /* as they were read */
 };

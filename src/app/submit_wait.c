@@ -97,6 +97,7 @@ static void count_end(struct submit *s, struct item *item, const struct pg_rows 
 	}
 	for (int i = 0; i < N_OUTCOMES; i++)
 		s->counts->n_outcome[i] += str_is(how, outcome_names[i]);
+	item->is_escalated = str_is(how, outcome_names[OUTCOME_escalated]);
 	if (item->state == ITEM_DELIVERED && !ours) { /* a worker knew it before */
 		s->counts->n_sent--;
 		s->counts->n_duplicate++;
@@ -137,6 +138,45 @@ static enum status look(struct submit *s, struct item **from)
 	return ST_OK;
 }
 
+/* $1 keys. Counts the jobs whose text was released in any round. */
+static const char approved_sql[] =
+	"with recursive rounds (numbers) as ("
+	"  select array(select job_no from draftmill.job_key where key = any($1::uuid[]))"
+	"  union all select array(select job_no from draftmill.job where parent_no = any(numbers))"
+	"  from rounds where numbers <> '{}') "
+	"select count(*) from draftmill.release"
+	"  where job_no = any(array(select unnest(numbers) from rounds))";
+
+/* People decide while the wait goes on, so this is asked at its end. */
+static void count_approved(struct submit *s)
+{
+	for (struct item *item = s->first; item;) {
+		struct item *asked[ASKED_AT_ONCE];
+		struct buf keys = BUF(1 << 20);
+		struct pg_rows *rows = NULL;
+		struct err err;
+		int n = 0;
+
+		for (; item && n < ASKED_AT_ONCE; item = item->next)
+			if (item->is_escalated)
+				asked[n++] = item;
+		if (n == 0)
+			return;
+		put_keys(&keys, asked, n);
+		const char *param = keys.p;
+		const bool is_answered =
+			submit_database(s, &err) &&
+			pg_query(s->pg, approved_sql, &param, 1, &rows, &err) == ST_OK;
+		buf_release(&keys);
+		if (!is_answered) {
+			submit_say(s, NULL, "decided texts are not counted", err.text);
+			return;
+		}
+		s->counts->n_approved += pg_int(rows, 0, 0);
+		pg_rows_free(rows);
+	}
+}
+
 void submit_wait(struct submit *s)
 {
 	int64_t until = s->c->timeout_ms ? clock_mono_ms() + s->c->timeout_ms : INT64_MAX;
@@ -167,4 +207,5 @@ void submit_wait(struct submit *s)
 		submit_progress(s, n_ended, all, "%lld of %lld ended", (long long)n_ended,
 				(long long)all);
 	}
+	count_approved(s);
 }

@@ -19,7 +19,7 @@ static void put_text(const struct json *n, struct page *p)
 	page_fill(
 		p, json_get(n, "ended"),
 		"ended: passed {passed}, direct {direct}, escalated {escalated}, failed {failed}, dead letters {dead_letters}");
-	page_fill(p, n, "; still open {open}\n");
+	page_fill(p, n, "; still open {open}\ntexts that may be sent: {ready}\n");
 }
 
 static void put_forecast(struct json_out *o, const struct forecast *f)
@@ -58,6 +58,9 @@ static struct json *as_json(const struct submit_counts *n, const struct submit_c
 		json_put_int(&o, "dead_letters", n->n_dead);
 		json_close(&o, '}');
 		json_put_int(&o, "open", n->n_open);
+		json_put_int(&o, "ready",
+			     n->n_outcome[OUTCOME_passed] + n->n_outcome[OUTCOME_direct] +
+				     n->n_approved);
 	}
 	json_close(&o, '}');
 	if (json_read(buf_view(&text), &counts, &err) != JSON_FINE)

@@ -197,7 +197,7 @@ static void check_case(const struct audit *a, const uint8_t *previous)
 			   r->case_end[i].hash);
 }
 
-/* An erasure closes the open case. That event is sealed without a salt, and holds nothing personal. */
+/* An erasure closes the open case. That event has no salt, and it holds nothing personal. */
 static bool follows_erasure(const struct audit *a, const struct outbox_row *event)
 {
 	static const uint8_t no_salt[SALT_BYTES];

@@ -103,6 +103,22 @@ def test_the_first_decision_wins_until_it_is_undone(stack):
     assert row_of(stack, case) == ("rejected", "reject", None, False)
 
 
+def test_submit_counts_a_decided_text_of_any_round(stack):
+    ids = ["row-approved", "row-back", "row-rejected", "row-open"]
+    rows = [job("row-passed"), *(job(id, stakes="high") for id in ids)]
+
+    def submit():
+        return stack.draftmill("submit", "--profile", "customer-letter", "--batch", "rows", "--wait", "-",
+                               input="\n".join(map(json.dumps, rows))).stdout
+
+    assert "texts that may be sent: 1\n" in submit()
+    for id, verdict in zip(ids, ("approve", "back", "reject")):
+        decide(stack, case_of(stack, id), verdict, note="Be warmer.")
+    decide(stack, wait_until(lambda: case_of(stack, "row-back")), "approve")
+    wait_settled(stack)
+    assert "texts that may be sent: 3\n" in submit()
+
+
 def test_the_undo_time_is_30_seconds_and_longer_for_mails(stack):
     set_undo_seconds(stack, None)
     for profile, seconds in (("customer-letter", 60), ("document", 30)):
