@@ -285,7 +285,8 @@ union all
 select decision_id, job_no, 'refused', reason, detail, null, null, null, login, at, null
 from refusal;
 
--- One row for each (source, id, revision), with its last round, unless it was replaced. state and why:
+-- One row for each (source, id, revision), with its last round, unless it was replaced.
+-- Its state and why are:
 --   running
 --   ready       the text may be sent; the stop reason, or `approve` or `edit`
 --   for_person  the case is open, or its decision is pending; the stop reason

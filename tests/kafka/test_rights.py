@@ -49,7 +49,8 @@ def test_topics_are_made_with_the_right_to(stack, env):
     done = stack.draftmill("topics", "--create", env=env, check=False)
     assert done.returncode != 0 and "draftmill.jobs.dlq cannot be made: " in done.stderr
     grant(stack.broker, "topics --create")
-    assert " there " in stack.draftmill("topics", "--create", env=env).stdout.splitlines()[-1]
+    lines = stack.draftmill("topics", "--create", env=env).stdout.splitlines()
+    assert any("draftmill.jobs.dlq" in line and " there " in line for line in lines)
 
 
 def test_submit_without_its_right_says_which(stack, env):
