@@ -483,7 +483,7 @@ static void read_job(struct facts *f)
 	for (int i = 0; i < job->n_variable; i++)
 		read_variable(f, &job->variable[i]);
 	read_rules(f, job->constraint, job->n_constraint, job->check, job->n_check);
-	for (int i = 0; i < job->n_issue; i++) /* from the sender or a reviewer */
+	for (int i = 0; job->round > 0 && i < job->n_issue; i++) /* a reviewer's note */
 		read_text(f, job->issue[i].suggestion);
 	add_likely_weekdays(f);
 	f->is_own = false;
