@@ -22,13 +22,14 @@ def is_reached(stack, cap):
     return n_parked(stack, "day") and counted(stack, cap)[1] == 0
 
 
-@pytest.mark.parametrize("cap", ["budget", "day"])
-def test_1000_jobs_that_force_every_retry_stay_under_the_cap(cap):
+# A broken reply counts for more than it costs. One run has none, so that they hide no lost call.
+@pytest.mark.parametrize("cap, broken", [("budget", 0.05), ("day", 0)])
+def test_1000_jobs_that_force_every_retry_stay_under_the_cap(cap, broken):
     chance = seeded()
     with crash_stack(TEST_SPEEDUP="20", DRAFTMILL_MODELS_DRAFTING_CONCURRENCY="16") as stack:
-        # Reasoning brings each call near its worst case, so that no slack can hide a leak.
+        # Reasoning brings each call near its worst case.
         start_billing_model(stack, **QUICK_MODEL, scale=30, reasoning=2400,
-                            fail_429=0.05, fail_500=0.05, cut=0.05, drop=0.05)
+                            fail_429=0.05, fail_500=0.05, cut=broken, drop=broken)
         if cap == "day":
             stack.settings["DRAFTMILL_SPEND_DAY_USD"] = str(CAP / 1e6)
         jobs = [job(f"dear-{n}", chance.choice(CASES)) for n in range(1000)]
