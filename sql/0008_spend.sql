@@ -13,7 +13,8 @@ $$ select (clock_timestamp() at time zone 'UTC')::date $$;
 -- The lowest spend.day_usd of the workers that have not ended; null: none has one.
 create function day_cap() returns bigint language plpgsql stable as $$
 begin
-	return (select min(l.day_cap) from draftmill.worker_lease l where lease_until > '-infinity');
+	return (select min(l.day_cap) from draftmill.worker_lease l
+		where lease_until > '-infinity');
 end $$;
 
 -- What all slices but one have of a batch's budget, or else of today's cap. `held` is the most
@@ -73,7 +74,7 @@ begin
 		-- It draws one more round of calls ahead, but leaves most of what is free to others.
 		granted := least(room, needed + case when draws_ahead
 			then least(reserved, greatest(room - needed, 0) / 4) else 0 end);
-		granted := greatest(granted, spent + sent); -- a lowered cap cannot call these back
+		granted := greatest(granted, spent + sent); -- a lowered cap cannot stop these
 
 		-- The pause waits for the open calls, so that cheaper calls can finish their jobs.
 		if state = 'running' and refused > unspent and reserved + rest.reserved = 0 then
@@ -83,8 +84,10 @@ begin
 		end if;
 	end if;
 
-	insert into slice as s (worker_id, slice_no, commit_no, batch, day, spent, reserved, granted)
-	values (worker, number, commit_no, name, today, spent, least(needed, granted) - spent, granted)
+	insert into slice as s
+		(worker_id, slice_no, commit_no, batch, day, spent, reserved, granted)
+	values (worker, number, commit_no, name, today, spent,
+		least(needed, granted) - spent, granted)
 	on conflict on constraint slice_pkey do update set commit_no = excluded.commit_no,
 		spent_earlier = case when s.day < today then s.spent else s.spent_earlier end,
 		day = greatest(s.day, today), spent = excluded.spent, reserved = excluded.reserved,
@@ -99,8 +102,8 @@ create function charge_day(micro_usd bigint, on_day date default utc_day(),
 language plpgsql set search_path = draftmill, pg_temp as $$
 begin
 	lock table draw_lock in exclusive mode;
-	if micro_usd > 0
-		and (other_slices(null, on_day, 0, 0)).held + micro_usd > least(day_cap(), own_cap) then
+	if micro_usd > 0 and (other_slices(null, on_day, 0, 0)).held + micro_usd
+		> least(day_cap(), own_cap) then
 		return false;
 	end if;
 	insert into slice as s (worker_id, slice_no, commit_no, day, spent, reserved, granted)

@@ -36,7 +36,8 @@ static const struct reason {
 	const char *word, *what, *why;
 } reasons[] = {
 	{"paused person", "paused", "a person paused it; to go on: draftmill batch resume"},
-	{"paused budget", "paused", "it has reached its budget; to raise it: draftmill batch budget"},
+	{"paused budget", "paused",
+	 "it has reached its budget; to raise it: draftmill batch budget"},
 	{"paused escalations", "paused",
 	 "too many texts need a person; fix the profile, then: draftmill again --batch"},
 	{PARKED_FOR_BUDGET, "waiting", "cap: the batch has reached its budget"},
