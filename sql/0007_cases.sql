@@ -285,7 +285,8 @@ union all
 select decision_id, job_no, 'refused', reason, detail, null, null, null, login, at, null
 from refusal;
 
--- One row for each (source, id, revision), with its last round, unless it was replaced. state and why:
+-- One row for each (source, id, revision), with its last round, unless it was replaced.
+-- Its state and why are:
 --   running
 --   ready       the text may be sent; the stop reason, or `approve` or `edit`
 --   for_person  the case is open, or its decision is pending; the stop reason
@@ -533,7 +534,7 @@ create function due_cases(most int) returns setof bigint language sql stable as 
 		order by wake_at limit most)
 	union all (select job_no from draftmill.open_case
 		where batch = any(array(select batch from draftmill.batch where state = 'cancelled'))
-			and state <> 'closing' and wake_at - now() > '0' -- no index on wake_at must serve
+			and state <> 'closing' and wake_at - now() > '0' -- keeps the plan on the batch's index
 		limit most)
 $$;
 

@@ -30,12 +30,12 @@ def in_hours(hours):
     return later.isoformat()
 
 
-def skip_through(person, batch):
+def skip_through(person, batch, n_decided=0):
     """The job numbers of one round."""
     seen, page = [], person.get(f"/?batch={batch}")
     while page.job_no not in seen:
         seen.append(page.job_no)
-        assert f"{len(seen)} of " in page.text
+        assert f" {n_decided + len(seen)} of " in page.text
         page = person.get(page.links["s"])
     return seen
 
@@ -58,6 +58,16 @@ def test_a_case_shows_why_the_text_the_remarks_and_the_facts(stack, desk, ana):
     assert "お客様Baker" in desk.person("佐藤", "ja,en;q=0.5").get("/?batch=shown").text
 
 
+def test_marks_may_overlap_and_are_numbered_as_one_reads(stack, ana):
+    checks = [{"name": f"own-{i}", "type": "forbidden", "terms": [term]}
+              for i, term in enumerate(("guaranteed to", "Your plan"))]
+    run_jobs(stack, "marks", mail(RED_BODY, checks=checks))
+    page = ana.get("/?batch=marks")
+    for words in ("Your plan1 Dear", "changed your plan1 to", "be guaranteed2 to3 help"):
+        assert words in page.text
+    assert sorted(re.findall(r'id="([im]\d)"', page.html)) == ["i1", "i2", "i3", "m1", "m2", "m3"]
+
+
 def test_a_decision_brings_the_next_case_and_can_be_undone(stack, desk, ana):
     numbers = run_jobs(stack, "next", mail(), mail())
     first = ana.get("/?batch=next")
@@ -65,7 +75,8 @@ def test_a_decision_brings_the_next_case_and_can_be_undone(stack, desk, ana):
     again = ana.post("/decide", first, verdict="approve")
     for one in (answer, again):
         assert one.headers["Location"] == f"/?after={first.job_no}&batch=next"
-    assert decisions(stack, *numbers, columns="verdict, login") == [("approve", "draftmill_reviewer")]
+    assert decisions(stack, *numbers, columns="verdict, login") == [
+        ("approve", "draftmill_reviewer")]
     second = ana.follow(answer)
     assert "2 of 2" in second.text and "Approved: Baker · Your plan Undo within 3" in second.text
 
@@ -107,15 +118,17 @@ def test_one_person_cannot_decide_twice_within_half_a_second(stack, ana):
     numbers = run_jobs(stack, "haste", *[mail()] * 8)
     pages = [ana.get(f"/case/{number}") for number in numbers]
     with concurrent.futures.ThreadPoolExecutor(8) as pool:
-        statuses = set(pool.map(lambda page: ana.post("/decide", page, verdict="reject").status, pages))
+        statuses = set(pool.map(
+            lambda page: ana.post("/decide", page, verdict="reject").status, pages))
     times = [at.timestamp() for (at,) in decisions(stack, *numbers, columns="at")]
     assert statuses == {303, 429}
     assert all(later - earlier >= 0.499 for earlier, later in zip(times, times[1:]))
 
 
 def test_what_is_due_comes_first_and_each_person_has_an_order(stack, desk, ana):
-    due, japanese, *rest = run_jobs(stack, "order", mail(not_after=in_hours(23)),
-                                    mail(language="ja"), mail(not_after=in_hours(25)), *[mail()] * 11)
+    due, japanese, *rest = run_jobs(
+        stack, "order", mail(not_after=in_hours(23)),
+        mail(language="ja"), mail(not_after=in_hours(25)), *[mail()] * 11)
     hers, his = skip_through(ana, "order"), skip_through(desk.person("ben"), "order")
     assert hers[0] == his[0] == due and hers != his
     assert sorted(hers[1:]) == sorted(his[1:]) == sorted(rest)
@@ -134,13 +147,13 @@ def test_a_text_comes_back_to_its_person_first_and_at_most_twice(stack, desk, an
     page = ana.get(f"/case/{number}?batch=back")
     assert ana.decide(page, "back", note=" ").status == 422
     page = ana.get(f"/case/{number}?batch=back")
-    for note in ("Be warmer.", "Be brief."):
+    for n_decided, note in enumerate(("Be warmer.", "Be brief."), 1):
         assert ana.decide(page, "back", note=note).status == 303
         ((number,),) = wait_until(lambda: stack.sql(
             "SELECT job_no FROM draftmill.v_case WHERE back_to IS NOT NULL"))
         page = ana.get("/?batch=back")
         assert page.job_no == number and note in page.text
-        assert skip_through(desk.person("ben"), "back")[-1] == number
+        assert skip_through(desk.person("ben"), "back", n_decided)[-1] == number
     assert "b" not in page.links
     assert "went back twice" in ana.decide(page, "back", note="Once more.").text
 
@@ -169,7 +182,7 @@ def test_everybody_scores_the_same_thirty_texts(stack, desk, ana):
     hers, done = score_all(ana, 2)
     assert len(set(hers)) == 30 and set(hers) < set(passed) and "2.0 of 5" in done.text
     (later,) = run_jobs(stack, "sample", {})
-    assert score_all(desk.person("ben"), 5)[0] == hers
+    assert score_all(desk.person("佐藤", "ja"), 5)[0] == hers
     assert ana.post("/score", first, score=3, job_no=later).status == 409
     assert ana.post("/score", first, score=2).status == 303
     assert stack.sql("SELECT count(*), avg(score) FROM draftmill.v_score") == [(60, 3.5)]
