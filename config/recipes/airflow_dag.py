@@ -1,4 +1,4 @@
-"""The nightly run as a DAG for Airflow 3.
+"""The nightly run as a DAG for Airflow 3.3.
 
 The Airflow worker needs the package, psql, and the variables of /etc/draftmill/operator.
 """
@@ -6,8 +6,8 @@ import os
 import subprocess
 from datetime import datetime, timedelta
 
-from airflow.exceptions import AirflowFailException
 from airflow.sdk import dag, task
+from airflow.sdk.exceptions import AirflowFailException
 
 COMMAND = ["/usr/share/draftmill/config/recipes/nightly", "customer-email",
            "/etc/draftmill/renewals.sql", "--budget", "50", "--timeout", "3600"]
