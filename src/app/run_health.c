@@ -387,8 +387,8 @@ static void queue_probe(void *owner)
 	else if (!spend_fits(spend, bill_of(route)))
 		spend_wait(spend, bill_of(route), true, &route->claim, queue_probe, route);
 	else
-		route->wait = limit_wait_first(route->service->limit, route->probe.reserve_tokens,
-					       reserve_probe, route);
+		route->wait = limit_wait(route->service->limit, NULL, route->probe.reserve_tokens,
+					 reserve_probe, route);
 }
 
 int64_t health_ask_probe(const struct run_call *c, int64_t delay_ms)
@@ -520,6 +520,7 @@ void runs_held(const struct runs *rs, struct buf *keys)
 {
 	const struct route *route;
 
+	batches_held(rs, keys);
 	spend_held(rs->c.spend, keys);
 	LIST_FOREACH(route, &rs->routes, link)
 		for (int kind = 0; kind < N_TRIAL_KINDS; kind++)

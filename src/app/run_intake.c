@@ -253,8 +253,14 @@ static void take_in(struct run *r, const struct fit *fit)
 	run_set_started(r, fit);
 	run_set_number(r, r->runs->c.hooks->number(r->runs->c.owner));
 	fill_job_row(r);
+	lane_join(r, r->message->topic);
 	r->chain = chain_from(r->row.hash);
 	r->loop = loop_new(r->arena, r->job, r->profile);
+	if (run_is_cancelled(r)) { /* a job that brings its draft could pass without a call */
+		const struct loop_output end = {.finish = {.why = STOP_cancelled, .draft_no = -1}};
+		run_end_outside(r, &end, loop_history(r->loop));
+		return;
+	}
 	failpoint("start", r->job->id);
 	run_step(r);
 	run_store(r);

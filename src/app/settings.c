@@ -50,6 +50,9 @@ static void read_map(struct settings_reader *r, const struct yaml *map, struct s
 				       settings_line(r, y)))
 			continue;
 		bool is_section = setting_is_section(key);
+		/* Programs that rewrite YAML turn an empty section into this word. */
+		if (is_section && str_is(y->text, "null"))
+			continue;
 		if (is_section && y->kind == YAML_MAP)
 			read_map(r, y, key);
 		else if (!is_section || y->kind == YAML_LIST || y->text.n > 0)
@@ -204,6 +207,15 @@ bool settings_read(struct arena *a, const char *path, const struct flag *flag, i
 		read_flag(&r, &flag[i]);
 	settings_finish(&r);
 	return faults->n == n_before;
+}
+
+int settings_topic_rank(const struct settings *s, struct str topic)
+{
+	int rank = 0;
+
+	while (rank < s->n_job_topic - 1 && !str_is(topic, s->job_topic[rank]))
+		rank++;
+	return rank;
 }
 
 const struct model *settings_model(const struct settings *s, struct str name)

@@ -1,0 +1,54 @@
+/*
+ * app/room.c - counts the free memory of a worker. When it is full, some spare memory is left for
+ * small batches, and some more for jobs that are only read and parked.
+ */
+#include "app/room.h"
+
+#include <sys/param.h>
+
+enum {
+	PASSING_MAX = 256, /* messages and jobs in memory that hold no place */
+	ADOPTED_MAX = 256, /* jobs at a time, so that a lane that comes late is not far behind */
+	BYTES_SPARE = BYTES_IN_MEMORY / 16,
+};
+
+static size_t bytes_held(const struct holders *h)
+{
+	return runs_bytes(h->runs) + cases_bytes(h->cases) + publisher_bytes(h->publisher);
+}
+
+bool room_lacks_bytes(const struct holders *h)
+{
+	return bytes_held(h) >= BYTES_IN_MEMORY;
+}
+
+/* An event that the broker does not take holds its job's place. */
+static int64_t n_free(const struct holders *h)
+{
+	const int64_t n_held = runs_placed(h->runs) + publisher_count(h->publisher);
+
+	return room_lacks_bytes(h) ? 0 : MAX(h->settings->in_flight - n_held, 0);
+}
+
+bool room_to_pass(const struct holders *h)
+{
+	const int n_passing =
+		runs_count(h->runs) - runs_placed(h->runs) + cases_n_waiting(h->cases);
+
+	return n_passing < PASSING_MAX && bytes_held(h) < BYTES_IN_MEMORY + 2 * BYTES_SPARE &&
+	       publisher_count(h->publisher) < h->settings->in_flight;
+}
+
+int room_for_orphans(const struct holders *h)
+{
+	return (int)MIN(n_free(h), ADOPTED_MAX);
+}
+
+struct room room_for_new_jobs(const struct holders *h)
+{
+	const int64_t n_over = MAX(runs_placed(h->runs) - h->settings->in_flight, 0);
+	const bool has_bytes = bytes_held(h) < BYTES_IN_MEMORY + BYTES_SPARE;
+
+	return (struct room){.n_free = n_free(h) - fleet_n_orphans(h->fleet),
+			     .n_spare = has_bytes ? spare_places(h->settings) - n_over : 0};
+}
