@@ -147,6 +147,16 @@ def test_a_sender_cannot_bring_a_command(stack, sender):
     assert end_of(stack, "tool") == PASSED
 
 
+def test_a_job_that_no_worker_can_run_can_be_cancelled(stack, sender):
+    edit(sender, "draftmill.yaml", "  drafting:", "  unknown:")
+    edit(sender, PROFILE, ": drafting", ": unknown")
+    submit(stack, sender, job("stuck", batch="stuck"))
+    wait_parked(stack)
+    assert "parked: settings" in stack.draftmill("texts", "--missing", "--batch", "stuck").stdout
+    stack.draftmill("batch", "cancel", "stuck")
+    assert end_of(stack, "stuck") == ("failed", "cancelled")
+
+
 def test_a_new_model_waits_for_a_restart_and_a_retired_one_has_a_successor(stack, sender):
     def replace_model(config):
         edit(config, "draftmill.yaml", "  drafting:", "  writing:")
