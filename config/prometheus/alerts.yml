@@ -28,6 +28,14 @@ groups:
             The model fails even a probe. Run `draftmill check config`. Fix the key, the quota or
             the model's id.
 
+      - alert: DraftmillProfilesRefused
+        expr: min_over_time(draftmill_profile_faults[5m]) > 0
+        annotations:
+          summary: "changed profiles are not in force at {{ $labels.instance }}"
+          runbook: >-
+            The worker keeps its old profiles. Run `draftmill check config`. Fix the file that it
+            names. If it names none, restart the worker.
+
       - alert: DraftmillJobsParked
         expr: max(draftmill_jobs_parked) > 0
         for: 30m

@@ -9,6 +9,8 @@ tests:
         values: "1x5 0x10"
       - series: 'draftmill_model_at_fault{instance="a", model="judging"}'
         values: "0x5 1x10"
+      - series: 'draftmill_profile_faults{instance="a"}'
+        values: "0x5 1x10"
       - series: 'draftmill_jobs_parked{instance="a"}'
         values: "3x60"
       - series: 'draftmill_queue_lag_records{instance="a", topic="draftmill.jobs"}'
@@ -42,6 +44,18 @@ tests:
               runbook: >-
                 The worker takes no jobs. Run `curl HOST:9464/readyz`. Restore the part that it
                 names.
+      - alertname: DraftmillProfilesRefused
+        eval_time: 9m
+        exp_alerts: []
+      - alertname: DraftmillProfilesRefused
+        eval_time: 12m
+        exp_alerts:
+          - exp_labels: {instance: a}
+            exp_annotations:
+              summary: "changed profiles are not in force at a"
+              runbook: >-
+                The worker keeps its old profiles. Run `draftmill check config`. Fix the file that
+                it names. If it names none, restart the worker.
       - alertname: DraftmillModelAtFault
         eval_time: 9m
         exp_alerts: []
