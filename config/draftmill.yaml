@@ -12,7 +12,7 @@ kafka:
   group: draftmill
   # text, default draftmill.: stands before the name of every topic
   topic_prefix: draftmill.
-  # list, default jobs: topics with jobs, without the prefix
+  # list, default jobs: topics with jobs, without the prefix; earlier ones go first
   job_topics: [jobs]
   # map: properties of librdkafka, as its manual names them; passwords belong in the environment
   options: {}
@@ -24,7 +24,7 @@ database:
   #password_command: [vault, read, -field=password, secret/draftmill]
 
 worker:
-  # integer in jobs, default 2000: most jobs in memory at once
+  # integer in jobs, default 2000: jobs in memory at once; small batches may add an eighth
   in_flight: 2000
   # duration in ms, default 10000: a worker silent for so long is taken for dead
   lease_ms: 10000

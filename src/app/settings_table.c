@@ -40,7 +40,7 @@ static const struct setting table[] = {
 	ROW("text", "", CONNINFO, "database.conninfo", "dbname=draftmill user=draftmill_worker", "PostgreSQL connection string without a password; what it leaves out comes from PGHOST, PGPASSFILE and so on", SETTINGS(database_conninfo)),
 	ROW("list", "", LIST, "database.password_command", "", "program and arguments, without a shell: the first line it prints is the password; run before each connection", SETTINGS(password_command)),
 
-	INTEGER("jobs", 1, 8000, "worker.in_flight", "2000", "jobs in memory at once; small batches and urgent topics may add an eighth", SETTINGS(in_flight)),
+	INTEGER("jobs", 1, 8000, "worker.in_flight", "2000", "jobs in memory at once; small batches may add an eighth", SETTINGS(in_flight)),
 	MS(1000, 600000, "worker.lease_ms", "10000", "a worker silent for so long is taken for dead", SETTINGS(lease_ms)),
 	MS(0, DAY_MS, "worker.drain_ms", "30000", "after SIGTERM, time for the calls that are open", SETTINGS(drain_ms)),
 	PATH("worker.state_dir", "~/.local/state/draftmill", "private folder for crash notes", SETTINGS(state_dir)),
