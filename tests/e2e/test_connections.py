@@ -87,8 +87,8 @@ class Server:
                 f"sslrootcert={self.tls}/ca.crt {more}")
 
     def end_sessions(self):
-        """Those of the workers, as a failover would; both of one that is just ready."""
-        wait_until(lambda: self.stack.sql("SELECT count(*) = 2 FROM pg_stat_activity WHERE usename = 'draftmill_worker'") == [(True,)])
+        """Those of the workers, as a failover would; all three of one that is just ready."""
+        wait_until(lambda: self.stack.sql("SELECT count(*) = 3 FROM pg_stat_activity WHERE usename = 'draftmill_worker'") == [(True,)])
         self.stack.sql("SELECT pg_terminate_backend(pid) FROM pg_stat_activity WHERE usename = 'draftmill_worker'")
 
     def set_password(self, secret):
