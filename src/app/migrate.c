@@ -82,8 +82,9 @@ void migrate_print(const struct migration *m, int n, struct buf *out)
 		put_migration(&m[i], out);
 		buf_puts(out, "\\else\ncommit;\n\\endif\n");
 		snprintf(lacks, sizeof(lacks),
-			 "select max(version) = %d as lacks from draftmill.migration",
-			 m[i].version);
+			 "select max(version) = %d as lacks from draftmill.migration"
+			 " where version <= %d",
+			 m[i].version, m[i].version + 1);
 	}
 	buf_printf(out, "\n-- stop reasons\n%s", begin);
 	put_stop_reasons(NULL, out);
