@@ -35,7 +35,7 @@ create unique index judgement_once on judgement (job_no, first_no, second_no) wh
 
 -- Draws up to @most jobs of a batch, or (null) of today and the seven days before. The draw is by
 -- a hash of the job's number, so a second run gets the same jobs, and a larger sample holds a
--- smaller one.
+-- smaller one. A round after `back` follows a person's note, so it is not drawn.
 create function draw_judge_sample(of_kind text, of_batch text, most int) returns setof judge_sample
 language sql security definer set search_path = draftmill, pg_temp as $$
 	with rounds as materialized (
@@ -44,7 +44,7 @@ language sql security definer set search_path = draftmill, pg_temp as $$
 	shuffled as (
 		select job_no, o.draft_no
 		from job j join outcome o using (job_no) join rounds r using (profile_sha)
-		where j.salt is not null and o.outcome <> 'failed'
+		where j.salt is not null and j.round = 0 and o.outcome <> 'failed'
 			and (of_kind = 'passed' or not j.brought_draft)
 			and (j.batch = of_batch or (of_batch is null
 				and job_no >= job_no_at(date_trunc('day', now(), 'UTC') - interval '168 hours')))

@@ -342,6 +342,15 @@ begin
 	return answer;
 end $$;
 
+-- \s alone depends on the database's locale, and may miss the wide and the no-break space.
+create function is_blank(text) returns boolean language sql immutable as
+$$ select coalesce($1, '') !~ '[^\s\u00a0\u3000]' $$;
+
+-- A name has no control characters, and none that change the order in which its letters are shown.
+create function is_name(text) returns boolean language sql immutable as $$
+	select not draftmill.is_blank($1) and $1 ~ '^[^[:cntrl:]\u202a-\u202e\u2066-\u2069]{1,200}$'
+$$;
+
 -- Joins an edit as the loop joins a draft. @names: the profile's fields. body is null unless the
 -- edit has exactly these, or a @whole text where there are none, and nothing is blank.
 create function join_edit(names text[], whole text, parts jsonb, out body text, out places text)
@@ -351,12 +360,12 @@ declare
 	name text;
 begin
 	if names = '{}' then
-		body := case when parts is null and whole ~ '[^\s\u00a0\u3000]' then whole end;
+		body := case when parts is null and not is_blank(whole) then whole end;
 		return;
 	elsif whole is not null or jsonb_typeof(parts) is distinct from 'object' then
 		return;
 	elsif parts - names <> '{}' or not parts ?& names or exists (select from jsonb_each(parts)
-		where jsonb_typeof(value) <> 'string' or parts ->> key !~ '[^\s\u00a0\u3000]') then
+		where jsonb_typeof(value) <> 'string' or is_blank(parts ->> key)) then
 		return;
 	end if;
 	foreach name in array names loop
@@ -387,7 +396,7 @@ begin
 	return case
 	when coalesce(d.verdict, '') not in ('approve', 'edit', 'reject', 'back') then
 		array['no_verdict', 'The verdict must be approve, edit, reject or back.']
-	when d.reviewer !~ '^[^[:cntrl:]]{1,200}$' or d.reviewer !~ '\S' then
+	when not is_name(d.reviewer) then
 		array['invalid', 'The reviewer must be a name of 1 to 200 characters on one line.']
 	when ended.outcome is distinct from 'escalated' then
 		array['no_case', 'This job_no is not the number of an escalated job.']
@@ -410,7 +419,7 @@ begin
 	when d.anyway !~ '^\[("[a-z0-9_-]{1,40}",?)+\]$' or length(d.anyway) > 10000 then
 		array['invalid', '`anyway` must be a list of names of checks.']
 	when d.verdict = 'approve' and red is not null then array['red_check', why_red(red)]
-	when d.verdict = 'back' and coalesce(d.note::text, '') !~ '\S' then
+	when d.verdict = 'back' and is_blank(d.note) then
 		array['no_note', 'The verdict back needs a note that says what to change.']
 	when d.verdict = 'back' and (select round from job where job_no = d.job_no) >= 2 then
 		array['no_more_rounds', 'This text went back twice. Approve, edit or reject it.']

@@ -138,7 +138,7 @@ where s.score is not null;
 -- week, so that Monday has Friday's texts. The draw is stored, so new texts cannot shift it.
 -- It tries a random thousandth first, which is enough on a day with millions of texts.
 create function draw_sample(today date, wanted int) returns void
-language plpgsql set plan_cache_mode = force_custom_plan as $$
+language plpgsql set plan_cache_mode = force_custom_plan set lock_timeout = '1s' as $$
 declare
 	seed constant bigint := random() * 1e15;
 	reach interval;
@@ -159,6 +159,8 @@ begin
 			limit greatest(wanted - (select count(*) from sample where day = today), 0)
 			on conflict do nothing;
 	end loop;
+exception when lock_not_available then
+	return; -- Somebody has drawn and not committed. Every page counts the sample, so none may hang.
 end $$;
 
 -- Today's sample, with the person's scores.
@@ -185,8 +187,8 @@ end $$;
 create function add_score(number bigint, id uuid, person text, points int, remark text)
 returns boolean language plpgsql security definer set search_path = draftmill, pg_temp as $$
 begin
-	if length(person) not between 1 and 200 or length(remark) > 10000 then
-		raise exception 'a name has 1 to 200 characters, and a note at most 10,000';
+	if not is_name(person) or length(remark) > 10000 then
+		raise exception 'a name has 1 to 200 characters on one line, and a note at most 10,000';
 	end if;
 	perform from job join sample using (job_no)
 		where job_no = number and salt is not null for share of job; -- waits for erase()

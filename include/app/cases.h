@@ -38,7 +38,7 @@ void cases_stop(struct cases *);
 bool cases_busy(const struct cases *);
 
 /* Copies a record of the decisions topic. Its mark is settled once the decision or its dead letter
- * is stored. Decisions are stored in the order of these calls. */
+ * is stored. Decisions about one job are stored in the order of these calls. */
 void cases_message(struct cases *, const struct record *);
 /* The records that wait, and their memory. Each may need a number for a dead letter. */
 int cases_n_waiting(const struct cases *);

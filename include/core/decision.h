@@ -19,9 +19,9 @@ enum { N_CASE_ENDS = 9 };
 extern const char *const case_end_names[N_CASE_ENDS + 1];
 
 /* Reads a record of the decisions topic, and puts its decision into @a as a JSON object that fits
- * @schema. Returns DEAD_NONE, or the reason and in *err the place. */
+ * @schema. *job_no is that member. Returns DEAD_NONE, or the reason and in *err the place. */
 enum dead_reason decision_read(struct arena *a, const struct record *, const struct schema *schema,
-			       struct str *json, struct err *err) MUST_CHECK;
+			       struct str *json, struct str *job_no, struct err *err) MUST_CHECK;
 
 /* A stored text with its parts. @fields is the column of that name. The result borrows @body and
  * lives in @a. */

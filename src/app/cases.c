@@ -26,13 +26,15 @@ enum {
 	CASES_AT_ONCE = 16,
 	UNPUBLISHED_MAX = 1024, /* events; from here on no case is taken */
 	SQL_BYTES_MAX = 8 << 10,
+	MESSAGE_RETRY_MS = 2000,
 };
 
 struct waiting { /* a message of the decisions topic */
 	STAILQ_ENTRY(waiting) link;
 	struct arena *arena; /* of all this */
 	struct record record;
-	struct str json;
+	struct str json, job_no;
+	int64_t due_mono_ms; /* never before that of an earlier message about the same job */
 };
 
 struct taken { /* a case that the transaction has locked */
@@ -353,6 +355,32 @@ static void drop_message(struct cases *cs)
 	arena_free(w->arena);
 }
 
+/* Moves the message that has been due longest to the front. False: none is due. */
+static bool pick_message(struct cases *cs)
+{
+	struct waiting *next = STAILQ_FIRST(&cs->waiting);
+
+	for (struct waiting *w = next; w; w = STAILQ_NEXT(w, link))
+		if (w->due_mono_ms < next->due_mono_ms)
+			next = w;
+	if (!next || next->due_mono_ms > clock_mono_ms())
+		return false;
+	STAILQ_REMOVE(&cs->waiting, next, waiting, link);
+	STAILQ_INSERT_HEAD(&cs->waiting, next, link);
+	return true;
+}
+
+/* The first message has failed. All messages about its job wait, and the others pass them. */
+static void postpone_messages(struct cases *cs)
+{
+	struct waiting *failed = STAILQ_FIRST(&cs->waiting);
+	const int64_t due_mono_ms = clock_mono_ms() + MESSAGE_RETRY_MS;
+
+	for (struct waiting *w = failed; w; w = STAILQ_NEXT(w, link))
+		if (str_eq(w->job_no, failed->job_no))
+			w->due_mono_ms = due_mono_ms;
+}
+
 static void read_refusal(struct cases *cs, const struct pg_rows *rows)
 {
 	cs->reason = arena_str(cs->arena, pg_text(rows, 0, REASON));
@@ -411,7 +439,7 @@ void cases_message(struct cases *cs, const struct record *m)
 	struct err err = {""};
 
 	blame_set(cs->c.blame, m, 0);
-	const enum dead_reason reason = decision_read(a, m, cs->schema, &w->json, &err);
+	const enum dead_reason reason = decision_read(a, m, cs->schema, &w->json, &w->job_no, &err);
 	blame_set(cs->c.blame, NULL, 0);
 	if (reason != DEAD_NONE) {
 		runs_dead_letter(cs->c.runs, m, str_c(dead_names[reason]), str_c(err.text));
@@ -420,6 +448,10 @@ void cases_message(struct cases *cs, const struct record *m)
 	}
 	w->arena = a;
 	w->record = *record_copy(a, m);
+	w->due_mono_ms = clock_mono_ms();
+	for (struct waiting *old = STAILQ_FIRST(&cs->waiting); old; old = STAILQ_NEXT(old, link))
+		if (old->due_mono_ms > w->due_mono_ms && str_eq(old->job_no, w->job_no))
+			w->due_mono_ms = old->due_mono_ms;
 	STAILQ_INSERT_TAIL(&cs->waiting, w, link);
 	cs->n_waiting++;
 	cs->waiting_bytes += arena_bytes(a);
@@ -436,12 +468,14 @@ static void go_on(struct cases *cs)
 	const bool may_look = cs->should_look && publisher_count(cs->c.publisher) < UNPUBLISHED_MAX;
 
 	cs->n_taken = 0;
-	cs->is_for_message = cs->n_waiting && !(may_look && cs->is_for_message);
+	cs->is_for_message = !(may_look && cs->is_for_message) && pick_message(cs);
 	if (cs->is_for_message) {
 		const struct pg_param json = param_text(STAILQ_FIRST(&cs->waiting)->json);
 
 		begin(cs);
 		cs->stand_in = str_c(NULL);
+		/* A reviewer's open transaction may hold the job for hours. */
+		pg_send(cs->pg, NULL, "set local lock_timeout = '250ms'", NULL, 0);
 		SEND(cs, "decide", decide_sql, json);
 		SEND(cs, "is_erased", is_erased_sql, json);
 		then(cs, on_decided);
@@ -452,8 +486,8 @@ static void go_on(struct cases *cs)
 	}
 }
 
-/* A message that PostgreSQL cannot take becomes a dead letter. Anything else is tried again at the
- * next tick. Cases are then taken one by one, and one that fails alone is postponed. */
+/* A message that PostgreSQL cannot take becomes a dead letter. Anything else is tried again
+ * later. Cases are then taken one by one, and one that fails alone is postponed. */
 static void roll_back(struct cases *cs, const struct pg_error *error)
 {
 	const bool is_bad_data = strncmp(error->sqlstate, "22", 2) == 0;
@@ -468,7 +502,9 @@ static void roll_back(struct cases *cs, const struct pg_error *error)
 		then(cs, on_message_stored);
 		return;
 	}
-	if (!cs->is_for_message && !has_lost_a_race) {
+	if (cs->is_for_message) {
+		postpone_messages(cs);
+	} else if (!has_lost_a_race) {
 		if (cs->n_singly && cs->n_taken)
 			SEND(cs, "postpone", "select draftmill.postpone_case($1)",
 			     NUMBER(cs->taken[0].job.job_no));

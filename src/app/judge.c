@@ -55,11 +55,14 @@ static const char texts_sql[] =
 	" order by d.draft_no <> $2";
 enum { COLUMN_ID, COLUMN_PAYLOAD, COLUMN_SHA, COLUMN_PROFILE, COLUMN_TEXT, COLUMN_FIELDS };
 
-/* A round's cost is that of all steps after the last critique of the earlier draft. */
+/* The loop's cost is that of all steps after the first draft, as in the panel of costs. The last
+ * round's cost is that of all steps after the last critique of the earlier draft. */
 static const char summary_sql[] = WITH_SAMPLE
 	", judged as (select v.*, (select sum(cost_micro_usd) from draftmill.step s"
-	"   where s.job_no = v.job_no and s.step_no > (select max(step_no) from draftmill.critique c"
-	"    where c.job_no = v.job_no and c.draft_no = v.earlier_no)) as cost"
+	"   where s.job_no = v.job_no and s.step_no > case v.kind when 'loop'"
+	"    then (select min(step_no) from draftmill.draft d where d.job_no = v.job_no)"
+	"    else (select max(step_no) from draftmill.critique c"
+	"     where c.job_no = v.job_no and c.draft_no = v.earlier_no) end) as cost"
 	"  from draftmill.v_judged v join sample using (job_no, kind)),"
 	" counted as (select kind, count(*) as n, sum(cost) as cost_micro_usd,"
 	"  count(*) filter (where result = 'win') as n_win,"

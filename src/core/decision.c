@@ -13,7 +13,8 @@ const char *const case_end_names[N_CASE_ENDS + 1] = {"approve",	  "edit",    "re
 						     "cancelled", "erased",  "again"};
 
 enum dead_reason decision_read(struct arena *a, const struct record *record,
-			       const struct schema *schema, struct str *json, struct err *err)
+			       const struct schema *schema, struct str *json, struct str *job_no,
+			       struct err *err)
 {
 	struct buf text = BUF(SIZE_MAX / 2);
 	struct message m;
@@ -24,6 +25,8 @@ enum dead_reason decision_read(struct arena *a, const struct record *record,
 	reason = dead_of_schema_fault[schema_check(schema, m.body, NULL, err)];
 	json_print(m.body, &text);
 	*json = arena_take(a, &text);
+	if (json_get_str(m.body, "job_no", job_no))
+		*job_no = arena_str(a, *job_no);
 	json_free(m.doc);
 	return reason;
 }
@@ -96,6 +99,8 @@ static void put_stored_job(struct json_out *o, const struct job_row *job)
 	json_put_str(o, "source", job->source);
 	event_put_some(o, "id", job->id);
 	json_put_int(o, "revision", job->revision);
+	if (job->round)
+		json_put_int(o, "round", job->round);
 	event_put_some(o, "batch", job->batch);
 	event_put_some(o, "tenant", job->tenant);
 	event_put_some(o, "subject", job->subject);

@@ -60,6 +60,7 @@ def test_a_text_goes_back_twice_and_is_sent_once(stack):
     assert stack.sql("SELECT text FROM draftmill.v_text") == [(third.text,)]
     results = [json.loads(record.value) for record in stack.consume("draftmill.results")]
     assert [event["text"] for event in results if "text" in event] == [third.text]
+    assert [event["job"].get("round") for event in results if "verdict" in event] == [None, 1, 2]
     assert stack.sql("SELECT n_jobs, n_done, spent = (SELECT sum(cost_micro_usd) "
                      "FROM draftmill.outcome) FROM draftmill.v_batch") == [(1, 1, True)]
     told = json.loads(stack.draftmill("report", "--json").stdout)

@@ -146,6 +146,8 @@ def test_both_doors_refuse_for_the_same_reasons(stack):
         (textless, "approve", {}, "no_text"),
         (case, "back", {}, "no_note"),
         (case, "reject", {"reviewer": "two\nlines"}, "invalid"),
+        (case, "reject", {"reviewer": "\u202eanA"}, "invalid"),  # It would read as Ana.
+        (case, "back", {"note": "\u3000\u00a0"}, "no_note"),
         (case, "reject", {"note": "x" * 10001}, "invalid"),
         (case, "approve", {"anyway": ["Ms Baker said so"]}, "invalid"),
     ]
@@ -251,6 +253,19 @@ def test_a_locked_case_and_a_broken_one_hold_up_no_other(stack, worker):
     stack.sql("ALTER TABLE draftmill.case_end DROP CONSTRAINT fault")
     stack.sql("UPDATE draftmill.open_case SET wake_at = now()")
     end_of(stack, broken)
+
+
+def test_messages_pass_those_of_a_locked_case_and_these_keep_their_order(stack):
+    locked, free = new_case(stack, "topic-locked"), new_case(stack, "topic-free")
+    first, second = message(locked, "reject"), message(locked, "approve")
+    passing = [message(free, "approve") for _ in range(2)]
+    with contextlib.closing(stack.connect(REVIEWER)) as tool:
+        tool.cursor().execute("BEGIN; SELECT draftmill.decide(%s, 'reject', '')", [locked.job_no])
+        for held, other in zip((first, second), passing):
+            stack.produce("draftmill.decisions", json.dumps(held), json.dumps(other), partition=0)
+            wait_until(lambda: state_of(stack, other["decision_id"]), what="the other decision")
+    assert end_of(stack, locked)[0]["decision_id"] == first["decision_id"]
+    assert wait_until(lambda: state_of(stack, second["decision_id"]))[1] == "already_decided"
 
 
 def test_a_rebuilt_queue_comes_to_the_same(stack, worker):

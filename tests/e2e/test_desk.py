@@ -1,5 +1,6 @@
 """The desk by HTTP: deciding, the order of cases, the sample and the batches."""
 import concurrent.futures
+import contextlib
 import datetime
 import glob
 import json
@@ -191,6 +192,14 @@ def test_everybody_scores_the_same_thirty_texts(stack, desk, ana):
 
     stack.sql("UPDATE draftmill.sample SET day = day - 1")
     assert set(score_all(ana, 4)[0]) == {*passed, later} - set(hers)
+
+
+def test_an_open_draw_of_the_sample_holds_up_no_page(stack, ana):
+    run_jobs(stack, "drawn", {})
+    stack.sql("DELETE FROM draftmill.sample")
+    with contextlib.closing(stack.connect("draftmill_reviewer")) as tool:
+        tool.cursor().execute("BEGIN; SELECT draftmill.sample_of('Eve')")
+        assert ana.get("/").status == 200
 
 
 def test_only_an_operators_desk_steers_batches(stack, ana):

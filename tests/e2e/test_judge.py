@@ -8,6 +8,7 @@ import re
 import threading
 
 import pytest
+from cases import case_of, decide, set_undo_seconds
 from jobs import QUICK_GROUP, QUICK_MODEL, drain, job, send
 from stack import DRAFTMILL, ROOT, Process, Stack, own_config, wait_until
 
@@ -107,6 +108,9 @@ def test_both_orders_are_bought_once_and_without_scores(stack, server):
     assert not re.search("score|severity|verdict", json.dumps(server.asked))
     (last_rounds,), = stack.sql("SELECT sum(cost_micro_usd) FROM draftmill.v_call WHERE batch = 'wins' AND call_no >= 2")
     assert summary["last_round"]["cost_micro_usd"] == last_rounds
+    assert [(summary["loop"]["cost_micro_usd"],)] == stack.sql(
+        "SELECT sum(cost_micro_usd) FROM draftmill.step JOIN draftmill.job USING (job_no) "
+        "WHERE id LIKE 'wins-%' AND role <> 'generator'")
 
 
 def test_a_preference_for_a_place_is_a_tie(stack, server):
@@ -170,6 +174,20 @@ def test_without_a_batch_it_takes_the_last_days(stack, server):
     stack.sql("SELECT draftmill.erase_numbers(job_no) FROM draftmill.job WHERE id = 'garbage-0'")
     assert json.loads(stack.draftmill("judge", "--json").stdout)["loop"]["n"] == N * len(BATCHES)
     stack.draftmill("verify")
+
+
+def test_a_round_after_back_is_not_drawn(stack, server):
+    """The case has no text, so its round writes and refines a first draft of its own."""
+    as_worker = {"DRAFTMILL_DATABASE_CONNINFO": stack.conninfo_of("draftmill_worker"), "TEST_SPEEDUP": "1"}
+    server.opinion = lambda user: {}
+    send(stack, job("textless", "forbidden", batch="back"))
+    drain(stack, env=as_worker)
+    set_undo_seconds(stack, 0)
+    decide(stack, case_of(stack, "textless"), "back", note="Try again.")
+    drain(stack, env={**as_worker, "DRAFTMILL_PROVIDERS_OPENAI_BASE_URL": f"{stack.model.url}/v1"})
+    assert stack.sql("SELECT brought_draft, draft_no FROM draftmill.job JOIN draftmill.outcome "
+                     "USING (job_no) WHERE round = 1") == [(False, 1)]
+    assert "nothing was judged" in judge(stack, "back")
 
 
 @pytest.mark.parametrize("pairs", [(6, 3, 2), (30, 50, 20), (9, 0, 12)])

@@ -90,6 +90,20 @@ def test_decisions_come_by_one_function_and_the_reviewer_may_do_nothing_else(sta
         refused(stack, "draftmill_reviewer", f"DELETE FROM draftmill.{table}")
 
 
+def test_no_function_lends_the_owners_rights_by_mistake(stack):
+    def functions(condition):
+        return {name for name, in stack.sql("SELECT proname FROM pg_proc WHERE "
+                                            f"pronamespace = 'draftmill'::regnamespace AND {condition}")}
+
+    assert not functions("has_function_privilege('public', oid, 'execute')")
+    assert not functions("proowner <> 'draftmill_owner'::regrole")
+    assert functions("prosecdef") <= functions("'search_path=draftmill, pg_temp' = ANY(proconfig)")
+    may_write = "prosecdef AND provolatile = 'v' AND has_function_privilege('{}', oid, 'execute')"
+    assert functions(may_write.format("draftmill_reader")) == {"texts_horizon"}
+    assert functions(may_write.format("draftmill_reviewer")) == {
+        "decide", "undo", "is_hasty", "sample_of", "add_score"}
+
+
 def test_the_reader_sees_every_view(stack):
     for (view,) in stack.sql("SELECT viewname FROM pg_views WHERE schemaname = 'draftmill'"):
         stack.sql(f"SELECT * FROM draftmill.{view} LIMIT 1", role="draftmill_reader")
