@@ -179,7 +179,7 @@ def test_a_models_sunset_is_warned_of_and_then_refused(alone, config):
     ("profiles/customer-letter.yaml", "pass_score: 80", "pass_socre: 80", ["pass_socre", "pass_score"]),
     ("profiles/customer-letter.yaml", "type: graphemes", "type: grafemes", ["grafemes", "graphemes"]),
     ("profiles/customer-letter.yaml", "iterations: 2", "iterations: 9", ["iterations"]),
-    ("profiles/customer-letter.yaml", "pattern: '", "pattern: '(", ["pattern"]),
+    ("profiles/customer-letter.yaml", "type: leftover", "type: regex\n    pattern: '('", ["pattern"]),
     ("prompts/en/critic.txt", "{{task}}", "{{tsak}}", ["tsak"]),
 ])
 def test_a_fault_of_the_configuration_is_named_with_its_place_and_mend(alone, config, name, old, new, told):
