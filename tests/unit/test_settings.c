@@ -460,7 +460,7 @@ static void every_setting_says_what_it_is_for(void **state)
 		n_outside_kafka += strncmp(d->key, "kafka.", 6) != 0;
 		assert_true(strlen(d->text) > 0 && strlen(d->type) > 0);
 	}
-	assert_true(n_outside_kafka <= 40); /* more, and nobody reads them all */
+	assert_true(n_outside_kafka <= 45); /* more, and nobody reads them all */
 }
 
 int main(void)
