@@ -24,12 +24,15 @@ struct claim {
 	enum claim_use use;
 	struct str before, noun; /* the folded words next to a number; they may be empty */
 	unsigned weekdays; /* a set with Monday as the lowest bit; of a date, the day beside it */
-	struct span with_weekday; /* the place of a date together with that day */
-	bool may_be_day;	  /* of the month: 15日, "the 15th" */
-	bool is_start, is_end;	  /* "from May", "the end of 2027" */
-	bool is_about, is_over;	  /* "about 80", "over 80" */
-	bool is_total;		  /* words nearby say that the amount is calculated */
-	bool counts_items;	  /* "3 items" */
+	struct span with_weekday;      /* the place of a date together with that day */
+	bool may_be_day;	       /* of the month: 15日, "the 15th" */
+	bool is_start, is_end;	       /* "from May", "the end of 2027" */
+	bool is_about, is_over;	       /* "about 80", "over 80" */
+	bool is_total;		       /* words nearby say that the amount is calculated */
+	bool is_side;		       /* the 50 of "50 x 70 cm" */
+	bool has_unclear_unit;	       /* "50 x", "12m", "3 nts" */
+	bool is_rate, is_tax, is_rest; /* "$2 a day", "$2 VAT", "20% is left" */
+	bool counts_items;	       /* "3 items" */
 };
 
 typedef void claim_visitor(void *context, const struct claim *);

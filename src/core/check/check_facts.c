@@ -7,9 +7,11 @@
 
 #include "base/text.h"
 
+#include <ctype.h>
+
 enum { READ_WORK = 60 /* a byte */, DERIVE_WORK = 20000 /* a claim */ };
 enum { DAY_SECONDS = 24 * 60 * 60 };
-enum { ALLOW_MAX = 200, QUOTE_BYTES_MIN = 4, QUOTE_BYTES_MAX = 200 };
+enum { ALLOW_MAX = 200, QUOTE_BYTES_MIN = 4, QUOTE_BYTES_MAX = 200, LONG_CODE_BYTES = 12 };
 
 struct grounded {
 	struct texts allow;
@@ -47,27 +49,48 @@ static struct str without_blanks(struct arena *a, struct str text, uint32_t *off
 	return (struct str){copy, n};
 }
 
-/* Marks the allowed terms, and the values of variables in any grouping, as of an IBAN. */
+static struct str without_hyphens(struct arena *a, struct str code)
+{
+	struct buf out = BUF(QUOTE_BYTES_MAX + 1);
+
+	for (struct str part; str_part(&code, "-", &part);)
+		buf_str(&out, part);
+	return arena_take(a, &out);
+}
+
+/* Marks each place of @term. @text and @offset come from without_blanks(). */
+static void mark_term(struct search *s, struct str text, const uint32_t *offset, struct str term)
+{
+	if (!check_afford(s->checked, (int64_t)text.n, s->out))
+		return;
+	term = without_blanks(s->scratch, term, NULL);
+	for (int64_t at = 0; (at = str_find(text, term, (size_t)at)) >= 0; at += (int64_t)term.n)
+		memset(s->is_quoted + offset[at], true,
+		       offset[(size_t)at + term.n - 1] + 1 - offset[at]);
+}
+
+/* Marks the allowed terms, and in any grouping the values of variables and their long codes. */
 static void mark_quotes(struct search *s)
 {
-	const struct texts *allow = &s->args->allow;
 	uint32_t *offset = arena_array(s->scratch, uint32_t, s->checked->text.n);
 	const struct str text = without_blanks(s->scratch, s->checked->text, offset);
 
 	s->is_quoted = arena_array(s->scratch, bool, s->checked->text.n);
-	for (int i = 0; i < allow->n + s->job->n_variable; i++) {
-		struct str term =
-			i < allow->n ? allow->text[i] : s->job->variable[i - allow->n].value;
+	for (int i = 0; i < s->args->allow.n && s->out->ok; i++)
+		mark_term(s, text, offset, s->args->allow.text[i]);
+	for (int i = 0; i < s->job->n_variable && s->out->ok; i++) {
+		struct str value = s->job->variable[i].value, word;
 
-		if (i >= allow->n && (term.n < QUOTE_BYTES_MIN || term.n > QUOTE_BYTES_MAX))
+		if (value.n < QUOTE_BYTES_MIN || value.n > QUOTE_BYTES_MAX)
 			continue;
-		if (!check_afford(s->checked, (int64_t)text.n, s->out))
-			return;
-		term = without_blanks(s->scratch, term, NULL);
-		for (int64_t at = 0; (at = str_find(text, term, (size_t)at)) >= 0;
-		     at += (int64_t)term.n)
-			memset(s->is_quoted + offset[at], true,
-			       offset[(size_t)at + term.n - 1] + 1 - offset[at]);
+		mark_term(s, text, offset, value);
+		if (isupper(sign_at(value, 1)) && str_has(value, "-"))
+			mark_term(s, text, offset, without_hyphens(s->scratch, value));
+		while (str_part(&value, " ", &word))
+			if (word.n >= LONG_CODE_BYTES && isdigit(sign_at(word, word.n - 2)))
+				mark_term(s, text, offset,
+					  str_sub(word, 0,
+						  word.n - !!ispunct(sign_at(word, word.n - 1))));
 	}
 }
 

@@ -31,6 +31,8 @@ static bool take_digits(const char **cursor, double *value)
 		while (*p == mark && count_digits(p + 1) == GROUP_DIGITS &&
 		       p - *cursor < DIGITS_MAX)
 			p += 1 + GROUP_DIGITS;
+	if (mark == ' ' && take(&(const char *){skip_blank(p)}, "gb")) /* "Pixel 10 256GB" */
+		p = *cursor + count_digits(*cursor);
 	if (p == *cursor + strlen("1.125") && *skip_blank(p) == '%') /* a rate has no thousands */
 		p = *cursor + count_digits(*cursor);
 	if ((*p == '.' || *p == ',') && is_digit(p[1]))
@@ -213,26 +215,57 @@ static void take_scale_letter(const char **cursor, struct amount *a)
 	*cursor = p + 1;
 }
 
-/* The rest of 1時間半, "an hour and a half" and "1 hour 30 minutes". */
-static void take_duration_rest(const char **cursor, struct amount *a)
+/* What one @part is of the @whole that it completes. 0: it begins another amount. */
+static double share_of(const struct word *part, const struct word *whole)
+{
+	if (part->kind == ENTITY_money)
+		return whole->kind == ENTITY_money && str_is(str_c(part->unit), "cent") &&
+				       !str_is(str_c(whole->unit), "cent")
+			       ? 1.0 / HUNDRED
+			       : 0;
+	if (whole->value == HOUR_S && str_is(str_c(part->unit), "m") &&
+	    part->value == 1) /* 3h 15m */
+		return (double)MINUTE_S / HOUR_S;
+	if (part->value == MINUTE_S && whole->kind == ENTITY_percent) /* 2割5分 */
+		return whole->value == TEN ? 1.0 / TEN : 0;
+	if (whole->kind == ENTITY_duration && str_is(str_c(part->unit), whole->unit) &&
+	    ((whole->value == HOUR_S && part->value == MINUTE_S) ||
+	     (whole->value == YEAR_MONTHS && part->value == 1)))
+		return part->value / whole->value;
+	return 0;
+}
+
+/* The rest of 1時間半, "1 hour 30 minutes", 1年6か月 and "12 dollars and 50 cents". */
+static void take_rest(const char **cursor, struct amount *a)
 {
 	const char *p = *cursor;
-	struct number minutes;
+	struct number rest;
 
-	if (take(cursor, "半") || take(cursor, " and a half")) {
+	if (a->unit->kind == ENTITY_duration &&
+	    (take(cursor, "半") || take(cursor, " and a half"))) {
 		a->number.value += HALF;
 		return;
 	}
 	if (!take(&p, " and"))
 		take(&p, " und");
 	p = skip_blank(p);
-	if (a->unit->value != HOUR_S || !take_number(&p, &minutes))
+	if (!take_number(&p, &rest))
 		return;
 	const struct word *unit = take_unit(&p);
-	if (unit && unit->value == MINUTE_S) {
-		a->number.value += minutes.value * MINUTE_S / HOUR_S;
+	if (unit && share_of(unit, a->unit) > 0) {
+		a->number.value += rest.value * share_of(unit, a->unit);
 		*cursor = p;
 	}
+}
+
+/* Whether a size goes on behind its "x": 50x70cm, 6x330ml. */
+static bool size_goes_on(const char *p)
+{
+	double side;
+
+	if (p[-1] != 'x' || !is_digit(*p) || !take_digits(&p, &side))
+		return false;
+	return take_word(&p, WORD_unit) && (p[-1] == 'x' || !is_digit(*p));
 }
 
 static enum entity_claim claim_of(const struct amount *a, struct str written)
@@ -273,14 +306,13 @@ static bool take_amount(const char **cursor, struct amount *a)
 	if (unit && (!a->unit || unit->kind == ENTITY_money)) { /* "$5 CAD" */
 		a->unit = unit;
 		p = behind;
-		if (unit->kind == ENTITY_duration)
-			take_duration_rest(&p, a);
+		take_rest(&p, a);
 	} else if (is_alpha(*p)) {
 		take_word(&p, WORD_ordinal_ending);
 	}
 	if (!a->unit && (is_padded || a->number.notation == IN_KANJI)) /* 007, 三鷹 */
 		return false;
-	if (is_alnum(p[-1]) && is_alnum(*p))
+	if (is_alnum(p[-1]) && is_alnum(*p) && !size_goes_on(p))
 		return false;
 	a->claim = claim_of(a, (struct str){*cursor, (size_t)(p - *cursor)});
 	if (negative)
@@ -302,6 +334,8 @@ static bool take_implied(const char **cursor, struct amount *a)
 	const struct word *share = take_word(cursor, WORD_share);
 	if (share) {
 		*a = (struct amount){.number.value = 1, .unit = share, .claim = CLAIM_firm};
+		if (share->kind == ENTITY_number)
+			*a = (struct amount){.number.value = share->value, .claim = CLAIM_none};
 		return true;
 	}
 	*a = (struct amount){.number.value = 1, .claim = CLAIM_loose};
@@ -310,7 +344,7 @@ static bool take_implied(const char **cursor, struct amount *a)
 		a->unit = take_unit(&p);
 	if (!a->unit || a->unit->kind != ENTITY_duration)
 		return false;
-	take_duration_rest(&p, a);
+	take_rest(&p, a);
 	*cursor = p;
 	return true;
 }

@@ -7,6 +7,8 @@
 enum { MONTHS = 12, DAYS = 31, CENTURY = 2000 };
 enum { HOURS = 24, HALF_DAY = 12, MINUTES = 60, DECIMAL = 10, SHORT_DIGITS = 2, YEAR_DIGITS = 4 };
 
+enum { LATE_HOUR_MAX = 29 }; /* in Japan, a bar closes at 26:00 */
+
 struct date {
 	int year, month, day, last_day; /* 0: not stated */
 	bool may_swap;			/* day and month */
@@ -307,11 +309,13 @@ static bool take_clock(const char **cursor, struct clock *c)
 	else if (take(&p, "一時") || take(&p, "eine")) /* "for a while", "a watch" */
 		return false;
 	c->is_padded = *p == '0';
-	if (!take_int(&p, 0, HOURS, &c->hour))
+	if (!take_int(&p, 0, LATE_HOUR_MAX, &c->hour))
 		return false;
 
+	if (c->hour > HOURS && *p != ':' && is_ascii(*p))
+		return false;
 	if (take(&p, "時") || take(&p, " 時")) {
-		if (take(&p, "間"))
+		if (take(&p, "間") || (!take(&(const char *){p}, "限定") && take(&p, "限")))
 			return false;
 		if (take(&p, "半"))
 			c->minute = MINUTES / 2;
@@ -358,6 +362,22 @@ static void emit_time(struct scan *s, const struct clock *c, const char *from, c
 	scan_emit(s, &e, from, to);
 }
 
+/* The ".000" and the "-05:00" of a timestamp. "T09:00-17:00" is a range. */
+static void take_timestamp_rest(const char **cursor)
+{
+	const char *p = *cursor;
+
+	if (*p == '.' && is_digit(p[1]))
+		p += 1 + count_digits(p + 1);
+	if ((*p == '+' || (*p == '-' && p[1] == '0')) && count_digits(p + 1) == SHORT_DIGITS) {
+		p += strlen("+09");
+		if (*p == ':')
+			p += 1 + count_digits(p + 1);
+	}
+	if (*p != ':')
+		*cursor = p;
+}
+
 bool take_times(struct scan *s, const char **cursor)
 {
 	const char *const from = *cursor, *p = from;
@@ -365,6 +385,9 @@ bool take_times(struct scan *s, const char **cursor)
 
 	if (!take_clock(&p, &first))
 		return false;
+	if (first.is_marked && is_digit(p[-1]) &&
+	    (from[-1] == 't' || p == from + strlen("09:00:00")))
+		take_timestamp_rest(&p);
 	const char *end = p;
 	const bool is_range =
 		take_word(&end, WORD_range) && take_clock(&end, &last) && last.is_marked;

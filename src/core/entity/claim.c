@@ -13,6 +13,7 @@ enum {
 	CODE_LETTERS_MIN = 3,
 	ACRONYM_MAX = 5,
 	FEW_MAX = 3,
+	SHORT_UNIT_MAX = 3,
 	OUTLINE_MAX = 10,
 	MONTH_DAYS_MAX = 31,
 	SATURDAY = 32,
@@ -20,7 +21,14 @@ enum {
 	KANJI_BYTES = 3
 };
 /* How far a cue reaches, in bytes. */
-enum { GAP_MAX = 8, CODE_REACH = 48, STREET_REACH = 16, TOTAL_REACH = 80, CUE_AHEAD = 28 };
+enum {
+	GAP_MAX = 8,
+	CUE_NEARBY = 16,
+	CODE_REACH = 48,
+	STREET_REACH = 16,
+	TOTAL_REACH = 80,
+	CUE_AHEAD = 28
+};
 
 /* All pointers point into the folded text. NULL: there was no such word yet. */
 struct reader {
@@ -66,6 +74,11 @@ static bool cue_follows(const char *from, enum cue wanted, int reach)
 	return false;
 }
 
+static bool has_cue_nearby(const struct reader *r, enum cue cue, const struct entity *e)
+{
+	return is_near(r->cue_end[cue], e, CUE_NEARBY) || cue_follows(end_of(e), cue, CUE_NEARBY);
+}
+
 static enum follower follower_at(const char *p)
 {
 	const struct word *word = take_word(&p, WORD_follower);
@@ -87,7 +100,7 @@ static bool is_listed_day(const struct reader *r, const char *p)
 
 	if (r->weekday.weekdays)
 		return true;
-	if (p[-1] == '(' && *next == ')')
+	if ((p[-1] == '(' && *next == ')') || (is_ascii(p[-1]) && (*next == ' ' || !*next)))
 		return true;
 	if (!take(&next, "・") && !take(&next, "、"))
 		take_word(&next, WORD_range);
@@ -222,7 +235,8 @@ static void read_letter_code(const struct reader *r, struct entity *e)
 	if (!in_capitals && !(is_named && (is_quoted || is_capitalised(r, e))))
 		return;
 	e->kind = ENTITY_code;
-	if (is_shouted(r, e) || e->text.n < CODE_LETTERS_MIN)
+	if (is_shouted(r, e) || (!is_named && follower_at(end_of(e)) == NEXT_button) ||
+	    e->text.n < CODE_LETTERS_MIN)
 		return;
 	const bool is_hinted = is_near(r->cue_end[CUE_code], e, CODE_REACH) ||
 			       is_near(r->cue_end[CUE_code_is], e, CODE_REACH) ||
@@ -300,7 +314,32 @@ static bool is_ordinal(const struct entity *e)
 	const char *p = e->written.p + count_digits(e->written.p);
 	int value;
 
-	return take_word(&p, WORD_ordinal_ending) || take_ordinal(&p, &value);
+	return *p != ' ' && (take_word(&p, WORD_ordinal_ending) || take_ordinal(&p, &value));
+}
+
+/* The 2 of "5 kg × 2". */
+static bool is_multiplier(const struct reader *r, const struct entity *e)
+{
+	size_t at = (size_t)e->place.at;
+
+	at -= text_ahead(r->text, at) == ' ';
+	return text_ahead(r->text, at) == U'×' || str_is(r->previous.written, "x");
+}
+
+/* Whether one or two words and then "Street" or the like follow the number. */
+static bool is_house_number(const struct reader *r, const struct entity *e)
+{
+	const char *p = end_of(e);
+
+	if (!text_is_upper(text_at(r->text, (size_t)span_end(e->place) + 1)))
+		return false;
+	for (int words = 0; words < 2 && take(&p, " "); words++) {
+		while (is_alpha(*p) || *p == '\'')
+			p++;
+		if (follower_at(p) == NEXT_street)
+			return true;
+	}
+	return false;
 }
 
 static void read_number(const struct reader *r, struct claim *c, enum follower next)
@@ -311,11 +350,14 @@ static void read_number(const struct reader *r, struct claim *c, enum follower n
 
 	if (is_ordinal(e) || str_is(c->noun, "目"))
 		c->use = USE_ordinal;
-	else if (has_unit(e, "floor") || next == NEXT_label || e->written.p[-1] == '#' ||
-		 (!has_counter && has_cue(r, CUE_label, e)))
+	else if (has_unit(e, "floor") || next == NEXT_label || is_house_number(r, e) ||
+		 e->written.p[-1] == '#' || (!has_counter && has_cue(r, CUE_label, e)))
 		c->use = USE_label;
-	else if (has_counter || (c->noun.n > 0 && next != NEXT_no_noun))
+	else if (has_counter || is_multiplier(r, e) || (c->noun.n > 0 && next != NEXT_no_noun))
 		c->use = USE_count;
+	c->is_side = times[-1] == 'x' || times > end_of(e);
+	c->has_unclear_unit = c->is_side || (c->use == USE_count && !has_counter && c->noun.n > 0 &&
+					     c->noun.n <= SHORT_UNIT_MAX && is_ascii(*c->noun.p));
 	c->counts_items = next == NEXT_items || has_unit(e, "piece") || has_unit(e, "case");
 	c->may_be_day = is_ordinal(e) && str_is(c->before, "the") && e->value <= MONTH_DAYS_MAX;
 
@@ -325,9 +367,12 @@ static void read_number(const struct reader *r, struct claim *c, enum follower n
 		e->value *= next == NEXT_years ? YEAR_MONTHS : 1;
 		return;
 	}
-	const bool is_outline = next == NEXT_outline || has_cue(r, CUE_step, e) ||
+	const bool is_outline = next == NEXT_outline ||
+				(has_cue(r, CUE_step, e) && next != NEXT_label) ||
 				str_ends(e->written, STR_OF("つ"));
-	if (next == NEXT_digits || (is_outline && e->value <= OUTLINE_MAX) ||
+	const bool is_offset =
+		str_is(r->previous.written, "utc") || str_is(r->previous.written, "gmt");
+	if (next == NEXT_digits || is_offset || (is_outline && e->value <= OUTLINE_MAX) ||
 	    (e->value == 1 && c->use == USE_count))
 		e->claim = CLAIM_none;
 	else if (e->claim == CLAIM_loose && c->use == USE_count &&
@@ -358,6 +403,14 @@ static void read_amount(struct reader *r, struct claim *c)
 		     (*end_of(e) != ' ' && cue_follows(end_of(e), CUE_over, 1));
 	c->is_total = e->kind == ENTITY_money && (is_near(r->cue_end[CUE_total], e, TOTAL_REACH) ||
 						  cue_follows(end_of(e), CUE_total, CUE_AHEAD));
+	c->has_unclear_unit = (has_unit(e, "m") && is_digit(end_of(e)[-2])) ||
+			      str_ends(e->written, STR_OF("ギガ")) ||
+			      str_ends(e->written, STR_OF("ミリ")) ||
+			      str_ends(e->written, STR_OF("度"));
+	c->is_rate = (e->kind == ENTITY_money || e->kind == ENTITY_duration) &&
+		     has_cue_nearby(r, CUE_rate, e);
+	c->is_tax = e->kind == ENTITY_money && has_cue_nearby(r, CUE_tax, e);
+	c->is_rest = e->kind == ENTITY_percent && has_cue_nearby(r, CUE_rest, e);
 	c->may_be_day = e->kind == ENTITY_duration && str_ends(e->written, STR_OF("日")) &&
 			has_unit(e, "s") && e->figure <= MONTH_DAYS_MAX && next != NEXT_length;
 	if (e->year) {
@@ -377,7 +430,9 @@ static void read_amount(struct reader *r, struct claim *c)
 	    e->value <= YEAR_MAX &&
 	    (has_cue(r, CUE_greeting, e) || cue_follows(end_of(e), CUE_greeting, 1)))
 		e->claim = CLAIM_none; /* "a happy 2027" */
-	if ((e->figure == 1 && next == NEXT_rate) || (e->value == 0 && e->kind != ENTITY_percent))
+	if ((e->figure == 1 &&
+	     (next == NEXT_rate || (e->kind == ENTITY_measure && is_digit(*end_of(e))))) ||
+	    (e->value == 0 && e->kind != ENTITY_percent))
 		e->claim = CLAIM_none;
 }
 

@@ -8,6 +8,8 @@
 #include <math.h>
 
 enum { PERCENT = 100, YEAR_DAYS = 365, FEBRUARY = 2, COMMON_YEAR = 2001, DAY_MINUTES = 24 * 60 };
+enum { TWIN_FACTOR_MAX = 4 }; /* 2 guests and 2 nights are one operand */
+enum { MONTH_DAYS = 30, YEAR_WEEKS = 52, WORKDAYS = 5 };
 enum { PRICES_MAX = 8, FACTORS_MAX = 12, TERM_MONTHS_MAX = 1200 };
 static const double HALF_CENT = 0.00501, ROUGHLY = 0.1, MEAN_MONTH_DAYS = 30.44;
 
@@ -63,6 +65,21 @@ bool same_unit(const char *a, const char *b)
 	       (str_among(str_c(a), dollars) >= 0 && str_among(str_c(b), dollars) >= 0);
 }
 
+void operands_set_currency(struct operands *all, const char *name)
+{
+	const struct word *currency = take_word(&name, WORD_currency);
+
+	/* The reader takes each ¥ for yen. */
+	if (currency && !*name && !same_unit(currency->unit, "CNY"))
+		all->currency = currency->unit;
+}
+
+bool operands_exclude(const struct operands *all, const struct entity *e)
+{
+	return all->currency && e->kind == ENTITY_money && !has_unit(e, "cent") &&
+	       !same_unit(e->unit, all->currency);
+}
+
 static struct operand operand_of(const struct claim *c)
 {
 	const struct entity *e = &c->entity;
@@ -83,6 +100,9 @@ static bool is_year(const struct operand *x)
 
 void operands_add(struct operands *all, const struct claim *c)
 {
+	/* A daily rate does not let a text move each date by one day. */
+	static const char *const daily[] = {"daily", "per day", "/day", "日額",
+					    "毎日",  "/日",	"一日", NULL};
 	const struct operand x = operand_of(c);
 	const struct str written = c->entity.written;
 	const bool is_in_range =
@@ -91,6 +111,8 @@ void operands_add(struct operands *all, const struct claim *c)
 	const bool is_name =
 		x.kind == ENTITY_number && (x.use == USE_label || x.use == USE_ordinal);
 
+	if (str_among(written, daily) >= 0)
+		return;
 	if (all->n == OPERANDS_MAX || x.kind > ENTITY_time || x.kind == ENTITY_text_size ||
 	    ((is_name || is_in_range) && !is_year(&x)))
 		return;
@@ -123,6 +145,8 @@ static bool is_like(const struct operand *x, const struct operand *wanted)
 		       (wanted->kind == ENTITY_number ||
 			((wanted->kind == ENTITY_money || wanted->kind == ENTITY_measure) &&
 			 is_open(x)));
+	if (x->kind == ENTITY_measure && wanted->kind == ENTITY_number && !wanted->unit)
+		return wanted->value > PERCENT; /* "2,850 left" of 36,000 miles */
 	return !x->is_term && x->kind == wanted->kind && same_unit(x->unit, wanted->unit);
 }
 
@@ -179,7 +203,8 @@ static bool gives_total(const struct bill *b, int i, double factor, const struct
 	const double product = b->price[i] * factor;
 
 	for (int f = 0; f < b->n_factor; f++)
-		if (b->factor[f] != factor && is_result(c, product * b->factor[f]))
+		if ((b->factor[f] != factor || factor <= TWIN_FACTOR_MAX) &&
+		    is_result(c, product * b->factor[f]))
 			return true;
 	for (int k = 0; k < b->n_price; k++) {
 		const double other = b->price[k];
@@ -206,6 +231,19 @@ static bool is_round(double value)
 	return value == 1 || value == 2 || value == 3 || value == 5 || value == 15 || value == 25;
 }
 
+/* The price of a day or a week, and the net price or the tax within a gross price. */
+static bool gives_part(const struct bill *b, double price, const struct claim *c)
+{
+	if (c->is_rate && (is_result(c, price / MONTH_DAYS) || is_result(c, price / YEAR_DAYS) ||
+			   is_result(c, price / YEAR_WEEKS)))
+		return true;
+	for (const double *f = b->factor; c->is_tax && f < b->factor + b->n_factor; f++)
+		if (*f > 1 && *f < 2 &&
+		    (is_result(c, price / *f) || is_result(c, price - price / *f)))
+			return true;
+	return false;
+}
+
 static bool gives_money(const struct operands *all, const struct claim *c)
 {
 	const struct operand wanted = operand_of(c);
@@ -216,11 +254,16 @@ static bool gives_money(const struct operands *all, const struct claim *c)
 
 	for (int i = 0; i < b.n_price; i++) {
 		sum += b.price[i];
-		if (is_result(c, sum))
+		const double first_less_others = 2 * b.price[0] - sum;
+
+		if (is_result(c, sum) ||
+		    (first_less_others > 0 && is_result(c, first_less_others)) ||
+		    gives_part(&b, b.price[i], c))
 			return true;
 		for (const double *f = b.factor; f < b.factor + b.n_factor; f++)
 			if (is_result(c, b.price[i] * *f) ||
-			    (*f == floor(*f) && is_result(c, b.price[i] / *f)) ||
+			    (*f == floor(*f) && *f != b.price[i] &&
+			     is_result(c, b.price[i] / *f)) ||
 			    (may_be_total && gives_total(&b, i, *f, c)))
 				return true;
 	}
@@ -248,7 +291,8 @@ static bool gives_percent(const struct operand *x, const struct operand *y, cons
 
 	if ((x->kind == ENTITY_money || is_open(x)) && is_result(c, rounded - PERCENT))
 		return true;
-	return (x->kind != ENTITY_money || (!is_round(rounded) && rounded > PERCENT / 2.0)) &&
+	return (x->kind != ENTITY_money || rounded > PERCENT ||
+		(!is_round(rounded) && rounded > PERCENT / 2.0)) &&
 	       is_result(c, rounded);
 }
 
@@ -289,7 +333,10 @@ static bool gives_duration(const struct operand *x, const struct operand *y, con
 
 	if (x->kind == ENTITY_time && y->kind == ENTITY_time)
 		return has_unit(&c->entity, "s") &&
-		       is_result(c, seconds_between(x->value, y->value));
+		       (is_result(c, seconds_between(x->value, y->value)) ||
+			(c->is_about &&
+			 wanted.value ==
+				 HOUR_S * round(seconds_between(x->value, y->value) / HOUR_S)));
 	if (x->kind == ENTITY_money && is_like(y, x) && in_months) /* what a yearly price saves */
 		return 2 * wanted.value < YEAR_MONTHS &&
 		       fabs((YEAR_MONTHS - wanted.value) * x->value - y->value) < HALF_CENT;
@@ -306,6 +353,19 @@ static bool gives_duration(const struct operand *x, const struct operand *y, con
 		return floor(days / MEAN_MONTH_DAYS * wanted.figure / wanted.value) ==
 		       wanted.figure;
 	return days > 0 && is_result(c, (double)days * DAY_S);
+}
+
+/* Counts Monday to Friday after @from, up to @to. It knows no holidays. 0: it cannot tell. */
+static int workdays_between(const struct operand *from, const struct operand *to)
+{
+	const int days = days_between(from, to);
+	int n = days / WEEK_DAYS * WORKDAYS;
+
+	if (!from->year || days <= 0)
+		return 0;
+	for (int i = 1; i <= days % WEEK_DAYS; i++)
+		n += (day_number(from->year, (int)from->value) + i) % WEEK_DAYS < WORKDAYS;
+	return n;
 }
 
 /* A date or a time that lies a known duration before or after a known one. */
@@ -326,6 +386,8 @@ static bool gives_moment(const struct operand *x, const struct operand *length,
 				return true;
 		return false;
 	}
+	if (same_unit(length->unit, "workday"))
+		return workdays_between(x, &wanted) == length->value;
 	if (!same_unit(length->unit, "month"))
 		return lasts(length, days_between(x, &wanted)) ||
 		       lasts(length, days_between(&wanted, x));
@@ -352,6 +414,9 @@ static bool pair_gives(const struct operand *x, const struct operand *y, const s
 		return gives_moment(x, y, c);
 	if (wanted.kind == ENTITY_percent)
 		return gives_percent(x, y, c);
+	if (x->kind == ENTITY_percent && y->kind == ENTITY_percent &&
+	    (str_ends(c->entity.written, STR_OF("ポイント")) || str_is(c->noun, "points")))
+		return is_result(c, x->value - y->value);
 	if (c->is_total && is_like(x, &wanted) && is_like(y, &wanted) &&
 	    is_result(c, YEAR_MONTHS * x->value - y->value))
 		return true;
@@ -362,8 +427,9 @@ static bool pair_gives(const struct operand *x, const struct operand *y, const s
 	if (is_like(y, &wanted) &&
 	    (is_result(c, x->value + y->value) || is_result(c, x->value - y->value)))
 		return true;
-	return wanted.kind != ENTITY_duration &&
-	       (y->use == USE_count ||
+	return (wanted.kind != ENTITY_duration ||
+		(has_unit(&c->entity, "s") && x->value < DAY_S)) &&
+	       (y->use == USE_count || (is_open(y) && wanted.kind != ENTITY_money) ||
 		(wanted.kind == ENTITY_measure && y->kind == ENTITY_duration)) &&
 	       is_result(c, x->value * y->figure);
 }
@@ -409,16 +475,38 @@ static bool gives_begun(const struct operands *all, const struct claim *c)
 	return operands_give(all, &over);
 }
 
+/* The sum of the first three or more counts or measures. */
+static bool gives_sum(const struct operands *all, const struct claim *c)
+{
+	const struct operand wanted = operand_of(c);
+	double sum = 0;
+	int n = 0;
+
+	for (const struct operand *x = all->item; x < all->item + all->n; x++) {
+		if (!is_like(x, &wanted) || is_year(x))
+			continue;
+		sum += x->value;
+		if (++n > 2 && is_result(c, sum))
+			return true;
+	}
+	return false;
+}
+
 bool operands_give(const struct operands *all, const struct claim *c)
 {
 	const struct operand *const end = all->item + all->n;
 	const struct operand wanted = operand_of(c);
 
-	if (wanted.kind > ENTITY_time || wanted.use == USE_label)
+	if (wanted.kind > ENTITY_time || wanted.use == USE_label ||
+	    operands_exclude(all, &c->entity))
 		return false;
 	if (wanted.kind == ENTITY_money ? gives_money(all, c) : gives_begun(all, c))
 		return true;
+	if ((wanted.use == USE_count || wanted.kind == ENTITY_measure) && gives_sum(all, c))
+		return true;
 	for (const struct operand *x = all->item; x < end; x++) {
+		if (c->is_rest && x->kind == ENTITY_percent && is_result(c, PERCENT - x->value))
+			return true;
 		if (c->may_be_day && x->kind == ENTITY_date && gives_day(all, x, wanted.figure))
 			return true;
 		if (is_across_month_end(x, c))

@@ -21,7 +21,13 @@ struct operand {
 struct operands {
 	struct operand item[OPERANDS_MAX];
 	int n, n_terms;
+	const char *currency; /* of bare amounts; NULL: any */
 };
+
+/* Does nothing if the folded @name is no known currency. */
+void operands_set_currency(struct operands *, const char *name);
+/* Whether the entity is money in another currency than that. */
+bool operands_exclude(const struct operands *, const struct entity *);
 
 /* Adds a duration that a source states, if there are not many. */
 void operands_add_term(struct operands *, const struct claim *);

@@ -1,74 +1,11 @@
 /*
- * Keeps what a job states as a set of hashes, and looks the claims of a text up in it.
+ * Reads what a job states into a set of hashes.
  * A fact is stored under each way in which a text may repeat it.
  */
-#include "derive.h"
-#include "scan.h"
+#include "column.h"
+#include "fact_set.h"
 
 #include "base/text.h"
-
-#include <math.h>
-
-enum { FIRST_SLOTS = 64, PHONE_TAIL_MIN = 7, LAST_DIGITS = 4, STEM_BYTES = 4, NAME_BYTES_MAX = 80 };
-enum { HUNDRED = 100, HOUR_MINUTES = 60, HALF_DAY_HOURS = 12, MONTH_DAYS = 30, YEAR_DAYS = 365 };
-enum { SMALL_MAX = 100 }; /* a larger number is seldom equal to another by chance */
-
-enum tag {
-	TAG_amount,  /* a value and its unit */
-	TAG_rough,   /* the same, rounded */
-	TAG_figure,  /* any number as it is written, also a part of a code */
-	TAG_part,    /* of a date or a time */
-	TAG_open,    /* a number that may have any unit */
-	TAG_count,   /* with its counter, or with none */
-	TAG_counted, /* a number of anything but money and percent */
-	TAG_noun,    /* the stem of a thing that is counted */
-	TAG_listed,  /* the number of items in a variable */
-	TAG_date,    /* a day or a month, in any year */
-	TAG_dated,   /* the same with its year, or with 0 */
-	TAG_weekday, /* a date and a weekday that it falls on */
-	TAG_day,     /* a day without a month */
-	TAG_time,
-	TAG_code, /* also the digits of a phone number */
-	TAG_tail, /* the end of a phone number */
-	TAG_address,
-	TAG_above, /* the host of an address, and each page above it */
-	TAG_word,
-};
-
-struct facts {
-	struct arena *arena;
-	const struct profile *profile;
-	const struct job *job;
-	uint64_t *slot; /* open addressing; 0 is free. NULL: the job is not read yet */
-	size_t n, n_slots;
-	unsigned weekdays;
-	struct operands *own;
-
-	/* These hold while one text of the job is read. */
-	struct arena *scratch;
-	bool is_own;	    /* a price list in a source must give no operands */
-	enum claim_use use; /* of an open number, as the name of its variable tells */
-	int range_begin;    /* the 8 March of "8-10 March", not of "8 and 10 March"; else 0 */
-};
-
-/* ---- the set ---- */
-
-static uint64_t key_of(enum tag tag, double value, struct str text)
-{
-	enum { TAG_BITS = 5 };
-	const struct entity e = {.value = round(value * 1e6), .text = text};
-
-	return (entity_key(&e) << TAG_BITS) + tag + 1;
-}
-
-static uint64_t *slot_of(const struct facts *f, uint64_t key)
-{
-	size_t i = key % (f->n_slots - 1);
-
-	while (f->slot[i] && f->slot[i] != key)
-		i = (i + 1) % f->n_slots;
-	return &f->slot[i];
-}
 
 static void add(struct facts *f, enum tag tag, double value, struct str text)
 {
@@ -87,55 +24,10 @@ static void add(struct facts *f, enum tag tag, double value, struct str text)
 			*slot_of(f, *old) = *old;
 }
 
-static bool has(const struct facts *f, enum tag tag, double value, struct str text)
-{
-	return *slot_of(f, key_of(tag, value, text));
-}
-
 static void add_value(struct facts *f, enum tag tag, double value)
 {
 	add(f, tag, value, STR_OF(""));
 }
-
-static bool has_value(const struct facts *f, enum tag tag, double value)
-{
-	return has(f, tag, value, STR_OF(""));
-}
-
-/* One number for a date and its year or weekday. */
-static double date_with(int date, int more)
-{
-	return (double)more * ENTITY_MONTH * ENTITY_MONTH + date;
-}
-
-static struct str unit_of(const struct entity *e)
-{
-	return str_c(e->kind == ENTITY_money && same_unit(e->unit, "USD") ? "USD" : e->unit);
-}
-
-/* Writers exchange most Japanese counters, but never people and times. */
-static struct str counter_of(const struct entity *e)
-{
-	return str_c(has_unit(e, "person") || has_unit(e, "time") ? e->unit : "");
-}
-
-/* Takes the next run of digits off *rest. False: there is none. */
-static bool next_digits(struct str *rest, struct str *digits, double *value)
-{
-	enum { DECIMAL = 10 };
-	size_t from = 0, to;
-
-	while (from < rest->n && !is_digit(rest->p[from]))
-		from++;
-	*value = 0;
-	for (to = from; to < rest->n && is_digit(rest->p[to]); to++)
-		*value = *value * DECIMAL + (rest->p[to] - '0');
-	*digits = str_sub(*rest, from, to - from);
-	*rest = str_sub(*rest, to, rest->n);
-	return to > from;
-}
-
-/* ---- reading the job ---- */
 
 /* A text may quote a part: "invoice 0871" of INV-0871, or "the card ending in 4242". */
 static void add_digit_runs(struct facts *f, struct str rest)
@@ -150,6 +42,28 @@ static void add_digit_runs(struct facts *f, struct str rest)
 			continue;
 		last = str_sub(digits, digits.n - LAST_DIGITS, LAST_DIGITS);
 		add_digit_runs(f, last);
+	}
+}
+
+/* A short code such as 10x15 or 2br may be numbers with units that the lexicon lacks. */
+static void add_unsure_runs(struct facts *f, struct str code)
+{
+	struct str digits;
+	double value;
+
+	if (code.n > strlen("100x100x100"))
+		return;
+	const bool has_units =
+		is_digit(*code.p) && !str_only(code, "0123456789-.f") && !str_has(code, "丁目");
+	while (next_digits(&code, &digits, &value)) {
+		struct number decimal;
+
+		if (take_number(&digits.p, &decimal)) /* the 3.25 of */
+			add_value(f, TAG_figure, decimal.value);
+		if (has_units) {
+			add_value(f, TAG_unsure, value);
+			add_value(f, TAG_counted, value);
+		}
 	}
 }
 
@@ -194,6 +108,8 @@ static void add_number(struct facts *f, const struct claim *c)
 
 	if (c->is_end && e->value <= YEAR_MAX)
 		add_date(f, ENTITY_MONTH * YEAR_MONTHS, (int)e->value, 0);
+	if (c->before.n > 0)
+		add(f, TAG_figure, e->value, c->before);
 	if (c->use != USE_label) {
 		add(f, TAG_count, e->value, counter_of(e));
 		add_value(f, TAG_counted, e->value);
@@ -201,7 +117,7 @@ static void add_number(struct facts *f, const struct claim *c)
 	if (c->use == USE_count && (e->claim != CLAIM_none || is_digit(*e->written.p)))
 		add(f, TAG_noun, 0, str_cut(c->noun, STEM_BYTES));
 	if (c->use == USE_open && e->claim != CLAIM_none)
-		add_value(f, TAG_open, e->value);
+		add_value(f, f->is_price ? TAG_price : TAG_open, e->value);
 	if ((c->use == USE_ordinal && e->claim == CLAIM_firm) ||
 	    (c->use == USE_open && (*behind == ',' || str_is(c->before, "and"))))
 		add_value(f, TAG_day, e->value); /* "the 3rd", "3, 10 and 17 March" */
@@ -261,6 +177,14 @@ static void add_amount(struct facts *f, const struct claim *c)
 		add(f, TAG_amount, e->value * HUNDRED, STR_OF("cent"));
 	if (e->kind == ENTITY_measure || e->begins_range)
 		add_value(f, TAG_counted, e->figure);
+	if (e->kind == ENTITY_percent && e->value > ROUNDED_MIN && e->value < HUNDRED - 1) {
+		add(f, TAG_amount, round(e->value), unit_of(e));
+		add(f, TAG_amount, round(e->value * 10) / 10, unit_of(e));
+	}
+	if (c->has_unclear_unit)
+		add_value(f, c->is_side ? TAG_side : TAG_unsure, e->figure);
+	if (c->has_unclear_unit && has_unit(e, "m"))
+		add_value(f, TAG_figure, e->figure * MILLION);
 	if (c->may_be_day)
 		add_value(f, TAG_day, e->figure);
 }
@@ -270,19 +194,13 @@ static void add_time(struct facts *f, const struct entity *e)
 	const int hour = (int)e->value / HOUR_MINUTES, minute = (int)e->value % HOUR_MINUTES;
 
 	add_value(f, TAG_time, e->value);
-	add_value(f, TAG_time, e->other ? e->other : e->value);
+	if (e->other && e->written.n != strlen("10:00")) /* an export counts 24 hours */
+		add_value(f, TAG_time, e->other);
 	add_value(f, TAG_part, hour);
 	add_value(f, TAG_part, hour % HALF_DAY_HOURS);
 	add_value(f, TAG_part, minute);
 	add_value(f, TAG_part, hour + (double)minute / HUNDRED); /* "at 14.30" */
 	add_value(f, TAG_part, hour % HALF_DAY_HOURS + (double)minute / HUNDRED);
-}
-
-enum { ADDRESS_BYTES_MAX = 300 }; /* in which the pages above an address are looked for */
-
-static bool ends_page(struct str address, size_t at)
-{
-	return at == address.n || strchr("/?#:", address.p[at]);
 }
 
 static void add_address(struct facts *f, struct str address)
@@ -323,6 +241,7 @@ static void add_claim(void *facts, const struct claim *read)
 	else if (e->kind == ENTITY_duration && e->claim == CLAIM_firm)
 		operands_add_term(f->own, &c);
 	f->weekdays |= c.weekdays;
+	add_value(f, TAG_listed, __builtin_popcount(c.weekdays));
 	if (e->text.n > 0 && is_ascii(*e->text.p))
 		add(f, TAG_word, 0, e->text);
 	if (is_amount(e)) {
@@ -344,6 +263,8 @@ static void add_claim(void *facts, const struct claim *read)
 	} else if (e->kind != ENTITY_word) {
 		add(f, TAG_code, 0, e->text);
 		add_digit_runs(f, e->written);
+		if (e->kind == ENTITY_code)
+			add_unsure_runs(f, e->written);
 		for (size_t i = 0; e->kind == ENTITY_phone && i + PHONE_TAIL_MIN <= e->text.n; i++)
 			add(f, TAG_tail, 0, str_sub(e->text, i, e->text.n));
 	} else if (!is_ascii(*e->text.p)) { /* two characters may name a district */
@@ -357,24 +278,6 @@ static void read_text(struct facts *f, struct str text)
 {
 	if (text.n > 0)
 		claim_read(f->scratch, text, add_claim, f);
-}
-
-/* "trialDays" and "trial_days" become " trial days". */
-static struct str words_of_name(struct arena *a, struct str name)
-{
-	struct buf words = BUF(2 * NAME_BYTES_MAX + 1);
-
-	name = str_cut(name, NAME_BYTES_MAX);
-	buf_putc(&words, ' ');
-	for (size_t i = 0; i < name.n; i++) {
-		const char c = name.p[i];
-		const bool is_capital = c >= 'A' && c <= 'Z';
-
-		if (is_capital && i > 0 && is_alpha(name.p[i - 1]))
-			buf_putc(&words, ' ');
-		buf_putc(&words, (char)(is_capital ? c - 'A' + 'a' : strchr("_.-", c) ? ' ' : c));
-	}
-	return arena_take(a, &words);
 }
 
 /* The name of a variable tells the unit of its bare number: trial_days, amount_cents, seats. */
@@ -394,21 +297,24 @@ static void read_bare_number(struct facts *f, struct str name, struct str number
 		const struct word *part = take_word(&p, WORD_name_part);
 		if (part)
 			names[(int)part->value] = true;
+		if (part && part->value == NAME_money) {
+			names[NAME_price] = true;
+			f->is_price = !*p; /* a "price rise" may be a percentage */
+		}
 		if (part && part->value == NAME_count)
 			add(f, TAG_noun, 0, str_cut(str_c(word), STEM_BYTES));
 		p = word;
 		const struct word *found = take_word(&p, WORD_unit);
-		if (found && (found->kind != ENTITY_duration ||
-			      (!names[NAME_price] && (p[-1] == 's' || str_starts(str_c(p), "数")))))
+		if (found &&
+		    (found->kind != ENTITY_duration ||
+		     (!names[NAME_price] && (p[-1] == 's' || (found->value == MINUTE_S && !*p) ||
+					     str_starts(str_c(p), "数")))))
 			unit = (struct str){word, (size_t)(p - word)};
 	}
 	if (unit.n > 0)
 		read_text(f, arena_printf(f->scratch, "%.*s %.*s", STR_ARG(number), STR_ARG(unit)));
 	if (read.value < 1)
 		read_text(f, arena_printf(f->scratch, "%g%%", read.value * HUNDRED));
-	if (number.n == strlen("20270105") && str_starts(number, "20"))
-		read_text(f, arena_printf(f->scratch, "%.4s-%.2s-%.2s", number.p, number.p + 4,
-					  number.p + 6));
 	if (names[NAME_price])
 		return;
 	if (names[NAME_day])
@@ -423,13 +329,19 @@ static void read_bare_number(struct facts *f, struct str name, struct str number
 static void read_variable(struct facts *f, const struct variable *v)
 {
 	static const char *const separators[] = {", ", ";", "、", "\n", NULL};
-	const struct str name = words_of_name(f->scratch, v->name), value = str_trim(v->value);
+	const struct str name = column_words(f->scratch, v->name), value = str_trim(v->value);
 
 	read_text(f, name);
 	if (value.n > 0 && is_digit(*value.p) && str_only(value, "0123456789.,"))
 		read_bare_number(f, name, value);
 	read_text(f, value);
+	f->is_price = false;
+	f->use = USE_label; /* the parts of a compact form count nothing */
+	read_text(f, column_spellings(f->scratch, value));
 	f->use = USE_open;
+	if (str_is(name, " currency") || str_is(name, " 通貨"))
+		operands_set_currency(f->own,
+				      arena_str(f->scratch, text_fold(f->scratch, value)).p);
 	for (const char *const *separator = separators; *separator; separator++) {
 		int n = str_has(value, " and ");
 
@@ -467,7 +379,7 @@ static void add_likely_weekdays(struct facts *f)
 	}
 }
 
-static void read_job(struct facts *f)
+void facts_read(struct facts *f)
 {
 	const struct job *job = f->job;
 	const struct profile *p = f->profile;
@@ -505,165 +417,4 @@ struct facts *facts_new(struct arena *a, const struct profile *profile, const st
 
 	*f = (struct facts){.arena = a, .profile = profile, .job = job};
 	return f;
-}
-
-/* ---- questions ---- */
-
-static bool states_number(const struct facts *f, const struct claim *c)
-{
-	const struct entity *e = &c->entity;
-
-	if ((c->use == USE_open || c->use == USE_ordinal || str_is(c->before, "at")) &&
-	    has_value(f, TAG_part, e->value))
-		return true;
-	if (c->use != USE_count || e->value > SMALL_MAX)
-		return has_value(f, TAG_figure, e->value) || has_value(f, TAG_counted, e->value);
-	if (c->counts_items && has_value(f, TAG_listed, e->value))
-		return true;
-	if (counter_of(e).n > 0)
-		return has(f, TAG_count, e->value, counter_of(e)) ||
-		       has_value(f, TAG_count, e->value);
-	return has_value(f, TAG_counted, e->value);
-}
-
-static bool states_amount(const struct facts *f, const struct claim *c)
-{
-	const struct entity *e = &c->entity;
-
-	if (has(f, TAG_amount, e->value, unit_of(e)) || has_value(f, TAG_open, e->figure))
-		return true;
-	for (int month = 1; c->may_be_day && month <= YEAR_MONTHS; month++)
-		if (has_value(f, TAG_date, ENTITY_MONTH * month + e->figure) ||
-		    has_value(f, TAG_day, e->figure))
-			return true;
-	/* "In 2027 to 1,200 euros" only looks like a range. */
-	return e->begins_range && e->figure > SMALL_MAX && has_value(f, TAG_figure, e->figure);
-}
-
-static bool states_date(const struct facts *f, int date, int year)
-{
-	const int day = date % ENTITY_MONTH;
-
-	if (day && has_value(f, TAG_day, day) && states_date(f, date - day, year))
-		return true;
-	if (!year)
-		return has_value(f, TAG_date, date);
-	return has_value(f, TAG_dated, date_with(date, year)) ||
-	       has_value(f, TAG_dated, date_with(date, 0));
-}
-
-/* Japanese writes 5階 also as 5F. */
-static bool states_floor(const struct facts *f, struct str code)
-{
-	int64_t number;
-
-	return str_ends(code, STR_OF("f")) &&
-	       str_to_int(str_sub(code, 0, code.n - 1), 1, HUNDRED, &number) &&
-	       has(f, TAG_amount, (double)number, STR_OF("floor"));
-}
-
-/* One number may have a prefix that the other lacks. */
-static bool states_phone(const struct facts *f, struct str digits)
-{
-	for (size_t i = 0; i + PHONE_TAIL_MIN <= digits.n; i++)
-		if (has(f, TAG_code, 0, str_sub(digits, i, digits.n)))
-			return true;
-	return has(f, TAG_tail, 0, digits);
-}
-
-static bool states_address(const struct facts *f, struct str address)
-{
-	for (size_t n = 1; n < address.n && n < ADDRESS_BYTES_MAX; n++)
-		if (address.p[n] != ':' && ends_page(address, n) &&
-		    has(f, TAG_address, 0, str_sub(address, 0, n)))
-			return true;
-	return has(f, TAG_address, 0, address) || has(f, TAG_above, 0, address);
-}
-
-/* The lexicon lacks the units and months of most languages. There, only the digits can be told. */
-static bool states_digits(const struct facts *f, const struct entity *e)
-{
-	struct str rest = e->written, digits;
-	double value;
-
-	if (!job_has_other_language(f->job) || str_is(f->job->language_code, "de") ||
-	    e->kind == ENTITY_address || e->kind == ENTITY_phone ||
-	    (e->kind == ENTITY_code && !is_digit(*rest.p)))
-		return false;
-	if (is_amount(e) && has_value(f, TAG_figure, e->figure))
-		return true;
-	while (next_digits(&rest, &digits, &value))
-		if (value != 0 && !has_value(f, TAG_figure, value) &&
-		    !has_value(f, TAG_part, value))
-			return false;
-	return true;
-}
-
-bool facts_state(struct facts *f, const struct claim *c)
-{
-	const struct entity *e = &c->entity;
-
-	if (e->claim == CLAIM_none)
-		return true;
-	read_job(f);
-	/* "Five seats" needs a fact only where the job counts seats. */
-	if (e->claim == CLAIM_loose &&
-	    (c->use != USE_count || !has(f, TAG_noun, 0, str_cut(c->noun, STEM_BYTES))))
-		return true;
-	if (states_digits(f, e) ||
-	    ((c->is_about || c->is_over) && has(f, TAG_rough, e->value, unit_of(e))))
-		return true;
-	switch (e->kind) {
-	case ENTITY_number:
-		return states_number(f, c);
-	case ENTITY_date:
-		return states_date(f, (int)e->value, e->year) ||
-		       (e->other && states_date(f, e->other, e->year));
-	case ENTITY_time:
-		return has_value(f, TAG_time, e->value) ||
-		       (e->other && has_value(f, TAG_time, e->other));
-	case ENTITY_phone:
-		return states_phone(f, e->text);
-	case ENTITY_code:
-		return has(f, TAG_code, 0, e->text) || states_floor(f, e->text);
-	case ENTITY_address:
-		return states_address(f, e->text);
-	case ENTITY_word:
-		return c->use == USE_weekday ? f->weekdays & (unsigned)e->value
-					     : has(f, TAG_word, 0, e->text);
-	default:
-		return states_amount(f, c);
-	}
-}
-
-struct operands *facts_operands(struct arena *a, struct facts *f)
-{
-	read_job(f);
-	return memcpy(arena_array(a, struct operands, 1), f->own, sizeof(*f->own));
-}
-
-bool facts_have_host(struct facts *f, struct str host)
-{
-	read_job(f);
-	return has(f, TAG_above, 0,
-		   str_sub(host, str_starts(host, "www.") ? strlen("www.") : 0, host.n));
-}
-
-static unsigned weekdays_of(struct facts *f, int date, int year)
-{
-	unsigned known = 0;
-
-	if (year)
-		return weekday_of(year, date);
-	read_job(f);
-	for (int day = 1; day < ANY_WEEKDAY; day <<= 1)
-		if (has_value(f, TAG_weekday, date_with(date, day)))
-			known |= (unsigned)day;
-	return known ? known : weekday_of(0, date);
-}
-
-unsigned facts_weekdays_of(struct facts *f, const struct entity *date)
-{
-	return weekdays_of(f, (int)date->value, date->year) |
-	       (date->other ? weekdays_of(f, date->other, date->year) : 0);
 }

@@ -6,6 +6,8 @@
 
 enum { PHONE_DIGITS_MIN = 8, PHONE_DIGITS_MAX = 15, PHONE_GAP_MAX = 3, DOMAIN_END_MIN = 2 };
 
+enum { BLOCK_PARTS = 3 };
+
 static void emit(struct scan *s, enum entity_kind kind, struct str text, const char *from,
 		 const char *to)
 {
@@ -27,10 +29,13 @@ static const char *name_end(const char *p)
 /* Whether a name ends as "example.com" does. "Thanks.We" only lacks a blank. */
 static bool is_host(const struct scan *s, const char *from, const char *to)
 {
+	static const char *const file_types[] = {"pdf", "csv", "xlsx", "docx", "ics", NULL};
 	const char *last = to;
 
 	while (last > from && is_alpha(last[-1]))
 		last--;
+	if (str_among((struct str){last, (size_t)(to - last)}, file_types) >= 0)
+		return false;
 	return last > from && last[-1] == '.' && to - last >= DOMAIN_END_MIN &&
 	       scan_is_capital(s, last) == scan_is_capital(s, last + 1);
 }
@@ -177,10 +182,20 @@ static bool joins_code(const struct scan *s, const char *p, bool has_digit)
 	return !has_digit || is_digit(*end) || scan_is_capital(s, end - 1);
 }
 
+/* In 大橋2-10-3-405, the room follows the three parts of the block number. */
+static bool begins_room(const char *code, const char *hyphen)
+{
+	const struct str block = {code, (size_t)(hyphen - code)};
+
+	return !is_ascii(code[-1]) && block.n <= strlen("1-23-45") &&
+	       str_only(block, "0123456789-");
+}
+
 bool take_code(struct scan *s, const char **cursor)
 {
 	const char *p = *cursor;
 	bool has_digit = false;
+	int hyphens = 0;
 	size_t n = 0;
 
 	if (p < s->no_code_until || !is_alnum(*p))
@@ -188,8 +203,11 @@ bool take_code(struct scan *s, const char **cursor)
 	/* "v2.4" is version 2.4, and "x3" is a quantity. */
 	if ((*p == 'v' || *p == 'x') && is_digit(p[1]) && !scan_is_capital(s, p))
 		return false;
-	for (; is_alnum(*p) || joins_code(s, p, has_digit); p++)
+	for (; is_alnum(*p) || joins_code(s, p, has_digit); p++) {
+		if (*p == '-' && ++hyphens == BLOCK_PARTS && begins_room(*cursor, p))
+			break;
 		has_digit |= is_digit(*p);
+	}
 	s->no_code_until = p;
 	if (!has_digit)
 		return false;

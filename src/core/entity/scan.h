@@ -127,6 +127,9 @@ enum cue {
 	CUE_end,
 	CUE_closed,
 	CUE_greeting,
+	CUE_rate,
+	CUE_tax,
+	CUE_rest,
 	N_CUES
 };
 enum follower {
@@ -141,10 +144,12 @@ enum follower {
 	NEXT_years,
 	NEXT_months,
 	NEXT_street,
+	NEXT_button,
 	NEXT_checkout
 };
 enum name_part {
 	NAME_price,
+	NAME_money,
 	NAME_count,
 	NAME_label,
 	NAME_day,
