@@ -314,7 +314,7 @@ create table job (
 	"offset"    bigint not null,
 	worker_id   bigint not null,
 	at          timestamptz(3) not null,
-	payload     personal_bytea compression lz4,    -- the record's value as received
+	payload     personal_bytea compression lz4,    -- the record's value; intake may raise its revision
 	seal        bytea not null,
 	stakes_by   text,                              -- what set the stakes: job, profile, or the rule, as stakes_rules[0] VARIABLE
 	round       smallint not null default 0,       -- 1 or 2: a person sent the text back

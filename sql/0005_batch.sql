@@ -171,6 +171,28 @@ begin
 	return n_woken;
 end $$;
 
+-- The lowest revision of a job's id that is higher than its own; null: it is the newest.
+create function next_revision(number bigint) returns bigint language plpgsql stable as $$
+declare
+	own draftmill.job_key;
+begin
+	select * into own from draftmill.job_key where job_no = number;
+	return (select min(revision) from draftmill.job_key
+		where first_key = own.first_key and revision > 0 and revision > own.revision);
+end $$;
+
+-- The batch in which a job ended as `cancelled`, so that the revision after it may write its text.
+-- Null: it did not, its person is erased, or the sender has skipped that revision.
+create function cancelled_in(number bigint) returns text language plpgsql stable as $$
+begin
+	perform from draftmill.outcome where job_no = number and stop_reason = 'cancelled';
+	if not found then
+		return null;
+	end if;
+	return (select batch from draftmill.job where job_no = number and salt is not null
+		and coalesce(draftmill.next_revision(number) - revision, 1) = 1);
+end $$;
+
 -- Intake calls this before it stores the job @new_no, a later revision. Older revisions that no
 -- worker holds will end as `superseded`. If the job names one that it @replaces, that must be the
 -- newest one, and its open case is closed too. Intake then stores the new job only if the table
@@ -202,12 +224,12 @@ begin
 end $$;
 
 revoke all on function lock_batch, store_batch, change_batch, pause_batch, sample_batches,
-	wake_cancelled, replace_job, why_no_text from public;
+	wake_cancelled, replace_job, why_no_text, next_revision, cancelled_in from public;
 grant select on batch_sample to draftmill_reader;
-grant select on intake_mark to draftmill_operator; -- `again` waits for intake
+grant select on intake_mark to draftmill_operator; -- `again` and `submit` wait for intake
 grant execute on function change_batch, why_no_text to draftmill_worker, draftmill_operator;
-grant execute on function pause_batch, sample_batches, wake_cancelled, replace_job
-	to draftmill_worker;
+grant execute on function pause_batch, sample_batches, wake_cancelled, replace_job, next_revision,
+	cancelled_in to draftmill_worker;
 grant select on batch, batch_change, replacement
 	to draftmill_worker, draftmill_operator, draftmill_reader, draftmill_reviewer;
 

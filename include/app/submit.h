@@ -80,6 +80,7 @@ struct submit_counts { /* n_read = n_sent + n_duplicate + n_changed + n_invalid 
 	int64_t n_unread;		       /* files that could not be read to their end */
 	int64_t n_open;			       /* wait: neither outcome nor dead letter yet */
 	int64_t n_dead, n_outcome[N_OUTCOMES]; /* wait */
+	int64_t n_cancelled;		       /* wait: failed jobs whose batch was cancelled */
 	int64_t n_approved; /* wait: escalated jobs whose text a person has approved or edited */
 	bool is_paused;	    /* wait: all open jobs belong to paused batches */
 	struct forecast forecast;

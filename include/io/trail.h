@@ -28,6 +28,7 @@ enum stored {
 struct stored_why {
 	int64_t first_job_no;	      /* CONFLICT, DUPLICATE: the job that has the identity */
 	uint8_t first_sha[SHA_BYTES]; /* CONFLICT: its content_sha() */
+	struct str cancelled_in;      /* the batch in which it was cancelled, or absent */
 	const char *sqlstate;	      /* REFUSED */
 	const char *text;
 	struct str profile_json;   /* of trail_find_profile(); absent: there is none */

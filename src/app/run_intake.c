@@ -4,6 +4,7 @@
 #include "run_private.h"
 
 #include "app/failpoint.h"
+#include "app/submit.h"
 #include "base/clock.h"
 #include "base/log.h"
 #include "base/text.h"
@@ -134,6 +135,30 @@ static void conflict(struct run *r, const struct stored_why *why)
 	     why);
 }
 
+/* `submit` gives the next revision to a row whose job was cancelled. It cannot see a job that is
+ * still on the topic, so intake does it then. Other producers count their revisions themselves. */
+static bool follows_cancelled(const struct run *r, const struct stored_why *first)
+{
+	return first->cancelled_in.p && !str_eq(first->cancelled_in, r->job->batch) &&
+	       r->job->profile_version && !r->job->replaces && !run_is_cancelled(r);
+}
+
+static run_fn read_message;
+
+/* It keeps the unused job number, because intake has set no third one aside for a message. */
+static void take_in_next_revision(struct run *r)
+{
+	struct run *next = run_new(r->runs);
+	struct record message = *r->message;
+	const int64_t job_no = r->job_no;
+
+	message.value = submit_with_revision(r->arena, message.value, r->job->revision + 1);
+	next->message = record_copy(next->arena, &message);
+	run_free(r);
+	run_set_number(next, job_no);
+	read_message(next);
+}
+
 void run_taken_in(void *owner, enum stored how, const struct stored_why *why)
 {
 	struct run *r = owner;
@@ -147,7 +172,9 @@ void run_taken_in(void *owner, enum stored how, const struct stored_why *why)
 	}
 	run_return_slot(r); /* its call will not be made */
 	r->loop = NULL;
-	if (how == STORED_DUPLICATE) {
+	if (how != STORED_REFUSED && follows_cancelled(r, why)) {
+		run_next_turn(r, take_in_next_revision);
+	} else if (how == STORED_DUPLICATE) {
 		settled(r, SETTLED_DUPLICATE);
 		run_free(r);
 	} else if (how == STORED_CONFLICT) {
@@ -251,7 +278,8 @@ static void take_in(struct run *r, const struct fit *fit)
 {
 	arc4random_buf(r->job->salt, SALT_BYTES);
 	run_set_started(r, fit);
-	run_set_number(r, r->runs->c.hooks->number(r->runs->c.owner));
+	if (!r->job_no)
+		run_set_number(r, r->runs->c.hooks->number(r->runs->c.owner));
 	fill_job_row(r);
 	lane_join(r, r->message->topic);
 	r->chain = chain_from(r->row.hash);
@@ -292,19 +320,12 @@ bool runs_wait_for_profile(const struct runs *rs)
 	return rs->n_lookups > 0;
 }
 
-void runs_message(struct runs *rs, const struct record *m, int n_strike)
+static void read_message(struct run *r)
 {
-	struct run *r = run_new(rs);
+	struct runs *rs = r->runs;
 	struct err err = {""};
 	enum dead_reason reason;
 
-	r->message = record_copy(r->arena, m);
-	if (n_strike >= STRIKES_MAX) {
-		dead(r, DEAD_poison,
-		     arena_printf(r->arena, "it was in hand at %d crashes; not parsed", n_strike),
-		     NULL);
-		return;
-	}
 	run_take_up(r);
 	r->job = arena_alloc(r->arena, sizeof(*r->job));
 	failpoint("parse", r->message->value);
@@ -320,4 +341,17 @@ void runs_message(struct runs *rs, const struct record *m, int n_strike)
 	} else {
 		start(r, &(struct stored_why){.profile_stored_ms = 0});
 	}
+}
+
+void runs_message(struct runs *rs, const struct record *m, int n_strike)
+{
+	struct run *r = run_new(rs);
+
+	r->message = record_copy(r->arena, m);
+	if (n_strike < STRIKES_MAX)
+		read_message(r);
+	else
+		dead(r, DEAD_poison,
+		     arena_printf(r->arena, "it was in hand at %d crashes; not parsed", n_strike),
+		     NULL);
 }

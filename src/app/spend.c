@@ -19,6 +19,10 @@ enum {
 	KEY_SHA_BYTES = 16,
 };
 
+/* The key of jobs whose call is dearer than a whole day. They are refused each morning, and must
+ * not keep the day's other jobs parked. */
+#define OVER_A_DAY_KEY PARKED_FOR_DAY ":over"
+
 struct slice {
 	LIST_ENTRY(slice) link;
 	struct arena *arena;
@@ -103,6 +107,11 @@ static bool has_room(const struct slice *s, int64_t micro_usd)
 static bool is_beyond(const struct slice *s, int64_t micro_usd)
 {
 	return is_capped(s) && micro_usd > s->draw.unspent;
+}
+
+static bool is_over_a_day(const struct slice *s, int64_t micro_usd)
+{
+	return !s->batch.p && micro_usd > s->draw.cap;
 }
 
 /* ---- claims ---- */
@@ -289,6 +298,9 @@ struct refusal spend_refuses(struct spend *sp, struct bill bill)
 		if (!is_beyond(s, c.micro_usd))
 			continue;
 		s->refused = s->refused ? MIN(s->refused, c.micro_usd) : c.micro_usd;
+		if (is_over_a_day(s, c.micro_usd))
+			return (struct refusal){.reason = PARKED_FOR_DAY,
+						.key = STR_OF(OVER_A_DAY_KEY)};
 		return (struct refusal){.reason = s->batch.p ? PARKED_FOR_BUDGET : PARKED_FOR_DAY,
 					.key = s->key};
 	}
@@ -299,10 +311,13 @@ void spend_held(const struct spend *sp, struct buf *keys)
 {
 	const struct slice *s;
 
-	if (sp)
-		LIST_FOREACH(s, &sp->slices, link)
-			if (s->refused)
-				buf_printf(keys, "%s\n", s->key.p);
+	if (!sp)
+		return;
+	if (sp->day->refused)
+		buf_puts(keys, OVER_A_DAY_KEY "\n");
+	LIST_FOREACH(s, &sp->slices, link)
+		if (s->refused && !is_over_a_day(s, s->refused))
+			buf_printf(keys, "%s\n", s->key.p);
 }
 
 /* ---- commits ---- */

@@ -26,9 +26,9 @@ struct item {			      /* a job of the input */
 	int file;
 	int64_t line_no;
 	enum item_state state;
-	bool is_escalated;    /* as --wait has seen */
-	int64_t part, offset; /* ITEM_DELIVERED; else -1 */
-	struct item *next;    /* as they were read */
+	bool is_escalated, has_made_job; /* as --wait has seen */
+	int64_t part, offset;		 /* ITEM_DELIVERED; else -1 */
+	struct item *next;		 /* as they were read */
 };
 
 enum { CHUNK = 500, ASKED_AT_ONCE = 2000 };

@@ -8,32 +8,44 @@
 enum { POLL_MS = 500, STALL_MS = 10000, N_ARRAYS = 5 };
 
 /* $1 keys, $2 hashes of the messages, $3 partitions, $4 offsets, $5 topic, $6 hashes of content.
- * Returns the place in the arrays from 1, outcome or `dead`, and whether the job came from this
- * very record. `void` takes the place of the outcome if another revision must write the text: the
- * job was replaced by `again`, or it was cancelled and the copy just sent was its duplicate.
+ * Returns a row for each job that has ended and for each dead letter.
  * Arrays are compared with `any`, so that an index serves however the role's plans are set. */
 /* clang-format off */
 static const char ended_sql[] =
-	"with w as (select * from unnest($1::uuid[], $2::text[], $3::int[], $4::bigint[], $6::text[]) "
+	"with w as (select * "
+	"    from unnest($1::uuid[], $2::text[], $3::int[], $4::bigint[], $6::text[]) "
 	"    with ordinality w(key, sha, part, \"offset\", content, n)), "
-	"  k as materialized (select key, encode(sha, 'hex') as sha, job_no from draftmill.job_key where key = any($1::uuid[])), "
+	"  k as materialized (select key, encode(sha, 'hex') as sha, job_no, first_key, revision "
+	"    from draftmill.job_key where key = any($1::uuid[])), "
 	"  o as materialized (select job_no, outcome, stop_reason from draftmill.outcome "
 	"    where job_no = any(array(select job_no from k))), "
-	"  j as materialized (select job_no, topic, part, \"offset\" from draftmill.job "
-	"    where job_no = any(array(select job_no from k))) "
-	"select w.n, case when (o.stop_reason = 'superseded' and k.sha = (select encode(sha, 'hex') "
-	"    from draftmill.job_key where job_no = "
-	"      (select by_job_no from draftmill.replacement r where r.job_no = o.job_no))) "
-	"  or (o.stop_reason = 'cancelled' "
-	"    and w.part >= 0 and (j.topic, j.part, j.\"offset\") <> ($5, w.part, w.\"offset\")) "
-	"  then 'void' else o.outcome end, "
-	"  j.topic = $5 and j.part = w.part and j.\"offset\" = w.\"offset\", null "
+	"  j as materialized (select job_no, batch, cluster, topic, part, \"offset\" "
+	"    from draftmill.job where job_no = any(array(select job_no from k))) "
+	"select w.n, o.outcome, (j.topic, j.part, j.\"offset\") = ($5, w.part, w.\"offset\"), "
+	"  null, case when stop_reason = 'cancelled' and k.sha is not null then j.batch end, "
+	"  case when stop_reason in ('cancelled', 'superseded') then ("
+	"    select replace(h.key::text, '-', '') from draftmill.job_key h "
+	"    where h.first_key = k.first_key and h.revision > 0 and h.revision > k.revision "
+	"      and round = 0 and encode(h.sha, 'hex') = content order by h.revision limit 1) end, "
+	"  stop_reason = 'cancelled' and w.\"offset\" >= coalesce((select next_offset "
+	"    from draftmill.intake_mark m "
+	"    where (m.cluster, m.topic, m.part) = (j.cluster, $5, w.part)), 0) "
 	"from w join k using (key) join o using (job_no) join j using (job_no) "
-	"where k.sha = w.content or k.sha is null " /* erased */
+	"where k.sha = w.content or stop_reason = 'cancelled' or k.sha is null " /* erased */
 	"union all "
-	"select w.n, 'dead', true, concat_ws(': ', l.reason, l.detail) from w join draftmill.dead_letter l "
-	"  on l.topic = $5 and l.part = w.part and l.\"offset\" = w.\"offset\" and encode(l.value_sha, 'hex') = w.sha";
+	"select w.n, 'dead', true, concat_ws(': ', l.reason, l.detail), null, null, false "
+	"from w join draftmill.dead_letter l on encode(l.value_sha, 'hex') = w.sha "
+	"  and (l.topic, l.part, l.\"offset\") = ($5, w.part, w.\"offset\")";
 /* clang-format on */
+enum {
+	PLACE,	/* in the arrays, from 1 */
+	HOW,	/* the outcome, or `dead` */
+	IS_OWN, /* the job came from the record that this run has sent */
+	WHY_DEAD,
+	CANCELLED_IN, /* a batch */
+	HEIR_KEY,     /* of a later revision that writes the same row in the job's place */
+	IS_UNREAD,    /* the job was cancelled, and this run's record may still become its heir */
+};
 
 static void put_arrays(struct buf array[N_ARRAYS], struct item *const *item, int n)
 {
@@ -89,37 +101,46 @@ static void count_late_change(struct submit *s, const struct item *item)
 	}
 }
 
-static void count_void(struct submit *s, struct item *item)
+static void count_cancelled_elsewhere(struct submit *s, struct item *item)
 {
 	s->counts->n_sent -= item->state == ITEM_DELIVERED;
 	s->counts->n_duplicate -= item->state == ITEM_KNOWN;
 	s->counts->n_undelivered++;
 	item->state = ITEM_OVER;
-	submit_say(s, item, "no text yet", "its job was cancelled or replaced; submit it again");
+	submit_say(s, item, "no text yet",
+		   "another batch had it and was cancelled; submit it again");
 }
 
 static void count_end(struct submit *s, struct item *item, const struct pg_rows *rows, int row)
 {
-	struct str how = pg_text(rows, row, 1);
-	bool ours = str_is(pg_text(rows, row, 2), "t");
+	const struct str how = pg_text(rows, row, HOW), why_dead = pg_text(rows, row, WHY_DEAD);
+	const struct str cancelled_in = pg_text(rows, row, CANCELLED_IN);
+	const bool is_cancelled = cancelled_in.p && str_eq(cancelled_in, item->batch);
 
 	if (!is_awaited(item))
 		return;
+	item->has_made_job |= str_is(pg_text(rows, row, IS_OWN), "t");
+	if (!is_cancelled && hex_read(pg_text(rows, row, HEIR_KEY), item->key, UUID_BYTES))
+		return; /* from now on it waits for the heir */
+	if (!is_cancelled && str_is(pg_text(rows, row, IS_UNREAD), "t"))
+		return;
 	s->counts->n_open--;
-	if (str_is(how, "void")) {
-		count_void(s, item);
+	if (cancelled_in.p && !is_cancelled) {
+		count_cancelled_elsewhere(s, item);
 		return;
 	}
-	if (str_starts(pg_text(rows, row, 3), dead_names[DEAD_conflict])) {
+	if (is_cancelled && s->counts->n_cancelled++ == 0)
+		submit_say(s, NULL, cancelled_in.p, "this batch was cancelled");
+	if (str_starts(why_dead, dead_names[DEAD_conflict])) {
 		count_late_change(s, item);
 	} else if (str_is(how, "dead")) {
 		s->counts->n_dead++;
-		submit_say(s, item, "dead letter", pg_text(rows, row, 3).p);
+		submit_say(s, item, "dead letter", why_dead.p);
 	}
 	for (int i = 0; i < N_OUTCOMES; i++)
 		s->counts->n_outcome[i] += str_is(how, outcome_names[i]);
 	item->is_escalated = str_is(how, outcome_names[OUTCOME_escalated]);
-	if (item->state == ITEM_DELIVERED && !ours) { /* a worker knew it before */
+	if (item->state == ITEM_DELIVERED && !item->has_made_job) { /* a worker knew it before */
 		s->counts->n_sent--;
 		s->counts->n_duplicate++;
 	}
@@ -154,7 +175,7 @@ static enum status look(struct submit *s, struct item **from)
 		return status;
 	}
 	for (int i = 0; i < pg_n(rows); i++)
-		count_end(s, asked[pg_int(rows, i, 0) - 1], rows, i);
+		count_end(s, asked[pg_int(rows, i, PLACE) - 1], rows, i);
 	pg_rows_free(rows);
 	return ST_OK;
 }

@@ -76,7 +76,7 @@ static int exit_of(const struct submit_counts *n)
 		return EXIT_TEMPORARY;
 	if (n->n_open)
 		return n->is_paused ? EXIT_PAUSED : EXIT_TEMPORARY;
-	return n->n_invalid || n->n_dead ? EXIT_DATA : 0;
+	return n->n_invalid || n->n_dead || n->n_cancelled ? EXIT_DATA : 0;
 }
 
 static int submit(const struct command *self, const struct command_line *line,

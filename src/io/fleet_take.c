@@ -158,6 +158,7 @@ static const struct op_kind load_job = {
 		 {"fleet_job_strikes",
 		  "select count(*), (select max(parked_on) from draftmill.todo where job_no = $2),"
 		  " (select count(*) from draftmill.replacement where job_no = $2)"
+		  " + num_nonnulls(draftmill.next_revision($2))"
 		  " from draftmill.strike where what = $2::text",
 		  NULL},
 		 {"fleet_early", early_sql, &outbox_table}},

@@ -299,7 +299,8 @@ static void add_intake(struct trail *t, struct write *w)
 	if (first->critique || first->n_issue)
 		BUG("a first step that makes a critique");
 	w->key = key_row_of(job, w->intake.key);
-	w->stored = STORED_DUPLICATE; /* unless we are told that it has the key */
+	w->stored = STORED_DUPLICATE;	   /* unless we are told that it has the key */
+	w->why.cancelled_in = str_c(NULL); /* a commit that failed may have set it */
 	if (job->revision > 0)
 		add_revision(t, w);
 	trail_sql_add(t->sql, w->intake.replaces ? KEY_REPLACING : KEY, &w->key);
@@ -544,6 +545,7 @@ static void read_key(struct trail *t, const struct pg_rows *rows, int i)
 	}
 	struct str sha = pg_bytes(rows, t->arena, i, 2);
 	w->why.first_job_no = first;
+	w->why.cancelled_in = arena_str(t->arena, pg_text(rows, i, 3));
 	/* An erased job has no hash. A conflict would store the person's text again. */
 	if (!w->intake.replaces && sha.n == SHA_BYTES &&
 	    memcmp(sha.p, w->key.sha, SHA_BYTES) != 0) {

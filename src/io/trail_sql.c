@@ -68,9 +68,11 @@ static const struct spec {
 		 .conflict = OR_NOTHING},
 	[KEY_TOLD] = {.name = "key_told",
 		      .table = &key_table,
-		      .n_param = 1,
-		      .sql = "select t.n, k.job_no, k.sha"
-			     " from unnest($1::uuid[]) with ordinality as t (key, n)"
+		      .n_param = 3,
+		      .sql = "select t.n, k.job_no, k.sha, case when k.job_no <> t.job_no"
+			     " then draftmill.cancelled_in(k.job_no) end"
+			     " from unnest($1::uuid[], $2::bytea[], $3::bigint[])"
+			     " with ordinality as t (key, sha, job_no, n)"
 			     " join draftmill.job_key k on k.key = t.key where k.key = any($1)"},
 	[PROFILE] = {.name = "profile",
 		     .table = &profile_table,

@@ -14,7 +14,6 @@ enum statement {
 	REPLACE,       /* struct revision_row */
 	KEY_REPLACING, /* struct key_row; only where REPLACE has ended the older job */
 	KEY,	       /* struct key_row; one that is known is passed over */
-	KEY_TOLD, /* the same rows; answer: row's number from 1, job_no and sha of the job that has the key */
 	PROFILE,       /* struct profile_row */
 	PROFILE_FOUND, /* struct profile_row; answer: hash, body and time of those that exist */
 	LETTER,	       /* struct dead_letter_row */
@@ -25,6 +24,9 @@ enum statement {
 	NEW_OUTCOME,
 	NEW_OUTBOX,
 	NEW_TODO,
+	/* The rows of both KEY statements. It answers with the row's number from 1, and with
+	 * job_no, sha and cancelled_in() of the job that has the key. That job may be a new one. */
+	KEY_TOLD,
 	LETTER_OUTBOX, /* only where the letter went in */
 	LETTER_TODO,
 	STEP,

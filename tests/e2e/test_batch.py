@@ -279,7 +279,7 @@ def test_few_jobs_start_although_a_large_batch_holds_all_memory(stack):
     assert set(order) == {("large",)}
 
 
-def test_a_row_whose_cancelled_copy_was_still_unread_needs_a_second_run(stack):
+def test_a_row_whose_cancelled_copy_was_still_unread_gets_its_text(stack):
     def copies():
         return [record for record in stack.consume("draftmill.jobs") if record.key == b"unread"]
 
@@ -289,10 +289,10 @@ def test_a_row_whose_cancelled_copy_was_still_unread_needs_a_second_run(stack):
     send(stack, *[job("c-done")] * 500, partition=copies()[0].partition)
     operator(stack, "batch", "cancel", "unread")
     with concurrent.futures.ThreadPoolExecutor() as pool:
-        waiting = pool.submit(submit, stack, "second", [job("unread")], "--wait", status=75)
+        waiting = pool.submit(submit, stack, "second", [job("unread")], "--wait")
         wait_until(lambda: len(copies()) == 2)
         stack.start_worker("--models.drafting.concurrency=1")  # the next test needs the limit
-        assert waiting.result()["undelivered"] == 1
+        assert (waiting.result()["sent"], waiting.result()["ready"]) == (1, 1)
     assert submit(stack, "second", [job("unread")], "--wait")["ended"]["passed"] == 1
 
 

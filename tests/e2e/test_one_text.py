@@ -1,0 +1,98 @@
+"""Where cancel, again, rewrite, caps and `submit --wait` meet, each row gets exactly one text."""
+import concurrent.futures
+import json
+
+import pytest
+import verify
+from jobs import job, send
+from money import n_parked, submit
+from stack import HELD_MS, wait_until
+
+DO_NOT_REPEAT, REPEAT = 65, 75
+
+
+@pytest.fixture
+def pool():
+    with concurrent.futures.ThreadPoolExecutor() as threads:
+        yield threads
+
+
+def texts(stack, prefix):
+    rows = map(json.loads, stack.draftmill("texts", "--json").stdout.splitlines())
+    return sorted((row["id"], row["batch"]) for row in rows if row["id"].startswith(prefix))
+
+
+def wait_for(pool, stack, batch, rows):
+    return pool.submit(submit, stack, batch, rows, "--wait", "--timeout", "60", "--json")
+
+
+def wait_waiting(stack, n):
+    """Until n commands have sent their rows and ask for the ends."""
+    wait_until(lambda: n == len(stack.sql(
+        "SELECT FROM pg_stat_activity WHERE application_name = 'draftmill-submit' "
+        "AND datname = current_database() AND query LIKE 'with w as%%'")), every_s=0.1)
+
+
+def wait_idle(stack):
+    wait_until(lambda: not stack.sql("SELECT FROM draftmill.todo"), every_s=0.1)
+
+
+def test_rows_that_were_cancelled_unread_are_written_in_the_next_batch(stack):
+    rows = [job(f"unread-{number}") for number in range(10)]
+    submit(stack, "filler", [job("filler")])
+    for batch in ("wrong", "wrong-too"):
+        submit(stack, batch, rows)
+        stack.draftmill("batch", "cancel", batch)
+    send(stack, *[job("filler")] * 2000)  # so the cancelled copies are stored first
+    rows[0]["variables"]["plan"] = "Fixed"
+    for _ in range(2):
+        assert submit(stack, "right", rows).returncode == 0
+    stack.draftmill("work", "--drain")
+    assert texts(stack, "unread") == [(row["id"], "right") for row in rows]
+    assert not stack.sql("SELECT FROM draftmill.dead_letter")
+
+
+def test_a_cancel_during_the_wait_is_no_success(stack, pool):
+    stack.start_worker()
+    stack.model.control(latency_ms=HELD_MS)
+    first = wait_for(pool, stack, "monday", [job("both")])
+    wait_until(lambda: stack.model.stats()["in_flight"] == 1)
+    rerun, second = (wait_for(pool, stack, batch, [job("both")]) for batch in ("monday", "tuesday"))
+    wait_waiting(stack, 3)
+    stack.draftmill("batch", "cancel", "monday")
+    statuses = [one.result().returncode for one in (first, rerun, second)]
+    stack.model.control(latency_ms=-1)
+    assert statuses == [DO_NOT_REPEAT, DO_NOT_REPEAT, REPEAT]
+    assert "monday: this batch was cancelled" in first.result().stderr
+    assert submit(stack, "tuesday", [job("both")], "--wait").returncode == 0
+    assert texts(stack, "both") == [("both", "tuesday")]
+
+
+def test_a_row_that_was_rewritten_during_its_call_does_not_resume(stack):
+    stack.model.control(latency_ms=HELD_MS)
+    submit(stack, "prices", [job("price")])
+    wait_until(lambda: stack.model.stats()["in_flight"] == 1)
+    stack.draftmill("batch", "pause", "prices")
+    stack.sql("SELECT pg_sleep(2)")
+    submit(stack, "prices", [job("price", variables={"plan": "Pro"})], "--changed", "rewrite")
+    wait_until(lambda: n_parked(stack, "pause") == 1)
+    stack.model.control(latency_ms=-1)
+    wait_until(lambda: n_parked(stack, "pause") == 2)
+    stack.draftmill("batch", "resume", "prices")
+    wait_idle(stack)
+    assert stack.sql("SELECT revision, stop_reason FROM draftmill.v_text WHERE id = 'price' "
+                     "ORDER BY 1") == [(0, "superseded"), (1, "no_issues")]
+    verify.everything(stack, lost=True)
+
+
+def test_a_job_that_is_dearer_than_a_whole_day_holds_up_no_other(stack):
+    assert stack.workers[-1].terminate() == 0
+    stack.sql("DELETE FROM draftmill.slice; SELECT draftmill.charge_day(100000)")
+    stack.start_worker("--spend.day_usd", "0.1", "--worker.in_flight", "2")
+    submit(stack, "dear", [job("dear", sources=[{"id": "a", "text": "word " * 10000}])])
+    wait_until(lambda: n_parked(stack, "day") == 1)
+    submit(stack, "cheap", [job(f"cheap-{number}") for number in range(8)])
+    wait_until(lambda: n_parked(stack, "day") == 9)
+    stack.sql("UPDATE draftmill.slice SET day = day - 1")
+    wait_until(lambda: len(texts(stack, "cheap")) == 8, every_s=0.5, what="the cheap texts")
+    wait_until(lambda: n_parked(stack, "day") == 1)
