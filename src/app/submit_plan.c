@@ -125,12 +125,18 @@ static enum status find_budget(struct submit *s, struct forecast *f, struct err 
 	return ST_OK;
 }
 
-static enum status set_budget(struct submit *s, struct err *err)
+/* Sets the budget. It also stores the name of a batch that has no new row. Else the next command of
+ * a nightly script, `texts --batch`, would take that name for a mistake. */
+static enum status store_batch(struct submit *s, struct err *err)
 {
-	const char *param[] = {s->c->defaults.batch.p,
-			       arena_printf(s->a, "%lld", (long long)s->c->budget_micro_usd).p};
+	const struct submit_config *c = s->c;
+	const bool has_nothing_new = !s->counts->forecast.n_jobs && !s->counts->n_invalid;
+	const char *budget = arena_printf(s->a, "%lld", (long long)c->budget_micro_usd).p;
+	const char *param[] = {c->defaults.batch.p, c->has_budget ? budget : NULL};
 	struct pg_rows *rows;
 
+	if (c->is_dry_run || !c->defaults.batch.n || !(c->has_budget || has_nothing_new))
+		return ST_OK;
 	if (pg_query(s->pg, "select draftmill.change_batch($1, null, $2)", param, 2, &rows, err) !=
 	    ST_OK)
 		return ST_DOWN;
@@ -174,8 +180,7 @@ enum status plan_finish(struct submit *s, struct err *err)
 	if (fflush(s->kept) != 0 || ferror(s->kept))
 		return err_set(err, ST_DOWN, "nothing was sent: /tmp has no room for the jobs");
 	if (!submit_database(s, err) || find_probable(s, f, err) != ST_OK ||
-	    find_budget(s, f, err) != ST_OK ||
-	    (s->c->has_budget && !s->c->is_dry_run && set_budget(s, err) != ST_OK)) {
+	    find_budget(s, f, err) != ST_OK || store_batch(s, err) != ST_OK) {
 		err_at(err, "nothing was sent: ");
 		return ST_DOWN;
 	}

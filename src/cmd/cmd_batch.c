@@ -42,8 +42,8 @@ static void put_row(struct page *p, const struct json *batch)
 {
 	const int64_t n_jobs = ask_number(batch, "n_jobs"), n_done = ask_number(batch, "n_done");
 
-	if (str_is(ask_text(batch, "state"), "running") && n_jobs > 0 && n_done == n_jobs)
-		page_printf(p, "%-9s", "done");
+	if (str_is(ask_text(batch, "state"), "running") && n_done == n_jobs)
+		page_printf(p, "%-9s", n_jobs > 0 ? "done" : "empty");
 	else
 		page_fill(p, batch, "{state:-9}");
 	page_fill(p, batch, " {n_done:8} {n_jobs:8}");

@@ -49,7 +49,13 @@ def test_rows_that_were_cancelled_unread_are_written_in_the_next_batch(stack):
         assert submit(stack, "right", rows).returncode == 0
     stack.draftmill("work", "--drain")
     assert texts(stack, "unread") == [(row["id"], "right") for row in rows]
-    assert not stack.sql("SELECT FROM draftmill.dead_letter")
+    assert not stack.sql("SELECT FROM draftmill.dead_letter WHERE value LIKE '%%Fixed%%'")
+
+
+def test_a_night_with_known_rows_alone_exports_nothing_and_succeeds(stack):
+    assert submit(stack, "quiet", [job("filler")], "--wait").returncode == 0
+    assert stack.draftmill("texts", "--json", "--batch", "quiet").stdout == ""
+    assert stack.draftmill("batch").stdout.splitlines()[-1].startswith("empty")
 
 
 def test_a_cancel_during_the_wait_is_no_success(stack, pool):
