@@ -113,12 +113,13 @@ join judgement other on other.counts
 -- The win rate is the share of wins among the pairs that are no tie, in permille, with its 95 %
 -- interval. It is settled when the interval leaves out one half: (wins - losses)^2 > z^2 (wins +
 -- losses). n_more is the number of further pairs that would settle it if the shares stayed as they
--- are; 0: it is settled; null: wins and losses are level.
+-- are; 0: it is settled; null: wins and losses are level. Under 6 wins and losses nothing is
+-- settled, because a coin shows one side five times running in one try of 16.
 create function win_rate(n_win bigint, n_tie bigint, n_loss bigint,
 	out rate int, out low int, out high int, out n_more bigint)
 language sql immutable parallel safe as $$
 	select round(1000.0 * n_win / nullif(n_win + n_loss, 0))::int, i.low, i.high,
-		case when n_win <> n_loss then greatest(0,
+		case when n_win <> n_loss then greatest(0, ceil(6.0 * n / (n_win + n_loss)) - n,
 			floor(n * 1.959964 ^ 2 * (n_win + n_loss) / (n_win - n_loss) ^ 2) + 1 - n)::bigint end
 	from draftmill.share_interval(n_win, n_win + n_loss) i, (select n_win + n_tie + n_loss as n) pairs
 $$;

@@ -45,8 +45,13 @@ create table day_sum (
 create function week_of(day date) returns date language sql immutable parallel safe as
 $$ select day - (day - date '1970-01-05') % 7 $$;
 
+-- Jobs that their owner took back say nothing about the loop.
+create function is_withdrawn(stop_reason text) returns boolean
+language sql immutable parallel safe as $$ select stop_reason in ('cancelled', 'superseded') $$;
+
 -- The values that an ended job adds to the sums. A null value is not counted. A round after `back`
--- adds its money, calls and critiques, but it is no further text. @wanted is a measure, or %.
+-- adds its money, calls and critiques, but it is no further text. Neither is a withdrawn job.
+-- @wanted is a measure, or %.
 create function job_measures(wanted text, number bigint, job_round int, taken_at timestamptz,
 	o outcome) returns table (measure text, kind text, item text, value bigint)
 language sql stable as $$
@@ -58,7 +63,8 @@ language sql stable as $$
 		(extract(epoch from date_trunc('day', o.at, 'UTC') - taken_at) * 1000)::bigint
 	where 'age' like wanted
 	union all
-	select 'usage', v.kind, '', v.value
+	select 'usage', v.kind,
+		case when draftmill.is_withdrawn(o.stop_reason) then o.stop_reason else '' end, v.value
 	from (values ('tokens_in', o.tokens_in), ('tokens_cached', o.tokens_cached),
 		('tokens_out', o.tokens_out), ('cost', o.cost_micro_usd)) v (kind, value)
 	where 'usage' like wanted
@@ -73,7 +79,7 @@ language sql stable as $$
 		(select n_failed, from_draft_no from draftmill.draft
 			where job_no = number and draft_no = coalesce(o.draft_no, draft_no)
 			order by draft_no desc limit 1) final
-	where 'checks' like wanted and job_round = 0
+	where 'checks' like wanted and job_round = 0 and not draftmill.is_withdrawn(o.stop_reason)
 	union all
 	-- One shot is what the generator cost up to its first draft. A job that never asked the
 	-- generator has nothing to compare.
@@ -85,12 +91,13 @@ language sql stable as $$
 		lateral (values ('one_shot', s.one_shot),
 			('job', case when s.one_shot is not null then o.cost_micro_usd end),
 			('later_round', case when job_round > 0 then o.cost_micro_usd end)) v (kind, value)
-	where 'cost' like wanted
+	where 'cost' like wanted and not draftmill.is_withdrawn(o.stop_reason)
 	union all
 	-- Times fill many bins, so `time` and `wall_time` are summed by week. Alarms need `day_time`.
 	select m.measure, t.stage, '', t.ms
 	from (select role, latency_ms from draftmill.step where job_no = number and call_no is not null
-		union all select 'job', o.active_ms where job_round = 0 and o.n_calls > 0) t (stage, ms),
+		union all select 'job', o.active_ms where job_round = 0 and o.n_calls > 0
+			and not draftmill.is_withdrawn(o.stop_reason)) t (stage, ms),
 		(values ('time'), ('day_time')) m (measure)
 	where wanted in ('%', 'time', 'day_time') and m.measure like wanted
 	union all
@@ -140,6 +147,7 @@ language sql stable as $$
 	from draftmill.v_edit_share,
 		lateral (values ('bytes', n_bytes), ('changed', n_changed)) v (kind, value)
 	where 'edits' like wanted and job_no = number and n_bytes > 0
+		and not draftmill.is_withdrawn(o.stop_reason)
 	union all
 	select 'failure', coalesce(model_asked, role), class, 0 from draftmill.v_failure
 	where 'failure' like wanted and job_no = number
@@ -211,9 +219,12 @@ create function batch_sums(of_measure text) returns setof day_sum language sql s
 	where batch <> ''
 $$;
 
--- Whether so many jobs are queued that readers would feel it.
+-- Whether so many jobs are queued that readers would feel it, or one is over a day old. A job that
+-- is still queued when its month is dropped would be missing from the sums.
 create function sums_are_due() returns boolean language sql stable as $$
 	select exists (select from draftmill.unsummed order by job_no offset 500)
+		or coalesce(min(job_no) < draftmill.job_no_at(now() - interval '24 hours'), false)
+	from draftmill.unsummed
 $$;
 
 -- Moves up to @most queued jobs into the sums, and returns their number. Several sessions may call

@@ -41,10 +41,6 @@ returns bigint language sql immutable parallel safe as $$
 	where n_within >= share * n_all + z * sqrt(share * (1 - share) * n_all)
 $$;
 
--- Jobs that their owner took back say nothing about the loop.
-create function is_withdrawn(stop_reason text) returns boolean
-language sql immutable parallel safe as $$ select stop_reason in ('cancelled', 'superseded') $$;
-
 -- ---- the five panels ----
 
 -- How jobs end. n_alone of the week's n_jobs gave a text without a person; `changed` is about them.
@@ -105,8 +101,9 @@ $$;
 create function panel_times(of_batch text default null, of_profile text default null)
 returns table (week date, stage text, n bigint, p95_ms bigint, changed boolean)
 language sql stable as $$
-	select week, stage, n, p95, abs(p95 - lag(p95) over w) >= lag(p95) over w / 10.0
-		and (low > lag(high) over w or high < lag(low) over w) and least(n, lag(n) over w) >= 30
+	select week, stage, n, p95, case when n >= 30 and lag(n) over w >= 30 then
+		abs(p95 - lag(p95) over w) >= lag(p95) over w / 10.0
+		and (low > lag(high) over w or high < lag(low) over w) end
 	from (select week, stage, sum(n) as n,
 			draftmill.percentile(0.95, array_agg(n), array_agg(largest)) as p95,
 			draftmill.percentile(0.95, array_agg(n), array_agg(largest), -1.96) as low,
@@ -122,8 +119,9 @@ $$;
 create function panel_cost(of_batch text default null, of_profile text default null)
 returns table (week date, n_jobs bigint, job_micro_usd float8, one_shot_micro_usd float8,
 	changed boolean) language sql stable as $$
-	select week, n, job, one_shot, abs(job - lag(job) over w) >= lag(job) over w / 10
-		and abs(job - lag(job) over w) > 1.96 * sqrt(variance + lag(variance) over w)
+	select week, n, job, one_shot, case when n >= 30 and lag(n) over w >= 30 then
+		abs(job - lag(job) over w) >= lag(job) over w / 10
+		and abs(job - lag(job) over w) > 1.96 * sqrt(variance + lag(variance) over w) end
 	from (select draftmill.week_of(day) as week, sum(n) filter (where kind = 'job') as n,
 			sum(total) filter (where kind <> 'one_shot') / sum(n) filter (where kind = 'job')
 				as job,
@@ -131,7 +129,7 @@ returns table (week date, n_jobs bigint, job_micro_usd float8, one_shot_micro_us
 				as one_shot,
 			draftmill.variance_of_mean(sum(n) filter (where kind = 'job'),
 				sum(total) filter (where kind = 'job'),
-				sum(squares) filter (where kind = 'job')) as variance
+				sum(squares) filter (where kind <> 'one_shot')) as variance
 		from draftmill.sums('cost', of_batch, of_profile) group by 1) weeks
 	where n > 0
 	window w as (order by week)
@@ -159,36 +157,44 @@ returns table (verdict text, since date, n_texts bigint, n_fixed bigint, n_refin
 		select * from (
 			select * from sums('end', of_batch, of_profile)
 			union all select * from sums('checks', of_batch, of_profile)
+			union all select * from sums('case', of_batch, of_profile) where kind = 'replaced'
 			union all select * from sums('usage', of_batch, of_profile) where kind = 'cost'
 			union all select * from sums('cost', of_batch, of_profile) where kind = 'one_shot') s
-		where day >= (select coalesce(since, '-infinity') from period)
+		where day >= (select coalesce(since, '-infinity') from period) and not is_withdrawn(item)
 			and profile_sha not in (select profile_sha from v_profile where mode = 'oneshot')),
 	counted as (
 		select coalesce(sum(n) filter (where measure = 'checks'), 0) as n_texts,
 			sum(n * ((kind = 'red')::int - (item = 'red')::int)) as n_fixed, -- less the broken ones
 			sum(n * ((kind = 'red') <> (item = 'red'))::int) as n_flipped,
 			sum(total) filter (where measure = 'checks') as n_refined,
-			sum(n * (kind = 'escalated')::int) as n_for_person,
+			greatest(sum(case kind when 'escalated' then n when 'replaced' then -n end), 0)
+				as n_for_person,
 			sum(case kind when 'cost' then total when 'one_shot' then -total end) as extra
 		from looped),
-	judged as (
-		select count(*) as n_pairs, count(*) filter (where result = 'win') as n_win,
-			count(*) filter (where result = 'loss') as n_loss,
-			array_agg(distinct profile) as profiles
+	pairs as (
+		select profile, count(*) as n_pairs, count(*) filter (where result = 'win') as n_win,
+			count(*) filter (where result = 'loss') as n_loss
 		from v_judged
 		where kind = 'loop' and (of_batch is null or batch = of_batch)
 			and (of_profile is null or profile = of_profile)
-			and (at at time zone 'UTC')::date >= (select coalesce(since, '-infinity') from period)),
+			and (at at time zone 'UTC')::date >= (select coalesce(since, '-infinity') from period)
+		group by profile),
+	-- Pairs speak for the refined texts of their own profile. Under 10 speak only for themselves.
+	judged as (
+		select coalesce(sum(n_pairs), 0)::bigint as n_pairs, sum(n_win)::bigint as n_win,
+			sum(n_loss)::bigint as n_loss,
+			round(sum((n_win - n_loss) * case when n_pairs < 10 then 1 else (select sum(total)
+				from looped where measure = 'checks' and profile = pairs.profile) / n_pairs end))
+				as n_gained
+		from pairs),
 	tested as (
 		select *,
 			-- The sign test holds when n_fixed - 1 >= 1.96 sqrt(n_flipped). This is the number of
 			-- texts at which it would hold. With none fixed, 300 texts put the share under 1 %.
 			case when n_fixed <= 0 then 300 else ceil(n_texts * ((1.96 * sqrt(n_flipped)
 				+ sqrt(1.96 ^ 2 * n_flipped + 4 * n_fixed)) / (2 * n_fixed)) ^ 2) end as n_needed,
-			-- The pairs speak only for the profiles that they were drawn from.
 			case when (win_rate(n_win, n_pairs - n_win - n_loss, n_loss)).n_more = 0
-				then (select round(sum(total) * (n_win - n_loss) / n_pairs) from looped
-					where measure = 'checks' and profile = any(profiles)) end as n_better
+				and n_gained * (n_win - n_loss) > 0 then n_gained end as n_better
 		from counted, judged),
 	decided as (
 		select *, case when n_texts = 0 then 'no_loop'
@@ -196,7 +202,8 @@ returns table (verdict text, since date, n_texts bigint, n_fixed bigint, n_refin
 			when n_fixed > 0 and n_texts >= n_needed and n_fixed >= coalesce(n_better, 0)
 				then 'fixes'
 			when n_better > 0 then 'better'
-			when n_texts < n_needed then 'too_few'
+			-- Where checks would need far more texts, the judge tells sooner.
+			when n_texts < n_needed and (n_texts < 300 or n_needed <= 2 * n_texts) then 'too_few'
 			when n_pairs < least(n_refined, 50) then 'unjudged'
 			else 'no_gain' end as verdict
 		from tested)
@@ -222,7 +229,9 @@ begin
 		'cost', array(select p from panel_cost(of_batch, of_profile) p order by week desc),
 		'worth', (select w from worth(of_batch, of_profile) w),
 		'n_ended', coalesce(sum(n), 0),
-		'n_for_person', coalesce(sum(n) filter (where kind = 'escalated'), 0),
+		'n_for_person', coalesce(sum(n) filter (where kind = 'escalated'), 0) - (
+			select coalesce(sum(n), 0) from sums('case', of_batch, of_profile)
+			where kind = 'replaced'),
 		'cost_micro_usd', (select coalesce(sum(total), 0) from sums('usage', of_batch, of_profile)
 			where kind = 'cost'))
 	from sums('end', of_batch, of_profile) where not is_withdrawn(item));

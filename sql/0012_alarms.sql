@@ -13,17 +13,17 @@ create table alarm_rule (
 insert into alarm_rule values
 ('no_issues_high', 0.8, 'The critic may be too lenient.', 'draftmill judge --passed 50',
 	'Raise pass_score or lower severity_threshold. If the texts are sound, raise this threshold.'),
-('all_pass', 0.95, 'The critic objects to next to nothing.',
+('all_pass', 0.95, 'The critic holds next to no text back.',
 	'draftmill profile test PROFILE --live',
-	'Take a critic of another model family. If the drafts are sound, say mode: oneshot.'),
+	'If it misses faults, take a critic of another family. If not, raise this threshold.'),
 ('red_checks_stay', 1, 'The loop does not take red checks out.', 'draftmill report',
 	'Look for checks that contradict each other or the task, or take a stronger generator.'),
 ('cap_reached', 1.5, 'More jobs run into a limit.', 'draftmill report',
 	'Undo the last change of prompt or model, or raise the limit that `draftmill show` names.'),
 ('slow', 2, 'A stage takes much longer.', 'draftmill check config',
 	'Wait for the provider, lower the model''s reasoning, or take another model.'),
-('cost_up', 1.2, 'A job costs more.', 'draftmill report',
-	'Find the role that grew under CALLS, and undo the change of its prompt, model or price.'),
+('cost_up', 1.2, 'A job costs more.', 'draftmill report --batch NAME',
+	'Compare CALLS with an older batch. Undo the change of the dearer role''s prompt or model.'),
 ('critic_input_up', 1.5, 'The critic reads much more.', 'draftmill report',
 	'Shorten the critic''s prompt, its examples, or the sources of the jobs.'),
 ('one_severity', 0.9, 'The critic no longer tells grave issues from small ones.',
@@ -36,33 +36,38 @@ insert into alarm_rule values
 	'draftmill texts --missing', 'Decide cases sooner, or give the jobs a later not_after.');
 
 -- The two periods that the alarms compare, for each profile with jobs in the last 7 days.
---   recent  its newest days that hold 200 jobs together, or else all of the last 7 days
+--   recent  its newest days that hold @n_wanted jobs together, or else all of the last 7 days
 --   before  the calendar week before them; if that had under 50 jobs, the 35 days before them
-create view v_alarm_period as
-with days as (
-	select profile, day, sum(n) as n,
-		sum(sum(n)) over (partition by profile order by day desc) as n_since
-	from sums('end', null, null) where not is_withdrawn(item) group by 1, 2),
-recent as (
-	select profile, min(day) as since, sum(n)::bigint as n_jobs, week_of(min(day)) as monday
-	from days where day > (now() at time zone 'UTC')::date - 7 and n_since - n < 200 group by 1)
-select profile, since, n_jobs, n_jobs >= 50 as has_enough,
-	case when (select sum(n) >= 50 from days d where d.profile = r.profile
-		and week_of(day) = monday - 7)
-		then daterange(monday - 7, monday) else daterange(since - 35, since) end as before
-from recent r;
+create function alarm_period(n_wanted int)
+returns table (profile text, since date, n_jobs bigint, has_enough boolean, before daterange)
+language sql stable set search_path = draftmill as $$
+	with days as (
+		select profile, day, sum(n) as n,
+			sum(sum(n)) over (partition by profile order by day desc) as n_since
+		from sums('end', null, null) where not is_withdrawn(item) group by 1, 2),
+	recent as (
+		select profile, min(day) as since, sum(n)::bigint as n_jobs, week_of(min(day)) as monday
+		from days where day > (now() at time zone 'UTC')::date - 7 and n_since - n < n_wanted
+		group by 1)
+	select profile, since, n_jobs, n_jobs >= 50 as has_enough,
+		case when (select sum(n) >= 50 from days d where d.profile = r.profile
+			and week_of(day) = monday - 7)
+			then daterange(monday - 7, monday) else daterange(since - 35, since) end as before
+	from recent r
+$$;
+create view v_alarm_period as select * from alarm_period(200);
 
 -- One row for each alarm that is on. A share must be over its threshold with 95 % confidence. A
 -- rise must be three standard deviations, because many figures are compared every day. The alarm
 -- `sunset` is not here: only the settings know it.
-create function alarms() returns table (alarm text, profile text, finding text)
+create function alarms(n_wanted int) returns table (alarm text, profile text, finding text)
 language sql stable set search_path = draftmill set jit = off as $$
 	with figures as (
 		select profile, day >= since as is_recent, measure, kind, item, profile_sha, bin,
 			sum(n) as n, sum(total) as total, sum(squares) as squares, max(largest) as largest,
 			profile_sha not in (select profile_sha from v_profile where mode = 'oneshot') as loops
 		from unnest(array['end', 'checks', 'cost', 'day_time', 'critic_input', 'issue']) as wanted,
-			sums(wanted, null, null) join v_alarm_period using (profile)
+			sums(wanted, null, null) join alarm_period(n_wanted) using (profile)
 		where has_enough and (day >= since or day <@ before) and day > current_date - 44
 			and not is_withdrawn(item)
 		group by 1, 2, 3, 4, 5, 6, 7),
@@ -84,7 +89,7 @@ language sql stable set search_path = draftmill set jit = off as $$
 		from shares where n >= 50),
 	checks as (
 		select profile, sum(n * (kind = 'red')::int) as n_before,
-			sum(n * (item = 'red')::int) as n_after
+			sum(n * (item = 'red')::int) as n_after, sum(total) as n_refined
 		from figures where is_recent and loops and measure = 'checks' group by 1),
 	means as (
 		select profile, measure, is_recent, sum(total) / sum(n) as mean,
@@ -103,7 +108,8 @@ language sql stable set search_path = draftmill set jit = off as $$
 		where a.is_recent),
 	times as (
 		select profile, kind, is_recent, percentile(0.95, array_agg(n), array_agg(largest)) as p95,
-			percentile(0.95, array_agg(n), array_agg(largest), -3) as low
+			percentile(0.95, array_agg(n), array_agg(largest), -3) as low,
+			coalesce(percentile(0.95, array_agg(n), array_agg(largest), 1.96), max(largest)) as high
 		from figures where measure = 'day_time' group by 1, 2, 3 having sum(n) >= 50),
 	-- Each finding with the level that is set against the threshold.
 	findings (alarm, profile, level, finding) as (
@@ -111,10 +117,10 @@ language sql stable set search_path = draftmill set jit = off as $$
 		from tested_shares where (topic, item) = ('end', 'no_issues')
 		union all
 		select 'all_pass', profile, k / n - margin_below(k, n, 1.96),
-			format('the critic passed %s of the %s texts that it was meant to judge', k, n)
+			format('%s of %s texts passed in the end; the loop changed %s', k, n, n_refined)
 		from (select profile, sum(n * (item in ('no_issues', 'high_stakes'))::int) as k, sum(n) as n
 			from figures where is_recent and loops and measure = 'end' and kind <> 'direct'
-			group by 1) judged
+			group by 1) judged join checks using (profile)
 		union all
 		select 'cap_reached', profile, share / greatest(share0, 0.01),
 			now_text || ' jobs ended as ' || item || before_text
@@ -143,7 +149,7 @@ language sql stable set search_path = draftmill set jit = off as $$
 		select 'slow', profile, a.p95::float8 / greatest(b.p95, 1),
 			format('p95 of the %s is %s ms, against %s ms before', kind, a.p95, b.p95)
 		from times a join times b using (profile, kind)
-		where a.is_recent and not b.is_recent and a.low > b.p95
+		where a.is_recent and not b.is_recent and a.low > b.high
 		union all
 		select 'undecided', profile, sum(n),
 			format('cases that closed undecided since yesterday: %s (%s)', sum(n), item)
@@ -153,10 +159,18 @@ language sql stable set search_path = draftmill set jit = off as $$
 	select alarm, profile, finding from findings join alarm_rule using (alarm)
 		where level >= threshold
 $$;
-create view v_alarm as select * from alarms();
 
-revoke all on function alarms from public;
-grant execute on function alarms to draftmill_worker, draftmill_operator, draftmill_reader;
+-- 200 jobs show a small change. 50 jobs show a large one on its first day, which the good days
+-- among the 200 would hide.
+create view v_alarm as
+with wide as (select * from alarms(200))
+select * from wide
+union all
+select * from alarms(50) where (alarm, profile) not in (select alarm, profile from wide);
+
+revoke all on function alarm_period, alarms from public;
+grant execute on function alarm_period, alarms
+	to draftmill_worker, draftmill_operator, draftmill_reader;
 grant select on alarm_rule, v_alarm_period, v_alarm
 	to draftmill_worker, draftmill_operator, draftmill_reader;
 

@@ -84,10 +84,12 @@ select json_build_object(
 		coalesce(sum(n) filter (where item = 'rewrites_taken'), 0) as n_rewrites,
 		coalesce(sum(total) filter (where item = 'rewrites_taken'), 0) as n_rewrites_taken
 	from s where measure = 'call') x),
-'early_drafts', (select to_json(x) from (
-	select coalesce(max(n), 0) as n_jobs, round(1000 * sum(total) filter (where kind = 'changed')
-		/ nullif(sum(total) filter (where kind = 'bytes'), 0)) as changed_permille
-	from s where measure = 'edits') x),
+'early_drafts', array(select to_json(x) from (
+	select name as profile, sum(n) filter (where kind = 'bytes') as n_jobs,
+		round(1000 * sum(total) filter (where kind = 'changed')
+			/ nullif(sum(total) filter (where kind = 'bytes'), 0)) as changed_permille
+	from by_version join versions using (profile_sha) where measure = 'edits'
+	group by 1 order by 1) x),
 'spent', (select to_json(x) from (
 	select n_ended as n_jobs,
 		coalesce(sum(total) filter (where kind = 'tokens_in'), 0) as tokens_in,

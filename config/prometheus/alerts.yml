@@ -120,8 +120,8 @@ groups:
         annotations:
           summary: "the critic passes {{ $value | humanizePercentage }} of the texts"
           runbook: >-
-            The critic objects to next to nothing. Run `draftmill profile test PROFILE --live`.
-            Take a critic of another model family. If the drafts are sound, say mode: oneshot.
+            The critic holds next to no text back. Run `draftmill profile test PROFILE --live`.
+            If it misses faults, take a critic of another family. If not, raise this threshold.
 
       - alert: DraftmillRedChecksStay
         expr: >-
@@ -173,8 +173,8 @@ groups:
         annotations:
           summary: "a job costs over a fifth more than last week"
           runbook: >-
-            A job costs more. Run `draftmill report`. Find the role that grew under CALLS, and undo
-            the change of its prompt, model or price.
+            A job costs more. Run `draftmill report --batch NAME`.
+            Compare CALLS with an older batch. Undo the change of the dearer role's prompt or model.
 
       - alert: DraftmillCriticInputUp
         expr: >-

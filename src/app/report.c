@@ -147,7 +147,7 @@ static const char call_form[] =
 /* With those of calls that were answered at last. */
 static void put_failures(struct page *p, const struct json *failures)
 {
-	page_fill(p, failures, "\n*ATTEMPTS THAT FAILED, by model       *   attempts  class\n");
+	page_fill(p, failures, "\n*ATTEMPTS THAT FAILED, by model      *   attempts  class\n");
 	if (!json_size(failures))
 		page_printf(p, "  none\n");
 	page_fill_each(p, failures, "  {model:-34}{n:12}  {class}\n");
@@ -180,7 +180,7 @@ static void put_critic_input(struct page *p, const struct json *versions)
 	if (!json_size(versions))
 		return;
 	page_fill(p, versions,
-		  "\n*CRITIC'S INPUT, tokens a call        *       calls    baseline       first"
+		  "\n*CRITIC'S INPUT, tokens a call       *       calls    baseline       first"
 		  "       later    last day   of base %\n");
 	page_fill_each(p, versions,
 		       "  {profile:-18} {arm:-8} {version.6}"
@@ -188,15 +188,20 @@ static void put_critic_input(struct page *p, const struct json *versions)
 		       "{growth_permille/1:12}\n");
 }
 
-static void put_early_drafts(struct page *p, const struct json *drafts)
+static void put_early_drafts(struct page *p, const struct json *profiles)
 {
-	if (ask_number(drafts, "n_jobs") <= 0)
+	if (!json_size(profiles))
 		return;
-	page_fill(p, drafts,
-		  "\n*EARLY DRAFTS                        *        jobs       share\n"
-		  "  text that the edits change        {n_jobs:12}{changed_permille/1:10} %\n");
-	if (ask_number(drafts, "changed_permille") > EDITS_PERMILLE_MAX)
-		page_printf(p, "  That is over 10 %%: do not show these drafts early.\n");
+	page_fill(p, profiles,
+		  "\n*EARLY DRAFTS: text that edits change*        jobs       share\n");
+	for (size_t i = 0; i < json_size(profiles); i++) {
+		const struct json *profile = json_item(profiles, i);
+
+		page_fill(p, profile, "  {profile:-34}{n_jobs:12}{changed_permille/1:10} %");
+		if (ask_number(profile, "changed_permille") > EDITS_PERMILLE_MAX)
+			page_printf(p, "  over 10 %%: do not show them early");
+		page_printf(p, "\n");
+	}
 }
 
 static void put_judge(struct page *p, const struct json *questions)

@@ -87,6 +87,20 @@ def test_each_regression_raises_its_alarm_and_no_other(stack):
     assert "first  draftmill profile test blind --live" in text
 
 
+def test_a_good_yesterday_does_not_hide_a_small_bad_day(stack):
+    for days_ago in (8, 1):
+        plant(stack, 1000, days_ago, profile="diluted")
+    plant(stack, 80, profile="diluted", price=1.6, slowness=3)
+    assert alarms(stack)["diluted"] == {"cost_up", "slow"}
+
+
+def test_all_pass_tells_a_loop_that_fixes_from_a_critic_that_sleeps(stack):
+    plant(stack, 200, profile="mending", escalates=0, red=1)
+    assert stack.sql("select finding from draftmill.v_alarm "
+                     "where (alarm, profile) = ('all_pass', 'mending')") == [
+        ("200 of 200 texts passed in the end; the loop changed 200",)]
+
+
 def test_a_slow_growth_of_the_critics_input_shows_against_its_first_calls(stack):
     for days_ago, tokens in ((60, 1000), (7, 1550), (0, 1650)):
         plant(stack, 100, days_ago, profile="creeping", critic_tokens=tokens)

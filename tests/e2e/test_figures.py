@@ -204,7 +204,7 @@ def test_a_change_is_claimed_only_where_chance_is_ruled_out(stack):
     sum_all(stack)
     assert sentences(stack, "quiet").count("No clear change from the week before") == 5
     assert sentences(stack, "worse").count("A clear change from the week before") == 5
-    assert "A clear change" not in sentences(stack, "few")
+    assert sentences(stack, "few").count("Too few to compare with the week before") == 5
 
 
 def test_the_test_of_two_shares_matches_newcombes_examples(stack):
@@ -259,6 +259,69 @@ def test_the_closing_sentence_claims_no_gain_without_proof(stack, batch, n, chan
     assert sentences(stack, batch).endswith(end)
 
 
+def worth(stack, batch):
+    return rows(stack, "select * from draftmill.worth(%s)", batch)[0]
+
+
+@pytest.mark.parametrize("wins, losses", [(4, 0), (0, 5)])
+def test_a_handful_of_pairs_proves_nothing(stack, wins, losses):
+    """A coin shows one side five times running in one try of 16."""
+    batch = f"handful-{wins}"
+    judge(stack, plant(stack, 300, batch=batch, red=0), wins, 0, losses)
+    assert worth(stack, batch)["verdict"] == "unjudged"
+    assert f"About {6 - wins - losses} more pairs would settle it." in sentences(stack, batch)
+
+
+def test_one_fix_among_many_texts_points_to_the_judge(stack):
+    plant(stack, 400, batch="rare", red=0)
+    plant(stack, 1, batch="rare", red=1, stays_red=0)
+    assert worth(stack, "rare")["verdict"] == "unjudged"
+
+
+def test_the_wins_of_one_profile_do_not_speak_for_another(stack):
+    refined = dict(batch="mixed", red=0, escalates=1)
+    judge(stack, plant(stack, 60, profile="small", **refined), 30, 0, 0)
+    judge(stack, plant(stack, 300, profile="level", **refined), 10, 0, 10)
+    judge(stack, plant(stack, 100, profile="glimpsed", **refined), 1, 0, 0)
+    assert worth(stack, "mixed")["n_better"] == 60 + 0 + 1
+
+
+def test_cancelled_jobs_add_their_money_but_say_nothing_about_the_loop(stack):
+    def figures():
+        panels = report(stack, "--batch", "cancel")["panels"]
+        panels["times"] = [row for row in panels["times"] if row["stage"] == "job"]
+        return panels.pop("cost_micro_usd"), panels
+
+    plant(stack, 100, batch="cancel")
+    spent, expected = figures()
+    plant(stack, 50, batch="cancel", escalates=1, capped=1, cap="cancelled", red=1, stays_red=1)
+    spent_now, found = figures()
+    assert found == expected and spent_now > spent
+
+
+def test_a_case_that_again_has_replaced_took_no_person():
+    with Stack() as own:
+        own.create_database()
+        end_cases(own, plant(own, 20, escalates=1), 15, "again")
+        panels = report(own)["panels"]
+        assert panels["worth"]["n_for_person"] == panels["n_for_person"] == 5
+
+
+def test_a_few_old_jobs_are_summed_before_their_month_can_be_dropped(stack):
+    sum_all(stack)
+    for age, is_due in (("1 hour", False), ("2 days", True)):
+        stack.sql("insert into draftmill.unsummed "
+                  "values (draftmill.job_no_at(now() - %s::interval), 'outcome')", [age])
+        assert stack.sql("select draftmill.sums_are_due()", role="draftmill_worker") == [(is_due,)]
+
+
+def test_a_calm_profile_does_not_hide_the_edits_of_another(stack):
+    plant(stack, 20, batch="screens", profile="restless", red=1)
+    plant(stack, 200, batch="screens", profile="calm", mode="oneshot")
+    text = " ".join(stack.draftmill("report", "--batch", "screens").stdout.split())
+    assert "calm 200 0.0 % restless 20 13.3 % over 10 %: do not show" in text
+
+
 def test_the_report_tells_of_people_the_judge_and_the_edits(stack):
     first = plant(stack, 20, batch="people", escalates=0, red=1)
     plant(stack, 20, batch="people", escalates=1)
@@ -272,7 +335,7 @@ def test_the_report_tells_of_people_the_judge_and_the_edits(stack):
     text = " ".join(stack.draftmill("report", "--batch", "people").stdout.split())
     for line in ("texts that may be sent 27 67.5 %", "waiting 10", "closed undecided expired 1",
                  "decided edit 3", "1 to 5 4 3.50 25.0 %",
-                 "the edits change 40 13.3 % That is over",
+                 "mails 40 13.3 % over 10 %",
                  "60 % of 20 pairs (39 % to 78 %", "About 96 more pairs would settle it."):
         assert line in text
 

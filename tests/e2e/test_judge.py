@@ -97,7 +97,7 @@ def test_a_judge_of_the_writers_family_is_refused(stack, server):
 
 
 def test_both_orders_are_bought_once_and_without_scores(stack, server):
-    assert "about 1 more pair would" in judge(stack, "wins", "--sample", "3")
+    assert "about 3 more pairs would" in judge(stack, "wins", "--sample", "3")
     assert len(server.asked) == 6
     summary = judge(stack, "wins", "--json")
     assert results(summary["loop"]) == results(summary["last_round"]) == (N, 0, 0)
