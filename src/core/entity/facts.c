@@ -225,6 +225,15 @@ static bool is_rate(const struct entity *e)
 	       str_among(e->written, once) < 0;
 }
 
+static int count_weekdays(unsigned days)
+{
+	int n = 0;
+
+	for (; days; days >>= 1)
+		n += (int)(days & 1);
+	return n;
+}
+
 static void add_claim(void *facts, const struct claim *read)
 {
 	struct facts *f = facts;
@@ -241,7 +250,7 @@ static void add_claim(void *facts, const struct claim *read)
 	else if (e->kind == ENTITY_duration && e->claim == CLAIM_firm)
 		operands_add_term(f->own, &c);
 	f->weekdays |= c.weekdays;
-	add_value(f, TAG_listed, __builtin_popcount(c.weekdays));
+	add_value(f, TAG_listed, count_weekdays(c.weekdays));
 	if (e->text.n > 0 && is_ascii(*e->text.p))
 		add(f, TAG_word, 0, e->text);
 	if (is_amount(e)) {
