@@ -40,7 +40,7 @@
 	X(issues_total,            counter,   1,       (SEVERITY), "issues that the critic has named") \
 	X(jobs_in_flight,          gauge,     1,       (NONE), "jobs and messages in memory") \
 	X(jobs_waiting,            gauge,     1,       (NONE), "of these, jobs that wait for a slot, a retry or a probe") \
-	X(jobs_parked,             gauge,     1,       (NONE), "jobs of the whole fleet that wait in the database") \
+	X(jobs_parked,             gauge,     1,       (NONE), "jobs of the whole fleet that wait in the database for more than their turn") \
 	X(cases_ended_total,       counter,   1,       (WHY), "cases whose events this worker has committed, by the verdict or by what closed them") \
 	X(calls_total,             counter,   1,       (MODEL, ROLE, CLASS), "attempts of calls that have ended, retried ones too, by the class of the reply") \
 	X(calls_open,              gauge,     1,       (MODEL), "slots taken: calls on the wire or just before") \

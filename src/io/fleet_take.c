@@ -243,7 +243,7 @@ static const struct op_kind count_parked = {
 	.name = "count_parked",
 	.statement = {{"fleet_parked",
 		       "select count(*), draftmill.sums_are_due()"
-		       " from draftmill.todo where parked_for is not null",
+		       " from draftmill.todo where parked_for <> '" PARKED_FOR_TURN "'",
 		       NULL}},
 	.finish = count_finish,
 };

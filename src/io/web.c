@@ -137,8 +137,10 @@ static void serve(void *owner)
 		n--;
 	}
 	/* A daemon that was full listens again one round after a place came free. The daemon has no
-	 * time limits of its own, so it reports a timeout only when it has work left. */
-	if (w->n_clients < n_before || MHD_get_timeout(w->daemon, &ms) == MHD_YES)
+	 * time limits of its own, so it reports a timeout only when it has work left.
+	 * While it is full, no new client can wake it, so the timer does. */
+	if (w->n_clients < n_before || w->n_clients > w->max_clients ||
+	    MHD_get_timeout(w->daemon, &ms) == MHD_YES)
 		timer_start(w->timer, 1, 0);
 	else if (client)
 		timer_start(w->timer, client->until_mono_ms - now, 0);

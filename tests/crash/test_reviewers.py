@@ -129,7 +129,8 @@ def deal_blows(stack, chance):
             stack.start_pg()
         stack.sql("SELECT pg_terminate_backend(pid) FROM pg_stat_activity WHERE random() < 0.3 "
                   "AND (usename = %s OR application_name LIKE 'draftmill-cases/%%')", [REVIEWER])
-        chance.choice([worker for worker in stack.workers if worker.alive]).kill()
+        # The crash of PostgreSQL may have cost both workers their lease.
+        chance.choice([worker for worker in stack.workers if worker.alive] or stack.workers).kill()
     for tenth in range(1, 11):
         wait_for_rows(stack, "case_end", N_CASES * tenth // 10)
 

@@ -118,7 +118,7 @@ def test_a_job_taken_over_keeps_its_arm_and_version_though_the_settings_have_cha
     worker.kill()
     stack.bury(worker)
     path = profile_of(stack)
-    change(path, "name: plain", "name: was-plain")
+    change(path, "{name: plain", "{name: was-plain")
     change(path, "name: strict", "name: plain")
     change(path, "name: was-plain", "name: strict")
     change(f"{stack.folder}/config/prompts/en/critic.txt", "Judge the draft.", "Judge the draft with care.")

@@ -87,8 +87,7 @@ class Server:
                 f"sslrootcert={self.tls}/ca.crt {more}")
 
     def end_sessions(self):
-        """Those of the workers, as a failover would; all three of one that is just ready."""
-        wait_until(lambda: self.stack.sql("SELECT count(*) = 3 FROM pg_stat_activity WHERE usename = 'draftmill_worker'") == [(True,)])
+        """Those of the workers, as a failover would."""
         self.stack.sql("SELECT pg_terminate_backend(pid) FROM pg_stat_activity WHERE usename = 'draftmill_worker'")
 
     def set_password(self, secret):
@@ -108,6 +107,8 @@ def working(stack, **env):
     """A worker that is ready; ends in order."""
     worker = stack.start_worker(env=env)
     wait_until(lambda: events(worker, "worker_ready"), what="a worker that is ready")
+    wait_until(lambda: stack.sql("SELECT count(*) FROM pg_stat_activity WHERE application_name "
+                                 "~ '^draftmill-(trail|control|cases)'") == [(3,)], what="its three connections")
     yield worker
     assert worker.terminate() == 0
     for secret in SECRETS:
