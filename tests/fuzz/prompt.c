@@ -83,8 +83,10 @@ static void fill(struct fuzz *f, struct world *w, bool bland)
 					     .args = args,
 					     .severity = 4,
 					     .hard = true};
-		w->result[i] = (struct check_result){&w->check[i], i == 1, piece(f, j, bland),
-						     -1,	   0,	   false};
+		w->result[i] = (struct check_result){.check = &w->check[i],
+						     .ok = i == 1,
+						     .detail = piece(f, j, bland),
+						     .at = -1};
 		w->issue[i] = (struct issue){.category = piece(f, j, bland),
 					     .snippet = piece(f, j, bland),
 					     .suggestion = piece(f, j, bland),
