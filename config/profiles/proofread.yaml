@@ -19,6 +19,11 @@ pass_score: 80
 severity_threshold: 3           # matters of taste (1 and 2) stay as the author wrote them
 categories: [fact, instruction, tone, spelling, clarity]
 
+output_tokens:
+  generator: 2000
+  critic: 800
+  refiner: 2000
+
 constraints:
   - The author's wording and style stay. Only real faults count.
   - The author knows more than the facts say. A statement is wrong only if it contradicts the task,
