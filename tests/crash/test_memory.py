@@ -39,18 +39,19 @@ def test_jobs_of_a_megabyte(monkeypatch):
     # The mock broker keeps 5 MiB of a partition.
     monkeypatch.setitem(TOPICS, "draftmill.jobs", N_JOBS // 4)
     with crash_stack() as stack:
-        def n_stored():
-            return stack.sql("SELECT count(*) FROM draftmill.job")[0][0]
+        def n_held():
+            """Intake parks the others, in order to read on."""
+            return stack.sql("SELECT count(*) FROM draftmill.todo WHERE worker_id IS NOT NULL")[0][0]
 
         task = "Confirm the change of plan. " * 35000
         for partition in range(N_JOBS // 4):
             send(stack, *(job(f"large-{partition}-{i}", task=task) for i in range(4)), partition=partition)
         stack.model.control(latency_ms=HELD_MS)
         first = stack.start_worker()
-        n_first = settled(n_stored)
+        n_first = settled(n_held)
         assert n_first < N_JOBS / 3 and peak_bytes(first) < 512 * MIB
         second = stack.start_worker()
-        wait_until(lambda: n_stored() > N_JOBS / 2, what="more jobs than one worker holds")
+        wait_until(lambda: n_held() > N_JOBS / 2, what="more jobs than one worker holds")
         first.kill()
         second.kill()
         stack.bury(first, second)

@@ -127,15 +127,19 @@ def test_a_rate_limited_probe_decides_nothing(stack):
 
 
 def test_a_batch_that_fails_though_probes_are_answered_is_parked(stack):
+    # Ten jobs must begin before the first has used up its attempts, so these waits are real.
+    real_time = {"TEST_SPEEDUP": "1"}
+    restart(stack, env=real_time)
     stack.model.control("400", of="R-all-")
     ids = send_many(stack, "all", 40)
     alarm = wait_alarm(stack)
     assert "ten jobs" in alarm["why"] and "model_decommissioned" in alarm["provider_says"]
-    restart(stack)
+    restart(stack, env=real_time)
     wait_alarm(stack)
     assert ends(stack, "all-") == {}
     stack.model.control("none")
     all_pass(stack, ids)
+    restart(stack)
 
 
 def test_jobs_that_fail_one_by_one_are_parked_from_the_tenth_on(stack):
