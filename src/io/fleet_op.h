@@ -77,6 +77,7 @@ struct take { /* fleet_take.c: from the database into memory */
 	int n_asked;		  /* of those, the jobs that the receiver has not got yet */
 	struct todo_list suspect; /* ours but not in memory, at the last look */
 	int64_t looked_mono_ms, look_mono_ms; /* when it was, when the next is due */
+	bool last_was_small;		      /* the job that was loaded last */
 	int64_t n_parked, count_mono_ms;      /* when they are counted next */
 	fleet_known_fn *knows;
 	void *knows_owner;

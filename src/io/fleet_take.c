@@ -13,8 +13,9 @@
  * find it unknown. */
 enum { LOOK_AGAIN_MS = 5000, LOOK_MS = 30000 };
 enum { EVENTS_MAX = 256, COUNT_PARKED_MS = 5000, HELD_BYTES_MAX = 1 << 20 };
-/* A whole backlog may come back from its lanes, and such jobs have short trails. */
-enum { LANE_LOADS_MAX = 32 };
+/* A whole backlog may come back from its lanes, and such jobs have short trails. Large jobs still
+ * load one at a time, because the heartbeat waits behind them on this connection. */
+enum { LANE_LOADS_MAX = 32, SMALL_JOB_BYTES = 32 << 10 };
 
 static void load_next(struct fleet *f);
 
@@ -97,6 +98,7 @@ static struct orphan_job *read_job(struct fleet *f, const struct op *op)
 		.was_in_lane = str_starts(pg_text(op->rows[4], 0, 1), LANE_KEY),
 		.is_replaced = pg_int(op->rows[4], 0, 2) > 0,
 	};
+	f->take.last_was_small = o->job->payload.n <= SMALL_JOB_BYTES;
 	return o;
 }
 
@@ -199,7 +201,7 @@ static void load_next(struct fleet *f)
 		const struct todo_ref *row = &t->list.row[t->next];
 		const bool is_job = str_is(row->what, "run");
 
-		if (t->n_loading >= (row->is_in_lane ? LANE_LOADS_MAX : 1))
+		if (t->n_loading >= (row->is_in_lane && t->last_was_small ? LANE_LOADS_MAX : 1))
 			return;
 		t->waits_for_room = f->events.is_full && f->events.is_full(f->owner);
 		if (t->waits_for_room)

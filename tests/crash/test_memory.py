@@ -59,7 +59,9 @@ def test_jobs_of_a_megabyte(monkeypatch):
         heir = stack.start_worker()
         assert settled(lambda: len(events(heir, "job_taken_over"))) < N_JOBS / 2
         stack.model.control("filter", latency_ms=1)
-        wait_until(lambda: len(ends(stack)) == N_JOBS, every_s=0.5, what="the end of all jobs")
+        for n in (1, N_JOBS // 2, N_JOBS):
+            wait_until(lambda: not heir.alive or len(ends(stack)) >= n, every_s=0.5, what=f"{n} ended jobs")
+            assert heir.alive, heir.log()[-3000:]
         print(f"{n_first} jobs at once, peak {peak_bytes(heir) // MIB} MiB")
         with open(f"{ROOT}/config/systemd/draftmill.service") as unit:
             limit = int(re.search(r"^MemoryMax=(\d+)M", unit.read(), re.M)[1]) * MIB
