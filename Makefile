@@ -33,22 +33,21 @@ LDFLAGS  := -pie -Wl,-z,relro,-z,now
 SANITIZE := -O1 -g -fno-omit-frame-pointer -fsanitize=address,undefined -fno-sanitize-recover=all
 
 CC_C11       = $(CC) -std=c11 -D_GNU_SOURCE $(PKG_CFLAGS) $(WARNINGS)
-COMPILE      = $(CC_C11) $(CFLAGS) $(HARDEN) -Iinclude
-COMPILE_TEST = $(CC_C11) $(SANITIZE) -DDRAFTMILL_FAILPOINTS -Iinclude
+COMPILE      = $(CC_C11) $(CFLAGS) $(HARDEN) -Iinclude -Isrc
+COMPILE_TEST = $(CC_C11) $(SANITIZE) -DDRAFTMILL_FAILPOINTS -Iinclude -Isrc
 COMPILE_TOOL = $(CC_C11) $(CFLAGS) -pthread
 LIBS         = -Wl,--as-needed $(PKG_LIBS) -pthread -lm
 
 # Sources, and the objects and programs made of them.
-CORE_C := $(wildcard src/base/*.c src/core/*.c src/core/*/*.c)
-MAIN_C := $(wildcard src/cmd/main.c)
-REST_C := $(filter-out $(MAIN_C),$(wildcard src/io/*.c src/app/*.c src/desk/*.c src/cmd/*.c))
+MAIN_C := src/cmd/main.c
+ROOM_C := $(filter-out $(MAIN_C),$(wildcard src/*/*.c src/*/*/*.c))
 TEST_C := $(wildcard tests/unit/*.c tests/trace/*.c tests/property/*.c tests/fuzz/*.c)
 TOOL_C := $(wildcard tests/lib/*.c)
 
 T := $(BUILD)/test
 objects = $(patsubst %.c,$(1)/obj/%.o,$(2))
-OBJECTS  := $(call objects,$(BUILD),$(CORE_C) $(REST_C) $(MAIN_C))
-TEST_OBJ := $(call objects,$T,$(CORE_C) $(REST_C) $(MAIN_C) $(TEST_C))
+OBJECTS  := $(call objects,$(BUILD),$(ROOM_C) $(MAIN_C))
+TEST_OBJ := $(call objects,$T,$(ROOM_C) $(MAIN_C) $(TEST_C))
 TOOLS    := $(patsubst tests/lib/%.c,$T/lib/%,$(TOOL_C))
 programs  = $(patsubst tests/%.c,$T/%,$(wildcard $(1)))
 UNIT     := $(call programs,tests/unit/test_*.c)
@@ -157,26 +156,24 @@ $(BUILD)/package/draftmill: $(filter src/%,$(STATED_C)) $(filter-out $(call obje
 	$(call say,LD)
 	$(Q)$(COMPILE) $(STATED) $(LDFLAGS) -o $@ $^ $(subst -lutf8proc,-l:libutf8proc.a,$(LIBS))
 
-$(BUILD)/bench/%: $(BUILD)/obj/tests/bench/%.o $(call objects,$(BUILD),$(CORE_C))
+$(BUILD)/bench/%: $(BUILD)/obj/tests/bench/%.o $(call objects,$(BUILD),$(ROOM_C))
 	$(call say,LD)
 	$(Q)$(CC) $(LDFLAGS) -o $@ $^ $(LIBS)
 
-$T/draftmill: $(call objects,$T,$(MAIN_C)) $T/rest.a $T/core.a
+$T/draftmill: $(call objects,$T,$(MAIN_C)) $T/rooms.a
 	$(call say,LD)
 	$(Q)$(CC) $(SANITIZE) -o $@ $^ $(LIBS)
 
-$T/core.a: $(call objects,$T,$(CORE_C))
-$T/rest.a: $(call objects,$T,$(REST_C))
-$T/%.a:
+# A thin archive: it names the objects, and a test links only those that it needs.
+$T/rooms.a: $(call objects,$T,$(ROOM_C))
 	@rm -f $@
-	$(Q)ar rcs $@ $^
+	$(Q)ar rcsT $@ $^
 
-# The trace runner is all of tests/trace and the two pure layers: it links without io and app.
-$(TRACE): $(call objects,$T,$(wildcard tests/trace/*.c)) $T/core.a
+$(TRACE): $(call objects,$T,$(wildcard tests/trace/*.c)) $T/rooms.a
 	$(call say,LD)
 	$(Q)$(CC) $(SANITIZE) -o $@ $^ $(LIBS)
 
-$(UNIT) $(PROPERTY) $(FUZZ): $T/%: $T/obj/tests/%.o $(FAKES) $T/rest.a $T/core.a
+$(UNIT) $(PROPERTY) $(FUZZ): $T/%: $T/obj/tests/%.o $(FAKES) $T/rooms.a
 	$(call say,LD)
 	$(Q)$(CC) $(SANITIZE) -o $@ $< $(call fakes_of,tests/$*.c) $(filter %.a,$^) $(LIBS) -lcmocka $(FUZZ_ENGINE)
 
@@ -193,14 +190,16 @@ $T/obj/%.o: %.c $T/flags
 	$(call say,CC)
 	$(Q)$(COMPILE_TEST) $(if $(filter $<,$(STATED_C)),$(STATED)) -MMD -MP -c -o $@ $<
 
-# What base/embed.h puts into them.
-$(BUILD)/obj/src/core/check/language.o $T/obj/src/core/check/language.o: src/core/check/language.data
-$(BUILD)/obj/src/app/sandbox.o $T/obj/src/app/sandbox.o: src/app/sandbox.sh
-$(BUILD)/obj/src/app/migrate.o $T/obj/src/app/migrate.o: $(wildcard sql/*.sql)
-$(BUILD)/obj/src/desk/files.o $T/obj/src/desk/files.o: $(wildcard src/desk/pages/*)
-$(BUILD)/obj/src/app/verify.o $T/obj/src/app/verify.o: sql/invariants.sql
-$(BUILD)/obj/src/app/report.o $T/obj/src/app/report.o: sql/report.sql
-$(BUILD)/obj/src/app/profiles.o $T/obj/src/app/profiles.o: config/schema/job.schema.json
+# The files that base/embed.h builds into a source file's objects.
+embedder = $(call objects,$(BUILD),src/$(1)) $(call objects,$T,src/$(1))
+$(call embedder,check/text/language.c): src/check/text/language.data
+$(call embedder,trail/migrate.c): $(wildcard sql/*.sql)
+$(call embedder,config/profiles.c): config/schema/job.schema.json
+$(call embedder,work/cases.c): config/schema/decision.schema.json
+$(call embedder,work/sandbox/sandbox.c): src/work/sandbox/sandbox.sh
+$(call embedder,desk/files.c): $(filter-out %.c %.h,$(wildcard src/desk/pages/*))
+$(call embedder,cmd/report/report.c): sql/report.sql
+$(call embedder,cmd/verify/verify.c): sql/invariants.sql
 
 # The command lines as text: when they change, what they made is made again.
 remember = @mkdir -p $(@D); echo '$(1)' | cmp -s - $@ || echo '$(1)' >$@

@@ -1,6 +1,6 @@
 -- draftmill's database, for PostgreSQL 15 or later. `draftmill migrate` runs it once, in one transaction, as a superuser or,
 -- where the five roles exist, as a member of draftmill_owner that may create a schema in this database. Everything lives in the
--- schema draftmill and belongs to draftmill_owner. Settings of the workers' sessions are in src/io/pg_loop.c.
+-- schema draftmill and belongs to draftmill_owner. Settings of the workers' sessions are in src/trail/pg/async.c.
 --
 -- Two kinds of table:
 --   the trail        written once, never changed: the workers have insert and select, nothing else
@@ -257,7 +257,7 @@ create table stop_reason (
 -- Partitioned by ranges of job_no, cut by months. Each key begins with job_no; no foreign keys (they would triple the cost of
 -- an insert and keep months from being detached). No check constraints either: a worker reads 23514 as a missing month,
 -- which stops the work until it is made, and not as a fault of the row. No floats and no jsonb, so that the hash chain has one spelling of each value. Columns are
--- those of include/core/row.h, where it also says which of them enter the chain; scripts/check-trail-columns compares.
+-- those of include/loop/row.h, where it also says which of them enter the chain; scripts/check-trail-columns compares.
 
 -- A resolved profile, named by the SHA-256 of its canonical JSON; all that a job ran under. Small, so not partitioned.
 create table profile (
@@ -304,7 +304,7 @@ create table job (
 	traceparent text,
 	profile     text not null,
 	profile_sha bytea not null,
-	arm         text,                              -- of an A/B comparison, chosen by the hash of the id (core/arm.h); null: the profile has none
+	arm         text,                              -- of an A/B comparison, chosen by the hash of the id (loop/arm.h); null: the profile has none
 	stakes      text not null,                     -- low normal high
 	not_after   timestamptz(3),
 	salt        personal_bytea,                    -- 16 bytes; null once the person's texts are erased

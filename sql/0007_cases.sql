@@ -90,7 +90,7 @@ create table undo_time (
 );
 create unique index undo_time_is_one_row on undo_time ((true));
 
--- ---- hashes, as include/core/row.h defines them ----
+-- ---- hashes, as include/loop/row.h defines them ----
 
 create function hash_field(text) returns bytea language sql stable as
 $$ select convert_to($1, 'UTF8') $$;

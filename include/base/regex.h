@@ -1,12 +1,12 @@
 /*
- * core/regex.h - regular expressions (PCRE2, UTF, Unicode properties) over texts and patterns that nobody has vouched for.
+ * base/regex.h - regular expressions (PCRE2, UTF, Unicode properties) over texts and patterns that nobody has vouched for.
  *
  * Limits on match, depth, heap and on the work: PCRE2's match limit starts anew at each place of the text and does not see long
- * runs, so /[^x]*+[xy]/ takes time by the square of the text's length. In the units of core/check.h a call costs 400, a step through
+ * runs, so /[^x]*+[xy]/ takes time by the square of the text's length. In the units of check/check.h a call costs 400, a step through
  * the pattern 64, a byte passed 1.
  */
-#ifndef CORE_REGEX_H
-#define CORE_REGEX_H
+#ifndef BASE_REGEX_H
+#define BASE_REGEX_H
 
 #include "base/arena.h"
 #include "base/buf.h"

@@ -1,5 +1,5 @@
 /*
- * core/check.h - deterministic checks of a text, run on every draft before and after refinement.
+ * check/check.h - deterministic checks of a text, run on every draft before and after refinement.
  *
  * A check is {"name", "type", arguments, "severity" 1..5, "hard", "field"}; `hard` is true unless said otherwise, `severity` 4; `field`, where
  * the profile has them, is the part of a draft that it looks at; without it, the whole. A type is one row of
@@ -34,7 +34,7 @@
  *	                                  same: the characters of `allow`, and those of the job's variables (a customer 𠮷田)
  *	commas        max                 at most so many of , ， 、 ､ in one sentence, the comma in 1,000 aside. A sentence ends at 。．！？, at
  *	                                  a line end behind a CJK character and at one before an empty line, an item, a heading; in
- *	                                  between where core/sentence.h says
+ *	                                  between where check/text/sentence.h says
  *	markdown                          CommonMark (cmark) without what a reader would see as broken: code that never ends; ** __ ` left
  *	                                  in the words; ]( or ][ left, links to nowhere; a level of headings skipped; ##Heading without
  *	                                  blank; tables whose rule has other cells than the head, or a row more
@@ -51,12 +51,12 @@
  *	grounded, dates, language, plain  see "Checks for mails" in config/README.md, also for
  *	                                  `variables` of forbidden and `from_facts` of urls
  *	json                              the whole text, trimmed, is one JSON value (base/json.h)
- *	json_schema   schema              it is one that fits this JSON Schema, given as a text of JSON; core/schema.h says which keywords
+ *	json_schema   schema              it is one that fits this JSON Schema, given as a text of JSON; check/schema/schema.h says which keywords
  *	                                  there are. Up to five faults are told, each by its place: "/items/3/price: is missing"
  *
  * And the instruction types of IFEval (Zhou et al. 2023, arXiv 2311.07911) by their ids and with their arguments, as "keywords:existence":
  * their verdicts are those of its evaluator (strict), odd cases included; a text of white space alone fails each. What that one draws at random
- * where an argument is missing is refused here. core/count.h, core/language.h and tests/data/ifeval have the details.
+ * where an argument is missing is refused here. core/count.h, check/text/language.h and tests/data/ifeval have the details.
  *
  * All checks of a text share CHECK_WORK_MAX, so that no draft holds up other jobs: to fold it, once for all, costs 24 for each byte and
  * 100 more for one that is slow (base/text.h), so does the value of a variable; then must_include 16 a byte once, and fold_kana 4; a term
@@ -65,8 +65,8 @@
  * search, 64 a step and 1 a byte passed; a schema 300 for each value that each of its schemas is asked about, and 32 a byte of what is
  * compared. A check that does not get by with what is left is red and says so. At 5 kB that is 3,000 terms, or 130 lengths.
  */
-#ifndef CORE_CHECK_H
-#define CORE_CHECK_H
+#ifndef CHECK_CHECK_H
+#define CHECK_CHECK_H
 
 #include "base/json.h"
 
@@ -107,7 +107,8 @@ struct checked {
 	struct arena *scratch; /* of what the checks share; freed by the caller */
 	struct str text;
 	struct span subject; /* the field of that name, if it is a part of `text` */
-	struct facts *facts; /* see core/facts.h; NULL: a check reads them from the job alone */
+	struct facts
+		*facts; /* see check/entity/facts.h; NULL: a check reads them from the job alone */
 	/* Each made for the first check that asks: text_fold() of it; of that text_close_cjk() and text_katakana(). */
 	struct str folded, closed, katakana;
 	int64_t work;	    /* done so far, up to check_work_max() */

@@ -1,9 +1,9 @@
 /*
- * member.h - the members of a JSON object and where their values go, as a table: one row a key, with its kind and range. What does
+ * config/member.h - the members of a JSON object and where their values go, as a table: one row a key, with its kind and range. What does
  * not fit is refused with its full path and what to give instead. What is not in the table is refused as unknown.
  */
-#ifndef MEMBER_H
-#define MEMBER_H
+#ifndef CONFIG_MEMBER_H
+#define CONFIG_MEMBER_H
 
 #include "base/arena.h"
 #include "base/fault.h"

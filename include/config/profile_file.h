@@ -1,11 +1,11 @@
 /*
- * profile_file.h - one profile file, with prompts and model rows put in, as the canonical JSON that core/profile.h reads.
+ * config/profile_file.h - one profile file, with prompts and model rows put in, as the canonical JSON that loop/profile.h reads.
  */
-#ifndef PROFILE_FILE_H
-#define PROFILE_FILE_H
+#ifndef CONFIG_PROFILE_FILE_H
+#define CONFIG_PROFILE_FILE_H
 
-#include "app/settings.h"
-#include "core/arm.h"
+#include "config/settings.h"
+#include "loop/arm.h"
 
 struct prompt_texts { /* of all profiles: prompts/LANG/ROLE.txt and rubric.txt */
 	struct str text[N_LANGUAGES][N_ROLES];
@@ -19,7 +19,7 @@ void prompt_texts_read(struct arena *, const struct settings *, struct faults *,
 
 struct profile_arm { /* the profile with the arm's keys put over its own: whole, with a hash of its own */
 	struct str name;
-	int64_t share; /* 1..ARM_SHARE_MAX; see core/arm.h */
+	int64_t share; /* 1..ARM_SHARE_MAX; see loop/arm.h */
 	const struct profile *profile;
 };
 

@@ -1,14 +1,14 @@
 /*
- * app/profiles.h - the profile versions that a process knows. Some come from the files in profiles/
+ * config/profiles.h - the profile versions that a process knows. Some come from the files in profiles/
  * and prompts/ beside the settings. Others come from the database, because jobs are pinned to them.
  *
  * A version never changes, and it lives until profiles_free().
  */
-#ifndef APP_PROFILES_H
-#define APP_PROFILES_H
+#ifndef CONFIG_PROFILES_H
+#define CONFIG_PROFILES_H
 
-#include "app/settings.h"
-#include "core/schema.h"
+#include "check/schema/schema.h"
+#include "config/settings.h"
 
 struct profiles;
 
@@ -25,7 +25,7 @@ bool profiles_refresh(struct profiles *, struct faults *);
 
 /* Without its arms. NULL: there is none, and *err says so, with a suggestion. */
 const struct profile *profiles_named(const struct profiles *, struct str name, struct err *err);
-/* The one that a job of this id runs under: of a profile with arms its arm by core/arm.h, whose name goes to *arm; absent: it has none. */
+/* The one that a job of this id runs under: of a profile with arms its arm by loop/arm.h, whose name goes to *arm; absent: it has none. */
 const struct profile *profiles_of_job(const struct profiles *, struct str name, struct str job_id,
 				      struct str *arm, struct err *err);
 /* All that jobs may run under, one after the other: each profile, or in its place its arms. NULL past the end. */

@@ -1,5 +1,5 @@
 /*
- * app/sample.h - the sample jobs of a profile, and what must become of them. They lie beside the profile, in a folder of its name:
+ * config/sample.h - the sample jobs of a profile, and what must become of them. They lie beside the profile, in a folder of its name:
  *
  *	jobs.jsonl     one job a line, as `submit` and `try` take it; each with an id of its own
  *	expected.yaml  a list, one item for each job: `id`, `outcome`, `stop_reason`, optionally `text` (of the draft that is delivered) and
@@ -7,16 +7,16 @@
  *	               `replies`: what the models and tools answer, in the order in which they are asked, each as `ROLE: text`
  *	               (generator, critic, refiner, tool)
  *
- * A reply is the JSON object of core/form.h, whatever the model's row says. A draft without fields
+ * A reply is the JSON object of loop/form.h, whatever the model's row says. A draft without fields
  * may be the text alone. The player adds the call's key and the marks to a verdict.
  *
  * A sample is played through the loop itself with these replies: no model, no tool, no broker and no database is asked.
  */
-#ifndef APP_SAMPLE_H
-#define APP_SAMPLE_H
+#ifndef CONFIG_SAMPLE_H
+#define CONFIG_SAMPLE_H
 
-#include "app/profiles.h"
-#include "core/outcome.h"
+#include "config/profiles.h"
+#include "loop/stop_reason.h"
 
 enum { SAMPLES_MAX = 1000, SAMPLE_REPLIES_MAX = 100 };
 

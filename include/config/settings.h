@@ -1,5 +1,5 @@
 /*
- * app/settings.h - the configuration of a process. One table (settings_table.c) gives every key its type, default, unit and text; the sample
+ * config/settings.h - the configuration of a process. One table (settings_table.c) gives every key its type, default, unit and text; the sample
  * file, the README and --help are checked against it. Sources, strongest first: flag --a.b=V, environment DRAFTMILL_A_B, file, default.
  *
  * Besides the table's scalar keys there are three open sections: `providers.NAME`, `models.NAME` (capability and price rows) and
@@ -7,14 +7,14 @@
  *
  * Beside the file stand the folders profiles/, prompts/ and tools/.
  */
-#ifndef APP_SETTINGS_H
-#define APP_SETTINGS_H
+#ifndef CONFIG_SETTINGS_H
+#define CONFIG_SETTINGS_H
 
 #include "base/fault.h"
 #include "base/yaml.h"
-#include "core/profile.h"
-#include "io/consumer.h"
-#include "io/model.h"
+#include "kafka/consumer.h"
+#include "loop/profile.h"
+#include "model/client.h"
 
 /* Where a credential comes from. */
 struct key_source {
@@ -28,7 +28,7 @@ struct provider {
 	const char *
 		base_url; /* without the wire's path: "https://api.openai.com/v1"; NULL: the wire's */
 	const char *auth_header; /* "Authorization: Bearer {key}"; NULL: the wire's */
-	struct key_source key;	 /* see app/credential.h */
+	struct key_source key;	 /* see model/credential.h */
 	const char *path;	 /* behind base_url, with {model} and ?.. in it; NULL: the wire's */
 	const char *const *header; /* more of them, "Name: value"; NULL: none */
 	int n_header;
@@ -97,7 +97,7 @@ const struct model *settings_fallback(const struct settings *, const struct mode
 bool settings_may_ask(const struct settings *, const struct model *named, const struct model *row);
 const struct provider *settings_provider(const struct settings *, struct str name); /* NULL: none */
 
-/* The endpoint of a model, in @a, without what app/credential.h puts in. ST_INVALID: the provider's entry is wrong, named. */
+/* The endpoint of a model, in @a, without what model/credential.h puts in. ST_INVALID: the provider's entry is wrong, named. */
 enum status settings_endpoint(const struct settings *, struct arena *a, const struct model *,
 			      struct endpoint *out, struct err *err) MUST_CHECK;
 

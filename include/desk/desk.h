@@ -14,7 +14,7 @@ struct desk;
  * socket or know the secret. The desk borrows all strings. */
 struct desk_setup {
 	const char *conninfo;
-	const char *listen, *socket_path; /* see io/site.h */
+	const char *listen, *socket_path; /* see base/server/site.h */
 	const char *name;
 	const char *name_header;
 	struct str secret;  /* absent: none */

@@ -1,15 +1,15 @@
 /*
- * io/cluster.h - what a Kafka cluster has: its id, its topics, and making some. Every call waits, up to the time the cluster was opened with: for
+ * kafka/cluster.h - what a Kafka cluster has: its id, its topics, and making some. Every call waits, up to the time the cluster was opened with: for
  * start-up and commands, never on the loop.
  *
  * ST_DOWN: no answer, also not to asking again for what passes (a new topic without a leader, a group that is loading), and *err says why as far as librdkafka does: the login, TLS or the address is wrong. ST_INVALID: the answer is no.
  */
-#ifndef IO_CLUSTER_H
-#define IO_CLUSTER_H
+#ifndef KAFKA_CLUSTER_H
+#define KAFKA_CLUSTER_H
 
 #include "base/arena.h"
-#include "core/message.h"
-#include "io/kafka_option.h"
+#include "kafka/option.h"
+#include "loop/message.h"
 
 struct cluster;
 

@@ -1,5 +1,5 @@
 /*
- * io/consumer.h - job messages from Kafka, over librdkafka: a plain consumer group with an eager assignor.
+ * kafka/consumer.h - job messages from Kafka, over librdkafka: a plain consumer group with an eager assignor.
  *
  * Offsets are stored by consumer_store() only after PostgreSQL has the record, and committed once a second. On
  * assignment a partition's start is min(committed, mark): the caller is asked for the mark, and may only lower the start. With
@@ -9,14 +9,14 @@
  *
  * Nothing here waits for a broker but what says so. Some calls wait for librdkafka's main thread, which waits for nobody.
  */
-#ifndef IO_CONSUMER_H
-#define IO_CONSUMER_H
+#ifndef KAFKA_CONSUMER_H
+#define KAFKA_CONSUMER_H
 
 #include "base/buf.h"
 #include "base/err.h"
-#include "core/message.h"
-#include "io/kafka_option.h"
-#include "io/reactor.h"
+#include "base/os/reactor.h"
+#include "kafka/option.h"
+#include "loop/message.h"
 
 struct consumer;
 

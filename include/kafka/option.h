@@ -1,9 +1,9 @@
 /*
- * io/kafka_option.h - properties of librdkafka, as its manual names them: which may be set, and which meet a fault of an older
+ * kafka/option.h - properties of librdkafka, as its manual names them: which may be set, and which meet a fault of an older
  * librdkafka. One table each in kafka_option.c.
  */
-#ifndef IO_KAFKA_OPTION_H
-#define IO_KAFKA_OPTION_H
+#ifndef KAFKA_OPTION_H
+#define KAFKA_OPTION_H
 
 #include "base/arena.h"
 #include "base/err.h"

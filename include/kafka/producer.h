@@ -1,11 +1,11 @@
 /*
- * io/producer.h - records to Kafka, over librdkafka: acks=all, idempotent. A fatal producer is made anew, without waiting; its unsent records
+ * kafka/producer.h - records to Kafka, over librdkafka: acks=all, idempotent. A fatal producer is made anew, without waiting; its unsent records
  * are reported as failed, and the caller sends them again (consumers tell copies by event_id).
  */
-#ifndef IO_PRODUCER_H
-#define IO_PRODUCER_H
+#ifndef KAFKA_PRODUCER_H
+#define KAFKA_PRODUCER_H
 
-#include "io/consumer.h"
+#include "kafka/consumer.h"
 
 struct producer;
 

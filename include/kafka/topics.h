@@ -1,11 +1,11 @@
 /*
- * app/topics.h - the topics that the settings name: which there must be, what is recommended for them, and making them.
+ * kafka/topics.h - the topics that the settings name: which there must be, what is recommended for them, and making them.
  */
-#ifndef APP_TOPICS_H
-#define APP_TOPICS_H
+#ifndef KAFKA_TOPICS_H
+#define KAFKA_TOPICS_H
 
-#include "app/settings.h"
-#include "io/cluster.h"
+#include "config/settings.h"
+#include "kafka/cluster.h"
 
 struct topic_need {
 	const char *name;	  /* full */

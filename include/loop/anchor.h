@@ -1,5 +1,5 @@
 /*
- * core/anchor.h - where the snippet of an issue stands in the draft.
+ * loop/anchor.h - where the snippet of an issue stands in the draft.
  *
  * Snippets are quoted by models. The place of one is
  *	1. the first that has its very bytes, as whole words if there is such a place
@@ -8,10 +8,10 @@
  * An issue whose snippet is empty or white space is about the whole text. One whose snippet is nowhere is unanchored: it blocks a pass,
  * but the refiner does not hear of it, for what it quotes is not what was judged.
  */
-#ifndef CORE_ANCHOR_H
-#define CORE_ANCHOR_H
+#ifndef LOOP_ANCHOR_H
+#define LOOP_ANCHOR_H
 
-#include "core/critique.h"
+#include "loop/critique.h"
 
 /* Sets `at` and `n` of each issue; at -1: whole text, or unanchored. At the caps (CRITIQUE_ISSUES_MAX, 256 KiB each) in 20 ms. */
 void anchor_issues(struct str draft, struct issue *issue, int n);

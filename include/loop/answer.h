@@ -1,20 +1,20 @@
 /*
- * core/answer.h - takes the text out of a generator's or refiner's reply.
+ * loop/answer.h - takes the text out of a generator's or refiner's reply.
  *
- * A text is a member of the reply's JSON object, or it stands between two marks (core/form.h).
+ * A text is a member of the reply's JSON object, or it stands between two marks (loop/form.h).
  * Nothing else in the reply is text. If a model repeats marks or fences around its text, they are
  * removed. A text that holds the call's key after that is a copy of the prompt, and is refused.
  *
  * A draft of several fields is one text, with a blank line between the fields. So a byte offset
  * means the same to checks, critic and refiner.
  */
-#ifndef CORE_ANSWER_H
-#define CORE_ANSWER_H
+#ifndef LOOP_ANSWER_H
+#define LOOP_ANSWER_H
 
-#include "core/profile.h"
+#include "loop/profile.h"
 
-struct call;	/* core/step.h */
-struct history; /* core/history.h */
+struct call;	/* loop/step.h */
+struct history; /* loop/history.h */
 
 /* Where a named part of a draft lies, in bytes. */
 struct field {

@@ -1,5 +1,5 @@
 /*
- * core/arm.h - arms of an A/B comparison: which one of a profile's arms a job runs under.
+ * loop/arm.h - arms of an A/B comparison: which one of a profile's arms a job runs under.
  *
  * number = the first 8 bytes, big-endian, of SHA-256 over the canonical fields (base/digest.h) "draftmill/arm/1", the profile's name and the
  * job's id; slot = number mod the sum of the shares. The first arm has the slots from 0 to its share - 1, the next one those after it, and so on.
@@ -7,8 +7,8 @@
  * a redelivery and in each revision and source, as long as the shares stay; and two profiles divide the same ids independently of each other. The
  * remainder's bias is under sum / 2^64.
  */
-#ifndef CORE_ARM_H
-#define CORE_ARM_H
+#ifndef LOOP_ARM_H
+#define LOOP_ARM_H
 
 #include "base/str.h"
 

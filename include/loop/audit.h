@@ -1,5 +1,5 @@
 /*
- * core/audit.h - checks the stored rows of one job against their hashes (core/row.h).
+ * loop/audit.h - checks the stored rows of one job against their hashes (loop/row.h).
  *
  *	job -> step 0 -> step 1 -> ... -> outcome -> events        dead letter -> event
  *	                   ^                 +-> decision 0 -> revocation 0 -> ... -> case_end
@@ -8,10 +8,10 @@
  * The hashes have no secret. Someone who may write the tables can compute a whole new chain; only
  * a head that has left the database shows that.
  */
-#ifndef CORE_AUDIT_H
-#define CORE_AUDIT_H
+#ifndef LOOP_AUDIT_H
+#define LOOP_AUDIT_H
 
-#include "core/row.h"
+#include "loop/row.h"
 
 /* X(NAME, the column with the job's number, the order of a job's rows); see struct NAME_row. */
 #define AUDITED_TABLES(X)                                                                          \

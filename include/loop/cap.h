@@ -1,13 +1,13 @@
 /*
- * core/cap.h - the output cap of a call, and the name of the cap that ended a job.
+ * loop/cap.h - the output cap of a call, and the name of the cap that ended a job.
  *
  * An API has one cap for reasoning and text together. A profile's `output_tokens` is for the text
  * alone, so a call asks for that plus room for reasoning. All counts are tokens.
  */
-#ifndef CORE_CAP_H
-#define CORE_CAP_H
+#ifndef LOOP_CAP_H
+#define LOOP_CAP_H
 
-#include "core/history.h"
+#include "loop/history.h"
 
 /* The cap of a role's first call to this model, where the job's budget is ample. */
 int64_t cap_first(const struct profile *, enum role, const struct model *);

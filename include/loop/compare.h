@@ -1,5 +1,5 @@
 /*
- * core/compare.h - two candidates for the first draft, and which of them the loop goes on with.
+ * loop/compare.h - two candidates for the first draft, and which of them the loop goes on with.
  *
  * The generator is asked twice, each time with another approach of the profile; the drafts are candidates 0 and 1. They are compared by the
  * critic, who is shown both, once in each order: models favour a place. Decided is, in this order:
@@ -15,10 +15,10 @@
  * A comparison is one JSON object: {"key", "reasons", "better": "first" | "second" | "tie"}.
  * `reasons` may be absent. Any other reply is invalid and is asked for once more.
  */
-#ifndef CORE_COMPARE_H
-#define CORE_COMPARE_H
+#ifndef LOOP_COMPARE_H
+#define LOOP_COMPARE_H
 
-#include "core/history.h"
+#include "loop/history.h"
 
 #define CHOICES(X)                                                                                 \
 	X(alone, "the other one could not be had")                                                 \

@@ -1,11 +1,11 @@
 /*
- * core/content.h - what a job says, apart from how an export spells it.
+ * loop/content.h - what a job says, apart from how an export spells it.
  *
  * The database keeps hashes of content. If you change a rule here, known rows look changed, and
  * rows without an id look new.
  */
-#ifndef CORE_CONTENT_H
-#define CORE_CONTENT_H
+#ifndef LOOP_CONTENT_H
+#define LOOP_CONTENT_H
 
 #include "base/digest.h"
 #include "base/json.h"

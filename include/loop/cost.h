@@ -1,11 +1,11 @@
 /*
- * core/cost.h - tokens and money of calls. Integers; money in micro-USD, rounded up a call. What is more is COST_MAX: over every
+ * loop/cost.h - tokens and money of calls. Integers; money in micro-USD, rounded up a call. What is more is COST_MAX: over every
  * cap, and a thousand of it can be added up.
  */
-#ifndef CORE_COST_H
-#define CORE_COST_H
+#ifndef LOOP_COST_H
+#define LOOP_COST_H
 
-#include "core/wire.h"
+#include "model/wire/wire.h"
 
 #define COST_MAX (INT64_C(1) << 53)
 

@@ -1,7 +1,7 @@
 /*
- * core/critique.h - reads a critic's reply. A reply that does not fit is invalid, never a pass.
+ * loop/critique.h - reads a critic's reply. A reply that does not fit is invalid, never a pass.
  *
- * The reply holds exactly one JSON object (core/unwrap.h). Types and ranges are exact, the order is
+ * The reply holds exactly one JSON object (loop/unwrap.h). Types and ranges are exact, the order is
  * free, and unknown members are counted and ignored.
  *
  *	key       the key of this call. A verdict that was copied from the input cannot have it
@@ -21,12 +21,12 @@
  * With cite_sources an issue may name one of the job's sources. An issue that names an unknown
  * source still counts, but only people see that citation.
  */
-#ifndef CORE_CRITIQUE_H
-#define CORE_CRITIQUE_H
+#ifndef LOOP_CRITIQUE_H
+#define LOOP_CRITIQUE_H
 
-#include "core/form.h"
-#include "core/job.h"
-#include "core/unwrap.h"
+#include "loop/form.h"
+#include "loop/job.h"
+#include "loop/unwrap.h"
 
 enum { ISSUE_MISCITED_BYTES_MAX = 200 };
 
@@ -36,7 +36,7 @@ struct issue {
 	struct str miscited; /* what it cites and the job has not, its beginning; absent: nothing */
 	int64_t severity;    /* 1..5 */
 	int64_t at,
-		n; /* span of the snippet in the draft, bytes, see core/anchor.h; at -1: not found there, or no snippet */
+		n; /* span of the snippet in the draft, bytes, see loop/anchor.h; at -1: not found there, or no snippet */
 	const struct check_result
 		*red; /* the check that it tells of; NULL: the critic's own issue */
 };

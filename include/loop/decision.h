@@ -1,14 +1,14 @@
 /*
- * core/decision.h - a person's decision: its message, the checks of its text, and its events.
+ * loop/decision.h - a person's decision: its message, the checks of its text, and its events.
  *
  * The rule that accepts or refuses a decision is the SQL function decide(). The shapes are in
  * config/schema: decision, reviewed and review-closed.
  */
-#ifndef CORE_DECISION_H
-#define CORE_DECISION_H
+#ifndef LOOP_DECISION_H
+#define LOOP_DECISION_H
 
-#include "core/answer.h"
-#include "core/job.h"
+#include "loop/answer.h"
+#include "loop/job.h"
 
 #define DECISIONS_TOPIC "decisions" /* behind the prefix */
 #define REVIEWED_KIND "reviewed"

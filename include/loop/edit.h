@@ -1,18 +1,18 @@
 /*
- * core/edit.h - fixes a draft. The refiner gives new words for places, and the program puts them in.
+ * loop/edit.h - fixes a draft. The refiner gives new words for places, and the program puts them in.
  *
  * A place is what a critic or a tool quotes, or a sentence in which a check is red. Places that
  * overlap are one. If an issue has no place, the refiner rewrites the whole text. Then the places
  * are the fields that an issue is about. No byte outside a place can change, with one exception: a
  * deleted place takes its list bullet and the white space on one side with it.
  *
- * A place stays open if its edit is missing, changes nothing, or loses an entity (core/entity.h).
+ * A place stays open if its edit is missing, changes nothing, or loses an entity (loop/protected.h).
  * The other edits are held. If they break a hard check that the draft met, none of them is held.
  */
-#ifndef CORE_EDIT_H
-#define CORE_EDIT_H
+#ifndef LOOP_EDIT_H
+#define LOOP_EDIT_H
 
-#include "core/history.h"
+#include "loop/history.h"
 
 enum { FLAGS_MAX = 128 }; /* of one fix; the next round finds what is left */
 

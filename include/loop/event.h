@@ -1,11 +1,11 @@
 /*
- * core/event.h - what is published. One row a kind: its name, its topic's suffix, whether a job's end makes one, its JSON.
+ * loop/event.h - what is published. One row a kind: its name, its topic's suffix, whether a job's end makes one, its JSON.
  * Shapes: config/schema/outcome.schema.json and review-opened.schema.json.
  */
-#ifndef CORE_EVENT_H
-#define CORE_EVENT_H
+#ifndef LOOP_EVENT_H
+#define LOOP_EVENT_H
 
-#include "core/loop.h"
+#include "loop/loop.h"
 
 /* Over it the texts are left out and "texts_omitted": true says so: a broker refuses records over 1 MB by default. */
 enum { EVENT_BYTES_MAX = 900000 };

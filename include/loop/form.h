@@ -1,5 +1,5 @@
 /*
- * core/form.h - the agreement with the models: the form that each reply must have.
+ * loop/form.h - the agreement with the models: the form that each reply must have.
  *
  * Every call has a key. Nobody who writes a job, a source or a draft can know it. The key stands in
  * the fences around foreign text in a prompt, in the marks around a text, and in each verdict.
@@ -13,10 +13,10 @@
  *
  * This file states the form to the model. answer.h, critique.h and compare.h read the reply.
  */
-#ifndef CORE_FORM_H
-#define CORE_FORM_H
+#ifndef LOOP_FORM_H
+#define LOOP_FORM_H
 
-#include "core/job.h"
+#include "loop/job.h"
 
 enum { FORM_ISSUES_MAX = 5, FORM_KEY_DIGITS = 12 };
 

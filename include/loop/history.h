@@ -1,12 +1,12 @@
 /*
- * core/history.h - what the loop has made of a job so far: drafts with their checks, critiques, and what was spent. For decisions, events,
+ * loop/history.h - what the loop has made of a job so far: drafts with their checks, critiques, and what was spent. For decisions, events,
  * case files and prompts. Only the loop changes it; all of it lives in the job's arena.
  */
-#ifndef CORE_HISTORY_H
-#define CORE_HISTORY_H
+#ifndef LOOP_HISTORY_H
+#define LOOP_HISTORY_H
 
-#include "core/step.h"
-#include "core/tool.h"
+#include "loop/step.h"
+#include "loop/tool.h"
 
 /* Drafts: the first, a second candidate, and a refinement for each further iteration. Critiques: each once more. Examinations: each tool, each
  * draft. */
@@ -27,13 +27,13 @@ struct history {
 	struct critique critique[LOOP_CRITIQUES];
 	int n_critique;
 	struct critique
-		*examination; /* by tools, see core/ground.h; made when the first has ended */
+		*examination; /* by tools, see loop/ground.h; made when the first has ended */
 	int n_examination;
 	struct comparison comparison[LOOP_COMPARISONS];
 	int n_comparison;
 	struct str rejected[LOOP_CRITIQUES]; /* see struct refinement */
 	int n_rejected;
-	struct fix *fix; /* the latest round of fixing (core/edit.h), or NULL */
+	struct fix *fix; /* the latest round of fixing (loop/edit.h), or NULL */
 	const struct choice
 		*choice;  /* among the candidates; NULL: not made, or there is one alone */
 	int n_iterations; /* critiques that counted: valid and final for their draft */
@@ -69,7 +69,7 @@ const struct critique *history_critique_of(const struct history *, int draft_no)
 int history_best_draft(const struct history *);
 
 /* The issues of a draft that was judged, as the refiner is told them: at or over the threshold, red checks first, then what tools found. They block a pass, and so
- * do such as are left out here: unanchored ones of the critic, see core/anchor.h. */
+ * do such as are left out here: unanchored ones of the critic, see loop/anchor.h. */
 const struct issue *history_actionable(const struct history *, int draft_no, int *n);
 
 #endif

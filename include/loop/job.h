@@ -1,15 +1,15 @@
 /*
- * core/job.h - a drafting job as its sender means it. JSON: config/schema/job.schema.json.
+ * loop/job.h - a drafting job as its sender means it. JSON: config/schema/job.schema.json.
  *
  * Identity is (source, id, revision). Everything lives in the arena given.
  */
-#ifndef CORE_JOB_H
-#define CORE_JOB_H
+#ifndef LOOP_JOB_H
+#define LOOP_JOB_H
 
-#include "core/message.h"
-#include "core/profile.h"
-#include "core/row.h"
-#include "core/schema.h"
+#include "check/schema/schema.h"
+#include "loop/message.h"
+#include "loop/profile.h"
+#include "loop/row.h"
 
 enum { JOB_TAGS_MAX = 8, JOB_ID_BYTES_MAX = 512, JOB_SALT_BYTES = SALT_BYTES };
 enum { JOB_VARIABLES_MAX = 200 }; /* that have a value */
@@ -37,8 +37,9 @@ struct job {
 	struct str profile_arm;		/* of that version; absent: it is no arm */
 	struct str task;		/* absent = the profile's prompt says it all */
 	enum language language;		/* of the prompts: LANG_JA for Japanese, else LANG_EN */
-	struct str language_code, language_name; /* see core/locale.h; absent: the job names none */
-	const struct variable *variable;	 /* those that have a value */
+	struct str language_code,
+		language_name;		 /* see check/text/locale.h; absent: the job names none */
+	const struct variable *variable; /* those that have a value */
 	int n_variable;
 	const struct variable
 		*null; /* variables, task or language that say nan, NULL or the like */
@@ -49,14 +50,14 @@ struct job {
 	int n_check;
 	const struct source *sources;
 	int n_source;
-	const struct variable *draft; /* the parts of its own draft, see core/given.h */
+	const struct variable *draft; /* the parts of its own draft, see loop/given.h */
 	int n_draft_part;	      /* 0: the generator writes the draft */
 	const struct given_issue *issue;
 	int n_issue;
 	struct limits limits; /* 0 = the profile's; after job_bind() the effective ones */
 	enum stakes stakes;   /* after job_bind() the highest of job, profile and its rules */
 	bool has_stakes;
-	struct str stakes_by;		   /* after job_bind(): what set them, see core/stakes.h */
+	struct str stakes_by;		   /* after job_bind(): what set them, see loop/stakes.h */
 	int64_t not_after_ms;		   /* Unix time; 0 = none */
 	struct str batch, tenant, subject; /* absent = none */
 	struct str tag[JOB_TAGS_MAX];
@@ -78,7 +79,7 @@ enum dead_reason job_read_stored(struct arena *a, const struct job_row *,
 				 const struct schema *job_schema, struct job *out,
 				 struct err *err) MUST_CHECK;
 
-/* Joins the job with its profile: effective limits, stakes (core/stakes.h). DEAD_limits_loosened if the job asks for more than the profile gives,
+/* Joins the job with its profile: effective limits, stakes (loop/stakes.h). DEAD_limits_loosened if the job asks for more than the profile gives,
  * DEAD_out_of_range if a check of its own has the name of one of the profile's or looks at a field that it has not, DEAD_missing_field if a hard must_include of the
  * profile names a variable that the job gives no value. */
 enum dead_reason job_bind(struct job *, const struct profile *, struct err *err) MUST_CHECK;

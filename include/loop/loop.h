@@ -1,5 +1,5 @@
 /*
- * core/loop.h - the critic-refiner loop: one fact in; one step and its call, or a finish, out.
+ * loop/loop.h - the critic-refiner loop: one fact in; one step and its call, or a finish, out.
  *
  * Pure: no I/O, no clock, no random source, nothing kept outside the job's arena. Equal facts give equal steps, so a
  * stored trail can be fed in again: to go on after a crash, to audit, to ask "what if".
@@ -13,11 +13,11 @@
  *
  * Bad data is a fact, never an error. A bug aborts: the restart replays.
  */
-#ifndef CORE_LOOP_H
-#define CORE_LOOP_H
+#ifndef LOOP_LOOP_H
+#define LOOP_LOOP_H
 
-#include "core/history.h"
-#include "core/prompt.h"
+#include "loop/history.h"
+#include "loop/prompt.h"
 
 struct loop; /* in the job's arena: there is no loop_free() */
 

@@ -1,10 +1,10 @@
 /*
- * core/message.h - a Kafka record as a job message: plain JSON, or CloudEvents 1.0 in structured mode (an object with
+ * loop/message.h - a Kafka record as a job message: plain JSON, or CloudEvents 1.0 in structured mode (an object with
  * `specversion`; the job is its `data`) or binary mode (headers ce_*; the body is the job). Both are told by content, so kcat alone
  * can send any of them. In structured mode headers count for nothing but the trace context.
  */
-#ifndef CORE_MESSAGE_H
-#define CORE_MESSAGE_H
+#ifndef LOOP_MESSAGE_H
+#define LOOP_MESSAGE_H
 
 #include "base/json.h"
 

@@ -1,16 +1,16 @@
 /*
- * core/profile.h - a profile, resolved: everything but the job that the loop's decisions depend on.
+ * loop/profile.h - a profile, resolved: everything but the job that the loop's decisions depend on.
  *
- * A profile is a file until loaded (app/profiles.h). Resolved, it is one canonical JSON text, integers only, in which
+ * A profile is a file until loaded (config/profiles.h). Resolved, it is one canonical JSON text, integers only, in which
  * prompt texts, capability rows and price rows are written out; its SHA-256 names it. So the hash alone says what a
  * job ran under, and the `profile` table alone can run it again. Immutable; lives in its own arena until the process ends.
  */
-#ifndef CORE_PROFILE_H
-#define CORE_PROFILE_H
+#ifndef LOOP_PROFILE_H
+#define LOOP_PROFILE_H
 
 #include "base/digest.h"
 #include "base/fault.h"
-#include "core/check.h"
+#include "check/check.h"
 
 /* reflect: the generator's model is critic and refiner too. */
 enum mode { MODE_ONESHOT, MODE_CRITIC_REFINER, MODE_REFLECT, N_MODES };
@@ -26,7 +26,7 @@ enum schema_mode {
 	SCHEMA_MODE_OPENAPI,
 	SCHEMA_MODE_NONE
 };
-/* What a reply is to be, see core/form.h. */
+/* What a reply is to be, see loop/form.h. */
 enum want { WANT_DRAFT, WANT_EDITS, WANT_CRITIQUE, WANT_REMARKS, WANT_COMPARISON };
 /* What the critic answers: JSON whose issues are objects; JSON whose issues are texts, each about the whole draft; a text. */
 enum critique_kind { CRITIQUE_JSON, CRITIQUE_PLAIN_ISSUES, CRITIQUE_TEXT };
@@ -45,9 +45,9 @@ struct price {		       /* micro-USD per million tokens = micro-micro-USD a token
 	int64_t over_prompt_tokens; /* the row prices a whole call whose input is longer */
 };
 
-struct wire;	    /* core/wire.h */
-struct tool;	    /* core/tool.h */
-struct stakes_rule; /* core/stakes.h */
+struct wire;	    /* model/wire/wire.h */
+struct tool;	    /* loop/tool.h */
+struct stakes_rule; /* loop/stakes.h */
 
 struct model {		     /* capability row */
 	struct str name;     /* the settings' key: models.NAME */
@@ -91,7 +91,7 @@ enum { ITERATIONS_MAX = 5, FIELDS_MAX = 8, CANDIDATES_MAX = 2 };
 
 struct candidate_texts {		     /* in one language */
 	struct str approach[CANDIDATES_MAX]; /* how each is to be written */
-	struct str compare;		     /* template, see core/prompt.h */
+	struct str compare;		     /* template, see loop/prompt.h */
 };
 
 /* What the desk calls a fact or a field. */
@@ -120,12 +120,12 @@ struct profile {
 	int n_stakes_rule;
 	int64_t undo_seconds; /* only checked here: decide() in SQL reads it from the JSON */
 	struct model model[N_ROLES];
-	int64_t output_tokens[N_ROLES]; /* for the text of a reply, see core/cap.h */
+	int64_t output_tokens[N_ROLES]; /* for the text of a reply, see loop/cap.h */
 	int64_t role_ms
 		[N_ROLES]; /* longest active time of one call; 0: not named, see role_time.h */
-	struct str prompt[N_LANGUAGES][N_ROLES]; /* template texts, see core/prompt.h */
+	struct str prompt[N_LANGUAGES][N_ROLES]; /* template texts, see loop/prompt.h */
 	struct str rubric[N_LANGUAGES];
-	int64_t candidates; /* first drafts, 1 or 2; of two the better one is taken, see core/compare.h */
+	int64_t candidates; /* first drafts, 1 or 2; of two the better one is taken, see loop/compare.h */
 	struct candidate_texts candidate[N_LANGUAGES]; /* of two */
 	const struct str *category;
 	int n_category;
@@ -138,7 +138,7 @@ struct profile {
 	const struct str *
 		field; /* names of a draft's parts, [a-z0-9_]{1,40}, in their order; none: it is one text */
 	int n_field;
-	const struct tool *tool; /* core/tool.h; run in this order */
+	const struct tool *tool; /* loop/tool.h; run in this order */
 	int n_tool;
 };
 

@@ -1,12 +1,12 @@
 /*
- * core/prompt.h - writes the two messages of a call. They are not stored: a replay gives the same
+ * loop/prompt.h - writes the two messages of a call. They are not stored: a replay gives the same
  * bytes again.
  *
  * A template (config/prompts/LANGUAGE/ROLE.txt) has two parts, with a line "--- user ---" between
  * them. What replaces a variable is never read as a template.
  *
  *	system   {{rubric}} {{categories}} {{pass_score}} {{score_max}} {{severity_threshold}}
- *	         The program adds the profile's rules and the form of the reply (core/form.h).
+ *	         The program adds the profile's rules and the form of the reply (loop/form.h).
  *	user     {{task}} {{variables}} {{constraints}} {{sources}} {{draft}} {{other}} {{checks}}
  *	         {{issues}} {{approach}}
  *	         The program adds what was wrong with the last reply, and the key or the marks.
@@ -15,10 +15,10 @@
  * All that a job, a source or a model wrote stands between the fence lines "<<<KEY" and "KEY>>>".
  * No text can close its fence, because its author could not know the key.
  */
-#ifndef CORE_PROMPT_H
-#define CORE_PROMPT_H
+#ifndef LOOP_PROMPT_H
+#define LOOP_PROMPT_H
 
-#include "core/history.h"
+#include "loop/history.h"
 
 enum { PROMPT_BYTES_MAX = 8 << 20, ANSWER_SCHEMA_BYTES_MAX = 1 << 20 };
 /* A request's body, if each byte of both messages is written as \u00xx. */

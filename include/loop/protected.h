@@ -1,8 +1,8 @@
 /*
- * core/entity.h - the facts that a fix must keep: numbers with their units, addresses, and values
+ * loop/protected.h - the facts that a fix must keep: numbers with their units, addresses, and values
  * of the job's variables.
  *
- * An entity of the draft must still stand in the next draft, in any spelling (core/entity_read.h),
+ * An entity of the draft must still stand in the next draft, in any spelling (check/entity/read.h),
  * unless an issue is about it:
  *
  *  1. It is free if a quote is just the entity or a part of it, or if the fix cuts its quote out.
@@ -19,10 +19,10 @@
  * "team" in lower case is not protected by the value "Team". One variable replaces another only
  * if the old one is quoted and the new one is named.
  */
-#ifndef CORE_ENTITY_H
-#define CORE_ENTITY_H
+#ifndef LOOP_PROTECTED_H
+#define LOOP_PROTECTED_H
 
-#include "core/job.h"
+#include "loop/job.h"
 
 /* Bytes of a draft, and the bytes that replace them in the next draft. */
 struct change {

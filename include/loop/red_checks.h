@@ -1,13 +1,13 @@
 /*
- * core/red_checks.h - checks any text as the loop checks a draft, and tells a person what is red.
+ * loop/red_checks.h - checks any text as the loop checks a draft, and tells a person what is red.
  *
  * It is pure and runs no tools. The same profile, job and text give the same result everywhere.
  */
-#ifndef CORE_RED_CHECKS_H
-#define CORE_RED_CHECKS_H
+#ifndef LOOP_RED_CHECKS_H
+#define LOOP_RED_CHECKS_H
 
-#include "core/answer.h"
-#include "core/job.h"
+#include "loop/answer.h"
+#include "loop/job.h"
 
 struct red_check {
 	const struct check *check; /* its name and its field */

@@ -1,5 +1,5 @@
 /*
- * core/row.h - the rows of the trail: one list of columns each. From it follow the struct, the INSERT and SELECT, the canonical
+ * loop/row.h - the rows of the trail: one list of columns each. From it follow the struct, the INSERT and SELECT, the canonical
  * bytes of the hash chain and the check of the migration, so a column is named once.
  *
  * Each column is plain, personal or unhashed. A row's `seal` is a salted hash of its personal
@@ -8,8 +8,8 @@
  *
  * An integer column that may be NULL holds ROW_NULL; an absent str is NULL. Strings are borrowed.
  */
-#ifndef CORE_ROW_H
-#define CORE_ROW_H
+#ifndef LOOP_ROW_H
+#define LOOP_ROW_H
 
 #include "base/digest.h"
 
@@ -63,7 +63,7 @@ struct table {
 	H(BIGINT, job_no) H(TEXT, source) I(TEXT, id) H(BIGINT, revision) \
 	H(TEXT, batch) H(TEXT, tenant) P(TEXT, subject) P(TEXT, tags) /* JSON array or NULL */ P(TEXT, attributes) \
 	H(TEXT, traceparent) H(TEXT, profile) H(SHA, profile_sha) \
-	H(TEXT, arm) /* see core/arm.h; NULL: the profile has none */ H(TEXT, stakes) H(TEXT, stakes_by) T(not_after) \
+	H(TEXT, arm) /* see loop/arm.h; NULL: the profile has none */ H(TEXT, stakes) H(TEXT, stakes_by) T(not_after) \
 	U(SALT, salt) /* goes with the texts when a person's are erased */ \
 	H(TEXT, cluster) H(TEXT, topic) H(INTEGER, part) H(BIGINT, offset) H(BIGINT, worker_id) T(at) \
 	P(BYTES, payload) /* the record's value as received */ H(SHA, seal) \
@@ -92,7 +92,7 @@ struct table {
 	H(INTEGER, n_places) H(INTEGER, n_edits) H(TEXT, rejected) /* see struct refinement */ \
 	H(TEXT, better) /* of a comparison: first second tie, or invalid */ \
 	P(TEXT, better_reasons) /* the critic's; of an invalid one what is wrong with it */ \
-	H(SMALLINT, chosen_draft_no) H(TEXT, chosen_by) /* the candidate that was chosen, and why: core/compare.h */ \
+	H(SMALLINT, chosen_draft_no) H(TEXT, chosen_by) /* the candidate that was chosen, and why: loop/compare.h */ \
 	P(BYTES, reply) /* body as received */ \
 	H(SHA, seal) H(TEXT, action) \
 	/* The folds of the step's rows in four tables; NULL: it has none there. */ \
@@ -121,7 +121,7 @@ struct table {
 	H(BIGINT, job_no) H(INTEGER, step_no) H(SMALLINT, draft_no) H(BOOLEAN, valid) P(TEXT, fault) \
 	H(SMALLINT, score) H(TEXT, verdict) P(TEXT, reasons) H(SHA, seal) \
 	H(SMALLINT, n_issue) H(INTEGER, n_ignored) \
-	H(TEXT, shape) /* of the reply, see core/unwrap.h */ H(INTEGER, n_cut) H(SMALLINT, n_unlisted)
+	H(TEXT, shape) /* of the reply, see loop/unwrap.h */ H(INTEGER, n_cut) H(SMALLINT, n_unlisted)
 
 #define ISSUE_ROW(H, P, I, U, T) \
 	H(BIGINT, job_no) H(INTEGER, step_no) H(SMALLINT, n) P(TEXT, category) H(SMALLINT, severity) \
@@ -134,7 +134,7 @@ struct table {
 	H(SMALLINT, n_iterations) H(SMALLINT, n_calls) H(BIGINT, tokens_in) H(BIGINT, tokens_cached) H(BIGINT, tokens_out) \
 	H(BIGINT, cost_micro_usd) H(BIGINT, active_ms) H(BIGINT, worker_id) T(at) \
 	U(SHA, head) /* SHA-256 over the last step's hash and the hashed columns */ \
-	H(TEXT, cap) /* the setting that ended the job, see core/cap.h */
+	H(TEXT, cap) /* the setting that ended the job, see loop/cap.h */
 
 #define OUTBOX_ROW(H, P, I, U, T) \
 	H(BIGINT, job_no) H(TEXT, kind) P(UUID, event_id) H(TEXT, topic) P(BYTES, key) \

@@ -1,12 +1,12 @@
 /*
- * core/stakes.h - what is at stake with a job: the highest of three. What the job says; what the profile says, which holds when the job
+ * loop/stakes.h - what is at stake with a job: the highest of three. What the job says; what the profile says, which holds when the job
  * names none; and what each of the profile's stakes_rules says that holds for the job's variables. So nothing lowers what another raised.
  *
  * A rule looks at one variable:
  *	variable   its name
  *	equals     a text; compared as text_fold() has both, without white space at the ends
  *	one_of     several such
- *	matches    a pattern as in checks (core/check.h), found anywhere in the value
+ *	matches    a pattern as in checks (check/check.h), found anywhere in the value
  *	at_least   a number as JSON writes it, of any length: an integer, or a decimal as a string. Compared exactly, nothing is rounded
  *	at_most    the same
  *	stakes     low, normal or high, for which it holds
@@ -19,12 +19,12 @@
  * Settled when the job comes, and stored with it: job.stakes, and job.stakes_by, which is "job", "profile", or the first rule that set
  * them, as "stakes_rules[0] amount", with ", absent" or ", not judged" behind it where that was so.
  */
-#ifndef CORE_STAKES_H
-#define CORE_STAKES_H
+#ifndef LOOP_STAKES_H
+#define LOOP_STAKES_H
 
 #include "base/decimal.h"
 #include "base/fault.h"
-#include "core/job.h"
+#include "loop/job.h"
 
 enum { STAKES_RULES_MAX = 20, STAKES_VALUE_BYTES_MAX = 1000 };
 

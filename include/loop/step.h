@@ -1,16 +1,16 @@
 /*
- * core/step.h - a step of a job: one fact, what it meant, what was decided. The unit of storage, replay and the chain.
+ * loop/step.h - a step of a job: one fact, what it meant, what was decided. The unit of storage, replay and the chain.
  */
-#ifndef CORE_STEP_H
-#define CORE_STEP_H
+#ifndef LOOP_STEP_H
+#define LOOP_STEP_H
 
-#include "core/answer.h"
-#include "core/critique.h"
-#include "core/entity.h"
-#include "core/job.h"
-#include "core/outcome.h"
-#include "core/row.h"
-#include "core/wire.h"
+#include "loop/answer.h"
+#include "loop/critique.h"
+#include "loop/job.h"
+#include "loop/protected.h"
+#include "loop/row.h"
+#include "loop/stop_reason.h"
+#include "model/wire/wire.h"
 
 #define FACTS(X)                                                                                   \
 	X(started)     /* the job and its pinned profile */                                        \
@@ -44,7 +44,7 @@ struct fact {
 struct draft {
 	int no, from; /* from -1: written, not refined */
 	struct str text;
-	const struct field *field; /* of the text, see core/answer.h */
+	const struct field *field; /* of the text, see loop/answer.h */
 	int n_field;
 	const struct check_result *result;
 	int n_result, n_hard_failed, n_failed;
@@ -63,7 +63,7 @@ struct draft draft_of_answer(const struct answer *);
 int draft_parts(const struct draft *);
 struct span draft_part(const struct draft *, int i);
 
-/* What became of a refiner's reply, see core/edit.h. */
+/* What became of a refiner's reply, see loop/edit.h. */
 struct refinement {
 	int n_places; /* asked for; 0: the whole text was */
 	int n_edits;  /* taken */
@@ -99,7 +99,7 @@ struct comparison {
 	struct str fault;   /* why invalid; else absent */
 };
 
-/* The candidate that the loop goes on with, see core/compare.h. */
+/* The candidate that the loop goes on with, see loop/compare.h. */
 struct choice {
 	int draft_no;
 	struct str why; /* of CHOICES */
@@ -160,7 +160,7 @@ struct step_rows {
 	const struct issue_row *issue;
 	int n_issue;
 	const struct outcome_row *outcome;
-	const struct outbox_row *event; /* core/event.h makes them */
+	const struct outbox_row *event; /* loop/event.h makes them */
 	int n_event;
 };
 

@@ -1,11 +1,11 @@
 /*
- * core/outcome.h - how a job ends. The one list: the C enums, the SQL look-up table (checked by `migrate`), the README's
+ * loop/stop_reason.h - how a job ends. The one list: the C enums, the SQL look-up table (checked by `migrate`), the README's
  * table and the traces are made from it or checked against it. A stop reason has exactly one outcome.
  *
  * Order is precedence: where two reasons hold at the same step, the upper one names the job's end.
  */
-#ifndef CORE_OUTCOME_H
-#define CORE_OUTCOME_H
+#ifndef LOOP_STOP_REASON_H
+#define LOOP_STOP_REASON_H
 
 #include "base/arena.h"
 

@@ -1,5 +1,5 @@
 /*
- * core/tool.h - a command of the profile that examines each draft: what it is called, and how its answer is read.
+ * loop/tool.h - a command of the profile that examines each draft: what it is called, and how its answer is read.
  *
  * It gets the draft on standard input. Its answer, trimmed, is exactly one JSON array of findings, at most TOOL_FINDINGS_MAX; none is
  * `[]`. A finding is an object: `severity` (integer 1..5), one of `suggestion` and `message` (a text that is not empty), and if it likes
@@ -9,11 +9,11 @@
  * In a profile: {"name", "command": [program, argument..], "timeout_ms"}; "{tools}" at the beginning of a word of the command stands for the
  * folder tools/ beside the settings. A run is a call of role `tool` that asks a model of no tokens and no price; what the command wrote is its reply.
  */
-#ifndef CORE_TOOL_H
-#define CORE_TOOL_H
+#ifndef LOOP_TOOL_H
+#define LOOP_TOOL_H
 
-#include "core/critique.h"
-#include "core/profile.h"
+#include "loop/critique.h"
+#include "loop/profile.h"
 
 enum { TOOLS_MAX = 4, /* of a profile */ TOOL_FINDINGS_MAX = 50 };
 

@@ -1,13 +1,13 @@
 /*
- * core/unwrap.h - the one JSON object in a model's reply, by a single rule.
+ * loop/unwrap.h - the one JSON object in a model's reply, by a single rule.
  *
  * The repair rule: the reply holds exactly one JSON object, whole and sound (base/json.h), and around it nothing but prose. Prose is
- * anything without a brace: words, a Markdown fence, tags, a byte order mark. Thinking (core/thought.h) is no part of the reply:
+ * anything without a brace: words, a Markdown fence, tags, a byte order mark. Thinking (loop/reasoning.h) is no part of the reply:
  * what stands in it is not looked at, and a block that does not end spoils the reply. No byte of the object is changed, added or left out; so what was cut, single quotes, a comma too much, NaN or a key
  * twice stay what they are. An object that stands in an array, in another value or in quotes is a part of something else.
  */
-#ifndef CORE_UNWRAP_H
-#define CORE_UNWRAP_H
+#ifndef LOOP_UNWRAP_H
+#define LOOP_UNWRAP_H
 
 #include "base/json.h"
 

@@ -1,14 +1,14 @@
 /*
- * io/model.h - HTTP POSTs to model APIs, over libcurl on the loop. One request is one request: nothing is resent here, also not by
+ * model/client.h - HTTP POSTs to model APIs, over libcurl on the loop. One request is one request: nothing is resent here, also not by
  * libcurl in silence; redirects are not followed; https only, except to loopback addresses.
  */
-#ifndef IO_MODEL_H
-#define IO_MODEL_H
+#ifndef MODEL_CLIENT_H
+#define MODEL_CLIENT_H
 
 #include "base/buf.h"
 #include "base/err.h"
-#include "core/wire.h"
-#include "io/reactor.h"
+#include "base/os/reactor.h"
+#include "model/wire/wire.h"
 
 #define KEY_SLOT "{key}"
 

@@ -1,15 +1,15 @@
 /*
- * app/credential.h - what lets a provider's calls in: its key, from the environment, a file or a command, and the proxy's USER:PASSWORD.
+ * model/credential.h - what lets a provider's calls in: its key, from the environment, a file or a command, and the proxy's USER:PASSWORD.
  * It has a state: a file that changed is read again; a command is run again when four fifths of its token's life are over; and both once
  * more when the provider refuses the key. Values are in no message and no log.
  *
  * A command prints the token in one line, or as {"token": TEXT}, with its end as "expires_at" (RFC 3339, or Unix time in seconds) or as
  * "expires_in" (seconds from now).
  */
-#ifndef APP_CREDENTIAL_H
-#define APP_CREDENTIAL_H
+#ifndef MODEL_CREDENTIAL_H
+#define MODEL_CREDENTIAL_H
 
-#include "app/settings.h"
+#include "config/settings.h"
 
 struct credential; /* of one provider, which it borrows */
 

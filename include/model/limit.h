@@ -1,13 +1,13 @@
 /*
- * app/limit.h - slots for the calls of one model: requests and tokens per minute, and concurrency.
+ * model/limit.h - slots for the calls of one model: requests and tokens per minute, and concurrency.
  * Each of n live workers gets 1/n of the rates.
  * Calls of one party wait in the order of their arrival.
  */
-#ifndef APP_LIMIT_H
-#define APP_LIMIT_H
+#ifndef MODEL_LIMIT_H
+#define MODEL_LIMIT_H
 
-#include "core/wire.h"
-#include "io/reactor.h"
+#include "base/os/reactor.h"
+#include "model/wire/wire.h"
 
 struct limit;	   /* of one model, by its id and provider */
 struct limit_wait; /* a place in the queue */

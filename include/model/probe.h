@@ -1,13 +1,13 @@
 /*
- * app/probe.h - a probe is a request with the parameters of a call and a short fixed text.
+ * model/probe.h - a probe is a request with the parameters of a call and a short fixed text.
  * If the model answers it, then address, key, model, schema, thinking level and cap are right.
  * The worker and `check config` send the same probes.
  */
-#ifndef APP_PROBE_H
-#define APP_PROBE_H
+#ifndef MODEL_PROBE_H
+#define MODEL_PROBE_H
 
-#include "app/credential.h"
-#include "core/step.h"
+#include "loop/step.h"
+#include "model/credential.h"
 
 struct probe {
 	const struct model *model; /* borrowed */

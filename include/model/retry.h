@@ -1,11 +1,11 @@
 /*
- * app/retry.h - which failures may be a job's fault, and how long to wait after a failure.
+ * model/retry.h - which failures may be a job's fault, and how long to wait after a failure.
  * All times are milliseconds.
  */
-#ifndef APP_RETRY_H
-#define APP_RETRY_H
+#ifndef MODEL_RETRY_H
+#define MODEL_RETRY_H
 
-#include "core/wire.h"
+#include "model/wire/wire.h"
 
 enum {
 	ATTEMPTS_MAX = 3,	  /* failures of a call whose probes were answered */

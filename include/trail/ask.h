@@ -1,11 +1,11 @@
 /*
- * app/ask.h - a question to PostgreSQL whose answer is one JSON value: what reading commands print, and make their text from.
+ * trail/ask.h - a question to PostgreSQL whose answer is one JSON value: what reading commands print, and make their text from.
  */
-#ifndef APP_ASK_H
-#define APP_ASK_H
+#ifndef TRAIL_ASK_H
+#define TRAIL_ASK_H
 
 #include "base/json.h"
-#include "io/pg.h"
+#include "trail/pg/pg.h"
 
 /* @sql gives one row of one column; NULL is JSON null. Times are in UTC. json_free(*out). */
 enum status ask(struct pg *, const char *sql, const char *const *param, int n_param,

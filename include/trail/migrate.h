@@ -1,14 +1,14 @@
 /*
- * app/migrate.h - the database's schema: numbered files of SQL (sql/0001_NAME.sql, 0002_..), each run once, in its own
+ * trail/migrate.h - the database's schema: numbered files of SQL (sql/0001_NAME.sql, 0002_..), each run once, in its own
  * transaction, and then never changed. Several may run them at the same moment: one does the work, the others find it done.
  */
-#ifndef APP_MIGRATE_H
-#define APP_MIGRATE_H
+#ifndef TRAIL_MIGRATE_H
+#define TRAIL_MIGRATE_H
 
 #include "base/buf.h"
 #include "base/digest.h"
 #include "base/err.h"
-#include "io/pg.h"
+#include "trail/pg/pg.h"
 
 struct migration {
 	int version;	  /* from 1, without gaps */

@@ -1,14 +1,14 @@
 /*
- * app/panels.h - the five panels and the closing sentence, for `report` and for the desk.
+ * trail/panels.h - the five panels and the closing sentence, for `report` and for the desk.
  *
  * The SQL function figures() computes every number. This module only words them, so the terminal
  * and the desk cannot differ from the views or from each other.
  */
-#ifndef APP_PANELS_H
-#define APP_PANELS_H
+#ifndef TRAIL_PANELS_H
+#define TRAIL_PANELS_H
 
 #include "base/json.h"
-#include "core/outcome.h"
+#include "loop/stop_reason.h"
 
 enum panel_kind { PANEL_ENDS, PANEL_CHECKS, PANEL_WINS, PANEL_TIMES, PANEL_COST, N_PANELS };
 enum panel_unit { PANEL_COUNT, PANEL_PERCENT, PANEL_MS, PANEL_MICRO_USD };

@@ -1,13 +1,13 @@
 /*
- * app/profile_store.h - profile versions in PostgreSQL, for commands. Both functions block.
+ * trail/profile_store.h - profile versions in PostgreSQL, for commands. Both functions block.
  *
- * A version is a resolved profile (core/profile.h), named by its SHA-256. It never changes.
+ * A version is a resolved profile (loop/profile.h), named by its SHA-256. It never changes.
  */
-#ifndef APP_PROFILE_STORE_H
-#define APP_PROFILE_STORE_H
+#ifndef TRAIL_PROFILE_STORE_H
+#define TRAIL_PROFILE_STORE_H
 
-#include "core/profile.h"
-#include "io/pg.h"
+#include "loop/profile.h"
+#include "trail/pg/pg.h"
 
 /* Stores the version unless it is there. Do this before a job names it. Fails as pg_query(). */
 enum status profile_store(struct pg *, const struct profile *, struct err *err) MUST_CHECK;

@@ -1,5 +1,5 @@
 /*
- * io/trail.h - the trail in PostgreSQL: rows that are written once and never changed, and with them, in the same commit,
+ * trail/trail.h - the trail in PostgreSQL: rows that are written once and never changed, and with them, in the same commit,
  * the todo queue and the intake marks.
  *
  * Writes are queued and go out together, one transaction a turn; the next goes when the previous one's answer is back. Each begins with the fence. When
@@ -9,12 +9,12 @@
  * Rows given are borrowed until the write's callback, unless said otherwise. A job has at most one write queued.
  * Opened without a conninfo (`try`) every write is acknowledged on the next turn and nothing is kept.
  */
-#ifndef IO_TRAIL_H
-#define IO_TRAIL_H
+#ifndef TRAIL_TRAIL_H
+#define TRAIL_TRAIL_H
 
 #include "base/err.h"
-#include "core/step.h"
-#include "io/reactor.h"
+#include "base/os/reactor.h"
+#include "loop/step.h"
 
 struct trail;
 

@@ -1,11 +1,11 @@
 /*
- * app/preflight.h - asks whether a worker with these settings would find what it needs.
+ * work/preflight.h - asks whether a worker with these settings would find what it needs.
  * It changes nothing. Only preflight_models() costs money.
  */
-#ifndef APP_PREFLIGHT_H
-#define APP_PREFLIGHT_H
+#ifndef WORK_PREFLIGHT_H
+#define WORK_PREFLIGHT_H
 
-#include "app/profiles.h"
+#include "config/profiles.h"
 
 /* It lets us in, has the schema of this program, and gives this user a worker's rights: to add to the trail, not to change it. */
 void preflight_database(const struct settings *, struct faults *);

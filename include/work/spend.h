@@ -1,5 +1,5 @@
 /*
- * app/spend.h - keeps a worker's requests within the fleet's caps: a batch's budget and
+ * work/spend.h - keeps a worker's requests within the fleet's caps: a batch's budget and
  * spend.day_usd. Money is in micro-USD.
  *
  *	spend_reserve() --> a commit of the trail --> spend_start() --> request --> spend_settle()
@@ -9,11 +9,11 @@
  *
  * Every function takes NULL for `struct spend`. Then nothing is capped, as in `draftmill try`.
  */
-#ifndef APP_SPEND_H
-#define APP_SPEND_H
+#ifndef WORK_SPEND_H
+#define WORK_SPEND_H
 
-#include "app/metrics.h"
-#include "io/trail.h"
+#include "trail/trail.h"
+#include "work/watch/metrics.h"
 
 #include <sys/queue.h>
 

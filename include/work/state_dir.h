@@ -1,5 +1,5 @@
 /*
- * app/state_dir.h - opens worker.state_dir if no other user can change it.
+ * work/state_dir.h - opens worker.state_dir if no other user can change it.
  *
  * We must own the directory and its entries, and nobody else may have the right to write to them.
  * We or root must own each directory and symbolic link on the way. A directory on the way that is
@@ -7,8 +7,8 @@
  *
  * Errors are ST_INVALID. *err names the file at fault and the fix.
  */
-#ifndef APP_STATE_DIR_H
-#define APP_STATE_DIR_H
+#ifndef WORK_STATE_DIR_H
+#define WORK_STATE_DIR_H
 
 #include "base/err.h"
 

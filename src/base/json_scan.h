@@ -1,8 +1,8 @@
 /*
- * json_scan.h - the grammar of RFC 8259, into values of json-c. Private to base/json.c.
+ * base/json_scan.h - the grammar of RFC 8259, into values of json-c. Private to base/json.c.
  */
-#ifndef JSON_SCAN_H
-#define JSON_SCAN_H
+#ifndef BASE_JSON_SCAN_H
+#define BASE_JSON_SCAN_H
 
 #include "base/json.h"
 

@@ -1,4 +1,4 @@
-#include "core/regex.h"
+#include "base/regex.h"
 #include "base/memory.h"
 
 #define PCRE2_CODE_UNIT_WIDTH 8

@@ -1,8 +1,8 @@
 /*
- * utf8.h - decoding UTF-8 that nobody vouches for. Private to base; others ask base/text.h.
+ * base/utf8.h - decoding UTF-8 that nobody vouches for. Private to base; others ask base/text.h.
  */
-#ifndef UTF8_H
-#define UTF8_H
+#ifndef BASE_UTF8_H
+#define BASE_UTF8_H
 
 #include "base/str.h"
 

@@ -1,6 +1,6 @@
-#include "core/check.h"
-#include "check_parts.h"
-#include "core/regex.h"
+#include "check/check.h"
+#include "base/regex.h"
+#include "parts.h"
 
 #include "base/suggest.h"
 #include "base/text.h"

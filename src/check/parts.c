@@ -1,5 +1,5 @@
-#include "check_parts.h"
-#include "core/facts.h"
+#include "parts.h"
+#include "check/entity/facts.h"
 
 #include "base/text.h"
 

@@ -1,11 +1,11 @@
 /*
- * check_parts.h - what the families of checks share: reading arguments, folding, and saying what is wrong and where.
+ * check/parts.h - what the families of checks share: reading arguments, folding, and saying what is wrong and where.
  */
 #ifndef CHECK_PARTS_H
 #define CHECK_PARTS_H
 
-#include "core/check.h"
-#include "core/regex.h"
+#include "base/regex.h"
+#include "check/check.h"
 
 enum { COUNT_MAX = 1000000 };
 

@@ -1,9 +1,9 @@
 /* `draftmill again`: runs a batch's open cases and waiting jobs under the profile as it is now. */
-#include "command.h"
+#include "cmd/shared/command.h"
 
-#include "app/again.h"
-#include "app/ask.h"
-#include "core/outcome.h"
+#include "cmd/again/again.h"
+#include "loop/stop_reason.h"
+#include "trail/ask.h"
 
 static void put_text(const struct json *counts, struct page *p)
 {

@@ -1,10 +1,10 @@
 /* `draftmill batch`: lists batches, and pauses, resumes or cancels one, or sets its budget. */
-#include "command.h"
+#include "cmd/shared/command.h"
 
-#include "app/ask.h"
 #include "base/decimal.h"
-#include "core/outcome.h"
-#include "core/row.h"
+#include "loop/row.h"
+#include "loop/stop_reason.h"
+#include "trail/ask.h"
 
 #include <pwd.h>
 #include <stdlib.h>

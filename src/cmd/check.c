@@ -1,11 +1,11 @@
 /* `draftmill check config`: everything that can be wrong before the first job, each problem as "place: what is wrong; the mend". */
-#include "command.h"
+#include "cmd/shared/command.h"
 
-#include "app/preflight.h"
-#include "app/state_dir.h"
-#include "base/clock.h"
-#include "core/cost.h"
-#include "io/pg.h"
+#include "base/os/clock.h"
+#include "loop/cost.h"
+#include "trail/pg/pg.h"
+#include "work/preflight.h"
+#include "work/state_dir.h"
 
 #include <inttypes.h>
 #include <stdio.h>

@@ -1,7 +1,7 @@
 /* `draftmill check text`: the checks of a profile alone, on texts that lie in files. */
-#include "command.h"
+#include "cmd/shared/command.h"
 
-#include "app/check_text.h"
+#include "cmd/check_text/check_text.h"
 
 #include <limits.h>
 

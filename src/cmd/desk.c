@@ -1,7 +1,7 @@
 /* `draftmill desk`: serves the pages for people until a signal ends it. */
-#include "command.h"
+#include "cmd/shared/command.h"
 
-#include "app/file.h"
+#include "base/os/file.h"
 #include "desk/desk.h"
 
 #include <pwd.h>

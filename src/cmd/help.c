@@ -1,5 +1,5 @@
 /* `draftmill help`: the man page and bash's completion, from the tables that --help prints. */
-#include "command.h"
+#include "cmd/shared/command.h"
 
 #include <stdio.h>
 

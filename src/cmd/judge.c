@@ -1,9 +1,9 @@
 /* `draftmill judge`: lets an independent model say whether the loop makes texts better. */
-#include "command.h"
+#include "cmd/shared/command.h"
 
-#include "app/ask.h"
-#include "app/judge.h"
 #include "base/decimal.h"
+#include "cmd/judge/judge.h"
+#include "trail/ask.h"
 
 enum { PAIRS_DEFAULT = 100, SAMPLE_MAX = 100000, BUDGET_DEFAULT_MICRO_USD = 5000000 };
 

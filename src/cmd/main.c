@@ -1,17 +1,17 @@
 /* The table of commands. A new one: cmd_NAME.c with its struct command, declared in command.h, and a line here. */
-#include "command.h"
+#include "cmd/shared/command.h"
 
 #include "base/digest.h"
 #include "base/json.h"
+#include "base/os/reactor.h"
+#include "base/server/web.h"
 #include "base/suggest.h"
 #include "base/text.h"
 #include "base/yaml.h"
-#include "core/check.h"
-#include "io/consumer.h"
-#include "io/model.h"
-#include "io/pg.h"
-#include "io/reactor.h"
-#include "io/web.h"
+#include "check/check.h"
+#include "kafka/consumer.h"
+#include "model/client.h"
+#include "trail/pg/pg.h"
 
 #include <fcntl.h>
 #include <stdio.h>

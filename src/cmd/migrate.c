@@ -1,7 +1,7 @@
 /* `draftmill migrate`: brings the database's schema to that of this program. */
-#include "command.h"
+#include "cmd/shared/command.h"
 
-#include "app/migrate.h"
+#include "trail/migrate.h"
 
 #include <stdio.h>
 

@@ -1,10 +1,10 @@
 /* `draftmill profile new`, `profile test`: a profile to begin with, and whether its samples end as they should. */
-#include "command.h"
+#include "cmd/shared/command.h"
 
-#include "app/file.h"
-#include "app/profile_new.h"
-#include "app/profile_test.h"
-#include "app/sample.h"
+#include "base/os/file.h"
+#include "cmd/profile/new.h"
+#include "cmd/profile/test.h"
+#include "config/sample.h"
 
 #include <stdio.h>
 

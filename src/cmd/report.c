@@ -1,8 +1,8 @@
 /* `draftmill report`: what became of a batch, whether the loop pays, and which alarms are on. */
-#include "command.h"
+#include "cmd/shared/command.h"
 
-#include "app/ask.h"
-#include "app/report.h"
+#include "cmd/report/report.h"
+#include "trail/ask.h"
 
 static int report(const struct command *self, const struct command_line *line)
 {

@@ -1,9 +1,9 @@
 /* `draftmill show JOB`: the case file of one job: why was this sent? */
-#include "command.h"
+#include "cmd/shared/command.h"
 
-#include "app/ask.h"
-#include "app/casefile.h"
-#include "app/verify.h"
+#include "cmd/show/casefile.h"
+#include "cmd/verify/verify.h"
+#include "trail/ask.h"
 
 #include <stdio.h>
 

@@ -1,8 +1,8 @@
 /* `draftmill submit`: job messages from JSON lines or CSV. */
-#include "job_form.h"
+#include "cmd/shared/job_form.h"
 
-#include "app/submit.h"
 #include "base/decimal.h"
+#include "cmd/submit/submit.h"
 
 #include <limits.h>
 

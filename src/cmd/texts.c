@@ -1,11 +1,11 @@
 /*
- * cmd/cmd_texts.c - `draftmill texts` writes the texts that may be sent, or who gets none.
+ * cmd/texts.c - `draftmill texts` writes the texts that may be sent, or who gets none.
  * It never shortens a window: the next export would then leave a gap.
  */
-#include "command.h"
+#include "cmd/shared/command.h"
 
-#include "app/texts.h"
-#include "base/clock.h"
+#include "base/os/clock.h"
+#include "cmd/texts/texts.h"
 
 enum { DAY_MS = 24 * 3600 * 1000, TIME_BYTES_MAX = 32 };
 

@@ -1,8 +1,8 @@
 /* `draftmill topics`: the topics that there must be, as they are and as they should be; --create makes what lacks. */
-#include "command.h"
+#include "cmd/shared/command.h"
 
-#include "app/topics.h"
 #include "base/json.h"
+#include "kafka/topics.h"
 
 #include <stdio.h>
 

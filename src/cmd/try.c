@@ -1,7 +1,7 @@
 /* `draftmill try`: jobs without Kafka and without a database. */
-#include "job_form.h"
+#include "cmd/shared/job_form.h"
 
-#include "app/try.h"
+#include "cmd/try/try.h"
 
 #include <errno.h>
 #include <stdio.h>

@@ -1,13 +1,13 @@
 /*
  * `draftmill verify`: is the trail as the workers wrote it?
- * Reads the command line, and turns the result of app/verify.h into text and an exit status.
+ * Reads the command line, and turns the result of cmd/verify/verify.h into text and an exit status.
  */
-#include "command.h"
+#include "cmd/shared/command.h"
 
-#include "app/ask.h"
-#include "app/verify.h"
-#include "base/clock.h"
-#include "core/event.h"
+#include "base/os/clock.h"
+#include "cmd/verify/verify.h"
+#include "loop/event.h"
+#include "trail/ask.h"
 
 enum { BROKER_TIMEOUT_MS = 10000 };
 

@@ -1,7 +1,7 @@
 /* `draftmill work`: the worker. */
-#include "command.h"
+#include "cmd/shared/command.h"
 
-#include "app/worker.h"
+#include "work/worker.h"
 
 static int work(const struct command *self, const struct command_line *line)
 {

@@ -2,9 +2,9 @@
  * submit_line.c - makes a job message of one line and the options of the command line.
  * It checks the message with the functions that the worker uses.
  */
-#include "app/submit.h"
+#include "cmd/submit/submit.h"
 
-#include "core/content.h"
+#include "loop/content.h"
 
 static struct str content_id(struct arena *a, struct str line)
 {

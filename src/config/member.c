@@ -1,6 +1,6 @@
-#include "member.h"
+#include "config/member.h"
 
-#include "core/wire.h"
+#include "model/wire/wire.h"
 
 #include <inttypes.h>
 

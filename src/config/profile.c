@@ -1,10 +1,10 @@
-#include "core/profile.h"
+#include "loop/profile.h"
 
-#include "core/cost.h"
-#include "core/prompt.h"
-#include "core/stakes.h"
-#include "core/tool.h"
-#include "member.h"
+#include "config/member.h"
+#include "loop/cost.h"
+#include "loop/prompt.h"
+#include "loop/stakes.h"
+#include "loop/tool.h"
 #include "profile_rules.h"
 
 #define TOKENS_MAX INT64_C(1000000000)

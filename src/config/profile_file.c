@@ -1,10 +1,10 @@
-#include "profile_file.h"
+#include "config/profile_file.h"
 
-#include "app/file.h"
-#include "base/clock.h"
+#include "base/os/clock.h"
+#include "base/os/file.h"
 #include "base/suggest.h"
 #include "base/text.h"
-#include "core/prompt.h"
+#include "loop/prompt.h"
 
 #include <stdlib.h>
 

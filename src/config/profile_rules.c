@@ -1,7 +1,7 @@
 #include "profile_rules.h"
 
-#include "core/wire.h"
-#include "role_time.h"
+#include "loop/role_time.h"
+#include "model/wire/wire.h"
 
 #include <inttypes.h>
 #include <stdio.h>

@@ -1,16 +1,16 @@
 /*
- * app/profiles.c - reads all profile files, reads them again when they change, and keeps each
+ * config/profiles.c - reads all profile files, reads them again when they change, and keeps each
  * version that it has met, so that running jobs keep theirs.
  */
-#include "app/profiles.h"
+#include "config/profiles.h"
 
-#include "app/file.h"
-#include "base/clock.h"
 #include "base/embed.h"
-#include "base/log.h"
+#include "base/os/clock.h"
+#include "base/os/file.h"
+#include "base/os/log.h"
 #include "base/suggest.h"
-#include "core/tool.h"
-#include "profile_file.h"
+#include "config/profile_file.h"
+#include "loop/tool.h"
 
 #define DAY_MS (24 * 3600 * INT64_C(1000))
 #define SUNSET_WARN_MS (30 * DAY_MS)

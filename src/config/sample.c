@@ -1,10 +1,10 @@
-#include "app/sample.h"
+#include "config/sample.h"
 
-#include "app/file.h"
-#include "app/submit.h"
-#include "base/clock.h"
-#include "core/edit.h"
-#include "core/loop.h"
+#include "base/os/clock.h"
+#include "base/os/file.h"
+#include "cmd/submit/submit.h"
+#include "loop/edit.h"
+#include "loop/loop.h"
 
 enum { PLAYED_IN_TOKENS = 1000, PLAYED_OUT_TOKENS = 200 };
 

@@ -1,6 +1,6 @@
-#include "app/settings.h"
+#include "config/settings.h"
 
-#include "app/file.h"
+#include "base/os/file.h"
 #include "base/suggest.h"
 #include "settings_reader.h"
 

@@ -1,9 +1,9 @@
 #include "settings_reader.h"
 
-#include "app/topics.h"
 #include "base/suggest.h"
-#include "core/cost.h"
-#include "io/pg.h"
+#include "kafka/topics.h"
+#include "loop/cost.h"
+#include "trail/pg/pg.h"
 
 #include <stdlib.h>
 

@@ -1,8 +1,8 @@
 /*
- * settings_reader.h - settings being read: whatever the source, a value is set by its whole key, and a fault is told with its place.
+ * config/settings_reader.h - settings being read: whatever the source, a value is set by its whole key, and a fault is told with its place.
  */
-#ifndef SETTINGS_READER_H
-#define SETTINGS_READER_H
+#ifndef CONFIG_SETTINGS_READER_H
+#define CONFIG_SETTINGS_READER_H
 
 #include "settings_table.h"
 

@@ -1,10 +1,10 @@
 /*
- * settings_table.h - the table of settings, and what a row says to the reader: where its value goes and what it may be.
+ * config/settings_table.h - the table of settings, and what a row says to the reader: where its value goes and what it may be.
  */
-#ifndef SETTINGS_TABLE_H
-#define SETTINGS_TABLE_H
+#ifndef CONFIG_SETTINGS_TABLE_H
+#define CONFIG_SETTINGS_TABLE_H
 
-#include "app/settings.h"
+#include "config/settings.h"
 
 enum setting_kind {		  /* what the text becomes */
 		    SETTING_TEXT, /* const char * */

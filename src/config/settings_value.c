@@ -1,10 +1,10 @@
 #include "settings_table.h"
 
-#include "app/file.h"
-#include "base/clock.h"
 #include "base/decimal.h"
-#include "core/wire.h"
-#include "io/web.h"
+#include "base/os/clock.h"
+#include "base/os/file.h"
+#include "base/server/web.h"
+#include "model/wire/wire.h"
 
 enum { SHOWN_BYTES = 60 }; /* of a value in a message */
 

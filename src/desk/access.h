@@ -1,5 +1,5 @@
 /*
- * access.h - who may use the desk, and under which name.
+ * desk/access.h - who may use the desk, and under which name.
  */
 #ifndef DESK_ACCESS_H
 #define DESK_ACCESS_H

@@ -1,15 +1,15 @@
 /*
  * desk/desk.c - starts the desk, and leads each request to its page.
- * A request passes io/site.c, access.c, the routes here, visit.c, its page, and template.c.
+ * A request passes base/server/site.c, access.c, the routes here, visit.c, its page, and template.c.
  */
 #include "desk/desk.h"
 
 #include "access.h"
-#include "app/migrate.h"
-#include "app/profiles.h"
+#include "config/profiles.h"
 #include "files.h"
 #include "pool.h"
 #include "queue.h"
+#include "trail/migrate.h"
 
 static const struct route {
 	const char *method, *path;

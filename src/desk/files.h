@@ -1,5 +1,5 @@
 /*
- * files.h - the files of src/desk/pages, which are built into the program.
+ * desk/files.h - the files of src/desk/pages, which are built into the program.
  */
 #ifndef DESK_FILES_H
 #define DESK_FILES_H

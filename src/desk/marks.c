@@ -4,7 +4,7 @@
  */
 #include "sheet.h"
 
-#include "core/form.h"
+#include "loop/form.h"
 
 #include <stdlib.h>
 

@@ -1,10 +1,10 @@
 /*
- * pool.h - the few database connections that the desk's threads share.
+ * desk/pool.h - the few database connections that the desk's threads share.
  */
 #ifndef DESK_POOL_H
 #define DESK_POOL_H
 
-#include "io/pg.h"
+#include "trail/pg/pg.h"
 
 struct pool;
 

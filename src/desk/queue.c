@@ -4,8 +4,8 @@
  */
 #include "queue.h"
 
-#include "base/clock.h"
 #include "base/memory.h"
+#include "base/os/clock.h"
 
 #include <pthread.h>
 

@@ -1,5 +1,5 @@
 /*
- * queue.h - the open cases as one reviewer meets them.
+ * desk/queue.h - the open cases as one reviewer meets them.
  *
  * Only the browser's languages count, and only one batch if the request has the field `batch`.
  * Job numbers are strings of digits.

@@ -3,7 +3,7 @@
  */
 #include "sheet.h"
 
-#include "base/log.h"
+#include "base/os/log.h"
 
 /* Job $1, the draft that its outcome names, and the decision that is pending or holds. */
 #define TEXT_SQL                                                                                   \

@@ -1,10 +1,10 @@
 /*
- * sheet.h - the text of an ended job, with its task and facts, as Case and Sample show it.
+ * desk/sheet.h - the text of an ended job, with its task and facts, as Case and Sample show it.
  */
 #ifndef DESK_SHEET_H
 #define DESK_SHEET_H
 
-#include "core/red_checks.h"
+#include "loop/red_checks.h"
 #include "visit.h"
 
 struct sheet {

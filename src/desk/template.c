@@ -1,7 +1,7 @@
 /*
  * desk/template.c - renders templates. All text from outside is escaped here, and only here.
  */
-#include "desk/template.h"
+#include "template.h"
 
 #include "files.h"
 

@@ -4,10 +4,10 @@
 #include "visit.h"
 
 #include "access.h"
-#include "base/log.h"
-#include "desk/template.h"
+#include "base/os/log.h"
 #include "pool.h"
 #include "queue.h"
+#include "template.h"
 
 #include <ctype.h>
 #include <stdlib.h>

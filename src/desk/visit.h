@@ -1,5 +1,5 @@
 /*
- * visit.h - one request of a known reviewer, as the code of a page sees it.
+ * desk/visit.h - one request of a known reviewer, as the code of a page sees it.
  *
  * A page asks the database, writes its data, and ends with visit_page() or visit_go(). After a
  * database error every later question gives NULL, and the reviewer gets an error page instead of
@@ -8,10 +8,10 @@
 #ifndef DESK_VISIT_H
 #define DESK_VISIT_H
 
-#include "app/ask.h"
-#include "core/job.h"
+#include "base/server/site.h"
 #include "desk/desk.h"
-#include "io/site.h"
+#include "loop/job.h"
+#include "trail/ask.h"
 
 enum { PAGE_BYTES_MAX = 64 << 20, VERSION_BYTES = 6 };
 

@@ -5,7 +5,7 @@
 #include "visit.h"
 
 #include "base/text.h"
-#include "core/locale.h"
+#include "check/text/locale.h"
 
 #include <stdlib.h>
 

@@ -1,6 +1,6 @@
-#include "kafka.h"
-#include "base/clock.h"
-#include "base/log.h"
+#include "client.h"
+#include "base/os/clock.h"
+#include "base/os/log.h"
 
 #include <sys/eventfd.h>
 #include <unistd.h>

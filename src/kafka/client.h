@@ -1,12 +1,12 @@
 /*
- * kafka.h - what the consumer and the producer share: configuration, the logs of librdkafka, and its wake-ups.
+ * kafka/client.h - what the consumer and the producer share: configuration, the logs of librdkafka, and its wake-ups.
  */
-#ifndef IO_KAFKA_H
-#define IO_KAFKA_H
+#ifndef KAFKA_CLIENT_H
+#define KAFKA_CLIENT_H
 
 #include "base/err.h"
-#include "io/consumer.h"
-#include "io/reactor.h"
+#include "base/os/reactor.h"
+#include "kafka/consumer.h"
 
 #include <librdkafka/rdkafka.h>
 

@@ -1,8 +1,8 @@
+#include "kafka/cluster.h"
 #include "base/buf.h"
-#include "base/clock.h"
 #include "base/memory.h"
-#include "io/cluster.h"
-#include "kafka.h"
+#include "base/os/clock.h"
+#include "client.h"
 
 #include <poll.h>
 #include <stdatomic.h>

@@ -7,9 +7,9 @@
  * read one record; PostgreSQL takes it once. The reader belongs to no group, so it needs no pause:
  * when nobody polls it, its queue fills up and it stops fetching.
  */
-#include "base/log.h"
 #include "base/memory.h"
-#include "kafka.h"
+#include "base/os/log.h"
+#include "client.h"
 
 #include <sys/param.h>
 

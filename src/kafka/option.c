@@ -1,5 +1,5 @@
-#include "io/kafka_option.h"
-#include "kafka.h"
+#include "kafka/option.h"
+#include "client.h"
 
 #include <strings.h>
 

@@ -1,7 +1,7 @@
-#include "io/producer.h"
-#include "base/log.h"
+#include "kafka/producer.h"
 #include "base/memory.h"
-#include "kafka.h"
+#include "base/os/log.h"
+#include "client.h"
 
 #include <pthread.h>
 

@@ -1,7 +1,7 @@
-#include "app/topics.h"
+#include "kafka/topics.h"
 
-#include "core/decision.h"
-#include "core/event.h"
+#include "loop/decision.h"
+#include "loop/event.h"
 
 #define DAY_MS (24LL * 3600 * 1000)
 

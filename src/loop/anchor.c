@@ -1,4 +1,4 @@
-#include "core/anchor.h"
+#include "loop/anchor.h"
 
 #include "base/text.h"
 

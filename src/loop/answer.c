@@ -2,12 +2,12 @@
  * answer.c - takes a draft or edits out of a reply: from a JSON object, or from between marks.
  * It looks only at signs that the prompt agreed on, never at the words.
  */
-#include "core/answer.h"
+#include "loop/answer.h"
 
 #include "base/text.h"
-#include "core/prompt.h"
-#include "core/thought.h"
-#include "core/unwrap.h"
+#include "loop/prompt.h"
+#include "loop/unwrap.h"
+#include "reasoning.h"
 
 static const struct str FIELD_GAP = STR("\n\n"), NO_TEXT = {NULL, 0};
 

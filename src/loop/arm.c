@@ -1,4 +1,4 @@
-#include "core/arm.h"
+#include "loop/arm.h"
 
 #include "base/digest.h"
 

@@ -2,10 +2,10 @@
  * Recomputes the seals and the hash chain of one job from its stored rows.
  * Each link starts from the stored hash before it, so a changed row is the only one named.
  */
-#include "core/audit.h"
+#include "loop/audit.h"
 
-#include "core/decision.h"
-#include "core/event.h"
+#include "loop/decision.h"
+#include "loop/event.h"
 
 static const char CHANGED[] = "the row was changed or added";
 static const char DELETED[] = "the row was deleted";

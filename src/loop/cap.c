@@ -2,10 +2,10 @@
  * Sizes a call's output cap: the profile's tokens for the text, plus room for reasoning.
  * Also names the setting to raise when a cap ends a job.
  */
-#include "core/cap.h"
+#include "loop/cap.h"
 
-#include "core/cost.h"
-#include "role_time.h"
+#include "loop/cost.h"
+#include "loop/role_time.h"
 
 #include <sys/param.h>
 

@@ -4,9 +4,9 @@
  */
 #include "charge.h"
 
-#include "core/cap.h"
-#include "core/cost.h"
-#include "core/prompt.h"
+#include "loop/cap.h"
+#include "loop/cost.h"
+#include "loop/prompt.h"
 
 /* Fits the call to these tokens and this money as far as it can shrink, and sets its reserves. */
 static void reserve(const struct history *h, int64_t at_ms, int64_t tokens, int64_t micro_usd,

@@ -1,12 +1,12 @@
 /*
- * charge.h - what a call may cost, and what was spent: tokens and money, into the job's history.
+ * loop/charge.h - what a call may cost, and what was spent: tokens and money, into the job's history.
  *
  * An attempt that may have been billed without an answer is charged at its call's reserve, in tokens_in.
  */
-#ifndef CHARGE_H
-#define CHARGE_H
+#ifndef LOOP_CHARGE_H
+#define LOOP_CHARGE_H
 
-#include "core/history.h"
+#include "loop/history.h"
 
 /* Completes a call before it is opened or reopened: its model unless given, its output cap and its
  * reserves. The job can do without a second candidate or a comparison. Such a call also holds back

@@ -1,6 +1,6 @@
-#include "core/compare.h"
+#include "loop/compare.h"
 
-#include "core/unwrap.h"
+#include "loop/unwrap.h"
 
 bool comparison_read(struct arena *a, struct str reply, const struct call_key *key,
 		     struct comparison *out)

@@ -2,11 +2,11 @@
  * content.c - reads values as exports write them, and hashes what a job says.
  * Two messages with one hash ask for the same text.
  */
-#include "core/content.h"
+#include "loop/content.h"
 
 #include "base/text.h"
-#include "core/job.h"
-#include "core/locale.h"
+#include "check/text/locale.h"
+#include "loop/job.h"
 
 #include <ctype.h>
 #include <stdlib.h>

@@ -2,7 +2,7 @@
  * Prices a call by its date and the length of its prompt.
  * Computes the worst case that is reserved before a call is sent.
  */
-#include "core/cost.h"
+#include "loop/cost.h"
 
 #include <sys/param.h>
 

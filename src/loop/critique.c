@@ -1,11 +1,11 @@
 /*
- * critique.c - reads a critic's reply by the rules of core/critique.h.
+ * critique.c - reads a critic's reply by the rules of loop/critique.h.
  * It also tells whether two critiques say the same.
  */
-#include "core/critique.h"
-#include "core/anchor.h"
-#include "core/similarity.h"
-#include "core/thought.h"
+#include "loop/critique.h"
+#include "check/text/similarity.h"
+#include "loop/anchor.h"
+#include "reasoning.h"
 
 #include "base/text.h"
 

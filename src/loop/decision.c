@@ -2,11 +2,11 @@
  * Reads a decision from its topic, checks the text of an edit, and makes the events that end a
  * case. The events need only stored rows, so a case can end even if its job is unreadable.
  */
-#include "core/decision.h"
+#include "loop/decision.h"
 
-#include "base/clock.h"
-#include "core/event.h"
-#include "core/red_checks.h"
+#include "base/os/clock.h"
+#include "loop/event.h"
+#include "loop/red_checks.h"
 
 const char *const case_end_names[N_CASE_ENDS + 1] = {"approve",	  "edit",    "reject",
 						     "back",	  "expired", "superseded",

@@ -2,10 +2,10 @@
  * edit.c - turns issues into numbered places, and puts the refiner's words into these places.
  * Read it from the top: the places, the splice, the reply.
  */
-#include "core/edit.h"
+#include "loop/edit.h"
 
 #include "base/text.h"
-#include "core/anchor.h"
+#include "loop/anchor.h"
 
 #include <stdlib.h>
 #include <sys/param.h>

@@ -1,7 +1,7 @@
-#include "core/event.h"
+#include "loop/event.h"
 
-#include "base/clock.h"
-#include "core/similarity.h"
+#include "base/os/clock.h"
+#include "check/text/similarity.h"
 
 /* RFC 9562 UUIDv5 name space of our events: made once, at random. */
 static const uint8_t space[UUID_BYTES] = {0x5b, 0x0c, 0x1e, 0x7a, 0x93, 0xd4, 0x4c, 0x8f,

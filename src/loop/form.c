@@ -2,7 +2,7 @@
  * form.c - the key of a call, and the JSON Schema of each kind of reply.
  * form_words.c says the same in words.
  */
-#include "core/form.h"
+#include "loop/form.h"
 
 #define COUNT(array) ((int)(sizeof(array) / sizeof(*(array))))
 

@@ -2,7 +2,7 @@
  * form_words.c - explains the form of a reply to the model, in English or Japanese.
  * These words end the system message. No template can change them or leave them out.
  */
-#include "core/form.h"
+#include "loop/form.h"
 
 #define SAY(english, japanese) buf_puts(out, language == LANG_JA ? (japanese) : (english))
 #define ANY_TEXT "\"" FORM_PLACEHOLDER "\""
@@ -71,7 +71,7 @@ static void say_key(enum language language, struct buf *out)
 	SAY("- key: the key in the last line of the request.\n", "- key: 依頼の最終行にある鍵。\n");
 }
 
-/* The rule of core/entity.h depends on the second sentence. */
+/* The rule of loop/protected.h depends on the second sentence. */
 static void say_suggestion(enum language language, struct buf *out)
 {
 	SAY("say what to write instead, so that another writer need not ask. Name each number, "

@@ -2,10 +2,10 @@
  * given.c - reads the draft and the issues that come with a job.
  * It turns them into what the loop would otherwise get from the generator and the critic.
  */
-#include "core/given.h"
+#include "given.h"
 
-#include "core/anchor.h"
-#include "core/content.h"
+#include "loop/anchor.h"
+#include "loop/content.h"
 
 enum { SEVERITY = 5 }; /* at or over every threshold */
 

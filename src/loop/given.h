@@ -1,5 +1,5 @@
 /*
- * core/given.h - the draft and the issues that come with a job.
+ * loop/given.h - the draft and the issues that come with a job.
  *
  * Such a draft takes the place of the generator's. It is checked and judged like any other, and it
  * is no source of facts. Its issues are fixed before the critic is asked. They stay in the prompts
@@ -7,10 +7,10 @@
  *
  * After the verdict `back` only the last issue is open: it is the reviewer's note.
  */
-#ifndef CORE_GIVEN_H
-#define CORE_GIVEN_H
+#ifndef LOOP_GIVEN_H
+#define LOOP_GIVEN_H
 
-#include "core/step.h"
+#include "loop/step.h"
 
 enum { GIVEN_ISSUES_MAX = 20 }; /* from the sender; each later round adds one */
 

@@ -1,4 +1,4 @@
-#include "core/ground.h"
+#include "ground.h"
 
 #include "base/text.h"
 

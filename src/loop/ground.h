@@ -1,11 +1,11 @@
 /*
- * core/ground.h - what tools found in the drafts of a job: an examination is one run of one tool over one draft. Each draft is examined
+ * loop/ground.h - what tools found in the drafts of a job: an examination is one run of one tool over one draft. Each draft is examined
  * by each tool of the profile, in their order, before anybody judges it.
  */
-#ifndef CORE_GROUND_H
-#define CORE_GROUND_H
+#ifndef LOOP_GROUND_H
+#define LOOP_GROUND_H
 
-#include "core/history.h"
+#include "loop/history.h"
 
 /* The examinations of a draft: by the first @n tools of the profile. */
 const struct critique *ground_of(const struct history *, int draft_no, int *n);

@@ -2,14 +2,14 @@
  * history.c - keeps the drafts and critiques of a job, runs the checks on each draft, and tells
  * which draft is the best and which issues are to be fixed.
  */
-#include "core/history.h"
+#include "loop/history.h"
 
-#include "core/facts.h"
-#include "core/ground.h"
+#include "check/entity/facts.h"
+#include "ground.h"
 
 #include "base/text.h"
-#include "core/anchor.h"
-#include "core/given.h"
+#include "given.h"
+#include "loop/anchor.h"
 
 /* ---- drafts ---- */
 

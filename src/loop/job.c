@@ -2,15 +2,15 @@
  * job.c - reads a message into a job, and joins the job with its profile.
  * submit and the worker both use it, so they refuse the same jobs.
  */
-#include "core/job.h"
+#include "loop/job.h"
 
-#include "base/clock.h"
+#include "base/os/clock.h"
 #include "base/suggest.h"
 #include "base/text.h"
-#include "core/content.h"
-#include "core/given.h"
-#include "core/locale.h"
-#include "core/stakes.h"
+#include "check/text/locale.h"
+#include "given.h"
+#include "loop/content.h"
+#include "loop/stakes.h"
 
 #include <inttypes.h>
 

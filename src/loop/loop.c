@@ -9,17 +9,17 @@
  * Every call passes guard() first. A reply with a defect is asked for once more, by ask_again().
  * A call that brings nothing even then goes to in_vain().
  */
-#include "core/loop.h"
+#include "loop/loop.h"
 
 #include "charge.h"
-#include "core/anchor.h"
-#include "core/cap.h"
-#include "core/compare.h"
-#include "core/edit.h"
-#include "core/facts.h"
-#include "core/given.h"
-#include "core/ground.h"
-#include "role_time.h"
+#include "check/entity/facts.h"
+#include "given.h"
+#include "ground.h"
+#include "loop/anchor.h"
+#include "loop/cap.h"
+#include "loop/compare.h"
+#include "loop/edit.h"
+#include "loop/role_time.h"
 #include "stuck.h"
 
 struct loop {

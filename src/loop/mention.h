@@ -1,12 +1,12 @@
 /*
- * mention.h - the places where a text mentions an entity or the value of a variable.
+ * loop/mention.h - the places where a text mentions an entity or the value of a variable.
  * Everything lives in the arena given.
  */
-#ifndef CORE_ENTITY_MENTION_H
-#define CORE_ENTITY_MENTION_H
+#ifndef LOOP_MENTION_H
+#define LOOP_MENTION_H
 
-#include "core/entity_read.h"
-#include "core/job.h"
+#include "check/entity/read.h"
+#include "loop/job.h"
 
 struct mention {
 	uint64_t key;	       /* equal for all spellings */

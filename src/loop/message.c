@@ -1,4 +1,4 @@
-#include "core/message.h"
+#include "loop/message.h"
 
 #include "base/text.h"
 

@@ -2,10 +2,10 @@
  * prompt.c - writes the messages of a call from a template, the job and its history.
  * First come the variables, then what the program adds, then the templates.
  */
-#include "core/prompt.h"
+#include "loop/prompt.h"
 
-#include "core/edit.h"
-#include "core/ground.h"
+#include "ground.h"
+#include "loop/edit.h"
 
 #include <inttypes.h>
 
@@ -369,7 +369,7 @@ static void put_rules(struct rendering *r)
 	buf_puts(r->out, "\n\n");
 }
 
-/* The templates ask for plain English or Japanese. The name needs no fence: see core/locale.h. */
+/* The templates ask for plain English or Japanese. The name needs no fence: see check/text/locale.h. */
 static void put_language(struct rendering *r)
 {
 	const struct str name = r->job->language_name;

@@ -1,11 +1,11 @@
 /*
- * Decides whether a fix lost a protected entity. core/entity.h states the rule.
+ * Decides whether a fix lost a protected entity. loop/protected.h states the rule.
  * It reads the whole drafts only if the entities around the changes differ.
  */
 #include "mention.h"
 
 #include "base/text.h"
-#include "core/entity.h"
+#include "loop/protected.h"
 
 #include <ctype.h>
 

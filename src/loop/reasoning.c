@@ -1,4 +1,4 @@
-#include "core/thought.h"
+#include "reasoning.h"
 
 #include <string.h>
 #include <strings.h>

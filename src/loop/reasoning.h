@@ -1,11 +1,11 @@
 /*
- * core/thought.h - what a model thought aloud before it answered. It is no part of its reply: what stands in it is not looked at.
+ * loop/reasoning.h - what a model thought aloud before it answered. It is no part of its reply: what stands in it is not looked at.
  *
  * A model marks its thinking, `<think>` to `</think>` or the like (thought.c has the marks), and its server should take it away. Many do not,
  * and some chat templates put the first mark into the prompt: then the reply begins amid a thought, and only the last mark tells.
  */
-#ifndef CORE_THOUGHT_H
-#define CORE_THOUGHT_H
+#ifndef LOOP_REASONING_H
+#define LOOP_REASONING_H
 
 #include "base/str.h"
 

@@ -2,9 +2,9 @@
  * Runs the loop's checks on a text that a person reads or writes.
  * Turns each red result into places and a sentence for readers.
  */
-#include "core/red_checks.h"
+#include "loop/red_checks.h"
 
-#include "core/history.h"
+#include "loop/history.h"
 
 static void find_places(struct arena *a, const struct job *job, const struct draft *d,
 			const struct check_result *r, int64_t *work, struct red_check *out)

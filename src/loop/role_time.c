@@ -1,4 +1,4 @@
-#include "role_time.h"
+#include "loop/role_time.h"
 
 /* 0: the profile names none. */
 static int64_t named_ms(const struct profile *p, const struct limits *job, enum role role)

@@ -2,10 +2,10 @@
  * Describes the tables of the trail, and hashes their rows.
  * The worker and `draftmill verify` both go through these functions.
  */
-#include "core/row.h"
+#include "loop/row.h"
 
-#include "core/content.h"
-#include "core/job.h"
+#include "loop/content.h"
+#include "loop/job.h"
 
 #include <stdio.h>
 

@@ -1,8 +1,8 @@
-#include "core/stakes.h"
+#include "loop/stakes.h"
 
+#include "base/regex.h"
 #include "base/text.h"
-#include "core/regex.h"
-#include "member.h"
+#include "config/member.h"
 
 enum { BOUND_BYTES_MAX = 100, VALUE_BYTES_MAX = 200, VALUES_MAX = 100 };
 enum { WORK_MAX = CHECK_WORK_MAX / 4 }; /* of the patterns of one job */

@@ -1,7 +1,7 @@
-#include "core/step.h"
+#include "loop/step.h"
 
 #include "base/json.h"
-#include "core/loop.h"
+#include "loop/loop.h"
 
 #define X(name) #name,
 static const char *const fact_names[] = {FACTS(X) NULL};

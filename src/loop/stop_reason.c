@@ -1,4 +1,4 @@
-#include "core/outcome.h"
+#include "loop/stop_reason.h"
 
 #define X(name, ...) #name,
 const char *const outcome_names[] = {OUTCOMES(X) NULL};

@@ -1,10 +1,10 @@
 /*
- * stuck.h - tells when the loop gets nowhere.
+ * loop/stuck.h - tells when the loop gets nowhere.
  */
-#ifndef STUCK_H
-#define STUCK_H
+#ifndef LOOP_STUCK_H
+#define LOOP_STUCK_H
 
-#include "core/history.h"
+#include "loop/history.h"
 
 /* Whether a fix brought back an earlier draft, apart from white space and Unicode form. */
 bool stuck_draft(const struct history *, const struct draft *fixed);

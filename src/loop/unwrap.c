@@ -1,5 +1,5 @@
-#include "core/unwrap.h"
-#include "core/thought.h"
+#include "loop/unwrap.h"
+#include "reasoning.h"
 
 #include "base/text.h"
 

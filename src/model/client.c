@@ -1,7 +1,7 @@
-#include "base/clock.h"
 #include "base/memory.h"
+#include "base/os/clock.h"
 #include "base/text.h"
-#include "model_endpoint.h"
+#include "endpoint.h"
 
 #include <curl/curl.h>
 #include <limits.h>

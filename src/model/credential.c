@@ -1,11 +1,11 @@
-#include "app/credential.h"
+#include "model/credential.h"
 
-#include "app/file.h"
-#include "base/clock.h"
 #include "base/json.h"
-#include "base/log.h"
 #include "base/memory.h"
-#include "io/child.h"
+#include "base/os/child.h"
+#include "base/os/clock.h"
+#include "base/os/file.h"
+#include "base/os/log.h"
 
 #include <stdlib.h>
 #include <string.h>

@@ -1,4 +1,4 @@
-#include "model_endpoint.h"
+#include "endpoint.h"
 
 #include "base/memory.h"
 

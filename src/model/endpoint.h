@@ -1,8 +1,8 @@
-/* model_endpoint.h - how a provider is reached, as options of a libcurl handle; private to io/model.h's port. */
-#ifndef IO_MODEL_ENDPOINT_H
-#define IO_MODEL_ENDPOINT_H
+/* model/endpoint.h - how a provider is reached, as options of a libcurl handle; private to model/client.h's port. */
+#ifndef MODEL_ENDPOINT_H
+#define MODEL_ENDPOINT_H
 
-#include "io/model.h"
+#include "model/client.h"
 
 #include <curl/curl.h>
 

@@ -1,11 +1,11 @@
 /*
- * app/limit.c - gives slots to the calls of one model.
+ * model/limit.c - gives slots to the calls of one model.
  * Two token buckets keep its rates, and a counter keeps its concurrency.
  */
-#include "app/limit.h"
+#include "model/limit.h"
 
-#include "base/clock.h"
 #include "base/memory.h"
+#include "base/os/clock.h"
 
 #include <sys/queue.h>
 

@@ -1,14 +1,14 @@
 /*
- * app/probe.c - writes a probe, reads how a request ended, and names the setting at fault.
+ * model/probe.c - writes a probe, reads how a request ended, and names the setting at fault.
  * run_health.c and preflight_models.c decide when a probe is sent.
  */
-#include "app/probe.h"
+#include "model/probe.h"
 
-#include "base/clock.h"
+#include "base/os/clock.h"
 #include "base/text.h"
-#include "core/cost.h"
-#include "core/form.h"
-#include "core/prompt.h"
+#include "loop/cost.h"
+#include "loop/form.h"
+#include "loop/prompt.h"
 
 /* Some servers accept the mode json_object only if the prompt has the word JSON. */
 #define PROBE_SYSTEM "This is a connection test. Reply as briefly as you can."

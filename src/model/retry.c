@@ -1,10 +1,10 @@
 /*
- * app/retry.c - sorts failures by whose fault they can be, and computes the waits after them.
+ * model/retry.c - sorts failures by whose fault they can be, and computes the waits after them.
  * It keeps no state.
  */
-#include "app/retry.h"
+#include "model/retry.h"
 
-#include "app/speedup.h"
+#include "base/os/speedup.h"
 
 enum {
 	WAIT_FIRST_MS = 500,

@@ -1,6 +1,6 @@
-#include "app/ask.h"
+#include "trail/ask.h"
 
-#include "core/row.h"
+#include "loop/row.h"
 
 enum status ask(struct pg *pg, const char *sql, const char *const *param, int n_param,
 		struct json **out, struct err *err)

@@ -1,7 +1,7 @@
-#include "app/migrate.h"
+#include "trail/migrate.h"
 
 #include "base/embed.h"
-#include "core/outcome.h"
+#include "loop/stop_reason.h"
 
 #include <stdio.h>
 

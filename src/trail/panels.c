@@ -1,8 +1,8 @@
 /* Turns the rows of the panel views into tables and sentences. Each English text in this file
  * needs its entry in the desk's words.json. */
-#include "app/panels.h"
+#include "trail/panels.h"
 
-#include "app/ask.h"
+#include "trail/ask.h"
 
 #include <math.h>
 #include <stdio.h>

@@ -1,10 +1,10 @@
 /*
- * app/profile_store.c - stores and loads profile versions for commands.
- * Workers do both through io/trail.h, without blocking.
+ * trail/profile_store.c - stores and loads profile versions for commands.
+ * Workers do both through trail/trail.h, without blocking.
  */
-#include "app/profile_store.h"
+#include "trail/profile_store.h"
 
-#include "app/profiles.h"
+#include "config/profiles.h"
 
 enum status profile_store(struct pg *pg, const struct profile *profile, struct err *err)
 {

@@ -1,9 +1,9 @@
-#include "trail_sql.h"
+#include "statements.h"
 
 #include "base/memory.h"
 
-#include "io/pg_row.h"
-#include "io/trail.h"
+#include "trail/pg/row.h"
+#include "trail/trail.h"
 
 /* clang-format off */
 static const struct table profile_table = TABLE("profile",

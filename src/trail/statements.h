@@ -1,13 +1,13 @@
 /*
- * trail_sql.h - the statements of a batch. Rows are collected for each; sent, all rows of one statement go as arrays in one
+ * trail/statements.h - the statements of a batch. Rows are collected for each; sent, all rows of one statement go as arrays in one
  * execution, and the statements go in the order below. All workers take their locks in this order, and within a statement in
  * the order of the rows, so they cannot deadlock.
  */
-#ifndef TRAIL_SQL_H
-#define TRAIL_SQL_H
+#ifndef TRAIL_STATEMENTS_H
+#define TRAIL_STATEMENTS_H
 
-#include "core/row.h"
-#include "io/pg.h"
+#include "loop/row.h"
+#include "trail/pg/pg.h"
 
 enum statement {
 	FENCE,	       /* no rows */

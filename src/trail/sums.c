@@ -1,10 +1,10 @@
 /* Calls add_to_sums() in the background for as long as the database says that it is due. */
-#include "io/sums.h"
+#include "sums.h"
 
-#include "base/clock.h"
-#include "base/log.h"
 #include "base/memory.h"
-#include "io/pg.h"
+#include "base/os/clock.h"
+#include "base/os/log.h"
+#include "trail/pg/pg.h"
 
 enum { PAUSE_AFTER_FAILURE_MS = 60000 };
 

@@ -1,13 +1,13 @@
 /*
- * io/sums.h - keeps the sums by day up to date, which make reports quick.
+ * trail/sums.h - keeps the sums by day up to date, which make reports quick.
  *
  * It has a connection of its own, opened when it is first needed, so it never delays a heartbeat
  * or a commit. A failure is logged and loses nothing: the jobs stay queued.
  */
-#ifndef IO_SUMS_H
-#define IO_SUMS_H
+#ifndef TRAIL_SUMS_H
+#define TRAIL_SUMS_H
 
-#include "io/reactor.h"
+#include "base/os/reactor.h"
 
 struct sums;
 

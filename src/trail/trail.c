@@ -8,18 +8,18 @@
  *
  * Events sent and marks need no commit of their own: they ride with the next batch, and make one only after 100 ms.
  */
-#include "io/trail.h"
+#include "trail/trail.h"
 
 #include <stdio.h>
 #include <stdlib.h>
 #include <sys/queue.h>
 
 #include "base/arena.h"
-#include "base/clock.h"
-#include "base/log.h"
 #include "base/memory.h"
-#include "core/profile.h"
-#include "trail_sql.h"
+#include "base/os/clock.h"
+#include "base/os/log.h"
+#include "loop/profile.h"
+#include "statements.h"
 
 enum { BATCH_WRITES = 512, BATCH_BYTES = 16 << 20 };
 enum { PAUSE_MIN_MS = 50, PAUSE_MAX_MS = 2000, RIDE_MS = 100 };

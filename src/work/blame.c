@@ -1,12 +1,12 @@
 /*
- * app/blame.c - notes the current message or job in a mapped file, and reads dead workers' notes.
+ * work/blame.c - notes the current message or job in a mapped file, and reads dead workers' notes.
  * All access goes through the descriptor of the checked state directory.
  */
-#include "app/blame.h"
+#include "blame.h"
 
-#include "app/state_dir.h"
-#include "base/clock.h"
 #include "base/memory.h"
+#include "base/os/clock.h"
+#include "work/state_dir.h"
 
 #include <dirent.h>
 #include <errno.h>

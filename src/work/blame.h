@@ -1,15 +1,15 @@
 /*
- * app/blame.h - who was in hand when a worker crashed. Before a message is parsed or a job is stepped, its name is written into a mapped file,
+ * work/blame.h - who was in hand when a worker crashed. Before a message is parsed or a job is stepped, its name is written into a mapped file,
  * and cleared after; so a crash in between leaves the name, and a kill during a slow call leaves nothing.
  *
  * One file a worker, "blame.PID.BIRTH" in the state directory, locked while its worker lives: a file that can be locked belongs to the dead.
  */
-#ifndef APP_BLAME_H
-#define APP_BLAME_H
+#ifndef WORK_BLAME_H
+#define WORK_BLAME_H
 
 #include "base/err.h"
-#include "core/message.h"
-#include "io/fleet.h"
+#include "loop/message.h"
+#include "trail/fleet/fleet.h"
 
 struct blame;
 

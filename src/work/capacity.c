@@ -1,8 +1,8 @@
 /*
- * app/room.c - counts the free memory of a worker. When it is full, some spare memory is left for
+ * work/capacity.c - counts the free memory of a worker. When it is full, some spare memory is left for
  * small batches, and some more for jobs that are only read and parked.
  */
-#include "app/room.h"
+#include "capacity.h"
 
 #include <sys/param.h>
 

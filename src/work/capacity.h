@@ -1,12 +1,12 @@
 /*
- * app/room.h - how much more a worker's memory takes, in jobs and in bytes.
+ * work/capacity.h - how much more a worker's memory takes, in jobs and in bytes.
  */
-#ifndef APP_ROOM_H
-#define APP_ROOM_H
+#ifndef WORK_CAPACITY_H
+#define WORK_CAPACITY_H
 
-#include "app/cases.h"
-#include "app/publish.h"
-#include "app/run.h"
+#include "cases.h"
+#include "publish.h"
+#include "work/run/run.h"
 
 struct holders { /* of memory; all borrowed */
 	const struct settings *settings;

@@ -7,16 +7,16 @@
  * The first function locks the jobs, so nothing changes between loading and the commit. After a
  * failure or a crash the whole transaction is repeated.
  */
-#include "app/cases.h"
+#include "cases.h"
 
-#include "app/failpoint.h"
-#include "app/round.h"
-#include "base/clock.h"
 #include "base/embed.h"
-#include "base/log.h"
 #include "base/memory.h"
-#include "core/decision.h"
-#include "io/pg_row.h"
+#include "base/os/clock.h"
+#include "base/os/failpoint.h"
+#include "base/os/log.h"
+#include "loop/decision.h"
+#include "round.h"
+#include "trail/pg/row.h"
 
 #include <sys/queue.h>
 

@@ -1,15 +1,15 @@
 /*
- * app/cases.h - the worker's part in a case. It stores the decisions that come by the topic, lets
+ * work/cases.h - the worker's part in a case. It stores the decisions that come by the topic, lets
  * decisions hold when their undo time is over, and makes the events of each case that ends.
  *
  * It has a connection of its own, so a reviewer's open transaction delays no job and no heartbeat.
  */
-#ifndef APP_CASES_H
-#define APP_CASES_H
+#ifndef WORK_CASES_H
+#define WORK_CASES_H
 
-#include "app/blame.h"
-#include "app/publish.h"
-#include "app/run.h"
+#include "blame.h"
+#include "publish.h"
+#include "work/run/run.h"
 
 struct cases;
 

@@ -1,8 +1,8 @@
-#include "app/drain.h"
+#include "drain.h"
 
-#include "app/topics.h"
-#include "base/log.h"
-#include "io/pg.h"
+#include "base/os/log.h"
+#include "kafka/topics.h"
+#include "trail/pg/pg.h"
 
 #include <stdio.h>
 

@@ -1,11 +1,11 @@
 /*
- * app/drain.h - what `work --drain` has to see done: all records that the job topics have when it starts.
+ * work/drain.h - what `work --drain` has to see done: all records that the job topics have when it starts.
  */
-#ifndef APP_DRAIN_H
-#define APP_DRAIN_H
+#ifndef WORK_DRAIN_H
+#define WORK_DRAIN_H
 
-#include "app/settings.h"
-#include "io/cluster.h"
+#include "config/settings.h"
+#include "kafka/cluster.h"
 
 /* The ends of all partitions, in @a. A mark of a topic that was deleted and made anew since is lowered to the partition's beginning, so
  * that it says nothing of records that nobody has read. Waits for broker and database. */

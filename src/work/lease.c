@@ -1,7 +1,7 @@
-#include "app/lease.h"
+#include "lease.h"
 
-#include "base/clock.h"
-#include "base/log.h"
+#include "base/os/clock.h"
+#include "base/os/log.h"
 
 #include <signal.h>
 #include <stdatomic.h>

@@ -1,9 +1,9 @@
 /*
- * app/lease.h - a worker that slept past its lease is taken for dead: others go on with its jobs, and it must not act again. A stop by signal shows
+ * work/lease.h - a worker that slept past its lease is taken for dead: others go on with its jobs, and it must not act again. A stop by signal shows
  * when the process is continued, before any other code of ours runs; a machine that was paused shows as a wake that comes late.
  */
-#ifndef APP_LEASE_H
-#define APP_LEASE_H
+#ifndef WORK_LEASE_H
+#define WORK_LEASE_H
 
 #include <stdint.h>
 

@@ -1,4 +1,4 @@
-#include "app/marks.h"
+#include "offsets.h"
 
 #include "base/memory.h"
 

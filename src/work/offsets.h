@@ -1,9 +1,9 @@
 /*
- * app/marks.h - how far intake has come, by partition: all records under a mark are settled (a job, a duplicate or a dead letter
+ * work/offsets.h - how far intake has come, by partition: all records under a mark are settled (a job, a duplicate or a dead letter
  * in PostgreSQL). Records settle in any order; a mark is raised over the settled ones at its front only.
  */
-#ifndef APP_MARKS_H
-#define APP_MARKS_H
+#ifndef WORK_OFFSETS_H
+#define WORK_OFFSETS_H
 
 #include "base/str.h"
 

@@ -1,15 +1,15 @@
-#include "app/preflight.h"
+#include "work/preflight.h"
 
-#include "app/migrate.h"
-#include "app/sample.h"
-#include "app/sandbox.h"
-#include "app/topics.h"
-#include "base/log.h"
+#include "base/os/log.h"
 #include "base/suggest.h"
-#include "core/job.h"
-#include "core/row.h"
-#include "core/stakes.h"
-#include "io/producer.h"
+#include "config/sample.h"
+#include "kafka/producer.h"
+#include "kafka/topics.h"
+#include "loop/job.h"
+#include "loop/row.h"
+#include "loop/stakes.h"
+#include "trail/migrate.h"
+#include "work/sandbox/sandbox.h"
 
 enum { BROKER_TIMEOUT_MS = 5000 };
 

@@ -1,12 +1,12 @@
 /*
- * app/preflight_models.c - checks the keys that the profiles need, and probes their models.
+ * work/preflight_models.c - checks the keys that the profiles need, and probes their models.
  * Probes go one after the other, because a small server would let them wait for each other.
  */
-#include "app/preflight.h"
+#include "work/preflight.h"
 
-#include "app/probe.h"
 #include "base/memory.h"
-#include "core/cap.h"
+#include "loop/cap.h"
+#include "model/probe.h"
 
 enum { FLEX_PROBE_MS = 10000 }; /* a model without the tier says so at once */
 

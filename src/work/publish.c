@@ -1,11 +1,11 @@
-#include "app/publish.h"
+#include "publish.h"
 
-#include "base/clock.h"
 #include "base/json.h"
-#include "base/log.h"
 #include "base/memory.h"
-#include "core/event.h"
-#include "io/producer.h"
+#include "base/os/clock.h"
+#include "base/os/log.h"
+#include "kafka/producer.h"
+#include "loop/event.h"
 
 #include <search.h>
 #include <sys/queue.h>

@@ -1,13 +1,13 @@
 /*
- * app/publish.h - events on their way to Kafka: committed rows of the outbox, sent until the broker has them. At least once on the wire, once
+ * work/publish.h - events on their way to Kafka: committed rows of the outbox, sent until the broker has them. At least once on the wire, once
  * by event_id: after a crash whoever takes the row over sends it again.
  */
-#ifndef APP_PUBLISH_H
-#define APP_PUBLISH_H
+#ifndef WORK_PUBLISH_H
+#define WORK_PUBLISH_H
 
-#include "app/metrics.h"
-#include "core/row.h"
-#include "io/trail.h"
+#include "loop/row.h"
+#include "trail/trail.h"
+#include "work/watch/metrics.h"
 
 struct publisher;
 

@@ -2,9 +2,9 @@
  * round.c - makes the next round of a job that a reviewer has sent back.
  * The transaction that settles the decision stores it, so it is never lost or doubled.
  */
-#include "app/round.h"
+#include "round.h"
 
-#include "app/submit.h"
+#include "cmd/submit/submit.h"
 
 #include <stdlib.h>
 

@@ -1,15 +1,15 @@
 /*
- * app/round.h - the round that follows the verdict `back`.
+ * work/round.h - the round that follows the verdict `back`.
  *
  * A round is a row of the table job, with a number, a chain and limits of its own. It has the
  * identity, batch and profile version of its parent. Its message is the parent's, with the shown
- * text as `draft` and the reviewer's note as the last of its `issues` (core/given.h). It is stored
+ * text as `draft` and the reviewer's note as the last of its `issues` (loop/given.h). It is stored
  * without a step; the worker that adopts it makes the first one.
  */
-#ifndef APP_ROUND_H
-#define APP_ROUND_H
+#ifndef WORK_ROUND_H
+#define WORK_ROUND_H
 
-#include "core/decision.h"
+#include "loop/decision.h"
 
 struct round {
 	struct job_row job;

@@ -1,13 +1,13 @@
 /*
- * app/spend.c - a worker's slices of the fleet's caps, and the calls that wait for money.
+ * work/spend.c - a worker's slices of the fleet's caps, and the calls that wait for money.
  * draw_money() in SQL keeps the sum of all slices within a cap. This file keeps within the slice.
  */
-#include "app/spend.h"
+#include "work/spend.h"
 
-#include "base/clock.h"
-#include "base/log.h"
 #include "base/memory.h"
-#include "core/cost.h"
+#include "base/os/clock.h"
+#include "base/os/log.h"
+#include "loop/cost.h"
 
 #include <search.h>
 #include <sys/param.h>

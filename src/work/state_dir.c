@@ -1,8 +1,8 @@
 /*
- * app/state_dir.c - walks to the state directory one name at a time and checks who can change each.
+ * work/state_dir.c - walks to the state directory one name at a time and checks who can change each.
  * A directory is checked before it is entered, so no other user can swap a part behind the walk.
  */
-#include "app/state_dir.h"
+#include "work/state_dir.h"
 
 #include "base/arena.h"
 

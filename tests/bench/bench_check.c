@@ -10,7 +10,7 @@
 #include "../lib/loop_case.h"
 #include "bench_text.h"
 
-#include "core/check.h"
+#include "check/check.h"
 
 #include <time.h>
 

@@ -6,15 +6,15 @@
  *	make bench                    all
  *	build/bench/bench_step diff   what has the word in its name
  *
- * A reply takes up to three turns (app/run.c): it is parsed; a step is made of it; the events of a job that it ended are written.
+ * A reply takes up to three turns (work/run/run.c): it is parsed; a step is made of it; the events of a job that it ended are written.
  */
 #include "../lib/agreed.h"
 #include "bench_text.h"
 
 #include "base/text.h"
-#include "core/event.h"
-#include "core/loop.h"
-#include "core/similarity.h"
+#include "check/text/similarity.h"
+#include "loop/event.h"
+#include "loop/loop.h"
 
 #include <time.h>
 

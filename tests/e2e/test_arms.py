@@ -20,7 +20,7 @@ IDS = [f"mail-{i}" for i in range(24)]
 
 
 def arm_of(id):
-    """By the rule of include/core/arm.h, written anew."""
+    """By the rule of include/loop/arm.h, written anew."""
     fields = b"".join(len(text).to_bytes(4, "big") + text for text in (b"draftmill/arm/1", b"customer-letter", id.encode()))
     return ("plain", "strict")[int.from_bytes(hashlib.sha256(fields).digest()[:8], "big") % 100 >= 50]
 

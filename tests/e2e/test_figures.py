@@ -135,7 +135,7 @@ def test_the_desk_shows_the_views_cell_by_cell_and_obeys_its_filter(stack):
 
 
 def test_every_sentence_of_the_panels_has_its_japanese():
-    with open(f"{ROOT}/src/app/panels.c", encoding="utf-8") as source:
+    with open(f"{ROOT}/src/trail/panels.c", encoding="utf-8") as source:
         code = re.sub(r'"\s+"', "", source.read())
     said = set(re.findall(r'(?:phrase|translate)\(\s*w,\s*"(.*?)"', code))
     with open(f"{ROOT}/src/desk/pages/words.json", encoding="utf-8") as words:

@@ -4,8 +4,8 @@
 #include "../lib/fuzz.h"
 #include "../lib/loop_case.h"
 
-#include "app/settings.h"
-#include "core/prompt.h"
+#include "config/settings.h"
+#include "loop/prompt.h"
 
 static struct arena *kept; /* over all rounds */
 static char folder[] = "/tmp/fuzz-config-XXXXXX";

@@ -4,7 +4,7 @@
  */
 #include "../lib/edit_rules.h"
 
-#include "core/anchor.h"
+#include "loop/anchor.h"
 
 enum { ISSUES = 4 };
 

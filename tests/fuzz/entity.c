@@ -4,9 +4,9 @@
  */
 #include "../lib/fuzz.h"
 
-#include "core/entity.h"
-#include "core/entity_read.h"
-#include "core/red_checks.h"
+#include "check/entity/read.h"
+#include "loop/protected.h"
+#include "loop/red_checks.h"
 
 #include <math.h>
 

@@ -4,9 +4,9 @@
 #include "../lib/agreed.h"
 #include "../lib/fuzz.h"
 
-#include "core/edit.h"
-#include "core/event.h"
-#include "core/loop.h"
+#include "loop/edit.h"
+#include "loop/event.h"
+#include "loop/loop.h"
 
 enum { PROFILES = 6 };
 

@@ -4,8 +4,8 @@
 #include "../lib/fuzz.h"
 #include "../lib/loop_case.h"
 
-#include "core/edit.h"
-#include "core/prompt.h"
+#include "loop/edit.h"
+#include "loop/prompt.h"
 
 enum { CALL_NO = 3, ITEMS_MAX = 3 };
 

@@ -5,10 +5,10 @@
 #include "../lib/agreed.h"
 #include "../lib/fuzz.h"
 
-#include "core/answer.h"
-#include "core/compare.h"
-#include "core/critique.h"
-#include "core/edit.h"
+#include "loop/answer.h"
+#include "loop/compare.h"
+#include "loop/critique.h"
+#include "loop/edit.h"
 
 #define KEY "c0ffee123456"
 #define HEAD(mark) "{\"key\":\"" KEY "\",\"marks\":{\"fact\":\"" mark "\"},"
@@ -53,7 +53,7 @@ static bool has_key_and_marks(const struct json *reply)
 	       (str_is(mark, "ok") || str_is(mark, "issue"));
 }
 
-/* The rules of core/critique.h once more, as a walk from the reply's members to what they must be. */
+/* The rules of loop/critique.h once more, as a walk from the reply's members to what they must be. */
 static bool fits_rules(const struct json *reply, int64_t score_max)
 {
 	const struct json *value;
@@ -159,7 +159,7 @@ static void check_issues(struct fuzz *f, const struct critique *c)
 	}
 }
 
-/* Words of the marks of core/thought.c. */
+/* Words of the marks of loop/reasoning.c. */
 static bool may_think(struct fuzz *f, struct str reply)
 {
 	static const char *const words[] = {"think",	   "thought", "reasoning>",	"analysis",

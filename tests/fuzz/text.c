@@ -4,8 +4,8 @@
 #include "../lib/fuzz.h"
 #include "../lib/loop_case.h"
 
-#include "core/check.h"
-#include "core/similarity.h"
+#include "check/check.h"
+#include "check/text/similarity.h"
 
 /* Whether byte @at of @s begins a character or ends the text. */
 static bool is_border(struct str s, int64_t at)

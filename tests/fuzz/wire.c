@@ -4,7 +4,7 @@
  */
 #include "../lib/fuzz.h"
 
-#include "core/cost.h"
+#include "loop/cost.h"
 
 static const struct str openai[] = {
 	STR("{\"id\":\"c-1\",\"model\":\"m-1\",\"choices\":[{\"index\":0,\"finish_reason\":\"stop\",\"message\":"

@@ -1,11 +1,11 @@
 /*
- * tests/lib/agreed.h - writes replies as a model does that keeps the agreement of core/form.h.
+ * tests/lib/agreed.h - writes replies as a model does that keeps the agreement of loop/form.h.
  * It shares no code with the readers. Each result lives in the given arena.
  */
 #ifndef TESTS_LIB_AGREED_H
 #define TESTS_LIB_AGREED_H
 
-#include "core/step.h"
+#include "loop/step.h"
 
 #include "loop_case.h"
 

@@ -5,8 +5,8 @@
 #ifndef TESTS_LIB_LOOP_CASE_H
 #define TESTS_LIB_LOOP_CASE_H
 
-#include "core/job.h"
-#include "core/wire.h"
+#include "loop/job.h"
+#include "model/wire/wire.h"
 
 #include <stdarg.h>
 #include <stdio.h>

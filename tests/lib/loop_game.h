@@ -5,9 +5,9 @@
 #ifndef TESTS_LIB_LOOP_GAME_H
 #define TESTS_LIB_LOOP_GAME_H
 
-#include "core/edit.h"
-#include "core/loop.h"
-#include "core/tool.h"
+#include "loop/edit.h"
+#include "loop/loop.h"
+#include "loop/tool.h"
 
 #include "agreed.h"
 

@@ -5,7 +5,7 @@
  * A trace is played with JSON replies and with marks. Each play is repeated from its stored rows,
  * and with a take-over after each step. Neither may change anything. Each stop reason needs a trace.
  */
-#include "core/loop.h"
+#include "loop/loop.h"
 #include "trace.h"
 
 #include <glob.h>

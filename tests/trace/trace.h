@@ -15,7 +15,7 @@
  * A step is one line: the fact, `=>`, and the action that step_action() writes. The facts are:
  *
  *	started | resumed | stopped REASON
- *	call_failed CALL CLASS      a class of core/wire.h; for a tool, rejected or unsent
+ *	call_failed CALL CLASS      a class of model/wire/wire.h; for a tool, rejected or unsent
  *	replied CALL TEXT           a draft, a verdict, or a tool's output
  *	replied CALL edit 1 TEXT    an edit for place 1; more edits may follow
  *	replied CALL rewrite TEXT   the refiner's whole text
@@ -26,8 +26,8 @@
  * call's key and {old key} is the key of the call before it. These words may follow a fact:
  *
  *	active MS                 active time of the job by now; else as before
- *	lost N                    resumed, stopped: attempts of the open call that were lost, see core/step.h
- *	maybe_billed N            replied, call_failed: attempts that may have been billed, see core/step.h
+ *	lost N                    resumed, stopped: attempts of the open call that were lost, see loop/step.h
+ *	maybe_billed N            replied, call_failed: attempts that may have been billed, see loop/step.h
  *	truncated | finish_reason WORD | refused    how the reply ended; refused: the text is the refusal
  *	tokens IN OUT | cached N | untold           what it used (100 and 50); untold: it does not say
  *	from MODEL                                  which model answered, if another than was asked
@@ -41,8 +41,8 @@
  * and of what it made:
  *
  *	text TEXT                     the new draft, byte for byte
- *	rejected WHY                  required if not all of a fix was taken, see core/step.h
- *	chosen DRAFT WHY              see core/compare.h
+ *	rejected WHY                  required if not all of a fix was taken, see loop/step.h
+ *	chosen DRAFT WHY              see loop/compare.h
  *
  * and behind the last step, which must be a finish: `best DRAFT` or `best none`, and if it matters `iterations N`, `calls N`,
  * `used TOKENS`, `cost MICRO_USD`.
@@ -51,7 +51,7 @@
 #define TRACE_H
 
 #include "../lib/agreed.h"
-#include "core/step.h"
+#include "loop/step.h"
 
 enum { TRACE_STEPS_MAX = 40, TRACE_TEXTS_MAX = 8 };
 

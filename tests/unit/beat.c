@@ -1,5 +1,5 @@
 #include "beat.h"
-#include "base/clock.h"
+#include "base/os/clock.h"
 
 #include <setjmp.h>
 #include <stdarg.h>

@@ -2,7 +2,7 @@
 #ifndef TESTS_BEAT_H
 #define TESTS_BEAT_H
 
-#include "io/reactor.h"
+#include "base/os/reactor.h"
 
 enum { BEAT_MS = 20, HELD_UP_MS = 3000 }; /* a busy machine may take a second off, or two */
 

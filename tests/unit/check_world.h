@@ -4,8 +4,8 @@
 #ifndef CHECK_WORLD_H
 #define CHECK_WORLD_H
 
-#include "core/check.h"
-#include "core/job.h"
+#include "check/check.h"
+#include "loop/job.h"
 
 #include <setjmp.h>
 #include <stdarg.h>

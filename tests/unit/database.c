@@ -9,8 +9,8 @@
 
 #include <cmocka.h>
 
-#include "app/migrate.h"
-#include "base/clock.h"
+#include "base/os/clock.h"
+#include "trail/migrate.h"
 
 /* The shell outlives this process until it has read the end of our pipe: so the server never stays behind. */
 static const char SERVER[] =

@@ -1,7 +1,7 @@
-/* The rest of base/clock.c is itself. */
+/* The rest of base/os/clock.c is itself. */
 #define clock_mono_ms true_mono_ms
 #define clock_unix_ms true_unix_ms
-#include "../../src/base/clock.c"
+#include "base/os/clock.c"
 #undef clock_mono_ms
 #undef clock_unix_ms
 

@@ -7,7 +7,7 @@
 
 #include <cmocka.h>
 
-#include "base/clock.h"
+#include "base/os/clock.h"
 #include "database.h"
 
 static void on_ready(void *owner, int64_t worker_id)

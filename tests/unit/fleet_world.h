@@ -4,8 +4,8 @@
 #ifndef TESTS_FLEET_WORLD_H
 #define TESTS_FLEET_WORLD_H
 
-#include "io/fleet.h"
-#include "io/pg.h"
+#include "trail/fleet/fleet.h"
+#include "trail/pg/pg.h"
 
 enum {
 	LEASE_MS = 3000, /* longer than a busy machine holds up the loop */

@@ -1,9 +1,9 @@
 /*
  * history_world.c - builds the history of one job for the tests of prompts, answers and edits.
  */
-#include "core/anchor.h"
-#include "core/edit.h"
-#include "core/prompt.h"
+#include "loop/anchor.h"
+#include "loop/edit.h"
+#include "loop/prompt.h"
 
 #include "../lib/loop_case.h"
 #include "history_world.h"

@@ -5,7 +5,7 @@
 #ifndef HISTORY_WORLD_H
 #define HISTORY_WORLD_H
 
-#include "core/history.h"
+#include "loop/history.h"
 
 #include <setjmp.h>
 #include <stdarg.h>

@@ -4,7 +4,7 @@
 #ifndef PAYLOADS_H
 #define PAYLOADS_H
 
-#include "core/form.h"
+#include "loop/form.h"
 
 enum { PAYLOADS_MAX = 400, PAYLOADS_CALL_NO = 2 };
 

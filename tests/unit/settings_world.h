@@ -2,7 +2,7 @@
 #ifndef SETTINGS_WORLD_H
 #define SETTINGS_WORLD_H
 
-#include "app/settings.h"
+#include "config/settings.h"
 
 #include <setjmp.h>
 #include <stdarg.h>

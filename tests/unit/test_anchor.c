@@ -1,5 +1,5 @@
 /* Where the snippet of an issue stands: a draft, a snippet, and what is there. What any texts must keep: tests/fuzz/edit.c. */
-#include "core/anchor.h"
+#include "loop/anchor.h"
 
 #include <setjmp.h>
 #include <stdarg.h>

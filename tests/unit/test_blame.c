@@ -1,5 +1,5 @@
 /* tests/unit/test_blame.c - a crash leaves the name of what was in hand; an orderly end and a kill in between leave none. */
-#include "app/blame.h"
+#include "work/blame.h"
 
 #include <dirent.h>
 #include <errno.h>

@@ -3,8 +3,8 @@
  * the three caps of time, a fixed reasoning budget, and replies without usage.
  */
 #include "../lib/loop_case.h"
-#include "core/cap.h"
-#include "core/loop.h"
+#include "loop/cap.h"
+#include "loop/loop.h"
 
 #include <setjmp.h>
 

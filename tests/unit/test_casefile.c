@@ -1,4 +1,4 @@
-#include "app/casefile.h"
+#include "cmd/show/casefile.h"
 
 #include <setjmp.h>
 #include <stdarg.h>
@@ -7,10 +7,10 @@
 
 #include <cmocka.h>
 
-#include "app/ask.h"
-#include "app/file.h"
-#include "core/row.h"
+#include "base/os/file.h"
 #include "database.h"
+#include "loop/row.h"
+#include "trail/ask.h"
 
 static struct arena *a;
 

@@ -1,6 +1,6 @@
 /* The check types json and json_schema; what a schema means is for test_schema.c and test_schema_suite.c. */
-#include "core/check.h"
-#include "core/job.h"
+#include "check/check.h"
+#include "loop/job.h"
 
 #include <setjmp.h>
 #include <stdarg.h>

@@ -4,7 +4,7 @@
  */
 #include "check_world.h"
 
-#include "core/red_checks.h"
+#include "loop/red_checks.h"
 
 #define TYPE(name) "\"type\": \"" name "\""
 

@@ -1,8 +1,8 @@
 /*
  * test_check_work.c - what checks of a text may take together, and what becomes of those that get too little.
  */
-#include "core/check.h"
-#include "core/job.h"
+#include "check/check.h"
+#include "loop/job.h"
 
 #include <setjmp.h>
 #include <stdarg.h>

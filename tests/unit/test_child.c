@@ -1,6 +1,6 @@
 /* tests/unit/test_child.c - a command is run for its output; each way to fail is told, and none can hold up the loop. */
-#include "base/clock.h"
-#include "io/child.h"
+#include "base/os/child.h"
+#include "base/os/clock.h"
 
 #include <fcntl.h>
 #include <setjmp.h>

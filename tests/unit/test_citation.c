@@ -1,5 +1,5 @@
 /* Sources that a critic cites: told as the job's own, or as none of them. */
-#include "core/critique.h"
+#include "loop/critique.h"
 
 #include <setjmp.h>
 #include <stdarg.h>

@@ -1,6 +1,6 @@
 /* tests/unit/test_cluster.c - what is asked of a cluster at the start, on librdkafka's mock, which can neither make topics nor describe them. */
 #include "fake_kafka.h"
-#include "io/cluster.h"
+#include "kafka/cluster.h"
 
 #include <setjmp.h>
 #include <stdarg.h>

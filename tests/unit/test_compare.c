@@ -1,7 +1,7 @@
 /*
  * test_compare.c - what counts as a comparison, and which candidate is chosen by it.
  */
-#include "core/compare.h"
+#include "loop/compare.h"
 
 #include "../lib/loop_case.h"
 

@@ -2,10 +2,10 @@
  * tests/unit/test_consumer.c - which records come, from where, and that none is lost or given twice by a pause. A group's first
  * join takes 3 s on the mock cluster, so the stories that need one are opened all together before the first.
  */
-#include "base/clock.h"
+#include "base/os/clock.h"
 #include "beat.h"
 #include "fake_kafka.h"
-#include "io/consumer.h"
+#include "kafka/consumer.h"
 
 #include <setjmp.h>
 #include <stdarg.h>

@@ -2,8 +2,8 @@
  * test_content.c - values, ids and languages as exports write them.
  * It also tests which differences between two messages change the hash of their content.
  */
-#include "core/content.h"
-#include "core/locale.h"
+#include "check/text/locale.h"
+#include "loop/content.h"
 
 #include <setjmp.h>
 #include <stdarg.h>

@@ -2,10 +2,10 @@
  * tests/unit/test_credential.c - a key comes from where the settings say, and changes without a restart: when its file does, before a token
  * expires, and once after it was refused.
  */
-#include "app/credential.h"
+#include "model/credential.h"
 
-#include "base/clock.h"
-#include "base/log.h"
+#include "base/os/clock.h"
+#include "base/os/log.h"
 
 #include <setjmp.h>
 #include <stdarg.h>

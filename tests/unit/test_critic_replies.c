@@ -1,5 +1,5 @@
 /* Replies of critics as they were seen and as they could be, tests/data/critic: what is read of each, or that nothing is. */
-#include "core/critique.h"
+#include "loop/critique.h"
 
 #include "../lib/loop_case.h"
 

@@ -1,4 +1,4 @@
-#include "core/critique.h"
+#include "loop/critique.h"
 
 #include "base/buf.h"
 

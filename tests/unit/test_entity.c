@@ -2,8 +2,8 @@
  * Tests the entity reader and the rule that protects entities in a fix.
  * A fix is written as one text: {old|new} is a change, and «..» is the quote of an issue.
  */
-#include "core/entity.h"
-#include "core/entity_read.h"
+#include "check/entity/read.h"
+#include "loop/protected.h"
 
 #include <setjmp.h>
 #include <stdarg.h>

@@ -1,4 +1,4 @@
-#include "core/event.h"
+#include "loop/event.h"
 
 #include "../lib/loop_case.h"
 
@@ -28,7 +28,7 @@ struct fixture {
 	struct json *event[2]; /* parsed */
 };
 
-/* @schema without `format`, which core/schema.h does not know. */
+/* @schema without `format`, which check/schema/schema.h does not know. */
 static void put_without_format(struct arena *a, const struct json *schema, const char *at,
 			       struct json_out *o)
 {

@@ -1,7 +1,7 @@
 /*
  * test_form.c - the key of a call, the schema of each reply, and the words that explain it.
  */
-#include "core/form.h"
+#include "loop/form.h"
 
 #include <setjmp.h>
 #include <stdarg.h>

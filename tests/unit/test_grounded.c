@@ -4,7 +4,7 @@
  */
 #include "check_world.h"
 
-#include "app/file.h"
+#include "base/os/file.h"
 
 #include <glob.h>
 

@@ -1,8 +1,8 @@
 /* The checks with IFEval's names against the verdicts of its own evaluator, tests/data/ifeval/cases.jsonl; and what that one does not
  * have: details, places, phrases, refusals. */
-#include "core/check.h"
-#include "core/job.h"
-#include "core/sentence.h"
+#include "check/check.h"
+#include "check/text/sentence.h"
+#include "loop/job.h"
 
 #include <setjmp.h>
 #include <stdarg.h>

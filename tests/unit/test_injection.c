@@ -2,8 +2,8 @@
  * Payloads of tests/data/injection, each in every place where others write: nothing of one survives outside the fences, none is taken for a
  * template, none breaks out of its string in a request, none turns a red check green, and no critic passes a draft by repeating one.
  */
-#include "core/edit.h"
-#include "core/prompt.h"
+#include "loop/edit.h"
+#include "loop/prompt.h"
 
 #include "../lib/loop_case.h"
 #include "payloads.h"

@@ -1,5 +1,5 @@
 /* tests/unit/test_intake.c - what a message becomes, at the consumer's port: no broker, no database, no model. */
-#include "app/run.h"
+#include "work/run/run.h"
 
 #include <setjmp.h>
 #include <stdarg.h>

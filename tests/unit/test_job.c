@@ -1,4 +1,4 @@
-#include "core/job.h"
+#include "loop/job.h"
 
 #include <setjmp.h>
 #include <stdarg.h>

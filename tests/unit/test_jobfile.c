@@ -1,4 +1,4 @@
-#include "app/jobfile.h"
+#include "cmd/shared/jobfile.h"
 
 #include <setjmp.h>
 #include <stdarg.h>

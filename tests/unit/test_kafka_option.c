@@ -1,5 +1,5 @@
 /* tests/unit/test_kafka_option.c - which options are refused and why, and which advice follows librdkafka's words. */
-#include "io/kafka_option.h"
+#include "kafka/option.h"
 
 #include <setjmp.h>
 #include <stdarg.h>

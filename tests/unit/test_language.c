@@ -1,7 +1,7 @@
-#include "app/file.h"
-#include "core/check.h"
-#include "core/job.h"
-#include "core/language.h"
+#include "base/os/file.h"
+#include "check/check.h"
+#include "check/text/language.h"
+#include "loop/job.h"
 
 #include <setjmp.h>
 #include <stdarg.h>

@@ -1,6 +1,6 @@
-#include "base/clock.h"
 #include "base/json.h"
-#include "base/log.h"
+#include "base/os/clock.h"
+#include "base/os/log.h"
 
 #include <errno.h>
 #include <fcntl.h>

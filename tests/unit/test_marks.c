@@ -1,5 +1,5 @@
 /* tests/unit/test_marks.c - a mark passes only what is settled. */
-#include "app/marks.h"
+#include "work/offsets.h"
 
 #include <setjmp.h>
 #include <stdarg.h>

@@ -1,4 +1,4 @@
-#include "core/message.h"
+#include "loop/message.h"
 
 #include <setjmp.h>
 #include <stdarg.h>

@@ -1,5 +1,5 @@
 /* tests/unit/test_metrics.c - the text for Prometheus: values, labels, buckets, worked out by hand. */
-#include "app/metrics.h"
+#include "work/watch/metrics.h"
 
 #include <setjmp.h>
 #include <stdarg.h>
@@ -8,7 +8,7 @@
 
 #include <cmocka.h>
 
-#include "core/outcome.h"
+#include "loop/stop_reason.h"
 
 struct world {
 	struct metrics *metrics;

@@ -1,8 +1,8 @@
-#include "app/migrate.h"
+#include "trail/migrate.h"
 
-#include "app/file.h"
-#include "core/outcome.h"
+#include "base/os/file.h"
 #include "database.h"
+#include "loop/stop_reason.h"
 
 #include <setjmp.h>
 #include <stdarg.h>

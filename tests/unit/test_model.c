@@ -3,7 +3,7 @@
  * sent once, and `nothing was sent` is said only when it is true.
  */
 #include "fake_http.h"
-#include "io/model.h"
+#include "model/client.h"
 
 #include <arpa/inet.h>
 #include <setjmp.h>

@@ -2,7 +2,7 @@
  * tests/unit/test_model_endpoint.c - the way to a provider: what may be one, what a proxy in between says, and whether anything was sent.
  */
 #include "fake_http.h"
-#include "io/model.h"
+#include "model/client.h"
 
 #include <setjmp.h>
 #include <stdarg.h>

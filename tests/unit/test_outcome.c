@@ -1,4 +1,4 @@
-#include "core/outcome.h"
+#include "loop/stop_reason.h"
 
 #include <setjmp.h>
 #include <stdarg.h>

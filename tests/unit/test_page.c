@@ -1,4 +1,4 @@
-#include "app/page.h"
+#include "cmd/shared/terminal.h"
 
 #include <setjmp.h>
 #include <stdarg.h>

@@ -8,11 +8,11 @@
 
 #include <cmocka.h>
 
-#include "base/clock.h"
-#include "core/row.h"
+#include "base/os/clock.h"
 #include "database.h"
-#include "io/pg.h"
-#include "io/pg_row.h"
+#include "loop/row.h"
+#include "trail/pg/pg.h"
+#include "trail/pg/row.h"
 
 /* ---- blocking ---- */
 

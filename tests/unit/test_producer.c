@@ -2,7 +2,7 @@
 #include "beat.h"
 #include "fake_kafka.h"
 #include "fake_resolver.h"
-#include "io/producer.h"
+#include "kafka/producer.h"
 
 #include <setjmp.h>
 #include <stdarg.h>

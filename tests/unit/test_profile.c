@@ -1,5 +1,5 @@
-#include "core/profile.h"
-#include "core/wire.h"
+#include "loop/profile.h"
+#include "model/wire/wire.h"
 
 #include <setjmp.h>
 #include <stdarg.h>

@@ -1,4 +1,4 @@
-#include "app/profiles.h"
+#include "config/profiles.h"
 
 #include <setjmp.h>
 #include <stdarg.h>

@@ -2,8 +2,8 @@
  * test_prompt.c - the prompts as they are sent. tests/data/prompts holds their golden texts.
  * After you change a template, run this with GOLDEN=write and read the difference.
  */
-#include "core/edit.h"
-#include "core/prompt.h"
+#include "loop/edit.h"
+#include "loop/prompt.h"
 
 #include "../lib/loop_case.h"
 #include "history_world.h"

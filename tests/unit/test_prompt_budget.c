@@ -1,7 +1,7 @@
 /* What is too large for a prompt, at its limit and one over it: refused for a stated reason, or cut with a mark; never silently. */
-#include "core/loop.h"
-#include "core/prompt.h"
-#include "core/tool.h"
+#include "loop/loop.h"
+#include "loop/prompt.h"
+#include "loop/tool.h"
 
 #include "../lib/loop_case.h"
 

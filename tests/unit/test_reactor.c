@@ -1,6 +1,6 @@
 /* tests/unit/test_reactor.c - the order of things in a turn of the loop, and that nothing follows a close. */
-#include "base/clock.h"
-#include "io/reactor.h"
+#include "base/os/clock.h"
+#include "base/os/reactor.h"
 
 #include <netinet/in.h>
 #include <setjmp.h>

@@ -1,4 +1,4 @@
-#include "app/report.h"
+#include "cmd/report/report.h"
 
 #include <setjmp.h>
 #include <stdarg.h>
@@ -7,10 +7,10 @@
 
 #include <cmocka.h>
 
-#include "app/ask.h"
-#include "app/file.h"
-#include "core/row.h"
+#include "base/os/file.h"
 #include "database.h"
+#include "loop/row.h"
+#include "trail/ask.h"
 
 /* ---- as text: tests/data/report/NAME.json makes NAME.txt; with GOLDEN=1 in the environment it is written anew ---- */
 

@@ -1,4 +1,4 @@
-#include "core/row.h"
+#include "loop/row.h"
 
 #include <setjmp.h>
 #include <stdarg.h>

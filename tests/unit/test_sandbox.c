@@ -2,7 +2,7 @@
  * tests/unit/test_sandbox.c - the shipped tools do their work, and attacks on the sandbox fail.
  * The tools lie below a directory that only its owner can enter, as they do in /root.
  */
-#include "app/sandbox.h"
+#include "work/sandbox/sandbox.h"
 
 #include <setjmp.h>
 #include <signal.h>

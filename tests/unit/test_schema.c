@@ -1,4 +1,4 @@
-#include "core/schema.h"
+#include "check/schema/schema.h"
 
 #include <setjmp.h>
 #include <stdarg.h>

@@ -1,6 +1,6 @@
 /* Patterns of ECMA-262 with flag u. What fits and what does not was taken from that standard's text, chapter "Pattern semantics". */
-#include "../../src/core/schema/schema_pattern.h"
-#include "core/regex.h"
+#include "base/regex.h"
+#include "check/schema/pattern.h"
 
 #include <setjmp.h>
 #include <stdarg.h>

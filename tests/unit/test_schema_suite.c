@@ -1,7 +1,7 @@
 /* The cases of the JSON Schema Test Suite in tests/data/json_schema, all of them: either the right verdict or a refusal that names the
  * keyword. */
 #include "../lib/loop_case.h"
-#include "core/schema.h"
+#include "check/schema/schema.h"
 
 #include <dirent.h>
 #include <setjmp.h>

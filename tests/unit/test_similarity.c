@@ -1,4 +1,4 @@
-#include "core/similarity.h"
+#include "check/text/similarity.h"
 
 #include "base/buf.h"
 #include "base/text.h"

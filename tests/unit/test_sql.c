@@ -9,7 +9,7 @@
 #include <cmocka.h>
 
 #include "database.h"
-#include "io/pg.h"
+#include "trail/pg/pg.h"
 
 /* Job 2^60 or so: taken at 12:00:00, ended 12:00:10; calls took 1, 2, 1 and 1 s, a lost attempt 0.5 s. */
 static const char JOB[] =

@@ -1,5 +1,5 @@
 /* Stakes by rules: what a rule may be, for which values it holds, and how job, profile and rules come together. */
-#include "core/stakes.h"
+#include "loop/stakes.h"
 
 #include <setjmp.h>
 #include <stdarg.h>

@@ -1,4 +1,4 @@
-#include "core/loop.h"
+#include "loop/loop.h"
 
 #include "../lib/loop_case.h"
 

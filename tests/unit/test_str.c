@@ -1,7 +1,7 @@
 /* str, err and clock. */
 #include "base/buf.h"
-#include "base/clock.h"
 #include "base/err.h"
+#include "base/os/clock.h"
 
 #include <setjmp.h>
 #include <stdarg.h>

@@ -2,8 +2,8 @@
  * test_stuck.c - a critic flags a place, the refiner edits it, and the critic speaks again.
  * The second critique may contradict the first, repeat it, or be about something else.
  */
-#include "../../src/core/stuck.h"
-#include "core/edit.h"
+#include "loop/edit.h"
+#include "loop/stuck.h"
 
 #include "history_world.h"
 

@@ -1,4 +1,4 @@
-#include "app/submit.h"
+#include "cmd/submit/submit.h"
 
 #include <setjmp.h>
 #include <stdarg.h>
@@ -9,11 +9,11 @@
 
 #include <unistd.h>
 
-#include "base/clock.h"
-#include "core/content.h"
-#include "core/job.h"
+#include "base/os/clock.h"
 #include "database.h"
 #include "fake_producer.h"
+#include "loop/content.h"
+#include "loop/job.h"
 
 #define BOM "\xEF\xBB\xBF"
 #define TOPIC "draftmill.jobs"

@@ -1,8 +1,8 @@
 /* tests/unit/test_tool.c - a tool of a profile, and what counts as its answer. */
-#include "core/tool.h"
+#include "loop/tool.h"
 
 #include "base/json.h"
-#include "core/cost.h"
+#include "loop/cost.h"
 
 #include <setjmp.h>
 #include <stdio.h>

@@ -1,5 +1,5 @@
 /* tests/unit/test_topics.c - which topics there must be, with which rights, and the command that mends what lacks. */
-#include "app/topics.h"
+#include "kafka/topics.h"
 
 #include <setjmp.h>
 #include <stdarg.h>

@@ -6,9 +6,9 @@
 
 #include <cmocka.h>
 
-#include "base/log.h"
+#include "base/os/log.h"
 #include "database.h"
-#include "io/pg.h"
+#include "trail/pg/pg.h"
 #include "trail_world.h"
 
 /* ---- intake ---- */

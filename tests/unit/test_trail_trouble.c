@@ -5,7 +5,7 @@
 
 #include <cmocka.h>
 
-#include "base/log.h"
+#include "base/os/log.h"
 #include "database.h"
 #include "relay.h"
 #include "trail_world.h"

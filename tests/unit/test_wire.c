@@ -1,5 +1,5 @@
-#include "core/prompt.h"
-#include "core/wire.h"
+#include "loop/prompt.h"
+#include "model/wire/wire.h"
 
 #include <setjmp.h>
 #include <stdarg.h>

@@ -1,5 +1,5 @@
 /* Replies of all formats as tests/data/wire has them: what each is read as, in one table. */
-#include "core/wire.h"
+#include "model/wire/wire.h"
 
 #include <dirent.h>
 #include <setjmp.h>

@@ -1,5 +1,5 @@
 /* Requests of gemini and anthropic, and what a model's row may ask of each format. openai's are in test_wire.c. */
-#include "core/wire.h"
+#include "model/wire/wire.h"
 
 #include <setjmp.h>
 #include <stdarg.h>

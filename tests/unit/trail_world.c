@@ -6,8 +6,8 @@
 
 #include <cmocka.h>
 
-#include "core/profile.h"
 #include "database.h"
+#include "loop/profile.h"
 
 struct slot slot[WRITES];
 

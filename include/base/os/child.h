@@ -1,15 +1,15 @@
 /*
- * io/child.h - runs a command, without a shell, for what it prints: a password, a tool's findings.
+ * base/os/child.h - runs a command, without a shell, for what it prints: a password, a tool's findings.
  *
  * It inherits no open file. It is killed, with its process group, at the time limit. The output may be a secret: it is wiped when
  * the callback returns. The first line of its standard error tells why it failed.
  */
-#ifndef IO_CHILD_H
-#define IO_CHILD_H
+#ifndef BASE_OS_CHILD_H
+#define BASE_OS_CHILD_H
 
 #include "base/buf.h"
 #include "base/err.h"
-#include "io/reactor.h"
+#include "base/os/reactor.h"
 
 enum { CHILD_OUTPUT_MAX = 64 << 10 }; /* bytes; more is a failure */
 

@@ -1,8 +1,8 @@
 /*
- * base/clock.h - reading clocks, and times as text. Core code gets its time with the fact and reads no clock.
+ * base/os/clock.h - reading clocks, and times as text. Core code gets its time with the fact and reads no clock.
  */
-#ifndef BASE_CLOCK_H
-#define BASE_CLOCK_H
+#ifndef BASE_OS_CLOCK_H
+#define BASE_OS_CLOCK_H
 
 #include "base/buf.h"
 

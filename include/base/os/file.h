@@ -1,8 +1,8 @@
 /*
- * app/file.h - small files and folders, read whole: configuration, prompts, credentials.
+ * base/os/file.h - small files and folders, read whole: configuration, prompts, credentials.
  */
-#ifndef APP_FILE_H
-#define APP_FILE_H
+#ifndef BASE_OS_FILE_H
+#define BASE_OS_FILE_H
 
 #include "base/arena.h"
 #include "base/err.h"

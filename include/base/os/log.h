@@ -1,5 +1,5 @@
 /*
- * base/log.h - one JSON line an event on stderr, never a prompt, a draft or a key.
+ * base/os/log.h - one JSON line an event on stderr, never a prompt, a draft or a key.
  *
  *	log_info("worker_started", L_INT("worker_id", id), L_STR("host", host));
  *	{"at":"2026-11-30T12:00:00.123Z","level":"info","event":"worker_started","worker_id":7,"host":"a"}
@@ -7,8 +7,8 @@
  * Values are escaped and cut at 512 bytes each. A line that cannot be written is dropped: logging never blocks or
  * ends the work.
  */
-#ifndef BASE_LOG_H
-#define BASE_LOG_H
+#ifndef BASE_OS_LOG_H
+#define BASE_OS_LOG_H
 
 #include "base/str.h"
 

@@ -1,12 +1,12 @@
 /*
- * io/reactor.h - the event loop: the one place that sleeps. Over libuv, one thread; every callback runs on it.
+ * base/os/reactor.h - the event loop: the one place that sleeps. Over libuv, one thread; every callback runs on it.
  *
  * After each wake, before any other callback, the guard is asked: a worker whose lease ran out while it was stopped
  * must not act on anything that waited for it (the guard ends the process then). After all callbacks of a wake the turn
  * functions run, in the order they were added: what many callbacks queued goes out together there.
  */
-#ifndef IO_REACTOR_H
-#define IO_REACTOR_H
+#ifndef BASE_OS_REACTOR_H
+#define BASE_OS_REACTOR_H
 
 #include "base/buf.h"
 #include "base/status.h"

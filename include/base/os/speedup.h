@@ -1,9 +1,9 @@
 /*
- * app/speedup.h - time as a parameter of the test build. TEST_SPEEDUP=N in the environment makes
+ * base/os/speedup.h - time as a parameter of the test build. TEST_SPEEDUP=N in the environment makes
  * retry waits and probe pauses N times shorter. Other builds do not read the variable.
  */
-#ifndef APP_SPEEDUP_H
-#define APP_SPEEDUP_H
+#ifndef BASE_OS_SPEEDUP_H
+#define BASE_OS_SPEEDUP_H
 
 #include <stdint.h>
 #include <stdlib.h>

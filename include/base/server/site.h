@@ -1,11 +1,11 @@
 /*
- * io/site.h - serves pages and takes forms, on loopback or a Unix socket, over libmicrohttpd.
+ * base/server/site.h - serves pages and takes forms, on loopback or a Unix socket, over libmicrohttpd.
  *
  * Each connection has a thread, so callbacks may block and run at the same time. The server keeps
  * 256 connections. One more displaces the one that has gone longest without a whole request.
  */
-#ifndef IO_SITE_H
-#define IO_SITE_H
+#ifndef BASE_SERVER_SITE_H
+#define BASE_SERVER_SITE_H
 
 #include "base/arena.h"
 #include "base/err.h"

@@ -1,16 +1,16 @@
 /*
- * io/web.h - answers to GET and HEAD by path, over libmicrohttpd on the loop: for monitors, not for people. Other methods get 405.
+ * base/server/web.h - answers to GET and HEAD by path, over libmicrohttpd on the loop: for monitors, not for people. Other methods get 405.
  *
  * A connection ends with its one answer, or 10 s after it was accepted. The server keeps 1,024
  * connections, or a quarter of the file descriptor limit if that is less. One more displaces the
  * oldest. A request's line and headers have at most 8 KiB.
  */
-#ifndef IO_WEB_H
-#define IO_WEB_H
+#ifndef BASE_SERVER_WEB_H
+#define BASE_SERVER_WEB_H
 
 #include "base/buf.h"
 #include "base/err.h"
-#include "io/reactor.h"
+#include "base/os/reactor.h"
 
 struct web;
 

@@ -1,13 +1,13 @@
 /*
- * core/claim.h - reads what a text claims: the entities of core/entity_read.h in their context.
+ * check/entity/claim.h - reads what a text claims: the entities of check/entity/read.h in their context.
  *
  * The context tells "Room 4" from "4 seats", finds codes without digits, and joins a date with its
  * weekday. One reader serves both a job's facts and the text that is checked against them.
  */
-#ifndef CORE_CLAIM_H
-#define CORE_CLAIM_H
+#ifndef CHECK_ENTITY_CLAIM_H
+#define CHECK_ENTITY_CLAIM_H
 
-#include "core/entity_read.h"
+#include "check/entity/read.h"
 
 /* What a number without a unit, or a word, is used for. */
 enum claim_use {

@@ -1,15 +1,15 @@
 /*
- * core/facts.h - what a job states, and whether that supports a claim of a text.
+ * check/entity/facts.h - what a job states, and whether that supports a claim of a text.
  *
  * The facts are the task, the variables, the sources, the constraints of job and profile, and the
  * values that their checks ask for. The note of a reviewer who sends a text back is a fact too.
  * A draft that the job brings is none.
  */
-#ifndef CORE_FACTS_H
-#define CORE_FACTS_H
+#ifndef CHECK_ENTITY_FACTS_H
+#define CHECK_ENTITY_FACTS_H
 
-#include "core/claim.h"
-#include "core/job.h"
+#include "check/entity/claim.h"
+#include "loop/job.h"
 
 struct facts;
 struct operands;

@@ -1,13 +1,13 @@
 /*
- * core/entity_read.h - reads a text as typed entities, in English, German and Japanese.
+ * check/entity/read.h - reads a text as typed entities, in English, German and Japanese.
  *
  * Two spellings of one fact give equal entities: 5,000円 and five thousand yen, 14 days and two
  * weeks, 9 am and 午前9時. A range gives one entity for each end. The year of a date is a number of
  * its own. A time zone is a code. The number of a list item gives nothing.
  * 01/05/2027 is in January, and 1.5.2027 is in May. A time without am or pm counts to 24 hours.
  */
-#ifndef CORE_ENTITY_READ_H
-#define CORE_ENTITY_READ_H
+#ifndef CHECK_ENTITY_READ_H
+#define CHECK_ENTITY_READ_H
 
 #include "base/arena.h"
 

@@ -1,5 +1,5 @@
 /*
- * core/schema.h - JSON Schema, draft 2020-12, a stated subset. A keyword outside the subset refuses the schema: none is ignored.
+ * check/schema/schema.h - JSON Schema, draft 2020-12, a stated subset. A keyword outside the subset refuses the schema: none is ignored.
  *
  * Asserted: type, enum, const; minimum, maximum, exclusiveMinimum, exclusiveMaximum, multipleOf (up to 18 digits); minLength, maxLength
  * (code points), pattern (schema_pattern.h says which); items, prefixItems, contains, minContains, maxContains, minItems, maxItems,
@@ -11,8 +11,8 @@
  * Numbers are compared as they are written, whatever their size: 1.0 is an integer, 2^53 + 1 is not 2^53. What base/json.h refuses (\u0000,
  * a key twice) fits no schema. A schema has at most SCHEMA_BYTES_MAX and JSON_VALUES_MAX; at most 32 schemas of one value stand in one another.
  */
-#ifndef CORE_SCHEMA_H
-#define CORE_SCHEMA_H
+#ifndef CHECK_SCHEMA_SCHEMA_H
+#define CHECK_SCHEMA_SCHEMA_H
 
 #include "base/json.h"
 
@@ -43,7 +43,7 @@ enum schema_fault schema_check(const struct schema *, const struct json *value, 
 			       struct err *err) MUST_CHECK;
 
 /* Up to five faults, for a person and for a model: "/tags/3: must be at least 1; /name: is missing" into @told. @value by
- * json_read_exact(). *work grows by what it costs, in the units of core/check.h; over @work_max it is SCHEMA_UNDECIDED. */
+ * json_read_exact(). *work grows by what it costs, in the units of check/check.h; over @work_max it is SCHEMA_UNDECIDED. */
 enum schema_fault schema_check_all(const struct schema *, const struct json *value, int64_t *work,
 				   int64_t work_max, struct buf *told) MUST_CHECK;
 

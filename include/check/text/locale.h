@@ -1,8 +1,8 @@
 /*
- * core/locale.h - reads the name of a language as people and their systems write it.
+ * check/text/locale.h - reads the name of a language as people and their systems write it.
  */
-#ifndef CORE_LOCALE_H
-#define CORE_LOCALE_H
+#ifndef CHECK_TEXT_LOCALE_H
+#define CHECK_TEXT_LOCALE_H
 
 #include "base/arena.h"
 

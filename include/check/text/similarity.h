@@ -1,8 +1,8 @@
 /*
- * core/similarity.h - how alike two texts are, in integers.
+ * check/text/similarity.h - how alike two texts are, in integers.
  */
-#ifndef CORE_SIMILARITY_H
-#define CORE_SIMILARITY_H
+#ifndef CHECK_TEXT_SIMILARITY_H
+#define CHECK_TEXT_SIMILARITY_H
 
 #include "base/arena.h"
 

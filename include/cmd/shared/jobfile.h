@@ -1,5 +1,5 @@
 /*
- * app/jobfile.h - a file of jobs, JSON lines or CSV with a header, as the JSON text of one job after the other.
+ * cmd/shared/jobfile.h - a file of jobs, JSON lines or CSV with a header, as the JSON text of one job after the other.
  *
  *	JSON lines: a line that is not empty is a job, without white space at its ends and the file's byte order mark.
  *	CSV: a row with any value in it is a job. A column fills a member of the job or a variable;
@@ -8,8 +8,8 @@
  * A CSV file is read twice. What makes it doubtful where rows begin or what its bytes mean is found the first time, so that such a file gives
  * no job at all; what is not a file but a pipe is copied to an unnamed temporary file for it.
  */
-#ifndef APP_JOBFILE_H
-#define APP_JOBFILE_H
+#ifndef CMD_SHARED_JOBFILE_H
+#define CMD_SHARED_JOBFILE_H
 
 #include "base/err.h"
 

@@ -1,19 +1,19 @@
 /*
- * app/submit.h - job messages from files to the job topic.
+ * cmd/submit/submit.h - job messages from files to the job topic.
  *
- *	line or row (app/jobfile.h) --> a valid job? --> new to this input? --> new to the database? --> sent --> delivered --> (wait) ended
+ *	line or row (cmd/shared/jobfile.h) --> a valid job? --> new to this input? --> new to the database? --> sent --> delivered --> (wait) ended
  *
  * A line is checked by the worker's own functions. It gets the profile, batch and source of the
  * command line, unless it is a CloudEvent. A line without id gets the hash of its content as its
- * id (core/content.h). config/README.md says what becomes of rows that are known.
+ * id (loop/content.h). config/README.md says what becomes of rows that are known.
  */
-#ifndef APP_SUBMIT_H
-#define APP_SUBMIT_H
+#ifndef CMD_SUBMIT_SUBMIT_H
+#define CMD_SUBMIT_SUBMIT_H
 
-#include "app/jobfile.h"
-#include "app/profiles.h"
-#include "core/job.h"
-#include "core/outcome.h"
+#include "cmd/shared/jobfile.h"
+#include "config/profiles.h"
+#include "loop/job.h"
+#include "loop/stop_reason.h"
 
 struct submit_defaults { /* of the command line; absent = none */
 	struct str profile, batch, source;

@@ -1,14 +1,14 @@
 /*
- * core/wire.h - request and reply bytes of a model API. Pure: bytes in, meaning out. One const struct wire a format; wire.c lists them.
+ * model/wire/wire.h - request and reply bytes of a model API. Pure: bytes in, meaning out. One const struct wire a format; wire.c lists them.
  * Formats of today: openai (chat completions; also llama.cpp, vLLM, Ollama, LiteLLM), gemini (generateContent), anthropic (Messages).
  */
-#ifndef CORE_WIRE_H
-#define CORE_WIRE_H
+#ifndef MODEL_WIRE_WIRE_H
+#define MODEL_WIRE_WIRE_H
 
 #include "base/json.h"
-#include "core/profile.h"
+#include "loop/profile.h"
 
-/* What a call got. The first four end it (fact REPLIED), the others are tried again by their class (app/retry.h) or end it
+/* What a call got. The first four end it (fact REPLIED), the others are tried again by their class (model/retry.h) or end it
  * as CALL_FAILED. `maybe billed`: the provider may have done the work. The code in an error's body decides before the status: a
  * 429 is a rate limit, or an account without money. */
 /* clang-format off */
@@ -56,7 +56,7 @@ struct reply {
 /* Whether a failure of this class means that the model's flex tier has no room. */
 bool flex_has_no_room(const struct model *, enum reply_class);
 
-struct prompt { /* built by core/prompt.h */
+struct prompt { /* built by loop/prompt.h */
 	struct buf system, user;
 	enum want want;
 	struct buf schema; /* of the reply; empty if none is sent */

@@ -1,5 +1,5 @@
 /*
- * io/fleet.h - rows that change: who works, who is alive, what is to be done, where intake stands, what crashed. On a connection
+ * trail/fleet/fleet.h - rows that change: who works, who is alive, what is to be done, where intake stands, what crashed. On a connection
  * of its own, so that a heartbeat never waits for a commit of the trail.
  *
  * A worker incarnation has a row and a lease in database time. A worker whose lease has run out is ended by the others in three
@@ -7,14 +7,14 @@
  * A worker ends others only after the database has answered its heartbeats without a break for
  * pg_reconnect_ms() plus one lease. So neither a newcomer nor an outage ends a healthy worker.
  */
-#ifndef IO_FLEET_H
-#define IO_FLEET_H
+#ifndef TRAIL_FLEET_FLEET_H
+#define TRAIL_FLEET_FLEET_H
 
 #include "base/arena.h"
 #include "base/err.h"
-#include "core/row.h"
-#include "io/cluster.h"
-#include "io/reactor.h"
+#include "base/os/reactor.h"
+#include "kafka/cluster.h"
+#include "loop/row.h"
 
 struct fleet;
 

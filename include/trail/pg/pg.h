@@ -1,19 +1,19 @@
 /*
- * io/pg.h - one connection to PostgreSQL, over libpq; no foreign type shows. Two ways of use:
+ * trail/pg/pg.h - one connection to PostgreSQL, over libpq; no foreign type shows. Two ways of use:
  *
  *   blocking, for commands:      pg_connect(), pg_query()
  *   on the loop, for the worker: pg_open(), pg_send() .. pg_sync()
  *
- * Parameters are binary; io/pg_row.h makes them. On the loop the host's name is resolved off it (a list of hosts is not) and the
+ * Parameters are binary; trail/pg/row.h makes them. On the loop the host's name is resolved off it (a list of hosts is not) and the
  * connection is non-blocking.
  */
-#ifndef IO_PG_H
-#define IO_PG_H
+#ifndef TRAIL_PG_PG_H
+#define TRAIL_PG_PG_H
 
 #include "base/arena.h"
 #include "base/buf.h"
 #include "base/err.h"
-#include "io/reactor.h"
+#include "base/os/reactor.h"
 
 struct pg;
 struct pg_rows; /* a result */
@@ -40,7 +40,7 @@ void pg_rows_free(struct pg_rows *); /* NULL is fine, and has no rows */
 /* Whether libpq can read it. @may_hold_secret false: also whether it holds no password, which then is refused. */
 enum status pg_conninfo_check(const char *conninfo, bool may_hold_secret,
 			      struct err *err) MUST_CHECK;
-/* Run before each connection of this process, of either way: the first line of its output is the password. @argv as io/child.h has it,
+/* Run before each connection of this process, of either way: the first line of its output is the password. @argv as base/os/child.h has it,
  * borrowed for good; NULL, as at the start: none. It has 10 s; on the loop nothing waits for it. */
 void pg_password_command(const char *const *argv);
 

@@ -1,15 +1,15 @@
 /*
- * io/pg_row.h - rows to PostgreSQL and back. Columns are named in core/row.c only.
+ * trail/pg/row.h - rows to PostgreSQL and back. Columns are named in loop/row.c only.
  *
  * They go as parameters in its binary format: one array a column, so that a statement takes many rows at once
  * (`insert .. select .. from unnest($1::bigint[], $2::text[])`). Binary, because text arrays cost the server half as much again.
  */
-#ifndef IO_PG_ROW_H
-#define IO_PG_ROW_H
+#ifndef TRAIL_PG_ROW_H
+#define TRAIL_PG_ROW_H
 
 #include "base/buf.h"
-#include "core/row.h"
-#include "io/pg.h"
+#include "loop/row.h"
+#include "trail/pg/pg.h"
 
 /* The type as SQL says it: "bigint", "timestamptz". */
 const char *array_type(enum column_type);

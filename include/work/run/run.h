@@ -1,5 +1,5 @@
 /*
- * app/run.h - jobs in memory. The only place that knows the order: step, store, act.
+ * work/run/run.h - jobs in memory. The only place that knows the order: step, store, act.
  *
  *	message --> STORING --> WAITING for a slot --> CALLING --> STORING --> ... --> STORING --> gone
  *
@@ -9,18 +9,18 @@
  * parsed, a step is made of it, and the events of an ended job are written each in a turn of the loop of its own, so that none of a job
  * at the caps holds up the others for 20 ms (`make bench`).
  */
-#ifndef APP_RUN_H
-#define APP_RUN_H
+#ifndef WORK_RUN_RUN_H
+#define WORK_RUN_RUN_H
 
-#include "app/limit.h"
-#include "app/metrics.h"
-#include "app/profiles.h"
-#include "app/settings.h"
-#include "app/spend.h"
-#include "core/event.h"
-#include "io/fleet.h"
-#include "io/model.h"
-#include "io/trail.h"
+#include "config/profiles.h"
+#include "config/settings.h"
+#include "loop/event.h"
+#include "model/client.h"
+#include "model/limit.h"
+#include "trail/fleet/fleet.h"
+#include "trail/trail.h"
+#include "work/spend.h"
+#include "work/watch/metrics.h"
 
 struct runs; /* all jobs of the process */
 

@@ -1,14 +1,14 @@
 /*
- * app/metrics.h - what a worker counts since its start, for Prometheus: one table, from which the text of /metrics follows, and
+ * work/watch/metrics.h - what a worker counts since its start, for Prometheus: one table, from which the text of /metrics follows, and
  * which config/README.md is checked against (scripts/check-metrics). Plain memory of the loop's thread.
  *
  * Label values come from closed lists and from the settings alone, so their number has a bound and no text of a job is among them. A
  * model's name is one of its own from when it is first met, as the settings may change under a worker.
  */
-#ifndef APP_METRICS_H
-#define APP_METRICS_H
+#ifndef WORK_WATCH_METRICS_H
+#define WORK_WATCH_METRICS_H
 
-#include "app/settings.h"
+#include "config/settings.h"
 
 /* clang-format off */
 /* A time of a stage, for the histogram. */

@@ -1,4 +1,4 @@
-#include "io/child.h"
+#include "base/os/child.h"
 
 #include <errno.h>
 #include <fcntl.h>

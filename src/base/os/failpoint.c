@@ -1,4 +1,4 @@
-#include "app/failpoint.h"
+#include "base/os/failpoint.h"
 
 #ifdef DRAFTMILL_FAILPOINTS
 #include <stdlib.h>

@@ -1,4 +1,4 @@
-#include "app/file.h"
+#include "base/os/file.h"
 
 #include "base/memory.h"
 

@@ -1,6 +1,6 @@
-#include "base/log.h"
-#include "base/clock.h"
+#include "base/os/log.h"
 #include "base/json.h"
+#include "base/os/clock.h"
 
 #include <errno.h>
 #include <poll.h>

@@ -1,4 +1,4 @@
-#include "io/reactor.h"
+#include "base/os/reactor.h"
 
 #include "base/memory.h"
 

@@ -1,5 +1,5 @@
 /*
- * io/listener.c - opens listening sockets that only this machine can reach.
+ * base/server/listener.c - opens listening sockets that only this machine can reach.
  * It also asks the kernel which user has connected.
  */
 #include "listener.h"

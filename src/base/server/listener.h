@@ -1,8 +1,8 @@
 /*
- * listener.h - listening sockets, and who is at the other end of their connections.
+ * base/server/listener.h - listening sockets, and who is at the other end of their connections.
  */
-#ifndef IO_LISTENER_H
-#define IO_LISTENER_H
+#ifndef BASE_SERVER_LISTENER_H
+#define BASE_SERVER_LISTENER_H
 
 #include "base/buf.h"
 #include "base/err.h"

@@ -1,8 +1,8 @@
 /*
- * io/site.c - turns HTTP requests into exchanges, with libmicrohttpd and a thread a connection.
+ * base/server/site.c - turns HTTP requests into exchanges, with libmicrohttpd and a thread a connection.
  * It bounds connections and memory, and lets only well-formed fields through.
  */
-#include "io/site.h"
+#include "base/server/site.h"
 
 #include "base/memory.h"
 #include "base/text.h"

@@ -1,12 +1,12 @@
 /*
- * io/web.c - serves the monitoring endpoints with libmicrohttpd on the event loop.
+ * base/server/web.c - serves the monitoring endpoints with libmicrohttpd on the event loop.
  * The oldest client leaves at its deadline or when a new one needs its place.
  */
-#include "io/web.h"
+#include "base/server/web.h"
 
-#include "base/clock.h"
-#include "base/log.h"
 #include "base/memory.h"
+#include "base/os/clock.h"
+#include "base/os/log.h"
 #include "listener.h"
 
 #include <errno.h>

@@ -2,7 +2,7 @@
  * Turns the entities and words of a text into claims.
  * The words before and behind an entity tell what it is used for; lexicon.txt lists them.
  */
-#include "core/claim.h"
+#include "check/entity/claim.h"
 #include "scan.h"
 
 #include "base/text.h"

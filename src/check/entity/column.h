@@ -1,9 +1,9 @@
 /*
- * column.h - turns the names and values of exported columns into text that the reader knows.
+ * check/entity/column.h - turns the names and values of exported columns into text that the reader knows.
  * The results live in the arena given.
  */
-#ifndef CORE_ENTITY_COLUMN_H
-#define CORE_ENTITY_COLUMN_H
+#ifndef CHECK_ENTITY_COLUMN_H
+#define CHECK_ENTITY_COLUMN_H
 
 #include "base/arena.h"
 

@@ -1,10 +1,10 @@
 /*
- * derive.h - the values that a text may calculate with, and the calendar.
+ * check/entity/derive.h - the values that a text may calculate with, and the calendar.
  */
-#ifndef CORE_ENTITY_DERIVE_H
-#define CORE_ENTITY_DERIVE_H
+#ifndef CHECK_ENTITY_DERIVE_H
+#define CHECK_ENTITY_DERIVE_H
 
-#include "core/facts.h"
+#include "check/entity/facts.h"
 
 /* With more operands, almost any number would follow from them by chance. */
 enum { OPERANDS_MAX = 24, TERMS_MAX = 4 };

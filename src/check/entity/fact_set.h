@@ -1,8 +1,8 @@
 /*
- * fact_set.h - the set of hashes that facts.c fills and support.c asks.
+ * check/entity/fact_set.h - the set of hashes that facts.c fills and support.c asks.
  */
-#ifndef CORE_ENTITY_FACT_SET_H
-#define CORE_ENTITY_FACT_SET_H
+#ifndef CHECK_ENTITY_FACT_SET_H
+#define CHECK_ENTITY_FACT_SET_H
 
 #include "derive.h"
 #include "scan.h"

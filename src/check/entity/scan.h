@@ -1,13 +1,13 @@
 /*
- * scan.h - what the files of the entity reader share: a folded text, and parsers for its parts.
+ * check/entity/scan.h - what the files of the entity reader share: a folded text, and parsers for its parts.
  *
  * A parser named take_x() gets a cursor into the folded text. It moves the cursor behind what it
  * has read. If it returns false or NULL, the cursor has not moved.
  */
-#ifndef CORE_ENTITY_SCAN_H
-#define CORE_ENTITY_SCAN_H
+#ifndef CHECK_ENTITY_SCAN_H
+#define CHECK_ENTITY_SCAN_H
 
-#include "core/entity_read.h"
+#include "check/entity/read.h"
 
 struct scan {
 	struct arena *arena;

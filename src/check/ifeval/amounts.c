@@ -1,5 +1,5 @@
 /* IFEval's types that count something and compare: one row of a table each. */
-#include "check_parts.h"
+#include "check/parts.h"
 #include "count.h"
 
 enum { WORD_WORK = 2 }; /* for each byte of the word, too */

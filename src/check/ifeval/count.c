@@ -1,6 +1,6 @@
 #include "count.h"
 
-#include "core/sentence.h"
+#include "check/text/sentence.h"
 
 static void hit(struct count *c, size_t from, size_t to)
 {

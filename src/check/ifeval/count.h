@@ -1,9 +1,9 @@
 /*
- * count.h - what checks count in a text, each as IFEval's reference evaluator does (Zhou et al. 2023, arXiv 2311.07911): patterns of
+ * check/ifeval/count.h - what checks count in a text, each as IFEval's reference evaluator does (Zhou et al. 2023, arXiv 2311.07911): patterns of
  * Python's `re` over code points, odd cases included. Each takes time in proportion to the text.
  */
-#ifndef COUNT_H
-#define COUNT_H
+#ifndef CHECK_IFEVAL_COUNT_H
+#define CHECK_IFEVAL_COUNT_H
 
 #include "base/arena.h"
 #include "base/text.h"
@@ -19,8 +19,8 @@ struct count {
 
 void count_words(
 	struct count *); /* runs of letters, numbers and '_': "don't" and "3.5" are two each */
-void count_sentences(struct count *);  /* core/sentence.h */
-void count_capitals(struct count *);   /* tokens all in capitals, core/sentence.h */
+void count_sentences(struct count *);  /* check/text/sentence.h */
+void count_capitals(struct count *);   /* tokens all in capitals, check/text/sentence.h */
 void count_word(struct count *);       /* `word` in any case, inside of longer words too */
 void count_letter(struct count *);     /* `word`, of ASCII, in any case */
 void count_paragraphs(struct count *); /* parted by ***; a fault: one is empty, and not at an end */

@@ -1,5 +1,5 @@
 /* IFEval's types of what a text begins and ends with: a request, a phrase, a postscript, quotation marks. */
-#include "check_parts.h"
+#include "check/parts.h"
 
 #include "base/text.h"
 

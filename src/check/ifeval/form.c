@@ -1,5 +1,5 @@
 /* IFEval's types of how a text is built: its parts, and what must or must not be in it. */
-#include "check_parts.h"
+#include "check/parts.h"
 
 #include "base/text.h"
 

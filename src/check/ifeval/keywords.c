@@ -1,5 +1,5 @@
 /* IFEval's types of words that must, or must not, be in a text. Case does not count; a keyword is found inside of longer words too. */
-#include "check_parts.h"
+#include "check/parts.h"
 #include "count.h"
 
 enum { WORD_WORK = 8 };

@@ -1,4 +1,4 @@
-#include "schema_pattern.h"
+#include "pattern.h"
 #include "base/text.h"
 
 #include <ctype.h>

@@ -1,5 +1,5 @@
-#include "schema_pattern.h"
-#include "schema_tree.h"
+#include "pattern.h"
+#include "tree.h"
 
 #include <stdlib.h>
 

@@ -1,4 +1,4 @@
-#include "schema_tree.h"
+#include "tree.h"
 
 #include <inttypes.h>
 #include <stdlib.h>

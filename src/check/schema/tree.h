@@ -1,13 +1,13 @@
 /*
- * schema_tree.h - a compiled schema, and where in a JSON text one is. Between schema.c and schema_value.c, which check, and schema_read.c
+ * check/schema/tree.h - a compiled schema, and where in a JSON text one is. Between schema.c and schema_value.c, which check, and schema_read.c
  * and schema_link.c, which compile.
  */
-#ifndef CORE_SCHEMA_TREE_H
-#define CORE_SCHEMA_TREE_H
+#ifndef CHECK_SCHEMA_TREE_H
+#define CHECK_SCHEMA_TREE_H
 
 #include "base/decimal.h"
-#include "core/regex.h"
-#include "core/schema.h"
+#include "base/regex.h"
+#include "check/schema/schema.h"
 
 enum { NORMAL_BYTES_MAX = 8 << 20 }; /* far over what json_normal() makes of a job or a draft */
 
@@ -101,7 +101,7 @@ enum status schema_link(struct arena *a, const struct json *doc, const struct sc
 
 /* What all checkers of one text share. */
 struct schema_run {
-	int64_t work, work_max; /* in the units of core/check.h */
+	int64_t work, work_max; /* in the units of check/check.h */
 	struct err undecided;	/* why no verdict counts any more; "" = they do */
 };
 

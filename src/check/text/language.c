@@ -1,4 +1,4 @@
-#include "core/language.h"
+#include "language.h"
 
 #include "base/embed.h"
 #include "base/text.h"
@@ -10,13 +10,13 @@ enum { MAIL_NAME_MAX = 64, LANGUAGES_MAX = 64 };
 enum { STEPS = 64, CERTAIN = 1063, DRAWS_MAX = 1000, DRAWS_A_LOOK = 5 };
 enum { WHOLE = 1 << 16, LEAD = 8 * (WHOLE - WHOLE / 100), DRAWS_ALL_MAX = 12000 };
 
-enum { BYTE_WORK = 4, CHARACTER_WORK = 240, DRAW_WORK = 130 }; /* see core/check.h */
+enum { BYTE_WORK = 4, CHARACTER_WORK = 240, DRAW_WORK = 130 }; /* see check/check.h */
 
 /* ---- the profiles ---- */
 
 /* The strings of 1 to 3 characters that tell languages apart, a tree. What is where, in little-endian numbers:
  * scripts/make-language-data. */
-EMBED(language_data, "src/core/check/language.data");
+EMBED(language_data, "src/check/text/language.data");
 
 enum { HEAD_BYTES = 16, CODE_BYTES = 8, ALIAS_BYTES = 4, NODE_BYTES = 8, ENTRY_BYTES = 2 };
 enum { SCORE_BITS = 10 };

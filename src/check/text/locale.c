@@ -2,7 +2,7 @@
  * locale.c - finds the language that a code, a tag or a name means.
  * It keeps script and region, because a reader in Taiwan needs other letters than one in China.
  */
-#include "core/locale.h"
+#include "check/text/locale.h"
 
 #include "base/text.h"
 

@@ -1,4 +1,4 @@
-#include "core/sentence.h"
+#include "sentence.h"
 
 #include "base/text.h"
 

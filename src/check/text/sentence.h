@@ -1,5 +1,5 @@
 /*
- * core/sentence.h - sentences of English text, and those of its words that are all capitals, as NLTK 3.9 finds them: Punkt (Kiss and Strunk
+ * check/text/sentence.h - sentences of English text, and those of its words that are all capitals, as NLTK 3.9 finds them: Punkt (Kiss and Strunk
  * 2006, "Unsupervised multilingual sentence boundary detection") with its English abbreviations and sentence starters, and word_tokenize().
  *
  * A sentence ends at '?' and '!', and at a '.' that does not make an abbreviation, an initial or an ellipsis, when white space or a mark
@@ -9,8 +9,8 @@
  *
  * Both take time in proportion to the text.
  */
-#ifndef CORE_SENTENCE_H
-#define CORE_SENTENCE_H
+#ifndef CHECK_TEXT_SENTENCE_H
+#define CHECK_TEXT_SENTENCE_H
 
 #include "base/str.h"
 

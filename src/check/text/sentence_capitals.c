@@ -1,5 +1,5 @@
 /* The words of a sentence that are all capitals: as many as NLTK's word_tokenize() makes of it. */
-#include "core/sentence.h"
+#include "sentence.h"
 
 #include "base/text.h"
 

@@ -1,4 +1,4 @@
-#include "core/similarity.h"
+#include "check/text/similarity.h"
 #include "base/text.h"
 
 enum { CODE_POINT_BITS = 21, GRAM = 3 }; /* 3 * 21 bits: a 3-gram is one integer */

@@ -1,5 +1,5 @@
 #include "base/text.h"
-#include "core/similarity.h"
+#include "check/text/similarity.h"
 
 #include <stdlib.h>
 

@@ -1,5 +1,5 @@
-#include "check_parts.h"
-#include "core/sentence.h"
+#include "check/parts.h"
+#include "check/text/sentence.h"
 
 #include "base/text.h"
 

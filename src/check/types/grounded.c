@@ -2,8 +2,8 @@
  * The checks that compare a text with its job and with the calendar.
  * `grounded` finds claims that no fact supports. `dates` finds a weekday that its date is not.
  */
-#include "check_parts.h"
-#include "core/facts.h"
+#include "check/entity/facts.h"
+#include "check/parts.h"
 
 #include "base/text.h"
 

@@ -1,5 +1,5 @@
-#include "check_parts.h"
-#include "core/schema.h"
+#include "check/parts.h"
+#include "check/schema/schema.h"
 
 #include "base/text.h"
 

@@ -2,9 +2,9 @@
  * The checks that guess the language of a text.
  * `language` compares it with the job's. The others are IFEval's.
  */
-#include "check_parts.h"
-#include "core/job.h"
-#include "core/language.h"
+#include "check/text/language.h"
+#include "check/parts.h"
+#include "loop/job.h"
 
 #include "base/text.h"
 

@@ -1,7 +1,7 @@
-#include "check_parts.h"
+#include "check/parts.h"
 
 #include "base/text.h"
-#include "core/job.h"
+#include "loop/job.h"
 
 #include <ctype.h>
 

@@ -1,4 +1,4 @@
-#include "check_parts.h"
+#include "check/parts.h"
 
 #include <cmark.h>
 #include <ctype.h>

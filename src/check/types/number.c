@@ -1,4 +1,4 @@
-#include "check_parts.h"
+#include "check/parts.h"
 
 #include "base/decimal.h"
 #include "base/text.h"
@@ -64,7 +64,7 @@ static struct str ascii_of(struct arena *a, struct str s)
 	return (struct str){ascii, n};
 }
 
-/* The only number in @text; false: there is none, or more, or digits that are no decimal as core/check.h says. */
+/* The only number in @text; false: there is none, or more, or digits that are no decimal as check/check.h says. */
 static bool read_decimal(struct arena *a, struct str text, struct decimal *out)
 {
 	struct str s = ascii_of(a, text);

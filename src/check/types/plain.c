@@ -2,8 +2,8 @@
  * The check `plain`: a mail program shows the text as it is meant, and its codes can be pasted.
  * It finds Markdown, HTML, line breaks in the subject, hidden characters and look-alikes.
  */
-#include "check_parts.h"
-#include "core/job.h"
+#include "check/parts.h"
+#include "loop/job.h"
 
 #include "base/range.h"
 #include "base/text.h"

@@ -1,5 +1,5 @@
-#include "check_parts.h"
-#include "core/job.h"
+#include "check/parts.h"
+#include "loop/job.h"
 
 #include "base/range.h"
 #include "base/text.h"

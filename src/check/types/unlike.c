@@ -1,5 +1,5 @@
-#include "check_parts.h"
-#include "core/similarity.h"
+#include "check/parts.h"
+#include "check/text/similarity.h"
 
 #include "base/text.h"
 

@@ -1,5 +1,5 @@
-#include "check_parts.h"
-#include "core/facts.h"
+#include "check/entity/facts.h"
+#include "check/parts.h"
 
 #include "base/text.h"
 

@@ -1,16 +1,16 @@
 /*
- * app/again.c - sends the next revision of a batch's open cases and waiting jobs.
+ * cmd/again/again.c - sends the next revision of a batch's open cases and waiting jobs.
  * It waits for intake twice: first to see all jobs of the batch, then to count what was replaced.
  */
-#include "app/again.h"
+#include "again.h"
 
-#include "app/page.h"
-#include "app/profile_store.h"
-#include "app/speedup.h"
-#include "app/submit.h"
-#include "base/clock.h"
-#include "io/cluster.h"
-#include "io/producer.h"
+#include "base/os/clock.h"
+#include "base/os/speedup.h"
+#include "cmd/shared/terminal.h"
+#include "cmd/submit/submit.h"
+#include "kafka/cluster.h"
+#include "kafka/producer.h"
+#include "trail/profile_store.h"
 
 #include <poll.h>
 

@@ -1,15 +1,15 @@
 /*
- * app/again.h - runs the open cases and the waiting jobs of a batch under today's profile.
+ * cmd/again/again.h - runs the open cases and the waiting jobs of a batch under today's profile.
  *
  * It only sends messages: for each job the next revision, which names the job that it replaces.
  * A worker ends the old job and stores the new one in one commit, or does neither. So a crash or
  * a person's decision at any moment leaves each reader with one job, and a second run is safe.
  */
-#ifndef APP_AGAIN_H
-#define APP_AGAIN_H
+#ifndef CMD_AGAIN_AGAIN_H
+#define CMD_AGAIN_AGAIN_H
 
-#include "app/profiles.h"
-#include "io/pg.h"
+#include "config/profiles.h"
+#include "trail/pg/pg.h"
 
 struct again_config {
 	const struct settings *settings;

@@ -1,12 +1,12 @@
-#include "app/check_text.h"
+#include "check_text.h"
 
-#include "app/file.h"
-#include "app/page.h"
-#include "app/submit.h"
 #include "base/decode.h"
+#include "base/os/file.h"
 #include "base/text.h"
-#include "core/answer.h"
-#include "core/facts.h"
+#include "check/entity/facts.h"
+#include "cmd/shared/terminal.h"
+#include "cmd/submit/submit.h"
+#include "loop/answer.h"
 
 #include <errno.h>
 #include <stdio.h>

@@ -1,11 +1,11 @@
 /*
- * app/check_text.h - `draftmill check text`: checks on texts, without a model, a database or a broker.
+ * cmd/check_text/check_text.h - `draftmill check text`: checks on texts, without a model, a database or a broker.
  */
-#ifndef APP_CHECK_TEXT_H
-#define APP_CHECK_TEXT_H
+#ifndef CMD_CHECK_TEXT_CHECK_TEXT_H
+#define CMD_CHECK_TEXT_CHECK_TEXT_H
 
-#include "app/profiles.h"
-#include "core/job.h"
+#include "config/profiles.h"
+#include "loop/job.h"
 
 enum { CHECK_TEXT_BYTES_MAX = 64 << 20 };
 

@@ -1,14 +1,14 @@
 /*
- * app/judge.c - draws a sample of finished jobs and buys the verdicts that it lacks.
+ * cmd/judge/judge.c - draws a sample of finished jobs and buys the verdicts that it lacks.
  * Each request is stored at its worst cost before it is sent, so a kill cannot pass the budget.
  */
-#include "app/judge.h"
+#include "judge.h"
 
-#include "app/ask.h"
-#include "app/examiner.h"
-#include "core/anchor.h"
-#include "core/row.h"
-#include "profile_file.h"
+#include "cmd/shared/examiner.h"
+#include "config/profile_file.h"
+#include "loop/anchor.h"
+#include "loop/row.h"
+#include "trail/ask.h"
 
 #include <inttypes.h>
 

@@ -1,14 +1,14 @@
 /*
- * app/judge.h - `draftmill judge`: an independent model looks at a sample of finished jobs.
+ * cmd/judge/judge.h - `draftmill judge`: an independent model looks at a sample of finished jobs.
  * It sees the job and the texts, but no score, critique or check result. The tables and the
  * formulas are in the judge's file in sql/.
  */
-#ifndef APP_JUDGE_H
-#define APP_JUDGE_H
+#ifndef CMD_JUDGE_JUDGE_H
+#define CMD_JUDGE_JUDGE_H
 
-#include "app/page.h"
-#include "app/profiles.h"
-#include "io/pg.h"
+#include "cmd/shared/terminal.h"
+#include "config/profiles.h"
+#include "trail/pg/pg.h"
 
 struct judge_order {
 	struct pg *pg;

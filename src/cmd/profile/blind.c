@@ -1,14 +1,14 @@
 /*
- * app/blind.c - reads honest texts and their faulty twins, sends them to the critic, and counts.
+ * cmd/profile/blind.c - reads honest texts and their faulty twins, sends them to the critic, and counts.
  * A twin is the honest text with some words replaced, so only the fault tells them apart.
  */
-#include "app/blind.h"
+#include "blind.h"
 
-#include "app/examiner.h"
-#include "app/file.h"
-#include "app/sample.h"
-#include "app/submit.h"
 #include "base/memory.h"
+#include "base/os/file.h"
+#include "cmd/shared/examiner.h"
+#include "cmd/submit/submit.h"
+#include "config/sample.h"
 
 #include <sysexits.h>
 

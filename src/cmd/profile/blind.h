@@ -1,13 +1,13 @@
 /*
- * app/blind.h - `draftmill profile test --live`: the profile's real critic judges texts whose faults
+ * cmd/profile/blind.h - `draftmill profile test --live`: the profile's real critic judges texts whose faults
  * are known. It gets its usual prompt, but no result of a check or a tool.
  * config/README.md gives the format of the file.
  */
-#ifndef APP_BLIND_H
-#define APP_BLIND_H
+#ifndef CMD_PROFILE_BLIND_H
+#define CMD_PROFILE_BLIND_H
 
-#include "app/page.h"
-#include "app/profiles.h"
+#include "cmd/shared/terminal.h"
+#include "config/profiles.h"
 
 #define BLIND_FILE "blind.yaml" /* in the folder of the profile's samples */
 

@@ -1,8 +1,8 @@
-#include "app/profile_new.h"
+#include "new.h"
 
-#include "app/blind.h"
-#include "app/file.h"
-#include "app/sample.h"
+#include "base/os/file.h"
+#include "blind.h"
+#include "config/sample.h"
 
 #include <errno.h>
 #include <sys/stat.h>

@@ -1,8 +1,8 @@
-#include "app/profile_test.h"
+#include "test.h"
 
-#include "app/blind.h"
-#include "app/page.h"
-#include "app/sample.h"
+#include "blind.h"
+#include "cmd/shared/terminal.h"
+#include "config/sample.h"
 
 #include <stdio.h>
 #include <sysexits.h>

@@ -1,16 +1,16 @@
 /*
- * app/profile_test.h - `draftmill profile test`: plays the sample jobs of profiles (app/sample.h), under each arm of those that have arms, and tells what went otherwise than expected.
+ * cmd/profile/test.h - `draftmill profile test`: plays the sample jobs of profiles (config/sample.h), under each arm of those that have arms, and tells what went otherwise than expected.
  */
-#ifndef APP_PROFILE_TEST_H
-#define APP_PROFILE_TEST_H
+#ifndef CMD_PROFILE_TEST_H
+#define CMD_PROFILE_TEST_H
 
-#include "app/profiles.h"
+#include "config/profiles.h"
 
 struct profile_test {
 	const struct profiles *profiles;
 	struct str name;   /* absent: all */
 	struct buf *junit; /* gets the report as JUnit's XML; NULL: none */
-	bool live;	   /* ask the real critic instead, see app/blind.h */
+	bool live;	   /* ask the real critic instead, see cmd/profile/blind.h */
 };
 
 /* Prints to stdout a line for each profile, and each difference. Returns an exit status: 0 all as expected, 1 one was not, 65 samples cannot be

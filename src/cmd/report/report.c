@@ -1,9 +1,9 @@
 /* Loads the report and the alarms from the database, and prints them for a terminal. */
-#include "app/report.h"
+#include "report.h"
 
-#include "app/ask.h"
-#include "app/panels.h"
 #include "base/embed.h"
+#include "trail/ask.h"
+#include "trail/panels.h"
 
 #include <ctype.h>
 

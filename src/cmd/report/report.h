@@ -1,16 +1,16 @@
 /*
- * app/report.h - what became of a batch, or of all jobs, and which alarms are on.
+ * cmd/report/report.h - what became of a batch, or of all jobs, and which alarms are on.
  *
  * One query makes a report, so all its figures are of one moment. sql/report.sql is that query,
  * and sql/README.md says what is counted.
  */
-#ifndef APP_REPORT_H
-#define APP_REPORT_H
+#ifndef CMD_REPORT_REPORT_H
+#define CMD_REPORT_REPORT_H
 
-#include "app/page.h"
-#include "app/settings.h"
 #include "base/json.h"
-#include "io/pg.h"
+#include "cmd/shared/terminal.h"
+#include "config/settings.h"
+#include "trail/pg/pg.h"
 
 /* @batch NULL: all jobs. The caller frees *out with json_free(). */
 enum status report_load(struct pg *, const char *batch, struct json **out,

@@ -1,8 +1,8 @@
 #include "command.h"
 
-#include "base/log.h"
+#include "base/os/log.h"
 #include "base/suggest.h"
-#include "io/pg.h"
+#include "trail/pg/pg.h"
 
 #include <stdio.h>
 #include <unistd.h>

@@ -1,13 +1,13 @@
 /*
- * command.h - a command of the program, and its command line. What the options are is the command's; that every command has
+ * cmd/shared/command.h - a command of the program, and its command line. What the options are is the command's; that every command has
  * --config, --help and a flag for each setting is done here.
  */
-#ifndef CMD_COMMAND_H
-#define CMD_COMMAND_H
+#ifndef CMD_SHARED_COMMAND_H
+#define CMD_SHARED_COMMAND_H
 
-#include "app/page.h"
-#include "app/profiles.h"
-#include "io/pg.h"
+#include "config/profiles.h"
+#include "terminal.h"
+#include "trail/pg/pg.h"
 
 /* Exit statuses, as in sysexits.h: one list for the code and the man page. */
 /* clang-format off */

@@ -1,17 +1,17 @@
 /*
- * app/examiner.c - sends questions about finished texts to one model.
+ * cmd/shared/examiner.c - sends questions about finished texts to one model.
  * Each lane takes a question, asks until it is answered or given up, and takes the next one.
  */
-#include "app/examiner.h"
+#include "examiner.h"
 
-#include "app/probe.h"
-#include "app/retry.h"
-#include "app/speedup.h"
-#include "base/clock.h"
-#include "core/cap.h"
-#include "core/compare.h"
-#include "core/cost.h"
-#include "core/prompt.h"
+#include "base/os/clock.h"
+#include "base/os/speedup.h"
+#include "loop/cap.h"
+#include "loop/compare.h"
+#include "loop/cost.h"
+#include "loop/prompt.h"
+#include "model/probe.h"
+#include "model/retry.h"
 
 enum {
 	LANES_MAX = 4,

@@ -1,12 +1,12 @@
 /*
- * app/examiner.h - asks one model about texts that exist, outside the loop.
+ * cmd/shared/examiner.h - asks one model about texts that exist, outside the loop.
  * `judge` and `profile test --live` use it. Prompts and replies have the loop's own forms.
  */
-#ifndef APP_EXAMINER_H
-#define APP_EXAMINER_H
+#ifndef CMD_SHARED_EXAMINER_H
+#define CMD_SHARED_EXAMINER_H
 
-#include "app/settings.h"
-#include "core/history.h"
+#include "config/settings.h"
+#include "loop/history.h"
 
 struct question {
 	/* The owner fills these. One draft gets a critique. Two are compared, draft 0 first. */

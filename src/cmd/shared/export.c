@@ -1,12 +1,12 @@
 /*
- * app/export.c - collects rows and their columns, then writes them as CSV or JSON lines.
+ * cmd/shared/export.c - collects rows and their columns, then writes them as CSV or JSON lines.
  * The CSV is RFC 4180 in UTF-8. It begins with a byte order mark, by which Excel knows that.
  */
-#include "app/export.h"
+#include "export.h"
 
 #include "base/json.h"
 #include "base/memory.h"
-#include "core/content.h"
+#include "loop/content.h"
 
 #include <errno.h>
 

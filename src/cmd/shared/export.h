@@ -1,13 +1,13 @@
 /*
- * app/export.h - writes rows as JSON lines, or as CSV that Excel opens.
+ * cmd/shared/export.h - writes rows as JSON lines, or as CSV that Excel opens.
  *
  * A row is a JSON object with an "id". In CSV each of its members is a column, and so is each
  * member of its objects "fields" and "variables". A row with fields has no cell "text".
  *
  * Rows wait in a temporary file without a name, so nothing is written before all are there.
  */
-#ifndef APP_EXPORT_H
-#define APP_EXPORT_H
+#ifndef CMD_SHARED_EXPORT_H
+#define CMD_SHARED_EXPORT_H
 
 #include "base/err.h"
 

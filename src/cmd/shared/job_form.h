@@ -1,10 +1,10 @@
-/* job_form.h - the options by which `submit` and `try` are told how their files are written. */
-#ifndef CMD_JOB_FORM_H
-#define CMD_JOB_FORM_H
+/* cmd/shared/job_form.h - the options by which `submit` and `try` are told how their files are written. */
+#ifndef CMD_SHARED_JOB_FORM_H
+#define CMD_SHARED_JOB_FORM_H
 
 #include "command.h"
 
-#include "app/jobfile.h"
+#include "cmd/shared/jobfile.h"
 
 /* clang-format off */
 #define JOB_FORM_USAGE \

@@ -1,7 +1,7 @@
 #include "jobfile_private.h"
 
 #include "base/memory.h"
-#include "core/message.h"
+#include "loop/message.h"
 
 #include <errno.h>
 #include <strings.h>

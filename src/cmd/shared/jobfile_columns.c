@@ -7,8 +7,8 @@
 #include "base/json.h"
 #include "base/suggest.h"
 #include "base/text.h"
-#include "core/content.h"
-#include "core/job.h"
+#include "loop/content.h"
+#include "loop/job.h"
 
 /* Members of a job that one value can fill, and those that it cannot: a column of such a name is a mistake. */
 static const char *const members[] = {"id",    "source",   "revision", "profile",

@@ -1,12 +1,12 @@
 /*
- * jobfile_private.h - rows of a CSV file as jobs.
+ * cmd/shared/jobfile_private.h - rows of a CSV file as jobs.
  */
-#ifndef JOBFILE_PRIVATE_H
-#define JOBFILE_PRIVATE_H
+#ifndef CMD_SHARED_JOBFILE_PRIVATE_H
+#define CMD_SHARED_JOBFILE_PRIVATE_H
 
-#include "app/jobfile.h"
 #include "base/arena.h"
 #include "base/csv.h"
+#include "cmd/shared/jobfile.h"
 
 struct target { /* what a column becomes */
 	struct str name;

@@ -1,6 +1,6 @@
-#include "app/page.h"
+#include "terminal.h"
 
-#include "base/clock.h"
+#include "base/os/clock.h"
 #include "base/text.h"
 
 #include <inttypes.h>

@@ -1,9 +1,9 @@
 /*
- * app/page.h - text for a person, made whole in memory and then printed. What comes from a job may hold any character, so it
+ * cmd/shared/terminal.h - text for a person, made whole in memory and then printed. What comes from a job may hold any character, so it
  * goes through page_line(), page_say(), page_text() or page_fill(): nothing in it can steer a terminal or look like a line of ours.
  */
-#ifndef APP_PAGE_H
-#define APP_PAGE_H
+#ifndef CMD_SHARED_TERMINAL_H
+#define CMD_SHARED_TERMINAL_H
 
 #include "base/json.h"
 

@@ -1,7 +1,7 @@
-#include "app/casefile.h"
+#include "casefile.h"
 
-#include "app/ask.h"
-#include "core/outcome.h"
+#include "loop/stop_reason.h"
+#include "trail/ask.h"
 
 /* clang-format off */
 /* $1 number or null, $2 name, $3 source or null. */

@@ -1,16 +1,16 @@
 /*
- * app/casefile.h - everything that the trail knows about one job, for a person who asks: why was this sent?
+ * cmd/show/casefile.h - everything that the trail knows about one job, for a person who asks: why was this sent?
  *
  * A case file is one JSON object, made by one query, so of one moment. Members: job, request (what was asked for), drafts,
  * critiques, calls, takeovers, outcome (null: still running), waits (null: not in the queue), events, conflicts. A name that fits no job
  * or several gives what it fits: {"jobs", "dead_letters"}; one dead letter alone is shown as such.
  */
-#ifndef APP_CASEFILE_H
-#define APP_CASEFILE_H
+#ifndef CMD_SHOW_CASEFILE_H
+#define CMD_SHOW_CASEFILE_H
 
-#include "app/page.h"
 #include "base/json.h"
-#include "io/pg.h"
+#include "cmd/shared/terminal.h"
+#include "trail/pg/pg.h"
 
 enum casefile { CASEFILE_JOB, CASEFILE_LETTER, CASEFILE_NONE, CASEFILE_SEVERAL };
 

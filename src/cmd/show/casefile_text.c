@@ -1,12 +1,12 @@
-/* A case file as text: forms of app/page.h, filled with the members that casefile.c selects. */
-#include "app/ask.h"
-#include "app/casefile.h"
+/* A case file as text: forms of cmd/shared/terminal.h, filled with the members that casefile.c selects. */
 #include "base/text.h"
-#include "core/compare.h"
-#include "core/edit.h"
-#include "core/similarity.h"
-#include "core/unwrap.h"
-#include "core/wire.h"
+#include "casefile.h"
+#include "check/text/similarity.h"
+#include "loop/compare.h"
+#include "loop/edit.h"
+#include "loop/unwrap.h"
+#include "model/wire/wire.h"
+#include "trail/ask.h"
 
 #define RECORD "{topic} partition {partition} offset {offset}"
 

@@ -2,9 +2,9 @@
  * submit_known.c - compares rows with the jobs that the database knows under their ids.
  * Two runs that see the same jobs choose the same revision, so the workers write it once.
  */
-#include "submit_private.h"
+#include "private.h"
 
-#include "base/clock.h"
+#include "base/os/clock.h"
 
 #include <poll.h>
 

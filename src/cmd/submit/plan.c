@@ -2,13 +2,13 @@
  * submit_plan.c - keeps the jobs that will be sent until the whole input is read.
  * Then it sets the batch's budget and says what the jobs will cost.
  */
-#include "submit_private.h"
+#include "private.h"
 
 #include <errno.h>
 #include <sys/mman.h>
 
 #include "base/memory.h"
-#include "core/cost.h"
+#include "loop/cost.h"
 
 enum { MICRO_USD_A_CENT = 10000, CENTS_A_USD = 100 };
 

@@ -1,13 +1,13 @@
 /*
- * submit_private.h - what the parts of submit share.
+ * cmd/submit/private.h - what the parts of submit share.
  */
-#ifndef SUBMIT_PRIVATE_H
-#define SUBMIT_PRIVATE_H
+#ifndef CMD_SUBMIT_PRIVATE_H
+#define CMD_SUBMIT_PRIVATE_H
 
-#include "app/page.h"
-#include "app/submit.h"
-#include "io/pg.h"
-#include "io/producer.h"
+#include "cmd/shared/terminal.h"
+#include "cmd/submit/submit.h"
+#include "kafka/producer.h"
+#include "trail/pg/pg.h"
 
 enum item_state {
 	ITEM_READ,

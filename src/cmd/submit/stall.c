@@ -2,9 +2,9 @@
  * submit_stall.c - finds out what the open jobs of `submit --wait` are waiting for.
  * It says so in one line for each reason, with the way out.
  */
-#include "submit_private.h"
+#include "private.h"
 
-#include "io/trail.h"
+#include "trail/trail.h"
 
 enum { ASKED_BYTES_MAX = 8 << 20 };
 

@@ -1,4 +1,4 @@
-#include "submit_private.h"
+#include "private.h"
 
 #include <errno.h>
 #include <poll.h>
@@ -7,10 +7,10 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-#include "app/profile_store.h"
-#include "base/clock.h"
 #include "base/memory.h"
-#include "core/job.h"
+#include "base/os/clock.h"
+#include "loop/job.h"
+#include "trail/profile_store.h"
 
 enum {
 	CHUNK_BYTES = 8 << 20, /* a chunk ends early at this size */

@@ -1,9 +1,9 @@
-#include "submit_private.h"
+#include "private.h"
 
 #include <poll.h>
 
-#include "app/speedup.h"
-#include "base/clock.h"
+#include "base/os/clock.h"
+#include "base/os/speedup.h"
 
 enum { POLL_MS = 500, STALL_MS = 10000, N_ARRAYS = 5 };
 

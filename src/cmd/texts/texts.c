@@ -1,12 +1,12 @@
 /*
- * app/texts.c - the queries of `draftmill texts`. A cursor reads them in small parts.
+ * cmd/texts/texts.c - the queries of `draftmill texts`. A cursor reads them in small parts.
  * The migration about the table `release` explains why no text falls into two windows.
  */
-#include "app/texts.h"
+#include "texts.h"
 
-#include "base/clock.h"
 #include "base/json.h"
-#include "core/outcome.h"
+#include "base/os/clock.h"
+#include "loop/stop_reason.h"
 
 enum { ROW_BYTES_MAX = 16 << 20, TIME_BYTES_MAX = 32 };
 

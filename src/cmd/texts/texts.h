@@ -1,13 +1,13 @@
 /*
- * app/texts.h - reads the texts that may be sent, or the rows that have none. The functions block.
+ * cmd/texts/texts.h - reads the texts that may be sent, or the rows that have none. The functions block.
  *
  * ST_INVALID and ST_DOWN are the database's errors, as for pg_query().
  */
-#ifndef APP_TEXTS_H
-#define APP_TEXTS_H
+#ifndef CMD_TEXTS_TEXTS_H
+#define CMD_TEXTS_TEXTS_H
 
-#include "app/export.h"
-#include "io/pg.h"
+#include "cmd/shared/export.h"
+#include "trail/pg/pg.h"
 
 struct texts_query {
 	const char *batch;	    /* NULL: all */

@@ -1,10 +1,10 @@
-#include "app/try.h"
+#include "try.h"
 
-#include "app/page.h"
-#include "app/run.h"
-#include "app/submit.h"
-#include "core/compare.h"
-#include "core/edit.h"
+#include "cmd/shared/terminal.h"
+#include "cmd/submit/submit.h"
+#include "loop/compare.h"
+#include "loop/edit.h"
+#include "work/run/run.h"
 
 #include <stdio.h>
 #include <sysexits.h>

@@ -1,13 +1,13 @@
 /*
- * app/try.h - `draftmill try`: jobs against the configured models, one after the other, without Kafka and without a database. The same driver
+ * cmd/try/try.h - `draftmill try`: jobs against the configured models, one after the other, without Kafka and without a database. The same driver
  * and the same loop as in the worker; the trail acknowledges every step and keeps nothing.
  */
-#ifndef APP_TRY_H
-#define APP_TRY_H
+#ifndef CMD_TRY_TRY_H
+#define CMD_TRY_TRY_H
 
-#include "app/export.h"
-#include "app/jobfile.h"
-#include "app/profiles.h"
+#include "cmd/shared/export.h"
+#include "cmd/shared/jobfile.h"
+#include "config/profiles.h"
 
 struct try_config {
 	const struct settings *settings;

@@ -1,11 +1,11 @@
 /*
- * verify_private.h - what verify.c and verify_results.c share.
+ * cmd/verify/private.h - what verify.c and verify_results.c share.
  */
-#ifndef VERIFY_PRIVATE_H
-#define VERIFY_PRIVATE_H
+#ifndef CMD_VERIFY_PRIVATE_H
+#define CMD_VERIFY_PRIVATE_H
 
-#include "app/verify.h"
-#include "core/audit.h"
+#include "loop/audit.h"
+#include "verify.h"
 
 struct results {			      /* the events on the topic that are in the scope */
 	struct partition_end *before, *after; /* the topic before and after the snapshot began */

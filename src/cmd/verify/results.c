@@ -6,12 +6,12 @@
  * an event from before the snapshot must have its rows, and a row of outbox_sent must have its event
  * on the topic as it is after the snapshot began.
  */
-#include "verify_private.h"
+#include "private.h"
 
-#include "app/ask.h"
 #include "base/memory.h"
-#include "core/decision.h"
-#include "core/event.h"
+#include "loop/decision.h"
+#include "loop/event.h"
+#include "trail/ask.h"
 
 struct result {
 	int64_t job_no;

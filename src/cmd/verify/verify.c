@@ -2,12 +2,12 @@
  * Reads the trail in one snapshot, job by job, and reports what does not fit.
  * One cursor per table runs in the order of job numbers, so memory holds one job at a time.
  */
-#include "verify_private.h"
+#include "private.h"
 
-#include "app/ask.h"
 #include "base/embed.h"
 #include "base/memory.h"
-#include "io/pg_row.h"
+#include "trail/ask.h"
+#include "trail/pg/row.h"
 
 EMBED(invariants_sql, "sql/invariants.sql");
 

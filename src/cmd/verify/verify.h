@@ -1,14 +1,14 @@
 /*
- * app/verify.h - checks the trail: the hash chains (core/audit.h), sql/invariants.sql and, if asked,
+ * cmd/verify/verify.h - checks the trail: the hash chains (loop/audit.h), sql/invariants.sql and, if asked,
  * the events on the results topic. It only reads, and workers may run meanwhile.
  * Memory holds one job at a time, and about 150 bytes for each event that is compared.
  */
-#ifndef APP_VERIFY_H
-#define APP_VERIFY_H
+#ifndef CMD_VERIFY_VERIFY_H
+#define CMD_VERIFY_VERIFY_H
 
-#include "app/page.h"
-#include "io/cluster.h"
-#include "io/pg.h"
+#include "cmd/shared/terminal.h"
+#include "kafka/cluster.h"
+#include "trail/pg/pg.h"
 
 /* What to check. At most one of job, batch and month is set; none means everything. */
 struct verify_scope {

@@ -1,8 +1,8 @@
 /*
- * desk/batches.c - the page Batches: how far each is and what it costs. An operator's desk also
+ * desk/pages/batches.c - the page Batches: how far each is and what it costs. An operator's desk also
  * pauses, resumes and cancels.
  */
-#include "visit.h"
+#include "desk/visit.h"
 
 static const char *say_dollars(struct visit *v, int64_t micro_usd)
 {

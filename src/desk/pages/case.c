@@ -1,9 +1,9 @@
 /*
- * desk/case.c - shows a case: why it is here, its text, what stands against it, and the actions.
+ * desk/pages/case.c - shows a case: why it is here, its text, what stands against it, and the actions.
  */
 #include "case.h"
 
-#include "queue.h"
+#include "desk/queue.h"
 
 enum { ROUND_LAST = 2, CONSENT_BYTES = 12 };
 

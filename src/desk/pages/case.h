@@ -1,10 +1,10 @@
 /*
- * case.h - what the page of a case shares with the code that takes its forms.
+ * desk/pages/case.h - what the page of a case shares with the code that takes its forms.
  */
-#ifndef DESK_CASE_H
-#define DESK_CASE_H
+#ifndef DESK_PAGES_CASE_H
+#define DESK_PAGES_CASE_H
 
-#include "sheet.h"
+#include "desk/sheet.h"
 
 /* Answers with the page of a case, or says why it cannot be shown. With @typed, the editor is open
  * and holds that text. @notice stands above the case. Both may be NULL. */

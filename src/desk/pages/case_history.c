@@ -1,10 +1,10 @@
 /*
- * desk/case_history.c - tells how a case came about: its rounds, their changes, and their cost.
+ * desk/pages/case_history.c - tells how a case came about: its rounds, their changes, and their cost.
  * It reads the trail's rows, because the event of a long case leaves the texts out.
  */
 #include "case.h"
 
-#include "core/similarity.h"
+#include "check/text/similarity.h"
 
 static const char history_sql[] =
 	"select to_json(t) from (select n_calls, tokens_in + tokens_out as tokens,"

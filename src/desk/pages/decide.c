@@ -1,5 +1,5 @@
 /*
- * desk/decide.c - takes a person's decision, checks an edit as it is typed, and undoes.
+ * desk/pages/decide.c - takes a person's decision, checks an edit as it is typed, and undoes.
  *
  * The SQL function decide() has the rule. The desk adds two guards against accidents: a yes holds
  * only for the faults that the person saw, and nobody decides twice within half a second.
@@ -7,8 +7,8 @@
 #include "case.h"
 
 #include "base/text.h"
-#include "core/form.h"
-#include "queue.h"
+#include "desk/queue.h"
+#include "loop/form.h"
 
 /* The text that a decision would release, and what is wrong with it. */
 struct proposal {

@@ -1,8 +1,8 @@
-/* The Figures page: it draws the panels of app/panels.h. All measures are in the units of a
+/* The Figures page: it draws the panels of trail/panels.h. All measures are in the units of a
  * drawing that is 360 wide. */
-#include "visit.h"
+#include "desk/visit.h"
 
-#include "app/panels.h"
+#include "trail/panels.h"
 
 #include <math.h>
 

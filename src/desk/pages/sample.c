@@ -1,8 +1,8 @@
 /*
- * desk/scoring.c - the page Sample: people score today's passed texts from 1 to 5.
+ * desk/pages/sample.c - the page Sample: people score today's passed texts from 1 to 5.
  * The page never shows the critic's score, which would sway them.
  */
-#include "sheet.h"
+#include "desk/sheet.h"
 
 #include "base/text.h"
 

@@ -1,5 +1,5 @@
 /* Messages: POST https://api.anthropic.com/v1/messages. */
-#include "wire_parts.h"
+#include "parts.h"
 
 /* A level is an effort of adaptive thinking; a number is a budget, for models of before it. */
 static void put_thinking(struct json_out *o, const struct model *model, bool is_effort)

@@ -1,5 +1,5 @@
 /* POST https://generativelanguage.googleapis.com/v1beta/models/MODEL:generateContent. */
-#include "wire_parts.h"
+#include "parts.h"
 
 static void put_content(struct json_out *o, const char *key, const char *role,
 			const struct buf *text)

@@ -1,5 +1,5 @@
 /* Chat completions, not streamed; POST https://api.openai.com/v1/chat/completions, and what imitates it. */
-#include "wire_parts.h"
+#include "parts.h"
 
 static void put_message(struct json_out *o, const char *role, const struct buf *content)
 {

@@ -1,10 +1,10 @@
 /*
- * wire_parts.h - what the formats have in common, request and reply. A format's own file, wire_NAME.c, has the rest.
+ * model/wire/parts.h - what the formats have in common, request and reply. A format's own file, wire_NAME.c, has the rest.
  */
-#ifndef WIRE_PARTS_H
-#define WIRE_PARTS_H
+#ifndef MODEL_WIRE_PARTS_H
+#define MODEL_WIRE_PARTS_H
 
-#include "core/wire.h"
+#include "model/wire/wire.h"
 
 /* ---- requests ---- */
 

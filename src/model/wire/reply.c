@@ -1,5 +1,5 @@
 /* Replies of all formats. Gateways mix the formats' errors, so their words stand in one table; each field is taken by its exact type. */
-#include "wire_parts.h"
+#include "parts.h"
 
 #include "base/text.h"
 

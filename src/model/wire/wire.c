@@ -1,6 +1,6 @@
-#include "wire_parts.h"
+#include "parts.h"
 
-#include "base/clock.h"
+#include "base/os/clock.h"
 #include "base/text.h"
 
 #include <ctype.h>

@@ -1,11 +1,11 @@
 /*
- * io/fleet_batch.c - reads which batches are paused or cancelled, four times a second.
+ * trail/fleet/batch.c - reads which batches are paused or cancelled, four times a second.
  * It also reports the jobs that have ended, so that a batch can pause itself.
  */
-#include "fleet_op.h"
+#include "op.h"
 
-#include "base/clock.h"
-#include "base/log.h"
+#include "base/os/clock.h"
+#include "base/os/log.h"
 
 enum { POLL_MS = 250, ENDED_BYTES_MAX = 1 << 20 };
 

@@ -10,9 +10,9 @@
  *
  * A reaper that dies on the way is no matter: the lease stays, run out, until the last of the three.
  */
-#include "fleet_op.h"
+#include "op.h"
 
-#include "base/log.h"
+#include "base/os/log.h"
 
 enum { LEAVE_MS = 2000 };
 /* The server looks each 100 ms whether it is gone; meanwhile our own heartbeat waits, so there are few in one go. */

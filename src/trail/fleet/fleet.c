@@ -2,14 +2,14 @@
  * A fleet's life: it registers, draws numbers and reads the ledger, then is ready; from then on a heartbeat keeps its lease.
  * A registration whose answer was lost is made again, and the first one's row is ended by the others when its lease runs out.
  */
-#include "fleet_op.h"
+#include "op.h"
 
 #include <stdio.h>
 #include <unistd.h>
 
-#include "base/clock.h"
-#include "base/log.h"
 #include "base/memory.h"
+#include "base/os/clock.h"
+#include "base/os/log.h"
 
 enum { BEAT_MS_MAX = 1000, DAY_MS = 24 * 3600 * 1000, ORPHANS_MAX = 10000 };
 enum { ALARMS_BYTES_MAX = 1 << 20 };

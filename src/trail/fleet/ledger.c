@@ -1,5 +1,5 @@
 /* Where intake stands and what crashed: read again with each heartbeat; and the question whether all is done. */
-#include "fleet_op.h"
+#include "op.h"
 
 /* ---- reading ---- */
 

@@ -1,8 +1,8 @@
-#include "fleet_op.h"
+#include "op.h"
 
-#include "base/clock.h"
-#include "base/log.h"
 #include "base/memory.h"
+#include "base/os/clock.h"
+#include "base/os/log.h"
 
 enum { SQL_BYTES_MAX = 8 << 10, ARRAY_BYTES_MAX = 16 << 20 };
 

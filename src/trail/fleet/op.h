@@ -1,16 +1,16 @@
 /*
- * fleet_op.h - operations on the fleet's connection, and what the fleet's files share.
+ * trail/fleet/op.h - operations on the fleet's connection, and what the fleet's files share.
  *
  * An operation is one transaction: its statements, then a Sync; every statement is given all parameters. The server answers in
  * order; the answers are kept until the commit. An operation that was not answered when the connection broke, or that the server refused, is sent again, so each is
  * safe to run twice.
  */
-#ifndef FLEET_OP_H
-#define FLEET_OP_H
+#ifndef TRAIL_FLEET_OP_H
+#define TRAIL_FLEET_OP_H
 
-#include "io/fleet.h"
-#include "io/pg_row.h"
-#include "io/sums.h"
+#include "trail/fleet/fleet.h"
+#include "trail/pg/row.h"
+#include "trail/sums.h"
 
 #include <sys/queue.h>
 

@@ -3,11 +3,11 @@
  * commit was lost. First the list, then each is loaded whole. Orphans load one at a time, so that
  * memory holds one trail more, not all. Jobs from lanes load several at a time.
  */
-#include "fleet_op.h"
+#include "op.h"
 
-#include "base/clock.h"
-#include "base/log.h"
-#include "io/trail.h"
+#include "base/os/clock.h"
+#include "base/os/log.h"
+#include "trail/trail.h"
 
 /* A row may be unknown because the answer to its commit is still under way; so it is lost only when two looks, this far apart,
  * find it unknown. */
@@ -110,7 +110,7 @@ void orphan_free(struct orphan_job *o)
 	end_load(f);
 }
 
-/* The job's early events that are not sent yet, whoever has them (core/event.h). This worker sends
+/* The job's early events that are not sent yet, whoever has them (loop/event.h). This worker sends
  * them too, before anything later. So the first copies are in order on the topic. */
 static const char early_sql[] =
 	"select @ from draftmill.outbox where job_no = $2 and kind < $3 and kind = any(array("

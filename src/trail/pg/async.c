@@ -5,8 +5,8 @@
 #include <string.h>
 
 #include "base/memory.h"
-#include "io/child.h"
-#include "pg_conn.h"
+#include "base/os/child.h"
+#include "conn.h"
 
 /* Of each session, whatever the role has; options in the conninfo come behind them and win. Plans are pinned, for a plan made while
  * a table is empty would else stay a sequential scan; with these, arrays are looked up by index and joined by hash. */

@@ -1,12 +1,12 @@
 /*
- * pg_conn.h - what pg.c (blocking) and pg_loop.c (on the loop) share.
+ * trail/pg/conn.h - what pg.c (blocking) and pg_loop.c (on the loop) share.
  */
-#ifndef PG_CONN_H
-#define PG_CONN_H
+#ifndef TRAIL_PG_CONN_H
+#define TRAIL_PG_CONN_H
 
 #include <libpq-fe.h>
 
-#include "io/pg.h"
+#include "trail/pg/pg.h"
 
 enum pg_state {
 	PG_WAITING, /* for the next try to connect */

@@ -1,13 +1,13 @@
-#include "io/pg.h"
+#include "trail/pg/pg.h"
 
 #include <stdlib.h>
 #include <string.h>
 
-#include "base/log.h"
 #include "base/memory.h"
-#include "core/row.h"
-#include "io/child.h"
-#include "pg_conn.h"
+#include "base/os/child.h"
+#include "base/os/log.h"
+#include "conn.h"
+#include "loop/row.h"
 
 /* ---- connecting ---- */
 

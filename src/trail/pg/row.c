@@ -1,4 +1,4 @@
-#include "io/pg_row.h"
+#include "trail/pg/row.h"
 
 #include <endian.h>
 

@@ -1,15 +1,15 @@
 /*
- * app/run_batch.c - holds back the jobs of paused batches, ends those of cancelled ones, and
+ * work/run/batch.c - holds back the jobs of paused batches, ends those of cancelled ones, and
  * shares memory and slots among the others.
  *
  * Jobs of one topic, batch and tenant form a lane. Lanes take turns in three places:
  *
- *  - Slots go to the lane whose batch and tenant have the fewest calls open (app/limit.h).
+ *  - Slots go to the lane whose batch and tenant have the fewest calls open (model/limit.h).
  *  - When memory is full, intake reads on. A job of a small lane gets a spare place. Any other
  *    job is stored and parked under the key of its lane.
  *  - Free memory is filled from all keys evenly: lock_due_jobs() in the schema.
  */
-#include "run_private.h"
+#include "private.h"
 
 #include "base/memory.h"
 

@@ -1,18 +1,18 @@
 /*
- * app/run_call.c - drives one open call: slot, intent, request, reply.
+ * work/run/call.c - drives one open call: slot, intent, request, reply.
  * After a failure it asks for a probe, and then tries again, gives up, or parks the job.
  *
  * Whoever takes a job over charges an open intent, because the call may have been sent. So an
  * intent is stored only when the call may be sent at once, and a row closes it as soon as the
  * attempt fails or turns out not to be sent.
  */
-#include "run_private.h"
+#include "private.h"
 
-#include "app/failpoint.h"
-#include "app/probe.h"
-#include "base/clock.h"
-#include "base/log.h"
-#include "core/tool.h"
+#include "base/os/clock.h"
+#include "base/os/failpoint.h"
+#include "base/os/log.h"
+#include "loop/tool.h"
+#include "model/probe.h"
 
 #include <stdlib.h>
 

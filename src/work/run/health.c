@@ -1,5 +1,5 @@
 /*
- * app/run_health.c - finds out whether a model is at fault, and holds its jobs back while it is.
+ * work/run/health.c - finds out whether a model is at fault, and holds its jobs back while it is.
  * Each worker finds this out for itself.
  *
  * A model is at fault in one of two ways:
@@ -11,13 +11,13 @@
  *
  * Jobs are parked under the key of their route. runs_held() tells take-over which keys to pass by.
  */
-#include "run_private.h"
+#include "private.h"
 
-#include "app/probe.h"
-#include "app/speedup.h"
-#include "base/clock.h"
-#include "base/log.h"
-#include "core/cap.h"
+#include "base/os/clock.h"
+#include "base/os/log.h"
+#include "base/os/speedup.h"
+#include "loop/cap.h"
+#include "model/probe.h"
 
 enum {
 	STREAK_JOBS = 10,

@@ -1,13 +1,13 @@
 /*
- * app/run_intake.c - how a job comes into memory: from a message, or from the trail that another worker left.
+ * work/run/intake.c - how a job comes into memory: from a message, or from the trail that another worker left.
  */
-#include "run_private.h"
+#include "private.h"
 
-#include "app/failpoint.h"
-#include "app/submit.h"
-#include "base/clock.h"
-#include "base/log.h"
+#include "base/os/clock.h"
+#include "base/os/failpoint.h"
+#include "base/os/log.h"
 #include "base/text.h"
+#include "cmd/submit/submit.h"
 
 #include <stdlib.h>
 

@@ -1,11 +1,11 @@
 /*
- * app/run_money.c - puts a job's calls under the fleet's caps, see app/spend.h.
+ * work/run/money.c - puts a job's calls under the fleet's caps, see work/spend.h.
  * The job's own limits are the loop's business.
  */
-#include "run_private.h"
+#include "private.h"
 
-#include "base/clock.h"
-#include "core/cost.h"
+#include "base/os/clock.h"
+#include "loop/cost.h"
 
 struct bill run_bill(const struct run *r, const struct call *call)
 {

@@ -1,13 +1,13 @@
 /*
- * run_private.h - what the run*.c share: one job in memory and its open call.
+ * work/run/private.h - what the run*.c share: one job in memory and its open call.
  */
-#ifndef APP_RUN_PRIVATE_H
-#define APP_RUN_PRIVATE_H
+#ifndef WORK_RUN_PRIVATE_H
+#define WORK_RUN_PRIVATE_H
 
-#include "app/credential.h"
-#include "app/retry.h"
-#include "app/run.h"
-#include "io/child.h"
+#include "base/os/child.h"
+#include "model/credential.h"
+#include "model/retry.h"
+#include "work/run/run.h"
 
 #include <sys/queue.h>
 

@@ -1,13 +1,13 @@
 /*
- * app/run_profile.c - fits profile versions to this worker, and follows its profile files.
+ * work/run/profile.c - fits profile versions to this worker, and follows its profile files.
  * A version brings prompts, checks and limits. Model rows and tools are always the worker's own.
  *
  * A job whose version needs a model or a tool that this worker lacks is parked for another worker.
  */
-#include "run_private.h"
+#include "private.h"
 
-#include "base/log.h"
-#include "core/tool.h"
+#include "base/os/log.h"
+#include "loop/tool.h"
 
 /* Takes the worker's rows by name. If one was retired, takes all those of today's profile. */
 static enum status find_models(const struct runs *rs, struct fit *fit, struct model *models)

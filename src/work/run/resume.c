@@ -1,13 +1,13 @@
 /*
- * app/run_resume.c - resumes an orphaned or parked job: it replays the stored steps, one a turn.
+ * work/run/resume.c - resumes an orphaned or parked job: it replays the stored steps, one a turn.
  * Then a `resumed` step puts today's model rows in force and opens the unanswered call again.
  */
-#include "run_private.h"
+#include "private.h"
 
-#include "app/failpoint.h"
-#include "base/clock.h"
-#include "base/log.h"
-#include "core/stakes.h"
+#include "base/os/clock.h"
+#include "base/os/failpoint.h"
+#include "base/os/log.h"
+#include "loop/stakes.h"
 
 struct replay {
 	struct orphan_job *orphan; /* owned */
@@ -225,7 +225,7 @@ static enum status resume(struct run *r, struct fact *resumed, struct err *err)
 	return ST_OK;
 }
 
-/* A round has no step when it is adopted (app/round.h). */
+/* A round has no step when it is adopted (work/round.h). */
 static void start_round(struct run *r)
 {
 	run_set_started(r, run_fit(r, r->replay->orphan->profile_stored_ms));

@@ -1,13 +1,13 @@
 /*
- * app/run.c - drives the jobs in memory: it makes a step, stores it, and only then acts on it.
+ * work/run/run.c - drives the jobs in memory: it makes a step, stores it, and only then acts on it.
  * A job leaves memory when it ends or is parked.
  */
-#include "run_private.h"
+#include "private.h"
 
-#include "app/failpoint.h"
-#include "base/clock.h"
-#include "base/log.h"
 #include "base/memory.h"
+#include "base/os/clock.h"
+#include "base/os/failpoint.h"
+#include "base/os/log.h"
 
 #include <search.h>
 

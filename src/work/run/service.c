@@ -1,11 +1,11 @@
 /*
- * app/run_service.c - the models of the settings, ready to be called.
+ * work/run/service.c - the models of the settings, ready to be called.
  * Each has an endpoint, its provider's key and a limit.
  */
-#include "run_private.h"
+#include "private.h"
 
-#include "app/sandbox.h"
-#include "core/tool.h"
+#include "loop/tool.h"
+#include "work/sandbox/sandbox.h"
 
 static bool is_one_model(const struct model *a, const struct model *b)
 {

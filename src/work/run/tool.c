@@ -1,11 +1,11 @@
 /*
- * app/run_tool.c - a call that asks a tool: a command in its sandbox, with the draft on standard input. What it wrote, or why it did not end
+ * work/run/tool.c - a call that asks a tool: a command in its sandbox, with the draft on standard input. What it wrote, or why it did not end
  * well, is the call's reply; a command that could not be started is tried again as a model is that cannot be reached.
  */
-#include "run_private.h"
+#include "private.h"
 
-#include "app/sandbox.h"
-#include "base/clock.h"
+#include "base/os/clock.h"
+#include "work/sandbox/sandbox.h"
 
 static void on_end(void *owner, enum status status, struct str output, const struct err *why)
 {

@@ -1,12 +1,12 @@
 /*
- * app/sandbox.c - makes the command line that gives up root and runs a tool through sandbox.sh.
+ * work/sandbox/sandbox.c - makes the command line that gives up root and runs a tool through sandbox.sh.
  * Each program of that line executes the next, so a step that fails runs no tool.
  */
-#include "app/sandbox.h"
+#include "sandbox.h"
 
-#include "app/file.h"
 #include "base/embed.h"
-#include "io/syscalls.h"
+#include "base/os/file.h"
+#include "syscalls.h"
 
 #include <inttypes.h>
 #include <unistd.h>
@@ -17,7 +17,7 @@ enum {
 		5, /* after the tool's timeout; then the sandbox of a stopped worker ends itself */
 };
 
-EMBED(sandbox_script, "src/app/sandbox.sh");
+EMBED(sandbox_script, "src/work/sandbox/sandbox.sh");
 
 int sandbox_at_once(void)
 {

@@ -1,16 +1,16 @@
 /*
- * app/sandbox.h - runs a tool's command in its sandbox. There is no way to run a tool without it.
+ * work/sandbox/sandbox.h - runs a tool's command in its sandbox. There is no way to run a tool without it.
  *
  * The tool never runs as root. It has no network, no /proc and none of our environment. It reads
  * /usr and /tools and writes /tmp. It has 8 processes of 256 MiB, and they end with the worker.
  * The command `untrusted` separates a draft's code from the tool. config/README.md has the details.
  */
-#ifndef APP_SANDBOX_H
-#define APP_SANDBOX_H
+#ifndef WORK_SANDBOX_SANDBOX_H
+#define WORK_SANDBOX_SANDBOX_H
 
-#include "app/settings.h"
-#include "core/tool.h"
-#include "io/child.h"
+#include "base/os/child.h"
+#include "config/settings.h"
+#include "loop/tool.h"
 
 /* Returns how many sandboxes a worker runs at once: one per processor, at most 4. */
 int sandbox_at_once(void);

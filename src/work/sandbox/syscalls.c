@@ -1,8 +1,8 @@
 /*
- * io/syscalls.c - compiles the sandbox's allowlist of system calls with libseccomp.
+ * work/sandbox/syscalls.c - compiles the sandbox's allowlist of system calls with libseccomp.
  * The list omits calls that reach into another process or take memory outside the rlimits.
  */
-#include "io/syscalls.h"
+#include "syscalls.h"
 
 #include "base/memory.h"
 

@@ -1,8 +1,8 @@
 /*
- * io/syscalls.h - the system calls that a sandboxed tool may make. All others fail with ENOSYS.
+ * work/sandbox/syscalls.h - the system calls that a sandboxed tool may make. All others fail with ENOSYS.
  */
-#ifndef IO_SYSCALLS_H
-#define IO_SYSCALLS_H
+#ifndef WORK_SANDBOX_SYSCALLS_H
+#define WORK_SANDBOX_SYSCALLS_H
 
 #include "base/str.h"
 

@@ -1,8 +1,8 @@
-#include "app/metrics.h"
+#include "work/watch/metrics.h"
 
 #include "base/memory.h"
-#include "core/decision.h"
-#include "core/outcome.h"
+#include "loop/decision.h"
+#include "loop/stop_reason.h"
 
 /* What is told of a label. Two that go together are one. */
 enum dimension {

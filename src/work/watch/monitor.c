@@ -1,9 +1,9 @@
-#include "app/monitor.h"
+#include "monitor.h"
 
-#include "base/clock.h"
-#include "base/log.h"
 #include "base/memory.h"
-#include "io/web.h"
+#include "base/os/clock.h"
+#include "base/os/log.h"
+#include "base/server/web.h"
 
 #include <sys/resource.h>
 

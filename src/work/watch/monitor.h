@@ -1,13 +1,13 @@
 /*
- * app/monitor.h - what a worker tells those who watch it, at `web.listen`: /metrics, /healthz (the loop turns), /readyz (it can take
+ * work/watch/monitor.h - what a worker tells those who watch it, at `web.listen`: /metrics, /healthz (the loop turns), /readyz (it can take
  * jobs in; else 503 and what is missing).
  */
-#ifndef APP_MONITOR_H
-#define APP_MONITOR_H
+#ifndef WORK_WATCH_MONITOR_H
+#define WORK_WATCH_MONITOR_H
 
-#include "app/metrics.h"
-#include "app/publish.h"
-#include "app/run.h"
+#include "work/publish.h"
+#include "work/run/run.h"
+#include "work/watch/metrics.h"
 
 struct monitor;
 

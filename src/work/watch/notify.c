@@ -1,6 +1,6 @@
-#include "io/notify.h"
+#include "notify.h"
 
-#include "base/log.h"
+#include "base/os/log.h"
 
 #include <errno.h>
 #include <stdlib.h>

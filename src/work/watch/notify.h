@@ -1,13 +1,13 @@
 /*
- * io/notify.h - tells the service manager how the process is, by the protocol of sd_notify(3): a datagram of NAME=VALUE lines to the
+ * work/watch/notify.h - tells the service manager how the process is, by the protocol of sd_notify(3): a datagram of NAME=VALUE lines to the
  * socket that NOTIFY_SOCKET names. Without one nothing is told. Own code: it is a datagram, and libsystemd would bring more than it saves.
  *
  * Never waits: what the manager's socket does not take is lost, and the log says so.
  */
-#ifndef IO_NOTIFY_H
-#define IO_NOTIFY_H
+#ifndef WORK_WATCH_NOTIFY_H
+#define WORK_WATCH_NOTIFY_H
 
-#include "io/reactor.h"
+#include "base/os/reactor.h"
 
 /* @state: "READY=1", "STOPPING=1". */
 void notify(const char *state);
