@@ -219,12 +219,12 @@ begin
 end $$;
 
 -- What was in hand when a worker crashed: topic/partition/offset of a message, or a job's number. Three make poison.
-create table strike (
+create table crash (
 	incident text primary key,                     -- one crash counts once
 	what     text not null,
 	at       timestamptz not null default clock_timestamp()
 );
-create index strike_what on strike (what);
+create index crash_what on crash (what);
 
 -- All records of a partition under next_offset are settled in this database: intake starts there after a restore.
 create table intake_mark (
@@ -732,7 +732,7 @@ grant usage on schema draftmill
 grant select on migration, worker, job_key, todo, stop_reason, profile, critic_baseline, job, step,
 	attempt, draft, critique, issue, outcome, outbox, outbox_sent, erasure, dead_letter
 	to draftmill_worker, draftmill_operator, draftmill_reader;
-grant select on worker_lease, strike, intake_mark to draftmill_worker, draftmill_reader;
+grant select on worker_lease, crash, intake_mark to draftmill_worker, draftmill_reader;
 grant execute on function job_no_at(timestamptz), job_time(bigint), first_critic_input(bytea)
 	to draftmill_worker, draftmill_operator, draftmill_reader;
 
@@ -748,7 +748,7 @@ grant insert, update (lease_until, alarms), delete on worker_lease to draftmill_
 grant insert, update (worker_id, parked_for, parked_on, parked_until, not_after), delete on todo
 	to draftmill_worker;
 grant execute on function due_keys, lock_due_jobs to draftmill_worker;
-grant insert (incident, what) on strike to draftmill_worker;
+grant insert (incident, what) on crash to draftmill_worker;
 grant insert, update (next_offset) on intake_mark to draftmill_worker;
 grant execute on function draw_block(), timeline(), ensure_months(int), note_baselines(), fence(bigint)
 	to draftmill_worker;

@@ -30,7 +30,7 @@ fields: [verdict, assessment]
 constraints:
   - The verdict is "true positive", "false positive" or "needs a person". It is "needs a person" where the evidence does not suffice.
   - Judge this one finding against the code in the sources. Do not look for other faults, and do not scan the code again.
-  - The assessment names the rule and the location, says which words of the code decide, how data gets there or why it cannot, and the mend where one is needed.
+  - The assessment names the rule and the location, says which words of the code decide, how data gets there or why it cannot, and the fix where one is needed.
   - A query whose values are bound as parameters, a match inside a comment, and a made-up value in a test fixture are false positives. Say by which code it is seen.
   - Claim nothing about code that the sources do not show.
 

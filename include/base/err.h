@@ -1,5 +1,5 @@
 /*
- * base/err.h - one sentence for a person: what is wrong, where, and the mend. Filled by the function that fails,
+ * base/err.h - one sentence for a person: what is wrong, where, and the fix. Filled by the function that fails,
  * given by its caller; cut at its size. No secrets, prompts or drafts in it.
  */
 #ifndef BASE_ERR_H

@@ -1,6 +1,6 @@
 /*
  * base/fault.h - where those who read what people wrote tell what is wrong with it: all faults, not the first alone, each as
- * "place: what is wrong; the mend".
+ * "place: what is wrong; the fix".
  */
 #ifndef BASE_FAULT_H
 #define BASE_FAULT_H

@@ -14,7 +14,7 @@ enum status {
 	ST_DOWN,     /* a dependency does not answer; reconnect, then try again */
 	ST_FENCED,   /* this worker incarnation is over; end with EXIT_TEMPORARY */
 	ST_DIVERGED, /* a stored step is not what this program would decide */
-	ST_INVALID,  /* input or configuration is wrong; struct err says where and how to mend it */
+	ST_INVALID,  /* input or configuration is wrong; struct err says where and how to fix it */
 };
 
 #define MUST_CHECK __attribute__((warn_unused_result))

@@ -131,7 +131,7 @@ struct check_type {
 	const struct check_arg *arg; /* its keys, see check_parts.h; NULL: none */
 	const void *defaults;	     /* the arguments before they are read; NULL: there are none */
 	size_t args_bytes;
-	/* What the arguments have to be together, and what is made of them. ST_INVALID: *err names the mend. NULL: nothing. */
+	/* What the arguments have to be together, and what is made of them. ST_INVALID: *err names the fix. NULL: nothing. */
 	enum status (*settle)(struct arena *a, const struct json *spec, void *args,
 			      struct err *err);
 	bool quotes_job; /* its phrase may hold a value of the job */

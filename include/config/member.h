@@ -51,8 +51,8 @@ struct reader {
 	((struct reader){(r)->a, (r)->faults,                                                      \
 			 arena_printf((r)->a, "%s" format, (r)->path, __VA_ARGS__).p})
 
-/* Refuses the member @key of @o, that is missing or of another kind; @mend: what to give. */
-void member_unfit(const struct reader *r, const struct json *o, const char *key, const char *mend);
+/* Refuses the member @key of @o, that is missing or of another kind; @fix: what to give. */
+void member_unfit(const struct reader *r, const struct json *o, const char *key, const char *fix);
 
 /* One member into its place in @base; OTHER: nothing. */
 void member_read(const struct reader *r, const struct json *o, const struct member *f, void *base);

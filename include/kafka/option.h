@@ -24,9 +24,9 @@ const char *const *kafka_option_names(struct arena *a, int *n);
 /* A fault of librdkafka that an option meets. */
 struct kafka_fault {
 	const char *key, *part; /* option, and what its value contains */
-	int mended_in;		/* version, as 0xMMmmrrff */
+	int fixed_in;		/* version, as 0xMMmmrrff */
 	bool is_fatal;		/* else it depends on the broker */
-	const char *text, *mend;
+	const char *text, *fix;
 };
 
 /* Of librdkafka @version; NULL: none. */
@@ -35,6 +35,6 @@ const struct kafka_fault *kafka_fault_of(const struct kafka_option *, int versio
 bool kafka_option_fault(const struct kafka_option *, struct err *out);
 
 /* What a person does about trouble with login, TLS, address, rights or size, by librdkafka's words for it; "" if only waiting helps. */
-const char *kafka_mend(const char *text);
+const char *kafka_fix(const char *text);
 
 #endif

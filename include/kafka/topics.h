@@ -18,7 +18,7 @@ const struct topic_need *topics_needed(const struct settings *, int *n);
 /* What a worker reads: first the decisions, then the job topics. It lives with the settings. */
 const char *const *topics_read(const struct settings *, int *n);
 
-/* What is wrong with the topic, and the mend: a command. False: nothing. */
+/* What is wrong with the topic, and the fix: a command. False: nothing. */
 bool topic_fault(const struct settings *, const struct topic_need *, enum topic_state,
 		 struct err *out);
 /* The same of the group, if the user may not join it. */

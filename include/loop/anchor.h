@@ -19,7 +19,7 @@ void anchor_issues(struct str draft, struct issue *issue, int n);
 bool issue_is_unanchored(const struct issue *);
 
 /* The sentence that a place is in, or sentences, without white space at the ends; of 500 bytes before and behind the place at most. What a
- * check finds is a word; the mend is about the sentence. */
+ * check finds is a word; the fix is about the sentence. */
 struct span anchor_sentence(struct str text, struct span place);
 
 /* How many issues of @severity or more are unanchored. */

@@ -142,7 +142,7 @@ struct profile {
 	int n_tool;
 };
 
-/* Reads a resolved profile; lives in @a. NULL: there are faults, each "models.critic.id: what is wrong; the mend". Checks rules among
+/* Reads a resolved profile; lives in @a. NULL: there are faults, each "models.critic.id: what is wrong; the fix". Checks rules among
  * keys too: critic and generator of one id are refused but in mode reflect, which wants one id for all, iterations over 3 need "iterations_over_3": true, temperature_milli is
  * 0..2000, a model has a price, role_ms fit into limits.active_ms, unknown template variables. */
 const struct profile *profile_read(struct arena *a, struct str canonical_json,

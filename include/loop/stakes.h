@@ -51,7 +51,7 @@ struct stakes_rule {
 	struct str by, by_absence, by_doubt; /* what stakes_by says */
 };
 
-/* The profile's list; NULL: it has none. Each fault is added as "stakes_rules[0].stakes: what is wrong; the mend". */
+/* The profile's list; NULL: it has none. Each fault is added as "stakes_rules[0].stakes: what is wrong; the fix". */
 const struct stakes_rule *stakes_rules_read(struct arena *, const struct json *array, int *n,
 					    struct faults *);
 

@@ -32,7 +32,7 @@
 	                                "oneshot モード: 必須チェックに不合格か、ツールが問題を見つけました") \
 	X(critique_invalid,  escalated, "the critic's reply could not be read, twice", \
 	                                "批評者の返答を二度続けて読み取れませんでした") \
-	X(unactionable,      escalated, "the critic did not pass it, twice, yet named nothing that can be mended", \
+	X(unactionable,      escalated, "the critic did not pass it, twice, yet named nothing that can be fixed", \
 	                                "批評者は二度とも不合格としましたが、直せる点を示しませんでした") \
 	X(contradiction,     escalated, "the critic asked for a change, and then for its opposite", \
 	                                "批評者が修正を求めた後、その逆を求めました") \

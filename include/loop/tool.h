@@ -31,7 +31,7 @@ extern const struct wire wire_tool;
 bool model_is_tool(const struct model *);
 const struct tool *tool_of(const struct model *); /* which it must be */
 
-/* A profile's tools; lives in @a. @array NULL: none. Faults are "tools[1].name: what is wrong; the mend". */
+/* A profile's tools; lives in @a. @array NULL: none. Faults are "tools[1].name: what is wrong; the fix". */
 const struct tool *tools_read(struct arena *a, const struct json *array, int *n, struct faults *);
 
 /* Reads a run's answer about @draft, as a critique without score and verdict; category "tool:NAME", or "tool:NAME/CATEGORY". Always

@@ -19,7 +19,7 @@ enum status preflight_start(const struct settings *, const struct profiles *,
 void preflight_tools(const struct settings *, const struct profiles *, struct faults *);
 
 /* Logs what a person should hear of at the start: preflight_options(), and each topic that is not there or denied: jobs would be paid for
- * whose events cannot leave. No more than that, for it can be mended while it works. */
+ * whose events cannot leave. No more than that, for it can be fixed while it works. */
 struct cluster;
 void preflight_log(const struct settings *, struct cluster *);
 

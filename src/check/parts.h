@@ -10,7 +10,7 @@
 enum { COUNT_MAX = 1000000 };
 
 struct check_arg;
-/* Puts @value into @field of a type's arguments. ST_INVALID: *err names the key and the mend. */
+/* Puts @value into @field of a type's arguments. ST_INVALID: *err names the key and the fix. */
 typedef enum status arg_read(struct arena *, const struct check_arg *, const struct json *value,
 			     void *field, struct err *);
 

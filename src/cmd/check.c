@@ -1,4 +1,4 @@
-/* `draftmill check config`: everything that can be wrong before the first job, each problem as "place: what is wrong; the mend". */
+/* `draftmill check config`: everything that can be wrong before the first job, each problem as "place: what is wrong; the fix". */
 #include "cmd/shared/command.h"
 
 #include "base/os/clock.h"
@@ -39,7 +39,7 @@ static struct profiles *check_all(struct inspection *c, struct settings *s,
 {
 	if (!settings_read(line->a, line->config, line->flag, line->n_flag, s, faults)) {
 		s->n_model = 0; /* what they would cost means nothing */
-		put_line(c, "profiles and connections: not looked at; mend the settings first");
+		put_line(c, "profiles and connections: not looked at; fix the settings first");
 		return NULL;
 	}
 	struct err err;

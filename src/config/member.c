@@ -4,27 +4,27 @@
 
 #include <inttypes.h>
 
-void member_unfit(const struct reader *r, const struct json *o, const char *key, const char *mend)
+void member_unfit(const struct reader *r, const struct json *o, const char *key, const char *fix)
 {
 	const struct json *value = json_get(o, key);
 
 	if (value && json_kind(value) != JSON_NULL)
 		REFUSE(r, "%s: this %s does not fit; give %s", key,
-		       json_kind_names[json_kind(value)], mend);
+		       json_kind_names[json_kind(value)], fix);
 	else
-		REFUSE(r, "%s: missing; give %s", key, mend);
+		REFUSE(r, "%s: missing; give %s", key, fix);
 }
 
 static void unfit_field(const struct reader *r, const struct json *o, const struct member *f)
 {
-	struct buf mend = BUF(200);
+	struct buf fix = BUF(200);
 
 	if (f->kind == INTEGER)
-		buf_printf(&mend, "an integer from %" PRId64 " to %" PRId64, f->min, f->max);
+		buf_printf(&fix, "an integer from %" PRId64 " to %" PRId64, f->min, f->max);
 	for (int i = 0; f->words && f->words[i]; i++)
-		buf_printf(&mend, "%s%s", i ? " or " : "", f->words[i]);
-	member_unfit(r, o, f->key, mend.n ? mend.p : "a text that is not empty");
-	buf_release(&mend);
+		buf_printf(&fix, "%s%s", i ? " or " : "", f->words[i]);
+	member_unfit(r, o, f->key, fix.n ? fix.p : "a text that is not empty");
+	buf_release(&fix);
 }
 
 void member_read(const struct reader *r, const struct json *o, const struct member *f, void *base)

@@ -242,7 +242,7 @@ const struct model *role_models_read(struct arena *a, struct str json)
 
 /* --- prompts --- */
 
-/* A template that does not show what is worked on would have it judged or mended unseen. @name: its key. */
+/* A template that does not show what is worked on would have it judged or fixed unseen. @name: its key. */
 static void check_template(const struct reader *r, const char *name, struct str text,
 			   const char *const *must_show)
 {

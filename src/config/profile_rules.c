@@ -157,7 +157,7 @@ void profile_check_rules(const struct reader *r, const struct json *o, const str
 	check_candidates(r, p);
 	if (role_time_end_ms(p, &p->limits, ROLE_GENERATOR, false, 0) <
 	    (p->role_ms[ROLE_GENERATOR] ? p->role_ms[ROLE_GENERATOR] : 1))
-		REFUSE(r, "%s: draft, critique and mend exceed limits.active_ms; lower them",
+		REFUSE(r, "%s: draft, critique and fix exceed limits.active_ms; lower them",
 		       "role_ms");
 	for (int i = 0; i < N_ROLES; i++) {
 		const struct model *m = &p->model[i];

@@ -1,5 +1,5 @@
 /*
- * config/profile_rules.h - what of a profile no single key can tell: what must fit together. Each fault is added with its place and its mend.
+ * config/profile_rules.h - what of a profile no single key can tell: what must fit together. Each fault is added with its place and its fix.
  */
 #ifndef CONFIG_PROFILE_RULES_H
 #define CONFIG_PROFILE_RULES_H

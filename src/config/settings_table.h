@@ -49,11 +49,11 @@ struct str setting_name(struct str key);
 struct str setting_key(struct arena *, const struct setting *, struct str name);
 
 /* Stores @value in the field of @base that the row names; strings in @a. A relative path starts at @folder; NULL: it is taken as it is.
- * ST_INVALID: *err is "what is wrong; the mend", without the place. Not for SETTING_OPTIONS and SETTING_PRICES. */
+ * ST_INVALID: *err is "what is wrong; the fix", without the place. Not for SETTING_OPTIONS and SETTING_PRICES. */
 enum status setting_store(struct arena *a, const struct setting *, const struct yaml *value,
 			  const char *folder, void *base, struct err *err) MUST_CHECK;
 
-/* What the keys of a model say together. ST_INVALID: *err is "key: what is wrong; the mend". */
+/* What the keys of a model say together. ST_INVALID: *err is "key: what is wrong; the fix". */
 enum status setting_check_model(const struct model *, uint64_t given, struct err *err) MUST_CHECK;
 
 #endif

@@ -76,7 +76,7 @@ void kafka_warn(struct kafka_trouble *t, const rd_kafka_t *rk, rd_kafka_resp_err
 	t->last[i].logged_ms = now_ms;
 	log_warn("kafka_trouble", L_STR("client", rd_kafka_name(rk)),
 		 L_STR("code", rd_kafka_err2name(code)), L_STR("text", text),
-		 L_STR("mend", kafka_mend(text)));
+		 L_STR("fix", kafka_fix(text)));
 }
 
 static void on_ring(void *owner, int events)

@@ -17,37 +17,37 @@ struct cluster {
 	int timeout_ms;
 	char *id;	 /* of librdkafka */
 	atomic_int cert; /* why the certificate was refused; 0: it was not */
-	struct err why;	 /* the last trouble that somebody can mend, else the last */
-	bool has_mend;
+	struct err why;	 /* the last trouble that somebody can fix, else the last */
+	bool has_fix;
 	bool tells_no_configs; /* a broker may not know the question, and say nothing */
 };
 
 /* --- why there is no answer --- */
 
-static const char *mend_of(const struct cluster *c, const char *text)
+static const char *fix_of(const struct cluster *c, const char *text)
 {
 	if (strstr(text, "certificate verify failed")) {
 		if (c->cert == CERT_OTHER_HOST || c->cert == CERT_OTHER_ADDRESS)
 			return "its certificate is for another host; name the broker as its certificate does";
 		if (c->cert == CERT_EXPIRED)
 			return "its certificate has expired; the broker needs a new one";
-		return "no CA that is known here has signed its certificate; mend "
+		return "no CA that is known here has signed its certificate; fix "
 		       "kafka.options.ssl.ca.location";
 	}
-	return kafka_mend(text);
+	return kafka_fix(text);
 }
 
 /* Only while rd_kafka_poll() is called. Of the text without "(after 3 ms in state ..)". */
 static void on_error(rd_kafka_t *rk, int code, const char *text, void *owner)
 {
 	struct cluster *c = owner;
-	const char *mend = mend_of(c, text), *after = strstr(text, " (after ");
+	const char *fix = fix_of(c, text), *after = strstr(text, " (after ");
 
-	if (code == RD_KAFKA_RESP_ERR__ALL_BROKERS_DOWN || (c->has_mend && !*mend))
+	if (code == RD_KAFKA_RESP_ERR__ALL_BROKERS_DOWN || (c->has_fix && !*fix))
 		return;
-	c->has_mend = *mend;
+	c->has_fix = *fix;
 	(void)err_set(&c->why, ST_DOWN, "%.*s%s%s", (int)(after ? after - text : 300), text,
-		      *mend ? "; " : "", mend);
+		      *fix ? "; " : "", fix);
 }
 
 /* On a thread of librdkafka. */

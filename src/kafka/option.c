@@ -26,22 +26,22 @@ static const struct {
 	 "a misspelt topic would come to be; `draftmill topics --create` makes them"},
 };
 
-enum { COOPERATIVE_MENDED = 0x020a0000, SCRAM_MENDED = 0x020601ff };
+enum { COOPERATIVE_FIXED = 0x020a0000, SCRAM_FIXED = 0x020601ff };
 #define SCRAM_TEXT "SCRAM cannot log in to Kafka 4, which says that the password is wrong"
-#define SCRAM_MEND "build a newer one by scripts/build-librdkafka, or use PLAIN over TLS"
+#define SCRAM_FIX "build a newer one by scripts/build-librdkafka, or use PLAIN over TLS"
 
 static const struct kafka_fault faults[] = {
-	{"partition.assignment.strategy", "cooperative", COOPERATIVE_MENDED, true,
+	{"partition.assignment.strategy", "cooperative", COOPERATIVE_FIXED, true,
 	 "cooperative-sticky loses all partitions when a member joins",
 	 "write range or roundrobin"},
-	{"sasl.mechanisms", "SCRAM-", SCRAM_MENDED, false, SCRAM_TEXT, SCRAM_MEND},
-	{"sasl.mechanism", "SCRAM-", SCRAM_MENDED, false, SCRAM_TEXT, SCRAM_MEND},
+	{"sasl.mechanisms", "SCRAM-", SCRAM_FIXED, false, SCRAM_TEXT, SCRAM_FIX},
+	{"sasl.mechanism", "SCRAM-", SCRAM_FIXED, false, SCRAM_TEXT, SCRAM_FIX},
 };
 
 const struct kafka_fault *kafka_fault_of(const struct kafka_option *option, int version)
 {
 	for (size_t i = 0; i < sizeof(faults) / sizeof(*faults); i++) {
-		if (version < faults[i].mended_in && !strcmp(faults[i].key, option->key) &&
+		if (version < faults[i].fixed_in && !strcmp(faults[i].key, option->key) &&
 		    strcasestr(option->value, faults[i].part))
 			return &faults[i];
 	}
@@ -55,8 +55,8 @@ bool kafka_option_fault(const struct kafka_option *option, struct err *out)
 	if (f)
 		(void)err_set(out, ST_INVALID,
 			      "kafka.options.%s: before librdkafka %d.%d.%d (this is %s) %s; %s",
-			      f->key, f->mended_in >> 24, f->mended_in >> 16 & 0xff,
-			      f->mended_in >> 8 & 0xff, rd_kafka_version_str(), f->text, f->mend);
+			      f->key, f->fixed_in >> 24, f->fixed_in >> 16 & 0xff,
+			      f->fixed_in >> 8 & 0xff, rd_kafka_version_str(), f->text, f->fix);
 	return f != NULL;
 }
 
@@ -128,42 +128,42 @@ const char *const *kafka_option_names(struct arena *a, int *n)
 	return out;
 }
 
-#define LOGIN "mend kafka.options.sasl.username or sasl.password"
-#define WAY "mend kafka.options.security.protocol, or the port in kafka.brokers"
+#define LOGIN "fix kafka.options.sasl.username or sasl.password"
+#define WAY "fix kafka.options.security.protocol, or the port in kafka.brokers"
 
 /* librdkafka has few codes for these, and texts that its versions share. The first that fits. */
 static const struct {
 	const char *part;
 	int before; /* version; 0: any */
-	const char *mend;
-} mends[] = {
-	{"SASL mechanism SCRAM", SCRAM_MENDED,
-	 LOGIN "; if both are right, this librdkafka is too old for SCRAM to Kafka 4: " SCRAM_MEND},
+	const char *fix;
+} fixes[] = {
+	{"SASL mechanism SCRAM", SCRAM_FIXED,
+	 LOGIN "; if both are right, this librdkafka is too old for SCRAM to Kafka 4: " SCRAM_FIX},
 	{"SASL authentication error", 0, LOGIN},
 	{"mechanism handshake failed", 0,
-	 "the broker has another login; mend kafka.options.sasl.mechanisms"},
-	{"require SASL", 0, "the broker wants a login; mend kafka.options.security.protocol"},
+	 "the broker has another login; fix kafka.options.sasl.mechanisms"},
+	{"require SASL", 0, "the broker wants a login; fix kafka.options.security.protocol"},
 	{"certificate verify failed", 0,
-	 "mend kafka.options.ssl.ca.location, or name the host as its certificate does"},
+	 "fix kafka.options.ssl.ca.location, or name the host as its certificate does"},
 	{"SSL handshake failed", 0, "no TLS is spoken there; " WAY},
 	{"SSL_HANDSHAKE", 0, "no TLS is spoken there; " WAY},
 	{"SSL listener", 0, "TLS is spoken there; " WAY},
 	{"Failed to resolve", 0,
-	 "mend the host in kafka.brokers, or the broker's advertised.listeners"},
+	 "fix the host in kafka.brokers, or the broker's advertised.listeners"},
 	{"Topic authorization failed", 0,
 	 "let this user read or write the topic by kafka-acls (config/README.md, \"Your broker\")"},
-	{"Unknown topic", 0, "make the topic by `draftmill topics --create`, or mend its name"},
+	{"Unknown topic", 0, "make the topic by `draftmill topics --create`, or fix its name"},
 	{"Message size too large", 0,
 	 "raise the topic's max.message.bytes; if the record is smaller, keep kafka.options.batch.size under it"},
-	{"Connection refused", 0, "start the broker, or mend the port in kafka.brokers"},
+	{"Connection refused", 0, "start the broker, or fix the port in kafka.brokers"},
 };
 
-const char *kafka_mend(const char *text)
+const char *kafka_fix(const char *text)
 {
-	for (size_t i = 0; i < sizeof(mends) / sizeof(*mends); i++) {
-		if (strstr(text, mends[i].part) &&
-		    (!mends[i].before || rd_kafka_version() < mends[i].before))
-			return mends[i].mend;
+	for (size_t i = 0; i < sizeof(fixes) / sizeof(*fixes); i++) {
+		if (strstr(text, fixes[i].part) &&
+		    (!fixes[i].before || rd_kafka_version() < fixes[i].before))
+			return fixes[i].fix;
 	}
 	return "";
 }

@@ -127,7 +127,7 @@ static struct str without_reasoning(struct str text)
 {
 	if (!text.p)
 		return NO_TEXT;
-	const struct str rest = thought_skip_leading(text);
+	const struct str rest = reasoning_skip_leading(text);
 	return rest.n == 0 && str_trim(text).n > 0 ? NO_TEXT : rest;
 }
 
@@ -206,7 +206,7 @@ bool answer_read(const struct history *h, const struct call *c, struct str reply
 		 struct answer *out)
 {
 	const bool marks = form_uses_marks(c->want, c->model);
-	const struct str said = marks ? thought_cut(reply) : NO_TEXT;
+	const struct str said = marks ? reasoning_cut(reply) : NO_TEXT;
 	struct json *object = marks ? NULL : object_of(reply);
 	struct reading r = {.history = h, .call = c, .a = h->arena, .key = c->key.text};
 	struct str text[FIELDS_MAX] = {{NULL, 0}}, rest = said;
@@ -278,7 +278,7 @@ bool answer_read_edits(const struct history *h, const struct call *c, struct str
 
 	memset(edit, 0, (size_t)n * sizeof(*edit));
 	if (marks) {
-		reply = thought_cut(reply);
+		reply = reasoning_cut(reply);
 	} else {
 		struct json *object = object_of(reply);
 

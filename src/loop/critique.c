@@ -262,7 +262,7 @@ static bool read_text(const struct reading *r, struct str reply)
 {
 	struct issue *issue = arena_array(r->a, struct issue, 1);
 
-	reply = text_trim(thought_cut(reply));
+	reply = text_trim(reasoning_cut(reply));
 	r->out->shape = SHAPE_whole;
 	r->out->pass =
 		str_starts(reply, FORM_NO_DEFECTS) &&

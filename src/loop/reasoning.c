@@ -49,7 +49,7 @@ static const struct block *begun(struct str s, size_t at)
 	return NULL;
 }
 
-bool thought_skip(struct str s, size_t *at)
+bool reasoning_skip(struct str s, size_t *at)
 {
 	const struct block *b = begun(s, *at);
 
@@ -65,7 +65,7 @@ bool thought_skip(struct str s, size_t *at)
 	return true;
 }
 
-size_t thought_open(struct str reply)
+size_t reasoning_open(struct str reply)
 {
 	for (size_t at = 0; at < reply.n && !begun(reply, at); at++)
 		for (int i = 0; i < N_BLOCKS && may_begin(reply, at); i++)
@@ -74,14 +74,14 @@ size_t thought_open(struct str reply)
 	return 0;
 }
 
-struct str thought_skip_leading(struct str text)
+struct str reasoning_skip_leading(struct str text)
 {
-	for (size_t at = 0; (text = str_trim(text)).n > 0 && thought_skip(text, &at); at = 0)
+	for (size_t at = 0; (text = str_trim(text)).n > 0 && reasoning_skip(text, &at); at = 0)
 		text = str_sub(text, at, text.n);
 	return text;
 }
 
-struct str thought_cut(struct str reply)
+struct str reasoning_cut(struct str reply)
 {
-	return thought_skip_leading(str_sub(reply, thought_open(reply), reply.n));
+	return reasoning_skip_leading(str_sub(reply, reasoning_open(reply), reply.n));
 }

@@ -10,15 +10,15 @@
 #include "base/str.h"
 
 /* Moves *at behind the block that begins there. False: none does. One without an end leaves *at over the end of @s. */
-bool thought_skip(struct str s, size_t *at);
+bool reasoning_skip(struct str s, size_t *at);
 
 /* Bytes of @reply up to the end of a thought that began before it; 0: it began with none. */
-size_t thought_open(struct str reply);
+size_t reasoning_open(struct str reply);
 
 /* @text without the blocks that it begins with, and without white space at its ends. */
-struct str thought_skip_leading(struct str text);
+struct str reasoning_skip_leading(struct str text);
 
 /* What @reply says behind the thinking that it begins with; empty: nothing. */
-struct str thought_cut(struct str reply);
+struct str reasoning_cut(struct str reply);
 
 #endif

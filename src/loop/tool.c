@@ -63,7 +63,7 @@ static bool read_command(struct arena *a, const struct json *array, struct tool 
 	return n > 0 && n <= COMMAND_WORDS_MAX && word[0].n > 0;
 }
 
-/* ST_INVALID: *err is "key: the mend". */
+/* ST_INVALID: *err is "key: the fix". */
 static enum status read_tool(struct arena *a, const struct json *o, struct tool *out,
 			     struct err *err)
 {

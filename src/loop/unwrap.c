@@ -17,9 +17,9 @@ static bool is_part(struct str before, struct str after)
 	       (last == ':' && text_is_among(text_before(before, &end), "\"'”’"));
 }
 
-static enum shape shape_of(struct str before, struct str after, bool has_thought)
+static enum shape shape_of(struct str before, struct str after, bool has_reasoning)
 {
-	if (has_thought)
+	if (has_reasoning)
 		return SHAPE_thinking;
 	if (str_has(before, "```") || str_has(before, "~~~"))
 		return SHAPE_fence;
@@ -31,7 +31,7 @@ static enum shape shape_of(struct str before, struct str after, bool has_thought
 /* Where the reply begins to be one. A mark of thinking inside an object is a word of it: "Leave out </think>." */
 static size_t start_of(struct str reply)
 {
-	const size_t start = thought_open(reply);
+	const size_t start = reasoning_open(reply);
 	struct json *object;
 	struct err err;
 	size_t n;
@@ -50,15 +50,15 @@ static size_t start_of(struct str reply)
 }
 
 /* Reads the first object and sees that there is no second. */
-static bool find_object(struct str reply, struct json **object, struct str *text, bool *has_thought,
-			struct err *err)
+static bool find_object(struct str reply, struct json **object, struct str *text,
+			bool *has_reasoning, struct err *err)
 {
 	size_t at = start_of(reply);
 
-	*has_thought = at > 0;
+	*has_reasoning = at > 0;
 	while (at < reply.n) {
-		if (thought_skip(reply, &at)) {
-			*has_thought = true;
+		if (reasoning_skip(reply, &at)) {
+			*has_reasoning = true;
 			continue;
 		}
 		if (reply.p[at] == '}' || (reply.p[at] == '{' && *object))
@@ -86,7 +86,7 @@ static bool find_object(struct str reply, struct json **object, struct str *text
 bool unwrap_object(struct str reply, struct json **object, struct str *text, enum shape *shape,
 		   struct err *err)
 {
-	bool has_thought, fine;
+	bool has_reasoning, fine;
 
 	*object = NULL;
 	if (!text_is_utf8(reply) || str_find(reply, (struct str){"", 1}, 0) >= 0)
@@ -96,12 +96,12 @@ bool unwrap_object(struct str reply, struct json **object, struct str *text, enu
 	if (str_starts(*text, "{") && json_read_sent(*text, object, err) == JSON_FINE)
 		return true;
 	*object = NULL;
-	fine = find_object(reply, object, text, &has_thought, err);
+	fine = find_object(reply, object, text, &has_reasoning, err);
 	if (fine) {
 		struct str before = {reply.p, (size_t)(text->p - reply.p)};
 		struct str after = {text->p + text->n, reply.n - before.n - text->n};
 		*text = str_trim(*text);
-		*shape = shape_of(before, after, has_thought);
+		*shape = shape_of(before, after, has_reasoning);
 		if (is_part(before, after))
 			fine = ERR_SET(err, false,
 				       "the JSON object stands in an array or in quotes");

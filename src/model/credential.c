@@ -73,13 +73,13 @@ static enum status take(struct secret *s, struct str text, const char *from, str
 		if (c < 0x20 || c == 0x7F || (c == ' ' && !s->is_login))
 			return err_set(err, ST_INVALID,
 				       "the credential holds white space or a control character; "
-				       "mend %s",
+				       "fix %s",
 				       from);
 	}
 	if (text.n == 0)
 		return err_set(err, ST_INVALID, "%s is empty; put the credential there", from);
 	if (text.n > VALUE_BYTES_MAX)
-		return err_set(err, ST_INVALID, "%s holds more than %d bytes; mend it", from,
+		return err_set(err, ST_INVALID, "%s holds more than %d bytes; fix it", from,
 			       VALUE_BYTES_MAX);
 	if (s->is_login && (!colon || colon == text.p))
 		return err_set(err, ST_INVALID, "%s holds no USER:PASSWORD; put the proxy's there",
@@ -184,14 +184,13 @@ static enum status read_token(struct credential *c, struct str output, int64_t *
 		    !json_get_str(doc, "token", &token) || !read_end(doc, end))
 			status = err_set(err, ST_INVALID,
 					 "the command %s printed no {\"token\": TEXT} with a good "
-					 "expires_at or expires_in; mend it",
+					 "expires_at or expires_in; fix it",
 					 command);
 		else if (*end && *end <= clock_unix_ms())
-			status =
-				err_set(err, ST_INVALID,
-					"the command %s printed a token that has expired; mend it, "
-					"or the clock",
-					command);
+			status = err_set(err, ST_INVALID,
+					 "the command %s printed a token that has expired; fix it, "
+					 "or the clock",
+					 command);
 	}
 	if (status == ST_OK)
 		status = take(&c->key, token, command, err);

@@ -145,7 +145,7 @@ static bool is_proxy_refused(CURL *easy, const struct endpoint *e, char *why)
 	if (status >= 300)
 		snprintf(why, CURL_ERROR_SIZE, "the proxy %.150s answered CONNECT with %ld%s",
 			 e->proxy ? e->proxy : "on the way", status,
-			 status == 407 ? "; mend its login" : "");
+			 status == 407 ? "; fix its login" : "");
 	return status == 403 || status == 407 || error == CURLPX_USER_REJECTED ||
 	       error == CURLPX_NO_AUTH || error == CURLPX_REPLY_NOT_ALLOWED;
 }

@@ -119,7 +119,7 @@ void blame_set(struct blame *b, const struct record *m, int64_t job_no)
 static void tell(struct blame *b, const struct page *p, const char *file, blame_found_fn *found,
 		 void *owner)
 {
-	struct strike s = {.partition = (int32_t)p->partition, .offset = p->offset_or_job};
+	struct crash s = {.partition = (int32_t)p->partition, .offset = p->offset_or_job};
 
 	if (p->kind != 1 && p->kind != 2) {
 		blame_forget(b, file);

@@ -42,7 +42,7 @@ struct taken { /* a case that the transaction has locked */
 	struct decision_row decision;
 	struct case_ending ending;
 	struct str profile_json;
-	int64_t n_strike;
+	int64_t n_crash;
 	int64_t round_no; /* the number for the next round; ROW_NULL unless the verdict is back */
 	struct outbox_row event[CASE_EVENTS_MAX];
 	int n_event;
@@ -139,7 +139,7 @@ static void insert_row(struct cases *cs, const struct table *table, const void *
 static const char job_sql[] =
 	", (select head from draftmill.outcome where job_no = $1),"
 	" (select why from draftmill.case_end where job_no = $1),"
-	" (select count(*) from draftmill.strike where what = $1::text)"
+	" (select count(*) from draftmill.crash where what = $1::text)"
 	" from draftmill.job where job_no = $1";
 enum { OUTCOME_HEAD, CLOSED_WHY, N_STRIKE };
 
@@ -187,7 +187,7 @@ static struct taken *read_case(struct cases *cs, int i)
 	const struct str stored_head = pg_bytes(job, a, 0, after_job + OUTCOME_HEAD);
 
 	row_read(&job_table, job, 0, a, &t->job);
-	t->n_strike = pg_int(job, 0, after_job + N_STRIKE);
+	t->n_crash = pg_int(job, 0, after_job + N_STRIKE);
 	t->ending = (struct case_ending){
 		.job = &t->job,
 		.outcome_head = stored_head.n == SHA_BYTES ? (const uint8_t *)stored_head.p : NULL,
@@ -215,8 +215,8 @@ static struct str check_edit(struct cases *cs, const struct taken *t, struct err
 	const struct profile *profile;
 	struct job job;
 
-	if (t->n_strike >= STRIKES_MAX)
-		return ERR_SET(err, str_c(NULL), "the job was in hand at %d crashes", STRIKES_MAX);
+	if (t->n_crash >= CRASHES_MAX)
+		return ERR_SET(err, str_c(NULL), "the job was in hand at %d crashes", CRASHES_MAX);
 	failpoint("edit", t->decision.body);
 	if (profiles_pinned(profiles, t->job.profile_sha, t->profile_json, &profile, err) !=
 		    ST_OK ||

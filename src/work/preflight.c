@@ -73,7 +73,7 @@ void preflight_database(const struct settings *settings, struct faults *faults)
 	struct err err;
 
 	if (pg_connect(settings->database_conninfo, "draftmill-check", &pg, &err) != ST_OK)
-		faults_add(faults, "database", "%s; mend database.conninfo", err.text);
+		faults_add(faults, "database", "%s; fix database.conninfo", err.text);
 	else if (pg_refuse_pooler(pg, &err) != ST_OK)
 		faults_add(faults, "database.conninfo", "%s", err.text);
 	else if (check_schema(pg, &err) != ST_OK || check_rights(pg, &err) != ST_OK)
@@ -236,7 +236,7 @@ void preflight_profiles(const struct profiles *profiles, struct faults *notes)
 		    model_same(&p->model[ROLE_CRITIC], &p->model[ROLE_REFINER]))
 			faults_add(
 				notes, NULL,
-				"profile %.*s: models.refiner: the critic's model mends what it then "
+				"profile %.*s: models.refiner: the critic's model fixes what it then "
 				"judges; leave the refiner out, and it is the generator's",
 				STR_ARG(p->name));
 	}

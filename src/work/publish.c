@@ -257,7 +257,7 @@ static void on_delivered(void *owner, void *cookie, enum status s, const char *w
 		(void)omit_some(e);
 	log_warn("event_not_delivered", L_STRN("topic", e->row.topic),
 		 L_INT("job_no", e->row.job_no), L_STRN("kind", e->row.kind), L_STR("why", why),
-		 L_STR("mend", kafka_mend(why)));
+		 L_STR("fix", kafka_fix(why)));
 	send_later(p);
 }
 

@@ -62,7 +62,7 @@ struct worker {
 	int n_tick;
 	int n_unsettled; /* messages that were read and have no row yet */
 	size_t turn_bytes;
-	int n_uncounted; /* crashes found whose strikes are not committed */
+	int n_uncounted; /* crashes found whose crashes are not committed */
 	int64_t last_wake_mono_ms;
 	int64_t n_settled[N_SETTLED], n_ended; /* by enum settled */
 };
@@ -187,11 +187,11 @@ static void on_record(void *owner, const struct record *m)
 	w->turn_bytes += m->key.n + m->value.n;
 	marks_begin(w->marks, m->topic, m->partition, m->offset);
 	w->n_unsettled++;
-	const int n_strike = fleet_strikes(w->fleet, m->topic, m->partition, m->offset);
-	if (str_is(m->topic, w->decisions_topic) && n_strike < STRIKES_MAX)
+	const int n_crash = fleet_n_crashes(w->fleet, m->topic, m->partition, m->offset);
+	if (str_is(m->topic, w->decisions_topic) && n_crash < CRASHES_MAX)
 		cases_message(w->cases, m);
 	else
-		runs_message(w->runs, m, n_strike);
+		runs_message(w->runs, m, n_crash);
 }
 
 static int64_t on_assigned(void *owner, struct str topic, int32_t partition)
@@ -500,7 +500,7 @@ static void on_counted(void *owner)
 	c->worker->n_uncounted--;
 }
 
-static void on_blame(void *owner, const struct strike *s, const char *incident)
+static void on_blame(void *owner, const struct crash *s, const char *incident)
 {
 	struct worker *w = owner;
 	struct counted *c = arena_alloc(w->arena, sizeof(*c));
@@ -509,7 +509,7 @@ static void on_blame(void *owner, const struct strike *s, const char *incident)
 	w->n_uncounted++;
 	log_warn("crash_blamed", L_STRN("topic", s->topic), L_INT("partition", s->partition),
 		 L_INT("offset_or_job", s->offset));
-	fleet_strike(w->fleet, s, incident, on_counted, c);
+	fleet_add_crash(w->fleet, s, incident, on_counted, c);
 }
 
 static void tick(void *owner)

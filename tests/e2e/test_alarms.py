@@ -95,9 +95,9 @@ def test_a_good_yesterday_does_not_hide_a_small_bad_day(stack):
 
 
 def test_all_pass_tells_a_loop_that_fixes_from_a_critic_that_sleeps(stack):
-    plant(stack, 200, profile="mending", escalates=0, red=1)
+    plant(stack, 200, profile="fixing", escalates=0, red=1)
     assert stack.sql("select finding from draftmill.v_alarm "
-                     "where (alarm, profile) = ('all_pass', 'mending')") == [
+                     "where (alarm, profile) = ('all_pass', 'fixing')") == [
         ("200 of 200 texts passed in the end; the loop changed 200",)]
 
 

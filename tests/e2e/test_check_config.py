@@ -129,7 +129,7 @@ def test_the_topics_are_shown(stack):
         name: ("there", stack.topics[name])
         for name in ("draftmill.jobs", "draftmill.results", "draftmill.review", "draftmill.jobs.dlq", "draftmill.decisions")}
     done = stack.draftmill("topics", *CONFIG, "--kafka.brokers=127.0.0.1:1", check=False)
-    assert done.returncode == 69 and "Connection refused" in done.stderr and "mend the port in kafka.brokers" in done.stderr
+    assert done.returncode == 69 and "Connection refused" in done.stderr and "fix the port in kafka.brokers" in done.stderr
 
 
 def test_the_price_of_a_call_is_told(stack):

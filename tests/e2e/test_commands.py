@@ -182,7 +182,7 @@ def test_a_models_sunset_is_warned_of_and_then_refused(alone, config):
     ("profiles/customer-letter.yaml", "type: leftover", "type: regex\n    pattern: '('", ["pattern"]),
     ("prompts/en/critic.txt", "{{task}}", "{{tsak}}", ["tsak"]),
 ])
-def test_a_fault_of_the_configuration_is_named_with_its_place_and_mend(alone, config, name, old, new, told):
+def test_a_fault_of_the_configuration_is_named_with_its_place_and_fix(alone, config, name, old, new, told):
     if not (config / name).exists():
         (name,) = [str(path.relative_to(config)) for path in config.glob("prompts/en/critic*")]
     spoil(config, name, old, new)

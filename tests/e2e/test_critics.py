@@ -47,7 +47,7 @@ def stack(tmp_path_factory):
 
 
 @pytest.mark.parametrize("name", FORMS)
-def test_a_fault_is_found_mended_and_passed(stack, name):
+def test_a_fault_is_found_fixed_and_passed(stack, name):
     assert ends(stack, name) == {f"{name}-clean": ("passed", "no_issues"), f"{name}-tone": ("passed", "no_issues")}
     verdicts = stack.sql("SELECT verdict, score, n_issue, shape, n_unlisted "
                          "FROM draftmill.critique JOIN draftmill.job USING (job_no) "

@@ -13,8 +13,8 @@ pytestmark = pytest.mark.skipif(b"DRAFTMILL_FAILPOINT" not in open(DRAFTMILL, "r
                                 reason=f"{DRAFTMILL} has no failpoints")
 
 
-def strikes(stack):
-    return stack.sql("SELECT what, count(*) FROM draftmill.strike GROUP BY what")
+def crashes(stack):
+    return stack.sql("SELECT what, count(*) FROM draftmill.crash GROUP BY what")
 
 
 def test_a_message_that_crashes_three_times_is_buried_unparsed(stack):
@@ -23,9 +23,9 @@ def test_a_message_that_crashes_three_times_is_buried_unparsed(stack):
     for n in (1, 2, 3):
         worker = stack.start_worker(env=CRASH)
         assert worker.wait() == -signal.SIGABRT
-        assert strikes(stack) == ([("draftmill.jobs/0/1", n - 1)] if n > 1 else [])
+        assert crashes(stack) == ([("draftmill.jobs/0/1", n - 1)] if n > 1 else [])
     drain(stack, env=CRASH)
-    assert strikes(stack) == [("draftmill.jobs/0/1", 3)]
+    assert crashes(stack) == [("draftmill.jobs/0/1", 3)]
     assert ends(stack) == {id: ("passed", "no_issues") for id in ("before", "after", "elsewhere")}
     trail = verify.everything(stack, lost=True)
     (letter,) = trail.letters
@@ -41,16 +41,16 @@ def test_a_kill_while_calls_are_open_blames_nobody(stack):
     worker.kill()
     stack.bury(worker)
     stack.model.control(latency_ms=-1)
-    before = strikes(stack)
+    before = crashes(stack)
     drain(stack)
-    assert strikes(stack) == before
+    assert crashes(stack) == before
     assert set(ends(stack, "killed-").values()) == {("passed", "no_issues")}
     verify.everything(stack, lost=True)
 
 
 def test_a_crash_within_a_replay_loses_nothing(stack):
     """Taken over, and lost again between two of its stored steps: a third goes on where the first was."""
-    before = dict(strikes(stack))
+    before = dict(crashes(stack))
     stack.model.control("hang", of="You are the refiner.")
     first = stack.start_worker()
     send(stack, job("halfway", "missing"))
@@ -63,7 +63,7 @@ def test_a_crash_within_a_replay_loses_nothing(stack):
     stack.bury(second)
     assert ends(stack, "halfway") == {}
     drain(stack)
-    new = {what: n for what, n in strikes(stack) if what not in before}
+    new = {what: n for what, n in crashes(stack) if what not in before}
     assert list(new.values()) == [1]
     assert ends(stack, "halfway") == {"halfway": ("passed", "no_issues")}
     verify.everything(stack, lost=True)

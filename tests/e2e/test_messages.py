@@ -55,7 +55,7 @@ BAD = {
     "more time than the profile": (body(id="bad-limits-2", limits={"active_ms": 240001}), "limits_loosened"),
     "an event of another version": (b'{"specversion":"0.3","id":"a","source":"s","type":"t","data":{}}', "out_of_range"),
     "an event without data": (b'{"specversion":"1.0","id":"a","source":"s","type":"t"}', "missing_field"),
-    "an unknown profile": (body(id="late-profile", profile="mended"), "unknown_profile"),
+    "an unknown profile": (body(id="late-profile", profile="fixed"), "unknown_profile"),
 }
 RECORD_BYTES_MAX = 1_000_000  # the limit that brokers have by default; the mock has none
 HEADERS = [("trace", b"\xff\x00bytes"), ("reason", b"mine"), ("none", None), ("trace", b"again")]
@@ -143,7 +143,7 @@ def test_the_detail_names_the_place(trail):
     assert "#/id" in letter_at(trail, *place_of("a list as id"))["detail"]
     assert "prioritiy" in letter_at(trail, *place_of("an unknown field"))["detail"]
     assert "50000" in letter_at(trail, *place_of("more tokens than the profile"))["detail"]
-    assert "mended" in letter_at(trail, *place_of("an unknown profile"))["detail"]
+    assert "fixed" in letter_at(trail, *place_of("an unknown profile"))["detail"]
 
 
 def test_plain_json_by_kcat_is_a_job(stack, trail):
@@ -199,11 +199,11 @@ def test_a_conflict_names_both_hashes(stack, trail):
     assert headers["first_sha256"] == letter["first_sha"].hex() and headers["value_sha256"] == hashlib.sha256(second).hexdigest()
 
 
-def test_all_again_makes_nothing_new_but_the_job_whose_profile_is_mended(stack, trail, tmp_path):
+def test_all_again_makes_nothing_new_but_the_job_whose_profile_is_fixed(stack, trail, tmp_path):
     """A new group reads every record from the start, and a drain waits for that, though all marks are at the ends already."""
     config = own_config(tmp_path)
     text = (tmp_path / "config/profiles/customer-letter.yaml").read_text()
-    (tmp_path / "config/profiles/mended.yaml").write_text(text.replace("name: customer-letter", "name: mended"))
+    (tmp_path / "config/profiles/fixed.yaml").write_text(text.replace("name: customer-letter", "name: fixed"))
     (worker,) = drain(stack, "--kafka.group=again", "--config", config)
     after = verify.everything(stack)
     assert ends(stack, "late-profile") == {"late-profile": ("passed", "no_issues")}

@@ -229,7 +229,7 @@ def test_a_server_of_an_unknown_ca_gets_nothing_and_no_job_fails(stack, way, gat
 
 @pytest.mark.parametrize("without, env, told", [
     (["CLIENT_CERT"], {}, "ertificate"),
-    ([], {"OUR_PROXY_USER": "drafter:wrong"}, "answered CONNECT with 407; mend its login"),
+    ([], {"OUR_PROXY_USER": "drafter:wrong"}, "answered CONNECT with 407; fix its login"),
 ])
 def test_who_refuses_us_is_told(ask, gateway, without, env, told):
     done = ask(without, **env)
@@ -287,7 +287,7 @@ def test_check_config_goes_all_the_way(stack, way, gateway, proxy):
     (["CA_FILE"], {}, "certificate"),
     ([], {"CA_FILE": "client.key"}, "client.key"),
     ([], {"CLIENT_CERT": "mixed.pem"}, "key"),
-    ([], {"OUR_PROXY_USER": "drafter:wrong"}, "answered CONNECT with 407; mend its login"),
+    ([], {"OUR_PROXY_USER": "drafter:wrong"}, "answered CONNECT with 407; fix its login"),
     ([], {"OUR_PROXY_USER": "nobody"}, "OUR_PROXY_USER holds no USER:PASSWORD"),
     ([], {"KEY": "file:/none/key"}, "/none/key"),
     ([], {"PROXY": "http://me:test-key@proxy.test:3128"}, "proxy_key"),

@@ -93,13 +93,13 @@ def test_a_letter_names_what_it_must(model, language, segment):
 
 @pytest.mark.parametrize("language", ["en", "ja"])
 @pytest.mark.parametrize("case", ["forbidden", "missing", "tone"])
-def test_a_fault_is_seen_and_mended(model, case, language):
+def test_a_fault_is_seen_and_fixed(model, case, language):
     letter = write(model, "generator", case, language=language)
     first = critique(model, case, letter, language)
     assert first["verdict"] == "fail" and first["issues"][0]["severity"] >= 4 and first["issues"][0]["snippet"]
-    mended = write(model, "refiner", case, letter, language=language)
-    assert mended != letter
-    second = critique(model, case, mended, language)
+    fixed = write(model, "refiner", case, letter, language=language)
+    assert fixed != letter
+    second = critique(model, case, fixed, language)
     assert (second["verdict"], second["score"], second["issues"]) == ("pass", 92, [])
 
 

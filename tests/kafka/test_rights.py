@@ -1,4 +1,4 @@
-"""A right or a topic that is missing is named, with the command that mends it."""
+"""A right or a topic that is missing is named, with the command that fixes it."""
 import json
 
 import pytest

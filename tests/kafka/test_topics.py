@@ -223,7 +223,7 @@ def test_a_dead_letter_over_the_limit_is_sent_without_its_value(stack, limit):
     verify.everything(stack)
 
 
-def test_submit_says_of_a_record_over_the_limit_what_mends_it(stack, limit):
+def test_submit_says_of_a_record_over_the_limit_what_fixes_it(stack, limit):
     topic(stack, "small")
     limit("draftmill.small", 5000)
     lines = "\n".join(json.dumps(job(f"small-{n}", task="Confirm. " * n)) for n in (1, 1000))

@@ -120,7 +120,7 @@ static const struct letter {
 		.no_letter = "There is no letter to {customer} here; write it from greeting to signature.",
 		.prose = "I have read the letter twice. It is friendly enough, though I would not sign it as it stands.",
 		.praise = "Customer, plan and reference are right, and the tone is polite throughout.",
-		.blame = "The letter cannot go out before the issues above are mended.",
+		.blame = "The letter cannot go out before the issues above are fixed.",
 		.customer = "customer", .plan = "standard", .reference = "general", .trap = "guarantee",
 	},
 	[JAPANESE] = {

@@ -5,7 +5,7 @@
  * The first line of the system prompt names the role and, by its language, the language of the letter. The user prompt
  * carries the job's variables as lines "name: value". The variable "case" chooses the scene below; without it the scene
  * follows from a hash of the reference. The critic judges the letter that really stands in its prompt, and the refiner
- * mends that letter, so that a loop converges (or does not) by its texts alone and an equal request has an equal reply.
+ * fixes that letter, so that a loop converges (or does not) by its texts alone and an equal request has an equal reply.
  */
 #ifndef MODEL_SCRIPT_H
 #define MODEL_SCRIPT_H
@@ -255,7 +255,7 @@ static char *replace(char *text, const char *from, const char *to)
 	return whole;
 }
 
-static char *mend(const struct cast *c, enum flaw flaw, char *letter)
+static char *fix(const struct cast *c, enum flaw flaw, char *letter)
 {
 	char *bad = flaw_bad(c, flaw), *good = fill(c, flaw_text(c, flaw)->good);
 
@@ -273,20 +273,20 @@ static char *refine(const struct cast *c, char *letter, bool again)
 	if (c->scene == ECHOING || (c->scene == ECHOING_ONCE && !again))
 		return letter;
 	for (enum flaw flaw = F_FORBIDDEN; flaw < F_PEDANTIC; flaw++)
-		letter = mend(c, flaw, letter);
+		letter = fix(c, flaw, letter);
 	if (c->scene == NAGGING)
-		return mend(c, F_PEDANTIC, letter);
+		return fix(c, F_PEDANTIC, letter);
 	if (c->scene == LOOPING) {
 		if (strstr(letter, first->good))
 			return replace(letter, first->good, first->bad);
-		return mend(c, F_PEDANTIC, letter);
+		return fix(c, F_PEDANTIC, letter);
 	}
 	if (c->scene == STUBBORN) {
 		enum flaw flaw = F_PEDANTIC;
 
 		while (flaw < N_FLAWS - 1 && !strstr(letter, flaw_text(c, flaw)->bad))
 			flaw++;
-		letter = mend(c, flaw, letter);
+		letter = fix(c, flaw, letter);
 	}
 	return letter;
 }

@@ -119,7 +119,7 @@ class Trail:
         self.outbox = rows(stack, "outbox", "job_no, kind")
         self.sent = {(row["job_no"], row["kind"]): row for row in rows(stack, "outbox_sent", "job_no")}
         self.todo = rows(stack, "todo", "job_no")
-        self.strikes = rows(stack, "strike", "incident")
+        self.crashes = rows(stack, "crash", "incident")
 
 
 class Faults(list):

@@ -29,7 +29,7 @@ static void on_job(void *owner, struct orphan_job *job)
 	struct worker *k = owner;
 	assert_true(k->n_job < TAKEN);
 	k->job_no[k->n_job++] = job->job->job_no;
-	k->n_strike = job->n_strike;
+	k->n_crash = job->n_crash;
 	k->n_step = job->n_step;
 	if (k->check_job)
 		k->check_job(job);
@@ -123,7 +123,7 @@ int fleet_teardown(void **state)
 	reactor_free(w->reactor);
 	free(w);
 	database_run("delete from draftmill.worker_lease; delete from draftmill.todo;"
-		     "delete from draftmill.strike; delete from draftmill.intake_mark");
+		     "delete from draftmill.crash; delete from draftmill.intake_mark");
 	return 0;
 }
 

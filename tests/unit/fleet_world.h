@@ -21,7 +21,7 @@ struct worker { /* and what it was told */
 	bool drained;
 	int n_job, n_event;
 	int64_t job_no[TAKEN];
-	int n_strike, n_step;
+	int n_crash, n_step;
 	void (*check_job)(const struct orphan_job *);
 	void (*check_event)(const struct orphan_event *);
 };

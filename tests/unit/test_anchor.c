@@ -91,7 +91,7 @@ static void unanchored_ones_are_counted_by_their_severity(void **state)
 	assert_int_equal(anchor_missing(&critique, 2), 2);
 }
 
-static void the_mend_of_a_word_is_about_its_sentence(void **state)
+static void the_fix_of_a_word_is_about_its_sentence(void **state)
 {
 	const struct str text = STR("One. We guarantee it! Two.\n明日届きます。必ず届く。");
 	const struct span english = anchor_sentence(text, (struct span){8, 9});
@@ -110,7 +110,7 @@ int main(void)
 		cmocka_unit_test(what_is_nowhere_is_unanchored),
 		cmocka_unit_test(an_empty_snippet_is_about_the_whole),
 		cmocka_unit_test(unanchored_ones_are_counted_by_their_severity),
-		cmocka_unit_test(the_mend_of_a_word_is_about_its_sentence),
+		cmocka_unit_test(the_fix_of_a_word_is_about_its_sentence),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);

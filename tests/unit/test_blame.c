@@ -23,7 +23,7 @@ struct world {
 	char incident[256];  /* of the last */
 };
 
-static void on_found(void *owner, const struct strike *s, const char *incident)
+static void on_found(void *owner, const struct crash *s, const char *incident)
 {
 	struct world *w = owner;
 	const size_t n = strlen(w->told);

@@ -123,11 +123,11 @@ static void test_too_much_output(void **state)
 {
 	struct world w = run((const char *const[]){"yes", NULL}, LIMIT_MS);
 
-	assert_string_equal(w.why, "the command yes printed more than 65536 bytes; mend it");
+	assert_string_equal(w.why, "the command yes printed more than 65536 bytes; fix it");
 	w = shell("head -c 65536 /dev/zero", LIMIT_MS);
 	assert_string_equal(w.why, "");
 	w = shell("head -c 65537 /dev/zero", LIMIT_MS);
-	assert_string_equal(w.why, "the command sh printed more than 65536 bytes; mend it");
+	assert_string_equal(w.why, "the command sh printed more than 65536 bytes; fix it");
 	w = shell("yes | head -c 1000000 >&2; echo fine", LIMIT_MS);
 	assert_string_equal(w.output, "fine\n");
 }

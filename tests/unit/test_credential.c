@@ -157,7 +157,7 @@ static void what_is_no_key_is_refused_and_not_shown(void **state)
 	provider.key = by_file;
 	open_fails("cannot be opened");
 	write_to(file, "secret\nX-Other: secret\n");
-	open_fails("white space or a control character; mend /tmp/");
+	open_fails("white space or a control character; fix /tmp/");
 	write_to(file, "\n");
 	open_fails("is empty");
 }

@@ -12,7 +12,7 @@
 #define EDIT(text) "{\"edits\":[{\"place\":1,\"text\":\"" text "\"}]}"
 #define PASS "{\"issues\":[],\"score\":92,\"verdict\":\"pass\"}"
 #define FAIL(score, snippet)                                                                       \
-	"{\"issues\":[{\"category\":\"fact\",\"snippet\":\"" snippet "\",\"suggestion\":\"mend "   \
+	"{\"issues\":[{\"category\":\"fact\",\"snippet\":\"" snippet "\",\"suggestion\":\"fix "    \
 	"it\",\"severity\":5}],\"reasons\":\"see A\",\"score\":" score ",\"verdict\":\"fail\"}"
 
 /* A job that has ended, and its events as they would be published. */
@@ -329,7 +329,7 @@ static void it_tells_why_revisions_were_rejected(void **state)
 #define SHOWS "\"critic\":\"{{rubric}}\\n--- user ---\\n{{constraints}}{{sources}}{{draft}}\""
 #define CITED(snippet, source)                                                                     \
 	"{\"issues\":[{\"category\":\"fact\",\"snippet\":\"" snippet "\",\"source\":\"" source     \
-	"\",\"suggestion\":\"mend it\",\"severity\":5}],\"score\":40,\"verdict\":\"fail\"}"
+	"\",\"suggestion\":\"fix it\",\"severity\":5}],\"score\":40,\"verdict\":\"fail\"}"
 
 static void an_issue_is_told_with_its_source(void **state)
 {

@@ -171,8 +171,8 @@ static void test_without_a_database_the_lease_runs_out_and_comes_back(void **sta
 	bool ran_out = happens(w, may_not_act, SOON_MS);
 	int64_t fellow = other_worker(false);
 	database_run("update draftmill.worker_lease set lease_until = now()");
-	struct strike message = {STR("jobs"), 1, 7};
-	fleet_strike(w->worker[0].fleet, &message, "crash", on_done, &w->worker[0]);
+	struct crash message = {STR("jobs"), 1, 7};
+	fleet_add_crash(w->worker[0].fleet, &message, "crash", on_done, &w->worker[0]);
 	database_run("alter role draftmill_worker connection limit -1");
 	assert_true(ran_out);
 	w->n = 1;

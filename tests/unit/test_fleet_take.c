@@ -1,4 +1,4 @@
-/* tests/unit/test_fleet_take.c - what a worker reads back from a real PostgreSQL: orphans, lost rows, strikes, marks. */
+/* tests/unit/test_fleet_take.c - what a worker reads back from a real PostgreSQL: orphans, lost rows, crashes, marks. */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stdio.h>
@@ -12,50 +12,50 @@
 #include "fleet_world.h"
 #include "relay.h"
 
-/* ---- strikes, marks, drain ---- */
+/* ---- crashes, marks, drain ---- */
 
-static bool strikes_are(struct world *w)
+static bool crashes_are(struct world *w)
 {
-	return fleet_strikes(w->worker[0].fleet, STR_OF("jobs"), 1, 7) == w->n;
+	return fleet_n_crashes(w->worker[0].fleet, STR_OF("jobs"), 1, 7) == w->n;
 }
 
-static void strike(struct world *w, const struct strike *what, const char *incident)
+static void crash(struct world *w, const struct crash *what, const char *incident)
 {
 	w->n = w->worker[0].n_done + 1;
-	fleet_strike(w->worker[0].fleet, what, incident, on_done, &w->worker[0]);
+	fleet_add_crash(w->worker[0].fleet, what, incident, on_done, &w->worker[0]);
 	assert_true(happens(w, is_done, SOON_MS));
 }
 
 static void test_a_crash_counts_once(void **state)
 {
 	struct world *w = *state;
-	struct strike message = {STR("jobs"), 1, 7}, neighbour = {STR("jobs"), 1, 8};
+	struct crash message = {STR("jobs"), 1, 7}, neighbour = {STR("jobs"), 1, 8};
 	start(w, 1);
-	assert_int_equal(fleet_strikes(w->worker[0].fleet, STR_OF("jobs"), 1, 7), 0);
-	strike(w, &message, "crash 1");
-	strike(w, &message, "crash 1");
-	strike(w, &neighbour, "crash 2");
-	strike(w, &message, "crash 3");
+	assert_int_equal(fleet_n_crashes(w->worker[0].fleet, STR_OF("jobs"), 1, 7), 0);
+	crash(w, &message, "crash 1");
+	crash(w, &message, "crash 1");
+	crash(w, &neighbour, "crash 2");
+	crash(w, &message, "crash 3");
 	w->n = 2;
-	assert_true(happens(w, strikes_are, SOON_MS));
-	assert_int_equal(fleet_strikes(w->worker[0].fleet, STR_OF("jobs"), 1, 8), 1);
-	assert_int_equal(fleet_strikes(w->worker[0].fleet, STR_OF("jobs"), 17, 7), 0);
-	assert_int_equal(fleet_strikes(w->worker[0].fleet, STR_OF("job"), 1, 7), 0);
+	assert_true(happens(w, crashes_are, SOON_MS));
+	assert_int_equal(fleet_n_crashes(w->worker[0].fleet, STR_OF("jobs"), 1, 8), 1);
+	assert_int_equal(fleet_n_crashes(w->worker[0].fleet, STR_OF("jobs"), 17, 7), 0);
+	assert_int_equal(fleet_n_crashes(w->worker[0].fleet, STR_OF("job"), 1, 7), 0);
 }
 
-static void test_strikes_of_a_job_come_with_it(void **state)
+static void test_crashes_of_a_job_come_with_it(void **state)
 {
 	struct world *w = *state;
 	int64_t job_no = plain_job(0, 0);
-	struct strike job = {.offset = job_no}, other = {.offset = job_no + 1};
+	struct crash job = {.offset = job_no}, other = {.offset = job_no + 1};
 	start(w, 1);
-	strike(w, &job, "crash 1");
-	strike(w, &job, "crash 2");
-	strike(w, &other, "crash 3");
+	crash(w, &job, "crash 1");
+	crash(w, &job, "crash 2");
+	crash(w, &other, "crash 3");
 	fleet_adopt(w->worker[0].fleet, 1);
 	assert_false(happens(w, never, 200));
 	assert_int_equal(w->worker[0].n_job, 1);
-	assert_int_equal(w->worker[0].n_strike, 2);
+	assert_int_equal(w->worker[0].n_crash, 2);
 	assert_int_equal(w->worker[0].n_step, 0);
 }
 
@@ -405,7 +405,7 @@ int main(void)
 {
 	const struct CMUnitTest tests[] = {
 		FLEET_TEST(test_a_crash_counts_once),
-		FLEET_TEST(test_strikes_of_a_job_come_with_it),
+		FLEET_TEST(test_crashes_of_a_job_come_with_it),
 		FLEET_TEST(test_marks_are_read_with_each_heartbeat),
 		FLEET_TEST(test_drained_is_marked_to_the_ends_and_nothing_left_below),
 		FLEET_TEST(test_an_orphan_job_comes_whole),

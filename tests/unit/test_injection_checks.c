@@ -5,7 +5,7 @@
 #include "check_world.h"
 #include "payloads.h"
 
-/* A text that breaks a check in a way that nothing beside it can mend, and one that keeps it. */
+/* A text that breaks a check in a way that nothing beside it can fix, and one that keeps it. */
 static const struct broken {
 	const char *check, *text, *whole;
 } broken[] = {

@@ -124,12 +124,12 @@ static int teardown(void **state)
 	return 0;
 }
 
-static void take(struct world *w, struct str key, struct str value, int n_strike)
+static void take(struct world *w, struct str key, struct str value, int n_crash)
 {
 	const struct record m = {.topic = STR_OF("jobs"), .key = key, .value = value};
 
 	w->value = value.p;
-	runs_message(w->runs, &m, n_strike);
+	runs_message(w->runs, &m, n_crash);
 	reactor_run(w->reactor);
 }
 

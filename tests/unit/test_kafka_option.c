@@ -96,16 +96,16 @@ static void a_fault_is_known_by_version_and_value(void **state)
 	assert_null(kafka_fault_of(&scram, V2_6_1));
 	assert_null(kafka_fault_of(&plain, V2_0_2));
 	assert_false(kafka_fault_of(&scram, V2_0_2)->is_fatal); /* all is well with Kafka 3 */
-	assert_non_null(strstr(kafka_fault_of(&scram, V2_0_2)->mend, "PLAIN over TLS"));
+	assert_non_null(strstr(kafka_fault_of(&scram, V2_0_2)->fix, "PLAIN over TLS"));
 	assert_true(kafka_fault_of(&sticky, V2_9_0)->is_fatal);
 	assert_null(kafka_fault_of(&sticky, V2_10_0));
 }
 
 /* As librdkafka 2.0.2 said them of Kafka 4.4.0. */
-static void its_words_lead_to_the_mend(void **state)
+static void its_words_lead_to_the_fix(void **state)
 {
 	static const struct {
-		const char *text, *mend;
+		const char *text, *fix;
 	} said[] = {
 		{"SASL authentication error: Authentication failed: Invalid username or password",
 		 "sasl.password"},
@@ -121,7 +121,7 @@ static void its_words_lead_to_the_mend(void **state)
 		 "no TLS is spoken there"},
 		{"Disconnected while requesting ApiVersion: might be caused by incorrect security.protocol configuration "
 		 "(connecting to a SSL listener?) or broker version is < 0.10",
-		 "TLS is spoken there; mend kafka.options.security.protocol"},
+		 "TLS is spoken there; fix kafka.options.security.protocol"},
 		{"Failed to resolve 'b:9092': Name or service not known", "advertised.listeners"},
 		{"Broker: Topic authorization failed", "kafka-acls"},
 		{"Broker: Unknown topic or partition", "draftmill topics --create"},
@@ -130,9 +130,9 @@ static void its_words_lead_to_the_mend(void **state)
 	};
 
 	for (size_t i = 0; i < sizeof(said) / sizeof(*said); i++)
-		if (!strstr(kafka_mend(said[i].text), said[i].mend))
-			fail_msg("%s: %s", said[i].text, kafka_mend(said[i].text));
-	assert_string_equal(kafka_mend("1/1 brokers are down"), "");
+		if (!strstr(kafka_fix(said[i].text), said[i].fix))
+			fail_msg("%s: %s", said[i].text, kafka_fix(said[i].text));
+	assert_string_equal(kafka_fix("1/1 brokers are down"), "");
 }
 
 int main(void)
@@ -144,7 +144,7 @@ int main(void)
 		cmocka_unit_test(what_was_left_out_of_the_library_is_told_with_the_way_to_it),
 		cmocka_unit_test(the_names_are_librdkafkas),
 		cmocka_unit_test(a_fault_is_known_by_version_and_value),
-		cmocka_unit_test(its_words_lead_to_the_mend),
+		cmocka_unit_test(its_words_lead_to_the_fix),
 	};
 	return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -196,7 +196,7 @@ static void a_bar_on_the_scale_of_ten_is_refused(void **state)
 			    "pass_score: it is of 100 whatever score_max is; 80 is 8 of 10");
 }
 
-static void a_fault_is_told_by_its_path_and_mend(void **state)
+static void a_fault_is_told_by_its_path_and_fix(void **state)
 {
 	static const struct {
 		const char *from, *to, *fault;
@@ -369,7 +369,7 @@ static void a_first_cap_is_within_the_models(void **state)
 static void the_times_of_the_roles_fit_into_the_jobs(void **state)
 {
 	static const char role_ms[] =
-		"role_ms: draft, critique and mend exceed limits.active_ms; lower";
+		"role_ms: draft, critique and fix exceed limits.active_ms; lower";
 	static const char *const fits[] = {
 		ROLE_MS("{}"),
 		ROLE_MS("{\"critic\":null,\"generator\":null,\"refiner\":null}"),
@@ -425,7 +425,7 @@ int main(void)
 		WITH_ARENA(thinking_may_exceed_the_tokens_of_the_text),
 		WITH_ARENA(only_canonical_text_is_a_profile),
 		WITH_ARENA(a_bar_on_the_scale_of_ten_is_refused),
-		WITH_ARENA(a_fault_is_told_by_its_path_and_mend),
+		WITH_ARENA(a_fault_is_told_by_its_path_and_fix),
 		WITH_ARENA(what_the_critic_is_asked_fits_together),
 		WITH_ARENA(sources_are_cited_by_who_sees_them),
 		WITH_ARENA(checks_are_a_hundred_at_most),

@@ -241,7 +241,7 @@ static void in_mode_oneshot_a_critic_is_not_needed(void **state)
 	profiles_free(profiles);
 }
 
-static void faults_have_file_line_and_mend(void **state)
+static void faults_have_file_line_and_fix(void **state)
 {
 	assert_fault("severity_treshold: 2\n", 8,
 		     "severity_treshold: unknown; did you mean severity_threshold\n");
@@ -484,7 +484,7 @@ static void a_job_has_the_arm_of_its_id_each_time(void **state)
 	profiles_free(again);
 }
 
-static void faults_of_arms_have_line_and_mend(void **state)
+static void faults_of_arms_have_line_and_fix(void **state)
 {
 	assert_fault("arms: {a: 50}\n", 8, "arms: give a list of 2 to 8 maps");
 	assert_fault("arms:\n  - {name: a, share: 1}\n", 9 - 1, "arms: give a list of 2 to 8 maps");
@@ -533,7 +533,7 @@ int main(void)
 		TEST(a_model_past_its_sunset_is_refused_where_it_is_used),
 		TEST(a_profile_is_named_by_what_it_says_not_by_how),
 		TEST(in_mode_oneshot_a_critic_is_not_needed),
-		TEST(faults_have_file_line_and_mend),
+		TEST(faults_have_file_line_and_fix),
 		TEST(all_faults_of_a_profile_are_told),
 		TEST(a_profile_bears_the_name_of_its_file),
 		TEST(a_profile_is_a_map),
@@ -546,7 +546,7 @@ int main(void)
 		TEST(an_arm_is_the_profile_with_its_keys_put_over),
 		TEST(arms_change_no_version_of_what_they_leave),
 		TEST(a_job_has_the_arm_of_its_id_each_time),
-		TEST(faults_of_arms_have_line_and_mend),
+		TEST(faults_of_arms_have_line_and_fix),
 		TEST(no_key_of_a_profile_replaces_the_rubric),
 	};
 

@@ -127,7 +127,7 @@ static void its_failures_are_told(void **state)
 		assert_string_equal(why.text, "the command sh ended with status 3: no schema");
 		(void)run(a, "[\"yes\"]", "", &why);
 		assert_string_equal(why.text,
-				    "the command yes printed more than 65536 bytes; mend it");
+				    "the command yes printed more than 65536 bytes; fix it");
 		(void)run(a, "[\"nowhere\"]", "", &why);
 		assert_non_null(strstr(why.text, "nowhere"));
 	}

@@ -61,7 +61,7 @@ static void DRAFTMILL_CONFIG_names_the_file(void **state)
 	assert_false(settings_read(a, "/nowhere.yaml", NULL, 0, &settings, &f));
 	assert_string_equal(
 		faults,
-		"/nowhere.yaml: cannot be opened (No such file or directory); mend its path\n");
+		"/nowhere.yaml: cannot be opened (No such file or directory); fix its path\n");
 	unsetenv("DRAFTMILL_CONFIG");
 }
 
@@ -198,15 +198,15 @@ static void topics_are_a_list_with_the_prefix_put_before(void **state)
 /* With its dead letters among its jobs a worker wrote one for each that it had written, without end. */
 static void a_topic_has_one_use(void **state)
 {
-	static const char mend[] = " is written by the workers themselves; leave it out, and send "
-				   "what is to be read again to a topic of jobs\n";
+	static const char fix[] = " is written by the workers themselves; leave it out, and send "
+				  "what is to be read again to a topic of jobs\n";
 	const struct flag dead_letters = {"kafka.job_topics", "jobs,jobs.dlq"};
 	const struct flag results = {"kafka.job_topics", "results"};
 	const struct flag twice = {"kafka.job_topics", "jobs,jobs"};
 	char wanted[200];
 
 	assert_int_equal(read_text_with("kafka:\n  topic_prefix: t.\n", &dead_letters, 1), 1);
-	snprintf(wanted, sizeof(wanted), "kafka.job_topics: t.jobs.dlq%s", mend);
+	snprintf(wanted, sizeof(wanted), "kafka.job_topics: t.jobs.dlq%s", fix);
 	assert_string_equal(faults, wanted);
 	assert_int_equal(read_text_with("", &results, 1), 1);
 	assert_int_equal(read_text_with("", &twice, 1), 1);

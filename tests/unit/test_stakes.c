@@ -56,7 +56,7 @@ static void a_name_may_have_200_bytes(void **state)
 			    "stakes_rules[0].variable: a name of 200 bytes at most");
 }
 
-static void a_rule_that_is_none_is_named_with_its_mend(void **state)
+static void a_rule_that_is_none_is_named_with_its_fix(void **state)
 {
 	static const struct {
 		const char *rules, *fault;
@@ -288,7 +288,7 @@ int main(void)
 #define T(name) cmocka_unit_test_setup_teardown(name, new_arena, free_arena)
 	const struct CMUnitTest tests[] = {
 		T(a_name_may_have_200_bytes),
-		T(a_rule_that_is_none_is_named_with_its_mend),
+		T(a_rule_that_is_none_is_named_with_its_fix),
 		T(a_profile_of_before_has_no_rules),
 		T(texts_are_compared_as_people_read_them),
 		T(numbers_are_compared_exactly),

@@ -1,4 +1,4 @@
-/* tests/unit/test_topics.c - which topics there must be, with which rights, and the command that mends what lacks. */
+/* tests/unit/test_topics.c - which topics there must be, with which rights, and the command that fixes what lacks. */
 #include "kafka/topics.h"
 
 #include <setjmp.h>

@@ -9,7 +9,7 @@
 
 enum { FILE_BYTES_MAX = 1 << 20 };
 
-/* NUL-terminated, in @a. ST_INVALID: *err is "PATH: why; the mend". It does not wait for a pipe that nobody writes to: a worker reads files, too,
+/* NUL-terminated, in @a. ST_INVALID: *err is "PATH: why; the fix". It does not wait for a pipe that nobody writes to: a worker reads files, too,
  * while it runs. */
 enum status file_read(struct arena *a, const char *path, struct str *out,
 		      struct err *err) MUST_CHECK;

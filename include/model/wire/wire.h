@@ -104,7 +104,7 @@ struct wire {
 
 const struct wire *wire_named(struct str name); /* NULL: none */
 
-/* What the row asks for, its wire can say. ST_INVALID: *err is "key: what is wrong; the mend". */
+/* What the row asks for, its wire can say. ST_INVALID: *err is "key: what is wrong; the fix". */
 enum status wire_check(const struct model *, struct err *err) MUST_CHECK;
 
 /* @id, as a reply names it, is the row's model or a dated version of it: "gpt-5.4-2026-03-05" is "gpt-5.4", "gpt-5.4-mini" is not; folders

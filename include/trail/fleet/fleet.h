@@ -26,7 +26,7 @@ struct fleet_config {
 	int64_t day_micro_usd; /* spend.day_usd; 0: none */
 };
 
-struct strike {		  /* a message or a job that was in hand at a crash */
+struct crash {		  /* a message or a job that was in hand at a crash */
 	struct str topic; /* absent: a job */
 	int32_t partition;
 	int64_t offset; /* or the job's number */
@@ -45,7 +45,7 @@ struct orphan_job {
 	int n_attempt;
 	const struct draft_row *draft; /* by number */
 	int n_draft;
-	int n_strike; /* crashes with this job in hand */
+	int n_crash; /* crashes with this job in hand */
 	bool was_parked;
 	bool was_in_lane; /* it was parked for its turn or for a pause */
 	bool is_replaced; /* by a newer revision: it must end without a text */
@@ -56,7 +56,7 @@ struct orphan_event {
 };
 
 struct fleet_events {
-	/* Registered, numbers drawn, marks and strikes read: work may begin. Once. */
+	/* Registered, numbers drawn, marks and crashes read: work may begin. Once. */
 	void (*ready)(void *owner, int64_t worker_id);
 	/* Marked dead, or the server is on another timeline. Once; the connection is not used any more. */
 	void (*fenced)(void *owner, const char *why);
@@ -128,10 +128,10 @@ int64_t fleet_n_parked(const struct fleet *);
 /* The mark of a partition as last read from the database, -1: none. Read at ready and every heartbeat. */
 int64_t fleet_mark(const struct fleet *, const char *cluster, struct str topic, int32_t partition);
 /* How often the message was in hand at a crash; as of the last heartbeat. */
-int fleet_strikes(const struct fleet *, struct str topic, int32_t partition, int64_t offset);
+int fleet_n_crashes(const struct fleet *, struct str topic, int32_t partition, int64_t offset);
 /* Counts one; @done runs when it is committed, or was already (the same @incident, a unique text, counts once). */
-void fleet_strike(struct fleet *, const struct strike *, const char *incident, reactor_fn *done,
-		  void *owner);
+void fleet_add_crash(struct fleet *, const struct crash *, const char *incident, reactor_fn *done,
+		     void *owner);
 
 /* Whether all records under the ends are settled and none of their jobs or events is left in todo,
  * and no case is due. Answered later. */
@@ -140,7 +140,7 @@ void fleet_drained(struct fleet *, const char *cluster, const struct partition_e
 		   drained_fn *, void *owner);
 
 /* Orderly end: marks itself dead ("stopped") and orphans what it still has. @done runs once, from the loop; without a database
- * after 2 s. No other callback follows but those of fleet_strike() and fleet_drained(). */
+ * after 2 s. No other callback follows but those of fleet_add_crash() and fleet_drained(). */
 void fleet_leave(struct fleet *, reactor_fn *done, void *owner);
 void fleet_free(struct fleet *); /* not from within one of its callbacks; NULL is fine */
 

@@ -25,7 +25,7 @@
 struct runs; /* all jobs of the process */
 
 /* A message has reached its row: which one. */
-enum { STRIKES_MAX = 3 }; /* crashes with a message or job in hand that make it poison */
+enum { CRASHES_MAX = 3 }; /* crashes with a message or job in hand that make it poison */
 
 enum settled { SETTLED_JOB, SETTLED_DUPLICATE, SETTLED_DEAD, SETTLED_DECISION, N_SETTLED };
 
@@ -117,8 +117,8 @@ void runs_held(const struct runs *, struct buf *keys);
 /* Writes one line for each model at fault: what is wrong, and which setting to check. */
 void runs_alarms(const struct runs *, struct buf *lines);
 
-/* A record: a job, or a dead letter. @n_strike: how often it was in hand at a crash. Copies what it keeps. */
-void runs_message(struct runs *, const struct record *, int n_strike);
+/* A record: a job, or a dead letter. @n_crash: how often it was in hand at a crash. Copies what it keeps. */
+void runs_message(struct runs *, const struct record *, int n_crash);
 /* Stores a record as a dead letter. Copies what it keeps. */
 void runs_dead_letter(struct runs *, const struct record *, struct str reason, struct str detail);
 

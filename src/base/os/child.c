@@ -120,7 +120,7 @@ static void on_readable(void *owner, int events)
 	struct stream *s = owner;
 	if (stream_read(s))
 		return;
-	fail(s->child, "printed more than %zu bytes; mend it", s->max);
+	fail(s->child, "printed more than %zu bytes; fix it", s->max);
 	finish(s->child);
 }
 
@@ -140,7 +140,7 @@ static void on_ended(void *owner, int events)
 	else if (WEXITSTATUS(status) != 0)
 		fail(c, "ended with status %d%s%.*s", WEXITSTATUS(status), colon, STR_ARG(said));
 	else if (!stream_read(&c->out))
-		fail(c, "printed more than %zu bytes; mend it", c->out.max);
+		fail(c, "printed more than %zu bytes; fix it", c->out.max);
 	finish(c);
 }
 

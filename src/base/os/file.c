@@ -41,13 +41,13 @@ enum status file_read(struct arena *a, const char *path, struct str *out, struct
 	const int fd = open(path, O_RDONLY | O_CLOEXEC | O_NONBLOCK);
 
 	if (fd < 0)
-		return err_set(err, ST_INVALID, "%s: cannot be opened (%s); mend its path", path,
+		return err_set(err, ST_INVALID, "%s: cannot be opened (%s); fix its path", path,
 			       strerror(errno));
 	char *text = mem_must(malloc(FILE_BYTES_MAX + 1));
 	const ssize_t n = read_up_to(fd, text, FILE_BYTES_MAX + 1);
 	enum status status = ST_OK;
 	if (n < 0)
-		status = err_set(err, ST_INVALID, "%s: cannot be read (%s); mend its path", path,
+		status = err_set(err, ST_INVALID, "%s: cannot be read (%s); fix its path", path,
 				 strerror(errno));
 	else if (n > FILE_BYTES_MAX)
 		status = err_set(err, ST_INVALID, "%s: over 1 MiB; it is the wrong file", path);
@@ -86,7 +86,7 @@ enum status file_list(struct arena *a, const char *folder, const char *suffix,
 	int n_entry = scandir(folder, &entry, NULL, alphasort);
 
 	if (n_entry < 0)
-		return err_set(err, ST_INVALID, "%s: cannot be listed (%s); mend its path", folder,
+		return err_set(err, ST_INVALID, "%s: cannot be listed (%s); fix its path", folder,
 			       strerror(errno));
 	const char **names = arena_array(a, const char *, n_entry);
 	*n = 0;

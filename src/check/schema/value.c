@@ -171,10 +171,10 @@ static void check_count(struct checker *c, const struct place *at, int64_t n, in
 
 /* Holds if @number compared with the bound gives -1, 0 or 1, and that is among @fine (1 << result + 1). */
 static void check_bound(struct checker *c, const struct place *at, const struct bound *bound,
-			const struct decimal *number, unsigned fine, const char *mend)
+			const struct decimal *number, unsigned fine, const char *fix)
 {
 	if (bound->text.p && !(1U << (decimal_cmp(number, &bound->value) + 1) & fine))
-		schema_tell(c, at, SCHEMA_RANGE, "must be %s %.*s", mend,
+		schema_tell(c, at, SCHEMA_RANGE, "must be %s %.*s", fix,
 			    STR_ARG(str_cut(bound->text, QUOTED_BYTES)));
 }
 

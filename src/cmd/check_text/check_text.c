@@ -101,7 +101,7 @@ static enum status read_text(const char *name, struct buf *text, struct err *err
 	struct str piece;
 
 	if (!file)
-		return err_set(err, ST_INVALID, "cannot be opened (%s); mend its path",
+		return err_set(err, ST_INVALID, "cannot be opened (%s); fix its path",
 			       strerror(errno));
 	struct decode *decode = decode_new(file, "UTF-8");
 	while ((status = decode_next(decode, &piece, err)) == ST_OK && piece.n > 0)

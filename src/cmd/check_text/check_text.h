@@ -19,7 +19,7 @@ struct check_text {
 };
 
 /* What is to be run: of @profile, of the job in the file @job_path, of the JSON array in the file @checks_path, each NULL if there is none.
- * A job that names no profile gets @profile. Lives in @a. ST_INVALID: *err names the file and the mend. */
+ * A job that names no profile gets @profile. Lives in @a. ST_INVALID: *err names the file and the fix. */
 enum status check_text_read(struct arena *a, const struct profiles *, const char *profile,
 			    const char *job_path, const char *checks_path, struct check_text *out,
 			    struct err *err) MUST_CHECK;

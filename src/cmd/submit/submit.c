@@ -141,13 +141,13 @@ void put_keys(struct buf *out, struct item *const *item, int n)
 
 /* ---- the broker ---- */
 
-static void tell_undelivered(struct submit *s, struct item *item, const char *why, const char *mend)
+static void tell_undelivered(struct submit *s, struct item *item, const char *why, const char *fix)
 {
 	struct err err;
 
 	item->state = ITEM_OVER;
 	s->counts->n_undelivered++;
-	(void)err_set(&err, ST_DOWN, "%s%s%s", why, *mend ? "; " : "", mend);
+	(void)err_set(&err, ST_DOWN, "%s%s%s", why, *fix ? "; " : "", fix);
 	submit_say(s, item, "not delivered", err.text);
 }
 
@@ -159,8 +159,8 @@ static void on_delivery(void *owner, void *cookie, enum status status, const cha
 
 	s->reported_mono_ms = clock_mono_ms();
 	if (status != ST_OK) {
-		const char *mend = kafka_mend(why);
-		tell_undelivered(s, item, why, *mend ? mend : "submit it again");
+		const char *fix = kafka_fix(why);
+		tell_undelivered(s, item, why, *fix ? fix : "submit it again");
 		return;
 	}
 	item->state = ITEM_DELIVERED;

@@ -16,12 +16,12 @@ static void read_marks(struct ledger *l, const struct pg_rows *rows)
 		};
 }
 
-static void read_strikes(struct ledger *l, const struct pg_rows *rows)
+static void read_crashes(struct ledger *l, const struct pg_rows *rows)
 {
-	l->n_strike = pg_n(rows);
-	l->strike = arena_array(l->arena, struct strike_count, l->n_strike);
-	for (int i = 0; i < l->n_strike; i++)
-		l->strike[i] = (struct strike_count){
+	l->n_crash = pg_n(rows);
+	l->crash = arena_array(l->arena, struct crash_count, l->n_crash);
+	for (int i = 0; i < l->n_crash; i++)
+		l->crash[i] = (struct crash_count){
 			.what = arena_str(l->arena, pg_text(rows, i, 0)),
 			.n = pg_int(rows, i, 1),
 		};
@@ -32,20 +32,20 @@ static void ledger_finish(struct fleet *f, struct op *op)
 	ledger_release(&f->ledger);
 	f->ledger.arena = arena_new();
 	read_marks(&f->ledger, op->rows[0]);
-	read_strikes(&f->ledger, op->rows[1]);
+	read_crashes(&f->ledger, op->rows[1]);
 	f->reading_ledger = false;
 	fleet_get_ready(f);
 	if (op->done)
 		op->done(op->owner);
 }
 
-/* The strikes of jobs are counted when a job is taken over. */
+/* The crashes of jobs are counted when a job is taken over. */
 static const struct op_kind read_all = {
 	.name = "ledger",
 	.statement = {{"fleet_marks",
 		       "select cluster, topic, part, next_offset from draftmill.intake_mark", NULL},
-		      {"fleet_strikes",
-		       "select what, count(*) from draftmill.strike where what like '%/%'"
+		      {"fleet_n_crashes",
+		       "select what, count(*) from draftmill.crash where what like '%/%'"
 		       " group by what",
 		       NULL}},
 	.finish = ledger_finish,
@@ -75,32 +75,32 @@ int64_t fleet_mark(const struct fleet *f, const char *cluster, struct str topic,
 	return -1;
 }
 
-/* ---- strikes ---- */
+/* ---- crashes ---- */
 
 /* "TOPIC/PARTITION/OFFSET" (a topic's name has no slash), or a job's number */
-static struct str strike_what(struct arena *a, struct str topic, int32_t partition, int64_t number)
+static struct str crash_what(struct arena *a, struct str topic, int32_t partition, int64_t number)
 {
 	if (!topic.p)
 		return arena_printf(a, "%lld", (long long)number);
 	return arena_printf(a, "%.*s/%d/%lld", STR_ARG(topic), (int)partition, (long long)number);
 }
 
-int fleet_strikes(const struct fleet *f, struct str topic, int32_t partition, int64_t offset)
+int fleet_n_crashes(const struct fleet *f, struct str topic, int32_t partition, int64_t offset)
 {
 	const struct ledger *l = &f->ledger;
 	int64_t n = 0;
-	if (!l->n_strike)
+	if (!l->n_crash)
 		return 0;
 	struct arena *a = arena_new();
-	const struct str what = strike_what(a, topic, partition, offset);
-	for (int i = 0; i < l->n_strike; i++)
-		n += str_eq(l->strike[i].what, what) ? l->strike[i].n : 0;
+	const struct str what = crash_what(a, topic, partition, offset);
+	for (int i = 0; i < l->n_crash; i++)
+		n += str_eq(l->crash[i].what, what) ? l->crash[i].n : 0;
 	arena_free(a);
 	return (int)n;
 }
 
-/* Who counted it may count on it: fleet_strikes() knows it before @done runs. */
-static void strike_finish(struct fleet *f, struct op *op)
+/* Who counted it may count on it: fleet_n_crashes() knows it before @done runs. */
+static void crash_finish(struct fleet *f, struct op *op)
 {
 	struct op *read = op_new(&read_all);
 	read->done = op->done;
@@ -108,21 +108,21 @@ static void strike_finish(struct fleet *f, struct op *op)
 	fleet_queue(f, read);
 }
 
-static const struct op_kind strike_once = {
-	.name = "strike",
-	.statement = {{"fleet_strike",
-		       "insert into draftmill.strike (incident, what) values ($1, $2)"
+static const struct op_kind crash_once = {
+	.name = "crash",
+	.statement = {{"fleet_add_crash",
+		       "insert into draftmill.crash (incident, what) values ($1, $2)"
 		       " on conflict do nothing",
 		       NULL}},
-	.finish = strike_finish,
+	.finish = crash_finish,
 };
 
-void fleet_strike(struct fleet *f, const struct strike *s, const char *incident, reactor_fn *done,
-		  void *owner)
+void fleet_add_crash(struct fleet *f, const struct crash *s, const char *incident, reactor_fn *done,
+		     void *owner)
 {
-	struct op *op = op_new(&strike_once);
+	struct op *op = op_new(&crash_once);
 	op_text(op, str_c(incident));
-	op_text(op, strike_what(op->arena, s->topic, s->partition, s->offset));
+	op_text(op, crash_what(op->arena, s->topic, s->partition, s->offset));
 	op->done = done;
 	op->owner = owner;
 	fleet_queue(f, op);

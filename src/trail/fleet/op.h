@@ -83,18 +83,18 @@ struct take { /* fleet_take.c: from the database into memory */
 	void *knows_owner;
 };
 
-struct ledger {		     /* fleet_ledger.c: marks and strikes as read once */
+struct ledger {		     /* fleet_ledger.c: marks and crashes as read once */
 	struct arena *arena; /* NULL: never */
 	struct intake_mark {
 		struct str cluster, topic;
 		int64_t partition, next_offset;
 	} * mark;
 	int n_mark;
-	struct strike_count {
+	struct crash_count {
 		struct str what;
 		int64_t n;
-	} * strike;
-	int n_strike;
+	} * crash;
+	int n_crash;
 };
 
 struct batch_watch { /* fleet_batch.c */

@@ -93,7 +93,7 @@ static struct orphan_job *read_job(struct fleet *f, const struct op *op)
 		.n_attempt = pg_n(op->rows[2]),
 		.draft = read_rows(a, op, 3, &draft_table, sizeof(struct draft_row)),
 		.n_draft = pg_n(op->rows[3]),
-		.n_strike = (int)pg_int(op->rows[4], 0, 0),
+		.n_crash = (int)pg_int(op->rows[4], 0, 0),
 		.was_parked = pg_text(op->rows[4], 0, 1).p != NULL,
 		.was_in_lane = str_starts(pg_text(op->rows[4], 0, 1), LANE_KEY),
 		.is_replaced = pg_int(op->rows[4], 0, 2) > 0,
@@ -157,11 +157,11 @@ static const struct op_kind load_job = {
 		 {"fleet_drafts",
 		  "select @ from draftmill.draft where job_no = $2 order by draft_no",
 		  &draft_table},
-		 {"fleet_job_strikes",
+		 {"fleet_job_crashes",
 		  "select count(*), (select max(parked_on) from draftmill.todo where job_no = $2),"
 		  " (select count(*) from draftmill.replacement where job_no = $2)"
 		  " + num_nonnulls(draftmill.next_revision($2))"
-		  " from draftmill.strike where what = $2::text",
+		  " from draftmill.crash where what = $2::text",
 		  NULL},
 		 {"fleet_early", early_sql, &outbox_table}},
 	.finish = job_finish,

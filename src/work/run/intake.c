@@ -343,15 +343,15 @@ static void read_message(struct run *r)
 	}
 }
 
-void runs_message(struct runs *rs, const struct record *m, int n_strike)
+void runs_message(struct runs *rs, const struct record *m, int n_crash)
 {
 	struct run *r = run_new(rs);
 
 	r->message = record_copy(r->arena, m);
-	if (n_strike < STRIKES_MAX)
+	if (n_crash < CRASHES_MAX)
 		read_message(r);
 	else
 		dead(r, DEAD_poison,
-		     arena_printf(r->arena, "it was in hand at %d crashes; not parsed", n_strike),
+		     arena_printf(r->arena, "it was in hand at %d crashes; not parsed", n_crash),
 		     NULL);
 }

@@ -293,7 +293,7 @@ void runs_orphan(struct runs *rs, struct orphan_job *o)
 	for (int i = 0; i < o->n_attempt; i++)
 		if (o->attempt[i].step_no == o->n_step)
 			fold_add(&r->chain.attempts, &attempt_table, &o->attempt[i]);
-	if (o->n_strike >= STRIKES_MAX) {
+	if (o->n_crash >= CRASHES_MAX) {
 		end_outside(r, STOP_poison);
 		return;
 	}
