@@ -93,6 +93,8 @@ void json_put_raw(struct json_out *, const char *key,
 		  struct str json); /* a whole JSON value, as is */
 /* As json_put_str(), the key too is data. */
 void json_put_pair(struct json_out *, struct str key, struct str value);
+/* Writes the members of @object, except those named in @left_out, which ends with NULL. */
+void json_put_members(struct json_out *, const struct json *object, const char *const *left_out);
 
 /* json-c's name and version, for `draftmill --version`. */
 void json_library(struct buf *out);

@@ -72,4 +72,11 @@ enum dead_reason message_read(struct arena *a, const struct record *, struct mes
 /* The traceparent of @s if it has the form of W3C Trace Context level 1 (version 00), else absent. */
 struct str traceparent_read(struct str s);
 
+/* Returns the job @message in @a, with other values for @keys, which end with NULL. An absent value
+ * removes its member. What is no job message is returned as it is. */
+struct str message_with_members(struct arena *a, struct str message, const char *const *keys,
+				const struct str *json_values);
+/* Returns the valid job @message with another revision, in @a. */
+struct str message_with_revision(struct arena *a, struct str message, int64_t revision);
+
 #endif

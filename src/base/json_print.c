@@ -110,3 +110,16 @@ void json_normal(const struct json *j, struct buf *out)
 
 	(void)put_value(&o, NULL, j, &normal);
 }
+
+void json_put_members(struct json_out *o, const struct json *object, const char *const *left_out)
+{
+	const struct json *value;
+	struct str key;
+
+	for (size_t i = 0; json_member(object, i, &key, &value); i++) {
+		if (str_among(key, left_out) >= 0)
+			continue;
+		json_put_raw(o, key.p, STR_OF(""));
+		json_print(value, o->buf);
+	}
+}

@@ -116,9 +116,9 @@ static const char *read_line(const struct command_line *line, struct submit_conf
 	int64_t seconds = 0;
 
 	c->settings = &line->settings;
-	c->defaults = (struct submit_defaults){str_c(command_value(line, "profile")),
-					       str_c(command_value(line, "batch")),
-					       str_c(command_value(line, "source"))};
+	c->defaults = (struct job_defaults){str_c(command_value(line, "profile")),
+					    str_c(command_value(line, "batch")),
+					    str_c(command_value(line, "source"))};
 	c->topic = str_c(command_value(line, "topic"));
 	c->form = job_form(line);
 	c->wait = command_value(line, "wait");

@@ -1,8 +1,8 @@
 /*
- * submit_line.c - makes a job message of one line and the options of the command line.
+ * config/job_line.c - makes a job message of one input line and the options of the command line.
  * It checks the message with the functions that the worker uses.
  */
-#include "cmd/submit/submit.h"
+#include "config/job_line.h"
 
 #include "loop/content.h"
 
@@ -16,63 +16,14 @@ static struct str content_id(struct arena *a, struct str line)
 
 #define KEYS(...) ((const char *const[]){__VA_ARGS__, NULL})
 
-/* Writes the members of @object, except those named in @left_out, which ends with NULL. */
-static void put_members_but(struct json_out *o, const struct json *object,
-			    const char *const *left_out)
-{
-	const struct json *value;
-	struct str key;
-
-	for (size_t i = 0; json_member(object, i, &key, &value); i++) {
-		if (str_among(key, left_out) >= 0)
-			continue;
-		json_put_raw(o, key.p, STR_OF(""));
-		json_print(value, o->buf);
-	}
-}
-
-struct str submit_with_members(struct arena *a, struct str message, const char *const *keys,
-			       const struct str *json_values)
-{
-	struct buf text = BUF(2 * MESSAGE_BYTES_MAX);
-	struct json_out o = {.buf = &text};
-	struct message m;
-	struct err err;
-
-	if (message_read(a, &(struct record){.value = message}, &m, &err) != DEAD_NONE)
-		return message;
-	const bool is_event = m.body != m.doc;
-	json_open(&o, NULL, '{');
-	if (is_event) {
-		put_members_but(&o, m.doc, KEYS("data"));
-		json_open(&o, "data", '{');
-	}
-	for (int i = 0; keys[i]; i++)
-		if (json_values[i].p)
-			json_put_raw(&o, keys[i], json_values[i]);
-	put_members_but(&o, m.body, keys);
-	if (is_event)
-		json_close(&o, '}');
-	json_close(&o, '}');
-	json_free(m.doc);
-	return arena_take(a, &text);
-}
-
-struct str submit_with_revision(struct arena *a, struct str message, int64_t revision)
-{
-	const struct str value = arena_printf(a, "%lld", (long long)revision);
-
-	return submit_with_members(a, message, KEYS("revision"), &value);
-}
-
-/* Returns the line's message, pinned to the version that submit_read_line() has found for it. */
-static struct str with_version(struct arena *a, const struct submit_line *line)
+/* Returns the line's message, pinned to the version that job_line_read() has found for it. */
+static struct str with_version(struct arena *a, const struct job_line *line)
 {
 	const struct str values[] = {
 		arena_printf(a, "\"%s\"", arena_hex(a, line->profile->sha, SHA_BYTES).p),
 		line->arm.p ? arena_printf(a, "\"%.*s\"", STR_ARG(line->arm)) : str_c(NULL)};
 
-	return submit_with_members(a, line->value, KEYS("profile_version", "profile_arm"), values);
+	return message_with_members(a, line->value, KEYS("profile_version", "profile_arm"), values);
 }
 
 static void put_default(struct json_out *o, const struct json *body, const char *key,
@@ -83,7 +34,7 @@ static void put_default(struct json_out *o, const struct json *body, const char 
 }
 
 /* --batch wins over the line's own, so that pausing the batch stops all that was sent with it. */
-static struct str with_defaults(struct arena *a, const struct submit_defaults *d,
+static struct str with_defaults(struct arena *a, const struct job_defaults *d,
 				const struct json *body, struct str made_id)
 {
 	struct buf text = BUF(2 * MESSAGE_BYTES_MAX);
@@ -95,14 +46,14 @@ static struct str with_defaults(struct arena *a, const struct submit_defaults *d
 		json_put_str(&o, "batch", d->batch);
 	put_default(&o, body, "source", d->source);
 	put_default(&o, body, "id", made_id);
-	put_members_but(&o, body, KEYS(d->batch.p ? "batch" : NULL));
+	json_put_members(&o, body, KEYS(d->batch.p ? "batch" : NULL));
 	json_close(&o, '}');
 	return arena_take(a, &text);
 }
 
-enum dead_reason submit_read_line(struct arena *a, const struct profiles *profiles,
-				  const struct submit_defaults *d, struct str line,
-				  struct submit_line *out, struct err *err)
+enum dead_reason job_line_read(struct arena *a, const struct profiles *profiles,
+			       const struct job_defaults *d, struct str line, struct job_line *out,
+			       struct err *err)
 {
 	struct job *job = &out->job;
 	struct message m;

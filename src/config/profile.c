@@ -12,7 +12,6 @@
 #define DAY_MS INT64_C(86400000)
 
 enum { VERSION = 1 };
-enum { FLEX_TIMEOUT_MS = 20 * 60 * 1000 };
 enum { MODELS_JSON_BYTES_MAX = 16 << 20 };
 
 /* By the values of their enums; NULL at the end. */
@@ -20,27 +19,6 @@ static const char *const mode_names[] = {"oneshot", "critic_refiner", "reflect",
 static const char *const critique_names[] = {"json", "plain_issues", "text", NULL};
 static const char *const pass_names[] = {"verdict_and_score", "no_actionable_issues", NULL};
 static const char *const events_names[] = {"outcome", "drafts", NULL};
-const char *const role_names[] = {"generator", "critic", "refiner", "tool", NULL};
-const char *const stakes_names[] = {"low", "normal", "high", NULL};
-const char *const language_names[] = {"en", "ja", NULL};
-const char *const sampling_names[] = {"send", "omit", "reject", NULL};
-const char *const schema_mode_names[] = {"json_schema", "json_object", "openapi", "none", NULL};
-const char *const tier_names[] = {"standard", "flex", NULL};
-const char *const want_names[] = {"draft", "edits", "critique", "remarks", "comparison", NULL};
-const char *const max_tokens_names[] = {"max_completion_tokens", "max_tokens", NULL};
-
-int64_t model_timeout_ms(const struct model *m)
-{
-	return m->tier == TIER_FLEX && m->timeout_ms < FLEX_TIMEOUT_MS ? FLEX_TIMEOUT_MS
-								       : m->timeout_ms;
-}
-
-int64_t model_thinking_tokens(const struct model *m)
-{
-	int64_t tokens;
-
-	return m->thinking.p && str_to_int(m->thinking, 0, TOKENS_MAX, &tokens) ? tokens : -1;
-}
 
 /* clang-format off */
 static const struct member price_fields[] = {
@@ -186,24 +164,6 @@ void model_put(struct json_out *o, const char *key, const struct model *m)
 	}
 	json_close(o, ']');
 	json_close(o, '}');
-}
-
-int profile_n_roles(const struct profile *p)
-{
-	return p->mode == MODE_ONESHOT ? 1 : N_ROLES;
-}
-
-const struct model *profile_model(const struct profile *p, enum role role)
-{
-	return &p->model[p->mode == MODE_ONESHOT ? ROLE_GENERATOR : role];
-}
-
-bool profile_uses(const struct profile *p, struct str model_name)
-{
-	for (int role = 0; role < profile_n_roles(p); role++)
-		if (str_eq(p->model[role].name, model_name))
-			return true;
-	return false;
 }
 
 struct str role_models_json(struct arena *a, const struct model model[N_ROLES])

@@ -2,7 +2,7 @@
 
 #include "base/os/clock.h"
 #include "base/os/file.h"
-#include "cmd/submit/submit.h"
+#include "config/job_line.h"
 #include "loop/edit.h"
 #include "loop/loop.h"
 
@@ -125,11 +125,11 @@ static void read_expected(struct sample_reader *r, struct str text)
 
 static void read_job(struct sample_reader *r, struct str text, int line)
 {
-	const struct submit_defaults defaults = {.profile = r->profile->name};
-	struct submit_line read;
+	const struct job_defaults defaults = {.profile = r->profile->name};
+	struct job_line read;
 	struct err err;
 
-	if (submit_read_line(r->a, r->profiles, &defaults, text, &read, &err) != DEAD_NONE) {
+	if (job_line_read(r->a, r->profiles, &defaults, text, &read, &err) != DEAD_NONE) {
 		fault(r, line, "%s", err.text);
 		return;
 	}

@@ -254,3 +254,37 @@ const struct record *record_copy(struct arena *a, const struct record *m)
 	own->header = h;
 	return own;
 }
+
+struct str message_with_members(struct arena *a, struct str message, const char *const *keys,
+				const struct str *json_values)
+{
+	struct buf text = BUF(2 * MESSAGE_BYTES_MAX);
+	struct json_out o = {.buf = &text};
+	struct message m;
+	struct err err;
+
+	if (message_read(a, &(struct record){.value = message}, &m, &err) != DEAD_NONE)
+		return message;
+	const bool is_event = m.body != m.doc;
+	json_open(&o, NULL, '{');
+	if (is_event) {
+		json_put_members(&o, m.doc, (const char *const[]){"data", NULL});
+		json_open(&o, "data", '{');
+	}
+	for (int i = 0; keys[i]; i++)
+		if (json_values[i].p)
+			json_put_raw(&o, keys[i], json_values[i]);
+	json_put_members(&o, m.body, keys);
+	if (is_event)
+		json_close(&o, '}');
+	json_close(&o, '}');
+	json_free(m.doc);
+	return arena_take(a, &text);
+}
+
+struct str message_with_revision(struct arena *a, struct str message, int64_t revision)
+{
+	const struct str value = arena_printf(a, "%lld", (long long)revision);
+
+	return message_with_members(a, message, (const char *const[]){"revision", NULL}, &value);
+}

@@ -4,7 +4,7 @@
  */
 #include "round.h"
 
-#include "cmd/submit/submit.h"
+#include "loop/message.h"
 
 #include <stdlib.h>
 
@@ -61,7 +61,7 @@ struct round round_after(struct arena *a, const struct case_ending *back, int64_
 	job.parent_no = parent->job_no;
 	job.round = parent->round + 1;
 	job.brought_draft = back->text.text.p != NULL;
-	job.payload = submit_with_members(a, parent->payload, members, values);
+	job.payload = message_with_members(a, parent->payload, members, values);
 	job.worker_id = worker_id;
 	job.at_ms = back->at_ms;
 	arc4random_buf(job.salt, SALT_BYTES);

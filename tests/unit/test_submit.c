@@ -24,13 +24,12 @@ static struct profiles *profiles;
 
 /* ---- one line as a job ---- */
 
-static enum dead_reason read_line(const char *text, struct submit_line *out)
+static enum dead_reason read_line(const char *text, struct job_line *out)
 {
-	static const struct submit_defaults defaults = {STR("customer-letter"), STR("b1"),
-							STR("crm")};
+	static const struct job_defaults defaults = {STR("customer-letter"), STR("b1"), STR("crm")};
 	struct err err = {""};
 
-	return submit_read_line(a, profiles, &defaults, str_c(text), out, &err);
+	return job_line_read(a, profiles, &defaults, str_c(text), out, &err);
 }
 
 /* @message with the version of the profile as the first member of its job. */
@@ -47,7 +46,7 @@ static const char *pinned(const char *message)
 
 static void assert_sent_as(const char *text, const char *want)
 {
-	struct submit_line line;
+	struct job_line line;
 
 	assert_int_equal(read_line(text, &line), DEAD_NONE);
 	assert_string_equal(line.value.p, pinned(want));
@@ -71,14 +70,14 @@ static void a_cloudevent_gets_only_its_profile_version(void **state)
 
 	assert_sent_as(event, event);
 	assert_true(str_ends(
-		submit_with_revision(a, str_c(event), 2),
+		message_with_revision(a, str_c(event), 2),
 		STR_OF("\"t\",\"data\":{\"revision\":2,\"profile\":\"customer-letter\"}}")));
 }
 
 /* Another program computed this id. If it changes, every row without id gets a second text. */
 static void a_line_without_id_gets_one_of_its_content(void **state)
 {
-	struct submit_line line, other;
+	struct job_line line, other;
 
 	assert_sent_as(
 		"{\"task\":\"t\"}",
@@ -96,7 +95,7 @@ static void a_line_without_id_gets_one_of_its_content(void **state)
 
 static void a_line_keeps_its_own_profile_and_answers_for_it(void **state)
 {
-	struct submit_line line;
+	struct job_line line;
 
 	assert_int_equal(read_line("{\"id\":\"1\",\"profile\":\"nope\"}", &line),
 			 DEAD_unknown_profile);
@@ -104,7 +103,7 @@ static void a_line_keeps_its_own_profile_and_answers_for_it(void **state)
 
 static void a_line_is_judged_as_by_the_worker(void **state)
 {
-	struct submit_line line;
+	struct job_line line;
 
 	assert_int_equal(read_line("{", &line), DEAD_not_json);
 	assert_int_equal(read_line("[]", &line), DEAD_wrong_type);

@@ -11,42 +11,14 @@
 #define CMD_SUBMIT_SUBMIT_H
 
 #include "cmd/shared/jobfile.h"
-#include "config/profiles.h"
+#include "config/job_line.h"
 #include "loop/job.h"
 #include "loop/stop_reason.h"
-
-struct submit_defaults { /* of the command line; absent = none */
-	struct str profile, batch, source;
-};
-
-struct submit_line {	  /* a valid one; in the arena */
-	struct str value; /* as it is sent */
-	struct job job;
-	const struct profile *profile; /* of the job */
-	struct str arm;		       /* that its id gives it; absent: its profile has none */
-	bool has_revision;	       /* the line names one */
-	bool is_id_made;	       /* of its content */
-	uint8_t key[UUID_BYTES];       /* job_key() */
-	uint8_t sha[SHA_BYTES];	       /* content_sha() */
-};
-
-/* DEAD_NONE, or why the worker would not take it. out->value names today's version of its profile,
- * whatever the line has named. Call profile_store(out->profile) before it is sent. */
-enum dead_reason submit_read_line(struct arena *a, const struct profiles *,
-				  const struct submit_defaults *, struct str line,
-				  struct submit_line *out, struct err *err) MUST_CHECK;
-
-/* Returns the job @message in @a, with other values for @keys, which end with NULL. An absent value
- * removes its member. What is no job message is returned as it is. */
-struct str submit_with_members(struct arena *a, struct str message, const char *const *keys,
-			       const struct str *json_values);
-/* Returns the valid job @message with another revision, in @a. */
-struct str submit_with_revision(struct arena *a, struct str message, int64_t revision);
 
 struct submit_config {
 	const struct settings *settings;
 	struct profiles *profiles;
-	struct submit_defaults defaults;
+	struct job_defaults defaults;
 	struct str topic; /* absent: the last job topic of the settings */
 	struct jobfile_form form;
 	const char *const *file; /* "-": standard input */

@@ -157,7 +157,7 @@ static struct header *headers_of(struct arena *a, const struct pg_rows *rows, in
 	return header;
 }
 
-static enum status send_line(struct again *g, struct arena *a, const struct submit_line *line,
+static enum status send_line(struct again *g, struct arena *a, const struct job_line *line,
 			     const struct pg_rows *rows, int row, struct err *err)
 {
 	const struct settings *s = g->c->settings;
@@ -186,16 +186,16 @@ static enum status replace(struct again *g, struct arena *a, const struct pg_row
 			   struct err *err)
 {
 	static const char *const keys[] = {"replaces", "revision", "id", "source", NULL};
-	static const struct submit_defaults none;
+	static const struct job_defaults none;
 	const struct str values[] = {pg_text(rows, row, REPLACES_JSON),
 				     pg_text(rows, row, REVISION_JSON), pg_text(rows, row, ID_JSON),
 				     pg_text(rows, row, SOURCE_JSON)};
 	const struct str message =
-		submit_with_members(a, pg_bytes(rows, a, row, PAYLOAD), keys, values);
-	struct submit_line line;
+		message_with_members(a, pg_bytes(rows, a, row, PAYLOAD), keys, values);
+	struct job_line line;
 	struct err why;
 
-	if (submit_read_line(a, g->c->profiles, &none, message, &line, &why) != DEAD_NONE) {
+	if (job_line_read(a, g->c->profiles, &none, message, &line, &why) != DEAD_NONE) {
 		page_complain(NULL, 0, pg_text(rows, row, ID).p, why.text);
 		g->counts->n_invalid++;
 		return ST_OK;

@@ -48,14 +48,14 @@ static enum status read_job(struct arena *a, const struct profiles *profiles, co
 			    const char *path, struct job *job, const struct profile **bound,
 			    struct err *err)
 {
-	const struct submit_defaults defaults = {.profile = str_c(profile)};
-	struct submit_line line;
+	const struct job_defaults defaults = {.profile = str_c(profile)};
+	struct job_line line;
 	struct str text;
 	enum status status = file_read(a, path, &text, err);
 
 	if (status != ST_OK)
 		return status;
-	if (submit_read_line(a, profiles, &defaults, str_trim(text), &line, err) != DEAD_NONE) {
+	if (job_line_read(a, profiles, &defaults, str_trim(text), &line, err) != DEAD_NONE) {
 		err_at(err, "%s: no valid job: ", path);
 		return ST_INVALID;
 	}

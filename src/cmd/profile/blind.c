@@ -131,9 +131,9 @@ static void warn_of_red_checks(struct blind *b, const struct text *honest)
 static bool read_item(struct blind *b, const struct yaml *y)
 {
 	static const char *const keys[] = {"job", "honest", "faults", NULL};
-	const struct submit_defaults defaults = {.profile = b->profile->name};
+	const struct job_defaults defaults = {.profile = b->profile->name};
 	const struct yaml *job = yaml_get(y, "job"), *honest = yaml_get(y, "honest");
-	struct submit_line *read = arena_alloc(b->a, sizeof(*read));
+	struct job_line *read = arena_alloc(b->a, sizeof(*read));
 	struct str part[FIELDS_MAX];
 	struct err err;
 	int n;
@@ -142,7 +142,7 @@ static bool read_item(struct blind *b, const struct yaml *y)
 		return false;
 	if (job->kind != YAML_SCALAR)
 		return fault(b, job, "job: give it as JSON text, after `job: >-`");
-	if (submit_read_line(b->a, b->profiles, &defaults, job->text, read, &err) != DEAD_NONE)
+	if (job_line_read(b->a, b->profiles, &defaults, job->text, read, &err) != DEAD_NONE)
 		return fault(b, job, err.text);
 	const struct str *name = form_parts(b->profile, &n);
 	for (int i = 0; i < n; i++) {

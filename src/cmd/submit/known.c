@@ -72,7 +72,7 @@ static void decide(struct submit *s, struct chunk *c, int i, const struct pg_row
 		   int to)
 {
 	struct item *item = c->item[i];
-	struct submit_line *line = &c->line[i];
+	struct job_line *line = &c->line[i];
 	const int64_t newest = pg_int(rows, from, REVISION);
 	int standing = -1; /* the job whose text the reader gets */
 
@@ -109,7 +109,7 @@ static void decide(struct submit *s, struct chunk *c, int i, const struct pg_row
 				   .p);
 	} else {
 		set_key(item, &line->job, newest + 1);
-		line->value = submit_with_revision(c->a, line->value, newest + 1);
+		line->value = message_with_revision(c->a, line->value, newest + 1);
 		s->counts->n_revised++;
 	}
 }

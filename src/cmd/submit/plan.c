@@ -34,7 +34,7 @@ enum status plan_open(struct submit *s, struct err *err)
 	return s->kept ? ST_OK : err_set(err, ST_DOWN, "no temporary file: %s", strerror(errno));
 }
 
-void plan_add(struct submit *s, struct item *item, const struct submit_line *line)
+void plan_add(struct submit *s, struct item *item, const struct job_line *line)
 {
 	const struct kept head = {.item = item, .n_id = line->job.id.n, .n_value = line->value.n};
 	struct forecast *f = &s->counts->forecast;

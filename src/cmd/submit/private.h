@@ -36,7 +36,7 @@ enum { CHUNK = 500, ASKED_AT_ONCE = 2000 };
 struct chunk { /* jobs that are looked up and sent together */
 	struct arena *a;
 	struct item *item[CHUNK];
-	struct submit_line line[CHUNK];
+	struct job_line line[CHUNK];
 	int n;
 };
 
@@ -86,7 +86,7 @@ bool submit_is_paused(struct submit *, bool says_why);
 
 /* Opens submit.kept, which the caller closes. ST_DOWN: it cannot. */
 enum status plan_open(struct submit *, struct err *) MUST_CHECK;
-void plan_add(struct submit *, struct item *, const struct submit_line *);
+void plan_add(struct submit *, struct item *, const struct job_line *);
 /* Completes the forecast and commits the budget. ST_DOWN: nothing may be sent. */
 enum status plan_finish(struct submit *, struct err *) MUST_CHECK;
 typedef void plan_send_fn(struct submit *, struct item *, struct str id, struct str value);

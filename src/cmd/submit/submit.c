@@ -304,10 +304,10 @@ static void tell_of_all_rows(struct submit *s)
 
 static void take_line(struct submit *s, struct chunk *c, struct item *item, struct str text)
 {
-	struct submit_line line;
+	struct job_line line;
 	struct err err = {""};
 	enum dead_reason reason =
-		submit_read_line(c->a, s->c->profiles, &s->c->defaults, text, &line, &err);
+		job_line_read(c->a, s->c->profiles, &s->c->defaults, text, &line, &err);
 
 	if (reason != DEAD_NONE) {
 		refuse(s, item, dead_names[reason], err.text);

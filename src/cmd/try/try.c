@@ -271,7 +271,7 @@ static void ended(void *owner, const struct step_rows *last)
 
 static void dead(void *owner, const struct outbox_row *event, const struct dead_letter_row *l)
 {
-	BUG("%.*s: submit_read_line() took it", STR_ARG(l->reason));
+	BUG("%.*s: job_line_read() took it", STR_ARG(l->reason));
 }
 
 static void fenced(void *owner, const char *why)
@@ -298,7 +298,7 @@ static const struct run_hooks hooks = {
 static const struct trail_events trail_events = {.fenced = fenced, .marked = marked};
 
 /* One job, whole; returns the exit status. */
-static int try_job(const struct try_config *config, const struct submit_line *job)
+static int try_job(const struct try_config *config, const struct job_line *job)
 {
 	struct trial t = {config, reactor_new(), .page = PAGE(false), .exit_status = EX_SOFTWARE};
 	struct runs_config c = {.reactor = t.reactor,
@@ -334,12 +334,12 @@ static int try_job(const struct try_config *config, const struct submit_line *jo
 /* The job as `submit` would send it: with the profile and the id that it may lack. */
 static int try_text(const struct try_config *c, const struct jobfile_line *from)
 {
-	const struct submit_defaults defaults = {.profile = c->profile};
+	const struct job_defaults defaults = {.profile = c->profile};
 	struct arena *a = arena_new();
-	struct submit_line line;
+	struct job_line line;
 	struct err err;
 	int exit_status = EX_DATAERR;
-	enum dead_reason why = submit_read_line(a, c->profiles, &defaults, from->text, &line, &err);
+	enum dead_reason why = job_line_read(a, c->profiles, &defaults, from->text, &line, &err);
 
 	if (why != DEAD_NONE) {
 		page_complain(c->name, from->line_no, dead_names[why], err.text);

@@ -7,7 +7,7 @@
 #include "base/os/failpoint.h"
 #include "base/os/log.h"
 #include "base/text.h"
-#include "cmd/submit/submit.h"
+#include "loop/message.h"
 
 #include <stdlib.h>
 
@@ -152,7 +152,7 @@ static void take_in_next_revision(struct run *r)
 	struct record message = *r->message;
 	const int64_t job_no = r->job_no;
 
-	message.value = submit_with_revision(r->arena, message.value, r->job->revision + 1);
+	message.value = message_with_revision(r->arena, message.value, r->job->revision + 1);
 	next->message = record_copy(next->arena, &message);
 	run_free(r);
 	run_set_number(next, job_no);
