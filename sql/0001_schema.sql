@@ -227,7 +227,7 @@ create table crash (
 create index crash_what on crash (what);
 
 -- All records of a partition under next_offset are settled in this database: intake starts there after a restore.
-create table intake_mark (
+create table intake_offset (
 	cluster     text,
 	topic       text,
 	part        int,
@@ -732,7 +732,7 @@ grant usage on schema draftmill
 grant select on migration, worker, job_key, todo, stop_reason, profile, critic_baseline, job, step,
 	attempt, draft, critique, issue, outcome, outbox, outbox_sent, erasure, dead_letter
 	to draftmill_worker, draftmill_operator, draftmill_reader;
-grant select on worker_lease, crash, intake_mark to draftmill_worker, draftmill_reader;
+grant select on worker_lease, crash, intake_offset to draftmill_worker, draftmill_reader;
 grant execute on function job_no_at(timestamptz), job_time(bigint), first_critic_input(bytea)
 	to draftmill_worker, draftmill_operator, draftmill_reader;
 
@@ -749,7 +749,7 @@ grant insert, update (worker_id, parked_for, parked_on, parked_until, not_after)
 	to draftmill_worker;
 grant execute on function due_keys, lock_due_jobs to draftmill_worker;
 grant insert (incident, what) on crash to draftmill_worker;
-grant insert, update (next_offset) on intake_mark to draftmill_worker;
+grant insert, update (next_offset) on intake_offset to draftmill_worker;
 grant execute on function draw_block(), timeline(), ensure_months(int), note_baselines(), fence(bigint)
 	to draftmill_worker;
 grant usage on sequence job_block to draftmill_worker;

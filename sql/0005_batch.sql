@@ -226,7 +226,7 @@ end $$;
 revoke all on function lock_batch, store_batch, change_batch, pause_batch, sample_batches,
 	wake_cancelled, replace_job, why_no_text, next_revision, cancelled_in from public;
 grant select on batch_sample to draftmill_reader;
-grant select on intake_mark to draftmill_operator; -- `again` and `submit` wait for intake
+grant select on intake_offset to draftmill_operator; -- `again` and `submit` wait for intake
 grant execute on function change_batch, why_no_text to draftmill_worker, draftmill_operator;
 grant execute on function pause_batch, sample_batches, wake_cancelled, replace_job, next_revision,
 	cancelled_in to draftmill_worker;

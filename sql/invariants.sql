@@ -209,7 +209,7 @@ from pg_class c, pg_roles login, unnest(array['draftmill_worker', 'draftmill_ope
 where relnamespace = 'draftmill'::regnamespace and relkind in ('r', 'p') and (rolname = ours
 		or (pg_has_role(login.oid, ours, 'usage') and not pg_has_role(login.oid, relowner, 'member')))
 	and not (pg_has_role(login.oid, 'draftmill_worker', 'usage')
-		and relname in ('worker', 'worker_lease', 'todo', 'intake_mark'))
+		and relname in ('worker', 'worker_lease', 'todo', 'intake_offset'))
 	and (has_table_privilege(login.oid, c.oid, 'delete, truncate, trigger')
 		or has_any_column_privilege(login.oid, c.oid, 'update, references')
 		or pg_has_role(login.oid, relowner, 'member')

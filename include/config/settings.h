@@ -13,6 +13,7 @@
 #include "base/fault.h"
 #include "base/yaml.h"
 #include "kafka/consumer.h"
+#include "kafka/topics.h"
 #include "loop/profile.h"
 #include "model/client.h"
 
@@ -58,7 +59,7 @@ struct settings {
 	int64_t in_flight; /* jobs in memory */
 	int64_t lease_ms, drain_ms;
 	int64_t day_micro_usd;	/* the fleet's cap; 0: none */
-	const char *state_dir;	/* for the blame file */
+	const char *state_dir;	/* for crash notes */
 	const char *web_listen; /* IP:PORT; NULL: off */
 	const char *log_level;
 	struct str judge_model; /* the name of a row; `judge` checks it */
@@ -87,6 +88,8 @@ struct setting_doc {
 };
 const struct setting_doc *setting_doc_at(int i);
 
+/* Returns what kafka/topics.h needs of the settings. It lives in their arena. */
+const struct topics *settings_topics(const struct settings *);
 /* The topic's place among the job topics, from 0. An unknown one counts as the last. */
 int settings_topic_rank(const struct settings *, struct str topic);
 

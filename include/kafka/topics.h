@@ -1,27 +1,41 @@
 /*
- * kafka/topics.h - the topics that the settings name: which there must be, what is recommended for them, and making them.
+ * kafka/topics.h - the topics that draftmill needs: their names, the rights on them, and the
+ * recommended partitions and retention.
  */
 #ifndef KAFKA_TOPICS_H
 #define KAFKA_TOPICS_H
 
-#include "config/settings.h"
 #include "kafka/cluster.h"
 
+/* What the settings say about topics. Everything is borrowed. */
+struct topics {
+	struct arena *arena; /* holds the results of the functions below */
+	const char *prefix;
+	const char *const *job_topic; /* full names, the most urgent first */
+	int n_job_topic;
+
+	/* These appear only in the commands that messages suggest. */
+	const char *brokers, *group;
+	const struct kafka_option *option;
+	int n_option;
+};
+
 struct topic_need {
-	const char *name;	  /* full */
-	const char *operation;	  /* the right that a worker needs on it: "Read" or "Write" */
+	const char *name;	  /* with the prefix */
+	const char *operation;	  /* the right that a worker needs: "Read" or "Write" */
 	struct topic recommended; /* partitions and retention */
 };
 
-/* Of jobs, of events, of dead letters; in the settings' arena. */
-const struct topic_need *topics_needed(const struct settings *, int *n);
-/* What a worker reads: first the decisions, then the job topics. It lives with the settings. */
-const char *const *topics_read(const struct settings *, int *n);
+/* Returns all topics in this order: jobs, events, dead letters, decisions. */
+const struct topic_need *topics_needed(const struct topics *, int *n);
+/* Returns the topics that a worker reads: first the decisions, then the job topics. */
+const char *const *topics_read(const struct topics *, int *n);
 
-/* What is wrong with the topic, and the fix: a command. False: nothing. */
-bool topic_fault(const struct settings *, const struct topic_need *, enum topic_state,
-		 struct err *out);
-/* The same of the group, if the user may not join it. */
-void topics_group_fault(const struct settings *, struct err *out);
+/* Returns false if the topic is there. Otherwise @out names the problem and the command that
+ * fixes it. */
+bool topics_fault(const struct topics *, const struct topic_need *, enum topic_state,
+		  struct err *out);
+/* Writes such a message for a consumer group that the user may not join. */
+void topics_group_fault(const struct topics *, struct err *out);
 
 #endif

@@ -1,6 +1,6 @@
 /*
  * trail/trail.h - the trail in PostgreSQL: rows that are written once and never changed, and with them, in the same commit,
- * the todo queue and the intake marks.
+ * the todo queue and the intake offsets.
  *
  * Writes are queued and go out together, one transaction a turn; the next goes when the previous one's answer is back. Each begins with the fence. When
  * the connection is lost the batch's fate is unknown, so it is sent again (every statement is idempotent then). On a data
@@ -41,8 +41,8 @@ typedef void stored_fn(void *owner, enum stored, const struct stored_why *why);
 struct trail_events {
 	/* This incarnation is over: nothing more will be stored. */
 	void (*fenced)(void *owner, const char *why);
-	void (*marked)(void *owner, struct str topic, int32_t partition,
-		       int64_t next_offset); /* a mark is committed */
+	void (*offset_stored)(void *owner, struct str topic, int32_t partition,
+			      int64_t next_offset); /* an offset is committed */
 	/* A batch of writes is committed, @ms after it was sent. May be NULL. */
 	void (*committed)(void *owner, int n_writes, int64_t ms);
 };
@@ -135,7 +135,7 @@ void trail_dead_letter(struct trail *, const struct dead_letter_row *, const str
 void trail_sent(struct trail *, const struct sent_row *);
 
 /* All records of the partition under @next_offset are settled. Copied; rides like trail_sent(). The database keeps the higher one. */
-void trail_mark(struct trail *, const char *cluster, struct str topic, int32_t partition,
-		int64_t next_offset);
+void trail_offset(struct trail *, const char *cluster, struct str topic, int32_t partition,
+		  int64_t next_offset);
 
 #endif

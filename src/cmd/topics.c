@@ -82,7 +82,7 @@ static enum status show_topic(struct wish *w, const struct settings *s, struct c
 		status = make(w, cluster, need, &topic, err);
 	if (status != ST_OK)
 		return status;
-	if (topic_fault(s, need, topic.state, err)) {
+	if (topics_fault(settings_topics(s), need, topic.state, err)) {
 		w->n_lacking++;
 		fprintf(stderr, "%s\n", err->text);
 	}
@@ -99,7 +99,7 @@ static int show(const struct command *self, const struct settings *s, struct wis
 	struct cluster *cluster = NULL;
 	struct err err;
 	int n;
-	const struct topic_need *need = topics_needed(s, &n);
+	const struct topic_need *need = topics_needed(settings_topics(s), &n);
 	enum status status = cluster_open(s->kafka_brokers, s->kafka_option, s->n_kafka_option,
 					  TIMEOUT_MS, &cluster, &err);
 

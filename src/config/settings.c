@@ -209,6 +209,21 @@ bool settings_read(struct arena *a, const char *path, const struct flag *flag, i
 	return faults->n == n_before;
 }
 
+const struct topics *settings_topics(const struct settings *s)
+{
+	struct topics *topics = arena_alloc(s->arena, sizeof(*topics));
+
+	*topics = (struct topics){.arena = s->arena,
+				  .prefix = s->kafka_topic_prefix,
+				  .job_topic = s->job_topic,
+				  .n_job_topic = s->n_job_topic,
+				  .brokers = s->kafka_brokers,
+				  .group = s->kafka_group,
+				  .option = s->kafka_option,
+				  .n_option = s->n_kafka_option};
+	return topics;
+}
+
 int settings_topic_rank(const struct settings *s, struct str topic)
 {
 	int rank = 0;

@@ -308,7 +308,7 @@ static void check_model(struct settings_reader *r, const struct instance *instan
 static void check_topics(struct settings_reader *r)
 {
 	int n;
-	const struct topic_need *need = topics_needed(r->out, &n);
+	const struct topic_need *need = topics_needed(settings_topics(r->out), &n);
 
 	for (int i = 0; i < r->out->n_job_topic; i++) {
 		int same = i + 1;

@@ -1,94 +1,104 @@
+/*
+ * kafka/topics.c - lists the topics that draftmill needs, and says how to fix one that is missing
+ * or forbidden.
+ */
 #include "kafka/topics.h"
 
 #include "loop/decision.h"
 #include "loop/event.h"
 
 #define DAY_MS (24LL * 3600 * 1000)
+#define ANY_JOB_TOPIC ""
 
-/* Jobs: partitions are the most workers that can share them. What is kept has to outlast the longest stop of workers or
- * consumers, and for jobs the age of a backup from which the database may come back. Review is read by people. */
+/*
+ * A job topic can be shared by as many workers as it has partitions. Retention must outlast the
+ * longest stop of the workers or of a consumer. For jobs it must also cover the age of a database
+ * backup, because a restored database reads them again. People read the topics that keep 30 days.
+ */
 static const struct {
-	const char *suffix; /* "": of jobs */
+	const char *suffix;
 	int n_partitions, days;
 } recommended[] = {
-	{"", 12, 14},
-	{"results", 6, 14},
-	{"review", 3, 30},
-	{DEAD_LETTER_TOPIC, 1, 30},
-	{DECISIONS_TOPIC, 1, 30},
+	{ANY_JOB_TOPIC, 12, 14}, /* also for a suffix that has no row */
+	{"results", 6, 14},	    {"review", 3, 30},
+	{DEAD_LETTER_TOPIC, 1, 30}, {DECISIONS_TOPIC, 1, 30},
 };
 
-static struct topic_need need_of(const struct settings *s, const char *suffix)
+static struct topic_need need_of(const struct topics *topics, const char *suffix,
+				 const char *operation)
 {
 	size_t i = sizeof(recommended) / sizeof(*recommended) - 1;
 
 	while (i > 0 && strcmp(recommended[i].suffix, suffix) != 0)
 		i--;
 	return (struct topic_need){
-		.name = arena_printf(s->arena, "%s%s", s->kafka_topic_prefix, suffix).p,
-		.operation = "Write",
+		.name = arena_printf(topics->arena, "%s%s", topics->prefix, suffix).p,
+		.operation = operation,
 		.recommended = {.n_partitions = recommended[i].n_partitions,
 				.retention_ms = recommended[i].days * DAY_MS}};
 }
 
-const struct topic_need *topics_needed(const struct settings *s, int *n)
+const struct topic_need *topics_needed(const struct topics *topics, int *n)
 {
+	enum { N_OTHER_TOPICS = 2 }; /* dead letters and decisions */
 	int n_kind = 0;
 
 	while (event_kind_at(n_kind))
 		n_kind++;
-	struct topic_need *need =
-		arena_array(s->arena, struct topic_need, s->n_job_topic + n_kind + 2);
-	for (*n = 0; *n < s->n_job_topic; (*n)++) {
-		need[*n] = need_of(s, "");
-		need[*n].name = s->job_topic[*n];
-		need[*n].operation = "Read";
+	*n = topics->n_job_topic + n_kind + N_OTHER_TOPICS;
+	struct topic_need *const all = arena_array(topics->arena, struct topic_need, *n);
+	struct topic_need *need = all;
+
+	for (int i = 0; i < topics->n_job_topic; i++, need++) {
+		*need = need_of(topics, ANY_JOB_TOPIC, "Read");
+		need->name = topics->job_topic[i];
 	}
 	for (int i = 0; i < n_kind; i++)
-		need[(*n)++] = need_of(s, event_kind_at(i)->topic);
-	need[(*n)++] = need_of(s, DEAD_LETTER_TOPIC);
-	need[*n] = need_of(s, DECISIONS_TOPIC);
-	need[(*n)++].operation = "Read";
-	return need;
+		*need++ = need_of(topics, event_kind_at(i)->topic, "Write");
+	*need++ = need_of(topics, DEAD_LETTER_TOPIC, "Write");
+	*need = need_of(topics, DECISIONS_TOPIC, "Read");
+	return all;
 }
 
-const char *const *topics_read(const struct settings *s, int *n)
+const char *const *topics_read(const struct topics *topics, int *n)
 {
-	const char **topic = arena_array(s->arena, const char *, 1 + s->n_job_topic);
+	*n = 1 + topics->n_job_topic;
+	const char **name = arena_array(topics->arena, const char *, *n);
 
-	topic[0] = need_of(s, DECISIONS_TOPIC).name;
-	for (*n = 1; *n <= s->n_job_topic; (*n)++)
-		topic[*n] = s->job_topic[*n - 1];
-	return topic;
+	name[0] = need_of(topics, DECISIONS_TOPIC, "Read").name;
+	for (int i = 0; i < topics->n_job_topic; i++)
+		name[1 + i] = topics->job_topic[i];
+	return name;
 }
 
-static void denied(const struct settings *s, const char *what, const char *operation,
-		   const char *option, const char *name, struct err *out)
+/* @resource is "topic" or "group", which are also options of kafka-acls. */
+static void explain_denial(const struct topics *topics, const char *resource, const char *name,
+			   const char *operation, struct err *out)
 {
 	const char *user = "NAME";
 
-	for (int i = 0; i < s->n_kafka_option; i++)
-		if (!strcmp(s->kafka_option[i].key, "sasl.username"))
-			user = s->kafka_option[i].value;
+	for (int i = 0; i < topics->n_option; i++)
+		if (!strcmp(topics->option[i].key, "sasl.username"))
+			user = topics->option[i].value;
 	(void)err_set(
 		out, ST_INVALID,
 		"%s %s: this user has no right to it; run `kafka-acls --bootstrap-server %s --add "
 		"--allow-principal User:%s --operation %s --%s %s` as an administrator",
-		what, name, s->kafka_brokers, user, operation, option, name);
+		resource, name, topics->brokers, user, operation, resource, name);
 }
 
-bool topic_fault(const struct settings *s, const struct topic_need *need, enum topic_state state,
-		 struct err *out)
+bool topics_fault(const struct topics *topics, const struct topic_need *need,
+		  enum topic_state state, struct err *out)
 {
 	if (state == TOPIC_MISSING)
 		(void)err_set(out, ST_INVALID,
 			      "topic %s is not there; run `draftmill topics --create`", need->name);
 	else if (state == TOPIC_DENIED)
-		denied(s, "topic", need->operation, "topic", need->name, out);
+		explain_denial(topics, "topic", need->name, need->operation, out);
 	return state != TOPIC_THERE;
 }
 
-void topics_group_fault(const struct settings *s, struct err *out)
+void topics_group_fault(const struct topics *topics, struct err *out)
 {
-	denied(s, "group", "Read", "group", s->kafka_group, out);
+	explain_denial(topics, "group", topics->group, "Read", out);
 }

@@ -19,9 +19,9 @@ static const struct table park_table = TABLE("todo",
 static const struct table revision_table = TABLE("replacement",
 	COLUMN(BIGINT, struct revision_row, job_no), COLUMN(UUID, struct revision_row, first_key),
 	COLUMN(BIGINT, struct revision_row, revision), COLUMN(BIGINT, struct revision_row, replaces));
-static const struct table mark_table = TABLE("intake_mark",
-	COLUMN(TEXT, struct mark_row, cluster), COLUMN(TEXT, struct mark_row, topic),
-	COLUMN(INTEGER, struct mark_row, part), COLUMN(BIGINT, struct mark_row, next_offset));
+static const struct table offset_table = TABLE("intake_offset",
+	COLUMN(TEXT, struct offset_row, cluster), COLUMN(TEXT, struct offset_row, topic),
+	COLUMN(INTEGER, struct offset_row, part), COLUMN(BIGINT, struct offset_row, next_offset));
 static const struct table same_table = TABLE("step",
 	COLUMN(BIGINT, struct step_row, job_no), COLUMN(INTEGER, struct step_row, step_no),
 	COLUMN(SHA, struct step_row, hash));
@@ -144,12 +144,12 @@ static const struct spec {
 			      " using unnest($1::bigint[], $2::text[]) as t (job_no, what)"
 			      " where d.job_no = any($1) and d.job_no = t.job_no"
 			      " and d.what = t.what"},
-	[MARK] = {.name = "mark",
-		  .table = &mark_table,
-		  .order = "cluster, topic, part",
-		  .conflict = " on conflict (cluster, topic, part) do update"
-			      " set next_offset = excluded.next_offset"
-			      " where intake_mark.next_offset < excluded.next_offset"},
+	[INTAKE_OFFSET] = {.name = "intake_offset",
+			   .table = &offset_table,
+			   .order = "cluster, topic, part",
+			   .conflict = " on conflict (cluster, topic, part) do update"
+				       " set next_offset = excluded.next_offset"
+				       " where intake_offset.next_offset < excluded.next_offset"},
 	[SLICE] = {.name = "slice",
 		   .table = &slice_table,
 		   .n_param = 10,

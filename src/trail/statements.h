@@ -41,9 +41,9 @@ enum statement {
 	EVENT_TODO,
 	STEP_SAME, /* the STEP rows of a batch that is sent again; answer: those whose stored hash differs */
 	SENT,
-	SENT_GONE, /* the same rows: their todo rows are deleted */
-	MARK,	   /* struct mark_row; a lower one changes nothing */
-	SLICE,	   /* struct slice_row; the last one, because a draw holds the fleet's lock */
+	SENT_GONE,     /* the same rows: their todo rows are deleted */
+	INTAKE_OFFSET, /* struct offset_row; a lower one changes nothing */
+	SLICE,	       /* struct slice_row; the last one, because a draw holds the fleet's lock */
 	N_STATEMENTS
 };
 
@@ -64,7 +64,7 @@ struct todo_row {
 	int64_t worker_id;
 };
 
-struct mark_row {
+struct offset_row {
 	struct str cluster, topic;
 	int64_t part, next_offset;
 };

@@ -6,7 +6,7 @@
  *	             |
  *	             +-- data error --> alone     each in a transaction of its own: the one at fault is refused
  *
- * Events sent and marks need no commit of their own: they ride with the next batch, and make one only after 100 ms.
+ * Events sent and offsets need no commit of their own: they ride with the next batch, and make one only after 100 ms.
  */
 #include "trail/trail.h"
 
@@ -24,7 +24,7 @@
 enum { BATCH_WRITES = 512, BATCH_BYTES = 16 << 20 };
 enum { PAUSE_MIN_MS = 50, PAUSE_MAX_MS = 2000, RIDE_MS = 100 };
 
-struct write { /* of one kind: an intake and its first step, a step, an attempt, a dead letter; an event sent, a mark */
+struct write { /* of one kind: an intake and its first step, a step, an attempt, a dead letter; an event sent, an offset */
 	STAILQ_ENTRY(write) link;
 	int64_t job_no, call_no; /* the order of rows in a batch */
 	size_t bytes;
@@ -37,7 +37,7 @@ struct write { /* of one kind: an intake and its first step, a step, an attempt,
 	const struct dead_letter_row *letter;
 	const struct outbox_row *event; /* the letter's */
 	struct sent_row sent;
-	struct mark_row mark;
+	struct offset_row offset;
 	stored_fn *fn; /* NULL: it rides */
 	void *owner;
 	enum stored stored; /* as the batch's answers say */
@@ -182,22 +182,22 @@ void trail_sent(struct trail *t, const struct sent_row *row)
 }
 
 /* One of a partition rides, the latest: a statement cannot raise a row twice. */
-void trail_mark(struct trail *t, const char *cluster, struct str topic, int32_t partition,
-		int64_t next_offset)
+void trail_offset(struct trail *t, const char *cluster, struct str topic, int32_t partition,
+		  int64_t next_offset)
 {
 	const size_t n = strlen(cluster);
 	struct write *w;
 	STAILQ_FOREACH(w, &t->riding, link)
-		if (w->mark.part == partition && str_eq(w->mark.topic, topic) &&
-		    str_is(w->mark.cluster, cluster))
+		if (w->offset.part == partition && str_eq(w->offset.topic, topic) &&
+		    str_is(w->offset.cluster, cluster))
 			break;
 	if (!w) {
 		w = ride(t, INT64_MAX, n + topic.n);
-		w->mark.cluster = (struct str){memcpy(w->text, cluster, n), n};
-		w->mark.topic = (struct str){memcpy(w->text + n, topic.p, topic.n), topic.n};
-		w->mark.part = partition;
+		w->offset.cluster = (struct str){memcpy(w->text, cluster, n), n};
+		w->offset.topic = (struct str){memcpy(w->text + n, topic.p, topic.n), topic.n};
+		w->offset.part = partition;
 	}
-	w->mark.next_offset = next_offset;
+	w->offset.next_offset = next_offset;
 }
 
 static void on_rides_due(void *owner)
@@ -360,8 +360,8 @@ static void add_write(struct trail *t, struct write *w)
 		trail_sql_add(t->sql, PARK, w->parking);
 	else if (w->letter)
 		add_letter(t, w);
-	else if (w->mark.topic.p)
-		trail_sql_add(t->sql, MARK, &w->mark);
+	else if (w->offset.topic.p)
+		trail_sql_add(t->sql, INTAKE_OFFSET, &w->offset);
 	if (w->sent.kind.p) {
 		trail_sql_add(t->sql, SENT, &w->sent);
 		trail_sql_add(t->sql, SENT_GONE, &w->sent);
@@ -436,9 +436,9 @@ static void end_write(struct trail *t, struct write *w)
 		w->fn(w->owner, w->stored, &w->why);
 	else if (w->stored == STORED_REFUSED)
 		log_error("trail_ride_dropped", L_INT("job_no", w->sent.job_no));
-	else if (w->mark.topic.p)
-		t->events.marked(t->owner, w->mark.topic, (int32_t)w->mark.part,
-				 w->mark.next_offset);
+	else if (w->offset.topic.p)
+		t->events.offset_stored(t->owner, w->offset.topic, (int32_t)w->offset.part,
+					w->offset.next_offset);
 	free(w);
 }
 

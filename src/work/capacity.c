@@ -17,7 +17,7 @@ static size_t bytes_held(const struct holders *h)
 	return runs_bytes(h->runs) + cases_bytes(h->cases) + publisher_bytes(h->publisher);
 }
 
-bool room_lacks_bytes(const struct holders *h)
+bool capacity_lacks_bytes(const struct holders *h)
 {
 	return bytes_held(h) >= BYTES_IN_MEMORY;
 }
@@ -27,10 +27,10 @@ static int64_t n_free(const struct holders *h)
 {
 	const int64_t n_held = runs_placed(h->runs) + publisher_count(h->publisher);
 
-	return room_lacks_bytes(h) ? 0 : MAX(h->settings->in_flight - n_held, 0);
+	return capacity_lacks_bytes(h) ? 0 : MAX(h->settings->in_flight - n_held, 0);
 }
 
-bool room_to_pass(const struct holders *h)
+bool capacity_allows_intake(const struct holders *h)
 {
 	const int n_passing =
 		runs_count(h->runs) - runs_placed(h->runs) + cases_n_waiting(h->cases);
@@ -39,16 +39,16 @@ bool room_to_pass(const struct holders *h)
 	       publisher_count(h->publisher) < h->settings->in_flight;
 }
 
-int room_for_orphans(const struct holders *h)
+int capacity_for_orphans(const struct holders *h)
 {
 	return (int)MIN(n_free(h), ADOPTED_MAX);
 }
 
-struct room room_for_new_jobs(const struct holders *h)
+struct capacity capacity_for_new_jobs(const struct holders *h)
 {
 	const int64_t n_over = MAX(runs_placed(h->runs) - h->settings->in_flight, 0);
 	const bool has_bytes = bytes_held(h) < BYTES_IN_MEMORY + BYTES_SPARE;
 
-	return (struct room){.n_free = n_free(h) - fleet_n_orphans(h->fleet),
-			     .n_spare = has_bytes ? spare_places(h->settings) - n_over : 0};
+	return (struct capacity){.n_free = n_free(h) - fleet_n_orphans(h->fleet),
+				 .n_spare = has_bytes ? spare_places(h->settings) - n_over : 0};
 }

@@ -16,11 +16,11 @@ struct holders { /* of memory; all borrowed */
 	const struct fleet *fleet;
 };
 
-bool room_lacks_bytes(const struct holders *);
+bool capacity_lacks_bytes(const struct holders *);
 /* False: take nothing in, not even in order to park or to end it. */
-bool room_to_pass(const struct holders *);
+bool capacity_allows_intake(const struct holders *);
 /* How many orphans and parked jobs to take over now. */
-int room_for_orphans(const struct holders *);
-struct room room_for_new_jobs(const struct holders *);
+int capacity_for_orphans(const struct holders *);
+struct capacity capacity_for_new_jobs(const struct holders *);
 
 #endif

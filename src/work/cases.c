@@ -234,9 +234,9 @@ static bool refuse_if_red(struct cases *cs, const struct taken *t)
 
 	if (!t->decision.body.p)
 		return false;
-	blame_set(cs->c.blame, NULL, t->job.job_no);
+	crash_note_set(cs->c.crash_note, NULL, t->job.job_no);
 	const struct str red = check_edit(cs, t, &err);
-	blame_set(cs->c.blame, NULL, 0);
+	crash_note_set(cs->c.crash_note, NULL, 0);
 	if (red.p && !red.n)
 		return false;
 	log_warn("edit_refused", L_INT("job_no", t->job.job_no),
@@ -438,9 +438,9 @@ void cases_message(struct cases *cs, const struct record *m)
 	struct waiting *w = arena_alloc(a, sizeof(*w));
 	struct err err = {""};
 
-	blame_set(cs->c.blame, m, 0);
+	crash_note_set(cs->c.crash_note, m, 0);
 	const enum dead_reason reason = decision_read(a, m, cs->schema, &w->json, &w->job_no, &err);
-	blame_set(cs->c.blame, NULL, 0);
+	crash_note_set(cs->c.crash_note, NULL, 0);
 	if (reason != DEAD_NONE) {
 		runs_dead_letter(cs->c.runs, m, str_c(dead_names[reason]), str_c(err.text));
 		arena_free(a);

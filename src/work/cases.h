@@ -7,7 +7,7 @@
 #ifndef WORK_CASES_H
 #define WORK_CASES_H
 
-#include "blame.h"
+#include "crash_note.h"
 #include "publish.h"
 #include "work/run/run.h"
 
@@ -20,7 +20,7 @@ struct cases_config { /* the struct is copied; what it points to must outlive th
 	struct fleet *fleet;
 	struct runs *runs; /* stores the dead letters */
 	struct publisher *publisher;
-	struct blame *blame;
+	struct crash_note *crash_note;
 	struct metrics *metrics;
 	void (*settled)(void *owner, const struct record *, enum settled); /* as in run_hooks */
 	void *owner;

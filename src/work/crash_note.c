@@ -1,8 +1,8 @@
 /*
- * work/blame.c - notes the current message or job in a mapped file, and reads dead workers' notes.
+ * work/crash_note.c - notes the current message or job in a mapped file, and reads dead workers' notes.
  * All access goes through the descriptor of the checked state directory.
  */
-#include "blame.h"
+#include "crash_note.h"
 
 #include "base/memory.h"
 #include "base/os/clock.h"
@@ -26,7 +26,7 @@ struct page {	      /* the mapped file; read on the machine that wrote it */
 	char topic[TOPIC_BYTES];
 };
 
-struct blame {
+struct crash_note {
 	DIR *dir;
 	char file[NAME_MAX];
 	int fd;
@@ -41,7 +41,7 @@ static enum status cannot_map(const char *path, int why, struct err *err)
 		strerror(why));
 }
 
-static enum status map(struct blame *b, const char *path, struct err *err)
+static enum status map(struct crash_note *b, const char *path, struct err *err)
 {
 	b->fd = openat(dirfd(b->dir), b->file, O_RDWR | O_CREAT | O_EXCL | O_CLOEXEC, 0600);
 	if (b->fd < 0)
@@ -56,16 +56,16 @@ static enum status map(struct blame *b, const char *path, struct err *err)
 	}
 	if (!why)
 		return ST_OK;
-	blame_forget(b, b->file);
+	crash_note_forget(b, b->file);
 	return cannot_map(path, why, err);
 }
 
-enum status blame_open(const char *state_dir, struct blame **out, struct err *err)
+enum status crash_note_open(const char *state_dir, struct crash_note **out, struct err *err)
 {
-	struct blame *b = mem_new(struct blame);
+	struct crash_note *b = mem_new(struct crash_note);
 
 	b->fd = -1;
-	snprintf(b->file, sizeof(b->file), "blame.%d.%lld", (int)getpid(),
+	snprintf(b->file, sizeof(b->file), "crash.%d.%lld", (int)getpid(),
 		 (long long)clock_unix_ms());
 	if (state_dir_open(state_dir, &b->dir, err) == ST_OK && map(b, state_dir, err) == ST_OK) {
 		*out = b;
@@ -79,23 +79,23 @@ enum status blame_open(const char *state_dir, struct blame **out, struct err *er
 	return ST_INVALID;
 }
 
-void blame_forget(struct blame *b, const char *incident)
+void crash_note_forget(struct crash_note *b, const char *incident)
 {
 	unlinkat(dirfd(b->dir), incident, 0);
 }
 
-void blame_close(struct blame *b)
+void crash_note_close(struct crash_note *b)
 {
 	if (!b)
 		return;
-	blame_forget(b, b->file);
+	crash_note_forget(b, b->file);
 	munmap(b->page, sizeof(*b->page));
 	close(b->fd);
 	closedir(b->dir);
 	free(b);
 }
 
-void blame_set(struct blame *b, const struct record *m, int64_t job_no)
+void crash_note_set(struct crash_note *b, const struct record *m, int64_t job_no)
 {
 	struct page *p = b->page;
 
@@ -116,13 +116,13 @@ void blame_set(struct blame *b, const struct record *m, int64_t job_no)
 
 /* ---- what the dead left ---- */
 
-static void tell(struct blame *b, const struct page *p, const char *file, blame_found_fn *found,
-		 void *owner)
+static void tell(struct crash_note *b, const struct page *p, const char *file,
+		 crash_note_found_fn *found, void *owner)
 {
 	struct crash s = {.partition = (int32_t)p->partition, .offset = p->offset_or_job};
 
 	if (p->kind != 1 && p->kind != 2) {
-		blame_forget(b, file);
+		crash_note_forget(b, file);
 		return;
 	}
 	if (p->kind == 1)
@@ -130,7 +130,7 @@ static void tell(struct blame *b, const struct page *p, const char *file, blame_
 	found(owner, &s, file);
 }
 
-static void look(struct blame *b, const char *file, blame_found_fn *found, void *owner)
+static void look(struct crash_note *b, const char *file, crash_note_found_fn *found, void *owner)
 {
 	const int fd = openat(dirfd(b->dir), file, O_RDONLY | O_NOFOLLOW | O_NONBLOCK | O_CLOEXEC);
 	struct page p;
@@ -145,10 +145,10 @@ static void look(struct blame *b, const char *file, blame_found_fn *found, void 
 	close(fd);
 }
 
-void blame_collect(struct blame *b, blame_found_fn *found, void *owner)
+void crash_note_collect(struct crash_note *b, crash_note_found_fn *found, void *owner)
 {
 	rewinddir(b->dir);
 	for (const struct dirent *e; (e = readdir(b->dir));)
-		if (strncmp(e->d_name, "blame.", 6) == 0 && strcmp(e->d_name, b->file) != 0)
+		if (strncmp(e->d_name, "crash.", 6) == 0 && strcmp(e->d_name, b->file) != 0)
 			look(b, e->d_name, found, owner);
 }

@@ -6,12 +6,12 @@
 
 #include <stdio.h>
 
-static const char marks_sql[] =
-	"select topic, part, next_offset from draftmill.intake_mark where cluster = $1";
+static const char offsets_sql[] =
+	"select topic, part, next_offset from draftmill.intake_offset where cluster = $1";
 
 /* Not if it has moved meanwhile: then somebody reads. */
 static const char lower_sql[] =
-	"update draftmill.intake_mark set next_offset = $5"
+	"update draftmill.intake_offset set next_offset = $5"
 	" where cluster = $1 and topic = $2 and part = $3 and next_offset = $4";
 
 /* A topic has no identity that every librdkafka tells. But a mark, read before the end, cannot be over it, and with the topic the broker
@@ -38,17 +38,17 @@ static enum status lower(struct pg *pg, const char *cluster, const struct partit
 	return status;
 }
 
-static enum status lower_stale(struct pg *pg, const char *cluster, const struct pg_rows *marks,
+static enum status lower_stale(struct pg *pg, const char *cluster, const struct pg_rows *offsets,
 			       const struct partition_end *end, int n, struct err *err)
 {
 	enum status status = ST_OK;
 
 	for (int i = 0; i < n; i++)
-		for (int row = 0; row < pg_n(marks) && status == ST_OK; row++)
-			if (str_eq(pg_text(marks, row, 0), end[i].topic) &&
-			    pg_int(marks, row, 1) == end[i].partition &&
-			    is_stale(&end[i], pg_int(marks, row, 2)))
-				status = lower(pg, cluster, &end[i], pg_int(marks, row, 2), err);
+		for (int row = 0; row < pg_n(offsets) && status == ST_OK; row++)
+			if (str_eq(pg_text(offsets, row, 0), end[i].topic) &&
+			    pg_int(offsets, row, 1) == end[i].partition &&
+			    is_stale(&end[i], pg_int(offsets, row, 2)))
+				status = lower(pg, cluster, &end[i], pg_int(offsets, row, 2), err);
 	return status;
 }
 
@@ -56,22 +56,22 @@ enum status drain_start(const struct settings *s, struct cluster *cluster, struc
 			struct partition_end **end, int *n, struct err *err)
 {
 	int n_topic;
-	const char *id, *const *topic = topics_read(s, &n_topic);
+	const char *id, *const *topic = topics_read(settings_topics(s), &n_topic);
 	struct pg *pg = NULL;
-	struct pg_rows *marks = NULL;
+	struct pg_rows *offsets = NULL;
 	enum status status = cluster_id(cluster, &id, err);
 
 	if (status == ST_OK)
 		status = pg_connect(s->database_conninfo, "draftmill-drain", &pg, err);
 	if (status == ST_OK)
-		status = pg_query(pg, marks_sql, &id, 1, &marks, err);
+		status = pg_query(pg, offsets_sql, &id, 1, &offsets, err);
 	if (status == ST_OK)
 		status = cluster_ends(cluster, topic, n_topic, a, end, n, err);
 	if (status == ST_OK)
 		status = cluster_committed(cluster, s->kafka_group, *end, *n, err);
 	if (status == ST_OK)
-		status = lower_stale(pg, id, marks, *end, *n, err);
-	pg_rows_free(marks);
+		status = lower_stale(pg, id, offsets, *end, *n, err);
+	pg_rows_free(offsets);
 	pg_free(pg);
 	return status;
 }

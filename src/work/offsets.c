@@ -15,13 +15,13 @@ struct part {
 	int64_t raised;	     /* last told */
 };
 
-struct marks {
-	marks_raised_fn *raised;
+struct offsets {
+	offsets_raised_fn *raised;
 	void *owner;
 	LIST_HEAD(, part) all;
 };
 
-static struct part *find(const struct marks *m, struct str topic, int32_t partition)
+static struct part *find(const struct offsets *m, struct str topic, int32_t partition)
 {
 	struct part *p;
 
@@ -31,7 +31,7 @@ static struct part *find(const struct marks *m, struct str topic, int32_t partit
 	return p;
 }
 
-static struct part *find_or_add(struct marks *m, struct str topic, int32_t partition)
+static struct part *find_or_add(struct offsets *m, struct str topic, int32_t partition)
 {
 	struct part *p = find(m, topic, partition);
 
@@ -45,7 +45,7 @@ static struct part *find_or_add(struct marks *m, struct str topic, int32_t parti
 	return p;
 }
 
-static void tell(struct marks *m, struct part *p)
+static void tell(struct offsets *m, struct part *p)
 {
 	const int64_t mark = p->n ? p->open[0] : p->next_offset;
 
@@ -55,7 +55,7 @@ static void tell(struct marks *m, struct part *p)
 	m->raised(m->owner, str_c(p->topic), p->partition, mark);
 }
 
-void marks_begin(struct marks *m, struct str topic, int32_t partition, int64_t offset)
+void offsets_begin(struct offsets *m, struct str topic, int32_t partition, int64_t offset)
 {
 	struct part *p = find_or_add(m, topic, partition);
 
@@ -76,7 +76,7 @@ static int by_offset(const void *a, const void *b)
 	return (x > y) - (x < y);
 }
 
-void marks_settle(struct marks *m, struct str topic, int32_t partition, int64_t offset)
+void offsets_settle(struct offsets *m, struct str topic, int32_t partition, int64_t offset)
 {
 	struct part *p = find(m, topic, partition);
 	int64_t *at = p && p->n ? bsearch(&offset, p->open, p->n, sizeof(offset), by_offset) : NULL;
@@ -88,7 +88,7 @@ void marks_settle(struct marks *m, struct str topic, int32_t partition, int64_t 
 	tell(m, p);
 }
 
-void marks_pass(struct marks *m, struct str topic, int32_t partition, int64_t next_offset)
+void offsets_pass(struct offsets *m, struct str topic, int32_t partition, int64_t next_offset)
 {
 	struct part *p = find_or_add(m, topic, partition);
 
@@ -101,7 +101,7 @@ void marks_pass(struct marks *m, struct str topic, int32_t partition, int64_t ne
 	tell(m, p);
 }
 
-void marks_tell_again(struct marks *m)
+void offsets_tell_again(struct offsets *m)
 {
 	struct part *p;
 
@@ -118,7 +118,7 @@ static void part_free(struct part *p)
 	free(p);
 }
 
-void marks_drop(struct marks *m, struct str topic, int32_t partition)
+void offsets_drop(struct offsets *m, struct str topic, int32_t partition)
 {
 	struct part *p = find(m, topic, partition);
 
@@ -126,16 +126,16 @@ void marks_drop(struct marks *m, struct str topic, int32_t partition)
 		part_free(p);
 }
 
-struct marks *marks_new(marks_raised_fn *raised, void *owner)
+struct offsets *offsets_new(offsets_raised_fn *raised, void *owner)
 {
-	struct marks *m = mem_new(struct marks);
+	struct offsets *m = mem_new(struct offsets);
 
 	m->raised = raised;
 	m->owner = owner;
 	return m;
 }
 
-void marks_free(struct marks *m)
+void offsets_free(struct offsets *m)
 {
 	if (!m)
 		return;

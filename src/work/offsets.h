@@ -7,22 +7,23 @@
 
 #include "base/str.h"
 
-struct marks;
+struct offsets;
 
-typedef void marks_raised_fn(void *owner, struct str topic, int32_t partition, int64_t next_offset);
+typedef void offsets_raised_fn(void *owner, struct str topic, int32_t partition,
+			       int64_t next_offset);
 
-struct marks *marks_new(marks_raised_fn *, void *owner);
-void marks_free(struct marks *);
+struct offsets *offsets_new(offsets_raised_fn *, void *owner);
+void offsets_free(struct offsets *);
 
 /* A record was given to intake; offsets of a partition rise. */
-void marks_begin(struct marks *, struct str topic, int32_t partition, int64_t offset);
+void offsets_begin(struct offsets *, struct str topic, int32_t partition, int64_t offset);
 /* Its row is committed. One that is not known (its partition went away meanwhile) is ignored. */
-void marks_settle(struct marks *, struct str topic, int32_t partition, int64_t offset);
+void offsets_settle(struct offsets *, struct str topic, int32_t partition, int64_t offset);
 /* The consumer has passed everything under @next_offset, also offsets without a record; there is nothing over it. */
-void marks_pass(struct marks *, struct str topic, int32_t partition, int64_t next_offset);
+void offsets_pass(struct offsets *, struct str topic, int32_t partition, int64_t next_offset);
 /* Each mark once more, for whoever did not heed or keep it. */
-void marks_tell_again(struct marks *);
+void offsets_tell_again(struct offsets *);
 /* The partition went away: what is still open will be given again, to whoever has it then. */
-void marks_drop(struct marks *, struct str topic, int32_t partition);
+void offsets_drop(struct offsets *, struct str topic, int32_t partition);
 
 #endif

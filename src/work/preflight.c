@@ -115,14 +115,14 @@ static void log_note(void *owner, const struct err *note)
 void preflight_log(const struct settings *s, struct cluster *cluster)
 {
 	int n;
-	const struct topic_need *need = topics_needed(s, &n);
+	const struct topic_need *need = topics_needed(settings_topics(s), &n);
 	struct topic topic;
 	struct err err;
 
 	preflight_options(s, &(struct faults){.tell = log_note});
 	for (int i = 0; i < n; i++)
 		if (cluster_topic(cluster, need[i].name, &topic, &err) != ST_OK ||
-		    topic_fault(s, &need[i], topic.state, &err))
+		    topics_fault(settings_topics(s), &need[i], topic.state, &err))
 			log_error("topic_missing", L_STR("topic", need[i].name),
 				  L_STR("why", err.text));
 }
@@ -131,19 +131,19 @@ static enum status check_cluster(const struct settings *s, struct cluster *clust
 				 struct faults *faults, struct err *err)
 {
 	int n;
-	const struct topic_need *need = topics_needed(s, &n);
+	const struct topic_need *need = topics_needed(settings_topics(s), &n);
 	struct topic topic;
 
 	for (int i = 0; i < n; i++) {
 		enum status status = cluster_topic(cluster, need[i].name, &topic, err);
 		if (status != ST_OK)
 			return status;
-		if (topic_fault(s, &need[i], topic.state, err))
+		if (topics_fault(settings_topics(s), &need[i], topic.state, err))
 			faults_add(faults, "broker", "%s", err->text);
 	}
 	enum status status = cluster_committed(cluster, s->kafka_group, NULL, 0, err);
 	if (status == ST_INVALID)
-		topics_group_fault(s, err);
+		topics_group_fault(settings_topics(s), err);
 	return status;
 }
 

@@ -2,9 +2,9 @@
 
 #include "base/os/clock.h"
 #include "base/os/log.h"
-#include "blame.h"
 #include "capacity.h"
 #include "cases.h"
+#include "crash_note.h"
 #include "drain.h"
 #include "kafka/cluster.h"
 #include "kafka/topics.h"
@@ -45,8 +45,8 @@ struct worker {
 	struct spend *spend;
 	struct consumer *consumer;
 	struct publisher *publisher;
-	struct marks *marks;
-	struct blame *blame;
+	struct offsets *offsets;
+	struct crash_note *crash_note;
 	struct metrics *metrics;
 	struct monitor *monitor;
 	struct holders holders;
@@ -115,9 +115,9 @@ static int64_t new_number(void *owner)
 	return n;
 }
 
-static void in_hand(void *owner, const struct record *m, int64_t job_no)
+static void processing(void *owner, const struct record *m, int64_t job_no)
 {
-	blame_set(((struct worker *)owner)->blame, m, job_no);
+	crash_note_set(((struct worker *)owner)->crash_note, m, job_no);
 }
 
 static void settled(void *owner, const struct record *m, enum settled how)
@@ -126,7 +126,7 @@ static void settled(void *owner, const struct record *m, enum settled how)
 
 	w->n_settled[how]++;
 	w->n_unsettled--;
-	marks_settle(w->marks, m->topic, m->partition, m->offset);
+	offsets_settle(w->offsets, m->topic, m->partition, m->offset);
 }
 
 static void ended(void *owner, const struct step_rows *last)
@@ -161,17 +161,17 @@ static void parked(void *owner, const struct parking *parking)
 		fleet_add_orphan(((struct worker *)owner)->fleet);
 }
 
-static struct room room(void *owner)
+static struct capacity capacity(void *owner)
 {
-	return room_for_new_jobs(&((struct worker *)owner)->holders);
+	return capacity_for_new_jobs(&((struct worker *)owner)->holders);
 }
 
 static const struct run_hooks hooks = {
-	.room = room,
+	.capacity = capacity,
 	.parked = parked,
 	.number = new_number,
 	.may_act = may_call,
-	.in_hand = in_hand,
+	.processing = processing,
 	.settled = settled,
 	.stepped = stepped,
 	.ended = ended,
@@ -185,7 +185,7 @@ static void on_record(void *owner, const struct record *m)
 	struct worker *w = owner;
 
 	w->turn_bytes += m->key.n + m->value.n;
-	marks_begin(w->marks, m->topic, m->partition, m->offset);
+	offsets_begin(w->offsets, m->topic, m->partition, m->offset);
 	w->n_unsettled++;
 	const int n_crash = fleet_n_crashes(w->fleet, m->topic, m->partition, m->offset);
 	if (str_is(m->topic, w->decisions_topic) && n_crash < CRASHES_MAX)
@@ -198,17 +198,17 @@ static int64_t on_assigned(void *owner, struct str topic, int32_t partition)
 {
 	struct worker *w = owner;
 
-	return fleet_mark(w->fleet, w->cluster, topic, partition);
+	return fleet_offset(w->fleet, w->cluster, topic, partition);
 }
 
 static void on_revoked(void *owner, struct str topic, int32_t partition)
 {
-	marks_drop(((struct worker *)owner)->marks, topic, partition);
+	offsets_drop(((struct worker *)owner)->offsets, topic, partition);
 }
 
 static void on_end(void *owner, struct str topic, int32_t partition, int64_t next_offset)
 {
-	marks_pass(((struct worker *)owner)->marks, topic, partition, next_offset);
+	offsets_pass(((struct worker *)owner)->offsets, topic, partition, next_offset);
 }
 
 static void on_lost(void *owner, struct str topic, int32_t partition, int64_t n)
@@ -228,14 +228,14 @@ static void on_raised(void *owner, struct str topic, int32_t partition, int64_t 
 {
 	struct worker *w = owner;
 
-	trail_mark(w->trail, w->cluster, topic, partition, next_offset);
+	trail_offset(w->trail, w->cluster, topic, partition, next_offset);
 }
 
-static blame_found_fn on_blame;
+static crash_note_found_fn on_crash_found;
 
 /* ---- trail and fleet ---- */
 
-static void on_marked(void *owner, struct str topic, int32_t partition, int64_t next_offset)
+static void on_offset_stored(void *owner, struct str topic, int32_t partition, int64_t next_offset)
 {
 	consumer_store(((struct worker *)owner)->consumer, topic, partition, next_offset);
 }
@@ -248,7 +248,7 @@ static void on_committed(void *owner, int n_writes, int64_t ms)
 	metrics_observe(w->metrics, stage_seconds, ms, STAGE_commit);
 }
 
-static const struct trail_events trail_events = {on_fenced, on_marked, on_committed};
+static const struct trail_events trail_events = {on_fenced, on_offset_stored, on_committed};
 
 static void on_ready(void *owner, int64_t id)
 {
@@ -261,7 +261,7 @@ static void on_ready(void *owner, int64_t id)
 	w->last_wake_mono_ms = clock_mono_ms();
 	w->state = WORKING;
 	notify("READY=1");
-	blame_collect(w->blame, on_blame, w);
+	crash_note_collect(w->crash_note, on_crash_found, w);
 }
 
 static void on_orphan_job(void *owner, struct orphan_job *o)
@@ -290,7 +290,7 @@ static bool is_full(void *owner)
 {
 	const struct worker *w = owner;
 
-	return w->state == LEAVING || room_lacks_bytes(&w->holders);
+	return w->state == LEAVING || capacity_lacks_bytes(&w->holders);
 }
 
 static void held(void *owner, struct buf *keys)
@@ -441,7 +441,7 @@ static void on_drained(void *owner, bool drained, int64_t n_left)
 static bool may_take_jobs(const struct worker *w)
 {
 	return w->state == WORKING && !w->n_uncounted && fleet_knows_batches(w->fleet) &&
-	       room_to_pass(&w->holders);
+	       capacity_allows_intake(&w->holders);
 }
 
 /* Each unsettled message may need a second number, for its dead letter. */
@@ -461,7 +461,7 @@ static void take_records(struct worker *w)
 	w->turn_bytes = 0;
 	consumer_poll(w->consumer, 0);
 	for (; n_taken < RECORDS_A_TURN && w->turn_bytes < BYTES_A_TURN && may_read(w); n_taken++) {
-		const bool reads_all = room(w).n_free > 0 || runs_may_read_on(w->runs);
+		const bool reads_all = capacity(w).n_free > 0 || runs_may_read_on(w->runs);
 
 		if (!(reads_all ? consumer_poll(w->consumer, 1)
 				: consumer_poll_urgent(w->consumer)))
@@ -479,7 +479,7 @@ static void turn(void *owner)
 		return;
 	lease_extend(fleet_lease_until_mono_ms(w->fleet));
 	if (may_take_jobs(w))
-		fleet_adopt(w->fleet, room_for_orphans(&w->holders));
+		fleet_adopt(w->fleet, capacity_for_orphans(&w->holders));
 	take_records(w);
 	if (w->state == STOPPING && !runs_busy(w->runs) && !publisher_count(w->publisher) &&
 	    trail_is_idle(w->trail) && !cases_busy(w->cases))
@@ -496,18 +496,18 @@ static void on_counted(void *owner)
 {
 	struct counted *c = owner;
 
-	blame_forget(c->worker->blame, c->incident);
+	crash_note_forget(c->worker->crash_note, c->incident);
 	c->worker->n_uncounted--;
 }
 
-static void on_blame(void *owner, const struct crash *s, const char *incident)
+static void on_crash_found(void *owner, const struct crash *s, const char *incident)
 {
 	struct worker *w = owner;
 	struct counted *c = arena_alloc(w->arena, sizeof(*c));
 
 	*c = (struct counted){w, arena_str(w->arena, str_c(incident)).p};
 	w->n_uncounted++;
-	log_warn("crash_blamed", L_STRN("topic", s->topic), L_INT("partition", s->partition),
+	log_warn("crash_found", L_STRN("topic", s->topic), L_INT("partition", s->partition),
 		 L_INT("offset_or_job", s->offset));
 	fleet_add_crash(w->fleet, s, incident, on_counted, c);
 }
@@ -523,12 +523,12 @@ static void tick(void *owner)
 	if (!w->n_uncounted)
 		cases_tick(w->cases);
 	if (++w->n_tick % 2 == 0 && !w->n_uncounted)
-		blame_collect(w->blame, on_blame, w);
+		crash_note_collect(w->crash_note, on_crash_found, w);
 	if (w->n_tick % FILE_TICKS == 0)
 		runs_follow_files(w->runs);
 	if (w->n_tick % PROGRESS_TICKS == 0) {
 		log_progress(w, "progress");
-		marks_tell_again(w->marks); /* a drain may have lowered one under us */
+		offsets_tell_again(w->offsets); /* a drain may have lowered one under us */
 	}
 	if (w->drain && w->state == WORKING && !w->asks_drained) {
 		w->asks_drained = true; /* one at a time: heartbeats wait behind it */
@@ -563,7 +563,7 @@ static enum status open_kafka(struct worker *w, struct err *err)
 {
 	const struct settings *s = w->settings;
 	int n_topic;
-	const char *const *topic = topics_read(s, &n_topic);
+	const char *const *topic = topics_read(settings_topics(s), &n_topic);
 	const struct consumer_config c = {.brokers = s->kafka_brokers,
 					  .group = s->kafka_group,
 					  .topic = topic,
@@ -615,11 +615,11 @@ static enum status open_all(struct worker *w, struct err *err)
 	w->spend = c.spend = spend_new(w->reactor, w->trail, w->metrics);
 	w->models = c.models =
 		models_open(w->reactor, (int)(w->settings->in_flight + spare_places(w->settings)));
-	w->marks = marks_new(on_raised, w);
+	w->offsets = offsets_new(on_raised, w);
 	w->tick = timer_new(w->reactor, tick, w);
 	w->limit = timer_new(w->reactor, on_limit, w);
 	w->watchdog = notify_watchdog(w->reactor);
-	if (blame_open(w->settings->state_dir, &w->blame, err) != ST_OK)
+	if (crash_note_open(w->settings->state_dir, &w->crash_note, err) != ST_OK)
 		return ST_INVALID;
 	s = preflight_start(w->settings, w->profiles, err);
 	if (s == ST_OK)
@@ -637,7 +637,7 @@ static enum status open_all(struct worker *w, struct err *err)
 						    .fleet = w->fleet,
 						    .runs = w->runs,
 						    .publisher = w->publisher,
-						    .blame = w->blame,
+						    .crash_note = w->crash_note,
 						    .metrics = w->metrics,
 						    .settled = settled,
 						    .owner = w});
@@ -654,11 +654,11 @@ static void close_all(struct worker *w)
 	consumer_free(w->consumer);
 	fleet_free(w->fleet);
 	models_free(w->models);
-	marks_free(w->marks);
+	offsets_free(w->offsets);
 	timer_close(w->tick);
 	timer_close(w->limit);
 	timer_close(w->watchdog);
-	blame_close(w->blame);
+	crash_note_close(w->crash_note);
 	metrics_free(w->metrics);
 	reactor_free(w->reactor);
 	arena_free(w->arena);
@@ -682,7 +682,7 @@ int worker_run(const struct settings *s, struct profiles *profiles, bool drain)
 		reactor_run(w.reactor);
 		log_progress(&w, "worker_ended");
 		if (w.broker_is_silent) { /* librdkafka would wait for it, a minute long */
-			blame_close(w.blame);
+			crash_note_close(w.crash_note);
 			_exit(EX_OK);
 		}
 	} else {

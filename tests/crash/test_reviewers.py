@@ -159,7 +159,7 @@ def test_one_decision_holds_for_each_case_and_none_is_lost():
         assert producer.flush(PATIENCE_S) == 0
         n_sent = len(stack.consume("draftmill.decisions"))
         assert n_sent > 0
-        wait_until(lambda: stack.sql("SELECT sum(next_offset) FROM draftmill.intake_mark "
+        wait_until(lambda: stack.sql("SELECT sum(next_offset) FROM draftmill.intake_offset "
                                      "WHERE topic = 'draftmill.decisions'") == [(n_sent,)], every_s=0.2)
         wait_settled(stack)
 

@@ -47,7 +47,7 @@ def row_of(stack, case):
 def by_topic(stack, *messages):
     """Returns the reason of each message's dead letter, or None where it was accepted."""
     def mark():
-        return stack.sql("SELECT coalesce(max(next_offset), 0) FROM draftmill.intake_mark "
+        return stack.sql("SELECT coalesce(max(next_offset), 0) FROM draftmill.intake_offset "
                          "WHERE topic = 'draftmill.decisions' AND part = 0")[0][0]
 
     first = mark()

@@ -6,7 +6,7 @@ import pytest
 from stack import Stack
 
 TRAIL = "job_key profile critic_baseline job step attempt draft critique issue outcome outbox outbox_sent decision revocation case_end refusal erasure dead_letter".split()
-BOOKKEEPING = "worker worker_lease todo crash open_case undo_time intake_mark".split()
+BOOKKEEPING = "worker worker_lease todo crash open_case undo_time intake_offset".split()
 
 
 @pytest.fixture(scope="module")

@@ -123,7 +123,7 @@ int fleet_teardown(void **state)
 	reactor_free(w->reactor);
 	free(w);
 	database_run("delete from draftmill.worker_lease; delete from draftmill.todo;"
-		     "delete from draftmill.crash; delete from draftmill.intake_mark");
+		     "delete from draftmill.crash; delete from draftmill.intake_offset");
 	return 0;
 }
 

@@ -1,5 +1,5 @@
-/* tests/unit/test_blame.c - a crash leaves the name of what was in hand; an orderly end and a kill in between leave none. */
-#include "work/blame.h"
+/* tests/unit/test_crash_note.c - a crash leaves the name of what was in hand; an orderly end and a kill in between leave none. */
+#include "work/crash_note.h"
 
 #include <dirent.h>
 #include <errno.h>
@@ -18,9 +18,9 @@
 
 struct world {
 	char dir[64];
-	struct blame *blame; /* of the worker that looks */
-	char told[512];	     /* "TOPIC/PARTITION/OFFSET " or "JOB " for each crash found */
-	char incident[256];  /* of the last */
+	struct crash_note *crash_note; /* of the worker that looks */
+	char told[512];	    /* "TOPIC/PARTITION/OFFSET " or "JOB " for each crash found */
+	char incident[256]; /* of the last */
 };
 
 static void on_found(void *owner, const struct crash *s, const char *incident)
@@ -41,8 +41,8 @@ static int setup(void **state)
 	struct world *w = calloc(1, sizeof(*w));
 	struct err err;
 
-	snprintf(w->dir, sizeof(w->dir), "/tmp/draftmill-blame-XXXXXX");
-	if (!mkdtemp(w->dir) || blame_open(w->dir, &w->blame, &err) != ST_OK)
+	snprintf(w->dir, sizeof(w->dir), "/tmp/draftmill-crash_note-XXXXXX");
+	if (!mkdtemp(w->dir) || crash_note_open(w->dir, &w->crash_note, &err) != ST_OK)
 		return -1;
 	*state = w;
 	return 0;
@@ -65,7 +65,7 @@ static int teardown(void **state)
 	struct world *w = *state;
 	int n;
 
-	blame_close(w->blame);
+	crash_note_close(w->crash_note);
 	n = n_files(w); /* each test takes its crashes up, so nothing is left */
 	if (n || rmdir(w->dir) != 0)
 		return -1;
@@ -76,21 +76,21 @@ static int teardown(void **state)
 static void collect(struct world *w)
 {
 	w->told[0] = 0;
-	blame_collect(w->blame, on_found, w);
+	crash_note_collect(w->crash_note, on_found, w);
 }
 
 /* What another worker does before it dies. */
-typedef void life_fn(struct blame *);
+typedef void life_fn(struct crash_note *);
 
 static void live_and_die(const struct world *w, life_fn *life)
 {
-	struct blame *b;
+	struct crash_note *b;
 	struct err err;
 	int status;
 	pid_t pid = fork();
 
 	if (pid == 0) {
-		if (blame_open(w->dir, &b, &err) != ST_OK)
+		if (crash_note_open(w->dir, &b, &err) != ST_OK)
 			_exit(1);
 		life(b);
 		kill(getpid(), SIGKILL);
@@ -102,22 +102,22 @@ static void live_and_die(const struct world *w, life_fn *life)
 static const struct record message = {
 	.topic = STR("draftmill.jobs"), .partition = 3, .offset = 1LL << 40};
 
-static void die_parsing(struct blame *b)
+static void die_parsing(struct crash_note *b)
 {
-	blame_set(b, NULL, 9);
-	blame_set(b, &message, 0);
+	crash_note_set(b, NULL, 9);
+	crash_note_set(b, &message, 0);
 }
 
-static void die_stepping(struct blame *b)
+static void die_stepping(struct crash_note *b)
 {
-	blame_set(b, &message, 0);
-	blame_set(b, NULL, 77);
+	crash_note_set(b, &message, 0);
+	crash_note_set(b, NULL, 77);
 }
 
-static void die_waiting(struct blame *b)
+static void die_waiting(struct crash_note *b)
 {
-	blame_set(b, &message, 0);
-	blame_set(b, NULL, 0);
+	crash_note_set(b, &message, 0);
+	crash_note_set(b, NULL, 0);
 }
 
 static void a_crash_names_the_message_in_hand(void **state)
@@ -127,7 +127,7 @@ static void a_crash_names_the_message_in_hand(void **state)
 	live_and_die(w, die_parsing);
 	collect(w);
 	assert_string_equal(w->told, "draftmill.jobs/3/1099511627776 ");
-	blame_forget(w->blame, w->incident);
+	crash_note_forget(w->crash_note, w->incident);
 }
 
 static void a_crash_names_the_job_in_hand(void **state)
@@ -137,7 +137,7 @@ static void a_crash_names_the_job_in_hand(void **state)
 	live_and_die(w, die_stepping);
 	collect(w);
 	assert_string_equal(w->told, "77 ");
-	blame_forget(w->blame, w->incident);
+	crash_note_forget(w->crash_note, w->incident);
 }
 
 static void a_kill_with_nothing_in_hand_blames_nobody(void **state)
@@ -163,7 +163,7 @@ static void it_is_told_until_it_is_forgotten(void **state)
 	collect(w);
 	assert_string_equal(w->told, "77 ");
 	assert_string_equal(w->incident, first);
-	blame_forget(w->blame, first);
+	crash_note_forget(w->crash_note, first);
 	collect(w);
 	assert_string_equal(w->told, "");
 }
@@ -176,28 +176,28 @@ static void crashes_of_one_job_are_incidents_of_their_own(void **state)
 	live_and_die(w, die_stepping);
 	collect(w);
 	strcpy(first, w->incident);
-	blame_forget(w->blame, first);
+	crash_note_forget(w->crash_note, first);
 	live_and_die(w, die_stepping);
 	collect(w);
 	assert_string_not_equal(w->incident, first);
-	blame_forget(w->blame, w->incident);
+	crash_note_forget(w->crash_note, w->incident);
 }
 
 /* Two that look at once, in one process: the file of the living one is locked even so. */
 static void the_living_are_not_looked_at(void **state)
 {
 	struct world *w = *state;
-	struct blame *other;
+	struct crash_note *other;
 	struct err err;
 
 	usleep(2000); /* names carry the millisecond */
-	assert_int_equal(blame_open(w->dir, &other, &err), ST_OK);
-	blame_set(other, NULL, 5);
-	blame_set(w->blame, NULL, 6);
+	assert_int_equal(crash_note_open(w->dir, &other, &err), ST_OK);
+	crash_note_set(other, NULL, 5);
+	crash_note_set(w->crash_note, NULL, 6);
 	collect(w);
 	assert_string_equal(w->told, "");
 	assert_int_equal(n_files(w), 2);
-	blame_close(other);
+	crash_note_close(other);
 	assert_int_equal(n_files(w), 1);
 }
 
@@ -220,11 +220,11 @@ static void other_files_are_left_alone(void **state)
 
 static void a_folder_that_cannot_be_made_is_named(void **state)
 {
-	struct blame *none = NULL;
+	struct crash_note *none = NULL;
 	const char *dir = "/proc/missing/deeper";
 	struct err err = {""};
 
-	assert_int_equal(blame_open(dir, &none, &err), ST_INVALID);
+	assert_int_equal(crash_note_open(dir, &none, &err), ST_INVALID);
 	assert_null(none);
 	assert_non_null(strstr(err.text, dir));
 	assert_non_null(strstr(err.text, "worker.state_dir"));
@@ -234,7 +234,7 @@ static void a_folder_that_cannot_be_made_is_named(void **state)
 static void without_room_it_says_so_and_leaves_no_file(void **state)
 {
 	struct world *w = *state;
-	struct blame *none = NULL;
+	struct crash_note *none = NULL;
 	char dir[128];
 	struct rlimit old, full;
 	struct err err = {""};
@@ -244,7 +244,7 @@ static void without_room_it_says_so_and_leaves_no_file(void **state)
 	full = (struct rlimit){0, old.rlim_max};
 	signal(SIGXFSZ, SIG_IGN);
 	assert_int_equal(setrlimit(RLIMIT_FSIZE, &full), 0);
-	const enum status status = blame_open(dir, &none, &err);
+	const enum status status = crash_note_open(dir, &none, &err);
 	assert_int_equal(setrlimit(RLIMIT_FSIZE, &old), 0);
 	assert_int_equal(status, ST_INVALID);
 	assert_non_null(strstr(err.text, strerror(EFBIG)));
@@ -255,13 +255,13 @@ static void without_room_it_says_so_and_leaves_no_file(void **state)
 static void the_folder_is_made_if_it_is_missing(void **state)
 {
 	struct world *w = *state;
-	struct blame *b;
+	struct crash_note *b;
 	char dir[128];
 	struct err err;
 
 	snprintf(dir, sizeof(dir), "%s/new", w->dir);
-	assert_int_equal(blame_open(dir, &b, &err), ST_OK);
-	blame_close(b);
+	assert_int_equal(crash_note_open(dir, &b, &err), ST_OK);
+	crash_note_close(b);
 	assert_int_equal(rmdir(dir), 0);
 }
 
@@ -276,15 +276,15 @@ static void shell(const struct world *w, const char *script)
 /* Runs @script on a private directory a/state, and then opens that. @why NULL: it is accepted. */
 static void opens_after(const struct world *w, const char *script, const char *why)
 {
-	struct blame *b = NULL;
+	struct crash_note *b = NULL;
 	struct err err = {""};
 	char dir[128];
 
 	snprintf(dir, sizeof(dir), "%s/a/state", w->dir);
 	shell(w, "mkdir -p a/state");
 	shell(w, script);
-	const enum status status = blame_open(dir, &b, &err);
-	blame_close(b);
+	const enum status status = crash_note_open(dir, &b, &err);
+	crash_note_close(b);
 	shell(w, "rm -rf a");
 	if (why ? status != ST_INVALID || !strstr(err.text, why) : status != ST_OK)
 		fail_msg("after `%s`: \"%s\"", script, err.text);
@@ -326,12 +326,12 @@ static void what_is_planted_later_is_ignored(void **state)
 	live_and_die(w, die_stepping);
 	collect(w);
 	setenv("NOTE", w->incident, 1);
-	shell(w, "mv $NOTE x; ln -s x blame.1.1; cp x y; ln y blame.1.2; mkfifo blame.1.3; "
-		 "install -m 666 x blame.1.4; cat x x >blame.1.5; mkdir blame.1.6");
+	shell(w, "mv $NOTE x; ln -s x crash.1.1; cp x y; ln y crash.1.2; mkfifo crash.1.3; "
+		 "install -m 666 x crash.1.4; cat x x >crash.1.5; mkdir crash.1.6");
 	alarm(30); /* a fifo must not block */
 	collect(w);
 	alarm(0);
-	shell(w, "rm -r x y blame.1.?");
+	shell(w, "rm -r x y crash.1.?");
 	assert_string_equal(w->told, "");
 }
 

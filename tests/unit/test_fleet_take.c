@@ -1,4 +1,4 @@
-/* tests/unit/test_fleet_take.c - what a worker reads back from a real PostgreSQL: orphans, lost rows, crashes, marks. */
+/* tests/unit/test_fleet_take.c - what a worker reads back from a real PostgreSQL: orphans, lost rows, crashes, offsets. */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stdio.h>
@@ -12,7 +12,7 @@
 #include "fleet_world.h"
 #include "relay.h"
 
-/* ---- crashes, marks, drain ---- */
+/* ---- crashes, offsets, drain ---- */
 
 static bool crashes_are(struct world *w)
 {
@@ -59,22 +59,22 @@ static void test_crashes_of_a_job_come_with_it(void **state)
 	assert_int_equal(w->worker[0].n_step, 0);
 }
 
-static bool mark_is(struct world *w)
+static bool offset_is(struct world *w)
 {
-	return fleet_mark(w->worker[0].fleet, "c", STR_OF("jobs"), 2) == w->n;
+	return fleet_offset(w->worker[0].fleet, "c", STR_OF("jobs"), 2) == w->n;
 }
 
-static void test_marks_are_read_with_each_heartbeat(void **state)
+static void test_offsets_are_read_with_each_heartbeat(void **state)
 {
 	struct world *w = *state;
-	database_run("insert into draftmill.intake_mark values ('c', 'jobs', 2, 17)");
+	database_run("insert into draftmill.intake_offset values ('c', 'jobs', 2, 17)");
 	start(w, 1);
-	assert_int_equal(fleet_mark(w->worker[0].fleet, "c", STR_OF("jobs"), 2), 17);
-	assert_int_equal(fleet_mark(w->worker[0].fleet, "c", STR_OF("jobs"), 1), -1);
-	assert_int_equal(fleet_mark(w->worker[0].fleet, "d", STR_OF("jobs"), 2), -1);
-	database_run("update draftmill.intake_mark set next_offset = 18");
+	assert_int_equal(fleet_offset(w->worker[0].fleet, "c", STR_OF("jobs"), 2), 17);
+	assert_int_equal(fleet_offset(w->worker[0].fleet, "c", STR_OF("jobs"), 1), -1);
+	assert_int_equal(fleet_offset(w->worker[0].fleet, "d", STR_OF("jobs"), 2), -1);
+	database_run("update draftmill.intake_offset set next_offset = 18");
 	w->n = 18;
-	assert_true(happens(w, mark_is, SOON_MS));
+	assert_true(happens(w, offset_is, SOON_MS));
 }
 
 static void on_drained(void *owner, bool drained, int64_t n_left)
@@ -106,10 +106,10 @@ static void test_drained_is_marked_to_the_ends_and_nothing_left_below(void **sta
 	struct world *w = *state;
 	start(w, 1);
 	assert_false(drained(w));
-	database_run("insert into draftmill.intake_mark values ('c', 'jobs', 0, 9)");
+	database_run("insert into draftmill.intake_offset values ('c', 'jobs', 0, 9)");
 	assert_false(drained(w));
 	assert_int_equal(w->worker[0].n_left, 0);
-	database_run("update draftmill.intake_mark set next_offset = 10");
+	database_run("update draftmill.intake_offset set next_offset = 10");
 	assert_true(drained(w));
 	plain_job(0, 10); /* came after */
 	assert_true(drained(w));
@@ -406,7 +406,7 @@ int main(void)
 	const struct CMUnitTest tests[] = {
 		FLEET_TEST(test_a_crash_counts_once),
 		FLEET_TEST(test_crashes_of_a_job_come_with_it),
-		FLEET_TEST(test_marks_are_read_with_each_heartbeat),
+		FLEET_TEST(test_offsets_are_read_with_each_heartbeat),
 		FLEET_TEST(test_drained_is_marked_to_the_ends_and_nothing_left_below),
 		FLEET_TEST(test_an_orphan_job_comes_whole),
 		FLEET_TEST(test_an_orphan_event_comes_with_its_payload),

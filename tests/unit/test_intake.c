@@ -35,7 +35,7 @@ static bool may_act(void *owner)
 	return false; /* so no call is ever sent */
 }
 
-static void in_hand(void *owner, const struct record *m, int64_t job_no)
+static void processing(void *owner, const struct record *m, int64_t job_no)
 {
 }
 
@@ -66,19 +66,19 @@ static void fenced(void *owner, const char *why)
 	fail();
 }
 
-static void marked(void *owner, struct str topic, int32_t partition, int64_t next_offset)
+static void offset_stored(void *owner, struct str topic, int32_t partition, int64_t next_offset)
 {
 }
 
 static const struct run_hooks hooks = {
 	.number = number,
 	.may_act = may_act,
-	.in_hand = in_hand,
+	.processing = processing,
 	.settled = settled,
 	.ended = ended,
 	.dead = dead,
 };
-static const struct trail_events trail_events = {.fenced = fenced, .marked = marked};
+static const struct trail_events trail_events = {.fenced = fenced, .offset_stored = offset_stored};
 
 static int setup(void **state)
 {

@@ -1,4 +1,4 @@
-/* tests/unit/test_marks.c - a mark passes only what is settled. */
+/* tests/unit/test_offsets.c - a mark passes only what is settled. */
 #include "work/offsets.h"
 
 #include <setjmp.h>
@@ -9,7 +9,7 @@
 #include <cmocka.h>
 
 struct world {
-	struct marks *marks;
+	struct offsets *offsets;
 	char told[256]; /* "TOPIC/PARTITION:OFFSET " for each mark raised */
 };
 
@@ -28,7 +28,7 @@ static int setup(void **state)
 {
 	struct world *w = calloc(1, sizeof(*w));
 
-	w->marks = marks_new(on_raised, w);
+	w->offsets = offsets_new(on_raised, w);
 	*state = w;
 	return 0;
 }
@@ -37,7 +37,7 @@ static int teardown(void **state)
 {
 	struct world *w = *state;
 
-	marks_free(w->marks);
+	offsets_free(w->offsets);
 	free(w);
 	return 0;
 }
@@ -45,12 +45,12 @@ static int teardown(void **state)
 static void begin(struct world *w, int64_t first, int64_t last)
 {
 	for (int64_t offset = first; offset <= last; offset++)
-		marks_begin(w->marks, jobs, 0, offset);
+		offsets_begin(w->offsets, jobs, 0, offset);
 }
 
 static void settle(struct world *w, int64_t offset)
 {
-	marks_settle(w->marks, jobs, 0, offset);
+	offsets_settle(w->offsets, jobs, 0, offset);
 }
 
 static void in_order_each_settled_record_raises_it(void **state)
@@ -83,11 +83,11 @@ static void offsets_without_a_record_are_passed_with_what_is_before_them(void **
 	struct world *w = *state;
 
 	begin(w, 5, 5);
-	marks_pass(w->marks, jobs, 0, 9);
+	offsets_pass(w->offsets, jobs, 0, 9);
 	assert_string_equal(w->told, "");
 	settle(w, 5);
 	assert_string_equal(w->told, "jobs/0:9 ");
-	marks_pass(w->marks, jobs, 0, 9);
+	offsets_pass(w->offsets, jobs, 0, 9);
 	assert_string_equal(w->told, "jobs/0:9 ");
 }
 
@@ -97,13 +97,13 @@ static void the_end_of_a_topic_made_anew_is_lower(void **state)
 
 	begin(w, 5, 8);
 	settle(w, 5);
-	marks_pass(w->marks, jobs, 0, 8);
+	offsets_pass(w->offsets, jobs, 0, 8);
 	assert_string_equal(w->told, "jobs/0:6 jobs/0:6 "); /* 6 and 7 are open still */
 	settle(w, 6);
 	settle(w, 8); /* of the old one */
 	settle(w, 7);
 	assert_string_equal(w->told, "jobs/0:6 jobs/0:6 jobs/0:7 jobs/0:8 ");
-	marks_pass(w->marks, jobs, 0, 0);
+	offsets_pass(w->offsets, jobs, 0, 0);
 	assert_string_equal(w->told, "jobs/0:6 jobs/0:6 jobs/0:7 jobs/0:8 jobs/0:0 ");
 }
 
@@ -111,11 +111,11 @@ static void each_is_told_again_as_it_was(void **state)
 {
 	struct world *w = *state;
 
-	marks_begin(w->marks, urgent, 2, 4); /* where it begins is told with them */
+	offsets_begin(w->offsets, urgent, 2, 4); /* where it begins is told with them */
 	begin(w, 0, 1);
 	settle(w, 0);
 	w->told[0] = '\0';
-	marks_tell_again(w->marks);
+	offsets_tell_again(w->offsets);
 	assert_string_equal(w->told, "jobs/0:1 urgent/2:4 ");
 }
 
@@ -134,7 +134,7 @@ static void an_empty_partition_has_its_end_as_mark(void **state)
 {
 	struct world *w = *state;
 
-	marks_pass(w->marks, jobs, 0, 0);
+	offsets_pass(w->offsets, jobs, 0, 0);
 	assert_string_equal(w->told, "jobs/0:0 ");
 }
 
@@ -142,11 +142,11 @@ static void partitions_and_topics_are_apart(void **state)
 {
 	struct world *w = *state;
 
-	marks_begin(w->marks, jobs, 0, 1);
-	marks_begin(w->marks, jobs, 1, 1);
-	marks_begin(w->marks, urgent, 0, 1);
-	marks_settle(w->marks, jobs, 1, 1);
-	marks_settle(w->marks, urgent, 0, 1);
+	offsets_begin(w->offsets, jobs, 0, 1);
+	offsets_begin(w->offsets, jobs, 1, 1);
+	offsets_begin(w->offsets, urgent, 0, 1);
+	offsets_settle(w->offsets, jobs, 1, 1);
+	offsets_settle(w->offsets, urgent, 0, 1);
 	assert_string_equal(w->told, "jobs/1:2 urgent/0:2 ");
 }
 
@@ -168,12 +168,12 @@ static void a_partition_that_went_away_raises_nothing(void **state)
 	struct world *w = *state;
 
 	begin(w, 0, 1);
-	marks_begin(w->marks, jobs, 1, 0);
-	marks_drop(w->marks, jobs, 0);
-	marks_drop(w->marks, jobs, 7);
+	offsets_begin(w->offsets, jobs, 1, 0);
+	offsets_drop(w->offsets, jobs, 0);
+	offsets_drop(w->offsets, jobs, 7);
 	settle(w, 0);
 	assert_string_equal(w->told, "");
-	marks_settle(w->marks, jobs, 1, 0);
+	offsets_settle(w->offsets, jobs, 1, 0);
 	assert_string_equal(w->told, "jobs/1:1 ");
 }
 

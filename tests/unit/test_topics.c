@@ -10,15 +10,15 @@
 static const char *const job_topic[] = {"t.urgent", "t.jobs"};
 static const struct kafka_option login = {"sasl.username", "mill"};
 
-static struct settings with(struct arena *a)
+static struct topics with(struct arena *a)
 {
-	return (struct settings){.arena = a,
-				 .kafka_brokers = "b:1",
-				 .kafka_group = "g",
-				 .kafka_topic_prefix = "t.",
-				 .job_topic = job_topic,
-				 .n_job_topic = 2,
-				 .kafka_option = &login};
+	return (struct topics){.arena = a,
+			       .brokers = "b:1",
+			       .group = "g",
+			       .prefix = "t.",
+			       .job_topic = job_topic,
+			       .n_job_topic = 2,
+			       .option = &login};
 }
 
 static void each_topic_is_needed_with_one_right(void **state)
@@ -32,7 +32,7 @@ static void each_topic_is_needed_with_one_right(void **state)
 		{"t.jobs.dlq", "Write", 1, 30}, {"t.decisions", "Read", 1, 30},
 	};
 	struct arena *a = arena_new();
-	struct settings s = with(a);
+	struct topics s = with(a);
 	int n;
 	const struct topic_need *need = topics_needed(&s, &n);
 
@@ -49,20 +49,20 @@ static void each_topic_is_needed_with_one_right(void **state)
 static void what_lacks_comes_with_its_command(void **state)
 {
 	struct arena *a = arena_new();
-	struct settings s = with(a);
+	struct topics s = with(a);
 	struct err err = {""};
 	int n;
 	const struct topic_need *need = topics_needed(&s, &n);
 
-	assert_false(topic_fault(&s, need, TOPIC_THERE, &err));
-	assert_true(topic_fault(&s, need, TOPIC_MISSING, &err));
+	assert_false(topics_fault(&s, need, TOPIC_THERE, &err));
+	assert_true(topics_fault(&s, need, TOPIC_MISSING, &err));
 	assert_string_equal(err.text,
 			    "topic t.urgent is not there; run `draftmill topics --create`");
-	assert_true(topic_fault(&s, &need[2], TOPIC_DENIED, &err));
+	assert_true(topics_fault(&s, &need[2], TOPIC_DENIED, &err));
 	assert_non_null(strstr(
 		err.text, "`kafka-acls --bootstrap-server b:1 --add --allow-principal User:NAME "
 			  "--operation Write --topic t.results`"));
-	s.n_kafka_option = 1;
+	s.n_option = 1;
 	topics_group_fault(&s, &err);
 	assert_non_null(strstr(err.text, "User:mill --operation Read --group g`"));
 	arena_free(a);

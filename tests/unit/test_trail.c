@@ -134,9 +134,9 @@ static void test_a_job_goes_from_intake_to_sent(void **state)
 	trail_sent(w.trail, &sent);
 	kind[0] = 'x'; /* it was copied */
 	assert_false(trail_is_idle(w.trail));
-	trail_mark(w.trail, "c", STR_OF("jobs"), 3, 50);
+	trail_offset(w.trail, "c", STR_OF("jobs"), 3, 50);
 	run(&w, 0); /* stops at the mark's event */
-	assert_int_equal(w.marked, 50);
+	assert_int_equal(w.stored_offset, 50);
 	assert_int_equal(count("outbox_sent", &w), 1);
 	assert_int_equal(count_todo(&w, "outcome"), 0);
 	assert_int_equal(count_todo(&w, "opened"), 1);
@@ -166,23 +166,23 @@ static void test_of_two_marks_the_database_keeps_the_higher(void **state)
 {
 	struct world w;
 	open_world(&w, database_conninfo_worker());
-	database_run("insert into draftmill.intake_mark values ('m', 'jobs', 3, 100)");
-	trail_mark(w.trail, "m", STR_OF("jobs"), 3, 90); /* another worker was further */
+	database_run("insert into draftmill.intake_offset values ('m', 'jobs', 3, 100)");
+	trail_offset(w.trail, "m", STR_OF("jobs"), 3, 90); /* another worker was further */
 	run(&w, 0);
-	assert_int_equal(database_int("select next_offset from draftmill.intake_mark"
+	assert_int_equal(database_int("select next_offset from draftmill.intake_offset"
 				      " where cluster = 'm'"),
 			 100);
-	trail_mark(w.trail, "m", STR_OF("jobs"), 3, 110);
-	trail_mark(w.trail, "m", STR_OF("jobs"), 3, 120);
+	trail_offset(w.trail, "m", STR_OF("jobs"), 3, 110);
+	trail_offset(w.trail, "m", STR_OF("jobs"), 3, 120);
 	run(&w, 0);
-	assert_int_equal(w.marked, 120);
-	assert_int_equal(database_int("select next_offset from draftmill.intake_mark"
+	assert_int_equal(w.stored_offset, 120);
+	assert_int_equal(database_int("select next_offset from draftmill.intake_offset"
 				      " where cluster = 'm'"),
 			 120);
-	database_run("update draftmill.intake_mark set next_offset = 0 where cluster = 'm'");
-	trail_mark(w.trail, "m", STR_OF("jobs"), 3, 120); /* the same is told again */
+	database_run("update draftmill.intake_offset set next_offset = 0 where cluster = 'm'");
+	trail_offset(w.trail, "m", STR_OF("jobs"), 3, 120); /* the same is told again */
 	run(&w, 0);
-	assert_int_equal(database_int("select next_offset from draftmill.intake_mark"
+	assert_int_equal(database_int("select next_offset from draftmill.intake_offset"
 				      " where cluster = 'm'"),
 			 120);
 	close_world(&w);
@@ -290,9 +290,9 @@ static void test_without_a_conninfo_all_is_acknowledged_and_nothing_kept(void **
 	for (int i = 0; i < 3; i++)
 		assert_int_equal(w.stored[i], STORED);
 	trail_sent(w.trail, &(struct sent_row){.job_no = 1, .kind = STR_OF("outcome")});
-	trail_mark(w.trail, "c", STR_OF("jobs"), 3, 5);
+	trail_offset(w.trail, "c", STR_OF("jobs"), 3, 5);
 	run(&w, 0);
-	assert_int_equal(w.marked, 5);
+	assert_int_equal(w.stored_offset, 5);
 	assert_true(trail_is_idle(w.trail));
 	assert_int_equal(count("job", &w), 0);
 	close_world(&w);

@@ -23,7 +23,7 @@ static void test_a_row_at_fault_is_refused_alone(void **state)
 	job[3].first.step.lost = 70000;		      /* no smallint */
 	for (int i = 0; i < 5; i++)
 		trail_intake(w.trail, &job[i].intake, stored, &slot[i]);
-	trail_mark(w.trail, "c", STR_OF("jobs"), 3, 900);
+	trail_offset(w.trail, "c", STR_OF("jobs"), 3, 900);
 	run(&w, 5);
 	for (int i = 0; i < 5; i++)
 		assert_int_equal(w.stored[i], i % 2 ? STORED_REFUSED : STORED);
@@ -32,7 +32,7 @@ static void test_a_row_at_fault_is_refused_alone(void **state)
 	assert_int_equal(count("job", &w), 3);
 	assert_int_equal(count("todo", &w), 3);
 	run(&w, 0); /* the mark was not lost */
-	assert_int_equal(w.marked, 900);
+	assert_int_equal(w.stored_offset, 900);
 	close_world(&w);
 }
 

@@ -29,16 +29,16 @@ static void fenced(void *owner, const char *why)
 	reactor_stop(w->reactor);
 }
 
-static void marked(void *owner, struct str topic, int32_t partition, int64_t next_offset)
+static void offset_stored(void *owner, struct str topic, int32_t partition, int64_t next_offset)
 {
 	struct world *w = owner;
 	assert_true(str_is(topic, "jobs"));
 	assert_int_equal(partition, 3);
-	w->marked = next_offset;
+	w->stored_offset = next_offset;
 	reactor_stop(w->reactor);
 }
 
-const struct trail_events world_events = {.fenced = fenced, .marked = marked};
+const struct trail_events world_events = {.fenced = fenced, .offset_stored = offset_stored};
 
 static void too_long(void *owner)
 {
@@ -54,7 +54,7 @@ int64_t new_worker(void)
 
 void open_world(struct world *w, const char *conninfo)
 {
-	*w = (struct world){.reactor = reactor_new(), .marked = -1};
+	*w = (struct world){.reactor = reactor_new(), .stored_offset = -1};
 	w->limit = timer_new(w->reactor, too_long, w);
 	w->base = database_int("select draftmill.draw_block()");
 	w->worker_id = new_worker();

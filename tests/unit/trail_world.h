@@ -20,7 +20,7 @@ struct world {
 	struct stored_why why[WRITES];
 	char sqlstate[WRITES][6];
 	bool fenced;
-	int64_t marked;
+	int64_t stored_offset;
 };
 
 struct slot { /* owner of the i-th write */

@@ -56,7 +56,7 @@ struct orphan_event {
 };
 
 struct fleet_events {
-	/* Registered, numbers drawn, marks and crashes read: work may begin. Once. */
+	/* Registered, numbers drawn, offsets and crashes read: work may begin. Once. */
 	void (*ready)(void *owner, int64_t worker_id);
 	/* Marked dead, or the server is on another timeline. Once; the connection is not used any more. */
 	void (*fenced)(void *owner, const char *why);
@@ -125,8 +125,9 @@ void fleet_note_end(struct fleet *, int64_t job_no);
 /* The parked jobs of the whole fleet, as counted within the last seconds. */
 int64_t fleet_n_parked(const struct fleet *);
 
-/* The mark of a partition as last read from the database, -1: none. Read at ready and every heartbeat. */
-int64_t fleet_mark(const struct fleet *, const char *cluster, struct str topic, int32_t partition);
+/* The intake offset of a partition as last read from the database, -1: none. Read at ready and every heartbeat. */
+int64_t fleet_offset(const struct fleet *, const char *cluster, struct str topic,
+		     int32_t partition);
 /* How often the message was in hand at a crash; as of the last heartbeat. */
 int fleet_n_crashes(const struct fleet *, struct str topic, int32_t partition, int64_t offset);
 /* Counts one; @done runs when it is committed, or was already (the same @incident, a unique text, counts once). */

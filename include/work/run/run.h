@@ -29,7 +29,7 @@ enum { CRASHES_MAX = 3 }; /* crashes with a message or job in hand that make it 
 
 enum settled { SETTLED_JOB, SETTLED_DUPLICATE, SETTLED_DEAD, SETTLED_DECISION, N_SETTLED };
 
-struct room {		 /* for new jobs; either number may be negative */
+struct capacity {	 /* for new jobs; either number may be negative */
 	int64_t n_free;	 /* places that no job holds and no orphan waits for */
 	int64_t n_spare; /* what is left of spare_places() */
 };
@@ -42,13 +42,13 @@ static inline int64_t spare_places(const struct settings *s)
 
 struct run_hooks {
 	/* NULL: there is always room. */
-	struct room (*room)(void *owner);
+	struct capacity (*capacity)(void *owner);
 	/* Of a new job or dead letter; > 0. */
 	int64_t (*number)(void *owner);
 	/* False: nothing may be sent now (lease, database); the job asks again twice a second. */
 	bool (*may_act)(void *owner);
 	/* What is in hand, for blame after a crash: a message until its row is stored, else a job; NULL and 0: nothing. */
-	void (*in_hand)(void *owner, const struct record *, int64_t job_no);
+	void (*processing)(void *owner, const struct record *, int64_t job_no);
 	/* The message's row is committed. */
 	void (*settled)(void *owner, const struct record *, enum settled);
 	/* The job has ended and its last rows are committed. Borrowed. */

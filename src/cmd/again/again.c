@@ -21,8 +21,8 @@ enum { JOBS_AT_ONCE = 500 };
 static const char state_sql[] = "select state, pg_sleep_until(changed_at + '2 seconds')"
 				" from draftmill.batch where batch = $1";
 static const char has_jobs_sql[] = "select from draftmill.job where batch = $1 limit 1";
-static const char marks_sql[] =
-	"select topic, part, next_offset from draftmill.intake_mark where cluster = $1";
+static const char offsets_sql[] =
+	"select topic, part, next_offset from draftmill.intake_offset where cluster = $1";
 
 /* $1 batch, $2 stop reason or null. A round that a person has asked for is left alone. */
 static const char find_sql[] =
@@ -76,14 +76,14 @@ static void put_number(struct buf *list, struct str number)
 
 /* ---- waiting for intake ---- */
 
-static int64_t n_unread(const struct partition_end *end, const struct pg_rows *marks)
+static int64_t n_unread(const struct partition_end *end, const struct pg_rows *offsets)
 {
 	int64_t next = end->low;
 
-	for (int i = 0; i < pg_n(marks); i++)
-		if (str_eq(pg_text(marks, i, 0), end->topic) &&
-		    pg_int(marks, i, 1) == end->partition && pg_int(marks, i, 2) > next)
-			next = pg_int(marks, i, 2);
+	for (int i = 0; i < pg_n(offsets); i++)
+		if (str_eq(pg_text(offsets, i, 0), end->topic) &&
+		    pg_int(offsets, i, 1) == end->partition && pg_int(offsets, i, 2) > next)
+			next = pg_int(offsets, i, 2);
 	return end->end > next ? end->end - next : 0;
 }
 
@@ -93,7 +93,7 @@ static enum status await_intake(struct again *g, struct err *err)
 	const struct settings *s = g->c->settings;
 	int64_t n_before = INT64_MAX, moved_mono_ms = 0;
 	struct partition_end *end;
-	struct pg_rows *marks;
+	struct pg_rows *offsets;
 	const char *cluster;
 	int n_end;
 
@@ -104,11 +104,11 @@ static enum status await_intake(struct again *g, struct err *err)
 	for (bool has_told = false;; has_told = true) {
 		int64_t n = 0;
 
-		if (pg_query(g->c->pg, marks_sql, &cluster, 1, &marks, err) != ST_OK)
+		if (pg_query(g->c->pg, offsets_sql, &cluster, 1, &offsets, err) != ST_OK)
 			return ST_DOWN;
 		for (int i = 0; i < n_end; i++)
-			n += n_unread(&end[i], marks);
-		pg_rows_free(marks);
+			n += n_unread(&end[i], offsets);
+		pg_rows_free(offsets);
 		if (n == 0)
 			return ST_OK;
 		if (!has_told)

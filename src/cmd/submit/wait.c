@@ -28,7 +28,7 @@ static const char ended_sql[] =
 	"    where h.first_key = k.first_key and h.revision > 0 and h.revision > k.revision "
 	"      and round = 0 and encode(h.sha, 'hex') = content order by h.revision limit 1) end, "
 	"  stop_reason = 'cancelled' and w.\"offset\" >= coalesce((select next_offset "
-	"    from draftmill.intake_mark m "
+	"    from draftmill.intake_offset m "
 	"    where (m.cluster, m.topic, m.part) = (j.cluster, $5, w.part)), 0) "
 	"from w join k using (key) join o using (job_no) join j using (job_no) "
 	"where k.sha = w.content or stop_reason = 'cancelled' or k.sha is null " /* erased */

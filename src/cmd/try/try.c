@@ -256,7 +256,7 @@ static bool may_act(void *owner)
 	return true;
 }
 
-static void in_hand(void *owner, const struct record *m, int64_t job_no)
+static void processing(void *owner, const struct record *m, int64_t job_no)
 {
 }
 
@@ -279,14 +279,14 @@ static void fenced(void *owner, const char *why)
 	BUG("fenced without a database");
 }
 
-static void marked(void *owner, struct str topic, int32_t partition, int64_t next_offset)
+static void offset_stored(void *owner, struct str topic, int32_t partition, int64_t next_offset)
 {
 }
 
 static const struct run_hooks hooks = {
 	.number = number,
 	.may_act = may_act,
-	.in_hand = in_hand,
+	.processing = processing,
 	.settled = settled,
 	.ended = ended,
 	.dead = dead,
@@ -295,7 +295,7 @@ static const struct run_hooks hooks = {
 	.model_at_fault = model_at_fault,
 	.parked = parked,
 };
-static const struct trail_events trail_events = {.fenced = fenced, .marked = marked};
+static const struct trail_events trail_events = {.fenced = fenced, .offset_stored = offset_stored};
 
 /* One job, whole; returns the exit status. */
 static int try_job(const struct try_config *config, const struct job_line *job)

@@ -3,12 +3,12 @@
 
 /* ---- reading ---- */
 
-static void read_marks(struct ledger *l, const struct pg_rows *rows)
+static void read_offsets(struct ledger *l, const struct pg_rows *rows)
 {
-	l->n_mark = pg_n(rows);
-	l->mark = arena_array(l->arena, struct intake_mark, l->n_mark);
-	for (int i = 0; i < l->n_mark; i++)
-		l->mark[i] = (struct intake_mark){
+	l->n_offset = pg_n(rows);
+	l->offset = arena_array(l->arena, struct intake_offset, l->n_offset);
+	for (int i = 0; i < l->n_offset; i++)
+		l->offset[i] = (struct intake_offset){
 			.cluster = arena_str(l->arena, pg_text(rows, i, 0)),
 			.topic = arena_str(l->arena, pg_text(rows, i, 1)),
 			.partition = pg_int(rows, i, 2),
@@ -31,7 +31,7 @@ static void ledger_finish(struct fleet *f, struct op *op)
 {
 	ledger_release(&f->ledger);
 	f->ledger.arena = arena_new();
-	read_marks(&f->ledger, op->rows[0]);
+	read_offsets(&f->ledger, op->rows[0]);
 	read_crashes(&f->ledger, op->rows[1]);
 	f->reading_ledger = false;
 	fleet_get_ready(f);
@@ -42,8 +42,9 @@ static void ledger_finish(struct fleet *f, struct op *op)
 /* The crashes of jobs are counted when a job is taken over. */
 static const struct op_kind read_all = {
 	.name = "ledger",
-	.statement = {{"fleet_marks",
-		       "select cluster, topic, part, next_offset from draftmill.intake_mark", NULL},
+	.statement = {{"fleet_offsets",
+		       "select cluster, topic, part, next_offset from draftmill.intake_offset",
+		       NULL},
 		      {"fleet_n_crashes",
 		       "select what, count(*) from draftmill.crash where what like '%/%'"
 		       " group by what",
@@ -64,10 +65,11 @@ void ledger_release(struct ledger *l)
 	*l = (struct ledger){0};
 }
 
-int64_t fleet_mark(const struct fleet *f, const char *cluster, struct str topic, int32_t partition)
+int64_t fleet_offset(const struct fleet *f, const char *cluster, struct str topic,
+		     int32_t partition)
 {
-	for (int i = 0; i < f->ledger.n_mark; i++) {
-		const struct intake_mark *m = &f->ledger.mark[i];
+	for (int i = 0; i < f->ledger.n_offset; i++) {
+		const struct intake_offset *m = &f->ledger.offset[i];
 		if (m->partition == partition && str_eq(m->topic, topic) &&
 		    str_is(m->cluster, cluster))
 			return m->next_offset;
@@ -148,7 +150,7 @@ static const struct op_kind ask_drained = {
 		  " where job_no = any(array(select job_no from draftmill.todo))"
 		  " union all select cluster, topic, part, \"offset\" from draftmill.dead_letter"
 		  " where letter_no = any(array(select job_no from draftmill.todo)))"
-		  " select (select count(*) from e left join draftmill.intake_mark m"
+		  " select (select count(*) from e left join draftmill.intake_offset m"
 		  " on m.cluster = e.cluster and m.topic = e.topic and m.part = e.part"
 		  " where e.high > e.low and coalesce(m.next_offset, 0) < e.high),"
 		  " (select count(*) from message m join e using (cluster, topic, part)"

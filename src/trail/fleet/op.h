@@ -83,13 +83,13 @@ struct take { /* fleet_take.c: from the database into memory */
 	void *knows_owner;
 };
 
-struct ledger {		     /* fleet_ledger.c: marks and crashes as read once */
+struct ledger {		     /* fleet_ledger.c: offsets and crashes as read once */
 	struct arena *arena; /* NULL: never */
-	struct intake_mark {
+	struct intake_offset {
 		struct str cluster, topic;
 		int64_t partition, next_offset;
-	} * mark;
-	int n_mark;
+	} * offset;
+	int n_offset;
 	struct crash_count {
 		struct str what;
 		int64_t n;

@@ -167,15 +167,15 @@ static struct lane *lane_of(struct runs *rs, const struct job *job, struct str t
  * leaves some for the next. Half of them are kept for urgent topics. */
 static bool has_place_for(const struct runs *rs, const struct lane *lane)
 {
-	if (!rs->c.hooks->room)
+	if (!rs->c.hooks->capacity)
 		return true;
-	const struct room room = rs->c.hooks->room(rs->c.owner);
+	const struct capacity capacity = rs->c.hooks->capacity(rs->c.owner);
 	const struct settings *s = rs->c.settings;
 	const bool is_urgent = lane->party.rank < s->n_job_topic - 1;
-	const int64_t n_spare = room.n_spare - (is_urgent ? 0 : spare_places(s) / 2);
+	const int64_t n_spare = capacity.n_spare - (is_urgent ? 0 : spare_places(s) / 2);
 	const bool is_small = 2 * lane->n_placed < rs->lanes.n_placed;
 
-	return room.n_free > 0 || (is_small && lane->n_placed < n_spare);
+	return capacity.n_free > 0 || (is_small && lane->n_placed < n_spare);
 }
 
 void lane_join(struct run *r, struct str topic)

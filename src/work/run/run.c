@@ -170,12 +170,12 @@ void run_step(struct run *r)
 
 void run_take_up(const struct run *r)
 {
-	r->runs->c.hooks->in_hand(r->runs->c.owner, r->message, r->job_no);
+	r->runs->c.hooks->processing(r->runs->c.owner, r->message, r->job_no);
 }
 
 void run_put_down(const struct run *r)
 {
-	r->runs->c.hooks->in_hand(r->runs->c.owner, NULL, 0);
+	r->runs->c.hooks->processing(r->runs->c.owner, NULL, 0);
 }
 
 static void store(struct run *r)
