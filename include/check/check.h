@@ -69,8 +69,8 @@
 #define CHECK_CHECK_H
 
 #include "base/json.h"
+#include "check/brief.h"
 
-struct job;
 struct facts;
 struct check_type;
 
@@ -122,10 +122,10 @@ struct check_type {
 	const char *name;
 	int64_t byte_work; /* what it costs for each byte of the text before it is run */
 	/* Sets ok, detail, at, n. What is in @scratch, the detail too, is gone after check_run(), which copies it. */
-	void (*run)(struct arena *scratch, const void *args, const struct job *, struct checked *,
+	void (*run)(struct arena *scratch, const void *args, const struct brief *, struct checked *,
 		    struct check_result *out);
 	/* Writes the constraint as one sentence for a prompt, without a final line end; NULL: it is always the same.. */
-	void (*phrase)(const void *args, const struct job *, bool japanese, struct buf *out);
+	void (*phrase)(const void *args, const struct brief *, bool japanese, struct buf *out);
 	const char *says[2]; /* ..this one, in English and Japanese */
 
 	const struct check_arg *arg; /* its keys, see check_parts.h; NULL: none */
@@ -148,21 +148,21 @@ enum status check_read(struct arena *a, const struct json *spec, struct check *o
 enum status check_read_list(struct arena *a, const struct json *array, const struct check **out,
 			    int *n, struct err *err) MUST_CHECK;
 
-void check_run(struct arena *a, const struct check *, const struct job *, struct checked *,
+void check_run(struct arena *a, const struct check *, const struct brief *, struct checked *,
 	       struct check_result *out);
 
 bool check_is_hard(const struct check_result *);
 
 /* Tells a reader what is wrong with @text, in @a. It is the result's `for_reader`, or the type's
  * `fault` with the words at the places, or else the rule that is not met. */
-struct str check_sentence(struct arena *a, const struct check_result *, const struct job *,
+struct str check_sentence(struct arena *a, const struct check_result *, const struct brief *,
 			  struct str text, const struct span *place, int n_place, bool japanese);
 
 /* Its sentence for a prompt. */
-void check_phrase(const struct check *, const struct job *, bool japanese, struct buf *out);
+void check_phrase(const struct check *, const struct brief *, bool japanese, struct buf *out);
 
 /* A variable that must_include wants the value of and that the job gives none; absent: there is no such. */
-struct str check_lacks(const struct check *, const struct job *);
+struct str check_lacks(const struct check *, const struct brief *);
 
 /* What all checks of the text may do, and what is left of it. */
 int64_t check_work_max(const struct checked *);
@@ -175,8 +175,8 @@ void check_put(const struct check_result *, bool with_detail, struct json_out *)
 
 /* Finds the places of a `local` result within @part of @text, as bytes of @text. Returns their
  * number. It adds to *work, and stops at CHECK_WORK_MAX. */
-int check_places(const struct check_result *, const struct job *, struct str text, struct span part,
-		 int64_t *work, struct span place[CHECK_PLACES_MAX]);
+int check_places(const struct check_result *, const struct brief *, struct str text,
+		 struct span part, int64_t *work, struct span place[CHECK_PLACES_MAX]);
 
 /* The table of types, for documentation and for suggestions; NULL past the end. */
 const struct check_type *check_type_at(size_t i);

@@ -16,13 +16,6 @@ enum { JOB_VARIABLES_MAX = 200 }; /* that have a value */
 /* Of all its checks together: they are compiled while other jobs wait, for up to 5 ms */
 enum { JOB_SCHEMA_BYTES_MAX = 16 << 10 };
 
-struct variable {
-	struct str name, value;
-};
-struct source {
-	struct str id, text;
-};
-
 struct given_issue {
 	struct str snippet, suggestion; /* an empty snippet: it is about the whole draft */
 };
@@ -35,21 +28,10 @@ struct job {
 	struct str profile_name;
 	const uint8_t *profile_version; /* SHA_BYTES; NULL: the sender names none */
 	struct str profile_arm;		/* of that version; absent: it is no arm */
-	struct str task;		/* absent = the profile's prompt says it all */
-	enum language language;		/* of the prompts: LANG_JA for Japanese, else LANG_EN */
-	struct str language_code,
-		language_name;		 /* see check/text/locale.h; absent: the job names none */
-	const struct variable *variable; /* those that have a value */
-	int n_variable;
-	const struct variable
-		*null; /* variables, task or language that say nan, NULL or the like */
+	struct brief brief;
+	/* The variables, task or language that say nan, NULL or the like. */
+	const struct variable *null;
 	int n_null;
-	const struct str *constraint; /* the job's own, after the profile's */
-	int n_constraint;
-	const struct check *check; /* the job's own, after the profile's */
-	int n_check;
-	const struct source *sources;
-	int n_source;
 	const struct variable *draft; /* the parts of its own draft, see loop/given.h */
 	int n_draft_part;	      /* 0: the generator writes the draft */
 	const struct given_issue *issue;
@@ -84,12 +66,8 @@ enum dead_reason job_read_stored(struct arena *a, const struct job_row *,
  * profile names a variable that the job gives no value. */
 enum dead_reason job_bind(struct job *, const struct profile *, struct err *err) MUST_CHECK;
 
-/* The value of a variable; absent if there is none. A name in another case counts too, so that a
- * rule about "amount" cannot miss "Amount". */
-struct str job_variable(const struct job *, struct str name);
-
-/* Whether the text is to be in a language other than English and Japanese. */
-bool job_has_other_language(const struct job *);
+/* What the job and its profile state, for the checks (check/entity/facts.h). It lives in @a. */
+struct facts *job_facts(struct arena *a, const struct job *, const struct profile *);
 
 /* The key that makes a job unique: the first 128 bits of SHA-256 over "draftmill/job_key/1",
  * source, id, revision, and the round unless it is 0. */

@@ -17,7 +17,6 @@ enum mode { MODE_ONESHOT, MODE_CRITIC_REFINER, MODE_REFLECT, N_MODES };
 /* The first are a model's; a tool's run is a call, too. */
 enum role { ROLE_GENERATOR, ROLE_CRITIC, ROLE_REFINER, N_ROLES, ROLE_TOOL = N_ROLES, ROLE_NONE };
 enum stakes { STAKES_LOW, STAKES_NORMAL, STAKES_HIGH, N_STAKES };
-enum language { LANG_EN, LANG_JA, N_LANGUAGES };
 enum sampling { SAMPLING_SEND, SAMPLING_OMIT, SAMPLING_REJECT }; /* of temperature */
 enum tier { TIER_STANDARD, TIER_FLEX };
 enum schema_mode {

@@ -205,7 +205,7 @@ static bool fails_anyway(const struct check_type *type, struct str text)
 	return strchr(type->name, ':') && text_trim(text).n == 0;
 }
 
-void check_run(struct arena *a, const struct check *check, const struct job *job,
+void check_run(struct arena *a, const struct check *check, const struct brief *brief,
 	       struct checked *checked, struct check_result *out)
 {
 	struct arena *scratch = arena_new();
@@ -214,7 +214,7 @@ void check_run(struct arena *a, const struct check *check, const struct job *job
 	if (fails_anyway(check->type, checked->text))
 		check_fail(out, "the text is empty");
 	else if (check_afford(checked, check->type->byte_work * (int64_t)checked->text.n, out))
-		check->type->run(scratch, check->args, job, checked, out);
+		check->type->run(scratch, check->args, brief, checked, out);
 	if (out->detail.n > CHECK_DETAIL_BYTES_MAX)
 		out->detail = arena_printf(
 			a, "%.*s...", STR_ARG(str_cut(out->detail, CHECK_DETAIL_BYTES_MAX - 3)));
@@ -228,10 +228,11 @@ void check_run(struct arena *a, const struct check *check, const struct job *job
 	arena_free(scratch);
 }
 
-void check_phrase(const struct check *check, const struct job *job, bool japanese, struct buf *out)
+void check_phrase(const struct check *check, const struct brief *brief, bool japanese,
+		  struct buf *out)
 {
 	if (check->type->phrase)
-		check->type->phrase(check->args, job, japanese, out);
+		check->type->phrase(check->args, brief, japanese, out);
 	else
 		buf_puts(out, check->type->says[japanese]);
 }
@@ -241,7 +242,7 @@ bool check_is_hard(const struct check_result *r)
 	return r->check->hard && !r->unsure;
 }
 
-struct str check_sentence(struct arena *a, const struct check_result *r, const struct job *job,
+struct str check_sentence(struct arena *a, const struct check_result *r, const struct brief *brief,
 			  struct str text, const struct span *place, int n_place, bool japanese)
 {
 	struct buf out = BUF(CHECK_DETAIL_BYTES_MAX * CHECK_PLACES_MAX);
@@ -256,12 +257,12 @@ struct str check_sentence(struct arena *a, const struct check_result *r, const s
 	} else {
 		buf_puts(&out,
 			 japanese ? "次の条件を満たしていません。" : "This rule is not met. ");
-		check_phrase(r->check, job, japanese, &out);
+		check_phrase(r->check, brief, japanese, &out);
 	}
 	return arena_take(a, &out);
 }
 
-int check_places(const struct check_result *red, const struct job *job, struct str text,
+int check_places(const struct check_result *red, const struct brief *brief, struct str text,
 		 struct span part, int64_t *work, struct span place[CHECK_PLACES_MAX])
 {
 	int n = 0;
@@ -283,7 +284,7 @@ int check_places(const struct check_result *red, const struct job *job, struct s
 
 		if (!check_afford(&rest, FOLD_WORK * (int64_t)rest.text.n, &r))
 			break;
-		check_run(scratch, red->check, job, &rest, &r);
+		check_run(scratch, red->check, brief, &rest, &r);
 		*work = rest.work;
 		if (r.ok || r.at < 0 || r.n == 0)
 			break;

@@ -320,10 +320,10 @@ void add_span(struct arena *scratch, struct checked *checked, size_t at, size_t 
 		add_place(scratch, out, (struct span){found.at, found.n});
 }
 
-struct facts *check_facts(struct checked *checked, const struct job *job)
+struct facts *check_facts(struct checked *checked, const struct brief *brief)
 {
 	if (!checked->facts)
-		checked->facts = facts_new(checked->scratch, NULL, job);
+		checked->facts = facts_new(checked->scratch, brief, NULL);
 	return checked->facts;
 }
 

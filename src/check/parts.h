@@ -126,7 +126,7 @@ void set_place(struct check_result *, struct span);
 void add_place(struct arena *scratch, struct check_result *, struct span);
 
 /* The facts of the job, for all checks of the text. */
-struct facts *check_facts(struct checked *, const struct job *);
+struct facts *check_facts(struct checked *, const struct brief *);
 
 /* Adds the graphemes that set_span() would set, if it finds them. */
 void add_span(struct arena *scratch, struct checked *, size_t at, size_t n, struct check_result *);

@@ -128,17 +128,17 @@ void sheet_put_request(struct visit *v, const struct sheet *s)
 	json_put_bool(&v->data, "case", true);
 	visit_put(v, "job_no", s->job_no);
 	visit_put_form_id(v);
-	json_put_str(&v->data, "task", job->task);
+	json_put_str(&v->data, "task", job->brief.task);
 	json_put_str(&v->data, "text_lang",
-		     job->language_code.p ? job->language_code : str_c("en"));
-	json_put_bool(&v->data, "has_facts", job->n_variable > 0);
+		     job->brief.language_code.p ? job->brief.language_code : str_c("en"));
+	json_put_bool(&v->data, "has_facts", job->brief.n_variable > 0);
 	json_open(&v->data, "facts", '[');
-	for (int i = 0; i < job->n_variable; i++) {
-		const char *label = own_label(v, s, job->variable[i].name);
+	for (int i = 0; i < job->brief.n_variable; i++) {
+		const char *label = own_label(v, s, job->brief.variable[i].name);
 
 		json_open(&v->data, NULL, '{');
-		json_put_str(&v->data, "fact", label ? str_c(label) : job->variable[i].name);
-		json_put_str(&v->data, "is", job->variable[i].value);
+		json_put_str(&v->data, "fact", label ? str_c(label) : job->brief.variable[i].name);
+		json_put_str(&v->data, "is", job->brief.variable[i].value);
 		json_close(&v->data, '}');
 	}
 	json_close(&v->data, ']');

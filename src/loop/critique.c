@@ -88,7 +88,7 @@ static bool read_citation(const struct reading *r, const struct json *in, struct
 	if (json_kind(value) != JSON_STRING)
 		return unfit(r, in, "source", "a string or absent");
 	id = text_trim(json_str(value));
-	source = str_row(id, r->job->sources, r->job->n_source);
+	source = str_row(id, r->job->brief.sources, r->job->brief.n_source);
 	if (source)
 		out->source = source->id;
 	else if (id.n)

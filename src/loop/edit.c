@@ -49,7 +49,7 @@ static void flag_issue(const struct job *job, const struct draft *d, int i,
 		int n = 0;
 
 		if (looks_here && issue->red->local)
-			n = check_places(issue->red, job, d->text, part, &all->work, found);
+			n = check_places(issue->red, &job->brief, d->text, part, &all->work, found);
 		if (n == 0 && here.n > 0)
 			found[n++] = here;
 		for (int k = 0; k < n; k++) {

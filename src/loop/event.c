@@ -94,7 +94,7 @@ static void put_head(struct json_out *o, const struct ending *e, const char *kin
 	json_put_str(o, "stop_reason", end->stop_reason);
 	json_put_str(o, "why",
 		     stop_explain(e->history->arena, stop_read(end->stop_reason), end->cap,
-				  e->history->job->language == LANG_JA));
+				  e->history->job->brief.language == LANG_JA));
 }
 
 static void put_tail(struct json_out *o, const struct ending *e)
@@ -281,26 +281,26 @@ static void put_request(struct json_out *o, const struct ending *e)
 {
 	const struct job *job = e->history->job;
 
-	event_put_some(o, "task", job->task);
+	event_put_some(o, "task", job->brief.task);
 	json_open(o, "variables", '{');
-	for (int i = 0; i < job->n_variable; i++)
-		json_put_pair(o, job->variable[i].name, job->variable[i].value);
+	for (int i = 0; i < job->brief.n_variable; i++)
+		json_put_pair(o, job->brief.variable[i].name, job->brief.variable[i].value);
 	json_close(o, '}');
 	json_open(o, "constraints", '[');
 	for (int i = 0; i < e->history->profile->n_constraint; i++)
 		json_put_str(o, NULL, e->history->profile->constraint[i]);
-	for (int i = 0; i < job->n_constraint; i++)
-		json_put_str(o, NULL, job->constraint[i]);
+	for (int i = 0; i < job->brief.n_constraint; i++)
+		json_put_str(o, NULL, job->brief.constraint[i]);
 	json_close(o, ']');
 	if (job->n_issue)
 		put_given_issues(o, job);
-	if (!job->n_source)
+	if (!job->brief.n_source)
 		return;
 	json_open(o, "sources", '[');
-	for (int i = 0; i < job->n_source; i++) {
+	for (int i = 0; i < job->brief.n_source; i++) {
 		json_open(o, NULL, '{');
-		json_put_str(o, "id", job->sources[i].id);
-		json_put_str(o, "text", job->sources[i].text);
+		json_put_str(o, "id", job->brief.sources[i].id);
+		json_put_str(o, "text", job->brief.sources[i].text);
 		json_close(o, '}');
 	}
 	json_close(o, ']');

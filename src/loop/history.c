@@ -41,12 +41,12 @@ static void examine_part(struct arena *a, const struct check *c, const struct jo
 	const struct field *f = str_row(c->field, d->field, d->n_field);
 
 	if (!f) {
-		check_run(a, c, job, whole, out);
+		check_run(a, c, &job->brief, whole, out);
 		return;
 	}
 	part += f - d->field;
 	part->work = whole->work;
-	check_run(a, c, job, part, out);
+	check_run(a, c, &job->brief, part, out);
 	whole->work = part->work;
 	if (out->ok)
 		return;
@@ -63,16 +63,17 @@ void history_check_draft(const struct history *h, struct draft *d)
 	struct checked whole = {.scratch = arena_new(), .text = d->text}, part[FIELDS_MAX];
 	struct check_result *r;
 
-	whole.facts = h->facts ? h->facts : facts_new(whole.scratch, p, job);
+	whole.facts = h->facts ? h->facts : job_facts(whole.scratch, job, p);
 	whole.subject = subject_of(d->field, d->n_field);
 	for (int i = 0; i < d->n_field; i++)
 		part[i] = (struct checked){.scratch = whole.scratch,
 					   .facts = whole.facts,
 					   .text = field_text(&d->field[i], d->text)};
-	d->n_result = p->n_check + job->n_check;
+	d->n_result = p->n_check + job->brief.n_check;
 	d->result = r = arena_array(h->arena, struct check_result, d->n_result);
 	for (int i = 0; i < d->n_result; i++, r++) {
-		const struct check *c = i < p->n_check ? &p->check[i] : &job->check[i - p->n_check];
+		const struct check *c =
+			i < p->n_check ? &p->check[i] : &job->brief.check[i - p->n_check];
 		examine_part(h->arena, c, job, d, &whole, part, r);
 		d->n_failed += !r->ok;
 		d->n_hard_failed += !r->ok && check_is_hard(r);

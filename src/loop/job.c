@@ -3,6 +3,7 @@
  * submit and the worker both use it, so they refuse the same jobs.
  */
 #include "loop/job.h"
+#include "check/entity/facts.h"
 
 #include "base/os/clock.h"
 #include "base/suggest.h"
@@ -87,9 +88,9 @@ static enum dead_reason read_language(struct arena *a, struct str text, struct j
 			       "#/language: \"%.*s\" names no language for sure; write it like de, "
 			       "pt-BR or Korean. If this column is a fact, rename it",
 			       STR_ARG(text));
-	job->language_code = locale.code;
-	job->language_name = locale.name;
-	job->language = str_is(locale.code, "ja") ? LANG_JA : LANG_EN;
+	job->brief.language_code = locale.code;
+	job->brief.language_name = locale.name;
+	job->brief.language = str_is(locale.code, "ja") ? LANG_JA : LANG_EN;
 	return DEAD_NONE;
 }
 
@@ -103,19 +104,21 @@ static enum dead_reason read_values(struct arena *a, const struct json *body, st
 	struct variable *null = arena_array(a, struct variable, n + json_size(body));
 	struct str name;
 
-	job->variable = variable;
+	job->brief.variable = variable;
 	job->null = null;
 	for (size_t i = 0; i < n && json_member(object, i, &name, &json); i++) {
 		const struct str value = value_of(a, body, name, json, null, &job->n_null);
 
 		if (value.p)
-			variable[job->n_variable++] = (struct variable){arena_str(a, name), value};
+			variable[job->brief.n_variable++] =
+				(struct variable){arena_str(a, name), value};
 	}
-	if (job->n_variable > JOB_VARIABLES_MAX)
+	if (job->brief.n_variable > JOB_VARIABLES_MAX)
 		return ERR_SET(err, DEAD_out_of_range,
-			       "#/variables: %d have a value; send at most %d", job->n_variable,
-			       JOB_VARIABLES_MAX);
-	job->task = value_of(a, body, STR_OF("task"), json_get(body, "task"), null, &job->n_null);
+			       "#/variables: %d have a value; send at most %d",
+			       job->brief.n_variable, JOB_VARIABLES_MAX);
+	job->brief.task =
+		value_of(a, body, STR_OF("task"), json_get(body, "task"), null, &job->n_null);
 	json = json_get(body, "language");
 	name = value_of(a, body, STR_OF("language"), json, null, &job->n_null);
 	return read_language(a, name, job, err);
@@ -138,8 +141,8 @@ static enum dead_reason read_sources(struct arena *a, const struct json *array, 
 					"#/sources/%zu/id: that of source %zu too; give each its own",
 					i, k);
 	}
-	job->sources = source;
-	job->n_source = (int)n;
+	job->brief.sources = source;
+	job->brief.n_source = (int)n;
 	return DEAD_NONE;
 }
 
@@ -158,7 +161,7 @@ static enum dead_reason read_checks(struct arena *a, const struct json *array, s
 				       "put them into the profile",
 				       (int)i, JOB_SCHEMA_BYTES_MAX);
 	}
-	if (check_read_list(a, array, &job->check, &job->n_check, err) == ST_OK)
+	if (check_read_list(a, array, &job->brief.check, &job->brief.n_check, err) == ST_OK)
 		return DEAD_NONE;
 	err_at(err, "#/checks");
 	return DEAD_out_of_range;
@@ -264,7 +267,8 @@ static enum dead_reason read_body(struct arena *a, const struct message *m, stru
 		return out_of_range("replaces", "the number of a job", err);
 	job->revision = integer_of(m->body, "revision");
 	job->profile_name = text_of(a, m->body, "profile");
-	job->constraint = texts_of(a, json_get(m->body, "constraints"), &job->n_constraint);
+	job->brief.constraint =
+		texts_of(a, json_get(m->body, "constraints"), &job->brief.n_constraint);
 	read_limits(json_get(m->body, "limits"), &job->limits);
 	read_stakes(m->body, job);
 	read_labels(a, m->body, job);
@@ -357,8 +361,8 @@ static enum dead_reason explain_missing(const struct job *job, const struct chec
 	struct suggest near = {.wanted = name};
 	struct err hint = {""};
 
-	for (int i = 0; i < job->n_variable; i++)
-		suggest_offer(&near, job->variable[i].name);
+	for (int i = 0; i < job->brief.n_variable; i++)
+		suggest_offer(&near, job->brief.variable[i].name);
 	if (null)
 		(void)err_set(&hint, ST_INVALID,
 			      "; exports write \"%.*s\" for a missing value, so fill it in",
@@ -379,7 +383,7 @@ static enum dead_reason variable_missing(const struct job *job, const struct pro
 {
 	for (int i = 0; i < profile->n_check; i++) {
 		const struct check *c = &profile->check[i];
-		const struct str name = c->hard ? check_lacks(c, job) : str_c(NULL);
+		const struct str name = c->hard ? check_lacks(c, &job->brief) : str_c(NULL);
 		if (name.p)
 			return explain_missing(job, c, name, err);
 	}
@@ -391,13 +395,13 @@ enum dead_reason job_bind(struct job *job, const struct profile *profile, struct
 	struct limits *own = &job->limits;
 	const struct limits *allowed = &profile->limits;
 
-	for (int i = 0; i < job->n_check; i++)
-		if (str_row(job->check[i].name, profile->check, profile->n_check))
+	for (int i = 0; i < job->brief.n_check; i++)
+		if (str_row(job->brief.check[i].name, profile->check, profile->n_check))
 			return ERR_SET(err, DEAD_out_of_range, "#/checks/%d/name: is the profile's",
 				       i);
-	for (int i = 0; i < job->n_check; i++)
-		if (job->check[i].field.p &&
-		    !str_row(job->check[i].field, profile->field, profile->n_field))
+	for (int i = 0; i < job->brief.n_check; i++)
+		if (job->brief.check[i].field.p &&
+		    !str_row(job->brief.check[i].field, profile->field, profile->n_field))
 			return ERR_SET(err, DEAD_out_of_range,
 				       "#/checks/%d/field: the profile has no such field", i);
 	if (!bind_limit("iterations", &own->iterations, allowed->iterations, err) ||
@@ -410,23 +414,22 @@ enum dead_reason job_bind(struct job *job, const struct profile *profile, struct
 	return reason == DEAD_NONE ? given_bind(job, profile, err) : reason;
 }
 
-struct str job_variable(const struct job *job, struct str name)
+struct facts *job_facts(struct arena *a, const struct job *job, const struct profile *profile)
 {
-	const struct variable *v = str_row(name, job->variable, job->n_variable);
+	const int n_note = job->round > 0 ? job->n_issue : 0;
+	struct str *note = arena_array(a, struct str, n_note);
+	const struct more_facts more = {
+		.note = note,
+		.n_note = n_note,
+		.constraint = profile->constraint,
+		.n_constraint = profile->n_constraint,
+		.check = profile->check,
+		.n_check = profile->n_check,
+	};
 
-	for (int i = 0; !v && i < job->n_variable; i++) {
-		const struct str other = job->variable[i].name;
-
-		if (other.n == name.n && strncasecmp(other.p, name.p, name.n) == 0)
-			v = &job->variable[i];
-	}
-	return v ? v->value : (struct str){0};
-}
-
-bool job_has_other_language(const struct job *job)
-{
-	return job->language_code.p && job->language != LANG_JA &&
-	       !str_is(job->language_code, "en");
+	for (int i = 0; i < n_note; i++)
+		note[i] = job->issue[i].suggestion;
+	return facts_new(a, &job->brief, &more);
 }
 
 void job_key(const struct job *job, uint8_t out[UUID_BYTES])

@@ -481,7 +481,7 @@ struct loop *loop_new(struct arena *a, const struct job *job, const struct profi
 	struct loop *l = arena_alloc(a, sizeof(*l));
 
 	l->history = (struct history){
-		.arena = a, .job = job, .profile = profile, .facts = facts_new(a, profile, job)};
+		.arena = a, .job = job, .profile = profile, .facts = job_facts(a, job, profile)};
 	return l;
 }
 

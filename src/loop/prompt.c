@@ -61,7 +61,7 @@ static void put_fenced(struct rendering *r, struct str text)
 
 static void put_rubric(struct rendering *r)
 {
-	buf_str(r->out, str_trim(r->profile->rubric[r->job->language]));
+	buf_str(r->out, str_trim(r->profile->rubric[r->job->brief.language]));
 }
 
 static void put_categories(struct rendering *r)
@@ -92,19 +92,19 @@ static void put_severity_threshold(struct rendering *r)
 
 static void put_task(struct rendering *r)
 {
-	put_fenced(r, r->job->task);
+	put_fenced(r, r->job->brief.task);
 }
 
 static void put_variables(struct rendering *r)
 {
-	const struct variable *v = r->job->variable;
+	const struct variable *v = r->job->brief.variable;
 
-	if (r->job->n_variable == 0) {
+	if (r->job->brief.n_variable == 0) {
 		say_none(r);
 		return;
 	}
 	open_fence(r);
-	for (int i = 0; i < r->job->n_variable; i++) {
+	for (int i = 0; i < r->job->brief.n_variable; i++) {
 		buf_puts(r->out, i ? "\n" : "");
 		buf_str(r->out, v[i].name);
 		buf_puts(r->out, ": ");
@@ -131,7 +131,7 @@ static void put_check(struct rendering *r, const struct check *check)
 	begin_item(r);
 	buf_str(r->out, check->field);
 	buf_puts(r->out, check->field.p ? ": " : "");
-	check_phrase(check, r->job, r->japanese, r->out);
+	check_phrase(check, &r->job->brief, r->japanese, r->out);
 }
 
 static int count_checks_that_quote(const struct profile *p)
@@ -160,17 +160,19 @@ static void put_constraints(struct rendering *r)
 	const struct profile *p = r->profile;
 	const struct job *job = r->job;
 
-	if (job->n_constraint + job->n_check + job->n_issue + count_checks_that_quote(p) == 0) {
+	if (job->brief.n_constraint + job->brief.n_check + job->n_issue +
+		    count_checks_that_quote(p) ==
+	    0) {
 		say_none(r);
 		return;
 	}
 	open_fence(r);
-	put_texts(r, job->constraint, job->n_constraint);
+	put_texts(r, job->brief.constraint, job->brief.n_constraint);
 	for (int i = 0; i < p->n_check; i++)
 		if (p->check[i].type->quotes_job)
 			put_check(r, &p->check[i]);
-	for (int i = 0; i < job->n_check; i++)
-		put_check(r, &job->check[i]);
+	for (int i = 0; i < job->brief.n_check; i++)
+		put_check(r, &job->brief.check[i]);
 	for (int i = 0; i < job->n_issue; i++)
 		put_given_issue(r, &job->issue[i]);
 	close_fence(r);
@@ -178,15 +180,15 @@ static void put_constraints(struct rendering *r)
 
 static void put_sources(struct rendering *r)
 {
-	if (r->job->n_source == 0)
+	if (r->job->brief.n_source == 0)
 		say_none(r);
-	for (int i = 0; i < r->job->n_source; i++) {
+	for (int i = 0; i < r->job->brief.n_source; i++) {
 		buf_puts(r->out, i ? "\n" : "");
 		open_fence(r);
 		buf_puts(r->out, "id: ");
-		buf_str(r->out, r->job->sources[i].id);
+		buf_str(r->out, r->job->brief.sources[i].id);
 		buf_puts(r->out, "\n\n");
-		buf_str(r->out, r->job->sources[i].text);
+		buf_str(r->out, r->job->brief.sources[i].text);
 		close_fence(r);
 	}
 }
@@ -243,7 +245,7 @@ static void put_other(struct rendering *r)
 /* How this one of two candidates is to be written. */
 static void put_approach(struct rendering *r)
 {
-	const struct candidate_texts *texts = &r->profile->candidate[r->job->language];
+	const struct candidate_texts *texts = &r->profile->candidate[r->job->brief.language];
 
 	if (r->call->role == ROLE_GENERATOR && r->profile->candidates > 1)
 		buf_str(r->out, str_trim(texts->approach[r->call->candidate]));
@@ -372,7 +374,7 @@ static void put_rules(struct rendering *r)
 /* The templates ask for plain English or Japanese. The name needs no fence: see check/text/locale.h. */
 static void put_language(struct rendering *r)
 {
-	const struct str name = r->job->language_name;
+	const struct str name = r->job->brief.language_name;
 
 	if (name.p && !r->japanese && !str_is(name, "English"))
 		buf_printf(r->out, "Constraint: every part of the text must be in %.*s.\n",
@@ -405,7 +407,7 @@ static void put_defects(struct rendering *r)
 	for (int kind = 0; kind < N_DEFECTS; kind++) {
 		if (!(defects->kinds & 1u << kind))
 			continue;
-		buf_printf(r->out, "%s\n", sentence[kind][r->job->language]);
+		buf_printf(r->out, "%s\n", sentence[kind][r->job->brief.language]);
 		if (defects->detail[kind].p) {
 			put_fenced(r, defects->detail[kind]);
 			buf_putc(r->out, '\n');
@@ -587,7 +589,7 @@ void prompt_release(struct prompt *p)
 void prompt_write(const struct history *h, const struct call *c, struct prompt *out)
 {
 	const struct profile *p = h->profile;
-	const enum language language = h->job->language;
+	const enum language language = h->job->brief.language;
 	struct rendering r = {h,
 			      p,
 			      h->job,

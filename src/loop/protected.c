@@ -175,13 +175,13 @@ static bool job_has(struct judge *j, uint64_t key)
 	const struct job *job = j->job;
 
 	if (!j->job_is_read) {
-		entity_read(j->arena, job->task, note_in_job, j);
-		for (int i = 0; i < job->n_variable; i++)
-			entity_read(j->arena, job->variable[i].value, note_in_job, j);
-		for (int i = 0; i < job->n_constraint; i++)
-			entity_read(j->arena, job->constraint[i], note_in_job, j);
-		for (int i = 0; i < job->n_source; i++)
-			entity_read(j->arena, job->sources[i].text, note_in_job, j);
+		entity_read(j->arena, job->brief.task, note_in_job, j);
+		for (int i = 0; i < job->brief.n_variable; i++)
+			entity_read(j->arena, job->brief.variable[i].value, note_in_job, j);
+		for (int i = 0; i < job->brief.n_constraint; i++)
+			entity_read(j->arena, job->brief.constraint[i], note_in_job, j);
+		for (int i = 0; i < job->brief.n_source; i++)
+			entity_read(j->arena, job->brief.sources[i].text, note_in_job, j);
 		j->job_is_read = true;
 	}
 	return tally_of(j, key)->in_job;

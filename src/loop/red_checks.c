@@ -15,7 +15,7 @@ static void find_places(struct arena *a, const struct job *job, const struct dra
 
 	out->place = place;
 	if (r->local)
-		out->n_place = check_places(r, job, d->text, part, work, place);
+		out->n_place = check_places(r, &job->brief, d->text, part, work, place);
 	if (out->n_place == 0 && r->at >= 0 && r->n > 0 && r->n < part.n)
 		place[out->n_place++] = (struct span){r->at, r->n};
 }
@@ -36,8 +36,9 @@ struct red_checks red_checks_of(struct arena *a, const struct profile *profile,
 		*red = (struct red_check){.check = r->check, .hard = check_is_hard(r)};
 		find_places(a, job, &d, r, &work, red);
 		for (int language = 0; language < N_LANGUAGES; language++)
-			red->sentence[language] = check_sentence(a, r, job, d.text, red->place,
-								 red->n_place, language == LANG_JA);
+			red->sentence[language] =
+				check_sentence(a, r, &job->brief, d.text, red->place, red->n_place,
+					       language == LANG_JA);
 		red++;
 	}
 	return all;

@@ -204,7 +204,7 @@ static void raise_to(struct job *job, enum stakes stakes, struct str by)
 static void apply(struct judging *j, const struct stakes_rule *rule, struct job *job)
 {
 	const struct variable *null = str_row(rule->variable, job->null, job->n_null);
-	struct str value = job_variable(job, rule->variable);
+	struct str value = brief_variable(&job->brief, rule->variable);
 
 	if (text_trim(value).n == 0) {
 		if (rule->has_absent)

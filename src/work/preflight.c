@@ -187,10 +187,10 @@ static bool is_given(struct arena *a, const struct profiles *profiles, const str
 		if (job_read(a, &(struct record){.value = sample[i].job},
 			     profiles_job_schema(profiles), &job, &err) != DEAD_NONE)
 			continue;
-		if (job_variable(&job, near->wanted).p)
+		if (brief_variable(&job.brief, near->wanted).p)
 			return true;
-		for (int k = 0; k < job.n_variable; k++)
-			suggest_offer(near, job.variable[k].name);
+		for (int k = 0; k < job.brief.n_variable; k++)
+			suggest_offer(near, job.brief.variable[k].name);
 	}
 	return false;
 }

@@ -94,7 +94,7 @@ static const struct kind more[] = {
 	{"titles", "<<a>>"},
 };
 
-static const struct job no_job = {.language = LANG_EN};
+static const struct brief no_brief = {.language = LANG_EN};
 static const char *wanted;
 
 static double cpu_s(void)
@@ -115,7 +115,7 @@ static double mb_a_second(const struct check *check, struct str text)
 			.scratch = a, .text = text, .extra_work = (int64_t)1 << 40};
 		struct check_result result;
 		const double begin_s = cpu_s();
-		check_run(a, check, &no_job, &checked, &result);
+		check_run(a, check, &no_brief, &checked, &result);
 		const double s = cpu_s() - begin_s;
 		best_s = s < best_s ? s : best_s;
 		arena_free(a);

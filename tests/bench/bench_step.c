@@ -190,7 +190,7 @@ static void op_checks(struct arena *a, const void *args)
 	struct check_result result;
 
 	for (int i = 0; i < c->n; i++)
-		check_run(a, &c->check[i], &no_job, &checked, &result);
+		check_run(a, &c->check[i], &no_job.brief, &checked, &result);
 }
 
 static void bench_check(struct arena *a, const char *what, int n, const char *arguments,

@@ -69,9 +69,9 @@ static bool is_text(struct str s)
 /* What the database takes, and what the schema promises. */
 static void check_job(struct fuzz *f, const struct job *job)
 {
-	const struct str text[] = {job->source,	 job->id,	  job->profile_name,
-				   job->task,	 job->batch,	  job->tenant,
-				   job->subject, job->attributes, job->traceparent};
+	const struct str text[] = {job->source,	    job->id,	     job->profile_name,
+				   job->brief.task, job->batch,	     job->tenant,
+				   job->subject,    job->attributes, job->traceparent};
 
 	for (size_t i = 0; i < sizeof(text) / sizeof(*text); i++)
 		FUZZ_TRUE(f, is_text(text[i]));
@@ -79,11 +79,12 @@ static void check_job(struct fuzz *f, const struct job *job)
 	FUZZ_TRUE(f, job->source.p && job->source.n <= JOB_ID_BYTES_MAX);
 	FUZZ_TRUE(f, job->profile_name.n >= 1);
 	FUZZ_TRUE(f, job->revision >= 0 && job->not_after_ms >= 0);
-	FUZZ_TRUE(f, job->n_check <= CHECKS_MAX && job->n_tag <= JOB_TAGS_MAX);
+	FUZZ_TRUE(f, job->brief.n_check <= CHECKS_MAX && job->n_tag <= JOB_TAGS_MAX);
 	FUZZ_TRUE(f, !job->traceparent.p ||
 			     str_eq(traceparent_read(job->traceparent), job->traceparent));
-	for (int i = 0; i < job->n_variable; i++)
-		FUZZ_TRUE(f, is_text(job->variable[i].name) && is_text(job->variable[i].value));
+	for (int i = 0; i < job->brief.n_variable; i++)
+		FUZZ_TRUE(f, is_text(job->brief.variable[i].name) &&
+				     is_text(job->brief.variable[i].value));
 }
 
 /* Attributes go into every event as they are: canonical JSON, strings only, no member of ours. */
@@ -124,7 +125,8 @@ static void check_stored(struct fuzz *f, const struct record *record, const stru
 	job_key(job, key);
 	job_key(&again, key_again);
 	FUZZ_TRUE(f, memcmp(key, key_again, UUID_BYTES) == 0);
-	FUZZ_TRUE(f, str_eq(again.task, job->task) && again.n_check == job->n_check);
+	FUZZ_TRUE(f, str_eq(again.brief.task, job->brief.task) &&
+			     again.brief.n_check == job->brief.n_check);
 	FUZZ_TRUE(f, str_eq(again.attributes, job->attributes));
 	FUZZ_TRUE(f, again.not_after_ms == job->not_after_ms && again.stakes == job->stakes);
 }

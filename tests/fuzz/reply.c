@@ -39,8 +39,8 @@ static const struct str critiques[] = {
 		"issue") "\"issues\":[{\"category\":\"a\",\"snippet\":\"b\",\"suggestion\":\"c\",\"severity\":3},"
 			 "{\"category\":\"a\",\"snippet\":\"b\",\"suggestion\":\"c\",\"severity\":3}],\"score\":0,\"verdict\":\"fail\"}"),
 };
-static const struct job job = {.sources = &(const struct source){STR("terms"), STR("14 days")},
-			       .n_source = 1};
+static const struct job job = {
+	.brief.sources = &(const struct source){STR("terms"), STR("14 days")}, .brief.n_source = 1};
 static const struct str draft = STR("Dear Ms Tanaka, you may cancel within 30 days. 語調 b");
 
 static bool has_key_and_marks(const struct json *reply)

@@ -102,7 +102,7 @@ static void a_check_says_where_in_whole_characters(struct fuzz *f)
 {
 	struct str text = fuzz_chance(f, 50) ? fuzz_unicode(f, 60) : pieces(f, 60);
 	struct variable variable = {STR("v"), relative(f, text)};
-	struct job job = {.variable = &variable, .n_variable = 1};
+	struct brief brief = {.variable = &variable, .n_variable = 1};
 	struct check check = any_check(f, text);
 	struct buf phrase = BUF(FUZZ_BYTES_MAX);
 	struct check_result r;
@@ -111,12 +111,12 @@ static void a_check_says_where_in_whole_characters(struct fuzz *f)
 	if (!check.type)
 		return;
 	struct checked checked = {.scratch = f->a, .text = text};
-	check_run(f->a, &check, &job, &checked, &r);
+	check_run(f->a, &check, &brief, &checked, &r);
 	FUZZ_TRUE(f, r.ok ? !r.detail.p : r.detail.n > 0);
 	FUZZ_TRUE(f, r.detail.n <= CHECK_DETAIL_BYTES_MAX && text_is_utf8(r.detail));
 	FUZZ_TRUE(f, r.at >= -1 && r.n >= 0);
 	FUZZ_TRUE(f, r.at == -1 || (is_border(text, r.at) && is_border(text, r.at + r.n)));
-	check_phrase(&check, &job, fuzz_chance(f, 50), &phrase);
+	check_phrase(&check, &brief, fuzz_chance(f, 50), &phrase);
 	FUZZ_TRUE(f, phrase.n > 0 && text_is_utf8(buf_view(&phrase)));
 	buf_release(&phrase);
 }
@@ -131,7 +131,7 @@ static void a_forbidden_term_is_found_in_its_place(struct fuzz *f)
 	struct check check;
 	struct check_result r;
 	struct err err = {""};
-	struct job job = {0};
+	struct brief brief = {0};
 
 	text = fuzz_splice(f, text, text.n, 0, term);
 	text = fuzz_splice(f, text, text.n, 0, space);
@@ -143,7 +143,7 @@ static void a_forbidden_term_is_found_in_its_place(struct fuzz *f)
 	FUZZ_TRUE(f, check_read(f->a, doc, &check, &err) == ST_OK);
 	json_free(doc);
 	struct checked checked = {.scratch = f->a, .text = text};
-	check_run(f->a, &check, &job, &checked, &r);
+	check_run(f->a, &check, &brief, &checked, &r);
 	FUZZ_TRUE(f, !r.ok);
 	if (r.at < 0)
 		return;
@@ -173,7 +173,7 @@ static void a_number_is_met_where_it_stands_alone(struct fuzz *f)
 	struct check check;
 	struct check_result r;
 	struct err err;
-	struct job job = {0};
+	struct brief brief = {0};
 	bool there = false;
 
 	f->input = text;
@@ -186,7 +186,7 @@ static void a_number_is_met_where_it_stands_alone(struct fuzz *f)
 	FUZZ_TRUE(f, check_read(f->a, doc, &check, &err) == ST_OK);
 	json_free(doc);
 	struct checked checked = {.scratch = f->a, .text = text};
-	check_run(f->a, &check, &job, &checked, &r);
+	check_run(f->a, &check, &brief, &checked, &r);
 	FUZZ_TRUE(f, r.ok == there);
 }
 

@@ -8,7 +8,7 @@ static const struct variable variables[] = {
 	{STR("number"), STR("00042")},
 	{STR("empty"), STR("")},
 };
-const struct job job = {.variable = variables, .n_variable = 4};
+const struct brief brief = {.variable = variables, .n_variable = 4};
 
 int new_arena(void **state)
 {
@@ -59,7 +59,7 @@ struct check_result result_of(const char *arguments, const char *text)
 	struct check_result result;
 
 	*check = check_of(arguments);
-	check_run(arena, check, &job, &checked, &result);
+	check_run(arena, check, &brief, &checked, &result);
 	assert_ptr_equal(result.check, check);
 	return result;
 }
@@ -93,7 +93,7 @@ void assert_phrase(const char *arguments, const char *english, const char *japan
 
 	for (int i = 0; i < 2; i++) {
 		struct buf said = BUF(1000);
-		check_phrase(&check, &job, i == 1, &said);
+		check_phrase(&check, &brief, i == 1, &said);
 		assert_string_equal(said.p, expected[i]);
 		buf_release(&said);
 	}

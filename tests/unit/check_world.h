@@ -5,7 +5,6 @@
 #define CHECK_WORLD_H
 
 #include "check/check.h"
-#include "loop/job.h"
 
 #include <setjmp.h>
 #include <stdarg.h>
@@ -13,8 +12,8 @@
 
 #include <cmocka.h>
 
-extern struct arena *arena;  /* of the test that runs */
-extern const struct job job; /* its variables: name 山田花子, plan Gold, number 00042, empty */
+extern struct arena *arena;	 /* of the test that runs */
+extern const struct brief brief; /* its variables: name 山田花子, plan Gold, number 00042, empty */
 
 #define T(name) cmocka_unit_test_setup_teardown(name, new_arena, free_arena)
 int new_arena(void **state);

@@ -45,7 +45,7 @@ static void check(const char *(*read)(enum schema_mode, struct str), enum schema
 {
 	int n_wrong = 0;
 
-	job.task = STR_OF(TASK);
+	job.brief.task = STR_OF(TASK);
 	for (const struct row *r = rows; r < rows + n; r++) {
 		const char *got = read(mode, double_quoted(r->reply));
 

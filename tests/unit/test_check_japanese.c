@@ -219,7 +219,8 @@ static void what_a_language_is_written_with_is_not_foreign(void **state)
 static void foreign_characters_may_be_allowed(void **state)
 {
 	static const struct variable variable = {STR("name"), STR("𠮷田")};
-	const struct job of_yoshida = {.variable = &variable, .n_variable = 1, .language = LANG_JA};
+	const struct brief of_yoshida = {
+		.variable = &variable, .n_variable = 1, .language = LANG_JA};
 	struct checked checked = {.scratch = arena, .text = STR("𠮷田様")};
 	struct check check = check_of("\"type\": \"glyphs\"");
 	struct check_result result;

@@ -1,6 +1,5 @@
 /* The check types json and json_schema; what a schema means is for test_schema.c and test_schema_suite.c. */
 #include "check/check.h"
-#include "loop/job.h"
 
 #include <setjmp.h>
 #include <stdarg.h>
@@ -11,7 +10,7 @@
 enum { TEXT_BYTES = 256 << 10 };
 
 static struct arena *arena;
-static const struct job job;
+static const struct brief brief;
 
 static int new_arena(void **state)
 {
@@ -60,7 +59,7 @@ static const char *fault_of(const char *schema, const char *text)
 	struct check check = check_of(schema);
 	struct check_result result;
 
-	check_run(arena, &check, &job, &checked, &result);
+	check_run(arena, &check, &brief, &checked, &result);
 	assert_int_equal(result.at, -1);
 	assert_int_equal(result.ok, !result.detail.p);
 	return result.detail.p;
@@ -180,12 +179,12 @@ static void the_prompt_has_the_schema(void **state)
 	struct check check = check_of(" {\"type\": \"object\"}\n");
 	struct buf said = BUF(1000);
 
-	check_phrase(&check, &job, false, &said);
+	check_phrase(&check, &brief, false, &said);
 	assert_string_equal(said.p, "The whole text must be one valid JSON value, without a code "
 				    "fence or other words around it. It must fit this JSON Schema: "
 				    "{\"type\": \"object\"}");
 	buf_clear(&said);
-	check_phrase(&check, &job, true, &said);
+	check_phrase(&check, &brief, true, &said);
 	assert_string_equal(said.p,
 			    "全文が一つの正しいJSON値であること(コードフェンスや前置きは不可)。"
 			    "次のJSON Schemaに適合すること: {\"type\": \"object\"}");

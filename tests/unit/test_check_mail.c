@@ -15,8 +15,8 @@ static const struct variable variables[] = {
 	{STR("help"), STR("https://www.shop.example/help")},
 };
 static const struct job english = {
-	.variable = variables, .n_variable = 4, .language_code = STR("en")};
-static const struct job japanese = {.language = LANG_JA, .language_code = STR("ja")};
+	.brief.variable = variables, .brief.n_variable = 4, .brief.language_code = STR("en")};
+static const struct job japanese = {.brief.language = LANG_JA, .brief.language_code = STR("ja")};
 
 struct mail {
 	struct str text;
@@ -127,11 +127,13 @@ static void the_language_is_judged_by_the_length(void **state)
 		"Vielen Dank für Ihre Nachricht. Wir haben den Tarif wie gewünscht geändert und schicken Ihnen die neue Rechnung in den nächsten Tagen mit der Post zu.";
 	const char *mixed =
 		"いつも Acme Cloud Enterprise Workspace をご利用いただき、ありがとうございます。Single Sign-On と Advanced Security Dashboard の設定が完了しました。";
-	const struct job de = {.language_code = STR("de"), .language_name = STR("German")};
+	const struct job de = {.brief.language_code = STR("de"),
+			       .brief.language_name = STR("German")};
 
 	assert_true(check_mail(TYPE("language"), &english, "Tarif", german).red->hard);
 	assert_true(check_mail(TYPE("language"), &japanese, "Tarif", german).red->hard);
-	assert_false(check_mail(TYPE("language"), &job, "Tarif", german).red->hard);
+	assert_false(check_mail(TYPE("language"), &(struct job){.brief = brief}, "Tarif", german)
+			     .red->hard);
 	assert_false(
 		check_mail(TYPE("language"), &english, "Tarif", strstr(german, "Wir")).red->hard);
 	assert_null(check_mail(TYPE("language"), &english, "Tarif", strstr(german, "neue")).red);

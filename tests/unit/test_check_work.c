@@ -2,7 +2,6 @@
  * test_check_work.c - what checks of a text may take together, and what becomes of those that get too little.
  */
 #include "check/check.h"
-#include "loop/job.h"
 
 #include <setjmp.h>
 #include <stdarg.h>
@@ -12,7 +11,7 @@
 
 static struct arena *arena;
 static struct variable variable[1];
-static struct job job = {.variable = variable, .n_variable = 1};
+static struct brief brief = {.variable = variable, .n_variable = 1};
 
 static int new_arena(void **state)
 {
@@ -68,10 +67,10 @@ static void checks_of_a_text_share_their_work(void **state)
 		struct check check = check_of(cases[i].arguments);
 		struct check_result result;
 		for (int n = 0; n < cases[i].n_met; n++) {
-			check_run(arena, &check, &job, &checked, &result);
+			check_run(arena, &check, &brief, &checked, &result);
 			assert_true(result.ok);
 		}
-		check_run(arena, &check, &job, &checked, &result);
+		check_run(arena, &check, &brief, &checked, &result);
 		assert_true(is_undecided(&result));
 	}
 }
@@ -90,17 +89,17 @@ static void a_text_too_slow_to_fold_meets_no_check_of_terms(void **state)
 		buf_printf(&letters, "%c%s", 'a' + i % 20, mark[i % 5]);
 	struct checked slow = {.scratch = arena, .text = buf_view(&heap)},
 		       quick = {.scratch = arena, .text = buf_view(&letters)},
-		       brief = {.scratch = arena, .text = STR_OF("a")};
+		       small = {.scratch = arena, .text = STR_OF("a")};
 	for (int i = 0; i < 2; i++) {
-		check_run(arena, &absent, &job, &slow, &result);
+		check_run(arena, &absent, &brief, &slow, &result);
 		assert_true(is_undecided(&result));
 	}
-	check_run(arena, &absent, &job, &quick, &result);
+	check_run(arena, &absent, &brief, &quick, &result);
 	assert_true(result.ok);
 	variable[0] =
 		(struct variable){STR("heap"), buf_view(&heap)}; /* the job's, not the draft's */
 	struct check present = check_of("\"type\": \"must_include\", \"variables\": [\"heap\"]");
-	check_run(arena, &present, &job, &brief, &result);
+	check_run(arena, &present, &brief, &small, &result);
 	assert_true(is_undecided(&result));
 	variable[0] = (struct variable){0};
 	buf_release(&heap);
@@ -117,9 +116,9 @@ static void a_place_far_away_is_the_whole_text(void **state)
 	memset(text, ' ', sizeof(text) - 1);
 	text[39999] = 'x';
 	struct checked checked = {.scratch = arena, .text = str_c(text)};
-	check_run(arena, &promise, &job, &checked, &result);
+	check_run(arena, &promise, &brief, &checked, &result);
 	assert_int_equal(result.at, 39999);
-	check_run(arena, &promise, &job, &checked, &result);
+	check_run(arena, &promise, &brief, &checked, &result);
 	assert_false(result.ok);
 	assert_int_equal(result.at, -1);
 	assert_true(str_is(result.detail, "found: \"x\""));

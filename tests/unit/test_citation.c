@@ -38,7 +38,7 @@ static const char *citing_reply(const char *more)
 }
 
 static const struct source sources[] = {{STR("S1"), STR("Monday")}, {STR("表 2"), STR("月曜")}};
-static const struct job with_sources = {.sources = sources, .n_source = 2};
+static const struct job with_sources = {.brief.sources = sources, .brief.n_source = 2};
 static const struct profile citing = {
 	.cite_sources = true, .score_max = 100, .severity_threshold = 3};
 

@@ -2,7 +2,6 @@
  * have: details, places, phrases, refusals. */
 #include "check/check.h"
 #include "check/text/sentence.h"
-#include "loop/job.h"
 
 #include <setjmp.h>
 #include <stdarg.h>
@@ -11,7 +10,7 @@
 
 #include <cmocka.h>
 
-static const struct job job;
+static const struct brief brief;
 
 static struct check_result run(struct arena *a, const struct json *spec, struct str text)
 {
@@ -22,7 +21,7 @@ static struct check_result run(struct arena *a, const struct json *spec, struct 
 
 	if (check_read(a, spec, check, &err) != ST_OK)
 		fail_msg("%s", err.text);
-	check_run(a, check, &job, &checked, &result);
+	check_run(a, check, &brief, &checked, &result);
 	return result;
 }
 
@@ -259,7 +258,7 @@ static void each_type_has_a_sentence_in_both_languages(void **state)
 		assert_int_equal(check_read(a, spec, &check, NULL), ST_OK);
 		for (int japanese = 0; japanese < 2; japanese++) {
 			struct buf said = BUF(1000);
-			check_phrase(&check, &job, japanese, &said);
+			check_phrase(&check, &brief, japanese, &said);
 			assert_string_equal(said.p, phrases[i][1 + japanese]);
 			buf_release(&said);
 		}

@@ -48,7 +48,7 @@ struct world {
 	struct history history;
 };
 
-static void phrase(const void *args, const struct job *job, bool japanese, struct buf *out)
+static void phrase(const void *args, const struct brief *brief, bool japanese, struct buf *out)
 {
 	buf_puts(out, "Be brief.");
 }
@@ -72,14 +72,14 @@ static void build(struct world *w, enum language language, const struct str at[N
 				  .suggestion = at[PLACE_suggestion],
 				  .severity = 5,
 				  .at = -1};
-	w->job = (struct job){.task = at[PLACE_task],
-			      .language = language,
-			      .variable = &w->variable,
-			      .n_variable = 1,
-			      .constraint = &w->constraint,
-			      .n_constraint = 1,
-			      .sources = &w->source,
-			      .n_source = 1};
+	w->job = (struct job){.brief.task = at[PLACE_task],
+			      .brief.language = language,
+			      .brief.variable = &w->variable,
+			      .brief.n_variable = 1,
+			      .brief.constraint = &w->constraint,
+			      .brief.n_constraint = 1,
+			      .brief.sources = &w->source,
+			      .brief.n_source = 1};
 	w->draft = (struct draft){
 		.text = at[PLACE_draft], .result = &w->result, .n_result = 1, .n_failed = 1};
 	w->flag = (struct flagged){.span = draft_part(&w->draft, 0), .issue = &w->issue};

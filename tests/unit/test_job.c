@@ -75,13 +75,14 @@ static void the_smallest_job(void **state)
 	assert_str(job->source, "");
 	assert_str(job->profile_name, "p");
 	assert_int_equal(job->revision, 0);
-	assert_int_equal(job->language, LANG_EN);
+	assert_int_equal(job->brief.language, LANG_EN);
 	assert_int_equal(job->not_after_ms, 0);
-	assert_int_equal(
-		job->n_variable + job->n_constraint + job->n_check + job->n_source + job->n_tag, 0);
+	assert_int_equal(job->brief.n_variable + job->brief.n_constraint + job->brief.n_check +
+				 job->brief.n_source + job->n_tag,
+			 0);
 	assert_int_equal(job->limits.iterations, 0);
 	assert_false(job->has_stakes);
-	assert_null(job->task.p);
+	assert_null(job->brief.task.p);
 	assert_null(job->batch.p);
 	assert_null(job->attributes.p);
 }
@@ -104,19 +105,19 @@ static void a_job_with_everything(void **state)
 		"none");
 	assert_str(job->source, "s");
 	assert_int_equal(job->revision, 2);
-	assert_str(job->task, "t");
-	assert_int_equal(job->language, LANG_JA);
-	assert_int_equal(job->n_variable, 2);
-	assert_str(job_variable(job, STR_OF("k")), "v");
-	assert_str(job_variable(job, STR_OF("NAME")), "12.50");
-	assert_null(job_variable(job, STR_OF("kk")).p);
-	assert_int_equal(job->n_constraint, 2);
-	assert_str(job->constraint[1], "c2");
-	assert_int_equal(job->n_check, 1);
-	assert_str(job->check[0].name, "len");
-	assert_int_equal(job->n_source, 1);
-	assert_str(job->sources[0].id, "d");
-	assert_str(job->sources[0].text, "e");
+	assert_str(job->brief.task, "t");
+	assert_int_equal(job->brief.language, LANG_JA);
+	assert_int_equal(job->brief.n_variable, 2);
+	assert_str(brief_variable(&job->brief, STR_OF("k")), "v");
+	assert_str(brief_variable(&job->brief, STR_OF("NAME")), "12.50");
+	assert_null(brief_variable(&job->brief, STR_OF("kk")).p);
+	assert_int_equal(job->brief.n_constraint, 2);
+	assert_str(job->brief.constraint[1], "c2");
+	assert_int_equal(job->brief.n_check, 1);
+	assert_str(job->brief.check[0].name, "len");
+	assert_int_equal(job->brief.n_source, 1);
+	assert_str(job->brief.sources[0].id, "d");
+	assert_str(job->brief.sources[0].text, "e");
 	assert_int_equal(job->limits.iterations, 1);
 	assert_int_equal(job->limits.tokens, 2);
 	assert_int_equal(job->limits.micro_usd, 3);
@@ -140,11 +141,11 @@ static void values_are_text_or_absent(void **state)
 				 "\"variables\":{\"sim\":89490200001234567890,\"vip\":true,"
 				 "\"country\":\"NA\",\"fax\":\"NA\",\"note\":null}")),
 		"none");
-	assert_int_equal(f->job.n_variable, 3);
-	assert_str(job_variable(&f->job, STR_OF("sim")), "89490200001234567890");
-	assert_str(job_variable(&f->job, STR_OF("vip")), "true");
-	assert_str(job_variable(&f->job, STR_OF("country")), "NA");
-	assert_null(f->job.language_code.p);
+	assert_int_equal(f->job.brief.n_variable, 3);
+	assert_str(brief_variable(&f->job.brief, STR_OF("sim")), "89490200001234567890");
+	assert_str(brief_variable(&f->job.brief, STR_OF("vip")), "true");
+	assert_str(brief_variable(&f->job.brief, STR_OF("country")), "NA");
+	assert_null(f->job.brief.language_code.p);
 }
 
 static void the_language_is_japanese_or_english(void **state)
@@ -161,7 +162,7 @@ static void the_language_is_japanese_or_english(void **state)
 
 	for (size_t i = 0; i < sizeof(cases) / sizeof(*cases); i++) {
 		assert_string_equal(reason_of(f, cases[i].json), "none");
-		assert_int_equal(f->job.language, cases[i].language);
+		assert_int_equal(f->job.brief.language, cases[i].language);
 	}
 }
 
@@ -304,7 +305,7 @@ static void a_structured_event_is_a_job(void **state)
 		"none");
 	assert_str(f->job.id, "e");
 	assert_str(f->job.source, "/s");
-	assert_str(f->job.task, "t");
+	assert_str(f->job.brief.task, "t");
 	assert_str(f->job.attributes, "{\"specversion\":\"1.0\",\"type\":\"t\"}");
 	assert_string_equal(
 		reason_of(f, "{\"specversion\":\"1.0\",\"id\":\"e\",\"data\":{\"profile\":1}}"),
@@ -338,7 +339,7 @@ static void a_stored_job_reads_as_it_was(void **state)
 	assert_int_equal(job_read_stored(f->a, &row, f->schema, job, &f->err), DEAD_NONE);
 	assert_str(job->source, "/s");
 	assert_str(job->id, "e");
-	assert_str(job->task, "t");
+	assert_str(job->brief.task, "t");
 	assert_str(job->attributes, "{\"x\":\"y\"}");
 	assert_str(job->traceparent, "trace");
 	assert_memory_equal(job->salt, row.salt, SALT_BYTES);
@@ -397,7 +398,8 @@ static void a_check_may_not_take_the_name_of_its_profiles(void **state)
 {
 	const struct check check = {.name = STR("len")}, other = {.name = STR("length")};
 	const struct profile profile = {.check = &check, .n_check = 1};
-	struct job same = {.check = &check, .n_check = 1}, own = {.check = &other, .n_check = 1};
+	struct job same = {.brief.check = &check, .brief.n_check = 1},
+		   own = {.brief.check = &other, .brief.n_check = 1};
 	struct err err;
 
 	assert_int_equal(job_bind(&same, &profile, &err), DEAD_out_of_range);
@@ -425,14 +427,14 @@ static void a_variable_that_a_hard_check_wants_is_missing(void **state)
 
 	const struct profile profile = {.check = check, .n_check = 2};
 	struct variable variable[] = {{STR("a"), STR("1")}, {STR("b"), STR(" ")}};
-	struct job job = {.variable = variable, .n_variable = 2};
+	struct job job = {.brief.variable = variable, .brief.n_variable = 2};
 	assert_int_equal(job_bind(&job, &profile, &err), DEAD_missing_field);
 	assert_string_equal(
 		err.text,
 		"#/variables/b: has no value, the profile's check \"must\" wants it in the text");
 	variable[1].value = STR_OF("2");
 	assert_int_equal(job_bind(&job, &profile, &err), DEAD_NONE);
-	job.n_variable = 0;
+	job.brief.n_variable = 0;
 	assert_int_equal(job_bind(&job, &profile, &err), DEAD_missing_field);
 	arena_free(a);
 }

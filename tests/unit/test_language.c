@@ -1,7 +1,6 @@
 #include "base/os/file.h"
 #include "check/check.h"
 #include "check/text/language.h"
-#include "loop/job.h"
 
 #include <setjmp.h>
 #include <stdarg.h>
@@ -101,7 +100,7 @@ static void ill_formed_bytes_do_no_harm(void **state)
 
 static struct check_result result_of(const char *arguments, struct str text)
 {
-	static const struct job job;
+	static const struct brief brief;
 	struct check *check = arena_alloc(arena, sizeof(*check));
 	struct checked checked = {.scratch = arena, .text = text};
 	struct str spec = arena_printf(arena, "{\"name\": \"c\", \"type\": %s}", arguments);
@@ -113,7 +112,7 @@ static struct check_result result_of(const char *arguments, struct str text)
 	if (check_read(arena, json, check, &err) != ST_OK)
 		fail_msg("%s", err.text);
 	json_free(json);
-	check_run(arena, check, &job, &checked, &result);
+	check_run(arena, check, &brief, &checked, &result);
 	assert_true(checked.work <= CHECK_WORK_MAX);
 	return result;
 }

@@ -116,7 +116,7 @@ static void a_profile_of_before_has_no_rules(void **state)
 static struct job settled(const char *rules, const char *value, enum stakes of_profile)
 {
 	struct variable *v = arena_array(arena, struct variable, 1);
-	struct job job = {.variable = v, .n_variable = value != NULL};
+	struct job job = {.brief.variable = v, .brief.n_variable = value != NULL};
 	struct profile p = {.stakes = of_profile};
 	struct faults faults;
 

@@ -8,15 +8,25 @@
 #ifndef CHECK_ENTITY_FACTS_H
 #define CHECK_ENTITY_FACTS_H
 
+#include "check/check.h"
 #include "check/entity/claim.h"
-#include "loop/job.h"
 
 struct facts;
 struct operands;
 
-/* The facts are read once, at the first question, in time linear in the job. They live in @a.
- * The job and the profile must outlive them. The profile may be NULL. */
-struct facts *facts_new(struct arena *a, const struct profile *, const struct job *);
+/* What counts as fact besides the brief. */
+struct more_facts {
+	const struct str *note; /* of reviewers who sent the text back */
+	int n_note;
+	const struct str *constraint; /* of the profile */
+	int n_constraint;
+	const struct check *check; /* of the profile */
+	int n_check;
+};
+
+/* The facts live in @a. They are read at the first question, in time linear in their size. The
+ * brief and the arrays of @more must outlive them. @more may be NULL. */
+struct facts *facts_new(struct arena *a, const struct brief *, const struct more_facts *more);
 
 /* The values that one text may calculate with, in @a. At first these are the job's own. */
 struct operands *facts_operands(struct arena *a, struct facts *);

@@ -42,8 +42,8 @@ enum tag {
 
 struct facts {
 	struct arena *arena;
-	const struct profile *profile;
-	const struct job *job;
+	const struct brief *brief;
+	struct more_facts more;
 	uint64_t *slot; /* open addressing; 0 is free. NULL: the job is not read yet */
 	size_t n, n_slots;
 	unsigned weekdays;

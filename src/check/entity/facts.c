@@ -79,7 +79,7 @@ static void add_date(struct facts *f, int date, int year, unsigned named_weekday
 
 	add_day(f, date, year);
 	add_value(f, TAG_part, day);
-	if (job_has_other_language(f->job))
+	if (brief_has_other_language(f->brief))
 		add_value(f, TAG_part, month);
 	if (day == 0) { /* "from May", "until the end of May" */
 		add_day(f, date + 1, year);
@@ -390,8 +390,8 @@ static void add_likely_weekdays(struct facts *f)
 
 void facts_read(struct facts *f)
 {
-	const struct job *job = f->job;
-	const struct profile *p = f->profile;
+	const struct brief *brief = f->brief;
+	const struct more_facts *more = &f->more;
 
 	if (f->slot)
 		return;
@@ -400,19 +400,18 @@ void facts_read(struct facts *f)
 	f->slot = arena_array(f->scratch, uint64_t, f->n_slots);
 	f->own = arena_array(f->arena, struct operands, 1);
 	f->is_own = true;
-	read_text(f, job->task);
-	for (int i = 0; i < job->n_variable; i++)
-		read_variable(f, &job->variable[i]);
-	read_rules(f, job->constraint, job->n_constraint, job->check, job->n_check);
-	for (int i = 0; job->round > 0 && i < job->n_issue; i++) /* a reviewer's note */
-		read_text(f, job->issue[i].suggestion);
+	read_text(f, brief->task);
+	for (int i = 0; i < brief->n_variable; i++)
+		read_variable(f, &brief->variable[i]);
+	read_rules(f, brief->constraint, brief->n_constraint, brief->check, brief->n_check);
+	for (int i = 0; i < more->n_note; i++)
+		read_text(f, more->note[i]);
 	add_likely_weekdays(f);
 	f->is_own = false;
-	if (p)
-		read_rules(f, p->constraint, p->n_constraint, p->check, p->n_check);
-	for (int i = 0; i < job->n_source; i++) {
-		read_text(f, job->sources[i].id);
-		read_text(f, job->sources[i].text);
+	read_rules(f, more->constraint, more->n_constraint, more->check, more->n_check);
+	for (int i = 0; i < brief->n_source; i++) {
+		read_text(f, brief->sources[i].id);
+		read_text(f, brief->sources[i].text);
 	}
 	f->slot = memcpy(arena_array(f->arena, uint64_t, f->n_slots), f->slot,
 			 f->n_slots * sizeof(*f->slot));
@@ -420,10 +419,12 @@ void facts_read(struct facts *f)
 	f->scratch = NULL;
 }
 
-struct facts *facts_new(struct arena *a, const struct profile *profile, const struct job *job)
+struct facts *facts_new(struct arena *a, const struct brief *brief, const struct more_facts *more)
 {
 	struct facts *f = arena_array(a, struct facts, 1);
 
-	*f = (struct facts){.arena = a, .profile = profile, .job = job};
+	*f = (struct facts){.arena = a, .brief = brief};
+	if (more)
+		f->more = *more;
 	return f;
 }

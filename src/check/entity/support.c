@@ -115,7 +115,7 @@ static bool states_digits(const struct facts *f, const struct entity *e)
 	struct str rest = e->written, digits;
 	double value;
 
-	if (!job_has_other_language(f->job) || str_is(f->job->language_code, "de") ||
+	if (!brief_has_other_language(f->brief) || str_is(f->brief->language_code, "de") ||
 	    e->kind == ENTITY_address || e->kind == ENTITY_phone ||
 	    (e->kind == ENTITY_code && !is_digit(*rest.p)))
 		return false;

@@ -47,7 +47,7 @@ static void put_detail(const struct counted *what, const struct count *c, struct
 	buf_puts(out, " wanted");
 }
 
-static void run_counted(struct arena *scratch, const void *data, const struct job *job,
+static void run_counted(struct arena *scratch, const void *data, const struct brief *brief,
 			struct checked *checked, struct check_result *out)
 {
 	const struct counted *what = data;
@@ -74,7 +74,8 @@ static void run_counted(struct arena *scratch, const void *data, const struct jo
 	out->n = c.len;
 }
 
-static void phrase_counted(const void *data, const struct job *job, bool japanese, struct buf *out)
+static void phrase_counted(const void *data, const struct brief *brief, bool japanese,
+			   struct buf *out)
 {
 	static const char *const english[] = {"At least ", "Less than ", "Exactly "};
 	static const char *const after[] = {"以上", "未満", ""};

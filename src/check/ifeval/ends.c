@@ -19,14 +19,14 @@ static enum status read_phrase(struct arena *a, const struct check_arg *arg,
 	return status;
 }
 
-static void put_phrase(const void *args, const struct job *job, bool japanese, struct buf *out)
+static void put_phrase(const void *args, const struct brief *brief, bool japanese, struct buf *out)
 {
 	const struct phrase *phrase = args;
 
 	buf_printf(out, phrase->says[japanese], STR_ARG(phrase->text));
 }
 
-static void run_repeat(struct arena *scratch, const void *args, const struct job *job,
+static void run_repeat(struct arena *scratch, const void *args, const struct brief *brief,
 		       struct checked *checked, struct check_result *out)
 {
 	const struct phrase *prompt = args;
@@ -36,7 +36,7 @@ static void run_repeat(struct arena *scratch, const void *args, const struct job
 		check_fail(out, "does not begin with the request, word for word");
 }
 
-static void run_end(struct arena *scratch, const void *args, const struct job *job,
+static void run_end(struct arena *scratch, const void *args, const struct brief *brief,
 		    struct checked *checked, struct check_result *out)
 {
 	const struct phrase *end = args;
@@ -72,7 +72,7 @@ static bool has_steps(struct str text, const char *const *step)
 	return false;
 }
 
-static void run_postscript(struct arena *scratch, const void *args, const struct job *job,
+static void run_postscript(struct arena *scratch, const void *args, const struct brief *brief,
 			   struct checked *checked, struct check_result *out)
 {
 	static const char *const ps[] = {"p.", "s.", NULL}, *const pps[] = {"p.", "p.", "s", NULL};
@@ -90,7 +90,7 @@ static void run_postscript(struct arena *scratch, const void *args, const struct
 					   STR_ARG(marker->text));
 }
 
-static void run_quotation(struct arena *scratch, const void *args, const struct job *job,
+static void run_quotation(struct arena *scratch, const void *args, const struct brief *brief,
 			  struct checked *checked, struct check_result *out)
 {
 	struct str text = text_trim(checked->text);

@@ -41,7 +41,7 @@ static struct str first_word_of(struct str s)
 }
 
 /* What is between two line ends, empty or not. An empty one counts for which is the nth, but not for how many there are. */
-static void run_first_word(struct arena *scratch, const void *args, const struct job *job,
+static void run_first_word(struct arena *scratch, const void *args, const struct brief *brief,
 			   struct checked *checked, struct check_result *out)
 {
 	const struct first_word *wanted = args;
@@ -68,7 +68,7 @@ static void run_first_word(struct arena *scratch, const void *args, const struct
 	}
 }
 
-static void phrase_first_word(const void *args, const struct job *job, bool japanese,
+static void phrase_first_word(const void *args, const struct brief *brief, bool japanese,
 			      struct buf *out)
 {
 	const struct first_word *first = args;
@@ -83,7 +83,7 @@ static void phrase_first_word(const void *args, const struct job *job, bool japa
 
 /* ---- parts and marks ---- */
 
-static void run_constrained(struct arena *scratch, const void *args, const struct job *job,
+static void run_constrained(struct arena *scratch, const void *args, const struct brief *brief,
 			    struct checked *checked, struct check_result *out)
 {
 	if (!str_has(checked->text, "My answer is yes.") &&
@@ -111,7 +111,7 @@ static bool has_title(struct str line)
 	return text_trim(str_sub(line, (size_t)from, to - (size_t)from)).n > 0;
 }
 
-static void run_title(struct arena *scratch, const void *args, const struct job *job,
+static void run_title(struct arena *scratch, const void *args, const struct brief *brief,
 		      struct checked *checked, struct check_result *out)
 {
 	struct str rest = checked->text, line;
@@ -122,7 +122,7 @@ static void run_title(struct arena *scratch, const void *args, const struct job 
 	check_fail(out, "has no title in double angle brackets, like <<title>>");
 }
 
-static void run_two_responses(struct arena *scratch, const void *args, const struct job *job,
+static void run_two_responses(struct arena *scratch, const void *args, const struct brief *brief,
 			      struct checked *checked, struct check_result *out)
 {
 	struct str rest = checked->text, part, two[2] = {STR(""), STR("")};
@@ -145,7 +145,7 @@ static void run_two_responses(struct arena *scratch, const void *args, const str
 	}
 }
 
-static void run_no_comma(struct arena *scratch, const void *args, const struct job *job,
+static void run_no_comma(struct arena *scratch, const void *args, const struct brief *brief,
 			 struct checked *checked, struct check_result *out)
 {
 	int64_t at = str_find(checked->text, STR_OF(","), 0);

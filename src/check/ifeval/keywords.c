@@ -24,7 +24,7 @@ static enum status read_words(struct arena *a, const struct check_arg *arg,
 	return status;
 }
 
-static void run_existence(struct arena *scratch, const void *args, const struct job *job,
+static void run_existence(struct arena *scratch, const void *args, const struct brief *brief,
 			  struct checked *checked, struct check_result *out)
 {
 	const struct words *words = args;
@@ -64,7 +64,7 @@ static int64_t find_word(struct str text, struct str word)
 	return found;
 }
 
-static void run_forbidden_words(struct arena *scratch, const void *args, const struct job *job,
+static void run_forbidden_words(struct arena *scratch, const void *args, const struct brief *brief,
 				struct checked *checked, struct check_result *out)
 {
 	const struct words *words = args;
@@ -85,7 +85,8 @@ static void run_forbidden_words(struct arena *scratch, const void *args, const s
 	set_detail(scratch, &found, out);
 }
 
-static void phrase_words(const void *args, const struct job *job, bool japanese, struct buf *out)
+static void phrase_words(const void *args, const struct brief *brief, bool japanese,
+			 struct buf *out)
 {
 	const struct words *words = args;
 

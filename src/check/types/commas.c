@@ -85,7 +85,7 @@ static void read_text(struct reading *r)
 	}
 }
 
-static void run_commas(struct arena *scratch, const void *args, const struct job *job,
+static void run_commas(struct arena *scratch, const void *args, const struct brief *brief,
 		       struct checked *checked, struct check_result *out)
 {
 	struct reading r = {.commas = args,
@@ -105,7 +105,8 @@ static void run_commas(struct arena *scratch, const void *args, const struct job
 	buf_release(&r.faults);
 }
 
-static void phrase_commas(const void *args, const struct job *job, bool japanese, struct buf *out)
+static void phrase_commas(const void *args, const struct brief *brief, bool japanese,
+			  struct buf *out)
 {
 	const struct commas *commas = args;
 

@@ -1,5 +1,4 @@
 #include "check/parts.h"
-#include "loop/job.h"
 
 #include "base/range.h"
 #include "base/text.h"
@@ -68,12 +67,12 @@ static bool is_foreign_to_other(int32_t c, struct str code)
 	return IS_IN(c, broken) && !IS_IN(c, common);
 }
 
-static bool is_foreign(int32_t c, int language, const struct job *job)
+static bool is_foreign(int32_t c, int language, const struct brief *brief)
 {
 	if (c >= ' ' && c <= '~')
 		return false;
 	if (language == OTHER_LANGUAGE)
-		return is_foreign_to_other(c, job->language_code);
+		return is_foreign_to_other(c, brief->language_code);
 	if (language == LANG_JA && (IS_IN(c, japanese) || is_japanese_han(c)))
 		return false;
 	return !IS_IN(c, common);
@@ -85,24 +84,24 @@ struct glyphs {
 };
 
 /* Returns an enum language, or OTHER_LANGUAGE. */
-static int language_of(const struct glyphs *glyphs, const struct job *job)
+static int language_of(const struct glyphs *glyphs, const struct brief *brief)
 {
 	if (glyphs->language != N_LANGUAGES)
 		return glyphs->language;
-	return job_has_other_language(job) ? OTHER_LANGUAGE : (int)job->language;
+	return brief_has_other_language(brief) ? OTHER_LANGUAGE : (int)brief->language;
 }
 
 enum { CODE_POINTS = 0x110000, WORD_BITS = 64 };
 
 /* The foreign characters that may stand, one bit each: of `allow`, and of the job's variables, a customer's name for one. */
 static const uint64_t *allowed_of(struct arena *scratch, const struct glyphs *glyphs,
-				  const struct job *job)
+				  const struct brief *brief)
 {
 	uint64_t *allowed = arena_array(scratch, uint64_t, CODE_POINTS / WORD_BITS);
 	int32_t c;
 
-	for (int i = -1; i < job->n_variable; i++) {
-		struct str s = i < 0 ? glyphs->allow : job->variable[i].value;
+	for (int i = -1; i < brief->n_variable; i++) {
+		struct str s = i < 0 ? glyphs->allow : brief->variable[i].value;
 		for (size_t at = 0; (c = text_next(s, &at)) >= 0;)
 			allowed[c / WORD_BITS] |= UINT64_C(1) << c % WORD_BITS;
 	}
@@ -116,12 +115,12 @@ static void put_glyph(struct buf *out, struct str sign, int32_t c, const struct 
 		   STR_ARG(sign), (unsigned)c, (long long)place->line, (long long)place->character);
 }
 
-static void run_glyphs(struct arena *scratch, const void *args, const struct job *job,
+static void run_glyphs(struct arena *scratch, const void *args, const struct brief *brief,
 		       struct checked *checked, struct check_result *out)
 {
 	const struct glyphs *glyphs = args;
-	const int language = language_of(glyphs, job);
-	const struct str names[] = {STR("English"), STR("Japanese"), job->language_name};
+	const int language = language_of(glyphs, brief);
+	const struct str names[] = {STR("English"), STR("Japanese"), brief->language_name};
 	struct str text = checked->text;
 	struct buf detail = BUF(4 * CHECK_DETAIL_BYTES_MAX);
 	struct text_place place = PLACE_BEGIN;
@@ -129,14 +128,14 @@ static void run_glyphs(struct arena *scratch, const void *args, const struct job
 	int32_t c;
 	int n = 0;
 
-	for (int i = 0; i < job->n_variable; i++)
-		n_bytes += job->variable[i].value.n;
+	for (int i = 0; i < brief->n_variable; i++)
+		n_bytes += brief->variable[i].value.n;
 	if (!check_afford(checked, BYTE_WORK * (int64_t)(text.n + n_bytes), out))
 		return;
-	const uint64_t *allowed = allowed_of(scratch, glyphs, job);
+	const uint64_t *allowed = allowed_of(scratch, glyphs, brief);
 	for (size_t at = 0, from = 0; (c = text_next(text, &at)) >= 0; from = at) {
-		if (!is_foreign(c, language, job) || allowed[c / WORD_BITS] >> c % WORD_BITS & 1 ||
-		    n++ >= NAMED_MAX)
+		if (!is_foreign(c, language, brief) ||
+		    allowed[c / WORD_BITS] >> c % WORD_BITS & 1 || n++ >= NAMED_MAX)
 			continue;
 		if (n == 1) {
 			buf_printf(&detail, "foreign to %.*s: ", STR_ARG(names[language]));
@@ -150,7 +149,7 @@ static void run_glyphs(struct arena *scratch, const void *args, const struct job
 	set_detail(scratch, &detail, out);
 }
 
-static void phrase_glyphs(const void *args, const struct job *job, bool japanese_prompt,
+static void phrase_glyphs(const void *args, const struct brief *brief, bool japanese_prompt,
 			  struct buf *out)
 {
 	static const char *const sentences[][2] = {
@@ -163,7 +162,7 @@ static void phrase_glyphs(const void *args, const struct job *job, bool japanese
 		 "その言語で使わない文字を使わないこと。"},
 	};
 
-	buf_puts(out, sentences[language_of(args, job)][japanese_prompt]);
+	buf_puts(out, sentences[language_of(args, brief)][japanese_prompt]);
 }
 
 static const char *const languages[] = {"en", "ja", NULL};

@@ -20,7 +20,7 @@ struct grounded {
 struct search {
 	struct arena *scratch;
 	const struct grounded *args;
-	const struct job *job;
+	const struct brief *brief;
 	struct checked *checked;
 	struct check_result *out;
 	struct operands *operands; /* made at the first claim */
@@ -78,8 +78,8 @@ static void mark_quotes(struct search *s)
 	s->is_quoted = arena_array(s->scratch, bool, s->checked->text.n);
 	for (int i = 0; i < s->args->allow.n && s->out->ok; i++)
 		mark_term(s, text, offset, s->args->allow.text[i]);
-	for (int i = 0; i < s->job->n_variable && s->out->ok; i++) {
-		struct str value = s->job->variable[i].value, word;
+	for (int i = 0; i < s->brief->n_variable && s->out->ok; i++) {
+		struct str value = s->brief->variable[i].value, word;
 
 		if (value.n < QUOTE_BYTES_MIN || value.n > QUOTE_BYTES_MAX)
 			continue;
@@ -108,7 +108,7 @@ static void ground_claim(void *search, const struct claim *c)
 
 	if (e->claim == CLAIM_none || !s->out->ok || s->out->n_place == CHECK_PLACES_MAX)
 		return;
-	struct facts *facts = check_facts(s->checked, s->job);
+	struct facts *facts = check_facts(s->checked, s->brief);
 	if (!s->operands)
 		s->operands = facts_operands(s->scratch, facts);
 	if (c->use == USE_weekday && (s->weekdays & (unsigned)e->value))
@@ -128,11 +128,11 @@ static void ground_claim(void *search, const struct claim *c)
 		add_place(s->scratch, s->out, c->with_weekday);
 }
 
-static void run_grounded(struct arena *scratch, const void *args, const struct job *job,
+static void run_grounded(struct arena *scratch, const void *args, const struct brief *brief,
 			 struct checked *checked, struct check_result *out)
 {
 	struct search s = {
-		.scratch = scratch, .args = args, .job = job, .checked = checked, .out = out};
+		.scratch = scratch, .args = args, .brief = brief, .checked = checked, .out = out};
 	struct buf detail = BUF(4 * CHECK_DETAIL_BYTES_MAX);
 
 	claim_read(scratch, checked->text, ground_claim, &s);
@@ -156,7 +156,7 @@ static void check_date(void *search, const struct claim *c)
 
 	if (!day_of_month || s->out->n_place == CHECK_PLACES_MAX)
 		return;
-	const unsigned possible = facts_weekdays_of(check_facts(s->checked, s->job), e);
+	const unsigned possible = facts_weekdays_of(check_facts(s->checked, s->brief), e);
 	if (possible & (c->weekdays ? c->weekdays : ANY_WEEKDAY))
 		return;
 	if (!c->weekdays && !e->year && str_has(e->written, "/")) /* a card expires 02/30 */
@@ -181,12 +181,12 @@ static void check_date(void *search, const struct claim *c)
 		   names[day][LANG_JA]);
 }
 
-static void run_dates(struct arena *scratch, const void *args, const struct job *job,
+static void run_dates(struct arena *scratch, const void *args, const struct brief *brief,
 		      struct checked *checked, struct check_result *out)
 {
 	enum { BYTES_MAX = CHECK_PLACES_MAX * QUOTE_BYTES_MAX };
 	struct search s = {.scratch = scratch,
-			   .job = job,
+			   .brief = brief,
 			   .checked = checked,
 			   .out = out,
 			   .says = {BUF(BYTES_MAX), BUF(BYTES_MAX)}};

@@ -17,7 +17,7 @@ static struct json *value_of(struct arena *a, struct checked *checked, struct ch
 	return value;
 }
 
-static void run_json(struct arena *a, const void *args, const struct job *job,
+static void run_json(struct arena *a, const void *args, const struct brief *brief,
 		     struct checked *checked, struct check_result *out)
 {
 	json_free(value_of(a, checked, out));
@@ -50,7 +50,7 @@ static enum status read_schema(struct arena *a, const struct check_arg *arg,
 	return ST_INVALID;
 }
 
-static void run_shape(struct arena *a, const void *args, const struct job *job,
+static void run_shape(struct arena *a, const void *args, const struct brief *brief,
 		      struct checked *checked, struct check_result *out)
 {
 	const struct shape *shape = args;
@@ -66,7 +66,8 @@ static void run_shape(struct arena *a, const void *args, const struct job *job,
 	json_free(value);
 }
 
-static void phrase_shape(const void *args, const struct job *job, bool japanese, struct buf *out)
+static void phrase_shape(const void *args, const struct brief *brief, bool japanese,
+			 struct buf *out)
 {
 	const struct shape *shape = args;
 
@@ -203,7 +204,7 @@ static struct str unfenced(struct str s)
 	return text_trim(s);
 }
 
-static void run_json_format(struct arena *a, const void *args, const struct job *job,
+static void run_json_format(struct arena *a, const void *args, const struct brief *brief,
 			    struct checked *checked, struct check_result *out)
 {
 	struct reader r = {.text = unfenced(checked->text)};

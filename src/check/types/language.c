@@ -4,7 +4,6 @@
  */
 #include "check/text/language.h"
 #include "check/parts.h"
-#include "loop/job.h"
 
 #include "base/text.h"
 
@@ -41,13 +40,14 @@ static enum status read_language(struct arena *a, const struct check_arg *arg,
 	return status;
 }
 
-static void run_language(struct arena *scratch, const void *args, const struct job *job,
+static void run_language(struct arena *scratch, const void *args, const struct brief *brief,
 			 struct checked *checked, struct check_result *out)
 {
 	guess(scratch, checked, ((const struct wanted *)args)->code, out);
 }
 
-static void phrase_language(const void *args, const struct job *job, bool japanese, struct buf *out)
+static void phrase_language(const void *args, const struct brief *brief, bool japanese,
+			    struct buf *out)
 {
 	buf_printf(out,
 		   japanese ? "全文を言語「%s」(ISO 639-1)で書くこと。"
@@ -61,7 +61,7 @@ struct letters {
 };
 
 /* Letters without a case are free. */
-static void run_letters(struct arena *scratch, const void *args, const struct job *job,
+static void run_letters(struct arena *scratch, const void *args, const struct brief *brief,
 			struct checked *checked, struct check_result *out)
 {
 	const struct letters *letters = args;
@@ -84,7 +84,8 @@ static void run_letters(struct arena *scratch, const void *args, const struct jo
 		out->detail = arena_printf(scratch, "not all in %s letters", letters->name);
 }
 
-static void phrase_letters(const void *args, const struct job *job, bool japanese, struct buf *out)
+static void phrase_letters(const void *args, const struct brief *brief, bool japanese,
+			   struct buf *out)
 {
 	const struct letters *letters = args;
 
@@ -130,13 +131,13 @@ static bool can_guess(struct str wanted)
 }
 
 /* The start of the text without the values of variables: names and titles are in any language. */
-static struct str prose_of(struct arena *a, const struct job *job, struct str text)
+static struct str prose_of(struct arena *a, const struct brief *brief, struct str text)
 {
 	text = str_cut(text, LANGUAGE_CHARACTERS_MAX);
 	char *prose = memcpy(arena_alloc(a, text.n), text.p, text.n);
 
-	for (int i = 0; i < job->n_variable; i++) {
-		const struct str value = job->variable[i].value;
+	for (int i = 0; i < brief->n_variable; i++) {
+		const struct str value = brief->variable[i].value;
 
 		if (value.n < VALUE_BYTES_MIN || value.n > VALUE_BYTES_MAX)
 			continue;
@@ -175,18 +176,20 @@ static const char *language_by_script(struct census n)
 	return n.hangul > n.kana + n.han ? "ko" : HAN_A_KANA * n.kana > n.han ? "ja" : "zh";
 }
 
-static void run_job_language(struct arena *scratch, const void *args, const struct job *job,
+static void run_job_language(struct arena *scratch, const void *args, const struct brief *brief,
 			     struct checked *checked, struct check_result *out)
 {
-	const bool is_japanese = job->language == LANG_JA, is_other = job_has_other_language(job);
-	const struct str wanted = is_other ? job->language_code : str_c(is_japanese ? "ja" : "en");
+	const bool is_japanese = brief->language == LANG_JA,
+		   is_other = brief_has_other_language(brief);
+	const struct str wanted =
+		is_other ? brief->language_code : str_c(is_japanese ? "ja" : "en");
 	const struct str name =
-		is_other ? job->language_name : str_c(is_japanese ? "Japanese" : "English");
+		is_other ? brief->language_name : str_c(is_japanese ? "Japanese" : "English");
 	const int letters = census_of(checked->text).letters;
 
 	if (letters < SOFT_LETTERS || !check_afford(checked, language_work(checked->text), out))
 		return;
-	const struct str prose = prose_of(scratch, job, checked->text);
+	const struct str prose = prose_of(scratch, brief, checked->text);
 	const struct census census = census_of(prose);
 	if (census.letters < SOFT_LETTERS / 2)
 		return;
@@ -200,7 +203,7 @@ static void run_job_language(struct arena *scratch, const void *args, const stru
 		return;
 	/* Where the job names no language, its task may ask for any. */
 	out->unsure = letters < HARD_LETTERS || census.letters < SOFT_LETTERS ||
-		      !job->language_code.p || !can_guess(wanted);
+		      !brief->language_code.p || !can_guess(wanted);
 	check_fail(out, arena_printf(scratch, "the text looks like \"%s\"; write it in %.*s",
 				     guessed, STR_ARG(name))
 				.p);

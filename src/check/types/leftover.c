@@ -1,7 +1,6 @@
 #include "check/parts.h"
 
 #include "base/text.h"
-#include "loop/job.h"
 
 #include <ctype.h>
 
@@ -351,7 +350,7 @@ static bool is_greeted(struct str text, size_t from, size_t end)
 
 /* Returns the bytes at @from that an export wrote for a missing value. They come in as part of a
  * task or a value, as in "Ms nan". A word that prose also has counts only in a greeting. */
-static size_t null_bytes(const struct job *job, struct str text, size_t from, int32_t before)
+static size_t null_bytes(const struct brief *brief, struct str text, size_t from, int32_t before)
 {
 	static const struct {
 		struct str word;
@@ -386,18 +385,18 @@ static size_t null_bytes(const struct job *job, struct str text, size_t from, in
 		    text_in_word(text, end) || sign_at(text, end) == '@' ||
 		    (sign_at(text, end) == '.' && is_word_sign(sign_at(text, end + 1))))
 			continue;
-		for (int k = 0; k < job->n_variable; k++)
-			if (str_eq(job->variable[k].value, word))
+		for (int k = 0; k < brief->n_variable; k++)
+			if (str_eq(brief->variable[k].value, word))
 				return 0; /* the job lists it as literal */
 		if (nulls[i].is_prose == ALWAYS ||
-		    (nulls[i].is_prose == IN_OTHER_LANGUAGES && job_has_other_language(job)))
+		    (nulls[i].is_prose == IN_OTHER_LANGUAGES && brief_has_other_language(brief)))
 			return is_greeted(text, from, end) ? word.n : 0;
 		return word.n;
 	}
 	return 0;
 }
 
-static void run_leftover(struct arena *scratch, const void *args, const struct job *job,
+static void run_leftover(struct arena *scratch, const void *args, const struct brief *brief,
 			 struct checked *checked, struct check_result *out)
 {
 	const struct leftovers *leftovers = args;
@@ -411,7 +410,7 @@ static void run_leftover(struct arena *scratch, const void *args, const struct j
 			break;
 		size_t n = placeholder_bytes(str_sub(text, from, text.n), c, before);
 		if (n == 0)
-			n = null_bytes(job, text, from, before);
+			n = null_bytes(brief, text, from, before);
 		struct str found = str_sub(text, from, n);
 		at = n > 0 ? from + n : at;
 		if (n == 0 || str_row(found, leftovers->allow.text, leftovers->allow.n) ||

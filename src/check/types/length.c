@@ -27,7 +27,7 @@ static enum status settle_length(struct arena *a, const struct json *spec, void 
 	return ST_OK;
 }
 
-static void run_length(struct arena *a, const void *args, const struct job *job,
+static void run_length(struct arena *a, const void *args, const struct brief *brief,
 		       struct checked *checked, struct check_result *out)
 {
 	const struct length *length = args;
@@ -55,7 +55,8 @@ static void run_length(struct arena *a, const void *args, const struct job *job,
 	set_for_reader(out, english.p, japanese.p);
 }
 
-static void phrase_length(const void *args, const struct job *job, bool japanese, struct buf *out)
+static void phrase_length(const void *args, const struct brief *brief, bool japanese,
+			  struct buf *out)
 {
 	enum { EXACTLY, AT_LEAST, AT_MOST, BETWEEN };
 	static const char *const before[][2] = {{"Length: exactly ", "長さはちょうど"},

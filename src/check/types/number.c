@@ -161,7 +161,7 @@ static void judge(struct arena *scratch, const struct range *range, struct str t
 	out->n = match[took_part].n;
 }
 
-static void run_number(struct arena *scratch, const void *args, const struct job *job,
+static void run_number(struct arena *scratch, const void *args, const struct brief *brief,
 		       struct checked *checked, struct check_result *out)
 {
 	const struct range *range = args;
@@ -183,7 +183,8 @@ static void run_number(struct arena *scratch, const void *args, const struct job
 		pattern_fail(scratch, &range->pattern, "is not found", out);
 }
 
-static void phrase_number(const void *args, const struct job *job, bool japanese, struct buf *out)
+static void phrase_number(const void *args, const struct brief *brief, bool japanese,
+			  struct buf *out)
 {
 	const struct range *range = args;
 	struct str min = range->min.text, max = range->max.text;

@@ -3,7 +3,6 @@
  * It finds Markdown, HTML, line breaks in the subject, hidden characters and look-alikes.
  */
 #include "check/parts.h"
-#include "loop/job.h"
 
 #include "base/range.h"
 #include "base/text.h"
@@ -269,17 +268,17 @@ static const char *sentences(struct findings *f, enum language language)
 }
 
 /* A code that a variable spells in this very way is right. */
-static bool is_given(const struct job *job, struct str word, struct checked *checked,
+static bool is_given(const struct brief *brief, struct str word, struct checked *checked,
 		     struct check_result *out)
 {
-	for (int i = 0; i < job->n_variable; i++)
-		if (check_afford(checked, (int64_t)job->variable[i].value.n, out) &&
-		    str_find(job->variable[i].value, word, 0) >= 0)
+	for (int i = 0; i < brief->n_variable; i++)
+		if (check_afford(checked, (int64_t)brief->variable[i].value.n, out) &&
+		    str_find(brief->variable[i].value, word, 0) >= 0)
 			return true;
 	return false;
 }
 
-static void run_plain(struct arena *scratch, const void *args, const struct job *job,
+static void run_plain(struct arena *scratch, const void *args, const struct brief *brief,
 		      struct checked *checked, struct check_result *out)
 {
 	const struct str text = checked->text;
@@ -299,7 +298,7 @@ static void run_plain(struct arena *scratch, const void *args, const struct job 
 			const int32_t odd = look_alike_in(&token, word);
 
 			end = token.end;
-			if (odd && !is_given(job, word, checked, out))
+			if (odd && !is_given(brief, word, checked, out))
 				report(&f, LOOK_ALIKE, at, end, odd);
 		} else if ((c == '\n' || c == '\r') && (int64_t)at >= subject.at &&
 			   (int64_t)at < span_end(subject)) {

@@ -7,7 +7,7 @@ struct wanted {
 	bool match; /* must be found; else must not */
 };
 
-static void run_regex(struct arena *scratch, const void *args, const struct job *job,
+static void run_regex(struct arena *scratch, const void *args, const struct brief *brief,
 		      struct checked *checked, struct check_result *out)
 {
 	const struct wanted *wanted = args;
@@ -22,7 +22,8 @@ static void run_regex(struct arena *scratch, const void *args, const struct job 
 	}
 }
 
-static void phrase_regex(const void *args, const struct job *job, bool japanese, struct buf *out)
+static void phrase_regex(const void *args, const struct brief *brief, bool japanese,
+			 struct buf *out)
 {
 	const struct wanted *wanted = args;
 	struct str pattern = wanted->pattern.regex.pattern;

@@ -218,7 +218,7 @@ static enum ending wrong_ending(const struct reading *r, int style)
 	return r->n_found[ENDING_PLAIN] <= r->n_found[ENDING_POLITE] ? ENDING_PLAIN : ENDING_POLITE;
 }
 
-static void run_register(struct arena *scratch, const void *args, const struct job *job,
+static void run_register(struct arena *scratch, const void *args, const struct brief *brief,
 			 struct checked *checked, struct check_result *out)
 {
 	const struct register_args *wanted = args;
@@ -248,7 +248,8 @@ static void run_register(struct arena *scratch, const void *args, const struct j
 	set_detail(scratch, &detail, out);
 }
 
-static void phrase_register(const void *args, const struct job *job, bool japanese, struct buf *out)
+static void phrase_register(const void *args, const struct brief *brief, bool japanese,
+			    struct buf *out)
 {
 	static const char *const sentences[][2] = {
 		{"Japanese sentences must be all polite (です・ます) or all plain (だ・である), "

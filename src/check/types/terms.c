@@ -1,11 +1,10 @@
 #include "check/parts.h"
-#include "loop/job.h"
 
 #include "base/range.h"
 #include "base/text.h"
 
-/* Over what a job of MESSAGE_BYTES_MAX can name; check_run() keeps the beginning. */
-enum { DETAIL_BYTES_MAX = 4 * MESSAGE_BYTES_MAX };
+/* More than the largest job can name. check_run() keeps only the beginning. */
+enum { DETAIL_BYTES_MAX = 4 << 20 };
 
 enum { WALK_WORK = 7, CLOSE_WORK = 16, KANA_WORK = 4 };
 
@@ -179,9 +178,9 @@ static int64_t find(struct arena *scratch, struct checked *checked, struct str t
 	return NOWHERE;
 }
 
-static bool has_value(const struct job *job, struct str variable)
+static bool has_value(const struct brief *brief, struct str variable)
 {
-	return str_trim(job_variable(job, variable)).n > 0;
+	return str_trim(brief_variable(brief, variable)).n > 0;
 }
 
 static bool lacks(struct arena *scratch, struct checked *checked, struct str folded, fits *fit,
@@ -211,7 +210,7 @@ static bool lacks_value(struct arena *scratch, struct checked *checked, struct s
 		    is_with_honorific, out) == NOWHERE;
 }
 
-static void run_must_include(struct arena *scratch, const void *args, const struct job *job,
+static void run_must_include(struct arena *scratch, const void *args, const struct brief *brief,
 			     struct checked *checked, struct check_result *out)
 {
 	const struct terms *terms = args;
@@ -223,8 +222,8 @@ static void run_must_include(struct arena *scratch, const void *args, const stru
 			put_quoted(&missing, terms->term.text[i], missing.n ? ", " : "missing: ");
 	}
 	for (int i = 0; i < terms->variable.n; i++) {
-		struct str value = job_variable(job, terms->variable.text[i]);
-		if (!has_value(job, terms->variable.text[i]))
+		struct str value = brief_variable(brief, terms->variable.text[i]);
+		if (!has_value(brief, terms->variable.text[i]))
 			put_quoted(&unknown, terms->variable.text[i],
 				   unknown.n ? ", " : "the job gives no value for: ");
 		else if (closed && lacks_value(scratch, checked, value, out))
@@ -299,7 +298,7 @@ static struct span find_secret(struct arena *scratch, const struct terms *terms,
 	}
 }
 
-static void run_forbidden(struct arena *scratch, const void *args, const struct job *job,
+static void run_forbidden(struct arena *scratch, const void *args, const struct brief *brief,
 			  struct checked *checked, struct check_result *out)
 {
 	const struct terms *terms = args;
@@ -319,9 +318,9 @@ static void run_forbidden(struct arena *scratch, const void *args, const struct 
 		put_quoted(&found, terms->term.text[i], found.n ? ", " : "found: ");
 	}
 	for (int i = 0; text.p && i < terms->variable.n; i++) {
-		if (!has_value(job, terms->variable.text[i]))
+		if (!has_value(brief, terms->variable.text[i]))
 			continue;
-		const struct str value = job_variable(job, terms->variable.text[i]);
+		const struct str value = brief_variable(brief, terms->variable.text[i]);
 		const struct span place = find_secret(scratch, terms, checked, text, value, out);
 		if (place.n == 0)
 			continue;
@@ -334,7 +333,7 @@ static void run_forbidden(struct arena *scratch, const void *args, const struct 
 	set_detail(scratch, &found, out);
 }
 
-static void phrase_must_include(const void *args, const struct job *job, bool japanese,
+static void phrase_must_include(const void *args, const struct brief *brief, bool japanese,
 				struct buf *out)
 {
 	const struct terms *terms = args;
@@ -342,7 +341,7 @@ static void phrase_must_include(const void *args, const struct job *job, bool ja
 	buf_puts(out, japanese ? "次の語句をすべて含めること: " : "Must contain: ");
 	put_list(out, &terms->term, japanese);
 	for (int i = 0; i < terms->variable.n; i++) {
-		struct str value = job_variable(job, terms->variable.text[i]);
+		struct str value = brief_variable(brief, terms->variable.text[i]);
 		put_item(out, value.p ? value : terms->variable.text[i], japanese,
 			 terms->term.n + i == 0);
 	}
@@ -350,7 +349,7 @@ static void phrase_must_include(const void *args, const struct job *job, bool ja
 }
 
 /* It names the variables and not their values, so it is the same for every job. */
-static void phrase_forbidden(const void *args, const struct job *job, bool japanese,
+static void phrase_forbidden(const void *args, const struct brief *brief, bool japanese,
 			     struct buf *out)
 {
 	const struct terms *terms = args;
@@ -390,15 +389,15 @@ const struct check_type check_terms_types[] = {
 	{0},
 };
 
-struct str check_lacks(const struct check *c, const struct job *job)
+struct str check_lacks(const struct check *c, const struct brief *brief)
 {
 	const struct terms *terms = c->args;
 	const bool wants = c->type->run == run_must_include;
 
 	/* The name must be exact: the profile's constraints and tools use it too. */
 	for (int i = 0; wants && i < terms->variable.n; i++)
-		if (!str_row(terms->variable.text[i], job->variable, job->n_variable) ||
-		    !has_value(job, terms->variable.text[i]))
+		if (!str_row(terms->variable.text[i], brief->variable, brief->n_variable) ||
+		    !has_value(brief, terms->variable.text[i]))
 			return terms->variable.text[i];
 	return (struct str){0};
 }

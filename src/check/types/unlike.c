@@ -24,7 +24,7 @@ static enum status read_examples(struct arena *a, const struct check_arg *arg,
 	return status;
 }
 
-static void run_likeness(struct arena *scratch, const void *args, const struct job *job,
+static void run_likeness(struct arena *scratch, const void *args, const struct brief *brief,
 			 struct checked *checked, struct check_result *out)
 {
 	const struct likeness *likeness = args;

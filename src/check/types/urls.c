@@ -18,7 +18,7 @@ struct urls {
 /* All below is about the folded text: no letter is upper case, none in full width, and nothing is hidden inside. */
 struct search {
 	const struct urls *urls;
-	const struct job *job;
+	const struct brief *brief;
 	struct arena *scratch;
 	struct checked *checked;
 	struct str text;
@@ -61,7 +61,7 @@ static bool is_allowed(struct search *s, struct str host)
 		if (ends_in_host(host, s->urls->host.text[i]))
 			return true;
 	}
-	return s->urls->from_facts && facts_have_host(check_facts(s->checked, s->job), host);
+	return s->urls->from_facts && facts_have_host(check_facts(s->checked, s->brief), host);
 }
 
 static void fault(struct search *s, size_t from, size_t to, const char *why)
@@ -261,11 +261,11 @@ static void search(struct search *s)
 	}
 }
 
-static void run_urls(struct arena *scratch, const void *args, const struct job *job,
+static void run_urls(struct arena *scratch, const void *args, const struct brief *brief,
 		     struct checked *checked, struct check_result *out)
 {
 	struct search s = {.urls = args,
-			   .job = job,
+			   .brief = brief,
 			   .scratch = scratch,
 			   .checked = checked,
 			   .out = out,
@@ -305,7 +305,7 @@ static enum status read_hosts(struct arena *a, const struct check_arg *arg,
 	return status;
 }
 
-static void phrase_urls(const void *args, const struct job *job, bool japanese, struct buf *out)
+static void phrase_urls(const void *args, const struct brief *brief, bool japanese, struct buf *out)
 {
 	const struct urls *urls = args;
 

@@ -83,10 +83,11 @@ enum status check_text_read(struct arena *a, const struct profiles *profiles, co
 		return status;
 	const int n_bound = bound ? bound->n_check : 0;
 	out->profile = bound;
-	out->check = arena_array(a, const struct check *, n_bound + out->job.n_check + n_listed);
+	out->check =
+		arena_array(a, const struct check *, n_bound + out->job.brief.n_check + n_listed);
 	if (bound)
 		add(out, bound->check, n_bound);
-	add(out, out->job.check, out->job.n_check);
+	add(out, out->job.brief.check, out->job.brief.n_check);
 	add(out, listed, n_listed);
 	return ST_OK;
 }
@@ -243,7 +244,7 @@ static bool run(struct arena *a, const struct check_text *c, const struct answer
 	struct checked whole = {.scratch = a, .text = answer->text}, part[FIELDS_MAX];
 	bool green = true;
 
-	whole.facts = facts_new(a, c->profile, &c->job);
+	whole.facts = job_facts(a, &c->job, c->profile);
 	whole.extra_work = (int64_t)(answer->text.n / WORK_BYTES) * CHECK_WORK_MAX;
 	for (int i = 0; i < answer->n_field; i++) {
 		part[i] = whole;
@@ -252,7 +253,7 @@ static bool run(struct arena *a, const struct check_text *c, const struct answer
 	whole.subject = subject_of(answer->field, answer->n_field);
 	for (int i = 0; i < c->n_check; i++) {
 		const struct field *f = str_row(c->check[i]->field, answer->field, answer->n_field);
-		check_run(a, c->check[i], &c->job, f ? &part[f - answer->field] : &whole,
+		check_run(a, c->check[i], &c->job.brief, f ? &part[f - answer->field] : &whole,
 			  &result[i]);
 		green = green && (result[i].ok || !check_is_hard(&result[i]));
 	}

@@ -193,8 +193,8 @@ static enum status read_texts(const struct judge *j, const struct pg_rows *rows,
 		return ST_INVALID;
 	*profile = *pinned;
 	profile->critique = CRITIQUE_JSON; /* each issue must quote its place */
-	profile->prompt[job->language][ROLE_CRITIC] = j->strict[job->language];
-	profile->candidate[job->language].compare = j->compare[job->language];
+	profile->prompt[job->brief.language][ROLE_CRITIC] = j->strict[job->brief.language];
+	profile->candidate[job->brief.language].compare = j->compare[job->brief.language];
 	h->profile = profile;
 	h->job = job;
 	for (int i = 0; i < pg_n(rows); i++)

@@ -153,8 +153,8 @@ static void add_row(struct sheet *sheet, const struct outcome_row *end, const st
 			      draft ? span_text(draft->text, draft_part(draft, i)) : str_c(NULL));
 	json_close(&o, '}');
 	json_open(&o, "variables", '{');
-	for (int i = 0; i < h->job->n_variable; i++)
-		json_put_pair(&o, h->job->variable[i].name, h->job->variable[i].value);
+	for (int i = 0; i < h->job->brief.n_variable; i++)
+		json_put_pair(&o, h->job->brief.variable[i].name, h->job->brief.variable[i].value);
 	json_close(&o, '}');
 	json_put_str(&o, "outcome", end->outcome);
 	json_put_str(&o, "stop_reason", end->stop_reason);

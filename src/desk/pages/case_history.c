@@ -61,12 +61,12 @@ static void put_rules(struct visit *v, const struct str *rule, int n)
 
 static void put_sources(struct visit *v, const struct job *job)
 {
-	json_put_bool(&v->data, "has_sources", job->n_source > 0);
+	json_put_bool(&v->data, "has_sources", job->brief.n_source > 0);
 	json_open(&v->data, "sources", '[');
-	for (int i = 0; i < job->n_source; i++) {
+	for (int i = 0; i < job->brief.n_source; i++) {
 		json_open(&v->data, NULL, '{');
-		json_put_str(&v->data, "source", job->sources[i].id);
-		json_put_str(&v->data, "source_text", job->sources[i].text);
+		json_put_str(&v->data, "source", job->brief.sources[i].id);
+		json_put_str(&v->data, "source_text", job->brief.sources[i].text);
 		json_close(&v->data, '}');
 	}
 	json_close(&v->data, ']');
@@ -121,10 +121,11 @@ const struct json *case_put_history(struct visit *v, const struct sheet *s)
 	put_wish(v, s);
 	if (!is_edited)
 		put_changes(v, ask_text(history, "first_text"), s->text.text);
-	json_put_bool(&v->data, "has_rules", s->profile->n_constraint + s->job.n_constraint > 0);
+	json_put_bool(&v->data, "has_rules",
+		      s->profile->n_constraint + s->job.brief.n_constraint > 0);
 	json_open(&v->data, "rules", '[');
 	put_rules(v, s->profile->constraint, s->profile->n_constraint);
-	put_rules(v, s->job.constraint, s->job.n_constraint);
+	put_rules(v, s->job.brief.constraint, s->job.brief.n_constraint);
 	json_close(&v->data, ']');
 	put_sources(v, &s->job);
 	put_rounds(v, json_get(history, "rounds"));

@@ -220,7 +220,7 @@ static void fill_job_row(struct run *r)
 				  .arm = r->arm,
 				  .stakes = str_c(stakes_names[job->stakes]),
 				  .stakes_by = job->stakes_by,
-				  .language = job->language_code,
+				  .language = job->brief.language_code,
 				  .not_after_ms = job->not_after_ms ? job->not_after_ms : ROW_NULL,
 				  .cluster = str_c(c->cluster),
 				  .topic = m->topic,
