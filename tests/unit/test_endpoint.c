@@ -1,137 +1,164 @@
-#include "settings_world.h"
+/*
+ * tests/unit/test_model_endpoint.c - the way to a provider: what may be one, what a proxy in between says, and whether anything was sent.
+ */
+#include "fake_http.h"
+#include "model/client.h"
 
+#include <setjmp.h>
+#include <stdarg.h>
 #include <stdio.h>
 
-static enum status endpoint(const char *text, struct endpoint *out, struct err *err)
-{
-	assert_int_equal(read_text(text), 0);
-	return settings_endpoint(&settings, a, settings.model, out, err);
-}
+#include <cmocka.h>
 
-static void an_endpoint_has_url_and_header(void **state)
-{
-	struct endpoint e;
-	struct err err;
-
-	assert_int_equal(endpoint(a_model, &e, &err), ST_OK);
-	assert_string_equal(e.url, "https://api.openai.com/v1/chat/completions");
-	assert_string_equal(e.key_header, "Authorization: Bearer {key}");
-	assert_null(e.key.p);
-	assert_null(e.header[0]);
-	assert_null(e.ca_file);
-}
-
-static void a_wire_has_its_own_address_and_headers(void **state)
-{
-	char text[600];
-	struct endpoint e;
-	struct err err;
-
-	snprintf(text, sizeof(text), "%s    wire: anthropic\n", a_model);
-	assert_int_equal(endpoint(text, &e, &err), ST_OK);
-	assert_string_equal(e.url, "https://api.anthropic.com/v1/messages");
-	assert_string_equal(e.key_header, "x-api-key: {key}");
-	assert_string_equal(e.header[0], "anthropic-version: 2023-06-01");
-	assert_null(e.header[1]);
-	assert_int_equal(
-		endpoint(
-			"providers:\n  p:\n    key: env:TEST_KEY\nmodels:\n  m:\n    id: tuned/m 1:x\n"
-			"    provider: p\n    wire: gemini\n    prices:\n      - {valid_from: "
-			"2026-01-01, in_usd_per_mtok: 1, out_usd_per_mtok: 1}\n",
-			&e, &err),
-		ST_OK);
-	assert_string_equal(e.url, "https://generativelanguage.googleapis.com/v1beta/models/"
-				   "tuned%2Fm%201:x:generateContent");
-	assert_string_equal(e.key_header, "x-goog-api-key: {key}");
-	assert_null(e.header[0]);
-}
-
-static void a_gateways_header_takes_the_place_of_the_wires(void **state)
-{
-	char text[600];
-	struct endpoint e;
-	struct err err;
-
-	snprintf(text, sizeof(text),
-		 "providers:\n  openai:\n    auth_header: \"api-key: {key}\"\n%s",
-		 strstr(a_model, "models:"));
-	assert_int_equal(endpoint(text, &e, &err), ST_OK);
-	assert_string_equal(e.key_header, "api-key: {key}");
-}
-
-static void a_path_may_have_a_query(void **state)
-{
-	char text[600];
-	struct endpoint e;
-	struct err err;
-
-	snprintf(text, sizeof(text),
-		 "providers:\n  openai:\n    path: /of/{model}/chat?api-version=1\n%s",
-		 strstr(a_model, "models:"));
-	assert_int_equal(endpoint(text, &e, &err), ST_OK);
-	assert_string_equal(e.url, "https://api.openai.com/v1/of/m-1/chat?api-version=1");
-}
-
-static void a_wrong_entry_is_told(void **state)
+static void plain_http_is_for_loopback_only(void **state)
 {
 	static const struct {
-		const char *key, *told;
-	} cases[] = {
-		{"proxy: http://me:secret@p:1", "proxy: a URL with a user in it is refused"},
-		{"proxy: p:3128", "proxy: write it as http://HOST:PORT"},
-		{"proxy: ftp://p:3128", "proxy: write it as http://HOST:PORT"},
-		{"path: v1", "path: \"v1\" does not begin with a /"},
-		{"path: /v1?a=b c", "or has a # or a blank in it"},
-		{"auth_header: api-key", "auth_header: write it as \"api-key: {key}\""},
-		{"auth_header: \"api-key: secret\"", "auth_header: write it as"},
-		{"auth_header: \"{key}: x\"", "auth_header: write it as"},
-		{"auth_header: \": {key}\"", "auth_header: write it as"},
-		{"proxy_key: [sh, -c, secret]", "proxy_key: it takes no command"},
-		{"headers: [X-Team]", "headers: item 1 is no header"},
-		{"ca_file: none.pem", "none.pem cannot be read"},
-		{"client_cert: none.pem", "none.pem cannot be read"},
+		const char *url;
+		enum status status;
+	} c[] = {
+		{"https://api.example.com/v1", ST_OK},
+		{"http://127.0.0.1:8080/v1", ST_OK},
+		{"http://127.9.9.9/", ST_OK},
+		{"http://[::1]:80/", ST_OK},
+		{"HTTP://LOCALHOST:1/", ST_OK},
+		{"http://api.example.com/v1", ST_INVALID},
+		{"http://127.0.0.1.example.com/", ST_INVALID},
+		{"http://127.0.0.1@example.com/", ST_INVALID},
+		{"http://localhost.example.com/", ST_INVALID},
+		{"http://128.0.0.1/", ST_INVALID},
+		{"ftp://127.0.0.1/", ST_INVALID},
+		{"file:///etc/passwd", ST_INVALID},
+		{"api.example.com/v1", ST_INVALID},
+		{"", ST_INVALID},
 	};
-	char text[600];
-	struct endpoint e;
-	struct err err;
 
-	for (size_t i = 0; i < sizeof(cases) / sizeof(cases[0]); i++) {
-		snprintf(text, sizeof(text), "providers:\n  openai:\n    %s\n%s", cases[i].key,
-			 strstr(a_model, "models:"));
-		assert_int_equal(endpoint(text, &e, &err), ST_INVALID);
-		assert_ptr_equal(strstr(err.text, "providers.openai: "), err.text);
-		if (!strstr(err.text, cases[i].told))
-			fail_msg("%s: %s", cases[i].key, err.text);
-		assert_null(strstr(err.text, "secret"));
+	for (size_t i = 0; i < sizeof(c) / sizeof(c[0]); i++) {
+		struct err err = {""};
+		struct endpoint e = {.url = c[i].url};
+		enum status status = endpoint_check(&e, &err);
+		if (status != c[i].status)
+			fail_msg("%s: %d %s", c[i].url, status, err.text);
+		assert_int_equal(err.text[0] != '\0', status != ST_OK);
 	}
 }
 
-static void a_provider_can_be_on_this_machine(void **state)
-{
-	struct endpoint e;
-	struct err err;
+/* --- by a proxy that answers with given bytes --- */
 
-	assert_int_equal(
-		endpoint(
-			"providers:\n  p:\n    base_url: http://localhost:8080/v1\nmodels:\n  m:\n    id: x\n"
-			"    provider: p\n    prices:\n      - {valid_from: 2026-01-01, in_usd_per_mtok: 1, "
-			"out_usd_per_mtok: 1}\n",
-			&e, &err),
-		ST_OK);
-	assert_string_equal(e.url, "http://localhost:8080/v1/chat/completions");
-	assert_null(e.header[0]);
+static struct fake_http proxy;
+static char proxy_url[64];
+static struct endpoint e;
+
+static int set_up(void **state)
+{
+	memset(&proxy, 0, sizeof(proxy));
+	proxy.fd = fake_http_listen(8, &proxy.port);
+	snprintf(proxy_url, sizeof(proxy_url), "http://127.0.0.1:%d", proxy.port);
+	e = (struct endpoint){.url = "https://models.test/v1",
+			      .proxy = proxy_url,
+			      .proxy_login = STR_OF("me:p%40 \xC3\xA9:x"),
+			      .connect_timeout_ms = 5000};
+	return 0;
+}
+
+static int tear_down(void **state)
+{
+	fake_http_end(&proxy);
+	return 0;
+}
+
+struct end {
+	struct reactor *reactor;
+	enum sent sent;
+	char why[300];
+};
+
+static void done(void *owner, enum sent sent, const struct http_reply *reply, int64_t latency_ms,
+		 const char *why)
+{
+	struct end *end = owner;
+
+	end->sent = sent;
+	snprintf(end->why, sizeof(end->why), "%s", why);
+	reactor_stop(end->reactor);
+}
+
+static struct end post(void)
+{
+	struct end end = {.reactor = reactor_new()};
+	struct models *m = models_open(end.reactor, 1);
+	struct buf body = BUF(100);
+
+	buf_puts(&body, "{}");
+	model_post(m, &e, &body, 5000, done, &end);
+	reactor_run(end.reactor);
+	models_free(m);
+	reactor_free(end.reactor);
+	return end;
+}
+
+/* That a call by way of the proxy ends so. */
+static void assert_end(const struct fake_act *act, enum sent sent, const char *told)
+{
+	char why[400];
+
+	fake_http_start(&proxy, act, 1);
+	struct end end = post();
+	assert_int_equal(end.sent, sent);
+	snprintf(why, sizeof(why), told, proxy_url);
+	assert_string_equal(end.why, why);
+	assert_int_equal(proxy.n_requests, 1);
+	assert_non_null(strstr(proxy.request, "CONNECT models.test:443 HTTP/1.1\r\n"));
+	/* base64 of what the login is, byte for byte */
+	assert_non_null(
+		strstr(proxy.request, "\r\nProxy-Authorization: Basic bWU6cCU0MCDDqTp4\r\n"));
+}
+
+#define NO_BODY "Content-Length: 0\r\n\r\n"
+
+static void a_login_that_a_proxy_refuses_is_ours_to_fix(void **state)
+{
+	static const struct fake_act act[] = {
+		{SAY("HTTP/1.1 407 No\r\nProxy-Authenticate: Basic\r\n" NO_BODY), CLOSE}};
+
+	assert_end(act, SENT_REFUSED, "the proxy %s answered CONNECT with 407; fix its login");
+}
+
+static void a_host_that_a_proxy_refuses_is_ours_to_fix(void **state)
+{
+	static const struct fake_act act[] = {{SAY("HTTP/1.1 403 No\r\n" NO_BODY), CLOSE}};
+
+	assert_end(act, SENT_REFUSED, "the proxy %s answered CONNECT with 403");
+}
+
+static void a_proxy_that_cannot_reach_the_host_sent_nothing(void **state)
+{
+	static const struct fake_act act[] = {{SAY("HTTP/1.1 503 No\r\n" NO_BODY), CLOSE}};
+
+	assert_end(act, SENT_NOTHING, "the proxy %s answered CONNECT with 503");
+}
+
+static void this_machine_is_reached_without_a_proxy(void **state)
+{
+	static const struct fake_act act[] = {{SAY("HTTP/1.1 200 OK\r\n" NO_BODY), CLOSE}};
+	char url[80];
+
+	snprintf(url, sizeof(url), "%s/v1", proxy_url);
+	e.url = url;
+	e.proxy = "http://127.0.0.1:1";
+	fake_http_start(&proxy, act, 1);
+	assert_int_equal(post().sent, SENT_WHOLE);
+	assert_null(strstr(proxy.request, "Proxy-Authorization"));
 }
 
 int main(void)
 {
+#define TEST(f) cmocka_unit_test_setup_teardown(f, set_up, tear_down)
 	const struct CMUnitTest tests[] = {
-		TEST(an_endpoint_has_url_and_header),
-		TEST(a_wire_has_its_own_address_and_headers),
-		TEST(a_gateways_header_takes_the_place_of_the_wires),
-		TEST(a_path_may_have_a_query),
-		TEST(a_wrong_entry_is_told),
-		TEST(a_provider_can_be_on_this_machine),
+		cmocka_unit_test(plain_http_is_for_loopback_only),
+		TEST(a_login_that_a_proxy_refuses_is_ours_to_fix),
+		TEST(a_host_that_a_proxy_refuses_is_ours_to_fix),
+		TEST(a_proxy_that_cannot_reach_the_host_sent_nothing),
+		TEST(this_machine_is_reached_without_a_proxy),
 	};
-
 	return cmocka_run_group_tests(tests, NULL, NULL);
 }
