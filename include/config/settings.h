@@ -15,30 +15,7 @@
 #include "kafka/consumer.h"
 #include "kafka/topics.h"
 #include "loop/profile.h"
-#include "model/client.h"
-
-/* Where a credential comes from. */
-struct key_source {
-	const char *const *word; /* variable, path, or program and arguments; NULL at the end */
-	int n_word;
-	enum key_kind { KEY_NONE, KEY_ENV, KEY_FILE, KEY_COMMAND } kind;
-};
-
-struct provider {
-	struct str name;
-	const char *
-		base_url; /* without the wire's path: "https://api.openai.com/v1"; NULL: the wire's */
-	const char *auth_header; /* "Authorization: Bearer {key}"; NULL: the wire's */
-	struct key_source key;	 /* see model/credential.h */
-	const char *path;	 /* behind base_url, with {model} and ?.. in it; NULL: the wire's */
-	const char *const *header; /* more of them, "Name: value"; NULL: none */
-	int n_header;
-	const char *ca_file;	     /* NULL: the system's */
-	const char *client_cert;     /* PEM, the key in it; NULL: none */
-	const char *proxy;	     /* NULL: as the environment says (https_proxy, no_proxy) */
-	struct key_source proxy_key; /* its USER:PASSWORD; no command */
-	const char *no_proxy;	     /* hosts to reach without it, commas between; NULL: none */
-};
+#include "model/provider.h"
 
 struct settings {
 	struct arena *arena;
@@ -99,9 +76,5 @@ const struct model *settings_fallback(const struct settings *, const struct mode
 /* Whether @row is that row or its fallback. */
 bool settings_may_ask(const struct settings *, const struct model *named, const struct model *row);
 const struct provider *settings_provider(const struct settings *, struct str name); /* NULL: none */
-
-/* The endpoint of a model, in @a, without what model/credential.h puts in. ST_INVALID: the provider's entry is wrong, named. */
-enum status settings_endpoint(const struct settings *, struct arena *a, const struct model *,
-			      struct endpoint *out, struct err *err) MUST_CHECK;
 
 #endif

@@ -5,7 +5,8 @@
 #ifndef LOOP_COST_H
 #define LOOP_COST_H
 
-#include "model/wire/wire.h"
+#include "loop/profile.h"
+#include "loop/reply.h"
 
 #define COST_MAX (INT64_C(1) << 53)
 

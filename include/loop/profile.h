@@ -44,7 +44,7 @@ struct price {		       /* micro-USD per million tokens = micro-micro-USD a token
 	int64_t over_prompt_tokens; /* the row prices a whole call whose input is longer */
 };
 
-struct wire;	    /* model/wire/wire.h */
+struct wire;	    /* loop/wire.h */
 struct tool;	    /* loop/tool.h */
 struct stakes_rule; /* loop/stakes.h */
 

@@ -48,6 +48,6 @@ struct fixed_text {
  * Returns the first protected entity that the fix lost, as a part of `before`. Absent: none.
  * It keeps no memory and cannot fail. Its time is linear in the texts and the job.
  */
-struct str entity_lost(const struct job *, const struct fixed_text *);
+struct str protected_lost(const struct job *, const struct fixed_text *);
 
 #endif

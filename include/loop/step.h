@@ -10,7 +10,7 @@
 #include "loop/protected.h"
 #include "loop/row.h"
 #include "loop/stop_reason.h"
-#include "model/wire/wire.h"
+#include "loop/wire.h"
 
 #define FACTS(X)                                                                                   \
 	X(started)     /* the job and its pinned profile */                                        \

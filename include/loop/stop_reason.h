@@ -77,13 +77,13 @@ enum outcome { OUTCOMES(X) N_OUTCOMES };
 enum stop_reason { STOP_REASONS(X) N_STOP_REASONS, STOP_NONE = N_STOP_REASONS };
 #undef X
 
-extern const char *const outcome_names[], *const stop_names[]; /* NULL at the end */
-enum outcome outcome_of(enum stop_reason);
-const char *stop_sentence(enum stop_reason, bool japanese); /* why, for a person */
-enum stop_reason stop_read(struct str name);		    /* STOP_NONE: no such reason */
+extern const char *const outcome_names[], *const stop_reason_names[]; /* NULL at the end */
+enum outcome stop_reason_outcome(enum stop_reason);
+const char *stop_reason_sentence(enum stop_reason, bool japanese); /* why, for a person */
+enum stop_reason stop_reason_read(struct str name);		   /* STOP_NONE: no such reason */
 
 /* The reason's sentence, and the advice to raise @cap unless that is absent. Lives in the arena. */
-struct str stop_explain(struct arena *, enum stop_reason, struct str cap, bool japanese);
+struct str stop_reason_explain(struct arena *, enum stop_reason, struct str cap, bool japanese);
 #define STOP_ADVICE "; raise " /* between the two in English */
 
 #endif

@@ -12,7 +12,7 @@
 
 #define KEY_SLOT "{key}"
 
-struct models;
+struct client;
 struct transfer;
 
 enum { REPLY_BYTES_MAX = 256 << 10 }; /* of a body, decoded; a longer one is not whole */
@@ -41,24 +41,24 @@ enum sent {
 
 /* @reply is empty unless SENT_WHOLE. Its body is `whole` if it ended as its framing says. Without Content-Length and chunks
  * that is the connection's end (RFC 9112, section 6.3), which a cut looks like too: whether such a body is complete, its JSON
- * tells. @reply and @why (libcurl's words; "" if none) are borrowed for the call. Never runs inside model_post(). */
-typedef void model_done(void *owner, enum sent, const struct http_reply *reply, int64_t latency_ms,
-			const char *why);
+ * tells. @reply and @why (libcurl's words; "" if none) are borrowed for the call. Never runs inside client_post(). */
+typedef void client_done(void *owner, enum sent, const struct http_reply *reply, int64_t latency_ms,
+			 const char *why);
 
 /* ST_INVALID: the URL's scheme is refused. */
 enum status endpoint_check(const struct endpoint *, struct err *err) MUST_CHECK;
 
 /* Raises the process's limit of open files as far as it may: a connection a call. */
-struct models *models_open(struct reactor *, int n_connections);
-void models_free(struct models *); /* drops what is open; NULL is fine */
+struct client *client_open(struct reactor *, int n_connections);
+void client_free(struct client *); /* drops what is open; NULL is fine */
 
 /* The endpoint is borrowed until the transfer's end; what is on the wire does not heed a change. @body is taken (moved; the caller's buf is left
- * empty). One callback, unless model_drop() comes first. */
-struct transfer *model_post(struct models *, const struct endpoint *, struct buf *body,
-			    int64_t timeout_ms, model_done *, void *owner);
-void model_drop(struct transfer *); /* no callback follows; NULL is fine */
+ * empty). One callback, unless client_drop() comes first. */
+struct transfer *client_post(struct client *, const struct endpoint *, struct buf *body,
+			     int64_t timeout_ms, client_done *, void *owner);
+void client_drop(struct transfer *); /* no callback follows; NULL is fine */
 
 /* libcurl's name and version, for `draftmill --version`. */
-void model_library(struct buf *out);
+void client_library(struct buf *out);
 
 #endif

@@ -9,7 +9,7 @@
 #ifndef MODEL_CREDENTIAL_H
 #define MODEL_CREDENTIAL_H
 
-#include "config/settings.h"
+#include "model/provider.h"
 
 struct credential; /* of one provider, which it borrows */
 

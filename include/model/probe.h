@@ -21,9 +21,9 @@ struct probe {
 /* The probe for a call under this profile. Its body lives in @a. */
 struct probe probe_of(struct arena *a, const struct profile *, const struct call *);
 
-/* Sends it as model_post() does. */
-struct transfer *probe_post(const struct probe *, struct models *, const struct endpoint *,
-			    model_done *, void *owner);
+/* Sends it as client_post() does. */
+struct transfer *probe_post(const struct probe *, struct client *, const struct endpoint *,
+			    client_done *, void *owner);
 
 /* The most that it can cost. */
 int64_t probe_bound_micro_usd(const struct probe *);
@@ -33,7 +33,7 @@ int64_t probe_cost_micro_usd(const struct probe *, const struct reply *);
 /* The settings to look at after this failure, as a text in @a. @http_status 0: there was none. */
 struct str probe_setting(struct arena *a, const struct probe *, enum reply_class, int http_status);
 
-/* How a request ended, a probe or a real one, from what model_done gives. The reply lives in @a,
+/* How a request ended, a probe or a real one, from what client_done gives. The reply lives in @a,
  * and its detail never quotes the key. @credential is NULL for a tool. */
 struct reply attempt_reply(struct arena *a, const struct model *, const struct credential *,
 			   const struct endpoint *, enum sent, const struct http_reply *,

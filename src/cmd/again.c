@@ -45,9 +45,9 @@ static int print(const struct command *self, const struct command_line *line,
 
 static bool opens_case(const char *name)
 {
-	const enum stop_reason reason = stop_read(str_c(name));
+	const enum stop_reason reason = stop_reason_read(str_c(name));
 
-	return reason != STOP_NONE && outcome_of(reason) == OUTCOME_escalated;
+	return reason != STOP_NONE && stop_reason_outcome(reason) == OUTCOME_escalated;
 }
 
 static int run(const struct command *self, const struct command_line *line)

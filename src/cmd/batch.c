@@ -60,7 +60,7 @@ static void put_row(struct page *p, const struct json *batch)
 static void put_why_paused(struct page *p, const struct json *batch)
 {
 	const struct str why = ask_text(batch, "why");
-	const enum stop_reason reason = stop_read(ask_text(batch, "commonest_reason"));
+	const enum stop_reason reason = stop_reason_read(ask_text(batch, "commonest_reason"));
 
 	if (str_is(why, "person")) {
 		page_fill(p, batch, "\n*{batch}* was paused by {who} at {since@}.\n");
@@ -74,7 +74,7 @@ static void put_why_paused(struct page *p, const struct json *batch)
 			"\n*{batch}* paused itself: over 30 % of its first 200 finished jobs need "
 			"a person.\nThe commonest reason is {commonest_reason}");
 		if (reason != STOP_NONE)
-			page_printf(p, ": %s", stop_sentence(reason, false));
+			page_printf(p, ": %s", stop_reason_sentence(reason, false));
 		page_fill(p, batch,
 			  ".\nFix the profile, then:\n"
 			  "  draftmill again --batch '{batch}'\n"

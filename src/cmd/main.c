@@ -83,8 +83,8 @@ static void print_help(FILE *out)
 static void print_version(void)
 {
 	static void (*const libraries[])(struct buf *) = {
-		consumer_library, model_library, pg_library,   reactor_library, check_library,
-		digest_library,	  json_library,	 text_library, web_library,	yaml_library,
+		consumer_library, client_library, pg_library,	reactor_library, check_library,
+		digest_library,	  json_library,	  text_library, web_library,	 yaml_library,
 	};
 
 	printf("draftmill %s\n", DRAFTMILL_VERSION);

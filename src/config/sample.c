@@ -63,13 +63,13 @@ static void read_end(struct sample_reader *r, const struct yaml *y, struct sampl
 {
 	const struct yaml *outcome = yaml_get(y, "outcome"), *why = yaml_get(y, "stop_reason");
 
-	out->why = why ? stop_read(why->text) : STOP_NONE;
+	out->why = why ? stop_reason_read(why->text) : STOP_NONE;
 	if (out->why == STOP_NONE)
 		fault(r, why ? why->line : y->line,
 		      "stop_reason: give one of the list in src/README.md");
-	else if (!outcome || !str_is(outcome->text, outcome_names[outcome_of(out->why)]))
+	else if (!outcome || !str_is(outcome->text, outcome_names[stop_reason_outcome(out->why)]))
 		fault(r, outcome ? outcome->line : y->line, "outcome: that of %s is %s",
-		      stop_names[out->why], outcome_names[outcome_of(out->why)]);
+		      stop_reason_names[out->why], outcome_names[stop_reason_outcome(out->why)]);
 }
 
 static void read_item(struct sample_reader *r, const struct yaml *y)
@@ -357,8 +357,8 @@ static void compare(struct sample_game *g)
 
 	if (why != s->why) {
 		buf_printf(g->difference, "it ends %s %s, expected %s %s",
-			   outcome_names[outcome_of(why)], stop_names[why],
-			   outcome_names[outcome_of(s->why)], stop_names[s->why]);
+			   outcome_names[stop_reason_outcome(why)], stop_reason_names[why],
+			   outcome_names[stop_reason_outcome(s->why)], stop_reason_names[s->why]);
 		tell_reasons(g);
 	}
 	if (g->n_used < s->n_reply)

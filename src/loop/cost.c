@@ -4,6 +4,8 @@
  */
 #include "loop/cost.h"
 
+#include "loop/model.h"
+
 #include <sys/param.h>
 
 enum { TOKENS_A_PRICE = 1000000, BYTES_A_RATE = 1000, DAY_MS = 24 * 60 * 60 * 1000 };

@@ -8,8 +8,8 @@
 #include "ground.h"
 
 #include "base/text.h"
-#include "given.h"
 #include "loop/anchor.h"
+#include "loop/job/given.h"
 
 /* ---- drafts ---- */
 

@@ -13,12 +13,12 @@
 
 #include "charge.h"
 #include "check/entity/facts.h"
-#include "given.h"
 #include "ground.h"
 #include "loop/anchor.h"
 #include "loop/cap.h"
 #include "loop/compare.h"
 #include "loop/edit.h"
+#include "loop/job/given.h"
 #include "loop/role_time.h"
 #include "stuck.h"
 

@@ -2,19 +2,19 @@
 
 #define X(name, ...) #name,
 const char *const outcome_names[] = {OUTCOMES(X) NULL};
-const char *const stop_names[] = {STOP_REASONS(X) NULL};
+const char *const stop_reason_names[] = {STOP_REASONS(X) NULL};
 #undef X
 
 #define X(name, outcome, en, ja) OUTCOME_##outcome,
 static const enum outcome outcomes[] = {STOP_REASONS(X)};
 #undef X
 
-enum outcome outcome_of(enum stop_reason reason)
+enum outcome stop_reason_outcome(enum stop_reason reason)
 {
 	return outcomes[reason];
 }
 
-const char *stop_sentence(enum stop_reason reason, bool japanese)
+const char *stop_reason_sentence(enum stop_reason reason, bool japanese)
 {
 #define X(name, outcome, en, ja) {en, ja},
 	static const char *const sentences[][2] = {STOP_REASONS(X)};
@@ -23,16 +23,17 @@ const char *stop_sentence(enum stop_reason reason, bool japanese)
 	return sentences[reason][japanese];
 }
 
-enum stop_reason stop_read(struct str name)
+enum stop_reason stop_reason_read(struct str name)
 {
-	const int place = str_among(name, stop_names);
+	const int place = str_among(name, stop_reason_names);
 
 	return place < 0 ? STOP_NONE : (enum stop_reason)place;
 }
 
-struct str stop_explain(struct arena *a, enum stop_reason reason, struct str cap, bool japanese)
+struct str stop_reason_explain(struct arena *a, enum stop_reason reason, struct str cap,
+			       bool japanese)
 {
-	const char *sentence = stop_sentence(reason, japanese);
+	const char *sentence = stop_reason_sentence(reason, japanese);
 
 	if (!cap.p)
 		return str_c(sentence);

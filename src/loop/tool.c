@@ -1,7 +1,7 @@
 #include "loop/tool.h"
 
 #include "base/fault.h"
-#include "model/wire/wire.h"
+#include "loop/wire.h"
 
 enum { NAME_BYTES_MAX = 40, COMMAND_WORDS_MAX = 64 };
 enum { TIMEOUT_MS_DEFAULT = 10000, TIMEOUT_MS_MAX = 600000 };

@@ -18,7 +18,7 @@ enum { EVENTS_A_WAKE = 256, KEPT_HEADER_BYTES = 2048, KEY_HEADER_BYTES = 2 << 20
 enum { RECEIVE_BYTES = 4096, UPLOAD_BYTES = 16384 };
 
 struct shard {
-	struct models *models;
+	struct client *models;
 	CURLM *multi;
 	struct timer *timer;
 	int n_open;
@@ -35,7 +35,7 @@ struct sock {
 
 struct transfer {
 	LIST_ENTRY(transfer) link; /* of those that are open */
-	struct models *models;
+	struct client *models;
 	struct shard *shard; /* NULL: it is over */
 	const struct endpoint *endpoint;
 	CURL *easy;
@@ -44,12 +44,12 @@ struct transfer {
 	int n_sendings;	  /* how often libcurl was about to send the request */
 	bool has_headers; /* of the final reply, all of them */
 	int64_t begin_ms;
-	model_done *done;
+	client_done *done;
 	void *owner;
 	char why[CURL_ERROR_SIZE];
 };
 
-struct models {
+struct client {
 	struct reactor *reactor;
 	int epoll_fd; /* libcurl's descriptors: one watch of the loop for all of them */
 	struct watch *watch;
@@ -94,7 +94,7 @@ static size_t on_body(char *p, size_t size, size_t n, void *owner)
 
 /* --- descriptors and time --- */
 
-static struct sock *sock_at(struct models *m, int fd)
+static struct sock *sock_at(struct client *m, int fd)
 {
 	if (fd >= m->n_sock) {
 		int n = fd < 64 ? 64 : 2 * fd;
@@ -105,7 +105,7 @@ static struct sock *sock_at(struct models *m, int fd)
 	return &m->sock[fd];
 }
 
-static void sock_register(struct models *m, int fd, uint32_t events)
+static void sock_register(struct client *m, int fd, uint32_t events)
 {
 	struct sock *s = &m->sock[fd];
 	struct epoll_event e = {.events = events, .data.fd = fd};
@@ -151,7 +151,7 @@ static int on_close(void *owner, curl_socket_t fd)
 
 static void on_events(void *owner, int watched)
 {
-	struct models *m = owner;
+	struct client *m = owner;
 	struct epoll_event event[EVENTS_A_WAKE];
 	int n = epoll_wait(m->epoll_fd, event, EVENTS_A_WAKE, 0), n_running;
 
@@ -220,7 +220,7 @@ static void set_headers(struct transfer *t, const struct endpoint *e)
 	easy_must(curl_easy_setopt(t->easy, CURLOPT_HTTPHEADER, first));
 }
 
-static struct transfer *transfer_new(struct models *m, const struct endpoint *e)
+static struct transfer *transfer_new(struct client *m, const struct endpoint *e)
 {
 	struct transfer *t = mem_new(struct transfer);
 	struct err err;
@@ -256,7 +256,7 @@ static struct transfer *transfer_new(struct models *m, const struct endpoint *e)
 }
 
 /* The first with room: while few are in flight they share few connections. */
-static struct shard *shard_for_one(struct models *m)
+static struct shard *shard_for_one(struct client *m)
 {
 	struct shard *least = m->shard;
 
@@ -269,8 +269,8 @@ static struct shard *shard_for_one(struct models *m)
 	return least;
 }
 
-struct transfer *model_post(struct models *m, const struct endpoint *e, struct buf *body,
-			    int64_t timeout_ms, model_done *done, void *owner)
+struct transfer *client_post(struct client *m, const struct endpoint *e, struct buf *body,
+			     int64_t timeout_ms, client_done *done, void *owner)
 {
 	struct transfer *t = transfer_new(m, e);
 	long limit_ms = timeout_ms < 1 ? 1 : timeout_ms > LONG_MAX ? LONG_MAX : (long)timeout_ms;
@@ -315,7 +315,7 @@ static void transfer_free(struct transfer *t)
 	free(t);
 }
 
-void model_drop(struct transfer *t)
+void client_drop(struct transfer *t)
 {
 	if (!t || !t->shard) /* none, or within its own callback */
 		return;
@@ -362,7 +362,7 @@ static void deliver(struct transfer *t, CURLcode rc)
 
 static void on_turn(void *owner)
 {
-	struct models *m = owner;
+	struct client *m = owner;
 	int n;
 
 	for (struct shard *s = m->shard; s < m->shard + m->n_shard; s++) {
@@ -381,7 +381,7 @@ static void on_turn(void *owner)
 
 /* --- all of them --- */
 
-static void shard_open(struct models *m, struct shard *s)
+static void shard_open(struct client *m, struct shard *s)
 {
 	s->models = m;
 	s->timer = timer_new(m->reactor, on_timeout, s);
@@ -405,9 +405,9 @@ static void raise_descriptors(void)
 	setrlimit(RLIMIT_NOFILE, &files);
 }
 
-struct models *models_open(struct reactor *r, int n_connections)
+struct client *client_open(struct reactor *r, int n_connections)
 {
-	struct models *m = mem_new(struct models);
+	struct client *m = mem_new(struct client);
 
 	if (curl_global_init(CURL_GLOBAL_DEFAULT) != CURLE_OK)
 		BUG("libcurl cannot start");
@@ -419,7 +419,7 @@ struct models *models_open(struct reactor *r, int n_connections)
 	m->shard = mem_must(calloc((size_t)m->n_shard, sizeof(*m->shard)));
 	m->epoll_fd = epoll_create1(EPOLL_CLOEXEC);
 	if (m->epoll_fd < 0)
-		BUG("models_open: %m");
+		BUG("client_open: %m");
 	for (int i = 0; i < m->n_shard; i++)
 		shard_open(m, &m->shard[i]);
 	m->watch = watch_new(r, m->epoll_fd, on_events, m);
@@ -428,13 +428,13 @@ struct models *models_open(struct reactor *r, int n_connections)
 	return m;
 }
 
-void models_free(struct models *m)
+void client_free(struct client *m)
 {
 	if (!m)
 		return;
 	reactor_turn_end(m->reactor, m);
 	while (!LIST_EMPTY(&m->open))
-		model_drop(LIST_FIRST(&m->open));
+		client_drop(LIST_FIRST(&m->open));
 	for (int i = 0; i < m->n_shard; i++) {
 		curl_multi_cleanup(m->shard[i].multi);
 		timer_close(m->shard[i].timer);
@@ -448,7 +448,7 @@ void models_free(struct models *m)
 	free(m);
 }
 
-void model_library(struct buf *out)
+void client_library(struct buf *out)
 {
 	buf_puts(out, curl_version());
 }

@@ -35,13 +35,13 @@ struct probe probe_of(struct arena *a, const struct profile *profile, const stru
 	return probe;
 }
 
-struct transfer *probe_post(const struct probe *probe, struct models *models,
-			    const struct endpoint *endpoint, model_done *done, void *owner)
+struct transfer *probe_post(const struct probe *probe, struct client *models,
+			    const struct endpoint *endpoint, client_done *done, void *owner)
 {
 	struct buf body = BUF(REQUEST_BYTES_MAX);
 
 	buf_str(&body, probe->body);
-	return model_post(models, endpoint, &body, probe->timeout_ms, done, owner);
+	return client_post(models, endpoint, &body, probe->timeout_ms, done, owner);
 }
 
 int64_t probe_bound_micro_usd(const struct probe *probe)

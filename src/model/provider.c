@@ -1,4 +1,4 @@
-#include "config/settings.h"
+#include "model/provider.h"
 
 #include <ctype.h>
 #include <errno.h>
@@ -84,10 +84,9 @@ static const char *url_of(struct arena *a, const struct provider *provider,
 	return url.p;
 }
 
-enum status settings_endpoint(const struct settings *s, struct arena *a, const struct model *model,
-			      struct endpoint *out, struct err *err)
+enum status provider_endpoint(const struct provider *provider, struct arena *a,
+			      const struct model *model, struct endpoint *out, struct err *err)
 {
-	const struct provider *provider = settings_provider(s, model->provider);
 	int n_header = 0;
 
 	if (!provider)

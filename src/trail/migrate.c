@@ -65,8 +65,8 @@ static void put_stop_reasons(const struct migration *unused, struct buf *out)
 		      "insert into draftmill.stop_reason (name, outcome, rank) values");
 	for (int i = 0; i < N_STOP_REASONS; i++) {
 		enum stop_reason reason = (enum stop_reason)i;
-		buf_printf(out, "%s\n\t('%s', '%s', %d)", i ? "," : "", stop_names[reason],
-			   outcome_names[outcome_of(reason)], i + 1);
+		buf_printf(out, "%s\n\t('%s', '%s', %d)", i ? "," : "", stop_reason_names[reason],
+			   outcome_names[stop_reason_outcome(reason)], i + 1);
 	}
 	buf_puts(out, "\non conflict (name) do update set outcome = excluded.outcome, "
 		      "rank = excluded.rank;\ncommit;\n");

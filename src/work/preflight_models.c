@@ -15,7 +15,7 @@ struct prober {
 	struct faults *faults;
 	struct arena *arena;
 	struct reactor *reactor;
-	struct models *models;
+	struct client *models;
 	struct probe_bill bill;
 
 	struct credential *credential; /* of the provider in hand */
@@ -38,7 +38,7 @@ static void probe_ended(void *owner, enum sent sent, const struct http_reply *ht
 	p->bill.n_probes++;
 	p->bill.micro_usd += probe_cost_micro_usd(probe, &reply);
 	const bool is_flex = probe->model->tier == TIER_FLEX;
-	if (flex_has_no_room(probe->model, reply.class) ||
+	if (wire_flex_is_full(probe->model, reply.class) ||
 	    (is_flex && reply.class == REPLY_broken_off))
 		return;
 	if (is_flex &&
@@ -127,7 +127,7 @@ static enum status check_provider(struct prober *p, const struct profiles *profi
 
 		if (!str_eq(model->provider, provider->name) || !profiles_use(profiles, model))
 			continue;
-		if (settings_endpoint(p->settings, p->arena, model, &p->endpoint, err) != ST_OK)
+		if (provider_endpoint(provider, p->arena, model, &p->endpoint, err) != ST_OK)
 			return ST_INVALID;
 		if (offline)
 			status = credential_look(provider, err);
@@ -152,7 +152,7 @@ struct probe_bill preflight_models(const struct settings *settings, const struct
 			   .reactor = reactor_new()};
 	struct err err;
 
-	p.models = models_open(p.reactor, 1);
+	p.models = client_open(p.reactor, 1);
 	for (int i = 0; i < settings->n_provider; i++) {
 		if (check_provider(&p, profiles, &settings->provider[i], offline, &err) != ST_OK)
 			faults_add(faults, NULL, "%s", err.text);
@@ -160,7 +160,7 @@ struct probe_bill preflight_models(const struct settings *settings, const struct
 		p.credential = NULL;
 	}
 	free(p.sent);
-	models_free(p.models);
+	client_free(p.models);
 	reactor_free(p.reactor);
 	arena_free(p.arena);
 	return p.bill;

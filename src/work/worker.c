@@ -39,7 +39,7 @@ struct worker {
 	struct reactor *reactor;
 	struct fleet *fleet;
 	struct trail *trail;
-	struct models *models;
+	struct client *models;
 	struct runs *runs;
 	struct cases *cases;
 	struct spend *spend;
@@ -614,7 +614,7 @@ static enum status open_all(struct worker *w, struct err *err)
 		trail_open(w->reactor, w->settings->database_conninfo, &trail_events, w);
 	w->spend = c.spend = spend_new(w->reactor, w->trail, w->metrics);
 	w->models = c.models =
-		models_open(w->reactor, (int)(w->settings->in_flight + spare_places(w->settings)));
+		client_open(w->reactor, (int)(w->settings->in_flight + spare_places(w->settings)));
 	w->offsets = offsets_new(on_raised, w);
 	w->tick = timer_new(w->reactor, tick, w);
 	w->limit = timer_new(w->reactor, on_limit, w);
@@ -653,7 +653,7 @@ static void close_all(struct worker *w)
 	close_work(w);
 	consumer_free(w->consumer);
 	fleet_free(w->fleet);
-	models_free(w->models);
+	client_free(w->models);
 	offsets_free(w->offsets);
 	timer_close(w->tick);
 	timer_close(w->limit);

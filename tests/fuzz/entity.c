@@ -85,7 +85,7 @@ static void no_entity_vanishes(struct fuzz *f)
 	struct fixed_text fix = {before, arena_take(f->a, &after), &change, 1, NULL, 0};
 	f->input = arena_printf(f->a, "%.*s => %.*s", STR_ARG(before), STR_ARG(fix.after));
 
-	const struct str lost = entity_lost(&job, &fix);
+	const struct str lost = protected_lost(&job, &fix);
 	const struct str old = keys_of(f, before, CLAIM_firm),
 			 new = keys_of(f, fix.after, CLAIM_none);
 	for (size_t i = 0; i < old.n && !lost.p; i += sizeof(uint64_t))
@@ -98,7 +98,7 @@ static void no_entity_vanishes(struct fuzz *f)
 	/* An issue frees entities. It never protects more of them. */
 	fix.complaint = &(struct complaint){change.before, put};
 	fix.n_complaint = 1;
-	FUZZ_TRUE(f, !entity_lost(&job, &fix).p || lost.p);
+	FUZZ_TRUE(f, !protected_lost(&job, &fix).p || lost.p);
 }
 
 static void mail_checks_point_to_whole_characters(struct fuzz *f)

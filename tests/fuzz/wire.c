@@ -2,6 +2,7 @@
  * wire.c - what providers send, made wrong, and prompts of any bytes: every reply of every format has a class and a usage that can
  * be priced, only what its format calls complete is a text, and every request is JSON.
  */
+#include "model/wire/wire.h"
 #include "../lib/fuzz.h"
 
 #include "loop/cost.h"

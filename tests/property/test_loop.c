@@ -161,7 +161,7 @@ static bool names_the_text(const struct game *g)
 static const char *check_release(const struct game *g, const struct promise *p)
 {
 	const bool oneshot = g->profile->mode == MODE_ONESHOT;
-	const enum outcome outcome = outcome_of(g->out.finish.why);
+	const enum outcome outcome = stop_reason_outcome(g->out.finish.why);
 	const bool ships = outcome == OUTCOME_passed || outcome == OUTCOME_direct;
 
 	if (ships && g->job->round)
@@ -312,7 +312,7 @@ static void random_jobs_keep_every_promise(void **state)
 	}
 	printf("# SEED=%llu:", (unsigned long long)seed);
 	for (int i = 0; i < N_STOP_REASONS; i++)
-		printf(" %s %d", stop_names[i], n[i]);
+		printf(" %s %d", stop_reason_names[i], n[i]);
 	puts("");
 	assert_true(n[STOP_no_issues] > JOBS / 100); /* else little was tested */
 }

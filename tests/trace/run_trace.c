@@ -390,7 +390,7 @@ int main(int argc, char **argv)
 	}
 	for (int i = 0; argc < 2 && i < N_STOP_REASONS; i++) {
 		if (!met[i])
-			printf("# no trace ends with %s\n", stop_names[i]);
+			printf("# no trace ends with %s\n", stop_reason_names[i]);
 		all_met &= met[i];
 	}
 	if (argc < 2)

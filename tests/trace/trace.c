@@ -165,7 +165,7 @@ static void read_fact(struct reader *r, struct trace_step *s)
 	if (s->type == FACT_call_failed &&
 	    (s->class = reply_class_read(word(r))) == N_REPLY_CLASSES)
 		REFUSE(r, "no such class of a reply");
-	if (s->type == FACT_stopped && (s->stop = stop_read(word(r))) == STOP_NONE)
+	if (s->type == FACT_stopped && (s->stop = stop_reason_read(word(r))) == STOP_NONE)
 		REFUSE(r, "no such stop reason");
 	while ((name = word(r)).n)
 		read_extra(r, name, s);

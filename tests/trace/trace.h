@@ -15,7 +15,7 @@
  * A step is one line: the fact, `=>`, and the action that step_action() writes. The facts are:
  *
  *	started | resumed | stopped REASON
- *	call_failed CALL CLASS      a class of model/wire/wire.h; for a tool, rejected or unsent
+ *	call_failed CALL CLASS      a class of loop/reply.h; for a tool, rejected or unsent
  *	replied CALL TEXT           a draft, a verdict, or a tool's output
  *	replied CALL edit 1 TEXT    an edit for place 1; more edits may follow
  *	replied CALL rewrite TEXT   the refiner's whole text

@@ -1,5 +1,5 @@
 /*
- * tests/unit/test_model.c - what a POST came to, against a server that answers with given bytes. What counts: a request is
+ * tests/unit/test_client.c - what a POST came to, against a server that answers with given bytes. What counts: a request is
  * sent once, and `nothing was sent` is said only when it is true.
  */
 #include "fake_http.h"
@@ -17,7 +17,7 @@
 
 struct world {
 	struct reactor *reactor;
-	struct models *models;
+	struct client *models;
 	struct fake_http server;
 	struct endpoint endpoint;
 	char url[64];
@@ -40,7 +40,7 @@ static int setup(void **state)
 	struct world *w = calloc(1, sizeof(*w));
 
 	w->reactor = reactor_new();
-	w->models = models_open(w->reactor, 2);
+	w->models = client_open(w->reactor, 2);
 	w->server.fd = fake_http_listen(512, &w->server.port);
 	snprintf(w->url, sizeof(w->url), "http://127.0.0.1:%d/v1/chat/completions", w->server.port);
 	w->endpoint = (struct endpoint){.url = w->url,
@@ -59,7 +59,7 @@ static int teardown(void **state)
 {
 	struct world *w = *state;
 
-	models_free(w->models);
+	client_free(w->models);
 	reactor_free(w->reactor);
 	fake_http_end(&w->server);
 	free(w);
@@ -80,7 +80,7 @@ static void done(void *owner, enum sent sent, const struct http_reply *reply, in
 	snprintf(w->headers, sizeof(w->headers), "%.*s", STR_ARG(reply->headers));
 	snprintf(w->body, sizeof(w->body), "%.*s", STR_ARG(reply->body));
 	snprintf(w->why, sizeof(w->why), "%s", why);
-	model_drop(w->drop);
+	client_drop(w->drop);
 	if (++w->n_done == w->stop_at)
 		reactor_stop(w->reactor);
 }
@@ -91,7 +91,7 @@ static struct transfer *post(struct world *w, int64_t timeout_ms)
 
 	buf_puts(&body, "{\"question\":1}");
 	w->posting = true;
-	struct transfer *t = model_post(w->models, &w->endpoint, &body, timeout_ms, done, w);
+	struct transfer *t = client_post(w->models, &w->endpoint, &body, timeout_ms, done, w);
 	w->posting = false;
 	assert_null(body.p);
 	return t;
@@ -170,7 +170,7 @@ static void a_large_request_goes_out_whole_and_without_expect(void **state)
 	for (int i = 0; i < 1200 * 1024; i++)
 		buf_putc(&body, 'x');
 	START(w, act);
-	model_post(w->models, &w->endpoint, &body, 5000, done, w);
+	client_post(w->models, &w->endpoint, &body, 5000, done, w);
 	reactor_run(w->reactor);
 	assert_int_equal(w->sent, SENT_WHOLE);
 	assert_null(strstr(w->server.request, "Expect"));
@@ -466,8 +466,8 @@ static void a_dropped_transfer_has_no_callback(void **state)
 	struct world *w = *state;
 
 	START(w, act);
-	model_drop(NULL);
-	model_drop(post(w, 5000));
+	client_drop(NULL);
+	client_drop(post(w, 5000));
 	post_and_wait(w, 60); /* the first act: hangs */
 	assert_int_equal(w->sent, SENT_MAYBE);
 	post_and_wait(w, 5000);
@@ -527,8 +527,8 @@ static void many_at_once_over_several_multi_handles(void **state)
 	static struct fake_act act[N];
 	struct world *w = *state;
 
-	models_free(w->models);
-	w->models = models_open(w->reactor, N);
+	client_free(w->models);
+	w->models = client_open(w->reactor, N);
 	for (int i = 0; i < N; i++)
 		act[i] = (struct fake_act){SAY(OK_TWO), CLOSE};
 	START(w, act);

@@ -1,5 +1,5 @@
 /*
- * tests/unit/test_model_endpoint.c - the way to a provider: what may be one, what a proxy in between says, and whether anything was sent.
+ * tests/unit/test_endpoint.c - the way to a provider: what may be one, what a proxy in between says, and whether anything was sent.
  */
 #include "fake_http.h"
 #include "model/client.h"
@@ -85,13 +85,13 @@ static void done(void *owner, enum sent sent, const struct http_reply *reply, in
 static struct end post(void)
 {
 	struct end end = {.reactor = reactor_new()};
-	struct models *m = models_open(end.reactor, 1);
+	struct client *m = client_open(end.reactor, 1);
 	struct buf body = BUF(100);
 
 	buf_puts(&body, "{}");
-	model_post(m, &e, &body, 5000, done, &end);
+	client_post(m, &e, &body, 5000, done, &end);
 	reactor_run(end.reactor);
-	models_free(m);
+	client_free(m);
 	reactor_free(end.reactor);
 	return end;
 }

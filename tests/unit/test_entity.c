@@ -152,7 +152,7 @@ static bool holds(const struct fix_case *c)
 	}
 	const struct fixed_text fix = {buf_view(&before),	buf_view(&after), changes,
 				       (int)(change - changes), &complaint,	  1};
-	const struct str lost = entity_lost(&job, &fix);
+	const struct str lost = protected_lost(&job, &fix);
 	const bool is_right = *c->lost ? str_is(lost, c->lost) : !lost.p;
 	if (!is_right)
 		print_error("%s: lost [%.*s], expected [%s]\n", c->fix, STR_ARG(lost), c->lost);
@@ -395,7 +395,7 @@ static void hostile_texts_take_linear_time(void **state)
 		const struct change all = {{0, (int64_t)before.n}, {0, (int64_t)after.n}};
 		const struct fixed_text fix = {before, after, &all, 1, NULL, 0};
 		const clock_t start = clock();
-		assert_true(str_is(entity_lost(&big, &fix), "14 days"));
+		assert_true(str_is(protected_lost(&big, &fix), "14 days"));
 		assert_true(clock() - start < CPU_LIMIT_S * CLOCKS_PER_SEC);
 		arena_free(a);
 	}

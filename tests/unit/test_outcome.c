@@ -10,31 +10,32 @@
 static void every_reason_has_a_name_that_reads_back(void **state)
 {
 	for (int i = 0; i < N_STOP_REASONS; i++) {
-		assert_int_equal(stop_read(str_c(stop_names[i])), i);
-		assert_true(strlen(stop_sentence(i, false)) > 10);
-		assert_true(strlen(stop_sentence(i, true)) > 10);
-		assert_string_not_equal(stop_sentence(i, false), stop_sentence(i, true));
+		assert_int_equal(stop_reason_read(str_c(stop_reason_names[i])), i);
+		assert_true(strlen(stop_reason_sentence(i, false)) > 10);
+		assert_true(strlen(stop_reason_sentence(i, true)) > 10);
+		assert_string_not_equal(stop_reason_sentence(i, false),
+					stop_reason_sentence(i, true));
 	}
 }
 
 static void no_other_word_reads_as_a_reason(void **state)
 {
-	assert_int_equal(stop_read(STR_OF("")), STOP_NONE);
-	assert_int_equal(stop_read(STR_OF("Budget")), STOP_NONE);
-	assert_int_equal(stop_read(STR_OF("budget ")), STOP_NONE);
-	assert_int_equal(stop_read((struct str){0}), STOP_NONE);
+	assert_int_equal(stop_reason_read(STR_OF("")), STOP_NONE);
+	assert_int_equal(stop_reason_read(STR_OF("Budget")), STOP_NONE);
+	assert_int_equal(stop_reason_read(STR_OF("budget ")), STOP_NONE);
+	assert_int_equal(stop_reason_read((struct str){0}), STOP_NONE);
 }
 
 static void only_verified_work_passes(void **state)
 {
 	for (int i = 0; i < N_STOP_REASONS; i++)
-		assert_int_equal(outcome_of(i) == OUTCOME_passed, i == STOP_no_issues);
-	assert_int_equal(outcome_of(STOP_confidence_gate), OUTCOME_direct);
-	assert_int_equal(outcome_of(STOP_oneshot), OUTCOME_direct);
-	assert_int_equal(outcome_of(STOP_high_stakes), OUTCOME_escalated);
-	assert_int_equal(outcome_of(STOP_diverged), OUTCOME_escalated);
-	assert_int_equal(outcome_of(STOP_cancelled), OUTCOME_failed);
-	assert_int_equal(outcome_of(STOP_poison), OUTCOME_failed);
+		assert_int_equal(stop_reason_outcome(i) == OUTCOME_passed, i == STOP_no_issues);
+	assert_int_equal(stop_reason_outcome(STOP_confidence_gate), OUTCOME_direct);
+	assert_int_equal(stop_reason_outcome(STOP_oneshot), OUTCOME_direct);
+	assert_int_equal(stop_reason_outcome(STOP_high_stakes), OUTCOME_escalated);
+	assert_int_equal(stop_reason_outcome(STOP_diverged), OUTCOME_escalated);
+	assert_int_equal(stop_reason_outcome(STOP_cancelled), OUTCOME_failed);
+	assert_int_equal(stop_reason_outcome(STOP_poison), OUTCOME_failed);
 }
 
 /* The orders that the design states. */
@@ -68,7 +69,7 @@ static void the_schema_lists_every_reason(void **state)
 	fclose(file);
 	for (int i = 0; i < N_STOP_REASONS; i++) {
 		char quoted[64];
-		snprintf(quoted, sizeof(quoted), "\"%s\"", stop_names[i]);
+		snprintf(quoted, sizeof(quoted), "\"%s\"", stop_reason_names[i]);
 		const char *in_list = strstr(text, quoted);
 		if (!in_list ||
 		    !strstr(in_list + 1, quoted)) /* in the list, and with its outcome */

@@ -5,7 +5,8 @@
 static enum status endpoint(const char *text, struct endpoint *out, struct err *err)
 {
 	assert_int_equal(read_text(text), 0);
-	return settings_endpoint(&settings, a, settings.model, out, err);
+	return provider_endpoint(settings_provider(&settings, settings.model->provider), a,
+				 settings.model, out, err);
 }
 
 static void an_endpoint_has_url_and_header(void **state)

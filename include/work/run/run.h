@@ -75,7 +75,7 @@ struct runs_config {
 	const struct profile *only; /* only its models need keys; NULL: those of all profiles */
 	struct trail *trail;
 	struct spend *spend; /* NULL: nothing is capped */
-	struct models *models;
+	struct client *models;
 	const char *cluster;
 	const struct run_hooks *hooks;
 	void *owner;

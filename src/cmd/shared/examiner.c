@@ -32,7 +32,7 @@ struct lane {
 struct session {
 	struct examiner *examiner;
 	struct reactor *reactor;
-	struct models *models;
+	struct client *models;
 	struct credential *credential;
 	struct endpoint endpoint;
 	int n_questions, n_taken, n_lanes_open, n_on_wire, n_given_up;
@@ -208,7 +208,7 @@ static bool send_request(struct lane *lane)
 	prompt_release(&prompt);
 	credential_put(s->credential, &s->endpoint);
 	s->n_on_wire++;
-	model_post(s->models, &s->endpoint, &body, e->model->timeout_ms, request_ended, lane);
+	client_post(s->models, &s->endpoint, &body, e->model->timeout_ms, request_ended, lane);
 	return true;
 }
 
@@ -241,7 +241,8 @@ enum status examiner_ask(struct examiner *e, int n, struct err *err)
 	struct arena *a = arena_new();
 	struct lane *lane = arena_array(a, struct lane, n_lanes);
 
-	s.status = settings_endpoint(e->settings, a, e->model, &s.endpoint, err);
+	s.status = provider_endpoint(settings_provider(e->settings, e->model->provider), a,
+				     e->model, &s.endpoint, err);
 	if (s.status == ST_OK) {
 		s.status = credential_open(s.reactor,
 					   settings_provider(e->settings, e->model->provider), true,
@@ -250,7 +251,7 @@ enum status examiner_ask(struct examiner *e, int n, struct err *err)
 			err_at(err, "providers.%.*s: ", STR_ARG(e->model->provider));
 	}
 	if (s.status == ST_OK) {
-		s.models = models_open(s.reactor, n_lanes);
+		s.models = client_open(s.reactor, n_lanes);
 		for (int i = 0; i < n_lanes; i++) {
 			lane[i].session = &s;
 			lane[i].timer = timer_new(s.reactor, advance, &lane[i]);
@@ -258,7 +259,7 @@ enum status examiner_ask(struct examiner *e, int n, struct err *err)
 		}
 		reactor_run(s.reactor);
 	}
-	models_free(s.models);
+	client_free(s.models);
 	credential_close(s.credential);
 	reactor_free(s.reactor);
 	arena_free(a);

@@ -99,7 +99,7 @@ static void put_sentences(struct buf *out)
 
 	json_open(&o, NULL, '{');
 	for (int i = 0; i < N_STOP_REASONS; i++)
-		json_put_str(&o, stop_names[i], str_c(stop_sentence(i, false)));
+		json_put_str(&o, stop_reason_names[i], str_c(stop_reason_sentence(i, false)));
 	json_close(&o, '}');
 }
 

@@ -61,7 +61,7 @@ enum { ID, STATE, REASON, DETAIL, SOURCE, REVISION, BATCH, VARIABLES, HAS_EARLIE
 static struct str why_missing(struct arena *a, const struct pg_rows *rows, int i)
 {
 	const struct str state = pg_text(rows, i, STATE), reason = pg_text(rows, i, REASON);
-	const enum stop_reason stop = stop_read(reason);
+	const enum stop_reason stop = stop_reason_read(reason);
 
 	if (pg_text(rows, i, DETAIL).p)
 		return pg_text(rows, i, DETAIL);
@@ -74,7 +74,7 @@ static struct str why_missing(struct arena *a, const struct pg_rows *rows, int i
 	if (str_is(state, "closed"))
 		return STR_OF("the case closed before anybody decided it");
 	return arena_printf(a, "%s%s", str_is(state, "for_person") ? "it waits for a person: " : "",
-			    stop == STOP_NONE ? reason.p : stop_sentence(stop, false));
+			    stop == STOP_NONE ? reason.p : stop_reason_sentence(stop, false));
 }
 
 static void add_missing(struct sheet *sheet, const struct pg_rows *rows, int i)

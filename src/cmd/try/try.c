@@ -106,8 +106,9 @@ static void print_reply(struct page *p, const struct step_row *s)
 
 static void print_end(struct page *p, const struct outcome_row *o, const struct history *h)
 {
-	page_printf(p, "\n%.*s: %.*s (%s)\n", STR_ARG(o->outcome), STR_ARG(o->stop_reason),
-		    stop_explain(h->arena, stop_read(o->stop_reason), o->cap, false).p);
+	page_printf(
+		p, "\n%.*s: %.*s (%s)\n", STR_ARG(o->outcome), STR_ARG(o->stop_reason),
+		stop_reason_explain(h->arena, stop_reason_read(o->stop_reason), o->cap, false).p);
 	page_count(p, o->n_calls, "call");
 	page_printf(p, ", ");
 	page_count(p, o->tokens_in, "token");
@@ -138,7 +139,7 @@ static void put_result(FILE *results, struct str event)
 /* As in `texts`, a row has a text only if that may be sent. */
 static void add_row(struct sheet *sheet, const struct outcome_row *end, const struct history *h)
 {
-	const enum outcome how = outcome_of(stop_read(end->stop_reason));
+	const enum outcome how = stop_reason_outcome(stop_reason_read(end->stop_reason));
 	const struct draft *draft =
 		how == OUTCOME_passed || how == OUTCOME_direct ? &h->draft[end->draft_no] : NULL;
 	struct buf row = BUF(ROW_BYTES_MAX);
@@ -192,7 +193,7 @@ static void stepped(void *owner, const struct step_rows *rows, const struct loop
 		print_critique(&t->page, out->critique);
 	page_printf(&t->page, "=> %.*s\n", STR_ARG(out->action));
 	if (rows->outcome) {
-		const enum outcome how = outcome_of(out->finish.why);
+		const enum outcome how = stop_reason_outcome(out->finish.why);
 
 		print_end(&t->page, rows->outcome, h);
 		for (int i = 0; i < rows->n_event; i++)
@@ -313,7 +314,7 @@ static int try_job(const struct try_config *config, const struct job_line *job)
 
 	c.trail = trail_open(t.reactor, NULL, &trail_events, &t);
 	trail_start(c.trail, 1);
-	c.models = models_open(t.reactor, 1);
+	c.models = client_open(t.reactor, 1);
 	struct runs *runs;
 	enum status status = runs_new(&c, &runs, &err);
 	if (status == ST_OK) {
@@ -325,7 +326,7 @@ static int try_job(const struct try_config *config, const struct job_line *job)
 	}
 	trail_free(c.trail);
 	runs_free(runs);
-	models_free(c.models);
+	client_free(c.models);
 	buf_release(&t.page.text);
 	reactor_free(t.reactor);
 	return t.exit_status;

@@ -376,8 +376,9 @@ static struct str lost_entity(const struct history *h, const struct fix *fix,
 							    f->issue->suggestion};
 		}
 	}
-	return entity_lost(h->job, &(struct fixed_text){fix->draft->text, next->text, next->change,
-							next->n_change, complaint, n});
+	return protected_lost(h->job,
+			      &(struct fixed_text){fix->draft->text, next->text, next->change,
+						   next->n_change, complaint, n});
 }
 
 static int count_new(const struct fix *fix, const struct str *edit)

@@ -2,7 +2,7 @@
  * Finds the entities of a text and the values of the job's variables in it.
  * A value is a sequence of terms (words and entities), so "3 seats" matches "three seats".
  */
-#include "mention.h"
+#include "loop/fix/mention.h"
 
 #include "base/text.h"
 

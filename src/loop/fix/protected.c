@@ -2,7 +2,7 @@
  * Decides whether a fix lost a protected entity. loop/protected.h states the rule.
  * It reads the whole drafts only if the entities around the changes differ.
  */
-#include "mention.h"
+#include "loop/fix/mention.h"
 
 #include "base/text.h"
 #include "loop/protected.h"
@@ -412,7 +412,7 @@ static struct str first_lost(struct judge *j, struct finder *finder)
 	return str_c(NULL);
 }
 
-struct str entity_lost(const struct job *job, const struct fixed_text *fix)
+struct str protected_lost(const struct job *job, const struct fixed_text *fix)
 {
 	struct judge j = {.arena = arena_new(), .job = job, .fix = fix};
 	struct finder *finder = finder_new(j.arena, job, fix->before.n);

@@ -2,7 +2,7 @@
  * given.c - reads the draft and the issues that come with a job.
  * It turns them into what the loop would otherwise get from the generator and the critic.
  */
-#include "given.h"
+#include "loop/job/given.h"
 
 #include "loop/anchor.h"
 #include "loop/content.h"

@@ -9,8 +9,8 @@
 #include "base/suggest.h"
 #include "base/text.h"
 #include "check/text/locale.h"
-#include "given.h"
 #include "loop/content.h"
+#include "loop/job/given.h"
 #include "loop/stakes.h"
 
 #include <inttypes.h>

@@ -4,8 +4,8 @@
  */
 #include "loop/prompt.h"
 
-#include "ground.h"
 #include "loop/edit.h"
+#include "loop/ground.h"
 
 #include <inttypes.h>
 

@@ -93,8 +93,8 @@ static void put_head(struct json_out *o, const struct ending *e, const char *kin
 	json_put_str(o, "outcome", end->outcome);
 	json_put_str(o, "stop_reason", end->stop_reason);
 	json_put_str(o, "why",
-		     stop_explain(e->history->arena, stop_read(end->stop_reason), end->cap,
-				  e->history->job->brief.language == LANG_JA));
+		     stop_reason_explain(e->history->arena, stop_reason_read(end->stop_reason),
+					 end->cap, e->history->job->brief.language == LANG_JA));
 }
 
 static void put_tail(struct json_out *o, const struct ending *e)

@@ -20,8 +20,8 @@ struct str step_action(struct arena *a, const struct loop_output *out)
 {
 	if (out->call)
 		return arena_printf(a, "call %s %d", role_names[out->call->role], out->call->no);
-	return arena_printf(a, "finish %s %s", outcome_names[outcome_of(out->finish.why)],
-			    stop_names[out->finish.why]);
+	return arena_printf(a, "finish %s %s", outcome_names[stop_reason_outcome(out->finish.why)],
+			    stop_reason_names[out->finish.why]);
 }
 
 /* ---- what a step made ---- */
@@ -199,7 +199,7 @@ static void fill_fact(const struct fact *f, struct step_row *r)
 	r->fact = str_c(fact_names[f->type]);
 	r->at_ms = f->at_ms;
 	r->active_ms = f->active_ms;
-	r->stop = f->type == FACT_stopped ? str_c(stop_names[f->stop]) : str_c(NULL);
+	r->stop = f->type == FACT_stopped ? str_c(stop_reason_names[f->stop]) : str_c(NULL);
 	r->lost = ROW_NULL;
 	if (f->type == FACT_resumed || f->type == FACT_stopped)
 		r->lost = f->n_lost;
@@ -247,22 +247,22 @@ outcome_made(const struct history *h, const struct loop_output *out, const struc
 	struct outcome_row *r = arena_alloc(h->arena, sizeof(*r));
 	const int no = out->finish.draft_no;
 
-	*r = (struct outcome_row){.job_no = last->job_no,
-				  .outcome = str_c(outcome_names[outcome_of(out->finish.why)]),
-				  .stop_reason = str_c(stop_names[out->finish.why]),
-				  .cap = out->finish.cap,
-				  .draft_no = or_null(no),
-				  .score = no >= 0 && no < h->n_draft ? or_null(h->draft[no].score)
-								      : ROW_NULL,
-				  .n_iterations = h->n_iterations,
-				  .n_calls = h->n_calls,
-				  .tokens_in = h->tokens_in,
-				  .tokens_cached = h->tokens_cached,
-				  .tokens_out = h->tokens_out,
-				  .cost_micro_usd = h->cost_micro_usd,
-				  .active_ms = h->active_ms,
-				  .worker_id = last->worker_id,
-				  .at_ms = last->at_ms};
+	*r = (struct outcome_row){
+		.job_no = last->job_no,
+		.outcome = str_c(outcome_names[stop_reason_outcome(out->finish.why)]),
+		.stop_reason = str_c(stop_reason_names[out->finish.why]),
+		.cap = out->finish.cap,
+		.draft_no = or_null(no),
+		.score = no >= 0 && no < h->n_draft ? or_null(h->draft[no].score) : ROW_NULL,
+		.n_iterations = h->n_iterations,
+		.n_calls = h->n_calls,
+		.tokens_in = h->tokens_in,
+		.tokens_cached = h->tokens_cached,
+		.tokens_out = h->tokens_out,
+		.cost_micro_usd = h->cost_micro_usd,
+		.active_ms = h->active_ms,
+		.worker_id = last->worker_id,
+		.at_ms = last->at_ms};
 	row_digest(&outcome_table, r, last->hash, r->head);
 	return r;
 }
@@ -330,7 +330,7 @@ enum status step_fact(struct arena *a, const struct step_row *r, const struct mo
 			   .call_no = r->call_no == ROW_NULL ? -1 : (int)r->call_no,
 			   .n_maybe_billed = (int)r->n_maybe_billed,
 			   .n_lost = r->lost == ROW_NULL ? 0 : (int)r->lost,
-			   .stop = stop_read(r->stop)};
+			   .stop = stop_reason_read(r->stop)};
 	if (f->type == N_FACT_TYPES || (f->type == FACT_stopped && f->stop == STOP_NONE))
 		return err_set(err, ST_DIVERGED, "step %d: no fact \"%.*s\" \"%.*s\"",
 			       (int)r->step_no, STR_ARG(r->fact), STR_ARG(r->stop));

@@ -6,8 +6,8 @@
 
 #include "base/text.h"
 #include "loop/prompt.h"
+#include "loop/reply/reasoning.h"
 #include "loop/unwrap.h"
-#include "reasoning.h"
 
 static const struct str FIELD_GAP = STR("\n\n"), NO_TEXT = {NULL, 0};
 

@@ -5,7 +5,7 @@
 #include "loop/critique.h"
 #include "check/text/similarity.h"
 #include "loop/anchor.h"
-#include "reasoning.h"
+#include "loop/reply/reasoning.h"
 
 #include "base/text.h"
 

@@ -1,4 +1,4 @@
-#include "reasoning.h"
+#include "loop/reply/reasoning.h"
 
 #include <string.h>
 #include <strings.h>

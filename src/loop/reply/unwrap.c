@@ -1,5 +1,5 @@
 #include "loop/unwrap.h"
-#include "reasoning.h"
+#include "loop/reply/reasoning.h"
 
 #include "base/text.h"
 

@@ -92,68 +92,9 @@ enum status wire_check(const struct model *m, struct err *err)
 	return ST_OK;
 }
 
-static struct str without_folders(struct str id)
-{
-	for (const char *slash; id.n > 0 && (slash = memchr(id.p, '/', id.n));)
-		id = str_sub(id, (size_t)(slash - id.p) + 1, id.n);
-	return id;
-}
-
-bool model_is(const struct model *m, struct str answered)
-{
-	const struct str asked = without_folders(m->id), id = without_folders(answered);
-
-	if (asked.n == 0 || id.n < asked.n || memcmp(id.p, asked.p, asked.n) != 0)
-		return false;
-	if (id.n == asked.n)
-		return true;
-	/* A date or a build: three digits at least, for 4-5 is no version of 4. */
-	struct str version = str_sub(id, asked.n + 1, id.n);
-	return (id.p[asked.n] == '-' || id.p[asked.n] == '@') && version.n >= 3 &&
-	       str_only(str_sub(version, 0, 3), "0123456789") && str_only(version, "0123456789-");
-}
-
-bool model_same(const struct model *a, const struct model *b)
-{
-	struct arena *scratch = arena_new();
-	const struct model x = {.id = text_fold(scratch, a->id)},
-			   y = {.id = text_fold(scratch, b->id)};
-	const bool same = model_is(&x, y.id) || model_is(&y, x.id);
-
-	arena_free(scratch);
-	return same;
-}
-
-/* --- classes --- */
-
-#define X(name, maybe_billed) #name,
-const char *const reply_class_names[] = {REPLY_CLASSES(X) NULL};
-#undef X
-
-enum reply_class reply_class_read(struct str name)
-{
-	const int place = str_among(name, reply_class_names);
-
-	return place < 0 ? N_REPLY_CLASSES : (enum reply_class)place;
-}
-
-bool flex_has_no_room(const struct model *m, enum reply_class class)
+bool wire_flex_is_full(const struct model *m, enum reply_class class)
 {
 	return m->tier == TIER_FLEX && (class == REPLY_rate_limited || class == REPLY_overloaded);
-}
-
-bool reply_maybe_billed(enum reply_class class)
-{
-#define X(name, maybe_billed) maybe_billed,
-	static const bool may_be[] = {REPLY_CLASSES(X)};
-#undef X
-
-	return may_be[class];
-}
-
-bool reply_is_answer(enum reply_class class)
-{
-	return class <= REPLY_blocked;
 }
 
 /* --- headers --- */

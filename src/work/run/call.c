@@ -36,8 +36,8 @@ static void post(struct run_call *c, int64_t timeout_ms)
 	c->call.model->wire->request(c->call.model, &p, c->call.max_output_tokens, &body);
 	prompt_release(&p);
 	c->key_no = credential_put(c->service->credential, &c->service->endpoint);
-	c->transfer = model_post(r->runs->c.models, &c->service->endpoint, &body, timeout_ms,
-				 call_replied, c);
+	c->transfer = client_post(r->runs->c.models, &c->service->endpoint, &body, timeout_ms,
+				  call_replied, c);
 }
 
 static void begin_attempt(struct run_call *c)
@@ -248,7 +248,7 @@ void call_drop(struct run *r)
 		return;
 	limit_cancel(c->wait);
 	timer_close(c->timer);
-	model_drop(c->transfer);
+	client_drop(c->transfer);
 	child_cancel(c->child);
 	if (c->transfer || c->child)
 		on_wire(r, false);
@@ -326,7 +326,7 @@ static void failure_stored(void *owner)
 
 	if (is_tool && reply->class != REPLY_unsent) {
 		feed(c);
-	} else if (flex_has_no_room(c->call.model, reply->class)) {
+	} else if (wire_flex_is_full(c->call.model, reply->class)) {
 		run_park(r, PARKED_FOR_FLEX, STR_OF(PARKED_FOR_FLEX),
 			 retry_flex_wait_ms(++r->tried.n_no_room, reply->retry_after_ms,
 					    arc4random()));
@@ -349,7 +349,7 @@ static void tell_failure(const struct run_call *c, const struct reply *reply, in
 
 	if (config->hooks->attempt_failed && !c->has_new_key)
 		config->hooks->attempt_failed(config->owner, c->call.model, reply, status);
-	else if (!flex_has_no_room(c->call.model, reply->class))
+	else if (!wire_flex_is_full(c->call.model, reply->class))
 		log_warn("call_failed", L_INT("job_no", c->run->job_no),
 			 L_INT("call_no", c->call.no), L_STRN("model", c->call.model->id),
 			 L_STR("class", reply_class_names[reply->class]),

@@ -133,7 +133,7 @@ static void route_free(struct route *route)
 {
 	timer_close(route->timer);
 	limit_cancel(route->wait);
-	model_drop(route->transfer);
+	client_drop(route->transfer);
 	spend_drop(&route->claim);
 	buf_release(&route->payer);
 	if (route->has_slot)
@@ -316,7 +316,7 @@ static void probe_ended(void *owner, enum sent sent, const struct http_reply *ht
 		 L_STR("class", reply_class_names[reply.class]), L_INT("http_status", http_status),
 		 L_STRN("provider_says", reply.detail), L_INT("cost_micro_usd", cost));
 	/* A full flex tier is not at fault, and proves nothing against a job. */
-	const bool has_no_room = flex_has_no_room(probe->model, reply.class);
+	const bool has_no_room = wire_flex_is_full(probe->model, reply.class);
 	if (has_no_room)
 		route->failed_no = route->sent_no;
 	if (reply_is_answer(reply.class) || has_no_room)

@@ -100,7 +100,8 @@ static enum status connect_service(struct runs *rs, struct service *v, bool wait
 	const struct settings *s = rs->c.settings;
 	const struct service *other;
 
-	if (settings_endpoint(s, rs->arena, v->model, &v->endpoint, err) != ST_OK)
+	if (provider_endpoint(settings_provider(s, v->model->provider), rs->arena, v->model,
+			      &v->endpoint, err) != ST_OK)
 		return ST_INVALID;
 	TAILQ_FOREACH(other, &rs->services, link) {
 		if (other->credential && str_eq(other->model->provider, v->model->provider)) {

@@ -44,7 +44,7 @@ static const struct label {
 	[VERSION] = {"version", VALUES(versions)},
 	[PART] = {"part", VALUES(parts)},
 	[RESULT] = {"result", VALUES(results)},
-	[OUTCOME_AND_STOP_REASON] = {"stop_reason", stop_names, N_STOP_REASONS},
+	[OUTCOME_AND_STOP_REASON] = {"stop_reason", stop_reason_names, N_STOP_REASONS},
 	[MODEL] = {"model", NULL, 0}, /* as they are met */
 	[ROLE] = {"role", &stages[STAGE_generator], ROLE_NONE},
 	[CLASS] = {"class", reply_class_names, N_REPLY_CLASSES},
@@ -226,7 +226,7 @@ static void put_name(struct buf *b, const struct metrics *m, const struct family
 
 		if (d == OUTCOME_AND_STOP_REASON) {
 			put_label(b, before, "outcome",
-				  outcome_names[outcome_of((enum stop_reason)i)]);
+				  outcome_names[stop_reason_outcome((enum stop_reason)i)]);
 			before = ',';
 		}
 		if (d == PARTITION)

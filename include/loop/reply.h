@@ -1,0 +1,79 @@
+/*
+ * loop/reply.h - what an attempt of a call got: the bytes as received, and what they mean.
+ *
+ * A wire format (loop/wire.h) turns a struct http_reply into a struct reply. The loop decides on
+ * the struct reply alone. The trail stores the bytes, so that a replay can read them again.
+ */
+#ifndef LOOP_REPLY_H
+#define LOOP_REPLY_H
+
+#include "base/str.h"
+
+/*
+ * The classes of replies. The first four are answers, and an answer ends its call. After any other
+ * class the worker tries again (model/retry.h) or gives the call up.
+ *
+ * The error code in a body counts more than the HTTP status: a 429 can be a rate limit or an
+ * account without money. The second column says whether the provider may have billed the attempt.
+ */
+/* clang-format off */
+#define REPLY_CLASSES(X) \
+	X(complete,     true)  /* the model finished; the text may be empty */ \
+	X(truncated,    true)  /* the text reached its length limit */ \
+	X(refused,      true)  /* the model declined, or the finish reason is unknown */ \
+	X(blocked,      true)  /* a filter of the provider stopped the prompt or the text */ \
+	X(rate_limited, false) /* 429 */ \
+	X(overloaded,   false) /* 503, 529 */ \
+	X(server_error, false) /* any other 5xx, 409 */ \
+	X(credentials,  false) /* a wrong key, account or address: 401, 402, 405, 412, 3xx */ \
+	X(rejected,     false) /* any other status; a probe tells whose fault it is */ \
+	X(unreadable,   true)  /* 200, but the body is incomplete or has the wrong shape */ \
+	X(unsent,       false) /* no byte of the request left: DNS, connect or TLS failed */ \
+	X(broken_off,   true)  /* cut or timed out after the request; also 408, 499, 504, 524 */
+/* clang-format on */
+
+#define X(name, maybe_billed) REPLY_##name,
+enum reply_class { REPLY_CLASSES(X) N_REPLY_CLASSES };
+#undef X
+
+extern const char *const reply_class_names[]; /* NULL at the end */
+
+/* Returns N_REPLY_CLASSES if no class has this name. */
+enum reply_class reply_class_read(struct str name);
+bool reply_maybe_billed(enum reply_class);
+bool reply_is_answer(enum reply_class);
+
+/*
+ * The tokens of one reply. `in` and `out` are -1 if the reply does not report them or reports
+ * nonsense: a negative count, one over 2^40, or 0 for something that cannot be free.
+ */
+struct usage {
+	int64_t in;	     /* all input, including the two parts below */
+	int64_t cached;	     /* input read from the provider's cache; 0 if not reported */
+	int64_t out;	     /* all that is billed as output, including reasoning */
+	int64_t cache_write; /* input written to the cache; 0 if not reported */
+};
+
+/* What a reply means. Its strings live in the arena that the wire format was given. */
+struct reply {
+	enum reply_class class;
+	struct str text;  /* the model's text, if the class is complete or truncated */
+	struct str model; /* the id of the model that answered; absent if not reported */
+	struct str request_id, finish_reason;
+	struct usage usage;
+	bool is_flex;		/* the flex tier answered */
+	int64_t retry_after_ms; /* the least wait that the provider asks for; -1: none */
+	struct str detail;	/* a failure in the provider's words, at most 300 bytes */
+};
+
+/* An HTTP reply as received. */
+struct http_reply {
+	int status; /* 0: there was none */
+	/* Lines of "name: value\n" with names in lower case. Only these are kept: content-type,
+	 * date, retry-after, retry-after-ms, x-request-id and request-id. */
+	struct str headers;
+	struct str body;
+	bool whole; /* the body ended where its framing said */
+};
+
+#endif

@@ -1,0 +1,42 @@
+/*
+ * model/provider.h - a provider is a server of models: its address, its key and the way to it.
+ * The settings fill one for each `providers.NAME`.
+ */
+#ifndef MODEL_PROVIDER_H
+#define MODEL_PROVIDER_H
+
+#include "model/client.h"
+
+/* Where a secret comes from. model/credential.h fetches it. */
+struct key_source {
+	const char *const *word; /* variable, path, or program and arguments; NULL at the end */
+	int n_word;
+	enum key_kind { KEY_NONE, KEY_ENV, KEY_FILE, KEY_COMMAND } kind;
+};
+
+struct provider {
+	struct str name;
+	struct key_source key;
+
+	/* For each of these three, NULL means the default of the model's wire format. */
+	const char *base_url;	 /* "https://api.openai.com/v1" */
+	const char *path;	 /* follows base_url; it may hold {model} and a query */
+	const char *auth_header; /* "Authorization: Bearer {key}" */
+
+	const char *const *header; /* further headers, each "Name: value" */
+	int n_header;
+	const char *ca_file;	     /* NULL: the system's certificates */
+	const char *client_cert;     /* a PEM file that holds the private key too; NULL: none */
+	const char *proxy;	     /* NULL: as https_proxy and no_proxy in the environment say */
+	struct key_source proxy_key; /* USER:PASSWORD for the proxy; never a command */
+	const char *no_proxy;	     /* hosts to reach directly, separated by commas; NULL: none */
+};
+
+/*
+ * Makes the endpoint of a model at its provider, in @a. credential_put() adds the secrets.
+ * ST_INVALID: the provider is NULL or has a wrong value; *err names the setting and the fix.
+ */
+enum status provider_endpoint(const struct provider *, struct arena *a, const struct model *,
+			      struct endpoint *out, struct err *err) MUST_CHECK;
+
+#endif
