@@ -471,7 +471,7 @@ create table release (
 ) partition by range (job_no);
 create index release_ready_at on release (ready_at);
 
--- Events to publish: of a job's end, or of a dead letter (job_no is then its letter_no).
+-- Events to publish: of a job's end, or of a dead letter (job_no is then its dead_letter_no).
 create table outbox (
 	job_no      bigint,
 	kind        text,
@@ -523,9 +523,9 @@ create table erasure (
 	at     timestamptz not null default clock_timestamp()
 );
 
--- Messages that are no jobs. Not partitioned: where a record stood in Kafka, with its SHA-256, makes one letter, ever.
+-- Messages that are no jobs. Not partitioned: where a record stood in Kafka, with its SHA-256, makes one dead letter, ever.
 create table dead_letter (
-	letter_no    bigint primary key,
+	dead_letter_no    bigint primary key,
 	cluster      text not null,
 	topic        text not null,
 	part         int not null,
@@ -647,7 +647,7 @@ create function dead_letters_of(jobs bigint[]) returns setof bigint language sql
 	with theirs as materialized (
 		select source, id, '"id"\s*:\s*"' || draftmill.word_pattern(id) || '"' as has_id
 		from draftmill.job where job_no = any(jobs))
-	select letter_no from draftmill.dead_letter l
+	select dead_letter_no from draftmill.dead_letter l
 	where first_job_no = any(jobs) or (l.source, l.id) in (select source, id from theirs)
 		or substring(encode(value, 'escape') from '"job_no"\s*:\s*"?(\d+)') = any(jobs::text[])
 		or (l.subject is null and l.id is null and exists (select from theirs t
@@ -688,7 +688,7 @@ begin
 	end if;
 	insert into erasure (job_no)
 		select job_no from job_key where job_no = any(numbers)
-		union select letter_no from dead_letter where letter_no = any(numbers)
+		union select dead_letter_no from dead_letter where dead_letter_no = any(numbers)
 		on conflict do nothing;
 	get diagnostics n_erased = row_count;
 	update job set id = null where job_no = any(numbers) and id ~ content_id;
@@ -696,7 +696,7 @@ begin
 	for statement in
 		select format('update %I set %s where %I = any($1)', relname,
 			string_agg(format('%I = null', personal), ', '),
-			case relname when 'dead_letter' then 'letter_no' else 'job_no' end)
+			case relname when 'dead_letter' then 'dead_letter_no' else 'job_no' end)
 		from pg_class, personal_columns(oid) as personal
 		where relnamespace = 'draftmill'::regnamespace and relkind in ('r', 'p') and not relispartition
 		group by relname
@@ -717,7 +717,7 @@ begin
 	return erase_numbers(variadic array(
 		select job_no from job_key where subject = person
 		union all
-		select letter_no from dead_letter where subject = person or (subject is null and (
+		select dead_letter_no from dead_letter where subject = person or (subject is null and (
 			encode(value, 'escape') ~ has_person or encode(key, 'escape') ~ has_person
 			or headers like '%"' || encode(convert_to(nullif(person, ''), 'UTF8'), 'hex') || '"]%'))));
 end $$;

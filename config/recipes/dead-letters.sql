@@ -10,4 +10,4 @@ from draftmill.dead_letter d
 where reason = :'reason' and at >= :'since' and id is not null
 	and not exists (select from draftmill.job j
 		where (j.source, j.id) = (d.source, d.id) and j.at >= d.at)
-order by source, id, letter_no desc;
+order by source, id, dead_letter_no desc;

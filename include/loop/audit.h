@@ -29,7 +29,7 @@
 	X(outbox, "job_no", "kind")                                                                \
 	X(sent, "job_no", "kind")                                                                  \
 	X(erasure, "job_no", "job_no")                                                             \
-	X(dead_letter, "letter_no", "letter_no")
+	X(dead_letter, "dead_letter_no", "dead_letter_no")
 
 /* All rows with one number, which is a job's or a dead letter's. They are borrowed, and they may
  * hold anything that their column types allow. */

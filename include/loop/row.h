@@ -145,7 +145,7 @@ struct table {
 	H(BIGINT, job_no) H(TEXT, kind) H(INTEGER, part) H(BIGINT, offset) T(at) U(SHA, hash)
 
 #define DEAD_LETTER_ROW(H, P, I, U, T) \
-	H(BIGINT, letter_no) /* drawn like a job number; names it in outbox and todo */ \
+	H(BIGINT, dead_letter_no) /* drawn like a job number; names it in outbox and todo */ \
 	H(TEXT, cluster) H(TEXT, topic) H(INTEGER, part) H(BIGINT, offset) \
 	P(SHA, value_sha) /* of the empty text for a null value */ H(TEXT, reason) P(TEXT, detail) \
 	P(BYTES, key) P(BYTES, value) P(TEXT, headers) /* as received; headers as JSON array of [key, hex of the value or null] */ \

@@ -35,8 +35,8 @@ static const struct table slice_table = TABLE("slice",
 
 /* Looked up by `= any` and joined by hash: the worker role's settings allow no nested loop. */
 #define HAS_KEY "job_no in (select k.job_no from draftmill.job_key k where k.job_no = any($1))"
-#define LETTER_IS_IN                                                                               \
-	"job_no in (select l.letter_no from draftmill.dead_letter l where l.letter_no = any($1))"
+#define DEAD_LETTER_IS_IN                                                                          \
+	"job_no in (select l.dead_letter_no from draftmill.dead_letter l where l.dead_letter_no = any($1))"
 #define OR_NOTHING " on conflict do nothing"
 
 /* A statement is an insert of all columns of its table, or @sql with the arrays of the first @n_param columns. */
@@ -84,23 +84,27 @@ static const struct spec {
 		 .n_param = 1,
 		 .sql = "select profile_sha, body, (extract(epoch from at) * 1000)::bigint"
 			" from draftmill.profile where profile_sha = any($1::bytea[])"},
-	[LETTER] = {.name = "letter",
-		    .table = &dead_letter_table,
-		    .order = "cluster, topic, part, \"offset\", value_sha",
-		    .conflict = OR_NOTHING},
-	[LETTER_TOLD] = {.name = "letter_told",
+	[DEAD_LETTER] = {.name = "dead_letter",
 			 .table = &dead_letter_table,
-			 .n_param = 1,
-			 .sql = "select t.n from unnest($1::bigint[]) with ordinality"
-				" as t (job_no, n) where t." LETTER_IS_IN},
+			 .order = "cluster, topic, part, \"offset\", value_sha",
+			 .conflict = OR_NOTHING},
+	[DEAD_LETTER_TOLD] = {.name = "dead_letter_told",
+			      .table = &dead_letter_table,
+			      .n_param = 1,
+			      .sql = "select t.n from unnest($1::bigint[]) with ordinality"
+				     " as t (job_no, n) where t." DEAD_LETTER_IS_IN},
 	[NEW_JOB] = {.name = "new_job", .table = &job_table, .where = HAS_KEY},
 	[NEW_STEP] = {.name = "new_step", .table = &step_table, .where = HAS_KEY},
 	[NEW_DRAFT] = {.name = "new_draft", .table = &draft_table, .where = HAS_KEY},
 	[NEW_OUTCOME] = {.name = "new_outcome", .table = &outcome_table, .where = HAS_KEY},
 	[NEW_OUTBOX] = {.name = "new_outbox", .table = &outbox_table, .where = HAS_KEY},
 	[NEW_TODO] = {.name = "new_todo", .table = &todo_table, .where = HAS_KEY},
-	[LETTER_OUTBOX] = {.name = "letter_outbox", .table = &outbox_table, .where = LETTER_IS_IN},
-	[LETTER_TODO] = {.name = "letter_todo", .table = &todo_table, .where = LETTER_IS_IN},
+	[DEAD_LETTER_OUTBOX] = {.name = "dead_letter_outbox",
+				.table = &outbox_table,
+				.where = DEAD_LETTER_IS_IN},
+	[DEAD_LETTER_TODO] = {.name = "dead_letter_todo",
+			      .table = &todo_table,
+			      .where = DEAD_LETTER_IS_IN},
 	[STEP] = {.name = "step", .table = &step_table},
 	[ATTEMPT] = {.name = "attempt", .table = &attempt_table},
 	[DRAFT] = {.name = "draft", .table = &draft_table},

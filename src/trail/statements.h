@@ -16,8 +16,8 @@ enum statement {
 	KEY,	       /* struct key_row; one that is known is passed over */
 	PROFILE,       /* struct profile_row */
 	PROFILE_FOUND, /* struct profile_row; answer: hash, body and time of those that exist */
-	LETTER,	       /* struct dead_letter_row */
-	LETTER_TOLD, /* the same rows; answer: row's number from 1, if it was this letter_no that went in */
+	DEAD_LETTER,   /* struct dead_letter_row */
+	DEAD_LETTER_TOLD, /* the same rows; answer: row's number from 1, if it was this dead_letter_no that went in */
 	NEW_JOB, /* the NEW_ rows go in only where their job_no has the key */
 	NEW_STEP,
 	NEW_DRAFT,
@@ -27,8 +27,8 @@ enum statement {
 	/* The rows of both KEY statements. It answers with the row's number from 1, and with
 	 * job_no, sha and cancelled_in() of the job that has the key. That job may be a new one. */
 	KEY_TOLD,
-	LETTER_OUTBOX, /* only where the letter went in */
-	LETTER_TODO,
+	DEAD_LETTER_OUTBOX, /* only where the dead letter went in */
+	DEAD_LETTER_TODO,
 	STEP,
 	ATTEMPT,
 	DRAFT,

@@ -34,8 +34,8 @@ struct write { /* of one kind: an intake and its first step, a step, an attempt,
 	const struct step_rows *step;
 	const struct attempt_row *attempt;
 	const struct parking *parking;
-	const struct dead_letter_row *letter;
-	const struct outbox_row *event; /* the letter's */
+	const struct dead_letter_row *dead_letter;
+	const struct outbox_row *event; /* the dead letter's */
 	struct sent_row sent;
 	struct offset_row offset;
 	stored_fn *fn; /* NULL: it rides */
@@ -74,8 +74,8 @@ struct trail {
 	int n_batch;
 	bool out, again;
 	int64_t sent_mono_ms;
-	struct write *intake[BATCH_WRITES], *letter[BATCH_WRITES]; /* by the rows' numbers */
-	int n_intake, n_letter;
+	struct write *intake[BATCH_WRITES], *dead_letter[BATCH_WRITES]; /* by the rows' numbers */
+	int n_intake, n_dead_letter;
 	bool step_differs;
 	struct arena *arena; /* of the batch's own rows */
 	uint8_t (*profile)
@@ -110,8 +110,9 @@ static size_t write_bytes(const struct write *w)
 		n += w->intake.job->payload.n;
 	if (w->step)
 		n += step_bytes(w->step);
-	if (w->letter)
-		n += w->letter->key.n + w->letter->value.n + w->letter->headers.n + w->event->key.n;
+	if (w->dead_letter)
+		n += w->dead_letter->key.n + w->dead_letter->value.n + w->dead_letter->headers.n +
+		     w->event->key.n;
 	return n;
 }
 
@@ -159,7 +160,7 @@ void trail_park(struct trail *t, const struct parking *parking, stored_fn *fn, v
 void trail_dead_letter(struct trail *t, const struct dead_letter_row *row,
 		       const struct outbox_row *event, stored_fn *fn, void *owner)
 {
-	const struct write w = {.job_no = row->letter_no, .letter = row, .event = event};
+	const struct write w = {.job_no = row->dead_letter_no, .dead_letter = row, .event = event};
 	queue_write(t, &w, fn, owner);
 }
 
@@ -335,13 +336,13 @@ static void add_step(struct trail *t, const struct step_rows *rows)
 	add_events(t, rows->event, rows->n_event, OUTBOX, EVENT_TODO);
 }
 
-static void add_letter(struct trail *t, struct write *w)
+static void add_dead_letter(struct trail *t, struct write *w)
 {
 	w->stored = STORED_DUPLICATE; /* unless we are told that it went in */
-	trail_sql_add(t->sql, LETTER, w->letter);
-	trail_sql_add(t->sql, LETTER_TOLD, w->letter);
-	t->letter[t->n_letter++] = w;
-	add_events(t, w->event, 1, LETTER_OUTBOX, LETTER_TODO);
+	trail_sql_add(t->sql, DEAD_LETTER, w->dead_letter);
+	trail_sql_add(t->sql, DEAD_LETTER_TOLD, w->dead_letter);
+	t->dead_letter[t->n_dead_letter++] = w;
+	add_events(t, w->event, 1, DEAD_LETTER_OUTBOX, DEAD_LETTER_TODO);
 }
 
 static void add_write(struct trail *t, struct write *w)
@@ -358,8 +359,8 @@ static void add_write(struct trail *t, struct write *w)
 		trail_sql_add(t->sql, ATTEMPT, w->attempt);
 	else if (w->parking)
 		trail_sql_add(t->sql, PARK, w->parking);
-	else if (w->letter)
-		add_letter(t, w);
+	else if (w->dead_letter)
+		add_dead_letter(t, w);
 	else if (w->offset.topic.p)
 		trail_sql_add(t->sql, INTAKE_OFFSET, &w->offset);
 	if (w->sent.kind.p) {
@@ -414,7 +415,7 @@ static void send_batch(struct trail *t)
 	arena_free(t->arena);
 	t->arena = arena_new();
 	trail_sql_clear(t->sql);
-	t->n_intake = t->n_letter = 0;
+	t->n_intake = t->n_dead_letter = 0;
 	t->n_profile -= t->n_new_profile;
 	t->n_new_profile = 0;
 	t->step_differs = false;
@@ -575,8 +576,8 @@ static void on_answer(void *owner, struct pg_rows *rows)
 			read_key(t, rows, i);
 		else if (which == PROFILE_FOUND)
 			read_profile(t, rows, i);
-		else if (which == LETTER_TOLD)
-			t->letter[pg_int(rows, i, 0) - 1]->stored = STORED;
+		else if (which == DEAD_LETTER_TOLD)
+			t->dead_letter[pg_int(rows, i, 0) - 1]->stored = STORED;
 		else if (which == SLICE)
 			read_slice(t, rows, i);
 		else if (which == STEP_SAME)

@@ -105,7 +105,7 @@ static void received_headers(struct event *e, struct str stored)
 	e->n_received = e->n_header;
 }
 
-static void letter_headers(struct event *e, const struct dead_letter_row *l, struct str id)
+static void dead_letter_headers(struct event *e, const struct dead_letter_row *l, struct str id)
 {
 	received_headers(e, l->headers);
 	add_header(e, "event_id", id);
@@ -262,7 +262,7 @@ static void on_delivered(void *owner, void *cookie, enum status s, const char *w
 }
 
 void publish(struct publisher *p, const struct outbox_row *row,
-	     const struct dead_letter_row *letter)
+	     const struct dead_letter_row *dead_letter)
 {
 	struct arena *a = arena_new();
 	struct event *e = arena_alloc(a, sizeof(*e));
@@ -274,10 +274,10 @@ void publish(struct publisher *p, const struct outbox_row *row,
 	e->row.topic = arena_str(a, row->topic);
 	e->row.key = arena_str(a, row->key);
 	e->row.traceparent = arena_str(a, row->traceparent);
-	e->value = arena_str(a, letter ? letter->value : row->payload);
+	e->value = arena_str(a, dead_letter ? dead_letter->value : row->payload);
 	uuid_text(row->event_id, id);
-	if (letter)
-		letter_headers(e, letter, arena_str(a, str_c(id)));
+	if (dead_letter)
+		dead_letter_headers(e, dead_letter, arena_str(a, str_c(id)));
 	else
 		own_headers(e, arena_str(a, str_c(id)));
 	LIST_INSERT_HEAD(&p->all, e, link);

@@ -19,8 +19,9 @@ enum status publisher_open(struct reactor *, const struct settings *, struct tra
 			   struct err *err) MUST_CHECK;
 void publisher_free(struct publisher *); /* drops what is not on its topic yet; NULL is fine */
 
-/* Copies. @letter: the dead letter whose bytes the event carries; NULL for other kinds. */
-void publish(struct publisher *, const struct outbox_row *, const struct dead_letter_row *letter);
+/* Copies. @dead_letter: the dead letter whose bytes the event carries; NULL for other kinds. */
+void publish(struct publisher *, const struct outbox_row *,
+	     const struct dead_letter_row *dead_letter);
 
 int publisher_count(const struct publisher *);	  /* not yet on their topics */
 size_t publisher_bytes(const struct publisher *); /* the memory of those events */

@@ -150,9 +150,10 @@ static void stepped(void *owner, const struct step_rows *rows, const struct loop
 		publish(w->publisher, &rows->event[i], NULL);
 }
 
-static void dead(void *owner, const struct outbox_row *event, const struct dead_letter_row *letter)
+static void dead(void *owner, const struct outbox_row *event,
+		 const struct dead_letter_row *dead_letter)
 {
-	publish(((struct worker *)owner)->publisher, event, letter);
+	publish(((struct worker *)owner)->publisher, event, dead_letter);
 }
 
 static void parked(void *owner, const struct parking *parking)
@@ -283,7 +284,7 @@ static void on_orphan_event(void *owner, const struct orphan_event *o)
 	struct worker *w = owner;
 
 	if (w->state != LEAVING && !publisher_has(w->publisher, o->event->job_no, o->event->kind))
-		publish(w->publisher, o->event, o->letter);
+		publish(w->publisher, o->event, o->dead_letter);
 }
 
 static bool is_full(void *owner)

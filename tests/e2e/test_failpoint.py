@@ -28,9 +28,9 @@ def test_a_message_that_crashes_three_times_is_buried_unparsed(stack):
     assert crashes(stack) == [("draftmill.jobs/0/1", 3)]
     assert ends(stack) == {id: ("passed", "no_issues") for id in ("before", "after", "elsewhere")}
     trail = verify.everything(stack, lost=True)
-    (letter,) = trail.letters
-    assert (letter["reason"], letter["part"], letter["offset"], letter["id"]) == ("poison", 0, 1, None)
-    assert b"CRASH-HERE" in letter["value"]
+    (dead_letter,) = trail.dead_letters
+    assert (dead_letter["reason"], dead_letter["part"], dead_letter["offset"], dead_letter["id"]) == ("poison", 0, 1, None)
+    assert b"CRASH-HERE" in dead_letter["value"]
 
 
 def test_a_kill_while_calls_are_open_blames_nobody(stack):

@@ -25,7 +25,7 @@ def log():
         stack.produce("draftmill.jobs", f'{{"id": {CUSTOMER}', json.dumps({"id": "a", "profile": TASK, CUSTOMER: TASK}),
                       json.dumps({"id": "b", "profile": TASK}), json.dumps({"id": TASK, "profile": [CUSTOMER]}))
         (worker,) = drain(stack)
-        assert len(ends(stack)) == 7 and len(verify.everything(stack).letters) == 4
+        assert len(ends(stack)) == 7 and len(verify.everything(stack).dead_letters) == 4
         drafts = [body for (body,) in stack.sql("SELECT body FROM draftmill.draft")]
         assert any(CUSTOMER in body for body in drafts)  # the canaries did reach the trail
         command = stack.draftmill("try", "--config", stack.config, "--profile", "customer-letter", "-", input=json.dumps(job("tried")),

@@ -106,10 +106,10 @@ def trail(stack, sent):
     return found
 
 
-def letter_at(trail, partition, offset):
-    letters = [letter for letter in trail.letters if (letter["part"], letter["offset"]) == (partition, offset)]
-    assert len(letters) == 1
-    return letters[0]
+def dead_letter_at(trail, partition, offset):
+    dead_letters = [dead_letter for dead_letter in trail.dead_letters if (dead_letter["part"], dead_letter["offset"]) == (partition, offset)]
+    assert len(dead_letters) == 1
+    return dead_letters[0]
 
 
 def published(stack, trail, topic, id, revision=0):
@@ -121,10 +121,10 @@ def published(stack, trail, topic, id, revision=0):
 @pytest.mark.parametrize("name", BAD)
 def test_a_bad_message_becomes_a_dead_letter(trail, name):
     value, reason = BAD[name]
-    letter = letter_at(trail, *place_of(name))
-    assert (letter["reason"], letter["value"], letter["key"]) == (reason, value, b"as received")
-    assert letter["detail"]
-    event_id = next(row["event_id"] for row in trail.outbox if row["job_no"] == letter["letter_no"])
+    dead_letter = dead_letter_at(trail, *place_of(name))
+    assert (dead_letter["reason"], dead_letter["value"], dead_letter["key"]) == (reason, value, b"as received")
+    assert dead_letter["detail"]
+    event_id = next(row["event_id"] for row in trail.outbox if row["job_no"] == dead_letter["dead_letter_no"])
     record = trail.dlq[event_id.encode()]
     omitted = value is not None and len(value) >= RECORD_BYTES_MAX
     assert record.value == (None if omitted else value) and record.key == b"as received"
@@ -136,14 +136,14 @@ def test_a_bad_message_becomes_a_dead_letter(trail, name):
 def test_no_neighbour_is_affected(stack, trail):
     assert set(ends(stack, "neighbour-").values()) == {("passed", "no_issues")}
     assert len(ends(stack, "neighbour-")) == len(BAD) + 1
-    assert len(trail.letters) == len(BAD) + 1  # and the conflict
+    assert len(trail.dead_letters) == len(BAD) + 1  # and the conflict
 
 
 def test_the_detail_names_the_place(trail):
-    assert "#/id" in letter_at(trail, *place_of("a list as id"))["detail"]
-    assert "prioritiy" in letter_at(trail, *place_of("an unknown field"))["detail"]
-    assert "50000" in letter_at(trail, *place_of("more tokens than the profile"))["detail"]
-    assert "fixed" in letter_at(trail, *place_of("an unknown profile"))["detail"]
+    assert "#/id" in dead_letter_at(trail, *place_of("a list as id"))["detail"]
+    assert "prioritiy" in dead_letter_at(trail, *place_of("an unknown field"))["detail"]
+    assert "50000" in dead_letter_at(trail, *place_of("more tokens than the profile"))["detail"]
+    assert "fixed" in dead_letter_at(trail, *place_of("an unknown profile"))["detail"]
 
 
 def test_plain_json_by_kcat_is_a_job(stack, trail):
@@ -189,14 +189,14 @@ def test_another_source_is_another_job(trail):
 
 def test_a_conflict_names_both_hashes(stack, trail):
     (first,) = [one for one in trail.jobs if one["id"] == "conflict"]
-    (letter,) = [letter for letter in trail.letters if letter["reason"] == "conflict"]
+    (dead_letter,) = [dead_letter for dead_letter in trail.dead_letters if dead_letter["reason"] == "conflict"]
     second = body(id="conflict", task="Something else.")
     ((content,),) = stack.sql("SELECT sha FROM draftmill.job_key WHERE job_no = %s", [first["job_no"]])
-    assert bytes(content) == letter["first_sha"]
-    assert (letter["value"], letter["value_sha"]) == (second, hashlib.sha256(second).digest())
-    assert letter["first_job_no"] == first["job_no"]
+    assert bytes(content) == dead_letter["first_sha"]
+    assert (dead_letter["value"], dead_letter["value_sha"]) == (second, hashlib.sha256(second).digest())
+    assert dead_letter["first_job_no"] == first["job_no"]
     headers = next(verify.headers_of(record) for record in trail.dlq.values() if record.value == second)
-    assert headers["first_sha256"] == letter["first_sha"].hex() and headers["value_sha256"] == hashlib.sha256(second).hexdigest()
+    assert headers["first_sha256"] == dead_letter["first_sha"].hex() and headers["value_sha256"] == hashlib.sha256(second).hexdigest()
 
 
 def test_all_again_makes_nothing_new_but_the_job_whose_profile_is_fixed(stack, trail, tmp_path):
@@ -208,7 +208,7 @@ def test_all_again_makes_nothing_new_but_the_job_whose_profile_is_fixed(stack, t
     after = verify.everything(stack)
     assert ends(stack, "late-profile") == {"late-profile": ("passed", "no_issues")}
     assert len(after.jobs) == len(trail.jobs) + 1
-    assert [letter["letter_no"] for letter in after.letters] == [letter["letter_no"] for letter in trail.letters]
+    assert [dead_letter["dead_letter_no"] for dead_letter in after.dead_letters] == [dead_letter["dead_letter_no"] for dead_letter in trail.dead_letters]
     assert len(stack.consume("draftmill.jobs.dlq")) == len(trail.dlq)
     assert events(worker, "worker_ended")[0]["n_duplicate"] == len(trail.jobs) + 2
 
@@ -220,14 +220,14 @@ def test_a_header_name_that_is_no_text_does_no_harm(stack, trail):
                        input=value, check=True)
     drain(stack)
     assert ends(stack, "odd-header") == {"odd-header": ("passed", "no_issues")}
-    letters = stack.sql("SELECT value FROM draftmill.dead_letter WHERE part = 3 ORDER BY \"offset\"")
-    assert [bytes(value) for (value,) in letters] == [b"no job", b"no job either"]
+    dead_letters = stack.sql("SELECT value FROM draftmill.dead_letter WHERE part = 3 ORDER BY \"offset\"")
+    assert [bytes(value) for (value,) in dead_letters] == [b"no job", b"no job either"]
 
 
 def test_a_dead_letter_can_be_found_by_its_id(trail):
-    assert letter_at(trail, *place_of("an unknown field"))["id"] == "bad-field"
-    assert letter_at(trail, *place_of("an unknown profile"))["id"] == "late-profile"
-    assert letter_at(trail, *place_of("a list as id"))["id"] is None
+    assert dead_letter_at(trail, *place_of("an unknown field"))["id"] == "bad-field"
+    assert dead_letter_at(trail, *place_of("an unknown profile"))["id"] == "late-profile"
+    assert dead_letter_at(trail, *place_of("a list as id"))["id"] is None
 
 
 def test_several_job_topics_may_be_named(stack, trail):

@@ -35,4 +35,4 @@ def test_a_batch_with_only_the_rights_of_the_readme(stack, monkeypatch, program,
     stack.produce("draftmill.jobs", b"no job")
     drain(stack, env=env)
     assert ends(stack, prefix) == {one["id"]: expected_end(one) for one in batch}
-    assert verify.everything(stack).letters
+    assert verify.everything(stack).dead_letters

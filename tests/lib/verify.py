@@ -115,7 +115,7 @@ class Trail:
         self.decisions = by_job("decision", "n")
         self.case_ends = {row["job_no"]: row for row in rows(stack, "case_end", "job_no")}
         self.profiles = {row["profile_sha"]: row for row in rows(stack, "profile", "name")}
-        self.letters = rows(stack, "dead_letter", "letter_no")
+        self.dead_letters = rows(stack, "dead_letter", "dead_letter_no")
         self.outbox = rows(stack, "outbox", "job_no, kind")
         self.sent = {(row["job_no"], row["kind"]): row for row in rows(stack, "outbox_sent", "job_no")}
         self.todo = rows(stack, "todo", "job_no")
@@ -202,12 +202,12 @@ def check_trail(stack, trail, faults):
         check_chain(trail, job, faults)
         check_texts(trail, job, faults)
         check_money(trail, job, faults)
-    for letter in trail.letters:
-        faults.want(letter["value_sha"] == sha256(letter["value"]), f"dead letter {letter['letter_no']}: value_sha")
+    for dead_letter in trail.dead_letters:
+        faults.want(dead_letter["value_sha"] == sha256(dead_letter["value"]), f"dead letter {dead_letter['dead_letter_no']}: value_sha")
     # These two clocks are the same only in a test.
     faults += stack.sql("SELECT job_no, 'a step after its worker''s death' FROM draftmill.step "
                         "JOIN draftmill.worker USING (worker_id) WHERE at > died_at")
-    if trail.jobs or trail.letters:  # The command runs the invariants, and must raise no false alarm.
+    if trail.jobs or trail.dead_letters:  # The command runs the invariants, and must raise no false alarm.
         done = stack.draftmill("verify", "--database.conninfo", stack.conninfo_of("draftmill_operator"), check=False)
         faults.want(done.returncode == 0, f"draftmill verify: {done.stdout}{done.stderr}")
 
@@ -321,26 +321,26 @@ def check_event(trail, record, job, row, schemas, faults):
         check_event_content(trail, event, job, row, faults)
 
 
-def check_letter(record, letter, row, schemas, faults):
+def check_dead_letter(record, dead_letter, row, schemas, faults):
     """A dead letter is on its topic as received, with our headers behind its own."""
-    what, headers = f"dead letter {letter['letter_no']}", headers_of(record)
-    place = (letter["cluster"], letter["topic"], letter["part"], letter["offset"], letter["value_sha"])
+    what, headers = f"dead letter {dead_letter['dead_letter_no']}", headers_of(record)
+    place = (dead_letter["cluster"], dead_letter["topic"], dead_letter["part"], dead_letter["offset"], dead_letter["value_sha"])
     faults.want(row["event_id"] == event_uuid("draftmill/dead_letter/1", *place), f"{what}: event id is not of its place")
     faults += [f"{what}: {fault.json_path}: {fault.message[:200]}" for fault in schemas["dead_letter"].iter_errors(headers)]
-    faults.want(headers.get("reason") == letter["reason"], f"{what}: reason {headers.get('reason')}")
+    faults.want(headers.get("reason") == dead_letter["reason"], f"{what}: reason {headers.get('reason')}")
     received = [[name, None if value is None else value.hex()] for name, value in record.headers]
-    kept = json.loads(letter["headers"]) if letter["headers"] else []
+    kept = json.loads(dead_letter["headers"]) if dead_letter["headers"] else []
     faults.want(received[:len(kept)] == kept, f"{what}: its own headers")
-    faults.want(record.key == letter["key"], f"{what}: key")
+    faults.want(record.key == dead_letter["key"], f"{what}: key")
     if headers.get("value_omitted") != "true":
-        faults.want(record.value == letter["value"], f"{what}: value")
+        faults.want(record.value == dead_letter["value"], f"{what}: value")
 
 
 def check_topics(stack, trail, faults):
     """Each event is on its topic, where outbox_sent says, and nothing else is; copies of an event are equal."""
     schemas = {"outcome": schema("outcome"), "opened": schema("review-opened"), "dead_letter": schema("dead-letter")}
     schemas["draft"] = schemas["edits"] = schema("early")
-    jobs, letters = {job["job_no"]: job for job in trail.jobs}, {letter["letter_no"]: letter for letter in trail.letters}
+    jobs, dead_letters = {job["job_no"]: job for job in trail.jobs}, {dead_letter["dead_letter_no"]: dead_letter for dead_letter in trail.dead_letters}
     schemas.update(reviewed=schema("reviewed"), closed=schema("review-closed"))
     by_id = collections.defaultdict(list)
     for topic in ("draftmill.results", "draftmill.review", "draftmill.jobs.dlq"):
@@ -353,7 +353,7 @@ def check_topics(stack, trail, faults):
         faults.want(sent and any(record[1:3] == (sent["part"], sent["offset"]) for record in records), f"{what}: not where outbox_sent says")
         for record in records:
             if row["kind"] == "dead_letter":
-                check_letter(record, letters[row["job_no"]], row, schemas, faults)
+                check_dead_letter(record, dead_letters[row["job_no"]], row, schemas, faults)
             else:
                 check_event(trail, record, jobs[row["job_no"]], row, schemas, faults)
     faults += [f"{records[0][:3]}: event {event_id} that nobody stored" for event_id, records in by_id.items()]

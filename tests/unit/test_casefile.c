@@ -74,7 +74,7 @@ static void a_running_job_says_what_it_waits_for(void **state)
 
 static void a_dead_letter_says_why(void **state)
 {
-	assert_shown_as_before("letter");
+	assert_shown_as_before("dead_letter");
 }
 
 static void several_of_one_id_are_listed(void **state)
@@ -162,7 +162,7 @@ static const char rows[] =
 		"'call generator 0', 0") "insert into draftmill.worker (host, pid, version) values ('host-a', 1, 'v');"
 					 "insert into draftmill.todo values (6, 'run', 1);" JOB(
 						 "7", "web", "a",
-						 "null") "insert into draftmill.dead_letter (letter_no, cluster, topic, part, \"offset\", value_sha, reason, source, id, first_job_no,"
+						 "null") "insert into draftmill.dead_letter (dead_letter_no, cluster, topic, part, \"offset\", value_sha, reason, source, id, first_job_no,"
 							 " value, key, worker_id, at) values (11, 'c', 'jobs', 1, 2, '\\xaa', 'conflict', 'crm', 'c', 5, 'abc', null, 1, now()),"
 							 " (12, 'c', 'jobs', 1, 3, '\\xbb', 'not_json', null, null, null, null, 'by-key', 1, now());";
 
@@ -224,7 +224,7 @@ static void a_job_is_found_by_its_number(void **state)
 	assert_text(item(file, "events", 0), "kind", "opened");
 	assert_int_equal(ask_number(item(file, "events", 0), "offset"), ROW_NULL);
 	assert_int_equal(ask_number(item(file, "events", 1), "offset"), 2);
-	assert_text(item(file, "conflicts", 0), "letter_no", "11");
+	assert_text(item(file, "conflicts", 0), "dead_letter_no", "11");
 	json_free(file);
 }
 
@@ -285,8 +285,8 @@ static void a_dead_letter_is_found_by_number_id_or_key(void **state)
 
 	for (int i = 0; i < 4; i++) {
 		struct json *file = load(name[i], NULL);
-		assert_int_equal(casefile_kind(file), CASEFILE_LETTER);
-		assert_text(item(file, "dead_letters", 0), "letter_no", want[i]);
+		assert_int_equal(casefile_kind(file), CASEFILE_DEAD_LETTER);
+		assert_text(item(file, "dead_letters", 0), "dead_letter_no", want[i]);
 		json_free(file);
 	}
 }

@@ -118,7 +118,7 @@ static void test_drained_is_marked_to_the_ends_and_nothing_left_below(void **sta
 	assert_int_equal(w->worker[0].n_left, 1);
 	database_run(
 		"delete from draftmill.todo;"
-		"insert into draftmill.dead_letter (letter_no, cluster, topic, part, \"offset\","
+		"insert into draftmill.dead_letter (dead_letter_no, cluster, topic, part, \"offset\","
 		" value_sha, reason, worker_id, at) values (77, 'c', 'jobs', 0, 8, '', 'empty', 1,"
 		" now()); insert into draftmill.todo values (77, 'dead', 1)");
 	assert_false(drained(w));
@@ -264,7 +264,7 @@ static void test_intake_leaves_room_for_what_is_being_loaded(void **state)
 
 static void is_outcome(const struct orphan_event *e)
 {
-	assert_null(e->letter);
+	assert_null(e->dead_letter);
 	is_text(e->event->kind, "outcome");
 	is_filled(e->event->event_id, 0xab, UUID_BYTES);
 	is_text(e->event->topic, "draftmill.results");
@@ -290,20 +290,20 @@ static void test_an_orphan_event_comes_with_its_payload(void **state)
 	assert_int_equal(n_owned(w->worker[0].worker_id), 1);
 }
 
-static void is_letter(const struct orphan_event *e)
+static void is_dead_letter(const struct orphan_event *e)
 {
-	assert_non_null(e->letter);
+	assert_non_null(e->dead_letter);
 	is_text(e->event->kind, "dead_letter");
 	is_text(e->event->payload, "as received");
-	is_text(e->letter->reason, "not_json");
-	is_text(e->letter->key, "k");
-	is_text(e->letter->value, "as received");
-	is_text(e->letter->headers, "[]");
-	assert_true(e->letter->first_job_no == ROW_NULL);
-	assert_null(e->letter->first_sha.p);
+	is_text(e->dead_letter->reason, "not_json");
+	is_text(e->dead_letter->key, "k");
+	is_text(e->dead_letter->value, "as received");
+	is_text(e->dead_letter->headers, "[]");
+	assert_true(e->dead_letter->first_job_no == ROW_NULL);
+	assert_null(e->dead_letter->first_sha.p);
 }
 
-static void test_an_orphan_letter_comes_with_what_was_received(void **state)
+static void test_an_orphan_dead_letter_comes_with_what_was_received(void **state)
 {
 	struct world *w = *state;
 	run_sql("insert into draftmill.outbox values (%1$lld, 'dead_letter', repeat('ab', 16)::uuid,"
@@ -313,7 +313,7 @@ static void test_an_orphan_letter_comes_with_what_was_received(void **state)
 		"insert into draftmill.todo values (%1$lld, 'dead_letter', null)",
 		database_int("select draftmill.draw_block()"));
 	start(w, 1);
-	w->worker[0].check_event = is_letter;
+	w->worker[0].check_event = is_dead_letter;
 	fleet_adopt(w->worker[0].fleet, 0);
 	w->n = 1;
 	assert_true(happens(w, all_taken, SOON_MS));
@@ -410,7 +410,7 @@ int main(void)
 		FLEET_TEST(test_drained_is_marked_to_the_ends_and_nothing_left_below),
 		FLEET_TEST(test_an_orphan_job_comes_whole),
 		FLEET_TEST(test_an_orphan_event_comes_with_its_payload),
-		FLEET_TEST(test_an_orphan_letter_comes_with_what_was_received),
+		FLEET_TEST(test_an_orphan_dead_letter_comes_with_what_was_received),
 		FLEET_TEST(test_intake_leaves_room_for_what_is_being_loaded),
 		FLEET_TEST(test_two_workers_share_orphans_out),
 		FLEET_TEST(test_what_is_ours_but_unknown_twice_comes_as_lost),

@@ -108,7 +108,7 @@ static int start_with_rows(void **state)
 		     "insert into draftmill.job (job_no, source, id, revision, batch, profile, profile_sha, stakes, cluster, topic, part,"
 		     " \"offset\", worker_id, at, seal) values (22, '', 'open', 0, 'b', 'p', '', 'normal', 'c', 't', 0, 22, 1, now(), '');"
 		     "insert into draftmill.todo values (22, 'run');"
-		     "insert into draftmill.dead_letter (letter_no, cluster, topic, part, \"offset\", value_sha, reason, worker_id, at)"
+		     "insert into draftmill.dead_letter (dead_letter_no, cluster, topic, part, \"offset\", value_sha, reason, worker_id, at)"
 		     " values (1, 'c', 't', 0, 0, '', 'not_json', 1, now())");
 	return 0;
 }

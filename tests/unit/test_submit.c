@@ -268,14 +268,14 @@ static void a_cancelled_rewrite_leaves_the_first_text_standing(void **state)
 }
 
 /* The dead letter that a worker would have made of @message at this offset. */
-static void refuse(int letter_no, int offset, const char *message, const char *reason)
+static void refuse(int dead_letter_no, int offset, const char *message, const char *reason)
 {
 	static const char sql[] =
-		"insert into draftmill.dead_letter (letter_no, cluster, topic, part, \"offset\","
+		"insert into draftmill.dead_letter (dead_letter_no, cluster, topic, part, \"offset\","
 		" value_sha, reason, detail, worker_id, at) values (%d, 'c', '" TOPIC "', 3, %d,"
 		" sha256('%s'), '%s', '#/profile: \"x\"', 1, now())";
 
-	database_run(arena_printf(a, sql, letter_no, offset, message, reason).p);
+	database_run(arena_printf(a, sql, dead_letter_no, offset, message, reason).p);
 }
 
 static void a_change_that_only_the_worker_sees_is_no_error(void **state)

@@ -193,26 +193,26 @@ static void test_of_two_marks_the_database_keeps_the_higher(void **state)
 static void test_the_same_record_makes_one_dead_letter(void **state)
 {
 	struct world w;
-	struct dead_letter_row letter[3];
+	struct dead_letter_row dead_letter[3];
 	struct outbox_row event[3];
 	open_world(&w, database_conninfo_worker());
 	for (int i = 0; i < 3; i++) {
-		letter[i] = (struct dead_letter_row){.letter_no = w.base + i,
-						     .cluster = STR_OF("c"),
-						     .topic = STR_OF("jobs"),
-						     .offset = w.base,
-						     .reason = STR_OF("not_json"),
-						     .value = STR_OF("{\0"),
-						     .revision = ROW_NULL,
-						     .first_job_no = ROW_NULL,
-						     .worker_id = w.worker_id,
-						     .at_ms = 1796000000000};
+		dead_letter[i] = (struct dead_letter_row){.dead_letter_no = w.base + i,
+							  .cluster = STR_OF("c"),
+							  .topic = STR_OF("jobs"),
+							  .offset = w.base,
+							  .reason = STR_OF("not_json"),
+							  .value = STR_OF("{\0"),
+							  .revision = ROW_NULL,
+							  .first_job_no = ROW_NULL,
+							  .worker_id = w.worker_id,
+							  .at_ms = 1796000000000};
 		event[i] = event_row(w.base + i, "dead_letter");
 	}
-	trail_dead_letter(w.trail, &letter[0], &event[0], stored, &slot[0]);
-	trail_dead_letter(w.trail, &letter[1], &event[1], stored, &slot[1]);
+	trail_dead_letter(w.trail, &dead_letter[0], &event[0], stored, &slot[0]);
+	trail_dead_letter(w.trail, &dead_letter[1], &event[1], stored, &slot[1]);
 	run(&w, 2);
-	trail_dead_letter(w.trail, &letter[2], &event[2], stored, &slot[2]);
+	trail_dead_letter(w.trail, &dead_letter[2], &event[2], stored, &slot[2]);
 	run(&w, 3);
 	assert_int_equal(w.stored[0] + w.stored[1], STORED + STORED_DUPLICATE);
 	assert_int_equal(w.stored[2], STORED_DUPLICATE);
@@ -221,29 +221,29 @@ static void test_the_same_record_makes_one_dead_letter(void **state)
 	close_world(&w);
 }
 
-/* Kafka sets no limit to a key of its own: 20 of 1 MiB, each in the letter and in its event, are more than a batch holds. */
+/* Kafka sets no limit to a key of its own: 20 of 1 MiB, each in the dead letter and in its event, are more than a batch holds. */
 static void test_large_keys_do_not_make_a_large_batch(void **state)
 {
 	enum { LETTERS = 20, KEY_BYTES = 1 << 20 };
 	struct world w;
-	struct dead_letter_row letter[LETTERS];
+	struct dead_letter_row dead_letter[LETTERS];
 	struct outbox_row event[LETTERS];
 	char *key = calloc(1, KEY_BYTES);
 	open_world(&w, database_conninfo_worker());
 	for (int i = 0; i < LETTERS; i++) {
-		letter[i] = (struct dead_letter_row){.letter_no = w.base + i,
-						     .cluster = STR_OF("c"),
-						     .topic = STR_OF("large"),
-						     .offset = w.base + i,
-						     .reason = STR_OF("null"),
-						     .key = {key, KEY_BYTES},
-						     .revision = ROW_NULL,
-						     .first_job_no = ROW_NULL,
-						     .worker_id = w.worker_id,
-						     .at_ms = 1796000000000};
+		dead_letter[i] = (struct dead_letter_row){.dead_letter_no = w.base + i,
+							  .cluster = STR_OF("c"),
+							  .topic = STR_OF("large"),
+							  .offset = w.base + i,
+							  .reason = STR_OF("null"),
+							  .key = {key, KEY_BYTES},
+							  .revision = ROW_NULL,
+							  .first_job_no = ROW_NULL,
+							  .worker_id = w.worker_id,
+							  .at_ms = 1796000000000};
 		event[i] = event_row(w.base + i, "dead_letter");
-		event[i].key = letter[i].key;
-		trail_dead_letter(w.trail, &letter[i], &event[i], stored, &slot[i]);
+		event[i].key = dead_letter[i].key;
+		trail_dead_letter(w.trail, &dead_letter[i], &event[i], stored, &slot[i]);
 	}
 	run(&w, LETTERS);
 	assert_int_equal(database_int("select count(distinct xmin::text) from draftmill.dead_letter"
@@ -266,7 +266,7 @@ static void test_the_worker_role_cannot_change_the_trail(void **state)
 	struct err err;
 	assert_int_equal(pg_connect(database_conninfo_worker(), "test", &pg, &err), ST_OK);
 	for (size_t i = 0; i < sizeof table / sizeof *table; i++) {
-		const char *column = i == 1 ? "name" : i == 12 ? "letter_no" : "job_no";
+		const char *column = i == 1 ? "name" : i == 12 ? "dead_letter_no" : "job_no";
 		for (int v = 0; v < 3; v++) {
 			char sql[200];
 			snprintf(sql, sizeof sql, verb[v], table[i], column, column);

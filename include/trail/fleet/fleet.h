@@ -51,8 +51,8 @@ struct orphan_job {
 	bool is_replaced; /* by a newer revision: it must end without a text */
 };
 struct orphan_event {
-	const struct outbox_row *event;	      /* payload of a dead letter filled from its row */
-	const struct dead_letter_row *letter; /* NULL: not a dead letter */
+	const struct outbox_row *event; /* payload of a dead letter filled from its row */
+	const struct dead_letter_row *dead_letter; /* NULL: not a dead letter */
 };
 
 struct fleet_events {

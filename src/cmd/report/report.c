@@ -65,7 +65,7 @@ static void put_people(struct page *p, const struct json *report)
 static void put_jobs(struct page *p, const struct json *report, bool of_all)
 {
 	const struct json *outcomes = json_get(report, "outcomes");
-	const struct json *letters = json_get(report, "dead_letters");
+	const struct json *dead_letters = json_get(report, "dead_letters");
 	int64_t n_job = ask_number(report, "n_jobs");
 
 	page_fill(p, report, "\n*JOBS                                *        jobs       share\n");
@@ -85,9 +85,9 @@ static void put_jobs(struct page *p, const struct json *report, bool of_all)
 	page_fill(p, report,
 		  of_all ? "\n*DEAD LETTERS                        *    messages\n"
 			 : "\n*DEAD LETTERS of all batches         *    messages\n");
-	if (!json_size(letters))
+	if (!json_size(dead_letters))
 		page_printf(p, "  none\n");
-	page_fill_each(p, letters, "  {reason:-34}{n:12}\n");
+	page_fill_each(p, dead_letters, "  {reason:-34}{n:12}\n");
 }
 
 static void put_texts(struct page *p, const struct json *texts)

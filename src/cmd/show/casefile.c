@@ -15,14 +15,14 @@ static const char candidates_sql[] =
 	"      or not exists (select from draftmill.job n where n.parent_no = j.job_no)) "
 	"  order by j.job_no limit 100) x), "
 	"'dead_letters', (select coalesce(json_agg(x), '[]') from ( "
-	"  select letter_no::text, source, id, revision, l.at, reason, detail, l.topic, l.part as partition, l.\"offset\", "
+	"  select dead_letter_no::text, source, id, revision, l.at, reason, detail, l.topic, l.part as partition, l.\"offset\", "
 	"    octet_length(value) as n_bytes, encode(value_sha, 'hex') as value_sha, first_job_no::text, "
 	"    encode(first_sha, 'hex') as first_sha, event_id, s.at as sent_at "
 	"  from draftmill.dead_letter l "
-	"    left join draftmill.outbox b on b.job_no = letter_no "
-	"    left join draftmill.outbox_sent s on s.job_no = letter_no "
-	"  where (letter_no = $1::bigint or id = $2 or l.key = convert_to($2, 'UTF8')) and ($3::text is null or source = $3) "
-	"  order by letter_no limit 100) x))";
+	"    left join draftmill.outbox b on b.job_no = dead_letter_no "
+	"    left join draftmill.outbox_sent s on s.job_no = dead_letter_no "
+	"  where (dead_letter_no = $1::bigint or id = $2 or l.key = convert_to($2, 'UTF8')) and ($3::text is null or source = $3) "
+	"  order by dead_letter_no limit 100) x))";
 
 /* $1 job number, $2 JSON object of sentences by stop reason. A call is opened by "call critic 1, critic 2" in a step's action. */
 static const char case_sql[] =
@@ -88,8 +88,8 @@ static const char case_sql[] =
 	"  select kind, event_id, topic, part as partition, \"offset\", at "
 	"  from draftmill.outbox left join draftmill.outbox_sent using (job_no, kind) "
 	"  where job_no = $1::bigint) x), "
-	"'conflicts', (select coalesce(json_agg(x order by letter_no), '[]') from ( "
-	"  select letter_no::text, topic, part as partition, \"offset\", at "
+	"'conflicts', (select coalesce(json_agg(x order by dead_letter_no), '[]') from ( "
+	"  select dead_letter_no::text, topic, part as partition, \"offset\", at "
 	"  from draftmill.dead_letter where first_job_no = $1::bigint) x))";
 /* clang-format on */
 
@@ -140,11 +140,11 @@ enum status casefile_load(struct pg *pg, const char *name, const char *source, s
 enum casefile casefile_kind(const struct json *file)
 {
 	size_t n_job = json_size(json_get(file, "jobs"));
-	size_t n_letter = json_size(json_get(file, "dead_letters"));
+	size_t n_dead_letter = json_size(json_get(file, "dead_letters"));
 
 	if (json_get(file, "job"))
 		return CASEFILE_JOB;
-	if (n_job + n_letter == 0)
+	if (n_job + n_dead_letter == 0)
 		return CASEFILE_NONE;
-	return n_job == 0 && n_letter == 1 ? CASEFILE_LETTER : CASEFILE_SEVERAL;
+	return n_job == 0 && n_dead_letter == 1 ? CASEFILE_DEAD_LETTER : CASEFILE_SEVERAL;
 }

@@ -12,7 +12,7 @@
 #include "cmd/shared/terminal.h"
 #include "trail/pg/pg.h"
 
-enum casefile { CASEFILE_JOB, CASEFILE_LETTER, CASEFILE_NONE, CASEFILE_SEVERAL };
+enum casefile { CASEFILE_JOB, CASEFILE_DEAD_LETTER, CASEFILE_NONE, CASEFILE_SEVERAL };
 
 /* @name is a job's or dead letter's number, or an id; @source NULL: of any source. ST_INVALID, ST_DOWN: the database. */
 enum status casefile_load(struct pg *, const char *name, const char *source, struct json **out,

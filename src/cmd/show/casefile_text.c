@@ -411,55 +411,56 @@ static void put_events(struct page *p, const struct json *file)
 	}
 	if (json_size(conflicts))
 		page_fill(p, file, "\n*MESSAGES OF THE SAME IDENTITY WITH OTHER BYTES*\n");
-	page_fill_each(p, conflicts, "  dead letter {letter_no}, " RECORD "\n");
+	page_fill_each(p, conflicts, "  dead letter {dead_letter_no}, " RECORD "\n");
 }
 
 /* ---- what is not one job ---- */
 
-static const char letter_form[] = "*DEAD LETTER {letter_no}: {reason}*\n"
-				  "[  why         {detail}\n]"
-				  "[  id          {id}\n]"
-				  "[  source      {source}\n]"
-				  "  received    {at@} from " RECORD "\n"
-				  "  value       {n_bytes#byte|null}";
-static const char letter_end_form[] = "\n[  first job   {first_job_no}\n]"
-				      "[  its SHA-256 {first_sha}\n]"
-				      "[  event       {event_id}\n]"
-				      "[  sent        {sent_at@}\n]";
+static const char dead_letter_form[] = "*DEAD DEAD_LETTER {dead_letter_no}: {reason}*\n"
+				       "[  why         {detail}\n]"
+				       "[  id          {id}\n]"
+				       "[  source      {source}\n]"
+				       "  received    {at@} from " RECORD "\n"
+				       "  value       {n_bytes#byte|null}";
+static const char dead_letter_end_form[] = "\n[  first job   {first_job_no}\n]"
+					   "[  its SHA-256 {first_sha}\n]"
+					   "[  event       {event_id}\n]"
+					   "[  sent        {sent_at@}\n]";
 
-static void put_letter(struct page *p, const struct json *letter)
+static void put_dead_letter(struct page *p, const struct json *dead_letter)
 {
-	page_fill(p, letter, letter_form);
-	if (ask_number(letter, "n_bytes") >= 0)
-		page_fill(p, letter, ", SHA-256 {value_sha}");
-	page_fill(p, letter, letter_end_form);
+	page_fill(p, dead_letter, dead_letter_form);
+	if (ask_number(dead_letter, "n_bytes") >= 0)
+		page_fill(p, dead_letter, ", SHA-256 {value_sha}");
+	page_fill(p, dead_letter, dead_letter_end_form);
 }
 
 #define CANDIDATE "{at@}  source \"{source}\" id \"{id}\" revision {revision}  "
 
-static void put_candidates(struct page *p, const struct json *jobs, const struct json *letters)
+static void put_candidates(struct page *p, const struct json *jobs, const struct json *dead_letters)
 {
 	page_ink(p, INK_BOLD);
 	page_count(p, (int64_t)json_size(jobs), "job");
 	page_printf(p, ", ");
-	page_count(p, (int64_t)json_size(letters), "dead letter");
+	page_count(p, (int64_t)json_size(dead_letters), "dead letter");
 	page_printf(p, "\n");
 	page_ink(p, INK_PLAIN);
 	page_fill_each(p, jobs, "  {job_no}  " CANDIDATE "{outcome|still running}\n");
-	page_fill_each(p, letters, "  {letter_no}  " CANDIDATE "{reason}\n");
+	page_fill_each(p, dead_letters, "  {dead_letter_no}  " CANDIDATE "{reason}\n");
 }
 
 void casefile_text(const struct json *file, struct page *p)
 {
-	const struct json *jobs = json_get(file, "jobs"), *letters = json_get(file, "dead_letters");
+	const struct json *jobs = json_get(file, "jobs"),
+			  *dead_letters = json_get(file, "dead_letters");
 	enum casefile kind = casefile_kind(file);
 
-	if (kind == CASEFILE_LETTER) {
-		put_letter(p, json_item(letters, 0));
+	if (kind == CASEFILE_DEAD_LETTER) {
+		put_dead_letter(p, json_item(dead_letters, 0));
 		return;
 	}
 	if (kind != CASEFILE_JOB) {
-		put_candidates(p, jobs, letters);
+		put_candidates(p, jobs, dead_letters);
 		return;
 	}
 	page_fill(p, json_get(file, "job"), job_form);

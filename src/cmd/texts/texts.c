@@ -47,13 +47,13 @@ static const char missing_sql[] =
 	"      and (ready_at is not null or (($1 is null or n.batch = $1) and n.at < $3))) "
 	"union all ("
 	"  select distinct on (source, id) id, 'dead_letter', reason, detail, source, "
-	"    coalesce(revision, 0), $1, '{}'::json, false, letter_no "
+	"    coalesce(revision, 0), $1, '{}'::json, false, dead_letter_no "
 	"  from dead_letter d where id is not null and at >= $2 and at < $3 "
 	"    and not exists (select from job j where (j.source, j.id) = (d.source, d.id)) "
 	"    and ($1 is null or strpos(regexp_replace(encode(value, 'escape'), "
 	"        '\"batch\"\\s*:\\s*', '\"batch\":', 'g'), "
 	"      encode(convert_to('\"batch\":' || to_json($1), 'UTF8'), 'escape')) > 0) "
-	"  order by source, id, letter_no desc) "
+	"  order by source, id, dead_letter_no desc) "
 	"order by job_no";
 /* clang-format on */
 enum { ID, STATE, REASON, DETAIL, SOURCE, REVISION, BATCH, VARIABLES, HAS_EARLIER_TEXT };

@@ -55,7 +55,7 @@ static const char oldest_month_sql[] =
 /* $1 id, $2 source or null, $3 number or null */
 static const char job_sql[] = NUMBERS(
 	"select job_no from job where id = $1 and ($2::text is null or source = $2) "
-	"union select letter_no from dead_letter "
+	"union select dead_letter_no from dead_letter "
 	"  where (id = $1 or key = convert_to($1, 'UTF8')) and ($2::text is null or source = $2) "
 	"union select $3::bigint");
 

@@ -230,12 +230,12 @@ static void check_events(const struct audit *a, const uint8_t *previous)
 
 static void check_dead_letter(struct audit *a)
 {
-	const struct dead_letter_row *letter = a->rows->dead_letter;
+	const struct dead_letter_row *dead_letter = a->rows->dead_letter;
 
-	a->salt = letter->salt;
-	check_seal(a, ROW_NULL, &dead_letter_table, letter, letter->seal);
-	check_hash(a, ROW_NULL, &dead_letter_table, letter, NULL, letter->hash);
-	check_events(a, letter->hash);
+	a->salt = dead_letter->salt;
+	check_seal(a, ROW_NULL, &dead_letter_table, dead_letter, dead_letter->seal);
+	check_hash(a, ROW_NULL, &dead_letter_table, dead_letter, NULL, dead_letter->hash);
+	check_events(a, dead_letter->hash);
 	if (!a->rows->n_outbox && !a->rows->month_is_dropped)
 		report(a, ROW_NULL, &outbox_table, DELETED);
 }

@@ -138,7 +138,7 @@ static void drained_finish(struct fleet *f, struct op *op)
 	op->drained(op->owner, n_behind == 0 && n_left == 0, n_left);
 }
 
-/* Jobs and letters of todo are looked up by `= any`: the worker role's settings allow no nested loop, and a join by hash would
+/* Jobs and dead letters of todo are looked up by `= any`: the worker role's settings allow no nested loop, and a join by hash would
  * read the trail from end to end. */
 static const struct op_kind ask_drained = {
 	.name = "drained",
@@ -149,7 +149,7 @@ static const struct op_kind ask_drained = {
 		  " message as (select cluster, topic, part, \"offset\" from draftmill.job"
 		  " where job_no = any(array(select job_no from draftmill.todo))"
 		  " union all select cluster, topic, part, \"offset\" from draftmill.dead_letter"
-		  " where letter_no = any(array(select job_no from draftmill.todo)))"
+		  " where dead_letter_no = any(array(select job_no from draftmill.todo)))"
 		  " select (select count(*) from e left join draftmill.intake_offset m"
 		  " on m.cluster = e.cluster and m.topic = e.topic and m.part = e.part"
 		  " where e.high > e.low and coalesce(m.next_offset, 0) < e.high),"

@@ -170,15 +170,15 @@ static const struct op_kind load_job = {
 static void event_finish(struct fleet *f, struct op *op)
 {
 	struct outbox_row *event = read_rows(op->arena, op, 0, &outbox_table, sizeof *event);
-	struct dead_letter_row *letter =
-		read_rows(op->arena, op, 1, &dead_letter_table, sizeof *letter);
+	struct dead_letter_row *dead_letter =
+		read_rows(op->arena, op, 1, &dead_letter_table, sizeof *dead_letter);
 	if (!pg_n(op->rows[1]))
-		letter = NULL;
+		dead_letter = NULL;
 	else
-		event->payload = letter->value;
+		event->payload = dead_letter->value;
 	send_early(f, op, 2);
 	if (pg_n(op->rows[0]) && !f->leaving)
-		f->events.event(f->owner, &(struct orphan_event){event, letter});
+		f->events.event(f->owner, &(struct orphan_event){event, dead_letter});
 	end_load(f);
 }
 
@@ -187,7 +187,8 @@ static const struct op_kind load_event = {
 	.statement = {{"fleet_event",
 		       "select @ from draftmill.outbox where job_no = $2 and kind = $3" IS_OURS,
 		       &outbox_table},
-		      {"fleet_letter", "select @ from draftmill.dead_letter where letter_no = $2",
+		      {"fleet_letter",
+		       "select @ from draftmill.dead_letter where dead_letter_no = $2",
 		       &dead_letter_table},
 		      {"fleet_early", early_sql, &outbox_table}},
 	.finish = event_finish,

@@ -21,7 +21,7 @@ static void settled(const struct run *r, enum settled how)
 
 /* ---- a message that is no job ---- */
 
-static void letter_stored(void *owner, enum stored how, const struct stored_why *why)
+static void dead_letter_stored(void *owner, enum stored how, const struct stored_why *why)
 {
 	struct run *r = owner;
 	const struct runs_config *c = &r->runs->c;
@@ -30,7 +30,7 @@ static void letter_stored(void *owner, enum stored how, const struct stored_why 
 		log_error("dead_letter_refused", L_STR("sqlstate", why->sqlstate),
 			  L_STR("text", why->text));
 	if (how == STORED)
-		c->hooks->dead(c->owner, &r->letter_event, &r->letter);
+		c->hooks->dead(c->owner, &r->dead_letter_event, &r->dead_letter);
 	if (how != STORED_REFUSED)
 		settled(r, SETTLED_DEAD);
 	run_free(r);
@@ -62,14 +62,14 @@ static struct str headers_json(struct arena *a, const struct record *m)
 }
 
 /* @first: of the job that has the identity; NULL: the message is at fault alone. */
-static void store_letter(struct run *r, struct str reason, struct str detail,
-			 const struct stored_why *first)
+static void store_dead_letter(struct run *r, struct str reason, struct str detail,
+			      const struct stored_why *first)
 {
 	const struct record *m = r->message;
 	const struct runs_config *c = &r->runs->c;
-	struct dead_letter_row *row = &r->letter;
+	struct dead_letter_row *row = &r->dead_letter;
 
-	*row = (struct dead_letter_row){.letter_no = c->hooks->number(c->owner),
+	*row = (struct dead_letter_row){.dead_letter_no = c->hooks->number(c->owner),
 					.cluster = str_c(c->cluster),
 					.topic = m->topic,
 					.part = m->partition,
@@ -94,25 +94,25 @@ static void store_letter(struct run *r, struct str reason, struct str detail,
 	arc4random_buf(row->salt, SALT_BYTES);
 	row_seal(&dead_letter_table, row, row->salt, row->seal);
 	row_digest(&dead_letter_table, row, NULL, row->hash);
-	r->letter_event =
-		(struct outbox_row){.job_no = row->letter_no,
+	r->dead_letter_event =
+		(struct outbox_row){.job_no = row->dead_letter_no,
 				    .kind = STR_OF(DEAD_LETTER_KIND),
 				    .topic = arena_printf(r->arena, "%s" DEAD_LETTER_TOPIC,
 							  c->settings->kafka_topic_prefix),
 				    .key = row->key};
-	dead_letter_id(row, r->letter_event.event_id);
-	row_seal(&outbox_table, &r->letter_event, row->salt, r->letter_event.seal);
-	row_digest(&outbox_table, &r->letter_event, row->hash, r->letter_event.hash);
+	dead_letter_id(row, r->dead_letter_event.event_id);
+	row_seal(&outbox_table, &r->dead_letter_event, row->salt, r->dead_letter_event.seal);
+	row_digest(&outbox_table, &r->dead_letter_event, row->hash, r->dead_letter_event.hash);
 	run_weigh(r);
 	log_warn("dead_letter", L_STRN("reason", row->reason), L_STRN("topic", row->topic),
 		 L_INT("partition", row->part), L_INT("offset", row->offset));
-	trail_dead_letter(c->trail, row, &r->letter_event, letter_stored, r);
+	trail_dead_letter(c->trail, row, &r->dead_letter_event, dead_letter_stored, r);
 }
 
 static void dead(struct run *r, enum dead_reason reason, struct str detail,
 		 const struct stored_why *first)
 {
-	store_letter(r, str_c(dead_names[reason]), detail, first);
+	store_dead_letter(r, str_c(dead_names[reason]), detail, first);
 }
 
 void runs_dead_letter(struct runs *rs, const struct record *m, struct str reason, struct str detail)
@@ -120,7 +120,7 @@ void runs_dead_letter(struct runs *rs, const struct record *m, struct str reason
 	struct run *r = run_new(rs);
 
 	r->message = record_copy(r->arena, m);
-	store_letter(r, reason, detail, NULL);
+	store_dead_letter(r, reason, detail, NULL);
 }
 
 /* ---- a message that is a job ---- */

@@ -138,10 +138,10 @@ struct run {
 	struct str arm;	      /* of that profile; absent: it has none */
 	struct str unfit_key; /* present: this worker stores the job, but cannot run it */
 	struct loop *loop;
-	const struct record *message;  /* until its row is stored; NULL for one taken over */
-	struct job_row row;	       /* likewise */
-	struct dead_letter_row letter; /* in the place of these, if the message is no job */
-	struct outbox_row letter_event;
+	const struct record *message;	    /* until its row is stored; NULL for one taken over */
+	struct job_row row;		    /* likewise */
+	struct dead_letter_row dead_letter; /* in the place of these, if the message is no job */
+	struct outbox_row dead_letter_event;
 
 	struct lane *lane; /* NULL: it is no job */
 	bool is_passing;   /* it holds no place in memory, and makes no call */
