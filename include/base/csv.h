@@ -1,13 +1,14 @@
 /*
- * base/csv.h - CSV as RFC 4180 has it, row by row, from a file in any encoding.
+ * base/csv.h - reads CSV (RFC 4180) row by row, from a file in any encoding.
  *
- * Own code: libcsv knows neither the line where an open quote began nor how to go on behind a fault, trims fields and has no
- * ceiling for a row. The rules where the RFC is silent or readers differ:
+ * We do not use libcsv: it cannot tell in which line an open quote began, cannot go on after a bad
+ * row, and has no limit for the size of a row. Where the RFC is silent, these rules hold:
  *
- *   a row ends with CRLF, with LF, or with the file; empty lines are no rows
- *   fields are kept byte by byte; inside quotes also CR, LF and the delimiter, and "" is a quote
- *   a quote inside a field that does not begin with one: the row is marked
- *   an open quote, anything but a delimiter behind a closing one, a CR alone, a NUL: nobody can say where rows begin; reading ends
+ * - A row ends with CRLF, with LF, or with the file. Empty lines are skipped.
+ * - Fields are not trimmed. Inside quotes, CR, LF and the delimiter are text, and "" is one quote.
+ * - A quote inside an unquoted field is kept, and sets has_stray_quote.
+ * - Four faults end the reading, because the start of the next row is then unknown: an unclosed
+ *   quote, text after a closing quote, a CR without LF outside quotes, and a NUL.
  */
 #ifndef BASE_CSV_H
 #define BASE_CSV_H
@@ -17,24 +18,27 @@
 
 struct csv;
 
-struct csv_row {	  /* valid until the next */
-	int64_t line_no;  /* where it begins, from 1; of a fault: where that is */
-	struct str text;  /* the fields in order, a NUL behind each */
-	int n_field;	  /* 0: there are no more rows */
-	bool is_too_long; /* over the ceiling: text is cut */
+/* A row is valid until the next call of csv_next(). */
+struct csv_row {
+	int64_t line_no;  /* the line of the row's start or of the fault, counted from 1 */
+	struct str text;  /* the fields in order, each followed by a NUL */
+	int n_field;	  /* 0 at the end of the file */
+	bool is_too_long; /* the row passed the limit, and its text is cut */
 	bool has_stray_quote;
 };
 
-/* Borrows the file. @row_bytes_max: ceiling of a row's text. */
+/* Borrows the file and @encoding, which decode_knows() must accept. */
 struct csv *csv_new(FILE *, const char *encoding, char delimiter, size_t row_bytes_max);
 void csv_free(struct csv *); /* NULL is fine */
 
-/* ST_INVALID, ST_DOWN: nothing more can be read; why is in @err, where in row->line_no. */
+/* Reads a row. ST_INVALID: the file is malformed. ST_DOWN: it cannot be read. Both are final;
+ * @err gives the reason and row->line_no the place. */
 enum status csv_next(struct csv *, struct csv_row *row, struct err *err) MUST_CHECK;
 
-/* The first of the fields in *rest, which moves behind it. */
+/* Takes the first field off *rest, which starts as a row's text. */
 struct str csv_field(struct str *rest);
 
-int64_t csv_bytes(const struct csv *); /* of the file, read so far */
+/* Returns how many bytes of the file have been read. */
+int64_t csv_bytes(const struct csv *);
 
 #endif

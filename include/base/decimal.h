@@ -1,40 +1,42 @@
 /*
- * base/decimal.h - a number of JSON as it is written, of any length, compared exactly: no rounding, no overflow.
+ * base/decimal.h - exact decimal numbers of any length, without rounding or overflow.
  */
 #ifndef BASE_DECIMAL_H
 #define BASE_DECIMAL_H
 
 #include "base/buf.h"
 
+/* The value is digits * 10^exponent. Zero has no digits, is not negative, and has exponent 0. */
 struct decimal {
-	bool negative; /* never of zero */
-	struct str
-		digits; /* from the first that is not 0 to the last; a point may be among them; none: zero. Borrowed */
+	bool negative;
+	/* Borrowed from the text, without leading and trailing zeros. It may contain the decimal
+	 * point, which does not count. */
+	struct str digits;
 	int64_t n_digit;
-	int64_t exponent; /* the last digit counts 10^exponent; 0 of zero */
+	int64_t exponent;
 };
 
-/* @number by RFC 8259's grammar. False: its exponent has more than nine digits. */
+/* @number must be a valid JSON number (RFC 8259). Fails if its exponent has over nine digits. */
 bool decimal_read(struct str number, struct decimal *out) MUST_CHECK;
 
-int decimal_cmp(const struct decimal *, const struct decimal *); /* -1, 0, 1 */
+int decimal_cmp(const struct decimal *, const struct decimal *); /* returns -1, 0 or 1 */
 
 static inline bool decimal_is_integer(const struct decimal *d)
 {
 	return d->exponent >= 0;
 }
 
-/* Whether @d is an integer times @unit, which is over 0 and has at most DECIMAL_UNIT_DIGITS digits. */
+/* @unit must be positive and have at most DECIMAL_UNIT_DIGITS digits. */
 enum { DECIMAL_UNIT_DIGITS = 18 };
 bool decimal_is_multiple(const struct decimal *d, const struct decimal *unit);
 
-/* Digits and exponent: equal numbers become equal texts. 1, 1.0 and 10e-1 are 1e0. */
+/* Writes the normal form, which is the same for equal numbers: 1, 1.0 and 10e-1 become "1e0". */
 void decimal_put(const struct decimal *, struct buf *out);
 
-/* Reads a plain decimal times @scale, a power of ten. False: it has a sign, an exponent, or a digit
- * that @scale does not hold. */
+/* Reads a decimal and multiplies it by @scale, a power of ten. Fails if the text has a sign or an
+ * exponent, or if the result is too large or not an integer. */
 bool str_to_scaled(struct str, int64_t scale, int64_t *out) MUST_CHECK;
-/* The same for US dollars, such as 120 or 0.50. */
+/* Reads US dollars, such as "120" or "0.50", in the same way. */
 bool usd_read(struct str, int64_t *micro_usd) MUST_CHECK;
 
 #endif

@@ -1,8 +1,8 @@
 /*
- * base/decode.h - a file in any encoding, read as UTF-8, over iconv (POSIX; glibc's, which knows the encodings).
+ * base/decode.h - reads a file in any encoding as UTF-8, with iconv.
  *
- * Strict: the first byte that is not part of a character of the encoding ends the reading. A byte order mark at the front belongs
- * to the file; U+FEFF anywhere else is text.
+ * The first byte that is invalid in the encoding ends the reading. A byte order mark at the start
+ * of the file is skipped. Anywhere else, U+FEFF is text.
  */
 #ifndef BASE_DECODE_H
 #define BASE_DECODE_H
@@ -14,14 +14,16 @@
 struct decode;
 
 bool decode_knows(const char *encoding);
-/* @encoding is one that it knows; both arguments are borrowed until decode_free(). */
+/* decode_knows() must accept @encoding. Both arguments are borrowed until decode_free(). */
 struct decode *decode_new(FILE *, const char *encoding);
 void decode_free(struct decode *); /* NULL is fine */
 
-/* The next piece, whole characters, valid until the next call; empty: the file has ended. ST_INVALID: @err says which byte of the file
- * (from 0) does not fit; all before it was given. ST_DOWN: the file cannot be read on. */
+/* Gives the next piece of text, which is valid until the next call. It holds whole characters, and
+ * is empty at the end of the file. ST_INVALID: @err names the offset of an invalid byte; all text
+ * before it has been given. ST_DOWN: the file cannot be read. */
 enum status decode_next(struct decode *, struct str *out, struct err *err) MUST_CHECK;
 
-int64_t decode_bytes(const struct decode *); /* of the file, read so far */
+/* Returns how many bytes of the file have been decoded. */
+int64_t decode_bytes(const struct decode *);
 
 #endif

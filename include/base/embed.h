@@ -1,11 +1,12 @@
 /*
- * base/embed.h - a file of the source tree inside the program: the two are always of one version, and nothing is looked for when it runs.
+ * base/embed.h - compiles a file of the source tree into the program. So the program needs no
+ * data files when it runs, and cannot meet a file of another version.
  */
 #ifndef BASE_EMBED_H
 #define BASE_EMBED_H
 
-/* Defines @name, the bytes of the file, and @name_end behind the last one, where a NUL stands. @path starts at the top folder. The compiler does
- * not tell make what the assembler takes in: the Makefile says it. */
+/* Defines @name, the bytes of the file, and @name_end, a NUL after the last byte. @path is relative
+ * to the top of the tree. The compiler does not report this dependency: add it to the Makefile. */
 #define EMBED(name, path)                                                                          \
 	extern const char name[] __attribute__((visibility("hidden")));                            \
 	extern const char name##_end[] __attribute__((visibility("hidden")));                      \

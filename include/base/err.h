@@ -1,6 +1,8 @@
 /*
- * base/err.h - one sentence for a person: what is wrong, where, and the fix. Filled by the function that fails,
- * given by its caller; cut at its size. No secrets, prompts or drafts in it.
+ * base/err.h - an error message for a person: what is wrong, where, and how to fix it.
+ *
+ * The caller provides the struct, and the function that fails fills it. A text that is too long is
+ * cut. It may be logged, so it must not contain secrets, prompts or drafts.
  */
 #ifndef BASE_ERR_H
 #define BASE_ERR_H
@@ -11,13 +13,13 @@
 #include <stdarg.h>
 
 struct err {
-	char text[512]; /* NUL-terminated; "" = none */
+	char text[512]; /* NUL-terminated; empty if there is no error */
 };
 
-/* Sets the text and returns @status, so that a caller can write `return err_set(err, ST_INVALID, ...)`. @err may be NULL. */
+/* Sets the text, unless @err is NULL. It returns @status: `return err_set(err, ST_DOWN, ...)`. */
 enum status err_set(struct err *err, enum status status, const char *format, ...) PRINTF_LIKE(3, 4);
 
-/* The same for what returns no status: return ERR_SET(err, DEAD_null, "no value"). */
+/* The same for a function with another return type: `return ERR_SET(err, false, "no value")`. */
 #define ERR_SET(err, result, ...) ((void)err_set((err), ST_INVALID, __VA_ARGS__), (result))
 void err_setv(struct err *err, const char *format, va_list args);
 

@@ -1,5 +1,6 @@
 /*
- * base/memory.h - memory from malloc that is there, or the process ends: a restart replays.
+ * base/memory.h - helpers for malloc() that abort when memory runs out. That is safe, because a
+ * restart goes on from the trail.
  */
 #ifndef BASE_MEMORY_H
 #define BASE_MEMORY_H
@@ -15,11 +16,11 @@ static inline void *mem_must(void *memory)
 	return memory;
 }
 
-/* One of @type, zeroed; free() it. */
+/* Allocates one zeroed @type. The caller frees it with free(). */
 #define mem_new(type) ((type *)mem_must(calloc(1, sizeof(type))))
 
-/* Room for one more item in @array, which has @n of @cap. */
-#define mem_room(array, n, cap)                                                                    \
+/* Makes sure that @array can take one more item. It holds @n items and has the capacity @cap. */
+#define mem_grow(array, n, cap)                                                                    \
 	do {                                                                                       \
 		if ((n) == (cap)) {                                                                \
 			(cap) = (cap) ? (cap)*2 : 16;                                              \

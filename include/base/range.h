@@ -1,5 +1,5 @@
 /*
- * base/range.h - sets of code points.
+ * base/range.h - sets of code points, written as sorted arrays of ranges.
  */
 #ifndef BASE_RANGE_H
 #define BASE_RANGE_H
@@ -9,10 +9,10 @@
 #include <stdint.h>
 
 struct range {
-	int32_t first, last;
+	int32_t first, last; /* both are included */
 };
 
-/* @range: an array, in order. */
+/* @range must be an array, not a pointer, and in ascending order. */
 #define IS_IN(c, range) range_holds((c), (range), sizeof(range) / sizeof((range)[0]))
 
 static inline bool range_holds(int32_t c, const struct range *range, size_t n)

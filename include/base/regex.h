@@ -1,9 +1,10 @@
 /*
- * base/regex.h - regular expressions (PCRE2, UTF, Unicode properties) over texts and patterns that nobody has vouched for.
+ * base/regex.h - regular expressions over untrusted texts and patterns, with PCRE2.
  *
- * Limits on match, depth, heap and on the work: PCRE2's match limit starts anew at each place of the text and does not see long
- * runs, so /[^x]*+[xy]/ takes time by the square of the text's length. In the units of check/check.h a call costs 400, a step through
- * the pattern 64, a byte passed 1.
+ * PCRE2's own limits do not bound the time of a search. Its match limit starts anew at each
+ * position and does not count long runs, so /[^x]*+[xy]/ takes quadratic time. So we also count
+ * work, in the units of check/check.h: 400 for a call, 64 for a step through the pattern, and 1 for
+ * each byte that the search moves over.
  */
 #ifndef BASE_REGEX_H
 #define BASE_REGEX_H
@@ -16,22 +17,31 @@ enum { REGEX_PATTERN_BYTES_MAX = 4096 };
 
 struct regex {
 	struct str pattern;
-	int n_group;	  /* capturing ones in the pattern */
-	const void *code; /* PCRE2's, in the arena too */
+	int n_group;	  /* the number of capturing groups */
+	const void *code; /* PCRE2's compiled pattern */
 };
 
 enum regex_result { REGEX_NOT_FOUND, REGEX_FOUND, REGEX_UNDECIDED };
 
-/* ST_INVALID: *err tells what is wrong with the pattern, and at which byte. */
+/* Compiles a pattern in PCRE2's dialect, where \d, \w and \b know Unicode. All of the result lives
+ * in @a. ST_INVALID: @err tells what is wrong with the pattern, and at which byte. */
 enum status regex_compile(struct arena *a, struct str pattern, struct regex *out,
 			  struct err *err) MUST_CHECK;
+/* The same in PCRE2's ECMAScript mode, where \d, \w and \b know only ASCII. The mode is close to
+ * ECMA-262, but not the same; check/schema/pattern.c deals with the differences. */
+enum status regex_compile_ecma(struct arena *a, struct str pattern, struct regex *out,
+			       struct err *err) MUST_CHECK;
 
-/* The first match at or after byte @from of @text, which is valid UTF-8. *work grows by what it took; REGEX_UNDECIDED: it would pass
- * @work_max, or another limit was met; *why says which. @match, unless NULL: all of it, and the first group; at -1: that took no part. */
+/*
+ * Finds the first match at or after byte @from of @text, which must be valid UTF-8. It adds its
+ * cost to *work. REGEX_UNDECIDED: *work passed @work_max, or PCRE2 met a limit; see @why.
+ * Unless @match is NULL, match[0] gets the whole match and match[1] the first group. If that group
+ * took no part, match[1].at is -1.
+ */
 enum regex_result regex_find(const struct regex *, struct str text, size_t from, int64_t *work,
 			     int64_t work_max, struct span match[2], struct err *why) MUST_CHECK;
 
-/* PCRE2's name and version. */
+/* Writes PCRE2's name and version, for `draftmill --version`. */
 void regex_library(struct buf *out);
 
 #endif

@@ -1,6 +1,8 @@
 /*
- * base/str.h - borrowed bytes with a length. Not NUL-terminated unless its maker says so; never owned by the str.
- * {NULL, 0} is the absent string; an empty one has a non-NULL p.
+ * base/str.h - a string as a pointer and a length, and a span of bytes within a string.
+ *
+ * A str never owns its bytes. It is not NUL-terminated unless the function that made it says so.
+ * {NULL, 0} is the absent string. It differs from the empty string, whose pointer is not NULL.
  */
 #ifndef BASE_STR_H
 #define BASE_STR_H
@@ -15,21 +17,21 @@ struct str {
 	size_t n; /* bytes */
 };
 
-/* A place in a text: bytes [at, at + n). */
+/* The bytes [at, at + n) of a text. */
 struct span {
 	int64_t at, n;
 };
 
-/* A str of a string literal; usable in static initialisers. */
+/* Both make a str of a string literal. STR is an initializer, and STR_OF an expression. */
 #define STR(literal)                                                                               \
 	{                                                                                          \
 		(literal), sizeof(literal) - 1                                                     \
 	}
 #define STR_OF(literal) ((struct str)STR(literal))
-/* printf: "%.*s", STR_ARG(s) */
+/* Use it as printf("%.*s", STR_ARG(s)). */
 #define STR_ARG(s) (int)(s).n, (s).p ? (s).p : ""
 
-/* A str of a C string; NULL gives the absent string. */
+/* Wraps a C string. NULL gives the absent string. */
 static inline struct str str_c(const char *c)
 {
 	return (struct str){c, c ? strlen(c) : 0};
@@ -51,7 +53,7 @@ static inline bool str_starts(struct str s, const char *prefix)
 	return s.n >= n && memcmp(s.p, prefix, n) == 0;
 }
 
-/* Offset of the first @needle in @s at or after @from, or -1. An empty needle is found nowhere. */
+/* Returns the index of the first @needle at or after @from, or -1. An empty needle gives -1. */
 int64_t str_find(struct str s, struct str needle, size_t from);
 
 static inline bool str_ends(struct str s, struct str end)
@@ -64,14 +66,14 @@ static inline bool str_has(struct str s, const char *part)
 	return str_find(s, str_c(part), 0) >= 0;
 }
 
-/* Takes what is before the first @mark, and the mark, off *rest: "a,b" gives "a", then "b". False: *rest is absent, as the last part
- * leaves it. */
-bool str_part(struct str *rest, const char *mark, struct str *part);
+/* Takes the next part and its separator off *rest: "a,b" gives "a", then "b". The last part leaves
+ * *rest absent, and the call after that returns false. */
+bool str_part(struct str *rest, const char *separator, struct str *part);
 
-/* Without ASCII white space (space, \t, \r, \n) at both ends. */
+/* Removes spaces, \t, \r and \n from both ends. */
 struct str str_trim(struct str s);
 
-/* bytes [at, at + n) of @s, clipped to it */
+/* Returns the bytes [at, at + n), or as many of them as @s has. */
 struct str str_sub(struct str s, size_t at, size_t n);
 
 static inline int64_t span_end(struct span s)
@@ -84,7 +86,7 @@ static inline struct span span_between(int64_t from, int64_t to)
 	return (struct span){from, to - from};
 }
 
-/* The bytes that both have; n is 0 if there are none. */
+/* Returns the intersection. Its n is 0 if the spans do not overlap. */
 static inline struct span span_overlap(struct span a, struct span b)
 {
 	const int64_t from = a.at > b.at ? a.at : b.at;
@@ -98,40 +100,42 @@ static inline struct str span_text(struct str text, struct span s)
 	return str_sub(text, (size_t)s.at, (size_t)s.n);
 }
 
-/* Where @part lies in @text, into which it points. */
+/* @part must point into @text. */
 static inline struct span span_of(struct str text, struct str part)
 {
 	return (struct span){part.p - text.p, (int64_t)part.n};
 }
 
-/* The first @max bytes of @s at most, not ending inside a UTF-8 sequence. */
+/* Cuts @s to at most @max bytes, but not inside a UTF-8 sequence. */
 struct str str_cut(struct str s, size_t max);
 
-/* Bytes that both begin, or end, with; whole characters of UTF-8. */
+/* These count the bytes of the common prefix and suffix, in whole UTF-8 characters. */
 size_t str_common_head(struct str a, struct str b);
 size_t str_common_tail(struct str a, struct str b);
 
-/* Whether each byte of @s is one of @set; of an empty @s it is. */
+/* Tells whether all bytes of @s are in @set. That is true of the empty string. */
 bool str_only(struct str s, const char *set);
 
-/* The place of @s among @names, NULL at their end; -1: it is none of them. */
+/* Returns the index of @s in @names, which ends with NULL, or -1. */
 int str_among(struct str s, const char *const *names);
 
-/* The first of the @n rows of @array that begins with the string @s, NULL: none. A row is a string, or a struct that begins with one. */
+/* Returns the first of the @n rows of @array whose key is @s, or NULL. A row is a struct str, or a
+ * struct whose first member is one. */
 #define str_row(s, array, n)                                                                       \
 	((__typeof__(&*(array)))str_row_of((s), (array), (size_t)(n), sizeof(*(array))))
 void *str_row_of(struct str s, const void *array, size_t n, size_t row_bytes);
 
-/* Byte order; for qsort and for canonical key order. */
+/* Compares bytes, as strcmp() does. */
 int str_cmp(struct str a, struct str b);
-/* The same for what qsort() and bsearch() point to: strings, or structs that begin with one. */
+/* The same for qsort() and bsearch(), over rows as str_row() takes them. */
 int str_order(const void *a, const void *b);
 
-/* Whole of @s is a decimal integer in [min, max], no sign but '-', no spaces, no leading zero. */
+/* Reads all of @s as a decimal integer in [min, max]. It refuses '+', spaces and leading zeros. */
 bool str_to_int(struct str s, int64_t min, int64_t max, int64_t *out);
 
-/* 2 * n lower-case digits and a NUL into @out. */
+/* Writes 2 * @n lower-case hexadecimal digits and a NUL. */
 void hex_text(const uint8_t *p, size_t n, char *out);
-bool hex_read(struct str hex, uint8_t *out, size_t n); /* exactly 2 * n digits, in any case */
+/* Reads exactly 2 * @n hexadecimal digits of either case. */
+bool hex_read(struct str hex, uint8_t *out, size_t n);
 
 #endif

@@ -1,8 +1,9 @@
 /*
- * base/suggest.h - the word a person may have meant: the nearest of those that are offered, by edit distance.
+ * base/suggest.h - finds the word that a person may have meant, for "did you mean ...?".
  *
  *	struct suggest s = {.wanted = STR_OF("brokrs")};
- *	suggest_offer(&s, STR_OF("brokers"));  ...
+ *	suggest_offer(&s, STR_OF("brokers"));
+ *	suggest_offer(&s, STR_OF("group"));
  *	if (s.best.p) ...
  */
 #ifndef BASE_SUGGEST_H
@@ -12,11 +13,12 @@
 
 struct suggest {
 	struct str wanted;
-	struct str best; /* borrowed from what was offered; absent: nothing is near */
-	size_t distance; /* of best */
+	struct str best; /* borrowed from an offer; absent if no word was near enough */
+	size_t distance; /* the edit distance between wanted and best */
 };
 
-/* Near is: at most a third of its letters, and at least one, has to change. Words over 100 bytes are not looked at. */
+/* Keeps @word if it is the nearest so far, and near enough: one edit away, or at most one for every
+ * three bytes of the wanted word. Words of over 100 bytes are ignored. */
 void suggest_offer(struct suggest *, struct str word);
 
 #endif

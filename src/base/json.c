@@ -108,11 +108,11 @@ double json_double(const struct json *j)
 	return json_object_get_double(theirs_of(j, JSON_DOUBLE));
 }
 
-struct str json_number(const struct json *j, char room[static JSON_INT_ROOM])
+struct str json_number(const struct json *j, char room[static JSON_INT_BYTES])
 {
 	if (json_kind(j) == JSON_DOUBLE)
 		return str_c(json_object_get_userdata(theirs(j)));
-	int n = snprintf(room, JSON_INT_ROOM, "%" PRId64, json_int(j));
+	int n = snprintf(room, JSON_INT_BYTES, "%" PRId64, json_int(j));
 	return (struct str){room, (size_t)n};
 }
 

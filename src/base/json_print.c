@@ -50,7 +50,7 @@ static bool put_array(struct json_out *o, const char *key, const struct json *j,
 static bool put_number(struct json_out *o, const char *key, const struct json *j,
 		       const struct style *style)
 {
-	char room[JSON_INT_ROOM];
+	char room[JSON_INT_BYTES];
 	struct str text = json_number(j, room);
 	struct decimal decimal;
 

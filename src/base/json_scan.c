@@ -249,7 +249,7 @@ static bool scan_key(struct scan *s, struct str *name)
 	if (!scan_string(s, name))
 		return false;
 	*name = arena_str(s->strings, *name); /* with a NUL behind it */
-	mem_room(s->key, s->n_key, s->cap_key);
+	mem_grow(s->key, s->n_key, s->cap_key);
 	s->key[s->n_key++] = (struct key){*name, from};
 	return true;
 }

@@ -1,3 +1,7 @@
+/*
+ * base/regex.c - compiles and runs PCRE2 patterns. A callout at each step counts the work and stops
+ * a search that costs too much.
+ */
 #include "base/regex.h"
 #include "base/memory.h"
 
@@ -6,29 +10,31 @@
 
 enum { MATCH_LIMIT = 1000000, DEPTH_LIMIT = 10000, HEAP_LIMIT_KIB = 20 << 10 };
 enum { STEP_WORK = 64, CALL_WORK = 400 };
+enum { SPANS = 2 }; /* the whole match and the first group */
 
-static void *take(size_t size, void *arena)
+static void *allocate(size_t size, void *arena)
 {
 	return arena_alloc(arena, size);
 }
 
-static void keep(void *p, void *arena)
+static void leave_to_arena(void *p, void *arena)
 {
 }
 
-enum status regex_compile(struct arena *a, struct str pattern, struct regex *out, struct err *err)
+static enum status compile(struct arena *a, struct str pattern, uint32_t options,
+			   uint32_t extra_options, struct regex *out, struct err *err)
 {
-	pcre2_general_context *memory = pcre2_general_context_create(take, keep, a);
+	pcre2_general_context *memory = pcre2_general_context_create(allocate, leave_to_arena, a);
+	pcre2_compile_context *context = pcre2_compile_context_create(memory);
 	char why[200];
 	int error;
 	uint32_t n_group;
 	size_t at;
 
+	options |= PCRE2_UTF | PCRE2_NEVER_BACKSLASH_C | PCRE2_AUTO_CALLOUT;
+	pcre2_set_compile_extra_options(context, extra_options);
 	out->pattern = arena_str(a, pattern);
-	out->code =
-		pcre2_compile((PCRE2_SPTR)pattern.p, pattern.n,
-			      PCRE2_UTF | PCRE2_UCP | PCRE2_NEVER_BACKSLASH_C | PCRE2_AUTO_CALLOUT,
-			      &error, &at, pcre2_compile_context_create(memory));
+	out->code = pcre2_compile((PCRE2_SPTR)pattern.p, pattern.n, options, &error, &at, context);
 	if (!out->code) {
 		pcre2_get_error_message(error, (PCRE2_UCHAR *)why, sizeof(why));
 		return err_set(err, ST_INVALID, "%s, at byte %zu", why, at);
@@ -38,12 +44,26 @@ enum status regex_compile(struct arena *a, struct str pattern, struct regex *out
 	return ST_OK;
 }
 
+enum status regex_compile(struct arena *a, struct str pattern, struct regex *out, struct err *err)
+{
+	return compile(a, pattern, PCRE2_UCP, 0, out, err);
+}
+
+enum status regex_compile_ecma(struct arena *a, struct str pattern, struct regex *out,
+			       struct err *err)
+{
+	const uint32_t options = PCRE2_ALT_BSUX | PCRE2_DOLLAR_ENDONLY | PCRE2_ALLOW_EMPTY_CLASS |
+				 PCRE2_MATCH_UNSET_BACKREF | PCRE2_NEVER_UCP;
+
+	return compile(a, pattern, options, PCRE2_EXTRA_ALT_BSUX, out, err);
+}
+
 struct walk {
 	int64_t *work, work_max;
-	size_t at;
+	size_t at; /* the position in the text at the last step */
 };
 
-/* Called by PCRE2 at each step. */
+/* PCRE2 calls this before each item of the pattern. A negative result ends the search. */
 static int count_work(pcre2_callout_block *step, void *data)
 {
 	struct walk *walk = data;
@@ -69,7 +89,7 @@ enum regex_result regex_find(const struct regex *regex, struct str text, size_t 
 			     int64_t work_max, struct span match[2], struct err *why)
 {
 	pcre2_match_context *limits = mem_must(pcre2_match_context_create(NULL));
-	pcre2_match_data *found = mem_must(pcre2_match_data_create(2, NULL));
+	pcre2_match_data *found = mem_must(pcre2_match_data_create(SPANS, NULL));
 	struct walk walk = {work, work_max, from};
 
 	*work += CALL_WORK;
@@ -80,19 +100,19 @@ enum regex_result regex_find(const struct regex *regex, struct str text, size_t 
 	int rc = pcre2_match(regex->code, (PCRE2_SPTR)text.p, text.n, from, PCRE2_NO_UTF_CHECK,
 			     found, limits);
 	if (rc >= 0 && match)
-		copy_match(found, rc ? rc : 2, match); /* 0: there are more groups */
+		copy_match(found, rc ? rc : SPANS, match); /* 0 means more groups than SPANS */
 	else if (rc < 0)
 		pcre2_get_error_message(rc, (PCRE2_UCHAR *)why->text, sizeof(why->text));
 	pcre2_match_data_free(found);
 	pcre2_match_context_free(limits);
-	return rc >= 0			   ? REGEX_FOUND
-	       : rc == PCRE2_ERROR_NOMATCH ? REGEX_NOT_FOUND
-					   : REGEX_UNDECIDED;
+	if (rc >= 0)
+		return REGEX_FOUND;
+	return rc == PCRE2_ERROR_NOMATCH ? REGEX_NOT_FOUND : REGEX_UNDECIDED;
 }
 
 void regex_library(struct buf *out)
 {
-	char version[64]; /* of which PCRE2 asks for 24 or more */
+	char version[64]; /* PCRE2 needs at least 24 bytes */
 
 	pcre2_config(PCRE2_CONFIG_VERSION, version);
 	buf_printf(out, "PCRE2 %s", version);

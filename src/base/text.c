@@ -71,7 +71,7 @@ int32_t text_at(struct str s, size_t at)
 	return text_next(s, &at);
 }
 
-int32_t text_ahead(struct str s, size_t at)
+int32_t text_ending_at(struct str s, size_t at)
 {
 	return text_before(s, &at);
 }

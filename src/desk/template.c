@@ -100,7 +100,7 @@ static void put_escaped(struct str text, struct buf *out)
 
 static void put_value(const struct json *value, struct buf *out)
 {
-	char digits[JSON_INT_ROOM];
+	char digits[JSON_INT_BYTES];
 
 	if (json_kind(value) == JSON_STRING)
 		put_escaped(json_str(value), out);

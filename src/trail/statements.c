@@ -241,7 +241,7 @@ void trail_sql_clear(struct trail_sql *sql)
 void trail_sql_add(struct trail_sql *sql, enum statement which, const void *row)
 {
 	struct rows *r = &sql->rows[which];
-	mem_room(r->row, r->n, r->cap);
+	mem_grow(r->row, r->n, r->cap);
 	r->row[r->n++] = row;
 }
 

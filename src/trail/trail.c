@@ -218,7 +218,7 @@ void trail_carry_slices(struct trail *t, reactor_fn *add, reactor_fn *stored, vo
 
 void trail_slice(struct trail *t, struct slice_row *row)
 {
-	mem_room(t->slice, t->n_slice, t->cap_slice);
+	mem_grow(t->slice, t->n_slice, t->cap_slice);
 	t->slice[t->n_slice++] = row;
 	trail_sql_add(t->sql, SLICE, row);
 }
@@ -249,7 +249,7 @@ static void add_profile(struct trail *t, const struct profile *p)
 		if (memcmp(t->profile[i], p->sha, SHA_BYTES) == 0)
 			return;
 	}
-	mem_room(t->profile, t->n_profile, t->cap_profile);
+	mem_grow(t->profile, t->n_profile, t->cap_profile);
 	memcpy(t->profile[t->n_profile++], p->sha, SHA_BYTES);
 	t->n_new_profile++;
 	struct profile_row *row = arena_array(t->arena, struct profile_row, 1);

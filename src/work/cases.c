@@ -531,7 +531,7 @@ static void on_answer(void *owner, struct pg_rows *rows)
 {
 	struct cases *cs = owner;
 
-	mem_room(cs->answer, cs->n_answer, cs->cap_answer);
+	mem_grow(cs->answer, cs->n_answer, cs->cap_answer);
 	cs->answer[cs->n_answer++] = rows;
 }
 

@@ -64,7 +64,7 @@ void offsets_begin(struct offsets *m, struct str topic, int32_t partition, int64
 		p->n = 0;
 		p->raised = offset;
 	}
-	mem_room(p->open, p->n, p->cap);
+	mem_grow(p->open, p->n, p->cap);
 	p->open[p->n++] = offset;
 	p->next_offset = offset + 1;
 }

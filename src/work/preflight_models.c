@@ -71,7 +71,7 @@ static void probe_call(struct prober *p, const struct profile *profile, const st
 	for (int i = 0; i < p->n_sent; i++)
 		if (p->has_failed || str_eq(p->sent[i].body, probe.body))
 			return;
-	mem_room(p->sent, p->n_sent, p->cap_sent);
+	mem_grow(p->sent, p->n_sent, p->cap_sent);
 	p->sent[p->n_sent++] = probe;
 	credential_put(p->credential, &p->endpoint);
 	probe_post(&probe, p->models, &p->endpoint, probe_ended, p);

@@ -1,8 +1,10 @@
 /*
- * base/os/child.h - runs a command, without a shell, for what it prints: a password, a tool's findings.
+ * base/os/child.h - runs a command without a shell and collects its output, such as a password or
+ * the findings of a tool.
  *
- * It inherits no open file. It is killed, with its process group, at the time limit. The output may be a secret: it is wiped when
- * the callback returns. The first line of its standard error tells why it failed.
+ * The child inherits no open files. At the time limit, its whole process group is killed. The
+ * output may be a secret, so it is wiped after the callback. If the command fails, the first line
+ * of its standard error becomes part of the message.
  */
 #ifndef BASE_OS_CHILD_H
 #define BASE_OS_CHILD_H
@@ -15,24 +17,29 @@ enum { CHILD_OUTPUT_MAX = 64 << 10 }; /* bytes; more is a failure */
 
 struct child;
 
+/* child_start() copies the inputs. It borrows @argv and @name until the callback. */
 struct child_how {
-	const char *const *argv; /* ends with NULL; a name without a slash is looked for in PATH.
-				    Borrowed until the callback */
-	const char *const *environment; /* "NAME=value", ends with NULL; NULL: this process's */
-	struct str input;		/* all of its standard input; not kept */
-	struct str input_3;		/* if present, what it reads from descriptor 3; not kept */
-	const char *name;		/* for errors; NULL: argv[0]. Borrowed until the callback */
+	const char *const *argv;	/* ends with NULL; PATH is searched for a bare name */
+	const char *const *environment; /* "NAME=value", ends with NULL; NULL inherits ours */
+	struct str input;		/* the whole standard input */
+	struct str input_3;		/* if present, the child can read it from descriptor 3 */
+	const char *name;		/* for messages; NULL means argv[0] */
 	int64_t limit_ms;
 };
 
-/* ST_OK: @output is all of its standard output, valid for the call. Else it is absent and @why names the command and tells. ST_DOWN: it
- * could not be started, now; ST_INVALID: it did not end with 0, or passed a limit. Once, always later. The child is gone then. */
+/*
+ * Is called once, never from within child_start(). The child is freed afterwards.
+ * ST_OK: @output is the whole standard output, and is valid during the call.
+ * ST_DOWN: the command could not be started; see @why.
+ * ST_INVALID: it did not exit with 0, or it passed a limit; see @why.
+ */
 typedef void child_fn(void *owner, enum status, struct str output, const struct err *why);
 
 struct child *child_start(struct reactor *, const struct child_how *, child_fn *, void *owner);
-void child_cancel(struct child *); /* kills it; no callback follows. NULL is fine */
+/* Kills and frees the child. No callback follows. NULL is fine. */
+void child_cancel(struct child *);
 
-/* The same, waiting for it: @out is added to. ST_DOWN: it failed. */
+/* Runs the command, waits for it, and appends its output to @out. Any failure is ST_DOWN. */
 enum status child_run(const struct child_how *, struct buf *out, struct err *err) MUST_CHECK;
 
 #endif

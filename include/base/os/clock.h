@@ -1,5 +1,7 @@
 /*
- * base/os/clock.h - reading clocks, and times as text. Core code gets its time with the fact and reads no clock.
+ * base/os/clock.h - reads the clocks, and converts times to and from text.
+ *
+ * Pure code reads no clock. It gets the time as part of each fact.
  */
 #ifndef BASE_OS_CLOCK_H
 #define BASE_OS_CLOCK_H
@@ -7,12 +9,12 @@
 #include "base/buf.h"
 
 int64_t clock_unix_ms(void);
-/* Never falls and goes on while the machine or the process sleeps (CLOCK_BOOTTIME). */
+/* This clock never goes back, and keeps running while the machine sleeps (CLOCK_BOOTTIME). */
 int64_t clock_mono_ms(void);
 
-/* RFC 3339 with an offset or Z, to the millisecond (more digits are cut). Years 1970..9999. */
+/* Reads an RFC 3339 time of the years 1970 to 9999. It drops digits beyond the millisecond. */
 bool time_read(struct str, int64_t *unix_ms);
-/* "2026-11-30T12:00:00.123Z"; 24 characters. */
+/* Writes 24 characters, such as "2026-11-30T12:00:00.123Z". It aborts outside those years. */
 void time_write(struct buf *, int64_t unix_ms);
 
 #endif

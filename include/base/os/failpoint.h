@@ -1,9 +1,16 @@
 /*
- * base/os/failpoint.h - places where the test build can be told to crash. DRAFTMILL_FAILPOINT="parse:TEXT" ends the process at once
- * when a message with TEXT in its value is about to be parsed; "start:TEXT" and "step:TEXT", when a job with TEXT in its id
- * is about to make its first step or a later one; "reply:TEXT", when a reply for one is about to be read; "replay:TEXT", when a
- * stored step of one is about to be fed in again; "edit:TEXT", when a person's edit with TEXT in it
- * is about to be checked. In other builds it is nothing.
+ * base/os/failpoint.h - places where a test can crash the test build. Other builds have none.
+ *
+ * With DRAFTMILL_FAILPOINT=NAME:TEXT in the environment, the process aborts at the point NAME if
+ * the subject contains TEXT.
+ *
+ *	name    comes before                         subject
+ *	parse   parsing a message                    the message
+ *	start   the first step of a job              the job's id
+ *	step    a later step                         the job's id
+ *	reply   reading a reply                      the job's id
+ *	replay  feeding in a stored step             the job's id
+ *	edit    checking a text that a person wrote  the text
  */
 #ifndef BASE_OS_FAILPOINT_H
 #define BASE_OS_FAILPOINT_H

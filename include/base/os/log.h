@@ -1,11 +1,11 @@
 /*
- * base/os/log.h - one JSON line an event on stderr, never a prompt, a draft or a key.
+ * base/os/log.h - writes each log event as one line of JSON to stderr.
  *
- *	log_info("worker_started", L_INT("worker_id", id), L_STR("host", host));
- *	{"at":"2026-11-30T12:00:00.123Z","level":"info","event":"worker_started","worker_id":7,"host":"a"}
+ *	log_info("worker_started", L_INT("worker_id", id));
+ *	{"at":"2026-11-30T12:00:00.123Z","level":"info","event":"worker_started","worker_id":7}
  *
- * Values are escaped and cut at 512 bytes each. A line that cannot be written is dropped: logging never blocks or
- * ends the work.
+ * Each value is cut at 512 bytes. A line that cannot be written at once is dropped, so logging
+ * never holds up the work. Any thread may log. Never log a prompt, a draft or a secret.
  */
 #ifndef BASE_OS_LOG_H
 #define BASE_OS_LOG_H
@@ -21,6 +21,7 @@ struct log_field {
 	int64_t number;
 };
 
+/* A field of a C string, of a struct str, and of an integer. */
 #define L_STR(k, c)                                                                                \
 	(struct log_field)                                                                         \
 	{                                                                                          \
@@ -37,12 +38,13 @@ struct log_field {
 		(k), true, {NULL, 0}, (n)                                                          \
 	}
 
-/* Lines under @level are not written. Default LOG_INFO. */
+/* Lines below @level are not written. The default is LOG_INFO. */
 void log_set_level(enum log_level level);
 bool log_level_read(struct str name, enum log_level *out); /* debug info warn error */
 
 void log_write(enum log_level, const char *event, const struct log_field *field, size_t n_field);
 
+/* C has no empty arrays, so LOG_AT puts a dummy field first and skips it. */
 #define LOG_FIELDS(...)                                                                            \
 	(const struct log_field[])                                                                 \
 	{                                                                                          \

@@ -1,6 +1,6 @@
 /*
- * base/os/speedup.h - time as a parameter of the test build. TEST_SPEEDUP=N in the environment makes
- * retry waits and probe pauses N times shorter. Other builds do not read the variable.
+ * base/os/speedup.h - lets tests shorten long waits. In the test build, TEST_SPEEDUP=N in the
+ * environment makes retry waits and probe pauses N times shorter. Other builds ignore it.
  */
 #ifndef BASE_OS_SPEEDUP_H
 #define BASE_OS_SPEEDUP_H

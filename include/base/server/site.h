@@ -1,8 +1,8 @@
 /*
- * base/server/site.h - serves pages and takes forms, on loopback or a Unix socket, over libmicrohttpd.
+ * base/server/site.h - the HTTP server of the desk, on loopback or a Unix socket.
  *
- * Each connection has a thread, so callbacks may block and run at the same time. The server keeps
- * 256 connections. One more displaces the one that has gone longest without a whole request.
+ * Each connection has a thread, so callbacks may block and may run at the same time. The server
+ * keeps 256 connections. One more displaces the one that has gone longest without a whole request.
  */
 #ifndef BASE_SERVER_SITE_H
 #define BASE_SERVER_SITE_H
@@ -22,7 +22,7 @@ struct site_pair {
 struct exchange {
 	struct arena *a;
 	const char *method, *path;
-	/* Of a POST's form, or else of the query. They are UTF-8, and no name occurs twice. */
+	/* From a POST's form, or else from the query. They are UTF-8, and no name occurs twice. */
 	struct site_pair field[SITE_FIELDS_MAX];
 	int n_field;
 
@@ -36,7 +36,7 @@ struct exchange {
 struct site_setup {
 	const char *listen;		 /* IP:PORT on loopback; port 0 takes a free one */
 	const char *socket_path;	 /* if set, used instead; the socket gets mode 0660 */
-	const struct site_pair *headers; /* of each answer; a NULL name ends them */
+	const struct site_pair *headers; /* sent with each answer; a NULL name ends them */
 	/* Runs before any body is read, and sees no fields. It refuses by setting an answer. */
 	void (*admit)(void *owner, struct exchange *);
 	void (*answer)(void *owner, struct exchange *);
@@ -46,14 +46,14 @@ struct site_setup {
 /* Borrows what the setup points to. ST_INVALID: the address is wrong. ST_DOWN: it is taken. */
 enum status site_open(const struct site_setup *, struct site **out, struct err *err) MUST_CHECK;
 void site_free(struct site *); /* waits for running callbacks; NULL is fine */
-/* "http://127.0.0.1:8640/" or "unix:PATH". It lives as long as the site. */
+/* Returns "http://127.0.0.1:8640/" or "unix:PATH". It lives as long as the site. */
 const char *site_address(const struct site *);
 
-/* Absent if the request has no such header, or several. */
+/* Returns the absent string if the request has no such header, or several. */
 struct str site_header(struct exchange *, const char *name);
-/* NULL if the request has no such field. */
+/* Returns NULL if the request has no such field. */
 const char *site_field(const struct exchange *, const char *name);
-/* The id of the local user who opened the connection, or -1 if the kernel does not tell. */
+/* Returns the id of the local user who opened the connection, or -1 if the kernel does not tell. */
 int64_t site_peer_user(struct exchange *);
 /* Answers with plain text. */
 void site_refuse(struct exchange *, int status, const char *text);

@@ -1,9 +1,9 @@
 /*
- * base/server/web.h - answers to GET and HEAD by path, over libmicrohttpd on the loop: for monitors, not for people. Other methods get 405.
+ * base/server/web.h - the HTTP server for monitoring, on the event loop.
  *
- * A connection ends with its one answer, or 10 s after it was accepted. The server keeps 1,024
- * connections, or a quarter of the file descriptor limit if that is less. One more displaces the
- * oldest. A request's line and headers have at most 8 KiB.
+ * It answers GET and HEAD; other methods get 405. A connection ends after one answer, or 10 s after
+ * it was accepted. The server keeps 1,024 connections, or a quarter of the file descriptor limit if
+ * that is less. One more displaces the oldest. A request's line and headers have at most 8 KiB.
  */
 #ifndef BASE_SERVER_WEB_H
 #define BASE_SERVER_WEB_H
@@ -14,19 +14,19 @@
 
 struct web;
 
-/* Fills the body, plain text; returns the HTTP status. @path: as asked for, without what follows a `?`. */
+/* Writes a plain-text body and returns the HTTP status. @path comes without the query. */
 typedef int web_fn(void *owner, const char *path, struct buf *body);
 
-/* @listen: IP:PORT, as 127.0.0.1:9464 or [::1]:9464; port 0: any that is free (the log tells which).
- * ST_INVALID: it is no such thing. ST_DOWN: the port is taken, or the address is not of this machine. */
+/* @listen is IP:PORT, such as 127.0.0.1:9464 or [::1]:9464. Port 0 takes a free one, and logs it.
+ * ST_INVALID: @listen has another form. ST_DOWN: the port is taken, or the address is not ours. */
 enum status web_open(struct reactor *, const char *listen, web_fn *, void *owner, struct web **out,
 		     struct err *err) MUST_CHECK;
 void web_free(struct web *); /* not from its callback; NULL is fine */
 
-/* Whether @listen has the form: ST_INVALID if not. */
+/* Checks the form of @listen, without opening it. */
 enum status web_check(const char *listen, struct err *err) MUST_CHECK;
 
-/* libmicrohttpd's name and version, for `draftmill --version`. */
+/* Writes libmicrohttpd's name and version, for `draftmill --version`. */
 void web_library(struct buf *out);
 
 #endif

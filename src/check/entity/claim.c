@@ -322,8 +322,8 @@ static bool is_multiplier(const struct reader *r, const struct entity *e)
 {
 	size_t at = (size_t)e->place.at;
 
-	at -= text_ahead(r->text, at) == ' ';
-	return text_ahead(r->text, at) == U'×' || str_is(r->previous.written, "x");
+	at -= text_ending_at(r->text, at) == ' ';
+	return text_ending_at(r->text, at) == U'×' || str_is(r->previous.written, "x");
 }
 
 /* Whether one or two words and then "Street" or the like follow the number. */

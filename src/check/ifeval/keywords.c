@@ -44,7 +44,7 @@ static void run_existence(struct arena *scratch, const void *args, const struct 
 /* As \b of regular expressions: one side is in a word, the other is not. */
 static bool is_boundary(struct str s, size_t at)
 {
-	return text_is_word(text_ahead(s, at)) != text_is_word(text_at(s, at));
+	return text_is_word(text_ending_at(s, at)) != text_is_word(text_at(s, at));
 }
 
 /* Where @word stands between boundaries, or -1. */

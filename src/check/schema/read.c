@@ -236,7 +236,7 @@ static bool read_bound(struct reader *r, const struct place *at, const struct js
 		       void *field)
 {
 	struct bound *bound = field;
-	char room[JSON_INT_ROOM];
+	char room[JSON_INT_BYTES];
 
 	if (!is_number(value))
 		return refuse(r, at, "a number");

@@ -119,7 +119,7 @@ static bool check_choice(struct checker *c, const struct place *at, const struct
 }
 
 /* False: not afforded. The digits may lie in @room. */
-static bool number_of(struct checker *c, const struct json *value, char room[static JSON_INT_ROOM],
+static bool number_of(struct checker *c, const struct json *value, char room[static JSON_INT_BYTES],
 		      struct decimal *out)
 {
 	struct str text = json_number(value, room);
@@ -134,7 +134,7 @@ static bool number_of(struct checker *c, const struct json *value, char room[sta
 static bool has_type(struct checker *c, unsigned types, const struct json *value)
 {
 	enum json_kind kind = json_kind(value);
-	char room[JSON_INT_ROOM];
+	char room[JSON_INT_BYTES];
 	struct decimal number;
 
 	if (types & 1U << kind)
@@ -182,7 +182,7 @@ static void check_number(struct checker *c, const struct place *at, const struct
 			 const struct json *value)
 {
 	enum { LESS = 1, EQUAL = 2, MORE = 4 };
-	char room[JSON_INT_ROOM];
+	char room[JSON_INT_BYTES];
 	struct decimal number;
 
 	if (!number_of(c, value, room, &number))

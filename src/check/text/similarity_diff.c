@@ -76,7 +76,7 @@ static bool cut(struct arena *scratch, struct str text, size_t (*token_end)(stru
 
 static bool token_ends(struct str s, size_t at)
 {
-	const int32_t before = text_ahead(s, at), c = text_at(s, at);
+	const int32_t before = text_ending_at(s, at), c = text_at(s, at);
 
 	return before < 0 || c < 0 ||
 	       (text_apart(before, c) &&

@@ -137,7 +137,7 @@ static bool is_hidden(struct str text, size_t at, size_t end, int32_t c)
 
 	if (!IS_IN(c, hidden))
 		return false;
-	const int32_t before = text_ahead(text, at), next = text_at(text, end);
+	const int32_t before = text_ending_at(text, at), next = text_at(text, end);
 	if (c == '\r')
 		return next != '\n';
 	if (IS_IN(c, selectors))

@@ -76,8 +76,8 @@ static bool is_word(int32_t c)
 /* Whether bytes [at, at + n) of @text are no part of a longer run of what @joins. */
 static bool stands_alone(struct str text, size_t at, size_t n, bool (*joins)(int32_t))
 {
-	return !(joins(text_ahead(text, at)) && joins(text_at(text, at))) &&
-	       !(joins(text_ahead(text, at + n)) && joins(text_at(text, at + n)));
+	return !(joins(text_ending_at(text, at)) && joins(text_at(text, at))) &&
+	       !(joins(text_ending_at(text, at + n)) && joins(text_at(text, at + n)));
 }
 
 /* Whether a term found at bytes [at, at + n) is one. */
@@ -251,7 +251,7 @@ static bool is_label(struct str text, size_t at, size_t n)
 		"セグメントは", "区分:",      "区分は",		NULL};
 	static const char *const behind[] = {
 		" segment", " customer segment", "セグメント", "区分", "に分類", NULL};
-	const int32_t left = text_ahead(text, at), right = text_at(text, at + n);
+	const int32_t left = text_ending_at(text, at), right = text_at(text, at + n);
 	const bool is_latin_in_japanese =
 		text_at(text, at) < 0x80 && right >= (int32_t)U'ぁ' && right <= (int32_t)U'鿿';
 

@@ -65,7 +65,7 @@ static void add_text(struct blind *b, struct text text, const struct str *part)
 	answer_join(b->a, b->profile, part, &answer);
 	text.draft = (struct draft){
 		.from = -1, .text = answer.text, .field = answer.field, .n_field = answer.n_field};
-	mem_room(b->text, b->n, b->room);
+	mem_grow(b->text, b->n, b->room);
 	b->text[b->n++] = text;
 }
 

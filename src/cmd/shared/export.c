@@ -46,7 +46,7 @@ static void add_column(struct sheet *s, enum group group, struct str key)
 
 	if (has_column(s, group, key))
 		return;
-	mem_room(columns->key, columns->n, columns->cap);
+	mem_grow(columns->key, columns->n, columns->cap);
 	columns->key[columns->n++] = arena_str(s->a, key);
 	if (++s->n_columns > COLUMNS_MAX)
 		(void)err_set(&s->fault, ST_DOWN, "over %d columns; export JSON lines",

@@ -73,7 +73,7 @@ static void take_record(void *owner, const struct record *m)
 	} else if (is_in_scope(v, event, e.job_no)) {
 		e.id = arena_str(v->arena, ask_text(json_get(event, "job"), "id"));
 		sha256(m->value, e.value_sha);
-		mem_room(r->event, r->n, r->cap);
+		mem_grow(r->event, r->n, r->cap);
 		r->event[r->n++] = e;
 	}
 	json_free(event);

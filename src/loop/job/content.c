@@ -30,7 +30,7 @@ static const char *const nulls[] = {
 
 struct str content_text(struct arena *a, const struct json *value)
 {
-	char room[JSON_INT_ROOM];
+	char room[JSON_INT_BYTES];
 
 	switch (json_kind(value)) {
 	case JSON_STRING:

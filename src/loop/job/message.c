@@ -182,7 +182,7 @@ static bool has_huge_number(const struct json *json)
 	enum { NUMBER_BYTES_MAX = 255, EXPONENT_MAX = 324 /* of a double */ };
 	const enum json_kind kind = json_kind(json);
 	const struct json *member;
-	char room[JSON_INT_ROOM];
+	char room[JSON_INT_BYTES];
 	struct str key;
 
 	for (size_t i = 0; kind == JSON_ARRAY && i < json_size(json); i++)

@@ -280,7 +280,7 @@ static void expect(struct pg *pg, struct expected e)
 		pg->end -= pg->first;
 		pg->first = 0;
 	}
-	mem_room(pg->expected, pg->end, pg->cap);
+	mem_grow(pg->expected, pg->end, pg->cap);
 	pg->expected[pg->end++] = e;
 }
 
@@ -315,7 +315,7 @@ static bool prepare(struct pg *pg, const char *name, const char *sql, const Oid 
 		return true;
 	if (!PQsendPrepare(pg->conn, name, sql, n, type))
 		return false;
-	mem_room(pg->prepared, pg->n_prepared, pg->cap_prepared);
+	mem_grow(pg->prepared, pg->n_prepared, pg->cap_prepared);
 	pg->prepared[pg->n_prepared++] = (struct prepared){name, pg->batch, false};
 	expect(pg, (struct expected){EXPECT_PREPARED, name});
 	return true;
