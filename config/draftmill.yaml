@@ -94,7 +94,7 @@ models:
     max_output_tokens: 16384
     # duration in ms, default 300000: longest time of one call
     timeout_ms: 300000
-    # text, default omit: send the temperature, omit it where the model heeds none, or reject a row that gives one
+    # text, default omit: send the temperature, or omit it where the model takes none
     sampling: omit
     # decimal, default 0.7: 0 to 2, with sampling: send
     temperature: 0.7

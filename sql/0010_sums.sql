@@ -131,7 +131,6 @@ language sql stable as $$
 	from draftmill.critique, lateral (values
 		(case when valid then 'valid' else 'invalid' end, 0),
 		('score', case when valid then score end), (nullif(shape, 'whole'), 0),
-		('unscored', case when valid and score is null then 0 end),
 		('cut', nullif(n_cut, 0)), ('unlisted', nullif(n_unlisted, 0))) v (kind, value)
 	where 'critique' like wanted and job_no = number and v.kind is not null
 	union all

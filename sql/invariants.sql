@@ -4,7 +4,7 @@
 
 -- The profile versions that match their hash. Only these are parsed, and each of them once.
 with version as materialized (
-	select profile_sha, name, body::json ->> 'pass_rule' as pass_rule,
+	select profile_sha, name,
 		body::json ->> 'events' as events, (body::json ->> 'candidates')::int as candidates,
 		(body::json ->> 'pass_score')::int as pass_score,
 		(body::json ->> 'severity_threshold')::int as severity_threshold,
@@ -132,7 +132,7 @@ from outcome o join job j using (job_no) join version p using (profile_sha)
 left join lateral (select * from critique c where c.job_no = o.job_no and c.draft_no = o.draft_no
 	order by c.step_no desc limit 1) c on true
 where o.outcome = 'passed' and (c.valid and c.verdict = 'pass'
-	and (c.score >= p.pass_score or p.pass_rule = 'no_actionable_issues')
+	and c.score >= p.pass_score
 	and not exists (select from issue i where i.job_no = c.job_no and i.step_no = c.step_no
 		and i.severity >= p.severity_threshold)) is not true
 union all

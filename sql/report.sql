@@ -74,7 +74,7 @@ select json_build_object(
 'critiques', (
 	select jsonb_object_agg('n_' || kind, coalesce(n, 0)) || jsonb_build_object('score_mean_tenths',
 		(select round(10 * total / n) from s where (measure, kind) = ('critique', 'score')))
-	from unnest(array['valid', 'invalid', 'unscored', 'fence', 'prose', 'thinking', 'cut',
+	from unnest(array['valid', 'invalid', 'fence', 'prose', 'thinking', 'cut',
 		'unlisted',
 		'unanchored', 'miscited']) as kind
 	left join (select * from s where measure in ('critique', 'issue')) counted using (kind)),

@@ -11,14 +11,10 @@ models:
 
 # Caps of one job. A job may ask for less, never for more.
 limits:
-  iterations: 2                 # critiques that count; 4 or 5 want iterations_over_3: true beside `limits`
+  iterations: 2                 # critiques that count, 1 to 5; more than 3 seldom pay
   tokens: 50000                 # in and out, all calls together
   micro_usd: 400000             # 0.40 USD
   active_ms: 240000             # time with a call open; waiting does not count
-# role_ms:                      # longest time of one call, and what is held back for it
-#   generator: 12000
-#   critic: 5000
-#   refiner: 8000
 
 # The critic's word: it passes at this score, with no issue of this severity or more.
 pass_score: 80
@@ -34,12 +30,11 @@ stakes: normal                  # high: a person decides, even on what has passe
 # gate_permille: 900            # with stakes low: so sure a generator, and green checks, need no critic
 
 # stakes_rules:                 # over the variables of a job; the highest of job, profile and rules counts
-#   - {variable: segment, equals: churn-risk, stakes: high}
+#   - {variable: segment, one_of: [churn-risk], stakes: high}
 
 categories: [fact, instruction, tone, register, clarity]
 
-# pass_rule: no_actionable_issues   # the critic's issues alone count, not its verdict and score
-# critique: plain_issues            # json: issues in parts; plain_issues: each a text; text: no JSON at all
+# critique: plain_issues            # json: issues in parts; plain_issues: each a text
 # fields: [subject, body]           # drafts of named parts; a check looks at one by `field: subject`
 # prompts: {critic: critic-sources} # other files of prompts/en and ja
 # candidates: 2                     # the better one of two first drafts is gone on with; as for prompts, these are the defaults:

@@ -62,8 +62,6 @@ struct str text_trim(struct str);
 struct str text_close(struct arena *, struct str);
 /* Removes white space inside the text next to Han or kana: "5 月" becomes "5月". */
 struct str text_close_cjk(struct arena *, struct str);
-/* Turns hiragana into katakana. All byte positions stay the same. */
-struct str text_katakana(struct arena *, struct str);
 /* Lowers each letter by itself, without the rule for a final sigma. Only U+0130 becomes two code
  * points. */
 struct str text_lower(struct arena *, struct str);

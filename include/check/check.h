@@ -12,15 +12,11 @@
  *	                                  variable does not match inside a longer word, but 10 in 10am; the
  *	                                  value of a variable that ends in an honorific (様 さま さん ちゃん くん 君 先生 御中 殿 氏) is met by
  *	                                  the same name with another one. Red, too, if the job gives a variable no value
- *	forbidden     terms, fold_kana    none of the terms occurs (text_fold()); a term that begins or ends in a Latin, Greek or Cyrillic
- *	                                  letter or a digit does not match inside a longer word. fold_kana true: hiragana is katakana
+ *	forbidden     terms               none of the terms occurs (text_fold()); a term that begins or ends in a Latin, Greek or Cyrillic
+ *	                                  letter or a digit does not match inside a longer word
  *	regex         pattern, match,     PCRE2, UTF; match true: must be found, false: must not. Limits on match, depth, heap and on the
  *	              describe            work: a pattern that meets one is a red check that says so. `describe` stands for the
  *	                                  pattern in prompts
- *	number        pattern, min, max,  what the pattern's one group captures holds one decimal from min to max, in every match; not
- *	              describe            found is red. ASCII digits, also in full width; commas between groups of three; a point before
- *	                                  a fraction; a minus (-, U+2212) not behind a letter or digit. No 1.234,5, 1e5, 千, 1/2. Compared
- *	                                  digit by digit. min and max are integers, or decimals as strings
  *	register      style               Japanese sentences that end politely (敬体: です ます ました ません でした でしょう ましょう ませ ください)
  *	                                  and plainly (常体: だ, である, verbs and adjectives in plain form, also before よね, から and other
  *	                                  particles): style `either` (default) refuses both in one text, `polite` and `plain` the other one.
@@ -32,14 +28,9 @@
  *	                                  its punctuation, full and half width, and the Han of JIS X 0208, JIS X 0213 and CP932. All else is
  *	                                  foreign: other scripts, private use, U+FFFD, controls but tab and line ends. May stand all the
  *	                                  same: the characters of `allow`, and those of the job's variables (a customer 𠮷田)
- *	commas        max                 at most so many of , ， 、 ､ in one sentence, the comma in 1,000 aside. A sentence ends at 。．！？, at
- *	                                  a line end behind a CJK character and at one before an empty line, an item, a heading; in
- *	                                  between where check/text/sentence.h says
  *	markdown                          CommonMark (cmark) without what a reader would see as broken: code that never ends; ** __ ` left
  *	                                  in the words; ]( or ][ left, links to nowhere; a level of headings skipped; ##Heading without
  *	                                  blank; tables whose rule has other cells than the head, or a row more
- *	unlike        examples,           no near copy of an example: at most max_permille (800) by similarity_permille() of their
- *	              max_permille        text_bare() in 3-grams. For the few-shots of the prompt: give their texts here
  *	urls          hosts, mail         hosts of URLs are among `hosts` (none given: no URL) or sub-domains. A URL is SCHEME://, http: and
  *	                                  https: without slashes, www., //host as a link's target, and a bare host that ends in one of the
  *	                                  common top-level domains (com, net, jp, ..); javascript: and data: as a target are red, and
@@ -59,9 +50,9 @@
  * where an argument is missing is refused here. core/count.h, check/text/language.h and tests/data/ifeval have the details.
  *
  * All checks of a text share CHECK_WORK_MAX, so that no draft holds up other jobs: to fold it, once for all, costs 24 for each byte and
- * 100 more for one that is slow (base/text.h), so does the value of a variable; then must_include 16 a byte once, and fold_kana 4; a term
+ * 100 more for one that is slow (base/text.h), so does the value of a variable; then must_include 16 a byte once; a term
  * 1 for each byte of the text, 8 if it stands in longer words; a length 24 a byte of the text, `json` 8; `markdown` 40 and 3,000 a mark;
- * `unlike` 60 an example; `urls` 16 and 1,000 a URL; other types 4 to 64; IFEval's 8 to 128, and what language_work() says; a regex 400 a
+ * `urls` 16 and 1,000 a URL; other types 4 to 64; IFEval's 8 to 128, and what language_work() says; a regex 400 a
  * search, 64 a step and 1 a byte passed; a schema 300 for each value that each of its schemas is asked about, and 32 a byte of what is
  * compared. A check that does not get by with what is left is red and says so. At 5 kB that is 3,000 terms, or 130 lengths.
  */
@@ -109,8 +100,8 @@ struct checked {
 	struct span subject; /* the field of that name, if it is a part of `text` */
 	struct facts
 		*facts; /* see check/entity/facts.h; NULL: a check reads them from the job alone */
-	/* Each made for the first check that asks: text_fold() of it; of that text_close_cjk() and text_katakana(). */
-	struct str folded, closed, katakana;
+	/* Each made for the first check that asks: text_fold() of it; of that text_close_cjk(). */
+	struct str folded, closed;
 	int64_t work;	    /* done so far, up to check_work_max() */
 	int64_t extra_work; /* allowed over CHECK_WORK_MAX, where nobody else waits */
 	int64_t n_walked;   /* bytes passed to tell where what was found stands */

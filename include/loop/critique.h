@@ -7,16 +7,13 @@
  *	key       the key of this call. A verdict that was copied from the input cannot have it
  *	marks     "ok" or "issue" for each category of the profile
  *	issues    objects of category, snippet, suggestion and severity (1 to 5). The five most severe
- *	          count. With `critique: plain_issues`, or without a score, an issue may be a string.
+ *	          count. With `critique: plain_issues` an issue may be a string.
  *	          Such an issue is about the whole text and has the threshold's severity
  *	reasons   a string; it may be absent
- *	score     0 to score_max      } both are ignored under pass_rule no_actionable_issues
- *	verdict   "pass" or "fail"    }
+ *	score     0 to score_max
+ *	verdict   "pass" or "fail"
  *
  * An object is no verdict if the words before it call it an example, or if FAIL follows a pass.
- *
- * With `critique: text` the reply is no JSON. NO_DEFECTS followed by the key passes. Any other reply
- * with that word is invalid. A reply without it is one issue about the whole text.
  *
  * With cite_sources an issue may name one of the job's sources. An issue that names an unknown
  * source still counts, but only people see that citation.
@@ -45,9 +42,9 @@ struct critique {
 	bool valid;
 	struct str fault;   /* why not valid; absent if valid */
 	bool pass;	    /* the critic's verdict */
-	int64_t score;	    /* 0..100, normalised; -1: not valid, or the profile asks for none */
+	int64_t score;	    /* 0..100, normalised; -1: not valid, or a tool's */
 	struct str reasons; /* absent if none */
-	enum shape shape;   /* of the reply, if valid; a text is whole */
+	enum shape shape;   /* of the reply, if valid */
 	const struct issue *issue;
 	int n_issue;
 	int n_cut;	/* issues over five */

@@ -8,7 +8,6 @@
  *	draft        {"text": ".."}, or a member for each field <text-KEY>..</text-KEY>
  *	edits        {"edits": [{"place": 1, "text": ".."}]}    <1-KEY>..</1-KEY>
  *	critique     {"key", "marks", "issues", "reasons", "score", "verdict"}
- *	remarks      NO_DEFECTS KEY, or plain sentences
  *	comparison   {"key", "reasons", "better"}
  *
  * This file states the form to the model. answer.h, critique.h and compare.h read the reply.
@@ -20,7 +19,6 @@
 
 enum { FORM_ISSUES_MAX = 5, FORM_KEY_DIGITS = 12 };
 
-#define FORM_NO_DEFECTS "NO_DEFECTS"
 #define FORM_PLACEHOLDER "..." /* stands for the text where a prompt shows the form */
 
 struct call_key {
@@ -34,7 +32,7 @@ struct call_key form_key(const struct job *, int call_no);
 bool form_has_key(const struct json *object, const struct call_key *key, struct err *err);
 
 /* The role's usual reply. A refiner also gives WANT_EDITS, and a critic WANT_COMPARISON. */
-enum want form_want(const struct profile *, enum role);
+enum want form_want(enum role);
 
 /* Whether this model gives this reply between marks, not as JSON. */
 bool form_uses_marks(enum want, const struct model *);

@@ -17,7 +17,7 @@ enum mode { MODE_ONESHOT, MODE_CRITIC_REFINER, MODE_REFLECT, N_MODES };
 /* The first are a model's; a tool's run is a call, too. */
 enum role { ROLE_GENERATOR, ROLE_CRITIC, ROLE_REFINER, N_ROLES, ROLE_TOOL = N_ROLES, ROLE_NONE };
 enum stakes { STAKES_LOW, STAKES_NORMAL, STAKES_HIGH, N_STAKES };
-enum sampling { SAMPLING_SEND, SAMPLING_OMIT, SAMPLING_REJECT }; /* of temperature */
+enum sampling { SAMPLING_SEND, SAMPLING_OMIT }; /* of temperature */
 enum tier { TIER_STANDARD, TIER_FLEX };
 enum schema_mode {
 	SCHEMA_MODE_JSON_SCHEMA,
@@ -26,11 +26,9 @@ enum schema_mode {
 	SCHEMA_MODE_NONE
 };
 /* What a reply is to be, see loop/form.h. */
-enum want { WANT_DRAFT, WANT_EDITS, WANT_CRITIQUE, WANT_REMARKS, WANT_COMPARISON };
-/* What the critic answers: JSON whose issues are objects; JSON whose issues are texts, each about the whole draft; a text. */
-enum critique_kind { CRITIQUE_JSON, CRITIQUE_PLAIN_ISSUES, CRITIQUE_TEXT };
-/* What passes, besides green checks: no actionable issue, a verdict and a score that say so; or no actionable issue alone. */
-enum pass_rule { PASS_VERDICT_AND_SCORE, PASS_NO_ACTIONABLE_ISSUES };
+enum want { WANT_DRAFT, WANT_EDITS, WANT_CRITIQUE, WANT_COMPARISON };
+/* A critic's issues are objects, or plain strings about the whole draft. */
+enum critique_kind { CRITIQUE_JSON, CRITIQUE_PLAIN_ISSUES };
 /* What the results topic carries of a job: its outcome, or its drafts before that too. */
 enum events { EVENTS_OUTCOME, EVENTS_DRAFTS };
 /* By the values of their enums; NULL at the end. max_tokens_names: what max_tokens_field may be. */
@@ -106,7 +104,6 @@ struct profile {
 	enum mode mode;
 	struct limits limits;
 	enum critique_kind critique;
-	enum pass_rule pass_rule;
 	enum events events;
 	bool cite_sources;	    /* an issue of the critic may name the source it rests on */
 	int64_t severity_threshold; /* 1..5 */
@@ -119,9 +116,7 @@ struct profile {
 	int n_stakes_rule;
 	int64_t undo_seconds; /* only checked here: decide() in SQL reads it from the JSON */
 	struct model model[N_ROLES];
-	int64_t output_tokens[N_ROLES]; /* for the text of a reply, see loop/cap.h */
-	int64_t role_ms
-		[N_ROLES]; /* longest active time of one call; 0: not named, see role_time.h */
+	int64_t output_tokens[N_ROLES];		 /* for the text of a reply, see loop/cap.h */
 	struct str prompt[N_LANGUAGES][N_ROLES]; /* template texts, see loop/prompt.h */
 	struct str rubric[N_LANGUAGES];
 	int64_t candidates; /* first drafts, 1 or 2; of two the better one is taken, see loop/compare.h */
@@ -142,8 +137,8 @@ struct profile {
 };
 
 /* Reads a resolved profile; lives in @a. NULL: there are faults, each "models.critic.id: what is wrong; the fix". Checks rules among
- * keys too: critic and generator of one id are refused but in mode reflect, which wants one id for all, iterations over 3 need "iterations_over_3": true, temperature_milli is
- * 0..2000, a model has a price, role_ms fit into limits.active_ms, unknown template variables. */
+ * keys too: critic and generator of one id are refused but in mode reflect, which wants one id for all, temperature_milli is
+ * 0..2000, a model has a price, unknown template variables. */
 const struct profile *profile_read(struct arena *a, struct str canonical_json,
 				   struct faults *) MUST_CHECK;
 

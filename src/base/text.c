@@ -492,24 +492,6 @@ struct str text_close_cjk(struct arena *a, struct str s)
 	return arena_take(a, &closed);
 }
 
-struct str text_katakana(struct arena *a, struct str s)
-{
-	struct str copy = arena_str(a, s);
-	unsigned char *p = (unsigned char *)(uintptr_t)copy.p;
-
-	/* U+3041..3096, 309D, 309E are E3 81 81 to E3 82 9E, of three bytes as what they become, 0x60 higher. */
-	for (size_t i = 0; i + 2 < copy.n; i++) {
-		if (p[i] != 0xE3 || p[i + 1] < 0x81 || p[i + 1] > 0x82)
-			continue;
-		int c = (p[i + 1] & 0x3F) << 6 | (p[i + 2] & 0x3F);
-		if ((c >= 0x41 && c <= 0x96) || c == 0x9D || c == 0x9E) {
-			p[i + 1] = (unsigned char)(0x80 | (c + 0x60) >> 6);
-			p[i + 2] = (unsigned char)(0x80 | ((c + 0x60) & 0x3F));
-		}
-	}
-	return copy;
-}
-
 void text_library(struct buf *out)
 {
 	buf_printf(out, "utf8proc %s, Unicode %s", utf8proc_version(), utf8proc_unicode_version());

@@ -14,13 +14,10 @@ enum { LIST_BYTES_MAX = 400, FOLD_WORK = 24 /* a byte */ };
 	X(length)   /* graphemes, words */                                                         \
 	X(terms)    /* must_include, forbidden */                                                  \
 	X(regex)    /* regex */                                                                    \
-	X(value)    /* number */                                                                   \
 	X(json)	    /* json, json_schema, IFEval's */                                              \
 	X(register) /* register */                                                                 \
 	X(glyphs)   /* glyphs */                                                                   \
-	X(commas)   /* commas */                                                                   \
 	X(markdown) /* markdown */                                                                 \
-	X(likeness) /* unlike */                                                                   \
 	X(url)	    /* urls */                                                                     \
 	X(leftover) /* leftover */                                                                 \
 	X(facts)    /* grounded, dates */                                                          \

@@ -16,8 +16,7 @@ enum { MODELS_JSON_BYTES_MAX = 16 << 20 };
 
 /* By the values of their enums; NULL at the end. */
 static const char *const mode_names[] = {"oneshot", "critic_refiner", "reflect", NULL};
-static const char *const critique_names[] = {"json", "plain_issues", "text", NULL};
-static const char *const pass_names[] = {"verdict_and_score", "no_actionable_issues", NULL};
+static const char *const critique_names[] = {"json", "plain_issues", NULL};
 static const char *const events_names[] = {"outcome", "drafts", NULL};
 
 /* clang-format off */
@@ -60,14 +59,12 @@ static const struct member limits_fields[] = {
 	FIELD(INTEGER, "critic", OF(CRITIC, int64_t), RANGE(1, most), __VA_ARGS__), \
 	FIELD(INTEGER, "refiner", OF(REFINER, int64_t), RANGE(1, most), __VA_ARGS__), {.key = NULL}
 static const struct member output_fields[] = {EACH_ROLE(TOKENS_MAX, .optional = false)};
-static const struct member role_ms_fields[] = {EACH_ROLE(DAY_MS, .nullable = true, .optional = true)};
 static const struct member profile_fields[] = {
 	STRING(profile, name),
 	ALONE("labels"),
 	ENUM(profile, mode, mode_names),
 	ENUM(profile, stakes, stakes_names),
 	FIELD(WORD, "critique", AT(profile, critique), .words = critique_names, .optional = true),
-	FIELD(WORD, "pass_rule", AT(profile, pass_rule), .words = pass_names, .optional = true),
 	FIELD(WORD, "events", AT(profile, events), .words = events_names, .optional = true),
 	INT(profile, pass_score, 0, 100),
 	INT(profile, score_max, 10, 100),
@@ -75,8 +72,8 @@ static const struct member profile_fields[] = {
 	FIELD(INTEGER, "candidates", AT(profile, candidates), RANGE(1, CANDIDATES_MAX), .optional = true),
 	FIELD(INTEGER, "undo_seconds", AT(profile, undo_seconds), RANGE(0, DAY_MS / 1000), .nullable = true, .optional = true),
 	FIELD(INTEGER, "gate_permille", AT(profile, gate_permille), RANGE(0, 1000), .nullable = true),
-	ALONE("categories"), ALONE("checks"), ALONE("cite_sources"), ALONE("constraints"), ALONE("fields"), ALONE("iterations_over_3"), ALONE("limits"),
-	ALONE("models"), ALONE("output_tokens"), ALONE("prompts"), ALONE("role_ms"), ALONE("stakes_rules"), ALONE("tools"), ALONE("version"),
+	ALONE("categories"), ALONE("checks"), ALONE("cite_sources"), ALONE("constraints"), ALONE("fields"), ALONE("limits"),
+	ALONE("models"), ALONE("output_tokens"), ALONE("prompts"), ALONE("stakes_rules"), ALONE("tools"), ALONE("version"),
 	{.key = NULL},
 };
 static const struct member label_fields[] = {
@@ -306,7 +303,6 @@ static void read_all(const struct reader *r, const struct json *o, struct profil
 	(void)member_object(r, o, "output_tokens", output_fields, out->output_tokens);
 	if (json_get(o, "cite_sources") && !json_get_bool(o, "cite_sources", &out->cite_sources))
 		member_unfit(r, o, "cite_sources", "true or false");
-	(void)member_object(r, o, "role_ms", role_ms_fields, out->role_ms);
 	read_models(r, o, out);
 	read_prompts(r, o, out);
 	out->category = member_texts(r, o, "categories", 1, &out->n_category);

@@ -40,9 +40,6 @@ static const struct profile_key limits[] = {
 static const struct profile_key output_tokens[] = {
 	KEY("generator", PLAIN, "2000"), KEY("critic", PLAIN, "1000"), KEY("refiner", PLAIN, "2000"), END,
 };
-static const struct profile_key role_ms[] = {
-	KEY("generator", PLAIN, NULL), KEY("critic", PLAIN, NULL), KEY("refiner", PLAIN, NULL), END,
-};
 static const struct profile_key models[] = {
 	KEY("generator", MODEL, NULL), KEY("critic", MODEL, NULL), KEY("refiner", MODEL, NULL), END,
 };
@@ -54,14 +51,12 @@ static const struct profile_key keys[] = {
 	KEY("name", TEXT, NULL),
 	KEY("mode", TEXT, "critic_refiner"),
 	KEY("critique", TEXT, "json"),
-	KEY("pass_rule", TEXT, "verdict_and_score"),
 	KEY("pass_score", PLAIN, "80"),
 	KEY("score_max", PLAIN, "100"),
 	KEY("severity_threshold", PLAIN, "3"),
 	KEY("stakes", TEXT, "normal"),
 	KEY("undo_seconds", PLAIN, NULL),
 	KEY("gate_permille", PLAIN, NULL),
-	KEY("iterations_over_3", PLAIN, "false"),
 	KEY("categories", TEXTS, NULL),
 	KEY("constraints", TEXTS, NULL),
 	{.key = "labels", .kind = MAPS, .optional = true},
@@ -74,7 +69,6 @@ static const struct profile_key keys[] = {
 	{.key = "stakes_rules", .kind = MAPS, .optional = true},
 	{.key = "limits", .kind = SECTION, .under = limits},
 	{.key = "output_tokens", .kind = SECTION, .under = output_tokens},
-	{.key = "role_ms", .kind = SECTION, .under = role_ms},
 	{.key = "models", .kind = SECTION, .under = models},
 	{.key = "prompts", .kind = PROMPTS, .under = prompts},
 	KEY("arms", ARMS, NULL),

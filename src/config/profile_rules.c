@@ -1,12 +1,11 @@
 #include "profile_rules.h"
 
-#include "loop/role_time.h"
 #include "model/wire/wire.h"
 
 #include <inttypes.h>
 #include <stdio.h>
 
-enum { NAME_BYTES_MAX = 64, FIELD_BYTES_MAX = 40, ITERATIONS_UNASKED_MAX = 3 };
+enum { NAME_BYTES_MAX = 64, FIELD_BYTES_MAX = 40 };
 
 /* @why: also where to put it. */
 static void must_show(const struct reader *r, const struct profile *p, enum role role,
@@ -73,15 +72,8 @@ static bool names_scale(struct str text, int64_t max)
 
 static enum status check_scale(const struct profile *p, struct str text, struct err *err)
 {
-	static const char *const of_score[] = {"{{score_max}}", "{{pass_score}}"};
 	const int64_t other = p->score_max == 10 ? 100 : 10;
 
-	for (int i = 0; i < 2 && p->pass_rule != PASS_VERDICT_AND_SCORE; i++)
-		if (str_find(text, str_c(of_score[i]), 0) >= 0)
-			return err_set(
-				err, ST_INVALID,
-				"%s: the critic gives no score by this pass_rule; take it out",
-				of_score[i]);
 	if (names_scale(text, other))
 		return err_set(err, ST_INVALID,
 			       "it tells of a scale that ends at %" PRId64 ", score_max is %" PRId64
@@ -108,8 +100,6 @@ static void check_critic_prompt(const struct reader *r, const struct profile *p,
 /* What is asked of the critic, and what its prompt says. */
 static void check_critique(const struct reader *r, const struct profile *p)
 {
-	if (p->critique == CRITIQUE_TEXT && p->pass_rule == PASS_VERDICT_AND_SCORE)
-		REFUSE(r, "%s: a text has neither; give no_actionable_issues", "pass_rule");
 	if (p->cite_sources && p->critique != CRITIQUE_JSON)
 		REFUSE(r, "%s: only an issue of critique: json can name its source; take it out",
 		       "cite_sources");
@@ -136,15 +126,6 @@ static void check_candidates(const struct reader *r, const struct profile *p)
 
 void profile_check_rules(const struct reader *r, const struct json *o, const struct profile *p)
 {
-	bool over_3;
-
-	if (!json_get_bool(o, "iterations_over_3", &over_3))
-		member_unfit(r, o, "iterations_over_3", "true or false");
-	else if (p->limits.iterations > ITERATIONS_UNASKED_MAX && !over_3)
-		REFUSE(r,
-		       "limits.iterations: over %d seldom pays; lower it, or set "
-		       "iterations_over_3: true",
-		       ITERATIONS_UNASKED_MAX);
 	if (p->name.n > NAME_BYTES_MAX ||
 	    !str_only(p->name, "abcdefghijklmnopqrstuvwxyz0123456789_-"))
 		member_unfit(r, o, "name", "1 to 64 characters of a-z 0-9 - _");
@@ -155,10 +136,6 @@ void profile_check_rules(const struct reader *r, const struct json *o, const str
 	check_judge(r, p);
 	check_critique(r, p);
 	check_candidates(r, p);
-	if (role_time_end_ms(p, &p->limits, ROLE_GENERATOR, false, 0) <
-	    (p->role_ms[ROLE_GENERATOR] ? p->role_ms[ROLE_GENERATOR] : 1))
-		REFUSE(r, "%s: draft, critique and fix exceed limits.active_ms; lower them",
-		       "role_ms");
 	for (int i = 0; i < N_ROLES; i++) {
 		const struct model *m = &p->model[i];
 		if (m->id.p && p->output_tokens[i] > m->max_output_tokens)

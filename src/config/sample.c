@@ -218,9 +218,7 @@ static struct str in_form(const struct sample_game *g, const struct call *c, str
 	struct buf reply = BUF(SIZE_MAX / 2);
 	struct json_out o = {.buf = &reply};
 
-	if (c->want == WANT_REMARKS && str_is(str_trim(text), FORM_NO_DEFECTS)) {
-		buf_printf(&reply, FORM_NO_DEFECTS " %s", c->key.text);
-	} else if (c->role == ROLE_CRITIC && is_object) {
+	if (c->role == ROLE_CRITIC && is_object) {
 		json_open(&o, NULL, '{');
 		json_put_str(&o, "key", str_c(c->key.text));
 		if (c->want == WANT_CRITIQUE && !str_has(text, "\"marks\":"))

@@ -286,7 +286,7 @@ static void check_model(struct settings_reader *r, const struct instance *instan
 	struct err err;
 
 	demand(r, IN_MODEL, model->name, instance->given, origin);
-	if (setting_check_model(model, instance->given, &err) != ST_OK)
+	if (setting_check_model(model, &err) != ST_OK)
 		faults_add(r->faults, origin.place, "models.%.*s.%s", STR_ARG(model->name),
 			   err.text);
 	if (model->fallback.n)

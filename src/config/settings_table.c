@@ -69,7 +69,7 @@ static const struct setting table[] = {
 	INTEGER("tokens", 1, 100000, "models.NAME.tokens_per_kb", "600", "upper estimate of the input tokens in 1,000 bytes; caps are reserved by it", MODEL(tokens_per_kb)),
 	INTEGER("tokens", 1, 1000000000, "models.NAME.max_output_tokens", "16384", "most the model may write in one reply, reasoning included", MODEL(max_output_tokens)),
 	MS(1, DAY_MS, "models.NAME.timeout_ms", "300000", "longest time of one call", MODEL(timeout_ms)),
-	ROW("text", "", CHOICE, "models.NAME.sampling", "omit", "send the temperature, omit it where the model heeds none, or reject a row that gives one", MODEL(sampling), .choice = sampling_names),
+	ROW("text", "", CHOICE, "models.NAME.sampling", "omit", "send the temperature, or omit it where the model takes none", MODEL(sampling), .choice = sampling_names),
 	ROW("decimal", "", DECIMAL, "models.NAME.temperature", "0.7", "0 to 2, with sampling: send", MODEL(temperature_milli), .scale = 1000, .max = 2000),
 	ROW("text", "", CHOICE, "models.NAME.schema_mode", "json_schema", "how JSON is asked for: json_schema, json_object, openapi (older Gemini) or none", MODEL(schema_mode), .choice = schema_mode_names),
 	STRING("models.NAME.max_tokens_field", "max_completion_tokens", "of wire openai: max_completion_tokens, or max_tokens for older models and imitators", MODEL(max_tokens_field), .choice = max_tokens_names),

@@ -54,6 +54,6 @@ enum status setting_store(struct arena *a, const struct setting *, const struct 
 			  const char *folder, void *base, struct err *err) MUST_CHECK;
 
 /* What the keys of a model say together. ST_INVALID: *err is "key: what is wrong; the fix". */
-enum status setting_check_model(const struct model *, uint64_t given, struct err *err) MUST_CHECK;
+enum status setting_check_model(const struct model *, struct err *err) MUST_CHECK;
 
 #endif

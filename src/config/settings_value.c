@@ -240,16 +240,10 @@ enum status setting_store(struct arena *a, const struct setting *setting, const 
 	return store_scalar(a, setting, value->text, folder, field, err);
 }
 
-enum status setting_check_model(const struct model *m, uint64_t given, struct err *err)
+enum status setting_check_model(const struct model *m, struct err *err)
 {
-	const int temperature = setting_index(STR_OF("models.NAME.temperature"));
-
 	if (!m->wire) /* which was told */
 		return ST_OK;
-	if (m->sampling == SAMPLING_REJECT && (given >> temperature & 1))
-		return err_set(
-			err, ST_INVALID,
-			"temperature: this model takes none (sampling: reject); leave it out");
 	if (!str_is(m->max_tokens_field, "max_completion_tokens") &&
 	    strcmp(m->wire->name, "openai") != 0)
 		return err_set(err, ST_INVALID,

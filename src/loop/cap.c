@@ -5,7 +5,6 @@
 #include "loop/cap.h"
 
 #include "loop/cost.h"
-#include "loop/role_time.h"
 
 #include <sys/param.h>
 
@@ -152,18 +151,6 @@ static struct str output_cap_name(const struct history *h, const struct call *c)
 	}
 }
 
-static struct str time_cap_name(const struct history *h, const struct call *c)
-{
-	const struct limits *max = &h->job->limits;
-	/* A call opened this late is bounded by the job's time alone. */
-	const int64_t latest_end_ms = role_time_end_ms(h->profile, max, c->role,
-						       c->want == WANT_COMPARISON, max->active_ms);
-
-	if (c->end_ms < latest_end_ms)
-		return in_profile(h, "role_ms", role_names[c->role], h->profile->role_ms[c->role]);
-	return LIMIT(h, active_ms);
-}
-
 static bool timed_out(const struct call *c, const struct fact *f)
 {
 	return c->role != ROLE_TOOL && f->reply.class == REPLY_broken_off &&
@@ -180,7 +167,7 @@ struct str cap_name(const struct history *h, enum stop_reason why, const struct 
 	if (why == STOP_truncated)
 		return output_cap_name(h, last);
 	if (why == STOP_timeout)
-		return time_cap_name(h, last);
+		return LIMIT(h, active_ms);
 	if (why == STOP_max_iterations && h->job->limits.iterations < ITERATIONS_MAX)
 		return LIMIT(h, iterations);
 	if (why == STOP_request_failed && timed_out(last, fact))

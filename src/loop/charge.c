@@ -29,8 +29,7 @@ void charge_ahead(const struct history *h, int64_t at_ms, struct call *c)
 	const struct draft *d = h->draft;
 	const int64_t tokens = max->tokens - h->tokens_in - h->tokens_out;
 	const int64_t micro_usd = max->micro_usd - h->cost_micro_usd;
-	struct call critique = {
-		.role = ROLE_CRITIC, .want = form_want(h->profile, ROLE_CRITIC), .key = c->key};
+	struct call critique = {.role = ROLE_CRITIC, .want = WANT_CRITIQUE, .key = c->key};
 
 	if (c->want == WANT_COMPARISON || (c->candidate > 0 && h->n_draft > 0)) {
 		critique.draft_no = h->n_draft > 1 && d[1].text.n > d[0].text.n;

@@ -94,7 +94,7 @@ static enum stop_reason try_ask(struct loop *l, struct call c)
 	c.no = l->history.n_calls;
 	c.key = form_key(l->history.job, c.no);
 	c.end_ms = role_time_end_ms(l->history.profile, &l->history.job->limits, c.role,
-				    c.want == WANT_COMPARISON, l->history.active_ms);
+				    c.want == WANT_COMPARISON);
 	charge_ahead(&l->history, l->fact->at_ms, &c);
 	const enum stop_reason why = send(l, c);
 	l->history.n_calls += why == STOP_NONE;
@@ -150,9 +150,8 @@ static void examined(struct loop *l, const struct draft *d)
 		 !ground_findings(&l->history, d->no, 1, NULL))
 		accept(l, STOP_confidence_gate, d->no);
 	else
-		ask(l, (struct call){.role = ROLE_CRITIC,
-				     .want = form_want(p, ROLE_CRITIC),
-				     .draft_no = d->no});
+		ask(l,
+		    (struct call){.role = ROLE_CRITIC, .want = WANT_CRITIQUE, .draft_no = d->no});
 }
 
 static void examine_next(struct loop *l, const struct draft *d)

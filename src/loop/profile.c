@@ -8,10 +8,10 @@ enum { FLEX_TIMEOUT_MS = 20 * 60 * 1000, THINKING_TOKENS_MAX = 1000000000 };
 const char *const role_names[] = {"generator", "critic", "refiner", "tool", NULL};
 const char *const stakes_names[] = {"low", "normal", "high", NULL};
 const char *const language_names[] = {"en", "ja", NULL};
-const char *const sampling_names[] = {"send", "omit", "reject", NULL};
+const char *const sampling_names[] = {"send", "omit", NULL};
 const char *const schema_mode_names[] = {"json_schema", "json_object", "openapi", "none", NULL};
 const char *const tier_names[] = {"standard", "flex", NULL};
-const char *const want_names[] = {"draft", "edits", "critique", "remarks", "comparison", NULL};
+const char *const want_names[] = {"draft", "edits", "critique", "comparison", NULL};
 const char *const max_tokens_names[] = {"max_completion_tokens", "max_tokens", NULL};
 
 int64_t model_timeout_ms(const struct model *m)

@@ -81,7 +81,7 @@ static void probe_call(struct prober *p, const struct profile *profile, const st
 static struct call first_call(const struct profile *profile, enum role role, const struct model *m)
 {
 	return (struct call){.role = role,
-			     .want = form_want(profile, role),
+			     .want = form_want(role),
 			     .model = m,
 			     .max_output_tokens = cap_first(profile, role, m)};
 }

@@ -228,8 +228,6 @@ static const struct {
 	{"register, quotations", "\"type\":\"register\"", "「」（）。"},
 	{"glyphs", "\"type\":\"glyphs\",\"language\":\"ja\"", "料金を改定いたします。"},
 	{"glyphs, all foreign", "\"type\":\"glyphs\"", "审"},
-	{"commas", "\"type\":\"commas\",\"max\":9", "料金、改定。"},
-	{"commas, lines", "\"type\":\"commas\",\"max\":9", "a\n"},
 	{"urls, English", "\"type\":\"urls\"", "Dear customer, we are sorry. "},
 	{"urls, hosts", "\"type\":\"urls\",\"hosts\":[\"a.com\",\"b.com\"]", "a.com "},
 	{"urls, schemes", "\"type\":\"urls\",\"hosts\":[\"a\"]", "https:a"},
@@ -238,8 +236,6 @@ static const struct {
 	{"leftover, English", "\"type\":\"leftover\"", "Dear customer, we are sorry. "},
 	{"leftover, braces", "\"type\":\"leftover\"", "{"},
 	{"leftover, circles", "\"type\":\"leftover\"", "一〇"},
-	{"unlike", "\"type\":\"unlike\",\"examples\":[\"a b c\"]", "Dear customer, we are sorry. "},
-	{"number", "\"type\":\"number\",\"pattern\":\"(1)\",\"max\":1", "1"},
 	{"markdown, English", "\"type\":\"markdown\"", "Dear customer, we are sorry. "},
 	{"markdown, Japanese", "\"type\":\"markdown\"", "料金を改定いたします。\n"},
 };

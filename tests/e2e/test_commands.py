@@ -172,7 +172,6 @@ def test_a_models_sunset_is_warned_of_and_then_refused(alone, config):
     ("draftmill.yaml", "provider: openai", "provider: opnai", ["opnai"]),
     ("draftmill.yaml", "#base_url: https://api.openai.com/v1", "base_url: http://api.example.com/v1", ["base_url", "https"]),
     ("draftmill.yaml", "thinking: low", "thinking: lots", ["models.drafting.thinking", "lots", "low"]),
-    ("draftmill.yaml", "sampling: omit", "sampling: reject", ["models.drafting.temperature", "reject"]),
     ("draftmill.yaml", "schema_mode: json_schema", "schema_mode: openapi", ["models.drafting.schema_mode", "openai"]),
     ("profiles/customer-letter.yaml", "critic: critiquing", "critic: drafting", ["customer-letter.yaml", "critic"]),
     ("profiles/customer-letter.yaml", "critic: critiquing", "critic: critiqing", ["critiqing", "critiquing"]),

@@ -9,8 +9,6 @@ from jsonschema import Draft202012Validator
 from stack import ROOT, Stack
 
 FORMS = {  # profile: what differs from customer-letter
-    "of-text": "critique: text\npass_rule: no_actionable_issues\n",
-    "of-issues": "pass_rule: no_actionable_issues\n",
     "of-ten": "critique: plain_issues\n",
     "reflect": "",
 }
@@ -52,9 +50,8 @@ def test_a_fault_is_found_fixed_and_passed(stack, name):
     verdicts = stack.sql("SELECT verdict, score, n_issue, shape, n_unlisted "
                          "FROM draftmill.critique JOIN draftmill.job USING (job_no) "
                          "WHERE id = %s ORDER BY step_no", [f"{name}-tone"])
-    scored = name in ("of-ten", "reflect")
     assert [verdict for verdict, *_ in verdicts] == ["fail", "pass"]
-    assert all((score is not None) == scored for _, score, *_ in verdicts)
+    assert all(score is not None for _, score, *_ in verdicts)
     assert [(n, shape, unlisted) for *_, n, shape, unlisted in verdicts] == [
         (1, "whole", 0), (0, "whole", 0)]
     if name == "of-ten":
@@ -97,9 +94,3 @@ def test_what_a_verdict_of_ones_own_is_worth_is_said(stack):
     report = stack.draftmill("report").stdout
     line, = [line for line in report.splitlines() if "(mode reflect)" in line]
     assert line.split() == "passed by their own writer alone 2 (mode reflect)".split()
-
-
-def test_a_critique_without_a_score_is_shown_and_left_out_of_the_mean(stack):
-    assert "fail, score not asked for" in stack.draftmill("show", "of-text-tone").stdout
-    report = json.loads(stack.draftmill("report", "--json").stdout)["critiques"]
-    assert (report["n_valid"], report["n_unscored"], report["n_invalid"]) == (16, 6, 0)

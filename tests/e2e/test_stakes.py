@@ -9,9 +9,8 @@ from stack import HELD_MS, ROOT, own_config, wait_until
 
 RULES = """
 stakes_rules:
-  - {variable: segment, equals: churn-risk, stakes: high}
-  - {variable: amount, at_least: 10000, stakes: high, absent: normal}
-  - {variable: note, matches: '(?i)lawyer|弁護士', stakes: high}
+  - {variable: segment, one_of: [churn-risk], stakes: high}
+  - {variable: audience, one_of: [court, 規制当局], stakes: high}
 """
 
 
@@ -36,18 +35,16 @@ def test_the_highest_of_job_profile_and_rules_holds_and_the_trail_says_which(sta
         "low": ({"amount": "12"}, {"stakes": "low"}, "normal", "profile", passed),
         "own": ({"amount": "12"}, {"stakes": "high"}, "high", "job", person),
         "segment": ({"segment": "Churn-Risk"}, {"stakes": "low"}, "high", "stakes_rules[0] segment", person),
-        "amount": ({"amount": "10000.00"}, {}, "high", "stakes_rules[1] amount", person),
-        "words": ({"amount": "ten"}, {}, "high", "stakes_rules[1] amount, not judged", person),
-        "lawyer": ({"note": "My LAWYER will call."}, {}, "high", "stakes_rules[2] note", person),
-        "both": ({"amount": "99999", "note": "lawyer"}, {"stakes": "high"}, "high", "job", person),
+        "court": ({"audience": "COURT"}, {}, "high", "stakes_rules[1] audience", person),
+        "both": ({"segment": "churn-risk", "audience": "court"}, {"stakes": "high"}, "high", "job", person),
     }
     send(stack, *(job(f"stakes-{id}", variables=variables, **fields) for id, (variables, fields, *_) in expected.items()))
     drain(stack, env=ruled)
     assert ends(stack, "stakes-") == {f"stakes-{id}": end for id, (*_, end) in expected.items()}
     assert stakes(stack, "stakes-") == {f"stakes-{id}": (level, by) for id, (_, _, level, by, _) in expected.items()}
     verify.everything(stack)  # they are in the chain
-    shown = stack.draftmill("show", "stakes-words", "--database.conninfo", stack.conninfo_of("draftmill_reader")).stdout
-    assert "  stakes      high\n  set by      stakes_rules[1] amount, not judged\n" in shown
+    shown = stack.draftmill("show", "stakes-court", "--database.conninfo", stack.conninfo_of("draftmill_reader")).stdout
+    assert "  stakes      high\n  set by      stakes_rules[1] audience\n" in shown
     (payload,), = stack.sql("SELECT convert_from(b.payload, 'UTF8') FROM draftmill.outbox b JOIN draftmill.job j USING (job_no) "
                             "WHERE id = 'stakes-segment' AND kind = 'opened'")
     case = json.loads(payload)
@@ -58,7 +55,7 @@ def test_the_highest_of_job_profile_and_rules_holds_and_the_trail_says_which(sta
 
 def test_a_worker_that_takes_the_job_over_keeps_them(stack, ruled):
     stack.model.control(latency_ms=HELD_MS)
-    send(stack, job("taken-over", variables={"amount": "twelve"}))
+    send(stack, job("taken-over", variables={"audience": "court"}))
     worker = stack.start_worker(env=ruled)
     wait_until(lambda: stack.model.stats()["in_flight"], what="its first call")
     worker.kill()
@@ -82,8 +79,6 @@ def test_a_rule_that_is_none_and_a_variable_that_nobody_gives_are_named(stack, r
         line = text.rsplit(old, 1)[0].count("\n") + 1  # the file shows such rules in a comment, too
         return done.stdout.replace(f"{path}:{line}: ", "HERE: ")
 
-    assert "HERE: stakes_rules[0].equal: unknown; leave it out\n" in check("equals: churn", "equal: churn", 78)
-    assert "HERE: stakes_rules[1].at_least: give an integer, or a decimal as a string: \"0.5\"\n" in check("10000", "10 000", 78)
-    assert "HERE: stakes_rules[2].matches: " in check("弁護士'", "(弁護士'", 78)
+    assert "HERE: stakes_rules[0].equal: unknown; leave it out\n" in check("one_of: [churn", "equal: [churn", 78)
     assert ('note: profile customer-letter: stakes_rules[0].variable: no sample job gives "segmnt"; did you mean segment\n'
             in check("variable: segment", "variable: segmnt", 0))

@@ -145,8 +145,6 @@ static void check_profile(struct fuzz *f, const struct profile *p, struct str te
 	FUZZ_TRUE(f, memcmp(sha, p->sha, SHA_BYTES) == 0 && str_eq(p->json, text));
 	FUZZ_TRUE(f, str_eq(canonical(f->a, text), text));
 	FUZZ_TRUE(f, p->limits.iterations >= 1 && p->limits.iterations <= ITERATIONS_MAX);
-	FUZZ_TRUE(f, p->limits.iterations <= 3 ||
-			     str_find(text, STR_OF("\"iterations_over_3\":true"), 0) >= 0);
 	FUZZ_TRUE(f, p->limits.tokens >= 1 && p->limits.micro_usd >= 1 && p->limits.active_ms >= 1);
 	FUZZ_TRUE(f, p->severity_threshold >= 1 && p->severity_threshold <= 5 &&
 			     p->n_check <= CHECKS_MAX);
@@ -171,7 +169,6 @@ static struct str fit_values(struct fuzz *f, struct str text)
 	} change[] = {
 		{STR("judge-1"), STR("writer-1")},
 		{STR("\"iterations\":2"), STR("\"iterations\":4")},
-		{STR("\"iterations_over_3\":false"), STR("\"iterations_over_3\":true")},
 		{STR("\"critic\":500"), STR("\"critic\":5000")},
 		{STR("critic_refiner"), STR("oneshot")},
 		{STR("{{draft}}"), STR("{{task}}")},

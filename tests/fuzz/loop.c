@@ -301,10 +301,8 @@ int main(int argc, char **argv)
 
 	kept = arena_new();
 	for (int i = 0; i < PROFILES; i++) {
-		const struct str base =
-			case_patch(kept, case_file(kept, "tests/data/profile.json"),
-				   case_patch(kept, STR_OF("{\"iterations_over_3\":true}"),
-					      str_c(patches[i])));
+		const struct str base = case_patch(kept, case_file(kept, "tests/data/profile.json"),
+						   str_c(patches[i]));
 		profiles[i] = case_profile(kept, base);
 		/* With all checks, nearly every fix is a rewrite. The other profiles get edits. */
 		if (i % 2 == 0)

@@ -211,9 +211,10 @@ int main(int argc, char **argv)
 	kept = arena_new();
 	profile = case_profile(
 		kept,
-		case_patch(kept, case_file(kept, "tests/data/profile.json"),
-			   STR_OF("{\"stakes_rules\":[{\"variable\":\"customer\",\"at_most\":3,"
-				  "\"stakes\":\"high\",\"absent\":\"normal\"}]}")));
+		case_patch(
+			kept, case_file(kept, "tests/data/profile.json"),
+			STR_OF("{\"stakes_rules\":[{\"variable\":\"customer\",\"one_of\":[\"3\"],"
+			       "\"stakes\":\"high\"}]}")));
 	if (schema_read(kept, case_file(kept, "config/schema/job.schema.json"), &schema, &err) !=
 	    ST_OK)
 		case_die("%s", err.text);

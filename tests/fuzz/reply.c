@@ -31,7 +31,6 @@ static const struct str critiques[] = {
 		"issue") "\"verdict\":\"pass\",\"score\":1e2,\"reasons\":\"\",\"issues\":[{\"category\":\"語調\",\"snippet\":\"\","
 			 "\"suggestion\":\"丁寧に\",\"severity\":1,\"why\":2}]} \n"),
 	STR("```json\n" HEAD("ok") "\"issues\":[],\"score\":100,\"verdict\":\"pass\"}\n```"),
-	STR("NO_DEFECTS " KEY),
 	STR(HEAD("ok") "\"better\":\"first\"}"),
 	STR("<think>{</think>" HEAD("ok") "\"issues\":[],\"score\":1,\"verdict\":\"pass\"}"),
 	STR("Mine: " HEAD("issue") "\"issues\":[\"a\"],\"score\":1,\"verdict\":\"fail\"} [end]"),
@@ -200,25 +199,6 @@ static void a_critique_is_valid_by_the_rules_alone(struct fuzz *f)
 	(void)critique_repeats(f->a, &c, &c);
 }
 
-/* By whatever form and rule: what passes has no issue at the threshold, and what is not valid passes nothing. */
-static void no_reply_passes_over_an_issue(struct fuzz *f)
-{
-	struct str reply = fuzz_mutate(f, critiques, sizeof(critiques) / sizeof(*critiques));
-	struct profile p = {.critique = (enum critique_kind)fuzz_draw(f, 3),
-			    .pass_rule = PASS_NO_ACTIONABLE_ISSUES,
-			    .category = &category,
-			    .n_category = 1,
-			    .cite_sources = fuzz_chance(f, 50),
-			    .severity_threshold = 1 + fuzz_draw(f, 5)};
-	struct critique c;
-
-	critique_read(f->a, &p, &job, &call_key, reply, draft, &c);
-	FUZZ_TRUE(f, c.score == -1 && (c.valid || !critique_passes(&p, &c)));
-	check_issues(f, &c);
-	for (int i = 0; i < c.n_issue; i++)
-		FUZZ_TRUE(f, !c.pass || c.issue[i].severity < p.severity_threshold);
-}
-
 /* The reply's author does not know the key of this call: it is a digest of the reply. */
 static void no_verdict_counts_without_the_key(struct fuzz *f)
 {
@@ -233,11 +213,9 @@ static void no_verdict_counts_without_the_key(struct fuzz *f)
 	hex_text(sha, FORM_KEY_DIGITS / 2, unknown.text);
 	p.category = &category;
 	p.n_category = 1;
-	p.critique = (enum critique_kind)fuzz_draw(f, 3);
-	if (p.critique == CRITIQUE_TEXT || fuzz_chance(f, 50))
-		p.pass_rule = PASS_NO_ACTIONABLE_ISSUES;
+	p.critique = fuzz_chance(f, 50) ? CRITIQUE_JSON : CRITIQUE_PLAIN_ISSUES;
 	critique_read(f->a, &p, &job, &unknown, reply, draft, &c);
-	FUZZ_TRUE(f, !critique_passes(&p, &c) && (!c.valid || p.critique == CRITIQUE_TEXT));
+	FUZZ_TRUE(f, !critique_passes(&p, &c) && !c.valid);
 	FUZZ_TRUE(f, !comparison_read(f->a, reply, &unknown, &comparison));
 }
 
@@ -302,7 +280,6 @@ int main(int argc, char **argv)
 	static const struct fuzz_test tests[] = {
 		{"a critique is valid by the rules alone", a_critique_is_valid_by_the_rules_alone,
 		 30000},
-		{"no reply passes over an issue", no_reply_passes_over_an_issue, 20000},
 		{"no verdict counts without the key", no_verdict_counts_without_the_key, 5000},
 		{"no text holds the key", no_text_holds_the_key, 20000},
 	};

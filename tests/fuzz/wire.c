@@ -152,13 +152,13 @@ static void a_request_is_json_whatever_the_prompt(struct fuzz *f)
 	static const struct str texts[] = {STR("Judge \"this\".\n"), STR("丁寧に\xF0\x9F\x98\x80"),
 					   STR("\x01\\")};
 	static const struct str thoughts[] = {STR("low"), STR("none"), STR("2048"), {NULL, 0}};
-	static const enum want wants[] = {WANT_REMARKS, WANT_CRITIQUE, WANT_DRAFT};
+	static const enum want wants[] = {WANT_EDITS, WANT_CRITIQUE, WANT_DRAFT};
 	struct model m = {.id = STR("m-1"),
 			  .wire = wire_named(str_c(FUZZ_PICK(f, formats).wire)),
 			  .max_output_tokens = 4096,
 			  .max_tokens_field = STR("max_tokens"),
 			  .thinking = FUZZ_PICK(f, thoughts),
-			  .sampling = fuzz_chance(f, 50) ? SAMPLING_SEND : SAMPLING_REJECT,
+			  .sampling = fuzz_chance(f, 50) ? SAMPLING_SEND : SAMPLING_OMIT,
 			  .temperature_milli = fuzz_draw(f, 2001),
 			  .schema_mode = (enum schema_mode)fuzz_draw(f, SCHEMA_MODE_NONE + 1)};
 	struct prompt p = {BUF(FUZZ_BYTES_MAX), BUF(FUZZ_BYTES_MAX), FUZZ_PICK(f, wants), BUF(100)};

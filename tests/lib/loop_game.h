@@ -88,7 +88,6 @@ static inline struct str draw_profile(struct game *g)
 	struct json_out o = {&json, false};
 
 	json_open(&o, NULL, '{');
-	json_put_bool(&o, "iterations_over_3", true);
 	put_limits(g, &o);
 	if (chance(g, 20))
 		json_put_int(&o, "candidates", 2);

@@ -164,25 +164,6 @@ static json_object *as_texts(json_object *issues)
 	return texts;
 }
 
-/* A critic who answers in text. Takes @issues. */
-static char *told(json_object *issues, const char *key)
-{
-	json_object *texts = as_texts(issues);
-	size_t n_text = json_object_array_length(texts), n;
-	char *text;
-	FILE *out = open_memstream(&text, &n);
-
-	for (size_t i = 0; i < n_text; i++)
-		fprintf(out, "%s%s", i ? "\n" : "",
-			json_object_get_string(json_object_array_get_idx(texts, i)));
-	if (!n_text)
-		fprintf(out, "NO_DEFECTS %s", key);
-	fclose(out);
-	json_object_put(texts);
-	json_object_put(issues);
-	return text;
-}
-
 /* Where the prompt asks for sources, each issue cites what the variable "cites" says. */
 static void cite(json_object *issues, json_object *items, const char *prompt)
 {
@@ -212,10 +193,6 @@ static char *critique(const struct cast *c, const struct question *q, const stru
 		find_fault_anyway(c, letter, issues);
 	}
 	cite(issues, items, prompt);
-	if (strstr(q->system, "NO_DEFECTS")) {
-		free(letter);
-		return told(issues, f->key);
-	}
 	size_t n = json_object_array_length(issues);
 	pass = n == 0 || c->scene == MINOR;
 	int score = c->scene == CONTRADICTION ? 40 : !pass ? 65 - 5 * (int)n : n ? 86 : 92;

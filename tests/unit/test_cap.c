@@ -48,8 +48,6 @@ static void each_cap_of_time_has_its_name(void **state)
 
 	assert_string_equal(cap_after_break("{}", 19000),
 			    "limits.active_ms (profile letter: 30000)");
-	assert_string_equal(cap_after_break("{\"role_ms\":{\"generator\":500}}", 500),
-			    "role_ms.generator (profile letter: 500)");
 	assert_string_equal(cap_after_break(impatient, 900),
 			    "models.writer.timeout_ms (settings: 900)");
 	assert_null(cap_after_break(impatient, 100));

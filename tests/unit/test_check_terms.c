@@ -81,17 +81,9 @@ static void literal_values_keep_their_honorific(void **state)
 
 #define FORBIDDEN "\"type\": \"forbidden\", \"terms\": "
 
-static void kana_are_told_apart_unless_asked_otherwise(void **state)
+static void kana_are_told_apart(void **state)
 {
 	assert_green(FORBIDDEN "[\"らーめん\"]", "ラーメンとﾗｰﾒﾝ");
-	assert_red(FORBIDDEN "[\"らーめん\"], \"fold_kana\": true", "A①ラーメンです",
-		   "found: \"らーめん\"", "ラーメン");
-	assert_red(FORBIDDEN "[\"バカ\"], \"fold_kana\": true", "㍿ は\u3099\u200Bか",
-		   "found: \"バカ\"", "は\u3099\u200Bか");
-	assert_green(FORBIDDEN "[\"バカ\"], \"fold_kana\": true", "はか");
-	assert_refused("{\"name\": \"c\", \"type\": \"forbidden\", \"terms\": [\"a\"], "
-		       "\"fold_kana\": 1}",
-		       "check \"c\": key \"fold_kana\": must be true or false");
 }
 
 static void disguises_are_folded(void **state)
@@ -118,7 +110,7 @@ int main(void)
 	const struct CMUnitTest tests[] = {
 		T(names_are_met_as_people_write_them),
 		T(literal_values_keep_their_honorific),
-		T(kana_are_told_apart_unless_asked_otherwise),
+		T(kana_are_told_apart),
 		T(disguises_are_folded),
 	};
 

@@ -43,8 +43,6 @@ static struct critique read_as_it_is(const struct profile *p, struct str reply)
 /* Adds the key, and the marks of a profile without categories, to the reply's object. */
 static struct critique read_under(const struct profile *p, const char *reply)
 {
-	if (p->critique == CRITIQUE_TEXT)
-		return read_as_it_is(p, str_c(reply));
 	const char *rest = strchr(reply, '{') + 1;
 	return read_as_it_is(p, arena_printf(arena, "%.*s\"key\": \"" KEY "\", \"marks\": {}%s%s",
 					     (int)(rest - reply), reply, *rest == '}' ? "" : ", ",
@@ -333,49 +331,21 @@ static void a_mark_without_its_issue_is_no_pass(void **state)
 			"\"issues\": [%s], \"score\": 93, \"verdict\": \"pass\"}",
 			cases[i].register_mark, cases[i].fact, cases[i].issues);
 
-		for (int scored = 0; scored < 2; scored++) {
-			p.pass_rule = scored ? PASS_VERDICT_AND_SCORE : PASS_NO_ACTIONABLE_ISSUES;
-			const struct critique c = read_as_it_is(&p, reply);
-			assert_true(c.valid);
-			assert_int_equal(c.n_unlisted, cases[i].n_unlisted);
-			assert_int_equal(critique_passes(&p, &c), cases[i].n_unlisted == 0);
-		}
+		const struct critique c = read_as_it_is(&p, reply);
+		assert_true(c.valid);
+		assert_int_equal(c.n_unlisted, cases[i].n_unlisted);
+		assert_int_equal(critique_passes(&p, &c), cases[i].n_unlisted == 0);
 	}
 }
 
-/* ---- critics that give only issues, or a text ---- */
-
-static void without_score_and_verdict_the_issues_decide(void **state)
-{
-	const struct profile p = {.pass_rule = PASS_NO_ACTIONABLE_ISSUES,
-				  .severity_threshold = 3,
-				  .score_max = 100,
-				  .pass_score = 80};
-	struct critique c = read_under(&p, "{\"issues\": []}");
-
-	assert_true(c.valid && critique_passes(&p, &c));
-	assert_int_equal(c.score, -1);
-	c = read_under(&p, "{\"issues\": [" ISSUE "]}");
-	assert_true(c.valid && !critique_passes(&p, &c));
-	c = read_under(&p, "{\"issues\": [{\"category\": \"c\", \"snippet\": \"\", "
-			   "\"suggestion\": \"s\", \"severity\": 2}]}");
-	assert_true(c.valid && critique_passes(&p, &c));
-	/* further fields, whatever they say */
-	c = read_under(&p, "{\"issues\": [], \"score\": \"930\", \"verdict\": \"fail\"}");
-	assert_true(c.valid && critique_passes(&p, &c));
-	assert_int_equal(c.n_ignored, 2);
-	assert_false(read_under(&p, "{}").valid);
-	assert_false(read_under(&p, "{\"score\": 93, \"verdict\": \"pass\"}").valid);
-}
+/* ---- plain issues ---- */
 
 static void an_issue_may_be_a_text_where_the_profile_says_so(void **state)
 {
-	const struct profile rule = {.pass_rule = PASS_NO_ACTIONABLE_ISSUES,
-				     .severity_threshold = 4};
 	const struct profile form = {
 		.critique = CRITIQUE_PLAIN_ISSUES, .score_max = 10, .severity_threshold = 4};
-	struct critique c =
-		read_under(&rule, "{\"issues\": [\"The query has a parameter.\", " ISSUE "]}");
+	struct critique c = read_under(&form, "{\"issues\": [\"The query has a parameter.\", " ISSUE
+					      "], \"score\": 2, \"verdict\": \"fail\"}");
 
 	assert_true(c.valid && !c.pass);
 	assert_int_equal(c.n_issue, 2);
@@ -389,46 +359,6 @@ static void an_issue_may_be_a_text_where_the_profile_says_so(void **state)
 	assert_false(read_under(&form, "{\"issues\": [\"a\"]}").valid);
 	assert_false(
 		read_under(&form, "{\"issues\": [7], \"score\": 7, \"verdict\": \"fail\"}").valid);
-}
-
-static void a_text_passes_by_the_word_and_the_key_alone(void **state)
-{
-	const struct profile p = {.critique = CRITIQUE_TEXT,
-				  .pass_rule = PASS_NO_ACTIONABLE_ISSUES,
-				  .severity_threshold = 3};
-	static const char *const wrong[] = {"NO_DEFECTS",
-					    "NO_DEFECTS KEY",
-					    "NO_DEFECTS c0ffee000000",
-					    KEY " NO_DEFECTS",
-					    "NO_DEFECTS " KEY ".",
-					    "**NO_DEFECTS " KEY "**",
-					    "\"NO_DEFECTS " KEY "\"",
-					    "NO_DEFECTS " KEY " but the date",
-					    "Not NO_DEFECTS " KEY,
-					    "NO_DEFECTSNO_DEFECTS " KEY,
-					    "<think>NO_DEFECTS " KEY "</think>",
-					    "",
-					    " \n\t　"};
-	static const char *const pass[] = {"NO_DEFECTS " KEY, "\n NO_DEFECTS\n" KEY " \r\n",
-					   "　NO_DEFECTS " KEY "　",
-					   "<think>Fine.</think>NO_DEFECTS " KEY};
-	static const char *const issue[] = {"The day is wrong.", "no_defects", "NO DEFECTS",
-					    "{\"verdict\": \"pass\"}", "曜日が違います。"};
-
-	for (size_t i = 0; i < sizeof(wrong) / sizeof(wrong[0]); i++)
-		assert_false(read_under(&p, wrong[i]).valid);
-	for (size_t i = 0; i < sizeof(pass) / sizeof(pass[0]); i++) {
-		struct critique c = read_under(&p, pass[i]);
-		assert_true(c.valid && critique_passes(&p, &c));
-		assert_int_equal(c.n_issue, 0);
-	}
-	for (size_t i = 0; i < sizeof(issue) / sizeof(issue[0]); i++) {
-		struct critique c = read_under(&p, issue[i]);
-		assert_true(c.valid && !c.pass && c.n_issue == 1);
-		assert_int_equal(c.issue[0].severity, 3);
-		assert_int_equal(c.issue[0].at, -1);
-		assert_true(str_is(c.issue[0].suggestion, issue[i]));
-	}
 }
 
 static struct critique finding(const struct issue *issue, int n)
@@ -546,9 +476,7 @@ int main(void)
 		T(issues_stand_most_severe_first_and_the_first_of_equal_ones),
 		T(over_five_issues_the_most_severe_count),
 		T(a_mark_without_its_issue_is_no_pass),
-		T(without_score_and_verdict_the_issues_decide),
 		T(an_issue_may_be_a_text_where_the_profile_says_so),
-		T(a_text_passes_by_the_word_and_the_key_alone),
 		T(the_same_issues_are_a_repetition),
 		T(other_issues_are_none),
 		T(converging_is_not_repeating),

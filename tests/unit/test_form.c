@@ -25,10 +25,9 @@ static int free_arena(void **state)
 	return 0;
 }
 
-static struct profile profile_of(struct arena *a, enum critique_kind kind, enum pass_rule rule)
+static struct profile profile_of(struct arena *a, enum critique_kind kind)
 {
 	struct profile p = {.critique = kind,
-			    .pass_rule = rule,
 			    .pass_score = 85,
 			    .score_max = 10,
 			    .severity_threshold = 3,
@@ -110,16 +109,13 @@ static void schemas_are_strict_and_put_evidence_first(void **state)
 {
 	static const char *const scored[] = {"key",   "marks",	 "issues", "reasons",
 					     "score", "verdict", NULL};
-	static const char *const unscored[] = {"key", "marks", "issues", "reasons", NULL};
 
-	for (int rule = 0; rule < 2; rule++) {
-		const struct profile p = profile_of(*state, CRITIQUE_JSON, (enum pass_rule)rule);
-		for (int d = 0; d < N_MODES_WITH_SCHEMA; d++) {
-			struct json *schema = schema_of(&p, modes[d]);
-			assert_strict(schema, modes[d]);
-			assert_order(schema, rule == PASS_VERDICT_AND_SCORE ? scored : unscored);
-			json_free(schema);
-		}
+	const struct profile p = profile_of(*state, CRITIQUE_JSON);
+	for (int d = 0; d < N_MODES_WITH_SCHEMA; d++) {
+		struct json *schema = schema_of(&p, modes[d]);
+		assert_strict(schema, modes[d]);
+		assert_order(schema, scored);
+		json_free(schema);
 	}
 }
 
@@ -130,7 +126,7 @@ static const struct json *under(const struct json *schema, const char *name)
 
 static void a_mark_is_required_for_each_category(void **state)
 {
-	const struct profile p = profile_of(*state, CRITIQUE_JSON, PASS_VERDICT_AND_SCORE);
+	const struct profile p = profile_of(*state, CRITIQUE_JSON);
 	static const char *const names[] = {"fact", "敬体", "a \"b\"", NULL};
 	struct json *schema = schema_of(&p, SCHEMA_MODE_JSON_SCHEMA);
 
@@ -141,7 +137,7 @@ static void a_mark_is_required_for_each_category(void **state)
 static void no_schema_has_bounds(void **state)
 {
 	static const enum want wants[] = {WANT_DRAFT, WANT_EDITS, WANT_CRITIQUE, WANT_COMPARISON};
-	struct profile p = profile_of(*state, CRITIQUE_JSON, PASS_VERDICT_AND_SCORE);
+	struct profile p = profile_of(*state, CRITIQUE_JSON);
 
 	p.gate = true;
 	for (size_t i = 0; i < sizeof(wants) / sizeof(wants[0]); i++) {
@@ -189,7 +185,7 @@ static void the_key_depends_on_salt_and_call(void **state)
 
 static void plain_issues_are_asked_for_as_texts(void **state)
 {
-	const struct profile p = profile_of(*state, CRITIQUE_PLAIN_ISSUES, PASS_VERDICT_AND_SCORE);
+	const struct profile p = profile_of(*state, CRITIQUE_PLAIN_ISSUES);
 	struct json *schema = schema_of(&p, SCHEMA_MODE_JSON_SCHEMA);
 	const struct json *items = json_get(under(schema, "issues"), "items");
 
@@ -201,7 +197,7 @@ static struct str words_of(struct arena *a, const struct profile *p, bool japane
 {
 	struct buf words = BUF(10000);
 
-	form_words(p, ROLE_CRITIC, form_want(p, ROLE_CRITIC), &p->model[ROLE_CRITIC],
+	form_words(p, ROLE_CRITIC, WANT_CRITIQUE, &p->model[ROLE_CRITIC],
 		   japanese ? LANG_JA : LANG_EN, &words);
 	return arena_take(a, &words);
 }
@@ -216,22 +212,16 @@ static void the_words_name_each_part_of_the_reply_and_no_other(void **state)
 	struct profile p;
 
 	for (int japanese = 0; japanese < 2; japanese++) {
-		p = profile_of(*state, CRITIQUE_JSON, PASS_VERDICT_AND_SCORE);
+		p = profile_of(*state, CRITIQUE_JSON);
 		struct str words = words_of(*state, &p, japanese);
 		assert_true(tells(words, "marks: ") && tells(words, "\"issues\": ") &&
 			    tells(words, "snippet: ") && tells(words, "reasons: ") &&
 			    tells(words, "verdict: ") && tells(words, "8.5"));
 		assert_true(tells(words, japanese ? "0-10。" : "0-10.") && tells(words, "key: "));
-		p = profile_of(*state, CRITIQUE_PLAIN_ISSUES, PASS_NO_ACTIONABLE_ISSUES);
+		p = profile_of(*state, CRITIQUE_PLAIN_ISSUES);
 		words = words_of(*state, &p, japanese);
 		assert_true(tells(words, "issues: ") && tells(words, "marks: "));
-		assert_false(tells(words, "snippet") || tells(words, "score") ||
-			     tells(words, "verdict"));
-		p = profile_of(*state, CRITIQUE_TEXT, PASS_NO_ACTIONABLE_ISSUES);
-		words = words_of(*state, &p, japanese);
-		assert_true(tells(words, "NO_DEFECTS"));
-		assert_false(tells(words, "issues:") || tells(words, "JSON"));
-		assert_int_equal(form_want(&p, ROLE_CRITIC), WANT_REMARKS);
+		assert_false(tells(words, "snippet"));
 	}
 }
 
@@ -241,7 +231,7 @@ static void a_source_is_asked_for_by_its_profile_alone(void **state)
 	static const char *const cited[] = {"category",	  "snippet",  "source",
 					    "suggestion", "severity", NULL};
 	static const char *const plain[] = {"category", "snippet", "suggestion", "severity", NULL};
-	struct profile p = profile_of(*state, CRITIQUE_JSON, PASS_VERDICT_AND_SCORE);
+	struct profile p = profile_of(*state, CRITIQUE_JSON);
 
 	for (int citing = 0; citing < 2; citing++) {
 		p.cite_sources = citing;

@@ -21,7 +21,7 @@
 
 static const char whole[] =
 	"{\"categories\":[\"fact\",\"tone\"],\"checks\":[{\"max\":9,\"min\":1,\"name\":\"length\",\"type\":\"words\"}],"
-	"\"constraints\":[\"Be kind.\"],\"gate_permille\":900,\"iterations_over_3\":false,"
+	"\"constraints\":[\"Be kind.\"],\"gate_permille\":900,"
 	"\"limits\":{\"active_ms\":30000,\"iterations\":2,\"micro_usd\":200000,\"tokens\":50000},"
 	"\"mode\":\"critic_refiner\",\"models\":{\"critic\":" MODEL("c-1", "cheap") ",\"generator\":" MODEL(
 		"g-1",
@@ -29,7 +29,7 @@ static const char whole[] =
 						"strong") "},\"name\":\"customer-email\","
 							  "\"output_tokens\":{\"critic\":800,\"generator\":1200,\"refiner\":1300},\"pass_score\":80,"
 							  "\"prompts\":{\"en\":" PROMPTS("5: wrong") ",\"ja\":" PROMPTS(
-								  "5: 誤り") "},\"role_ms\":{},\"score_max\":100,"
+								  "5: 誤り") "},\"score_max\":100,"
 									     "\"severity_threshold\":3,\"stakes\":\"low\",\"version\":1}";
 
 static int new_arena(void **state)
@@ -213,7 +213,6 @@ static void a_fault_is_told_by_its_path_and_fix(void **state)
 		{"\"mode\":\"critic_refiner\"", "\"mode\":\"reflex\"", "mode: "},
 		{"\"gate_permille\":900", "\"gate_permille\":1001", "gate_permille: "},
 		{"\"gate_permille\":900,", "", "gate_permille: missing"},
-		{"\"iterations_over_3\":false", "\"iterations_over_3\":0", "iterations_over_3: "},
 		{"\"iterations\":2", "\"iterations\":6",
 		 "limits.iterations: this integer does not fit; give an integer from 1 to 5"},
 		{"\"tokens\":50000", "\"tokens\":0", "limits.tokens: "},
@@ -259,11 +258,8 @@ static void what_the_critic_is_asked_fits_together(void **state)
 		const char *from, *to, *fault;
 	} cases[] = {
 		{"\"mode\":\"critic_refiner\"", "\"mode\":\"reflect\"", "models: in mode reflect"},
-		{"\"constraints\":[\"Be kind.\"]", "\"constraints\":[],\"critique\":\"text\"",
-		 "pass_rule: a text has neither"},
 		{"\"constraints\":[\"Be kind.\"]", "\"constraints\":[],\"critique\":\"yaml\"",
 		 "critique: "},
-		{"\"pass_score\"", "\"pass_rule\":\"any\",\"pass_score\"", "pass_rule: "},
 		{"\"fact\",\"tone\"", "\"fact\",\"fact\"", "categories[1]: "},
 		{"C {{rubric}}", "0 to 10 {{rubric}}", "prompts.en.critic: it tells of a scale"},
 		{"C {{rubric}}", "0-10 {{rubric}}", "prompts.en.critic: it tells of a scale"},
@@ -347,51 +343,10 @@ static void in_mode_reflect_one_model_plays_all_roles(void **state)
 	assert_int_equal(read_good(a, reflects)->mode, MODE_REFLECT);
 }
 
-static void more_than_three_iterations_are_asked_for_twice(void **state)
-{
-	refused(*state, "\"iterations\":2", "\"iterations\":4", "limits.iterations: ");
-	struct str text =
-		with(*state,
-		     "\"iterations_over_3\":false,\"limits\":{\"active_ms\":30000,\"iterations\":2",
-		     "\"iterations_over_3\":true,\"limits\":{\"active_ms\":30000,\"iterations\":5");
-	assert_int_equal(read_good(*state, text)->limits.iterations, 5);
-}
-
 static void a_first_cap_is_within_the_models(void **state)
 {
 	refused(*state, "\"refiner\":1300", "\"refiner\":4097", "output_tokens.refiner: ");
 	(void)read_good(*state, with(*state, "\"refiner\":1300", "\"refiner\":4096"));
-}
-
-#define ROLE_MS(object) "\"role_ms\":" object
-
-/* Of 30 s: draft, critique, refinement and critique; an eighth for each that has no time of its own. */
-static void the_times_of_the_roles_fit_into_the_jobs(void **state)
-{
-	static const char role_ms[] =
-		"role_ms: draft, critique and fix exceed limits.active_ms; lower";
-	static const char *const fits[] = {
-		ROLE_MS("{}"),
-		ROLE_MS("{\"critic\":null,\"generator\":null,\"refiner\":null}"),
-		ROLE_MS("{\"generator\":18750}"),
-		ROLE_MS("{\"critic\":6000,\"generator\":8000,\"refiner\":10000}"),
-	};
-	static const char *const fits_not[] = {
-		ROLE_MS("{\"generator\":18751}"),
-		ROLE_MS("{\"critic\":6000,\"generator\":8000,\"refiner\":10001}"),
-		ROLE_MS("{\"critic\":13125}"),
-	};
-
-	for (size_t i = 0; i < sizeof(fits) / sizeof(fits[0]); i++)
-		(void)read_good(*state, with(*state, ROLE_MS("{}"), fits[i]));
-	for (size_t i = 0; i < sizeof(fits_not) / sizeof(fits_not[0]); i++)
-		refused(*state, ROLE_MS("{}"), fits_not[i], role_ms);
-	refused(*state, ROLE_MS("{}"), ROLE_MS("{\"critic\":0}"), "role_ms.critic: ");
-	refused(*state, ROLE_MS("{}"), ROLE_MS("{\"judge\":1}"), "role_ms.judge: unknown");
-	const struct profile *p =
-		read_good(*state, with(*state, ROLE_MS("{}"), ROLE_MS("{\"generator\":9000}")));
-	assert_int_equal(p->role_ms[ROLE_GENERATOR], 9000);
-	assert_int_equal(p->role_ms[ROLE_CRITIC], 0);
 }
 
 static void oneshot_needs_no_critic_and_no_refiner(void **state)
@@ -432,9 +387,7 @@ int main(void)
 		WITH_ARENA(parts_have_names_that_prompts_and_checks_know),
 		WITH_ARENA(the_critic_is_another_model_than_the_generator),
 		WITH_ARENA(in_mode_reflect_one_model_plays_all_roles),
-		WITH_ARENA(more_than_three_iterations_are_asked_for_twice),
 		WITH_ARENA(a_first_cap_is_within_the_models),
-		WITH_ARENA(the_times_of_the_roles_fit_into_the_jobs),
 		WITH_ARENA(oneshot_needs_no_critic_and_no_refiner),
 		cmocka_unit_test(words_are_named),
 	};

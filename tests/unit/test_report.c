@@ -232,7 +232,6 @@ static void an_invalid_critique_stays_out_of_the_mean(void **state)
 
 	assert_number(c, "n_valid", 3);
 	assert_number(c, "n_invalid", 1);
-	assert_number(c, "n_unscored", 1);
 	assert_number(c, "score_mean_tenths", 755); /* (90 + 61) / 2 */
 	json_free(r);
 }

@@ -348,12 +348,10 @@ static int read_row(const char *keys)
 
 static void a_row_asks_for_no_more_than_its_model_takes(void **state)
 {
-	assert_int_equal(read_row("    sampling: reject\n    sunset: 2027-11-17\n"), 0);
-	assert_int_equal(settings.model[0].sampling, SAMPLING_REJECT);
+	assert_int_equal(read_row("    sampling: omit\n    sunset: 2027-11-17\n"), 0);
+	assert_int_equal(settings.model[0].sampling, SAMPLING_OMIT);
 	assert_int_equal(settings.model[0].sunset_ms,
 			 INT64_C(1826409600000)); /* date -d 2027-11-17Z +%s */
-	assert_int_equal(read_row("    sampling: reject\n    temperature: 0.2\n"), 1);
-	assert_non_null(strstr(faults, ": models.drafting.temperature: this model takes none "));
 	assert_int_equal(read_row("    wire: gemini\n    max_tokens_field: max_tokens\n"), 1);
 	assert_non_null(strstr(faults, ": models.drafting.max_tokens_field: wire gemini has "));
 	assert_int_equal(read_row("    wire: gemini\n    thinking: 1024\n"), 0);

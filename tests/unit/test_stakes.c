@@ -46,7 +46,7 @@ static void a_name_may_have_200_bytes(void **state)
 	for (int more = 0; more <= 1; more++) {
 		const char *rules = arena_printf(arena,
 						 "[{\"variable\":\"%0*d\",\"stakes\":\"high\","
-						 "\"equals\":\"a\"}]",
+						 "\"one_of\":[\"a\"]}]",
 						 200 + more, 0)
 					    .p;
 		(void)read_rules(rules, &n, &faults);
@@ -62,32 +62,19 @@ static void a_rule_that_is_none_is_named_with_its_fix(void **state)
 		const char *rules, *fault;
 	} cases[] = {
 		{"{}", "stakes_rules: give a list of at most 20"},
-		{"[" RULE("\"equals\":\"a\"") ",7]", "stakes_rules[1]: give keys, as variable"},
-		{"[" RULE("\"equal\":\"a\",\"at_most\":1") "]",
-		 "stakes_rules[0].equal: unknown; leave it out"},
-		{"[" RULE("\"absent\":\"high\"") "]",
-		 "stakes_rules[0]: give one of equals, one_of, matches, at_least, at_most"},
-		{"[" RULE("\"at_least\":1,\"at_most\":2") "]", "stakes_rules[0]: give one of"},
-		{"[{\"variable\":\"\",\"stakes\":\"high\",\"equals\":\"a\"}]",
+		{"[" RULE("\"one_of\":[\"a\"]") ",7]", "stakes_rules[1]: give keys, as variable"},
+		{"[" RULE("\"equal\":\"a\"") "]", "stakes_rules[0].equal: unknown; leave it out"},
+		{"[{\"variable\":\"v\",\"stakes\":\"high\"}]",
+		 "stakes_rules[0].one_of: give a list"},
+		{"[{\"variable\":\"\",\"stakes\":\"high\",\"one_of\":[\"a\"]}]",
 		 "stakes_rules[0].variable: this string does not fit; give a text"},
-		{"[{\"variable\":\"v\",\"equals\":\"a\"}]",
+		{"[{\"variable\":\"v\",\"one_of\":[\"a\"]}]",
 		 "stakes_rules[0].stakes: missing; give low or normal or high"},
-		{"[" RULE("\"equals\":\"a\",\"absent\":\"yes\"") "]",
-		 "stakes_rules[0].absent: this string does not fit; give low or normal or high"},
-		{"[" RULE("\"equals\":7") "]",
-		 "stakes_rules[0].equals: give a text of 1 to 200 bytes, in quotes where"},
-		{"[" RULE("\"equals\":\" \"") "]", "stakes_rules[0].equals: give a text"},
-		{"[" RULE("\"equals\":\"\u200b\"") "]", "stakes_rules[0].equals: give a text"},
-		{"[" RULE("\"equals\":[\"a\"]") "]", "stakes_rules[0].equals: give a text"},
+		{"[" RULE("\"one_of\":[\" \"]") "]", "stakes_rules[0].one_of: give a list"},
+		{"[" RULE("\"one_of\":[\"\u200b\"]") "]", "stakes_rules[0].one_of: give a list"},
 		{"[" RULE("\"one_of\":\"a\"") "]", "stakes_rules[0].one_of: give a list of 1"},
 		{"[" RULE("\"one_of\":[]") "]", "stakes_rules[0].one_of: give a list of 1"},
 		{"[" RULE("\"one_of\":[\"a\",true]") "]", "stakes_rules[0].one_of: give a list"},
-		{"[" RULE("\"matches\":\"(\"") "]", "stakes_rules[0].matches: "},
-		{"[" RULE("\"matches\":7") "]", "stakes_rules[0].matches: give a pattern"},
-		{"[" RULE("\"at_least\":\"1,200\"") "]",
-		 "stakes_rules[0].at_least: give an integer, or a decimal as a string"},
-		{"[" RULE("\"at_most\":\"\"") "]", "stakes_rules[0].at_most: give an integer"},
-		{"[" RULE("\"at_most\":true") "]", "stakes_rules[0].at_most: give an integer"},
 	};
 	struct faults faults;
 	int n;
@@ -144,7 +131,7 @@ static void assert_by(const char *rules, const char *value, const char *by)
 
 static void texts_are_compared_as_people_read_them(void **state)
 {
-	static const char equals[] = "[" RULE("\"equals\":\"Churn-Risk\"") "]",
+	static const char equals[] = "[" RULE("\"one_of\":[\"Churn-Risk\"]") "]",
 			  one_of[] = "[" RULE("\"one_of\":[\"court\",\"規制当局\"]") "]";
 
 	assert_by(equals, "Churn-Risk", HOLDS);
@@ -158,84 +145,30 @@ static void texts_are_compared_as_people_read_them(void **state)
 	assert_by(one_of, "courts", HOLDS_NOT);
 }
 
-static void numbers_are_compared_exactly(void **state)
-{
-	static const char least[] = "[" RULE("\"at_least\":10000") "]",
-			  most[] = "[" RULE("\"at_most\":\"-0.30\"") "]",
-			  large[] = "[" RULE("\"at_least\":\"90071992547409930.01\"") "]";
-
-	assert_by(least, "10000", HOLDS);
-	assert_by(least, " 10000.00 ", HOLDS);
-	assert_by(least, "1e4", HOLDS);
-	assert_by(least, "9999.99999999999999999999", HOLDS_NOT);
-	assert_by(least, "-10000", HOLDS_NOT);
-	assert_by(most, "-0.3", HOLDS);
-	assert_by(most, "-0.29999999999999999999", HOLDS_NOT);
-	assert_by(large, "90071992547409930.01", HOLDS);
-	assert_by(large, "90071992547409930.00", HOLDS_NOT);
-}
-
-/* A wrong `low` costs more than a look. */
-static void what_is_no_number_holds(void **state)
-{
-	static const char *const values[] = {"12,000", "１２０００", "12 EUR", "EUR 12",
-					     "twelve", "0x10",	     "007",    "1.",
-					     "--1",    "1e",	     "+1",     "[1]",
-					     "\"1\"",  "NaN",	     "1 2",    "1e9999999999"};
-
-	for (size_t i = 0; i < sizeof(values) / sizeof(values[0]); i++) {
-		assert_by("[" RULE("\"at_least\":1000000") "]", values[i], IN_DOUBT);
-		assert_by("[" RULE("\"at_most\":-1000000") "]", values[i], IN_DOUBT);
-	}
-}
-
-static void a_pattern_is_found_anywhere_or_holds_where_it_cannot_tell(void **state)
-{
-	static const char law[] = "[" RULE("\"matches\":\"(?i)lawy?er|弁護士\"") "]",
-			  slow[] = "[" RULE("\"matches\":\"(a+)+$\"") "]";
-	char many[60] = "";
-
-	assert_by(law, "She wrote that her Lawyer\nwill call.", HOLDS);
-	assert_by(law, "弁護士から連絡", HOLDS);
-	assert_by(law, "She wrote.", HOLDS_NOT);
-	memset(many, 'a', sizeof(many) - 2);
-	many[sizeof(many) - 2] = 'b';
-	assert_by(slow, many, IN_DOUBT);
-}
-
-static void a_long_value_is_not_judged_but_by_a_pattern(void **state)
+static void a_long_value_is_not_judged(void **state)
 {
 	char value[STAKES_VALUE_BYTES_MAX + 2];
 
 	memset(value, '1', sizeof(value) - 1);
 	value[sizeof(value) - 1] = '\0';
-	assert_by("[" RULE("\"equals\":\"a\"") "]", value, IN_DOUBT);
-	assert_by("[" RULE("\"at_most\":1") "]", value, IN_DOUBT);
-	assert_by("[" RULE("\"matches\":\"2\"") "]", value, HOLDS_NOT);
+	assert_by("[" RULE("\"one_of\":[\"a\"]") "]", value, IN_DOUBT);
 	value[sizeof(value) - 2] = '\0';
-	assert_by("[" RULE("\"equals\":\"a\"") "]", value, HOLDS_NOT);
-	assert_by("[" RULE("\"at_most\":1") "]", value, HOLDS_NOT);
+	assert_by("[" RULE("\"one_of\":[\"a\"]") "]", value, HOLDS_NOT);
 }
 
-static void what_is_absent_holds_only_where_that_is_asked_for(void **state)
+static void no_rule_holds_for_an_absent_variable(void **state)
 {
 	static const char *const nothing[] = {NULL, "", " \t\n　"};
 
-	for (int i = 0; i < 3; i++) {
-		assert_by("[" RULE("\"at_least\":1") "]", nothing[i], HOLDS_NOT);
-		assert_by("[" RULE("\"matches\":\"^\"") "]", nothing[i], HOLDS_NOT);
-		assert_by("[" RULE("\"at_least\":1,\"absent\":\"high\"") "]", nothing[i],
-			  "stakes_rules[0] v, absent");
-		assert_by("[" RULE("\"at_least\":1,\"absent\":\"low\"") "]", nothing[i], HOLDS_NOT);
-	}
-	assert_by("[" RULE("\"at_least\":5,\"absent\":\"high\"") "]", "4", HOLDS_NOT);
+	for (int i = 0; i < 3; i++)
+		assert_by("[" RULE("\"one_of\":[\"a\"]") "]", nothing[i], HOLDS_NOT);
 }
 
 /* ---- how they come together ---- */
 
 static void the_highest_holds_and_the_first_that_set_it_is_named(void **state)
 {
-#define LEVEL(stakes) "{\"variable\":\"v\",\"stakes\":\"" stakes "\",\"equals\":\"a\"}"
+#define LEVEL(stakes) "{\"variable\":\"v\",\"stakes\":\"" stakes "\",\"one_of\":[\"a\"]}"
 	struct job job = settled("[" LEVEL("normal") "," LEVEL("high") "," LEVEL("high") "]", "a",
 				 STAKES_LOW);
 	assert_int_equal(job.stakes, STAKES_HIGH);
@@ -291,11 +224,8 @@ int main(void)
 		T(a_rule_that_is_none_is_named_with_its_fix),
 		T(a_profile_of_before_has_no_rules),
 		T(texts_are_compared_as_people_read_them),
-		T(numbers_are_compared_exactly),
-		T(what_is_no_number_holds),
-		T(a_pattern_is_found_anywhere_or_holds_where_it_cannot_tell),
-		T(a_long_value_is_not_judged_but_by_a_pattern),
-		T(what_is_absent_holds_only_where_that_is_asked_for),
+		T(a_long_value_is_not_judged),
+		T(no_rule_holds_for_an_absent_variable),
 		T(the_highest_holds_and_the_first_that_set_it_is_named),
 		T(a_jobs_word_counts_unless_the_profile_says_higher),
 		T(what_was_stored_is_not_settled_anew),

@@ -256,13 +256,6 @@ static void white_space_inside_japanese_is_closed(void **state)
 		check_str(text_close_cjk(*state, str_c(cases[i][0])), cases[i][1]);
 }
 
-static void hiragana_becomes_katakana_in_its_place(void **state)
-{
-	check_str(text_katakana(*state, str_c("ぁあがんゔゕゖ ゝゞ")), "ァアガンヴヵヶ ヽヾ");
-	check_str(text_katakana(*state, str_c("カー漢a〜゛ゟ。")), "カー漢a〜゛ゟ。");
-	check_str(text_katakana(*state, str_c("")), "");
-}
-
 static void trimming_knows_all_white_space(void **state)
 {
 	check_str(text_trim(str_c(" \n\xE3\x80\x80拝啓 様\xC2\xA0\t")), "拝啓 様");
@@ -468,8 +461,6 @@ int main(void)
 		ARENA_TEST(squeezing_forgets_only_white_space_and_composition),
 		ARENA_TEST(bare_text_has_no_white_space),
 		cmocka_unit_test_setup_teardown(white_space_inside_japanese_is_closed, new_arena,
-						free_arena),
-		cmocka_unit_test_setup_teardown(hiragana_becomes_katakana_in_its_place, new_arena,
 						free_arena),
 		cmocka_unit_test(trimming_knows_all_white_space),
 		cmocka_unit_test(a_text_is_walked_backwards_too),

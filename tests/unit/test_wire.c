@@ -147,11 +147,21 @@ static void check_request(const struct model *model, enum want want, const char 
 
 	buf_puts(&prompt.system, "Judge.");
 	buf_puts(&prompt.user, "Say \"hi\"");
-	buf_puts(&prompt.schema, want == WANT_REMARKS ? "" : "{\"type\":\"object\"}");
+	buf_puts(&prompt.schema,
+		 model->schema_mode == SCHEMA_MODE_NONE ? "" : "{\"type\":\"object\"}");
 	openai()->request(model, &prompt, 64, &body);
 	assert_str(buf_view(&body), expected);
 	prompt_release(&prompt);
 	buf_release(&body);
+}
+
+/* The request of a row that asks for no JSON. */
+static void check_plain_request(const struct model *model, const char *expected)
+{
+	struct model plain = *model;
+
+	plain.schema_mode = SCHEMA_MODE_NONE;
+	check_request(&plain, WANT_DRAFT, expected);
 }
 
 #define MESSAGES                                                                                   \
@@ -168,8 +178,6 @@ static void the_smallest_request_has_no_sampling_and_no_format(void **state)
 	const char *smallest = "{\"model\":\"m-1\"," MESSAGES "\"max_tokens\":64}";
 
 	check_request(&model, WANT_CRITIQUE, smallest);
-	model.schema_mode = SCHEMA_MODE_JSON_SCHEMA;
-	check_request(&model, WANT_REMARKS, smallest);
 }
 
 static void the_capability_row_says_what_is_sent(void **state)
@@ -225,7 +233,7 @@ static void a_temperature_is_printed_exactly(void **state)
 						  "{\"model\":\"m\"," MESSAGES
 						  "\"max_tokens\":64,\"temperature\":%s}",
 						  cases[i].text);
-		check_request(&model, WANT_REMARKS, request.p);
+		check_plain_request(&model, request.p);
 	}
 }
 

@@ -24,7 +24,7 @@ static struct model row(const char *wire)
 static void check_request(const struct model *model, enum want want, const char *expected)
 {
 	struct prompt prompt = {BUF(100), BUF(100), want, BUF(100)};
-	buf_puts(&prompt.schema, want == WANT_REMARKS ? "" : SCHEMA);
+	buf_puts(&prompt.schema, model->schema_mode == SCHEMA_MODE_NONE ? "" : SCHEMA);
 	struct buf body = BUF(4000);
 	struct json *root;
 
@@ -41,6 +41,15 @@ static void check_request(const struct model *model, enum want want, const char 
 	buf_release(&body);
 }
 
+/* The request of a row that asks for no JSON. */
+static void check_plain_request(const struct model *model, const char *expected)
+{
+	struct model plain = *model;
+
+	plain.schema_mode = SCHEMA_MODE_NONE;
+	check_request(&plain, WANT_DRAFT, expected);
+}
+
 /* --- gemini --- */
 
 #define CONTENTS                                                                                   \
@@ -51,17 +60,16 @@ static void gemini_names_no_model_and_sends_what_the_row_says(void **state)
 {
 	struct model m = row("gemini");
 
-	check_request(&m, WANT_REMARKS, CONTENTS "\"generationConfig\":{\"maxOutputTokens\":64}}");
+	check_plain_request(&m, CONTENTS "\"generationConfig\":{\"maxOutputTokens\":64}}");
 	m.sampling = SAMPLING_SEND;
 	m.thinking = STR_OF("low");
-	check_request(&m, WANT_REMARKS,
-		      CONTENTS "\"generationConfig\":{\"maxOutputTokens\":64,\"temperature\":0.7,"
-			       "\"thinkingConfig\":{\"thinkingLevel\":\"low\"}}}");
-	m.sampling = SAMPLING_REJECT;
+	check_plain_request(&m, CONTENTS
+			    "\"generationConfig\":{\"maxOutputTokens\":64,\"temperature\":0.7,"
+			    "\"thinkingConfig\":{\"thinkingLevel\":\"low\"}}}");
+	m.sampling = SAMPLING_OMIT;
 	m.thinking = STR_OF("0");
-	check_request(&m, WANT_REMARKS,
-		      CONTENTS "\"generationConfig\":{\"maxOutputTokens\":64,"
-			       "\"thinkingConfig\":{\"thinkingBudget\":0}}}");
+	check_plain_request(&m, CONTENTS "\"generationConfig\":{\"maxOutputTokens\":64,"
+					 "\"thinkingConfig\":{\"thinkingBudget\":0}}}");
 }
 
 static void gemini_takes_a_schema_in_two_dialects_or_none(void **state)
@@ -97,9 +105,9 @@ static void anthropic_has_system_text_at_the_top(void **state)
 {
 	struct model m = row("anthropic");
 
-	check_request(&m, WANT_REMARKS, MESSAGES "}");
+	check_plain_request(&m, MESSAGES "}");
 	m.sampling = SAMPLING_SEND;
-	check_request(&m, WANT_REMARKS, MESSAGES ",\"temperature\":0.7}");
+	check_plain_request(&m, MESSAGES ",\"temperature\":0.7}");
 }
 
 static void anthropic_thinks_by_effort_budget_or_not_at_all(void **state)
@@ -107,16 +115,15 @@ static void anthropic_thinks_by_effort_budget_or_not_at_all(void **state)
 	struct model m = row("anthropic");
 
 	m.thinking = STR_OF("xhigh");
-	check_request(&m, WANT_REMARKS,
-		      MESSAGES ",\"thinking\":{\"type\":\"adaptive\"},"
-			       "\"output_config\":{\"effort\":\"xhigh\"}}");
+	check_plain_request(&m, MESSAGES ",\"thinking\":{\"type\":\"adaptive\"},"
+					 "\"output_config\":{\"effort\":\"xhigh\"}}");
 	m.thinking = STR_OF("2048");
-	check_request(&m, WANT_REMARKS,
-		      MESSAGES ",\"thinking\":{\"type\":\"enabled\",\"budget_tokens\":2048}}");
+	check_plain_request(&m, MESSAGES
+			    ",\"thinking\":{\"type\":\"enabled\",\"budget_tokens\":2048}}");
 	m.thinking = STR_OF("none");
-	check_request(&m, WANT_REMARKS, MESSAGES ",\"thinking\":{\"type\":\"disabled\"}}");
+	check_plain_request(&m, MESSAGES ",\"thinking\":{\"type\":\"disabled\"}}");
 	m.thinking = STR_OF("between_tools");
-	check_request(&m, WANT_REMARKS, MESSAGES ",\"thinking\":{\"type\":\"between_tools\"}}");
+	check_plain_request(&m, MESSAGES ",\"thinking\":{\"type\":\"between_tools\"}}");
 }
 
 static void anthropic_takes_a_schema_beside_the_effort(void **state)
@@ -152,7 +159,7 @@ static void what_a_wire_cannot_say_is_refused_by_name(void **state)
 	static const struct combination cases[] = {
 		{"openai", NULL, SCHEMA_MODE_JSON_OBJECT, SAMPLING_SEND, 2000, NULL},
 		{"openai", "none", SCHEMA_MODE_NONE, SAMPLING_OMIT, 0, NULL},
-		{"openai", "max", SCHEMA_MODE_JSON_SCHEMA, SAMPLING_REJECT, 0, NULL},
+		{"openai", "max", SCHEMA_MODE_JSON_SCHEMA, SAMPLING_OMIT, 0, NULL},
 		{"openai", "2048", SCHEMA_MODE_NONE, SAMPLING_OMIT, 0,
 		 "thinking: wire openai does not know \"2048\"; give one of none, minimal, low, medium, high, xhigh, max"},
 		{"openai", "lots", SCHEMA_MODE_NONE, SAMPLING_OMIT, 0, "thinking: "},

@@ -6,13 +6,12 @@
 /* More than the largest job can name. check_run() keeps only the beginning. */
 enum { DETAIL_BYTES_MAX = 4 << 20 };
 
-enum { WALK_WORK = 7, CLOSE_WORK = 16, KANA_WORK = 4 };
+enum { WALK_WORK = 7, CLOSE_WORK = 16 };
 
 struct terms {
 	struct texts term;
 	struct texts folded;   /* the same, as they are searched for */
 	struct texts variable; /* names; their values are terms too */
-	bool fold_kana;
 };
 
 /* The arguments themselves are @field: it writes two members of them. */
@@ -134,20 +133,6 @@ static bool close_text(struct checked *checked, struct check_result *out)
 		return false;
 	checked->closed = text_close_cjk(checked->scratch, checked->folded);
 	return true;
-}
-
-/* The text as `forbidden` searches it; absent: too much work. */
-static struct str text_for(const struct terms *terms, struct checked *checked,
-			   struct check_result *out)
-{
-	if (!check_folded(checked, out))
-		return (struct str){0};
-	if (!terms->fold_kana)
-		return checked->folded;
-	if (!checked->katakana.p &&
-	    check_afford(checked, KANA_WORK * (int64_t)checked->folded.n, out))
-		checked->katakana = text_katakana(checked->scratch, checked->folded);
-	return checked->katakana;
 }
 
 enum { NOWHERE = -1, UNDECIDED = -2 };
@@ -279,8 +264,6 @@ static struct span find_secret(struct arena *scratch, const struct terms *terms,
 		return (struct span){0, 0};
 	const bool is_everyday =
 		str_among(term, everyday) >= 0 || text_code_points(term) == 1 || str_is(term, "no");
-	if (terms->fold_kana)
-		term = text_katakana(scratch, term);
 	struct span first = {0, 0};
 	char *spelling = memcpy(arena_alloc(scratch, term.n), term.p, term.n);
 	/* First as it is written, then "churn_risk" as "churn risk" and "churn-risk". */
@@ -302,14 +285,12 @@ static void run_forbidden(struct arena *scratch, const void *args, const struct 
 			  struct checked *checked, struct check_result *out)
 {
 	const struct terms *terms = args;
-	struct str text = text_for(terms, checked, out);
+	struct str text = check_folded(checked, out) ? checked->folded : (struct str){0};
 	struct buf found = BUF(DETAIL_BYTES_MAX);
 	struct span first = {INT64_MAX, 0}; /* check_places() searches on behind it */
 
 	for (int i = 0; text.p && i < terms->term.n; i++) {
 		struct str term = terms->folded.text[i];
-		if (terms->fold_kana)
-			term = text_katakana(scratch, term);
 		int64_t at = find(scratch, checked, text, term, is_whole_word, out);
 		if (at < 0)
 			continue;
@@ -378,13 +359,12 @@ const struct check_type check_terms_types[] = {
 	{"must_include", 0, run_must_include, phrase_must_include,
 	 ARGS({.key = "values", .read = read_terms},
 	      {ARG("variables", arg_texts, struct terms, variable)}),
-	 DEFAULTS(struct terms, .fold_kana = false), .settle = settle_must_include,
-	 .quotes_job = true, .wanted = wanted_value},
+	 DEFAULTS(struct terms, .term = {0}), .settle = settle_must_include, .quotes_job = true,
+	 .wanted = wanted_value},
 	{"forbidden", 0, run_forbidden, phrase_forbidden,
 	 ARGS({.key = "terms", .read = read_terms},
-	      {ARG("variables", arg_texts, struct terms, variable)},
-	      {ARG("fold_kana", arg_bool, struct terms, fold_kana)}),
-	 DEFAULTS(struct terms, .fold_kana = false), .settle = settle_forbidden,
+	      {ARG("variables", arg_texts, struct terms, variable)}),
+	 DEFAULTS(struct terms, .term = {0}), .settle = settle_forbidden,
 	 .fault = {"These words are not allowed", "使えない語句があります"}},
 	{0},
 };

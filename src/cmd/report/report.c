@@ -120,7 +120,6 @@ static const char critiques_form[] =
 	"\n*CRITIQUES                           *   critiques  mean score\n"
 	"  valid                             {n_valid:12}{score_mean_tenths/1:12}\n"
 	"  invalid, left out of the mean     {n_invalid:12}\n"
-	"[  without a score, by their profile {n_unscored:11}\n]"
 	"[  repaired: taken out of a fence    {n_fence:11}\n]"
 	"[  repaired: taken out of prose      {n_prose:11}\n]"
 	"[  repaired: behind a thinking block {n_thinking:11}\n]"

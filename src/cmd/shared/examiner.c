@@ -80,12 +80,12 @@ static void take_question(struct lane *lane)
 	}
 	struct job salted = {0};
 	arc4random_buf(salted.salt, sizeof(salted.salt));
-	lane->call = (struct call){
-		.role = ROLE_CRITIC,
-		.want = h->n_draft > 1 ? WANT_COMPARISON : form_want(h->profile, ROLE_CRITIC),
-		.key = form_key(&salted, 0),
-		.model = e->model,
-		.max_output_tokens = cap_first(h->profile, ROLE_CRITIC, e->model)};
+	lane->call =
+		(struct call){.role = ROLE_CRITIC,
+			      .want = h->n_draft > 1 ? WANT_COMPARISON : WANT_CRITIQUE,
+			      .key = form_key(&salted, 0),
+			      .model = e->model,
+			      .max_output_tokens = cap_first(h->profile, ROLE_CRITIC, e->model)};
 }
 
 /* Sets the question's state, answer and cost. Returns why there is no answer. */

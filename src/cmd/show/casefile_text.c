@@ -193,7 +193,7 @@ static const char *critique_form(const struct json *c)
 	if (ask_text(c, "tool").p)
 		return valid ? "\n*{tool} on draft {draft_no}: {n_issue#finding}*\n"
 			     : "\n*{tool} on draft {draft_no}: no answer*\n[  fault       {fault}\n]";
-	return valid ? "\n*CRITIQUE of draft {draft_no}: {verdict}, score {score|not asked for}*\n"
+	return valid ? "\n*CRITIQUE of draft {draft_no}: {verdict}, score {score}*\n"
 		     : "\n*CRITIQUE of draft {draft_no}: cannot be read*\n[  fault       {fault}\n]";
 }
 

@@ -29,11 +29,9 @@ bool form_has_key(const struct json *object, const struct call_key *key, struct 
 	return str_is(given, key->text) || ERR_SET(err, false, "key is not the key of this call");
 }
 
-enum want form_want(const struct profile *p, enum role role)
+enum want form_want(enum role role)
 {
-	if (role != ROLE_CRITIC)
-		return WANT_DRAFT;
-	return p->critique == CRITIQUE_TEXT ? WANT_REMARKS : WANT_CRITIQUE;
+	return role == ROLE_CRITIC ? WANT_CRITIQUE : WANT_DRAFT;
 }
 
 bool form_uses_marks(enum want want, const struct model *model)
@@ -149,10 +147,8 @@ static void put_critique(struct writer w, const struct profile *p)
 	static const struct str member[] = {STR("key"),	    STR("marks"), STR("issues"),
 					    STR("reasons"), STR("score"), STR("verdict")};
 	static const struct str verdict[] = {STR("pass"), STR("fail")};
-	enum { UNSCORED_MEMBERS = 4 };
-	const bool scored = p->pass_rule == PASS_VERDICT_AND_SCORE;
 
-	open_object(w, NULL, member, scored ? COUNT(member) : UNSCORED_MEMBERS);
+	open_object(w, NULL, member, COUNT(member));
 	json_put_raw(w.o, "key", STRING);
 	open_object(w, "marks", p->category, p->n_category);
 	for (int i = 0; i < p->n_category; i++)
@@ -166,10 +162,8 @@ static void put_critique(struct writer w, const struct profile *p)
 		put_issue(w, p);
 	json_close(w.o, '}');
 	json_put_raw(w.o, "reasons", STRING);
-	if (scored) {
-		json_put_raw(w.o, "score", NUMBER);
-		put_enum(w, "verdict", verdict, COUNT(verdict));
-	}
+	json_put_raw(w.o, "score", NUMBER);
+	put_enum(w, "verdict", verdict, COUNT(verdict));
 	close_object(w);
 }
 

@@ -104,8 +104,7 @@ static void show_critique(const struct profile *p, struct buf *out)
 		buf_puts(out, ", \"suggestion\": " ANY_TEXT ", \"severity\": N}");
 	}
 	buf_puts(out, "], \"reasons\": " ANY_TEXT);
-	if (p->pass_rule == PASS_VERDICT_AND_SCORE)
-		buf_puts(out, ", \"score\": N, \"verdict\": " ANY_TEXT);
+	buf_puts(out, ", \"score\": N, \"verdict\": " ANY_TEXT);
 	buf_puts(out, "}\n");
 }
 
@@ -143,8 +142,6 @@ static void say_critique(const struct profile *p, enum language language, struct
 	    "こと。\n");
 	say_issues(p, language, out);
 	SAY("- reasons: one or two sentences.\n", "- reasons: 理由を一、二文で。\n");
-	if (p->pass_rule != PASS_VERDICT_AND_SCORE)
-		return;
 	buf_puts(out, "- score: 0-");
 	buf_number(out, p->score_max);
 	SAY(". The pass mark is ", "。合格点は ");
@@ -153,19 +150,6 @@ static void say_critique(const struct profile *p, enum language language, struct
 	    "Otherwise `fail`, with at least one serious issue.\n",
 	    "。\n- verdict: 合格点以上で重大な問題がなければ `pass`。それ以外は `fail` とし、重大な"
 	    "指摘を一つ以上挙げること。\n");
-}
-
-static void say_remarks(const struct profile *p, enum language language, struct buf *out)
-{
-	say_threshold(p, language, out);
-	SAY("If no problem is serious, reply with " FORM_NO_DEFECTS
-	    ", a space, the key in the last "
-	    "line of the request, and nothing else.\n"
-	    "Otherwise do not use that word. Quote the faulty words in plain sentences, and ",
-	    "重大な問題がなければ、" FORM_NO_DEFECTS
-	    "、空白、依頼の最終行にある鍵だけを返すこと。\n"
-	    "それ以外はこの語を使わず、平易な文で誤りのある語句を引用し、");
-	say_suggestion(language, out);
 }
 
 static void say_comparison(enum language language, struct buf *out)
@@ -193,9 +177,6 @@ void form_words(const struct profile *p, enum role role, enum want want, const s
 		break;
 	case WANT_CRITIQUE:
 		say_critique(p, language, out);
-		break;
-	case WANT_REMARKS:
-		say_remarks(p, language, out);
 		break;
 	case WANT_COMPARISON:
 		say_comparison(language, out);

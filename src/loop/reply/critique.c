@@ -5,7 +5,6 @@
 #include "loop/critique.h"
 #include "check/text/similarity.h"
 #include "loop/anchor.h"
-#include "loop/reply/reasoning.h"
 
 #include "base/text.h"
 
@@ -16,9 +15,8 @@ enum { REPEATS_OVER_PERMILLE = 900 };
 /* Of what a critique finds, and of one issue: each round is compared with all before it, each issue with each. */
 enum { COMPARED_BYTES_MAX = 8 << 10, ISSUE_BYTES_MAX = 500 };
 
-/* Where the profile wants neither score nor verdict, and no source, those are like any further member. */
 static const char *const keys[] = {"issues", "reasons", "key", "marks", "verdict", "score"};
-enum { KEYS = 6, UNSCORED_KEYS = 4 };
+enum { KEYS = 6 };
 static const char *const issue_keys[] = {"category", "snippet", "suggestion", "severity", "source"};
 enum { ISSUE_KEYS = 4, CITING_ISSUE_KEYS = 5 };
 static const struct str text_category = STR("text"); /* of an issue that has none of its own */
@@ -60,11 +58,6 @@ static bool read_str(const struct reading *r, const struct json *object, const c
 		return unfit(r, object, key, "a string");
 	*out = arena_str(r->a, *out);
 	return true;
-}
-
-static bool is_scored(const struct profile *p)
-{
-	return p->pass_rule == PASS_VERDICT_AND_SCORE;
 }
 
 /* About the whole text, for the refiner to be told. */
@@ -131,7 +124,7 @@ static void keep_issues(const struct reading *r, const struct issue *all, int n)
 
 static bool read_issues(const struct reading *r, const struct json *in)
 {
-	const bool plain = r->profile->critique == CRITIQUE_PLAIN_ISSUES || !is_scored(r->profile);
+	const bool plain = r->profile->critique == CRITIQUE_PLAIN_ISSUES;
 	const struct json *array = json_get(in, "issues");
 	int n = (int)json_size(array);
 	struct issue *issue = arena_array(r->a, struct issue, n);
@@ -213,18 +206,14 @@ static bool read_marks(const struct reading *r, const struct json *in)
 
 static bool read_object(const struct reading *r, const struct json *in)
 {
-	const bool scored = is_scored(r->profile);
 	struct critique *out = r->out;
 
-	if (!form_has_key(in, r->key, r->err) || !read_issues(r, in) ||
-	    (scored && (!read_score(r, in) || !read_verdict(r, in))) || !read_marks(r, in))
+	if (!form_has_key(in, r->key, r->err) || !read_issues(r, in) || !read_score(r, in) ||
+	    !read_verdict(r, in) || !read_marks(r, in))
 		return false;
 	if (json_get(in, "reasons") && !read_str(r, in, "reasons", &out->reasons))
 		return unfit(r, in, "reasons", "a string or absent");
-	if (!scored)
-		out->pass = out->n_issue == 0 ||
-			    out->issue[0].severity < r->profile->severity_threshold;
-	out->n_ignored += n_unknown(in, keys, scored ? KEYS : UNSCORED_KEYS);
+	out->n_ignored += n_unknown(in, keys, KEYS);
 	return true;
 }
 
@@ -258,28 +247,6 @@ static bool read_json(const struct reading *r, struct str reply)
 	return fine;
 }
 
-static bool read_text(const struct reading *r, struct str reply)
-{
-	struct issue *issue = arena_array(r->a, struct issue, 1);
-
-	reply = text_trim(reasoning_cut(reply));
-	r->out->shape = SHAPE_whole;
-	r->out->pass =
-		str_starts(reply, FORM_NO_DEFECTS) &&
-		str_is(str_trim(str_sub(reply, strlen(FORM_NO_DEFECTS), reply.n)), r->key->text);
-	if (r->out->pass)
-		return true;
-	if (reply.n == 0)
-		return ERR_SET(r->err, false, "the reply is empty");
-	if (str_find(reply, STR_OF(FORM_NO_DEFECTS), 0) >= 0)
-		return ERR_SET(r->err, false,
-			       FORM_NO_DEFECTS " must stand alone with the key of this call");
-	*issue = plain_issue(r, reply);
-	r->out->issue = issue;
-	r->out->n_issue = 1;
-	return true;
-}
-
 void critique_read(struct arena *a, const struct profile *profile, const struct job *job,
 		   const struct call_key *key, struct str reply, struct str draft,
 		   struct critique *out)
@@ -288,14 +255,14 @@ void critique_read(struct arena *a, const struct profile *profile, const struct 
 	const struct reading r = {a, profile, job, key, draft, out, &err};
 
 	*out = (struct critique){.valid = true, .score = -1, .shape = N_SHAPES};
-	if (!(profile->critique == CRITIQUE_TEXT ? read_text : read_json)(&r, reply))
+	if (!read_json(&r, reply))
 		*out = (struct critique){
 			.fault = arena_str(a, str_c(err.text)), .score = -1, .shape = N_SHAPES};
 }
 
 bool critique_passes(const struct profile *p, const struct critique *c)
 {
-	return c->pass && c->n_unlisted == 0 && (!is_scored(p) || c->score >= p->pass_score);
+	return c->pass && c->n_unlisted == 0 && c->score >= p->pass_score;
 }
 
 struct issue issue_of_check(struct arena *a, const struct check_result *r, struct str draft,
