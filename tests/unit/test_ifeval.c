@@ -1,7 +1,7 @@
 /* The checks with IFEval's names against the verdicts of its own evaluator, tests/data/ifeval/cases.jsonl; and what that one does not
  * have: details, places, phrases, refusals. */
 #include "check/check.h"
-#include "check/text/sentence.h"
+#include "check/ifeval/punkt.h"
 
 #include <setjmp.h>
 #include <stdarg.h>
@@ -285,19 +285,19 @@ static void sentences_are_parts_of_the_text(void **state)
 {
 	static const char *const wanted[] = {"  A heading\n\nMr. Fox ran (fast).", "\"No!\"", "1.",
 					     "Yes", NULL};
-	struct sentences all =
-		sentences_of(STR_OF("  A heading\n\nMr. Fox ran (fast). \"No!\"\n1. Yes \n"));
+	struct punkt all =
+		punkt_begin(STR_OF("  A heading\n\nMr. Fox ran (fast). \"No!\"\n1. Yes \n"));
 	struct str s;
 	int n = 0;
 
-	for (; sentence_next(&all, &s); n++) {
+	for (; punkt_next(&all, &s); n++) {
 		assert_non_null(wanted[n]);
 		assert_true(str_is(s, wanted[n]));
 	}
 	assert_null(wanted[n]);
-	assert_false(sentence_next(&all, &s));
-	all = sentences_of(STR_OF(" \n"));
-	assert_false(sentence_next(&all, &s));
+	assert_false(punkt_next(&all, &s));
+	all = punkt_begin(STR_OF(" \n"));
+	assert_false(punkt_next(&all, &s));
 }
 
 int main(void)

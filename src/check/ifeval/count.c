@@ -1,6 +1,6 @@
 #include "count.h"
 
-#include "check/text/sentence.h"
+#include "check/ifeval/punkt.h"
 
 static void hit(struct count *c, size_t from, size_t to)
 {
@@ -43,20 +43,20 @@ void count_words(struct count *c)
 
 void count_sentences(struct count *c)
 {
-	struct sentences all = sentences_of(c->text);
+	struct punkt all = punkt_begin(c->text);
 	struct str s;
 
-	while (sentence_next(&all, &s))
+	while (punkt_next(&all, &s))
 		hit_part(c, s);
 }
 
 void count_capitals(struct count *c)
 {
-	struct sentences all = sentences_of(c->text);
+	struct punkt all = punkt_begin(c->text);
 	struct str s;
 
-	while (sentence_next(&all, &s))
-		c->n += sentence_capitals(s);
+	while (punkt_next(&all, &s))
+		c->n += punkt_capitals(s);
 }
 
 /* Bytes of as many code points of @text as @folded has. */

@@ -19,8 +19,8 @@ struct count {
 
 void count_words(
 	struct count *); /* runs of letters, numbers and '_': "don't" and "3.5" are two each */
-void count_sentences(struct count *);  /* check/text/sentence.h */
-void count_capitals(struct count *);   /* tokens all in capitals, check/text/sentence.h */
+void count_sentences(struct count *);  /* check/ifeval/punkt.h */
+void count_capitals(struct count *);   /* tokens all in capitals, check/ifeval/punkt.h */
 void count_word(struct count *);       /* `word` in any case, inside of longer words too */
 void count_letter(struct count *);     /* `word`, of ASCII, in any case */
 void count_paragraphs(struct count *); /* parted by ***; a fault: one is empty, and not at an end */

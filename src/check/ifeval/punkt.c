@@ -1,4 +1,4 @@
-#include "sentence.h"
+#include "punkt.h"
 
 #include "base/text.h"
 
@@ -257,19 +257,19 @@ static bool may_end(struct str s, size_t at, size_t *next, size_t *to)
 	return true;
 }
 
-static bool begins_chunk(const struct sentences *s)
+static bool begins_chunk(const struct punkt *s)
 {
 	return s->at == 0 || is(s->text.p[s->at - 1], SPACE);
 }
 
-static bool ends_here(const struct sentences *s, size_t to)
+static bool ends_here(const struct punkt *s, size_t to)
 {
 	return any_ends(str_sub(s->text, s->chunk, to - s->chunk));
 }
 
 /* The piece from @from to the next end. Of each chunk between white space only the last place where one might be is asked about, and
  * its first character. */
-static struct piece next_piece(struct sentences *s, size_t from)
+static struct piece next_piece(struct punkt *s, size_t from)
 {
 	size_t end = 0, to_end = 0, next, to;
 
@@ -307,9 +307,9 @@ static size_t closing(struct str s)
 	return n == s.n || space_at(s, n) || (s.p[n] == '-' && is_run(s, n)) ? n : 0;
 }
 
-struct sentences sentences_of(struct str text)
+struct punkt punkt_begin(struct str text)
 {
-	struct sentences s = {.text = text};
+	struct punkt s = {.text = text};
 
 	while (s.text.n && text_is_space(text_before(text, &(size_t){s.text.n})))
 		(void)text_before(text, &s.text.n);
@@ -317,7 +317,7 @@ struct sentences sentences_of(struct str text)
 	return s;
 }
 
-bool sentence_next(struct sentences *s, struct str *out)
+bool punkt_next(struct punkt *s, struct str *out)
 {
 	struct piece now = s->ahead;
 

@@ -1,5 +1,5 @@
 /*
- * check/text/sentence.h - sentences of English text, and those of its words that are all capitals, as NLTK 3.9 finds them: Punkt (Kiss and Strunk
+ * check/ifeval/punkt.h - sentences of English text, and those of its words that are all capitals, as NLTK 3.9 finds them: Punkt (Kiss and Strunk
  * 2006, "Unsupervised multilingual sentence boundary detection") with its English abbreviations and sentence starters, and word_tokenize().
  *
  * A sentence ends at '?' and '!', and at a '.' that does not make an abbreviation, an initial or an ellipsis, when white space or a mark
@@ -9,8 +9,8 @@
  *
  * Both take time in proportion to the text.
  */
-#ifndef CHECK_TEXT_SENTENCE_H
-#define CHECK_TEXT_SENTENCE_H
+#ifndef CHECK_IFEVAL_PUNKT_H
+#define CHECK_IFEVAL_PUNKT_H
 
 #include "base/str.h"
 
@@ -18,7 +18,7 @@ struct piece {
 	size_t from, to;
 };
 
-struct sentences {
+struct punkt {
 	struct str text;
 	size_t at, chunk;   /* looked at so far; what is between white space begins there */
 	struct piece ahead; /* not given yet: what it begins with may belong to the one before */
@@ -26,12 +26,12 @@ struct sentences {
 	bool is_last, over; /* nothing is behind it; it was given */
 };
 
-struct sentences sentences_of(struct str text);
+struct punkt punkt_begin(struct str text);
 /* The next sentence, a part of the text without white space at its ends; false: there is none. */
-bool sentence_next(struct sentences *, struct str *out);
+bool punkt_next(struct punkt *, struct str *out);
 
 /* Tokens of a sentence in which all cased letters are upper case and at least one is cased: "U.S.", "COVID-19"; of "DON'T" there are
  * two, "DO" and "N'T". */
-int64_t sentence_capitals(struct str sentence);
+int64_t punkt_capitals(struct str sentence);
 
 #endif

@@ -1,5 +1,5 @@
 /* The words of a sentence that are all capitals: as many as NLTK's word_tokenize() makes of it. */
-#include "sentence.h"
+#include "punkt.h"
 
 #include "base/text.h"
 
@@ -137,7 +137,7 @@ static int64_t capitals_of(struct str token)
 	return n + is_capital(str_sub(token, from, token.n));
 }
 
-int64_t sentence_capitals(struct str sentence)
+int64_t punkt_capitals(struct str sentence)
 {
 	struct str s = without_last_stop(sentence);
 	int64_t n = 0;

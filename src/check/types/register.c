@@ -1,6 +1,7 @@
 #include "check/parts.h"
 
 #include "base/text.h"
+#include "check/text/sentence.h"
 
 enum { SAMPLES = 5, PARTICLES = 4 };
 
@@ -149,7 +150,7 @@ static void read_sign(struct reading *r, int32_t c, size_t at, size_t end)
 		r->bracketed++;
 	} else if (text_is_among(c, "）)】")) {
 		r->bracketed -= r->bracketed > 0;
-	} else if (r->quoted + r->bracketed == 0 && text_is_among(c, "。｡．！？!?")) {
+	} else if (r->quoted + r->bracketed == 0 && sentence_ends_at(r->text, end)) {
 		end_sentence(r, end, true);
 	}
 }

@@ -1,6 +1,7 @@
 #include "loop/anchor.h"
 
 #include "base/text.h"
+#include "check/text/sentence.h"
 
 enum { SENTENCE_BYTES_MAX = 500, LOOSE_BYTES_MAX = 4000 };
 
@@ -87,24 +88,14 @@ static void anchor_loosely(struct str draft, struct issue *issue, int n)
 	arena_free(scratch);
 }
 
-static bool ends_sentence(struct str text, size_t at)
-{
-	size_t before = at, behind = at;
-	const int32_t c = text_before(text, &before), next = text_next(text, &behind);
-
-	if (c == '.' || c == '!' || c == '?')
-		return next < 0 || next == ' ' || next == '\n' || next == '\r';
-	return c == '\n' || c == 0x3002 || c == 0xFF01 || c == 0xFF1F;
-}
-
 struct span anchor_sentence(struct str text, struct span place)
 {
 	const size_t at = (size_t)place.at, end = at + (size_t)place.n;
 	size_t from = at, to = end;
 
-	while (from > 0 && at - from < SENTENCE_BYTES_MAX && !ends_sentence(text, from))
+	while (from > 0 && at - from < SENTENCE_BYTES_MAX && !sentence_ends_at(text, from))
 		text_before(text, &from);
-	while (to < text.n && to - end < SENTENCE_BYTES_MAX && !ends_sentence(text, to))
+	while (to < text.n && to - end < SENTENCE_BYTES_MAX && !sentence_ends_at(text, to))
 		text_next(text, &to);
 	const struct str sentence = text_trim(str_sub(text, from, to - from));
 	return (struct span){sentence.p - text.p, (int64_t)sentence.n};

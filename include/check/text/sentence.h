@@ -1,0 +1,24 @@
+/*
+ * check/text/sentence.h - where a sentence ends. Checks and edits share this one definition.
+ *
+ * A sentence ends
+ *	- after a line break,
+ *	- after . ! or ? before a space, a line break or the end of the text,
+ *	- after ! or ? next to a Chinese or Japanese character, since those scripts have no spaces,
+ *	- after 。 ｡ ！ ？ or ．, except for the decimal point in ３．５.
+ *
+ * Abbreviations get no special treatment, so "Dr." ends a sentence. Only the IFEval checks do not
+ * use this definition. They must count as their reference does; see check/ifeval/punkt.h.
+ */
+#ifndef CHECK_TEXT_SENTENCE_H
+#define CHECK_TEXT_SENTENCE_H
+
+#include "base/str.h"
+
+/* Whether the code point is a full stop, an exclamation mark or a question mark. */
+bool sentence_is_stop(int32_t c);
+
+/* Whether a sentence ends just before byte @at. It takes constant time. */
+bool sentence_ends_at(struct str text, size_t at);
+
+#endif
