@@ -41,6 +41,16 @@ enum status regex_compile_ecma(struct arena *a, struct str pattern, struct regex
 enum regex_result regex_find(const struct regex *, struct str text, size_t from, int64_t *work,
 			     int64_t work_max, struct span match[2], struct err *why) MUST_CHECK;
 
+/*
+ * Compiles a pattern that is a constant of the program, so a fault in it is a bug. It is anchored
+ * at the byte where regex_match() tries it. Its \d, \w and \b know only ASCII. It counts no work,
+ * which makes it faster; the caller must bound the text or pay for each try. It lives in @a.
+ */
+const struct regex *regex_builtin(struct arena *a, const char *pattern);
+/* Tries a built-in pattern at byte @at of @text, which must be valid UTF-8. Returns the bytes that
+ * it matches, which may be 0, or -1 if it does not match. A lookbehind sees the text before @at. */
+int64_t regex_match(const struct regex *, struct str text, size_t at);
+
 /* Writes PCRE2's name and version, for `draftmill --version`. */
 void regex_library(struct buf *out);
 

@@ -31,7 +31,7 @@ static enum status compile(struct arena *a, struct str pattern, uint32_t options
 	uint32_t n_group;
 	size_t at;
 
-	options |= PCRE2_UTF | PCRE2_NEVER_BACKSLASH_C | PCRE2_AUTO_CALLOUT;
+	options |= PCRE2_UTF | PCRE2_NEVER_BACKSLASH_C;
 	pcre2_set_compile_extra_options(context, extra_options);
 	out->pattern = arena_str(a, pattern);
 	out->code = pcre2_compile((PCRE2_SPTR)pattern.p, pattern.n, options, &error, &at, context);
@@ -46,14 +46,14 @@ static enum status compile(struct arena *a, struct str pattern, uint32_t options
 
 enum status regex_compile(struct arena *a, struct str pattern, struct regex *out, struct err *err)
 {
-	return compile(a, pattern, PCRE2_UCP, 0, out, err);
+	return compile(a, pattern, PCRE2_UCP | PCRE2_AUTO_CALLOUT, 0, out, err);
 }
 
 enum status regex_compile_ecma(struct arena *a, struct str pattern, struct regex *out,
 			       struct err *err)
 {
 	const uint32_t options = PCRE2_ALT_BSUX | PCRE2_DOLLAR_ENDONLY | PCRE2_ALLOW_EMPTY_CLASS |
-				 PCRE2_MATCH_UNSET_BACKREF | PCRE2_NEVER_UCP;
+				 PCRE2_MATCH_UNSET_BACKREF | PCRE2_NEVER_UCP | PCRE2_AUTO_CALLOUT;
 
 	return compile(a, pattern, options, PCRE2_EXTRA_ALT_BSUX, out, err);
 }
@@ -108,6 +108,29 @@ enum regex_result regex_find(const struct regex *regex, struct str text, size_t 
 	if (rc >= 0)
 		return REGEX_FOUND;
 	return rc == PCRE2_ERROR_NOMATCH ? REGEX_NOT_FOUND : REGEX_UNDECIDED;
+}
+
+const struct regex *regex_builtin(struct arena *a, const char *pattern)
+{
+	struct regex *regex = arena_array(a, struct regex, 1);
+	struct err err;
+
+	if (compile(a, str_c(pattern), PCRE2_ANCHORED, 0, regex, &err) != ST_OK)
+		BUG("the pattern /%s/: %s", pattern, err.text);
+	return regex;
+}
+
+int64_t regex_match(const struct regex *regex, struct str text, size_t at)
+{
+	pcre2_match_data *found = mem_must(pcre2_match_data_create(1, NULL));
+	const int rc = pcre2_match(regex->code, (PCRE2_SPTR)(text.p ? text.p : ""), text.n, at,
+				   PCRE2_NO_UTF_CHECK, found, NULL);
+	const int64_t bytes = rc >= 0 ? (int64_t)(pcre2_get_ovector_pointer(found)[1] - at) : -1;
+
+	if (rc < 0 && rc != PCRE2_ERROR_NOMATCH)
+		BUG("the pattern /%s/: PCRE2 error %d", regex->pattern.p, rc);
+	pcre2_match_data_free(found);
+	return bytes;
 }
 
 void regex_library(struct buf *out)

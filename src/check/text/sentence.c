@@ -22,7 +22,7 @@ bool sentence_ends_at(struct str text, size_t at)
 	if (!sentence_is_stop(stop))
 		return stop == '\n';
 
-	const int32_t before = text_ahead(text, stop_at), after = text_at(text, at);
+	const int32_t before = text_ending_at(text, stop_at), after = text_at(text, at);
 	const bool space_follows = after < 0 || text_is_among(after, " \r\n");
 
 	switch (stop) {
