@@ -6,8 +6,8 @@ import threading
 import time
 
 import pytest
-from crashes import crash_stack
-from jobs import ends, events, job, send
+from crashes import crash_stack, n_facts
+from jobs import ends, job, send
 from stack import BUILD, HELD_MS, ROOT, TOPICS, wait_until
 
 N_JOBS = 360
@@ -48,6 +48,7 @@ def test_jobs_of_a_megabyte(monkeypatch):
             send(stack, *(job(f"large-{partition}-{i}", task=task) for i in range(4)), partition=partition)
         stack.model.control(latency_ms=HELD_MS)
         first = stack.start_worker()
+        wait_until(lambda: stack.sql("SELECT count(*) FROM draftmill.job") == [(N_JOBS,)], what="all jobs read")
         n_first = settled(n_held)
         assert n_first < N_JOBS / 3 and peak_bytes(first) < 512 * MIB
         second = stack.start_worker()
@@ -56,8 +57,16 @@ def test_jobs_of_a_megabyte(monkeypatch):
         second.kill()
         stack.bury(first, second)
 
+        # The heir gets jobs that had begun, and jobs that had been parked. It resumes both kinds.
+        n_before = n_facts(stack, "resumed")
         heir = stack.start_worker()
-        assert settled(lambda: len(events(heir, "job_taken_over"))) < N_JOBS / 2
+
+        def n_resumed():
+            assert heir.alive, heir.log()[-3000:]
+            return n_facts(stack, "resumed") - n_before
+
+        wait_until(lambda: n_resumed() >= n_first, every_s=0.5, what="a full heir")
+        assert settled(n_resumed) < N_JOBS * 2 / 3
         stack.model.control("filter", latency_ms=1)
         for n in (1, N_JOBS // 2, N_JOBS):
             wait_until(lambda: not heir.alive or len(ends(stack)) >= n, every_s=0.5, what=f"{n} ended jobs")

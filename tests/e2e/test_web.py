@@ -316,7 +316,9 @@ def test_not_ready_without_months_broker_and_while_stopping(stack):
     wait_ready(port)
     stack.model.control("hang")
     send(stack, job("web-hangs"))
-    wait_until(lambda: sum(metrics(port)["calls_open"].values()) == 1)
+    # The metric counts a call before it is sent, and a worker that stops does not wait for that one.
+    wait_until(lambda: stack.model.stats()["in_flight"] == 1, what="the request at the model")
+    assert sum(metrics(port)["calls_open"].values()) == 1
     worker.send(signal.SIGTERM)
     wait_ready(port, 503, "worker: told to stop")
     assert ask(port, "/healthz")[0] == 200
