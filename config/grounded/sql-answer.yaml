@@ -2,9 +2,8 @@
 # are those of config/tools/shop.sql: put your own in its place, and their description under `constraints`.
 #
 # It does not lie among the other profiles because a worker with it needs bubblewrap: it tries each tool of its profiles when it starts. To take it:
-# `draftmill profile new my-sql --from ../grounded/sql-answer`; `draftmill profile test my-sql` then plays the samples, with what the tool answered.
+# `cp -r config/grounded/sql-answer* config/profiles`; `draftmill profile test sql-answer` then plays the samples, with what the tool answered.
 
-name: sql-answer
 mode: critic_refiner
 
 models:

@@ -2,7 +2,6 @@
 # has sample jobs and what must become of them: `draftmill profile test` plays them. A job gives the variables customer, plan and segment
 # (new, continuing or churn-risk).
 
-name: customer-email
 mode: critic_refiner
 
 models:

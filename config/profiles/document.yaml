@@ -1,7 +1,6 @@
 # A report of some pages in Markdown, with sections, made of the job's sources alone and citing them by their ids: [S1]. A job may give the variable
 # audience. `draftmill profile test document` plays the samples.
 
-name: document
 mode: critic_refiner
 
 models:

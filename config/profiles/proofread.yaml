@@ -2,7 +2,6 @@
 # facts to hold it against as variables or sources, and perhaps `issues`: changes that you want.
 # A text without faults comes out as it went in. The recipe is config/recipes/proofread.md.
 
-name: proofread
 mode: critic_refiner
 
 models:

@@ -1,7 +1,6 @@
 # A scanner's finding, judged against its code evidence: is it real? What is judged is whether the assessment is right and complete; the code is
 # not scanned again. A job gives the variables rule and location, and the code as a source. `draftmill profile test security-finding` plays the samples.
 
-name: security-finding
 mode: critic_refiner
 
 models:

@@ -58,7 +58,7 @@ groups:
         annotations:
           summary: "the broker deleted unread jobs of {{ $labels.topic }}; the log has offsets_lost"
           runbook: >-
-            Jobs outlived the topic's retention. Run `draftmill topics`. Raise the retention and
+            Jobs outlived the topic's retention. Run `kafka-topics.sh --describe`. Raise the retention and
             submit the same file again.
 
       - alert: DraftmillEscalates

@@ -27,7 +27,7 @@ tests:
             exp_annotations:
               summary: "the broker deleted unread jobs of jobs; the log has offsets_lost"
               runbook: >-
-                Jobs outlived the topic's retention. Run `draftmill topics`. Raise the retention and
+                Jobs outlived the topic's retention. Run `kafka-topics.sh --describe`. Raise the retention and
                 submit the same file again.
       - alertname: DraftmillJobsLost
         eval_time: 70m

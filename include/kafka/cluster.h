@@ -22,17 +22,14 @@ void cluster_close(struct cluster *); /* NULL is fine */
 enum status cluster_id(struct cluster *, const char **id, struct err *err) MUST_CHECK;
 
 enum topic_state { TOPIC_MISSING, TOPIC_DENIED, TOPIC_THERE }; /* denied: by the user's rights */
-enum { TOPIC_UNKNOWN = -2, TOPIC_FOREVER = -1 };
 struct topic {
 	enum topic_state state;
 	int n_partitions, n_replicas;
-	int64_t retention_ms; /* or one of the above */
+	int64_t retention_ms; /* for cluster_create() */
 };
 /* Asking makes no topic. ST_OK also for one that is not there. */
 enum status cluster_topic(struct cluster *, const char *name, struct topic *out,
 			  struct err *err) MUST_CHECK;
-/* cluster_topic() leaves it unknown: it is a question of its own, and a right. */
-int64_t cluster_retention_ms(struct cluster *, const char *name);
 
 /* With its partitions and retention; 0 replicas: three, or as many as there are brokers, which is set. ST_INVALID: the broker says no (*err). */
 enum status cluster_create(struct cluster *, const char *name, struct topic *,

@@ -27,7 +27,6 @@ static const struct command *const commands[] = {
 	&help_command,
 	&judge_command,
 	&migrate_command,
-	&profile_new_command,
 	&profile_test_command,
 	&report_command,
 	&show_command,
@@ -46,7 +45,7 @@ const struct command *command_at(int i)
 	return i < N_COMMANDS ? commands[i] : NULL;
 }
 
-/* Whether the command's first word of two is @word, as in `profile new`. */
+/* Whether the command's first word of two is @word, as in `profile test`. */
 static bool is_of_noun(const struct command *c, const char *word)
 {
 	return str_starts(str_c(c->name), word) && c->name[strlen(word)] == ' ';

@@ -1,89 +1,113 @@
-/* `draftmill profile new`, `profile test`: a profile to begin with, and whether its samples end as they should. */
+/*
+ * cmd/profile.c - `draftmill profile test` plays a profile's sample jobs with their recorded
+ * replies. With --live it tests the real critic instead.
+ */
 #include "cmd/shared/command.h"
 
-#include "base/os/file.h"
-#include "cmd/profile/new.h"
-#include "cmd/profile/test.h"
+#include "cmd/profile/blind.h"
 #include "config/sample.h"
 
 #include <stdio.h>
+#include <unistd.h>
 
-enum { JUNIT_BYTES_MAX = 256 << 20 };
+enum { DIFFERENCE_BYTES_MAX = 1 << 20 };
 
-/* --- profile new --- */
-
-static int new (const struct command *self, const struct command_line *line)
+static void put_fault(void *term, const struct err *err)
 {
-	const char *from = command_value(line, "from"), *name = line->operand[0];
-	const char *folder = sample_folder(line->a, &line->settings, str_c(name));
-	struct err err;
-	enum status status = profile_new(&line->settings, str_c(name),
-					 str_c(from ? from : "customer-email"), &err);
-
-	if (status != ST_OK)
-		return command_fail(self, status == ST_INVALID ? EXIT_DATA : EXIT_IO, err.text);
-	printf("%s.yaml: the profile; edit it, then `draftmill check config --offline`\n"
-	       "%s: its sample jobs and what is expected of them; `draftmill profile test %s`\n",
-	       folder, folder, name);
-	return EXIT_DONE;
+	page_say(term, "{}\n", str_c(err->text));
 }
 
-static const struct option new_options[] = {
-	{"from", "PROFILE", "the one to copy, by its name in profiles/ (customer-email)"},
-	{.name = NULL},
-};
-
-const struct command profile_new_command = {
-	.name = "profile new",
-	.usage = "[--from PROFILE] NAME",
-	.summary = "Writes a profile to begin with, with its sample jobs; overwrites nothing",
-	.option = new_options,
-	.operands_min = 1,
-	.operands_max = 1,
-	.operands = "it takes the name of the new profile",
-	.run = new,
-};
-
-/* --- profile test --- */
-
-static int test(const struct command *self, const struct command_line *line)
+/* Returns an exit status. */
+static int play_samples(struct arena *a, const struct profiles *profiles,
+			const struct profile *profile, struct str name, struct page *term)
 {
-	const char *path = command_value(line, "junit");
-	struct buf junit = BUF(JUNIT_BYTES_MAX);
-	struct profile_test t = {.name = str_c(line->n_operand ? line->operand[0] : NULL),
-				 .live = command_value(line, "live") != NULL,
-				 .junit = path ? &junit : NULL};
+	struct faults faults = {.tell = put_fault, .owner = term};
+	const struct sample *sample;
+	int n_samples, n_as_expected = 0;
+
+	if (!samples_read(a, profiles, profile, &sample, &n_samples, &faults)) {
+		page_say(term, "{}: not played\n", name);
+		return EXIT_DATA;
+	}
+	for (int i = 0; i < n_samples; i++) {
+		struct buf difference = BUF(DIFFERENCE_BYTES_MAX);
+
+		if (sample_play(profiles, profile, &sample[i], &difference))
+			n_as_expected++;
+		else
+			page_say(term, "{}: {}: {}\n", str_c(sample[i].place), sample[i].id,
+				 buf_view(&difference));
+		buf_release(&difference);
+	}
+	page_line(term, name);
+	page_printf(term, ": %d of %d as expected\n", n_as_expected, n_samples);
+	return n_as_expected == n_samples ? EXIT_DONE : EXIT_NO;
+}
+
+/* Tests one profile or one arm of it. @name is "profile" or "profile/arm". */
+static int test_profile(const struct command_line *line, const struct profiles *profiles,
+			const struct profile *profile, struct str name)
+{
+	const char *folder = sample_folder(line->a, &line->settings, profile->name);
+	struct page term = PAGE(false);
+	int exit_status;
+
+	if (access(folder, F_OK) != 0) {
+		page_say(&term,
+			 "{}: has no samples; to begin, copy another profile's folder to {}\n",
+			 name, str_c(folder));
+		/* That is a fault only if the user has asked for this very profile. */
+		exit_status = line->n_operand ? EXIT_DATA : EXIT_DONE;
+	} else if (command_value(line, "live")) {
+		page_say(&term, "{}\n", name);
+		exit_status = blind_test(profiles, profile, &term);
+	} else {
+		exit_status = play_samples(line->a, profiles, profile, name, &term);
+	}
+	page_print(&term);
+	buf_release(&term.text);
+	return exit_status;
+}
+
+static int run(const struct command *self, const struct command_line *line)
+{
+	const struct str wanted = str_c(line->operand[0]);
+	struct profiles *profiles = command_profiles(line, wanted.p);
+	const struct profile *profile;
+	int exit_status = EXIT_DONE;
 	struct err err;
 
-	struct profiles *profiles = command_profiles(line, t.name.p);
 	if (!profiles)
 		return EXIT_CONFIG;
-	t.profiles = profiles;
-	int exit_status = EXIT_DATA;
-	if (t.name.p && !profiles_named(profiles, t.name, &err))
-		command_fail(self, exit_status, err.text);
-	else
-		exit_status = profile_test_run(&t);
-	if (path && junit.n && file_write(path, "we", buf_view(&junit), &err) != ST_OK)
-		exit_status = command_fail(self, EXIT_IO, err.text);
-	buf_release(&junit);
+	if (wanted.p && !profiles_named(profiles, wanted, &err))
+		exit_status = command_fail(self, EXIT_DATA, err.text);
+	for (int i = 0; (profile = profiles_at(profiles, i)); i++) {
+		if (wanted.p && !str_eq(wanted, profile->name))
+			continue;
+
+		const int status =
+			test_profile(line, profiles, profile, profiles_name_at(profiles, i));
+
+		if (status > exit_status)
+			exit_status = status;
+	}
 	profiles_free(profiles);
 	return exit_status;
 }
 
-static const struct option test_options[] = {
+static const struct option options[] = {
 	{"live", NULL, "send the texts of blind.yaml to the real critic; this costs money"},
-	{"junit", "FILE", "write the report there, too, as JUnit's XML"},
 	{.name = NULL},
 };
 
 const struct command profile_test_command = {
 	.name = "profile test",
-	.usage = "[--live] [--junit FILE] [PROFILE]",
-	.summary =
-		"Plays a profile's sample jobs, or all profiles', with their recorded replies; --live tests the real critic",
-	.option = test_options,
+	.usage = "[--live] [PROFILE]",
+	.summary = "Tests a profile with its samples",
+	.option = options,
 	.operands_max = 1,
-	.operands = "it takes one profile; without it all",
-	.run = test,
+	.operands = "give one profile, or none for all",
+	.run = run,
+	.notes = "The samples lie in the folder profiles/PROFILE. Without --live no model is\n"
+		 "asked: the replies come from expected.yaml. Without PROFILE it tests all.",
 };

@@ -106,13 +106,9 @@ static int write_texts(const struct command_line *line, struct pg *pg, struct sh
 
 static int texts(const struct command *self, const struct command_line *line)
 {
-	const struct str format = str_c(command_value(line, "format"));
-	const bool as_json = command_value(line, "json") || str_is(format, "jsonl");
+	const bool as_json = command_value(line, "json");
 	struct err err;
 
-	if (format.p && !str_is(format, as_json ? "jsonl" : "csv"))
-		return command_fail(self, EXIT_USAGE,
-				    "--format: takes csv or jsonl; --json means jsonl");
 	struct pg *pg = command_connect(self, line);
 	if (!pg)
 		return EXIT_UNAVAILABLE;
@@ -128,14 +124,13 @@ static const struct option options[] = {
 	{"since", "TIME", "only texts that became ready at this time or later"},
 	{"until", "TIME", "only texts that became ready before this time; else now"},
 	{"missing", NULL, "who has no text, and why; the times are then those at which jobs came"},
-	{"format", "csv|jsonl", "CSV for Excel (default), or a line of JSON a text"},
-	{"json", NULL, "the same as --format jsonl"},
+	{"json", NULL, "write JSON lines instead of CSV"},
 	{.name = NULL},
 };
 
 const struct command texts_command = {
 	.name = "texts",
-	.usage = "[--batch BATCH] [--since TIME] [--until TIME] [--missing] [--format csv|jsonl]",
+	.usage = "[--batch BATCH] [--since TIME] [--until TIME] [--missing] [--json]",
 	.summary = "Writes the texts that may be sent, with id, fields and variables",
 	.option = options,
 	.run = texts,

@@ -48,7 +48,7 @@ static const struct profile_key prompts[] = {
 	KEY("approach_1", TEXT, NULL), KEY("approach_2", TEXT, NULL), KEY("compare", TEXT, NULL), END,
 };
 static const struct profile_key keys[] = {
-	KEY("name", TEXT, NULL),
+	{.key = "name", .kind = TEXT, .optional = true},
 	KEY("mode", TEXT, "critic_refiner"),
 	KEY("critique", TEXT, "json"),
 	KEY("pass_score", PLAIN, "80"),
@@ -318,12 +318,14 @@ static void put_profile(struct reader *r, struct str stem)
 {
 	const struct yaml *name = yaml_get(r->root, "name");
 
-	if (!name || !str_eq(name->text, stem))
-		faults_add(r->faults, place(r, name ? name->line : 1),
-			   "name: give it as the file has it: %.*s", STR_ARG(stem));
-	r->is_whole = name && name->kind == YAML_SCALAR;
+	if (name && !str_eq(name->text, stem))
+		faults_add(r->faults, place(r, name->line),
+			   "name: the file is named %.*s; leave this key out", STR_ARG(stem));
+	r->is_whole = true;
 	json_open(&r->json, NULL, '{');
 	json_put_int(&r->json, "version", 1);
+	if (!name)
+		json_put_str(&r->json, "name", stem);
 	put_keys(r, keys, r->root, "");
 	json_close(&r->json, '}');
 }
@@ -508,7 +510,7 @@ void profile_file_read(struct arena *a, const struct settings *settings,
 		return;
 	}
 	if (r.root->kind != YAML_MAP) {
-		faults_add(faults, place(&r, r.root->line), "give keys, as `name:`");
+		faults_add(faults, place(&r, r.root->line), "give keys, as `models:`");
 		return;
 	}
 	out->profile = read_whole(&r, out->name);

@@ -19,7 +19,6 @@ struct cluster {
 	atomic_int cert; /* why the certificate was refused; 0: it was not */
 	struct err why;	 /* the last trouble that somebody can fix, else the last */
 	bool has_fix;
-	bool tells_no_configs; /* a broker may not know the question, and say nothing */
 };
 
 /* --- why there is no answer --- */
@@ -172,7 +171,7 @@ enum status cluster_topic(struct cluster *c, const char *name, struct topic *out
 
 	if (ask(c, name, &found, err) != ST_OK)
 		return ST_DOWN;
-	*out = (struct topic){.state = TOPIC_MISSING, .retention_ms = TOPIC_UNKNOWN};
+	*out = (struct topic){.state = TOPIC_MISSING};
 	if (found->topic_cnt == 1) {
 		const struct rd_kafka_metadata_topic *t = found->topics;
 		if (is_denied(t->err)) {
@@ -217,41 +216,6 @@ static rd_kafka_AdminOptions_t *in_time(struct cluster *c, rd_kafka_admin_op_t o
 	if (rd_kafka_AdminOptions_set_request_timeout(options, c->timeout_ms, why, sizeof(why)))
 		BUG("kafka: %s", why);
 	return options;
-}
-
-static int64_t value_of(rd_kafka_event_t *answer, const char *key)
-{
-	size_t n_resource, n;
-	const rd_kafka_ConfigResource_t **resource = rd_kafka_DescribeConfigs_result_resources(
-		rd_kafka_event_DescribeConfigs_result(answer), &n_resource);
-	const rd_kafka_ConfigEntry_t **entry =
-		n_resource ? rd_kafka_ConfigResource_configs(resource[0], &n) : NULL;
-
-	for (size_t i = 0; entry && i < n; i++)
-		if (!strcmp(rd_kafka_ConfigEntry_name(entry[i]), key))
-			return strtoll(rd_kafka_ConfigEntry_value(entry[i]), NULL, 10);
-	return TOPIC_UNKNOWN;
-}
-
-int64_t cluster_retention_ms(struct cluster *c, const char *name)
-{
-	int64_t ms = TOPIC_UNKNOWN;
-	rd_kafka_event_t *answer;
-	struct err ignored;
-
-	if (c->tells_no_configs)
-		return ms;
-	rd_kafka_ConfigResource_t *of = rd_kafka_ConfigResource_new(RD_KAFKA_RESOURCE_TOPIC, name);
-	rd_kafka_AdminOptions_t *options = in_time(c, RD_KAFKA_ADMIN_OP_DESCRIBECONFIGS);
-	rd_kafka_DescribeConfigs(c->rk, &of, 1, options, c->answers);
-	if (await(c, &answer, &ignored) == ST_OK)
-		ms = value_of(answer, "retention.ms");
-	else
-		c->tells_no_configs = true;
-	rd_kafka_event_destroy(answer);
-	rd_kafka_AdminOptions_destroy(options);
-	rd_kafka_ConfigResource_destroy(of);
-	return ms;
 }
 
 /* Its offsets, of all partitions or these; the caller destroys *answer, also NULL. */

@@ -39,7 +39,6 @@ def add_setups(path):
     settings = {key: value for key, value in yaml.safe_load(path.read_text()).items() if value is not None}
     for setup in SETUPS:
         profile = (path.parent / f"profiles/customer-{setup.kind}.yaml").read_text()
-        profile = profile.replace(f"name: customer-{setup.kind}", f"name: {name_of(setup)}")
         for shipped in yaml.safe_load(profile)["models"].values():
             row = name_of((shipped, setup.wire, setup.schema_mode))
             settings["models"][row] = {**settings["models"][shipped], "thinking": "low",

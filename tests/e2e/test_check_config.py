@@ -123,12 +123,11 @@ def test_what_this_librdkafka_cannot_do_is_noted(stack):
     assert len(notes) == is_old and all("PLAIN over TLS" in note for note in notes)
 
 
-def test_the_topics_are_shown(stack):
-    done = stack.draftmill("topics", "--json", *CONFIG)
-    assert {topic["topic"]: (topic["state"], topic["partitions"]) for topic in json.loads(done.stdout)} == {
-        name: ("there", stack.topics[name])
-        for name in ("draftmill.jobs", "draftmill.results", "draftmill.review", "draftmill.jobs.dlq", "draftmill.decisions")}
-    done = stack.draftmill("topics", *CONFIG, "--kafka.brokers=127.0.0.1:1", check=False)
+def test_topics_that_are_there_are_left_alone(stack):
+    assert stack.draftmill("topics", "--create", *CONFIG).stdout.splitlines() == [
+        f"draftmill.{name} is there already." for name in ("jobs", "results", "review", "jobs.dlq", "decisions")]
+    assert stack.draftmill("topics", *CONFIG, check=False).returncode == 64
+    done = stack.draftmill("topics", "--create", *CONFIG, "--kafka.brokers=127.0.0.1:1", check=False)
     assert done.returncode == 69 and "Connection refused" in done.stderr and "fix the port in kafka.brokers" in done.stderr
 
 

@@ -18,7 +18,7 @@ RULES = {"id": "house-rules", "text": "Never reproach a customer; offer help."}
 
 def profile(name, more):
     with open(f"{ROOT}/config/profiles/customer-letter.yaml") as file:
-        text = file.read().replace("name: customer-letter", f"name: {name}")
+        text = file.read()
     if name == "of-ten":
         text = text.replace("score_max: 100", "score_max: 10")
     if name == "reflect":

@@ -5,6 +5,7 @@ import json
 import math
 import os
 import re
+import shutil
 import threading
 
 import pytest
@@ -246,7 +247,9 @@ def test_live_names_the_line_of_a_fault(stack, server, tmp_path, old, new, told)
 def test_each_shipped_profile_exposes_a_critic_that_passes_all(stack, server, tmp_path, samples):
     own_config(tmp_path)
     env = {"DRAFTMILL_CONFIG": str(tmp_path / "config/draftmill.yaml")}
-    stack.draftmill("profile", "new", "copy", "--from", "../" + os.path.dirname(samples), env=env)
+    folder = f"{ROOT}/config/{os.path.dirname(samples)}"
+    shutil.copy(f"{folder}.yaml", tmp_path / "config/profiles/copy.yaml")
+    shutil.copytree(folder, tmp_path / "config/profiles/copy")
     server.opinion = lambda user: {**critique(), "score": 10 if "security" in samples else 100}
     done = stack.draftmill("profile", "test", "copy", "--live", env=env, check=False)
     assert done.returncode == 1 and "warning" not in done.stdout, done.stdout

@@ -203,7 +203,7 @@ def test_all_again_makes_nothing_new_but_the_job_whose_profile_is_fixed(stack, t
     """A new group reads every record from the start, and a drain waits for that, though all marks are at the ends already."""
     config = own_config(tmp_path)
     text = (tmp_path / "config/profiles/customer-letter.yaml").read_text()
-    (tmp_path / "config/profiles/fixed.yaml").write_text(text.replace("name: customer-letter", "name: fixed"))
+    (tmp_path / "config/profiles/fixed.yaml").write_text(text)
     (worker,) = drain(stack, "--kafka.group=again", "--config", config)
     after = verify.everything(stack)
     assert ends(stack, "late-profile") == {"late-profile": ("passed", "no_issues")}

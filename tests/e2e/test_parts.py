@@ -20,9 +20,8 @@ def stack(tmp_path_factory):
     shutil.copytree(f"{ROOT}/config", folder / "config")
     shutil.copytree(f"{ROOT}/sql", folder / "sql")
     text = (folder / "config/profiles/customer-letter.yaml").read_text()
-    assert "name: customer-letter\n" in text
     (folder / "config/profiles/parts.yaml").write_text(
-        text.replace("name: customer-letter\n", f"name: parts\nfields: [{', '.join(PARTS)}]\n"))
+        text + f"fields: [{', '.join(PARTS)}]\n")
     with Stack(config=str(folder / "config/draftmill.yaml")) as stack:
         stack.create_database()
         stack.start_broker()

@@ -1,9 +1,8 @@
-"""The shipped profiles end their samples as they say, a new one begins as whole as they are, and what differs is told. Nothing is started."""
+"""The shipped profiles end their samples as they say, a copy is a profile, and what differs is told. Nothing is started."""
 import json
 import re
 import shutil
 import subprocess
-import xml.etree.ElementTree
 
 import pytest
 import yaml
@@ -50,43 +49,34 @@ def test_the_shipped_profiles_are_whole_and_end_their_samples_as_they_say(run, t
 
 
 @pytest.mark.parametrize("model", ["customer-email", "customer-letter", "security-finding", "document", "../grounded/sql-answer"])
-def test_a_new_profile_is_whole_and_overwrites_nothing(run, tmp_path, model):
-    told = run("profile", "new", "mine", "--from", model)
-    assert f"{tmp_path}/config/profiles/mine.yaml" in told
-    n = len((tmp_path / "config/profiles/mine/jobs.jsonl").read_text().splitlines())
-    assert n == 10 and f"mine: {n} of {n} as expected" in run("profile", "test", "mine")
-    before = (tmp_path / "config/profiles/mine.yaml").read_bytes()
-    assert "is there already" in run("profile", "new", "mine", status=65)
-    assert (tmp_path / "config/profiles/mine.yaml").read_bytes() == before
-    assert sorted(re.findall(r"^name: (.*)$", before.decode(), re.M)) == ["mine"]
+def test_a_copy_of_a_file_is_a_profile_of_its_name(run, tmp_path, model):
+    profiles = tmp_path / "config/profiles"
+    shutil.copy(profiles / f"{model}.yaml", profiles / "mine.yaml")
+    assert "0 problems" in run("check", "config", "--offline")
+    assert "mine: has no samples" in run("profile", "test", "mine", status=65)
+    shutil.copytree(profiles / model, profiles / "mine")
+    assert "mine: 10 of 10 as expected" in run("profile", "test", "mine")
 
 
-@pytest.mark.parametrize("name", ["", "A", "../mine", "a" * 41, "mine.yaml"])
-def test_a_name_that_is_none_makes_nothing(run, tmp_path, name):
-    before = sorted(tmp_path.rglob("*"))
-    assert "1 to 40 of a-z" in run("profile", "new", name, status=65)
-    assert "nobody.yaml: cannot be opened" in run("profile", "new", "mine", "--from", "nobody", status=65)
-    assert sorted(tmp_path.rglob("*")) == before
+def test_a_name_in_the_file_must_agree_with_the_files_name(run, edit):
+    edit("document.yaml", "mode: ", "name: document\nmode: ")
+    assert "0 problems" in run("check", "config", "--offline")
+    edit("document.yaml", "name: document", "name: report")
+    assert re.search(r"document\.yaml:\d+: name: ", run("check", "config", "--offline", status=78))
 
 
-def test_a_rule_that_changes_shows_in_the_samples_and_in_the_report(run, edit, tmp_path):
+def test_a_rule_that_changes_shows_in_the_samples(run, edit):
     edit("customer-email.yaml", "terms: [Rivalware,", "terms: [Rival, Zeal,")
-    told = run("profile", "test", "customer-email", "--junit", str(tmp_path / "report.xml"), status=1)
+    told = run("profile", "test", "customer-email", status=1)
     (line,) = [line for line in told.splitlines() if ": en-competitor: " in line]
     assert re.match(r".*/expected.yaml:\d+: en-competitor: it ends passed no_issues, expected escalated max_iterations; 2 of 4 replies are not asked for", line)
     assert "customer-email: 9 of 10 as expected" in told
-    (suite,) = xml.etree.ElementTree.parse(tmp_path / "report.xml").getroot()
-    assert (suite.get("name"), suite.get("tests"), suite.get("failures"), suite.get("errors")) == ("customer-email", "10", "1", "0")
-    failed = [case.get("name") for case in suite if case.find("failure") is not None]
-    assert failed == ["en-competitor"] and "max_iterations" in suite.find("testcase/failure").text
 
 
-def test_each_arm_is_played(run, edit, tmp_path):
+def test_each_arm_is_played(run, edit):
     edit("customer-email.yaml", "pass_score: 80\n", "pass_score: 80\narms:\n  - {name: a, share: 1}\n  - {name: b, share: 1, pass_score: 93}\n")
-    told = run("profile", "test", "customer-email", "--junit", str(tmp_path / "report.xml"), status=1)
+    told = run("profile", "test", "customer-email", status=1)
     assert "customer-email/a: 10 of 10 as expected" in told and re.search(r"customer-email/b: [0-9] of 10 as expected", told)
-    suites = xml.etree.ElementTree.parse(tmp_path / "report.xml").getroot()
-    assert [suite.get("name") for suite in suites] == ["customer-email/a", "customer-email/b"]
 
 
 def test_a_red_check_is_told_with_what_is_wrong(run, edit):
@@ -133,12 +123,10 @@ def test_another_citation_and_other_stakes_are_named(run, edit, old, new, words)
     ("jobs.jsonl", '"id": "en-short"', '"id": "en-new"', 'the id "en-new" is another job\'s'),
     ("jobs.jsonl", '"language": "en"', '"language": 7', "jobs.jsonl:1: "),
 ])
-def test_samples_that_cannot_be_read_are_told_with_their_line(run, edit, tmp_path, file, old, new, words):
+def test_samples_that_cannot_be_read_are_told_with_their_line(run, edit, file, old, new, words):
     edit(f"customer-email/{file}", old, new)
-    told = run("profile", "test", "customer-email", "--junit", str(tmp_path / "report.xml"), status=65)
+    told = run("profile", "test", "customer-email", status=65)
     assert any(words in line and re.search(r"\.(yaml|jsonl):\d+: ", line) for line in told.splitlines()), told
-    (suite,) = xml.etree.ElementTree.parse(tmp_path / "report.xml").getroot()
-    assert int(suite.get("errors")) >= 1 and suite.get("failures") == "0"
 
 
 def test_a_job_that_cannot_be_read_is_told_once(run, edit):

@@ -117,7 +117,7 @@ def test_exports_beside_a_worker_have_each_text_once(stack):
 
 @pytest.mark.parametrize("words, status", [
     (["--until", "2999-01-01"], 75), (["--since", "2999-01-01"], 64), (["--since", ""], 64),
-    (["--since", "2026-05-01T06:00:00"], 64), (["--batch", "mai"], 65), (["--format", "xls"], 64)])
+    (["--since", "2026-05-01T06:00:00"], 64), (["--batch", "mai"], 65)])
 def test_a_wrong_export_writes_nothing(stack, words, status):
     done = texts(stack, *words, check=False)
     assert (done.returncode, done.stdout) == (status, "") and words[0] in done.stderr

@@ -79,11 +79,9 @@ def test_an_edit_holds_at_once_and_only_for_what_is_submitted_afterwards(stack, 
 
 
 def test_a_worker_needs_no_file_of_the_profile(stack, sender):
-    edit(sender, PROFILE, "name: customer-letter", "name: mine\narms: [{name: a, share: 1}, "
-         "{name: b, share: 1, mode: oneshot}]")
     folder = pathlib.Path(sender).parent
-    (folder / "profiles/mine.yaml").write_text((folder / PROFILE).read_text())
-    edit(sender, PROFILE, "name: mine", "name: customer-letter")
+    arms = "arms: [{name: a, share: 1}, {name: b, share: 1, mode: oneshot}]\n"
+    (folder / "profiles/mine.yaml").write_text((folder / PROFILE).read_text() + arms)
     ids = [f"mine-{i}" for i in range(12)]
     submit(stack, sender, *(job(id, profile="mine") for id in ids))
     wait_ended(stack, *ids)

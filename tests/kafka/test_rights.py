@@ -50,7 +50,7 @@ def test_topics_are_made_with_the_right_to(stack, env):
     assert done.returncode != 0 and "draftmill.jobs.dlq cannot be made: " in done.stderr
     grant(stack.broker, "topics --create")
     lines = stack.draftmill("topics", "--create", env=env).stdout.splitlines()
-    assert any("draftmill.jobs.dlq" in line and " there " in line for line in lines)
+    assert any(line.startswith("draftmill.jobs.dlq was made") for line in lines)
 
 
 def test_submit_without_its_right_says_which(stack, env):

@@ -148,7 +148,6 @@ static void what_the_broker_cannot_do_is_told(void **state)
 	struct world *w = *state;
 	struct err err = {""};
 
-	assert_int_equal(cluster_retention_ms(w->cluster, "jobs"), TOPIC_UNKNOWN);
 	assert_int_not_equal(cluster_create(w->cluster, "new", &wanted, &err), ST_OK);
 	assert_true(strlen(err.text) > 0);
 }

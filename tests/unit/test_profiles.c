@@ -284,7 +284,8 @@ static void a_profile_bears_the_name_of_its_file(void **state)
 	      f);
 	assert_int_equal(fclose(f), 0);
 	assert_int_equal(count_faults(), 1);
-	assert_non_null(strstr(faults, "/note.yaml:2: name: give it as the file has it: note\n"));
+	assert_non_null(
+		strstr(faults, "/note.yaml:2: name: the file is named note; leave this key out\n"));
 }
 
 static void a_profile_is_a_map(void **state)

@@ -13,7 +13,7 @@
 /* clang-format off */
 #define EXIT_STATUSES(X) \
 	X(DONE, 0, "done") \
-	X(NO, 1, "`try`: not all passed. `check text`: a hard check is red. `report --alarms`: an alarm is on. `topics`: one is missing or denied. `profile test`: a sample ended otherwise, or a faulty text passed. `judge --passed`: 10 % or more have real issues. `verify`, `show`: the trail does not verify") \
+	X(NO, 1, "`try`: not all passed. `check text`: a hard check is red. `report --alarms`: an alarm is on. `topics`: a topic is denied. `profile test`: a sample ended otherwise, or a faulty text passed. `judge --passed`: 10 % or more have real issues. `verify`, `show`: the trail does not verify") \
 	X(PAUSED, 3, "`submit --wait`: the batch is paused; run it again after the resume. `judge`: a cap is reached") \
 	X(USAGE, 64, "wrong usage") \
 	X(DATA, 65, "some input is invalid or became a dead letter; the rest was done. `show`, `report`, `verify`, `profile`: there is no such thing, or several") \
@@ -81,8 +81,8 @@ int command_print(const struct command *, const struct command_line *, const str
 int command_fail(const struct command *, int exit_status, const char *text);
 
 extern const struct command again_command, batch_command, check_config_command, check_text_command,
-	desk_command, help_command, judge_command, migrate_command, profile_new_command,
-	profile_test_command, report_command, show_command, submit_command, texts_command,
-	topics_command, try_command, verify_command, work_command;
+	desk_command, help_command, judge_command, migrate_command, profile_test_command,
+	report_command, show_command, submit_command, texts_command, topics_command, try_command,
+	verify_command, work_command;
 
 #endif
