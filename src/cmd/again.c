@@ -5,17 +5,18 @@
 #include "loop/stop_reason.h"
 #include "trail/ask.h"
 
-static void put_text(const struct json *counts, struct page *p)
+static void put_text(const struct json *counts, struct terminal *term)
 {
-	page_fill(p, counts,
-		  "Queued again under today's profile: {cases#open case}, {waiting#waiting job}.\n"
-		  "[Left alone, because a person or a worker came first: {overtaken}.\n]"
-		  "[Left alone, because today's profile refuses them: {invalid}.\n]"
-		  "[Begun under an older profile: {begun}. In a paused batch, --begun starts "
-		  "them anew too.\n]");
+	terminal_fill(
+		term, counts,
+		"Queued again under today's profile: {cases#open case}, {waiting#waiting job}.\n"
+		"[Left alone, because a person or a worker came first: {overtaken}.\n]"
+		"[Left alone, because today's profile refuses them: {invalid}.\n]"
+		"[Begun under an older profile: {begun}. In a paused batch, --begun starts "
+		"them anew too.\n]");
 	if (ask_true(counts, "paused"))
-		page_fill(
-			p, counts,
+		terminal_fill(
+			term, counts,
 			"The batch is still paused. To go on: draftmill batch resume '{batch}'\n");
 }
 

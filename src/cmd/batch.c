@@ -27,75 +27,76 @@ static const char list_sql[] =
 
 static const char change_sql[] = "select draftmill.change_batch($1, $2, $3, $4)";
 
-static void put_usd(struct page *p, int64_t micro_usd)
+static void put_usd(struct terminal *term, int64_t micro_usd)
 {
 	const int decimals = micro_usd > 0 && micro_usd < CENT ? 4 : 2;
 
 	if (micro_usd == ROW_NULL)
-		page_printf(p, " %10s", "-");
+		terminal_printf(term, " %10s", "-");
 	else
-		page_printf(p, " %10.*f", decimals, (double)micro_usd / MICRO);
+		terminal_printf(term, " %10.*f", decimals, (double)micro_usd / MICRO);
 }
 
 /* The name comes last, because it may have any width. */
-static void put_row(struct page *p, const struct json *batch)
+static void put_row(struct terminal *term, const struct json *batch)
 {
 	const int64_t n_jobs = ask_number(batch, "n_jobs"), n_done = ask_number(batch, "n_done");
 
 	if (str_is(ask_text(batch, "state"), "running") && n_done == n_jobs)
-		page_printf(p, "%-9s", n_jobs > 0 ? "done" : "empty");
+		terminal_printf(term, "%-9s", n_jobs > 0 ? "done" : "empty");
 	else
-		page_fill(p, batch, "{state:-9}");
-	page_fill(p, batch, " {n_done:8} {n_jobs:8}");
+		terminal_fill(term, batch, "{state:-9}");
+	terminal_fill(term, batch, " {n_done:8} {n_jobs:8}");
 	if (n_done > 0)
-		page_printf(p, " %11.1f %%",
-			    100.0 * (double)ask_number(batch, "n_for_person") / (double)n_done);
+		terminal_printf(term, " %11.1f %%",
+				100.0 * (double)ask_number(batch, "n_for_person") / (double)n_done);
 	else
-		page_printf(p, " %13s", "-");
-	put_usd(p, ask_number(batch, "spent_micro_usd"));
-	put_usd(p, ask_number(batch, "budget_micro_usd"));
-	page_fill(p, batch, "  {batch}\n");
+		terminal_printf(term, " %13s", "-");
+	put_usd(term, ask_number(batch, "spent_micro_usd"));
+	put_usd(term, ask_number(batch, "budget_micro_usd"));
+	terminal_fill(term, batch, "  {batch}\n");
 }
 
-static void put_why_paused(struct page *p, const struct json *batch)
+static void put_why_paused(struct terminal *term, const struct json *batch)
 {
 	const struct str why = ask_text(batch, "why");
 	const enum stop_reason reason = stop_reason_read(ask_text(batch, "commonest_reason"));
 
 	if (str_is(why, "person")) {
-		page_fill(p, batch, "\n*{batch}* was paused by {who} at {since@}.\n");
+		terminal_fill(term, batch, "\n*{batch}* was paused by {who} at {since@}.\n");
 	} else if (str_is(why, "budget")) {
-		page_fill(p, batch,
-			  "\n*{batch}* has reached its budget. To go on, raise it:\n"
-			  "  draftmill batch budget '{batch}' USD\n");
+		terminal_fill(term, batch,
+			      "\n*{batch}* has reached its budget. To go on, raise it:\n"
+			      "  draftmill batch budget '{batch}' USD\n");
 	} else {
-		page_fill(
-			p, batch,
+		terminal_fill(
+			term, batch,
 			"\n*{batch}* paused itself: over 30 % of its first 200 finished jobs need "
 			"a person.\nThe commonest reason is {commonest_reason}");
 		if (reason != STOP_NONE)
-			page_printf(p, ": %s", stop_reason_sentence(reason, false));
-		page_fill(p, batch,
-			  ".\nFix the profile, then:\n"
-			  "  draftmill again --batch '{batch}'\n"
-			  "  draftmill batch resume '{batch}'\n");
+			terminal_printf(term, ": %s", stop_reason_sentence(reason, false));
+		terminal_fill(term, batch,
+			      ".\nFix the profile, then:\n"
+			      "  draftmill again --batch '{batch}'\n"
+			      "  draftmill batch resume '{batch}'\n");
 	}
 }
 
-static void put_text(const struct json *list, struct page *p)
+static void put_text(const struct json *list, struct terminal *term)
 {
 	if (json_size(list) == 0) {
-		page_printf(p,
-			    "There is no batch yet. `draftmill submit --batch NAME` sends one.\n");
+		terminal_printf(
+			term,
+			"There is no batch yet. `draftmill submit --batch NAME` sends one.\n");
 		return;
 	}
-	page_fill(p, list,
-		  "*state         done     jobs  for a person  spent USD     budget  batch*\n");
+	terminal_fill(term, list,
+		      "*state         done     jobs  for a person  spent USD     budget  batch*\n");
 	for (size_t i = 0; i < json_size(list); i++)
-		put_row(p, json_item(list, i));
+		put_row(term, json_item(list, i));
 	for (size_t i = 0; i < json_size(list); i++)
 		if (str_is(ask_text(json_item(list, i), "state"), "paused"))
-			put_why_paused(p, json_item(list, i));
+			put_why_paused(term, json_item(list, i));
 }
 
 struct change { /* the arguments of change_batch(); NULL changes nothing */
@@ -161,9 +162,9 @@ static int list(const struct command *self, const struct command_line *line, str
 		return command_fail(self, EXIT_UNAVAILABLE, err.text);
 	const int exit_status = command_print(self, line, batches, put_text);
 	if (batch && ask_number(json_item(batches, 0), "n_jobs") == 0)
-		page_complain(NULL, 0, batch,
-			      "no job of this batch has been read yet, so check the name; the "
-			      "change holds for those that come");
+		terminal_complain(NULL, 0, batch,
+				  "no job of this batch has been read yet, so check the name; the "
+				  "change holds for those that come");
 	json_free(batches);
 	return exit_status;
 }

@@ -1,10 +1,10 @@
 /*
- * cmd/profile.c - `draftmill profile test` plays a profile's sample jobs with their recorded
+ * cmd/profile_test.c - `draftmill profile test` plays a profile's sample jobs with their recorded
  * replies. With --live it tests the real critic instead.
  */
 #include "cmd/shared/command.h"
 
-#include "cmd/profile/blind.h"
+#include "cmd/profile_test/blind.h"
 #include "config/sample.h"
 
 #include <stdio.h>
@@ -14,19 +14,19 @@ enum { DIFFERENCE_BYTES_MAX = 1 << 20 };
 
 static void put_fault(void *term, const struct err *err)
 {
-	page_say(term, "{}\n", str_c(err->text));
+	terminal_say(term, "{}\n", str_c(err->text));
 }
 
 /* Returns an exit status. */
 static int play_samples(struct arena *a, const struct profiles *profiles,
-			const struct profile *profile, struct str name, struct page *term)
+			const struct profile *profile, struct str name, struct terminal *term)
 {
 	struct faults faults = {.tell = put_fault, .owner = term};
 	const struct sample *sample;
 	int n_samples, n_as_expected = 0;
 
 	if (!samples_read(a, profiles, profile, &sample, &n_samples, &faults)) {
-		page_say(term, "{}: not played\n", name);
+		terminal_say(term, "{}: not played\n", name);
 		return EXIT_DATA;
 	}
 	for (int i = 0; i < n_samples; i++) {
@@ -35,12 +35,12 @@ static int play_samples(struct arena *a, const struct profiles *profiles,
 		if (sample_play(profiles, profile, &sample[i], &difference))
 			n_as_expected++;
 		else
-			page_say(term, "{}: {}: {}\n", str_c(sample[i].place), sample[i].id,
-				 buf_view(&difference));
+			terminal_say(term, "{}: {}: {}\n", str_c(sample[i].place), sample[i].id,
+				     buf_view(&difference));
 		buf_release(&difference);
 	}
-	page_line(term, name);
-	page_printf(term, ": %d of %d as expected\n", n_as_expected, n_samples);
+	terminal_line(term, name);
+	terminal_printf(term, ": %d of %d as expected\n", n_as_expected, n_samples);
 	return n_as_expected == n_samples ? EXIT_DONE : EXIT_NO;
 }
 
@@ -49,22 +49,22 @@ static int test_profile(const struct command_line *line, const struct profiles *
 			const struct profile *profile, struct str name)
 {
 	const char *folder = sample_folder(line->a, &line->settings, profile->name);
-	struct page term = PAGE(false);
+	struct terminal term = TERMINAL(false);
 	int exit_status;
 
 	if (access(folder, F_OK) != 0) {
-		page_say(&term,
-			 "{}: has no samples; to begin, copy another profile's folder to {}\n",
-			 name, str_c(folder));
+		terminal_say(&term,
+			     "{}: has no samples; to begin, copy another profile's folder to {}\n",
+			     name, str_c(folder));
 		/* That is a fault only if the user has asked for this very profile. */
 		exit_status = line->n_operand ? EXIT_DATA : EXIT_DONE;
 	} else if (command_value(line, "live")) {
-		page_say(&term, "{}\n", name);
+		terminal_say(&term, "{}\n", name);
 		exit_status = blind_test(profiles, profile, &term);
 	} else {
 		exit_status = play_samples(line->a, profiles, profile, name, &term);
 	}
-	page_print(&term);
+	terminal_print(&term);
 	buf_release(&term.text);
 	return exit_status;
 }

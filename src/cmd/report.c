@@ -21,9 +21,9 @@ static int report(const struct command *self, const struct command_line *line)
 	if (!pg)
 		return EXIT_UNAVAILABLE;
 	if (report_will_be_slow(pg))
-		page_complain(NULL, 0, "draftmill report",
-			      "this is slow until a worker has summed the newest jobs; "
-			      "`call draftmill.add_all_to_sums()` in psql does that too");
+		terminal_complain(NULL, 0, "draftmill report",
+				  "this is slow until a worker has summed the newest jobs; "
+				  "`call draftmill.add_all_to_sums()` in psql does that too");
 
 	const enum status status = wants_alarms
 					   ? report_load_alarms(pg, &line->settings, &answer, &err)

@@ -2,7 +2,7 @@
 #include "cmd/shared/command.h"
 
 #include "cmd/show/casefile.h"
-#include "cmd/verify/verify.h"
+#include "cmd/verify/trail.h"
 #include "trail/ask.h"
 
 #include <stdio.h>
@@ -28,13 +28,13 @@ static int print_case(const struct command *self, const struct command_line *lin
 	return exit_status;
 }
 
-static void put_warning(const struct json *result, struct page *p)
+static void put_warning(const struct json *result, struct terminal *term)
 {
-	page_ink(p, INK_RED);
-	page_printf(p, "THIS JOB DOES NOT VERIFY. Do not trust what follows.\n");
-	page_ink(p, INK_PLAIN);
-	verify_put_faults(result, p);
-	page_printf(p, "\n");
+	terminal_ink(term, INK_RED);
+	terminal_printf(term, "THIS JOB DOES NOT VERIFY. Do not trust what follows.\n");
+	terminal_ink(term, INK_PLAIN);
+	verify_put_faults(result, term);
+	terminal_printf(term, "\n");
 }
 
 /* Verifies first, because a changed row may keep the case from loading. Both see one snapshot. */

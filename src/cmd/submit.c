@@ -8,18 +8,18 @@
 
 enum { WAIT_SECONDS_MAX = 30 * 24 * 3600 };
 
-static void put_text(const struct json *n, struct page *p)
+static void put_text(const struct json *n, struct terminal *term)
 {
-	page_fill(p, n,
-		  "read {read}, sent {sent}, duplicates {duplicates}, invalid {invalid}"
-		  "[, changed and skipped {changed}][, new revisions {revised}]"
-		  "[, NOT DELIVERED {undelivered}]\n");
+	terminal_fill(term, n,
+		      "read {read}, sent {sent}, duplicates {duplicates}, invalid {invalid}"
+		      "[, changed and skipped {changed}][, new revisions {revised}]"
+		      "[, NOT DELIVERED {undelivered}]\n");
 	if (!json_get(n, "ended"))
 		return;
-	page_fill(
-		p, json_get(n, "ended"),
+	terminal_fill(
+		term, json_get(n, "ended"),
 		"ended: passed {passed}, direct {direct}, escalated {escalated}, failed {failed}, dead letters {dead_letters}");
-	page_fill(p, n, "; still open {open}\ntexts that may be sent: {ready}\n");
+	terminal_fill(term, n, "; still open {open}\ntexts that may be sent: {ready}\n");
 }
 
 static void put_forecast(struct json_out *o, const struct forecast *f)

@@ -22,7 +22,7 @@ static int open_and_try(const struct command *self, struct try_config *c)
 	if (strcmp(c->name, "-") == 0) {
 		c->name = "stdin";
 	} else if (!freopen(c->name, "r", stdin)) {
-		page_complain(NULL, 0, c->name, strerror(errno));
+		terminal_complain(NULL, 0, c->name, strerror(errno));
 		return EXIT_DATA;
 	}
 	int exit_status = try_file(c, stdin);
@@ -64,7 +64,7 @@ static int try(const struct command *self, const struct command_line *line)
 		err_at(&err, "--arm: ");
 		command_fail(self, exit_status, err.text);
 	} else if (out && !(c.results = fopen(out, "r+e")) && !(c.results = fopen(out, "we"))) {
-		page_complain(NULL, 0, out, strerror(errno));
+		terminal_complain(NULL, 0, out, strerror(errno));
 		exit_status = EXIT_IO;
 	} else {
 		const char *suffix = out ? strrchr(out, '.') : NULL;

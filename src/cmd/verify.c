@@ -1,11 +1,11 @@
 /*
  * `draftmill verify`: is the trail as the workers wrote it?
- * Reads the command line, and turns the result of cmd/verify/verify.h into text and an exit status.
+ * Reads the command line, and turns the result of cmd/verify/trail.h into text and an exit status.
  */
 #include "cmd/shared/command.h"
 
 #include "base/os/clock.h"
-#include "cmd/verify/verify.h"
+#include "cmd/verify/trail.h"
 #include "loop/event.h"
 #include "trail/ask.h"
 
@@ -21,28 +21,28 @@ static const char *why_empty(const struct json *result)
 	return NULL;
 }
 
-static void put_result(const struct json *result, struct page *p)
+static void put_result(const struct json *result, struct terminal *term)
 {
 	const struct json *results = json_get(result, "results");
 	const bool has_faults = ask_number(result, "n_faults") > 0;
 
-	verify_put_faults(result, p);
+	verify_put_faults(result, term);
 	if (has_faults)
-		page_printf(p, "\n");
-	page_fill(
-		p, result,
+		terminal_printf(term, "\n");
+	terminal_fill(
+		term, result,
 		"Checked {n_rows#row} of {n_jobs#job}[ and {n_dead_letters#dead letter}][, {n_erased} erased].\n");
 	if (results)
-		page_fill(
-			p, results,
+		terminal_fill(
+			term, results,
 			"Compared {n_events#event} on {topic}[; {n_expired} more expired there].\n");
 	if (!has_faults && why_empty(result))
 		return;
-	page_ink(p, has_faults ? INK_RED : INK_GREEN);
-	page_fill(p, result,
-		  has_faults ? "The trail does not verify: {n_faults#fault}.\n"
-			     : "The trail verifies.\n");
-	page_ink(p, INK_PLAIN);
+	terminal_ink(term, has_faults ? INK_RED : INK_GREEN);
+	terminal_fill(term, result,
+		      has_faults ? "The trail does not verify: {n_faults#fault}.\n"
+				 : "The trail verifies.\n");
+	terminal_ink(term, INK_PLAIN);
 }
 
 static int verify_and_print(const struct command *self, const struct command_line *line,

@@ -44,21 +44,21 @@ static struct json *case_of(const char *name)
 static void assert_shown_as_before(const char *name)
 {
 	const char *path = arena_printf(a, "tests/data/casefile/%s.txt", name).p;
-	struct page page = PAGE(false);
+	struct terminal term = TERMINAL(false);
 	struct json *file = case_of(name);
 	struct str want;
 	struct err err = {""};
 
-	casefile_text(file, &page);
+	casefile_text(file, &term);
 	if (getenv("GOLDEN")) {
 		FILE *f = fopen(path, "w");
 		assert_non_null(f);
-		fwrite(page.text.p, 1, page.text.n, f);
+		fwrite(term.text.p, 1, term.text.n, f);
 		fclose(f);
 	}
 	assert_int_equal(file_read(a, path, &want, &err), ST_OK);
-	assert_string_equal(page.text.p, want.p);
-	buf_release(&page.text);
+	assert_string_equal(term.text.p, want.p);
+	buf_release(&term.text);
 	json_free(file);
 }
 
@@ -90,28 +90,28 @@ static void parts_of_a_draft_are_told_apart(void **state)
 static void nothing_of_a_job_steers_the_terminal(void **state)
 {
 	struct json *file = case_of("ended");
-	struct page page = PAGE(false);
+	struct terminal term = TERMINAL(false);
 
-	casefile_text(file, &page);
-	for (size_t i = 0; i < page.text.n; i++) {
-		unsigned char c = (unsigned char)page.text.p[i];
+	casefile_text(file, &term);
+	for (size_t i = 0; i < term.text.n; i++) {
+		unsigned char c = (unsigned char)term.text.p[i];
 		assert_true(c == '\n' || c == '\t' || (c >= 0x20 && c != 0x7F));
 	}
-	assert_null(strstr(page.text.p, "\nCHECKS")); /* a line that a variable wants to forge */
-	buf_release(&page.text);
+	assert_null(strstr(term.text.p, "\nCHECKS")); /* a line that a variable wants to forge */
+	buf_release(&term.text);
 	json_free(file);
 }
 
 static void with_colours_changes_are_red_and_green_without_brackets(void **state)
 {
 	struct json *file = case_of("ended");
-	struct page page = PAGE(true);
+	struct terminal term = TERMINAL(true);
 
-	casefile_text(file, &page);
-	assert_non_null(strstr(page.text.p, "costs 5 \033[31mUSD\033[0m\033[32mEUR\033[0m."));
-	assert_null(strstr(page.text.p, "[-"));
-	assert_null(strstr(page.text.p, "{+"));
-	buf_release(&page.text);
+	casefile_text(file, &term);
+	assert_non_null(strstr(term.text.p, "costs 5 \033[31mUSD\033[0m\033[32mEUR\033[0m."));
+	assert_null(strstr(term.text.p, "[-"));
+	assert_null(strstr(term.text.p, "{+"));
+	buf_release(&term.text);
 	json_free(file);
 }
 

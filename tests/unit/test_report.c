@@ -27,22 +27,22 @@ static struct str file_of(struct arena *a, const char *name)
 static void assert_shown_as_before(const char *name)
 {
 	struct arena *a = arena_new();
-	struct page page = PAGE(false);
+	struct terminal term = TERMINAL(false);
 	struct json *figures;
 	struct err err;
 	const char *txt = arena_printf(a, "%s.txt", name).p;
 
 	assert_int_equal(json_read(file_of(a, arena_printf(a, "%s.json", name).p), &figures, &err),
 			 JSON_FINE);
-	report_text(figures, &page);
+	report_text(figures, &term);
 	if (getenv("GOLDEN")) {
 		FILE *f = fopen(arena_printf(a, "tests/data/report/%s", txt).p, "w");
 		assert_non_null(f);
-		fwrite(page.text.p, 1, page.text.n, f);
+		fwrite(term.text.p, 1, term.text.n, f);
 		fclose(f);
 	}
-	assert_string_equal(page.text.p, file_of(a, txt).p);
-	buf_release(&page.text);
+	assert_string_equal(term.text.p, file_of(a, txt).p);
+	buf_release(&term.text);
 	json_free(figures);
 	arena_free(a);
 }

@@ -7,15 +7,15 @@
 
 static void assert_filled(const char *json, const char *form, const char *want)
 {
-	struct page page = PAGE(false);
+	struct terminal term = TERMINAL(false);
 	struct json *object;
 	struct err err = {""};
 
 	assert_int_equal(json_read(str_c(json), &object, &err), JSON_FINE);
-	page_fill(&page, object, form);
-	if (!str_is(buf_view(&page.text), want))
-		fail_msg("'%s', not '%s'", page.text.p, want);
-	buf_release(&page.text);
+	terminal_fill(&term, object, form);
+	if (!str_is(buf_view(&term.text), want))
+		fail_msg("'%s', not '%s'", term.text.p, want);
+	buf_release(&term.text);
 	json_free(object);
 }
 

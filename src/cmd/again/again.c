@@ -196,7 +196,7 @@ static enum status replace(struct again *g, struct arena *a, const struct pg_row
 	struct err why;
 
 	if (job_line_read(a, g->c->profiles, &none, message, &line, &why) != DEAD_NONE) {
-		page_complain(NULL, 0, pg_text(rows, row, ID).p, why.text);
+		terminal_complain(NULL, 0, pg_text(rows, row, ID).p, why.text);
 		g->counts->n_invalid++;
 		return ST_OK;
 	}

@@ -169,23 +169,25 @@ static struct place place_of(struct str text, int64_t at)
 	return place;
 }
 
-static void print_result(struct page *p, const struct answer *answer, const struct check_result *r)
+static void print_result(struct terminal *term, const struct answer *answer,
+			 const struct check_result *r)
 {
-	page_printf(p, "  ");
-	page_ink(p, r->ok ? INK_GREEN : INK_RED);
-	page_printf(p, r->ok ? "ok" : "red");
-	page_ink(p, INK_PLAIN);
-	page_printf(p, r->ok ? "   " : "  ");
+	terminal_printf(term, "  ");
+	terminal_ink(term, r->ok ? INK_GREEN : INK_RED);
+	terminal_printf(term, r->ok ? "ok" : "red");
+	terminal_ink(term, INK_PLAIN);
+	terminal_printf(term, r->ok ? "   " : "  ");
 	if (answer->n_field && r->check->field.p)
-		page_say(p, "{}: ", r->check->field);
-	page_say(p, check_is_hard(r) ? "{}" : "{} (soft)", r->check->name);
+		terminal_say(term, "{}: ", r->check->field);
+	terminal_say(term, check_is_hard(r) ? "{}" : "{} (soft)", r->check->name);
 	if (!r->ok)
-		page_say(p, ": {}", r->detail);
+		terminal_say(term, ": {}", r->detail);
 	if (r->at >= 0) {
 		const struct place place = place_of(seen_by(r->check, answer), r->at);
-		page_printf(p, ", at %lld:%lld", (long long)place.line, (long long)place.column);
+		terminal_printf(term, ", at %lld:%lld", (long long)place.line,
+				(long long)place.column);
 	}
-	page_printf(p, "\n");
+	terminal_printf(term, "\n");
 }
 
 static void put_result(struct json_out *o, const struct answer *answer,
@@ -203,26 +205,26 @@ static void put_result(struct json_out *o, const struct answer *answer,
 	json_close(o, '}');
 }
 
-static void print_page(const char *name, const struct answer *answer,
+static void print_text(const char *name, const struct answer *answer,
 		       const struct check_result *result, int n)
 {
-	struct page p = PAGE(page_wants_colour(STDOUT_FILENO));
+	struct terminal term = TERMINAL(terminal_wants_colour(STDOUT_FILENO));
 	int n_red = 0;
 
 	for (int i = 0; i < n; i++)
 		n_red += !result[i].ok;
-	page_line(&p, str_c(name));
-	page_printf(&p, ": %d of %d checks red\n", n_red, n);
+	terminal_line(&term, str_c(name));
+	terminal_printf(&term, ": %d of %d checks red\n", n_red, n);
 	for (int i = 0; i < n; i++)
-		print_result(&p, answer, &result[i]);
-	(void)page_print(&p);
-	buf_release(&p.text);
+		print_result(&term, answer, &result[i]);
+	(void)terminal_print(&term);
+	buf_release(&term.text);
 }
 
 static void print_json(const char *name, const struct answer *answer,
 		       const struct check_result *result, int n, bool green)
 {
-	struct buf line = BUF(PAGE_BYTES_MAX);
+	struct buf line = BUF(TERMINAL_BYTES_MAX);
 	struct json_out o = {.buf = &line};
 
 	json_open(&o, NULL, '{');
@@ -276,7 +278,7 @@ enum status check_text_run(const struct check_text *c, const char *name, bool *g
 		if (c->as_json)
 			print_json(name, &answer, result, c->n_check, *green);
 		else
-			print_page(name, &answer, result, c->n_check);
+			print_text(name, &answer, result, c->n_check);
 	} else {
 		err_at(err, "%s: ", name);
 	}

@@ -350,68 +350,71 @@ enum status judge_run(const struct judge_order *order, struct json **summary, st
 /* Ties alone never settle a win rate. They do show that a round seldom helps. */
 enum { SELDOM_PERMILLE = 100 };
 
-static void put_pairs(struct page *p, const struct json *pairs, const char *heading)
+static void put_pairs(struct terminal *term, const struct json *pairs, const char *heading)
 {
 	const int64_t n_more = ask_number(pairs, "n_more");
 
 	if (json_kind(pairs) != JSON_OBJECT)
 		return;
-	page_fill(p, pairs, heading);
-	page_fill(p, pairs, "  {n#pair}: {n_win} better, {n_tie} tied, {n_loss} worse\n");
+	terminal_fill(term, pairs, heading);
+	terminal_fill(term, pairs, "  {n#pair}: {n_win} better, {n_tie} tied, {n_loss} worse\n");
 	if (ask_number(pairs, "rate") != ROW_NULL)
-		page_fill(p, pairs,
-			  "  win rate without ties: {rate/1} % ({low/1} to {high/1} %)\n");
+		terminal_fill(term, pairs,
+			      "  win rate without ties: {rate/1} % ({low/1} to {high/1} %)\n");
 	if (n_more == 0 && ask_number(pairs, "n_win") > ask_number(pairs, "n_loss"))
-		page_fill(
-			p, pairs,
+		terminal_fill(
+			term, pairs,
 			"  Yes. Each better text cost {micro_usd_a_gain/6} USD, net of the worse ones.\n");
 	else if (n_more == 0)
-		page_fill(p, pairs, "  No. These texts got worse, for {cost_micro_usd/6} USD.\n");
+		terminal_fill(term, pairs,
+			      "  No. These texts got worse, for {cost_micro_usd/6} USD.\n");
 	else if (ask_number(pairs, "wins_at_most") < SELDOM_PERMILLE)
-		page_fill(
-			p, pairs,
+		terminal_fill(
+			term, pairs,
 			"  No. At most {wins_at_most/1} % get better; these cost {cost_micro_usd/6} USD.\n");
 	else if (n_more == ROW_NULL)
-		page_printf(p, "  Not shown: neither side leads.\n");
+		terminal_printf(term, "  Not shown: neither side leads.\n");
 	else
-		page_fill(p, pairs, "  Not shown yet: about {n_more#more pair} would settle it.\n");
-	page_printf(p, "\n");
+		terminal_fill(term, pairs,
+			      "  Not shown yet: about {n_more#more pair} would settle it.\n");
+	terminal_printf(term, "\n");
 }
 
-static void put_passed(struct page *p, const struct json *passed)
+static void put_passed(struct terminal *term, const struct json *passed)
 {
 	if (json_kind(passed) != JSON_OBJECT)
 		return;
-	page_fill(p, passed,
-		  "*Does a stricter critic find real issues in passed texts?*\n"
-		  "  in {n_flawed} of {n}: {rate/1} % ({low/1} to {high/1} %)\n");
-	page_fill_each(p, json_get(passed, "flawed"), "    {}\n");
+	terminal_fill(term, passed,
+		      "*Does a stricter critic find real issues in passed texts?*\n"
+		      "  in {n_flawed} of {n}: {rate/1} % ({low/1} to {high/1} %)\n");
+	terminal_fill_each(term, json_get(passed, "flawed"), "    {}\n");
 	if (ask_true(passed, "warns"))
-		page_printf(
-			p,
+		terminal_printf(
+			term,
 			"  Warning: that is 10 %% or more. Read them with `draftmill show ID`,\n"
 			"  then test the critic with `draftmill profile test PROFILE --live`.\n");
-	page_printf(p, "\n");
+	terminal_printf(term, "\n");
 }
 
-void judge_text(const struct json *summary, struct page *p)
+void judge_text(const struct json *summary, struct terminal *term)
 {
 	if (ask_number(summary, "n_wanted") == 0) {
-		page_printf(p, "No finished job fits the question, so nothing was judged.\n");
+		terminal_printf(term,
+				"No finished job fits the question, so nothing was judged.\n");
 		return;
 	}
-	put_pairs(p, json_get(summary, "loop"),
+	put_pairs(term, json_get(summary, "loop"),
 		  "*Is the final text better than the first draft?*\n");
-	put_pairs(p, json_get(summary, "last_round"),
+	put_pairs(term, json_get(summary, "last_round"),
 		  "*Was the last round worth its money, where every round was used?*\n");
-	put_passed(p, json_get(summary, "passed"));
-	page_fill(p, summary,
-		  "[Judged by {model}. ]This sample has cost {cost_micro_usd/6} USD.\n");
+	put_passed(term, json_get(summary, "passed"));
+	terminal_fill(term, summary,
+		      "[Judged by {model}. ]This sample has cost {cost_micro_usd/6} USD.\n");
 	if (ask_number(summary, "n_missing") == 0)
 		return;
-	page_fill(p, summary, "It lacks {n_missing} of {n_wanted#verdict}. ");
-	page_printf(
-		p, "%s\n",
+	terminal_fill(term, summary, "It lacks {n_missing} of {n_wanted#verdict}. ");
+	terminal_printf(
+		term, "%s\n",
 		ask_true(summary, "is_out_of_money")
 			? "The next one could pass --budget or spend.day_usd; raise it to go on."
 			: "Run this again to ask for them.");

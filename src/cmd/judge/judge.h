@@ -25,6 +25,6 @@ struct judge_order {
 enum status judge_run(const struct judge_order *, struct json **summary,
 		      struct err *err) MUST_CHECK;
 
-void judge_text(const struct json *summary, struct page *);
+void judge_text(const struct json *summary, struct terminal *);
 
 #endif

@@ -1,5 +1,5 @@
 /*
- * cmd/profile/blind.c - reads honest texts and their faulty twins, sends them to the critic, and counts.
+ * cmd/profile_test/blind.c - reads honest texts and their faulty twins, sends them to the critic, and counts.
  * A twin is the honest text with some words replaced, so only the fault tells them apart.
  */
 #include "blind.h"
@@ -26,7 +26,7 @@ struct blind {
 	const struct profiles *profiles;
 	const struct profile *profile;
 	const char *path;
-	struct page *page;
+	struct terminal *term;
 	struct text *text;
 	int n, room, n_faults;
 	int64_t cost_micro_usd;
@@ -36,7 +36,8 @@ struct blind {
 
 static void tell(struct blind *b, int line, const char *what)
 {
-	page_say(b->page, "  {}: {}\n", arena_printf(b->a, "%s:%d", b->path, line), str_c(what));
+	terminal_say(b->term, "  {}: {}\n", arena_printf(b->a, "%s:%d", b->path, line),
+		     str_c(what));
 }
 
 static bool fault(struct blind *b, const struct yaml *at, const char *what)
@@ -171,7 +172,7 @@ static bool read_file(struct blind *b)
 
 	if (file_read(b->a, b->path, &text, &err) != ST_OK ||
 	    yaml_read(b->a, b->path, text, &root, &err) != ST_OK) {
-		page_say(b->page, "  {}\n", str_c(err.text));
+		terminal_say(b->term, "  {}\n", str_c(err.text));
 		return false;
 	}
 	if (root->kind != YAML_LIST || !root->child)
@@ -219,13 +220,13 @@ static void count(struct share *share, const struct text *text)
 	share->n_judged += text->verdict != NO_VERDICT;
 }
 
-static void put_share(struct page *p, struct share s)
+static void put_share(struct terminal *term, struct share s)
 {
-	page_printf(p, "  %3d of %-3d", s.n_failed, s.n_judged);
+	terminal_printf(term, "  %3d of %-3d", s.n_failed, s.n_judged);
 	if (s.n_judged)
-		page_printf(p, " %3d %%", 100 * s.n_failed / s.n_judged);
+		terminal_printf(term, " %3d %%", 100 * s.n_failed / s.n_judged);
 	else
-		page_printf(p, "     -");
+		terminal_printf(term, "     -");
 }
 
 /* A category's false alarms are those of its honest twins. An absent @category takes all. */
@@ -242,16 +243,16 @@ static void put_row(const struct blind *b, struct str category)
 			count(&false_alarms, &b->text[t->honest]);
 		counted = t->honest;
 	}
-	put_share(b->page, recall);
-	put_share(b->page, false_alarms);
-	page_say(b->page, "   {}\n", category.p ? category : STR_OF("all"));
+	put_share(b->term, recall);
+	put_share(b->term, false_alarms);
+	terminal_say(b->term, "   {}\n", category.p ? category : STR_OF("all"));
 }
 
 static int put_results(struct blind *b)
 {
 	int n_missed = 0, n_unanswered = 0;
 
-	page_printf(b->page, "%18s%18s   category\n", "recall", "false alarms");
+	terminal_printf(b->term, "%18s%18s   category\n", "recall", "false alarms");
 	for (int i = 0; i < b->n; i++) {
 		int first = 0;
 
@@ -273,7 +274,7 @@ static int put_results(struct blind *b)
 			tell(b, t->line, "failed, but is honest");
 		}
 	}
-	page_printf(b->page, "  This test cost %.4f USD.\n", (double)b->cost_micro_usd / 1e6);
+	terminal_printf(b->term, "  This test cost %.4f USD.\n", (double)b->cost_micro_usd / 1e6);
 	return n_missed ? 1 : n_unanswered ? EX_TEMPFAIL : EX_OK;
 }
 
@@ -290,17 +291,18 @@ static int ask_critic(struct blind *b)
 	const enum status status = examiner_ask(&examiner, b->n, &err);
 
 	if (status != ST_OK)
-		page_say(b->page, "  {}\n", str_c(err.text));
+		terminal_say(b->term, "  {}\n", str_c(err.text));
 	return status == ST_INVALID ? EX_CONFIG : put_results(b);
 }
 
-int blind_test(const struct profiles *profiles, const struct profile *profile, struct page *page)
+int blind_test(const struct profiles *profiles, const struct profile *profile,
+	       struct terminal *term)
 {
 	if (profile->mode == MODE_ONESHOT) {
-		page_printf(page, "  It has no critic to test.\n");
+		terminal_printf(term, "  It has no critic to test.\n");
 		return EX_OK;
 	}
-	struct blind b = {.a = arena_new(), .profiles = profiles, .profile = profile, .page = page};
+	struct blind b = {.a = arena_new(), .profiles = profiles, .profile = profile, .term = term};
 
 	b.path = file_path(b.a, sample_folder(b.a, profiles_settings(profiles), profile->name),
 			   BLIND_FILE);

@@ -36,84 +36,85 @@ enum status report_load(struct pg *pg, const char *batch, struct json **out, str
 
 /* ---- as text: a name in 36 columns, then figures in 12 each ---- */
 
-static void put_share(struct page *p, int64_t n, int64_t of)
+static void put_share(struct terminal *term, int64_t n, int64_t of)
 {
 	int64_t permille = of > 0 ? (n * 1000 + of / 2) / of : 0;
 
-	page_printf(p, "%12lld%8lld.%lld %%\n", (long long)n, (long long)permille / 10,
-		    (long long)permille % 10);
+	terminal_printf(term, "%12lld%8lld.%lld %%\n", (long long)n, (long long)permille / 10,
+			(long long)permille % 10);
 }
 
-static void put_people(struct page *p, const struct json *report)
+static void put_people(struct terminal *term, const struct json *report)
 {
 	const struct json *cases = json_get(report, "cases"), *sample = json_get(report, "sample");
 
 	if (json_size(cases) || ask_number(report, "n_cases_waiting") > 0) {
-		page_fill(p, report,
-			  "\n*CASES                               *       cases\n"
-			  "  waiting                           {n_cases_waiting:12}\n");
-		page_fill_each(p, cases, "  {state:-17}{why:-17}{n:12}\n");
+		terminal_fill(term, report,
+			      "\n*CASES                               *       cases\n"
+			      "  waiting                           {n_cases_waiting:12}\n");
+		terminal_fill_each(term, cases, "  {state:-17}{why:-17}{n:12}\n");
 	}
 	if (ask_number(sample, "n_scores") > 0)
-		page_fill(
-			p, sample,
+		terminal_fill(
+			term, sample,
 			"\n*SAMPLE of passed texts              *      scores        mean     under 3\n"
 			"  scored by people, 1 to 5          {n_scores:12}{mean_hundredths/2:12}"
 			"{under_3_permille/1:10} %\n");
 }
 
-static void put_jobs(struct page *p, const struct json *report, bool of_all)
+static void put_jobs(struct terminal *term, const struct json *report, bool of_all)
 {
 	const struct json *outcomes = json_get(report, "outcomes");
 	const struct json *dead_letters = json_get(report, "dead_letters");
 	int64_t n_job = ask_number(report, "n_jobs");
 
-	page_fill(p, report, "\n*JOBS                                *        jobs       share\n");
+	terminal_fill(term, report,
+		      "\n*JOBS                                *        jobs       share\n");
 	for (size_t i = 0; i < json_size(outcomes); i++) {
 		const struct json *o = json_item(outcomes, i);
-		page_fill(p, o, "  {outcome:-9} {stop_reason:-24}");
-		put_share(p, ask_number(o, "n"), n_job);
+		terminal_fill(term, o, "  {outcome:-9} {stop_reason:-24}");
+		put_share(term, ask_number(o, "n"), n_job);
 	}
-	page_printf(p, "  still running                     ");
-	put_share(p, ask_number(report, "n_open"), n_job);
-	page_fill(p, report,
-		  "  all                               {n_jobs:12}\n"
-		  "[  passed by their own writer alone  {n_reflect:11}  (mode reflect)\n]");
-	page_printf(p, "  texts that may be sent            ");
-	put_share(p, ask_number(report, "n_sendable"), n_job);
-	put_people(p, report);
-	page_fill(p, report,
-		  of_all ? "\n*DEAD LETTERS                        *    messages\n"
-			 : "\n*DEAD LETTERS of all batches         *    messages\n");
+	terminal_printf(term, "  still running                     ");
+	put_share(term, ask_number(report, "n_open"), n_job);
+	terminal_fill(term, report,
+		      "  all                               {n_jobs:12}\n"
+		      "[  passed by their own writer alone  {n_reflect:11}  (mode reflect)\n]");
+	terminal_printf(term, "  texts that may be sent            ");
+	put_share(term, ask_number(report, "n_sendable"), n_job);
+	put_people(term, report);
+	terminal_fill(term, report,
+		      of_all ? "\n*DEAD LETTERS                        *    messages\n"
+			     : "\n*DEAD LETTERS of all batches         *    messages\n");
 	if (!json_size(dead_letters))
-		page_printf(p, "  none\n");
-	page_fill_each(p, dead_letters, "  {reason:-34}{n:12}\n");
+		terminal_printf(term, "  none\n");
+	terminal_fill_each(term, dead_letters, "  {reason:-34}{n:12}\n");
 }
 
-static void put_texts(struct page *p, const struct json *texts)
+static void put_texts(struct terminal *term, const struct json *texts)
 {
 	int64_t of = ask_number(texts, "n_jobs");
 
-	page_fill(p, texts,
-		  "\n*TEXTS WITH A RED CHECK, of {n_jobs:-9}*        jobs       share\n"
-		  "  before: the first draft           ");
-	put_share(p, ask_number(texts, "n_before"), of);
-	page_printf(p, "  after: the draft named at the end ");
-	put_share(p, ask_number(texts, "n_after"), of);
+	terminal_fill(term, texts,
+		      "\n*TEXTS WITH A RED CHECK, of {n_jobs:-9}*        jobs       share\n"
+		      "  before: the first draft           ");
+	put_share(term, ask_number(texts, "n_before"), of);
+	terminal_printf(term, "  after: the draft named at the end ");
+	put_share(term, ask_number(texts, "n_after"), of);
 }
 
 static const char profile_form[] =
 	"  {profile:-34}{n_jobs:12}{n_texts:12}{n_before:12}{n_after:12}{tokens_per_job:12}"
 	"{cost_micro_usd_per_job/6:12}{p95_ms:12}  {mode}\n";
 
-static void put_profiles(struct page *p, const struct json *profiles)
+static void put_profiles(struct terminal *term, const struct json *profiles)
 {
 	if (json_size(profiles) < 2)
 		return;
-	page_fill(p, profiles,
-		  "\n*PROFILES side by side               *        jobs       texts  red before"
-		  "   red after  tokens/job     USD/job  p95 ms/job\n");
-	page_fill_each(p, profiles, profile_form);
+	terminal_fill(term, profiles,
+		      "\n*PROFILES side by side               *        jobs       texts  red before"
+		      "   red after  tokens/job     USD/job  p95 ms/job\n");
+	terminal_fill_each(term, profiles, profile_form);
 }
 
 static const char critiques_form[] =
@@ -144,165 +145,171 @@ static const char call_form[] =
 	"  {role:-34}{n:12}{n_failed:12}{p50_ms:12}{p95_ms:12}{cost_micro_usd:12}\n";
 
 /* With those of calls that were answered at last. */
-static void put_failures(struct page *p, const struct json *failures)
+static void put_failures(struct terminal *term, const struct json *failures)
 {
-	page_fill(p, failures, "\n*ATTEMPTS THAT FAILED, by model      *   attempts  class\n");
+	terminal_fill(term, failures,
+		      "\n*ATTEMPTS THAT FAILED, by model      *   attempts  class\n");
 	if (!json_size(failures))
-		page_printf(p, "  none\n");
-	page_fill_each(p, failures, "  {model:-34}{n:12}  {class}\n");
+		terminal_printf(term, "  none\n");
+	terminal_fill_each(term, failures, "  {model:-34}{n:12}  {class}\n");
 }
 
 /* Each arm's outcomes, then what they cost. */
-static void put_arms(struct page *p, const struct json *arms)
+static void put_arms(struct terminal *term, const struct json *arms)
 {
 	if (!json_size(arms))
 		return;
-	page_fill(p, arms,
-		  "\n*ARMS                                *        jobs delivered %        95 %"
-		  "   red first    red last        95 %\n");
-	page_fill_each(
-		p, arms,
+	terminal_fill(term, arms,
+		      "\n*ARMS                                *        jobs delivered %        95 %"
+		      "   red first    red last        95 %\n");
+	terminal_fill_each(
+		term, arms,
 		"  {profile:-18} {arm:-8} {version.6}"
 		"{n_jobs:12}{delivered_permille/1:12}{delivered_low/1:6}-{delivered_high/1:5}"
 		"{n_red_before:12}{n_red_after:12}{red_after_low/1:6}-{red_after_high/1:5}\n");
-	page_fill(p, arms,
-		  "\n*                                    *   tokens in         out   micro-USD"
-		  "   ... a job      p95 ms\n");
-	page_fill_each(
-		p, arms,
+	terminal_fill(term, arms,
+		      "\n*                                    *   tokens in         out   micro-USD"
+		      "   ... a job      p95 ms\n");
+	terminal_fill_each(
+		term, arms,
 		"  {profile:-18} {arm:-8} {version.6}"
 		"{tokens_in:12}{tokens_out:12}{cost_micro_usd:12}{cost_micro_usd_per_job:12}{p95_ms:12}\n");
 }
 
-static void put_critic_input(struct page *p, const struct json *versions)
+static void put_critic_input(struct terminal *term, const struct json *versions)
 {
 	if (!json_size(versions))
 		return;
-	page_fill(p, versions,
-		  "\n*CRITIC'S INPUT, tokens a call       *       calls    baseline       first"
-		  "       later    last day   of base %\n");
-	page_fill_each(p, versions,
-		       "  {profile:-18} {arm:-8} {version.6}"
-		       "{n_calls:12}{baseline:12}{first_mean:12}{later_mean:12}{last_day_mean:12}"
-		       "{growth_permille/1:12}\n");
+	terminal_fill(term, versions,
+		      "\n*CRITIC'S INPUT, tokens a call       *       calls    baseline       first"
+		      "       later    last day   of base %\n");
+	terminal_fill_each(
+		term, versions,
+		"  {profile:-18} {arm:-8} {version.6}"
+		"{n_calls:12}{baseline:12}{first_mean:12}{later_mean:12}{last_day_mean:12}"
+		"{growth_permille/1:12}\n");
 }
 
-static void put_early_drafts(struct page *p, const struct json *profiles)
+static void put_early_drafts(struct terminal *term, const struct json *profiles)
 {
 	if (!json_size(profiles))
 		return;
-	page_fill(p, profiles,
-		  "\n*EARLY DRAFTS: text that edits change*        jobs       share\n");
+	terminal_fill(term, profiles,
+		      "\n*EARLY DRAFTS: text that edits change*        jobs       share\n");
 	for (size_t i = 0; i < json_size(profiles); i++) {
 		const struct json *profile = json_item(profiles, i);
 
-		page_fill(p, profile, "  {profile:-34}{n_jobs:12}{changed_permille/1:10} %");
+		terminal_fill(term, profile, "  {profile:-34}{n_jobs:12}{changed_permille/1:10} %");
 		if (ask_number(profile, "changed_permille") > EDITS_PERMILLE_MAX)
-			page_printf(p, "  over 10 %%: do not show them early");
-		page_printf(p, "\n");
+			terminal_printf(term, "  over 10 %%: do not show them early");
+		terminal_printf(term, "\n");
 	}
 }
 
-static void put_judge(struct page *p, const struct json *questions)
+static void put_judge(struct terminal *term, const struct json *questions)
 {
 	if (!json_size(questions))
 		return;
-	page_fill(p, questions,
-		  "\n*JUDGE, all weeks        *        wins        ties      losses  win rate %"
-		  "        95 %  more pairs\n");
-	page_fill_each(p, questions,
-		       "  {kind:-22}{n_win:12}{n_tie:12}{n_loss:12}{rate/1:12}{low/1:6}-{high/1:5}"
-		       "{n_more:12}\n");
+	terminal_fill(term, questions,
+		      "\n*JUDGE, all weeks        *        wins        ties      losses  win rate %"
+		      "        95 %  more pairs\n");
+	terminal_fill_each(
+		term, questions,
+		"  {kind:-22}{n_win:12}{n_tie:12}{n_loss:12}{rate/1:12}{low/1:6}-{high/1:5}"
+		"{n_more:12}\n");
 }
 
 /* ---- the panels ---- */
 
 /* Breaks the text at blanks, but not between a number and the word after it. */
-static void put_paragraph(struct page *p, const char *text)
+static void put_paragraph(struct terminal *term, const char *text)
 {
 	while (strlen(text) > LINE_COLUMNS) {
 		int n = LINE_COLUMNS;
 
 		while (n > 1 && (text[n] != ' ' || isdigit((unsigned char)text[n - 1])))
 			n--;
-		page_printf(p, "  %.*s\n", n, text);
+		terminal_printf(term, "  %.*s\n", n, text);
 		text += n + 1;
 	}
-	page_printf(p, "  %s\n", text);
+	terminal_printf(term, "  %s\n", text);
 }
 
-static void put_heading(struct page *p, const char *heading)
+static void put_heading(struct terminal *term, const char *heading)
 {
-	page_printf(p, "\n");
-	page_ink(p, INK_BOLD);
+	terminal_printf(term, "\n");
+	terminal_ink(term, INK_BOLD);
 	for (; *heading; heading++)
-		page_printf(p, "%c", toupper((unsigned char)*heading));
-	page_ink(p, INK_PLAIN);
-	page_printf(p, "\n");
+		terminal_printf(term, "%c", toupper((unsigned char)*heading));
+	terminal_ink(term, INK_PLAIN);
+	terminal_printf(term, "\n");
 }
 
-static void put_cell(struct page *p, const char *text)
+static void put_cell(struct terminal *term, const char *text)
 {
 	/* The cent sign takes two bytes and one column. */
-	page_printf(p, "%*s", CELL_COLUMNS + (strstr(text, "¢") ? 1 : 0), text);
+	terminal_printf(term, "%*s", CELL_COLUMNS + (strstr(text, "¢") ? 1 : 0), text);
 }
 
-static void put_panel(struct page *p, const struct wording *w, const struct panel *panel,
+static void put_panel(struct terminal *term, const struct wording *w, const struct panel *panel,
 		      int n_shown)
 {
-	put_heading(p, panel->heading);
-	put_paragraph(p, panel->sentence);
+	put_heading(term, panel->heading);
+	put_paragraph(term, panel->sentence);
 	if (panel->n_row == 0)
 		return;
-	page_printf(p, "  %-*s", NAME_COLUMNS, "");
+	terminal_printf(term, "  %-*s", NAME_COLUMNS, "");
 	for (int c = 0; c < panel->n_column; c++)
-		put_cell(p, panel->column[c].head);
+		put_cell(term, panel->column[c].head);
 	for (int r = panel->n_row > n_shown ? panel->n_row - n_shown : 0; r < panel->n_row; r++) {
-		page_printf(p, "\n  %-*s", NAME_COLUMNS, panel->row[r].name);
+		terminal_printf(term, "\n  %-*s", NAME_COLUMNS, panel->row[r].name);
 		for (int c = 0; c < panel->n_column; c++)
-			put_cell(p, panel_value(w, panel->column[c].unit, panel->row[r].value[c]));
+			put_cell(term,
+				 panel_value(w, panel->column[c].unit, panel->row[r].value[c]));
 	}
-	page_printf(p, "\n");
+	terminal_printf(term, "\n");
 }
 
-static void put_panels(struct page *p, const struct json *figures)
+static void put_panels(struct terminal *term, const struct json *figures)
 {
 	const struct wording english = {.a = arena_new(), .gap = " "};
 
 	for (enum panel_kind kind = 0; kind < N_PANELS; kind++)
-		put_panel(p, &english, panel_make(&english, figures, kind),
+		put_panel(term, &english, panel_make(&english, figures, kind),
 			  kind == PANEL_ENDS ? PANEL_ROWS : WEEKS_SHOWN);
-	put_heading(p, "Is it worth it here?");
-	put_paragraph(p, panels_worth(&english, figures));
+	put_heading(term, "Is it worth it here?");
+	put_paragraph(term, panels_worth(&english, figures));
 	arena_free(english.a);
 }
 
-void report_text(const struct json *report, struct page *p)
+void report_text(const struct json *report, struct terminal *term)
 {
 	bool of_all = json_kind(json_get(report, "batch")) != JSON_STRING;
 
-	page_fill(p, report, of_all ? "*REPORT of all batches*\n" : "*REPORT of batch {batch}*\n");
-	put_jobs(p, report, of_all);
-	put_texts(p, json_get(report, "violations"));
-	put_profiles(p, json_get(report, "profiles"));
-	page_fill(p, json_get(report, "critiques"), critiques_form);
-	page_fill(p, json_get(report, "fixes"), fixes_form);
-	put_early_drafts(p, json_get(report, "early_drafts"));
-	page_fill(p, json_get(report, "spent"), spent_form);
-	page_fill(p, report,
-		  "\n*CALLS by role                       *"
-		  "       calls      failed      p50 ms      p95 ms   micro-USD\n");
-	page_fill_each(p, json_get(report, "calls"), call_form);
-	put_critic_input(p, json_get(report, "critic_input"));
-	put_failures(p, json_get(report, "failures"));
-	put_arms(p, json_get(report, "arms"));
-	page_fill(p, json_get(report, "elapsed"),
-		  "\n*TIME OF A JOB, intake to outcome    *        jobs      p50 ms      p95 ms\n"
-		  "  in all                            {n:12}{p50_ms:12}{p95_ms:12}\n");
-	page_fill(p, json_get(report, "own"),
-		  "  without its model calls           {n:12}{p50_ms:12}{p95_ms:12}\n");
-	put_judge(p, json_get(report, "judge"));
-	put_panels(p, json_get(report, "panels"));
+	terminal_fill(term, report,
+		      of_all ? "*REPORT of all batches*\n" : "*REPORT of batch {batch}*\n");
+	put_jobs(term, report, of_all);
+	put_texts(term, json_get(report, "violations"));
+	put_profiles(term, json_get(report, "profiles"));
+	terminal_fill(term, json_get(report, "critiques"), critiques_form);
+	terminal_fill(term, json_get(report, "fixes"), fixes_form);
+	put_early_drafts(term, json_get(report, "early_drafts"));
+	terminal_fill(term, json_get(report, "spent"), spent_form);
+	terminal_fill(term, report,
+		      "\n*CALLS by role                       *"
+		      "       calls      failed      p50 ms      p95 ms   micro-USD\n");
+	terminal_fill_each(term, json_get(report, "calls"), call_form);
+	put_critic_input(term, json_get(report, "critic_input"));
+	put_failures(term, json_get(report, "failures"));
+	put_arms(term, json_get(report, "arms"));
+	terminal_fill(
+		term, json_get(report, "elapsed"),
+		"\n*TIME OF A JOB, intake to outcome    *        jobs      p50 ms      p95 ms\n"
+		"  in all                            {n:12}{p50_ms:12}{p95_ms:12}\n");
+	terminal_fill(term, json_get(report, "own"),
+		      "  without its model calls           {n:12}{p50_ms:12}{p95_ms:12}\n");
+	put_judge(term, json_get(report, "judge"));
+	put_panels(term, json_get(report, "panels"));
 }
 
 /* ---- alarms ---- */
@@ -340,26 +347,26 @@ enum status report_load_alarms(struct pg *pg, const struct settings *settings, s
 	return status;
 }
 
-void report_alarms_text(const struct json *answer, struct page *p)
+void report_alarms_text(const struct json *answer, struct terminal *term)
 {
 	const struct json *alarms = json_get(answer, "alarms");
 	const struct json *profiles = json_get(answer, "profiles");
 
-	page_fill_each(p, alarms,
-		       "*ALARM {alarm}*[, profile {profile}]\n"
-		       "  found  {finding}\n"
-		       "  means  {meaning}\n"
-		       "  first  {command}\n"
-		       "  fix    {fix}\n\n");
+	terminal_fill_each(term, alarms,
+			   "*ALARM {alarm}*[, profile {profile}]\n"
+			   "  found  {finding}\n"
+			   "  means  {meaning}\n"
+			   "  first  {command}\n"
+			   "  fix    {fix}\n\n");
 	for (size_t i = 0; i < json_size(profiles); i++) {
 		const struct json *profile = json_item(profiles, i);
 
-		page_fill(p, profile, "Profile {profile} has {n_jobs#job} since {since}");
-		page_printf(p, "%s.\n",
-			    ask_true(profile, "has_enough") ? "" : ": too few to judge");
+		terminal_fill(term, profile, "Profile {profile} has {n_jobs#job} since {since}");
+		terminal_printf(term, "%s.\n",
+				ask_true(profile, "has_enough") ? "" : ": too few to judge");
 	}
 	if (!json_size(profiles))
-		page_printf(p, "No job has ended in the last 7 days.\n");
-	page_count(p, (int64_t)json_size(alarms), "alarm");
-	page_printf(p, ".\n");
+		terminal_printf(term, "No job has ended in the last 7 days.\n");
+	terminal_count(term, (int64_t)json_size(alarms), "alarm");
+	terminal_printf(term, ".\n");
 }

@@ -15,13 +15,13 @@
 /* @batch NULL: all jobs. The caller frees *out with json_free(). */
 enum status report_load(struct pg *, const char *batch, struct json **out,
 			struct err *err) MUST_CHECK;
-void report_text(const struct json *, struct page *);
+void report_text(const struct json *, struct terminal *);
 
 /* The list "alarms" in *out holds those that are on. The settings tell the sunsets of the models.
  * The caller frees *out with json_free(). */
 enum status report_load_alarms(struct pg *, const struct settings *, struct json **out,
 			       struct err *err) MUST_CHECK;
-void report_alarms_text(const struct json *, struct page *);
+void report_alarms_text(const struct json *, struct terminal *);
 
 /* Whether so many jobs are not in the sums by day that a report will be slow. */
 bool report_will_be_slow(struct pg *);

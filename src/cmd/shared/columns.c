@@ -2,7 +2,7 @@
  * jobfile_columns.c - decides what each column of a CSV file becomes.
  * It then writes each row as the JSON text of a job.
  */
-#include "jobfile_private.h"
+#include "columns.h"
 
 #include "base/json.h"
 #include "base/suggest.h"

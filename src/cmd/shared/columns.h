@@ -1,5 +1,5 @@
 /*
- * cmd/shared/jobfile_private.h - rows of a CSV file as jobs.
+ * cmd/shared/columns.h - rows of a CSV file as jobs.
  */
 #ifndef CMD_SHARED_JOBFILE_PRIVATE_H
 #define CMD_SHARED_JOBFILE_PRIVATE_H

@@ -195,14 +195,15 @@ struct pg *command_connect(const struct command *command, const struct command_l
 }
 
 int command_print(const struct command *command, const struct command_line *line,
-		  const struct json *answer, void (*put_text)(const struct json *, struct page *))
+		  const struct json *answer,
+		  void (*put_text)(const struct json *, struct terminal *))
 {
 	bool as_json = command_value(line, "json");
-	struct page page = PAGE(!as_json && page_wants_colour(STDOUT_FILENO));
+	struct terminal term = TERMINAL(!as_json && terminal_wants_colour(STDOUT_FILENO));
 
-	(as_json ? page_json : put_text)(answer, &page);
-	bool fine = page_print(&page);
-	buf_release(&page.text);
+	(as_json ? terminal_json : put_text)(answer, &term);
+	bool fine = terminal_print(&term);
+	buf_release(&term.text);
 	return fine ? EXIT_DONE : command_fail(command, EXIT_IO, "the output is over 256 MiB");
 }
 

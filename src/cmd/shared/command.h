@@ -75,7 +75,7 @@ struct profiles *command_profiles(const struct command_line *, const char *only)
 struct pg *command_connect(const struct command *, const struct command_line *);
 /* Prints @answer as @put_text puts it or, with the option --json, as it is. Returns the exit status. */
 int command_print(const struct command *, const struct command_line *, const struct json *answer,
-		  void (*put_text)(const struct json *, struct page *));
+		  void (*put_text)(const struct json *, struct terminal *));
 
 /* "draftmill NAME: text" on stderr; returns @exit_status. */
 int command_fail(const struct command *, int exit_status, const char *text);

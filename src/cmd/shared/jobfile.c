@@ -1,4 +1,4 @@
-#include "jobfile_private.h"
+#include "columns.h"
 
 #include "base/memory.h"
 #include "loop/message.h"

@@ -9,7 +9,7 @@
 #include <stdlib.h>
 #include <unistd.h>
 
-void page_printf(struct page *p, const char *format, ...)
+void terminal_printf(struct terminal *term, const char *format, ...)
 {
 	char line[512];
 	va_list args;
@@ -18,8 +18,9 @@ void page_printf(struct page *p, const char *format, ...)
 	int n = vsnprintf(line, sizeof(line), format, args);
 	va_end(args);
 	if (n < 0 || (size_t)n >= sizeof(line))
-		BUG("page_printf: a line too long for '%s'; give texts to page_line()", format);
-	buf_put(&p->text, line, (size_t)n);
+		BUG("terminal_printf: a line too long for '%s'; give texts to terminal_line()",
+		    format);
+	buf_put(&term->text, line, (size_t)n);
 }
 
 static void put_word(struct buf *out, int64_t n, struct str word)
@@ -27,13 +28,13 @@ static void put_word(struct buf *out, int64_t n, struct str word)
 	buf_printf(out, " %.*s%s", STR_ARG(word), n == 1 ? "" : "s");
 }
 
-void page_count(struct page *p, int64_t n, const char *word)
+void terminal_count(struct terminal *term, int64_t n, const char *word)
 {
-	buf_printf(&p->text, "%" PRId64, n);
-	put_word(&p->text, n, str_c(word));
+	buf_printf(&term->text, "%" PRId64, n);
+	put_word(&term->text, n, str_c(word));
 }
 
-void page_ink(struct page *p, enum ink ink)
+void terminal_ink(struct terminal *term, enum ink ink)
 {
 	static const char *const code[] = {
 		[INK_PLAIN] = "\033[0m",
@@ -42,8 +43,8 @@ void page_ink(struct page *p, enum ink ink)
 		[INK_GREEN] = "\033[32m",
 	};
 
-	if (p->colour)
-		buf_puts(&p->text, code[ink]);
+	if (term->colour)
+		buf_puts(&term->text, code[ink]);
 }
 
 /* Control characters (C0, DEL, C1), line and paragraph separators, and those that embed, override or isolate a direction. */
@@ -53,59 +54,59 @@ static bool is_hidden(int32_t c)
 	       (c >= 0x2066 && c <= 0x2069) || c == 0x061C || c == 0x200E || c == 0x200F;
 }
 
-static void put_code_point(struct page *p, struct str bytes, int32_t c)
+static void put_code_point(struct terminal *term, struct str bytes, int32_t c)
 {
 	if (is_hidden(c))
-		buf_printf(&p->text, "\\u%04x", (unsigned)c);
+		buf_printf(&term->text, "\\u%04x", (unsigned)c);
 	else if (c == 0xFFFD)
-		buf_puts(&p->text, "\xEF\xBF\xBD"); /* may stand for bytes that are no UTF-8 */
+		buf_puts(&term->text, "\xEF\xBF\xBD"); /* may stand for bytes that are no UTF-8 */
 	else
-		buf_str(&p->text, bytes);
+		buf_str(&term->text, bytes);
 }
 
-void page_line(struct page *p, struct str s)
+void terminal_line(struct terminal *term, struct str s)
 {
 	size_t at = 0, from = 0;
 	int32_t c;
 
 	if (!s.p)
-		buf_putc(&p->text, '-');
+		buf_putc(&term->text, '-');
 	for (; (c = text_next(s, &at)) >= 0; from = at)
-		put_code_point(p, str_sub(s, from, at - from), c);
+		put_code_point(term, str_sub(s, from, at - from), c);
 }
 
-void page_put(struct page *p, const char *form, const struct str *text, size_t n)
+void terminal_put(struct terminal *term, const char *form, const struct str *text, size_t n)
 {
 	for (const char *slot; (slot = strstr(form, "{}")); form = slot + 2) {
 		if (n-- == 0)
-			BUG("page_say: no text for a {} of '%s'", form);
-		buf_put(&p->text, form, (size_t)(slot - form));
-		page_line(p, *text++);
+			BUG("terminal_say: no text for a {} of '%s'", form);
+		buf_put(&term->text, form, (size_t)(slot - form));
+		terminal_line(term, *text++);
 	}
-	buf_puts(&p->text, form);
+	buf_puts(&term->text, form);
 }
 
-void page_text(struct page *p, struct str s)
+void terminal_text(struct terminal *term, struct str s)
 {
 	size_t at = 0, from = 0;
 	int32_t c;
 
 	for (; (c = text_next(s, &at)) >= 0; from = at) {
-		if (!p->inside)
-			buf_puts(&p->text, "  | ");
-		p->inside = c != '\n';
+		if (!term->inside)
+			buf_puts(&term->text, "  | ");
+		term->inside = c != '\n';
 		if (c == '\n' || c == '\t')
-			buf_putc(&p->text, (char)c);
+			buf_putc(&term->text, (char)c);
 		else
-			put_code_point(p, str_sub(s, from, at - from), c);
+			put_code_point(term, str_sub(s, from, at - from), c);
 	}
 }
 
-void page_text_end(struct page *p)
+void terminal_text_end(struct terminal *term)
 {
-	if (p->inside)
-		buf_putc(&p->text, '\n');
-	p->inside = false;
+	if (term->inside)
+		buf_putc(&term->text, '\n');
+	term->inside = false;
 }
 
 /* --- forms --- */
@@ -168,9 +169,9 @@ static void put_integer(struct buf *out, int64_t n, const struct slot *s)
 		put_word(out, n, s->word);
 }
 
-static void put_slot(struct page *p, const struct slot *s)
+static void put_slot(struct terminal *term, const struct slot *s)
 {
-	struct page in = PAGE(false);
+	struct terminal in = TERMINAL(false);
 	int64_t unix_ms;
 
 	if (json_kind(s->value) == JSON_INT)
@@ -180,9 +181,9 @@ static void put_slot(struct page *p, const struct slot *s)
 	else if (s->is_time && time_read(json_str(s->value), &unix_ms))
 		time_write(&in.text, unix_ms);
 	else
-		page_line(&in, s->cut ? str_cut(json_str(s->value), (size_t)s->cut)
-				      : json_str(s->value));
-	buf_printf(&p->text, "%*s", s->width, buf_view(&in.text).p);
+		terminal_line(&in, s->cut ? str_cut(json_str(s->value), (size_t)s->cut)
+					  : json_str(s->value));
+	buf_printf(&term->text, "%*s", s->width, buf_view(&in.text).p);
 	buf_release(&in.text);
 }
 
@@ -196,63 +197,63 @@ static bool lacks(const struct json *object, const char *at)
 	return false;
 }
 
-void page_fill(struct page *p, const struct json *object, const char *form)
+void terminal_fill(struct terminal *term, const struct json *object, const char *form)
 {
 	bool is_bold = false;
 
 	for (const char *at = form; *at; at++) {
 		if (*at == '{') {
 			struct slot slot = read_slot(object, at);
-			put_slot(p, &slot);
+			put_slot(term, &slot);
 			at = slot.end - 1;
 		} else if (*at == '*') {
 			is_bold = !is_bold;
-			page_ink(p, is_bold ? INK_BOLD : INK_PLAIN);
+			terminal_ink(term, is_bold ? INK_BOLD : INK_PLAIN);
 		} else if (*at == '[' && lacks(object, at)) {
 			at = strchr(at, ']');
 		} else if (*at != '[' && *at != ']') {
-			buf_putc(&p->text, *at);
+			buf_putc(&term->text, *at);
 		}
 	}
 }
 
-void page_fill_each(struct page *p, const struct json *list, const char *form)
+void terminal_fill_each(struct terminal *term, const struct json *list, const char *form)
 {
 	for (size_t i = 0; i < json_size(list); i++)
-		page_fill(p, json_item(list, i), form);
+		terminal_fill(term, json_item(list, i), form);
 }
 
-void page_json(const struct json *value, struct page *p)
+void terminal_json(const struct json *value, struct terminal *term)
 {
-	json_print(value, &p->text);
-	buf_putc(&p->text, '\n');
+	json_print(value, &term->text);
+	buf_putc(&term->text, '\n');
 }
 
-bool page_wants_colour(int fd)
+bool terminal_wants_colour(int fd)
 {
 	const char *off = getenv("NO_COLOR"), *term = getenv("TERM");
 
 	return isatty(fd) && !(off && *off) && !(term && strcmp(term, "dumb") == 0);
 }
 
-bool page_print(struct page *p)
+bool terminal_print(struct terminal *term)
 {
-	bool fine = !p->text.full;
+	bool fine = !term->text.full;
 
-	fwrite(buf_view(&p->text).p, 1, p->text.n, stdout);
-	buf_clear(&p->text);
+	fwrite(buf_view(&term->text).p, 1, term->text.n, stdout);
+	buf_clear(&term->text);
 	return fine;
 }
 
-void page_complain(const char *file, int64_t line_no, const char *what, const char *why)
+void terminal_complain(const char *file, int64_t line_no, const char *what, const char *why)
 {
-	struct page p = PAGE(false);
+	struct terminal term = TERMINAL(false);
 
 	if (file) {
-		page_line(&p, str_c(file));
-		page_printf(&p, ":%lld: ", (long long)line_no);
+		terminal_line(&term, str_c(file));
+		terminal_printf(&term, ":%lld: ", (long long)line_no);
 	}
-	page_say(&p, "{}: {}\n", str_c(what), str_c(why));
-	fputs(p.text.p, stderr);
-	buf_release(&p.text);
+	terminal_say(&term, "{}: {}\n", str_c(what), str_c(why));
+	fputs(term.text.p, stderr);
+	buf_release(&term.text);
 }

@@ -19,6 +19,6 @@ enum status casefile_load(struct pg *, const char *name, const char *source, str
 			  struct err *err) MUST_CHECK;
 
 enum casefile casefile_kind(const struct json *);
-void casefile_text(const struct json *, struct page *);
+void casefile_text(const struct json *, struct terminal *);
 
 #endif

@@ -27,69 +27,69 @@ static const char job_form[] = "*JOB {job_no}*\n"
 			       "[  not after   {not_after@}\n]"
 			       "  received    {at@} from " RECORD "\n";
 
-static void put_text(struct page *p, struct str text)
+static void put_text(struct terminal *term, struct str text)
 {
-	page_text(p, text);
-	page_text_end(p);
+	terminal_text(term, text);
+	terminal_text_end(term);
 }
 
-static void put_given_issues(struct page *p, const struct json *issues)
+static void put_given_issues(struct terminal *term, const struct json *issues)
 {
 	if (json_size(issues))
-		page_fill(p, issues, "\n*CHANGES THAT WERE ASKED FOR*\n");
+		terminal_fill(term, issues, "\n*CHANGES THAT WERE ASKED FOR*\n");
 	for (size_t i = 0; i < json_size(issues); i++) {
 		const struct json *issue = json_item(issues, i);
 
-		page_fill(p, issue,
-			  json_kind(issue) == JSON_STRING
-				  ? "  - {}\n"
-				  : "  - [\"{snippet}\" -> ]{suggestion}\n");
+		terminal_fill(term, issue,
+			      json_kind(issue) == JSON_STRING
+				      ? "  - {}\n"
+				      : "  - [\"{snippet}\" -> ]{suggestion}\n");
 	}
 }
 
-static void put_request(struct page *p, const struct json *request)
+static void put_request(struct terminal *term, const struct json *request)
 {
 	const struct json *variables = json_get(request, "variables"), *value;
 	const struct json *constraints = json_get(request, "constraints");
 	const struct json *sources = json_get(request, "sources");
 	struct str name;
 
-	page_fill(p, request, "\n*TASK*\n");
+	terminal_fill(term, request, "\n*TASK*\n");
 	if (json_kind(request) != JSON_OBJECT)
-		page_printf(p, "  (erased)\n");
-	put_text(p, ask_text(request, "task"));
+		terminal_printf(term, "  (erased)\n");
+	put_text(term, ask_text(request, "task"));
 	for (size_t i = 0; i < json_size(variables) && json_member(variables, i, &name, &value);
 	     i++) {
-		page_say(p, "  {}", name);
-		page_fill(p, value, ": {}\n");
+		terminal_say(term, "  {}", name);
+		terminal_fill(term, value, ": {}\n");
 	}
 	if (json_size(constraints))
-		page_fill(p, request, "\n*CONSTRAINTS OF ITS OWN*\n");
-	page_fill_each(p, constraints, "  - {}\n");
-	put_given_issues(p, json_get(request, "issues"));
+		terminal_fill(term, request, "\n*CONSTRAINTS OF ITS OWN*\n");
+	terminal_fill_each(term, constraints, "  - {}\n");
+	put_given_issues(term, json_get(request, "issues"));
 	for (size_t i = 0; i < json_size(sources); i++) {
 		const struct json *source = json_item(sources, i);
-		page_ink(p, INK_BOLD);
-		page_printf(p, "\nSOURCE DOCUMENT %zu", i + 1);
-		page_ink(p, INK_PLAIN);
-		page_fill(p, source, "\n[  id          {id}\n]");
-		put_text(p, ask_text(source, "text"));
+		terminal_ink(term, INK_BOLD);
+		terminal_printf(term, "\nSOURCE DOCUMENT %zu", i + 1);
+		terminal_ink(term, INK_PLAIN);
+		terminal_fill(term, source, "\n[  id          {id}\n]");
+		put_text(term, ask_text(source, "text"));
 	}
 }
 
 /* ---- drafts ---- */
 
-static void put_marked(struct page *p, struct str text, enum ink ink, const char *before,
+static void put_marked(struct terminal *term, struct str text, enum ink ink, const char *before,
 		       const char *after)
 {
-	page_ink(p, ink);
-	page_text(p, str_c(p->colour ? "" : before));
-	page_text(p, text);
-	page_text(p, str_c(p->colour ? "" : after));
-	page_ink(p, INK_PLAIN);
+	terminal_ink(term, ink);
+	terminal_text(term, str_c(term->colour ? "" : before));
+	terminal_text(term, text);
+	terminal_text(term, str_c(term->colour ? "" : after));
+	terminal_ink(term, INK_PLAIN);
 }
 
-static void put_changes(struct page *p, struct str before, struct str after)
+static void put_changes(struct terminal *term, struct str before, struct str after)
 {
 	struct arena *a = arena_new();
 	int n;
@@ -97,22 +97,22 @@ static void put_changes(struct page *p, struct str before, struct str after)
 
 	for (int i = 0; i < n; i++) {
 		if (run[i].kind == DIFF_KEPT)
-			page_text(p, run[i].text);
+			terminal_text(term, run[i].text);
 		else if (run[i].kind == DIFF_CUT)
-			put_marked(p, run[i].text, INK_RED, "[-", "-]");
+			put_marked(term, run[i].text, INK_RED, "[-", "-]");
 		else
-			put_marked(p, run[i].text, INK_GREEN, "{+", "+}");
+			put_marked(term, run[i].text, INK_GREEN, "{+", "+}");
 	}
 	arena_free(a);
 }
 
-static void put_version(struct page *p, struct str before, struct str after)
+static void put_version(struct terminal *term, struct str before, struct str after)
 {
 	if (before.p)
-		put_changes(p, before, after);
+		put_changes(term, before, after);
 	else
-		page_text(p, after);
-	page_text_end(p);
+		terminal_text(term, after);
+	terminal_text_end(term);
 }
 
 /* The part of a draft's text that `fields` gives as [first byte, bytes]. */
@@ -128,32 +128,32 @@ static struct str part(const struct json *draft, const char *name)
 		       (size_t)json_int(json_item(place, 1)));
 }
 
-static void put_fields(struct page *p, const struct json *from, const struct json *d)
+static void put_fields(struct terminal *term, const struct json *from, const struct json *d)
 {
 	const struct json *fields = json_get(d, "fields"), *place;
 	struct str name;
 
 	for (size_t i = 0; json_member(fields, i, &name, &place); i++) {
-		page_printf(p, "  %.*s:\n", STR_ARG(name));
-		put_version(p, part(from, name.p), part(d, name.p));
+		terminal_printf(term, "  %.*s:\n", STR_ARG(name));
+		put_version(term, part(from, name.p), part(d, name.p));
 	}
 }
 
-static void put_check(struct page *p, const struct json *c)
+static void put_check(struct terminal *term, const struct json *c)
 {
 	bool ok = ask_true(c, "ok");
 
-	page_printf(p, "  ");
-	page_ink(p, ok ? INK_GREEN : INK_RED);
-	page_printf(p, "%-5s", ok ? "green" : "red");
-	page_ink(p, INK_PLAIN);
-	page_fill(p, c,
-		  ok			? " {name}\n"
-		  : ask_true(c, "hard") ? " {name} (hard, severity {severity}): {detail}\n"
-					: " {name} (soft, severity {severity}): {detail}\n");
+	terminal_printf(term, "  ");
+	terminal_ink(term, ok ? INK_GREEN : INK_RED);
+	terminal_printf(term, "%-5s", ok ? "green" : "red");
+	terminal_ink(term, INK_PLAIN);
+	terminal_fill(term, c,
+		      ok		    ? " {name}\n"
+		      : ask_true(c, "hard") ? " {name} (hard, severity {severity}): {detail}\n"
+					    : " {name} (soft, severity {severity}): {detail}\n");
 }
 
-static void put_draft(struct page *p, const struct json *drafts, const struct json *d)
+static void put_draft(struct terminal *term, const struct json *drafts, const struct json *d)
 {
 	const int64_t from_no =
 		ask_number(d, "from_draft_no"); /* they are numbered as they stand */
@@ -163,21 +163,21 @@ static void put_draft(struct page *p, const struct json *drafts, const struct js
 	const struct json *checks = json_get(d, "checks");
 	struct str text = ask_text(d, "text");
 
-	page_fill(p, d,
-		  from ? "\n*DRAFT {draft_no}, draft {from_draft_no} fixed*\n"
-		  : ask_number(d, "step_no") == 0
-			  ? "\n*DRAFT {draft_no}, which came with the job*\n"
-			  : "\n*DRAFT {draft_no}*\n");
+	terminal_fill(term, d,
+		      from ? "\n*DRAFT {draft_no}, draft {from_draft_no} fixed*\n"
+		      : ask_number(d, "step_no") == 0
+			      ? "\n*DRAFT {draft_no}, which came with the job*\n"
+			      : "\n*DRAFT {draft_no}*\n");
 	if (!text.p)
-		page_printf(p, "  (erased)\n");
+		terminal_printf(term, "  (erased)\n");
 	else if (json_kind(json_get(d, "fields")) == JSON_OBJECT)
-		put_fields(p, from, d);
+		put_fields(term, from, d);
 	else
-		put_version(p, ask_text(from, "text"), text);
+		put_version(term, ask_text(from, "text"), text);
 	if (ask_number(d, "confidence_permille") >= 0)
-		page_fill(p, d, "  confidence {confidence_permille/1} %\n");
+		terminal_fill(term, d, "  confidence {confidence_permille/1} %\n");
 	for (size_t i = 0; i < json_size(checks); i++)
-		put_check(p, json_item(checks, i));
+		put_check(term, json_item(checks, i));
 }
 
 /* ---- critiques, and what tools found ---- */
@@ -208,33 +208,33 @@ static const char *issue_form(const struct json *issue)
 						       : ISSUE "(the whole text) {suggestion}\n";
 }
 
-static void put_critique(struct page *p, const struct json *c)
+static void put_critique(struct terminal *term, const struct json *c)
 {
 	const struct json *issues = json_get(c, "issues");
 	const struct str shape = ask_text(c, "shape");
 
-	page_fill(p, c, critique_form(c));
+	terminal_fill(term, c, critique_form(c));
 	if (shape.p && !str_is(shape, shape_names[SHAPE_whole]))
-		page_fill(p, c, "  repaired    taken out of its {shape}\n");
-	page_fill(p, c,
-		  "[  left out    {n_cut#issue} over five, the least severe\n]"
-		  "[  no pass     {n_unlisted#mark} without a listed issue\n]");
-	put_text(p, ask_text(c, "reasons"));
+		terminal_fill(term, c, "  repaired    taken out of its {shape}\n");
+	terminal_fill(term, c,
+		      "[  left out    {n_cut#issue} over five, the least severe\n]"
+		      "[  no pass     {n_unlisted#mark} without a listed issue\n]");
+	put_text(term, ask_text(c, "reasons"));
 	for (size_t i = 0; i < json_size(issues); i++)
-		page_fill(p, json_item(issues, i), issue_form(json_item(issues, i)));
+		terminal_fill(term, json_item(issues, i), issue_form(json_item(issues, i)));
 }
 
 /* What the critic preferred of two candidates, and which was chosen. */
-static void put_comparison(struct page *p, const struct json *c)
+static void put_comparison(struct terminal *term, const struct json *c)
 {
 	const struct str better = ask_text(c, "better"), by = ask_text(c, "chosen_by");
 
 	if (better.p)
-		page_fill(p, c, "\n*COMPARISON of the candidates: {better}*\n");
-	put_text(p, ask_text(c, "better_reasons"));
+		terminal_fill(term, c, "\n*COMPARISON of the candidates: {better}*\n");
+	put_text(term, ask_text(c, "better_reasons"));
 	if (by.p) {
-		page_fill(p, c, "\n*CHOSEN: draft {chosen_draft_no}, {chosen_by}*\n");
-		page_say(p, "  {}\n", str_c(choice_sentence(by)));
+		terminal_fill(term, c, "\n*CHOSEN: draft {chosen_draft_no}, {chosen_by}*\n");
+		terminal_say(term, "  {}\n", str_c(choice_sentence(by)));
 	}
 }
 
@@ -244,7 +244,7 @@ static int64_t step_of(const struct json *list, size_t i)
 }
 
 /* Drafts, comparisons and critiques as they were made. */
-static void put_story(struct page *p, const struct json *file)
+static void put_story(struct terminal *term, const struct json *file)
 {
 	const struct json *drafts = json_get(file, "drafts");
 	const struct json *compared = json_get(file, "comparisons");
@@ -256,11 +256,11 @@ static void put_story(struct page *p, const struct json *file)
 		const int64_t critique = step_of(critiques, c);
 
 		if (draft <= comparison && draft <= critique)
-			put_draft(p, drafts, json_item(drafts, d++));
+			put_draft(term, drafts, json_item(drafts, d++));
 		else if (comparison <= critique)
-			put_comparison(p, json_item(compared, m++));
+			put_comparison(term, json_item(compared, m++));
 		else
-			put_critique(p, json_item(critiques, c++));
+			put_critique(term, json_item(critiques, c++));
 	}
 }
 
@@ -269,46 +269,49 @@ static void put_story(struct page *p, const struct json *file)
 static const char attempt_form[] = "     failed at {at@}: {why}[ (HTTP {http_status})]"
 				   " in {latency_ms} ms[: {detail}]\n";
 
-static void put_call(struct page *p, const struct json *call)
+static void put_call(struct terminal *term, const struct json *call)
 {
 	const struct json *attempts = json_get(call, "attempts");
 	struct str asked = ask_text(call, "model_asked"), answered = ask_text(call, "model");
 	struct str class = ask_text(call, "class"), rejected = ask_text(call, "rejected");
 
-	page_fill(p, call,
-		  "{call_no:4}  {role:-9}{tokens_in:10}{tokens_cached:7}{tokens_out:11}"
-		  "{cost_micro_usd:10}{latency_ms:8}{n_attempts:9}  ");
-	page_fill(p, call, class.p ? "{model_asked}" : "no answer yet, asked at {opened_at@}");
+	terminal_fill(term, call,
+		      "{call_no:4}  {role:-9}{tokens_in:10}{tokens_cached:7}{tokens_out:11}"
+		      "{cost_micro_usd:10}{latency_ms:8}{n_attempts:9}  ");
+	terminal_fill(term, call,
+		      class.p ? "{model_asked}" : "no answer yet, asked at {opened_at@}");
 	if (class.p && answered.p && !str_eq(asked, answered))
-		page_fill(p, call, ", answered by {model}");
+		terminal_fill(term, call, ", answered by {model}");
 	if (class.p && !str_is(class, "complete"))
-		page_fill(p, call, ": {class}");
+		terminal_fill(term, call, ": {class}");
 	if (ask_number(call, "n_places") > 0)
-		page_fill(p, call, ": {n_edits} of {n_places#place} edited");
+		terminal_fill(term, call, ": {n_edits} of {n_places#place} edited");
 	if (rejected.p) {
-		page_fill(p, call, "; rejected ({rejected}): ");
-		page_line(p, str_c(rejection_sentence(rejected)));
+		terminal_fill(term, call, "; rejected ({rejected}): ");
+		terminal_line(term, str_c(rejection_sentence(rejected)));
 	}
-	page_printf(p, "\n");
+	terminal_printf(term, "\n");
 	for (size_t i = 0; i < json_size(attempts); i++) {
 		if (reply_class_read(ask_text(json_item(attempts, i), "why")) < N_REPLY_CLASSES)
-			page_fill(p, json_item(attempts, i), attempt_form);
+			terminal_fill(term, json_item(attempts, i), attempt_form);
 	}
 }
 
-static void put_calls(struct page *p, const struct json *file)
+static void put_calls(struct terminal *term, const struct json *file)
 {
 	const struct json *calls = json_get(file, "calls");
 
-	page_fill(p, file, "\n*CALLS*\n");
-	page_printf(p, json_size(calls) ? "  no  role      tokens in cached tokens out micro-USD"
-					  "      ms attempts  model\n"
-					: "  none\n");
+	terminal_fill(term, file, "\n*CALLS*\n");
+	terminal_printf(term, json_size(calls)
+				      ? "  no  role      tokens in cached tokens out micro-USD"
+					"      ms attempts  model\n"
+				      : "  none\n");
 	for (size_t i = 0; i < json_size(calls); i++)
-		put_call(p, json_item(calls, i));
-	page_fill_each(p, json_get(file, "takeovers"),
-		       "  worker {worker_id} took the job over at {at@}: {n_lost#attempt} lost, "
-		       "{cost_micro_usd} micro-USD charged for them[; it asked {model_asked}]\n");
+		put_call(term, json_item(calls, i));
+	terminal_fill_each(
+		term, json_get(file, "takeovers"),
+		"  worker {worker_id} took the job over at {at@}: {n_lost#attempt} lost, "
+		"{cost_micro_usd} micro-USD charged for them[; it asked {model_asked}]\n");
 }
 
 /* ---- the end ---- */
@@ -322,57 +325,58 @@ static const char end_form[] =
 	"[  at          {at@}\n]"
 	"[  chain head  {chain_head}\n]";
 
-static void put_waits(struct page *p, const struct json *file)
+static void put_waits(struct terminal *term, const struct json *file)
 {
 	const struct json *waits = json_get(file, "waits"), *calls = json_get(file, "calls");
 
-	page_fill(p, file, "\n*STILL RUNNING*\n");
+	terminal_fill(term, file, "\n*STILL RUNNING*\n");
 	if (json_kind(waits) != JSON_OBJECT) {
-		page_printf(p, "  it is not in the queue: run sql/0003_requeue.sql\n");
+		terminal_printf(term, "  it is not in the queue: run sql/0003_requeue.sql\n");
 		return;
 	}
 	if (ask_text(waits, "parked_for").p) {
-		page_fill(p, waits,
-			  "  parked (reason: {parked_for}), at least until {parked_until@}\n"
-			  "  waits on {parked_on}\n");
+		terminal_fill(term, waits,
+			      "  parked (reason: {parked_for}), at least until {parked_until@}\n"
+			      "  waits on {parked_on}\n");
 		return;
 	}
 	if (!ask_true(waits, "alive")) {
-		page_printf(p, "  waits for a worker to take it over\n");
+		terminal_printf(term, "  waits for a worker to take it over\n");
 		return;
 	}
-	page_fill(p, waits, "  at worker {worker_id} on {host}\n");
+	terminal_fill(term, waits, "  at worker {worker_id} on {host}\n");
 	for (size_t i = 0; i < json_size(calls); i++) {
 		const struct json *call = json_item(calls, i);
 		if (!ask_text(call, "class").p)
-			page_fill(p, call,
-				  ask_number(call, "n_attempts")
-					  ? "  waits for the answer of call {call_no} ({role})\n"
-					  : "  waits for a slot for call {call_no} ({role})\n");
+			terminal_fill(
+				term, call,
+				ask_number(call, "n_attempts")
+					? "  waits for the answer of call {call_no} ({role})\n"
+					: "  waits for a slot for call {call_no} ({role})\n");
 	}
 }
 
-static void put_decision(struct page *p, const struct json *shown, const struct json *d)
+static void put_decision(struct terminal *term, const struct json *shown, const struct json *d)
 {
 	const struct json *anyway = json_get(d, "anyway");
 
-	page_fill(p, d,
-		  "\n*DECISION {verdict} by {reviewer}: {state}*\n"
-		  "[  why         {detail}\n]"
-		  "  id          {decision_id}\n"
-		  "  at          {at@}, with the login {login}\n"
-		  "  undo until  {due_at@}\n"
-		  "[  note        {note}\n]");
-	page_fill_each(p, anyway, "  anyway      the check {} may be red\n");
+	terminal_fill(term, d,
+		      "\n*DECISION {verdict} by {reviewer}: {state}*\n"
+		      "[  why         {detail}\n]"
+		      "  id          {decision_id}\n"
+		      "  at          {at@}, with the login {login}\n"
+		      "  undo until  {due_at@}\n"
+		      "[  note        {note}\n]");
+	terminal_fill_each(term, anyway, "  anyway      the check {} may be red\n");
 	if (!ask_text(d, "text").p)
 		return;
 	if (json_size(json_get(d, "fields")))
-		put_fields(p, shown, d);
+		put_fields(term, shown, d);
 	else
-		put_version(p, ask_text(shown, "text"), ask_text(d, "text"));
+		put_version(term, ask_text(shown, "text"), ask_text(d, "text"));
 }
 
-static void put_case(struct page *p, const struct json *file)
+static void put_case(struct terminal *term, const struct json *file)
 {
 	const struct json *outcome = json_get(file, "outcome"), *end = json_get(file, "case_end");
 	const struct json *drafts = json_get(file, "drafts"),
@@ -383,35 +387,38 @@ static void put_case(struct page *p, const struct json *file)
 	bool is_open = str_is(ask_text(outcome, "outcome"), "escalated");
 
 	for (size_t i = 0; i < json_size(decisions); i++) {
-		put_decision(p, shown, json_item(decisions, i));
+		put_decision(term, shown, json_item(decisions, i));
 		is_open = !str_is(ask_text(json_item(decisions, i), "state"), "pending");
 	}
 	if (ask_text(end, "detail").p)
-		page_fill(p, end,
-			  "\n*CLOSED UNDECIDED*\n  why         {detail}\n  at          {at@}\n");
+		terminal_fill(
+			term, end,
+			"\n*CLOSED UNDECIDED*\n  why         {detail}\n  at          {at@}\n");
 	else if (ask_true(end, "may_be_sent"))
-		page_fill(p, end, "\n*READY*\n  The text may be sent. It was released at {at@}.\n");
+		terminal_fill(term, end,
+			      "\n*READY*\n  The text may be sent. It was released at {at@}.\n");
 	else if (is_open && !ask_text(end, "why").p)
-		page_fill(p, file, "\n*WAITS FOR A PERSON*\n  `draftmill desk` shows the case.\n");
+		terminal_fill(term, file,
+			      "\n*WAITS FOR A PERSON*\n  `draftmill desk` shows the case.\n");
 }
 
-static void put_events(struct page *p, const struct json *file)
+static void put_events(struct terminal *term, const struct json *file)
 {
 	const struct json *events = json_get(file, "events");
 	const struct json *conflicts = json_get(file, "conflicts");
 
 	if (json_size(events))
-		page_fill(p, file, "\n*EVENTS*\n");
+		terminal_fill(term, file, "\n*EVENTS*\n");
 	for (size_t i = 0; i < json_size(events); i++) {
 		const struct json *event = json_item(events, i);
-		page_fill(p, event,
-			  ask_text(event, "at").p
-				  ? "  {kind:-11} {event_id}  " RECORD " at {at@}\n"
-				  : "  {kind:-11} {event_id}  {topic}: not sent yet\n");
+		terminal_fill(term, event,
+			      ask_text(event, "at").p
+				      ? "  {kind:-11} {event_id}  " RECORD " at {at@}\n"
+				      : "  {kind:-11} {event_id}  {topic}: not sent yet\n");
 	}
 	if (json_size(conflicts))
-		page_fill(p, file, "\n*MESSAGES OF THE SAME IDENTITY WITH OTHER BYTES*\n");
-	page_fill_each(p, conflicts, "  dead letter {dead_letter_no}, " RECORD "\n");
+		terminal_fill(term, file, "\n*MESSAGES OF THE SAME IDENTITY WITH OTHER BYTES*\n");
+	terminal_fill_each(term, conflicts, "  dead letter {dead_letter_no}, " RECORD "\n");
 }
 
 /* ---- what is not one job ---- */
@@ -427,53 +434,54 @@ static const char dead_letter_end_form[] = "\n[  first job   {first_job_no}\n]"
 					   "[  event       {event_id}\n]"
 					   "[  sent        {sent_at@}\n]";
 
-static void put_dead_letter(struct page *p, const struct json *dead_letter)
+static void put_dead_letter(struct terminal *term, const struct json *dead_letter)
 {
-	page_fill(p, dead_letter, dead_letter_form);
+	terminal_fill(term, dead_letter, dead_letter_form);
 	if (ask_number(dead_letter, "n_bytes") >= 0)
-		page_fill(p, dead_letter, ", SHA-256 {value_sha}");
-	page_fill(p, dead_letter, dead_letter_end_form);
+		terminal_fill(term, dead_letter, ", SHA-256 {value_sha}");
+	terminal_fill(term, dead_letter, dead_letter_end_form);
 }
 
 #define CANDIDATE "{at@}  source \"{source}\" id \"{id}\" revision {revision}  "
 
-static void put_candidates(struct page *p, const struct json *jobs, const struct json *dead_letters)
+static void put_candidates(struct terminal *term, const struct json *jobs,
+			   const struct json *dead_letters)
 {
-	page_ink(p, INK_BOLD);
-	page_count(p, (int64_t)json_size(jobs), "job");
-	page_printf(p, ", ");
-	page_count(p, (int64_t)json_size(dead_letters), "dead letter");
-	page_printf(p, "\n");
-	page_ink(p, INK_PLAIN);
-	page_fill_each(p, jobs, "  {job_no}  " CANDIDATE "{outcome|still running}\n");
-	page_fill_each(p, dead_letters, "  {dead_letter_no}  " CANDIDATE "{reason}\n");
+	terminal_ink(term, INK_BOLD);
+	terminal_count(term, (int64_t)json_size(jobs), "job");
+	terminal_printf(term, ", ");
+	terminal_count(term, (int64_t)json_size(dead_letters), "dead letter");
+	terminal_printf(term, "\n");
+	terminal_ink(term, INK_PLAIN);
+	terminal_fill_each(term, jobs, "  {job_no}  " CANDIDATE "{outcome|still running}\n");
+	terminal_fill_each(term, dead_letters, "  {dead_letter_no}  " CANDIDATE "{reason}\n");
 }
 
-void casefile_text(const struct json *file, struct page *p)
+void casefile_text(const struct json *file, struct terminal *term)
 {
 	const struct json *jobs = json_get(file, "jobs"),
 			  *dead_letters = json_get(file, "dead_letters");
 	enum casefile kind = casefile_kind(file);
 
 	if (kind == CASEFILE_DEAD_LETTER) {
-		put_dead_letter(p, json_item(dead_letters, 0));
+		put_dead_letter(term, json_item(dead_letters, 0));
 		return;
 	}
 	if (kind != CASEFILE_JOB) {
-		put_candidates(p, jobs, dead_letters);
+		put_candidates(term, jobs, dead_letters);
 		return;
 	}
-	page_fill(p, json_get(file, "job"), job_form);
+	terminal_fill(term, json_get(file, "job"), job_form);
 	if (str_is(ask_text(json_get(file, "job"), "mode"), "reflect"))
-		page_printf(p, "  judged by   the model that wrote it (mode reflect), "
-			       "which is weak evidence: see config/README.md\n");
-	put_request(p, json_get(file, "request"));
-	put_story(p, file);
-	put_calls(p, file);
+		terminal_printf(term, "  judged by   the model that wrote it (mode reflect), "
+				      "which is weak evidence: see config/README.md\n");
+	put_request(term, json_get(file, "request"));
+	put_story(term, file);
+	put_calls(term, file);
 	if (json_kind(json_get(file, "outcome")) == JSON_OBJECT)
-		page_fill(p, json_get(file, "outcome"), end_form);
+		terminal_fill(term, json_get(file, "outcome"), end_form);
 	else
-		put_waits(p, file);
-	put_case(p, file);
-	put_events(p, file);
+		put_waits(term, file);
+	put_case(term, file);
+	put_events(term, file);
 }

@@ -69,7 +69,8 @@ static const char *file_name(const struct submit *s, int file)
 void submit_say(struct submit *s, const struct item *item, const char *what, const char *why)
 {
 	clear_line(s);
-	page_complain(item ? file_name(s, item->file) : NULL, item ? item->line_no : 0, what, why);
+	terminal_complain(item ? file_name(s, item->file) : NULL, item ? item->line_no : 0, what,
+			  why);
 }
 
 static void refuse(struct submit *s, const struct item *where, const char *reason, const char *why)

@@ -86,7 +86,7 @@ static void say_reason(struct submit *s, const struct pg_rows *jobs, int row)
 	const struct str word = pg_text(jobs, row, 0), batch = pg_text(jobs, row, 1),
 			 detail = pg_text(jobs, row, 2);
 	const struct reason *reason = reasons;
-	struct page p = PAGE(false);
+	struct terminal term = TERMINAL(false);
 
 	while (reason->word && !str_is(word, reason->word))
 		reason++;
@@ -94,11 +94,11 @@ static void say_reason(struct submit *s, const struct pg_rows *jobs, int row)
 		submit_say(s, NULL, reason->what, reason->why);
 		return;
 	}
-	page_say(&p, detail.p ? "batch {} (mostly {})" : "batch {}", batch, detail);
-	page_say(&p, ": {} {}{}", str_c(reason->why), batch,
-		 str_c(str_is(word, "paused budget") ? " USD" : ""));
-	submit_say(s, NULL, reason->what, p.text.p);
-	buf_release(&p.text);
+	terminal_say(&term, detail.p ? "batch {} (mostly {})" : "batch {}", batch, detail);
+	terminal_say(&term, ": {} {}{}", str_c(reason->why), batch,
+		     str_c(str_is(word, "paused budget") ? " USD" : ""));
+	submit_say(s, NULL, reason->what, term.text.p);
+	buf_release(&term.text);
 }
 
 static void say_reasons(struct submit *s, const struct pg_rows *jobs)

@@ -15,116 +15,116 @@ enum { ROW_BYTES_MAX = 64 << 20 };
 struct trial {
 	const struct try_config *c;
 	struct reactor *reactor;
-	struct page page;
+	struct terminal term;
 	int64_t n_number;
 	int exit_status;
 };
 
 /* ---- what a person sees ---- */
 
-static void print_checks(struct page *p, const struct draft *d)
+static void print_checks(struct terminal *term, const struct draft *d)
 {
-	page_printf(p, "  draft %d: %d of %d checks red\n", d->no, d->n_failed, d->n_result);
+	terminal_printf(term, "  draft %d: %d of %d checks red\n", d->no, d->n_failed, d->n_result);
 	for (int i = 0; i < d->n_result; i++) {
 		const struct check_result *r = &d->result[i];
 
 		if (r->ok)
 			continue;
-		page_say(p, check_is_hard(r) ? "    hard {}: {}\n" : "    soft {}: {}\n",
-			 r->check->name, r->detail);
+		terminal_say(term, check_is_hard(r) ? "    hard {}: {}\n" : "    soft {}: {}\n",
+			     r->check->name, r->detail);
 	}
 }
 
-static void print_refinement(struct page *p, const struct refinement *r)
+static void print_refinement(struct terminal *term, const struct refinement *r)
 {
 	if (r->n_places)
-		page_printf(p, "  fix: %d of %d places edited", r->n_edits, r->n_places);
+		terminal_printf(term, "  fix: %d of %d places edited", r->n_edits, r->n_places);
 	else
-		page_printf(p, "  fix: the whole text");
+		terminal_printf(term, "  fix: the whole text");
 	if (r->rejected.p)
-		page_printf(p, "; rejected (%.*s): %s", STR_ARG(r->rejected),
-			    rejection_sentence(r->rejected));
-	page_printf(p, "\n");
+		terminal_printf(term, "; rejected (%.*s): %s", STR_ARG(r->rejected),
+				rejection_sentence(r->rejected));
+	terminal_printf(term, "\n");
 }
 
-static void print_issue(struct page *p, const struct issue *i)
+static void print_issue(struct terminal *term, const struct issue *i)
 {
-	page_printf(p, "    %lld ", (long long)i->severity);
-	page_line(p, i->category);
+	terminal_printf(term, "    %lld ", (long long)i->severity);
+	terminal_line(term, i->category);
 	if (i->source.p)
-		page_say(p, ", source {}", i->source);
+		terminal_say(term, ", source {}", i->source);
 	else if (i->miscited.p)
-		page_say(p, ", citing {}, which is no source of the job", i->miscited);
-	page_say(p, ": \"{}\" -> {}\n", i->snippet, i->suggestion);
+		terminal_say(term, ", citing {}, which is no source of the job", i->miscited);
+	terminal_say(term, ": \"{}\" -> {}\n", i->snippet, i->suggestion);
 }
 
-static void print_critique(struct page *p, const struct critique *c)
+static void print_critique(struct terminal *term, const struct critique *c)
 {
 	if (!c->valid) {
-		page_say(p, c->tool.p ? "  no answer: {}" : "  critique cannot be read: {}",
-			 c->fault);
+		terminal_say(term, c->tool.p ? "  no answer: {}" : "  critique cannot be read: {}",
+			     c->fault);
 		if (c->reasons.p)
-			page_say(p, "; {}", c->reasons);
-		page_printf(p, "\n");
+			terminal_say(term, "; {}", c->reasons);
+		terminal_printf(term, "\n");
 		return;
 	}
 	if (c->tool.p)
-		page_printf(p, "  %.*s: %d found\n", STR_ARG(c->tool), c->n_issue);
+		terminal_printf(term, "  %.*s: %d found\n", STR_ARG(c->tool), c->n_issue);
 	else if (c->score >= 0)
-		page_printf(p, "  critique: %s, score %lld\n", c->pass ? "pass" : "fail",
-			    (long long)c->score);
+		terminal_printf(term, "  critique: %s, score %lld\n", c->pass ? "pass" : "fail",
+				(long long)c->score);
 	else
-		page_printf(p, "  critique: %s\n", c->pass ? "pass" : "fail");
+		terminal_printf(term, "  critique: %s\n", c->pass ? "pass" : "fail");
 	for (int i = 0; i < c->n_issue; i++)
-		print_issue(p, &c->issue[i]);
+		print_issue(term, &c->issue[i]);
 }
 
-static void print_comparison(struct page *p, const struct loop_output *out)
+static void print_comparison(struct terminal *term, const struct loop_output *out)
 {
 	const struct comparison *c = out->comparison;
 
 	if (c && c->better != BETTER_invalid)
-		page_printf(p, "  comparison, draft %d first: %s\n", c->first_no,
-			    better_names[c->better]);
+		terminal_printf(term, "  comparison, draft %d first: %s\n", c->first_no,
+				better_names[c->better]);
 	if (c && c->better == BETTER_invalid)
-		page_say(p, "  comparison cannot be read: {}\n", c->fault);
+		terminal_say(term, "  comparison cannot be read: {}\n", c->fault);
 	if (out->choice)
-		page_printf(p, "  chosen: draft %d (%s)\n", out->choice->draft_no,
-			    choice_sentence(out->choice->why));
+		terminal_printf(term, "  chosen: draft %d (%s)\n", out->choice->draft_no,
+				choice_sentence(out->choice->why));
 }
 
-static void print_reply(struct page *p, const struct step_row *s)
+static void print_reply(struct terminal *term, const struct step_row *s)
 {
-	page_printf(p, "%.*s %.*s call %lld: %.*s", STR_ARG(s->fact), STR_ARG(s->role),
-		    (long long)s->call_no, STR_ARG(s->class));
+	terminal_printf(term, "%.*s %.*s call %lld: %.*s", STR_ARG(s->fact), STR_ARG(s->role),
+			(long long)s->call_no, STR_ARG(s->class));
 	if (s->tokens_in != ROW_NULL && s->tokens_out != ROW_NULL)
-		page_printf(p, ", %lld tokens in, %lld out", (long long)s->tokens_in,
-			    (long long)s->tokens_out);
-	page_printf(p, ", %lld micro-USD, %lld ms\n", (long long)s->cost_micro_usd,
-		    (long long)s->latency_ms);
+		terminal_printf(term, ", %lld tokens in, %lld out", (long long)s->tokens_in,
+				(long long)s->tokens_out);
+	terminal_printf(term, ", %lld micro-USD, %lld ms\n", (long long)s->cost_micro_usd,
+			(long long)s->latency_ms);
 }
 
-static void print_end(struct page *p, const struct outcome_row *o, const struct history *h)
+static void print_end(struct terminal *term, const struct outcome_row *o, const struct history *h)
 {
-	page_printf(
-		p, "\n%.*s: %.*s (%s)\n", STR_ARG(o->outcome), STR_ARG(o->stop_reason),
+	terminal_printf(
+		term, "\n%.*s: %.*s (%s)\n", STR_ARG(o->outcome), STR_ARG(o->stop_reason),
 		stop_reason_explain(h->arena, stop_reason_read(o->stop_reason), o->cap, false).p);
-	page_count(p, o->n_calls, "call");
-	page_printf(p, ", ");
-	page_count(p, o->tokens_in, "token");
-	page_printf(p, " in, %lld out, %lld micro-USD, %lld ms with the models\n\n",
-		    (long long)o->tokens_out, (long long)o->cost_micro_usd,
-		    (long long)o->active_ms);
+	terminal_count(term, o->n_calls, "call");
+	terminal_printf(term, ", ");
+	terminal_count(term, o->tokens_in, "token");
+	terminal_printf(term, " in, %lld out, %lld micro-USD, %lld ms with the models\n\n",
+			(long long)o->tokens_out, (long long)o->cost_micro_usd,
+			(long long)o->active_ms);
 	if (o->draft_no == ROW_NULL)
 		return;
-	page_text(p, h->draft[o->draft_no].text);
-	page_text_end(p);
+	terminal_text(term, h->draft[o->draft_no].text);
+	terminal_text_end(term);
 }
 
 /* Each step as it happens. */
-static void show_page(struct trial *t)
+static void show_now(struct trial *t)
 {
-	page_print(&t->page);
+	terminal_print(&t->term);
 	fflush(stdout);
 }
 
@@ -173,7 +173,7 @@ static bool write_sheet(const struct try_config *c)
 	(void)!ftruncate(fileno(c->results), 0);
 	if (export_write(c->sheet, c->results, &err) == ST_OK)
 		return true;
-	page_complain(NULL, 0, "--out", err.text);
+	terminal_complain(NULL, 0, "--out", err.text);
 	return false;
 }
 
@@ -183,19 +183,19 @@ static void stepped(void *owner, const struct step_rows *rows, const struct loop
 	struct trial *t = owner;
 
 	if (rows->step.call_no != ROW_NULL)
-		print_reply(&t->page, &rows->step);
+		print_reply(&t->term, &rows->step);
 	if (out->refinement)
-		print_refinement(&t->page, out->refinement);
+		print_refinement(&t->term, out->refinement);
 	if (out->draft)
-		print_checks(&t->page, out->draft);
-	print_comparison(&t->page, out);
+		print_checks(&t->term, out->draft);
+	print_comparison(&t->term, out);
 	if (out->critique)
-		print_critique(&t->page, out->critique);
-	page_printf(&t->page, "=> %.*s\n", STR_ARG(out->action));
+		print_critique(&t->term, out->critique);
+	terminal_printf(&t->term, "=> %.*s\n", STR_ARG(out->action));
 	if (rows->outcome) {
 		const enum outcome how = stop_reason_outcome(out->finish.why);
 
-		print_end(&t->page, rows->outcome, h);
+		print_end(&t->term, rows->outcome, h);
 		for (int i = 0; i < rows->n_event; i++)
 			if (t->c->results && !t->c->sheet && str_is(rows->event[i].kind, "outcome"))
 				put_result(t->c->results, rows->event[i].payload);
@@ -206,7 +206,7 @@ static void stepped(void *owner, const struct step_rows *rows, const struct loop
 				t->exit_status = EX_IOERR;
 		}
 	}
-	show_page(t);
+	show_now(t);
 }
 
 static void attempt_failed(void *owner, const struct model *m, const struct reply *reply,
@@ -214,11 +214,11 @@ static void attempt_failed(void *owner, const struct model *m, const struct repl
 {
 	struct trial *t = owner;
 
-	page_printf(&t->page,
-		    "  attempt failed: %s, HTTP status %d: ", reply_class_names[reply->class],
-		    http_status);
-	page_say(&t->page, "{}\n", reply->detail);
-	show_page(t);
+	terminal_printf(&t->term,
+			"  attempt failed: %s, HTTP status %d: ", reply_class_names[reply->class],
+			http_status);
+	terminal_say(&t->term, "{}\n", reply->detail);
+	show_now(t);
 }
 
 /* Nobody waits at a terminal for a key to become right, or for the end of an outage. */
@@ -227,9 +227,10 @@ static void model_at_fault(void *owner, const struct model *m, enum reply_class 
 {
 	struct trial *t = owner;
 
-	page_say(&t->page, "the model {} of provider {} does not answer a probe either; check {}\n",
-		 m->id, m->provider, setting);
-	show_page(t);
+	terminal_say(&t->term,
+		     "the model {} of provider {} does not answer a probe either; check {}\n",
+		     m->id, m->provider, setting);
+	show_now(t);
 	t->exit_status =
 		class == REPLY_credentials || class == REPLY_rejected ? EX_CONFIG : EX_TEMPFAIL;
 }
@@ -238,8 +239,8 @@ static void parked(void *owner, const struct parking *parking)
 {
 	struct trial *t = owner;
 
-	page_printf(&t->page, "a worker would park this job and go on with it later\n");
-	show_page(t);
+	terminal_printf(&t->term, "a worker would park this job and go on with it later\n");
+	show_now(t);
 	if (t->exit_status != EX_CONFIG)
 		t->exit_status = EX_TEMPFAIL;
 	reactor_stop(t->reactor);
@@ -301,7 +302,8 @@ static const struct trail_events trail_events = {.fenced = fenced, .offset_store
 /* One job, whole; returns the exit status. */
 static int try_job(const struct try_config *config, const struct job_line *job)
 {
-	struct trial t = {config, reactor_new(), .page = PAGE(false), .exit_status = EX_SOFTWARE};
+	struct trial t = {config, reactor_new(), .term = TERMINAL(false),
+			  .exit_status = EX_SOFTWARE};
 	struct runs_config c = {.reactor = t.reactor,
 				.settings = config->settings,
 				.profiles = config->profiles,
@@ -327,7 +329,7 @@ static int try_job(const struct try_config *config, const struct job_line *job)
 	trail_free(c.trail);
 	runs_free(runs);
 	client_free(c.models);
-	buf_release(&t.page.text);
+	buf_release(&t.term.text);
 	reactor_free(t.reactor);
 	return t.exit_status;
 }
@@ -343,7 +345,7 @@ static int try_text(const struct try_config *c, const struct jobfile_line *from)
 	enum dead_reason why = job_line_read(a, c->profiles, &defaults, from->text, &line, &err);
 
 	if (why != DEAD_NONE) {
-		page_complain(c->name, from->line_no, dead_names[why], err.text);
+		terminal_complain(c->name, from->line_no, dead_names[why], err.text);
 	} else {
 		if (!c->form.is_one_job)
 			printf("\n--- line %lld\n", (long long)from->line_no);
@@ -363,7 +365,7 @@ int try_file(const struct try_config *c, FILE *file)
 	int n_good = 0, n_not = 0, n_invalid = 0, last = EX_OK;
 
 	if (jobfile_columns(jobs).n)
-		page_complain(NULL, 0, c->name, jobfile_columns(jobs).p);
+		terminal_complain(NULL, 0, c->name, jobfile_columns(jobs).p);
 	/* After another status no other job would fare better. */
 	while ((last == EX_OK || last == 1 || last == EX_DATAERR) &&
 	       n_good + n_not + n_invalid < c->n_job_max &&
@@ -372,8 +374,8 @@ int try_file(const struct try_config *c, FILE *file)
 		if (got == JOBFILE_JOB)
 			last = try_text(c, &line);
 		else
-			page_complain(c->name, line.line_no, line.fault ? line.fault : "unread",
-				      line.why.text);
+			terminal_complain(c->name, line.line_no, line.fault ? line.fault : "unread",
+					  line.why.text);
 		n_good += last == EX_OK;
 		n_invalid += last == EX_DATAERR;
 		n_not += last != EX_OK && last != EX_DATAERR;

@@ -5,7 +5,7 @@
 #define CMD_VERIFY_PRIVATE_H
 
 #include "loop/audit.h"
-#include "verify.h"
+#include "trail.h"
 
 struct results {			      /* the events on the topic that are in the scope */
 	struct partition_end *before, *after; /* the topic before and after the snapshot began */

@@ -306,7 +306,7 @@ static void put_counts(struct verify *v)
 enum status verify_run(struct pg *pg, const struct verify_scope *scope, struct json **out,
 		       struct err *err)
 {
-	struct buf text = BUF(PAGE_BYTES_MAX);
+	struct buf text = BUF(TERMINAL_BYTES_MAX);
 	struct verify v = {.arena = arena_new(),
 			   .pg = pg,
 			   .scope = scope,
@@ -338,7 +338,7 @@ enum status verify_run(struct pg *pg, const struct verify_scope *scope, struct j
 	return status;
 }
 
-void verify_put_faults(const struct json *result, struct page *p)
+void verify_put_faults(const struct json *result, struct terminal *term)
 {
 	const struct json *faults = json_get(result, "faults");
 	const int64_t n_unlisted = ask_number(result, "n_faults") - (int64_t)json_size(faults);
@@ -347,14 +347,14 @@ void verify_put_faults(const struct json *result, struct page *p)
 		const struct json *fault = json_item(faults, i);
 
 		if (ask_text(fault, "job_no").p)
-			page_fill(p, fault, "job {job_no}[ ({id})], ");
+			terminal_fill(term, fault, "job {job_no}[ ({id})], ");
 		if (ask_number(fault, "step_no") != ROW_NULL)
-			page_fill(p, fault, "step {step_no}, ");
-		page_fill(p, fault, "[table {table}: ]{what}\n");
+			terminal_fill(term, fault, "step {step_no}, ");
+		terminal_fill(term, fault, "[table {table}: ]{what}\n");
 	}
 	if (n_unlisted)
-		page_printf(
-			p,
+		terminal_printf(
+			term,
 			"%lld more faults are not listed. Verify one batch or month at a time.\n",
 			(long long)n_unlisted);
 }

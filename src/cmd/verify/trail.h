@@ -1,5 +1,5 @@
 /*
- * cmd/verify/verify.h - checks the trail: the hash chains (loop/audit.h), sql/invariants.sql and, if asked,
+ * cmd/verify/trail.h - checks the trail: the hash chains (loop/audit.h), sql/invariants.sql and, if asked,
  * the events on the results topic. It only reads, and workers may run meanwhile.
  * Memory holds one job at a time, and about 150 bytes for each event that is compared.
  */
@@ -36,6 +36,6 @@ enum status verify_run(struct pg *, const struct verify_scope *, struct json **o
 		       struct err *err) MUST_CHECK;
 
 /* The faults of that object, one a line. */
-void verify_put_faults(const struct json *, struct page *);
+void verify_put_faults(const struct json *, struct terminal *);
 
 #endif
