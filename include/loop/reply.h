@@ -70,7 +70,7 @@ struct reply {
 struct http_reply {
 	int status; /* 0: there was none */
 	/* Lines of "name: value\n" with names in lower case. Only these are kept: content-type,
-	 * date, retry-after, retry-after-ms, x-request-id and request-id. */
+	 * date, location, retry-after, retry-after-ms, x-request-id and request-id. */
 	struct str headers;
 	struct str body;
 	bool whole; /* the body ended where its framing said */

@@ -1,6 +1,8 @@
 /*
- * model/client.h - HTTP POSTs to model APIs, over libcurl on the loop. One request is one request: nothing is resent here, also not by
- * libcurl in silence; redirects are not followed; https only, except to loopback addresses.
+ * model/client.h - sends HTTP POSTs to model APIs, with libcurl on the event loop.
+ *
+ * One post is at most one request: neither this module nor libcurl sends it again, because the
+ * provider might bill it twice. Redirects are not followed. Plain http is for loopback only.
  */
 #ifndef MODEL_CLIENT_H
 #define MODEL_CLIENT_H
@@ -13,52 +15,69 @@
 #define KEY_SLOT "{key}"
 
 struct client;
-struct transfer;
+struct transfer;   /* one request and its reply */
+struct credential; /* model/credential.h */
 
-enum { REPLY_BYTES_MAX = 256 << 10 }; /* of a body, decoded; a longer one is not whole */
+enum { REPLY_BYTES_MAX = 256 << 10 }; /* a longer body is cut, and is then not `whole` */
 
-/* A provider, ready to post to. What it says may change between posts. */
+/* All that is needed to post to one model. It may change between posts. */
 struct endpoint {
-	const char *url; /* whole, with the wire's path */
-	const char *const *
-		header; /* "Name: value", without the key; NULL at the end. Content-Type is added */
-	const char *key_header;	 /* "Authorization: Bearer {key}" */
-	struct str key;		 /* absent: none is sent. Never logged */
-	const char *ca_file;	 /* NULL: the system's */
-	const char *client_cert; /* PEM, the key in it; NULL: none */
-	const char *proxy; /* NULL: as libcurl finds it in the environment. Never for loopback */
-	struct str proxy_login; /* USER:PASSWORD as they are; absent: none. Never logged */
-	const char *no_proxy;	/* NULL: as in the environment */
+	const char *url;
+	const char *const *header; /* "Name: value", NULL at the end; Content-Type is added */
+	const char *key_header;	   /* "Authorization: Bearer {key}" */
+	struct str key;		   /* absent: none is sent. Never log it */
+	const char *ca_file;	   /* NULL: the system's certificates */
+	const char *client_cert;   /* a PEM file that holds the private key too; NULL: none */
+	const char *proxy;	   /* NULL: as the environment says. Not used for loopback */
+	struct str proxy_login;	   /* USER:PASSWORD, not escaped; absent: none. Never log it */
+	const char *no_proxy;	   /* NULL: as the environment says, unless `proxy` is set */
 	int64_t connect_timeout_ms;
 };
 
+/* How far a request got. */
 enum sent {
-	SENT_WHOLE, /* there is an HTTP reply, all its headers at least; look at its status and `whole` */
-	SENT_NOTHING, /* no byte of the request left: resolve, connect, TLS */
-	SENT_REFUSED, /* the same, by our fault: the proxy refuses its login or the host, the server our certificate */
-	SENT_MAYBE, /* cut, or out of time after the request and before a reply's headers: may be billed */
+	SENT_WHOLE,   /* a reply came, with at least all its headers */
+	SENT_NOTHING, /* no byte of the request left: DNS, connect or TLS failed */
+	SENT_REFUSED, /* the proxy refused our login or the host, or the server our certificate */
+	SENT_MAYBE,   /* cut or timed out before the reply's headers; it may be billed */
 };
 
-/* @reply is empty unless SENT_WHOLE. Its body is `whole` if it ended as its framing says. Without Content-Length and chunks
- * that is the connection's end (RFC 9112, section 6.3), which a cut looks like too: whether such a body is complete, its JSON
- * tells. @reply and @why (libcurl's words; "" if none) are borrowed for the call. Never runs inside client_post(). */
+/*
+ * Reports the end of a transfer. It never runs inside client_post(). @reply is empty unless
+ * SENT_WHOLE. @why is libcurl's message, or "". Both are valid only during the callback.
+ *
+ * A body without Content-Length or chunks ends with the connection (RFC 9112, 6.3). It counts as
+ * `whole` even if it was cut; only its JSON can tell.
+ */
 typedef void client_done(void *owner, enum sent, const struct http_reply *reply, int64_t latency_ms,
 			 const char *why);
 
-/* ST_INVALID: the URL's scheme is refused. */
+/* ST_INVALID: the URL is neither https nor http to a loopback address. */
 enum status endpoint_check(const struct endpoint *, struct err *err) MUST_CHECK;
 
-/* Raises the process's limit of open files as far as it may: a connection a call. */
+/* @n_connections is the expected peak, at least 1. Also raises the limit of open files. */
 struct client *client_open(struct reactor *, int n_connections);
-void client_free(struct client *); /* drops what is open; NULL is fine */
 
-/* The endpoint is borrowed until the transfer's end; what is on the wire does not heed a change. @body is taken (moved; the caller's buf is left
- * empty). One callback, unless client_drop() comes first. */
+/* Drops all open transfers. NULL is allowed. */
+void client_free(struct client *);
+
+/*
+ * Starts a request and calls back once, unless client_drop() comes first. The endpoint must pass
+ * endpoint_check() and outlive the transfer. This takes @body over and leaves it empty.
+ */
 struct transfer *client_post(struct client *, const struct endpoint *, struct buf *body,
 			     int64_t timeout_ms, client_done *, void *owner);
-void client_drop(struct transfer *); /* no callback follows; NULL is fine */
 
-/* libcurl's name and version, for `draftmill --version`. */
+/* Ends a transfer without its callback. NULL is allowed. */
+void client_drop(struct transfer *);
+
+/* Turns the arguments of client_done into a reply in @a. Its detail never quotes the key.
+ * @credential is NULL for a tool. */
+struct reply client_read_reply(struct arena *a, const struct model *, const struct credential *,
+			       const struct endpoint *, enum sent, const struct http_reply *,
+			       const char *why);
+
+/* Appends libcurl's name and version, for `draftmill --version`. */
 void client_library(struct buf *out);
 
 #endif

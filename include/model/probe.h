@@ -18,7 +18,7 @@ struct probe {
 	int64_t timeout_ms; /* the model's, unless the caller lowers it */
 };
 
-/* The probe for a call under this profile. Its body lives in @a. */
+/* Makes the probe for a call under this profile. Its body lives in @a. */
 struct probe probe_of(struct arena *a, const struct profile *, const struct call *);
 
 /* Sends it as client_post() does. */
@@ -27,16 +27,10 @@ struct transfer *probe_post(const struct probe *, struct client *, const struct 
 
 /* The most that it can cost. */
 int64_t probe_bound_micro_usd(const struct probe *);
-/* What it cost. A reply that may be billed but tells no usage counts at the worst case. */
+/* What it cost. A reply that may be billed but reports no usage counts at the most. */
 int64_t probe_cost_micro_usd(const struct probe *, const struct reply *);
 
-/* The settings to look at after this failure, as a text in @a. @http_status 0: there was none. */
+/* Names the settings to look at after this failure, in @a. @http_status 0: there was none. */
 struct str probe_setting(struct arena *a, const struct probe *, enum reply_class, int http_status);
-
-/* How a request ended, a probe or a real one, from what client_done gives. The reply lives in @a,
- * and its detail never quotes the key. @credential is NULL for a tool. */
-struct reply attempt_reply(struct arena *a, const struct model *, const struct credential *,
-			   const struct endpoint *, enum sent, const struct http_reply *,
-			   const char *why);
 
 #endif

@@ -8,7 +8,7 @@
 #include "model/wire/wire.h"
 
 enum {
-	ATTEMPTS_MAX = 3,	  /* failures of a call whose probes were answered */
+	ATTEMPTS_MAX = 3,	  /* failures of one call while the model answers its probes */
 	FLEX_REFUSALS_MAX = 5,	  /* of one call; then its row's fallback takes over */
 	LONG_WAIT_MS = 60 * 1000, /* a job that must wait longer is parked */
 };
@@ -16,7 +16,7 @@ enum {
 /* Whether the content of a request can cause this failure. Only a probe can tell if it did. */
 bool retry_may_be_own_fault(enum reply_class);
 
-/* Whether a call asks for a probe after its @n_failed-th failure, which is this reply. */
+/* Whether to send a probe after this reply, which is the call's @n_failed-th failure. */
 bool retry_wants_probe(const struct reply *, int n_failed);
 
 /* The wait after a call's @n_failed-th failure. It doubles from half a second to a minute, stays

@@ -1,7 +1,18 @@
+/*
+ * model/client.c - runs many HTTP requests at once with libcurl's multi interface.
+ *
+ * client_post() adds a transfer to a shard, which is one multi handle. libcurl's sockets lie in an
+ * epoll set of our own, and the event loop watches only that set. on_events() lets libcurl read and
+ * write. Once in each turn of the loop, on_turn() collects the finished transfers and calls back.
+ *
+ * A transfer can fail before the request leaves, after it, or within the reply. The caller must know
+ * which, because only the last two can be billed. deliver() tells them apart.
+ */
 #include "base/memory.h"
 #include "base/os/clock.h"
 #include "base/text.h"
 #include "endpoint.h"
+#include "model/credential.h"
 
 #include <curl/curl.h>
 #include <limits.h>
@@ -11,38 +22,50 @@
 #include <sys/resource.h>
 #include <unistd.h>
 
-/* libcurl's cost a transfer grows with the connections of a multi handle, so they are spread over several. */
-enum { SHARD_CONNECTIONS = 128, IDLE_CONNECTIONS = 32 };
-enum { EVENTS_A_WAKE = 256, KEPT_HEADER_BYTES = 2048, KEY_HEADER_BYTES = 2 << 20 };
-/* Of libcurl's buffers, each transfer has its own. */
-enum { RECEIVE_BYTES = 4096, UPLOAD_BYTES = 16384 };
+enum {
+	/* libcurl's work for each transfer grows with the connections of its multi handle. */
+	SHARD_CONNECTIONS = 128,
+	IDLE_CONNECTIONS = 32, /* a shard may keep so many more */
+	SOCKS_MIN = 64,
+	EVENTS_PER_WAKE = 256,
+	KEPT_HEADER_BYTES = 2048,
+	KEY_HEADER_BYTES = 2 << 20,
+	/* Each transfer has its own two buffers in libcurl, so they are kept small. */
+	RECEIVE_BYTES = 4096,
+	UPLOAD_BYTES = 16384,
+};
 
 struct shard {
-	struct client *models;
+	struct client *client;
 	CURLM *multi;
 	struct timer *timer;
 	int n_open;
-	bool due; /* libcurl's timeout is over: it is to be told in this turn */
+	bool is_due; /* libcurl's timer has run out; on_turn() tells it */
 };
 
-/* A descriptor of libcurl's. A connection's socket stays in the epoll set between transfers, until libcurl closes it; its
- * resolver's come and go unannounced, so they leave the set with the interest in them. */
+/*
+ * A descriptor of libcurl's. A connection stays in the epoll set between transfers, which saves two
+ * system calls a request. The resolver closes its descriptors without notice, so they leave the set
+ * as soon as libcurl loses interest in them.
+ */
 struct sock {
 	struct shard *shard;
-	bool lasting;
+	bool is_connection;
 	uint32_t wanted, registered; /* EPOLLIN, EPOLLOUT */
 };
 
 struct transfer {
-	LIST_ENTRY(transfer) link; /* of those that are open */
-	struct client *models;
-	struct shard *shard; /* NULL: it is over */
+	LIST_ENTRY(transfer) link;
+	struct client *client;
+	struct shard *shard; /* NULL: the transfer has ended */
 	const struct endpoint *endpoint;
 	CURL *easy;
-	struct curl_slist *header, key_header; /* the key's is before the others, and wiped */
+	struct curl_slist *header;
+	/* Heads the list of headers. Its text is in `key`, so that we can wipe it. */
+	struct curl_slist key_header;
 	struct buf request, key, headers, body;
 	int n_sendings;	  /* how often libcurl was about to send the request */
-	bool has_headers; /* of the final reply, all of them */
+	bool has_headers; /* all headers of the final reply have come */
 	int64_t begin_ms;
 	client_done *done;
 	void *owner;
@@ -51,27 +74,27 @@ struct transfer {
 
 struct client {
 	struct reactor *reactor;
-	int epoll_fd; /* libcurl's descriptors: one watch of the loop for all of them */
+	int epoll_fd; /* holds all descriptors of libcurl */
 	struct watch *watch;
 	struct shard *shard;
 	int n_shard;
-	struct sock *sock; /* by descriptor */
+	struct sock *sock; /* indexed by descriptor */
 	int n_sock;
-	CURLSH *sessions; /* of TLS: each transfer has a handle of its own, which would begin without one */
+	CURLSH *sessions; /* lets a new transfer resume an earlier TLS session */
 	LIST_HEAD(, transfer) open;
 };
 
 /* --- what libcurl calls during a transfer --- */
 
-/* Called before a request is sent; the second time libcurl wants to send it again in silence, because a kept connection
- * died before the reply. That may buy the answer twice. */
+/* libcurl silently sends a request again if a reused connection dies before the reply. That could
+ * buy the answer twice, so the second sending is refused. */
 static int on_send(void *owner, char *remote_ip, char *local_ip, int remote_port, int local_port)
 {
 	struct transfer *t = owner;
 	return t->n_sendings++ ? CURL_PREREQFUNC_ABORT : CURL_PREREQFUNC_OK;
 }
 
-/* An empty line ends them; those of a 1xx are not the reply's. */
+/* An empty line ends the headers. Those of an interim reply (1xx) do not count. */
 static size_t on_header(char *p, size_t size, size_t n, void *owner)
 {
 	struct transfer *t = owner;
@@ -79,7 +102,7 @@ static size_t on_header(char *p, size_t size, size_t n, void *owner)
 
 	if (str_trim((struct str){p, size * n}).n == 0) {
 		curl_easy_getinfo(t->easy, CURLINFO_RESPONSE_CODE, &status);
-		t->has_headers |= status >= 200;
+		t->has_headers |= status >= HTTP_OK;
 	}
 	return size * n;
 }
@@ -94,42 +117,44 @@ static size_t on_body(char *p, size_t size, size_t n, void *owner)
 
 /* --- descriptors and time --- */
 
-static struct sock *sock_at(struct client *m, int fd)
+static struct sock *sock_at(struct client *client, int fd)
 {
-	if (fd >= m->n_sock) {
-		int n = fd < 64 ? 64 : 2 * fd;
-		m->sock = mem_must(realloc(m->sock, sizeof(*m->sock) * (size_t)n));
-		memset(m->sock + m->n_sock, 0, sizeof(*m->sock) * (size_t)(n - m->n_sock));
-		m->n_sock = n;
+	if (fd >= client->n_sock) {
+		int n = fd < SOCKS_MIN ? SOCKS_MIN : 2 * fd;
+		client->sock = mem_must(realloc(client->sock, sizeof(*client->sock) * (size_t)n));
+		memset(client->sock + client->n_sock, 0,
+		       sizeof(*client->sock) * (size_t)(n - client->n_sock));
+		client->n_sock = n;
 	}
-	return &m->sock[fd];
+	return &client->sock[fd];
 }
 
-static void sock_register(struct client *m, int fd, uint32_t events)
+static void sock_register(struct client *client, int fd, uint32_t events)
 {
-	struct sock *s = &m->sock[fd];
+	struct sock *s = &client->sock[fd];
 	struct epoll_event e = {.events = events, .data.fd = fd};
 	int op = !events ? EPOLL_CTL_DEL : s->registered ? EPOLL_CTL_MOD : EPOLL_CTL_ADD;
 
 	if (events == s->registered)
 		return;
 	s->registered = events;
-	if (epoll_ctl(m->epoll_fd, op, fd, &e) < 0)
+	if (epoll_ctl(client->epoll_fd, op, fd, &e) < 0)
 		BUG("epoll_ctl of libcurl's socket %d: %m", fd);
 }
 
 static int on_interest(CURL *easy, curl_socket_t fd, int what, void *owner, void *unused)
 {
 	struct shard *shard = owner;
-	struct sock *s = sock_at(shard->models, fd);
+	struct sock *s = sock_at(shard->client, fd);
 
 	s->shard = shard;
-	s->wanted = what == CURL_POLL_REMOVE
-			    ? 0
-			    : (what & CURL_POLL_IN ? (uint32_t)EPOLLIN : 0) |
-				      (what & CURL_POLL_OUT ? (uint32_t)EPOLLOUT : 0);
-	if (s->wanted || !s->lasting)
-		sock_register(shard->models, fd, s->wanted);
+	s->wanted = 0;
+	if (what == CURL_POLL_IN || what == CURL_POLL_INOUT)
+		s->wanted |= EPOLLIN;
+	if (what == CURL_POLL_OUT || what == CURL_POLL_INOUT)
+		s->wanted |= EPOLLOUT;
+	if (s->wanted || !s->is_connection)
+		sock_register(shard->client, fd, s->wanted);
 	return 0;
 }
 
@@ -139,29 +164,31 @@ static curl_socket_t on_open(void *owner, curlsocktype purpose, struct curl_sock
 
 	if (fd < 0)
 		return CURL_SOCKET_BAD;
-	*sock_at(owner, fd) = (struct sock){.lasting = true};
+	*sock_at(owner, fd) = (struct sock){.is_connection = true};
 	return fd;
 }
 
 static int on_close(void *owner, curl_socket_t fd)
 {
 	*sock_at(owner, fd) = (struct sock){0};
-	return close(fd); /* leaves the epoll set by that */
+	return close(fd); /* this also takes it out of the epoll set */
 }
 
 static void on_events(void *owner, int watched)
 {
-	struct client *m = owner;
-	struct epoll_event event[EVENTS_A_WAKE];
-	int n = epoll_wait(m->epoll_fd, event, EVENTS_A_WAKE, 0), n_running;
+	struct client *client = owner;
+	struct epoll_event event[EVENTS_PER_WAKE];
+	const int n = epoll_wait(client->epoll_fd, event, EVENTS_PER_WAKE, 0);
+	int n_running;
 
 	for (int i = 0; i < n; i++) {
 		int fd = event[i].data.fd;
 		uint32_t e = event[i].events;
-		struct sock *s = &m->sock[fd];
-		if (!s->wanted) { /* the peer closed an idle connection; libcurl sees it before it reuses it */
+		struct sock *s = &client->sock[fd];
+		if (!s->wanted) {
+			/* The peer closed an idle connection. libcurl notices before a reuse. */
 			if (s->registered)
-				sock_register(m, fd, 0);
+				sock_register(client, fd, 0);
 			continue;
 		}
 		if (e & (EPOLLERR | EPOLLHUP)) /* libcurl learns the error by reading */
@@ -176,7 +203,7 @@ static void on_events(void *owner, int watched)
 static void on_timeout(void *owner)
 {
 	struct shard *s = owner;
-	s->due = true;
+	s->is_due = true;
 }
 
 static int on_timer_change(CURLM *multi, long timeout_ms, void *owner)
@@ -186,8 +213,8 @@ static int on_timer_change(CURLM *multi, long timeout_ms, void *owner)
 	if (timeout_ms < 0) {
 		timer_stop(s->timer);
 	} else if (timeout_ms == 0) {
-		s->due = true;
-		reactor_again(s->models->reactor);
+		s->is_due = true;
+		reactor_again(s->client->reactor);
 	} else {
 		timer_start(s->timer, timeout_ms, 0);
 	}
@@ -206,7 +233,7 @@ static void set_headers(struct transfer *t, const struct endpoint *e)
 	struct curl_slist *first;
 
 	add_header(t, "Content-Type: application/json");
-	add_header(t, "Expect:"); /* none: some servers let a large POST wait a second for it */
+	add_header(t, "Expect:"); /* or a large POST may wait a second for "100 Continue" */
 	for (const char *const *h = e->header; h && *h; h++)
 		add_header(t, *h);
 	first = t->header;
@@ -217,10 +244,10 @@ static void set_headers(struct transfer *t, const struct endpoint *e)
 		t->key_header = (struct curl_slist){.data = t->key.p, .next = first};
 		first = &t->key_header;
 	}
-	easy_must(curl_easy_setopt(t->easy, CURLOPT_HTTPHEADER, first));
+	EASY_SET(t->easy, CURLOPT_HTTPHEADER, first);
 }
 
-static struct transfer *transfer_new(struct client *m, const struct endpoint *e)
+static struct transfer *transfer_new(struct client *client, const struct endpoint *e)
 {
 	struct transfer *t = mem_new(struct transfer);
 	struct err err;
@@ -228,39 +255,39 @@ static struct transfer *transfer_new(struct client *m, const struct endpoint *e)
 	if (endpoint_check(e, &err) != ST_OK)
 		BUG("an endpoint that was not checked: %s", err.text);
 	t->easy = mem_must(curl_easy_init());
-	t->models = m;
+	t->client = client;
 	t->endpoint = e;
 	buf_init(&t->key, KEY_HEADER_BYTES);
 	buf_init(&t->headers, KEPT_HEADER_BYTES);
 	buf_init(&t->body, REPLY_BYTES_MAX);
 	endpoint_apply(e, t->easy);
 	set_headers(t, e);
-	easy_must(curl_easy_setopt(t->easy, CURLOPT_PRIVATE, t));
-	easy_must(curl_easy_setopt(t->easy, CURLOPT_SHARE, m->sessions));
-	easy_must(curl_easy_setopt(t->easy, CURLOPT_ERRORBUFFER, t->why));
-	easy_must(curl_easy_setopt(t->easy, CURLOPT_USERAGENT, "draftmill/" DRAFTMILL_VERSION));
-	easy_must(curl_easy_setopt(t->easy, CURLOPT_POST, 1L));
-	easy_must(curl_easy_setopt(t->easy, CURLOPT_PREREQFUNCTION, on_send));
-	easy_must(curl_easy_setopt(t->easy, CURLOPT_PREREQDATA, t));
-	easy_must(curl_easy_setopt(t->easy, CURLOPT_HEADERFUNCTION, on_header));
-	easy_must(curl_easy_setopt(t->easy, CURLOPT_HEADERDATA, t));
-	easy_must(curl_easy_setopt(t->easy, CURLOPT_WRITEFUNCTION, on_body));
-	easy_must(curl_easy_setopt(t->easy, CURLOPT_WRITEDATA, t));
-	easy_must(curl_easy_setopt(t->easy, CURLOPT_BUFFERSIZE, (long)RECEIVE_BYTES));
-	easy_must(curl_easy_setopt(t->easy, CURLOPT_UPLOAD_BUFFERSIZE, (long)UPLOAD_BYTES));
-	easy_must(curl_easy_setopt(t->easy, CURLOPT_OPENSOCKETFUNCTION, on_open));
-	easy_must(curl_easy_setopt(t->easy, CURLOPT_OPENSOCKETDATA, m));
-	easy_must(curl_easy_setopt(t->easy, CURLOPT_CLOSESOCKETFUNCTION, on_close));
-	easy_must(curl_easy_setopt(t->easy, CURLOPT_CLOSESOCKETDATA, m));
+	EASY_SET(t->easy, CURLOPT_PRIVATE, t);
+	EASY_SET(t->easy, CURLOPT_SHARE, client->sessions);
+	EASY_SET(t->easy, CURLOPT_ERRORBUFFER, t->why);
+	EASY_SET(t->easy, CURLOPT_USERAGENT, "draftmill/" DRAFTMILL_VERSION);
+	EASY_SET(t->easy, CURLOPT_POST, 1L);
+	EASY_SET(t->easy, CURLOPT_PREREQFUNCTION, on_send);
+	EASY_SET(t->easy, CURLOPT_PREREQDATA, t);
+	EASY_SET(t->easy, CURLOPT_HEADERFUNCTION, on_header);
+	EASY_SET(t->easy, CURLOPT_HEADERDATA, t);
+	EASY_SET(t->easy, CURLOPT_WRITEFUNCTION, on_body);
+	EASY_SET(t->easy, CURLOPT_WRITEDATA, t);
+	EASY_SET(t->easy, CURLOPT_BUFFERSIZE, (long)RECEIVE_BYTES);
+	EASY_SET(t->easy, CURLOPT_UPLOAD_BUFFERSIZE, (long)UPLOAD_BYTES);
+	EASY_SET(t->easy, CURLOPT_OPENSOCKETFUNCTION, on_open);
+	EASY_SET(t->easy, CURLOPT_OPENSOCKETDATA, client);
+	EASY_SET(t->easy, CURLOPT_CLOSESOCKETFUNCTION, on_close);
+	EASY_SET(t->easy, CURLOPT_CLOSESOCKETDATA, client);
 	return t;
 }
 
-/* The first with room: while few are in flight they share few connections. */
-static struct shard *shard_for_one(struct client *m)
+/* Fills the shards in order, so that a light load reuses a few connections. */
+static struct shard *choose_shard(struct client *client)
 {
-	struct shard *least = m->shard;
+	struct shard *least = client->shard;
 
-	for (struct shard *s = m->shard; s < m->shard + m->n_shard; s++) {
+	for (struct shard *s = client->shard; s < client->shard + client->n_shard; s++) {
 		if (s->n_open < SHARD_CONNECTIONS)
 			return s;
 		if (s->n_open < least->n_open)
@@ -269,10 +296,10 @@ static struct shard *shard_for_one(struct client *m)
 	return least;
 }
 
-struct transfer *client_post(struct client *m, const struct endpoint *e, struct buf *body,
+struct transfer *client_post(struct client *client, const struct endpoint *e, struct buf *body,
 			     int64_t timeout_ms, client_done *done, void *owner)
 {
-	struct transfer *t = transfer_new(m, e);
+	struct transfer *t = transfer_new(client, e);
 	long limit_ms = timeout_ms < 1 ? 1 : timeout_ms > LONG_MAX ? LONG_MAX : (long)timeout_ms;
 
 	t->request = *body;
@@ -280,12 +307,12 @@ struct transfer *client_post(struct client *m, const struct endpoint *e, struct 
 	t->begin_ms = clock_mono_ms();
 	t->done = done;
 	t->owner = owner;
-	easy_must(curl_easy_setopt(t->easy, CURLOPT_POSTFIELDS, buf_view(&t->request).p));
-	easy_must(curl_easy_setopt(t->easy, CURLOPT_POSTFIELDSIZE_LARGE, (curl_off_t)t->request.n));
-	easy_must(curl_easy_setopt(t->easy, CURLOPT_TIMEOUT_MS, limit_ms));
+	EASY_SET(t->easy, CURLOPT_POSTFIELDS, buf_view(&t->request).p);
+	EASY_SET(t->easy, CURLOPT_POSTFIELDSIZE_LARGE, (curl_off_t)t->request.n);
+	EASY_SET(t->easy, CURLOPT_TIMEOUT_MS, limit_ms);
 
-	LIST_INSERT_HEAD(&m->open, t, link);
-	t->shard = shard_for_one(m);
+	LIST_INSERT_HEAD(&client->open, t, link);
+	t->shard = choose_shard(client);
 	t->shard->n_open++;
 	CURLMcode rc = curl_multi_add_handle(t->shard->multi, t->easy);
 	if (rc != CURLM_OK)
@@ -293,8 +320,7 @@ struct transfer *client_post(struct client *m, const struct endpoint *e, struct 
 	return t;
 }
 
-/* Takes @t out of libcurl's hands and off the open ones. */
-static void leave(struct transfer *t)
+static void detach(struct transfer *t)
 {
 	curl_multi_remove_handle(t->shard->multi, t->easy);
 	t->shard->n_open--;
@@ -317,9 +343,9 @@ static void transfer_free(struct transfer *t)
 
 void client_drop(struct transfer *t)
 {
-	if (!t || !t->shard) /* none, or within its own callback */
+	if (!t || !t->shard) /* within its own callback, deliver() frees it */
 		return;
-	leave(t);
+	detach(t);
 	transfer_free(t);
 }
 
@@ -355,36 +381,61 @@ static void deliver(struct transfer *t, CURLcode rc)
 		reply.body = buf_view(&t->body);
 		reply.whole = rc == CURLE_OK;
 	}
-	leave(t);
+	detach(t);
 	t->done(t->owner, sent, &reply, clock_mono_ms() - t->begin_ms, why);
 	transfer_free(t);
 }
 
 static void on_turn(void *owner)
 {
-	struct client *m = owner;
+	struct client *client = owner;
 	int n;
 
-	for (struct shard *s = m->shard; s < m->shard + m->n_shard; s++) {
-		if (s->due) {
-			s->due = false;
+	for (struct shard *s = client->shard; s < client->shard + client->n_shard; s++) {
+		if (s->is_due) {
+			s->is_due = false;
 			curl_multi_socket_action(s->multi, CURL_SOCKET_TIMEOUT, 0, &n);
 		}
 		for (CURLMsg *msg; (msg = curl_multi_info_read(s->multi, &n));) {
 			struct transfer *t = NULL;
 			curl_easy_getinfo(msg->easy_handle, CURLINFO_PRIVATE, (char **)&t);
 			deliver(t, msg->data.result);
-			reactor_again(m->reactor); /* turns before this one have work by that */
+			reactor_again(
+				client->reactor); /* the callback may have made work for others */
 		}
 	}
 }
 
-/* --- all of them --- */
-
-static void shard_open(struct client *m, struct shard *s)
+struct reply client_read_reply(struct arena *a, const struct model *model,
+			       const struct credential *credential, const struct endpoint *endpoint,
+			       enum sent sent, const struct http_reply *http, const char *why)
 {
-	s->models = m;
-	s->timer = timer_new(m->reactor, on_timeout, s);
+	static const enum reply_class class_of[] = {
+		[SENT_NOTHING] = REPLY_unsent,
+		[SENT_REFUSED] = REPLY_credentials,
+		[SENT_MAYBE] = REPLY_broken_off,
+	};
+	struct reply reply = {.usage = {.in = -1, .out = -1}, .retry_after_ms = -1};
+
+	if (sent != SENT_WHOLE) {
+		reply.class = class_of[sent];
+		reply.detail = text_to_utf8(a, arena_str(a, str_c(why)));
+		return reply;
+	}
+	model->wire->reply(http, clock_unix_ms(), a, &reply);
+	if (reply.detail.p && credential && credential_is_quoted(credential, reply.detail))
+		reply.detail = STR_OF("(it quotes the key)");
+	if (http->status == HTTP_NOT_FOUND)
+		reply.detail = arena_printf(a, "%s: %.*s", endpoint->url, STR_ARG(reply.detail));
+	return reply;
+}
+
+/* --- the client --- */
+
+static void shard_open(struct client *client, struct shard *s)
+{
+	s->client = client;
+	s->timer = timer_new(client->reactor, on_timeout, s);
 	s->multi = mem_must(curl_multi_init());
 	curl_multi_setopt(s->multi, CURLMOPT_MAXCONNECTS,
 			  (long)SHARD_CONNECTIONS + IDLE_CONNECTIONS);
@@ -394,7 +445,7 @@ static void shard_open(struct client *m, struct shard *s)
 	curl_multi_setopt(s->multi, CURLMOPT_TIMERDATA, s);
 }
 
-/* A connection a call: the usual soft limit of 1,024 is less than the jobs in flight. */
+/* Each call needs a connection, and the usual soft limit of 1,024 is below the jobs in flight. */
 static void raise_descriptors(void)
 {
 	struct rlimit files;
@@ -407,45 +458,45 @@ static void raise_descriptors(void)
 
 struct client *client_open(struct reactor *r, int n_connections)
 {
-	struct client *m = mem_new(struct client);
+	struct client *client = mem_new(struct client);
 
 	if (curl_global_init(CURL_GLOBAL_DEFAULT) != CURLE_OK)
 		BUG("libcurl cannot start");
 	raise_descriptors();
-	m->reactor = r;
-	m->sessions = mem_must(curl_share_init());
-	curl_share_setopt(m->sessions, CURLSHOPT_SHARE, CURL_LOCK_DATA_SSL_SESSION);
-	m->n_shard = (n_connections + SHARD_CONNECTIONS - 1) / SHARD_CONNECTIONS;
-	m->shard = mem_must(calloc((size_t)m->n_shard, sizeof(*m->shard)));
-	m->epoll_fd = epoll_create1(EPOLL_CLOEXEC);
-	if (m->epoll_fd < 0)
+	client->reactor = r;
+	client->sessions = mem_must(curl_share_init());
+	curl_share_setopt(client->sessions, CURLSHOPT_SHARE, CURL_LOCK_DATA_SSL_SESSION);
+	client->n_shard = (n_connections + SHARD_CONNECTIONS - 1) / SHARD_CONNECTIONS;
+	client->shard = mem_must(calloc((size_t)client->n_shard, sizeof(*client->shard)));
+	client->epoll_fd = epoll_create1(EPOLL_CLOEXEC);
+	if (client->epoll_fd < 0)
 		BUG("client_open: %m");
-	for (int i = 0; i < m->n_shard; i++)
-		shard_open(m, &m->shard[i]);
-	m->watch = watch_new(r, m->epoll_fd, on_events, m);
-	watch_set(m->watch, WATCH_READ);
-	reactor_turn(r, on_turn, m);
-	return m;
+	for (int i = 0; i < client->n_shard; i++)
+		shard_open(client, &client->shard[i]);
+	client->watch = watch_new(r, client->epoll_fd, on_events, client);
+	watch_set(client->watch, WATCH_READ);
+	reactor_turn(r, on_turn, client);
+	return client;
 }
 
-void client_free(struct client *m)
+void client_free(struct client *client)
 {
-	if (!m)
+	if (!client)
 		return;
-	reactor_turn_end(m->reactor, m);
-	while (!LIST_EMPTY(&m->open))
-		client_drop(LIST_FIRST(&m->open));
-	for (int i = 0; i < m->n_shard; i++) {
-		curl_multi_cleanup(m->shard[i].multi);
-		timer_close(m->shard[i].timer);
+	reactor_turn_end(client->reactor, client);
+	while (!LIST_EMPTY(&client->open))
+		client_drop(LIST_FIRST(&client->open));
+	for (int i = 0; i < client->n_shard; i++) {
+		curl_multi_cleanup(client->shard[i].multi);
+		timer_close(client->shard[i].timer);
 	}
-	curl_share_cleanup(m->sessions);
-	watch_close(m->watch);
-	close(m->epoll_fd);
+	curl_share_cleanup(client->sessions);
+	watch_close(client->watch);
+	close(client->epoll_fd);
 	curl_global_cleanup();
-	free(m->shard);
-	free(m->sock);
-	free(m);
+	free(client->shard);
+	free(client->sock);
+	free(client);
 }
 
 void client_library(struct buf *out)

@@ -1,3 +1,10 @@
+/*
+ * model/credential.c - reads a provider's secrets from a variable, a file or a command, and renews
+ * them while the worker runs.
+ *
+ * A renewal that fails is logged and changes nothing: calls go on with the old key. A value is wiped
+ * from memory when it is no longer needed.
+ */
 #include "model/credential.h"
 
 #include "base/json.h"
@@ -7,42 +14,43 @@
 #include "base/os/file.h"
 #include "base/os/log.h"
 
+#include <ctype.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/stat.h>
 
 enum {
 	COMMAND_MS = 30000,
-	LOOK_MS = 1000,	    /* a file is looked at this often at most */
-	AGAIN_MS = 10000,   /* after a command that failed */
-	REFUSED_MS = 60000, /* from one run for a refused key to the next */
+	COMMAND_RETRY_MS = 10000, /* the wait after a command has failed */
+	REFUSED_MS = 60000,	  /* the least time between two runs that refusals cause */
+	FILE_CHECK_MS = 1000,	  /* the least time between two routine checks of a file */
 	VALUE_BYTES_MAX = 16 << 10,
 	SECRET_BYTES_MIN = 8,
 };
 
 struct secret {
 	struct key_source from;
-	bool is_login;	   /* USER:PASSWORD, with blanks in it if they want */
-	struct buf value;  /* empty: none is wanted */
-	struct buf before; /* the value that it took the place of */
-	int no;		   /* counts the values */
-	struct stat seen;  /* of the file, when it was read */
-	int64_t looked_mono_ms;
-	bool told; /* that the file cannot be read any more */
+	bool is_login;	   /* it is USER:PASSWORD, and may hold blanks */
+	struct buf value;  /* empty: there is none */
+	struct buf before; /* the previous value */
+	int no;		   /* rises with each new value */
+	struct stat seen;  /* the file as it was when last read */
+	int64_t checked_mono_ms;
+	bool is_failure_logged;
 };
 
 struct credential {
-	int n_holder;
+	int n_references;
 	struct str name; /* of the provider */
 	struct reactor *reactor;
 	struct secret key, proxy;
-	struct child *child; /* the command, running */
-	struct timer *timer; /* for its next run */
-	bool awaited;	     /* calls wait for what it prints: the key before was refused */
+	struct child *child; /* the command, while it runs */
+	struct timer *timer; /* starts its next run */
+	bool is_awaited; /* calls wait for the command: there is no key yet, or it was refused */
 	int64_t refused_mono_ms;
 };
 
-/* ---- a value ---- */
+/* --- values, variables and files --- */
 
 static void wipe(struct buf *b)
 {
@@ -59,8 +67,8 @@ static void forget(struct secret *s)
 	buf_release(&s->before);
 }
 
-/* @from: a variable, a file or a command, for the message. */
-static enum status take(struct secret *s, struct str text, const char *from, struct err *err)
+/* Checks @text and makes it the secret's value. @from names its source for a message. */
+static enum status set_value(struct secret *s, struct str text, const char *from, struct err *err)
 {
 	const char *colon = memchr(text.p, ':', text.n);
 
@@ -69,8 +77,7 @@ static enum status take(struct secret *s, struct str text, const char *from, str
 	if (text.n > 0 && text.p[text.n - 1] == '\r')
 		text.n--;
 	for (size_t i = 0; i < text.n; i++) {
-		const unsigned char c = (unsigned char)text.p[i];
-		if (c < 0x20 || c == 0x7F || (c == ' ' && !s->is_login))
+		if (iscntrl((unsigned char)text.p[i]) || (text.p[i] == ' ' && !s->is_login))
 			return err_set(err, ST_INVALID,
 				       "the credential holds white space or a control character; "
 				       "fix %s",
@@ -82,8 +89,8 @@ static enum status take(struct secret *s, struct str text, const char *from, str
 		return err_set(err, ST_INVALID, "%s holds more than %d bytes; fix it", from,
 			       VALUE_BYTES_MAX);
 	if (s->is_login && (!colon || colon == text.p))
-		return err_set(err, ST_INVALID, "%s holds no USER:PASSWORD; put the proxy's there",
-			       from);
+		return err_set(err, ST_INVALID,
+			       "%s holds no USER:PASSWORD; put the proxy's login there", from);
 	if (s->value.n && str_eq(buf_view(&s->value), text))
 		return ST_OK;
 	wipe(&s->before);
@@ -94,7 +101,7 @@ static enum status take(struct secret *s, struct str text, const char *from, str
 	return ST_OK;
 }
 
-static enum status take_file(struct secret *s, struct err *err)
+static enum status read_file(struct secret *s, struct err *err)
 {
 	struct arena *a = arena_new();
 	struct str text;
@@ -104,257 +111,261 @@ static enum status take_file(struct secret *s, struct err *err)
 	if (stat(path, &s->seen) != 0)
 		memset(&s->seen, 0, sizeof(s->seen));
 	if (file_read(a, path, &text, err) == ST_OK) {
-		status = take(s, text, path, err);
+		status = set_value(s, text, path, err);
 		explicit_bzero((char *)text.p, text.n);
 	}
 	arena_free(a);
-	s->looked_mono_ms = clock_mono_ms();
+	s->checked_mono_ms = clock_mono_ms();
 	return status;
 }
 
-/* But for what a command prints. */
-static enum status take_first(struct secret *s, struct err *err)
+/* Reads a variable or a file. A command is left to start_command(). */
+static enum status read_first(struct secret *s, struct err *err)
 {
 	buf_init(&s->value, VALUE_BYTES_MAX);
 	buf_init(&s->before, VALUE_BYTES_MAX);
 	if (s->from.kind == KEY_FILE)
-		return take_file(s, err);
+		return read_file(s, err);
 	if (s->from.kind != KEY_ENV)
 		return ST_OK;
 	const char *name = s->from.word[0], *value = getenv(name);
 	if (value && *value)
-		return take(s, str_c(value), name, err);
+		return set_value(s, str_c(value), name, err);
 	return err_set(err, ST_INVALID,
 		       "the environment variable %s is not set; put the credential there", name);
 }
 
-/* A change is taken over; what cannot be read changes nothing, it may be half written. */
-static void look(struct credential *c, struct secret *s)
+/* A file that cannot be read leaves the old value in place: it may be half written. */
+static void reread_if_changed(struct credential *credential, struct secret *s)
 {
 	struct stat now;
 	struct err err;
 
-	s->looked_mono_ms = clock_mono_ms();
+	s->checked_mono_ms = clock_mono_ms();
 	if (stat(s->from.word[0], &now) == 0 && now.st_ino == s->seen.st_ino &&
 	    now.st_size == s->seen.st_size && now.st_mtim.tv_sec == s->seen.st_mtim.tv_sec &&
 	    now.st_mtim.tv_nsec == s->seen.st_mtim.tv_nsec)
 		return;
 	const int no = s->no;
-	const bool failed = take_file(s, &err) != ST_OK;
+	const bool failed = read_file(s, &err) != ST_OK;
 	if (failed)
-		memset(&s->seen, 0, sizeof(s->seen)); /* look again, whatever it shows */
-	if (failed && !s->told)
-		log_error("credential_failed", L_STRN("provider", c->name), L_STR("why", err.text));
+		memset(&s->seen, 0, sizeof(s->seen)); /* so that the next check reads it again */
+	if (failed && !s->is_failure_logged)
+		log_error("credential_failed", L_STRN("provider", credential->name),
+			  L_STR("why", err.text));
 	if (s->no != no)
-		log_info("credential_renewed", L_STRN("provider", c->name));
-	s->told = failed;
+		log_info("credential_renewed", L_STRN("provider", credential->name));
+	s->is_failure_logged = failed;
 }
 
-/* ---- the command ---- */
+/* --- the command --- */
 
-/* Unix ms in *end; 0: none is told. False: what tells it makes no sense. */
-static bool read_end(const struct json *doc, int64_t *end)
+/* Sets *expires_ms to Unix time, or to 0 if no expiry is given. False: the expiry is malformed. */
+static bool read_expiry(const struct json *doc, int64_t *expires_ms)
 {
 	struct str text;
 	int64_t s;
 
-	*end = 0;
+	*expires_ms = 0;
 	if (json_get_str(doc, "expires_at", &text))
-		return time_read(text, end);
+		return time_read(text, expires_ms);
 	if (json_get_int(doc, "expires_at", 0, INT64_MAX / 1000, &s))
-		*end = s * 1000;
+		*expires_ms = s * 1000;
 	else if (json_get_int(doc, "expires_in", 0, INT32_MAX, &s))
-		*end = clock_unix_ms() + s * 1000;
+		*expires_ms = clock_unix_ms() + s * 1000;
 	else
 		return !json_get(doc, "expires_at") && !json_get(doc, "expires_in");
 	return true;
 }
 
-static enum status read_token(struct credential *c, struct str output, int64_t *end,
+static enum status read_token(struct credential *credential, struct str output, int64_t *expires_ms,
 			      struct err *err)
 {
-	const char *command = c->key.from.word[0];
+	const char *command = credential->key.from.word[0];
 	struct json *doc = NULL;
 	struct str token = str_trim(output);
 	enum status status = ST_OK;
 
-	*end = 0;
+	*expires_ms = 0;
 	if (str_starts(token, "{")) {
 		if (json_read(token, &doc, NULL) != JSON_FINE ||
-		    !json_get_str(doc, "token", &token) || !read_end(doc, end))
+		    !json_get_str(doc, "token", &token) || !read_expiry(doc, expires_ms))
 			status = err_set(err, ST_INVALID,
-					 "the command %s printed no {\"token\": TEXT} with a good "
+					 "the command %s printed no {\"token\": TEXT} with a valid "
 					 "expires_at or expires_in; fix it",
 					 command);
-		else if (*end && *end <= clock_unix_ms())
+		else if (*expires_ms && *expires_ms <= clock_unix_ms())
 			status = err_set(err, ST_INVALID,
 					 "the command %s printed a token that has expired; fix it, "
 					 "or the clock",
 					 command);
 	}
 	if (status == ST_OK)
-		status = take(&c->key, token, command, err);
+		status = set_value(&credential->key, token, command, err);
 	json_free(doc);
 	return status;
 }
 
-/* Four fifths of what is left of a token's life. */
-static void plan(struct credential *c, int64_t end)
+/* Renews a token after four fifths of its remaining life. */
+static void plan_renewal(struct credential *credential, int64_t expires_ms)
 {
-	if (end && c->timer)
-		timer_start(c->timer, (end - clock_unix_ms()) / 5 * 4, 0);
+	if (expires_ms && credential->timer)
+		timer_start(credential->timer, (expires_ms - clock_unix_ms()) / 5 * 4, 0);
 }
 
 static void on_output(void *owner, enum status status, struct str output, const struct err *why)
 {
-	struct credential *c = owner;
+	struct credential *credential = owner;
 	struct err err;
-	int64_t end;
+	int64_t expires_ms;
 
-	c->child = NULL;
-	if (status == ST_OK && read_token(c, output, &end, &err) == ST_OK) {
-		log_info("credential_renewed", L_STRN("provider", c->name));
-		c->awaited = false;
-		plan(c, end);
+	credential->child = NULL;
+	if (status == ST_OK && read_token(credential, output, &expires_ms, &err) == ST_OK) {
+		log_info("credential_renewed", L_STRN("provider", credential->name));
+		credential->is_awaited = false;
+		plan_renewal(credential, expires_ms);
 		return;
 	}
-	log_error("credential_failed", L_STRN("provider", c->name),
+	log_error("credential_failed", L_STRN("provider", credential->name),
 		  L_STR("why", status == ST_OK ? err.text : why->text));
-	c->awaited = !c->key.value.n; /* the old one goes on, if there is one */
-	timer_start(c->timer, AGAIN_MS, 0);
+	/* Calls go on with the old key, if there is one. */
+	credential->is_awaited = !credential->key.value.n;
+	timer_start(credential->timer, COMMAND_RETRY_MS, 0);
 }
 
-static struct child_how command_of(const struct credential *c)
+static struct child_how command_of(const struct credential *credential)
 {
-	return (struct child_how){.argv = c->key.from.word, .limit_ms = COMMAND_MS};
+	return (struct child_how){.argv = credential->key.from.word, .limit_ms = COMMAND_MS};
 }
 
-static void run(void *owner)
+static void run_command(void *owner)
 {
-	struct credential *c = owner;
-	const struct child_how how = command_of(c);
+	struct credential *credential = owner;
+	const struct child_how how = command_of(credential);
 
-	if (!c->child)
-		c->child = child_start(c->reactor, &how, on_output, c);
+	if (!credential->child)
+		credential->child = child_start(credential->reactor, &how, on_output, credential);
 }
 
-static enum status run_first(struct credential *c, struct err *err)
+static enum status run_first(struct credential *credential, struct err *err)
 {
-	const struct child_how how = command_of(c);
+	const struct child_how how = command_of(credential);
 	struct buf output = BUF(CHILD_OUTPUT_MAX);
-	int64_t end;
+	int64_t expires_ms;
 	enum status status = child_run(&how, &output, err);
 
 	if (status == ST_OK)
-		status = read_token(c, buf_view(&output), &end, err);
+		status = read_token(credential, buf_view(&output), &expires_ms, err);
 	wipe(&output);
 	buf_release(&output);
 	if (status != ST_OK) {
 		err_at(err, "key: ");
-		return ST_DOWN; /* the next run may say otherwise */
+		return ST_DOWN; /* not ST_INVALID: the next run may succeed */
 	}
-	plan(c, end);
+	plan_renewal(credential, expires_ms);
 	return ST_OK;
 }
 
-/* ---- both ---- */
+/* --- the credential --- */
 
-static enum status start_command(struct credential *c, bool waits, struct err *err)
+static enum status start_command(struct credential *credential, bool waits, struct err *err)
 {
-	if (c->reactor)
-		c->timer = timer_new(c->reactor, run, c);
+	if (credential->reactor)
+		credential->timer = timer_new(credential->reactor, run_command, credential);
 	if (waits)
-		return run_first(c, err);
-	c->awaited = true;
-	run(c);
+		return run_first(credential, err);
+	credential->is_awaited = true;
+	run_command(credential);
 	return ST_OK;
 }
 
-/* Of variables and files. */
-static enum status take_all(struct credential *c, const struct provider *p, struct err *err)
+/* Reads the secrets that come from variables and files. */
+static enum status read_all(struct credential *credential, const struct provider *p,
+			    struct err *err)
 {
-	c->key = (struct secret){.from = p->key};
-	c->proxy = (struct secret){.from = p->proxy_key, .is_login = true};
-	enum status status = take_first(&c->proxy, err);
-	return status == ST_OK ? take_first(&c->key, err) : status;
+	credential->key = (struct secret){.from = p->key};
+	credential->proxy = (struct secret){.from = p->proxy_key, .is_login = true};
+	enum status status = read_first(&credential->proxy, err);
+	return status == ST_OK ? read_first(&credential->key, err) : status;
 }
 
 enum status credential_look(const struct provider *p, struct err *err)
 {
-	struct credential c = {0};
-	enum status status = take_all(&c, p, err);
+	struct credential credential = {0};
+	enum status status = read_all(&credential, p, err);
 
-	forget(&c.key);
-	forget(&c.proxy);
+	forget(&credential.key);
+	forget(&credential.proxy);
 	return status;
 }
 
 enum status credential_open(struct reactor *reactor, const struct provider *p, bool waits,
 			    struct credential **out, struct err *err)
 {
-	struct credential *c = mem_new(struct credential);
+	struct credential *credential = mem_new(struct credential);
 
-	*c = (struct credential){.n_holder = 1, .name = p->name, .reactor = reactor};
-	enum status status = take_all(c, p, err);
+	*credential = (struct credential){.n_references = 1, .name = p->name, .reactor = reactor};
+	enum status status = read_all(credential, p, err);
 	if (status == ST_OK && p->key.kind == KEY_COMMAND)
-		status = start_command(c, waits, err);
-	*out = c;
-	if (status == ST_OK)
-		return ST_OK;
-	credential_close(c);
-	*out = NULL;
+		status = start_command(credential, waits, err);
+	if (status != ST_OK) {
+		credential_close(credential);
+		credential = NULL;
+	}
+	*out = credential;
 	return status;
 }
 
-struct credential *credential_hold(struct credential *c)
+struct credential *credential_hold(struct credential *credential)
 {
-	c->n_holder++;
-	return c;
+	credential->n_references++;
+	return credential;
 }
 
-void credential_close(struct credential *c)
+void credential_close(struct credential *credential)
 {
-	if (!c || --c->n_holder > 0)
+	if (!credential || --credential->n_references > 0)
 		return;
-	child_cancel(c->child);
-	timer_close(c->timer);
-	forget(&c->key);
-	forget(&c->proxy);
-	free(c);
+	child_cancel(credential->child);
+	timer_close(credential->timer);
+	forget(&credential->key);
+	forget(&credential->proxy);
+	free(credential);
 }
 
-bool credential_ready(const struct credential *c)
+bool credential_ready(const struct credential *credential)
 {
-	return !c->awaited;
+	return !credential->is_awaited;
 }
 
-static struct str value_of(struct credential *c, struct secret *s)
+static struct str value_of(struct credential *credential, struct secret *s)
 {
-	if (s->from.kind == KEY_FILE && clock_mono_ms() - s->looked_mono_ms >= LOOK_MS)
-		look(c, s);
+	if (s->from.kind == KEY_FILE && clock_mono_ms() - s->checked_mono_ms >= FILE_CHECK_MS)
+		reread_if_changed(credential, s);
 	return s->value.n ? buf_view(&s->value) : str_c(NULL);
 }
 
-int credential_put(struct credential *c, struct endpoint *e)
+int credential_put(struct credential *credential, struct endpoint *e)
 {
-	e->key = value_of(c, &c->key);
-	e->proxy_login = value_of(c, &c->proxy);
-	return c->key.no;
+	e->key = value_of(credential, &credential->key);
+	e->proxy_login = value_of(credential, &credential->proxy);
+	return credential->key.no;
 }
 
-bool credential_refused(struct credential *c, int key_no)
+bool credential_refused(struct credential *credential, int key_no)
 {
 	const int64_t now = clock_mono_ms();
 
-	if (c->key.from.kind == KEY_FILE)
-		look(c, &c->key);
-	if (c->key.no != key_no || c->awaited)
+	if (credential->key.from.kind == KEY_FILE)
+		reread_if_changed(credential, &credential->key);
+	if (credential->key.no != key_no || credential->is_awaited)
 		return true;
-	if (!c->timer || (c->refused_mono_ms && now - c->refused_mono_ms < REFUSED_MS))
+	if (!credential->timer ||
+	    (credential->refused_mono_ms && now - credential->refused_mono_ms < REFUSED_MS))
 		return false;
-	c->refused_mono_ms = now;
-	c->awaited = true;
-	run(c);
+	credential->refused_mono_ms = now;
+	credential->is_awaited = true;
+	run_command(credential);
 	return true;
 }
 
@@ -363,7 +374,7 @@ static bool quotes(struct str text, const struct buf *key)
 	return key->n >= SECRET_BYTES_MIN && str_find(text, buf_view(key), 0) >= 0;
 }
 
-bool credential_is_quoted(const struct credential *c, struct str text)
+bool credential_is_quoted(const struct credential *credential, struct str text)
 {
-	return quotes(text, &c->key.value) || quotes(text, &c->key.before);
+	return quotes(text, &credential->key.value) || quotes(text, &credential->key.before);
 }

@@ -1,3 +1,7 @@
+/*
+ * model/endpoint.c - checks an endpoint's URL, gives libcurl its TLS and proxy options, and tells
+ * whether a failed request was refused on the way.
+ */
 #include "endpoint.h"
 
 #include "base/memory.h"
@@ -6,29 +10,36 @@
 #include <stdio.h>
 #include <strings.h>
 
-/* A connection idle for longer is not used again. Many servers close theirs after 5 s (llama.cpp, uvicorn, Node), and a request
- * that crosses with that is lost, maybe billed. libcurl counts whole seconds: over 3 is from 4 on. */
+/*
+ * Many servers close an idle connection after 5 seconds (llama.cpp, uvicorn, Node). A request that
+ * crosses with that close is lost and may be billed, so we give the connection up earlier. libcurl
+ * counts whole seconds: it drops a connection once it has been idle for 4.
+ */
 enum { IDLE_MAX_S = 3 };
 
-/* --- what may be an endpoint --- */
+enum { HTTP_PROXY_LOGIN_REQUIRED = 407 };
+
+/* --- the URL --- */
 
 static bool is_loopback(const char *host)
 {
 	struct in_addr ip;
 
 	return !strcasecmp(host, "localhost") || !strcmp(host, "[::1]") ||
-	       (inet_pton(AF_INET, host, &ip) == 1 && ntohl(ip.s_addr) >> 24 == 127);
+	       (inet_pton(AF_INET, host, &ip) == 1 &&
+		ntohl(ip.s_addr) >> IN_CLASSA_NSHIFT == IN_LOOPBACKNET);
 }
 
-/* False: no URL of http or https with a host. Libcurl would take one from the path: "http:///v1" for "http://v1". */
+/* Returns false unless the URL is http or https and has a host. ":///" is refused here, because
+ * libcurl would read "http:///v1" as "http://v1". */
 static bool url_read(const char *url, bool *https, bool *loopback)
 {
-	CURLU *u = curl_url();
+	CURLU *parsed = curl_url();
 	char *scheme = NULL, *host = NULL;
-	bool ok = u && !strstr(url, ":///") &&
-		  curl_url_set(u, CURLUPART_URL, url, 0) == CURLUE_OK &&
-		  curl_url_get(u, CURLUPART_SCHEME, &scheme, 0) == CURLUE_OK &&
-		  curl_url_get(u, CURLUPART_HOST, &host, 0) == CURLUE_OK;
+	bool ok = parsed && !strstr(url, ":///") &&
+		  curl_url_set(parsed, CURLUPART_URL, url, 0) == CURLUE_OK &&
+		  curl_url_get(parsed, CURLUPART_SCHEME, &scheme, 0) == CURLUE_OK &&
+		  curl_url_get(parsed, CURLUPART_HOST, &host, 0) == CURLUE_OK;
 
 	if (ok) {
 		*https = !strcmp(scheme, "https");
@@ -37,18 +48,18 @@ static bool url_read(const char *url, bool *https, bool *loopback)
 	}
 	curl_free(scheme);
 	curl_free(host);
-	curl_url_cleanup(u);
+	curl_url_cleanup(parsed);
 	return ok;
 }
 
-enum status endpoint_check(const struct endpoint *e, struct err *err)
+enum status endpoint_check(const struct endpoint *endpoint, struct err *err)
 {
 	bool https, loopback;
 
-	if (!url_read(e->url, &https, &loopback))
+	if (!url_read(endpoint->url, &https, &loopback))
 		return err_set(
 			err, ST_INVALID,
-			"base_url is no URL of http or https with a host; write https://HOST/PATH");
+			"base_url is not an http or https URL with a host; write https://HOST/PATH");
 	if (!https && !loopback)
 		return err_set(
 			err, ST_INVALID,
@@ -56,103 +67,106 @@ enum status endpoint_check(const struct endpoint *e, struct err *err)
 	return ST_OK;
 }
 
-/* --- the way there --- */
+/* --- libcurl's options --- */
 
-void easy_must(CURLcode rc)
+void endpoint_must(CURLcode rc)
 {
 	if (rc != CURLE_OK)
 		BUG("libcurl refuses an option: %s", curl_easy_strerror(rc));
 }
 
-/* Every libcurl URL-decodes this option. Only 7.88, not 8.14, decodes CURLOPT_PROXYPASSWORD. */
-static void set_login(CURL *easy, const struct endpoint *e)
+/* Every libcurl URL-decodes CURLOPT_PROXYUSERPWD. CURLOPT_PROXYPASSWORD is not used, because
+ * version 7.88 decodes it and 8.14 does not. */
+static void set_login(CURL *easy, const struct endpoint *endpoint)
 {
-	if (str_find(e->proxy_login, STR_OF(":"), 0) < 0)
+	if (str_find(endpoint->proxy_login, STR_OF(":"), 0) < 0)
 		return;
-	char *login = mem_must(curl_easy_escape(easy, e->proxy_login.p, (int)e->proxy_login.n));
+	char *login = mem_must(
+		curl_easy_escape(easy, endpoint->proxy_login.p, (int)endpoint->proxy_login.n));
 	char *colon = strstr(login, "%3A"); /* the first one ends the user name */
 	const char *password = colon + strlen("%3A");
 
 	*colon = ':';
 	memmove(colon + 1, password, strlen(password) + 1);
-	easy_must(curl_easy_setopt(easy, CURLOPT_PROXYUSERPWD, login));
+	EASY_SET(easy, CURLOPT_PROXYUSERPWD, login);
 	curl_free(login);
 }
 
-static void set_proxy(CURL *easy, const struct endpoint *e, bool loopback)
+static void set_proxy(CURL *easy, const struct endpoint *endpoint, bool loopback)
 {
-	if (loopback) { /* none, also if the environment names one */
-		easy_must(curl_easy_setopt(easy, CURLOPT_PROXY, ""));
+	if (loopback) { /* no proxy, even if the environment names one */
+		EASY_SET(easy, CURLOPT_PROXY, "");
 		return;
 	}
-	if (e->proxy)
-		easy_must(curl_easy_setopt(easy, CURLOPT_PROXY, e->proxy));
-	if (e->no_proxy || e->proxy) /* the settings' proxy has the settings' exceptions */
-		easy_must(curl_easy_setopt(easy, CURLOPT_NOPROXY, e->no_proxy ? e->no_proxy : ""));
-	set_login(easy, e);
+	if (endpoint->proxy)
+		EASY_SET(easy, CURLOPT_PROXY, endpoint->proxy);
+	/* The exceptions in the environment do not apply to a proxy from the settings. */
+	if (endpoint->no_proxy || endpoint->proxy)
+		EASY_SET(easy, CURLOPT_NOPROXY, endpoint->no_proxy ? endpoint->no_proxy : "");
+	set_login(easy, endpoint);
 }
 
-/* Of the server and of a proxy that is reached by TLS. */
-static void set_tls(CURL *easy, const struct endpoint *e)
+/* The options hold for the server, and for a proxy that is reached by TLS. */
+static void set_tls(CURL *easy, const struct endpoint *endpoint)
 {
-	easy_must(curl_easy_setopt(easy, CURLOPT_SSLVERSION, (long)CURL_SSLVERSION_TLSv1_2));
-	easy_must(curl_easy_setopt(easy, CURLOPT_PROXY_SSLVERSION, (long)CURL_SSLVERSION_TLSv1_2));
-	if (e->ca_file) {
-		easy_must(curl_easy_setopt(easy, CURLOPT_CAINFO, e->ca_file));
-		easy_must(curl_easy_setopt(easy, CURLOPT_PROXY_CAINFO, e->ca_file));
+	EASY_SET(easy, CURLOPT_SSLVERSION, (long)CURL_SSLVERSION_TLSv1_2);
+	EASY_SET(easy, CURLOPT_PROXY_SSLVERSION, (long)CURL_SSLVERSION_TLSv1_2);
+	if (endpoint->ca_file) {
+		EASY_SET(easy, CURLOPT_CAINFO, endpoint->ca_file);
+		EASY_SET(easy, CURLOPT_PROXY_CAINFO, endpoint->ca_file);
 	}
-	if (e->client_cert) {
-		easy_must(curl_easy_setopt(easy, CURLOPT_SSLCERT, e->client_cert));
-		easy_must(curl_easy_setopt(easy, CURLOPT_KEYPASSWD,
-					   "")); /* else it may ask the terminal */
+	if (endpoint->client_cert) {
+		EASY_SET(easy, CURLOPT_SSLCERT, endpoint->client_cert);
+		EASY_SET(easy, CURLOPT_KEYPASSWD, ""); /* or OpenSSL may ask on the terminal */
 	}
 }
 
-void endpoint_apply(const struct endpoint *e, CURL *easy)
+void endpoint_apply(const struct endpoint *endpoint, CURL *easy)
 {
 	bool https = false, loopback = false;
 
-	url_read(e->url, &https, &loopback);
-	easy_must(curl_easy_setopt(easy, CURLOPT_URL, e->url));
-	easy_must(curl_easy_setopt(easy, CURLOPT_PROTOCOLS_STR, https ? "https" : "http"));
-	easy_must(curl_easy_setopt(easy, CURLOPT_HTTP_VERSION, (long)CURL_HTTP_VERSION_1_1));
-	easy_must(curl_easy_setopt(easy, CURLOPT_SUPPRESS_CONNECT_HEADERS, 1L));
-	set_tls(easy, e);
-	set_proxy(easy, e, loopback);
-	easy_must(curl_easy_setopt(easy, CURLOPT_CONNECTTIMEOUT_MS, (long)e->connect_timeout_ms));
-	easy_must(curl_easy_setopt(easy, CURLOPT_MAXAGE_CONN, (long)IDLE_MAX_S));
-	easy_must(curl_easy_setopt(easy, CURLOPT_TCP_KEEPALIVE, 1L));
-	easy_must(curl_easy_setopt(easy, CURLOPT_NOSIGNAL, 1L));
-	easy_must(
-		curl_easy_setopt(easy, CURLOPT_QUICK_EXIT, 1L)); /* nor for a stuck getaddrinfo() */
+	url_read(endpoint->url, &https, &loopback);
+	EASY_SET(easy, CURLOPT_URL, endpoint->url);
+	EASY_SET(easy, CURLOPT_PROTOCOLS_STR, https ? "https" : "http");
+	EASY_SET(easy, CURLOPT_HTTP_VERSION, (long)CURL_HTTP_VERSION_1_1);
+	EASY_SET(easy, CURLOPT_SUPPRESS_CONNECT_HEADERS, 1L);
+	set_tls(easy, endpoint);
+	set_proxy(easy, endpoint, loopback);
+	EASY_SET(easy, CURLOPT_CONNECTTIMEOUT_MS, (long)endpoint->connect_timeout_ms);
+	EASY_SET(easy, CURLOPT_MAXAGE_CONN, (long)IDLE_MAX_S);
+	EASY_SET(easy, CURLOPT_TCP_KEEPALIVE, 1L);
+	EASY_SET(easy, CURLOPT_NOSIGNAL, 1L);
+	EASY_SET(easy, CURLOPT_QUICK_EXIT, 1L); /* do not wait for a stuck getaddrinfo() */
 }
 
-/* --- who we are is refused --- */
+/* --- refusals on the way --- */
 
-/* With TLS 1.3 a server tells what it thinks of our certificate after we have begun to send; it reads nothing before. */
+/* Under TLS 1.3 the server refuses our certificate only after we have begun to send. It has not
+ * read the request, so nothing is billed. */
 static bool is_certificate_refused(const char *why)
 {
 	return strstr(why, "alert") && (strstr(why, "certificate") || strstr(why, "unknown ca"));
 }
 
-/* What a proxy said in the place of a tunnel. Over SOCKS it has no words for that; libcurl tells then. */
-static bool is_proxy_refused(CURL *easy, const struct endpoint *e, char *why)
+/* An HTTP proxy refuses with a status, which goes into @why. For SOCKS, libcurl's message stays. */
+static bool is_proxy_refused(CURL *easy, const struct endpoint *endpoint, char *why)
 {
 	long status = 0, error = CURLPX_OK;
 
 	curl_easy_getinfo(easy, CURLINFO_HTTP_CONNECTCODE, &status);
 	curl_easy_getinfo(easy, CURLINFO_PROXY_ERROR, &error);
-	if (status >= 300)
+	if (status >= HTTP_FIRST_REDIRECT)
 		snprintf(why, CURL_ERROR_SIZE, "the proxy %.150s answered CONNECT with %ld%s",
-			 e->proxy ? e->proxy : "on the way", status,
-			 status == 407 ? "; fix its login" : "");
-	return status == 403 || status == 407 || error == CURLPX_USER_REJECTED ||
-	       error == CURLPX_NO_AUTH || error == CURLPX_REPLY_NOT_ALLOWED;
+			 endpoint->proxy ? endpoint->proxy : "on the way", status,
+			 status == HTTP_PROXY_LOGIN_REQUIRED ? "; fix its login" : "");
+	return status == HTTP_FORBIDDEN || status == HTTP_PROXY_LOGIN_REQUIRED ||
+	       error == CURLPX_USER_REJECTED || error == CURLPX_NO_AUTH ||
+	       error == CURLPX_REPLY_NOT_ALLOWED;
 }
 
-enum sent endpoint_sent(const struct endpoint *e, CURL *easy, bool was_sent, char *why)
+enum sent endpoint_sent(const struct endpoint *endpoint, CURL *easy, bool was_sent, char *why)
 {
-	if (is_certificate_refused(why) || (!was_sent && is_proxy_refused(easy, e, why)))
+	if (is_certificate_refused(why) || (!was_sent && is_proxy_refused(easy, endpoint, why)))
 		return SENT_REFUSED;
 	return was_sent ? SENT_MAYBE : SENT_NOTHING;
 }

@@ -1,4 +1,6 @@
-/* model/endpoint.h - how a provider is reached, as options of a libcurl handle; private to model/client.h's port. */
+/*
+ * model/endpoint.h - what client.c needs of endpoint.c: an endpoint as options of libcurl.
+ */
 #ifndef MODEL_ENDPOINT_H
 #define MODEL_ENDPOINT_H
 
@@ -6,14 +8,17 @@
 
 #include <curl/curl.h>
 
-/* A refused option is a bug: their values were checked. */
-void easy_must(CURLcode);
+/* Sets an option of libcurl. All values were checked before, so a refusal is a bug. */
+#define EASY_SET(easy, option, value) endpoint_must(curl_easy_setopt(easy, option, value))
+void endpoint_must(CURLcode);
 
-/* URL, protocol, certificates, proxy and times of a checked endpoint; not its headers. libcurl copies the texts. */
+/* Sets the URL, TLS, proxy and timeouts of a checked endpoint, but not its headers. */
 void endpoint_apply(const struct endpoint *, CURL *easy);
 
-/* What became of a request without a reply; @was_sent: libcurl began to send it. @why is libcurl's text, CURL_ERROR_SIZE bytes; what a
- * proxy said takes its place. */
+/*
+ * Tells how far a request without a reply got. @was_sent: libcurl began to send it. @why is
+ * libcurl's message, in a buffer of CURL_ERROR_SIZE bytes. A proxy's answer replaces that message.
+ */
 enum sent endpoint_sent(const struct endpoint *, CURL *easy, bool was_sent, char *why);
 
 #endif

@@ -10,9 +10,12 @@
 #include <sys/queue.h>
 
 enum {
-	RAMP_FIRST = 2, /* calls at once in a slow start */
-	RAMP_LAST = 1000,
+	RAMP_FIRST = 2,	  /* calls at once when a slow start begins */
+	RAMP_LAST = 1000, /* and when it ends */
 	MICRO = 1000000,
+	SECOND_MS = 1000,
+	MINUTE_S = 60,
+	MINUTE_MS = MINUTE_S * SECOND_MS,
 };
 
 struct limit_wait {
@@ -24,9 +27,10 @@ struct limit_wait {
 	void *owner;
 };
 
-struct bucket {		     /* of requests or of tokens: a rate and what may be spent now */
+/* A token bucket, for requests or for tokens. */
+struct bucket {
 	int64_t per_minute;  /* 0 = no limit */
-	int64_t level_micro; /* in millionths; negative: more was spent than there was */
+	int64_t level_micro; /* what may be spent now, in millionths; negative: a debt */
 	int64_t filled_mono_ms;
 };
 
@@ -43,89 +47,91 @@ struct limit {
 	int64_t ramp; /* most calls at once in a slow start; 0: there is none */
 };
 
-/* ---- rates: a bucket holds one second's worth, at least one ---- */
+/* --- rates: a full bucket holds one second's worth, but at least 1 --- */
 
-static int64_t rate_micro_per_s(const struct bucket *b, int n_workers)
+static int64_t rate_micro_per_s(const struct bucket *bucket, int n_workers)
 {
-	return b->per_minute * MICRO / 60 / n_workers;
+	return bucket->per_minute * MICRO / MINUTE_S / n_workers;
 }
 
-static int64_t most_micro(const struct bucket *b, int n_workers)
+static int64_t most_micro(const struct bucket *bucket, int n_workers)
 {
-	const int64_t rate = rate_micro_per_s(b, n_workers);
+	const int64_t rate = rate_micro_per_s(bucket, n_workers);
 
 	return rate > MICRO ? rate : MICRO;
 }
 
-static void bucket_fill(struct bucket *b, int n_workers, int64_t now)
+static void bucket_fill(struct bucket *bucket, int n_workers, int64_t now)
 {
-	const int64_t most = most_micro(b, n_workers);
-	int64_t passed_ms = now - b->filled_mono_ms;
+	const int64_t most = most_micro(bucket, n_workers);
+	int64_t passed_ms = now - bucket->filled_mono_ms;
 
-	if (passed_ms > 60000)
-		passed_ms = 60000;
-	b->level_micro += rate_micro_per_s(b, n_workers) * passed_ms / 1000;
-	if (b->level_micro > most)
-		b->level_micro = most;
-	b->filled_mono_ms = now;
+	if (passed_ms > MINUTE_MS)
+		passed_ms = MINUTE_MS;
+	bucket->level_micro += rate_micro_per_s(bucket, n_workers) * passed_ms / SECOND_MS;
+	if (bucket->level_micro > most)
+		bucket->level_micro = most;
+	bucket->filled_mono_ms = now;
 }
 
-/* Milliseconds until @n may be spent. More than the bucket ever holds goes when it is full, and is a debt then. */
-static int64_t bucket_wait_ms(struct bucket *b, int64_t n, int n_workers, int64_t now)
+/* Milliseconds until @n may be spent. An amount that the bucket can never hold may be spent when
+ * the bucket is full, and leaves a debt. */
+static int64_t bucket_wait_ms(struct bucket *bucket, int64_t n, int n_workers, int64_t now)
 {
-	int64_t need = most_micro(b, n_workers);
+	int64_t need = most_micro(bucket, n_workers);
 
-	if (!b->per_minute)
+	if (!bucket->per_minute)
 		return 0;
 	if (n < need / MICRO)
 		need = n * MICRO;
-	bucket_fill(b, n_workers, now);
-	if (b->level_micro >= need)
+	bucket_fill(bucket, n_workers, now);
+	if (bucket->level_micro >= need)
 		return 0;
-	return 1 + (need - b->level_micro) * 1000 / (rate_micro_per_s(b, n_workers) + 1);
+	return 1 +
+	       (need - bucket->level_micro) * SECOND_MS / (rate_micro_per_s(bucket, n_workers) + 1);
 }
 
-static void bucket_spend(struct bucket *b, int64_t n)
+static void bucket_spend(struct bucket *bucket, int64_t n)
 {
-	if (b->per_minute)
-		b->level_micro -= n * MICRO;
+	if (bucket->per_minute)
+		bucket->level_micro -= n * MICRO;
 }
 
 static struct bucket bucket_of(int64_t per_minute)
 {
-	struct bucket b = {.per_minute = per_minute, .filled_mono_ms = clock_mono_ms()};
+	struct bucket bucket = {.per_minute = per_minute, .filled_mono_ms = clock_mono_ms()};
 
-	b.level_micro = most_micro(&b, 1);
-	return b;
+	bucket.level_micro = most_micro(&bucket, 1);
+	return bucket;
 }
 
-/* ---- one slot ---- */
+/* --- slots --- */
 
-static int64_t most_out(const struct limit *l)
+static int64_t most_out(const struct limit *limit)
 {
-	const int64_t most = l->concurrency ? l->concurrency : INT64_MAX;
+	const int64_t most = limit->concurrency ? limit->concurrency : INT64_MAX;
 
-	return l->ramp && l->ramp < most ? l->ramp : most;
+	return limit->ramp && limit->ramp < most ? limit->ramp : most;
 }
 
-/* 0: there is one; else milliseconds until asking again is worth it, -1: until a slot is given back. */
-static int64_t wait_ms(struct limit *l, int64_t tokens)
+/* Milliseconds until the rates allow a call; 0: now. -1: all slots are taken. */
+static int64_t wait_ms(struct limit *limit, int64_t tokens)
 {
 	const int64_t now = clock_mono_ms();
 	int64_t requests_ms, tokens_ms;
 
-	if (l->n_out >= most_out(l))
+	if (limit->n_out >= most_out(limit))
 		return -1;
-	requests_ms = bucket_wait_ms(&l->requests, 1, l->n_workers, now);
-	tokens_ms = bucket_wait_ms(&l->tokens, tokens, l->n_workers, now);
+	requests_ms = bucket_wait_ms(&limit->requests, 1, limit->n_workers, now);
+	tokens_ms = bucket_wait_ms(&limit->tokens, tokens, limit->n_workers, now);
 	return requests_ms > tokens_ms ? requests_ms : tokens_ms;
 }
 
-static void take(struct limit *l, int64_t tokens)
+static void take(struct limit *limit, int64_t tokens)
 {
-	l->n_out++;
-	bucket_spend(&l->requests, 1);
-	bucket_spend(&l->tokens, tokens);
+	limit->n_out++;
+	bucket_spend(&limit->requests, 1);
+	bucket_spend(&limit->tokens, tokens);
 }
 
 static bool goes_before(const struct party *a, const struct party *b)
@@ -134,8 +140,10 @@ static bool goes_before(const struct party *a, const struct party *b)
 		return !a && b;
 	if (a->rank != b->rank)
 		return a->rank < b->rank;
+
 	const int a_calls = a->batch->n_calls + a->tenant->n_calls;
 	const int b_calls = b->batch->n_calls + b->tenant->n_calls;
+
 	if (a_calls != b_calls)
 		return a_calls < b_calls;
 	return a->batch->served_no + a->tenant->served_no <
@@ -143,121 +151,121 @@ static bool goes_before(const struct party *a, const struct party *b)
 }
 
 /* NULL: nobody waits, or all slots are out. */
-static struct limit_wait *next_served(struct limit *l)
+static struct limit_wait *next_served(struct limit *limit)
 {
-	struct limit_wait *w, *best = TAILQ_FIRST(&l->waiting);
+	struct limit_wait *wait, *best = TAILQ_FIRST(&limit->waiting);
 
-	if (l->n_out >= most_out(l))
+	if (limit->n_out >= most_out(limit))
 		return NULL;
-	TAILQ_FOREACH(w, &l->waiting, link)
-		if (goes_before(w->party, best->party))
-			best = w;
+	TAILQ_FOREACH(wait, &limit->waiting, link)
+		if (goes_before(wait->party, best->party))
+			best = wait;
 	return best;
 }
 
-/* Gives what is free to those who wait. */
+/* Gives the free slots to waiting calls. If the rates hold one back, it sets the timer. */
 static void serve(void *owner)
 {
-	struct limit *l = owner;
-	struct limit_wait *w;
+	struct limit *limit = owner;
+	struct limit_wait *wait;
 	int64_t ms = -1;
 
-	while ((w = next_served(l)) && (ms = wait_ms(l, w->tokens)) == 0) {
-		slot_fn *slot = w->slot;
-		void *whose = w->owner;
+	while ((wait = next_served(limit)) && (ms = wait_ms(limit, wait->tokens)) == 0) {
+		slot_fn *slot = wait->slot;
+		void *whose = wait->owner;
 
-		take(l, w->tokens);
-		limit_cancel(w);
+		take(limit, wait->tokens);
+		limit_cancel(wait);
 		slot(whose);
 	}
-	if (w && ms > 0)
-		timer_start(l->timer, ms, 0);
+	if (wait && ms > 0)
+		timer_start(limit->timer, ms, 0);
 }
 
-static void serve_soon(struct limit *l)
+static void serve_soon(struct limit *limit)
 {
-	if (!TAILQ_EMPTY(&l->waiting))
-		timer_start(l->timer, 0, 0);
+	if (!TAILQ_EMPTY(&limit->waiting))
+		timer_start(limit->timer, 0, 0);
 }
 
-bool limit_take(struct limit *l, int64_t tokens)
+bool limit_take(struct limit *limit, int64_t tokens)
 {
-	if (!TAILQ_EMPTY(&l->waiting) || wait_ms(l, tokens) != 0)
+	if (!TAILQ_EMPTY(&limit->waiting) || wait_ms(limit, tokens) != 0)
 		return false;
-	take(l, tokens);
+	take(limit, tokens);
 	return true;
 }
 
-struct limit_wait *limit_wait(struct limit *l, const struct party *party, int64_t tokens,
+struct limit_wait *limit_wait(struct limit *limit, const struct party *party, int64_t tokens,
 			      slot_fn *slot, void *owner)
 {
-	struct limit_wait *w = mem_new(struct limit_wait);
+	struct limit_wait *wait = mem_new(struct limit_wait);
 
-	*w = (struct limit_wait){
-		.limit = l, .party = party, .tokens = tokens, .slot = slot, .owner = owner};
-	TAILQ_INSERT_TAIL(&l->waiting, w, link);
-	serve_soon(l);
-	return w;
+	*wait = (struct limit_wait){
+		.limit = limit, .party = party, .tokens = tokens, .slot = slot, .owner = owner};
+	TAILQ_INSERT_TAIL(&limit->waiting, wait, link);
+	serve_soon(limit);
+	return wait;
 }
 
-void limit_cancel(struct limit_wait *w)
+void limit_cancel(struct limit_wait *wait)
 {
-	if (!w)
+	if (!wait)
 		return;
-	TAILQ_REMOVE(&w->limit->waiting, w, link);
-	free(w);
+	TAILQ_REMOVE(&wait->limit->waiting, wait, link);
+	free(wait);
 }
 
-void limit_return(struct limit *l, int64_t unused_tokens)
+void limit_return(struct limit *limit, int64_t unused_tokens)
 {
-	l->n_out--;
-	bucket_spend(&l->tokens, -unused_tokens);
-	serve_soon(l);
+	limit->n_out--;
+	bucket_spend(&limit->tokens, -unused_tokens);
+	serve_soon(limit);
 }
 
-void limit_give(struct limit *l, int64_t tokens, const struct reply *reply)
+void limit_give(struct limit *limit, int64_t tokens, const struct reply *reply)
 {
 	int64_t used = reply_maybe_billed(reply->class) ? tokens : 0;
 
 	if (reply->usage.in >= 0 && reply->usage.out >= 0)
 		used = reply->usage.in + reply->usage.out;
-	if (l->ramp && reply_is_answer(reply->class) && ++l->ramp > RAMP_LAST)
-		l->ramp = 0;
-	limit_return(l, used < tokens ? tokens - used : 0);
+	if (limit->ramp && reply_is_answer(reply->class) && ++limit->ramp > RAMP_LAST)
+		limit->ramp = 0;
+	limit_return(limit, used < tokens ? tokens - used : 0);
 }
 
-void limit_start_slowly(struct limit *l)
+void limit_start_slowly(struct limit *limit)
 {
-	l->ramp = RAMP_FIRST;
+	limit->ramp = RAMP_FIRST;
 }
 
-int64_t limit_n_out(const struct limit *l)
+int64_t limit_n_out(const struct limit *limit)
 {
-	return l->n_out;
+	return limit->n_out;
 }
 
-void limit_set_fleet(struct limit *l, int n_workers)
+void limit_set_fleet(struct limit *limit, int n_workers)
 {
-	l->n_workers = n_workers > 0 ? n_workers : 1;
+	limit->n_workers = n_workers > 0 ? n_workers : 1;
 }
 
 struct limit *limit_new(struct reactor *reactor, const struct rates *most)
 {
-	struct limit *l = mem_new(struct limit);
+	struct limit *limit = mem_new(struct limit);
 
-	l->timer = timer_new(reactor, serve, l);
-	l->requests = bucket_of(most->requests_per_minute);
-	l->tokens = bucket_of(most->tokens_per_minute);
-	l->concurrency = most->concurrency;
-	l->n_workers = 1;
-	TAILQ_INIT(&l->waiting);
-	return l;
+	limit->timer = timer_new(reactor, serve, limit);
+	limit->requests = bucket_of(most->requests_per_minute);
+	limit->tokens = bucket_of(most->tokens_per_minute);
+	limit->concurrency = most->concurrency;
+	limit->n_workers = 1;
+	TAILQ_INIT(&limit->waiting);
+	return limit;
 }
 
-void limit_free(struct limit *l)
+void limit_free(struct limit *limit)
 {
-	while (!TAILQ_EMPTY(&l->waiting))
-		limit_cancel(TAILQ_FIRST(&l->waiting));
-	timer_close(l->timer);
-	free(l);
+	while (!TAILQ_EMPTY(&limit->waiting))
+		limit_cancel(TAILQ_FIRST(&limit->waiting));
+	timer_close(limit->timer);
+	free(limit);
 }

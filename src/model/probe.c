@@ -1,11 +1,10 @@
 /*
- * model/probe.c - writes a probe, reads how a request ended, and names the setting at fault.
- * run_health.c and preflight_models.c decide when a probe is sent.
+ * model/probe.c - writes and prices a probe, and names the setting that is to blame when one fails.
+ * The room `work` decides when to send one.
  */
 #include "model/probe.h"
 
 #include "base/os/clock.h"
-#include "base/text.h"
 #include "loop/cost.h"
 #include "loop/form.h"
 #include "loop/prompt.h"
@@ -35,13 +34,13 @@ struct probe probe_of(struct arena *a, const struct profile *profile, const stru
 	return probe;
 }
 
-struct transfer *probe_post(const struct probe *probe, struct client *models,
+struct transfer *probe_post(const struct probe *probe, struct client *client,
 			    const struct endpoint *endpoint, client_done *done, void *owner)
 {
 	struct buf body = BUF(REQUEST_BYTES_MAX);
 
 	buf_str(&body, probe->body);
-	return client_post(models, endpoint, &body, probe->timeout_ms, done, owner);
+	return client_post(client, endpoint, &body, probe->timeout_ms, done, owner);
 }
 
 int64_t probe_bound_micro_usd(const struct probe *probe)
@@ -62,48 +61,28 @@ int64_t probe_cost_micro_usd(const struct probe *probe, const struct reply *repl
 struct str probe_setting(struct arena *a, const struct probe *probe, enum reply_class class,
 			 int http_status)
 {
-	const struct model *m = probe->model;
+	const struct model *model = probe->model;
 
 	if (http_status == HTTP_UNAUTHORIZED || http_status == HTTP_FORBIDDEN)
-		return arena_printf(a, "providers.%.*s.key", STR_ARG(m->provider));
+		return arena_printf(a, "providers.%.*s.key", STR_ARG(model->provider));
 	if (http_status == HTTP_PAYMENT_REQUIRED || http_status == HTTP_TOO_MANY_REQUESTS)
 		return arena_printf(a, "the credit and the quota of providers.%.*s.key",
-				    STR_ARG(m->provider));
+				    STR_ARG(model->provider));
 	if (http_status == HTTP_NOT_FOUND)
 		return arena_printf(a, "models.%.*s.id and providers.%.*s.base_url",
-				    STR_ARG(m->name), STR_ARG(m->provider));
+				    STR_ARG(model->name), STR_ARG(model->provider));
 	if (class == REPLY_broken_off)
 		return arena_printf(a, "models.%.*s.timeout_ms and the profile's limits.active_ms",
-				    STR_ARG(m->name));
+				    STR_ARG(model->name));
 	if (class != REPLY_rejected)
 		return arena_printf(a, "providers.%.*s and whether its server is up",
-				    STR_ARG(m->provider));
-	return arena_printf(a,
-			    "models.%.*s (id %.*s, schema_mode %s, thinking %.*s, sampling %s, %s"
-			    "asked for %lld tokens) and providers.%.*s.key",
-			    STR_ARG(m->name), STR_ARG(m->id), schema_mode_names[m->schema_mode],
-			    STR_ARG(m->thinking.p ? m->thinking : STR_OF("unset")),
-			    sampling_names[m->sampling], m->tier == TIER_FLEX ? "tier flex, " : "",
-			    (long long)probe->max_output_tokens, STR_ARG(m->provider));
-}
-
-struct reply attempt_reply(struct arena *a, const struct model *model,
-			   const struct credential *credential, const struct endpoint *endpoint,
-			   enum sent sent, const struct http_reply *http, const char *why)
-{
-	struct reply reply = {.usage = {.in = -1, .out = -1}, .retry_after_ms = -1};
-
-	if (sent != SENT_WHOLE) {
-		reply.class = sent == SENT_NOTHING   ? REPLY_unsent
-			      : sent == SENT_REFUSED ? REPLY_credentials
-						     : REPLY_broken_off;
-		reply.detail = text_to_utf8(a, arena_str(a, str_c(why)));
-		return reply;
-	}
-	model->wire->reply(http, clock_unix_ms(), a, &reply);
-	if (reply.detail.p && credential && credential_is_quoted(credential, reply.detail))
-		reply.detail = STR_OF("(it quotes the key)");
-	if (http->status == HTTP_NOT_FOUND)
-		reply.detail = arena_printf(a, "%s: %.*s", endpoint->url, STR_ARG(reply.detail));
-	return reply;
+				    STR_ARG(model->provider));
+	return arena_printf(
+		a,
+		"models.%.*s (id %.*s, schema_mode %s, thinking %.*s, sampling %s, %s"
+		"asked for %lld tokens) and providers.%.*s.key",
+		STR_ARG(model->name), STR_ARG(model->id), schema_mode_names[model->schema_mode],
+		STR_ARG(model->thinking.p ? model->thinking : STR_OF("unset")),
+		sampling_names[model->sampling], model->tier == TIER_FLEX ? "tier flex, " : "",
+		(long long)probe->max_output_tokens, STR_ARG(model->provider));
 }

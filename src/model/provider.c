@@ -1,12 +1,16 @@
+/*
+ * model/provider.c - checks a provider's settings, and joins them with a model's wire format into
+ * an endpoint.
+ */
 #include "model/provider.h"
 
 #include <ctype.h>
 #include <errno.h>
 #include <unistd.h>
 
-enum { CONNECT_TIMEOUT_MS = 10000 };
+enum { CONNECT_TIMEOUT_MS = 10000, ESCAPED_ID_BYTES_MAX = 3 * 4096 };
 
-/* A file that libcurl will read: told now, by name. */
+/* libcurl opens the file only for the first request, and would not name the setting. */
 static enum status check_file(const char *key, const char *path, struct err *err)
 {
 	if (!path || access(path, R_OK) == 0)
@@ -14,7 +18,7 @@ static enum status check_file(const char *key, const char *path, struct err *err
 	return err_set(err, ST_INVALID, "%s: %s cannot be read: %s", key, path, strerror(errno));
 }
 
-/* "Name: value" with @part in the value. */
+/* Whether @text is "Name: value" and has @part in the value. */
 static bool is_header(const char *text, const char *part)
 {
 	const char *colon = strchr(text, ':');
@@ -28,7 +32,7 @@ static bool is_proxy(struct str url)
 	       str_starts(url, "socks5h://");
 }
 
-/* What a wrong value would do in silence. */
+/* Refuses the values that would otherwise fail late or silently. */
 static enum status check_provider(const struct provider *p, struct err *err)
 {
 	if (check_file("ca_file", p->ca_file, err) != ST_OK ||
@@ -42,26 +46,26 @@ static enum status check_provider(const struct provider *p, struct err *err)
 			       p->path);
 	for (int i = 0; i < p->n_header; i++) {
 		if (!is_header(p->header[i], ""))
-			return err_set(err, ST_INVALID,
-				       "headers: item %d is no header; write it as \"Name: value\"",
-				       i + 1);
+			return err_set(
+				err, ST_INVALID,
+				"headers: item %d is not a header; write it as \"Name: value\"",
+				i + 1);
 	}
 	if (p->proxy && strchr(p->proxy, '@'))
-		return err_set(
-			err, ST_INVALID,
-			"proxy: a URL with a user in it is refused; name where USER:PASSWORD "
-			"comes from by proxy_key");
+		return err_set(err, ST_INVALID,
+			       "proxy: a URL with a user in it is refused; let proxy_key say where "
+			       "USER:PASSWORD comes from");
 	if (p->proxy_key.kind == KEY_COMMAND)
 		return err_set(err, ST_INVALID,
 			       "proxy_key: it takes no command; write env:VARIABLE or file:PATH");
 	if (p->proxy && !is_proxy(str_c(p->proxy)))
-		return err_set(
-			err, ST_INVALID,
-			"proxy: write it as http://HOST:PORT, https://HOST:PORT or socks5h://HOST:PORT");
+		return err_set(err, ST_INVALID,
+			       "proxy: write it as http://HOST:PORT, https://HOST:PORT or "
+			       "socks5h://HOST:PORT");
 	return ST_OK;
 }
 
-/* The wire's path behind the base URL, the model's id in it as one part of a path (RFC 3986, 3.3). */
+/* Joins base URL and path. The model's id is escaped as one path segment (RFC 3986, 3.3). */
 static const char *url_of(struct arena *a, const struct provider *provider,
 			  const struct model *model)
 {
@@ -69,7 +73,7 @@ static const char *url_of(struct arena *a, const struct provider *provider,
 	const char *base = provider->base_url ? provider->base_url : model->wire->base_url;
 	const char *path = provider->path ? provider->path : model->wire->path;
 	const char *at = strstr(path, slot);
-	struct buf id = BUF(3 * 4096);
+	struct buf id = BUF(ESCAPED_ID_BYTES_MAX);
 
 	if (!at)
 		return arena_printf(a, "%s%s", base, path).p;

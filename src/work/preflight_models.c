@@ -31,8 +31,8 @@ static void probe_ended(void *owner, enum sent sent, const struct http_reply *ht
 	struct prober *p = owner;
 	const struct probe *probe = &p->sent[p->n_sent - 1];
 	const int http_status = sent == SENT_WHOLE ? http->status : 0;
-	const struct reply reply =
-		attempt_reply(p->arena, probe->model, p->credential, &p->endpoint, sent, http, why);
+	const struct reply reply = client_read_reply(p->arena, probe->model, p->credential,
+						     &p->endpoint, sent, http, why);
 
 	reactor_stop(p->reactor);
 	p->bill.n_probes++;

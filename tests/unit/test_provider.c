@@ -88,7 +88,7 @@ static void a_wrong_entry_is_told(void **state)
 		{"auth_header: \"{key}: x\"", "auth_header: write it as"},
 		{"auth_header: \": {key}\"", "auth_header: write it as"},
 		{"proxy_key: [sh, -c, secret]", "proxy_key: it takes no command"},
-		{"headers: [X-Team]", "headers: item 1 is no header"},
+		{"headers: [X-Team]", "headers: item 1 is not a header"},
 		{"ca_file: none.pem", "none.pem cannot be read"},
 		{"client_cert: none.pem", "none.pem cannot be read"},
 	};

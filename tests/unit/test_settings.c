@@ -322,7 +322,7 @@ static void a_url_without_a_host_is_not_taken_for_another(void **state)
 	for (size_t i = 0; i < sizeof(url) / sizeof(*url); i++) {
 		snprintf(text, sizeof(text), "providers:\n  p:\n    base_url: %s\n", url[i]);
 		assert_fault(text, 3,
-			     "providers.p.base_url: base_url is no URL of http or https with a "
+			     "providers.p.base_url: base_url is not an http or https URL with a "
 			     "host; write https://HOST/PATH");
 	}
 }

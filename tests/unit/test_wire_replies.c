@@ -107,7 +107,7 @@ static const struct expected table[] = {
 	{"anthropic/no-stop", REPLY_refused, .detail = "finish_reason absent", .usage = {900, 0, 80, 0}},
 	{"anthropic/empty-end-turn", REPLY_complete, .text = "", .usage = {900, 0, 80, 0}},
 	{"anthropic/blank-end-turn", REPLY_complete, .text = " \n", .usage = {900, 0, 80, 0}},
-	{"anthropic/content-is-text", REPLY_unreadable, .detail = "no content that is a list", .usage = {900, 0, 80, 0}},
+	{"anthropic/content-is-text", REPLY_unreadable, .detail = "content is not a list", .usage = {900, 0, 80, 0}},
 	{"anthropic/error-with-200", REPLY_overloaded, .detail = "overloaded_error: Overloaded", .usage = UNKNOWN},
 	{"anthropic/html-with-200", REPLY_unreadable, .usage = UNKNOWN},
 	{"anthropic/cut", REPLY_unreadable, .detail = "the body broke off", .usage = UNKNOWN},

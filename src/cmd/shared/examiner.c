@@ -159,8 +159,8 @@ static void request_ended(void *owner, enum sent sent, const struct http_reply *
 	struct lane *lane = owner;
 	struct session *s = lane->session;
 	const struct examiner *e = s->examiner;
-	const struct reply reply = attempt_reply(lane->question.history.arena, e->model,
-						 s->credential, &s->endpoint, sent, http, why);
+	const struct reply reply = client_read_reply(lane->question.history.arena, e->model,
+						     s->credential, &s->endpoint, sent, http, why);
 	const struct str fault = read_reply(lane, &reply);
 	int64_t wait_ms = 0;
 	struct err err;

@@ -1,7 +1,15 @@
-/* Messages: POST https://api.anthropic.com/v1/messages. */
+/*
+ * model/wire/anthropic.c - Anthropic's Messages API, without streaming.
+ * The format is described at https://docs.anthropic.com/en/api/messages.
+ */
 #include "parts.h"
 
-/* A level is an effort of adaptive thinking; a number is a budget, for models of before it. */
+/* The first N_EFFORTS levels are efforts of adaptive thinking. The others are types of thinking. */
+static const char *const levels[] = {"low", "medium", "high",	       "xhigh",
+				     "max", "none",   "between_tools", NULL};
+enum { N_EFFORTS = 5 };
+
+/* A number is a budget of tokens, for the models that have no adaptive thinking. */
 static void put_thinking(struct json_out *o, const struct model *model, bool is_effort)
 {
 	int64_t tokens = model_thinking_tokens(model);
@@ -21,10 +29,6 @@ static void put_thinking(struct json_out *o, const struct model *model, bool is_
 	}
 	json_close(o, '}');
 }
-
-static const char *const levels[] = {"low", "medium", "high",	       "xhigh",
-				     "max", "none",   "between_tools", NULL};
-enum { N_EFFORTS = 5 };
 
 static void put_output_config(struct json_out *o, const struct model *model, bool is_effort,
 			      struct str schema)
@@ -76,14 +80,14 @@ static void write_request(const struct model *model, const struct prompt *prompt
 	json_put_str(&o, "content", buf_view(&prompt->user));
 	json_close(&o, '}');
 	json_close(&o, ']');
-	put_temperature(&o, model);
+	wire_put_temperature(&o, model);
 	put_thinking(&o, model, is_effort);
 	put_output_config(&o, model, is_effort, buf_view(&prompt->schema));
 	json_close(&o, '}');
 }
 
-/* The three counts of input add up; thinking is part of the output. Entries for an hour have a price of their own, which no row
- * has, and are never asked for: with them the usage counts as not told. */
+/* The three counts of input add up, and the output includes the reasoning. We never ask for cache
+ * entries of an hour and have no price for them, so a usage that has some counts as unknown. */
 static struct usage usage_of(const struct json *root)
 {
 	const struct json *usage = json_get(root, "usage");
@@ -102,19 +106,19 @@ static struct usage usage_of(const struct json *root)
 
 static void answer_of(struct arena *a, const struct json *root, struct reply *out)
 {
-	static const struct ending endings[] = {{"end_turn", REPLY_complete},
-						{"max_tokens", REPLY_truncated},
-						{"model_context_window_exceeded", REPLY_truncated},
-						{0}};
+	static const struct meaning endings[] = {{"end_turn", REPLY_complete},
+						 {"max_tokens", REPLY_truncated},
+						 {"model_context_window_exceeded", REPLY_truncated},
+						 {0}};
 	const struct json *content = json_get(root, "content");
 	struct str why;
 
 	out->finish_reason = reply_word(a, root, "stop_reason");
 	if (json_kind(content) != JSON_ARRAY) {
-		reply_fail(a, REPLY_unreadable, STR_OF("no content that is a list"), out);
+		reply_fail(a, REPLY_unreadable, STR_OF("content is not a list"), out);
 		return;
 	}
-	reply_end(a, endings, reply_join(a, content, part_is_text), out);
+	reply_end(a, endings, reply_join(a, content, reply_part_is_text), out);
 	if (out->class == REPLY_refused &&
 	    json_get_str(json_get(root, "stop_details"), "explanation", &why))
 		reply_fail(a, REPLY_refused, why, out);

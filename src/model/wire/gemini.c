@@ -1,4 +1,7 @@
-/* POST https://generativelanguage.googleapis.com/v1beta/models/MODEL:generateContent. */
+/*
+ * model/wire/gemini.c - Google's generateContent, for the Gemini API and for Vertex AI.
+ * The format is described at https://ai.google.dev/api/generate-content.
+ */
 #include "parts.h"
 
 static void put_content(struct json_out *o, const char *key, const char *role,
@@ -26,7 +29,7 @@ static void put_schema(struct json_out *o, enum schema_mode mode, struct str sch
 		json_put_raw(o, "responseSchema", schema);
 }
 
-/* Level and budget together would be an error. */
+/* The API takes a level or a budget, never both. */
 static void put_thinking(struct json_out *o, const struct model *model)
 {
 	int64_t tokens = model_thinking_tokens(model);
@@ -55,20 +58,21 @@ static void write_request(const struct model *model, const struct prompt *prompt
 		json_put_str(&o, "serviceTier", STR_OF("flex"));
 	json_open(&o, "generationConfig", '{');
 	json_put_int(&o, "maxOutputTokens", max_output_tokens);
-	put_temperature(&o, model);
+	wire_put_temperature(&o, model);
 	put_schema(&o, model->schema_mode, buf_view(&prompt->schema));
 	put_thinking(&o, model);
 	json_close(&o, '}');
 	json_close(&o, '}');
 }
 
+/* An unknown count, -1, makes the sum unknown. */
 static int64_t sum(int64_t a, int64_t b)
 {
 	return a < 0 || b < 0 ? -1 : a + b;
 }
 
-/* Cached tokens are part of the prompt's; thoughts are billed as output, but counted beside the candidates. A count of zero is left out; a
- * prompt has tokens. */
+/* The prompt's count includes the cached tokens. Reasoning is billed as output but counted apart.
+ * The API leaves out a count of zero, so only the prompt's count is required. */
 static struct usage usage_of(const struct json *root)
 {
 	const struct json *usage = json_get(root, "usageMetadata");
@@ -80,7 +84,7 @@ static struct usage usage_of(const struct json *root)
 
 	if (u.in < 0 || u.out < 0)
 		return (struct usage){.in = -1, .out = -1};
-	usage_reach(&u, reply_count(usage, "totalTokenCount", 0));
+	reply_count_rest(&u, reply_count(usage, "totalTokenCount", 0));
 	if (cached > 0 && cached <= u.in)
 		u.cached = cached;
 	return u;
@@ -88,31 +92,31 @@ static struct usage usage_of(const struct json *root)
 
 static bool is_text(const struct json *part)
 {
-	bool thought = false;
+	bool is_reasoning = false;
 
-	return !(json_get_bool(part, "thought", &thought) && thought);
+	return !(json_get_bool(part, "thought", &is_reasoning) && is_reasoning);
 }
 
 static void read_candidate(struct arena *a, const struct json *candidate, struct reply *out)
 {
-	static const struct ending endings[] = {{"STOP", REPLY_complete},
-						{"MAX_TOKENS", REPLY_truncated},
-						{"CONTINUATION", REPLY_truncated},
-						{"SAFETY", REPLY_blocked},
-						{"RECITATION", REPLY_blocked},
-						{"BLOCKLIST", REPLY_blocked},
-						{"PROHIBITED_CONTENT", REPLY_blocked},
-						{"SPII", REPLY_blocked},
-						{"MODEL_ARMOR", REPLY_blocked},
-						{"IMAGE_SAFETY", REPLY_blocked},
-						{"IMAGE_PROHIBITED_CONTENT", REPLY_blocked},
-						{"IMAGE_RECITATION", REPLY_blocked},
-						{0}};
+	static const struct meaning endings[] = {{"STOP", REPLY_complete},
+						 {"MAX_TOKENS", REPLY_truncated},
+						 {"CONTINUATION", REPLY_truncated},
+						 {"SAFETY", REPLY_blocked},
+						 {"RECITATION", REPLY_blocked},
+						 {"BLOCKLIST", REPLY_blocked},
+						 {"PROHIBITED_CONTENT", REPLY_blocked},
+						 {"SPII", REPLY_blocked},
+						 {"MODEL_ARMOR", REPLY_blocked},
+						 {"IMAGE_SAFETY", REPLY_blocked},
+						 {"IMAGE_PROHIBITED_CONTENT", REPLY_blocked},
+						 {"IMAGE_RECITATION", REPLY_blocked},
+						 {0}};
 	const struct json *parts = json_get(json_get(candidate, "content"), "parts");
 
 	out->finish_reason = reply_word(a, candidate, "finishReason");
 	if (json_kind(parts) != JSON_NULL && json_kind(parts) != JSON_ARRAY) {
-		reply_fail(a, REPLY_unreadable, STR_OF("candidates[0].content.parts is no list"),
+		reply_fail(a, REPLY_unreadable, STR_OF("candidates[0].content.parts is not a list"),
 			   out);
 		return;
 	}

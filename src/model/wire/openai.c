@@ -1,4 +1,7 @@
-/* Chat completions, not streamed; POST https://api.openai.com/v1/chat/completions, and what imitates it. */
+/*
+ * model/wire/openai.c - OpenAI's Chat Completions, without streaming, and the servers that imitate it.
+ * The format is described at https://platform.openai.com/docs/api-reference/chat.
+ */
 #include "parts.h"
 
 static void put_message(struct json_out *o, const char *role, const struct buf *content)
@@ -36,11 +39,11 @@ static void write_request(const struct model *model, const struct prompt *prompt
 	json_open(&o, NULL, '{');
 	json_put_str(&o, "model", model->id);
 	json_open(&o, "messages", '[');
-	put_message(&o, "system", &prompt->system); /* not `developer`: imitators know only this */
+	put_message(&o, "system", &prompt->system); /* imitators do not know "developer" */
 	put_message(&o, "user", &prompt->user);
 	json_close(&o, ']');
 	json_put_int(&o, model->max_tokens_field.p, max_output_tokens);
-	put_temperature(&o, model);
+	wire_put_temperature(&o, model);
 	if (model->thinking.p)
 		json_put_str(&o, "reasoning_effort", model->thinking);
 	if (model->tier == TIER_FLEX)
@@ -49,7 +52,8 @@ static void write_request(const struct model *model, const struct prompt *prompt
 	json_close(&o, '}');
 }
 
-/* Cached tokens are part of prompt_tokens, reasoning tokens of completion_tokens; but not with xAI, nor with some gateways to Gemini. */
+/* prompt_tokens includes the cached tokens, and completion_tokens includes the reasoning. xAI and
+ * some gateways to Gemini count the reasoning only in total_tokens. */
 static struct usage usage_of(const struct json *root)
 {
 	const struct json *usage = json_get(root, "usage");
@@ -61,16 +65,16 @@ static struct usage usage_of(const struct json *root)
 
 	if (cached > 0 && cached <= u.in)
 		u.cached = cached;
-	if (written < 0 || written > u.in - u.cached) /* how many at the dearer price? */
+	if (written < 0 || written > u.in - u.cached) /* the input cannot be priced */
 		return (struct usage){.in = -1, .out = u.out};
 	u.cache_write = written;
-	usage_reach(&u, reply_count(usage, "total_tokens", 0));
+	reply_count_rest(&u, reply_count(usage, "total_tokens", 0));
 	return u;
 }
 
 static void answer_of(struct arena *a, const struct json *root, struct reply *out)
 {
-	static const struct ending endings[] = {
+	static const struct meaning endings[] = {
 		{"stop", REPLY_complete},
 		{"eos", REPLY_complete}, /* Together */
 		{"length", REPLY_truncated},
@@ -88,15 +92,14 @@ static void answer_of(struct arena *a, const struct json *root, struct reply *ou
 	const struct json *parts = json_get(message, "content");
 	out->is_flex = str_is(reply_word(a, root, "service_tier"), "flex");
 	out->finish_reason = reply_word(a, choice, "finish_reason");
-	if (json_kind(parts) == JSON_ARRAY) /* Mistral's, of a model that thinks */
-		content = reply_join(a, parts, part_is_text);
+	if (json_kind(parts) == JSON_ARRAY) /* from Mistral's reasoning models */
+		content = reply_join(a, parts, reply_part_is_text);
 	else if (json_kind(parts) == JSON_NULL)
 		content = STR_OF("");
 	else
 		(void)json_get_str(message, "content", &content);
 	if (json_kind(message) != JSON_OBJECT || !content.p)
-		reply_fail(a, REPLY_unreadable,
-			   STR_OF("no choices[0].message with a content of text"), out);
+		reply_fail(a, REPLY_unreadable, STR_OF("choices[0].message has no text"), out);
 	else if (json_get_str(message, "refusal", &refusal) && refusal.n > 0)
 		reply_fail(a, REPLY_refused, refusal, out);
 	else

@@ -1,12 +1,19 @@
-/* Replies of all formats. Gateways mix the formats' errors, so their words stand in one table; each field is taken by its exact type. */
+/*
+ * model/wire/reply.c - reads what the replies of all formats share: ids, the time to wait, and errors.
+ *
+ * reply_read() hands a good reply to the format's own reader. Anything else gets a class here: from
+ * a known code in the body if there is one, else from the HTTP status. Gateways mix the error
+ * shapes of the formats, so one table holds the codes of all.
+ */
 #include "parts.h"
 
 #include "base/text.h"
 
 enum { WORD_BYTES_MAX = 200, DETAIL_BYTES_MAX = 300 };
+enum { HTTP_FIRST_ERROR = 400, HTTP_FIRST_SERVER_ERROR = 500, HTTP_LAST_ERROR = 599 };
 static const int64_t TOKENS_MAX = INT64_C(1) << 40;
 
-/* A copy of at most @max bytes, cut between code points. */
+/* Makes a valid UTF-8 copy of at most @max bytes, cut between code points. */
 static struct str keep(struct arena *a, struct str s, size_t max)
 {
 	return arena_str(a, str_cut(text_to_utf8(a, s), max));
@@ -34,13 +41,13 @@ int64_t reply_count(const struct json *object, const char *key, int64_t absent)
 	return n;
 }
 
-void usage_reach(struct usage *u, int64_t total)
+void reply_count_rest(struct usage *u, int64_t total)
 {
 	if (u->in >= 0 && u->out >= 0 && total - u->in > u->out)
 		u->out = total - u->in;
 }
 
-bool part_is_text(const struct json *part)
+bool reply_part_is_text(const struct json *part)
 {
 	struct str type;
 
@@ -50,7 +57,7 @@ bool part_is_text(const struct json *part)
 struct str reply_join(struct arena *a, const struct json *parts,
 		      bool (*is_text)(const struct json *part))
 {
-	struct buf all = BUF(INT32_MAX); /* no more than the body */
+	struct buf all = BUF(INT32_MAX); /* the size of the body bounds it */
 	struct str text;
 
 	for (size_t i = 0; i < json_size(parts); i++)
@@ -66,7 +73,7 @@ void reply_fail(struct arena *a, enum reply_class class, struct str detail, stru
 	out->detail = keep(a, detail, DETAIL_BYTES_MAX);
 }
 
-void reply_end(struct arena *a, const struct ending *ending, struct str text, struct reply *out)
+void reply_end(struct arena *a, const struct meaning *ending, struct str text, struct reply *out)
 {
 	struct str why = out->finish_reason;
 
@@ -82,8 +89,8 @@ void reply_end(struct arena *a, const struct ending *ending, struct str text, st
 
 /* --- errors --- */
 
-/* Words that say more than the status. Sources: the three API references, and what gateways and imitators add. */
-static const struct ending words[] = {
+/* Codes that say more than the status. They come from the three API references and gateways. */
+static const struct meaning error_codes[] = {
 	{"rate_limit_exceeded", REPLY_rate_limited},
 	{"slow_down", REPLY_overloaded},
 	{"resource_unavailable", REPLY_overloaded},
@@ -101,32 +108,33 @@ static const struct ending words[] = {
 	{"content_filter", REPLY_blocked},
 	{"invalid_prompt", REPLY_blocked},
 	{"content_policy_violation", REPLY_blocked},
-	{NULL, REPLY_rejected},
+	{0},
 };
 
-/* What has no code of its own, by how its message or its page begins. */
-static const struct ending said[] = {
+/* Errors without a code, by the first words of their message or HTML title. */
+static const struct meaning error_messages[] = {
 	{"Content violates usage guidelines", REPLY_blocked}, /* xAI, with 403 */
+	{0},
 };
 
-static bool is_known(struct str word, enum reply_class *class)
+/* Sets *class if the member @key is one of the error codes. */
+static bool class_of_code(const struct json *object, const char *key, enum reply_class *class)
 {
-	const struct ending *w = words;
+	struct str code;
 
-	while (w->word && !str_is(word, w->word))
-		w++;
-	*class = w->class;
-	return w->word != NULL;
+	if (!json_get_str(object, key, &code))
+		return false;
+	for (const struct meaning *known = error_codes; known->word; known++) {
+		if (str_is(code, known->word)) {
+			*class = known->class;
+			return true;
+		}
+	}
+	return false;
 }
 
-static bool member_is_known(const struct json *object, const char *key, enum reply_class *class)
-{
-	struct str word;
-
-	return json_get_str(object, key, &word) && is_known(word, class);
-}
-
-/* The object that tells of the error: some wrap it into an array, or send its members at the top. NULL: a mere string, or none. */
+/* Finds the object that describes the error. Some servers wrap it in an array, and some put its
+ * members at the top. Returns NULL if the error is only a string. */
 static const struct json *error_object(const struct json *root)
 {
 	if (json_kind(root) == JSON_ARRAY && json_size(root) > 0)
@@ -147,8 +155,8 @@ static const struct json *detail_at(const struct json *error, size_t i)
 	return i == 0 ? details : NULL;
 }
 
-/* A violated quota is one of the day: retrying within it is of no use. */
-static bool is_quota_of_day(const struct json *detail)
+/* A daily quota is not a rate limit: a retry on the same day fails too. */
+static bool is_daily_quota(const struct json *detail)
 {
 	const struct json *violations = json_get(detail, "violations");
 	struct str id;
@@ -161,50 +169,65 @@ static bool is_quota_of_day(const struct json *detail)
 	return false;
 }
 
+/* Sets *class and returns true if the body tells what kind of error this is. */
 static bool class_of_body(const struct json *error, struct str message, enum reply_class *class)
 {
 	const struct json *detail;
 
 	for (size_t i = 0; (detail = detail_at(error, i)); i++) {
-		if (member_is_known(detail, "reason", class) ||
-		    member_is_known(detail, "error_code", class))
+		if (class_of_code(detail, "reason", class) ||
+		    class_of_code(detail, "error_code", class))
 			return true;
-		*class = REPLY_credentials;
-		if (is_quota_of_day(detail))
+		if (is_daily_quota(detail)) {
+			*class = REPLY_credentials;
 			return true;
+		}
 	}
-	for (size_t i = 0; i < sizeof(said) / sizeof(said[0]); i++) {
-		*class = said[i].class;
-		if (str_starts(message, said[i].word))
+	for (const struct meaning *known = error_messages; known->word; known++) {
+		if (str_starts(message, known->word)) {
+			*class = known->class;
 			return true;
+		}
 	}
-	*class = REPLY_blocked;
-	return json_get(json_get(error, "metadata"), "flagged_input") || /* OpenRouter */
-	       member_is_known(error, "code", class) || member_is_known(error, "type", class) ||
-	       member_is_known(error, "status", class);
+	if (json_get(json_get(error, "metadata"), "flagged_input")) { /* OpenRouter */
+		*class = REPLY_blocked;
+		return true;
+	}
+	return class_of_code(error, "code", class) || class_of_code(error, "type", class) ||
+	       class_of_code(error, "status", class);
 }
 
 static enum reply_class class_of_status(int64_t status)
 {
-	if (status == 0)
-		return REPLY_broken_off;
-	if (status == 429)
+	switch (status) {
+	case HTTP_TOO_MANY_REQUESTS:
 		return REPLY_rate_limited;
-	if (status == 503 || status == 529)
+	case 503: /* Service Unavailable */
+	case 529: /* Anthropic: overloaded */
 		return REPLY_overloaded;
-	/* A server on the way had no time left, or was left: what it had asked may be done and billed. 524: Cloudflare's 504. */
-	if (status == 408 || status == 499 || status == 504 || status == 524)
+	/* Somebody on the way gave up. The model may have done the work all the same. */
+	case 0:
+	case 408: /* Request Timeout */
+	case 499: /* nginx: the client has left */
+	case 504: /* Gateway Timeout */
+	case 524: /* Cloudflare's 504 */
 		return REPLY_broken_off;
-	if (status >= 500 || status == 409)
+	case 409: /* Conflict */
 		return REPLY_server_error;
-	/* A redirection and 405 speak of the address, 412 of the account (Fireworks). */
-	if ((status >= 300 && status < 400) || status == HTTP_UNAUTHORIZED ||
-	    status == HTTP_PAYMENT_REQUIRED || status == 405 || status == 412)
+	case HTTP_UNAUTHORIZED:
+	case HTTP_PAYMENT_REQUIRED:
+	case 405: /* Method Not Allowed: the address is wrong */
+	case 412: /* Fireworks: a fault of the account */
 		return REPLY_credentials;
+	}
+	if (status >= HTTP_FIRST_SERVER_ERROR)
+		return REPLY_server_error;
+	if (status >= HTTP_FIRST_REDIRECT && status < HTTP_FIRST_ERROR)
+		return REPLY_credentials; /* the address is wrong, or leads to a login */
 	return REPLY_rejected;
 }
 
-/* "CODE: MESSAGE" of an error object, or the mere string that some send. */
+/* Returns "CODE: MESSAGE" of an error object, or the plain string that some servers send. */
 static struct str error_text(struct arena *a, const struct json *root, const struct json *error)
 {
 	struct str code = {NULL, 0}, message = {NULL, 0};
@@ -213,7 +236,7 @@ static struct str error_text(struct arena *a, const struct json *root, const str
 		return message;
 	if (!json_get_str(error, "code", &code) && !json_get_str(error, "type", &code))
 		(void)json_get_str(error, "status", &code);
-	if (!json_get_str(error, "message", &message)) /* Mistral, and whoever serves by FastAPI */
+	if (!json_get_str(error, "message", &message)) /* Mistral and FastAPI say "detail" */
 		(void)json_get_str(error, "detail", &message);
 	if (!message.p || !code.p)
 		return message.p ? message : code;
@@ -234,35 +257,40 @@ static int64_t retry_delay_ms(const struct json *error)
 	return -1;
 }
 
-/* What servers on the way say in the place of JSON. */
-static struct str page_title(struct str page)
+/* Proxies answer with HTML, and its title is the best message there is. Absent: it has none. */
+static struct str html_title(struct str html)
 {
-	const int64_t at = str_find(page, STR_OF("<title>"), 0),
-		      end = str_find(page, STR_OF("</title>"), 0);
+	const struct str opening = STR_OF("<title>");
+	const int64_t at = str_find(html, opening, 0);
+	const int64_t end = str_find(html, STR_OF("</title>"), 0);
 
-	return at < 0 || end < at ? str_c(NULL)
-				  : str_sub(page, (size_t)at + 7, (size_t)(end - at) - 7);
+	if (at < 0 || end < at)
+		return str_c(NULL);
+	return str_sub(html, (size_t)at + opening.n, (size_t)(end - at) - opening.n);
 }
 
-/* Gateways also tell an error with status 200; its code may be the status that it had. */
+/* Some gateways send an error with status 200, and give the original status as its code.
+ * @message is the HTML title, if the body is not JSON. */
 static void read_error(struct arena *a, const struct json *root, const struct http_reply *http,
 		       struct str message, struct reply *out)
 {
 	const struct json *error = error_object(root);
 	int64_t status = http->status;
-	bool by_status = status != 200 || json_get_int(error, "code", 400, 599, &status);
-	struct str place = http_header(http->headers, "location");
+	const bool has_error_status =
+		status != HTTP_OK ||
+		json_get_int(error, "code", HTTP_FIRST_ERROR, HTTP_LAST_ERROR, &status);
+	struct str location = http_header(http->headers, "location");
 	enum reply_class class;
 
 	if (!json_get_str(root, "error", &message))
 		(void)json_get_str(error, "message", &message);
 	if (!class_of_body(error, message, &class))
-		class = by_status ? class_of_status(status) : REPLY_unreadable;
-	reply_fail(a, class,
-		   place.p ? arena_printf(a, "it leads to %.*s", STR_ARG(place))
-		   : root  ? error_text(a, root, error)
-			   : message,
-		   out);
+		class = has_error_status ? class_of_status(status) : REPLY_unreadable;
+	if (location.p)
+		message = arena_printf(a, "it leads to %.*s", STR_ARG(location));
+	else if (root)
+		message = error_text(a, root, error);
+	reply_fail(a, class, message, out);
 	if (out->retry_after_ms < 0)
 		out->retry_after_ms = retry_delay_ms(error);
 }
@@ -271,7 +299,7 @@ static const struct str EVENT_STREAM = STR(
 	"the reply is an event stream, but none was asked for; set stream to false on the "
 	"server or gateway, or set the provider's base_url or path to one that does not stream");
 
-/* Server-sent events, by their content type or their first line. A colon opens a comment. */
+/* Knows server-sent events by their content type or their first line. A colon opens a comment. */
 static bool is_event_stream(const struct http_reply *http)
 {
 	const struct str body = str_trim(http->body);
@@ -289,32 +317,32 @@ void reply_read(read_usage *usage, read_answer *answer, const struct http_reply 
 
 	if (!id.p)
 		id = http_header(http->headers, "request-id");
-	/* Exact: a number that nobody reads here, as the seed of 64 bits that Together tells, may be too large for a double or an int64_t. */
-	bool readable = json_read_exact(http->body, &root, &err) == JSON_FINE;
-	const struct str title = readable ? str_c(NULL) : page_title(http->body);
-	const bool gemini = json_get(root, "modelVersion");
+	/* The exact reader accepts numbers of any size, such as Together's seed of 64 bits. */
+	bool is_json = json_read_exact(http->body, &root, &err) == JSON_FINE;
+	const struct str title = is_json ? str_c(NULL) : html_title(http->body);
+	const bool is_gemini = json_get(root, "modelVersion");
 	*out = (struct reply){.usage = usage(root),
-			      .model = reply_word(a, root, gemini ? "modelVersion" : "model"),
+			      .model = reply_word(a, root, is_gemini ? "modelVersion" : "model"),
 			      .request_id =
 				      id.p ? keep(a, id, WORD_BYTES_MAX)
-					   : reply_word(a, root, gemini ? "responseId" : "id"),
+					   : reply_word(a, root, is_gemini ? "responseId" : "id"),
 			      .retry_after_ms = http_retry_after_ms(http->headers, received_ms)};
-	if (http->status != 200)
+	if (http->status != HTTP_OK)
 		read_error(a, root, http, title, out);
-	else if (!readable && is_event_stream(http))
+	else if (!is_json && is_event_stream(http))
 		reply_fail(a, REPLY_unreadable, EVENT_STREAM, out);
 	else if (!http->whole)
 		reply_fail(a, REPLY_unreadable, STR_OF("the body broke off"), out);
-	else if (!readable)
+	else if (!is_json)
 		reply_fail(a, REPLY_unreadable,
-			   arena_printf(a, "the body is no JSON: %.*s",
+			   arena_printf(a, "the body is not JSON: %.*s",
 					STR_ARG(title.p ? title : str_c(err.text))),
 			   out);
 	else if (json_kind(json_get(root, "error")) != JSON_NULL)
 		read_error(a, root, http, title, out);
 	else
 		answer(a, root, out);
-	/* No prompt and no text is free: a count of 0 is one that was not told. */
+	/* A prompt and a text always have tokens, so a count of 0 means "not reported". */
 	if (out->usage.in == 0)
 		out->usage.in = -1;
 	if (out->usage.out == 0 && out->text.n > 0)

@@ -425,8 +425,9 @@ void call_replied(void *owner, enum sent sent, const struct http_reply *http, in
 	on_wire(r, false);
 	run_take_up(r);
 	failpoint("reply", r->job->id);
-	const struct reply reply = attempt_reply(r->arena, c->call.model, c->service->credential,
-						 &c->service->endpoint, sent, http, why);
+	const struct reply reply =
+		client_read_reply(r->arena, c->call.model, c->service->credential,
+				  &c->service->endpoint, sent, http, why);
 	run_put_down(r);
 	limit_give(c->service->limit, c->call.reserve_tokens, &reply);
 	run_pay(r, &c->call, &reply);

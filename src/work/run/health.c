@@ -301,8 +301,8 @@ static void probe_ended(void *owner, enum sent sent, const struct http_reply *ht
 	struct metrics *metrics = route->runs->c.metrics;
 	struct arena *a = arena_new();
 	const int http_status = sent == SENT_WHOLE ? http->status : 0;
-	const struct reply reply = attempt_reply(a, probe->model, service->credential,
-						 &service->endpoint, sent, http, why);
+	const struct reply reply = client_read_reply(a, probe->model, service->credential,
+						     &service->endpoint, sent, http, why);
 	const int64_t cost = probe_cost_micro_usd(probe, &reply);
 
 	route->transfer = NULL;
