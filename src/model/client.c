@@ -5,8 +5,8 @@
  * epoll set of our own, and the event loop watches only that set. on_events() lets libcurl read and
  * write. Once in each turn of the loop, on_turn() collects the finished transfers and calls back.
  *
- * A transfer can fail before the request leaves, after it, or within the reply. The caller must know
- * which, because only the last two can be billed. deliver() tells them apart.
+ * A transfer can fail before the request leaves, after that, or within the reply. Only the last
+ * two can be billed, so deliver() tells the caller which it was.
  */
 #include "base/memory.h"
 #include "base/os/clock.h"

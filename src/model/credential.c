@@ -2,8 +2,8 @@
  * model/credential.c - reads a provider's secrets from a variable, a file or a command, and renews
  * them while the worker runs.
  *
- * A renewal that fails is logged and changes nothing: calls go on with the old key. A value is wiped
- * from memory when it is no longer needed.
+ * A renewal that fails is logged and changes nothing: calls go on with the old key. A value is
+ * wiped from memory when it is no longer needed.
  */
 #include "model/credential.h"
 

@@ -57,9 +57,9 @@ enum status endpoint_check(const struct endpoint *endpoint, struct err *err)
 	bool https, loopback;
 
 	if (!url_read(endpoint->url, &https, &loopback))
-		return err_set(
-			err, ST_INVALID,
-			"base_url is not an http or https URL with a host; write https://HOST/PATH");
+		return err_set(err, ST_INVALID,
+			       "base_url is not an http or https URL with a host; "
+			       "write https://HOST/PATH");
 	if (!https && !loopback)
 		return err_set(
 			err, ST_INVALID,

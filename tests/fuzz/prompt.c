@@ -167,7 +167,7 @@ static struct prompt render(struct fuzz *f, const struct profile *with, const st
 	struct call c = w->call;
 
 	c.model = &w->model;
-	c.want = c.role == ROLE_REFINER && w->has_place ? WANT_EDITS : form_want(with, c.role);
+	c.want = c.role == ROLE_REFINER && w->has_place ? WANT_EDITS : form_want(c.role);
 	c.draft_no = c.role == ROLE_GENERATOR ? -1 : history_add_draft(&h, &w->draft)->no;
 	if (c.role == ROLE_REFINER)
 		h.fix = fix_plan(&h, c.draft_no, w->issue, w->n_issue);

@@ -1,5 +1,5 @@
 /*
- * model/wire/openai.c - OpenAI's Chat Completions, without streaming, and the servers that imitate it.
+ * model/wire/openai.c - OpenAI's Chat Completions, not streamed, and the servers that imitate it.
  * The format is described at https://platform.openai.com/docs/api-reference/chat.
  */
 #include "parts.h"

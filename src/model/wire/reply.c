@@ -1,5 +1,5 @@
 /*
- * model/wire/reply.c - reads what the replies of all formats share: ids, the time to wait, and errors.
+ * model/wire/reply.c - reads what the replies of all formats share: ids, waits and errors.
  *
  * reply_read() hands a good reply to the format's own reader. Anything else gets a class here: from
  * a known code in the body if there is one, else from the HTTP status. Gateways mix the error
