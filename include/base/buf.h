@@ -31,10 +31,39 @@ void buf_init(struct buf *, size_t max_bytes);
 void buf_release(struct buf *); /* frees the memory; the buffer stays usable, with its limit */
 void buf_clear(struct buf *);	/* empties the buffer, and keeps the memory */
 
-void buf_put(struct buf *, const void *p, size_t n);
-void buf_str(struct buf *, struct str);
-void buf_puts(struct buf *, const char *c);
-void buf_putc(struct buf *, char c);
+/* Makes space for @n more bytes and a NUL. If they would pass the limit, it sets `full` and
+ * returns false. */
+bool buf_reserve(struct buf *, size_t n);
+
+/* These four are inline, because a job makes thousands of writes of a few bytes. */
+static inline void buf_put(struct buf *b, const void *p, size_t n)
+{
+	const bool fits = n < b->cap - b->n && n <= b->max - b->n;
+
+	if (!fits && !buf_reserve(b, n))
+		return;
+	char *const end = b->p + b->n;
+	b->n += n;
+	if (n)
+		memcpy(end, p, n);
+	end[n] = '\0';
+}
+
+static inline void buf_str(struct buf *b, struct str s)
+{
+	buf_put(b, s.p, s.n);
+}
+
+static inline void buf_puts(struct buf *b, const char *c)
+{
+	buf_put(b, c, strlen(c));
+}
+
+static inline void buf_putc(struct buf *b, char c)
+{
+	buf_put(b, &c, 1);
+}
+
 void buf_printf(struct buf *, const char *format, ...) PRINTF_LIKE(2, 3);
 /* Writes @value / @scale as the shortest decimal: 1500 / 1000 is "1.5". @scale is a power of ten.
  * @value must not be negative. */

@@ -4,7 +4,7 @@
 #include <stdarg.h>
 #include <stdio.h>
 
-enum { FIRST_BYTES = 64 };
+enum { FIRST_BYTES = 256 };
 
 void buf_init(struct buf *b, size_t max_bytes)
 {
@@ -25,8 +25,7 @@ void buf_clear(struct buf *b)
 		b->p[0] = '\0';
 }
 
-/* Makes room for @n more bytes and a NUL; false: they would pass the ceiling. */
-static bool reserve(struct buf *b, size_t n)
+bool buf_reserve(struct buf *b, size_t n)
 {
 	if (b->max == 0)
 		BUG("buf without a ceiling");
@@ -46,31 +45,6 @@ static bool reserve(struct buf *b, size_t n)
 	return true;
 }
 
-void buf_put(struct buf *b, const void *p, size_t n)
-{
-	if (!reserve(b, n))
-		return;
-	if (n)
-		memcpy(b->p + b->n, p, n);
-	b->n += n;
-	b->p[b->n] = '\0';
-}
-
-void buf_str(struct buf *b, struct str s)
-{
-	buf_put(b, s.p, s.n);
-}
-
-void buf_puts(struct buf *b, const char *c)
-{
-	buf_put(b, c, strlen(c));
-}
-
-void buf_putc(struct buf *b, char c)
-{
-	buf_put(b, &c, 1);
-}
-
 void buf_printf(struct buf *b, const char *format, ...)
 {
 	va_list args;
@@ -86,7 +60,7 @@ void buf_printf(struct buf *b, const char *format, ...)
 	}
 	if (b->p)
 		b->p[b->n] = '\0'; /* what did not fit was begun there */
-	if (!reserve(b, (size_t)n))
+	if (!buf_reserve(b, (size_t)n))
 		return;
 	va_start(args, format);
 	vsnprintf(b->p + b->n, (size_t)n + 1, format, args);
@@ -117,7 +91,7 @@ void buf_number(struct buf *b, int64_t n)
 
 void buf_hex(struct buf *b, const void *p, size_t n)
 {
-	if (n > SIZE_MAX / 2 || !reserve(b, 2 * n))
+	if (n > SIZE_MAX / 2 || !buf_reserve(b, 2 * n))
 		return;
 	hex_text(p, n, b->p + b->n);
 	b->n += 2 * n;

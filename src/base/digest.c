@@ -5,10 +5,13 @@
 #include <openssl/evp.h>
 #include <pthread.h>
 
-enum { SHA1_BYTES = 20 };
+enum { SHA1_BYTES = 20, PENDING_BYTES = 512 };
 
 struct digest {
 	EVP_MD_CTX *ctx;
+	/* Short fields gather here, because a call of OpenSSL costs more than hashing them. */
+	size_t n_pending;
+	uint8_t pending[PENDING_BYTES];
 };
 
 /* Looked up once: a fetch costs more than hashing a short text. */
@@ -45,19 +48,32 @@ static void hash_end(EVP_MD_CTX *ctx, uint8_t *out)
 	EVP_MD_CTX_free(ctx);
 }
 
+static void add_bytes(struct digest *d, const void *p, size_t n)
+{
+	if (n <= PENDING_BYTES - d->n_pending) {
+		memcpy(d->pending + d->n_pending, p, n);
+		d->n_pending += n;
+		return;
+	}
+	hash_add(d->ctx, d->pending, d->n_pending);
+	hash_add(d->ctx, p, n);
+	d->n_pending = 0;
+}
+
 static void add_big_endian(struct digest *d, uint64_t value, size_t n_bytes)
 {
 	uint8_t bytes[8];
 
 	for (size_t i = n_bytes; i-- > 0; value >>= 8)
 		bytes[i] = (uint8_t)value;
-	hash_add(d->ctx, bytes, n_bytes);
+	add_bytes(d, bytes, n_bytes);
 }
 
 struct digest *digest_begin(const char *label)
 {
-	struct digest *d = mem_new(struct digest);
+	struct digest *d = mem_must(malloc(sizeof(*d)));
 
+	d->n_pending = 0;
 	d->ctx = hash_begin(&sha256_kind);
 	digest_bytes(d, str_c(label));
 	return d;
@@ -72,7 +88,7 @@ void digest_bytes(struct digest *d, struct str s)
 	if (s.n > INT32_MAX)
 		BUG("digest of a field of %zu bytes", s.n);
 	add_big_endian(d, s.n, 4);
-	hash_add(d->ctx, s.p, s.n);
+	add_bytes(d, s.p, s.n);
 }
 
 void digest_int(struct digest *d, int64_t value)
@@ -88,6 +104,7 @@ void digest_null(struct digest *d)
 
 void digest_end(struct digest *d, uint8_t out[SHA_BYTES])
 {
+	hash_add(d->ctx, d->pending, d->n_pending);
 	hash_end(d->ctx, out);
 	free(d);
 }

@@ -7,6 +7,8 @@
 
 enum { MAX_NUMBER_BYTES = 255, ARRAY_ITEMS = 4 /* room at first */ };
 
+static const uint64_t EACH_BYTE = 0x0101010101010101;
+
 struct key {
 	struct str name; /* unescaped */
 	size_t at;	 /* byte of its opening quote */
@@ -26,6 +28,33 @@ struct scan {
 	enum json_fault fault;
 	struct err *err;
 };
+
+/* Whether one of the eight bytes of @word is less than @limit, which is at most 128. The lowest
+ * such byte borrows in the subtraction, and that sets its top bit. */
+static bool has_byte_under(uint64_t word, uint8_t limit)
+{
+	return (word - EACH_BYTE * limit) & ~word & EACH_BYTE * 0x80;
+}
+
+static bool has_byte(uint64_t word, uint8_t byte)
+{
+	return has_byte_under(word ^ EACH_BYTE * byte, 1);
+}
+
+size_t json_literal_bytes(struct str s)
+{
+	uint64_t word;
+	size_t n = 0;
+
+	for (; s.n - n >= sizeof(word); n += sizeof(word)) {
+		memcpy(&word, s.p + n, sizeof(word));
+		if (has_byte_under(word, ' ') || has_byte(word, '"') || has_byte(word, '\\'))
+			break;
+	}
+	while (n < s.n && (unsigned char)s.p[n] >= ' ' && s.p[n] != '"' && s.p[n] != '\\')
+		n++;
+	return n;
+}
 
 static bool fail_at(struct scan *s, enum json_fault fault, size_t at, const char *what)
 {
@@ -196,9 +225,7 @@ static bool walk_string(struct scan *s, bool *escaped)
 
 	*escaped = false;
 	for (s->at++; !take(s, '"');) {
-		while (s->at < s->text.n && (unsigned char)s->text.p[s->at] >= 0x20 &&
-		       s->text.p[s->at] != '"' && s->text.p[s->at] != '\\')
-			s->at++;
+		s->at += json_literal_bytes(str_sub(s->text, s->at, s->text.n));
 		if (take(s, '\\')) {
 			*escaped = true;
 			if (!take_escape(s, unused, &n))
@@ -217,11 +244,14 @@ static struct str unescape(struct scan *s, struct str inside)
 	char *p = arena_alloc(s->strings, inside.n + 4), *end = p;
 
 	while (in.at < inside.n) {
-		size_t n = 1;
-		if (!take(&in, '\\'))
-			*end = inside.p[in.at++];
-		else if (!take_escape(&in, end, &n))
+		size_t n;
+		if (!take(&in, '\\')) {
+			n = json_literal_bytes(str_sub(inside, in.at, inside.n));
+			memcpy(end, inside.p + in.at, n);
+			in.at += n;
+		} else if (!take_escape(&in, end, &n)) {
 			BUG("an escape was fine and now is not");
+		}
 		end += n;
 	}
 	return (struct str){p, (size_t)(end - p)};

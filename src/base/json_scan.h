@@ -18,4 +18,8 @@ enum { JSON_MAX_DEPTH = 64 };
 enum json_fault json_scan(struct str text, int max_values, bool any_number,
 			  struct json_object **out, size_t *n, struct err *err) MUST_CHECK;
 
+/* Counts the bytes at the front of @s that stand for themselves in a JSON string: all but quotes,
+ * backslashes and control characters. */
+size_t json_literal_bytes(struct str s);
+
 #endif

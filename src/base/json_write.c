@@ -1,4 +1,5 @@
 #include "base/json.h"
+#include "json_scan.h"
 #include "utf8.h"
 
 #include <inttypes.h>
@@ -15,35 +16,31 @@ static void put_escaped(struct buf *b, unsigned char c)
 		buf_put(b, (const char[]){'\\', 'u', '0', '0', hex[c >> 4], hex[c & 15]}, 6);
 }
 
-static bool is_plain_ascii(char c)
+/* @s is well-formed UTF-8. */
+static void put_with_escapes(struct buf *b, struct str s)
 {
-	return c >= 0x20 && (unsigned char)c < 0x80 && c != '"' && c != '\\';
+	for (size_t at = 0; at < s.n && !b->full;) {
+		const size_t n = json_literal_bytes((struct str){s.p + at, s.n - at});
+
+		buf_put(b, s.p + at, n);
+		at += n;
+		if (at < s.n)
+			put_escaped(b, (unsigned char)s.p[at++]);
+	}
 }
 
 static void put_quoted(struct buf *b, struct str s)
 {
-	size_t from = 0, at = 0; /* [from, at) waits to be put as it is */
-	int32_t c;
-
 	buf_putc(b, '"');
-	while (at < s.n && !b->full) {
-		if (is_plain_ascii(s.p[at])) {
-			at++;
-			continue;
-		}
-		size_t n = utf8_decode((struct str){s.p + at, s.n - at}, &c);
-		if (n > 1) {
-			at += n;
-			continue;
-		}
-		buf_put(b, s.p + from, at - from);
-		if (n == 0)
-			buf_puts(b, "\xEF\xBF\xBD"); /* U+FFFD */
-		else
-			put_escaped(b, (unsigned char)c);
-		from = ++at;
+	while (s.n && !b->full) {
+		const size_t n_valid = utf8_valid_prefix(s);
+
+		put_with_escapes(b, (struct str){s.p, n_valid});
+		if (n_valid == s.n)
+			break;
+		buf_puts(b, "\xEF\xBF\xBD"); /* U+FFFD stands for the ill-formed byte */
+		s = str_sub(s, n_valid + 1, s.n);
 	}
-	buf_put(b, s.p + from, at - from);
 	buf_putc(b, '"');
 }
 

@@ -133,8 +133,12 @@ int64_t text_graphemes(struct str s)
 {
 	int64_t n = 0;
 
-	for (size_t at = 0; at < s.n; n++)
-		at = text_grapheme_end(s, at);
+	for (size_t at = 0; at < s.n; n++) {
+		const bool is_ascii_pair =
+			at + 1 < s.n && (unsigned char)(s.p[at] | s.p[at + 1]) < 0x80;
+
+		at = is_ascii_pair && s.p[at] != '\r' ? at + 1 : text_grapheme_end(s, at);
+	}
 	return n;
 }
 
@@ -264,9 +268,12 @@ static bool stays(int32_t c, int options)
 /* End of what stays, but for the last before something that does not: a mark may join it. */
 static size_t plain_end(struct str s, size_t at, int options)
 {
-	size_t last = at, end = at;
+	const size_t n_ascii = utf8_ascii_prefix(str_sub(s, at, s.n));
+	size_t last = n_ascii ? at + n_ascii - 1 : at;
 	int32_t c;
 
+	at += n_ascii;
+	size_t end = at;
 	while ((c = text_next(s, &end)) >= 0 && stays(c, options)) {
 		last = at;
 		at = end;
@@ -410,23 +417,23 @@ static struct str map(struct arena *a, struct str s, int options, utf8proc_custo
  * which is a copy of map()'s. */
 static struct str replace_space(struct str s, const char *space)
 {
-	char *begin = (char *)(uintptr_t)s.p, *end = begin;
-	size_t n_space = strlen(space);
-	int32_t c;
+	char *const begin = (char *)(uintptr_t)s.p, *end = begin;
+	bool after_space = false;
 
 	for (size_t at = 0; at < s.n;) {
-		size_t from = at, to;
-		do
-			to = at;
-		while ((c = text_next(s, &at)) >= 0 && !text_is_space(c));
-		if (to == from)
+		size_t from = at;
+
+		if (s.p[at] > ' ' && (unsigned char)s.p[at] < 0x80) {
+			at++;
+		} else if (text_is_space(text_next(s, &at))) {
+			after_space = true;
 			continue;
-		if (end > begin) {
-			memcpy(end, space, n_space);
-			end += n_space;
 		}
-		memmove(end, s.p + from, to - from);
-		end += to - from;
+		if (after_space && *space && end > begin)
+			*end++ = *space;
+		after_space = false;
+		while (from < at)
+			*end++ = s.p[from++];
 	}
 	return (struct str){begin, (size_t)(end - begin)};
 }

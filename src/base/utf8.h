@@ -38,4 +38,7 @@ static inline size_t utf8_decode(struct str s, int32_t *code_point)
 /* Bytes that can stand as they are before the first ill-formed one; @s.n if there is none. */
 size_t utf8_valid_prefix(struct str s);
 
+/* Counts the ASCII bytes at the front of @s. */
+size_t utf8_ascii_prefix(struct str s);
+
 #endif
