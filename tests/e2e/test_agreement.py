@@ -159,3 +159,16 @@ def test_the_demo_is_cheap_and_leaves_few_cases_to_people(stack, demo, results):
     print(f"{micro_usd} micro-USD, {n_escalated} escalated")
     assert 0 < micro_usd < DEMO_MICRO_USD_LIMIT
     assert n_escalated <= DEMO_ESCALATIONS_MAX
+
+
+def test_the_readme_quotes_a_mail_of_the_demo(stack, results):
+    readme = pathlib.Path(ROOT, "README.md").read_text()
+    id, example = re.search(r"This is `(\S+)` of the demo.*?\n\n(.*?)\n\n", readme, re.S).groups()
+    shown = stack.draftmill("show", id).stdout
+    shown = re.sub(r"(?m)^  \||\[-.*?-\]|\{\+|\+\}", "", shown)  # the margin, and the marks of a diff
+    shown = " ".join(shown.split())
+    quotes = re.split(r"(?m)^    \w+|\[\.\.\]", example)
+    assert len(quotes) > 10
+    at = 0
+    for quote in quotes:
+        at = shown.index(" ".join(quote.split()), at)
