@@ -27,16 +27,21 @@ struct bill {
 	int64_t micro_usd; /* bound_micro_usd(); 0: it is free and always fits */
 };
 
-/* One request's claim on the caps. Zeroed, it is empty. It must be empty before it is freed.
- * Only spend.c writes its members. */
-struct claim {
-	enum { CLAIM_EMPTY, CLAIM_WAITING, CLAIM_RESERVED, CLAIM_SENT } state;
+/* The money that is set aside for one request. A zeroed one is empty. It must be empty before it is
+ * freed. Only spend.c writes its members. */
+struct reservation {
+	enum {
+		RESERVATION_EMPTY,
+		RESERVATION_WAITING,
+		RESERVATION_RESERVED,
+		RESERVATION_SENT
+	} state;
 	int64_t micro_usd;
 	struct slice *slice[N_CAP_KINDS];
 	int n_slice;
-	int64_t commit_no; /* the first one that carries it */
-	TAILQ_ENTRY(claim) link;
-	TAILQ_HEAD(claims, claim) * queue;
+	int64_t commit_no; /* the first commit that carries it */
+	TAILQ_ENTRY(reservation) link;
+	TAILQ_HEAD(reservations, reservation) * queue;
 	reactor_fn *wake;
 	void *owner;
 };
@@ -48,19 +53,21 @@ void spend_free(struct spend *);
 /* Whether the bill fits beside the open requests, as far as this worker knows. */
 bool spend_fits(struct spend *, struct bill);
 /* Reserves a bill that fits. */
-void spend_reserve(struct spend *, struct bill, struct claim *empty);
-/* For a request without an intent: calls back once when a commit has carried the reserve. */
-void spend_when_stored(struct spend *, struct claim *, reactor_fn *, void *owner);
-/* Call it from that commit's callback. True: send now. False: others drew the money first. */
-bool spend_start(struct spend *, struct claim *) MUST_CHECK;
-/* Books what the request cost, and empties the claim. */
-void spend_settle(struct claim *, int64_t micro_usd);
-/* Empties the claim in any state. A request that was sent is booked in full. */
-void spend_drop(struct claim *);
+void spend_reserve(struct spend *, struct bill, struct reservation *empty);
+/* Calls back once when a commit has carried the reservation. Probes need it: they have no
+ * intent. */
+void spend_when_stored(struct spend *, struct reservation *, reactor_fn *, void *owner);
+/* Call it from that commit's callback. If it returns true, send the request now. If not, other
+ * workers have drawn the money first. */
+bool spend_start(struct spend *, struct reservation *) MUST_CHECK;
+/* Books what the request cost, and empties the reservation. */
+void spend_settle(struct reservation *, int64_t micro_usd);
+/* Empties the reservation in any state. A request that was sent is booked in full. */
+void spend_drop(struct reservation *);
 
-/* Calls back once, with the claim empty again, when the bill fits or spend_refuses() it. */
-void spend_wait(struct spend *, struct bill, bool goes_first, struct claim *empty, reactor_fn *,
-		void *owner);
+/* Calls back once, with the reservation empty again, when the bill fits or spend_refuses() it. */
+void spend_wait(struct spend *, struct bill, bool goes_first, struct reservation *empty,
+		reactor_fn *, void *owner);
 
 struct refusal {
 	const char *reason; /* for run_park(); NULL: it is not refused */

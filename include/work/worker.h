@@ -1,18 +1,29 @@
 /*
- * work/worker.h - `draftmill work`: consumer, fleet, trail, models, jobs and publisher joined on one event loop.
+ * work/worker.h - runs a worker until it is told to stop.
  *
- *	STARTING --registered--> WORKING --SIGTERM or drained--> STOPPING --all stored and published, or the limit--> LEAVING --> end
+ *	STARTING    until it is registered in the database
+ *	WORKING     until SIGTERM or SIGINT, or until the topics are drained
+ *	STOPPING    until all is stored and published, or its time is up
+ *	LEAVING     until it has left the consumer group and the fleet
  *
- * Fenced at any time: the process ends at once with EXIT_TEMPORARY; whoever took the jobs over goes on.
- * A service manager is told of WORKING, STOPPING and, by the loop itself, of being alive: work/watch/notify.h.
+ * A worker that is fenced exits at once with EX_TEMPFAIL, in any state. See work/watch/notify.h for
+ * what a service manager is told.
  */
 #ifndef WORK_WORKER_H
 #define WORK_WORKER_H
 
 #include "config/profiles.h"
 
-/* @drain: ends when everything that stood on the job topics at the start has its outcome, whichever worker makes it.
- * Returns the exit status: 0 orderly end, 75 a dependency is down at the start or this incarnation is over, 78 configuration. */
+/*
+ * Returns the exit status:
+ *
+ *	EX_OK        it has ended in order
+ *	EX_TEMPFAIL  the broker or the database was down at the start
+ *	EX_CONFIG    the configuration is wrong
+ *
+ * With @drain it ends when all jobs that were on the topics at its start have an outcome, whichever
+ * worker made it.
+ */
 int worker_run(const struct settings *, struct profiles *, bool drain);
 
 #endif

@@ -25,7 +25,7 @@ bool capacity_lacks_bytes(const struct holders *h)
 /* An event that the broker does not take holds its job's place. */
 static int64_t n_free(const struct holders *h)
 {
-	const int64_t n_held = runs_placed(h->runs) + publisher_count(h->publisher);
+	const int64_t n_held = runs_admitted(h->runs) + publisher_count(h->publisher);
 
 	return capacity_lacks_bytes(h) ? 0 : MAX(h->settings->in_flight - n_held, 0);
 }
@@ -33,7 +33,7 @@ static int64_t n_free(const struct holders *h)
 bool capacity_allows_intake(const struct holders *h)
 {
 	const int n_passing =
-		runs_count(h->runs) - runs_placed(h->runs) + cases_n_waiting(h->cases);
+		runs_count(h->runs) - runs_admitted(h->runs) + cases_n_waiting(h->cases);
 
 	return n_passing < PASSING_MAX && bytes_held(h) < BYTES_IN_MEMORY + 2 * BYTES_SPARE &&
 	       publisher_count(h->publisher) < h->settings->in_flight;
@@ -46,9 +46,9 @@ int capacity_for_orphans(const struct holders *h)
 
 struct capacity capacity_for_new_jobs(const struct holders *h)
 {
-	const int64_t n_over = MAX(runs_placed(h->runs) - h->settings->in_flight, 0);
+	const int64_t n_over = MAX(runs_admitted(h->runs) - h->settings->in_flight, 0);
 	const bool has_bytes = bytes_held(h) < BYTES_IN_MEMORY + BYTES_SPARE;
 
 	return (struct capacity){.n_free = n_free(h) - fleet_n_orphans(h->fleet),
-				 .n_spare = has_bytes ? spare_places(h->settings) - n_over : 0};
+				 .n_spare = has_bytes ? runs_spare_capacity(h->settings) - n_over : 0};
 }

@@ -296,7 +296,7 @@ static void on_settled(struct cases *cs)
 				    str_is(why, case_end_names[i]), i);
 		for (int i = 0; i < t->n_event; i++)
 			if (!publisher_has(cs->c.publisher, t->job.job_no, t->event[i].kind))
-				publish(cs->c.publisher, &t->event[i], NULL);
+				publisher_add(cs->c.publisher, &t->event[i], NULL);
 	}
 	cs->n_singly -= cs->n_singly > 0;
 	go_on(cs);

@@ -101,7 +101,7 @@ void offsets_pass(struct offsets *m, struct str topic, int32_t partition, int64_
 	tell(m, p);
 }
 
-void offsets_tell_again(struct offsets *m)
+void offsets_report_again(struct offsets *m)
 {
 	struct part *p;
 

@@ -22,7 +22,7 @@ void offsets_settle(struct offsets *, struct str topic, int32_t partition, int64
 /* The consumer has passed everything under @next_offset, also offsets without a record; there is nothing over it. */
 void offsets_pass(struct offsets *, struct str topic, int32_t partition, int64_t next_offset);
 /* Each mark once more, for whoever did not heed or keep it. */
-void offsets_tell_again(struct offsets *);
+void offsets_report_again(struct offsets *);
 /* The partition went away: what is still open will be given again, to whoever has it then. */
 void offsets_drop(struct offsets *, struct str topic, int32_t partition);
 

@@ -261,7 +261,7 @@ static void on_delivered(void *owner, void *cookie, enum status s, const char *w
 	send_later(p);
 }
 
-void publish(struct publisher *p, const struct outbox_row *row,
+void publisher_add(struct publisher *p, const struct outbox_row *row,
 	     const struct dead_letter_row *dead_letter)
 {
 	struct arena *a = arena_new();

@@ -20,7 +20,7 @@ enum status publisher_open(struct reactor *, const struct settings *, struct tra
 void publisher_free(struct publisher *); /* drops what is not on its topic yet; NULL is fine */
 
 /* Copies. @dead_letter: the dead letter whose bytes the event carries; NULL for other kinds. */
-void publish(struct publisher *, const struct outbox_row *,
+void publisher_add(struct publisher *, const struct outbox_row *,
 	     const struct dead_letter_row *dead_letter);
 
 int publisher_count(const struct publisher *);	  /* not yet on their topics */

@@ -14,8 +14,8 @@
 
 enum {
 	TICK_MS = 200,
-	REDRAW_MS = 1000, /* so a changed cap holds soon, and unused money goes back */
-	FORGET_MS = 30000,
+	REDRAW_MS = 1000,  /* so a changed cap holds soon, and unused money goes back */
+	FORGET_MS = 30000, /* an unused slice is freed after this time */
 	KEY_SHA_BYTES = 16,
 };
 
@@ -32,12 +32,12 @@ struct slice {
 
 	int64_t spent, reserved;
 	int64_t sent;	 /* the part of `reserved` that is on the wire */
-	int64_t refused; /* the smallest bill that was; 0: none */
+	int64_t refused; /* the smallest bill that was refused; 0: none */
 	int n_waiting;
 	int64_t offered; /* to waiting calls, within wake_waiting() */
 	int64_t granted;
-	struct draw draw; /* the last one */
-	bool is_reached;  /* and the log has said so */
+	struct draw draw; /* the database's last answer */
+	bool is_reached;  /* the log has said that the cap is reached */
 
 	bool has_changed;  /* since its row was made */
 	bool is_in_commit; /* its row is not known to be stored */
@@ -53,8 +53,8 @@ struct spend {
 	void *by_batch; /* those of batches, as a tree of search.h */
 	struct slice *day;
 	int64_t n_made;
-	int64_t sent_no, stored_no; /* of commits */
-	struct claims waiting;	    /* for money or for a commit */
+	int64_t sent_no, stored_no;  /* of commits */
+	struct reservations waiting; /* for money or for a commit */
 };
 
 /* ---- slices ---- */
@@ -64,32 +64,32 @@ static int by_batch(const void *a, const void *b)
 	return str_cmp(((const struct slice *)a)->batch, ((const struct slice *)b)->batch);
 }
 
-/* A new slice knows no cap. Its first commit tells of one before anything is sent. */
-static struct slice *slice_new(struct spend *sp, struct str batch)
+/* A new slice knows no cap. Its first commit brings the cap before any request is sent. */
+static struct slice *slice_new(struct spend *spend, struct str batch)
 {
 	struct arena *a = arena_new();
 	struct slice *s = arena_alloc(a, sizeof(*s));
 	uint8_t sha[SHA_BYTES];
 
 	*s = (struct slice){.arena = a,
-			    .no = ++sp->n_made,
+			    .no = ++spend->n_made,
 			    .batch = arena_str(a, batch),
 			    .key = STR_OF(PARKED_FOR_DAY),
 			    .draw = {.cap = ROW_NULL}};
-	LIST_INSERT_HEAD(&sp->slices, s, link);
+	LIST_INSERT_HEAD(&spend->slices, s, link);
 	if (batch.p) {
 		sha256(batch, sha);
 		s->key = arena_printf(a, PARKED_FOR_BUDGET ":%s",
 				      arena_hex(a, sha, KEY_SHA_BYTES).p);
-		mem_must(tsearch(s, &sp->by_batch, by_batch));
+		mem_must(tsearch(s, &spend->by_batch, by_batch));
 	}
 	return s;
 }
 
-static void slice_free(struct spend *sp, struct slice *s)
+static void slice_free(struct spend *spend, struct slice *s)
 {
 	if (s->batch.p)
-		tdelete(s, &sp->by_batch, by_batch);
+		tdelete(s, &spend->by_batch, by_batch);
 	LIST_REMOVE(s, link);
 	arena_free(s->arena);
 }
@@ -99,12 +99,12 @@ static bool is_capped(const struct slice *s)
 	return s->draw.cap != ROW_NULL;
 }
 
-static bool has_room(const struct slice *s, int64_t micro_usd)
+static bool can_reserve(const struct slice *s, int64_t micro_usd)
 {
 	return !is_capped(s) || s->spent + s->reserved + micro_usd <= s->draw.room;
 }
 
-static bool is_beyond(const struct slice *s, int64_t micro_usd)
+static bool exceeds_unspent(const struct slice *s, int64_t micro_usd)
 {
 	return is_capped(s) && micro_usd > s->draw.unspent;
 }
@@ -114,40 +114,40 @@ static bool is_over_a_day(const struct slice *s, int64_t micro_usd)
 	return !s->batch.p && micro_usd > s->draw.cap;
 }
 
-/* ---- claims ---- */
+/* ---- reservations ---- */
 
-/* An empty claim that names the slices which pay the bill. */
-static struct claim claim_of(struct spend *sp, struct bill bill)
+/* An empty reservation that names the slices which pay the bill. */
+static struct reservation reservation_of(struct spend *spend, struct bill bill)
 {
-	struct claim c = {.micro_usd = bill.micro_usd};
+	struct reservation c = {.micro_usd = bill.micro_usd};
 
-	if (!sp || !bill.micro_usd)
+	if (!spend || !bill.micro_usd)
 		return c;
 	if (bill.batch.p) {
 		struct slice **found =
-			tfind(&(struct slice){.batch = bill.batch}, &sp->by_batch, by_batch);
-		c.slice[c.n_slice++] = found ? *found : slice_new(sp, bill.batch);
+			tfind(&(struct slice){.batch = bill.batch}, &spend->by_batch, by_batch);
+		c.slice[c.n_slice++] = found ? *found : slice_new(spend, bill.batch);
 	}
-	c.slice[c.n_slice++] = sp->day;
-	c.commit_no = sp->sent_no + 1;
+	c.slice[c.n_slice++] = spend->day;
+	c.commit_no = spend->sent_no + 1;
 	return c;
 }
 
-static void open_claim(struct spend *sp, struct bill bill, struct claim *c)
+static void open_reservation(struct spend *spend, struct bill bill, struct reservation *c)
 {
-	if (c->state != CLAIM_EMPTY)
-		BUG("a claim is opened twice");
-	*c = claim_of(sp, bill);
+	if (c->state != RESERVATION_EMPTY)
+		BUG("a reservation is opened twice");
+	*c = reservation_of(spend, bill);
 }
 
-static void leave_queue(struct claim *c)
+static void leave_queue(struct reservation *c)
 {
 	if (c->queue)
 		TAILQ_REMOVE(c->queue, c, link);
 	c->queue = NULL;
 }
 
-static void join_queue(struct claims *queue, struct claim *c, bool goes_first)
+static void join_queue(struct reservations *queue, struct reservation *c, bool goes_first)
 {
 	leave_queue(c);
 	c->queue = queue;
@@ -157,27 +157,27 @@ static void join_queue(struct claims *queue, struct claim *c, bool goes_first)
 		TAILQ_INSERT_TAIL(queue, c, link);
 }
 
-bool spend_fits(struct spend *sp, struct bill bill)
+bool spend_fits(struct spend *spend, struct bill bill)
 {
-	const struct claim c = claim_of(sp, bill);
+	const struct reservation c = reservation_of(spend, bill);
 
 	for (int i = 0; i < c.n_slice; i++)
-		if (!has_room(c.slice[i], c.micro_usd))
+		if (!can_reserve(c.slice[i], c.micro_usd))
 			return false;
 	return true;
 }
 
-void spend_reserve(struct spend *sp, struct bill bill, struct claim *c)
+void spend_reserve(struct spend *spend, struct bill bill, struct reservation *c)
 {
-	open_claim(sp, bill, c);
-	c->state = CLAIM_RESERVED;
+	open_reservation(spend, bill, c);
+	c->state = RESERVATION_RESERVED;
 	for (int i = 0; i < c->n_slice; i++) {
 		c->slice[i]->reserved += c->micro_usd;
 		c->slice[i]->has_changed = true;
 	}
 }
 
-void spend_when_stored(struct spend *sp, struct claim *c, reactor_fn *wake, void *owner)
+void spend_when_stored(struct spend *spend, struct reservation *c, reactor_fn *wake, void *owner)
 {
 	if (!c->n_slice) {
 		wake(owner);
@@ -185,30 +185,30 @@ void spend_when_stored(struct spend *sp, struct claim *c, reactor_fn *wake, void
 	}
 	c->wake = wake;
 	c->owner = owner;
-	join_queue(&sp->waiting, c, true);
-	trail_commit_soon(sp->trail);
+	join_queue(&spend->waiting, c, true);
+	trail_commit_soon(spend->trail);
 }
 
-bool spend_start(struct spend *sp, struct claim *c)
+bool spend_start(struct spend *spend, struct reservation *c)
 {
-	if (c->state != CLAIM_RESERVED)
-		BUG("a request without a reserve");
+	if (c->state != RESERVATION_RESERVED)
+		BUG("a request without a reservation");
 	for (int i = 0; i < c->n_slice; i++) {
 		const struct slice *s = c->slice[i];
 
 		/* A commit that is under way may shrink the slice. */
-		if (c->commit_no > sp->stored_no || s->is_in_commit)
+		if (c->commit_no > spend->stored_no || s->is_in_commit)
 			return false;
 		if (is_capped(s) && s->spent + s->sent + c->micro_usd > s->granted)
 			return false;
 	}
-	c->state = CLAIM_SENT;
+	c->state = RESERVATION_SENT;
 	for (int i = 0; i < c->n_slice; i++)
 		c->slice[i]->sent += c->micro_usd;
 	return true;
 }
 
-void spend_settle(struct claim *c, int64_t micro_usd)
+void spend_settle(struct reservation *c, int64_t micro_usd)
 {
 	if (c->n_slice && micro_usd > c->micro_usd)
 		log_warn("cost_over_bound", L_INT("cost_micro_usd", micro_usd),
@@ -217,64 +217,64 @@ void spend_settle(struct claim *c, int64_t micro_usd)
 	for (int i = 0; i < c->n_slice; i++) {
 		struct slice *s = c->slice[i];
 
-		if (c->state == CLAIM_WAITING) {
+		if (c->state == RESERVATION_WAITING) {
 			s->n_waiting--;
 			continue;
 		}
 		s->spent = MIN(s->spent + micro_usd, COST_MAX);
 		s->reserved -= c->micro_usd;
-		s->sent -= c->state == CLAIM_SENT ? c->micro_usd : 0;
+		s->sent -= c->state == RESERVATION_SENT ? c->micro_usd : 0;
 		s->has_changed = true;
 	}
 	leave_queue(c);
-	*c = (struct claim){.state = CLAIM_EMPTY};
+	*c = (struct reservation){.state = RESERVATION_EMPTY};
 }
 
-void spend_drop(struct claim *c)
+void spend_drop(struct reservation *c)
 {
-	spend_settle(c, c->state == CLAIM_SENT ? c->micro_usd : 0);
+	spend_settle(c, c->state == RESERVATION_SENT ? c->micro_usd : 0);
 }
 
 /* ---- calls that get no money ---- */
 
-void spend_wait(struct spend *sp, struct bill bill, bool goes_first, struct claim *c,
+void spend_wait(struct spend *spend, struct bill bill, bool goes_first, struct reservation *c,
 		reactor_fn *wake, void *owner)
 {
-	open_claim(sp, bill, c);
-	c->state = CLAIM_WAITING;
+	open_reservation(spend, bill, c);
+	c->state = RESERVATION_WAITING;
 	c->wake = wake;
 	c->owner = owner;
 	for (int i = 0; i < c->n_slice; i++)
 		c->slice[i]->n_waiting++;
-	join_queue(&sp->waiting, c, goes_first);
+	join_queue(&spend->waiting, c, goes_first);
 }
 
-/* Whether the claim's wait is over. The same money is offered to one call only. */
-static bool offer(const struct spend *sp, const struct claim *c)
+/* Whether the reservation's wait is over. The same money is offered to one call only. */
+static bool offer(const struct spend *spend, const struct reservation *c)
 {
 	bool fits = true;
 
-	if (c->state == CLAIM_RESERVED)
-		return c->commit_no <= sp->stored_no;
+	if (c->state == RESERVATION_RESERVED)
+		return c->commit_no <= spend->stored_no;
 	for (int i = 0; i < c->n_slice; i++) {
-		if (is_beyond(c->slice[i], c->micro_usd))
+		if (exceeds_unspent(c->slice[i], c->micro_usd))
 			return true;
-		fits &= has_room(c->slice[i], c->slice[i]->offered + c->micro_usd);
+		fits &= can_reserve(c->slice[i], c->slice[i]->offered + c->micro_usd);
 	}
 	for (int i = 0; fits && i < c->n_slice; i++)
 		c->slice[i]->offered += c->micro_usd;
 	return fits;
 }
 
-/* A callback may queue or drop any claim, so all are chosen before the first is woken. */
-static void wake_waiting(struct spend *sp)
+/* A callback may queue or drop any reservation, so all are chosen before the first is woken. */
+static void wake_waiting(struct spend *spend)
 {
-	struct claims woken = TAILQ_HEAD_INITIALIZER(woken);
-	struct claim *c, *next;
+	struct reservations woken = TAILQ_HEAD_INITIALIZER(woken);
+	struct reservation *c, *next;
 
-	for (c = TAILQ_FIRST(&sp->waiting); c; c = next) {
+	for (c = TAILQ_FIRST(&spend->waiting); c; c = next) {
 		next = TAILQ_NEXT(c, link);
-		if (offer(sp, c))
+		if (offer(spend, c))
 			join_queue(&woken, c, false);
 	}
 	while ((c = TAILQ_FIRST(&woken))) {
@@ -282,20 +282,20 @@ static void wake_waiting(struct spend *sp)
 		void *owner = c->owner;
 
 		leave_queue(c);
-		if (c->state == CLAIM_WAITING)
+		if (c->state == RESERVATION_WAITING)
 			spend_drop(c);
 		wake(owner);
 	}
 }
 
-struct refusal spend_refuses(struct spend *sp, struct bill bill)
+struct refusal spend_refuses(struct spend *spend, struct bill bill)
 {
-	const struct claim c = claim_of(sp, bill);
+	const struct reservation c = reservation_of(spend, bill);
 
 	for (int i = 0; i < c.n_slice; i++) {
 		struct slice *s = c.slice[i];
 
-		if (!is_beyond(s, c.micro_usd))
+		if (!exceeds_unspent(s, c.micro_usd))
 			continue;
 		s->refused = s->refused ? MIN(s->refused, c.micro_usd) : c.micro_usd;
 		if (is_over_a_day(s, c.micro_usd))
@@ -307,15 +307,15 @@ struct refusal spend_refuses(struct spend *sp, struct bill bill)
 	return (struct refusal){.reason = NULL};
 }
 
-void spend_held(const struct spend *sp, struct buf *keys)
+void spend_held(const struct spend *spend, struct buf *keys)
 {
 	const struct slice *s;
 
-	if (!sp)
+	if (!spend)
 		return;
-	if (sp->day->refused)
+	if (spend->day->refused)
 		buf_puts(keys, OVER_A_DAY_KEY "\n");
-	LIST_FOREACH(s, &sp->slices, link)
+	LIST_FOREACH(s, &spend->slices, link)
 		if (s->refused && !is_over_a_day(s, s->refused))
 			buf_printf(keys, "%s\n", s->key.p);
 }
@@ -337,17 +337,17 @@ static bool needs_commit(const struct slice *s, int64_t now_ms)
 
 static void add_rows(void *owner)
 {
-	struct spend *sp = owner;
+	struct spend *spend = owner;
 	const int64_t now_ms = clock_mono_ms();
 	struct slice *s;
 
-	sp->sent_no++;
-	LIST_FOREACH(s, &sp->slices, link) {
+	spend->sent_no++;
+	LIST_FOREACH(s, &spend->slices, link) {
 		if (!needs_commit(s, now_ms))
 			continue;
-		s->row = (struct slice_row){.worker_id = trail_worker_id(sp->trail),
+		s->row = (struct slice_row){.worker_id = trail_worker_id(spend->trail),
 					    .slice_no = s->no,
-					    .commit_no = sp->sent_no,
+					    .commit_no = spend->sent_no,
 					    .batch = s->batch,
 					    .spent = s->spent,
 					    .reserved = s->reserved,
@@ -359,11 +359,11 @@ static void add_rows(void *owner)
 		s->has_changed = false;
 		s->is_in_commit = true;
 		s->used_mono_ms = now_ms;
-		trail_slice(sp->trail, &s->row);
+		trail_slice(spend->trail, &s->row);
 	}
 }
 
-static void set_reached(struct spend *sp, struct slice *s, bool is_reached)
+static void set_reached(struct spend *spend, struct slice *s, bool is_reached)
 {
 	const char *cap = s->batch.p ? "budget" : "spend.day_usd";
 	const char *fix = s->batch.p ? "the batch pauses; raise it: draftmill batch budget NAME USD"
@@ -372,7 +372,7 @@ static void set_reached(struct spend *sp, struct slice *s, bool is_reached)
 	if (is_reached == s->is_reached)
 		return;
 	s->is_reached = is_reached;
-	metrics_add(sp->metrics, caps_reached, is_reached ? 1 : -1,
+	metrics_add(spend->metrics, caps_reached, is_reached ? 1 : -1,
 		    s->batch.p ? CAP_BATCH : CAP_DAY);
 	if (is_reached)
 		log_warn("cap_reached", L_STR("cap", cap), L_STRN("batch", s->batch),
@@ -383,7 +383,7 @@ static void set_reached(struct spend *sp, struct slice *s, bool is_reached)
 		log_info("cap_lifted", L_STR("cap", cap), L_STRN("batch", s->batch));
 }
 
-static void take_answer(struct spend *sp, struct slice *s)
+static void take_answer(struct spend *spend, struct slice *s)
 {
 	s->is_in_commit = false;
 	s->granted = s->row.granted;
@@ -391,62 +391,62 @@ static void take_answer(struct spend *sp, struct slice *s)
 		return;
 	s->draw = s->row.draw;
 	s->drawn_mono_ms = clock_mono_ms();
-	if (s->draw.is_cancelled || !is_beyond(s, s->refused))
+	if (s->draw.is_cancelled || !exceeds_unspent(s, s->refused))
 		s->refused = 0;
-	set_reached(sp, s, s->refused > 0);
+	set_reached(spend, s, s->refused > 0);
 }
 
 static void rows_stored(void *owner)
 {
-	struct spend *sp = owner;
+	struct spend *spend = owner;
 	struct slice *s;
 
-	sp->stored_no = sp->sent_no;
-	LIST_FOREACH(s, &sp->slices, link) {
+	spend->stored_no = spend->sent_no;
+	LIST_FOREACH(s, &spend->slices, link) {
 		s->offered = 0;
 		if (s->is_in_commit)
-			take_answer(sp, s);
+			take_answer(spend, s);
 	}
-	wake_waiting(sp);
+	wake_waiting(spend);
 }
 
-/* Slices ride with the commits of jobs. Only a worker that makes none commits for them alone. */
+/* Slices are stored with the commits of jobs. This asks for a commit in case no job makes one. */
 static void tick(void *owner)
 {
-	struct spend *sp = owner;
+	struct spend *spend = owner;
 	const int64_t now_ms = clock_mono_ms();
 
-	for (struct slice *s = LIST_FIRST(&sp->slices), *next; s; s = next) {
-		const bool is_in_use = s == sp->day || s->reserved || s->n_waiting || s->refused;
+	for (struct slice *s = LIST_FIRST(&spend->slices), *next; s; s = next) {
+		const bool is_in_use = s == spend->day || s->reserved || s->n_waiting || s->refused;
 
 		next = LIST_NEXT(s, link);
 		if (needs_commit(s, now_ms))
-			trail_commit_soon(sp->trail);
+			trail_commit_soon(spend->trail);
 		else if (!is_in_use && now_ms - s->used_mono_ms > FORGET_MS)
-			slice_free(sp, s);
+			slice_free(spend, s);
 	}
 }
 
 struct spend *spend_new(struct reactor *reactor, struct trail *trail, struct metrics *metrics)
 {
-	struct spend *sp = mem_new(struct spend);
+	struct spend *spend = mem_new(struct spend);
 
-	sp->trail = trail;
-	sp->metrics = metrics;
-	sp->day = slice_new(sp, str_c(NULL));
-	TAILQ_INIT(&sp->waiting);
-	sp->tick = timer_new(reactor, tick, sp);
-	timer_start(sp->tick, TICK_MS, TICK_MS);
-	trail_carry_slices(trail, add_rows, rows_stored, sp);
-	return sp;
+	spend->trail = trail;
+	spend->metrics = metrics;
+	spend->day = slice_new(spend, str_c(NULL));
+	TAILQ_INIT(&spend->waiting);
+	spend->tick = timer_new(reactor, tick, spend);
+	timer_start(spend->tick, TICK_MS, TICK_MS);
+	trail_carry_slices(trail, add_rows, rows_stored, spend);
+	return spend;
 }
 
-void spend_free(struct spend *sp)
+void spend_free(struct spend *spend)
 {
-	if (!sp)
+	if (!spend)
 		return;
-	timer_close(sp->tick);
-	while (!LIST_EMPTY(&sp->slices))
-		slice_free(sp, LIST_FIRST(&sp->slices));
-	free(sp);
+	timer_close(spend->tick);
+	while (!LIST_EMPTY(&spend->slices))
+		slice_free(spend, LIST_FIRST(&spend->slices));
+	free(spend);
 }

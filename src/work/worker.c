@@ -1,3 +1,29 @@
+/*
+ * work/worker.c - the process of `draftmill work`. It joins consumer, jobs, trail, fleet and
+ * publisher on one event loop.
+ *
+ * The happy path of a message:
+ *
+ *  1. turn() polls the consumer while memory, database and lease allow it.
+ *  2. on_record() passes the record to the jobs (run/), or to cases.c if it is a decision.
+ *  3. settled() runs when its row is committed. Its offset goes to PostgreSQL, and only then to the
+ *     broker.
+ *  4. stepped() passes each committed event to the publisher.
+ *
+ * turn() also takes over orphaned and parked jobs. tick() does the periodic work.
+ *
+ * The ways to fail:
+ *
+ *  - The broker or the database is away at the start. The worker exits with EX_TEMPFAIL.
+ *  - The database goes away later. The worker takes nothing in and sends no request until it is
+ *    back.
+ *  - The broker goes away later. Events pile up in memory until the worker stops taking jobs.
+ *  - The worker is fenced, or has slept past its lease. Other workers may have its jobs, so it
+ *    exits at once.
+ *  - The worker crashes. Its crash note names the message or job, and the next worker with the same
+ *    state directory counts the crash.
+ *  - SIGTERM comes. Open calls have some time to end, and other workers get the remaining jobs.
+ */
 #include "work/worker.h"
 
 #include "base/os/clock.h"
@@ -8,26 +34,28 @@
 #include "drain.h"
 #include "kafka/cluster.h"
 #include "kafka/topics.h"
-#include "lease.h"
 #include "offsets.h"
 #include "publish.h"
 #include "work/preflight.h"
 #include "work/watch/monitor.h"
 #include "work/watch/notify.h"
 
+#include <limits.h>
 #include <signal.h>
+#include <stdatomic.h>
 #include <sysexits.h>
 #include <unistd.h>
 
 enum {
 	TICK_MS = 500,
-	RECORDS_A_TURN = 64, /* so that a turn stays short */
-	BYTES_A_TURN = 8 << 20,
-	BYTES_QUEUED = 64 << 20, /* waiting for PostgreSQL; over it nothing is taken in */
+	RECORDS_PER_TURN = 64, /* so that a turn stays short */
+	BYTES_PER_TURN = 8 << 20,
+	QUEUED_BYTES_MAX = 64 << 20, /* intake pauses while more waits for PostgreSQL */
 	CLUSTER_WAIT_MS = 10000,
-	LEAVE_MS = 5000,
-	FILE_TICKS = 1000 / TICK_MS,
-	PROGRESS_TICKS = 20,
+	LEAVE_MS = 5000, /* for leaving the consumer group */
+	TICKS_PER_SECOND = 1000 / TICK_MS,
+	PROGRESS_TICKS = 10 * TICKS_PER_SECOND,
+	NUMBERS_PER_MESSAGE = 2, /* one for its job, and one if it then becomes a dead letter */
 };
 
 enum state { STARTING, WORKING, STOPPING, LEAVING };
@@ -50,11 +78,14 @@ struct worker {
 	struct metrics *metrics;
 	struct monitor *monitor;
 	struct holders holders;
-	struct timer *watchdog, *tick, *limit; /* limit: of STOPPING, then of LEAVING */
-	bool left, broker_is_silent;	       /* silent: it does not answer the farewell */
-	struct arena *arena;		       /* of what lives as long as the worker */
+	struct timer *watchdog, *tick;
+	struct timer *deadline; /* ends STOPPING, and then LEAVING */
+	bool has_left_fleet;
+	bool broker_is_silent; /* it did not answer when the consumer left its group */
+	struct arena *arena;   /* of what lives as long as the worker */
 	const char *cluster, *decisions_topic;
 
+	/* For --drain. `end` tells where the partitions ended at the start. */
 	bool drain, asks_drained;
 	struct partition_end *end;
 	int n_end;
@@ -62,21 +93,34 @@ struct worker {
 	int n_tick;
 	int n_unsettled; /* messages that were read and have no row yet */
 	size_t turn_bytes;
-	int n_uncounted; /* crashes found whose crashes are not committed */
+	int n_uncounted; /* crashes that were found and are not committed yet */
 	int64_t last_wake_mono_ms;
 	int64_t n_settled[N_SETTLED], n_ended; /* by enum settled */
 };
 
-/* ---- a worker that slept past its lease must not act ---- */
+/* ---- the lease ---- */
 
+static _Atomic int64_t lease_until_mono_ms = INT64_MAX;
+
+/* A process that was stopped past its lease must end before any other code runs. This is a signal
+ * handler, so it cannot log. */
+static void on_continue(int signal_no)
+{
+	if (clock_mono_ms() > atomic_load(&lease_until_mono_ms))
+		_exit(EX_TEMPFAIL);
+}
+
+/* No cleanup is needed. Everything that counts is in the trail, and other workers go on. */
 static void on_fenced(void *owner, const char *why)
 {
 	const struct worker *w = owner;
 
-	lease_lost(w->fleet ? fleet_worker_id(w->fleet) : 0, why);
+	log_error("fenced", L_INT("worker_id", w->fleet ? fleet_worker_id(w->fleet) : 0),
+		  L_STR("why", why));
+	_exit(EX_TEMPFAIL);
 }
 
-/* A sleep without a signal (a paused machine) shows as a wake that comes late. */
+/* A paused machine sends no SIGCONT. The pause shows when the event loop wakes up too late. */
 static void guard(void *owner)
 {
 	struct worker *w = owner;
@@ -147,13 +191,13 @@ static void stepped(void *owner, const struct step_rows *rows, const struct loop
 	struct worker *w = owner;
 
 	for (int i = 0; i < rows->n_event; i++)
-		publish(w->publisher, &rows->event[i], NULL);
+		publisher_add(w->publisher, &rows->event[i], NULL);
 }
 
 static void dead(void *owner, const struct outbox_row *event,
 		 const struct dead_letter_row *dead_letter)
 {
-	publish(((struct worker *)owner)->publisher, event, dead_letter);
+	publisher_add(((struct worker *)owner)->publisher, event, dead_letter);
 }
 
 static void parked(void *owner, const struct parking *parking)
@@ -222,10 +266,16 @@ static void on_lost(void *owner, struct str topic, int32_t partition, int64_t n)
 			metrics_add(w->metrics, offsets_lost_total, n, i, label);
 }
 
-static const struct consumer_events consumer_events = {on_record, on_assigned, on_revoked, on_end,
-						       on_lost};
+static const struct consumer_events consumer_events = {
+	.record = on_record,
+	.assigned = on_assigned,
+	.revoked = on_revoked,
+	.at_end = on_end,
+	.lost = on_lost,
+};
 
-static void on_raised(void *owner, struct str topic, int32_t partition, int64_t next_offset)
+static void on_offset_advanced(void *owner, struct str topic, int32_t partition,
+			       int64_t next_offset)
 {
 	struct worker *w = owner;
 
@@ -249,13 +299,17 @@ static void on_committed(void *owner, int n_writes, int64_t ms)
 	metrics_observe(w->metrics, stage_seconds, ms, STAGE_commit);
 }
 
-static const struct trail_events trail_events = {on_fenced, on_offset_stored, on_committed};
+static const struct trail_events trail_events = {
+	.fenced = on_fenced,
+	.offset_stored = on_offset_stored,
+	.committed = on_committed,
+};
 
 static void on_ready(void *owner, int64_t id)
 {
 	struct worker *w = owner;
 
-	if (w->state != STARTING) /* told to stop meanwhile */
+	if (w->state != STARTING) /* it was told to stop meanwhile */
 		return;
 	log_info("worker_ready", L_INT("worker_id", id));
 	trail_start(w->trail, id);
@@ -284,7 +338,7 @@ static void on_orphan_event(void *owner, const struct orphan_event *o)
 	struct worker *w = owner;
 
 	if (w->state != LEAVING && !publisher_has(w->publisher, o->event->job_no, o->event->kind))
-		publish(w->publisher, o->event, o->dead_letter);
+		publisher_add(w->publisher, o->event, o->dead_letter);
 }
 
 static bool is_full(void *owner)
@@ -319,13 +373,20 @@ static void alarms(void *owner, struct buf *lines)
 }
 
 static const struct fleet_events fleet_events = {
-	on_ready, on_fenced, on_orphan_job, on_orphan_event, is_full, held, alarms};
+	.ready = on_ready,
+	.fenced = on_fenced,
+	.job = on_orphan_job,
+	.event = on_orphan_event,
+	.is_full = is_full,
+	.held = held,
+	.alarms = alarms,
+};
 
 static bool in_memory(void *owner, int64_t job_no, struct str what)
 {
 	struct worker *w = owner;
 
-	if (w->state == LEAVING) /* whatever it is, it is for others now */
+	if (w->state == LEAVING) /* the fleet must not hand it back now */
 		return true;
 	return str_is(what, "run") ? runs_has(w->runs, job_no)
 				   : publisher_has(w->publisher, job_no, what);
@@ -342,10 +403,10 @@ static void leave_fleet(void *owner)
 {
 	struct worker *w = owner;
 
-	if (w->left)
+	if (w->has_left_fleet)
 		return;
-	w->left = true;
-	timer_stop(w->limit);
+	w->has_left_fleet = true;
+	timer_stop(w->deadline);
 	fleet_leave(w->fleet, end_loop, w);
 }
 
@@ -359,7 +420,7 @@ static void log_progress(const struct worker *w, const char *event)
 		 L_INT("n_unpublished", w->publisher ? publisher_count(w->publisher) : 0));
 }
 
-/* In this order: each would call the next. */
+/* The order matters: each of these may call those after it. */
 static void close_work(struct worker *w)
 {
 	monitor_free(w->monitor);
@@ -376,18 +437,18 @@ static void close_work(struct worker *w)
 	w->runs = NULL;
 }
 
-/* What is in memory and not ended is left to others: it is all in the trail. So waiting for librdkafka's threads, which freeing the
- * producer does, holds up nothing. */
+/* Leaves the unfinished jobs to other workers; they are all in the trail. Freeing the producer
+ * waits for librdkafka's threads, but that holds up no job now. */
 static void leave(struct worker *w)
 {
 	w->state = LEAVING;
 	log_progress(w, "worker_leaving");
 	close_work(w);
-	timer_start(w->limit, LEAVE_MS, 0); /* a broker that is down does not answer the farewell */
+	timer_start(w->deadline, LEAVE_MS, 0); /* a broker that is down never answers */
 	consumer_close(w->consumer, leave_fleet, w);
 }
 
-static void on_limit(void *owner)
+static void on_deadline(void *owner)
 {
 	struct worker *w = owner;
 
@@ -409,7 +470,7 @@ static void stop(struct worker *w, const char *why)
 	cases_stop(w->cases);
 	notify("STOPPING=1");
 	monitor_stopping(w->monitor);
-	timer_start(w->limit, w->settings->drain_ms, 0);
+	timer_start(w->deadline, w->settings->drain_ms, 0);
 }
 
 static void on_signal(void *owner, int signal_no)
@@ -417,7 +478,7 @@ static void on_signal(void *owner, int signal_no)
 	struct worker *w = owner;
 
 	if (w->state >= STOPPING)
-		_exit(EX_TEMPFAIL); /* the second time: at once, as safe as a crash */
+		_exit(EX_TEMPFAIL); /* a second signal; this is as safe as a crash */
 	stop(w, strsignal(signal_no));
 }
 
@@ -445,13 +506,13 @@ static bool may_take_jobs(const struct worker *w)
 	       capacity_allows_intake(&w->holders);
 }
 
-/* Each unsettled message may need a second number, for its dead letter. */
+/* Each unsettled message may still need a number for a dead letter. */
 static bool may_read(const struct worker *w)
 {
 	return may_take_jobs(w) && trail_is_up(w->trail) && fleet_may_act(w->fleet) &&
-	       trail_bytes(w->trail) <= BYTES_QUEUED &&
-
-	       fleet_n_numbers(w->fleet) >= w->n_unsettled + 2 && !runs_wait_for_profile(w->runs);
+	       trail_bytes(w->trail) <= QUEUED_BYTES_MAX &&
+	       fleet_n_numbers(w->fleet) >= w->n_unsettled + NUMBERS_PER_MESSAGE &&
+	       !runs_wait_for_profile(w->runs);
 }
 
 /* Urgent topics are read even when memory is full. */
@@ -461,7 +522,8 @@ static void take_records(struct worker *w)
 
 	w->turn_bytes = 0;
 	consumer_poll(w->consumer, 0);
-	for (; n_taken < RECORDS_A_TURN && w->turn_bytes < BYTES_A_TURN && may_read(w); n_taken++) {
+	for (; n_taken < RECORDS_PER_TURN && w->turn_bytes < BYTES_PER_TURN && may_read(w);
+	     n_taken++) {
 		const bool reads_all = capacity(w).n_free > 0 || runs_may_read_on(w->runs);
 
 		if (!(reads_all ? consumer_poll(w->consumer, 1)
@@ -478,7 +540,7 @@ static void turn(void *owner)
 
 	if (w->state == STARTING || w->state == LEAVING)
 		return;
-	lease_extend(fleet_lease_until_mono_ms(w->fleet));
+	atomic_store(&lease_until_mono_ms, fleet_lease_until_mono_ms(w->fleet));
 	if (may_take_jobs(w))
 		fleet_adopt(w->fleet, capacity_for_orphans(&w->holders));
 	take_records(w);
@@ -487,15 +549,16 @@ static void turn(void *owner)
 		leave(w);
 }
 
-/* A crash is counted before its message or job may be in hand again: intake waits for it. */
-struct counted {
+/* Intake waits until a crash is counted. Otherwise the same message or job could crash this worker
+ * before its count has risen. */
+struct uncounted_crash {
 	struct worker *worker;
 	const char *incident;
 };
 
 static void on_counted(void *owner)
 {
-	struct counted *c = owner;
+	struct uncounted_crash *c = owner;
 
 	crash_note_forget(c->worker->crash_note, c->incident);
 	c->worker->n_uncounted--;
@@ -504,9 +567,9 @@ static void on_counted(void *owner)
 static void on_crash_found(void *owner, const struct crash *s, const char *incident)
 {
 	struct worker *w = owner;
-	struct counted *c = arena_alloc(w->arena, sizeof(*c));
+	struct uncounted_crash *c = arena_alloc(w->arena, sizeof(*c));
 
-	*c = (struct counted){w, arena_str(w->arena, str_c(incident)).p};
+	*c = (struct uncounted_crash){w, arena_str(w->arena, str_c(incident)).p};
 	w->n_uncounted++;
 	log_warn("crash_found", L_STRN("topic", s->topic), L_INT("partition", s->partition),
 		 L_INT("offset_or_job", s->offset));
@@ -523,23 +586,24 @@ static void tick(void *owner)
 	runs_sweep(w->runs);
 	if (!w->n_uncounted)
 		cases_tick(w->cases);
-	if (++w->n_tick % 2 == 0 && !w->n_uncounted)
+	if (++w->n_tick % TICKS_PER_SECOND == 0 && !w->n_uncounted)
 		crash_note_collect(w->crash_note, on_crash_found, w);
-	if (w->n_tick % FILE_TICKS == 0)
+	if (w->n_tick % TICKS_PER_SECOND == 0)
 		runs_follow_files(w->runs);
 	if (w->n_tick % PROGRESS_TICKS == 0) {
 		log_progress(w, "progress");
-		offsets_tell_again(w->offsets); /* a drain may have lowered one under us */
+		/* A drain at another worker may have lowered a stored offset. */
+		offsets_report_again(w->offsets);
 	}
 	if (w->drain && w->state == WORKING && !w->asks_drained) {
-		w->asks_drained = true; /* one at a time: heartbeats wait behind it */
+		w->asks_drained = true; /* one query at a time; heartbeats wait behind it */
 		fleet_drained(w->fleet, w->cluster, w->end, w->n_end, on_drained, w);
 	}
 }
 
 /* ---- start ---- */
 
-/* All that has to be waited for. */
+/* Asks the broker all blocking questions, before the event loop runs. */
 static enum status ask_cluster(struct worker *w, struct err *err)
 {
 	const struct settings *s = w->settings;
@@ -583,7 +647,7 @@ static enum status open_kafka(struct worker *w, struct err *err)
 
 static void open_fleet(struct worker *w)
 {
-	static char host[256];
+	char host[HOST_NAME_MAX + 1] = "";
 	const char *prefix = w->settings->kafka_topic_prefix;
 	const struct fleet_config c = {
 		.conninfo = w->settings->database_conninfo,
@@ -609,16 +673,16 @@ static enum status open_all(struct worker *w, struct err *err)
 	w->metrics = c.metrics = metrics_new(w->settings);
 	w->reactor = c.reactor = reactor_new();
 	reactor_guard(w->reactor, guard, w);
-	reactor_turn(w->reactor, turn,
-		     w); /* before the trail's: what a turn makes goes out with it */
+	/* This turn runs before the trail's, so the rows that it makes are sent at once. */
+	reactor_turn(w->reactor, turn, w);
 	w->trail = c.trail =
 		trail_open(w->reactor, w->settings->database_conninfo, &trail_events, w);
 	w->spend = c.spend = spend_new(w->reactor, w->trail, w->metrics);
 	w->models = c.models =
 		client_open(w->reactor, (int)(w->settings->in_flight + spare_places(w->settings)));
-	w->offsets = offsets_new(on_raised, w);
+	w->offsets = offsets_new(on_offset_advanced, w);
 	w->tick = timer_new(w->reactor, tick, w);
-	w->limit = timer_new(w->reactor, on_limit, w);
+	w->deadline = timer_new(w->reactor, on_deadline, w);
 	w->watchdog = notify_watchdog(w->reactor);
 	if (crash_note_open(w->settings->state_dir, &w->crash_note, err) != ST_OK)
 		return ST_INVALID;
@@ -657,7 +721,7 @@ static void close_all(struct worker *w)
 	client_free(w->models);
 	offsets_free(w->offsets);
 	timer_close(w->tick);
-	timer_close(w->limit);
+	timer_close(w->deadline);
 	timer_close(w->watchdog);
 	crash_note_close(w->crash_note);
 	metrics_free(w->metrics);
@@ -673,7 +737,7 @@ int worker_run(const struct settings *s, struct profiles *profiles, bool drain)
 
 	if (status == ST_OK) {
 		signal(SIGPIPE, SIG_IGN);
-		lease_watch();
+		signal(SIGCONT, on_continue);
 		reactor_signal(w.reactor, SIGTERM, on_signal, &w);
 		reactor_signal(w.reactor, SIGINT, on_signal, &w);
 		reactor_signal(w.reactor, SIGHUP, on_hangup, &w);
@@ -682,7 +746,7 @@ int worker_run(const struct settings *s, struct profiles *profiles, bool drain)
 			 L_STR("cluster", w.cluster));
 		reactor_run(w.reactor);
 		log_progress(&w, "worker_ended");
-		if (w.broker_is_silent) { /* librdkafka would wait for it, a minute long */
+		if (w.broker_is_silent) { /* librdkafka's cleanup would wait a minute */
 			crash_note_close(w.crash_note);
 			_exit(EX_OK);
 		}
@@ -690,5 +754,7 @@ int worker_run(const struct settings *s, struct profiles *profiles, bool drain)
 		log_error("worker_cannot_start", L_STR("why", err.text));
 	}
 	close_all(&w);
-	return status == ST_OK ? EX_OK : status == ST_DOWN ? EX_TEMPFAIL : EX_CONFIG;
+	if (status == ST_OK)
+		return EX_OK;
+	return status == ST_DOWN ? EX_TEMPFAIL : EX_CONFIG;
 }

@@ -115,7 +115,7 @@ static void each_is_told_again_as_it_was(void **state)
 	begin(w, 0, 1);
 	settle(w, 0);
 	w->told[0] = '\0';
-	offsets_tell_again(w->offsets);
+	offsets_report_again(w->offsets);
 	assert_string_equal(w->told, "jobs/0:1 urgent/2:4 ");
 }
 

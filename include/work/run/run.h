@@ -1,13 +1,14 @@
 /*
- * work/run/run.h - jobs in memory. The only place that knows the order: step, store, act.
+ * work/run/run.h - the jobs in a process's memory. A run is one such job.
  *
- *	message --> STORING --> WAITING for a slot --> CALLING --> STORING --> ... --> STORING --> gone
+ * A run makes a step, stores it, and only then acts on it:
  *
- * A job that must wait long is parked: it leaves memory, and comes back as an orphan does.
+ *	message --> step --> store --> wait for a slot --> call --> step --> store --> ... --> end
  *
- * A job has at most one write unanswered. What a step asks for is done only after PostgreSQL has the step: run_stored(). A reply is
- * parsed, a step is made of it, and the events of an ended job are written each in a turn of the loop of its own, so that none of a job
- * at the caps holds up the others for 20 ms (`make bench`).
+ * A job that must wait long is parked. It leaves memory and comes back as an orphan does.
+ *
+ * The owner is the worker or `draftmill try`. It passes messages and orphans in, and hears through
+ * `struct run_hooks` what becomes of them. Everything runs on one event loop.
  */
 #ifndef WORK_RUN_RUN_H
 #define WORK_RUN_RUN_H
@@ -24,72 +25,79 @@
 
 struct runs; /* all jobs of the process */
 
-/* A message has reached its row: which one. */
-enum { CRASHES_MAX = 3 }; /* crashes with a message or job in hand that make it poison */
+/* A message or job is poison once workers have crashed this often while they processed it. */
+enum { CRASHES_MAX = 3 };
 
+/* What a message has become when its row is committed. */
 enum settled { SETTLED_JOB, SETTLED_DUPLICATE, SETTLED_DEAD, SETTLED_DECISION, N_SETTLED };
 
-struct capacity {	 /* for new jobs; either number may be negative */
-	int64_t n_free;	 /* places that no job holds and no orphan waits for */
-	int64_t n_spare; /* what is left of spare_places() */
+/* How many more jobs may be admitted, that is, may stay in memory and make calls. Either number may
+ * be negative. */
+struct capacity {
+	int64_t n_free;	 /* of worker.in_flight, less what orphans wait for */
+	int64_t n_spare; /* what is left of runs_spare_capacity() */
 };
 
-/* Places beyond worker.in_flight, so that a few jobs need not wait until a large batch frees one. */
-static inline int64_t spare_places(const struct settings *s)
+/* So many jobs may be admitted beyond worker.in_flight. A few small jobs then need not wait until a
+ * job of a large batch ends. */
+static inline int64_t runs_spare_capacity(const struct settings *s)
 {
 	return 8 + s->in_flight / 8;
 }
 
 struct run_hooks {
-	/* NULL: there is always room. */
+	/* May be NULL; then every job is admitted. */
 	struct capacity (*capacity)(void *owner);
-	/* Of a new job or dead letter; > 0. */
+	/* Returns a positive number for a new job or dead letter. */
 	int64_t (*number)(void *owner);
-	/* False: nothing may be sent now (lease, database); the job asks again twice a second. */
+	/* Returns false if no request may be sent now. The job asks again twice a second. */
 	bool (*may_act)(void *owner);
-	/* What is in hand, for blame after a crash: a message until its row is stored, else a job; NULL and 0: nothing. */
+	/* Names what a crash would be charged to: a message until its row is stored, and then its
+	 * job. NULL and 0 mean nothing. */
 	void (*processing)(void *owner, const struct record *, int64_t job_no);
 	/* The message's row is committed. */
 	void (*settled)(void *owner, const struct record *, enum settled);
-	/* The job has ended and its last rows are committed. Borrowed. */
+	/* The job has ended, and its last rows are committed. They are borrowed. */
 	void (*ended)(void *owner, const struct step_rows *last);
-	/* A dead letter is committed: publish it. Borrowed. */
+	/* A dead letter is committed, and the owner must publish it. The rows are borrowed. */
 	void (*dead)(void *owner, const struct outbox_row *, const struct dead_letter_row *);
-	/* A step is committed, with its events to publish. Borrowed. May be NULL. */
+	/* A step is committed, and the owner must publish its events. Borrowed. May be NULL. */
 	void (*stepped)(void *owner, const struct step_rows *, const struct loop_output *,
 			const struct history *);
-	/* An attempt brought no answer; it may be tried again. For `try`. May be NULL. */
+	/* Replaces the log line about an attempt that brought no answer. May be NULL. */
 	void (*attempt_failed)(void *owner, const struct model *, const struct reply *,
 			       int http_status);
-	/* Takes the place of the alarm in the log; for `try`. May be NULL. */
+	/* Replaces the log line about a model that is at fault. May be NULL. */
 	void (*model_at_fault)(void *owner, const struct model *, enum reply_class,
 			       struct str setting);
 	/* A job was parked. May be NULL. */
 	void (*parked)(void *owner, const struct parking *);
 };
 
+/* The struct is copied. What it points to must outlive the runs. */
 struct runs_config {
 	struct reactor *reactor;
 	const struct settings *settings;
-	struct profiles *profiles;  /* made with these settings; borrowed */
-	const struct profile *only; /* only its models need keys; NULL: those of all profiles */
+	struct profiles *profiles;  /* made with these settings */
+	const struct profile *only; /* if set, only its models need API keys */
 	struct trail *trail;
 	struct spend *spend; /* NULL: nothing is capped */
 	struct client *models;
 	const char *cluster;
 	const struct run_hooks *hooks;
 	void *owner;
-	struct metrics *metrics; /* NULL: nobody counts */
+	struct metrics *metrics; /* NULL: nothing is counted */
 };
 
-/* ST_INVALID: a model's endpoint or credential is wrong; ST_DOWN: the command for a credential gave none. */
+/* Returns ST_INVALID if a model's endpoint or credential is wrong, and ST_DOWN if the command for a
+ * credential gave none. */
 enum status runs_new(const struct runs_config *, struct runs **out, struct err *err) MUST_CHECK;
-/* Drops every job at once: what is stored stays, another worker goes on. NULL is fine. */
+/* Drops every job at once. Another worker goes on from what is stored. NULL is fine. */
 void runs_free(struct runs *);
 
 int runs_count(const struct runs *);
-/* Of those, the jobs that hold a place. The others are only stored, and then parked or ended. */
-int runs_placed(const struct runs *);
+/* Counts the admitted jobs. The others are only stored, and then parked or ended. */
+int runs_admitted(const struct runs *);
 /* Whether intake should read on although memory is full. */
 bool runs_may_read_on(const struct runs *);
 /* These batches are paused or cancelled from now on, and all others run. Copies the list. */
@@ -99,30 +107,33 @@ void runs_set_batches(struct runs *, const struct stopped_batch *, int n);
 enum { BYTES_IN_MEMORY = 384 << 20 };
 /* An estimate of the memory that the jobs hold or will soon hold, in bytes. */
 size_t runs_bytes(const struct runs *);
-/* Begins no call any more: those on the wire end and are stored, the rest is left to whoever takes the jobs over. */
+/* Starts no further call. Open calls end and are stored. Other workers do the rest. */
 void runs_stop(struct runs *);
-/* Jobs with a call on the wire or a write unanswered: what is worth waiting for after runs_stop(). */
+/* Counts the jobs with an open request or write. A worker waits for them after runs_stop(). */
 int runs_busy(const struct runs *);
 bool runs_has(const struct runs *, int64_t job_no);
 /* Sets the gauges that have a model as their label. */
 void runs_measure_models(const struct runs *);
-void runs_set_fleet(struct runs *, int n_workers); /* shares the models' rates */
+/* Divides the models' rate limits among this many workers. */
+void runs_set_fleet(struct runs *, int n_workers);
 
-/* Takes changed profile files for the jobs that name no version. Call it once a second. */
+/* Reads changed profile files, for the jobs that name no version. Call it once a second. */
 void runs_follow_files(struct runs *);
-/* True: a message waits for its profile version. Give no other one, since that could overtake it. */
+/* Whether a message waits for its profile version. Pass no other one in: it could overtake. */
 bool runs_wait_for_profile(const struct runs *);
 /* Writes the keys of the parked jobs that cannot go on at this worker, one a line. */
 void runs_held(const struct runs *, struct buf *keys);
 /* Writes one line for each model at fault: what is wrong, and which setting to check. */
 void runs_alarms(const struct runs *, struct buf *lines);
 
-/* A record: a job, or a dead letter. @n_crash: how often it was in hand at a crash. Copies what it keeps. */
+/* Makes a job or a dead letter of a record, and copies what it keeps. @n_crash is the record's
+ * crash count. */
 void runs_message(struct runs *, const struct record *, int n_crash);
 /* Stores a record as a dead letter. Copies what it keeps. */
 void runs_dead_letter(struct runs *, const struct record *, struct str reason, struct str detail);
 
-/* A job that another worker left, or that this one lost sight of; it is taken over. Its steps are fed in a turn each. */
+/* Takes over a job that was parked, that another worker left, or that this one lost sight of. It
+ * frees the orphan. */
 void runs_orphan(struct runs *, struct orphan_job *);
 
 /* Ends what has expired, and parks what waits for a model at fault. Call it twice a second. */

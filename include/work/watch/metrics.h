@@ -73,7 +73,7 @@ enum stage { STAGES(X) N_STAGES };
 #define X(name) READY_##name,
 enum ready_part { READY_PARTS(X) N_READY_PARTS };
 #undef X
-enum token_kind { TOKENS_INPUT, TOKENS_CACHED, TOKENS_OUTPUT };
+enum token_kind { TOKENS_INPUT, TOKENS_CACHED, TOKENS_OUTPUT, N_TOKEN_KINDS };
 
 enum { METRIC_LABELS = 3 };
 enum { METRIC_PARTITIONS = 1024 }; /* the last one also counts for all higher ones */

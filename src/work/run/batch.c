@@ -2,12 +2,12 @@
  * work/run/batch.c - holds back the jobs of paused batches, ends those of cancelled ones, and
  * shares memory and slots among the others.
  *
- * Jobs of one topic, batch and tenant form a lane. Lanes take turns in three places:
+ * The jobs of one topic, batch and tenant form a lane. Lanes take turns in three ways:
  *
  *  - Slots go to the lane whose batch and tenant have the fewest calls open (model/limit.h).
- *  - When memory is full, intake reads on. A job of a small lane gets a spare place. Any other
- *    job is stored and parked under the key of its lane.
- *  - Free memory is filled from all keys evenly: lock_due_jobs() in the schema.
+ *  - When memory is full, intake reads on. A job of a small lane is admitted from the spare
+ *    capacity. Any other job is stored and then parked under the key of its lane.
+ *  - Free memory is filled evenly from all keys. See lock_due_jobs() in the schema.
  */
 #include "private.h"
 
@@ -19,10 +19,9 @@
 enum {
 	BATCH_HASH_BYTES = 8,
 	LANE_KEY_BYTES = 48,
-	/* These three count by runs_sweep(). See lanes_sweep(). */
-	FEW_TO_PARK = 8,
-	FAST_ENDS = 200,
-	SLOW_SWEEPS = 4,
+	FEW_TO_PARK = 8, /* jobs that intake may always park between two sweeps */
+	FAST_ENDS = 200, /* if so many jobs end between two sweeps, intake moves on anyway */
+	SLOW_SWEEPS = 4, /* after so many sweeps with fewer ends, intake parks without a limit */
 };
 
 /* A batch that has jobs in memory, or does not run. Jobs without a batch have the empty name. */
@@ -40,8 +39,8 @@ struct lane {
 	LIST_ENTRY(lane) link;
 	struct batch *batch;
 	struct party party;
-	int n_jobs;   /* in memory */
-	int n_placed; /* of those, the ones that are not just passing through */
+	int n_jobs; /* in memory */
+	int n_admitted;
 	char key[LANE_KEY_BYTES];
 };
 
@@ -81,9 +80,9 @@ static void free_if_unused(struct lanes *all, struct batch *batch)
 	arena_free(batch->arena);
 }
 
-void runs_set_batches(struct runs *rs, const struct stopped_batch *stopped, int n)
+void runs_set_batches(struct runs *runs, const struct stopped_batch *stopped, int n)
 {
-	struct lanes *all = &rs->lanes;
+	struct lanes *all = &runs->lanes;
 
 	for (struct batch *batch = LIST_FIRST(&all->batches), *next; batch; batch = next) {
 		next = LIST_NEXT(batch, link);
@@ -93,19 +92,19 @@ void runs_set_batches(struct runs *rs, const struct stopped_batch *stopped, int 
 	for (int i = 0; i < n; i++)
 		batch_named(all, stopped[i].name)->state =
 			stopped[i].is_cancelled ? BATCH_CANCELLED : BATCH_PAUSED;
-	runs_heed_stops(rs);
+	runs_heed_stops(runs);
 }
 
-void batches_held(const struct runs *rs, struct buf *keys)
+void batches_held(const struct runs *runs, struct buf *keys)
 {
 	const struct batch *batch;
 
-	LIST_FOREACH(batch, &rs->lanes.batches, link)
+	LIST_FOREACH(batch, &runs->lanes.batches, link)
 		if (batch->state == BATCH_PAUSED)
 			buf_printf(keys, "%s\n", batch->hash.p);
 }
 
-/* ---- the gate ---- */
+/* ---- which jobs may call ---- */
 
 bool run_is_cancelled(const struct run *r)
 {
@@ -114,10 +113,10 @@ bool run_is_cancelled(const struct run *r)
 
 bool run_may_call(const struct run *r)
 {
-	return r->lane->batch->state == BATCH_RUNNING && !r->is_passing && r->stop == STOP_NONE;
+	return r->lane->batch->state == BATCH_RUNNING && r->is_admitted && r->stop == STOP_NONE;
 }
 
-bool run_gate(struct run *r)
+bool run_hold_back(struct run *r)
 {
 	if (run_may_call(r))
 		return false;
@@ -143,13 +142,13 @@ static unsigned group_of(struct str tenant)
 	return group;
 }
 
-static struct lane *lane_of(struct runs *rs, const struct job *job, struct str topic)
+static struct lane *lane_of(struct runs *runs, const struct job *job, struct str topic)
 {
-	struct batch *batch = batch_named(&rs->lanes, job->batch.p ? job->batch : STR_OF(""));
+	struct batch *batch = batch_named(&runs->lanes, job->batch.p ? job->batch : STR_OF(""));
 	const unsigned group = group_of(job->tenant);
-	const struct party party = {.rank = settings_topic_rank(rs->c.settings, topic),
+	const struct party party = {.rank = settings_topic_rank(runs->config.settings, topic),
 				    .batch = &batch->load,
-				    .tenant = &rs->lanes.tenant[group]};
+				    .tenant = &runs->lanes.tenant[group]};
 	struct lane *lane;
 
 	LIST_FOREACH(lane, &batch->lanes, link)
@@ -163,19 +162,19 @@ static struct lane *lane_of(struct runs *rs, const struct job *job, struct str t
 	return lane;
 }
 
-/* A lane gets a spare place only while it holds fewer places than are still spare. So each lane
- * leaves some for the next. Half of them are kept for urgent topics. */
-static bool has_place_for(const struct runs *rs, const struct lane *lane)
+/* A lane gets spare capacity only while it has fewer jobs admitted than are still spare. So each
+ * lane leaves some for the next. Half of the spare capacity is kept for urgent topics. */
+static bool may_admit(const struct runs *runs, const struct lane *lane)
 {
-	if (!rs->c.hooks->capacity)
+	if (!runs->config.hooks->capacity)
 		return true;
-	const struct capacity capacity = rs->c.hooks->capacity(rs->c.owner);
-	const struct settings *s = rs->c.settings;
+	const struct capacity capacity = runs->config.hooks->capacity(runs->config.owner);
+	const struct settings *s = runs->config.settings;
 	const bool is_urgent = lane->party.rank < s->n_job_topic - 1;
-	const int64_t n_spare = capacity.n_spare - (is_urgent ? 0 : spare_places(s) / 2);
-	const bool is_small = 2 * lane->n_placed < rs->lanes.n_placed;
+	const int64_t n_spare = capacity.n_spare - (is_urgent ? 0 : runs_spare_capacity(s) / 2);
+	const bool is_small = 2 * lane->n_admitted < runs->lanes.n_admitted;
 
-	return capacity.n_free > 0 || (is_small && lane->n_placed < n_spare);
+	return capacity.n_free > 0 || (is_small && lane->n_admitted < n_spare);
 }
 
 void lane_join(struct run *r, struct str topic)
@@ -185,11 +184,11 @@ void lane_join(struct run *r, struct str topic)
 	const bool is_running = lane->batch->state == BATCH_RUNNING;
 
 	r->lane = lane;
-	r->is_passing = !is_running || (r->message && !has_place_for(r->runs, lane));
+	r->is_admitted = is_running && (!r->message || may_admit(r->runs, lane));
 	lane->n_jobs++;
-	lane->n_placed += !r->is_passing;
-	all->n_placed += !r->is_passing;
-	all->n_overflow += is_running && r->is_passing;
+	lane->n_admitted += r->is_admitted;
+	all->n_admitted += r->is_admitted;
+	all->n_overflow += is_running && !r->is_admitted;
 }
 
 void lane_leave(struct run *r)
@@ -199,9 +198,9 @@ void lane_leave(struct run *r)
 
 	if (!lane)
 		return;
-	lane->n_placed -= !r->is_passing;
-	all->n_placed -= !r->is_passing;
-	all->n_ended += !r->is_passing && r->out.finished;
+	lane->n_admitted -= r->is_admitted;
+	all->n_admitted -= r->is_admitted;
+	all->n_ended += r->is_admitted && r->out.finished;
 	if (--lane->n_jobs > 0)
 		return;
 	LIST_REMOVE(lane, link);
@@ -228,20 +227,20 @@ void lane_count_slot(struct run *r, bool has_slot)
 
 /* ---- reading on ---- */
 
-int runs_placed(const struct runs *rs)
+int runs_admitted(const struct runs *runs)
 {
-	return rs->lanes.n_placed;
+	return runs->lanes.n_admitted;
 }
 
 /* A parked job is read twice. That is wasted while jobs end so fast that intake moves on anyway.
  * So intake parks only a few, until jobs end slowly for a while or most of them wait for slots. */
-void lanes_sweep(struct runs *rs)
+void lanes_sweep(struct runs *runs)
 {
-	struct lanes *all = &rs->lanes;
+	struct lanes *all = &runs->lanes;
 
 	if (all->n_overflow < FEW_TO_PARK)
 		all->n_slow_sweeps -= all->n_slow_sweeps > 0;
-	else if (2 * runs_busy(rs) < rs->n)
+	else if (2 * runs_busy(runs) < runs->n_runs)
 		all->n_slow_sweeps = SLOW_SWEEPS;
 	else if (all->n_ended < FAST_ENDS)
 		all->n_slow_sweeps += all->n_slow_sweeps < SLOW_SWEEPS;
@@ -250,7 +249,7 @@ void lanes_sweep(struct runs *rs)
 	all->n_overflow = all->n_ended = 0;
 }
 
-bool runs_may_read_on(const struct runs *rs)
+bool runs_may_read_on(const struct runs *runs)
 {
-	return rs->lanes.n_overflow < FEW_TO_PARK || rs->lanes.n_slow_sweeps == SLOW_SWEEPS;
+	return runs->lanes.n_overflow < FEW_TO_PARK || runs->lanes.n_slow_sweeps == SLOW_SWEEPS;
 }

@@ -1,24 +1,77 @@
 /*
- * work/run/call.c - drives one open call: slot, intent, request, reply.
- * After a failure it asks for a probe, and then tries again, gives up, or parks the job.
+ * work/run/call.c - drives a job's open call to a model or a tool, through all its attempts.
  *
- * Whoever takes a job over charges an open intent, because the call may have been sent. So an
- * intent is stored only when the call may be sent at once, and a row closes it as soon as the
- * attempt fails or turns out not to be sent.
+ * The happy path of an attempt:
+ *
+ *  1. take_slot() waits for money and for a slot of the model's rate limit.
+ *  2. store_intent() commits a row that announces the request. Usually the step before has carried
+ *     the intent, and these two stages are skipped.
+ *  3. send_call() sends the request, or starts the tool in its sandbox.
+ *  4. attempt_ended() books the cost and feeds the reply to the loop.
+ *
+ * The ways to fail:
+ *
+ *  - The lease, the key or the money ends while the intent is being stored. A row withdraws the
+ *    intent.
+ *  - The attempt fails. A row closes the intent, and a probe may ask who is at fault (health.c). If
+ *    the job is, the loop gets the failure after ATTEMPTS_MAX attempts. If the model is, the
+ *    attempt's time does not count, and the job tries again or is parked.
+ *  - The worker dies. Whoever takes the job over charges an open intent, because the call may have
+ *    been sent. That is why an intent is stored only when its call can be sent at once.
  */
 #include "private.h"
 
 #include "base/os/clock.h"
 #include "base/os/failpoint.h"
 #include "base/os/log.h"
+#include "loop/cost.h"
 #include "loop/tool.h"
 #include "model/probe.h"
+#include "work/sandbox/sandbox.h"
 
 #include <stdlib.h>
+#include <sys/param.h>
 
-/* ---- send ---- */
+/* ---- money ---- */
 
-static void on_wire(struct run *r, bool is_on_wire)
+struct bill run_bill(const struct run *r, const struct call *call)
+{
+	struct bill bill = {.batch = r->job->batch};
+
+	if (call->role != ROLE_TOOL)
+		bill.micro_usd = bound_micro_usd(call->model, call->prompt_bytes,
+						 call->max_output_tokens, clock_unix_ms());
+	return bill;
+}
+
+bool run_park_at_cap(struct run *r, const struct call *call)
+{
+	const struct refusal refusal = spend_refuses(r->runs->config.spend, run_bill(r, call));
+
+	if (refusal.reason)
+		run_park(r, refusal.reason, refusal.key, call_pause_ms(r->call));
+	return refusal.reason != NULL;
+}
+
+/* Books the attempt that this reply ends. An unknown cost is booked at its upper bound. */
+static void pay(struct run *r, const struct call *call, const struct reply *reply)
+{
+	const int64_t cost = reply_micro_usd(loop_history(r->loop)->profile, call->model, reply,
+					     clock_unix_ms());
+
+	if (!reply_maybe_billed(reply->class))
+		spend_settle(&r->reservation, cost > 0 ? cost : 0);
+	else if (cost >= 0 && reply_is_answer(reply->class))
+		spend_settle(&r->reservation, cost);
+	else
+		spend_drop(&r->reservation);
+}
+
+/* ---- sending ---- */
+
+static model_done attempt_ended;
+
+static void set_on_wire(struct run *r, bool is_on_wire)
 {
 	r->active_ms = run_active_ms(r);
 	r->active_since_mono_ms = clock_mono_ms();
@@ -36,41 +89,64 @@ static void post(struct run_call *c, int64_t timeout_ms)
 	c->call.model->wire->request(c->call.model, &p, c->call.max_output_tokens, &body);
 	prompt_release(&p);
 	c->key_no = credential_put(c->service->credential, &c->service->endpoint);
-	c->transfer = client_post(r->runs->c.models, &c->service->endpoint, &body, timeout_ms,
-				  call_replied, c);
+	c->transfer = client_post(r->runs->config.models, &c->service->endpoint, &body, timeout_ms,
+				  attempt_ended, c);
+}
+
+/* A tool's reply is its output, or the reason why it failed. A tool that could not be started is
+ * tried again, like a model that cannot be reached. */
+static void tool_ended(void *owner, enum status status, struct str output, const struct err *why)
+{
+	struct run_call *c = owner;
+	const struct http_reply answer = {.body = status == ST_OK ? output : str_c(why->text),
+					  .whole = status == ST_OK};
+
+	c->child = NULL;
+	attempt_ended(c, status == ST_DOWN ? SENT_NOTHING : SENT_WHOLE, &answer,
+		      clock_mono_ms() - c->run_mono_ms, why ? why->text : "");
+}
+
+static void start_tool(struct run_call *c, int64_t timeout_ms)
+{
+	struct run *r = c->run;
+
+	if (!c->how.argv)
+		sandbox_how(r->arena, r->runs->config.settings, tool_of(c->call.model), &c->how);
+	c->how.input = loop_history(r->loop)->draft[c->call.draft_no].text;
+	c->how.limit_ms = timeout_ms;
+	c->run_mono_ms = clock_mono_ms();
+	c->child = child_start(r->runs->config.reactor, &c->how, tool_ended, c);
 }
 
 static void begin_attempt(struct run_call *c)
 {
 	struct run *r = c->run;
-	int64_t timeout_ms = c->call.end_ms - run_active_ms(r);
+	const int64_t left_ms = c->call.end_ms - run_active_ms(r);
+	int64_t timeout_ms = MAX(MIN(left_ms, c->call.timeout_ms), 1);
 
-	if (timeout_ms > c->call.timeout_ms)
-		timeout_ms = c->call.timeout_ms;
-	if (timeout_ms < 1)
-		timeout_ms = 1;
 	if (c->call.model->tier == TIER_FLEX)
 		timeout_ms = model_timeout_ms(c->call.model);
 	c->in_flight = true;
-	on_wire(r, true);
+	set_on_wire(r, true);
 	c->active_before_ms = r->active_ms;
 	if (model_is_tool(c->call.model))
-		tool_run(c, timeout_ms);
+		start_tool(c, timeout_ms);
 	else
 		post(c, timeout_ms);
 }
 
-static void ring(struct run_call *c, reactor_fn *fn, int64_t delay_ms)
+static void call_later(struct run_call *c, reactor_fn *fn, int64_t delay_ms)
 {
 	timer_close(c->timer);
-	c->timer = timer_new(c->run->runs->c.reactor, fn, c);
+	c->timer = timer_new(c->run->runs->config.reactor, fn, c);
 	timer_start(c->timer, delay_ms, 0);
 }
 
-bool call_may_send(struct runs *rs, const struct service *service)
+bool call_may_send(struct runs *runs, const struct service *service)
 {
-	return !rs->stopping && trail_is_up(rs->c.trail) && rs->c.hooks->may_act(rs->c.owner) &&
-	       (service == &rs->tools || credential_ready(service->credential));
+	return !runs->stopping && trail_is_up(runs->config.trail) &&
+	       runs->config.hooks->may_act(runs->config.owner) &&
+	       (service == &runs->tools || credential_ready(service->credential));
 }
 
 /* ---- rows of the table attempt ---- */
@@ -110,13 +186,13 @@ static void store_attempt(struct run_call *c, struct attempt_row row, reactor_fn
 	row.step_no = r->out.step_no + 1;
 	row.call_no = c->call.no;
 	row.attempt_no = ++r->tried.attempt_no;
-	row.worker_id = trail_worker_id(r->runs->c.trail);
+	row.worker_id = trail_worker_id(r->runs->config.trail);
 	row.at_ms = clock_unix_ms();
 	row_seal(&attempt_table, &row, r->job->salt, row.seal);
 	c->attempt = row;
 	c->when_stored = when_stored;
 	r->storing = true;
-	trail_attempt(r->runs->c.trail, &c->attempt, attempt_stored, c);
+	trail_attempt(r->runs->config.trail, &c->attempt, attempt_stored, c);
 }
 
 static reactor_fn store_intent, take_slot;
@@ -128,27 +204,27 @@ static bool waits_for_money(struct run_call *c)
 	struct run *r = c->run;
 	const struct bill bill = run_bill(r, &c->call);
 
-	if (spend_fits(r->runs->c.spend, bill))
+	if (spend_fits(r->runs->config.spend, bill))
 		return false;
 	if (c->has_slot)
 		limit_return(c->service->limit, c->call.reserve_tokens);
 	c->has_slot = false;
 	lane_count_slot(r, false);
-	spend_wait(r->runs->c.spend, bill, c->call.no > 0, &r->claim, take_slot, c);
+	spend_wait(r->runs->config.spend, bill, c->call.no > 0, &r->reservation, take_slot, c);
 	return true;
 }
 
-/* Its intent is stored. The lease, the key or the money may have ended during that commit. */
+/* The intent is stored. The lease, the key or the money may have ended during that commit. */
 static void send_call(void *owner)
 {
 	struct run_call *c = owner;
 
 	if (run_may_call(c->run) && call_may_send(c->run->runs, c->service) &&
-	    spend_start(c->run->runs->c.spend, &c->run->claim)) {
+	    spend_start(c->run->runs->config.spend, &c->run->reservation)) {
 		begin_attempt(c);
 		return;
 	}
-	spend_drop(&c->run->claim);
+	spend_drop(&c->run->reservation);
 	store_attempt(c, attempt_of(ATTEMPT_WITHDRAWN), store_intent);
 }
 
@@ -156,12 +232,13 @@ static void store_intent(void *owner)
 {
 	struct run_call *c = owner;
 
-	if (run_gate(c->run))
+	if (run_hold_back(c->run))
 		return;
 	if (!call_may_send(c->run->runs, c->service)) {
-		ring(c, store_intent, ASK_AGAIN_MS);
+		call_later(c, store_intent, ASK_AGAIN_MS);
 	} else if (!waits_for_money(c)) {
-		spend_reserve(c->run->runs->c.spend, run_bill(c->run, &c->call), &c->run->claim);
+		spend_reserve(c->run->runs->config.spend, run_bill(c->run, &c->call),
+			      &c->run->reservation);
 		store_attempt(c, attempt_of(ATTEMPT_INTENT), send_call);
 	}
 }
@@ -173,12 +250,13 @@ int64_t call_pause_ms(const struct run_call *c)
 	return left_ms > 0 ? left_ms : 0;
 }
 
-/* Parks the job if its batch, a cap or its model holds it back. True: the call is dropped. */
+/* Parks the job if its batch, a cap or its model holds it back. If it returns true, the call is
+ * dropped. */
 static bool park_if_held(struct run_call *c)
 {
 	struct run *r = c->run;
 
-	if (run_gate(r) || run_park_at_cap(r, &c->call))
+	if (run_hold_back(r) || run_park_at_cap(r, &c->call))
 		return true;
 	if (health_is_sound(r, c->service, &c->call))
 		return false;
@@ -195,15 +273,15 @@ static void on_slot(void *owner)
 	c->wait = NULL;
 	if (!run_may_grow(c->run)) { /* a job that may grow needs the slot */
 		limit_return(c->service->limit, c->call.reserve_tokens);
-		ring(c, take_slot, ASK_AGAIN_MS);
+		call_later(c, take_slot, ASK_AGAIN_MS);
 		return;
 	}
 	c->has_slot = true;
 	lane_count_slot(c->run, true);
 	if (park_if_held(c))
 		return;
-	metrics_observe(c->run->runs->c.metrics, stage_seconds, clock_mono_ms() - c->asked_mono_ms,
-			STAGE_slot);
+	metrics_observe(c->run->runs->config.metrics, stage_seconds,
+			clock_mono_ms() - c->asked_mono_ms, STAGE_slot);
 	store_intent(c);
 }
 
@@ -218,7 +296,7 @@ static void take_slot(void *owner)
 		c->wait = limit_wait(c->service->limit, lane_party(c->run), c->call.reserve_tokens,
 				     on_slot, c);
 	else
-		ring(c, take_slot, ASK_AGAIN_MS);
+		call_later(c, take_slot, ASK_AGAIN_MS);
 }
 
 void call_begin(struct run *r, const struct call *call, bool has_slot)
@@ -232,7 +310,7 @@ void call_begin(struct run *r, const struct call *call, bool has_slot)
 			       .has_slot = has_slot};
 	if (has_slot) {
 		lane_count_slot(r, true);
-		metrics_observe(r->runs->c.metrics, stage_seconds, 0, STAGE_slot);
+		metrics_observe(r->runs->config.metrics, stage_seconds, 0, STAGE_slot);
 		send_call(c);
 	} else {
 		take_slot(c);
@@ -243,7 +321,7 @@ void call_drop(struct run *r)
 {
 	struct run_call *c = r->call;
 
-	spend_drop(&r->claim);
+	spend_drop(&r->reservation);
 	if (!c)
 		return;
 	limit_cancel(c->wait);
@@ -251,7 +329,7 @@ void call_drop(struct run *r)
 	client_drop(c->transfer);
 	child_cancel(c->child);
 	if (c->transfer || c->child)
-		on_wire(r, false);
+		set_on_wire(r, false);
 	if (c->has_slot)
 		limit_return(c->service->limit, c->in_flight ? 0 : c->call.reserve_tokens);
 	lane_count_slot(r, false);
@@ -281,11 +359,11 @@ static void retry(struct run_call *c)
 	else if (call_pause_ms(c) > LONG_WAIT_MS)
 		run_park(r, PARKED_FOR_RETRY, STR_OF(PARKED_FOR_RETRY), call_pause_ms(c));
 	else
-		ring(c, take_slot, call_pause_ms(c));
+		call_later(c, take_slot, call_pause_ms(c));
 }
 
-/* The time of an attempt counts only if its failure is the job's fault. */
-static void excuse(struct run_call *c)
+/* Tries again without charging the failed attempt's time to the job. */
+static void retry_without_charge(struct run_call *c)
 {
 	c->run->active_ms = c->last.active_ms = c->active_before_ms;
 	retry(c);
@@ -295,24 +373,24 @@ static void heed_health(struct run_call *c)
 {
 	if (park_if_held(c) || !c->probe_no)
 		return;
-	const enum verdict verdict = health_verdict(c);
-	if (verdict == VERDICT_PENDING)
+	const enum culprit culprit = health_culprit(c);
+	if (culprit == CULPRIT_UNKNOWN)
 		return;
 	c->probe_no = 0;
-	if (verdict == VERDICT_MODEL || c->run->is_trial ||
+	if (culprit == CULPRIT_MODEL || c->run->is_trial ||
 	    !retry_may_be_own_fault(c->last.reply.class))
-		excuse(c);
+		retry_without_charge(c);
 	else if (++c->n_own_faults < ATTEMPTS_MAX)
 		retry(c);
 	else
 		feed(c);
 }
 
-void calls_heed_health(struct runs *rs)
+void calls_heed_health(struct runs *runs)
 {
 	struct run *r;
 
-	LIST_FOREACH(r, &rs->all, link)
+	LIST_FOREACH(r, &runs->all, link)
 		if (r->call && !r->call->has_slot && !r->storing)
 			heed_health(r->call);
 }
@@ -328,10 +406,10 @@ static void failure_stored(void *owner)
 		feed(c);
 	} else if (wire_flex_is_full(c->call.model, reply->class)) {
 		run_park(r, PARKED_FOR_FLEX, STR_OF(PARKED_FOR_FLEX),
-			 retry_flex_wait_ms(++r->tried.n_no_room, reply->retry_after_ms,
+			 retry_flex_wait_ms(++r->tried.n_overloads, reply->retry_after_ms,
 					    arc4random()));
 	} else if (is_tool || c->has_new_key || !retry_wants_probe(reply, r->tried.n_failed)) {
-		excuse(c);
+		retry_without_charge(c);
 	} else {
 		/* A long Retry-After may be meant for this request alone. The probe finds out. */
 		const bool waits =
@@ -342,9 +420,9 @@ static void failure_stored(void *owner)
 }
 
 /* The log gets the provider's words only where they cannot quote a text or a key. */
-static void tell_failure(const struct run_call *c, const struct reply *reply, int status)
+static void report_failure(const struct run_call *c, const struct reply *reply, int status)
 {
-	const struct runs_config *config = &c->run->runs->c;
+	const struct runs_config *config = &c->run->runs->config;
 	const bool is_harmless = status == 0 || status == HTTP_NOT_FOUND;
 
 	if (config->hooks->attempt_failed && !c->has_new_key)
@@ -368,7 +446,7 @@ static void failed(struct run_call *c)
 
 	c->has_new_key = status == HTTP_UNAUTHORIZED &&
 			 credential_refused(c->service->credential, c->key_no);
-	tell_failure(c, reply, status);
+	report_failure(c, reply, status);
 	r->tried.n_failed++;
 	if (is_suspect && !r->tried.suspect_since_ms)
 		r->tried.suspect_since_ms = c->last.at_ms;
@@ -379,20 +457,19 @@ static void failed(struct run_call *c)
 	/* A job's three attempts are counted in memory, so the waits between them must be short. */
 	const int64_t wait_ms = retry_wait_ms(is_suspect ? c->n_own_faults + 1 : r->tried.n_failed,
 					      reply->retry_after_ms, arc4random());
-	c->again_mono_ms =
-		clock_mono_ms() + (is_suspect && wait_ms > LONG_WAIT_MS ? LONG_WAIT_MS : wait_ms);
+	c->again_mono_ms = clock_mono_ms() + (is_suspect ? MIN(wait_ms, LONG_WAIT_MS) : wait_ms);
 	if (r->stop == STOP_NONE && run_has_expired(r, c->last.at_ms + reply->retry_after_ms))
 		r->stop = STOP_expired;
 
 	failure.http_status = status ? status : ROW_NULL;
 	failure.latency_ms = c->last.latency_ms;
 	if (reply->detail.p)
-		failure.detail = str_cut(reply->detail, FAILURE_WORDS_BYTES);
+		failure.detail = str_cut(reply->detail, FAILURE_DETAIL_BYTES);
 	store_attempt(c, failure, failure_stored);
 }
 
-/* Said once: an alias would say it with each reply. */
-static void tell_other_model(struct service *s, const struct reply *reply)
+/* It warns only once, because every reply of an alias names another model. */
+static void warn_of_other_model(struct service *s, const struct reply *reply)
 {
 	if (s->told_other || !reply->model.n || model_is(s->model, reply->model))
 		return;
@@ -407,14 +484,14 @@ _Static_assert(STAGE_critic - STAGE_generator == ROLE_CRITIC - ROLE_GENERATOR &&
 
 static void count_attempt(const struct run_call *c, enum reply_class class, int64_t latency_ms)
 {
-	struct metrics *m = c->run->runs->c.metrics;
+	struct metrics *m = c->run->runs->config.metrics;
 
 	metrics_add(m, calls_total, 1, metrics_model(m, c->call.model), c->call.role, class);
 	metrics_observe(m, stage_seconds, latency_ms, STAGE_generator + (int)c->call.role);
 }
 
-void call_replied(void *owner, enum sent sent, const struct http_reply *http, int64_t latency_ms,
-		  const char *why)
+static void attempt_ended(void *owner, enum sent sent, const struct http_reply *http,
+			  int64_t latency_ms, const char *why)
 {
 	struct run_call *c = owner;
 	struct run *r = c->run;
@@ -422,15 +499,15 @@ void call_replied(void *owner, enum sent sent, const struct http_reply *http, in
 	c->transfer = NULL;
 	c->has_slot = c->in_flight = false;
 	lane_count_slot(r, false);
-	on_wire(r, false);
-	run_take_up(r);
+	set_on_wire(r, false);
+	run_begin_processing(r);
 	failpoint("reply", r->job->id);
 	const struct reply reply =
 		client_read_reply(r->arena, c->call.model, c->service->credential,
 				  &c->service->endpoint, sent, http, why);
-	run_put_down(r);
+	run_end_processing(r);
 	limit_give(c->service->limit, c->call.reserve_tokens, &reply);
-	run_pay(r, &c->call, &reply);
+	pay(r, &c->call, &reply);
 	count_attempt(c, reply.class, latency_ms);
 
 	const bool is_answer = reply_is_answer(reply.class);
@@ -453,7 +530,7 @@ void call_replied(void *owner, enum sent sent, const struct http_reply *http, in
 		failed(c);
 		return;
 	}
-	tell_other_model(c->service, &reply);
+	warn_of_other_model(c->service, &reply);
 	if (c->call.role != ROLE_TOOL)
 		health_answered(c);
 	feed(c);

@@ -9,7 +9,8 @@
  *  - It answers probes, but ten jobs have failed in a row: a `struct streak`. Only a real answer
  *    ends that, so now and then one job is sent as a trial.
  *
- * Jobs are parked under the key of their route. runs_held() tells take-over which keys to pass by.
+ * Jobs are parked under the key of their route. The worker passes by the parked jobs whose keys
+ * runs_held() lists.
  */
 #include "private.h"
 
@@ -19,17 +20,19 @@
 #include "loop/cap.h"
 #include "model/probe.h"
 
+#include <sys/param.h>
+
 enum {
 	STREAK_JOBS = 10,
-	PROBE_BURST = 10,	  /* a route sends so many probes at once, */
-	PROBE_EVERY_MS = 10000,	  /* and then one in this time */
+	PROBE_BURST = 10,	  /* a route may send so many probes without a pause */
+	PROBE_EVERY_MS = 10000,	  /* after those, it sends one in this time */
 	PAUSE_MAX_MS = 60 * 1000, /* between probes, and between trials of untried jobs */
 	REPEAT_PAUSE_MAX_MS = 15 * 60 * 1000, /* between trials of jobs that have failed before */
 	RETRY_AFTER_MAX_MS = 60 * 60 * 1000,
-	IDLE_MS = 60 * 1000, /* then a sound route is forgotten */
+	IDLE_MS = 60 * 1000, /* a sound route is forgotten after this idle time */
 	KEY_SHA_BYTES = 4,
 	BATCH_BYTES_MAX = 4096,
-	/* So many probes must fail in a row, unless one is refused outright. */
+	/* So many probes must fail in a row before a route is down. See n_probes_for_proof(). */
 	BILLED_PROBES = 2,
 	UNBILLED_PROBES = 3,
 	RATE_LIMITED_PROBES = 6,
@@ -52,16 +55,18 @@ struct route {
 	bool is_down;
 	int64_t paced_mono_ms, used_mono_ms;
 
-	struct buf payer; /* the batch of the last job that needed a probe; empty: it had none */
-	bool lacks_payer; /* that batch has reached its budget, so the probe waits for another job */
+	/* The batch of the last job that needed a probe. It is empty if that job had none. */
+	struct buf payer;
+	/* That batch has reached its budget, so the probe waits for another job. */
+	bool lacks_payer;
 
 	/* The probe under way waits for its time, its slot, its money, and then for its reply. */
-	struct claim claim;
+	struct reservation reservation;
 	bool has_slot;
 	struct timer *timer;
 	struct limit_wait *wait;
 	struct transfer *transfer;
-	int key_no; /* of the credential that it carries */
+	int key_no; /* which key of the credential it carries */
 };
 
 static reactor_fn queue_probe;
@@ -108,16 +113,16 @@ static struct route *route_of(const struct run *r, struct service *service, cons
 
 	if (route)
 		return route;
-	struct runs *rs = r->runs;
+	struct runs *runs = r->runs;
 	struct arena *a = arena_new();
 	route = arena_alloc(a, sizeof(*route));
-	*route = (struct route){.runs = rs,
+	*route = (struct route){.runs = runs,
 				.arena = a,
 				.service = service,
 				.want = call->want,
 				.payer = BUF(BATCH_BYTES_MAX),
 				.cap_class = cap_class_of(r, call),
-				.timer = timer_new(rs->c.reactor, queue_probe, route)};
+				.timer = timer_new(runs->config.reactor, queue_probe, route)};
 	write_probe(route, r, call);
 	memcpy(route->profile_sha, r->profile->sha, SHA_BYTES);
 	route->key[TRIAL_UNTRIED] = arena_printf(
@@ -125,7 +130,7 @@ static struct route *route_of(const struct run *r, struct service *service, cons
 		want_names[call->want], (long long)route->cap_class,
 		arena_hex(a, route->profile_sha, KEY_SHA_BYTES).p);
 	route->key[TRIAL_REPEAT] = arena_printf(a, "%s/failed", route->key[TRIAL_UNTRIED].p);
-	LIST_INSERT_HEAD(&rs->routes, route, link);
+	LIST_INSERT_HEAD(&runs->routes, route, link);
 	return route;
 }
 
@@ -134,7 +139,7 @@ static void route_free(struct route *route)
 	timer_close(route->timer);
 	limit_cancel(route->wait);
 	client_drop(route->transfer);
-	spend_drop(&route->claim);
+	spend_drop(&route->reservation);
 	buf_release(&route->payer);
 	if (route->has_slot)
 		limit_return(route->service->limit, 0);
@@ -152,7 +157,7 @@ static bool is_probing(const struct route *route)
 	return route->wanted_no > route->answered_no;
 }
 
-static bool is_full(const struct streak *streak)
+static bool is_long(const struct streak *streak)
 {
 	return streak->n_jobs >= STREAK_JOBS;
 }
@@ -160,9 +165,9 @@ static bool is_full(const struct streak *streak)
 /* ---- the alarm: one for a model, however many of its routes fail ---- */
 
 static void raise_alarm(const struct route *route, const char *why, enum reply_class class,
-			int http_status, struct str words)
+			int http_status, struct str detail)
 {
-	const struct runs_config *config = &route->runs->c;
+	const struct runs_config *config = &route->runs->config;
 	const struct model *model = route->probe.model;
 
 	if (route->service->is_at_fault)
@@ -181,30 +186,30 @@ static void raise_alarm(const struct route *route, const char *why, enum reply_c
 			  L_STRN("provider", model->provider),
 			  L_STR("role", role_names[route->probe.role]), L_STR("why", why),
 			  L_STR("class", reply_class_names[class]),
-			  L_INT("http_status", http_status), L_STRN("provider_says", words),
+			  L_INT("http_status", http_status), L_STRN("provider_says", detail),
 			  L_STRN("setting", setting));
 	arena_free(a);
 }
 
-static void end_alarm_if_sound(struct runs *rs, struct service *service)
+static void end_alarm_if_sound(struct runs *runs, struct service *service)
 {
 	const struct route *route;
 
 	if (!service->is_at_fault)
 		return;
-	LIST_FOREACH(route, &rs->routes, link)
-		if (route->service == service && (route->is_down || is_full(streak_of(route))))
+	LIST_FOREACH(route, &runs->routes, link)
+		if (route->service == service && (route->is_down || is_long(streak_of(route))))
 			return;
 	service->is_at_fault = false;
 	limit_start_slowly(service->limit);
 	log_info("model_recovered", L_STRN("model", service->model->name));
 }
 
-void runs_alarms(const struct runs *rs, struct buf *lines)
+void runs_alarms(const struct runs *runs, struct buf *lines)
 {
 	const struct service *service;
 
-	TAILQ_FOREACH(service, &rs->services, link)
+	TAILQ_FOREACH(service, &runs->services, link)
 		if (service->is_at_fault)
 			buf_printf(lines, "%s\n", service->alarm.text);
 }
@@ -226,6 +231,7 @@ static struct bill bill_of(const struct route *route)
 			     .micro_usd = probe_bound_micro_usd(&route->probe)};
 }
 
+/* Sends the next probe after @delay_ms, or later if the route has used up its burst. */
 static void plan_probe(struct route *route, int64_t delay_ms)
 {
 	const int64_t now_ms = clock_mono_ms(), every_ms = speedup_ms(PROBE_EVERY_MS);
@@ -234,7 +240,7 @@ static void plan_probe(struct route *route, int64_t delay_ms)
 		route->paced_mono_ms = now_ms;
 	route->paced_mono_ms += every_ms;
 	const int64_t paced_ms = route->paced_mono_ms - PROBE_BURST * every_ms - now_ms;
-	timer_start(route->timer, paced_ms > delay_ms ? paced_ms : delay_ms, 0);
+	timer_start(route->timer, MAX(paced_ms, delay_ms), 0);
 }
 
 static int64_t want_probe(struct route *route, int64_t delay_ms)
@@ -259,7 +265,7 @@ static void probe_answered(struct route *route)
 	} else if (streak->trial_has_failed) {
 		raise_alarm(route, "ten jobs failed in a row; `draftmill show JOB` has each reply",
 			    streak->class, streak->http_status,
-			    (struct str){streak->words, streak->n_word_bytes});
+			    (struct str){streak->detail, streak->n_detail_bytes});
 	}
 	if (is_probing(route))
 		plan_probe(route, 0);
@@ -287,9 +293,8 @@ static void probe_failed(struct route *route, const struct reply *reply, int htt
 		raise_alarm(route, "it does not answer a probe", reply->class, http_status,
 			    reply->detail);
 	}
-	if (pause_ms < reply->retry_after_ms)
-		pause_ms = reply->retry_after_ms;
-	plan_probe(route, pause_ms < RETRY_AFTER_MAX_MS ? pause_ms : RETRY_AFTER_MAX_MS);
+	pause_ms = MAX(pause_ms, reply->retry_after_ms);
+	plan_probe(route, MIN(pause_ms, RETRY_AFTER_MAX_MS));
 }
 
 static void probe_ended(void *owner, enum sent sent, const struct http_reply *http,
@@ -298,7 +303,7 @@ static void probe_ended(void *owner, enum sent sent, const struct http_reply *ht
 	struct route *route = owner;
 	const struct probe *probe = &route->probe;
 	struct service *service = route->service;
-	struct metrics *metrics = route->runs->c.metrics;
+	struct metrics *metrics = route->runs->config.metrics;
 	struct arena *a = arena_new();
 	const int http_status = sent == SENT_WHOLE ? http->status : 0;
 	const struct reply reply = client_read_reply(a, probe->model, service->credential,
@@ -307,7 +312,7 @@ static void probe_ended(void *owner, enum sent sent, const struct http_reply *ht
 
 	route->transfer = NULL;
 	route->has_slot = false;
-	spend_settle(&route->claim, cost);
+	spend_settle(&route->reservation, cost);
 	limit_give(service->limit, probe->reserve_tokens, &reply);
 	metrics_add(metrics, probes_total, 1, metrics_model(metrics, probe->model), reply.class);
 	metrics_add(metrics, probe_cost_usd_total, cost, metrics_model(metrics, probe->model));
@@ -332,7 +337,7 @@ static void probe_ended(void *owner, enum sent sent, const struct http_reply *ht
 
 static void put_probe_off(struct route *route)
 {
-	spend_drop(&route->claim);
+	spend_drop(&route->reservation);
 	route->has_slot = false;
 	limit_return(route->service->limit, route->probe.reserve_tokens);
 	timer_start(route->timer, ASK_AGAIN_MS, 0);
@@ -342,23 +347,23 @@ static void send_probe(void *owner)
 {
 	struct route *route = owner;
 	struct service *service = route->service;
-	const bool has_grown = bill_of(route).micro_usd > route->claim.micro_usd;
+	const bool has_grown = bill_of(route).micro_usd > route->reservation.micro_usd;
 
 	if (has_grown || !call_may_send(route->runs, service) ||
-	    !spend_start(route->runs->c.spend, &route->claim)) {
+	    !spend_start(route->runs->config.spend, &route->reservation)) {
 		put_probe_off(route);
 		return;
 	}
 	route->sent_no++;
 	route->key_no = credential_put(service->credential, &service->endpoint);
-	route->transfer = probe_post(&route->probe, route->runs->c.models, &service->endpoint,
+	route->transfer = probe_post(&route->probe, route->runs->config.models, &service->endpoint,
 				     probe_ended, route);
 }
 
 static void reserve_probe(void *owner)
 {
 	struct route *route = owner;
-	struct spend *spend = route->runs->c.spend;
+	struct spend *spend = route->runs->config.spend;
 	struct err err;
 
 	route->wait = NULL;
@@ -369,15 +374,15 @@ static void reserve_probe(void *owner)
 		   !spend_fits(spend, bill_of(route))) {
 		put_probe_off(route);
 	} else {
-		spend_reserve(spend, bill_of(route), &route->claim);
-		spend_when_stored(spend, &route->claim, send_probe, route);
+		spend_reserve(spend, bill_of(route), &route->reservation);
+		spend_when_stored(spend, &route->reservation, send_probe, route);
 	}
 }
 
 static void queue_probe(void *owner)
 {
 	struct route *route = owner;
-	struct spend *spend = route->runs->c.spend;
+	struct spend *spend = route->runs->config.spend;
 	const char *refused_for = spend_refuses(spend, bill_of(route)).reason;
 
 	if (str_is(str_c(refused_for), PARKED_FOR_BUDGET))
@@ -385,7 +390,7 @@ static void queue_probe(void *owner)
 	else if (refused_for)
 		timer_start(route->timer, ASK_AGAIN_MS, 0);
 	else if (!spend_fits(spend, bill_of(route)))
-		spend_wait(spend, bill_of(route), true, &route->claim, queue_probe, route);
+		spend_wait(spend, bill_of(route), true, &route->reservation, queue_probe, route);
 	else
 		route->wait = limit_wait(route->service->limit, NULL, route->probe.reserve_tokens,
 					 reserve_probe, route);
@@ -401,14 +406,14 @@ int64_t health_ask_probe(const struct run_call *c, int64_t delay_ms)
 	return want_probe(route, delay_ms);
 }
 
-enum verdict health_verdict(const struct run_call *c)
+enum culprit health_culprit(const struct run_call *c)
 {
 	struct route *route = route_of(c->run, c->service, &c->call);
 
 	set_payer(route, c->run);
 	if (route->answered_no < c->probe_no)
-		return VERDICT_PENDING;
-	return route->failed_no >= c->probe_no ? VERDICT_MODEL : VERDICT_JOB;
+		return CULPRIT_UNKNOWN;
+	return route->failed_no >= c->probe_no ? CULPRIT_MODEL : CULPRIT_JOB;
 }
 
 /* ---- ten in a row ---- */
@@ -428,17 +433,17 @@ static void plan_trial(struct streak *streak, enum trial_kind kind)
 
 /* A provider may quote a job's text, which no log may show. So the alarm gets only the beginning
  * that the replies to all ten jobs have in common. */
-static void keep_common_words(struct streak *streak, struct str words)
+static void keep_common_prefix(struct streak *streak, struct str detail)
 {
 	size_t n = 0;
 
-	for (; n < words.n && n < sizeof(streak->words); n++) {
+	for (; n < detail.n && n < sizeof(streak->detail); n++) {
 		if (streak->n_jobs == 0)
-			streak->words[n] = words.p[n];
-		else if (n == streak->n_word_bytes || streak->words[n] != words.p[n])
+			streak->detail[n] = detail.p[n];
+		else if (n == streak->n_detail_bytes || streak->detail[n] != detail.p[n])
 			break;
 	}
-	streak->n_word_bytes = str_cut(words, n).n;
+	streak->n_detail_bytes = str_cut(detail, n).n;
 }
 
 void health_failed(struct run_call *c, const struct reply *reply, int http_status)
@@ -446,7 +451,7 @@ void health_failed(struct run_call *c, const struct reply *reply, int http_statu
 	struct streak *streak = &c->service->streak[c->call.role];
 	const struct run *r = c->run;
 
-	if (is_full(streak)) {
+	if (is_long(streak)) {
 		streak->trial_has_failed |= r->is_trial;
 		return;
 	}
@@ -454,7 +459,7 @@ void health_failed(struct run_call *c, const struct reply *reply, int http_statu
 	if (c->is_in_streak || r->tried.suspect_since_ms <= c->service->answered_ms[c->call.role])
 		return;
 	c->is_in_streak = true;
-	keep_common_words(streak, reply->detail);
+	keep_common_prefix(streak, reply->detail);
 	streak->class = reply->class;
 	streak->http_status = http_status;
 	if (++streak->n_jobs == STREAK_JOBS) {
@@ -478,13 +483,14 @@ void health_answered(const struct run_call *c)
 
 /* ---- who may go on ---- */
 
+/* Whether the route keeps jobs of this kind parked. */
 static bool holds(const struct route *route, enum trial_kind kind)
 {
 	const struct streak *streak = streak_of(route);
 
 	if (route->is_down || !route->answered_no)
 		return true;
-	if (!is_full(streak))
+	if (!is_long(streak))
 		return false;
 	/* An open call may still be answered, and errors come sooner than answers. */
 	return is_probing(route) || route->service->n_on_wire[route->probe.role] > 0 ||
@@ -497,7 +503,7 @@ bool health_is_sound(const struct run *r, const struct service *service, const s
 		return true;
 	const struct route *route = route_find(r, service, call);
 	return service->credential && !(route && route->is_down) &&
-	       (r->is_trial || !is_full(&service->streak[call->role]));
+	       (r->is_trial || !is_long(&service->streak[call->role]));
 }
 
 struct str health_admit(struct run *r, const struct call *call)
@@ -510,37 +516,37 @@ struct str health_admit(struct run *r, const struct call *call)
 		want_probe(route, 0);
 	if (holds(route, kind))
 		return route->key[kind];
-	r->is_trial = is_full(streak_of(route));
+	r->is_trial = is_long(streak_of(route));
 	if (r->is_trial)
 		plan_trial(streak_of(route), kind);
 	return str_c(NULL);
 }
 
-void runs_held(const struct runs *rs, struct buf *keys)
+void runs_held(const struct runs *runs, struct buf *keys)
 {
 	const struct route *route;
 
-	batches_held(rs, keys);
-	spend_held(rs->c.spend, keys);
-	LIST_FOREACH(route, &rs->routes, link)
+	batches_held(runs, keys);
+	spend_held(runs->config.spend, keys);
+	LIST_FOREACH(route, &runs->routes, link)
 		for (int kind = 0; kind < N_TRIAL_KINDS; kind++)
 			if (!route->lacks_payer && holds(route, (enum trial_kind)kind))
 				buf_printf(keys, "%s\n", route->key[kind].p);
-	fits_held(rs, keys);
+	fits_held(runs, keys);
 }
 
-void health_sweep(struct runs *rs)
+void health_sweep(struct runs *runs)
 {
-	for (struct route *route = LIST_FIRST(&rs->routes), *next; route; route = next) {
+	for (struct route *route = LIST_FIRST(&runs->routes), *next; route; route = next) {
 		next = LIST_NEXT(route, link);
-		if (!is_probing(route) && !is_full(streak_of(route)) &&
+		if (!is_probing(route) && !is_long(streak_of(route)) &&
 		    clock_mono_ms() - route->used_mono_ms > IDLE_MS)
 			route_free(route);
 	}
 }
 
-void health_free(struct runs *rs)
+void health_free(struct runs *runs)
 {
-	while (!LIST_EMPTY(&rs->routes))
-		route_free(LIST_FIRST(&rs->routes));
+	while (!LIST_EMPTY(&runs->routes))
+		route_free(LIST_FIRST(&runs->routes));
 }

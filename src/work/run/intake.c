@@ -1,5 +1,16 @@
 /*
- * work/run/intake.c - how a job comes into memory: from a message, or from the trail that another worker left.
+ * work/run/intake.c - turns a message into a stored job, a duplicate or a dead letter.
+ *
+ * The happy path: read_message() parses the message, start() finds its profile, and take_in() makes
+ * the first step. Job, step and first intent are one commit. Only after that commit is the message
+ * settled, and its offset may advance.
+ *
+ * The other ways:
+ *
+ *  - The message names a profile version that is new here. Intake waits for the database.
+ *  - The same job is already stored. The message is a duplicate and is dropped.
+ *  - The message is invalid, reuses an identity with other content, is refused by PostgreSQL, or
+ *    has crashed workers. It is stored as a dead letter.
  */
 #include "private.h"
 
@@ -11,9 +22,11 @@
 
 #include <stdlib.h>
 
+enum { TAGS_JSON_BYTES_MAX = 64 << 10 };
+
 static void settled(const struct run *r, enum settled how)
 {
-	const struct runs_config *c = &r->runs->c;
+	const struct runs_config *c = &r->runs->config;
 
 	metrics_add(c->metrics, messages_total, 1, (int)how);
 	c->hooks->settled(c->owner, r->message, how);
@@ -24,7 +37,7 @@ static void settled(const struct run *r, enum settled how)
 static void dead_letter_stored(void *owner, enum stored how, const struct stored_why *why)
 {
 	struct run *r = owner;
-	const struct runs_config *c = &r->runs->c;
+	const struct runs_config *c = &r->runs->config;
 
 	if (how == STORED_REFUSED)
 		log_error("dead_letter_refused", L_STR("sqlstate", why->sqlstate),
@@ -36,7 +49,7 @@ static void dead_letter_stored(void *owner, enum stored how, const struct stored
 	run_free(r);
 }
 
-/* Headers as a JSON array of [key, hex of the value or null]: bytes survive, and a person can read it. */
+/* Returns the headers as a JSON array of [key, hex of the value or null], so any bytes survive. */
 static struct str headers_json(struct arena *a, const struct record *m)
 {
 	struct buf text = BUF(2 * MESSAGE_BYTES_MAX), hex = BUF(2 * MESSAGE_BYTES_MAX);
@@ -61,12 +74,12 @@ static struct str headers_json(struct arena *a, const struct record *m)
 	return m->n_header ? json : str_c(NULL);
 }
 
-/* @first: of the job that has the identity; NULL: the message is at fault alone. */
+/* @first describes the earlier job with the same identity. It is NULL if there is no conflict. */
 static void store_dead_letter(struct run *r, struct str reason, struct str detail,
 			      const struct stored_why *first)
 {
 	const struct record *m = r->message;
-	const struct runs_config *c = &r->runs->c;
+	const struct runs_config *c = &r->runs->config;
 	struct dead_letter_row *row = &r->dead_letter;
 
 	*row = (struct dead_letter_row){.dead_letter_no = c->hooks->number(c->owner),
@@ -115,9 +128,10 @@ static void dead(struct run *r, enum dead_reason reason, struct str detail,
 	store_dead_letter(r, str_c(dead_names[reason]), detail, first);
 }
 
-void runs_dead_letter(struct runs *rs, const struct record *m, struct str reason, struct str detail)
+void runs_dead_letter(struct runs *runs, const struct record *m, struct str reason,
+		      struct str detail)
 {
-	struct run *r = run_new(rs);
+	struct run *r = run_new(runs);
 
 	r->message = record_copy(r->arena, m);
 	store_dead_letter(r, reason, detail, NULL);
@@ -189,7 +203,7 @@ void run_taken_in(void *owner, enum stored how, const struct stored_why *why)
 
 static struct str tags_json(struct arena *a, const struct job *job)
 {
-	struct buf text = BUF(64 << 10);
+	struct buf text = BUF(TAGS_JSON_BYTES_MAX);
 	struct json_out o = {.buf = &text};
 
 	if (!job->n_tag)
@@ -201,7 +215,7 @@ static struct str tags_json(struct arena *a, const struct job *job)
 static void fill_job_row(struct run *r)
 {
 	const struct record *m = r->message;
-	const struct runs_config *c = &r->runs->c;
+	const struct runs_config *c = &r->runs->config;
 	const struct job *job = r->job;
 
 	r->row = (struct job_row){.job_no = r->job_no,
@@ -235,12 +249,12 @@ static void fill_job_row(struct run *r)
 	row_digest(&job_table, &r->row, NULL, r->row.hash);
 }
 
-/* Finds the version that the job names, or else that of the files. @stored: what the database has
- * said of the named one. */
+/* Finds the profile version that the job names, or else that of the files. @stored is what the
+ * database has said of the named version. */
 static enum dead_reason bind_profile(struct run *r, const struct stored_why *stored,
 				     struct err *err)
 {
-	struct profiles *profiles = r->runs->c.profiles;
+	struct profiles *profiles = r->runs->config.profiles;
 	const struct job *job = r->job;
 	struct str arm = job->profile_arm;
 
@@ -272,14 +286,15 @@ void run_set_started(struct run *r, const struct fit *fit)
 		r->fact.models = fit->models;
 }
 
-/* The first step is made before the job is stored: job, step and first intent are one commit. The message is in hand, not the job:
- * nobody would ever ask for its number again. */
+/* The first step is made before the job is stored, so that job, step and first intent are one
+ * commit. A crash here counts against the message, because the job's number would never be used
+ * again. */
 static void take_in(struct run *r, const struct fit *fit)
 {
 	arc4random_buf(r->job->salt, SALT_BYTES);
 	run_set_started(r, fit);
 	if (!r->job_no)
-		run_set_number(r, r->runs->c.hooks->number(r->runs->c.owner));
+		run_set_number(r, r->runs->config.hooks->number(r->runs->config.owner));
 	fill_job_row(r);
 	lane_join(r, r->message->topic);
 	r->chain = chain_from(r->row.hash);
@@ -298,11 +313,11 @@ static void start(struct run *r, const struct stored_why *stored)
 {
 	struct err err = {""};
 
-	run_take_up(r);
+	run_begin_processing(r);
 	const enum dead_reason reason = bind_profile(r, stored, &err);
 	if (reason == DEAD_NONE)
 		take_in(r, run_fit(r, stored->profile_stored_ms));
-	run_put_down(r);
+	run_end_processing(r);
 	if (reason != DEAD_NONE)
 		dead(r, reason, str_c(err.text), NULL);
 }
@@ -315,43 +330,44 @@ static void looked_up(void *owner, enum stored how, const struct stored_why *sto
 	start(r, stored);
 }
 
-bool runs_wait_for_profile(const struct runs *rs)
+bool runs_wait_for_profile(const struct runs *runs)
 {
-	return rs->n_lookups > 0;
+	return runs->n_lookups > 0;
 }
 
 static void read_message(struct run *r)
 {
-	struct runs *rs = r->runs;
+	struct runs *runs = r->runs;
 	struct err err = {""};
 	enum dead_reason reason;
 
-	run_take_up(r);
+	run_begin_processing(r);
 	r->job = arena_alloc(r->arena, sizeof(*r->job));
 	failpoint("parse", r->message->value);
-	reason = job_read(r->arena, r->message, profiles_job_schema(rs->c.profiles), r->job, &err);
-	run_put_down(r);
+	reason = job_read(r->arena, r->message, profiles_job_schema(runs->config.profiles), r->job,
+			  &err);
+	run_end_processing(r);
 
 	const uint8_t *version = r->job->profile_version;
 	if (reason != DEAD_NONE) {
 		dead(r, reason, str_c(err.text), NULL);
-	} else if (version && !run_has_fit(r, profiles_version(rs->c.profiles, version))) {
-		rs->n_lookups++;
-		trail_find_profile(rs->c.trail, version, looked_up, r);
+	} else if (version && !run_has_fit(r, profiles_version(runs->config.profiles, version))) {
+		runs->n_lookups++;
+		trail_find_profile(runs->config.trail, version, looked_up, r);
 	} else {
 		start(r, &(struct stored_why){.profile_stored_ms = 0});
 	}
 }
 
-void runs_message(struct runs *rs, const struct record *m, int n_crash)
+void runs_message(struct runs *runs, const struct record *m, int n_crash)
 {
-	struct run *r = run_new(rs);
+	struct run *r = run_new(runs);
 
 	r->message = record_copy(r->arena, m);
 	if (n_crash < CRASHES_MAX)
 		read_message(r);
 	else
 		dead(r, DEAD_poison,
-		     arena_printf(r->arena, "it was in hand at %d crashes; not parsed", n_crash),
+		     arena_printf(r->arena, "it crashed a worker %d times; not parsed", n_crash),
 		     NULL);
 }

@@ -1,6 +1,16 @@
 /*
- * work/run/resume.c - resumes an orphaned or parked job: it replays the stored steps, one a turn.
- * Then a `resumed` step puts today's model rows in force and opens the unanswered call again.
+ * work/run/resume.c - resumes an orphaned or parked job from its stored steps.
+ *
+ * The happy path: replay_turn() reads the job again and feeds the stored steps to a new loop, one
+ * in each turn. Each must lead to what was stored. Then a `resumed` step puts this worker's model
+ * rows in force and opens the unanswered call again.
+ *
+ * The ways to fail:
+ *
+ *  - The job has crashed workers too often. It ends as `poison`, and its message is not parsed.
+ *  - This program cannot read the job, or decides a step differently. The job ends as `diverged`,
+ *    with its last draft.
+ *  - This worker lacks a model or a tool of the job. The job is parked for another worker.
  */
 #include "private.h"
 
@@ -22,7 +32,7 @@ void replay_free(struct replay *p)
 
 /* ---- without the loop ---- */
 
-/* The job as its row alone tells it: enough to say how it ended. */
+/* Fills the job from its row, without parsing its message. That suffices for its last events. */
 static void job_of_row(struct run *r, const struct job_row *row)
 {
 	struct profile *p = arena_alloc(r->arena, sizeof(*p));
@@ -45,21 +55,21 @@ static void job_of_row(struct run *r, const struct job_row *row)
 	r->job = job;
 }
 
-static int64_t known(int64_t n)
+static int64_t zero_if_null(int64_t n)
 {
 	return n == ROW_NULL ? 0 : n;
 }
 
-/* What was stored, as far as an event tells it. */
+/* Fills as much of the history as the events need. */
 static void history_of_rows(const struct orphan_job *o, struct history *h)
 {
 	for (int i = 0; i < o->n_step; i++) {
 		const struct step_row *s = &o->step[i];
 
 		h->cost_micro_usd += s->cost_micro_usd;
-		h->tokens_in += known(s->tokens_in);
-		h->tokens_cached += known(s->tokens_cached);
-		h->tokens_out += known(s->tokens_out);
+		h->tokens_in += zero_if_null(s->tokens_in);
+		h->tokens_cached += zero_if_null(s->tokens_cached);
+		h->tokens_out += zero_if_null(s->tokens_out);
 		h->active_ms = s->active_ms;
 		if (s->call_no != ROW_NULL && s->call_no >= h->n_calls)
 			h->n_calls = (int)s->call_no + 1;
@@ -77,7 +87,6 @@ static void history_of_rows(const struct orphan_job *o, struct history *h)
 	}
 }
 
-/* The orphan's rows are not read any more. */
 static void leave_replay(struct run *r)
 {
 	replay_free(r->replay);
@@ -114,10 +123,10 @@ static const struct model *with_fallbacks(struct run *r, const struct model rows
 	for (int role = 0; role < N_ROLES; role++) {
 		const struct model *row = &rows[role];
 		const bool is_refused =
-			str_eq(row->name, asked) && r->tried.n_no_room >= FLEX_REFUSALS_MAX;
+			str_eq(row->name, asked) && r->tried.n_overloads >= FLEX_REFUSALS_MAX;
 
 		if (row->fallback.n && (is_refused || str_eq(before[role].name, row->fallback)))
-			row = settings_model(r->runs->c.settings, row->fallback);
+			row = settings_model(r->runs->config.settings, row->fallback);
 		models[role] = *row;
 	}
 	return models;
@@ -126,7 +135,7 @@ static const struct model *with_fallbacks(struct run *r, const struct model rows
 static enum status read_job(struct run *r, const struct orphan_job *o, struct err *err)
 {
 	const struct job_row *row = o->job;
-	struct profiles *profiles = r->runs->c.profiles;
+	struct profiles *profiles = r->runs->config.profiles;
 	struct job *job = arena_alloc(r->arena, sizeof(*job));
 	const struct profile *profile;
 
@@ -173,7 +182,7 @@ static struct tried tried_of(const struct orphan_job *o, int call_no)
 			continue;
 		tried.attempt_no = (int)t->attempt_no;
 		tried.n_failed += class < N_REPLY_CLASSES;
-		tried.n_no_room += class == REPLY_rate_limited || class == REPLY_overloaded;
+		tried.n_overloads += class == REPLY_rate_limited || class == REPLY_overloaded;
 		if (!tried.suspect_since_ms && retry_may_be_own_fault(class))
 			tried.suspect_since_ms = t->at_ms;
 	}
@@ -230,14 +239,14 @@ static void start_round(struct run *r)
 {
 	run_set_started(r, run_fit(r, r->replay->orphan->profile_stored_ms));
 	leave_replay(r);
-	run_take_up(r);
+	run_begin_processing(r);
 	failpoint("start", r->job->id);
 	run_step(r);
-	run_put_down(r);
+	run_end_processing(r);
 	run_store(r);
 }
 
-/* The job, then each of its steps, then RESUMED. */
+/* Each turn does one thing: it reads the job or replays one step. The last turn also resumes. */
 static void replay_turn(struct run *r)
 {
 	struct replay *p = r->replay;
@@ -246,7 +255,7 @@ static void replay_turn(struct run *r)
 	struct err err = {""};
 	enum status status = ST_OK;
 
-	run_take_up(r);
+	run_begin_processing(r);
 	if (!r->loop) {
 		status = read_job(r, o, &err);
 		if (status == ST_OK)
@@ -255,7 +264,7 @@ static void replay_turn(struct run *r)
 		failpoint("replay", o->job->id);
 		status = replay_step(r, &o->step[p->n_fed++], &err);
 	}
-	run_put_down(r);
+	run_end_processing(r);
 	if (status == ST_OK && p->n_fed < o->n_step) {
 		run_next_turn(r, replay_turn);
 		return;
@@ -277,11 +286,11 @@ static void replay_turn(struct run *r)
 	run_resume(r, &resumed, was_parked);
 }
 
-void runs_orphan(struct runs *rs, struct orphan_job *o)
+void runs_orphan(struct runs *runs, struct orphan_job *o)
 {
-	struct run *r = run_new(rs);
+	struct run *r = run_new(runs);
 
-	metrics_add(rs->c.metrics, jobs_taken_over_total, !o->was_in_lane, 0);
+	metrics_add(runs->config.metrics, jobs_taken_over_total, !o->was_in_lane, 0);
 	run_set_number(r, o->job->job_no);
 	r->replay = arena_alloc(r->arena, sizeof(*r->replay));
 	r->replay->orphan = o;
@@ -297,6 +306,6 @@ void runs_orphan(struct runs *rs, struct orphan_job *o)
 		end_outside(r, STOP_poison);
 		return;
 	}
-	r->storing = true; /* nothing else is fed meanwhile */
+	r->storing = true; /* keeps other facts out during the replay */
 	run_next_turn(r, replay_turn);
 }

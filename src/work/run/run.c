@@ -1,6 +1,28 @@
 /*
- * work/run/run.c - drives the jobs in memory: it makes a step, stores it, and only then acts on it.
- * A job leaves memory when it ends or is parked.
+ * work/run/run.c - drives the jobs in memory. It makes a step, stores it, and only then acts on it.
+ *
+ * The happy path of one step:
+ *
+ *  1. run_feed() gets a fact, usually a model's reply.
+ *  2. run_step() gives the fact to loop_step(), which answers with the next call or with the end.
+ *     If a slot and money are free, the step also carries the intent of that call.
+ *  3. run_store() queues the step's rows for PostgreSQL.
+ *  4. run_stored() runs after the commit. It hands the events to the owner. Then it begins the
+ *     call, or frees the job that has ended.
+ *
+ * Making a step and writing a job's last events each take a turn of their own. So a large text does
+ * not hold up the other jobs for long.
+ *
+ * The ways to fail:
+ *
+ *  - The worker dies. Another worker replays the stored steps (resume.c). No stored reply is bought
+ *    again.
+ *  - PostgreSQL is away. The trail sends the write again, and the job waits.
+ *  - PostgreSQL refuses the step's data. The job ends as `poison`.
+ *  - A call fails. call.c tries again, parks the job, or feeds the failure to the loop.
+ *  - The job is cancelled, superseded or expired. Its call is dropped, and the loop gets the fact
+ *    `stopped`.
+ *  - The job must wait long. run_park() takes it out of memory.
  */
 #include "private.h"
 
@@ -10,51 +32,53 @@
 #include "base/os/log.h"
 
 #include <search.h>
+#include <sys/param.h>
 
-/* So long the turns that are due are taken one after another, however small they are */
+/* Due jobs take their turns for this long. Then the event loop polls again. */
 enum { TURN_MS = 1 };
 /* A token is about 4 bytes. A job keeps a text as a reply, as a draft and in two events. */
-enum { KEPT_BYTES_A_TOKEN = 16 };
+enum { KEPT_BYTES_PER_TOKEN = 16 };
+/* So many jobs may go on while memory is short. */
 enum { FAVOURED_MAX = 32 };
 
 /* ---- turns ---- */
 
 static void take_turns(void *owner)
 {
-	struct runs *rs = owner;
+	struct runs *runs = owner;
 	const int64_t begin_ms = clock_mono_ms();
 	struct run *r;
 
-	while ((r = TAILQ_FIRST(&rs->due)) && clock_mono_ms() - begin_ms < TURN_MS) {
+	while ((r = TAILQ_FIRST(&runs->due)) && clock_mono_ms() - begin_ms < TURN_MS) {
 		run_fn *fn = r->turn;
-		TAILQ_REMOVE(&rs->due, r, due);
+		TAILQ_REMOVE(&runs->due, r, due);
 		r->turn = NULL;
 		fn(r);
 	}
 	if (r)
-		reactor_again(rs->c.reactor);
+		reactor_again(runs->config.reactor);
 }
 
 void run_next_turn(struct run *r, run_fn *fn)
 {
 	r->turn = fn;
 	TAILQ_INSERT_TAIL(&r->runs->due, r, due);
-	reactor_again(r->runs->c.reactor);
+	reactor_again(r->runs->config.reactor);
 }
 
 /* ---- one job's life ---- */
 
-struct run *run_new(struct runs *rs)
+struct run *run_new(struct runs *runs)
 {
 	struct arena *a = arena_new();
 	struct run *r = arena_alloc(a, sizeof(*r));
 
-	r->runs = rs;
+	r->runs = runs;
 	r->arena = a;
 	r->stop = STOP_NONE;
 	buf_init(&r->reply, REPLY_BYTES_MAX);
-	LIST_INSERT_HEAD(&rs->all, r, link);
-	rs->n++;
+	LIST_INSERT_HEAD(&runs->all, r, link);
+	runs->n_runs++;
 	return r;
 }
 
@@ -80,7 +104,7 @@ void run_free(struct run *r)
 	LIST_REMOVE(r, link);
 	if (r->job_no)
 		tdelete(r, &r->runs->by_number, by_number);
-	r->runs->n--;
+	r->runs->n_runs--;
 	r->runs->n_favoured -= r->is_favoured;
 	r->runs->bytes -= r->bytes;
 	buf_release(&r->reply);
@@ -88,8 +112,8 @@ void run_free(struct run *r)
 	arena_free(r->arena);
 }
 
-/* What it holds counts twice, because a request or a write copies it. A job grows with each reply,
- * so it weighs at least as much as the replies that its profile allows. */
+/* The arena counts twice, because a request or a write copies its contents. A job grows with each
+ * reply, so it weighs at least as much as the replies that its profile allows. */
 void run_weigh(struct run *r)
 {
 	size_t bytes = 2 * arena_bytes(r->arena) + r->reply.cap;
@@ -99,8 +123,8 @@ void run_weigh(struct run *r)
 		const int64_t tokens =
 			r->profile->candidates * cap[ROLE_GENERATOR] +
 			r->job->limits.iterations * (cap[ROLE_CRITIC] + cap[ROLE_REFINER]);
-		const size_t expected = (size_t)tokens * KEPT_BYTES_A_TOKEN;
-		bytes = bytes > expected ? bytes : expected;
+		const size_t expected = (size_t)tokens * KEPT_BYTES_PER_TOKEN;
+		bytes = MAX(bytes, expected);
 	}
 	r->runs->bytes += bytes - r->bytes;
 	r->bytes = bytes;
@@ -108,12 +132,12 @@ void run_weigh(struct run *r)
 
 bool run_may_grow(struct run *r)
 {
-	struct runs *rs = r->runs;
+	struct runs *runs = r->runs;
 
-	if (rs->bytes < 2 * BYTES_IN_MEMORY || r->is_favoured)
+	if (runs->bytes < 2 * BYTES_IN_MEMORY || r->is_favoured)
 		return true;
-	r->is_favoured = rs->n_favoured < FAVOURED_MAX;
-	rs->n_favoured += r->is_favoured;
+	r->is_favoured = runs->n_favoured < FAVOURED_MAX;
+	runs->n_favoured += r->is_favoured;
 	return r->is_favoured;
 }
 
@@ -127,7 +151,8 @@ int64_t run_active_ms(const struct run *r)
 
 /* ---- step, store ---- */
 
-/* A slot that is free now lets the step carry the call's intent; else the call waits and stores one of its own. */
+/* Takes a slot and money for the next call if both are free now. The step then carries the call's
+ * intent. Otherwise the call waits, and its intent needs a write of its own. */
 static bool take_slot(struct run *r)
 {
 	const struct call *c = r->out.call;
@@ -137,9 +162,10 @@ static bool take_slot(struct run *r)
 	const struct service *service = service_of(r->runs, c->model);
 	const struct bill bill = run_bill(r, c);
 	if (!health_is_sound(r, service, c) || !call_may_send(r->runs, service) ||
-	    !spend_fits(r->runs->c.spend, bill) || !limit_take(service->limit, c->reserve_tokens))
+	    !spend_fits(r->runs->config.spend, bill) ||
+	    !limit_take(service->limit, c->reserve_tokens))
 		return false;
-	spend_reserve(r->runs->c.spend, bill, &r->claim);
+	spend_reserve(r->runs->config.spend, bill, &r->reservation);
 	return true;
 }
 
@@ -148,15 +174,15 @@ static void make_events(struct run *r)
 	const struct ending ending = {
 		.history = r->history, .outcome = r->rows.outcome, .arm = r->arm};
 
-	r->rows.event = event_rows(&ending, str_c(r->runs->c.settings->kafka_topic_prefix),
+	r->rows.event = event_rows(&ending, str_c(r->runs->config.settings->kafka_topic_prefix),
 				   &r->rows.n_event);
 }
 
 static void make_rows(struct run *r, const struct history *h)
 {
 	r->history = h;
-	step_rows(h, &r->fact, &r->out, r->job_no, trail_worker_id(r->runs->c.trail), take_slot(r),
-		  &r->chain, &r->rows);
+	step_rows(h, &r->fact, &r->out, r->job_no, trail_worker_id(r->runs->config.trail),
+		  take_slot(r), &r->chain, &r->rows);
 	if (r->out.finished)
 		call_drop(r);
 }
@@ -168,37 +194,37 @@ void run_step(struct run *r)
 	make_rows(r, loop_history(r->loop));
 }
 
-void run_take_up(const struct run *r)
+void run_begin_processing(const struct run *r)
 {
-	r->runs->c.hooks->processing(r->runs->c.owner, r->message, r->job_no);
+	r->runs->config.hooks->processing(r->runs->config.owner, r->message, r->job_no);
 }
 
-void run_put_down(const struct run *r)
+void run_end_processing(const struct run *r)
 {
-	r->runs->c.hooks->processing(r->runs->c.owner, NULL, 0);
+	r->runs->config.hooks->processing(r->runs->config.owner, NULL, 0);
 }
 
 static void store(struct run *r)
 {
 	struct intake in = {.job = &r->row, .first = &r->rows, .profile = r->profile};
 
-	event_add_early(r->history, &r->out, str_c(r->runs->c.settings->kafka_topic_prefix),
+	event_add_early(r->history, &r->out, str_c(r->runs->config.settings->kafka_topic_prefix),
 			&r->rows);
 	run_weigh(r);
 	if (!r->message) {
-		trail_step(r->runs->c.trail, &r->rows, run_stored, r);
+		trail_step(r->runs->config.trail, &r->rows, run_stored, r);
 		return;
 	}
 	job_key(r->job, in.key);
 	in.replaces = r->job->replaces;
-	trail_intake(r->runs->c.trail, &in, run_taken_in, r);
+	trail_intake(r->runs->config.trail, &in, run_taken_in, r);
 }
 
 static void end_turn(struct run *r)
 {
-	run_take_up(r);
+	run_begin_processing(r);
 	make_events(r);
-	run_put_down(r);
+	run_end_processing(r);
 	store(r);
 }
 
@@ -213,10 +239,10 @@ void run_store(struct run *r)
 
 static void step_turn(struct run *r)
 {
-	run_take_up(r);
+	run_begin_processing(r);
 	failpoint("step", r->job->id);
 	run_step(r);
-	run_put_down(r);
+	run_end_processing(r);
 	run_store(r);
 }
 
@@ -252,8 +278,8 @@ static void parked(void *owner, enum stored how, const struct stored_why *why)
 {
 	struct run *r = owner;
 
-	if (r->runs->c.hooks->parked)
-		r->runs->c.hooks->parked(r->runs->c.owner, &r->parking);
+	if (r->runs->config.hooks->parked)
+		r->runs->config.hooks->parked(r->runs->config.owner, &r->parking);
 	run_free(r);
 }
 
@@ -262,7 +288,7 @@ void run_park(struct run *r, const char *reason, struct str key, int64_t wait_ms
 	if (r->storing)
 		BUG("job %lld is parked while a write is unanswered", (long long)r->job_no);
 	r->parking = (struct parking){.job_no = r->job_no,
-				      .worker_id = trail_worker_id(r->runs->c.trail),
+				      .worker_id = trail_worker_id(r->runs->config.trail),
 				      .reason = str_c(reason),
 				      .key = arena_str(r->arena, key),
 				      .until_ms = clock_unix_ms() + wait_ms,
@@ -271,7 +297,7 @@ void run_park(struct run *r, const char *reason, struct str key, int64_t wait_ms
 	log_debug("job_parked", L_INT("job_no", r->job_no), L_STR("reason", reason));
 	call_drop(r);
 	r->storing = true;
-	trail_park(r->runs->c.trail, &r->parking, parked, r);
+	trail_park(r->runs->config.trail, &r->parking, parked, r);
 }
 
 /* This worker may be new to the fault. It sends a probe before it risks a parked job's money.
@@ -287,14 +313,14 @@ void run_resume(struct run *r, const struct fact *resumed, bool was_parked)
 {
 	const int open_no = loop_open(r->loop)->no;
 
-	if (!run_is_stopped(r) && run_gate(r))
+	if (!run_is_stopped(r) && run_hold_back(r))
 		return;
 	r->fact = *resumed;
-	run_take_up(r);
+	run_begin_processing(r);
 	failpoint("step", r->job->id);
 	if (loop_step(r->loop, &r->fact, &r->out) != ST_OK)
 		BUG("job %lld cannot resume", (long long)r->job_no);
-	run_put_down(r);
+	run_end_processing(r);
 
 	const struct call *call = r->out.call;
 	if (call && call->no != open_no)
@@ -316,10 +342,10 @@ void run_resume(struct run *r, const struct fact *resumed, bool was_parked)
 	run_store(r);
 }
 
-/* ---- stored: now, and only now, act ---- */
+/* ---- act ---- */
 
-/* What ends it from outside is a level: it holds until the loop has heard it. Its call ends before that, for it comes later: an answer
- * or a slot in the meantime would be one that nobody waits for. */
+/* The call is dropped at once, although the step is made in a later turn. Nobody would wait for a
+ * reply or a slot that came in between. */
 void run_heed_stop(struct run *r)
 {
 	struct fact f = {.type = FACT_stopped,
@@ -340,7 +366,7 @@ void run_return_slot(struct run *r)
 {
 	const struct call *c = r->out.call;
 
-	spend_drop(&r->claim);
+	spend_drop(&r->reservation);
 	if (r->rows.step.intents)
 		limit_return(service_of(r->runs, c->model)->limit, c->reserve_tokens);
 }
@@ -355,7 +381,7 @@ bool run_is_stopped(struct run *r)
 	if (r->stop == STOP_NONE && run_is_cancelled(r))
 		r->stop = STOP_cancelled;
 	if (r->stop == STOP_NONE && run_has_expired(r, clock_unix_ms()))
-		r->stop = STOP_expired; /* before anything is bought, not only at the next sweep */
+		r->stop = STOP_expired; /* a sweep might come after the next call */
 	return r->stop != STOP_NONE;
 }
 
@@ -371,13 +397,15 @@ static void act(struct run *r)
 	}
 }
 
-/* PostgreSQL will not have this step's data: the job ends in its place, naming no draft. What the step cost was spent. */
+/* PostgreSQL has refused the step's data. A step that ends the job replaces it. That step names no
+ * draft, but it keeps the cost, because the money was spent. */
 static void refused(struct run *r, const struct stored_why *why)
 {
 	log_error("job_refused", L_INT("job_no", r->job_no), L_STR("sqlstate", why->sqlstate),
 		  L_STR("text", why->text));
 	if (!r->loop || (r->fact.type == FACT_stopped && r->fact.stop == STOP_poison)) {
-		run_free(r); /* not even its end can be stored: its todo row stays for a person */
+		/* Even its end cannot be stored. Its todo row stays for a person to look at. */
+		run_free(r);
 		return;
 	}
 	run_return_slot(r);
@@ -391,7 +419,7 @@ static void refused(struct run *r, const struct stored_why *why)
 /* Counts what the alerts about the quality of the loop need. */
 static void count_quality(const struct run *r)
 {
-	struct metrics *m = r->runs->c.metrics;
+	struct metrics *m = r->runs->config.metrics;
 	const struct critique *critique = r->out.role == ROLE_CRITIC ? r->out.critique : NULL;
 
 	if (critique && r->rows.step.tokens_in != ROW_NULL) {
@@ -415,15 +443,18 @@ static void count_quality(const struct run *r)
 
 static void count_stored(const struct run *r)
 {
-	struct metrics *m = r->runs->c.metrics;
+	struct metrics *m = r->runs->config.metrics;
 	const struct step_row *s = &r->rows.step;
-	const int64_t n[] = {s->tokens_in, s->tokens_cached, s->tokens_out}; /* enum token_kind */
+	const int64_t tokens[N_TOKEN_KINDS] = {[TOKENS_INPUT] = s->tokens_in,
+					       [TOKENS_CACHED] = s->tokens_cached,
+					       [TOKENS_OUTPUT] = s->tokens_out};
 	const int model = metrics_model(m, r->out.model);
 
 	count_quality(r);
 	metrics_add(m, cost_usd_total, s->cost_micro_usd, model);
-	for (int i = 0; i < 3; i++)
-		metrics_add(m, tokens_total, n[i] == ROW_NULL ? 0 : n[i], model, i);
+	for (int kind = 0; kind < N_TOKEN_KINDS; kind++)
+		if (tokens[kind] != ROW_NULL)
+			metrics_add(m, tokens_total, tokens[kind], model, kind);
 	if (r->out.finished) {
 		metrics_add(m, jobs_ended_total, 1, (int)r->out.finish.why);
 		metrics_observe(m, stage_seconds, r->rows.outcome->active_ms, STAGE_job);
@@ -433,7 +464,7 @@ static void count_stored(const struct run *r)
 void run_stored(void *owner, enum stored how, const struct stored_why *why)
 {
 	struct run *r = owner;
-	const struct run_hooks *hooks = r->runs->c.hooks;
+	const struct run_hooks *hooks = r->runs->config.hooks;
 
 	r->storing = false;
 	if (how == STORED_REFUSED) {
@@ -445,91 +476,91 @@ void run_stored(void *owner, enum stored how, const struct stored_why *why)
 	run_weigh(r);
 	count_stored(r);
 	if (hooks->stepped)
-		hooks->stepped(r->runs->c.owner, &r->rows, &r->out,
+		hooks->stepped(r->runs->config.owner, &r->rows, &r->out,
 			       r->loop ? loop_history(r->loop) : NULL);
 	if (!r->out.finished) {
 		act(r);
 		return;
 	}
-	hooks->ended(r->runs->c.owner, &r->rows);
+	hooks->ended(r->runs->config.owner, &r->rows);
 	run_free(r);
 }
 
 /* ---- all jobs ---- */
 
-void runs_stop(struct runs *rs)
+void runs_stop(struct runs *runs)
 {
-	rs->stopping = true;
+	runs->stopping = true;
 }
 
-int runs_busy(const struct runs *rs)
+int runs_busy(const struct runs *runs)
 {
 	const struct run *r;
 	int n = 0;
 
-	LIST_FOREACH(r, &rs->all, link)
-		n += r->storing || r->is_on_wire ||
-		     !r->loop; /* no loop: a dead letter being stored */
+	/* A run without a loop is a dead letter, or a job on its way in. */
+	LIST_FOREACH(r, &runs->all, link)
+		n += r->storing || r->is_on_wire || !r->loop;
 	return n;
 }
 
-int runs_count(const struct runs *rs)
+int runs_count(const struct runs *runs)
 {
-	return rs->n;
+	return runs->n_runs;
 }
 
-size_t runs_bytes(const struct runs *rs)
+size_t runs_bytes(const struct runs *runs)
 {
-	return rs->bytes;
+	return runs->bytes;
 }
 
-bool runs_has(const struct runs *rs, int64_t job_no)
+bool runs_has(const struct runs *runs, int64_t job_no)
 {
-	return tfind(&(struct run){.job_no = job_no}, &rs->by_number, by_number);
+	return tfind(&(struct run){.job_no = job_no}, &runs->by_number, by_number);
 }
 
-void runs_heed_stops(struct runs *rs)
+void runs_heed_stops(struct runs *runs)
 {
 	struct run *r;
 
-	LIST_FOREACH(r, &rs->all, link)
+	LIST_FOREACH(r, &runs->all, link)
 		if (r->loop && r->stop == STOP_NONE && run_is_stopped(r))
 			run_heed_stop(r);
-	calls_heed_health(rs);
+	calls_heed_health(runs);
 }
 
-void runs_sweep(struct runs *rs)
+void runs_sweep(struct runs *runs)
 {
-	runs_heed_stops(rs);
-	lanes_sweep(rs);
-	health_sweep(rs);
+	runs_heed_stops(runs);
+	lanes_sweep(runs);
+	health_sweep(runs);
 }
 
 enum status runs_new(const struct runs_config *c, struct runs **out, struct err *err)
 {
 	struct arena *a = arena_new();
-	struct runs *rs = arena_alloc(a, sizeof(*rs));
+	struct runs *runs = arena_alloc(a, sizeof(*runs));
 
-	*rs = (struct runs){.c = *c, .arena = a};
-	TAILQ_INIT(&rs->due);
-	reactor_turn(c->reactor, take_turns, rs);
-	*out = rs;
-	enum status status = services_open(rs, err);
+	*runs = (struct runs){.config = *c, .arena = a};
+	TAILQ_INIT(&runs->due);
+	reactor_turn(c->reactor, take_turns, runs);
+	*out = runs;
+	enum status status = services_open(runs, err);
 	if (status == ST_OK)
 		return ST_OK;
-	runs_free(rs);
+	runs_free(runs);
 	*out = NULL;
 	return status;
 }
 
-void runs_free(struct runs *rs)
+void runs_free(struct runs *runs)
 {
-	if (!rs)
+	if (!runs)
 		return;
-	while (!LIST_EMPTY(&rs->all))
-		run_free(LIST_FIRST(&rs->all));
-	runs_set_batches(rs, NULL, 0); /* frees them */
-	reactor_turn_end(rs->c.reactor, rs);
-	services_free(rs);
-	arena_free(rs->arena);
+	while (!LIST_EMPTY(&runs->all))
+		run_free(LIST_FIRST(&runs->all));
+	runs_set_batches(runs, NULL, 0); /* frees the stopped batches */
+	reactor_turn_end(runs->config.reactor, runs);
+	services_free(runs);
+	arena_free(runs->arena);
 }

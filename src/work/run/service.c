@@ -17,45 +17,45 @@ static bool is_same(const struct model *a, const struct model *b)
 	return str_eq(a->name, b->name) && is_one_model(a, b) && a->wire == b->wire;
 }
 
-static struct service *service_same(const struct runs *rs, const struct model *m)
+static struct service *service_same(const struct runs *runs, const struct model *m)
 {
-	struct service *v;
+	struct service *service;
 
-	TAILQ_FOREACH(v, &rs->services, link)
-		if (is_same(v->model, m))
-			return v;
+	TAILQ_FOREACH(service, &runs->services, link)
+		if (is_same(service->model, m))
+			return service;
 	return NULL;
 }
 
-void runs_measure_models(const struct runs *rs)
+void runs_measure_models(const struct runs *runs)
 {
-	const struct service *v;
+	const struct service *service;
 
-	TAILQ_FOREACH(v, &rs->services, link) {
-		const int name = metrics_model(rs->c.metrics, v->model);
+	TAILQ_FOREACH(service, &runs->services, link) {
+		const int name = metrics_model(runs->config.metrics, service->model);
 
-		metrics_set(rs->c.metrics, calls_open, limit_n_out(v->limit), name);
-		metrics_set(rs->c.metrics, model_at_fault, v->is_at_fault, name);
+		metrics_set(runs->config.metrics, calls_open, limit_n_out(service->limit), name);
+		metrics_set(runs->config.metrics, model_at_fault, service->is_at_fault, name);
 	}
 }
 
-void runs_set_fleet(struct runs *rs, int n_workers)
+void runs_set_fleet(struct runs *runs, int n_workers)
 {
-	struct service *v;
+	struct service *service;
 
-	rs->n_workers = n_workers;
-	TAILQ_FOREACH(v, &rs->services, link)
-		limit_set_fleet(v->limit, n_workers);
+	runs->n_workers = n_workers;
+	TAILQ_FOREACH(service, &runs->services, link)
+		limit_set_fleet(service->limit, n_workers);
 }
 
-/* Rows of one model, as with another `thinking`, share its limit. */
-static struct limit *shared_limit(const struct runs *rs, const struct model *m)
+/* Rows of one model share its limit, even if they differ in other keys. */
+static struct limit *shared_limit(const struct runs *runs, const struct model *m)
 {
-	struct service *v;
+	struct service *service;
 
-	TAILQ_FOREACH(v, &rs->services, link)
-		if (is_one_model(v->model, m))
-			return v->limit;
+	TAILQ_FOREACH(service, &runs->services, link)
+		if (is_one_model(service->model, m))
+			return service->limit;
 	return NULL;
 }
 
@@ -65,7 +65,7 @@ static void tighten(int64_t *most, int64_t other)
 		*most = other;
 }
 
-/* The strictest numbers of all rows of the model. */
+/* Returns the strictest rates of all rows of the model. */
 static struct rates rates_of(const struct settings *s, const struct model *m)
 {
 	struct rates most = {0};
@@ -80,56 +80,58 @@ static struct rates rates_of(const struct settings *s, const struct model *m)
 	return most;
 }
 
-static struct service *service_add(struct runs *rs, const struct model *m)
+static struct service *service_add(struct runs *runs, const struct model *m)
 {
-	struct service *v = arena_alloc(rs->arena, sizeof(*v));
-	const struct rates most = rates_of(rs->c.settings, m);
+	struct service *service = arena_alloc(runs->arena, sizeof(*service));
+	const struct rates most = rates_of(runs->config.settings, m);
 
-	v->model = m;
-	v->limit = shared_limit(rs, m);
-	v->owns_limit = !v->limit;
-	if (v->owns_limit)
-		v->limit = limit_new(rs->c.reactor, &most);
-	TAILQ_INSERT_TAIL(&rs->services, v, link);
-	return v;
+	service->model = m;
+	service->limit = shared_limit(runs, m);
+	service->owns_limit = !service->limit;
+	if (service->owns_limit)
+		service->limit = limit_new(runs->config.reactor, &most);
+	TAILQ_INSERT_TAIL(&runs->services, service, link);
+	return service;
 }
 
-/* All models of a provider share one credential. @waits: as for credential_open(). */
-static enum status connect_service(struct runs *rs, struct service *v, bool waits, struct err *err)
+/* All models of a provider share one credential. For @waits, see credential_open(). */
+static enum status connect_service(struct runs *runs, struct service *service, bool waits,
+				   struct err *err)
 {
-	const struct settings *s = rs->c.settings;
+	const struct settings *s = runs->config.settings;
 	const struct service *other;
 
-	if (provider_endpoint(settings_provider(s, v->model->provider), rs->arena, v->model,
-			      &v->endpoint, err) != ST_OK)
+	if (provider_endpoint(settings_provider(s, service->model->provider), runs->arena,
+			      service->model, &service->endpoint, err) != ST_OK)
 		return ST_INVALID;
-	TAILQ_FOREACH(other, &rs->services, link) {
-		if (other->credential && str_eq(other->model->provider, v->model->provider)) {
-			v->credential = credential_hold(other->credential);
+	TAILQ_FOREACH(other, &runs->services, link) {
+		if (other->credential && str_eq(other->model->provider, service->model->provider)) {
+			service->credential = credential_hold(other->credential);
 			return ST_OK;
 		}
 	}
-	const struct provider *p = settings_provider(s, v->model->provider);
-	const enum status status = credential_open(rs->c.reactor, p, waits, &v->credential, err);
+	const struct provider *p = settings_provider(s, service->model->provider);
+	const enum status status =
+		credential_open(runs->config.reactor, p, waits, &service->credential, err);
 	if (status != ST_OK)
 		err_at(err, "providers.%.*s: ", STR_ARG(p->name));
 	return status;
 }
 
 /* A running worker must not wait for a key's command: its lease would run out. */
-enum status service_open(struct runs *rs, struct service *v, struct err *err)
+enum status service_open(struct runs *runs, struct service *service, struct err *err)
 {
-	return v->credential ? ST_OK : connect_service(rs, v, false, err);
+	return service->credential ? ST_OK : connect_service(runs, service, false, err);
 }
 
-struct service *service_of(struct runs *rs, const struct model *m)
+struct service *service_of(struct runs *runs, const struct model *m)
 {
-	return model_is_tool(m) ? &rs->tools : service_same(rs, m);
+	return model_is_tool(m) ? &runs->tools : service_same(runs, m);
 }
 
-const struct model *runs_model_today(const struct runs *rs, const struct model *m)
+const struct model *runs_model_today(const struct runs *runs, const struct model *m)
 {
-	const struct settings *s = rs->c.settings;
+	const struct settings *s = runs->config.settings;
 	const struct model *today = settings_model(s, m->name);
 
 	for (int i = 0; !today && i < s->n_model; i++)
@@ -138,38 +140,39 @@ const struct model *runs_model_today(const struct runs *rs, const struct model *
 	return today;
 }
 
-static bool needs_key(const struct runs *rs, const struct model *m)
+static bool needs_key(const struct runs *runs, const struct model *m)
 {
-	return rs->c.only ? profile_uses(rs->c.only, m->name) : profiles_use(rs->c.profiles, m);
+	return runs->config.only ? profile_uses(runs->config.only, m->name)
+				 : profiles_use(runs->config.profiles, m);
 }
 
-enum status services_open(struct runs *rs, struct err *err)
+enum status services_open(struct runs *runs, struct err *err)
 {
 	static const struct model any;
 	const struct rates most = {.concurrency = sandbox_at_once()};
 	enum status status = ST_OK;
 
-	TAILQ_INIT(&rs->services);
-	rs->tools = (struct service){.model = &any};
-	rs->tools.limit = limit_new(rs->c.reactor, &most);
-	for (int i = 0; status == ST_OK && i < rs->c.settings->n_model; i++) {
-		struct service *v = service_add(rs, &rs->c.settings->model[i]);
+	TAILQ_INIT(&runs->services);
+	runs->tools = (struct service){.model = &any};
+	runs->tools.limit = limit_new(runs->config.reactor, &most);
+	for (int i = 0; status == ST_OK && i < runs->config.settings->n_model; i++) {
+		struct service *service = service_add(runs, &runs->config.settings->model[i]);
 
-		if (needs_key(rs, v->model))
-			status = connect_service(rs, v, true, err);
+		if (needs_key(runs, service->model))
+			status = connect_service(runs, service, true, err);
 	}
 	return status;
 }
 
-void services_free(struct runs *rs)
+void services_free(struct runs *runs)
 {
-	struct service *v;
+	struct service *service;
 
-	health_free(rs);
-	limit_free(rs->tools.limit);
-	TAILQ_FOREACH(v, &rs->services, link) {
-		if (v->owns_limit)
-			limit_free(v->limit);
-		credential_close(v->credential);
+	health_free(runs);
+	limit_free(runs->tools.limit);
+	TAILQ_FOREACH(service, &runs->services, link) {
+		if (service->owns_limit)
+			limit_free(service->limit);
+		credential_close(service->credential);
 	}
 }
