@@ -678,8 +678,8 @@ static enum status open_all(struct worker *w, struct err *err)
 	w->trail = c.trail =
 		trail_open(w->reactor, w->settings->database_conninfo, &trail_events, w);
 	w->spend = c.spend = spend_new(w->reactor, w->trail, w->metrics);
-	w->models = c.models =
-		client_open(w->reactor, (int)(w->settings->in_flight + spare_places(w->settings)));
+	w->models = c.models = client_open(
+		w->reactor, (int)(w->settings->in_flight + runs_spare_capacity(w->settings)));
 	w->offsets = offsets_new(on_offset_advanced, w);
 	w->tick = timer_new(w->reactor, tick, w);
 	w->deadline = timer_new(w->reactor, on_deadline, w);

@@ -102,8 +102,8 @@ int runs_admitted(const struct runs *);
 bool runs_may_read_on(const struct runs *);
 /* These batches are paused or cancelled from now on, and all others run. Copies the list. */
 void runs_set_batches(struct runs *, const struct stopped_batch *, int n);
-/* A worker takes no jobs in over this many bytes. If long replies make the jobs in memory twice as
- * large, only a few of them make calls. MemoryMax in config/systemd/draftmill.service follows it. */
+/* A worker admits no jobs above this many bytes. If long replies make its jobs twice as large, only
+ * a few of them make calls. MemoryMax in config/systemd/draftmill.service follows it. */
 enum { BYTES_IN_MEMORY = 384 << 20 };
 /* An estimate of the memory that the jobs hold or will soon hold, in bytes. */
 size_t runs_bytes(const struct runs *);

@@ -69,7 +69,7 @@ static void pay(struct run *r, const struct call *call, const struct reply *repl
 
 /* ---- sending ---- */
 
-static model_done attempt_ended;
+static client_done attempt_ended;
 
 static void set_on_wire(struct run *r, bool is_on_wire)
 {

@@ -304,7 +304,6 @@ void call_begin(struct run *, const struct call *, bool has_slot);
 int64_t call_pause_ms(const struct run_call *);
 /* Lets all waiting calls act on what is known of their models now. */
 void calls_heed_health(struct runs *);
-client_done call_replied;
 /* Drops the open call, if there is one, with whatever it waits for, and gives its slot back. */
 void call_drop(struct run *);
 /* Whether a call may be sent now: the worker has its lease and a key, and can store the reply. */

@@ -141,7 +141,7 @@ bool run_may_grow(struct run *r)
 	return r->is_favoured;
 }
 
-/* A call of the flex tier mostly waits in the provider's queue, and waiting costs no active time. */
+/* A call of the flex tier mostly waits in the provider's queue. That is not active time. */
 int64_t run_active_ms(const struct run *r)
 {
 	const bool is_active = r->is_on_wire && r->call->call.model->tier != TIER_FLEX;
