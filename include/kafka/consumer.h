@@ -1,13 +1,17 @@
 /*
- * kafka/consumer.h - job messages from Kafka, over librdkafka: a plain consumer group with an eager assignor.
+ * kafka/consumer.h - reads jobs and decisions from Kafka, as a member of a consumer group.
  *
- * Offsets are stored by consumer_store() only after PostgreSQL has the record, and committed once a second. On
- * assignment a partition's start is min(committed, mark): the caller is asked for the mark, and may only lower the start. With
- * no mark or nothing committed a partition starts at its beginning. The broker is asked for what is committed without waiting:
- * until it answers, the partitions of the assignment before are read on. So a rebalance stops no
- * intake, and the records that were read during it come once more.
+ * The caller passes an offset to consumer_store() only after PostgreSQL has the records before it.
+ * The consumer commits these offsets to the broker once a second.
  *
- * Nothing here waits for a broker but what says so. Some calls wait for librdkafka's main thread, which waits for nobody.
+ * A new partition starts at the lower of two offsets: the broker's committed offset and the
+ * database's intake offset. If either is missing, it starts at its beginning. So a restored
+ * database reads again what it has lost.
+ *
+ * A rebalance does not stop intake. The old partitions are read until the broker has told the
+ * committed offsets of the new ones. Records that were read meanwhile come once more.
+ *
+ * No function here waits for a broker. Some wait briefly for librdkafka's main thread.
  */
 #ifndef KAFKA_CONSUMER_H
 #define KAFKA_CONSUMER_H
@@ -29,46 +33,50 @@ struct consumer_config {
 };
 
 struct consumer_events {
-	/* A record; borrowed for the call. */
+	/* A record has arrived. It is borrowed for the call. */
 	void (*record)(void *owner, const struct record *);
-	/* @topic/@partition has come: return the mark (next offset to be taken in by the trail's knowledge) or -1 for none. */
+	/* A partition is assigned. Returns its intake offset, or -1 if the database has none. */
 	int64_t (*assigned)(void *owner, struct str topic, int32_t partition);
-	/* Gone; nothing may be stored for it until it comes again. */
+	/* A partition is revoked. Store no offset for it until it is assigned again. */
 	void (*revoked)(void *owner, struct str topic, int32_t partition);
-	/* The position has reached the end: all records under @next_offset were given or do not exist (control records, gaps). */
+	/* The consumer has reached the partition's end. Each offset below @next_offset was
+	 * delivered or has no record, as in a gap that compaction left. */
 	void (*at_end)(void *owner, struct str topic, int32_t partition, int64_t next_offset);
 	/* The broker deleted @n offsets before anybody read them. The consumer has logged it. */
 	void (*lost)(void *owner, struct str topic, int32_t partition, int64_t n);
 };
 
-/* It joins the group with the first consumer_poll(), not before. ST_INVALID: an option is wrong (named). */
+/* The consumer joins its group with the first consumer_poll(). Returns ST_INVALID if an option is
+ * wrong or a topic is named twice. */
 enum status consumer_open(struct reactor *, const struct consumer_config *,
 			  const struct consumer_events *, void *owner, struct consumer **out,
 			  struct err *err) MUST_CHECK;
 
-/* Gives up to @n_want records, one at a time, and returns their number. Call it each turn. The
- * consumer stays in its group while no record is wanted. */
+/* Delivers at most @n_want records, one at a time, and returns their number. Call it in each turn.
+ * The consumer stays in its group while no record is wanted. */
 int consumer_poll(struct consumer *, int n_want);
-/* Gives one record of an urgent topic. False: there is none. */
+/* Delivers one record of an urgent topic. Returns false if there is none. */
 bool consumer_poll_urgent(struct consumer *);
-/* More may be waiting than the last poll gave. */
+/* Whether more records may be waiting. */
 bool consumer_ready(const struct consumer *);
 
-/* The next offset to read after a restart. Ignored during a rebalance, and for a partition that is
- * not assigned. */
+/* Sets the offset to read from after a restart. It is ignored during a rebalance, and for a
+ * partition that is not assigned. */
 void consumer_store(struct consumer *, struct str topic, int32_t partition, int64_t next_offset);
 
-/* The group has said what this member reads, which may be nothing where there are more members than partitions. */
+/* Whether the member has its assignment. That is empty if there are too few partitions. */
 bool consumer_is_assigned(const struct consumer *);
-/* How many partitions of the topic it reads; *n_behind: their records that were not given yet, by the last fetch. Does not ask the
- * broker. */
+/* Returns how many partitions of the topic it reads. *n_behind gets the number of their records
+ * that are not delivered yet, as of the last fetch. */
 int consumer_lag(struct consumer *, const char *topic, int64_t *n_behind);
 
-/* Commits what is stored and leaves the group without blocking the loop; @done runs once. Then consumer_free(). */
+/* Commits the stored offsets and leaves the group in the background. @done runs once. Call
+ * consumer_free() afterwards. */
 void consumer_close(struct consumer *, reactor_fn *done, void *owner);
-void consumer_free(struct consumer *); /* at once, also without consumer_close(); NULL is fine */
+/* Frees it at once, also without consumer_close(). NULL is fine. */
+void consumer_free(struct consumer *);
 
-/* librdkafka's name and version, for `draftmill --version`. */
+/* Writes librdkafka's name and version, for `draftmill --version`. */
 void consumer_library(struct buf *out);
 
 #endif

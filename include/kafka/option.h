@@ -1,6 +1,6 @@
 /*
- * kafka/option.h - properties of librdkafka, as its manual names them: which may be set, and which meet a fault of an older
- * librdkafka. One table each in kafka_option.c.
+ * kafka/option.h - checks the librdkafka properties in kafka.options, and suggests fixes for
+ * librdkafka's errors. The names are those of librdkafka's CONFIGURATION.md.
  */
 #ifndef KAFKA_OPTION_H
 #define KAFKA_OPTION_H
@@ -8,33 +8,37 @@
 #include "base/arena.h"
 #include "base/err.h"
 
-struct kafka_option { /* any property but those that draftmill must set itself */
+/* Any property, except those that draftmill must set itself. */
+struct kafka_option {
 	const char *key, *value;
 };
 
-/* ST_INVALID: draftmill sets it itself, there is no such property, it takes no such value, or this librdkafka would lose records by it. */
+/* Returns ST_INVALID if draftmill sets the property itself, if librdkafka does not know the
+ * property or the value, or if it meets a fatal bug of this librdkafka. */
 enum status kafka_option_check(const struct kafka_option *, struct err *err) MUST_CHECK;
 
-/* Its value is a password or a key: not for files that others read, nor for command lines. */
+/* Whether its value is a password or a key. Those must stay out of command lines and of files that
+ * others can read. */
 bool kafka_option_is_secret(const char *key);
 
-/* The names of all properties, in @a. */
+/* Returns the names of all properties, in @a. */
 const char *const *kafka_option_names(struct arena *a, int *n);
 
-/* A fault of librdkafka that an option meets. */
+/* A known bug of librdkafka that an option triggers. */
 struct kafka_fault {
-	const char *key, *part; /* option, and what its value contains */
+	const char *key, *part; /* the option, and a text that its value contains */
 	int fixed_in;		/* version, as 0xMMmmrrff */
-	bool is_fatal;		/* else it depends on the broker */
+	bool is_fatal;		/* false: only some brokers trigger it */
 	const char *text, *fix;
 };
 
-/* Of librdkafka @version; NULL: none. */
+/* Returns the bug that the option triggers in librdkafka @version, or NULL. */
 const struct kafka_fault *kafka_fault_of(const struct kafka_option *, int version);
-/* As one sentence: "kafka.options.KEY: ...; ..."; false: this librdkafka has none. */
+/* Returns whether the option triggers a bug of the linked librdkafka, and describes it in @out. */
 bool kafka_option_fault(const struct kafka_option *, struct err *out);
 
-/* What a person does about trouble with login, TLS, address, rights or size, by librdkafka's words for it; "" if only waiting helps. */
+/* Returns the fix for an error message of librdkafka about login, TLS, address, rights or size.
+ * Returns "" if it knows none. */
 const char *kafka_fix(const char *text);
 
 #endif

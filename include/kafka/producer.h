@@ -1,6 +1,8 @@
 /*
- * kafka/producer.h - records to Kafka, over librdkafka: acks=all, idempotent. A fatal producer is made anew, without waiting; its unsent records
- * are reported as failed, and the caller sends them again (consumers tell copies by event_id).
+ * kafka/producer.h - sends records to Kafka, idempotently and with acks=all.
+ *
+ * After a fatal error the producer replaces its client in the background. It reports the unsent
+ * records as failed, and the caller sends them again. Consumers recognize copies by their event id.
  */
 #ifndef KAFKA_PRODUCER_H
 #define KAFKA_PRODUCER_H
@@ -9,8 +11,9 @@
 
 struct producer;
 
-/* Delivery report, from the loop: where the record is, or @why it is not, in the broker's words. ST_INVALID: over the broker's size limit; ST_DOWN:
- * send it again. */
+/* A delivery report. With ST_OK it tells where the record is. Otherwise @why has librdkafka's
+ * message: ST_INVALID means that the record is too large or invalid, and ST_DOWN that it should be
+ * sent again. */
 typedef void producer_done(void *owner, void *cookie, enum status, const char *why,
 			   int32_t partition, int64_t offset);
 
@@ -18,17 +21,23 @@ enum status producer_open(struct reactor *, const char *brokers, const struct ka
 			  int n_option, producer_done *, void *owner, struct producer **out,
 			  struct err *err) MUST_CHECK;
 
-/* Copies everything. ST_OK: one report follows, from the loop or from within producer_flush(). No report follows after: ST_AGAIN, the
- * queue is full or the topic is not there (yet); ST_INVALID, the record is over the size limit (*err says which). An absent value is null. */
+/*
+ * Queues a copy of the record. An absent value is sent as null.
+ *
+ *	ST_OK       one report follows, from the event loop or from within producer_flush()
+ *	ST_AGAIN    the queue is full, or the topic is missing; no report follows
+ *	ST_INVALID  the record or the topic's name is too long; no report follows
+ */
 enum status producer_send(struct producer *, struct str topic, struct str key, struct str value,
 			  const struct header *header, int n_header, void *cookie,
 			  struct err *err) MUST_CHECK;
 
-int producer_queued(const struct producer *); /* sent, not reported */
+int producer_queued(const struct producer *); /* counts the records without a report */
 
-/* Blocks up to @timeout_ms, giving reports: for commands and for the last moment of a worker. ST_DOWN: some are still out. */
+/* Blocks for at most @timeout_ms and delivers reports. Returns ST_DOWN if some are missing. */
 enum status producer_flush(struct producer *, int timeout_ms) MUST_CHECK;
-/* Drops what is queued; waits for librdkafka's threads, which may be at a name server: for the end. NULL is fine. */
+/* Drops the queued records. It waits for librdkafka's threads, which may wait for a name server, so
+ * call it only at the end. NULL is fine. */
 void producer_free(struct producer *);
 
 #endif

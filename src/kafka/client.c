@@ -1,4 +1,9 @@
+/*
+ * kafka/client.c - configures librdkafka's clients, passes their log lines on, and lets their
+ * queues wake the event loop.
+ */
 #include "client.h"
+
 #include "base/os/clock.h"
 #include "base/os/log.h"
 
@@ -8,17 +13,27 @@
 enum { WARN_AGAIN_MS = 10000, RING_MS = 500 };
 enum { SYSLOG_NOTICE = 5, SYSLOG_INFO = 6 };
 
-/* Called on threads of librdkafka. */
+static bool is_noise(const char *facility)
+{
+	static const char *const noise[] = {
+		"CONFWARN", /* an option is for the other kind of client; the settings serve both */
+		"FAIL",	    /* the error callback reports it too */
+		"SSLCERTVRFY", /* likewise */
+		"AUTOCREATE",  /* the mock, or a broker before 0.11; repeated at each refresh */
+	};
+
+	for (size_t i = 0; i < sizeof(noise) / sizeof(*noise); i++)
+		if (!strcmp(facility, noise[i]))
+			return true;
+	return false;
+}
+
+/* librdkafka calls it on its own threads. */
 static void on_log(const rd_kafka_t *rk, int level, const char *facility, const char *text)
 {
-	enum log_level ours = level <= SYSLOG_NOTICE ? LOG_WARN
-			      : level == SYSLOG_INFO ? LOG_INFO
-						     : LOG_DEBUG;
+	enum log_level ours = level <= SYSLOG_NOTICE ? LOG_WARN : LOG_INFO;
 
-	/* The first: options for the other kind of client; the settings are for both. The next two: the error callback
-	 * has it too. The last: a broker from before 0.11 (or the mock), again with each refresh of the metadata. */
-	if (!strcmp(facility, "CONFWARN") || !strcmp(facility, "FAIL") ||
-	    !strcmp(facility, "SSLCERTVRFY") || !strcmp(facility, "AUTOCREATE"))
+	if (level > SYSLOG_INFO || is_noise(facility))
 		ours = LOG_DEBUG;
 	LOG_AT(ours, "kafka_client", L_STR("client", rk ? rd_kafka_name(rk) : ""),
 	       L_STR("facility", facility), L_STR("text", text));
@@ -26,7 +41,7 @@ static void on_log(const rd_kafka_t *rk, int level, const char *facility, const 
 
 static void set_all(rd_kafka_conf_t *conf, const struct kafka_option *option, int n)
 {
-	char why[256];
+	char why[KAFKA_ERROR_BYTES];
 
 	for (int i = 0; i < n; i++)
 		if (rd_kafka_conf_set(conf, option[i].key, option[i].value, why, sizeof(why)) !=
@@ -64,11 +79,20 @@ bool kafka_topic(struct str topic, char text[TOPIC_NAME_BYTES])
 	return true;
 }
 
+const rd_kafka_topic_partition_list_t *kafka_committed_offsets(rd_kafka_event_t *answer)
+{
+	size_t n_groups;
+	const rd_kafka_group_result_t **group = rd_kafka_ListConsumerGroupOffsets_result_groups(
+		rd_kafka_event_ListConsumerGroupOffsets_result(answer), &n_groups);
+
+	return rd_kafka_group_result_partitions(group[0]);
+}
+
 void kafka_warn(struct kafka_trouble *t, const rd_kafka_t *rk, rd_kafka_resp_err_t code,
 		const char *text)
 {
 	int64_t now_ms = clock_mono_ms();
-	size_t i = (unsigned)code % (sizeof(t->last) / sizeof(t->last[0]));
+	size_t i = (unsigned)code % KAFKA_TROUBLE_CODES;
 
 	if (t->last[i].code == code && now_ms - t->last[i].logged_ms < WARN_AGAIN_MS)
 		return;
@@ -104,8 +128,8 @@ void bell_open(struct bell *b, struct reactor *r, reactor_fn *fn, void *owner)
 	b->watch = watch_new(r, b->fd, on_ring, b);
 	watch_set(b->watch, WATCH_READ);
 	b->timer = timer_new(r, on_time, b);
-	timer_start(b->timer, 1,
-		    RING_MS); /* the first at once: what came before the tie made no sound */
+	/* It rings at once, because elements from before bell_tie() send no signal. */
+	timer_start(b->timer, 1, RING_MS);
 }
 
 void bell_tie(struct bell *b, rd_kafka_queue_t *queue)

@@ -1,5 +1,6 @@
 /*
- * kafka/client.h - what the consumer and the producer share: configuration, the logs of librdkafka, and its wake-ups.
+ * kafka/client.h - what consumer, producer and cluster share: the configuration of a librdkafka
+ * client, its log lines, and its wake-ups.
  */
 #ifndef KAFKA_CLIENT_H
 #define KAFKA_CLIENT_H
@@ -10,26 +11,34 @@
 
 #include <librdkafka/rdkafka.h>
 
-enum { TOPIC_NAME_BYTES = 250 }; /* Kafka's limit is 249 */
+enum { TOPIC_NAME_BYTES = 250 };  /* Kafka's limit is 249 */
+enum { KAFKA_ERROR_BYTES = 256 }; /* for a message of librdkafka */
 
-/* What every client has, the @own of its kind, and the options of the settings over both. NULL: an option is wrong, *err names it. */
+/* Returns the configuration of a client. The settings' @option override the client's @own, and
+ * those override the common defaults. Returns NULL if an option is wrong; *err names it. */
 rd_kafka_conf_t *kafka_conf(const char *brokers, const struct kafka_option *own, int n_own,
 			    const struct kafka_option *option, int n_option, struct err *err);
 
-/* @topic with a NUL; false: it is too long to be one. */
+/* Copies @topic and ends it with a NUL. Returns false if it is too long for a topic name. */
 bool kafka_topic(struct str topic, char text[TOPIC_NAME_BYTES]);
 
-/* Trouble comes in storms: of each code one line in 10 s. */
+/* Returns the partitions in a successful answer to ListConsumerGroupOffsets for one group. They
+ * live as long as the answer. */
+const rd_kafka_topic_partition_list_t *kafka_committed_offsets(rd_kafka_event_t *answer);
+
+/* Errors come in storms, so kafka_warn() logs each code only once in 10 seconds. */
+enum { KAFKA_TROUBLE_CODES = 16 };
 struct kafka_trouble {
 	struct {
 		rd_kafka_resp_err_t code;
 		int64_t logged_ms;
-	} last[16];
+	} last[KAFKA_TROUBLE_CODES];
 };
 void kafka_warn(struct kafka_trouble *, const rd_kafka_t *, rd_kafka_resp_err_t, const char *text);
 
-/* Rings when a tied queue has something, and twice a second: librdkafka tells a queue's first element only, and its
- * group wants to be served also when there is none. Whoever hears it polls until the queue is empty. */
+/* A bell wakes the event loop when a tied queue gets an element. librdkafka signals only the first
+ * element, so the callback must poll until the queue is empty. The bell also rings twice a second,
+ * because a group member must be polled even when its queue is empty. */
 struct bell {
 	int fd;
 	struct watch *watch;
@@ -40,6 +49,6 @@ struct bell {
 void bell_open(struct bell *, struct reactor *, reactor_fn *, void *owner);
 void bell_tie(struct bell *, rd_kafka_queue_t *);
 void bell_untie(rd_kafka_queue_t *);
-void bell_close(struct bell *); /* after the client is gone */
+void bell_close(struct bell *); /* call it after the client is destroyed */
 
 #endif

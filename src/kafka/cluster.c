@@ -1,4 +1,8 @@
+/*
+ * kafka/cluster.c - makes blocking requests to a Kafka cluster, and explains why one got no answer.
+ */
 #include "kafka/cluster.h"
+
 #include "base/buf.h"
 #include "base/memory.h"
 #include "base/os/clock.h"
@@ -6,28 +10,36 @@
 
 #include <poll.h>
 #include <stdatomic.h>
+#include <sys/param.h>
 
-enum { REPLICAS = 3, ENDS_BYTES_MAX = 64 << 20, AGAIN_MS = 100 };
-/* Of OpenSSL's X509_V_ERR_*, that librdkafka passes on. */
+enum {
+	REPLICAS = 3,
+	ENDS_BYTES_MAX = 64 << 20,
+	AGAIN_MS = 100,
+	GRACE_MS = 1000,	 /* after a request's timeout, for librdkafka to report it */
+	TROUBLE_BYTES_MAX = 300, /* of librdkafka's message, so that the fix still fits behind it */
+};
+/* These are values of OpenSSL's X509_V_ERR_*, which librdkafka passes on. */
 enum { CERT_EXPIRED = 10, CERT_OTHER_HOST = 62, CERT_OTHER_ADDRESS = 64 };
 
 struct cluster {
 	rd_kafka_t *rk;
 	rd_kafka_queue_t *answers;
 	int timeout_ms;
-	char *id;	 /* of librdkafka */
+	char *id;	 /* allocated by librdkafka */
 	atomic_int cert; /* why the certificate was refused; 0: it was not */
-	struct err why;	 /* the last trouble that somebody can fix, else the last */
+	struct err why;	 /* the last error that has a fix, or else the last error */
 	bool has_fix;
 };
 
-/* --- why there is no answer --- */
+/* ---- why there is no answer ---- */
 
 static const char *fix_of(const struct cluster *c, const char *text)
 {
 	if (strstr(text, "certificate verify failed")) {
 		if (c->cert == CERT_OTHER_HOST || c->cert == CERT_OTHER_ADDRESS)
-			return "its certificate is for another host; name the broker as its certificate does";
+			return "its certificate is for another host; name the broker as its "
+			       "certificate does";
 		if (c->cert == CERT_EXPIRED)
 			return "its certificate has expired; the broker needs a new one";
 		return "no CA that is known here has signed its certificate; fix "
@@ -36,7 +48,7 @@ static const char *fix_of(const struct cluster *c, const char *text)
 	return kafka_fix(text);
 }
 
-/* Only while rd_kafka_poll() is called. Of the text without "(after 3 ms in state ..)". */
+/* It runs within rd_kafka_poll(). It cuts off librdkafka's "(after 3 ms in state ...)". */
 static void on_error(rd_kafka_t *rk, int code, const char *text, void *owner)
 {
 	struct cluster *c = owner;
@@ -45,11 +57,11 @@ static void on_error(rd_kafka_t *rk, int code, const char *text, void *owner)
 	if (code == RD_KAFKA_RESP_ERR__ALL_BROKERS_DOWN || (c->has_fix && !*fix))
 		return;
 	c->has_fix = *fix;
-	(void)err_set(&c->why, ST_DOWN, "%.*s%s%s", (int)(after ? after - text : 300), text,
-		      *fix ? "; " : "", fix);
+	(void)err_set(&c->why, ST_DOWN, "%.*s%s%s", (int)(after ? after - text : TROUBLE_BYTES_MAX),
+		      text, *fix ? "; " : "", fix);
 }
 
-/* On a thread of librdkafka. */
+/* librdkafka calls it on its own threads. */
 static int on_certificate(rd_kafka_t *rk, const char *broker, int32_t id, int *x509_error,
 			  int depth, const char *bytes, size_t n, char *text, size_t n_text,
 			  void *owner)
@@ -76,8 +88,9 @@ static bool is_denied(rd_kafka_resp_err_t code)
 	       code == RD_KAFKA_RESP_ERR_CLUSTER_AUTHORIZATION_FAILED;
 }
 
-/* Whether to ask again, after a moment: a topic or a group was just made, or its broker has just started. */
-static bool passes(rd_kafka_resp_err_t code, int64_t until_mono_ms)
+/* Pauses and returns true if the error will pass and time is left. Such errors come when a topic or
+ * a group is new, or a broker has just started. */
+static bool should_retry(rd_kafka_resp_err_t code, int64_t until_mono_ms)
 {
 	switch (code) {
 	case RD_KAFKA_RESP_ERR_UNKNOWN_TOPIC_OR_PART:
@@ -93,12 +106,13 @@ static bool passes(rd_kafka_resp_err_t code, int64_t until_mono_ms)
 	}
 }
 
-/* --- opening --- */
+/* ---- opening ---- */
 
 enum status cluster_open(const char *brokers, const struct kafka_option *option, int n_option,
 			 int timeout_ms, struct cluster **out, struct err *err)
 {
-	/* A consumer that joins nothing: a client without a group crashes when one's coordinator has moved (librdkafka 5040). */
+	/* The client joins no group, but it needs a group id. Without one it crashes when a group's
+	 * coordinator has moved (librdkafka issue 5040). */
 	const struct kafka_option own[] = {
 		{"group.id", "draftmill"},
 		{"enable.auto.commit", "false"},
@@ -107,7 +121,7 @@ enum status cluster_open(const char *brokers, const struct kafka_option *option,
 	};
 	rd_kafka_conf_t *conf =
 		kafka_conf(brokers, own, sizeof(own) / sizeof(*own), option, n_option, err);
-	char why[256];
+	char why[KAFKA_ERROR_BYTES];
 
 	if (!conf)
 		return ST_INVALID;
@@ -115,7 +129,8 @@ enum status cluster_open(const char *brokers, const struct kafka_option *option,
 	c->timeout_ms = timeout_ms;
 	rd_kafka_conf_set_opaque(conf, c);
 	rd_kafka_conf_set_error_cb(conf, on_error);
-	(void)rd_kafka_conf_set_ssl_cert_verify_cb(conf, on_certificate); /* not without TLS */
+	/* This fails if librdkafka was built without TLS, and then it is not needed. */
+	(void)rd_kafka_conf_set_ssl_cert_verify_cb(conf, on_certificate);
 	c->rk = rd_kafka_new(RD_KAFKA_CONSUMER, conf, why, sizeof(why));
 	if (!c->rk) {
 		rd_kafka_conf_destroy(conf);
@@ -151,10 +166,10 @@ enum status cluster_id(struct cluster *c, const char **id, struct err *err)
 	return ST_OK;
 }
 
-/* --- topics --- */
+/* ---- topics ---- */
 
-static enum status ask(struct cluster *c, const char *name, const struct rd_kafka_metadata **found,
-		       struct err *err)
+static enum status ask_metadata(struct cluster *c, const char *name,
+				const struct rd_kafka_metadata **found, struct err *err)
 {
 	rd_kafka_topic_t *topic = rd_kafka_topic_new(c->rk, name, NULL);
 	rd_kafka_resp_err_t code = topic ? rd_kafka_metadata(c->rk, 0, topic, found, c->timeout_ms)
@@ -169,7 +184,7 @@ enum status cluster_topic(struct cluster *c, const char *name, struct topic *out
 {
 	const struct rd_kafka_metadata *found;
 
-	if (ask(c, name, &found, err) != ST_OK)
+	if (ask_metadata(c, name, &found, err) != ST_OK)
 		return ST_DOWN;
 	*out = (struct topic){.state = TOPIC_MISSING};
 	if (found->topic_cnt == 1) {
@@ -187,10 +202,11 @@ enum status cluster_topic(struct cluster *c, const char *name, struct topic *out
 	return ST_OK;
 }
 
-/* To what was asked of @c->answers; the caller destroys *answer, also NULL. */
+/* Waits for the answer to the last admin request. The caller destroys *answer, which may be
+ * NULL. */
 static rd_kafka_resp_err_t await_code(struct cluster *c, rd_kafka_event_t **answer)
 {
-	*answer = rd_kafka_queue_poll(c->answers, c->timeout_ms + 1000);
+	*answer = rd_kafka_queue_poll(c->answers, c->timeout_ms + GRACE_MS);
 	return *answer ? rd_kafka_event_error(*answer) : RD_KAFKA_RESP_ERR__TIMED_OUT;
 }
 
@@ -208,17 +224,17 @@ static enum status await(struct cluster *c, rd_kafka_event_t **answer, struct er
 	return status_of(c, await_code(c, answer), err);
 }
 
-static rd_kafka_AdminOptions_t *in_time(struct cluster *c, rd_kafka_admin_op_t op)
+static rd_kafka_AdminOptions_t *admin_options(struct cluster *c, rd_kafka_admin_op_t op)
 {
 	rd_kafka_AdminOptions_t *options = rd_kafka_AdminOptions_new(c->rk, op);
-	char why[256];
+	char why[KAFKA_ERROR_BYTES];
 
 	if (rd_kafka_AdminOptions_set_request_timeout(options, c->timeout_ms, why, sizeof(why)))
 		BUG("kafka: %s", why);
 	return options;
 }
 
-/* Its offsets, of all partitions or these; the caller destroys *answer, also NULL. */
+/* Asks for the group's offsets; NULL means all partitions. The caller destroys *answer. */
 static enum status ask_group(struct cluster *c, const char *group,
 			     const rd_kafka_topic_partition_list_t *partitions,
 			     rd_kafka_event_t **answer, struct err *err)
@@ -226,7 +242,8 @@ static enum status ask_group(struct cluster *c, const char *group,
 	const int64_t until_mono_ms = clock_mono_ms() + c->timeout_ms;
 	rd_kafka_ListConsumerGroupOffsets_t *of =
 		rd_kafka_ListConsumerGroupOffsets_new(group, partitions);
-	rd_kafka_AdminOptions_t *options = in_time(c, RD_KAFKA_ADMIN_OP_LISTCONSUMERGROUPOFFSETS);
+	rd_kafka_AdminOptions_t *options =
+		admin_options(c, RD_KAFKA_ADMIN_OP_LISTCONSUMERGROUPOFFSETS);
 	rd_kafka_resp_err_t code;
 
 	*answer = NULL;
@@ -234,7 +251,7 @@ static enum status ask_group(struct cluster *c, const char *group,
 		rd_kafka_event_destroy(*answer);
 		rd_kafka_ListConsumerGroupOffsets(c->rk, &of, 1, options, c->answers);
 		code = await_code(c, answer);
-	} while (passes(code, until_mono_ms));
+	} while (should_retry(code, until_mono_ms));
 	rd_kafka_AdminOptions_destroy(options);
 	rd_kafka_ListConsumerGroupOffsets_destroy(of);
 	return status_of(c, code, err);
@@ -242,36 +259,39 @@ static enum status ask_group(struct cluster *c, const char *group,
 
 static enum status create(struct cluster *c, rd_kafka_NewTopic_t *topic, struct err *err)
 {
-	rd_kafka_AdminOptions_t *options = in_time(c, RD_KAFKA_ADMIN_OP_CREATETOPICS);
+	rd_kafka_AdminOptions_t *options = admin_options(c, RD_KAFKA_ADMIN_OP_CREATETOPICS);
 	rd_kafka_event_t *answer;
 	size_t n;
 
 	rd_kafka_CreateTopics(c->rk, &topic, 1, options, c->answers);
 	enum status status = await(c, &answer, err);
-	const rd_kafka_topic_result_t *made =
-		status == ST_OK ? *rd_kafka_CreateTopics_result_topics(
-					  rd_kafka_event_CreateTopics_result(answer), &n)
-				: NULL;
-	if (made && rd_kafka_topic_result_error(made))
-		status = err_set(err, ST_INVALID, "%s", rd_kafka_topic_result_error_string(made));
+	if (status == ST_OK) {
+		const rd_kafka_topic_result_t **result = rd_kafka_CreateTopics_result_topics(
+			rd_kafka_event_CreateTopics_result(answer), &n);
+
+		if (rd_kafka_topic_result_error(result[0]))
+			status = err_set(err, ST_INVALID, "%s",
+					 rd_kafka_topic_result_error_string(result[0]));
+	}
 	rd_kafka_event_destroy(answer);
 	rd_kafka_AdminOptions_destroy(options);
 	return status;
 }
 
-/* Asked of a topic, as with no topic librdkafka asks for all it knows, and to make them. */
+/* It names a topic in the request. Without one, librdkafka would ask for all topics that it knows,
+ * and would ask the broker to create them. */
 static enum status count_replicas(struct cluster *c, const char *name, int *n, struct err *err)
 {
 	const struct rd_kafka_metadata *found;
 
-	if (ask(c, name, &found, err) != ST_OK)
+	if (ask_metadata(c, name, &found, err) != ST_OK)
 		return ST_DOWN;
-	*n = found->broker_cnt < REPLICAS ? found->broker_cnt : REPLICAS;
+	*n = MIN(found->broker_cnt, REPLICAS);
 	rd_kafka_metadata_destroy(found);
 	return ST_OK;
 }
 
-/* The broker that said yes may not know of it for a moment, and would tell whoever asks next that it is missing. */
+/* A broker may report a new topic as missing for a moment after it has created it. */
 static void await_topic(struct cluster *c, const char *name)
 {
 	const int64_t until_mono_ms = clock_mono_ms() + c->timeout_ms;
@@ -279,14 +299,14 @@ static void await_topic(struct cluster *c, const char *name)
 	struct err ignored;
 
 	while (cluster_topic(c, name, &found, &ignored) == ST_OK && found.state == TOPIC_MISSING &&
-	       passes(RD_KAFKA_RESP_ERR_UNKNOWN_TOPIC_OR_PART, until_mono_ms))
+	       should_retry(RD_KAFKA_RESP_ERR_UNKNOWN_TOPIC_OR_PART, until_mono_ms))
 		;
 }
 
 enum status cluster_create(struct cluster *c, const char *name, struct topic *topic,
 			   struct err *err)
 {
-	char why[256], retention[24];
+	char why[KAFKA_ERROR_BYTES], retention[24];
 
 	if (!topic->n_replicas && count_replicas(c, name, &topic->n_replicas, err) != ST_OK)
 		return ST_DOWN;
@@ -305,7 +325,7 @@ enum status cluster_create(struct cluster *c, const char *name, struct topic *to
 	return status;
 }
 
-/* --- ends --- */
+/* ---- ends ---- */
 
 static enum status topic_ends(struct cluster *c, const char *name, struct buf *ends,
 			      struct arena *a, struct err *err)
@@ -324,7 +344,7 @@ static enum status topic_ends(struct cluster *c, const char *name, struct buf *e
 		do
 			code = rd_kafka_query_watermark_offsets(c->rk, name, end.partition,
 								&end.low, &end.end, c->timeout_ms);
-		while (passes(code, until_mono_ms));
+		while (should_retry(code, until_mono_ms));
 		if (code)
 			return err_set(err, ST_DOWN, "kafka: end of %s/%d: %s", name,
 				       (int)end.partition, rd_kafka_err2str(code));
@@ -333,7 +353,7 @@ static enum status topic_ends(struct cluster *c, const char *name, struct buf *e
 	return ST_OK;
 }
 
-/* Of the group, in @committed or -1. A partition whose offset cannot be had counts as one without. */
+/* A partition whose committed offset is unknown counts as one that has none. */
 static void set_committed(const rd_kafka_topic_partition_list_t *committed,
 			  struct partition_end *end, int n)
 {
@@ -349,18 +369,12 @@ enum status cluster_committed(struct cluster *c, const char *group, struct parti
 {
 	rd_kafka_topic_partition_list_t *list = rd_kafka_topic_partition_list_new(n);
 	rd_kafka_event_t *answer;
-	size_t n_group;
 
 	for (int i = 0; i < n; i++)
 		rd_kafka_topic_partition_list_add(list, end[i].topic.p, end[i].partition);
 	enum status status = ask_group(c, group, n ? list : NULL, &answer, err);
 	if (status == ST_OK)
-		set_committed(
-			rd_kafka_group_result_partitions(
-				*rd_kafka_ListConsumerGroupOffsets_result_groups(
-					rd_kafka_event_ListConsumerGroupOffsets_result(answer),
-					&n_group)),
-			end, n);
+		set_committed(kafka_committed_offsets(answer), end, n);
 	rd_kafka_event_destroy(answer);
 	rd_kafka_topic_partition_list_destroy(list);
 	return status;
@@ -382,7 +396,7 @@ enum status cluster_ends(struct cluster *c, const char *const *name, int n_name,
 	return status;
 }
 
-/* --- records --- */
+/* ---- records ---- */
 
 enum status cluster_read(struct cluster *c, const struct partition_end *end, int n,
 			 void (*take)(void *owner, const struct record *), void *owner,
@@ -404,7 +418,8 @@ enum status cluster_read(struct cluster *c, const struct partition_end *end, int
 		rd_kafka_message_t *m = rd_kafka_consumer_poll(c->rk, AGAIN_MS);
 		const rd_kafka_topic_partition_t *p = NULL;
 
-		if (m && m->rkt) /* else it is about the group, which a reader does not need */
+		/* A message without a topic is about the group, which a reader does not need. */
+		if (m && m->rkt)
 			p = rd_kafka_topic_partition_list_find(unread, rd_kafka_topic_name(m->rkt),
 							       m->partition);
 		if (p) {

@@ -1,11 +1,24 @@
 /*
- * Reads the job topics through two librdkafka clients: a group member and a reader.
+ * kafka/consumer.c - reads the topics through two librdkafka clients: a group member and a reader.
  *
  * A member must give up its partitions when a rebalance begins, and a rebalance waits until the
  * session of a killed member ends. So the member fetches nothing. It tells the reader what to read,
- * and the reader keeps its partitions until the next assignment is known. Two workers may then
- * read one record; PostgreSQL takes it once. The reader belongs to no group, so it needs no pause:
- * when nobody polls it, its queue fills up and it stops fetching.
+ * and the reader keeps its partitions until the next assignment is known. The reader belongs to no
+ * group, so it needs no pause: when nobody polls it, its queue fills up and it stops fetching.
+ *
+ * The happy path:
+ *
+ *  1. on_rebalance() gets the member's partitions and asks for their committed offsets.
+ *  2. start_reading() gives the partitions and their start offsets to the reader.
+ *  3. consumer_poll() delivers the records, those of urgent topics first.
+ *  4. commit() sends the offsets that the owner has stored.
+ *
+ * The ways to fail:
+ *
+ *  - Two workers read one record during a rebalance. PostgreSQL takes it once.
+ *  - A commit fails. Records may come again, and they are duplicates.
+ *  - The broker does not tell the committed offsets. The member asks again after a second.
+ *  - Retention has deleted unread records. notice_loss() logs how many.
  */
 #include "base/memory.h"
 #include "base/os/log.h"
@@ -25,7 +38,7 @@ enum membership {
 struct consumer {
 	rd_kafka_t *member, *reader;
 	rd_kafka_queue_t *group_events, *records;
-	rd_kafka_queue_t **urgent; /* one a topic, so that no backlog stops their fetching */
+	rd_kafka_queue_t **urgent; /* one per topic, so a backlog elsewhere does not block it */
 	int n_urgent;
 	rd_kafka_queue_t *answers; /* of committed offsets */
 	rd_kafka_queue_t *closing; /* replaces group_events while the member leaves, else NULL */
@@ -41,14 +54,14 @@ struct consumer {
 	struct consumer_events events;
 	void *owner;
 	bool ready;	       /* there may be something to poll */
-	struct header *header; /* of the record being given */
+	struct header *header; /* of the record that is being delivered */
 	size_t n_header_max;
 	struct kafka_trouble trouble;
-	reactor_fn *closed; /* NULL: not closing, or told */
+	reactor_fn *closed; /* NULL: it is not closing, or this was called */
 	void *closed_owner;
 };
 
-/* --- assignment --- */
+/* ---- assignment ---- */
 
 static bool is_cooperative(rd_kafka_t *rk)
 {
@@ -70,26 +83,29 @@ static void warn_code(struct consumer *c, rd_kafka_resp_err_t code)
 		kafka_warn(&c->trouble, c->member, code, rd_kafka_err2str(code));
 }
 
-/* min(committed, mark). Without a mark the database knows nothing of the partition, perhaps since it was set back. With nothing
- * committed the mark would raise the start, past the end of a topic that was made anew. So in both cases from the beginning, as
- * when the committed offset cannot be had: what is known already is a duplicate. */
-static int64_t start_offset(int64_t mark, const rd_kafka_topic_partition_t *committed)
+/*
+ * Without an intake offset the database knows nothing of the partition; perhaps it was restored
+ * from a backup. Without a committed offset the topic may have been recreated, and the intake
+ * offset could lie past its end. Reading from the beginning is safe in both cases, because known
+ * records are duplicates.
+ */
+static int64_t start_offset(int64_t intake_offset, const rd_kafka_topic_partition_t *committed)
 {
-	if (mark < 0 || committed->err || committed->offset < 0)
+	if (intake_offset < 0 || committed->err || committed->offset < 0)
 		return RD_KAFKA_OFFSET_BEGINNING;
-	return mark < committed->offset ? mark : committed->offset;
+	return MIN(intake_offset, committed->offset);
 }
 
 static void set_start(struct consumer *c, rd_kafka_topic_partition_t *p,
 		      const rd_kafka_topic_partition_t *committed)
 {
-	int64_t mark = c->events.assigned(c->owner, str_c(p->topic), p->partition);
+	int64_t intake_offset = c->events.assigned(c->owner, str_c(p->topic), p->partition);
 
-	p->offset = start_offset(mark, committed);
+	p->offset = start_offset(intake_offset, committed);
 	rd_kafka_topic_partition_list_add(c->unread, p->topic, p->partition)->offset =
-		MAX(0, MAX(mark, committed->offset));
+		MAX(0, MAX(intake_offset, committed->offset));
 	log_info("partition_assigned", L_STR("topic", p->topic), L_INT("partition", p->partition),
-		 L_INT("mark", mark), L_INT("committed", committed->offset),
+		 L_INT("intake_offset", intake_offset), L_INT("committed", committed->offset),
 		 L_INT("start", p->offset));
 }
 
@@ -148,19 +164,17 @@ static void ask_committed(void *owner)
 	rd_kafka_ListConsumerGroupOffsets_destroy(of);
 }
 
-/* The answer's partitions; NULL: it is an error. */
+/* Returns the partitions of the answer, or NULL if it is an error. */
 static const rd_kafka_topic_partition_list_t *committed_of(struct consumer *c,
 							   rd_kafka_event_t *answer)
 {
-	size_t n;
 	rd_kafka_resp_err_t code = rd_kafka_event_error(answer);
 
 	if (code) {
 		kafka_warn(&c->trouble, c->member, code, rd_kafka_event_error_string(answer));
 		return NULL;
 	}
-	return rd_kafka_group_result_partitions(*rd_kafka_ListConsumerGroupOffsets_result_groups(
-		rd_kafka_event_ListConsumerGroupOffsets_result(answer), &n));
+	return kafka_committed_offsets(answer);
 }
 
 static bool has_same_partitions(const rd_kafka_topic_partition_list_t *a,
@@ -207,7 +221,7 @@ static void commit(void *owner)
 	clear(c->stored);
 }
 
-/* librdkafka waits for one of these calls. The member takes no partition by them. */
+/* librdkafka waits for one of these calls. They assign no partition to the member. */
 static void confirm_rebalance(struct consumer *c, bool grants)
 {
 	rd_kafka_topic_partition_list_t *none = rd_kafka_topic_partition_list_new(0);
@@ -246,7 +260,7 @@ static void on_rebalance(rd_kafka_t *rk, rd_kafka_resp_err_t code,
 		ask_committed(c);
 }
 
-/* --- opening --- */
+/* ---- opening ---- */
 
 static void on_error(rd_kafka_t *rk, int code, const char *text, void *owner)
 {
@@ -254,7 +268,7 @@ static void on_error(rd_kafka_t *rk, int code, const char *text, void *owner)
 	kafka_warn(&c->trouble, rk, (rd_kafka_resp_err_t)code, text);
 }
 
-/* NULL: an option is wrong. */
+/* Returns NULL if an option is wrong. */
 static rd_kafka_t *open_client(struct consumer *c, const struct consumer_config *config,
 			       struct err *err)
 {
@@ -264,8 +278,9 @@ static rd_kafka_t *open_client(struct consumer *c, const struct consumer_config 
 		{"enable.auto.offset.store", "false"},
 		{"auto.offset.reset", "earliest"},
 		{"enable.partition.eof", "true"},
-		/* As the lease's default: what a crashed worker held is free again after both. Heartbeats come from a thread
-		 * of librdkafka, so this is no limit to our turns. */
+		/* This equals the default lease, so a crashed worker's partitions and jobs are free
+		 * at about the same time. A thread of librdkafka sends the heartbeats, so a long
+		 * turn of the event loop does not end the session. */
 		{"session.timeout.ms", "10000"},
 		{"partition.assignment.strategy", "range"},
 		{"queued.max.messages.kbytes", "16384"},
@@ -273,7 +288,7 @@ static rd_kafka_t *open_client(struct consumer *c, const struct consumer_config 
 	};
 	rd_kafka_conf_t *conf = kafka_conf(config->brokers, own, sizeof(own) / sizeof(*own),
 					   config->option, config->n_option, err);
-	char why[256];
+	char why[KAFKA_ERROR_BYTES];
 
 	if (!conf)
 		return NULL;
@@ -356,9 +371,9 @@ enum status consumer_open(struct reactor *r, const struct consumer_config *confi
 	return ST_OK;
 }
 
-/* --- records --- */
+/* ---- records ---- */
 
-/* The message's headers, for as long as it lives. */
+/* Points c->header at the message's headers, and returns their number. */
 static int borrow_headers(struct consumer *c, const rd_kafka_message_t *m)
 {
 	rd_kafka_headers_t *all;
@@ -405,7 +420,8 @@ static void notice_loss(struct consumer *c, struct str topic, const rd_kafka_mes
 	c->events.lost(c->owner, topic, m->partition, n);
 }
 
-static bool give(struct consumer *c, const rd_kafka_message_t *m)
+/* Returns true if the message is a record, and false for an error or the end of a partition. */
+static bool deliver(struct consumer *c, const rd_kafka_message_t *m)
 {
 	struct str topic = str_c(m->rkt ? rd_kafka_topic_name(m->rkt) : "");
 
@@ -434,21 +450,21 @@ static bool give(struct consumer *c, const rd_kafka_message_t *m)
 
 bool consumer_poll_urgent(struct consumer *c)
 {
-	bool is_given = false;
+	bool has_delivered = false;
 	rd_kafka_message_t *m;
 
 	for (int i = 0; i < c->n_urgent && c->ready && !c->closing; i++) {
-		while (!is_given && (m = rd_kafka_consume_queue(c->urgent[i], 0))) {
-			is_given = give(c, m);
+		while (!has_delivered && (m = rd_kafka_consume_queue(c->urgent[i], 0))) {
+			has_delivered = deliver(c, m);
 			rd_kafka_message_destroy(m);
 		}
 	}
-	return is_given;
+	return has_delivered;
 }
 
 int consumer_poll(struct consumer *c, int n_want)
 {
-	int n_given = 0;
+	int n_delivered = 0;
 
 	if (c->closing)
 		return 0;
@@ -456,18 +472,18 @@ int consumer_poll(struct consumer *c, int n_want)
 		c->membership = REBALANCING;
 		warn_code(c, rd_kafka_subscribe(c->member, c->topics));
 	}
-	while (n_given < n_want && consumer_poll_urgent(c))
-		n_given++;
-	while (c->ready && n_given < n_want) {
+	while (n_delivered < n_want && consumer_poll_urgent(c))
+		n_delivered++;
+	while (c->ready && n_delivered < n_want) {
 		rd_kafka_message_t *m = rd_kafka_consumer_poll(c->reader, 0);
 		if (m) {
-			n_given += give(c, m);
+			n_delivered += deliver(c, m);
 			rd_kafka_message_destroy(m);
 		} else {
 			c->ready = false;
 		}
 	}
-	return n_given;
+	return n_delivered;
 }
 
 bool consumer_ready(const struct consumer *c)
@@ -491,7 +507,8 @@ bool consumer_is_assigned(const struct consumer *c)
 	return c->membership == ASSIGNED;
 }
 
-/* Of one partition. What was never fetched of has no end known, and none was given; its start is a record's place or a word. */
+/* A partition that was never fetched has no known end, so its lag counts as 0. Until its first
+ * record is delivered, its position is its start offset, which may be "the beginning". */
 static int64_t lag_of(struct consumer *c, const rd_kafka_topic_partition_t *p, int64_t position)
 {
 	int64_t low, end;
@@ -522,12 +539,12 @@ int consumer_lag(struct consumer *c, const char *topic, int64_t *n_behind)
 	return n;
 }
 
-/* --- closing --- */
+/* ---- closing ---- */
 
 /* A consumer with a fatal error has left its group already. */
 static bool is_closed(struct consumer *c)
 {
-	char why[256];
+	char why[KAFKA_ERROR_BYTES];
 	return rd_kafka_consumer_closed(c->member) ||
 	       rd_kafka_fatal_error(c->member, why, sizeof(why));
 }
@@ -542,7 +559,7 @@ static void serve_close(struct consumer *c)
 	if (!closed || !is_closed(c))
 		return;
 	c->closed = NULL;
-	closed(c->closed_owner); /* may free us */
+	closed(c->closed_owner); /* it may free the consumer */
 }
 
 /* The poll runs on_rebalance() and keeps the member in its group. It returns only errors. */
@@ -562,7 +579,7 @@ static void on_bell(void *owner)
 
 	c->ready = true;
 	serve_answers(c);
-	rd_kafka_poll(c->reader, 0); /* its errors */
+	rd_kafka_poll(c->reader, 0); /* runs its error callback */
 	if (c->closing)
 		serve_close(c);
 	else

@@ -1,29 +1,34 @@
+/*
+ * kafka/option.c - three tables about librdkafka: the properties that draftmill sets itself, the
+ * bugs of older versions, and the fixes for its error messages.
+ */
 #include "kafka/option.h"
+
 #include "client.h"
 
 #include <strings.h>
 
-/* What a setting may not say. */
+/* The settings may not change these properties. */
 static const struct {
 	const char *key, *why;
 } owned[] = {
-	{"bootstrap.servers", "kafka.brokers says it"},
-	{"metadata.broker.list", "kafka.brokers says it"},
-	{"group.id", "kafka.group says it"},
+	{"bootstrap.servers", "from kafka.brokers"},
+	{"metadata.broker.list", "from kafka.brokers"},
+	{"group.id", "from kafka.group"},
 	{"group.protocol", "partitions start where the trail says, in a classic group"},
 	{"enable.auto.commit", "offsets are committed once PostgreSQL has their records"},
 	{"enable.auto.offset.store", "offsets are committed once PostgreSQL has their records"},
 	{"auto.offset.reset",
 	 "without an offset a partition starts at its beginning, or jobs are lost"},
-	{"enable.partition.eof", "`work --drain` ends by it"},
-	{"acks", "an event is sent when all replicas have it"},
-	{"request.required.acks", "an event is sent when all replicas have it"},
+	{"enable.partition.eof", "`work --drain` needs it to find the end"},
+	{"acks", "an event counts as sent when all replicas have it"},
+	{"request.required.acks", "an event counts as sent when all replicas have it"},
 	{"enable.idempotence", "events of a partition keep their order"},
-	{"transactional.id", "correctness lives in PostgreSQL's transactions"},
-	{"delivery.report.only.error", "an event leaves the outbox by its report"},
-	{"enabled_events", "what librdkafka tells is read otherwise"},
+	{"transactional.id", "the transactions are PostgreSQL's, not Kafka's"},
+	{"delivery.report.only.error", "an event leaves the outbox only with its report"},
+	{"enabled_events", "it uses callbacks instead"},
 	{"allow.auto.create.topics",
-	 "a misspelt topic would come to be; `draftmill topics --create` makes them"},
+	 "a misspelt topic would be created; `draftmill topics --create` makes them"},
 };
 
 enum { COOPERATIVE_FIXED = 0x020a0000, SCRAM_FIXED = 0x020601ff };
@@ -64,7 +69,7 @@ enum status kafka_option_check(const struct kafka_option *option, struct err *er
 {
 	const struct kafka_fault *f = kafka_fault_of(option, rd_kafka_version());
 	rd_kafka_conf_t *conf;
-	char why[256];
+	char why[KAFKA_ERROR_BYTES];
 
 	for (size_t i = 0; i < sizeof(owned) / sizeof(*owned); i++) {
 		if (!strcmp(owned[i].key, option->key))
@@ -83,14 +88,14 @@ enum status kafka_option_check(const struct kafka_option *option, struct err *er
 	rd_kafka_conf_destroy(conf);
 	if (result == RD_KAFKA_CONF_OK)
 		return ST_OK;
-	const char *way = strstr(why, "at build time")
-				  ? "scripts/build-librdkafka makes one that can; this is"
-				  : "see the manual of";
+	const char *hint = strstr(why, "at build time")
+				   ? "scripts/build-librdkafka makes one that can; this is"
+				   : "see the manual of";
 	return err_set(err, ST_INVALID, "kafka.options.%s: %s; %s librdkafka %s", option->key, why,
-		       way, rd_kafka_version_str());
+		       hint, rd_kafka_version_str());
 }
 
-/* librdkafka knows which ones are, and does not tell. */
+/* librdkafka marks its secret properties, but has no function that tells them. */
 bool kafka_option_is_secret(const char *key)
 {
 	static const char *const secret[] = {
@@ -129,32 +134,34 @@ const char *const *kafka_option_names(struct arena *a, int *n)
 }
 
 #define LOGIN "fix kafka.options.sasl.username or sasl.password"
-#define WAY "fix kafka.options.security.protocol, or the port in kafka.brokers"
+#define PROTOCOL "fix kafka.options.security.protocol, or the port in kafka.brokers"
 
-/* librdkafka has few codes for these, and texts that its versions share. The first that fits. */
+/* librdkafka has few error codes for these cases, but its versions share the texts. The first row
+ * that matches wins. */
 static const struct {
 	const char *part;
-	int before; /* version; 0: any */
+	int before; /* the row is only for older versions; 0: for all */
 	const char *fix;
 } fixes[] = {
 	{"SASL mechanism SCRAM", SCRAM_FIXED,
 	 LOGIN "; if both are right, this librdkafka is too old for SCRAM to Kafka 4: " SCRAM_FIX},
 	{"SASL authentication error", 0, LOGIN},
 	{"mechanism handshake failed", 0,
-	 "the broker has another login; fix kafka.options.sasl.mechanisms"},
+	 "the broker uses another login mechanism; fix kafka.options.sasl.mechanisms"},
 	{"require SASL", 0, "the broker wants a login; fix kafka.options.security.protocol"},
 	{"certificate verify failed", 0,
 	 "fix kafka.options.ssl.ca.location, or name the host as its certificate does"},
-	{"SSL handshake failed", 0, "no TLS is spoken there; " WAY},
-	{"SSL_HANDSHAKE", 0, "no TLS is spoken there; " WAY},
-	{"SSL listener", 0, "TLS is spoken there; " WAY},
+	{"SSL handshake failed", 0, "that port does not use TLS; " PROTOCOL},
+	{"SSL_HANDSHAKE", 0, "that port does not use TLS; " PROTOCOL},
+	{"SSL listener", 0, "that port uses TLS; " PROTOCOL},
 	{"Failed to resolve", 0,
 	 "fix the host in kafka.brokers, or the broker's advertised.listeners"},
 	{"Topic authorization failed", 0,
 	 "let this user read or write the topic by kafka-acls (config/README.md, \"Your broker\")"},
 	{"Unknown topic", 0, "make the topic by `draftmill topics --create`, or fix its name"},
 	{"Message size too large", 0,
-	 "raise the topic's max.message.bytes; if the record is smaller, keep kafka.options.batch.size under it"},
+	 "raise the topic's max.message.bytes; if the record is smaller, keep "
+	 "kafka.options.batch.size under it"},
 	{"Connection refused", 0, "start the broker, or fix the port in kafka.brokers"},
 };
 

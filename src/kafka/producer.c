@@ -1,4 +1,8 @@
+/*
+ * kafka/producer.c - wraps a librdkafka producer, and replaces it after a fatal error.
+ */
 #include "kafka/producer.h"
+
 #include "base/memory.h"
 #include "base/os/log.h"
 #include "client.h"
@@ -10,12 +14,12 @@ struct producer {
 	rd_kafka_t *rk;
 	rd_kafka_queue_t *queue; /* of the reports */
 	struct bell bell;
-	producer_done *done; /* NULL: nobody is told any more */
+	producer_done *done; /* NULL: reports are dropped */
 	void *owner;
 	int n_queued;
-	bool failed;	  /* fatally; made anew once all its reports are in */
-	pthread_t ending; /* the one before is being destroyed there */
-	bool has_ending;
+	bool failed;	     /* the client is replaced once all its reports are in */
+	pthread_t destroyer; /* destroys the previous client */
+	bool has_destroyer;
 	struct kafka_trouble trouble;
 };
 
@@ -50,9 +54,9 @@ static void on_error(rd_kafka_t *rk, int code, const char *text, void *owner)
 	kafka_warn(&p->trouble, rk, (rd_kafka_resp_err_t)code, text);
 }
 
-static enum status start(struct producer *p, struct err *err)
+static enum status open_client(struct producer *p, struct err *err)
 {
-	char why[256];
+	char why[KAFKA_ERROR_BYTES];
 	rd_kafka_conf_t *conf = rd_kafka_conf_dup(p->conf);
 
 	p->rk = rd_kafka_new(RD_KAFKA_PRODUCER, conf, why, sizeof(why));
@@ -71,31 +75,32 @@ static void *destroy(void *rk)
 	return NULL;
 }
 
-static void await_ending(struct producer *p)
+static void join_destroyer(struct producer *p)
 {
-	if (p->has_ending)
-		pthread_join(p->ending, NULL);
-	p->has_ending = false;
+	if (p->has_destroyer)
+		pthread_join(p->destroyer, NULL);
+	p->has_destroyer = false;
 }
 
-/* On a thread of its own: destroying waits for librdkafka's threads, and these perhaps for a name server. */
-static void end(struct producer *p)
+/* Another thread destroys the client, because that waits for librdkafka's threads, and those may
+ * wait for a name server. */
+static void close_client(struct producer *p)
 {
 	if (!p->rk)
 		return;
 	bell_untie(p->queue);
 	rd_kafka_queue_destroy(p->queue);
-	await_ending(p);
-	if (pthread_create(&p->ending, NULL, destroy, p->rk))
+	join_destroyer(p);
+	if (pthread_create(&p->destroyer, NULL, destroy, p->rk))
 		BUG("no thread can be made: %m");
-	p->has_ending = true;
+	p->has_destroyer = true;
 }
 
-/* After a fatal error librdkafka sends nothing more. What was queued or on its way is reported as failed, now, by its own
- * threads. */
+/* After a fatal error librdkafka sends nothing more. The purge makes it report all queued and
+ * unanswered records as failed. */
 static void renew_if_fatal(struct producer *p)
 {
-	char why[256];
+	char why[KAFKA_ERROR_BYTES];
 	struct err err;
 
 	if (!p->failed && rd_kafka_fatal_error(p->rk, why, sizeof(why))) {
@@ -106,8 +111,8 @@ static void renew_if_fatal(struct producer *p)
 	}
 	if (!p->failed || p->n_queued)
 		return;
-	end(p);
-	if (start(p, &err) != ST_OK)
+	close_client(p);
+	if (open_client(p, &err) != ST_OK)
 		BUG("a second producer cannot start: %s", err.text);
 	p->failed = false;
 }
@@ -129,9 +134,10 @@ enum status producer_open(struct reactor *r, const char *brokers, const struct k
 		{"acks", "all"},
 		{"enable.idempotence", "true"},
 		{"linger.ms", "5"},
-		{"topic.metadata.propagation.max.ms",
-		 "10000"},			   /* from then on a topic is missing, not new */
-		{"message.max.bytes", "10485760"}, /* the broker's limit is to decide */
+		/* After this time an unknown topic counts as missing, not as new. */
+		{"topic.metadata.propagation.max.ms", "10000"},
+		/* This is high, so that the broker's limit decides. */
+		{"message.max.bytes", "10485760"},
 	};
 	rd_kafka_conf_t *conf =
 		kafka_conf(brokers, own, sizeof(own) / sizeof(*own), option, n_option, err);
@@ -146,7 +152,7 @@ enum status producer_open(struct reactor *r, const char *brokers, const struct k
 	rd_kafka_conf_set_dr_msg_cb(conf, on_report);
 	rd_kafka_conf_set_error_cb(conf, on_error);
 	bell_open(&p->bell, r, serve, p);
-	enum status status = start(p, err);
+	enum status status = open_client(p, err);
 	if (status != ST_OK) {
 		producer_free(p);
 		return status;
@@ -171,7 +177,8 @@ enum status producer_send(struct producer *p, struct str topic, struct str key, 
 	char name[TOPIC_NAME_BYTES];
 
 	if (!kafka_topic(topic, name))
-		return err_set(err, ST_INVALID, "kafka: a topic name of %zu bytes", topic.n);
+		return err_set(err, ST_INVALID, "kafka: a topic name of %zu bytes is too long",
+			       topic.n);
 	rd_kafka_headers_t *all = copy_headers(header, n_header);
 	rd_kafka_resp_err_t code =
 		rd_kafka_producev(p->rk, RD_KAFKA_V_TOPIC(name), RD_KAFKA_V_KEY(key.p, key.n),
@@ -208,8 +215,8 @@ void producer_free(struct producer *p)
 	if (!p)
 		return;
 	p->done = NULL;
-	end(p);
-	await_ending(p);
+	close_client(p);
+	join_destroyer(p);
 	bell_close(&p->bell);
 	rd_kafka_conf_destroy(p->conf);
 	free(p);

@@ -1,14 +1,14 @@
 /*
- * work/capacity.c - counts the free memory of a worker. When it is full, some spare memory is left for
- * small batches, and some more for jobs that are only read and parked.
+ * work/capacity.c - counts the free memory of a worker. When memory is full, a little is still
+ * spare for small batches, and a little more for jobs that are only read and parked.
  */
 #include "capacity.h"
 
 #include <sys/param.h>
 
 enum {
-	PASSING_MAX = 256, /* messages and jobs in memory that hold no place */
-	ADOPTED_MAX = 256, /* jobs at a time, so that a lane that comes late is not far behind */
+	UNADMITTED_MAX = 256, /* messages and jobs in memory that are not admitted */
+	ADOPTED_MAX = 256,    /* jobs at a time, so a late lane does not wait long */
 	BYTES_SPARE = BYTES_IN_MEMORY / 16,
 };
 
@@ -22,7 +22,7 @@ bool capacity_lacks_bytes(const struct holders *h)
 	return bytes_held(h) >= BYTES_IN_MEMORY;
 }
 
-/* An event that the broker does not take holds its job's place. */
+/* An unpublished event counts like a job, so a broker that is down stops intake. */
 static int64_t n_free(const struct holders *h)
 {
 	const int64_t n_held = runs_admitted(h->runs) + publisher_count(h->publisher);
@@ -32,10 +32,10 @@ static int64_t n_free(const struct holders *h)
 
 bool capacity_allows_intake(const struct holders *h)
 {
-	const int n_passing =
+	const int n_unadmitted =
 		runs_count(h->runs) - runs_admitted(h->runs) + cases_n_waiting(h->cases);
 
-	return n_passing < PASSING_MAX && bytes_held(h) < BYTES_IN_MEMORY + 2 * BYTES_SPARE &&
+	return n_unadmitted < UNADMITTED_MAX && bytes_held(h) < BYTES_IN_MEMORY + 2 * BYTES_SPARE &&
 	       publisher_count(h->publisher) < h->settings->in_flight;
 }
 
@@ -50,5 +50,6 @@ struct capacity capacity_for_new_jobs(const struct holders *h)
 	const bool has_bytes = bytes_held(h) < BYTES_IN_MEMORY + BYTES_SPARE;
 
 	return (struct capacity){.n_free = n_free(h) - fleet_n_orphans(h->fleet),
-				 .n_spare = has_bytes ? runs_spare_capacity(h->settings) - n_over : 0};
+				 .n_spare =
+					 has_bytes ? runs_spare_capacity(h->settings) - n_over : 0};
 }

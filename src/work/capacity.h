@@ -1,5 +1,5 @@
 /*
- * work/capacity.h - how much more a worker's memory takes, in jobs and in bytes.
+ * work/capacity.h - tells how many more jobs fit into a worker's memory, by count and by bytes.
  */
 #ifndef WORK_CAPACITY_H
 #define WORK_CAPACITY_H
@@ -8,7 +8,8 @@
 #include "publish.h"
 #include "work/run/run.h"
 
-struct holders { /* of memory; all borrowed */
+/* The parts of a worker that hold memory. All are borrowed. */
+struct holders {
 	const struct settings *settings;
 	const struct runs *runs;
 	const struct cases *cases;
@@ -17,9 +18,9 @@ struct holders { /* of memory; all borrowed */
 };
 
 bool capacity_lacks_bytes(const struct holders *);
-/* False: take nothing in, not even in order to park or to end it. */
+/* If this is false, take no job in, not even to park it or to end it. */
 bool capacity_allows_intake(const struct holders *);
-/* How many orphans and parked jobs to take over now. */
+/* Returns how many orphaned and parked jobs to take over now. */
 int capacity_for_orphans(const struct holders *);
 struct capacity capacity_for_new_jobs(const struct holders *);
 

@@ -18,10 +18,14 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-enum { TOPIC_BYTES = 256 }; /* a topic's name has at most 249 */
+#define FILE_PREFIX "crash."
 
-struct page {	      /* the mapped file; read on the machine that wrote it */
-	int64_t kind; /* 0 nothing, 1 a message, 2 a job; written last, cleared first */
+enum { TOPIC_BYTES = 256 }; /* a topic's name has at most 249 */
+enum { NOTED_NOTHING, NOTED_MESSAGE, NOTED_JOB };
+
+/* The file is read only on the machine that wrote it, so byte order does not matter. */
+struct contents {
+	int64_t kind; /* NOTED_...; it is cleared first and written last */
 	int64_t partition, offset_or_job;
 	char topic[TOPIC_BYTES];
 };
@@ -30,76 +34,79 @@ struct crash_note {
 	DIR *dir;
 	char file[NAME_MAX];
 	int fd;
-	struct page *page;
+	struct contents *mapped;
 };
 
 static enum status cannot_map(const char *path, int why, struct err *err)
 {
 	return err_set(
 		err, ST_INVALID,
-		"worker.state_dir %s: %s; make room, or name a directory that can be written", path,
-		strerror(why));
+		"worker.state_dir %s: %s; free some disk space, or name a directory that can be written",
+		path, strerror(why));
 }
 
-static enum status map(struct crash_note *b, const char *path, struct err *err)
+static enum status map(struct crash_note *note, const char *path, struct err *err)
 {
-	b->fd = openat(dirfd(b->dir), b->file, O_RDWR | O_CREAT | O_EXCL | O_CLOEXEC, 0600);
-	if (b->fd < 0)
+	note->fd =
+		openat(dirfd(note->dir), note->file, O_RDWR | O_CREAT | O_EXCL | O_CLOEXEC, 0600);
+	if (note->fd < 0)
 		return cannot_map(path, errno, err);
-	int why = flock(b->fd, LOCK_EX | LOCK_NB) != 0 ? errno : 0;
+	int why = flock(note->fd, LOCK_EX | LOCK_NB) != 0 ? errno : 0;
 	if (!why)
-		why = posix_fallocate(b->fd, 0, sizeof(struct page)); /* leaves errno alone */
+		why = posix_fallocate(note->fd, 0,
+				      sizeof(struct contents)); /* leaves errno alone */
 	if (!why) {
-		b->page = mmap(NULL, sizeof(struct page), PROT_READ | PROT_WRITE, MAP_SHARED, b->fd,
-			       0);
-		why = b->page == MAP_FAILED ? errno : 0;
+		note->mapped = mmap(NULL, sizeof(struct contents), PROT_READ | PROT_WRITE,
+				    MAP_SHARED, note->fd, 0);
+		why = note->mapped == MAP_FAILED ? errno : 0;
 	}
 	if (!why)
 		return ST_OK;
-	crash_note_forget(b, b->file);
+	crash_note_forget(note, note->file);
 	return cannot_map(path, why, err);
 }
 
 enum status crash_note_open(const char *state_dir, struct crash_note **out, struct err *err)
 {
-	struct crash_note *b = mem_new(struct crash_note);
+	struct crash_note *note = mem_new(struct crash_note);
 
-	b->fd = -1;
-	snprintf(b->file, sizeof(b->file), "crash.%d.%lld", (int)getpid(),
+	note->fd = -1;
+	snprintf(note->file, sizeof(note->file), FILE_PREFIX "%d.%lld", (int)getpid(),
 		 (long long)clock_unix_ms());
-	if (state_dir_open(state_dir, &b->dir, err) == ST_OK && map(b, state_dir, err) == ST_OK) {
-		*out = b;
+	if (state_dir_open(state_dir, &note->dir, err) == ST_OK &&
+	    map(note, state_dir, err) == ST_OK) {
+		*out = note;
 		return ST_OK;
 	}
-	if (b->fd >= 0)
-		close(b->fd);
-	if (b->dir)
-		closedir(b->dir);
-	free(b);
+	if (note->fd >= 0)
+		close(note->fd);
+	if (note->dir)
+		closedir(note->dir);
+	free(note);
 	return ST_INVALID;
 }
 
-void crash_note_forget(struct crash_note *b, const char *incident)
+void crash_note_forget(struct crash_note *note, const char *incident)
 {
-	unlinkat(dirfd(b->dir), incident, 0);
+	unlinkat(dirfd(note->dir), incident, 0);
 }
 
-void crash_note_close(struct crash_note *b)
+void crash_note_close(struct crash_note *note)
 {
-	if (!b)
+	if (!note)
 		return;
-	crash_note_forget(b, b->file);
-	munmap(b->page, sizeof(*b->page));
-	close(b->fd);
-	closedir(b->dir);
-	free(b);
+	crash_note_forget(note, note->file);
+	munmap(note->mapped, sizeof(*note->mapped));
+	close(note->fd);
+	closedir(note->dir);
+	free(note);
 }
 
-void crash_note_set(struct crash_note *b, const struct record *m, int64_t job_no)
+void crash_note_set(struct crash_note *note, const struct record *m, int64_t job_no)
 {
-	struct page *p = b->page;
+	struct contents *p = note->mapped;
 
-	__atomic_store_n(&p->kind, 0, __ATOMIC_RELEASE);
+	__atomic_store_n(&p->kind, NOTED_NOTHING, __ATOMIC_RELEASE);
 	if (m) {
 		const size_t n = m->topic.n < TOPIC_BYTES ? m->topic.n : TOPIC_BYTES - 1;
 
@@ -107,48 +114,50 @@ void crash_note_set(struct crash_note *b, const struct record *m, int64_t job_no
 		p->topic[n] = 0;
 		p->partition = m->partition;
 		p->offset_or_job = m->offset;
-		__atomic_store_n(&p->kind, 1, __ATOMIC_RELEASE);
+		__atomic_store_n(&p->kind, NOTED_MESSAGE, __ATOMIC_RELEASE);
 	} else if (job_no) {
 		p->offset_or_job = job_no;
-		__atomic_store_n(&p->kind, 2, __ATOMIC_RELEASE);
+		__atomic_store_n(&p->kind, NOTED_JOB, __ATOMIC_RELEASE);
 	}
 }
 
-/* ---- what the dead left ---- */
+/* ---- the notes of dead workers ---- */
 
-static void tell(struct crash_note *b, const struct page *p, const char *file,
-		 crash_note_found_fn *found, void *owner)
+static void report(struct crash_note *note, const struct contents *p, const char *file,
+		   crash_note_found_fn *found, void *owner)
 {
-	struct crash s = {.partition = (int32_t)p->partition, .offset = p->offset_or_job};
+	struct crash crash = {.partition = (int32_t)p->partition, .offset = p->offset_or_job};
 
-	if (p->kind != 1 && p->kind != 2) {
-		crash_note_forget(b, file);
+	if (p->kind != NOTED_MESSAGE && p->kind != NOTED_JOB) {
+		crash_note_forget(note, file);
 		return;
 	}
-	if (p->kind == 1)
-		s.topic = (struct str){p->topic, strnlen(p->topic, TOPIC_BYTES)};
-	found(owner, &s, file);
+	if (p->kind == NOTED_MESSAGE)
+		crash.topic = (struct str){p->topic, strnlen(p->topic, TOPIC_BYTES)};
+	found(owner, &crash, file);
 }
 
-static void look(struct crash_note *b, const char *file, crash_note_found_fn *found, void *owner)
+static void read_if_dead(struct crash_note *note, const char *file, crash_note_found_fn *found,
+			 void *owner)
 {
-	const int fd = openat(dirfd(b->dir), file, O_RDONLY | O_NOFOLLOW | O_NONBLOCK | O_CLOEXEC);
-	struct page p;
+	const int fd =
+		openat(dirfd(note->dir), file, O_RDONLY | O_NOFOLLOW | O_NONBLOCK | O_CLOEXEC);
+	struct contents p;
 	struct stat st;
 
 	if (fd < 0)
 		return;
-	/* A starting worker locks its file before it gives it the size of a page. */
+	/* A starting worker locks its file before it gives the file its size. */
 	if (fstat(fd, &st) == 0 && !state_dir_fault(&st) && st.st_size == sizeof(p) &&
 	    flock(fd, LOCK_EX | LOCK_NB) == 0 && read(fd, &p, sizeof(p)) == sizeof(p))
-		tell(b, &p, file, found, owner);
+		report(note, &p, file, found, owner);
 	close(fd);
 }
 
-void crash_note_collect(struct crash_note *b, crash_note_found_fn *found, void *owner)
+void crash_note_collect(struct crash_note *note, crash_note_found_fn *found, void *owner)
 {
-	rewinddir(b->dir);
-	for (const struct dirent *e; (e = readdir(b->dir));)
-		if (strncmp(e->d_name, "crash.", 6) == 0 && strcmp(e->d_name, b->file) != 0)
-			look(b, e->d_name, found, owner);
+	rewinddir(note->dir);
+	for (const struct dirent *e; (e = readdir(note->dir));)
+		if (str_starts(str_c(e->d_name), FILE_PREFIX) && strcmp(e->d_name, note->file) != 0)
+			read_if_dead(note, e->d_name, found, owner);
 }

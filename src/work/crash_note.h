@@ -1,8 +1,12 @@
 /*
- * work/crash_note.h - who was in hand when a worker crashed. Before a message is parsed or a job is stepped, its name is written into a mapped file,
- * and cleared after; so a crash in between leaves the name, and a kill during a slow call leaves nothing.
+ * work/crash_note.h - finds out which message or job has crashed a worker.
  *
- * One file a worker, "crash.PID.BIRTH" in the state directory, locked while its worker lives: a file that can be locked belongs to the dead.
+ * Before the worker parses a message or makes a step, it writes the name of the message or job into
+ * a mapped file. Afterwards it clears the name. So a crash in between leaves the name, and a kill
+ * during a slow call leaves none.
+ *
+ * Each worker has one file, "crash.PID.START", in the state directory. It holds a lock on it. A
+ * file that can be locked belongs to a dead worker.
  */
 #ifndef WORK_CRASH_NOTE_H
 #define WORK_CRASH_NOTE_H
@@ -19,13 +23,15 @@ enum status crash_note_open(const char *state_dir, struct crash_note **out,
 			    struct err *err) MUST_CHECK;
 void crash_note_close(struct crash_note *); /* removes the file; NULL is fine */
 
-/* The record, if there is one, else the job; NULL and 0: nothing in hand. */
+/* Notes the record if there is one, or else the job. NULL and 0 clear the note. */
 void crash_note_set(struct crash_note *, const struct record *, int64_t job_no);
 
-/* Files of dead workers with a name in them: for each @found; @incident is unique to the crash. crash_note_forget() once it is counted. Files without a name are removed.
- * Reads the directory and small files: local ones, so the loop does it itself. The crash's topic is borrowed for the call. */
+/* Gets a crash that a dead worker has left. @incident is unique to it. Both are borrowed. */
 typedef void crash_note_found_fn(void *owner, const struct crash *, const char *incident);
+/* Calls back for each note of a dead worker, and removes their empty files. It blocks, but reads
+ * only small local files. */
 void crash_note_collect(struct crash_note *, crash_note_found_fn *, void *owner);
+/* Removes the file of a crash that is counted. */
 void crash_note_forget(struct crash_note *, const char *incident);
 
 #endif

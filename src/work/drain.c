@@ -1,3 +1,7 @@
+/*
+ * work/drain.c - reads the partitions' ends for `work --drain`, and resets the intake offsets of
+ * recreated topics.
+ */
 #include "drain.h"
 
 #include "base/os/log.h"
@@ -9,31 +13,34 @@
 static const char offsets_sql[] =
 	"select topic, part, next_offset from draftmill.intake_offset where cluster = $1";
 
-/* Not if it has moved meanwhile: then somebody reads. */
+/* An offset that has moved meanwhile stays, because another worker is reading the partition. */
 static const char lower_sql[] =
 	"update draftmill.intake_offset set next_offset = $5"
 	" where cluster = $1 and topic = $2 and part = $3 and next_offset = $4";
 
-/* A topic has no identity that every librdkafka tells. But a mark, read before the end, cannot be over it, and with the topic the broker
- * deletes what the group has committed; a partition without that is read from its beginning, whatever the mark says. */
-static bool is_stale(const struct partition_end *e, int64_t mark)
+/* Whether the intake offset belongs to a deleted topic of the same name. Not every librdkafka tells
+ * a topic's id, so there are two other signs. The offset lies past the end, although it was read
+ * first. Or the group has no committed offset: the broker deletes those with the topic. */
+static bool is_stale(const struct partition_end *e, int64_t intake_offset)
 {
-	return mark > e->low && (mark > e->end || e->committed < 0);
+	return intake_offset > e->low && (intake_offset > e->end || e->committed < 0);
 }
 
 static enum status lower(struct pg *pg, const char *cluster, const struct partition_end *e,
-			 int64_t mark, struct err *err)
+			 int64_t intake_offset, struct err *err)
 {
 	struct pg_rows *rows = NULL;
 	char part[16], from[24], to[24];
 
-	log_info("mark_lowered", L_STRN("topic", e->topic), L_INT("partition", e->partition),
-		 L_INT("mark", mark), L_INT("end", e->end), L_INT("committed", e->committed));
+	log_info("intake_offset_lowered", L_STRN("topic", e->topic),
+		 L_INT("partition", e->partition), L_INT("intake_offset", intake_offset),
+		 L_INT("end", e->end), L_INT("committed", e->committed));
 	snprintf(part, sizeof(part), "%d", (int)e->partition);
-	snprintf(from, sizeof(from), "%lld", (long long)mark);
+	snprintf(from, sizeof(from), "%lld", (long long)intake_offset);
 	snprintf(to, sizeof(to), "%lld", (long long)e->low);
 	const char *const param[] = {cluster, e->topic.p, part, from, to};
-	enum status status = pg_query(pg, lower_sql, param, 5, &rows, err);
+	enum status status =
+		pg_query(pg, lower_sql, param, sizeof(param) / sizeof(*param), &rows, err);
 	pg_rows_free(rows);
 	return status;
 }

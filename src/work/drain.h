@@ -1,5 +1,6 @@
 /*
- * work/drain.h - what `work --drain` has to see done: all records that the job topics have when it starts.
+ * work/drain.h - finds out what `work --drain` must finish: all records that the topics have at its
+ * start.
  */
 #ifndef WORK_DRAIN_H
 #define WORK_DRAIN_H
@@ -7,8 +8,9 @@
 #include "config/settings.h"
 #include "kafka/cluster.h"
 
-/* The ends of all partitions, in @a. A mark of a topic that was deleted and made anew since is lowered to the partition's beginning, so
- * that it says nothing of records that nobody has read. Waits for broker and database. */
+/* Lists the ends of all partitions, in @a. If a topic was recreated, it lowers the old intake
+ * offsets to the partitions' beginnings; otherwise unread records would count as settled. It blocks
+ * on the broker and the database. */
 enum status drain_start(const struct settings *, struct cluster *, struct arena *a,
 			struct partition_end **end, int *n, struct err *err) MUST_CHECK;
 

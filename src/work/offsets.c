@@ -1,68 +1,72 @@
+/*
+ * work/offsets.c - keeps the open offsets of each partition in a sorted array, and reports when the
+ * lowest one advances.
+ */
 #include "offsets.h"
 
 #include "base/memory.h"
 
 #include <sys/queue.h>
 
-struct part {
-	LIST_ENTRY(part) link;
+struct partition {
+	LIST_ENTRY(partition) link;
 	char *topic;
 	int32_t partition;
-	int64_t *
-		open; /* offsets begun and not settled, rising; a ring is not needed: few are open */
+	int64_t *open; /* begun and not settled, rising; there are few */
 	size_t n, cap;
-	int64_t next_offset; /* behind the last record begun or passed; -1: none yet */
-	int64_t raised;	     /* last told */
+	int64_t next_offset; /* after the last record that was seen; -1: none yet */
+	int64_t reported;    /* the intake offset as last reported; -1: none */
 };
 
 struct offsets {
-	offsets_raised_fn *raised;
+	offsets_advanced_fn *advanced;
 	void *owner;
-	LIST_HEAD(, part) all;
+	LIST_HEAD(, partition) all;
 };
 
-static struct part *find(const struct offsets *m, struct str topic, int32_t partition)
+static struct partition *find(const struct offsets *offsets, struct str topic, int32_t partition)
 {
-	struct part *p;
+	struct partition *p;
 
-	LIST_FOREACH(p, &m->all, link)
+	LIST_FOREACH(p, &offsets->all, link)
 		if (p->partition == partition && str_is(topic, p->topic))
 			break;
 	return p;
 }
 
-static struct part *find_or_add(struct offsets *m, struct str topic, int32_t partition)
+static struct partition *find_or_add(struct offsets *offsets, struct str topic, int32_t partition)
 {
-	struct part *p = find(m, topic, partition);
+	struct partition *p = find(offsets, topic, partition);
 
 	if (p)
 		return p;
-	p = mem_new(struct part);
+	p = mem_new(struct partition);
 	p->topic = mem_must(strndup(topic.p, topic.n));
 	p->partition = partition;
-	p->next_offset = p->raised = -1;
-	LIST_INSERT_HEAD(&m->all, p, link);
+	p->next_offset = p->reported = -1;
+	LIST_INSERT_HEAD(&offsets->all, p, link);
 	return p;
 }
 
-static void tell(struct offsets *m, struct part *p)
+static void report(struct offsets *offsets, struct partition *p)
 {
-	const int64_t mark = p->n ? p->open[0] : p->next_offset;
+	const int64_t lowest_open = p->n ? p->open[0] : p->next_offset;
 
-	if (mark <= p->raised)
+	if (lowest_open <= p->reported)
 		return;
-	p->raised = mark;
-	m->raised(m->owner, str_c(p->topic), p->partition, mark);
+	p->reported = lowest_open;
+	offsets->advanced(offsets->owner, str_c(p->topic), p->partition, lowest_open);
 }
 
-void offsets_begin(struct offsets *m, struct str topic, int32_t partition, int64_t offset)
+void offsets_begin(struct offsets *offsets, struct str topic, int32_t partition, int64_t offset)
 {
-	struct part *p = find_or_add(m, topic, partition);
+	struct partition *p = find_or_add(offsets, topic, partition);
 
-	/* The first, or the partition came back and is read again from before: what is under it is settled. */
+	/* This is the first record, or the partition is read again from an earlier offset. In both
+	 * cases everything below it is settled. */
 	if (p->next_offset < 0 || offset < p->next_offset) {
 		p->n = 0;
-		p->raised = offset;
+		p->reported = offset;
 	}
 	mem_grow(p->open, p->n, p->cap);
 	p->open[p->n++] = offset;
@@ -76,41 +80,42 @@ static int by_offset(const void *a, const void *b)
 	return (x > y) - (x < y);
 }
 
-void offsets_settle(struct offsets *m, struct str topic, int32_t partition, int64_t offset)
+void offsets_settle(struct offsets *offsets, struct str topic, int32_t partition, int64_t offset)
 {
-	struct part *p = find(m, topic, partition);
+	struct partition *p = find(offsets, topic, partition);
 	int64_t *at = p && p->n ? bsearch(&offset, p->open, p->n, sizeof(offset), by_offset) : NULL;
 
 	if (!at)
 		return;
 	p->n--;
 	memmove(at, at + 1, (size_t)(&p->open[p->n] - at) * sizeof(offset));
-	tell(m, p);
+	report(offsets, p);
 }
 
-void offsets_pass(struct offsets *m, struct str topic, int32_t partition, int64_t next_offset)
+void offsets_pass(struct offsets *offsets, struct str topic, int32_t partition, int64_t next_offset)
 {
-	struct part *p = find_or_add(m, topic, partition);
+	struct partition *p = find_or_add(offsets, topic, partition);
 
-	if (next_offset < p->next_offset) { /* the topic was made anew, and has less */
+	if (next_offset < p->next_offset) { /* the topic was recreated and is shorter */
 		while (p->n && p->open[p->n - 1] >= next_offset)
 			p->n--;
-		p->raised = -1;
+		p->reported = -1;
 	}
 	p->next_offset = next_offset;
-	tell(m, p);
+	report(offsets, p);
 }
 
-void offsets_report_again(struct offsets *m)
+void offsets_report_again(struct offsets *offsets)
 {
-	struct part *p;
+	struct partition *p;
 
-	LIST_FOREACH(p, &m->all, link)
-		if (p->raised >= 0)
-			m->raised(m->owner, str_c(p->topic), p->partition, p->raised);
+	LIST_FOREACH(p, &offsets->all, link)
+		if (p->reported >= 0)
+			offsets->advanced(offsets->owner, str_c(p->topic), p->partition,
+					  p->reported);
 }
 
-static void part_free(struct part *p)
+static void partition_free(struct partition *p)
 {
 	LIST_REMOVE(p, link);
 	free(p->topic);
@@ -118,28 +123,28 @@ static void part_free(struct part *p)
 	free(p);
 }
 
-void offsets_drop(struct offsets *m, struct str topic, int32_t partition)
+void offsets_drop(struct offsets *offsets, struct str topic, int32_t partition)
 {
-	struct part *p = find(m, topic, partition);
+	struct partition *p = find(offsets, topic, partition);
 
 	if (p)
-		part_free(p);
+		partition_free(p);
 }
 
-struct offsets *offsets_new(offsets_raised_fn *raised, void *owner)
+struct offsets *offsets_new(offsets_advanced_fn *advanced, void *owner)
 {
-	struct offsets *m = mem_new(struct offsets);
+	struct offsets *offsets = mem_new(struct offsets);
 
-	m->raised = raised;
-	m->owner = owner;
-	return m;
+	offsets->advanced = advanced;
+	offsets->owner = owner;
+	return offsets;
 }
 
-void offsets_free(struct offsets *m)
+void offsets_free(struct offsets *offsets)
 {
-	if (!m)
+	if (!offsets)
 		return;
-	while (!LIST_EMPTY(&m->all))
-		part_free(LIST_FIRST(&m->all));
-	free(m);
+	while (!LIST_EMPTY(&offsets->all))
+		partition_free(LIST_FIRST(&offsets->all));
+	free(offsets);
 }

@@ -1,6 +1,8 @@
 /*
- * work/offsets.h - how far intake has come, by partition: all records under a mark are settled (a job, a duplicate or a dead letter
- * in PostgreSQL). Records settle in any order; a mark is raised over the settled ones at its front only.
+ * work/offsets.h - tracks the intake offset of each partition: all records below it are settled.
+ *
+ * A record is settled when PostgreSQL has it as a job, a duplicate, a decision or a dead letter.
+ * Records settle in any order. The intake offset never passes one that is still open.
  */
 #ifndef WORK_OFFSETS_H
 #define WORK_OFFSETS_H
@@ -9,21 +11,22 @@
 
 struct offsets;
 
-typedef void offsets_raised_fn(void *owner, struct str topic, int32_t partition,
-			       int64_t next_offset);
+typedef void offsets_advanced_fn(void *owner, struct str topic, int32_t partition,
+				 int64_t next_offset);
 
-struct offsets *offsets_new(offsets_raised_fn *, void *owner);
+struct offsets *offsets_new(offsets_advanced_fn *, void *owner);
 void offsets_free(struct offsets *);
 
-/* A record was given to intake; offsets of a partition rise. */
+/* Intake has begun with a record. The offsets of a partition must rise, unless it is read again. */
 void offsets_begin(struct offsets *, struct str topic, int32_t partition, int64_t offset);
-/* Its row is committed. One that is not known (its partition went away meanwhile) is ignored. */
+/* The record is settled. An unknown one is ignored; its partition was revoked meanwhile. */
 void offsets_settle(struct offsets *, struct str topic, int32_t partition, int64_t offset);
-/* The consumer has passed everything under @next_offset, also offsets without a record; there is nothing over it. */
+/* The consumer has reached the partition's end at @next_offset. This skips offsets without a
+ * record. */
 void offsets_pass(struct offsets *, struct str topic, int32_t partition, int64_t next_offset);
-/* Each mark once more, for whoever did not heed or keep it. */
+/* Reports every intake offset again, in case the stored one is lower. */
 void offsets_report_again(struct offsets *);
-/* The partition went away: what is still open will be given again, to whoever has it then. */
+/* The partition is revoked. Its next reader gets the open records again. */
 void offsets_drop(struct offsets *, struct str topic, int32_t partition);
 
 #endif

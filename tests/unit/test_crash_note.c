@@ -41,7 +41,7 @@ static int setup(void **state)
 	struct world *w = calloc(1, sizeof(*w));
 	struct err err;
 
-	snprintf(w->dir, sizeof(w->dir), "/tmp/draftmill-crash_note-XXXXXX");
+	snprintf(w->dir, sizeof(w->dir), "/tmp/draftmill-note-XXXXXX");
 	if (!mkdtemp(w->dir) || crash_note_open(w->dir, &w->crash_note, &err) != ST_OK)
 		return -1;
 	*state = w;
@@ -248,7 +248,7 @@ static void without_room_it_says_so_and_leaves_no_file(void **state)
 	assert_int_equal(setrlimit(RLIMIT_FSIZE, &old), 0);
 	assert_int_equal(status, ST_INVALID);
 	assert_non_null(strstr(err.text, strerror(EFBIG)));
-	assert_non_null(strstr(err.text, "make room"));
+	assert_non_null(strstr(err.text, "free some disk space"));
 	assert_int_equal(rmdir(dir), 0);
 }
 

@@ -118,10 +118,10 @@ static void its_words_lead_to_the_fix(void **state)
 		{"error:0A000086:SSL routines::certificate verify failed (after 27ms in state SSL_HANDSHAKE)",
 		 "ssl.ca.location"},
 		{"error:0A000126:SSL routines::unexpected eof while reading (after 2ms in state SSL_HANDSHAKE)",
-		 "no TLS is spoken there"},
+		 "that port does not use TLS"},
 		{"Disconnected while requesting ApiVersion: might be caused by incorrect security.protocol configuration "
 		 "(connecting to a SSL listener?) or broker version is < 0.10",
-		 "TLS is spoken there; fix kafka.options.security.protocol"},
+		 "that port uses TLS; fix kafka.options.security.protocol"},
 		{"Failed to resolve 'b:9092': Name or service not known", "advertised.listeners"},
 		{"Broker: Topic authorization failed", "kafka-acls"},
 		{"Broker: Unknown topic or partition", "draftmill topics --create"},
