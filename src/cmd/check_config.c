@@ -2,6 +2,7 @@
 #include "cmd/shared/command.h"
 
 #include "base/os/clock.h"
+#include "cmd/check_config/check_config.h"
 #include "loop/cost.h"
 #include "trail/pg/pg.h"
 #include "work/preflight.h"
@@ -49,7 +50,7 @@ static struct profiles *check_all(struct inspection *c, struct settings *s,
 	if (profiles)
 		preflight_tools(s, profiles, faults);
 	if (profiles)
-		c->probes = preflight_models(s, profiles, c->offline, faults);
+		c->probes = check_config_models(s, profiles, c->offline, faults);
 	if (c->offline) {
 		put_line(c, "connections: not tried (--offline)");
 		return profiles;
@@ -103,7 +104,7 @@ static int check_config(const struct command *self, const struct command_line *l
 	c.before = "note: ";
 	preflight_options(&s, &notes);
 	if (profiles)
-		preflight_profiles(profiles, &notes);
+		check_config_advise(profiles, &notes);
 	profiles_free(profiles);
 	json_close(&c.json, ']');
 	put_prices(&c, &s);

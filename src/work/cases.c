@@ -1,11 +1,20 @@
 /*
- * Runs the worker's two transactions on cases, one at a time:
+ * work/cases.c - stores the decisions that come by Kafka, and settles the cases that are due.
  *
- *	a message    fence, decide()      load the case    check an edit                    commit
- *	due cases    fence, take_cases()  load the cases   check, settle, add the events    commit
+ * It runs two kinds of transaction, one at a time. Each begins with the fence:
  *
- * The first function locks the jobs, so nothing changes between loading and the commit. After a
- * failure or a crash the whole transaction is repeated.
+ *	a message    decide()        load the case     check an edit                    commit
+ *	due cases    take_cases()    load the cases    check, settle, add the events    commit
+ *
+ * The first SQL function locks the jobs, so nothing changes between loading and the commit. Each
+ * stage sends its statements and names the function that gets the answers; see then().
+ *
+ * The ways to fail:
+ *
+ *  - A message is invalid, or the database refuses the decision. It becomes a dead letter.
+ *  - An edited text fails a check. The decision is revoked, and the case stays open.
+ *  - A statement fails, the connection breaks, or the worker dies. The whole transaction is
+ *    repeated. See roll_back() for how one bad case is kept from blocking the others.
  */
 #include "cases.h"
 
@@ -24,20 +33,22 @@ EMBED(decision_schema, "config/schema/decision.schema.json");
 
 enum {
 	CASES_AT_ONCE = 16,
-	UNPUBLISHED_MAX = 1024, /* events; from here on no case is taken */
+	UNPUBLISHED_MAX = 1024, /* no case is taken while so many events wait */
 	SQL_BYTES_MAX = 8 << 10,
 	MESSAGE_RETRY_MS = 2000,
 };
 
-struct waiting { /* a message of the decisions topic */
+/* A message of the decisions topic. */
+struct waiting {
 	STAILQ_ENTRY(waiting) link;
-	struct arena *arena; /* of all this */
+	struct arena *arena; /* holds this struct and the record */
 	struct record record;
 	struct str json, job_no;
 	int64_t due_mono_ms; /* never before that of an earlier message about the same job */
 };
 
-struct taken { /* a case that the transaction has locked */
+/* A case that the transaction has locked. */
+struct taken {
 	struct job_row job;
 	struct decision_row decision;
 	struct case_ending ending;
@@ -51,8 +62,8 @@ struct taken { /* a case that the transaction has locked */
 typedef void answered_fn(struct cases *);
 
 struct cases {
-	struct cases_config c;
-	struct arena *own;
+	struct cases_config config;
+	struct arena *lasting; /* outlives the transactions */
 	const struct schema *schema;
 	struct pg *pg; /* NULL before the first tick */
 	STAILQ_HEAD(, waiting) waiting;
@@ -70,78 +81,79 @@ struct cases {
 	struct taken taken[CASES_AT_ONCE];
 	int n_taken;
 	struct str reason, detail; /* why the message is refused; absent: it is not */
-	struct str stand_in;	   /* for its value, if its job is erased */
+	struct str stand_in;	   /* replaces its value if its job is erased */
 };
 
-static void go_on(struct cases *cs);
+static void go_on(struct cases *cases);
 
 /* ---- statements ---- */
 
 /* Queues a statement with the parameters that follow. */
-#define SEND(cs, name, sql, ...)                                                                   \
-	pg_send((cs)->pg, name, sql, (struct pg_param[]){__VA_ARGS__},                             \
+#define SEND(cases, name, sql, ...)                                                                \
+	pg_send((cases)->pg, name, sql, (struct pg_param[]){__VA_ARGS__},                          \
 		sizeof((struct pg_param[]){__VA_ARGS__}) / sizeof(struct pg_param))
 #define NUMBER(value) param_int8((uint8_t[8]){0}, value)
 
-static void drop_answers(struct cases *cs)
+static void drop_answers(struct cases *cases)
 {
-	while (cs->n_answer)
-		pg_rows_free(cs->answer[--cs->n_answer]);
+	while (cases->n_answer)
+		pg_rows_free(cases->answer[--cases->n_answer]);
 }
 
 /* Sends the statements that are queued. @next runs if all of them succeed. */
-static void then(struct cases *cs, answered_fn *next)
+static void then(struct cases *cases, answered_fn *next)
 {
-	drop_answers(cs);
-	cs->answered = next;
-	pg_sync(cs->pg);
+	drop_answers(cases);
+	cases->answered = next;
+	pg_sync(cases->pg);
 }
 
-static void begin(struct cases *cs)
+static void begin(struct cases *cases)
 {
-	arena_free(cs->arena);
-	cs->arena = arena_new();
-	pg_send(cs->pg, NULL, "begin isolation level read committed", NULL, 0);
-	SEND(cs, "fence", "select draftmill.fence($1)", NUMBER(fleet_worker_id(cs->c.fleet)));
+	arena_free(cases->arena);
+	cases->arena = arena_new();
+	pg_send(cases->pg, NULL, "begin isolation level read committed", NULL, 0);
+	SEND(cases, "fence", "select draftmill.fence($1)",
+	     NUMBER(fleet_worker_id(cases->config.fleet)));
 }
 
-static void commit(struct cases *cs, answered_fn *next)
+static void commit(struct cases *cases, answered_fn *next)
 {
-	pg_send(cs->pg, NULL, "commit", NULL, 0);
-	then(cs, next);
+	pg_send(cases->pg, NULL, "commit", NULL, 0);
+	then(cases, next);
 }
 
-static const struct pg_rows *last_answer(const struct cases *cs)
+static const struct pg_rows *last_answer(const struct cases *cases)
 {
-	return cs->answer[cs->n_answer - 1];
+	return cases->answer[cases->n_answer - 1];
 }
 
-static void insert_row(struct cases *cs, const struct table *table, const void *row)
+static void insert_row(struct cases *cases, const struct table *table, const void *row)
 {
-	struct pg_param *param = arena_array(cs->arena, struct pg_param, table->n_column);
+	struct pg_param *param = arena_array(cases->arena, struct pg_param, table->n_column);
 	struct buf sql = BUF(SQL_BYTES_MAX);
 
 	for (int i = 0; i < table->n_column; i++) {
 		struct buf array = BUF(SIZE_MAX / 2);
 
 		array_column(&array, &table->column[i], &row, 1);
-		param[i].value = arena_take(cs->arena, &array);
+		param[i].value = arena_take(cases->arena, &array);
 	}
 	row_insert(&sql, table);
-	pg_send(cs->pg, table->name, sql.p, param, table->n_column);
+	pg_send(cases->pg, table->name, sql.p, param, table->n_column);
 	buf_release(&sql);
 }
 
 /* ---- loading and checking a case ---- */
 
 /* clang-format off */
-/* Both follow the columns of their table. */
+/* Both statements continue a select list that has the columns of their table. */
 static const char job_sql[] =
 	", (select head from draftmill.outcome where job_no = $1),"
 	" (select why from draftmill.case_end where job_no = $1),"
 	" (select count(*) from draftmill.crash where what = $1::text)"
 	" from draftmill.job where job_no = $1";
-enum { OUTCOME_HEAD, CLOSED_WHY, N_STRIKE };
+enum { OUTCOME_HEAD, CLOSED_WHY, N_CRASH };
 
 /* The decision that is pending, or that was pending when the case closed. */
 #define OF_SHOWN_DRAFT \
@@ -158,7 +170,7 @@ static const char decision_sql[] =
 enum { DRAFT_BODY, DRAFT_FIELDS, PROFILE_JSON, ROUND_NO };
 /* clang-format on */
 
-static void select_row(struct cases *cs, const char *name, const struct table *table,
+static void select_row(struct cases *cases, const char *name, const struct table *table,
 		       const char *rest, int64_t job_no)
 {
 	struct buf sql = BUF(SQL_BYTES_MAX);
@@ -166,28 +178,28 @@ static void select_row(struct cases *cs, const char *name, const struct table *t
 	buf_puts(&sql, "select ");
 	row_columns(&sql, table);
 	buf_puts(&sql, rest);
-	SEND(cs, name, sql.p, NUMBER(job_no));
+	SEND(cases, name, sql.p, NUMBER(job_no));
 	buf_release(&sql);
 }
 
-static void load_case(struct cases *cs, int64_t job_no)
+static void load_case(struct cases *cases, int64_t job_no)
 {
-	cs->taken[cs->n_taken++] = (struct taken){.job.job_no = job_no};
-	select_row(cs, "load_job", &job_table, job_sql, job_no);
-	select_row(cs, "load_decision", &decision_table, decision_sql, job_no);
+	cases->taken[cases->n_taken++] = (struct taken){.job.job_no = job_no};
+	select_row(cases, "load_job", &job_table, job_sql, job_no);
+	select_row(cases, "load_decision", &decision_table, decision_sql, job_no);
 }
 
 /* Reads the answers to the @i-th load_case(). */
-static struct taken *read_case(struct cases *cs, int i)
+static struct taken *read_case(struct cases *cases, int i)
 {
-	const struct pg_rows *job = cs->answer[2 * i], *decision = cs->answer[2 * i + 1];
+	const struct pg_rows *job = cases->answer[2 * i], *decision = cases->answer[2 * i + 1];
 	const int after_job = job_table.n_column, after_decision = decision_table.n_column;
-	struct arena *a = cs->arena;
-	struct taken *t = &cs->taken[i];
+	struct arena *a = cases->arena;
+	struct taken *t = &cases->taken[i];
 	const struct str stored_head = pg_bytes(job, a, 0, after_job + OUTCOME_HEAD);
 
 	row_read(&job_table, job, 0, a, &t->job);
-	t->n_crash = pg_int(job, 0, after_job + N_STRIKE);
+	t->n_crash = pg_int(job, 0, after_job + N_CRASH);
 	t->ending = (struct case_ending){
 		.job = &t->job,
 		.outcome_head = stored_head.n == SHA_BYTES ? (const uint8_t *)stored_head.p : NULL,
@@ -208,83 +220,85 @@ static struct taken *read_case(struct cases *cs, int i)
 	return t;
 }
 
-/* As decision_red_checks(). Absent: the text cannot be checked, and *err says why. */
-static struct str check_edit(struct cases *cs, const struct taken *t, struct err *err)
+/* Returns the checks that the edit fails. If the result is absent, *err says why it cannot
+ * check. */
+static struct str check_edit(struct cases *cases, const struct taken *t, struct err *err)
 {
-	struct profiles *profiles = cs->c.profiles;
+	struct profiles *profiles = cases->config.profiles;
 	const struct profile *profile;
 	struct job job;
 
 	if (t->n_crash >= CRASHES_MAX)
-		return ERR_SET(err, str_c(NULL), "the job was in hand at %d crashes", CRASHES_MAX);
+		return ERR_SET(err, str_c(NULL), "the job crashed a worker %d times", CRASHES_MAX);
 	failpoint("edit", t->decision.body);
 	if (profiles_pinned(profiles, t->job.profile_sha, t->profile_json, &profile, err) !=
 		    ST_OK ||
-	    job_read_stored(cs->arena, &t->job, profiles_job_schema(profiles), &job, err) !=
+	    job_read_stored(cases->arena, &t->job, profiles_job_schema(profiles), &job, err) !=
 		    DEAD_NONE)
 		return str_c(NULL);
-	return decision_red_checks(cs->arena, profile, &job, &t->decision);
+	return decision_red_checks(cases->arena, profile, &job, &t->decision);
 }
 
 /* Revokes the pending decision if it is an edit that may not be sent. decide() itself has compared
  * an approval with the stored checks of its draft. */
-static bool refuse_if_red(struct cases *cs, const struct taken *t)
+static bool refuse_if_red(struct cases *cases, const struct taken *t)
 {
 	struct err err = {""};
 
 	if (!t->decision.body.p)
 		return false;
-	crash_note_set(cs->c.crash_note, NULL, t->job.job_no);
-	const struct str red = check_edit(cs, t, &err);
-	crash_note_set(cs->c.crash_note, NULL, 0);
+	crash_note_set(cases->config.crash_note, NULL, t->job.job_no);
+	const struct str red = check_edit(cases, t, &err);
+	crash_note_set(cases->config.crash_note, NULL, 0);
 	if (red.p && !red.n)
 		return false;
 	log_warn("edit_refused", L_INT("job_no", t->job.job_no),
 		 L_STR(red.p ? "red_checks" : "why", red.p ? red.p : err.text));
-	SEND(cs, "refuse", "select reason, detail from draftmill.refuse_decision($1, $2::int, $3)",
+	SEND(cases, "refuse",
+	     "select reason, detail from draftmill.refuse_decision($1, $2::int, $3)",
 	     NUMBER(t->job.job_no), NUMBER(t->decision.n), param_text(red));
 	return true;
 }
 
 /* ---- cases that are due ---- */
 
-/* The round is queued as an orphan, so any worker with room begins it. */
-static void add_round(struct cases *cs, const struct taken *t)
+/* The round is queued as an orphan, so any worker with free capacity begins it. */
+static void add_round(struct cases *cases, const struct taken *t)
 {
-	const struct round next =
-		round_after(cs->arena, &t->ending, t->round_no, fleet_worker_id(cs->c.fleet));
+	const struct round next = round_after(cases->arena, &t->ending, t->round_no,
+					      fleet_worker_id(cases->config.fleet));
 
-	insert_row(cs, &key_table, &next.key);
-	insert_row(cs, &job_table, &next.job);
-	SEND(cs, "queue_round", "insert into draftmill.todo (job_no, what) values ($1, 'run')",
+	insert_row(cases, &key_table, &next.key);
+	insert_row(cases, &job_table, &next.job);
+	SEND(cases, "queue_round", "insert into draftmill.todo (job_no, what) values ($1, 'run')",
 	     NUMBER(t->round_no));
 }
 
-static void settle(struct cases *cs, struct taken *t)
+static void settle(struct cases *cases, struct taken *t)
 {
 	if (!t->ending.closed_why.p) {
-		if (refuse_if_red(cs, t))
+		if (refuse_if_red(cases, t))
 			return;
-		SEND(cs, "settle", "select draftmill.settle_decision($1, $2::int)",
+		SEND(cases, "settle", "select draftmill.settle_decision($1, $2::int)",
 		     NUMBER(t->job.job_no), NUMBER(t->decision.n));
 		if (str_is(t->decision.verdict, "back"))
-			add_round(cs, t);
+			add_round(cases, t);
 	}
-	t->n_event = case_events(cs->arena, &t->ending, str_c(cs->c.settings->kafka_topic_prefix),
-				 t->event);
+	t->n_event = case_events(cases->arena, &t->ending,
+				 str_c(cases->config.settings->kafka_topic_prefix), t->event);
 	for (const struct outbox_row *event = t->event; event < t->event + t->n_event; event++) {
-		insert_row(cs, &outbox_table, event);
-		SEND(cs, "queue",
+		insert_row(cases, &outbox_table, event);
+		SEND(cases, "queue",
 		     "insert into draftmill.todo (job_no, what, worker_id) values ($1, $2, $3)",
 		     NUMBER(event->job_no), param_text(event->kind),
-		     NUMBER(fleet_worker_id(cs->c.fleet)));
+		     NUMBER(fleet_worker_id(cases->config.fleet)));
 	}
 }
 
 /* If this answer is lost, the fleet finds the events among this worker's rows of todo. */
-static void on_settled(struct cases *cs)
+static void on_settled(struct cases *cases)
 {
-	for (const struct taken *t = cs->taken; t < cs->taken + cs->n_taken; t++) {
+	for (const struct taken *t = cases->taken; t < cases->taken + cases->n_taken; t++) {
 		const struct str why =
 			t->ending.closed_why.p ? t->ending.closed_why : t->decision.verdict;
 
@@ -292,44 +306,45 @@ static void on_settled(struct cases *cs)
 			continue;
 		log_info("case_ended", L_INT("job_no", t->job.job_no), L_STRN("why", why));
 		for (int i = 0; i < N_CASE_ENDS; i++)
-			metrics_add(cs->c.metrics, cases_ended_total,
+			metrics_add(cases->config.metrics, cases_ended_total,
 				    str_is(why, case_end_names[i]), i);
 		for (int i = 0; i < t->n_event; i++)
-			if (!publisher_has(cs->c.publisher, t->job.job_no, t->event[i].kind))
-				publisher_add(cs->c.publisher, &t->event[i], NULL);
+			if (!publisher_has(cases->config.publisher, t->job.job_no,
+					   t->event[i].kind))
+				publisher_add(cases->config.publisher, &t->event[i], NULL);
 	}
-	cs->n_singly -= cs->n_singly > 0;
-	go_on(cs);
+	cases->n_singly -= cases->n_singly > 0;
+	go_on(cases);
 }
 
-static void on_cases_loaded(struct cases *cs)
+static void on_cases_loaded(struct cases *cases)
 {
-	for (int i = 0; i < cs->n_taken; i++)
-		settle(cs, read_case(cs, i));
-	commit(cs, on_settled);
+	for (int i = 0; i < cases->n_taken; i++)
+		settle(cases, read_case(cases, i));
+	commit(cases, on_settled);
 }
 
-static void on_taken(struct cases *cs)
+static void on_taken(struct cases *cases)
 {
-	const struct pg_rows *rows = last_answer(cs);
+	const struct pg_rows *rows = last_answer(cases);
 
 	for (int i = 0; i < pg_n(rows); i++)
 		if (str_is(pg_text(rows, i, 1), "t"))
-			load_case(cs, pg_int(rows, i, 0));
-	cs->should_look = pg_n(rows) > 0;
-	then(cs, on_cases_loaded);
+			load_case(cases, pg_int(rows, i, 0));
+	cases->should_look = pg_n(rows) > 0;
+	then(cases, on_cases_loaded);
 }
 
-static void on_looked(struct cases *cs)
+static void on_looked(struct cases *cases)
 {
-	if (!pg_n(last_answer(cs))) {
-		go_on(cs);
+	if (!pg_n(last_answer(cases))) {
+		go_on(cases);
 		return;
 	}
-	begin(cs);
-	SEND(cs, "take", "select number, is_due from draftmill.take_cases($1::int)",
-	     NUMBER(cs->n_singly ? 1 : CASES_AT_ONCE));
-	then(cs, on_taken);
+	begin(cases);
+	SEND(cases, "take", "select number, is_due from draftmill.take_cases($1::int)",
+	     NUMBER(cases->n_singly ? 1 : CASES_AT_ONCE));
+	then(cases, on_taken);
 }
 
 /* ---- messages ---- */
@@ -345,35 +360,35 @@ static const char is_erased_sql[] =
 enum { REASON, DETAIL, JOB_NO, NEEDS_CHECK, IDS };
 /* clang-format on */
 
-static void drop_message(struct cases *cs)
+static void drop_message(struct cases *cases)
 {
-	struct waiting *w = STAILQ_FIRST(&cs->waiting);
+	struct waiting *w = STAILQ_FIRST(&cases->waiting);
 
-	STAILQ_REMOVE_HEAD(&cs->waiting, link);
-	cs->n_waiting--;
-	cs->waiting_bytes -= arena_bytes(w->arena);
+	STAILQ_REMOVE_HEAD(&cases->waiting, link);
+	cases->n_waiting--;
+	cases->waiting_bytes -= arena_bytes(w->arena);
 	arena_free(w->arena);
 }
 
 /* Moves the message that has been due longest to the front. False: none is due. */
-static bool pick_message(struct cases *cs)
+static bool pick_message(struct cases *cases)
 {
-	struct waiting *next = STAILQ_FIRST(&cs->waiting);
+	struct waiting *next = STAILQ_FIRST(&cases->waiting);
 
 	for (struct waiting *w = next; w; w = STAILQ_NEXT(w, link))
 		if (w->due_mono_ms < next->due_mono_ms)
 			next = w;
 	if (!next || next->due_mono_ms > clock_mono_ms())
 		return false;
-	STAILQ_REMOVE(&cs->waiting, next, waiting, link);
-	STAILQ_INSERT_HEAD(&cs->waiting, next, link);
+	STAILQ_REMOVE(&cases->waiting, next, waiting, link);
+	STAILQ_INSERT_HEAD(&cases->waiting, next, link);
 	return true;
 }
 
 /* The first message has failed. All messages about its job wait, and the others pass them. */
-static void postpone_messages(struct cases *cs)
+static void postpone_messages(struct cases *cases)
 {
-	struct waiting *failed = STAILQ_FIRST(&cs->waiting);
+	struct waiting *failed = STAILQ_FIRST(&cases->waiting);
 	const int64_t due_mono_ms = clock_mono_ms() + MESSAGE_RETRY_MS;
 
 	for (struct waiting *w = failed; w; w = STAILQ_NEXT(w, link))
@@ -381,137 +396,141 @@ static void postpone_messages(struct cases *cs)
 			w->due_mono_ms = due_mono_ms;
 }
 
-static void read_refusal(struct cases *cs, const struct pg_rows *rows)
+static void read_refusal(struct cases *cases, const struct pg_rows *rows)
 {
-	cs->reason = arena_str(cs->arena, pg_text(rows, 0, REASON));
-	cs->detail = arena_str(cs->arena, pg_text(rows, 0, DETAIL));
+	cases->reason = arena_str(cases->arena, pg_text(rows, 0, REASON));
+	cases->detail = arena_str(cases->arena, pg_text(rows, 0, DETAIL));
 }
 
-static void on_message_stored(struct cases *cs)
+static void on_message_stored(struct cases *cases)
 {
-	struct record m = STAILQ_FIRST(&cs->waiting)->record;
+	struct record m = STAILQ_FIRST(&cases->waiting)->record;
 
-	if (cs->stand_in.p)
+	if (cases->stand_in.p)
 		m = (struct record){.topic = m.topic,
 				    .partition = m.partition,
 				    .offset = m.offset,
-				    .value = cs->stand_in};
-	metrics_add(cs->c.metrics, messages_total, !cs->reason.p, SETTLED_DECISION);
-	if (cs->reason.p)
-		runs_dead_letter(cs->c.runs, &m, cs->reason, cs->detail);
+				    .value = cases->stand_in};
+	metrics_add(cases->config.metrics, messages_total, !cases->reason.p, SETTLED_DECISION);
+	if (cases->reason.p)
+		runs_dead_letter(cases->config.runs, &m, cases->reason, cases->detail);
 	else
-		cs->c.settled(cs->c.owner, &m, SETTLED_DECISION);
-	drop_message(cs);
-	go_on(cs);
+		cases->config.settled(cases->config.owner, &m, SETTLED_DECISION);
+	drop_message(cases);
+	go_on(cases);
 }
 
-static void on_edit_refused(struct cases *cs)
+static void on_edit_refused(struct cases *cases)
 {
-	read_refusal(cs, cs->answer[0]);
-	on_message_stored(cs);
+	read_refusal(cases, cases->answer[0]);
+	on_message_stored(cases);
 }
 
-static void on_edit_loaded(struct cases *cs)
+static void on_edit_loaded(struct cases *cases)
 {
-	commit(cs, refuse_if_red(cs, read_case(cs, 0)) ? on_edit_refused : on_message_stored);
+	commit(cases,
+	       refuse_if_red(cases, read_case(cases, 0)) ? on_edit_refused : on_message_stored);
 }
 
-static void on_decided(struct cases *cs)
+static void on_decided(struct cases *cases)
 {
-	const struct pg_rows *rows = cs->answer[cs->n_answer - 2];
-	const bool is_erased = pg_n(last_answer(cs)) > 0;
+	const struct pg_rows *rows = cases->answer[cases->n_answer - 2];
+	const bool is_erased = pg_n(last_answer(cases)) > 0;
 
-	read_refusal(cs, rows);
+	read_refusal(cases, rows);
 	if (is_erased)
-		cs->stand_in = arena_str(cs->arena, pg_text(rows, 0, IDS));
+		cases->stand_in = arena_str(cases->arena, pg_text(rows, 0, IDS));
 	if (str_is(pg_text(rows, 0, NEEDS_CHECK), "t")) {
-		load_case(cs, pg_int(rows, 0, JOB_NO));
-		then(cs, on_edit_loaded);
+		load_case(cases, pg_int(rows, 0, JOB_NO));
+		then(cases, on_edit_loaded);
 	} else {
-		commit(cs, on_message_stored);
+		commit(cases, on_message_stored);
 	}
 }
 
-void cases_message(struct cases *cs, const struct record *m)
+void cases_message(struct cases *cases, const struct record *m)
 {
 	struct arena *a = arena_new();
 	struct waiting *w = arena_alloc(a, sizeof(*w));
 	struct err err = {""};
 
-	crash_note_set(cs->c.crash_note, m, 0);
-	const enum dead_reason reason = decision_read(a, m, cs->schema, &w->json, &w->job_no, &err);
-	crash_note_set(cs->c.crash_note, NULL, 0);
+	crash_note_set(cases->config.crash_note, m, 0);
+	const enum dead_reason reason =
+		decision_read(a, m, cases->schema, &w->json, &w->job_no, &err);
+	crash_note_set(cases->config.crash_note, NULL, 0);
 	if (reason != DEAD_NONE) {
-		runs_dead_letter(cs->c.runs, m, str_c(dead_names[reason]), str_c(err.text));
+		runs_dead_letter(cases->config.runs, m, str_c(dead_names[reason]), str_c(err.text));
 		arena_free(a);
 		return;
 	}
 	w->arena = a;
 	w->record = *record_copy(a, m);
 	w->due_mono_ms = clock_mono_ms();
-	for (struct waiting *old = STAILQ_FIRST(&cs->waiting); old; old = STAILQ_NEXT(old, link))
+	for (struct waiting *old = STAILQ_FIRST(&cases->waiting); old; old = STAILQ_NEXT(old, link))
 		if (old->due_mono_ms > w->due_mono_ms && str_eq(old->job_no, w->job_no))
 			w->due_mono_ms = old->due_mono_ms;
-	STAILQ_INSERT_TAIL(&cs->waiting, w, link);
-	cs->n_waiting++;
-	cs->waiting_bytes += arena_bytes(a);
-	go_on(cs);
+	STAILQ_INSERT_TAIL(&cases->waiting, w, link);
+	cases->n_waiting++;
+	cases->waiting_bytes += arena_bytes(a);
+	go_on(cases);
 }
 
 /* ---- the connection ---- */
 
 /* Messages and due cases take turns. */
-static void go_on(struct cases *cs)
+static void go_on(struct cases *cases)
 {
-	if (cs->answered || cs->is_stopped || !cs->pg || !pg_is_up(cs->pg))
+	if (cases->answered || cases->is_stopped || !cases->pg || !pg_is_up(cases->pg))
 		return;
-	const bool may_look = cs->should_look && publisher_count(cs->c.publisher) < UNPUBLISHED_MAX;
+	const bool may_look =
+		cases->should_look && publisher_count(cases->config.publisher) < UNPUBLISHED_MAX;
 
-	cs->n_taken = 0;
-	cs->is_for_message = !(may_look && cs->is_for_message) && pick_message(cs);
-	if (cs->is_for_message) {
-		const struct pg_param json = param_text(STAILQ_FIRST(&cs->waiting)->json);
+	cases->n_taken = 0;
+	cases->is_for_message = !(may_look && cases->is_for_message) && pick_message(cases);
+	if (cases->is_for_message) {
+		const struct pg_param json = param_text(STAILQ_FIRST(&cases->waiting)->json);
 
-		begin(cs);
-		cs->stand_in = str_c(NULL);
+		begin(cases);
+		cases->stand_in = str_c(NULL);
 		/* A reviewer's open transaction may hold the job for hours. */
-		pg_send(cs->pg, NULL, "set local lock_timeout = '250ms'", NULL, 0);
-		SEND(cs, "decide", decide_sql, json);
-		SEND(cs, "is_erased", is_erased_sql, json);
-		then(cs, on_decided);
+		pg_send(cases->pg, NULL, "set local lock_timeout = '250ms'", NULL, 0);
+		SEND(cases, "decide", decide_sql, json);
+		SEND(cases, "is_erased", is_erased_sql, json);
+		then(cases, on_decided);
 	} else if (may_look) {
-		cs->should_look = false;
-		pg_send(cs->pg, "look", "select from draftmill.due_cases(1)", NULL, 0);
-		then(cs, on_looked);
+		cases->should_look = false;
+		pg_send(cases->pg, "look", "select from draftmill.due_cases(1)", NULL, 0);
+		then(cases, on_looked);
 	}
 }
 
 /* A message that PostgreSQL cannot take becomes a dead letter. Anything else is tried again
  * later. Cases are then taken one by one, and one that fails alone is postponed. */
-static void roll_back(struct cases *cs, const struct pg_error *error)
+static void roll_back(struct cases *cases, const struct pg_error *error)
 {
 	const bool is_bad_data = strncmp(error->sqlstate, "22", 2) == 0;
 	const bool has_lost_a_race = strncmp(error->sqlstate, "40", 2) == 0;
 
 	log_warn("cases_trouble", L_STR("sqlstate", error->sqlstate), L_STR("text", error->text),
-		 L_INT("job_no", cs->n_taken == 1 ? cs->taken[0].job.job_no : 0));
-	pg_send(cs->pg, NULL, "rollback", NULL, 0);
-	if (cs->is_for_message && is_bad_data) {
-		cs->reason = str_c(dead_names[DEAD_poison]);
-		cs->detail = arena_printf(cs->arena, "PostgreSQL refuses it: %s", error->text);
-		then(cs, on_message_stored);
+		 L_INT("job_no", cases->n_taken == 1 ? cases->taken[0].job.job_no : 0));
+	pg_send(cases->pg, NULL, "rollback", NULL, 0);
+	if (cases->is_for_message && is_bad_data) {
+		cases->reason = str_c(dead_names[DEAD_poison]);
+		cases->detail =
+			arena_printf(cases->arena, "PostgreSQL refuses it: %s", error->text);
+		then(cases, on_message_stored);
 		return;
 	}
-	if (cs->is_for_message) {
-		postpone_messages(cs);
+	if (cases->is_for_message) {
+		postpone_messages(cases);
 	} else if (!has_lost_a_race) {
-		if (cs->n_singly && cs->n_taken)
-			SEND(cs, "postpone", "select draftmill.postpone_case($1)",
-			     NUMBER(cs->taken[0].job.job_no));
-		cs->n_singly = CASES_AT_ONCE;
+		if (cases->n_singly && cases->n_taken)
+			SEND(cases, "postpone", "select draftmill.postpone_case($1)",
+			     NUMBER(cases->taken[0].job.job_no));
+		cases->n_singly = CASES_AT_ONCE;
 	}
-	cs->n_taken = 0;
-	then(cs, drop_answers);
+	cases->n_taken = 0;
+	then(cases, drop_answers);
 }
 
 static void on_up(void *owner)
@@ -521,93 +540,95 @@ static void on_up(void *owner)
 
 static void on_down(void *owner, const char *why)
 {
-	struct cases *cs = owner;
+	struct cases *cases = owner;
 
 	log_warn("cases_down", L_STR("why", why));
-	cs->answered = NULL;
+	cases->answered = NULL;
 }
 
 static void on_answer(void *owner, struct pg_rows *rows)
 {
-	struct cases *cs = owner;
+	struct cases *cases = owner;
 
-	mem_grow(cs->answer, cs->n_answer, cs->cap_answer);
-	cs->answer[cs->n_answer++] = rows;
+	mem_grow(cases->answer, cases->n_answer, cases->cap_answer);
+	cases->answer[cases->n_answer++] = rows;
 }
 
 static void on_synced(void *owner, const struct pg_error *error)
 {
-	struct cases *cs = owner;
-	answered_fn *next = cs->answered;
+	struct cases *cases = owner;
+	answered_fn *next = cases->answered;
 
-	cs->answered = NULL;
+	cases->answered = NULL;
 	if (error)
-		roll_back(cs, error);
+		roll_back(cases, error);
 	else
-		next(cs);
+		next(cases);
 }
 
 struct cases *cases_new(const struct cases_config *c)
 {
 	const struct str schema = {decision_schema,
 				   (size_t)(decision_schema_end - decision_schema)};
-	struct cases *cs = mem_new(struct cases);
+	struct cases *cases = mem_new(struct cases);
 	struct err err;
 
-	cs->c = *c;
-	cs->own = arena_new();
-	STAILQ_INIT(&cs->waiting);
-	if (schema_read(cs->own, schema, &cs->schema, &err) != ST_OK)
+	cases->config = *c;
+	cases->lasting = arena_new();
+	STAILQ_INIT(&cases->waiting);
+	if (schema_read(cases->lasting, schema, &cases->schema, &err) != ST_OK)
 		BUG("decision.schema.json: %s", err.text);
-	return cs;
+	return cases;
 }
 
-void cases_tick(struct cases *cs)
+void cases_tick(struct cases *cases)
 {
 	static const struct pg_events events = {
 		.up = on_up, .down = on_down, .answer = on_answer, .synced = on_synced};
 
-	if (!cs->pg) {
+	if (!cases->pg) {
 		/* Whoever ends this worker finds the connection by its name. */
-		const struct str name = arena_printf(cs->own, "draftmill-cases/%lld",
-						     (long long)fleet_worker_id(cs->c.fleet));
-		cs->pg = pg_open(cs->c.reactor, cs->c.settings->database_conninfo, name.p, &events,
-				 cs);
+		const struct str name =
+			arena_printf(cases->lasting, "draftmill-cases/%lld",
+				     (long long)fleet_worker_id(cases->config.fleet));
+		cases->pg =
+			pg_open(cases->config.reactor, cases->config.settings->database_conninfo,
+				name.p, &events, cases);
 	}
-	cs->should_look = true;
-	go_on(cs);
+	cases->should_look = true;
+	go_on(cases);
 }
 
-void cases_stop(struct cases *cs)
+void cases_stop(struct cases *cases)
 {
-	cs->is_stopped = true;
+	cases->is_stopped = true;
 }
 
-bool cases_busy(const struct cases *cs)
+bool cases_busy(const struct cases *cases)
 {
-	return cs->answered != NULL;
+	return cases->answered != NULL;
 }
 
-int cases_n_waiting(const struct cases *cs)
+int cases_n_waiting(const struct cases *cases)
 {
-	return cs->n_waiting;
+	return cases->n_waiting;
 }
 
-size_t cases_bytes(const struct cases *cs)
+size_t cases_bytes(const struct cases *cases)
 {
-	return cs->waiting_bytes;
+	return cases->waiting_bytes;
 }
 
-void cases_free(struct cases *cs)
+void cases_free(struct cases *cases)
 {
-	if (!cs)
+	if (!cases)
 		return;
-	pg_free(cs->pg);
-	while (cs->n_waiting)
-		drop_message(cs);
-	drop_answers(cs);
-	free(cs->answer);
-	arena_free(cs->arena);
-	arena_free(cs->own);
-	free(cs);
+	pg_free(cases->pg);
+	while (cases->n_waiting)
+		drop_message(cases);
+	drop_answers(cases);
+	free(cases->answer);
+	arena_free(cases->arena);
+	arena_free(cases->lasting);
+	free(cases);
 }

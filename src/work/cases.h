@@ -1,6 +1,6 @@
 /*
- * work/cases.h - the worker's part in a case. It stores the decisions that come by the topic, lets
- * decisions hold when their undo time is over, and makes the events of each case that ends.
+ * work/cases.h - the worker's part in a case. It stores the decisions that come by the topic,
+ * settles decisions when their undo time is over, and makes the events of each case that ends.
  *
  * It has a connection of its own, so a reviewer's open transaction delays no job and no heartbeat.
  */
@@ -13,7 +13,8 @@
 
 struct cases;
 
-struct cases_config { /* the struct is copied; what it points to must outlive the cases */
+/* The struct is copied. What it points to must outlive the cases. */
+struct cases_config {
 	struct reactor *reactor;
 	const struct settings *settings;
 	struct profiles *profiles;
@@ -37,10 +38,10 @@ void cases_stop(struct cases *);
 /* Whether a transaction is open. */
 bool cases_busy(const struct cases *);
 
-/* Copies a record of the decisions topic. Its mark is settled once the decision or its dead letter
- * is stored. Decisions about one job are stored in the order of these calls. */
+/* Copies a record of the decisions topic. The record is settled once the decision or its dead
+ * letter is stored. Decisions about one job are stored in the order of these calls. */
 void cases_message(struct cases *, const struct record *);
-/* The records that wait, and their memory. Each may need a number for a dead letter. */
+/* These count the records that wait, and their memory. */
 int cases_n_waiting(const struct cases *);
 size_t cases_bytes(const struct cases *);
 

@@ -1,6 +1,6 @@
 /*
- * work/crash_note.c - notes the current message or job in a mapped file, and reads dead workers' notes.
- * All access goes through the descriptor of the checked state directory.
+ * work/crash_note.c - notes the current message or job in a mapped file, and reads the notes of
+ * dead workers. All access goes through the descriptor of the checked state directory.
  */
 #include "crash_note.h"
 
@@ -39,10 +39,10 @@ struct crash_note {
 
 static enum status cannot_map(const char *path, int why, struct err *err)
 {
-	return err_set(
-		err, ST_INVALID,
-		"worker.state_dir %s: %s; free some disk space, or name a directory that can be written",
-		path, strerror(why));
+	return err_set(err, ST_INVALID,
+		       "worker.state_dir %s: %s; free some disk space, or name a directory "
+		       "that can be written",
+		       path, strerror(why));
 }
 
 static enum status map(struct crash_note *note, const char *path, struct err *err)

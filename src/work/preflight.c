@@ -1,21 +1,22 @@
+/*
+ * work/preflight.c - checks the database, the broker and the tools, for a worker that starts and
+ * for `draftmill check config`.
+ */
 #include "work/preflight.h"
 
 #include "base/os/log.h"
-#include "base/suggest.h"
-#include "config/sample.h"
 #include "kafka/producer.h"
 #include "kafka/topics.h"
-#include "loop/job.h"
 #include "loop/row.h"
-#include "loop/stakes.h"
 #include "trail/migrate.h"
 #include "work/sandbox/sandbox.h"
 
-enum { BROKER_TIMEOUT_MS = 5000 };
+enum { BROKER_TIMEOUT_MS = 5000, TABLE_NAMES_BYTES_MAX = 1000 };
 
-/* --- the database --- */
+/* ---- the database ---- */
 
-/* $1: names of the trail's tables. Privileges that lack, and those that are too much. */
+/* $1 lists the trail's tables. Returns the user, the tables on which it lacks a right, and those on
+ * which it has too many. */
 static const char rights_sql[] =
 	"select current_user,"
 	" string_agg(t, ', ') filter (where not (has_table_privilege(q, 'SELECT')"
@@ -29,7 +30,7 @@ static enum status check_rights(struct pg *pg, struct err *err)
 		&job_table,   &step_table,    &attempt_table, &draft_table, &critique_table,
 		&issue_table, &outcome_table, &outbox_table,  &sent_table,  &dead_letter_table,
 	};
-	struct buf names = BUF(1000);
+	struct buf names = BUF(TABLE_NAMES_BYTES_MAX);
 	struct pg_rows *rows;
 
 	for (size_t i = 0; i < sizeof(trail) / sizeof(*trail); i++)
@@ -55,7 +56,6 @@ static enum status check_rights(struct pg *pg, struct err *err)
 	return status;
 }
 
-/* Of an older program it lacks what this one writes to; of a newer one it does. */
 static enum status check_schema(struct pg *pg, struct err *err)
 {
 	struct arena *a = arena_new();
@@ -96,7 +96,7 @@ static enum status check_database(const struct settings *s, struct err *err)
 	return status;
 }
 
-/* --- the broker --- */
+/* ---- the broker ---- */
 
 void preflight_options(const struct settings *s, struct faults *notes)
 {
@@ -147,7 +147,7 @@ static enum status check_cluster(const struct settings *s, struct cluster *clust
 	return status;
 }
 
-/* Options that do not go together are refused by the kind of client that heeds them; a cluster is a consumer. */
+/* Only a producer refuses producer options that conflict. The cluster's client is a consumer. */
 static enum status check_producer(const struct settings *s, struct err *err)
 {
 	struct reactor *reactor = reactor_new();
@@ -174,75 +174,7 @@ void preflight_broker(const struct settings *s, struct faults *faults)
 	cluster_close(cluster);
 }
 
-/* --- profiles --- */
-
-/* Whether a sample job gives the variable; the nearest that one gives is in @near. */
-static bool is_given(struct arena *a, const struct profiles *profiles, const struct sample *sample,
-		     int n, struct suggest *near)
-{
-	struct job job;
-	struct err err;
-
-	for (int i = 0; i < n; i++) {
-		if (job_read(a, &(struct record){.value = sample[i].job},
-			     profiles_job_schema(profiles), &job, &err) != DEAD_NONE)
-			continue;
-		if (brief_variable(&job.brief, near->wanted).p)
-			return true;
-		for (int k = 0; k < job.brief.n_variable; k++)
-			suggest_offer(near, job.brief.variable[k].name);
-	}
-	return false;
-}
-
-/* A profile without samples, or with faulty ones, has nothing to compare with. */
-static void note_variables(const struct profiles *profiles, const struct profile *p,
-			   struct faults *notes)
-{
-	struct faults unread = {.tell = NULL};
-	struct arena *a = arena_new();
-	const struct sample *sample;
-	int n;
-
-	if (p->n_stakes_rule && samples_read(a, profiles, p, &sample, &n, &unread)) {
-		for (int i = 0; i < p->n_stakes_rule; i++) {
-			struct suggest near = {.wanted = p->stakes_rule[i].variable};
-			if (!is_given(a, profiles, sample, n, &near))
-				faults_add(notes, NULL,
-					   "profile %.*s: stakes_rules[%d].variable: no sample job "
-					   "gives \"%.*s\"; %s%.*s",
-					   STR_ARG(p->name), i, STR_ARG(near.wanted),
-					   near.best.p ? "did you mean " : "add one that does",
-					   STR_ARG(near.best));
-		}
-	}
-	arena_free(a);
-}
-
-void preflight_profiles(const struct profiles *profiles, struct faults *notes)
-{
-	const struct profile *p;
-
-	for (int i = 0; (p = profiles_at(profiles, i)); i++) {
-		const struct str name = profiles_name_at(profiles, i);
-		if (p->mode == MODE_REFLECT)
-			faults_add(
-				notes, NULL,
-				"profile %.*s: in mode reflect the writer judges itself and "
-				"overlooks what it believes; another model as critic is worth more",
-				STR_ARG(name));
-		note_variables(profiles, p, notes);
-		if (p->mode == MODE_CRITIC_REFINER &&
-		    model_same(&p->model[ROLE_CRITIC], &p->model[ROLE_REFINER]))
-			faults_add(
-				notes, NULL,
-				"profile %.*s: models.refiner: the critic's model fixes what it then "
-				"judges; leave the refiner out, and it is the generator's",
-				STR_ARG(p->name));
-	}
-}
-
-/* --- tools --- */
+/* ---- tools ---- */
 
 void preflight_tools(const struct settings *s, const struct profiles *profiles,
 		     struct faults *faults)

@@ -1,3 +1,16 @@
+/*
+ * work/publish.c - gives events their Kafka headers, and sends each one until it is delivered.
+ *
+ * The happy path: publisher_add() hands the event to the producer. on_delivered() tells the trail,
+ * which removes the event's row from todo.
+ *
+ * The ways to fail:
+ *
+ *  - The producer does not take the event, or the delivery fails. It is sent again after a second,
+ *    for as long as the worker lives.
+ *  - A dead letter is too large for the broker. It is sent without its value; see omit_some().
+ *  - A repeated event could be overtaken. So an event waits for the early events of its job.
+ */
 #include "publish.h"
 
 #include "base/json.h"
@@ -10,17 +23,20 @@
 #include <search.h>
 #include <sys/queue.h>
 
-enum { SEND_AGAIN_MS = 1000, OWN_HEADERS = 12 };
+enum { SEND_AGAIN_MS = 1000 };
+enum { OWN_HEADERS_MAX = 12 }; /* that this file adds to one event */
 
-struct event { /* one on its way */
+/* An event that is not delivered yet. */
+struct event {
 	LIST_ENTRY(event) link;
 	struct publisher *publisher;
 	struct arena *arena;
 	struct outbox_row row;
-	struct str value; /* absent = null */
+	struct str value; /* absent: it is sent as null */
 	struct header *header;
-	int n_header, n_received; /* received: the first ones, of a dead letter */
-	bool with_producer;
+	/* A dead letter's first n_received headers are those of its message. */
+	int n_header, n_received;
+	bool with_producer;	  /* its delivery report is awaited */
 	bool is_held;		  /* until an early event of its job is delivered */
 	SLIST_HEAD(, event) held; /* the events that wait for this one */
 	SLIST_ENTRY(event) held_link;
@@ -59,7 +75,7 @@ static void own_headers(struct event *e, struct str id)
 	struct str kind = e->row.kind, type;
 
 	(void)str_part(&kind, ".", &type); /* edits.1 is of the type edits */
-	e->header = arena_array(e->arena, struct header, OWN_HEADERS);
+	e->header = arena_array(e->arena, struct header, OWN_HEADERS_MAX);
 	add_header(e, "content-type", STR_OF("application/json"));
 	add_header(e, "ce_specversion", STR_OF("1.0"));
 	add_header(e, "ce_id", id);
@@ -69,7 +85,7 @@ static void own_headers(struct event *e, struct str id)
 		add_header(e, "traceparent", e->row.traceparent);
 }
 
-/* "6869" to "hi"; absent stays absent. */
+/* Turns "6869" into "hi". Anything but a hex string gives an absent result. */
 static struct str unhex(struct arena *a, const struct json *text)
 {
 	uint8_t *bytes;
@@ -84,7 +100,7 @@ static struct str unhex(struct arena *a, const struct json *text)
 	return (struct str){(const char *)bytes, hex.n / 2};
 }
 
-/* As they were received; they stand in the row as [[key, hex of the value or null]..]. */
+/* Restores the message's headers from the row's JSON: [[key, hex of the value or null], ...]. */
 static void received_headers(struct event *e, struct str stored)
 {
 	struct json *doc = NULL;
@@ -93,7 +109,7 @@ static void received_headers(struct event *e, struct str stored)
 
 	if (stored.p && json_read(stored, &doc, &err) == JSON_FINE)
 		n = json_size(doc);
-	e->header = arena_array(e->arena, struct header, n + OWN_HEADERS);
+	e->header = arena_array(e->arena, struct header, n + OWN_HEADERS_MAX);
 	for (size_t i = 0; i < n; i++) {
 		const struct json *pair = json_item(doc, i);
 
@@ -122,7 +138,7 @@ static void dead_letter_headers(struct event *e, const struct dead_letter_row *l
 		add_number(e, "first_job_no", l->first_job_no);
 }
 
-/* ---- on its way ---- */
+/* ---- sending ---- */
 
 static int by_key(const void *a, const void *b)
 {
@@ -149,8 +165,9 @@ static void send_later(struct publisher *p)
 	timer_start(p->again, SEND_AGAIN_MS, 0);
 }
 
-/* A dead letter may be over the broker's limit: first its value is left out, then its key and the headers it came with. The
- * bytes stay in the table. False: nothing more can be left out. */
+/* Shrinks a dead letter that is over the broker's limit. The first call omits its value, and the
+ * second its key and its received headers. The table keeps all bytes. Returns false if nothing more
+ * can be omitted. */
 static bool omit_some(struct event *e)
 {
 	if (!str_is(e->row.kind, DEAD_LETTER_KIND))
@@ -262,7 +279,7 @@ static void on_delivered(void *owner, void *cookie, enum status s, const char *w
 }
 
 void publisher_add(struct publisher *p, const struct outbox_row *row,
-	     const struct dead_letter_row *dead_letter)
+		   const struct dead_letter_row *dead_letter)
 {
 	struct arena *a = arena_new();
 	struct event *e = arena_alloc(a, sizeof(*e));

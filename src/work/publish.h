@@ -1,6 +1,8 @@
 /*
- * work/publish.h - events on their way to Kafka: committed rows of the outbox, sent until the broker has them. At least once on the wire, once
- * by event_id: after a crash whoever takes the row over sends it again.
+ * work/publish.h - sends committed rows of the outbox to Kafka, until the broker has them.
+ *
+ * Delivery is at least once. After a crash, the worker that takes a row over sends it again with
+ * the same event id.
  */
 #ifndef WORK_PUBLISH_H
 #define WORK_PUBLISH_H
@@ -11,19 +13,22 @@
 
 struct publisher;
 
-typedef bool publish_may_fn(void *owner); /* false: the lease is gone, send nothing now */
+/* Returns false if the lease is in doubt. Then nothing is sent. */
+typedef bool publish_may_fn(void *owner);
 
-/* ST_INVALID: an option of Kafka's is wrong (named). */
+/* Returns ST_INVALID if a Kafka option is wrong; *err names it. Free *out in either case. */
 enum status publisher_open(struct reactor *, const struct settings *, struct trail *,
 			   struct metrics *, publish_may_fn *, void *owner, struct publisher **out,
 			   struct err *err) MUST_CHECK;
-void publisher_free(struct publisher *); /* drops what is not on its topic yet; NULL is fine */
+/* Drops the events that are not delivered yet. NULL is fine. */
+void publisher_free(struct publisher *);
 
-/* Copies. @dead_letter: the dead letter whose bytes the event carries; NULL for other kinds. */
+/* Copies the event and sends it. The last argument is the dead letter whose bytes the event
+ * carries, or NULL for another kind of event. */
 void publisher_add(struct publisher *, const struct outbox_row *,
-	     const struct dead_letter_row *dead_letter);
+		   const struct dead_letter_row *dead_letter);
 
-int publisher_count(const struct publisher *);	  /* not yet on their topics */
+int publisher_count(const struct publisher *);	  /* the events that are not delivered yet */
 size_t publisher_bytes(const struct publisher *); /* the memory of those events */
 bool publisher_has(const struct publisher *, int64_t job_no, struct str kind);
 

@@ -1,6 +1,7 @@
 /*
- * work/state_dir.c - walks to the state directory one name at a time and checks who can change each.
- * A directory is checked before it is entered, so no other user can swap a part behind the walk.
+ * work/state_dir.c - walks to the state directory one name at a time, and checks who can change
+ * each. A directory is checked before it is entered, so no other user can swap a part behind the
+ * walk.
  */
 #include "work/state_dir.h"
 

@@ -1,4 +1,5 @@
-/* tests/unit/test_crash_note.c - a crash leaves the name of what was in hand; an orderly end and a kill in between leave none. */
+/* tests/unit/test_crash_note.c - a crash leaves the name of the current message or job. An orderly
+ * end leaves none, and neither does a kill between two steps. */
 #include "work/crash_note.h"
 
 #include <dirent.h>
@@ -120,7 +121,7 @@ static void die_waiting(struct crash_note *b)
 	crash_note_set(b, NULL, 0);
 }
 
-static void a_crash_names_the_message_in_hand(void **state)
+static void a_crash_names_the_current_message(void **state)
 {
 	struct world *w = *state;
 
@@ -130,7 +131,7 @@ static void a_crash_names_the_message_in_hand(void **state)
 	crash_note_forget(w->crash_note, w->incident);
 }
 
-static void a_crash_names_the_job_in_hand(void **state)
+static void a_crash_names_the_current_job(void **state)
 {
 	struct world *w = *state;
 
@@ -140,7 +141,7 @@ static void a_crash_names_the_job_in_hand(void **state)
 	crash_note_forget(w->crash_note, w->incident);
 }
 
-static void a_kill_with_nothing_in_hand_blames_nobody(void **state)
+static void a_kill_between_steps_names_nothing(void **state)
 {
 	struct world *w = *state;
 
@@ -350,9 +351,9 @@ int main(void)
 {
 #define TEST(f) cmocka_unit_test_setup_teardown(f, setup, teardown)
 	const struct CMUnitTest tests[] = {
-		TEST(a_crash_names_the_message_in_hand),
-		TEST(a_crash_names_the_job_in_hand),
-		TEST(a_kill_with_nothing_in_hand_blames_nobody),
+		TEST(a_crash_names_the_current_message),
+		TEST(a_crash_names_the_current_job),
+		TEST(a_kill_between_steps_names_nothing),
 		TEST(it_is_told_until_it_is_forgotten),
 		TEST(crashes_of_one_job_are_incidents_of_their_own),
 		TEST(the_living_are_not_looked_at),

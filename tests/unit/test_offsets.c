@@ -1,4 +1,4 @@
-/* tests/unit/test_offsets.c - a mark passes only what is settled. */
+/* tests/unit/test_offsets.c - an intake offset passes only what is settled. */
 #include "work/offsets.h"
 
 #include <setjmp.h>

@@ -1,8 +1,8 @@
 /*
- * work/preflight_models.c - checks the keys that the profiles need, and probes their models.
- * Probes go one after the other, because a small server would let them wait for each other.
+ * cmd/check_config/models.c - checks the keys that the profiles need, and probes their models.
+ * Probes go one after the other, because a small server would queue them.
  */
-#include "work/preflight.h"
+#include "check_config.h"
 
 #include "base/memory.h"
 #include "loop/cap.h"
@@ -18,8 +18,8 @@ struct prober {
 	struct client *models;
 	struct probe_bill bill;
 
-	struct credential *credential; /* of the provider in hand */
-	struct endpoint endpoint;      /* of the model in hand */
+	struct credential *credential; /* of the current provider */
+	struct endpoint endpoint;      /* of the current model */
 	struct probe *sent;	       /* to that model; the last one may be under way */
 	int n_sent, cap_sent;
 	bool has_failed; /* then the model gets no further probe */
@@ -143,8 +143,9 @@ static enum status check_provider(struct prober *p, const struct profiles *profi
 	return ST_OK;
 }
 
-struct probe_bill preflight_models(const struct settings *settings, const struct profiles *profiles,
-				   bool offline, struct faults *faults)
+struct probe_bill check_config_models(const struct settings *settings,
+				      const struct profiles *profiles, bool offline,
+				      struct faults *faults)
 {
 	struct prober p = {.settings = settings,
 			   .faults = faults,

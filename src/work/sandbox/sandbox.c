@@ -1,6 +1,6 @@
 /*
- * work/sandbox/sandbox.c - makes the command line that gives up root and runs a tool through sandbox.sh.
- * Each program of that line executes the next, so a step that fails runs no tool.
+ * work/sandbox/sandbox.c - makes the command line that gives up root and runs a tool through
+ * sandbox.sh. Each program of that line executes the next, so a step that fails runs no tool.
  */
 #include "sandbox.h"
 
@@ -11,11 +11,9 @@
 #include <inttypes.h>
 #include <unistd.h>
 
-enum {
-	AT_ONCE_MAX = 4,
-	GRACE_S =
-		5, /* after the tool's timeout; then the sandbox of a stopped worker ends itself */
-};
+enum { AT_ONCE_MAX = 4 };
+/* A sandbox ends itself this long after the tool's timeout, in case its worker is stopped. */
+enum { GRACE_S = 5 };
 
 EMBED(sandbox_script, "src/work/sandbox/sandbox.sh");
 
@@ -92,7 +90,7 @@ enum status sandbox_try(const struct settings *s, const struct tool *tool, struc
 	if (ask_empty_text(s, tool, err) == ST_OK)
 		return ST_OK;
 	probe.command = echo;
-	probe.n_command = 2;
+	probe.n_command = sizeof(echo) / sizeof(*echo);
 	if (ask_empty_text(s, &probe, &(struct err){""}) == ST_OK)
 		err_at(err, "tool %.*s does not answer an empty text; fix its command: ",
 		       STR_ARG(tool->name));

@@ -1,9 +1,9 @@
 /*
- * work/sandbox/sandbox.h - runs a tool's command in its sandbox. There is no way to run a tool without it.
+ * work/sandbox/sandbox.h - runs a tool's command in its sandbox. No tool runs without it.
  *
  * The tool never runs as root. It has no network, no /proc and none of our environment. It reads
- * /usr and /tools and writes /tmp. It has 8 processes of 256 MiB, and they end with the worker.
- * The command `untrusted` separates a draft's code from the tool. config/README.md has the details.
+ * /usr and /tools and writes /tmp. It has 8 processes of 256 MiB, and they end with the worker. The
+ * command `untrusted` separates a draft's code from the tool. config/README.md has the details.
  */
 #ifndef WORK_SANDBOX_SANDBOX_H
 #define WORK_SANDBOX_SANDBOX_H

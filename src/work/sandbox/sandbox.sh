@@ -1,5 +1,5 @@
 #!/bin/bash
-# app/sandbox.sh WORKER_PID SECONDS TOOLS COMMAND... - builds a sandbox and runs the command in it.
+# sandbox.sh WORKER_PID SECONDS TOOLS COMMAND... - builds a sandbox and runs the command in it.
 # sandbox.c starts it in new user and mount namespaces, with the seccomp filter on descriptor 3.
 set -eu
 worker=$1 seconds=$2 tools=$3

@@ -1,5 +1,6 @@
 /*
- * work/sandbox/syscalls.h - the system calls that a sandboxed tool may make. All others fail with ENOSYS.
+ * work/sandbox/syscalls.h - the system calls that a sandboxed tool may make. All others fail with
+ * ENOSYS.
  */
 #ifndef WORK_SANDBOX_SYSCALLS_H
 #define WORK_SANDBOX_SYSCALLS_H

@@ -1,10 +1,14 @@
+/*
+ * work/watch/metrics.c - keeps each metric as an array of integers, with one series for each
+ * combination of label values, and writes them as text.
+ */
 #include "work/watch/metrics.h"
 
 #include "base/memory.h"
 #include "loop/decision.h"
 #include "loop/stop_reason.h"
 
-/* What is told of a label. Two that go together are one. */
+/* The kinds of labels. The outcome follows from the stop reason, so the two are one dimension. */
 enum dimension {
 	NONE,
 	VERSION,
@@ -29,10 +33,10 @@ static const char *const parts[] = {READY_PARTS(X)}, *const stages[] = {STAGES(X
 #undef X
 static const char *const versions[] = {DRAFTMILL_VERSION};
 static const char *const severities[] = {"1", "2", "3", "4", "5"};
-static const char *const results[] = {"job", "duplicate", "dead_letter",
-				      "decision"};		  /* enum settled */
-static const char *const kinds[] = {"input", "cached", "output"}; /* by enum token_kind */
-static const char *const caps[] = {"budget", "day"};		  /* by enum cap_kind */
+/* These follow enum settled, enum token_kind and enum cap_kind. */
+static const char *const results[] = {"job", "duplicate", "dead_letter", "decision"};
+static const char *const kinds[] = {"input", "cached", "output"};
+static const char *const caps[] = {"budget", "day"};
 
 #define VALUES(array) (array), sizeof(array) / sizeof(*(array))
 static const struct label {
@@ -45,7 +49,7 @@ static const struct label {
 	[PART] = {"part", VALUES(parts)},
 	[RESULT] = {"result", VALUES(results)},
 	[OUTCOME_AND_STOP_REASON] = {"stop_reason", stop_reason_names, N_STOP_REASONS},
-	[MODEL] = {"model", NULL, 0}, /* as they are met */
+	[MODEL] = {"model", NULL, 0}, /* filled by metrics_model() */
 	[ROLE] = {"role", &stages[STAGE_generator], ROLE_NONE},
 	[CLASS] = {"class", reply_class_names, N_REPLY_CLASSES},
 	[KIND] = {"kind", VALUES(kinds)},
@@ -53,7 +57,7 @@ static const struct label {
 	[WHY] = {"why", case_end_names, N_CASE_ENDS},
 	[CAP] = {"cap", VALUES(caps)},
 	[STAGE] = {"stage", VALUES(stages)},
-	[TOPIC] = {"topic", NULL, 0}, /* of the settings */
+	[TOPIC] = {"topic", NULL, 0}, /* filled from the settings */
 	[PARTITION] = {"partition", NULL, METRIC_PARTITIONS},
 };
 
@@ -65,27 +69,26 @@ static const struct label {
 static const struct family {
 	const char *name, *type, *help;
 	int64_t scale;
-	enum dimension dimension[METRIC_LABELS]; /* NONE behind the last */
+	enum dimension dimension[METRIC_LABELS]; /* the unused ones are NONE */
 } families[] = {METRICS(X)};
 #undef X
 
-/* Of all histograms, in milliseconds or writes. They lie closer where model calls fall, so that an
- * alert can tell whether a p95 has doubled. */
+/* The bucket bounds of all histograms, in milliseconds or writes. They lie closer together where
+ * model calls fall, so that an alert can tell whether a p95 has doubled. */
 static const int64_t bounds[] = {1,	2,     5,     10,    20,    50,	   100,	   200,
 				 500,	700,   1000,  1500,  2000,  3000,  5000,   7000,
 				 10000, 15000, 20000, 30000, 50000, 70000, 100000, 200000};
-enum {
-	N_BOUNDS = sizeof(bounds) / sizeof(*bounds),
-	N_CELLS = N_BOUNDS + 2
-}; /* over all bounds; the sum */
+/* A histogram has a cell for each bound, one for the larger values, and one for the sum. */
+enum { N_BOUNDS = sizeof(bounds) / sizeof(*bounds), SUM_CELL = N_BOUNDS + 1, N_CELLS };
 
 enum { NAMES_MAX = 201 };
 
 struct metrics {
 	struct label label[N_DIMENSIONS];
-	char *model[NAMES_MAX]; /* the first, "", is of none */
-	int64_t *cell
-		[N_METRICS]; /* by the labels' values, the last runs fastest; a histogram has N_CELLS of each */
+	char *model[NAMES_MAX]; /* the first is "" and stands for no model */
+	/* The series of each metric. The last label varies fastest. A series is one cell, or
+	 * N_CELLS for a histogram. */
+	int64_t *cell[N_METRICS];
 };
 
 static bool is_histogram(const struct family *f)
@@ -93,8 +96,8 @@ static bool is_histogram(const struct family *f)
 	return strcmp(f->type, "histogram") == 0;
 }
 
-/* Places of values: how many of the dimensions from @k on. */
-static int n_places(const struct metrics *m, const struct family *f, int k)
+/* Returns the number of combinations of the labels from the @k-th on. */
+static int n_series(const struct metrics *m, const struct family *f, int k)
 {
 	int n = 1;
 
@@ -113,10 +116,11 @@ struct metrics *metrics_new(const struct settings *settings)
 	m->label[TOPIC].value = settings->job_topic;
 	m->label[TOPIC].n = settings->n_job_topic;
 	m->label[MODEL].value = (const char *const *)m->model;
-	/* Room for all; being the first label, their number moves no place. */
+	/* Allocate for all models. The model is always the first label, so a new one moves no
+	 * series. */
 	m->label[MODEL].n = NAMES_MAX;
 	for (int i = 0; i < N_METRICS; i++) {
-		const size_t n = (size_t)n_places(m, &families[i], 0);
+		const size_t n = (size_t)n_series(m, &families[i], 0);
 
 		m->cell[i] = mem_must(
 			calloc(n, sizeof(int64_t) * (is_histogram(&families[i]) ? N_CELLS : 1)));
@@ -159,16 +163,16 @@ int metrics_model(struct metrics *m, const struct model *model)
 static int64_t *cell_at(struct metrics *m, enum metric metric, const int *label)
 {
 	const struct family *f = &families[metric];
-	int place = 0;
+	int series = 0;
 
 	for (int k = 0; k < METRIC_LABELS; k++) {
 		const int n = m->label[f->dimension[k]].n;
 
 		if (label[k] < 0 || label[k] >= n)
 			BUG("%s has no value %d of label %d", f->name, label[k], k);
-		place = place * n + label[k];
+		series = series * n + label[k];
 	}
-	return &m->cell[metric][place * (is_histogram(f) ? N_CELLS : 1)];
+	return &m->cell[metric][series * (is_histogram(f) ? N_CELLS : 1)];
 }
 
 void metrics_add_at(struct metrics *m, enum metric metric, int64_t n, const int *label)
@@ -193,7 +197,7 @@ void metrics_observe_at(struct metrics *m, enum metric metric, int64_t n, const 
 	while (i < N_BOUNDS && n > bounds[i])
 		i++;
 	cell[i]++;
-	cell[N_BOUNDS + 1] += n;
+	cell[SUM_CELL] += n;
 }
 
 /* ---- rendering ---- */
@@ -206,15 +210,15 @@ static void put_label(struct buf *b, char before, const char *name, const char *
 	for (; *value; value++) {
 		if (*value == '"' || *value == '\\')
 			buf_putc(b, '\\');
-		buf_putc(b, *value); /* no line end: the settings take no control character */
+		buf_putc(b, *value); /* the settings allow no newline */
 	}
 	buf_putc(b, '"');
 }
 
-enum { LE_NONE = -1, LE_INF = N_BOUNDS }; /* else the bound's place */
+enum { LE_NONE = -1, LE_INF = N_BOUNDS }; /* any other value is the index of a bound */
 
 static void put_name(struct buf *b, const struct metrics *m, const struct family *f,
-		     const char *suffix, int place, int le)
+		     const char *suffix, int series, int le)
 {
 	char before = '{';
 
@@ -222,7 +226,7 @@ static void put_name(struct buf *b, const struct metrics *m, const struct family
 	for (int k = 0; k < METRIC_LABELS && f->dimension[k] != NONE; k++) {
 		const enum dimension d = f->dimension[k];
 		const struct label *l = &m->label[d];
-		const int i = place / n_places(m, f, k + 1) % l->n;
+		const int i = series / n_series(m, f, k + 1) % l->n;
 
 		if (d == OUTCOME_AND_STOP_REASON) {
 			put_label(b, before, "outcome",
@@ -245,28 +249,28 @@ static void put_name(struct buf *b, const struct metrics *m, const struct family
 	buf_puts(b, before == ',' || le >= 0 ? "} " : " ");
 }
 
-static void put_sample(struct buf *b, const struct metrics *m, const struct family *f, int place,
+static void put_sample(struct buf *b, const struct metrics *m, const struct family *f, int series,
 		       int64_t n)
 {
-	put_name(b, m, f, "", place, LE_NONE);
+	put_name(b, m, f, "", series, LE_NONE);
 	buf_decimal(b, n, f->scale);
 	buf_putc(b, '\n');
 }
 
-static void put_histogram(struct buf *b, const struct metrics *m, const struct family *f, int place,
-			  const int64_t *cell)
+static void put_histogram(struct buf *b, const struct metrics *m, const struct family *f,
+			  int series, const int64_t *cell)
 {
 	int64_t n = 0;
 
 	for (int i = 0; i <= N_BOUNDS; i++) {
 		n += cell[i];
-		put_name(b, m, f, "_bucket", place, i);
+		put_name(b, m, f, "_bucket", series, i);
 		buf_printf(b, "%lld\n", (long long)n);
 	}
-	put_name(b, m, f, "_sum", place, LE_NONE);
-	buf_decimal(b, cell[N_BOUNDS + 1], f->scale);
+	put_name(b, m, f, "_sum", series, LE_NONE);
+	buf_decimal(b, cell[SUM_CELL], f->scale);
 	buf_putc(b, '\n');
-	put_name(b, m, f, "_count", place, LE_NONE);
+	put_name(b, m, f, "_count", series, LE_NONE);
 	buf_printf(b, "%lld\n", (long long)n);
 }
 
@@ -278,11 +282,11 @@ void metrics_render(const struct metrics *m, struct buf *out)
 
 		buf_printf(out, "# HELP draftmill_%s %s\n# TYPE draftmill_%s %s\n", f->name,
 			   f->help, f->name, f->type);
-		for (int place = 0; place < n_places(m, f, 0); place++) {
+		for (int series = 0; series < n_series(m, f, 0); series++) {
 			if (is_histogram(f))
-				put_histogram(out, m, f, place, &cell[place * N_CELLS]);
-			else if (cell[place] || f->dimension[1] == NONE)
-				put_sample(out, m, f, place, cell[place]);
+				put_histogram(out, m, f, series, &cell[series * N_CELLS]);
+			else if (cell[series] || f->dimension[1] == NONE)
+				put_sample(out, m, f, series, cell[series]);
 		}
 	}
 }

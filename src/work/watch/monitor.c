@@ -1,3 +1,7 @@
+/*
+ * work/watch/monitor.c - answers /metrics, /healthz and /readyz from the state of the worker's
+ * parts.
+ */
 #include "monitor.h"
 
 #include "base/memory.h"
@@ -7,18 +11,18 @@
 
 #include <sys/resource.h>
 
-enum { AGAIN_MS = 5000 };
-
+enum { LISTEN_AGAIN_MS = 5000 };
 enum { WINDOW_MS = 100, RENDERS_PER_WINDOW = 5 };
+enum { STATUS_OK = 200, STATUS_NOT_FOUND = 404, STATUS_ERROR = 500, STATUS_UNAVAILABLE = 503 };
 
 struct monitor {
-	struct buf page; /* the latest /metrics */
+	struct buf text; /* the latest /metrics */
 	int64_t window_end_mono_ms;
 	int n_renders; /* in this window */
 	struct monitored of;
 	struct web *web;
 	struct timer *again;
-	bool is_told; /* that it cannot listen */
+	bool has_warned; /* that it cannot listen */
 	bool stopping;
 };
 
@@ -33,8 +37,8 @@ static bool trail_has_begun(const struct monitor *m)
 	return trail_worker_id(m->of.trail) != 0;
 }
 
-/* NULL: it is ready. */
-static const char *lacking(const struct monitor *m, enum ready_part part)
+/* Returns NULL if the part is ready. */
+static const char *why_not_ready(const struct monitor *m, enum ready_part part)
 {
 	const struct monitored *of = &m->of;
 
@@ -57,21 +61,21 @@ static const char *lacking(const struct monitor *m, enum ready_part part)
 	}
 }
 
-static int tell_ready(const struct monitor *m, struct buf *body)
+static int answer_ready(const struct monitor *m, struct buf *body)
 {
-	int status = 200;
+	int status = STATUS_OK;
 
 	for (int i = 0; i < N_READY_PARTS; i++) {
-		const char *why = lacking(m, (enum ready_part)i);
+		const char *why = why_not_ready(m, (enum ready_part)i);
 
 		buf_printf(body, "%s: %s\n", part_name[i], why ? why : "ok");
 		if (why)
-			status = 503;
+			status = STATUS_UNAVAILABLE;
 	}
 	return status;
 }
 
-/* ---- /metrics: what is not counted on the way is looked up now ---- */
+/* ---- /metrics ---- */
 
 static int64_t cpu_us(void)
 {
@@ -82,7 +86,7 @@ static int64_t cpu_us(void)
 	       use.ru_utime.tv_usec + use.ru_stime.tv_usec;
 }
 
-static void look_up(const struct monitor *m)
+static void set_gauges(const struct monitor *m)
 {
 	const struct monitored *of = &m->of;
 	const int n_in_flight = runs_count(of->runs);
@@ -97,7 +101,7 @@ static void look_up(const struct monitor *m)
 	metrics_set(of->metrics, jobs_orphaned, fleet_n_orphans(of->fleet), 0);
 	metrics_set(of->metrics, fences_total, fleet_n_ended(of->fleet), 0);
 	for (int i = 0; i < N_READY_PARTS; i++)
-		metrics_set(of->metrics, ready, !lacking(m, (enum ready_part)i), i);
+		metrics_set(of->metrics, ready, !why_not_ready(m, (enum ready_part)i), i);
 	runs_measure_models(of->runs);
 	for (int i = 0; i < of->settings->n_job_topic; i++) {
 		int64_t n_behind;
@@ -110,8 +114,8 @@ static void look_up(const struct monitor *m)
 
 /* ---- the server ---- */
 
-/* A crowd of clients shares one page. Rendering one for each would delay probes and jobs. */
-static int tell_metrics(struct monitor *m, struct buf *body)
+/* A crowd of clients shares one text. Rendering it for each would delay health checks and jobs. */
+static int answer_metrics(struct monitor *m, struct buf *body)
 {
 	const int64_t now = clock_mono_ms();
 
@@ -121,13 +125,13 @@ static int tell_metrics(struct monitor *m, struct buf *body)
 	}
 	if (m->n_renders < RENDERS_PER_WINDOW) {
 		m->n_renders++;
-		buf_release(&m->page);
-		m->page = (struct buf)BUF(body->max);
-		look_up(m);
-		metrics_render(m->of.metrics, &m->page);
+		buf_release(&m->text);
+		m->text = (struct buf)BUF(body->max);
+		set_gauges(m);
+		metrics_render(m->of.metrics, &m->text);
 	}
-	buf_str(body, buf_view(&m->page));
-	return m->page.full ? 500 : 200;
+	buf_str(body, buf_view(&m->text));
+	return m->text.full ? STATUS_ERROR : STATUS_OK;
 }
 
 static int answer(void *owner, const char *path, struct buf *body)
@@ -135,15 +139,15 @@ static int answer(void *owner, const char *path, struct buf *body)
 	struct monitor *m = owner;
 
 	if (strcmp(path, "/readyz") == 0)
-		return tell_ready(m, body);
+		return answer_ready(m, body);
 	if (strcmp(path, "/metrics") == 0)
-		return tell_metrics(m, body);
+		return answer_metrics(m, body);
 	if (strcmp(path, "/healthz") == 0) {
-		buf_puts(body, "ok\n"); /* who answers is alive, and so is the loop */
-		return 200;
+		buf_puts(body, "ok\n"); /* the event loop has run, or it could not answer */
+		return STATUS_OK;
 	}
 	buf_puts(body, "there are /metrics, /healthz and /readyz\n");
-	return 404;
+	return STATUS_NOT_FOUND;
 }
 
 static void listen_now(void *owner)
@@ -153,10 +157,10 @@ static void listen_now(void *owner)
 
 	if (web_open(m->of.reactor, m->of.settings->web_listen, answer, m, &m->web, &err) == ST_OK)
 		return;
-	if (!m->is_told)
+	if (!m->has_warned)
 		log_warn("web_not_listening", L_STR("why", err.text));
-	m->is_told = true;
-	timer_start(m->again, AGAIN_MS, 0);
+	m->has_warned = true;
+	timer_start(m->again, LISTEN_AGAIN_MS, 0);
 }
 
 void monitor_stopping(struct monitor *m)
@@ -181,7 +185,7 @@ void monitor_free(struct monitor *m)
 	if (!m)
 		return;
 	web_free(m->web);
-	buf_release(&m->page);
+	buf_release(&m->text);
 	timer_close(m->again);
 	free(m);
 }

@@ -1,6 +1,9 @@
 /*
- * work/watch/monitor.h - what a worker tells those who watch it, at `web.listen`: /metrics, /healthz (the loop turns), /readyz (it can take
- * jobs in; else 503 and what is missing).
+ * work/watch/monitor.h - serves a worker's state over HTTP, at web.listen.
+ *
+ *	/metrics    for Prometheus
+ *	/healthz    200 while the event loop runs
+ *	/readyz     200 if the worker can take jobs in; else 503 and what is missing
  */
 #ifndef WORK_WATCH_MONITOR_H
 #define WORK_WATCH_MONITOR_H
@@ -22,10 +25,11 @@ struct monitored { /* all borrowed */
 	const struct publisher *publisher;
 };
 
-/* Listens, if the settings say so; a port that another worker has is tried again, it may come free. */
+/* Listens if web.listen is set. A port that is in use is tried again, since it may come free. */
 struct monitor *monitor_new(const struct monitored *);
-void monitor_free(struct monitor *); /* before what it watches; NULL is fine */
+/* Free it before the parts that it watches. NULL is fine. */
+void monitor_free(struct monitor *);
 
-void monitor_stopping(struct monitor *); /* from now on not ready */
+void monitor_stopping(struct monitor *); /* /readyz answers 503 from now on */
 
 #endif

@@ -1,3 +1,7 @@
+/*
+ * work/watch/notify.c - sends the datagrams of sd_notify(3). That is too little to link libsystemd
+ * for.
+ */
 #include "notify.h"
 
 #include "base/os/log.h"
@@ -19,9 +23,9 @@ void notify(const char *state)
 		return;
 	memcpy(to.sun_path, path, n < sizeof(to.sun_path) ? n : sizeof(to.sun_path));
 	if (path[0] == '@')
-		to.sun_path[0] = '\0'; /* of the abstract namespace */
+		to.sun_path[0] = '\0'; /* the abstract namespace */
 	fd = socket(AF_UNIX, SOCK_DGRAM | SOCK_CLOEXEC, 0);
-	/* A path too long makes an address too long, which is refused. */
+	/* The kernel refuses the address if the path was too long. */
 	if (fd < 0 || sendto(fd, state, strlen(state), MSG_DONTWAIT | MSG_NOSIGNAL,
 			     (const struct sockaddr *)&to,
 			     (socklen_t)(offsetof(struct sockaddr_un, sun_path) + n)) < 0)
@@ -30,7 +34,7 @@ void notify(const char *state)
 		close(fd);
 }
 
-static void is_alive(void *owner)
+static void report_alive(void *owner)
 {
 	notify("WATCHDOG=1");
 }
@@ -45,12 +49,12 @@ static bool read_number(const char *variable, int64_t *out)
 struct timer *notify_watchdog(struct reactor *r)
 {
 	int64_t us, pid = getpid();
-	struct timer *t;
 
 	if (!read_number("WATCHDOG_USEC", &us) ||
 	    (getenv("WATCHDOG_PID") && !read_number("WATCHDOG_PID", &pid)) || pid != getpid())
 		return NULL;
-	t = timer_new(r, is_alive, NULL);
-	timer_start(t, us / 2000, us / 2000);
+	const int64_t half_ms = us / 1000 / 2;
+	struct timer *t = timer_new(r, report_alive, NULL);
+	timer_start(t, half_ms, half_ms);
 	return t;
 }

@@ -1,19 +1,20 @@
 /*
- * work/watch/notify.h - tells the service manager how the process is, by the protocol of sd_notify(3): a datagram of NAME=VALUE lines to the
- * socket that NOTIFY_SOCKET names. Without one nothing is told. Own code: it is a datagram, and libsystemd would bring more than it saves.
+ * work/watch/notify.h - reports the worker's state to a service manager, by the protocol of
+ * sd_notify(3).
  *
- * Never waits: what the manager's socket does not take is lost, and the log says so.
+ * A report is one datagram to the socket that NOTIFY_SOCKET names. Without that variable nothing is
+ * sent. Sending never blocks: a report that the socket does not take is logged and lost.
  */
 #ifndef WORK_WATCH_NOTIFY_H
 #define WORK_WATCH_NOTIFY_H
 
 #include "base/os/reactor.h"
 
-/* @state: "READY=1", "STOPPING=1". */
+/* @state is "READY=1" or "STOPPING=1". */
 void notify(const char *state);
 
-/* Tells WATCHDOG=1 from the loop, twice in the time that WATCHDOG_USEC allows for one. NULL: the manager watches nobody, or not this
- * process (WATCHDOG_PID). To be closed. */
+/* Returns a timer that sends WATCHDOG=1 twice in each WATCHDOG_USEC. The caller closes it. Returns
+ * NULL if the manager does not watch this process. */
 struct timer *notify_watchdog(struct reactor *);
 
 #endif

@@ -1,0 +1,73 @@
+/*
+ * cmd/check_config/advice.c - notes what is allowed in a profile, but probably a mistake.
+ */
+#include "check_config.h"
+
+#include "base/suggest.h"
+#include "config/sample.h"
+#include "loop/job.h"
+#include "loop/stakes.h"
+
+/* Whether a sample job gives the wanted variable. @near collects the most similar name. */
+static bool is_given(struct arena *a, const struct profiles *profiles, const struct sample *sample,
+		     int n, struct suggest *near)
+{
+	struct job job;
+	struct err err;
+
+	for (int i = 0; i < n; i++) {
+		if (job_read(a, &(struct record){.value = sample[i].job},
+			     profiles_job_schema(profiles), &job, &err) != DEAD_NONE)
+			continue;
+		if (brief_variable(&job.brief, near->wanted).p)
+			return true;
+		for (int k = 0; k < job.brief.n_variable; k++)
+			suggest_offer(near, job.brief.variable[k].name);
+	}
+	return false;
+}
+
+/* A profile without samples, or with faulty ones, has nothing to compare with. */
+static void note_variables(const struct profiles *profiles, const struct profile *p,
+			   struct faults *notes)
+{
+	struct faults unread = {.tell = NULL};
+	struct arena *a = arena_new();
+	const struct sample *sample;
+	int n;
+
+	if (p->n_stakes_rule && samples_read(a, profiles, p, &sample, &n, &unread)) {
+		for (int i = 0; i < p->n_stakes_rule; i++) {
+			struct suggest near = {.wanted = p->stakes_rule[i].variable};
+			if (!is_given(a, profiles, sample, n, &near))
+				faults_add(notes, NULL,
+					   "profile %.*s: stakes_rules[%d].variable: no sample job "
+					   "gives \"%.*s\"; %s%.*s",
+					   STR_ARG(p->name), i, STR_ARG(near.wanted),
+					   near.best.p ? "did you mean " : "add one that does",
+					   STR_ARG(near.best));
+		}
+	}
+	arena_free(a);
+}
+
+void check_config_advise(const struct profiles *profiles, struct faults *notes)
+{
+	const struct profile *p;
+
+	for (int i = 0; (p = profiles_at(profiles, i)); i++) {
+		const struct str name = profiles_name_at(profiles, i);
+		if (p->mode == MODE_REFLECT)
+			faults_add(notes, NULL,
+				   "profile %.*s: in mode reflect the writer judges itself and "
+				   "overlooks its own mistakes; make another model the critic",
+				   STR_ARG(name));
+		note_variables(profiles, p, notes);
+		if (p->mode == MODE_CRITIC_REFINER &&
+		    model_same(&p->model[ROLE_CRITIC], &p->model[ROLE_REFINER]))
+			faults_add(notes, NULL,
+				   "profile %.*s: models.refiner: the critic's model fixes what it "
+				   "then judges; leave the refiner out, and it is the generator's",
+				   STR_ARG(p->name));
+	}
+}
