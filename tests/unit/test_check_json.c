@@ -155,7 +155,9 @@ static void what_is_not_supported_is_refused_when_the_profile_is_read(void **sta
 	assert_refused("{\"$ref\": \"https://example.com/a.json\"}",
 		       KEY "#/$ref: must be a place in this schema: \"#\" or \"#/$defs/NAME\"");
 	assert_refused("{\"pattern\": \"(a)\\\\1\"}",
-		       KEY "#/pattern: at byte 3, \"\\1\": not supported");
+		       KEY "#/pattern: at byte 3, \"\\1\": malformed or not supported; "
+			   "write ECMA-262 without flags, backreferences and named groups, "
+			   "and properties as \\p{Lu} or \\p{sc=Greek}");
 	assert_refused("{\"const\": \"\\u0000\"}", KEY "\\u0000 is not allowed at byte 11");
 	assert_refused("schema", KEY "no JSON value at byte 0");
 }

@@ -1,4 +1,5 @@
-/* Patterns of ECMA-262 with flag u. What fits and what does not was taken from that standard's text, chapter "Pattern semantics". */
+/* Patterns of ECMA-262 with the flag u. The expected matches follow that standard's chapter
+ * "Pattern semantics". */
 #include "base/regex.h"
 #include "check/schema/pattern.h"
 
@@ -31,9 +32,13 @@ static const struct {
 	{"^[^]$", {"\n", "a", "日"}, {""}},
 	{"\\bfoo\\b", {"a foo.", "éfooé"}, {"food", "_foo"}},
 	{"^\\Ba", {NULL}, {"a"}},
-	{"^\\t\\n\\v\\f\\r\\x41\\u0042\\u{1F600}\\uD83D\\uDE00\\cA$",
-	 {"\t\n\v\f\rAB😀😀\x01"},
-	 {"\t\n\v\f\rAB😀\x01"}},
+	{"^\\t\\n\\v\\f\\r\\x41\\u0042\\u{1F600}\\cA$",
+	 {"\t\n\v\f\rAB😀\x01"},
+	 {"\t\n\v\f\rAB😀😀\x01"}},
+	{"^\\v[\\v]$", {"\v\v"}, {"\n\v", "\v\n"}},
+	{"^a[]*$", {"a"}, {"ab"}},
+	{"^[^\\D\\p{L}][^\\W\\p{Nd}]$", {"1a"}, {"\u2028a", "1日"}},
+	{"^[\\S][.]\\[.\\\\s$", {"😀.[a\\s"}, {"\u3000.[a\\s", "aa[a\\s", "a.[\r\\s"}},
 	{"^\\$\\.\\/\\-\\\"\\@$", {"$./-\"@"}, {NULL}},
 	{"^\\p{Lu}\\P{L}[\\p{Nd}]$", {"É-9"}, {"é-9"}},
 	{"^\\p{sc=Greek}\\p{Script_Extensions=Han}$", {"α日"}, {"a日"}},
@@ -48,12 +53,10 @@ static void each_means_what_ecma_262_says(void **state)
 {
 	for (size_t i = 0; i < sizeof(cases) / sizeof(cases[0]); i++) {
 		struct arena *a = arena_new();
-		struct buf written = BUF(64 << 10);
 		struct regex regex;
 		int64_t work = 0;
 		struct err err;
-		if (schema_pattern_write(str_c(cases[i].pattern), &written, &err) != ST_OK ||
-		    regex_compile(a, buf_view(&written), &regex, &err) != ST_OK)
+		if (pattern_compile(a, str_c(cases[i].pattern), &regex, &err) != ST_OK)
 			fail_msg("/%s/ %s", cases[i].pattern, err.text);
 		for (int k = 0; k < 6 && cases[i].fits[k]; k++)
 			if (regex_find(&regex, str_c(cases[i].fits[k]), 0, &work, INT64_MAX, NULL,
@@ -65,12 +68,11 @@ static void each_means_what_ecma_262_says(void **state)
 				       NULL, &err) != REGEX_NOT_FOUND)
 				fail_msg("/%s/ is in \"%s\"", cases[i].pattern,
 					 cases[i].differs[k]);
-		buf_release(&written);
 		arena_free(a);
 	}
 }
 
-/* No pattern with flag u, or one of another dialect, or not supported. */
+/* These are invalid with the flag u, belong to another dialect, or are not supported. */
 static const char *const refused[] = {
 	"*a",
 	"a**",
@@ -131,6 +133,9 @@ static const char *const refused[] = {
 	"\\x{41}",
 	"\\u12",
 	"\\uD800",
+	"\\uD83D\\uDE00",
+	"[:alpha:]",
+	"(?<=a+)b",
 	"\\u{110000}",
 	"\\u{}",
 	"\\c1",
@@ -150,26 +155,44 @@ static const char *const refused[] = {
 static void what_is_not_known_to_mean_the_same_is_refused(void **state)
 {
 	for (size_t i = 0; i < sizeof(refused) / sizeof(refused[0]); i++) {
-		struct buf written = BUF(64 << 10);
+		struct arena *a = arena_new();
+		struct regex regex;
 		struct err err = {""};
-		if (schema_pattern_write(str_c(refused[i]), &written, &err) == ST_OK)
-			fail_msg("/%s/ is taken as /%s/", refused[i], buf_view(&written).p);
+		if (pattern_compile(a, str_c(refused[i]), &regex, &err) == ST_OK)
+			fail_msg("/%s/ is accepted", refused[i]);
 		assert_true(err.text[0]);
-		buf_release(&written);
+		arena_free(a);
 	}
 }
 
 static void groups_are_bounded(void **state)
 {
-	struct buf ecma = BUF(1000), written = BUF(64 << 10);
+	static const size_t depths[] = {251, REGEX_PATTERN_BYTES_MAX / 2};
+	struct arena *a = arena_new();
+	char text[REGEX_PATTERN_BYTES_MAX];
+	struct regex regex;
 	struct err err;
 
-	for (int i = 0; i < 65; i++)
-		buf_putc(&ecma, '(');
-	assert_int_equal(schema_pattern_write(buf_view(&ecma), &written, &err), ST_INVALID);
-	assert_string_equal(err.text, "at byte 64, \"(\": more than 64 groups in one another");
-	buf_release(&ecma);
-	buf_release(&written);
+	for (size_t i = 0; i < sizeof(depths) / sizeof(depths[0]); i++) {
+		memset(text, '(', depths[i]);
+		memset(text + depths[i], ')', depths[i]);
+		assert_int_equal(
+			pattern_compile(a, (struct str){text, 2 * depths[i]}, &regex, &err),
+			ST_INVALID);
+	}
+	arena_free(a);
+}
+
+static void the_longest_pattern_is_accepted(void **state)
+{
+	struct arena *a = arena_new();
+	char text[REGEX_PATTERN_BYTES_MAX];
+	struct regex regex;
+	struct err err;
+
+	memset(text, 'a', sizeof(text));
+	assert_int_equal(pattern_compile(a, (struct str){text, sizeof(text)}, &regex, &err), ST_OK);
+	arena_free(a);
 }
 
 int main(void)
@@ -178,6 +201,7 @@ int main(void)
 		cmocka_unit_test(each_means_what_ecma_262_says),
 		cmocka_unit_test(what_is_not_known_to_mean_the_same_is_refused),
 		cmocka_unit_test(groups_are_bounded),
+		cmocka_unit_test(the_longest_pattern_is_accepted),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);

@@ -1,5 +1,5 @@
-/* The cases of the JSON Schema Test Suite in tests/data/json_schema, all of them: either the right verdict or a refusal that names the
- * keyword. */
+/* Runs all cases of the JSON Schema Test Suite in tests/data/json_schema. Each must get the right
+ * verdict, or a refusal that names the keyword. */
 #include "../lib/loop_case.h"
 #include "check/schema/schema.h"
 

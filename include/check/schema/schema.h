@@ -1,15 +1,21 @@
 /*
- * check/schema/schema.h - JSON Schema, draft 2020-12, a stated subset. A keyword outside the subset refuses the schema: none is ignored.
+ * check/schema/schema.h - validates JSON against a subset of JSON Schema, draft 2020-12.
  *
- * Asserted: type, enum, const; minimum, maximum, exclusiveMinimum, exclusiveMaximum, multipleOf (up to 18 digits); minLength, maxLength
- * (code points), pattern (schema_pattern.h says which); items, prefixItems, contains, minContains, maxContains, minItems, maxItems,
- * uniqueItems; properties, patternProperties, additionalProperties, propertyNames, required, dependentRequired, dependentSchemas,
- * minProperties, maxProperties; allOf, anyOf, oneOf, not, if, then, else; $ref to a place in the same schema ("#", "#/$defs/NAME"); true and
- * false. Annotations: $schema and $id (outermost only), $defs, $comment, title, description, default, examples, deprecated, readOnly,
- * writeOnly. Refused: all else, so $anchor, $dynamicRef, a $ref to elsewhere, unevaluatedItems, unevaluatedProperties, format, content...
+ * A schema with a keyword outside the subset is refused, so nothing is ever half checked.
  *
- * Numbers are compared as they are written, whatever their size: 1.0 is an integer, 2^53 + 1 is not 2^53. What base/json.h refuses (\u0000,
- * a key twice) fits no schema. A schema has at most SCHEMA_BYTES_MAX and JSON_VALUES_MAX; at most 32 schemas of one value stand in one another.
+ *	any value    type enum const allOf anyOf oneOf not if then else, true and false,
+ *	             $ref within the schema ("#", "#/$defs/NAME")
+ *	numbers      minimum maximum exclusiveMinimum exclusiveMaximum multipleOf (18 digits)
+ *	strings      minLength maxLength (in code points) pattern (see pattern.h)
+ *	arrays       items prefixItems contains minContains maxContains minItems maxItems
+ *	             uniqueItems
+ *	objects      properties patternProperties additionalProperties propertyNames required
+ *	             dependentRequired dependentSchemas minProperties maxProperties
+ *	annotations  $schema and $id (outermost only) $defs $comment title description default
+ *	             examples deprecated readOnly writeOnly
+ *
+ * Numbers are compared exactly, whatever their size: 1.0 is an integer, and 2^53 + 1 is not 2^53.
+ * A chain of $ref, allOf and the like, which apply to the same value, may be 32 schemas long.
  */
 #ifndef CHECK_SCHEMA_SCHEMA_H
 #define CHECK_SCHEMA_SCHEMA_H
@@ -22,28 +28,33 @@ enum { SCHEMA_BYTES_MAX = 64 << 10 };
 
 enum schema_fault {
 	SCHEMA_FITS,
-	SCHEMA_TYPE,
-	SCHEMA_MISSING,
-	SCHEMA_UNKNOWN,
-	SCHEMA_RANGE,	 /* all that has no word of its own */
-	SCHEMA_UNDECIDED /* a limit was met: the value may fit or not */
+	SCHEMA_TYPE,	 /* a value has the wrong type */
+	SCHEMA_MISSING,	 /* a required member is missing */
+	SCHEMA_UNKNOWN,	 /* a member is not allowed */
+	SCHEMA_RANGE,	 /* any other keyword is violated */
+	SCHEMA_UNDECIDED /* the check met a limit, so the value may or may not fit */
 };
 
-/* Compiles; lives in @a and borrows nothing. ST_INVALID: *err names the pointer and the keyword. */
+/* Compiles the text of a schema. The result lives in @a and borrows nothing.
+ * ST_INVALID: @err names the place as a JSON pointer. */
 enum status schema_read(struct arena *a, struct str json, const struct schema **out,
 			struct err *err) MUST_CHECK;
-/* The same of a value that is read, by json_read_exact() if it has numbers. */
+/* The same for a parsed schema. Use json_read_exact() if it may hold very large numbers. */
 enum status schema_compile(struct arena *a, const struct json *, const struct schema **out,
 			   struct err *err) MUST_CHECK;
 
-/* The first fault in the order of the text; what is missing in an object comes after its members. *err: JSON pointer as a URI
- * fragment ("#/tags/3"), what was found, what fits; never a value of the text. Member @given of the outermost object may be
- * missing: an envelope gives it. NULL: none. */
+/*
+ * Returns the first fault in the order of the text. Missing members come after the members of their
+ * object. @err names the place ("#/tags/3") and what would fit, and never quotes a value.
+ * Unless @given is NULL, it names a member of the outermost object that may be missing.
+ */
 enum schema_fault schema_check(const struct schema *, const struct json *value, const char *given,
 			       struct err *err) MUST_CHECK;
 
-/* Up to five faults, for a person and for a model: "/tags/3: must be at least 1; /name: is missing" into @told. @value by
- * json_read_exact(). *work grows by what it costs, in the units of check/check.h; over @work_max it is SCHEMA_UNDECIDED. */
+/*
+ * Writes up to five faults into @told: "/tags/3: must be at least 1; /name: is missing". It adds
+ * its cost to *work, in the units of check/check.h. Beyond @work_max it gives SCHEMA_UNDECIDED.
+ */
 enum schema_fault schema_check_all(const struct schema *, const struct json *value, int64_t *work,
 				   int64_t work_max, struct buf *told) MUST_CHECK;
 

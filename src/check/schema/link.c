@@ -1,13 +1,18 @@
+/*
+ * check/schema/link.c - resolves the $ref keywords of a compiled schema, and refuses a schema whose
+ * check would never end.
+ */
 #include "tree.h"
 
 #include <stdlib.h>
 
-/* So many schemas of one and the same value may stand in one another; a circle has more. */
+/* The longest chain of schemas that may apply to one value. A circle counts as too long. */
 enum { HEIGHT_MAX = 32, TOO_HIGH };
 
-/* --- where a $ref points --- */
+/* ---- where a $ref points ---- */
 
-struct nodes { /* by address */
+/* All nodes, sorted by the address of their JSON. */
+struct nodes {
 	struct schema_node *node;
 	size_t n;
 };
@@ -32,7 +37,8 @@ static struct nodes sorted(struct arena *a, const struct schema_node *first)
 	return out;
 }
 
-/* One step of a pointer, unescaped: %2F, then ~0 and ~1. Absent: it is none. */
+/* Undoes the escapes in one step of a pointer: first %XX, then ~0 and ~1. A malformed escape gives
+ * the absent string. */
 static struct str unescape(struct arena *a, struct str step)
 {
 	static const struct str none = {NULL, 0};
@@ -71,7 +77,7 @@ static const struct json *step_into(struct arena *a, const struct json *json, st
 	return NULL;
 }
 
-/* @target: "#" or "#/a/b". */
+/* Follows a pointer such as "#" or "#/a/b". Returns NULL if it leads nowhere. */
 static const struct json *find(struct arena *a, const struct json *doc, struct str target)
 {
 	const struct json *json = doc;
@@ -97,7 +103,7 @@ static bool link_ref(struct arena *a, const struct json *doc, const struct nodes
 	return found;
 }
 
-/* --- circles --- */
+/* ---- circles ---- */
 
 static int height_of(struct schema *);
 
@@ -112,8 +118,8 @@ static int highest(const struct parts *inner)
 	return most;
 }
 
-/* How many schemas of one value stand in one another from @s on; TOO_HIGH is too many. All other schemas in it are those of what is
- * in the value, which ends by itself. */
+/* Returns the length of the longest chain from @s, or TOO_HIGH. Keywords such as `items` do not
+ * count: they go into the value, which is finite. */
 static int height_of(struct schema *s)
 {
 	struct part alone[] = {{.schema = s->ref},
@@ -128,7 +134,7 @@ static int height_of(struct schema *s)
 				      s->dependent_schemas};
 
 	if (s->height == 0) {
-		s->height = TOO_HIGH; /* for a circle, which comes by here again */
+		s->height = TOO_HIGH; /* a circle comes back here and sees this */
 		int most = 0;
 		for (size_t i = 0; i < sizeof(inner) / sizeof(inner[0]); i++) {
 			int height = highest(&inner[i]);
@@ -155,7 +161,8 @@ enum status schema_link(struct arena *a, const struct json *doc, const struct sc
 		fine = height_of(nodes.node[i].schema) < TOO_HIGH;
 	return fine ? ST_OK
 		    : err_set(err, ST_INVALID,
-			      "#: must be free of a $ref that leads back to itself, and of more than "
+			      "#: must be free of a $ref that leads back to itself, "
+			      "and of more than "
 			      "%d schemas of one value in one another",
 			      HEIGHT_MAX);
 }

@@ -1,18 +1,18 @@
 /*
- * check/schema/pattern.h - a regular expression of ECMA-262 with flag u, as JSON Schema has them, written for regex.h.
+ * check/schema/pattern.h - compiles the patterns of JSON Schema: ECMA-262 with the flag u.
  *
- * Taken: literals, . ^ $ | ( ) (?: ) (?= ) (?! ) (?<= ) (?<! ), quantifiers greedy and lazy, classes, \d \D \w \W \s \S \b \B,
- * \t \n \v \f \r \0 \cX \xHH \uHHHH \u{H..}, \p \P with the short name of a general category (Lu) or with sc= and scx=, a backslash before
- * any punctuation. What means the same in both dialects only by luck is written out: the classes, ".", "$" and \b.
- * Refused by name: back references, named groups, flags, and all that ECMA-262 does not have.
+ * A pattern means what ECMA-262 says, or it is refused. We refuse backreferences, named groups,
+ * flags, long property names such as \p{Letter}, escaped surrogates (write \u{1F600}), lookbehinds
+ * of variable length, a class that looks like POSIX's [:alpha:], and all syntax that ECMA-262 does
+ * not have. In one point we are lenient: a backslash may stand before any ASCII punctuation.
  */
 #ifndef CHECK_SCHEMA_PATTERN_H
 #define CHECK_SCHEMA_PATTERN_H
 
-#include "base/buf.h"
-#include "base/err.h"
+#include "base/regex.h"
 
-/* ST_INVALID: *err names the byte and what stands there. */
-enum status schema_pattern_write(struct str ecma, struct buf *out, struct err *err) MUST_CHECK;
+/* The result lives in @a, and out->pattern is @text. ST_INVALID: @err tells what is refused. */
+enum status pattern_compile(struct arena *a, struct str text, struct regex *out,
+			    struct err *err) MUST_CHECK;
 
 #endif

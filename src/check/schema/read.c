@@ -1,44 +1,51 @@
+/*
+ * check/schema/read.c - compiles the JSON of a schema into a tree of struct schema.
+ *
+ * The table `keywords` gives each keyword its reader and its member of the struct. A keyword that
+ * is not in the table refuses the schema. link.c resolves $ref once the whole tree exists.
+ */
 #include "pattern.h"
 #include "tree.h"
 
 #include <stdlib.h>
 
-enum { RULE_BYTES_MAX = 64 << 10, SHOWN_BYTES_MAX = 300 };
-#define COUNT_MAX 9007199254740992.0 /* 2^53: a double counts so far */
+enum { SHOWN_BYTES_MAX = 300 };
+#define COUNT_MAX 9007199254740992.0 /* 2^53; up to here a double holds every integer */
 
 struct reader {
 	struct arena *a;
 	struct err *err;
-	struct schema_node *node; /* the latest */
-	struct schema_ref *ref;	  /* the latest */
+	struct schema_node *node; /* all schemas so far, the latest first */
+	struct schema_ref *ref;	  /* the same for $ref */
 };
 
 /* Reads one keyword's value into the field of a struct schema that @field points to. */
-typedef bool keyword_read(struct reader *, const struct place *, const struct json *value,
+typedef bool keyword_read(struct reader *, const struct pointer *, const struct json *value,
 			  void *field);
 
-static bool compile(struct reader *, const struct place *, const struct json *, struct schema *);
+static bool compile(struct reader *, const struct pointer *, const struct json *, struct schema *);
 
-static bool refuse(struct reader *r, const struct place *at, const char *fits)
+static bool refuse(struct reader *r, const struct pointer *at, const char *fits)
 {
 	(void)err_set(r->err, ST_INVALID, "must be %s", fits);
-	place_show(at, "#", r->err);
+	schema_name_pointer(at, "#", r->err);
 	return false;
 }
 
-static bool read_note(struct reader *r, const struct place *at, const struct json *value,
-		      void *field)
+static bool read_annotation(struct reader *r, const struct pointer *at, const struct json *value,
+			    void *field)
 {
 	return true;
 }
 
-/* Deeper in, it would change what a $ref means. */
-static bool read_id(struct reader *r, const struct place *at, const struct json *value, void *field)
+/* An inner $id would change what a $ref means. */
+static bool read_id(struct reader *r, const struct pointer *at, const struct json *value,
+		    void *field)
 {
 	return at->up->up ? refuse(r, at, "in the outermost schema only") : true;
 }
 
-static bool read_dialect(struct reader *r, const struct place *at, const struct json *value,
+static bool read_dialect(struct reader *r, const struct pointer *at, const struct json *value,
 			 void *field)
 {
 	if (json_kind(value) != JSON_STRING ||
@@ -47,7 +54,7 @@ static bool read_dialect(struct reader *r, const struct place *at, const struct 
 	return read_id(r, at, value, field);
 }
 
-static bool read_ref(struct reader *r, const struct place *at, const struct json *value,
+static bool read_ref(struct reader *r, const struct pointer *at, const struct json *value,
 		     void *field)
 {
 	struct schema_ref *ref = arena_alloc(r->a, sizeof(*ref));
@@ -55,22 +62,25 @@ static bool read_ref(struct reader *r, const struct place *at, const struct json
 
 	if (json_kind(value) != JSON_STRING || !str_starts(json_str(value), "#"))
 		return refuse(r, at, "a place in this schema: \"#\" or \"#/$defs/NAME\"");
-	place_show(at, "#", &place);
+	schema_name_pointer(at, "#", &place);
 	*ref = (struct schema_ref){json_str(value), field, arena_str(r->a, str_c(place.text)),
 				   r->ref};
 	r->ref = ref;
 	return true;
 }
 
+/* Returns the bits of a type, or 0 if @name is not one. */
 static unsigned types_named(const struct json *name)
 {
-	const int kind =
-		json_kind(name) == JSON_STRING ? str_among(json_str(name), json_kind_names) : -1;
-
-	return kind < 0 ? 0 : 1U << kind | (kind == JSON_DOUBLE ? 1U << JSON_INT : 0);
+	if (json_kind(name) != JSON_STRING)
+		return 0;
+	const int kind = str_among(json_str(name), json_kind_names);
+	if (kind == JSON_DOUBLE)
+		return 1U << JSON_DOUBLE | 1U << JSON_INT;
+	return kind < 0 ? 0 : 1U << kind;
 }
 
-static bool read_types(struct reader *r, const struct place *at, const struct json *value,
+static bool read_types(struct reader *r, const struct pointer *at, const struct json *value,
 		       void *field)
 {
 	bool several = json_kind(value) == JSON_ARRAY && json_size(value) > 0;
@@ -86,7 +96,7 @@ static bool read_types(struct reader *r, const struct place *at, const struct js
 	return true;
 }
 
-static bool read_schema(struct reader *r, const struct place *at, const struct json *value,
+static bool read_schema(struct reader *r, const struct pointer *at, const struct json *value,
 			void *field)
 {
 	struct schema **out = field;
@@ -98,7 +108,7 @@ static bool read_schema(struct reader *r, const struct place *at, const struct j
 	return compile(r, at, value, *out);
 }
 
-static bool read_names(struct reader *r, const struct place *at, const struct json *value,
+static bool read_names(struct reader *r, const struct pointer *at, const struct json *value,
 		       void *field)
 {
 	struct names *names = field;
@@ -115,11 +125,11 @@ static bool read_names(struct reader *r, const struct place *at, const struct js
 	return true;
 }
 
-static bool read_schemas(struct reader *r, const struct place *at, const struct json *value,
+static bool read_schemas(struct reader *r, const struct pointer *at, const struct json *value,
 			 void *field)
 {
 	struct parts *parts = field;
-	struct place in = {.up = at};
+	struct pointer in = {.up = at};
 
 	if (json_kind(value) != JSON_ARRAY || json_size(value) == 0)
 		return refuse(r, at, "an array of at least one schema");
@@ -131,11 +141,11 @@ static bool read_schemas(struct reader *r, const struct place *at, const struct 
 	return true;
 }
 
-/* An object: @read reads each member's value into a struct part, at @into. */
-static bool read_members(struct reader *r, const struct place *at, const struct json *value,
+/* Makes a part of each member. @read puts the member's value at the offset @into of the part. */
+static bool read_members(struct reader *r, const struct pointer *at, const struct json *value,
 			 keyword_read *read, size_t into, struct parts *parts)
 {
-	struct place in = {.up = at};
+	struct pointer in = {.up = at};
 	const struct json *member;
 
 	if (json_kind(value) != JSON_OBJECT)
@@ -149,13 +159,13 @@ static bool read_members(struct reader *r, const struct place *at, const struct 
 	return true;
 }
 
-static bool read_properties(struct reader *r, const struct place *at, const struct json *value,
+static bool read_properties(struct reader *r, const struct pointer *at, const struct json *value,
 			    void *field)
 {
 	return read_members(r, at, value, read_schema, offsetof(struct part, schema), field);
 }
 
-static bool read_defs(struct reader *r, const struct place *at, const struct json *value,
+static bool read_defs(struct reader *r, const struct pointer *at, const struct json *value,
 		      void *field)
 {
 	struct parts unused;
@@ -163,50 +173,45 @@ static bool read_defs(struct reader *r, const struct place *at, const struct jso
 	return read_properties(r, at, value, &unused);
 }
 
-static bool compile_rule(struct reader *r, const struct place *at, struct str text,
-			 struct rule *out)
+static bool compile_pattern(struct reader *r, const struct pointer *at, struct str text,
+			    struct regex *out)
 {
-	struct buf written = BUF(RULE_BYTES_MAX);
-
-	out->text = arena_str(r->a, text);
-	bool fine = schema_pattern_write(text, &written, r->err) == ST_OK &&
-		    regex_compile(r->a, buf_view(&written), &out->regex, r->err) == ST_OK;
-	buf_release(&written);
-	if (!fine)
-		place_show(at, "#", r->err);
-	return fine;
+	if (pattern_compile(r->a, text, out, r->err) == ST_OK)
+		return true;
+	schema_name_pointer(at, "#", r->err);
+	return false;
 }
 
-static bool read_rule(struct reader *r, const struct place *at, const struct json *value,
-		      void *field)
+static bool read_pattern(struct reader *r, const struct pointer *at, const struct json *value,
+			 void *field)
 {
 	if (json_kind(value) != JSON_STRING || json_str(value).n > REGEX_PATTERN_BYTES_MAX)
 		return refuse(r, at, "a string of at most 4096 bytes");
-	return compile_rule(r, at, json_str(value), field);
+	return compile_pattern(r, at, json_str(value), field);
 }
 
-static bool read_matched(struct reader *r, const struct place *at, const struct json *value,
-			 void *field)
+static bool read_pattern_property(struct reader *r, const struct pointer *at,
+				  const struct json *value, void *field)
 {
 	struct part *part = field;
 
-	return compile_rule(r, at, at->key, &part->rule) &&
+	return compile_pattern(r, at, at->key, &part->pattern) &&
 	       read_schema(r, at, value, &part->schema);
 }
 
-static bool read_matching(struct reader *r, const struct place *at, const struct json *value,
-			  void *field)
+static bool read_pattern_properties(struct reader *r, const struct pointer *at,
+				    const struct json *value, void *field)
 {
-	return read_members(r, at, value, read_matched, 0, field);
+	return read_members(r, at, value, read_pattern_property, 0, field);
 }
 
-static bool read_dependents(struct reader *r, const struct place *at, const struct json *value,
-			    void *field)
+static bool read_dependent_required(struct reader *r, const struct pointer *at,
+				    const struct json *value, void *field)
 {
-	return read_members(r, at, value, read_names, offsetof(struct part, wants), field);
+	return read_members(r, at, value, read_names, offsetof(struct part, required), field);
 }
 
-static bool read_flag(struct reader *r, const struct place *at, const struct json *value,
+static bool read_flag(struct reader *r, const struct pointer *at, const struct json *value,
 		      void *field)
 {
 	if (json_kind(value) != JSON_BOOL)
@@ -220,8 +225,8 @@ static bool is_number(const struct json *value)
 	return json_kind(value) == JSON_INT || json_kind(value) == JSON_DOUBLE;
 }
 
-/* 2.0 is 2. */
-static bool read_count(struct reader *r, const struct place *at, const struct json *value,
+/* JSON Schema takes 2.0 for an integer. */
+static bool read_count(struct reader *r, const struct pointer *at, const struct json *value,
 		       void *field)
 {
 	double count = is_number(value) ? json_double(value) : -1;
@@ -232,21 +237,21 @@ static bool read_count(struct reader *r, const struct place *at, const struct js
 	return true;
 }
 
-static bool read_bound(struct reader *r, const struct place *at, const struct json *value,
+static bool read_bound(struct reader *r, const struct pointer *at, const struct json *value,
 		       void *field)
 {
 	struct bound *bound = field;
-	char room[JSON_INT_BYTES];
+	char digits[JSON_INT_BYTES];
 
 	if (!is_number(value))
 		return refuse(r, at, "a number");
-	bound->text = arena_str(r->a, json_number(value, room));
+	bound->text = arena_str(r->a, json_number(value, digits));
 	return decimal_read(bound->text, &bound->value) ||
 	       refuse(r, at, "a number with an exponent of at most 9 digits");
 }
 
-static bool read_unit(struct reader *r, const struct place *at, const struct json *value,
-		      void *field)
+static bool read_multiple_of(struct reader *r, const struct pointer *at, const struct json *value,
+			     void *field)
 {
 	const struct decimal *unit = &((struct bound *)field)->value;
 
@@ -256,7 +261,7 @@ static bool read_unit(struct reader *r, const struct place *at, const struct jso
 	       refuse(r, at, "a number over 0 of at most 18 digits");
 }
 
-/* @value: one, or NULL for those of @array. */
+/* Takes @value alone or, if that is NULL, the items of @array. */
 static bool read_values(struct reader *r, const struct json *value, const struct json *array,
 			struct choice *choice)
 {
@@ -278,7 +283,7 @@ static bool read_values(struct reader *r, const struct json *value, const struct
 	return true;
 }
 
-static bool read_enum(struct reader *r, const struct place *at, const struct json *value,
+static bool read_enum(struct reader *r, const struct pointer *at, const struct json *value,
 		      void *field)
 {
 	if (json_kind(value) != JSON_ARRAY || json_size(value) == 0)
@@ -286,11 +291,15 @@ static bool read_enum(struct reader *r, const struct place *at, const struct jso
 	return read_values(r, NULL, value, field);
 }
 
-static bool read_const(struct reader *r, const struct place *at, const struct json *value,
+static bool read_const(struct reader *r, const struct pointer *at, const struct json *value,
 		       void *field)
 {
 	return read_values(r, value, NULL, field);
 }
+
+/* clang-format off */
+#define FIELD(name, read, field) {name, read, offsetof(struct schema, field)}
+/* clang-format on */
 
 static const struct keyword {
 	const char *name;
@@ -300,31 +309,27 @@ static const struct keyword {
 	{"$schema", read_dialect, 0},
 	{"$id", read_id, 0},
 	{"$defs", read_defs, 0},
-	{"$comment", read_note, 0},
-	{"title", read_note, 0},
-	{"description", read_note, 0},
-	{"default", read_note, 0},
-	{"examples", read_note, 0},
-	{"deprecated", read_note, 0},
-	{"readOnly", read_note, 0},
-	{"writeOnly", read_note, 0},
-#define FIELD(name, read, field)                                                                   \
-	{                                                                                          \
-		name, read, offsetof(struct schema, field)                                         \
-	}
+	{"$comment", read_annotation, 0},
+	{"title", read_annotation, 0},
+	{"description", read_annotation, 0},
+	{"default", read_annotation, 0},
+	{"examples", read_annotation, 0},
+	{"deprecated", read_annotation, 0},
+	{"readOnly", read_annotation, 0},
+	{"writeOnly", read_annotation, 0},
 	FIELD("$ref", read_ref, ref),
 	FIELD("type", read_types, types),
 	FIELD("enum", read_enum, choice),
 	FIELD("const", read_const, constant),
 	FIELD("minimum", read_bound, minimum),
 	FIELD("maximum", read_bound, maximum),
-	FIELD("exclusiveMinimum", read_bound, over),
-	FIELD("exclusiveMaximum", read_bound, under),
-	FIELD("multipleOf", read_unit, unit),
+	FIELD("exclusiveMinimum", read_bound, exclusive_minimum),
+	FIELD("exclusiveMaximum", read_bound, exclusive_maximum),
+	FIELD("multipleOf", read_multiple_of, multiple_of),
 	FIELD("minLength", read_count, min_length),
 	FIELD("maxLength", read_count, max_length),
-	FIELD("pattern", read_rule, rule),
-	FIELD("prefixItems", read_schemas, prefix),
+	FIELD("pattern", read_pattern, pattern),
+	FIELD("prefixItems", read_schemas, prefix_items),
 	FIELD("items", read_schema, items),
 	FIELD("contains", read_schema, contains),
 	FIELD("minItems", read_count, min_items),
@@ -333,11 +338,11 @@ static const struct keyword {
 	FIELD("maxContains", read_count, max_contains),
 	FIELD("uniqueItems", read_flag, unique),
 	FIELD("properties", read_properties, properties),
-	FIELD("patternProperties", read_matching, matching),
-	FIELD("additionalProperties", read_schema, rest),
-	FIELD("propertyNames", read_schema, names),
+	FIELD("patternProperties", read_pattern_properties, pattern_properties),
+	FIELD("additionalProperties", read_schema, additional_properties),
+	FIELD("propertyNames", read_schema, property_names),
 	FIELD("required", read_names, required),
-	FIELD("dependentRequired", read_dependents, dependents),
+	FIELD("dependentRequired", read_dependent_required, dependent_required),
 	FIELD("dependentSchemas", read_properties, dependent_schemas),
 	FIELD("minProperties", read_count, min_properties),
 	FIELD("maxProperties", read_count, max_properties),
@@ -358,7 +363,7 @@ static const struct keyword *keyword_named(struct str name)
 	return NULL;
 }
 
-static bool read_keyword(struct reader *r, const struct place *at, const struct json *argument,
+static bool read_keyword(struct reader *r, const struct pointer *at, const struct json *argument,
 			 struct schema *out)
 {
 	const struct keyword *keyword = keyword_named(at->key);
@@ -366,14 +371,14 @@ static bool read_keyword(struct reader *r, const struct place *at, const struct 
 	if (keyword)
 		return keyword->read(r, at, argument, (char *)out + keyword->field);
 	(void)err_set(r->err, ST_INVALID, "this keyword is not supported; leave it out");
-	place_show(at, "#", r->err);
+	schema_name_pointer(at, "#", r->err);
 	return false;
 }
 
-static bool compile(struct reader *r, const struct place *at, const struct json *value,
+static bool compile(struct reader *r, const struct pointer *at, const struct json *value,
 		    struct schema *out)
 {
-	struct place in = {.up = at};
+	struct pointer in = {.up = at};
 	const struct json *argument;
 
 	*out = (struct schema){
@@ -400,7 +405,7 @@ enum status schema_compile(struct arena *a, const struct json *doc, const struct
 			   struct err *err)
 {
 	struct reader r = {.a = a, .err = err};
-	const struct place at = {0};
+	const struct pointer at = {0};
 	struct schema *root;
 
 	if (!read_schema(&r, &at, doc, &root))

@@ -1,17 +1,29 @@
+/*
+ * check/schema/schema.c - walks a JSON value along its schema, and reports what does not fit.
+ *
+ * This file has the keywords that lead to other schemas; value.c has the rest. Each step pays for
+ * its work. When the work runs out, the walk unwinds and the result is SCHEMA_UNDECIDED, so that a
+ * `not` can never turn an unfinished check into a pass.
+ */
 #include "tree.h"
 
 #include <inttypes.h>
 #include <stdlib.h>
 
 enum { TOLD_BYTES_MAX = 4 << 10, FAULTS_MAX = 5, BRANCH_BYTES_MAX = 200, BRANCHES_TOLD = 3 };
-enum { VISIT_WORK = 300, LOOK_WORK = 2, FIND_WORK = 50 /* for each name of a schema */ };
+enum {
+	VISIT_WORK = 300, /* to apply one schema to one value */
+	LOOK_WORK = 2,	  /* to compare a key with one name of `properties` */
+	FIND_WORK = 50,	  /* to look one name up in an object */
+};
 enum { NAMES_BYTES_MAX = 300 };
 
-static void check(struct checker *, const struct place *, const struct schema *,
+static void check(struct checker *, const struct pointer *, const struct schema *,
 		  const struct json *);
 
-/* Whether @value fits; why not is told to @told, if not NULL. Undecided: false, and the run knows. */
-static bool fits(struct checker *c, const struct place *at, const struct schema *schema,
+/* Tries @schema without reporting a fault to @c. The reason of a failure goes to @told, unless that
+ * is NULL. An undecided run gives false. */
+static bool fits(struct checker *c, const struct pointer *at, const struct schema *schema,
 		 const struct json *value, struct buf *told)
 {
 	struct checker in = *c;
@@ -23,7 +35,7 @@ static bool fits(struct checker *c, const struct place *at, const struct schema 
 	return in.fault == SCHEMA_FITS && !schema_done(&in);
 }
 
-/* --- arrays --- */
+/* ---- arrays ---- */
 
 struct normal_item {
 	struct str normal;
@@ -38,7 +50,7 @@ static int by_normal(const void *a, const void *b)
 	return order ? order : (x->i > y->i) - (x->i < y->i);
 }
 
-static void check_unique(struct checker *c, const struct place *at, const struct json *array)
+static void check_unique(struct checker *c, const struct pointer *at, const struct json *array)
 {
 	struct arena *a = arena_new();
 	size_t n = json_size(array), n_item = 0;
@@ -62,10 +74,10 @@ static void check_unique(struct checker *c, const struct place *at, const struct
 	arena_free(a);
 }
 
-static void check_contains(struct checker *c, const struct place *at, const struct schema *schema,
+static void check_contains(struct checker *c, const struct pointer *at, const struct schema *schema,
 			   const struct json *array)
 {
-	struct place in = {.up = at};
+	struct pointer in = {.up = at};
 	int64_t n = 0;
 
 	for (; in.i < json_size(array) && !schema_done(c); in.i++)
@@ -78,14 +90,15 @@ static void check_contains(struct checker *c, const struct place *at, const stru
 			    n < schema->min_contains ? schema->min_contains : schema->max_contains);
 }
 
-static void check_items(struct checker *c, const struct place *at, const struct schema *schema,
+static void check_items(struct checker *c, const struct pointer *at, const struct schema *schema,
 			const struct json *array)
 {
-	struct place in = {.up = at};
+	struct pointer in = {.up = at};
 
 	for (; in.i < json_size(array) && !schema_done(c); in.i++) {
-		const struct schema *item =
-			in.i < schema->prefix.n ? schema->prefix.part[in.i].schema : schema->items;
+		const struct schema *item = in.i < schema->prefix_items.n
+						    ? schema->prefix_items.part[in.i].schema
+						    : schema->items;
 		if (!item)
 			break;
 		check(c, &in, item, json_item(array, in.i));
@@ -96,9 +109,9 @@ static void check_items(struct checker *c, const struct place *at, const struct 
 		check_unique(c, at, array);
 }
 
-/* --- objects --- */
+/* ---- objects ---- */
 
-static void tell_unknown(struct checker *c, const struct place *at, const struct parts *known)
+static void tell_unknown(struct checker *c, const struct pointer *at, const struct parts *known)
 {
 	struct buf list = BUF(NAMES_BYTES_MAX);
 
@@ -116,8 +129,8 @@ static const struct schema *property_named(const struct parts *properties, struc
 	return part ? part->schema : NULL;
 }
 
-/* A name is a value, too: as such it is a text in quotes. */
-static void check_name(struct checker *c, const struct place *at, const struct schema *schema)
+/* propertyNames applies a schema to a key, so we make a JSON string of the key. */
+static void check_name(struct checker *c, const struct pointer *at, const struct schema *schema)
 {
 	struct buf quoted = BUF(NORMAL_BYTES_MAX), why = BUF(BRANCH_BYTES_MAX);
 	struct json_out out = {.buf = &quoted};
@@ -134,7 +147,7 @@ static void check_name(struct checker *c, const struct place *at, const struct s
 	buf_release(&why);
 }
 
-static void check_member(struct checker *c, const struct place *at, const struct schema *schema,
+static void check_member(struct checker *c, const struct pointer *at, const struct schema *schema,
 			 const struct json *value)
 {
 	const struct schema *own = property_named(&schema->properties, at->key);
@@ -142,21 +155,22 @@ static void check_member(struct checker *c, const struct place *at, const struct
 
 	if (own)
 		check(c, at, own, value);
-	for (size_t i = 0; i < schema->matching.n && !schema_done(c); i++)
-		if (schema_matches(c, &schema->matching.part[i].rule, at->key)) {
+	for (size_t i = 0; i < schema->pattern_properties.n && !schema_done(c); i++)
+		if (schema_matches(c, &schema->pattern_properties.part[i].pattern, at->key)) {
 			known = true;
-			check(c, at, schema->matching.part[i].schema, value);
+			check(c, at, schema->pattern_properties.part[i].schema, value);
 		}
-	if (!known && schema->rest && schema->rest->refuses_all)
+	if (!known && schema->additional_properties && schema->additional_properties->refuses_all)
 		tell_unknown(c, at, &schema->properties);
-	else if (!known && schema->rest)
-		check(c, at, schema->rest, value);
+	else if (!known && schema->additional_properties)
+		check(c, at, schema->additional_properties, value);
 }
 
-static void check_wanted(struct checker *c, const struct place *at, const struct names *wanted,
-			 const struct json *object, struct str because)
+/* @because is the member that requires these, or absent for the keyword `required`. */
+static void check_required(struct checker *c, const struct pointer *at, const struct names *wanted,
+			   const struct json *object, struct str because)
 {
-	struct place in = {.up = at};
+	struct pointer in = {.up = at};
 
 	if (!schema_afford(c, FIND_WORK * (int64_t)wanted->n))
 		return;
@@ -173,34 +187,34 @@ static void check_wanted(struct checker *c, const struct place *at, const struct
 	}
 }
 
-static void check_members(struct checker *c, const struct place *at, const struct schema *schema,
+static void check_members(struct checker *c, const struct pointer *at, const struct schema *schema,
 			  const struct json *object)
 {
-	struct place in = {.up = at};
+	struct pointer in = {.up = at};
 	const struct json *value;
 
 	for (size_t i = 0; !schema_done(c) && json_member(object, i, &in.key, &value); i++) {
 		if (!schema_afford(c, LOOK_WORK * (int64_t)schema->properties.n))
 			return;
-		if (schema->names)
-			check_name(c, &in, schema->names);
+		if (schema->property_names)
+			check_name(c, &in, schema->property_names);
 		check_member(c, &in, schema, value);
 	}
-	check_wanted(c, at, &schema->required, object, (struct str){NULL, 0});
-	if (!schema_afford(c, FIND_WORK * (int64_t)schema->dependents.n))
+	check_required(c, at, &schema->required, object, (struct str){NULL, 0});
+	if (!schema_afford(c, FIND_WORK * (int64_t)schema->dependent_required.n))
 		return;
-	for (size_t i = 0; i < schema->dependents.n; i++) {
-		const struct part *d = &schema->dependents.part[i];
+	for (size_t i = 0; i < schema->dependent_required.n; i++) {
+		const struct part *d = &schema->dependent_required.part[i];
 		if (json_get(object, d->name.p))
-			check_wanted(c, at, &d->wants, object, d->name);
+			check_required(c, at, &d->required, object, d->name);
 	}
 }
 
-/* --- the same value again --- */
+/* ---- schemas for the same value ---- */
 
-/* anyOf and oneOf. */
-static void check_branches(struct checker *c, const struct place *at, const struct parts *branches,
-			   bool only_one, const struct json *value)
+/* Checks oneOf if @only_one, else anyOf. It stops as soon as the result is known. */
+static void check_branches(struct checker *c, const struct pointer *at,
+			   const struct parts *branches, bool only_one, const struct json *value)
 {
 	struct buf why = BUF(TOLD_BYTES_MAX);
 	size_t n = 0;
@@ -221,8 +235,8 @@ static void check_branches(struct checker *c, const struct place *at, const stru
 	buf_release(&why);
 }
 
-static void check_again(struct checker *c, const struct place *at, const struct schema *schema,
-			const struct json *value)
+static void check_combinations(struct checker *c, const struct pointer *at,
+			       const struct schema *schema, const struct json *value)
 {
 	for (size_t i = 0; i < schema->all_of.n; i++)
 		check(c, at, schema->all_of.part[i].schema, value);
@@ -247,7 +261,7 @@ static void check_again(struct checker *c, const struct place *at, const struct 
 			check(c, at, dependent->part[i].schema, value);
 }
 
-static void check(struct checker *c, const struct place *at, const struct schema *schema,
+static void check(struct checker *c, const struct pointer *at, const struct schema *schema,
 		  const struct json *value)
 {
 	if (!schema_afford(c, VISIT_WORK))
@@ -264,13 +278,13 @@ static void check(struct checker *c, const struct place *at, const struct schema
 		check_items(c, at, schema, value);
 	else if (json_kind(value) == JSON_OBJECT)
 		check_members(c, at, schema, value);
-	check_again(c, at, schema, value);
+	check_combinations(c, at, schema, value);
 }
 
 static enum schema_fault run(struct checker *c, const struct schema *schema,
 			     const struct json *value)
 {
-	const struct place at = {0};
+	const struct pointer at = {0};
 
 	check(c, &at, schema, value);
 	if (!c->run->undecided.text[0])
@@ -285,7 +299,8 @@ enum schema_fault schema_check(const struct schema *schema, const struct json *v
 {
 	struct schema_run unlimited = {.work_max = INT64_MAX};
 	struct buf told = BUF(TOLD_BYTES_MAX);
-	struct checker c = {&unlimited, given, "#", 1, SCHEMA_FITS, &told};
+	struct checker c = {
+		.run = &unlimited, .given = given, .root = "#", .n_left = 1, .told = &told};
 	enum schema_fault fault = run(&c, schema, value);
 
 	if (fault != SCHEMA_FITS)
@@ -298,7 +313,7 @@ enum schema_fault schema_check_all(const struct schema *schema, const struct jso
 				   int64_t *work, int64_t work_max, struct buf *told)
 {
 	struct schema_run limited = {.work = *work, .work_max = work_max};
-	struct checker c = {&limited, NULL, "", FAULTS_MAX, SCHEMA_FITS, told};
+	struct checker c = {.run = &limited, .root = "", .n_left = FAULTS_MAX, .told = told};
 	enum schema_fault fault = run(&c, schema, value);
 
 	*work = limited.work;

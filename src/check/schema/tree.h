@@ -1,6 +1,6 @@
 /*
- * check/schema/tree.h - a compiled schema, and where in a JSON text one is. Between schema.c and schema_value.c, which check, and schema_read.c
- * and schema_link.c, which compile.
+ * check/schema/tree.h - the compiled form of a schema. read.c and link.c build it; schema.c and
+ * value.c check values against it.
  */
 #ifndef CHECK_SCHEMA_TREE_H
 #define CHECK_SCHEMA_TREE_H
@@ -9,133 +9,137 @@
 #include "base/regex.h"
 #include "check/schema/schema.h"
 
-enum { NORMAL_BYTES_MAX = 8 << 20 }; /* far over what json_normal() makes of a job or a draft */
+enum { NORMAL_BYTES_MAX = 8 << 20 }; /* far more than json_normal() makes of a job or a draft */
 
 struct names {
 	const struct str *name; /* NUL-terminated */
 	size_t n;
 };
 
-struct rule {
-	struct str text;    /* as the schema has it; absent: no rule */
-	struct regex regex; /* the same, rewritten for PCRE2 */
+/* One entry of a keyword whose value is an array or an object. */
+struct part {
+	struct str name;      /* the key, NUL-terminated; absent in an array */
+	struct regex pattern; /* in patternProperties: the compiled key */
+	struct schema *schema;
+	struct names required; /* in dependentRequired, instead of a schema */
 };
 
-/* What a keyword with a list or an object of schemas has in it. */
 struct parts {
-	struct part {
-		struct str
-			name; /* of a member: this is about it, or if it is there; NUL-terminated */
-		struct rule rule; /* of patternProperties, for the name */
-		struct schema *schema;
-		struct names wants; /* of dependentRequired, instead of a schema */
-	} * part;
+	struct part *part;
 	size_t n;
 };
 
 struct bound {
-	struct str text; /* absent: no bound */
+	struct str text; /* absent if the schema has no such bound */
 	struct decimal value;
 };
 
+/* The values of `enum`, or the one value of `const`. */
 struct choice {
-	const struct str *normal; /* json_normal() of each, by str_order() */
-	size_t n;		  /* 0: any value */
-	struct str shown;	  /* for a person, cut */
+	const struct str *normal; /* json_normal() of each, sorted by str_order() */
+	size_t n;		  /* 0 allows any value */
+	struct str shown;	  /* the list for messages; it may be cut */
 };
 
+/* Most members carry the name of their keyword. A NULL schema allows any value. */
 struct schema {
-	bool refuses_all; /* `false` */
-	unsigned
-		types; /* bit mask by json_kind; "number" sets JSON_INT and JSON_DOUBLE, "integer" JSON_INT only */
-	struct choice choice, constant;
-	struct bound minimum, maximum, over, under,
-		unit; /* over, under: exclusive; unit: multipleOf */
+	bool refuses_all;		/* the schema is `false` */
+	unsigned types;			/* a bit for each json_kind; "number" also sets JSON_INT */
+	struct choice choice, constant; /* enum, const */
+
+	struct bound minimum, maximum, exclusive_minimum, exclusive_maximum, multiple_of;
+
 	int64_t min_length, max_length;
-	struct rule rule;
-	struct parts prefix;
-	struct schema *items, *contains; /* the next ones too: NULL = any */
+	struct regex pattern; /* its code is NULL if there is none */
+
+	struct parts prefix_items;
+	struct schema *items, *contains;
 	int64_t min_items, max_items, min_contains, max_contains;
 	bool unique;
-	struct parts properties, matching;
-	struct schema *rest, *names;
+
+	struct parts properties, pattern_properties, dependent_required;
+	struct schema *additional_properties, *property_names;
 	struct names required;
-	struct parts dependents;
 	int64_t min_properties, max_properties;
-	/* Of the same value, besides what is above. */
-	struct schema *ref, *negated, *condition, *consequence, *alternative;
+
+	/* These apply to the same value again. */
+	struct schema *ref, *negated;
+	struct schema *condition, *consequence, *alternative; /* if, then, else */
 	struct parts all_of, any_of, one_of, dependent_schemas;
-	int height; /* while compiling: how many schemas of one value can stand in one another here */
+	int height; /* the longest chain of them from here; link.c computes it */
 };
 
-struct place {			/* a JSON pointer, from the inside out */
-	const struct place *up; /* NULL: the whole text */
-	struct str key;		/* absent: item @i of an array */
+/* A JSON pointer (RFC 6901), as a list on the stack from the innermost step outwards. */
+struct pointer {
+	const struct pointer *up; /* NULL for the whole document */
+	struct str key;		  /* absent for item @i of an array */
 	size_t i;
 };
 
-/* Puts the pointer before the text of @err: @root and then "/tags/3". */
-void place_show(const struct place *, const char *root, struct err *err);
+/* Puts @root and the pointer before the text of @err: "#/tags/3: ". */
+void schema_name_pointer(const struct pointer *, const char *root, struct err *err);
 
-/* --- compiling --- */
+/* ---- compiling ---- */
 
-/* Every schema compiled, by the JSON that it was made of. */
+/* Ties a compiled schema to the JSON that it came from, so that a $ref can find it. */
 struct schema_node {
 	const struct json *json;
 	struct schema *schema;
 	struct schema_node *next;
 };
 
+/* A $ref that is not resolved yet. */
 struct schema_ref {
-	struct str target; /* borrowed of the JSON */
+	struct str target; /* borrowed from the JSON */
 	struct schema **to;
-	struct str place; /* of the keyword, for a person */
+	struct str place; /* the pointer to the keyword, for messages */
 	struct schema_ref *next;
 };
 
-/* Lets each $ref lead where it points. ST_INVALID, too, if a value could be sent round in a circle. */
+/* Resolves each $ref. ST_INVALID: one leads nowhere, or a check could go round in a circle. */
 enum status schema_link(struct arena *a, const struct json *doc, const struct schema_node *node,
 			const struct schema_ref *ref, struct err *err) MUST_CHECK;
 
-/* --- checking --- */
+/* ---- checking ---- */
 
-/* What all checkers of one text share. */
+/* What all checkers of one document share. */
 struct schema_run {
 	int64_t work, work_max; /* in the units of check/check.h */
-	struct err undecided;	/* why no verdict counts any more; "" = they do */
+	struct err undecided;	/* why the run gave up; empty while it goes on */
 };
 
+/* Collects faults. A trial, such as one branch of anyOf, gets a checker of its own. */
 struct checker {
 	struct schema_run *run;
-	const char *given; /* a member of the outermost object that may be missing; NULL: none */
-	const char *root;  /* what a place begins with */
-	int n_left;	   /* faults that are still to be told */
-	enum schema_fault fault; /* the first */
-	struct buf *told;	 /* NULL: nobody asks why */
+	const char *given;	 /* see schema_check() */
+	const char *root;	 /* the prefix of pointers in messages */
+	int n_left;		 /* how many more faults to report */
+	enum schema_fault fault; /* the first one */
+	struct buf *told;	 /* gets the messages, unless it is NULL */
 };
 
-/* Tells of a fault; formats as err_set() does. */
-void schema_tell(struct checker *, const struct place *, enum schema_fault, const char *format, ...)
-	PRINTF_LIKE(4, 5);
+/* Reports a fault at a place. */
+void schema_tell(struct checker *, const struct pointer *, enum schema_fault, const char *format,
+		 ...) PRINTF_LIKE(4, 5);
 
-/* Nothing more is to be found out. */
 static inline bool schema_done(const struct checker *c)
 {
 	return c->n_left <= 0 || c->run->undecided.text[0];
 }
 
-/* False: so much is not left, and the run is undecided. */
+/* Pays for @work. It returns false if the checker is done, or if too little work is left. In the
+ * second case the run becomes undecided. */
 bool schema_afford(struct checker *, int64_t work) MUST_CHECK;
 
-/* Whether @rule fits; an undecided one does not. */
-bool schema_matches(struct checker *, const struct rule *, struct str text);
+/* A search that meets a limit returns false and makes the run undecided. */
+bool schema_matches(struct checker *, const struct regex *, struct str text);
 
-/* json_normal() of @value, behind what is in @out. False: not afforded. */
+/* Appends json_normal() of @value to @out, and pays for it as schema_afford() does. */
 bool schema_normal(struct checker *, const struct json *value, struct buf *out) MUST_CHECK;
 
-/* What a schema says of the value itself, without what is in it. False: of another type, or none of the values; the rest does not
- * matter then. */
-bool schema_check_alone(struct checker *, const struct place *, const struct schema *,
+/* Checks the keywords that need no other schema. It returns false if `type`, `enum` or `const`
+ * fails, because further faults would then only be noise. */
+bool schema_check_alone(struct checker *, const struct pointer *, const struct schema *,
 			const struct json *value);
 
 #endif

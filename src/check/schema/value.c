@@ -1,3 +1,7 @@
+/*
+ * check/schema/value.c - checks the keywords that look at one value alone, such as `type` and
+ * `minimum`. It also words the faults and counts the work of a run.
+ */
 #include "tree.h"
 
 #include "base/text.h"
@@ -8,14 +12,20 @@
 
 /* How much of a pointer, of each key in it, and of a bound or a pattern a message shows. */
 enum { POINTER_BYTES = 200, KEY_BYTES = 64, QUOTED_BYTES = 100 };
-enum { BYTE_WORK = 2, NUMBER_WORK = 10, NORMAL_WORK = 32 /* a byte of each */ };
+enum { WHOLE_POINTER_BYTES_MAX = 16 << 10, TYPE_LIST_BYTES_MAX = 100 };
+/* The work for each byte of a string, of a number, and of a normal form. */
+enum { BYTE_WORK = 2, NUMBER_WORK = 10, NORMAL_WORK = 32 };
+/* The work for one message, one search of a pattern, and one lookup in `enum`. */
 enum { TELL_WORK = 2000, SEARCH_WORK = 1000, CHOICE_WORK = 400 };
 
-static void put_place(const struct place *at, struct buf *out)
+/* How a number compares with a bound, as bits. */
+enum { LESS = 1, EQUAL = 2, MORE = 4 };
+
+static void put_pointer(const struct pointer *at, struct buf *out)
 {
 	if (!at->up)
 		return;
-	put_place(at->up, out);
+	put_pointer(at->up, out);
 	if (!at->key.p) {
 		buf_printf(out, "/%zu", at->i);
 		return;
@@ -31,19 +41,19 @@ static void put_place(const struct place *at, struct buf *out)
 		buf_puts(out, "..");
 }
 
-void place_show(const struct place *at, const char *root, struct err *err)
+void schema_name_pointer(const struct pointer *at, const char *root, struct err *err)
 {
-	struct buf pointer = BUF(16 << 10);
+	struct buf pointer = BUF(WHOLE_POINTER_BYTES_MAX);
 
 	buf_puts(&pointer, root);
-	put_place(at, &pointer);
+	put_pointer(at, &pointer);
 	struct str shown = str_cut(buf_view(&pointer), POINTER_BYTES);
 	if (shown.n > 0)
 		err_at(err, "%.*s%s: ", STR_ARG(shown), shown.n < pointer.n ? ".." : "");
 	buf_release(&pointer);
 }
 
-void schema_tell(struct checker *c, const struct place *at, enum schema_fault fault,
+void schema_tell(struct checker *c, const struct pointer *at, enum schema_fault fault,
 		 const char *format, ...)
 {
 	struct err err;
@@ -59,7 +69,7 @@ void schema_tell(struct checker *c, const struct place *at, enum schema_fault fa
 	va_start(args, format);
 	err_setv(&err, format, args);
 	va_end(args);
-	place_show(at, c->root, &err);
+	schema_name_pointer(at, c->root, &err);
 	buf_puts(c->told, c->told->n ? "; " : "");
 	buf_puts(c->told, err.text);
 }
@@ -75,17 +85,17 @@ bool schema_afford(struct checker *c, int64_t work)
 	return ERR_SET(&c->run->undecided, false, "too much work for schema and text together");
 }
 
-bool schema_matches(struct checker *c, const struct rule *rule, struct str text)
+bool schema_matches(struct checker *c, const struct regex *regex, struct str text)
 {
 	struct err why;
 
 	if (!schema_afford(c, SEARCH_WORK + BYTE_WORK * (int64_t)text.n))
 		return false;
 	enum regex_result result =
-		regex_find(&rule->regex, text, 0, &c->run->work, c->run->work_max, NULL, &why);
+		regex_find(regex, text, 0, &c->run->work, c->run->work_max, NULL, &why);
 	if (result == REGEX_UNDECIDED)
 		(void)err_set(&c->run->undecided, ST_INVALID, "the pattern /%.*s/: %s",
-			      STR_ARG(str_cut(rule->text, QUOTED_BYTES)), why.text);
+			      STR_ARG(str_cut(regex->pattern, QUOTED_BYTES)), why.text);
 	return result == REGEX_FOUND;
 }
 
@@ -108,7 +118,7 @@ static bool is_among(struct checker *c, const struct choice *choice, const struc
 	return found;
 }
 
-static bool check_choice(struct checker *c, const struct place *at, const struct choice *choice,
+static bool check_choice(struct checker *c, const struct pointer *at, const struct choice *choice,
 			 const struct json *value)
 {
 	if (choice->n == 0 || is_among(c, choice, value))
@@ -118,11 +128,11 @@ static bool check_choice(struct checker *c, const struct place *at, const struct
 	return false;
 }
 
-/* False: not afforded. The digits may lie in @room. */
-static bool number_of(struct checker *c, const struct json *value, char room[static JSON_INT_BYTES],
-		      struct decimal *out)
+/* Returns false if the work has run out. *out may point into @digits. */
+static bool number_of(struct checker *c, const struct json *value,
+		      char digits[static JSON_INT_BYTES], struct decimal *out)
 {
-	struct str text = json_number(value, room);
+	struct str text = json_number(value, digits);
 
 	if (!schema_afford(c, NUMBER_WORK * (int64_t)text.n))
 		return false;
@@ -134,19 +144,19 @@ static bool number_of(struct checker *c, const struct json *value, char room[sta
 static bool has_type(struct checker *c, unsigned types, const struct json *value)
 {
 	enum json_kind kind = json_kind(value);
-	char room[JSON_INT_BYTES];
+	char digits[JSON_INT_BYTES];
 	struct decimal number;
 
 	if (types & 1U << kind)
 		return true;
 	return kind == JSON_DOUBLE && types & 1U << JSON_INT &&
-	       number_of(c, value, room, &number) && decimal_is_integer(&number);
+	       number_of(c, value, digits, &number) && decimal_is_integer(&number);
 }
 
-static bool check_type(struct checker *c, const struct place *at, unsigned types,
+static bool check_type(struct checker *c, const struct pointer *at, unsigned types,
 		       const struct json *value)
 {
-	struct buf list = BUF(100);
+	struct buf list = BUF(TYPE_LIST_BYTES_MAX);
 
 	if (has_type(c, types, value))
 		return true;
@@ -161,7 +171,7 @@ static bool check_type(struct checker *c, const struct place *at, unsigned types
 	return false;
 }
 
-static void check_count(struct checker *c, const struct place *at, int64_t n, int64_t min,
+static void check_count(struct checker *c, const struct pointer *at, int64_t n, int64_t min,
 			int64_t max, const char *what)
 {
 	if (n < min || n > max)
@@ -169,46 +179,48 @@ static void check_count(struct checker *c, const struct place *at, int64_t n, in
 			    what, n < min ? "least" : "most", n < min ? min : max);
 }
 
-/* Holds if @number compared with the bound gives -1, 0 or 1, and that is among @fine (1 << result + 1). */
-static void check_bound(struct checker *c, const struct place *at, const struct bound *bound,
-			const struct decimal *number, unsigned fine, const char *fix)
+static void check_bound(struct checker *c, const struct pointer *at, const struct bound *bound,
+			const struct decimal *number, unsigned allowed, const char *relation)
 {
-	if (bound->text.p && !(1U << (decimal_cmp(number, &bound->value) + 1) & fine))
-		schema_tell(c, at, SCHEMA_RANGE, "must be %s %.*s", fix,
+	if (!bound->text.p)
+		return;
+	const int order = decimal_cmp(number, &bound->value);
+	const unsigned found = order < 0 ? LESS : order > 0 ? MORE : EQUAL;
+	if (!(found & allowed))
+		schema_tell(c, at, SCHEMA_RANGE, "must be %s %.*s", relation,
 			    STR_ARG(str_cut(bound->text, QUOTED_BYTES)));
 }
 
-static void check_number(struct checker *c, const struct place *at, const struct schema *schema,
+static void check_number(struct checker *c, const struct pointer *at, const struct schema *schema,
 			 const struct json *value)
 {
-	enum { LESS = 1, EQUAL = 2, MORE = 4 };
-	char room[JSON_INT_BYTES];
+	char digits[JSON_INT_BYTES];
 	struct decimal number;
 
-	if (!number_of(c, value, room, &number))
+	if (!number_of(c, value, digits, &number))
 		return;
 	check_bound(c, at, &schema->minimum, &number, EQUAL | MORE, "at least");
 	check_bound(c, at, &schema->maximum, &number, EQUAL | LESS, "at most");
-	check_bound(c, at, &schema->over, &number, MORE, "more than");
-	check_bound(c, at, &schema->under, &number, LESS, "less than");
-	if (schema->unit.text.p && !decimal_is_multiple(&number, &schema->unit.value))
+	check_bound(c, at, &schema->exclusive_minimum, &number, MORE, "more than");
+	check_bound(c, at, &schema->exclusive_maximum, &number, LESS, "less than");
+	if (schema->multiple_of.text.p && !decimal_is_multiple(&number, &schema->multiple_of.value))
 		schema_tell(c, at, SCHEMA_RANGE, "must be a multiple of %.*s",
-			    STR_ARG(schema->unit.text));
+			    STR_ARG(schema->multiple_of.text));
 }
 
-static void check_string(struct checker *c, const struct place *at, const struct schema *schema,
+static void check_string(struct checker *c, const struct pointer *at, const struct schema *schema,
 			 struct str text)
 {
 	if (!schema_afford(c, BYTE_WORK * (int64_t)text.n))
 		return;
 	check_count(c, at, text_code_points(text), schema->min_length, schema->max_length,
 		    "characters");
-	if (schema->rule.text.p && !schema_matches(c, &schema->rule, text))
+	if (schema->pattern.code && !schema_matches(c, &schema->pattern, text))
 		schema_tell(c, at, SCHEMA_RANGE, "must match the pattern /%.*s/",
-			    STR_ARG(str_cut(schema->rule.text, QUOTED_BYTES)));
+			    STR_ARG(str_cut(schema->pattern.pattern, QUOTED_BYTES)));
 }
 
-bool schema_check_alone(struct checker *c, const struct place *at, const struct schema *schema,
+bool schema_check_alone(struct checker *c, const struct pointer *at, const struct schema *schema,
 			const struct json *value)
 {
 	if (!check_type(c, at, schema->types, value) ||
