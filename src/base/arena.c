@@ -1,3 +1,7 @@
+/*
+ * base/arena.c - hands out memory from a list of zeroed chunks. The chunks double in size up to a
+ * limit, so that a small arena stays small.
+ */
 #include "base/arena.h"
 
 #include "base/buf.h"
@@ -16,7 +20,7 @@ struct chunk {
 
 struct arena {
 	struct chunk *chunk; /* the one being filled, then all others */
-	size_t next_bytes;   /* size of the next chunk, its head included */
+	size_t next_bytes;   /* size of the next chunk, with its header */
 	size_t bytes;
 };
 
@@ -52,7 +56,8 @@ void arena_free(struct arena *a)
 	free(a);
 }
 
-/* What does not fit an ordinary chunk gets one of its own behind the one being filled. */
+/* A large block gets a chunk of its own. That goes second in the list, so that the free space of
+ * the current chunk is not lost. */
 static struct chunk *add_chunk(struct arena *a, size_t size)
 {
 	bool own = size > a->next_bytes - sizeof(struct chunk);

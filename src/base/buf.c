@@ -1,3 +1,6 @@
+/*
+ * base/buf.c - grows a buffer by doubling, and formats numbers into it.
+ */
 #include "base/buf.h"
 #include "base/memory.h"
 
@@ -28,7 +31,7 @@ void buf_clear(struct buf *b)
 bool buf_reserve(struct buf *b, size_t n)
 {
 	if (b->max == 0)
-		BUG("buf without a ceiling");
+		BUG("buf without a limit");
 	if (n > b->max - b->n) {
 		b->full = true;
 		return false;
@@ -54,12 +57,13 @@ void buf_printf(struct buf *b, const char *format, ...)
 	va_end(args);
 	if (n < 0)
 		BUG("buf_printf: bad format '%s'", format);
-	if (b->n + (size_t)n < b->cap && b->n + (size_t)n <= b->max) { /* it had room */
+	if (b->n + (size_t)n < b->cap &&
+	    b->n + (size_t)n <= b->max) { /* it fitted at the first try */
 		b->n += (size_t)n;
 		return;
 	}
 	if (b->p)
-		b->p[b->n] = '\0'; /* what did not fit was begun there */
+		b->p[b->n] = '\0'; /* undo the partial write */
 	if (!buf_reserve(b, (size_t)n))
 		return;
 	va_start(args, format);

@@ -1,13 +1,17 @@
+/*
+ * base/csv.c - splits decoded text into rows and fields. After the first fault the input looks
+ * ended, so only csv_next() has to test for faults.
+ */
 #include "base/csv.h"
 #include "base/memory.h"
 
-enum { END = -1 }; /* of the file, or of what can be read */
+enum { END = -1 }; /* the file has ended, or there was a fault */
 
 struct csv {
 	struct decode *decode;
 	struct str ahead; /* decoded, not looked at yet */
 	char delimiter;
-	int64_t line_no;    /* of what comes next */
+	int64_t line_no;    /* of the next byte */
 	enum status status; /* once it is not ST_OK, nothing more is read */
 	int64_t fault_line_no;
 	struct err why;
@@ -93,13 +97,14 @@ static bool take_line_end(struct csv *c)
 		return false;
 	if (!take_if(c, '\n'))
 		give_up(c, ST_INVALID, line_no,
-			"a carriage return without line feed outside of quotes; save the file with line feeds");
+			"a carriage return without line feed outside of quotes; "
+			"save the file with line feeds");
 	return true;
 }
 
 /* ---- fields ---- */
 
-/* Behind the opening quote. */
+/* The opening quote has been taken. */
 static void read_quoted(struct csv *c)
 {
 	int64_t opened = c->line_no;
@@ -124,7 +129,8 @@ static void read_field(struct csv *c)
 		read_quoted(c);
 		if (!is_field_end(c, peek(c)))
 			give_up(c, ST_INVALID, line_no,
-				"the quote that opens here is closed in line %lld before a character that is no delimiter; --delimiter names another",
+				"the quote that opens here is closed in line %lld before a "
+				"character that is no delimiter; --delimiter names another",
 				(long long)c->line_no);
 	} else {
 		while (!is_field_end(c, peek(c))) {
@@ -138,7 +144,7 @@ static void read_field(struct csv *c)
 
 enum status csv_next(struct csv *c, struct csv_row *row, struct err *err)
 {
-	while (take_line_end(c))
+	while (take_line_end(c)) /* skip empty lines */
 		;
 	*row = (struct csv_row){.line_no = c->line_no};
 	buf_clear(&c->text);

@@ -1,12 +1,17 @@
+/*
+ * base/decimal.c - compares and divides decimal numbers digit by digit, in the text that they were
+ * read from.
+ */
 #include "base/decimal.h"
 
 #include <inttypes.h>
 
 enum { EXPONENT_DIGITS_MAX = 9 };
-/* A unit is under 2^60, so it has at most 60 factors 2 and 5: more zeros make nothing a multiple of it that was none. */
+/* A unit is under 2^60, so it has fewer than 60 factors of 2 or 5. More trailing zeros than that
+ * cannot change whether it divides a number. */
 enum { ZEROS_MAX = 60 };
 
-/* @text: behind the `e`. */
+/* @text is what follows the `e`. It may be empty. */
 static bool read_exponent(struct str text, int64_t *out)
 {
 	size_t i = text.n && (text.p[0] == '-' || text.p[0] == '+');
@@ -34,6 +39,7 @@ bool decimal_read(struct str number, struct decimal *out)
 	int64_t point = str_find(str_sub(number, 0, end), STR_OF("."), 0);
 	if (point < 0)
 		point = (int64_t)end;
+	/* Narrow [from, to) to the significant digits. */
 	for (to = end; to > from && (number.p[to - 1] == '0' || number.p[to - 1] == '.');)
 		to--;
 	while (from < to && (number.p[from] == '0' || number.p[from] == '.'))
@@ -50,7 +56,7 @@ bool decimal_read(struct str number, struct decimal *out)
 	return true;
 }
 
-/* The digit at *at, or one behind the point there; 0 past the end. */
+/* Returns the next digit and skips the decimal point. Returns '\0' at the end. */
 static char next_digit(const struct decimal *d, size_t *at)
 {
 	if (*at < d->digits.n && d->digits.p[*at] == '.')
@@ -94,7 +100,7 @@ bool decimal_is_multiple(const struct decimal *d, const struct decimal *unit)
 
 	if (d->n_digit == 0)
 		return true;
-	if (zeros < 0) /* a multiple would end in a 0, and the last digit is none */
+	if (zeros < 0) /* @d has a digit to the right of the unit's last one */
 		return false;
 	while ((c = next_digit(unit, &at)))
 		divisor = divisor * 10 + (uint64_t)(c - '0');
@@ -107,7 +113,7 @@ bool decimal_is_multiple(const struct decimal *d, const struct decimal *unit)
 
 void decimal_put(const struct decimal *d, struct buf *out)
 {
-	size_t point = (size_t)str_find(d->digits, STR_OF("."), 0); /* -1: past the end */
+	size_t point = (size_t)str_find(d->digits, STR_OF("."), 0); /* SIZE_MAX if there is none */
 
 	buf_puts(out, d->negative ? "-" : "");
 	buf_str(out, str_sub(d->digits, 0, point));

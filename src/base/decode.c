@@ -1,3 +1,6 @@
+/*
+ * base/decode.c - feeds a file through iconv piece by piece, and finds the first invalid byte.
+ */
 #include "base/decode.h"
 #include "base/memory.h"
 #include "utf8.h"
@@ -11,14 +14,15 @@ struct decode {
 	FILE *f;
 	const char *encoding;
 	iconv_t iconv;
-	int64_t done_bytes; /* of the file: what is in front of `in` */
-	bool begun;	    /* the place of a byte order mark is behind us */
+	int64_t done_bytes; /* of the file, before those in `in` */
+	bool begun;	    /* the first character is past, so no byte order mark can follow */
 	size_t n_in;
 	char in[IN_BYTES]; /* read, not decoded yet */
 	char out[OUT_BYTES];
 };
 
-/* What follows a slash asks iconv to replace or drop characters; no name at all is the locale's. */
+/* A suffix such as //IGNORE would let iconv drop characters. An empty name would mean the encoding
+ * of the locale. We refuse both. */
 static iconv_t open_strict(const char *encoding)
 {
 	if (!*encoding || strchr(encoding, '/'))
@@ -56,21 +60,22 @@ void decode_free(struct decode *d)
 	free(d);
 }
 
-/* One run of iconv over what was read, with so much room: the bytes that came out, and where it stopped. */
-static size_t run_iconv(struct decode *d, size_t n_room, char **from, size_t *result)
+/* Converts `in` to at most @n_free bytes of `out`, and returns their number. *from is where iconv
+ * stopped in the input, and *result is what it returned. */
+static size_t run_iconv(struct decode *d, size_t n_free, char **from, size_t *result)
 {
 	char *to = d->out;
 	size_t n_left = d->n_in;
 
 	*from = d->in;
-	*result = iconv(d->iconv, from, &n_left, &to, &n_room);
-	if (d->n_in == 0) /* the end: what a stateful encoding still holds */
-		(void)iconv(d->iconv, NULL, NULL, &to, &n_room);
+	*result = iconv(d->iconv, from, &n_left, &to, &n_free);
+	if (d->n_in == 0) /* at the end, flush what a stateful encoding still holds */
+		(void)iconv(d->iconv, NULL, NULL, &to, &n_free);
 	return (size_t)(to - d->out);
 }
 
-/* The bytes that came out. EINVAL (a character that goes on in the next piece) and E2BIG are no faults. iconv lets code points over U+10FFFF
- * pass: it runs again, up to the first of them. */
+/* Converts what has been read, and returns the number of bytes in `out`. It sets *is_stuck at an
+ * invalid byte. A character that is cut off is only invalid at the end of the file. */
 static size_t convert(struct decode *d, bool *is_stuck)
 {
 	char *from;
@@ -78,6 +83,7 @@ static size_t convert(struct decode *d, bool *is_stuck)
 	size_t n_fine = utf8_valid_prefix((struct str){d->out, n});
 
 	*is_stuck = result == (size_t)-1 && (errno == EILSEQ || (errno == EINVAL && feof(d->f)));
+	/* iconv lets code points over U+10FFFF pass. Run it again, up to the first of them. */
 	if (n_fine < n) {
 		(void)run_iconv(d, n_fine, &from, &result);
 		*is_stuck = n_fine == 0;
@@ -101,16 +107,16 @@ enum status decode_next(struct decode *d, struct str *out, struct err *err)
 		*out = (struct str){d->out, convert(d, &is_stuck)};
 		if (out->n && !d->begun) {
 			d->begun = true;
-			if (str_starts(*out, "\xEF\xBB\xBF"))
-				*out = str_sub(*out, 3, out->n);
+			if (str_starts(*out, UTF8_BOM))
+				*out = str_sub(*out, strlen(UTF8_BOM), out->n);
 		}
 	} while (out->n == 0 && !is_end && !is_stuck);
 	if (out->n || !is_stuck)
 		return ST_OK;
-	return err_set(
-		err, ST_INVALID,
-		"byte %lld of the file (0x%02x) is not %s; name its own by --encoding, as CP932, windows-1252 or UTF-16",
-		(long long)d->done_bytes, (unsigned char)d->in[0], d->encoding);
+	return err_set(err, ST_INVALID,
+		       "byte %lld of the file (0x%02x) is not %s; "
+		       "name its own by --encoding, as CP932, windows-1252 or UTF-16",
+		       (long long)d->done_bytes, (unsigned char)d->in[0], d->encoding);
 }
 
 int64_t decode_bytes(const struct decode *d)

@@ -1,3 +1,6 @@
+/*
+ * base/digest.c - hashes bytes and lists of fields with OpenSSL, and makes UUIDs from names.
+ */
 #include "base/digest.h"
 #include "base/memory.h"
 
@@ -5,7 +8,7 @@
 #include <openssl/evp.h>
 #include <pthread.h>
 
-enum { SHA1_BYTES = 20, PENDING_BYTES = 512 };
+enum { SHA1_BYTES = 20, LENGTH_BYTES = 4, INT_BYTES = 8, PENDING_BYTES = 512 };
 
 struct digest {
 	EVP_MD_CTX *ctx;
@@ -14,7 +17,7 @@ struct digest {
 	uint8_t pending[PENDING_BYTES];
 };
 
-/* Looked up once: a fetch costs more than hashing a short text. */
+/* We look the algorithms up once, because that costs more than hashing a short text. */
 static pthread_once_t once = PTHREAD_ONCE_INIT;
 static EVP_MD *sha1_kind, *sha256_kind;
 
@@ -62,7 +65,7 @@ static void add_bytes(struct digest *d, const void *p, size_t n)
 
 static void add_big_endian(struct digest *d, uint64_t value, size_t n_bytes)
 {
-	uint8_t bytes[8];
+	uint8_t bytes[INT_BYTES];
 
 	for (size_t i = n_bytes; i-- > 0; value >>= 8)
 		bytes[i] = (uint8_t)value;
@@ -87,19 +90,19 @@ void digest_bytes(struct digest *d, struct str s)
 	}
 	if (s.n > INT32_MAX)
 		BUG("digest of a field of %zu bytes", s.n);
-	add_big_endian(d, s.n, 4);
+	add_big_endian(d, s.n, LENGTH_BYTES);
 	add_bytes(d, s.p, s.n);
 }
 
 void digest_int(struct digest *d, int64_t value)
 {
-	add_big_endian(d, 8, 4);
-	add_big_endian(d, (uint64_t)value, 8);
+	add_big_endian(d, INT_BYTES, LENGTH_BYTES);
+	add_big_endian(d, (uint64_t)value, INT_BYTES);
 }
 
 void digest_null(struct digest *d)
 {
-	add_big_endian(d, UINT32_MAX, 4); /* -1 */
+	add_big_endian(d, UINT32_MAX, LENGTH_BYTES); /* the length -1 */
 }
 
 void digest_end(struct digest *d, uint8_t out[SHA_BYTES])
@@ -134,12 +137,12 @@ void uuid_text(const uint8_t uuid[UUID_BYTES], char out[UUID_TEXT + 1])
 {
 	static const size_t group_bytes[] = {4, 2, 2, 2, 6};
 
-	for (size_t i = 0; i < 5; i++) {
+	for (size_t i = 0; i < sizeof(group_bytes) / sizeof(group_bytes[0]); i++) {
+		if (i > 0)
+			*out++ = '-';
 		hex_text(uuid, group_bytes[i], out);
 		uuid += group_bytes[i];
 		out += 2 * group_bytes[i];
-		if (i < 4)
-			*out++ = '-';
 	}
 }
 

@@ -1,8 +1,11 @@
+/*
+ * base/err.c - formats error messages, and cuts long ones between two characters.
+ */
 #include "base/err.h"
 
 #include <stdio.h>
 
-/* One byte more than fits, to see whether the cut would split a UTF-8 sequence. */
+/* It is one byte longer than a message, to show whether the cut would split a UTF-8 sequence. */
 struct draft {
 	char text[sizeof(((struct err *)0)->text) + 1];
 };

@@ -1,3 +1,7 @@
+/*
+ * base/json.c - wraps json-c's values, so that no other room sees that library. json_scan.c parses
+ * them, json_print.c prints them, and json_write.c writes JSON without them.
+ */
 #include "base/json.h"
 #include "base/memory.h"
 #include "json_scan.h"
@@ -11,8 +15,8 @@ enum { MAX_WALK = 32 };
 const char *const json_kind_names[] = {"null",	 "boolean", "integer", "number",
 				       "string", "array",   "object",  NULL};
 
-/* json-c stands for null by NULL, which here means absent. A null that is there is this object's
- * address; all other values are json-c's, under our name. */
+/* json-c uses NULL for a JSON null, but for us NULL means "absent". So our null is the address of
+ * this object. Every other struct json is a struct json_object of json-c. */
 static const char null_value;
 
 static const struct json *ours(const struct json_object *o)
@@ -108,12 +112,12 @@ double json_double(const struct json *j)
 	return json_object_get_double(theirs_of(j, JSON_DOUBLE));
 }
 
-struct str json_number(const struct json *j, char room[static JSON_INT_BYTES])
+struct str json_number(const struct json *j, char digits[static JSON_INT_BYTES])
 {
 	if (json_kind(j) == JSON_DOUBLE)
 		return str_c(json_object_get_userdata(theirs(j)));
-	int n = snprintf(room, JSON_INT_BYTES, "%" PRId64, json_int(j));
-	return (struct str){room, (size_t)n};
+	int n = snprintf(digits, JSON_INT_BYTES, "%" PRId64, json_int(j));
+	return (struct str){digits, (size_t)n};
 }
 
 struct str json_str(const struct json *j)
@@ -147,8 +151,8 @@ static void free_index(struct json_object *unused, void *index)
 	free(index);
 }
 
-/* json-c keeps members in a linked list. An array of them, kept with a long object, makes a walk
- * linear. */
+/* json-c keeps members in a linked list, so a loop over a long object would take quadratic time.
+ * Such an object gets an array of its members at the first call. */
 static const struct lh_entry *member_at(struct json_object *o, size_t i)
 {
 	const struct lh_entry *entry = json_object_get_object(o)->head;

@@ -1,8 +1,12 @@
+/*
+ * base/json_print.c - prints a parsed value as JSON text: as it was read, or in a form for hashing
+ * or for comparing.
+ */
 #include "base/decimal.h"
 #include "base/json.h"
 #include "base/memory.h"
 
-/* json_canonical(), json_print() and json_normal() differ in two things. */
+/* The put functions return false if INTEGERS_ONLY meets a double. */
 struct style {
 	bool sort_keys;
 	enum { INTEGERS_ONLY, AS_READ, NORMAL } numbers;
@@ -50,8 +54,8 @@ static bool put_array(struct json_out *o, const char *key, const struct json *j,
 static bool put_number(struct json_out *o, const char *key, const struct json *j,
 		       const struct style *style)
 {
-	char room[JSON_INT_BYTES];
-	struct str text = json_number(j, room);
+	char digits[JSON_INT_BYTES];
+	struct str text = json_number(j, digits);
 	struct decimal decimal;
 
 	if (style->numbers == NORMAL && decimal_read(text, &decimal)) {

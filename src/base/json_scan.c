@@ -1,3 +1,10 @@
+/*
+ * base/json_scan.c - a recursive-descent parser for RFC 8259 that builds json-c's values.
+ *
+ * It checks the whole text for UTF-8 first. Then each scan_ function takes one piece of the
+ * grammar. At a fault it records the reason and returns false, and scan_value() frees what was
+ * built. Duplicate keys are found by sorting the keys of an object when it closes.
+ */
 #include "json_scan.h"
 #include "base/decimal.h"
 #include "base/memory.h"
@@ -5,7 +12,9 @@
 
 #include <math.h>
 
-enum { MAX_NUMBER_BYTES = 255, ARRAY_ITEMS = 4 /* room at first */ };
+enum { MAX_NUMBER_BYTES = 255, ARRAY_ITEMS = 4 /* the first capacity of an array */ };
+/* UTF-16 writes a code point from U+10000 on as a high and a low surrogate, with 10 bits each. */
+enum { HIGH_FIRST = 0xD800, LOW_FIRST = 0xDC00, LOW_LAST = 0xDFFF, PAIR_FIRST = 0x10000 };
 
 static const uint64_t EACH_BYTE = 0x0101010101010101;
 
@@ -14,7 +23,7 @@ struct key {
 	size_t at;	 /* byte of its opening quote */
 };
 
-_Static_assert(JSON_VALUES_MAX == 10000, "a message says so");
+_Static_assert(JSON_VALUES_MAX == 10000 && JSON_MAX_DEPTH == 64, "messages name these limits");
 
 struct scan {
 	struct str text;
@@ -23,7 +32,7 @@ struct scan {
 	struct key *key; /* of all objects that are open, the innermost last */
 	size_t n_key, cap_key;
 	int n_value, max_values;
-	bool any_number;       /* also one that neither 64 bits nor a double can hold */
+	bool any_number;       /* accept numbers that fit neither 64 bits nor a double */
 	struct arena *strings; /* keys, and what had to be unescaped */
 	enum json_fault fault;
 	struct err *err;
@@ -68,7 +77,7 @@ static bool fail(struct scan *s, const char *what)
 		       s->at < s->text.n ? what : "the text ends too soon");
 }
 
-/* The next byte, or 0 at the end. A NUL byte in the text is no part of the grammar either. */
+/* Returns the next byte, or 0 at the end. The grammar accepts a NUL nowhere, so both fail alike. */
 static char peek(const struct scan *s)
 {
 	return s->at < s->text.n ? s->text.p[s->at] : '\0';
@@ -105,8 +114,7 @@ static bool scan_word(struct scan *s, const char *word)
 	return true;
 }
 
-/* Integers must fit 64 bits and the rest be finite, unless any number is fine. What is no integer of 64 bits keeps its text, for
- * json_number(). NULL: out of range. */
+/* Returns NULL if the number is out of range. A double keeps its text, for json_number(). */
 static struct json_object *number_of(struct scan *s, struct str number, bool is_int)
 {
 	struct decimal unused;
@@ -120,8 +128,9 @@ static struct json_object *number_of(struct scan *s, struct str number, bool is_
 	struct str text = arena_str(s->strings, number);
 	if (!is_int && number.n <= MAX_NUMBER_BYTES)
 		real = strtod(text.p, NULL);
-	return isfinite(real) || s->any_number ? mem_must(json_object_new_double_s(real, text.p))
-					       : NULL;
+	if (!isfinite(real) && !s->any_number)
+		return NULL;
+	return mem_must(json_object_new_double_s(real, text.p));
 }
 
 static bool scan_number(struct scan *s, struct json_object **out)
@@ -150,7 +159,7 @@ static bool scan_number(struct scan *s, struct json_object **out)
 	return true;
 }
 
-/* The four digits after "\u". */
+/* Takes the four digits after "\u". */
 static bool take_hex4(struct scan *s, uint32_t *unit)
 {
 	uint8_t byte[2];
@@ -173,7 +182,7 @@ static size_t encode_utf8(uint32_t c, char out[4])
 	return n;
 }
 
-/* What follows "\u", with the second half of a pair of surrogates. */
+/* Takes what follows "\u", and the second escape of a surrogate pair. Writes it as UTF-8. */
 static bool take_unicode(struct scan *s, char out[4], size_t *n)
 {
 	size_t from = s->at - 2;
@@ -183,22 +192,22 @@ static bool take_unicode(struct scan *s, char out[4], size_t *n)
 		return false;
 	if (c == 0)
 		return fail_at(s, JSON_NOT_JSON, from, "\\u0000 is not allowed");
-	if (c >= 0xD800 && c <= 0xDBFF) {
+	if (c >= HIGH_FIRST && c < LOW_FIRST) {
 		if (!take(s, '\\') || !take(s, 'u'))
 			return fail_at(s, JSON_NOT_JSON, from, "lone surrogate");
 		if (!take_hex4(s, &low))
 			return false;
-		if (low < 0xDC00 || low > 0xDFFF)
+		if (low < LOW_FIRST || low > LOW_LAST)
 			return fail_at(s, JSON_NOT_JSON, from, "lone surrogate");
-		c = 0x10000 + ((c - 0xD800) << 10) + (low - 0xDC00);
-	} else if (c >= 0xDC00 && c <= 0xDFFF) {
+		c = PAIR_FIRST + ((c - HIGH_FIRST) << 10) + (low - LOW_FIRST);
+	} else if (c >= LOW_FIRST && c <= LOW_LAST) {
 		return fail_at(s, JSON_NOT_JSON, from, "lone surrogate");
 	}
 	*n = encode_utf8(c, out);
 	return true;
 }
 
-/* What follows a backslash. */
+/* Takes what follows a backslash, and writes the *n bytes that it stands for. */
 static bool take_escape(struct scan *s, char out[4], size_t *n)
 {
 	static const char byte_of[] = {
@@ -217,7 +226,7 @@ static bool take_escape(struct scan *s, char out[4], size_t *n)
 	return true;
 }
 
-/* Moves behind the closing quote. @escaped: there was a backslash. */
+/* Checks a string and moves past its closing quote. *escaped tells whether it has an escape. */
 static bool walk_string(struct scan *s, bool *escaped)
 {
 	char unused[4];
@@ -237,7 +246,7 @@ static bool walk_string(struct scan *s, bool *escaped)
 	return true;
 }
 
-/* @inside the quotes, already walked. No longer than what it is made from: six bytes give at most three. */
+/* @inside has passed walk_string(). The result is never longer than the input. */
 static struct str unescape(struct scan *s, struct str inside)
 {
 	struct scan in = {.text = inside};
@@ -278,7 +287,7 @@ static bool scan_key(struct scan *s, struct str *name)
 		return fail(s, "no key in quotes");
 	if (!scan_string(s, name))
 		return false;
-	*name = arena_str(s->strings, *name); /* with a NUL behind it */
+	*name = arena_str(s->strings, *name); /* json-c needs a C string */
 	mem_grow(s->key, s->n_key, s->cap_key);
 	s->key[s->n_key++] = (struct key){*name, from};
 	return true;
@@ -292,7 +301,7 @@ static int by_name(const void *a, const void *b)
 	return order ? order : (x->at > y->at) - (x->at < y->at);
 }
 
-/* Of the object whose keys are those from @first on; they are dropped. */
+/* Checks the keys from @first on, which are those of the closing object, and pops them. */
 static bool keys_differ(struct scan *s, size_t first)
 {
 	size_t n = s->n_key - first;
@@ -328,7 +337,7 @@ static bool scan_member(struct scan *s, struct json_object *object)
 		return fail(s, "no ':' after a key");
 	if (!scan_value(s, &value))
 		return false;
-	/* New to json-c even if it is not: keys_differ() will tell. */
+	/* json-c need not look for the key, because keys_differ() will find a duplicate. */
 	if (json_object_object_add_ex(object, name.p, value, JSON_C_OBJECT_ADD_KEY_IS_NEW))
 		BUG("out of memory");
 	return true;
@@ -345,7 +354,7 @@ static bool scan_item(struct scan *s, struct json_object *array)
 	return true;
 }
 
-/* An array or an object: the same but for its members and its bracket. */
+/* Scans an array or an object. @bracket is the one that closes it. */
 static bool scan_nest(struct scan *s, char bracket, struct json_object *into)
 {
 	size_t first_key = s->n_key;
@@ -357,7 +366,7 @@ static bool scan_nest(struct scan *s, char bracket, struct json_object *into)
 	skip_space(s);
 	if (!take(s, bracket)) {
 		do {
-			if (!(bracket == '}' ? scan_member : scan_item)(s, into))
+			if (bracket == '}' ? !scan_member(s, into) : !scan_item(s, into))
 				return false;
 		} while (take(s, ','));
 		if (!take(s, bracket))
@@ -367,7 +376,7 @@ static bool scan_nest(struct scan *s, char bracket, struct json_object *into)
 	return keys_differ(s, first_key);
 }
 
-/* By its first byte. What is in *out at a failure is the caller's, too. */
+/* The first byte tells the kind. The caller must free *out also after a failure. */
 static bool scan_kind(struct scan *s, struct json_object **out)
 {
 	const char c = peek(s);
@@ -392,12 +401,13 @@ static bool scan_kind(struct scan *s, struct json_object **out)
 	case 'n':
 		return scan_word(s, "null");
 	default:
-		return c == '-' || (c >= '0' && c <= '9') ? scan_number(s, out)
-							  : fail(s, "no JSON value");
+		if (c == '-' || (c >= '0' && c <= '9'))
+			return scan_number(s, out);
+		return fail(s, "no JSON value");
 	}
 }
 
-/* White space around the value is taken too. */
+/* Takes a value and the white space around it. */
 static bool scan_value(struct scan *s, struct json_object **out)
 {
 	*out = NULL;
@@ -418,8 +428,8 @@ static bool scan_text(struct scan *s, struct json_object **out, size_t *n)
 
 	if (valid < s->text.n)
 		return fail_at(s, JSON_NOT_UTF8, valid, "not UTF-8");
-	if (str_starts(s->text, "\xEF\xBB\xBF"))
-		s->at = 3;
+	if (str_starts(s->text, UTF8_BOM))
+		s->at = strlen(UTF8_BOM);
 	skip_space(s);
 	if (s->at == s->text.n)
 		return fail_at(s, JSON_EMPTY, s->at, "no value");

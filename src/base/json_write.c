@@ -1,3 +1,6 @@
+/*
+ * base/json_write.c - writes JSON straight into a buffer, without building values first.
+ */
 #include "base/json.h"
 #include "json_scan.h"
 #include "utf8.h"

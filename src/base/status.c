@@ -1,3 +1,6 @@
+/*
+ * base/status.c - reports a bug and aborts the process.
+ */
 #include "base/status.h"
 
 #include <stdarg.h>

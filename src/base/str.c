@@ -1,3 +1,6 @@
+/*
+ * base/str.c - searches, cuts and compares strings, and reads integers and hexadecimal digits.
+ */
 #include "base/str.h"
 
 int64_t str_find(struct str s, struct str needle, size_t from)
@@ -8,12 +11,12 @@ int64_t str_find(struct str s, struct str needle, size_t from)
 	return hit ? hit - s.p : -1;
 }
 
-bool str_part(struct str *rest, const char *mark, struct str *part)
+bool str_part(struct str *rest, const char *separator, struct str *part)
 {
-	const int64_t end = str_find(*rest, str_c(mark), 0);
+	const int64_t end = str_find(*rest, str_c(separator), 0);
 
 	*part = end < 0 ? *rest : str_sub(*rest, 0, (size_t)end);
-	*rest = end < 0 ? str_c(NULL) : str_sub(*rest, (size_t)end + strlen(mark), rest->n);
+	*rest = end < 0 ? str_c(NULL) : str_sub(*rest, (size_t)end + strlen(separator), rest->n);
 	return part->p;
 }
 
@@ -44,7 +47,7 @@ struct str str_sub(struct str s, size_t at, size_t n)
 	return (struct str){s.p + at, n};
 }
 
-/* Whether byte @at goes on with a character of UTF-8. */
+/* Tells whether byte @at is a continuation byte of UTF-8. */
 static bool is_inside(struct str s, size_t at)
 {
 	return at < s.n && (s.p[at] & 0xC0) == 0x80;
@@ -126,7 +129,7 @@ bool str_to_int(struct str s, int64_t min, int64_t max, int64_t *out)
 
 	if (first == s.n || (s.p[first] == '0' && s.n > 1))
 		return false;
-	/* Summed below zero, where the larger half of the range is. */
+	/* Sum as a negative number, because INT64_MIN has no positive counterpart. */
 	for (size_t i = first; i < s.n; i++) {
 		if (s.p[i] < '0' || s.p[i] > '9')
 			return false;

@@ -1,6 +1,9 @@
+/*
+ * base/suggest.c - picks the nearest of the offered words by edit distance.
+ */
 #include "base/suggest.h"
 
-enum { WORD_BYTES_MAX = 100 };
+enum { WORD_BYTES_MAX = 100, CASE_BIT = 0x20, BYTES_PER_EDIT = 3 };
 
 static size_t min3(size_t a, size_t b, size_t c)
 {
@@ -9,7 +12,8 @@ static size_t min3(size_t a, size_t b, size_t c)
 	return least < c ? least : c;
 }
 
-/* Optimal string alignment, in bytes: a letter more, less or another counts one, and so do two that changed places; its case counts nothing. */
+/* Computes the optimal string alignment distance. It costs 1 to add, drop or change a byte, or to
+ * swap two neighbours. A change of ASCII case is free. */
 static size_t distance(struct str a, struct str b)
 {
 	size_t rows[3][WORD_BYTES_MAX + 1]; /* row i of the matrix is rows[i % 3] */
@@ -20,7 +24,8 @@ static size_t distance(struct str a, struct str b)
 		size_t *row = rows[i % 3], *above = rows[(i + 2) % 3], *above2 = rows[(i + 1) % 3];
 		row[0] = i;
 		for (size_t j = 1; j <= b.n; j++) {
-			size_t change = above[j - 1] + (((a.p[i - 1] ^ b.p[j - 1]) & ~0x20) != 0);
+			const bool differs = (a.p[i - 1] ^ b.p[j - 1]) & ~CASE_BIT;
+			const size_t change = above[j - 1] + differs;
 			row[j] = min3(change, above[j] + 1, row[j - 1] + 1);
 			if (i > 1 && j > 1 && a.p[i - 1] == b.p[j - 2] && a.p[i - 2] == b.p[j - 1])
 				row[j] = min3(row[j], above2[j - 2] + 1, row[j]);
@@ -34,7 +39,7 @@ void suggest_offer(struct suggest *s, struct str word)
 	if (s->wanted.n > WORD_BYTES_MAX || word.n > WORD_BYTES_MAX)
 		return;
 	size_t d = distance(s->wanted, word);
-	size_t most = s->wanted.n < 3 ? 1 : s->wanted.n / 3;
+	size_t most = s->wanted.n < BYTES_PER_EDIT ? 1 : s->wanted.n / BYTES_PER_EDIT;
 	if (d > most || (s->best.p && d >= s->distance))
 		return;
 	s->best = word;

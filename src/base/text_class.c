@@ -1,5 +1,6 @@
-/* Code points one by one: what they are, and in which case. */
-
+/*
+ * base/text_class.c - tells the class of a code point, and changes the case of a text.
+ */
 #include "base/range.h"
 #include "base/text.h"
 
@@ -7,11 +8,12 @@
 #include <utf8proc.h>
 
 enum { CAPITAL_I_WITH_DOT = 0x130, COMBINING_DOT_ABOVE = 0x307 };
-enum { EXPANSION_MAX = 2 }; /* bytes for one: U+2C62 is longer in lower case, U+0130 as two */
+/* A change of case at most doubles the bytes. U+023A and U+0130 are among the few that grow. */
+enum { EXPANSION_MAX = 2 };
 
 bool text_is_space(int32_t c)
 {
-	/* PropList.txt */
+	/* White_Space (PropList.txt of the Unicode Character Database) */
 	static const struct range space[] = {
 		{0x09, 0x0D},	  {0x20, 0x20},	    {0x85, 0x85},     {0xA0, 0xA0},
 		{0x1680, 0x1680}, {0x2000, 0x200A}, {0x2028, 0x2029}, {0x202F, 0x202F},
@@ -69,7 +71,7 @@ static int32_t any_case(int32_t c)
 	return utf8proc_tolower(utf8proc_toupper(c));
 }
 
-/* As UTF-8, behind @end; returns the new end. */
+/* Writes @c as UTF-8 at @end, and returns the new end. */
 static char *put(char *end, int32_t c)
 {
 	return end + utf8proc_encode_char(c, (utf8proc_uint8_t *)end);

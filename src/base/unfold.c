@@ -1,8 +1,14 @@
+/*
+ * base/unfold.c - maps spans of a folded text back to the original text.
+ *
+ * Folding keeps no map of positions. So we fold the text again, piece by piece, and follow both
+ * texts in step. Only a piece in which a span begins or ends is folded grapheme by grapheme.
+ */
 #include "base/text.h"
 
-enum { PIECE_BYTES = 250 }; /* folded at once where no place begins or ends */
+enum { PIECE_BYTES = 250 };
 
-/* How far a pass over a text and its folded form has come. */
+/* A position in a text, and the matching position in its folded form. */
 struct pass {
 	struct arena *scratch;
 	struct str text, folded;
@@ -11,7 +17,7 @@ struct pass {
 	int64_t folded_at;
 };
 
-/* The end of some graphemes from @at on: as many as begin within PIECE_BYTES. */
+/* A piece holds the graphemes that begin within PIECE_BYTES from @at. */
 static size_t piece_end(struct str text, size_t at)
 {
 	size_t end = text_grapheme_end(text, at);
@@ -21,7 +27,7 @@ static size_t piece_end(struct str text, size_t at)
 	return end;
 }
 
-/* Bytes of the folded form of text [at, end), or -1: it is not what stands there. */
+/* Folds the text up to @end and returns the size, or -1 if the folded text has something else. */
 static int64_t folded_size(const struct pass *p, size_t end)
 {
 	struct str piece = p->fold(p->scratch, str_sub(p->text, p->at, end - p->at));
@@ -30,7 +36,7 @@ static int64_t folded_size(const struct pass *p, size_t end)
 										: -1;
 }
 
-/* Whether a place begins or ends among the next @size folded bytes. */
+/* Tells whether a span begins or ends among the next @size folded bytes. */
 static bool has_edge(const struct pass *p, int64_t size, const struct span *place, int n)
 {
 	const int64_t from = p->folded_at, to = from + size;
@@ -43,7 +49,8 @@ static bool has_edge(const struct pass *p, int64_t size, const struct span *plac
 	return false;
 }
 
-/* A grapheme that ends at @end became the next @size folded bytes. */
+/* The grapheme that ends at @end became the next @size folded bytes. This records it for each span
+ * that begins or ends there. */
 static void note(const struct pass *p, size_t end, int64_t size, const struct span *place,
 		 struct span *found, int n)
 {
@@ -58,7 +65,7 @@ static void note(const struct pass *p, size_t end, int64_t size, const struct sp
 	}
 }
 
-/* On to @end, grapheme by grapheme. */
+/* Advances to @end, grapheme by grapheme. */
 static bool walk_slowly(struct pass *p, size_t end, const struct span *place, struct span *found,
 			int n)
 {
@@ -74,7 +81,7 @@ static bool walk_slowly(struct pass *p, size_t end, const struct span *place, st
 	return true;
 }
 
-/* On to the end of the last place, unless it is over @max bytes away. */
+/* Advances to the end of the last span, but gives up after @max bytes of the text. */
 static bool walk(struct pass *p, size_t max, const struct span *place, struct span *found, int n)
 {
 	int64_t last = 0;

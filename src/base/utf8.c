@@ -1,3 +1,6 @@
+/*
+ * base/utf8.c - finds how much of a string is ASCII, and how much is valid UTF-8.
+ */
 #include "utf8.h"
 
 size_t utf8_ascii_prefix(struct str s)

@@ -1,13 +1,15 @@
 /*
- * base/utf8.h - decoding UTF-8 that nobody vouches for. Private to base; others ask base/text.h.
+ * base/utf8.h - decodes untrusted UTF-8. Other rooms use it through base/text.h.
  */
 #ifndef BASE_UTF8_H
 #define BASE_UTF8_H
 
 #include "base/str.h"
 
-/* Length of the well-formed sequence at the front of @s (1 to 4) and its code point; 0 if there is none.
- * Well-formed is what Unicode 15, table 3-7 lists. Inline: most passes over a text spend their time here. */
+#define UTF8_BOM "\xEF\xBB\xBF" /* the byte order mark, U+FEFF */
+
+/* Decodes the sequence at the front of @s and returns its length. It returns 0 if the sequence is
+ * ill-formed by Unicode 15, table 3-7. It is inline because most passes over a text run here. */
 static inline size_t utf8_decode(struct str s, int32_t *code_point)
 {
 	const unsigned char *p = (const unsigned char *)s.p;
@@ -35,7 +37,7 @@ static inline size_t utf8_decode(struct str s, int32_t *code_point)
 	return c >= 0x10000 && c <= 0x10FFFF ? 4 : 0;
 }
 
-/* Bytes that can stand as they are before the first ill-formed one; @s.n if there is none. */
+/* Counts the bytes before the first ill-formed one. */
 size_t utf8_valid_prefix(struct str s);
 
 /* Counts the ASCII bytes at the front of @s. */

@@ -1,3 +1,11 @@
+/*
+ * base/os/child.c - spawns a command and watches it from the event loop.
+ *
+ * The child reads its input from a file in memory, and writes to two pipes. A pidfd tells when it
+ * has exited. Three events can end a run: the exit, too much output, and the timer. Each leads to
+ * finish(), which calls back once. A failure to start is reported through the timer, so that the
+ * callback never comes from within child_start().
+ */
 #include "base/os/child.h"
 
 #include <errno.h>
@@ -15,13 +23,14 @@
 
 enum { ERROR_MAX = 200 }; /* bytes of standard error that are kept */
 
-struct stream { /* what the child writes to one descriptor */
+/* What the child writes to one descriptor. */
+struct stream {
 	struct child *child;
-	int fd; /* -1: at its end, or never opened */
+	int fd; /* -1 if it is not open */
 	struct watch *watch;
 	char *bytes;
 	size_t n, max;
-	bool keeps_front; /* what passes max is read and dropped; else it is a failure */
+	bool keeps_front; /* output beyond max is dropped, and is not a failure */
 };
 
 struct child {
@@ -29,8 +38,8 @@ struct child {
 	int64_t limit_ms;
 	child_fn *fn;
 	void *owner;
-	pid_t pid;  /* 0: none runs */
-	int pid_fd; /* readable once it has ended; -1: none */
+	pid_t pid;  /* 0 if no process runs */
+	int pid_fd; /* readable once the process has exited; -1 if it did not start */
 	struct watch *pid_watch;
 	struct timer *limit;
 	struct stream out, error;
@@ -60,7 +69,7 @@ static void child_free(struct child *c)
 	free(c);
 }
 
-/* Not reaped yet, so the number is still its own. */
+/* The child has not been reaped yet, so its pid cannot belong to another process. */
 static void kill_group(struct child *c)
 {
 	if (!c->pid)
@@ -70,7 +79,7 @@ static void kill_group(struct child *c)
 	c->pid = 0;
 }
 
-/* The callback may free the owner, but not this. */
+/* The callback may free the owner, but must not cancel the child. */
 static void finish(struct child *c)
 {
 	kill_group(c);
@@ -92,7 +101,7 @@ static void fail(struct child *c, const char *format, ...)
 	c->status = c->pid_fd < 0 ? ST_DOWN : ST_INVALID;
 }
 
-/* Reads what is there. False: there is more than may be. */
+/* Reads what is available. Returns false if the child has written too much. */
 static bool stream_read(struct stream *s)
 {
 	char beyond[16 << 10];
@@ -124,7 +133,8 @@ static void on_readable(void *owner, int events)
 	finish(s->child);
 }
 
-/* A grandchild may hold the streams open for ever: what the child itself wrote is there by now. */
+/* We do not wait for the pipes to close, because a grandchild may hold them open for ever. All that
+ * the child itself wrote is in them by now. */
 static void on_ended(void *owner, int events)
 {
 	struct child *c = owner;
@@ -154,7 +164,7 @@ static void on_limit(void *owner)
 
 /* ---- starting ---- */
 
-/* Gives the end that the child writes to, or -1. */
+/* Opens a pipe. Returns the end that the child writes to, or -1. */
 static int stream_open(struct stream *s, struct child *c, char *bytes, size_t max)
 {
 	int end[2];
@@ -166,7 +176,8 @@ static int stream_open(struct stream *s, struct child *c, char *bytes, size_t ma
 	return end[1];
 }
 
-/* A file in memory: whoever reads it slowly, or not at all, holds up nobody. -1: there is none, errno tells why. */
+/* Puts the input into a file in memory. Unlike a pipe, that cannot block us if the child reads
+ * slowly. Returns the descriptor, or -1 with errno set. */
 static int input_open(struct str input)
 {
 	int fd = memfd_create("input", MFD_CLOEXEC | MFD_ALLOW_SEALING);
@@ -186,7 +197,7 @@ static int input_open(struct str input)
 	return fd;
 }
 
-/* The child gets signals as a program does at its start, whatever this one ignores or blocks. */
+/* Returns 0 or an errno value. The child does not inherit the signals that we ignore or block. */
 static int spawn(struct child *c, const struct child_how *how, int in, int out, int error)
 {
 	const int in_3 = how->input_3.p ? input_open(how->input_3) : -1;
@@ -231,7 +242,8 @@ struct child *child_start(struct reactor *reactor, const struct child_how *how, 
 	c->owner = owner;
 	c->pid_fd = -1;
 	c->limit = timer_new(reactor, on_limit, c);
-	signal(SIGCHLD, SIG_DFL); /* ignored by whom we come from, no status would be kept for us */
+	/* If our parent left SIGCHLD ignored, the kernel would discard the exit status. */
+	signal(SIGCHLD, SIG_DFL);
 	int out = stream_open(&c->out, c, c->out_bytes, sizeof c->out_bytes);
 	int error = stream_open(&c->error, c, c->error_bytes, sizeof c->error_bytes);
 	c->error.keeps_front = true;

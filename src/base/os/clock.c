@@ -1,3 +1,6 @@
+/*
+ * base/os/clock.c - reads the system's clocks, and parses and formats the times of RFC 3339.
+ */
 #include "base/os/clock.h"
 
 #include <time.h>
@@ -48,7 +51,7 @@ static bool take_char(struct str *s, const char *one_of)
 	return true;
 }
 
-/* ".5" is 500 ms; digits after the third are cut. No point: 0 ms. */
+/* Takes an optional fraction of a second: ".5" is 500 ms. Digits after the third are dropped. */
 static bool take_fraction(struct str *s, int *ms)
 {
 	int digit, weight = 100;
@@ -95,8 +98,8 @@ bool time_read(struct str s, int64_t *unix_ms)
 	t.tm_year = year - 1900;
 	t.tm_mon = month - 1;
 	struct tm said = t;
-	/* timegm() turns February 30 into March 2: a field that moved was no date or time. A leap
-	 * second moves too. */
+	/* timegm() turns February 30 into a day of March. So a field that it changes was invalid.
+	 * This also refuses a leap second. */
 	int64_t at = ((int64_t)timegm(&t) - (int64_t)offset * 60) * 1000 + ms;
 	if (t.tm_mon != said.tm_mon || t.tm_mday != said.tm_mday || t.tm_hour != said.tm_hour ||
 	    t.tm_min != said.tm_min || t.tm_sec != said.tm_sec || at < 0 || at > LAST_MS)

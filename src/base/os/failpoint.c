@@ -1,3 +1,6 @@
+/*
+ * base/os/failpoint.c - aborts the test build at the point that DRAFTMILL_FAILPOINT names.
+ */
 #include "base/os/failpoint.h"
 
 #ifdef DRAFTMILL_FAILPOINTS
@@ -13,5 +16,5 @@ void failpoint(const char *name, struct str subject)
 		abort();
 }
 #else
-typedef int failpoint_is_nothing_here;
+typedef int no_failpoints; /* ISO C forbids an empty file */
 #endif

@@ -1,3 +1,6 @@
+/*
+ * base/os/file.c - reads, writes and lists small files, and words each failure for a person.
+ */
 #include "base/os/file.h"
 
 #include "base/memory.h"
@@ -10,7 +13,8 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-/* Up to @max bytes; -1 is a failure, by errno. Opened so that it does not wait for a pipe's writer; it waits for what one that is there writes. */
+/* Returns the number of bytes read, or -1 with errno set. @fd starts non-blocking, so that a pipe
+ * without a writer reads as empty. EAGAIN shows that there is a writer, and then we wait for it. */
 static ssize_t read_up_to(int fd, char *to, size_t max)
 {
 	size_t n = 0;

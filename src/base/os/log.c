@@ -1,3 +1,7 @@
+/*
+ * base/os/log.c - builds a log line on the stack and writes it in one call. It takes no lock and
+ * allocates nothing.
+ */
 #include "base/os/log.h"
 #include "base/json.h"
 #include "base/os/clock.h"
@@ -28,7 +32,7 @@ bool log_level_read(struct str name, enum log_level *out)
 	return level >= 0;
 }
 
-/* A field that the line has no room for is left out whole. */
+/* A field that does not fit into the line is left out as a whole. */
 static bool put_field(struct json_out *o, const struct log_field *field)
 {
 	size_t before = o->buf->n;
@@ -44,7 +48,7 @@ static bool put_field(struct json_out *o, const struct log_field *field)
 	return false;
 }
 
-/* Only if it can be done at once: no waiting for a full pipe, no SIGPIPE from one that nobody reads. */
+/* Asks poll() first, so that a full pipe cannot block us and a closed one raises no SIGPIPE. */
 static void write_now(struct str line)
 {
 	struct pollfd err = {.fd = STDERR_FILENO, .events = POLLOUT};
@@ -60,7 +64,7 @@ void log_write(enum log_level level, const char *event, const struct log_field *
 {
 	static const struct str tail = STR(",\"cut\":true}\n");
 	char line[LINE_BYTES];
-	/* Memory up to the ceiling is there from the start, so nothing is allocated. */
+	/* The buffer's limit is below its capacity, so it never calls realloc(). */
 	struct buf b = {.p = line, .cap = sizeof(line), .max = sizeof(line) - 1 - tail.n};
 	struct json_out o = {.buf = &b};
 	bool whole = true;

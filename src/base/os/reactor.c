@@ -1,3 +1,10 @@
+/*
+ * base/os/reactor.c - wraps libuv's loop, with its watches, timers, name lookups and signals.
+ *
+ * libuv has no hook that runs first after a wake. So every callback asks the guard, and a flag
+ * keeps that to once a wake. The turn functions run from a check handle, which libuv calls after
+ * it has polled for input and output.
+ */
 #include "base/os/reactor.h"
 
 #include "base/memory.h"
@@ -6,7 +13,7 @@
 #include <uv.h>
 
 struct turn {
-	reactor_fn *fn; /* NULL: ended */
+	reactor_fn *fn; /* NULL after reactor_turn_end() */
 	void *owner;
 };
 
@@ -48,7 +55,7 @@ struct signal_watch {
 struct resolving {
 	uv_work_t work;
 	struct reactor *reactor;
-	resolved_fn *fn; /* NULL: dropped, for a look-up cannot be called off */
+	resolved_fn *fn; /* NULL once dropped; the lookup itself cannot be stopped */
 	void *owner;
 	char address[NI_MAXHOST]; /* "" until known */
 	char host[];
@@ -87,6 +94,7 @@ static void on_after_wake(uv_check_t *handle)
 	}
 }
 
+/* An active idle handle keeps libuv from sleeping. Its callback has nothing to do. */
 static void on_again(uv_idle_t *handle)
 {
 }
@@ -126,7 +134,7 @@ void reactor_free(struct reactor *r)
 {
 	r->ending = true;
 	uv_walk(&r->loop, close_own, r);
-	/* All close callbacks and the end of all resolving; a stop that nobody ran into ends the first. */
+	/* Run the close callbacks and wait for lookups. A pending uv_stop() ends one run early. */
 	while (uv_run(&r->loop, UV_RUN_DEFAULT))
 		;
 	must(uv_loop_close(&r->loop), "uv_loop_close");
@@ -159,7 +167,7 @@ void reactor_again(struct reactor *r)
 	uv_idle_start(&r->again, on_again);
 }
 
-/* --- file descriptors --- */
+/* ---- file descriptors ---- */
 
 static void on_poll(uv_poll_t *handle, int status, int uv_events)
 {
@@ -168,7 +176,7 @@ static void on_poll(uv_poll_t *handle, int status, int uv_events)
 		     (uv_events & UV_WRITABLE ? WATCH_WRITE : 0);
 
 	ask_guard(w->reactor);
-	if (status < 0) { /* libuv has stopped it; our watch goes on until it is told otherwise */
+	if (status < 0) { /* libuv stops a poll on error, but our watch must go on */
 		int wanted = w->events;
 		w->events = 0;
 		watch_set(w, wanted);
@@ -210,14 +218,14 @@ void watch_close(struct watch *w)
 		uv_close((uv_handle_t *)&w->handle, on_closed);
 }
 
-/* --- timers --- */
+/* ---- timers ---- */
 
 static void on_timer(uv_timer_t *handle)
 {
 	struct timer *t = handle->data;
 
 	ask_guard(t->reactor);
-	/* libuv runs timers after the turn of their wake: what this one queues needs another. */
+	/* libuv runs timers after the turn of their wake. So what this one queues needs another. */
 	reactor_again(t->reactor);
 	t->fn(t->owner);
 }
@@ -255,7 +263,7 @@ void timer_close(struct timer *t)
 		uv_close((uv_handle_t *)&t->handle, on_closed);
 }
 
-/* --- names --- */
+/* ---- name lookups ---- */
 
 static void resolve(uv_work_t *work)
 {
@@ -281,7 +289,8 @@ static void on_resolved(uv_work_t *work, int status)
 	free(g);
 }
 
-/* A thread of libuv's pool for any host, also one that cannot be a name: uv_getaddrinfo() refuses some at once. */
+/* We do not use uv_getaddrinfo(), because it refuses some malformed names at once. This way every
+ * failure comes through the callback. */
 struct resolving *reactor_resolve(struct reactor *r, const char *host, resolved_fn *fn, void *owner)
 {
 	size_t n = strlen(host) + 1;
@@ -302,7 +311,7 @@ void resolving_drop(struct resolving *g)
 		g->fn = NULL;
 }
 
-/* --- signals --- */
+/* ---- signals ---- */
 
 static void on_signal(uv_signal_t *handle, int signal_no)
 {

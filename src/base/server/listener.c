@@ -32,7 +32,7 @@ static bool read_address(struct str listen, struct addrinfo **out)
 		return false;
 	if (str_starts(host, "[") && host.p[host.n - 1] == ']')
 		host = str_sub(host, 1, host.n - 2);
-	else if (memchr(host.p, ':', host.n)) /* where does it end? */
+	else if (memchr(host.p, ':', host.n)) /* an IPv6 address needs brackets */
 		return false;
 	if (host.n == 0 || host.n >= sizeof(ip))
 		return false;
@@ -115,7 +115,7 @@ enum status listener_on_path(const char *path, int *fd, struct buf *url, struct 
 	strcpy(address.local.sun_path, path);
 	if (is_stale(&address))
 		unlink(path);
-	const mode_t mask = umask(0117);
+	const mode_t mask = umask(0117); /* gives the socket mode 0660 */
 	const enum status status = open_socket(&address, sizeof(address.local), path, fd, err);
 	umask(mask);
 	buf_printf(url, "unix:%s", path);

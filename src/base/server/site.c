@@ -1,5 +1,5 @@
 /*
- * base/server/site.c - turns HTTP requests into exchanges, with libmicrohttpd and a thread a connection.
+ * base/server/site.c - turns HTTP requests into exchanges, with libmicrohttpd.
  * It bounds connections and memory, and lets only well-formed fields through.
  */
 #include "base/server/site.h"
@@ -20,6 +20,7 @@ enum {
 	IDLE_S = 30,
 	ALL_FORMS_BYTES_MAX = 128 << 20,
 	URL_BYTES_MAX = 200,
+	HTTP_CONTENT_TOO_LARGE = 413, /* libmicrohttpd's name for it differs between versions */
 };
 
 struct client {
@@ -164,7 +165,7 @@ static enum MHD_Result on_argument(void *exchange, enum MHD_ValueKind kind, cons
 	return MHD_YES;
 }
 
-/* Also undoes the CR LF that a browser sends for each line break. */
+/* Undoes the URL encoding. It also turns the CRLF that a browser sends into LF. */
 static struct str decode(struct arena *a, struct str encoded)
 {
 	char *text = arena_alloc(a, encoded.n + 1);
@@ -232,7 +233,8 @@ static struct request *begin_request(struct site *site, struct MHD_Connection *c
 
 	const struct str length = site_header(x, "Content-Length");
 	if (!x->status && length.p && !str_to_int(length, 0, SITE_FORM_BYTES_MAX, &n))
-		site_refuse(x, 413, "The form is too large. Go back and shorten the text.");
+		site_refuse(x, HTTP_CONTENT_TOO_LARGE,
+			    "The form is too large. Go back and shorten the text.");
 	return request;
 }
 

@@ -33,7 +33,7 @@ struct client { /* a connection */
 
 struct web {
 	struct MHD_Daemon *daemon;
-	struct watch *watch;	      /* of its epoll, which has all its sockets */
+	struct watch *watch;	      /* on the daemon's epoll descriptor */
 	struct timer *timer;	      /* of the oldest client's deadline */
 	TAILQ_HEAD(, client) clients; /* the oldest first */
 	unsigned int n_clients, max_clients;
@@ -67,7 +67,7 @@ static void log_address(int fd)
 
 /* ---- requests ---- */
 
-/* One connection, one answer: who wants another comes again, and those who wait for a connection get theirs. */
+/* Each answer closes its connection, so that no client can hold a place that others wait for. */
 static enum MHD_Result on_request(void *owner, struct MHD_Connection *c, const char *path,
 				  const char *method, const char *version, const char *upload,
 				  size_t *n_upload, void **state)
@@ -155,7 +155,7 @@ static void on_ready(void *owner, int events)
 
 /* ---- the server ---- */
 
-/* NULL: errno says why. */
+/* Returns NULL with errno set on failure. */
 static struct MHD_Daemon *start(struct web *w, const struct addrinfo *a)
 {
 	const unsigned flags = MHD_USE_EPOLL | (a->ai_family == AF_INET6 ? MHD_USE_DUAL_STACK : 0);
