@@ -1,5 +1,5 @@
 /*
- * base/unfold.c - maps spans of a folded text back to the original text.
+ * base/text_unfold.c - maps spans of a folded text back to the original text.
  *
  * Folding keeps no map of positions. So we fold the text again, piece by piece, and follow both
  * texts in step. Only a piece in which a span begins or ends is folded grapheme by grapheme.
