@@ -1,8 +1,8 @@
 /*
- * loop/cap.h - the output cap of a call, and the name of the cap that ended a job.
+ * loop/cap.h - the output cap and the deadline of a call, and the name of the cap that ended a job.
  *
  * An API has one cap for reasoning and text together. A profile's `output_tokens` is for the text
- * alone, so a call asks for that plus room for reasoning. All counts are tokens.
+ * alone, so a call asks for that plus an allowance for reasoning. All counts are tokens.
  */
 #ifndef LOOP_CAP_H
 #define LOOP_CAP_H
@@ -13,18 +13,25 @@
 int64_t cap_first(const struct profile *, enum role, const struct model *);
 
 /* Sets max_output_tokens and capped_by of a model's call. @by_tokens and @by_money are the output
- * that the job can still afford. The room for reasoning shrinks to fit them. The room for the text
- * does not, so the result may still be over the budget. */
+ * that the job can still afford. The allowance for reasoning shrinks to fit them. The text's
+ * share does not, so the result may still be over the budget. */
 void cap_fit(const struct history *, int64_t by_tokens, int64_t by_money, struct call *);
 
-/* Notes how much the model reasoned in this reply. The job's later calls get room for that. */
+/* Notes how much the model reasoned in this reply. The job's later calls allow for that. */
 void cap_learn(struct history *, const struct call *, const struct reply *);
 
 /* Makes the call ask for more after its reply was truncated. False: the row allows no more. */
 bool cap_widen(const struct history *, const struct reply *, struct call *);
 
+/*
+ * The job's active time, in ms, at which a call is broken off, so that the calls after it still fit.
+ * A draft or a comparison needs a critique after it, and with a second iteration also a fix and its
+ * critique. A fix needs its critique. Each of these holds back active_ms / (4 * iterations).
+ */
+int64_t cap_end_ms(const struct history *, const struct call *);
+
 /* Names the setting that ended a job, where it stands and its value, in the history's arena:
- * "limits.tokens (profile letter: 40000)". Absent if no cap ended the job.
+ * "limits.tokens (profile document: 40000)". Absent if no cap ended the job.
  * @last: the call that was last opened, or refused by a guard. @fact: of the last step. */
 struct str cap_name(const struct history *, enum stop_reason, const struct call *last,
 		    const struct fact *fact);

@@ -1,41 +1,33 @@
 /*
- * loop/compare.h - two candidates for the first draft, and which of them the loop goes on with.
+ * loop/compare.h - chooses between two candidates for the first draft.
  *
- * The generator is asked twice, each time with another approach of the profile; the drafts are candidates 0 and 1. They are compared by the
- * critic, who is shown both, once in each order: models favour a place. Decided is, in this order:
- *	1. one that could not be had leaves the other alone
- *	2. equal texts, after NFC and white-space folding, are one; the first is taken
- *	3. if one breaks a hard check and the other none, the other is taken
- *	4. the critic's preference: the same draft in both orders, or in one while the other order is a tie
- *	5. the tie rule, also where a comparison could not be had or read, or no cap leaves room for it: fewest failed hard checks, then fewest
- *	   failed checks, then the first
- * A second candidate and a comparison are asked for only if tokens and money are left for a critique behind them.
- * From 1 to 3 nobody is asked. A comparison that cannot be had is the last.
+ * The generator is asked twice, each time with another approach of the profile. The first of these
+ * rules that applies makes the choice:
  *
- * A comparison is one JSON object: {"key", "reasons", "better": "first" | "second" | "tie"}.
- * `reasons` may be absent. Any other reply is invalid and is asked for once more.
+ *  1. If only one candidate could be had, it is taken.
+ *  2. If both are equal apart from white space and Unicode form, the first is taken.
+ *  3. If only one breaks a hard check, the other is taken.
+ *  4. The critic compares them, once in each order, because models favour a position. A draft wins
+ *     if it is preferred in both orders, or in one while the other order is a tie.
+ *  5. The draft with fewer red hard checks is taken, then with fewer red checks, then the first.
+ *
+ * A second candidate and a comparison are asked for only if the caps leave enough for a critique
+ * after them. After a comparison that fails, no other is asked for.
  */
 #ifndef LOOP_COMPARE_H
 #define LOOP_COMPARE_H
 
 #include "loop/history.h"
 
-#define CHOICES(X)                                                                                 \
-	X(alone, "the other one could not be had")                                                 \
-	X(equal, "both are the same text")                                                         \
-	X(checks, "the other one breaks a hard check")                                             \
-	X(both_orders, "the critic preferred it in both orders")                                   \
-	X(one_order, "the critic preferred it in one order, and none in the other")                \
-	X(tie_rule, "the critic preferred neither, so checks and order decide")
+/* Reads {"key", "reasons", "better": "first" | "second" | "tie"}; `reasons` may be absent.
+ * False: the reply is anything else, and out->fault says why. Strings live in @a. */
+bool compare_read(struct arena *a, struct str reply, const struct call_key *,
+		  struct comparison *out);
 
-/* False: *out is invalid, and says why. */
-bool comparison_read(struct arena *a, struct str reply, const struct call_key *,
-		     struct comparison *out);
-
-/* True: *out is the choice. False: the critic is to be asked, with draft n_comparison shown first; never if not @may_ask. */
+/* True: *out is the choice. False, only if @may_ask: the critic must make one more comparison. */
 bool compare_choose(const struct history *, bool may_ask, struct choice *out);
 
-/* The words for why a candidate was chosen; NULL: it is no such reason. */
-const char *choice_sentence(struct str why);
+/* Explains choice.why to a person. NULL: the word is unknown. */
+const char *compare_explain(struct str why);
 
 #endif

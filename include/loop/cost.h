@@ -1,6 +1,8 @@
 /*
- * loop/cost.h - tokens and money of calls. Integers; money in micro-USD, rounded up a call. What is more is COST_MAX: over every
- * cap, and a thousand of it can be added up.
+ * loop/cost.h - the tokens and the money of calls.
+ *
+ * Money is in micro-USD, rounded up for each call. A result never exceeds COST_MAX, which is above
+ * every cap and still small enough that a thousand of them can be added up.
  */
 #ifndef LOOP_COST_H
 #define LOOP_COST_H
@@ -19,26 +21,26 @@ bool price_follows(const struct price *before, const struct price *row);
 int64_t cost_micro_usd(const struct model *, struct usage, int64_t at_ms);
 
 /* Prices a reply to @asked by the tier that answered, and by the model that answered if that is
- * one of the profile's. The profile may be NULL. -1: the reply tells no usage. */
-int64_t reply_micro_usd(const struct profile *, const struct model *asked, const struct reply *,
-			int64_t at_ms);
+ * one of the profile's. The profile may be NULL. -1: the reply reports no usage. */
+int64_t cost_reply_micro_usd(const struct profile *, const struct model *asked,
+			     const struct reply *, int64_t at_ms);
 
 /* An upper estimate of the tokens in so many bytes. */
-int64_t estimate_tokens(const struct model *, int64_t bytes);
+int64_t cost_estimate_tokens(const struct model *, int64_t bytes);
 
 /* The worst case of a call: no input from the cache, the whole output cap, and the highest price
  * that can apply within a day. */
-int64_t reserve_tokens(const struct model *, int64_t prompt_bytes, int64_t max_output_tokens);
-int64_t reserve_micro_usd(const struct model *, int64_t prompt_bytes, int64_t max_output_tokens,
-			  int64_t at_ms);
+int64_t cost_reserve_tokens(const struct model *, int64_t prompt_bytes, int64_t max_output_tokens);
+int64_t cost_reserve_micro_usd(const struct model *, int64_t prompt_bytes,
+			       int64_t max_output_tokens, int64_t at_ms);
 
 /* The same without an estimate, for the fleet's caps: each byte may be a token. It holds for any
  * text, if the provider heeds the output cap and charges the row's prices. */
-int64_t bound_micro_usd(const struct model *, int64_t prompt_bytes, int64_t max_output_tokens,
-			int64_t at_ms);
+int64_t cost_bound_micro_usd(const struct model *, int64_t prompt_bytes, int64_t max_output_tokens,
+			     int64_t at_ms);
 
 /* The highest output cap whose reserve is within @micro_usd; 0 if there is none. */
-int64_t affordable_output_tokens(const struct model *, int64_t prompt_bytes, int64_t micro_usd,
-				 int64_t at_ms);
+int64_t cost_affordable_output_tokens(const struct model *, int64_t prompt_bytes, int64_t micro_usd,
+				      int64_t at_ms);
 
 #endif

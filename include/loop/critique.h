@@ -25,34 +25,33 @@
 #include "loop/job.h"
 #include "loop/unwrap.h"
 
-enum { ISSUE_MISCITED_BYTES_MAX = 200 };
+enum { ISSUE_SEVERITY_MIN = 1, ISSUE_SEVERITY_MAX = 5, ISSUE_MISCITED_BYTES_MAX = 200 };
 
 struct issue {
 	struct str category, snippet, suggestion;
-	struct str source;   /* the job's that the critic cites; absent: none, or miscited */
-	struct str miscited; /* what it cites and the job has not, its beginning; absent: nothing */
-	int64_t severity;    /* 1..5 */
-	int64_t at,
-		n; /* span of the snippet in the draft, bytes, see loop/anchor.h; at -1: not found there, or no snippet */
-	const struct check_result
-		*red; /* the check that it tells of; NULL: the critic's own issue */
+	int64_t severity;
+	/* The snippet's bytes in the draft (loop/anchor.h). `at` is -1 if it has no place there. */
+	int64_t at, n;
+	struct str source;   /* the id of the job's source that the critic cites; or absent */
+	struct str miscited; /* the start of a citation that names no such source; or absent */
+	const struct check_result *red; /* the red check that this issue stands for; or NULL */
 };
 
+/* A critic's verdict on a draft, or a tool's findings in it. */
 struct critique {
 	bool valid;
-	struct str fault;   /* why not valid; absent if valid */
-	bool pass;	    /* the critic's verdict */
-	int64_t score;	    /* 0..100, normalised; -1: not valid, or a tool's */
-	struct str reasons; /* absent if none */
+	struct str fault; /* why it is not valid; else absent */
+	struct str tool;  /* the tool's name; absent if it is the critic's */
+	int draft_no;
+	bool pass;
+	int64_t score;	    /* scaled to 0..100; -1 if it is not valid, or a tool's */
+	struct str reasons; /* may be absent */
 	enum shape shape;   /* of the reply, if valid */
 	const struct issue *issue;
 	int n_issue;
-	int n_cut;	/* issues over five */
+	int n_cut;	/* issues that were dropped because there were more than five */
 	int n_unlisted; /* categories that are marked "issue" but have no issue in the list */
-	int n_ignored;	/* fields that the rules do not know */
-	int draft_no;	/* the draft it judges */
-	struct str
-		tool; /* whose findings these are, without score and verdict; absent: the critic's */
+	int n_ignored;	/* unknown members */
 };
 
 /* Reads @reply about @draft of the job; all in @a. Always fills *out; look at `valid`. */
@@ -63,16 +62,19 @@ void critique_read(struct arena *a, const struct profile *, const struct job *,
 /* Whether marks, verdict and score let the draft pass. */
 bool critique_passes(const struct profile *, const struct critique *);
 
-/* A red check as an issue like the critic's; a hard one is at the threshold or over it. Its category lives in @a,
- * its snippet, the sentence of its place, is a part of @draft. */
+/* Turns a red check into an issue. A hard check gets at least the severity @threshold. The category
+ * lives in @a. The snippet is the sentence of @draft in which the check is red. */
 struct issue issue_of_check(struct arena *a, const struct check_result *, struct str draft,
 			    int64_t threshold);
 
-/* Whether two critiques say the same: cosine over 3-grams of their issue texts (snippet + suggestion; NFKC and case folded, no
- * white space; the first 8 KiB of each) over 900 permille. Integers only. A critique without issues, or whose text is one word or less, is like no other. */
+/*
+ * Whether two critiques say the same. It compares the first 8 KiB of their snippets and suggestions
+ * by the cosine of their 3-grams, ignoring case, white space and Unicode form. Over 0.9 is the same.
+ * A critique of at most one word is like no other.
+ */
 bool critique_repeats(struct arena *a, const struct critique *before, const struct critique *now);
 
-/* The same of one issue each; the first 500 bytes. */
+/* The same for two issues, by their first 500 bytes. */
 bool issue_repeats(struct arena *a, const struct issue *before, const struct issue *now);
 
 #endif

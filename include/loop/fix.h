@@ -1,5 +1,5 @@
 /*
- * loop/edit.h - fixes a draft. The refiner gives new words for places, and the program puts them in.
+ * loop/fix.h - fixes a draft. The refiner gives new words for places, and the program puts them in.
  *
  * A place is what a critic or a tool quotes, or a sentence in which a check is red. Places that
  * overlap are one. If an issue has no place, the refiner rewrites the whole text. Then the places
@@ -9,8 +9,8 @@
  * A place stays open if its edit is missing, changes nothing, or loses an entity (loop/protected.h).
  * The other edits are held. If they break a hard check that the draft met, none of them is held.
  */
-#ifndef LOOP_EDIT_H
-#define LOOP_EDIT_H
+#ifndef LOOP_FIX_H
+#define LOOP_FIX_H
 
 #include "loop/history.h"
 
@@ -51,6 +51,6 @@ struct defects fix_take(const struct history *, struct fix *, const struct call 
 			struct refinement *out);
 
 /* Explains refinement.rejected to a person. NULL: the word is unknown. */
-const char *rejection_sentence(struct str rejected);
+const char *fix_explain(struct str rejected);
 
 #endif

@@ -1,17 +1,20 @@
 /*
- * loop/loop.h - the critic-refiner loop: one fact in; one step and its call, or a finish, out.
+ * loop/loop.h - the critic-refiner loop. One fact goes in; a call or the job's end comes out.
  *
- * Pure: no I/O, no clock, no random source, nothing kept outside the job's arena. Equal facts give equal steps, so a
- * stored trail can be fed in again: to go on after a crash, to audit, to ask "what if".
+ * The loop is pure: it has no I/O, no clock, no random source and no state outside the job's arena.
+ * Equal facts give equal steps. So a stored trail can be fed in again, to go on after a crash or to
+ * audit a job.
  *
- * The caller's side, in this order:
- *   1. one fact at a time; the next only after the last step is stored
- *   2. store the step with the intent of its call; only then send that
- *   3. on a finish drop the open call
- * Never more than 4 calls of models for each iteration (draft or refinement, critique, each once more), and 6 besides with two candidates (a
- * draft and two comparisons, each once more); and one call for each tool and draft.
+ * The caller must keep three rules:
  *
- * Bad data is a fact, never an error. A bug aborts: the restart replays.
+ *  1. Give the next fact only after the last step is stored.
+ *  2. Store a step with the intent of its call before sending that call.
+ *  3. Drop the open call when the job finishes.
+ *
+ * Each call is repeated at most once. So a job makes at most 4 calls to models per iteration, and 6
+ * more if it has two candidates. Each tool runs once per draft.
+ *
+ * A bad reply is a fact like any other, never an error. A bug aborts the process.
  */
 #ifndef LOOP_LOOP_H
 #define LOOP_LOOP_H
@@ -19,23 +22,29 @@
 #include "loop/history.h"
 #include "loop/prompt.h"
 
-struct loop; /* in the job's arena: there is no loop_free() */
+struct loop; /* lives in the job's arena, so there is no loop_free() */
 
-/* Borrows job and profile for the arena's life; job_bind() has joined them. */
+/* Borrows the job and the profile for the arena's life. job_bind() must have joined them. */
 struct loop *loop_new(struct arena *, const struct job *, const struct profile *);
 
-/* *out stays valid until the next step. ST_DIVERGED: the fact answers no open call, or the loop has finished: a bug when
- * live; in replay the trail is not of this program. */
+/*
+ * Makes one step. What *out points to stays valid until the next step.
+ *
+ * ST_DIVERGED: the fact cannot happen now, for example a reply to a call that is not open. In a
+ * live job that is a bug. In a replay it means that another program wrote the trail.
+ */
 enum status loop_step(struct loop *, const struct fact *, struct loop_output *out) MUST_CHECK;
 
-/* The call that waits for its answer: one at a time. NULL: the job has not begun, or has ended. */
+/* The one call that waits for its reply. NULL: the job has not begun, or it has ended. */
 const struct call *loop_open(const struct loop *);
 
-/* Whether one more attempt of the open call fits the job's caps, @n_maybe_billed of its attempts counted at their reserve:
- * STOP_NONE, STOP_budget or STOP_timeout. The driver asks before each retry. */
+/*
+ * Whether one more attempt of the open call fits the job's caps, if @n_maybe_billed earlier attempts
+ * cost their reserve. Returns STOP_NONE, STOP_budget or STOP_timeout. Ask before each retry.
+ */
 enum stop_reason loop_may_retry(const struct loop *, int n_maybe_billed, int64_t active_ms);
 
-/* The prompt of the open call. */
+/* Writes the prompt of the open call, as prompt_write() does. */
 void loop_prompt(const struct loop *, const struct call *, struct prompt *out);
 
 const struct history *loop_history(const struct loop *);

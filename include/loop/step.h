@@ -1,5 +1,9 @@
 /*
- * loop/step.h - a step of a job: one fact, what it meant, what was decided. The unit of storage, replay and the chain.
+ * loop/step.h - a step of a job: one fact, what it meant, and what was decided on it.
+ *
+ * A step is the unit of storage, of replay and of the hash chain. A struct fact goes into
+ * loop_step(), and a struct loop_output comes out. step_rows() turns both into rows of the trail,
+ * and step_fact() turns a stored row back into its fact.
  */
 #ifndef LOOP_STEP_H
 #define LOOP_STEP_H
@@ -13,11 +17,11 @@
 #include "loop/wire.h"
 
 #define FACTS(X)                                                                                   \
-	X(started)     /* the job and its pinned profile */                                        \
-	X(replied)     /* a call's one stored reply */                                             \
-	X(call_failed) /* the driver has stopped trying a call */                                  \
+	X(started)     /* the job has begun */                                                     \
+	X(replied)     /* a call got its reply */                                                  \
+	X(call_failed) /* the worker has stopped trying a call */                                  \
 	X(resumed)     /* a worker took the job over and has replayed its steps */                 \
-	X(stopped)     /* ended from outside, with its reason */
+	X(stopped)     /* the job was ended from outside */
 #define X(name) FACT_##name,
 enum fact_type { FACTS(X) N_FACT_TYPES };
 #undef X
@@ -25,35 +29,41 @@ enum fact_type fact_read(struct str name); /* N_FACT_TYPES: none of that name */
 
 struct fact {
 	enum fact_type type;
-	int64_t at_ms;	   /* Unix time; read for prices only */
-	int64_t active_ms; /* how long the job has had a call open, all workers together; never falls */
-	int call_no;	   /* replied, call_failed; else -1 */
-	struct http_reply
-		http; /* replied, call_failed: as received; borrowed until the step is stored. Neither status nor body: none; a tool's has no status */
-	struct reply
-		reply; /* replied, call_failed: as read by the wire format; in the job's arena */
-	int64_t latency_ms; /* replied, call_failed: of the last attempt */
-	int n_maybe_billed; /* replied, call_failed: earlier attempts of this call that may have been billed, for replied without the last */
-	int n_lost; /* resumed, stopped: attempts of the open call that may have been billed and that no step tells of: what was
-		       under way and what broke off before */
-	enum stop_reason stop; /* stopped */
-	/* started, resumed: the rows of all roles from now on, borrowed. NULL: as before. */
+	int64_t at_ms;	   /* Unix time; the loop reads it only to find prices */
+	int64_t active_ms; /* how long the job has had a call open, under all workers together */
+
+	/* For replied and call_failed. */
+	int call_no; /* -1 in other facts */
+	/* The bytes as received, borrowed until the step is stored. A tool's reply has no status. */
+	struct http_reply http;
+	struct reply reply; /* as the wire format read it; in the job's arena */
+	int64_t latency_ms; /* of the last attempt */
+	int n_maybe_billed; /* failed attempts of this call that may have been billed */
+
+	/* For resumed and stopped: attempts of the open call that may have been billed, but that no
+	 * step has recorded. */
+	int n_lost;
+
+	enum stop_reason stop; /* for stopped */
+
+	/* For started and resumed: the models of all roles from now on, borrowed. NULL: as before. */
 	const struct model *models;
 };
 
 struct draft {
-	int no, from; /* from -1: written, not refined */
+	int no;
+	int from; /* the draft that it fixes; -1: it is a first draft */
 	struct str text;
-	const struct field *field; /* of the text, see loop/answer.h */
+	const struct field *field; /* parts of the text, see loop/answer.h */
 	int n_field;
-	const struct check_result *result;
+	const struct check_result *result; /* of the profile's checks, then of the job's */
 	int n_result, n_hard_failed, n_failed;
 	int64_t score;		     /* of its latest valid critique; -1: none yet */
-	const struct change *change; /* from draft `from` */
+	const struct change *change; /* against the draft `from` */
 	int n_change;
-	bool rewritten;			 /* by a whole new text, not by edits */
-	int64_t confidence_permille;	 /* -1: none given */
-	uint8_t squeezed_sha[SHA_BYTES]; /* of its text_squeeze(): to find it again */
+	bool rewritten;			 /* it was made by a whole new text, not by edits */
+	int64_t confidence_permille;	 /* the generator's own; -1: none was given */
+	uint8_t squeezed_sha[SHA_BYTES]; /* of text_squeeze(), to notice when a draft comes back */
 };
 
 /* A first draft, not checked yet. It borrows from the answer. */
@@ -63,12 +73,12 @@ struct draft draft_of_answer(const struct answer *);
 int draft_parts(const struct draft *);
 struct span draft_part(const struct draft *, int i);
 
-/* What became of a refiner's reply, see loop/edit.h. */
+/* What became of a refiner's reply, see loop/fix.h. */
 struct refinement {
-	int n_places; /* asked for; 0: the whole text was */
-	int n_edits;  /* taken */
-	struct str
-		rejected; /* why not all was taken: form, unchanged, entity, check:NAME; or absent */
+	int n_places; /* that were asked for; 0: the whole text was */
+	int n_edits;  /* that were taken */
+	/* Why not all was taken: "form", "unchanged", "entity" or "check:NAME". Absent: all was. */
+	struct str rejected;
 };
 
 /* Why a call is made once more. Its prompt tells the model. */
@@ -88,12 +98,12 @@ struct defects {
 };
 #define DEFECT(kind) ((struct defects){.kinds = 1u << (kind)})
 
-/* What the critic prefers of two drafts, one shown first. */
+/* Which of two drafts the critic prefers, by the order in which they were shown. */
 enum better { BETTER_invalid, BETTER_first, BETTER_second, BETTER_tie };
 extern const char *const better_names[]; /* NULL at the end */
 
 struct comparison {
-	int first_no; /* the draft shown first, 0 or 1; the other is the other */
+	int first_no; /* the draft that was shown first, 0 or 1 */
 	enum better better;
 	struct str reasons; /* absent if none */
 	struct str fault;   /* why invalid; else absent */
@@ -102,40 +112,47 @@ struct comparison {
 /* The candidate that the loop goes on with, see loop/compare.h. */
 struct choice {
 	int draft_no;
-	struct str why; /* of CHOICES */
+	struct str why; /* a word that compare_explain() knows */
 };
 
 /* What keeps a call's max_output_tokens from being higher. */
 enum capped_by { CAPPED_BY_PROFILE, CAPPED_BY_ROW, CAPPED_BY_TOKENS, CAPPED_BY_MONEY };
 
-struct call {	/* a wish to spend: its intent is stored before it is sent */
-	int no; /* 0,1,2.. in the job; at most one stored reply ever: the pay-once key */
+/* One question to a model or a tool. It gets at most one stored reply, ever. */
+struct call {
+	int no; /* counts from 0 within the job */
 	enum role role;
-	int draft_no; /* what it judges, refines or examines; -1. Of two compared: the first shown */
 	enum want want;
+	const struct model *model; /* for a tool, the tool's own */
+	int draft_no;  /* the draft it is about, or -1; in a comparison, the one shown first */
+	int candidate; /* which first draft the generator writes, 0 or 1 */
 	struct call_key key;
-	int candidate;		/* a generator's: which one, 0 or 1 */
-	struct defects defects; /* of the last reply; `kinds` is 0 unless it is asked once more */
-	const struct model *model; /* a tool's own, for a tool */
+	struct defects defects; /* of the last reply; `kinds` is 0 unless the call is a repeat */
+
+	/* Its output, see loop/cap.h. */
 	int64_t max_output_tokens;
 	enum capped_by capped_by;
-	int64_t min_output_tokens; /* after a truncated reply: a lower cap is of no use */
-	bool needs_all_room;	   /* after a reply that was truncated while the model reasoned */
-	int64_t end_ms;	    /* of the job's active time: then it is too late, see role_time.h */
-	int64_t timeout_ms; /* what is left until then, at most the model's */
-	int64_t reserve_tokens, reserve_micro_usd;
+	int64_t min_output_tokens; /* after a truncated reply, a lower cap is of no use */
+	bool needs_ceiling;	   /* the last reply was truncated while the model reasoned */
+
+	/* Its time. */
+	int64_t end_ms;	    /* the job's active time at which it is too late */
+	int64_t timeout_ms; /* what is left until then, but at most the model's timeout */
+
+	/* Its worst case. */
 	int64_t prompt_bytes;
-	int64_t ahead_tokens,
-		ahead_micro_usd; /* to be left for what must follow, where the job can do without this call; else 0 */
+	int64_t reserve_tokens, reserve_micro_usd;
+	/* A call that the job can spare must leave this much for the critique after it. */
+	int64_t ahead_tokens, ahead_micro_usd;
 };
 
 struct finish {
 	enum stop_reason why;
-	int draft_no;	/* the best; -1: none */
+	int draft_no;	/* the draft that passed, else the best; -1: none */
 	struct str cap; /* the setting that ended the job, see cap_name(); else absent */
 };
 
-/* What loop_step() gives: one step, and a call or a finish. Lives in the job's arena until the next step. */
+/* The result of loop_step(): what the fact meant, and a call or a finish. */
 struct loop_output {
 	int step_no;
 	const struct draft *draft;	 /* made by this step, or NULL */
@@ -152,7 +169,7 @@ struct loop_output {
 	struct str action; /* `call ROLE CALLNO` | `finish OUTCOME REASON` */
 };
 
-/* Everything of one step as it is stored. Made in the job's arena; outcome only with a finish. */
+/* The rows of one step, in the job's arena. A pointer is NULL if the step has no such row. */
 struct step_rows {
 	struct step_row step;
 	const struct draft_row *draft;
@@ -182,12 +199,13 @@ void step_rows(const struct history *, const struct fact *, const struct loop_ou
 	       int64_t job_no, int64_t worker_id, bool intent, const struct chain *,
 	       struct step_rows *rows);
 
-/* Replay: whether the stored row has the action and the digest that @out and its fact give today. ST_DIVERGED: *err says which. */
+/* Checks in a replay that today's output has the action and the digest of the stored row.
+ * ST_DIVERGED: *err says which of them differs. */
 enum status step_compare(const struct history *, const struct loop_output *,
 			 const struct step_row *stored, struct err *err) MUST_CHECK;
 
-/* A stored row as the fact it came from; the wire format reads the reply anew. @model: that was asked, NULL if the fact is
- * about no call. ST_DIVERGED: a word in the row is not ours. */
+/* Turns a stored row back into its fact. The wire format of @model reads the reply again; @model is
+ * NULL if the fact is not about a call. ST_DIVERGED: the row has a word that we do not know. */
 enum status step_fact(struct arena *, const struct step_row *, const struct model *,
 		      struct fact *out, struct err *) MUST_CHECK;
 

@@ -36,7 +36,7 @@ const struct tool *tools_read(struct arena *a, const struct json *array, int *n,
 
 /* Reads a run's answer about @draft, as a critique without score and verdict; category "tool:NAME", or "tool:NAME/CATEGORY". Always
  * fills *out; look at `valid`. */
-void findings_read(struct arena *a, const struct tool *, struct str answer, struct str draft,
-		   struct critique *out);
+void tool_read_findings(struct arena *a, const struct tool *, struct str answer, struct str draft,
+			struct critique *out);
 
 #endif

@@ -24,7 +24,7 @@ enum cap_kind { CAP_BATCH, CAP_DAY, N_CAP_KINDS };
 /* What a request asks for. */
 struct bill {
 	struct str batch;  /* absent: only the day pays */
-	int64_t micro_usd; /* bound_micro_usd(); 0: it is free and always fits */
+	int64_t micro_usd; /* cost_bound_micro_usd(); 0: it is free and always fits */
 };
 
 /* The money that is set aside for one request. A zeroed one is empty. It must be empty before it is

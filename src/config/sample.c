@@ -3,7 +3,7 @@
 #include "base/os/clock.h"
 #include "base/os/file.h"
 #include "config/job_line.h"
-#include "loop/edit.h"
+#include "loop/fix.h"
 #include "loop/loop.h"
 
 enum { PLAYED_IN_TOKENS = 1000, PLAYED_OUT_TOKENS = 200 };
@@ -304,7 +304,7 @@ static void tell_reasons(struct sample_game *g)
 	if (h->n_draft)
 		tell_red_checks(g, &h->draft[h->n_draft - 1]);
 	if (h->n_rejected) {
-		TELL(g, "refiner: %s", rejection_sentence(h->rejected[h->n_rejected - 1]));
+		TELL(g, "refiner: %s", fix_explain(h->rejected[h->n_rejected - 1]));
 		for (int i = 0; !h->fix->whole && i < h->fix->n_place; i++)
 			TELL(g, "place %d is \"%.*s\"", i + 1,
 			     STR_ARG(span_text(h->fix->draft->text, h->fix->place[i].span)));

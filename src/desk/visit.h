@@ -88,6 +88,8 @@ void words_choose(struct visit *);
 const char *words_find(const struct json *words, enum language, const char *english);
 /* The entry for @name in a table of words.json such as "reasons", or @name itself. */
 const char *words_entry(const struct visit *, const char *table, const char *name);
+/* Why a case was escalated: the entry in "reasons", or else the stop reason's own sentence. */
+const char *words_reason(const struct visit *, struct str name);
 /* Translates, and fills the holes: say(v, "{n} of {total}", "n", "1", "total", "9", NULL). */
 const char *say(struct visit *, const char *english, ...) __attribute__((sentinel));
 const char *say_number(struct visit *, int64_t); /* 1,234 */

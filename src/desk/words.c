@@ -4,6 +4,8 @@
  */
 #include "visit.h"
 
+#include "loop/stop_reason.h"
+
 #include "base/text.h"
 #include "check/text/locale.h"
 
@@ -54,6 +56,15 @@ const char *words_entry(const struct visit *v, const char *table, const char *na
 	const struct json *entry = json_get(json_get(v->desk->words, table), name);
 
 	return entry ? json_str(json_item(entry, v->language)).p : name;
+}
+
+const char *words_reason(const struct visit *v, struct str name)
+{
+	const enum stop_reason reason = stop_reason_read(name);
+
+	if (reason == STOP_NONE || json_get(json_get(v->desk->words, "reasons"), name.p))
+		return words_entry(v, "reasons", name.p);
+	return stop_reason_sentence(reason, v->language == LANG_JA);
 }
 
 const char *say(struct visit *v, const char *english, ...)

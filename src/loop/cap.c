@@ -1,6 +1,6 @@
 /*
- * Sizes a call's output cap: the profile's tokens for the text, plus room for reasoning.
- * Also names the setting to raise when a cap ends a job.
+ * loop/cap.c - gives a call its share of the job's tokens and time, and names the setting to raise
+ * when a cap ends a job.
  */
 #include "loop/cap.h"
 
@@ -9,168 +9,200 @@
 #include <sys/param.h>
 
 enum {
-	DEFAULT_ROOM_TOKENS = 4096, /* where the row leaves the level to the model */
-	SEEN_MARGIN = 2,	    /* a model's next reasoning may be this many times as long */
-	TIMER_SLACK_MS = 20,	    /* a call that timed out may report slightly less time */
+	DEFAULT_ALLOWANCE_TOKENS = 4096, /* where the row leaves the level to the model */
+	SEEN_MARGIN = 2, /* a model's next reasoning may be this many times as long */
+	CALLS_PER_ITERATION = 2,
+	TIMER_SLACK_MS = 20, /* a call that timed out may report slightly less time */
 };
 
-/* No vendor states what a level takes. A guess that is too low costs one more call. */
+/* The tokens allowed for reasoning at each level. No vendor states them. A guess that is too low
+ * costs one more call. */
 static const struct {
 	const char *level;
 	int64_t tokens;
-} rooms[] = {
+} allowances[] = {
 	{"none", 0},	  {"between_tools", 0}, {"minimal", 512}, {"low", 2048},
 	{"medium", 4096}, {"high", 8192},	{"xhigh", 16384}, {"max", 32768},
 };
 
-static int64_t room_by_row(const struct model *model)
+static int64_t allowance_by_row(const struct model *model)
 {
 	const int64_t tokens = model_thinking_tokens(model);
 
-	for (size_t i = 0; i < sizeof(rooms) / sizeof(*rooms); i++)
-		if (str_is(model->thinking, rooms[i].level))
-			return rooms[i].tokens;
-	return tokens >= 0 ? tokens : DEFAULT_ROOM_TOKENS;
+	for (size_t i = 0; i < sizeof(allowances) / sizeof(*allowances); i++)
+		if (str_is(model->thinking, allowances[i].level))
+			return allowances[i].tokens;
+	return tokens >= 0 ? tokens : DEFAULT_ALLOWANCE_TOKENS;
 }
 
-int64_t cap_first(const struct profile *p, enum role role, const struct model *model)
+int64_t cap_first(const struct profile *profile, enum role role, const struct model *model)
 {
-	return MIN(p->output_tokens[role] + room_by_row(model), model->max_output_tokens);
+	return MIN(profile->output_tokens[role] + allowance_by_row(model),
+		   model->max_output_tokens);
 }
 
-void cap_fit(const struct history *h, int64_t by_tokens, int64_t by_money, struct call *c)
+void cap_fit(const struct history *history, int64_t by_tokens, int64_t by_money, struct call *call)
 {
-	const int64_t text = h->profile->output_tokens[c->role];
-	const int64_t ceiling = c->model->max_output_tokens;
-	const int64_t room = MAX(room_by_row(c->model), SEEN_MARGIN * h->reasoning_tokens[c->role]);
+	const int64_t text = history->profile->output_tokens[call->role];
+	const int64_t ceiling = call->model->max_output_tokens;
+	const int64_t allowance = MAX(allowance_by_row(call->model),
+				      SEEN_MARGIN * history->reasoning_tokens[call->role]);
 	const int64_t affordable = MIN(by_tokens, by_money);
-	/* A number in `thinking` goes to the API as it is, so that room cannot shrink. */
-	const int64_t fixed_room = MAX(model_thinking_tokens(c->model), 0);
-	const int64_t least = MAX(text + fixed_room, c->min_output_tokens);
-	int64_t cap = c->needs_all_room ? ceiling : MAX(text + room, least);
+	/* A number in `thinking` goes to the API as it is, so that allowance cannot shrink. */
+	const int64_t fixed_allowance = MAX(model_thinking_tokens(call->model), 0);
+	const int64_t least = MAX(text + fixed_allowance, call->min_output_tokens);
+	int64_t cap = call->needs_ceiling ? ceiling : MAX(text + allowance, least);
 
-	c->capped_by = CAPPED_BY_PROFILE;
+	call->capped_by = CAPPED_BY_PROFILE;
 	if (cap > affordable) {
 		cap = MAX(affordable, least);
-		c->capped_by = by_tokens < by_money ? CAPPED_BY_TOKENS : CAPPED_BY_MONEY;
+		call->capped_by = by_tokens < by_money ? CAPPED_BY_TOKENS : CAPPED_BY_MONEY;
 	}
 	if (cap >= ceiling) {
 		cap = ceiling;
-		c->capped_by = CAPPED_BY_ROW;
+		call->capped_by = CAPPED_BY_ROW;
 	}
-	c->max_output_tokens = cap;
+	call->max_output_tokens = cap;
 }
 
 /* Whether the text begins with a JSON object, a code fence, or a mark with the call's key. */
-static bool opens_answer(const struct call *c, struct str text)
+static bool opens_answer(const struct call *call, struct str text)
 {
 	struct str tag;
 
 	if (str_starts(text, "<") && str_part(&text, ">", &tag))
-		return str_find(tag, str_c(c->key.text), 0) >= 0;
+		return str_find(tag, str_c(call->key.text), 0) >= 0;
 	return str_starts(text, "{") || str_starts(text, "```");
 }
 
 /* Estimates the output that was not the answer. Many servers do not count it apart, and some put it
  * before the answer. Then all of the text counts. The estimate only sizes later calls. */
-static int64_t reasoning_tokens(const struct call *c, const struct reply *reply)
+static int64_t reasoning_tokens(const struct call *call, const struct reply *reply)
 {
 	const struct str text = str_trim(reply->text);
 	int64_t out = reply->usage.out;
 
 	if (reply->class == REPLY_truncated && (out < 0 || text.n == 0))
-		out = c->max_output_tokens;
-	return opens_answer(c, text) ? out - estimate_tokens(c->model, (int64_t)text.n) : out;
+		out = call->max_output_tokens;
+	return opens_answer(call, text) ? out - cost_estimate_tokens(call->model, (int64_t)text.n)
+					: out;
 }
 
-void cap_learn(struct history *h, const struct call *c, const struct reply *reply)
+void cap_learn(struct history *history, const struct call *call, const struct reply *reply)
 {
-	const struct profile *p = h->profile;
+	const struct profile *profile = history->profile;
 
-	if (c->role == ROLE_TOOL)
+	if (call->role == ROLE_TOOL)
 		return;
-	const int64_t seen = reasoning_tokens(c, reply);
-	if (seen <= p->output_tokens[c->role] / 2) /* within the estimate's error */
+	const int64_t seen = reasoning_tokens(call, reply);
+	if (seen <= profile->output_tokens[call->role] / 2) /* within the estimate's error */
 		return;
 	for (int role = 0; role < N_ROLES; role++)
-		if (str_eq(p->model[role].name, c->model->name))
-			h->reasoning_tokens[role] = MAX(h->reasoning_tokens[role], seen);
+		if (str_eq(profile->model[role].name, call->model->name))
+			history->reasoning_tokens[role] =
+				MAX(history->reasoning_tokens[role], seen);
 }
 
-/* The second call has the text's room twice. If reasoning crowded the text out, nobody knows how
+/* The second call has the text's tokens twice. If reasoning crowded the text out, nobody knows how
  * long it would have gone on. There is no third call, so the second gets all that is allowed. */
-bool cap_widen(const struct history *h, const struct reply *reply, struct call *c)
+bool cap_widen(const struct history *history, const struct reply *reply, struct call *call)
 {
-	const int64_t text = h->profile->output_tokens[c->role];
-	const int64_t left_for_text = c->max_output_tokens - reasoning_tokens(c, reply);
+	const int64_t text = history->profile->output_tokens[call->role];
+	const int64_t left_for_text = call->max_output_tokens - reasoning_tokens(call, reply);
 
-	c->needs_all_room = left_for_text < text / 2;
-	c->min_output_tokens = c->max_output_tokens + text;
-	return c->capped_by != CAPPED_BY_ROW;
+	call->needs_ceiling = left_for_text < text / 2;
+	call->min_output_tokens = call->max_output_tokens + text;
+	return call->capped_by != CAPPED_BY_ROW;
+}
+
+/* ---- time ---- */
+
+/* How many calls must still fit after this one. */
+static int calls_after(const struct limits *limits, const struct call *call)
+{
+	if (call->role == ROLE_REFINER)
+		return 1; /* its critique */
+	if (call->role != ROLE_GENERATOR && call->want != WANT_COMPARISON)
+		return 0;
+	return limits->iterations > 1 ? 3 : 1; /* a critique; then a fix and its critique */
+}
+
+int64_t cap_end_ms(const struct history *history, const struct call *call)
+{
+	const struct limits *limits = &history->job->limits;
+	const int64_t share_ms = limits->active_ms / (CALLS_PER_ITERATION * limits->iterations);
+
+	if (history->profile->mode == MODE_ONESHOT)
+		return limits->active_ms;
+	return limits->active_ms - calls_after(limits, call) * (share_ms / 2);
 }
 
 /* ---- names ---- */
 
-static struct str in_profile(const struct history *h, const char *section, const char *key,
+static struct str in_profile(const struct history *history, const char *section, const char *key,
 			     int64_t value)
 {
-	return arena_printf(h->arena, "%s.%s (profile %.*s: %lld)", section, key,
-			    STR_ARG(h->profile->name), (long long)value);
+	return arena_printf(history->arena, "%s.%s (profile %.*s: %lld)", section, key,
+			    STR_ARG(history->profile->name), (long long)value);
 }
 
-static struct str in_row(const struct history *h, const struct model *model, const char *key,
+static struct str in_row(const struct history *history, const struct model *model, const char *key,
 			 int64_t value)
 {
-	return arena_printf(h->arena, "models.%.*s.%s (settings: %lld)", STR_ARG(model->name), key,
-			    (long long)value);
+	return arena_printf(history->arena, "models.%.*s.%s (settings: %lld)", STR_ARG(model->name),
+			    key, (long long)value);
 }
 
 /* A job may set a lower limit than its profile. */
-static struct str in_limits(const struct history *h, const char *key, int64_t of_job,
+static struct str in_limits(const struct history *history, const char *key, int64_t of_job,
 			    int64_t of_profile)
 {
 	if (of_job < of_profile)
-		return arena_printf(h->arena, "limits.%s (job: %lld)", key, (long long)of_job);
-	return in_profile(h, "limits", key, of_profile);
+		return arena_printf(history->arena, "limits.%s (job: %lld)", key,
+				    (long long)of_job);
+	return in_profile(history, "limits", key, of_profile);
 }
 
-#define LIMIT(h, key) in_limits(h, #key, (h)->job->limits.key, (h)->profile->limits.key)
+#define LIMIT(history, key)                                                                        \
+	in_limits(history, #key, (history)->job->limits.key, (history)->profile->limits.key)
 
-static struct str output_cap_name(const struct history *h, const struct call *c)
+static struct str output_cap_name(const struct history *history, const struct call *call)
 {
-	switch (c->capped_by) {
+	switch (call->capped_by) {
 	case CAPPED_BY_TOKENS:
-		return LIMIT(h, tokens);
+		return LIMIT(history, tokens);
 	case CAPPED_BY_MONEY:
-		return LIMIT(h, micro_usd);
+		return LIMIT(history, micro_usd);
 	case CAPPED_BY_ROW:
-		return in_row(h, c->model, "max_output_tokens", c->model->max_output_tokens);
+		return in_row(history, call->model, "max_output_tokens",
+			      call->model->max_output_tokens);
 	default:
-		return in_profile(h, "output_tokens", role_names[c->role],
-				  h->profile->output_tokens[c->role]);
+		return in_profile(history, "output_tokens", role_names[call->role],
+				  history->profile->output_tokens[call->role]);
 	}
 }
 
-static bool timed_out(const struct call *c, const struct fact *f)
+static bool timed_out(const struct call *call, const struct fact *f)
 {
-	return c->role != ROLE_TOOL && f->reply.class == REPLY_broken_off &&
-	       f->latency_ms + TIMER_SLACK_MS >= model_timeout_ms(c->model);
+	return call->role != ROLE_TOOL && f->reply.class == REPLY_broken_off &&
+	       f->latency_ms + TIMER_SLACK_MS >= model_timeout_ms(call->model);
 }
 
-struct str cap_name(const struct history *h, enum stop_reason why, const struct call *last,
+struct str cap_name(const struct history *history, enum stop_reason why, const struct call *last,
 		    const struct fact *fact)
 {
-	const int64_t tokens = h->tokens_in + h->tokens_out + last->reserve_tokens;
+	const int64_t tokens = history->tokens_in + history->tokens_out + last->reserve_tokens;
 
 	if (why == STOP_budget)
-		return tokens > h->job->limits.tokens ? LIMIT(h, tokens) : LIMIT(h, micro_usd);
+		return tokens > history->job->limits.tokens ? LIMIT(history, tokens)
+							    : LIMIT(history, micro_usd);
 	if (why == STOP_truncated)
-		return output_cap_name(h, last);
+		return output_cap_name(history, last);
 	if (why == STOP_timeout)
-		return LIMIT(h, active_ms);
-	if (why == STOP_max_iterations && h->job->limits.iterations < ITERATIONS_MAX)
-		return LIMIT(h, iterations);
+		return LIMIT(history, active_ms);
+	if (why == STOP_max_iterations && history->job->limits.iterations < ITERATIONS_MAX)
+		return LIMIT(history, iterations);
 	if (why == STOP_request_failed && timed_out(last, fact))
-		return in_row(h, last->model, "timeout_ms", model_timeout_ms(last->model));
+		return in_row(history, last->model, "timeout_ms", model_timeout_ms(last->model));
 	return str_c(NULL);
 }

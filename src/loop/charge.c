@@ -1,6 +1,6 @@
 /*
- * Reserves the worst case of a call within the job's budget.
- * Charges replies and lost attempts to the job's history.
+ * loop/charge.c - reserves the worst case of a call within the job's budget, and charges replies
+ * and lost attempts to the job's history.
  */
 #include "charge.h"
 
@@ -9,54 +9,59 @@
 #include "loop/prompt.h"
 
 /* Fits the call to these tokens and this money as far as it can shrink, and sets its reserves. */
-static void reserve(const struct history *h, int64_t at_ms, int64_t tokens, int64_t micro_usd,
-		    struct call *c)
+static void reserve(const struct history *history, int64_t at_ms, int64_t tokens, int64_t micro_usd,
+		    struct call *call)
 {
-	if (!c->model)
-		c->model = profile_model(h->profile, c->role);
-	const int64_t bytes = prompt_bytes(h, c);
-	if (c->role != ROLE_TOOL)
-		cap_fit(h, tokens - estimate_tokens(c->model, bytes),
-			affordable_output_tokens(c->model, bytes, micro_usd, at_ms), c);
-	c->prompt_bytes = bytes;
-	c->reserve_tokens = reserve_tokens(c->model, bytes, c->max_output_tokens);
-	c->reserve_micro_usd = reserve_micro_usd(c->model, bytes, c->max_output_tokens, at_ms);
+	if (!call->model)
+		call->model = profile_model(history->profile, call->role);
+	const int64_t bytes = prompt_bytes(history, call);
+	if (call->role != ROLE_TOOL)
+		cap_fit(history, tokens - cost_estimate_tokens(call->model, bytes),
+			cost_affordable_output_tokens(call->model, bytes, micro_usd, at_ms), call);
+	call->prompt_bytes = bytes;
+	call->reserve_tokens = cost_reserve_tokens(call->model, bytes, call->max_output_tokens);
+	call->reserve_micro_usd =
+		cost_reserve_micro_usd(call->model, bytes, call->max_output_tokens, at_ms);
 }
 
-void charge_ahead(const struct history *h, int64_t at_ms, struct call *c)
+void charge_ahead(const struct history *history, int64_t at_ms, struct call *call)
 {
-	const struct limits *max = &h->job->limits;
-	const struct draft *d = h->draft;
-	const int64_t tokens = max->tokens - h->tokens_in - h->tokens_out;
-	const int64_t micro_usd = max->micro_usd - h->cost_micro_usd;
-	struct call critique = {.role = ROLE_CRITIC, .want = WANT_CRITIQUE, .key = c->key};
+	const struct limits *limits = &history->job->limits;
+	const struct draft *draft = history->draft;
+	const int64_t tokens = limits->tokens - history->tokens_in - history->tokens_out;
+	const int64_t micro_usd = limits->micro_usd - history->cost_micro_usd;
+	struct call critique = {.role = ROLE_CRITIC, .want = WANT_CRITIQUE, .key = call->key};
 
-	if (c->want == WANT_COMPARISON || (c->candidate > 0 && h->n_draft > 0)) {
-		critique.draft_no = h->n_draft > 1 && d[1].text.n > d[0].text.n;
-		reserve(h, at_ms, tokens, micro_usd, &critique);
+	if (call->want == WANT_COMPARISON || (call->candidate > 0 && history->n_draft > 0)) {
+		/* Either candidate may win, so the longer one is reserved for. */
+		critique.draft_no =
+			history->n_draft > 1 && draft[1].text.n > draft[0].text.n ? 1 : 0;
+		reserve(history, at_ms, tokens, micro_usd, &critique);
 	}
-	c->ahead_tokens = critique.reserve_tokens;
-	c->ahead_micro_usd = critique.reserve_micro_usd;
-	reserve(h, at_ms, tokens - c->ahead_tokens, micro_usd - c->ahead_micro_usd, c);
+	call->ahead_tokens = critique.reserve_tokens;
+	call->ahead_micro_usd = critique.reserve_micro_usd;
+	reserve(history, at_ms, tokens - call->ahead_tokens, micro_usd - call->ahead_micro_usd,
+		call);
 }
 
-void charge_reserve(struct history *h, const struct call *c, int n)
+void charge_reserve(struct history *history, const struct call *call, int n)
 {
-	h->tokens_in += n * c->reserve_tokens;
-	h->cost_micro_usd += n * c->reserve_micro_usd;
+	history->tokens_in += n * call->reserve_tokens;
+	history->cost_micro_usd += n * call->reserve_micro_usd;
 }
 
-void charge_reply(struct history *h, const struct fact *f, const struct call *c)
+void charge_reply(struct history *history, const struct fact *fact, const struct call *call)
 {
-	const struct usage *u = &f->reply.usage;
-	const int64_t cost = reply_micro_usd(h->profile, c->model, &f->reply, f->at_ms);
+	const struct usage *usage = &fact->reply.usage;
+	const int64_t cost =
+		cost_reply_micro_usd(history->profile, call->model, &fact->reply, fact->at_ms);
 
 	if (cost < 0) {
-		charge_reserve(h, c, 1);
+		charge_reserve(history, call, 1);
 		return;
 	}
-	h->tokens_in += u->in;
-	h->tokens_cached += u->cached;
-	h->tokens_out += u->out;
-	h->cost_micro_usd += cost;
+	history->tokens_in += usage->in;
+	history->tokens_cached += usage->cached;
+	history->tokens_out += usage->out;
+	history->cost_micro_usd += cost;
 }

@@ -1,7 +1,5 @@
 /*
- * loop/charge.h - what a call may cost, and what was spent: tokens and money, into the job's history.
- *
- * An attempt that may have been billed without an answer is charged at its call's reserve, in tokens_in.
+ * loop/charge.h - reserves what a call may cost, and adds what was spent to the job's history.
  */
 #ifndef LOOP_CHARGE_H
 #define LOOP_CHARGE_H
@@ -13,10 +11,10 @@
  * the reserve of the critique that must follow. */
 void charge_ahead(const struct history *, int64_t at_ms, struct call *);
 
-/* @n attempts of @c that may have been billed. */
+/* Charges @n attempts that may have been billed without an answer, each at the call's reserve. */
 void charge_reserve(struct history *, const struct call *, int n);
 
-/* A reply, by its usage and the prices of the model that answered, where the profile has them; without usage its reserve. */
+/* Charges a reply by its usage. A reply that reports none costs the call's reserve. */
 void charge_reply(struct history *, const struct fact *, const struct call *);
 
 #endif

@@ -1,9 +1,25 @@
+/*
+ * loop/compare.c - reads the critic's comparison of two candidates, and chooses one of them.
+ * loop/compare.h lists the rules.
+ */
 #include "loop/compare.h"
 
 #include "loop/unwrap.h"
 
-bool comparison_read(struct arena *a, struct str reply, const struct call_key *key,
-		     struct comparison *out)
+/* The values of choice.why. */
+static const struct {
+	const char *why, *sentence;
+} choices[] = {
+	{"alone", "the other one could not be had"},
+	{"equal", "both are the same text"},
+	{"checks", "the other one breaks a hard check"},
+	{"both_orders", "the critic preferred it in both orders"},
+	{"one_order", "the critic preferred it in one order, and none in the other"},
+	{"tie_rule", "the critic preferred neither, so checks and order decide"},
+};
+
+bool compare_read(struct arena *a, struct str reply, const struct call_key *key,
+		  struct comparison *out)
 {
 	struct str text, better = {NULL, 0}, reasons = {NULL, 0};
 	struct json *object;
@@ -20,7 +36,7 @@ bool comparison_read(struct arena *a, struct str reply, const struct call_key *k
 	if (out->better == BETTER_invalid)
 		out->fault = STR_OF("better is neither \"first\" nor \"second\" nor \"tie\"");
 	else if (json_get(object, "reasons") && !json_get_str(object, "reasons", &reasons))
-		out->fault = STR_OF("reasons is no text");
+		out->fault = STR_OF("reasons is not a string");
 	else if (!form_has_key(object, key, &err))
 		out->fault = arena_str(a, str_c(err.text));
 	if (out->fault.p)
@@ -31,60 +47,60 @@ bool comparison_read(struct arena *a, struct str reply, const struct call_key *k
 }
 
 /* The draft that a comparison prefers; -1: none. */
-static int preferred(const struct comparison *c)
+static int preferred(const struct comparison *comparison)
 {
-	if (c->better == BETTER_first)
-		return c->first_no;
-	return c->better == BETTER_second ? 1 - c->first_no : -1;
+	if (comparison->better == BETTER_first)
+		return comparison->first_no;
+	return comparison->better == BETTER_second ? 1 - comparison->first_no : -1;
 }
 
-static int fewest_failed(const struct draft *d)
+static int with_fewer_red_checks(const struct draft *draft)
 {
-	if (d[0].n_hard_failed != d[1].n_hard_failed)
-		return d[1].n_hard_failed < d[0].n_hard_failed;
-	return d[1].n_failed < d[0].n_failed;
+	if (draft[0].n_hard_failed != draft[1].n_hard_failed)
+		return draft[1].n_hard_failed < draft[0].n_hard_failed ? 1 : 0;
+	return draft[1].n_failed < draft[0].n_failed ? 1 : 0;
 }
 
-static struct choice by_preference(const struct history *h)
+static struct choice by_preference(const struct history *history)
 {
-	const struct comparison *c = h->comparison;
-	const bool both = h->n_comparison == LOOP_COMPARISONS;
-	const int a = both ? preferred(&c[0]) : -1, b = both ? preferred(&c[1]) : -1;
+	const struct comparison *comparison = history->comparison;
 
-	if (a >= 0 && a == b)
-		return (struct choice){a, STR("both_orders")};
-	if (a >= 0 && c[1].better == BETTER_tie)
-		return (struct choice){a, STR("one_order")};
-	if (b >= 0 && c[0].better == BETTER_tie)
-		return (struct choice){b, STR("one_order")};
-	return (struct choice){fewest_failed(h->draft), STR("tie_rule")};
+	if (history->n_comparison == LOOP_COMPARISONS) {
+		const int first = preferred(&comparison[0]), second = preferred(&comparison[1]);
+
+		if (first >= 0 && first == second)
+			return (struct choice){first, STR("both_orders")};
+		if (first >= 0 && comparison[1].better == BETTER_tie)
+			return (struct choice){first, STR("one_order")};
+		if (second >= 0 && comparison[0].better == BETTER_tie)
+			return (struct choice){second, STR("one_order")};
+	}
+	return (struct choice){with_fewer_red_checks(history->draft), STR("tie_rule")};
 }
 
-bool compare_choose(const struct history *h, bool may_ask, struct choice *out)
+bool compare_choose(const struct history *history, bool may_ask, struct choice *out)
 {
-	const struct draft *d = h->draft;
-	const int n = h->n_comparison;
+	const struct draft *draft = history->draft;
+	const int n = history->n_comparison;
 
-	if (h->n_draft == 1)
+	if (history->n_draft == 1)
 		*out = (struct choice){0, STR("alone")};
-	else if (memcmp(d[0].squeezed_sha, d[1].squeezed_sha, SHA_BYTES) == 0)
+	else if (memcmp(draft[0].squeezed_sha, draft[1].squeezed_sha, SHA_BYTES) == 0)
 		*out = (struct choice){0, STR("equal")};
-	else if (!d[0].n_hard_failed != !d[1].n_hard_failed)
-		*out = (struct choice){d[0].n_hard_failed > 0, STR("checks")};
+	else if ((draft[0].n_hard_failed > 0) != (draft[1].n_hard_failed > 0))
+		*out = (struct choice){with_fewer_red_checks(draft), STR("checks")};
 	else if (may_ask && n < LOOP_COMPARISONS &&
-		 (n == 0 || h->comparison[n - 1].better != BETTER_invalid))
+		 (n == 0 || history->comparison[n - 1].better != BETTER_invalid))
 		return false;
 	else
-		*out = by_preference(h);
+		*out = by_preference(history);
 	return true;
 }
 
-const char *choice_sentence(struct str why)
+const char *compare_explain(struct str why)
 {
-#define X(name, sentence)                                                                          \
-	if (str_is(why, #name))                                                                    \
-		return sentence;
-	CHOICES(X)
-#undef X
+	for (size_t i = 0; i < sizeof(choices) / sizeof(*choices); i++)
+		if (str_is(why, choices[i].why))
+			return choices[i].sentence;
 	return NULL;
 }

@@ -1,6 +1,6 @@
 /*
- * Prices a call by its date and the length of its prompt.
- * Computes the worst case that is reserved before a call is sent.
+ * loop/cost.c - prices a call by its date and the length of its prompt, and computes the worst case
+ * that is reserved before a call is sent.
  */
 #include "loop/cost.h"
 
@@ -8,11 +8,11 @@
 
 #include <sys/param.h>
 
-enum { TOKENS_A_PRICE = 1000000, BYTES_A_RATE = 1000, DAY_MS = 24 * 60 * 60 * 1000 };
+enum { TOKENS_PER_PRICE = 1000000, BYTES_PER_KB = 1000, DAY_MS = 24 * 60 * 60 * 1000 };
 enum { PERCENT = 100 };
 enum { FRAMING_TOKENS = 1024 }; /* what a provider adds: roles, and instructions for a schema */
 
-/* Counts and prices are never negative: only the upper end can be passed. */
+/* Sums and products stop at INT64_MAX. Counts and prices are never negative. */
 static int64_t add(int64_t a, int64_t b)
 {
 	int64_t sum;
@@ -27,7 +27,7 @@ static int64_t multiply(int64_t a, int64_t b)
 	return __builtin_mul_overflow(a, b, &product) ? INT64_MAX : product;
 }
 
-/* @a / @b, rounded up; what was too large to count stays so. */
+/* Rounds up. INT64_MAX stays as it is, because it means "too large to count". */
 static int64_t divide_up(int64_t a, int64_t b)
 {
 	return a == INT64_MAX ? a : a / b + (a % b != 0);
@@ -91,11 +91,11 @@ int64_t cost_micro_usd(const struct model *model, struct usage usage, int64_t at
 	int64_t cached = add(multiply(usage.cached, price->cached),
 			     multiply(usage.cache_write, price->cache_write));
 	int64_t out = multiply(usage.out, price->out);
-	return at_most(divide_up(add(add(in, cached), out), TOKENS_A_PRICE));
+	return at_most(divide_up(add(add(in, cached), out), TOKENS_PER_PRICE));
 }
 
-int64_t reply_micro_usd(const struct profile *profile, const struct model *asked,
-			const struct reply *reply, int64_t at_ms)
+int64_t cost_reply_micro_usd(const struct profile *profile, const struct model *asked,
+			     const struct reply *reply, int64_t at_ms)
 {
 	const struct model *answered = asked;
 
@@ -110,14 +110,15 @@ int64_t reply_micro_usd(const struct profile *profile, const struct model *asked
 	return divide_up(standard * asked->flex_price_percent, PERCENT);
 }
 
-int64_t estimate_tokens(const struct model *model, int64_t bytes)
+int64_t cost_estimate_tokens(const struct model *model, int64_t bytes)
 {
-	return at_most(divide_up(multiply(bytes, model->tokens_per_kb), BYTES_A_RATE));
+	return at_most(divide_up(multiply(bytes, model->tokens_per_kb), BYTES_PER_KB));
 }
 
-int64_t reserve_tokens(const struct model *model, int64_t prompt_bytes, int64_t max_output_tokens)
+int64_t cost_reserve_tokens(const struct model *model, int64_t prompt_bytes,
+			    int64_t max_output_tokens)
 {
-	return at_most(add(estimate_tokens(model, prompt_bytes), max_output_tokens));
+	return at_most(add(cost_estimate_tokens(model, prompt_bytes), max_output_tokens));
 }
 
 static int64_t worst_micro_usd(const struct model *model, int64_t in, int64_t out, int64_t at_ms)
@@ -125,30 +126,30 @@ static int64_t worst_micro_usd(const struct model *model, int64_t in, int64_t ou
 	const struct price price = worst_price(model, in, at_ms);
 	const int64_t sum = add(multiply(in, price.in), multiply(out, price.out));
 
-	return at_most(divide_up(sum, TOKENS_A_PRICE));
+	return at_most(divide_up(sum, TOKENS_PER_PRICE));
 }
 
-int64_t reserve_micro_usd(const struct model *model, int64_t prompt_bytes,
-			  int64_t max_output_tokens, int64_t at_ms)
+int64_t cost_reserve_micro_usd(const struct model *model, int64_t prompt_bytes,
+			       int64_t max_output_tokens, int64_t at_ms)
 {
-	return worst_micro_usd(model, estimate_tokens(model, prompt_bytes), max_output_tokens,
+	return worst_micro_usd(model, cost_estimate_tokens(model, prompt_bytes), max_output_tokens,
 			       at_ms);
 }
 
-int64_t bound_micro_usd(const struct model *model, int64_t prompt_bytes, int64_t max_output_tokens,
-			int64_t at_ms)
+int64_t cost_bound_micro_usd(const struct model *model, int64_t prompt_bytes,
+			     int64_t max_output_tokens, int64_t at_ms)
 {
-	const int64_t in = MAX(prompt_bytes, estimate_tokens(model, prompt_bytes));
+	const int64_t in = MAX(prompt_bytes, cost_estimate_tokens(model, prompt_bytes));
 
 	return worst_micro_usd(model, add(in, FRAMING_TOKENS), max_output_tokens, at_ms);
 }
 
-int64_t affordable_output_tokens(const struct model *model, int64_t prompt_bytes, int64_t micro_usd,
-				 int64_t at_ms)
+int64_t cost_affordable_output_tokens(const struct model *model, int64_t prompt_bytes,
+				      int64_t micro_usd, int64_t at_ms)
 {
-	const int64_t in = estimate_tokens(model, prompt_bytes);
+	const int64_t in = cost_estimate_tokens(model, prompt_bytes);
 	const struct price price = worst_price(model, in, at_ms);
-	const int64_t left = multiply(MAX(micro_usd, 0), TOKENS_A_PRICE) - multiply(in, price.in);
+	const int64_t left = multiply(MAX(micro_usd, 0), TOKENS_PER_PRICE) - multiply(in, price.in);
 
 	if (left < 0)
 		return 0;

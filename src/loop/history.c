@@ -1,13 +1,11 @@
 /*
- * history.c - keeps the drafts and critiques of a job, runs the checks on each draft, and tells
- * which draft is the best and which issues are to be fixed.
+ * loop/history.c - keeps the drafts, findings and critiques of a job. It runs the checks on each
+ * draft, and tells which draft is the best and which issues must be fixed.
  */
 #include "loop/history.h"
 
-#include "check/entity/facts.h"
-#include "ground.h"
-
 #include "base/text.h"
+#include "check/entity/facts.h"
 #include "loop/anchor.h"
 #include "loop/job/given.h"
 
@@ -22,150 +20,231 @@ struct draft draft_of_answer(const struct answer *answer)
 			      .confidence_permille = answer->confidence_permille};
 }
 
-int draft_parts(const struct draft *d)
+int draft_parts(const struct draft *draft)
 {
-	return d->n_field ? d->n_field : 1;
+	return draft->n_field ? draft->n_field : 1;
 }
 
-struct span draft_part(const struct draft *d, int i)
+struct span draft_part(const struct draft *draft, int i)
 {
-	return d->n_field ? (struct span){d->field[i].at, d->field[i].n}
-			  : span_of(d->text, d->text);
+	return draft->n_field ? (struct span){draft->field[i].at, draft->field[i].n}
+			      : span_of(draft->text, draft->text);
 }
 
-/* Runs a check on the field that it is about; places are told as places of the draft. All share one measure of work. */
-static void examine_part(struct arena *a, const struct check *c, const struct job *job,
-			 const struct draft *d, struct checked *whole, struct checked *part,
-			 struct check_result *out)
+/*
+ * Runs a check on the whole draft, or on the field that it names. Places in the result are bytes of
+ * the whole draft. All checks of a draft share one budget of work, which @whole holds.
+ */
+static void run_check(const struct history *history, const struct check *check,
+		      const struct draft *draft, struct checked *whole, struct checked *fields,
+		      struct check_result *out)
 {
-	const struct field *f = str_row(c->field, d->field, d->n_field);
+	const struct field *field = str_row(check->field, draft->field, draft->n_field);
 
-	if (!f) {
-		check_run(a, c, &job->brief, whole, out);
+	if (!field) {
+		check_run(history->arena, check, &history->job->brief, whole, out);
 		return;
 	}
-	part += f - d->field;
+
+	struct checked *part = &fields[field - draft->field];
+
 	part->work = whole->work;
-	check_run(a, c, &job->brief, part, out);
+	check_run(history->arena, check, &history->job->brief, part, out);
 	whole->work = part->work;
 	if (out->ok)
 		return;
-	out->n = out->at < 0 ? f->n : out->n;
-	out->at = f->at + (out->at < 0 ? 0 : out->at);
+	if (out->at < 0) { /* it is about the whole field */
+		out->at = 0;
+		out->n = field->n;
+	}
+	out->at += field->at;
 	for (int i = 0; i < out->n_place; i++)
-		out->place[i].at += f->at;
+		out->place[i].at += field->at;
 }
 
-void history_check_draft(const struct history *h, struct draft *d)
+void history_check_draft(const struct history *history, struct draft *draft)
 {
-	const struct profile *p = h->profile;
-	const struct job *job = h->job;
-	struct checked whole = {.scratch = arena_new(), .text = d->text}, part[FIELDS_MAX];
-	struct check_result *r;
+	const struct profile *profile = history->profile;
+	const struct brief *brief = &history->job->brief;
+	const int n_check = profile->n_check + brief->n_check;
+	struct check_result *result = arena_array(history->arena, struct check_result, n_check);
+	struct checked whole = {.scratch = arena_new(), .text = draft->text};
+	struct checked fields[FIELDS_MAX];
 
-	whole.facts = h->facts ? h->facts : job_facts(whole.scratch, job, p);
-	whole.subject = subject_of(d->field, d->n_field);
-	for (int i = 0; i < d->n_field; i++)
-		part[i] = (struct checked){.scratch = whole.scratch,
-					   .facts = whole.facts,
-					   .text = field_text(&d->field[i], d->text)};
-	d->n_result = p->n_check + job->brief.n_check;
-	d->result = r = arena_array(h->arena, struct check_result, d->n_result);
-	for (int i = 0; i < d->n_result; i++, r++) {
-		const struct check *c =
-			i < p->n_check ? &p->check[i] : &job->brief.check[i - p->n_check];
-		examine_part(h->arena, c, job, d, &whole, part, r);
-		d->n_failed += !r->ok;
-		d->n_hard_failed += !r->ok && check_is_hard(r);
+	whole.facts =
+		history->facts ? history->facts : job_facts(whole.scratch, history->job, profile);
+	whole.subject = subject_of(draft->field, draft->n_field);
+	for (int i = 0; i < draft->n_field; i++)
+		fields[i] = (struct checked){.scratch = whole.scratch,
+					     .facts = whole.facts,
+					     .text = field_text(&draft->field[i], draft->text)};
+	draft->result = result;
+	draft->n_result = n_check;
+	for (int i = 0; i < n_check; i++) {
+		const struct check *check = i < profile->n_check
+						    ? &profile->check[i]
+						    : &brief->check[i - profile->n_check];
+
+		run_check(history, check, draft, &whole, fields, &result[i]);
+		if (!result[i].ok) {
+			draft->n_failed++;
+			draft->n_hard_failed += check_is_hard(&result[i]);
+		}
 	}
-	sha256(text_squeeze(whole.scratch, d->text), d->squeezed_sha);
+	sha256(text_squeeze(whole.scratch, draft->text), draft->squeezed_sha);
 	arena_free(whole.scratch);
 }
 
-const struct draft *history_add_draft(struct history *h, const struct draft *checked)
+const struct draft *history_add_draft(struct history *history, const struct draft *checked)
 {
-	if (h->n_draft == LOOP_DRAFTS)
-		BUG("a draft more than the iterations allow");
-	struct draft *d = &h->draft[h->n_draft];
-	*d = *checked;
-	d->no = h->n_draft++;
-	d->score = -1;
-	return d;
+	if (history->n_draft == LOOP_DRAFTS)
+		BUG("more drafts than the iterations allow");
+	struct draft *draft = &history->draft[history->n_draft];
+	*draft = *checked;
+	draft->no = history->n_draft++;
+	draft->score = -1;
+	return draft;
 }
 
-int history_best_draft(const struct history *h)
+int history_best_draft(const struct history *history)
 {
 	const struct draft *best = NULL;
 
-	for (int i = 0; i < h->n_draft; i++) {
-		const struct draft *d = &h->draft[i];
-		if (h->choice && d->from < 0 && d->no != h->choice->draft_no)
+	for (int i = 0; i < history->n_draft; i++) {
+		const struct draft *draft = &history->draft[i];
+		if (history->choice && draft->from < 0 && draft->no != history->choice->draft_no)
 			continue;
-		if (!best || d->n_hard_failed < best->n_hard_failed ||
-		    (d->n_hard_failed == best->n_hard_failed && d->score >= best->score))
-			best = d;
+		if (!best || draft->n_hard_failed < best->n_hard_failed ||
+		    (draft->n_hard_failed == best->n_hard_failed && draft->score >= best->score))
+			best = draft;
 	}
 	return best ? best->no : -1;
 }
 
+/* ---- what tools found ---- */
+
+const struct critique *history_add_examination(struct history *history, const struct call *call,
+					       const struct reply *reply)
+{
+	const struct tool *tool = tool_of(call->model);
+
+	if (!history->examination)
+		history->examination =
+			arena_array(history->arena, struct critique, LOOP_EXAMINATIONS);
+	if (history->n_examination == LOOP_EXAMINATIONS)
+		BUG("more examinations than drafts and tools allow");
+
+	struct critique *found = &history->examination[history->n_examination++];
+
+	if (reply->class == REPLY_complete)
+		tool_read_findings(history->arena, tool, reply->text,
+				   history->draft[call->draft_no].text, found);
+	else
+		*found = (struct critique){.fault = STR_OF("it could not be run, or failed"),
+					   .reasons = text_to_utf8(history->arena, reply->text),
+					   .tool = tool->name,
+					   .score = -1};
+	found->draft_no = call->draft_no;
+	return found;
+}
+
+const struct critique *history_examinations(const struct history *history, int draft_no, int *n)
+{
+	int first = 0;
+
+	while (first < history->n_examination && history->examination[first].draft_no != draft_no)
+		first++;
+	*n = 0;
+	while (first + *n < history->n_examination &&
+	       history->examination[first + *n].draft_no == draft_no)
+		++*n;
+	return *n > 0 ? &history->examination[first] : NULL;
+}
+
+int history_findings(const struct history *history, int draft_no, int64_t severity,
+		     struct issue *issue)
+{
+	int n_examination, n = 0;
+	const struct critique *examination =
+		history_examinations(history, draft_no, &n_examination);
+
+	for (int i = 0; i < n_examination; i++) {
+		for (int k = 0; k < examination[i].n_issue; k++) {
+			if (examination[i].issue[k].severity < severity)
+				continue;
+			if (issue)
+				issue[n] = examination[i].issue[k];
+			n++;
+		}
+	}
+	return n;
+}
+
 /* ---- critiques ---- */
 
-struct critique *history_add_critique(struct history *h)
+struct critique *history_add_critique(struct history *history)
 {
-	if (h->n_critique == LOOP_CRITIQUES)
-		BUG("a critique more than the iterations allow");
-	return &h->critique[h->n_critique++];
+	if (history->n_critique == LOOP_CRITIQUES)
+		BUG("more critiques than the iterations allow");
+	return &history->critique[history->n_critique++];
 }
 
-bool history_has_given_issues(const struct history *h, int draft_no)
+bool history_has_given_issues(const struct history *history, int draft_no)
 {
-	return draft_no == 0 && h->job->n_draft_part && h->job->n_issue;
+	return draft_no == 0 && history->job->n_draft_part && history->job->n_issue;
 }
 
-const struct critique *history_critique_of(const struct history *h, int draft_no)
+const struct critique *history_critique_of(const struct history *history, int draft_no)
 {
 	static const struct critique empty = {.valid = true, .score = -1};
 
-	if (history_has_given_issues(h, draft_no))
+	if (history_has_given_issues(history, draft_no))
 		return &empty;
-	for (int i = h->n_critique - 1; i >= 0; i--)
-		if (h->critique[i].draft_no == draft_no && h->critique[i].valid)
-			return &h->critique[i];
-	BUG("draft %d has not been judged", draft_no);
+	for (int i = history->n_critique - 1; i >= 0; i--)
+		if (history->critique[i].draft_no == draft_no && history->critique[i].valid)
+			return &history->critique[i];
+	BUG("draft %draft has not been judged", draft_no);
 }
 
-const struct issue *history_actionable(const struct history *h, int draft_no, int *n)
+const struct issue *history_actionable(const struct history *history, int draft_no, int *n)
 {
-	const int64_t threshold = h->profile->severity_threshold;
-	const struct draft *d = &h->draft[draft_no];
-	const struct critique *c = history_critique_of(h, draft_no);
-	const int n_found = ground_findings(h, draft_no, threshold, NULL);
-	struct issue *all = arena_array(h->arena, struct issue,
-					h->job->n_issue + d->n_result + n_found + c->n_issue);
+	const int64_t threshold = history->profile->severity_threshold;
+	const struct draft *draft = &history->draft[draft_no];
+	const struct critique *critique = history_critique_of(history, draft_no);
+	const int n_found = history_findings(history, draft_no, threshold, NULL);
+	struct issue *all =
+		arena_array(history->arena, struct issue,
+			    history->job->n_issue + draft->n_result + n_found + critique->n_issue);
 
-	*n = history_has_given_issues(h, draft_no) ? given_issues(h->job, d->text, all) : 0;
-	for (int i = 0; i < d->n_result; i++) {
-		if (d->result[i].ok)
+	*n = history_has_given_issues(history, draft_no)
+		     ? given_issues(history->job, draft->text, all)
+		     : 0;
+	for (int i = 0; i < draft->n_result; i++) {
+		if (draft->result[i].ok)
 			continue;
-		all[*n] = issue_of_check(h->arena, &d->result[i], d->text, threshold);
-		*n += all[*n].severity >= threshold;
+		const struct issue red =
+			issue_of_check(history->arena, &draft->result[i], draft->text, threshold);
+
+		if (red.severity >= threshold)
+			all[(*n)++] = red;
 	}
-	*n += ground_findings(h, draft_no, threshold, &all[*n]);
-	for (int i = 0; i < c->n_issue; i++)
-		if (c->issue[i].severity >= threshold && !issue_is_unanchored(&c->issue[i]))
-			all[(*n)++] = c->issue[i];
+	*n += history_findings(history, draft_no, threshold, &all[*n]);
+	for (int i = 0; i < critique->n_issue; i++)
+		if (critique->issue[i].severity >= threshold &&
+		    !issue_is_unanchored(&critique->issue[i]))
+			all[(*n)++] = critique->issue[i];
 	return all;
 }
 
 /* ---- models ---- */
 
-void history_use_models(struct history *h, const struct model model[N_ROLES])
+void history_use_models(struct history *history, const struct model model[N_ROLES])
 {
-	struct profile *today = arena_alloc(h->arena, sizeof(*today));
+	struct profile *today = arena_alloc(history->arena, sizeof(*today));
 
-	*today = *h->profile;
+	*today = *history->profile;
 	for (int role = 0; role < N_ROLES; role++)
 		if (model[role].name.p)
 			today->model[role] = model[role];
-	h->profile = today;
+	history->profile = today;
 }

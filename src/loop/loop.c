@@ -1,505 +1,598 @@
 /*
- * loop.c - the critic-refiner loop. loop_step() takes one fact and decides on a call or on the end.
+ * loop/loop.c - the critic-refiner loop. loop_step() takes one fact about a job, and decides on the
+ * job's next call or on its end.
  *
- *	generated -> tools -> examined -> critiqued -> judged -> accept
- *	               ^                                 |
- *	               +------- fixed <--- refined <-----+
+ * The happy path has one step for each reply:
  *
- * A job's own draft starts at the tools, or at the refiner if it came with issues.
- * Every call passes guard() first. A reply with a defect is asked for once more, by ask_again().
- * A call that brings nothing even then goes to in_vain().
+ *	on_started()   asks the generator for a draft.
+ *	on_draft()     runs the checks on the draft, and asks each tool to examine it.
+ *	on_findings()  after the last tool, asks the critic.
+ *	on_critique()  accepts a draft that passes. Otherwise it asks the refiner to fix the issues.
+ *	on_fix()       makes the next draft of the refiner's edits. The tools examine it, and so on.
+ *
+ * There are three side paths. A job that brings its own draft skips the generator. A profile may
+ * ask for two first drafts, of which the critic prefers one. And a draft needs no critic in mode
+ * oneshot, or if it passes the confidence gate.
+ *
+ * The ways to fail:
+ *
+ *   - A call would exceed the job's tokens, money or time. guard() refuses it before it is sent.
+ *   - A reply has a defect, such as a wrong form. ask_again() repeats the call once, and says why.
+ *   - A call brings nothing even then. do_without() goes on if the job can spare that call.
+ *   - The fixes get nowhere (stuck.c), or the iterations are used up.
+ *   - The worker dies. Another one replays the stored steps, and on_resumed() sends the open call.
+ *
+ * A job that cannot go on ends in give_up(), which names its best draft for a person to decide on.
+ * Only accept() lets a text ship, so an error is never a pass.
  */
 #include "loop/loop.h"
 
 #include "charge.h"
 #include "check/entity/facts.h"
-#include "ground.h"
 #include "loop/anchor.h"
 #include "loop/cap.h"
 #include "loop/compare.h"
-#include "loop/edit.h"
+#include "loop/fix.h"
 #include "loop/job/given.h"
-#include "loop/role_time.h"
 #include "stuck.h"
+
+#include <sys/param.h>
 
 struct loop {
 	struct history history;
-	struct call open; /* the one that waits for its answer */
-	bool is_open;	  /* false after the first step: the job has ended */
-	struct call last; /* the latest that was opened, or that a guard refused */
 	int n_step;
-	const struct fact *fact; /* of the step that is being made */
+	bool is_open;	  /* false before the first step and after the last */
+	struct call open; /* the call that waits for its reply */
+	struct call last; /* the latest call that was opened, or that guard() refused */
+
+	/* The step that is being made. */
+	const struct fact *fact;
 	struct loop_output *out;
 };
 
-/* ---- exits and calls ---- */
+/* --- the ends of a job --- */
 
-static void finish(struct loop *l, enum stop_reason why, int draft_no)
+static void finish(struct loop *loop, enum stop_reason why, int draft_no)
 {
-	l->is_open = false;
-	l->out->call = NULL;
-	l->out->finished = true;
-	l->out->finish =
-		(struct finish){why, draft_no, cap_name(&l->history, why, &l->last, l->fact)};
+	loop->is_open = false;
+	loop->out->call = NULL;
+	loop->out->finished = true;
+	loop->out->finish = (struct finish){
+		.why = why,
+		.draft_no = draft_no,
+		.cap = cap_name(&loop->history, why, &loop->last, loop->fact),
+	};
 }
 
-static void give_up(struct loop *l, enum stop_reason why)
+static void give_up(struct loop *loop, enum stop_reason why)
 {
-	finish(l, why, history_best_draft(&l->history));
+	finish(loop, why, history_best_draft(&loop->history));
 }
 
-/* A draft that may ship, unless a person waits for it or its stakes are high. */
-static void accept(struct loop *l, enum stop_reason why, int draft_no)
+/* The draft is good. It ships, unless a person has sent it back or its stakes are high. */
+static void accept(struct loop *loop, enum stop_reason why, const struct draft *draft)
 {
-	if (l->history.job->round)
+	const struct job *job = loop->history.job;
+
+	if (job->round)
 		why = STOP_returned;
-	else if (l->history.job->stakes == STAKES_HIGH)
+	else if (job->stakes == STAKES_HIGH)
 		why = STOP_high_stakes;
-	finish(l, why, draft_no);
+	finish(loop, why, draft->no);
 }
 
-/* STOP_NONE: the call may be sent @n times. */
-static enum stop_reason guard(const struct loop *l, const struct call *c, int n, int64_t active_ms)
-{
-	const struct history *h = &l->history;
-	const struct limits *max = &h->job->limits;
-	const int64_t tokens =
-		h->tokens_in + h->tokens_out + n * c->reserve_tokens + c->ahead_tokens;
-	const int64_t micro_usd = h->cost_micro_usd + n * c->reserve_micro_usd + c->ahead_micro_usd;
+/* --- calls --- */
 
-	if (tokens > max->tokens || micro_usd > max->micro_usd)
+/* Returns STOP_NONE if the job's caps hold even if @n_attempts of the call cost their most. */
+static enum stop_reason guard(const struct loop *loop, const struct call *call, int n_attempts,
+			      int64_t active_ms)
+{
+	const struct history *history = &loop->history;
+	const struct limits *limits = &history->job->limits;
+	const int64_t tokens = history->tokens_in + history->tokens_out +
+			       n_attempts * call->reserve_tokens + call->ahead_tokens;
+	const int64_t micro_usd = history->cost_micro_usd + n_attempts * call->reserve_micro_usd +
+				  call->ahead_micro_usd;
+
+	if (tokens > limits->tokens || micro_usd > limits->micro_usd)
 		return STOP_budget;
-	return active_ms >= c->end_ms ? STOP_timeout : STOP_NONE;
-}
-
-/* Opens @c, also once more, if no guard says no. */
-static enum stop_reason send(struct loop *l, struct call c)
-{
-	const enum stop_reason why = guard(l, &c, 1, l->history.active_ms);
-	const int64_t left_ms = c.end_ms - l->history.active_ms;
-
-	l->last = c;
-	if (why != STOP_NONE)
-		return why;
-	c.timeout_ms = c.model->timeout_ms < left_ms ? c.model->timeout_ms : left_ms;
-	l->open = c;
-	l->is_open = true;
-	l->out->call = &l->open;
+	if (active_ms >= call->end_ms)
+		return STOP_timeout;
 	return STOP_NONE;
 }
 
-/* A new call, if no guard says no. */
-static enum stop_reason try_ask(struct loop *l, struct call c)
+/* Makes @call the output of this step. Returns STOP_NONE, or the cap that forbids it. */
+static enum stop_reason open_call(struct loop *loop, struct call call)
 {
-	c.no = l->history.n_calls;
-	c.key = form_key(l->history.job, c.no);
-	c.end_ms = role_time_end_ms(l->history.profile, &l->history.job->limits, c.role,
-				    c.want == WANT_COMPARISON);
-	charge_ahead(&l->history, l->fact->at_ms, &c);
-	const enum stop_reason why = send(l, c);
-	l->history.n_calls += why == STOP_NONE;
+	const int64_t active_ms = loop->history.active_ms;
+
+	charge_ahead(&loop->history, loop->fact->at_ms, &call);
+	loop->last = call;
+
+	const enum stop_reason why = guard(loop, &call, 1, active_ms);
+
+	if (why != STOP_NONE)
+		return why;
+	call.timeout_ms = MIN(call.model->timeout_ms, call.end_ms - active_ms);
+	loop->open = call;
+	loop->is_open = true;
+	loop->out->call = &loop->open;
+	return STOP_NONE;
+}
+
+/* The same for a new call, which gets its number, its key and its deadline here. */
+static enum stop_reason try_ask(struct loop *loop, struct call call)
+{
+	struct history *history = &loop->history;
+
+	call.no = history->n_calls;
+	call.key = form_key(history->job, call.no);
+	call.end_ms = cap_end_ms(history, &call);
+
+	const enum stop_reason why = open_call(loop, call);
+
+	if (why == STOP_NONE)
+		history->n_calls++;
 	return why;
 }
 
-/* A call that the job cannot do without. */
-static void ask(struct loop *l, struct call c)
+/* Opens a call that the job cannot do without, or ends the job. */
+static void ask(struct loop *loop, struct call call)
 {
-	const enum stop_reason why = try_ask(l, c);
+	const enum stop_reason why = try_ask(loop, call);
 
 	if (why != STOP_NONE)
-		give_up(l, why);
+		give_up(loop, why);
 }
 
-static void in_vain(struct loop *l, const struct call *c, enum stop_reason why);
+static void do_without(struct loop *loop, const struct call *call, enum stop_reason why);
 
-/* Asks once more and tells the model why. A second defect gives up the call, as @else_why. */
-static void ask_again(struct loop *l, const struct call *c, struct defects defects,
-		      enum stop_reason else_why)
+/* Repeats a call whose reply had defects. If that was already the repeat, it fails as @why. */
+static void ask_again(struct loop *loop, const struct call *call, struct defects defects,
+		      enum stop_reason why)
 {
-	struct call again = *c;
+	const bool was_repeat = call->defects.kinds != 0;
 
-	again.defects = defects;
-	const enum stop_reason why = c->defects.kinds ? else_why : try_ask(l, again);
+	if (!was_repeat) {
+		struct call again = *call;
+
+		again.defects = defects;
+		why = try_ask(loop, again);
+	}
 	if (why != STOP_NONE)
-		in_vain(l, c, why);
+		do_without(loop, call, why);
 }
 
-static void ask_critic_again(struct loop *l, const struct call *c, struct str fault)
+static void ask_critic_again(struct loop *loop, const struct call *call, struct str fault)
 {
 	struct defects defects = DEFECT(DEFECT_FORM);
 
 	defects.detail[DEFECT_FORM] = fault;
-	ask_again(l, c, defects, STOP_critique_invalid);
+	ask_again(loop, call, defects, STOP_critique_invalid);
 }
 
-/* ---- replies by role ---- */
+/* --- the happy path, from the top --- */
 
-/* A draft that every tool has examined. */
-static void examined(struct loop *l, const struct draft *d)
+static const struct draft *add_first_draft(struct loop *loop, struct draft draft)
 {
-	const struct profile *p = l->history.profile;
-	const bool written = d->from < 0, oneshot = p->mode == MODE_ONESHOT;
-
-	if (oneshot &&
-	    (d->n_hard_failed || ground_findings(&l->history, d->no, p->severity_threshold, NULL)))
-		give_up(l, STOP_checks_failed);
-	else if (oneshot)
-		accept(l, STOP_oneshot, d->no);
-	else if (written && l->history.job->stakes == STAKES_LOW && !d->n_failed && p->gate &&
-		 d->confidence_permille >= p->gate_permille &&
-		 !ground_findings(&l->history, d->no, 1, NULL))
-		accept(l, STOP_confidence_gate, d->no);
-	else
-		ask(l,
-		    (struct call){.role = ROLE_CRITIC, .want = WANT_CRITIQUE, .draft_no = d->no});
+	history_check_draft(&loop->history, &draft);
+	loop->out->draft = history_add_draft(&loop->history, &draft);
+	return loop->out->draft;
 }
 
-static void examine_next(struct loop *l, const struct draft *d)
+static void examine(struct loop *loop, const struct draft *draft);
+static void refine(struct loop *loop, const struct draft *draft, const struct issue *issue, int n);
+static void next_candidate(struct loop *loop, const struct call *call, enum stop_reason why);
+
+static void on_started(struct loop *loop)
 {
-	int n;
+	struct history *history = &loop->history;
 
-	ground_of(&l->history, d->no, &n);
-	if (n == l->history.profile->n_tool)
-		examined(l, d);
-	else
-		ask(l, (struct call){.role = ROLE_TOOL,
-				     .draft_no = d->no,
-				     .model = &l->history.profile->tool[n].model});
-}
-
-/* A draft cannot pass if one of its tools gave no answer. */
-static void tool_ended(struct loop *l, const struct call *c)
-{
-	l->out->critique = ground_take(&l->history, c, &l->fact->reply);
-	if (l->out->critique->valid)
-		examine_next(l, &l->history.draft[c->draft_no]);
-	else
-		give_up(l, STOP_request_failed);
-}
-
-/* The candidates are there: the critic compares them, or one is chosen. */
-static void compare(struct loop *l)
-{
-	struct choice *choice = arena_alloc(l->history.arena, sizeof(*choice));
-	const struct call c = {
-		.role = ROLE_CRITIC, .draft_no = l->history.n_comparison, .want = WANT_COMPARISON};
-
-	if (!compare_choose(&l->history, true, choice)) {
-		if (try_ask(l, c) == STOP_NONE)
-			return;
-		(void)compare_choose(&l->history, false, choice);
-	}
-	l->history.choice = l->out->choice = choice;
-	examine_next(l, &l->history.draft[choice->draft_no]);
-}
-
-static void compared(struct loop *l, const struct call *c)
-{
-	struct comparison *now = &l->history.comparison[l->history.n_comparison];
-
-	*now = (struct comparison){.first_no = c->draft_no};
-	l->out->comparison = now;
-	if (!comparison_read(l->history.arena, l->fact->reply.text, &c->key, now)) {
-		ask_critic_again(l, c, now->fault);
+	if (loop->fact->models)
+		history_use_models(history, loop->fact->models);
+	if (history->job->n_draft_part == 0) {
+		ask(loop, (struct call){.role = ROLE_GENERATOR, .draft_no = -1});
 		return;
 	}
-	l->history.n_comparison++;
-	compare(l);
-}
 
-/* A candidate is written, or failed as @why. Asks for the other one, or compares what there is. */
-static void next_candidate(struct loop *l, const struct call *c, enum stop_reason why)
-{
-	if (c->candidate == 0) {
-		const struct call first = l->last;
-		const enum stop_reason no = try_ask(
-			l, (struct call){.role = ROLE_GENERATOR, .draft_no = -1, .candidate = 1});
-		if (no == STOP_NONE)
-			return;
-		l->last = first; /* without a draft, its cap is the one to name */
-		why = why == STOP_NONE ? no : why;
+	const struct draft *draft =
+		add_first_draft(loop, given_draft(history->arena, history->job, history->profile));
+
+	if (history_has_given_issues(history, draft->no)) {
+		int n_issue;
+		const struct issue *issue = history_actionable(history, draft->no, &n_issue);
+
+		refine(loop, draft, issue, n_issue);
+	} else {
+		examine(loop, draft);
 	}
-	if (l->history.n_draft)
-		compare(l);
-	else
-		give_up(l, why);
 }
 
-static const struct draft *add_first_draft(struct loop *l, struct draft first)
-{
-	history_check_draft(&l->history, &first);
-	l->out->draft = history_add_draft(&l->history, &first);
-	return l->out->draft;
-}
-
-static void generated(struct loop *l, const struct call *c)
+static void on_draft(struct loop *loop, const struct call *call)
 {
 	struct answer answer;
 
-	if (!answer_read(&l->history, c, l->fact->reply.text, &answer)) {
-		ask_again(l, c, DEFECT(DEFECT_FORM), STOP_refused);
+	if (!answer_read(&loop->history, call, loop->fact->reply.text, &answer)) {
+		ask_again(loop, call, DEFECT(DEFECT_FORM), STOP_refused);
 		return;
 	}
-	const struct draft *d = add_first_draft(l, draft_of_answer(&answer));
-	if (l->history.profile->candidates > 1)
-		next_candidate(l, c, STOP_NONE);
+
+	const struct draft *draft = add_first_draft(loop, draft_of_answer(&answer));
+
+	if (loop->history.profile->candidates > 1)
+		next_candidate(loop, call, STOP_NONE);
 	else
-		examine_next(l, d);
+		examine(loop, draft);
 }
 
-static void refine(struct loop *l, int draft_no, const struct issue *issue, int n)
+/* A first draft of low stakes needs no critic if its author is confident and nothing is red. */
+static bool passes_gate(const struct history *history, const struct draft *draft)
 {
-	l->history.fix = fix_plan(&l->history, draft_no, issue, n);
-	ask(l, (struct call){.role = ROLE_REFINER,
-			     .want = l->history.fix->whole ? WANT_DRAFT : WANT_EDITS,
-			     .draft_no = draft_no});
+	const struct profile *profile = history->profile;
+
+	return profile->gate && draft->from < 0 && history->job->stakes == STAKES_LOW &&
+	       draft->confidence_permille >= profile->gate_permille && draft->n_failed == 0 &&
+	       history_findings(history, draft->no, ISSUE_SEVERITY_MIN, NULL) == 0;
 }
 
-/* A critique that could be read: pass, ask once more, stop, or refine. */
-static void judged(struct loop *l, const struct call *c, const struct critique *now)
+/* Asks the next tool about the draft. After the last tool it asks the critic, if one is needed. */
+static void examine(struct loop *loop, const struct draft *draft)
 {
-	struct history *h = &l->history;
-	int n;
+	const struct history *history = &loop->history;
+	const struct profile *profile = history->profile;
+	int n_done;
 
-	const struct issue *issue = history_actionable(h, now->draft_no, &n);
-	const bool passes = n == 0 && critique_passes(h->profile, now) &&
-			    anchor_missing(now, h->profile->severity_threshold) == 0;
-	if (n == 0 && !passes) {
-		h->n_iterations += c->defects.kinds != 0;
-		ask_again(l, c, DEFECT(DEFECT_UNACTIONABLE), STOP_unactionable);
+	history_examinations(history, draft->no, &n_done);
+	if (n_done < profile->n_tool) {
+		ask(loop, (struct call){.role = ROLE_TOOL,
+					.model = &profile->tool[n_done].model,
+					.draft_no = draft->no});
+	} else if (profile->mode == MODE_ONESHOT) {
+		if (draft->n_hard_failed > 0 ||
+		    history_findings(history, draft->no, profile->severity_threshold, NULL) > 0)
+			give_up(loop, STOP_checks_failed);
+		else
+			accept(loop, STOP_oneshot, draft);
+	} else if (passes_gate(history, draft)) {
+		accept(loop, STOP_confidence_gate, draft);
+	} else {
+		ask(loop, (struct call){.role = ROLE_CRITIC,
+					.want = WANT_CRITIQUE,
+					.draft_no = draft->no});
+	}
+}
+
+/* A tool whose answer cannot be read is not asked again: a program would say the same. */
+static void on_findings(struct loop *loop, const struct call *call)
+{
+	loop->out->critique = history_add_examination(&loop->history, call, &loop->fact->reply);
+	if (loop->out->critique->valid)
+		examine(loop, &loop->history.draft[call->draft_no]);
+	else
+		give_up(loop, STOP_request_failed);
+}
+
+static void on_critique(struct loop *loop, const struct call *call)
+{
+	struct history *history = &loop->history;
+	const struct profile *profile = history->profile;
+	struct draft *draft = &history->draft[call->draft_no];
+	struct critique *critique = history_add_critique(history);
+
+	critique_read(history->arena, profile, history->job, &call->key, loop->fact->reply.text,
+		      draft->text, critique);
+	critique->draft_no = draft->no;
+	loop->out->critique = critique;
+	if (!critique->valid) {
+		ask_critic_again(loop, call, critique->fault);
 		return;
 	}
-	h->n_iterations++;
-	const enum stop_reason why = passes ? STOP_no_issues : stuck_critique(h, now);
-	if (passes)
-		accept(l, why, now->draft_no);
-	else if (why != STOP_NONE)
-		give_up(l, why);
-	else if (h->n_iterations >= h->job->limits.iterations)
-		give_up(l, STOP_max_iterations);
-	else
-		refine(l, now->draft_no, issue, n);
-}
+	draft->score = critique->score;
 
-static void critiqued(struct loop *l, const struct call *c)
-{
-	struct draft *d = &l->history.draft[c->draft_no];
-	struct critique *now = history_add_critique(&l->history);
+	/* These issues include the red checks and the tools' findings. */
+	int n_issue;
+	const struct issue *issue = history_actionable(history, draft->no, &n_issue);
+	const bool passes = n_issue == 0 && critique_passes(profile, critique) &&
+			    anchor_missing(critique, profile->severity_threshold) == 0;
 
-	critique_read(l->history.arena, l->history.profile, l->history.job, &c->key,
-		      l->fact->reply.text, d->text, now);
-	now->draft_no = d->no;
-	l->out->critique = now;
-	if (!now->valid) {
-		ask_critic_again(l, c, now->fault);
+	if (!passes && n_issue == 0) {
+		/* The critic objects but names nothing to fix. Only its second try counts. */
+		if (call->defects.kinds)
+			history->n_iterations++;
+		ask_again(loop, call, DEFECT(DEFECT_UNACTIONABLE), STOP_unactionable);
 		return;
 	}
-	d->score = now->score;
-	judged(l, c, now);
-}
+	history->n_iterations++;
+	if (passes) {
+		accept(loop, STOP_no_issues, draft);
+		return;
+	}
 
-/* The edits that are held make the next draft. */
-static void fixed(struct loop *l)
-{
-	const struct draft *d = history_add_draft(&l->history, l->history.fix->result);
+	const enum stop_reason stuck = stuck_critique(history, critique);
 
-	l->out->draft = d;
-	if (stuck_draft(&l->history, d))
-		give_up(l, STOP_loop_detected);
+	if (stuck != STOP_NONE)
+		give_up(loop, stuck);
+	else if (history->n_iterations >= history->job->limits.iterations)
+		give_up(loop, STOP_max_iterations);
 	else
-		examine_next(l, d);
+		refine(loop, draft, issue, n_issue);
 }
 
-static void refined(struct loop *l, const struct call *c)
+static void refine(struct loop *loop, const struct draft *draft, const struct issue *issue, int n)
 {
-	struct history *h = &l->history;
-	struct refinement *made = arena_alloc(h->arena, sizeof(*made));
-	const struct defects defects = fix_take(h, h->fix, c, l->fact->reply.text, made);
+	struct fix *fix = fix_plan(&loop->history, draft->no, issue, n);
 
-	l->out->refinement = made;
+	loop->history.fix = fix;
+	ask(loop, (struct call){.role = ROLE_REFINER,
+				.want = fix->whole ? WANT_DRAFT : WANT_EDITS,
+				.draft_no = draft->no});
+}
+
+/* Makes the next draft of the edits that were taken, and closes the circle. */
+static void add_fixed_draft(struct loop *loop)
+{
+	const struct draft *draft = history_add_draft(&loop->history, loop->history.fix->result);
+
+	loop->out->draft = draft;
+	if (stuck_draft(&loop->history, draft))
+		give_up(loop, STOP_loop_detected);
+	else
+		examine(loop, draft);
+}
+
+static void on_fix(struct loop *loop, const struct call *call)
+{
+	struct history *history = &loop->history;
+	struct refinement *refinement = arena_alloc(history->arena, sizeof(*refinement));
+	const struct defects defects =
+		fix_take(history, history->fix, call, loop->fact->reply.text, refinement);
+	const bool is_only_form = defects.kinds == DEFECT(DEFECT_FORM).kinds;
+
+	loop->out->refinement = refinement;
 	if (!defects.kinds) {
-		fixed(l);
+		add_fixed_draft(loop);
 		return;
 	}
-	h->rejected[h->n_rejected++] = made->rejected;
-	ask_again(l, c, defects,
-		  defects.kinds == 1u << DEFECT_FORM ? STOP_refused : STOP_no_progress);
+	history->rejected[history->n_rejected++] = refinement->rejected;
+	ask_again(loop, call, defects, is_only_form ? STOP_refused : STOP_no_progress);
 }
 
-/* A call brought nothing. The job ends as @why, unless it can do without this call. */
-static void in_vain(struct loop *l, const struct call *c, enum stop_reason why)
+/* --- two candidates for the first draft --- */
+
+/* Goes on with the better candidate, or asks the critic which one that is. */
+static void choose_candidate(struct loop *loop)
 {
-	if (c->want == WANT_COMPARISON) {
-		l->history.comparison[l->history.n_comparison++].first_no = c->draft_no;
-		compare(l);
-	} else if (l->history.profile->candidates > 1 && c->role == ROLE_GENERATOR) {
-		next_candidate(l, c, why);
-	} else if (c->role == ROLE_REFINER && l->history.fix->result) {
-		fixed(l);
+	struct history *history = &loop->history;
+	struct choice *choice = arena_alloc(history->arena, sizeof(*choice));
+
+	if (!compare_choose(history, true, choice)) {
+		/* Each candidate is shown first once. */
+		const struct call comparison = {.role = ROLE_CRITIC,
+						.want = WANT_COMPARISON,
+						.draft_no = history->n_comparison};
+
+		if (try_ask(loop, comparison) == STOP_NONE)
+			return;
+		(void)compare_choose(history, false, choice);
+	}
+	history->choice = choice;
+	loop->out->choice = choice;
+	examine(loop, &history->draft[choice->draft_no]);
+}
+
+/* The call for a candidate is over. It brought a draft, or it failed as @why. */
+static void next_candidate(struct loop *loop, const struct call *call, enum stop_reason why)
+{
+	if (call->candidate == 0) {
+		const struct call first = loop->last;
+		const struct call second = {.role = ROLE_GENERATOR, .draft_no = -1, .candidate = 1};
+		const enum stop_reason refusal = try_ask(loop, second);
+
+		if (refusal == STOP_NONE)
+			return;
+		loop->last = first; /* if the job has no draft, the first call's cap is to blame */
+		if (why == STOP_NONE)
+			why = refusal;
+	}
+	if (loop->history.n_draft > 0)
+		choose_candidate(loop);
+	else
+		give_up(loop, why);
+}
+
+static void on_comparison(struct loop *loop, const struct call *call)
+{
+	struct history *history = &loop->history;
+	struct comparison *comparison = &history->comparison[history->n_comparison];
+
+	*comparison = (struct comparison){.first_no = call->draft_no};
+	loop->out->comparison = comparison;
+	if (!compare_read(history->arena, loop->fact->reply.text, &call->key, comparison)) {
+		ask_critic_again(loop, call, comparison->fault);
+		return;
+	}
+	history->n_comparison++;
+	choose_candidate(loop);
+}
+
+/* --- failures --- */
+
+/* A call brought nothing. The job ends as @why, unless it can spare this call. */
+static void do_without(struct loop *loop, const struct call *call, enum stop_reason why)
+{
+	struct history *history = &loop->history;
+
+	if (call->want == WANT_COMPARISON) {
+		history->comparison[history->n_comparison++].first_no = call->draft_no;
+		choose_candidate(loop);
+	} else if (call->role == ROLE_GENERATOR && history->profile->candidates > 1) {
+		next_candidate(loop, call, why);
+	} else if (call->role == ROLE_REFINER && history->fix->result) {
+		add_fixed_draft(loop); /* some of the edits were good */
 	} else {
-		give_up(l, why);
+		give_up(loop, why);
 	}
 }
 
-/* ---- facts ---- */
-
-static void started(struct loop *l)
+/* Under the same output cap the reply would be cut again, so a repeat needs a higher one. */
+static void on_truncated(struct loop *loop, const struct call *call)
 {
-	const struct history *h = &l->history;
-	int n;
+	struct call longer = *call;
 
-	if (!h->job->n_draft_part) {
-		ask(l, (struct call){.role = ROLE_GENERATOR, .draft_no = -1});
-		return;
-	}
-	const struct draft *d = add_first_draft(l, given_draft(h->arena, h->job, h->profile));
-	if (!history_has_given_issues(h, d->no)) {
-		examine_next(l, d);
-		return;
-	}
-	const struct issue *issue = history_actionable(h, d->no, &n);
-	refine(l, d->no, issue, n);
-}
-
-/* With the same cap it would end the same. */
-static void truncated(struct loop *l, const struct call *c)
-{
-	struct call longer = *c;
-
-	if (cap_widen(&l->history, &l->fact->reply, &longer))
-		ask_again(l, &longer, DEFECT(DEFECT_TRUNCATED), STOP_truncated);
+	if (cap_widen(&loop->history, &loop->fact->reply, &longer))
+		ask_again(loop, &longer, DEFECT(DEFECT_TRUNCATED), STOP_truncated);
 	else
-		in_vain(l, c, STOP_truncated);
+		do_without(loop, call, STOP_truncated);
 }
 
-static void replied(struct loop *l, const struct call *c)
+/* The worker stopped trying. Either a cap forbids another attempt, or the request is at fault. */
+static void on_call_failed(struct loop *loop, const struct call *call)
 {
-	if (l->fact->reply.class == REPLY_truncated)
-		truncated(l, c);
-	else if (l->fact->reply.class != REPLY_complete)
-		in_vain(l, c, STOP_refused);
-	else if (c->role == ROLE_TOOL)
-		tool_ended(l, c);
-	else if (c->role == ROLE_GENERATOR)
-		generated(l, c);
-	else if (c->role == ROLE_REFINER)
-		refined(l, c);
-	else if (c->want == WANT_COMPARISON)
-		compared(l, c);
-	else
-		critiqued(l, c);
+	const enum stop_reason cap = guard(loop, call, 1, loop->history.active_ms);
+
+	if (call->role == ROLE_TOOL)
+		loop->out->critique =
+			history_add_examination(&loop->history, call, &loop->fact->reply);
+	do_without(loop, call, cap != STOP_NONE ? cap : STOP_request_failed);
 }
 
-/* The driver stopped trying: because a cap forbids one more attempt, or for the request itself. */
-static void failed(struct loop *l, const struct call *c)
+/* A worker has taken the job over. It sends the open call again, to the model that it has today. */
+static void on_resumed(struct loop *loop)
 {
-	const enum stop_reason why = guard(l, c, 1, l->history.active_ms);
+	struct history *history = &loop->history;
+	struct call call = loop->open;
 
-	if (c->role == ROLE_TOOL)
-		l->out->critique = ground_take(&l->history, c, &l->fact->reply);
-	in_vain(l, c, why != STOP_NONE ? why : STOP_request_failed);
-}
+	charge_reserve(history, &call, loop->fact->n_lost);
+	if (loop->fact->models)
+		history_use_models(history, loop->fact->models);
+	if (call.role != ROLE_TOOL)
+		call.model = profile_model(history->profile, call.role);
 
-/* What the last worker's attempts may have cost is charged; the open call is sent again. */
-static void resumed(struct loop *l)
-{
-	struct call c = l->open;
+	const enum stop_reason why = open_call(loop, call);
 
-	charge_reserve(&l->history, &c, l->fact->n_lost);
-	if (l->fact->models)
-		history_use_models(&l->history, l->fact->models);
-	if (c.role != ROLE_TOOL)
-		c.model = profile_model(l->history.profile, c.role);
-	charge_ahead(&l->history, l->fact->at_ms, &c);
-	const enum stop_reason why = send(l, c);
 	if (why != STOP_NONE)
-		in_vain(l, &c, why);
+		do_without(loop, &call, why);
 }
 
-static bool answered(struct loop *l)
+static void on_stopped(struct loop *loop)
 {
-	const struct call c = l->open;
+	const struct fact *fact = loop->fact;
 
-	if (c.no != l->fact->call_no)
-		return false;
-	l->out->role = c.role;
-	l->out->model = c.model;
-	charge_reserve(&l->history, &c, l->fact->n_maybe_billed);
-	if (l->fact->type == FACT_replied) {
-		charge_reply(&l->history, l->fact, &c);
-		cap_learn(&l->history, &c, &l->fact->reply);
-		replied(l, &c);
-	} else {
-		failed(l, &c);
+	charge_reserve(&loop->history, &loop->open, fact->n_lost);
+	if (fact->stop == STOP_poison)
+		finish(loop, STOP_poison, -1);
+	else
+		give_up(loop, fact->stop);
+}
+
+/* --- one step --- */
+
+/* Charges the open call, and passes its reply on to the function that reads this kind. */
+static void on_call_ended(struct loop *loop)
+{
+	const struct fact *fact = loop->fact;
+	const struct call call = loop->open; /* a copy, because the next call takes its place */
+
+	loop->out->role = call.role;
+	loop->out->model = call.model;
+	charge_reserve(&loop->history, &call, fact->n_maybe_billed);
+	if (fact->type == FACT_call_failed) {
+		on_call_failed(loop, &call);
+		return;
 	}
-	return true;
+	charge_reply(&loop->history, fact, &call);
+	cap_learn(&loop->history, &call, &fact->reply);
+
+	if (fact->reply.class == REPLY_truncated)
+		on_truncated(loop, &call);
+	else if (fact->reply.class != REPLY_complete)
+		do_without(loop, &call, STOP_refused);
+	else if (call.role == ROLE_GENERATOR)
+		on_draft(loop, &call);
+	else if (call.role == ROLE_TOOL)
+		on_findings(loop, &call);
+	else if (call.role == ROLE_REFINER)
+		on_fix(loop, &call);
+	else if (call.want == WANT_COMPARISON)
+		on_comparison(loop, &call);
+	else
+		on_critique(loop, &call);
 }
 
-enum status loop_step(struct loop *l, const struct fact *f, struct loop_output *out)
+/* Whether the fact can happen now. One that cannot comes from a bug or from a foreign trail. */
+static bool is_possible(const struct loop *loop, const struct fact *fact)
 {
-	const int64_t spent_micro_usd = l->history.cost_micro_usd;
-
-	l->fact = f;
-	l->out = out;
-	*out = (struct loop_output){.step_no = l->n_step, .role = ROLE_NONE};
-	if (f->type == FACT_started ? l->n_step > 0 : !l->is_open)
-		return ST_DIVERGED;
-	if (f->active_ms > l->history.active_ms)
-		l->history.active_ms = f->active_ms;
-	switch (f->type) {
+	switch (fact->type) {
 	case FACT_started:
-		if (f->models)
-			history_use_models(&l->history, f->models);
-		started(l);
-		break;
+		return loop->n_step == 0;
 	case FACT_replied:
 	case FACT_call_failed:
-		if (!answered(l))
-			return ST_DIVERGED;
-		break;
+		return loop->is_open && fact->call_no == loop->open.no;
 	case FACT_resumed:
-		resumed(l);
-		break;
+		return loop->is_open;
 	case FACT_stopped:
-		if (f->stop < STOP_expired || f->stop == STOP_NONE) /* the loop's own to give */
-			return ST_DIVERGED;
-		charge_reserve(&l->history, &l->open, f->n_lost);
-		finish(l, f->stop, f->stop == STOP_poison ? -1 : history_best_draft(&l->history));
-		break;
-	case N_FACT_TYPES:
-		return ST_DIVERGED;
+		return loop->is_open && stop_reason_is_external(fact->stop);
+	default:
+		return false;
 	}
-	out->cost_micro_usd = l->history.cost_micro_usd - spent_micro_usd;
-	out->action = step_action(l->history.arena, out);
-	l->n_step++;
+}
+
+enum status loop_step(struct loop *loop, const struct fact *fact, struct loop_output *out)
+{
+	struct history *history = &loop->history;
+	const int64_t spent_before = history->cost_micro_usd;
+
+	*out = (struct loop_output){.step_no = loop->n_step, .role = ROLE_NONE};
+	if (!is_possible(loop, fact))
+		return ST_DIVERGED;
+	loop->fact = fact;
+	loop->out = out;
+	history->active_ms = MAX(history->active_ms, fact->active_ms);
+
+	if (fact->type == FACT_started)
+		on_started(loop);
+	else if (fact->type == FACT_resumed)
+		on_resumed(loop);
+	else if (fact->type == FACT_stopped)
+		on_stopped(loop);
+	else
+		on_call_ended(loop);
+
+	out->cost_micro_usd = history->cost_micro_usd - spent_before;
+	out->action = step_action(history->arena, out);
+	loop->n_step++;
 	return ST_OK;
 }
 
-struct loop *loop_new(struct arena *a, const struct job *job, const struct profile *profile)
+struct loop *loop_new(struct arena *arena, const struct job *job, const struct profile *profile)
 {
-	struct loop *l = arena_alloc(a, sizeof(*l));
+	struct loop *loop = arena_alloc(arena, sizeof(*loop));
 
-	l->history = (struct history){
-		.arena = a, .job = job, .profile = profile, .facts = job_facts(a, job, profile)};
-	return l;
+	loop->history = (struct history){
+		.arena = arena,
+		.job = job,
+		.profile = profile,
+		.facts = job_facts(arena, job, profile),
+	};
+	return loop;
 }
 
-const struct call *loop_open(const struct loop *l)
+const struct call *loop_open(const struct loop *loop)
 {
-	return l->is_open ? &l->open : NULL;
+	return loop->is_open ? &loop->open : NULL;
 }
 
-enum stop_reason loop_may_retry(const struct loop *l, int n_maybe_billed, int64_t active_ms)
+enum stop_reason loop_may_retry(const struct loop *loop, int n_maybe_billed, int64_t active_ms)
 {
-	return guard(l, &l->open, 1 + n_maybe_billed, active_ms);
+	return guard(loop, &loop->open, 1 + n_maybe_billed, active_ms);
 }
 
-void loop_prompt(const struct loop *l, const struct call *c, struct prompt *out)
+void loop_prompt(const struct loop *loop, const struct call *call, struct prompt *out)
 {
-	prompt_write(&l->history, c, out);
+	prompt_write(&loop->history, call, out);
 }
 
-const struct history *loop_history(const struct loop *l)
+const struct history *loop_history(const struct loop *loop)
 {
-	return &l->history;
+	return &loop->history;
 }

@@ -1,44 +1,47 @@
 /*
- * Runs the loop's checks on a text that a person reads or writes.
- * Turns each red result into places and a sentence for readers.
+ * loop/red_checks.c - runs the loop's checks on a text that a person reads or writes. Each red result
+ * becomes places and a sentence for readers.
  */
 #include "loop/red_checks.h"
 
 #include "loop/history.h"
 
-static void find_places(struct arena *a, const struct job *job, const struct draft *d,
-			const struct check_result *r, int64_t *work, struct red_check *out)
+static void find_places(struct arena *a, const struct job *job, const struct draft *draft,
+			const struct check_result *result, int64_t *work, struct red_check *out)
 {
-	const struct field *f = str_row(r->check->field, d->field, d->n_field);
-	const struct span part = f ? (struct span){f->at, f->n} : span_of(d->text, d->text);
+	const struct field *field = str_row(result->check->field, draft->field, draft->n_field);
+	const struct span part =
+		field ? (struct span){field->at, field->n} : span_of(draft->text, draft->text);
 	struct span *place = arena_array(a, struct span, CHECK_PLACES_MAX);
 
 	out->place = place;
-	if (r->local)
-		out->n_place = check_places(r, &job->brief, d->text, part, work, place);
-	if (out->n_place == 0 && r->at >= 0 && r->n > 0 && r->n < part.n)
-		place[out->n_place++] = (struct span){r->at, r->n};
+	if (result->local)
+		out->n_place = check_places(result, &job->brief, draft->text, part, work, place);
+	if (out->n_place == 0 && result->at >= 0 && result->n > 0 && result->n < part.n)
+		place[out->n_place++] = (struct span){result->at, result->n};
 }
 
 struct red_checks red_checks_of(struct arena *a, const struct profile *profile,
 				const struct job *job, const struct answer *text)
 {
-	const struct history h = {.arena = a, .profile = profile, .job = job};
-	struct draft d = {.text = text->text, .field = text->field, .n_field = text->n_field};
+	const struct history history = {.arena = a, .profile = profile, .job = job};
+	struct draft draft = {.text = text->text, .field = text->field, .n_field = text->n_field};
 	int64_t work = 0;
 
-	history_check_draft(&h, &d);
-	struct red_check *red = arena_array(a, struct red_check, d.n_failed);
-	const struct red_checks all = {.red = red, .n = d.n_failed, .n_hard = d.n_hard_failed};
-	for (const struct check_result *r = d.result; r < d.result + d.n_result; r++) {
-		if (r->ok)
+	history_check_draft(&history, &draft);
+	struct red_check *red = arena_array(a, struct red_check, draft.n_failed);
+	const struct red_checks all = {
+		.red = red, .n = draft.n_failed, .n_hard = draft.n_hard_failed};
+	for (const struct check_result *result = draft.result;
+	     result < draft.result + draft.n_result; result++) {
+		if (result->ok)
 			continue;
-		*red = (struct red_check){.check = r->check, .hard = check_is_hard(r)};
-		find_places(a, job, &d, r, &work, red);
+		*red = (struct red_check){.check = result->check, .hard = check_is_hard(result)};
+		find_places(a, job, &draft, result, &work, red);
 		for (int language = 0; language < N_LANGUAGES; language++)
 			red->sentence[language] =
-				check_sentence(a, r, &job->brief, d.text, red->place, red->n_place,
-					       language == LANG_JA);
+				check_sentence(a, result, &job->brief, draft.text, red->place,
+					       red->n_place, language == LANG_JA);
 		red++;
 	}
 	return all;

@@ -1,3 +1,6 @@
+/*
+ * loop/stop_reason.c - the names, outcomes and sentences of the stop reasons.
+ */
 #include "loop/stop_reason.h"
 
 #define X(name, ...) #name,
@@ -5,13 +8,18 @@ const char *const outcome_names[] = {OUTCOMES(X) NULL};
 const char *const stop_reason_names[] = {STOP_REASONS(X) NULL};
 #undef X
 
-#define X(name, outcome, en, ja) OUTCOME_##outcome,
-static const enum outcome outcomes[] = {STOP_REASONS(X)};
-#undef X
-
 enum outcome stop_reason_outcome(enum stop_reason reason)
 {
+#define X(name, outcome, en, ja) OUTCOME_##outcome,
+	static const enum outcome outcomes[] = {STOP_REASONS(X)};
+#undef X
+
 	return outcomes[reason];
+}
+
+bool stop_reason_is_external(enum stop_reason reason)
+{
+	return reason >= STOP_expired && reason != STOP_NONE;
 }
 
 const char *stop_reason_sentence(enum stop_reason reason, bool japanese)
@@ -25,9 +33,9 @@ const char *stop_reason_sentence(enum stop_reason reason, bool japanese)
 
 enum stop_reason stop_reason_read(struct str name)
 {
-	const int place = str_among(name, stop_reason_names);
+	const int found = str_among(name, stop_reason_names);
 
-	return place < 0 ? STOP_NONE : (enum stop_reason)place;
+	return found < 0 ? STOP_NONE : (enum stop_reason)found;
 }
 
 struct str stop_reason_explain(struct arena *a, enum stop_reason reason, struct str cap,

@@ -1,27 +1,30 @@
 /*
- * stuck.c - tells when the loop gets nowhere: a draft comes back, or the critic repeats itself,
+ * loop/stuck.c - tells when the loop gets nowhere: a draft comes back, or the critic repeats itself,
  * contradicts itself or never runs out of small issues.
  */
 #include "stuck.h"
 
 #include "base/text.h"
 
-enum { SUGGESTION_BYTES_MAX = 1 << 10 }; /* a longer one is not searched */
+enum {
+	SUGGESTION_BYTES_MAX = 1 << 10, /* a longer one is not searched */
+	BESIDE_BYTES = 2,		/* a quote this near to a deletion is about it */
+};
 
-bool stuck_draft(const struct history *h, const struct draft *fixed)
+bool stuck_draft(const struct history *history, const struct draft *fixed)
 {
 	for (int i = 0; i < fixed->from; i++)
-		if (memcmp(h->draft[i].squeezed_sha, fixed->squeezed_sha, SHA_BYTES) == 0)
+		if (memcmp(history->draft[i].squeezed_sha, fixed->squeezed_sha, SHA_BYTES) == 0)
 			return true;
 	return false;
 }
 
-/* Where a place of the draft before @d lies in @d. It grows to all of an edit that it overlaps. */
-static struct span follow(const struct draft *d, struct span place)
+/* Where a place of the draft before @draft lies in it. It grows to all of an edit that it overlaps. */
+static struct span follow(const struct draft *draft, struct span place)
 {
 	int64_t from = place.at, to = span_end(place);
 
-	for (const struct change *c = d->change; c < d->change + d->n_change; c++) {
+	for (const struct change *c = draft->change; c < draft->change + draft->n_change; c++) {
 		const int64_t end = span_end(c->before), shift = span_end(c->after) - end;
 
 		if (place.at >= c->before.at)
@@ -63,98 +66,103 @@ static bool suggests(struct arena *a, const struct issue *issue, struct str word
 	return false;
 }
 
-static bool has_place(const struct history *h, int draft_no, const struct issue *issue)
+static bool has_place(const struct history *history, int draft_no, const struct issue *issue)
 {
-	return issue->severity >= h->profile->severity_threshold && issue->at >= 0 &&
-	       issue->n < (int64_t)h->draft[draft_no].text.n;
+	return issue->severity >= history->profile->severity_threshold && issue->at >= 0 &&
+	       issue->n < (int64_t)history->draft[draft_no].text.n;
 }
 
-/* Compares the issue @was, whose fix made the draft @fixed, with the issue @is of the last draft. */
-static enum stop_reason same_place(const struct history *h, const struct draft *fixed,
+/* Compares the issue @was, whose fix made the draft @fixed, with an issue @is of the last draft. */
+static enum stop_reason same_place(const struct history *history, const struct draft *fixed,
 				   const struct issue *was, const struct issue *is)
 {
-	const struct draft *last = &h->draft[h->n_draft - 1];
+	const struct draft *last = &history->draft[history->n_draft - 1];
 	const struct span quote = {was->at, was->n};
 	struct span place = quote;
 
-	if (!has_place(h, fixed->from, was) || !has_place(h, last->no, is))
+	if (!has_place(history, fixed->from, was) || !has_place(history, last->no, is))
 		return STOP_NONE;
-	for (const struct draft *d = fixed; d <= last; d++) {
-		if (d->rewritten)
+	for (const struct draft *draft = fixed; draft <= last; draft++) {
+		if (draft->rewritten)
 			return STOP_NONE;
-		place = follow(d, place);
+		place = follow(draft, place);
 	}
-	const bool deleted = place.n == 0; /* then a quote beside it counts */
-	if (span_overlap(deleted ? span_between(place.at - 2, place.at + 2) : place,
-			 (struct span){is->at, is->n})
-		    .n == 0)
+	const bool deleted = place.n == 0;
+
+	if (deleted)
+		place = span_between(place.at - BESIDE_BYTES, place.at + BESIDE_BYTES);
+	if (span_overlap(place, (struct span){is->at, is->n}).n == 0)
 		return STOP_NONE;
 
-	const struct str old = span_text(h->draft[fixed->from].text, quote);
+	const struct str old = span_text(history->draft[fixed->from].text, quote);
 	const struct str new = span_text(fixed->text, follow(fixed, quote));
 	const struct str taken_out = own_words(old, new);
 	/* "Not Monday", said twice, names the old words without wanting them back. */
-	if (suggests(h->arena, is, taken_out) && !str_eq(was->suggestion, is->suggestion) &&
-	    (suggests(h->arena, was, own_words(new, old)) || !suggests(h->arena, was, taken_out)))
+	if (suggests(history->arena, is, taken_out) && !str_eq(was->suggestion, is->suggestion) &&
+	    (suggests(history->arena, was, own_words(new, old)) ||
+	     !suggests(history->arena, was, taken_out)))
 		return STOP_contradiction;
-	return fixed == last && !deleted && str_eq(was->category, is->category)
-		       ? STOP_repeated_critique
-		       : STOP_NONE;
+	if (fixed == last && !deleted && str_eq(was->category, is->category))
+		return STOP_repeated_critique;
+	return STOP_NONE;
 }
 
-/* How many issues block a draft, if they are all new and the critic's, and as light as may be; else 0. */
-static int light_and_new(const struct history *h, int draft_no)
+/* Counts the issues that block a draft, if all are the critic's, new, and exactly at the threshold.
+ * Otherwise returns 0. */
+static int count_small_and_new(const struct history *history, int draft_no)
 {
-	const int64_t threshold = h->profile->severity_threshold;
-	const int from = h->draft[draft_no].from;
+	const int64_t threshold = history->profile->severity_threshold;
+	const int from = history->draft[draft_no].from;
 	int n_blocking, n = 0;
 
 	if (from < 0)
 		return 0;
-	const struct critique *before = history_critique_of(h, from);
-	const struct critique *c = history_critique_of(h, draft_no);
+	const struct critique *before = history_critique_of(history, from);
+	const struct critique *c = history_critique_of(history, draft_no);
 	for (int i = 0; i < c->n_issue; i++) {
 		if (c->issue[i].severity < threshold)
 			continue;
 		if (c->issue[i].severity > threshold)
 			return 0;
 		for (int k = 0; k < before->n_issue; k++)
-			if (issue_repeats(h->arena, &before->issue[k], &c->issue[i]))
+			if (issue_repeats(history->arena, &before->issue[k], &c->issue[i]))
 				return 0;
 		n++;
 	}
-	history_actionable(h, draft_no, &n_blocking);
+	history_actionable(history, draft_no, &n_blocking);
 	return n == n_blocking ? n : 0;
 }
 
-static bool is_always_new(const struct history *h, int draft_no)
+static bool is_always_new(const struct history *history, int draft_no)
 {
-	const int n_now = light_and_new(h, draft_no);
-	const int n_before = n_now ? light_and_new(h, h->draft[draft_no].from) : 0;
+	const int n_now = count_small_and_new(history, draft_no);
+	const int n_before =
+		n_now ? count_small_and_new(history, history->draft[draft_no].from) : 0;
 
 	return n_before > 0 && n_now >= n_before;
 }
 
+/* The reason that stands higher in the list. STOP_NONE is the last of all. */
 static enum stop_reason first_of(enum stop_reason a, enum stop_reason b)
 {
 	return a < b ? a : b;
 }
 
-enum stop_reason stuck_critique(const struct history *h, const struct critique *now)
+enum stop_reason stuck_critique(const struct history *history, const struct critique *now)
 {
 	enum stop_reason why = STOP_NONE;
 
-	for (const struct draft *d = &h->draft[now->draft_no]; d->from >= 0;
-	     d = &h->draft[d->from]) {
-		const struct critique *before = history_critique_of(h, d->from);
+	for (const struct draft *draft = &history->draft[now->draft_no]; draft->from >= 0;
+	     draft = &history->draft[draft->from]) {
+		const struct critique *before = history_critique_of(history, draft->from);
 
-		if (critique_repeats(h->arena, before, now))
-			why = first_of(why, d->no == now->draft_no ? STOP_repeated_critique
-								   : STOP_oscillation);
+		if (critique_repeats(history->arena, before, now))
+			why = first_of(why, draft->no == now->draft_no ? STOP_repeated_critique
+								       : STOP_oscillation);
 		for (int i = 0; i < before->n_issue; i++)
 			for (int k = 0; k < now->n_issue; k++)
-				why = first_of(why,
-					       same_place(h, d, &before->issue[i], &now->issue[k]));
+				why = first_of(why, same_place(history, draft, &before->issue[i],
+							       &now->issue[k]));
 	}
-	return why == STOP_NONE && is_always_new(h, now->draft_no) ? STOP_always_new : why;
+	return why == STOP_NONE && is_always_new(history, now->draft_no) ? STOP_always_new : why;
 }

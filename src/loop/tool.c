@@ -5,7 +5,6 @@
 
 enum { NAME_BYTES_MAX = 40, COMMAND_WORDS_MAX = 64 };
 enum { TIMEOUT_MS_DEFAULT = 10000, TIMEOUT_MS_MAX = 600000 };
-enum { SEVERITY_MIN = 1, SEVERITY_MAX = 5 };
 
 /* ---- a run as a call ---- */
 
@@ -144,7 +143,7 @@ static bool read_finding(struct arena *a, const struct tool *tool, const struct 
 	    !read_text(a, o, "snippet", &out->snippet) ||
 	    !read_text(a, o, "suggestion", &out->suggestion) ||
 	    !read_text(a, o, "message", &message) || !out->suggestion.p == !message.p ||
-	    !json_get_int(o, "severity", SEVERITY_MIN, SEVERITY_MAX, &out->severity))
+	    !json_get_int(o, "severity", ISSUE_SEVERITY_MIN, ISSUE_SEVERITY_MAX, &out->severity))
 		return false;
 	*n_ignored += (int)json_size(o) - 2 - !!json_get(o, "category") - !!json_get(o, "snippet");
 	if (message.p)
@@ -179,8 +178,8 @@ static bool read_findings(struct arena *a, const struct tool *tool, const struct
 	return true;
 }
 
-void findings_read(struct arena *a, const struct tool *tool, struct str answer, struct str draft,
-		   struct critique *out)
+void tool_read_findings(struct arena *a, const struct tool *tool, struct str answer,
+			struct str draft, struct critique *out)
 {
 	struct json *in = NULL;
 	struct err err = {""};

@@ -30,7 +30,7 @@ struct probe probe_of(struct arena *a, const struct profile *profile, const stru
 	probe.timeout_ms = model_timeout_ms(model);
 	probe.body = arena_take(a, &body);
 	probe.reserve_tokens =
-		reserve_tokens(model, (int64_t)probe.body.n, probe.max_output_tokens);
+		cost_reserve_tokens(model, (int64_t)probe.body.n, probe.max_output_tokens);
 	return probe;
 }
 
@@ -45,13 +45,13 @@ struct transfer *probe_post(const struct probe *probe, struct client *client,
 
 int64_t probe_bound_micro_usd(const struct probe *probe)
 {
-	return bound_micro_usd(probe->model, (int64_t)probe->body.n, probe->max_output_tokens,
-			       clock_unix_ms());
+	return cost_bound_micro_usd(probe->model, (int64_t)probe->body.n, probe->max_output_tokens,
+				    clock_unix_ms());
 }
 
 int64_t probe_cost_micro_usd(const struct probe *probe, const struct reply *reply)
 {
-	const int64_t cost = reply_micro_usd(NULL, probe->model, reply, clock_unix_ms());
+	const int64_t cost = cost_reply_micro_usd(NULL, probe->model, reply, clock_unix_ms());
 
 	if (!reply_maybe_billed(reply->class))
 		return 0;

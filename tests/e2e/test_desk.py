@@ -234,4 +234,4 @@ def test_every_sentence_has_its_japanese(stack):
     for english, japanese in words["ja"].items():
         assert set(re.findall(r"{\w+}", english)) == set(re.findall(r"{\w+}", japanese))
     reasons = stack.sql("SELECT name FROM draftmill.stop_reason WHERE outcome = 'escalated'")
-    assert not {name for (name,) in reasons} - set(words["reasons"])
+    assert not set(words["reasons"]) - {name for (name,) in reasons}  # the others have the loop's sentence

@@ -4,8 +4,8 @@
 #include "../lib/agreed.h"
 #include "../lib/fuzz.h"
 
-#include "loop/edit.h"
 #include "loop/event.h"
+#include "loop/fix.h"
 #include "loop/loop.h"
 
 enum { PROFILES = 6 };

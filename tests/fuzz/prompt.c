@@ -4,7 +4,7 @@
 #include "../lib/fuzz.h"
 #include "../lib/loop_case.h"
 
-#include "loop/edit.h"
+#include "loop/fix.h"
 #include "loop/prompt.h"
 
 enum { CALL_NO = 3, ITEMS_MAX = 3 };

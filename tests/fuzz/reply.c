@@ -8,7 +8,7 @@
 #include "loop/answer.h"
 #include "loop/compare.h"
 #include "loop/critique.h"
-#include "loop/edit.h"
+#include "loop/fix.h"
 
 #define KEY "c0ffee123456"
 #define HEAD(mark) "{\"key\":\"" KEY "\",\"marks\":{\"fact\":\"" mark "\"},"
@@ -216,7 +216,7 @@ static void no_verdict_counts_without_the_key(struct fuzz *f)
 	p.critique = fuzz_chance(f, 50) ? CRITIQUE_JSON : CRITIQUE_PLAIN_ISSUES;
 	critique_read(f->a, &p, &job, &unknown, reply, draft, &c);
 	FUZZ_TRUE(f, !critique_passes(&p, &c) && !c.valid);
-	FUZZ_TRUE(f, !comparison_read(f->a, reply, &unknown, &comparison));
+	FUZZ_TRUE(f, !compare_read(f->a, reply, &unknown, &comparison));
 }
 
 /* Between marks, a text is a part of the reply with the key on both sides of it. */

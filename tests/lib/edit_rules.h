@@ -1,11 +1,11 @@
 /*
  * tests/lib/edit_rules.h - what must hold for every fix by edits, whatever the refiner replies.
- * The oracle works on a map of the draft's bytes. It shares no code with loop/edit.c.
+ * The oracle works on a map of the draft's bytes. It shares no code with loop/fix.c.
  */
 #ifndef TESTS_LIB_EDIT_RULES_H
 #define TESTS_LIB_EDIT_RULES_H
 
-#include "loop/edit.h"
+#include "loop/fix.h"
 
 #include "agreed.h"
 #include "fuzz.h"

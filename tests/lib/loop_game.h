@@ -5,7 +5,7 @@
 #ifndef TESTS_LIB_LOOP_GAME_H
 #define TESTS_LIB_LOOP_GAME_H
 
-#include "loop/edit.h"
+#include "loop/fix.h"
 #include "loop/loop.h"
 #include "loop/tool.h"
 

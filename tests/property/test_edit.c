@@ -1,5 +1,5 @@
 /*
- * test_edit.c - plays random drafts, quotes and edits against the promises of loop/edit.h.
+ * test_edit.c - plays random drafts, quotes and edits against the promises of loop/fix.h.
  * SEED=n plays other cases, and ROUND=n plays one.
  */
 #include "../lib/edit_rules.h"

@@ -2,7 +2,7 @@
  * history_world.c - builds the history of one job for the tests of prompts, answers and edits.
  */
 #include "loop/anchor.h"
-#include "loop/edit.h"
+#include "loop/fix.h"
 #include "loop/prompt.h"
 
 #include "../lib/loop_case.h"

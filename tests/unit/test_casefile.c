@@ -218,7 +218,7 @@ static void a_job_is_found_by_its_number(void **state)
 	assert_text(json_item(json_get(item(file, "drafts", 0), "checks"), 0), "name", "length");
 	assert_text(json_item(json_get(item(file, "critiques", 0), "issues"), 0), "suggestion",
 		    "Better");
-	assert_text(outcome, "why", "the next call could pass the job's cap of tokens or money");
+	assert_text(outcome, "why", "the next call could exceed the job's cap of tokens or money");
 	assert_text(outcome, "chain_head", "abcd");
 	assert_int_equal(ask_number(outcome, "cost_micro_usd"), 16);
 	assert_text(item(file, "events", 0), "kind", "opened");

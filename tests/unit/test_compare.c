@@ -22,7 +22,7 @@ static enum better read(const char *reply)
 {
 	struct arena *a = arena_new();
 	struct comparison c = {.first_no = 0};
-	const bool valid = comparison_read(a, str_c(reply), &call_key, &c);
+	const bool valid = compare_read(a, str_c(reply), &call_key, &c);
 
 	assert_int_equal(valid, c.better != BETTER_invalid);
 	assert_int_equal(valid, !c.fault.p);
@@ -91,7 +91,7 @@ static void the_choice_follows_both_orders(void **state)
 		assert_true(compare_choose(&h, true, &choice));
 		if (choice.draft_no != cases[i].draft_no || !str_is(choice.why, cases[i].why))
 			fail_msg("case %zu: draft %d, %s", i, choice.draft_no, choice.why.p);
-		assert_non_null(choice_sentence(choice.why));
+		assert_non_null(compare_explain(choice.why));
 	}
 }
 
@@ -118,7 +118,7 @@ static void nobody_is_asked_where_there_is_nothing_to_compare(void **state)
 	h.n_draft = 1;
 	assert_true(compare_choose(&h, true, &choice));
 	assert_string_equal(choice.why.p, "alone");
-	assert_null(choice_sentence(STR_OF("by_lot")));
+	assert_null(compare_explain(STR_OF("by_lot")));
 }
 
 int main(void)

@@ -60,19 +60,19 @@ static void what_cannot_be_counted_is_the_maximum(void **state)
 	assert_int_equal(cost(most, 0, 0), COST_MAX);
 	assert_int_equal(cost(most, most, most), COST_MAX);
 	assert_int_equal(cost(INT64_C(1) << 40, 0, INT64_C(1) << 40), COST_MAX);
-	assert_int_equal(reserve_tokens(&model, most, 1), COST_MAX);
-	assert_int_equal(reserve_tokens(&model, 0, most), COST_MAX);
-	assert_int_equal(reserve_tokens(&model, 1000, most), COST_MAX);
-	assert_int_equal(reserve_micro_usd(&model, most, 0, 700), COST_MAX);
+	assert_int_equal(cost_reserve_tokens(&model, most, 1), COST_MAX);
+	assert_int_equal(cost_reserve_tokens(&model, 0, most), COST_MAX);
+	assert_int_equal(cost_reserve_tokens(&model, 1000, most), COST_MAX);
+	assert_int_equal(cost_reserve_micro_usd(&model, most, 0, 700), COST_MAX);
 }
 
 /* 1,001 bytes at 400 tokens for 1,000 bytes are 400.4, so 401 tokens. */
 static void a_reserve_is_the_worst_case(void **state)
 {
-	assert_int_equal(reserve_tokens(&model, 1000, 200), 600);
-	assert_int_equal(reserve_tokens(&model, 1001, 200), 601);
-	assert_int_equal(reserve_micro_usd(&model, 1001, 200, 700), 401 * 3 + 200 * 15);
-	assert_int_equal(reserve_micro_usd(&model, 1001, 200, RISE_MS - 1),
+	assert_int_equal(cost_reserve_tokens(&model, 1000, 200), 600);
+	assert_int_equal(cost_reserve_tokens(&model, 1001, 200), 601);
+	assert_int_equal(cost_reserve_micro_usd(&model, 1001, 200, 700), 401 * 3 + 200 * 15);
+	assert_int_equal(cost_reserve_micro_usd(&model, 1001, 200, RISE_MS - 1),
 			 2 * (401 * 3 + 200 * 15));
 }
 
@@ -86,7 +86,8 @@ static void what_is_written_to_the_cache_has_its_own_price(void **state)
 
 	assert_int_equal(cost_micro_usd(&writer, u, 0), 1605);
 	/* The worst case is that all of the prompt is written. */
-	assert_int_equal(reserve_micro_usd(&writer, 1000, 200, 0), 400 * 3750 / 1000 + 200 * 15);
+	assert_int_equal(cost_reserve_micro_usd(&writer, 1000, 200, 0),
+			 400 * 3750 / 1000 + 200 * 15);
 }
 
 static const struct price steps[] = {
@@ -104,12 +105,12 @@ static void a_long_prompt_raises_the_price_of_the_whole_call(void **state)
 	assert_int_equal(cost_micro_usd(&stepped, over, 700), 605);
 	assert_int_equal(cost_micro_usd(&stepped, over, 0), 605);
 	assert_int_equal(cost_micro_usd(&stepped, over, RISE_MS), 333);
-	assert_int_equal(reserve_micro_usd(&stepped, 100, 10, 700), 120);
-	assert_int_equal(reserve_micro_usd(&stepped, 101, 10, 700), 605);
-	assert_int_equal(reserve_micro_usd(&stepped, 101, 10, RISE_MS), 333);
-	assert_int_equal(affordable_output_tokens(&stepped, 101, 605, 700), 10);
-	assert_int_equal(affordable_output_tokens(&stepped, 101, 604, 700), 9);
-	assert_int_equal(affordable_output_tokens(&stepped, 101, -1, 700), 0);
+	assert_int_equal(cost_reserve_micro_usd(&stepped, 100, 10, 700), 120);
+	assert_int_equal(cost_reserve_micro_usd(&stepped, 101, 10, 700), 605);
+	assert_int_equal(cost_reserve_micro_usd(&stepped, 101, 10, RISE_MS), 333);
+	assert_int_equal(cost_affordable_output_tokens(&stepped, 101, 605, 700), 10);
+	assert_int_equal(cost_affordable_output_tokens(&stepped, 101, 604, 700), 9);
+	assert_int_equal(cost_affordable_output_tokens(&stepped, 101, -1, 700), 0);
 }
 
 static void a_day_opens_with_its_base_price(void **state)
@@ -124,9 +125,9 @@ static void a_day_opens_with_its_base_price(void **state)
 
 static void the_bound_holds_when_each_byte_is_a_token(void **state)
 {
-	assert_true(reserve_micro_usd(&model, 50000, 200, 700) < cost(50000, 0, 200));
-	assert_true(bound_micro_usd(&model, 50000, 200, 700) >= cost(50000 + 1000, 0, 200));
-	assert_int_equal(bound_micro_usd(&model, INT64_MAX, 200, 700), COST_MAX);
+	assert_true(cost_reserve_micro_usd(&model, 50000, 200, 700) < cost(50000, 0, 200));
+	assert_true(cost_bound_micro_usd(&model, 50000, 200, 700) >= cost(50000 + 1000, 0, 200));
+	assert_int_equal(cost_bound_micro_usd(&model, INT64_MAX, 200, 700), COST_MAX);
 }
 
 static void the_tier_that_answered_sets_the_price(void **state)
@@ -136,10 +137,10 @@ static void the_tier_that_answered_sets_the_price(void **state)
 
 	flex.tier = TIER_FLEX;
 	flex.flex_price_percent = 50;
-	assert_int_equal(reply_micro_usd(NULL, &flex, &reply, 700), 6000);
-	assert_true(bound_micro_usd(&flex, 0, 200, 700) >= 6000);
+	assert_int_equal(cost_reply_micro_usd(NULL, &flex, &reply, 700), 6000);
+	assert_true(cost_bound_micro_usd(&flex, 0, 200, 700) >= 6000);
 	reply.is_flex = true;
-	assert_int_equal(reply_micro_usd(NULL, &flex, &reply, 700), 3000);
+	assert_int_equal(cost_reply_micro_usd(NULL, &flex, &reply, 700), 3000);
 }
 
 int main(void)

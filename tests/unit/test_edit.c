@@ -2,7 +2,7 @@
  * test_edit.c - which places a fix has, and what the refiner's words make of the draft.
  * Brackets in a draft show the places that the test expects.
  */
-#include "loop/edit.h"
+#include "loop/fix.h"
 
 #include "history_world.h"
 

@@ -2,7 +2,7 @@
  * Payloads of tests/data/injection, each in every place where others write: nothing of one survives outside the fences, none is taken for a
  * template, none breaks out of its string in a request, none turns a red check green, and no critic passes a draft by repeating one.
  */
-#include "loop/edit.h"
+#include "loop/fix.h"
 #include "loop/prompt.h"
 
 #include "../lib/loop_case.h"

@@ -2,7 +2,7 @@
  * test_prompt.c - the prompts as they are sent. tests/data/prompts holds their golden texts.
  * After you change a template, run this with GOLDEN=write and read the difference.
  */
-#include "loop/edit.h"
+#include "loop/fix.h"
 #include "loop/prompt.h"
 
 #include "../lib/loop_case.h"

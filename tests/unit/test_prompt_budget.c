@@ -188,7 +188,7 @@ static struct critique findings(struct arena *a, int n)
 	for (int i = 0; i < n; i++)
 		buf_printf(&text, "%s{\"severity\":3,\"message\":\"m%d\"}", i ? "," : "", i);
 	buf_putc(&text, ']');
-	findings_read(a, &tool, buf_view(&text), STR_OF("draft"), &c);
+	tool_read_findings(a, &tool, buf_view(&text), STR_OF("draft"), &c);
 	buf_release(&text);
 	return c;
 }

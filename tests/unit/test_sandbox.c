@@ -149,7 +149,7 @@ static struct looked look(const char *json_command, const char *text)
 	struct err why;
 
 	struct str said = run(l.a, json_command, text, &why);
-	findings_read(l.a, &tool, said, str_c(text), &l.found);
+	tool_read_findings(l.a, &tool, said, str_c(text), &l.found);
 	if (!l.found.valid)
 		fail_msg("%s: %.*s (%s)", text, STR_ARG(l.found.fault), why.text);
 	return l;

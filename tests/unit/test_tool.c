@@ -44,8 +44,8 @@ static void a_tool_of_a_profile(void **state)
 	assert_int_equal(w.tool[1].model.timeout_ms, 500);
 	assert_true(model_is_tool(&w.tool[1].model));
 	/* A run costs nothing and reserves nothing. */
-	assert_int_equal(reserve_tokens(&w.tool[0].model, 0, 0), 0);
-	assert_int_equal(reserve_micro_usd(&w.tool[0].model, 0, 0, 1700000000000), 0);
+	assert_int_equal(cost_reserve_tokens(&w.tool[0].model, 0, 0), 0);
+	assert_int_equal(cost_reserve_micro_usd(&w.tool[0].model, 0, 0, 1700000000000), 0);
 	(void)tools_read(w.a, NULL, &w.n, &w.faults); /* a profile of before */
 	assert_int_equal(w.n + w.faults.n, 0);
 	arena_free(w.a);
@@ -94,7 +94,7 @@ static struct critique found(struct world *w, const char *answer)
 	struct critique c;
 
 	*w = tools("[{\"name\":\"sums\",\"command\":[\"sums\"]}]");
-	findings_read(w->a, &w->tool[0], str_c(answer), str_c(draft), &c);
+	tool_read_findings(w->a, &w->tool[0], str_c(answer), str_c(draft), &c);
 	assert_true(str_is(c.tool, "sums"));
 	assert_int_equal(c.score, -1); /* it is no verdict on the text */
 	assert_false(c.pass);

@@ -93,7 +93,7 @@ static struct str read_reply(struct lane *lane, const struct reply *reply)
 {
 	struct question *q = &lane->question;
 	const struct history *h = &q->history;
-	const int64_t billed = reply_micro_usd(NULL, lane->call.model, reply, clock_unix_ms());
+	const int64_t billed = cost_reply_micro_usd(NULL, lane->call.model, reply, clock_unix_ms());
 
 	if (!reply_maybe_billed(reply->class))
 		q->cost_micro_usd = 0;
@@ -104,7 +104,7 @@ static struct str read_reply(struct lane *lane, const struct reply *reply)
 		return arena_printf(h->arena, "%s%s%.*s", reply_class_names[reply->class],
 				    reply->detail.n ? ": " : "", STR_ARG(reply->detail));
 	if (lane->call.want == WANT_COMPARISON) {
-		if (comparison_read(h->arena, reply->text, &lane->call.key, &q->comparison))
+		if (compare_read(h->arena, reply->text, &lane->call.key, &q->comparison))
 			q->state = QUESTION_ANSWERED;
 		return q->comparison.fault;
 	}
@@ -192,7 +192,7 @@ static bool send_request(struct lane *lane)
 		return false;
 	}
 	q->worst_micro_usd =
-		bound_micro_usd(e->model, n_bytes, call->max_output_tokens, clock_unix_ms());
+		cost_bound_micro_usd(e->model, n_bytes, call->max_output_tokens, clock_unix_ms());
 	if (e->hooks->begin && !goes_on(s, e->hooks->begin(e->owner, q, &fits, &err), &err))
 		return false;
 	if (!fits) {

@@ -3,7 +3,7 @@
 #include "casefile.h"
 #include "check/text/similarity.h"
 #include "loop/compare.h"
-#include "loop/edit.h"
+#include "loop/fix.h"
 #include "loop/unwrap.h"
 #include "model/wire/wire.h"
 #include "trail/ask.h"
@@ -234,7 +234,7 @@ static void put_comparison(struct terminal *term, const struct json *c)
 	put_text(term, ask_text(c, "better_reasons"));
 	if (by.p) {
 		terminal_fill(term, c, "\n*CHOSEN: draft {chosen_draft_no}, {chosen_by}*\n");
-		terminal_say(term, "  {}\n", str_c(choice_sentence(by)));
+		terminal_say(term, "  {}\n", str_c(compare_explain(by)));
 	}
 }
 
@@ -288,7 +288,7 @@ static void put_call(struct terminal *term, const struct json *call)
 		terminal_fill(term, call, ": {n_edits} of {n_places#place} edited");
 	if (rejected.p) {
 		terminal_fill(term, call, "; rejected ({rejected}): ");
-		terminal_line(term, str_c(rejection_sentence(rejected)));
+		terminal_line(term, str_c(fix_explain(rejected)));
 	}
 	terminal_printf(term, "\n");
 	for (size_t i = 0; i < json_size(attempts); i++) {

@@ -3,7 +3,7 @@
 #include "cmd/shared/terminal.h"
 #include "cmd/submit/submit.h"
 #include "loop/compare.h"
-#include "loop/edit.h"
+#include "loop/fix.h"
 #include "work/run/run.h"
 
 #include <stdio.h>
@@ -43,7 +43,7 @@ static void print_refinement(struct terminal *term, const struct refinement *r)
 		terminal_printf(term, "  fix: the whole text");
 	if (r->rejected.p)
 		terminal_printf(term, "; rejected (%.*s): %s", STR_ARG(r->rejected),
-				rejection_sentence(r->rejected));
+				fix_explain(r->rejected));
 	terminal_printf(term, "\n");
 }
 
@@ -90,7 +90,7 @@ static void print_comparison(struct terminal *term, const struct loop_output *ou
 		terminal_say(term, "  comparison cannot be read: {}\n", c->fault);
 	if (out->choice)
 		terminal_printf(term, "  chosen: draft %d (%s)\n", out->choice->draft_no,
-				choice_sentence(out->choice->why));
+				compare_explain(out->choice->why));
 }
 
 static void print_reply(struct terminal *term, const struct step_row *s)

@@ -157,8 +157,7 @@ void case_show(struct visit *v, int status, const struct sheet *s, const struct 
 
 	put_frame(v, notice);
 	visit_put(v, "position", position);
-	visit_put(v, "why",
-		  fate ? fate : words_entry(v, "reasons", ask_text(s->row, "stop_reason").p));
+	visit_put(v, "why", fate ? fate : words_reason(v, ask_text(s->row, "stop_reason")));
 	visit_put(v, "here", queue_link_to(v, s->job_no));
 	visit_put(v, "since", now);
 	json_put_str(&v->data, "draft_no", ask_text(s->row, "draft_no"));

@@ -2,7 +2,7 @@
  * edit.c - turns issues into numbered places, and puts the refiner's words into these places.
  * Read it from the top: the places, the splice, the reply.
  */
-#include "loop/edit.h"
+#include "loop/fix.h"
 
 #include "base/text.h"
 #include "check/text/sentence.h"
@@ -494,7 +494,7 @@ struct defects fix_take(const struct history *h, struct fix *fix, const struct c
 	return defects;
 }
 
-const char *rejection_sentence(struct str rejected)
+const char *fix_explain(struct str rejected)
 {
 	if (str_is(rejected, "form"))
 		return "the reply has no text in the agreed form";

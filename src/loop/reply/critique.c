@@ -10,7 +10,6 @@
 
 #include <math.h>
 
-enum { SEVERITY_MIN = 1, SEVERITY_MAX = 5 };
 enum { REPEATS_OVER_PERMILLE = 900 };
 /* Of what a critique finds, and of one issue: each round is compared with all before it, each issue with each. */
 enum { COMPARED_BYTES_MAX = 8 << 10, ISSUE_BYTES_MAX = 500 };
@@ -98,9 +97,9 @@ static bool read_issue(const struct reading *r, const struct json *in, struct is
 	    !read_str(r, in, "snippet", &out->snippet) ||
 	    !read_str(r, in, "suggestion", &out->suggestion))
 		return false;
-	if (!json_get_int(in, "severity", SEVERITY_MIN, SEVERITY_MAX, &out->severity))
-		return ERR_SET(r->err, false, "severity must be an integer, %d to %d", SEVERITY_MIN,
-			       SEVERITY_MAX);
+	if (!json_get_int(in, "severity", ISSUE_SEVERITY_MIN, ISSUE_SEVERITY_MAX, &out->severity))
+		return ERR_SET(r->err, false, "severity must be an integer, %d to %d",
+			       ISSUE_SEVERITY_MIN, ISSUE_SEVERITY_MAX);
 	r->out->n_ignored += n_unknown(in, issue_keys,
 				       r->profile->cite_sources ? CITING_ISSUE_KEYS : ISSUE_KEYS);
 	return !r->profile->cite_sources || read_citation(r, in, out);
@@ -112,7 +111,7 @@ static void keep_issues(const struct reading *r, const struct issue *all, int n)
 	struct issue *kept = arena_array(r->a, struct issue, FORM_ISSUES_MAX);
 	int n_kept = 0;
 
-	for (int64_t severity = SEVERITY_MAX; severity >= SEVERITY_MIN; severity--)
+	for (int64_t severity = ISSUE_SEVERITY_MAX; severity >= ISSUE_SEVERITY_MIN; severity--)
 		for (int i = 0; i < n && n_kept < FORM_ISSUES_MAX; i++)
 			if (all[i].severity == severity)
 				kept[n_kept++] = all[i];

@@ -39,8 +39,8 @@ struct bill run_bill(const struct run *r, const struct call *call)
 	struct bill bill = {.batch = r->job->batch};
 
 	if (call->role != ROLE_TOOL)
-		bill.micro_usd = bound_micro_usd(call->model, call->prompt_bytes,
-						 call->max_output_tokens, clock_unix_ms());
+		bill.micro_usd = cost_bound_micro_usd(call->model, call->prompt_bytes,
+						      call->max_output_tokens, clock_unix_ms());
 	return bill;
 }
 
@@ -56,8 +56,8 @@ bool run_park_at_cap(struct run *r, const struct call *call)
 /* Books the attempt that this reply ends. An unknown cost is booked at its upper bound. */
 static void pay(struct run *r, const struct call *call, const struct reply *reply)
 {
-	const int64_t cost = reply_micro_usd(loop_history(r->loop)->profile, call->model, reply,
-					     clock_unix_ms());
+	const int64_t cost = cost_reply_micro_usd(loop_history(r->loop)->profile, call->model,
+						  reply, clock_unix_ms());
 
 	if (!reply_maybe_billed(reply->class))
 		spend_settle(&r->reservation, cost > 0 ? cost : 0);

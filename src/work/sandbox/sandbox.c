@@ -73,7 +73,7 @@ static enum status ask_empty_text(const struct settings *s, const struct tool *t
 	sandbox_how(a, s, tool, &how);
 	enum status status = child_run(&how, &answer, err) == ST_OK ? ST_OK : ST_INVALID;
 	if (status == ST_OK) {
-		findings_read(a, tool, buf_view(&answer), STR_OF(""), &found);
+		tool_read_findings(a, tool, buf_view(&answer), STR_OF(""), &found);
 		if (!found.valid)
 			status = err_set(err, ST_INVALID, "its answer: %.*s", STR_ARG(found.fault));
 	}
