@@ -6,14 +6,14 @@
  *
  *	key       the key of this call. A verdict that was copied from the input cannot have it
  *	marks     "ok" or "issue" for each category of the profile
- *	issues    objects of category, snippet, suggestion and severity (1 to 5). The five most severe
- *	          count. With `critique: plain_issues` an issue may be a string.
- *	          Such an issue is about the whole text and has the threshold's severity
+ *	issues    objects of category, snippet, suggestion and severity (1 to 5). The five most
+ *	          severe count. With `critique: plain_issues` an issue may be a string. Such an
+ *	          issue is about the whole text and has the threshold's severity
  *	reasons   a string; it may be absent
  *	score     0 to score_max
  *	verdict   "pass" or "fail"
  *
- * An object is no verdict if the words before it call it an example, or if FAIL follows a pass.
+ * An object is not a verdict if the words before it call it an example, or if FAIL follows a pass.
  *
  * With cite_sources an issue may name one of the job's sources. An issue that names an unknown
  * source still counts, but only people see that citation.
@@ -69,8 +69,8 @@ struct issue issue_of_check(struct arena *a, const struct check_result *, struct
 
 /*
  * Whether two critiques say the same. It compares the first 8 KiB of their snippets and suggestions
- * by the cosine of their 3-grams, ignoring case, white space and Unicode form. Over 0.9 is the same.
- * A critique of at most one word is like no other.
+ * by the cosine of their 3-grams, ignoring case, white space and Unicode form. Over 0.9 is the
+ * same. A critique of at most one word is like no other.
  */
 bool critique_repeats(struct arena *a, const struct critique *before, const struct critique *now);
 

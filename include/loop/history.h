@@ -1,8 +1,8 @@
 /*
  * loop/history.h - what the loop has made of a job so far: drafts, critiques, and what was spent.
  *
- * Prompts, events and the rows of the trail are written from it. Only the loop changes it. All of it
- * lives in the job's arena.
+ * Prompts, events and the rows of the trail are written from it. Only the loop changes it. All of
+ * it lives in the job's arena.
  */
 #ifndef LOOP_HISTORY_H
 #define LOOP_HISTORY_H

@@ -39,8 +39,9 @@ enum status loop_step(struct loop *, const struct fact *, struct loop_output *ou
 const struct call *loop_open(const struct loop *);
 
 /*
- * Whether one more attempt of the open call fits the job's caps, if @n_maybe_billed earlier attempts
- * cost their reserve. Returns STOP_NONE, STOP_budget or STOP_timeout. Ask before each retry.
+ * Whether one more attempt of the open call fits the job's caps, if @n_maybe_billed earlier
+ * attempts cost their reserve. Returns STOP_NONE, STOP_budget or STOP_timeout. Ask before each
+ * retry.
  */
 enum stop_reason loop_may_retry(const struct loop *, int n_maybe_billed, int64_t active_ms);
 

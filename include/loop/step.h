@@ -34,7 +34,8 @@ struct fact {
 
 	/* For replied and call_failed. */
 	int call_no; /* -1 in other facts */
-	/* The bytes as received, borrowed until the step is stored. A tool's reply has no status. */
+	/* The bytes as received, borrowed until the step is stored. A tool's reply has no
+	 * status. */
 	struct http_reply http;
 	struct reply reply; /* as the wire format read it; in the job's arena */
 	int64_t latency_ms; /* of the last attempt */
@@ -46,7 +47,8 @@ struct fact {
 
 	enum stop_reason stop; /* for stopped */
 
-	/* For started and resumed: the models of all roles from now on, borrowed. NULL: as before. */
+	/* For started and resumed: the models of all roles from now on, borrowed. NULL: as
+	 * before. */
 	const struct model *models;
 };
 
@@ -194,7 +196,8 @@ struct chain {
 struct chain chain_from(const uint8_t hash[SHA_BYTES]);
 
 /* Fills *rows from fact and output, in the history's arena. The rows are sealed and continue the
- * chain. A finish also makes the outcome. @intent: out->call may be sent once the step is stored. */
+ * chain. A finish also makes the outcome. @intent: out->call may be sent once the step is
+ * stored. */
 void step_rows(const struct history *, const struct fact *, const struct loop_output *,
 	       int64_t job_no, int64_t worker_id, bool intent, const struct chain *,
 	       struct step_rows *rows);

@@ -1,8 +1,8 @@
 /*
  * loop/stop_reason.h - the one list of the ways in which a job can end.
  *
- * `migrate` fills the SQL table stop_reason from it. `scripts/check-outcomes --write` copies it into
- * src/loop/README.md and the schemas of the events.
+ * `migrate` fills the SQL table stop_reason from it. `scripts/check-outcomes --write` copies it
+ * into src/loop/README.md and the schemas of the events.
  */
 #ifndef LOOP_STOP_REASON_H
 #define LOOP_STOP_REASON_H
@@ -17,8 +17,8 @@
 
 /*
  * A row has the reason, its outcome, and a sentence for people in English and in Japanese. If two
- * reasons hold at once, the upper one is given. The worker gives the reasons from `expired` on, in a
- * fact `stopped`. The loop gives all others.
+ * reasons hold at once, the upper one is given. The worker gives the reasons from `expired` on, in
+ * a fact `stopped`. The loop gives all others.
  */
 /* clang-format off */
 #define STOP_REASONS(X) \
@@ -117,7 +117,8 @@ const char *stop_reason_sentence(enum stop_reason, bool japanese);
 /* Whether it is a reason that the worker gives, not the loop. */
 bool stop_reason_is_external(enum stop_reason);
 
-/* The reason's sentence, with the advice to raise @cap unless that is absent. Lives in the arena. */
+/* The reason's sentence, with the advice to raise @cap unless that is absent. Lives in the
+ * arena. */
 struct str stop_reason_explain(struct arena *, enum stop_reason, struct str cap, bool japanese);
 #define STOP_ADVICE "; raise " /* stands between the English sentence and the cap */
 

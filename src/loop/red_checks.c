@@ -1,6 +1,6 @@
 /*
- * loop/red_checks.c - runs the loop's checks on a text that a person reads or writes. Each red result
- * becomes places and a sentence for readers.
+ * loop/red_checks.c - runs the loop's checks on a text that a person reads or writes. Each red
+ * result becomes places and a sentence for readers.
  */
 #include "loop/red_checks.h"
 

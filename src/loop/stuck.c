@@ -1,6 +1,6 @@
 /*
- * loop/stuck.c - tells when the loop gets nowhere: a draft comes back, or the critic repeats itself,
- * contradicts itself or never runs out of small issues.
+ * loop/stuck.c - tells when the loop gets nowhere: a draft comes back, or the critic repeats
+ * itself, contradicts itself or never runs out of small issues.
  */
 #include "stuck.h"
 
@@ -19,7 +19,8 @@ bool stuck_draft(const struct history *history, const struct draft *fixed)
 	return false;
 }
 
-/* Where a place of the draft before @draft lies in it. It grows to all of an edit that it overlaps. */
+/* Where a place of the draft before @draft lies in it. It grows to all of an edit that it
+ * overlaps. */
 static struct span follow(const struct draft *draft, struct span place)
 {
 	int64_t from = place.at, to = span_end(place);

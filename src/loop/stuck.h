@@ -11,11 +11,12 @@ bool stuck_draft(const struct history *, const struct draft *fixed);
 
 /* Compares a critique with those of the drafts before. Returns the first that holds, or STOP_NONE.
  *
- *	contradiction      it flags an edit, and its suggestion has the words that the edit took out
- *	repeated_critique  it says what the last one said, or flags the last edit in the same category
+ *	contradiction      it flags an edit, and suggests the words that the edit took out
+ *	repeated_critique  it says what the last one said, or flags the last edit again
+ *	                   in the same category
  *	oscillation        it says what an earlier one said
- *	always_new         it and the last one each follow a fix and have only new issues, all exactly
- *	                   at the threshold, and their number does not fall
+ *	always_new         it and the last one each follow a fix and have only new issues,
+ *	                   all exactly at the threshold, and their number does not fall
  *
  * A place is followed through edits, but not through a rewrite. */
 enum stop_reason stuck_critique(const struct history *, const struct critique *now);
