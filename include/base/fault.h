@@ -1,6 +1,7 @@
 /*
- * base/fault.h - where those who read what people wrote tell what is wrong with it: all faults, not the first alone, each as
- * "place: what is wrong; the fix".
+ * base/fault.h - collects what is wrong with something that a person wrote.
+ *
+ * A reader reports all faults, not only the first. Each reads "place: what is wrong; the fix".
  */
 #ifndef BASE_FAULT_H
 #define BASE_FAULT_H
@@ -8,13 +9,13 @@
 #include "base/err.h"
 
 struct faults {
-	void (*tell)(void *owner, const struct err *); /* NULL: nobody hears */
+	void (*tell)(void *owner, const struct err *); /* gets each fault; may be NULL */
 	void *owner;
 	int n;
 	struct err first;
 };
 
-/* @place NULL: the text has it. */
+/* Counts a fault and passes it on. @place is NULL if the text already names the place. */
 void faults_add(struct faults *, const char *place, const char *format, ...) PRINTF_LIKE(3, 4);
 
 #endif

@@ -1,3 +1,6 @@
+/*
+ * base/fault.c - counts faults, keeps the first, and passes each one on.
+ */
 #include "base/fault.h"
 
 void faults_add(struct faults *f, const char *place, const char *format, ...)

@@ -1,0 +1,132 @@
+/*
+ * base/field.h - tables of keys, and the one reader of all configuration.
+ *
+ * A row gives a key its name, type, sentence, place in a struct, default, range and unit:
+ *
+ *	{"lease_ms", &as_integer, "A worker that is silent for so long counts as dead.",
+ *	 MEMBER(struct settings, lease_ms), .fallback = "10000", RANGE(1000, 600000), .unit = "ms"},
+ *
+ * A table ends with {0}. The same rows read a tree (base/node.h) into the struct, write the struct
+ * back as a tree, and print the manuals (cmd/help.c). Each fault reads
+ * "FILE:LINE: path.of.key: what is wrong; the fix". The reader does no input or output.
+ *
+ * A table has two forms. People write the given form. The program writes the stored form, whose
+ * hash names a profile version. In the stored form, decimals and dates are their integers.
+ */
+#ifndef BASE_FIELD_H
+#define BASE_FIELD_H
+
+#include "base/fault.h"
+#include "base/node.h"
+
+enum field_form { FIELD_BOTH_FORMS, FIELD_GIVEN, FIELD_STORED };
+
+struct field_row {
+	const char *key;
+	const struct field_type *type; /* of the value, or of each item of a list */
+	const char *about;	       /* whole sentences, for the manuals */
+	size_t offset;		       /* see MEMBER() */
+
+	/* The default, as a person would write it. Without one, an absent key leaves the member
+	 * as it is, unless the key is required. */
+	const char *fallback;
+	bool required;
+
+	int64_t min, max; /* of a number as it is stored; of a text's bytes, where max 0 is any */
+	int64_t scale;	  /* a decimal is stored times this power of ten */
+	const char *unit;
+	const char *const *choices;   /* the only words that fit; NULL at the end */
+	bool may_be_empty;	      /* "" is a value; otherwise it leaves an optional key out */
+	const struct field_row *rows; /* the keys of a map */
+
+	/* A list; see LIST(). Its array ends with one item of zeros. */
+	size_t item_bytes, count_offset;
+	int min_items, max_items; /* max_items 0: any number */
+	bool is_unique;		  /* each item begins with a struct str that no other one has */
+	bool has_commas;	  /* it may be one text with commas, as a flag must give it */
+	bool is_named;		  /* it is written as a map; each item finds its name in its key */
+
+	enum field_form form;	/* the form that has this key */
+	const char *stored_key; /* NULL: the same as @key */
+};
+
+/* clang-format off */
+#define MEMBER(type, member) .offset = offsetof(type, member)
+/* A pointer to the items, and an int that counts them. */
+#define LIST(type, items, count) MEMBER(type, items), .count_offset = offsetof(type, count), \
+	.item_bytes = sizeof(*((type *)0)->items)
+#define RANGE(least, most) .min = (least), .max = (most)
+/* clang-format on */
+
+struct field_reader {
+	struct arena *a; /* holds what is read; texts are borrowed from the tree */
+	struct faults *faults;
+	bool is_stored;	     /* the tree has the stored form */
+	const char *context; /* stands before the key of each fault, as "arm b"; or NULL */
+};
+
+/* How a node becomes a member. A room may define types of its own. */
+struct field_type {
+	const char *name; /* completes "give ...": "an integer" */
+	unsigned kinds;	  /* of the nodes that read() takes */
+	/* Returns false if the node does not fit. The reader then says what to give, unless this
+	 * function has added a better fault. */
+	bool (*read)(struct field_reader *, const struct field_row *, const struct node *,
+		     void *member);
+	/* Returns NULL if the member has no value. Only a type that is stored needs it. */
+	struct node *(*write)(struct arena *, const struct field_row *, const void *member);
+};
+
+enum { FIELD_TEXT_KINDS = NODE_WORD | NODE_STRING };
+
+extern const struct field_type as_integer; /* int64_t; one out of range has no value */
+extern const struct field_type as_decimal; /* int64_t, times `scale` */
+extern const struct field_type as_date;	   /* int64_t: midnight UTC, in Unix milliseconds */
+extern const struct field_type as_bool;	   /* bool */
+extern const struct field_type as_choice;  /* enum: the index among `choices` */
+extern const struct field_type as_text;	   /* struct str */
+extern const struct field_type as_line;	   /* struct str without control characters */
+extern const struct field_type as_string;  /* the same as a const char * */
+extern const struct field_type as_name;	   /* struct str of a-z 0-9 - _ */
+extern const struct field_type as_numeral; /* struct str; the owner checks its digits */
+extern const struct field_type as_pattern; /* struct regex */
+extern const struct field_type as_map;	   /* a struct with `rows`; absent, it has defaults */
+extern const struct field_type as_node;	   /* const struct node *, for the owner to read */
+
+/* Reads the keys of @map into the struct at @base, and refuses all other keys.
+ * Returns false if it has added a fault. */
+bool field_read(struct field_reader *, const struct field_row *rows, const struct node *map,
+		void *base);
+
+/* The two halves of field_read(), for a map whose keys stand in two tables. @more may be NULL. */
+bool field_read_known(struct field_reader *, const struct field_row *rows, const struct node *map,
+		      void *base);
+void field_refuse_unknown(struct field_reader *, const struct field_row *rows,
+			  const struct field_row *more, const struct node *map);
+
+/* Reads the value of one row into the struct at @base. Returns false if it has added a fault. */
+bool field_read_value(struct field_reader *, const struct field_row *, const struct node *,
+		      void *base);
+
+/* Adds a fault at @node, or at the key @below it, such as "models.critic". It gives the line of the
+ * deepest of these keys that is there. It returns false, for a type's read() to return. */
+bool field_refuse(struct field_reader *, const struct node *, const char *below, const char *format,
+		  ...) PRINTF_LIKE(4, 5);
+
+/* Adds the stored form of the struct at @base to @map. It leaves out members without a value and
+ * empty lists. Returns false if it has left out a required key. */
+bool field_write(struct arena *, const struct field_row *rows, const void *base, struct node *map);
+
+/* These two write() functions serve the types of other rooms. */
+struct node *field_write_text(struct arena *, const struct field_row *, const void *member);
+struct node *field_write_map(struct arena *, const struct field_row *, const void *member);
+
+/* Says which values fit a row: "an integer from 1 to 8000 (jobs)". */
+void field_describe(const struct field_row *, struct buf *out);
+
+/* Visits each row of the given form, and then the rows below it. @key is the whole key behind
+ * @prefix, such as "models.NAME.prices[].valid_from". */
+typedef void field_visit(void *owner, const char *key, const struct field_row *);
+void field_walk(const struct field_row *rows, const char *prefix, field_visit *, void *owner);
+
+#endif

@@ -1,0 +1,68 @@
+/*
+ * base/node.h - the tree of everything that is configured. Each node knows where it came from.
+ *
+ * YAML files (base/yaml.h), JSON, the environment and flags all become such a tree, and
+ * base/field.h reads it. All nodes live in an arena. Keys and texts end with a NUL.
+ */
+#ifndef BASE_NODE_H
+#define BASE_NODE_H
+
+#include "base/json.h"
+
+/* Each kind is one bit, so that a set of kinds is a mask. */
+enum node_kind {
+	NODE_NULL = 1 << 0,    /* `key:` without a value, or null */
+	NODE_WORD = 1 << 1,    /* a scalar of YAML, a variable or a flag; its row gives the type */
+	NODE_STRING = 1 << 2,  /* a string of JSON: never a number */
+	NODE_LITERAL = 1 << 3, /* a number, true or false of JSON: never a text */
+	NODE_LIST = 1 << 4,
+	NODE_MAP = 1 << 5,
+};
+
+struct node_source {
+	const char *name;   /* a file's path, "flag --x" or "environment variable X" */
+	const char *folder; /* where relative paths start; NULL: the working directory */
+	bool is_private;    /* others cannot read it, so it may hold a secret */
+};
+
+struct node {
+	enum node_kind kind;
+	struct str key;			  /* absent unless the parent is a map */
+	struct str text;		  /* absent unless it is a scalar */
+	const struct node_source *source; /* NULL: it has no name */
+	int line;			  /* from 1; 0: the source has no lines */
+	int index;			  /* among the children of its parent, from 0 */
+	int n_child;
+	struct node *parent, *child, *last_child, *next;
+};
+
+/* Makes a node without a parent. It copies @text. */
+struct node *node_new(struct arena *a, enum node_kind, struct str text);
+
+/* Makes @child the last child of @parent, and returns it. It borrows @key. */
+struct node *node_append(struct node *parent, struct str key, struct node *child);
+
+/* Returns the member @key. NULL: there is none, or @map is NULL or no map. */
+struct node *node_get(const struct node *map, struct str key);
+
+/* Returns child number @index, or NULL. */
+const struct node *node_item(const struct node *list, int index);
+
+/* Copies @value into @map as its member @key. If that member and @value are both maps, it merges
+ * them by the same rule. Otherwise @value takes the member's place. */
+void node_merge(struct arena *a, struct node *map, struct str key, const struct node *value);
+
+/* Writes the keys that lead to a node: "checks[2].severity". The root has an empty path. */
+void node_put_path(const struct node *, struct buf *out);
+
+/* Writes "FILE:LINE", or the name of a source without lines, or nothing. */
+void node_put_place(const struct node *, struct buf *out);
+
+/* Copies a JSON value into a tree without a source. NULL gives NODE_NULL. */
+struct node *node_of_json(struct arena *a, const struct json *);
+
+/* Returns the tree as canonical JSON (base/json.h), or the absent string if that is longer than
+ * @max_bytes. A word becomes a string. */
+struct str node_to_json(struct arena *a, const struct node *, size_t max_bytes);
+
+#endif

@@ -1,0 +1,328 @@
+/*
+ * base/field.c - reads a tree into a struct by a table of rows, writes it back, and describes rows.
+ *
+ * The reader refuses the keys that no row has. Then it takes row after row: it finds the key or the
+ * default, checks the kind of the node, and lets the row's type store the value. It goes on after a
+ * fault, so that a person sees all faults at once. field_types.c has the types.
+ */
+#include "base/field.h"
+
+#include "base/suggest.h"
+
+#include <stdio.h>
+
+enum { SHOWN_BYTES_MAX = 60, KEY_BYTES_MAX = 200, PHRASE_BYTES_MAX = 4096 };
+
+/* Returns NULL if the form does not have the row. */
+static const char *key_of(const struct field_row *row, bool is_stored)
+{
+	if (row->form == (is_stored ? FIELD_GIVEN : FIELD_STORED))
+		return NULL;
+	return is_stored && row->stored_key ? row->stored_key : row->key;
+}
+
+/* ---- what fits ---- */
+
+static void describe_item(const struct field_row *row, struct buf *out)
+{
+	if (row->choices) {
+		for (const char *const *word = row->choices; *word; word++) {
+			const char *between = word[1] ? ", " : " or ";
+
+			buf_printf(out, "%s%s", word == row->choices ? "" : between, *word);
+		}
+		return;
+	}
+	buf_puts(out, row->type->name);
+	if (row->max && row->type->kinds & NODE_STRING) {
+		buf_printf(out, ", at most %lld bytes", (long long)row->max);
+	} else if (row->max) {
+		buf_puts(out, " from ");
+		buf_decimal(out, row->min, row->scale ? row->scale : 1);
+		buf_puts(out, " to ");
+		buf_decimal(out, row->max, row->scale ? row->scale : 1);
+	}
+	if (row->unit)
+		buf_printf(out, " (%s)", row->unit);
+}
+
+void field_describe(const struct field_row *row, struct buf *out)
+{
+	if (row->is_named)
+		buf_puts(out, "a map of names, each with ");
+	else if (row->min_items && row->max_items)
+		buf_printf(out, "a list of %d to %d items, each ", row->min_items, row->max_items);
+	else if (row->max_items)
+		buf_printf(out, "a list of at most %d items, each ", row->max_items);
+	else if (row->min_items)
+		buf_printf(out, "a list of %d or more items, each ", row->min_items);
+	else if (row->item_bytes)
+		buf_puts(out, "a list, each item ");
+	describe_item(row, out);
+}
+
+void field_walk(const struct field_row *rows, const char *prefix, field_visit *visit, void *owner)
+{
+	char key[KEY_BYTES_MAX], below[KEY_BYTES_MAX + sizeof(".NAME.")];
+
+	for (const struct field_row *row = rows; row && row->key; row++) {
+		if (row->form == FIELD_STORED)
+			continue;
+		const char *item = row->is_named ? ".NAME" : row->item_bytes ? "[]" : "";
+		snprintf(key, sizeof(key), "%s%s", prefix, row->key);
+		snprintf(below, sizeof(below), "%s%s.", key, item);
+		visit(owner, key, row);
+		field_walk(row->rows, below, visit, owner);
+	}
+}
+
+/* ---- faults ---- */
+
+bool field_refuse(struct field_reader *r, const struct node *node, const char *below,
+		  const char *format, ...)
+{
+	struct buf place = BUF(PHRASE_BYTES_MAX), path = BUF(PHRASE_BYTES_MAX);
+	struct str rest = str_c(below), key;
+	struct err what;
+	va_list args;
+
+	node_put_path(node, &path);
+	if (below)
+		buf_printf(&path, "%s%s", path.n ? "." : "", below);
+	while (str_part(&rest, ".", &key) && node_get(node, key))
+		node = node_get(node, key);
+	node_put_place(node, &place);
+	if (r->context)
+		buf_printf(&place, "%s%s", place.n ? ": " : "", r->context);
+	if (path.n)
+		buf_printf(&place, "%s%s", place.n ? ": " : "", path.p);
+
+	va_start(args, format);
+	err_setv(&what, format, args);
+	va_end(args);
+	faults_add(r->faults, place.n ? place.p : NULL, "%s", what.text);
+	buf_release(&place);
+	buf_release(&path);
+	return false;
+}
+
+/* Returns how a fault calls a value that does not fit. */
+static struct str shown(struct arena *a, const struct node *node)
+{
+	if (node->kind == NODE_MAP)
+		return STR_OF("this map");
+	if (node->kind == NODE_LIST)
+		return arena_printf(a, "a list of %d", node->n_child);
+	if (node->text.n == 0)
+		return STR_OF("an empty value");
+	if (node->text.n > SHOWN_BYTES_MAX || strpbrk(node->text.p, "\r\n\033"))
+		return STR_OF("this text");
+	return node->kind == NODE_LITERAL ? node->text : arena_printf(a, "\"%s\"", node->text.p);
+}
+
+static bool refuse_unfit(struct field_reader *r, const struct field_row *row,
+			 const struct node *node,
+			 void (*describe)(const struct field_row *, struct buf *))
+{
+	struct buf wanted = BUF(PHRASE_BYTES_MAX);
+
+	describe(row, &wanted);
+	return field_refuse(r, node, NULL, "%s does not fit; give %s", shown(r->a, node).p,
+			    arena_take(r->a, &wanted).p);
+}
+
+/* Returns whether one of the @rows has the key that is wanted. It offers all others. */
+static bool has_key(const struct field_row *rows, bool is_stored, struct suggest *meant)
+{
+	for (const struct field_row *row = rows; row && row->key; row++) {
+		const char *key = key_of(row, is_stored);
+
+		if (key && str_is(meant->wanted, key))
+			return true;
+	}
+	for (const struct field_row *row = rows; row && row->key; row++)
+		if (key_of(row, is_stored))
+			suggest_offer(meant, str_c(key_of(row, is_stored)));
+	return false;
+}
+
+void field_refuse_unknown(struct field_reader *r, const struct field_row *rows,
+			  const struct field_row *more, const struct node *map)
+{
+	for (const struct node *member = map->child; member; member = member->next) {
+		struct suggest meant = {.wanted = member->key};
+
+		if (has_key(rows, r->is_stored, &meant) || has_key(more, r->is_stored, &meant))
+			continue;
+		if (meant.best.p)
+			field_refuse(r, member, NULL, "unknown; did you mean %s", meant.best.p);
+		else
+			field_refuse(r, member, NULL, "unknown; leave it out");
+	}
+}
+
+/* ---- reading ---- */
+
+static bool read_item(struct field_reader *r, const struct field_row *row, const struct node *node,
+		      void *member)
+{
+	const int n_before = r->faults->n;
+	struct node empty_map;
+
+	if (node->kind == NODE_NULL && row->rows) {
+		empty_map = *node;
+		empty_map.kind = NODE_MAP;
+		node = &empty_map;
+	}
+	const bool fits = (node->kind & row->type->kinds) &&
+			  (!row->choices || str_among(node->text, row->choices) >= 0) &&
+			  row->type->read(r, row, node, member);
+	if (r->faults->n > n_before)
+		return false;
+	return fits || refuse_unfit(r, row, node, describe_item);
+}
+
+/* Returns the list that "a, b" or "[a, b]" stands for. */
+static const struct node *split_at_commas(struct arena *a, const struct node *word)
+{
+	struct node *list = node_new(a, NODE_LIST, str_c(NULL));
+	struct str rest = word->text, part;
+
+	*list = *word;
+	list->kind = NODE_LIST;
+	if (str_starts(rest, "[") && str_ends(rest, STR_OF("]")))
+		rest = str_sub(rest, 1, rest.n - 2);
+	while (rest.n > 0 && str_part(&rest, ",", &part)) {
+		struct node *item = node_new(a, NODE_WORD, str_trim(part));
+
+		item->source = word->source;
+		item->line = word->line;
+		node_append(list, str_c(NULL), item);
+	}
+	return list;
+}
+
+static bool read_list(struct field_reader *r, const struct field_row *row, const struct node *list,
+		      char *base)
+{
+	const unsigned kinds = row->is_named ? NODE_MAP | NODE_NULL : NODE_LIST;
+	const int n_before = r->faults->n;
+
+	if (row->has_commas && list->kind == NODE_WORD)
+		list = split_at_commas(r->a, list);
+	if (!(list->kind & kinds) || list->n_child < row->min_items ||
+	    (row->max_items && list->n_child > row->max_items))
+		return refuse_unfit(r, row, list, field_describe);
+
+	char *items = arena_alloc(r->a, (size_t)(list->n_child + 1) * row->item_bytes);
+	memcpy(base + row->offset, &items, sizeof(items));
+	*(int *)(base + row->count_offset) = list->n_child;
+	for (const struct node *node = list->child; node; node = node->next) {
+		void *item = items + (size_t)node->index * row->item_bytes;
+		const struct str *name = item;
+
+		if (read_item(r, row, node, item) && row->is_unique &&
+		    str_row_of(*name, items, (size_t)node->index, row->item_bytes))
+			field_refuse(r, node, NULL, "\"%.*s\" is there twice; name it once",
+				     STR_ARG(*name));
+	}
+	return r->faults->n == n_before;
+}
+
+bool field_read_value(struct field_reader *r, const struct field_row *row, const struct node *node,
+		      void *base)
+{
+	if (row->item_bytes)
+		return read_list(r, row, node, base);
+	return read_item(r, row, node, (char *)base + row->offset);
+}
+
+/* Returns whether @node, which may be NULL, says the same as a key that is not there. */
+static bool is_left_out(const struct field_reader *r, const struct field_row *row,
+			const struct node *node)
+{
+	if (!node || (r->is_stored && node->kind == NODE_NULL))
+		return true;
+	return node->kind == NODE_WORD && node->text.n == 0 && !row->may_be_empty &&
+	       !row->fallback && !row->required;
+}
+
+bool field_read_known(struct field_reader *r, const struct field_row *rows, const struct node *map,
+		      void *base)
+{
+	const int n_before = r->faults->n;
+
+	for (const struct field_row *row = rows; row && row->key; row++) {
+		const char *key = key_of(row, r->is_stored);
+
+		if (!key)
+			continue;
+		const struct node *node = node_get(map, str_c(key));
+		if (!is_left_out(r, row, node)) {
+			field_read_value(r, row, node, base);
+		} else if (row->required) {
+			struct buf wanted = BUF(PHRASE_BYTES_MAX);
+
+			field_describe(row, &wanted);
+			field_refuse(r, map, key, "missing; give %s", arena_take(r->a, &wanted).p);
+		} else if (row->fallback || (row->type == &as_map && !row->item_bytes)) {
+			const struct node fallback = {.kind = row->fallback ? NODE_WORD : NODE_MAP,
+						      .key = str_c(key),
+						      .text = str_c(row->fallback),
+						      .source = map->source,
+						      .line = map->line,
+						      .parent = (struct node *)map};
+
+			field_read_value(r, row, &fallback, base);
+		}
+	}
+	return r->faults->n == n_before;
+}
+
+bool field_read(struct field_reader *r, const struct field_row *rows, const struct node *map,
+		void *base)
+{
+	const int n_before = r->faults->n;
+
+	if (map->kind != NODE_MAP)
+		return field_refuse(r, map, NULL, "give keys, as `%s:`", rows->key);
+	field_refuse_unknown(r, rows, NULL, map);
+	field_read_known(r, rows, map, base);
+	return r->faults->n == n_before;
+}
+
+/* ---- writing ---- */
+
+static struct node *write_value(struct arena *a, const struct field_row *row, const char *base)
+{
+	const char *items;
+
+	if (!row->item_bytes)
+		return row->type->write(a, row, base + row->offset);
+
+	const size_t n_item = (size_t)(*(const int *)(base + row->count_offset));
+	struct node *list = node_new(a, NODE_LIST, str_c(NULL));
+	memcpy(&items, base + row->offset, sizeof(items));
+	for (size_t i = 0; i < n_item; i++) {
+		struct node *item = row->type->write(a, row, items + i * row->item_bytes);
+
+		if (!item)
+			BUG("item %zu of %s has no value", i, row->key);
+		node_append(list, str_c(NULL), item);
+	}
+	return n_item > 0 ? list : NULL;
+}
+
+bool field_write(struct arena *a, const struct field_row *rows, const void *base, struct node *map)
+{
+	for (const struct field_row *row = rows; row && row->key; row++) {
+		const char *key = key_of(row, true);
+		struct node *value = key ? write_value(a, row, base) : NULL;
+
+		if (value)
+			node_append(map, str_c(key), value);
+		else if (key && row->required)
+			return false;
+	}
+	return true;
+}

@@ -1,0 +1,198 @@
+/*
+ * base/field_types.c - the types of rows that every room may use: numbers, texts, patterns, maps.
+ * Each has a function that reads a node into a member, and one that writes the member back.
+ */
+#include "base/decimal.h"
+#include "base/field.h"
+#include "base/os/clock.h"
+#include "base/regex.h"
+
+#include <ctype.h>
+
+enum { LITERAL_KINDS = NODE_WORD | NODE_LITERAL, ALL_KINDS = 2 * NODE_MAP - 1 };
+
+/* ---- numbers ---- */
+
+static struct node *integer_node(struct arena *a, int64_t value)
+{
+	return node_new(a, NODE_LITERAL, arena_printf(a, "%lld", (long long)value));
+}
+
+static bool read_integer(struct field_reader *r, const struct field_row *row,
+			 const struct node *node, void *member)
+{
+	return str_to_int(node->text, row->min, row->max, member);
+}
+
+static struct node *write_integer(struct arena *a, const struct field_row *row, const void *member)
+{
+	const int64_t value = *(const int64_t *)member;
+
+	return value >= row->min && value <= row->max ? integer_node(a, value) : NULL;
+}
+
+/* The least value guards people against a wrong unit. A stored value needs no such guard. */
+static bool read_decimal(struct field_reader *r, const struct field_row *row,
+			 const struct node *node, void *member)
+{
+	int64_t *value = member;
+
+	if (node->kind == NODE_LITERAL)
+		return str_to_int(node->text, 0, row->max, value);
+	return str_to_scaled(node->text, row->scale, value) && *value >= row->min &&
+	       *value <= row->max;
+}
+
+static bool read_date(struct field_reader *r, const struct field_row *row, const struct node *node,
+		      void *member)
+{
+	if (node->kind == NODE_LITERAL)
+		return str_to_int(node->text, INT64_MIN, INT64_MAX, member);
+	return time_read(arena_printf(r->a, "%sT00:00:00Z", node->text.p), member);
+}
+
+static struct node *write_scaled(struct arena *a, const struct field_row *row, const void *member)
+{
+	return integer_node(a, *(const int64_t *)member);
+}
+
+const struct field_type as_integer = {"an integer", LITERAL_KINDS, read_integer, write_integer};
+const struct field_type as_decimal = {"a decimal", LITERAL_KINDS, read_decimal, write_scaled};
+const struct field_type as_date = {"a date, as 2026-12-01", LITERAL_KINDS, read_date, write_scaled};
+
+/* ---- one of few ---- */
+
+static bool read_bool(struct field_reader *r, const struct field_row *row, const struct node *node,
+		      void *member)
+{
+	*(bool *)member = str_is(node->text, "true");
+	return str_is(node->text, "true") || str_is(node->text, "false");
+}
+
+static struct node *write_bool(struct arena *a, const struct field_row *row, const void *member)
+{
+	return node_new(a, NODE_LITERAL, str_c(*(const bool *)member ? "true" : "false"));
+}
+
+static bool read_choice(struct field_reader *r, const struct field_row *row,
+			const struct node *node, void *member)
+{
+	*(int *)member = str_among(node->text, row->choices);
+	return true;
+}
+
+static struct node *write_choice(struct arena *a, const struct field_row *row, const void *member)
+{
+	for (int i = 0; row->choices[i]; i++)
+		if (i == *(const int *)member)
+			return node_new(a, NODE_STRING, str_c(row->choices[i]));
+	return NULL;
+}
+
+const struct field_type as_bool = {"true or false", LITERAL_KINDS, read_bool, write_bool};
+const struct field_type as_choice = {"a word", FIELD_TEXT_KINDS, read_choice, write_choice};
+
+/* ---- texts ---- */
+
+static bool read_text(struct field_reader *r, const struct field_row *row, const struct node *node,
+		      void *member)
+{
+	*(struct str *)member = node->text;
+	return (node->text.n > 0 || row->may_be_empty) &&
+	       (!row->max || node->text.n <= (size_t)row->max);
+}
+
+struct node *field_write_text(struct arena *a, const struct field_row *row, const void *member)
+{
+	const struct str *text = member;
+
+	return text->p ? node_new(a, NODE_STRING, *text) : NULL;
+}
+
+static bool read_line(struct field_reader *r, const struct field_row *row, const struct node *node,
+		      void *member)
+{
+	for (size_t i = 0; i < node->text.n; i++)
+		if (iscntrl((unsigned char)node->text.p[i]))
+			return field_refuse(r, node, NULL,
+					    "it has a line end or another control character; "
+					    "leave that out");
+	return read_text(r, row, node, member);
+}
+
+static bool read_string(struct field_reader *r, const struct field_row *row,
+			const struct node *node, void *member)
+{
+	struct str text;
+
+	*(const char **)member = node->text.p;
+	return read_line(r, row, node, &text);
+}
+
+static bool read_name(struct field_reader *r, const struct field_row *row, const struct node *node,
+		      void *member)
+{
+	return read_text(r, row, node, member) &&
+	       str_only(node->text, "abcdefghijklmnopqrstuvwxyz0123456789_-");
+}
+
+/* Canonical JSON has no fractions, so JSON gives a decimal as a string. */
+static bool read_numeral(struct field_reader *r, const struct field_row *row,
+			 const struct node *node, void *member)
+{
+	return read_text(r, row, node, member) &&
+	       (node->kind != NODE_LITERAL || str_only(node->text, "-0123456789"));
+}
+
+static bool read_pattern(struct field_reader *r, const struct field_row *row,
+			 const struct node *node, void *member)
+{
+	struct err err;
+
+	if (node->text.n == 0)
+		return false;
+	if (regex_compile(r->a, node->text, member, &err) != ST_OK)
+		return field_refuse(r, node, NULL, "%s", err.text);
+	return true;
+}
+
+static struct node *write_pattern(struct arena *a, const struct field_row *row, const void *member)
+{
+	return field_write_text(a, row, &((const struct regex *)member)->pattern);
+}
+
+const struct field_type as_text = {"a text", FIELD_TEXT_KINDS, read_text, field_write_text};
+const struct field_type as_line = {"a text", FIELD_TEXT_KINDS, read_line, field_write_text};
+const struct field_type as_string = {"a text", FIELD_TEXT_KINDS, read_string, NULL};
+const struct field_type as_name = {"a name of a-z 0-9 - _", FIELD_TEXT_KINDS, read_name,
+				   field_write_text};
+const struct field_type as_numeral = {"an integer, or a decimal as a text: \"0.5\"",
+				      FIELD_TEXT_KINDS | NODE_LITERAL, read_numeral,
+				      field_write_text};
+const struct field_type as_pattern = {"a regular expression", FIELD_TEXT_KINDS, read_pattern,
+				      write_pattern};
+
+/* ---- maps ---- */
+
+static bool read_map(struct field_reader *r, const struct field_row *row, const struct node *node,
+		     void *member)
+{
+	return field_read(r, row->rows, node, member);
+}
+
+struct node *field_write_map(struct arena *a, const struct field_row *row, const void *member)
+{
+	struct node *map = node_new(a, NODE_MAP, str_c(NULL));
+
+	return field_write(a, row->rows, member, map) && map->child ? map : NULL;
+}
+
+static bool read_node(struct field_reader *r, const struct field_row *row, const struct node *node,
+		      void *member)
+{
+	*(const struct node **)member = node;
+	return true;
+}
+
+const struct field_type as_map = {"a map", NODE_MAP, read_map, field_write_map};
+const struct field_type as_node = {"a value", ALL_KINDS, read_node, NULL};
