@@ -59,7 +59,7 @@ struct field_row {
 /* clang-format on */
 
 struct field_reader {
-	struct arena *a; /* holds what is read; texts are borrowed from the tree */
+	struct arena *a; /* holds what is read, which outlives the tree */
 	struct faults *faults;
 	bool is_stored;	     /* the tree has the stored form */
 	const char *context; /* stands before the key of each fault, as "arm b"; or NULL */
@@ -88,10 +88,8 @@ extern const struct field_type as_text;	   /* struct str */
 extern const struct field_type as_line;	   /* struct str without control characters */
 extern const struct field_type as_string;  /* the same as a const char * */
 extern const struct field_type as_name;	   /* struct str of a-z 0-9 - _ */
-extern const struct field_type as_numeral; /* struct str; the owner checks its digits */
-extern const struct field_type as_pattern; /* struct regex */
 extern const struct field_type as_map;	   /* a struct with `rows`; absent, it has defaults */
-extern const struct field_type as_node;	   /* const struct node *, for the owner to read */
+extern const struct field_type as_node; /* const struct node *, borrowed, for the owner to read */
 
 /* Reads the keys of @map into the struct at @base, and refuses all other keys.
  * Returns false if it has added a fault. */

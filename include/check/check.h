@@ -1,53 +1,11 @@
 /*
  * check/check.h - deterministic checks of a text, run on every draft before and after refinement.
  *
- * A check is {"name", "type", arguments, "severity" 1..5, "hard", "field"}; `hard` is true unless said otherwise, `severity` 4; `field`, where
- * the profile has them, is the part of a draft that it looks at; without it, the whole. A type is one row of
- * the table in its check_FAMILY.c; check.c lists the families. Types of today:
+ * A check is a name, a type, and the arguments of that type. Each type describes itself and its
+ * arguments in its file under types/ or ifeval/. `draftmill help --checks` prints all of them.
  *
- *	graphemes     min, max            length in grapheme clusters (UAX #29), of the text without white space at its ends
- *	words         min, max            length in words, see base/text.h
- *	must_include  values, variables   each value, and each named job variable's value, occurs (text_fold()); a digit more before or behind
- *	                                  makes another number. White space beside a letter of Han or kana does not count; the value of a
- *	                                  variable does not match inside a longer word, but 10 in 10am; the
- *	                                  value of a variable that ends in an honorific (様 さま さん ちゃん くん 君 先生 御中 殿 氏) is met by
- *	                                  the same name with another one. Red, too, if the job gives a variable no value
- *	forbidden     terms               none of the terms occurs (text_fold()); a term that begins or ends in a Latin, Greek or Cyrillic
- *	                                  letter or a digit does not match inside a longer word
- *	regex         pattern, match,     PCRE2, UTF; match true: must be found, false: must not. Limits on match, depth, heap and on the
- *	              describe            work: a pattern that meets one is a red check that says so. `describe` stands for the
- *	                                  pattern in prompts
- *	register      style               Japanese sentences that end politely (敬体: です ます ました ません でした でしょう ましょう ませ ください)
- *	                                  and plainly (常体: だ, である, verbs and adjectives in plain form, also before よね, から and other
- *	                                  particles): style `either` (default) refuses both in one text, `polite` and `plain` the other one.
- *	                                  A sentence ends at 。．！？!?; a line that ends without one counts only if it ends politely (a plain
- *	                                  one may be a heading, or go on). Not counted: other ends (nouns, て, fragments); what stands in
- *	                                  「」『』“”（）【】; headings (#), quoted lines (>), tables (|), code; items of lists without a mark
- *	glyphs        language, allow     no character foreign to the language, ja or en (the job's by default). Nowhere foreign: Latin with
- *	                                  its marks, punctuation, numbers, symbols, emoji. Japanese has besides them kana, Greek, Cyrillic,
- *	                                  its punctuation, full and half width, and the Han of JIS X 0208, JIS X 0213 and CP932. All else is
- *	                                  foreign: other scripts, private use, U+FFFD, controls but tab and line ends. May stand all the
- *	                                  same: the characters of `allow`, and those of the job's variables (a customer 𠮷田)
- *	markdown                          CommonMark (cmark) without what a reader would see as broken: code that never ends; ** __ ` left
- *	                                  in the words; ]( or ][ left, links to nowhere; a level of headings skipped; ##Heading without
- *	                                  blank; tables whose rule has other cells than the head, or a row more
- *	urls          hosts, mail         hosts of URLs are among `hosts` (none given: no URL) or sub-domains. A URL is SCHEME://, http: and
- *	                                  https: without slashes, www., //host as a link's target, and a bare host that ends in one of the
- *	                                  common top-level domains (com, net, jp, ..); javascript: and data: as a target are red, and
- *	                                  so is a user name before a host. Compared as written, folded: no Punycode is decoded. mail true:
- *	                                  hosts of mail addresses too
- *	leftover      allow               no placeholder: {{x}} {% %} <%= %> ${x} {name}, %NAME%, [NAME] [Your Name] [Start Date] <NAME> [CUSTOMER_ID],
- *	                                  <|im_end|>, *|FNAME|*, «First_Name», [会社名] 【..入力..】 [..]様, 〇〇 ○○ △△ ●● ○月○日, three X, XX円, TBD TBA TBC, marks of programmers for later,
- *	                                  lorem ipsum; but for those of `allow`, as they stand in the text
- *	grounded, dates, language, plain  see "Checks for mails" in config/README.md, also for
- *	                                  `variables` of forbidden and `from_facts` of urls
- *	json                              the whole text, trimmed, is one JSON value (base/json.h)
- *	json_schema   schema              it is one that fits this JSON Schema, given as a text of JSON; check/schema/schema.h says which keywords
- *	                                  there are. Up to five faults are told, each by its place: "/items/3/price: is missing"
- *
- * And the instruction types of IFEval (Zhou et al. 2023, arXiv 2311.07911) by their ids and with their arguments, as "keywords:existence":
- * their verdicts are those of its evaluator (strict), odd cases included; a text of white space alone fails each. What that one draws at random
- * where an argument is missing is refused here. core/count.h, check/text/language.h and tests/data/ifeval have the details.
+ * The types with a colon in their name are the instructions of IFEval (Zhou et al. 2023, arXiv
+ * 2311.07911). Their verdicts are those of its strict evaluator, odd cases included.
  *
  * All checks of a text share CHECK_WORK_MAX, so that no draft holds up other jobs: to fold it, once for all, costs 24 for each byte and
  * 100 more for one that is slow (base/text.h), so does the value of a variable; then must_include 16 a byte once; a term
@@ -59,7 +17,7 @@
 #ifndef CHECK_CHECK_H
 #define CHECK_CHECK_H
 
-#include "base/json.h"
+#include "base/field.h"
 #include "check/brief.h"
 
 struct facts;
@@ -107,8 +65,6 @@ struct checked {
 	int64_t n_walked;   /* bytes passed to tell where what was found stands */
 };
 
-struct check_arg;
-
 struct check_type {
 	const char *name;
 	int64_t byte_work; /* what it costs for each byte of the text before it is run */
@@ -119,19 +75,24 @@ struct check_type {
 	void (*phrase)(const void *args, const struct brief *, bool japanese, struct buf *out);
 	const char *says[2]; /* ..this one, in English and Japanese */
 
-	const struct check_arg *arg; /* its keys, see check_parts.h; NULL: none */
-	const void *defaults;	     /* the arguments before they are read; NULL: there are none */
+	const char *about;	     /* says for the manuals when the check is green */
+	const struct field_row *arg; /* the rows of its arguments; NULL: it has none */
+	const void *defaults;	     /* the struct of its arguments before they are read, or NULL */
 	size_t args_bytes;
-	/* What the arguments have to be together, and what is made of them. ST_INVALID: *err names the fix. NULL: nothing. */
-	enum status (*settle)(struct arena *a, const struct json *spec, void *args,
-			      struct err *err);
+	/* Runs after all arguments were read without a fault. It checks them together, and derives
+	 * what run() needs. It may be NULL. */
+	void (*settle)(struct field_reader *, const struct node *spec, void *args);
 	bool quotes_job; /* its phrase may hold a value of the job */
 	/* The value number @i that it wants or allows, which is a fact then; absent past the end. */
 	struct str (*wanted)(const void *args, int i);
 	const char *fault[2]; /* for readers, before the quoted places; in English and Japanese */
 };
 
-/* One check from JSON; lives in @a. */
+/* The keys that every check has, and the type of a row that holds a struct check. */
+extern const struct field_row check_rows[];
+extern const struct field_type as_check;
+
+/* Reads one check from JSON into @a. ST_INVALID: *err has the first fault. */
 enum status check_read(struct arena *a, const struct json *spec, struct check *out,
 		       struct err *err) MUST_CHECK;
 

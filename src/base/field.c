@@ -112,7 +112,7 @@ static struct str shown(struct arena *a, const struct node *node)
 	if (node->kind == NODE_MAP)
 		return STR_OF("this map");
 	if (node->kind == NODE_LIST)
-		return arena_printf(a, "a list of %d", node->n_child);
+		return node->child ? STR_OF("this list") : STR_OF("an empty list");
 	if (node->text.n == 0)
 		return STR_OF("an empty value");
 	if (node->text.n > SHOWN_BYTES_MAX || strpbrk(node->text.p, "\r\n\033"))

@@ -1,11 +1,10 @@
 /*
- * base/field_types.c - the types of rows that every room may use: numbers, texts, patterns, maps.
+ * base/field_types.c - the types of rows that every room may use: numbers, words, texts, maps.
  * Each has a function that reads a node into a member, and one that writes the member back.
  */
 #include "base/decimal.h"
 #include "base/field.h"
 #include "base/os/clock.h"
-#include "base/regex.h"
 
 #include <ctype.h>
 
@@ -97,7 +96,7 @@ const struct field_type as_choice = {"a word", FIELD_TEXT_KINDS, read_choice, wr
 static bool read_text(struct field_reader *r, const struct field_row *row, const struct node *node,
 		      void *member)
 {
-	*(struct str *)member = node->text;
+	*(struct str *)member = arena_str(r->a, node->text);
 	return (node->text.n > 0 || row->may_be_empty) &&
 	       (!row->max || node->text.n <= (size_t)row->max);
 }
@@ -125,8 +124,10 @@ static bool read_string(struct field_reader *r, const struct field_row *row,
 {
 	struct str text;
 
-	*(const char **)member = node->text.p;
-	return read_line(r, row, node, &text);
+	if (!read_line(r, row, node, &text))
+		return false;
+	*(const char **)member = text.p;
+	return true;
 }
 
 static bool read_name(struct field_reader *r, const struct field_row *row, const struct node *node,
@@ -136,41 +137,11 @@ static bool read_name(struct field_reader *r, const struct field_row *row, const
 	       str_only(node->text, "abcdefghijklmnopqrstuvwxyz0123456789_-");
 }
 
-/* Canonical JSON has no fractions, so JSON gives a decimal as a string. */
-static bool read_numeral(struct field_reader *r, const struct field_row *row,
-			 const struct node *node, void *member)
-{
-	return read_text(r, row, node, member) &&
-	       (node->kind != NODE_LITERAL || str_only(node->text, "-0123456789"));
-}
-
-static bool read_pattern(struct field_reader *r, const struct field_row *row,
-			 const struct node *node, void *member)
-{
-	struct err err;
-
-	if (node->text.n == 0)
-		return false;
-	if (regex_compile(r->a, node->text, member, &err) != ST_OK)
-		return field_refuse(r, node, NULL, "%s", err.text);
-	return true;
-}
-
-static struct node *write_pattern(struct arena *a, const struct field_row *row, const void *member)
-{
-	return field_write_text(a, row, &((const struct regex *)member)->pattern);
-}
-
 const struct field_type as_text = {"a text", FIELD_TEXT_KINDS, read_text, field_write_text};
 const struct field_type as_line = {"a text", FIELD_TEXT_KINDS, read_line, field_write_text};
 const struct field_type as_string = {"a text", FIELD_TEXT_KINDS, read_string, NULL};
 const struct field_type as_name = {"a name of a-z 0-9 - _", FIELD_TEXT_KINDS, read_name,
 				   field_write_text};
-const struct field_type as_numeral = {"an integer, or a decimal as a text: \"0.5\"",
-				      FIELD_TEXT_KINDS | NODE_LITERAL, read_numeral,
-				      field_write_text};
-const struct field_type as_pattern = {"a regular expression", FIELD_TEXT_KINDS, read_pattern,
-				      write_pattern};
 
 /* ---- maps ---- */
 

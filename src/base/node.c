@@ -83,7 +83,7 @@ void node_put_place(const struct node *node, struct buf *out)
 
 struct node *node_of_json(struct arena *a, const struct json *json)
 {
-	char digits[JSON_INT_ROOM];
+	char digits[JSON_INT_BYTES];
 	const struct json *value;
 	struct node *node;
 	struct str key;

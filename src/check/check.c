@@ -5,8 +5,8 @@
 #include "base/suggest.h"
 #include "base/text.h"
 
-enum { SEVERITY_MIN = 1, SEVERITY_MAX = 5, SEVERITY_DEFAULT = 4, NAME_BYTES_MAX = 40 };
-enum { LIST_BYTES_MAX = 400, FOLD_WORK = 24 /* a byte */ };
+enum { SEVERITY_MIN = 1, SEVERITY_MAX = 5, NAME_BYTES_MAX = 40 };
+enum { FOLD_WORK = 24 /* a byte */ };
 
 /* The families of types: check_FAMILY.c has their table check_FAMILY_types, which ends with a row without a name. Those with IFEval's names
  * come last. */
@@ -38,8 +38,6 @@ static const struct check_type *const families[] = {
 #undef X
 };
 
-static const char *const common_keys[] = {"name", "type", "severity", "hard", "field", NULL};
-
 const struct check_type *check_type_at(size_t i)
 {
 	for (size_t f = 0; f < sizeof(families) / sizeof(families[0]); f++) {
@@ -51,132 +49,91 @@ const struct check_type *check_type_at(size_t i)
 	return NULL;
 }
 
-static const struct check_type *type_named(struct str name)
-{
-	const struct check_type *t;
+/* ---- reading and writing ---- */
 
-	for (size_t i = 0; (t = check_type_at(i)); i++) {
-		if (str_is(name, t->name))
-			return t;
+static bool read_type(struct field_reader *r, const struct field_row *row, const struct node *node,
+		      void *member)
+{
+	struct suggest meant = {.wanted = node->text};
+	const struct check_type *type;
+
+	for (size_t i = 0; (type = check_type_at(i)); i++) {
+		if (str_is(node->text, type->name)) {
+			*(const struct check_type **)member = type;
+			return true;
+		}
 	}
-	return NULL;
+	for (size_t i = 0; (type = check_type_at(i)); i++)
+		suggest_offer(&meant, str_c(type->name));
+	if (meant.best.p)
+		field_refuse(r, node, NULL, "unknown; did you mean %s", meant.best.p);
+	return false;
 }
 
-static void list(struct buf *out, const char *name)
+static struct node *write_type(struct arena *a, const struct field_row *row, const void *member)
 {
-	buf_puts(out, out->n ? ", " : "");
-	buf_puts(out, name);
+	return node_new(a, NODE_STRING, str_c((*(const struct check_type *const *)member)->name));
 }
 
-static enum status unknown_type(struct str name, struct err *err)
+static const struct field_type as_type = {"a type from `draftmill help --checks`", FIELD_TEXT_KINDS,
+					  read_type, write_type};
+
+const struct field_row check_rows[] = {
+	{"name", &as_name, "Events and reports call the check by this name.",
+	 MEMBER(struct check, name), .max = NAME_BYTES_MAX, .required = true},
+	{"type", &as_type, "What is checked. Each type has further keys.",
+	 MEMBER(struct check, type), .required = true},
+	{"severity", &as_integer, "How bad it is when the check is red.",
+	 MEMBER(struct check, severity), RANGE(SEVERITY_MIN, SEVERITY_MAX), .fallback = "4"},
+	{"hard", &as_bool, "A draft never passes while a hard check is red.",
+	 MEMBER(struct check, hard), .fallback = "true"},
+	{"field", &as_text,
+	 "The field of the draft to check. Without it, the whole draft is checked.",
+	 MEMBER(struct check, field)},
+	{0},
+};
+
+static bool read_check(struct field_reader *r, const struct field_row *row, const struct node *spec,
+		       void *member)
 {
-	struct suggest meant = {.wanted = name};
-	const struct check_type *t;
+	struct check *check = member;
 
-	for (size_t i = 0; (t = check_type_at(i)); i++)
-		suggest_offer(&meant, str_c(t->name));
-	return err_set(
-		err, ST_INVALID, "unknown type \"%.*s\"%s%.*s%s; config/README.md lists the types",
-		STR_ARG(str_cut(name, NAME_BYTES_MAX)), meant.best.p ? "; did you mean \"" : "",
-		STR_ARG(meant.best), meant.best.p ? "\"?" : "");
-}
+	*check = (struct check){0};
+	field_read_known(r, check_rows, spec, check);
+	const struct check_type *type = check->type;
+	if (!type)
+		return false;
 
-static enum status unknown_key(const struct check_type *type, struct str key, struct err *err)
-{
-	struct buf all = BUF(LIST_BYTES_MAX);
-
-	for (const char *const *k = common_keys; *k; k++)
-		list(&all, *k);
-	for (const struct check_arg *arg = type->arg; arg && arg->key; arg++)
-		list(&all, arg->key);
-	enum status status =
-		err_set(err, ST_INVALID, "unknown key \"%.*s\"; the keys of type %s are: %s",
-			STR_ARG(str_cut(key, NAME_BYTES_MAX)), type->name, all.p);
-	buf_release(&all);
-	return status;
-}
-
-static bool knows_key(const struct check_type *type, struct str key)
-{
-	const struct check_arg *arg = type->arg;
-
-	while (arg && arg->key && !str_is(key, arg->key))
-		arg++;
-	return (arg && arg->key) || str_among(key, common_keys) >= 0;
-}
-
-static enum status read_args(struct arena *a, const struct json *spec,
-			     const struct check_type *type, const void **out, struct err *err)
-{
-	char *args = arena_alloc(a, type->args_bytes);
-
-	*out = args;
+	void *args = arena_alloc(r->a, type->args_bytes);
+	check->args = args;
 	if (type->defaults)
 		memcpy(args, type->defaults, type->args_bytes);
-	for (const struct check_arg *arg = type->arg; arg && arg->key; arg++) {
-		const struct json *value = json_get(spec, arg->key);
-		if (!value && arg->missing)
-			return err_set(err, ST_INVALID, "needs \"%s\", %s", arg->key, arg->missing);
-		if ((value || arg->must) &&
-		    arg->read(a, arg, value, args + arg->field, err) != ST_OK)
-			return ST_INVALID;
-	}
-	return type->settle ? type->settle(a, spec, args, err) : ST_OK;
+	field_refuse_unknown(r, check_rows, type->arg, spec);
+	if (field_read_known(r, type->arg, spec, args) && type->settle)
+		type->settle(r, spec, args);
+	return true;
 }
 
-static bool is_name(struct str s)
+static struct node *write_check(struct arena *a, const struct field_row *row, const void *member)
 {
-	return s.n > 0 && s.n <= NAME_BYTES_MAX &&
-	       str_only(s, "abcdefghijklmnopqrstuvwxyz0123456789_-");
+	const struct check *check = member;
+	struct node *map = field_write_map(a, row, check);
+
+	return field_write(a, check->type->arg, check->args, map) ? map : NULL;
 }
 
-/* All but the name: whatever is wrong here can be told with it. */
-static enum status read_named(struct arena *a, const struct json *spec, struct check *out,
-			      struct err *err)
-{
-	struct str type, key;
-	const struct json *value;
-
-	if (!json_get_str(spec, "type", &type))
-		return err_set(err, ST_INVALID, "key \"type\": must be a string, the type's name");
-	out->type = type_named(type);
-	if (!out->type)
-		return unknown_type(type, err);
-	for (size_t i = 0; json_member(spec, i, &key, &value); i++) {
-		if (!knows_key(out->type, key))
-			return unknown_key(out->type, key, err);
-	}
-	if (json_get(spec, "severity") &&
-	    !json_get_int(spec, "severity", SEVERITY_MIN, SEVERITY_MAX, &out->severity))
-		return err_set(err, ST_INVALID, "key \"severity\": must be an integer, %d to %d",
-			       SEVERITY_MIN, SEVERITY_MAX);
-	if (json_get(spec, "hard") && !json_get_bool(spec, "hard", &out->hard))
-		return err_set(err, ST_INVALID, "key \"hard\": must be true or false");
-	if (json_get(spec, "field")) {
-		if (!json_get_str(spec, "field", &out->field))
-			return err_set(err, ST_INVALID, "key \"field\": must be a field's name");
-		out->field = arena_str(a, out->field);
-	}
-	return read_args(a, spec, out->type, &out->args, err);
-}
+const struct field_type as_check = {"a check", NODE_MAP, read_check, write_check};
 
 enum status check_read(struct arena *a, const struct json *spec, struct check *out, struct err *err)
 {
-	struct str name;
+	static const struct field_row row = {"check", &as_check, .rows = check_rows};
+	struct arena *scratch = arena_new();
+	struct faults faults = {0};
+	struct field_reader r = {.a = a, .faults = &faults};
 
-	*out = (struct check){.severity = SEVERITY_DEFAULT, .hard = true};
-	if (json_kind(spec) != JSON_OBJECT)
-		return err_set(err, ST_INVALID, "a check must be an object, not %s",
-			       json_kind_names[json_kind(spec)]);
-	if (!json_get_str(spec, "name", &name) || !is_name(name))
-		return err_set(err, ST_INVALID,
-			       "a check needs a \"name\" of 1 to %d characters out of a-z 0-9 _ -",
-			       NAME_BYTES_MAX);
-	out->name = arena_str(a, name);
-	enum status status = read_named(a, spec, out, err);
-	if (status != ST_OK)
-		err_at(err, "check \"%.*s\": ", STR_ARG(name));
-	return status;
+	const bool is_valid = field_read_value(&r, &row, node_of_json(scratch, spec), out);
+	arena_free(scratch);
+	return is_valid ? ST_OK : err_set(err, ST_INVALID, "%s", faults.first.text);
 }
 
 enum status check_read_list(struct arena *a, const struct json *array, const struct check **out,
@@ -195,6 +152,8 @@ enum status check_read_list(struct arena *a, const struct json *array, const str
 	}
 	return ST_OK;
 }
+
+/* ---- running ---- */
 
 /* IFEval's types have ids of two parts. Its evaluator fails a text of nothing but white space whatever is asked. */
 static bool fails_anyway(const struct check_type *type, struct str text)

@@ -10,109 +10,52 @@ enum { SHOWN_BYTES = 60, QUOTED_BYTES = 200 };
 /* On all such ways in one text; further on the place is the whole text */
 enum { WALKED_BYTES = 64 << 10 };
 
-enum status arg_refuse(const struct check_arg *arg, struct err *err, const char *format, ...)
-{
-	va_list args;
+/* ---- arguments ---- */
 
-	va_start(args, format);
-	err_setv(err, format, args);
-	va_end(args);
-	err_at(err, "key \"%s\": ", arg->key);
-	return ST_INVALID;
+static bool read_phrase(struct field_reader *r, const struct field_row *row,
+			const struct node *node, void *member)
+{
+	const struct str phrase = text_trim(node->text);
+
+	*(struct str *)member = arena_str(r->a, phrase);
+	return phrase.n > 0;
 }
 
-enum status arg_int(struct arena *a, const struct check_arg *arg, const struct json *value,
-		    void *field, struct err *err)
-{
-	if (json_kind(value) != JSON_INT || json_int(value) < arg->min ||
-	    json_int(value) > arg->max)
-		return arg_refuse(arg, err, "must be an integer, %lld to %lld", (long long)arg->min,
-				  (long long)arg->max);
-	*(int64_t *)field = json_int(value);
-	return ST_OK;
-}
+const struct field_type as_phrase = {"a text", FIELD_TEXT_KINDS, read_phrase, field_write_text};
 
-enum status arg_bool(struct arena *a, const struct check_arg *arg, const struct json *value,
-		     void *field, struct err *err)
+struct texts texts_fold(struct field_reader *r, const struct node *list, struct texts given)
 {
-	if (json_kind(value) != JSON_BOOL)
-		return arg_refuse(arg, err, "must be true or false");
-	*(bool *)field = json_bool(value);
-	return ST_OK;
-}
+	struct str *folded = arena_array(r->a, struct str, given.n);
 
-enum status arg_text(struct arena *a, const struct check_arg *arg, const struct json *value,
-		     void *field, struct err *err)
-{
-	if (json_kind(value) != JSON_STRING || json_str(value).n == 0 ||
-	    json_str(value).n > (size_t)arg->max)
-		return arg_refuse(arg, err, "must be a string of 1 to %lld bytes",
-				  (long long)arg->max);
-	*(struct str *)field = arena_str(a, json_str(value));
-	return ST_OK;
-}
-
-enum status arg_phrase(struct arena *a, const struct check_arg *arg, const struct json *value,
-		       void *field, struct err *err)
-{
-	if (json_kind(value) != JSON_STRING || text_trim(json_str(value)).n == 0)
-		return arg_refuse(arg, err, "must be a string, not empty");
-	*(struct str *)field = arena_str(a, text_trim(json_str(value)));
-	return ST_OK;
-}
-
-enum status arg_texts(struct arena *a, const struct check_arg *arg, const struct json *value,
-		      void *field, struct err *err)
-{
-	const size_t n = json_size(value);
-	struct str *text = arena_array(a, struct str, n);
-
-	if (json_kind(value) != JSON_ARRAY || n == 0)
-		return arg_refuse(arg, err, "must be a list of strings, not empty");
-	if (arg->max && n > (size_t)arg->max)
-		return arg_refuse(arg, err, "must be at most %lld", (long long)arg->max);
-	for (size_t i = 0; i < n; i++) {
-		if (json_kind(json_item(value, i)) != JSON_STRING)
-			return err_set(err, ST_INVALID, "key \"%s\", item %zu: must be a string",
-				       arg->key, i + 1);
-		text[i] = arena_str(a, json_str(json_item(value, i)));
+	for (const struct node *item = list ? list->child : NULL; item; item = item->next) {
+		folded[item->index] = text_fold(r->a, given.text[item->index]);
+		if (folded[item->index].n == 0)
+			field_refuse(r, item, NULL, "it has no visible character; leave it out");
 	}
-	*(struct texts *)field = (struct texts){text, (int)n};
-	return ST_OK;
-}
-
-enum status arg_choice(struct arena *a, const struct check_arg *arg, const struct json *value,
-		       void *field, struct err *err)
-{
-	const int place =
-		json_kind(value) == JSON_STRING ? str_among(json_str(value), arg->names) : -1;
-	struct buf all = BUF(200);
-
-	*(int *)field = place;
-	if (place >= 0)
-		return ST_OK;
-	for (const char *const *n = arg->names; *n; n++)
-		buf_printf(&all, "%s\"%s\"", n == arg->names ? "" : n[1] ? ", " : " or ", *n);
-	enum status status = arg_refuse(arg, err, "must be %s", all.p);
-	buf_release(&all);
-	return status;
+	return (struct texts){folded, given.n};
 }
 
 /* ---- patterns ---- */
 
-enum status arg_pattern(struct arena *a, const struct check_arg *arg, const struct json *value,
-			void *field, struct err *err)
+static bool read_pattern(struct field_reader *r, const struct field_row *row,
+			 const struct node *node, void *member)
 {
-	const struct check_arg text = {arg->key, .max = REGEX_PATTERN_BYTES_MAX};
-	struct str pattern;
+	struct err err;
 
-	if (arg_text(a, &text, value, &pattern, err) != ST_OK)
-		return ST_INVALID;
-	if (regex_compile(a, pattern, field, err) == ST_OK)
-		return ST_OK;
-	err_at(err, "key \"%s\": ", arg->key);
-	return ST_INVALID;
+	if (node->text.n == 0 || node->text.n > (size_t)row->max)
+		return false;
+	if (regex_compile(r->a, arena_str(r->a, node->text), member, &err) != ST_OK)
+		return field_refuse(r, node, NULL, "%s", err.text);
+	return true;
 }
+
+static struct node *write_pattern(struct arena *a, const struct field_row *row, const void *member)
+{
+	return field_write_text(a, row, &((const struct regex *)member)->pattern);
+}
+
+const struct field_type as_pattern = {"a regular expression", FIELD_TEXT_KINDS, read_pattern,
+				      write_pattern};
 
 void pattern_for_reader(struct arena *scratch, const struct described *pattern,
 			struct check_result *out)

@@ -9,22 +9,6 @@
 
 enum { COUNT_MAX = 1000000 };
 
-struct check_arg;
-/* Puts @value into @field of a type's arguments. ST_INVALID: *err names the key and the fix. */
-typedef enum status arg_read(struct arena *, const struct check_arg *, const struct json *value,
-			     void *field, struct err *);
-
-/* An argument of a type, a row of its table; the last has no key. */
-struct check_arg {
-	const char *key;
-	arg_read *read;
-	size_t field;		  /* offset */
-	int64_t min, max;	  /* of what, @read says */
-	const char *const *names; /* likewise; NULL at their end */
-	bool must;		  /* @read is asked, with NULL, even if the check has no such key */
-	const char *missing;	  /* the check must have it, else this says what is missing */
-};
-
 struct texts {
 	const struct str *text;
 	int n;
@@ -36,29 +20,19 @@ struct described {
 	struct str describe;
 };
 
-arg_read arg_int;     /* int64_t, from min to max */
-arg_read arg_bool;    /* bool */
-arg_read arg_text;    /* struct str of 1 to max bytes */
-arg_read arg_phrase;  /* struct str without white space at its ends, and more than that */
-arg_read arg_texts;   /* struct texts, not empty; at most max, if that is not 0 */
-arg_read arg_choice;  /* int, the place of the value among names */
-arg_read arg_pattern; /* struct regex */
+/* Types for the rows of a check's arguments; see base/field.h. */
+extern const struct field_type as_phrase;  /* struct str, trimmed and not empty */
+extern const struct field_type as_pattern; /* struct regex */
 
-/* 'key "max": ' and what is wrong with it. */
-enum status arg_refuse(const struct check_arg *, struct err *, const char *format, ...)
-	PRINTF_LIKE(3, 4);
+/* Returns text_fold() of each text that was read from @list. It refuses one that becomes empty. */
+struct texts texts_fold(struct field_reader *, const struct node *list, struct texts given);
 
-/* For the rows of both tables: the beginning of an argument's; a type's arguments; what they are before they are read, as initialisers of a
- * @type. */
 /* clang-format off */
-#define ARG(name, reader, type, member) .key = name, .read = reader, .field = offsetof(type, member)
-#define ARGS(...) .arg = (const struct check_arg[]){__VA_ARGS__, {0}}
+/* In a row: a member that is a struct texts. Such a list is never empty. */
+#define TEXTS(type, member) LIST(type, member.text, member.n), .min_items = 1
+/* In a check type: its rows, and the struct that they fill, as it is before they are read. */
+#define ARGS(...) .arg = (const struct field_row[]){__VA_ARGS__, {0}}
 #define DEFAULTS(type, ...) .defaults = &(const type){__VA_ARGS__}, .args_bytes = sizeof(type)
-
-/* The arguments of a struct described. */
-#define PATTERN(type, member) \
-	{ARG("pattern", arg_pattern, type, member.regex), .missing = "a regular expression"}, \
-	{ARG("describe", arg_text, type, member.describe), .max = 1000}
 /* clang-format on */
 
 /* Red, with a detail that stays. */

@@ -19,19 +19,20 @@ static void a_check_is_hard_and_of_severity_4_unless_it_says_otherwise(void **st
 
 static void what_all_checks_have_is_read_exactly(void **state)
 {
-	assert_refused("[]", "a check must be an object, not array");
+	assert_refused("[]", "an empty list does not fit; give a check");
 	assert_refused("{\"type\": \"json\"}",
-		       "a check needs a \"name\" of 1 to 40 characters out of a-z 0-9 _ -");
-	assert_refused("{\"name\": \"No Spaces\", \"type\": \"json\"}",
-		       "a check needs a \"name\" of 1 to 40 characters out of a-z 0-9 _ -");
+		       "name: missing; give a name of a-z 0-9 - _, at most 40 bytes");
+	assert_refused(
+		"{\"name\": \"No Spaces\", \"type\": \"json\"}",
+		"name: \"No Spaces\" does not fit; give a name of a-z 0-9 - _, at most 40 bytes");
 	assert_refused("{\"name\": \"c\"}",
-		       "check \"c\": key \"type\": must be a string, the type's name");
+		       "type: missing; give a type from `draftmill help --checks`");
 	assert_refused("{\"name\": \"c\", \"type\": \"json\", \"severity\": 6}",
-		       "check \"c\": key \"severity\": must be an integer, 1 to 5");
+		       "severity: 6 does not fit; give an integer from 1 to 5");
 	assert_refused("{\"name\": \"c\", \"type\": \"json\", \"severity\": 4.0}",
-		       "check \"c\": key \"severity\": must be an integer, 1 to 5");
+		       "severity: 4.0 does not fit; give an integer from 1 to 5");
 	assert_refused("{\"name\": \"c\", \"type\": \"json\", \"hard\": 1}",
-		       "check \"c\": key \"hard\": must be true or false");
+		       "hard: 1 does not fit; give true or false");
 }
 
 static void a_name_has_at_most_40_characters(void **state)
@@ -45,30 +46,26 @@ static void a_name_has_at_most_40_characters(void **state)
 			 ST_OK);
 	assert_refused(
 		"{\"name\": \"a234567890b234567890c234567890d2345678901\", \"type\": \"json\"}",
-		"a check needs a \"name\" of 1 to 40 characters out of a-z 0-9 _ -");
+		"name: \"a234567890b234567890c234567890d2345678901\" does not fit; give a name of a-z 0-9 - _, at most 40 bytes");
 }
 
 static void a_mistyped_type_gets_a_suggestion(void **state)
 {
-	assert_refused(
-		"{\"name\": \"c\", \"type\": \"grapheme\"}",
-		"check \"c\": unknown type \"grapheme\"; did you mean \"graphemes\"?; config/README.md lists the types");
-	assert_refused(
-		"{\"name\": \"c\", \"type\": \"must-include\"}",
-		"check \"c\": unknown type \"must-include\"; did you mean \"must_include\"?; config/README.md lists the types");
+	assert_refused("{\"name\": \"c\", \"type\": \"grapheme\"}",
+		       "type: unknown; did you mean graphemes");
+	assert_refused("{\"name\": \"c\", \"type\": \"must-include\"}",
+		       "type: unknown; did you mean must_include");
 	assert_refused("{\"name\": \"c\", \"type\": \"zzz\"}",
-		       "check \"c\": unknown type \"zzz\"; config/README.md lists the types");
+		       "type: \"zzz\" does not fit; give a type from `draftmill help --checks`");
 }
 
 static void an_unknown_key_is_refused_with_those_allowed(void **state)
 {
 	assert_refused("{\"name\": \"c\", \"type\": \"words\", \"mni\": 3}",
-		       "check \"c\": unknown key \"mni\"; the keys of type words are: "
-		       "name, type, severity, hard, field, min, max");
+		       "mni: unknown; did you mean min");
 	/* another type's */
 	assert_refused("{\"name\": \"c\", \"type\": \"json\", \"pattern\": \"x\"}",
-		       "check \"c\": unknown key \"pattern\"; the keys of type json are: "
-		       "name, type, severity, hard, field");
+		       "pattern: unknown; leave it out");
 }
 
 static void the_table_of_types_ends(void **state)
@@ -125,14 +122,13 @@ static void large_numbers_are_grouped(void **state)
 
 static void length_needs_sensible_bounds(void **state)
 {
-	assert_refused("{\"name\": \"c\", \"type\": \"words\"}",
-		       "check \"c\": needs \"min\", \"max\" or both");
+	assert_refused("{\"name\": \"c\", \"type\": \"words\"}", "give min, max or both");
 	assert_refused("{\"name\": \"c\", \"type\": \"words\", \"min\": 3, \"max\": 2}",
-		       "check \"c\": \"min\" must not be over \"max\"");
+		       "min: it is over max; lower it");
 	assert_refused("{\"name\": \"c\", \"type\": \"words\", \"max\": \"3\"}",
-		       "check \"c\": key \"max\": must be an integer, 0 to 1000000");
+		       "max: \"3\" does not fit; give an integer from 0 to 1000000");
 	assert_refused("{\"name\": \"c\", \"type\": \"words\", \"min\": -1}",
-		       "check \"c\": key \"min\": must be an integer, 0 to 1000000");
+		       "min: -1 does not fit; give an integer from 0 to 1000000");
 }
 
 static void length_is_phrased_by_its_bounds(void **state)
@@ -217,17 +213,18 @@ static void must_include_is_phrased_with_the_values(void **state)
 static void terms_are_lists_of_visible_strings(void **state)
 {
 	assert_refused("{\"name\": \"c\", \"type\": \"must_include\"}",
-		       "check \"c\": needs \"values\", \"variables\" or both");
+		       "give values, variables or both");
 	assert_refused("{\"name\": \"c\", \"type\": \"must_include\", \"values\": \"A\"}",
-		       "check \"c\": key \"values\": must be a list of strings, not empty");
+		       "values: \"A\" does not fit; give a list of 1 or more items, each a text");
 	assert_refused("{\"name\": \"c\", \"type\": \"forbidden\"}",
-		       "check \"c\": needs \"terms\", \"variables\" or both");
-	assert_refused("{\"name\": \"c\", \"type\": \"forbidden\", \"terms\": []}",
-		       "check \"c\": key \"terms\": must be a list of strings, not empty");
+		       "give terms, variables or both");
+	assert_refused(
+		"{\"name\": \"c\", \"type\": \"forbidden\", \"terms\": []}",
+		"terms: an empty list does not fit; give a list of 1 or more items, each a text");
 	assert_refused("{\"name\": \"c\", \"type\": \"forbidden\", \"terms\": [\"a\", 1]}",
-		       "check \"c\": key \"terms\", item 2: must be a string");
+		       "terms[1]: 1 does not fit; give a text");
 	assert_refused("{\"name\": \"c\", \"type\": \"forbidden\", \"terms\": [\"\\u200B\"]}",
-		       "check \"c\": key \"terms\", item 1: must have visible characters");
+		       "terms[0]: it has no visible character; leave it out");
 }
 
 /* Forbidden */
@@ -346,14 +343,14 @@ static void a_pattern_cannot_raise_its_limits(void **state)
 static void a_pattern_is_compiled_when_read(void **state)
 {
 	assert_refused("{\"name\": \"c\", \"type\": \"regex\", \"pattern\": \"ab(\"}",
-		       "check \"c\": key \"pattern\": missing closing parenthesis, at byte 3");
+		       "pattern: missing closing parenthesis, at byte 3");
 	assert_refused("{\"name\": \"c\", \"type\": \"regex\"}",
-		       "check \"c\": needs \"pattern\", a regular expression");
+		       "pattern: missing; give a regular expression, at most 4096 bytes");
 	assert_refused("{\"name\": \"c\", \"type\": \"regex\", \"pattern\": \"a\", \"match\": 1}",
-		       "check \"c\": key \"match\": must be true or false");
+		       "match: 1 does not fit; give true or false");
 	assert_refused(
 		"{\"name\": \"c\", \"type\": \"regex\", \"pattern\": \"a\", \"describe\": \"\"}",
-		"check \"c\": key \"describe\": must be a string of 1 to 1000 bytes");
+		"describe: an empty value does not fit; give a text, at most 1000 bytes");
 }
 
 /* JSON */
@@ -393,8 +390,7 @@ static void a_message_cuts_a_name_between_characters(void **state)
 {
 	assert_refused(
 		"{\"name\": \"c\", \"type\": \"ああああああああああああああ\"}",
-		"check \"c\": unknown type \"あああああああああああああ\"; config/README.md lists "
-		"the types");
+		"type: \"ああああああああああああああ\" does not fit; give a type from `draftmill help --checks`");
 }
 
 int main(void)

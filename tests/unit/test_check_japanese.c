@@ -159,7 +159,7 @@ static void register_is_phrased(void **state)
 	assert_phrase(POLITE, "Japanese sentences must be in polite style (です・ます).",
 		      "敬体(です・ます)で書くこと。");
 	assert_refused("{\"name\": \"c\", \"type\": \"register\", \"style\": \"formal\"}",
-		       "check \"c\": key \"style\": must be \"either\", \"polite\" or \"plain\"");
+		       "style: \"formal\" does not fit; give either, polite or plain");
 }
 
 /* Glyphs */
@@ -293,7 +293,7 @@ static void glyphs_are_phrased(void **state)
 		"foreign characters.",
 		"日本語で使わない文字(簡体字やハングルなど)を使わないこと。");
 	assert_refused("{\"name\": \"c\", \"type\": \"glyphs\", \"language\": \"fr\"}",
-		       "check \"c\": key \"language\": must be \"en\" or \"ja\"");
+		       "language: \"fr\" does not fit; give en or ja");
 }
 
 int main(void)

@@ -144,7 +144,7 @@ static void assert_refused(const char *schema, const char *said)
 	assert_string_equal(err.text, said);
 }
 
-#define KEY "check \"shape\": key \"schema\": "
+#define KEY "schema: "
 
 static void what_is_not_supported_is_refused_when_the_profile_is_read(void **state)
 {
@@ -173,7 +173,8 @@ static void a_schema_has_a_size(void **state)
 	assert_int_equal(read_schema(schema, &check, &err), ST_OK);
 	schema[64 << 10] = ' ';
 	assert_int_equal(read_schema(schema, &check, &err), ST_INVALID);
-	assert_true(str_starts(str_c(err.text), KEY "must be a JSON Schema as a text of JSON"));
+	assert_true(str_starts(str_c(err.text),
+			       KEY "this text does not fit; give a text, at most 65536 bytes"));
 }
 
 static void the_prompt_has_the_schema(void **state)

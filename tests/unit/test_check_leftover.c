@@ -110,8 +110,9 @@ static void what_is_allowed_may_stand(void **state)
 {
 	assert_red(LEFTOVER ", \"allow\": [\"{{coupon}}\", \"TBD\"]", "{{coupon}} TBD {{name}} TBA",
 		   "left over: \"{{name}}\", \"TBA\"", "{{name}}");
-	assert_refused("{\"name\": \"c\", \"type\": \"leftover\", \"allow\": []}",
-		       "check \"c\": key \"allow\": must be a list of strings, not empty");
+	assert_refused(
+		"{\"name\": \"c\", \"type\": \"leftover\", \"allow\": []}",
+		"allow: an empty list does not fit; give a list of 1 or more items, each a text");
 	assert_phrase(LEFTOVER, "No placeholder is left over, such as {{name}}, [NAME] or TBD.",
 		      "{{name}}、[NAME]、〇〇様、TBDのような未記入の箇所を残さないこと。");
 }

@@ -134,8 +134,13 @@ static void without_hosts_no_url_is_allowed(void **state)
 
 static void hosts_are_hosts(void **state)
 {
-	static const char *const bad[] = {"https://a.example", "a.example/x", "a.example:80", "",
-					  ".example",	       "a@b.example", "a b",	      "a."};
+	static const char *const bad[] = {"https://a.example",
+					  "a.example/x",
+					  "a.example:80",
+					  ".example",
+					  "a@b.example",
+					  "a b",
+					  "a."};
 
 	for (size_t i = 0; i < sizeof(bad) / sizeof(bad[0]); i++)
 		assert_refused(arena_printf(arena,
@@ -143,8 +148,9 @@ static void hosts_are_hosts(void **state)
 					    "[\"%s\"]}",
 					    bad[i])
 				       .p,
-			       "check \"c\": key \"hosts\", item 1: must be a host as example.com, "
-			       "whose sub-domains are allowed too");
+			       "hosts[0]: it is no host; give one as example.com");
+	assert_refused("{\"name\": \"c\", \"type\": \"urls\", \"hosts\": [\"\"]}",
+		       "hosts[0]: an empty value does not fit; give a text");
 	assert_phrase("\"type\": \"urls\", \"hosts\": [\"A.example\", \"b.example\"]",
 		      "URLs must be of these hosts or their sub-domains: \"a.example\", "
 		      "\"b.example\".",

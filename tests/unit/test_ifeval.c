@@ -146,34 +146,34 @@ static void a_red_check_says_what_is_wrong_and_where(void **state)
 }
 
 static const char *const refusals[][2] = {
-	{"\"keywords:existence\"", "needs \"keywords\", a list of strings"},
+	{"\"keywords:existence\"",
+	 "keywords: missing; give a list of 1 or more items, each a text"},
 	{"\"keywords:existence\", \"keywords\": []",
-	 "key \"keywords\": must be a list of strings, not empty"},
+	 "keywords: an empty list does not fit; give a list of 1 or more items, each a text"},
 	{"\"keywords:forbidden_words\", \"forbidden_words\": [\"a\", \"\"]",
-	 "key \"forbidden_words\", item 2: must not be empty"},
+	 "forbidden_words[1]: an empty value does not fit; give a text"},
 	{"\"keywords:frequency\", \"frequency\": 1, \"relation\": \"at least\"",
-	 "key \"keyword\": must be a string, not empty"},
+	 "keyword: missing; give a text"},
 	{"\"keywords:frequency\", \"frequency\": 1, \"keyword\": \"a\", \"relation\": \"at most\"",
-	 "key \"relation\": must be \"at least\" or \"less than\""},
+	 "relation: \"at most\" does not fit; give at least or less than"},
 	{"\"keywords:letter_frequency\", \"letter\": \"#\", \"let_frequency\": 1, \"let_relation\": \"at least\"",
-	 "key \"letter\": must be a letter, a to z"},
+	 "letter: \"#\" does not fit; give a letter, a to z"},
 	{"\"keywords:letter_frequency\", \"letter\": \"ab\", \"let_frequency\": 1, \"let_relation\": \"at least\"",
-	 "key \"letter\": must be a letter, a to z"},
+	 "letter: \"ab\" does not fit; give a letter, a to z"},
 	{"\"length_constraints:number_words\", \"relation\": \"at least\"",
-	 "key \"num_words\": must be an integer, 0 to 1000000"},
+	 "num_words: missing; give an integer from 0 to 1000000"},
 	{"\"length_constraints:number_words\", \"num_words\": -1, \"relation\": \"at least\"",
-	 "key \"num_words\": must be an integer, 0 to 1000000"},
+	 "num_words: -1 does not fit; give an integer from 0 to 1000000"},
 	{"\"length_constraints:number_words\", \"num_words\": 1, \"num_sentences\": 1",
-	 "unknown key \"num_sentences\"; the keys of type length_constraints:number_words are: "
-	 "name, type, severity, hard, field, num_words, relation"},
+	 "num_sentences: unknown; leave it out"},
 	{"\"length_constraints:nth_paragraph_first_word\", \"num_paragraphs\": 1, \"nth_paragraph\": 2, \"first_word\": \"a\"",
-	 "\"nth_paragraph\" must not be over \"num_paragraphs\""},
+	 "nth_paragraph: it is over num_paragraphs; lower it"},
 	{"\"length_constraints:nth_paragraph_first_word\", \"num_paragraphs\": 1, \"nth_paragraph\": 0, \"first_word\": \"a\"",
-	 "key \"nth_paragraph\": must be an integer, 1 to 1000000"},
+	 "nth_paragraph: 0 does not fit; give an integer from 1 to 1000000"},
 	{"\"combination:repeat_prompt\", \"prompt_to_repeat\": \" \"",
-	 "key \"prompt_to_repeat\": must be a string, not empty"},
+	 "prompt_to_repeat: \" \" does not fit; give a text"},
 	{"\"startend:end_checker\", \"end_phrase\": null",
-	 "key \"end_phrase\": must be a string, not empty"},
+	 "end_phrase: an empty value does not fit; give a text"},
 };
 
 static void arguments_that_the_evaluator_would_draw_at_random_are_refused(void **state)
@@ -184,8 +184,7 @@ static void arguments_that_the_evaluator_would_draw_at_random_are_refused(void *
 		struct check check;
 		struct err err = {""};
 		assert_int_equal(check_read(a, spec, &check, &err), ST_INVALID);
-		assert_true(str_starts(str_c(err.text), "check \"c\": "));
-		assert_string_equal(err.text + strlen("check \"c\": "), refusals[i][1]);
+		assert_string_equal(err.text, refusals[i][1]);
 		json_free(spec);
 		arena_free(a);
 	}

@@ -17,17 +17,17 @@ struct counted {
 
 static const char *const relations[] = {"at least", "less than", NULL}; /* that can be asked for */
 
-static enum status read_letter(struct arena *a, const struct check_arg *arg,
-			       const struct json *value, void *field, struct err *err)
+static bool read_letter(struct field_reader *r, const struct field_row *row,
+			const struct node *node, void *member)
 {
-	const struct str *letter = field;
+	const struct str *letter = member;
 
-	if (arg_phrase(a, arg, value, field, err) != ST_OK)
-		return ST_INVALID;
-	return letter->n == 1 && (letter->p[0] | 0x20) >= 'a' && (letter->p[0] | 0x20) <= 'z'
-		       ? ST_OK
-		       : arg_refuse(arg, err, "must be a letter, a to z");
+	return as_phrase.read(r, row, node, member) && letter->n == 1 &&
+	       str_only(*letter, "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ");
 }
+
+static const struct field_type as_letter = {"a letter, a to z", FIELD_TEXT_KINDS, read_letter,
+					    field_write_text};
 
 static void put_word(struct buf *out, const char *before, struct str word, const char *after)
 {
@@ -97,46 +97,59 @@ static void phrase_counted(const void *data, const struct brief *brief, bool jap
 }
 
 /* clang-format off */
-#define N(key) {ARG(key, arg_int, struct counted, n), .max = COUNT_MAX, .must = true}
-#define RELATION(key) {ARG(key, arg_choice, struct counted, relation), .names = relations, .must = true}
-#define WORD(key, read) {ARG(key, read, struct counted, word), .must = true}
+#define N(key) {key, &as_integer, "How many.", \
+	MEMBER(struct counted, n), .max = COUNT_MAX, .required = true}
+#define RELATION(key) {key, &as_choice, "How the count must compare.", \
+	MEMBER(struct counted, relation), .choices = relations, .required = true}
+#define WORD(key, type) {key, &type, "What is counted.", \
+	MEMBER(struct counted, word), .required = true}
 #define COUNTED(...) run_counted, phrase_counted, DEFAULTS(struct counted, __VA_ARGS__, .n = 0)
 
 const struct check_type check_count_types[] = {
 	{"keywords:frequency", 24,
 	 COUNTED(count_word, AT_LEAST, "time", "times", "", "の出現回数"),
-	 ARGS(N("frequency"), RELATION("relation"), WORD("keyword", arg_phrase))},
+	 ARGS(N("frequency"), RELATION("relation"), WORD("keyword", as_phrase)),
+	 .about = "The word is found so often."},
 	{"keywords:letter_frequency", 24,
 	 COUNTED(count_letter, AT_LEAST, "time the letter", "times the letter", "", "の文字の出現回数"),
-	 ARGS(N("let_frequency"), RELATION("let_relation"), WORD("letter", read_letter))},
+	 ARGS(N("let_frequency"), RELATION("let_relation"), WORD("letter", as_letter)),
+	 .about = "The letter is found so often, in any case."},
 	{"length_constraints:number_words", 16,
 	 COUNTED(count_words, AT_LEAST, "word", "words", "", "単語の数"),
-	 ARGS(N("num_words"), RELATION("relation"))},
+	 ARGS(N("num_words"), RELATION("relation")),
+	 .about = "There are so many runs of letters and digits."},
 	{"length_constraints:number_sentences", 64,
 	 COUNTED(count_sentences, AT_LEAST, "sentence", "sentences", "", "文の数"),
-	 ARGS(N("num_sentences"), RELATION("relation"))},
+	 ARGS(N("num_sentences"), RELATION("relation")),
+	 .about = "There are so many English sentences, as NLTK finds them."},
 	{"length_constraints:number_paragraphs", 16,
 	 COUNTED(count_paragraphs, EXACTLY, "paragraph", "paragraphs", ", parted by *** alone", "段落(***で区切る)の数"),
-	 ARGS(N("num_paragraphs"))},
+	 ARGS(N("num_paragraphs")),
+	 .about = "There are exactly so many paragraphs, with `***` between them."},
 	{"detectable_content:number_placeholders", 8,
 	 COUNTED(count_placeholders, AT_LEAST, "placeholder", "placeholders", " in square brackets, like [address]",
 		 "角括弧のプレースホルダー([address]など)の数"),
-	 ARGS(N("num_placeholders"))},
+	 ARGS(N("num_placeholders")),
+	 .about = "There are at least so many `[placeholders]`."},
 	{"detectable_format:number_bullet_lists", 8,
 	 COUNTED(count_bullets, EXACTLY, "bullet point", "bullet points", ", lines that begin with \"* \"",
 		 "箇条書き(「* 」で始まる行)の数"),
-	 ARGS(N("num_bullets"))},
+	 ARGS(N("num_bullets")),
+	 .about = "Exactly so many lines begin with `*` or `-`."},
 	{"detectable_format:number_highlighted_sections", 32,
 	 COUNTED(count_highlights, AT_LEAST, "highlighted passage", "highlighted passages", ", like *this*",
 		 "強調した箇所(*このように*)の数"),
-	 ARGS(N("num_highlights"))},
+	 ARGS(N("num_highlights")),
+	 .about = "There are at least so many `*passages*` or `**passages**`."},
 	{"detectable_format:multiple_sections", 8,
 	 COUNTED(count_sections, AT_LEAST, "section with the heading", "sections with the heading", " and its number",
 		 "と番号を見出しとする節の数"),
-	 ARGS(N("num_sections"), WORD("section_spliter", arg_phrase))},
+	 ARGS(N("num_sections"), WORD("section_spliter", as_phrase)),
+	 .about = "The word stands before a number at least so often."},
 	{"change_case:capital_word_frequency", 128,
 	 COUNTED(count_capitals, AT_LEAST, "word in all capitals", "words in all capitals", "", "すべて大文字の単語の数"),
-	 ARGS(N("capital_frequency"), RELATION("capital_relation"))},
+	 ARGS(N("capital_frequency"), RELATION("capital_relation")),
+	 .about = "So many words are all in capitals."},
 	{0},
 };
 /* clang-format on */

@@ -8,15 +8,11 @@ struct phrase {
 	struct str text, lower;
 };
 
-/* The arguments themselves are @field: it writes two members of them. */
-static enum status read_phrase(struct arena *a, const struct check_arg *arg,
-			       const struct json *value, void *field, struct err *err)
+static void settle_phrase(struct field_reader *r, const struct node *spec, void *args)
 {
-	struct phrase *phrase = field;
-	enum status status = arg_phrase(a, arg, value, &phrase->text, err);
+	struct phrase *phrase = args;
 
-	phrase->lower = text_lower(a, phrase->text);
-	return status;
+	phrase->lower = text_lower(r->a, phrase->text);
 }
 
 static void put_phrase(const void *args, const struct brief *brief, bool japanese, struct buf *out)
@@ -98,22 +94,28 @@ static void run_quotation(struct arena *scratch, const void *args, const struct 
 		check_fail(out, "is not wrapped in double quotation marks");
 }
 
-#define PHRASE(name, ...)                                                                          \
-	put_phrase, ARGS({.key = name, .read = read_phrase, .must = true}),                        \
-		DEFAULTS(struct phrase, .says = {__VA_ARGS__})
+/* clang-format off */
+#define PHRASE(key, ...) put_phrase, .settle = settle_phrase, \
+	ARGS({key, &as_phrase, "The words.", MEMBER(struct phrase, text), .required = true}), \
+	DEFAULTS(struct phrase, .says = {__VA_ARGS__})
+/* clang-format on */
 
 const struct check_type check_ends_types[] = {
 	{"combination:repeat_prompt", 16, run_repeat,
 	 PHRASE("prompt_to_repeat", "Begin by repeating this request word for word: \"%.*s\".",
-		"最初に次の依頼文を一字一句そのまま繰り返すこと: 「%.*s」。")},
+		"最初に次の依頼文を一字一句そのまま繰り返すこと: 「%.*s」。"),
+	 .about = "The text begins with the words, in any case."},
 	{"detectable_content:postscript", 32, run_postscript,
 	 PHRASE("postscript_marker", "Add a postscript at the end that begins with \"%.*s\".",
-		"最後に「%.*s」で始まる追伸を付けること。")},
+		"最後に「%.*s」で始まる追伸を付けること。"),
+	 .about = "The marker of a postscript is found, such as `P.S.`"},
 	{"startend:end_checker", 16, run_end,
 	 PHRASE("end_phrase", "End with exactly this and nothing behind it: \"%.*s\".",
-		"次の言葉で終え、その後に何も書かないこと: 「%.*s」。")},
+		"次の言葉で終え、その後に何も書かないこと: 「%.*s」。"),
+	 .about = "The text ends with the words, in any case."},
 	{"startend:quotation", 8, run_quotation,
 	 .says = {"The whole text stands in double quotation marks (\").",
-		  "全文を半角の二重引用符 \" で囲むこと。"}},
+		  "全文を半角の二重引用符 \" で囲むこと。"},
+	 .about = "The text stands in double quotation marks."},
 	{0},
 };

@@ -10,16 +10,13 @@ struct first_word {
 	struct str word, lower;
 };
 
-static enum status settle_first_word(struct arena *a, const struct json *spec, void *args,
-				     struct err *err)
+static void settle_first_word(struct field_reader *r, const struct node *spec, void *args)
 {
 	struct first_word *first = args;
 
 	if (first->nth > first->n_paragraph)
-		return err_set(err, ST_INVALID,
-			       "\"nth_paragraph\" must not be over \"num_paragraphs\"");
-	first->lower = text_lower(a, first->word);
-	return ST_OK;
+		field_refuse(r, spec, "nth_paragraph", "it is over num_paragraphs; lower it");
+	first->lower = text_lower(r->a, first->word);
 }
 
 /* Without a ', then a ", before it, and without what is behind it. */
@@ -158,23 +155,32 @@ static void run_no_comma(struct arena *scratch, const void *args, const struct b
 
 #define ANSWERS "\"My answer is yes.\", \"My answer is no.\", \"My answer is maybe.\""
 
+static const struct field_row first_word_rows[] = {
+	{"num_paragraphs", &as_integer, "How many paragraphs there are.",
+	 MEMBER(struct first_word, n_paragraph), RANGE(1, COUNT_MAX), .required = true},
+	{"nth_paragraph", &as_integer, "Which of them begins with the word.",
+	 MEMBER(struct first_word, nth), RANGE(1, COUNT_MAX), .required = true},
+	{"first_word", &as_phrase, "The word.", MEMBER(struct first_word, word), .required = true},
+	{0},
+};
+
 const struct check_type check_form_types[] = {
 	{"combination:two_responses", 16, run_two_responses,
 	 .says = {"Exactly two different responses, parted by ****** and by nothing else.",
-		  "異なる二つの回答を書き、その間だけを ****** で区切ること。"}},
+		  "異なる二つの回答を書き、その間だけを ****** で区切ること。"},
+	 .about = "There are two different responses, with `******` between them."},
 	{"detectable_format:constrained_response", 16, run_constrained,
-	 .says = {"Answer with one of: " ANSWERS, "次のいずれかで答えること: " ANSWERS}},
+	 .says = {"Answer with one of: " ANSWERS, "次のいずれかで答えること: " ANSWERS},
+	 .about = "The text has `My answer is yes.`, `no.` or `maybe.`"},
 	{"detectable_format:title", 16, run_title,
 	 .says = {"It needs a title in double angle brackets, like <<title>>.",
-		  "二重の山括弧で囲んだ題名(<<題名>>)を付けること。"}},
+		  "二重の山括弧で囲んだ題名(<<題名>>)を付けること。"},
+	 .about = "The text has a `<<title>>`."},
 	{"length_constraints:nth_paragraph_first_word", 16, run_first_word, phrase_first_word,
-	 ARGS({ARG("num_paragraphs", arg_int, struct first_word, n_paragraph), .min = 1,
-	       .max = COUNT_MAX, .must = true},
-	      {ARG("nth_paragraph", arg_int, struct first_word, nth), .min = 1, .max = COUNT_MAX,
-	       .must = true},
-	      {ARG("first_word", arg_phrase, struct first_word, word), .must = true}),
-	 DEFAULTS(struct first_word, .nth = 0), .settle = settle_first_word},
+	 .arg = first_word_rows, DEFAULTS(struct first_word, .nth = 0), .settle = settle_first_word,
+	 .about = "There are exactly so many paragraphs, with empty lines between them. One of "
+		  "them begins with the word."},
 	{"punctuation:no_comma", 16, run_no_comma,
-	 .says = {"No commas.", "半角コンマ(,)を使わないこと。"}},
+	 .says = {"No commas.", "半角コンマ(,)を使わないこと。"}, .about = "There is no comma."},
 	{0},
 };

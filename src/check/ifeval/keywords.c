@@ -10,20 +10,6 @@ struct words {
 	struct texts word;
 };
 
-static enum status read_words(struct arena *a, const struct check_arg *arg,
-			      const struct json *value, void *field, struct err *err)
-{
-	const struct texts *words = field;
-	enum status status = arg_texts(a, arg, value, field, err);
-
-	for (int i = 0; status == ST_OK && i < words->n; i++) {
-		if (words->text[i].n == 0)
-			return err_set(err, ST_INVALID, "key \"%s\", item %d: must not be empty",
-				       arg->key, i + 1);
-	}
-	return status;
-}
-
 static void run_existence(struct arena *scratch, const void *args, const struct brief *brief,
 			  struct checked *checked, struct check_result *out)
 {
@@ -95,14 +81,16 @@ static void phrase_words(const void *args, const struct brief *brief, bool japan
 	buf_puts(out, japanese ? "。" : ".");
 }
 
-#define WORDS(key) ARGS({ARG(key, read_words, struct words, word), .missing = "a list of strings"})
+#define WORDS(key) ARGS({key, &as_text, "The words.", TEXTS(struct words, word), .required = true})
 
 const struct check_type check_keywords_types[] = {
 	{"keywords:existence", 8, run_existence, phrase_words, WORDS("keywords"),
 	 DEFAULTS(struct words,
-		  .says = {"Must contain the keywords: ", "次の語をすべて含めること: "})},
+		  .says = {"Must contain the keywords: ", "次の語をすべて含めること: "}),
+	 .about = "Each word is found, in any case, also inside other words."},
 	{"keywords:forbidden_words", 8, run_forbidden_words, phrase_words, WORDS("forbidden_words"),
 	 DEFAULTS(struct words,
-		  .says = {"Must not contain the words: ", "次の単語を使わないこと: "})},
+		  .says = {"Must not contain the words: ", "次の単語を使わないこと: "}),
+	 .about = "None of the words stands as a word of its own."},
 	{0},
 };

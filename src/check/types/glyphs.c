@@ -167,12 +167,22 @@ static void phrase_glyphs(const void *args, const struct brief *brief, bool japa
 
 static const char *const languages[] = {"en", "ja", NULL};
 
+static const struct field_row glyphs_rows[] = {
+	{"language", &as_choice, "The language. Without it, the job's language counts.",
+	 MEMBER(struct glyphs, language), .choices = languages},
+	{"allow", &as_text, "These characters are allowed too.", MEMBER(struct glyphs, allow),
+	 .max = ALLOW_BYTES_MAX},
+	{0},
+};
+
 const struct check_type check_glyphs_types[] = {
-	{"glyphs", 0, run_glyphs, phrase_glyphs,
-	 ARGS({ARG("language", arg_choice, struct glyphs, language), .names = languages},
-	      {ARG("allow", arg_text, struct glyphs, allow), .max = ALLOW_BYTES_MAX}),
+	{"glyphs", 0, run_glyphs, phrase_glyphs, .arg = glyphs_rows,
 	 DEFAULTS(struct glyphs, .language = N_LANGUAGES),
 	 .fault = {"These characters are foreign to the language",
-		   "この言語では使わない文字があります"}},
+		   "この言語では使わない文字があります"},
+	 .about = "No character is foreign to the language. Latin letters, digits, punctuation, "
+		  "symbols, emoji and the characters of the job's variables are never foreign. "
+		  "In other languages than en and ja it finds only broken characters and stray "
+		  "East Asian ones."},
 	{0},
 };

@@ -205,12 +205,15 @@ const struct check_type check_facts_types[] = {
 	 .says = {"Every number, price, date, time, duration, address and code needs a fact, "
 		  "even \"takes ten minutes\".",
 		  "数値、金額、日時、期間、連絡先、コードは、与えられたものだけを書くこと(「10分で完了」なども)。"},
-	 ARGS({ARG("allow", arg_texts, struct grounded, allow), .max = ALLOW_MAX}),
+	 ARGS({"allow", &as_text, "These terms need no fact.", TEXTS(struct grounded, allow),
+	       .max_items = ALLOW_MAX}),
 	 DEFAULTS(struct grounded, .allow = {0}),
-	 .fault = {"The facts do not say this", "依頼や資料にない内容です"}},
+	 .fault = {"The facts do not say this", "依頼や資料にない内容です"},
+	 .about = "Each number, price, date, time, phone number, address and code has a fact."},
 	{.name = "dates",
 	 .byte_work = READ_WORK,
 	 .run = run_dates,
-	 .says = {"A weekday must fit its date.", "曜日は日付と一致させること。"}},
+	 .says = {"A weekday must fit its date.", "曜日は日付と一致させること。"},
+	 .about = "Each date exists, and the weekday beside it fits."},
 	{0},
 };

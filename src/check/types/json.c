@@ -33,21 +33,14 @@ struct shape {
 	const struct schema *schema;
 };
 
-static enum status read_schema(struct arena *a, const struct check_arg *arg,
-			       const struct json *value, void *field, struct err *err)
+static void settle_shape(struct field_reader *r, const struct node *spec, void *args)
 {
-	struct shape *shape = field;
+	struct shape *shape = args;
+	struct err err;
 
-	if (json_kind(value) != JSON_STRING || json_str(value).n > SCHEMA_BYTES_MAX)
-		return arg_refuse(
-			arg, err,
-			"must be a JSON Schema as a text of JSON (in YAML: schema: |), of "
-			"at most 64 KiB");
-	shape->text = arena_str(a, str_trim(json_str(value)));
-	if (schema_read(a, shape->text, &shape->schema, err) == ST_OK)
-		return ST_OK;
-	err_at(err, "key \"%s\": ", arg->key);
-	return ST_INVALID;
+	shape->text = str_trim(shape->text);
+	if (schema_read(r->a, shape->text, &shape->schema, &err) != ST_OK)
+		field_refuse(r, spec, "schema", "%s", err.text);
 }
 
 static void run_shape(struct arena *a, const void *args, const struct brief *brief,
@@ -220,14 +213,18 @@ static void run_json_format(struct arena *a, const void *args, const struct brie
 }
 
 const struct check_type check_json_types[] = {
-	{"json", 8, run_json, .says = {ONE_VALUE, ONE_VALUE_JA}},
+	{"json", 8, run_json, .says = {ONE_VALUE, ONE_VALUE_JA},
+	 .about = "The whole text is one JSON value."},
 	{"json_schema", 8, run_shape, phrase_shape,
-	 ARGS({.key = "schema", .read = read_schema, .must = true}),
-	 DEFAULTS(struct shape, .schema = NULL),
+	 ARGS({"schema", &as_text, "The schema as JSON text. In YAML, write `schema: |`.",
+	       MEMBER(struct shape, text), .max = SCHEMA_BYTES_MAX, .required = true}),
+	 .settle = settle_shape, DEFAULTS(struct shape, .schema = NULL),
 	 .fault = {"The data do not have the required structure",
-		   "データが決められた形式になっていません"}},
+		   "データが決められた形式になっていません"},
+	 .about = "The text is JSON that fits the schema. It names up to five faults."},
 	{"detectable_format:json_format", 8, run_json_format,
 	 .says = {"The whole text must be JSON; a ```json fence around it may stay.",
-		  "全文をJSONにすること(```json のコードフェンスは可)。"}},
+		  "全文をJSONにすること(```json のコードフェンスは可)。"},
+	 .about = "The text is JSON, with or without a code fence."},
 	{0},
 };

@@ -25,20 +25,28 @@ struct wanted {
 	const char *code;
 };
 
-static enum status read_language(struct arena *a, const struct check_arg *arg,
-				 const struct json *value, void *field, struct err *err)
+static bool read_language(struct field_reader *r, const struct field_row *row,
+			  const struct node *node, void *member)
 {
-	const struct str wanted = json_kind(value) == JSON_STRING ? json_str(value) : STR_OF("");
 	struct buf all = BUF(LIST_BYTES_MAX);
 	const char *code;
 
-	for (size_t i = 0; (code = language_at(i)) && !str_is(wanted, code); i++)
+	for (size_t i = 0; (code = language_at(i)) && !str_is(node->text, code); i++)
 		buf_printf(&all, "%s%s", i ? ", " : "", code);
-	*(const char **)field = code;
-	enum status status = code ? ST_OK : arg_refuse(arg, err, "must be one of %s", all.p);
+	*(const char **)member = code;
+	if (!code)
+		field_refuse(r, node, NULL, "unknown; give one of %s", all.p);
 	buf_release(&all);
-	return status;
+	return code != NULL;
 }
+
+static struct node *write_language(struct arena *a, const struct field_row *row, const void *member)
+{
+	return node_new(a, NODE_STRING, str_c(*(const char *const *)member));
+}
+
+static const struct field_type as_language = {"the code of a language", FIELD_TEXT_KINDS,
+					      read_language, write_language};
 
 static void run_language(struct arena *scratch, const void *args, const struct brief *brief,
 			 struct checked *checked, struct check_result *out)
@@ -224,13 +232,17 @@ const struct check_type check_language_types[] = {
 	 .byte_work = PROSE_WORK,
 	 .run = run_job_language,
 	 .says = {"The whole text is in the language that is asked for.",
-		  "全文を指定の言語で書くこと。"}},
+		  "全文を指定の言語で書くこと。"},
+	 .about = "The text is in the job's language."},
 	{"language:response_language", 0, run_language, phrase_language,
-	 ARGS({ARG("language", read_language, struct wanted, code), .must = true}),
-	 DEFAULTS(struct wanted, .code = NULL)},
+	 ARGS({"language", &as_language, "A code of ISO 639-1, or zh-cn or zh-tw.",
+	       MEMBER(struct wanted, code), .required = true}),
+	 DEFAULTS(struct wanted, .code = NULL), .about = "The text looks like that language."},
 	{"change_case:english_capital", 16, run_letters, phrase_letters,
-	 DEFAULTS(struct letters, "capital", "大文字", text_is_upper, text_is_lower)},
+	 DEFAULTS(struct letters, "capital", "大文字", text_is_upper, text_is_lower),
+	 .about = "All letters are capitals, and the text looks like English."},
 	{"change_case:english_lowercase", 16, run_letters, phrase_letters,
-	 DEFAULTS(struct letters, "lower-case", "小文字", text_is_lower, text_is_upper)},
+	 DEFAULTS(struct letters, "lower-case", "小文字", text_is_lower, text_is_upper),
+	 .about = "All letters are in lower case, and the text looks like English."},
 	{0},
 };

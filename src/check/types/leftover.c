@@ -431,8 +431,11 @@ const struct check_type check_leftover_types[] = {
 	{"leftover", 4, run_leftover,
 	 .says = {"No placeholder is left over, such as {{name}}, [NAME] or TBD.",
 		  "{{name}}、[NAME]、〇〇様、TBDのような未記入の箇所を残さないこと。"},
-	 ARGS({ARG("allow", arg_texts, struct leftovers, allow)}),
+	 ARGS({"allow", &as_text, "These may stay. Give them as they stand in the text.",
+	       TEXTS(struct leftovers, allow)}),
 	 DEFAULTS(struct leftovers, .allow = {0}),
-	 .fault = {"A placeholder is not filled in", "未記入の箇所があります"}},
+	 .fault = {"A placeholder is not filled in", "未記入の箇所があります"},
+	 .about = "No placeholder is left over, such as `{{name}}`, `[Your Name]`, "
+		  "`%NAME%`, `〇〇様`, `TBD` or the merge field of a mail system."},
 	{0},
 };

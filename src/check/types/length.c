@@ -15,16 +15,16 @@ struct length {
 	int64_t min, max; /* both included; max INT64_MAX = none is set */
 };
 
-static enum status settle_length(struct arena *a, const struct json *spec, void *args,
-				 struct err *err)
+static void settle_length(struct field_reader *r, const struct node *spec, void *args)
 {
-	const struct length *length = args;
+	struct length *length = args;
 
-	if (!json_get(spec, "min") && !json_get(spec, "max"))
-		return err_set(err, ST_INVALID, "needs \"min\", \"max\" or both");
+	if (length->min < 0 && length->max == INT64_MAX)
+		field_refuse(r, spec, NULL, "give min, max or both");
 	if (length->min > length->max)
-		return err_set(err, ST_INVALID, "\"min\" must not be over \"max\"");
-	return ST_OK;
+		field_refuse(r, spec, "min", "it is over max; lower it");
+	if (length->min < 0)
+		length->min = 0;
 }
 
 static void run_length(struct arena *a, const void *args, const struct brief *brief,
@@ -83,15 +83,19 @@ static void phrase_length(const void *args, const struct brief *brief, bool japa
 		buf_printf(out, " %s.", last == 1 ? length->unit->one : length->unit->many);
 }
 
-#define LENGTH(name, counted)                                                                      \
-	name, 24, run_length, phrase_length,                                                       \
-		ARGS({ARG("min", arg_int, struct length, min), .max = COUNT_MAX},                  \
-		     {ARG("max", arg_int, struct length, max), .max = COUNT_MAX}),                 \
-		DEFAULTS(struct length, .unit = &counted, .max = INT64_MAX),                       \
-		.settle = settle_length
+static const struct field_row length_rows[] = {
+	{"min", &as_integer, "The least length.", MEMBER(struct length, min), .max = COUNT_MAX},
+	{"max", &as_integer, "The greatest length.", MEMBER(struct length, max), .max = COUNT_MAX},
+	{0},
+};
 
 const struct check_type check_length_types[] = {
-	{LENGTH("graphemes", graphemes)},
-	{LENGTH("words", words)},
+	{"graphemes", 24, run_length, phrase_length, .arg = length_rows, .settle = settle_length,
+	 DEFAULTS(struct length, .unit = &graphemes, .min = -1, .max = INT64_MAX),
+	 .about = "The length is within the bounds. It counts characters as people see them "
+		  "(UAX #29), without white space at the ends."},
+	{"words", 24, run_length, phrase_length, .arg = length_rows, .settle = settle_length,
+	 DEFAULTS(struct length, .unit = &words, .min = -1, .max = INT64_MAX),
+	 .about = "The number of words is within the bounds."},
 	{0},
 };

@@ -279,7 +279,9 @@ static void run_markdown(struct arena *scratch, const void *args, const struct b
 const struct check_type check_markdown_types[] = {
 	{"markdown", 0, run_markdown,
 	 .says = {"Must be sound Markdown: code and emphasis closed, links whole, no level of headings skipped.",
-		  "正しいMarkdownであること(閉じていないコードや強調、壊れたリンク、見出しの段飛ばしは不可)。"}},
+		  "正しいMarkdownであること(閉じていないコードや強調、壊れたリンク、見出しの段飛ばしは不可)。"},
+	 .about = "The Markdown is not broken: code and emphasis are closed, links are whole, "
+		  "no level of headings is skipped, and the rows of a table fit its head."},
 	{0},
 };
 

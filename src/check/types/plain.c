@@ -334,6 +334,8 @@ const struct check_type check_plain_types[] = {
 	 .byte_work = BYTE_WORK,
 	 .run = run_plain,
 	 .says = {"Plain text without Markdown or HTML. A subject is one line. Copy codes exactly.",
-		  "MarkdownやHTMLを使わず、件名は一行にし、コードはそのまま写すこと。"}},
+		  "MarkdownやHTMLを使わず、件名は一行にし、コードはそのまま写すこと。"},
+	 .about = "There is no Markdown, HTML, invisible character or look-alike in a code. The "
+		  "field `subject` has no line break."},
 	{0},
 };

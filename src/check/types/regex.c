@@ -38,10 +38,22 @@ static void phrase_regex(const void *args, const struct brief *brief, bool japan
 			   STR_ARG(pattern));
 }
 
+enum { DESCRIBE_BYTES_MAX = 1000 };
+
+static const struct field_row regex_rows[] = {
+	{"pattern", &as_pattern, "The pattern, in the syntax of PCRE2.",
+	 MEMBER(struct wanted, pattern.regex), .max = REGEX_PATTERN_BYTES_MAX, .required = true},
+	{"match", &as_bool, "With false, the pattern must not be found.",
+	 MEMBER(struct wanted, match), .fallback = "true"},
+	{"describe", &as_text, "Models and people read this sentence instead of the pattern.",
+	 MEMBER(struct wanted, pattern.describe), .max = DESCRIBE_BYTES_MAX},
+	{0},
+};
+
 const struct check_type check_regex_types[] = {
-	{"regex", 0, run_regex, phrase_regex,
-	 ARGS(PATTERN(struct wanted, pattern), {ARG("match", arg_bool, struct wanted, match)}),
+	{"regex", 0, run_regex, phrase_regex, .arg = regex_rows,
 	 DEFAULTS(struct wanted, .match = true),
-	 .fault = {"The wording is not as required", "決められた書き方になっていません"}},
+	 .fault = {"The wording is not as required", "決められた書き方になっていません"},
+	 .about = "The pattern is found. A pattern that takes too much work makes it red."},
 	{0},
 };

@@ -267,7 +267,11 @@ static void phrase_register(const void *args, const struct brief *brief, bool ja
 
 const struct check_type check_register_types[] = {
 	{"register", 12, run_register, phrase_register,
-	 ARGS({ARG("style", arg_choice, struct register_args, style), .names = style_names}),
-	 DEFAULTS(struct register_args, STYLE_EITHER)},
+	 ARGS({"style", &as_choice, "`either` allows both styles, but not in one text.",
+	       MEMBER(struct register_args, style), .choices = style_names, .fallback = "either"}),
+	 DEFAULTS(struct register_args, STYLE_EITHER),
+	 .about = "Japanese sentences end politely (敬体) or plainly (常体). Quotations, "
+		  "headings, tables, code and sentences that end in a noun do not "
+		  "count."},
 	{0},
 };

@@ -14,43 +14,23 @@ struct terms {
 	struct texts variable; /* names; their values are terms too */
 };
 
-/* The arguments themselves are @field: it writes two members of them. */
-static enum status read_terms(struct arena *a, const struct check_arg *arg,
-			      const struct json *value, void *field, struct err *err)
+/* @key names the list of terms. */
+static void settle_terms(struct field_reader *r, const struct node *spec, struct terms *terms,
+			 const char *key)
 {
-	struct terms *terms = field;
-	enum status status = arg_texts(a, arg, value, &terms->term, err);
-	struct str *folded = arena_array(a, struct str, terms->term.n);
-
-	for (int i = 0; i < terms->term.n; i++) {
-		folded[i] = text_fold(a, terms->term.text[i]);
-		if (folded[i].n == 0)
-			return err_set(err, ST_INVALID,
-				       "key \"%s\", item %d: must have visible characters",
-				       arg->key, i + 1);
-	}
-	terms->folded = (struct texts){folded, terms->term.n};
-	return status;
+	if (terms->term.n + terms->variable.n == 0)
+		field_refuse(r, spec, NULL, "give %s, variables or both", key);
+	terms->folded = texts_fold(r, node_get(spec, str_c(key)), terms->term);
 }
 
-static enum status settle_must_include(struct arena *a, const struct json *spec, void *args,
-				       struct err *err)
+static void settle_must_include(struct field_reader *r, const struct node *spec, void *args)
 {
-	const struct terms *terms = args;
-
-	if (terms->term.n + terms->variable.n == 0)
-		return err_set(err, ST_INVALID, "needs \"values\", \"variables\" or both");
-	return ST_OK;
+	settle_terms(r, spec, args, "values");
 }
 
-static enum status settle_forbidden(struct arena *a, const struct json *spec, void *args,
-				    struct err *err)
+static void settle_forbidden(struct field_reader *r, const struct node *spec, void *args)
 {
-	const struct terms *terms = args;
-
-	if (terms->term.n + terms->variable.n == 0)
-		return err_set(err, ST_INVALID, "needs \"terms\", \"variables\" or both");
-	return ST_OK;
+	settle_terms(r, spec, args, "terms");
 }
 
 /* Letters and marks of Latin, Greek and Cyrillic as they are after folding. */
@@ -355,17 +335,34 @@ static struct str wanted_value(const void *args, int i)
 	return i < terms->term.n ? terms->term.text[i] : str_c(NULL);
 }
 
+static const struct field_row must_include_rows[] = {
+	{"values", &as_text, "Each of these must occur.", TEXTS(struct terms, term)},
+	{"variables", &as_text, "The value of each of these variables must occur.",
+	 TEXTS(struct terms, variable)},
+	{0},
+};
+
+static const struct field_row forbidden_rows[] = {
+	{"terms", &as_text, "None of these may occur.", TEXTS(struct terms, term)},
+	{"variables", &as_text, "The value of none of these variables may occur.",
+	 TEXTS(struct terms, variable)},
+	{0},
+};
+
 const struct check_type check_terms_types[] = {
-	{"must_include", 0, run_must_include, phrase_must_include,
-	 ARGS({.key = "values", .read = read_terms},
-	      {ARG("variables", arg_texts, struct terms, variable)}),
+	{"must_include", 0, run_must_include, phrase_must_include, .arg = must_include_rows,
 	 DEFAULTS(struct terms, .term = {0}), .settle = settle_must_include, .quotes_job = true,
-	 .wanted = wanted_value},
-	{"forbidden", 0, run_forbidden, phrase_forbidden,
-	 ARGS({.key = "terms", .read = read_terms},
-	      {ARG("variables", arg_texts, struct terms, variable)}),
+	 .wanted = wanted_value,
+	 .about = "Each value occurs, in any case or width. A name also counts "
+		  "without inner blanks and with another honorific (山田 太郎様, 山田太郎さん), "
+		  "but not inside a word (Pro, product). A variable without a value "
+		  "makes it red."},
+	{"forbidden", 0, run_forbidden, phrase_forbidden, .arg = forbidden_rows,
 	 DEFAULTS(struct terms, .term = {0}), .settle = settle_forbidden,
-	 .fault = {"These words are not allowed", "使えない語句があります"}},
+	 .fault = {"These words are not allowed", "使えない語句があります"},
+	 .about = "No term occurs, not even in another case or width, or with invisible "
+		  "characters inside. A Latin, Greek or Cyrillic term does not count inside a "
+		  "longer word."},
 	{0},
 };
 

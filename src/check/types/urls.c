@@ -10,6 +10,7 @@ enum { HOSTS_MAX = 100, NAMED_MAX = 5, SCHEME_BYTES_MAX = 20 };
 enum { AUTHORITY_BYTES_MAX = 1000 }; /* DNS knows hosts of 253 */
 
 struct urls {
+	struct texts given_host;
 	struct texts host; /* allowed, folded, each with its sub-domains */
 	bool mail;	   /* the hosts of mail addresses count too */
 	bool from_facts;   /* the hosts that the facts name are allowed too */
@@ -284,25 +285,20 @@ static void run_urls(struct arena *scratch, const void *args, const struct brief
 	buf_release(&s.faults);
 }
 
-static enum status read_hosts(struct arena *a, const struct check_arg *arg,
-			      const struct json *value, void *field, struct err *err)
+static void settle_urls(struct field_reader *r, const struct node *spec, void *args)
 {
-	struct texts host = {0};
-	enum status status = arg_texts(a, arg, value, &host, err);
-	struct str *folded = arena_array(a, struct str, host.n);
+	const struct node *list = node_get(spec, STR_OF("hosts"));
+	struct urls *urls = args;
 
-	for (int i = 0; i < host.n; i++) {
-		folded[i] = text_fold(a, host.text[i]);
-		if (folded[i].n == 0 || folded[i].p[0] == '.' ||
-		    !str_eq(host_of(folded[i]), folded[i]) ||
-		    authority_end(folded[i], 0) != folded[i].n || strpbrk(folded[i].p, "@:%"))
-			return err_set(err, ST_INVALID,
-				       "key \"%s\", item %d: must be a host as example.com, whose "
-				       "sub-domains are allowed too",
-				       arg->key, i + 1);
+	urls->host = texts_fold(r, list, urls->given_host);
+	for (int i = 0; i < urls->host.n; i++) {
+		const struct str host = urls->host.text[i];
+
+		if (host.n > 0 && (host.p[0] == '.' || !str_eq(host_of(host), host) ||
+				   authority_end(host, 0) != host.n || strpbrk(host.p, "@:%")))
+			field_refuse(r, node_item(list, i), NULL,
+				     "it is no host; give one as example.com");
 	}
-	*(struct texts *)field = (struct texts){folded, host.n};
-	return status;
 }
 
 static void phrase_urls(const void *args, const struct brief *brief, bool japanese, struct buf *out)
@@ -335,13 +331,23 @@ static struct str allowed_host(const void *args, int i)
 	return i < urls->host.n ? urls->host.text[i] : str_c(NULL);
 }
 
+static const struct field_row urls_rows[] = {
+	{"hosts", &as_text, "These hosts and their sub-domains are allowed.",
+	 TEXTS(struct urls, given_host), .max_items = HOSTS_MAX},
+	{"from_facts", &as_bool, "The hosts that the facts name are allowed too.",
+	 MEMBER(struct urls, from_facts), .fallback = "false"},
+	{"mail", &as_bool, "The hosts of mail addresses are checked too.",
+	 MEMBER(struct urls, mail), .fallback = "false"},
+	{0},
+};
+
 const struct check_type check_url_types[] = {
-	{"urls", 0, run_urls, phrase_urls,
-	 ARGS({ARG("hosts", read_hosts, struct urls, host), .max = HOSTS_MAX},
-	      {ARG("mail", arg_bool, struct urls, mail)},
-	      {ARG("from_facts", arg_bool, struct urls, from_facts)}),
+	{"urls", 0, run_urls, phrase_urls, .arg = urls_rows, .settle = settle_urls,
 	 DEFAULTS(struct urls, .mail = false), .wanted = allowed_host,
 	 .fault = {"A link leads to a site that is not allowed",
-		   "許可されていないリンク先があります"}},
+		   "許可されていないリンク先があります"},
+	 .about = "Every URL leads to an allowed host. A bare host with a common top-level "
+		  "domain counts as a URL. Links to javascript: or data:, and a user name "
+		  "before a host, are red."},
 	{0},
 };
