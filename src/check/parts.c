@@ -5,7 +5,7 @@
 
 #include <sys/param.h>
 
-enum { FOLD_WORK = 24, SLOW_FOLD_WORK = 100 };
+enum { FOLD_WORK = 24, SLOW_FOLD_WORK = 100, MATCH_WORK = 300 };
 enum { SHOWN_BYTES = 60, QUOTED_BYTES = 200 };
 /* On all such ways in one text; further on the place is the whole text */
 enum { WALKED_BYTES = 64 << 10 };
@@ -185,45 +185,15 @@ void put_place(struct buf *out, const struct text_place *place, struct str there
 		   shown.n < there.n ? "..." : "");
 }
 
-size_t ending_bytes(struct str s, const char *const *ends)
-{
-	for (; *ends; ends++) {
-		if (str_ends(s, str_c(*ends)))
-			return strlen(*ends);
-	}
-	return 0;
-}
-
-bool begins_with(struct str s, const char *const *begins)
-{
-	for (; *begins; begins++) {
-		if (str_starts(s, *begins))
-			return true;
-	}
-	return false;
-}
-
 int sign_at(struct str s, size_t at)
 {
 	return at < s.n ? (unsigned char)s.p[at] : ' ';
 }
 
-size_t item_mark(struct str line)
+int64_t check_match(struct checked *checked, const struct regex *builtin, struct str text,
+		    size_t at, struct check_result *out)
 {
-	size_t at = 0, end;
-	int32_t c;
-
-	while (at < line.n && (line.p[at] == ' ' || line.p[at] == '\t'))
-		at++;
-	end = at;
-	c = text_next(line, &end);
-	if (c >= 0x80 && text_is_among(c, "・•◦■□◆◇●○▼▲※◎★☆→"))
-		return end;
-	if (c == '-' || c == '*' || c == '+')
-		return end < line.n && line.p[end] == ' ' ? end : 0;
-	while (end < line.n && c >= '0' && c <= '9')
-		c = text_next(line, &end);
-	return end > at + 1 && text_is_among(c, ".)．）、") ? end : 0;
+	return check_afford(checked, MATCH_WORK, out) ? regex_match(builtin, text, at) : -1;
 }
 
 void set_place(struct check_result *out, struct span place)

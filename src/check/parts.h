@@ -85,13 +85,11 @@ void markdown_library(struct buf *out);
 
 /* The byte at @at; ' ' behind the end. */
 int sign_at(struct str, size_t at);
-/* Whether @s begins with one of @begins, NULL at their end. */
-bool begins_with(struct str s, const char *const *begins);
-/* Bytes of the first of @ends that @s ends in; 0: in none. */
-size_t ending_bytes(struct str s, const char *const *ends);
 
-/* Bytes of white space and of what marks an item of a list at the front of @line ("-", "1.", "・", "■"); 0: it is none. */
-size_t item_mark(struct str line);
+/* Pays for regex_match() and calls it. If the work is used up, it makes the check red and
+ * returns -1. */
+int64_t check_match(struct checked *, const struct regex *builtin, struct str text, size_t at,
+		    struct check_result *out);
 
 /* The place that makes it red, whatever stands elsewhere (`local`). */
 void set_place(struct check_result *, struct span);

@@ -1,6 +1,8 @@
 /*
- * The check `plain`: a mail program shows the text as it is meant, and its codes can be pasted.
- * It finds Markdown, HTML, line breaks in the subject, hidden characters and look-alikes.
+ * check/types/plain.c - the check `plain`: a mail program shows the text as it is meant, and its
+ * codes can be pasted.
+ *
+ * It finds Markdown, HTML, line breaks in the subject, invisible characters and look-alikes.
  */
 #include "check/parts.h"
 
@@ -9,7 +11,8 @@
 
 #include <ctype.h>
 
-enum { BYTE_WORK = 24, SIGN_WORK = 200, MARKUP_BYTES_MAX = 300, HEADING_LEVELS = 6 };
+enum { BYTE_WORK = 24, MARKUP_WORK = 12 /* for each byte that a pattern may look at */ };
+enum { MARKUP_BYTES_MAX = 300 };
 enum { ZERO_WIDTH_SPACE = 0x200B, JOINER = 0x200D, RIGHT_TO_LEFT_MARK = 0x200F };
 
 enum flaw { MARKDOWN, HTML, LINE_BREAK, HIDDEN, LOOK_ALIKE, N_FLAWS };
@@ -24,96 +27,94 @@ static const char *const flaw_names[N_FLAWS][N_LANGUAGES] = {
 			"見た目が似た別の文字があります"},
 };
 
-/* ---- markup: each function returns its bytes at the front of @s, or 0 ---- */
+/* ---- markup ---- */
 
-static size_t run_of(struct str s, size_t at, const char *set)
+/* A run of exactly @n signs, some words, and the next such run. */
+#define EMPHASIS(sign, n)                                                                          \
+	"(?<!" sign ")" sign "{" #n "}(?!" sign "|[ @.,)-]|$)"                                     \
+	"(?>.*?" sign "{" #n "})(?<! " sign "{" #n "})"
+#define WORD_START "(?<![[:alnum:]/=])"
+#define WORD_END "(?![[:alnum:]])"
+
+/* A pattern sees the rest of the line, up to MARKUP_BYTES_MAX. The first that matches wins. */
+static const struct markup {
+	enum flaw flaw;
+	enum { ANYWHERE, LINE_START } where;
+	const char *first; /* the signs that it can begin with */
+	const char *pattern;
+} markups[] = {
+	/* A heading, a code fence or quotation, the rule of a table. A list is plain text. */
+	{MARKDOWN, LINE_START, "#", "#{1,6}+(?= )|#{2,6}+(?=[^#\\d])"},
+	{MARKDOWN, LINE_START, "`>", "(?=```|> )[`>]+"},
+	{MARKDOWN, LINE_START, "|:-", "(?=[|: \\r-]++$)(?=.*\\|).*--.*"},
+
+	/* Not the star of a footnote, a masked card number, or snake_case. */
+	{MARKDOWN, ANYWHERE, "*", WORD_START EMPHASIS("\\*", 1) WORD_END},
+	{MARKDOWN, ANYWHERE, "*", EMPHASIS("\\*", 2)},
+	{MARKDOWN, ANYWHERE, "*", WORD_START EMPHASIS("\\*", 3)},
+	{MARKDOWN, ANYWHERE, "_", WORD_START EMPHASIS("_", 1) WORD_END},
+	{MARKDOWN, ANYWHERE, "_", EMPHASIS("_", 2) WORD_END},
+	{MARKDOWN, ANYWHERE, "_", WORD_START EMPHASIS("_", 3) WORD_END},
+	{MARKDOWN, ANYWHERE, "`", WORD_START EMPHASIS("`", 1) WORD_END},
+	{MARKDOWN, ANYWHERE, "`", EMPHASIS("`", 2)},
+	{MARKDOWN, ANYWHERE, "`", WORD_START EMPHASIS("`", 3)},
+	{MARKDOWN, ANYWHERE, "~", EMPHASIS("~", 2)},
+	/* Bold type that is never closed */
+	{MARKDOWN, ANYWHERE, "*", "(?<![[:alnum:]*])\\*\\*(?![*\\d @.,)-]|$|.*\\*\\*)"},
+	/* A link */
+	{MARKDOWN, ANYWHERE, "[", "\\[[^]]*+\\]\\((?=[!-~])(?:[^)]*+\\))?"},
+	/* A line break that was escaped twice */
+	{MARKDOWN, ANYWHERE, "\\", "\\\\n(?![a-z])"},
+
+	/* A comment or a tag. An address in angle brackets is none. */
+	{HTML, ANYWHERE, "<", "<!--|<[/#!]?[A-Za-z][[:alnum:]]*+(?=[ />]|$)(?:[^>]*+>|(?=.*=))"},
+	/* A character reference */
+	{HTML, ANYWHERE, "&", "&(?!.[A-Z])[/#!]?[[:alnum:]]{2,};"},
+};
+enum { N_MARKUPS = sizeof(markups) / sizeof(*markups) };
+
+struct plain {
+	const struct regex *markup[N_MARKUPS];
+	bool may_begin[0x80]; /* by ASCII character; it spares the others a look at the table */
+};
+
+static void settle_plain(struct field_reader *r, const struct node *spec, void *args)
 {
-	size_t end = at;
+	struct plain *plain = args;
 
-	while (end < s.n && s.p[end] && strchr(set, s.p[end]))
-		end++;
-	return end - at;
+	for (int i = 0; i < N_MARKUPS; i++) {
+		plain->markup[i] = regex_builtin(r->a, markups[i].pattern);
+		for (const char *sign = markups[i].first; *sign; sign++)
+			plain->may_begin[(int)*sign] = true;
+	}
 }
 
-/* A heading, a code fence, a quotation or the rule of a table. Lists and lines are plain text. */
-static size_t block_bytes(struct str s)
+/* Returns the markup that begins at byte @at and sets *end, or returns NULL. */
+static const struct markup *markup_at(const struct plain *plain, struct checked *checked, size_t at,
+				      bool begins_line, size_t *end, struct check_result *out)
 {
-	const size_t hashes = run_of(s, 0, "#");
+	const struct str text = checked->text;
 
-	if (hashes > 0 && hashes <= HEADING_LEVELS && hashes < s.n)
-		return s.p[hashes] == ' ' || (hashes > 1 && !isdigit(sign_at(s, hashes))) ? hashes
-											  : 0;
-	if (str_starts(s, "```") || str_starts(s, "> "))
-		return run_of(s, 0, "`>");
-	return run_of(s, 0, "|-: \r") == s.n && str_has(s, "|") && str_has(s, "--") ? s.n : 0;
-}
+	for (int i = 0; i < N_MARKUPS; i++) {
+		struct str rest, line;
 
-/* **bold**, _italic_, `code`, ~~gone~~. Not a footnote's star, a masked card, or snake_case. */
-static size_t emphasis_bytes(struct str s, int before)
-{
-	const char sign[] = {s.p[0], '\0'};
-	const size_t n = run_of(s, 0, sign);
+		if (!strchr(markups[i].first, text.p[at]) ||
+		    (markups[i].where == LINE_START && !begins_line))
+			continue;
+		rest = str_cut(str_sub(text, at, text.n), MARKUP_BYTES_MAX);
+		str_part(&rest, "\n", &line);
+		if (!check_afford(checked, MARKUP_WORK * (int64_t)line.n, out))
+			return NULL;
 
-	if (before == *sign || n > strlen("***") || strchr(" -@.,)", sign_at(s, n)) ||
-	    (*sign == '~' && n != 2) ||
-	    ((isalnum(before) || before == '/' || before == '=') && n != 2))
-		return 0;
-	const int64_t close = str_find(s, str_sub(s, 0, n), n);
-	if (close < 0)
-		return *sign == '*' && n == 2 && !isalnum(before) && !isdigit(sign_at(s, n)) ? n
-											     : 0;
-	const size_t end = (size_t)close + n;
-	return s.p[close - 1] == ' ' || (isalnum(sign_at(s, end)) && (n == 1 || *sign == '_'))
-		       ? 0
-		       : end;
-}
+		const int64_t n = check_match(checked, plain->markup[i],
+					      str_sub(text, 0, at + line.n), at, out);
 
-static size_t link_bytes(struct str s)
-{
-	const int64_t close = str_find(s, STR_OF("]"), 0);
-
-	if (close < 0 || sign_at(s, (size_t)close + 1) != '(' ||
-	    !isgraph(sign_at(s, (size_t)close + 2)))
-		return 0;
-	const int64_t end = str_find(s, STR_OF(")"), (size_t)close);
-	return end < 0 ? (size_t)close + strlen("](") : (size_t)end + 1;
-}
-
-/* A tag, a comment or a character reference. An address in angle brackets is none. */
-static size_t html_bytes(struct str s)
-{
-	size_t at = 1 + (strchr("/#!", sign_at(s, 1)) != NULL);
-	const size_t name = at;
-
-	if (str_starts(s, "<!--"))
-		return strlen("<!--");
-	while (isalnum(sign_at(s, at)))
-		at++;
-	if (s.p[0] == '&')
-		return at - name >= 2 && sign_at(s, at) == ';' && !isupper(sign_at(s, 2)) ? at + 1
-											  : 0;
-	if (!isalpha(sign_at(s, name)) || !strchr(" />", sign_at(s, at)))
-		return 0;
-	const int64_t close = str_find(s, STR_OF(">"), at);
-	return close >= 0 ? (size_t)close + 1 : str_has(s, "=") ? at : 0;
-}
-
-static size_t markup_bytes(struct str s, int before, bool begins_line, enum flaw *flaw)
-{
-	struct str rest = str_cut(s, MARKUP_BYTES_MAX), line;
-
-	str_part(&rest, "\n", &line);
-	*flaw = MARKDOWN;
-	if (begins_line && block_bytes(line))
-		return block_bytes(line);
-	if (strchr("*_`~", *s.p))
-		return emphasis_bytes(line, before);
-	if (*s.p == '[')
-		return link_bytes(line);
-	if (str_starts(s, "\\n") && !islower(sign_at(s, 2))) /* a line break, escaped twice */
-		return strlen("\\n");
-	*flaw = HTML;
-	return *s.p == '<' || *s.p == '&' ? html_bytes(line) : 0;
+		if (n > 0) {
+			*end = at + (size_t)n;
+			return &markups[i];
+		}
+	}
+	return NULL;
 }
 
 /* ---- characters ---- */
@@ -152,7 +153,8 @@ static bool is_hidden(struct str text, size_t at, size_t end, int32_t c)
 struct token {
 	size_t end;
 	int capitals, small, digits, dashes, wide_letters;
-	int32_t hyphen, dash, wide, twin, styled; /* a character of each odd kind, or 0 */
+	/* Its last unusual character of each kind, or 0. A twin is Greek or Cyrillic. */
+	int32_t hyphen, dash, wide, twin, styled;
 	bool is_foreign; /* it has a Greek or Cyrillic letter that looks like no Latin one */
 };
 
@@ -161,7 +163,7 @@ static struct token token_at(struct str text, size_t at)
 	static const char twins[] = "АВЕКМНОРСТХУІЈЅаеорсухіјѕΑΒΕΖΗΙΚΜΝΟΡΤΥΧο";
 	static const struct range wide[] = {{U'０', U'９'}, {U'Ａ', U'Ｚ'}, {U'ａ', U'ｚ'}};
 	static const struct range greek_or_cyrillic[] = {{0x370, 0x52F}};
-	static const struct range styled[] = {{0x1D400, 0x1D7FF}};
+	static const struct range styled[] = {{0x1D400, 0x1D7FF}}; /* mathematical letters */
 	struct token t = {.end = at};
 
 	for (size_t next = at;; t.end = next) {
@@ -196,7 +198,7 @@ static struct token token_at(struct str text, size_t at)
 	}
 }
 
-/* The character that keeps a code or phone number from being pasted; 0: none. */
+/* Returns the character that keeps a code or a phone number from being pasted, or 0. */
 static int32_t look_alike_in(const struct token *t, struct str word)
 {
 	enum { CODE_SIGNS_MIN = 5, PHONE_DIGITS_MIN = 7, PHONE_DASHES_MAX = 3 };
@@ -216,7 +218,10 @@ static int32_t look_alike_in(const struct token *t, struct str word)
 	if (t->hyphen && (is_code || (is_phone && !t->wide)))
 		return t->hyphen;
 	/* A dash is right in a range: 9AM–5PM, A10–A12, 2026–2027. */
-	const size_t prefix = run_of(word, 0, "ABCDEFGHIJKLMNOPQRSTUVWXYZ");
+	size_t prefix = 0;
+
+	while (isupper(sign_at(word, prefix)))
+		prefix++;
 	if (is_code && !begins_with_digit && (size_t)letters != 2 * prefix)
 		return t->dash;
 	return is_phone && t->dashes > 1 && t->dashes <= PHONE_DASHES_MAX ? t->dash : 0;
@@ -281,6 +286,7 @@ static bool is_given(const struct brief *brief, struct str word, struct checked 
 static void run_plain(struct arena *scratch, const void *args, const struct brief *brief,
 		      struct checked *checked, struct check_result *out)
 {
+	const struct plain *plain = args;
 	const struct str text = checked->text;
 	const struct span subject =
 		str_is(out->check->field, "subject") ? span_of(text, text) : checked->subject;
@@ -291,7 +297,6 @@ static void run_plain(struct arena *scratch, const void *args, const struct brie
 	     at = end) {
 		const int32_t c = text_next(text, &end);
 		const struct token token = token_at(text, at);
-		enum flaw flaw;
 
 		if (token.end > at) {
 			const struct str word = str_sub(text, at, token.end - at);
@@ -311,15 +316,12 @@ static void run_plain(struct arena *scratch, const void *args, const struct brie
 			if (!begins_line)
 				text_before(text, &from);
 			report(&f, HIDDEN, from, end, c);
-		} else if (c < 0x80 && ispunct(c) && check_afford(checked, SIGN_WORK, out)) {
-			const size_t n =
-				markup_bytes(str_sub(text, at, text.n),
-					     at ? sign_at(text, at - 1) : ' ', begins_line, &flaw);
+		} else if (c < 0x80 && plain->may_begin[c]) {
+			const struct markup *markup =
+				markup_at(plain, checked, at, begins_line, &end, out);
 
-			if (n > 0) {
-				end = at + n;
-				report(&f, flaw, at, end, -1);
-			}
+			if (markup)
+				report(&f, markup->flaw, at, end, -1);
 		}
 		begins_line = c == '\n' || (begins_line && c == ' ');
 	}
@@ -333,6 +335,8 @@ const struct check_type check_plain_types[] = {
 	{.name = "plain",
 	 .byte_work = BYTE_WORK,
 	 .run = run_plain,
+	 DEFAULTS(struct plain, .markup = {NULL}),
+	 .settle = settle_plain,
 	 .says = {"Plain text without Markdown or HTML. A subject is one line. Copy codes exactly.",
 		  "MarkdownやHTMLを使わず、件名は一行にし、コードはそのまま写すこと。"},
 	 .about = "There is no Markdown, HTML, invisible character or look-alike in a code. The "

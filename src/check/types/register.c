@@ -1,251 +1,259 @@
+/*
+ * check/types/register.c - the check `register`: Japanese sentences end either politely (敬体) or
+ * plainly (常体), and a text must not mix the two.
+ *
+ * Only running text counts. Headings, quoted lines, tables and code do not, nor what stands in
+ * quotation marks or brackets. A line without a stop counts only if it ends politely and is no item
+ * of a list: a plain one may be a heading, or may go on in the next line.
+ */
 #include "check/parts.h"
 
+#include "base/range.h"
 #include "base/text.h"
 #include "check/text/sentence.h"
 
-enum { SAMPLES = 5, PARTICLES = 4 };
+enum { NAMED_MAX = 5, PARTICLES_MAX = 4 };
 
 enum style { STYLE_EITHER, STYLE_POLITE, STYLE_PLAIN };
 static const char *const style_names[] = {"either", "polite", "plain", NULL};
 
-/* How a sentence ends. */
+/* A sentence that ends in a noun, in て or in a fragment has ENDING_NONE. */
 enum ending { ENDING_POLITE, ENDING_PLAIN, N_ENDINGS, ENDING_NONE = N_ENDINGS };
 
-static bool is_kanji(int32_t c)
-{
-	return (c >= 0x3400 && c <= 0x9FFF) || c == 0x3005;
-}
+#define KANJI "[\\x{3400}-\\x{9FFF}々]"
+/* 高い is an adjective, but 願い is a noun. 早く is an adverb, but 書く is a verb. */
+#define ADJECTIVE                                                                                        \
+	"[高安良善悪長短多早速遅強弱重軽深浅近遠広狭若古暑寒熱冷痛辛甘苦" \
+	"旨低薄厚太細無赤青白黒丸暗明臭怖眠鋭鈍固硬堅緩尊賢]"
 
-/* Kanji of adjectives: 高い is one, 願い is a noun; 早く is how, 書く is a verb. */
-static const char adjectives[] = "高安良善悪長短多早速遅強弱重軽深浅近遠広狭若古暑寒熱冷痛辛甘苦"
-				 "旨低薄厚太細無赤青白黒丸暗明臭怖眠鋭鈍固硬堅緩尊賢";
+/* The first row that matches the last letters wins. Each alternative must have a fixed length,
+ * because the row becomes a lookbehind. */
+static const struct ending_row {
+	enum ending ending;
+	const char *pattern;
+} endings[] = {
+	{ENDING_PLAIN, "[励悩済覚冷]ます"}, /* verbs that only look polite */
+	{ENDING_POLITE,
+	 "です|ます|ました|ません|でした|でしょう|ましょう|ませ|ください|下さい|でしょ"},
+	{ENDING_NONE, "まだ|ただ|あした|みたい"}, /* words that only look plain */
+	{ENDING_PLAIN, "だ|だろう|であろう|なろう|しよう|[てで]いこう"},
+	/* Adjectives */
+	{ENDING_PLAIN, "ない|たい|しい|にくい|やすい|づらい|よい|いい|すごい|ひどい|うまい|っぽい"
+		       "|小さい|大きい|" ADJECTIVE "い"},
+	/* Verbs in kana */
+	{ENDING_PLAIN, ".る|いう|もらう|しまう|[てで][いお]く|いただく|もつ"
+		       "|[かがこごさただとなばほもやよらろわ]す"
+		       "|[っいしれせけげてねべめえきぎちにびみりじ]た"},
+	/* Verbs with a kanji before their last letter */
+	{ENDING_PLAIN, KANJI "[すうぐぬぶむ]"
+			     "|" KANJI "(?<!新)た"
+			     "|" KANJI "(?<![全暫漸如]|" ADJECTIVE ")く"
+			     "|" KANJI "(?<![一二三四五六七八九幾])つ"},
+};
+enum { N_ROWS = sizeof(endings) / sizeof(*endings) };
 
-/* Of a word of kana and kanji, what its last two characters say: a verb or adjective in its plain form. */
-static bool is_plain_word(int32_t before, int32_t last)
-{
-	if (text_is_among(last, "る"))
-		return before >= 0;
-	if (text_is_among(last, "い"))
-		return text_is_among(before, adjectives);
-	if (text_is_among(last, "す")) /* 果たす; です and ます are polite */
-		return text_is_among(before, "かがこごさただとなばほもやよらろわ") ||
-		       is_kanji(before);
-	if (text_is_among(last, "た") && /* past forms have one of these before it */
-	    text_is_among(before, "っいしれせけげてねべめえきぎちにびみりじ"))
-		return true;
-	return is_kanji(before) &&
-	       (text_is_among(last, "うぐぬぶむ") ||
-		(text_is_among(last, "た") && !text_is_among(before, "新")) ||
-		(text_is_among(last, "く") && !text_is_among(before, adjectives) &&
-		 !text_is_among(before, "全暫漸如")) ||
-		(text_is_among(last, "つ") && !text_is_among(before, "一二三四五六七八九幾")));
-}
+/* These may follow an ending: ですよね is です, and 行くから is 行く. */
+static const char *const particles[] = {
+	"けれども", "けれど", "から", "ので", "のに", "けど", "って", "よ", "ね", "か",
+	"な",	    "わ",     "ぞ",   "ぜ",   "の",   "さ",   "が",   "し", NULL};
 
-static enum ending ending_of(struct str s)
-{
-	static const char *const polite[] = {"です",	 "ます",     "ました",	 "ません",
-					     "でした",	 "でしょう", "ましょう", "ませ",
-					     "ください", "下さい",   "でしょ",	 NULL};
-	static const char *const neither[] = {"まだ", "ただ", "あした", "みたい", NULL};
-	static const char *const plain[] = {
-		"だ",	  "だろう", "であろう", "なろう", "しよう", "ていこう", "でいこう",
-		"ない",	  "たい",   "しい",	"にくい", "やすい", "づらい",	"がたい",
-		"よい",	  "いい",   "すごい",	"ひどい", "うまい", "っぽい",	"いう",
-		"もらう", "しまう", "ていく",	"でいく", "ておく", "でおく",	"いただく",
-		"もつ",	  "小さい", "大きい",	NULL};
-	static const char *const verbs[] = {"励ます", "悩ます", "済ます", "覚ます", "冷ます", NULL};
-	size_t at = s.n;
+/* The bullet or the number of an item of a list. */
+static const char bullet[] = "[ \\t]*+(?:[・•◦■□◆◇●○▼▲※◎★☆→]|[-*+](?= )|\\d++[.)]|\\d*+[．）、])";
 
-	if (ending_bytes(s, verbs) > 0)
-		return ENDING_PLAIN;
-	if (ending_bytes(s, polite) > 0)
-		return ENDING_POLITE;
-	if (ending_bytes(s, neither) > 0)
-		return ENDING_NONE;
-	int32_t last = text_before(s, &at), before = text_before(s, &at);
-	return ending_bytes(s, plain) > 0 || is_plain_word(before, last) ? ENDING_PLAIN
-									 : ENDING_NONE;
-}
-
-/* Without the particle at its end: ですよね is です, 行くから is 行く. */
-static bool drop_particle(struct str *s)
-{
-	static const char *const particles[] = {
-		"けれども", "けれど", "から", "ので", "のに", "けど", "って", "よ", "ね", "か",
-		"な",	    "わ",     "ぞ",   "ぜ",   "の",   "さ",   "が",   "し", NULL};
-
-	size_t n = ending_bytes(*s, particles);
-
-	s->n -= n;
-	return n > 0;
-}
-
-struct reading {
-	struct str text;
-	/* The sentence that is being read: its first byte (-1: none yet), and its letters outside of quotations. */
-	int64_t begin;
-	char *letters;
-	size_t n_letters; /* bytes */
-	int quoted, bracketed;
-	bool item; /* a line of a list */
-	int64_t n_found[N_ENDINGS];
-	int64_t at[N_ENDINGS][SAMPLES], n[N_ENDINGS][SAMPLES];
+/* Digits and Latin letters, also in full width; kana without the middle dot; kanji. */
+static const struct range letters[] = {
+	{'0', '9'},	  {'A', 'Z'},	    {'a', 'z'},	      {0x3005, 0x3005}, {0x3041, 0x30FA},
+	{0x30FC, 0x30FF}, {0x3400, 0x9FFF}, {0xFF10, 0xFF19}, {0xFF21, 0xFF3A}, {0xFF41, 0xFF5A},
 };
 
-static bool is_letter(int32_t c)
+struct register_args {
+	int style; /* of enum style */
+	const struct regex *ending[N_ROWS], *bullet;
+};
+
+struct reading {
+	const struct register_args *args;
+	struct checked *checked;
+	struct check_result *out;
+
+	/* The sentence that is being read. */
+	int64_t begin; /* its first byte; -1 before its first letter */
+	char *letters; /* those outside of quotations and brackets */
+	size_t letter_bytes;
+	int open_quotes, open_brackets;
+	bool is_item;
+
+	int64_t n_found[N_ENDINGS];
+	struct span first[N_ENDINGS][NAMED_MAX];
+};
+
+static void settle_register(struct field_reader *r, const struct node *spec, void *args)
 {
-	if (c >= 0xFF10 && c <= 0xFF5A) /* in full width */
-		c -= 0xFF10 - '0';
-	return is_kanji(c) || (c >= 0x3041 && c <= 0x30FF && c != 0x30FB) ||
-	       (c >= '0' && c <= '9') || ((c | 0x20) >= 'a' && (c | 0x20) <= 'z');
+	struct register_args *own = args;
+
+	for (int i = 0; i < N_ROWS; i++)
+		own->ending[i] =
+			regex_builtin(r->a, arena_printf(r->a, "(?<=%s)", endings[i].pattern).p);
+	own->bullet = regex_builtin(r->a, bullet);
 }
 
-static enum ending read_ending(const struct reading *r)
+static enum ending ending_of(const struct reading *r, struct str words)
 {
-	struct str s = {r->letters, r->n_letters};
-	enum ending ending;
-
-	if (s.n == 0 || (unsigned char)s.p[s.n - 1] < 0x80) /* no Japanese ends so */
-		return ENDING_NONE;
-	for (int n = 0; (ending = ending_of(s)) == ENDING_NONE && n < PARTICLES; n++) {
-		if (!drop_particle(&s) || s.n == 0)
-			break;
-	}
-	return ending;
+	for (int i = 0; i < N_ROWS; i++)
+		if (check_match(r->checked, r->args->ending[i], words, words.n, r->out) >= 0)
+			return endings[i].ending;
+	return ENDING_NONE;
 }
 
-/* @marked: by a full stop or the like; else by the end of its line. */
-static void end_sentence(struct reading *r, size_t end, bool marked)
+static bool drop_particle(struct str *words)
 {
-	enum ending ending = read_ending(r);
-
-	if (ending != ENDING_NONE && (marked || (ending == ENDING_POLITE && !r->item))) {
-		int64_t no = r->n_found[ending]++;
-		if (no < SAMPLES) {
-			r->at[ending][no] = r->begin;
-			r->n[ending][no] = (int64_t)end - r->begin;
+	for (const char *const *particle = particles; *particle; particle++) {
+		if (str_ends(*words, str_c(*particle))) {
+			words->n -= strlen(*particle);
+			return true;
 		}
 	}
+	return false;
+}
+
+static void end_sentence(struct reading *r, size_t end, bool has_stop)
+{
+	struct str words = {r->letters, r->letter_bytes};
+	enum ending ending = ENDING_NONE;
+
+	/* No Japanese ending is ASCII. */
+	for (int n = 0; n <= PARTICLES_MAX && text_ending_at(words, words.n) >= 0x80; n++) {
+		ending = ending_of(r, words);
+		if (ending != ENDING_NONE || !drop_particle(&words))
+			break;
+	}
+	if (ending != ENDING_NONE && (has_stop || (ending == ENDING_POLITE && !r->is_item))) {
+		const int64_t no = r->n_found[ending]++;
+
+		if (no < NAMED_MAX)
+			r->first[ending][no] = span_between(r->begin, (int64_t)end);
+	}
 	r->begin = -1;
-	r->n_letters = 0;
+	r->letter_bytes = 0;
 }
 
-static void read_letter(struct reading *r, size_t at, size_t end)
+/* Reads the character @c, which has the bytes [at, end). */
+static void read_character(struct reading *r, int32_t c, size_t at, size_t end)
 {
-	for (size_t i = at; i < end && r->quoted + r->bracketed == 0; i++)
-		r->letters[r->n_letters++] = r->text.p[i];
-	if (r->begin < 0)
-		r->begin = (int64_t)at;
-}
+	const struct str text = r->checked->text;
+	const bool is_running_text = r->open_quotes == 0 && r->open_brackets == 0;
 
-static void read_sign(struct reading *r, int32_t c, size_t at, size_t end)
-{
-	if (text_is_among(c, "「『“")) {
+	if (IS_IN(c, letters)) {
 		if (r->begin < 0)
 			r->begin = (int64_t)at;
-		r->quoted++;
+		if (is_running_text) {
+			memcpy(r->letters + r->letter_bytes, text.p + at, end - at);
+			r->letter_bytes += end - at;
+		}
+	} else if (text_is_among(c, "「『“")) {
+		if (r->begin < 0)
+			r->begin = (int64_t)at;
+		r->open_quotes++;
 	} else if (text_is_among(c, "」』”")) {
-		r->quoted -= r->quoted > 0;
+		r->open_quotes -= r->open_quotes > 0;
 	} else if (text_is_among(c, "（(【")) {
-		r->bracketed++;
+		r->open_brackets++;
 	} else if (text_is_among(c, "）)】")) {
-		r->bracketed -= r->bracketed > 0;
-	} else if (r->quoted + r->bracketed == 0 && sentence_ends_at(r->text, end)) {
+		r->open_brackets -= r->open_brackets > 0;
+	} else if (is_running_text && sentence_ends_at(text, end)) {
 		end_sentence(r, end, true);
 	}
 }
 
-/* What a reader does not take for running text: headings, quoted lines, rows of tables, code. */
-static bool is_apart(struct str line, bool *in_code)
+static void read_line(struct reading *r, struct str line)
 {
-	struct str s = text_trim(line);
+	const struct str text = r->checked->text;
+	const int64_t bullet_bytes = check_match(r->checked, r->args->bullet, line, 0, r->out);
+	size_t end = (size_t)(line.p - text.p);
+	const size_t line_end = end + line.n;
 
-	if (str_starts(s, "```") || str_starts(s, "~~~")) {
+	r->is_item = bullet_bytes > 0;
+	r->open_brackets = 0;
+	if (r->is_item) {
+		r->open_quotes = 0;
+		end += (size_t)bullet_bytes;
+	}
+	while (end < line_end) {
+		const size_t at = end;
+		const int32_t c = text_next(text, &end);
+
+		if (c > ' ')
+			read_character(r, c, at, end);
+	}
+	if (r->open_quotes == 0)
+		end_sentence(r, line_end, false);
+}
+
+/* Whether the line is a heading, a quoted line, a row of a table, or code. */
+static bool is_set_apart(struct str line, bool *in_code)
+{
+	line = text_trim(line);
+	if (str_starts(line, "```") || str_starts(line, "~~~")) {
 		*in_code = !*in_code;
 		return true;
 	}
-	return *in_code || str_starts(s, "#") || str_starts(s, ">") || str_starts(s, "|");
-}
-
-static void read_line(struct reading *r, struct str line)
-{
-	const size_t from = (size_t)(line.p - r->text.p), to = from + line.n,
-		     mark = item_mark(line);
-	size_t at = from + mark, end = at;
-	int32_t c;
-
-	r->item = mark > 0;
-	r->bracketed = 0;
-	if (r->item)
-		r->quoted = 0;
-	for (; at < to; at = end) {
-		c = text_next(r->text, &end);
-		if (is_letter(c))
-			read_letter(r, at, end);
-		else if (c > ' ')
-			read_sign(r, c, at, end);
-	}
-	if (r->quoted == 0)
-		end_sentence(r, to, false);
+	return *in_code || text_is_among(text_at(line, 0), "#>|");
 }
 
 static void read_text(struct reading *r)
 {
-	struct str rest = r->text, line;
+	struct str rest = r->checked->text, line;
 	bool in_code = false;
 
-	while (str_part(&rest, "\n", &line)) {
-		if (str_trim(line).n > 0 && !is_apart(line, &in_code)) {
+	while (r->out->ok && str_part(&rest, "\n", &line)) {
+		if (str_trim(line).n > 0 && !is_set_apart(line, &in_code)) {
 			read_line(r, line);
 			continue;
 		}
-		r->quoted = 0; /* a quotation ends with its paragraph */
+		r->open_quotes = 0; /* a quotation ends with its paragraph */
 		r->begin = -1;
-		r->n_letters = 0;
+		r->letter_bytes = 0;
 	}
 }
 
-struct register_args {
-	int style; /* of enum style */
-};
-
-/* The wrong ending: the one that is not wanted; where either will do, the rarer one. */
-static enum ending wrong_ending(const struct reading *r, int style)
+/* Where either style will do, the rarer one is wrong. */
+static enum ending wrong_ending(const struct reading *r)
 {
-	if (style != STYLE_EITHER)
-		return style == STYLE_POLITE ? ENDING_PLAIN : ENDING_POLITE;
-	if (r->n_found[ENDING_POLITE] == 0 || r->n_found[ENDING_PLAIN] == 0)
-		return ENDING_NONE;
+	if (r->args->style != STYLE_EITHER)
+		return r->args->style == STYLE_POLITE ? ENDING_PLAIN : ENDING_POLITE;
 	return r->n_found[ENDING_PLAIN] <= r->n_found[ENDING_POLITE] ? ENDING_PLAIN : ENDING_POLITE;
 }
 
 static void run_register(struct arena *scratch, const void *args, const struct brief *brief,
 			 struct checked *checked, struct check_result *out)
 {
-	const struct register_args *wanted = args;
-	struct reading *r = arena_alloc(scratch, sizeof(*r));
+	static const char *const names[N_ENDINGS] = {"polite style (敬体)", "plain style (常体)"};
+	struct reading r = {
+		.args = args,
+		.checked = checked,
+		.out = out,
+		.begin = -1,
+		.letters = arena_alloc(scratch, checked->text.n),
+	};
 	struct buf detail = BUF(4 * CHECK_DETAIL_BYTES_MAX);
 	struct text_place place = PLACE_BEGIN;
 
-	r->text = checked->text;
-	r->letters = arena_alloc(scratch, r->text.n);
-	r->begin = -1;
-	read_text(r);
-	enum ending wrong = wrong_ending(r, wanted->style);
-	if (wrong == ENDING_NONE || r->n_found[wrong] == 0)
+	read_text(&r);
+
+	const enum ending wrong = wrong_ending(&r);
+	const enum ending right = wrong == ENDING_PLAIN ? ENDING_POLITE : ENDING_PLAIN;
+
+	if (!out->ok || r.n_found[wrong] == 0)
 		return;
-	buf_printf(&detail, "%lld %s among %lld %s: ", (long long)r->n_found[wrong],
-		   wrong == ENDING_PLAIN ? "in plain style (常体)" : "in polite style (敬体)",
-		   (long long)r->n_found[!wrong],
-		   wrong == ENDING_PLAIN ? "in polite style (敬体)" : "in plain style (常体)");
-	for (int i = 0; i < SAMPLES && i < r->n_found[wrong]; i++) {
-		place_move(&place, r->text, (size_t)r->at[wrong][i]);
+	buf_printf(&detail, "%lld in %s among %lld in %s: ", (long long)r.n_found[wrong],
+		   names[wrong], (long long)r.n_found[right], names[right]);
+	for (int i = 0; i < NAMED_MAX && i < r.n_found[wrong]; i++) {
+		place_move(&place, checked->text, (size_t)r.first[wrong][i].at);
 		buf_puts(&detail, i ? ", " : "");
-		put_place(&detail, &place,
-			  str_sub(r->text, (size_t)r->at[wrong][i], (size_t)r->n[wrong][i]));
+		put_place(&detail, &place, span_text(checked->text, r.first[wrong][i]));
 	}
-	out->at = r->at[wrong][0];
-	out->n = r->n[wrong][0];
+	out->at = r.first[wrong][0].at;
+	out->n = r.first[wrong][0].n;
 	set_detail(scratch, &detail, out);
 }
 
@@ -269,7 +277,7 @@ const struct check_type check_register_types[] = {
 	{"register", 12, run_register, phrase_register,
 	 ARGS({"style", &as_choice, "`either` allows both styles, but not in one text.",
 	       MEMBER(struct register_args, style), .choices = style_names, .fallback = "either"}),
-	 DEFAULTS(struct register_args, STYLE_EITHER),
+	 DEFAULTS(struct register_args, .style = STYLE_EITHER), .settle = settle_register,
 	 .about = "Japanese sentences end politely (敬体) or plainly (常体). Quotations, "
 		  "headings, tables, code and sentences that end in a noun do not "
 		  "count."},

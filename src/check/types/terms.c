@@ -1,3 +1,10 @@
+/*
+ * check/types/terms.c - the checks `must_include` and `forbidden`: terms that a text must have, and
+ * terms that it must not have.
+ *
+ * A term is given in the check, or it is the value of one of the job's variables. Terms and text are
+ * compared after text_fold(), so case, width and invisible characters do not matter.
+ */
 #include "check/parts.h"
 
 #include "base/range.h"
@@ -5,13 +12,46 @@
 
 /* More than the largest job can name. check_run() keeps only the beginning. */
 enum { DETAIL_BYTES_MAX = 4 << 20 };
+enum { WALK_WORK = 7, CLOSE_WORK = 16 }; /* for each byte of the text */
+enum { HONORIFIC_LETTERS_MAX = 8 };
 
-enum { WALK_WORK = 7, CLOSE_WORK = 16 };
+/* What stands behind a name in Japanese. */
+static const char honorific[] = "様|さま|さん|ちゃん|くん|君|先生|御中|殿|氏";
+
+/* Honest mails use these words all the time. They give a value away only as a label. */
+static const char everyday[] =
+	"(?:new|continuing|existing|returning|current|active|regular|loyal|standard|trial|free|paid"
+	"|business|other|high|medium|low|yes|no|true|false"
+	"|新規|継続|既存|通常|一般|法人|個人|.)$";
+
+/* A word is a label if both patterns of a row match: one at its start, the other at its end. */
+static const struct label {
+	const char *start, *end;
+} labels[] = {
+	{"(?<=[\"'“‘「『(\\[【])", "[\"'”’」』)\\]】]"},
+	{"(?<=segment |segment: |segment is |status: |category |category: )", ""},
+	{"(?<=classified as |marked as |flagged as |tagged as |you as )", ""},
+	{"(?<=セグメント[:は]|区分[:は])", ""},
+	{"", " segment| customer segment|セグメント|区分|に分類"},
+	{"[[:ascii:]]", "[ぁ-鿿]"}, /* a Latin word in Japanese text */
+};
+enum { N_LABELS = sizeof(labels) / sizeof(*labels) };
 
 struct terms {
 	struct texts term;
-	struct texts folded;   /* the same, as they are searched for */
+	struct texts folded;   /* the same terms after text_fold() */
 	struct texts variable; /* names; their values are terms too */
+
+	/* Each type compiles only what it needs, and only if it has variables. */
+	const struct regex *honorific, *everyday, *label_start[N_LABELS], *label_end[N_LABELS];
+};
+
+struct search {
+	struct arena *scratch;
+	const struct terms *terms;
+	struct checked *checked;
+	struct str text; /* a folded form of the checked text */
+	struct check_result *out;
 };
 
 /* @key names the list of terms. */
@@ -25,15 +65,30 @@ static void settle_terms(struct field_reader *r, const struct node *spec, struct
 
 static void settle_must_include(struct field_reader *r, const struct node *spec, void *args)
 {
-	settle_terms(r, spec, args, "values");
+	struct terms *terms = args;
+
+	settle_terms(r, spec, terms, "values");
+	if (terms->variable.n > 0)
+		terms->honorific = regex_builtin(r->a, honorific);
 }
 
 static void settle_forbidden(struct field_reader *r, const struct node *spec, void *args)
 {
-	settle_terms(r, spec, args, "terms");
+	struct terms *terms = args;
+
+	settle_terms(r, spec, terms, "terms");
+	if (terms->variable.n == 0)
+		return;
+	terms->everyday = regex_builtin(r->a, everyday);
+	for (int i = 0; i < N_LABELS; i++) {
+		terms->label_start[i] = regex_builtin(r->a, labels[i].start);
+		terms->label_end[i] = regex_builtin(r->a, labels[i].end);
+	}
 }
 
-/* Letters and marks of Latin, Greek and Cyrillic as they are after folding. */
+/* ---- where an occurrence counts ---- */
+
+/* The letters and accents of Latin, Greek and Cyrillic, as they are after folding. */
 static bool is_letter(int32_t c)
 {
 	static const struct range block[] = {
@@ -47,63 +102,118 @@ static bool is_letter(int32_t c)
 	return IS_IN(c, block);
 }
 
-static bool is_word(int32_t c)
+static bool is_letter_or_digit(int32_t c)
 {
 	return text_is_digit(c) || is_letter(c);
 }
 
-/* Whether bytes [at, at + n) of @text are no part of a longer run of what @joins. */
-static bool stands_alone(struct str text, size_t at, size_t n, bool (*joins)(int32_t))
+/* Whether bytes [at, end) are no part of a longer run of the characters that @joins accepts. */
+static bool stands_alone(struct str text, size_t at, size_t end, bool (*joins)(int32_t))
 {
 	return !(joins(text_ending_at(text, at)) && joins(text_at(text, at))) &&
-	       !(joins(text_ending_at(text, at + n)) && joins(text_at(text, at + n)));
+	       !(joins(text_ending_at(text, end)) && joins(text_at(text, end)));
 }
 
-/* Whether a term found at bytes [at, at + n) is one. */
-typedef bool fits(struct str text, size_t at, size_t n);
-
-static bool is_whole_word(struct str text, size_t at, size_t n)
+static bool matches(const struct search *s, const struct regex *regex, size_t at)
 {
-	return stands_alone(text, at, n, is_word);
+	return check_match(s->checked, regex, s->text, at, s->out) >= 0;
 }
 
-/* A digit more before or behind makes another number: 42 is not met by 00042, nor 30 by 300. */
-static bool is_whole_number(struct str text, size_t at, size_t n)
+/* Whether an occurrence of a term at bytes [at, end) counts. */
+typedef bool occurrence_test(const struct search *, size_t at, size_t end);
+
+static bool is_whole_word(const struct search *s, size_t at, size_t end)
 {
-	return stands_alone(text, at, n, text_is_digit);
+	return stands_alone(s->text, at, end, is_letter_or_digit);
 }
 
-/* "Pro" is not met by "product", but 10 by 10am. */
-static bool is_whole_value(struct str text, size_t at, size_t n)
+/* One more digit makes another number: 00042 does not hold 42, and 300 does not hold 30. */
+static bool is_whole_number(const struct search *s, size_t at, size_t end)
 {
-	return is_whole_number(text, at, n) && stands_alone(text, at, n, is_letter);
+	return stands_alone(s->text, at, end, text_is_digit);
 }
 
-/* What stands behind names in Japanese letters; the longest that they end or begin with. */
-static const char *const honorifics[] = {"様",	 "さま", "さん", "ちゃん", "くん", "君",
-					 "先生", "御中", "殿",	 "氏",	   NULL};
-
-static bool is_with_honorific(struct str text, size_t at, size_t n)
+/* "product" does not hold "Pro", but "10am" holds 10. */
+static bool is_whole_value(const struct search *s, size_t at, size_t end)
 {
-	struct str after = text_trim(str_sub(text, at + n, 3 + sizeof("ちゃん")));
-
-	return begins_with(after, honorifics) && is_whole_number(text, at, n);
+	return is_whole_number(s, at, end) && stands_alone(s->text, at, end, is_letter);
 }
 
-/* The length of the longest beginning of @s, but not all of it, that ends each of its beginnings: [i] is of i + 1 bytes. */
-static const size_t *borders(struct arena *scratch, struct str s)
+static bool is_with_honorific(const struct search *s, size_t at, size_t end)
 {
-	size_t *border = arena_array(scratch, size_t, s.n);
+	return is_whole_number(s, at, end) && matches(s, s->terms->honorific, end);
+}
 
-	for (size_t i = 1, n = 0; i < s.n; border[i++] = n) {
-		while (n > 0 && s.p[i] != s.p[n])
+static bool is_label(const struct search *s, size_t at, size_t end)
+{
+	if (!is_whole_word(s, at, end))
+		return false;
+	for (int i = 0; i < N_LABELS; i++)
+		if (matches(s, s->terms->label_start[i], at) &&
+		    matches(s, s->terms->label_end[i], end))
+			return true;
+	return false;
+}
+
+/* ---- the search ---- */
+
+/* Knuth, Morris and Pratt's table. Entry i is the length of the longest proper prefix of @term that
+ * is also a suffix of its first i + 1 bytes. */
+static const size_t *borders(struct arena *scratch, struct str term)
+{
+	size_t *border = arena_array(scratch, size_t, term.n);
+
+	for (size_t i = 1, n = 0; i < term.n; i++) {
+		while (n > 0 && term.p[i] != term.p[n])
 			n = border[n - 1];
-		n += s.p[i] == s.p[n];
+		n += term.p[i] == term.p[n];
+		border[i] = n;
 	}
 	return border;
 }
 
-/* The text as must_include searches it; false: too much work. */
+enum { NOWHERE = -1, UNDECIDED = -2 /* the work is used up, and the check is red */ };
+
+/* Returns the byte of the first occurrence of @term that counts, or NOWHERE or UNDECIDED. */
+static int64_t find(const struct search *s, struct str term, occurrence_test *counts)
+{
+	const struct str text = s->text;
+
+	if (!check_afford(s->checked, (int64_t)text.n, s->out))
+		return UNDECIDED;
+	const int64_t first = str_find(text, term, 0);
+
+	if (first < 0)
+		return NOWHERE;
+	if (counts(s, (size_t)first, (size_t)first + term.n))
+		return first;
+
+	/* Occurrences can overlap. Searching anew from each would take quadratic time. */
+	if (!check_afford(s->checked, WALK_WORK * (int64_t)text.n, s->out))
+		return UNDECIDED;
+	const size_t *border = borders(s->scratch, term);
+
+	for (size_t i = (size_t)first, n = 0; i < text.n; i++) {
+		while (n > 0 && text.p[i] != term.p[n])
+			n = border[n - 1];
+		n += text.p[i] == term.p[n];
+		if (n < term.n)
+			continue;
+		if (counts(s, i + 1 - n, i + 1))
+			return (int64_t)(i + 1 - n);
+		n = border[n - 1];
+	}
+	return s->out->ok ? NOWHERE : UNDECIDED;
+}
+
+static bool has_value(const struct brief *brief, struct str variable)
+{
+	return str_trim(brief_variable(brief, variable)).n > 0;
+}
+
+/* ---- must_include ---- */
+
+/* Makes checked->closed, in which 山田 太郎 is 山田太郎. False: the work is used up. */
 static bool close_text(struct checked *checked, struct check_result *out)
 {
 	if (checked->closed.p)
@@ -115,87 +225,63 @@ static bool close_text(struct checked *checked, struct check_result *out)
 	return true;
 }
 
-enum { NOWHERE = -1, UNDECIDED = -2 };
-
-/* Where in @text, one of @checked, @term stands and fits; or NOWHERE. UNDECIDED: too much work. Each byte is passed once (Knuth,
- * Morris, Pratt): a term of one letter, many times, must not take time by the square. */
-static int64_t find(struct arena *scratch, struct checked *checked, struct str text,
-		    struct str term, fits *fit, struct check_result *out)
+static bool lacks(const struct search *s, struct str folded, occurrence_test *counts)
 {
-	if (!check_afford(checked, (int64_t)text.n, out))
-		return UNDECIDED;
-	int64_t at = str_find(text, term, 0);
-	if (at < 0 || fit(text, (size_t)at, term.n))
-		return at < 0 ? NOWHERE : at;
-	if (!check_afford(checked, WALK_WORK * (int64_t)text.n, out))
-		return UNDECIDED;
-	const size_t *border = borders(scratch, term);
-	for (size_t i = (size_t)at, n = 0; i < text.n; i++) {
-		while (n > 0 && text.p[i] != term.p[n])
-			n = border[n - 1];
-		n += text.p[i] == term.p[n];
-		if (n < term.n)
-			continue;
-		if (fit(text, i + 1 - n, n))
-			return (int64_t)(i + 1 - n);
-		n = border[n - 1];
-	}
-	return NOWHERE;
+	return find(s, text_close_cjk(s->scratch, folded), counts) == NOWHERE;
 }
 
-static bool has_value(const struct brief *brief, struct str variable)
+/* Returns what stands before a final honorific. It is empty if there is no honorific. */
+static struct str before_honorific(const struct search *s, struct str value)
 {
-	return str_trim(brief_variable(brief, variable)).n > 0;
+	size_t at = value.n;
+
+	for (int i = 0; i < HONORIFIC_LETTERS_MAX && text_before(value, &at) >= 0; i++)
+		if (check_match(s->checked, s->terms->honorific, value, at, s->out) ==
+		    (int64_t)(value.n - at))
+			return text_trim(str_sub(value, 0, at));
+	return STR_OF("");
 }
 
-static bool lacks(struct arena *scratch, struct checked *checked, struct str folded, fits *fit,
-		  struct check_result *out)
-{
-	struct str term = text_close_cjk(scratch, folded);
-
-	return find(scratch, checked, checked->closed, term, fit, out) == NOWHERE;
-}
-
-/* A name that ends in an honorific is met by one with another. */
-static bool lacks_value(struct arena *scratch, struct checked *checked, struct str value,
-			struct check_result *out)
+/* A name with one honorific may appear with another: 山田様 as 山田さん. */
+static bool lacks_value(const struct search *s, struct str value)
 {
 	struct str folded;
 
-	if (!check_fold(scratch, checked, value, &folded, out))
+	if (!check_fold(s->scratch, s->checked, value, &folded, s->out))
 		return false;
 	folded = text_trim(folded);
-	if (!lacks(scratch, checked, folded, is_whole_value, out))
+	if (!lacks(s, folded, is_whole_value))
 		return false;
-	struct str name =
-		text_trim(str_sub(folded, 0, folded.n - ending_bytes(folded, honorifics)));
-	if (name.n == folded.n || name.n == 0)
-		return true;
-	return find(scratch, checked, checked->closed, text_close_cjk(scratch, name),
-		    is_with_honorific, out) == NOWHERE;
+	const struct str name = before_honorific(s, folded);
+
+	return name.n == 0 || lacks(s, name, is_with_honorific);
 }
 
 static void run_must_include(struct arena *scratch, const void *args, const struct brief *brief,
 			     struct checked *checked, struct check_result *out)
 {
 	const struct terms *terms = args;
+	const bool can_search = close_text(checked, out);
+	const struct search s = {scratch, terms, checked, checked->closed, out};
 	struct buf missing = BUF(DETAIL_BYTES_MAX), unknown = BUF(DETAIL_BYTES_MAX);
-	const bool closed = close_text(checked, out);
 
-	for (int i = 0; i < terms->term.n; i++) {
-		if (closed && lacks(scratch, checked, terms->folded.text[i], is_whole_number, out))
+	for (int i = 0; can_search && i < terms->term.n; i++) {
+		if (lacks(&s, terms->folded.text[i], is_whole_number))
 			put_quoted(&missing, terms->term.text[i], missing.n ? ", " : "missing: ");
 	}
 	for (int i = 0; i < terms->variable.n; i++) {
-		struct str value = brief_variable(brief, terms->variable.text[i]);
-		if (!has_value(brief, terms->variable.text[i]))
-			put_quoted(&unknown, terms->variable.text[i],
+		const struct str name = terms->variable.text[i],
+				 value = brief_variable(brief, name);
+
+		if (!has_value(brief, name))
+			put_quoted(&unknown, name,
 				   unknown.n ? ", " : "the job gives no value for: ");
-		else if (closed && lacks_value(scratch, checked, value, out))
+		else if (can_search && lacks_value(&s, value))
 			put_quoted(&missing, value, missing.n ? ", " : "missing: ");
 	}
 	if (missing.n) {
 		const char *items = missing.p + strlen("missing: ");
+
 		set_for_reader(out, arena_printf(scratch, "Missing: %s", items).p,
 			       arena_printf(scratch, "必要な語句がありません: %s", items).p);
 	}
@@ -206,83 +292,68 @@ static void run_must_include(struct arena *scratch, const void *args, const stru
 	set_detail(scratch, &missing, out);
 }
 
-/* Whether a word stands there as a label: in quotation marks, or near a word such as "segment". */
-static bool is_label(struct str text, size_t at, size_t n)
-{
-	static const char *const before[] = {
-		"segment ",	"segment: ",  "segment is ",	"status: ",
-		"category ",	"category: ", "classified as ", "marked as ",
-		"flagged as ",	"tagged as ", "you as ",	"セグメント:",
-		"セグメントは", "区分:",      "区分は",		NULL};
-	static const char *const behind[] = {
-		" segment", " customer segment", "セグメント", "区分", "に分類", NULL};
-	const int32_t left = text_ending_at(text, at), right = text_at(text, at + n);
-	const bool is_latin_in_japanese =
-		text_at(text, at) < 0x80 && right >= (int32_t)U'ぁ' && right <= (int32_t)U'鿿';
+/* ---- forbidden ---- */
 
-	return is_whole_word(text, at, n) &&
-	       (is_latin_in_japanese ||
-		(text_is_among(left, "\"'“‘「『([【") && text_is_among(right, "\"'”’」』)]】")) ||
-		ending_bytes(str_sub(text, 0, at), before) ||
-		begins_with(str_sub(text, at + n, text.n), behind));
+static struct str with_joiner(struct arena *a, struct str term, char joiner)
+{
+	char *spelling = memcpy(arena_alloc(a, term.n), term.p, term.n);
+
+	for (size_t i = 1; i < term.n; i++)
+		if (strchr(" -_", spelling[i]))
+			spelling[i] = joiner;
+	return (struct str){spelling, term.n};
 }
 
-/* Where the value of a variable stands in @text; n is 0 if nowhere. */
-static struct span find_secret(struct arena *scratch, const struct terms *terms,
-			       struct checked *checked, struct str text, struct str value,
-			       struct check_result *out)
+/* Returns the first place that gives the value of a variable away. Its n is 0 if there is none. */
+static struct span find_secret(const struct search *s, struct str value)
 {
-	/* Honest mails use these words all the time. They give a value away only as a label. */
-	static const char *const everyday[] = {
-		"new",	 "continuing", "existing", "returning", "current", "active",   "regular",
-		"loyal", "standard",   "trial",	   "free",	"paid",	   "business", "other",
-		"high",	 "medium",     "low",	   "yes",	"true",	   "false",    "新規",
-		"継続",	 "既存",       "通常",	   "一般",	"法人",	   "個人",     NULL};
+	struct span first = {0, 0};
 	struct str term;
 
-	if (!check_fold(scratch, checked, text_trim(value), &term, out) || term.n == 0)
-		return (struct span){0, 0};
-	const bool is_everyday =
-		str_among(term, everyday) >= 0 || text_code_points(term) == 1 || str_is(term, "no");
-	struct span first = {0, 0};
-	char *spelling = memcpy(arena_alloc(scratch, term.n), term.p, term.n);
-	/* First as it is written, then "churn_risk" as "churn risk" and "churn-risk". */
-	for (const char *joiner = " -";; joiner++) {
-		const int64_t at = find(scratch, checked, text, (struct str){spelling, term.n},
-					is_everyday ? is_label : is_whole_word, out);
+	if (!check_fold(s->scratch, s->checked, text_trim(value), &term, s->out) || term.n == 0)
+		return first;
+	const bool is_everyday = check_match(s->checked, s->terms->everyday, term, 0, s->out) >= 0;
+	/* "churn risk" and "churn-risk" give "churn_risk" away too. */
+	const struct str spellings[] = {term, with_joiner(s->scratch, term, ' '),
+					with_joiner(s->scratch, term, '-')};
+
+	for (size_t i = 0; i < sizeof(spellings) / sizeof(*spellings); i++) {
+		const int64_t at = find(s, spellings[i], is_everyday ? is_label : is_whole_word);
 
 		if (at >= 0 && (first.n == 0 || at < first.at))
 			first = (struct span){at, (int64_t)term.n};
-		if (!*joiner)
-			return first;
-		for (size_t i = 1; i < term.n; i++)
-			if (strchr(" -_", spelling[i]))
-				spelling[i] = *joiner;
 	}
+	return first;
 }
 
 static void run_forbidden(struct arena *scratch, const void *args, const struct brief *brief,
 			  struct checked *checked, struct check_result *out)
 {
-	const struct terms *terms = args;
-	struct str text = check_folded(checked, out) ? checked->folded : (struct str){0};
-	struct buf found = BUF(DETAIL_BYTES_MAX);
-	struct span first = {INT64_MAX, 0}; /* check_places() searches on behind it */
+	if (!check_folded(checked, out))
+		return;
 
-	for (int i = 0; text.p && i < terms->term.n; i++) {
-		struct str term = terms->folded.text[i];
-		int64_t at = find(scratch, checked, text, term, is_whole_word, out);
+	const struct terms *terms = args;
+	const struct search s = {scratch, terms, checked, checked->folded, out};
+	struct buf found = BUF(DETAIL_BYTES_MAX);
+	/* The place must be the first in the text, because check_places() searches on behind it. */
+	struct span first = {INT64_MAX, 0};
+
+	for (int i = 0; i < terms->term.n; i++) {
+		const struct str term = terms->folded.text[i];
+		const int64_t at = find(&s, term, is_whole_word);
+
 		if (at < 0)
 			continue;
 		if (at < first.at)
 			first = (struct span){at, (int64_t)term.n};
 		put_quoted(&found, terms->term.text[i], found.n ? ", " : "found: ");
 	}
-	for (int i = 0; text.p && i < terms->variable.n; i++) {
+	for (int i = 0; i < terms->variable.n; i++) {
 		if (!has_value(brief, terms->variable.text[i]))
 			continue;
 		const struct str value = brief_variable(brief, terms->variable.text[i]);
-		const struct span place = find_secret(scratch, terms, checked, text, value, out);
+		const struct span place = find_secret(&s, value);
+
 		if (place.n == 0)
 			continue;
 		if (place.at < first.at)
@@ -293,6 +364,8 @@ static void run_forbidden(struct arena *scratch, const void *args, const struct 
 		set_span(scratch, checked, (size_t)first.at, (size_t)first.n, out);
 	set_detail(scratch, &found, out);
 }
+
+/* ---- for prompts ---- */
 
 static void phrase_must_include(const void *args, const struct brief *brief, bool japanese,
 				struct buf *out)

@@ -1,3 +1,14 @@
+/*
+ * check/types/urls.c - the check `urls`: each link in a text leads to an allowed host.
+ *
+ * The text may come from an attacker, so the check finds all that a browser or a mail program would
+ * make a link of: a scheme with or without slashes, "www.", "//host" as the target of a link, and a
+ * bare host under a common top-level domain. A script as a link's target is always red, and so is a
+ * user name before a host.
+ *
+ * It searches the folded text, which has no capitals, no full-width letters and no invisible
+ * characters. It does not decode Punycode.
+ */
 #include "check/entity/facts.h"
 #include "check/parts.h"
 
@@ -6,66 +17,134 @@
 #include <ctype.h>
 
 enum { BYTE_WORK = 16, URL_WORK = 1000, HOST_WORK = 16 };
-enum { HOSTS_MAX = 100, NAMED_MAX = 5, SCHEME_BYTES_MAX = 20 };
-enum { AUTHORITY_BYTES_MAX = 1000 }; /* DNS knows hosts of 253 */
+enum { HOSTS_MAX = 100, NAMED_MAX = 5 };
+enum { AUTHORITY_BYTES_MAX = 1000 }; /* a host name has at most 253 */
+
+enum pattern { SCHEME, SCRIPT, TOP_LEVEL_DOMAIN, AUTHORITY, N_PATTERNS };
+
+static const char *const patterns[N_PATTERNS] = {
+	/* Any scheme with two slashes. Browsers need no slashes after the schemes that they know. */
+	[SCHEME] = "[a-z][\\w.%+~-]{0,19}:[/\\\\]{2,}|(?:https?|ftp|wss?):[/\\\\]?(?=[a-z\\d\\[])",
+	/* A link with one of these schemes runs or shows something without a host. */
+	[SCRIPT] = "(?<=[(<\"'=])(?:javascript|vbscript|data|file|blob):(?=[^\\0- ])",
+	/* Most domains end so, and neither file names nor abbreviations do. */
+	[TOP_LEVEL_DOMAIN] = "(?<=[^.]\\.)(?:com|net|org|info|biz|io|dev|app|jp|cn|ru|kr|uk|de|eu"
+			     "|xyz|shop|online|top|site|click|link)$",
+	/* RFC 3986, section 3.2, and what browsers accept besides. */
+	[AUTHORITY] = "(?:\\[[[:xdigit:]:.]*+\\]?)?" /* IPv6 */
+		      "(?:[\\w.%+~:@&=$-]++"
+		      "|[^\\0-\\xA0。、「」『』【】〈〉《》〔〕・…“”‘’\u3000→]++"
+		      "|。(?=[a-z\\d]))*+", /* browsers take this stop for a dot */
+};
 
 struct urls {
 	struct texts given_host;
 	struct texts host; /* allowed, folded, each with its sub-domains */
 	bool mail;	   /* the hosts of mail addresses count too */
 	bool from_facts;   /* the hosts that the facts name are allowed too */
+	const struct regex *pattern[N_PATTERNS];
 };
 
-/* All below is about the folded text: no letter is upper case, none in full width, and nothing is hidden inside. */
 struct search {
 	const struct urls *urls;
 	const struct brief *brief;
 	struct arena *scratch;
 	struct checked *checked;
-	struct str text;
+	struct str text; /* folded */
 	struct check_result *out;
 	struct buf faults;
 	int n_fault;
-	size_t path_end; /* up to here goes the URL that was found last: what looks like a host is a part of its path */
-	size_t no_user_end; /* up to here there is no '@' */
+	size_t path_end;    /* the end of the last URL; a host name in its path is no link */
+	size_t no_user_end; /* up to here has_user() has found no '@' */
 };
 
-static bool is_host_sign(int c)
+static bool is_host_byte(int c)
 {
 	return isalnum(c) || c == '.' || c == '-';
 }
 
-static bool is_run_sign(int c)
+/* What schemes, hosts and the local parts of mail addresses are made of. */
+static bool is_name_byte(int c)
 {
-	return is_host_sign(c) || c == '_' || c == '%' || c == '+' || c == '~';
+	return is_host_byte(c) || c == '_' || c == '%' || c == '+' || c == '~';
 }
 
-/* The end of what @holds from @at on. */
-static size_t run_end(struct str s, size_t at, bool (*holds)(int))
+static bool is_path_byte(int c)
 {
-	while (at < s.n && holds((unsigned char)s.p[at]))
+	return c < 0x80 && isgraph(c) && !strchr("\"'<>()[]`", c);
+}
+
+/* Returns the first byte from @at on that @holds does not accept. */
+static size_t skip_while(struct str text, size_t at, bool (*holds)(int))
+{
+	while (at < text.n && holds((unsigned char)text.p[at]))
 		at++;
 	return at;
 }
 
-static bool ends_in_host(struct str host, struct str allowed)
+static size_t last_label_at(struct str host)
 {
-	return str_ends(host, allowed) &&
-	       (host.n == allowed.n || host.p[host.n - allowed.n - 1] == '.');
+	size_t at = host.n;
+
+	while (at > 0 && host.p[at - 1] != '.')
+		at--;
+	return at;
+}
+
+static size_t authority_bytes(const struct regex *authority, struct str text)
+{
+	return (size_t)regex_match(authority, str_cut(text, AUTHORITY_BYTES_MAX), 0);
+}
+
+/*
+ * Drops the port, a final dot, and Japanese text that follows without a space. No top-level domain
+ * mixes ASCII with other letters, so example.comをご覧 is example.com. With an ideographic stop in
+ * it the last label is unclear, and nothing is dropped.
+ */
+static struct str host_of(struct str authority)
+{
+	struct str host = authority;
+
+	if (str_has(host, "。"))
+		return host;
+
+	const size_t label = last_label_at(host);
+	size_t ascii_end = label;
+
+	while (ascii_end < host.n && (unsigned char)host.p[ascii_end] < 0x80)
+		ascii_end++;
+	if (ascii_end > label)
+		host.n = ascii_end;
+
+	size_t port = host.n;
+
+	while (port > 0 && isdigit((unsigned char)host.p[port - 1]))
+		port--;
+	if (port > 0 && host.p[port - 1] == ':')
+		host.n = port - 1;
+	if (host.n > 0 && host.p[host.n - 1] == '.')
+		host.n--;
+	return host;
+}
+
+static bool is_within(struct str host, struct str domain)
+{
+	return str_ends(host, domain) &&
+	       (host.n == domain.n || host.p[host.n - domain.n - 1] == '.');
 }
 
 static bool is_allowed(struct search *s, struct str host)
 {
 	if (!check_afford(s->checked, URL_WORK + HOST_WORK * (int64_t)s->urls->host.n, s->out))
-		return true; /* it is red already */
+		return true; /* the check is red already */
 	for (int i = 0; i < s->urls->host.n; i++) {
-		if (ends_in_host(host, s->urls->host.text[i]))
+		if (is_within(host, s->urls->host.text[i]))
 			return true;
 	}
 	return s->urls->from_facts && facts_have_host(check_facts(s->checked, s->brief), host);
 }
 
-static void fault(struct search *s, size_t from, size_t to, const char *why)
+static void report(struct search *s, size_t from, size_t to, const char *why)
 {
 	if (s->n_fault < CHECK_PLACES_MAX)
 		add_span(s->scratch, s->checked, from, to - from, s->out);
@@ -75,36 +154,11 @@ static void fault(struct search *s, size_t from, size_t to, const char *why)
 	buf_puts(&s->faults, why);
 }
 
-/* What ends an authority besides '/', '?', '#'. Of U+3002, which browsers take for a dot, what follows decides. */
-static bool ends_authority(struct str text, size_t end, int32_t c)
-{
-	if (c == 0x3002)
-		return !isalnum(sign_at(text, end));
-	if (c < 0x80)
-		return !is_run_sign(c) && c != ':' && c != '@' && c != '&' && c != '=' && c != '$';
-	return text_is_among(c, "、「」『』【】〈〉《》〔〕・…“”‘’\u3000→") || c < 0xA1;
-}
-
-static size_t authority_end(struct str text, size_t at)
-{
-	size_t next = at, begin = at;
-
-	if (sign_at(text, at) == '[') { /* IPv6 */
-		while (isxdigit(sign_at(text, ++at)) || sign_at(text, at) == ':' ||
-		       sign_at(text, at) == '.')
-			;
-		next = at += sign_at(text, at) == ']';
-	}
-	for (int32_t c; (c = text_next(text, &next)) >= 0 && !ends_authority(text, next, c) &&
-			next - begin <= AUTHORITY_BYTES_MAX;)
-		at = next;
-	return at;
-}
-
-/* Whether a '@' comes before what ends an authority for any reader: https://good.example;@evil.example has a user name. */
+/* Whether a '@' comes before every program would end the authority. So a user name is found in
+ * https://good.example;@evil.example too. */
 static bool has_user(struct search *s, size_t at)
 {
-	struct str text = s->text;
+	const struct str text = s->text;
 
 	if (at < s->no_user_end)
 		return false;
@@ -118,165 +172,96 @@ static bool has_user(struct search *s, size_t at)
 	return false;
 }
 
-/* @authority without its port, a dot at its end, and Japanese text that follows without a blank: as no top-level domain begins in
- * ASCII and goes on otherwise, example.comをご覧 is example.com. With an ideographic dot inside nothing is cut. */
-static struct str host_of(struct str authority)
-{
-	struct str s = authority;
-	size_t label = s.n;
+/* Each take_x() judges what begins at byte @at, and returns the byte where the search goes on. */
 
-	if (str_find(s, STR_OF("\u3002"), 0) >= 0)
-		return s;
-	while (label > 0 && s.p[label - 1] != '.')
-		label--;
-	size_t ascii = label;
-	while (ascii < s.n && (unsigned char)s.p[ascii] < 0x80)
-		ascii++;
-	if (ascii > label)
-		s.n = ascii;
-	size_t digits = s.n;
-	while (digits > 0 && isdigit((unsigned char)s.p[digits - 1]))
-		digits--;
-	if (digits > 0 && s.p[digits - 1] == ':')
-		s.n = digits - 1;
-	if (s.n > 0 && s.p[s.n - 1] == '.')
-		s.n--;
-	return s;
-}
-
-static bool is_path_sign(int c)
-{
-	return c > ' ' && c < 0x7F && !strchr("\"'<>()[]`", c);
-}
-
-/* The authority at byte @at is that of a URL; returns where to go on. */
 static size_t take_authority(struct search *s, size_t at)
 {
-	size_t end = authority_end(s->text, at);
-	struct str host = host_of(str_sub(s->text, at, end - at));
+	const struct str rest = str_sub(s->text, at, s->text.n);
+	size_t end = at + authority_bytes(s->urls->pattern[AUTHORITY], rest);
+	const struct str host = host_of(str_sub(rest, 0, end - at));
 
 	if (has_user(s, at)) {
-		end = run_end(str_sub(s->text, 0, at + AUTHORITY_BYTES_MAX), at, is_path_sign);
-		fault(s, at, end, " (a user name before the host)");
+		end = at + skip_while(str_sub(rest, 0, AUTHORITY_BYTES_MAX), 0, is_path_byte);
+		report(s, at, end, " (a user name before the host)");
 	} else if (host.n > 0 && !is_allowed(s, host)) {
-		fault(s, at, at + host.n, "");
+		report(s, at, at + host.n, "");
 	}
 	if (s->path_end < end)
-		s->path_end = run_end(s->text, end, is_path_sign);
+		s->path_end = skip_while(s->text, end, is_path_byte);
 	return end;
 }
 
-static bool is_slash(int c)
+static size_t take_mail_host(struct search *s, size_t at)
 {
-	return c == '/' || c == '\\';
-}
+	const size_t end = skip_while(s->text, at, is_host_byte);
+	const struct str host = host_of(str_sub(s->text, at, end - at));
 
-/* Whether bytes [at, end), before a ':', are the scheme of something that a reader can click on. Moves *end behind the slashes. */
-static bool is_scheme(struct str text, size_t at, size_t *end)
-{
-	static const char *const browsed[] = {"http", "https", "ftp", "ws", "wss", NULL};
-	size_t begin = *end + 1, slashes_end = run_end(text, begin, is_slash);
-	bool known = str_among(str_sub(text, at, *end - at), browsed) >= 0;
-	int next = sign_at(text, slashes_end);
-
-	if (!isalpha(sign_at(text, at)) || *end - at > SCHEME_BYTES_MAX)
-		return false;
-	if (slashes_end - begin < 2 && !(known && (isalnum(next) || next == '[')))
-		return false;
-	*end = slashes_end;
-	return true;
-}
-
-/* A scheme whose URL is run or shown without a host, where it is the target of a link. */
-static bool is_script(struct str text, size_t at, size_t end)
-{
-	static const char *const scripts[] = {"javascript", "vbscript", "data",
-					      "file",	    "blob",	NULL};
-
-	return str_among(str_sub(text, at, end - at), scripts) >= 0 && at > 0 &&
-	       strchr("(<\"'=", text.p[at - 1]) && sign_at(text, end + 1) > ' ';
-}
-
-/* Hosts that stand alone are known by their last label: no file or abbreviation ends so, and most domains do. */
-static bool is_bare_host(struct str host)
-{
-	static const char *const tops[] = {"com", "net",  "org",   "info", "biz",  "io",
-					   "dev", "app",  "jp",	   "cn",   "ru",   "kr",
-					   "uk",  "de",	  "eu",	   "xyz",  "shop", "online",
-					   "top", "site", "click", "link", NULL};
-	size_t label = host.n;
-
-	while (label > 0 && host.p[label - 1] != '.')
-		label--;
-	return label > 1 && host.p[label - 2] != '.' &&
-	       str_among(str_sub(host, label, host.n), tops) >= 0;
-}
-
-/* @at is behind a '@'. */
-static size_t take_mail(struct search *s, size_t at)
-{
-	size_t end = run_end(s->text, at, is_host_sign);
-	struct str host = host_of(str_sub(s->text, at, end - at));
-
-	if (s->urls->mail && host.n > 0 && memchr(host.p, '.', host.n) && !is_allowed(s, host))
-		fault(s, at, at + host.n, " (of a mail address)");
+	if (s->urls->mail && str_has(host, ".") && !is_allowed(s, host))
+		report(s, at, at + host.n, " (of a mail address)");
 	return end;
 }
 
-/* @at begins a run of what schemes, hosts and addresses are made of; returns where to go on. */
-static size_t take_run(struct search *s, size_t at)
+static int64_t match(struct search *s, enum pattern pattern, struct str text, size_t at)
 {
-	struct str text = s->text;
-	size_t end = run_end(text, at, is_run_sign), scheme_end = end;
-	const bool in_path = at < s->path_end;
-	const bool slashes = (at > 2) && text.p[at - 1] == '/' && text.p[at - 2] == '/' &&
-			     strchr("(<\"'=", text.p[at - 3]);
-
-	if (sign_at(text, end) == ':' && is_scheme(text, at, &scheme_end))
-		return take_authority(s, scheme_end);
-	if (sign_at(text, end) == ':' && is_script(text, at, end))
-		fault(s, at, end + 1, " (a link that is no address)");
-	if (in_path)
-		return end;
-	struct str host = host_of(str_sub(text, at, end - at));
-	if (slashes || str_starts(host, "www."))
-		return take_authority(s, at);
-	if (sign_at(text, end) != '@' && is_bare_host(host))
-		return take_authority(s, at);
-	return end;
+	return check_match(s->checked, s->urls->pattern[pattern], text, at, s->out);
 }
 
-static void search(struct search *s)
+static size_t take_name(struct search *s, size_t at)
 {
-	struct str text = s->text;
+	const struct str text = s->text;
+	const size_t end = skip_while(text, at, is_name_byte);
 
-	for (size_t at = 0; at < text.n && s->out->ok;) {
-		int c = (unsigned char)text.p[at];
-		if (is_run_sign(c))
-			at = take_run(s, at);
-		else if (c == '@' && at > 0 && (unsigned char)text.p[at - 1] > ' ' &&
-			 at >= s->path_end)
-			at = take_mail(s, at + 1);
-		else
-			at++;
+	if (sign_at(text, end) == ':') {
+		const int64_t scheme_bytes = match(s, SCHEME, text, at);
+
+		if (scheme_bytes > 0)
+			return take_authority(s, at + (size_t)scheme_bytes);
+		if (match(s, SCRIPT, text, at) > 0)
+			report(s, at, end + 1, " (a link that is no address)");
 	}
+	if (at < s->path_end)
+		return end;
+
+	const struct str host = host_of(str_sub(text, at, end - at));
+	const size_t label = last_label_at(host);
+	const bool is_link_target = at > strlen("//") && text.p[at - 1] == '/' &&
+				    text.p[at - 2] == '/' && strchr("(<\"'=", text.p[at - 3]);
+
+	if (is_link_target || str_starts(host, "www."))
+		return take_authority(s, at);
+	if (label > 0 && sign_at(text, end) != '@' && match(s, TOP_LEVEL_DOMAIN, host, label) > 0)
+		return take_authority(s, at);
+	return end;
 }
 
 static void run_urls(struct arena *scratch, const void *args, const struct brief *brief,
 		     struct checked *checked, struct check_result *out)
 {
-	struct search s = {.urls = args,
-			   .brief = brief,
-			   .scratch = scratch,
-			   .checked = checked,
-			   .out = out,
-			   .faults = BUF(4 * CHECK_DETAIL_BYTES_MAX)};
-
 	if (!check_folded(checked, out) ||
 	    !check_afford(checked, BYTE_WORK * (int64_t)checked->folded.n, out))
 		return;
-	s.text = checked->folded;
-	search(&s);
+
+	const struct str text = checked->folded;
+	struct search s = {
+		.urls = args,
+		.brief = brief,
+		.scratch = scratch,
+		.checked = checked,
+		.text = text,
+		.out = out,
+		.faults = BUF(4 * CHECK_DETAIL_BYTES_MAX),
+	};
+
+	for (size_t at = 0; at < text.n && out->ok;) {
+		const int c = sign_at(text, at);
+
+		if (is_name_byte(c))
+			at = take_name(&s, at);
+		else if (c == '@' && at > 0 && sign_at(text, at - 1) > ' ' && at >= s.path_end)
+			at = take_mail_host(&s, at + 1);
+		else
+			at++;
+	}
 	if (s.n_fault > 0 && out->ok) {
 		out->ok = false;
 		out->detail = arena_printf(scratch, "not among the allowed hosts: %s%s", s.faults.p,
@@ -290,12 +275,15 @@ static void settle_urls(struct field_reader *r, const struct node *spec, void *a
 	const struct node *list = node_get(spec, STR_OF("hosts"));
 	struct urls *urls = args;
 
+	for (int i = 0; i < N_PATTERNS; i++)
+		urls->pattern[i] = regex_builtin(r->a, patterns[i]);
 	urls->host = texts_fold(r, list, urls->given_host);
 	for (int i = 0; i < urls->host.n; i++) {
 		const struct str host = urls->host.text[i];
 
 		if (host.n > 0 && (host.p[0] == '.' || !str_eq(host_of(host), host) ||
-				   authority_end(host, 0) != host.n || strpbrk(host.p, "@:%")))
+				   authority_bytes(urls->pattern[AUTHORITY], host) != host.n ||
+				   strpbrk(host.p, "@:%")))
 			field_refuse(r, node_item(list, i), NULL,
 				     "it is no host; give one as example.com");
 	}
