@@ -1,4 +1,7 @@
-/* `draftmill batch`: lists batches, and pauses, resumes or cancels one, or sets its budget. */
+/*
+ * cmd/batch.c - `draftmill batch` lists batches. It also pauses, resumes or cancels one, or sets
+ * its budget.
+ */
 #include "cmd/shared/command.h"
 
 #include "base/decimal.h"
@@ -10,9 +13,10 @@
 #include <stdlib.h>
 #include <unistd.h>
 
-enum { MICRO = 1000000, CENT = MICRO / 100 };
+enum { MICRO_USD_A_USD = 1000000, MICRO_USD_A_CENT = 10000 };
 
-/* $1: a batch, or null for all. The newest comes last, next to the prompt. */
+/* $1 is a batch, or null for all. The newest comes last, next to the prompt. `who` and `since`
+ * belong to the last change of state, because a new budget need not be one. */
 static const char list_sql[] =
 	"select coalesce(json_agg(b order by began_at, batch), '[]') from ("
 	" select batch, state, why, detail as commonest_reason, n_jobs, n_done, n_for_person,"
@@ -29,12 +33,12 @@ static const char change_sql[] = "select draftmill.change_batch($1, $2, $3, $4)"
 
 static void put_usd(struct terminal *term, int64_t micro_usd)
 {
-	const int decimals = micro_usd > 0 && micro_usd < CENT ? 4 : 2;
+	const int decimals = micro_usd > 0 && micro_usd < MICRO_USD_A_CENT ? 4 : 2;
 
 	if (micro_usd == ROW_NULL)
 		terminal_printf(term, " %10s", "-");
 	else
-		terminal_printf(term, " %10.*f", decimals, (double)micro_usd / MICRO);
+		terminal_printf(term, " %10.*f", decimals, (double)micro_usd / MICRO_USD_A_USD);
 }
 
 /* The name comes last, because it may have any width. */
@@ -99,11 +103,12 @@ static void put_text(const struct json *list, struct terminal *term)
 			put_why_paused(term, json_item(list, i));
 }
 
-struct change { /* the arguments of change_batch(); NULL changes nothing */
+/* The arguments of change_batch() in SQL. A member that is NULL changes nothing. */
+struct change {
 	const char *batch, *state, *budget_micro_usd;
 };
 
-/* Returns NULL, or what is wrong with the line. */
+/* Returns what is wrong with the operands, or NULL. */
 static const char *read_change(const struct command *self, const struct command_line *line,
 			       struct change *change)
 {
@@ -125,13 +130,16 @@ static const char *read_change(const struct command *self, const struct command_
 	return *change->batch ? NULL : "the name of the batch is empty";
 }
 
-/* Several people may share one login of the database. NULL: this user has no name. */
+/* Several people may share one database login, so a change also records the account's name.
+ * Returns NULL if there is none. */
 static const char *user_name(void)
 {
 	const char *before_sudo = getenv("SUDO_USER");
 	const struct passwd *user = getpwuid(getuid());
 
-	return before_sudo ? before_sudo : user ? user->pw_name : NULL;
+	if (before_sudo)
+		return before_sudo;
+	return user ? user->pw_name : NULL;
 }
 
 static int make_change(const struct command *self, struct pg *pg, const struct change *change)
@@ -187,18 +195,18 @@ static int run(const struct command *self, const struct command_line *line)
 }
 
 static const struct option options[] = {
-	{.name = "json", .text = "as one JSON array"},
+	{"json", NULL, "print the answer as JSON"},
 	{.name = NULL},
 };
 
 const struct command batch_command = {
 	.name = "batch",
 	.usage = "[--json] [pause|resume|cancel NAME | budget NAME USD]",
-	.summary = "Lists batches; pauses, resumes or cancels one, or sets its budget",
+	.summary = "Lists batches; pauses, resumes or cancels one; sets a budget",
 	.option = options,
 	.operands_max = 3,
-	.operands = "it takes nothing, or pause NAME, resume NAME, cancel NAME or budget NAME USD",
+	.operands = "give pause NAME, resume NAME, cancel NAME or budget NAME USD, or nothing",
 	.run = run,
-	.notes = "A change holds for all workers within 2 seconds. A pause loses nothing. A cancel "
-		 "cannot be undone; texts that are finished may still be sent.",
+	.notes = "A change holds for all workers within 2 seconds. A pause loses nothing. A\n"
+		 "cancel cannot be undone, but texts that are finished may still be sent.",
 };

@@ -1,4 +1,7 @@
-/* `draftmill check config`: everything that can be wrong before the first job, each problem as "place: what is wrong; the fix". */
+/*
+ * cmd/check_config.c - `draftmill check config` finds what is wrong before the first job.
+ * It prints each problem at once, as "place: what is wrong; the fix".
+ */
 #include "cmd/shared/command.h"
 
 #include "base/os/clock.h"
@@ -11,132 +14,141 @@
 #include <inttypes.h>
 #include <stdio.h>
 
-enum { REFERENCE_IN_TOKENS = 1000, REFERENCE_OUT_TOKENS = 200, REPORT_BYTES_MAX = 1 << 20 };
+/* The price of a call of this size shows a price row that is wrong by a factor. */
+enum { REFERENCE_IN_TOKENS = 1000, REFERENCE_OUT_TOKENS = 200 };
+enum { MICRO_USD_A_USD = 1000000, REPORT_BYTES_MAX = 1 << 20 };
 
-struct inspection {
+struct report {
 	bool offline, as_json;
 	struct probe_bill probes;
-	const char *before;   /* each line */
-	struct json_out json; /* the report, written in either case */
+	const char *prefix;   /* of each line of text */
+	struct json_out json; /* printed only with --json */
 };
 
-static void put_line(const struct inspection *c, const char *line)
+static void put_line(const struct report *report, const char *line)
 {
-	if (!c->as_json)
-		printf("%s%s\n", c->before, line);
+	if (!report->as_json)
+		printf("%s%s\n", report->prefix, line);
 }
 
 static void on_fault(void *owner, const struct err *err)
 {
-	struct inspection *c = owner;
+	struct report *report = owner;
 
-	json_put_str(&c->json, NULL, str_c(err->text));
-	put_line(c, err->text);
+	json_put_str(&report->json, NULL, str_c(err->text));
+	put_line(report, err->text);
 }
 
-/* Settings first: profiles need them, and connections both. Gives the profiles, to be freed, or NULL. */
-static struct profiles *check_all(struct inspection *c, struct settings *s,
+/* The settings come first, because all else needs them. Returns the profiles, or NULL if they or
+ * the settings are faulty. The caller frees them. */
+static struct profiles *check_all(struct report *report, struct settings *settings,
 				  const struct command_line *line, struct faults *faults)
 {
-	if (!settings_read(line->a, line->config, line->flag, line->n_flag, s, faults)) {
-		s->n_model = 0; /* what they would cost means nothing */
-		put_line(c, "profiles and connections: not looked at; fix the settings first");
+	if (!settings_read(line->a, line->config, line->flag, line->n_flag, settings, faults)) {
+		settings->n_model = 0; /* print no prices of faulty rows */
+		put_line(report, "profiles and connections: not looked at; fix the settings first");
 		return NULL;
 	}
 	struct err err;
-	if (state_dir_check(s->state_dir, &err) != ST_OK)
+	if (state_dir_check(settings->state_dir, &err) != ST_OK)
 		faults_add(faults, NULL, "%s", err.text);
-	struct profiles *profiles = profiles_open(s, NULL, faults);
-	if (profiles)
-		preflight_tools(s, profiles, faults);
-	if (profiles)
-		c->probes = check_config_models(s, profiles, c->offline, faults);
-	if (c->offline) {
-		put_line(c, "connections: not tried (--offline)");
+	struct profiles *profiles = profiles_open(settings, NULL, faults);
+	if (profiles) {
+		preflight_tools(settings, profiles, faults);
+		report->probes = check_config_models(settings, profiles, report->offline, faults);
+	}
+	if (report->offline) {
+		put_line(report, "connections: not tried (--offline)");
 		return profiles;
 	}
-	pg_password_command(s->password_command);
-	preflight_database(s, faults);
-	preflight_broker(s, faults);
+	pg_password_command(settings->password_command);
+	preflight_database(settings, faults);
+	preflight_broker(settings, faults);
 	return profiles;
 }
 
-static void put_prices(struct inspection *c, const struct settings *s)
+static void put_prices(struct report *report, const struct settings *settings)
 {
 	const struct usage usage = {.in = REFERENCE_IN_TOKENS, .out = REFERENCE_OUT_TOKENS};
 
-	json_open(&c->json, "models", '[');
-	for (int i = 0; i < s->n_model; i++) {
-		const struct model *m = &s->model[i];
+	json_open(&report->json, "models", '[');
+	for (int i = 0; i < settings->n_model; i++) {
+		const struct model *m = &settings->model[i];
 		int64_t cost = cost_micro_usd(m, usage, clock_unix_ms());
-		json_open(&c->json, NULL, '{');
-		json_put_str(&c->json, "name", m->name);
-		json_put_str(&c->json, "id", m->id);
-		json_put_int(&c->json, "reference_call_micro_usd", cost);
-		json_close(&c->json, '}');
-		if (!c->as_json)
+		json_open(&report->json, NULL, '{');
+		json_put_str(&report->json, "name", m->name);
+		json_put_str(&report->json, "id", m->id);
+		json_put_int(&report->json, "reference_call_micro_usd", cost);
+		json_close(&report->json, '}');
+		if (!report->as_json)
 			printf("%.*s (%.*s): a call with %d tokens in and %d out costs %" PRId64
 			       ".%06" PRId64 " USD\n",
 			       STR_ARG(m->name), STR_ARG(m->id), REFERENCE_IN_TOKENS,
-			       REFERENCE_OUT_TOKENS, cost / 1000000, cost % 1000000);
+			       REFERENCE_OUT_TOKENS, cost / MICRO_USD_A_USD,
+			       cost % MICRO_USD_A_USD);
 	}
-	json_close(&c->json, ']');
+	json_close(&report->json, ']');
 }
 
-static int check_config(const struct command *self, const struct command_line *line)
+static int run(const struct command *self, const struct command_line *line)
 {
-	struct buf report = BUF(REPORT_BYTES_MAX);
-	struct inspection c = {
+	struct buf json = BUF(REPORT_BYTES_MAX);
+	struct report report = {
 		.offline = command_value(line, "offline"),
 		.as_json = command_value(line, "json"),
-		.before = "",
-		.json = {.buf = &report},
+		.prefix = "",
+		.json = {.buf = &json},
 	};
-	struct faults faults = {.tell = on_fault, .owner = &c};
+	struct faults faults = {.tell = on_fault, .owner = &report};
 	struct faults notes = faults;
-	struct settings s;
+	struct settings settings;
 
-	json_open(&c.json, NULL, '{');
-	json_open(&c.json, "problems", '[');
-	struct profiles *profiles = check_all(&c, &s, line, &faults);
-	json_close(&c.json, ']');
-	json_open(&c.json, "notes", '[');
-	c.before = "note: ";
-	preflight_options(&s, &notes);
+	json_open(&report.json, NULL, '{');
+	json_open(&report.json, "problems", '[');
+	struct profiles *profiles = check_all(&report, &settings, line, &faults);
+	json_close(&report.json, ']');
+
+	json_open(&report.json, "notes", '[');
+	report.prefix = "note: ";
+	preflight_options(&settings, &notes);
 	if (profiles)
 		check_config_advise(profiles, &notes);
 	profiles_free(profiles);
-	json_close(&c.json, ']');
-	put_prices(&c, &s);
-	json_put_int(&c.json, "n_probes", c.probes.n_probes);
-	json_put_int(&c.json, "probes_micro_usd", c.probes.micro_usd);
-	if (c.probes.n_probes && !c.as_json)
-		printf("probes: %d sent, for %" PRId64 " micro-USD\n", c.probes.n_probes,
-		       c.probes.micro_usd);
-	json_put_bool(&c.json, "connections_tried", !c.offline);
-	json_put_str(&c.json, "file", str_c(s.path));
-	json_close(&c.json, '}');
-	if (c.as_json)
-		printf("%s\n", buf_view(&report).p);
+	json_close(&report.json, ']');
+
+	put_prices(&report, &settings);
+	json_put_int(&report.json, "n_probes", report.probes.n_probes);
+	json_put_int(&report.json, "probes_micro_usd", report.probes.micro_usd);
+	if (report.probes.n_probes && !report.as_json)
+		printf("probes: %d sent, for %" PRId64 " micro-USD\n", report.probes.n_probes,
+		       report.probes.micro_usd);
+	json_put_bool(&report.json, "connections_tried", !report.offline);
+	json_put_str(&report.json, "file", str_c(settings.path));
+	json_close(&report.json, '}');
+
+	if (report.as_json)
+		printf("%s\n", buf_view(&json).p);
 	else
-		printf("%s: %d problem%s\n", s.path ? s.path : "defaults", faults.n,
+		printf("%s: %d problem%s\n", settings.path ? settings.path : "defaults", faults.n,
 		       faults.n == 1 ? "" : "s");
-	buf_release(&report);
+	buf_release(&json);
 	return faults.n ? EXIT_CONFIG : EXIT_DONE;
 }
 
 static const struct option options[] = {
-	{"offline", NULL, "try no connections, and send the models no probes"},
-	{"json", NULL, "as one JSON object"},
+	{"offline", NULL, "try no connection, and ask no model"},
+	{"json", NULL, "print the answer as JSON"},
 	{.name = NULL},
 };
 
 const struct command check_config_command = {
 	.name = "check config",
 	.usage = "[--offline] [--json]",
-	.summary = "Tells what is wrong with settings, profiles, prompts, prices and connections",
+	.summary = "Finds faults in settings, profiles, keys and connections",
 	.option = options,
 	.reads_settings = true,
-	.run = check_config,
 	.lists_settings = true,
+	.run = run,
+	.notes = "Without --offline it sends each model a few short probes, which cost a\n"
+		 "little money.",
 };

@@ -1,74 +1,367 @@
-/* `draftmill check text`: the checks of a profile alone, on texts that lie in files. */
+/*
+ * cmd/check_text.c - `draftmill check text` runs checks on the texts in files.
+ * It needs no model, no database and no broker.
+ */
 #include "cmd/shared/command.h"
 
-#include "cmd/check_text/check_text.h"
+#include "base/decode.h"
+#include "base/os/file.h"
+#include "base/text.h"
+#include "check/entity/facts.h"
+#include "config/job_line.h"
+#include "loop/answer.h"
 
+#include <errno.h>
 #include <limits.h>
+#include <stdio.h>
+#include <unistd.h>
 
-static int check_files(const struct command *self, const struct command_line *line,
-		       const struct check_text *c)
+enum { TEXT_BYTES_MAX = 64 << 20 };
+
+/* In a worker, other jobs wait while a draft is checked, so CHECK_WORK_MAX is small. Here nobody
+ * waits. A text gets that allowance once more for each WORK_BYTES of its length. */
+enum { WORK_BYTES = 4096 };
+
+struct checklist {
+	const struct check **check; /* the profile's, the job's, and those of --checks */
+	int n_check;
+	const struct profile *profile; /* may be NULL */
+	struct job job;		       /* gives variables and language; all zero without --job */
+	bool as_json;
+};
+
+/* ---- which checks to run ---- */
+
+static void add_checks(struct checklist *list, const struct check *check, int n)
 {
-	static const char *const standard_input[] = {"-"};
-	const char *const *file =
-		line->n_operand ? (const char *const *)line->operand : standard_input;
-	const int n_file = line->n_operand ? line->n_operand : 1;
-	int exit_status = EXIT_DONE;
-	struct err err;
+	for (int i = 0; i < n; i++)
+		list->check[list->n_check++] = &check[i];
+}
 
-	for (int i = 0; i < n_file; i++) {
-		bool green = false;
-		if (check_text_run(c, file[i], &green, &err) != ST_OK)
-			exit_status = command_fail(self, EXIT_DATA, err.text);
-		else if (!green && exit_status == EXIT_DONE)
-			exit_status = EXIT_NO;
+static enum status read_list(struct arena *a, const char *path, const struct check **out, int *n,
+			     struct err *err)
+{
+	struct json *array = NULL;
+	struct str text;
+	enum status status = file_read(a, path, &text, err);
+
+	if (status != ST_OK)
+		return status;
+	if (json_read(text, &array, err) != JSON_FINE)
+		status = ST_INVALID;
+	else if (json_kind(array) != JSON_ARRAY)
+		status = err_set(err, ST_INVALID, "must be a JSON array of checks");
+	else
+		status = check_read_list(a, array, out, n, err);
+	if (status != ST_OK)
+		err_at(err, "%s: ", path);
+	json_free(array);
+	return status;
+}
+
+/* A job that names no profile gets @profile_name. */
+static enum status read_job(struct arena *a, const struct profiles *profiles,
+			    const char *profile_name, const char *path, struct checklist *list,
+			    struct err *err)
+{
+	const struct job_defaults defaults = {.profile = str_c(profile_name)};
+	struct job_line line;
+	struct str text;
+	const enum status status = file_read(a, path, &text, err);
+
+	if (status != ST_OK)
+		return status;
+	if (job_line_read(a, profiles, &defaults, str_trim(text), &line, err) != DEAD_NONE) {
+		err_at(err, "%s: no valid job: ", path);
+		return ST_INVALID;
 	}
+	list->job = line.job;
+	list->profile = line.profile;
+	return ST_OK;
+}
+
+static enum status read_checklist(const struct command_line *line, const struct profiles *profiles,
+				  struct checklist *list, struct err *err)
+{
+	const char *profile_name = command_value(line, "profile");
+	const char *job_path = command_value(line, "job");
+	const char *checks_path = command_value(line, "checks");
+	const struct check *listed = NULL;
+	int n_listed = 0;
+	enum status status = ST_OK;
+
+	if (job_path) {
+		status = read_job(line->a, profiles, profile_name, job_path, list, err);
+	} else if (profile_name) {
+		list->profile = profiles_named(profiles, str_c(profile_name), err);
+		status = list->profile ? ST_OK : ST_INVALID;
+	}
+	if (status == ST_OK && checks_path)
+		status = read_list(line->a, checks_path, &listed, &n_listed, err);
+	if (status != ST_OK)
+		return status;
+
+	const int n_of_profile = list->profile ? list->profile->n_check : 0;
+
+	list->check = arena_array(line->a, const struct check *,
+				  n_of_profile + list->job.brief.n_check + n_listed);
+	if (list->profile)
+		add_checks(list, list->profile->check, n_of_profile);
+	add_checks(list, list->job.brief.check, list->job.brief.n_check);
+	add_checks(list, listed, n_listed);
+	return ST_OK;
+}
+
+/* ---- one text ---- */
+
+static enum status read_text(const char *name, struct buf *text, struct err *err)
+{
+	const bool is_stdin = strcmp(name, "-") == 0;
+	FILE *file = is_stdin ? stdin : fopen(name, "re");
+	enum status status = ST_OK;
+	struct str piece;
+
+	if (!file)
+		return err_set(err, ST_INVALID, "cannot be opened (%s); fix its path",
+			       strerror(errno));
+	struct decode *decode = decode_new(file, "UTF-8");
+	while ((status = decode_next(decode, &piece, err)) == ST_OK && piece.n > 0)
+		buf_str(text, piece);
+	decode_free(decode);
+	if (!is_stdin)
+		(void)fclose(file);
+	if (status == ST_OK && text->full)
+		return err_set(err, ST_INVALID, "over %d MiB; check it in parts",
+			       TEXT_BYTES_MAX >> 20);
+	return status == ST_OK ? ST_OK : ST_INVALID;
+}
+
+/* If the profile has fields, the file must hold them as a JSON object, as a model would answer. */
+static enum status read_parts(struct arena *a, const struct profile *profile, struct str read,
+			      struct answer *out, struct err *err)
+{
+	struct str part[FIELDS_MAX];
+	struct json *doc = NULL;
+	enum status status = ST_OK;
+
+	*out = (struct answer){.text = read};
+	if (!profile || !profile->n_field)
+		return ST_OK;
+	if (json_read(str_trim(read), &doc, err) != JSON_FINE) {
+		err_at(err,
+		       "is no JSON, and the profile has fields (\"%.*s\", ..): "
+		       "write {\"%.*s\": text, ..}: ",
+		       STR_ARG(profile->field[0]), STR_ARG(profile->field[0]));
+		status = ST_INVALID;
+	}
+	for (int i = 0; status == ST_OK && i < profile->n_field; i++)
+		if (!json_get_str(doc, profile->field[i].p, &part[i]))
+			status = err_set(err, ST_INVALID,
+					 "has no text \"%.*s\", a field of the profile",
+					 STR_ARG(profile->field[i]));
+	if (status == ST_OK)
+		answer_join(a, profile, part, out);
+	json_free(doc);
+	return status;
+}
+
+/* Returns the field that @check looks at, or else the whole text. */
+static struct str seen_by(const struct check *check, const struct answer *answer)
+{
+	const struct field *f = str_row(check->field, answer->field, answer->n_field);
+
+	return f ? field_text(f, answer->text) : answer->text;
+}
+
+struct position {
+	int64_t line, column;
+};
+
+/* Lines and columns count from 1. A column is a grapheme. */
+static struct position position_of(struct str text, int64_t at)
+{
+	struct str before = str_sub(text, 0, (size_t)at);
+	const char *end = before.n ? memrchr(before.p, '\n', before.n) : NULL;
+	size_t line_begin = end ? (size_t)(end + 1 - before.p) : 0;
+	struct position position = {1, 1 + text_graphemes(str_sub(before, line_begin, before.n))};
+
+	for (size_t i = 0; i < before.n; i++)
+		position.line += before.p[i] == '\n';
+	return position;
+}
+
+static void print_result(struct terminal *term, const struct answer *answer,
+			 const struct check_result *r)
+{
+	terminal_printf(term, "  ");
+	terminal_ink(term, r->ok ? INK_GREEN : INK_RED);
+	terminal_printf(term, r->ok ? "ok" : "red");
+	terminal_ink(term, INK_PLAIN);
+	terminal_printf(term, r->ok ? "   " : "  ");
+	if (answer->n_field && r->check->field.p)
+		terminal_say(term, "{}: ", r->check->field);
+	terminal_say(term, check_is_hard(r) ? "{}" : "{} (soft)", r->check->name);
+	if (!r->ok)
+		terminal_say(term, ": {}", r->detail);
+	if (r->at >= 0) {
+		const struct position position = position_of(seen_by(r->check, answer), r->at);
+		terminal_printf(term, ", at %lld:%lld", (long long)position.line,
+				(long long)position.column);
+	}
+	terminal_printf(term, "\n");
+}
+
+static void put_result(struct json_out *o, const struct answer *answer,
+		       const struct check_result *r)
+{
+	json_open(o, NULL, '{');
+	check_put(r, true, o);
+	if (r->at >= 0) {
+		const struct position position = position_of(seen_by(r->check, answer), r->at);
+		json_put_int(o, "line", position.line);
+		json_put_int(o, "column", position.column);
+		json_put_int(o, "at", r->at);
+		json_put_int(o, "bytes", r->n);
+	}
+	json_close(o, '}');
+}
+
+static void print_text(const char *name, const struct answer *answer,
+		       const struct check_result *result, int n)
+{
+	struct terminal term = TERMINAL(terminal_wants_colour(STDOUT_FILENO));
+	int n_red = 0;
+
+	for (int i = 0; i < n; i++)
+		n_red += !result[i].ok;
+	terminal_line(&term, str_c(name));
+	terminal_printf(&term, ": %d of %d checks red\n", n_red, n);
+	for (int i = 0; i < n; i++)
+		print_result(&term, answer, &result[i]);
+	(void)terminal_print(&term);
+	buf_release(&term.text);
+}
+
+static void print_json(const char *name, const struct answer *answer,
+		       const struct check_result *result, int n, bool green)
+{
+	struct buf line = BUF(TERMINAL_BYTES_MAX);
+	struct json_out o = {.buf = &line};
+
+	json_open(&o, NULL, '{');
+	json_put_str(&o, "file", str_c(name));
+	json_put_bool(&o, "ok", green);
+	json_open(&o, "checks", '[');
+	for (int i = 0; i < n; i++)
+		put_result(&o, answer, &result[i]);
+	json_close(&o, ']');
+	json_close(&o, '}');
+	printf("%s\n", buf_view(&line).p);
+	buf_release(&line);
+}
+
+/* Each field has its own allowance of work. Returns whether no hard check is red. */
+static bool run_checks(struct arena *a, const struct checklist *list, const struct answer *answer,
+		       struct check_result *result)
+{
+	struct checked whole = {.scratch = a, .text = answer->text}, part[FIELDS_MAX];
+	bool green = true;
+
+	whole.facts = job_facts(a, &list->job, list->profile);
+	whole.extra_work = (int64_t)(answer->text.n / WORK_BYTES) * CHECK_WORK_MAX;
+	for (int i = 0; i < answer->n_field; i++) {
+		part[i] = whole;
+		part[i].text = field_text(&answer->field[i], answer->text);
+	}
+	whole.subject = subject_of(answer->field, answer->n_field);
+	for (int i = 0; i < list->n_check; i++) {
+		const struct field *f =
+			str_row(list->check[i]->field, answer->field, answer->n_field);
+		check_run(a, list->check[i], &list->job.brief,
+			  f ? &part[f - answer->field] : &whole, &result[i]);
+		green = green && (result[i].ok || !check_is_hard(&result[i]));
+	}
+	return green;
+}
+
+/* @name "-" is standard input. Returns an exit status. */
+static int check_file(const struct command *self, const struct checklist *list, const char *name)
+{
+	struct buf text = BUF(TEXT_BYTES_MAX);
+	struct arena *a = arena_new();
+	struct answer answer;
+	struct err err;
+	int exit_status;
+
+	if (read_text(name, &text, &err) == ST_OK &&
+	    read_parts(a, list->profile, buf_view(&text), &answer, &err) == ST_OK) {
+		struct check_result *result = arena_array(a, struct check_result, list->n_check);
+		const bool green = run_checks(a, list, &answer, result);
+
+		if (list->as_json)
+			print_json(name, &answer, result, list->n_check, green);
+		else
+			print_text(name, &answer, result, list->n_check);
+		exit_status = green ? EXIT_DONE : EXIT_NO;
+	} else {
+		err_at(&err, "%s: ", name);
+		exit_status = command_fail(self, EXIT_DATA, err.text);
+	}
+	arena_free(a);
+	buf_release(&text);
 	return exit_status;
 }
 
-static int check_text(const struct command *self, const struct command_line *line)
+/* ---- the command ---- */
+
+static int run(const struct command *self, const struct command_line *line)
 {
-	const char *profile = command_value(line, "profile"), *job = command_value(line, "job"),
-		   *checks = command_value(line, "checks");
-	struct check_text c = {.as_json = command_value(line, "json")};
+	const bool needs_profiles = command_value(line, "profile") || command_value(line, "job");
+	struct checklist list = {.as_json = command_value(line, "json") != NULL};
 	struct profiles *profiles = NULL;
 	struct err err;
 
-	if (!profile && !job && !checks)
-		return command_fail(self, EXIT_USAGE,
-				    "which checks? it takes --profile, --job or --checks");
-	if (profile || job) {
-		profiles = command_profiles(line, profile);
+	if (!needs_profiles && !command_value(line, "checks"))
+		return command_fail(self, EXIT_USAGE, "give --profile, --job or --checks");
+	if (needs_profiles) {
+		profiles = command_profiles(line, command_value(line, "profile"));
 		if (!profiles)
 			return EXIT_CONFIG;
 	}
-	int exit_status;
-	if (check_text_read(line->a, profiles, profile, job, checks, &c, &err) == ST_OK)
-		exit_status = check_files(self, line, &c);
-	else
-		exit_status = command_fail(self, EXIT_USAGE, err.text);
+	if (read_checklist(line, profiles, &list, &err) != ST_OK) {
+		profiles_free(profiles);
+		return command_fail(self, EXIT_USAGE, err.text);
+	}
+
+	int exit_status = line->n_operand ? EXIT_DONE : check_file(self, &list, "-");
+
+	for (int i = 0; i < line->n_operand; i++) {
+		const int status = check_file(self, &list, line->operand[i]);
+
+		if (status > exit_status)
+			exit_status = status;
+	}
 	profiles_free(profiles);
 	return exit_status;
 }
 
 static const struct option options[] = {
-	{"profile", "NAME", "the checks of this profile"},
-	{"job", "FILE",
-	 "the checks of this job, with its variables and language; its profile's too"},
-	{"checks", "FILE", "the checks in this JSON array"},
-	{"json", NULL, "a line of JSON for each text"},
+	{"profile", "NAME", "run the checks of this profile"},
+	{"job", "FILE", "run this job's checks and its profile's, with its facts"},
+	{"checks", "FILE", "run the checks in this JSON array"},
+	{"json", NULL, "print a line of JSON for each text"},
 	{.name = NULL},
 };
 
 const struct command check_text_command = {
 	.name = "check text",
-	.usage = "[--profile NAME] [--job FILE] [--checks FILE] [--json] [FILE...]",
-	.summary =
-		"Runs checks on texts and prints which are red, why and where; needs no model, database or broker",
+	.usage = "[OPTION...] [FILE...]",
+	.summary = "Runs checks on texts, without a model or a server",
 	.option = options,
 	.operands_max = INT_MAX,
-	.run = check_text,
-	.notes =
-		"Without FILE, or for -, standard input. A text is UTF-8 of at most 64 MiB; a place is line:column. A profile\n"
-		"with fields wants a JSON object of them, as {\"subject\": \"..\", \"body\": \"..\"}; places are those of the field. config/README.md lists the\n"
-		"types of checks; those with a colon in their name are IFEval's.",
+	.run = run,
+	.notes = "Without FILE, or for -, it reads standard input. A text is UTF-8 of at most\n"
+		 "64 MiB. If the profile has fields, write them as JSON: {\"subject\": \"..\",\n"
+		 "\"body\": \"..\"}. Positions are LINE:COLUMN within a field. config/README.md\n"
+		 "lists the types of checks.",
 };

@@ -1,4 +1,6 @@
-/* `draftmill desk`: serves the pages for people until a signal ends it. */
+/*
+ * cmd/desk.c - `draftmill desk` serves the pages for people until a signal ends it.
+ */
 #include "cmd/shared/command.h"
 
 #include "base/os/file.h"
@@ -41,6 +43,7 @@ static enum status read_setup(const struct command_line *line, struct desk_setup
 	if (setup->name && setup->name_header)
 		return err_set(err, ST_INVALID, "give --as or --name-header, not both");
 
+	/* Without a proxy, the one reviewer is whoever has started the desk. */
 	const bool has_proxy =
 		secret_file || setup->socket_path || setup->name_header || setup->origin;
 	const struct passwd *account = getpwuid(geteuid());
@@ -53,7 +56,7 @@ static enum status read_setup(const struct command_line *line, struct desk_setup
 	return secret_file ? read_secret(line->a, secret_file, &setup->secret, err) : ST_OK;
 }
 
-static int serve(const struct command *self, const struct command_line *line)
+static int run(const struct command *self, const struct command_line *line)
 {
 	struct desk_setup setup;
 	struct desk *desk;
@@ -81,21 +84,21 @@ static int serve(const struct command *self, const struct command_line *line)
 }
 
 static const struct option options[] = {
-	{"as", "NAME", "the one person who uses it on this machine (your account's name)"},
-	{"listen", "IP:PORT", "a loopback address (127.0.0.1:8640)"},
-	{"socket", "PATH", "for a proxy: a Unix socket, open to this user and group"},
-	{"secret-file", "FILE", "for a proxy: the secret that it sends in X-Desk-Secret"},
-	{"name-header", "NAME", "the header in which the proxy names the person (X-Reviewer)"},
-	{"origin", "URL", "the proxy's address in the browser, as https://desk.example.com"},
+	{"as", "NAME", "the one reviewer (default: your account's name)"},
+	{"listen", "IP:PORT", "a loopback address (default: 127.0.0.1:8640)"},
+	{"socket", "PATH", "behind a proxy: listen on this Unix socket"},
+	{"secret-file", "FILE", "behind a proxy: the secret it sends in X-Desk-Secret"},
+	{"name-header", "NAME", "behind a proxy: the reviewer's header (X-Reviewer)"},
+	{"origin", "URL", "behind a proxy: its address in the browser"},
 	{.name = NULL},
 };
 
 const struct command desk_command = {
 	.name = "desk",
 	.usage = "[--as NAME | --socket PATH | --secret-file FILE]",
-	.summary = "Serves the pages on which people decide cases and score texts",
+	.summary = "Serves the pages on which people decide cases",
 	.option = options,
-	.run = serve,
-	.notes = "It needs the login draftmill_reviewer. With draftmill_operator, everybody\n"
-		 "at this desk can also pause, resume and cancel batches.",
+	.run = run,
+	.notes = "It needs the database login draftmill_reviewer. With draftmill_operator,\n"
+		 "everybody at this desk can also pause, resume and cancel batches.",
 };

@@ -1,26 +1,449 @@
-/* `draftmill judge`: lets an independent model say whether the loop makes texts better. */
+/*
+ * cmd/judge.c - `draftmill judge` lets an independent model say whether the loop improves texts.
+ *
+ * It draws a sample of finished jobs, and buys the verdicts that the database lacks for it. The
+ * model sees the job and the texts, but no score, critique or check result. Each request is stored
+ * at its worst cost before it is sent, so a kill cannot pass the budget, and a second run goes on
+ * where the first has stopped. The tables and formulas are in the judge's migration in sql/.
+ *
+ * It refuses a model of the writer's family, and a second judge at the same time.
+ */
 #include "cmd/shared/command.h"
 
 #include "base/decimal.h"
-#include "cmd/judge/judge.h"
+#include "cmd/shared/examiner.h"
+#include "config/profile_file.h"
+#include "loop/anchor.h"
+#include "loop/row.h"
 #include "trail/ask.h"
+
+#include <inttypes.h>
 
 enum { PAIRS_DEFAULT = 100, SAMPLE_MAX = 100000, BUDGET_DEFAULT_MICRO_USD = 5000000 };
 
-/* Returns what is wrong, or NULL. */
-static const char *read_order(const struct command_line *line, struct judge_order *out)
+struct judge {
+	const char *batch;	  /* NULL: today and the seven days before */
+	int64_t n_pairs;	  /* for each of the two comparisons; may be 0 */
+	int64_t n_passed;	  /* texts for the stricter critic; may be 0 */
+	int64_t budget_micro_usd; /* for the whole sample, with what earlier runs paid for it */
+
+	struct pg *pg;
+	struct profiles *profiles;
+	const struct settings *settings;
+	const struct model *model;
+	struct arena *arena;
+	struct str compare[N_LANGUAGES], strict[N_LANGUAGES]; /* templates */
+	const char *sample;	 /* rows of judge_sample, as an array's text */
+	struct pg_rows *missing; /* the result of missing_sql */
+	int64_t spent_micro_usd; /* on the sample, with open requests at their worst case */
+};
+
+/* $1 is the sample. `wanted` has each verdict that it needs. */
+#define WITH_SAMPLE                                                                                \
+	"with sample as (select * from unnest($1::draftmill.judge_sample[])),"                     \
+	" wanted (job_no, first_no, second_no) as ("                                               \
+	"  select job_no, later_no, earlier_no from sample"                                        \
+	"  union select job_no, earlier_no, later_no from sample),"                                \
+	" asked as (select * from draftmill.judgement"                                             \
+	"  join wanted using (job_no, first_no, second_no)),"                                      \
+	" missing as (table wanted"                                                                \
+	"  except select job_no, first_no, second_no from asked where counts) "
+
+static const char draw_sql[] =
+	"select array(select draftmill.draw_judge_sample(kind, $1, n) from (values"
+	"  ('loop', $2::int), ('last_round', $2::int), ('passed', $3::int)) as q (kind, n))"
+	" where pg_try_advisory_lock('draftmill.judgement'::regclass::oid::bigint)";
+
+/* In the order of the draw, so that a sample that the budget cuts short is still random.
+ * Jobs whose requests have failed come last, so that they cannot stop every run. */
+static const char missing_sql[] =
+	WITH_SAMPLE "select *, (select coalesce(sum(cost_micro_usd), 0) from asked) from missing"
+		    " order by job_no in (select job_no from asked where not counts),"
+		    "  md5(job_no::text), first_no + second_no, first_no";
+enum { MISSING_JOB_NO, MISSING_FIRST_NO, MISSING_SECOND_NO, MISSING_SPENT };
+
+static const char writers_sql[] =
+	WITH_SAMPLE "select distinct model_asked from draftmill.step"
+		    " join draftmill.draft using (job_no, step_no)"
+		    " where job_no in (select job_no from missing) and model_asked is not null";
+
+static const char texts_sql[] =
+	"select j.id, j.payload, j.profile_sha, p.body, d.body, d.fields"
+	" from draftmill.job j join draftmill.profile p using (profile_sha)"
+	" join draftmill.draft d using (job_no)"
+	" where job_no = $1 and d.draft_no in ($2, $3) and j.salt is not null"
+	" order by d.draft_no <> $2";
+enum { COLUMN_ID, COLUMN_PAYLOAD, COLUMN_SHA, COLUMN_PROFILE, COLUMN_TEXT, COLUMN_FIELDS };
+
+/* The loop's cost is that of all steps after the first draft, as in the panel of costs. The last
+ * round's cost is that of all steps after the last critique of the earlier draft. */
+static const char summary_sql[] = WITH_SAMPLE
+	", judged as (select v.*, (select sum(cost_micro_usd) from draftmill.step s"
+	"   where s.job_no = v.job_no and s.step_no > case v.kind when 'loop'"
+	"    then (select min(step_no) from draftmill.draft d where d.job_no = v.job_no)"
+	"    else (select max(step_no) from draftmill.critique c"
+	"     where c.job_no = v.job_no and c.draft_no = v.earlier_no) end) as cost"
+	"  from draftmill.v_judged v join sample using (job_no, kind)),"
+	" counted as (select kind, count(*) as n, sum(cost) as cost_micro_usd,"
+	"  count(*) filter (where result = 'win') as n_win,"
+	"  count(*) filter (where result = 'tie') as n_tie,"
+	"  count(*) filter (where result = 'loss') as n_loss,"
+	"  count(*) filter (where result = 'flawed') as n_flawed,"
+	"  json_agg(id order by id) filter (where result = 'flawed') as flawed"
+	"  from judged group by kind),"
+	" pairs as (select kind, n, n_win, n_tie, n_loss, w.*, cost_micro_usd,"
+	"  case when n_win > n_loss then round(cost_micro_usd / (n_win - n_loss)) end"
+	"   as micro_usd_a_gain,"
+	"  (draftmill.share_interval(n_win, n)).high as wins_at_most"
+	"  from counted, draftmill.win_rate(n_win, n_tie, n_loss) w),"
+	" passed as (select n, n_flawed, flawed, round(1000.0 * n_flawed / n) as rate, i.*,"
+	"  10 * n_flawed >= n as warns"
+	"  from counted, draftmill.share_interval(n_flawed, n) i where kind = 'passed')"
+	" select json_build_object('is_out_of_money', $2::boolean,"
+	"  'is_batch_known', $3::text is null"
+	"   or exists (select from draftmill.job where batch = $3),"
+	"  'model', (select string_agg(distinct model, ', ') from asked where counts),"
+	"  'loop', (select to_json(pairs) from pairs where kind = 'loop'),"
+	"  'last_round', (select to_json(pairs) from pairs where kind = 'last_round'),"
+	"  'passed', (select to_json(passed) from passed),"
+	"  'n_wanted', (select count(*) from wanted), 'n_missing', (select count(*) from missing),"
+	"  'cost_micro_usd', (select coalesce(sum(cost_micro_usd), 0) from asked))";
+
+static const char *digits(struct arena *a, int64_t n)
+{
+	return arena_printf(a, "%" PRId64, n).p;
+}
+
+/* ---- who may judge ---- */
+
+static enum status find_model(struct judge *judge, struct err *err)
+{
+	judge->model = settings_model(judge->settings, judge->settings->judge_model);
+	if (!judge->model)
+		return err_set(err, ST_INVALID,
+			       "judge.model: \"%.*s\" is no row of `models`; name a row of another "
+			       "family than the generator's",
+			       STR_ARG(judge->settings->judge_model));
+	if (!judge->model->family.n)
+		return err_set(
+			err, ST_INVALID,
+			"models.%.*s.family: the judge needs one; add it, such as `family: claude`",
+			STR_ARG(judge->model->name));
+	return ST_OK;
+}
+
+/* A model prefers the texts of its own family. An unknown family counts as the judge's own. */
+static enum status check_writer(const struct judge *judge, struct str id, struct err *err)
+{
+	const struct model writer = {.id = id};
+	bool is_known = false;
+
+	for (int i = 0; i < judge->settings->n_model; i++) {
+		const struct model *row = &judge->settings->model[i];
+
+		if (!model_same(row, &writer) || !row->family.n)
+			continue;
+		is_known = true;
+		if (row->family.n == judge->model->family.n &&
+		    strncasecmp(row->family.p, judge->model->family.p, row->family.n) == 0)
+			return err_set(
+				err, ST_INVALID,
+				"the judge %.*s and the writer %.*s are both of the family "
+				"\"%.*s\"; name a row of another family with --judge.model NAME",
+				STR_ARG(judge->model->id), STR_ARG(id), STR_ARG(row->family));
+	}
+	if (!is_known)
+		return err_set(err, ST_INVALID,
+			       "%.*s wrote some of these texts, and its family is unknown; give "
+			       "`models` a row with this id and a `family`",
+			       STR_ARG(id));
+	return ST_OK;
+}
+
+static enum status check_writers(const struct judge *judge, struct err *err)
+{
+	struct pg_rows *rows = NULL;
+	enum status status = pg_query(judge->pg, writers_sql, &judge->sample, 1, &rows, err);
+
+	for (int i = 0; status == ST_OK && i < pg_n(rows); i++)
+		status = check_writer(judge, pg_text(rows, i, 0), err);
+	pg_rows_free(rows);
+	return status;
+}
+
+/* ---- one question ---- */
+
+/* @places is the column draft.fields: the start and the length of each field, as JSON. */
+static void add_draft(struct history *h, struct str text, struct str places)
+{
+	const struct profile *profile = h->profile;
+	struct field *field = arena_array(h->arena, struct field, profile->n_field);
+	struct draft draft = {.from = -1, .text = arena_str(h->arena, text), .field = field};
+	struct json *object = NULL;
+	struct err err;
+
+	if (places.p && json_read(places, &object, &err) == JSON_FINE) {
+		for (int i = 0; i < profile->n_field; i++) {
+			const struct json *span = json_get(object, profile->field[i].p);
+
+			field[draft.n_field++] = (struct field){.name = profile->field[i],
+								.at = json_int(json_item(span, 0)),
+								.n = json_int(json_item(span, 1))};
+		}
+		json_free(object);
+	}
+	history_add_draft(h, &draft);
+}
+
+/* The job keeps the rules of its own profile version. Only the prompts are the judge's. */
+static enum status read_texts(const struct judge *judge, const struct pg_rows *rows,
+			      struct history *h, struct err *err)
+{
+	struct profiles *profiles = judge->profiles;
+	const struct job_row row = {.id = pg_text(rows, 0, COLUMN_ID),
+				    .payload = pg_bytes(rows, h->arena, 0, COLUMN_PAYLOAD)};
+	const uint8_t *sha = (const uint8_t *)pg_bytes(rows, h->arena, 0, COLUMN_SHA).p;
+	struct profile *profile = arena_alloc(h->arena, sizeof(*profile));
+	struct job *job = arena_alloc(h->arena, sizeof(*job));
+	const struct profile *pinned;
+
+	if (profiles_pinned(profiles, sha, pg_text(rows, 0, COLUMN_PROFILE), &pinned, err) !=
+		    ST_OK ||
+	    job_read_stored(h->arena, &row, profiles_job_schema(profiles), job, err) != DEAD_NONE ||
+	    job_bind(job, pinned, err) != DEAD_NONE)
+		return ST_INVALID;
+	*profile = *pinned;
+	profile->critique = CRITIQUE_JSON; /* each issue must quote its place */
+	profile->prompt[job->brief.language][ROLE_CRITIC] = judge->strict[job->brief.language];
+	profile->candidate[job->brief.language].compare = judge->compare[job->brief.language];
+	h->profile = profile;
+	h->job = job;
+	for (int i = 0; i < pg_n(rows); i++)
+		add_draft(h, pg_text(rows, i, COLUMN_TEXT), pg_text(rows, i, COLUMN_FIELDS));
+	return ST_OK;
+}
+
+static enum status prepare(void *owner, struct question *q, struct err *err)
+{
+	const struct judge *judge = owner;
+	const char *param[] = {pg_text(judge->missing, q->no, MISSING_JOB_NO).p,
+			       pg_text(judge->missing, q->no, MISSING_FIRST_NO).p,
+			       pg_text(judge->missing, q->no, MISSING_SECOND_NO).p};
+	struct pg_rows *rows = NULL;
+	enum status status = pg_query(judge->pg, texts_sql, param, 3, &rows, err);
+
+	if (status == ST_OK && pg_n(rows) > 0) /* else it was erased a moment ago */
+		status = read_texts(judge, rows, &q->history, err);
+	if (status != ST_OK)
+		err_at(err, "job %s: ", param[0]);
+	pg_rows_free(rows);
+	return status;
+}
+
+static enum status begin(void *owner, struct question *q, bool *fits, struct err *err)
+{
+	struct judge *judge = owner;
+	struct arena *a = q->history.arena;
+	struct pg_rows *rows;
+
+	*fits = judge->spent_micro_usd + q->worst_micro_usd <= judge->budget_micro_usd;
+	if (!*fits)
+		return ST_OK;
+	const char *param[] = {pg_text(judge->missing, q->no, MISSING_JOB_NO).p,
+			       pg_text(judge->missing, q->no, MISSING_FIRST_NO).p,
+			       pg_text(judge->missing, q->no, MISSING_SECOND_NO).p,
+			       arena_str(a, judge->model->id).p,
+			       digits(a, q->worst_micro_usd),
+			       digits(a, judge->settings->day_micro_usd)};
+	enum status status =
+		pg_query(judge->pg, "select draftmill.begin_judgement($1, $2, $3, $4, $5, $6)",
+			 param, 6, &rows, err);
+	if (status != ST_OK)
+		return status;
+	q->ticket = pg_int(rows, 0, 0);
+	pg_rows_free(rows);
+	*fits = q->ticket != ROW_NULL;
+	judge->spent_micro_usd += *fits ? q->worst_micro_usd : 0;
+	return ST_OK;
+}
+
+/* A real issue is a serious one whose quote stands in the text. */
+static const char *verdict_of(const struct question *q)
+{
+	if (q->state != QUESTION_ANSWERED)
+		return q->state == QUESTION_FAILED ? "failed" : "unreadable";
+	if (q->history.n_draft > 1)
+		return better_names[q->comparison.better];
+	const int n_misquoted =
+		anchor_missing(&q->critique, q->history.profile->severity_threshold);
+	return examiner_serious_issues(q) > n_misquoted ? "flawed" : "sound";
+}
+
+static enum status end(void *owner, const struct question *q, struct err *err)
+{
+	struct judge *judge = owner;
+	struct arena *a = q->history.arena;
+	const char *param[] = {digits(a, q->ticket), verdict_of(q), digits(a, q->cost_micro_usd)};
+	struct pg_rows *rows = NULL;
+	enum status status = pg_query(judge->pg, "select draftmill.end_judgement($1, $2, $3)",
+				      param, 3, &rows, err);
+
+	pg_rows_free(rows);
+	judge->spent_micro_usd += q->cost_micro_usd - q->worst_micro_usd;
+	return status;
+}
+
+/* ---- the sample ---- */
+
+static void keep_fault(void *owner, const struct err *fault)
+{
+	*(struct err *)owner = *fault;
+}
+
+static enum status read_templates(struct judge *judge, struct err *err)
+{
+	struct faults faults = {.tell = keep_fault, .owner = err};
+
+	for (enum language l = 0; l < N_LANGUAGES; l++) {
+		judge->compare[l] =
+			template_read(judge->arena, judge->settings, l, "compare", &faults);
+		judge->strict[l] =
+			template_read(judge->arena, judge->settings, l, "critic-strict", &faults);
+	}
+	return faults.n ? ST_INVALID : ST_OK;
+}
+
+/* Takes the lock that admits one judge at a time. The lock ends with the connection. */
+static enum status draw(struct judge *judge, struct err *err)
+{
+	const char *param[] = {judge->batch, digits(judge->arena, judge->n_pairs),
+			       digits(judge->arena, judge->n_passed)};
+	struct pg_rows *rows;
+	enum status status = pg_query(judge->pg, draw_sql, param, 3, &rows, err);
+
+	if (status != ST_OK)
+		return status;
+	judge->sample = pg_n(rows) ? arena_str(judge->arena, pg_text(rows, 0, 0)).p : NULL;
+	pg_rows_free(rows);
+	if (!judge->sample)
+		return err_set(err, ST_DOWN, "another judge is running; wait for its end");
+	return pg_query(judge->pg, missing_sql, &judge->sample, 1, &judge->missing, err);
+}
+
+static enum status buy_verdicts(struct judge *judge, struct json **summary, struct err *err)
+{
+	static const struct examiner_hooks hooks = {.prepare = prepare, .begin = begin, .end = end};
+	struct examiner examiner = {.settings = judge->settings,
+				    .model = judge->model,
+				    .hooks = &hooks,
+				    .owner = judge};
+	enum status status = ST_OK;
+	struct err later;
+
+	if (pg_n(judge->missing) > 0) {
+		judge->spent_micro_usd = pg_int(judge->missing, 0, MISSING_SPENT);
+		status = examiner_ask(&examiner, pg_n(judge->missing), err);
+	}
+	const char *param[] = {judge->sample, examiner.is_out_of_money ? "true" : "false",
+			       judge->batch};
+	const enum status summed =
+		ask(judge->pg, summary_sql, param, 3, summary, status == ST_OK ? err : &later);
+	return status == ST_OK ? summed : status;
+}
+
+/* ---- what a person reads ---- */
+
+/* Ties alone never settle a win rate. They do show that a round seldom helps. */
+enum { SELDOM_PERMILLE = 100 };
+
+static void put_pairs(struct terminal *term, const struct json *pairs, const char *heading)
+{
+	const int64_t n_more = ask_number(pairs, "n_more");
+
+	if (json_kind(pairs) != JSON_OBJECT)
+		return;
+	terminal_fill(term, pairs, heading);
+	terminal_fill(term, pairs, "  {n#pair}: {n_win} better, {n_tie} tied, {n_loss} worse\n");
+	if (ask_number(pairs, "rate") != ROW_NULL)
+		terminal_fill(term, pairs,
+			      "  win rate without ties: {rate/1} % ({low/1} to {high/1} %)\n");
+	if (n_more == 0 && ask_number(pairs, "n_win") > ask_number(pairs, "n_loss"))
+		terminal_fill(term, pairs,
+			      "  Yes. Each better text cost {micro_usd_a_gain/6} USD, "
+			      "net of the worse ones.\n");
+	else if (n_more == 0)
+		terminal_fill(term, pairs,
+			      "  No. These texts got worse, for {cost_micro_usd/6} USD.\n");
+	else if (ask_number(pairs, "wins_at_most") < SELDOM_PERMILLE)
+		terminal_fill(term, pairs,
+			      "  No. At most {wins_at_most/1} % get better; "
+			      "these cost {cost_micro_usd/6} USD.\n");
+	else if (n_more == ROW_NULL)
+		terminal_printf(term, "  Not shown: neither side leads.\n");
+	else
+		terminal_fill(term, pairs,
+			      "  Not shown yet: about {n_more#more pair} would settle it.\n");
+	terminal_printf(term, "\n");
+}
+
+static void put_passed(struct terminal *term, const struct json *passed)
+{
+	if (json_kind(passed) != JSON_OBJECT)
+		return;
+	terminal_fill(term, passed,
+		      "*Does a stricter critic find real issues in passed texts?*\n"
+		      "  in {n_flawed} of {n}: {rate/1} % ({low/1} to {high/1} %)\n");
+	terminal_fill_each(term, json_get(passed, "flawed"), "    {}\n");
+	if (ask_true(passed, "warns"))
+		terminal_printf(
+			term,
+			"  Warning: that is 10 %% or more. Read them with `draftmill show ID`,\n"
+			"  then test the critic with `draftmill profile test PROFILE --live`.\n");
+	terminal_printf(term, "\n");
+}
+
+static void put_text(const struct json *summary, struct terminal *term)
+{
+	if (ask_number(summary, "n_wanted") == 0) {
+		terminal_printf(term,
+				"No finished job fits the question, so nothing was judged.\n");
+		return;
+	}
+	put_pairs(term, json_get(summary, "loop"),
+		  "*Is the final text better than the first draft?*\n");
+	put_pairs(term, json_get(summary, "last_round"),
+		  "*Was the last round worth its money, where every round was used?*\n");
+	put_passed(term, json_get(summary, "passed"));
+	terminal_fill(term, summary,
+		      "[Judged by {model}. ]This sample has cost {cost_micro_usd/6} USD.\n");
+	if (ask_number(summary, "n_missing") == 0)
+		return;
+	terminal_fill(term, summary, "It lacks {n_missing} of {n_wanted#verdict}. ");
+	terminal_printf(term, "%s\n",
+			ask_true(summary, "is_out_of_money")
+				? "The next one could pass --budget or spend.day_usd; "
+				  "raise it to go on."
+				: "Run this again to ask for them.");
+}
+
+/* ---- the command ---- */
+
+/* Returns what is wrong with the options, or NULL. */
+static const char *read_options(const struct command_line *line, struct judge *judge)
 {
 	const char *sample = command_value(line, "sample"), *passed = command_value(line, "passed");
 	const char *budget = command_value(line, "budget");
 
-	*out = (struct judge_order){.batch = command_value(line, "batch"),
-				    .n_pairs = passed ? 0 : PAIRS_DEFAULT,
-				    .budget_micro_usd = BUDGET_DEFAULT_MICRO_USD};
-	if (sample && !str_to_int(str_c(sample), 1, SAMPLE_MAX, &out->n_pairs))
+	*judge = (struct judge){.settings = &line->settings,
+				.arena = line->a,
+				.batch = command_value(line, "batch"),
+				.n_pairs = passed ? 0 : PAIRS_DEFAULT,
+				.budget_micro_usd = BUDGET_DEFAULT_MICRO_USD};
+	if (sample && !str_to_int(str_c(sample), 1, SAMPLE_MAX, &judge->n_pairs))
 		return "--sample: give a number from 1 to 100000";
-	if (passed && !str_to_int(str_c(passed), 1, SAMPLE_MAX, &out->n_passed))
+	if (passed && !str_to_int(str_c(passed), 1, SAMPLE_MAX, &judge->n_passed))
 		return "--passed: give a number from 1 to 100000";
-	if (budget && !usd_read(str_c(budget), &out->budget_micro_usd))
+	if (budget && !usd_read(str_c(budget), &judge->budget_micro_usd))
 		return "--budget: give an amount in USD, such as 2.50";
 	return NULL;
 }
@@ -35,18 +458,29 @@ static int exit_status_of(const struct json *summary)
 }
 
 static int judge_and_print(const struct command *self, const struct command_line *line,
-			   const struct judge_order *order)
+			   struct judge *judge)
 {
-	struct json *summary;
+	struct json *summary = NULL;
 	struct err err;
-	const enum status status = judge_run(order, &summary, &err);
 	int exit_status = EXIT_DONE;
+	enum status status = find_model(judge, &err);
 
+	if (status == ST_OK)
+		status = read_templates(judge, &err);
+	if (status == ST_OK)
+		status = draw(judge, &err);
+	if (status == ST_OK)
+		status = check_writers(judge, &err);
+	if (status == ST_OK)
+		status = buy_verdicts(judge, &summary, &err);
+	pg_rows_free(judge->missing);
+
+	/* After a failure, the summary still tells what was judged before it. */
 	if (summary && !ask_true(summary, "is_batch_known"))
 		exit_status = command_fail(
 			self, EXIT_DATA, "--batch: no batch has this name; see `draftmill batch`");
 	else if (summary)
-		exit_status = command_print(self, line, summary, judge_text);
+		exit_status = command_print(self, line, summary, put_text);
 	if (status != ST_OK)
 		exit_status = command_fail(self, status == ST_DOWN ? EXIT_TEMPORARY : EXIT_CONFIG,
 					   err.text);
@@ -56,36 +490,39 @@ static int judge_and_print(const struct command *self, const struct command_line
 	return exit_status;
 }
 
-static int judge(const struct command *self, const struct command_line *line)
+static int run(const struct command *self, const struct command_line *line)
 {
-	struct judge_order order;
-	const char *fault = read_order(line, &order);
+	struct judge judge;
+	const char *fault = read_options(line, &judge);
 
 	if (fault)
 		return command_fail(self, EXIT_USAGE, fault);
-	order.profiles = command_profiles(line, NULL);
-	if (!order.profiles)
+	judge.profiles = command_profiles(line, NULL);
+	if (!judge.profiles)
 		return EXIT_CONFIG;
-	order.pg = command_connect(self, line);
-	const int exit_status = order.pg ? judge_and_print(self, line, &order) : EXIT_UNAVAILABLE;
-	pg_free(order.pg);
-	profiles_free(order.profiles);
+	judge.pg = command_connect(self, line);
+	const int exit_status = judge.pg ? judge_and_print(self, line, &judge) : EXIT_UNAVAILABLE;
+	pg_free(judge.pg);
+	profiles_free(judge.profiles);
 	return exit_status;
 }
 
 static const struct option options[] = {
-	{"batch", "BATCH", "draw from its jobs (without it: today and the seven days before)"},
-	{"sample", "N", "pairs of drafts for each comparison (100; none with --passed alone)"},
-	{"passed", "N", "passed texts for a stricter critic"},
-	{"budget", "USD", "the most that this sample may cost, over all runs (5)"},
-	{"json", NULL, "as one JSON object"},
+	{"batch", "BATCH", "draw from this batch (default: the last 8 days)"},
+	{"sample", "N", "pairs of drafts for each comparison (default: 100)"},
+	{"passed", "N", "show N passed texts to a stricter critic"},
+	{"budget", "USD", "the most that the sample may cost (default: 5)"},
+	{"json", NULL, "print the answer as JSON"},
 	{.name = NULL},
 };
 
 const struct command judge_command = {
 	.name = "judge",
-	.usage = "[--batch BATCH] [--sample N] [--passed N] [--budget USD] [--json]",
-	.summary = "Lets an independent model say whether the loop makes texts better",
+	.usage = "[OPTION...]",
+	.summary = "Lets an independent model say whether the loop helps",
 	.option = options,
-	.run = judge,
+	.run = run,
+	.notes = "The setting judge.model names the model. --passed without --sample compares\n"
+		 "no drafts. Verdicts are stored, so a second run asks only for missing ones,\n"
+		 "and the budget covers both runs.",
 };

@@ -1,4 +1,6 @@
-/* The table of commands. A new one: cmd_NAME.c with its struct command, declared in command.h, and a line here. */
+/*
+ * cmd/main.c - the table of commands. main() finds the one that the command line names.
+ */
 #include "cmd/shared/command.h"
 
 #include "base/digest.h"
@@ -17,41 +19,49 @@
 #include <stdio.h>
 #include <unistd.h>
 
-/* clang-format off */
-static const struct command *const commands[] = {
-	&again_command,
-	&batch_command,
-	&check_config_command,
-	&check_text_command,
-	&desk_command,
-	&help_command,
-	&judge_command,
-	&migrate_command,
-	&profile_test_command,
-	&report_command,
-	&show_command,
-	&submit_command,
-	&texts_command,
-	&topics_command,
-	&try_command,
-	&verify_command,
-	&work_command,
-};
-/* clang-format on */
+/* X(name) stands for name_command, which cmd/name.c defines. The help keeps this order. */
+#define COMMANDS(X)                                                                                \
+	X(try)                                                                                     \
+	X(submit)                                                                                  \
+	X(batch)                                                                                   \
+	X(again)                                                                                   \
+	X(texts)                                                                                   \
+	X(desk)                                                                                    \
+	X(show)                                                                                    \
+	X(report)                                                                                  \
+	X(judge)                                                                                   \
+	X(verify)                                                                                  \
+	X(check_config)                                                                            \
+	X(check_text)                                                                              \
+	X(profile_test)                                                                            \
+	X(migrate)                                                                                 \
+	X(topics)                                                                                  \
+	X(work)                                                                                    \
+	X(help)
+
+#define X(name) extern const struct command name##_command;
+COMMANDS(X)
+#undef X
+
+#define X(name) &name##_command,
+static const struct command *const commands[] = {COMMANDS(X)};
+#undef X
+
 enum { N_COMMANDS = sizeof(commands) / sizeof(*commands) };
+enum { NAME_BYTES_MAX = 100, VERSION_BYTES_MAX = 1000 };
 
 const struct command *command_at(int i)
 {
 	return i < N_COMMANDS ? commands[i] : NULL;
 }
 
-/* Whether the command's first word of two is @word, as in `profile test`. */
+/* Whether the command has two words and begins with @word, as "check config" does with "check". */
 static bool is_of_noun(const struct command *c, const char *word)
 {
 	return str_starts(str_c(c->name), word) && c->name[strlen(word)] == ' ';
 }
 
-/* `draftmill profile --help`: what there is about profiles. False: @word begins no command. */
+/* Answers `draftmill check --help`. Returns false if no command begins with @word. */
 static bool print_noun_help(const char *word)
 {
 	bool is_noun = false;
@@ -69,14 +79,16 @@ static bool print_noun_help(const char *word)
 
 static void print_help(FILE *out)
 {
-	fprintf(out,
-		"usage: draftmill COMMAND ...\n\n"
-		"Drafts texts with a critic in the loop: jobs from Kafka, every step in PostgreSQL, what does not\n"
-		"pass to people.\n\ncommands:\n");
+	fputs("usage: draftmill COMMAND ...\n\n"
+	      "Writes texts in bulk with language models. Checks and a critic examine each\n"
+	      "draft. What does not pass goes to a person.\n\n"
+	      "commands:\n",
+	      out);
 	for (int i = 0; i < N_COMMANDS; i++)
 		fprintf(out, "  %-14s %s\n", commands[i]->name, commands[i]->summary);
-	fprintf(out,
-		"\n`draftmill COMMAND --help` tells more; `draftmill --version` the versions.\n");
+	fputs("\n`draftmill COMMAND --help` explains a command.\n"
+	      "`draftmill --version` lists the versions of the program and its libraries.\n",
+	      out);
 }
 
 static void print_version(void)
@@ -88,17 +100,17 @@ static void print_version(void)
 
 	printf("draftmill %s\n", DRAFTMILL_VERSION);
 	for (size_t i = 0; i < sizeof(libraries) / sizeof(*libraries); i++) {
-		struct buf line = BUF(1000);
+		struct buf line = BUF(VERSION_BYTES_MAX);
 		libraries[i](&line);
 		printf("%s\n", buf_view(&line).p);
 		buf_release(&line);
 	}
 }
 
-/* The command that @argv begins with; its name is @n_words of them. NULL: none. */
+/* Returns the command that @argv begins with, or NULL. Its name has *n_words words. */
 static const struct command *command_named(char **argv, int *n_words)
 {
-	char two[100];
+	char two[NAME_BYTES_MAX];
 
 	snprintf(two, sizeof(two), "%s %s", argv[0], argv[1] ? argv[1] : "");
 	for (int i = 0; i < N_COMMANDS; i++) {
@@ -109,29 +121,38 @@ static const struct command *command_named(char **argv, int *n_words)
 	return NULL;
 }
 
+/* Returns the command that the user has probably meant. It is absent if none is near. */
+static struct str nearest_command(char **argv)
+{
+	char two_words[NAME_BYTES_MAX];
+
+	snprintf(two_words, sizeof(two_words), "%s%s%s", argv[0], argv[1] ? " " : "",
+		 argv[1] ? argv[1] : "");
+
+	struct suggest by_one = {.wanted = str_c(argv[0])}, by_two = {.wanted = str_c(two_words)};
+	struct str of_noun = str_c(NULL); /* the first command that begins with argv[0] */
+
+	for (int i = 0; i < N_COMMANDS; i++) {
+		const struct str name = str_c(commands[i]->name);
+
+		suggest_offer(&by_one, name);
+		suggest_offer(&by_two, name);
+		if (!of_noun.p && is_of_noun(commands[i], argv[0]))
+			of_noun = name;
+	}
+	if (of_noun.p)
+		return by_two.best.p ? by_two.best : of_noun;
+	return by_one.best.p ? by_one.best : by_two.best;
+}
+
 static int refuse(char **argv)
 {
-	bool is_option = argv[0][0] == '-';
-	char name[100];
+	const struct str nearest = nearest_command(argv);
 
-	snprintf(name, sizeof(name), "%s%s%s", argv[0], argv[1] && !is_option ? " " : "",
-		 argv[1] && !is_option ? argv[1] : "");
-	struct str of_noun = {NULL, 0}; /* a command whose first word it is */
-	struct suggest one = {.wanted = str_c(argv[0])}, two = {.wanted = str_c(name)};
-	for (int i = 0; i < N_COMMANDS; i++) {
-		struct str known = str_c(commands[i]->name);
-		suggest_offer(&one, known);
-		suggest_offer(&two, known);
-		if (!of_noun.p && is_of_noun(commands[i], argv[0]))
-			of_noun = known;
-	}
-	struct str best = of_noun.p ? of_noun : one.best;
-	if (two.best.p && (of_noun.p || !best.p))
-		best = two.best;
-	fprintf(stderr, "draftmill: there is no %s \"%s\"", is_option ? "option" : "command",
-		argv[0]);
-	if (best.p)
-		fprintf(stderr, "; did you mean `draftmill %.*s`", STR_ARG(best));
+	fprintf(stderr, "draftmill: there is no %s \"%s\"",
+		argv[0][0] == '-' ? "option" : "command", argv[0]);
+	if (nearest.p)
+		fprintf(stderr, "; did you mean `draftmill %.*s`", STR_ARG(nearest));
 	fprintf(stderr, "; `draftmill --help` lists the commands\n");
 	return EXIT_USAGE;
 }
@@ -166,8 +187,8 @@ static int run(int argc, char **argv)
 	return refuse(word);
 }
 
-/* A standard file that our caller has closed: the next thing opened, a connection perhaps, would take its number, and our output. In
- * its place stands one that can be neither read nor written, so that using it fails as it did. */
+/* If the caller has closed a standard file, the next connection would take its number and receive
+ * our output. So /dev/null takes the number. It is opened the wrong way round, so any use fails. */
 static void fill_standard_files(void)
 {
 	for (int fd = STDIN_FILENO; fd <= STDERR_FILENO; fd++)
@@ -175,7 +196,7 @@ static void fill_standard_files(void)
 			(void)!open("/dev/null", fd == STDIN_FILENO ? O_WRONLY : O_RDONLY);
 }
 
-/* What was printed has to have arrived: a full disk is a fault. A reader that has gone ends the program, as it does others. */
+/* Output that did not arrive, as on a full disk, is a failure of any command. */
 int main(int argc, char **argv)
 {
 	fill_standard_files();

@@ -1,4 +1,6 @@
-/* `draftmill migrate`: brings the database's schema to that of this program. */
+/*
+ * cmd/migrate.c - `draftmill migrate` creates or updates the database's schema.
+ */
 #include "cmd/shared/command.h"
 
 #include "trail/migrate.h"
@@ -22,10 +24,10 @@ static int print_script(const struct migration *migration, int n)
 	migrate_print(migration, n, &script);
 	fwrite(buf_view(&script).p, 1, buf_view(&script).n, stdout);
 	buf_release(&script);
-	return 0;
+	return EXIT_DONE;
 }
 
-static int migrate(const struct command *self, const struct command_line *line)
+static int run(const struct command *self, const struct command_line *line)
 {
 	int n, n_run = 0;
 	const struct migration *migration = migrations(line->a, &n);
@@ -42,18 +44,20 @@ static int migrate(const struct command *self, const struct command_line *line)
 		return command_fail(self, status == ST_INVALID ? EXIT_CONFIG : EXIT_UNAVAILABLE,
 				    err.text);
 	printf("%d of %d migrations run; the schema is at %d\n", n_run, n, n);
-	return 0;
+	return EXIT_DONE;
 }
 
 static const struct option options[] = {
-	{"print", NULL, "print the SQL for psql, which then runs what the database lacks"},
+	{"print", NULL, "print the SQL for psql instead of running it"},
 	{.name = NULL},
 };
 
 const struct command migrate_command = {
 	.name = "migrate",
 	.usage = "[--print] [--database.conninfo CONNINFO]",
-	.summary = "Brings the database to the schema of this program, as an owner or superuser",
+	.summary = "Creates or updates the tables and the database logins",
 	.option = options,
-	.run = migrate,
+	.run = run,
+	.notes = "Log in as a superuser or as the owner of the schema. It runs only the\n"
+		 "migrations that the database lacks.",
 };

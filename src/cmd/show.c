@@ -1,4 +1,6 @@
-/* `draftmill show JOB`: the case file of one job: why was this sent? */
+/*
+ * cmd/show.c - `draftmill show` prints the case file of one job: why was this text sent?
+ */
 #include "cmd/shared/command.h"
 
 #include "cmd/show/casefile.h"
@@ -20,7 +22,7 @@ static int print_case(const struct command *self, const struct command_line *lin
 				  ? command_fail(self, EXIT_DATA,
 						 "no job and no dead letter has this number or id")
 				  : command_print(self, line, file, casefile_text);
-	if (exit_status == 0 && kind == CASEFILE_SEVERAL)
+	if (exit_status == EXIT_DONE && kind == CASEFILE_SEVERAL)
 		exit_status = command_fail(
 			self, EXIT_DATA,
 			"several have this id: name one by its number, or give --source");
@@ -38,7 +40,7 @@ static void put_warning(const struct json *result, struct terminal *term)
 }
 
 /* Verifies first, because a changed row may keep the case from loading. Both see one snapshot. */
-static int show(const struct command *self, const struct command_line *line)
+static int run(const struct command *self, const struct command_line *line)
 {
 	const struct verify_scope scope = {.job = line->operand[0],
 					   .source = command_value(line, "source")};
@@ -66,19 +68,20 @@ static int show(const struct command *self, const struct command_line *line)
 }
 
 static const struct option options[] = {
-	{"source", "SOURCE", "only a job of this source"},
-	{"json", NULL, "as one JSON object"},
+	{"source", "SOURCE", "take the job of this source"},
+	{"json", NULL, "print the answer as JSON"},
 	{.name = NULL},
 };
 
 const struct command show_command = {
 	.name = "show",
 	.usage = "[--source SOURCE] [--json] JOB",
-	.summary =
-		"Shows all that is known of one job, by its number or id: task, drafts, critiques, calls, why it ended",
+	.summary = "Shows all that is known of one job",
 	.option = options,
 	.operands_min = 1,
 	.operands_max = 1,
-	.operands = "it takes one job: its number or its id",
-	.run = show,
+	.operands = "give one job: its id or its number",
+	.run = run,
+	.notes = "JOB is a job's id or number. It shows the task, the drafts, the critiques,\n"
+		 "the calls and the decisions, and warns if the job's trail does not verify.",
 };

@@ -1,186 +1,328 @@
-/* `draftmill submit`: job messages from JSON lines or CSV. */
-#include "cmd/shared/job_form.h"
-
-#include "base/decimal.h"
+/*
+ * cmd/submit.c - `draftmill submit` sends jobs from CSV or JSON lines to the job topic.
+ * submit_run() takes the steps in order. They lie in submit/, and submit/submit.h lists them.
+ */
 #include "cmd/submit/submit.h"
 
+#include "base/decimal.h"
+#include "base/os/clock.h"
+
+#include <errno.h>
 #include <limits.h>
+#include <stdarg.h>
+#include <unistd.h>
 
-enum { WAIT_SECONDS_MAX = 30 * 24 * 3600 };
+enum { WAIT_SECONDS_MAX = 30 * 24 * 3600, COUNTS_BYTES_MAX = 4096 };
+enum { PROGRESS_MS = 2000, TERMINAL_PROGRESS_MS = 200, BAR_CELLS = 25 };
 
-static void put_text(const struct json *n, struct terminal *term)
+/* ---- what the steps share ---- */
+
+static void clear_progress(struct submit *s)
 {
-	terminal_fill(term, n,
+	if (s->has_progress_line)
+		fputs("\r\033[K", stderr);
+	s->has_progress_line = false;
+}
+
+static void put_bar(int percent)
+{
+	fputc('[', stderr);
+	for (int i = 0; i < BAR_CELLS; i++)
+		fputc(i < percent * BAR_CELLS / 100 ? '#' : '.', stderr);
+	fprintf(stderr, "] %3d %%  ", percent);
+}
+
+void submit_progress(struct submit *s, int64_t part, int64_t whole, const char *format, ...)
+{
+	const int64_t now_ms = clock_mono_ms();
+	va_list args;
+
+	if (now_ms - s->progress_mono_ms < (s->is_terminal ? TERMINAL_PROGRESS_MS : PROGRESS_MS))
+		return;
+	s->progress_mono_ms = now_ms;
+	clear_progress(s);
+	if (s->is_terminal && whole > 0)
+		put_bar((int)(part * 100 / whole));
+	va_start(args, format);
+	vfprintf(stderr, format, args);
+	va_end(args);
+	if (!s->is_terminal)
+		fputc('\n', stderr);
+	s->has_progress_line = s->is_terminal;
+}
+
+const char *submit_file_name(const struct submit *s, int file)
+{
+	return strcmp(s->config->file[file], "-") == 0 ? "stdin" : s->config->file[file];
+}
+
+void submit_say(struct submit *s, const struct item *item, const char *what, const char *why)
+{
+	clear_progress(s);
+	terminal_complain(item ? submit_file_name(s, item->file) : NULL, item ? item->line_no : 0,
+			  what, why);
+}
+
+void submit_give_up(struct submit *s, struct item *item, const char *why, const char *fix)
+{
+	struct err err;
+
+	item->state = ITEM_OVER;
+	s->counts->n_undelivered++;
+	(void)err_set(&err, ST_DOWN, "%s%s%s", why, *fix ? "; " : "", fix);
+	submit_say(s, item, "not delivered", err.text);
+}
+
+bool submit_connect(struct submit *s, struct err *err)
+{
+	return s->pg || pg_connect(s->config->settings->database_conninfo, "draftmill-submit",
+				   &s->pg, err) == ST_OK;
+}
+
+void submit_put_keys(struct buf *out, struct item *const *item, int n)
+{
+	char text[UUID_TEXT + 1];
+
+	buf_putc(out, '{');
+	for (int i = 0; i < n; i++) {
+		uuid_text(item[i]->key, text);
+		buf_printf(out, "%s%s", i ? "," : "", text);
+	}
+	buf_putc(out, '}');
+}
+
+/* ---- the run ---- */
+
+enum status submit_check(const struct submit_config *config, struct err *err)
+{
+	if (!profiles_named(config->profiles, config->defaults.profile, err)) {
+		err_at(err, "--profile: ");
+		return ST_INVALID;
+	}
+	for (int i = 0; i < config->n_file; i++)
+		if (strcmp(config->file[i], "-") != 0 && access(config->file[i], R_OK) != 0)
+			return err_set(err, ST_INVALID, "%s: %s", config->file[i], strerror(errno));
+	return jobfile_check(&config->form, config->file, config->n_file, err);
+}
+
+static enum status read_and_send(struct submit *s, struct err *err)
+{
+	const struct submit_config *config = s->config;
+
+	submit_read(s);
+	enum status status = plan_finish(s, err);
+	if (status != ST_OK || config->is_dry_run)
+		return status;
+
+	clear_progress(s);
+	if (s->counts->forecast.n_jobs || config->has_budget)
+		plan_print_forecast(&s->counts->forecast, stderr);
+	return submit_send(s, err);
+}
+
+enum status submit_run(const struct submit_config *config, struct submit_counts *counts,
+		       struct err *err)
+{
+	const struct settings *settings = config->settings;
+	struct submit s = {.config = config,
+			   .counts = counts,
+			   .topic = config->topic,
+			   .is_terminal = isatty(STDERR_FILENO),
+			   .progress_mono_ms = clock_mono_ms()};
+
+	*counts = (struct submit_counts){0};
+	if (!s.topic.p)
+		s.topic = str_c(settings->job_topic[settings->n_job_topic - 1]);
+	if (!submit_connect(&s, err))
+		return ST_DOWN;
+	s.arena = arena_new();
+
+	enum status status = plan_open(&s, err);
+
+	if (status == ST_OK) {
+		status = read_and_send(&s, err);
+		(void)fclose(s.spool);
+	}
+	if (status == ST_OK && config->wait && !config->is_dry_run)
+		submit_wait(&s);
+	clear_progress(&s);
+	pg_free(s.pg);
+	arena_free(s.arena);
+	return status;
+}
+
+/* ---- the result ---- */
+
+static void put_text(const struct json *counts, struct terminal *term)
+{
+	terminal_fill(term, counts,
 		      "read {read}, sent {sent}, duplicates {duplicates}, invalid {invalid}"
 		      "[, changed and skipped {changed}][, new revisions {revised}]"
 		      "[, NOT DELIVERED {undelivered}]\n");
-	if (!json_get(n, "ended"))
+	if (!json_get(counts, "ended"))
 		return;
 	terminal_fill(
-		term, json_get(n, "ended"),
-		"ended: passed {passed}, direct {direct}, escalated {escalated}, failed {failed}, dead letters {dead_letters}");
-	terminal_fill(term, n, "; still open {open}\ntexts that may be sent: {ready}\n");
+		term, json_get(counts, "ended"),
+		"ended: passed {passed}, direct {direct}, escalated {escalated}, failed {failed}, "
+		"dead letters {dead_letters}");
+	terminal_fill(term, counts, "; still open {open}\ntexts that may be sent: {ready}\n");
 }
 
-static void put_forecast(struct json_out *o, const struct forecast *f)
+static void put_forecast(struct json_out *o, const struct forecast *forecast)
 {
 	json_open(o, "forecast", '{');
-	json_put_int(o, "jobs", f->n_jobs);
-	json_put_int(o, "most_micro_usd", f->most_micro_usd);
-	if (f->n_seen)
-		json_put_int(o, "probable_micro_usd", f->probable_micro_usd);
-	if (f->budget_micro_usd != ROW_NULL)
-		json_put_int(o, "budget_micro_usd", f->budget_micro_usd);
+	json_put_int(o, "jobs", forecast->n_jobs);
+	json_put_int(o, "most_micro_usd", forecast->most_micro_usd);
+	if (forecast->n_seen)
+		json_put_int(o, "probable_micro_usd", forecast->probable_micro_usd);
+	if (forecast->budget_micro_usd != ROW_NULL)
+		json_put_int(o, "budget_micro_usd", forecast->budget_micro_usd);
 	json_close(o, '}');
 }
 
-static struct json *as_json(const struct submit_counts *n, const struct submit_config *c)
+static struct str counts_json(struct arena *a, const struct submit_config *config,
+			      const struct submit_counts *counts)
 {
-	struct buf text = BUF(4096);
+	struct buf text = BUF(COUNTS_BYTES_MAX);
 	struct json_out o = {.buf = &text};
-	struct json *counts;
-	struct err err;
 
 	json_open(&o, NULL, '{');
-	json_put_int(&o, "read", n->n_read);
-	json_put_int(&o, "sent", n->n_sent);
-	json_put_int(&o, "duplicates", n->n_duplicate);
-	json_put_int(&o, "invalid", n->n_invalid);
-	json_put_int(&o, "changed", n->n_changed);
-	json_put_int(&o, "revised", n->n_revised);
-	json_put_int(&o, "undelivered", n->n_undelivered);
-	if (c->is_dry_run) {
-		put_forecast(&o, &n->forecast);
-	} else if (c->wait) {
+	json_put_int(&o, "read", counts->n_read);
+	json_put_int(&o, "sent", counts->n_sent);
+	json_put_int(&o, "duplicates", counts->n_duplicate);
+	json_put_int(&o, "invalid", counts->n_invalid);
+	json_put_int(&o, "changed", counts->n_changed);
+	json_put_int(&o, "revised", counts->n_revised);
+	json_put_int(&o, "undelivered", counts->n_undelivered);
+	if (config->is_dry_run) {
+		put_forecast(&o, &counts->forecast);
+	} else if (config->wait) {
 		json_open(&o, "ended", '{');
 		for (int i = 0; i < N_OUTCOMES; i++)
-			json_put_int(&o, outcome_names[i], n->n_outcome[i]);
-		json_put_int(&o, "dead_letters", n->n_dead);
+			json_put_int(&o, outcome_names[i], counts->n_outcome[i]);
+		json_put_int(&o, "dead_letters", counts->n_dead);
 		json_close(&o, '}');
-		json_put_int(&o, "open", n->n_open);
+		json_put_int(&o, "open", counts->n_open);
 		json_put_int(&o, "ready",
-			     n->n_outcome[OUTCOME_passed] + n->n_outcome[OUTCOME_direct] +
-				     n->n_approved);
+			     counts->n_outcome[OUTCOME_passed] + counts->n_outcome[OUTCOME_direct] +
+				     counts->n_approved);
 	}
 	json_close(&o, '}');
-	if (json_read(buf_view(&text), &counts, &err) != JSON_FINE)
-		BUG("counts: %s", err.text);
-	buf_release(&text);
-	return counts;
+	return arena_take(a, &text);
 }
 
-/* What is still to be done by whoever called comes before what he did wrong. */
-static int exit_of(const struct submit_counts *n)
+/* "Run it again" takes precedence over "some input is invalid", so that a scheduler retries. */
+static int exit_status_of(const struct submit_counts *counts)
 {
-	if (n->n_undelivered || n->n_unread)
+	if (counts->n_undelivered || counts->n_unread)
 		return EXIT_TEMPORARY;
-	if (n->n_open)
-		return n->is_paused ? EXIT_PAUSED : EXIT_TEMPORARY;
-	return n->n_invalid || n->n_dead || n->n_cancelled ? EXIT_DATA : 0;
+	if (counts->n_open)
+		return counts->is_paused ? EXIT_PAUSED : EXIT_TEMPORARY;
+	return counts->n_invalid || counts->n_dead || counts->n_cancelled ? EXIT_DATA : EXIT_DONE;
 }
 
-static int submit(const struct command *self, const struct command_line *line,
-		  struct submit_config *c)
-{
-	struct submit_counts counts;
-	struct err err;
+/* ---- the command ---- */
 
-	c->profiles = command_profiles(line, c->defaults.profile.p);
-	if (!c->profiles)
-		return EXIT_CONFIG;
-	enum status status = submit_check(c, &err);
-	int invalid = EXIT_USAGE;
-	if (status == ST_OK) {
-		status = submit_run(c, &counts, &err);
-		invalid = EXIT_CONFIG;
-	}
-	profiles_free(c->profiles);
-	if (status != ST_OK)
-		return command_fail(self, status == ST_INVALID ? invalid : EXIT_TEMPORARY,
-				    err.text);
-	struct json *told = as_json(&counts, c);
-	if (c->is_dry_run && !command_value(line, "json"))
-		forecast_print(&counts.forecast, stdout);
-	else
-		(void)command_print(self, line, told, put_text);
-	json_free(told);
-	return exit_of(&counts);
-}
-
-/* NULL, or what is wrong with the line. */
-static const char *read_line(const struct command_line *line, struct submit_config *c)
+/* Returns what is wrong with the options, or NULL. */
+static const char *read_options(const struct command_line *line, struct submit_config *config)
 {
 	const char *timeout = command_value(line, "timeout");
 	const char *changed = command_value(line, "changed");
 	const char *budget = command_value(line, "budget");
 	int64_t seconds = 0;
 
-	c->settings = &line->settings;
-	c->defaults = (struct job_defaults){str_c(command_value(line, "profile")),
-					    str_c(command_value(line, "batch")),
-					    str_c(command_value(line, "source"))};
-	c->topic = str_c(command_value(line, "topic"));
-	c->form = job_form(line);
-	c->wait = command_value(line, "wait");
-	c->file = (const char *const *)line->operand;
-	c->n_file = line->n_operand;
-	if (!c->defaults.profile.p)
-		return "--profile is missing: for jobs that name none";
-	c->rewrites = changed && strcmp(changed, "rewrite") == 0;
-	if (changed && !c->rewrites && strcmp(changed, "skip") != 0)
+	*config = (struct submit_config){
+		.settings = &line->settings,
+		.defaults = {.profile = str_c(command_value(line, "profile")),
+			     .batch = str_c(command_value(line, "batch")),
+			     .source = str_c(command_value(line, "source"))},
+		.topic = str_c(command_value(line, "topic")),
+		.form = jobfile_form_of(line),
+		.file = (const char *const *)line->operand,
+		.n_file = line->n_operand,
+		.rewrites = changed && strcmp(changed, "rewrite") == 0,
+		.wait = command_value(line, "wait") != NULL,
+		.is_dry_run = command_value(line, "dry-run") != NULL,
+		.has_budget = budget != NULL,
+	};
+	if (!config->defaults.profile.p)
+		return "--profile is missing; give the profile for jobs that name none";
+	if (changed && !config->rewrites && strcmp(changed, "skip") != 0)
 		return "--changed: takes skip or rewrite";
-	c->is_dry_run = command_value(line, "dry-run");
-	c->has_budget = budget != NULL;
-	if (budget && !c->defaults.batch.n)
+	if (budget && !config->defaults.batch.n)
 		return "--budget goes with --batch";
-	if (budget && !usd_read(str_c(budget), &c->budget_micro_usd))
-		return "--budget: takes US dollars, as 120 or 0.50";
-	if (timeout && !c->wait)
+	if (budget && !usd_read(str_c(budget), &config->budget_micro_usd))
+		return "--budget: takes US dollars, such as 120 or 0.50";
+	if (timeout && !config->wait)
 		return "--timeout goes with --wait";
 	if (timeout && !str_to_int(str_c(timeout), 1, WAIT_SECONDS_MAX, &seconds))
 		return "--timeout: takes seconds, 1 to 2592000";
-	c->timeout_ms = seconds * 1000;
+	config->timeout_ms = seconds * 1000;
 	return NULL;
+}
+
+static int submit_and_print(const struct command *self, const struct command_line *line,
+			    const struct submit_config *config)
+{
+	struct submit_counts counts;
+	struct err err;
+
+	if (submit_check(config, &err) != ST_OK)
+		return command_fail(self, EXIT_USAGE, err.text);
+
+	const enum status status = submit_run(config, &counts, &err);
+
+	if (status != ST_OK)
+		return command_fail(self, status == ST_INVALID ? EXIT_CONFIG : EXIT_TEMPORARY,
+				    err.text);
+	if (config->is_dry_run && !command_value(line, "json"))
+		plan_print_forecast(&counts.forecast, stdout);
+	else
+		command_print_json(self, line, counts_json(line->a, config, &counts), put_text);
+	return exit_status_of(&counts);
 }
 
 static int run(const struct command *self, const struct command_line *line)
 {
-	struct submit_config c = {.wait = false};
-	const char *fault = read_line(line, &c);
+	struct submit_config config;
+	const char *fault = read_options(line, &config);
 
-	return fault ? command_fail(self, EXIT_USAGE, fault) : submit(self, line, &c);
+	if (fault)
+		return command_fail(self, EXIT_USAGE, fault);
+	config.profiles = command_profiles(line, config.defaults.profile.p);
+	if (!config.profiles)
+		return EXIT_CONFIG;
+
+	const int exit_status = submit_and_print(self, line, &config);
+
+	profiles_free(config.profiles);
+	return exit_status;
 }
 
 static const struct option options[] = {
-	{"profile", "PROFILE", "of jobs that name none"},
-	{"batch", "BATCH", "of all jobs; it wins over a row's own"},
-	{"budget", "USD", "most that the whole batch may cost; it pauses there"},
+	{"profile", "PROFILE", "the profile for jobs that name none"},
+	{"batch", "BATCH", "the batch of all jobs; it overrides a row's own"},
+	{"budget", "USD", "pause the batch before it costs more than this"},
 	{"dry-run", NULL, "say what the new jobs would cost, and send nothing"},
-	{"source", "SOURCE", "whose ids these are; keep it the same from run to run"},
-	{"changed", "skip|rewrite",
-	 "skip a known row whose content has changed (default), or write a second text"},
-	{"topic", "TOPIC", "whole name; else the last of kafka.job_topics"},
-	{"format", "csv|jsonl",
-	 "of the files; else csv for names in .csv and .tsv, jsonl for all others"},
-	JOB_FORM_OPTIONS,
-	{"wait", NULL, "until each has its outcome or is a dead letter, or its batch is paused"},
-	{"timeout", "SECONDS", "end the waiting then, with status 75"},
-	{"json", NULL, "the counts as one JSON object"},
+	{"wait", NULL, "wait until all jobs have ended or are paused"},
+	{"timeout", "SECONDS", "stop waiting after this time, with exit status 75"},
+	{"changed", "MODE", "for a changed row: skip (default), or rewrite its text"},
+	{"source", "SOURCE", "the system that gave the ids; the same in every run"},
+	{"topic", "TOPIC", "its full name (default: the last of kafka.job_topics)"},
+	{"json", NULL, "print the counts as JSON"},
+	JOBFILE_OPTIONS,
 	{.name = NULL},
 };
 
 const struct command submit_command = {
 	.name = "submit",
-	.usage =
-		"--profile PROFILE [--batch B [--budget USD]] [--source S] [--topic T] " JOB_FORM_USAGE
-		" [--changed skip|rewrite] [--dry-run]"
-		" [--wait [--timeout SECONDS]] [--json] FILE...",
-	.summary =
-		"Sends jobs from JSON lines or CSV (- is standard input) to the job topic; tells what is invalid or known already",
+	.usage = "--profile PROFILE [OPTION...] FILE...",
+	.summary = "Sends jobs from CSV or JSON lines to the workers",
 	.option = options,
 	.operands_min = 1,
 	.operands_max = INT_MAX,
-	.operands = "it takes files of JSON lines or CSV, or - for standard input",
+	.operands = "give files of CSV or JSON lines, or - for standard input",
 	.run = run,
-	.notes = JOB_FORM_NOTES,
+	.notes = "FILE - is standard input. Rows that were sent before are skipped, so it is safe\n"
+		 "to run the same command again.\n\n" JOBFILE_NOTES,
 };

@@ -1,13 +1,439 @@
-/* `draftmill try`: jobs without Kafka and without a database. */
-#include "cmd/shared/job_form.h"
+/*
+ * cmd/try.c - `draftmill try` runs jobs against the real models, without Kafka or a database.
+ *
+ * It uses the worker's own driver and loop, with a trail that confirms each step and stores
+ * nothing. The jobs run one after the other, and each step is printed as it happens. Where a worker
+ * would park a job, as for a wrong key or an outage, `try` stops.
+ */
+#include "cmd/shared/command.h"
 
-#include "cmd/try/try.h"
+#include "cmd/shared/export.h"
+#include "cmd/shared/jobfile.h"
+#include "config/job_line.h"
+#include "loop/compare.h"
+#include "loop/fix.h"
+#include "work/run/run.h"
 
 #include <errno.h>
-#include <stdio.h>
 #include <sys/stat.h>
+#include <unistd.h>
 
-enum { FIRST = 10, FIRST_MAX = 1000 };
+enum { JOBS_DEFAULT = 10, JOBS_MAX = 1000, ROW_BYTES_MAX = 64 << 20 };
+
+struct tryout {
+	const struct settings *settings;
+	struct profiles *profiles;
+	struct str profile_name; /* for jobs that name none; may be absent */
+	const char *file_name;
+	struct jobfile_form form;
+	int64_t n_jobs_max;
+	FILE *out;	       /* the file of --out, or NULL */
+	struct export *export; /* its rows if it is CSV; otherwise NULL */
+	struct terminal term;
+	int64_t last_job_no;
+
+	/* These belong to the job that is running. */
+	struct reactor *reactor;
+	int job_status; /* an exit status */
+};
+
+/* ---- what a person sees ---- */
+
+static void print_checks(struct terminal *term, const struct draft *d)
+{
+	terminal_printf(term, "  draft %d: %d of %d checks red\n", d->no, d->n_failed, d->n_result);
+	for (int i = 0; i < d->n_result; i++) {
+		const struct check_result *r = &d->result[i];
+
+		if (r->ok)
+			continue;
+		terminal_say(term, check_is_hard(r) ? "    hard {}: {}\n" : "    soft {}: {}\n",
+			     r->check->name, r->detail);
+	}
+}
+
+static void print_refinement(struct terminal *term, const struct refinement *r)
+{
+	if (r->n_places)
+		terminal_printf(term, "  fix: %d of %d places edited", r->n_edits, r->n_places);
+	else
+		terminal_printf(term, "  fix: the whole text");
+	if (r->rejected.p)
+		terminal_printf(term, "; rejected (%.*s): %s", STR_ARG(r->rejected),
+				fix_explain(r->rejected));
+	terminal_printf(term, "\n");
+}
+
+static void print_issue(struct terminal *term, const struct issue *i)
+{
+	terminal_printf(term, "    %lld ", (long long)i->severity);
+	terminal_line(term, i->category);
+	if (i->source.p)
+		terminal_say(term, ", source {}", i->source);
+	else if (i->miscited.p)
+		terminal_say(term, ", citing {}, which is no source of the job", i->miscited);
+	terminal_say(term, ": \"{}\" -> {}\n", i->snippet, i->suggestion);
+}
+
+static void print_critique(struct terminal *term, const struct critique *c)
+{
+	if (!c->valid) {
+		terminal_say(term, c->tool.p ? "  no answer: {}" : "  critique cannot be read: {}",
+			     c->fault);
+		if (c->reasons.p)
+			terminal_say(term, "; {}", c->reasons);
+		terminal_printf(term, "\n");
+		return;
+	}
+	if (c->tool.p)
+		terminal_printf(term, "  %.*s: %d found\n", STR_ARG(c->tool), c->n_issue);
+	else
+		terminal_printf(term, "  critique: %s, score %lld\n", c->pass ? "pass" : "fail",
+				(long long)c->score);
+	for (int i = 0; i < c->n_issue; i++)
+		print_issue(term, &c->issue[i]);
+}
+
+static void print_comparison(struct terminal *term, const struct loop_output *out)
+{
+	const struct comparison *c = out->comparison;
+
+	if (c && c->better != BETTER_invalid)
+		terminal_printf(term, "  comparison, draft %d first: %s\n", c->first_no,
+				better_names[c->better]);
+	if (c && c->better == BETTER_invalid)
+		terminal_say(term, "  comparison cannot be read: {}\n", c->fault);
+	if (out->choice)
+		terminal_printf(term, "  chosen: draft %d (%s)\n", out->choice->draft_no,
+				compare_explain(out->choice->why));
+}
+
+static void print_reply(struct terminal *term, const struct step_row *s)
+{
+	terminal_printf(term, "%.*s %.*s call %lld: %.*s", STR_ARG(s->fact), STR_ARG(s->role),
+			(long long)s->call_no, STR_ARG(s->class));
+	if (s->tokens_in != ROW_NULL && s->tokens_out != ROW_NULL)
+		terminal_printf(term, ", %lld tokens in, %lld out", (long long)s->tokens_in,
+				(long long)s->tokens_out);
+	terminal_printf(term, ", %lld micro-USD, %lld ms\n", (long long)s->cost_micro_usd,
+			(long long)s->latency_ms);
+}
+
+static void print_end(struct terminal *term, const struct outcome_row *o, const struct history *h)
+{
+	terminal_printf(
+		term, "\n%.*s: %.*s (%s)\n", STR_ARG(o->outcome), STR_ARG(o->stop_reason),
+		stop_reason_explain(h->arena, stop_reason_read(o->stop_reason), o->cap, false).p);
+	terminal_count(term, o->n_calls, "call");
+	terminal_printf(term, ", ");
+	terminal_count(term, o->tokens_in, "token");
+	terminal_printf(term, " in, %lld out, %lld micro-USD, %lld ms with the models\n\n",
+			(long long)o->tokens_out, (long long)o->cost_micro_usd,
+			(long long)o->active_ms);
+	if (o->draft_no == ROW_NULL)
+		return;
+	terminal_text(term, h->draft[o->draft_no].text);
+	terminal_text_end(term);
+}
+
+static void show_now(struct tryout *tryout)
+{
+	terminal_print(&tryout->term);
+	fflush(stdout);
+}
+
+/* ---- the results ---- */
+
+static bool may_be_sent(const struct outcome_row *end)
+{
+	const enum outcome outcome = stop_reason_outcome(stop_reason_read(end->stop_reason));
+
+	return outcome == OUTCOME_passed || outcome == OUTCOME_direct;
+}
+
+/* The first result replaces the old content. So a run that fails early keeps the file. */
+static void write_event(FILE *results, struct str event)
+{
+	if (ftello(results) == 0)
+		(void)!ftruncate(fileno(results), 0);
+	fprintf(results, "%.*s\n", STR_ARG(event));
+}
+
+/* As in `texts`, a row has a text only if that may be sent. */
+static void add_row(struct export *export, const struct outcome_row *end, const struct history *h)
+{
+	const struct draft *draft = may_be_sent(end) ? &h->draft[end->draft_no] : NULL;
+	struct buf row = BUF(ROW_BYTES_MAX);
+	struct json_out o = {.buf = &row};
+
+	json_open(&o, NULL, '{');
+	json_put_str(&o, "id", h->job->id);
+	json_put_str(&o, "text", draft ? draft->text : str_c(NULL));
+	json_open(&o, "fields", '{');
+	for (int i = 0; i < h->profile->n_field; i++)
+		json_put_pair(&o, h->profile->field[i],
+			      draft ? span_text(draft->text, draft_part(draft, i)) : str_c(NULL));
+	json_close(&o, '}');
+	json_open(&o, "variables", '{');
+	for (int i = 0; i < h->job->brief.n_variable; i++)
+		json_put_pair(&o, h->job->brief.variable[i].name, h->job->brief.variable[i].value);
+	json_close(&o, '}');
+	json_put_str(&o, "outcome", end->outcome);
+	json_put_str(&o, "stop_reason", end->stop_reason);
+	json_close(&o, '}');
+	export_add(export, buf_view(&row));
+	buf_release(&row);
+}
+
+/* The whole file is written after each job. A new row may add a column, and Ctrl-C loses no row. */
+static bool write_csv(const struct tryout *tryout)
+{
+	struct err err;
+
+	rewind(tryout->out);
+	(void)!ftruncate(fileno(tryout->out), 0);
+	if (export_write(tryout->export, tryout->out, &err) == ST_OK)
+		return true;
+	terminal_complain(NULL, 0, "--out", err.text);
+	return false;
+}
+
+static void end_job(struct tryout *tryout, const struct step_rows *rows, const struct history *h)
+{
+	print_end(&tryout->term, rows->outcome, h);
+	tryout->job_status = may_be_sent(rows->outcome) ? EXIT_DONE : EXIT_NO;
+	if (tryout->export) {
+		add_row(tryout->export, rows->outcome, h);
+		if (!write_csv(tryout))
+			tryout->job_status = EXIT_IO;
+	} else if (tryout->out) {
+		for (int i = 0; i < rows->n_event; i++)
+			if (str_is(rows->event[i].kind, "outcome"))
+				write_event(tryout->out, rows->event[i].payload);
+	}
+}
+
+/* ---- the hooks of work/run ---- */
+
+static void stepped(void *owner, const struct step_rows *rows, const struct loop_output *out,
+		    const struct history *h)
+{
+	struct tryout *tryout = owner;
+
+	if (rows->step.call_no != ROW_NULL)
+		print_reply(&tryout->term, &rows->step);
+	if (out->refinement)
+		print_refinement(&tryout->term, out->refinement);
+	if (out->draft)
+		print_checks(&tryout->term, out->draft);
+	print_comparison(&tryout->term, out);
+	if (out->critique)
+		print_critique(&tryout->term, out->critique);
+	terminal_printf(&tryout->term, "=> %.*s\n", STR_ARG(out->action));
+	if (rows->outcome)
+		end_job(tryout, rows, h);
+	show_now(tryout);
+}
+
+static void attempt_failed(void *owner, const struct model *m, const struct reply *reply,
+			   int http_status)
+{
+	struct tryout *tryout = owner;
+
+	terminal_printf(&tryout->term,
+			"  attempt failed: %s, HTTP status %d: ", reply_class_names[reply->class],
+			http_status);
+	terminal_say(&tryout->term, "{}\n", reply->detail);
+	show_now(tryout);
+}
+
+/* Nobody waits at a terminal for a key to become right, or for the end of an outage. */
+static void model_at_fault(void *owner, const struct model *m, enum reply_class class,
+			   struct str setting)
+{
+	struct tryout *tryout = owner;
+
+	terminal_say(&tryout->term,
+		     "the model {} of provider {} does not answer a probe either; check {}\n",
+		     m->id, m->provider, setting);
+	show_now(tryout);
+	tryout->job_status = class == REPLY_credentials || class == REPLY_rejected ? EXIT_CONFIG
+										   : EXIT_TEMPORARY;
+}
+
+static void parked(void *owner, const struct parking *parking)
+{
+	struct tryout *tryout = owner;
+
+	terminal_printf(&tryout->term, "a worker would park this job and go on with it later\n");
+	show_now(tryout);
+	if (tryout->job_status != EXIT_CONFIG)
+		tryout->job_status = EXIT_TEMPORARY;
+	reactor_stop(tryout->reactor);
+}
+
+/* The other hooks serve a broker and a database, so they have little or nothing to do here. */
+
+static int64_t number(void *owner)
+{
+	return ++((struct tryout *)owner)->last_job_no;
+}
+
+static bool may_act(void *owner)
+{
+	return true;
+}
+
+static void processing(void *owner, const struct record *m, int64_t job_no)
+{
+}
+
+static void settled(void *owner, const struct record *m, enum settled how)
+{
+}
+
+static void ended(void *owner, const struct step_rows *last)
+{
+	reactor_stop(((struct tryout *)owner)->reactor);
+}
+
+static void dead(void *owner, const struct outbox_row *event, const struct dead_letter_row *l)
+{
+	BUG("%.*s: job_line_read() has accepted this job", STR_ARG(l->reason));
+}
+
+static void fenced(void *owner, const char *why)
+{
+	BUG("fenced without a database");
+}
+
+static void offset_stored(void *owner, struct str topic, int32_t partition, int64_t next_offset)
+{
+}
+
+static const struct run_hooks hooks = {
+	.number = number,
+	.may_act = may_act,
+	.processing = processing,
+	.settled = settled,
+	.ended = ended,
+	.dead = dead,
+	.stepped = stepped,
+	.attempt_failed = attempt_failed,
+	.model_at_fault = model_at_fault,
+	.parked = parked,
+};
+static const struct trail_events trail_events = {.fenced = fenced, .offset_stored = offset_stored};
+
+/* ---- the jobs ---- */
+
+/* Runs one job to its end, and returns an exit status. */
+static int try_job(struct tryout *tryout, const struct job_line *job)
+{
+	tryout->reactor = reactor_new();
+	tryout->job_status = EXIT_SOFTWARE; /* until a hook says otherwise */
+
+	struct runs_config config = {.reactor = tryout->reactor,
+				     .settings = tryout->settings,
+				     .profiles = tryout->profiles,
+				     .only = job->profile,
+				     .cluster = "",
+				     .hooks = &hooks,
+				     .owner = tryout};
+	const struct record record = {.topic = STR_OF("try"), .value = job->value};
+	struct err err;
+
+	config.trail = trail_open(tryout->reactor, NULL, &trail_events, tryout);
+	trail_start(config.trail, 1);
+	config.models = client_open(tryout->reactor, 1);
+	struct runs *runs;
+	enum status status = runs_new(&config, &runs, &err);
+	if (status == ST_OK) {
+		runs_message(runs, &record, 0);
+		reactor_run(tryout->reactor);
+	} else {
+		fprintf(stderr, "draftmill try: %s\n", err.text);
+		tryout->job_status = status == ST_DOWN ? EXIT_TEMPORARY : EXIT_CONFIG;
+	}
+	trail_free(config.trail);
+	runs_free(runs);
+	client_free(config.models);
+	reactor_free(tryout->reactor);
+	return tryout->job_status;
+}
+
+/* Adds a missing profile or id as `submit` would, and runs the job. Returns an exit status. */
+static int try_line(struct tryout *tryout, const struct jobfile_line *from)
+{
+	const struct job_defaults defaults = {.profile = tryout->profile_name};
+	struct arena *a = arena_new();
+	struct job_line line;
+	struct err err;
+	int exit_status = EXIT_DATA;
+	enum dead_reason why =
+		job_line_read(a, tryout->profiles, &defaults, from->text, &line, &err);
+
+	if (why != DEAD_NONE) {
+		terminal_complain(tryout->file_name, from->line_no, dead_names[why], err.text);
+	} else {
+		if (!tryout->form.is_one_job)
+			printf("\n--- line %lld\n", (long long)from->line_no);
+		if (line.arm.p)
+			printf("under the arm %.*s\n", STR_ARG(line.arm));
+		exit_status = try_job(tryout, &line);
+	}
+	arena_free(a);
+	return exit_status;
+}
+
+/* Whether the next job would fail in the same way, as with a wrong key. */
+static bool is_fatal(int exit_status)
+{
+	return exit_status != EXIT_DONE && exit_status != EXIT_NO && exit_status != EXIT_DATA;
+}
+
+/* Reads the jobs from stdin, and returns an exit status. */
+static int try_jobs(struct tryout *tryout)
+{
+	struct jobfile *jobs = jobfile_open(stdin, tryout->file_name, &tryout->form);
+	int n_passed = 0, n_not_passed = 0, n_invalid = 0, status = EXIT_DONE;
+
+	if (jobfile_columns(jobs).n)
+		terminal_complain(NULL, 0, tryout->file_name, jobfile_columns(jobs).p);
+	for (int i = 0; i < tryout->n_jobs_max && !is_fatal(status); i++) {
+		struct jobfile_line line;
+		const enum jobfile_got got = jobfile_next(jobs, &line);
+
+		if (got == JOBFILE_END)
+			break;
+		if (got == JOBFILE_JOB) {
+			status = try_line(tryout, &line);
+		} else {
+			terminal_complain(tryout->file_name, line.line_no,
+					  line.fault ? line.fault : "unread", line.why.text);
+			status = got == JOBFILE_UNREAD ? EXIT_CONFIG : EXIT_DATA;
+		}
+		if (status == EXIT_DONE)
+			n_passed++;
+		else if (status == EXIT_DATA)
+			n_invalid++;
+		else
+			n_not_passed++;
+	}
+	jobfile_close(jobs);
+
+	printf("\n%d tried: %d passed or direct, %d not; %d invalid\n", n_passed + n_not_passed,
+	       n_passed, n_not_passed, n_invalid);
+	if (!tryout->out)
+		printf("Nothing was kept: `try` has no database; --out FILE keeps the texts.\n");
+	if (is_fatal(status))
+		return status;
+	if (n_invalid)
+		return EXIT_DATA;
+	return n_not_passed ? EXIT_NO : EXIT_DONE;
+}
+
+/* ---- the command ---- */
 
 static bool is_same_file(const char *path, const char *other_path)
 {
@@ -17,88 +443,117 @@ static bool is_same_file(const char *path, const char *other_path)
 	       one.st_dev == other.st_dev && one.st_ino == other.st_ino;
 }
 
-static int open_and_try(const struct command *self, struct try_config *c)
+static enum status read_options(const struct command_line *line, struct tryout *tryout,
+				struct err *err)
 {
-	if (strcmp(c->name, "-") == 0) {
-		c->name = "stdin";
-	} else if (!freopen(c->name, "r", stdin)) {
-		terminal_complain(NULL, 0, c->name, strerror(errno));
+	const char *first = command_value(line, "first"), *out = command_value(line, "out");
+
+	*tryout = (struct tryout){.settings = &line->settings,
+				  .profile_name = str_c(command_value(line, "profile")),
+				  .file_name = line->n_operand ? line->operand[0] : "-",
+				  .form = jobfile_form_of(line),
+				  .n_jobs_max = JOBS_DEFAULT,
+				  .term = TERMINAL(false)};
+	tryout->form.is_one_job = !jobfile_has_format(&tryout->form, tryout->file_name);
+	if (first && (tryout->form.is_one_job ||
+		      !str_to_int(str_c(first), 1, JOBS_MAX, &tryout->n_jobs_max)))
+		return err_set(err, ST_INVALID,
+			       "--first: takes 1 to %d, and needs CSV or JSON lines", JOBS_MAX);
+	if (out && is_same_file(out, tryout->file_name))
+		return err_set(err, ST_INVALID, "--out: is the file of jobs; name another");
+	return tryout->form.is_one_job ? ST_OK
+				       : jobfile_check(&tryout->form, &tryout->file_name, 1, err);
+}
+
+static enum status choose_profile(struct tryout *tryout, const char *arm, struct err *err)
+{
+	if (tryout->profile_name.p &&
+	    !profiles_named(tryout->profiles, tryout->profile_name, err)) {
+		err_at(err, "--profile: ");
+		return ST_INVALID;
+	}
+	if (arm && profiles_take_arm(tryout->profiles, str_c(arm), err) != ST_OK) {
+		err_at(err, "--arm: ");
+		return ST_INVALID;
+	}
+	return ST_OK;
+}
+
+/* Opens the file of --out, but does not empty it yet. On failure, errno says why. */
+static bool open_out(struct tryout *tryout, const char *path)
+{
+	const char *suffix = strrchr(path, '.');
+
+	tryout->out = fopen(path, "r+e");
+	if (!tryout->out)
+		tryout->out = fopen(path, "we");
+	if (tryout->out && suffix && strcasecmp(suffix, ".csv") == 0)
+		tryout->export = export_new(EXPORT_CSV);
+	return tryout->out != NULL;
+}
+
+static int open_and_try(const struct command *self, struct tryout *tryout, const char *out_path)
+{
+	if (strcmp(tryout->file_name, "-") == 0) {
+		tryout->file_name = "stdin";
+	} else if (!freopen(tryout->file_name, "r", stdin)) {
+		terminal_complain(NULL, 0, tryout->file_name, strerror(errno));
 		return EXIT_DATA;
 	}
-	int exit_status = try_file(c, stdin);
-	if (c->results && (ferror(c->results) | fclose(c->results)))
+	if (!out_path)
+		return try_jobs(tryout);
+	if (!open_out(tryout, out_path)) {
+		terminal_complain(NULL, 0, out_path, strerror(errno));
+		return EXIT_IO;
+	}
+
+	const int exit_status = try_jobs(tryout);
+	const bool has_failed = ferror(tryout->out);
+
+	export_free(tryout->export);
+	if (fclose(tryout->out) != 0 || has_failed)
 		return command_fail(self, EXIT_IO, "--out: not all could be written");
 	return exit_status;
 }
 
-static int try(const struct command *self, const struct command_line *line)
+static int run(const struct command *self, const struct command_line *line)
 {
-	const char *profile = command_value(line, "profile"), *first = command_value(line, "first"),
-		   *arm = command_value(line, "arm"), *out = command_value(line, "out");
-	struct try_config c = {
-		.settings = &line->settings,
-		.profile = str_c(profile),
-		.name = line->n_operand ? line->operand[0] : "-",
-		.form = job_form(line),
-	};
-	int64_t n = FIRST;
+	struct tryout tryout;
 	struct err err;
+	int exit_status;
 
-	c.form.is_one_job = !jobfile_is_told(&c.form, c.name);
-	if (first && (c.form.is_one_job || !str_to_int(str_c(first), 1, FIRST_MAX, &n)))
-		return command_fail(self, EXIT_USAGE,
-				    "--first: takes 1 to 1000, of a file of jobs");
-	c.n_job_max = (int)n;
-	if (!c.form.is_one_job && jobfile_check(&c.form, &c.name, 1, &err) != ST_OK)
+	if (read_options(line, &tryout, &err) != ST_OK)
 		return command_fail(self, EXIT_USAGE, err.text);
-	if (out && is_same_file(out, c.name))
-		return command_fail(self, EXIT_USAGE, "--out: is the file of jobs; name another");
-	c.profiles = command_profiles(line, profile);
-	if (!c.profiles)
+	tryout.profiles = command_profiles(line, tryout.profile_name.p);
+	if (!tryout.profiles)
 		return EXIT_CONFIG;
-	int exit_status = EXIT_USAGE;
-	if (profile && !profiles_named(c.profiles, c.profile, &err)) {
-		err_at(&err, "--profile: ");
-		command_fail(self, exit_status, err.text);
-	} else if (arm && profiles_take_arm(c.profiles, str_c(arm), &err) != ST_OK) {
-		err_at(&err, "--arm: ");
-		command_fail(self, exit_status, err.text);
-	} else if (out && !(c.results = fopen(out, "r+e")) && !(c.results = fopen(out, "we"))) {
-		terminal_complain(NULL, 0, out, strerror(errno));
-		exit_status = EXIT_IO;
-	} else {
-		const char *suffix = out ? strrchr(out, '.') : NULL;
-
-		if (suffix && strcasecmp(suffix, ".csv") == 0)
-			c.sheet = export_new(EXPORT_CSV);
-		exit_status = open_and_try(self, &c);
-		export_free(c.sheet);
-	}
-	profiles_free(c.profiles);
+	if (choose_profile(&tryout, command_value(line, "arm"), &err) == ST_OK)
+		exit_status = open_and_try(self, &tryout, command_value(line, "out"));
+	else
+		exit_status = command_fail(self, EXIT_USAGE, err.text);
+	buf_release(&tryout.term.text);
+	profiles_free(tryout.profiles);
 	return exit_status;
 }
 
 static const struct option options[] = {
-	{"profile", "NAME", "for jobs that name none"},
-	{"arm", "NAME",
-	 "all jobs under this arm of their profile; else each under the one that its id gives"},
-	{"first", "N", "of a file of jobs: so many of them; else 10"},
-	{"out", "FILE",
-	 "is replaced by the texts: CSV if it ends in .csv, else each job's event as JSON"},
-	{"format", "csv|jsonl",
-	 "a file of jobs; else by its name in .csv, .tsv or .jsonl; all others hold one job"},
-	JOB_FORM_OPTIONS,
+	{"profile", "NAME", "the profile for jobs that name none"},
+	{"first", "N", "run only the first N jobs (default: 10)"},
+	{"out", "FILE", "write the texts there: CSV for .csv, else JSON events"},
+	{"arm", "NAME", "run all jobs under this arm of their profile"},
+	JOBFILE_OPTIONS,
 	{.name = NULL},
 };
 
 const struct command try_command = {
 	.name = "try",
-	.usage = "[--profile NAME] [--arm NAME] [--first N] [--out FILE] " JOB_FORM_USAGE " [FILE]",
-	.summary =
-		"Runs a job, or the first ones of a file, without Kafka or database and prints each step",
+	.usage = "[OPTION...] [FILE]",
+	.summary = "Writes a few texts, without Kafka or a database",
 	.option = options,
 	.operands_max = 1,
-	.operands = "it takes one file; without it standard input",
-	.run = try,
-	.notes = JOB_FORM_NOTES,
+	.operands = "give one file, or none for standard input",
+	.run = run,
+	.notes = "FILE has CSV or JSON lines if its name ends in .csv, .tsv or .jsonl, or with\n"
+		 "--format. Otherwise it has one job as JSON. The default is standard input.\n"
+		 "\n" JOBFILE_NOTES,
 };

@@ -1,6 +1,6 @@
 /*
- * `draftmill verify`: is the trail as the workers wrote it?
- * Reads the command line, and turns the result of cmd/verify/trail.h into text and an exit status.
+ * cmd/verify.c - `draftmill verify` checks that the trail is as the workers wrote it.
+ * verify/trail.c does the checking. This file turns its result into text and an exit status.
  */
 #include "cmd/shared/command.h"
 
@@ -11,13 +11,15 @@
 
 enum { BROKER_TIMEOUT_MS = 10000 };
 
-/* Why a result without faults proves nothing; NULL: it does. */
+/* A result without faults proves nothing if nothing was checked. Returns why, or NULL. */
 static const char *why_empty(const struct json *result)
 {
 	if (ask_number(result, "n_jobs") + ask_number(result, "n_dead_letters") == 0)
-		return "nothing was verified: found no job and no dead letter; check the name and database.conninfo";
+		return "nothing was verified: found no job and no dead letter; "
+		       "check the name and database.conninfo";
 	if (ask_number(json_get(result, "results"), "n_events") == 0)
-		return "nothing was compared: the results of these jobs are not on the topic yet, or have expired; try later, or leave out --results";
+		return "nothing was compared: the results of these jobs are not on the "
+		       "topic yet, or have expired; try later, or leave out --results";
 	return NULL;
 }
 
@@ -29,13 +31,13 @@ static void put_result(const struct json *result, struct terminal *term)
 	verify_put_faults(result, term);
 	if (has_faults)
 		terminal_printf(term, "\n");
-	terminal_fill(
-		term, result,
-		"Checked {n_rows#row} of {n_jobs#job}[ and {n_dead_letters#dead letter}][, {n_erased} erased].\n");
+	terminal_fill(term, result,
+		      "Checked {n_rows#row} of {n_jobs#job}[ and {n_dead_letters#dead letter}]"
+		      "[, {n_erased} erased].\n");
 	if (results)
-		terminal_fill(
-			term, results,
-			"Compared {n_events#event} on {topic}[; {n_expired} more expired there].\n");
+		terminal_fill(term, results,
+			      "Compared {n_events#event} on {topic}"
+			      "[; {n_expired} more expired there].\n");
 	if (!has_faults && why_empty(result))
 		return;
 	terminal_ink(term, has_faults ? INK_RED : INK_GREEN);
@@ -67,20 +69,21 @@ static int verify_and_print(const struct command *self, const struct command_lin
 	return exit_status;
 }
 
-static int verify(const struct command *self, const struct command_line *line)
+static int run(const struct command *self, const struct command_line *line)
 {
-	const struct settings *s = &line->settings;
+	const struct settings *settings = &line->settings;
 	struct verify_scope scope = {
 		.job = line->operand[0],
 		.source = command_value(line, "source"),
 		.batch = command_value(line, "batch"),
 		.month = command_value(line, "month"),
-		.results_topic = arena_printf(line->a, "%s" RESULTS_TOPIC, s->kafka_topic_prefix).p,
+		.results_topic =
+			arena_printf(line->a, "%s" RESULTS_TOPIC, settings->kafka_topic_prefix).p,
 	};
 	int64_t month_ms;
 	struct err err;
 
-	if (!!scope.job + !!scope.batch + !!scope.month > 1)
+	if ((scope.job != NULL) + (scope.batch != NULL) + (scope.month != NULL) > 1)
 		return command_fail(self, EXIT_USAGE, "give only one of JOB, --batch and --month");
 	if (scope.source && !scope.job)
 		return command_fail(self, EXIT_USAGE, "--source needs a job's id");
@@ -88,8 +91,8 @@ static int verify(const struct command *self, const struct command_line *line)
 	    !time_read(arena_printf(line->a, "%s-01T00:00:00Z", scope.month), &month_ms))
 		return command_fail(self, EXIT_USAGE, "--month: write it like 2026-12");
 	if (command_value(line, "results") &&
-	    cluster_open(s->kafka_brokers, s->kafka_option, s->n_kafka_option, BROKER_TIMEOUT_MS,
-			 &scope.cluster, &err) != ST_OK)
+	    cluster_open(settings->kafka_brokers, settings->kafka_option, settings->n_kafka_option,
+			 BROKER_TIMEOUT_MS, &scope.cluster, &err) != ST_OK)
 		return command_fail(self, EXIT_CONFIG, err.text);
 	const int exit_status = verify_and_print(self, line, &scope);
 	cluster_close(scope.cluster);
@@ -97,23 +100,23 @@ static int verify(const struct command *self, const struct command_line *line)
 }
 
 static const struct option options[] = {
-	{"batch", "BATCH", "only its jobs"},
-	{"month", "YYYY-MM", "only this month of the trail, in UTC"},
-	{"source", "SOURCE", "only a job of this source"},
+	{"batch", "BATCH", "check only this batch"},
+	{"month", "YYYY-MM", "check only this month, in UTC"},
+	{"source", "SOURCE", "take the job of this source"},
 	{"results", NULL, "also compare with the events on the results topic"},
-	{"json", NULL, "as one JSON object"},
+	{"json", NULL, "print the answer as JSON"},
 	{.name = NULL},
 };
 
 const struct command verify_command = {
 	.name = "verify",
-	.usage = "[--results] [--json] [--batch BATCH | --month YYYY-MM | [--source SOURCE] JOB]",
-	.summary = "Checks the audit trail, and names each row that was changed, deleted or added",
+	.usage = "[OPTION...] [JOB]",
+	.summary = "Names each row of the trail that was changed, added or removed",
 	.option = options,
 	.operands_max = 1,
-	.operands = "it takes at most one job: its number or its id",
-	.run = verify,
-	.notes =
-		"Without JOB, --batch or --month it checks everything. It only reads.\n"
-		"Only --results can show a job that was deleted whole, or a chain that was computed anew.",
+	.operands = "give at most one job: its id or its number",
+	.run = run,
+	.notes = "Without JOB, --batch or --month it checks everything. It only reads. Only\n"
+		 "--results can show a job that was deleted whole, or a chain that was\n"
+		 "computed anew.",
 };

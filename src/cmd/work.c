@@ -1,9 +1,11 @@
-/* `draftmill work`: the worker. */
+/*
+ * cmd/work.c - `draftmill work` starts a worker. The worker itself lies in src/work.
+ */
 #include "cmd/shared/command.h"
 
 #include "work/worker.h"
 
-static int work(const struct command *self, const struct command_line *line)
+static int run(const struct command *self, const struct command_line *line)
 {
 	struct profiles *profiles = command_profiles(line, NULL);
 
@@ -16,15 +18,16 @@ static int work(const struct command *self, const struct command_line *line)
 }
 
 static const struct option options[] = {
-	{"drain", NULL, "end when all that is on the job topics now has its outcome"},
+	{"drain", NULL, "stop when all jobs that are queued now have ended"},
 	{.name = NULL},
 };
 
 const struct command work_command = {
 	.name = "work",
 	.usage = "[--drain]",
-	.summary =
-		"Takes jobs from Kafka, runs the loop, stores every step, publishes what came of it",
+	.summary = "Runs a worker, which takes jobs from Kafka and writes texts",
 	.option = options,
-	.run = work,
+	.run = run,
+	.notes = "On SIGTERM it waits for open calls, for up to worker.drain_ms. A second\n"
+		 "SIGTERM ends it at once, which loses no job.",
 };

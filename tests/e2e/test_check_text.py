@@ -96,7 +96,7 @@ def test_what_is_no_text_is_named_and_the_rest_is_checked(check, tmp_path):
 
 
 def test_without_checks_or_with_an_unknown_profile_it_says_so(check):
-    assert "takes --profile, --job or --checks" in check(input="x", status=64).stderr
+    assert "give --profile, --job or --checks" in check(input="x", status=64).stderr
     assert "customer-letter" in check("--profile", "customer-leter", input="x", status=64).stderr
 
 

@@ -15,7 +15,8 @@ import verify
 from jobs import QUICK_MODEL, demo_batch, drain, ends, expected_end, job
 from stack import DRAFTMILL, PATIENCE_S, ROOT, Stack
 
-COMMANDS = ["work", "submit", "try", "show", "report", "check config", "check text", "migrate", "profile test", "help"]
+COMMANDS = ["try", "submit", "batch", "again", "texts", "desk", "show", "report", "judge", "verify", "check config",
+            "check text", "profile test", "migrate", "topics", "work", "help"]
 PROFILE = ["--profile", "customer-letter"]
 
 
@@ -59,6 +60,8 @@ def test_help_is_everywhere(alone, command):
     assert done.stdout.startswith("usage: draftmill") and not done.stderr
     for one in COMMANDS:
         assert command or one in done.stdout
+    before_the_settings = done.stdout.split("\nsettings")[0]
+    assert [line for line in before_the_settings.splitlines() if len(line) > 80] == []
 
 
 def test_version_names_the_libraries(alone):
@@ -480,7 +483,7 @@ def test_report_counts_what_is_in_the_trail(run, stack, shown):
         assert word in text
     for form in ([], ["--json"]):
         unknown = run("report", "--batch", "none of that name", *form, status=65)
-        assert "no job of a batch of this name" in unknown.stderr and not unknown.stdout
+        assert "no job of a this batch" in unknown.stderr and not unknown.stdout
 
 
 def test_reading_commands_need_no_more_than_to_read(run, stack, shown):

@@ -28,7 +28,7 @@ static bool is_given(struct arena *a, const struct profiles *profiles, const str
 }
 
 /* A profile without samples, or with faulty ones, has nothing to compare with. */
-static void note_variables(const struct profiles *profiles, const struct profile *p,
+static void note_variables(const struct profiles *profiles, const struct profile *profile,
 			   struct faults *notes)
 {
 	struct faults unread = {.tell = NULL};
@@ -36,14 +36,14 @@ static void note_variables(const struct profiles *profiles, const struct profile
 	const struct sample *sample;
 	int n;
 
-	if (p->n_stakes_rule && samples_read(a, profiles, p, &sample, &n, &unread)) {
-		for (int i = 0; i < p->n_stakes_rule; i++) {
-			struct suggest near = {.wanted = p->stakes_rule[i].variable};
+	if (profile->n_stakes_rule && samples_read(a, profiles, profile, &sample, &n, &unread)) {
+		for (int i = 0; i < profile->n_stakes_rule; i++) {
+			struct suggest near = {.wanted = profile->stakes_rule[i].variable};
 			if (!is_given(a, profiles, sample, n, &near))
 				faults_add(notes, NULL,
 					   "profile %.*s: stakes_rules[%d].variable: no sample job "
 					   "gives \"%.*s\"; %s%.*s",
-					   STR_ARG(p->name), i, STR_ARG(near.wanted),
+					   STR_ARG(profile->name), i, STR_ARG(near.wanted),
 					   near.best.p ? "did you mean " : "add one that does",
 					   STR_ARG(near.best));
 		}
@@ -53,21 +53,21 @@ static void note_variables(const struct profiles *profiles, const struct profile
 
 void check_config_advise(const struct profiles *profiles, struct faults *notes)
 {
-	const struct profile *p;
+	const struct profile *profile;
 
-	for (int i = 0; (p = profiles_at(profiles, i)); i++) {
+	for (int i = 0; (profile = profiles_at(profiles, i)); i++) {
 		const struct str name = profiles_name_at(profiles, i);
-		if (p->mode == MODE_REFLECT)
+		if (profile->mode == MODE_REFLECT)
 			faults_add(notes, NULL,
 				   "profile %.*s: in mode reflect the writer judges itself and "
 				   "overlooks its own mistakes; make another model the critic",
 				   STR_ARG(name));
-		note_variables(profiles, p, notes);
-		if (p->mode == MODE_CRITIC_REFINER &&
-		    model_same(&p->model[ROLE_CRITIC], &p->model[ROLE_REFINER]))
+		note_variables(profiles, profile, notes);
+		if (profile->mode == MODE_CRITIC_REFINER &&
+		    model_same(&profile->model[ROLE_CRITIC], &profile->model[ROLE_REFINER]))
 			faults_add(notes, NULL,
 				   "profile %.*s: models.refiner: the critic's model fixes what it "
 				   "then judges; leave the refiner out, and it is the generator's",
-				   STR_ARG(p->name));
+				   STR_ARG(profile->name));
 	}
 }

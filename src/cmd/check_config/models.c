@@ -28,15 +28,16 @@ struct prober {
 static void probe_ended(void *owner, enum sent sent, const struct http_reply *http,
 			int64_t latency_ms, const char *why)
 {
-	struct prober *p = owner;
-	const struct probe *probe = &p->sent[p->n_sent - 1];
+	struct prober *prober = owner;
+	const struct probe *probe = &prober->sent[prober->n_sent - 1];
 	const int http_status = sent == SENT_WHOLE ? http->status : 0;
-	const struct reply reply = client_read_reply(p->arena, probe->model, p->credential,
-						     &p->endpoint, sent, http, why);
+	const struct reply reply =
+		client_read_reply(prober->arena, probe->model, prober->credential,
+				  &prober->endpoint, sent, http, why);
 
-	reactor_stop(p->reactor);
-	p->bill.n_probes++;
-	p->bill.micro_usd += probe_cost_micro_usd(probe, &reply);
+	reactor_stop(prober->reactor);
+	prober->bill.n_probes++;
+	prober->bill.micro_usd += probe_cost_micro_usd(probe, &reply);
 	const bool is_flex = probe->model->tier == TIER_FLEX;
 	if (wire_flex_is_full(probe->model, reply.class) ||
 	    (is_flex && reply.class == REPLY_broken_off))
@@ -44,101 +45,107 @@ static void probe_ended(void *owner, enum sent sent, const struct http_reply *ht
 	if (is_flex &&
 	    (reply.class == REPLY_rejected || (reply_is_answer(reply.class) && !reply.is_flex))) {
 		faults_add(
-			p->faults, NULL,
+			prober->faults, NULL,
 			"models.%.*s.tier: %.*s has no flex tier (%.*s); give standard",
 			STR_ARG(probe->model->name), STR_ARG(probe->model->id),
 			STR_ARG(reply.detail.p ? reply.detail : STR_OF("another tier answered")));
 		return;
 	}
-	p->has_failed = !reply_is_answer(reply.class);
-	if (!p->has_failed)
+	prober->has_failed = !reply_is_answer(reply.class);
+	if (!prober->has_failed)
 		return;
-	const struct str how = http_status ? arena_printf(p->arena, "HTTP %d", http_status)
-					   : str_c(p->endpoint.url);
-	faults_add(p->faults, NULL, "models.%.*s: a probe as %s failed (%s, %s): %.*s; check %s",
+	const struct str how = http_status ? arena_printf(prober->arena, "HTTP %d", http_status)
+					   : str_c(prober->endpoint.url);
+	faults_add(prober->faults, NULL,
+		   "models.%.*s: a probe as %s failed (%s, %s): %.*s; check %s",
 		   STR_ARG(probe->model->name), role_names[probe->role],
 		   reply_class_names[reply.class], how.p, STR_ARG(reply.detail),
-		   probe_setting(p->arena, probe, reply.class, http_status).p);
+		   probe_setting(prober->arena, probe, reply.class, http_status).p);
 }
 
 /* Sends the call's probe and waits for it, unless an equal one was sent. */
-static void probe_call(struct prober *p, const struct profile *profile, const struct call *call)
+static void probe_call(struct prober *prober, const struct profile *profile,
+		       const struct call *call)
 {
-	struct probe probe = probe_of(p->arena, profile, call);
+	struct probe probe = probe_of(prober->arena, profile, call);
 
 	if (call->model->tier == TIER_FLEX)
 		probe.timeout_ms = FLEX_PROBE_MS;
-	for (int i = 0; i < p->n_sent; i++)
-		if (p->has_failed || str_eq(p->sent[i].body, probe.body))
+	for (int i = 0; i < prober->n_sent; i++)
+		if (prober->has_failed || str_eq(prober->sent[i].body, probe.body))
 			return;
-	mem_grow(p->sent, p->n_sent, p->cap_sent);
-	p->sent[p->n_sent++] = probe;
-	credential_put(p->credential, &p->endpoint);
-	probe_post(&probe, p->models, &p->endpoint, probe_ended, p);
-	reactor_run(p->reactor);
+	mem_grow(prober->sent, prober->n_sent, prober->cap_sent);
+	prober->sent[prober->n_sent++] = probe;
+	credential_put(prober->credential, &prober->endpoint);
+	probe_post(&probe, prober->models, &prober->endpoint, probe_ended, prober);
+	reactor_run(prober->reactor);
 }
 
-static struct call first_call(const struct profile *profile, enum role role, const struct model *m)
+static struct call first_call(const struct profile *profile, enum role role,
+			      const struct model *model)
 {
 	return (struct call){.role = role,
 			     .want = form_want(role),
-			     .model = m,
-			     .max_output_tokens = cap_first(profile, role, m)};
+			     .model = model,
+			     .max_output_tokens = cap_first(profile, role, model)};
 }
 
-static void probe_role(struct prober *p, const struct profile *profile, enum role role,
-		       const struct model *m)
+static void probe_role(struct prober *prober, const struct profile *profile, enum role role,
+		       const struct model *model)
 {
-	struct call call = first_call(profile, role, m);
+	struct call call = first_call(profile, role, model);
 
-	probe_call(p, profile, &call);
+	probe_call(prober, profile, &call);
 	call.want = role == ROLE_REFINER ? WANT_EDITS : WANT_COMPARISON;
 	if (role == ROLE_REFINER || (role == ROLE_CRITIC && profile->candidates > 1))
-		probe_call(p, profile, &call);
+		probe_call(prober, profile, &call);
 }
 
-/* The flex tier may take minutes. So the standard tier tests the row, and one probe the tier. */
-static void probe_model(struct prober *p, const struct profiles *profiles, const struct model *m)
+/* The flex tier may take minutes. So the row is tested at the standard tier. One more probe then
+ * shows whether the model has the flex tier. */
+static void probe_model(struct prober *prober, const struct profiles *profiles,
+			const struct model *model)
 {
 	const struct profile *profile, *last_profile = NULL;
-	struct model standard = *m;
+	struct model standard = *model;
 	struct call last_call;
 
 	standard.tier = TIER_STANDARD;
-	p->n_sent = 0;
-	p->has_failed = false;
+	prober->n_sent = 0;
+	prober->has_failed = false;
 	for (int i = 0; (profile = profiles_at(profiles, i)); i++)
 		for (int role = 0; role < profile_n_roles(profile); role++)
-			if (settings_may_ask(p->settings, &profile->model[role], m)) {
-				probe_role(p, profile, (enum role)role, &standard);
+			if (settings_may_ask(prober->settings, &profile->model[role], model)) {
+				probe_role(prober, profile, (enum role)role, &standard);
 				last_profile = profile;
-				last_call = first_call(profile, (enum role)role, m);
+				last_call = first_call(profile, (enum role)role, model);
 			}
-	if (last_profile && m->tier == TIER_FLEX)
-		probe_call(p, last_profile, &last_call);
+	if (last_profile && model->tier == TIER_FLEX)
+		probe_call(prober, last_profile, &last_call);
 }
 
-static enum status check_provider(struct prober *p, const struct profiles *profiles,
+static enum status check_provider(struct prober *prober, const struct profiles *profiles,
 				  const struct provider *provider, bool offline, struct err *err)
 {
-	for (int i = 0; i < p->settings->n_model; i++) {
-		const struct model *model = &p->settings->model[i];
+	for (int i = 0; i < prober->settings->n_model; i++) {
+		const struct model *model = &prober->settings->model[i];
 		enum status status = ST_OK;
 
 		if (!str_eq(model->provider, provider->name) || !profiles_use(profiles, model))
 			continue;
-		if (provider_endpoint(provider, p->arena, model, &p->endpoint, err) != ST_OK)
+		if (provider_endpoint(provider, prober->arena, model, &prober->endpoint, err) !=
+		    ST_OK)
 			return ST_INVALID;
 		if (offline)
 			status = credential_look(provider, err);
-		else if (!p->credential)
-			status = credential_open(NULL, provider, true, &p->credential, err);
+		else if (!prober->credential)
+			status = credential_open(NULL, provider, true, &prober->credential, err);
 		if (status != ST_OK) {
 			err_at(err, "providers.%.*s: ", STR_ARG(provider->name));
 			return status;
 		}
 		if (!offline)
-			probe_model(p, profiles, model);
+			probe_model(prober, profiles, model);
 	}
 	return ST_OK;
 }
@@ -147,22 +154,23 @@ struct probe_bill check_config_models(const struct settings *settings,
 				      const struct profiles *profiles, bool offline,
 				      struct faults *faults)
 {
-	struct prober p = {.settings = settings,
-			   .faults = faults,
-			   .arena = arena_new(),
-			   .reactor = reactor_new()};
+	struct prober prober = {.settings = settings,
+				.faults = faults,
+				.arena = arena_new(),
+				.reactor = reactor_new()};
 	struct err err;
 
-	p.models = client_open(p.reactor, 1);
+	prober.models = client_open(prober.reactor, 1);
 	for (int i = 0; i < settings->n_provider; i++) {
-		if (check_provider(&p, profiles, &settings->provider[i], offline, &err) != ST_OK)
+		if (check_provider(&prober, profiles, &settings->provider[i], offline, &err) !=
+		    ST_OK)
 			faults_add(faults, NULL, "%s", err.text);
-		credential_close(p.credential);
-		p.credential = NULL;
+		credential_close(prober.credential);
+		prober.credential = NULL;
 	}
-	free(p.sent);
-	client_free(p.models);
-	reactor_free(p.reactor);
-	arena_free(p.arena);
-	return p.bill;
+	free(prober.sent);
+	client_free(prober.models);
+	reactor_free(prober.reactor);
+	arena_free(prober.arena);
+	return prober.bill;
 }

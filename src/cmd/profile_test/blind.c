@@ -1,5 +1,5 @@
 /*
- * cmd/profile_test/blind.c - reads honest texts and their faulty twins, sends them to the critic, and counts.
+ * cmd/profile_test/blind.c - sends honest texts and their faulty twins to the critic, and counts.
  * A twin is the honest text with some words replaced, so only the fault tells them apart.
  */
 #include "blind.h"
@@ -7,10 +7,8 @@
 #include "base/memory.h"
 #include "base/os/file.h"
 #include "cmd/shared/examiner.h"
-#include "cmd/submit/submit.h"
+#include "config/job_line.h"
 #include "config/sample.h"
-
-#include <sysexits.h>
 
 struct text {
 	int line;
@@ -201,7 +199,7 @@ static enum status end(void *owner, const struct question *q, struct err *err)
 	b->cost_micro_usd += q->cost_micro_usd;
 	if (q->state == QUESTION_ANSWERED) {
 		const bool passes = critique_passes(b->profile, &q->critique) &&
-				    question_serious_issues(q) == 0;
+				    examiner_serious_issues(q) == 0;
 
 		b->text[q->no].verdict = passes ? PASSED : FAILED;
 	}
@@ -275,7 +273,9 @@ static int put_results(struct blind *b)
 		}
 	}
 	terminal_printf(b->term, "  This test cost %.4f USD.\n", (double)b->cost_micro_usd / 1e6);
-	return n_missed ? 1 : n_unanswered ? EX_TEMPFAIL : EX_OK;
+	if (n_missed)
+		return EXIT_NO;
+	return n_unanswered ? EXIT_TEMPORARY : EXIT_DONE;
 }
 
 static int ask_critic(struct blind *b)
@@ -292,7 +292,7 @@ static int ask_critic(struct blind *b)
 
 	if (status != ST_OK)
 		terminal_say(b->term, "  {}\n", str_c(err.text));
-	return status == ST_INVALID ? EX_CONFIG : put_results(b);
+	return status == ST_INVALID ? EXIT_CONFIG : put_results(b);
 }
 
 int blind_test(const struct profiles *profiles, const struct profile *profile,
@@ -300,13 +300,13 @@ int blind_test(const struct profiles *profiles, const struct profile *profile,
 {
 	if (profile->mode == MODE_ONESHOT) {
 		terminal_printf(term, "  It has no critic to test.\n");
-		return EX_OK;
+		return EXIT_DONE;
 	}
 	struct blind b = {.a = arena_new(), .profiles = profiles, .profile = profile, .term = term};
 
 	b.path = file_path(b.a, sample_folder(b.a, profiles_settings(profiles), profile->name),
 			   BLIND_FILE);
-	const int exit_status = read_file(&b) ? ask_critic(&b) : EX_DATAERR;
+	const int exit_status = read_file(&b) ? ask_critic(&b) : EXIT_DATA;
 	free(b.text);
 	arena_free(b.a);
 	return exit_status;

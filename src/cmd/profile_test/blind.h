@@ -1,13 +1,12 @@
 /*
- * cmd/profile_test/blind.h - `draftmill profile test --live`: the profile's real critic judges texts whose faults
- * are known. It gets its usual prompt, but no result of a check or a tool.
+ * cmd/profile_test/blind.h - `draftmill profile test --live` shows the real critic texts whose
+ * faults are known. The critic gets its usual prompt, but no result of a check or a tool.
  * config/README.md gives the format of the file.
  */
-#ifndef CMD_PROFILE_BLIND_H
-#define CMD_PROFILE_BLIND_H
+#ifndef CMD_PROFILE_TEST_BLIND_H
+#define CMD_PROFILE_TEST_BLIND_H
 
-#include "cmd/shared/terminal.h"
-#include "config/profiles.h"
+#include "cmd/shared/command.h"
 
 #define BLIND_FILE "blind.yaml" /* in the folder of the profile's samples */
 

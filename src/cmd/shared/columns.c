@@ -1,6 +1,5 @@
 /*
- * jobfile_columns.c - decides what each column of a CSV file becomes.
- * It then writes each row as the JSON text of a job.
+ * cmd/shared/columns.c - decides what each column of a CSV file becomes, and writes rows as jobs.
  */
 #include "columns.h"
 
@@ -10,10 +9,11 @@
 #include "loop/content.h"
 #include "loop/job.h"
 
-/* Members of a job that one value can fill, and those that it cannot: a column of such a name is a mistake. */
+/* A cell can fill these members of a job. */
 static const char *const members[] = {"id",    "source",   "revision", "profile",
 				      "task",  "language", "stakes",   "not_after",
 				      "batch", "tenant",   "subject",  NULL};
+/* These members are lists or objects, so a column of such a name is a mistake. */
 static const char *const structures[] = {"variables", "constraints", "checks", "sources",
 					 "limits",    "tags",	     NULL};
 
@@ -25,9 +25,9 @@ static const char *const by_map_only[] = {"source", "revision", NULL};
 
 #define DRAFT_FIELD "draft." /* before the name of a field */
 
-enum { COLUMNS_MAX = 5000, TOLD_MAX = 20 };
+enum { COLUMNS_MAX = 5000, NAMES_SHOWN_MAX = 20 };
 
-/* "NAME=COLUMN"; jobfile_check() has seen the "=". */
+/* @map is "NAME=COLUMN". jobfile_check() has made sure of the "=". */
 static struct str map_name(const char *map)
 {
 	return (struct str){map, (size_t)(strchr(map, '=') - map)};
@@ -50,8 +50,8 @@ static bool is_of_job(const struct columns *c, struct str name)
 	       (str_is(name, "issues") && c->has_draft);
 }
 
-static enum status add(struct columns *c, int field, struct str name, bool is_mapped,
-		       struct err *err)
+static enum status add_target(struct columns *c, int field, struct str name, bool is_mapped,
+			      struct err *err)
 {
 	const bool is_member =
 		is_of_job(c, name) && (is_mapped || str_among(name, by_map_only) < 0);
@@ -68,10 +68,10 @@ static enum status add(struct columns *c, int field, struct str name, bool is_ma
 				       "give a column draft, or a column draft.FIELD for each "
 				       "field, but not both; rename one by --map");
 	if (str_among(name, structures) >= 0)
-		return err_set(
-			err, ST_INVALID,
-			"a column cannot hold a job's %.*s; rename it by --map, or send JSON lines",
-			STR_ARG(name));
+		return err_set(err, ST_INVALID,
+			       "a column cannot hold a job's %.*s; "
+			       "rename it by --map, or send JSON lines",
+			       STR_ARG(name));
 	c->target[c->n_target++] = (struct target){name, field, is_member, is_mapped};
 	return ST_OK;
 }
@@ -113,7 +113,7 @@ static bool becomes_draft(struct arena *a, const struct columns *c, struct str c
 	return !is_mapped && is_draft(name_of(a, c, column));
 }
 
-/* The names of one column: those that the map gives it, else its own. */
+/* A column gets the names that --map gives it, or else keeps its own. */
 static enum status add_column(struct arena *a, struct columns *c, int field, struct err *err)
 {
 	const struct str own = c->field[field], name = name_of(a, c, own);
@@ -121,7 +121,7 @@ static enum status add_column(struct arena *a, struct columns *c, int field, str
 
 	for (int i = 0; i < c->form->n_map; i++)
 		if (str_eq(map_column(c->form->map[i]), own) &&
-		    add(c, field, map_name(c->form->map[i]), true, err) != ST_OK)
+		    add_target(c, field, map_name(c->form->map[i]), true, err) != ST_OK)
 			return ST_INVALID;
 	if (c->n_target > n_before)
 		return ST_OK;
@@ -135,7 +135,7 @@ static enum status add_column(struct arena *a, struct columns *c, int field, str
 			       field + 1);
 	if (str_row(own, c->field, field))
 		return err_set(err, ST_INVALID, "the header names \"%.*s\" twice", STR_ARG(own));
-	return add(c, field, name, false, err);
+	return add_target(c, field, name, false, err);
 }
 
 /* Checks that the header has the @column that "@option @value" names. */
@@ -154,7 +154,7 @@ static enum status find_column(const struct columns *c, const char *option, stru
 		       near.best.p ? "\"?" : "");
 }
 
-/* What is behind the header's fields: a NUL for each that is empty. */
+/* Fills c->field. Returns the surplus fields, in which each empty field is one NUL. */
 static struct str split(const struct columns *c, const struct csv_row *row)
 {
 	struct str rest = row->text;
@@ -183,11 +183,12 @@ enum status columns_read(struct arena *a, const struct csv_row *header,
 			       row.is_too_long ? "is over 1 MiB"
 					       : "has a quote inside a plain name");
 	if (row.n_field > COLUMNS_MAX)
-		return err_set(err, ST_INVALID, "the header has %d columns, at most %d can be",
-			       row.n_field, COLUMNS_MAX);
+		return err_set(err, ST_INVALID,
+			       "the header has %d columns, but at most %d are allowed", row.n_field,
+			       COLUMNS_MAX);
 	row.text = arena_str(a, row.text);
-	const bool has_tab = str_find(row.text, str_c("\t"), 0) >= 0;
-	if (row.n_field == 1 && (has_tab || str_find(row.text, str_c(";"), 0) >= 0))
+	const bool has_tab = str_has(row.text, "\t");
+	if (row.n_field == 1 && (has_tab || str_has(row.text, ";")))
 		return err_set(err, ST_INVALID, "the header is one column: say --delimiter %s",
 			       has_tab ? "tab" : "';'");
 	*out = (struct columns){
@@ -214,7 +215,7 @@ enum status columns_read(struct arena *a, const struct csv_row *header,
 	return status;
 }
 
-/* A key is one word of ASCII. */
+/* Whether the value is one word of ASCII, as keys and codes are. */
 static bool is_key(struct str value)
 {
 	for (size_t i = 0; i < value.n; i++)
@@ -256,23 +257,23 @@ enum status columns_check(const struct columns *c, const struct csv_row *row, st
 	return ST_OK;
 }
 
-static void tell(const struct columns *c, bool is_member, const char *what, struct buf *out)
+static void list_targets(const struct columns *c, bool is_member, const char *what, struct buf *out)
 {
 	int n = 0;
 
 	for (int i = 0; i < c->n_target; i++)
-		if (c->target[i].is_member == is_member && n++ < TOLD_MAX)
+		if (c->target[i].is_member == is_member && n++ < NAMES_SHOWN_MAX)
 			buf_printf(out, "%s%.*s", n == 1 ? what : ", ", STR_ARG(c->target[i].name));
-	if (n > TOLD_MAX)
-		buf_printf(out, " and %d more", n - TOLD_MAX);
+	if (n > NAMES_SHOWN_MAX)
+		buf_printf(out, " and %d more", n - NAMES_SHOWN_MAX);
 }
 
 void columns_tell(const struct columns *c, struct buf *out)
 {
 	static const char *const offered[] = {"task", "language", "stakes", "not_after", NULL};
 
-	tell(c, true, "of the job: ", out);
-	tell(c, false, out->n ? "; variables: " : "variables: ", out);
+	list_targets(c, true, "of the job: ", out);
+	list_targets(c, false, out->n ? "; variables: " : "variables: ", out);
 	if (str_row(STR_OF("subject"), c->target, c->n_target))
 		buf_puts(out, "; subject is the key for erasing, which the writer does not see");
 	if (str_row(STR_OF("profile"), c->target, c->n_target))
@@ -294,6 +295,7 @@ void columns_tell(const struct columns *c, struct buf *out)
 
 static void put_member(struct json_out *o, const struct target *t, struct str value)
 {
+	/* For these members the job's reader decides what a word such as "NULL" means. */
 	static const char *const judged_by_job[] = {"task", "language", "source", NULL};
 	const bool is_left_out =
 		str_among(t->name, judged_by_job) >= 0 ? value.n == 0 : content_is_null(value);

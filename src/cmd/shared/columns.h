@@ -1,17 +1,18 @@
 /*
- * cmd/shared/columns.h - rows of a CSV file as jobs.
+ * cmd/shared/columns.h - turns the rows of a CSV file into jobs, for jobfile.c.
  */
-#ifndef CMD_SHARED_JOBFILE_PRIVATE_H
-#define CMD_SHARED_JOBFILE_PRIVATE_H
+#ifndef CMD_SHARED_COLUMNS_H
+#define CMD_SHARED_COLUMNS_H
 
 #include "base/arena.h"
 #include "base/csv.h"
 #include "cmd/shared/jobfile.h"
 
-struct target { /* what a column becomes */
+/* What a column becomes. */
+struct target {
 	struct str name;
-	int field;
-	bool is_member; /* of the job, else a variable */
+	int field;	/* the index of the column */
+	bool is_member; /* a member of the job; otherwise a variable */
 	bool is_mapped; /* --map gave the name */
 };
 
@@ -21,19 +22,21 @@ struct columns {
 	int n_target;
 	bool has_draft; /* a column holds the job's draft, or a field of it */
 	struct target *target;
-	struct str *field; /* room for a row's */
+	struct str *field; /* the cells of the row that was split last */
 };
 
-/* ST_INVALID: names are empty, twice there, or cannot be a column. */
+/* Reads the header. ST_INVALID: a name is empty, repeated or reserved. */
 enum status columns_read(struct arena *, const struct csv_row *header, const struct jobfile_form *,
 			 struct columns *out, struct err *err) MUST_CHECK;
+
+/* Tells a person what the columns have become. */
 void columns_tell(const struct columns *, struct buf *out);
 
 /* ST_INVALID: the row shows that the choice of columns is wrong for the whole file. */
 enum status columns_check(const struct columns *, const struct csv_row *,
 			  struct err *err) MUST_CHECK;
 
-/* The row as a job into @job (full: too long). ST_INVALID: it has not the header's number of fields. */
+/* Writes the row to @job as JSON. ST_INVALID: the row has more or fewer fields than the header. */
 enum status columns_job(const struct columns *, const struct csv_row *, struct buf *job,
 			struct err *err) MUST_CHECK;
 

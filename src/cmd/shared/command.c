@@ -1,3 +1,6 @@
+/*
+ * cmd/shared/command.c - reads a command's options and settings, prints its help, and runs it.
+ */
 #include "command.h"
 
 #include "base/os/log.h"
@@ -7,9 +10,13 @@
 #include <stdio.h>
 #include <unistd.h>
 
+enum { NAME_BYTES_MAX = 60 };
+
 const struct option command_common_options[] = {
-	{.name = "config", .value = "FILE", .text = "settings file (config/draftmill.yaml)"},
-	{.name = "help", .text = "this text"},
+	{.name = "config",
+	 .value = "FILE",
+	 .text = "the settings file (default: config/draftmill.yaml)"},
+	{.name = "help", .text = "print this text"},
 	{.name = NULL},
 };
 
@@ -24,20 +31,19 @@ int command_fail(const struct command *command, int exit_status, const char *tex
 static void print_options(const struct option *option)
 {
 	for (; option && option->name; option++) {
-		char left[60];
+		char left[NAME_BYTES_MAX];
 		snprintf(left, sizeof(left), "--%s%s%s", option->name, option->value ? " " : "",
 			 option->value ? option->value : "");
-		printf("  %-18s %s\n", left, option->text);
+		printf("  %-21s %s\n", left, option->text);
 	}
 }
 
-/* The table of settings, as the sample file has it. */
 static void print_settings(void)
 {
 	const struct setting_doc *d;
 
-	printf("\nsettings; stronger than the file is the environment (DRAFTMILL_KAFKA_BROKERS for kafka.brokers), and\n"
-	       "over it a flag (--kafka.brokers=...):\n");
+	printf("\nsettings: a flag (--kafka.brokers=...) overrides the environment\n"
+	       "(DRAFTMILL_KAFKA_BROKERS), and the environment overrides the file.\n");
 	for (int i = 0; (d = setting_doc_at(i)); i++) {
 		printf("  %s\n      %s%s%s", d->key, d->type, *d->unit ? " in " : "", d->unit);
 		if (!d->fallback)
@@ -54,59 +60,62 @@ static void print_help(const struct command *command)
 	       *command->usage ? " " : "", command->usage, command->summary);
 	print_options(command->option);
 	print_options(command_common_options);
-	printf("  %-18s %s\n", "--KEY VALUE",
-	       "a setting, as --kafka.brokers HOST:PORT; `draftmill check config --help` lists them");
+	printf("  %-21s %s\n", "--KEY VALUE",
+	       "a setting; `draftmill check config --help` lists them");
 	if (command->notes)
 		printf("\n%s\n", command->notes);
 	if (command->lists_settings)
 		print_settings();
 }
 
-/* --- reading --- */
+/* --- the command line --- */
 
-static bool usage_fault(const struct command *command, const char *what, struct str name,
-			struct str best)
+/* Always returns false. @nearest may be absent. */
+static bool refuse_option(const struct command *command, struct str name, const char *why,
+			  struct str nearest)
 {
-	fprintf(stderr, "draftmill %s: --%.*s%s%s%.*s; see `draftmill %s --help`\n", command->name,
-		STR_ARG(name), what, best.p ? "; did you mean --" : "", STR_ARG(best),
-		command->name);
+	fprintf(stderr, "draftmill %s: --%.*s: %s", command->name, STR_ARG(name), why);
+	if (nearest.p)
+		fprintf(stderr, "; did you mean --%.*s", STR_ARG(nearest));
+	fprintf(stderr, "; see `draftmill %s --help`\n", command->name);
 	return false;
 }
 
-static const struct option *option_named(const struct option *option, struct str name,
-					 struct suggest *s)
+static const struct option *option_named(const struct option *option, struct suggest *name)
 {
 	for (; option && option->name; option++) {
-		if (str_is(name, option->name))
+		if (str_is(name->wanted, option->name))
 			return option;
-		suggest_offer(s, str_c(option->name));
+		suggest_offer(name, str_c(option->name));
 	}
 	return NULL;
 }
 
-/* Moves *argv to the last word that was used. */
+/* Reads "--name", "--name=value" or "--name value". Leaves *argv at the last word that it used. */
 static bool read_option(const struct command *command, char ***argv, struct command_line *out)
 {
-	const char *word = **argv + 2, *equals = strchr(word, '=');
-	struct str name = {word, equals ? (size_t)(equals - word) : strlen(word)};
-	bool is_setting = memchr(name.p, '.', name.n) != NULL;
-	struct suggest s = {.wanted = name};
-	const struct str none = {NULL, 0};
-	const struct option *own = option_named(command->option, name, &s);
-	const struct option *option = own ? own : option_named(command_common_options, name, &s);
+	const char *word = **argv + strlen("--"), *equals = strchr(word, '=');
+	const struct str name = {word, equals ? (size_t)(equals - word) : strlen(word)};
+	struct suggest near = {.wanted = name};
+	const struct option *own = option_named(command->option, &near);
+	const struct option *option = own ? own : option_named(command_common_options, &near);
+	const char *value = "";
 
-	if (!option && !is_setting)
-		return usage_fault(command, ": unknown", name, s.best);
-	if (option && !option->value && equals)
-		return usage_fault(command, ": takes no value", name, none);
-	bool has_value = !option || option->value;
-	const char *value = equals ? equals + 1 : has_value ? (*argv)[1] : NULL;
-	if (has_value && !value)
-		return usage_fault(command, ": a value is missing", name, none);
-	*argv += has_value && !equals;
+	/* A name with a dot is a setting. settings_read() checks it later. */
+	if (!option && !str_has(name, "."))
+		return refuse_option(command, name, "unknown", near.best);
+	if (option && !option->value) {
+		if (equals)
+			return refuse_option(command, name, "takes no value", str_c(NULL));
+	} else {
+		value = equals ? equals + 1 : *++*argv;
+		if (!value)
+			return refuse_option(command, name, "a value is missing", str_c(NULL));
+	}
+
 	if (own)
-		out->option[out->n_option++] = (struct flag){own->name, value ? value : ""};
-	else if (option)
+		out->option[out->n_option++] = (struct flag){own->name, value};
+	else if (option) /* --config; command_run() has dealt with --help */
 		out->config = value;
 	else
 		out->flag[out->n_flag++] = (struct flag){arena_str(out->a, name).p, value};
@@ -125,16 +134,16 @@ static bool asks_for_help(char **argv)
 static bool read_line(const struct command *command, int argc, char **argv,
 		      struct command_line *out)
 {
-	bool is_over = false;
+	bool are_options_over = false;
 
 	out->option = arena_array(out->a, struct flag, argc);
 	out->flag = arena_array(out->a, struct flag, argc);
 	out->operand = arena_array(out->a, char *, argc + 1);
 	for (; *argv; argv++) {
-		if (is_over || strncmp(*argv, "--", 2) != 0)
+		if (are_options_over || strncmp(*argv, "--", 2) != 0)
 			out->operand[out->n_operand++] = *argv;
 		else if (strcmp(*argv, "--") == 0)
-			is_over = true;
+			are_options_over = true;
 		else if (!read_option(command, &argv, out))
 			return false;
 	}
@@ -159,7 +168,7 @@ static void print_fault(void *owner, const struct err *err)
 	fprintf(stderr, "%s\n", err->text);
 }
 
-/* False: the faults were printed. */
+/* Returns false after it has printed the faults. */
 static bool read_settings(struct command_line *line)
 {
 	struct faults faults = {.tell = print_fault};
@@ -179,11 +188,9 @@ struct profiles *command_profiles(const struct command_line *line, const char *o
 	return profiles_open(&line->settings, only, &(struct faults){.tell = print_fault});
 }
 
-/* --- the database --- */
-
 struct pg *command_connect(const struct command *command, const struct command_line *line)
 {
-	char name[40];
+	char name[NAME_BYTES_MAX];
 	struct pg *pg;
 	struct err err;
 
@@ -195,19 +202,37 @@ struct pg *command_connect(const struct command *command, const struct command_l
 }
 
 int command_print(const struct command *command, const struct command_line *line,
-		  const struct json *answer,
-		  void (*put_text)(const struct json *, struct terminal *))
+		  const struct json *answer, command_text_fn *put_text)
 {
 	bool as_json = command_value(line, "json");
 	struct terminal term = TERMINAL(!as_json && terminal_wants_colour(STDOUT_FILENO));
 
-	(as_json ? terminal_json : put_text)(answer, &term);
+	if (as_json)
+		terminal_json(answer, &term);
+	else
+		put_text(answer, &term);
+
 	bool fine = terminal_print(&term);
 	buf_release(&term.text);
 	return fine ? EXIT_DONE : command_fail(command, EXIT_IO, "the output is over 256 MiB");
 }
 
-/* --- the whole --- */
+int command_print_json(const struct command *command, const struct command_line *line,
+		       struct str answer, command_text_fn *put_text)
+{
+	struct json *parsed;
+	struct err err;
+
+	if (json_read(answer, &parsed, &err) != JSON_FINE)
+		BUG("%s wrote no JSON: %s", command->name, err.text);
+
+	const int exit_status = command_print(command, line, parsed, put_text);
+
+	json_free(parsed);
+	return exit_status;
+}
+
+/* --- running --- */
 
 static int run(const struct command *command, int argc, char **argv, struct command_line *line)
 {
@@ -215,7 +240,7 @@ static int run(const struct command *command, int argc, char **argv, struct comm
 		return EXIT_USAGE;
 	if (line->n_operand < command->operands_min || line->n_operand > command->operands_max)
 		return command_fail(command, EXIT_USAGE,
-				    command->operands ? command->operands : "it takes no operands");
+				    command->operands ? command->operands : "give no operands");
 	if (!command->reads_settings && !read_settings(line))
 		return EXIT_CONFIG;
 	return command->run(command, line);
@@ -225,7 +250,7 @@ int command_run(const struct command *command, int argc, char **argv)
 {
 	if (asks_for_help(argv)) {
 		print_help(command);
-		return 0;
+		return EXIT_DONE;
 	}
 	struct command_line line = {.a = arena_new()};
 	int exit_status = run(command, argc, argv, &line);

@@ -1,6 +1,7 @@
 /*
- * cmd/shared/command.h - a command of the program, and its command line. What the options are is the command's; that every command has
- * --config, --help and a flag for each setting is done here.
+ * cmd/shared/command.h - describes a command, and reads its command line.
+ *
+ * Every command gets --config, --help and a flag for each setting from here.
  */
 #ifndef CMD_SHARED_COMMAND_H
 #define CMD_SHARED_COMMAND_H
@@ -9,39 +10,48 @@
 #include "terminal.h"
 #include "trail/pg/pg.h"
 
-/* Exit statuses, as in sysexits.h: one list for the code and the man page. */
+/* The exit statuses, for the code and the man page. Those from 64 on follow sysexits.h. */
 /* clang-format off */
 #define EXIT_STATUSES(X) \
 	X(DONE, 0, "done") \
-	X(NO, 1, "`try`: not all passed. `check text`: a hard check is red. `report --alarms`: an alarm is on. `topics`: a topic is denied. `profile test`: a sample ended otherwise, or a faulty text passed. `judge --passed`: 10 % or more have real issues. `verify`, `show`: the trail does not verify") \
-	X(PAUSED, 3, "`submit --wait`: the batch is paused; run it again after the resume. `judge`: a cap is reached") \
-	X(USAGE, 64, "wrong usage") \
-	X(DATA, 65, "some input is invalid or became a dead letter; the rest was done. `show`, `report`, `verify`, `profile`: there is no such thing, or several") \
-	X(UNAVAILABLE, 69, "the database or the broker does not answer, or has no schema") \
-	X(SOFTWARE, 70, "a fault of the program") \
+	X(NO, 1, "the answer is no: a text did not pass (`try`), a hard check is red " \
+	  "(`check text`), a sample or the critic failed (`profile test`), an " \
+	  "alarm is on (`report --alarms`), 10 % or more have real issues " \
+	  "(`judge --passed`), the trail does not verify (`verify`, `show`), or" \
+	  " a topic is denied (`topics`)") \
+	X(PAUSED, 3, "the batch is paused (`submit --wait`), or a cap is reached " \
+	  "(`judge`); run it again later") \
+	X(USAGE, 64, "the command line is wrong") \
+	X(DATA, 65, "some input is invalid or became a dead letter, and the rest was " \
+	  "done; or a name fits no job, batch or profile, or fits several jobs") \
+	X(UNAVAILABLE, 69, "the database or the broker does not answer, or the database has no " \
+	  "schema") \
+	X(SOFTWARE, 70, "the program has a bug") \
 	X(IO, 74, "the output could not be written") \
-	X(TEMPORARY, 75, "try again: a dependency is down, a time limit has passed, or this worker was declared dead") \
-	X(CONFIG, 78, "configuration")
+	X(TEMPORARY, 75, "try again: a server is down, a time limit has passed, or this worker" \
+	  " was declared dead") \
+	X(CONFIG, 78, "a setting, a profile or a key is wrong")
 /* clang-format on */
 #define X(name, status, text) EXIT_##name = status,
 enum { EXIT_STATUSES(X) };
 #undef X
 
 struct option {
-	const char *name;  /* without "--"; NULL ends the list */
-	const char *value; /* what it takes, as "FILE"; NULL: nothing */
-	const char *text;
+	const char *name; /* without "--"; NULL ends a list */
+	const char
+		*value;	  /* the placeholder in the help, such as "FILE"; NULL: it takes no value */
+	const char *text; /* at most 56 columns */
 };
 
 struct command_line {
-	struct arena *a; /* the command's */
+	struct arena *a; /* lives until the command returns */
 	struct settings settings;
-	const char *config;  /* NULL: by default */
-	struct flag *option; /* of the command's own, as they stand there */
+	const char *config;  /* the value of --config, or NULL */
+	struct flag *option; /* the command's own options, in the order of the line */
 	int n_option;
-	struct flag *flag; /* settings */
+	struct flag *flag; /* the flags that override settings */
 	int n_flag;
-	char **operand;
+	char **operand; /* ends with NULL */
 	int n_operand;
 };
 
@@ -49,40 +59,46 @@ struct command {
 	const char *name;	     /* one word or two: "migrate", "check config" */
 	const char *usage;	     /* what follows the name: "[--json] JOB" */
 	const char *summary;	     /* a sentence without its full stop */
-	const struct option *option; /* NULL: none of its own */
+	const char *notes;	     /* more help, in lines of at most 80 columns; may be NULL */
+	const struct option *option; /* may be NULL */
 	int operands_min, operands_max;
-	const char *operands; /* told when their number is another: "it takes one job" */
-	bool reads_settings;  /* by itself: the line's are empty */
-	/* Returns the exit status. */
-	int (*run)(const struct command *, const struct command_line *);
-	const char *notes;   /* NULL: none */
-	bool lists_settings; /* its help ends with them */
+	const char *operands; /* the message for a wrong number of operands */
+	bool reads_settings;  /* the command does that itself, so the line's settings are empty */
+	bool lists_settings;  /* its help ends with all settings */
+	int (*run)(const struct command *,
+		   const struct command_line *); /* returns the exit status */
 };
 
-const struct command *command_at(int i);	     /* of the program; NULL past the end */
-extern const struct option command_common_options[]; /* that every command has */
+/* Returns a row of the table in main.c, or NULL past its end. */
+const struct command *command_at(int i);
+extern const struct option command_common_options[];
 
-/* Reads the line, options and operands in any order ("--" ends the options), and the settings that it asks for, and runs the command
- * or prints its help or what is wrong. @argv: what follows the name; NULL at the end. Returns the exit status. */
+/* Reads the line and the settings, and runs the command or prints its help. Options and operands
+ * may come in any order, and "--" ends the options. @argv holds the words after the command's name,
+ * and ends with NULL. Returns the exit status. */
 int command_run(const struct command *, int argc, char **argv);
 
-/* The value of the command's option, the last one given; "" if it takes none; NULL: not there. */
+/* Returns the last value of an option, "" if the option takes none, or NULL if it is not given. */
 const char *command_value(const struct command_line *, const char *option);
 
-/* The profiles; NULL: what is wrong was printed. A command that was given one, @only, minds no other that is faulty. */
+/* Reads the profiles, or prints their faults and returns NULL. If @only names a profile, the faults
+ * of the others do not count. The caller frees the result with profiles_free(). */
 struct profiles *command_profiles(const struct command_line *, const char *only);
-/* The database of the settings; NULL: why not was printed. */
+
+/* Connects to the database, or prints the error and returns NULL. The caller calls pg_free(). */
 struct pg *command_connect(const struct command *, const struct command_line *);
-/* Prints @answer as @put_text puts it or, with the option --json, as it is. Returns the exit status. */
+
+/* Writes a command's answer as text for a person. */
+typedef void command_text_fn(const struct json *answer, struct terminal *);
+
+/* Prints @answer as text or, with the option --json, as JSON. Returns the exit status. */
 int command_print(const struct command *, const struct command_line *, const struct json *answer,
-		  void (*put_text)(const struct json *, struct terminal *));
+		  command_text_fn *);
+/* The same for an answer that the command itself has written as valid JSON. */
+int command_print_json(const struct command *, const struct command_line *, struct str answer,
+		       command_text_fn *);
 
-/* "draftmill NAME: text" on stderr; returns @exit_status. */
+/* Prints "draftmill NAME: text" to stderr, and returns @exit_status. */
 int command_fail(const struct command *, int exit_status, const char *text);
-
-extern const struct command again_command, batch_command, check_config_command, check_text_command,
-	desk_command, help_command, judge_command, migrate_command, profile_test_command,
-	report_command, show_command, submit_command, texts_command, topics_command, try_command,
-	verify_command, work_command;
 
 #endif

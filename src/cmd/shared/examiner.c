@@ -1,6 +1,6 @@
 /*
  * cmd/shared/examiner.c - sends questions about finished texts to one model.
- * Each lane takes a question, asks until it is answered or given up, and takes the next one.
+ * Each slot takes a question, asks until it is answered or given up, and takes the next one.
  */
 #include "examiner.h"
 
@@ -14,17 +14,18 @@
 #include "model/retry.h"
 
 enum {
-	LANES_MAX = 4,
+	SLOTS_MAX = 4,
 	UNREADABLE_MAX = 2, /* replies to one question */
 	FAILURES_MAX = 6,   /* of one question; the waits between them add up to some 15 s */
 	GIVEN_UP_MAX = 8,   /* questions in a row; then the model is at fault */
 	MONEY_WAIT_MS = 100,
+	WHY_BYTES_MAX = 200,
 };
 
-struct lane {
+struct slot {
 	struct session *session;
 	struct timer *timer;
-	struct question question; /* without an arena the lane has none */
+	struct question question; /* without an arena the slot has none */
 	struct call call;
 	int n_failed, n_unreadable;
 };
@@ -35,12 +36,12 @@ struct session {
 	struct client *models;
 	struct credential *credential;
 	struct endpoint endpoint;
-	int n_questions, n_taken, n_lanes_open, n_on_wire, n_given_up;
+	int n_questions, n_taken, n_slots_open, n_on_wire, n_given_up;
 	enum status status; /* of the first fault */
 	struct err *err;
 };
 
-int question_serious_issues(const struct question *q)
+int examiner_serious_issues(const struct question *q)
 {
 	int n = 0;
 
@@ -59,28 +60,30 @@ static bool goes_on(struct session *s, enum status status, const struct err *err
 	return s->status == ST_OK;
 }
 
-static void drop_question(struct lane *lane)
+static void drop_question(struct slot *slot)
 {
-	arena_free(lane->question.history.arena);
-	*lane = (struct lane){.session = lane->session, .timer = lane->timer};
+	arena_free(slot->question.history.arena);
+	*slot = (struct slot){.session = slot->session, .timer = slot->timer};
 }
 
-static void take_question(struct lane *lane)
+static void take_question(struct slot *slot)
 {
-	struct session *s = lane->session;
+	struct session *s = slot->session;
 	const struct examiner *e = s->examiner;
-	struct history *h = &lane->question.history;
+	struct history *h = &slot->question.history;
 	struct err err;
 
-	lane->question.no = s->n_taken++;
+	slot->question.no = s->n_taken++;
 	h->arena = arena_new();
-	if (!goes_on(s, e->hooks->prepare(e->owner, &lane->question, &err), &err) || !h->n_draft) {
-		drop_question(lane);
+	if (!goes_on(s, e->hooks->prepare(e->owner, &slot->question, &err), &err) || !h->n_draft) {
+		drop_question(slot);
 		return;
 	}
+
+	/* A call key comes from a job's salt. A fresh salt gives a key that no text can know. */
 	struct job salted = {0};
 	arc4random_buf(salted.salt, sizeof(salted.salt));
-	lane->call =
+	slot->call =
 		(struct call){.role = ROLE_CRITIC,
 			      .want = h->n_draft > 1 ? WANT_COMPARISON : WANT_CRITIQUE,
 			      .key = form_key(&salted, 0),
@@ -89,11 +92,11 @@ static void take_question(struct lane *lane)
 }
 
 /* Sets the question's state, answer and cost. Returns why there is no answer. */
-static struct str read_reply(struct lane *lane, const struct reply *reply)
+static struct str read_reply(struct slot *slot, const struct reply *reply)
 {
-	struct question *q = &lane->question;
+	struct question *q = &slot->question;
 	const struct history *h = &q->history;
-	const int64_t billed = cost_reply_micro_usd(NULL, lane->call.model, reply, clock_unix_ms());
+	const int64_t billed = cost_reply_micro_usd(NULL, slot->call.model, reply, clock_unix_ms());
 
 	if (!reply_maybe_billed(reply->class))
 		q->cost_micro_usd = 0;
@@ -103,12 +106,12 @@ static struct str read_reply(struct lane *lane, const struct reply *reply)
 	if (reply->class != REPLY_complete)
 		return arena_printf(h->arena, "%s%s%.*s", reply_class_names[reply->class],
 				    reply->detail.n ? ": " : "", STR_ARG(reply->detail));
-	if (lane->call.want == WANT_COMPARISON) {
-		if (compare_read(h->arena, reply->text, &lane->call.key, &q->comparison))
+	if (slot->call.want == WANT_COMPARISON) {
+		if (compare_read(h->arena, reply->text, &slot->call.key, &q->comparison))
 			q->state = QUESTION_ANSWERED;
 		return q->comparison.fault;
 	}
-	critique_read(h->arena, h->profile, h->job, &lane->call.key, reply->text, h->draft[0].text,
+	critique_read(h->arena, h->profile, h->job, &slot->call.key, reply->text, h->draft[0].text,
 		      &q->critique);
 	if (q->critique.valid)
 		q->state = QUESTION_ANSWERED;
@@ -116,9 +119,9 @@ static struct str read_reply(struct lane *lane, const struct reply *reply)
 }
 
 /* Prepares another request for an unanswered question. Returns the wait, or -1 to give it up. */
-static int64_t plan_retry(struct lane *lane, const struct reply *reply)
+static int64_t plan_retry(struct slot *slot, const struct reply *reply)
 {
-	struct call *call = &lane->call;
+	struct call *call = &slot->call;
 
 	if (reply_is_answer(reply->class)) {
 		const bool was_cut = reply->class == REPLY_truncated;
@@ -126,18 +129,18 @@ static int64_t plan_retry(struct lane *lane, const struct reply *reply)
 		call->defects.kinds = 1u << (was_cut ? DEFECT_TRUNCATED : DEFECT_FORM);
 		if (was_cut)
 			call->max_output_tokens = call->model->max_output_tokens;
-		return ++lane->n_unreadable < UNREADABLE_MAX ? 0 : -1;
+		return ++slot->n_unreadable < UNREADABLE_MAX ? 0 : -1;
 	}
 	if (reply->class == REPLY_rejected || reply->class == REPLY_credentials ||
-	    reply->retry_after_ms > LONG_WAIT_MS || ++lane->n_failed == FAILURES_MAX)
+	    reply->retry_after_ms > LONG_WAIT_MS || ++slot->n_failed == FAILURES_MAX)
 		return -1;
-	return speedup_ms(retry_wait_ms(lane->n_failed, reply->retry_after_ms, arc4random()));
+	return speedup_ms(retry_wait_ms(slot->n_failed, reply->retry_after_ms, arc4random()));
 }
 
-static void give_up(struct lane *lane, enum reply_class class, struct str why)
+static void give_up(struct slot *slot, enum reply_class class, struct str why)
 {
-	struct session *s = lane->session;
-	const struct model *model = lane->call.model;
+	struct session *s = slot->session;
+	const struct model *model = slot->call.model;
 	const bool is_setup = class == REPLY_credentials || class == REPLY_rejected;
 	struct err err;
 
@@ -146,49 +149,50 @@ static void give_up(struct lane *lane, enum reply_class class, struct str why)
 	    class == REPLY_credentials)
 		goes_on(s,
 			err_set(&err, is_setup ? ST_INVALID : ST_DOWN,
-				"the model gives no verdict (%.*s); check models.%.*s and providers.%.*s",
-				STR_ARG(str_cut(why, 200)), STR_ARG(model->name),
+				"the model gives no verdict (%.*s); "
+				"check models.%.*s and providers.%.*s",
+				STR_ARG(str_cut(why, WHY_BYTES_MAX)), STR_ARG(model->name),
 				STR_ARG(model->provider)),
 			&err);
-	drop_question(lane);
+	drop_question(slot);
 }
 
 static void request_ended(void *owner, enum sent sent, const struct http_reply *http,
 			  int64_t latency_ms, const char *why)
 {
-	struct lane *lane = owner;
-	struct session *s = lane->session;
+	struct slot *slot = owner;
+	struct session *s = slot->session;
 	const struct examiner *e = s->examiner;
-	const struct reply reply = client_read_reply(lane->question.history.arena, e->model,
+	const struct reply reply = client_read_reply(slot->question.history.arena, e->model,
 						     s->credential, &s->endpoint, sent, http, why);
-	const struct str fault = read_reply(lane, &reply);
+	const struct str fault = read_reply(slot, &reply);
 	int64_t wait_ms = 0;
 	struct err err;
 
 	s->n_on_wire--;
-	goes_on(s, e->hooks->end(e->owner, &lane->question, &err), &err);
-	if (lane->question.state == QUESTION_ANSWERED) {
+	goes_on(s, e->hooks->end(e->owner, &slot->question, &err), &err);
+	if (slot->question.state == QUESTION_ANSWERED) {
 		s->n_given_up = 0;
-		drop_question(lane);
-	} else if ((wait_ms = plan_retry(lane, &reply)) < 0) {
-		give_up(lane, reply.class, fault);
+		drop_question(slot);
+	} else if ((wait_ms = plan_retry(slot, &reply)) < 0) {
+		give_up(slot, reply.class, fault);
 	}
-	timer_start(lane->timer, wait_ms > 0 ? wait_ms : 0, 0);
+	timer_start(slot->timer, wait_ms > 0 ? wait_ms : 0, 0);
 }
 
-/* False: nothing was sent. */
-static bool send_request(struct lane *lane)
+/* Returns false if nothing was sent. */
+static bool send_request(struct slot *slot)
 {
-	struct session *s = lane->session;
+	struct session *s = slot->session;
 	struct examiner *e = s->examiner;
-	struct question *q = &lane->question;
-	const struct call *call = &lane->call;
+	struct question *q = &slot->question;
+	const struct call *call = &slot->call;
 	const int64_t n_bytes = prompt_bytes(&q->history, call);
 	bool fits = true;
 	struct err err;
 
 	if (n_bytes == INT64_MAX) {
-		give_up(lane, REPLY_unsent, STR_OF("the prompt is too large"));
+		give_up(slot, REPLY_unsent, STR_OF("the prompt is too large"));
 		return false;
 	}
 	q->worst_micro_usd =
@@ -208,38 +212,38 @@ static bool send_request(struct lane *lane)
 	prompt_release(&prompt);
 	credential_put(s->credential, &s->endpoint);
 	s->n_on_wire++;
-	client_post(s->models, &s->endpoint, &body, e->model->timeout_ms, request_ended, lane);
+	client_post(s->models, &s->endpoint, &body, e->model->timeout_ms, request_ended, slot);
 	return true;
 }
 
 static void advance(void *owner)
 {
-	struct lane *lane = owner;
-	struct session *s = lane->session;
+	struct slot *slot = owner;
+	struct session *s = slot->session;
 
-	while (!lane->question.history.arena && s->status == ST_OK && s->n_taken < s->n_questions)
-		take_question(lane);
-	if (!lane->question.history.arena || s->status != ST_OK || s->examiner->is_out_of_money) {
-		drop_question(lane);
-		timer_close(lane->timer);
-		if (--s->n_lanes_open == 0)
+	while (!slot->question.history.arena && s->status == ST_OK && s->n_taken < s->n_questions)
+		take_question(slot);
+	if (!slot->question.history.arena || s->status != ST_OK || s->examiner->is_out_of_money) {
+		drop_question(slot);
+		timer_close(slot->timer);
+		if (--s->n_slots_open == 0)
 			reactor_stop(s->reactor);
-	} else if (!send_request(lane)) {
-		timer_start(lane->timer, MONEY_WAIT_MS, 0);
+	} else if (!send_request(slot)) {
+		timer_start(slot->timer, MONEY_WAIT_MS, 0);
 	}
 }
 
 enum status examiner_ask(struct examiner *e, int n, struct err *err)
 {
 	const int64_t allowed = e->model->concurrency;
-	const int n_lanes = allowed > 0 && allowed < LANES_MAX ? (int)allowed : LANES_MAX;
+	const int n_slots = allowed > 0 && allowed < SLOTS_MAX ? (int)allowed : SLOTS_MAX;
 	struct session s = {.examiner = e,
 			    .reactor = reactor_new(),
 			    .n_questions = n,
-			    .n_lanes_open = n_lanes,
+			    .n_slots_open = n_slots,
 			    .err = err};
 	struct arena *a = arena_new();
-	struct lane *lane = arena_array(a, struct lane, n_lanes);
+	struct slot *slot = arena_array(a, struct slot, n_slots);
 
 	s.status = provider_endpoint(settings_provider(e->settings, e->model->provider), a,
 				     e->model, &s.endpoint, err);
@@ -251,11 +255,11 @@ enum status examiner_ask(struct examiner *e, int n, struct err *err)
 			err_at(err, "providers.%.*s: ", STR_ARG(e->model->provider));
 	}
 	if (s.status == ST_OK) {
-		s.models = client_open(s.reactor, n_lanes);
-		for (int i = 0; i < n_lanes; i++) {
-			lane[i].session = &s;
-			lane[i].timer = timer_new(s.reactor, advance, &lane[i]);
-			timer_start(lane[i].timer, 0, 0);
+		s.models = client_open(s.reactor, n_slots);
+		for (int i = 0; i < n_slots; i++) {
+			slot[i].session = &s;
+			slot[i].timer = timer_new(s.reactor, advance, &slot[i]);
+			timer_start(slot[i].timer, 0, 0);
 		}
 		reactor_run(s.reactor);
 	}

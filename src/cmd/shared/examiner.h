@@ -22,7 +22,7 @@ struct question {
 
 /* A hook that returns another status than ST_OK fills *err. No further request starts then. */
 struct examiner_hooks {
-	/* Fills job, profile and drafts, in the history's arena. Without a draft nothing is asked. */
+	/* Fills job, profile and drafts. Without a draft, the question is skipped. */
 	enum status (*prepare)(void *owner, struct question *, struct err *err);
 	/* Runs before each request, and clears *fits if the money does not suffice. May be NULL. */
 	enum status (*begin)(void *owner, struct question *, bool *fits, struct err *err);
@@ -43,6 +43,6 @@ struct examiner {
 enum status examiner_ask(struct examiner *, int n, struct err *err) MUST_CHECK;
 
 /* The number of issues at or over the profile's severity threshold. */
-int question_serious_issues(const struct question *);
+int examiner_serious_issues(const struct question *);
 
 #endif

@@ -1,6 +1,6 @@
 /*
  * cmd/shared/export.c - collects rows and their columns, then writes them as CSV or JSON lines.
- * The CSV is RFC 4180 in UTF-8. It begins with a byte order mark, by which Excel knows that.
+ * The CSV is RFC 4180 in UTF-8. It begins with a byte order mark, so that Excel reads it as UTF-8.
  */
 #include "export.h"
 
@@ -23,7 +23,8 @@ struct columns {
 	int n, cap;
 };
 
-struct sheet {
+struct export
+{
 	struct arena *a;
 	enum export_format format;
 	FILE *spool; /* one row a line */
@@ -35,25 +36,25 @@ struct sheet {
 
 /* ---- collecting ---- */
 
-static bool has_column(const struct sheet *s, enum group group, struct str key)
+static bool has_column(const struct export *export, enum group group, struct str key)
 {
-	return str_row(key, s->columns[group].key, s->columns[group].n) != NULL;
+	return str_row(key, export->columns[group].key, export->columns[group].n) != NULL;
 }
 
-static void add_column(struct sheet *s, enum group group, struct str key)
+static void add_column(struct export *export, enum group group, struct str key)
 {
-	struct columns *columns = &s->columns[group];
+	struct columns *columns = &export->columns[group];
 
-	if (has_column(s, group, key))
+	if (has_column(export, group, key))
 		return;
 	mem_grow(columns->key, columns->n, columns->cap);
-	columns->key[columns->n++] = arena_str(s->a, key);
-	if (++s->n_columns > COLUMNS_MAX)
-		(void)err_set(&s->fault, ST_DOWN, "over %d columns; export JSON lines",
+	columns->key[columns->n++] = arena_str(export->a, key);
+	if (++export->n_columns > COLUMNS_MAX)
+		(void)err_set(&export->fault, ST_DOWN, "over %d columns; export JSON lines",
 			      COLUMNS_MAX);
 }
 
-/* NULL: the row has no such cell. */
+/* Returns NULL if the row has no such cell. */
 static const struct json *cell_of(const struct json *row, enum group group, struct str key)
 {
 	if (object_names[group])
@@ -64,7 +65,7 @@ static const struct json *cell_of(const struct json *row, enum group group, stru
 	return json_get(row, key.p);
 }
 
-static void add_columns(struct sheet *s, const struct json *row)
+static void add_columns(struct export *export, const struct json *row)
 {
 	const struct json *value;
 	struct str key;
@@ -73,70 +74,70 @@ static void add_columns(struct sheet *s, const struct json *row)
 		const enum group group = str_among(key, leading_names) >= 0 ? LEADING : TRAILING;
 
 		if (cell_of(row, group, key))
-			add_column(s, group, key);
+			add_column(export, group, key);
 	}
 	for (enum group group = FIELDS; group <= VARIABLES; group++) {
 		const struct json *object = json_get(row, object_names[group]);
 
 		for (size_t i = 0; i < json_size(object) && json_member(object, i, &key, &value);
 		     i++)
-			add_column(s, group, key);
+			add_column(export, group, key);
 	}
 }
 
-static void spool_failed(struct sheet *s)
+static void spool_failed(struct export *export)
 {
-	(void)err_set(&s->fault, ST_DOWN, "no room for the rows in /tmp: %s", strerror(errno));
+	(void)err_set(&export->fault, ST_DOWN, "no room for the rows in /tmp: %s", strerror(errno));
 }
 
-struct sheet *export_new(enum export_format format)
+struct export *export_new(enum export_format format)
 {
 	struct arena *a = arena_new();
-	struct sheet *s = arena_alloc(a, sizeof(*s));
+	struct export *export = arena_alloc(a, sizeof(*export));
 
-	*s = (struct sheet){.a = a, .format = format, .spool = tmpfile()};
-	if (!s->spool)
-		spool_failed(s);
-	add_column(s, LEADING, STR_OF("id"));
-	return s;
+	*export = (struct export){.a = a, .format = format, .spool = tmpfile()};
+	if (!export->spool)
+		spool_failed(export);
+	add_column(export, LEADING, STR_OF("id"));
+	return export;
 }
 
-void export_free(struct sheet *s)
+void export_free(struct export *export)
 {
-	if (!s)
+	if (!export)
 		return;
-	if (s->spool)
-		(void)fclose(s->spool);
+	if (export->spool)
+		(void)fclose(export->spool);
 	for (enum group group = 0; group < N_GROUPS; group++)
-		free(s->columns[group].key);
-	arena_free(s->a);
+		free(export->columns[group].key);
+	arena_free(export->a);
 }
 
-void export_add(struct sheet *s, struct str json)
+void export_add(struct export *export, struct str json)
 {
 	struct buf line = BUF(ROW_BYTES_MAX);
 	struct json *row;
 
-	s->n_rows++;
-	if (s->fault.text[0] || json_read(json, &row, &s->fault) != JSON_FINE)
+	export->n_rows++;
+	if (export->fault.text[0] || json_read(json, &row, &export->fault) != JSON_FINE)
 		return;
-	if (s->format == EXPORT_CSV)
-		add_columns(s, row);
+	if (export->format == EXPORT_CSV)
+		add_columns(export, row);
 	json_print(row, &line);
-	if (line.full || fprintf(s->spool, "%s\n", line.p) < 0)
-		spool_failed(s);
+	if (line.full || fprintf(export->spool, "%s\n", line.p) < 0)
+		spool_failed(export);
 	buf_release(&line);
 	json_free(row);
 }
 
-int64_t export_count(const struct sheet *s)
+int64_t export_count(const struct export *export)
 {
-	return s->n_rows;
+	return export->n_rows;
 }
 
 /* ---- writing ---- */
 
-/* A spreadsheet would run such a cell. A signed amount or a phone number can call nothing. */
+/* Whether a spreadsheet would run the cell. A signed amount or a phone number is harmless. */
 static bool is_formula(struct str cell)
 {
 	cell = str_trim(cell);
@@ -164,10 +165,12 @@ static void put_cell(FILE *out, struct str cell, bool is_first)
 }
 
 /* A name that is taken gets its object as a prefix: "variables.subject". */
-static struct str title_of(const struct sheet *s, struct arena *a, enum group group, struct str key)
+static struct str title_of(const struct export *export, struct arena *a, enum group group,
+			   struct str key)
 {
-	const bool is_taken = has_column(s, LEADING, key) || has_column(s, TRAILING, key) ||
-			      (group == VARIABLES && has_column(s, FIELDS, key)) ||
+	const bool is_taken = has_column(export, LEADING, key) ||
+			      has_column(export, TRAILING, key) ||
+			      (group == VARIABLES && has_column(export, FIELDS, key)) ||
 			      str_starts(key, "fields.") || str_starts(key, "variables.");
 
 	if (!object_names[group] || !is_taken)
@@ -175,16 +178,16 @@ static struct str title_of(const struct sheet *s, struct arena *a, enum group gr
 	return arena_printf(a, "%s.%s", object_names[group], key.p);
 }
 
-/* @row NULL: the header. */
-static void put_record(const struct sheet *s, const struct json *row, FILE *out)
+/* Writes the header if @row is NULL. */
+static void put_record(const struct export *export, const struct json *row, FILE *out)
 {
 	struct arena *a = arena_new();
 
 	for (enum group group = 0; group < N_GROUPS; group++) {
-		for (int i = 0; i < s->columns[group].n; i++) {
-			const struct str key = s->columns[group].key[i];
+		for (int i = 0; i < export->columns[group].n; i++) {
+			const struct str key = export->columns[group].key[i];
 			const struct str cell = row ? content_text(a, cell_of(row, group, key))
-						    : title_of(s, a, group, key);
+						    : title_of(export, a, group, key);
 
 			put_cell(out, cell, group == LEADING && i == 0);
 		}
@@ -193,32 +196,32 @@ static void put_record(const struct sheet *s, const struct json *row, FILE *out)
 	arena_free(a);
 }
 
-enum status export_write(struct sheet *s, FILE *out, struct err *err)
+enum status export_write(struct export *export, FILE *out, struct err *err)
 {
 	char *line = NULL;
 	size_t cap = 0;
 	struct json *row;
 
-	if (!s->fault.text[0] && fseeko(s->spool, 0, SEEK_SET) != 0)
-		spool_failed(s);
-	if (s->fault.text[0])
-		return err_set(err, ST_DOWN, "%s", s->fault.text);
-	if (s->format == EXPORT_CSV) {
+	if (!export->fault.text[0] && fseeko(export->spool, 0, SEEK_SET) != 0)
+		spool_failed(export);
+	if (export->fault.text[0])
+		return err_set(err, ST_DOWN, "%s", export->fault.text);
+	if (export->format == EXPORT_CSV) {
 		fputs("\xEF\xBB\xBF", out);
-		put_record(s, NULL, out);
+		put_record(export, NULL, out);
 	}
-	while (getline(&line, &cap, s->spool) > 0) {
-		if (s->format == EXPORT_JSONL) {
+	while (getline(&line, &cap, export->spool) > 0) {
+		if (export->format == EXPORT_JSONL) {
 			fputs(line, out);
 			continue;
 		}
 		if (json_read(str_c(line), &row, err) != JSON_FINE)
 			BUG("a row that we wrote: %s", err->text);
-		put_record(s, row, out);
+		put_record(export, row, out);
 		json_free(row);
 	}
 	free(line);
-	if (!feof(s->spool) || fflush(out) != 0 || ferror(out))
+	if (!feof(export->spool) || fflush(out) != 0 || ferror(out))
 		return err_set(err, ST_DOWN, "the output is not complete: %s", strerror(errno));
 	return ST_OK;
 }

@@ -15,16 +15,16 @@
 
 enum export_format { EXPORT_CSV, EXPORT_JSONL };
 
-struct sheet; /* the rows of one export */
+struct export; /* the rows of one export */
 
-struct sheet *export_new(enum export_format);
-void export_free(struct sheet *); /* NULL is fine */
+struct export *export_new(enum export_format);
+void export_free(struct export *); /* NULL is fine */
 
 /* Copies the row. export_write() reports what fails here. */
-void export_add(struct sheet *, struct str json);
-int64_t export_count(const struct sheet *);
+void export_add(struct export *, struct str json);
+int64_t export_count(const struct export *);
 
 /* Writes all rows so far, and flushes. ST_DOWN: the output is not complete. */
-enum status export_write(struct sheet *, FILE *out, struct err *err) MUST_CHECK;
+enum status export_write(struct export *, FILE *out, struct err *err) MUST_CHECK;
 
 #endif

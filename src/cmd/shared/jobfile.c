@@ -1,3 +1,6 @@
+/*
+ * cmd/shared/jobfile.c - reads jobs from JSON lines or CSV. columns.c turns a CSV row into a job.
+ */
 #include "columns.h"
 
 #include "base/memory.h"
@@ -6,25 +9,54 @@
 #include <errno.h>
 #include <strings.h>
 
+#define BYTE_ORDER_MARK "\xEF\xBB\xBF"
+
+enum { COPY_BYTES = 64 << 10 };
+
 struct jobfile {
-	FILE *f;
-	FILE *copy;	 /* of what can be read only once; NULL: none */
-	struct buf text; /* of the line, or the job made of a row */
-	int64_t line_no; /* JSON lines.. */
-	bool is_one_job; /* ..or one for all of them */
-	/* CSV: */
-	const char *encoding; /* NULL: it is JSON lines */
+	FILE *file;
+	struct buf text; /* the line, or the job that a row has become */
+
+	/* JSON lines */
+	int64_t line_no;
+	bool is_one_job;
+
+	/* CSV */
+	const char *encoding; /* NULL: the file is JSON lines */
 	char delimiter;
+	FILE *copy; /* of a pipe, or NULL */
 	struct csv *csv;
-	struct arena *a; /* for columns */
+	struct arena *arena;
 	struct columns columns;
-	struct buf told;
-	enum status status;	   /* once it is not ST_OK.. */
-	struct jobfile_line fault; /* ..this was where and why.. */
-	bool is_over;		   /* ..and was told */
+	struct buf columns_text;
+	enum status status;	   /* any other than ST_OK ends the file */
+	struct jobfile_line fault; /* the place and the reason of that status */
+	bool is_over;		   /* jobfile_next() has reported that fault */
 };
 
-/* ---- the form ---- */
+/* ---- the options ---- */
+
+struct jobfile_form jobfile_form_of(const struct command_line *line)
+{
+	const char **map = arena_array(line->a, const char *, line->n_option);
+	struct str *literal = arena_array(line->a, struct str, line->n_option);
+	struct jobfile_form form = {
+		.format = command_value(line, "format"),
+		.delimiter = command_value(line, "delimiter"),
+		.encoding = command_value(line, "encoding"),
+		.map = map,
+		.columns = command_value(line, "columns"),
+		.literal = literal,
+	};
+
+	for (int i = 0; i < line->n_option; i++) {
+		if (strcmp(line->option[i].key, "map") == 0)
+			map[form.n_map++] = line->option[i].value;
+		if (strcmp(line->option[i].key, "literal") == 0)
+			literal[form.n_literal++] = str_c(line->option[i].value);
+	}
+	return form;
+}
 
 static bool ends_with(const char *name, const char *ending)
 {
@@ -38,10 +70,10 @@ static bool is_csv(const struct jobfile_form *form, const char *name)
 	if (form->format)
 		return strcmp(form->format, "csv") == 0;
 	return ends_with(name, ".csv") || ends_with(name, ".tsv") ||
-	       ends_with(name, ".xlsx"); /* which csv.h refuses with the right words */
+	       ends_with(name, ".xlsx"); /* the CSV reader explains that it cannot read these */
 }
 
-bool jobfile_is_told(const struct jobfile_form *form, const char *name)
+bool jobfile_has_format(const struct jobfile_form *form, const char *name)
 {
 	return form->format || is_csv(form, name) || ends_with(name, ".jsonl");
 }
@@ -59,14 +91,14 @@ static bool is_delimiter(const char *text)
 	       (text[0] && !text[1] && (unsigned char)text[0] < 0x80 && !strchr("\"\r\n", text[0]));
 }
 
-static const char *fault_of(const struct jobfile_form *form)
+static const char *option_fault(const struct jobfile_form *form)
 {
 	if (form->format && strcmp(form->format, "csv") != 0 && strcmp(form->format, "jsonl") != 0)
 		return "--format: takes csv or jsonl";
 	if (form->delimiter && !is_delimiter(form->delimiter))
-		return "--delimiter: takes one ASCII character that is no quote, or the word tab";
+		return "--delimiter: takes one ASCII character other than a quote, or the word tab";
 	if (form->encoding && !decode_knows(form->encoding))
-		return "--encoding: this system's iconv knows none of that name; `iconv -l` lists them";
+		return "--encoding: this encoding is unknown; `iconv -l` lists them";
 	for (int i = 0; i < form->n_map; i++) {
 		const char *equals = strchr(form->map[i], '=');
 		if (!equals || equals == form->map[i] || !equals[1])
@@ -81,7 +113,7 @@ static const char *fault_of(const struct jobfile_form *form)
 enum status jobfile_check(const struct jobfile_form *form, const char *const *name, int n_name,
 			  struct err *err)
 {
-	const char *fault = fault_of(form);
+	const char *fault = option_fault(form);
 	int n_csv = 0;
 
 	for (int i = 0; i < n_name; i++)
@@ -93,7 +125,7 @@ enum status jobfile_check(const struct jobfile_form *form, const char *const *na
 	return fault ? err_set(err, ST_INVALID, "%s", fault) : ST_OK;
 }
 
-/* ---- what is got ---- */
+/* ---- results ---- */
 
 static enum jobfile_got faulty(struct jobfile_line *line, const char *fault, const char *why)
 {
@@ -107,9 +139,10 @@ static enum jobfile_got too_large(struct jobfile_line *line)
 	return faulty(line, dead_names[DEAD_too_large], "over 1 MiB");
 }
 
-static enum jobfile_got job_in(const struct jobfile *j, struct str text, struct jobfile_line *line)
+static enum jobfile_got job_in(const struct jobfile *jobs, struct str text,
+			       struct jobfile_line *line)
 {
-	if (j->text.full)
+	if (jobs->text.full)
 		return too_large(line);
 	line->text = text;
 	return JOBFILE_JOB;
@@ -117,43 +150,43 @@ static enum jobfile_got job_in(const struct jobfile *j, struct str text, struct 
 
 /* ---- JSON lines ---- */
 
-static enum jobfile_got next_line(struct jobfile *j, struct jobfile_line *line)
+static enum jobfile_got next_line(struct jobfile *jobs, struct jobfile_line *line)
 {
 	struct str text;
 	int c;
 
 	do {
-		buf_clear(&j->text);
-		while ((c = getc_unlocked(j->f)) != EOF && (c != '\n' || j->is_one_job))
-			buf_putc(&j->text, (char)c);
-		text = buf_view(&j->text);
-		if (++j->line_no == 1 && str_starts(text, "\xEF\xBB\xBF"))
-			text = str_sub(text, 3, text.n);
+		buf_clear(&jobs->text);
+		while ((c = getc_unlocked(jobs->file)) != EOF && (c != '\n' || jobs->is_one_job))
+			buf_putc(&jobs->text, (char)c);
+		text = buf_view(&jobs->text);
+		if (++jobs->line_no == 1 && str_starts(text, BYTE_ORDER_MARK))
+			text = str_sub(text, strlen(BYTE_ORDER_MARK), text.n);
 		text = str_trim(text);
-	} while (c != EOF && text.n == 0 && !j->text.full);
-	line->line_no = j->line_no;
-	if (ferror(j->f)) {
+	} while (c != EOF && text.n == 0 && !jobs->text.full);
+	line->line_no = jobs->line_no;
+	if (ferror(jobs->file)) {
 		(void)err_set(&line->why, ST_DOWN, "%s", strerror(errno));
 		return JOBFILE_UNREAD;
 	}
-	if (text.n == 0 && !j->text.full && !(j->is_one_job && j->line_no == 1))
+	if (text.n == 0 && !jobs->text.full && !(jobs->is_one_job && jobs->line_no == 1))
 		return JOBFILE_END;
-	return job_in(j, text, line);
+	return job_in(jobs, text, line);
 }
 
 /* ---- CSV ---- */
 
-/* The same bytes again, from where @f is now; NULL: errno says why not. */
-static FILE *copy_of(FILE *f)
+/* Copies the rest of @file to a temporary file. On failure it returns NULL and sets errno. */
+static FILE *copy_of(FILE *file)
 {
 	FILE *copy = tmpfile();
-	char piece[65536];
+	char piece[COPY_BYTES];
 	size_t n;
 
-	while (copy && (n = fread(piece, 1, sizeof(piece), f)) > 0)
+	while (copy && (n = fread(piece, 1, sizeof(piece), file)) > 0)
 		if (fwrite(piece, 1, n, copy) != n)
 			break;
-	if (copy && (ferror(f) || ferror(copy) || fflush(copy) != 0)) {
+	if (copy && (ferror(file) || ferror(copy) || fflush(copy) != 0)) {
 		(void)fclose(copy);
 		return NULL;
 	}
@@ -162,131 +195,134 @@ static FILE *copy_of(FILE *f)
 	return copy;
 }
 
-static enum status begin(struct jobfile *j, struct csv_row *header)
+static enum status read_header(struct jobfile *jobs, struct csv_row *header)
 {
-	csv_free(j->csv);
-	j->csv = csv_new(j->f, j->encoding, j->delimiter, MESSAGE_BYTES_MAX);
-	enum status status = csv_next(j->csv, header, &j->fault.why);
-	if (status == ST_OK && str_eq(header->text, STR_OF("sep=\0\0"))) /* for Excel alone */
-		status = csv_next(j->csv, header, &j->fault.why);
+	csv_free(jobs->csv);
+	jobs->csv = csv_new(jobs->file, jobs->encoding, jobs->delimiter, MESSAGE_BYTES_MAX);
+	enum status status = csv_next(jobs->csv, header, &jobs->fault.why);
+
+	/* Some exports begin with a line "sep=;" for Excel. A NUL ends each of its two fields. */
+	if (status == ST_OK && str_eq(header->text, STR_OF("sep=\0\0")))
+		status = csv_next(jobs->csv, header, &jobs->fault.why);
 	return status;
 }
 
-/* The header, and whether the file can be read to its end; faults of single rows are left to the second reading. */
-static enum status read_over(struct jobfile *j, const struct jobfile_form *form)
+/* The first pass reads the header and looks for faults of the whole file. */
+static enum status check_file(struct jobfile *jobs, const struct jobfile_form *form)
 {
 	struct csv_row row;
-	enum status status = begin(j, &row);
+	enum status status = read_header(jobs, &row);
 
 	if (status == ST_OK)
-		status = columns_read(j->a, &row, form, &j->columns, &j->fault.why);
+		status = columns_read(jobs->arena, &row, form, &jobs->columns, &jobs->fault.why);
 	while (status == ST_OK && row.n_field) {
-		status = csv_next(j->csv, &row, &j->fault.why);
+		status = csv_next(jobs->csv, &row, &jobs->fault.why);
 		if (status == ST_OK)
-			status = columns_check(&j->columns, &row, &j->fault.why);
+			status = columns_check(&jobs->columns, &row, &jobs->fault.why);
 	}
 	if (status == ST_OK)
-		columns_tell(&j->columns, &j->told);
-	j->fault.line_no = row.line_no;
+		columns_tell(&jobs->columns, &jobs->columns_text);
+	jobs->fault.line_no = row.line_no;
 	if (status == ST_INVALID)
-		err_at(&j->fault.why, "nothing of this file is sent: ");
+		err_at(&jobs->fault.why, "nothing of this file is sent: ");
 	return status;
 }
 
-static enum status read_twice(struct jobfile *j, const struct jobfile_form *form)
+static enum status open_csv(struct jobfile *jobs, const struct jobfile_form *form)
 {
-	off_t start = ftello(j->f);
+	off_t start = ftello(jobs->file);
 	struct csv_row header;
 
 	if (start < 0) {
 		start = 0;
-		j->copy = copy_of(j->f);
-		if (!j->copy)
-			return err_set(&j->fault.why, ST_DOWN, "no temporary copy of it: %s",
-				       strerror(errno));
-		j->f = j->copy;
+		jobs->copy = copy_of(jobs->file);
+		if (!jobs->copy)
+			return err_set(&jobs->fault.why, ST_DOWN,
+				       "cannot make a temporary copy: %s", strerror(errno));
+		jobs->file = jobs->copy;
 	}
-	enum status status = read_over(j, form);
+	enum status status = check_file(jobs, form);
 	if (status != ST_OK)
 		return status;
-	if (fseeko(j->f, start, SEEK_SET) != 0)
-		return err_set(&j->fault.why, ST_DOWN, "%s", strerror(errno));
-	return begin(j, &header);
+	if (fseeko(jobs->file, start, SEEK_SET) != 0)
+		return err_set(&jobs->fault.why, ST_DOWN, "%s", strerror(errno));
+	return read_header(jobs, &header);
 }
 
-static enum jobfile_got next_row(struct jobfile *j, struct jobfile_line *line)
+static enum jobfile_got next_row(struct jobfile *jobs, struct jobfile_line *line)
 {
-	struct csv_row row = {.line_no = j->fault.line_no};
+	struct csv_row row = {.line_no = jobs->fault.line_no};
 
-	do { /* spreadsheets write rows of nothing but delimiters */
-		if (j->status == ST_OK)
-			j->status = csv_next(j->csv, &row, &j->fault.why);
-	} while (j->status == ST_OK && row.n_field && row.text.n == (size_t)row.n_field);
+	/* Skip the rows of bare delimiters that spreadsheets write. They hold only NULs. */
+	do {
+		if (jobs->status == ST_OK)
+			jobs->status = csv_next(jobs->csv, &row, &jobs->fault.why);
+	} while (jobs->status == ST_OK && row.n_field && row.text.n == (size_t)row.n_field);
 	line->line_no = row.line_no;
-	if (j->status != ST_OK) {
-		j->is_over = true;
-		line->why = j->fault.why;
+	if (jobs->status != ST_OK) {
+		jobs->is_over = true;
+		line->why = jobs->fault.why;
 		line->fault = "refused";
-		return j->status == ST_DOWN ? JOBFILE_UNREAD : JOBFILE_FAULTY;
+		return jobs->status == ST_DOWN ? JOBFILE_UNREAD : JOBFILE_FAULTY;
 	}
 	if (row.n_field == 0)
 		return JOBFILE_END;
 	if (row.has_stray_quote)
-		return faulty(
-			line, "stray_quote",
-			"a quote in a field that does not begin with one; quote the field and double the quotes in it");
+		return faulty(line, "stray_quote",
+			      "a quote in a field that does not begin with one; "
+			      "quote the field and double the quotes in it");
 	if (row.is_too_long)
 		return too_large(line);
-	buf_clear(&j->text);
-	if (columns_job(&j->columns, &row, &j->text, &line->why) != ST_OK)
+	buf_clear(&jobs->text);
+	if (columns_job(&jobs->columns, &row, &jobs->text, &line->why) != ST_OK)
 		return faulty(line, "ragged", line->why.text);
-	return job_in(j, buf_view(&j->text), line);
+	return job_in(jobs, buf_view(&jobs->text), line);
 }
 
-/* ---- both ---- */
+/* ---- both formats ---- */
 
-struct jobfile *jobfile_open(FILE *f, const char *name, const struct jobfile_form *form)
+struct jobfile *jobfile_open(FILE *file, const char *name, const struct jobfile_form *form)
 {
-	struct jobfile *j = mem_new(struct jobfile);
+	struct jobfile *jobs = mem_new(struct jobfile);
 
-	j->f = f;
-	j->is_one_job = form->is_one_job;
-	j->a = arena_new();
-	buf_init(&j->text, 2 * MESSAGE_BYTES_MAX);
-	buf_init(&j->told, MESSAGE_BYTES_MAX);
+	jobs->file = file;
+	jobs->is_one_job = form->is_one_job;
+	jobs->arena = arena_new();
+	buf_init(&jobs->text, 2 * MESSAGE_BYTES_MAX);
+	buf_init(&jobs->columns_text, MESSAGE_BYTES_MAX);
 	if (is_csv(form, name)) {
-		j->encoding = form->encoding ? form->encoding : "UTF-8";
-		j->delimiter = delimiter_of(form, name);
-		j->status = read_twice(j, form);
+		jobs->encoding = form->encoding ? form->encoding : "UTF-8";
+		jobs->delimiter = delimiter_of(form, name);
+		jobs->status = open_csv(jobs, form);
 	}
-	return j;
+	return jobs;
 }
 
-void jobfile_close(struct jobfile *j)
+void jobfile_close(struct jobfile *jobs)
 {
-	csv_free(j->csv);
-	if (j->copy)
-		(void)fclose(j->copy);
-	arena_free(j->a);
-	buf_release(&j->text);
-	buf_release(&j->told);
-	free(j);
+	csv_free(jobs->csv);
+	if (jobs->copy)
+		(void)fclose(jobs->copy);
+	arena_free(jobs->arena);
+	buf_release(&jobs->text);
+	buf_release(&jobs->columns_text);
+	free(jobs);
 }
 
-enum jobfile_got jobfile_next(struct jobfile *j, struct jobfile_line *out)
+enum jobfile_got jobfile_next(struct jobfile *jobs, struct jobfile_line *out)
 {
 	*out = (struct jobfile_line){0};
-	if (j->is_over)
+	if (jobs->is_over)
 		return JOBFILE_END;
-	return j->encoding ? next_row(j, out) : next_line(j, out);
+	return jobs->encoding ? next_row(jobs, out) : next_line(jobs, out);
 }
 
-struct str jobfile_columns(const struct jobfile *j)
+struct str jobfile_columns(const struct jobfile *jobs)
 {
-	return buf_view(&j->told);
+	return buf_view(&jobs->columns_text);
 }
 
-int64_t jobfile_bytes(const struct jobfile *j)
+int64_t jobfile_bytes(const struct jobfile *jobs)
 {
-	return j->csv ? csv_bytes(j->csv) : ftello(j->f);
+	return jobs->csv ? csv_bytes(jobs->csv) : ftello(jobs->file);
 }

@@ -1,64 +1,86 @@
 /*
- * cmd/shared/jobfile.h - a file of jobs, JSON lines or CSV with a header, as the JSON text of one job after the other.
+ * cmd/shared/jobfile.h - reads a file of jobs, and returns each job as JSON text.
  *
- *	JSON lines: a line that is not empty is a job, without white space at its ends and the file's byte order mark.
- *	CSV: a row with any value in it is a job. A column fills a member of the job or a variable;
- *	config/README.md says which. Values are strings as written. Empty cells are left out.
+ * In JSON lines, each line that is not blank is a job. In CSV, the first row names the columns, and
+ * each further row with a value is a job. config/README.md says what each column becomes.
  *
- * A CSV file is read twice. What makes it doubtful where rows begin or what its bytes mean is found the first time, so that such a file gives
- * no job at all; what is not a file but a pipe is copied to an unnamed temporary file for it.
+ * A CSV file is read twice. The first pass finds faults that make the whole file doubtful, such as
+ * a wrong encoding or an open quote. Such a file yields no job at all. A pipe is first copied to an
+ * unnamed temporary file.
  */
 #ifndef CMD_SHARED_JOBFILE_H
 #define CMD_SHARED_JOBFILE_H
 
-#include "base/err.h"
+#include "command.h"
 
 #include <stdio.h>
 
-struct jobfile;
+/* The options that `submit` and `try` share, and their help. */
+/* clang-format off */
+#define JOBFILE_OPTIONS \
+	{"format", "csv|jsonl", "the format of the input (default: by the file's name)"}, \
+	{"delimiter", "CHAR", "CSV: one character, or the word tab (default: comma)"}, \
+	{"encoding", "NAME", "CSV: such as CP932 or UTF-16 (default: UTF-8)"}, \
+	{"columns", "A,B", "CSV: take only these columns as variables"}, \
+	{"map", "NAME=COLUMN", "CSV: read this column as NAME; may be repeated"}, \
+	{"literal", "NAME=VALUE", "CSV: keep a value such as country=NA; may be repeated"}
 
-struct jobfile_form {	    /* as the command line says it; all zero: by the file's name */
-	const char *format; /* "csv" or "jsonl"; NULL: csv for .csv and .tsv, else jsonl */
-	const char
-		*delimiter; /* one ASCII character, or "tab"; NULL: a tab for .tsv, else a comma */
-	const char *encoding; /* NULL: UTF-8 */
-	const char *const *
-		map; /* "NAME=COLUMN": the column's name is another one. A column may get several. */
+#define JOBFILE_NOTES \
+	"The first row of a CSV file names the columns. id, task, language, stakes,\n" \
+	"not_after, profile, batch, tenant, subject and draft belong to the job. All\n" \
+	"other columns become variables. nan, NULL, #N/A and the like count as empty.\n" \
+	"A job without an id gets one from its content. config/README.md says more."
+/* clang-format on */
+
+/* How the files are written. A member that is NULL has its default. */
+struct jobfile_form {
+	const char *format;	/* "csv" or "jsonl"; by default csv for .csv and .tsv */
+	const char *delimiter;	/* one ASCII character or "tab"; by default a tab only for .tsv */
+	const char *encoding;	/* a name that iconv knows; by default UTF-8 */
+	const char *columns;	/* "A,B": the columns to read; by default all */
+	const char *const *map; /* each is "NAME=COLUMN"; a column may get several names */
 	int n_map;
-	const char *columns;	   /* "A,B": the columns to read; NULL: all */
-	const struct str *literal; /* "NAME=VALUE", for the job's member "literal" */
+	const struct str *literal; /* each is "NAME=VALUE", for the job's member "literal" */
 	int n_literal;
-	bool is_one_job; /* JSON over many lines: the whole file */
+	bool is_one_job; /* the whole file is one job, which may span many lines */
 };
 
-/* Whether form or name says that it is a file of jobs; else it may be one job, written over many lines. */
-bool jobfile_is_told(const struct jobfile_form *, const char *name);
+/* Reads JOBFILE_OPTIONS. The result borrows from the line. */
+struct jobfile_form jobfile_form_of(const struct command_line *);
 
-/* ST_INVALID: the form itself is wrong, or says things of CSV and none of the files is. */
+/* Whether --format or the file's name says that it is CSV or JSON lines. */
+bool jobfile_has_format(const struct jobfile_form *, const char *name);
+
+/* ST_INVALID: an option is wrong, or it is for CSV and none of the files is CSV. */
 enum status jobfile_check(const struct jobfile_form *, const char *const *name, int n_name,
 			  struct err *err) MUST_CHECK;
 
 enum jobfile_got {
 	JOBFILE_JOB,
-	JOBFILE_FAULTY, /* a line, a row, or all the rest of the file */
-	JOBFILE_UNREAD, /* the file cannot be read on */
+	JOBFILE_FAULTY, /* a line, a row or the whole file is refused */
+	JOBFILE_UNREAD, /* an I/O error has stopped the reading */
 	JOBFILE_END
 };
 
 struct jobfile_line {
 	int64_t line_no;   /* where it begins, from 1 */
-	struct str text;   /* JOBFILE_JOB: until the next */
-	const char *fault; /* JOBFILE_FAULTY: in one word.. */
-	struct err why;	   /* ..and in a sentence; also of JOBFILE_UNREAD */
+	struct str text;   /* JOBFILE_JOB: the job; valid until the next call */
+	const char *fault; /* JOBFILE_FAULTY: the fault in one word */
+	struct err why;	   /* JOBFILE_FAULTY and JOBFILE_UNREAD: the fault in a sentence */
 };
 
-/* @name tells the format; file and form (a checked one) are borrowed. */
+struct jobfile;
+
+/* Borrows the file and the form, which must have passed jobfile_check(). It never fails:
+ * jobfile_next() reports the faults. */
 struct jobfile *jobfile_open(FILE *, const char *name, const struct jobfile_form *);
 void jobfile_close(struct jobfile *);
 enum jobfile_got jobfile_next(struct jobfile *, struct jobfile_line *out);
 
-/* What became of the columns of a CSV file, for a person; empty for JSON lines. Lives as long as the jobfile. */
+/* Tells a person what the columns have become. It is empty for JSON lines, and valid until
+ * jobfile_close(). */
 struct str jobfile_columns(const struct jobfile *);
-int64_t jobfile_bytes(const struct jobfile *); /* of the file, read so far */
+/* Returns how many bytes of the file are read. */
+int64_t jobfile_bytes(const struct jobfile *);
 
 #endif

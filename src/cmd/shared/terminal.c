@@ -1,3 +1,6 @@
+/*
+ * cmd/shared/terminal.c - escapes texts for a terminal, and fills forms from JSON objects.
+ */
 #include "terminal.h"
 
 #include "base/os/clock.h"
@@ -9,9 +12,13 @@
 #include <stdlib.h>
 #include <unistd.h>
 
+enum { PRINTF_BYTES_MAX = 512, KEY_BYTES_MAX = 64, REPLACEMENT_CHARACTER = 0xFFFD };
+
+#define SLOT_SIGNS "|:./#@}" /* each ends the key or an option of a slot */
+
 void terminal_printf(struct terminal *term, const char *format, ...)
 {
-	char line[512];
+	char line[PRINTF_BYTES_MAX];
 	va_list args;
 
 	va_start(args, format);
@@ -47,19 +54,22 @@ void terminal_ink(struct terminal *term, enum ink ink)
 		buf_puts(&term->text, code[ink]);
 }
 
-/* Control characters (C0, DEL, C1), line and paragraph separators, and those that embed, override or isolate a direction. */
-static bool is_hidden(int32_t c)
+static bool needs_escape(int32_t c)
 {
-	return c < 0x20 || (c >= 0x7F && c < 0xA0) || (c >= 0x2028 && c <= 0x202E) ||
-	       (c >= 0x2066 && c <= 0x2069) || c == 0x061C || c == 0x200E || c == 0x200F;
+	const bool is_control = c < 0x20 || (c >= 0x7F && c < 0xA0);
+	const bool is_separator = c == 0x2028 || c == 0x2029; /* of lines and paragraphs */
+	const bool sets_direction = c == 0x061C || c == 0x200E || c == 0x200F ||
+				    (c >= 0x202A && c <= 0x202E) || (c >= 0x2066 && c <= 0x2069);
+
+	return is_control || is_separator || sets_direction;
 }
 
 static void put_code_point(struct terminal *term, struct str bytes, int32_t c)
 {
-	if (is_hidden(c))
+	if (needs_escape(c))
 		buf_printf(&term->text, "\\u%04x", (unsigned)c);
-	else if (c == 0xFFFD)
-		buf_puts(&term->text, "\xEF\xBF\xBD"); /* may stand for bytes that are no UTF-8 */
+	else if (c == REPLACEMENT_CHARACTER)
+		buf_puts(&term->text, "\xEF\xBF\xBD"); /* @bytes may be ill-formed */
 	else
 		buf_str(&term->text, bytes);
 }
@@ -92,9 +102,9 @@ void terminal_text(struct terminal *term, struct str s)
 	int32_t c;
 
 	for (; (c = text_next(s, &at)) >= 0; from = at) {
-		if (!term->inside)
+		if (!term->is_in_line)
 			buf_puts(&term->text, "  | ");
-		term->inside = c != '\n';
+		term->is_in_line = c != '\n';
 		if (c == '\n' || c == '\t')
 			buf_putc(&term->text, (char)c);
 		else
@@ -104,51 +114,60 @@ void terminal_text(struct terminal *term, struct str s)
 
 void terminal_text_end(struct terminal *term)
 {
-	if (term->inside)
+	if (term->is_in_line)
 		buf_putc(&term->text, '\n');
-	term->inside = false;
+	term->is_in_line = false;
 }
 
 /* --- forms --- */
 
 struct slot {
-	const char *end; /* behind its } */
+	const char *end; /* just behind its } */
 	const struct json *value;
 	bool is_time;
-	int width, cut, n_decimals;
-	struct str word, instead; /* of a count; of what is not there */
+	int width, max_bytes, n_decimals;
+	struct str word;    /* what the integer counts */
+	struct str instead; /* stands for a missing value */
 };
 
+/* @at points to the slot's {. */
 static struct slot read_slot(const struct json *object, const char *at)
 {
-	struct slot s = {.value = object, .instead = STR_OF("-")};
-	size_t n = strcspn(++at, "|:./#@}");
-	char key[64], *end;
+	struct slot slot = {.value = object, .instead = STR_OF("-")};
+	const size_t key_bytes = strcspn(++at, SLOT_SIGNS);
+	char key[KEY_BYTES_MAX];
 
-	snprintf(key, sizeof(key), "%.*s", (int)n, at);
-	if (n)
-		s.value = json_get(object, key);
-	for (at += n; *at != '}'; at += n) {
-		char what = *at++;
-		struct str text = {at, strcspn(at, "|:./#@}")};
-		int number = (int)strtol(at, &end, 10);
-		n = text.n;
-		if (what == '@')
-			s.is_time = true;
-		else if (what == '#')
-			s.word = text;
-		else if (what == '|')
-			s.instead = text;
-		else if (!what)
+	snprintf(key, sizeof(key), "%.*s", (int)key_bytes, at);
+	if (key_bytes)
+		slot.value = json_get(object, key);
+	at += key_bytes;
+	while (*at != '}') {
+		if (!*at)
 			BUG("a form ends inside {%s", key);
+
+		const char sign = *at++;
+		const struct str text = {at, strcspn(at, SLOT_SIGNS)};
+		const int number = (int)strtol(at, NULL, 10);
+
+		if (sign == '@')
+			slot.is_time = true;
+		else if (sign == '#')
+			slot.word = text;
+		else if (sign == '|')
+			slot.instead = text;
+		else if (sign == ':')
+			slot.width = number;
+		else if (sign == '.')
+			slot.max_bytes = number;
 		else
-			*(what == ':' ? &s.width : what == '.' ? &s.cut : &s.n_decimals) = number;
+			slot.n_decimals = number;
+		at += text.n;
 	}
-	s.end = at + 1;
-	return s;
+	slot.end = at + 1;
+	return slot;
 }
 
-static bool is_nothing(const struct json *value)
+static bool is_empty(const struct json *value)
 {
 	if (json_kind(value) == JSON_STRING)
 		return json_str(value).n == 0;
@@ -156,42 +175,43 @@ static bool is_nothing(const struct json *value)
 	       (json_kind(value) == JSON_INT && json_int(value) == 0);
 }
 
-static void put_integer(struct buf *out, int64_t n, const struct slot *s)
+static void put_integer(struct buf *out, int64_t n, const struct slot *slot)
 {
 	int64_t unit = 1;
 
-	for (int i = 0; i < s->n_decimals; i++)
+	for (int i = 0; i < slot->n_decimals; i++)
 		unit *= 10;
 	buf_printf(out, "%" PRId64, n / unit);
-	if (s->n_decimals)
-		buf_printf(out, ".%0*" PRId64, s->n_decimals, n % unit);
-	if (s->word.p)
-		put_word(out, n, s->word);
+	if (slot->n_decimals)
+		buf_printf(out, ".%0*" PRId64, slot->n_decimals, n % unit);
+	if (slot->word.p)
+		put_word(out, n, slot->word);
 }
 
-static void put_slot(struct terminal *term, const struct slot *s)
+static void put_slot(struct terminal *term, const struct slot *slot)
 {
-	struct terminal in = TERMINAL(false);
+	struct terminal cell = TERMINAL(false);
 	int64_t unix_ms;
 
-	if (json_kind(s->value) == JSON_INT)
-		put_integer(&in.text, json_int(s->value), s);
-	else if (json_kind(s->value) != JSON_STRING)
-		buf_str(&in.text, s->instead);
-	else if (s->is_time && time_read(json_str(s->value), &unix_ms))
-		time_write(&in.text, unix_ms);
+	if (json_kind(slot->value) == JSON_INT)
+		put_integer(&cell.text, json_int(slot->value), slot);
+	else if (json_kind(slot->value) != JSON_STRING)
+		buf_str(&cell.text, slot->instead);
+	else if (slot->is_time && time_read(json_str(slot->value), &unix_ms))
+		time_write(&cell.text, unix_ms);
 	else
-		terminal_line(&in, s->cut ? str_cut(json_str(s->value), (size_t)s->cut)
-					  : json_str(s->value));
-	buf_printf(&term->text, "%*s", s->width, buf_view(&in.text).p);
-	buf_release(&in.text);
+		terminal_line(&cell, slot->max_bytes ? str_cut(json_str(slot->value),
+							       (size_t)slot->max_bytes)
+						     : json_str(slot->value));
+	buf_printf(&term->text, "%*s", slot->width, buf_view(&cell.text).p);
+	buf_release(&cell.text);
 }
 
-/* Whether what stands from the [ at @at to its ] is to be left out. */
-static bool lacks(const struct json *object, const char *at)
+/* Whether a slot between the [ at @at and its ] has no value. */
+static bool lacks_value(const struct json *object, const char *at)
 {
 	for (; *at != ']'; at++) {
-		if (*at == '{' && is_nothing(read_slot(object, at).value))
+		if (*at == '{' && is_empty(read_slot(object, at).value))
 			return true;
 	}
 	return false;
@@ -209,7 +229,7 @@ void terminal_fill(struct terminal *term, const struct json *object, const char 
 		} else if (*at == '*') {
 			is_bold = !is_bold;
 			terminal_ink(term, is_bold ? INK_BOLD : INK_PLAIN);
-		} else if (*at == '[' && lacks(object, at)) {
+		} else if (*at == '[' && lacks_value(object, at)) {
 			at = strchr(at, ']');
 		} else if (*at != '[' && *at != ']') {
 			buf_putc(&term->text, *at);

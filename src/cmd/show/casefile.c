@@ -1,10 +1,15 @@
+/*
+ * cmd/show/casefile.c - finds the job that a name stands for, and loads its case file.
+ */
 #include "casefile.h"
 
 #include "loop/stop_reason.h"
 #include "trail/ask.h"
 
+enum { NUMBER_BYTES_MAX = 64, SENTENCES_BYTES_MAX = 16 << 10 };
+
 /* clang-format off */
-/* $1 number or null, $2 name, $3 source or null. */
+/* $1 is the name if it is a number, $2 is the name, and $3 is the source or null. */
 static const char candidates_sql[] =
 	"select json_build_object( "
 	"'jobs', (select coalesce(json_agg(x), '[]') from ( "
@@ -15,25 +20,32 @@ static const char candidates_sql[] =
 	"      or not exists (select from draftmill.job n where n.parent_no = j.job_no)) "
 	"  order by j.job_no limit 100) x), "
 	"'dead_letters', (select coalesce(json_agg(x), '[]') from ( "
-	"  select dead_letter_no::text, source, id, revision, l.at, reason, detail, l.topic, l.part as partition, l.\"offset\", "
-	"    octet_length(value) as n_bytes, encode(value_sha, 'hex') as value_sha, first_job_no::text, "
+	"  select dead_letter_no::text, source, id, revision, l.at, reason, detail, l.topic, "
+	"    l.part as partition, l.\"offset\", "
+	"    octet_length(value) as n_bytes, encode(value_sha, 'hex') as value_sha, "
+	"      first_job_no::text, "
 	"    encode(first_sha, 'hex') as first_sha, event_id, s.at as sent_at "
 	"  from draftmill.dead_letter l "
 	"    left join draftmill.outbox b on b.job_no = dead_letter_no "
 	"    left join draftmill.outbox_sent s on s.job_no = dead_letter_no "
-	"  where (dead_letter_no = $1::bigint or id = $2 or l.key = convert_to($2, 'UTF8')) and ($3::text is null or source = $3) "
+	"  where (dead_letter_no = $1::bigint or id = $2 or l.key = convert_to($2, 'UTF8')) "
+	"    and ($3::text is null or source = $3) "
 	"  order by dead_letter_no limit 100) x))";
 
-/* $1 job number, $2 JSON object of sentences by stop reason. A call is opened by "call critic 1, critic 2" in a step's action. */
+/* $1 is the job's number, and $2 maps stop reasons to their sentences. A call has no row of its own
+ * until it ends. So calls are found in the actions of the steps, such as "call critic 1". */
 static const char case_sql[] =
 	"select json_build_object( "
 	"'job', (select row_to_json(x) from ( "
 	"  select job_no::text, source, id, revision, batch, tenant, subject, tags::json, profile, "
 	"    nullif(round, 0) as round, parent_no::text, "
-	"    (select body::json ->> 'mode' from draftmill.profile p where p.profile_sha = job.profile_sha) as mode, "
-	"    encode(profile_sha, 'hex') as profile_sha, arm, stakes, stakes_by, not_after, topic, part as partition, \"offset\", at "
+	"    (select body::json ->> 'mode' from draftmill.profile p "
+	"      where p.profile_sha = job.profile_sha) as mode, "
+	"    encode(profile_sha, 'hex') as profile_sha, arm, stakes, stakes_by, not_after, topic, "
+	"      part as partition, \"offset\", at "
 	"  from draftmill.job where job_no = $1::bigint) x), "
-	"'request', (select case when p -> 'specversion' is null then p else p -> 'data' end from ( "
+	"'request', (select case when p -> 'specversion' is null then p else p -> 'data' end "
+	"  from ( "
 	"  select ltrim(convert_from(payload, 'UTF8'), chr(65279))::json as p "
 	"  from draftmill.job where job_no = $1::bigint) x), "
 	"'drafts', (select coalesce(json_agg(x order by draft_no), '[]') from ( "
@@ -41,23 +53,31 @@ static const char case_sql[] =
 	"    n_failed, n_hard_failed, checks::json, fields::json "
 	"  from draftmill.draft where job_no = $1::bigint) x), "
 	"'critiques', (select coalesce(json_agg(x order by step_no), '[]') from ( "
-	"  select step_no, draft_no, valid, fault, verdict, score, reasons, n_issue, n_ignored, shape, n_cut, n_unlisted, "
-	"    (select model_asked from draftmill.step s where s.job_no = c.job_no and s.step_no = c.step_no and role = 'tool') as tool, "
+	"  select step_no, draft_no, valid, fault, verdict, score, reasons, n_issue, n_ignored, "
+	"    shape, n_cut, n_unlisted, "
+	"    (select model_asked from draftmill.step s where s.job_no = c.job_no "
+	"      and s.step_no = c.step_no and role = 'tool') as tool, "
 	"    (select coalesce(json_agg(i order by n), '[]') from ( "
 	"      select n, category, severity, at, length, snippet, suggestion, source, miscited "
 	"      from draftmill.issue where job_no = c.job_no and step_no = c.step_no) i) as issues "
 	"  from draftmill.critique c where job_no = $1::bigint) x), "
 	"'comparisons', (select coalesce(json_agg(x order by step_no), '[]') from ( "
 	"  select step_no, better, better_reasons, chosen_draft_no, chosen_by "
-	"  from draftmill.step where job_no = $1::bigint and (better is not null or chosen_by is not null)) x), "
+	"  from draftmill.step where job_no = $1::bigint and (better is not null "
+	"    or chosen_by is not null)) x), "
 	"'calls', (select coalesce(json_agg(x order by call_no), '[]') from ( "
-	"  select o.call_no, o.role, o.at as opened_at, model_asked, model, class, http_status, finish_reason, request_id, "
-	"    tokens_in, tokens_cached, tokens_out, cost_micro_usd, latency_ms, n_places, n_edits, rejected, "
-	"    (select count(*) from draftmill.v_intent i where i.job_no = $1::bigint and i.call_no = o.call_no) as n_attempts, "
+	"  select o.call_no, o.role, o.at as opened_at, model_asked, model, class, http_status, "
+	"    finish_reason, request_id, "
+	"    tokens_in, tokens_cached, tokens_out, cost_micro_usd, latency_ms, n_places, n_edits, "
+	"      rejected, "
+	"    (select count(*) from draftmill.v_intent i where i.job_no = $1::bigint "
+	"      and i.call_no = o.call_no) as n_attempts, "
 	"    (select coalesce(json_agg(a order by attempt_no), '[]') from ( "
 	"      select attempt_no, at, why, http_status, latency_ms, detail "
-	"      from draftmill.attempt where job_no = $1::bigint and call_no = o.call_no) a) as attempts "
-	"  from (select split_part(words, ' ', 2)::int as call_no, min(split_part(words, ' ', 1)) as role, min(at) as at "
+	"      from draftmill.attempt where job_no = $1::bigint "
+	"        and call_no = o.call_no) a) as attempts "
+	"  from (select split_part(words, ' ', 2)::int as call_no, min(split_part(words, ' ', "
+	"    1)) as role, min(at) as at "
 	"      from draftmill.step, string_to_table(substr(action, 6), ', ') words "
 	"      where job_no = $1::bigint and action like 'call %' group by 1) o "
 	"    left join draftmill.step s on s.job_no = $1::bigint and s.call_no = o.call_no) x), "
@@ -66,9 +86,11 @@ static const char case_sql[] =
 	"    model_asked, models::json "
 	"  from draftmill.step where job_no = $1::bigint and fact = 'resumed') x), "
 	"'outcome', (select row_to_json(x) from ( "
-	"  select outcome, stop_reason, concat($2::json ->> stop_reason, '" STOP_ADVICE "' || cap) as why, "
+	"  select outcome, stop_reason, concat($2::json ->> stop_reason, "
+	"    '" STOP_ADVICE "' || cap) as why, "
 	"    draft_no, score, n_iterations, n_calls, tokens_in, "
-	"    tokens_cached, tokens_out, cost_micro_usd, active_ms, at, encode(head, 'hex') as chain_head "
+	"    tokens_cached, tokens_out, cost_micro_usd, active_ms, at, encode(head, "
+	"      'hex') as chain_head "
 	"  from draftmill.outcome where job_no = $1::bigint) x), "
 	"'decisions', (select coalesce(json_agg(x order by n), '[]') from ( "
 	"  select n, v.decision_id, v.verdict, v.reviewer, v.login, v.at, v.due_at, state, reason, "
@@ -105,7 +127,7 @@ static void put_sentences(struct buf *out)
 
 static enum status load_job(struct pg *pg, struct str job_no, struct json **out, struct err *err)
 {
-	struct buf number = BUF(64), sentences = BUF(1 << 14);
+	struct buf number = BUF(NUMBER_BYTES_MAX), sentences = BUF(SENTENCES_BYTES_MAX);
 
 	buf_str(&number, job_no);
 	put_sentences(&sentences);

@@ -1,9 +1,11 @@
 /*
- * cmd/show/casefile.h - everything that the trail knows about one job, for a person who asks: why was this sent?
+ * cmd/show/casefile.h - everything that the trail knows about one job.
  *
- * A case file is one JSON object, made by one query, so of one moment. Members: job, request (what was asked for), drafts,
- * critiques, calls, takeovers, outcome (null: still running), waits (null: not in the queue), events, conflicts. A name that fits no job
- * or several gives what it fits: {"jobs", "dead_letters"}; one dead letter alone is shown as such.
+ * A case file is one JSON object. One query makes it, so it shows one moment. Its members are job,
+ * request, drafts, critiques, comparisons, calls, takeovers, outcome, decisions, case_end, waits,
+ * events and conflicts. `outcome` is null while the job runs, and `waits` is null after that.
+ *
+ * If a name fits no job or several, the object lists what fits, as {"jobs", "dead_letters"}.
  */
 #ifndef CMD_SHOW_CASEFILE_H
 #define CMD_SHOW_CASEFILE_H
@@ -14,7 +16,8 @@
 
 enum casefile { CASEFILE_JOB, CASEFILE_DEAD_LETTER, CASEFILE_NONE, CASEFILE_SEVERAL };
 
-/* @name is a job's or dead letter's number, or an id; @source NULL: of any source. ST_INVALID, ST_DOWN: the database. */
+/* @name is the number or the id of a job or a dead letter. @source may be NULL. The caller frees
+ * *out with json_free(). Errors are those of pg_query(). */
 enum status casefile_load(struct pg *, const char *name, const char *source, struct json **out,
 			  struct err *err) MUST_CHECK;
 

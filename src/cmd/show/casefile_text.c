@@ -1,6 +1,10 @@
-/* A case file as text: forms of cmd/shared/terminal.h, filled with the members that casefile.c selects. */
-#include "base/text.h"
+/*
+ * cmd/show/casefile_text.c - writes a case file for a person.
+ * The forms are those of terminal_fill(), and their slots name the columns of casefile.c's queries.
+ */
 #include "casefile.h"
+
+#include "base/text.h"
 #include "check/text/similarity.h"
 #include "loop/compare.h"
 #include "loop/fix.h"
@@ -115,8 +119,8 @@ static void put_version(struct terminal *term, struct str before, struct str aft
 	terminal_text_end(term);
 }
 
-/* The part of a draft's text that `fields` gives as [first byte, bytes]. */
-static struct str part(const struct json *draft, const char *name)
+/* Returns a field of the draft. The member `fields` has its start and its length in bytes. */
+static struct str field_of(const struct json *draft, const char *name)
 {
 	const struct json *place = json_get(json_get(draft, "fields"), name);
 
@@ -135,7 +139,7 @@ static void put_fields(struct terminal *term, const struct json *from, const str
 
 	for (size_t i = 0; json_member(fields, i, &name, &place); i++) {
 		terminal_printf(term, "  %.*s:\n", STR_ARG(name));
-		put_version(term, part(from, name.p), part(d, name.p));
+		put_version(term, field_of(from, name.p), field_of(d, name.p));
 	}
 }
 
@@ -155,19 +159,20 @@ static void put_check(struct terminal *term, const struct json *c)
 
 static void put_draft(struct terminal *term, const struct json *drafts, const struct json *d)
 {
-	const int64_t from_no =
-		ask_number(d, "from_draft_no"); /* they are numbered as they stand */
+	/* A draft's number is its index in @drafts. */
+	const int64_t from_no = ask_number(d, "from_draft_no");
 	const struct json *from = from_no < 0 || (size_t)from_no >= json_size(drafts)
 					  ? NULL
 					  : json_item(drafts, (size_t)from_no);
 	const struct json *checks = json_get(d, "checks");
 	struct str text = ask_text(d, "text");
 
-	terminal_fill(term, d,
-		      from ? "\n*DRAFT {draft_no}, draft {from_draft_no} fixed*\n"
-		      : ask_number(d, "step_no") == 0
-			      ? "\n*DRAFT {draft_no}, which came with the job*\n"
-			      : "\n*DRAFT {draft_no}*\n");
+	if (from)
+		terminal_fill(term, d, "\n*DRAFT {draft_no}, draft {from_draft_no} fixed*\n");
+	else if (ask_number(d, "step_no") == 0)
+		terminal_fill(term, d, "\n*DRAFT {draft_no}, which came with the job*\n");
+	else
+		terminal_fill(term, d, "\n*DRAFT {draft_no}*\n");
 	if (!text.p)
 		terminal_printf(term, "  (erased)\n");
 	else if (json_kind(json_get(d, "fields")) == JSON_OBJECT)
@@ -192,9 +197,11 @@ static const char *critique_form(const struct json *c)
 
 	if (ask_text(c, "tool").p)
 		return valid ? "\n*{tool} on draft {draft_no}: {n_issue#finding}*\n"
-			     : "\n*{tool} on draft {draft_no}: no answer*\n[  fault       {fault}\n]";
+			     : "\n*{tool} on draft {draft_no}: no answer*\n"
+			       "[  fault       {fault}\n]";
 	return valid ? "\n*CRITIQUE of draft {draft_no}: {verdict}, score {score}*\n"
-		     : "\n*CRITIQUE of draft {draft_no}: cannot be read*\n[  fault       {fault}\n]";
+		     : "\n*CRITIQUE of draft {draft_no}: cannot be read*\n"
+		       "[  fault       {fault}\n]";
 }
 
 static const char *issue_form(const struct json *issue)
@@ -203,9 +210,9 @@ static const char *issue_form(const struct json *issue)
 		return "  severity {severity}: (erased)\n";
 	if (ask_number(issue, "at") >= 0)
 		return ISSUE "\"{snippet}\" -> {suggestion}\n";
-	return text_trim(ask_text(issue, "snippet")).n ? ISSUE
-		       "\"{snippet}\" (not in the draft) -> {suggestion}\n"
-						       : ISSUE "(the whole text) {suggestion}\n";
+	if (text_trim(ask_text(issue, "snippet")).n)
+		return ISSUE "\"{snippet}\" (not in the draft) -> {suggestion}\n";
+	return ISSUE "(the whole text) {suggestion}\n";
 }
 
 static void put_critique(struct terminal *term, const struct json *c)
@@ -224,7 +231,7 @@ static void put_critique(struct terminal *term, const struct json *c)
 		terminal_fill(term, json_item(issues, i), issue_form(json_item(issues, i)));
 }
 
-/* What the critic preferred of two candidates, and which was chosen. */
+/* Writes which of two candidates the critic preferred, and which was chosen. */
 static void put_comparison(struct terminal *term, const struct json *c)
 {
 	const struct str better = ask_text(c, "better"), by = ask_text(c, "chosen_by");
@@ -243,7 +250,7 @@ static int64_t step_of(const struct json *list, size_t i)
 	return i < json_size(list) ? ask_number(json_item(list, i), "step_no") : INT64_MAX;
 }
 
-/* Drafts, comparisons and critiques as they were made. */
+/* Writes drafts, comparisons and critiques in the order of their steps. */
 static void put_story(struct terminal *term, const struct json *file)
 {
 	const struct json *drafts = json_get(file, "drafts");
@@ -316,14 +323,14 @@ static void put_calls(struct terminal *term, const struct json *file)
 
 /* ---- the end ---- */
 
-static const char end_form[] =
-	"\n*OUTCOME {outcome}: {stop_reason}*\n"
-	"[  why         {why}\n]"
-	"  best draft  {draft_no}, score {score}\n"
-	"  in all      {n_calls#call}, {n_iterations#iteration}, {tokens_in#token} in ({tokens_cached} cached), "
-	"{tokens_out} out, {cost_micro_usd/6} USD, {active_ms} ms active\n"
-	"[  at          {at@}\n]"
-	"[  chain head  {chain_head}\n]";
+static const char end_form[] = "\n*OUTCOME {outcome}: {stop_reason}*\n"
+			       "[  why         {why}\n]"
+			       "  best draft  {draft_no}, score {score}\n"
+			       "  in all      {n_calls#call}, {n_iterations#iteration}, "
+			       "{tokens_in#token} in ({tokens_cached} cached), "
+			       "{tokens_out} out, {cost_micro_usd/6} USD, {active_ms} ms active\n"
+			       "[  at          {at@}\n]"
+			       "[  chain head  {chain_head}\n]";
 
 static void put_waits(struct terminal *term, const struct json *file)
 {
@@ -421,9 +428,9 @@ static void put_events(struct terminal *term, const struct json *file)
 	terminal_fill_each(term, conflicts, "  dead letter {dead_letter_no}, " RECORD "\n");
 }
 
-/* ---- what is not one job ---- */
+/* ---- a dead letter, or several jobs ---- */
 
-static const char dead_letter_form[] = "*DEAD DEAD_LETTER {dead_letter_no}: {reason}*\n"
+static const char dead_letter_form[] = "*DEAD LETTER {dead_letter_no}: {reason}*\n"
 				       "[  why         {detail}\n]"
 				       "[  id          {id}\n]"
 				       "[  source      {source}\n]"

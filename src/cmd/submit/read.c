@@ -1,386 +1,402 @@
-#include "private.h"
+/*
+ * cmd/submit/read.c - reads the input, and decides for each job whether it is to be sent.
+ *
+ * A line must be a valid job, and the first with its identity in the input. Such jobs are collected
+ * in chunks, and each chunk is compared with the database in one query. A job is then new, a
+ * duplicate, changed, or the next revision. Two runs that see the same jobs choose the same
+ * revision, so the workers write it once.
+ *
+ * A faulty line is reported and skipped. If the database fails, all further jobs count as not
+ * delivered.
+ */
+#include "submit.h"
+
+#include "base/memory.h"
+#include "base/os/clock.h"
+#include "trail/profile_store.h"
 
 #include <errno.h>
 #include <poll.h>
 #include <search.h>
-#include <stdarg.h>
 #include <sys/stat.h>
 #include <unistd.h>
 
-#include "base/memory.h"
-#include "base/os/clock.h"
-#include "loop/job.h"
-#include "trail/profile_store.h"
+enum { CHUNK_JOBS = 500, CHUNK_BYTES = 8 << 20 }; /* either limit ends a chunk */
+enum { NULL_ROWS_NAMED_MAX = 10 };
+/* A run waits this long in all for the jobs of a batch that was cancelled a moment ago. */
+enum { ENDING_WAIT_MS = 5000, ENDING_POLL_MS = 250 };
 
-enum {
-	CHUNK_BYTES = 8 << 20, /* a chunk ends early at this size */
-	NULLS_NAMED_MAX = 10,  /* rows */
-	QUEUED_MAX = 20 * CHUNK,
-	STALL_MS = 30000, /* without a delivery report: the broker is not there */
-	PROGRESS_MS = 2000,
-	PROGRESS_IN_PLACE_MS = 200,
-	TICK_MS = 100,
+struct chunk {
+	struct arena *arena;
+	struct item *item[CHUNK_JOBS];
+	struct job_line line[CHUNK_JOBS];
+	int n;
 };
 
-/* ---- items ---- */
+struct reader {
+	struct submit *submit;
+	struct chunk chunk;
+	struct item **end;     /* of the list of items */
+	void *by_key;	       /* the items as a tree; see tsearch(3) */
+	struct str last_batch; /* items share one copy of the name */
+	int64_t done_bytes;    /* of the files that are read */
+	int64_t all_bytes;     /* of all files; 0: unknown */
+	int64_t n_with_null, n_without_id;
+	int64_t ending_waited_ms;
+	bool has_told_cancelled;
+};
 
-static int by_key(const void *a, const void *b)
+/* ---- comparing a chunk with the database ---- */
+
+/* $1 has the keys of revision 0. The result has all revisions of each key, the newest first.
+ * Arrays are compared with `any`, so that PostgreSQL uses an index under all planner settings. */
+/* clang-format off */
+static const char known_sql[] =
+	"with k as materialized (select * from draftmill.job_key "
+	"    where key = any($1::uuid[]) "
+	"      or ((revision > 0 or round > 0) and first_key = any($1))), "
+	"  r as (select *, first_value(job_no) over "
+	"    (partition by first_key, revision order by round desc) as last_round_no from k) "
+	"select w.n - 1, revision, encode(sha, 'hex'), job_no, "
+	"  draftmill.why_no_text(last_round_no) "
+	"from unnest($1) with ordinality w(key, n) join r on r.first_key = w.key and round = 0 "
+	"order by w.n, revision desc";
+/* clang-format on */
+enum { PLACE, REVISION, SHA, JOB_NO, WHY_NO_TEXT };
+
+static const char cancelled_sql[] = "select batch from draftmill.batch where state = 'cancelled'";
+
+static void set_key(struct item *item, const struct job *job, int64_t revision)
 {
-	return memcmp(a, b, UUID_BYTES);
+	job_key(&(struct job){.source = job->source, .id = job->id, .revision = revision},
+		item->key);
 }
 
-/* NULL: there is none. */
-static struct item *item_of(const struct submit *s, const uint8_t key[UUID_BYTES])
+/* An erased job has no hash. It matches every row, so that the person's text does not return. */
+static bool is_erased(const struct pg_rows *rows, int row)
 {
-	struct item *const *found = tfind(key, &s->by_key, by_key);
-
-	return found ? *found : NULL;
+	return !pg_text(rows, row, SHA).p;
 }
 
-static struct item *add_item(struct submit *s, const struct item *item)
+static bool matches(const struct item *item, const struct pg_rows *rows, int row)
 {
-	struct item *added = arena_alloc(s->a, sizeof(*added));
+	uint8_t sha[SHA_BYTES];
 
-	*added = *item;
-	*s->end = added;
-	s->end = &added->next;
-	mem_must(tsearch(added, &s->by_key, by_key));
-	return added;
+	return !hex_read(pg_text(rows, row, SHA), sha, SHA_BYTES) ||
+	       memcmp(sha, item->sha, SHA_BYTES) == 0;
 }
 
-static void leave(void *item)
+/* Whether a new revision may follow the known job. An expired job needs a new deadline for that. */
+static bool gives_way(const struct job *job, const struct pg_rows *rows, int row)
 {
+	const struct str why = pg_text(rows, row, WHY_NO_TEXT);
+	const bool has_time = !job->not_after_ms || job->not_after_ms > clock_unix_ms();
+
+	return !is_erased(rows, row) &&
+	       (str_is(why, "void") || (str_is(why, "expired") && has_time));
 }
 
-/* ---- telling ---- */
-
-static void clear_line(struct submit *s)
+/* Whether a worker is about to end one of these jobs, because its batch was cancelled. */
+static bool has_ending(const struct pg_rows *rows, int from, int to)
 {
-	if (s->is_line_open)
-		fputs("\r\033[K", stderr);
-	s->is_line_open = false;
+	for (int row = from; row < to; row++)
+		if (str_is(pg_text(rows, row, WHY_NO_TEXT), "ending"))
+			return true;
+	return false;
 }
 
-static const char *file_name(const struct submit *s, int file)
+/* Decides on item @i, whose known revisions are the rows [@from, @to). */
+static void decide(struct reader *r, int i, const struct pg_rows *rows, int from, int to)
 {
-	return strcmp(s->c->file[file], "-") == 0 ? "stdin" : s->c->file[file];
-}
+	struct item *item = r->chunk.item[i];
+	struct job_line *line = &r->chunk.line[i];
+	const int64_t newest = pg_int(rows, from, REVISION);
+	int standing = -1; /* the job whose text the reader gets */
 
-void submit_say(struct submit *s, const struct item *item, const char *what, const char *why)
-{
-	clear_line(s);
-	terminal_complain(item ? file_name(s, item->file) : NULL, item ? item->line_no : 0, what,
-			  why);
-}
-
-static void refuse(struct submit *s, const struct item *where, const char *reason, const char *why)
-{
-	s->counts->n_invalid++;
-	submit_say(s, where, reason, why);
-}
-
-static void put_bar(int percent)
-{
-	enum { CELLS = 25 };
-	int n = percent < 100 ? percent * CELLS / 100 : CELLS;
-
-	fprintf(stderr, "[%.*s%.*s] %3d %%  ", n, "#########################", CELLS - n,
-		".........................", percent);
-}
-
-void submit_progress(struct submit *s, int64_t part, int64_t whole, const char *format, ...)
-{
-	int64_t now = clock_mono_ms(), each = s->in_place ? PROGRESS_IN_PLACE_MS : PROGRESS_MS;
-	va_list args;
-
-	if (now - s->told_mono_ms < each)
+	if (line->job.revision > newest) /* the sender asks for a new revision */
 		return;
-	s->told_mono_ms = now;
-	clear_line(s);
-	if (s->in_place && whole > 0)
-		put_bar((int)(part * 100 / whole));
-	va_start(args, format);
-	vfprintf(stderr, format, args);
-	va_end(args);
-	if (!s->in_place)
-		fputc('\n', stderr);
-	s->is_line_open = s->in_place;
-}
-
-static void tell_read(struct submit *s)
-{
-	submit_progress(s, s->done_bytes + jobfile_bytes(s->reading), s->all_bytes, "%lld read",
-			(long long)s->counts->n_read);
-}
-
-static void tell_delivered(struct submit *s)
-{
-	submit_progress(s, s->counts->n_sent, s->counts->forecast.n_jobs,
-			"%lld delivered, %lld under way", (long long)s->counts->n_sent,
-			(long long)producer_queued(s->producer));
-}
-
-/* ---- the database: what is known already ---- */
-
-bool submit_database(struct submit *s, struct err *err)
-{
-	return s->pg || pg_connect(s->c->settings->database_conninfo, "draftmill-submit", &s->pg,
-				   err) == ST_OK;
-}
-
-void put_keys(struct buf *out, struct item *const *item, int n)
-{
-	char text[UUID_TEXT + 1];
-
-	buf_putc(out, '{');
-	for (int i = 0; i < n; i++) {
-		uuid_text(item[i]->key, text);
-		buf_printf(out, "%s%s", i ? "," : "", text);
-	}
-	buf_putc(out, '}');
-}
-
-/* ---- the broker ---- */
-
-static void tell_undelivered(struct submit *s, struct item *item, const char *why, const char *fix)
-{
-	struct err err;
-
-	item->state = ITEM_OVER;
-	s->counts->n_undelivered++;
-	(void)err_set(&err, ST_DOWN, "%s%s%s", why, *fix ? "; " : "", fix);
-	submit_say(s, item, "not delivered", err.text);
-}
-
-static void on_delivery(void *owner, void *cookie, enum status status, const char *why,
-			int32_t partition, int64_t offset)
-{
-	struct submit *s = owner;
-	struct item *item = cookie;
-
-	s->reported_mono_ms = clock_mono_ms();
-	if (status != ST_OK) {
-		const char *fix = kafka_fix(why);
-		tell_undelivered(s, item, why, *fix ? fix : "submit it again");
+	if (has_ending(rows, from, to)) {
+		item->state = ITEM_OVER;
+		r->submit->counts->n_undelivered++;
+		submit_say(r->submit, item, "not sent",
+			   "a worker has yet to end its last job; submit it again");
 		return;
 	}
-	item->state = ITEM_DELIVERED;
-	item->part = partition;
-	item->offset = offset;
-	s->counts->n_sent++;
-}
+	for (int row = from; row < to; row++) {
+		const bool is_named =
+			line->has_revision && pg_int(rows, row, REVISION) == line->job.revision;
 
-/* Lets the broker work for a moment; false: it has been silent for too long. */
-static bool breathe(struct submit *s)
-{
-	if (!producer_queued(s->producer))
-		poll(NULL, 0, TICK_MS);
-	else if (producer_flush(s->producer, TICK_MS) == ST_OK)
-		return true;
-	tell_delivered(s);
-	s->stalled = clock_mono_ms() - s->reported_mono_ms > STALL_MS;
-	return !s->stalled;
-}
-
-static void send_item(struct submit *s, struct item *item, struct str id, struct str value)
-{
-	enum status status = ST_AGAIN;
-	struct err err = {"the broker does not answer"};
-
-	if (!producer_queued(s->producer))
-		s->reported_mono_ms = clock_mono_ms();
-	while (producer_queued(s->producer) > QUEUED_MAX && !s->stalled && breathe(s))
-		;
-	item->state = ITEM_SENT;
-	sha256(value, item->value_sha);
-	while (!s->stalled) {
-		status = producer_send(s->producer, s->topic, id, value, NULL, 0, item, &err);
-		if (status != ST_AGAIN || !breathe(s))
-			break;
+		if (standing < 0 && !gives_way(&line->job, rows, row))
+			standing = row;
+		/* A line that names an older revision and equals it is a duplicate of that one. */
+		if (standing >= 0 && is_named && matches(item, rows, row) &&
+		    !matches(item, rows, standing))
+			standing = row;
 	}
-	if (status == ST_OK)
-		return;
-	tell_undelivered(s, item, err.text, "");
+	if (standing >= 0 && matches(item, rows, standing)) {
+		set_key(item, &line->job, pg_int(rows, standing, REVISION));
+		item->state = ITEM_KNOWN;
+		r->submit->counts->n_duplicate++;
+	} else if (standing >= 0 && !r->submit->config->rewrites) {
+		item->state = ITEM_OVER;
+		r->submit->counts->n_changed++;
+		submit_say(r->submit, item, "changed",
+			   arena_printf(r->chunk.arena,
+					"skipped: %s came before with other content, as job %s",
+					line->job.id.p, pg_text(rows, standing, JOB_NO).p)
+				   .p);
+	} else {
+		set_key(item, &line->job, newest + 1);
+		line->value = message_with_revision(r->chunk.arena, line->value, newest + 1);
+		r->submit->counts->n_revised++;
+	}
 }
 
-/* A worker must find the version that a job names, so it is stored before the job is sent. */
-static enum status store_versions(struct submit *s, const struct chunk *c, struct err *err)
+/* Workers would cancel such a job at once, and each run would use up a revision. */
+static void refuse_cancelled(struct reader *r, struct str batch)
 {
-	enum status status = ST_OK;
+	for (int i = 0; i < r->chunk.n; i++) {
+		struct item *item = r->chunk.item[i];
 
-	for (int i = 0; status == ST_OK && !s->c->is_dry_run && i < c->n; i++) {
-		int first = 0;
+		if (item->state != ITEM_READ || !str_eq(r->chunk.line[i].job.batch, batch))
+			continue;
+		item->state = ITEM_OVER;
+		r->submit->counts->n_invalid++;
+		r->submit->counts->n_revised -= memcmp(item->key, item->line_key, UUID_BYTES) != 0;
+		if (!r->has_told_cancelled)
+			submit_say(r->submit, NULL, batch.p,
+				   "this batch is cancelled; choose another --batch");
+		r->has_told_cancelled = true;
+	}
+}
 
-		while (c->line[first].profile != c->line[i].profile)
-			first++;
-		if (first == i)
-			status = profile_store(s->pg, c->line[i].profile, err);
+static enum status ask_known(struct reader *r, const char *keys, struct pg_rows **rows,
+			     struct err *err)
+{
+	enum status status;
+
+	while ((status = pg_query(r->submit->pg, known_sql, &keys, 1, rows, err)) == ST_OK &&
+	       has_ending(*rows, 0, pg_n(*rows)) && r->ending_waited_ms < ENDING_WAIT_MS) {
+		pg_rows_free(*rows);
+		*rows = NULL;
+		poll(NULL, 0, ENDING_POLL_MS);
+		r->ending_waited_ms += ENDING_POLL_MS;
 	}
 	return status;
 }
 
-static void plan_chunk(struct submit *s, struct chunk *c)
+/* Counts the duplicates and the changed rows of the chunk. A job that is to be sent stays
+ * ITEM_READ, perhaps with a new revision. After a database error the chunk is as it was. */
+static enum status find_known(struct reader *r, struct err *err)
 {
+	struct buf keys = BUF(2 * CHUNK_JOBS * UUID_TEXT);
+	struct pg_rows *rows = NULL, *cancelled = NULL;
+
+	/* The query needs the keys of revision 0. The items hold them only for this moment. */
+	for (int i = 0; i < r->chunk.n; i++)
+		set_key(r->chunk.item[i], &r->chunk.line[i].job, 0);
+	submit_put_keys(&keys, r->chunk.item, r->chunk.n);
+	for (int i = 0; i < r->chunk.n; i++)
+		memcpy(r->chunk.item[i]->key, r->chunk.line[i].key, UUID_BYTES);
+	enum status status = pg_query(r->submit->pg, cancelled_sql, NULL, 0, &cancelled, err);
+	if (status == ST_OK)
+		status = ask_known(r, keys.p, &rows, err);
+	buf_release(&keys);
+	for (int from = 0, to = 0; from < pg_n(rows); from = to) {
+		const int64_t place = pg_int(rows, from, PLACE);
+
+		while (to < pg_n(rows) && pg_int(rows, to, PLACE) == place)
+			to++;
+		decide(r, (int)place, rows, from, to);
+	}
+	for (int i = 0; i < pg_n(cancelled) && status == ST_OK; i++)
+		refuse_cancelled(r, pg_text(cancelled, i, 0));
+	pg_rows_free(cancelled);
+	pg_rows_free(rows);
+	return status;
+}
+
+/* A worker must find the version that a job names, so it is stored before the job is sent. */
+static enum status store_versions(struct submit *s, const struct chunk *chunk, struct err *err)
+{
+	enum status status = ST_OK;
+
+	if (s->config->is_dry_run)
+		return ST_OK;
+	for (int i = 0; i < chunk->n && status == ST_OK; i++) {
+		int first = 0;
+
+		while (chunk->line[first].profile != chunk->line[i].profile)
+			first++;
+		if (first == i)
+			status = profile_store(s->pg, chunk->line[i].profile, err);
+	}
+	return status;
+}
+
+/* Adds the chunk's new jobs to the plan, and empties the chunk. */
+static void end_chunk(struct reader *r)
+{
+	struct submit *s = r->submit;
+	struct chunk *chunk = &r->chunk;
 	struct err err;
 
-	if (c->n && s->pg &&
-	    (store_versions(s, c, &err) != ST_OK || submit_find_known(s, c, &err) != ST_OK)) {
+	if (chunk->n && s->pg &&
+	    (store_versions(s, chunk, &err) != ST_OK || find_known(r, &err) != ST_OK)) {
 		submit_say(s, NULL, "no more is sent", err.text);
 		pg_free(s->pg);
 		s->pg = NULL;
 	}
-	for (int i = 0; i < c->n; i++) {
+	for (int i = 0; i < chunk->n; i++) {
 		if (!s->pg)
-			tell_undelivered(s, c->item[i], "no database", "submit it again");
-		if (c->item[i]->state == ITEM_READ)
-			plan_add(s, c->item[i], &c->line[i]);
+			submit_give_up(s, chunk->item[i], "no database", "submit it again");
+		else if (chunk->item[i]->state == ITEM_READ)
+			plan_add(s, chunk->item[i], &chunk->line[i]);
 	}
-	arena_free(c->a);
-	*c = (struct chunk){.a = arena_new()};
+	arena_free(chunk->arena);
+	*chunk = (struct chunk){.arena = arena_new()};
 }
 
-static void await_reports(struct submit *s)
+/* ---- one line ---- */
+
+static int compare_keys(const void *a, const void *b)
 {
-	while (producer_queued(s->producer) && !s->stalled && breathe(s))
-		;
-	for (struct item *item = s->first; item; item = item->next)
-		if (item->state == ITEM_SENT)
-			tell_undelivered(s, item, "the broker does not answer", "submit it again");
-		else if (item->state == ITEM_READ)
-			tell_undelivered(s, item, "a file in /tmp is unreadable",
-					 "submit it again");
+	return memcmp(a, b, UUID_BYTES);
 }
 
-/* ---- the input ---- */
-
-/* The same identity twice in the input. */
-static void meet_again(struct submit *s, const struct item *first, const struct item *now,
-		       bool is_id_made)
+static struct item *add_item(struct reader *r, const struct item *item)
 {
-	bool is_same = memcmp(first->sha, now->sha, SHA_BYTES) == 0;
-	struct err err;
+	struct item *added = arena_alloc(r->submit->arena, sizeof(*added));
 
-	(void)err_set(&err, ST_INVALID, "%s:%lld %s", file_name(s, first->file),
+	*added = *item;
+	*r->end = added;
+	r->end = &added->next;
+	mem_must(tsearch(added, &r->by_key, compare_keys));
+	return added;
+}
+
+static void refuse(struct submit *s, const struct item *item, const char *reason, const char *why)
+{
+	s->counts->n_invalid++;
+	submit_say(s, item, reason, why);
+}
+
+/* Counts an item whose identity came earlier in the input, as @first. */
+static void count_repeat(struct submit *s, const struct item *first, const struct item *item,
+			 bool is_id_made)
+{
+	const bool is_same = memcmp(first->sha, item->sha, SHA_BYTES) == 0;
+	struct err why;
+
+	(void)err_set(&why, ST_INVALID, "%s:%lld %s", submit_file_name(s, first->file),
 		      (long long)first->line_no,
 		      is_same ? "is the same"
 			      : "has the same id with other content, and only that row counts");
 	if (!is_same) {
-		refuse(s, now, dead_names[DEAD_conflict], err.text);
+		refuse(s, item, dead_names[DEAD_conflict], why.text);
 		return;
 	}
 	s->counts->n_duplicate++;
+	/* Two equal rows without an id may be meant for two readers, so say it. */
 	if (is_id_made)
-		submit_say(s, now, "duplicate", err.text);
+		submit_say(s, item, "duplicate", why.text);
 }
 
-/* Names the first rows that say NULL or the like where the profile needs no value. */
-static void tell_nulls(struct submit *s, const struct item *item, const struct job *job)
+/* Names the first rows in which a word such as NULL stands for a value. */
+static void tell_nulls(struct reader *r, const struct item *item, const struct job *job)
 {
 	struct err why;
 
-	if (job->n_null == 0 || s->n_with_null++ >= NULLS_NAMED_MAX)
+	if (job->n_null == 0 || r->n_with_null++ >= NULL_ROWS_NAMED_MAX)
 		return;
 	(void)err_set(&why, ST_INVALID, "%.*s is \"%.*s\" and is left out%s",
 		      STR_ARG(job->null->name), STR_ARG(job->null->value),
 		      job->n_null > 1 ? ", like others in this row" : "");
-	submit_say(s, item, "no value", why.text);
+	submit_say(r->submit, item, "no value", why.text);
 }
 
-static void tell_of_all_rows(struct submit *s)
+/* @item has the line's place. It is copied if the job enters the chunk. */
+static void take_line(struct reader *r, struct item *item, struct str text)
 {
-	if (s->n_with_null)
-		submit_say(s, NULL, "rows with a word for no value",
-			   arena_printf(s->a,
-					"%lld; --literal NAME=VALUE keeps a real value of CSV",
-					(long long)s->n_with_null)
-				   .p);
-	if (s->n_without_id)
-		submit_say(s, NULL, "rows without id",
-			   arena_printf(s->a,
-					"%lld; such a row gets a second text if its cells or "
-					"columns change",
-					(long long)s->n_without_id)
-				   .p);
-}
-
-static void take_line(struct submit *s, struct chunk *c, struct item *item, struct str text)
-{
+	struct submit *s = r->submit;
+	const struct submit_config *config = s->config;
 	struct job_line line;
 	struct err err = {""};
-	enum dead_reason reason =
-		job_line_read(c->a, s->c->profiles, &s->c->defaults, text, &line, &err);
+	const enum dead_reason reason = job_line_read(r->chunk.arena, config->profiles,
+						      &config->defaults, text, &line, &err);
 
 	if (reason != DEAD_NONE) {
 		refuse(s, item, dead_names[reason], err.text);
 		return;
 	}
-	if (s->c->has_budget && !str_eq(line.job.batch, s->c->defaults.batch)) {
+	/* Only a CloudEvent keeps its own batch against --batch. */
+	if (config->has_budget && !str_eq(line.job.batch, config->defaults.batch)) {
 		refuse(s, item, dead_names[DEAD_conflict],
 		       "--budget would not cover this event; give it the batch of --batch");
 		return;
 	}
-	if (!str_eq(line.job.batch, s->last_batch))
-		s->last_batch = arena_str(s->a, line.job.batch);
-	item->batch = s->last_batch;
-	tell_nulls(s, item, &line.job);
-	s->n_without_id += line.is_id_made;
+	tell_nulls(r, item, &line.job);
+	r->n_without_id += line.is_id_made;
+
+	if (!str_eq(line.job.batch, r->last_batch))
+		r->last_batch = arena_str(s->arena, line.job.batch);
+	item->batch = r->last_batch;
 	memcpy(item->line_key, line.key, UUID_BYTES);
 	memcpy(item->key, line.key, UUID_BYTES);
 	memcpy(item->sha, line.sha, SHA_BYTES);
-	const struct item *first = item_of(s, item->line_key);
+
+	struct item *const *first = tfind(item->line_key, &r->by_key, compare_keys);
+
 	if (first) {
-		meet_again(s, first, item, line.is_id_made);
+		count_repeat(s, *first, item, line.is_id_made);
 		return;
 	}
-	c->item[c->n] = add_item(s, item);
-	c->line[c->n++] = line;
+	r->chunk.item[r->chunk.n] = add_item(r, item);
+	r->chunk.line[r->chunk.n++] = line;
 }
 
-static void read_lines(struct submit *s, struct chunk *c, int file)
+/* ---- the files ---- */
+
+static void read_file(struct reader *r, int file_no, FILE *file)
 {
-	struct item item = {.file = file, .state = ITEM_READ, .part = -1, .offset = -1};
+	struct submit *s = r->submit;
+	struct jobfile *jobs = jobfile_open(file, s->config->file[file_no], &s->config->form);
+	struct item item = {.file = file_no, .state = ITEM_READ, .part = -1, .offset = -1};
 	struct jobfile_line line;
 	enum jobfile_got got;
 
-	while ((got = jobfile_next(s->reading, &line)) == JOBFILE_JOB || got == JOBFILE_FAULTY) {
+	if (jobfile_columns(jobs).n)
+		submit_say(s, NULL, submit_file_name(s, file_no), jobfile_columns(jobs).p);
+	while ((got = jobfile_next(jobs, &line)) == JOBFILE_JOB || got == JOBFILE_FAULTY) {
 		s->counts->n_read++;
 		item.line_no = line.line_no;
 		if (got == JOBFILE_JOB)
-			take_line(s, c, &item, line.text);
+			take_line(r, &item, line.text);
 		else
 			refuse(s, &item, line.fault, line.why.text);
-		if (c->n == CHUNK || arena_bytes(c->a) > CHUNK_BYTES)
-			plan_chunk(s, c);
-		tell_read(s);
+		if (r->chunk.n == CHUNK_JOBS || arena_bytes(r->chunk.arena) > CHUNK_BYTES)
+			end_chunk(r);
+		submit_progress(s, r->done_bytes + jobfile_bytes(jobs), r->all_bytes, "%lld read",
+				(long long)s->counts->n_read);
 	}
 	if (got == JOBFILE_UNREAD) {
 		s->counts->n_unread++;
 		item.line_no = line.line_no;
-		submit_say(s, &item, "cannot be read on", line.why.text);
+		submit_say(s, &item, "the rest cannot be read", line.why.text);
 	}
+	r->done_bytes += jobfile_bytes(jobs);
+	jobfile_close(jobs);
 }
 
-static void read_file(struct submit *s, struct chunk *c, int file, FILE *f)
-{
-	s->reading = jobfile_open(f, s->c->file[file], &s->c->form);
-	struct str columns = jobfile_columns(s->reading);
-	if (columns.n)
-		submit_say(s, NULL, file_name(s, file), columns.p);
-	read_lines(s, c, file);
-	s->done_bytes += jobfile_bytes(s->reading);
-	jobfile_close(s->reading);
-	s->reading = NULL;
-}
-
-/* 0: not known, one is no plain file. */
-static int64_t size_of_all(const struct submit_config *c)
+/* Returns 0 if a size is unknown, as that of a pipe. */
+static int64_t size_of_all(const struct submit_config *config)
 {
 	int64_t all_bytes = 0;
 	struct stat st;
 
-	for (int i = 0; i < c->n_file; i++) {
-		bool is_stdin = strcmp(c->file[i], "-") == 0;
-		if ((is_stdin ? fstat(STDIN_FILENO, &st) : stat(c->file[i], &st)) != 0 ||
+	for (int i = 0; i < config->n_file; i++) {
+		bool is_stdin = strcmp(config->file[i], "-") == 0;
+		if ((is_stdin ? fstat(STDIN_FILENO, &st) : stat(config->file[i], &st)) != 0 ||
 		    !S_ISREG(st.st_mode))
 			return 0;
 		all_bytes += st.st_size;
@@ -388,94 +404,54 @@ static int64_t size_of_all(const struct submit_config *c)
 	return all_bytes;
 }
 
-static void read_files(struct submit *s)
+static void tell_totals(struct reader *r)
 {
-	struct chunk *c = mem_new(struct chunk);
+	struct submit *s = r->submit;
 
-	c->a = arena_new();
-	s->all_bytes = size_of_all(s->c);
-	for (int i = 0; i < s->c->n_file; i++) {
-		bool is_stdin = strcmp(s->c->file[i], "-") == 0;
-		FILE *f = is_stdin ? stdin : fopen(s->c->file[i], "re");
-		if (!f) { /* it was there at the start */
+	if (r->n_with_null)
+		submit_say(s, NULL, "rows with a word for no value",
+			   arena_printf(s->arena,
+					"%lld; --literal NAME=VALUE keeps a real value of CSV",
+					(long long)r->n_with_null)
+				   .p);
+	if (r->n_without_id)
+		submit_say(s, NULL, "rows without id",
+			   arena_printf(s->arena,
+					"%lld; such a row gets a second text if its cells or "
+					"columns change",
+					(long long)r->n_without_id)
+				   .p);
+}
+
+static void keep_item(void *item)
+{
+	/* The items belong to the run's arena, not to the tree. */
+}
+
+void submit_read(struct submit *s)
+{
+	struct reader *r = mem_new(struct reader);
+
+	r->submit = s;
+	r->end = &s->first;
+	r->chunk.arena = arena_new();
+	r->all_bytes = size_of_all(s->config);
+	for (int i = 0; i < s->config->n_file; i++) {
+		const char *name = s->config->file[i];
+		FILE *file = strcmp(name, "-") == 0 ? stdin : fopen(name, "re");
+
+		if (!file) { /* it has vanished since submit_check() */
 			s->counts->n_unread++;
-			submit_say(s, NULL, s->c->file[i], strerror(errno));
+			submit_say(s, NULL, name, strerror(errno));
 			continue;
 		}
-		read_file(s, c, i, f);
-		if (!is_stdin)
-			(void)fclose(f);
+		read_file(r, i, file);
+		if (file != stdin)
+			(void)fclose(file);
 	}
-	plan_chunk(s, c);
-	tell_of_all_rows(s);
-	arena_free(c->a);
-	free(c);
-}
-
-/* ---- the run ---- */
-
-enum status submit_check(const struct submit_config *c, struct err *err)
-{
-	if (!profiles_named(c->profiles, c->defaults.profile, err)) {
-		err_at(err, "--profile: ");
-		return ST_INVALID;
-	}
-	for (int i = 0; i < c->n_file; i++)
-		if (strcmp(c->file[i], "-") != 0 && access(c->file[i], R_OK) != 0)
-			return err_set(err, ST_INVALID, "%s: %s", c->file[i], strerror(errno));
-	return jobfile_check(&c->form, c->file, c->n_file, err);
-}
-
-static enum status send_planned(struct submit *s, struct err *err)
-{
-	const struct settings *set = s->c->settings;
-	struct reactor *reactor = reactor_new();
-
-	clear_line(s);
-	if (s->counts->forecast.n_jobs || s->c->has_budget)
-		forecast_print(&s->counts->forecast, stderr);
-	const enum status status =
-		producer_open(reactor, set->kafka_brokers, set->kafka_option, set->n_kafka_option,
-			      on_delivery, s, &s->producer, err);
-	if (status == ST_OK) {
-		plan_send(s, send_item);
-		await_reports(s);
-	}
-	producer_free(s->producer);
-	reactor_free(reactor);
-	return status;
-}
-
-enum status submit_run(const struct submit_config *config, struct submit_counts *counts,
-		       struct err *err)
-{
-	const struct settings *set = config->settings;
-	struct submit s = {.c = config,
-			   .counts = counts,
-			   .topic = config->topic,
-			   .in_place = isatty(STDERR_FILENO),
-			   .told_mono_ms = clock_mono_ms()};
-
-	*counts = (struct submit_counts){0};
-	if (!s.topic.p)
-		s.topic = str_c(set->job_topic[set->n_job_topic - 1]);
-	if (!submit_database(&s, err))
-		return ST_DOWN;
-	s.a = arena_new();
-	s.end = &s.first;
-	enum status status = plan_open(&s, err);
-	if (status == ST_OK) {
-		read_files(&s);
-		status = plan_finish(&s, err);
-		if (status == ST_OK && !config->is_dry_run)
-			status = send_planned(&s, err);
-		(void)fclose(s.kept);
-	}
-	if (status == ST_OK && config->wait && !config->is_dry_run)
-		submit_wait(&s);
-	clear_line(&s);
-	pg_free(s.pg);
-	tdestroy(s.by_key, leave);
-	arena_free(s.a);
-	return status;
+	end_chunk(r);
+	tell_totals(r);
+	tdestroy(r->by_key, keep_item);
+	arena_free(r->chunk.arena);
+	free(r);
 }

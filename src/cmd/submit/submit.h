@@ -1,32 +1,33 @@
 /*
- * cmd/submit/submit.h - job messages from files to the job topic.
+ * cmd/submit/submit.h - the state of one run of `draftmill submit`, and its steps.
  *
- *	line or row (cmd/shared/jobfile.h) --> a valid job? --> new to this input? --> new to the database? --> sent --> delivered --> (wait) ended
+ *	read.c   reads and checks each job, and drops those that the database knows
+ *	plan.c   keeps the new jobs in a temporary file, forecasts their cost, and sets the budget
+ *	send.c   sends them to Kafka
+ *	wait.c   with --wait, polls the database until they have ended
  *
- * A line is checked by the worker's own functions. It gets the profile, batch and source of the
- * command line, unless it is a CloudEvent. A line without id gets the hash of its content as its
- * id (loop/content.h). config/README.md says what becomes of rows that are known.
+ * Nothing is sent before all input is read. config/README.md says what becomes of known rows.
  */
 #ifndef CMD_SUBMIT_SUBMIT_H
 #define CMD_SUBMIT_SUBMIT_H
 
 #include "cmd/shared/jobfile.h"
 #include "config/job_line.h"
-#include "loop/job.h"
 #include "loop/stop_reason.h"
 
+/* What the command line asks for. */
 struct submit_config {
 	const struct settings *settings;
 	struct profiles *profiles;
 	struct job_defaults defaults;
 	struct str topic; /* absent: the last job topic of the settings */
 	struct jobfile_form form;
-	const char *const *file; /* "-": standard input */
+	const char *const *file; /* "-" is standard input */
 	int n_file;
-	bool rewrites; /* a changed row becomes the next revision; else it is skipped */
-	bool wait; /* until everything that was sent, or was known already, has its outcome or dead letter */
-	int64_t timeout_ms; /* of the waiting; 0: none */
-	bool is_dry_run;    /* it makes the forecast, and neither stores nor sends anything */
+	bool rewrites; /* a changed row becomes the next revision; otherwise it is skipped */
+	bool wait;
+	int64_t timeout_ms; /* of the wait; 0: none */
+	bool is_dry_run;    /* only the forecast is made; nothing is stored or sent */
 	bool has_budget;
 	int64_t budget_micro_usd; /* of defaults.batch */
 };
@@ -35,36 +36,115 @@ struct submit_config {
 struct forecast {
 	int64_t n_jobs;
 	int64_t most_micro_usd; /* the sum of their limits */
-	int64_t n_seen;		/* earlier jobs; 0: a profile has none, so nothing is probable */
 	int64_t probable_micro_usd;
-	int64_t budget_micro_usd, spent_micro_usd; /* of the batch; ROW_NULL: it has no budget */
+	int64_t n_seen;		  /* earlier jobs behind that figure; 0: there is no such figure */
+	int64_t budget_micro_usd; /* of the batch; ROW_NULL: it has none */
+	int64_t spent_micro_usd;
 };
-void forecast_print(const struct forecast *, FILE *);
 
-struct submit_counts { /* n_read = n_sent + n_duplicate + n_changed + n_invalid + n_undelivered */
-	int64_t n_read; /* lines that are not empty, rows of CSV; of a CSV file that is refused, the one that is at fault */
-	int64_t n_sent; /* delivered; with wait, without those that were known to the workers */
-	int64_t n_duplicate; /* the same id and content: in the input, or in the database */
+/* n_read = n_sent + n_duplicate + n_changed + n_invalid + n_undelivered */
+struct submit_counts {
+	int64_t n_read;	     /* lines and rows; a refused CSV file counts as one */
+	int64_t n_sent;	     /* delivered; --wait subtracts those that a worker knew already */
+	int64_t n_duplicate; /* the same id and content as in the input or in the database */
 	int64_t n_changed;   /* known with other content, and skipped */
-	int64_t n_revised;   /* rows that got the next revision */
 	int64_t n_invalid;
 	int64_t n_undelivered;
-	int64_t n_unread;		       /* files that could not be read to their end */
-	int64_t n_open;			       /* wait: neither outcome nor dead letter yet */
-	int64_t n_dead, n_outcome[N_OUTCOMES]; /* wait */
-	int64_t n_cancelled;		       /* wait: failed jobs whose batch was cancelled */
-	int64_t n_approved; /* wait: escalated jobs whose text a person has approved or edited */
-	bool is_paused;	    /* wait: all open jobs belong to paused batches */
+	int64_t n_revised; /* rows that got the next revision */
+	int64_t n_unread;  /* files that could not be read to their end */
 	struct forecast forecast;
+
+	/* Only --wait fills these. */
+	int64_t n_open; /* jobs with neither an outcome nor a dead letter */
+	int64_t n_dead, n_outcome[N_OUTCOMES];
+	int64_t n_cancelled; /* failed jobs whose batch was cancelled */
+	int64_t n_approved;  /* escalated jobs whose text a person has approved or edited */
+	bool is_paused;	     /* all open jobs belong to paused batches */
 };
 
-/* ST_INVALID: the profile or a file that the command line names is not there, or the form of the files is wrong. */
-enum status submit_check(const struct submit_config *, struct err *err) MUST_CHECK;
+enum item_state {
+	ITEM_READ,  /* it is to be sent */
+	ITEM_KNOWN, /* the database has it already */
+	ITEM_SENT,  /* the broker's report is due */
+	ITEM_DELIVERED,
+	ITEM_OVER /* it was skipped, was not delivered, or has ended */
+};
 
-/* Tells stderr what became of the columns, which lines are invalid, were not delivered or (wait) became dead letters and why, and how
- * far it is. ST_INVALID: a setting is wrong; ST_DOWN: no database;
- * in both cases nothing was sent. Else the counts say how it went. */
+/* One valid job of the input. It does not hold the job's text, so millions fit into memory. */
+struct item {
+	uint8_t line_key[UUID_BYTES]; /* of the line's identity; first, as the tree sorts by it */
+	uint8_t key[UUID_BYTES];      /* of the revision that is sent or awaited */
+	uint8_t sha[SHA_BYTES];	      /* of the content */
+	uint8_t value_sha[SHA_BYTES]; /* of the message that was sent */
+	struct str batch;
+	int file; /* an index of submit_config.file */
+	int64_t line_no;
+	enum item_state state;
+	bool is_escalated;
+	bool has_made_job;    /* the job came from the record that this run has sent */
+	int64_t part, offset; /* in Kafka, once it is delivered; otherwise -1 */
+	struct item *next;    /* in the order of the input */
+};
+
+struct submit {
+	const struct submit_config *config;
+	struct submit_counts *counts;
+	struct arena *arena;
+	struct str topic;
+	struct pg *pg; /* NULL: the connection is lost */
+	struct item *first;
+
+	FILE *spool;	      /* the messages that will be sent */
+	struct share *shares; /* their number for each profile version */
+
+	bool is_terminal; /* stderr is one, so each progress line replaces the last */
+	bool has_progress_line;
+	int64_t progress_mono_ms;
+};
+
+/* ---- cmd/submit.c ---- */
+
+/* ST_INVALID: the profile or a file does not exist, or an option for CSV is wrong. */
+enum status submit_check(const struct submit_config *, struct err *) MUST_CHECK;
+
+/* Runs all steps. It reports its progress and each faulty line on stderr. ST_INVALID: a setting is
+ * wrong. ST_DOWN: the database or /tmp has failed. In both cases nothing was sent. */
 enum status submit_run(const struct submit_config *, struct submit_counts *out,
-		       struct err *err) MUST_CHECK;
+		       struct err *) MUST_CHECK;
+
+/* Prints "FILE:LINE: what: why" to stderr, or "what: why" if @item is NULL. */
+void submit_say(struct submit *, const struct item *, const char *what, const char *why);
+/* Prints the text to stderr if the last one is old enough. A terminal also gets a bar, unless
+ * @whole is 0. */
+void submit_progress(struct submit *, int64_t part, int64_t whole, const char *format, ...)
+	PRINTF_LIKE(4, 5);
+/* Counts and reports the item as not delivered. @fix may be empty. */
+void submit_give_up(struct submit *, struct item *, const char *why, const char *fix);
+const char *submit_file_name(const struct submit *, int file);
+/* Connects to the database if there is no connection. */
+bool submit_connect(struct submit *, struct err *);
+/* Writes the items' keys as a PostgreSQL array. */
+void submit_put_keys(struct buf *, struct item *const *, int n);
+
+/* ---- the steps ---- */
+
+/* Makes the list of items, and passes each new job to plan_add(). */
+void submit_read(struct submit *);
+
+/* Opens submit.spool, which the caller closes. */
+enum status plan_open(struct submit *, struct err *) MUST_CHECK;
+void plan_add(struct submit *, struct item *, const struct job_line *);
+/* Completes the forecast and commits the budget. ST_DOWN: nothing may be sent. */
+enum status plan_finish(struct submit *, struct err *) MUST_CHECK;
+void plan_print_forecast(const struct forecast *, FILE *);
+/* Passes each planned message to @fn, in order. After a read error the rest stays ITEM_READ. */
+typedef void plan_message_fn(void *owner, struct item *, struct str id, struct str value);
+void plan_each(struct submit *, plan_message_fn *fn, void *owner);
+
+/* Returns when each planned item is delivered or given up. ST_INVALID: a Kafka option is wrong. */
+enum status submit_send(struct submit *, struct err *) MUST_CHECK;
+
+/* Returns when all jobs have ended, all open ones are paused, or the time is up. */
+void submit_wait(struct submit *);
 
 #endif

@@ -1,15 +1,45 @@
-#include "private.h"
-
-#include <poll.h>
+/*
+ * cmd/submit/wait.c - `submit --wait` polls the database until the jobs have ended.
+ *
+ * Each poll asks for the outcomes and dead letters of all open items. If `again` has replaced a
+ * job, the item follows the new revision. If nothing ends for ten seconds, it says what the jobs
+ * wait for. A lost connection is made anew. The wait ends early when all open jobs are paused, or
+ * at the timeout.
+ */
+#include "submit.h"
 
 #include "base/os/clock.h"
 #include "base/os/speedup.h"
+#include "trail/trail.h"
 
-enum { POLL_MS = 500, STALL_MS = 10000, N_ARRAYS = 5 };
+#include <poll.h>
 
-/* $1 keys, $2 hashes of the messages, $3 partitions, $4 offsets, $5 topic, $6 hashes of content.
- * Returns a row for each job that has ended and for each dead letter.
- * Arrays are compared with `any`, so that an index serves however the role's plans are set. */
+enum { POLL_MS = 500, STALL_MS = 10000 };
+enum { ASKED_AT_ONCE = 2000, ASKED_BYTES_MAX = 8 << 20 }; /* items and bytes of one parameter */
+
+static bool is_awaited(const struct item *item)
+{
+	return item->state == ITEM_KNOWN || item->state == ITEM_DELIVERED;
+}
+
+/* Collects the next awaited items and moves *from past them. Returns their number. */
+static int next_awaited(struct item **from, struct item *out[ASKED_AT_ONCE])
+{
+	int n = 0;
+
+	for (; *from && n < ASKED_AT_ONCE; *from = (*from)->next)
+		if (is_awaited(*from))
+			out[n++] = *from;
+	return n;
+}
+
+/* ---- which jobs have ended ---- */
+
+/* The parameters of ended_sql, from $1 on. All but the topic are arrays with one entry an item. */
+enum { KEYS, VALUE_SHAS, PARTITIONS, OFFSETS, TOPIC, CONTENT_SHAS, N_PARAMS };
+
+/* The result has a row for each job that has ended and for each dead letter. Arrays are compared
+ * with `any`, so that PostgreSQL uses an index under all planner settings. */
 /* clang-format off */
 static const char ended_sql[] =
 	"with w as (select * "
@@ -42,56 +72,48 @@ enum {
 	HOW,	/* the outcome, or `dead` */
 	IS_OWN, /* the job came from the record that this run has sent */
 	WHY_DEAD,
-	CANCELLED_IN, /* a batch */
-	HEIR_KEY,     /* of a later revision that writes the same row in the job's place */
-	IS_UNREAD,    /* the job was cancelled, and this run's record may still become its heir */
+	CANCELLED_IN, /* the name of the batch */
+	HEIR_KEY,     /* the heir is a later revision with the same content */
+	IS_UNREAD,    /* the job was cancelled, and this run's record may become its heir */
 };
-
-static void put_arrays(struct buf array[N_ARRAYS], struct item *const *item, int n)
-{
-	put_keys(&array[0], item, n);
-	for (int k = 1; k < N_ARRAYS; k++)
-		buf_putc(&array[k], '{');
-	for (int i = 0; i < n; i++) {
-		const char *comma = i ? "," : "";
-		buf_puts(&array[1], comma);
-		buf_hex(&array[1], item[i]->value_sha, SHA_BYTES);
-		buf_printf(&array[2], "%s%lld", comma, (long long)item[i]->part);
-		buf_printf(&array[3], "%s%lld", comma, (long long)item[i]->offset);
-		buf_puts(&array[4], comma);
-		buf_hex(&array[4], item[i]->sha, SHA_BYTES);
-	}
-	for (int k = 1; k < N_ARRAYS; k++)
-		buf_putc(&array[k], '}');
-}
 
 static enum status ask_ended(struct submit *s, struct item *const *item, int n,
 			     struct pg_rows **rows, struct err *err)
 {
-	struct buf array[N_ARRAYS], topic = BUF(1024);
+	struct buf text[N_PARAMS];
+	const char *param[N_PARAMS];
 
-	for (int k = 0; k < N_ARRAYS; k++)
-		buf_init(&array[k], 1 << 20);
-	put_arrays(array, item, n);
-	buf_str(&topic, s->topic);
-	const char *param[] = {array[0].p, array[1].p, array[2].p, array[3].p, topic.p, array[4].p};
-	enum status status = pg_query(s->pg, ended_sql, param, N_ARRAYS + 1, rows, err);
-	for (int k = 0; k < N_ARRAYS; k++)
-		buf_release(&array[k]);
-	buf_release(&topic);
+	for (int k = 0; k < N_PARAMS; k++)
+		buf_init(&text[k], ASKED_BYTES_MAX);
+	submit_put_keys(&text[KEYS], item, n);
+	buf_str(&text[TOPIC], s->topic);
+	for (int i = 0; i < n; i++) {
+		const char *before = i ? "," : "{", *after = i == n - 1 ? "}" : "";
+
+		buf_puts(&text[VALUE_SHAS], before);
+		buf_hex(&text[VALUE_SHAS], item[i]->value_sha, SHA_BYTES);
+		buf_puts(&text[VALUE_SHAS], after);
+		buf_puts(&text[CONTENT_SHAS], before);
+		buf_hex(&text[CONTENT_SHAS], item[i]->sha, SHA_BYTES);
+		buf_puts(&text[CONTENT_SHAS], after);
+		buf_printf(&text[PARTITIONS], "%s%lld%s", before, (long long)item[i]->part, after);
+		buf_printf(&text[OFFSETS], "%s%lld%s", before, (long long)item[i]->offset, after);
+	}
+	for (int k = 0; k < N_PARAMS; k++)
+		param[k] = text[k].p;
+
+	const enum status status = pg_query(s->pg, ended_sql, param, N_PARAMS, rows, err);
+
+	for (int k = 0; k < N_PARAMS; k++)
+		buf_release(&text[k]);
 	return status;
-}
-
-static bool is_awaited(const struct item *item)
-{
-	return item->state == ITEM_KNOWN || item->state == ITEM_DELIVERED;
 }
 
 /* The row's id was still on the topic, with other content, when submit looked it up. */
 static void count_late_change(struct submit *s, const struct item *item)
 {
 	s->counts->n_sent--;
-	if (s->c->rewrites) {
+	if (s->config->rewrites) {
 		s->counts->n_undelivered++;
 		submit_say(s, item, "changed",
 			   "an earlier version was still unread; submit it again");
@@ -147,23 +169,13 @@ static void count_end(struct submit *s, struct item *item, const struct pg_rows 
 	item->state = ITEM_OVER;
 }
 
-int submit_next_awaited(struct item **from, struct item *out[ASKED_AT_ONCE])
-{
-	int n = 0;
-
-	for (; *from && n < ASKED_AT_ONCE; *from = (*from)->next)
-		if (is_awaited(*from))
-			out[n++] = *from;
-	return n;
-}
-
-/* Up to ASKED_AT_ONCE open items from *from on, which moves behind them. */
-static enum status look(struct submit *s, struct item **from)
+/* Counts the ends among the next awaited items, and moves *from past them. */
+static enum status count_ends(struct submit *s, struct item **from)
 {
 	struct item *asked[ASKED_AT_ONCE];
 	struct pg_rows *rows;
 	struct err err;
-	const int n = submit_next_awaited(from, asked);
+	const int n = next_awaited(from, asked);
 
 	if (n == 0)
 		return ST_OK;
@@ -180,7 +192,7 @@ static enum status look(struct submit *s, struct item **from)
 	return ST_OK;
 }
 
-/* $1 keys. Counts the jobs whose text was released in any round. */
+/* $1 has keys. It counts the jobs whose text was released in any round. */
 static const char approved_sql[] =
 	"with recursive rounds (numbers) as ("
 	"  select array(select job_no from draftmill.job_key where key = any($1::uuid[]))"
@@ -194,7 +206,7 @@ static void count_approved(struct submit *s)
 {
 	for (struct item *item = s->first; item;) {
 		struct item *asked[ASKED_AT_ONCE];
-		struct buf keys = BUF(1 << 20);
+		struct buf keys = BUF(ASKED_BYTES_MAX);
 		struct pg_rows *rows = NULL;
 		struct err err;
 		int n = 0;
@@ -204,10 +216,10 @@ static void count_approved(struct submit *s)
 				asked[n++] = item;
 		if (n == 0)
 			return;
-		put_keys(&keys, asked, n);
+		submit_put_keys(&keys, asked, n);
 		const char *param = keys.p;
 		const bool is_answered =
-			submit_database(s, &err) &&
+			submit_connect(s, &err) &&
 			pg_query(s->pg, approved_sql, &param, 1, &rows, &err) == ST_OK;
 		buf_release(&keys);
 		if (!is_answered) {
@@ -219,35 +231,187 @@ static void count_approved(struct submit *s)
 	}
 }
 
+/* ---- why the others wait ---- */
+
+/* $1 maps keys to batches, because the database knows no batch for a job that is still on the
+ * topic. The result has one row for each reason: a word, and for a paused batch its name and a
+ * detail. */
+/* clang-format off */
+static const char jobs_sql[] =
+	"with w as (select key::uuid, value as batch from json_each_text($1::json)), "
+	"  k as materialized (select key, job_no from draftmill.job_key "
+	"    where key = any(array(select key from w))), "
+	"  j as materialized (select job_no, batch from draftmill.job "
+	"    where job_no = any(array(select job_no from k))), "
+	"  t as materialized (select job_no, parked_for from draftmill.todo "
+	"    where job_no = any(array(select job_no from k)) and what = 'run') "
+	"select distinct case when k.job_no is not null and t.job_no is null then 'running' "
+	"    when b.batch is not null then 'paused ' || b.why when k.job_no is null then 'unread' "
+	"    else coalesce(t.parked_for, 'running') end, b.batch, b.detail "
+	"from w left join k using (key) left join j using (job_no) left join t using (job_no) "
+	"left join draftmill.batch b on b.state = 'paused' "
+	"  and b.batch = case when k.job_no is null then w.batch else j.batch end "
+	"order by 1, 2";
+
+/* Without a row, no worker is alive. A worker without an alarm gives a null. */
+static const char alarms_sql[] =
+	"select distinct line from draftmill.v_worker "
+	"left join string_to_table(rtrim(alarms, E'\\n'), E'\\n') as line on true order by 1";
+
+static const struct reason {
+	const char *word, *what, *why;
+} reasons[] = {
+	{"paused person", "paused", "a person paused it; to go on: draftmill batch resume"},
+	{"paused budget", "paused",
+	 "it has reached its budget; to raise it: draftmill batch budget"},
+	{"paused escalations", "paused",
+	 "too many texts need a person; fix the profile, then: draftmill again --batch"},
+	{PARKED_FOR_BUDGET, "waiting", "cap: the batch has reached its budget"},
+	{PARKED_FOR_DAY, "waiting",
+	 "cap: spend.day_usd is reached; jobs go on at 00:00 UTC, or when all workers have more"},
+	{PARKED_FOR_FLEX, "waiting", "the flex tier has no room; jobs ask again later"},
+	{PARKED_FOR_MODEL, "waiting", "jobs are parked until their model answers a probe"},
+	{PARKED_FOR_RETRY, "waiting", "calls have failed; jobs try again later"},
+	{PARKED_FOR_SETTINGS, "waiting",
+	 "the workers lack a model or a tool; see profile_cannot_run in their log"},
+	{"unread", "waiting", "jobs are still on the topic; the workers are busy, or read another"},
+	{"running", "waiting", "jobs wait for a model's answer or its rate limit"},
+	{NULL, "waiting", "jobs wait for their turn"},
+};
+/* clang-format on */
+
+static enum status ask_jobs(struct submit *s, struct item *const *item, int n,
+			    struct pg_rows **rows, struct err *err)
+{
+	struct buf text = BUF(ASKED_BYTES_MAX);
+	struct json_out o = {.buf = &text};
+	char key[UUID_TEXT + 1];
+
+	json_open(&o, NULL, '{');
+	for (int i = 0; i < n; i++) {
+		uuid_text(item[i]->key, key);
+		json_put_str(&o, key, item[i]->batch);
+	}
+	json_close(&o, '}');
+	const enum status status =
+		pg_query(s->pg, jobs_sql, (const char *[]){text.p}, 1, rows, err);
+	buf_release(&text);
+	return status;
+}
+
+static bool are_all_paused(const struct pg_rows *jobs)
+{
+	for (int i = 0; i < pg_n(jobs); i++)
+		if (!str_starts(pg_text(jobs, i, 0), "paused "))
+			return false;
+	return true;
+}
+
+static void say_reason(struct submit *s, const struct pg_rows *jobs, int row)
+{
+	const struct str word = pg_text(jobs, row, 0), batch = pg_text(jobs, row, 1),
+			 detail = pg_text(jobs, row, 2);
+	const struct reason *reason = reasons;
+	struct terminal term = TERMINAL(false);
+
+	while (reason->word && !str_is(word, reason->word))
+		reason++;
+	if (!str_starts(word, "paused ")) {
+		submit_say(s, NULL, reason->what, reason->why);
+		return;
+	}
+	terminal_say(&term, detail.p ? "batch {} (mostly {})" : "batch {}", batch, detail);
+	terminal_say(&term, ": {} {}{}", str_c(reason->why), batch,
+		     str_c(str_is(word, "paused budget") ? " USD" : ""));
+	submit_say(s, NULL, reason->what, term.text.p);
+	buf_release(&term.text);
+}
+
+static void say_reasons(struct submit *s, const struct pg_rows *jobs)
+{
+	struct pg_rows *alarms;
+	struct err err;
+
+	if (pg_query(s->pg, alarms_sql, NULL, 0, &alarms, &err) != ST_OK) {
+		submit_say(s, NULL, "waiting", err.text);
+		return;
+	}
+	if (!pg_n(alarms))
+		submit_say(s, NULL, "waiting", "no worker is alive; start one: draftmill work");
+	for (int i = 0; pg_n(alarms) && i < pg_n(jobs); i++) {
+		if (!str_is(pg_text(jobs, i, 0), PARKED_FOR_MODEL) || !pg_text(alarms, 0, 0).p) {
+			say_reason(s, jobs, i);
+			continue;
+		}
+		for (int k = 0; k < pg_n(alarms) && pg_text(alarms, k, 0).p; k++)
+			submit_say(s, NULL, "waiting", pg_text(alarms, k, 0).p);
+	}
+	pg_rows_free(alarms);
+}
+
+/* Whether all open jobs are in paused batches. Then, or with @says_why, it says why they wait.
+ * The first jobs that are not paused stand for all, so that a large batch costs one query. */
+static bool is_all_paused(struct submit *s, bool says_why)
+{
+	struct item *asked[ASKED_AT_ONCE], *from = s->first;
+	struct pg_rows *jobs = NULL;
+	struct err err;
+	int n;
+
+	while (are_all_paused(jobs) && (n = next_awaited(&from, asked))) {
+		pg_rows_free(jobs);
+		if (ask_jobs(s, asked, n, &jobs, &err) != ST_OK) {
+			submit_say(s, NULL, "waiting", err.text);
+			return false;
+		}
+	}
+	const bool is_paused = jobs && are_all_paused(jobs);
+	for (int i = 0; is_paused && i < pg_n(jobs); i++)
+		say_reason(s, jobs, i);
+	if (!is_paused && says_why)
+		say_reasons(s, jobs);
+	pg_rows_free(jobs);
+	return is_paused;
+}
+
+/* ---- the wait ---- */
+
 void submit_wait(struct submit *s)
 {
-	int64_t until = s->c->timeout_ms ? clock_mono_ms() + s->c->timeout_ms : INT64_MAX;
-	int64_t all = 0;
-	int64_t quiet_since = clock_mono_ms();
+	const int64_t timeout_ms = s->config->timeout_ms;
+	const int64_t until_mono_ms = timeout_ms ? clock_mono_ms() + timeout_ms : INT64_MAX;
+	struct submit_counts *counts = s->counts;
+	int64_t quiet_since_mono_ms = clock_mono_ms(), n_awaited = 0;
 	struct err err;
 
 	for (const struct item *item = s->first; item; item = item->next)
-		all += is_awaited(item);
-	s->counts->n_open = all;
-	for (bool last = false; !last; poll(NULL, 0, last ? 0 : POLL_MS)) {
-		const int64_t n_open_before = s->counts->n_open;
-		const bool is_stalled = clock_mono_ms() - quiet_since >= speedup_ms(STALL_MS);
-		enum status status = submit_database(s, &err) ? ST_OK : ST_DOWN;
+		n_awaited += is_awaited(item);
+	counts->n_open = n_awaited;
+
+	for (;;) {
+		const int64_t n_open_before = counts->n_open;
+		const bool is_stalled =
+			clock_mono_ms() - quiet_since_mono_ms >= speedup_ms(STALL_MS);
+		enum status status = submit_connect(s, &err) ? ST_OK : ST_DOWN;
 
 		if (status != ST_OK && is_stalled)
 			submit_say(s, NULL, "waiting for the database", err.text);
-		for (struct item *from = s->first; status == ST_OK && from;)
-			status = look(s, &from);
-		const bool has_moved = s->counts->n_open < n_open_before;
+		for (struct item *from = s->first; from && status == ST_OK;)
+			status = count_ends(s, &from);
+
+		const bool has_moved = counts->n_open < n_open_before;
+		const int64_t n_ended = n_awaited - counts->n_open;
+
 		if (status == ST_OK && !has_moved)
-			s->counts->is_paused = submit_is_paused(s, is_stalled);
+			counts->is_paused = is_all_paused(s, is_stalled);
 		if (has_moved || is_stalled)
-			quiet_since = clock_mono_ms();
-		last = s->counts->n_open == 0 || s->counts->is_paused || status == ST_INVALID ||
-		       clock_mono_ms() >= until;
-		int64_t n_ended = all - s->counts->n_open;
-		submit_progress(s, n_ended, all, "%lld of %lld ended", (long long)n_ended,
-				(long long)all);
+			quiet_since_mono_ms = clock_mono_ms();
+		submit_progress(s, n_ended, n_awaited, "%lld of %lld ended", (long long)n_ended,
+				(long long)n_awaited);
+		if (counts->n_open == 0 || counts->is_paused || status == ST_INVALID ||
+		    clock_mono_ms() >= until_mono_ms)
+			break;
+		poll(NULL, 0, POLL_MS);
 	}
 	count_approved(s);
 }

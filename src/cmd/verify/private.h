@@ -1,5 +1,5 @@
 /*
- * cmd/verify/private.h - what verify.c and verify_results.c share.
+ * cmd/verify/private.h - what trail.c and results.c share.
  */
 #ifndef CMD_VERIFY_PRIVATE_H
 #define CMD_VERIFY_PRIVATE_H
@@ -7,10 +7,11 @@
 #include "loop/audit.h"
 #include "trail.h"
 
-struct results {			      /* the events on the topic that are in the scope */
+/* The events on the results topic that are in the scope. */
+struct results {
 	struct partition_end *before, *after; /* the topic before and after the snapshot began */
 	int n_before, n_after;
-	struct result *event; /* by job number; from malloc */
+	struct result *event; /* sorted by job number; from malloc */
 	size_t n, cap, next;
 	int64_t n_compared, n_expired;
 };
@@ -30,12 +31,14 @@ struct verify {
 	int64_t n_faults, n_rows, n_jobs, n_dead_letters, n_erased;
 };
 
-audit_fault_fn verify_fault; /* the owner is a struct verify; copies its texts */
+/* Adds a fault to the result. The owner is a struct verify. */
+audit_fault_fn verify_fault;
 
 /* Call the first before the database's snapshot begins, and the second after. */
 enum status results_begin(struct verify *, struct err *) MUST_CHECK;
 enum status results_read(struct verify *, struct err *) MUST_CHECK;
-bool results_next_job(const struct results *, int64_t *job_no); /* false: none is left */
+/* Gives the job of the next event to compare. Returns false if none is left. */
+bool results_next_job(const struct results *, int64_t *job_no);
 /* Compares the rows with the job's events. Jobs come in the order of their numbers. */
 void results_compare(struct verify *, const struct audit_rows *);
 

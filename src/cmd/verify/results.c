@@ -1,10 +1,10 @@
 /*
- * Compares the trail with the events on the results topic, in both directions.
- * This shows a job that was deleted whole, and a chain that someone has computed anew.
+ * cmd/verify/results.c - compares the trail with the events on the results topic, in both
+ * directions. This shows a job that was deleted whole, and a chain that was computed anew.
  *
  * A row is committed before its event is sent, and an event is sent before outbox_sent says so. So
- * an event from before the snapshot must have its rows, and a row of outbox_sent must have its event
- * on the topic as it is after the snapshot began.
+ * an event from before the snapshot must have its rows. And a row of outbox_sent must have its
+ * event on the topic, as the topic is after the snapshot began.
  */
 #include "private.h"
 

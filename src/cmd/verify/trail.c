@@ -1,6 +1,6 @@
 /*
- * Reads the trail in one snapshot, job by job, and reports what does not fit.
- * One cursor per table runs in the order of job numbers, so memory holds one job at a time.
+ * cmd/verify/trail.c - reads the trail in one snapshot, job by job, and reports what does not fit.
+ * One cursor for each table runs in the order of job numbers, so memory holds one job at a time.
  */
 #include "private.h"
 
@@ -41,7 +41,8 @@ void verify_fault(void *owner, int64_t step_no, const char *table, const char *w
 static const char begin_sql[] =
 	"begin isolation level repeatable read, read only;"
 	"set local search_path = draftmill; set local timezone = 'UTC'; set local jit = off;"
-	"set local row_security = off; set local bytea_output = hex; set local cursor_tuple_fraction = 1";
+	"set local row_security = off; set local bytea_output = hex; "
+	"  set local cursor_tuple_fraction = 1";
 
 static const char oldest_month_sql[] =
 	"select job_no_at(to_timestamp(min(right(inhrelid::regclass::text, 7)), 'YYYY_MM')) "
@@ -52,19 +53,21 @@ static const char oldest_month_sql[] =
 	"select coalesce(min(n), 0), coalesce(max(n), 0), coalesce(array_agg(n), '{}') " \
 	"from (" query ") as found (n) where n is not null"
 
-/* $1 id, $2 source or null, $3 number or null */
+/* $1 is the id, $2 the source or null, and $3 the id if it is a number. */
 static const char job_sql[] = NUMBERS(
 	"select job_no from job where id = $1 and ($2::text is null or source = $2) "
 	"union select dead_letter_no from dead_letter "
 	"  where (id = $1 or key = convert_to($1, 'UTF8')) and ($2::text is null or source = $2) "
 	"union select $3::bigint");
 
-/* A job's event names its batch too. So a job stays in it when its row is changed or deleted. */
+/* A job's event names its batch too. So the job is found even if its row was changed or deleted. */
 static const char batch_sql[] = NUMBERS(
 	"select job_no from job where batch = $1 "
-	"union select job_no from outbox, convert_to('\"batch\":' || to_json($1::text), 'UTF8') as member "
+	"union select job_no from outbox, convert_to('\"batch\":' || to_json($1::text), "
+	"  'UTF8') as member "
 	"  where kind = 'outcome' and position(member in payload) > 0 "
-	"  and position('\"attributes\":' in payload) not between 1 and position(member in payload) "
+	"  and position('\"attributes\":' in payload) not between 1 "
+	"    and position(member in payload) "
 	"  and position('\"job_no\":' in payload) > position(member in payload)");
 
 static const char month_sql[] =
@@ -136,8 +139,8 @@ static enum status open_cursor(struct verify *v, struct cursor *c, const char *n
 	struct buf sql = BUF(SQL_BYTES_MAX);
 
 	buf_printf(&sql, "declare of_%s no scroll cursor for %s", name, select);
-	if (v->numbers ||
-	    v->scope->month) /* one job gets `=`, which the planner carries into joins */
+	/* A single job gets `=`, because the planner carries only that into joins. */
+	if (v->numbers || v->scope->month)
 		buf_printf(&sql, " where %s %s %lld and %s <= %lld", number,
 			   v->low == v->high ? "=" : ">=", (long long)v->low, number,
 			   (long long)v->high);
@@ -164,7 +167,7 @@ static const struct audited {
 } audited[N_TABLES] = {AUDITED_TABLES(X)};
 #undef X
 
-/* The job's number stands once more behind the table's columns. */
+/* The query repeats the job's number as its last column, for number_at(). */
 static enum status open_table(struct verify *v, const struct audited *t, struct cursor *c,
 			      struct err *err)
 {
@@ -182,7 +185,8 @@ static int64_t number_at(const struct audited *t, const struct cursor *c)
 	return pg_int(c->rows, c->next, t->table->n_column);
 }
 
-/* Sets v->job_no to the lowest number that a table or the topic has left. False: none is left. */
+/* Sets v->job_no to the lowest number that a table or the topic has left. Returns false if
+ * there is none. */
 static bool find_next_job(struct verify *v, const struct cursor cursor[N_TABLES])
 {
 	bool found = results_next_job(&v->results, &v->job_no);
@@ -285,7 +289,7 @@ static enum status check_invariants(struct verify *v, struct err *err)
 	return pg_script(v->pg, "rollback to invariants", err);
 }
 
-/* ---- the whole ---- */
+/* ---- the result ---- */
 
 static void put_counts(struct verify *v)
 {

@@ -1,10 +1,12 @@
 /*
- * cmd/verify/trail.h - checks the trail: the hash chains (loop/audit.h), sql/invariants.sql and, if asked,
- * the events on the results topic. It only reads, and workers may run meanwhile.
- * Memory holds one job at a time, and about 150 bytes for each event that is compared.
+ * cmd/verify/trail.h - checks the trail, for `verify` and `show`.
+ *
+ * It checks the hash chains (loop/audit.h), sql/invariants.sql and, if asked, the events on the
+ * results topic. It only reads, and workers may run meanwhile. Memory holds one job at a time, and
+ * about 150 bytes for each event that is compared.
  */
-#ifndef CMD_VERIFY_VERIFY_H
-#define CMD_VERIFY_VERIFY_H
+#ifndef CMD_VERIFY_TRAIL_H
+#define CMD_VERIFY_TRAIL_H
 
 #include "cmd/shared/terminal.h"
 #include "kafka/cluster.h"
@@ -29,13 +31,14 @@ enum { VERIFY_FAULTS_LISTED = 10000 }; /* further faults are only counted */
  *	n_faults, n_rows, n_jobs, n_dead_letters, n_erased
  *	results     with a cluster: {topic, n_events, n_expired}; expired events have left the topic
  *
- * Faults are ST_OK. ST_DOWN, ST_INVALID: the database or the broker could not be read.
- * The connection stays in a read-only transaction, so later queries see the rows that were checked.
+ * A trail with faults still gives ST_OK. Any other status means that the database or the broker
+ * could not be read. The connection stays in a read-only transaction, so later queries see the rows
+ * that were checked.
  */
 enum status verify_run(struct pg *, const struct verify_scope *, struct json **out,
 		       struct err *err) MUST_CHECK;
 
-/* The faults of that object, one a line. */
+/* Writes the faults of that object, one a line. */
 void verify_put_faults(const struct json *, struct terminal *);
 
 #endif

@@ -1,0 +1,109 @@
+/*
+ * cmd/submit/send.c - sends the planned jobs to Kafka, and waits for the delivery reports.
+ * If the broker stays silent for too long, all remaining jobs count as not delivered.
+ */
+#include "submit.h"
+
+#include "base/os/clock.h"
+#include "kafka/producer.h"
+
+#include <poll.h>
+
+enum { QUEUED_MAX = 10000, SILENCE_MAX_MS = 30000, TICK_MS = 100 };
+
+struct sender {
+	struct submit *submit;
+	struct producer *producer;
+	int64_t heard_mono_ms; /* the time of the last delivery report */
+	bool has_given_up;
+};
+
+static void on_delivery(void *owner, void *cookie, enum status status, const char *why,
+			int32_t partition, int64_t offset)
+{
+	struct sender *sender = owner;
+	struct item *item = cookie;
+
+	sender->heard_mono_ms = clock_mono_ms();
+	if (status != ST_OK) {
+		const char *fix = kafka_fix(why);
+
+		submit_give_up(sender->submit, item, why, *fix ? fix : "submit it again");
+		return;
+	}
+	item->state = ITEM_DELIVERED;
+	item->part = partition;
+	item->offset = offset;
+	sender->submit->counts->n_sent++;
+}
+
+/* Lets the producer work for one tick, and gives up if the broker has been silent for too long. */
+static void wait_for_broker(struct sender *sender)
+{
+	const struct submit_counts *counts = sender->submit->counts;
+
+	if (!producer_queued(sender->producer))
+		poll(NULL, 0, TICK_MS);
+	else if (producer_flush(sender->producer, TICK_MS) == ST_OK)
+		return;
+	submit_progress(sender->submit, counts->n_sent, counts->forecast.n_jobs,
+			"%lld delivered, %lld under way", (long long)counts->n_sent,
+			(long long)producer_queued(sender->producer));
+	sender->has_given_up = clock_mono_ms() - sender->heard_mono_ms > SILENCE_MAX_MS;
+}
+
+static void send_message(void *owner, struct item *item, struct str id, struct str value)
+{
+	struct sender *sender = owner;
+	enum status status = ST_AGAIN;
+	struct err err = {"the broker does not answer"};
+
+	/* Silence counts only while a report is due. */
+	if (!producer_queued(sender->producer))
+		sender->heard_mono_ms = clock_mono_ms();
+	while (producer_queued(sender->producer) > QUEUED_MAX && !sender->has_given_up)
+		wait_for_broker(sender);
+
+	item->state = ITEM_SENT;
+	sha256(value, item->value_sha);
+	while (status == ST_AGAIN && !sender->has_given_up) {
+		status = producer_send(sender->producer, sender->submit->topic, id, value, NULL, 0,
+				       item, &err);
+		if (status == ST_AGAIN)
+			wait_for_broker(sender);
+	}
+	if (status != ST_OK)
+		submit_give_up(sender->submit, item, err.text, "");
+}
+
+static void await_reports(struct sender *sender)
+{
+	while (producer_queued(sender->producer) && !sender->has_given_up)
+		wait_for_broker(sender);
+	for (struct item *item = sender->submit->first; item; item = item->next) {
+		if (item->state == ITEM_SENT)
+			submit_give_up(sender->submit, item, "the broker does not answer",
+				       "submit it again");
+		else if (item->state == ITEM_READ)
+			submit_give_up(sender->submit, item, "a file in /tmp is unreadable",
+				       "submit it again");
+	}
+}
+
+enum status submit_send(struct submit *s, struct err *err)
+{
+	const struct settings *settings = s->config->settings;
+	struct reactor *reactor = reactor_new();
+	struct sender sender = {.submit = s};
+	const enum status status = producer_open(reactor, settings->kafka_brokers,
+						 settings->kafka_option, settings->n_kafka_option,
+						 on_delivery, &sender, &sender.producer, err);
+
+	if (status == ST_OK) {
+		plan_each(s, send_message, &sender);
+		await_reports(&sender);
+	}
+	producer_free(sender.producer);
+	reactor_free(reactor);
+	return status;
+}
