@@ -1,11 +1,10 @@
 /*
- * loop/arm.h - arms of an A/B comparison: which one of a profile's arms a job runs under.
+ * loop/arm.h - assigns a job to one arm of an A/B comparison.
  *
- * number = the first 8 bytes, big-endian, of SHA-256 over the canonical fields (base/digest.h) "draftmill/arm/1", the profile's name and the
- * job's id; slot = number mod the sum of the shares. The first arm has the slots from 0 to its share - 1, the next one those after it, and so on.
- * (Hash-based assignment: Kohavi, Tang, Xu, Trustworthy Online Controlled Experiments, 2020, ch. 4.) So an id has the same arm on every worker, after
- * a redelivery and in each revision and source, as long as the shares stay; and two profiles divide the same ids independently of each other. The
- * remainder's bias is under sum / 2^64.
+ * The assignment is a hash of the profile's name and the job's id. So an id has the same arm on
+ * every worker, after a redelivery, and in each revision and source, as long as the shares stay the
+ * same. Two profiles divide the same ids independently of each other. See Kohavi, Tang and Xu,
+ * Trustworthy Online Controlled Experiments (2020), chapter 4.
  */
 #ifndef LOOP_ARM_H
 #define LOOP_ARM_H
@@ -16,7 +15,13 @@
 
 enum { ARMS_MAX = 8, ARM_SHARE_MAX = 1000000 };
 
-/* The number of its arm, 0..n-1. @share: 0..ARM_SHARE_MAX each, not all 0; an arm of share 0 gets nothing. */
+/*
+ * Returns the arm, 0 to @n - 1. Each share is 0 to ARM_SHARE_MAX, and at least one is not 0.
+ *
+ * The slot is the first 8 bytes, big-endian, of the digest (base/digest.h) of "draftmill/arm/1",
+ * @profile and @job_id, modulo the sum of the shares. The first share[0] slots belong to arm 0, the
+ * next share[1] to arm 1, and so on.
+ */
 int arm_of(struct str profile, struct str job_id, const int64_t *share, int n);
 
 #endif

@@ -23,8 +23,9 @@ struct str content_clean_id(struct arena *a, struct str id);
 /* Hashes the content of a job @message; submit, the worker and verify all use it. Content is
  * profile, task, language, variables, constraints, checks, sources, draft, issues, stakes, tenant
  * and subject.
+ *
  * The order of members, missing values, runs of blanks and the case of a variable's name do not
- * count. A message that is no JSON object gets the hash of its bytes. */
+ * count. A message that is not a JSON object gets the hash of its bytes. */
 void content_sha(struct str message, uint8_t out[SHA_BYTES]);
 
 #endif

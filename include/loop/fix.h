@@ -6,15 +6,16 @@
  * are the fields that an issue is about. No byte outside a place can change, with one exception: a
  * deleted place takes its list bullet and the white space on one side with it.
  *
- * A place stays open if its edit is missing, changes nothing, or loses an entity (loop/protected.h).
- * The other edits are held. If they break a hard check that the draft met, none of them is held.
+ * A place stays open if its edit is missing, changes nothing, or loses an entity
+ * (loop/protected.h). The other edits are held. If they break a hard check that the draft met, none
+ * of them is held.
  */
 #ifndef LOOP_FIX_H
 #define LOOP_FIX_H
 
 #include "loop/history.h"
 
-enum { FLAGS_MAX = 128 }; /* of one fix; the next round finds what is left */
+enum { FLAGS_MAX = 128 }; /* of one fix; the next iteration finds what is left */
 
 /* Ties an issue to a part of one field. An issue may have several flags. */
 struct flagged {
@@ -31,7 +32,7 @@ struct place {
 	struct str edit; /* absent: the place is open; empty: it is deleted */
 };
 
-/* One round of fixing. It lives in the history's arena. */
+/* One fix of one draft. It lives in the history's arena. */
 struct fix {
 	const struct draft *draft;
 	const struct issue *issue;

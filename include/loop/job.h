@@ -1,7 +1,8 @@
 /*
- * loop/job.h - a drafting job as its sender means it. JSON: config/schema/job.schema.json.
+ * loop/job.h - a job: one text to be written, as its sender means it.
  *
- * Identity is (source, id, revision). Everything lives in the arena given.
+ * config/schema/job.schema.json describes its JSON. Source, id and revision together identify it.
+ * job_read() makes a job of a Kafka record, and job_bind() joins it with its profile.
  */
 #ifndef LOOP_JOB_H
 #define LOOP_JOB_H
@@ -12,8 +13,8 @@
 #include "loop/row.h"
 
 enum { JOB_TAGS_MAX = 8, JOB_ID_BYTES_MAX = 512, JOB_SALT_BYTES = SALT_BYTES };
-enum { JOB_VARIABLES_MAX = 200 }; /* that have a value */
-/* Of all its checks together: they are compiled while other jobs wait, for up to 5 ms */
+enum { JOB_VARIABLES_MAX = 200 }; /* counting only those that have a value */
+/* The schemas of all its checks together. Other jobs wait while they compile, for up to 5 ms. */
 enum { JOB_SCHEMA_BYTES_MAX = 16 << 10 };
 
 struct given_issue {
@@ -21,49 +22,66 @@ struct given_issue {
 };
 
 struct job {
-	struct str source, id; /* source may be empty, never absent */
-	int64_t revision;      /* >= 0 */
+	struct str source, id; /* source may be empty, but is never absent */
+	int64_t revision;      /* 0 for the first job under this id, more for a further one */
 	int64_t replaces;      /* the number of the job whose place it takes; 0: none */
-	int round;	       /* how often a person has sent it back; never from a message */
+	int round;	       /* how often a person has sent it back; a message cannot set it */
+
 	struct str profile_name;
 	const uint8_t *profile_version; /* SHA_BYTES; NULL: the sender names none */
-	struct str profile_arm;		/* of that version; absent: it is no arm */
-	struct brief brief;
-	/* The variables, task or language that say nan, NULL or the like. */
+	struct str profile_arm;		/* the arm of that version; absent: none */
+
+	struct brief brief; /* task, language, variables, constraints, sources and checks */
+	/* The variables, task or language that say nan, NULL or the like, for error messages. */
 	const struct variable *null;
 	int n_null;
-	const struct variable *draft; /* the parts of its own draft, see loop/given.h */
-	int n_draft_part;	      /* 0: the generator writes the draft */
+
+	/* Its own draft and the issues to fix in it, see src/loop/job/given.h. */
+	const struct variable *draft;
+	int n_draft_part; /* 0: the generator writes the draft */
 	const struct given_issue *issue;
 	int n_issue;
-	struct limits limits; /* 0 = the profile's; after job_bind() the effective ones */
-	enum stakes stakes;   /* after job_bind() the highest of job, profile and its rules */
-	bool has_stakes;
-	struct str stakes_by;		   /* after job_bind(): what set them, see loop/stakes.h */
-	int64_t not_after_ms;		   /* Unix time; 0 = none */
-	struct str batch, tenant, subject; /* absent = none */
+
+	/* job_bind() replaces these by the values in force. */
+	struct limits limits; /* 0: the profile's */
+	enum stakes stakes;
+	bool has_stakes;      /* the sender named them */
+	struct str stakes_by; /* what set them, see loop/stakes.h */
+
+	int64_t not_after_ms;		   /* Unix time; 0: none */
+	struct str batch, tenant, subject; /* each may be absent */
 	struct str tag[JOB_TAGS_MAX];
 	int n_tag;
-	struct str attributes, traceparent; /* from the message */
-	uint8_t salt[JOB_SALT_BYTES];	    /* drawn by the caller at intake, stored with the job */
+	struct str attributes, traceparent; /* see struct message */
+	uint8_t salt[JOB_SALT_BYTES]; /* random; the caller draws it and stores it with the job */
 };
 
 extern const enum dead_reason dead_of_schema_fault[]; /* by enum schema_fault */
 
-/* A record's value to a job. DEAD_NONE, or the reason and in *err the place. *out copies what it needs into @a; the salt stays
- * zero. After a failure it holds id and source where they could be read, for the dead letter. @job_schema is that of
- * config/schema: its types are relied on. */
+/*
+ * Reads a record into a job that lives in @a. The salt stays zero. @job_schema must be that of
+ * config/schema, because the code relies on the types that it has checked.
+ *
+ * Returns DEAD_NONE, or the reason for a dead letter; *err then names the place. After a failure
+ * *out still has the source, id and subject, as far as they could be read.
+ */
 enum dead_reason job_read(struct arena *a, const struct record *, const struct schema *job_schema,
 			  struct job *out, struct err *err) MUST_CHECK;
 
-/* The same job again from its row, which has what stood in the envelope, and the salt. Needs no headers. */
+/* Reads a job again from its row, which also holds the salt and what the headers said. */
 enum dead_reason job_read_stored(struct arena *a, const struct job_row *,
 				 const struct schema *job_schema, struct job *out,
 				 struct err *err) MUST_CHECK;
 
-/* Joins the job with its profile: effective limits, stakes (loop/stakes.h). DEAD_limits_loosened if the job asks for more than the profile gives,
- * DEAD_out_of_range if a check of its own has the name of one of the profile's or looks at a field that it has not, DEAD_missing_field if a hard must_include of the
- * profile names a variable that the job gives no value. */
+/*
+ * Joins the job with its profile, and sets its limits and stakes. It fails as job_read() does:
+ *
+ *	DEAD_limits_loosened  the job asks for more than the profile allows
+ *	DEAD_out_of_range     a check of the job has a name that is taken, or an unknown field;
+ *	                      or an issue quotes words that are not in the job's draft
+ *	DEAD_missing_field    a hard check needs a variable, or the job's draft lacks a field
+ *	DEAD_unknown_field    the job's draft has a field that the profile lacks
+ */
 enum dead_reason job_bind(struct job *, const struct profile *, struct err *err) MUST_CHECK;
 
 /* What the job and its profile state, for the checks (check/entity/facts.h). It lives in @a. */

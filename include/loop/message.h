@@ -1,18 +1,21 @@
 /*
- * loop/message.h - a Kafka record as a job message: plain JSON, or CloudEvents 1.0 in structured mode (an object with
- * `specversion`; the job is its `data`) or binary mode (headers ce_*; the body is the job). Both are told by content, so kcat alone
- * can send any of them. In structured mode headers count for nothing but the trace context.
+ * loop/message.h - finds the job in a Kafka record.
+ *
+ * A record holds plain JSON, or a CloudEvent 1.0 in one of two modes. In structured mode the value
+ * is an object with `specversion`, and the job is its `data`. In binary mode the attributes are
+ * headers named ce_*, and the value is the job. The mode is told from the content, not from a
+ * content type, so kcat can send any of them. Structured mode reads no header but `traceparent`.
  */
 #ifndef LOOP_MESSAGE_H
 #define LOOP_MESSAGE_H
 
 #include "base/json.h"
 
-/* Why a message is no job. The order is the order of the tests. */
+/* Why a message becomes a dead letter, in the order in which the reasons are tested. */
 #define DEAD_REASONS(X)                                                                            \
 	X(null)	     /* no value: a tombstone */                                                   \
 	X(empty)     /* nothing but white space */                                                 \
-	X(too_large) /* over the cap of a job, MESSAGE_BYTES_MAX */                                \
+	X(too_large) /* over MESSAGE_BYTES_MAX */                                                  \
 	X(not_utf8)                                                                                \
 	X(not_json)                                                                                \
 	X(duplicate_key)                                                                           \
@@ -32,9 +35,9 @@ extern const char *const dead_names[]; /* NULL at the end */
 
 enum {
 	MESSAGE_BYTES_MAX = 1 << 20, /* of a record's value */
-	ATTRIBUTES_MAX = 64,	     /* other CloudEvents attributes of a message, and.. */
-	ATTRIBUTES_BYTES_MAX =
-		16 << 10, /* ..their size as JSON: they travel in every event of the job */
+	/* Further CloudEvents attributes travel in every event of the job, so they are bounded. */
+	ATTRIBUTES_MAX = 64,
+	ATTRIBUTES_BYTES_MAX = 16 << 10, /* as JSON */
 };
 
 struct header {
@@ -52,28 +55,28 @@ struct record {
 	int n_header;
 };
 
-const struct record *record_copy(struct arena *a, const struct record *); /* all of it, into @a */
+/* Copies a record with all that it points to into @a. */
+const struct record *record_copy(struct arena *a, const struct record *);
 
-/* What the envelope says; strings live as long as the record and @doc. */
+/* A parsed record. Its strings live as long as the record, `doc` and the arena. */
 struct message {
 	struct json *doc;	 /* json_free() it; NULL after a failure */
 	const struct json *body; /* the job: doc itself, or its `data` */
 	struct str source, id;	 /* from the CloudEvent; absent if it has none */
 	struct str
-		attributes; /* other CloudEvents attributes as one canonical JSON object, in @a; absent if none */
-	struct str
-		traceparent; /* W3C Trace Context, from header, ce_ header or attribute; absent if none or malformed */
+		attributes; /* the other attributes as a JSON object with sorted keys; or absent */
+	struct str traceparent; /* of W3C Trace Context; absent if there is no valid one */
 };
 
-/* DEAD_NONE, or the reason and in *err the place. */
+/* Returns DEAD_NONE, or the reason for a dead letter; *err then names the place. */
 enum dead_reason message_read(struct arena *a, const struct record *, struct message *out,
 			      struct err *err) MUST_CHECK;
 
-/* The traceparent of @s if it has the form of W3C Trace Context level 1 (version 00), else absent. */
+/* Returns @s if it is a traceparent of W3C Trace Context level 1, version 00. Else absent. */
 struct str traceparent_read(struct str s);
 
 /* Returns the job @message in @a, with other values for @keys, which end with NULL. An absent value
- * removes its member. What is no job message is returned as it is. */
+ * removes its member. A message that cannot be read is returned as it is. */
 struct str message_with_members(struct arena *a, struct str message, const char *const *keys,
 				const struct str *json_values);
 /* Returns the valid job @message with another revision, in @a. */

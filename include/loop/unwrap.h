@@ -1,28 +1,31 @@
 /*
- * loop/unwrap.h - the one JSON object in a model's reply, by a single rule.
+ * loop/unwrap.h - finds the one JSON object in a model's reply.
  *
- * The repair rule: the reply holds exactly one JSON object, whole and sound (base/json.h), and around it nothing but prose. Prose is
- * anything without a brace: words, a Markdown fence, tags, a byte order mark. Thinking (loop/reasoning.h) is no part of the reply:
- * what stands in it is not looked at, and a block that does not end spoils the reply. No byte of the object is changed, added or left out; so what was cut, single quotes, a comma too much, NaN or a key
- * twice stay what they are. An object that stands in an array, in another value or in quotes is a part of something else.
+ * The reply must hold exactly one whole and valid object. Anything without a brace may stand around
+ * it: words, a Markdown fence, tags or a byte order mark. Blocks of reasoning are skipped, but one
+ * that does not end spoils the reply. An object within an array or within quotes does not count.
+ *
+ * The object itself is never repaired. If it is cut, or has single quotes, a stray comma, NaN or a
+ * duplicate key, the reply is refused.
  */
 #ifndef LOOP_UNWRAP_H
 #define LOOP_UNWRAP_H
 
 #include "base/json.h"
 
-/* What stood around the object, the first that fits. */
+/* What stood around the object. The first that fits is stored in the trail. */
 #define SHAPES(X)                                                                                  \
-	X(thinking) /* a thinking block, whatever else */                                          \
+	X(thinking) /* a block of reasoning */                                                     \
 	X(fence)    /* a Markdown fence before it */                                               \
 	X(prose)    /* anything else */                                                            \
-	X(whole)    /* white space at most: nothing to repair */
+	X(whole)    /* nothing but white space */
 #define X(name) SHAPE_##name,
 enum shape { SHAPES(X) N_SHAPES };
 #undef X
 extern const char *const shape_names[]; /* NULL at the end */
 
-/* False: *err says why there is no such object. Else *object is its root, to be freed, and *text its bytes in @reply. */
+/* True: *object is the parsed object, which the caller frees, and *text is its bytes in @reply.
+ * False: *err says why there is none. */
 bool unwrap_object(struct str reply, struct json **object, struct str *text, enum shape *shape,
 		   struct err *err);
 

@@ -1,3 +1,7 @@
+/*
+ * loop/fix/anchor.c - finds an issue's snippet in the draft, first exactly and then loosely.
+ * A loose search runs on folded copies of both, and its result is mapped back to the draft's bytes.
+ */
 #include "loop/anchor.h"
 
 #include "base/text.h"
@@ -5,47 +9,48 @@
 
 enum { SENTENCE_BYTES_MAX = 500, LOOSE_BYTES_MAX = 4000 };
 
-static const char MARK = '\''; /* stands for all of these: */
-static const char *const marks[] = {"\"", "`", "´", "“", "”", "„",  "‟",  "‘",	"’",  "‚",
-				    "‛",  "«", "»", "‹", "›", "「", "」", "『", "』", "＂",
-				    "＇", "-", "‐", "‑", "‒", "–",  "—",  "−",	NULL};
+/* In a folded text, QUOTE stands for each of these quotation marks and dashes. */
+static const char QUOTE = '\'';
+static const char *const quotes[] = {"\"", "`", "´", "“", "”", "„",  "‟",  "‘",	 "’",  "‚",
+				     "‛",  "«", "»", "‹", "›", "「", "」", "『", "』", "＂",
+				     "＇", "-", "‐", "‑", "‒", "–",  "—",  "−",	 NULL};
 
-/* Bytes of the mark that @s begins with; 0: none. */
-static size_t mark_size(struct str s)
+/* The bytes of the quote that @s begins with, or 0. */
+static size_t quote_size(struct str s)
 {
-	if (!strchr("\"`-\xC2\xE2\xE3\xEF", s.p[0])) /* they begin with no other byte */
+	if (!strchr("\"`-\xC2\xE2\xE3\xEF", s.p[0])) /* the first bytes of all quotes */
 		return 0;
-	for (const char *const *mark = marks; *mark; mark++)
-		if (str_starts(s, *mark))
-			return strlen(*mark);
+	for (const char *const *quote = quotes; *quote; quote++)
+		if (str_starts(s, *quote))
+			return strlen(*quote);
 	return 0;
 }
 
-/* See the header, 2. */
-static struct str loose(struct arena *a, struct str text)
+/* Returns @text in NFC, without white space, and with one sign for all quotes. */
+static struct str fold(struct arena *a, struct str text)
 {
 	struct str s = text_squeeze(a, text);
 	char *out = arena_alloc(a, s.n + 1);
 	size_t n = 0;
 
 	for (size_t at = 0; at < s.n;) {
-		const size_t mark = mark_size(str_sub(s, at, s.n));
-		if (mark)
-			out[n++] = MARK;
+		const size_t quote = quote_size(str_sub(s, at, s.n));
+		if (quote)
+			out[n++] = QUOTE;
 		else if (s.p[at] != ' ')
 			out[n++] = s.p[at];
-		at += mark ? mark : 1;
+		at += quote ? quote : 1;
 	}
 	return (struct str){out, n};
 }
 
-/* @snippet is loose. */
+/* Both texts are folded. If the snippet is found only without its outer quotes, it loses them. */
 static int64_t find_loosely(struct str draft, struct str *snippet)
 {
 	int64_t at = str_find(draft, *snippet, 0);
 
-	if (at >= 0 || snippet->n < 3 || snippet->p[0] != MARK ||
-	    snippet->p[snippet->n - 1] != MARK)
+	if (at >= 0 || snippet->n < strlen("'x'") || snippet->p[0] != QUOTE ||
+	    snippet->p[snippet->n - 1] != QUOTE)
 		return at;
 	*snippet = str_sub(*snippet, 1, snippet->n - 2);
 	return str_find(draft, *snippet, 0);
@@ -56,7 +61,7 @@ bool issue_is_unanchored(const struct issue *issue)
 	return issue->at < 0 && text_trim(issue->snippet).n > 0;
 }
 
-static bool is_for_loose(const struct issue *issue)
+static bool wants_loose_search(const struct issue *issue)
 {
 	return issue->snippet.n <= LOOSE_BYTES_MAX && issue_is_unanchored(issue);
 }
@@ -66,20 +71,20 @@ static void anchor_loosely(struct str draft, struct issue *issue, int n)
 	struct arena *scratch = arena_new();
 	struct span *place = arena_array(scratch, struct span, n);
 	struct issue **found = arena_array(scratch, struct issue *, n);
-	const struct str folded = loose(scratch, draft);
+	const struct str folded = fold(scratch, draft);
 	int n_found = 0;
 
 	for (int i = 0; i < n; i++) {
-		if (!is_for_loose(&issue[i]))
+		if (!wants_loose_search(&issue[i]))
 			continue;
-		struct str snippet = loose(scratch, issue[i].snippet);
+		struct str snippet = fold(scratch, issue[i].snippet);
 		const int64_t at = find_loosely(folded, &snippet);
 		if (at < 0)
 			continue;
 		place[n_found] = (struct span){at, (int64_t)snippet.n};
 		found[n_found++] = &issue[i];
 	}
-	if (text_unfold(draft, folded, loose, SIZE_MAX, place, n_found)) {
+	if (text_unfold(draft, folded, fold, SIZE_MAX, place, n_found)) {
 		for (int i = 0; i < n_found; i++) {
 			found[i]->at = place[i].at;
 			found[i]->n = place[i].n;
@@ -134,7 +139,7 @@ void anchor_issues(struct str draft, struct issue *issue, int n)
 		const bool blank = text_trim(issue[i].snippet).n == 0;
 		issue[i].at = blank ? -1 : find_exactly(draft, issue[i].snippet);
 		issue[i].n = issue[i].at < 0 ? 0 : (int64_t)issue[i].snippet.n;
-		loosely = loosely || is_for_loose(&issue[i]);
+		loosely = loosely || wants_loose_search(&issue[i]);
 	}
 	if (loosely)
 		anchor_loosely(draft, issue, n);

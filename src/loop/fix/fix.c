@@ -1,6 +1,13 @@
 /*
- * edit.c - turns issues into numbered places, and puts the refiner's words into these places.
- * Read it from the top: the places, the splice, the reply.
+ * loop/fix/fix.c - turns issues into numbered places, and puts the refiner's words into them.
+ *
+ * fix_plan() flags the words of each issue, and joins the flags that overlap into places.
+ * fix_take() reads one edit for each place, splices the edits into the draft, and checks the
+ * result.
+ *
+ * An edit is refused if it changes nothing or loses an entity. All edits of a reply are refused if
+ * they leave a field blank or break a hard check. A place without an edit stays open for the
+ * repeat.
  */
 #include "loop/fix.h"
 
@@ -28,11 +35,11 @@ static void add_flag(struct flags *all, struct flagged flag)
 }
 
 /* Flags what @issue is about in one part of the draft. */
-static void flag_issue(const struct job *job, const struct draft *d, int i,
+static void flag_issue(const struct job *job, const struct draft *draft, int i,
 		       const struct issue *issue, struct flags *all)
 {
-	const struct span part = draft_part(d, i);
-	const struct str text = span_text(d->text, part);
+	const struct span part = draft_part(draft, i);
+	const struct str text = span_text(draft->text, part);
 	const struct span about = issue->red ? (struct span){issue->red->at, issue->red->n}
 					     : (struct span){issue->at, issue->n};
 	const struct span here = span_overlap(about, part);
@@ -40,17 +47,19 @@ static void flag_issue(const struct job *job, const struct draft *d, int i,
 	if (about.at < 0 || (issue->red && !issue->red->local && here.n == part.n)) {
 		add_flag(all, (struct flagged){part, {0, 0}, issue, i});
 	} else if (here.n > 0 && !issue->red) {
-		const struct span quote = span_of(d->text, str_trim(span_text(d->text, here)));
+		const struct span quote =
+			span_of(draft->text, str_trim(span_text(draft->text, here)));
 
 		add_flag(all, (struct flagged){quote, quote, issue, i});
 	} else if (issue->red) {
 		struct span found[CHECK_PLACES_MAX];
 		const bool looks_here = !issue->red->check->field.p ||
-					str_eq(issue->red->check->field, d->field[i].name);
+					str_eq(issue->red->check->field, draft->field[i].name);
 		int n = 0;
 
 		if (looks_here && issue->red->local)
-			n = check_places(issue->red, &job->brief, d->text, part, &all->work, found);
+			n = check_places(issue->red, &job->brief, draft->text, part, &all->work,
+					 found);
 		if (n == 0 && here.n > 0)
 			found[n++] = here;
 		for (int k = 0; k < n; k++) {
@@ -76,33 +85,37 @@ static int flag_order(const void *a, const void *b)
 	return (x->quote.at > y->quote.at) - (x->quote.at < y->quote.at);
 }
 
-struct fix *fix_plan(const struct history *h, int draft_no, const struct issue *issue, int n)
+struct fix *fix_plan(const struct history *history, int draft_no, const struct issue *issue, int n)
 {
-	const struct draft *d = &h->draft[draft_no];
-	struct fix *fix = arena_alloc(h->arena, sizeof(*fix));
+	const struct draft *draft = &history->draft[draft_no];
+	struct fix *fix = arena_alloc(history->arena, sizeof(*fix));
 	struct flags all = {.work = CHECK_WORK_MAX - PLACES_WORK_MAX};
 
 	for (int i = 0; i < n; i++) {
 		const int n_before = all.n;
 
-		for (int part = 0; part < draft_parts(d); part++)
-			flag_issue(h->job, d, part, &issue[i], &all);
-		/* A check may be red on mere white space. That is no place for an edit. */
+		for (int part = 0; part < draft_parts(draft); part++)
+			flag_issue(history->job, draft, part, &issue[i], &all);
+		/* A check may be red on mere white space. Then the whole text is flagged. */
 		const bool has_place = all.n > n_before;
-		for (int part = 0; !has_place && part < draft_parts(d); part++)
-			add_flag(&all,
-				 (struct flagged){draft_part(d, part), {0, 0}, &issue[i], part});
+		for (int part = 0; !has_place && part < draft_parts(draft); part++)
+			add_flag(&all, (struct flagged){
+					       draft_part(draft, part), {0, 0}, &issue[i], part});
 	}
-	struct flagged *flag = arena_array(h->arena, struct flagged, all.n);
+	struct flagged *flag = arena_array(history->arena, struct flagged, all.n);
 	memcpy(flag, all.flag, (size_t)all.n * sizeof(*flag));
 	qsort(flag, (size_t)all.n, sizeof(*flag), flag_order);
 
-	*fix = (struct fix){d, issue, n, .place = arena_array(h->arena, struct place, all.n)};
+	*fix = (struct fix){.draft = draft,
+			    .issue = issue,
+			    .n_issue = n,
+			    .place = arena_array(history->arena, struct place, all.n)};
 	for (int i = 0; i < all.n; i++)
 		fix->whole = fix->whole || flag[i].quote.n == 0;
 	struct place *last = NULL;
 	for (int i = 0; i < all.n; i++) {
-		const struct span span = fix->whole ? draft_part(d, flag[i].part) : flag[i].span;
+		const struct span span =
+			fix->whole ? draft_part(draft, flag[i].part) : flag[i].span;
 
 		if (!last || span.at >= span_end(last->span)) {
 			last = &fix->place[fix->n_place++];
@@ -211,6 +224,7 @@ static struct span with_its_space(struct str text, struct span part, int64_t lea
 	const int breaks_left = line_breaks(span_text(text, span_between(left, from)));
 	const int breaks_right = line_breaks(span_text(text, span_between(to, right)));
 
+	/* At the start of something the space after it goes; elsewhere the space before it. */
 	if (from == part.at || text.p[from - 1] == '(' ||
 	    (starts_line(text, from) && !ends_line(text, to)) ||
 	    (breaks_left > breaks_right && to < span_end(part)))
@@ -221,39 +235,43 @@ static struct span with_its_space(struct str text, struct span part, int64_t lea
 }
 
 /* Builds the draft with edit[i] in place i. An absent edit leaves its place as it is. */
-static struct draft splice(const struct history *h, const struct fix *fix, const struct str *edit)
+static struct draft splice(const struct history *history, const struct fix *fix,
+			   const struct str *edit)
 {
-	const struct draft *d = fix->draft;
-	struct change *change = arena_array(h->arena, struct change, fix->n_place);
-	struct field *field = arena_array(h->arena, struct field, d->n_field);
+	const struct draft *draft = fix->draft;
+	struct change *change = arena_array(history->arena, struct change, fix->n_place);
+	struct field *field = arena_array(history->arena, struct field, draft->n_field);
 	struct buf text = BUF(SIZE_MAX / 2);
 	int64_t done = 0, growth[FIELDS_MAX] = {0}, shift = 0;
 	int n = 0;
 
 	for (int i = 0; i < fix->n_place; i++) {
 		const int part_no = fix->place[i].flag->part;
-		const struct span part = draft_part(d, part_no);
+		const struct span part = draft_part(draft, part_no);
 		struct span old = fix->place[i].span;
 
 		if (!edit[i].p)
 			continue;
 		if (is_deletion(edit[i]))
-			old = with_its_space(d->text, part, done > part.at ? done : part.at,
+			old = with_its_space(draft->text, part, done > part.at ? done : part.at,
 					     deleted_lines(fix, edit, &i));
-		buf_str(&text, span_text(d->text, span_between(done, old.at)));
+		buf_str(&text, span_text(draft->text, span_between(done, old.at)));
 		change[n++] = (struct change){old, {(int64_t)text.n, (int64_t)edit[i].n}};
 		buf_str(&text, edit[i]);
 		growth[part_no] += (int64_t)edit[i].n - old.n;
 		done = span_end(old);
 	}
-	buf_str(&text, str_sub(d->text, (size_t)done, d->text.n));
-	for (int i = 0; i < d->n_field; shift += growth[i++])
-		field[i] = (struct field){d->field[i].name, d->field[i].at + shift,
-					  d->field[i].n + growth[i]};
-	return (struct draft){.from = d->no,
-			      .text = arena_take(h->arena, &text),
+	buf_str(&text, str_sub(draft->text, (size_t)done, draft->text.n));
+	for (int i = 0; i < draft->n_field; i++) {
+		field[i] = draft->field[i];
+		field[i].at += shift;
+		field[i].n += growth[i];
+		shift += growth[i];
+	}
+	return (struct draft){.from = draft->no,
+			      .text = arena_take(history->arena, &text),
 			      .field = field,
-			      .n_field = d->n_field,
+			      .n_field = draft->n_field,
 			      .change = change,
 			      .n_change = n,
 			      .rewritten = fix->whole,
@@ -263,7 +281,7 @@ static struct draft splice(const struct history *h, const struct fix *fix, const
 /* ---- the reply ---- */
 
 /* Models often return all of @context, though only @place was asked for. The words around the place
- * are still in the draft, so an exact repeat of them is no part of the edit. */
+ * are still in the draft, so an exact repeat of them is not part of the edit. */
 static struct str without_repeat(struct str text, struct span context, struct span place,
 				 struct str edit)
 {
@@ -316,35 +334,38 @@ static struct str with_leading_space(struct arena *a, struct str old, struct str
 }
 
 /* Reads one edit for each place. */
-static bool read_edits(const struct history *h, const struct fix *fix, const struct call *c,
-		       struct str reply, struct str *edit)
+static bool read_edits(const struct history *history, const struct fix *fix,
+		       const struct call *call, struct str reply, struct str *edit)
 {
-	const struct draft *d = fix->draft;
+	const struct draft *draft = fix->draft;
 	struct answer whole;
 
-	if (fix->whole ? !answer_read(h, c, reply, &whole)
-		       : !answer_read_edits(h, c, reply, edit, fix->n_place))
+	if (fix->whole ? !answer_read(history, call, reply, &whole)
+		       : !answer_read_edits(history, call, reply, edit, fix->n_place))
 		return false;
 	for (int i = 0; i < fix->n_place; i++) {
 		const struct span place = fix->place[i].span;
 		const int part = fix->place[i].flag->part;
 
 		if (fix->whole) {
-			edit[i] = d->n_field ? field_text(&whole.field[part], whole.text)
-					     : whole.text;
+			edit[i] = draft->n_field ? field_text(&whole.field[part], whole.text)
+						 : whole.text;
 		} else if (edit[i].n > 0) {
-			const struct span sentence = anchor_sentence(d->text, place);
+			const struct span sentence = anchor_sentence(draft->text, place);
 
-			edit[i] = without_repeat(d->text, draft_part(d, part), place, edit[i]);
-			edit[i] = without_repeat(d->text, sentence, place, edit[i]);
+			edit[i] = without_repeat(draft->text, draft_part(draft, part), place,
+						 edit[i]);
+			edit[i] = without_repeat(draft->text, sentence, place, edit[i]);
 			/* Only a longer edit can hold a repeat: "sign in" + "in May" is sound. */
 			const int64_t more =
-				text_words(edit[i]) - text_words(span_text(d->text, place));
+				text_words(edit[i]) - text_words(span_text(draft->text, place));
 			for (int n = (int)MIN(more, REPEATED_WORDS_MAX); n > 0; n--)
 				edit[i] = without_repeat(
-					d->text, with_neighbours(d->text, sentence, place, n),
-					place, edit[i]);
-			edit[i] = with_leading_space(h->arena, span_text(d->text, place), edit[i]);
+					draft->text,
+					with_neighbours(draft->text, sentence, place, n), place,
+					edit[i]);
+			edit[i] = with_leading_space(history->arena, span_text(draft->text, place),
+						     edit[i]);
 		}
 	}
 	return true;
@@ -357,28 +378,28 @@ static bool changes_nothing(struct arena *a, struct str old, struct str edit)
 	       str_eq(text_squeeze(a, old), text_squeeze(a, edit));
 }
 
-static struct str lost_entity(const struct history *h, const struct fix *fix,
+static struct str lost_entity(const struct history *history, const struct fix *fix,
 			      const struct draft *next)
 {
-	const bool is_given = history_has_given_issues(h, fix->draft->no);
+	const bool is_given = history_has_given_issues(history, fix->draft->no);
 	struct complaint complaint[FLAGS_MAX];
 	int n = 0;
 
 	/* A reviewer may ask to drop any fact, and reads the result before it can ship. */
-	if (is_given && h->job->round)
+	if (is_given && history->job->round)
 		return str_c(NULL);
 	for (const struct place *p = fix->place; p < fix->place + fix->n_place; p++) {
 		for (const struct flagged *f = p->flag; f < p->flag + p->n_flag; f++) {
 			/* An issue that is a plain sentence counts as a quote of everything. */
 			const bool plain =
-				(is_given || h->profile->critique == CRITIQUE_PLAIN_ISSUES) &&
+				(is_given || history->profile->critique == CRITIQUE_PLAIN_ISSUES) &&
 				!f->issue->red;
 
 			complaint[n++] = (struct complaint){plain ? f->span : f->quote,
 							    f->issue->suggestion};
 		}
 	}
-	return protected_lost(h->job,
+	return protected_lost(history->job,
 			      &(struct fixed_text){fix->draft->text, next->text, next->change,
 						   next->n_change, complaint, n});
 }
@@ -400,14 +421,14 @@ static void note(struct defects *defects, enum defect kind, struct str detail)
 
 /* Splices the edits into *next, without those that lose an entity. False: no new edit is left. A
  * rewrite is taken whole or not at all. */
-static bool splice_sound_edits(const struct history *h, const struct fix *fix, struct str *edit,
-			       struct draft *next, struct defects *defects)
+static bool splice_sound_edits(const struct history *history, const struct fix *fix,
+			       struct str *edit, struct draft *next, struct defects *defects)
 {
 	enum { SPLICES_MAX = 4 }; /* bounds the work for a reply that is wrong all over */
 
-	for (int round = 0; round < SPLICES_MAX && count_new(fix, edit) > 0; round++) {
-		*next = splice(h, fix, edit);
-		const struct str lost = lost_entity(h, fix, next);
+	for (int n_tried = 0; n_tried < SPLICES_MAX && count_new(fix, edit) > 0; n_tried++) {
+		*next = splice(history, fix, edit);
+		const struct str lost = lost_entity(history, fix, next);
 		if (!lost.p)
 			return true;
 		note(defects, DEFECT_ENTITY, lost);
@@ -420,10 +441,10 @@ static bool splice_sound_edits(const struct history *h, const struct fix *fix, s
 	return false;
 }
 
-static bool has_blank_part(const struct draft *d)
+static bool has_blank_part(const struct draft *draft)
 {
-	for (int i = 0; i < draft_parts(d); i++)
-		if (text_trim(span_text(d->text, draft_part(d, i))).n == 0)
+	for (int i = 0; i < draft_parts(draft); i++)
+		if (text_trim(span_text(draft->text, draft_part(draft, i))).n == 0)
 			return true;
 	return false;
 }
@@ -439,10 +460,10 @@ static const struct check_result *broken_check(const struct draft *before,
 	return NULL;
 }
 
-struct defects fix_take(const struct history *h, struct fix *fix, const struct call *c,
+struct defects fix_take(const struct history *history, struct fix *fix, const struct call *call,
 			struct str reply, struct refinement *out)
 {
-	struct draft *next = arena_alloc(h->arena, sizeof(*next));
+	struct draft *next = arena_alloc(history->arena, sizeof(*next));
 	struct defects defects = {0};
 	struct str edit[FLAGS_MAX];
 	int n_open = 0;
@@ -450,7 +471,7 @@ struct defects fix_take(const struct history *h, struct fix *fix, const struct c
 	for (int i = 0; i < fix->n_place; i++)
 		n_open += !fix->place[i].edit.p;
 	*out = (struct refinement){.n_places = fix->whole ? 0 : n_open};
-	if (!read_edits(h, fix, c, reply, edit)) {
+	if (!read_edits(history, fix, call, reply, edit)) {
 		out->rejected = STR_OF("form");
 		return DEFECT(DEFECT_FORM);
 	}
@@ -459,7 +480,7 @@ struct defects fix_take(const struct history *h, struct fix *fix, const struct c
 		const struct place *p = &fix->place[i];
 
 		if (p->edit.p || !edit[i].p ||
-		    changes_nothing(h->arena, span_text(fix->draft->text, p->span), edit[i]))
+		    changes_nothing(history->arena, span_text(fix->draft->text, p->span), edit[i]))
 			edit[i] = p->edit;
 	}
 	if (count_new(fix, edit) < (fix->whole ? 1 : n_open)) {
@@ -467,7 +488,7 @@ struct defects fix_take(const struct history *h, struct fix *fix, const struct c
 		defects = DEFECT(DEFECT_UNCHANGED);
 	}
 
-	const bool has_new = splice_sound_edits(h, fix, edit, next, &defects);
+	const bool has_new = splice_sound_edits(history, fix, edit, next, &defects);
 	if (defects.detail[DEFECT_ENTITY].p)
 		out->rejected = STR_OF("entity");
 	if (!has_new)
@@ -477,12 +498,13 @@ struct defects fix_take(const struct history *h, struct fix *fix, const struct c
 		return DEFECT(DEFECT_FORM);
 	}
 
-	history_check_draft(h, next);
+	history_check_draft(history, next);
 	const struct check_result *broken = broken_check(fix->draft, next);
 	if (broken) {
-		out->rejected = arena_printf(h->arena, "check:%.*s", STR_ARG(broken->check->name));
+		out->rejected =
+			arena_printf(history->arena, "check:%.*s", STR_ARG(broken->check->name));
 		note(&defects, DEFECT_CHECK,
-		     arena_printf(h->arena, "%.*s: %.*s", STR_ARG(broken->check->name),
+		     arena_printf(history->arena, "%.*s: %.*s", STR_ARG(broken->check->name),
 				  STR_ARG(broken->detail)));
 		return defects;
 	}

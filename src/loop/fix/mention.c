@@ -1,12 +1,12 @@
 /*
- * Finds the entities of a text and the values of the job's variables in it.
+ * loop/fix/mention.c - finds the entities of a text, and the values of the job's variables in it.
  * A value is a sequence of terms (words and entities), so "3 seats" matches "three seats".
  */
 #include "loop/fix/mention.h"
 
 #include "base/text.h"
 
-enum { BUCKETS = 32, FIRST_ROOM = 8, GROWTH = 4 };
+enum { BUCKETS = 32, FIRST_CAPACITY = 8, GROWTH = 4 };
 enum { SHRINK_MAX = 3 }; /* a value in full width has three times the bytes of its ASCII form */
 enum { NESTED_MAX = 4 }; /* values that count at one word: "Anna", "Anna Berg" */
 static const uint64_t HASH_BASE = 0xD6E8FEB86659FD93; /* any large odd number */
@@ -18,7 +18,7 @@ struct value {
 };
 
 struct bucket {
-	struct value *value; /* with room for all variables */
+	struct value *value; /* with space for all variables */
 	int n;
 };
 
@@ -32,9 +32,9 @@ struct finder {
 
 static void append(struct arena *a, struct mentions *list, struct mention m)
 {
-	if (list->n == list->room) {
-		list->room = list->room ? GROWTH * list->room : FIRST_ROOM;
-		struct mention *larger = arena_array(a, struct mention, list->room);
+	if (list->n == list->capacity) {
+		list->capacity = list->capacity ? GROWTH * list->capacity : FIRST_CAPACITY;
+		struct mention *larger = arena_array(a, struct mention, list->capacity);
 		if (list->n > 0)
 			memcpy(larger, list->item, list->n * sizeof(m));
 		list->item = larger;
@@ -85,16 +85,16 @@ static void add_value(struct finder *f, struct str text)
 	}
 	if (value.n_terms == 0 || (has_firm && !has_word)) /* "49 EUR" is protected as an entity */
 		return;
-	struct bucket *b = &f->bucket[f->terms.item[0].key % BUCKETS];
-	for (int i = 0; i < b->n; i++) {
-		if (b->value[i].key == value.key) {
-			b->value[i].has_capital &= value.has_capital;
+	struct bucket *bucket = &f->bucket[f->terms.item[0].key % BUCKETS];
+	for (int i = 0; i < bucket->n; i++) {
+		if (bucket->value[i].key == value.key) {
+			bucket->value[i].has_capital &= value.has_capital;
 			return;
 		}
 	}
-	if (!b->value)
-		b->value = arena_array(f->arena, struct value, f->n_variable);
-	b->value[b->n++] = value;
+	if (!bucket->value)
+		bucket->value = arena_array(f->arena, struct value, f->n_variable);
+	bucket->value[bucket->n++] = value;
 	if (text.n > f->longest)
 		f->longest = text.n;
 }
@@ -116,12 +116,18 @@ size_t finder_longest(const struct finder *f)
 	return f->longest;
 }
 
-static struct mention mention_of(const struct value *v, const struct mention *term, struct str text)
+static struct mention mention_of(const struct value *value, const struct mention *term,
+				 struct str text)
 {
-	struct mention m = {v->key,	 v->key,    term->at, term[v->n_terms - 1].end,
-			    ENTITY_word, CLAIM_firm};
+	struct mention m = {.key = value->key,
+			    .figure = value->key,
+			    .at = term->at,
+			    .end = term[value->n_terms - 1].end,
+			    .kind = ENTITY_word,
+			    .claim = CLAIM_firm};
 
-	if (v->n_terms == 1 && v->has_capital && !has_capital(str_sub(text, m.at, m.end - m.at)))
+	if (value->n_terms == 1 && value->has_capital &&
+	    !has_capital(str_sub(text, m.at, m.end - m.at)))
 		m.claim = CLAIM_none; /* "our team" is not the plan "Team" */
 	return m;
 }
@@ -139,15 +145,15 @@ struct mentions finder_read(struct finder *f, struct str text)
 		prefix[i + 1] = (prefix[i] + term[i].key) * HASH_BASE;
 
 	for (size_t i = 0; i < n; i++) {
-		const struct bucket b = f->bucket[term[i].key % BUCKETS];
+		const struct bucket bucket = f->bucket[term[i].key % BUCKETS];
 		if (term[i].kind != ENTITY_word)
 			append(f->arena, &found, term[i]);
-		for (int k = 0, nested = 0; k < b.n && nested < NESTED_MAX; k++) {
-			const struct value *v = &b.value[k];
-			const size_t end = i + v->n_terms;
-			if (end > n || prefix[end] - prefix[i] * v->power != v->key)
+		for (int k = 0, nested = 0; k < bucket.n && nested < NESTED_MAX; k++) {
+			const struct value *value = &bucket.value[k];
+			const size_t end = i + value->n_terms;
+			if (end > n || prefix[end] - prefix[i] * value->power != value->key)
 				continue;
-			append(f->arena, &found, mention_of(v, &term[i], text));
+			append(f->arena, &found, mention_of(value, &term[i], text));
 			nested++;
 		}
 	}

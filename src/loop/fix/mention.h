@@ -1,9 +1,9 @@
 /*
- * loop/mention.h - the places where a text mentions an entity or the value of a variable.
- * Everything lives in the arena given.
+ * loop/fix/mention.h - finds where a text mentions an entity or the value of a variable.
+ * Everything lives in the arena that finder_new() was given.
  */
-#ifndef LOOP_MENTION_H
-#define LOOP_MENTION_H
+#ifndef LOOP_FIX_MENTION_H
+#define LOOP_FIX_MENTION_H
 
 #include "check/entity/read.h"
 #include "loop/job.h"
@@ -18,7 +18,7 @@ struct mention {
 
 struct mentions {
 	struct mention *item; /* ordered by `at` */
-	size_t n, room;
+	size_t n, capacity;
 };
 
 struct finder;

@@ -1,15 +1,20 @@
 /*
- * Decides whether a fix lost a protected entity. loop/protected.h states the rule.
- * It reads the whole drafts only if the entities around the changes differ.
+ * loop/fix/protected.c - decides whether a fix lost a protected entity. loop/protected.h states the
+ * rule.
+ *
+ * Most fixes keep their entities, and a quick look at the clauses around the changes shows it. Only
+ * otherwise are both drafts read whole. Each value then gets a tally of its mentions. For each
+ * change, the values that arrive are set against those that go missing, and may_go() applies the
+ * rule.
  */
-#include "loop/fix/mention.h"
+#include "loop/protected.h"
 
 #include "base/text.h"
-#include "loop/protected.h"
+#include "loop/fix/mention.h"
 
 #include <ctype.h>
 
-enum { FULL_WORD_LETTERS = 5 }; /* a dot behind fewer may end an abbreviation: "4 Mio. Euro" */
+enum { FULL_WORD_LETTERS = 5 }; /* after fewer, a dot may end an abbreviation: "4 Mio. Euro" */
 enum { BRANCHES = 4 };
 
 /* What is known of one value. The tallies form a trie over the bits of their keys. */
@@ -20,7 +25,7 @@ struct tally {
 	bool stands; /* the next draft claims it */
 	bool named;  /* by a suggestion */
 	bool in_job;
-	/* These are about the change in hand. */
+	/* The rest is about the current change. */
 	int local_gain;
 	bool counted;	    /* among the arrivals */
 	bool replaced;	    /* by a supported value */
@@ -28,7 +33,7 @@ struct tally {
 	bool figure_reused; /* it is the number of an invented amount */
 };
 
-struct judge {
+struct ruling {
 	struct arena *arena;
 	const struct job *job;
 	const struct fixed_text *fix;
@@ -42,11 +47,6 @@ struct arrivals {
 	int named, of_job;
 	enum entity_claim invented; /* the firmest claim that nobody supports */
 };
-
-static int64_t end_of(struct span s)
-{
-	return s.at + s.n;
-}
 
 static struct str between(struct str text, int64_t from, int64_t to)
 {
@@ -92,24 +92,24 @@ static bool same_around_changes(struct finder *finder, const struct fixed_text *
 		const int64_t from = next_gap(fix->before, first->before.at - reach, -1, to);
 		do {
 			last = &fix->change[i++];
-			if (to < end_of(last->before) + reach)
-				to = next_gap(fix->before, end_of(last->before) + reach, 1,
+			if (to < span_end(last->before) + reach)
+				to = next_gap(fix->before, span_end(last->before) + reach, 1,
 					      (int64_t)fix->before.n);
 		} while (i < fix->n_change && fix->change[i].before.at - reach < to);
 		if (to - from > (int64_t)fix->before.n / 2) /* the quick look would save nothing */
 			return false;
 
 		const int64_t new_from = from + first->after.at - first->before.at;
-		const int64_t new_to = to + end_of(last->after) - end_of(last->before);
-		const struct mentions old = finder_read(finder, between(fix->before, from, to));
-		if (old.n == 0)
+		const int64_t new_to = to + span_end(last->after) - span_end(last->before);
+		const struct mentions before = finder_read(finder, between(fix->before, from, to));
+		if (before.n == 0)
 			continue;
-		const struct mentions new =
+		const struct mentions after =
 			finder_read(finder, between(fix->after, new_from, new_to));
 		size_t kept = 0;
-		for (size_t k = 0; k < new.n &&kept < old.n; k++)
-			kept += new.item[k].key == old.item[kept].key;
-		if (kept < old.n)
+		for (size_t k = 0; k < after.n && kept < before.n; k++)
+			kept += after.item[k].key == before.item[kept].key;
+		if (kept < before.n)
 			return false;
 	}
 	return true;
@@ -117,84 +117,86 @@ static bool same_around_changes(struct finder *finder, const struct fixed_text *
 
 /* ---- what the drafts, the issues and the job say ---- */
 
-static struct tally **link_of(struct judge *j, uint64_t key)
+static struct tally **link_of(struct ruling *ruling, uint64_t key)
 {
-	struct tally **link = &j->tallies;
+	struct tally **link = &ruling->tallies;
 
 	for (uint64_t path = key; *link && (*link)->key != key; path /= BRANCHES)
 		link = &(*link)->branch[path % BRANCHES];
 	return link;
 }
 
-static struct tally *tally_of(struct judge *j, uint64_t key)
+static struct tally *tally_of(struct ruling *ruling, uint64_t key)
 {
-	struct tally **link = link_of(j, key);
+	struct tally **link = link_of(ruling, key);
 
 	if (!*link) {
-		*link = arena_array(j->arena, struct tally, 1);
+		*link = arena_array(ruling->arena, struct tally, 1);
 		(*link)->key = key;
 	}
 	return *link;
 }
 
-static void count_mentions(struct judge *j, struct mentions list, int gain)
+static void count_mentions(struct ruling *ruling, struct mentions list, int gain)
 {
 	for (size_t i = 0; i < list.n; i++) {
-		struct tally *t = tally_of(j, list.item[i].key);
-		t->gain += gain;
-		t->stands |= gain > 0 && list.item[i].claim != CLAIM_none;
-		tally_of(j, list.item[i].figure); /* note_in_job() marks only tallies that exist */
+		struct tally *tally = tally_of(ruling, list.item[i].key);
+		tally->gain += gain;
+		tally->stands |= gain > 0 && list.item[i].claim != CLAIM_none;
+		tally_of(ruling,
+			 list.item[i].figure); /* note_in_job() sets only tallies that exist */
 	}
 }
 
-static void note_named(struct judge *j, struct mentions said)
+static void note_named(struct ruling *ruling, struct mentions said)
 {
 	bool is_about_size = false;
 
 	for (size_t i = 0; i < said.n; i++)
 		is_about_size |= said.item[i].kind == ENTITY_text_size;
 	for (size_t i = 0; i < said.n; i++) {
-		const struct mention *m = &said.item[i];
-		const bool is_aside =
-			m->kind == ENTITY_number && (is_about_size || m->claim != CLAIM_firm);
-		if (m->claim != CLAIM_none && !is_aside)
-			tally_of(j, m->key)->named = true;
+		const struct mention *mention = &said.item[i];
+		const bool is_aside = mention->kind == ENTITY_number &&
+				      (is_about_size || mention->claim != CLAIM_firm);
+		if (mention->claim != CLAIM_none && !is_aside)
+			tally_of(ruling, mention->key)->named = true;
 	}
 }
 
-static void note_in_job(void *judge, const struct entity *e)
+static void note_in_job(void *ruling, const struct entity *e)
 {
-	struct tally *t = e->claim == CLAIM_none ? NULL : *link_of(judge, entity_key(e));
+	struct tally *tally = e->claim == CLAIM_none ? NULL : *link_of(ruling, entity_key(e));
 
-	if (t)
-		t->in_job = true;
+	if (tally)
+		tally->in_job = true;
 }
 
-static bool job_has(struct judge *j, uint64_t key)
+static bool job_has(struct ruling *ruling, uint64_t key)
 {
-	const struct job *job = j->job;
+	const struct job *job = ruling->job;
 
-	if (!j->job_is_read) {
-		entity_read(j->arena, job->brief.task, note_in_job, j);
+	if (!ruling->job_is_read) {
+		entity_read(ruling->arena, job->brief.task, note_in_job, ruling);
 		for (int i = 0; i < job->brief.n_variable; i++)
-			entity_read(j->arena, job->brief.variable[i].value, note_in_job, j);
+			entity_read(ruling->arena, job->brief.variable[i].value, note_in_job,
+				    ruling);
 		for (int i = 0; i < job->brief.n_constraint; i++)
-			entity_read(j->arena, job->brief.constraint[i], note_in_job, j);
+			entity_read(ruling->arena, job->brief.constraint[i], note_in_job, ruling);
 		for (int i = 0; i < job->brief.n_source; i++)
-			entity_read(j->arena, job->brief.sources[i].text, note_in_job, j);
-		j->job_is_read = true;
+			entity_read(ruling->arena, job->brief.sources[i].text, note_in_job, ruling);
+		ruling->job_is_read = true;
 	}
-	return tally_of(j, key)->in_job;
+	return tally_of(ruling, key)->in_job;
 }
 
 /* Leaves out white space and punctuation around the words of @place. */
 static struct span words_of(struct str text, struct span place)
 {
-	size_t from = (size_t)place.at, to = (size_t)end_of(place), at;
+	size_t from = (size_t)place.at, to = (size_t)span_end(place);
 
-	while (at = from, from < to && !text_is_word(text_next(text, &at)))
+	for (size_t at = from; from < to && !text_is_word(text_next(text, &at));)
 		from = at;
-	while (at = to, from < to && !text_is_word(text_before(text, &at)))
+	for (size_t at = to; from < to && !text_is_word(text_before(text, &at));)
 		to = at;
 	return from < to ? (struct span){(int64_t)from, (int64_t)(to - from)} : place;
 }
@@ -203,18 +205,19 @@ static struct span words_of(struct str text, struct span place)
 
 enum quoting { UNQUOTED, QUOTED, FREE };
 
-/* @cut: what the change in hand removes; n is 0 if the change has a replacement. */
-static enum quoting quoting_of(const struct judge *j, const struct mention *m, struct span cut)
+/* @cut: what the current change removes; n is 0 if the change has a replacement. */
+static enum quoting quoting_of(const struct ruling *ruling, const struct mention *mention,
+			       struct span cut)
 {
 	enum quoting quoting = UNQUOTED;
 
-	for (int i = 0; i < j->fix->n_complaint; i++) {
-		const struct span q = j->quote[i];
-		if (q.n == 0 || m->end <= q.at || m->at >= end_of(q))
+	for (int i = 0; i < ruling->fix->n_complaint; i++) {
+		const struct span quote = ruling->quote[i];
+		if (quote.n == 0 || mention->end <= quote.at || mention->at >= span_end(quote))
 			continue;
-		if (q.at >= m->at && end_of(q) <= m->end)
+		if (quote.at >= mention->at && span_end(quote) <= mention->end)
 			return FREE;
-		if (q.at >= cut.at && end_of(q) <= end_of(cut))
+		if (quote.at >= cut.at && span_end(quote) <= span_end(cut))
 			return FREE;
 		quoting = QUOTED;
 	}
@@ -222,137 +225,145 @@ static enum quoting quoting_of(const struct judge *j, const struct mention *m, s
 }
 
 /* A plain number stands for an amount in any unit: "Change 14 to 30", or the variable "49". */
-static bool is_named(struct judge *j, const struct mention *m)
+static bool is_named(struct ruling *ruling, const struct mention *mention)
 {
-	return tally_of(j, m->key)->named || tally_of(j, m->figure)->named;
+	return tally_of(ruling, mention->key)->named || tally_of(ruling, mention->figure)->named;
 }
 
-static bool is_of_job(struct judge *j, const struct mention *m)
+static bool is_of_job(struct ruling *ruling, const struct mention *mention)
 {
-	return m->kind == ENTITY_word || job_has(j, m->key) || job_has(j, m->figure);
+	return mention->kind == ENTITY_word || job_has(ruling, mention->key) ||
+	       job_has(ruling, mention->figure);
 }
 
-static bool is_missing(struct judge *j, const struct mention *m)
+static bool is_missing(struct ruling *ruling, const struct mention *mention)
 {
-	const struct tally *t = tally_of(j, m->key);
+	const struct tally *tally = tally_of(ruling, mention->key);
 
-	return m->claim != CLAIM_none && t->gain < 0 && t->local_gain < 0 && !t->replaced;
+	return mention->claim != CLAIM_none && tally->gain < 0 && tally->local_gain < 0 &&
+	       !tally->replaced;
 }
 
-static void count_arrivals(struct judge *j, struct mentions new, struct arrivals *by_kind)
+static void count_arrivals(struct ruling *ruling, struct mentions after, struct arrivals *by_kind)
 {
-	for (size_t i = 0; i < new.n; i++) {
-		const struct mention *m = &new.item[i];
-		struct tally *t = tally_of(j, m->key), *figure = tally_of(j, m->figure);
-		struct arrivals *a = &by_kind[m->kind];
-		if (m->claim == CLAIM_none || t->gain <= 0 || t->local_gain <= 0 || t->counted)
+	for (size_t i = 0; i < after.n; i++) {
+		const struct mention *mention = &after.item[i];
+		struct tally *tally = tally_of(ruling, mention->key),
+			     *figure = tally_of(ruling, mention->figure);
+		struct arrivals *a = &by_kind[mention->kind];
+		if (mention->claim == CLAIM_none || tally->gain <= 0 || tally->local_gain <= 0 ||
+		    tally->counted)
 			continue;
-		t->counted = true;
-		if (m->kind == ENTITY_number && figure->local_gain < 0) { /* 4 became 4名 */
+		tally->counted = true;
+		if (mention->kind == ENTITY_number && figure->local_gain < 0) { /* 4 became 4名 */
 			figure->replaced = true;
 			continue;
 		}
 		/* A plain 14 does not support "14 weeks" in the place of "14 days". */
 		const bool is_new_unit = figure->figure_left;
-		if (is_new_unit ? t->named : is_named(j, m)) {
+		if (is_new_unit ? tally->named : is_named(ruling, mention)) {
 			a->named++;
-		} else if (is_new_unit ? job_has(j, m->key) : is_of_job(j, m)) {
-			a->of_job += m->kind != ENTITY_word;
+		} else if (is_new_unit ? job_has(ruling, mention->key)
+				       : is_of_job(ruling, mention)) {
+			a->of_job += mention->kind != ENTITY_word;
 		} else {
 			figure->figure_reused = true;
-			if (m->claim > a->invented)
-				a->invented = m->claim;
+			if (mention->claim > a->invented)
+				a->invented = mention->claim;
 		}
 	}
 }
 
 /* Applies the rule to a missing entity. It uses up the value that replaces it. */
-static bool may_go(struct judge *j, const struct mention *m, enum quoting quoting,
+static bool may_go(struct ruling *ruling, const struct mention *mention, enum quoting quoting,
 		   struct arrivals *a)
 {
-	struct tally *t = tally_of(j, m->key);
-	const bool named = is_named(j, m), quoted = quoting != UNQUOTED;
+	struct tally *tally = tally_of(ruling, mention->key);
+	const bool named = is_named(ruling, mention), quoted = quoting != UNQUOTED;
 
-	if (a->named > 0 && (quoted || m->kind != ENTITY_word)) {
+	if (a->named > 0 && (quoted || mention->kind != ENTITY_word)) {
 		a->named--;
-		t->replaced = true;
+		tally->replaced = true;
 	} else if (a->of_job > 0 && (quoted || named)) {
 		a->of_job--;
-		t->replaced = true;
+		tally->replaced = true;
 	}
-	if (t->replaced || quoting == FREE)
+	if (tally->replaced || quoting == FREE)
 		return true;
-	if (a->invented >= m->claim || tally_of(j, m->figure)->figure_reused)
+	if (a->invented >= mention->claim || tally_of(ruling, mention->figure)->figure_reused)
 		return false;
-	return named || t->stands || m->claim == CLAIM_loose || (quoted && !is_of_job(j, m));
+	return named || tally->stands || mention->claim == CLAIM_loose ||
+	       (quoted && !is_of_job(ruling, mention));
 }
 
 /* Removes the mentions of values that both drafts have equally often. It overwrites @list. */
-static struct mentions keep_changed(struct judge *j, struct mentions list)
+static struct mentions keep_changed(struct ruling *ruling, struct mentions list)
 {
 	struct mentions kept = {.item = list.item};
 
 	for (size_t i = 0; i < list.n; i++)
-		if (tally_of(j, list.item[i].key)->gain != 0)
+		if (tally_of(ruling, list.item[i].key)->gain != 0)
 			kept.item[kept.n++] = list.item[i];
 	return kept;
 }
 
-static void count_locally(struct judge *j, struct mentions list, int gain)
+static void count_locally(struct ruling *ruling, struct mentions list, int gain)
 {
 	for (size_t i = 0; i < list.n; i++)
-		tally_of(j, list.item[i].key)->local_gain += gain;
+		tally_of(ruling, list.item[i].key)->local_gain += gain;
 }
 
-static void forget_change(struct judge *j, struct mentions list)
+static void forget_change(struct ruling *ruling, struct mentions list)
 {
 	for (size_t i = 0; i < list.n; i++) {
-		struct tally *t = tally_of(j, list.item[i].key);
-		struct tally *figure = tally_of(j, list.item[i].figure);
-		t->local_gain = 0;
-		t->counted = t->replaced = figure->figure_left = figure->figure_reused = false;
+		struct tally *tally = tally_of(ruling, list.item[i].key);
+		struct tally *figure = tally_of(ruling, list.item[i].figure);
+		tally->local_gain = 0;
+		tally->counted = tally->replaced = figure->figure_left = figure->figure_reused =
+			false;
 	}
 }
 
-/* Returns the first of the @old mentions that one change lost, or NULL. */
-static const struct mention *lost_in(struct judge *j, struct mentions old, struct mentions new,
-				     struct span cut)
+/* Returns the first of the mentions in @before that one change lost, or NULL. */
+static const struct mention *lost_in(struct ruling *ruling, struct mentions before,
+				     struct mentions after, struct span cut)
 {
 	enum { AT_ISSUE, OTHERS, N_TURNS }; /* what an issue is about gets the new values first */
 	struct arrivals arrivals[N_ENTITY_KINDS] = {0};
 	const struct mention *lost = NULL;
 	bool any_missing = false;
 
-	old = keep_changed(j, old);
-	new = keep_changed(j, new);
-	count_locally(j, old, -1);
-	count_locally(j, new, 1);
-	for (size_t i = 0; i < old.n; i++) {
-		if (is_missing(j, &old.item[i])) {
-			tally_of(j, old.item[i].figure)->figure_left = true;
+	before = keep_changed(ruling, before);
+	after = keep_changed(ruling, after);
+	count_locally(ruling, before, -1);
+	count_locally(ruling, after, 1);
+	for (size_t i = 0; i < before.n; i++) {
+		if (is_missing(ruling, &before.item[i])) {
+			tally_of(ruling, before.item[i].figure)->figure_left = true;
 			any_missing = true;
 		}
 	}
 	if (any_missing) /* only then is the job worth reading */
-		count_arrivals(j, new, arrivals);
+		count_arrivals(ruling, after, arrivals);
 
 	for (int turn = AT_ISSUE; turn < N_TURNS; turn++) {
-		for (size_t i = 0; i < old.n && &old.item[i] != lost; i++) {
-			const struct mention *m = &old.item[i];
-			if (!is_missing(j, m))
+		for (size_t i = 0; i < before.n && &before.item[i] != lost; i++) {
+			const struct mention *mention = &before.item[i];
+			if (!is_missing(ruling, mention))
 				continue;
-			const enum quoting quoting = quoting_of(j, m, cut);
-			if (turn != (quoting != UNQUOTED || is_named(j, m) ? AT_ISSUE : OTHERS))
+			const enum quoting quoting = quoting_of(ruling, mention, cut);
+			if (turn !=
+			    (quoting != UNQUOTED || is_named(ruling, mention) ? AT_ISSUE : OTHERS))
 				continue;
-			if (!may_go(j, m, quoting, &arrivals[m->kind])) {
-				lost = m;
+			if (!may_go(ruling, mention, quoting, &arrivals[mention->kind])) {
+				lost = mention;
 				break;
 			}
-			tally_of(j, m->key)->local_gain++;
+			tally_of(ruling, mention->key)->local_gain++;
 		}
 	}
-	forget_change(j, old);
-	forget_change(j, new);
+	forget_change(ruling, before);
+	forget_change(ruling, after);
 	return lost;
 }
 
@@ -377,34 +388,34 @@ static int64_t overhang(struct mentions list, int64_t limit)
 	return end - limit;
 }
 
-static struct str first_lost(struct judge *j, struct finder *finder)
+static struct str first_lost(struct ruling *ruling, struct finder *finder)
 {
-	const struct fixed_text *fix = j->fix;
-	struct mentions old = finder_read(finder, fix->before);
-	struct mentions new = finder_read(finder, fix->after);
+	const struct fixed_text *fix = ruling->fix;
+	struct mentions before = finder_read(finder, fix->before);
+	struct mentions after = finder_read(finder, fix->after);
 
-	count_mentions(j, old, -1);
-	count_mentions(j, new, 1);
-	j->quote = arena_array(j->arena, struct span, fix->n_complaint);
+	count_mentions(ruling, before, -1);
+	count_mentions(ruling, after, 1);
+	ruling->quote = arena_array(ruling->arena, struct span, fix->n_complaint);
 	for (int i = 0; i < fix->n_complaint; i++) {
-		note_named(j, finder_read(finder, fix->complaint[i].says));
-		j->quote[i] = words_of(fix->before, fix->complaint[i].quote);
+		note_named(ruling, finder_read(finder, fix->complaint[i].says));
+		ruling->quote[i] = words_of(fix->before, fix->complaint[i].quote);
 	}
 	/* Each change answers for the text since the one before, and for entities it splits. */
 	for (int i = 0; i < fix->n_change; i++) {
 		const struct change *c = &fix->change[i];
 		int64_t beyond = (int64_t)fix->before.n;
 		if (i + 1 < fix->n_change) {
-			const int64_t gap = c[1].before.at - end_of(c->before);
-			const int64_t in_old = overhang(old, end_of(c->before));
-			const int64_t in_new = overhang(new, end_of(c->after));
+			const int64_t gap = c[1].before.at - span_end(c->before);
+			const int64_t in_old = overhang(before, span_end(c->before));
+			const int64_t in_new = overhang(after, span_end(c->after));
 			beyond = in_old > in_new ? in_old : in_new;
 			if (beyond > gap)
 				beyond = gap;
 		}
 		const struct mention *lost =
-			lost_in(j, take_until(&old, end_of(c->before) + beyond),
-				take_until(&new, end_of(c->after) + beyond),
+			lost_in(ruling, take_until(&before, span_end(c->before) + beyond),
+				take_until(&after, span_end(c->after) + beyond),
 				c->after.n == 0 ? c->before : (struct span){0});
 		if (lost)
 			return between(fix->before, lost->at, lost->end);
@@ -414,11 +425,11 @@ static struct str first_lost(struct judge *j, struct finder *finder)
 
 struct str protected_lost(const struct job *job, const struct fixed_text *fix)
 {
-	struct judge j = {.arena = arena_new(), .job = job, .fix = fix};
-	struct finder *finder = finder_new(j.arena, job, fix->before.n);
+	struct ruling ruling = {.arena = arena_new(), .job = job, .fix = fix};
+	struct finder *finder = finder_new(ruling.arena, job, fix->before.n);
 	const struct str lost =
-		same_around_changes(finder, fix) ? str_c(NULL) : first_lost(&j, finder);
+		same_around_changes(finder, fix) ? str_c(NULL) : first_lost(&ruling, finder);
 
-	arena_free(j.arena);
+	arena_free(ruling.arena);
 	return lost;
 }

@@ -1,6 +1,6 @@
 /*
- * content.c - reads values as exports write them, and hashes what a job says.
- * Two messages with one hash ask for the same text.
+ * loop/job/content.c - reads values as exports write them, and hashes what a job says.
+ * Two messages with the same hash ask for the same text.
  */
 #include "loop/content.h"
 
@@ -12,6 +12,7 @@
 #include <stdlib.h>
 
 /* clang-format off */
+/* What exports write for a missing value. */
 static const char *const nulls[] = {
 	/* Python, R, JavaScript, Go, Ruby */
 	"nan", "NaN", "NAN", "-nan", "NaT", "None", "<NA>", "NA", "undefined", "[object Object]",
@@ -30,14 +31,14 @@ static const char *const nulls[] = {
 
 struct str content_text(struct arena *a, const struct json *value)
 {
-	char room[JSON_INT_BYTES];
+	char digits[JSON_INT_BYTES];
 
 	switch (json_kind(value)) {
 	case JSON_STRING:
 		return arena_str(a, json_str(value));
 	case JSON_INT:
 	case JSON_DOUBLE:
-		return arena_str(a, json_number(value, room));
+		return arena_str(a, json_number(value, digits));
 	case JSON_BOOL:
 		return str_c(json_bool(value) ? "true" : "false");
 	default:
@@ -68,13 +69,13 @@ struct str content_clean_id(struct arena *a, struct str id)
 	int32_t c;
 
 	for (size_t from = 0, at = 0; (c = text_next(id, &at)) >= 0; from = at) {
-		const struct str sign = str_sub(id, from, at - from);
-		const bool is_invisible = isascii(c) ? iscntrl(c) : text_fold(a, sign).n == 0;
+		const struct str character = str_sub(id, from, at - from);
+		const bool is_invisible = isascii(c) ? iscntrl(c) : text_fold(a, character).n == 0;
 
 		if (is_invisible && !text_is_space(c))
 			continue;
-		memcpy(visible + n, sign.p, sign.n);
-		n += sign.n;
+		memcpy(visible + n, character.p, character.n);
+		n += character.n;
 	}
 	return text_squeeze(a, (struct str){visible, n});
 }
@@ -94,7 +95,7 @@ static int by_name_and_value(const void *x, const void *y)
 	return order ? order : str_cmp(a->value, b->value);
 }
 
-static void digest_variables(struct digest *d, struct arena *a, const struct json *object)
+static void digest_variables(struct digest *digest, struct arena *a, const struct json *object)
 {
 	struct variable *variable = arena_array(a, struct variable, json_size(object));
 	const struct json *value;
@@ -111,23 +112,23 @@ static void digest_variables(struct digest *d, struct arena *a, const struct jso
 	}
 	qsort(variable, n, sizeof(*variable), by_name_and_value);
 	for (size_t i = 0; i < n; i++) {
-		digest_bytes(d, variable[i].name);
-		digest_bytes(d, variable[i].value);
+		digest_bytes(digest, variable[i].name);
+		digest_bytes(digest, variable[i].value);
 	}
 }
 
-static void digest_list(struct digest *d, const struct json *array)
+static void digest_list(struct digest *digest, const struct json *array)
 {
 	struct buf list = BUF(2 * MESSAGE_BYTES_MAX);
 
 	if (json_size(array))
 		json_normal(array, &list);
-	digest_bytes(d, buf_view(&list));
+	digest_bytes(digest, buf_view(&list));
 	buf_release(&list);
 }
 
 /* A job without a draft gets no field for it. A null field sets the draft apart from variables. */
-static void digest_given(struct digest *d, struct arena *a, const struct json *body)
+static void digest_given(struct digest *digest, struct arena *a, const struct json *body)
 {
 	const struct json *draft = json_get(body, "draft"), *part;
 	const struct str text = normal_text(a, draft);
@@ -139,29 +140,29 @@ static void digest_given(struct digest *d, struct arena *a, const struct json *b
 		has_text = has_text || !content_is_null(content_text(a, part));
 	if (!has_text)
 		return;
-	digest_bytes(d, str_c(NULL));
-	digest_list(d, json_get(body, "issues"));
-	digest_bytes(d, text);
-	digest_variables(d, a, draft);
+	digest_bytes(digest, str_c(NULL));
+	digest_list(digest, json_get(body, "issues"));
+	digest_bytes(digest, text);
+	digest_variables(digest, a, draft);
 }
 
 static void hash_body(struct arena *a, const struct json *body, uint8_t out[SHA_BYTES])
 {
 	static const char *const texts[] = {"profile", "task", "stakes", "tenant", "subject", NULL};
 	static const char *const lists[] = {"constraints", "checks", "sources", NULL};
-	struct digest *d = digest_begin("draftmill/content/1");
+	struct digest *digest = digest_begin("draftmill/content/1");
 	struct locale locale;
 
 	for (const char *const *key = texts; *key; key++)
-		digest_bytes(d, normal_text(a, json_get(body, *key)));
+		digest_bytes(digest, normal_text(a, json_get(body, *key)));
 	for (const char *const *key = lists; *key; key++)
-		digest_list(d, json_get(body, *key));
+		digest_list(digest, json_get(body, *key));
 	if (!locale_read(a, normal_text(a, json_get(body, "language")), &locale))
 		locale.code = STR_OF("en");
-	digest_bytes(d, locale.code);
-	digest_variables(d, a, json_get(body, "variables"));
-	digest_given(d, a, body);
-	digest_end(d, out);
+	digest_bytes(digest, locale.code);
+	digest_variables(digest, a, json_get(body, "variables"));
+	digest_given(digest, a, body);
+	digest_end(digest, out);
 }
 
 void content_sha(struct str message, uint8_t out[SHA_BYTES])

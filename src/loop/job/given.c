@@ -1,13 +1,11 @@
 /*
- * given.c - reads the draft and the issues that come with a job.
- * It turns them into what the loop would otherwise get from the generator and the critic.
+ * loop/job/given.c - reads the draft and the issues that come with a job. It turns them into what
+ * the loop would otherwise get from the generator and the critic.
  */
 #include "loop/job/given.h"
 
 #include "loop/anchor.h"
 #include "loop/content.h"
-
-enum { SEVERITY = 5 }; /* at or over every threshold */
 
 static void read_draft(struct arena *a, const struct json *draft, struct job *job)
 {
@@ -23,7 +21,7 @@ static void read_draft(struct arena *a, const struct json *draft, struct job *jo
 
 	job->draft = part;
 	for (int i = 0; i < n; i++) {
-		/* A text that was sent back is no export: it stays exactly as it was shown. */
+		/* A text that was sent back is not an export. It stays exactly as it was shown. */
 		const struct str value = job->round ? part[i].value : str_trim(part[i].value);
 
 		if (job->round || !content_is_null(value))
@@ -139,7 +137,7 @@ int given_issues(const struct job *job, struct str draft, struct issue *out)
 			out[n++] = (struct issue){.category = STR_OF("request"),
 						  .snippet = job->issue[i].snippet,
 						  .suggestion = job->issue[i].suggestion,
-						  .severity = SEVERITY};
+						  .severity = ISSUE_SEVERITY_MAX};
 	anchor_issues(draft, out, n);
 	return n;
 }

@@ -1,14 +1,14 @@
 /*
- * loop/given.h - the draft and the issues that come with a job.
+ * loop/job/given.h - the draft and the issues that come with a job.
  *
  * Such a draft takes the place of the generator's. It is checked and judged like any other, and it
- * is no source of facts. Its issues are fixed before the critic is asked. They stay in the prompts
- * as constraints, so the critic sees whether they were fixed and does not ask to undo them.
+ * is not a source of facts. Its issues are fixed before the critic is asked. They stay in the
+ * prompts as constraints, so the critic sees whether they were fixed and does not ask to undo them.
  *
  * After the verdict `back` only the last issue is open: it is the reviewer's note.
  */
-#ifndef LOOP_GIVEN_H
-#define LOOP_GIVEN_H
+#ifndef LOOP_JOB_GIVEN_H
+#define LOOP_JOB_GIVEN_H
 
 #include "loop/step.h"
 
@@ -27,7 +27,7 @@ enum dead_reason given_bind(const struct job *, const struct profile *, struct e
 struct draft given_draft(struct arena *a, const struct job *, const struct profile *);
 
 /* Writes the open issues with their places in @draft to @out, and returns their number. @out has
- * room for all issues of the job. They borrow from the job. */
+ * space for all issues of the job. They borrow from the job. */
 int given_issues(const struct job *, struct str draft, struct issue *out);
 
 #endif

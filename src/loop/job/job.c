@@ -1,13 +1,15 @@
 /*
- * job.c - reads a message into a job, and joins the job with its profile.
- * submit and the worker both use it, so they refuse the same jobs.
+ * loop/job/job.c - reads a message into a job, and joins the job with its profile.
+ *
+ * `submit` and the worker both use it, so they refuse the same jobs. The job schema has checked the
+ * types before read_body() runs. This file checks what a schema cannot express.
  */
 #include "loop/job.h"
-#include "check/entity/facts.h"
 
 #include "base/os/clock.h"
 #include "base/suggest.h"
 #include "base/text.h"
+#include "check/entity/facts.h"
 #include "check/text/locale.h"
 #include "loop/content.h"
 #include "loop/job/given.h"
@@ -29,7 +31,8 @@ static struct str text_of(struct arena *a, const struct json *object, const char
 	return arena_str(a, s);
 }
 
-/* An integer member, 0 if there is none. The schema lets 2.0 pass as 2 and keeps within what a double holds exactly. */
+/* An integer member, or 0 if there is none. The schema accepts 2.0 as an integer. Its bounds keep
+ * the number within what a double holds exactly. */
 static int64_t integer_of(const struct json *object, const char *key)
 {
 	const struct json *value = json_get(object, key);
@@ -85,7 +88,7 @@ static enum dead_reason read_language(struct arena *a, struct str text, struct j
 
 	if (text.p && !locale_read(a, text, &locale))
 		return ERR_SET(err, DEAD_out_of_range,
-			       "#/language: \"%.*s\" names no language for sure; write it like de, "
+			       "#/language: \"%.*s\" is not a known language; write it like de, "
 			       "pt-BR or Korean. If this column is a fact, rename it",
 			       STR_ARG(text));
 	job->brief.language_code = locale.code;
@@ -119,12 +122,13 @@ static enum dead_reason read_values(struct arena *a, const struct json *body, st
 			       job->brief.n_variable, JOB_VARIABLES_MAX);
 	job->brief.task =
 		value_of(a, body, STR_OF("task"), json_get(body, "task"), null, &job->n_null);
-	json = json_get(body, "language");
-	name = value_of(a, body, STR_OF("language"), json, null, &job->n_null);
-	return read_language(a, name, job, err);
+	const struct str language = value_of(a, body, STR_OF("language"),
+					     json_get(body, "language"), null, &job->n_null);
+
+	return read_language(a, language, job, err);
 }
 
-/* A critic cites a source by its id, white space around it aside: no two may have one. */
+/* A critic cites a source by its id, so the ids must differ in more than white space. */
 static enum dead_reason read_sources(struct arena *a, const struct json *array, struct job *job,
 				     struct err *err)
 {
@@ -138,7 +142,8 @@ static enum dead_reason read_sources(struct arena *a, const struct json *array, 
 			if (str_eq(str_trim(source[k].id), str_trim(source[i].id)))
 				return ERR_SET(
 					err, DEAD_out_of_range,
-					"#/sources/%zu/id: that of source %zu too; give each its own",
+					"#/sources/%zu/id: source %zu has the same id; give each "
+					"source its own",
 					i, k);
 	}
 	job->brief.sources = source;
@@ -157,7 +162,7 @@ static enum dead_reason read_checks(struct arena *a, const struct json *array, s
 			schema_bytes += schema.n;
 		if (schema_bytes > JOB_SCHEMA_BYTES_MAX)
 			return ERR_SET(err, DEAD_out_of_range,
-				       "#/checks/%d/schema: more than %d bytes with those before; "
+				       "#/checks/%d/schema: the job's schemas exceed %d bytes; "
 				       "put them into the profile",
 				       (int)i, JOB_SCHEMA_BYTES_MAX);
 	}
@@ -180,7 +185,7 @@ static void read_stakes(const struct json *body, struct job *job)
 	struct str name;
 
 	job->has_stakes = json_get_str(body, "stakes", &name);
-	if (job->has_stakes) /* one of them, by the schema */
+	if (job->has_stakes) /* the schema allows only known names */
 		job->stakes = (enum stakes)str_among(name, stakes_names);
 }
 
@@ -194,17 +199,19 @@ static void read_labels(struct arena *a, const struct json *body, struct job *jo
 		job->tag[job->n_tag++] = arena_str(a, json_str(json_item(tags, i)));
 }
 
-/* Each from the body, else from the envelope. The body may be one that the schema refuses. */
-static enum dead_reason read_identity(struct arena *a, const struct message *m, struct job *job,
-				      struct err *err)
+/* Takes source and id from the body, or else from the envelope. It also runs on a body that the
+ * schema has refused, because a dead letter should be found by its id. */
+static enum dead_reason read_identity(struct arena *a, const struct message *message,
+				      struct job *job, struct err *err)
 {
-	struct str source = m->source.p ? m->source : STR_OF(""), id = m->id;
+	struct str source = message->source.p ? message->source : STR_OF(""), id = message->id;
 
-	(void)json_get_str(m->body, "source", &source);
-	if (json_kind(json_get(m->body, "id")) == JSON_DOUBLE) /* 7.0 would be a second job for 7 */
+	(void)json_get_str(message->body, "source", &source);
+	if (json_kind(json_get(message->body, "id")) ==
+	    JSON_DOUBLE) /* 7.0 would be a second job for 7 */
 		return out_of_range("id", "a string, or an integer without a point", err);
-	if (json_get(m->body, "id"))
-		id = content_text(a, json_get(m->body, "id"));
+	if (json_get(message->body, "id"))
+		id = content_text(a, json_get(message->body, "id"));
 	id = content_clean_id(a, id);
 	source = content_clean_id(a, source);
 	if (id.n < 1 || id.n > JOB_ID_BYTES_MAX)
@@ -241,39 +248,39 @@ static enum dead_reason read_profile_version(struct arena *a, const struct json 
 	return DEAD_NONE;
 }
 
-static enum dead_reason read_body(struct arena *a, const struct message *m, struct job *job,
+static enum dead_reason read_body(struct arena *a, const struct message *message, struct job *job,
 				  struct err *err)
 {
-	enum dead_reason reason = read_not_after(m->body, job, err);
+	enum dead_reason reason = read_not_after(message->body, job, err);
 
-	if (is_null(m->body, STR_OF("id"), job->id))
+	if (is_null(message->body, STR_OF("id"), job->id))
 		return ERR_SET(err, DEAD_missing_field,
 			       "#/id: \"%.*s\" means no value; give the row its id",
 			       STR_ARG(job->id));
 	if (reason == DEAD_NONE)
-		reason = read_profile_version(a, m->body, job, err);
+		reason = read_profile_version(a, message->body, job, err);
 	if (reason == DEAD_NONE)
-		reason = read_values(a, m->body, job, err);
+		reason = read_values(a, message->body, job, err);
 	if (reason == DEAD_NONE)
-		reason = read_checks(a, json_get(m->body, "checks"), job, err);
+		reason = read_checks(a, json_get(message->body, "checks"), job, err);
 	if (reason == DEAD_NONE)
-		reason = read_sources(a, json_get(m->body, "sources"), job, err);
+		reason = read_sources(a, json_get(message->body, "sources"), job, err);
 	if (reason == DEAD_NONE)
-		reason = given_read(a, m->body, job, err);
+		reason = given_read(a, message->body, job, err);
 	if (reason != DEAD_NONE)
 		return reason;
-	const struct str replaces = text_of(a, m->body, "replaces");
+	const struct str replaces = text_of(a, message->body, "replaces");
 	if (replaces.p && !str_to_int(replaces, 1, INT64_MAX, &job->replaces))
 		return out_of_range("replaces", "the number of a job", err);
-	job->revision = integer_of(m->body, "revision");
-	job->profile_name = text_of(a, m->body, "profile");
+	job->revision = integer_of(message->body, "revision");
+	job->profile_name = text_of(a, message->body, "profile");
 	job->brief.constraint =
-		texts_of(a, json_get(m->body, "constraints"), &job->brief.n_constraint);
-	read_limits(json_get(m->body, "limits"), &job->limits);
-	read_stakes(m->body, job);
-	read_labels(a, m->body, job);
-	job->attributes = arena_str(a, m->attributes);
-	job->traceparent = arena_str(a, m->traceparent);
+		texts_of(a, json_get(message->body, "constraints"), &job->brief.n_constraint);
+	read_limits(json_get(message->body, "limits"), &job->limits);
+	read_stakes(message->body, job);
+	read_labels(a, message->body, job);
+	job->attributes = arena_str(a, message->attributes);
+	job->traceparent = arena_str(a, message->traceparent);
 	return DEAD_NONE;
 }
 
@@ -286,39 +293,42 @@ const enum dead_reason dead_of_schema_fault[] = {
 	[SCHEMA_UNDECIDED] = DEAD_out_of_range,
 };
 
-static enum dead_reason read_message(struct arena *a, const struct message *m,
+static enum dead_reason read_message(struct arena *a, const struct message *message,
 				     const struct schema *job_schema, struct job *job,
 				     struct err *err)
 {
-	enum schema_fault fault = schema_check(job_schema, m->body, m->id.p ? "id" : NULL, err);
+	/* The body needs no id if the envelope has one. */
+	const char *optional = message->id.p ? "id" : NULL;
+	const enum schema_fault fault = schema_check(job_schema, message->body, optional, err);
 
-	enum dead_reason reason = read_identity(a, m, job, fault == SCHEMA_FITS ? err : NULL);
+	const enum dead_reason reason =
+		read_identity(a, message, job, fault == SCHEMA_FITS ? err : NULL);
 
-	/* A dead letter is erased by its subject, too. */
-	job->subject = content_text(a, json_get(m->body, "subject"));
+	/* It is read before any failure, so that erasing a subject finds its dead letters too. */
+	job->subject = content_text(a, json_get(message->body, "subject"));
 	if (fault != SCHEMA_FITS)
 		return dead_of_schema_fault[fault];
-	return reason == DEAD_NONE ? read_body(a, m, job, err) : reason;
+	return reason == DEAD_NONE ? read_body(a, message, job, err) : reason;
 }
 
-/* @row: of the job stored before; NULL: the record is new. */
+/* @row is the job's stored row, or NULL if the record is new. */
 static enum dead_reason read_record(struct arena *a, const struct record *record,
 				    const struct job_row *row, const struct schema *job_schema,
 				    struct job *out, struct err *err)
 {
-	struct message m;
-	enum dead_reason reason = message_read(a, record, &m, err);
+	struct message message;
+	enum dead_reason reason = message_read(a, record, &message, err);
 
 	*out = (struct job){.round = row ? (int)row->round : 0};
 	if (reason != DEAD_NONE)
 		return reason;
 	if (row) {
-		m.id = row->id;
-		m.attributes = row->attributes;
-		m.traceparent = row->traceparent;
+		message.id = row->id;
+		message.attributes = row->attributes;
+		message.traceparent = row->traceparent;
 	}
-	reason = read_message(a, &m, job_schema, out, err);
-	json_free(m.doc);
+	reason = read_message(a, &message, job_schema, out, err);
+	json_free(message.doc);
 	return reason;
 }
 
@@ -341,7 +351,7 @@ enum dead_reason job_read_stored(struct arena *a, const struct job_row *row,
 	return reason;
 }
 
-/* 0 in the job's own means the profile's. */
+/* A job may lower a limit but not raise it. 0 stands for the profile's limit. */
 static bool bind_limit(const char *name, int64_t *own, int64_t allowed, struct err *err)
 {
 	if (*own > allowed)
@@ -372,20 +382,20 @@ static enum dead_reason explain_missing(const struct job *job, const struct chec
 			      "; if \"%.*s\" is meant, rename it (CSV: --map '%.*s=%.*s')",
 			      STR_ARG(near.best), STR_ARG(name), STR_ARG(near.best));
 	return ERR_SET(err, DEAD_missing_field,
-		       "#/variables/%.*s: has no value, the profile's check \"%.*s\" "
+		       "#/variables/%.*s: has no value, but the profile's check \"%.*s\" "
 		       "wants it in the text%s",
 		       STR_ARG(name), STR_ARG(check->name), hint.text);
 }
 
-/* Without it the check could not be met, whatever is bought. */
-static enum dead_reason variable_missing(const struct job *job, const struct profile *profile,
-					 struct err *err)
+/* A hard check that lacks its variable can never be met, so no call should be paid for. */
+static enum dead_reason check_variables(const struct job *job, const struct profile *profile,
+					struct err *err)
 {
 	for (int i = 0; i < profile->n_check; i++) {
-		const struct check *c = &profile->check[i];
-		const struct str name = c->hard ? check_lacks(c, &job->brief) : str_c(NULL);
+		const struct check *check = &profile->check[i];
+		const struct str name = check->hard ? check_lacks(check, &job->brief) : str_c(NULL);
 		if (name.p)
-			return explain_missing(job, c, name, err);
+			return explain_missing(job, check, name, err);
 	}
 	return DEAD_NONE;
 }
@@ -397,7 +407,9 @@ enum dead_reason job_bind(struct job *job, const struct profile *profile, struct
 
 	for (int i = 0; i < job->brief.n_check; i++)
 		if (str_row(job->brief.check[i].name, profile->check, profile->n_check))
-			return ERR_SET(err, DEAD_out_of_range, "#/checks/%d/name: is the profile's",
+			return ERR_SET(err, DEAD_out_of_range,
+				       "#/checks/%d/name: the profile has a check of this name; "
+				       "choose another",
 				       i);
 	for (int i = 0; i < job->brief.n_check; i++)
 		if (job->brief.check[i].field.p &&
@@ -410,7 +422,7 @@ enum dead_reason job_bind(struct job *job, const struct profile *profile, struct
 	    !bind_limit("active_ms", &own->active_ms, allowed->active_ms, err))
 		return DEAD_limits_loosened;
 	stakes_settle(job, profile);
-	const enum dead_reason reason = variable_missing(job, profile, err);
+	const enum dead_reason reason = check_variables(job, profile, err);
 	return reason == DEAD_NONE ? given_bind(job, profile, err) : reason;
 }
 

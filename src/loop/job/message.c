@@ -1,3 +1,7 @@
+/*
+ * loop/job/message.c - parses a record's JSON, and takes the job out of its CloudEvents envelope.
+ * It also writes a message again with some members changed.
+ */
 #include "loop/message.h"
 
 #include "base/text.h"
@@ -5,6 +9,10 @@
 #include <stdlib.h>
 
 #define HEX_DIGITS "0123456789abcdef"
+#define HEADER_PREFIX "ce_"
+
+enum { TRACE_ID_DIGITS = 32, PARENT_ID_DIGITS = 16, TRACE_FLAGS_DIGITS = 2 };
+enum { SCALAR_BYTES_MAX = 64 }; /* of an attribute that is a number or a boolean */
 
 #define X(name) #name,
 const char *const dead_names[] = {DEAD_REASONS(X) NULL};
@@ -16,117 +24,123 @@ struct attribute {
 
 struct envelope {
 	struct arena *a;
-	struct message *m;
+	struct message *message;
 	struct attribute attribute[ATTRIBUTES_MAX];
 	int n_attribute;
 	struct err *err;
 };
 
-static bool is_trace_id(struct str s)
+/* An id of only zeros is invalid. */
+static bool is_trace_id(struct str id, size_t n_digits)
 {
-	return str_only(s, HEX_DIGITS) && !str_only(s, "0");
+	return id.n == n_digits && str_only(id, HEX_DIGITS) && !str_only(id, "0");
 }
 
 struct str traceparent_read(struct str s)
 {
-	const struct str trace = str_sub(s, 3, 32), parent = str_sub(s, 36, 16);
-	const struct str flags = str_sub(s, 53, 2);
+	struct str rest = s, version, trace, parent;
 
-	if (s.n == 55 && str_starts(s, "00-") && s.p[35] == '-' && s.p[52] == '-' &&
-	    is_trace_id(trace) && is_trace_id(parent) && str_only(flags, HEX_DIGITS))
+	if (str_part(&rest, "-", &version) && str_is(version, "00") &&
+	    str_part(&rest, "-", &trace) && is_trace_id(trace, TRACE_ID_DIGITS) &&
+	    str_part(&rest, "-", &parent) && is_trace_id(parent, PARENT_ID_DIGITS) &&
+	    rest.n == TRACE_FLAGS_DIGITS && str_only(rest, HEX_DIGITS))
 		return s;
 	return (struct str){0};
 }
 
-/* A header sent twice counts as it was sent last. */
-static enum dead_reason keep_attribute(struct envelope *e, struct str key, struct str value)
+/* Of a header that is sent twice, the last value counts. */
+static enum dead_reason keep_attribute(struct envelope *envelope, struct str key, struct str value)
 {
 	int i = 0;
 
-	while (i < e->n_attribute && !str_eq(e->attribute[i].key, key))
+	while (i < envelope->n_attribute && !str_eq(envelope->attribute[i].key, key))
 		i++;
 	if (i == ATTRIBUTES_MAX)
-		return ERR_SET(e->err, DEAD_out_of_range, "more than %d CloudEvents attributes",
-			       ATTRIBUTES_MAX);
-	if (i == e->n_attribute)
-		e->n_attribute++;
-	e->attribute[i] = (struct attribute){key, value};
+		return ERR_SET(envelope->err, DEAD_out_of_range,
+			       "more than %d CloudEvents attributes", ATTRIBUTES_MAX);
+	if (i == envelope->n_attribute)
+		envelope->n_attribute++;
+	envelope->attribute[i] = (struct attribute){key, value};
 	return DEAD_NONE;
 }
 
-static enum dead_reason read_attribute(struct envelope *e, struct str key, struct str value)
+static enum dead_reason read_attribute(struct envelope *envelope, struct str key, struct str value)
 {
 	if (str_is(key, "specversion") && !str_is(value, "1.0"))
-		return ERR_SET(e->err, DEAD_out_of_range,
+		return ERR_SET(envelope->err, DEAD_out_of_range,
 			       "CloudEvents specversion: must be \"1.0\"");
 	if (str_is(key, "id"))
-		e->m->id = value;
+		envelope->message->id = value;
 	else if (str_is(key, "source"))
-		e->m->source = value;
+		envelope->message->source = value;
 	else if (!str_is(key, "traceparent"))
-		return keep_attribute(e, key, value);
-	else if (!e->m->traceparent.p)
-		e->m->traceparent = traceparent_read(value);
+		return keep_attribute(envelope, key, value);
+	else if (!envelope->message->traceparent.p)
+		envelope->message->traceparent = traceparent_read(value);
 	return DEAD_NONE;
 }
 
-static enum dead_reason read_headers(struct envelope *e, const struct record *record)
+static enum dead_reason read_headers(struct envelope *envelope, const struct record *record)
 {
 	enum dead_reason reason = DEAD_NONE;
 
 	for (int i = 0; i < record->n_header && reason == DEAD_NONE; i++) {
-		const struct header *h = &record->header[i];
-		if (!str_starts(h->key, "ce_") || !h->value.p)
+		const struct header *header = &record->header[i];
+		if (!str_starts(header->key, HEADER_PREFIX) || !header->value.p)
 			continue;
-		struct str key = text_to_utf8(e->a, str_sub(h->key, 3, h->key.n));
-		if (h->value.n > 0 && memchr(h->value.p, 0, h->value.n))
-			return ERR_SET(e->err, DEAD_out_of_range, "a NUL byte in header ce_%.*s",
-				       STR_ARG(key));
-		reason = read_attribute(e, key, text_to_utf8(e->a, h->value));
+		struct str key = text_to_utf8(
+			envelope->a, str_sub(header->key, strlen(HEADER_PREFIX), header->key.n));
+		if (header->value.n > 0 && memchr(header->value.p, 0, header->value.n))
+			return ERR_SET(envelope->err, DEAD_out_of_range,
+				       "a NUL byte in header ce_%.*s", STR_ARG(key));
+		reason = read_attribute(envelope, key, text_to_utf8(envelope->a, header->value));
 	}
 	return reason;
 }
 
-static enum dead_reason read_member(struct envelope *e, struct str key, const struct json *value)
+static enum dead_reason read_member(struct envelope *envelope, struct str key,
+				    const struct json *value)
 {
 	enum json_kind kind = json_kind(value);
 	bool text_only = str_is(key, "id") || str_is(key, "source") || str_is(key, "type");
 	bool printable = kind == JSON_BOOL || kind == JSON_INT || kind == JSON_DOUBLE;
 
-	if (kind == JSON_NULL) /* says that there is none */
+	if (kind == JSON_NULL) /* the attribute is not set */
 		return DEAD_NONE;
 	if (kind == JSON_STRING)
-		return read_attribute(e, key, json_str(value));
+		return read_attribute(envelope, key, json_str(value));
 	if (text_only || !printable)
-		return ERR_SET(e->err, DEAD_wrong_type,
+		return ERR_SET(envelope->err, DEAD_wrong_type,
 			       "is %s, must be string: CloudEvents attribute %.*s",
 			       json_kind_names[kind], STR_ARG(key));
-	struct buf text = BUF(64);
+	struct buf text = BUF(SCALAR_BYTES_MAX);
 	json_print(value, &text);
-	return read_attribute(e, key, arena_take(e->a, &text));
+	return read_attribute(envelope, key, arena_take(envelope->a, &text));
 }
 
 /* All members of a structured event but the body are attributes. */
-static enum dead_reason read_structured(struct envelope *e, const struct json *event)
+static enum dead_reason read_structured(struct envelope *envelope, const struct json *event)
 {
 	enum dead_reason reason = DEAD_NONE;
 	const struct json *value;
 	struct str key;
 
 	if (json_kind(json_get(event, "specversion")) != JSON_STRING)
-		return ERR_SET(e->err, DEAD_wrong_type,
+		return ERR_SET(envelope->err, DEAD_wrong_type,
 			       "#/specversion: must be the string \"1.0\"");
 	for (size_t i = 0; json_member(event, i, &key, &value) && reason == DEAD_NONE; i++)
 		if (str_is(key, "data_base64"))
-			reason = ERR_SET(
-				e->err, DEAD_unknown_field,
-				"#/data_base64: is not read; give the job as an object in \"data\"");
+			reason = ERR_SET(envelope->err, DEAD_unknown_field,
+					 "#/data_base64: is not read; give the job as an object "
+					 "in \"data\"");
 		else if (!str_is(key, "data"))
-			reason = read_member(e, key, value);
+			reason = read_member(envelope, key, value);
 	if (reason != DEAD_NONE)
 		return reason;
-	e->m->body = json_get(event, "data");
-	return e->m->body ? DEAD_NONE : ERR_SET(e->err, DEAD_missing_field, "#/data: is missing");
+	envelope->message->body = json_get(event, "data");
+	return envelope->message->body
+		       ? DEAD_NONE
+		       : ERR_SET(envelope->err, DEAD_missing_field, "#/data: is missing");
 }
 
 static int by_key(const void *a, const void *b)
@@ -134,22 +148,23 @@ static int by_key(const void *a, const void *b)
 	return str_cmp(((const struct attribute *)a)->key, ((const struct attribute *)b)->key);
 }
 
-static enum dead_reason write_attributes(struct envelope *e)
+static enum dead_reason write_attributes(struct envelope *envelope)
 {
 	struct buf text = BUF(ATTRIBUTES_BYTES_MAX);
 	struct json_out out = {.buf = &text};
 
-	if (e->n_attribute == 0)
+	if (envelope->n_attribute == 0)
 		return DEAD_NONE;
-	qsort(e->attribute, (size_t)e->n_attribute, sizeof(*e->attribute), by_key);
+	qsort(envelope->attribute, (size_t)envelope->n_attribute, sizeof(*envelope->attribute),
+	      by_key);
 	json_open(&out, NULL, '{');
-	for (int i = 0; i < e->n_attribute; i++)
-		json_put_pair(&out, e->attribute[i].key, e->attribute[i].value);
+	for (int i = 0; i < envelope->n_attribute; i++)
+		json_put_pair(&out, envelope->attribute[i].key, envelope->attribute[i].value);
 	json_close(&out, '}');
 	const bool full = text.full;
-	e->m->attributes = arena_take(e->a, &text);
+	envelope->message->attributes = arena_take(envelope->a, &text);
 	if (full)
-		return ERR_SET(e->err, DEAD_out_of_range,
+		return ERR_SET(envelope->err, DEAD_out_of_range,
 			       "CloudEvents attributes of more than %d bytes",
 			       ATTRIBUTES_BYTES_MAX);
 	return DEAD_NONE;
@@ -158,17 +173,17 @@ static enum dead_reason write_attributes(struct envelope *e)
 static enum dead_reason read_envelope(struct arena *a, const struct record *record,
 				      struct message *m, struct err *err)
 {
-	struct envelope e = {.a = a, .m = m, .err = err};
+	struct envelope envelope = {.a = a, .message = m, .err = err};
 	enum dead_reason reason;
 
 	for (int i = 0; i < record->n_header && !m->traceparent.p; i++)
 		if (str_is(record->header[i].key, "traceparent"))
 			m->traceparent = traceparent_read(record->header[i].value);
 	m->body = m->doc;
-	reason = json_get(m->doc, "specversion") ? read_structured(&e, m->doc)
-						 : read_headers(&e, record);
+	reason = json_get(m->doc, "specversion") ? read_structured(&envelope, m->doc)
+						 : read_headers(&envelope, record);
 	if (reason == DEAD_NONE)
-		reason = write_attributes(&e);
+		reason = write_attributes(&envelope);
 	if (reason != DEAD_NONE || json_kind(m->body) == JSON_OBJECT)
 		return reason;
 	return ERR_SET(err, DEAD_wrong_type, "%s is %s, must be an object",
@@ -182,7 +197,7 @@ static bool has_huge_number(const struct json *json)
 	enum { NUMBER_BYTES_MAX = 255, EXPONENT_MAX = 324 /* of a double */ };
 	const enum json_kind kind = json_kind(json);
 	const struct json *member;
-	char room[JSON_INT_BYTES];
+	char digits[JSON_INT_BYTES];
 	struct str key;
 
 	for (size_t i = 0; kind == JSON_ARRAY && i < json_size(json); i++)
@@ -193,13 +208,13 @@ static bool has_huge_number(const struct json *json)
 			return true;
 	if (kind != JSON_DOUBLE)
 		return false;
-	const struct str number = json_number(json, room);
-	const char *e = strpbrk(number.p, "eE");
-	const double exponent = e ? strtod(e + 1, NULL) : 0;
+	const struct str number = json_number(json, digits);
+	const char *letter_e = strpbrk(number.p, "eE");
+	const double exponent = letter_e ? strtod(letter_e + 1, NULL) : 0;
 	return number.n > NUMBER_BYTES_MAX || exponent > EXPONENT_MAX || exponent < -EXPONENT_MAX;
 }
 
-/* The record's value as JSON, in the order of the reasons. */
+/* Parses the record's value. The tests stand in the order of DEAD_REASONS. */
 static enum dead_reason read_value(struct str value, struct json **doc, struct err *err)
 {
 	static const enum dead_reason reasons[] = {
@@ -239,20 +254,20 @@ enum dead_reason message_read(struct arena *a, const struct record *record, stru
 	return reason;
 }
 
-const struct record *record_copy(struct arena *a, const struct record *m)
+const struct record *record_copy(struct arena *a, const struct record *record)
 {
-	struct record *own = arena_alloc(a, sizeof(*own));
-	struct header *h = arena_array(a, struct header, m->n_header);
+	struct record *copy = arena_alloc(a, sizeof(*copy));
+	struct header *header = arena_array(a, struct header, record->n_header);
 
-	for (int i = 0; i < m->n_header; i++)
-		h[i] = (struct header){arena_str(a, m->header[i].key),
-				       arena_str(a, m->header[i].value)};
-	*own = *m;
-	own->topic = arena_str(a, m->topic);
-	own->key = arena_str(a, m->key);
-	own->value = arena_str(a, m->value);
-	own->header = h;
-	return own;
+	for (int i = 0; i < record->n_header; i++)
+		header[i] = (struct header){arena_str(a, record->header[i].key),
+					    arena_str(a, record->header[i].value)};
+	*copy = *record;
+	copy->topic = arena_str(a, record->topic);
+	copy->key = arena_str(a, record->key);
+	copy->value = arena_str(a, record->value);
+	copy->header = header;
+	return copy;
 }
 
 struct str message_with_members(struct arena *a, struct str message, const char *const *keys,

@@ -1,6 +1,9 @@
 /*
- * answer.c - takes a draft or edits out of a reply: from a JSON object, or from between marks.
- * It looks only at signs that the prompt agreed on, never at the words.
+ * loop/reply/answer.c - takes a draft or edits out of a reply: from a JSON object, or from between
+ * marks.
+ *
+ * Models often repeat the marks, the prompt's fences or a Markdown fence around their text. bare()
+ * removes these. It looks only at signs that the prompt agreed on, never at the words.
  */
 #include "loop/answer.h"
 
@@ -32,20 +35,20 @@ struct span subject_of(const struct field *field, int n_field)
 	return f ? (struct span){f->at, f->n} : (struct span){0, 0};
 }
 
-void answer_join(struct arena *a, const struct profile *p, const struct str *text,
+void answer_join(struct arena *a, const struct profile *profile, const struct str *text,
 		 struct answer *out)
 {
-	struct field *field = arena_array(a, struct field, p->n_field);
+	struct field *field = arena_array(a, struct field, profile->n_field);
 	struct buf all = BUF(SIZE_MAX / 2);
 
-	if (!p->n_field)
+	if (!profile->n_field)
 		buf_str(&all, text[0]);
-	for (int i = 0; i < p->n_field; i++) {
+	for (int i = 0; i < profile->n_field; i++) {
 		buf_str(&all, i ? FIELD_GAP : NO_TEXT);
-		field[i] = (struct field){p->field[i], (int64_t)all.n, (int64_t)text[i].n};
+		field[i] = (struct field){profile->field[i], (int64_t)all.n, (int64_t)text[i].n};
 		buf_str(&all, text[i]);
 	}
-	*out = (struct answer){arena_take(a, &all), field, p->n_field, -1};
+	*out = (struct answer){arena_take(a, &all), field, profile->n_field, -1};
 }
 
 /* ---- marks and fences ---- */
@@ -139,7 +142,7 @@ static bool has_half_of(struct str text, const char *key)
 	return str_find(text, (struct str){key, HALF}, 0) >= 0 || str_has(text, key + HALF);
 }
 
-/* @text without what a model may repeat around it. Absent: it is no text. */
+/* @text without what a model may repeat around it. Absent: it is not a text. */
 static struct str bare(const struct reading *r, struct str text)
 {
 	text = unwrapped(*r, r->key, without_reasoning(text));
@@ -169,12 +172,14 @@ static struct str take_fenced(const struct reading *r, struct str *rest)
 
 /* ---- drafts ---- */
 
+/* A number from 0 to 1 in thousandths, rounded down. -1: it is anything else. */
 static int64_t permille(const struct json *number)
 {
+	const double slack = 1e-6; /* a double may lie just under the decimal that it stands for */
 	const enum json_kind kind = json_kind(number);
 	const double x = kind == JSON_INT || kind == JSON_DOUBLE ? json_double(number) : -1;
 
-	return x >= 0 && x <= 1 ? (int64_t)(x * 1000 + 1e-6) : -1;
+	return x >= 0 && x <= 1 ? (int64_t)(x * 1000 + slack) : -1;
 }
 
 static int64_t marked_confidence(struct reading r, struct str reply)
@@ -202,39 +207,40 @@ static struct json *object_of(struct str reply)
 	return unwrap_object(reply, &object, &text, &shape, &err) ? object : NULL;
 }
 
-bool answer_read(const struct history *h, const struct call *c, struct str reply,
+bool answer_read(const struct history *history, const struct call *call, struct str reply,
 		 struct answer *out)
 {
-	const bool marks = form_uses_marks(c->want, c->model);
-	const struct str said = marks ? reasoning_cut(reply) : NO_TEXT;
-	struct json *object = marks ? NULL : object_of(reply);
-	struct reading r = {.history = h, .call = c, .a = h->arena, .key = c->key.text};
+	const bool uses_marks = form_uses_marks(call->want, call->model);
+	const struct str said = uses_marks ? reasoning_cut(reply) : NO_TEXT;
+	struct json *object = uses_marks ? NULL : object_of(reply);
+	struct reading r = {
+		.history = history, .call = call, .a = history->arena, .key = call->key.text};
 	struct str text[FIELDS_MAX] = {{NULL, 0}}, rest = said;
-	bool fine = true;
+	bool is_whole = true;
 	int n;
-	const struct str *part = form_parts(h->profile, &n);
+	const struct str *part = form_parts(history->profile, &n);
 
 	for (int i = 0; i < n; i++) {
 		r.name = part[i];
-		if (marks)
+		if (uses_marks)
 			text[i] = between_marks(&r, said);
 		else
 			(void)json_get_str(object, part[i].p, &text[i]);
-		if (marks && !text[i].p)
+		if (uses_marks && !text[i].p)
 			text[i] = take_fenced(&r, &rest);
 		text[i] = bare(&r, text[i]);
-		fine = fine && text_trim(text[i]).n > 0;
+		is_whole = is_whole && text_trim(text[i]).n > 0;
 	}
 	/* With more fences than parts, nobody can tell which of them is the text. */
 	if (rest.p != said.p && take_fenced(&r, &rest).p)
-		fine = false;
-	if (fine)
-		answer_join(h->arena, h->profile, text, out);
-	if (fine && form_has_confidence(h->profile, c->role))
-		out->confidence_permille = marks ? marked_confidence(r, said)
-						 : permille(json_get(object, "confidence"));
+		is_whole = false;
+	if (is_whole)
+		answer_join(history->arena, history->profile, text, out);
+	if (is_whole && form_has_confidence(history->profile, call->role))
+		out->confidence_permille = uses_marks ? marked_confidence(r, said)
+						      : permille(json_get(object, "confidence"));
 	json_free(object);
-	return fine;
+	return is_whole;
 }
 
 /* ---- edits ---- */
@@ -261,34 +267,38 @@ static bool read_json_edits(struct arena *a, const struct json *list, struct str
 			edit[no - 1] = NO_TEXT;
 		}
 	}
-	/* A stray number beside a missing one: the model counts otherwise, so no number is sure. */
+	/* A stray number beside a missing one: the model counts differently. Trust none. */
 	for (int i = 0; has_stray && i < n; i++)
 		if (!answered[i])
 			return false;
 	return true;
 }
 
-bool answer_read_edits(const struct history *h, const struct call *c, struct str reply,
+bool answer_read_edits(const struct history *history, const struct call *call, struct str reply,
 		       struct str *edit, int n)
 {
-	const bool marks = form_uses_marks(c->want, c->model);
-	struct reading r = {
-		.history = h, .call = c, .a = h->arena, .key = c->key.text, .is_edit = true};
-	bool fine = false;
+	const bool uses_marks = form_uses_marks(call->want, call->model);
+	struct reading r = {.history = history,
+			    .call = call,
+			    .a = history->arena,
+			    .key = call->key.text,
+			    .is_edit = true};
+	bool has_form = false;
 
 	memset(edit, 0, (size_t)n * sizeof(*edit));
-	if (marks) {
+	if (uses_marks) {
 		reply = reasoning_cut(reply);
 	} else {
 		struct json *object = object_of(reply);
 
-		fine = read_json_edits(h->arena, json_get(object, "edits"), edit, n);
+		has_form = read_json_edits(history->arena, json_get(object, "edits"), edit, n);
 		json_free(object);
 	}
 	for (int i = 0; i < n; i++) {
-		r.name = arena_printf(h->arena, "%d", i + 1);
-		edit[i] = bare(&r, marks ? between_marks(&r, reply) : edit[i]);
-		fine = fine || (marks && edit[i].p);
+		r.name = arena_printf(history->arena, "%d", i + 1);
+		edit[i] = bare(&r, uses_marks ? between_marks(&r, reply) : edit[i]);
+		if (uses_marks && edit[i].p)
+			has_form = true;
 	}
-	return fine;
+	return has_form;
 }

@@ -1,23 +1,28 @@
 /*
- * critique.c - reads a critic's reply by the rules of loop/critique.h.
- * It also tells whether two critiques say the same.
+ * loop/reply/critique.c - reads a critic's reply by the rules of loop/critique.h. It also turns a
+ * red check into an issue, and tells whether two critiques say the same.
  */
 #include "loop/critique.h"
+
+#include "base/text.h"
 #include "check/text/similarity.h"
 #include "loop/anchor.h"
 
-#include "base/text.h"
-
 #include <math.h>
 
-enum { REPEATS_OVER_PERMILLE = 900 };
-/* Of what a critique finds, and of one issue: each round is compared with all before it, each issue with each. */
-enum { COMPARED_BYTES_MAX = 8 << 10, ISSUE_BYTES_MAX = 500 };
+enum {
+	SCORE_SCALE = 100,
+	EXAMPLE_BYTES_MAX = 60, /* how far before an object the word "example" counts */
+	REPEATS_OVER_PERMILLE = 900,
+	/* Each critique and each issue is compared with all earlier ones, so only its start is. */
+	COMPARED_BYTES_MAX = 8 << 10,
+	ISSUE_BYTES_MAX = 500,
+};
 
-static const char *const keys[] = {"issues", "reasons", "key", "marks", "verdict", "score"};
-enum { KEYS = 6 };
-static const char *const issue_keys[] = {"category", "snippet", "suggestion", "severity", "source"};
-enum { ISSUE_KEYS = 4, CITING_ISSUE_KEYS = 5 };
+static const char *const keys[] = {"issues", "reasons", "key", "marks", "verdict", "score", NULL};
+/* "source" stands first, so that a profile without citations can leave it out. */
+static const char *const issue_keys[] = {"source",     "category", "snippet",
+					 "suggestion", "severity", NULL};
 static const struct str text_category = STR("text"); /* of an issue that has none of its own */
 
 /* A reply being read. */
@@ -31,18 +36,18 @@ struct reading {
 	struct err *err;
 };
 
-/* Members that are none of the @n known. */
-static int n_unknown(const struct json *object, const char *const *known, int n)
+static int count_unknown(const struct json *object, const char *const *known)
 {
-	int n_member = (int)json_size(object);
+	int n = (int)json_size(object);
 
-	for (int i = 0; i < n; i++)
-		n_member -= json_get(object, known[i]) != NULL;
-	return n_member;
+	for (; *known; known++)
+		if (json_get(object, *known))
+			n--;
+	return n;
 }
 
-static bool unfit(const struct reading *r, const struct json *object, const char *key,
-		  const char *must_be)
+static bool wrong_type(const struct reading *r, const struct json *object, const char *key,
+		       const char *must_be)
 {
 	const struct json *value = json_get(object, key);
 
@@ -54,12 +59,12 @@ static bool read_str(const struct reading *r, const struct json *object, const c
 		     struct str *out)
 {
 	if (!json_get_str(object, key, out))
-		return unfit(r, object, key, "a string");
+		return wrong_type(r, object, key, "a string");
 	*out = arena_str(r->a, *out);
 	return true;
 }
 
-/* About the whole text, for the refiner to be told. */
+/* A plain string is about the whole text. It gets the least severity that must be fixed. */
 static struct issue plain_issue(const struct reading *r, struct str text)
 {
 	return (struct issue){.category = text_category,
@@ -68,17 +73,17 @@ static struct issue plain_issue(const struct reading *r, struct str text)
 			      .at = -1};
 }
 
-/* See the header. */
-static bool read_citation(const struct reading *r, const struct json *in, struct issue *out)
+/* An unknown source does not spoil the issue. It is kept apart, for people to see. */
+static bool read_citation(const struct reading *r, const struct json *object, struct issue *out)
 {
-	const struct json *value = json_get(in, "source");
+	const struct json *value = json_get(object, "source");
 	const struct source *source;
 	struct str id;
 
 	if (!value || json_kind(value) == JSON_NULL)
 		return true;
 	if (json_kind(value) != JSON_STRING)
-		return unfit(r, in, "source", "a string or absent");
+		return wrong_type(r, object, "source", "a string or absent");
 	id = text_trim(json_str(value));
 	source = str_row(id, r->job->brief.sources, r->job->brief.n_source);
 	if (source)
@@ -88,24 +93,25 @@ static bool read_citation(const struct reading *r, const struct json *in, struct
 	return true;
 }
 
-static bool read_issue(const struct reading *r, const struct json *in, struct issue *out)
+static bool read_issue(const struct reading *r, const struct json *object, struct issue *out)
 {
-	if (json_kind(in) != JSON_OBJECT)
+	if (json_kind(object) != JSON_OBJECT)
 		return ERR_SET(r->err, false, "is %s, must be an object",
-			       json_kind_names[json_kind(in)]);
-	if (!read_str(r, in, "category", &out->category) ||
-	    !read_str(r, in, "snippet", &out->snippet) ||
-	    !read_str(r, in, "suggestion", &out->suggestion))
+			       json_kind_names[json_kind(object)]);
+	if (!read_str(r, object, "category", &out->category) ||
+	    !read_str(r, object, "snippet", &out->snippet) ||
+	    !read_str(r, object, "suggestion", &out->suggestion))
 		return false;
-	if (!json_get_int(in, "severity", ISSUE_SEVERITY_MIN, ISSUE_SEVERITY_MAX, &out->severity))
+	if (!json_get_int(object, "severity", ISSUE_SEVERITY_MIN, ISSUE_SEVERITY_MAX,
+			  &out->severity))
 		return ERR_SET(r->err, false, "severity must be an integer, %d to %d",
 			       ISSUE_SEVERITY_MIN, ISSUE_SEVERITY_MAX);
-	r->out->n_ignored += n_unknown(in, issue_keys,
-				       r->profile->cite_sources ? CITING_ISSUE_KEYS : ISSUE_KEYS);
-	return !r->profile->cite_sources || read_citation(r, in, out);
+	r->out->n_ignored +=
+		count_unknown(object, r->profile->cite_sources ? issue_keys : issue_keys + 1);
+	return !r->profile->cite_sources || read_citation(r, object, out);
 }
 
-/* The most severe, those of one severity in their order. */
+/* Keeps the most severe issues. Those of equal severity keep their order. */
 static void keep_issues(const struct reading *r, const struct issue *all, int n)
 {
 	struct issue *kept = arena_array(r->a, struct issue, FORM_ISSUES_MAX);
@@ -121,15 +127,15 @@ static void keep_issues(const struct reading *r, const struct issue *all, int n)
 	r->out->n_cut = n - n_kept;
 }
 
-static bool read_issues(const struct reading *r, const struct json *in)
+static bool read_issues(const struct reading *r, const struct json *object)
 {
 	const bool plain = r->profile->critique == CRITIQUE_PLAIN_ISSUES;
-	const struct json *array = json_get(in, "issues");
+	const struct json *array = json_get(object, "issues");
 	int n = (int)json_size(array);
 	struct issue *issue = arena_array(r->a, struct issue, n);
 
 	if (json_kind(array) != JSON_ARRAY)
-		return unfit(r, in, "issues", "an array");
+		return wrong_type(r, object, "issues", "an array");
 	for (int i = 0; i < n; i++) {
 		const struct json *item = json_item(array, (size_t)i);
 		if (plain && json_kind(item) == JSON_STRING) {
@@ -143,35 +149,35 @@ static bool read_issues(const struct reading *r, const struct json *in)
 	return true;
 }
 
-/* To 0..100, rounded down: what is just under the bar stays under it. */
-static bool read_score(const struct reading *r, const struct json *in)
+/* Scales the score to 0..100. It rounds down, so that what is just under the bar stays under it. */
+static bool read_score(const struct reading *r, const struct json *object)
 {
-	const struct json *value = json_get(in, "score");
+	const struct json *value = json_get(object, "score");
 	const int64_t max = r->profile->score_max;
 	enum json_kind kind = json_kind(value);
 
 	if (kind != JSON_INT && kind != JSON_DOUBLE)
-		return unfit(r, in, "score", "a number");
+		return wrong_type(r, object, "score", "a number");
 	double score = json_double(value);
 	if (!(score >= 0 && score <= (double)max))
 		return ERR_SET(r->err, false, "score is %g, must be 0 to %lld", score,
 			       (long long)max);
-	r->out->score = (int64_t)floor(score * (100.0 / (double)max));
+	r->out->score = (int64_t)floor(score * (SCORE_SCALE / (double)max));
 	return true;
 }
 
-static bool read_verdict(const struct reading *r, const struct json *in)
+static bool read_verdict(const struct reading *r, const struct json *object)
 {
 	struct str verdict;
 
-	if (!json_get_str(in, "verdict", &verdict))
-		return unfit(r, in, "verdict", "a string");
+	if (!json_get_str(object, "verdict", &verdict))
+		return wrong_type(r, object, "verdict", "a string");
 	r->out->pass = str_is(verdict, "pass");
 	return r->out->pass || str_is(verdict, "fail") ||
 	       ERR_SET(r->err, false, "verdict is neither \"pass\" nor \"fail\"");
 }
 
-/* A string has no category, so it stands for any. */
+/* Whether an issue has this category. A plain string has none, so it stands for any. */
 static bool is_listed(const struct json *issues, struct str category)
 {
 	struct str named;
@@ -183,67 +189,70 @@ static bool is_listed(const struct json *issues, struct str category)
 	return false;
 }
 
-static bool read_marks(const struct reading *r, const struct json *in)
+static bool read_marks(const struct reading *r, const struct json *object)
 {
-	const struct json *marks = json_get(in, "marks");
+	const struct json *marks = json_get(object, "marks");
 	const struct profile *p = r->profile;
 	struct str mark;
 
 	if (json_kind(marks) != JSON_OBJECT)
-		return unfit(r, in, "marks", "an object");
+		return wrong_type(r, object, "marks", "an object");
 	for (int i = 0; i < p->n_category; i++) {
 		if (!json_get_str(marks, p->category[i].p, &mark) ||
 		    !(str_is(mark, "ok") || str_is(mark, "issue")))
 			return ERR_SET(r->err, false, "marks: %s must be \"ok\" or \"issue\"",
 				       p->category[i].p);
-		if (str_is(mark, "issue") && !is_listed(json_get(in, "issues"), p->category[i]))
+		if (str_is(mark, "issue") && !is_listed(json_get(object, "issues"), p->category[i]))
 			r->out->n_unlisted++;
 	}
 	return json_size(marks) == (size_t)p->n_category ||
 	       ERR_SET(r->err, false, "marks has an unknown category");
 }
 
-static bool read_object(const struct reading *r, const struct json *in)
+static bool read_object(const struct reading *r, const struct json *object)
 {
 	struct critique *out = r->out;
 
-	if (!form_has_key(in, r->key, r->err) || !read_issues(r, in) || !read_score(r, in) ||
-	    !read_verdict(r, in) || !read_marks(r, in))
+	if (!form_has_key(object, r->key, r->err) || !read_issues(r, object) ||
+	    !read_score(r, object) || !read_verdict(r, object) || !read_marks(r, object))
 		return false;
-	if (json_get(in, "reasons") && !read_str(r, in, "reasons", &out->reasons))
-		return unfit(r, in, "reasons", "a string or absent");
-	out->n_ignored += n_unknown(in, keys, KEYS);
+	if (json_get(object, "reasons") && !read_str(r, object, "reasons", &out->reasons))
+		return wrong_type(r, object, "reasons", "a string or absent");
+	out->n_ignored += count_unknown(object, keys);
 	return true;
 }
 
-/* Whether the end of @before, the words above an object, calls it one: the last sentence, 60 bytes at most. */
+/* Whether the last sentence before an object calls it an example. */
 static bool is_example(struct str before)
 {
 	size_t from = before.n;
 
-	while (from > 0 && before.n - from < 60 && !strchr(".>", before.p[from - 1]))
+	while (from > 0 && before.n - from < EXAMPLE_BYTES_MAX && !strchr(".>", before.p[from - 1]))
 		from--;
 	before = str_sub(before, from, before.n);
 	return str_has(before, "xample") || str_has(before, "例:") || str_has(before, "例：");
 }
 
-/* Words around the object may say that it is no verdict, or take it back. */
+/* Words around the object may say that it is not a verdict, or take it back. */
 static bool read_json(const struct reading *r, struct str reply)
 {
-	struct json *in;
+	struct json *object;
 	struct str text;
-	bool fine;
 
-	if (!unwrap_object(reply, &in, &text, &r->out->shape, r->err))
+	if (!unwrap_object(reply, &object, &text, &r->out->shape, r->err))
 		return false;
-	fine = read_object(r, in);
-	json_free(in);
-	if (fine && is_example(text_trim(str_sub(reply, 0, (size_t)(text.p - reply.p)))))
+
+	const bool is_valid = read_object(r, object);
+	const size_t at = (size_t)(text.p - reply.p);
+
+	json_free(object);
+	if (!is_valid)
+		return false;
+	if (is_example(text_trim(str_sub(reply, 0, at))))
 		return ERR_SET(r->err, false, "the JSON object is an example");
-	if (fine && r->out->pass &&
-	    str_find(reply, STR_OF("FAIL"), (size_t)(text.p - reply.p) + text.n) >= 0)
-		return ERR_SET(r->err, false, "it says pass, and behind it FAIL");
-	return fine;
+	if (r->out->pass && str_find(reply, STR_OF("FAIL"), at + text.n) >= 0)
+		return ERR_SET(r->err, false, "it says pass, and after that FAIL");
+	return true;
 }
 
 void critique_read(struct arena *a, const struct profile *profile, const struct job *job,
@@ -251,7 +260,13 @@ void critique_read(struct arena *a, const struct profile *profile, const struct 
 		   struct critique *out)
 {
 	struct err err = {""};
-	const struct reading r = {a, profile, job, key, draft, out, &err};
+	const struct reading r = {.a = a,
+				  .profile = profile,
+				  .job = job,
+				  .key = key,
+				  .draft = draft,
+				  .out = out,
+				  .err = &err};
 
 	*out = (struct critique){.valid = true, .score = -1, .shape = N_SHAPES};
 	if (!read_json(&r, reply))
@@ -276,7 +291,7 @@ struct issue issue_of_check(struct arena *a, const struct check_result *r, struc
 			      .red = r};
 
 	if (r->unsure) /* the critic sees it and decides */
-		issue.severity = 1;
+		issue.severity = ISSUE_SEVERITY_MIN;
 	if (r->at >= 0) {
 		const struct span s = anchor_sentence(draft, (struct span){r->at, r->n});
 		issue.at = s.at;
@@ -286,14 +301,14 @@ struct issue issue_of_check(struct arena *a, const struct check_result *r, struc
 	return issue;
 }
 
-/* What issues say, as one text, up to @max bytes. */
+/* Joins the snippets and suggestions of issues, up to @max bytes. */
 static struct str issue_text(struct arena *scratch, const struct issue *issue, int n_issue,
 			     size_t max)
 {
 	size_t n = 0;
 
 	for (int i = 0; i < n_issue; i++)
-		n += issue[i].snippet.n + issue[i].suggestion.n + 2;
+		n += issue[i].snippet.n + issue[i].suggestion.n + strlen("\n\n");
 	struct buf all = BUF(n + 1);
 	for (int i = 0; i < n_issue; i++) {
 		buf_str(&all, issue[i].snippet);

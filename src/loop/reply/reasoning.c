@@ -1,9 +1,13 @@
+/*
+ * loop/reply/reasoning.c - knows the tags that models put around their reasoning, and skips such
+ * blocks.
+ */
 #include "loop/reply/reasoning.h"
 
 #include <string.h>
 #include <strings.h>
 
-/* In any case of their letters. A block ends at the first mark of its end. */
+/* Tags match in upper and lower case. A block ends at the first end tag: blocks do not nest. */
 static const struct block {
 	struct str begin, end;
 	bool opens_in_prompt; /* with some chat templates */
@@ -23,41 +27,41 @@ static const struct block {
 	{STR("<|inner_prefix|>"), STR("<|inner_suffix|>"), false},
 	{STR("<|channel>thought"), STR("<channel|>"), false},
 	{STR("<|channel|>analysis<|message|>"), STR("<|end|>"), false},
-	/* The same channel where a server drops the signs and leaves the words: "analysis.. assistantfinal..". */
+	/* The same, from a server that drops the brackets: "analysis.. assistantfinal..". */
 	{{NULL, 0}, STR("assistantfinal"), true},
 };
 
 enum { N_BLOCKS = sizeof(blocks) / sizeof(blocks[0]) };
 
-/* Most bytes begin no mark, and a reply has many. */
+/* A quick test of the first byte. Extend it when a new tag begins with another one. */
 static bool may_begin(struct str s, size_t at)
 {
 	return strchr("<[aA\xE2", s.p[at]) && s.p[at];
 }
 
-static bool begins(struct str s, size_t at, struct str mark)
+static bool has_tag_at(struct str s, size_t at, struct str tag)
 {
-	return mark.n && s.n - at >= mark.n && strncasecmp(s.p + at, mark.p, mark.n) == 0;
+	return tag.n && s.n - at >= tag.n && strncasecmp(s.p + at, tag.p, tag.n) == 0;
 }
 
-/* The block whose first mark stands at @at, or NULL. */
-static const struct block *begun(struct str s, size_t at)
+/* The block whose opening tag stands at @at, or NULL. */
+static const struct block *block_at(struct str s, size_t at)
 {
 	for (int i = 0; i < N_BLOCKS && may_begin(s, at); i++)
-		if (begins(s, at, blocks[i].begin))
+		if (has_tag_at(s, at, blocks[i].begin))
 			return &blocks[i];
 	return NULL;
 }
 
 bool reasoning_skip(struct str s, size_t *at)
 {
-	const struct block *b = begun(s, *at);
+	const struct block *block = block_at(s, *at);
 
-	if (!b)
+	if (!block)
 		return false;
-	for (*at += b->begin.n; *at < s.n; ++*at) {
-		if (begins(s, *at, b->end)) {
-			*at += b->end.n;
+	for (*at += block->begin.n; *at < s.n; ++*at) {
+		if (has_tag_at(s, *at, block->end)) {
+			*at += block->end.n;
 			return true;
 		}
 	}
@@ -67,18 +71,23 @@ bool reasoning_skip(struct str s, size_t *at)
 
 size_t reasoning_open(struct str reply)
 {
-	for (size_t at = 0; at < reply.n && !begun(reply, at); at++)
+	for (size_t at = 0; at < reply.n && !block_at(reply, at); at++)
 		for (int i = 0; i < N_BLOCKS && may_begin(reply, at); i++)
-			if (blocks[i].opens_in_prompt && begins(reply, at, blocks[i].end))
+			if (blocks[i].opens_in_prompt && has_tag_at(reply, at, blocks[i].end))
 				return at + blocks[i].end.n;
 	return 0;
 }
 
 struct str reasoning_skip_leading(struct str text)
 {
-	for (size_t at = 0; (text = str_trim(text)).n > 0 && reasoning_skip(text, &at); at = 0)
-		text = str_sub(text, at, text.n);
-	return text;
+	for (;;) {
+		size_t end = 0;
+
+		text = str_trim(text);
+		if (text.n == 0 || !reasoning_skip(text, &end))
+			return text;
+		text = str_sub(text, end, text.n);
+	}
 }
 
 struct str reasoning_cut(struct str reply)

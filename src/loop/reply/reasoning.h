@@ -1,24 +1,26 @@
 /*
- * loop/reasoning.h - what a model thought aloud before it answered. It is no part of its reply: what stands in it is not looked at.
+ * loop/reply/reasoning.h - skips the reasoning that a model wrote before its answer.
  *
- * A model marks its thinking, `<think>` to `</think>` or the like (thought.c has the marks), and its server should take it away. Many do not,
- * and some chat templates put the first mark into the prompt: then the reply begins amid a thought, and only the last mark tells.
+ * A model puts its reasoning between tags such as <think> and </think>. Its server should remove
+ * that block, but many do not. Some chat templates put the opening tag into the prompt. Then the
+ * reply begins within the block, and only the end tag shows it.
  */
-#ifndef LOOP_REASONING_H
-#define LOOP_REASONING_H
+#ifndef LOOP_REPLY_REASONING_H
+#define LOOP_REPLY_REASONING_H
 
 #include "base/str.h"
 
-/* Moves *at behind the block that begins there. False: none does. One without an end leaves *at over the end of @s. */
+/* Moves *at past the block that begins there. False: none does. If the block does not end, *at
+ * becomes s.n + 1. */
 bool reasoning_skip(struct str s, size_t *at);
 
-/* Bytes of @reply up to the end of a thought that began before it; 0: it began with none. */
+/* The offset after a block that began in the prompt; 0 if there is none. */
 size_t reasoning_open(struct str reply);
 
 /* @text without the blocks that it begins with, and without white space at its ends. */
 struct str reasoning_skip_leading(struct str text);
 
-/* What @reply says behind the thinking that it begins with; empty: nothing. */
+/* What @reply says after all reasoning at its start, also such as began in the prompt. */
 struct str reasoning_cut(struct str reply);
 
 #endif

@@ -1,20 +1,30 @@
+/*
+ * loop/reply/unwrap.c - finds the one JSON object in a reply, between prose, fences and reasoning.
+ * Most replies are nothing but the object, and take the short way in unwrap_object().
+ */
 #include "loop/unwrap.h"
-#include "loop/reply/reasoning.h"
 
 #include "base/text.h"
+#include "loop/reply/reasoning.h"
+
+#define BYTE_ORDER_MARK "\xEF\xBB\xBF"
 
 #define X(name) #name,
 const char *const shape_names[] = {SHAPES(X) NULL};
 #undef X
 
-/* Whether what stands next to it makes the object a part of an array, of another object or of a quotation. */
+/* Whether its neighbours make the object a part of an array, a quotation or another object. */
 static bool is_part(struct str before, struct str after)
 {
-	size_t at = 0, end = (before = text_trim(before)).n;
-	int32_t last = text_before(before, &end), next = text_next(text_trim(after), &at);
+	before = text_trim(before);
 
-	return text_is_among(last, "[\"'“‘「『") || text_is_among(next, "],\"'”’」』") ||
-	       (last == ':' && text_is_among(text_before(before, &end), "\"'”’"));
+	size_t at = 0, end = before.n;
+	const int32_t last = text_before(before, &end);
+	const int32_t next = text_next(text_trim(after), &at);
+	const bool follows_key = last == ':' && text_is_among(text_before(before, &end), "\"'”’");
+
+	return follows_key || text_is_among(last, "[\"'“‘「『") ||
+	       text_is_among(next, "],\"'”’」』");
 }
 
 static enum shape shape_of(struct str before, struct str after, bool has_reasoning)
@@ -23,12 +33,13 @@ static enum shape shape_of(struct str before, struct str after, bool has_reasoni
 		return SHAPE_thinking;
 	if (str_has(before, "```") || str_has(before, "~~~"))
 		return SHAPE_fence;
-	if (str_starts(before, "\xEF\xBB\xBF"))
-		before = str_sub(before, 3, before.n);
+	if (str_starts(before, BYTE_ORDER_MARK))
+		before = str_sub(before, strlen(BYTE_ORDER_MARK), before.n);
 	return str_trim(before).n || str_trim(after).n ? SHAPE_prose : SHAPE_whole;
 }
 
-/* Where the reply begins to be one. A mark of thinking inside an object is a word of it: "Leave out </think>." */
+/* The offset after any reasoning that began in the prompt. An end tag within a JSON object ends no
+ * reasoning: a critic may write "Leave out </think>." */
 static size_t start_of(struct str reply)
 {
 	const size_t start = reasoning_open(reply);
@@ -49,7 +60,7 @@ static size_t start_of(struct str reply)
 	return start;
 }
 
-/* Reads the first object and sees that there is no second. */
+/* Reads the first object and makes sure that there is no second. */
 static bool find_object(struct str reply, struct json **object, struct str *text,
 			bool *has_reasoning, struct err *err)
 {
@@ -72,21 +83,21 @@ static bool find_object(struct str reply, struct json **object, struct str *text
 		struct str rest = str_sub(reply, at, reply.n);
 		if (json_read_first(rest, object, &text->n, err) != JSON_FINE) {
 			*object = NULL;
-			err_at(err, "not a sound JSON object, from byte %zu on: ", at);
+			err_at(err, "not a valid JSON object, from byte %zu on: ", at);
 			return false;
 		}
 		text->p = rest.p;
 		at += text->n;
 	}
 	if (at > reply.n)
-		return ERR_SET(err, false, "a thinking block does not end");
+		return ERR_SET(err, false, "a block of reasoning does not end");
 	return *object ? true : ERR_SET(err, false, "no JSON object in the reply");
 }
 
 bool unwrap_object(struct str reply, struct json **object, struct str *text, enum shape *shape,
 		   struct err *err)
 {
-	bool has_reasoning, fine;
+	bool has_reasoning;
 
 	*object = NULL;
 	if (!text_is_utf8(reply) || str_find(reply, (struct str){"", 1}, 0) >= 0)
@@ -96,17 +107,19 @@ bool unwrap_object(struct str reply, struct json **object, struct str *text, enu
 	if (str_starts(*text, "{") && json_read_sent(*text, object, err) == JSON_FINE)
 		return true;
 	*object = NULL;
-	fine = find_object(reply, object, text, &has_reasoning, err);
-	if (fine) {
-		struct str before = {reply.p, (size_t)(text->p - reply.p)};
-		struct str after = {text->p + text->n, reply.n - before.n - text->n};
-		*text = str_trim(*text);
-		*shape = shape_of(before, after, has_reasoning);
-		if (is_part(before, after))
-			fine = ERR_SET(err, false,
-				       "the JSON object stands in an array or in quotes");
-	}
-	if (!fine)
+	if (!find_object(reply, object, text, &has_reasoning, err)) {
 		json_free(*object);
-	return fine;
+		return false;
+	}
+
+	const struct str before = {reply.p, (size_t)(text->p - reply.p)};
+	const struct str after = {text->p + text->n, reply.n - before.n - text->n};
+
+	*text = str_trim(*text);
+	*shape = shape_of(before, after, has_reasoning);
+	if (is_part(before, after)) {
+		json_free(*object);
+		return ERR_SET(err, false, "the JSON object stands in an array or in quotes");
+	}
+	return true;
 }
