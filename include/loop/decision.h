@@ -10,7 +10,7 @@
 #include "loop/answer.h"
 #include "loop/job.h"
 
-#define DECISIONS_TOPIC "decisions" /* behind the prefix */
+#define DECISIONS_TOPIC "decisions" /* after the topic prefix */
 #define REVIEWED_KIND "reviewed"
 #define CLOSED_KIND "closed"
 
@@ -19,20 +19,21 @@ enum { N_CASE_ENDS = 9 };
 extern const char *const case_end_names[N_CASE_ENDS + 1];
 
 /* Reads a record of the decisions topic, and puts its decision into @a as a JSON object that fits
- * @schema. *job_no is that member. Returns DEAD_NONE, or the reason and in *err the place. */
+ * @schema. *job_no is its member "job_no". It fails as job_read() does. */
 enum dead_reason decision_read(struct arena *a, const struct record *, const struct schema *schema,
 			       struct str *json, struct str *job_no, struct err *err) MUST_CHECK;
 
 /* A stored text with its parts. @fields is the column of that name. The result borrows @body and
  * lives in @a. */
-struct answer stored_text(struct arena *a, struct str body, struct str fields);
+struct answer decision_stored_text(struct arena *a, struct str body, struct str fields);
 
 /* The names of the hard checks that an edit fails and that its `anyway` does not name, with commas,
  * in @a. Empty: the edit may be sent. */
 struct str decision_red_checks(struct arena *a, const struct profile *, const struct job *,
 			       const struct decision_row *edit);
 
-struct case_ending { /* all is borrowed */
+/* How a case ends. Everything is borrowed. */
+struct case_ending {
 	const struct job_row *job;
 	const uint8_t *outcome_head;
 	struct str closed_why; /* of a case that ends undecided; absent: the decision holds */
@@ -42,9 +43,10 @@ struct case_ending { /* all is borrowed */
 	int64_t at_ms;	    /* Unix time */
 };
 
-/* Makes `reviewed` if a decision holds, and `closed`. Returns their number. They live in @a. */
 enum { CASE_EVENTS_MAX = 2 };
-int case_events(struct arena *a, const struct case_ending *, struct str topic_prefix,
-		struct outbox_row out[CASE_EVENTS_MAX]);
+
+/* Makes the event `reviewed` if a decision holds, and always `closed`, in @a. Returns how many. */
+int decision_events(struct arena *a, const struct case_ending *, struct str topic_prefix,
+		    struct outbox_row out[CASE_EVENTS_MAX]);
 
 #endif

@@ -1,16 +1,19 @@
 /*
- * loop/event.h - what is published. One row a kind: its name, its topic's suffix, whether a job's end makes one, its JSON.
- * Shapes: config/schema/outcome.schema.json and review-opened.schema.json.
+ * loop/event.h - the events that are published about a job.
+ *
+ * An event is made as a row of the outbox, and stored with the step that causes it. Its JSON is
+ * described in config/schema: outcome, review-opened and early.
  */
 #ifndef LOOP_EVENT_H
 #define LOOP_EVENT_H
 
 #include "loop/loop.h"
 
-/* Over it the texts are left out and "texts_omitted": true says so: a broker refuses records over 1 MB by default. */
+/* A broker refuses records over 1 MB by default. An event that would be larger than this leaves its
+ * texts out, and says "texts_omitted": true. */
 enum { EVENT_BYTES_MAX = 900000 };
 
-/* The event of each job's end: its topic, behind the prefix, and its kind. */
+/* The event of every job's end. Topics are named without the topic prefix. */
 #define RESULTS_TOPIC "results"
 #define RESULT_KIND "outcome"
 
@@ -22,11 +25,12 @@ enum { EVENT_BYTES_MAX = 900000 };
 extern const char *const early_kinds[LOOP_DRAFTS + 1];
 bool event_is_early(struct str kind);
 
-/* The dead letters' topic, behind the prefix, and their kind in outbox and todo. */
+/* The topic of dead letters, and their kind in outbox and todo. */
 #define DEAD_LETTER_TOPIC "jobs.dlq"
 #define DEAD_LETTER_KIND "dead_letter"
 
-struct ending { /* everything an event tells; borrowed */
+/* All that the events of a job's end tell. It is borrowed. */
+struct ending {
 	const struct history *history;
 	const struct outcome_row *outcome;
 	struct str arm; /* of the profile; absent: it has none */
@@ -34,8 +38,8 @@ struct ending { /* everything an event tells; borrowed */
 
 struct event_kind {
 	const char *name;		    /* "outcome", "opened" */
-	const char *topic;		    /* suffix: "results", "review" */
-	bool (*due)(const struct ending *); /* NULL: always */
+	const char *topic;		    /* "results", "review" */
+	bool (*due)(const struct ending *); /* whether this job gets one; NULL: always */
 	void (*write)(const struct ending *, const uint8_t event_id[UUID_BYTES], bool with_texts,
 		      struct buf *out);
 };
@@ -49,10 +53,10 @@ void event_put_time(struct json_out *, const char *key, int64_t unix_ms);
 /* UUIDv5 over the canonical fields source, id, revision, kind, n, and the round unless it is 0.
  * It is the same after a restore. */
 void event_id(const struct job *, const char *kind, int n, uint8_t out[UUID_BYTES]);
-/* Of a dead letter: over (cluster, topic, partition, offset, SHA-256 of the value). */
-void dead_letter_id(const struct dead_letter_row *, uint8_t out[UUID_BYTES]);
+/* The same for a dead letter, over cluster, topic, partition, offset and the value's SHA-256. */
+void event_dead_letter_id(const struct dead_letter_row *, uint8_t out[UUID_BYTES]);
 
-/* The rows of all due events of an ended job, in its arena; topics are @topic_prefix + suffix. */
+/* Makes the *n events of a job that has ended, in its arena. */
 const struct outbox_row *event_rows(const struct ending *, struct str topic_prefix, int *n);
 
 /* Puts the step's early event, if it has one, before the events in *rows. It lives in the history's

@@ -18,6 +18,7 @@
 #include "loop/job.h"
 
 enum { FORM_ISSUES_MAX = 5, FORM_KEY_DIGITS = 12 };
+enum { SCORE_SCALE = 100 }; /* scores and pass_score are kept as 0..100, whatever the critic uses */
 
 #define FORM_PLACEHOLDER "..." /* stands for the text where a prompt shows the form */
 
@@ -43,8 +44,8 @@ const struct str *form_parts(const struct profile *, int *n);
 /* Whether the role's draft has one more part, "confidence". */
 bool form_has_confidence(const struct profile *, enum role);
 
-/* Writes the reply's JSON Schema, or nothing if the reply is no JSON. The schema is the same for all
- * jobs. It has no bounds on lengths or numbers, because some servers refuse them. */
+/* Writes the reply's JSON Schema, or nothing if the model has no schema mode. The schema is the
+ * same for all jobs. It has no bounds on lengths or numbers, because some servers refuse them. */
 void form_schema(const struct profile *, enum role, enum want, const struct model *,
 		 struct buf *out);
 

@@ -212,9 +212,9 @@ static struct taken *read_case(struct cases *cases, int i)
 	t->round_no = pg_int(decision, 0, after_decision + ROUND_NO);
 	t->profile_json = arena_str(a, pg_text(decision, 0, after_decision + PROFILE_JSON));
 	if (t->decision.body.p)
-		t->ending.text = stored_text(a, t->decision.body, t->decision.fields);
+		t->ending.text = decision_stored_text(a, t->decision.body, t->decision.fields);
 	else
-		t->ending.text = stored_text(
+		t->ending.text = decision_stored_text(
 			a, arena_str(a, pg_text(decision, 0, after_decision + DRAFT_BODY)),
 			pg_text(decision, 0, after_decision + DRAFT_FIELDS));
 	return t;
@@ -284,8 +284,8 @@ static void settle(struct cases *cases, struct taken *t)
 		if (str_is(t->decision.verdict, "back"))
 			add_round(cases, t);
 	}
-	t->n_event = case_events(cases->arena, &t->ending,
-				 str_c(cases->config.settings->kafka_topic_prefix), t->event);
+	t->n_event = decision_events(cases->arena, &t->ending,
+				     str_c(cases->config.settings->kafka_topic_prefix), t->event);
 	for (const struct outbox_row *event = t->event; event < t->event + t->n_event; event++) {
 		insert_row(cases, &outbox_table, event);
 		SEND(cases, "queue",

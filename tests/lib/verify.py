@@ -235,7 +235,7 @@ def check_opened(trail, event, job_no, what, faults):
     """The drafts of the case, and what became of the refiner's changes."""
     rows = sorted(trail.drafts[job_no], key=lambda row: row["draft_no"])
     rejected = [step["rejected"] for step in trail.steps[job_no] if step["rejected"]]
-    faults.want(event.get("rejected_revisions", []) == rejected, f"{what}: rejected revisions")
+    faults.want(event.get("rejected_fixes", []) == rejected, f"{what}: rejected fixes")
     faults.want([draft["text"] for draft in event["drafts"]] == [row["body"] for row in rows], f"{what}: drafts")
     faults.want([draft.get("fields") for draft in event["drafts"]] == [parts_of(row) for row in rows], f"{what}: parts of drafts")
 

@@ -320,7 +320,7 @@ static void it_tells_why_revisions_were_rejected(void **state)
 	play(f, JOB "}", replies);
 	assert_fits(f->opened_schema, f->event[1]);
 	assert_member(f->event[1], "stop_reason", "refused");
-	const struct json *why = json_get(f->event[1], "rejected_revisions");
+	const struct json *why = json_get(f->event[1], "rejected_fixes");
 	assert_int_equal(json_size(why), 2);
 	assert_true(str_is(json_str(json_item(why, 0)), "entity"));
 	assert_true(str_is(json_str(json_item(why, 1)), "form"));
@@ -422,7 +422,7 @@ static void event_ids_are_the_same_for_ever(void **state)
 	event_id(&job, "outcome", 0, id);
 	assert_uuid(id, "d6b7d164-03ff-5cc7-8857-08646cad3732");
 	sha256(STR_OF("x"), letter.value_sha);
-	dead_letter_id(&letter, id);
+	event_dead_letter_id(&letter, id);
 	assert_uuid(id, "88c31025-fae8-5311-b661-66aef6508f7b");
 }
 

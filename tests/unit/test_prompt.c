@@ -200,7 +200,7 @@ static void a_template_that_cannot_be_filled_in_is_refused(void **state)
 		{"a\n--- user ---\nb\n\n{{ task }}", "line 5: there is no variable {{ task }}"},
 		{"a\n--- user ---\n{{task", "line 3: there is no variable {{task; "},
 		{"a\n--- user ---\n{{}}", "line 3: there is no variable {{}}"},
-		{"{{task}}\n--- user ---\nb", "line 1: {{task}} belongs behind the line"},
+		{"{{task}}\n--- user ---\nb", "line 1: {{task}} belongs after the line"},
 		{"a\n--- user ---\n{{rubric}}", "line 3: {{rubric}} belongs before the line"},
 		{"a\n--- user ---\n{{task}}\n{{task}}",
 		 "line 4: {{task}} stands here for the second time"},

@@ -1,5 +1,5 @@
 /*
- * form.c - the key of a call, and the JSON Schema of each kind of reply.
+ * loop/prompt/form.c - the key of a call, and the JSON Schema of each kind of reply.
  * form_words.c says the same in words.
  */
 #include "loop/form.h"
@@ -8,13 +8,13 @@
 
 struct call_key form_key(const struct job *job, int call_no)
 {
-	struct digest *d = digest_begin("draftmill/call_key/1");
+	struct digest *digest = digest_begin("draftmill/call_key/1");
 	uint8_t sha[SHA_BYTES];
 	struct call_key key;
 
-	digest_bytes(d, (struct str){(const char *)job->salt, JOB_SALT_BYTES});
-	digest_int(d, call_no);
-	digest_end(d, sha);
+	digest_bytes(digest, (struct str){(const char *)job->salt, JOB_SALT_BYTES});
+	digest_int(digest, call_no);
+	digest_end(digest, sha);
 	sha[0] |= 0xC0; /* It starts with c, d, e or f, so no model returns it as a number. */
 	hex_text(sha, FORM_KEY_DIGITS / 2, key.text);
 	return key;
@@ -39,17 +39,17 @@ bool form_uses_marks(enum want want, const struct model *model)
 	return (want == WANT_DRAFT || want == WANT_EDITS) && model->schema_mode == SCHEMA_MODE_NONE;
 }
 
-const struct str *form_parts(const struct profile *p, int *n)
+const struct str *form_parts(const struct profile *profile, int *n)
 {
 	static const struct str text = STR("text");
 
-	*n = p->n_field ? p->n_field : 1;
-	return p->n_field ? p->field : &text;
+	*n = profile->n_field ? profile->n_field : 1;
+	return profile->n_field ? profile->field : &text;
 }
 
-bool form_has_confidence(const struct profile *p, enum role role)
+bool form_has_confidence(const struct profile *profile, enum role role)
 {
-	return p->gate && role == ROLE_GENERATOR;
+	return profile->gate && role == ROLE_GENERATOR;
 }
 
 /* ---- schemas ---- */
@@ -94,12 +94,12 @@ static void put_enum(struct writer w, const char *key, const struct str *word, i
 	json_close(w.o, '}');
 }
 
-static void put_draft(struct writer w, const struct profile *p, enum role role)
+static void put_draft(struct writer w, const struct profile *profile, enum role role)
 {
-	const bool confidence = form_has_confidence(p, role);
+	const bool confidence = form_has_confidence(profile, role);
 	struct str member[FIELDS_MAX + 1];
 	int n;
-	const struct str *part = form_parts(p, &n);
+	const struct str *part = form_parts(profile, &n);
 
 	memcpy(member, part, (size_t)n * sizeof(*part));
 	member[n] = STR_OF("confidence");
@@ -125,15 +125,15 @@ static void put_edits(struct writer w)
 	close_object(w);
 }
 
-static void put_issue(struct writer w, const struct profile *p)
+static void put_issue(struct writer w, const struct profile *profile)
 {
 	static const struct str member[] = {STR("category"), STR("snippet"), STR("suggestion"),
 					    STR("severity"), STR("source")};
 
-	open_object(w, "items", member, COUNT(member) - !p->cite_sources);
-	put_enum(w, "category", p->category, p->n_category);
+	open_object(w, "items", member, profile->cite_sources ? COUNT(member) : COUNT(member) - 1);
+	put_enum(w, "category", profile->category, profile->n_category);
 	json_put_raw(w.o, "snippet", STRING);
-	if (p->cite_sources)
+	if (profile->cite_sources)
 		json_put_raw(w.o, "source", STRING);
 	json_put_raw(w.o, "suggestion", STRING);
 	json_put_raw(w.o, "severity",
@@ -142,7 +142,7 @@ static void put_issue(struct writer w, const struct profile *p)
 }
 
 /* The order matters: a model writes its findings before it commits to a verdict. */
-static void put_critique(struct writer w, const struct profile *p)
+static void put_critique(struct writer w, const struct profile *profile)
 {
 	static const struct str member[] = {STR("key"),	    STR("marks"), STR("issues"),
 					    STR("reasons"), STR("score"), STR("verdict")};
@@ -150,16 +150,16 @@ static void put_critique(struct writer w, const struct profile *p)
 
 	open_object(w, NULL, member, COUNT(member));
 	json_put_raw(w.o, "key", STRING);
-	open_object(w, "marks", p->category, p->n_category);
-	for (int i = 0; i < p->n_category; i++)
-		json_put_raw(w.o, p->category[i].p,
+	open_object(w, "marks", profile->category, profile->n_category);
+	for (int i = 0; i < profile->n_category; i++)
+		json_put_raw(w.o, profile->category[i].p,
 			     STR_OF("{\"type\":\"string\",\"enum\":[\"ok\",\"issue\"]}"));
 	close_object(w);
 	open_array(w, "issues");
-	if (p->critique == CRITIQUE_PLAIN_ISSUES)
+	if (profile->critique == CRITIQUE_PLAIN_ISSUES)
 		json_put_raw(w.o, "items", STRING);
 	else
-		put_issue(w, p);
+		put_issue(w, profile);
 	json_close(w.o, '}');
 	json_put_raw(w.o, "reasons", STRING);
 	json_put_raw(w.o, "score", NUMBER);
@@ -179,8 +179,8 @@ static void put_comparison(struct writer w)
 	close_object(w);
 }
 
-void form_schema(const struct profile *p, enum role role, enum want want, const struct model *model,
-		 struct buf *out)
+void form_schema(const struct profile *profile, enum role role, enum want want,
+		 const struct model *model, struct buf *out)
 {
 	struct json_out o = {.buf = out};
 	const struct writer w = {&o, model->schema_mode == SCHEMA_MODE_OPENAPI};
@@ -188,11 +188,11 @@ void form_schema(const struct profile *p, enum role role, enum want want, const 
 	if (model->schema_mode == SCHEMA_MODE_NONE)
 		return;
 	if (want == WANT_DRAFT)
-		put_draft(w, p, role);
+		put_draft(w, profile, role);
 	else if (want == WANT_EDITS)
 		put_edits(w);
 	else if (want == WANT_CRITIQUE)
-		put_critique(w, p);
+		put_critique(w, profile);
 	else if (want == WANT_COMPARISON)
 		put_comparison(w);
 }

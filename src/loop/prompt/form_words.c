@@ -1,9 +1,10 @@
 /*
- * form_words.c - explains the form of a reply to the model, in English or Japanese.
+ * loop/prompt/form_words.c - explains the form of a reply to the model, in English or Japanese.
  * These words end the system message. No template can change them or leave them out.
  */
 #include "loop/form.h"
 
+/* Appends to `out` in `language`, which are parameters of every function here. */
 #define SAY(english, japanese) buf_puts(out, language == LANG_JA ? (japanese) : (english))
 #define ANY_TEXT "\"" FORM_PLACEHOLDER "\""
 
@@ -19,12 +20,12 @@ static void say_marks(enum language language, struct buf *out)
 	    "依頼の末尾に示す印の間に書くこと。印の外はすべて捨てられます。\n");
 }
 
-static void say_draft(const struct profile *p, enum role role, bool marks, enum language language,
-		      struct buf *out)
+static void say_draft(const struct profile *profile, enum role role, bool marks,
+		      enum language language, struct buf *out)
 {
-	const bool confidence = form_has_confidence(p, role);
+	const bool confidence = form_has_confidence(profile, role);
 	int n;
-	const struct str *part = form_parts(p, &n);
+	const struct str *part = form_parts(profile, &n);
 
 	if (role == ROLE_REFINER)
 		SAY("Give the whole fixed text.\n", "修正後の全文を返すこと。\n");
@@ -45,9 +46,10 @@ static void say_draft(const struct profile *p, enum role role, bool marks, enum 
 
 static void say_edits(bool marks, enum language language, struct buf *out)
 {
-	SAY("In the draft, place 1 stands between <1-KEY> and </1-KEY>, and so on. Give one edit for "
-	    "each place: the new words of that place alone. The words before and after it stay, so do "
-	    "not repeat them. The sentence must read well. An empty edit deletes the place.\n",
+	SAY("In the draft, place 1 stands between <1-KEY> and </1-KEY>, and so on. Give one edit "
+	    "for each place: the new words of that place alone. The words before and after it "
+	    "stay, so do not repeat them. The sentence must read well. An empty edit "
+	    "deletes the place.\n",
 	    "草稿では、箇所 1 を <1-KEY> と </1-KEY> で囲んであります（2 以降も同様）。箇所ごとに、"
 	    "その箇所だけの新しい語句を一つ返すこと。前後の語句は残るので繰り返さず、文が自然につながる"
 	    "ようにすること。空にするとその箇所は削除されます。\n");
@@ -80,27 +82,27 @@ static void say_suggestion(enum language language, struct buf *out)
 	    "数値、アドレス、名前は、すべて明記すること。\n");
 }
 
-static void say_threshold(const struct profile *p, enum language language, struct buf *out)
+static void say_threshold(const struct profile *profile, enum language language, struct buf *out)
 {
 	SAY("A problem is serious from this severity on: ", "重大な問題とする重大度の下限: ");
-	buf_number(out, p->severity_threshold);
+	buf_number(out, profile->severity_threshold);
 	buf_putc(out, '\n');
 }
 
-static void show_critique(const struct profile *p, struct buf *out)
+static void show_critique(const struct profile *profile, struct buf *out)
 {
 	buf_puts(out, "{\"key\": " ANY_TEXT ", \"marks\": {");
-	for (int i = 0; i < p->n_category; i++) {
+	for (int i = 0; i < profile->n_category; i++) {
 		buf_puts(out, i ? ", " : "");
-		json_put_str(&(struct json_out){.buf = out}, NULL, p->category[i]);
+		json_put_str(&(struct json_out){.buf = out}, NULL, profile->category[i]);
 		buf_puts(out, ": " ANY_TEXT);
 	}
 	buf_puts(out, "}, \"issues\": [");
-	if (p->critique == CRITIQUE_PLAIN_ISSUES) {
+	if (profile->critique == CRITIQUE_PLAIN_ISSUES) {
 		buf_puts(out, ANY_TEXT);
 	} else {
 		buf_puts(out, "{\"category\": " ANY_TEXT ", \"snippet\": " ANY_TEXT);
-		buf_puts(out, p->cite_sources ? ", \"source\": " ANY_TEXT : "");
+		buf_puts(out, profile->cite_sources ? ", \"source\": " ANY_TEXT : "");
 		buf_puts(out, ", \"suggestion\": " ANY_TEXT ", \"severity\": N}");
 	}
 	buf_puts(out, "], \"reasons\": " ANY_TEXT);
@@ -108,9 +110,9 @@ static void show_critique(const struct profile *p, struct buf *out)
 	buf_puts(out, "}\n");
 }
 
-static void say_issues(const struct profile *p, enum language language, struct buf *out)
+static void say_issues(const struct profile *profile, enum language language, struct buf *out)
 {
-	if (p->critique == CRITIQUE_PLAIN_ISSUES) {
+	if (profile->critique == CRITIQUE_PLAIN_ISSUES) {
 		SAY("- issues: one text for each serious problem. Quote the faulty words, and ",
 		    "- issues: 重大な問題ごとに一つの文字列。誤りのある語句を引用し、");
 		say_suggestion(language, out);
@@ -122,30 +124,31 @@ static void say_issues(const struct profile *p, enum language language, struct b
 	    "- snippet: 誤りのある語句を、草稿から一字も変えずに写したもの。修正できるのはこの語句だけ"
 	    "です。該当箇所があれば必ず引用し、欠落の場合は、加えるべき位置の文を引用すること。全文の"
 	    "書き直しが必要な場合に限り、空にすること。\n");
-	if (p->cite_sources)
-		SAY("- source: the id of the source that shows the fault, without brackets, or empty.\n",
+	if (profile->cite_sources)
+		SAY("- source: the id of the source that shows the fault, without brackets, "
+		    "or empty.\n",
 		    "- source: その誤りを示す資料の id（括弧なし）。なければ空。\n");
 	buf_puts(out, "- suggestion: ");
 	say_suggestion(language, out);
 	SAY("- severity: an integer from 1 to 5.\n", "- severity: 1 から 5 の整数。\n");
 }
 
-static void say_critique(const struct profile *p, enum language language, struct buf *out)
+static void say_critique(const struct profile *profile, enum language language, struct buf *out)
 {
-	say_threshold(p, language, out);
+	say_threshold(profile, language, out);
 	say_json(language, out);
-	show_critique(p, out);
+	show_critique(profile, out);
 	say_key(language, out);
 	SAY("- marks: `ok` or `issue` for each category. For each `issue`, list an issue of that "
 	    "category.\n",
 	    "- marks: 分類ごとに `ok` または `issue`。`issue` とした分類の指摘は、必ず issues に挙げる"
 	    "こと。\n");
-	say_issues(p, language, out);
+	say_issues(profile, language, out);
 	SAY("- reasons: one or two sentences.\n", "- reasons: 理由を一、二文で。\n");
 	buf_puts(out, "- score: 0-");
-	buf_number(out, p->score_max);
+	buf_number(out, profile->score_max);
 	SAY(". The pass mark is ", "。合格点は ");
-	buf_decimal(out, p->pass_score * p->score_max, 100);
+	buf_decimal(out, profile->pass_score * profile->score_max, SCORE_SCALE);
 	SAY(".\n- verdict: `pass` if the score reaches the pass mark and no problem is serious. "
 	    "Otherwise `fail`, with at least one serious issue.\n",
 	    "。\n- verdict: 合格点以上で重大な問題がなければ `pass`。それ以外は `fail` とし、重大な"
@@ -164,19 +167,19 @@ static void say_comparison(enum language language, struct buf *out)
 	    "- better: `first`（一つ目）、`second`（二つ目）、`tie`（引き分け）のいずれか。\n");
 }
 
-void form_words(const struct profile *p, enum role role, enum want want, const struct model *model,
-		enum language language, struct buf *out)
+void form_words(const struct profile *profile, enum role role, enum want want,
+		const struct model *model, enum language language, struct buf *out)
 {
 	SAY("Your reply\n", "返答\n");
 	switch (want) {
 	case WANT_DRAFT:
-		say_draft(p, role, form_uses_marks(want, model), language, out);
+		say_draft(profile, role, form_uses_marks(want, model), language, out);
 		break;
 	case WANT_EDITS:
 		say_edits(form_uses_marks(want, model), language, out);
 		break;
 	case WANT_CRITIQUE:
-		say_critique(p, language, out);
+		say_critique(profile, language, out);
 		break;
 	case WANT_COMPARISON:
 		say_comparison(language, out);

@@ -1,12 +1,17 @@
 /*
- * prompt.c - writes the messages of a call from a template, the job and its history.
- * First come the variables, then what the program adds, then the templates.
+ * loop/prompt/prompt.c - writes the messages of a call from a template, the job and its history.
+ *
+ * Each variable of a template has a put_ function, and the table `slots` lists them. The file has
+ * three parts: the variables, what the program adds to every template, and the reading of
+ * templates. A template was checked when its profile was read, so rendering cannot fail.
  */
 #include "loop/prompt.h"
 
 #include "loop/fix.h"
 
 #include <inttypes.h>
+
+enum { SHOWN_BYTES_MAX = 40 }; /* of a wrong variable in an error message */
 
 /* A message that is being written. */
 struct rendering {
@@ -74,7 +79,7 @@ static void put_categories(struct rendering *r)
 /* 85 of 100 is 8.5 of 10. */
 static void put_pass_score(struct rendering *r)
 {
-	buf_decimal(r->out, r->profile->pass_score * r->profile->score_max, 100);
+	buf_decimal(r->out, r->profile->pass_score * r->profile->score_max, SCORE_SCALE);
 }
 
 static void put_score_max(struct rendering *r)
@@ -159,9 +164,9 @@ static void put_constraints(struct rendering *r)
 	const struct profile *p = r->profile;
 	const struct job *job = r->job;
 
-	if (job->brief.n_constraint + job->brief.n_check + job->n_issue +
-		    count_checks_that_quote(p) ==
-	    0) {
+	const int n_of_job = job->brief.n_constraint + job->brief.n_check + job->n_issue;
+
+	if (n_of_job + count_checks_that_quote(p) == 0) {
 		say_none(r);
 		return;
 	}
@@ -200,30 +205,30 @@ static void put_place(struct rendering *r, int i, struct str text)
 }
 
 /* Shows each part in a fence. With a @fix, open places get marks and held edits are put in. */
-static void put_parts(struct rendering *r, const struct draft *d, const struct fix *fix)
+static void put_parts(struct rendering *r, const struct draft *draft, const struct fix *fix)
 {
-	if (!d)
+	if (!draft)
 		say_none(r);
-	for (int part = 0; d && part < draft_parts(d); part++) {
-		const struct span all = draft_part(d, part);
+	for (int part = 0; draft && part < draft_parts(draft); part++) {
+		const struct span all = draft_part(draft, part);
 		int64_t done = all.at;
 
-		if (d->n_field)
-			buf_printf(r->out, "%s%s:\n", part ? "\n" : "", d->field[part].name.p);
+		if (draft->n_field)
+			buf_printf(r->out, "%s%s:\n", part ? "\n" : "", draft->field[part].name.p);
 		open_fence(r);
 		for (int i = 0; fix && i < fix->n_place; i++) {
 			const struct place *place = &fix->place[i];
 
 			if (place->flag->part != part)
 				continue;
-			buf_str(r->out, span_text(d->text, span_between(done, place->span.at)));
+			buf_str(r->out, span_text(draft->text, span_between(done, place->span.at)));
 			if (place->edit.p)
 				buf_str(r->out, place->edit);
 			else
-				put_place(r, i, span_text(d->text, place->span));
+				put_place(r, i, span_text(draft->text, place->span));
 			done = span_end(place->span);
 		}
-		buf_str(r->out, span_text(d->text, span_between(done, span_end(all))));
+		buf_str(r->out, span_text(draft->text, span_between(done, span_end(all))));
 		close_fence(r);
 	}
 }
@@ -252,10 +257,10 @@ static void put_approach(struct rendering *r)
 
 static void put_red_checks(struct rendering *r)
 {
-	const struct draft *d = r->draft;
+	const struct draft *draft = r->draft;
 
-	for (int i = 0; d && i < d->n_result; i++) {
-		const struct check_result *result = &d->result[i];
+	for (int i = 0; draft && i < draft->n_result; i++) {
+		const struct check_result *result = &draft->result[i];
 		if (result->ok)
 			continue;
 		begin_item(r);
@@ -343,7 +348,8 @@ static void put_issues(struct rendering *r)
 				continue;
 			begin_item(r);
 			put_suggestion(r, place->flag[k].issue);
-			if (place->flag[k].span.n < place->span.n) /* else the rest gets lost */
+			/* Without this hint the model drops the other words of the place. */
+			if (place->flag[k].span.n < place->span.n)
 				buf_printf(
 					r->out, "\n  only about: %.*s",
 					STR_ARG(span_text(fix->draft->text, place->flag[k].span)));
@@ -370,7 +376,8 @@ static void put_rules(struct rendering *r)
 	buf_puts(r->out, "\n\n");
 }
 
-/* The templates ask for plain English or Japanese. The name needs no fence: see check/text/locale.h. */
+/* The templates know only English and Japanese, so any other language is named here. The name comes
+ * from our own list (check/text/locale.h) and needs no fence. */
 static void put_language(struct rendering *r)
 {
 	const struct str name = r->job->brief.language_name;
@@ -389,7 +396,8 @@ static void put_defects(struct rendering *r)
 				 "前回の返答は、空であったか、指定の形式に合いませんでした。"},
 		[DEFECT_UNACTIONABLE] =
 			{"Your last reply did not pass the draft, but listed no serious "
-			 "issue that quotes the draft exactly. Marks, issues and verdict must agree.",
+			 "issue that quotes the draft exactly. "
+			 "Marks, issues and verdict must agree.",
 			 "前回の返答は合格ではないのに、草稿を正確に引用した重大な指摘がありません"
 			 "でした。marks、指摘、判定を一致させてください。"},
 		[DEFECT_UNCHANGED] =
@@ -443,7 +451,7 @@ static void put_marks(struct rendering *r)
 
 static const struct slot {
 	const char *name;
-	bool of_job; /* stands in the part for the job */
+	bool of_job; /* it belongs in the user message, not in the system message */
 	void (*put)(struct rendering *);
 } slots[] = {
 	{"{{rubric}}", false, put_rubric},
@@ -484,13 +492,14 @@ static bool next_slot(struct str *text, struct str *before, struct str *name)
 	if (at < 0)
 		return false;
 	int64_t end = str_find(*text, STR_OF("}}"), (size_t)at);
-	size_t next = end < 0 ? text->n : (size_t)end + 2;
+	size_t next = end < 0 ? text->n : (size_t)end + strlen("}}");
 	*before = str_sub(*text, 0, (size_t)at);
 	*name = str_sub(*text, (size_t)at, next - (size_t)at);
 	*text = str_sub(*text, next, text->n);
 	return true;
 }
 
+/* Returns N_SLOTS if there is none. */
 static int slot_named(struct str name)
 {
 	int i = 0;
@@ -509,16 +518,16 @@ static enum status check_part(struct str whole, struct str part, bool of_job, st
 		int line = 1, i = slot_named(name);
 		for (const char *p = whole.p; p < name.p; p++)
 			line += *p == '\n';
-		struct str shown = str_cut(name, 40);
+		struct str shown = str_cut(name, SHOWN_BYTES_MAX);
 		if (i == N_SLOTS)
-			return err_set(
-				err, ST_INVALID,
-				"line %d: there is no variable %.*s; take it out, or use one that config/README.md lists",
-				line, STR_ARG(shown));
+			return err_set(err, ST_INVALID,
+				       "line %d: there is no variable %.*s; take it out, or "
+				       "use one that config/README.md lists",
+				       line, STR_ARG(shown));
 		if (slots[i].of_job != of_job)
 			return err_set(err, ST_INVALID,
 				       "line %d: %.*s belongs %s the line \"--- user ---\"", line,
-				       STR_ARG(shown), slots[i].of_job ? "behind" : "before");
+				       STR_ARG(shown), slots[i].of_job ? "after" : "before");
 		if (of_job && seen[i])
 			return err_set(
 				err, ST_INVALID,
@@ -537,8 +546,9 @@ enum status prompt_check(struct str text, struct err *err)
 		return err_set(err, ST_INVALID,
 			       "there is no line \"--- user ---\"; put it between the part "
 			       "that is the same for all jobs and the part of the job");
-	enum status st = check_part(text, system, false, err);
-	return st == ST_OK ? check_part(text, user, true, err) : st;
+	if (check_part(text, system, false, err) != ST_OK)
+		return ST_INVALID;
+	return check_part(text, user, true, err);
 }
 
 enum status prompt_check_rubric(struct str rubric, enum language language, struct err *err)
@@ -549,10 +559,15 @@ enum status prompt_check_rubric(struct str rubric, enum language language, struc
 	struct str rest = str_trim(rubric), line;
 
 	for (int i = 1; i <= LINES; i++) {
-		const char begin[] = {(char)('0' + LINES + 1 - i), ':', ' ', '\0'};
+		const int severity = LINES + 1 - i;
+		const char begin[] = {(char)('0' + severity), ':', ' ', '\0'};
+
 		(void)str_part(&rest, "\n", &line);
+
+		const bool is_last = !rest.p;
+
 		if (!str_starts(line, begin) || str_find(line, examples[language], 0) < 0 ||
-		    !rest.p != (i == LINES))
+		    is_last != (i == LINES))
 			return err_set(
 				err, ST_INVALID,
 				"line %d: the rubric is five lines, 5 to 1; give this one as "
@@ -578,72 +593,72 @@ static void render(struct rendering *r, struct str text)
 	buf_str(r->out, text);
 }
 
-void prompt_release(struct prompt *p)
+void prompt_release(struct prompt *prompt)
 {
-	buf_release(&p->system);
-	buf_release(&p->user);
-	buf_release(&p->schema);
+	buf_release(&prompt->system);
+	buf_release(&prompt->user);
+	buf_release(&prompt->schema);
 }
 
-void prompt_write(const struct history *h, const struct call *c, struct prompt *out)
+void prompt_write(const struct history *history, const struct call *call, struct prompt *out)
 {
-	const struct profile *p = h->profile;
-	const enum language language = h->job->brief.language;
-	struct rendering r = {h,
-			      p,
-			      h->job,
-			      c,
-			      .draft = c->draft_no < 0 ? NULL : &h->draft[c->draft_no],
+	const struct profile *p = history->profile;
+	const enum language language = history->job->brief.language;
+	struct rendering r = {.history = history,
+			      .profile = p,
+			      .job = history->job,
+			      .call = call,
+			      .draft = call->draft_no < 0 ? NULL : &history->draft[call->draft_no],
 			      .japanese = language == LANG_JA};
 	struct str system, user;
 
-	if (c->role == ROLE_TOOL)
+	if (call->role == ROLE_TOOL)
 		return;
-	if (!split(c->want == WANT_COMPARISON ? p->candidate[language].compare
-					      : p->prompt[language][c->role],
+	if (!split(call->want == WANT_COMPARISON ? p->candidate[language].compare
+						 : p->prompt[language][call->role],
 		   &system, &user))
-		BUG("a template of %s without its separator", role_names[c->role]);
-	out->want = c->want;
-	form_schema(p, c->role, c->want, c->model, &out->schema);
+		BUG("a template of %s without its separator", role_names[call->role]);
+	out->want = call->want;
+	form_schema(p, call->role, call->want, call->model, &out->schema);
 
 	r.out = &out->system;
 	render(&r, system);
 	buf_puts(r.out, "\n\n");
 	put_rules(&r);
-	form_words(p, c->role, c->want, c->model, language, r.out);
+	form_words(p, call->role, call->want, call->model, language, r.out);
 
 	r.out = &out->user;
 	render(&r, user);
 	buf_puts(r.out, str_ends(buf_view(r.out), STR_OF("\n")) ? "" : "\n");
 	put_language(&r);
-	if (c->want == WANT_EDITS)
+	if (call->want == WANT_EDITS)
 		say(&r, "Give the corrected words for each place, not the wrong ones.\n",
 		    "箇所ごとに、誤った語句ではなく、直した語句を返してください。\n");
 	put_defects(&r);
-	if (c->role == ROLE_CRITIC)
-		buf_printf(r.out, "key: %s\n", c->key.text);
-	else if (form_uses_marks(c->want, c->model))
+	if (call->role == ROLE_CRITIC)
+		buf_printf(r.out, "key: %s\n", call->key.text);
+	else if (form_uses_marks(call->want, call->model))
 		put_marks(&r);
 }
 
-int64_t prompt_bytes(const struct history *h, const struct call *c)
+int64_t prompt_bytes(const struct history *history, const struct call *call)
 {
 	struct prompt p = PROMPT;
 
-	prompt_write(h, c, &p);
+	prompt_write(history, call, &p);
 	const bool full = p.system.full || p.user.full || p.schema.full;
 	const int64_t n = (int64_t)(p.system.n + p.user.n + p.schema.n);
 	prompt_release(&p);
 	return full ? INT64_MAX : n;
 }
 
-bool prompt_has_input(const struct history *h, const struct call *c, struct str fenced)
+bool prompt_has_input(const struct history *history, const struct call *call, struct str fenced)
 {
-	struct call without_draft = *c;
+	struct call without_draft = *call;
 	struct prompt p = PROMPT;
 
 	without_draft.draft_no = -1;
-	prompt_write(h, &without_draft, &p);
+	prompt_write(history, &without_draft, &p);
 	const bool has = str_find(buf_view(&p.user), fenced, 0) >= 0;
 	prompt_release(&p);
 	return has;

@@ -1,6 +1,7 @@
 /*
- * Reads a decision from its topic, checks the text of an edit, and makes the events that end a
- * case. The events need only stored rows, so a case can end even if its job is unreadable.
+ * loop/record/decision.c - reads a decision from its topic, checks the text of an edit, and makes
+ * the events that end a case. The events need only stored rows, so a case can end even if its job
+ * cannot be read.
  */
 #include "loop/decision.h"
 
@@ -17,23 +18,23 @@ enum dead_reason decision_read(struct arena *a, const struct record *record,
 			       struct err *err)
 {
 	struct buf text = BUF(SIZE_MAX / 2);
-	struct message m;
-	enum dead_reason reason = message_read(a, record, &m, err);
+	struct message message;
+	enum dead_reason reason = message_read(a, record, &message, err);
 
 	if (reason != DEAD_NONE)
 		return reason;
-	reason = dead_of_schema_fault[schema_check(schema, m.body, NULL, err)];
-	json_print(m.body, &text);
+	reason = dead_of_schema_fault[schema_check(schema, message.body, NULL, err)];
+	json_print(message.body, &text);
 	*json = arena_take(a, &text);
-	if (json_get_str(m.body, "job_no", job_no))
+	if (json_get_str(message.body, "job_no", job_no))
 		*job_no = arena_str(a, *job_no);
-	json_free(m.doc);
+	json_free(message.doc);
 	return reason;
 }
 
 /* ---- its text ---- */
 
-/* NULL if the column is NULL or no JSON. */
+/* NULL if the column is NULL or not JSON. */
 static struct json *column_json(struct str column)
 {
 	struct json *doc;
@@ -42,7 +43,7 @@ static struct json *column_json(struct str column)
 	return column.p && json_read(column, &doc, &err) == JSON_FINE ? doc : NULL;
 }
 
-struct answer stored_text(struct arena *a, struct str body, struct str fields)
+struct answer decision_stored_text(struct arena *a, struct str body, struct str fields)
 {
 	struct json *doc = column_json(fields);
 	struct field *field = arena_array(a, struct field, json_size(doc));
@@ -70,7 +71,7 @@ static bool is_named(const struct json *names, struct str name)
 struct str decision_red_checks(struct arena *a, const struct profile *profile,
 			       const struct job *job, const struct decision_row *edit)
 {
-	const struct answer text = stored_text(a, edit->body, edit->fields);
+	const struct answer text = decision_stored_text(a, edit->body, edit->fields);
 	const struct red_checks all = red_checks_of(a, profile, job, &text);
 	struct json *anyway = column_json(edit->anyway);
 	struct str names = STR("");
@@ -122,26 +123,26 @@ static void put_text(struct json_out *o, const struct answer *text)
 	json_close(o, '}');
 }
 
-static void put_reviewed(struct arena *a, struct json_out *o, const struct case_ending *e,
+static void put_reviewed(struct arena *a, struct json_out *o, const struct case_ending *ending,
 			 bool with_texts)
 {
-	const struct decision_row *d = e->decision;
+	const struct decision_row *decision = ending->decision;
 
-	json_put_str(o, "verdict", d->verdict);
-	json_put_str(o, "login", d->login);
-	event_put_some(o, "note", d->note);
-	if (d->anyway.p)
-		json_put_raw(o, "anyway", d->anyway);
+	json_put_str(o, "verdict", decision->verdict);
+	json_put_str(o, "login", decision->login);
+	event_put_some(o, "note", decision->note);
+	if (decision->anyway.p)
+		json_put_raw(o, "anyway", decision->anyway);
 	if (!with_texts)
 		json_put_bool(o, "texts_omitted", true);
-	else if (str_is(d->verdict, "approve") || str_is(d->verdict, "edit"))
-		put_text(o, &e->text);
-	event_put_time(o, "decided_at", d->at_ms);
-	json_put_str(o, "chain_head", arena_hex(a, d->hash, SHA_BYTES));
+	else if (str_is(decision->verdict, "approve") || str_is(decision->verdict, "edit"))
+		put_text(o, &ending->text);
+	event_put_time(o, "decided_at", decision->at_ms);
+	json_put_str(o, "chain_head", arena_hex(a, decision->hash, SHA_BYTES));
 }
 
 /* Absent: it is too large. */
-static struct str payload_of(struct arena *a, const struct case_ending *e,
+static struct str payload_of(struct arena *a, const struct case_ending *ending,
 			     const struct outbox_row *row, bool with_texts)
 {
 	struct buf body = BUF(EVENT_BYTES_MAX);
@@ -150,19 +151,20 @@ static struct str payload_of(struct arena *a, const struct case_ending *e,
 	json_open(&o, NULL, '{');
 	put_uuid(&o, "event_id", row->event_id);
 	json_put_str(&o, "kind", row->kind);
-	put_stored_job(&o, e->job);
+	put_stored_job(&o, ending->job);
 	json_put_str(&o, "job_no", arena_printf(a, "%lld", (long long)row->job_no));
-	if (!e->closed_why.p) {
-		put_uuid(&o, "decision_id", e->decision->decision_id);
-		json_put_str(&o, "reviewer", e->decision->reviewer);
-	} else if (e->decision) {
-		put_uuid(&o, "refused_decision_id", e->decision->decision_id);
+	if (!ending->closed_why.p) {
+		put_uuid(&o, "decision_id", ending->decision->decision_id);
+		json_put_str(&o, "reviewer", ending->decision->reviewer);
+	} else if (ending->decision) {
+		put_uuid(&o, "refused_decision_id", ending->decision->decision_id);
 	}
 	if (str_is(row->kind, REVIEWED_KIND))
-		put_reviewed(a, &o, e, with_texts);
+		put_reviewed(a, &o, ending, with_texts);
 	else
-		json_put_str(&o, "why", e->closed_why.p ? e->closed_why : e->decision->verdict);
-	event_put_time(&o, "at", e->at_ms);
+		json_put_str(&o, "why",
+			     ending->closed_why.p ? ending->closed_why : ending->decision->verdict);
+	event_put_time(&o, "at", ending->at_ms);
 	json_close(&o, '}');
 	if (!body.full)
 		return arena_take(a, &body);
@@ -170,10 +172,10 @@ static struct str payload_of(struct arena *a, const struct case_ending *e,
 	return str_c(NULL);
 }
 
-static struct outbox_row row_of(struct arena *a, const struct case_ending *e, const char *kind,
+static struct outbox_row row_of(struct arena *a, const struct case_ending *ending, const char *kind,
 				struct str topic_prefix, const char *topic)
 {
-	const struct job_row *job = e->job;
+	const struct job_row *job = ending->job;
 	/* Where the id was erased, the job's number tells the events apart. */
 	const struct job identity = {.source = job->source,
 				     .id = job->id,
@@ -186,21 +188,21 @@ static struct outbox_row row_of(struct arena *a, const struct case_ending *e, co
 				 .traceparent = job->traceparent};
 
 	event_id(&identity, kind, 0, row.event_id);
-	row.payload = payload_of(a, e, &row, true);
+	row.payload = payload_of(a, ending, &row, true);
 	if (!row.payload.p)
-		row.payload = payload_of(a, e, &row, false);
+		row.payload = payload_of(a, ending, &row, false);
 	row_seal(&outbox_table, &row, job->salt, row.seal);
-	row_digest(&outbox_table, &row, e->outcome_head, row.hash);
+	row_digest(&outbox_table, &row, ending->outcome_head, row.hash);
 	return row;
 }
 
-int case_events(struct arena *a, const struct case_ending *e, struct str topic_prefix,
-		struct outbox_row out[CASE_EVENTS_MAX])
+int decision_events(struct arena *a, const struct case_ending *ending, struct str topic_prefix,
+		    struct outbox_row out[CASE_EVENTS_MAX])
 {
 	int n = 0;
 
-	if (!e->closed_why.p)
-		out[n++] = row_of(a, e, REVIEWED_KIND, topic_prefix, RESULTS_TOPIC);
-	out[n++] = row_of(a, e, CLOSED_KIND, topic_prefix, REVIEW_TOPIC);
+	if (!ending->closed_why.p)
+		out[n++] = row_of(a, ending, REVIEWED_KIND, topic_prefix, RESULTS_TOPIC);
+	out[n++] = row_of(a, ending, CLOSED_KIND, topic_prefix, REVIEW_TOPIC);
 	return n;
 }

@@ -1,18 +1,26 @@
+/*
+ * loop/record/event.c - writes the events of a job as rows of the outbox.
+ *
+ * Every job ends with an event `outcome`. An escalated job also gets `opened`, which has the whole
+ * case. A profile may ask for early events, one for each draft. decision.c ends a case.
+ */
 #include "loop/event.h"
 
 #include "base/os/clock.h"
 #include "check/text/similarity.h"
 
-/* RFC 9562 UUIDv5 name space of our events: made once, at random. */
-static const uint8_t space[UUID_BYTES] = {0x5b, 0x0c, 0x1e, 0x7a, 0x93, 0xd4, 0x4c, 0x8f,
-					  0xa6, 0x21, 0xf0, 0x3b, 0x6d, 0x58, 0xe9, 0x47};
+enum { TIME_BYTES_MAX = 64 };
+
+/* The name space of our event ids (UUIDv5, RFC 9562). It was drawn once and must never change. */
+static const uint8_t name_space[UUID_BYTES] = {0x5b, 0x0c, 0x1e, 0x7a, 0x93, 0xd4, 0x4c, 0x8f,
+					       0xa6, 0x21, 0xf0, 0x3b, 0x6d, 0x58, 0xe9, 0x47};
 
 /* The draft that the outcome names; NULL: none. */
-static const struct draft *best_of(const struct ending *e)
+static const struct draft *best_of(const struct ending *ending)
 {
-	const int64_t no = e->outcome->draft_no;
+	const int64_t no = ending->outcome->draft_no;
 
-	return no == ROW_NULL ? NULL : &e->history->draft[no];
+	return no == ROW_NULL ? NULL : &ending->history->draft[no];
 }
 
 void event_put_some(struct json_out *o, const char *key, struct str s)
@@ -21,9 +29,10 @@ void event_put_some(struct json_out *o, const char *key, struct str s)
 		json_put_str(o, key, s);
 }
 
+/* Leaves the member out if @n is ROW_NULL or -1. */
 static void put_known(struct json_out *o, const char *key, int64_t n)
 {
-	if (n != ROW_NULL && n >= 0)
+	if (n >= 0)
 		json_put_int(o, key, n);
 }
 
@@ -40,14 +49,14 @@ static void put_fields(struct json_out *o, const char *key, const struct draft *
 
 void event_put_time(struct json_out *o, const char *key, int64_t unix_ms)
 {
-	struct buf text = BUF(64);
+	struct buf text = BUF(TIME_BYTES_MAX);
 
 	time_write(&text, unix_ms);
 	json_put_str(o, key, buf_view(&text));
 	buf_release(&text);
 }
 
-/* ---- what both events begin with ---- */
+/* ---- what `outcome` and `opened` share ---- */
 
 static void put_job(struct json_out *o, const struct job *job)
 {
@@ -67,39 +76,40 @@ static void put_job(struct json_out *o, const struct job *job)
 	json_close(o, '}');
 }
 
-static void put_head(struct json_out *o, const struct ending *e, const char *kind,
+static void put_head(struct json_out *o, const struct ending *ending, const char *kind,
 		     const uint8_t event_id[UUID_BYTES])
 {
-	const struct outcome_row *end = e->outcome;
+	struct arena *a = ending->history->arena;
+	const struct job *job = ending->history->job;
+	const struct profile *profile = ending->history->profile;
+	const struct outcome_row *end = ending->outcome;
 	char id[UUID_TEXT + 1];
 
 	uuid_text(event_id, id);
 	json_put_str(o, "event_id", str_c(id));
 	json_put_str(o, "kind", str_c(kind));
-	put_job(o, e->history->job);
-	json_put_str(o, "job_no", arena_printf(e->history->arena, "%lld", (long long)end->job_no));
-	if (e->history->job->revision > 0) {
+	put_job(o, job);
+	json_put_str(o, "job_no", arena_printf(a, "%lld", (long long)end->job_no));
+	if (job->revision > 0) {
 		json_open(o, "supersedes", '{');
-		json_put_int(o, "revision", e->history->job->revision - 1);
+		json_put_int(o, "revision", job->revision - 1);
 		json_close(o, '}');
 	}
 	json_open(o, "profile", '{');
-	json_put_str(o, "name", e->history->profile->name);
-	if (e->arm.p)
-		json_put_str(o, "arm", e->arm);
-	json_put_str(o, "sha256",
-		     arena_hex(e->history->arena, e->history->profile->sha, SHA_BYTES));
+	json_put_str(o, "name", profile->name);
+	event_put_some(o, "arm", ending->arm);
+	json_put_str(o, "sha256", arena_hex(a, profile->sha, SHA_BYTES));
 	json_close(o, '}');
 	json_put_str(o, "outcome", end->outcome);
 	json_put_str(o, "stop_reason", end->stop_reason);
 	json_put_str(o, "why",
-		     stop_reason_explain(e->history->arena, stop_reason_read(end->stop_reason),
-					 end->cap, e->history->job->brief.language == LANG_JA));
+		     stop_reason_explain(a, stop_reason_read(end->stop_reason), end->cap,
+					 job->brief.language == LANG_JA));
 }
 
-static void put_tail(struct json_out *o, const struct ending *e)
+static void put_tail(struct json_out *o, const struct ending *ending)
 {
-	const struct outcome_row *end = e->outcome;
+	const struct outcome_row *end = ending->outcome;
 
 	put_known(o, "score", end->score);
 	json_put_int(o, "n_iterations", end->n_iterations);
@@ -112,12 +122,12 @@ static void put_tail(struct json_out *o, const struct ending *e)
 	json_put_int(o, "cost_micro_usd", end->cost_micro_usd);
 	json_put_int(o, "active_ms", end->active_ms);
 	event_put_time(o, "at", end->at_ms);
-	json_put_str(o, "chain_head", arena_hex(e->history->arena, end->head, SHA_BYTES));
+	json_put_str(o, "chain_head", arena_hex(ending->history->arena, end->head, SHA_BYTES));
 }
 
 /* ---- outcome ---- */
 
-/* Under another name unless it may ship, so that nobody sends it by mistake. */
+/* A draft that may not ship gets another member name, so that nobody sends it by mistake. */
 static void put_best(struct json_out *o, const struct draft *best, struct str outcome)
 {
 	const bool released = str_is(outcome, outcome_names[OUTCOME_passed]) ||
@@ -127,34 +137,34 @@ static void put_best(struct json_out *o, const struct draft *best, struct str ou
 	put_fields(o, released ? "fields" : "best_draft_fields", best);
 }
 
-static void write_outcome(const struct ending *e, const uint8_t event_id[UUID_BYTES],
+static void write_outcome(const struct ending *ending, const uint8_t event_id[UUID_BYTES],
 			  bool with_texts, struct buf *out)
 {
-	struct json_out o = {out, false};
+	struct json_out o = {.buf = out};
 
 	json_open(&o, NULL, '{');
-	put_head(&o, e, "outcome", event_id);
-	put_known(&o, "draft_no", e->outcome->draft_no);
+	put_head(&o, ending, "outcome", event_id);
+	put_known(&o, "draft_no", ending->outcome->draft_no);
 	if (!with_texts)
 		json_put_bool(&o, "texts_omitted", true);
-	else if (best_of(e))
-		put_best(&o, best_of(e), e->outcome->outcome);
-	put_tail(&o, e);
+	else if (best_of(ending))
+		put_best(&o, best_of(ending), ending->outcome->outcome);
+	put_tail(&o, ending);
 	json_close(&o, '}');
 }
 
 /* ---- opened ---- */
 
-static bool is_escalated(const struct ending *e)
+static bool is_escalated(const struct ending *ending)
 {
-	return str_is(e->outcome->outcome, outcome_names[OUTCOME_escalated]);
+	return str_is(ending->outcome->outcome, outcome_names[OUTCOME_escalated]);
 }
 
-static void put_drafts(struct json_out *o, const struct history *h, bool with_texts)
+static void put_drafts(struct json_out *o, const struct history *history, bool with_texts)
 {
 	json_open(o, "drafts", '[');
-	for (int i = 0; i < h->n_draft; i++) {
-		const struct draft *d = &h->draft[i];
+	for (int i = 0; i < history->n_draft; i++) {
+		const struct draft *d = &history->draft[i];
 
 		json_open(o, NULL, '{');
 		json_put_int(o, "draft_no", d->no);
@@ -177,16 +187,16 @@ static void put_drafts(struct json_out *o, const struct history *h, bool with_te
 	json_close(o, ']');
 }
 
-static void put_issue(struct json_out *o, const struct issue *i)
+static void put_issue(struct json_out *o, const struct issue *issue)
 {
 	json_open(o, NULL, '{');
-	json_put_str(o, "category", i->category);
-	json_put_int(o, "severity", i->severity);
-	json_put_str(o, "snippet", i->snippet);
-	json_put_str(o, "suggestion", i->suggestion);
-	event_put_some(o, "source", i->source);
-	event_put_some(o, "miscited", i->miscited);
-	json_put_bool(o, "anchored", i->at >= 0);
+	json_put_str(o, "category", issue->category);
+	json_put_int(o, "severity", issue->severity);
+	json_put_str(o, "snippet", issue->snippet);
+	json_put_str(o, "suggestion", issue->suggestion);
+	event_put_some(o, "source", issue->source);
+	event_put_some(o, "miscited", issue->miscited);
+	json_put_bool(o, "anchored", issue->at >= 0);
 	json_close(o, '}');
 }
 
@@ -219,12 +229,12 @@ static void put_critiques(struct json_out *o, const char *key, const struct crit
 	json_close(o, ']');
 }
 
-static void put_comparisons(struct json_out *o, const struct history *h, bool with_texts)
+static void put_comparisons(struct json_out *o, const struct history *history, bool with_texts)
 {
 	json_open(o, "candidates", '{');
 	json_open(o, "comparisons", '[');
-	for (int i = 0; i < h->n_comparison; i++) {
-		const struct comparison *c = &h->comparison[i];
+	for (int i = 0; i < history->n_comparison; i++) {
+		const struct comparison *c = &history->comparison[i];
 
 		json_open(o, NULL, '{');
 		json_put_int(o, "first_draft_no", c->first_no);
@@ -235,26 +245,27 @@ static void put_comparisons(struct json_out *o, const struct history *h, bool wi
 		json_close(o, '}');
 	}
 	json_close(o, ']');
-	if (h->choice) {
-		json_put_int(o, "chosen_draft_no", h->choice->draft_no);
-		json_put_str(o, "chosen_by", h->choice->why);
+	if (history->choice) {
+		json_put_int(o, "chosen_draft_no", history->choice->draft_no);
+		json_put_str(o, "chosen_by", history->choice->why);
 	}
 	json_close(o, '}');
 }
 
-/* From the first draft, of two candidates the chosen one, to the one that the outcome names. */
-static void put_diff(struct json_out *o, const struct ending *e)
+/* The changes from the first draft, or the chosen candidate, to the draft of the outcome. */
+static void put_diff(struct json_out *o, const struct ending *ending)
 {
 	static const char *const op[] = {
 		[DIFF_KEPT] = "keep", [DIFF_CUT] = "cut", [DIFF_PUT] = "put"};
-	const int first = e->history->choice ? e->history->choice->draft_no : 0;
-	const struct draft *best = best_of(e);
+	const int first = ending->history->choice ? ending->history->choice->draft_no : 0;
+	const struct draft *best = best_of(ending);
 	const struct diff *run;
 	int n;
 
 	if (!best || best->from < 0)
 		return;
-	run = diff_words(e->history->arena, e->history->draft[first].text, best->text, &n);
+	run = diff_words(ending->history->arena, ending->history->draft[first].text, best->text,
+			 &n);
 	json_open(o, "diff", '[');
 	for (int i = 0; i < n; i++) {
 		json_open(o, NULL, '{');
@@ -277,9 +288,9 @@ static void put_given_issues(struct json_out *o, const struct job *job)
 	json_close(o, ']');
 }
 
-static void put_request(struct json_out *o, const struct ending *e)
+static void put_request(struct json_out *o, const struct ending *ending)
 {
-	const struct job *job = e->history->job;
+	const struct job *job = ending->history->job;
 
 	event_put_some(o, "task", job->brief.task);
 	json_open(o, "variables", '{');
@@ -287,8 +298,8 @@ static void put_request(struct json_out *o, const struct ending *e)
 		json_put_pair(o, job->brief.variable[i].name, job->brief.variable[i].value);
 	json_close(o, '}');
 	json_open(o, "constraints", '[');
-	for (int i = 0; i < e->history->profile->n_constraint; i++)
-		json_put_str(o, NULL, e->history->profile->constraint[i]);
+	for (int i = 0; i < ending->history->profile->n_constraint; i++)
+		json_put_str(o, NULL, ending->history->profile->constraint[i]);
 	for (int i = 0; i < job->brief.n_constraint; i++)
 		json_put_str(o, NULL, job->brief.constraint[i]);
 	json_close(o, ']');
@@ -306,35 +317,36 @@ static void put_request(struct json_out *o, const struct ending *e)
 	json_close(o, ']');
 }
 
-static void write_opened(const struct ending *e, const uint8_t event_id[UUID_BYTES],
+static void write_opened(const struct ending *ending, const uint8_t event_id[UUID_BYTES],
 			 bool with_texts, struct buf *out)
 {
-	const struct history *h = e->history;
-	struct json_out o = {out, false};
+	const struct history *history = ending->history;
+	struct json_out o = {.buf = out};
 	uint8_t shown[SHA_BYTES];
 
 	json_open(&o, NULL, '{');
-	put_head(&o, e, "opened", event_id);
-	json_put_str(&o, "stakes", str_c(stakes_names[e->history->job->stakes]));
-	event_put_some(&o, "stakes_by", e->history->job->stakes_by);
+	put_head(&o, ending, "opened", event_id);
+	json_put_str(&o, "stakes", str_c(stakes_names[ending->history->job->stakes]));
+	event_put_some(&o, "stakes_by", ending->history->job->stakes_by);
 	if (with_texts)
-		put_request(&o, e);
-	put_drafts(&o, h, with_texts);
-	if (e->history->profile->candidates > 1)
-		put_comparisons(&o, h, with_texts);
-	put_critiques(&o, "critiques", h->critique, h->n_critique, with_texts);
-	if (h->n_rejected)
-		json_put_strs(&o, "rejected_revisions", h->rejected, h->n_rejected);
-	if (h->n_examination)
-		put_critiques(&o, "tools", h->examination, h->n_examination, with_texts);
+		put_request(&o, ending);
+	put_drafts(&o, history, with_texts);
+	if (ending->history->profile->candidates > 1)
+		put_comparisons(&o, history, with_texts);
+	put_critiques(&o, "critiques", history->critique, history->n_critique, with_texts);
+	if (history->n_rejected)
+		json_put_strs(&o, "rejected_fixes", history->rejected, history->n_rejected);
+	if (history->n_examination)
+		put_critiques(&o, "tools", history->examination, history->n_examination,
+			      with_texts);
 	if (with_texts)
-		put_diff(&o, e);
+		put_diff(&o, ending);
 	else
 		json_put_bool(&o, "texts_omitted", true);
-	put_known(&o, "best_draft_no", e->outcome->draft_no);
-	sha256(best_of(e) ? best_of(e)->text : STR_OF(""), shown);
-	json_put_str(&o, "shown", arena_hex(h->arena, shown, SHA_BYTES));
-	put_tail(&o, e);
+	put_known(&o, "best_draft_no", ending->outcome->draft_no);
+	sha256(best_of(ending) ? best_of(ending)->text : STR_OF(""), shown);
+	json_put_str(&o, "shown", arena_hex(history->arena, shown, SHA_BYTES));
+	put_tail(&o, ending);
 	json_close(&o, '}');
 }
 
@@ -350,13 +362,13 @@ const struct event_kind *event_kind_at(int i)
 	return i < (int)(sizeof(kinds) / sizeof(kinds[0])) ? &kinds[i] : NULL;
 }
 
-/* UUIDv5 over the digest of canonical fields: their lengths are part of the name. */
+/* The UUID's name is the digest, in which the fields cannot run into each other. */
 static void id_of(struct digest *d, uint8_t out[UUID_BYTES])
 {
 	uint8_t sha[SHA_BYTES];
 
 	digest_end(d, sha);
-	uuid5(space, (struct str){(const char *)sha, SHA_BYTES}, out);
+	uuid5(name_space, (struct str){(const char *)sha, SHA_BYTES}, out);
 }
 
 void event_id(const struct job *job, const char *kind, int n, uint8_t out[UUID_BYTES])
@@ -373,52 +385,52 @@ void event_id(const struct job *job, const char *kind, int n, uint8_t out[UUID_B
 	id_of(d, out);
 }
 
-void dead_letter_id(const struct dead_letter_row *r, uint8_t out[UUID_BYTES])
+void event_dead_letter_id(const struct dead_letter_row *row, uint8_t out[UUID_BYTES])
 {
 	struct digest *d = digest_begin("draftmill/dead_letter/1");
 
-	digest_bytes(d, r->cluster);
-	digest_bytes(d, r->topic);
-	digest_int(d, r->part);
-	digest_int(d, r->offset);
-	digest_bytes(d, (struct str){(const char *)r->value_sha, SHA_BYTES});
+	digest_bytes(d, row->cluster);
+	digest_bytes(d, row->topic);
+	digest_int(d, row->part);
+	digest_int(d, row->offset);
+	digest_bytes(d, (struct str){(const char *)row->value_sha, SHA_BYTES});
 	id_of(d, out);
 }
 
-static void fill_row(const struct ending *e, const struct event_kind *kind, struct str topic_prefix,
-		     struct outbox_row *r)
+static void fill_row(const struct ending *ending, const struct event_kind *kind,
+		     struct str topic_prefix, struct outbox_row *row)
 {
-	struct arena *a = e->history->arena;
+	struct arena *a = ending->history->arena;
 	struct buf body = BUF(EVENT_BYTES_MAX);
 
-	r->job_no = e->outcome->job_no;
-	r->kind = str_c(kind->name);
-	event_id(e->history->job, kind->name, 0, r->event_id);
-	r->topic = arena_printf(a, "%.*s%s", STR_ARG(topic_prefix), kind->topic);
-	r->key = e->history->job->id;
-	r->traceparent = e->history->job->traceparent;
-	kind->write(e, r->event_id, true, &body);
+	row->job_no = ending->outcome->job_no;
+	row->kind = str_c(kind->name);
+	event_id(ending->history->job, kind->name, 0, row->event_id);
+	row->topic = arena_printf(a, "%.*s%s", STR_ARG(topic_prefix), kind->topic);
+	row->key = ending->history->job->id;
+	row->traceparent = ending->history->job->traceparent;
+	kind->write(ending, row->event_id, true, &body);
 	if (body.full) {
 		buf_clear(&body);
-		kind->write(e, r->event_id, false, &body);
+		kind->write(ending, row->event_id, false, &body);
 	}
 	if (body.full)
 		BUG("an event without texts over %d bytes", EVENT_BYTES_MAX);
-	r->payload = arena_take(a, &body);
-	row_seal(&outbox_table, r, e->history->job->salt, r->seal);
-	row_digest(&outbox_table, r, e->outcome->head, r->hash);
+	row->payload = arena_take(a, &body);
+	row_seal(&outbox_table, row, ending->history->job->salt, row->seal);
+	row_digest(&outbox_table, row, ending->outcome->head, row->hash);
 }
 
-const struct outbox_row *event_rows(const struct ending *e, struct str topic_prefix, int *n)
+const struct outbox_row *event_rows(const struct ending *ending, struct str topic_prefix, int *n)
 {
-	struct outbox_row *row =
-		arena_array(e->history->arena, struct outbox_row, sizeof(kinds) / sizeof(kinds[0]));
+	struct outbox_row *row = arena_array(ending->history->arena, struct outbox_row,
+					     sizeof(kinds) / sizeof(kinds[0]));
 	const struct event_kind *kind;
 
 	*n = 0;
 	for (int i = 0; (kind = event_kind_at(i)); i++)
-		if (!kind->due || kind->due(e))
-			fill_row(e, kind, topic_prefix, &row[(*n)++]);
+		if (!kind->due || kind->due(ending))
+			fill_row(ending, kind, topic_prefix, &row[(*n)++]);
 	return row;
 }
 
@@ -455,7 +467,7 @@ static void put_edits(struct json_out *o, const struct draft *before, const stru
 }
 
 /* It has no member `text` or `fields`, so that nobody sends it by mistake. */
-static void write_early(const struct history *h, const struct draft *d,
+static void write_early(const struct history *history, const struct draft *d,
 			const struct outbox_row *row, bool with_texts, struct buf *out)
 {
 	struct json_out o = {.buf = out};
@@ -466,8 +478,8 @@ static void write_early(const struct history *h, const struct draft *d,
 	json_open(&o, NULL, '{');
 	json_put_str(&o, "event_id", str_c(id));
 	json_put_str(&o, "kind", str_c(d->from < 0 ? "draft" : "edits"));
-	put_job(&o, h->job);
-	json_put_str(&o, "job_no", arena_printf(h->arena, "%lld", (long long)row->job_no));
+	put_job(&o, history->job);
+	json_put_str(&o, "job_no", arena_printf(history->arena, "%lld", (long long)row->job_no));
 	json_put_int(&o, "draft_no", d->no);
 	put_known(&o, "from", d->from);
 	json_put_int(&o, "n_hard_failed", d->n_hard_failed);
@@ -477,43 +489,43 @@ static void write_early(const struct history *h, const struct draft *d,
 		json_put_str(&o, "draft", d->text);
 		put_fields(&o, "draft_fields", d);
 	} else {
-		put_edits(&o, &h->draft[d->from], d);
+		put_edits(&o, &history->draft[d->from], d);
 	}
 	json_close(&o, '}');
 }
 
 /* The draft that a screen gets after this step, or NULL. Of two candidates it gets the chosen one.
  * A later round is only for the reviewer. */
-static const struct draft *early_draft(const struct history *h, const struct loop_output *out)
+static const struct draft *early_draft(const struct history *history, const struct loop_output *out)
 {
-	if (h->profile->events != EVENTS_DRAFTS || h->job->round)
+	if (history->profile->events != EVENTS_DRAFTS || history->job->round)
 		return NULL;
 	if (out->choice)
-		return &h->draft[out->choice->draft_no];
-	return out->role == ROLE_GENERATOR && h->profile->candidates > 1 ? NULL : out->draft;
+		return &history->draft[out->choice->draft_no];
+	return out->role == ROLE_GENERATOR && history->profile->candidates > 1 ? NULL : out->draft;
 }
 
-void event_add_early(const struct history *h, const struct loop_output *out,
+void event_add_early(const struct history *history, const struct loop_output *out,
 		     struct str topic_prefix, struct step_rows *rows)
 {
-	const struct draft *d = early_draft(h, out);
+	const struct draft *d = early_draft(history, out);
 	struct buf body = BUF(EVENT_BYTES_MAX);
 
 	if (!d)
 		return;
-	struct outbox_row *row = arena_array(h->arena, struct outbox_row, 1 + rows->n_event);
+	struct outbox_row *row = arena_array(history->arena, struct outbox_row, 1 + rows->n_event);
 	*row = (struct outbox_row){
 		.job_no = rows->step.job_no,
 		.kind = str_c(early_kinds[d->from < 0 ? 0 : d->no]),
-		.topic = arena_printf(h->arena, "%.*s" RESULTS_TOPIC, STR_ARG(topic_prefix)),
-		.key = h->job->id,
-		.traceparent = h->job->traceparent};
-	event_id(h->job, row->kind.p, 0, row->event_id);
-	write_early(h, d, row, true, &body);
+		.topic = arena_printf(history->arena, "%.*s" RESULTS_TOPIC, STR_ARG(topic_prefix)),
+		.key = history->job->id,
+		.traceparent = history->job->traceparent};
+	event_id(history->job, row->kind.p, 0, row->event_id);
+	write_early(history, d, row, true, &body);
 	if (body.full)
-		write_early(h, d, row, false, &body);
-	row->payload = arena_take(h->arena, &body);
-	row_seal(&outbox_table, row, h->job->salt, row->seal);
+		write_early(history, d, row, false, &body);
+	row->payload = arena_take(history->arena, &body);
+	row_seal(&outbox_table, row, history->job->salt, row->seal);
 	row_digest(&outbox_table, row, NULL, row->hash);
 
 	for (int i = 0; i < rows->n_event; i++)

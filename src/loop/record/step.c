@@ -1,3 +1,10 @@
+/*
+ * loop/record/step.c - turns a step into rows of the trail, and a stored row back into its fact.
+ *
+ * A step's row holds a digest of the draft, critique and issues that the step made. A replay makes
+ * these rows again and compares the digests. So it notices if today's program would decide
+ * otherwise.
+ */
 #include "loop/step.h"
 
 #include "base/json.h"
@@ -26,45 +33,51 @@ struct str step_action(struct arena *a, const struct loop_output *out)
 
 /* ---- what a step made ---- */
 
-enum { RESULT_BYTES_MAX = 6 * CHECK_DETAIL_BYTES_MAX + 300, CHECKS_JSON_BYTES_MAX = 4 << 20 };
+enum {
+	ESCAPE_BYTES = 6,	  /* JSON may write one byte as \u00xx */
+	RESULT_FRAME_BYTES = 300, /* a check's result without its detail */
+	RESULT_BYTES_MAX = ESCAPE_BYTES * CHECK_DETAIL_BYTES_MAX + RESULT_FRAME_BYTES,
+	CHECKS_JSON_BYTES_MAX = 4 << 20,
+	FIELD_JSON_BYTES_MAX = 100,
+};
 _Static_assert(2 * CHECKS_MAX * RESULT_BYTES_MAX < CHECKS_JSON_BYTES_MAX,
-	       "all checks of profile and job, each byte of their details written as \\u00xx");
+	       "the checks of a profile and of a job must fit");
 
-static struct str checks_json(struct arena *a, const struct draft *d)
+static struct str checks_json(struct arena *a, const struct draft *draft)
 {
 	struct buf text = BUF(CHECKS_JSON_BYTES_MAX);
-	struct json_out o = {&text, false};
+	struct json_out o = {.buf = &text};
 
 	json_open(&o, NULL, '[');
-	for (int i = 0; i < d->n_result; i++) {
-		const struct check_result *r = &d->result[i];
+	for (int i = 0; i < draft->n_result; i++) {
+		const struct check_result *result = &draft->result[i];
 
 		json_open(&o, NULL, '{');
-		check_put(r, true, &o);
-		if (!r->ok) {
-			json_put_int(&o, "at", r->at);
-			json_put_int(&o, "n", r->n);
+		check_put(result, true, &o);
+		if (!result->ok) {
+			json_put_int(&o, "at", result->at);
+			json_put_int(&o, "n", result->n);
 		}
 		json_close(&o, '}');
 	}
 	json_close(&o, ']');
 	if (text.full)
-		BUG("%d check results over %d bytes", d->n_result, CHECKS_JSON_BYTES_MAX);
+		BUG("%d check results over %d bytes", draft->n_result, CHECKS_JSON_BYTES_MAX);
 	return arena_take(a, &text);
 }
 
-static struct str fields_json(struct arena *a, const struct draft *d)
+static struct str fields_json(struct arena *a, const struct draft *draft)
 {
-	struct buf text = BUF(FIELDS_MAX * 100);
-	struct json_out o = {&text, false};
+	struct buf text = BUF(FIELDS_MAX * FIELD_JSON_BYTES_MAX);
+	struct json_out o = {.buf = &text};
 
-	if (!d->n_field)
+	if (!draft->n_field)
 		return (struct str){NULL, 0};
 	json_open(&o, NULL, '{');
-	for (int i = 0; i < d->n_field; i++) {
-		json_open(&o, d->field[i].name.p, '[');
-		json_put_int(&o, NULL, d->field[i].at);
-		json_put_int(&o, NULL, d->field[i].n);
+	for (int i = 0; i < draft->n_field; i++) {
+		json_open(&o, draft->field[i].name.p, '[');
+		json_put_int(&o, NULL, draft->field[i].at);
+		json_put_int(&o, NULL, draft->field[i].n);
 		json_close(&o, ']');
 	}
 	json_close(&o, '}');
@@ -77,13 +90,14 @@ static int64_t or_null(int64_t n)
 }
 
 /* Each edit counts from its first to its last difference, on the longer side. */
-static int64_t changed_bytes(const struct history *h, const struct draft *d)
+static int64_t changed_bytes(const struct history *history, const struct draft *draft)
 {
 	size_t n = 0;
 
-	for (int i = 0; i < d->n_change; i++) {
-		const struct str old = span_text(h->draft[d->from].text, d->change[i].before);
-		const struct str new = span_text(d->text, d->change[i].after);
+	for (int i = 0; i < draft->n_change; i++) {
+		const struct str old =
+			span_text(history->draft[draft->from].text, draft->change[i].before);
+		const struct str new = span_text(draft->text, draft->change[i].after);
 		const size_t head = str_common_head(old, new);
 		const size_t tail =
 			str_common_tail(str_sub(old, head, old.n), str_sub(new, head, new.n));
@@ -93,100 +107,100 @@ static int64_t changed_bytes(const struct history *h, const struct draft *d)
 	return (int64_t)n;
 }
 
-static const struct draft_row *draft_made(const struct history *h, int64_t job_no,
-					  const struct loop_output *out)
+static const struct draft_row *make_draft_row(const struct history *history, int64_t job_no,
+					      const struct loop_output *out)
 {
-	const struct draft *d = out->draft;
-	struct draft_row *r = arena_alloc(h->arena, sizeof(*r));
+	const struct draft *draft = out->draft;
+	struct draft_row *row = arena_alloc(history->arena, sizeof(*row));
 
-	*r = (struct draft_row){.job_no = job_no,
-				.draft_no = d->no,
-				.step_no = out->step_no,
-				.from_draft_no = or_null(d->from),
-				.body = d->text,
-				.n_bytes = (int64_t)d->text.n,
-				.n_changed = changed_bytes(h, d),
-				.fields = fields_json(h->arena, d),
-				.checks = checks_json(h->arena, d),
-				.n_hard_failed = d->n_hard_failed,
-				.n_failed = d->n_failed,
-				.confidence_permille = or_null(d->confidence_permille)};
-	row_seal(&draft_table, r, h->job->salt, r->seal);
-	return r;
+	*row = (struct draft_row){.job_no = job_no,
+				  .draft_no = draft->no,
+				  .step_no = out->step_no,
+				  .from_draft_no = or_null(draft->from),
+				  .body = draft->text,
+				  .n_bytes = (int64_t)draft->text.n,
+				  .n_changed = changed_bytes(history, draft),
+				  .fields = fields_json(history->arena, draft),
+				  .checks = checks_json(history->arena, draft),
+				  .n_hard_failed = draft->n_hard_failed,
+				  .n_failed = draft->n_failed,
+				  .confidence_permille = or_null(draft->confidence_permille)};
+	row_seal(&draft_table, row, history->job->salt, row->seal);
+	return row;
 }
 
-static const struct critique_row *critique_made(const struct history *h, int64_t job_no,
-						const struct loop_output *out)
+static const struct critique_row *make_critique_row(const struct history *history, int64_t job_no,
+						    const struct loop_output *out)
 {
-	const struct critique *c = out->critique;
-	struct critique_row *r = arena_alloc(h->arena, sizeof(*r));
+	const struct critique *critique = out->critique;
+	struct critique_row *row = arena_alloc(history->arena, sizeof(*row));
 
-	*r = (struct critique_row){.job_no = job_no,
-				   .step_no = out->step_no,
-				   .draft_no = c->draft_no,
-				   .valid = c->valid,
-				   .fault = c->fault,
-				   .score = or_null(c->score),
-				   .verdict = str_c(!c->valid || c->tool.p ? NULL
-						    : c->pass		   ? "pass"
-									   : "fail"),
-				   .reasons = c->reasons,
-				   .n_issue = c->n_issue,
-				   .n_ignored = c->n_ignored,
-				   .shape = str_c(c->valid ? shape_names[c->shape] : NULL),
-				   .n_cut = c->n_cut,
-				   .n_unlisted = c->n_unlisted};
-	row_seal(&critique_table, r, h->job->salt, r->seal);
-	return r;
+	*row = (struct critique_row){
+		.job_no = job_no,
+		.step_no = out->step_no,
+		.draft_no = critique->draft_no,
+		.valid = critique->valid,
+		.fault = critique->fault,
+		.score = or_null(critique->score),
+		.reasons = critique->reasons,
+		.n_issue = critique->n_issue,
+		.n_ignored = critique->n_ignored,
+		.shape = str_c(critique->valid ? shape_names[critique->shape] : NULL),
+		.n_cut = critique->n_cut,
+		.n_unlisted = critique->n_unlisted};
+	if (critique->valid && !critique->tool.p)
+		row->verdict = str_c(critique->pass ? "pass" : "fail");
+	row_seal(&critique_table, row, history->job->salt, row->seal);
+	return row;
 }
 
-static const struct issue_row *issues_made(const struct history *h, int64_t job_no,
-					   const struct loop_output *out)
+static const struct issue_row *make_issue_rows(const struct history *history, int64_t job_no,
+					       const struct loop_output *out)
 {
-	const struct critique *c = out->critique;
-	struct issue_row *row = arena_array(h->arena, struct issue_row, c->n_issue);
+	const struct critique *critique = out->critique;
+	struct issue_row *row = arena_array(history->arena, struct issue_row, critique->n_issue);
 
-	for (int n = 0; n < c->n_issue; n++) {
-		const struct issue *i = &c->issue[n];
+	for (int n = 0; n < critique->n_issue; n++) {
+		const struct issue *issue = &critique->issue[n];
 
 		row[n] = (struct issue_row){.job_no = job_no,
 					    .step_no = out->step_no,
 					    .n = n,
-					    .category = i->category,
-					    .severity = i->severity,
-					    .at = or_null(i->at),
-					    .length = i->at < 0 ? ROW_NULL : i->n,
-					    .snippet = i->snippet,
-					    .suggestion = i->suggestion,
-					    .source = i->source,
-					    .miscited = i->miscited};
-		row_seal(&issue_table, &row[n], h->job->salt, row[n].seal);
+					    .category = issue->category,
+					    .severity = issue->severity,
+					    .at = or_null(issue->at),
+					    .length = issue->at < 0 ? ROW_NULL : issue->n,
+					    .snippet = issue->snippet,
+					    .suggestion = issue->suggestion,
+					    .source = issue->source,
+					    .miscited = issue->miscited};
+		row_seal(&issue_table, &row[n], history->job->salt, row[n].seal);
 	}
 	return row;
 }
 
 /* The rows that the step made. Of the step's own row it fills what a replay must give again. */
-static struct step_rows what_was_made(const struct history *h, int64_t job_no,
-				      const struct loop_output *out)
+static struct step_rows make_rows(const struct history *history, int64_t job_no,
+				  const struct loop_output *out)
 {
 	struct step_rows rows = {0};
 	struct fold drafts = {0}, critiques = {0}, issues = {0};
 
 	if (out->draft) {
-		rows.draft = draft_made(h, job_no, out);
+		rows.draft = make_draft_row(history, job_no, out);
 		fold_add(&drafts, &draft_table, rows.draft);
 	}
 	if (out->critique) {
-		rows.critique = critique_made(h, job_no, out);
+		rows.critique = make_critique_row(history, job_no, out);
 		fold_add(&critiques, &critique_table, rows.critique);
-		rows.issue = issues_made(h, job_no, out);
+		rows.issue = make_issue_rows(history, job_no, out);
 		rows.n_issue = out->critique->n_issue;
 	}
 	for (int i = 0; i < rows.n_issue; i++)
 		fold_add(&issues, &issue_table, &rows.issue[i]);
-	rows.step.draft_sha = arena_str(h->arena, fold_view(&drafts));
-	rows.step.critique_sha = arena_str(h->arena, fold_view(&critiques));
-	rows.step.issue_sha = arena_str(h->arena, fold_view(&issues));
+	rows.step.draft_sha = arena_str(history->arena, fold_view(&drafts));
+	rows.step.critique_sha = arena_str(history->arena, fold_view(&critiques));
+	rows.step.issue_sha = arena_str(history->arena, fold_view(&issues));
 	rows.step.better = str_c(out->comparison ? better_names[out->comparison->better] : NULL);
 	rows.step.chosen_draft_no = out->choice ? out->choice->draft_no : ROW_NULL;
 	return rows;
@@ -194,77 +208,79 @@ static struct step_rows what_was_made(const struct history *h, int64_t job_no,
 
 /* ---- rows ---- */
 
-static void fill_fact(const struct fact *f, struct step_row *r)
+static void fill_fact(const struct fact *fact, struct step_row *row)
 {
-	r->fact = str_c(fact_names[f->type]);
-	r->at_ms = f->at_ms;
-	r->active_ms = f->active_ms;
-	r->stop = f->type == FACT_stopped ? str_c(stop_reason_names[f->stop]) : str_c(NULL);
-	r->lost = ROW_NULL;
-	if (f->type == FACT_resumed || f->type == FACT_stopped)
-		r->lost = f->n_lost;
+	row->fact = str_c(fact_names[fact->type]);
+	row->at_ms = fact->at_ms;
+	row->active_ms = fact->active_ms;
+	row->stop = fact->type == FACT_stopped ? str_c(stop_reason_names[fact->stop]) : str_c(NULL);
+	row->lost = ROW_NULL;
+	if (fact->type == FACT_resumed || fact->type == FACT_stopped)
+		row->lost = fact->n_lost;
 }
 
-static void fill_reply(const struct fact *f, const struct loop_output *out, struct step_row *r)
+static void fill_reply(const struct fact *fact, const struct loop_output *out, struct step_row *row)
 {
-	const bool about_call = f->type == FACT_replied || f->type == FACT_call_failed;
-	const bool has_http = about_call && (f->http.status > 0 || f->http.body.p);
+	const bool about_call = fact->type == FACT_replied || fact->type == FACT_call_failed;
+	const bool has_http = about_call && (fact->http.status > 0 || fact->http.body.p);
 
-	r->call_no = about_call ? f->call_no : ROW_NULL;
-	r->n_maybe_billed = about_call ? f->n_maybe_billed : 0;
-	r->latency_ms = about_call ? f->latency_ms : ROW_NULL;
-	r->http_status = about_call && f->http.status > 0 ? f->http.status : ROW_NULL;
-	r->tokens_in = r->tokens_cached = r->tokens_out = ROW_NULL;
+	row->call_no = about_call ? fact->call_no : ROW_NULL;
+	row->n_maybe_billed = about_call ? fact->n_maybe_billed : 0;
+	row->latency_ms = about_call ? fact->latency_ms : ROW_NULL;
+	row->http_status = about_call && fact->http.status > 0 ? fact->http.status : ROW_NULL;
+	row->tokens_in = row->tokens_cached = row->tokens_out = ROW_NULL;
 	if (about_call) {
-		r->role = str_c(role_names[out->role]);
-		r->model_asked = out->model->id;
-		r->class = str_c(reply_class_names[f->reply.class]);
+		row->role = str_c(role_names[out->role]);
+		row->model_asked = out->model->id;
+		row->class = str_c(reply_class_names[fact->reply.class]);
 	}
 	if (has_http) {
-		r->headers = f->http.headers;
-		r->whole = f->http.whole;
-		r->reply = f->http.body;
-		r->model = f->reply.model;
-		r->request_id = f->reply.request_id;
-		r->finish_reason = f->reply.finish_reason;
-		r->tokens_in = or_null(f->reply.usage.in);
-		r->tokens_cached = or_null(f->reply.usage.cached);
-		r->tokens_out = or_null(f->reply.usage.out);
+		row->headers = fact->http.headers;
+		row->whole = fact->http.whole;
+		row->reply = fact->http.body;
+		row->model = fact->reply.model;
+		row->request_id = fact->reply.request_id;
+		row->finish_reason = fact->reply.finish_reason;
+		row->tokens_in = or_null(fact->reply.usage.in);
+		row->tokens_cached = or_null(fact->reply.usage.cached);
+		row->tokens_out = or_null(fact->reply.usage.out);
 	}
-	r->cost_micro_usd = out->cost_micro_usd;
-	r->n_places = out->refinement ? out->refinement->n_places : ROW_NULL;
-	r->n_edits = out->refinement ? out->refinement->n_edits : ROW_NULL;
-	r->rejected = out->refinement ? out->refinement->rejected : str_c(NULL);
-	r->better_reasons = !out->comparison	       ? str_c(NULL)
-			    : out->comparison->fault.p ? out->comparison->fault
-						       : out->comparison->reasons;
-	r->chosen_by = out->choice ? out->choice->why : str_c(NULL);
+	row->cost_micro_usd = out->cost_micro_usd;
+	row->n_places = out->refinement ? out->refinement->n_places : ROW_NULL;
+	row->n_edits = out->refinement ? out->refinement->n_edits : ROW_NULL;
+	row->rejected = out->refinement ? out->refinement->rejected : str_c(NULL);
+	if (out->comparison)
+		row->better_reasons = out->comparison->fault.p ? out->comparison->fault
+							       : out->comparison->reasons;
+	row->chosen_by = out->choice ? out->choice->why : str_c(NULL);
 }
 
-static const struct outcome_row *
-outcome_made(const struct history *h, const struct loop_output *out, const struct step_row *last)
+static const struct outcome_row *make_outcome_row(const struct history *history,
+						  const struct loop_output *out,
+						  const struct step_row *last)
 {
-	struct outcome_row *r = arena_alloc(h->arena, sizeof(*r));
+	struct outcome_row *row = arena_alloc(history->arena, sizeof(*row));
 	const int no = out->finish.draft_no;
 
-	*r = (struct outcome_row){
+	*row = (struct outcome_row){
 		.job_no = last->job_no,
 		.outcome = str_c(outcome_names[stop_reason_outcome(out->finish.why)]),
 		.stop_reason = str_c(stop_reason_names[out->finish.why]),
 		.cap = out->finish.cap,
 		.draft_no = or_null(no),
-		.score = no >= 0 && no < h->n_draft ? or_null(h->draft[no].score) : ROW_NULL,
-		.n_iterations = h->n_iterations,
-		.n_calls = h->n_calls,
-		.tokens_in = h->tokens_in,
-		.tokens_cached = h->tokens_cached,
-		.tokens_out = h->tokens_out,
-		.cost_micro_usd = h->cost_micro_usd,
-		.active_ms = h->active_ms,
+		.score = no >= 0 && no < history->n_draft ? or_null(history->draft[no].score)
+							  : ROW_NULL,
+		.n_iterations = history->n_iterations,
+		.n_calls = history->n_calls,
+		.tokens_in = history->tokens_in,
+		.tokens_cached = history->tokens_cached,
+		.tokens_out = history->tokens_out,
+		.cost_micro_usd = history->cost_micro_usd,
+		.active_ms = history->active_ms,
 		.worker_id = last->worker_id,
 		.at_ms = last->at_ms};
-	row_digest(&outcome_table, r, last->hash, r->head);
-	return r;
+	row_digest(&outcome_table, row, last->hash, row->head);
+	return row;
 }
 
 struct chain chain_from(const uint8_t hash[SHA_BYTES])
@@ -275,38 +291,38 @@ struct chain chain_from(const uint8_t hash[SHA_BYTES])
 	return chain;
 }
 
-void step_rows(const struct history *h, const struct fact *f, const struct loop_output *out,
-	       int64_t job_no, int64_t worker_id, bool intent, const struct chain *chain,
-	       struct step_rows *rows)
+void step_rows(const struct history *history, const struct fact *fact,
+	       const struct loop_output *out, int64_t job_no, int64_t worker_id, bool intent,
+	       const struct chain *chain, struct step_rows *rows)
 {
-	struct step_row *r = &rows->step;
+	struct step_row *row = &rows->step;
 
-	*rows = what_was_made(h, job_no, out);
-	r->job_no = job_no;
-	r->step_no = out->step_no;
-	memcpy(r->profile_sha, h->profile->sha, SHA_BYTES);
-	r->worker_id = worker_id;
-	r->intents = intent;
-	r->action = out->action;
-	fill_fact(f, r);
-	fill_reply(f, out, r);
-	if (f->models)
-		r->models = role_models_json(h->arena, f->models);
-	if (f->models && out->call && out->call->role != ROLE_TOOL)
-		r->model_asked = out->call->model->id;
-	r->attempt_sha = arena_str(h->arena, fold_view(&chain->attempts));
-	row_seal(&step_table, r, h->job->salt, r->seal);
-	row_digest(&step_table, r, chain->hash, r->hash);
+	*rows = make_rows(history, job_no, out);
+	row->job_no = job_no;
+	row->step_no = out->step_no;
+	memcpy(row->profile_sha, history->profile->sha, SHA_BYTES);
+	row->worker_id = worker_id;
+	row->intents = intent;
+	row->action = out->action;
+	fill_fact(fact, row);
+	fill_reply(fact, out, row);
+	if (fact->models)
+		row->models = role_models_json(history->arena, fact->models);
+	if (fact->models && out->call && out->call->role != ROLE_TOOL)
+		row->model_asked = out->call->model->id;
+	row->attempt_sha = arena_str(history->arena, fold_view(&chain->attempts));
+	row_seal(&step_table, row, history->job->salt, row->seal);
+	row_digest(&step_table, row, chain->hash, row->hash);
 	if (out->finished)
-		rows->outcome = outcome_made(h, out, r);
+		rows->outcome = make_outcome_row(history, out, row);
 }
 
 /* ---- replay ---- */
 
-enum status step_compare(const struct history *h, const struct loop_output *out,
+enum status step_compare(const struct history *history, const struct loop_output *out,
 			 const struct step_row *stored, struct err *err)
 {
-	const struct step_row today = what_was_made(h, stored->job_no, out).step;
+	const struct step_row today = make_rows(history, stored->job_no, out).step;
 
 	if (!str_eq(out->action, stored->action))
 		return err_set(err, ST_DIVERGED, "step %d: stored \"%.*s\", today \"%.*s\"",
@@ -321,36 +337,37 @@ enum status step_compare(const struct history *h, const struct loop_output *out,
 	return ST_OK;
 }
 
-enum status step_fact(struct arena *a, const struct step_row *r, const struct model *model,
-		      struct fact *f, struct err *err)
+enum status step_fact(struct arena *a, const struct step_row *row, const struct model *model,
+		      struct fact *fact, struct err *err)
 {
-	*f = (struct fact){.type = fact_read(r->fact),
-			   .at_ms = r->at_ms,
-			   .active_ms = r->active_ms,
-			   .call_no = r->call_no == ROW_NULL ? -1 : (int)r->call_no,
-			   .n_maybe_billed = (int)r->n_maybe_billed,
-			   .n_lost = r->lost == ROW_NULL ? 0 : (int)r->lost,
-			   .stop = stop_reason_read(r->stop)};
-	if (f->type == N_FACT_TYPES || (f->type == FACT_stopped && f->stop == STOP_NONE))
-		return err_set(err, ST_DIVERGED, "step %d: no fact \"%.*s\" \"%.*s\"",
-			       (int)r->step_no, STR_ARG(r->fact), STR_ARG(r->stop));
-	if (r->models.p && !(f->models = role_models_read(a, r->models)))
+	*fact = (struct fact){.type = fact_read(row->fact),
+			      .at_ms = row->at_ms,
+			      .active_ms = row->active_ms,
+			      .call_no = row->call_no == ROW_NULL ? -1 : (int)row->call_no,
+			      .n_maybe_billed = (int)row->n_maybe_billed,
+			      .n_lost = row->lost == ROW_NULL ? 0 : (int)row->lost,
+			      .stop = stop_reason_read(row->stop)};
+	if (fact->type == N_FACT_TYPES || (fact->type == FACT_stopped && fact->stop == STOP_NONE))
+		return err_set(err, ST_DIVERGED,
+			       "step %d: unknown fact \"%.*s\" or stop reason \"%.*s\"",
+			       (int)row->step_no, STR_ARG(row->fact), STR_ARG(row->stop));
+	if (row->models.p && !(fact->models = role_models_read(a, row->models)))
 		return err_set(err, ST_DIVERGED, "step %d: its model rows cannot be read",
-			       (int)r->step_no);
-	if (f->call_no < 0)
+			       (int)row->step_no);
+	if (fact->call_no < 0)
 		return ST_OK;
 	if (!model)
-		return err_set(err, ST_DIVERGED, "step %d: call %d is not open", (int)r->step_no,
-			       f->call_no);
-	f->latency_ms = r->latency_ms == ROW_NULL ? 0 : r->latency_ms;
-	f->reply.class = reply_class_read(r->class);
-	if (f->reply.class == N_REPLY_CLASSES)
-		return err_set(err, ST_DIVERGED, "step %d: no class \"%.*s\"", (int)r->step_no,
-			       STR_ARG(r->class));
-	if (r->http_status != ROW_NULL || r->reply.p) {
-		const int status = r->http_status == ROW_NULL ? 0 : (int)r->http_status;
-		f->http = (struct http_reply){status, r->headers, r->reply, r->whole};
-		model->wire->reply(&f->http, f->at_ms, a, &f->reply);
+		return err_set(err, ST_DIVERGED, "step %d: call %d is not open", (int)row->step_no,
+			       fact->call_no);
+	fact->latency_ms = row->latency_ms == ROW_NULL ? 0 : row->latency_ms;
+	fact->reply.class = reply_class_read(row->class);
+	if (fact->reply.class == N_REPLY_CLASSES)
+		return err_set(err, ST_DIVERGED, "step %d: unknown reply class \"%.*s\"",
+			       (int)row->step_no, STR_ARG(row->class));
+	if (row->http_status != ROW_NULL || row->reply.p) {
+		const int status = row->http_status == ROW_NULL ? 0 : (int)row->http_status;
+		fact->http = (struct http_reply){status, row->headers, row->reply, row->whole};
+		model->wire->reply(&fact->http, fact->at_ms, a, &fact->reply);
 	}
 	return ST_OK;
 }

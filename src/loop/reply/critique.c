@@ -11,7 +11,6 @@
 #include <math.h>
 
 enum {
-	SCORE_SCALE = 100,
 	EXAMPLE_BYTES_MAX = 60, /* how far before an object the word "example" counts */
 	REPEATS_OVER_PERMILLE = 900,
 	/* Each critique and each issue is compared with all earlier ones, so only its start is. */

@@ -113,7 +113,7 @@ static void store_dead_letter(struct run *r, struct str reason, struct str detai
 				    .topic = arena_printf(r->arena, "%s" DEAD_LETTER_TOPIC,
 							  c->settings->kafka_topic_prefix),
 				    .key = row->key};
-	dead_letter_id(row, r->dead_letter_event.event_id);
+	event_dead_letter_id(row, r->dead_letter_event.event_id);
 	row_seal(&outbox_table, &r->dead_letter_event, row->salt, r->dead_letter_event.seal);
 	row_digest(&outbox_table, &r->dead_letter_event, row->hash, r->dead_letter_event.hash);
 	run_weigh(r);
