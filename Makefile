@@ -197,8 +197,8 @@ $(call embedder,trail/migrate.c): $(wildcard sql/*.sql)
 $(call embedder,config/profiles.c): config/schema/job.schema.json
 $(call embedder,work/cases.c): config/schema/decision.schema.json
 $(call embedder,work/sandbox/sandbox.c): src/work/sandbox/sandbox.sh
-$(call embedder,desk/files.c): $(filter-out %.c %.h,$(wildcard src/desk/pages/*))
 $(call embedder,cmd/report.c): sql/report.sql
+$(call embedder,desk/files.c): $(filter-out %.c %.h,$(wildcard src/desk/*/*))
 $(call embedder,cmd/verify/trail.c): sql/invariants.sql
 
 # The command lines as text: when they change, what they made is made again.

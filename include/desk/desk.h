@@ -10,15 +10,15 @@
 
 struct desk;
 
-/* The reviewer is `name`. Without it a proxy names the reviewer, and the proxy must come by the
- * socket or know the secret. The desk borrows all strings. */
+/* With `name`, the desk serves one person. Without it, a proxy names the reviewer in `name_header`.
+ * That proxy must connect through the socket or know the secret. The desk borrows all strings. */
 struct desk_setup {
 	const char *conninfo;
 	const char *listen, *socket_path; /* see base/server/site.h */
 	const char *name;
 	const char *name_header;
-	struct str secret;  /* absent: none */
-	const char *origin; /* as browsers see the desk; NULL: the Host header tells it */
+	struct str secret;  /* it may be absent */
+	const char *origin; /* as browsers see the desk; NULL takes it from the Host header */
 };
 
 /* Serves in threads of its own until desk_free(). ST_INVALID: the setup, the schema or the login

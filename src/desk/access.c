@@ -13,7 +13,7 @@
 
 enum { NAME_BYTES_MAX = 200, SECRET_BYTES_MIN = 16 };
 
-/* Comparing hashes takes a time that tells nothing about the secret. */
+/* We compare hashes in constant time, so that the time tells nothing about the secret. */
 static bool is_same_secret(struct str given, struct str secret)
 {
 	uint8_t given_sha[SHA_BYTES], secret_sha[SHA_BYTES], difference = 0;
@@ -40,7 +40,7 @@ static bool is_name(struct str name)
 	return true;
 }
 
-/* Returns the host and port of an origin. Absent: it is no origin of the web. */
+/* Returns the host and port of an HTTP or HTTPS origin, or else the absent string. */
 static struct str host_of(struct str origin)
 {
 	struct str scheme;

@@ -12,8 +12,9 @@ enum status access_check_setup(const struct desk_setup *, struct err *err) MUST_
 /* Judges a request by its headers. Returns why it is refused, or NULL. */
 const char *access_refusal(const struct desk_setup *, struct exchange *);
 
-/* Of a request that was admitted. The strings live as long as the exchange. */
+/* These are for admitted requests. The strings live as long as the exchange. */
 const char *access_reviewer(const struct desk_setup *, struct exchange *);
+/* Each form carries this token, which another site cannot know. That prevents forged requests. */
 const char *access_token(const struct visit *);
 bool access_has_token(const struct visit *);
 

@@ -1,32 +1,23 @@
 /*
  * desk/desk.c - starts the desk, and leads each request to its page.
- * A request passes base/server/site.c, access.c, the routes here, visit.c, its page, and template.c.
+ *
+ * A request passes base/server/site.c, access.c, the routes here, visit.c, its page, and last
+ * template.c. The desk starts only if the schema is current and the login has no more rights than a
+ * reviewer or an operator needs.
  */
 #include "desk/desk.h"
 
 #include "access.h"
 #include "config/profiles.h"
 #include "files.h"
+#include "pages.h"
 #include "pool.h"
 #include "queue.h"
 #include "trail/migrate.h"
 
-static const struct route {
-	const char *method, *path;
-	void (*page)(struct visit *);
-	bool is_prefix;
-} routes[] = {
-	{.method = "GET", .path = "/", .page = next_case_get},
-	{.method = "GET", .path = "/case/", .page = case_get, .is_prefix = true},
-	{.method = "POST", .path = "/decide", .page = decide_post},
-	{.method = "POST", .path = "/check", .page = check_post},
-	{.method = "POST", .path = "/undo", .page = undo_post},
-	{.method = "GET", .path = "/sample", .page = sample_get},
-	{.method = "POST", .path = "/score", .page = score_post},
-	{.method = "GET", .path = "/figures", .page = figures_get},
-	{.method = "GET", .path = "/batches", .page = batches_get},
-	{.method = "POST", .path = "/batch", .page = batch_post},
-};
+#define X(name) &name##_page,
+const struct page *const desk_pages[] = {PAGES(X) NULL};
+#undef X
 
 static const struct {
 	const char *path, *type;
@@ -34,7 +25,7 @@ static const struct {
 	{.path = "/style.css", .type = "text/css; charset=utf-8"},
 	{.path = "/desk.js", .type = "text/javascript; charset=utf-8"},
 };
-enum { N_ROUTES = sizeof(routes) / sizeof(*routes), N_ASSETS = sizeof(assets) / sizeof(*assets) };
+enum { N_ASSETS = sizeof(assets) / sizeof(*assets) };
 
 static const struct site_pair headers[] = {
 	{"Content-Security-Policy",
@@ -53,12 +44,27 @@ static void admit(void *owner, struct exchange *x)
 	const char *refusal = access_refusal(&desk->setup, x);
 
 	if (refusal)
-		site_refuse(x, 403, refusal);
+		site_refuse(x, HTTP_FORBIDDEN, refusal);
 }
 
 static void not_found(struct visit *v)
 {
-	visit_trouble(v, 404, say(v, "There is no such page.", NULL));
+	visit_trouble(v, HTTP_NOT_FOUND, say(v, "There is no such page.", NULL));
+}
+
+static const struct route *find_route(struct str method, struct str path)
+{
+	for (const struct page *const *page = desk_pages; *page; page++) {
+		for (int i = 0; i < PAGE_ROUTES_MAX && (*page)->route[i].path; i++) {
+			const struct route *route = &(*page)->route[i];
+			const bool fits = route->is_prefix ? str_starts(path, route->path)
+							   : str_is(path, route->path);
+
+			if (fits && str_is(method, route->method))
+				return route;
+		}
+	}
+	return NULL;
 }
 
 static void answer(void *owner, struct exchange *x)
@@ -66,23 +72,18 @@ static void answer(void *owner, struct exchange *x)
 	const struct desk *desk = owner;
 	const struct str path = str_c(x->path);
 	const struct str method = str_c(strcmp(x->method, "HEAD") == 0 ? "GET" : x->method);
-	void (*page)(struct visit *) = not_found;
 
 	for (int i = 0; i < N_ASSETS; i++) {
 		if (str_is(method, "GET") && str_is(path, assets[i].path)) {
-			x->status = 200;
+			x->status = HTTP_OK;
 			x->type = assets[i].type;
 			x->body = desk_file(assets[i].path + 1);
 			x->immutable = true;
 			return;
 		}
 	}
-	for (const struct route *route = routes; route < routes + N_ROUTES; route++) {
-		if (str_is(method, route->method) &&
-		    (route->is_prefix ? str_starts(path, route->path) : str_is(path, route->path)))
-			page = route->page;
-	}
-	visit_run(desk, x, page);
+	const struct route *route = find_route(method, path);
+	visit_run(desk, x, route ? route->handle : not_found);
 }
 
 static void read_files(struct desk *desk)

@@ -5,24 +5,39 @@
 
 #include "base/embed.h"
 #include "base/status.h"
+#include "pages.h"
 
+/* The files that belong to no single page. */
 /* clang-format off */
-#define FILES(X) \
-	X(batches, html) X(case, html) X(figures, html) X(sample, html) X(trouble, html) \
-	X(foot, html) X(head, html) X(hidden, html) X(keys, html) X(last, html) X(notice, html) \
-	X(actions, html) X(editor, html) X(facts, html) X(mail, html) X(run, html) \
-	X(verdict, html) X(style, css) X(desk, js) X(words, json)
+#define SHARED_FILES(X) \
+	X(partials, actions, html) \
+	X(partials, editor, html) \
+	X(partials, facts, html) \
+	X(partials, foot, html) \
+	X(partials, head, html) \
+	X(partials, hidden, html) \
+	X(partials, keys, html) \
+	X(partials, last, html) \
+	X(partials, mail, html) \
+	X(partials, notice, html) \
+	X(partials, run, html) \
+	X(partials, trouble, html) \
+	X(partials, verdict, html) \
+	X(static, desk, js) \
+	X(static, style, css) \
+	X(static, words, json)
 /* clang-format on */
 
-#define X(name, type) EMBED(file_##name, "src/desk/pages/" #name "." #type);
-FILES(X)
-#undef X
+#define EMBED_FILE(folder, name, type) EMBED(file_##name, "src/desk/" #folder "/" #name "." #type);
+#define EMBED_PAGE(name) EMBED_FILE(pages, name, html)
+SHARED_FILES(EMBED_FILE)
+PAGES(EMBED_PAGE)
 
-#define X(name, type) {#name "." #type, file_##name, file_##name##_end},
+#define FILE_ROW(folder, name, type) {#name "." #type, file_##name, file_##name##_end},
+#define PAGE_ROW(name) FILE_ROW(pages, name, html)
 static const struct {
 	const char *name, *begin, *end;
-} files[] = {FILES(X)};
-#undef X
+} files[] = {SHARED_FILES(FILE_ROW) PAGES(PAGE_ROW)};
 
 struct str desk_file(const char *name)
 {

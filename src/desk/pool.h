@@ -11,7 +11,7 @@ struct pool;
 struct pool *pool_new(const char *conninfo); /* borrows it; connects on demand */
 void pool_free(struct pool *);		     /* all connections must be back */
 
-/* Waits for its turn and returns a live connection. NULL: *err says why there is none. */
+/* Waits up to 20 s for a free connection, and returns it alive. On failure it returns NULL. */
 struct pg *pool_take(struct pool *, struct err *err);
 /* Gives it back. After an error its state is unknown, so it is closed. */
 void pool_give(struct pool *, struct pg *, bool had_error);

@@ -15,7 +15,7 @@ static const int64_t TIME_MS_MAX = INT64_C(1) << 45;
 /* Counting a long queue takes longer than the rest of a page, so visits share the result. */
 struct tallies {
 	pthread_mutex_t lock;
-	struct buf json; /* empty: the queue is short */
+	struct buf json; /* empty while the queue is short */
 	int64_t until_mono_ms;
 };
 
@@ -135,7 +135,7 @@ const char *queue_resume(struct visit *v, const char *job_no)
 
 const char *queue_position(struct visit *v, const char *job_no)
 {
-	/* It counts skipped cases up to 200. A link into a long queue passes by many more. */
+	/* Count at most 200 skipped cases, because a link into a long queue can skip very many. */
 	static const char sql[] =
 		"select count(*) from cases_between($1, $2, $3, -1, job_place($1, $4), 200)";
 	const struct json *skipped =

@@ -14,17 +14,17 @@ struct queue_size {
 	int64_t n_foreign; /* open, but in other languages */
 };
 
-/* The sizes that all visits share. Those of a long queue may be two seconds old. */
+/* A cache of the queue's sizes, which all visits share. Those of a long queue may be 2 s old. */
 struct tallies *tallies_new(void);
 void tallies_free(struct tallies *);
 
 struct queue_size queue_size(struct visit *);
 int64_t queue_waiting(struct visit *); /* of all batches */
 
-/* The case behind @after, or else the first one. @after may be NULL. NULL: nothing waits. */
+/* Returns the case that follows @after, or else the first one. Returns NULL if none waits. */
 const char *queue_next(struct visit *, const char *after);
-/* Where to go on from @job_no: behind it, or at the start (NULL) if a more urgent case has come
- * since the field `since`. */
+/* Returns the @after for the next queue_next(). That is @job_no, or NULL if a more urgent case has
+ * arrived since the time in the field `since`. */
 const char *queue_resume(struct visit *, const char *job_no);
 const char *queue_position(struct visit *, const char *job_no); /* "3 of 18" */
 

@@ -62,7 +62,7 @@ static const struct json *look_up(const struct scope *scope, const char *name)
 	return value;
 }
 
-/* How often a section is rendered for this value. */
+/* Returns how often a section is rendered for this value. */
 static size_t count_items(const struct json *value)
 {
 	switch (json_kind(value)) {

@@ -5,7 +5,7 @@
  *	{{_Words}}               these words, or their translation
  *	{{#name}}..{{/name}}     for each item of an array, or once for another value
  *	{{^name}}..{{/name}}     if the value is absent, null, false, 0, "" or []
- *	{{>file}}                src/desk/pages/FILE.html, without its last line break
+ *	{{>file}}                partials/FILE.html, without its last line break
  *
  * A name is looked up in the item, then further out. A null in the item hides what is further out.
  */

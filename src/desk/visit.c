@@ -5,8 +5,8 @@
 
 #include "access.h"
 #include "base/os/log.h"
+#include "pages.h"
 #include "pool.h"
-#include "queue.h"
 #include "template.h"
 
 #include <ctype.h>
@@ -179,25 +179,16 @@ void visit_piece(struct visit *v, int status, const char *template)
 
 static void put_navigation(struct visit *v, const char *current)
 {
-	static const struct {
-		const char *template, *href, *name;
-		int64_t (*count_waiting)(struct visit *);
-	} pages[] = {
-		{"case", "/", "Cases", queue_waiting},
-		{"sample", "/sample", "Sample", sample_waiting},
-		{"figures", "/figures", "Figures", NULL},
-		{"batches", "/batches", "Batches", NULL},
-	};
-
 	json_open(&v->data, "pages", '[');
-	for (size_t i = 0; i < sizeof(pages) / sizeof(*pages); i++) {
-		const int64_t n = pages[i].count_waiting ? pages[i].count_waiting(v) : 0;
+	for (int i = 0; desk_pages[i]; i++) {
+		const struct page *page = desk_pages[i];
+		const int64_t n = page->count_waiting ? page->count_waiting(v) : 0;
 
 		json_open(&v->data, NULL, '{');
-		visit_put(v, "href", pages[i].href);
-		visit_put(v, "name", say(v, pages[i].name, NULL));
+		visit_put(v, "href", page->route[0].path);
+		visit_put(v, "name", say(v, page->title, NULL));
 		visit_put(v, "waiting", n > 0 ? say_number(v, n) : NULL);
-		json_put_bool(&v->data, "current", strcmp(pages[i].template, current) == 0);
+		json_put_bool(&v->data, "current", strcmp(page->name, current) == 0);
 		json_close(&v->data, '}');
 	}
 	json_close(&v->data, ']');
@@ -223,16 +214,17 @@ void visit_trouble(struct visit *v, int status, const char *sentence)
 
 void visit_bad_form(struct visit *v)
 {
-	visit_trouble(v, 400, say(v, "The form is not valid. Nothing was changed.", NULL));
+	visit_trouble(v, HTTP_BAD_REQUEST,
+		      say(v, "The form is not valid. Nothing was changed.", NULL));
 }
 
 void visit_go(struct visit *v, const char *location)
 {
-	v->exchange->status = 303;
+	v->exchange->status = HTTP_SEE_OTHER;
 	v->exchange->location = location;
 }
 
-void visit_run(const struct desk *desk, struct exchange *x, void (*page)(struct visit *))
+void visit_run(const struct desk *desk, struct exchange *x, void (*handle)(struct visit *))
 {
 	struct buf data = BUF(PAGE_BYTES_MAX);
 	struct visit *v =
@@ -246,11 +238,12 @@ void visit_run(const struct desk *desk, struct exchange *x, void (*page)(struct 
 	if (!v->pg)
 		visit_fail(v, &err);
 	else if (is_post(v) && !access_has_token(v))
-		visit_trouble(v, 403, say(v, "This page is too old. Nothing was changed.", NULL));
+		visit_trouble(v, HTTP_FORBIDDEN,
+			      say(v, "This page is too old. Nothing was changed.", NULL));
 	else
-		page(v);
+		handle(v);
 	if (v->failed)
-		visit_trouble(v, 503,
+		visit_trouble(v, HTTP_UNAVAILABLE,
 			      say(v, "The database does not answer. Reload in a moment.", NULL));
 	if (v->pg)
 		pool_give(desk->pool, v->pg, v->failed);

@@ -1,6 +1,6 @@
 /*
  * desk/words.c - finds the reader's languages, and says things in the language of the page.
- * English stands in the code and in the templates. pages/words.json has the translations.
+ * English stands in the code and in the templates. static/words.json has the translations.
  */
 #include "visit.h"
 

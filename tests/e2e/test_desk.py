@@ -227,10 +227,10 @@ def test_every_sentence_has_its_japanese(stack):
         return "".join(open(path, encoding="utf-8").read()
                        for path in glob.glob(f"{ROOT}/src/desk/{pattern}"))
 
-    words = json.loads(read("pages/words.json"))
-    said = re.findall(r'\bsay\(\s*v,\s*"(.*?)",', re.sub(r'"\s+"', "", read("*.c")))
+    words = json.loads(read("static/words.json"))
+    said = re.findall(r'\bsay\(\s*v,\s*"(.*?)",', re.sub(r'"\s+"', "", read("*.c") + read("*/*.c")))
     assert len(said) > 20
-    assert not {*said, *re.findall(r"{{_(.*?)}}", read("pages/*.html"))} - set(words["ja"])
+    assert not {*said, *re.findall(r"{{_(.*?)}}", read("*/*.html"))} - set(words["ja"])
     for english, japanese in words["ja"].items():
         assert set(re.findall(r"{\w+}", english)) == set(re.findall(r"{\w+}", japanese))
     reasons = stack.sql("SELECT name FROM draftmill.stop_reason WHERE outcome = 'escalated'")

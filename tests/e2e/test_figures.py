@@ -138,7 +138,7 @@ def test_every_sentence_of_the_panels_has_its_japanese():
     with open(f"{ROOT}/src/trail/panels.c", encoding="utf-8") as source:
         code = re.sub(r'"\s+"', "", source.read())
     said = set(re.findall(r'(?:phrase|translate)\(\s*w,\s*"(.*?)"', code))
-    with open(f"{ROOT}/src/desk/pages/words.json", encoding="utf-8") as words:
+    with open(f"{ROOT}/src/desk/static/words.json", encoding="utf-8") as words:
         assert len(said) > 30 and not said - json.load(words)["ja"].keys()
 
 

@@ -1,12 +1,14 @@
 /*
- * desk/pages/batches.c - the page Batches: how far each is and what it costs. An operator's desk also
- * pauses, resumes and cancels.
+ * desk/pages/batches.c - the page Batches: how far each batch is, and what it costs.
+ * On an operator's desk, people can also pause, resume and cancel.
  */
-#include "desk/visit.h"
+#include "desk/pages.h"
+
+enum { MICRO_USD_PER_CENT = 10000 };
 
 static const char *say_dollars(struct visit *v, int64_t micro_usd)
 {
-	const int64_t cents = (micro_usd + 5000) / 10000;
+	const int64_t cents = (micro_usd + MICRO_USD_PER_CENT / 2) / MICRO_USD_PER_CENT;
 
 	return arena_printf(v->a, "$%s.%02d", say_number(v, cents / 100), (int)(cents % 100)).p;
 }
@@ -74,12 +76,12 @@ static void show(struct visit *v, int status, const char *notice)
 	visit_page(v, status, "batches", say(v, "Batches", NULL));
 }
 
-void batches_get(struct visit *v)
+static void batches_get(struct visit *v)
 {
-	show(v, 200, NULL);
+	show(v, HTTP_OK, NULL);
 }
 
-void batch_post(struct visit *v)
+static void batch_post(struct visit *v)
 {
 	static const char *const actions[] = {"pause", "resume", "cancel", NULL};
 	static const char *const states[] = {"paused", "running", "cancelled"};
@@ -90,7 +92,8 @@ void batch_post(struct visit *v)
 	const struct json *state = NULL;
 
 	if (!v->desk->may_steer) {
-		show(v, 403, say(v, "Only an operator's desk can change a batch.", NULL));
+		show(v, HTTP_FORBIDDEN,
+		     say(v, "Only an operator's desk can change a batch.", NULL));
 		return;
 	}
 	if (action >= 0)
@@ -98,7 +101,15 @@ void batch_post(struct visit *v)
 	if (!state)
 		visit_bad_form(v);
 	else if (!str_is(json_str(state), states[action]))
-		show(v, 409, say(v, "The batch was not changed. Here is its state.", NULL));
+		show(v, HTTP_CONFLICT,
+		     say(v, "The batch was not changed. Here is its state.", NULL));
 	else
 		visit_go(v, "/batches");
 }
+
+const struct page batches_page = {
+	.name = "batches",
+	.title = "Batches",
+	.route[0] = {.method = "GET", .path = "/batches", .handle = batches_get},
+	.route[1] = {.method = "POST", .path = "/batch", .handle = batch_post},
+};

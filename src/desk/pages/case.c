@@ -1,8 +1,10 @@
 /*
- * desk/pages/case.c - shows a case: why it is here, its text, what stands against it, and the actions.
+ * desk/pages/case.c - the page Cases. It shows one case: why it needs a person, its text, the
+ * objections to it, and the actions. case_decide.c takes the forms.
  */
 #include "case.h"
 
+#include "desk/pages.h"
 #include "desk/queue.h"
 
 enum { ROUND_LAST = 2, CONSENT_BYTES = 12 };
@@ -35,7 +37,8 @@ const char *case_fate(struct visit *v, const struct sheet *s)
 		   "text", sheet_caption(v, s->job_no), NULL);
 }
 
-/* One word for each fault. The check's name alone would also cover another forbidden term. */
+/* We hash each fault with its words. Consent by the check's name would also cover a forbidden term
+ * that the person has not seen. */
 const char *case_consent(struct visit *v, struct red_checks checks, struct str text)
 {
 	struct buf words = BUF(PAGE_BYTES_MAX);
@@ -58,6 +61,7 @@ const char *case_consent(struct visit *v, struct red_checks checks, struct str t
 	return arena_take(v->a, &words).p;
 }
 
+/* Adds the reviewer's last decision of today, and whether it can still be undone. */
 static void put_last(struct visit *v)
 {
 	static const char sql[] =
@@ -89,7 +93,7 @@ static void put_last(struct visit *v)
 	json_close(&v->data, '}');
 }
 
-/* What the page has with a case or without one. */
+/* Adds what the page shows both with and without a case. */
 static void put_frame(struct visit *v, const char *notice)
 {
 	const int64_t n_foreign = queue_size(v).n_foreign;
@@ -136,7 +140,7 @@ void case_show(struct visit *v, int status, const struct sheet *s, const struct 
 	       const char *notice)
 {
 	if (!ask_true(s->row, "is_case")) {
-		visit_trouble(v, 404, say(v, "There is no such case.", NULL));
+		visit_trouble(v, HTTP_NOT_FOUND, say(v, "There is no such case.", NULL));
 		return;
 	}
 	const char *fate = case_fate(v, s);
@@ -178,7 +182,7 @@ void case_show_next(struct visit *v, int status, const char *after, const char *
 		" where reviewer = $1 and at >= current_date and state in ('pending', 'final')";
 	struct sheet s;
 
-	/* Somebody may decide the case between our two questions. */
+	/* Somebody may decide the case between our two queries. */
 	while ((after = queue_next(v, after))) {
 		sheet_load(v, after, &s);
 		if (!s.row || ask_true(s.row, "is_open")) {
@@ -198,16 +202,27 @@ void case_show_next(struct visit *v, int status, const char *after, const char *
 	visit_page(v, status, "case", say(v, "Nothing waits for you.", NULL));
 }
 
-void next_case_get(struct visit *v)
+static void next_case_get(struct visit *v)
 {
-	case_show_next(v, 200, queue_resume(v, visit_number(v, "after", INT64_MAX)), NULL);
+	case_show_next(v, HTTP_OK, queue_resume(v, visit_number(v, "after", INT64_MAX)), NULL);
 }
 
-void case_get(struct visit *v)
+static void case_get(struct visit *v)
 {
 	const char *job_no = v->exchange->path + strlen("/case/");
 	struct sheet s;
 
 	sheet_load(v, str_to_int(str_c(job_no), 0, INT64_MAX, &(int64_t){0}) ? job_no : NULL, &s);
-	case_show(v, 200, &s, NULL, NULL);
+	case_show(v, HTTP_OK, &s, NULL, NULL);
 }
+
+const struct page case_page = {
+	.name = "case",
+	.title = "Cases",
+	.count_waiting = queue_waiting,
+	.route[0] = {.method = "GET", .path = "/", .handle = next_case_get},
+	.route[1] = {.method = "GET", .path = "/case/", .handle = case_get, .is_prefix = true},
+	.route[2] = {.method = "POST", .path = "/decide", .handle = case_decide_post},
+	.route[3] = {.method = "POST", .path = "/check", .handle = case_check_post},
+	.route[4] = {.method = "POST", .path = "/undo", .handle = case_undo_post},
+};

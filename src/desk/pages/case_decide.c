@@ -1,12 +1,14 @@
 /*
- * desk/pages/decide.c - takes a person's decision, checks an edit as it is typed, and undoes.
+ * desk/pages/case_decide.c - takes a decision, checks an edit as it is typed, and undoes.
  *
- * The SQL function decide() has the rule. The desk adds two guards against accidents: a yes holds
- * only for the faults that the person saw, and nobody decides twice within half a second.
+ * The SQL function decide() has the rule. The desk adds two guards against accidents: consent holds
+ * only for the faults that the person saw, and nobody decides twice within half a second. When a
+ * form is turned down, the new page still holds what the person wrote.
  */
 #include "case.h"
 
 #include "base/text.h"
+#include "desk/pages.h"
 #include "desk/queue.h"
 #include "loop/form.h"
 
@@ -14,7 +16,7 @@
 struct proposal {
 	struct answer text;
 	struct red_checks checks;
-	const char *unfit; /* a fault that no yes can pass; NULL: none */
+	const char *unfit; /* a fault that no consent can override, or NULL */
 };
 
 enum { EDIT_BYTES_MAX = 2000000 }; /* as in decide() */
@@ -42,7 +44,7 @@ static struct proposal read_edit(struct visit *v, const struct sheet *s)
 	return edit;
 }
 
-/* The data of verdict.html. */
+/* Adds the data of verdict.html. */
 static void put_verdict(struct visit *v, const struct sheet *s, const struct proposal *edit)
 {
 	json_put_bool(&v->data, "checked", true);
@@ -59,7 +61,7 @@ static void put_verdict(struct visit *v, const struct sheet *s, const struct pro
 	json_close(&v->data, ']');
 }
 
-void check_post(struct visit *v)
+void case_check_post(struct visit *v)
 {
 	struct sheet s;
 	const bool is_readable = sheet_load(v, visit_number(v, "job_no", INT64_MAX), &s);
@@ -74,7 +76,7 @@ void check_post(struct visit *v)
 		put_verdict(v, &s, &edit);
 	}
 	visit_put(v, "taken", case_fate(v, &s));
-	visit_piece(v, 200, "verdict");
+	visit_piece(v, HTTP_OK, "verdict");
 }
 
 static bool has_consent(struct visit *v, const struct proposal *p)
@@ -89,7 +91,7 @@ static bool has_consent(struct visit *v, const struct proposal *p)
 	return true;
 }
 
-/* The names of the hard red checks, with commas between them. */
+/* Lists the names of the hard red checks, with commas between them. */
 static const char *red_names(struct visit *v, struct red_checks checks)
 {
 	struct buf names = BUF(PAGE_BYTES_MAX);
@@ -114,7 +116,7 @@ static const char *fields_json(struct visit *v, const struct answer *text)
 	return arena_take(v->a, &json).p;
 }
 
-/* Returns the row of v_decision. NULL: the person has just decided another case. */
+/* Returns the row of v_decision, or NULL if the person has just decided another case. */
 static const struct json *store(struct visit *v, const struct sheet *s, const struct proposal *p,
 				bool is_edit)
 {
@@ -139,7 +141,7 @@ static void turn_down(struct visit *v, int status, struct sheet *s, const struct
 	const char *fate = s->row ? case_fate(v, s) : NULL;
 
 	if (fate) {
-		case_show_next(v, 409, s->job_no,
+		case_show_next(v, HTTP_CONFLICT, s->job_no,
 			       say_both(v, fate, say(v, "Your decision was not taken.", NULL)));
 		return;
 	}
@@ -148,7 +150,7 @@ static void turn_down(struct visit *v, int status, struct sheet *s, const struct
 	case_show(v, status, s, edit ? &edit->text : NULL, why);
 }
 
-void decide_post(struct visit *v)
+void case_decide_post(struct visit *v)
 {
 	enum { APPROVE, EDIT, CHECK };
 	static const char *const verdicts[] = {"approve", "edit", "check", "reject", "back", NULL};
@@ -161,7 +163,7 @@ void decide_post(struct visit *v)
 		return;
 	}
 	if (!is_readable || !str_is(ask_text(s.row, "draft_no"), visit_field(v, "draft_no"))) {
-		turn_down(v, 409, &s, NULL, words_entry(v, "refusals", "other_text"));
+		turn_down(v, HTTP_CONFLICT, &s, NULL, words_entry(v, "refusals", "other_text"));
 		return;
 	}
 	struct proposal p = {.text = s.text};
@@ -172,11 +174,11 @@ void decide_post(struct visit *v)
 	else if (verdict == APPROVE && s.text.text.p)
 		p.checks = red_checks_of(v->a, s.profile, &s.job, &s.text);
 	if (verdict == CHECK) {
-		turn_down(v, 200, &s, edit, NULL);
+		turn_down(v, HTTP_OK, &s, edit, NULL);
 		return;
 	}
 	if (p.unfit || !has_consent(v, &p)) {
-		turn_down(v, 422, &s, edit, words_entry(v, "refusals", "red_check"));
+		turn_down(v, HTTP_UNPROCESSABLE, &s, edit, words_entry(v, "refusals", "red_check"));
 		return;
 	}
 
@@ -184,16 +186,16 @@ void decide_post(struct visit *v)
 	const char *reason = ask_text(stored, "reason").p;
 
 	if (!stored)
-		turn_down(v, 429, &s, edit, words_entry(v, "refusals", "hasty"));
+		turn_down(v, HTTP_TOO_MANY_REQUESTS, &s, edit, words_entry(v, "refusals", "hasty"));
 	else if (reason)
-		turn_down(v, 422, &s, edit, words_entry(v, "refusals", reason));
+		turn_down(v, HTTP_UNPROCESSABLE, &s, edit, words_entry(v, "refusals", reason));
 	else if (str_is(ask_text(stored, "state"), "undone"))
-		turn_down(v, 409, &s, edit, words_entry(v, "refusals", "id_in_use"));
+		turn_down(v, HTTP_CONFLICT, &s, edit, words_entry(v, "refusals", "id_in_use"));
 	else
 		visit_go(v, queue_link_after(v, queue_resume(v, s.job_no)));
 }
 
-void undo_post(struct visit *v)
+void case_undo_post(struct visit *v)
 {
 	static const char sql[] =
 		"select to_json(undo(decision_id, reviewer)) from (select decision_id, reviewer"
@@ -204,13 +206,13 @@ void undo_post(struct visit *v)
 
 	if (str_is(ask_text(undone, "state"), "undone")) {
 		visit_go(v, queue_link_to(v, job_no));
-	} else if (!undone && score_undo(v, job_no)) {
+	} else if (!undone && sample_undo(v, job_no)) {
 		visit_go(v, visit_link(v, "/sample", "job_no", job_no));
 	} else {
 		const bool is_foreign = !undone || str_is(ask_text(undone, "reason"), "not_yours");
 
 		sheet_load(v, job_no, &s);
-		case_show(v, 409, &s, NULL,
+		case_show(v, HTTP_CONFLICT, &s, NULL,
 			  words_entry(v, "refusals", is_foreign ? "not_yours" : "too_late"));
 	}
 }

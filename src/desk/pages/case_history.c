@@ -1,5 +1,5 @@
 /*
- * desk/pages/case_history.c - tells how a case came about: its rounds, their changes, and their cost.
+ * desk/pages/case_history.c - tells how a case came about: its rounds, changes and cost.
  * It reads the trail's rows, because the event of a long case leaves the texts out.
  */
 #include "case.h"

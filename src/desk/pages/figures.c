@@ -1,6 +1,10 @@
-/* The Figures page: it draws the panels of trail/panels.h. All measures are in the units of a
- * drawing that is 360 wide. */
-#include "desk/visit.h"
+/*
+ * desk/pages/figures.c - the page Figures: it draws the panels of trail/panels.h as charts.
+ *
+ * This file computes the coordinates, and figures.html turns them into SVG. All lengths are in the
+ * units of a drawing that is 360 wide.
+ */
+#include "desk/pages.h"
 
 #include "trail/panels.h"
 
@@ -12,7 +16,7 @@
 enum { LEFT = 46, RIGHT = 246, TOP = 12, BOTTOM = 142, DATES_Y = 162, CHART_HEIGHT = 168 };
 enum { LABEL_X = RIGHT + 9, LABEL_HEIGHT = 15, TEXT_GAP = 6, BASELINE = 4, PATH_BYTES_MAX = 1000 };
 /* A chart of bars. */
-enum { BAR_X = 152, BAR_WIDTH = 160, BAR_HEIGHT = 12, BAR_STEP = 20, BARS_MAX = 8, MARK_OVER = 3 };
+enum { BAR_X = 152, BAR_WIDTH = 160, BAR_HEIGHT = 12, BAR_STEP = 20, BARS_MAX = 8, TICK_OVER = 3 };
 
 static const char *const line_classes[] = {"main", "second", "third", "fourth"};
 /* So many of a panel's first columns are drawn. */
@@ -75,7 +79,7 @@ static const char *cell(const struct chart *c, int row, int column)
 			   c->panel->row[row].value[column]);
 }
 
-/* ---- bars: the newest week, with a mark for the one before ---- */
+/* ---- bars: the newest week, with a tick for the one before ---- */
 
 static void draw_bars(const struct chart *c)
 {
@@ -101,8 +105,8 @@ static void draw_bars(const struct chart *c)
 		put_measure(v, "ty", y + BAR_HEIGHT / 2.0 + BASELINE);
 		if (has_before) {
 			put_measure(v, "bx", BAR_X + before);
-			put_measure(v, "by1", y - MARK_OVER);
-			put_measure(v, "by2", y + BAR_HEIGHT + MARK_OVER);
+			put_measure(v, "by1", y - TICK_OVER);
+			put_measure(v, "by2", y + BAR_HEIGHT + TICK_OVER);
 		}
 		json_close(&v->data, '}');
 	}
@@ -117,10 +121,11 @@ static void draw_bars(const struct chart *c)
 
 /* ---- lines: a point for each week ---- */
 
-/* A round value that no line passes, and whose half is round too. */
+/* Returns a round value that no line passes, and whose half is round too. */
 static double top_of(const struct panel *p, enum panel_kind kind)
 {
-	double most = kind == PANEL_WINS ? 100 : p->column[0].unit == PANEL_PERCENT ? 2 : 20;
+	const double least = p->column[0].unit == PANEL_PERCENT ? 2 : 20;
+	double most = kind == PANEL_WINS ? 100 : least;
 
 	for (int row = 0; row < p->n_row; row++)
 		for (int line = 0; line < n_lines[kind]; line++)
@@ -252,7 +257,7 @@ static void draw_lines(const struct chart *c)
 	for (int i = 0; i < n; i++) {
 		const int column = end[i].column;
 
-		/* A label stays under the one before it, and leaves room for those after it. */
+		/* A label stays under the one before it, and leaves space for those after it. */
 		label_y = fmin(fmax(end[i].y, label_y + LABEL_HEIGHT),
 			       BOTTOM - LABEL_HEIGHT * (n - 1 - i));
 		json_open(&v->data, NULL, '{');
@@ -341,7 +346,7 @@ static void put_choices(struct visit *v, const struct json *answer, const char *
 	json_close(&v->data, ']');
 }
 
-void figures_get(struct visit *v)
+static void figures_get(struct visit *v)
 {
 	const char *batch = visit_field(v, "batch"), *profile = visit_field(v, "profile");
 	const struct wording wording = {
@@ -360,5 +365,11 @@ void figures_get(struct visit *v)
 		json_close(&v->data, '}');
 	}
 	json_close(&v->data, ']');
-	visit_page(v, 200, "figures", say(v, "Figures", NULL));
+	visit_page(v, HTTP_OK, "figures", say(v, "Figures", NULL));
 }
+
+const struct page figures_page = {
+	.name = "figures",
+	.title = "Figures",
+	.route[0] = {.method = "GET", .path = "/figures", .handle = figures_get},
+};

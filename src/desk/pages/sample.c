@@ -5,6 +5,7 @@
 #include "desk/sheet.h"
 
 #include "base/text.h"
+#include "desk/pages.h"
 
 enum { SCORE_MAX = 5, NOTE_CHARACTERS_MAX = 10000 };
 
@@ -19,7 +20,7 @@ static const char *const keys[] = {
 };
 /* clang-format on */
 
-int64_t sample_waiting(struct visit *v)
+static int64_t sample_waiting(struct visit *v)
 {
 	const struct json *n =
 		visit_ask(v, "select count(*) from sample_of($1) where score is null", v->reviewer);
@@ -38,7 +39,7 @@ static void put_last(struct visit *v, const char *job_no)
 	json_close(&v->data, '}');
 }
 
-void sample_get(struct visit *v)
+static void sample_get(struct visit *v)
 {
 	static const char sql[] =
 		"select to_json(t) from (select count(*) as n, count(score) as n_scored,"
@@ -65,19 +66,20 @@ void sample_get(struct visit *v)
 		visit_put(v, "position", position);
 		sheet_put_request(v, &s);
 		sheet_put_text(v, &s, (struct red_checks){.n = 0}, NULL, &s.text);
-		visit_page(v, 200, "sample", arena_printf(v->a, "%s · %s", position, s.job.id.p).p);
+		visit_page(v, HTTP_OK, "sample",
+			   arena_printf(v->a, "%s · %s", position, s.job.id.p).p);
 		return;
 	}
 	if (n_scored > 0)
 		visit_put(v, "done_text",
 			  say(v, "You scored {n}, with {mean} of 5 on average.", "n",
 			      say_number(v, n_scored), "mean", ask_text(today, "mean").p, NULL));
-	visit_page(v, 200, "sample",
+	visit_page(v, HTTP_OK, "sample",
 		   n_scored > 0 ? say(v, "Today's sample is done.", NULL)
 				: say(v, "There is nothing to score today.", NULL));
 }
 
-void score_post(struct visit *v)
+static void score_post(struct visit *v)
 {
 	const char *job_no = visit_number(v, "job_no", INT64_MAX);
 	const char *id = visit_uuid(v, "decision_id");
@@ -91,11 +93,19 @@ void score_post(struct visit *v)
 			   v->reviewer, score, note))
 		visit_go(v, "/sample");
 	else
-		visit_trouble(v, 409, say(v, "This text is not in the sample.", NULL));
+		visit_trouble(v, HTTP_CONFLICT, say(v, "This text is not in the sample.", NULL));
 }
 
-bool score_undo(struct visit *v, const char *job_no)
+bool sample_undo(struct visit *v, const char *job_no)
 {
 	return visit_ask(v, "select 1 where add_score($1, gen_random_uuid(), $2, null, null)",
 			 job_no, v->reviewer);
 }
+
+const struct page sample_page = {
+	.name = "sample",
+	.title = "Sample",
+	.count_waiting = sample_waiting,
+	.route[0] = {.method = "GET", .path = "/sample", .handle = sample_get},
+	.route[1] = {.method = "POST", .path = "/score", .handle = score_post},
+};
