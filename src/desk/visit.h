@@ -8,24 +8,13 @@
 #ifndef DESK_VISIT_H
 #define DESK_VISIT_H
 
+#include "base/http_status.h"
 #include "base/server/site.h"
 #include "desk/desk.h"
 #include "loop/job.h"
 #include "trail/ask.h"
 
 enum { PAGE_BYTES_MAX = 64 << 20, VERSION_BYTES = 6 };
-
-enum {
-	HTTP_OK = 200,
-	HTTP_SEE_OTHER = 303,
-	HTTP_BAD_REQUEST = 400,
-	HTTP_FORBIDDEN = 403,
-	HTTP_NOT_FOUND = 404,
-	HTTP_CONFLICT = 409,
-	HTTP_UNPROCESSABLE = 422,
-	HTTP_TOO_MANY_REQUESTS = 429,
-	HTTP_UNAVAILABLE = 503,
-};
 
 /* What visits share. It is constant; the pool and the tallies have their own locks. */
 struct desk {

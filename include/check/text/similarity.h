@@ -1,25 +1,31 @@
 /*
- * check/text/similarity.h - how alike two texts are, in integers.
+ * check/text/similarity.h - measures how alike two texts are, and finds where they differ.
  */
 #ifndef CHECK_TEXT_SIMILARITY_H
 #define CHECK_TEXT_SIMILARITY_H
 
 #include "base/arena.h"
 
-/* Cosine of the two texts' counts of 3-grams of code points, in permille, rounded down. 0 if either has fewer than three. */
+/* Returns the cosine of the two texts' counts of 3-grams, in permille and rounded down. A 3-gram is
+ * three code points in a row. If either text is shorter than that, it returns 0. */
 int64_t similarity_permille(struct str x, struct str y);
 
-/* One run of a diff: kept (in both), or cut from @before, or put in @after. For showing changes. */
-enum diff_kind { DIFF_KEPT, DIFF_CUT, DIFF_PUT };
+enum diff_kind {
+	DIFF_KEPT, /* in both texts */
+	DIFF_CUT,  /* only in the old one */
+	DIFF_PUT   /* only in the new one */
+};
+
 struct diff {
 	enum diff_kind kind;
 	struct str text; /* borrowed from the texts */
 };
-/* Runs in reading order, in @a, no two of a kind side by side: the kept and cut ones together are @before, the kept and put ones @after. A
- * longest common subsequence of tokens: words, single graphemes of all else (Han, kana, punctuation); white space is kept beside kept words, and
- * between others where both texts have as much of it. Bounded work: if more than 128 KiB or 4,000 tokens are left between what both texts begin and end
- * with, lines are the tokens, and what lies between equal lines is told by words up to as many; if the lines too are more than 4,000, all between
- * is cut and put. */
+
+/*
+ * Compares two texts word by word, to show the changes to a person. Returns *n runs in reading
+ * order, in @a. The kept and cut runs make up @before; the kept and put runs make up @after.
+ * Neighbours differ in kind. The work is bounded, so a very large change gives a coarser result.
+ */
 const struct diff *diff_words(struct arena *a, struct str before, struct str after, int *n);
 
 #endif

@@ -7,19 +7,10 @@
 #ifndef MODEL_WIRE_WIRE_H
 #define MODEL_WIRE_WIRE_H
 
+#include "base/http_status.h"
 #include "base/json.h"
 #include "loop/model.h"
 #include "loop/wire.h"
-
-enum {
-	HTTP_OK = 200,
-	HTTP_FIRST_REDIRECT = 300,
-	HTTP_UNAUTHORIZED = 401,
-	HTTP_PAYMENT_REQUIRED = 402,
-	HTTP_FORBIDDEN = 403,
-	HTTP_NOT_FOUND = 404,
-	HTTP_TOO_MANY_REQUESTS = 429,
-};
 
 /* Returns NULL if no format has this name. */
 const struct wire *wire_named(struct str name);

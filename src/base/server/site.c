@@ -4,6 +4,7 @@
  */
 #include "base/server/site.h"
 
+#include "base/http_status.h"
 #include "base/memory.h"
 #include "base/text.h"
 #include "listener.h"
@@ -20,7 +21,6 @@ enum {
 	IDLE_S = 30,
 	ALL_FORMS_BYTES_MAX = 128 << 20,
 	URL_BYTES_MAX = 200,
-	HTTP_CONTENT_TOO_LARGE = 413, /* libmicrohttpd's name for it differs between versions */
 };
 
 struct client {

@@ -1,3 +1,9 @@
+/*
+ * check/ifeval/count.c - the counts behind the IFEval checks.
+ *
+ * The reference uses regular expressions of Python. These loops find the same matches in linear
+ * time, and also tell where the first match beyond the limit lies.
+ */
 #include "count.h"
 
 #include "check/ifeval/punkt.h"
@@ -59,7 +65,7 @@ void count_capitals(struct count *c)
 		c->n += punkt_capitals(s);
 }
 
-/* Bytes of as many code points of @text as @folded has. */
+/* Returns the length of the start of @text that has as many code points as @folded. */
 static size_t as_many(struct str text, struct str folded)
 {
 	size_t at = 0;
@@ -92,7 +98,7 @@ void count_word(struct count *c)
 		count_locate(c->text, text, (size_t)c->at, word.n, &c->at, &c->len);
 }
 
-/* In lower case U+0130 has an i in it, and U+212A is a k. */
+/* The reference lowers the text first. That makes an i of U+0130, and a k of the Kelvin sign. */
 void count_letter(struct count *c)
 {
 	const char lower = (char)(c->word.p[0] | 0x20), upper = (char)(lower & ~0x20);
@@ -136,7 +142,7 @@ void count_placeholders(struct count *c)
 	}
 }
 
-/* A * alone on its line is one with the line behind it. */
+/* As in the reference, a '*' that ends its line forms one bullet with the next line. */
 void count_bullets(struct count *c)
 {
 	const struct str text = c->text;
@@ -157,7 +163,7 @@ void count_bullets(struct count *c)
 	}
 }
 
-/* From the @n stars at @at to as many behind them, in one line and without a star between; where it ends, 0: nowhere. */
+/* Returns the end of a highlight that opens with @n stars at @at, or 0 if there is none. */
 static size_t highlight_end(struct str text, size_t at, size_t n)
 {
 	size_t from = at + n, to = from;

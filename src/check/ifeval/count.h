@@ -1,6 +1,6 @@
 /*
- * check/ifeval/count.h - what checks count in a text, each as IFEval's reference evaluator does (Zhou et al. 2023, arXiv 2311.07911): patterns of
- * Python's `re` over code points, odd cases included. Each takes time in proportion to the text.
+ * check/ifeval/count.h - counts things in a text exactly as IFEval's reference evaluator does
+ * (Zhou et al. 2023, arXiv 2311.07911), odd cases included. Each count takes linear time.
  */
 #ifndef CHECK_IFEVAL_COUNT_H
 #define CHECK_IFEVAL_COUNT_H
@@ -8,28 +8,38 @@
 #include "base/arena.h"
 #include "base/text.h"
 
+/* The caller sets the first four members, and `at` to -1. */
 struct count {
 	struct arena *scratch;
-	struct str text, word; /* word: for those that need one */
-	int64_t max;	       /* the first hit over it is one too many */
-	int64_t n;	       /* hits so far */
-	int64_t at, len;       /* bytes of the one too many; at -1: there is none */
-	const char *fault;     /* the text cannot be counted; NULL: it can */
+	struct str text;
+	struct str word;   /* for the counts that need one */
+	int64_t max;	   /* the most hits that are allowed */
+	int64_t n;	   /* the hits so far */
+	int64_t at, len;   /* the bytes of the first hit beyond max */
+	const char *fault; /* why the text cannot be counted, or NULL */
 };
 
-void count_words(
-	struct count *); /* runs of letters, numbers and '_': "don't" and "3.5" are two each */
-void count_sentences(struct count *);  /* check/ifeval/punkt.h */
-void count_capitals(struct count *);   /* tokens all in capitals, check/ifeval/punkt.h */
-void count_word(struct count *);       /* `word` in any case, inside of longer words too */
-void count_letter(struct count *);     /* `word`, of ASCII, in any case */
-void count_paragraphs(struct count *); /* parted by ***; a fault: one is empty, and not at an end */
-void count_placeholders(struct count *); /* [ to the next ] of the line */
-void count_bullets(struct count *); /* lines that begin with "-", or with "*" and not another one */
-void count_highlights(struct count *); /* *x* and **x**, each of one line and not empty */
-void count_sections(struct count *);   /* `word`, a white space or none, digits */
+/* Runs of letters, numbers and '_'. So "don't" and "3.5" are two words each. */
+void count_words(struct count *);
+/* Sentences and words in capitals, as punkt.h defines them. */
+void count_sentences(struct count *);
+void count_capitals(struct count *);
+/* `word` in any case, also inside longer words. */
+void count_word(struct count *);
+/* The ASCII letter `word`, in any case. */
+void count_letter(struct count *);
+/* Parts between "***". An empty part is a fault, except at the start and the end. */
+void count_paragraphs(struct count *);
+/* Spans from '[' to the next ']' of the same line. */
+void count_placeholders(struct count *);
+/* Lines that begin with '-' or with a single '*'. */
+void count_bullets(struct count *);
+/* *x* and **x**, within one line and not blank. */
+void count_highlights(struct count *);
+/* `word`, at most one white space, and a digit. */
+void count_sections(struct count *);
 
-/* Bytes [at, at + n) of text_ignore_case(@text) as a place in @text. */
+/* Maps the bytes [at, at + n) of @folded, which is text_ignore_case(@text), back to @text. */
 void count_locate(struct str text, struct str folded, size_t at, size_t n, int64_t *out_at,
 		  int64_t *out_n);
 

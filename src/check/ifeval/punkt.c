@@ -1,3 +1,10 @@
+/*
+ * check/ifeval/punkt.c - splits English text into sentences by the rules of Punkt.
+ *
+ * It scans for a character that may end a sentence. It cuts the text around that into tokens, and
+ * ends_before() decides from each token and the one after it. The odd cases are NLTK's: do not
+ * improve them.
+ */
 #include "punkt.h"
 
 #include "base/text.h"
@@ -6,7 +13,7 @@
 
 /* ---- what Punkt has learnt of English ---- */
 
-/* All in byte order. */
+/* All three lists are sorted by bytes, for bsearch(). */
 static const char abbreviation[][8] = {
 	". . ",	   "a.a",   "a.c",     "a.d",	"a.g",	"a.h",	  "a.m",   "a.m.e", "a.s",  "a.t",
 	"adm",	   "ala",   "ariz",    "aug",	"ave",	"b.f",	  "b.v",   "bros",  "c",    "c.i.t",
@@ -26,6 +33,7 @@ static const char abbreviation[][8] = {
 	"w.va",	   "w.w",   "wash",    "wed",	"wis",	"yr",
 };
 
+/* Words that often begin a sentence. */
 static const char starter[][16] = {
 	"according", "although", "among",      "both",	    "but",   "despite",	     "even",
 	"he",	     "however",	 "i",	       "if",	    "in",    "indeed",	     "instead",
@@ -35,7 +43,7 @@ static const char starter[][16] = {
 	"under",     "when",	 "while",      "yet",
 };
 
-/* What a number with a stop does not end before, from the headings of a newspaper. */
+/* A number with a stop ends no sentence before these. Punkt learnt them from newspaper headings. */
 static const char after_number[][16] = {
 	"abreast",  "aes",	   "business",	    "cbot",	"colgate",   "commodities",
 	"cooper",   "corrections", "credit",	    "dividend", "financing", "genentech",
@@ -51,7 +59,7 @@ static int compare(const void *a, const void *b)
 	return strcmp(a, b);
 }
 
-/* Whether @word is one of @n words of @size bytes each, in any case. */
+/* Tells whether @word is one of @n words of @size bytes each, in any case. */
 static bool is_among(struct str word, const void *words, size_t n, size_t size)
 {
 	char lower[WORD_BYTES_MAX] = "";
@@ -77,26 +85,31 @@ static bool is_abbreviation(struct str word)
 
 /* ---- tokens ---- */
 
-enum kind { STOP = 1, MARK = 2, NO_BEGIN = 4, SPACE = 8, CLOSING = 16, INNER = 32 };
+enum kind {
+	STOP = 1,     /* it may end a sentence */
+	BREAK = 2,    /* it ends a word */
+	NO_BEGIN = 4, /* it cannot begin a word, and is then a token of its own */
+	SPACE = 8,
+	CLOSING = 16, /* it closes a quotation or a bracket */
+	INNER = 32,   /* it cannot begin a sentence */
+};
 
-/* What ASCII is: what might end a sentence; no part of a word; a token of its own where a word might begin; white space; what closes
- * quotations and brackets; no begin of a sentence. */
 static const unsigned char kinds[256] = {
 	['.'] = STOP | INNER,
-	['?'] = STOP | MARK | INNER,
-	['!'] = STOP | MARK | INNER,
-	[')'] = MARK | NO_BEGIN | CLOSING,
-	['"'] = MARK | NO_BEGIN | CLOSING,
-	[';'] = MARK | NO_BEGIN | INNER,
-	['}'] = MARK | NO_BEGIN | CLOSING,
-	[']'] = MARK | NO_BEGIN | CLOSING,
-	['*'] = MARK | NO_BEGIN,
-	[':'] = MARK | NO_BEGIN | INNER,
-	['@'] = MARK | NO_BEGIN,
-	['\''] = MARK | CLOSING,
-	['('] = MARK | NO_BEGIN,
-	['{'] = MARK | NO_BEGIN,
-	['['] = MARK | NO_BEGIN,
+	['?'] = STOP | BREAK | INNER,
+	['!'] = STOP | BREAK | INNER,
+	[')'] = BREAK | NO_BEGIN | CLOSING,
+	['"'] = BREAK | NO_BEGIN | CLOSING,
+	[';'] = BREAK | NO_BEGIN | INNER,
+	['}'] = BREAK | NO_BEGIN | CLOSING,
+	[']'] = BREAK | NO_BEGIN | CLOSING,
+	['*'] = BREAK | NO_BEGIN,
+	[':'] = BREAK | NO_BEGIN | INNER,
+	['@'] = BREAK | NO_BEGIN,
+	['\''] = BREAK | CLOSING,
+	['('] = BREAK | NO_BEGIN,
+	['{'] = BREAK | NO_BEGIN,
+	['['] = BREAK | NO_BEGIN,
 	['`'] = NO_BEGIN,
 	['&'] = NO_BEGIN,
 	['#'] = NO_BEGIN,
@@ -136,7 +149,7 @@ static bool is_run(struct str s, size_t at)
 
 static bool word_ends(struct str s, size_t at)
 {
-	return at >= s.n || is(s.p[at], MARK) || is_run(s, at) || space_at(s, at);
+	return at >= s.n || is(s.p[at], BREAK) || is_run(s, at) || space_at(s, at);
 }
 
 static bool token_next(struct str s, size_t *at, struct str *out)
@@ -160,12 +173,13 @@ static bool token_next(struct str s, size_t *at, struct str *out)
 }
 
 struct token {
-	struct str s, word; /* word: without the stop that ends it */
-	bool ends;	    /* a sentence, by itself */
-	bool has_stop, is_short, is_dots, is_initial, is_number; /* the last four: with a stop */
+	struct str s, word; /* the token, and the same without its final stop */
+	bool ends;	    /* seen alone, it ends a sentence */
+	bool has_stop;
+	bool is_abbreviation, is_dots, is_initial, is_number; /* each only with a stop */
 };
 
-/* -1,234.5 with or without a stop */
+/* Accepts a number such as -1,234.5, with or without a final stop. */
 static bool is_number(struct str s)
 {
 	size_t at = s.n && s.p[0] == '-' ? 1 : 0;
@@ -199,15 +213,15 @@ static struct token token_of(struct str s)
 		t.is_dots = true;
 	} else if (t.has_stop) {
 		t.word = str_sub(s, 0, s.n - 1);
-		t.is_short = is_abbreviation(t.word);
+		t.is_abbreviation = is_abbreviation(t.word);
 		t.is_initial = is_initial(t.word);
 		t.is_number = is_number(s);
-		t.ends = !t.is_short;
+		t.ends = !t.is_abbreviation;
 	}
 	return t;
 }
 
-/* Whether a sentence ends with @t, which @next follows. */
+/* Tells whether a sentence ends between @t and @next. */
 static bool ends_before(const struct token *t, const struct token *next)
 {
 	size_t at = 0;
@@ -217,7 +231,7 @@ static bool ends_before(const struct token *t, const struct token *next)
 
 	if (t->is_initial)
 		return t->ends && !goes_on && (!text_is_upper(first) || IS_AMONG(word, starter));
-	if (t->is_short || t->is_dots)
+	if (t->is_abbreviation || t->is_dots)
 		return text_is_upper(first) && IS_AMONG(word, starter);
 	if (t->is_number)
 		return !goes_on && !IS_AMONG(word, after_number);
@@ -239,15 +253,15 @@ static bool any_ends(struct str s)
 
 /* ---- sentences ---- */
 
-/* Whether a sentence might end with the character at @at: then *next is where the one behind it would begin, and *to the end of what
- * tells whether it does. */
+/* Tells whether a sentence may end with the character at @at. If so, *next is where the next one
+ * would begin, and *to is the end of the context that decides. */
 static bool may_end(struct str s, size_t at, size_t *next, size_t *to)
 {
 	if (!is(s.p[at], STOP) || ++at >= s.n)
 		return false;
 	*next = at;
 	*to = at + 1;
-	if (is(s.p[at], MARK))
+	if (is(s.p[at], BREAK))
 		return true;
 	*next = *to = skip_space(s, at);
 	if (*next == at || *next >= s.n)
@@ -267,8 +281,8 @@ static bool ends_here(const struct punkt *s, size_t to)
 	return any_ends(str_sub(s->text, s->chunk, to - s->chunk));
 }
 
-/* The piece from @from to the next end. Of each chunk between white space only the last place where one might be is asked about, and
- * its first character. */
+/* Returns the piece from @from to the next end of a sentence. In each chunk, it tests only the
+ * first character and the last possible end. */
 static struct piece next_piece(struct punkt *s, size_t from)
 {
 	size_t end = 0, to_end = 0, next, to;
@@ -283,7 +297,7 @@ static struct piece next_piece(struct punkt *s, size_t from)
 		}
 		if (!may_end(s->text, s->at, &next, &to))
 			continue;
-		s->behind = next;
+		s->next_from = next;
 		end = s->at + 1;
 		to_end = to;
 		if (begins && ends_here(s, to)) {
@@ -297,7 +311,8 @@ static struct piece next_piece(struct punkt *s, size_t from)
 	return (struct piece){from, s->text.n};
 }
 
-/* How much at the beginning of @s closes what is before it: quotation marks and brackets, then white space, a dash or the end. */
+/* Counts the closing quotes and brackets at the start of @s. They count only if white space, two
+ * dashes or the end follows them. */
 static size_t closing(struct str s)
 {
 	size_t n = 0;
@@ -322,7 +337,7 @@ bool punkt_next(struct punkt *s, struct str *out)
 	struct piece now = s->ahead;
 
 	while (!s->is_last) {
-		s->ahead = next_piece(s, s->behind);
+		s->ahead = next_piece(s, s->next_from);
 		struct str ahead = str_sub(s->text, s->ahead.from, s->ahead.to - s->ahead.from);
 		size_t n = closing(ahead);
 		if (n) {
@@ -334,7 +349,7 @@ bool punkt_next(struct punkt *s, struct str *out)
 			return true;
 		now = s->ahead;
 	}
-	*out = str_sub(s->text, now.from, s->over ? 0 : now.to - now.from);
-	s->over = true;
+	*out = str_sub(s->text, now.from, s->is_done ? 0 : now.to - now.from);
+	s->is_done = true;
 	return out->n > 0;
 }

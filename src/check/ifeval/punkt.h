@@ -1,13 +1,17 @@
 /*
- * check/ifeval/punkt.h - sentences of English text, and those of its words that are all capitals, as NLTK 3.9 finds them: Punkt (Kiss and Strunk
- * 2006, "Unsupervised multilingual sentence boundary detection") with its English abbreviations and sentence starters, and word_tokenize().
+ * check/ifeval/punkt.h - finds English sentences and words in capitals as NLTK 3.9 does, because
+ * IFEval's reference uses NLTK. All other code uses check/text/sentence.h.
  *
- * A sentence ends at '?' and '!', and at a '.' that does not make an abbreviation, an initial or an ellipsis, when white space or a mark
- * as of quotation follows; closing quotation marks and brackets belong to it. A line end is white space, no end. So a heading without a
- * stop joins the next sentence, the number of a list ("1.") is one of its own, and Japanese text is a single one. Punkt also knows from
- * newspapers how 20,000 words are written inside of sentences: that table is left out, which moves a boundary in one text of a hundred.
+ * The method is Punkt (Kiss and Strunk 2006, "Unsupervised multilingual sentence boundary
+ * detection"). A sentence can end at '?' and '!', and at a '.' that is not part of an abbreviation,
+ * an initial or an ellipsis. White space or punctuation must follow. Closing quotes and brackets
+ * belong to the sentence before them.
  *
- * Both take time in proportion to the text.
+ * A line break is only white space. So a heading without a stop joins the next sentence, the "1."
+ * of a list is a sentence of its own, and a Japanese text is a single sentence.
+ *
+ * Punkt also knows the usual case of 20,000 words. We leave that table out, which moves a boundary
+ * in about one text of a hundred. All functions take linear time.
  */
 #ifndef CHECK_IFEVAL_PUNKT_H
 #define CHECK_IFEVAL_PUNKT_H
@@ -18,20 +22,24 @@ struct piece {
 	size_t from, to;
 };
 
+/* An iterator over the sentences of a text. It looks one piece ahead, because the closing quotes at
+ * the start of a piece belong to the sentence before. */
 struct punkt {
 	struct str text;
-	size_t at, chunk;   /* looked at so far; what is between white space begins there */
-	struct piece ahead; /* not given yet: what it begins with may belong to the one before */
-	size_t behind;	    /* begin of what is behind it */
-	bool is_last, over; /* nothing is behind it; it was given */
+	size_t at;	    /* the next byte to look at */
+	size_t chunk;	    /* the start of the run without white space that holds `at` */
+	struct piece ahead; /* the piece that has not been given yet */
+	size_t next_from;   /* the start of the piece after that */
+	bool is_last;	    /* `ahead` is the last piece */
+	bool is_done;	    /* the last piece has been given */
 };
 
 struct punkt punkt_begin(struct str text);
-/* The next sentence, a part of the text without white space at its ends; false: there is none. */
+/* Gives the next sentence, which points into the text. Returns false if there is none. */
 bool punkt_next(struct punkt *, struct str *out);
 
-/* Tokens of a sentence in which all cased letters are upper case and at least one is cased: "U.S.", "COVID-19"; of "DON'T" there are
- * two, "DO" and "N'T". */
+/* Counts the tokens of word_tokenize() that have an upper-case letter and no lower-case one, such
+ * as "U.S." and "COVID-19". "DON'T" is two tokens: "DO" and "N'T". */
 int64_t punkt_capitals(struct str sentence);
 
 #endif

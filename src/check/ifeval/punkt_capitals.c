@@ -1,10 +1,16 @@
-/* The words of a sentence that are all capitals: as many as NLTK's word_tokenize() makes of it. */
+/*
+ * check/ifeval/punkt_capitals.c - counts the words of a sentence that are all capitals.
+ *
+ * The count depends on where NLTK's word_tokenize() splits, so this file follows its rules: it
+ * splits at punctuation, then takes off endings such as "n't", then splits words such as "cannot".
+ */
 #include "punkt.h"
 
 #include "base/text.h"
 
 #include <ctype.h>
 
+/* Accepts the typographic quotes « » ‘ ’ “ ” and „. */
 static bool is_quote(int32_t c)
 {
 	return c == 0xAB || c == 0xBB || (c >= 0x2018 && c <= 0x201E && c != 0x201A && c != 0x201B);
@@ -21,7 +27,7 @@ static struct str without_last_stop(struct str s)
 	return c == '.' && !(at > 0 && s.p[at - 1] == '.') ? str_sub(s, 0, at) : str_sub(s, 0, s.n);
 }
 
-/* 'x, with nothing behind the letter, is two tokens, unless the letter is one of m, t, s, d and n. */
+/* A quote splits off before a word of one letter, unless that is m, t, s, d or n. */
 static bool is_lone_letter(struct str s, size_t at)
 {
 	int32_t c = text_next(s, &at);
@@ -29,7 +35,7 @@ static bool is_lone_letter(struct str s, size_t at)
 	return text_is_word(c) && !text_is_among(c, "mtsdnMTSDN") && !text_is_word(text_at(s, at));
 }
 
-/* The bytes at @at that part tokens: white space, and marks that are tokens of their own; 0: they belong to a word. */
+/* Returns the length of the white space or punctuation at @at that separates tokens, or 0. */
 static size_t gap(struct str s, size_t at)
 {
 	size_t end = at;
@@ -51,7 +57,7 @@ static size_t gap(struct str s, size_t at)
 	}
 }
 
-/* 1 or 0 */
+/* Returns 1 or 0, so that callers can add it up. */
 static int64_t is_capital(struct str s)
 {
 	int64_t any = 0;
@@ -74,7 +80,7 @@ static bool is_in_any_case(struct str s, const char *word)
 	return i == s.n && !word[i];
 }
 
-/* Bytes of the first of the two tokens that the word at [at, at + n) of @token is; 0: it is one. */
+/* If the word at [at, at + n) splits into two tokens, returns the length of the first, else 0. */
 static size_t first_half(struct str token, size_t at, size_t n)
 {
 	static const struct {
@@ -94,7 +100,7 @@ static size_t first_half(struct str token, size_t at, size_t n)
 	return 0;
 }
 
-/* Takes the first of @tail that @s ends with, behind something other than a ', off it. Returns 1 if that is all capitals. */
+/* Takes one of the endings off *s, unless a quote precedes it. Returns 1 if it is all capitals. */
 static int64_t take_tail(struct str *s, const char *const *tail)
 {
 	for (; *tail; tail++) {
@@ -144,7 +150,7 @@ int64_t punkt_capitals(struct str sentence)
 
 	for (size_t at = 0, len = 0; at < s.n; at += len) {
 		const size_t from = at;
-		bool any = false; /* else it counts for nothing */
+		bool any = false; /* the token has a capital */
 		for (; at < s.n && (isalpha((unsigned char)s.p[at]) || (len = gap(s, at)) == 0);) {
 			any |= text_is_upper(text_next(s, &at));
 		}

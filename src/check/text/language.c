@@ -1,25 +1,41 @@
+/*
+ * check/text/language.c - guesses the language of a text from its n-grams.
+ *
+ * 1. It cleans the text: addresses, digits and punctuation become blanks. If the text is mostly in
+ *    another script, Latin letters go too.
+ * 2. It looks up each n-gram, a string of 1 to 3 characters, in a trie of scores.
+ * 3. A trial draws n-grams and adds up their scores until one language is certain. It then divides
+ *    one vote among the languages by their odds.
+ * 4. Trials go on until one language leads by about eight votes.
+ */
 #include "language.h"
 
 #include "base/embed.h"
 #include "base/text.h"
 
-enum { MAIL_NAME_MAX = 64, LANGUAGES_MAX = 64 };
+enum { MAIL_NAME_MAX = 64, LANGUAGES_MAX = 64, GRAM_MAX = 3 };
 
-/* A trial draws until the odds of one language are 100,000 to 1, and shares out a whole by the odds there are then: STEPS of a
- * score double them. Trials go on until the leading language is so many wholes ahead that few more would turn it. */
-enum { STEPS = 64, CERTAIN = 1063, DRAWS_MAX = 1000, DRAWS_A_LOOK = 5 };
-enum { WHOLE = 1 << 16, LEAD = 8 * (WHOLE - WHOLE / 100), DRAWS_ALL_MAX = 12000 };
+enum {
+	STEPS = 64,	  /* a score that is so much higher means twice the odds */
+	CERTAIN = 1063,	  /* the lead in score that means odds of 100,000 to 1 */
+	DRAWS_MAX = 1000, /* in one trial */
+	DRAWS_A_LOOK = 5, /* a trial tests for certainty once in so many draws */
+	VOTE_BITS = 16,
+	VOTE = 1 << VOTE_BITS, /* one vote, in fixed point */
+	LEAD = 8 * (VOTE - VOTE / 100),
+	DRAWS_ALL_MAX = 12000, /* no trial begins after so many draws */
+};
 
 enum { BYTE_WORK = 4, CHARACTER_WORK = 240, DRAW_WORK = 130 }; /* see check/check.h */
 
-/* ---- the profiles ---- */
+/* ---- the trie ---- */
 
-/* The strings of 1 to 3 characters that tell languages apart, a tree. What is where, in little-endian numbers:
- * scripts/make-language-data. */
+/* scripts/make-language-data describes the layout. All numbers are little-endian. */
 EMBED(language_data, "src/check/text/language.data");
 
 enum { HEAD_BYTES = 16, CODE_BYTES = 8, ALIAS_BYTES = 4, NODE_BYTES = 8, ENTRY_BYTES = 2 };
-enum { SCORE_BITS = 10 };
+enum { NODE_CHILDREN_AT = 2, NODE_ENTRIES_AT = 5 }; /* in a node, after its character */
+enum { SCORE_BITS = 10 };	 /* the low bits of an entry; the high bits name the language */
 enum { ROOT = 0, NOWHERE = -1 }; /* of nodes */
 
 struct table {
@@ -49,10 +65,11 @@ static struct table table_open(void)
 	return t;
 }
 
-/* Where @c stands among records [from, to) of @size bytes that begin with a character each, in the order of these. */
+/* Searches the records [from, to), which have @size bytes and are sorted by their first field, a
+ * character. Returns the index of @c, or NOWHERE. */
 static int32_t find(const unsigned char *record, int size, int32_t from, int32_t to, int32_t c)
 {
-	if (to > from + c + 1) /* no two are equal, so this many are up to @c at most */
+	if (to > from + c + 1) /* the characters differ, so @c cannot stand later */
 		to = from + c + 1;
 	while (from < to) {
 		int32_t middle = (from + to) / 2, there = u16(record + middle * size);
@@ -66,19 +83,19 @@ static int32_t find(const unsigned char *record, int size, int32_t from, int32_t
 	return NOWHERE;
 }
 
-/* The node of the string of @node and @c behind it; NOWHERE if there is none. */
+/* Returns the node of the n-gram of @node followed by @c, or NOWHERE. */
 static int32_t child(const struct table *t, int32_t node, int32_t c)
 {
-	const unsigned char *p = t->node + node * NODE_BYTES;
-
-	return node == NOWHERE ? NOWHERE
-			       : find(t->node, NODE_BYTES, u24(p + 2), u24(p + NODE_BYTES + 2), c);
+	if (node == NOWHERE)
+		return NOWHERE;
+	const unsigned char *p = t->node + node * NODE_BYTES + NODE_CHILDREN_AT;
+	return find(t->node, NODE_BYTES, u24(p), u24(p + NODE_BYTES), c);
 }
 
-/* What @node says of languages, up to *end. */
+/* Returns the first entry of @node, and sets *end. An entry is a language and its score. */
 static const unsigned char *entries(const struct table *t, int32_t node, const unsigned char **end)
 {
-	const unsigned char *p = t->node + node * NODE_BYTES + 5;
+	const unsigned char *p = t->node + node * NODE_BYTES + NODE_ENTRIES_AT;
 
 	*end = t->entry + u24(p + NODE_BYTES) * ENTRY_BYTES;
 	return t->entry + u24(p) * ENTRY_BYTES;
@@ -121,7 +138,7 @@ static bool is_url(int32_t c)
 	return is_mail(c) || (c > 0 && c < 0x80 && strchr("?&~;+=/#", c));
 }
 
-/* How many bytes of @s from @at on are of a kind. */
+/* Counts the bytes from @at on that pass the test. */
 static size_t run(struct str s, size_t at, bool (*is)(int32_t))
 {
 	size_t end = at;
@@ -131,7 +148,7 @@ static size_t run(struct str s, size_t at, bool (*is)(int32_t))
 	return end - at;
 }
 
-/* Bytes of the web address that @s begins with; 0: none. */
+/* Returns the length of the web address at the start of @s, or 0. */
 static size_t url_bytes(struct str s)
 {
 	size_t head = str_starts(s, "http://") ? 7 : str_starts(s, "https://") ? 8 : 0;
@@ -140,7 +157,7 @@ static size_t url_bytes(struct str s)
 	return rest ? head + rest : 0;
 }
 
-/* Bytes of the @ and the host that @s begins with; 0: none. */
+/* @s starts with an at sign. Returns the length of that and the host after it, or 0. */
 static size_t host_bytes(struct str s)
 {
 	size_t n = run(s, 1, is_mail);
@@ -148,7 +165,7 @@ static size_t host_bytes(struct str s)
 	return n >= 2 && is_name(s.p[1]) ? n + 1 : 0;
 }
 
-/* How many characters at the end of @n can be what stands before an @. */
+/* Counts the characters at the end of @text that can be the local part of a mail address. */
 static int mail_name(const int32_t *text, int n)
 {
 	int name = 0;
@@ -158,7 +175,7 @@ static int mail_name(const int32_t *text, int n)
 	return name;
 }
 
-/* The characters of @s, an address being a blank; returns how many, LANGUAGE_CHARACTERS_MAX at most. */
+/* Decodes the start of @s, with a blank for each address. Returns the number of characters. */
 static int read_text(struct str s, int32_t *out)
 {
 	int n = 0;
@@ -178,7 +195,7 @@ static int read_text(struct str s, int32_t *out)
 	return n;
 }
 
-/* From the first letter of ASCII to the last: six marks are among them, as in the original. */
+/* The range includes six punctuation characters, as it does in langdetect. */
 static bool is_latin(int32_t c)
 {
 	return c >= 'A' && c <= 'z';
@@ -207,8 +224,8 @@ static int drop_latin(int32_t *text, int n)
 	return kept;
 }
 
-/* What the profiles have in the place of @c. */
-static int32_t profiled(const struct table *t, int32_t c)
+/* The trie has one character for each group of similar ones, such as all hiragana. */
+static int32_t representative(const struct table *t, int32_t c)
 {
 	static const struct {
 		int32_t first, last, as;
@@ -230,18 +247,18 @@ static int32_t profiled(const struct table *t, int32_t c)
 	return alias == NOWHERE ? c : u16(t->alias + alias * ALIAS_BYTES + 2);
 }
 
-/* The nodes of the strings in @text that are in some profile; returns how many, 3 * n at most. In a word of capitals, only those
- * that end before its second letter or behind its last are counted. */
-static int read_strings(const struct table *t, const int32_t *text, int n, int32_t *out)
+/* Finds the nodes of all known n-grams, and returns their number, at most GRAM_MAX * @n. In a word
+ * of capitals it skips those that end at the second letter or a later one. */
+static int read_grams(const struct table *t, const int32_t *text, int n, int32_t *out)
 {
 	const int32_t blank = child(t, ROOT, ' ');
-	int32_t node[3] = {blank, NOWHERE}; /* of the last 1, 2, 3 characters */
+	int32_t node[GRAM_MAX] = {blank, NOWHERE}; /* of the last 1, 2, 3 characters */
 	int32_t before = ' ';
 	bool capitals = false;
 	int n_out = 0;
 
 	for (int i = 0; i < n; i++) {
-		int32_t c = profiled(t, text[i]);
+		int32_t c = representative(t, text[i]);
 		if (c == ' ' && before == ' ')
 			continue;
 		node[2] = before == ' ' ? NOWHERE : child(t, node[1], c);
@@ -249,7 +266,7 @@ static int read_strings(const struct table *t, const int32_t *text, int n, int32
 		node[0] = child(t, ROOT, c);
 		capitals = text_is_upper(c) && (capitals || text_is_upper(before));
 		before = c;
-		for (int k = c == ' '; k < 3 && !capitals; k++) {
+		for (int k = c == ' '; k < GRAM_MAX && !capitals; k++) {
 			if (has_entries(t, node[k]))
 				out[n_out++] = node[k];
 		}
@@ -266,7 +283,7 @@ struct urn {
 	uint64_t state;
 };
 
-/* As if at random, but always the same (the numbers of Knuth's MMIX). */
+/* Draws an n-gram with the linear congruential generator of Knuth's MMIX. The seed is always 0. */
 static int32_t draw(struct urn *urn)
 {
 	urn->state = urn->state * 6364136223846793005u + 1442695040888963407u;
@@ -293,10 +310,10 @@ static int n_over(const int32_t *score, int32_t limit)
 
 static int64_t odds(int32_t less)
 {
-	return less < 16 * STEPS ? WHOLE >> less / STEPS : 0;
+	return less < VOTE_BITS * STEPS ? VOTE >> less / STEPS : 0;
 }
 
-/* Draws until one language is certain; returns how often. Adds to @share how likely each is then. */
+/* Runs one trial and adds its vote to @share. Returns the number of draws. */
 static int try_once(struct urn *urn, int32_t *share)
 {
 	int32_t score[LANGUAGES_MAX] = {0}, high = 0;
@@ -314,11 +331,11 @@ static int try_once(struct urn *urn, int32_t *share)
 	for (int i = 0; i < urn->table.n_language; i++)
 		sum += odds(high - score[i]);
 	for (int i = 0; i < urn->table.n_language; i++)
-		share[i] += (int32_t)(WHOLE * odds(high - score[i]) / sum);
+		share[i] += (int32_t)(VOTE * odds(high - score[i]) / sum);
 	return n;
 }
 
-/* The language that most trials end in. */
+/* Returns the index of the language with the most votes. */
 static size_t likeliest(struct urn *urn)
 {
 	int32_t share[LANGUAGES_MAX] = {0}, high = 0;
@@ -350,12 +367,12 @@ int64_t language_work(struct str s)
 
 const char *language_of(struct arena *scratch, struct str s)
 {
-	const size_t room = s.n < LANGUAGE_CHARACTERS_MAX ? s.n : LANGUAGE_CHARACTERS_MAX;
-	int32_t *text = arena_array(scratch, int32_t, room);
+	const size_t n_most = s.n < LANGUAGE_CHARACTERS_MAX ? s.n : LANGUAGE_CHARACTERS_MAX;
+	int32_t *text = arena_array(scratch, int32_t, n_most);
 	int n = drop_latin(text, read_text(s, text));
-	int32_t *node = arena_array(scratch, int32_t, 3 * n);
+	int32_t *node = arena_array(scratch, int32_t, GRAM_MAX * n);
 	struct urn urn = {.table = table_open(), .node = node};
 
-	urn.n = read_strings(&urn.table, text, n, node);
+	urn.n = read_grams(&urn.table, text, n, node);
 	return urn.n > 0 ? language_at(likeliest(&urn)) : NULL;
 }

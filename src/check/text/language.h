@@ -1,14 +1,12 @@
 /*
- * check/text/language.h - which language a text is in, for the checks that must judge as langdetect 1.0.9 does.
+ * check/text/language.h - tells the language of a text, as langdetect 1.0.9 does.
  *
- * The method is that of Nakatani Shuyo, "Language Detection Library" (2010): naive Bayes over the strings of 1 to 3 characters, with
- * a profile of each language (language.data; where it comes from: NOTICE). It looks at the first LANGUAGE_CHARACTERS_MAX characters, drops addresses
- * of mail and web, takes digits and marks for blanks, drops Latin letters from a text that is mostly something else, and passes
- * over words in capitals but for what stands at their begin and end.
+ * The method is naive Bayes over strings of 1 to 3 characters (Nakatani Shuyo, "Language Detection
+ * Library", 2010). NOTICE names the source of the frequencies in language.data.
  *
- * The original draws strings at random until one language is certain, seven times over, so that a text near a border is told
- * differently from run to run. Here the drawing repeats itself: always the same numbers, as often as it takes until one language
- * leads clearly. The result is what the original tells most often.
+ * langdetect samples the strings at random, so it can answer differently from run to run. We use a
+ * fixed sequence, and sample until one language leads clearly. That gives the answer that
+ * langdetect gives most often.
  */
 #ifndef CHECK_TEXT_LANGUAGE_H
 #define CHECK_TEXT_LANGUAGE_H
@@ -16,15 +14,15 @@
 #include "base/arena.h"
 #include "base/str.h"
 
-enum { LANGUAGE_CHARACTERS_MAX = 10000 };
+enum { LANGUAGE_CHARACTERS_MAX = 10000 }; /* the rest of a text is ignored */
 
-/* The codes of the languages in order: ISO 639-1, but for "zh-cn" and "zh-tw". NULL past the end. */
+/* Returns the code of language @i, or NULL past the end: ISO 639-1, "zh-cn" or "zh-tw". */
 const char *language_at(size_t i);
 
-/* The code of the language that @text is in; NULL: it has no letters of any. @scratch: freed by the caller. */
+/* Returns the code of the text's language, or NULL if it has no known letters. */
 const char *language_of(struct arena *scratch, struct str text);
 
-/* What language_of() takes at most, as check/check.h counts work: at 256 KiB 2.5 ms. */
+/* Returns the most that language_of() can cost, in the units of check/check.h. */
 int64_t language_work(struct str text);
 
 #endif

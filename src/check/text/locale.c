@@ -1,5 +1,5 @@
 /*
- * locale.c - finds the language that a code, a tag or a name means.
+ * check/text/locale.c - finds the language that a code, a tag or a name means.
  * It keeps script and region, because a reader in Taiwan needs other letters than one in China.
  */
 #include "check/text/locale.h"
@@ -48,11 +48,11 @@ static const struct entry *entry_named(struct arena *a, struct str name)
 	return NULL;
 }
 
-static struct str before(struct str text, const char *mark)
+static struct str before(struct str text, const char *separator)
 {
 	struct str head = text;
 
-	(void)str_part(&text, mark, &head);
+	(void)str_part(&text, separator, &head);
 	return str_trim(head);
 }
 

@@ -1,3 +1,9 @@
+/*
+ * check/text/similarity.c - computes the cosine of two texts over their 3-grams.
+ *
+ * It sorts the 3-grams of each text and merges the two lists. It uses only integers, so that every
+ * machine gets the same result when it replays a job.
+ */
 #include "check/text/similarity.h"
 #include "base/text.h"
 
@@ -9,7 +15,8 @@ struct grams {
 	size_t n;
 };
 
-/* Radix sort: the same work whatever the numbers are. @spare is as large as @x. Returns the one that holds the result. */
+/* A radix sort, whose time does not depend on the values. @spare is as large as @x. It returns the
+ * one of the two that holds the result. */
 static uint64_t *sort(uint64_t *x, uint64_t *spare, size_t n)
 {
 	for (int shift = 0; shift < GRAM * CODE_POINT_BITS; shift += DIGIT_BITS) {
@@ -43,7 +50,7 @@ static struct grams grams_of(struct arena *scratch, struct str s)
 	return (struct grams){sort(gram, spare, n_gram), n_gram};
 }
 
-/* How often the gram at @at occurs; moves @at behind it. */
+/* Counts the repeats of the gram at *at, and moves *at past them. */
 static uint64_t take_count(const struct grams *g, size_t *at)
 {
 	size_t first = (*at)++;
@@ -78,7 +85,8 @@ int64_t similarity_permille(struct str x, struct str y)
 	struct grams in_x = grams_of(scratch, x), in_y = grams_of(scratch, y);
 	unsigned __int128 xy = dot(&in_x, &in_y), norms = dot(&in_x, &in_x) * dot(&in_y, &in_y);
 	arena_free(scratch);
-	/* The greatest p with p / 1000 <= xy / sqrt(norms). In 128 bits for texts under 64 MiB. */
+	/* Find the greatest p with p / 1000 <= xy / sqrt(norms). The squares fit 128 bits for texts
+	 * under 64 MiB. */
 	int64_t low = 0, high = 1000;
 	while (low < high) {
 		int64_t p = (low + high + 1) / 2;

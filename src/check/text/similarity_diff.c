@@ -1,14 +1,28 @@
+/*
+ * check/text/similarity_diff.c - finds the changes between two texts, in bounded time.
+ *
+ * It skips the common head and tail, cuts the rest into tokens, and keeps a longest common
+ * subsequence of those that are not blank. It tries three sizes of token:
+ * 1. Words. Han, kana and punctuation are single graphemes.
+ * 2. Lines, if there are too many words. Changed lines are then compared by words, while that
+ *    budget lasts.
+ * 3. The whole rest, if there are too many lines.
+ */
 #include "base/text.h"
 #include "check/text/similarity.h"
 
+#include <ctype.h>
 #include <stdlib.h>
 
-enum { TOKENS_MAX = 4000 }; /* compared with each other; 2 * TOKENS_MAX^2 bits of memory */
-enum { WORDS_BYTES_MAX = 128 << 10 }; /* cut into words */
-/* Lines, between them words, and what both begin and end with */
-enum { RUNS_MAX = 8 * TOKENS_MAX + 4 };
+enum {
+	TOKENS_MAX = 4000,	     /* of each text; the tables take about 3 * TOKENS_MAX^2 bits */
+	WORDS_BYTES_MAX = 128 << 10, /* a longer text is not cut into words */
+	RUNS_MAX =
+		8 * TOKENS_MAX + 4, /* for lines, the words between them, the head and the tail */
+	BLOCK_BITS = 64,
+};
 
-/* What lies between the common beginning and the common end of a text and another, cut into tokens without gaps. */
+/* The part of a text between the common head and tail, cut into tokens without gaps. */
 struct tokens {
 	struct str text;
 	size_t *begin; /* token i is bytes [begin[i], begin[i + 1]) */
@@ -16,7 +30,7 @@ struct tokens {
 	bool *kept; /* kept[i]: token i is in the common subsequence */
 };
 
-/* Tokens [from, to). */
+/* Returns the text of the tokens [from, to). */
 static struct str part(const struct tokens *t, size_t from, size_t to)
 {
 	return str_sub(t->text, t->begin[from], t->begin[to] - t->begin[from]);
@@ -29,24 +43,23 @@ static struct str token(const struct tokens *t, size_t i)
 
 enum kind { KIND_ALONE, KIND_SPACE, KIND_WORD };
 
-/* What a grapheme that begins with @c is. Rough outside the large scripts: it only makes tokens smaller. */
+/* Classifies a grapheme by its first code point. A script that is missing here only gets smaller
+ * tokens. */
 static enum kind kind_of(int32_t c)
 {
 	if (c == ' ' || (c >= '\t' && c <= '\r') || c == 0xA0 || c == 0x3000)
 		return KIND_SPACE;
 	if (c < 0x80)
-		return (c >= '0' && c <= '9') || ((c | 0x20) >= 'a' && (c | 0x20) <= 'z')
-			       ? KIND_WORD
-			       : KIND_ALONE;
+		return isalnum(c) ? KIND_WORD : KIND_ALONE;
 	if ((c >= 0xC0 && c < 0xE00 && c != 0xD7 && c != 0xF7) || /* Latin to the Indic scripts */
-	    (c >= 0x10A0 && c < 0x1680) || /* Georgian, Hangul jamo, Ethiopic, .. */
+	    (c >= 0x10A0 && c < 0x1680) || /* Georgian, Hangul jamo, Ethiopic and others */
 	    (c >= 0x1E00 && c < 0x2000) || /* more Latin, Greek */
 	    (c >= 0xAC00 && c < 0xD7B0))   /* Hangul */
 		return KIND_WORD;
 	return KIND_ALONE;
 }
 
-/* End of the token that begins at byte @at. */
+/* Returns the end of the token that begins at byte @at. */
 static size_t word_end(struct str s, size_t at)
 {
 	size_t first = at, next;
@@ -59,7 +72,7 @@ static size_t word_end(struct str s, size_t at)
 	return at;
 }
 
-/* False: they are more than @max. */
+/* Cuts @text into tokens. Fails if there are more than @max. */
 static bool cut(struct arena *scratch, struct str text, size_t (*token_end)(struct str, size_t),
 		size_t max, struct tokens *t)
 {
@@ -72,7 +85,7 @@ static bool cut(struct arena *scratch, struct str text, size_t (*token_end)(stru
 	return t->begin[t->n] == text.n;
 }
 
-/* ---- what both texts begin and end with: up to a place where tokens end in both ---- */
+/* ---- the common head and tail; both stop at the border of a token ---- */
 
 static bool token_ends(struct str s, size_t at)
 {
@@ -104,13 +117,15 @@ static size_t common_tail(struct str x, struct str y)
 	return n;
 }
 
-/* ---- what is common between ---- */
+/* ---- the common tokens between them ---- */
 
-struct middle { /* tokens [from, to): those at the ends are equal */
+/* The tokens [from, to) that are still to be compared. */
+struct middle {
 	struct tokens *t;
 	size_t from, to;
 };
 
+/* Keeps the equal tokens at both ends, and narrows the two ranges. */
 static void trim(struct middle *x, struct middle *y)
 {
 	while (x->from < x->to && y->from < y->to &&
@@ -126,9 +141,10 @@ static bool is_blank(const struct tokens *t, size_t i)
 	return text_trim(token(t, i)).n == 0;
 }
 
-/* The numbers of the tokens in the middle that are not blank. */
+/* The tokens of a middle that are not blank. */
 struct words {
-	size_t *at, *id;
+	size_t *at; /* the index of each token */
+	size_t *id; /* see assign_ids() */
 	size_t n;
 };
 
@@ -149,8 +165,8 @@ struct named {
 };
 
 /* Equal words of the two texts get equal ids, from 0. Returns how many there are. */
-static size_t number(struct arena *scratch, const struct tokens *before, const struct tokens *after,
-		     struct words *x, struct words *y)
+static size_t assign_ids(struct arena *scratch, const struct tokens *before,
+			 const struct tokens *after, struct words *x, struct words *y)
 {
 	const size_t n = x->n + y->n;
 	struct named *named = arena_array(scratch, struct named, n);
@@ -171,16 +187,19 @@ static size_t number(struct arena *scratch, const struct tokens *before, const s
 
 static bool bit(const uint64_t *row, size_t i)
 {
-	return row[i / 64] >> (i % 64) & 1;
+	return row[i / BLOCK_BITS] >> (i % BLOCK_BITS) & 1;
 }
 
-/* One row of the table of longest common subsequences from the row before it, 64 columns at a time (H. Hyyro, "Bit-parallel
- * LCS-length computation revisited", 2004). Bit i of row j is 0 where x[0..i] has one more in common with y[0..j) than x[0..i). */
-static void next_row(const uint64_t *row, const uint64_t *where, uint64_t *next, size_t n_word)
+/*
+ * Computes the next row of the table of longest common subsequences, 64 columns at a time
+ * (H. Hyyro, "Bit-parallel LCS-length computation revisited", 2004). Bit i of row j is 0 if
+ * x[0..i] has one more word in common with y[0..j) than x[0..i) has.
+ */
+static void next_row(const uint64_t *row, const uint64_t *where, uint64_t *next, size_t n_block)
 {
 	bool carry = false;
 
-	for (size_t w = 0; w < n_word; w++) {
+	for (size_t w = 0; w < n_block; w++) {
 		uint64_t hit = row[w] & where[w], sum;
 		bool over = __builtin_add_overflow(row[w], hit, &sum);
 		over |= __builtin_add_overflow(sum, (uint64_t)carry, &sum);
@@ -192,21 +211,24 @@ static void next_row(const uint64_t *row, const uint64_t *where, uint64_t *next,
 static void keep_common_words(struct arena *scratch, struct tokens *before, struct tokens *after,
 			      struct words *x, struct words *y)
 {
-	const size_t n_id = number(scratch, before, after, x, y), n_word = (x->n + 63) / 64;
-	uint64_t *where = arena_array(scratch, uint64_t, n_id * n_word); /* of each id in x */
-	uint64_t *row = arena_array(scratch, uint64_t, (y->n + 1) * n_word);
+	const size_t n_id = assign_ids(scratch, before, after, x, y);
+	const size_t n_block = (x->n + BLOCK_BITS - 1) / BLOCK_BITS;
+	/* For each id, the bits of its positions in x. */
+	uint64_t *where = arena_array(scratch, uint64_t, n_id * n_block);
+	uint64_t *row = arena_array(scratch, uint64_t, (y->n + 1) * n_block);
 
 	for (size_t i = 0; i < x->n; i++)
-		where[x->id[i] * n_word + i / 64] |= UINT64_C(1) << (i % 64);
-	memset(row, 0xFF, n_word * sizeof(*row));
+		where[x->id[i] * n_block + i / BLOCK_BITS] |= UINT64_C(1) << (i % BLOCK_BITS);
+	memset(row, 0xFF, n_block * sizeof(*row));
 	for (size_t j = 0; j < y->n; j++)
-		next_row(&row[j * n_word], &where[y->id[j] * n_word], &row[(j + 1) * n_word],
-			 n_word);
-	/* Back from the corner. Token i - 1 counts only if its bit is 0; and it is j - 1 that it equals if the bit was 1 before. */
+		next_row(&row[j * n_block], &where[y->id[j] * n_block], &row[(j + 1) * n_block],
+			 n_block);
+	/* Walk back from the corner. Word i - 1 is common if its bit is 0. Its partner is word
+	 * j - 1 if the bit was still 1 in the row before. */
 	for (size_t i = x->n, j = y->n; i > 0 && j > 0;) {
-		if (bit(&row[j * n_word], i - 1)) {
+		if (bit(&row[j * n_block], i - 1)) {
 			i--;
-		} else if (!bit(&row[(j - 1) * n_word], i - 1)) {
+		} else if (!bit(&row[(j - 1) * n_block], i - 1)) {
 			j--;
 		} else {
 			before->kept[x->at[--i]] = true;
@@ -232,7 +254,8 @@ static bool next_blank(const struct tokens *t, size_t *i, size_t end)
 	return *i < end;
 }
 
-/* White space is kept beside kept words; and between words that are not, where both texts have as many of them: word for word. */
+/* @x and @y are a gap between kept words. This keeps the white space at its ends. If both sides
+ * have equally many blanks, it keeps those too, so that the change shows word for word. */
 static void keep_blanks(struct middle x, struct middle y)
 {
 	if (x.from < x.to && y.from < y.to && is_blank(x.t, x.from) && is_blank(y.t, y.from))
@@ -264,7 +287,9 @@ static void keep_common(struct arena *scratch, const struct middle *x, const str
 	}
 }
 
-/* The run of tokens from *i on that are kept, or are not; moves *i behind it. */
+/* ---- the runs ---- */
+
+/* Takes tokens from *i on, for as long as their flag equals @kept. */
 static struct str take_run(const struct tokens *t, size_t *i, bool kept)
 {
 	size_t first = *i;
@@ -300,21 +325,21 @@ static size_t all_end(struct str s, size_t at)
 	return s.n;
 }
 
-static bool put_by(struct runs *r, struct str before, struct str after,
-		   size_t (*token_end)(struct str, size_t), size_t *room, size_t *room_between);
+static bool diff_by(struct runs *r, struct str before, struct str after,
+		    size_t (*token_end)(struct str, size_t), size_t *n_left, size_t *left_between);
 
-/* @room_between, unless NULL: what lies between kept tokens is cut into words as far as it goes. */
+/* With @left_between, it compares the text between kept tokens again by words. */
 static void put_middle(struct runs *r, const struct tokens *before, const struct tokens *after,
-		       size_t *room_between)
+		       size_t *left_between)
 {
 	for (size_t i = 0, j = 0; i < before->n || j < after->n;) {
 		const struct str cut = take_run(before, &i, false),
 				 put = take_run(after, &j, false);
-		/* The kept tokens of one text are those of the other, but may be cut into at different places. */
+		/* Both texts keep the same tokens, but their runs may break in other places. */
 		const size_t first = i;
 		while (i < before->n && j < after->n && before->kept[i] && after->kept[j])
 			i++, j++;
-		if (!room_between || !put_by(r, cut, put, word_end, room_between, NULL)) {
+		if (!left_between || !diff_by(r, cut, put, word_end, left_between, NULL)) {
 			put_run(r, DIFF_CUT, cut);
 			put_run(r, DIFF_PUT, put);
 		}
@@ -322,20 +347,20 @@ static void put_middle(struct runs *r, const struct tokens *before, const struct
 	}
 }
 
-/* The runs of two texts cut into tokens of one kind, at most *room of each, which as many are taken from. False, and nothing is put: there are
- * more. */
-static bool put_by(struct runs *r, struct str before, struct str after,
-		   size_t (*token_end)(struct str, size_t), size_t *room, size_t *room_between)
+/* Compares two texts by one size of token, and subtracts the tokens from *n_left. If either text
+ * has more than that, it adds no run and returns false. */
+static bool diff_by(struct runs *r, struct str before, struct str after,
+		    size_t (*token_end)(struct str, size_t), size_t *n_left, size_t *left_between)
 {
 	struct arena *scratch = arena_new();
 	const size_t head = common_head(before, after);
-	const struct str b = str_sub(before, head, before.n), c = str_sub(after, head, after.n);
-	const size_t tail = common_tail(b, c);
+	const struct str old = str_sub(before, head, before.n), new = str_sub(after, head, after.n);
+	const size_t tail = common_tail(old, new);
+	const size_t longest = (old.n > new.n ? old.n : new.n) - tail;
 	struct tokens x, y;
-	const bool ok = (token_end != word_end ||
-			 (b.n - tail <= WORDS_BYTES_MAX && c.n - tail <= WORDS_BYTES_MAX)) &&
-			cut(scratch, str_cut(b, b.n - tail), token_end, *room, &x) &&
-			cut(scratch, str_cut(c, c.n - tail), token_end, *room, &y);
+	const bool ok = (token_end != word_end || longest <= WORDS_BYTES_MAX) &&
+			cut(scratch, str_cut(old, old.n - tail), token_end, *n_left, &x) &&
+			cut(scratch, str_cut(new, new.n - tail), token_end, *n_left, &y);
 
 	if (ok) {
 		struct middle in_x = {&x, 0, x.n}, in_y = {&y, 0, y.n};
@@ -343,9 +368,9 @@ static bool put_by(struct runs *r, struct str before, struct str after,
 		if (in_x.from < in_x.to && in_y.from < in_y.to)
 			keep_common(scratch, &in_x, &in_y);
 		put_run(r, DIFF_KEPT, str_sub(before, 0, head));
-		put_middle(r, &x, &y, room_between);
-		put_run(r, DIFF_KEPT, str_sub(b, b.n - tail, tail));
-		*room -= x.n > y.n ? x.n : y.n;
+		put_middle(r, &x, &y, left_between);
+		put_run(r, DIFF_KEPT, str_sub(old, old.n - tail, tail));
+		*n_left -= x.n > y.n ? x.n : y.n;
 	}
 	arena_free(scratch);
 	return ok;
@@ -358,9 +383,9 @@ const struct diff *diff_words(struct arena *a, struct str before, struct str aft
 	struct runs r = {arena_array(scratch, struct diff, bytes < RUNS_MAX ? bytes : RUNS_MAX), 0};
 	size_t words = TOKENS_MAX, lines = TOKENS_MAX, between = TOKENS_MAX, all = 1;
 
-	if (!put_by(&r, before, after, word_end, &words, NULL) &&
-	    !put_by(&r, before, after, line_end, &lines, &between))
-		(void)put_by(&r, before, after, all_end, &all, NULL);
+	if (!diff_by(&r, before, after, word_end, &words, NULL) &&
+	    !diff_by(&r, before, after, line_end, &lines, &between))
+		(void)diff_by(&r, before, after, all_end, &all, NULL);
 	struct diff *run = arena_array(a, struct diff, r.n);
 	if (r.n)
 		memcpy(run, r.run, sizeof(*run) * (size_t)r.n);
