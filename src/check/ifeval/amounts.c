@@ -1,21 +1,26 @@
-/* IFEval's types that count something and compare: one row of a table each. */
+/*
+ * check/ifeval/amounts.c - the IFEval checks that count something and compare the count with a
+ * number. Each is one row of the table at the end; count.c does the counting.
+ */
 #include "check/parts.h"
 #include "count.h"
 
-enum { WORD_WORK = 2 }; /* for each byte of the word, too */
+enum { WORD_WORK = 2 }; /* for each byte of the text times each byte of the word */
 
 enum relation { AT_LEAST, LESS_THAN, EXACTLY };
 
 struct counted {
 	void (*count)(struct count *);
-	int relation;		      /* of enum relation */
-	const char *one, *many, *how; /* how: behind the words, in a prompt */
+	int relation;		/* an enum relation */
+	const char *one, *many; /* what is counted, in the singular and the plural */
+	const char *how;	/* follows those words in an English prompt */
 	const char *japanese;
 	int64_t n;
-	struct str word; /* absent: it has none */
+	struct str word; /* absent if the check takes none */
 };
 
-static const char *const relations[] = {"at least", "less than", NULL}; /* that can be asked for */
+/* A profile can ask only for these two. EXACTLY is fixed by the check's row. */
+static const char *const relations[] = {"at least", "less than", NULL};
 
 static bool read_letter(struct field_reader *r, const struct field_row *row,
 			const struct node *node, void *member)
@@ -56,13 +61,11 @@ static void run_counted(struct arena *scratch, const void *data, const struct br
 
 	if (!check_afford(checked, WORD_WORK * (int64_t)what->word.n * (int64_t)c.text.n, out))
 		return;
-	c.max = what->relation == AT_LEAST    ? INT64_MAX
-		: what->relation == LESS_THAN ? what->n - 1
-					      : what->n;
+	const int64_t min = what->relation == LESS_THAN ? 0 : what->n;
+	const int64_t max = what->relation == LESS_THAN ? what->n - 1 : what->n;
+	c.max = what->relation == AT_LEAST ? INT64_MAX : max;
 	what->count(&c);
-	out->ok = !c.fault && (what->relation == LESS_THAN ? c.n < what->n
-			       : what->relation == EXACTLY ? c.n == what->n
-							   : c.n >= what->n);
+	out->ok = !c.fault && c.n >= min && c.n <= c.max;
 	if (out->ok)
 		return;
 	if (c.fault)
@@ -111,7 +114,8 @@ const struct check_type check_count_types[] = {
 	 ARGS(N("frequency"), RELATION("relation"), WORD("keyword", as_phrase)),
 	 .about = "The word is found so often."},
 	{"keywords:letter_frequency", 24,
-	 COUNTED(count_letter, AT_LEAST, "time the letter", "times the letter", "", "の文字の出現回数"),
+	 COUNTED(count_letter, AT_LEAST, "time the letter", "times the letter", "",
+		 "の文字の出現回数"),
 	 ARGS(N("let_frequency"), RELATION("let_relation"), WORD("letter", as_letter)),
 	 .about = "The letter is found so often, in any case."},
 	{"length_constraints:number_words", 16,
@@ -123,31 +127,37 @@ const struct check_type check_count_types[] = {
 	 ARGS(N("num_sentences"), RELATION("relation")),
 	 .about = "There are so many English sentences, as NLTK finds them."},
 	{"length_constraints:number_paragraphs", 16,
-	 COUNTED(count_paragraphs, EXACTLY, "paragraph", "paragraphs", ", parted by *** alone", "段落(***で区切る)の数"),
+	 COUNTED(count_paragraphs, EXACTLY, "paragraph", "paragraphs", ", parted by *** alone",
+		 "段落(***で区切る)の数"),
 	 ARGS(N("num_paragraphs")),
 	 .about = "There are exactly so many paragraphs, with `***` between them."},
 	{"detectable_content:number_placeholders", 8,
-	 COUNTED(count_placeholders, AT_LEAST, "placeholder", "placeholders", " in square brackets, like [address]",
+	 COUNTED(count_placeholders, AT_LEAST, "placeholder", "placeholders",
+		 " in square brackets, like [address]",
 		 "角括弧のプレースホルダー([address]など)の数"),
 	 ARGS(N("num_placeholders")),
 	 .about = "There are at least so many `[placeholders]`."},
 	{"detectable_format:number_bullet_lists", 8,
-	 COUNTED(count_bullets, EXACTLY, "bullet point", "bullet points", ", lines that begin with \"* \"",
+	 COUNTED(count_bullets, EXACTLY, "bullet point", "bullet points",
+		 ", lines that begin with \"* \"",
 		 "箇条書き(「* 」で始まる行)の数"),
 	 ARGS(N("num_bullets")),
 	 .about = "Exactly so many lines begin with `*` or `-`."},
 	{"detectable_format:number_highlighted_sections", 32,
-	 COUNTED(count_highlights, AT_LEAST, "highlighted passage", "highlighted passages", ", like *this*",
+	 COUNTED(count_highlights, AT_LEAST, "highlighted passage", "highlighted passages",
+		 ", like *this*",
 		 "強調した箇所(*このように*)の数"),
 	 ARGS(N("num_highlights")),
 	 .about = "There are at least so many `*passages*` or `**passages**`."},
 	{"detectable_format:multiple_sections", 8,
-	 COUNTED(count_sections, AT_LEAST, "section with the heading", "sections with the heading", " and its number",
+	 COUNTED(count_sections, AT_LEAST, "section with the heading", "sections with the heading",
+		 " and its number",
 		 "と番号を見出しとする節の数"),
 	 ARGS(N("num_sections"), WORD("section_spliter", as_phrase)),
 	 .about = "The word stands before a number at least so often."},
 	{"change_case:capital_word_frequency", 128,
-	 COUNTED(count_capitals, AT_LEAST, "word in all capitals", "words in all capitals", "", "すべて大文字の単語の数"),
+	 COUNTED(count_capitals, AT_LEAST, "word in all capitals", "words in all capitals", "",
+		 "すべて大文字の単語の数"),
 	 ARGS(N("capital_frequency"), RELATION("capital_relation")),
 	 .about = "So many words are all in capitals."},
 	{0},

@@ -1,10 +1,13 @@
-/* IFEval's types of what a text begins and ends with: a request, a phrase, a postscript, quotation marks. */
+/*
+ * check/ifeval/ends.c - the IFEval checks of how a text begins and ends: a repeated request, a
+ * closing phrase, a postscript, quotation marks. They follow the reference, odd cases included.
+ */
 #include "check/parts.h"
 
 #include "base/text.h"
 
 struct phrase {
-	const char *says[2]; /* in a prompt, with the text inside */
+	const char *says[2]; /* the formats for a prompt, in English and Japanese */
 	struct str text, lower;
 };
 
@@ -47,7 +50,7 @@ static void run_end(struct arena *scratch, const void *args, const struct brief 
 	out->detail = arena_printf(scratch, "does not end with \"%.*s\"", STR_ARG(end->text));
 }
 
-/* The steps one after another, a white space or none between two of them. */
+/* Tells whether the steps occur in a row, with at most one white space between two of them. */
 static bool has_steps(struct str text, const char *const *step)
 {
 	for (int64_t found = 0; (found = str_find(text, str_c(step[0]), (size_t)found)) >= 0;

@@ -1,4 +1,7 @@
-/* IFEval's types of how a text is built: its parts, and what must or must not be in it. */
+/*
+ * check/ifeval/form.c - the IFEval checks of a text's form: its paragraphs, title, set answers
+ * and commas. They follow the reference, odd cases included.
+ */
 #include "check/parts.h"
 
 #include "base/text.h"
@@ -19,7 +22,7 @@ static void settle_first_word(struct field_reader *r, const struct node *spec, v
 	first->lower = text_lower(r->a, first->word);
 }
 
-/* Without a ', then a ", before it, and without what is behind it. */
+/* Skips leading single quotes, then double quotes. The word ends at white space or punctuation. */
 static struct str first_word_of(struct str s)
 {
 	size_t from = 0, to, at;
@@ -37,7 +40,8 @@ static struct str first_word_of(struct str s)
 	return str_sub(s, from, to - from);
 }
 
-/* What is between two line ends, empty or not. An empty one counts for which is the nth, but not for how many there are. */
+/* An empty line separates paragraphs. As in the reference, an empty paragraph counts when we look
+ * for the nth one, but not in the total. */
 static void run_first_word(struct arena *scratch, const void *args, const struct brief *brief,
 			   struct checked *checked, struct check_result *out)
 {
@@ -70,15 +74,16 @@ static void phrase_first_word(const void *args, const struct brief *brief, bool 
 {
 	const struct first_word *first = args;
 
-	buf_printf(
-		out,
-		japanese
-			? "空行で区切ったちょうど%lld個の段落にし、第%lld段落を「%.*s」で始めること。"
-			: "Exactly %lld paragraphs, parted by an empty line; paragraph %lld begins with the word \"%.*s\".",
-		(long long)first->n_paragraph, (long long)first->nth, STR_ARG(first->word));
+	const char *const in_japanese =
+		"空行で区切ったちょうど%lld個の段落にし、第%lld段落を「%.*s」で始めること。";
+	const char *const in_english = "Exactly %lld paragraphs, parted by an empty line; "
+				       "paragraph %lld begins with the word \"%.*s\".";
+
+	buf_printf(out, japanese ? in_japanese : in_english, (long long)first->n_paragraph,
+		   (long long)first->nth, STR_ARG(first->word));
 }
 
-/* ---- parts and marks ---- */
+/* ---- checks without arguments ---- */
 
 static void run_constrained(struct arena *scratch, const void *args, const struct brief *brief,
 			    struct checked *checked, struct check_result *out)
@@ -91,7 +96,7 @@ static void run_constrained(struct arena *scratch, const void *args, const struc
 			   "maybe.\" is in it");
 }
 
-/* From the first << of a line to its last >>. */
+/* A title reaches from the first << of a line to its last >>, and is not blank. */
 static bool has_title(struct str line)
 {
 	int64_t from = str_find(line, STR_OF("<<"), 0);
@@ -99,7 +104,7 @@ static bool has_title(struct str line)
 
 	while (to >= 2 && !(line.p[to - 1] == '>' && line.p[to - 2] == '>'))
 		to--;
-	if (from < 0 || (size_t)from + 5 > to)
+	if (from < 0 || (size_t)from + strlen("<<x>>") > to)
 		return false;
 	while ((size_t)from < to && line.p[from] == '<')
 		from++;

@@ -1,4 +1,9 @@
-/* IFEval's types of words that must, or must not, be in a text. Case does not count; a keyword is found inside of longer words too. */
+/*
+ * check/ifeval/keywords.c - the IFEval checks of words that a text must or must not have.
+ *
+ * Case does not count. As in the reference, a required word is also found inside a longer word,
+ * but a forbidden word only on its own.
+ */
 #include "check/parts.h"
 #include "count.h"
 
@@ -6,7 +11,7 @@ enum { WORD_WORK = 8 };
 enum { DETAIL_BYTES_MAX = 1 << 20 };
 
 struct words {
-	const char *says[2]; /* before the list of them in a prompt */
+	const char *says[2]; /* what precedes the list in a prompt, in English and Japanese */
 	struct texts word;
 };
 
@@ -27,13 +32,13 @@ static void run_existence(struct arena *scratch, const void *args, const struct 
 	set_detail(scratch, &missing, out);
 }
 
-/* As \b of regular expressions: one side is in a word, the other is not. */
+/* Works like \b in a regular expression: exactly one side belongs to a word. */
 static bool is_boundary(struct str s, size_t at)
 {
 	return text_is_word(text_ending_at(s, at)) != text_is_word(text_at(s, at));
 }
 
-/* Where @word stands between boundaries, or -1. */
+/* Returns where @word stands between boundaries, or -1. */
 static int64_t find_word(struct str text, struct str word)
 {
 	int64_t found = 0;
