@@ -1,6 +1,6 @@
 /*
- * loop/protected.h - the facts that a fix must keep: numbers with their units, addresses, and values
- * of the job's variables.
+ * loop/protected.h - the facts that a fix must keep: numbers with their units, addresses, and
+ * values of the job's variables.
  *
  * An entity of the draft must still stand in the next draft, in any spelling (check/entity/read.h),
  * unless an issue is about it:

@@ -1,12 +1,14 @@
 /*
- * loop/row.h - the rows of the trail: one list of columns each. From it follow the struct, the INSERT and SELECT, the canonical
- * bytes of the hash chain and the check of the migration, so a column is named once.
+ * loop/row.h - the rows of the trail, each as one list of columns.
+ *
+ * From a list follow the struct, the INSERT and the SELECT, and the bytes that enter the hash
+ * chain. scripts/check-trail-columns compares the lists with sql/.
  *
  * Each column is plain, personal or unhashed. A row's `seal` is a salted hash of its personal
  * columns, and its digest covers the plain columns and the seal. Erasing a person takes the
- * personal columns and the salt away: the digests still hold, and nobody can test a guess.
+ * personal columns and the salt away. The digests still hold, and nobody can test a guess.
  *
- * An integer column that may be NULL holds ROW_NULL; an absent str is NULL. Strings are borrowed.
+ * SQL's NULL is ROW_NULL in an integer and an absent str in a string. Strings are borrowed.
  */
 #ifndef LOOP_ROW_H
 #define LOOP_ROW_H
@@ -16,7 +18,7 @@
 #define ROW_NULL INT64_MIN
 
 enum column_type {
-	COL_BIGINT, /* int64_t field in all four integer types */
+	COL_BIGINT, /* all three integer types are int64_t in a struct */
 	COL_INTEGER,
 	COL_SMALLINT,
 	COL_TIME,    /* int64_t, Unix ms; timestamptz */
@@ -54,92 +56,115 @@ struct table {
 /* clang-format off */
 /* A struct table of these columns. */
 #define TABLE(name, ...) \
-	{name, (const struct column[]){__VA_ARGS__}, sizeof((struct column[]){__VA_ARGS__}) / sizeof(struct column)}
+	{name, (const struct column[]){__VA_ARGS__}, \
+	 sizeof((struct column[]){__VA_ARGS__}) / sizeof(struct column)}
 #define COLUMN(type, row, name) {#name, COL_##type, USE_UNHASHED, offsetof(row, name)}
 
-/* The tables' columns in order. H is plain, P personal, I an id, U unhashed. T is a plain time;
- * its field is named NAME_ms. */
+/*
+ * The columns of each table, in the order in which they are hashed. sql/ explains each of them.
+ *
+ *	H(type, name)  plain, and hashed as it is
+ *	P(type, name)  personal
+ *	I(type, name)  a job's id
+ *	U(type, name)  unhashed
+ *	T(name)        a plain time; its member is named NAME_ms
+ */
 #define JOB_ROW(H, P, I, U, T) \
 	H(BIGINT, job_no) H(TEXT, source) I(TEXT, id) H(BIGINT, revision) \
-	H(TEXT, batch) H(TEXT, tenant) P(TEXT, subject) P(TEXT, tags) /* JSON array or NULL */ P(TEXT, attributes) \
-	H(TEXT, traceparent) H(TEXT, profile) H(SHA, profile_sha) \
-	H(TEXT, arm) /* see loop/arm.h; NULL: the profile has none */ H(TEXT, stakes) H(TEXT, stakes_by) T(not_after) \
-	U(SALT, salt) /* goes with the texts when a person's are erased */ \
-	H(TEXT, cluster) H(TEXT, topic) H(INTEGER, part) H(BIGINT, offset) H(BIGINT, worker_id) T(at) \
-	P(BYTES, payload) /* the record's value as received */ H(SHA, seal) \
+	H(TEXT, batch) H(TEXT, tenant) P(TEXT, subject) \
+	P(TEXT, tags)       /* a JSON array, or NULL */ \
+	P(TEXT, attributes) H(TEXT, traceparent) \
+	H(TEXT, profile) H(SHA, profile_sha) H(TEXT, arm) \
+	H(TEXT, stakes) H(TEXT, stakes_by) T(not_after) \
+	U(SALT, salt)       /* erased together with the personal columns */ \
+	H(TEXT, cluster) H(TEXT, topic) H(INTEGER, part) H(BIGINT, offset) \
+	H(BIGINT, worker_id) T(at) \
+	P(BYTES, payload)   /* the record's value as received */ \
+	H(SHA, seal) \
 	H(SMALLINT, round) H(BIGINT, parent_no) H(BOOLEAN, brought_draft) H(TEXT, language) \
-	U(SHA, hash) /* the start of the chain */
+	U(SHA, hash)        /* the start of the chain */
 
 /* What makes a job unique. It follows from the job's row, and it outlives that row's month. */
 #define KEY_ROW(H, P, I, U, T) \
-	H(UUID, key) P(SHA, sha) /* content_sha() */ H(BIGINT, job_no) \
+	H(UUID, key) \
+	P(SHA, sha)         /* content_sha() */ \
+	H(BIGINT, job_no) \
 	P(TEXT, subject) H(BOOLEAN, of_content) /* for erase(), when the job's row is gone */ \
-	H(BIGINT, revision) H(SMALLINT, round) H(UUID, first_key) /* the key of revision 0 */
+	H(BIGINT, revision) H(SMALLINT, round) \
+	H(UUID, first_key)  /* the key of revision 0 */
 
+/* Most columns are the members of struct fact and struct loop_output, see loop/step.h. */
 #define STEP_ROW(H, P, I, U, T) \
-	H(BIGINT, job_no) H(INTEGER, step_no) \
-	H(TEXT, fact) /* started replied call_failed resumed stopped */ \
-	H(SHA, profile_sha) /* the version that decided it: its job's */ \
+	H(BIGINT, job_no) H(INTEGER, step_no) H(TEXT, fact) H(SHA, profile_sha) \
 	H(SMALLINT, call_no) H(BIGINT, worker_id) T(at) H(BIGINT, active_ms) \
-	H(TEXT, stop) /* STOPPED: why */ \
-	H(SMALLINT, lost) /* RESUMED, STOPPED: lost attempts of the open call */ \
-	H(TEXT, models) /* RESUMED: the model rows from here on, JSON by role */ \
-	H(SMALLINT, n_maybe_billed) /* REPLIED, CALL_FAILED: earlier attempts of this call that may have been billed */ \
-	H(SMALLINT, intents) /* bit i = the i-th call of the action carries its intent in this row */ \
-	H(TEXT, role) H(TEXT, model_asked) H(TEXT, model) P(TEXT, request_id) H(TEXT, class) P(TEXT, finish_reason) \
-	H(SMALLINT, http_status) P(TEXT, headers) /* of the provider, by a fixed list */ H(BOOLEAN, whole) \
-	H(BIGINT, tokens_in) H(BIGINT, tokens_cached) H(BIGINT, tokens_out) H(BIGINT, cost_micro_usd) H(BIGINT, latency_ms) \
-	H(INTEGER, n_places) H(INTEGER, n_edits) H(TEXT, rejected) /* see struct refinement */ \
-	H(TEXT, better) /* of a comparison: first second tie, or invalid */ \
-	P(TEXT, better_reasons) /* the critic's; of an invalid one what is wrong with it */ \
-	H(SMALLINT, chosen_draft_no) H(TEXT, chosen_by) /* the candidate that was chosen, and why: loop/compare.h */ \
-	P(BYTES, reply) /* body as received */ \
+	H(TEXT, stop) H(SMALLINT, lost) \
+	H(TEXT, models)      /* the models from here on, as JSON by role */ \
+	H(SMALLINT, n_maybe_billed) \
+	H(SMALLINT, intents) /* 1: this row is the intent of the action's call */ \
+	/* The reply. */ \
+	H(TEXT, role) H(TEXT, model_asked) H(TEXT, model) \
+	P(TEXT, request_id) H(TEXT, class) P(TEXT, finish_reason) \
+	H(SMALLINT, http_status) P(TEXT, headers) H(BOOLEAN, whole) \
+	H(BIGINT, tokens_in) H(BIGINT, tokens_cached) H(BIGINT, tokens_out) \
+	H(BIGINT, cost_micro_usd) H(BIGINT, latency_ms) \
+	/* A refinement. */ \
+	H(INTEGER, n_places) H(INTEGER, n_edits) H(TEXT, rejected) \
+	/* A comparison and a choice. The reasons of an invalid comparison are its fault. */ \
+	H(TEXT, better) P(TEXT, better_reasons) H(SMALLINT, chosen_draft_no) H(TEXT, chosen_by) \
+	P(BYTES, reply)      /* the body as received */ \
 	H(SHA, seal) H(TEXT, action) \
 	/* The folds of the step's rows in four tables; NULL: it has none there. */ \
 	H(BYTES, attempt_sha) H(BYTES, draft_sha) H(BYTES, critique_sha) H(BYTES, issue_sha) \
-	U(SHA, hash) /* SHA-256 over the previous hash and the hashed columns */
+	U(SHA, hash)         /* follows the hash of the step before, or of the job */
 
 /* What happened to a call between two steps. A row is an intent, or it closes the intent before it:
  * `why` is one of these words, or the class of a failure. */
 #define ATTEMPT_INTENT "intent"
 #define ATTEMPT_WITHDRAWN "withdrawn" /* nothing was sent */
 #define ATTEMPT_ROW(H, P, I, U, T) \
-	H(BIGINT, job_no) H(SMALLINT, call_no) H(INTEGER, attempt_no) /* counts the call's rows from 1 */ \
-	H(BIGINT, worker_id) T(at) H(TEXT, why) \
-	H(SMALLINT, http_status) H(BIGINT, latency_ms) P(TEXT, detail) /* the provider's words */ \
-	H(INTEGER, step_no) /* the next step, which takes the row into the chain */ H(SHA, seal)
+	H(BIGINT, job_no) H(SMALLINT, call_no) \
+	H(INTEGER, attempt_no) /* counts the call's rows from 1 */ \
+	H(BIGINT, worker_id) T(at) H(TEXT, why) H(SMALLINT, http_status) H(BIGINT, latency_ms) \
+	P(TEXT, detail)        /* the provider's words */ \
+	H(INTEGER, step_no)    /* the next step, which takes the row into the chain */ \
+	H(SHA, seal)
 
 #define DRAFT_ROW(H, P, I, U, T) \
 	H(BIGINT, job_no) H(SMALLINT, draft_no) H(INTEGER, step_no) H(SMALLINT, from_draft_no) \
 	P(TEXT, body) \
-	P(TEXT, checks) /* JSON array of {name, type, hard, severity, ok, detail, at, n} */ H(SHA, seal) \
+	P(TEXT, checks) /* a JSON array of {name, type, hard, severity, ok, detail, at, n} */ \
+	H(SHA, seal) \
 	H(INTEGER, n_hard_failed) H(INTEGER, n_failed) H(SMALLINT, confidence_permille) \
 	H(INTEGER, n_bytes) H(INTEGER, n_changed) \
-	H(TEXT, fields) /* where the profile names parts: JSON object {NAME: [first byte in body, bytes]} */
+	H(TEXT, fields) /* a JSON object {NAME: [offset in body, bytes]}, or NULL */
 
 #define CRITIQUE_ROW(H, P, I, U, T) \
-	H(BIGINT, job_no) H(INTEGER, step_no) H(SMALLINT, draft_no) H(BOOLEAN, valid) P(TEXT, fault) \
-	H(SMALLINT, score) H(TEXT, verdict) P(TEXT, reasons) H(SHA, seal) \
-	H(SMALLINT, n_issue) H(INTEGER, n_ignored) \
-	H(TEXT, shape) /* of the reply, see loop/unwrap.h */ H(INTEGER, n_cut) H(SMALLINT, n_unlisted)
+	H(BIGINT, job_no) H(INTEGER, step_no) H(SMALLINT, draft_no) \
+	H(BOOLEAN, valid) P(TEXT, fault) H(SMALLINT, score) H(TEXT, verdict) P(TEXT, reasons) \
+	H(SHA, seal) \
+	H(SMALLINT, n_issue) H(INTEGER, n_ignored) H(TEXT, shape) H(INTEGER, n_cut) \
+	H(SMALLINT, n_unlisted)
 
 #define ISSUE_ROW(H, P, I, U, T) \
-	H(BIGINT, job_no) H(INTEGER, step_no) H(SMALLINT, n) P(TEXT, category) H(SMALLINT, severity) \
-	H(INTEGER, at) H(INTEGER, length) /* span in the draft, bytes; NULL: not found there */ \
-	P(TEXT, snippet) P(TEXT, suggestion) H(SHA, seal) \
-	P(TEXT, source) /* the job's, that it cites */ P(TEXT, miscited) /* what it cites, and the job has not */
+	H(BIGINT, job_no) H(INTEGER, step_no) H(SMALLINT, n) \
+	P(TEXT, category) H(SMALLINT, severity) \
+	H(INTEGER, at) H(INTEGER, length) /* bytes of the draft; NULL: it has no place there */ \
+	P(TEXT, snippet) P(TEXT, suggestion) H(SHA, seal) P(TEXT, source) P(TEXT, miscited)
 
 #define OUTCOME_ROW(H, P, I, U, T) \
-	H(BIGINT, job_no) H(TEXT, outcome) H(TEXT, stop_reason) H(SMALLINT, draft_no) H(SMALLINT, score) \
-	H(SMALLINT, n_iterations) H(SMALLINT, n_calls) H(BIGINT, tokens_in) H(BIGINT, tokens_cached) H(BIGINT, tokens_out) \
+	H(BIGINT, job_no) H(TEXT, outcome) H(TEXT, stop_reason) \
+	H(SMALLINT, draft_no) H(SMALLINT, score) H(SMALLINT, n_iterations) H(SMALLINT, n_calls) \
+	H(BIGINT, tokens_in) H(BIGINT, tokens_cached) H(BIGINT, tokens_out) \
 	H(BIGINT, cost_micro_usd) H(BIGINT, active_ms) H(BIGINT, worker_id) T(at) \
-	U(SHA, head) /* SHA-256 over the last step's hash and the hashed columns */ \
+	U(SHA, head) /* follows the hash of the last step */ \
 	H(TEXT, cap) /* the setting that ended the job, see loop/cap.h */
 
+/* An event. Its hash follows the outcome's head or the dead letter's hash. That of an early event
+ * follows nothing. */
 #define OUTBOX_ROW(H, P, I, U, T) \
 	H(BIGINT, job_no) H(TEXT, kind) P(UUID, event_id) H(TEXT, topic) P(BYTES, key) \
-	P(BYTES, payload) /* NULL: a dead letter's, see its row */ H(SHA, seal) H(TEXT, traceparent) \
-	U(SHA, hash) /* follows the outcome's head or the dead letter's hash; an early event's, nothing */
+	P(BYTES, payload) /* NULL for a dead letter, whose own row has the bytes */ \
+	H(SHA, seal) H(TEXT, traceparent) U(SHA, hash)
 
 #define SENT_ROW(H, P, I, U, T) \
 	H(BIGINT, job_no) H(TEXT, kind) H(INTEGER, part) H(BIGINT, offset) T(at) U(SHA, hash)
@@ -147,10 +172,13 @@ struct table {
 #define DEAD_LETTER_ROW(H, P, I, U, T) \
 	H(BIGINT, dead_letter_no) /* drawn like a job number; names it in outbox and todo */ \
 	H(TEXT, cluster) H(TEXT, topic) H(INTEGER, part) H(BIGINT, offset) \
-	P(SHA, value_sha) /* of the empty text for a null value */ H(TEXT, reason) P(TEXT, detail) \
-	P(BYTES, key) P(BYTES, value) P(TEXT, headers) /* as received; headers as JSON array of [key, hex of the value or null] */ \
-	P(TEXT, source) P(TEXT, id) H(BIGINT, revision) P(TEXT, subject) /* where they could be read */ \
-	H(BIGINT, first_job_no) P(BYTES, first_sha) /* conflict: the job that has the identity, its content_sha() */ \
+	P(SHA, value_sha)         /* for a null value, that of the empty text */ \
+	H(TEXT, reason) P(TEXT, detail) P(BYTES, key) P(BYTES, value) \
+	P(TEXT, headers)          /* a JSON array of [key, the value in hex or null] */ \
+	/* As far as they could be read. */ \
+	P(TEXT, source) P(TEXT, id) H(BIGINT, revision) P(TEXT, subject) \
+	/* For a conflict: the job that already has this identity, and its content_sha(). */ \
+	H(BIGINT, first_job_no) P(BYTES, first_sha) \
 	H(BIGINT, worker_id) T(at) U(SALT, salt) H(SHA, seal) U(SHA, hash)
 
 /* SQL functions write these three. Their chain is: outcome, decision 0, revocation 0, decision 1,
@@ -170,7 +198,7 @@ struct table {
 #define ERASURE_ROW(H, P, I, U, T) \
 	H(BIGINT, job_no) H(TEXT, login) T(at)
 
-/* The fields of these columns. */
+/* Each column becomes a member of its row's struct. */
 #define ROW_FIELD(type, name) ROW_##type(name);
 #define ROW_BIGINT(name) int64_t name
 #define ROW_INTEGER(name) int64_t name
@@ -206,11 +234,11 @@ extern const struct table job_table, key_table, step_table, attempt_table, draft
 	critique_table, issue_table, outcome_table, outbox_table, sent_table, dead_letter_table,
 	decision_table, revocation_table, case_end_table, erasure_table;
 
-/* @key: job_key() of its identity. Borrows from @job. */
+/* The row of job_key for a job. @key is its job_key(). The result borrows from @job. */
 struct key_row key_row_of(const struct job_row *job, const uint8_t key[UUID_BYTES]);
 
-/* SHA-256 over canonical fields (base/digest.h): "draftmill/TABLE/2", @previous (NULL is null), then
- * the plain columns in table order. Times are Unix milliseconds, and booleans are 0 or 1. */
+/* SHA-256 over canonical fields (base/digest.h): "draftmill/TABLE/2", @previous (NULL is null),
+ * then the plain columns in table order. Times are Unix milliseconds, and booleans are 0 or 1. */
 void row_digest(const struct table *, const void *row, const uint8_t *previous,
 		uint8_t out[SHA_BYTES]);
 /* The same over "draftmill/seal/2", @salt and the personal columns. */
@@ -219,7 +247,8 @@ void row_seal(const struct table *, const void *row, const uint8_t salt[SALT_BYT
 /* Whether all personal columns are NULL. */
 bool row_is_erased(const struct table *, const void *row);
 
-/* The digest of a list of rows: each row's digest follows the one before it. Zeroed, it is empty. */
+/* The digest of a list of rows: each row's digest follows the one before it. Zeroed, it is
+ * empty. */
 struct fold {
 	bool has_rows;
 	uint8_t sha[SHA_BYTES];

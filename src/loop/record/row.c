@@ -1,5 +1,5 @@
 /*
- * Describes the tables of the trail, and hashes their rows.
+ * loop/record/row.c - describes the tables of the trail, and hashes their rows.
  * The worker and `draftmill verify` both go through these functions.
  */
 #include "loop/row.h"
@@ -8,6 +8,8 @@
 #include "loop/job.h"
 
 #include <stdio.h>
+
+enum { LABEL_BYTES_MAX = 64 };
 
 /* clang-format off */
 #define H(type, name) {#name, COL_##type, USE_PLAIN, offsetof(ROW, name)},
@@ -77,43 +79,43 @@ const struct table erasure_table = TABLE("erasure", ERASURE_ROW(H, P, I, U, T));
 #undef ROW
 /* clang-format on */
 
-static void add_int(struct digest *d, int64_t value)
+static void add_int(struct digest *digest, int64_t value)
 {
 	if (value == ROW_NULL)
-		digest_null(d);
+		digest_null(digest);
 	else
-		digest_int(d, value);
+		digest_int(digest, value);
 }
 
-static void add_column(struct digest *d, const struct column *c, const void *row)
+static void add_column(struct digest *digest, const struct column *column, const void *row)
 {
-	const char *field = (const char *)row + c->offset;
+	const char *field = (const char *)row + column->offset;
 
-	switch (c->type) {
+	switch (column->type) {
 	case COL_BIGINT:
 	case COL_INTEGER:
 	case COL_SMALLINT:
 	case COL_TIME:
-		add_int(d, *(const int64_t *)(const void *)field);
+		add_int(digest, *(const int64_t *)(const void *)field);
 		return;
 	case COL_BOOLEAN:
-		digest_int(d, *(const bool *)field);
+		digest_int(digest, *(const bool *)field);
 		return;
 	case COL_TEXT:
 	case COL_BYTES:
-		digest_bytes(d, *(const struct str *)(const void *)field);
+		digest_bytes(digest, *(const struct str *)(const void *)field);
 		return;
 	case COL_SHA:
-		digest_bytes(d, (struct str){field, SHA_BYTES});
+		digest_bytes(digest, (struct str){field, SHA_BYTES});
 		return;
 	case COL_SALT:
-		digest_bytes(d, (struct str){field, SALT_BYTES});
+		digest_bytes(digest, (struct str){field, SALT_BYTES});
 		return;
 	case COL_UUID:
-		digest_bytes(d, (struct str){field, UUID_BYTES});
+		digest_bytes(digest, (struct str){field, UUID_BYTES});
 		return;
 	}
-	BUG("column %s of no type", c->name);
+	BUG("column %s has an unknown type", column->name);
 }
 
 static bool id_is_of_content(struct str id)
@@ -139,50 +141,50 @@ struct key_row key_row_of(const struct job_row *job, const uint8_t key[UUID_BYTE
 	return row;
 }
 
-static enum column_use use_of(const struct column *c, const void *row)
+static enum column_use use_of(const struct column *column, const void *row)
 {
-	if (c->use != USE_ID)
-		return c->use;
-	const struct str *id = (const void *)((const char *)row + c->offset);
+	if (column->use != USE_ID)
+		return column->use;
+	const struct str *id = (const void *)((const char *)row + column->offset);
 	return !id->p || id_is_of_content(*id) ? USE_PERSONAL : USE_PLAIN;
 }
 
-static void add_columns(struct digest *d, const struct table *table, const void *row,
+static void add_columns(struct digest *digest, const struct table *table, const void *row,
 			enum column_use use)
 {
 	for (int i = 0; i < table->n_column; i++)
 		if (use_of(&table->column[i], row) == use)
-			add_column(d, &table->column[i], row);
+			add_column(digest, &table->column[i], row);
 }
 
 void row_digest(const struct table *table, const void *row, const uint8_t *previous,
 		uint8_t out[SHA_BYTES])
 {
-	char label[64];
+	char label[LABEL_BYTES_MAX];
 
 	snprintf(label, sizeof(label), "draftmill/%s/2", table->name);
-	struct digest *d = digest_begin(label);
-	digest_bytes(d, (struct str){(const char *)previous, previous ? SHA_BYTES : 0});
-	add_columns(d, table, row, USE_PLAIN);
-	digest_end(d, out);
+	struct digest *digest = digest_begin(label);
+	digest_bytes(digest, (struct str){(const char *)previous, previous ? SHA_BYTES : 0});
+	add_columns(digest, table, row, USE_PLAIN);
+	digest_end(digest, out);
 }
 
 void row_seal(const struct table *table, const void *row, const uint8_t salt[SALT_BYTES],
 	      uint8_t out[SHA_BYTES])
 {
-	struct digest *d = digest_begin("draftmill/seal/2");
+	struct digest *digest = digest_begin("draftmill/seal/2");
 
-	digest_bytes(d, (struct str){(const char *)salt, SALT_BYTES});
-	add_columns(d, table, row, USE_PERSONAL);
-	digest_end(d, out);
+	digest_bytes(digest, (struct str){(const char *)salt, SALT_BYTES});
+	add_columns(digest, table, row, USE_PERSONAL);
+	digest_end(digest, out);
 }
 
-static bool is_null(const struct column *c, const void *row)
+static bool is_null(const struct column *column, const void *row)
 {
 	static const uint8_t zeros[SHA_BYTES];
-	const void *field = (const char *)row + c->offset;
+	const void *field = (const char *)row + column->offset;
 
-	switch (c->type) {
+	switch (column->type) {
 	case COL_TEXT:
 	case COL_BYTES:
 		return !((const struct str *)field)->p;
@@ -191,7 +193,7 @@ static bool is_null(const struct column *c, const void *row)
 	case COL_UUID:
 		return !memcmp(field, zeros, UUID_BYTES);
 	default:
-		BUG("column %s has a type that cannot be personal", c->name);
+		BUG("column %s has a type that cannot be personal", column->name);
 	}
 }
 
@@ -204,13 +206,13 @@ bool row_is_erased(const struct table *table, const void *row)
 	return true;
 }
 
-void fold_add(struct fold *f, const struct table *table, const void *row)
+void fold_add(struct fold *fold, const struct table *table, const void *row)
 {
-	row_digest(table, row, f->has_rows ? f->sha : NULL, f->sha);
-	f->has_rows = true;
+	row_digest(table, row, fold->has_rows ? fold->sha : NULL, fold->sha);
+	fold->has_rows = true;
 }
 
-struct str fold_view(const struct fold *f)
+struct str fold_view(const struct fold *fold)
 {
-	return f->has_rows ? (struct str){(const char *)f->sha, SHA_BYTES} : str_c(NULL);
+	return fold->has_rows ? (struct str){(const char *)fold->sha, SHA_BYTES} : str_c(NULL);
 }
