@@ -345,7 +345,7 @@ static int try_job(struct tryout *tryout, const struct job_line *job)
 
 	config.trail = trail_open(tryout->reactor, NULL, &trail_events, tryout);
 	trail_start(config.trail, 1);
-	config.models = client_open(tryout->reactor, 1);
+	config.client = client_open(tryout->reactor, 1);
 	struct runs *runs;
 	enum status status = runs_new(&config, &runs, &err);
 	if (status == ST_OK) {
@@ -357,7 +357,7 @@ static int try_job(struct tryout *tryout, const struct job_line *job)
 	}
 	trail_free(config.trail);
 	runs_free(runs);
-	client_free(config.models);
+	client_free(config.client);
 	reactor_free(tryout->reactor);
 	return tryout->job_status;
 }

@@ -67,7 +67,7 @@ struct worker {
 	struct reactor *reactor;
 	struct fleet *fleet;
 	struct trail *trail;
-	struct client *models;
+	struct client *client;
 	struct runs *runs;
 	struct cases *cases;
 	struct spend *spend;
@@ -678,7 +678,7 @@ static enum status open_all(struct worker *w, struct err *err)
 	w->trail = c.trail =
 		trail_open(w->reactor, w->settings->database_conninfo, &trail_events, w);
 	w->spend = c.spend = spend_new(w->reactor, w->trail, w->metrics);
-	w->models = c.models = client_open(
+	w->client = c.client = client_open(
 		w->reactor, (int)(w->settings->in_flight + runs_spare_capacity(w->settings)));
 	w->offsets = offsets_new(on_offset_advanced, w);
 	w->tick = timer_new(w->reactor, tick, w);
@@ -718,7 +718,7 @@ static void close_all(struct worker *w)
 	close_work(w);
 	consumer_free(w->consumer);
 	fleet_free(w->fleet);
-	client_free(w->models);
+	client_free(w->client);
 	offsets_free(w->offsets);
 	timer_close(w->tick);
 	timer_close(w->deadline);

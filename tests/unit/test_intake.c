@@ -15,7 +15,7 @@ struct world {
 	struct reactor *reactor;
 	struct profiles *profiles;
 	struct trail *trail;
-	struct client *models;
+	struct client *client;
 	struct runs *runs;
 	int64_t n_number;
 	int n_settled[3];
@@ -96,12 +96,12 @@ static int setup(void **state)
 	w->reactor = reactor_new();
 	w->trail = trail_open(w->reactor, NULL, &trail_events, w);
 	trail_start(w->trail, 1);
-	w->models = client_open(w->reactor, 1);
+	w->client = client_open(w->reactor, 1);
 	const struct runs_config c = {.reactor = w->reactor,
 				      .settings = s,
 				      .profiles = w->profiles,
 				      .trail = w->trail,
-				      .models = w->models,
+				      .client = w->client,
 				      .cluster = "c",
 				      .hooks = &hooks,
 				      .owner = w};
@@ -116,7 +116,7 @@ static int teardown(void **state)
 
 	trail_free(w->trail);
 	runs_free(w->runs);
-	client_free(w->models);
+	client_free(w->client);
 	profiles_free(w->profiles);
 	reactor_free(w->reactor);
 	arena_free(w->arena);

@@ -82,7 +82,7 @@ struct runs_config {
 	const struct profile *only; /* if set, only its models need API keys */
 	struct trail *trail;
 	struct spend *spend; /* NULL: nothing is capped */
-	struct client *models;
+	struct client *client;
 	const char *cluster;
 	const struct run_hooks *hooks;
 	void *owner;

@@ -89,7 +89,7 @@ static void post(struct run_call *c, int64_t timeout_ms)
 	c->call.model->wire->request(c->call.model, &p, c->call.max_output_tokens, &body);
 	prompt_release(&p);
 	c->key_no = credential_put(c->service->credential, &c->service->endpoint);
-	c->transfer = client_post(r->runs->config.models, &c->service->endpoint, &body, timeout_ms,
+	c->transfer = client_post(r->runs->config.client, &c->service->endpoint, &body, timeout_ms,
 				  attempt_ended, c);
 }
 

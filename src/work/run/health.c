@@ -356,7 +356,7 @@ static void send_probe(void *owner)
 	}
 	route->sent_no++;
 	route->key_no = credential_put(service->credential, &service->endpoint);
-	route->transfer = probe_post(&route->probe, route->runs->config.models, &service->endpoint,
+	route->transfer = probe_post(&route->probe, route->runs->config.client, &service->endpoint,
 				     probe_ended, route);
 }
 

@@ -109,7 +109,7 @@ struct runs {
 	LIST_HEAD(, run) all;
 	TAILQ_HEAD(, run) due; /* those that wait for a turn, in order */
 	void *by_number;       /* those with a job number, as a tree of search.h */
-	int n_runs, n_workers;
+	int n_runs;
 	size_t bytes;	/* see runs_bytes() */
 	int n_favoured; /* see run_may_grow() */
 	bool stopping;	/* no further call is started */

@@ -43,7 +43,6 @@ void runs_set_fleet(struct runs *runs, int n_workers)
 {
 	struct service *service;
 
-	runs->n_workers = n_workers;
 	TAILQ_FOREACH(service, &runs->services, link)
 		limit_set_fleet(service->limit, n_workers);
 }
