@@ -1,7 +1,7 @@
 # draftmill - `make help` lists what can be made.
 #
-# Two builds of the same sources: build/ for use, build/test/ with the sanitizers and the failpoints.
-# Everything is found by wildcard: a new source or test needs no line here.
+# There are two builds: build/ for use, and build/test/ with sanitizers and failpoints.
+# Wildcards find all files, so a new source or test needs no line here.
 # V=1 shows the commands, WERROR=1 stops at a warning, CC=clang takes another compiler.
 
 VERSION := 0.1.0
@@ -14,19 +14,21 @@ ifeq ($(MAKELEVEL),0)
 MAKEFLAGS := -j$(shell nproc) $(MAKEFLAGS)
 endif
 
-# Asked once, and only when a compiler runs: the packages may not be there before install-packages.
+# `once` runs a command at its first use, because install-packages may have to run before it.
 once = $(eval $(1) := $$(shell $(2)))$($(1))
-PACKAGES = libuv rdkafka libcurl libmicrohttpd json-c libpq libpcre2-8 libutf8proc libcmark yaml-0.1 libcrypto libseccomp
+PACKAGES = libuv rdkafka libcurl libmicrohttpd json-c libpq libpcre2-8 \
+	libutf8proc libcmark yaml-0.1 libcrypto libseccomp
 PKG_CFLAGS = $(call once,PKG_CFLAGS,pkg-config --cflags $(PACKAGES))
 PKG_LIBS   = $(call once,PKG_LIBS,pkg-config --libs $(PACKAGES))
 DESCRIBE   = $(call once,DESCRIBE,git describe --always --dirty --exclude '*' 2>/dev/null)
 
-# Only the files that say these words are compiled again after a commit, or for another PREFIX.
-STATED    = -DDRAFTMILL_VERSION=\"$(VERSION)$(addprefix +,$(DESCRIBE))\" -DDRAFTMILL_DATADIR=\"$(PREFIX)/share/draftmill\"
+# Only the files that use these two macros are compiled again after a commit or for a new PREFIX.
+STATED    = -DDRAFTMILL_VERSION=\"$(VERSION)$(addprefix +,$(DESCRIBE))\" \
+	-DDRAFTMILL_DATADIR=\"$(PREFIX)/share/draftmill\"
 STATED_C := $(shell grep -rlsE 'DRAFTMILL_(VERSION|DATADIR)' src tests --include=*.c)
 
-WARNINGS := -Wall -Wextra -Wshadow -Wstrict-prototypes -Wmissing-prototypes -Wwrite-strings -Wvla \
-	-Wno-unused-parameter $(if $(filter 1,$(WERROR)),-Werror)
+WARNINGS := -Wall -Wextra -Wshadow -Wstrict-prototypes -Wmissing-prototypes -Wwrite-strings \
+	-Wvla -Wno-unused-parameter $(if $(filter 1,$(WERROR)),-Werror)
 CFLAGS   := -O2 -g
 HARDEN   := -D_FORTIFY_SOURCE=2 -fstack-protector-strong -fPIE
 LDFLAGS  := -pie -Wl,-z,relro,-z,now
@@ -54,17 +56,21 @@ UNIT     := $(call programs,tests/unit/test_*.c)
 TRACE    := $(call programs,tests/trace/run_trace.c)
 PROPERTY := $(call programs,tests/property/*.c)
 FUZZ     := $(call programs,tests/fuzz/*.c)
-# The other files of tests/unit are fakes: a test that includes "fake_x.h" gets fake_x.c in the place of what it stands for.
-FAKES    := $(call objects,$T,$(filter-out $(wildcard tests/unit/test_*.c),$(wildcard tests/unit/*.c)))
-fakes_of  = $(filter $(FAKES),$(patsubst %,$T/obj/tests/unit/%.o,$(shell sed -n 's/^\#include "\([a-z_]*\)\.h".*/\1/p' $(1))))
+# The other files of tests/unit are helpers and fakes. A test that includes "fake_x.h" is linked
+# with fake_x.c, which then replaces the real module.
+FAKE_C   := $(filter-out $(wildcard tests/unit/test_*.c),$(wildcard tests/unit/*.c))
+FAKES    := $(call objects,$T,$(FAKE_C))
+included  = $(shell sed -n 's/^\#include "\([a-z_]*\)\.h".*/\1/p' $(1))
+fakes_of  = $(filter $(FAKES),$(patsubst %,$T/obj/tests/unit/%.o,$(call included,$(1))))
 
-.PHONY: all test test-all test-slow test-kafka test-model test-debian check bench demo format install \
-	deb test-package clean help objects tools unit trace property corpus smoke fuzz guided e2e crash kafka debian FORCE
+.PHONY: all test test-all test-slow test-kafka test-model test-debian check bench demo format \
+	install deb test-package clean help objects tools unit trace property corpus smoke fuzz \
+	guided e2e crash kafka debian FORCE
 .DELETE_ON_ERROR:
 
 all: $(BUILD)/draftmill ## the program, build/draftmill
 
-test: ## the quick suite: unit tests, traces, properties, the fuzz corpus, the main end-to-end tests
+test: ## the quick suite: units, traces, properties, the fuzz corpus, the main end-to-end tests
 	scripts/install-packages --test
 	+tests/run
 
@@ -75,7 +81,7 @@ test-slow: ## the other end-to-end tests, all crash tests, random and guided fuz
 	scripts/install-packages
 	+tests/run guided fuzz e2e crash
 
-test-kafka: ## on Apache Kafka: the main job, a kill, a take-over, and what only a real broker shows
+test-kafka: ## on Apache Kafka: a batch, a kill, a take-over, and what only a real broker shows
 	scripts/install-packages --kafka
 	+KAFKA=4.4.0 tests/run kafka
 
@@ -87,12 +93,12 @@ test-debian: ## make demo and make test on a fresh Debian of the other release (
 	scripts/install-packages --all
 	timeout --foreground 25m scripts/try-other-debian
 
-test-model: ## 24 real jobs on a small model on this machine: one shot and loop, each with and without a schema, side by side
+test-model: ## 24 jobs on a small real model: one shot and loop, with and without a schema
 	scripts/install-packages
 	+$(MAKE) all tools
 	BUILD=$(BUILD) timeout --foreground -k 60 20m tests/model/run
 
-check: ## the rules of the house: layers, purity, words, format, warnings
+check: ## the rules of the house: rooms, style, purity, words, format, warnings, the manuals
 	scripts/install-packages
 	+scripts/check
 
@@ -100,7 +106,7 @@ bench: $(BUILD)/bench/bench_step $(BUILD)/bench/bench_check ## CPU times of step
 	$(BUILD)/bench/bench_step
 	$(BUILD)/bench/bench_check
 
-demo: ## a real batch on a private database, a mock broker and a scripted model (real models: see README.md)
+demo: ## a batch on a private database, a mock broker and a scripted model; see scripts/demo
 	scripts/install-packages --demo
 	+$(MAKE) all tools
 	MODEL='$(MODEL)' DESK='$(DESK)' scripts/demo
@@ -112,24 +118,27 @@ PROGRAM := $(BUILD)/draftmill
 install: all ## into PREFIX (/usr/local), below DESTDIR if that is set
 	install -D -m 755 $(PROGRAM) $(DESTDIR)$(PREFIX)/bin/draftmill
 	install -d $(DESTDIR)$(PREFIX)/share/draftmill $(DESTDIR)$(PREFIX)/share/man/man1 \
-		$(DESTDIR)$(PREFIX)/share/bash-completion/completions $(DESTDIR)$(PREFIX)/lib/systemd/system
+		$(DESTDIR)$(PREFIX)/share/bash-completion/completions \
+		$(DESTDIR)$(PREFIX)/lib/systemd/system
 	$(PROGRAM) help --man >$(DESTDIR)$(PREFIX)/share/man/man1/draftmill.1
 	$(PROGRAM) help --bash >$(DESTDIR)$(PREFIX)/share/bash-completion/completions/draftmill
 	cp -R config sql $(DESTDIR)$(PREFIX)/share/draftmill/
-	sed 's,/usr/local,$(PREFIX),' config/systemd/draftmill.service >$(DESTDIR)$(PREFIX)/lib/systemd/system/draftmill.service
+	sed 's,/usr/local,$(PREFIX),' config/systemd/draftmill.service \
+		>$(DESTDIR)$(PREFIX)/lib/systemd/system/draftmill.service
 
 deb: ## the Debian package, in build/deb
 	scripts/install-packages --deb
 	rm -rf $(BUILD)/deb $(BUILD)/package
 	+$(MAKE) $(BUILD)/package/draftmill
-	+$(MAKE) -s -o all install PREFIX=/usr PROGRAM=$(BUILD)/package/draftmill DESTDIR=$(BUILD)/package/root
+	+$(MAKE) -s -o all install PREFIX=/usr PROGRAM=$(BUILD)/package/draftmill \
+		DESTDIR=$(BUILD)/package/root
 	config/package/pack $(BUILD)/package/root $(VERSION) $(BUILD)/deb
 
 clean: ## removes what was built
 	rm -rf $(BUILD)
 
 help: ## this list
-	@sed -n 's/^\([a-z-]*\):.*## \(.*\)/make \1\t\2/p' Makefile | expand -t 16
+	@sed -n 's/^\([a-z-]*\):.*## \(.*\)/make \1\t\2/p' Makefile | expand -t 19
 
 # What the tests of each kind need; tests/run asks for these.
 unit:     $(UNIT)
@@ -152,7 +161,8 @@ $(BUILD)/draftmill: $(OBJECTS)
 
 # Debian 13 has another soname for utf8proc. With that library built in, one package fits 12 and 13.
 $(BUILD)/package/draftmill: private PREFIX := /usr
-$(BUILD)/package/draftmill: $(filter src/%,$(STATED_C)) $(filter-out $(call objects,$(BUILD),$(STATED_C)),$(OBJECTS))
+$(BUILD)/package/draftmill: $(filter src/%,$(STATED_C)) \
+		$(filter-out $(call objects,$(BUILD),$(STATED_C)),$(OBJECTS))
 	$(call say,LD)
 	$(Q)$(COMPILE) $(STATED) $(LDFLAGS) -o $@ $^ $(subst -lutf8proc,-l:libutf8proc.a,$(LIBS))
 
@@ -175,9 +185,10 @@ $(TRACE): $(call objects,$T,$(wildcard tests/trace/*.c)) $T/rooms.a
 
 $(UNIT) $(PROPERTY) $(FUZZ): $T/%: $T/obj/tests/%.o $(FAKES) $T/rooms.a
 	$(call say,LD)
-	$(Q)$(CC) $(SANITIZE) -o $@ $< $(call fakes_of,tests/$*.c) $(filter %.a,$^) $(LIBS) -lcmocka $(FUZZ_ENGINE)
+	$(Q)$(CC) $(SANITIZE) -o $@ $< $(call fakes_of,tests/$*.c) $(filter %.a,$^) \
+		$(LIBS) -lcmocka $(FUZZ_ENGINE)
 
-# Programs of the tests that stand for the outer world: one file each, no code of src/.
+# These programs play the outside world in tests. Each is one file and uses no code of src/.
 $(TOOLS): $T/lib/%: tests/lib/%.c $T/flags
 	$(call say,LD)
 	$(Q)$(COMPILE_TOOL) -MMD -MP -MF $@.d -o $@ $< $(LIBS)
@@ -201,7 +212,7 @@ $(call embedder,cmd/report.c): sql/report.sql
 $(call embedder,desk/files.c): $(filter-out %.c %.h,$(wildcard src/desk/*/*))
 $(call embedder,cmd/verify/trail.c): sql/invariants.sql
 
-# The command lines as text: when they change, what they made is made again.
+# These files hold the command lines, so that a change of flags rebuilds the objects.
 remember = @mkdir -p $(@D); echo '$(1)' | cmp -s - $@ || echo '$(1)' >$@
 $(BUILD)/flags $T/flags: FORCE
 	$(call remember,$(COMPILE) $(COMPILE_TEST) $(COMPILE_TOOL))
@@ -209,7 +220,7 @@ $(BUILD)/stated: FORCE
 	$(call remember,$(STATED))
 $(call objects,$(BUILD),$(STATED_C)) $(call objects,$T,$(STATED_C)): $(BUILD)/stated
 
-# A header that is gone: what was made with it is made again.
+# If a header has been removed, this rule rebuilds its users instead of failing.
 %.h: ;
 
 -include $(OBJECTS:.o=.d) $(TEST_OBJ:.o=.d) $(TOOLS:=.d)

@@ -1,15 +1,15 @@
 /*
- * tests/lib/fuzz.h - what the fuzz tests share: rounds that can be played again, valid texts made wrong, random Unicode.
+ * tests/lib/fuzz.h - what the fuzz tests share: repeatable rounds, mutations, and random Unicode.
  *
- * A round is played by one of two:
- *	by chance	it draws from SEED, the test and its own number, so each can be played alone: SEED=n ROUND=n. SECONDS=n plays each test for
- *			so long instead of its own number of rounds. A test runs in a child: a crash is a failure that names its round.
- *	by an input	a file of texts, each behind the first after a line of %%, and behind the last one the bytes that it draws from, one to four
- *			a draw; when either is used up, chance goes on from a fixed state. So the files of tests/fuzz/corpus/PROGRAM/TEST/
- *			are played before all else, and so libFuzzer, which looks for new ones by the code that they reach, plays in a build
- *			with FUZZ_GUIDED: scripts/fuzz.
- * TEST=name is one test alone, its name with - for its blanks.
- * CORPUS_ONLY=1 plays the files and no random rounds.
+ * A round gets its choices from one of two sources:
+ * - Chance. The round draws from SEED, the test and its own number, so SEED=n ROUND=n repeats it
+ *   alone. SECONDS=n runs each test for that time. A test runs in a child process, so a crash is a
+ *   failure that names its round.
+ * - An input file. It holds texts with a line "%%" between them, and at the end the bytes to
+ *   draw from. When either runs out, chance goes on from a fixed state. The files in
+ *   tests/fuzz/corpus/PROGRAM/TEST/ run first. scripts/fuzz lets libFuzzer look for new ones.
+ *
+ * TEST=name runs one test; write - for each blank. CORPUS_ONLY=1 runs only the files.
  */
 #ifndef TESTS_LIB_FUZZ_H
 #define TESTS_LIB_FUZZ_H
@@ -110,7 +110,8 @@ static inline void fuzz_put_code_point(struct buf *b, int32_t c)
 		buf_putc(b, (char)(0x80 | (c >> 6 * n & 0x3F)));
 }
 
-/* Where texts go wrong: joiners, marks, folds that grow, right to left, noncharacters, all kinds of white space. */
+/* Code points that often cause faults: joiners, combining marks, those that grow when folded,
+ * right-to-left text, noncharacters, and all kinds of white space. */
 static inline int32_t fuzz_code_point(struct fuzz *f)
 {
 	static const struct {
@@ -289,8 +290,8 @@ static inline void fuzz_keep(struct str text)
 		exit(1);
 }
 
-/* The next text of the input, else one of @corpus, untouched now and then, mostly wrong in a few places. It is what the round shows if it
- * fails. */
+/* Returns the next text of the input, or else one of @corpus, usually with a few mutations. A
+ * failing round prints this text. */
 static inline struct str fuzz_mutate(struct fuzz *f, const struct str *corpus, int n_corpus)
 {
 	struct str s;
@@ -448,7 +449,7 @@ static inline int fuzz_play(const uint8_t *bytes, size_t n)
 	return 0;
 }
 
-/* Without TEST: their names. With SEEDS: some rounds by chance, for what they begin with. Else libFuzzer, with its arguments. */
+/* Without TEST, it lists the tests. With SEEDS, it writes seed inputs. Else it runs libFuzzer. */
 static inline int fuzz_drive(const struct fuzz_test *test, int n_test, int argc, char **argv)
 {
 	enum { N_SEED_ROUNDS = 300 };

@@ -1,6 +1,6 @@
 /*
- * tests/lib/loop_case.h - what the tests of the loop begin with: a profile, a job, and replies as they come over the wire.
- * They run in the root of the repository; what is wrong with the case itself ends the program.
+ * tests/lib/loop_case.h - makes a profile, a job and replies for the tests of the loop.
+ * The tests run in the root of the repository. A fault in the test case itself ends the program.
  */
 #ifndef TESTS_LIB_LOOP_CASE_H
 #define TESTS_LIB_LOOP_CASE_H

@@ -1,6 +1,6 @@
 /*
- * tests/lib/loop_game.h - random jobs for the loop: a profile and a job are drawn, and replies whose meaning is known before they are made, so
- * that the loop's reading of them is checked against something else.
+ * tests/lib/loop_game.h - draws random profiles, jobs and replies for the loop. The meaning of each
+ * reply is drawn first, so a test can compare it with what the loop reads.
  */
 #ifndef TESTS_LIB_LOOP_GAME_H
 #define TESTS_LIB_LOOP_GAME_H

@@ -1,12 +1,14 @@
 /*
- * mock_broker - librdkafka's mock cluster as a process of its own.
+ * tests/lib/mock_broker.c - runs librdkafka's mock cluster as a process of its own.
  *
  *   mock_broker [--port-file FILE] TOPIC:PARTITIONS ...
  *
- * Prints the bootstrap servers on one line (and writes them to FILE, whole or not at all), then serves until SIGTERM, SIGINT
- * or the death of its parent. It keeps everything in memory: a partition its newest 5 MiB or 100,000 batches, then it drops
- * the oldest without a word, and a record over 5 MiB vanishes though its delivery report is good. A topic that nobody
- * named is made when asked for, with 4 partitions. Consumer groups need a session timeout of 3 s or more.
+ * It prints the bootstrap servers on one line, and writes them to FILE atomically. It serves until
+ * SIGTERM, SIGINT or the death of its parent. It differs from a real broker:
+ * - A partition keeps only its newest 5 MiB or 100,000 batches, and silently drops the rest.
+ * - A record over 5 MiB vanishes, although its delivery report is good.
+ * - An unknown topic is created on demand, with 4 partitions.
+ * - Consumer groups need a session timeout of at least 3 s.
  */
 #include <librdkafka/rdkafka.h>
 #include <librdkafka/rdkafka_mock.h>

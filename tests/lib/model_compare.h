@@ -1,6 +1,6 @@
 /*
- * model_compare.h - what the scripted critic says of two drafts: the longer one is the better, wherever it stands; of one length they tie.
- * Included by model_script.h only.
+ * tests/lib/model_compare.h - how the scripted critic compares two drafts: the longer one wins,
+ * and equal lengths tie. Only model_script.h includes it.
  */
 #ifndef MODEL_COMPARE_H
 #define MODEL_COMPARE_H

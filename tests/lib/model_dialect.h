@@ -1,7 +1,7 @@
 /*
- * model_dialect.h - Gemini's generateContent and Anthropic's Messages in front of model_sim, which speaks chat completions: a
- * request is turned into one of those, the answer back. What the real API would not know becomes a field that model_sim refuses.
- * Included by model_sim.c only.
+ * tests/lib/model_dialect.h - translates between the APIs of Gemini and Anthropic and the chat
+ * completions that model_sim speaks. A field that the real API would not know becomes one that
+ * model_sim refuses. Only model_sim.c includes it.
  */
 #ifndef MODEL_DIALECT_H
 #define MODEL_DIALECT_H

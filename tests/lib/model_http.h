@@ -1,6 +1,8 @@
 /*
- * model_http.h - the HTTP/1.1 side of model_sim over libuv: requests with Content-Length in, answers out, keep-alive. One
- * request of a connection is answered at a time. Included by model_sim.c only, which defines handle() and on_whole().
+ * tests/lib/model_http.h - the HTTP/1.1 server of model_sim, with libuv and keep-alive.
+ *
+ * A request needs a Content-Length. Each connection gets one answer at a time. Only model_sim.c
+ * includes this file, and it defines handle() and on_whole().
  */
 #ifndef MODEL_HTTP_H
 #define MODEL_HTTP_H
@@ -16,7 +18,7 @@
 #define MAX_HEAD_BYTES 65536
 #define MAX_BODY_BYTES (16 << 20)
 
-/* How an answer goes out: as it should, half of its body and then the end, no byte of it, or not even the end. */
+/* An answer goes out whole, is cut in the middle, is dropped, or hangs for ever. */
 enum delivery { WHOLE, HALF, CLOSED, SILENT };
 
 struct client {
@@ -40,7 +42,7 @@ static struct {
 	long by_status[600];
 } http_stats;
 
-/* Answers a request, now or later, by client_prepare() and then client_send() or client_send_after(). */
+/* Must call client_prepare(), and then client_send() or client_send_after(). */
 static void handle(struct client *c, const char *method, const char *path, const char *body);
 /* Called just before an answer goes out WHOLE. */
 static void on_whole(struct client *c);

@@ -1,6 +1,6 @@
 /*
- * model_ledger.h - what model_sim knows of the answers it gave: the ledger, in memory and as a file of JSON lines, and how
- * often each request body came. Included by model_sim.c only.
+ * tests/lib/model_ledger.h - records the answers of model_sim, in memory and as JSON lines. It also
+ * counts how often each request body came. Only model_sim.c includes it.
  */
 #ifndef MODEL_LEDGER_H
 #define MODEL_LEDGER_H
@@ -124,7 +124,7 @@ static void free_note(void *data)
 	free(note);
 }
 
-/* The @schema that came with the request is kept, but not the critic's, which is long and always the same. */
+/* It keeps the request's @schema, except the critic's, which is long and always the same. */
 static struct note *note_for(uint64_t request, json_object *reply, const struct answer *a,
 			     json_object *schema)
 {

@@ -1,6 +1,6 @@
 /*
- * model_letters.h - the words of model_sim's scripted people: roles, scenes, and the sentences of a letter in English and
- * Japanese, each with the way it can go wrong; and how long a text is. Included by model_script.h only.
+ * tests/lib/model_letters.h - the words of the scripted model: its roles, its scenes, and the good
+ * and bad sentences of a letter in English and Japanese. Only model_script.h includes it.
  */
 #ifndef MODEL_LETTERS_H
 #define MODEL_LETTERS_H
@@ -42,8 +42,8 @@ static unsigned scene_shares[N_SCENES] = {
 	[STUBBORN] = 3, [NAGGING] = 1, [ECHOING] = 1, [NONSENSE] = 1,
 };
 
-/* Each letter has a sentence for each of these, in its good form or in its bad one. The first three are real faults;
- * nobody but a stubborn critic minds the bad form of the others. */
+/* A letter has one sentence for each flaw, in its good or its bad form. The first three flaws are
+ * real faults. Only a stubborn critic minds the others. */
 enum flaw { F_FORBIDDEN, F_MISSING, F_TONE, F_PEDANTIC, N_FLAWS = F_PEDANTIC + 5 };
 
 static const struct flaw_text {
@@ -191,7 +191,7 @@ static const struct errand {
 };
 /* clang-format on */
 
-/* Tokens as a tokenizer might count them: four bytes of ASCII, or one other character, are a token. */
+/* Estimates tokens: four bytes of ASCII, or one other character, are one token. */
 static long count_tokens(const char *text)
 {
 	long ascii = 0, others = 0;

@@ -1,11 +1,11 @@
 /*
- * model_script.h - what the scripted people of model_sim say: a pure function from the two prompts of a request to the
- * text of its reply. Included by model_sim.c only.
+ * tests/lib/model_script.h - makes the scripted reply to a request's two prompts. It is pure, so
+ * equal requests get equal replies. Only model_sim.c includes it.
  *
- * The first line of the system prompt names the role and, by its language, the language of the letter. The user prompt
- * carries the job's variables as lines "name: value". The variable "case" chooses the scene below; without it the scene
- * follows from a hash of the reference. The critic judges the letter that really stands in its prompt, and the refiner
- * fixes that letter, so that a loop converges (or does not) by its texts alone and an equal request has an equal reply.
+ * The first line of the system prompt gives the role and the language. The user prompt has the
+ * job's variables as lines "name: value". The variable "case" chooses the scene; without it, a hash
+ * of the reference does. Critic and refiner work on the letter that really stands in their prompt,
+ * so only the texts decide whether a loop converges.
  */
 #ifndef MODEL_SCRIPT_H
 #define MODEL_SCRIPT_H
@@ -40,7 +40,7 @@ struct answer {
 
 /* --- the critic --- */
 
-/* The last letter to this customer in the prompt, from greeting to signature, or NULL. The caller frees it. */
+/* Returns the last letter to this customer in the prompt, or NULL. The caller frees it. */
 static char *find_letter(const struct cast *c, const char *prompt)
 {
 	char *greeting = fill(c, c->letter->greeting), *letter = NULL;
@@ -77,7 +77,7 @@ static void add_flaw(const struct cast *c, json_object *issues, enum flaw flaw, 
 	free(suggestion);
 }
 
-/* The faults that are really there. What only a bad sentence shows quotes it; else the term itself, or nothing. */
+/* Reports the faults that are really there. Each quotes its bad sentence, its term, or nothing. */
 static void find_flaws(const struct cast *c, const char *letter, json_object *issues)
 {
 	const bool found[] = {

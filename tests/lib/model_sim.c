@@ -1,32 +1,38 @@
 /*
- * model_sim - a scripted model server: OpenAI chat completions, Gemini's generateContent and Anthropic's Messages over HTTP/1.1 on
- * 127.0.0.1, one thread.
+ * tests/lib/model_sim.c - a scripted model server on 127.0.0.1, with one thread. It speaks OpenAI's
+ * chat completions, Gemini's generateContent and Anthropic's Messages.
  *
- *   model_sim [--port N] [--seed N] [--key KEY] [--keep 1] [--ledger FILE] [--prompts FILE] [--shares CASE=N,CASE=N,..]
- *             [--generator-ms N] [--critic-ms N] [--refiner-ms N] [--scale F] [--retry-after TEXT] [--fail-429 P] [--fail-500 P]
- *             [--cut P] [--drop P] [--hang P] [--html P] [--garbage P]
- *             [--reasoning TOKENS] [--inline 1] [--bill FILE] [--flex 0]
+ *   model_sim [--port N] [--seed N] [--key KEY] [--keep 1] [--shares CASE=N,CASE=N,..]
+ *             [--ledger FILE] [--prompts FILE] [--bill FILE]
+ *             [--generator-ms N] [--critic-ms N] [--refiner-ms N] [--scale F]
+ *             [--fail-429 P] [--fail-500 P] [--cut P] [--drop P] [--hang P] [--html P]
+ *             [--garbage P] [--retry-after TEXT] [--reasoning TOKENS] [--inline 1] [--flex 0]
  *
- * --bill: gets each completion as soon as it is made, as a provider would charge it: probes too,
- * and those that never reach the client. --flex 0: the standard tier answers requests for flex.
+ *   --ledger     gets each whole answer as a JSON line, before the answer is sent
+ *   --prompts    gets the role and both prompts of each request, when it arrives
+ *   --bill       gets each completion as soon as it is made, as a provider would charge it;
+ *                that includes probes, and answers that never reach the client
+ *   --reasoning  generator and refiner spend so many tokens of the cap before their text; the
+ *                usage does not count them apart, and with --inline 1 they stand in the text
+ *   --flex 0     the standard tier answers requests for flex
+ *   --key ""     needs no key
  *
- * --reasoning: generator and refiner spend so much of the cap before their text. The usage does not
- * count it apart. With --inline 1 it stands in the text. --key "" wants no key.
- *
- * Prints {"port":N} when it listens; ends on SIGTERM, SIGINT, and when its parent dies (not with --keep 1).
+ * It prints {"port":N} when it listens. It ends on SIGTERM and SIGINT, and without --keep 1 also
+ * when its parent dies.
  *
  *   POST .../chat/completions, .../models/MODEL:generateContent, .../messages
- *                               what model_script.h says; unknown fields are refused; the model alias-X answers as X
- *   GET  .../models             an empty list, for the right key
- *   POST /control               {"fail":FAULT or "none","count":N,"of":"TEXT","retry_after":"2","latency_ms":M}
- *                               "of": of requests with this text alone; count -1 (the default) lasts until changed; latency_ms replaces every latency, of calls that wait, too; -1 gives them back
- *   GET  /ledger                every answer given whole, in order; --ledger FILE has the same as JSON lines, each written before its
- *                               answer is sent; --prompts FILE has role, system and user of every prompt, written when it comes
- *   GET  /stats                 counts
- *   POST /reset                 forgets ledger, counts and control
+ *       Answers by model_script.h, and refuses unknown fields. The model alias-X answers as X.
+ *   GET  .../models   Gives an empty list, if the key is right.
+ *   POST /control     {"fail":FAULT,"count":N,"of":"TEXT","retry_after":"2","latency_ms":M}
+ *       FAULT may be "none". "of" limits it to requests with that text. A count of -1, the
+ *       default, lasts until the next change. latency_ms also applies to calls that already wait;
+ *       -1 restores the usual latencies.
+ *   GET  /ledger      Lists every answer that was given whole, in order.
+ *   GET  /stats       Gives counts.
+ *   POST /reset       Forgets the ledger, the counts and the control.
  *
- * Faults with a probability P are drawn by a hash of seed, request body and how often this body came: a retry may succeed,
- * and an equal run has equal faults.
+ * A fault with a probability P is drawn from a hash of the seed, the request body, and how often
+ * that body came. So a retry may succeed, and equal runs have equal faults.
  */
 #include <signal.h>
 #include <sys/prctl.h>
@@ -338,7 +344,7 @@ static json_object *completion(long number, const char *model, const struct ques
 	add_int(usage, "prompt_tokens", prompt);
 	add_int(usage, "completion_tokens", reply);
 	add_int(usage, "total_tokens", prompt + reply);
-	/* The static part of the prompt is cached, in steps of 128. (The real one begins at 1024.) */
+	/* The static part of the prompt is cached in steps of 128. A real cache begins at 1024. */
 	add_int(add_object(usage, "prompt_tokens_details"), "cached_tokens",
 		count_tokens(q->system) / 128 * 128);
 	add_int(add_object(usage, "completion_tokens_details"), "reasoning_tokens", 0);
@@ -347,7 +353,7 @@ static json_object *completion(long number, const char *model, const struct ques
 	return root;
 }
 
-/* Milliseconds until the answer: the role's latency, a quarter more or less by the request's hash. */
+/* Returns the role's latency in ms. The request's hash varies it by up to a quarter. */
 static uint64_t latency_ms(uint64_t request, enum fault fault, const struct answer *a)
 {
 	double jitter = 0.75 + 0.5 * unit(request);

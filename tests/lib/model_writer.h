@@ -1,6 +1,6 @@
 /*
- * model_writer.h - what the scripted generator writes: the job as a prompt shows it, and the letter or mail that comes of it.
- * Included by model_script.h only.
+ * tests/lib/model_writer.h - the scripted generator: it reads the job from the prompt, and writes
+ * a letter or a mail. Only model_script.h includes it.
  */
 #ifndef MODEL_WRITER_H
 #define MODEL_WRITER_H

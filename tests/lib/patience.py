@@ -6,7 +6,7 @@ PATIENCE_S = 180
 
 
 def wait_until(condition, timeout_s=PATIENCE_S, every_s=0.05, what=None):
-    """Calls `condition` until it gives something true, and returns that; AssertionError when the time is over."""
+    """Returns the first true result of `condition`. Raises AssertionError when time is up."""
     end = time.monotonic() + timeout_s
     while True:
         value = condition()

@@ -1,23 +1,26 @@
 /*
- * pg_proxy - stands between a worker and PostgreSQL and strikes at an exact point of their talk.
+ * tests/lib/pg_proxy.c - a proxy between a worker and PostgreSQL that fails at an exact point.
  *
  *   pg_proxy --upstream 127.0.0.1:PORT | --upstream /SOCKET/FOLDER:PORT  [--app PREFIX]
  *
- * Listens on a free port of 127.0.0.1 and prints {"port":N}. It reads the frames of protocol version 3 and counts the Sync
- * messages of connections whose application_name begins with PREFIX (without --app: of all). Commands are JSON lines on
- * standard input, answers JSON lines on standard output:
+ * It listens on a free port of 127.0.0.1 and prints {"port":N}. It counts the Sync messages of all
+ * connections, or of those whose application_name begins with PREFIX. It reads commands from
+ * standard input and answers on standard output, both as JSON lines:
  *
- *   {"arm":"kill","edge":"after_sync","n":3,"pid":4711}   fires once, at the third Sync from now: {"fired":"kill","edge":..,"sync":3}
- *   {"arm":"cut","edge":"before_answer","n":1}            closes the connection instead
- *   {"arm":"hold","edge":"before_sync","n":1,"ms":2000}   forwards nothing either way for so long, then goes on
- *   {"arm":"none"}                                        disarms; each arming replaces the one before
- *   {"count":true}                                        {"syncs":N} since the start
+ *   {"arm":"kill","edge":"after_sync","n":3,"pid":4711}  kills at the third Sync from now, and
+ *                                                        prints {"fired":"kill",..,"sync":3}
+ *   {"arm":"cut","edge":"before_answer","n":1}           closes the connection instead
+ *   {"arm":"hold","edge":"before_sync","n":1,"ms":2000}  forwards nothing for that time
+ *   {"arm":"none"}                                       disarms, as any new command "arm" does
+ *   {"count":true}                                       prints {"syncs":N}, since the start
  *
- * Edges: before_sync (the server does not get it), after_sync (the server has it, the worker no byte of its answer that came
- * later), before_answer (the server has answered ReadyForQuery, the worker does not get that), after_answer (it has it).
- * After a kill or cut the server's side is shut down in order, so that it acts on all that was forwarded and no more.
- * Messages before the Sync were forwarded as they came, so a COMMIT that has a message of its own before it is done.
- * Ends on SIGTERM, SIGINT or the death of its parent.
+ *   before_sync    The server does not get the Sync.
+ *   after_sync     The server has it. The worker gets nothing that the server sends afterwards.
+ *   before_answer  The server has sent ReadyForQuery, but the worker does not get it.
+ *   after_answer   The worker has it.
+ *
+ * After a kill or a cut, the server acts on exactly what was forwarded. So a COMMIT in a message of
+ * its own before the Sync takes effect. It ends on SIGTERM, SIGINT or the death of its parent.
  */
 #include <json-c/json.h>
 #include <signal.h>
@@ -63,7 +66,7 @@ struct pair {
 	bool connected, started; /* to the server; the client's startup message has passed */
 	bool watched;		 /* its Syncs count */
 	bool held;		 /* nothing is forwarded now */
-	/* Messages that end in a ReadyForQuery, and those that came; -1 before that of the greeting. */
+	/* The ReadyForQuery messages that are due, and those that came; -1 before the first. */
 	long n_asked, n_answered;
 };
 
@@ -278,7 +281,7 @@ static bool take_startup(struct pair *p, const char *message, size_t n)
 	return true;
 }
 
-/* Counts a message that is about to be forwarded; true when it is one at which a strike can fall. */
+/* Counts a message before it is forwarded. Returns true if the armed fault can fire at it. */
 static bool look_at(struct end *from, char type)
 {
 	struct pair *p = from->pair;

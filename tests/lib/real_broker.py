@@ -1,4 +1,4 @@
-"""real_broker - an Apache Kafka of one node, by scripts/kafka-up, for a stack: what the mock cannot show, and all the rest on it too."""
+"""real_broker - gives a stack a real Apache Kafka of one node, from scripts/kafka-up."""
 import json
 import os
 import shlex
@@ -25,7 +25,7 @@ def has_leader(consumer, name, number):
 
 
 class RealBroker:
-    """Ends with the stack; `brokers` is the plain listener's address, see scripts/kafka-up for the others."""
+    """It ends with the stack. `brokers` is the plain listener; scripts/kafka-up has the others."""
 
     def __init__(self, folder, version):
         self.folder, self.version = folder, version
@@ -87,7 +87,7 @@ class RealBroker:
         future.result(PATIENCE_S)
 
     def _wait(self, condition):
-        """Of the topics that there are. The controller has answered; the broker follows a little later."""
+        """Waits for a condition on the topics, because the broker lags behind the controller."""
         while not condition(self.admin.list_topics(timeout=PATIENCE_S).topics):
             time.sleep(0.05)
 
@@ -99,7 +99,7 @@ class RealBroker:
         self._run(self.delete_records_tool, "--offset-json-file", path)
 
     def change_acls(self, verb, operations, resources):
-        """`verb` is --add or --remove; resources as the command's words: ["--topic", "a", "--group", "b"]."""
+        """`verb` is --add or --remove. Resources are arguments, such as ["--topic", "a"]."""
         words = [word for operation in operations for word in ("--operation", operation)]
         force = ["--force"] if verb == "--remove" else []
         self._run(self.acls, verb, "--allow-principal", f"User:{self.user}", *words, *resources, *force)

@@ -1,4 +1,4 @@
-"""stack - starts what a worker needs, and workers, for one test; ends all of it by pid and removes its folder.
+"""stack - starts workers and all that they need for one test, and cleans up afterwards.
 
     with Stack() as stack:
         stack.create_database()
@@ -11,9 +11,12 @@
 A test that stops PostgreSQL or alters roles calls start_pg() and migrate() instead of
 create_database().
 
-Everything else is private: a folder of its own below /tmp (kept with KEEP=1 in the environment), free ports, no system service.
-BUILD names the folder of the build (build); DRAFTMILL another program than BUILD/test/draftmill. KAFKA=4.4.0 takes a real Kafka of
-that version for the mock broker.
+Everything else is private to the stack: a folder below /tmp and free ports. In the environment:
+
+    KEEP=1       keeps that folder
+    BUILD        names the build folder (build)
+    DRAFTMILL    names another program than BUILD/test/draftmill
+    KAFKA=4.4.0  uses a real Kafka of that version instead of the mock broker
 """
 import collections
 import contextlib
@@ -49,7 +52,8 @@ TOPICS = {"draftmill.jobs": 8, "draftmill.results": 4, "draftmill.review": 4, "d
 HELD_MS = 10 * 60 * 1000  # see Model.control()
 RECORD_BYTES_MAX = 20 << 20  # of a real broker's topics; the mock has no limit
 
-Record = collections.namedtuple("Record", "topic partition offset key value headers")  # headers: [(name, bytes or None)]
+# headers is a list of (name, bytes or None).
+Record = collections.namedtuple("Record", "topic partition offset key value headers")
 
 _libc = ctypes.CDLL(None)
 PR_SET_PDEATHSIG = 1
@@ -71,13 +75,15 @@ def tool(name):
 
 
 def own_config(folder):
-    """Copies config/ into `folder`, to be changed, and returns the path of its settings file; DRAFTMILL_CONFIG takes it."""
+    """Copies config/ into `folder`, and returns the path of the copy's settings file."""
     return f"{shutil.copytree(f'{ROOT}/config', f'{folder}/config')}/draftmill.yaml"
 
 
 def widen_caps(config):
-    """Of all profiles beside these settings. Every call that a kill loses is charged as if it had been answered at length, and a busy machine
-    takes its time: such a job may rightly end by `budget` or `timeout`. Here it shall end as if nothing had happened."""
+    """Changes all profiles beside these settings, so that no job ends by `budget` or `timeout`.
+
+    That could rightly happen: a call lost to a kill is charged in full, and a busy machine is slow.
+    """
     for path in glob.glob(f"{os.path.dirname(config)}/profiles/*.yaml"):
         with open(path, encoding="utf-8") as file:
             profile = file.read()
@@ -138,7 +144,7 @@ class Process:
 
 
 class Model(Process):
-    """tests/lib/model_sim.c; keyword arguments are its options: generator_ms=5, fail_429=0.1, key="k", shares="clean=1"."""
+    """Runs tests/lib/model_sim.c. Keyword arguments are its options, such as fail_429=0.1."""
 
     def __init__(self, folder, **options):
         self.ledger_path = f"{folder}/model-ledger.jsonl"
@@ -156,9 +162,12 @@ class Model(Process):
             return json.load(answer)
 
     def control(self, fail=None, count=-1, of=None, retry_after=None, latency_ms=None):
-        """`fail`: 429 500 503 504 529 400 401 404 quota filter cut drop hang html garbage none; `count` requests, -1 until changed; only those
-        with the text `of` in them. `latency_ms` of all answers, of those that wait, too; -1 gives them back their own. With HELD_MS a test
-        has them wait until it lets them go."""
+        """Makes the next `count` requests with the text `of` fail. A count of -1 has no end.
+
+        `fail` is one of 429 500 503 504 529 400 401 404 quota filter cut drop hang html garbage
+        none. `latency_ms` also applies to answers that already wait, and -1 restores the usual
+        latencies. So HELD_MS holds all answers until the test lets them go.
+        """
         wishes = {"fail": fail, "count": count if fail else None, "of": of, "retry_after": retry_after, "latency_ms": latency_ms}
         self._ask("/control", {name: wish for name, wish in wishes.items() if wish is not None})
 
@@ -167,7 +176,7 @@ class Model(Process):
         return self._ask("/ledger")
 
     def ledger_file(self):
-        """The same from the file, over all servers of this stack; can be read when the server is dead."""
+        """Reads the ledger of all this stack's servers from its file, even if they are dead."""
         with open(self.ledger_path) as lines:
             return [json.loads(line) for line in lines]
 
@@ -292,7 +301,7 @@ class Stack:
         return connection
 
     def sql(self, query, parameters=None, role=None):
-        """The rows of a query (the owner's, unless a role is named); None for a statement without rows."""
+        """Runs SQL as the owner or as `role`. Returns the rows, or None if it gives none."""
         connection = self.connect(role)
         try:
             with connection.cursor() as cursor:
@@ -318,7 +327,7 @@ class Stack:
         self.settings["DRAFTMILL_KAFKA_BROKERS"] = self.brokers
 
     def produce(self, topic, *values, key=None, headers=None, partition=-1):
-        """Sends records (None stays null, headers as [(name, value)]) and waits for all delivery reports."""
+        """Sends records and waits for their delivery. Headers are [(name, value)]."""
         failures = []
         producer = confluent_kafka.Producer({"bootstrap.servers": self.brokers, "message.max.bytes": RECORD_BYTES_MAX})
         extra = {} if partition < 0 else {"partition": partition}
@@ -329,7 +338,7 @@ class Stack:
         assert producer.flush(PATIENCE_S) == 0 and not failures, failures
 
     def consume(self, topic):
-        """All records of the topic from the first to the end that it has now, by partition and offset."""
+        """Returns all records that the topic has now, by partition and offset."""
         consumer = confluent_kafka.Consumer({"bootstrap.servers": self.brokers, "group.id": "outside", "enable.auto.commit": False,
                                              "enable.partition.eof": True, "fetch.wait.max.ms": 50,
                                              "fetch.message.max.bytes": RECORD_BYTES_MAX})
@@ -370,7 +379,7 @@ class Stack:
         return {**clean, "DRAFTMILL_CONFIG": self.config, **self.settings, **more}
 
     def draftmill(self, *words, input=None, env=None, check=True, timeout_s=PATIENCE_S):
-        """Runs a command to its end and returns it with stdout and stderr as text; `check` wants exit status 0."""
+        """Runs a command, and returns it with its output as text. `check` demands status 0."""
         done = subprocess.run([DRAFTMILL, *words], cwd=ROOT, env=self.environment(**(env or {})), input=input,
                               text=True, capture_output=True, timeout=timeout_s)
         assert not check or done.returncode == 0, f"draftmill {' '.join(words)}: {done.returncode}\n{done.stderr[-3000:]}"
@@ -388,7 +397,9 @@ class Stack:
         return worker
 
     def bury(self, *dead):
-        """Ends the leases of killed workers, as if that time had passed: the others take over at once. A lease that is over soon by itself
-        would on a busy machine be so for the living, too."""
+        """Ends the leases of killed workers, so that the others take over at once.
+
+        A short lease would not do: on a busy machine, living workers would lose theirs too.
+        """
         self.sql("UPDATE draftmill.worker_lease SET lease_until = '-infinity' WHERE worker_id IN "
                  "(SELECT worker_id FROM draftmill.worker WHERE pid = ANY(%s))", [[worker.pid for worker in dead]])

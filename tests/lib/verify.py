@@ -1,10 +1,11 @@
-"""verify - holds what a stack's workers left behind against what they promise; shares no code with them.
+"""verify - checks what a stack's workers left behind, and shares no code with them.
 
-    verify.everything(stack)             everything; AssertionError with all faults found
-    verify.everything(stack, lost=True)  the same after crashes: answers may have been lost, each with an intent to show for it
+    verify.everything(stack)             raises AssertionError with all faults that it finds
+    verify.everything(stack, lost=True)  after crashes: an answer may be lost if it has an intent
 
-Recomputed from the rows: the hash chain of each job, salted hashes, digests of what each step made, prices, event ids. Held against it:
-sql/invariants.sql, the records on Kafka with config/schema/*.json, and the scripted model's own ledger.
+It recomputes each job's hash chain, the salted hashes, the digests of each step, the prices and the
+event ids. It compares the trail with sql/invariants.sql, with the records on Kafka and their
+schemas in config/schema, and with the scripted model's ledger.
 """
 import collections
 import hashlib
@@ -16,7 +17,7 @@ import uuid
 import jsonschema
 from stack import ROOT
 
-# --- canonical bytes: each field is its length as a big-endian int32 and its bytes; null is the length -1
+# --- canonical bytes, as include/base/digest.h defines them
 
 
 def field(value):
@@ -337,7 +338,7 @@ def check_dead_letter(record, dead_letter, row, schemas, faults):
 
 
 def check_topics(stack, trail, faults):
-    """Each event is on its topic, where outbox_sent says, and nothing else is; copies of an event are equal."""
+    """The topics hold exactly the events that outbox_sent names, and their copies are equal."""
     schemas = {"outcome": schema("outcome"), "opened": schema("review-opened"), "dead_letter": schema("dead-letter")}
     schemas["draft"] = schemas["edits"] = schema("early")
     jobs, dead_letters = {job["job_no"]: job for job in trail.jobs}, {dead_letter["dead_letter_no"]: dead_letter for dead_letter in trail.dead_letters}
@@ -376,10 +377,11 @@ def intents(trail, job_no):
 
 
 def check_ledger(stack, trail, lost, faults):
-    """No answer is stored that was not given, none stored twice; an answer that is not stored has an intent to show for it."""
+    """Each stored answer was given, and is stored once. Each lost answer has an intent."""
     ledger = {line["id"]: line for line in stack.model.ledger_file()}
     stored = collections.Counter()
-    given_up = set()  # jobs that a deadline or a person ended while a call was open: its answer may have been on its way, and was charged
+    # These jobs were ended while a call was open. Its answer may have been given and charged.
+    given_up = set()
     unanswered = collections.Counter()  # intents without a reply, by reference and role
     for job in trail.jobs:
         payload = json.loads(job["payload"])
