@@ -1,5 +1,5 @@
 /*
- * check/entity/claim.h - reads what a text claims: the entities of check/entity/read.h in their context.
+ * check/entity/claim.h - reads what a text claims: its entities in their context.
  *
  * The context tells "Room 4" from "4 seats", finds codes without digits, and joins a date with its
  * weekday. One reader serves both a job's facts and the text that is checked against them.
@@ -23,8 +23,11 @@ struct claim {
 	struct entity entity; /* only CLAIM_firm always needs a fact; amounts have no sign */
 	enum claim_use use;
 	struct str before, noun; /* the folded words next to a number; they may be empty */
-	unsigned weekdays; /* a set with Monday as the lowest bit; of a date, the day beside it */
-	struct span with_weekday;      /* the place of a date together with that day */
+
+	/* The days that a weekday or a range of them names. For a date, the weekday beside it. */
+	unsigned weekdays;
+	struct span with_weekday; /* the place of a date together with that weekday */
+
 	bool may_be_day;	       /* of the month: 15日, "the 15th" */
 	bool is_start, is_end;	       /* "from May", "the end of 2027" */
 	bool is_about, is_over;	       /* "about 80", "over 80" */
@@ -37,7 +40,8 @@ struct claim {
 
 typedef void claim_visitor(void *context, const struct claim *);
 
-/* As entity_read(). Other words are visited too, as ENTITY_word with CLAIM_none. */
+/* Calls @visit for each claim of @text, with the limits of entity_read(). It visits ordinary words
+ * too, as ENTITY_word with CLAIM_none. */
 void claim_read(struct arena *scratch, struct str text, claim_visitor *visit, void *context);
 
 #endif

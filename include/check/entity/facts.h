@@ -3,7 +3,7 @@
  *
  * The facts are the task, the variables, the sources, the constraints of job and profile, and the
  * values that their checks ask for. The note of a reviewer who sends a text back is a fact too.
- * A draft that the job brings is none.
+ * A draft that the job brings is no fact.
  */
 #ifndef CHECK_ENTITY_FACTS_H
 #define CHECK_ENTITY_FACTS_H
@@ -42,8 +42,6 @@ void operands_add(struct operands *, const struct claim *);
 
 /* Whether a web or mail address of the facts has exactly this folded host, "www." aside. */
 bool facts_have_host(struct facts *, struct str host);
-
-enum { WEEK_DAYS = 7, ANY_WEEKDAY = (1 << WEEK_DAYS) - 1 };
 
 /* The weekdays on which a date can fall. The facts supply a missing year. 0: no such day exists. */
 unsigned facts_weekdays_of(struct facts *, const struct entity *date);

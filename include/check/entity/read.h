@@ -25,11 +25,14 @@ enum entity_kind {
 	ENTITY_phone,	/* the digits, without country code and leading zero */
 	ENTITY_code,	/* letters with digits, or digits that are no number; without hyphens */
 	ENTITY_address, /* mail or web, without "https://", "www." and a final slash */
-	ENTITY_word,	/* any other word; one character in a script without blanks */
+	ENTITY_word,	/* any other word; one character in a script without spaces */
 	N_ENTITY_KINDS
 };
 
 enum { ENTITY_MONTH = 100 };
+
+/* A set of weekdays has one bit for each, and Monday is the lowest. */
+enum { WEEK_DAYS = 7, ANY_WEEKDAY = (1 << WEEK_DAYS) - 1 };
 
 /* How surely the words state a fact. */
 enum entity_claim {
@@ -48,7 +51,8 @@ struct entity {
 	struct span place;  /* bytes of the text; the parts of a date or of "3-5 days" share one */
 	struct str written; /* the same bytes in the folded text */
 	int year;	    /* of a date, and of the number that is its year; 0: none */
-	int other;	   /* a second reading of the value: 1/5 as 1 May, 2:30 as 14:30; 0: none */
+	/* A second reading of the value, or 0: 1/5 as 1 May, 2:30 as 14:30. */
+	int other;
 	bool begins_range; /* of dates or amounts */
 };
 

@@ -1,12 +1,17 @@
 /*
- * Reads numbers in digits, words and kanji.
- * Joins them with their sign and unit, also across a range such as "3-5 days".
+ * check/entity/amount.c - reads numbers in digits, words and kanji, with their sign and unit.
+ *
+ * take_amounts() reads a sign, a currency, a number, a unit and a rest, as in "-$1.5 million" or
+ * "1 hour 30 minutes". Only the number must be there. Then it looks for the other end of a range:
+ * in "3-5 days" both ends share the unit.
+ *
+ * It refuses digits that are a part of something else, such as 007, 1.2.3 or 4K60. The caller then
+ * tries them as a code.
  */
 #include "scan.h"
 
 #include <math.h>
 
-enum { TEN = 10, HUNDRED = 100, THOUSAND = 1000, MILLION = 1000000 };
 enum { GROUP_DIGITS = 3, DIGITS_MAX = 14, NUMERALS_MAX = 24 };
 /* "From 20 to 18 euros" is a range. "Order 4711 and 18 euros" falls too far to be one. */
 enum { RANGE_FALL_MAX = 4 };
@@ -19,21 +24,22 @@ struct amount {
 	enum entity_claim claim;
 };
 
-/* 1,234.5 or 1.234,5 or 1 234. A mark before exactly three digits parts thousands. */
+/* 1,234.5 or 1.234,5 or 1 234. A sign before exactly three digits separates thousands. */
 static bool take_digits(const char **cursor, double *value)
 {
 	const char *p = *cursor + count_digits(*cursor);
-	const char mark = *p;
+	const char separator = *p;
 	double digits = 0, divisor = 1;
 	int n = 0;
 
-	if (p - *cursor <= GROUP_DIGITS && **cursor != '0' && mark && strchr(",.' ", mark))
-		while (*p == mark && count_digits(p + 1) == GROUP_DIGITS &&
+	if (p - *cursor <= GROUP_DIGITS && **cursor != '0' && separator &&
+	    strchr(",.' ", separator))
+		while (*p == separator && count_digits(p + 1) == GROUP_DIGITS &&
 		       p - *cursor < DIGITS_MAX)
 			p += 1 + GROUP_DIGITS;
-	if (mark == ' ' && take(&(const char *){skip_blank(p)}, "gb")) /* "Pixel 10 256GB" */
+	if (separator == ' ' && stands_at(skip_space(p), "gb")) /* "Pixel 10 256GB" */
 		p = *cursor + count_digits(*cursor);
-	if (p == *cursor + strlen("1.125") && *skip_blank(p) == '%') /* a rate has no thousands */
+	if (p == *cursor + strlen("1.125") && *skip_space(p) == '%') /* a rate has no thousands */
 		p = *cursor + count_digits(*cursor);
 	if ((*p == '.' || *p == ',') && is_digit(p[1]))
 		for (p++; is_digit(*p); p++)
@@ -60,6 +66,7 @@ struct sum {
 /* Returns false if the numeral begins another number, as the second one of "two three" does. */
 static bool add_numeral(struct sum *sum, double value, enum notation notation, bool after_und)
 {
+	/* 十, 百, "hundred" and the like multiply what stands before them. */
 	if (value >= (notation == IN_KANJI ? TEN : HUNDRED) && notation != IN_DIGITS) {
 		const double count = sum->group + sum->last;
 		if (value <= (notation == IN_KANJI ? THOUSAND : HUNDRED)) {
@@ -120,9 +127,8 @@ bool take_number(const char **cursor, struct number *out)
 			notation = is_ascii(p[-1]) ? IN_WORDS : IN_KANJI;
 			if (i == 0 && notation == IN_KANJI && value > THOUSAND) /* 万一 */
 				break;
-			if (i > 0 && first == IN_DIGITS &&
-			    value < HUNDRED) /* "20 one-day passes" */
-				break;
+			if (i > 0 && first == IN_DIGITS && value < HUNDRED)
+				break; /* "20 one-day passes" */
 		}
 		if (!add_numeral(&sum, value, notation, after_und))
 			break;
@@ -172,11 +178,13 @@ static const struct word *take_unit(const char **cursor)
 		if (is_digit(*p)) /* in "2 $5 vouchers" it belongs to the next number */
 			return NULL;
 	}
-	if (**cursor == ' ' && is_alpha(p[-1]) &&
-	    (is_digit(*p) ||
-	     (p[-2] == ' ' && *p == '-' && is_alpha(p[1])))) /* "200 M8 bolts", "2 T-shirts" */
-		return NULL;
-	if (unit && unit->value == MINUTE_S && take(&(const char *){p}, "の1")) /* 3分の1 */
+	if (**cursor == ' ' && is_alpha(p[-1])) {
+		if (is_digit(*p)) /* "200 M8 bolts" */
+			return NULL;
+		if (p[-2] == ' ' && *p == '-' && is_alpha(p[1])) /* "2 T-shirts" */
+			return NULL;
+	}
+	if (unit && unit->value == MINUTE_S && stands_at(p, "の1")) /* 3分の1 */
 		return NULL;
 	if (unit)
 		*cursor = p;
@@ -192,7 +200,7 @@ static bool take_minus(const char **cursor)
 		return false;
 	if (!take_word(&p, WORD_minus))
 		return false;
-	*cursor = skip_blank(p);
+	*cursor = skip_space(p);
 	return true;
 }
 
@@ -218,14 +226,15 @@ static void take_scale_letter(const char **cursor, struct amount *a)
 /* What one @part is of the @whole that it completes. 0: it begins another amount. */
 static double share_of(const struct word *part, const struct word *whole)
 {
-	if (part->kind == ENTITY_money)
-		return whole->kind == ENTITY_money && str_is(str_c(part->unit), "cent") &&
-				       !str_is(str_c(whole->unit), "cent")
-			       ? 1.0 / HUNDRED
-			       : 0;
-	if (whole->value == HOUR_S && str_is(str_c(part->unit), "m") &&
-	    part->value == 1) /* 3h 15m */
-		return (double)MINUTE_S / HOUR_S;
+	if (part->kind == ENTITY_money) {
+		const bool are_cents = whole->kind == ENTITY_money &&
+				       str_is(str_c(part->unit), "cent") &&
+				       !str_is(str_c(whole->unit), "cent");
+
+		return are_cents ? 1.0 / HUNDRED : 0;
+	}
+	if (whole->value == HOUR_S && str_is(str_c(part->unit), "m") && part->value == 1)
+		return (double)MINUTE_S / HOUR_S; /* the m of "3h 15m" is no metre */
 	if (part->value == MINUTE_S && whole->kind == ENTITY_percent) /* 2割5分 */
 		return whole->value == TEN ? 1.0 / TEN : 0;
 	if (whole->kind == ENTITY_duration && str_is(str_c(part->unit), whole->unit) &&
@@ -248,7 +257,7 @@ static void take_rest(const char **cursor, struct amount *a)
 	}
 	if (!take(&p, " and"))
 		take(&p, " und");
-	p = skip_blank(p);
+	p = skip_space(p);
 	if (!take_number(&p, &rest))
 		return;
 	const struct word *unit = take_unit(&p);
@@ -281,8 +290,9 @@ static enum entity_claim claim_of(const struct amount *a, struct str written)
 		return CLAIM_none;
 	if (a->number.notation == IN_KANJI && written.n == strlen("一日"))
 		return CLAIM_loose;
-	return str_starts(written, "ein") && a->unit->kind == ENTITY_duration ? CLAIM_loose
-									      : CLAIM_firm;
+	if (str_starts(written, "ein") && a->unit->kind == ENTITY_duration) /* "einen Tag" */
+		return CLAIM_loose;
+	return CLAIM_firm;
 }
 
 static bool take_amount(const char **cursor, struct amount *a)
@@ -293,7 +303,7 @@ static bool take_amount(const char **cursor, struct amount *a)
 	a->unit = take_word(&p, WORD_currency);
 	a->unit_leads = a->unit;
 	if (a->unit_leads) {
-		p = skip_blank(p);
+		p = skip_space(p);
 		negative |= take_minus(&p);
 	}
 	const bool is_padded = p[0] == '0' && is_digit(p[1]);
@@ -385,7 +395,7 @@ static bool take_range_end(const char **cursor, struct amount *first, struct amo
 		return false;
 	const bool is_joined = p == *cursor + 1;
 	const int fall_max = p[-1] == '-' ? 1 : RANGE_FALL_MAX;
-	p = skip_blank(p);
+	p = skip_space(p);
 	if (!take_amount(&p, second) || first->number.value > fall_max * second->number.value)
 		return false;
 	const double scale = second->number.scale;

@@ -1,12 +1,15 @@
 /*
- * Reads dates and times of day in their English, German and Japanese forms.
- * The ends of a range share what only one of them says: "8 to 12 March", "2-4 pm".
+ * check/entity/calendar.c - reads dates and times of day in their English, German and Japanese
+ * forms.
+ *
+ * The ends of a range share what only one of them says: "8 to 12 March", "2-4 pm". Where a spelling
+ * has two readings, as 1/5 and 2:30 have, the entity carries both. A day that does not exist, such
+ * as 30 February, is read like any other; the check `dates` reports it.
  */
 #include "scan.h"
 
-enum { MONTHS = 12, DAYS = 31, CENTURY = 2000 };
-enum { HOURS = 24, HALF_DAY = 12, MINUTES = 60, DECIMAL = 10, SHORT_DIGITS = 2, YEAR_DIGITS = 4 };
-
+enum { SHORT_DIGITS = 2, YEAR_DIGITS = 4 };
+enum { CENTURY = 2000 };     /* of a year with two digits */
 enum { LATE_HOUR_MAX = 29 }; /* in Japan, a bar closes at 26:00 */
 
 struct date {
@@ -17,21 +20,21 @@ struct date {
 struct clock {
 	int hour, minute;
 	enum half_day half;
-	bool is_padded; /* 09:00 is in the morning */
-	bool is_marked; /* a colon or a word shows that it is a time */
+	bool is_padded;	 /* 09:00 is in the morning */
+	bool is_certain; /* a colon or a word shows that it is a time */
 };
 
-/* Takes an optional blank and a whole number in [min, max]. */
+/* Takes an optional space and a whole number in [min, max]. */
 static bool take_int(const char **cursor, int min, int max, int *out)
 {
-	const char *p = skip_blank(*cursor);
+	const char *p = skip_space(*cursor);
 	const int n_digits = count_digits(p);
 	struct number number = {0};
 
 	if (n_digits > (max < YEAR_MIN ? SHORT_DIGITS : YEAR_DIGITS))
 		return false;
 	for (int i = 0; i < n_digits; i++)
-		number.value = number.value * DECIMAL + (*p++ - '0');
+		number.value = number.value * TEN + (*p++ - '0');
 	if (n_digits == 0 && !take_number(&p, &number))
 		return false;
 	if (number.value < min || number.value > max || number.value != (int)number.value)
@@ -41,16 +44,16 @@ static bool take_int(const char **cursor, int min, int max, int *out)
 	return true;
 }
 
-/* Takes a number and the @mark behind it: 3月. */
-static bool take_marked(const char **cursor, int min, int max, const char *mark, int *out)
+/* Takes a number and the @suffix behind it: 3月. */
+static bool take_with_suffix(const char **cursor, int min, int max, const char *suffix, int *out)
 {
 	const char *p = *cursor;
 	int value;
 
 	if (!take_int(&p, min, max, &value))
 		return false;
-	p = skip_blank(p);
-	if (!take(&p, mark))
+	p = skip_space(p);
+	if (!take(&p, suffix))
 		return false;
 	*out = value;
 	*cursor = p;
@@ -69,12 +72,14 @@ static bool number_goes_on(const char *p)
 static bool take_numeric_date(const char **cursor, struct date *d)
 {
 	const char *p = *cursor;
-	const char mark = p[count_digits(p)];
+	const char separator = p[count_digits(p)];
 	int first, second, third = 0;
 
-	if ((mark != '-' && mark != '.' && mark != '/') || !take_int(&p, 1, YEAR_MAX, &first))
+	if ((separator != '-' && separator != '.' && separator != '/') ||
+	    !take_int(&p, 1, YEAR_MAX, &first))
 		return false;
-	if (mark == '/' && first <= MONTHS && count_digits(p + 1) == YEAR_DIGITS) { /* 03/2027 */
+	if (separator == '/' && first <= YEAR_MONTHS &&
+	    count_digits(p + 1) == YEAR_DIGITS) { /* 03/2027 */
 		*d = (struct date){.month = first};
 		p++;
 		if (!take_int(&p, YEAR_MIN, YEAR_MAX, &d->year))
@@ -82,32 +87,33 @@ static bool take_numeric_date(const char **cursor, struct date *d)
 		*cursor = p;
 		return true;
 	}
-	if (!is_digit(*++p) || !take_int(&p, 1, DAYS, &second))
+	if (!is_digit(*++p) || !take_int(&p, 1, MONTH_DAYS_MAX, &second))
 		return false;
-	const bool is_closed = *p == mark;
-	const bool is_month = first >= YEAR_MIN && !is_closed && mark != '.'; /* 2027-03 */
+	const bool is_closed = *p == separator;
+	const bool is_month = first >= YEAR_MIN && !is_closed && separator != '.'; /* 2027-03 */
 	p += is_closed;
 	const int third_digits = count_digits(p);
 	if (third_digits && !take_int(&p, 1, YEAR_MAX, &third))
 		return false;
-	if (*p == mark && is_digit(p[1]))
+	if (*p == separator && is_digit(p[1]))
 		return false;
 
 	if (first >= YEAR_MIN) {
 		*d = (struct date){.year = first, .month = second, .day = third};
 	} else {
-		const bool day_leads = mark != '/' || first > MONTHS;
+		const bool day_leads = separator != '/' || first > YEAR_MONTHS;
 		*d = (struct date){.month = day_leads ? second : first,
 				   .day = day_leads ? first : second,
-				   .may_swap = mark != '.' && first <= MONTHS && second <= MONTHS};
+				   .may_swap = separator != '.' && first <= YEAR_MONTHS &&
+					       second <= YEAR_MONTHS};
 		if (third_digits == YEAR_DIGITS)
 			d->year = third;
-		else if (third_digits == SHORT_DIGITS && mark != '-')
+		else if (third_digits == SHORT_DIGITS && separator != '-')
 			d->year = CENTURY + third;
-		else if (third_digits || mark == '-' || is_closed != (mark == '.'))
+		else if (third_digits || separator == '-' || is_closed != (separator == '.'))
 			return false;
 	}
-	if (d->month > MONTHS || (d->day == 0 && !is_month) || d->day > DAYS)
+	if (d->month > YEAR_MONTHS || (d->day == 0 && !is_month) || d->day > MONTH_DAYS_MAX)
 		return false;
 	*cursor = p + (*p == 't' && is_digit(p[1])); /* 2027-01-05T09:00 */
 	return true;
@@ -116,7 +122,7 @@ static bool take_numeric_date(const char **cursor, struct date *d)
 /* Whether the "4.2." in [from, to) is rather a decimal number at the end of a sentence. */
 static bool is_decimal(const struct scan *s, const char *from, const char *to)
 {
-	const char *next = skip_blank(to);
+	const char *next = skip_space(to);
 
 	if (to[-1] != '.' || from[0] == '0' ||
 	    count_digits(from + count_digits(from) + 1) == SHORT_DIGITS)
@@ -131,10 +137,10 @@ static bool take_japanese_date(const char **cursor, struct date *d)
 	const struct word *era = take_word(&p, WORD_era);
 
 	*d = (struct date){0};
-	if (take_marked(&p, era ? 1 : YEAR_MIN, YEAR_MAX, "年", &d->year) && era)
+	if (take_with_suffix(&p, era ? 1 : YEAR_MIN, YEAR_MAX, "年", &d->year) && era)
 		d->year += (int)era->value;
-	if (take_marked(&p, 1, MONTHS, "月", &d->month) &&
-	    take_marked(&p, 1, DAYS, "日", &d->day)) {
+	if (take_with_suffix(&p, 1, YEAR_MONTHS, "月", &d->month) &&
+	    take_with_suffix(&p, 1, MONTH_DAYS_MAX, "日", &d->day)) {
 		const char *end = p;
 		int last;
 		if (take(&end, "(")) { /* a weekday: (月) */
@@ -142,7 +148,8 @@ static bool take_japanese_date(const char **cursor, struct date *d)
 				end++;
 			take(&end, ")");
 		}
-		if (take_word(&end, WORD_range) && take_marked(&end, d->day, DAYS, "日", &last) &&
+		if (take_word(&end, WORD_range) &&
+		    take_with_suffix(&end, d->day, MONTH_DAYS_MAX, "日", &last) &&
 		    !take(&end, "間") && !take(&end, "以内")) {
 			d->last_day = last;
 			p = end;
@@ -161,10 +168,10 @@ static bool take_day(const char **cursor, int *day)
 	int value;
 
 	take(&p, " the");
-	if (is_digit(*skip_blank(p))) {
-		if (!take_int(&p, 1, DAYS, &value) || number_goes_on(p))
+	if (is_digit(*skip_space(p))) {
+		if (!take_int(&p, 1, MONTH_DAYS_MAX, &value) || number_goes_on(p))
 			return false;
-	} else if (!take_ordinal(&p, &value) || value > DAYS) {
+	} else if (!take_ordinal(&p, &value) || value > MONTH_DAYS_MAX) {
 		return false;
 	}
 	take_word(&p, WORD_ordinal_ending);
@@ -201,7 +208,7 @@ static bool take_named_date(const struct scan *s, const char **cursor, struct da
 	if (take_days(&p, ".", d))
 		take(&p, " of");
 	const bool has_hyphens = d->day && take(&p, "-"); /* 05-Jan-2027 */
-	const char *name = skip_blank(p);
+	const char *name = skip_space(p);
 	const struct word *month = take_word(&p, WORD_month);
 	if (!month)
 		return false;
@@ -262,13 +269,13 @@ static bool take_time_word(const char **cursor, struct clock *c)
 {
 	const char *p = *cursor;
 	const struct word *word = take_word(&p, WORD_after_time);
-	const bool follows_word = is_alpha((*cursor)[-1]) && c->is_marked;
+	const bool follows_word = is_alpha((*cursor)[-1]) && c->is_certain;
 
-	if (!word || (word->value == HALF_am && (c->hour > HALF_DAY || follows_word)))
+	if (!word || (word->value == HALF_am && (c->hour > HALF_DAY_HOURS || follows_word)))
 		return false;
 	if (word->value != HALF_unknown)
 		c->half = (enum half_day)word->value;
-	c->is_marked = true;
+	c->is_certain = true;
 	*cursor = p;
 	return true;
 }
@@ -286,57 +293,57 @@ static bool take_uhr(const char **cursor)
 /* 9, 9:30, 9.30 pm, half past nine, 9 Uhr, 午前9時半, noon */
 static bool take_clock(const char **cursor, struct clock *c)
 {
-	const char *p = skip_blank(*cursor);
+	const char *p = skip_space(*cursor);
 	const struct word *word = take_word(cursor, WORD_time);
 
 	*c = (struct clock){0};
 	if (word) {
 		*c = (struct clock){.hour = (int)word->value,
 				    .half = word->value ? HALF_pm : HALF_am,
-				    .is_marked = true};
+				    .is_certain = true};
 		return true;
 	}
 	if ((word = take_word(&p, WORD_before_time)))
 		c->half = (enum half_day)word->value;
 	else if (take(&p, "half past"))
-		*c = (struct clock){.minute = MINUTES / 2, .is_marked = true};
+		*c = (struct clock){.minute = HOUR_MINUTES / 2, .is_certain = true};
 	else if (take(&p, "quarter past"))
-		*c = (struct clock){.minute = MINUTES / 4, .is_marked = true};
+		*c = (struct clock){.minute = HOUR_MINUTES / 4, .is_certain = true};
 	else if (take(&p, "quarter to"))
-		*c = (struct clock){.minute = -MINUTES / 4, .is_marked = true};
+		*c = (struct clock){.minute = -HOUR_MINUTES / 4, .is_certain = true};
 	else if (take(&p, "halb "))
-		*c = (struct clock){.minute = -MINUTES / 2, .is_marked = true};
+		*c = (struct clock){.minute = -HOUR_MINUTES / 2, .is_certain = true};
 	else if (take(&p, "一時") || take(&p, "eine")) /* "for a while", "a watch" */
 		return false;
 	c->is_padded = *p == '0';
 	if (!take_int(&p, 0, LATE_HOUR_MAX, &c->hour))
 		return false;
 
-	if (c->hour > HOURS && *p != ':' && is_ascii(*p))
+	if (c->hour > DAY_HOURS && *p != ':' && is_ascii(*p))
 		return false;
 	if (take(&p, "時") || take(&p, " 時")) {
-		if (take(&p, "間") || (!take(&(const char *){p}, "限定") && take(&p, "限")))
+		if (take(&p, "間") || (!stands_at(p, "限定") && take(&p, "限")))
 			return false;
 		if (take(&p, "半"))
-			c->minute = MINUTES / 2;
+			c->minute = HOUR_MINUTES / 2;
 		else
-			take_marked(&p, 0, MINUTES - 1, "分", &c->minute);
-		c->is_marked = true;
+			take_with_suffix(&p, 0, HOUR_MINUTES - 1, "分", &c->minute);
+		c->is_certain = true;
 	} else if ((*p == ':' || *p == '.') && count_digits(p + 1) == SHORT_DIGITS) {
-		c->is_marked = *p++ == ':';
-		if (!take_int(&p, 0, MINUTES - 1, &c->minute))
+		c->is_certain = *p++ == ':';
+		if (!take_int(&p, 0, HOUR_MINUTES - 1, &c->minute))
 			return false;
 		if (*p == ':' && count_digits(p + 1) == SHORT_DIGITS) /* seconds */
 			p += 1 + SHORT_DIGITS;
 	} else if (take_uhr(&p)) {
 		const char *end = p;
 		int minute;
-		if (take_int(&end, DECIMAL, MINUTES - 1, &minute) &&
-		    !letter_bytes(skip_blank(end)) && !number_goes_on(end)) {
+		if (take_int(&end, TEN, HOUR_MINUTES - 1, &minute) &&
+		    !letter_bytes(skip_space(end)) && !number_goes_on(end)) {
 			c->minute = minute; /* "14 Uhr 30", but not "14 Uhr 30 Gäste" */
 			p = end;
 		}
-		c->is_marked = true;
+		c->is_certain = true;
 	}
 	if (take_time_word(&p, c))
 		take_time_word(&p, c); /* "8:30 Uhr abends" */
@@ -346,19 +353,19 @@ static bool take_clock(const char **cursor, struct clock *c)
 
 static int minutes_of(const struct clock *c)
 {
-	int hour = c->hour % (c->half ? HALF_DAY : HOURS);
+	int hour = c->hour % (c->half ? HALF_DAY_HOURS : DAY_HOURS);
 
 	if (c->half == HALF_pm)
-		hour += HALF_DAY;
-	return ((hour + HOURS) * MINUTES + c->minute) % (HOURS * MINUTES);
+		hour += HALF_DAY_HOURS;
+	return ((hour + DAY_HOURS) * HOUR_MINUTES + c->minute) % (DAY_HOURS * HOUR_MINUTES);
 }
 
 static void emit_time(struct scan *s, const struct clock *c, const char *from, const char *to)
 {
 	struct entity e = {.kind = ENTITY_time, .claim = CLAIM_firm, .value = minutes_of(c)};
 
-	if (!c->half && !c->is_padded && c->hour < HALF_DAY)
-		e.other = minutes_of(c) + HALF_DAY * MINUTES;
+	if (!c->half && !c->is_padded && c->hour < HALF_DAY_HOURS)
+		e.other = minutes_of(c) + HALF_DAY_HOURS * HOUR_MINUTES;
 	scan_emit(s, &e, from, to);
 }
 
@@ -385,16 +392,16 @@ bool take_times(struct scan *s, const char **cursor)
 
 	if (!take_clock(&p, &first))
 		return false;
-	if (first.is_marked && is_digit(p[-1]) &&
+	if (first.is_certain && is_digit(p[-1]) &&
 	    (from[-1] == 't' || p == from + strlen("09:00:00")))
 		take_timestamp_rest(&p);
 	const char *end = p;
 	const bool is_range =
-		take_word(&end, WORD_range) && take_clock(&end, &last) && last.is_marked;
-	if (!is_range && !first.is_marked)
+		take_word(&end, WORD_range) && take_clock(&end, &last) && last.is_certain;
+	if (!is_range && !first.is_certain)
 		return false;
 	if (is_range) {
-		const bool same_half = first.hour % HALF_DAY <= last.hour % HALF_DAY;
+		const bool same_half = first.hour % HALF_DAY_HOURS <= last.hour % HALF_DAY_HOURS;
 		if (same_half && !first.half && last.half == HALF_pm)
 			first.half = HALF_pm;
 		if (same_half && !last.half && first.half == HALF_pm)
@@ -405,7 +412,7 @@ bool take_times(struct scan *s, const char **cursor)
 	if (is_range)
 		emit_time(s, &last, from, p);
 
-	const char *zone = skip_blank(p);
+	const char *zone = skip_space(p);
 	take(&zone, "(");
 	end = zone;
 	if (take_word(&end, WORD_zone)) {

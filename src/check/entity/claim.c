@@ -1,6 +1,11 @@
 /*
- * Turns the entities and words of a text into claims.
- * The words before and behind an entity tell what it is used for; lexicon.txt lists them.
+ * check/entity/claim.c - turns the entities and words of a text into claims.
+ *
+ * The words around an entity tell what it is used for, and whether it needs a fact. lexicon.txt
+ * lists them: a cue stands near the entity, and a follower stands right behind it. The reader goes
+ * through the text once and remembers where each kind of cue last ended.
+ *
+ * A weekday is held back for one step, because it belongs to the date that may follow it.
  */
 #include "check/entity/claim.h"
 #include "scan.h"
@@ -11,23 +16,21 @@
 
 enum {
 	CODE_LETTERS_MIN = 3,
-	ACRONYM_MAX = 5,
-	FEW_MAX = 3,
-	SHORT_UNIT_MAX = 3,
-	OUTLINE_MAX = 10,
-	MONTH_DAYS_MAX = 31,
-	SATURDAY = 32,
-	SUNDAY = 64,
-	KANJI_BYTES = 3
+	ACRONYM_MAX = 5,    /* letters; "with HTTPS" names no code */
+	SHORT_UNIT_MAX = 3, /* letters; a noun so short may be an unknown unit */
+	FEW_MAX = 3,	    /* things that a writer counts without a fact */
+	OUTLINE_MAX = 10,   /* steps or tips that a text numbers by itself */
 };
+enum { MONDAY = 1 << 0, SATURDAY = 1 << 5, SUNDAY = 1 << 6 };
+
 /* How far a cue reaches, in bytes. */
 enum {
 	GAP_MAX = 8,
 	CUE_NEARBY = 16,
-	CODE_REACH = 48,
 	STREET_REACH = 16,
+	CUE_AHEAD = 28,
+	CODE_REACH = 48,
 	TOTAL_REACH = 80,
-	CUE_AHEAD = 28
 };
 
 /* All pointers point into the folded text. NULL: there was no such word yet. */
@@ -66,7 +69,7 @@ static bool has_cue(const struct reader *r, enum cue cue, const struct entity *e
 static bool cue_follows(const char *from, enum cue wanted, int reach)
 {
 	for (const char *p = from; *p && p - from < reach; p++) {
-		const struct word *cue = take_word(&(const char *){p}, WORD_cue);
+		const struct word *cue = word_at(p, WORD_cue);
 
 		if (cue && cue->value == wanted)
 			return true;
@@ -114,6 +117,7 @@ static void release_weekday(struct reader *r)
 	r->weekday.weekdays = 0;
 }
 
+/* If the word is a weekday, holds it back and returns true. "Monday to Friday" names five days. */
 static bool hold_weekday(struct reader *r, const struct entity *e)
 {
 	const char *end = e->written.p, *gap = r->weekday_end;
@@ -125,14 +129,14 @@ static bool hold_weekday(struct reader *r, const struct entity *e)
 		return false;
 	const unsigned last = (unsigned)day->value;
 	unsigned days = last;
-	if (r->weekday.weekdays && take_word(&gap, WORD_range) && skip_blank(gap) == e->written.p) {
+	if (r->weekday.weekdays && take_word(&gap, WORD_range) && skip_space(gap) == e->written.p) {
 		const bool is_pair =
 			str_is(r->previous.written, "and") || str_is(r->previous.written, "or");
 
 		days |= r->weekday.weekdays;
-		for (unsigned d = (unsigned)r->weekday.entity.value; !is_pair && !(d & last);
-		     d = d >= SUNDAY ? 1 : d << 1)
-			days |= d;
+		for (unsigned bit = (unsigned)r->weekday.entity.value; !is_pair && !(bit & last);
+		     bit = bit >= SUNDAY ? MONDAY : bit << 1)
+			days |= bit;
 	}
 	release_weekday(r);
 	r->weekday = (struct claim){.entity = *e, .use = USE_weekday, .weekdays = days};
@@ -153,7 +157,7 @@ static bool hold_weekday(struct reader *r, const struct entity *e)
 /* Takes the "(Tue)", "(火・祝)", "火曜日" or ", a Tuesday" behind a date. Returns the day, or 0. */
 static unsigned take_weekday_behind(const char **cursor)
 {
-	const char *p = skip_blank(*cursor);
+	const char *p = skip_space(*cursor);
 	const bool in_brackets = take(&p, "(");
 	const bool is_joined = take(&p, ", a ") || take(&p, "is a ") || take(&p, "a ") ||
 			       take(&p, "の") || !is_ascii(*p);
@@ -172,6 +176,7 @@ static bool is_one_day(unsigned days)
 	return days && !(days & (days - 1));
 }
 
+/* Gives a date the weekday that stands before it or behind it. */
 static void join_weekday(struct reader *r, struct claim *date)
 {
 	const struct entity *e = &date->entity;
@@ -342,11 +347,48 @@ static bool is_house_number(const struct reader *r, const struct entity *e)
 	return false;
 }
 
+/* How surely a number states a fact. A counter is 個, 名 and the like, or a sign for "times". */
+static enum entity_claim number_claim(const struct reader *r, const struct claim *c,
+				      enum follower next, bool has_counter, bool has_times_sign)
+{
+	const struct entity *e = &c->entity;
+	const bool is_outline = next == NEXT_outline ||
+				(has_cue(r, CUE_step, e) && next != NEXT_label) ||
+				str_ends(e->written, STR_OF("つ"));
+	const bool is_zone_offset =
+		str_is(r->previous.written, "utc") || str_is(r->previous.written, "gmt");
+
+	if (next == NEXT_digits || is_zone_offset || (is_outline && e->value <= OUTLINE_MAX))
+		return CLAIM_none;
+	if (c->use != USE_count)
+		return e->claim;
+	if (e->value == 1)
+		return CLAIM_none;
+
+	/* A count in words is firm if it is large or specific. "Thousand" alone is vague. */
+	const bool is_specific = e->value > OUTLINE_MAX || (has_counter && !c->counts_items);
+	const bool is_firm = e->claim == CLAIM_firm || (e->claim == CLAIM_loose && is_specific &&
+							!str_starts(e->written, "thousand"));
+
+	if (!is_firm)
+		return e->claim;
+
+	/* A writer counts two or three things without a fact. "2 free bags" is an offer. */
+	const bool counts_things = !has_counter || has_times_sign ||
+				   (c->counts_items && !str_ends(e->written, STR_OF("枚")));
+
+	if (e->value <= FEW_MAX && counts_things && !word_at(end_of(e), WORD_qualifier))
+		return CLAIM_loose;
+	return CLAIM_firm;
+}
+
 static void read_number(const struct reader *r, struct claim *c, enum follower next)
 {
 	struct entity *e = &c->entity;
-	const char *times = end_of(e);
-	const bool has_counter = !is_ascii(times[-1]) || times[-1] == 'x' || take(&times, " ×");
+	const char last = end_of(e)[-1];
+	const bool ends_in_counter = !is_ascii(last) || last == 'x';
+	const bool has_times_sign = !ends_in_counter && stands_at(end_of(e), " ×");
+	const bool has_counter = ends_in_counter || has_times_sign;
 
 	if (is_ordinal(e) || str_is(c->noun, "目"))
 		c->use = USE_ordinal;
@@ -355,36 +397,20 @@ static void read_number(const struct reader *r, struct claim *c, enum follower n
 		c->use = USE_label;
 	else if (has_counter || is_multiplier(r, e) || (c->noun.n > 0 && next != NEXT_no_noun))
 		c->use = USE_count;
-	c->is_side = times[-1] == 'x' || times > end_of(e);
+	c->is_side = last == 'x' || has_times_sign;
 	c->has_unclear_unit = c->is_side || (c->use == USE_count && !has_counter && c->noun.n > 0 &&
 					     c->noun.n <= SHORT_UNIT_MAX && is_ascii(*c->noun.p));
 	c->counts_items = next == NEXT_items || has_unit(e, "piece") || has_unit(e, "case");
 	c->may_be_day = is_ordinal(e) && str_is(c->before, "the") && e->value <= MONTH_DAYS_MAX;
 
 	if (c->use == USE_ordinal && (next == NEXT_years || next == NEXT_months)) {
+		/* "In the third year" states a duration. */
 		e->kind = ENTITY_duration;
 		e->unit = "month";
 		e->value *= next == NEXT_years ? YEAR_MONTHS : 1;
 		return;
 	}
-	const bool is_outline = next == NEXT_outline ||
-				(has_cue(r, CUE_step, e) && next != NEXT_label) ||
-				str_ends(e->written, STR_OF("つ"));
-	const bool is_offset =
-		str_is(r->previous.written, "utc") || str_is(r->previous.written, "gmt");
-	if (next == NEXT_digits || is_offset || (is_outline && e->value <= OUTLINE_MAX) ||
-	    (e->value == 1 && c->use == USE_count))
-		e->claim = CLAIM_none;
-	else if (e->claim == CLAIM_loose && c->use == USE_count &&
-		 !str_starts(e->written, "thousand") &&
-		 (e->value > OUTLINE_MAX || (has_counter && !c->counts_items)))
-		e->claim = CLAIM_firm;
-	/* A writer counts two or three things without a fact. "2 free bags" is an offer. */
-	if (e->claim == CLAIM_firm && c->use == USE_count && e->value <= FEW_MAX &&
-	    (!has_counter || times > end_of(e) ||
-	     (c->counts_items && !str_ends(e->written, STR_OF("枚")))) &&
-	    !take_word(&(const char *){end_of(e)}, WORD_qualifier))
-		e->claim = CLAIM_loose;
+	e->claim = number_claim(r, c, next, has_counter, has_times_sign);
 	if (has_counter && e->unit)
 		c->noun = str_c(e->unit);
 	c->counts_items |= has_unit(e, "time");
@@ -425,14 +451,16 @@ static void read_amount(struct reader *r, struct claim *c)
 		e->claim = CLAIM_none;
 	if (str_starts(e->written, "one ") && has_unit(e, "s") && e->value == DAY_S &&
 	    !str_is(c->before, "within") && !str_is(c->before, "in"))
-		e->claim = CLAIM_loose;
+		e->claim = CLAIM_loose; /* "one day you will" */
 	if (e->kind == ENTITY_number && c->use != USE_count && e->value >= YEAR_MIN &&
 	    e->value <= YEAR_MAX &&
 	    (has_cue(r, CUE_greeting, e) || cue_follows(end_of(e), CUE_greeting, 1)))
 		e->claim = CLAIM_none; /* "a happy 2027" */
-	if ((e->figure == 1 &&
-	     (next == NEXT_rate || (e->kind == ENTITY_measure && is_digit(*end_of(e))))) ||
-	    (e->value == 0 && e->kind != ENTITY_percent))
+	/* The 1 of 1回あたり or of 1kg500円 is only the base of a rate. */
+	if (e->figure == 1 &&
+	    (next == NEXT_rate || (e->kind == ENTITY_measure && is_digit(*end_of(e)))))
+		e->claim = CLAIM_none;
+	if (e->value == 0 && e->kind != ENTITY_percent)
 		e->claim = CLAIM_none;
 }
 
@@ -455,7 +483,7 @@ static void read_entity(void *reader, const struct entity *e)
 		    (!is_idiom && hold_weekday(r, e)))
 			return;
 		read_word(r, &c);
-	} else if (e->kind == ENTITY_date && (int)e->value % ENTITY_MONTH) {
+	} else if (e->kind == ENTITY_date && date_day(e->value)) {
 		join_weekday(r, &c);
 	} else if (e->kind == ENTITY_code) {
 		read_district(r, e);

@@ -1,5 +1,6 @@
 /*
- * Spells out the column names and the compact values that business systems export.
+ * check/entity/column.c - spells out the column names and the compact values that business systems
+ * export.
  */
 #include "column.h"
 #include "scan.h"
@@ -35,6 +36,11 @@ static const struct form {
 	{"1##########", "+ABCDEFGHIJK"},
 };
 
+static bool is_capital_letter(char c)
+{
+	return c >= 'A' && c <= 'Z';
+}
+
 struct str column_words(struct arena *a, struct str name)
 {
 	struct buf words = BUF(2 * NAME_BYTES_MAX + 1);
@@ -43,32 +49,32 @@ struct str column_words(struct arena *a, struct str name)
 	buf_putc(&words, ' ');
 	for (size_t i = 0; i < name.n; i++) {
 		const char c = name.p[i];
-		const bool is_capital = c >= 'A' && c <= 'Z';
 
-		if (is_capital && i > 0 && is_alpha(name.p[i - 1]))
+		if (!is_capital_letter(c)) {
+			buf_putc(&words, strchr("_.-", c) ? ' ' : c);
+			continue;
+		}
+		if (i > 0 && is_alpha(name.p[i - 1]))
 			buf_putc(&words, ' ');
-		buf_putc(&words, (char)(is_capital ? c - 'A' + 'a' : strchr("_.-", c) ? ' ' : c));
+		buf_putc(&words, (char)(c - 'A' + 'a'));
 	}
 	return arena_take(a, &words);
 }
 
-static bool is_capital_letter(char c)
+static bool fits_shape(char c, char shape)
 {
-	return c >= 'A' && c <= 'Z';
+	if (shape == '#')
+		return is_digit(c);
+	return shape == '@' ? is_capital_letter(c) : c == shape;
 }
 
 static bool has_shape(struct str word, const char *shape)
 {
 	if (word.n != strlen(shape))
 		return false;
-	for (size_t i = 0; i < word.n; i++) {
-		const char c = word.p[i];
-
-		if (shape[i] == '#'   ? !is_digit(c)
-		    : shape[i] == '@' ? !is_capital_letter(c)
-				      : c != shape[i])
+	for (size_t i = 0; i < word.n; i++)
+		if (!fits_shape(word.p[i], shape[i]))
 			return false;
-	}
 	return true;
 }
 

@@ -1,6 +1,6 @@
 /*
- * check/entity/column.h - turns the names and values of exported columns into text that the reader knows.
- * The results live in the arena given.
+ * check/entity/column.h - turns the names and values of exported columns into text that the entity
+ * reader knows. The results live in the given arena.
  */
 #ifndef CHECK_ENTITY_COLUMN_H
 #define CHECK_ENTITY_COLUMN_H

@@ -4,17 +4,15 @@
 #ifndef CHECK_ENTITY_FACT_SET_H
 #define CHECK_ENTITY_FACT_SET_H
 
-#include "derive.h"
+#include "operands.h"
 #include "scan.h"
 
 #include <math.h>
 
-enum { FIRST_SLOTS = 64, PHONE_TAIL_MIN = 7, LAST_DIGITS = 4, STEM_BYTES = 4 };
-enum { HUNDRED = 100, HOUR_MINUTES = 60, HALF_DAY_HOURS = 12, MONTH_DAYS = 30, YEAR_DAYS = 365 };
-enum { POUND_OUNCES = 16, MILLION = 1000000 };
-enum { ROUNDED_MIN = 40 /* percent; an interest rate must be exact */ };
-enum { SMALL_MAX = 100, FEW_MAX = 12 }; /* a larger number is seldom equal to another by chance */
+enum { PHONE_TAIL_MIN = 7 }; /* digits at the end of a phone number that identify it */
+enum { STEM_BYTES = 4 };     /* at the start of a noun; "seat" and "seats" share them */
 
+/* The forms under which a fact is stored. */
 enum tag {
 	TAG_amount,  /* a value and its unit */
 	TAG_rough,   /* the same, rounded */
@@ -36,7 +34,7 @@ enum tag {
 	TAG_code, /* also the digits of a phone number */
 	TAG_tail, /* the end of a phone number */
 	TAG_address,
-	TAG_above, /* the host of an address, and each page above it */
+	TAG_above, /* the host of an address, and each shorter path on it */
 	TAG_word,
 };
 
@@ -60,14 +58,16 @@ struct facts {
 /* Fills the set at the first call. */
 void facts_read(struct facts *);
 
+/* Values that agree in six decimals have the same key. */
 static inline uint64_t key_of(enum tag tag, double value, struct str text)
 {
 	enum { TAG_BITS = 5 };
-	const struct entity e = {.value = round(value * 1e6), .text = text};
+	const struct entity e = {.value = round(value * MILLION), .text = text};
 
 	return (entity_key(&e) << TAG_BITS) + tag + 1;
 }
 
+/* The slot that holds @key, or the free one where it belongs. */
 static inline uint64_t *slot_of(const struct facts *f, uint64_t key)
 {
 	size_t i = key % (f->n_slots - 1);
@@ -107,22 +107,22 @@ static inline struct str counter_of(const struct entity *e)
 /* Takes the next run of digits off *rest. False: there is none. */
 static inline bool next_digits(struct str *rest, struct str *digits, double *value)
 {
-	enum { DECIMAL = 10 };
 	size_t from = 0, to;
 
 	while (from < rest->n && !is_digit(rest->p[from]))
 		from++;
 	*value = 0;
 	for (to = from; to < rest->n && is_digit(rest->p[to]); to++)
-		*value = *value * DECIMAL + (rest->p[to] - '0');
+		*value = *value * TEN + (rest->p[to] - '0');
 	*digits = str_sub(*rest, from, to - from);
 	*rest = str_sub(*rest, to, rest->n);
 	return to > from;
 }
 
-enum { ADDRESS_BYTES_MAX = 300 }; /* in which the pages above an address are looked for */
+enum { ADDRESS_BYTES_MAX = 300 }; /* longer paths are compared only as a whole */
 
-static inline bool ends_page(struct str address, size_t at)
+/* Whether the host or a segment of the path ends at byte @at. */
+static inline bool ends_segment(struct str address, size_t at)
 {
 	return at == address.n || strchr("/?#:", address.p[at]);
 }

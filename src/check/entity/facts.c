@@ -1,11 +1,21 @@
 /*
- * Reads what a job states into a set of hashes.
- * A fact is stored under each way in which a text may repeat it.
+ * check/entity/facts.c - reads what a job states into a set of hashes.
+ *
+ * A text seldom repeats a fact word for word: "14 days" becomes "two weeks", and 48,312 becomes
+ * "over 48,000". So each fact is stored under every form that a text may give it, and support.c
+ * needs only a few lookups for a claim. fact_set.h lists the forms.
+ *
+ * A form too many lets an invention pass. A form too few flags an honest text.
+ * tests/data/grounded holds examples of both.
  */
 #include "column.h"
 #include "fact_set.h"
 
 #include "base/text.h"
+
+enum { FIRST_SLOTS = 64, LOAD_PERCENT_MAX = 75 };
+enum { LAST_DIGITS = 4, LONG_NUMBER_DIGITS = 7 }; /* a long number is quoted by its last digits */
+enum { ROUNDED_PERCENT_MIN = 40 }; /* a lower one may be an interest rate, which must be exact */
 
 static void add(struct facts *f, enum tag tag, double value, struct str text)
 {
@@ -14,7 +24,7 @@ static void add(struct facts *f, enum tag tag, double value, struct str text)
 
 	f->n += !*slot;
 	*slot = key;
-	if (4 * f->n < 3 * f->n_slots)
+	if (HUNDRED * f->n < LOAD_PERCENT_MAX * f->n_slots)
 		return;
 	const uint64_t *old = f->slot, *end = old + f->n_slots;
 	f->n_slots *= 2;
@@ -32,16 +42,14 @@ static void add_value(struct facts *f, enum tag tag, double value)
 /* A text may quote a part: "invoice 0871" of INV-0871, or "the card ending in 4242". */
 static void add_digit_runs(struct facts *f, struct str rest)
 {
-	struct str digits, last;
+	struct str digits;
 	double value;
 
 	while (next_digits(&rest, &digits, &value)) {
 		add_value(f, TAG_figure, value);
 		add(f, TAG_code, 0, digits);
-		if (digits.n <= LAST_DIGITS + 2)
-			continue;
-		last = str_sub(digits, digits.n - LAST_DIGITS, LAST_DIGITS);
-		add_digit_runs(f, last);
+		if (digits.n >= LONG_NUMBER_DIGITS)
+			add_digit_runs(f, str_sub(digits, digits.n - LAST_DIGITS, LAST_DIGITS));
 	}
 }
 
@@ -75,7 +83,7 @@ static void add_day(struct facts *f, int date, int year)
 
 static void add_date(struct facts *f, int date, int year, unsigned named_weekday)
 {
-	const int day = date % ENTITY_MONTH, month = date / ENTITY_MONTH;
+	const int day = date_day(date), month = date_month(date);
 
 	add_day(f, date, year);
 	add_value(f, TAG_part, day);
@@ -83,15 +91,16 @@ static void add_date(struct facts *f, int date, int year, unsigned named_weekday
 		add_value(f, TAG_part, month);
 	if (day == 0) { /* "from May", "until the end of May" */
 		add_day(f, date + 1, year);
-		add_day(f, date + month_days(year ? year : YEAR_MIN, month), year);
+		add_day(f, date + gregorian_month_days(year ? year : YEAR_MIN, month), year);
 		return;
 	}
 	add_day(f, date - day, year);
-	const unsigned weekday = year ? weekday_of(year, date) : named_weekday;
+	const unsigned weekday = year ? gregorian_weekday(year, date) : named_weekday;
 	add_value(f, TAG_weekday, date_with(date, (int)weekday));
 	f->weekdays |= weekday;
 }
 
+/* A bare hour may be in the morning or in the afternoon. 14.30 is half past two. */
 static void add_hour(struct facts *f, double hour)
 {
 	const double minutes = floor(hour) * HOUR_MINUTES + (hour - floor(hour)) * HUNDRED;
@@ -149,9 +158,10 @@ static void add_duration(struct facts *f, const struct entity *e)
 /* 48,312 is "over 48,000" and "about 48,300". */
 static void add_rough(struct facts *f, const struct entity *e)
 {
-	enum { STEPS_MIN = 4, DECIMAL = 10 };
+	enum { STEPS_MIN = 4 }; /* "over 100" says too little about 190 */
+	const double step_limit = 1e12;
 
-	for (double step = DECIMAL; STEPS_MIN * step < e->value && step < 1e12; step *= DECIMAL) {
+	for (double step = TEN; STEPS_MIN * step < e->value && step < step_limit; step *= TEN) {
 		add(f, TAG_rough, step * floor(e->value / step), unit_of(e));
 		add(f, TAG_rough, step * round(e->value / step), unit_of(e));
 	}
@@ -177,9 +187,9 @@ static void add_amount(struct facts *f, const struct claim *c)
 		add(f, TAG_amount, e->value * HUNDRED, STR_OF("cent"));
 	if (e->kind == ENTITY_measure || e->begins_range)
 		add_value(f, TAG_counted, e->figure);
-	if (e->kind == ENTITY_percent && e->value > ROUNDED_MIN && e->value < HUNDRED - 1) {
+	if (e->kind == ENTITY_percent && e->value > ROUNDED_PERCENT_MIN && e->value < HUNDRED - 1) {
 		add(f, TAG_amount, round(e->value), unit_of(e));
-		add(f, TAG_amount, round(e->value * 10) / 10, unit_of(e));
+		add(f, TAG_amount, round(e->value * TEN) / TEN, unit_of(e));
 	}
 	if (c->has_unclear_unit)
 		add_value(f, c->is_side ? TAG_side : TAG_unsure, e->figure);
@@ -211,7 +221,7 @@ static void add_address(struct facts *f, struct str address)
 	if (at_sign && !str_has(address, "/"))
 		address = str_sub(address, (size_t)(at_sign + 1 - address.p), address.n);
 	for (size_t n = 1; n <= address.n && n < ADDRESS_BYTES_MAX; n++)
-		if (ends_page(address, n))
+		if (ends_segment(address, n))
 			add(f, TAG_above, 0, str_sub(address, 0, n));
 }
 
@@ -234,6 +244,33 @@ static int count_weekdays(unsigned days)
 	return n;
 }
 
+/* The first end of "8-10 March" also states the days up to the second. */
+static void add_date_claim(struct facts *f, const struct claim *c)
+{
+	const struct entity *e = &c->entity;
+	/* "nd " is the end of "and" and of "und". */
+	const bool is_list = str_has(e->written, "nd ") || str_has(e->written, " or ");
+
+	add_date(f, (int)e->value, e->year, c->weekdays);
+	for (int day = f->range_begin; day && day < (int)e->value; day++)
+		add_date(f, day, e->year, 0);
+	f->range_begin = e->begins_range && !is_list ? (int)e->value : 0;
+	if (e->other)
+		add_date(f, e->other, e->year, c->weekdays);
+}
+
+static void add_code_or_phone(struct facts *f, const struct entity *e)
+{
+	add(f, TAG_code, 0, e->text);
+	add_digit_runs(f, e->written);
+	if (e->kind == ENTITY_code) {
+		add_unsure_runs(f, e->written);
+		return;
+	}
+	for (size_t i = 0; i + PHONE_TAIL_MIN <= e->text.n; i++)
+		add(f, TAG_tail, 0, str_sub(e->text, i, e->text.n));
+}
+
 static void add_claim(void *facts, const struct claim *read)
 {
 	struct facts *f = facts;
@@ -244,43 +281,34 @@ static void add_claim(void *facts, const struct claim *read)
 		return;
 	if (e->kind == ENTITY_number && c.use == USE_open)
 		c.use = f->use;
-	if (f->is_own &&
-	    (e->claim != CLAIM_none || e->year || c.use == USE_count || e->kind == ENTITY_date))
+
+	const bool is_value =
+		e->claim != CLAIM_none || e->year || c.use == USE_count || e->kind == ENTITY_date;
+
+	if (f->is_own && is_value)
 		operands_add(f->own, &c);
 	else if (e->kind == ENTITY_duration && e->claim == CLAIM_firm)
 		operands_add_term(f->own, &c);
+
 	f->weekdays |= c.weekdays;
 	add_value(f, TAG_listed, count_weekdays(c.weekdays));
 	if (e->text.n > 0 && is_ascii(*e->text.p))
 		add(f, TAG_word, 0, e->text);
-	if (is_amount(e)) {
+
+	if (is_amount(e))
 		add_amount(f, &c);
-	} else if (e->kind == ENTITY_date) {
-		add_date(f, (int)e->value, e->year, c.weekdays);
-		for (int day = f->range_begin; day && day < (int)e->value; day++)
-			add_date(f, day, e->year, 0);
-		f->range_begin = e->begins_range && !str_has(e->written, "nd ") &&
-						 !str_has(e->written, " or ")
-					 ? (int)e->value
-					 : 0;
-		if (e->other)
-			add_date(f, e->other, e->year, c.weekdays);
-	} else if (e->kind == ENTITY_time) {
+	else if (e->kind == ENTITY_date)
+		add_date_claim(f, &c);
+	else if (e->kind == ENTITY_time)
 		add_time(f, e);
-	} else if (e->kind == ENTITY_address) {
+	else if (e->kind == ENTITY_address)
 		add_address(f, e->text);
-	} else if (e->kind != ENTITY_word) {
+	else if (e->kind != ENTITY_word)
+		add_code_or_phone(f, e);
+	else if (!is_ascii(*e->text.p)) /* with the next character it may name a district */
+		add(f, TAG_word, 0, (struct str){e->text.p, strnlen(e->text.p, 2 * KANJI_BYTES)});
+	else if (str_is(c.before, "code"))
 		add(f, TAG_code, 0, e->text);
-		add_digit_runs(f, e->written);
-		if (e->kind == ENTITY_code)
-			add_unsure_runs(f, e->written);
-		for (size_t i = 0; e->kind == ENTITY_phone && i + PHONE_TAIL_MIN <= e->text.n; i++)
-			add(f, TAG_tail, 0, str_sub(e->text, i, e->text.n));
-	} else if (!is_ascii(*e->text.p)) { /* two characters may name a district */
-		add(f, TAG_word, 0, (struct str){e->text.p, strnlen(e->text.p, strlen("神南"))});
-	} else if (str_is(c.before, "code")) {
-		add(f, TAG_code, 0, e->text);
-	}
 }
 
 static void read_text(struct facts *f, struct str text)
@@ -314,15 +342,17 @@ static void read_bare_number(struct facts *f, struct str name, struct str number
 			add(f, TAG_noun, 0, str_cut(str_c(word), STEM_BYTES));
 		p = word;
 		const struct word *found = take_word(&p, WORD_unit);
-		if (found &&
-		    (found->kind != ENTITY_duration ||
-		     (!names[NAME_price] && (p[-1] == 's' || (found->value == MINUTE_S && !*p) ||
-					     str_starts(str_c(p), "数")))))
+		if (!found)
+			continue;
+		/* trial_days, wait_min and 日数 are durations; start_day is not. */
+		const bool counts_time =
+			p[-1] == 's' || (found->value == MINUTE_S && !*p) || stands_at(p, "数");
+		if (found->kind != ENTITY_duration || (counts_time && !names[NAME_price]))
 			unit = (struct str){word, (size_t)(p - word)};
 	}
 	if (unit.n > 0)
 		read_text(f, arena_printf(f->scratch, "%.*s %.*s", STR_ARG(number), STR_ARG(unit)));
-	if (read.value < 1)
+	if (read.value < 1) /* 0.15 may be 15% */
 		read_text(f, arena_printf(f->scratch, "%g%%", read.value * HUNDRED));
 	if (names[NAME_price])
 		return;
@@ -332,7 +362,10 @@ static void read_bare_number(struct facts *f, struct str name, struct str number
 		add_hour(f, read.value);
 	if (names[NAME_month] && read.value >= 1 && read.value <= YEAR_MONTHS)
 		add_date(f, ENTITY_MONTH * (int)read.value, 0, 0);
-	f->use = names[NAME_count] ? USE_count : names[NAME_label] ? USE_label : USE_open;
+	if (names[NAME_count])
+		f->use = USE_count;
+	else
+		f->use = names[NAME_label] ? USE_label : USE_open;
 }
 
 static void read_variable(struct facts *f, const struct variable *v)
@@ -351,6 +384,7 @@ static void read_variable(struct facts *f, const struct variable *v)
 	if (str_is(name, " currency") || str_is(name, " 通貨"))
 		operands_set_currency(f->own,
 				      arena_str(f->scratch, text_fold(f->scratch, value)).p);
+	/* A text may say how many items a list has. */
 	for (const char *const *separator = separators; *separator; separator++) {
 		int n = str_has(value, " and ");
 
@@ -381,10 +415,10 @@ static void add_likely_weekdays(struct facts *f)
 	const struct operand *const first = f->own->item, *const end = first + f->own->n;
 
 	for (const struct operand *x = first; x < end; x++) {
-		if (x->kind != ENTITY_date || x->year || (int)x->value % ENTITY_MONTH == 0)
+		if (x->kind != ENTITY_date || x->year || date_day(x->value) == 0)
 			continue;
 		for (const struct operand *y = first; y < end; y++)
-			f->weekdays |= y->year ? weekday_of(y->year, (int)x->value) : 0;
+			f->weekdays |= y->year ? gregorian_weekday(y->year, (int)x->value) : 0;
 	}
 }
 
@@ -413,6 +447,7 @@ void facts_read(struct facts *f)
 		read_text(f, brief->sources[i].id);
 		read_text(f, brief->sources[i].text);
 	}
+	/* The smaller tables that the set has outgrown go with the scratch arena. */
 	f->slot = memcpy(arena_array(f->arena, uint64_t, f->n_slots), f->slot,
 			 f->n_slots * sizeof(*f->slot));
 	arena_free(f->scratch);

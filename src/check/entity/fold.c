@@ -1,5 +1,6 @@
 /*
- * Folds case, width, dashes and blanks for the entity reader.
+ * check/entity/fold.c - folds case, width, dashes and spaces for the entity reader.
+ *
  * Each folded byte keeps its offset in the original, so that an entity can be quoted verbatim.
  */
 #include "scan.h"
@@ -39,7 +40,7 @@ static char fold_ascii(char c)
 {
 	if (c >= 'A' && c <= 'Z')
 		return (char)(c - 'A' + 'a');
-	/* Markdown's stars must not part "**14** days". */
+	/* Markdown's stars must not split "**14** days". */
 	return c == '\t' || c == '\r' || c == '*' ? ' ' : c;
 }
 

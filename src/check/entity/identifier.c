@@ -1,12 +1,14 @@
 /*
- * Reads the entities that are compared as text: web and mail addresses, phone numbers and codes.
+ * check/entity/identifier.c - reads the entities that are compared as text: web and mail
+ * addresses, phone numbers and codes.
+ *
  * Each loses the parts that writers vary, such as "https://" and hyphens.
  */
 #include "scan.h"
 
-enum { PHONE_DIGITS_MIN = 8, PHONE_DIGITS_MAX = 15, PHONE_GAP_MAX = 3, DOMAIN_END_MIN = 2 };
-
-enum { BLOCK_PARTS = 3 };
+enum { PHONE_DIGITS_MIN = 8, PHONE_DIGITS_MAX = 15, PHONE_GAP_MAX = 3 };
+enum { DOMAIN_END_MIN = 2 }; /* letters of a top-level domain */
+enum { BLOCK_PARTS = 3 };    /* of a Japanese block number, such as 1-2-3 */
 
 static void emit(struct scan *s, enum entity_kind kind, struct str text, const char *from,
 		 const char *to)
@@ -26,7 +28,7 @@ static const char *name_end(const char *p)
 	}
 }
 
-/* Whether a name ends as "example.com" does. "Thanks.We" only lacks a blank. */
+/* Whether a name ends as "example.com" does. "Thanks.We" only lacks a space. */
 static bool is_host(const struct scan *s, const char *from, const char *to)
 {
 	static const char *const file_types[] = {"pdf", "csv", "xlsx", "docx", "ics", NULL};
@@ -94,7 +96,7 @@ static size_t country_digits(const char *digits)
 
 	if (digits[0] == '1' || digits[0] == '7')
 		return 1;
-	return strlen(two) + !strstr(with_two, two);
+	return strstr(with_two, two) ? 2 : 3;
 }
 
 /* A North American number has no leading zero, so only its shape tells it. */
@@ -166,7 +168,7 @@ bool take_block_number(struct scan *s, const char **cursor)
 	return true;
 }
 
-/* Whether the mark at @p joins two parts of a code. "K200-Drucker" is a code and a word. */
+/* Whether the sign at @p joins two parts of a code. "K200-Drucker" is a code and a word. */
 static bool joins_code(const struct scan *s, const char *p, bool has_digit)
 {
 	if (*p == '.')
@@ -182,8 +184,8 @@ static bool joins_code(const struct scan *s, const char *p, bool has_digit)
 	return !has_digit || is_digit(*end) || scan_is_capital(s, end - 1);
 }
 
-/* In 大橋2-10-3-405, the room follows the three parts of the block number. */
-static bool begins_room(const char *code, const char *hyphen)
+/* In 大橋2-10-3-405, the apartment follows the three parts of the block number. */
+static bool begins_apartment(const char *code, const char *hyphen)
 {
 	const struct str block = {code, (size_t)(hyphen - code)};
 
@@ -204,7 +206,7 @@ bool take_code(struct scan *s, const char **cursor)
 	if ((*p == 'v' || *p == 'x') && is_digit(p[1]) && !scan_is_capital(s, p))
 		return false;
 	for (; is_alnum(*p) || joins_code(s, p, has_digit); p++) {
-		if (*p == '-' && ++hyphens == BLOCK_PARTS && begins_room(*cursor, p))
+		if (*p == '-' && ++hyphens == BLOCK_PARTS && begins_apartment(*cursor, p))
 			break;
 		has_digit |= is_digit(*p);
 	}

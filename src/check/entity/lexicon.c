@@ -1,6 +1,7 @@
 /*
- * Finds the numerals, units and calendar words of lexicon.txt in a folded text.
- * The rows are sorted by their bytes and indexed by the first two.
+ * check/entity/lexicon.c - finds the numerals, units and calendar words of lexicon.txt in a text.
+ *
+ * scripts/make-lexicon-data sorts the rows by their bytes and indexes them by the first two.
  */
 #include "scan.h"
 
@@ -23,7 +24,7 @@ struct initial {
 
 static const struct word *take_longest(const char **cursor, unsigned classes)
 {
-	const char *const from = skip_blank(*cursor);
+	const char *const from = skip_space(*cursor);
 	const struct initial *initial = &initials[(unsigned char)*from];
 	const struct row *row = rows + initial->first, *const end = row + initial->n;
 	const struct word *longest = NULL;

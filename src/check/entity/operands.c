@@ -1,58 +1,36 @@
 /*
- * Tells whether a claim follows from known values: a total, a share, a deadline, a time between.
- * Each rule also lets some inventions pass, so there are only those that honest mails need.
+ * check/entity/operands.c - tells whether a claim follows from known values: a total, a share, a
+ * deadline, or the time between two dates.
+ *
+ * operands_give() tries each rule on each operand and on each pair of them. A price may take two
+ * steps, if the words around it call it a total. Each rule also lets some inventions pass by
+ * chance. So there are only the rules that honest mails need, and only few operands.
  */
-#include "derive.h"
+#include "operands.h"
 #include "scan.h"
 
 #include <math.h>
 
-enum { PERCENT = 100, YEAR_DAYS = 365, FEBRUARY = 2, COMMON_YEAR = 2001, DAY_MINUTES = 24 * 60 };
-enum { TWIN_FACTOR_MAX = 4 }; /* 2 guests and 2 nights are one operand */
-enum { MONTH_DAYS = 30, YEAR_WEEKS = 52, WORKDAYS = 5 };
-enum { PRICES_MAX = 8, FACTORS_MAX = 12, TERM_MONTHS_MAX = 1200 };
-static const double HALF_CENT = 0.00501, ROUGHLY = 0.1, MEAN_MONTH_DAYS = 30.44;
+enum { PERCENT = 100, YEAR_WEEKS = 52, WORKDAYS = 5 };
+enum { COMMON_YEAR = 2001 }; /* stands for a year that is not stated; it has no leap day */
+enum { PRICES_MAX = 8, FACTORS_MAX = 12, TERM_MONTHS_MAX = 100 * YEAR_MONTHS };
+/* 2 guests and 2 nights are one operand, so a factor up to this may be used twice. */
+enum { TWIN_FACTOR_MAX = 4 };
 
-/* ---- the calendar ---- */
-
-static int leap_years_until(int year)
-{
-	return year / 4 - year / 100 + year / 400;
-}
-
-int month_days(int year, int month)
-{
-	static const int days[] = {31, 28, 31, 30, 31, 30, 31, 31, 30, 31, 30, 31};
-	const bool is_leap = !year || leap_years_until(year) > leap_years_until(year - 1);
-
-	return days[month - 1] + (month == FEBRUARY && is_leap);
-}
-
-/* Days since 1 January of the year 1, which was a Monday. */
-static int day_number(int year, int date)
-{
-	int days = (year - 1) * YEAR_DAYS + leap_years_until(year - 1);
-
-	for (int month = 1; month < date / ENTITY_MONTH; month++)
-		days += month_days(year, month);
-	return days + (date % ENTITY_MONTH ? date % ENTITY_MONTH - 1 : 0);
-}
-
-unsigned weekday_of(int year, int date)
-{
-	if (date % ENTITY_MONTH > month_days(year, date / ENTITY_MONTH))
-		return 0;
-	return year ? 1u << day_number(year, date) % WEEK_DAYS : ANY_WEEKDAY;
-}
+static const double HALF_CENT = 0.00501; /* with some slack for the error of a double */
+static const double ROUGHLY = 0.1;	 /* how far "about" may be off, as a share */
+static const double MEAN_MONTH_DAYS = 30.44;
 
 /* Where a year is missing, @to is the next such day after @from. */
 static int days_between(const struct operand *from, const struct operand *to)
 {
 	const bool wraps = to->value < from->value;
-	const int first = from->year ? from->year : to->year ? to->year - wraps : COMMON_YEAR;
+	int first = from->year;
 
-	return day_number(to->year ? to->year : first + wraps, (int)to->value) -
-	       day_number(first, (int)from->value);
+	if (!first)
+		first = to->year ? to->year - wraps : COMMON_YEAR;
+	return gregorian_day_number(to->year ? to->year : first + wraps, (int)to->value) -
+	       gregorian_day_number(first, (int)from->value);
 }
 
 /* ---- operands ---- */
@@ -162,6 +140,7 @@ static bool is_result(const struct claim *c, double result)
 
 /* ---- money ---- */
 
+/* The operands as prices, and as factors: counts, percentages and the months of a year. */
 struct bill {
 	double price[PRICES_MAX], factor[FACTORS_MAX];
 	int n_price, n_factor;
@@ -226,8 +205,8 @@ static bool gives_total(const struct bill *b, int i, double factor, const struct
 /* Invented vouchers and fees are round: 10, 15, 25, 500. Results of two steps seldom are. */
 static bool is_round(double value)
 {
-	while (value >= 10 && value == 10 * floor(value / 10))
-		value /= 10;
+	while (value >= TEN && value == TEN * floor(value / TEN))
+		value /= TEN;
 	return value == 1 || value == 2 || value == 3 || value == 5 || value == 15 || value == 25;
 }
 
@@ -244,6 +223,7 @@ static bool gives_part(const struct bill *b, double price, const struct claim *c
 	return false;
 }
 
+/* A sum of prices, the first price less the others, or a price times or divided by a factor. */
 static bool gives_money(const struct operands *all, const struct claim *c)
 {
 	const struct operand wanted = operand_of(c);
@@ -260,12 +240,15 @@ static bool gives_money(const struct operands *all, const struct claim *c)
 		    (first_less_others > 0 && is_result(c, first_less_others)) ||
 		    gives_part(&b, b.price[i], c))
 			return true;
-		for (const double *f = b.factor; f < b.factor + b.n_factor; f++)
-			if (is_result(c, b.price[i] * *f) ||
-			    (*f == floor(*f) && *f != b.price[i] &&
-			     is_result(c, b.price[i] / *f)) ||
-			    (may_be_total && gives_total(&b, i, *f, c)))
+		for (int k = 0; k < b.n_factor; k++) {
+			const double price = b.price[i], factor = b.factor[k];
+			const bool may_divide = factor == floor(factor) && factor != price;
+
+			if (is_result(c, price * factor) ||
+			    (may_divide && is_result(c, price / factor)) ||
+			    (may_be_total && gives_total(&b, i, factor, c)))
 				return true;
+		}
 	}
 	return false;
 }
@@ -286,11 +269,12 @@ static bool gives_percent(const struct operand *x, const struct operand *y, cons
 	    !is_like(y, x) || x->use == USE_label)
 		return false;
 	const double share = PERCENT * y->value / x->value;
-	const double steps = c->entity.value == floor(c->entity.value) ? 1 : 10;
-	const double rounded = round(share * steps) / steps;
+	const bool has_decimals = c->entity.value != floor(c->entity.value);
+	const double rounded = has_decimals ? round(share * TEN) / TEN : round(share);
 
 	if ((x->kind == ENTITY_money || is_open(x)) && is_result(c, rounded - PERCENT))
 		return true;
+	/* A low or round share of a price is too much like an invented discount. */
 	return (x->kind != ENTITY_money || rounded > PERCENT ||
 		(!is_round(rounded) && rounded > PERCENT / 2.0)) &&
 	       is_result(c, rounded);
@@ -320,23 +304,25 @@ static struct operand at_month_end(const struct operand *x)
 {
 	struct operand end = *x;
 
-	if (x->kind == ENTITY_date && (int)x->value % ENTITY_MONTH == 0)
+	if (x->kind == ENTITY_date && date_day(x->value) == 0)
 		end.value +=
-			month_days(x->year ? x->year : COMMON_YEAR, (int)x->value / ENTITY_MONTH);
+			gregorian_month_days(x->year ? x->year : COMMON_YEAR, date_month(x->value));
 	return end;
 }
 
+/* The time between two times, years or dates. */
 static bool gives_duration(const struct operand *x, const struct operand *y, const struct claim *c)
 {
 	const struct operand wanted = operand_of(c);
 	const bool in_months = has_unit(&c->entity, "month");
 
-	if (x->kind == ENTITY_time && y->kind == ENTITY_time)
+	if (x->kind == ENTITY_time && y->kind == ENTITY_time) {
+		const double seconds = seconds_between(x->value, y->value);
+		const bool is_in_hours = wanted.value == HOUR_S * round(seconds / HOUR_S);
+
 		return has_unit(&c->entity, "s") &&
-		       (is_result(c, seconds_between(x->value, y->value)) ||
-			(c->is_about &&
-			 wanted.value ==
-				 HOUR_S * round(seconds_between(x->value, y->value) / HOUR_S)));
+		       (is_result(c, seconds) || (c->is_about && is_in_hours));
+	}
 	if (x->kind == ENTITY_money && is_like(y, x) && in_months) /* what a yearly price saves */
 		return 2 * wanted.value < YEAR_MONTHS &&
 		       fabs((YEAR_MONTHS - wanted.value) * x->value - y->value) < HALF_CENT;
@@ -347,7 +333,7 @@ static bool gives_duration(const struct operand *x, const struct operand *y, con
 	const int days = days_between(x, y);
 	const struct operand end = at_month_end(y);
 	if (lasts(&wanted, days) ||
-	    ((int)x->value % ENTITY_MONTH == 0 && lasts(&wanted, days_between(x, &end) + 1)))
+	    (date_day(x->value) == 0 && lasts(&wanted, days_between(x, &end) + 1)))
 		return true;
 	if (in_months) /* whole months or years, as in an age */
 		return floor(days / MEAN_MONTH_DAYS * wanted.figure / wanted.value) ==
@@ -364,7 +350,8 @@ static int workdays_between(const struct operand *from, const struct operand *to
 	if (!from->year || days <= 0)
 		return 0;
 	for (int i = 1; i <= days % WEEK_DAYS; i++)
-		n += (day_number(from->year, (int)from->value) + i) % WEEK_DAYS < WORKDAYS;
+		n += (gregorian_day_number(from->year, (int)from->value) + i) % WEEK_DAYS <
+		     WORKDAYS;
 	return n;
 }
 
@@ -391,10 +378,11 @@ static bool gives_moment(const struct operand *x, const struct operand *length,
 	if (!same_unit(length->unit, "month"))
 		return lasts(length, days_between(x, &wanted)) ||
 		       lasts(length, days_between(&wanted, x));
+	/* So many months back or ahead. A term that lies ahead may end one day early. */
 	for (int sign = -1; sign <= 1 && length->value <= TERM_MONTHS_MAX; sign += 2) {
 		const int months = (x->year ? x->year : COMMON_YEAR) * YEAR_MONTHS +
-				   (int)x->value / ENTITY_MONTH - 1 + sign * (int)length->value;
-		const int day = (int)wanted.value % ENTITY_MONTH ? (int)x->value % ENTITY_MONTH : 0;
+				   date_month(x->value) - 1 + sign * (int)length->value;
+		const int day = date_day(wanted.value) ? date_day(x->value) : 0;
 		const struct operand end = {.year = x->year ? months / YEAR_MONTHS : 0,
 					    .value = (months % YEAR_MONTHS + 1) * ENTITY_MONTH +
 						     day};
@@ -419,7 +407,7 @@ static bool pair_gives(const struct operand *x, const struct operand *y, const s
 		return is_result(c, x->value - y->value);
 	if (c->is_total && is_like(x, &wanted) && is_like(y, &wanted) &&
 	    is_result(c, YEAR_MONTHS * x->value - y->value))
-		return true;
+		return true; /* twelve monthly amounts less the yearly one */
 	if (wanted.kind == ENTITY_duration && gives_duration(x, y, c))
 		return true;
 	if (!is_like(x, &wanted) || x->value == y->value || wanted.use == USE_ordinal)
@@ -427,11 +415,14 @@ static bool pair_gives(const struct operand *x, const struct operand *y, const s
 	if (is_like(y, &wanted) &&
 	    (is_result(c, x->value + y->value) || is_result(c, x->value - y->value)))
 		return true;
-	return (wanted.kind != ENTITY_duration ||
-		(has_unit(&c->entity, "s") && x->value < DAY_S)) &&
-	       (y->use == USE_count || (is_open(y) && wanted.kind != ENTITY_money) ||
-		(wanted.kind == ENTITY_measure && y->kind == ENTITY_duration)) &&
-	       is_result(c, x->value * y->figure);
+
+	/* A product: 3 sessions of 45 minutes, or 2 GB a day for 7 days. */
+	const bool may_repeat =
+		wanted.kind != ENTITY_duration || (has_unit(&c->entity, "s") && x->value < DAY_S);
+	const bool is_factor = y->use == USE_count || (is_open(y) && wanted.kind != ENTITY_money) ||
+			       (wanted.kind == ENTITY_measure && y->kind == ENTITY_duration);
+
+	return may_repeat && is_factor && is_result(c, x->value * y->figure);
 }
 
 /* What starts on 1 May leaves things as they are until 30 April, and the other way round. */
@@ -441,7 +432,7 @@ static bool is_across_month_end(const struct operand *x, const struct claim *c)
 		return false;
 	const struct operand wanted = operand_of(c), wanted_end = at_month_end(&wanted),
 			     x_end = at_month_end(x);
-	const int day = (int)x->value % ENTITY_MONTH, wanted_day = (int)wanted.value % ENTITY_MONTH;
+	const int day = date_day(x->value), wanted_day = date_day(wanted.value);
 
 	if (day <= 1 && days_between(&wanted_end, x) == 1)
 		return day || wanted_day || c->is_end;
@@ -449,10 +440,10 @@ static bool is_across_month_end(const struct operand *x, const struct claim *c)
 	       (day || c->is_start);
 }
 
-/* Whether a day without a month follows, in the month of the date @x. */
+/* Whether a day of the month, taken in the month of @x, lies a known duration from @x. */
 static bool gives_day(const struct operands *all, const struct operand *x, double day)
 {
-	const int month = (int)x->value / ENTITY_MONTH;
+	const int month = date_month(x->value);
 	const struct claim date = {
 		.entity = {.kind = ENTITY_date, .value = ENTITY_MONTH * month + day}};
 

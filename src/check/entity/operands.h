@@ -1,8 +1,8 @@
 /*
- * check/entity/derive.h - the values that a text may calculate with, and the calendar.
+ * check/entity/operands.h - the values that a text may calculate with.
  */
-#ifndef CHECK_ENTITY_DERIVE_H
-#define CHECK_ENTITY_DERIVE_H
+#ifndef CHECK_ENTITY_OPERANDS_H
+#define CHECK_ENTITY_OPERANDS_H
 
 #include "check/entity/facts.h"
 
@@ -31,11 +31,6 @@ bool operands_exclude(const struct operands *, const struct entity *);
 
 /* Adds a duration that a source states, if there are not many. */
 void operands_add_term(struct operands *, const struct claim *);
-
-/* A @date is the value of an ENTITY_date. A @year of 0 is any leap year. */
-int month_days(int year, int month);
-/* The bit of its weekday; 0: there is no such day. */
-unsigned weekday_of(int year, int date);
 
 /* Whether two units can be the same. A "$" may be any country's dollar. */
 bool same_unit(const char *a, const char *b);

@@ -1,6 +1,7 @@
 /*
- * Reads a text from left to right as entities and words.
- * At each word it tries the parsers in a fixed order, and the first that fits takes the bytes.
+ * check/entity/read.c - reads a text from left to right as entities and words.
+ *
+ * At each word it tries the parsers in a fixed order. The first that fits takes the bytes.
  */
 #include "scan.h"
 
@@ -17,11 +18,15 @@ static bool take_list_number(const char **cursor)
 
 	if (n == 0 || n > LIST_DIGITS_MAX)
 		return false;
-	if (before == '(' || before == '[' ? !take(&p, ")") && !take(&p, "]") : before != '\n')
+	if (before == '(' || before == '[') {
+		if (!take(&p, ")") && !take(&p, "]"))
+			return false;
+	} else if (before == '\n') {
+		if (!take(&p, ")") && !take(&p, "、") && !(take(&p, ".") && !is_digit(*p)))
+			return false;
+	} else {
 		return false;
-	if (before == '\n' && !take(&p, ")") && !take(&p, "、") &&
-	    !(take(&p, ".") && !is_digit(*p)))
-		return false;
+	}
 	*cursor = p;
 	return true;
 }
@@ -29,11 +34,9 @@ static bool take_list_number(const char **cursor)
 /* Whether @p is inside a run of kanji numerals. The run began no entity, so its rest is none. */
 static bool continues_numeral(const struct scan *s, const char *p)
 {
-	const size_t kanji_bytes = strlen("一");
-
-	if (is_ascii(*p) || (size_t)(p - s->begin) < kanji_bytes)
+	if (is_ascii(*p) || (size_t)(p - s->begin) < KANJI_BYTES)
 		return false;
-	const char *before = p - kanji_bytes;
+	const char *before = p - KANJI_BYTES;
 	return !is_ascii(*before) && take_word(&before, WORD_numeral) &&
 	       take_word(&p, WORD_numeral);
 }
@@ -43,7 +46,7 @@ static bool may_be_calendar(const char *p)
 {
 	if (!is_digit(*p))
 		return is_alpha(*p) || !is_ascii(*p);
-	p = skip_blank(p + count_digits(p));
+	p = skip_space(p + count_digits(p));
 	return !is_digit(*p) && *p != ',' && *p != '\n';
 }
 
@@ -91,7 +94,7 @@ void entity_read(struct arena *scratch, struct str text, entity_visitor *visit, 
 
 	scan_fold(&s);
 	s.no_address_until = s.no_code_until = s.begin;
-	for (const char *p = s.begin; p < s.end; p = skip_blank(p)) {
+	for (const char *p = s.begin; p < s.end; p = skip_space(p)) {
 		const char *end = p;
 		while (is_alpha(*end))
 			end++;

@@ -1,5 +1,6 @@
 /*
- * check/entity/scan.h - what the files of the entity reader share: a folded text, and parsers for its parts.
+ * check/entity/scan.h - what the files of the entity reader share: a folded text, and parsers for
+ * its parts.
  *
  * A parser named take_x() gets a cursor into the folded text. It moves the cursor behind what it
  * has read. If it returns false or NULL, the cursor has not moved.
@@ -8,28 +9,33 @@
 #define CHECK_ENTITY_SCAN_H
 
 #include "check/entity/read.h"
+#include "gregorian.h"
+
+enum { TEN = 10, HUNDRED = 100, THOUSAND = 1000, MILLION = 1000000 };
+enum { KANJI_BYTES = 3 }; /* in UTF-8; a kana has as many */
 
 struct scan {
 	struct arena *arena;
 	struct str original;
 	/* The folded text. A line break stands before it and a NUL behind it. */
 	const char *begin, *end;
-	const uint32_t *offset;	      /* in the original, for each folded byte and for the end */
-	const char *no_address_until; /* these two keep a long run from being searched again */
-	const char *no_code_until;
+	/* For each folded byte and for the end, its offset in the original. */
+	const uint32_t *offset;
+	/* The parsers have searched up to here in vain. A long run is searched only once. */
+	const char *no_address_until, *no_code_until;
 	entity_visitor *visit;
 	void *context;
 };
 
 /* ---- fold.c ---- */
 
-/* Sets begin, end and offset. Folds as text_fold(), but keeps line breaks and joins blanks. */
+/* Sets begin, end and offset. Folds as text_fold(), but keeps line breaks and joins spaces. */
 void scan_fold(struct scan *);
 /* Whether the original has a capital letter at @p. */
 bool scan_is_capital(const struct scan *, const char *p);
 /* Gives the visitor an entity that was read from the folded bytes [from, to). */
 void scan_emit(const struct scan *, struct entity *, const char *from, const char *to);
-/* The bytes of the letter outside ASCII at @p. 0: it is none, or its script has no blanks. */
+/* The bytes of the letter outside ASCII at @p. 0: it is none, or its script has no spaces. */
 int scan_wide_letter(const char *p);
 
 static inline bool is_ascii(char c)
@@ -66,7 +72,7 @@ static inline int count_digits(const char *p)
 	return n;
 }
 
-static inline const char *skip_blank(const char *p)
+static inline const char *skip_space(const char *p)
 {
 	return p + (*p == ' ');
 }
@@ -81,6 +87,12 @@ static inline bool take(const char **cursor, const char *literal)
 			return false;
 	*cursor = p;
 	return true;
+}
+
+/* Whether @literal stands at @p. */
+static inline bool stands_at(const char *p, const char *literal)
+{
+	return take(&p, literal);
 }
 
 /* ---- lexicon.c ---- */
@@ -158,8 +170,6 @@ enum name_part {
 	N_NAME_PARTS
 };
 
-enum { MINUTE_S = 60, HOUR_S = 60 * MINUTE_S, DAY_S = 24 * HOUR_S };
-enum { YEAR_MONTHS = 12, YEAR_MIN = 1900, YEAR_MAX = 2199 };
 enum half_day { HALF_unknown, HALF_am, HALF_pm };
 
 struct word {
@@ -168,8 +178,15 @@ struct word {
 	const char *unit;
 };
 
-/* Takes an optional blank and the longest word of a class. Only a numeral may end inside a word. */
+/* Takes an optional space and the longest word of a class. Only a numeral may end inside a word. */
 const struct word *take_word(const char **cursor, enum word_class);
+
+/* The word that take_word() would take at @p, or NULL. */
+static inline const struct word *word_at(const char *p, enum word_class word_class)
+{
+	return take_word(&p, word_class);
+}
+
 /* Whether a word that can begin an entity stands at @p. */
 bool lexicon_has(const char *p);
 
@@ -194,7 +211,7 @@ struct number {
 };
 
 bool take_number(const char **cursor, struct number *);
-/* Takes an optional blank and "fifth" or "twenty-first". */
+/* Takes an optional space and "fifth" or "twenty-first". */
 bool take_ordinal(const char **cursor, int *value);
 
 /* ---- amount.c, calendar.c, identifier.c: these parsers emit what they take ---- */

@@ -1,15 +1,24 @@
 /*
- * Tells whether the facts of a job state a claim of a text.
+ * check/entity/support.c - tells whether the facts of a job state a claim of a text.
+ *
+ * It only looks the claim up in the set that facts.c has filled. What can be calculated from the
+ * facts is the subject of operands.c.
  */
 #include "fact_set.h"
+
+enum { POUND_OUNCES = 16 };
+/* A number above these is seldom equal to another by chance, so any use of it supports it. The
+ * first limit is for a number with a unit or a counter. */
+enum { SMALL_MAX = 100, FEW_MAX = 12 };
 
 static bool states_number(const struct facts *f, const struct claim *c)
 {
 	const struct entity *e = &c->entity;
+	/* "Come at 9 on the 15th" repeats parts of a time and a date. */
+	const bool may_be_part = c->use == USE_open || c->use == USE_ordinal ||
+				 (c->use == USE_count && str_is(c->before, "at"));
 
-	if ((c->use == USE_open || c->use == USE_ordinal ||
-	     (c->use == USE_count && str_is(c->before, "at"))) &&
-	    has_value(f, TAG_part, e->value))
+	if (may_be_part && has_value(f, TAG_part, e->value))
 		return true;
 	if (c->use != USE_count || e->value > (e->unit ? SMALL_MAX : FEW_MAX))
 		return has_value(f, TAG_figure, e->value) || has_value(f, TAG_counted, e->value);
@@ -36,12 +45,18 @@ static bool states_amount(const struct facts *f, const struct claim *c)
 		return true;
 	if (c->is_rate && has_unit(e, "s") && has_value(f, TAG_listed, e->value / DAY_S))
 		return true; /* "three days a week" */
-	if (has_value(f, TAG_open, has_unit(e, "%") ? e->value : e->figure) ||
-	    (e->kind == ENTITY_measure && has_value(f, TAG_side, e->figure)) ||
-	    (e->kind == ENTITY_money && has_value(f, TAG_price, e->figure)) ||
-	    ((e->kind == ENTITY_measure || e->kind == ENTITY_duration) &&
-	     has_value(f, TAG_unsure, e->figure)))
+
+	/* The fact may be a number whose unit is missing or unclear. */
+	if (has_value(f, TAG_open, has_unit(e, "%") ? e->value : e->figure))
 		return true;
+	if (e->kind == ENTITY_money && has_value(f, TAG_price, e->figure))
+		return true;
+	if (e->kind == ENTITY_measure && has_value(f, TAG_side, e->figure))
+		return true;
+	if ((e->kind == ENTITY_measure || e->kind == ENTITY_duration) &&
+	    has_value(f, TAG_unsure, e->figure))
+		return true;
+
 	if (str_has(e->written, "pound") &&
 	    has(f, TAG_amount, POUND_OUNCES * e->value, STR_OF("oz")))
 		return true;
@@ -55,7 +70,7 @@ static bool states_amount(const struct facts *f, const struct claim *c)
 
 static bool states_date(const struct facts *f, int date, int year)
 {
-	const int day = date % ENTITY_MONTH;
+	const int day = date_day(date);
 
 	if (day && has_value(f, TAG_day, day) && states_date(f, date - day, year))
 		return true;
@@ -75,7 +90,7 @@ static bool states_floor(const struct facts *f, struct str code)
 	       has(f, TAG_amount, (double)number, STR_OF("floor"));
 }
 
-/* Japanese puts no blank between a name and its count or version: DVD6枚, PHP8.3. */
+/* Japanese puts no space between a name and its count or version: DVD6枚, PHP8.3. */
 static bool states_name_and_count(const struct facts *f, const struct entity *code)
 {
 	const char *behind = code->written.p + code->written.n;
@@ -100,16 +115,17 @@ static bool states_phone(const struct facts *f, struct str digits)
 	return has(f, TAG_tail, 0, digits);
 }
 
+/* A text may give a longer or a shorter path than the fact does. */
 static bool states_address(const struct facts *f, struct str address)
 {
 	for (size_t n = 1; n < address.n && n < ADDRESS_BYTES_MAX; n++)
-		if (address.p[n] != ':' && ends_page(address, n) &&
+		if (address.p[n] != ':' && ends_segment(address, n) &&
 		    has(f, TAG_address, 0, str_sub(address, 0, n)))
 			return true;
 	return has(f, TAG_address, 0, address) || has(f, TAG_above, 0, address);
 }
 
-/* The lexicon lacks the units and months of most languages. There, only the digits can be told. */
+/* The lexicon lacks the units and months of most languages. There, only digits are compared. */
 static bool states_digits(const struct facts *f, const struct entity *e)
 {
 	struct str rest = e->written, digits;
@@ -179,17 +195,18 @@ bool facts_have_host(struct facts *f, struct str host)
 		   str_sub(host, str_starts(host, "www.") ? strlen("www.") : 0, host.n));
 }
 
+/* Without a year, the date falls on the weekday that the facts give it, or else on any. */
 static unsigned weekdays_of(struct facts *f, int date, int year)
 {
 	unsigned known = 0;
 
 	if (year)
-		return weekday_of(year, date);
+		return gregorian_weekday(year, date);
 	facts_read(f);
 	for (int day = 1; day < ANY_WEEKDAY; day <<= 1)
 		if (has_value(f, TAG_weekday, date_with(date, day)))
 			known |= (unsigned)day;
-	return known ? known : weekday_of(0, date);
+	return known ? known : gregorian_weekday(0, date);
 }
 
 unsigned facts_weekdays_of(struct facts *f, const struct entity *date)
