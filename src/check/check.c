@@ -1,161 +1,82 @@
+/*
+ * check/check.c - runs a check on a text within the budget of work, and reports its result.
+ *
+ * check_run() pays the type's price for each byte, gives it a scratch arena, and copies out what it
+ * found. A type pays for any further work with check_afford(). When the budget is used up, the
+ * check is red with the detail "could not be decided".
+ */
 #include "check/check.h"
-#include "base/regex.h"
-#include "parts.h"
+#include "check/entity/facts.h"
+#include "types.h"
 
-#include "base/suggest.h"
 #include "base/text.h"
 
-enum { SEVERITY_MIN = 1, SEVERITY_MAX = 5, NAME_BYTES_MAX = 40 };
-enum { FOLD_WORK = 24 /* a byte */ };
+enum { FOLD_WORK = 24 };       /* for each byte */
+enum { SLOW_FOLD_WORK = 100 }; /* in addition, for each byte that text_fold_within() calls slow */
+enum { MATCH_WORK = 300 };     /* for each try of a built-in pattern */
 
-/* The families of types: check_FAMILY.c has their table check_FAMILY_types, which ends with a row without a name. Those with IFEval's names
- * come last. */
-#define FAMILIES(X)                                                                                \
-	X(length)   /* graphemes, words */                                                         \
-	X(terms)    /* must_include, forbidden */                                                  \
-	X(regex)    /* regex */                                                                    \
-	X(json)	    /* json, json_schema, IFEval's */                                              \
-	X(register) /* register */                                                                 \
-	X(glyphs)   /* glyphs */                                                                   \
-	X(markdown) /* markdown */                                                                 \
-	X(url)	    /* urls */                                                                     \
-	X(leftover) /* leftover */                                                                 \
-	X(facts)    /* grounded, dates */                                                          \
-	X(plain)    /* plain */                                                                    \
-	X(keywords) /* words that are in it, or not */                                             \
-	X(count)    /* what is counted and compared */                                             \
-	X(form)	    /* how it is built */                                                          \
-	X(ends)	    /* what it begins and ends with */                                             \
-	X(language) /* what language it looks like */
+/* ---- the budget, and what the checks of a text share ---- */
 
-#define X(family) extern const struct check_type check_##family##_types[];
-FAMILIES(X)
-#undef X
-
-static const struct check_type *const families[] = {
-#define X(family) check_##family##_types,
-	FAMILIES(X)
-#undef X
-};
-
-const struct check_type *check_type_at(size_t i)
+int64_t check_work_max(const struct checked *checked)
 {
-	for (size_t f = 0; f < sizeof(families) / sizeof(families[0]); f++) {
-		for (const struct check_type *t = families[f]; t->name; t++) {
-			if (i-- == 0)
-				return t;
-		}
-	}
-	return NULL;
+	return CHECK_WORK_MAX + checked->extra_work;
 }
 
-/* ---- reading and writing ---- */
-
-static bool read_type(struct field_reader *r, const struct field_row *row, const struct node *node,
-		      void *member)
+static int64_t work_left(const struct checked *checked)
 {
-	struct suggest meant = {.wanted = node->text};
-	const struct check_type *type;
+	return check_work_max(checked) - checked->work;
+}
 
-	for (size_t i = 0; (type = check_type_at(i)); i++) {
-		if (str_is(node->text, type->name)) {
-			*(const struct check_type **)member = type;
-			return true;
-		}
+bool check_afford(struct checked *checked, int64_t work, struct check_result *out)
+{
+	if (work <= work_left(checked)) {
+		checked->work += work;
+		return true;
 	}
-	for (size_t i = 0; (type = check_type_at(i)); i++)
-		suggest_offer(&meant, str_c(type->name));
-	if (meant.best.p)
-		field_refuse(r, node, NULL, "unknown; did you mean %s", meant.best.p);
+	result_fail(out, "could not be decided: too many checks for so long a text");
+	result_for_reader(out, "The text is too long to be checked.",
+			  "文章が長すぎて確認できません。");
 	return false;
 }
 
-static struct node *write_type(struct arena *a, const struct field_row *row, const void *member)
+bool check_fold(struct arena *a, struct checked *checked, struct str text, struct str *folded,
+		struct check_result *out)
 {
-	return node_new(a, NODE_STRING, str_c((*(const struct check_type *const *)member)->name));
-}
-
-static const struct field_type as_type = {"a type from `draftmill help --checks`", FIELD_TEXT_KINDS,
-					  read_type, write_type};
-
-const struct field_row check_rows[] = {
-	{"name", &as_name, "Events and reports call the check by this name.",
-	 MEMBER(struct check, name), .max = NAME_BYTES_MAX, .required = true},
-	{"type", &as_type, "What is checked. Each type has further keys.",
-	 MEMBER(struct check, type), .required = true},
-	{"severity", &as_integer, "How bad it is when the check is red.",
-	 MEMBER(struct check, severity), RANGE(SEVERITY_MIN, SEVERITY_MAX), .fallback = "4"},
-	{"hard", &as_bool, "A draft never passes while a hard check is red.",
-	 MEMBER(struct check, hard), .fallback = "true"},
-	{"field", &as_text,
-	 "The field of the draft to check. Without it, the whole draft is checked.",
-	 MEMBER(struct check, field)},
-	{0},
-};
-
-static bool read_check(struct field_reader *r, const struct field_row *row, const struct node *spec,
-		       void *member)
-{
-	struct check *check = member;
-
-	*check = (struct check){0};
-	field_read_known(r, check_rows, spec, check);
-	const struct check_type *type = check->type;
-	if (!type)
+	if (!check_afford(checked, FOLD_WORK * (int64_t)text.n, out))
 		return false;
 
-	void *args = arena_alloc(r->a, type->args_bytes);
-	check->args = args;
-	if (type->defaults)
-		memcpy(args, type->defaults, type->args_bytes);
-	field_refuse_unknown(r, check_rows, type->arg, spec);
-	if (field_read_known(r, type->arg, spec, args) && type->settle)
-		type->settle(r, spec, args);
-	return true;
+	const int64_t slow_bytes_max = work_left(checked) / SLOW_FOLD_WORK;
+	int64_t slow_bytes_left = slow_bytes_max;
+
+	*folded = text_fold_within(a, text, &slow_bytes_left);
+	if (check_afford(checked, SLOW_FOLD_WORK * (slow_bytes_max - slow_bytes_left), out))
+		return true;
+	checked->work = check_work_max(checked); /* so that no later check tries it again */
+	return false;
 }
 
-static struct node *write_check(struct arena *a, const struct field_row *row, const void *member)
+bool check_folded(struct checked *checked, struct check_result *out)
 {
-	const struct check *check = member;
-	struct node *map = field_write_map(a, row, check);
-
-	return field_write(a, check->type->arg, check->args, map) ? map : NULL;
+	return checked->folded.p ||
+	       check_fold(checked->scratch, checked, checked->text, &checked->folded, out);
 }
 
-const struct field_type as_check = {"a check", NODE_MAP, read_check, write_check};
-
-enum status check_read(struct arena *a, const struct json *spec, struct check *out, struct err *err)
+int64_t check_match(struct checked *checked, const struct regex *builtin, struct str text,
+		    size_t at, struct check_result *out)
 {
-	static const struct field_row row = {"check", &as_check, .rows = check_rows};
-	struct arena *scratch = arena_new();
-	struct faults faults = {0};
-	struct field_reader r = {.a = a, .faults = &faults};
-
-	const bool is_valid = field_read_value(&r, &row, node_of_json(scratch, spec), out);
-	arena_free(scratch);
-	return is_valid ? ST_OK : err_set(err, ST_INVALID, "%s", faults.first.text);
+	return check_afford(checked, MATCH_WORK, out) ? regex_match(builtin, text, at) : -1;
 }
 
-enum status check_read_list(struct arena *a, const struct json *array, const struct check **out,
-			    int *n, struct err *err)
+struct facts *check_facts(struct checked *checked, const struct brief *brief)
 {
-	struct check *check = arena_array(a, struct check, json_size(array));
-
-	*out = check;
-	for (*n = 0; *n < (int)json_size(array); ++*n) {
-		if (check_read(a, json_item(array, (size_t)*n), &check[*n], err) != ST_OK) {
-			err_at(err, "/%d: ", *n);
-			return ST_INVALID;
-		}
-		if (str_row(check[*n].name, check, *n))
-			return err_set(err, ST_INVALID, "/%d/name: stands there twice", *n);
-	}
-	return ST_OK;
+	if (!checked->facts)
+		checked->facts = facts_new(checked->scratch, brief, NULL);
+	return checked->facts;
 }
 
 /* ---- running ---- */
 
-/* IFEval's types have ids of two parts. Its evaluator fails a text of nothing but white space whatever is asked. */
+/* IFEval's evaluator fails a text of only white space, whatever the instruction is. */
 static bool fails_anyway(const struct check_type *type, struct str text)
 {
 	return strchr(type->name, ':') && text_trim(text).n == 0;
@@ -168,15 +89,17 @@ void check_run(struct arena *a, const struct check *check, const struct brief *b
 
 	*out = (struct check_result){.check = check, .ok = true, .at = -1};
 	if (fails_anyway(check->type, checked->text))
-		check_fail(out, "the text is empty");
+		result_fail(out, "the text is empty");
 	else if (check_afford(checked, check->type->byte_work * (int64_t)checked->text.n, out))
 		check->type->run(scratch, check->args, brief, checked, out);
 	if (out->detail.n > CHECK_DETAIL_BYTES_MAX)
 		out->detail = arena_printf(
-			a, "%.*s...", STR_ARG(str_cut(out->detail, CHECK_DETAIL_BYTES_MAX - 3)));
+			a, "%.*s...",
+			STR_ARG(str_cut(out->detail, CHECK_DETAIL_BYTES_MAX - strlen("..."))));
 	else
 		out->detail = arena_str(a, out->detail);
-	set_for_reader(out, arena_str(a, out->for_reader[0]).p, arena_str(a, out->for_reader[1]).p);
+	result_for_reader(out, arena_str(a, out->for_reader[LANG_EN]).p,
+			  arena_str(a, out->for_reader[LANG_JA]).p);
 	if (out->n_place > 0) {
 		const size_t bytes = (size_t)out->n_place * sizeof(*out->place);
 		out->place = memcpy(arena_alloc(a, bytes), out->place, bytes);
@@ -208,8 +131,11 @@ struct str check_sentence(struct arena *a, const struct check_result *r, const s
 		return r->for_reader[japanese];
 	if (fault) {
 		buf_puts(&out, fault);
-		buf_puts(&out, n_place ? ": " : japanese ? "。" : ".");
-		put_places(&out, text, place, n_place, japanese);
+		if (n_place > 0)
+			buf_puts(&out, ": ");
+		else
+			buf_puts(&out, japanese ? "。" : ".");
+		quote_places(&out, text, place, n_place, japanese);
 	} else {
 		buf_puts(&out,
 			 japanese ? "次の条件を満たしていません。" : "This rule is not met. ");
@@ -230,7 +156,7 @@ int check_places(const struct check_result *red, const struct brief *brief, stru
 	if (red->n_place > 0)
 		return n;
 
-	/* The type tells one place a run, so it runs again on the rest. */
+	/* The type reports only the first place, so it runs again on the text behind that. */
 	struct arena *scratch = arena_new();
 	text.n = (size_t)span_end(part);
 	for (size_t from = (size_t)part.at; n < CHECK_PLACES_MAX && from < text.n;) {
@@ -249,29 +175,6 @@ int check_places(const struct check_result *red, const struct brief *brief, stru
 	}
 	arena_free(scratch);
 	return n;
-}
-
-int64_t check_work_max(const struct checked *checked)
-{
-	return CHECK_WORK_MAX + checked->extra_work;
-}
-
-int64_t check_work_left(const struct checked *checked)
-{
-	return check_work_max(checked) - checked->work;
-}
-
-bool check_afford(struct checked *checked, int64_t work, struct check_result *out)
-{
-	if (work <= check_work_left(checked)) {
-		checked->work += work;
-		return true;
-	}
-	out->ok = false;
-	out->detail = STR_OF("could not be decided: too many checks for so long a text");
-	set_for_reader(out, "The text is too long to be checked.",
-		       "文章が長すぎて確認できません。");
-	return false;
 }
 
 void check_put(const struct check_result *r, bool with_detail, struct json_out *o)

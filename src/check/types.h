@@ -1,28 +1,29 @@
 /*
- * check/parts.h - what the families of checks share: reading arguments, folding, and saying what is wrong and where.
+ * check/types.h - what the file of a check type builds on: its arguments, the budget of work, and
+ * the way to say what is wrong and where.
  */
-#ifndef CHECK_PARTS_H
-#define CHECK_PARTS_H
+#ifndef CHECK_TYPES_H
+#define CHECK_TYPES_H
 
 #include "base/regex.h"
 #include "check/check.h"
 
-enum { COUNT_MAX = 1000000 };
+/* The byte at @at, or a space after the end. */
+static inline int byte_at(struct str text, size_t at)
+{
+	return at < text.n ? (unsigned char)text.p[at] : ' ';
+}
+
+/* ---- types.c: arguments ---- */
+
+enum { COUNT_MAX = 1000000 }; /* the largest count that an argument may ask for */
 
 struct texts {
 	const struct str *text;
 	int n;
 };
 
-/* A pattern, and what it means, for prompt and refiner; or absent. */
-struct described {
-	struct regex regex;
-	struct str describe;
-};
-
-/* Types for the rows of a check's arguments; see base/field.h. */
-extern const struct field_type as_phrase;  /* struct str, trimmed and not empty */
-extern const struct field_type as_pattern; /* struct regex */
+extern const struct field_type as_phrase; /* struct str, trimmed and not empty */
 
 /* Returns text_fold() of each text that was read from @list. It refuses one that becomes empty. */
 struct texts texts_fold(struct field_reader *, const struct node *list, struct texts given);
@@ -35,79 +36,75 @@ struct texts texts_fold(struct field_reader *, const struct node *list, struct t
 #define DEFAULTS(type, ...) .defaults = &(const type){__VA_ARGS__}, .args_bytes = sizeof(type)
 /* clang-format on */
 
-/* Red, with a detail that stays. */
-void check_fail(struct check_result *out, const char *detail);
+/* ---- check.c: the budget, and what the checks of a text share ---- */
 
-/* Sets the sentence for readers. Both texts must live until the type's run() has returned. */
-void set_for_reader(struct check_result *out, const char *english, const char *japanese);
+/* A function here that takes *out pays for its work. If too little is left, it makes *out red and
+ * returns false or -1. The type should then stop, and must not make the result green again. */
 
-/* text_fold() at its price. False, and the check is red: too much work. */
+bool check_afford(struct checked *, int64_t work, struct check_result *out) MUST_CHECK;
+
+/* The limit for checked->work, for code that counts its work by itself. */
+int64_t check_work_max(const struct checked *);
+
+/* Sets *folded to text_fold() of @text, in @a. */
 bool check_fold(struct arena *a, struct checked *, struct str text, struct str *folded,
 		struct check_result *out) MUST_CHECK;
-/* The same of the text under check, into its `folded`, once for all checks. */
+
+/* Sets checked->folded, unless an earlier check has done so. */
 bool check_folded(struct checked *, struct check_result *out) MUST_CHECK;
 
-/* @before"item" */
-void put_quoted(struct buf *out, struct str item, const char *before);
-/* An item of a list in a phrase: "a", "b"; in Japanese 「a」、「b」. */
-void put_item(struct buf *out, struct str item, bool japanese, bool first);
-void put_list(struct buf *out, const struct texts *, bool japanese);
-/* The words at the places as such a list. It cuts long ones and repeats none. */
-void put_places(struct buf *out, struct str text, const struct span *place, int n, bool japanese);
-
-/* Lines and characters (code points) from 1, counted on from the last place asked for: places come in order. */
-struct text_place {
-	size_t at; /* bytes */
-	int64_t line, character;
-};
-#define PLACE_BEGIN                                                                                \
-	{                                                                                          \
-		0, 1, 1                                                                            \
-	}
-void place_move(struct text_place *, struct str text, size_t at);
-
-/* line 3 "what stands there", cut to 60 bytes. */
-void put_place(struct buf *out, const struct text_place *, struct str there);
-
-/* The first match at or after byte @from. REGEX_UNDECIDED: the check is red and says why. */
-enum regex_result pattern_find(struct arena *scratch, const struct described *, struct checked *,
-			       size_t from, struct span match[2], struct check_result *) MUST_CHECK;
-
-/* Makes a check red: "the pattern /x/ is not found", with its description before it. @what: "is not found". */
-void pattern_fail(struct arena *scratch, const struct described *, const char *what,
-		  struct check_result *);
-
-/* Tells readers the pattern's description, if it has one. They never see the pattern. */
-void pattern_for_reader(struct arena *scratch, const struct described *, struct check_result *);
-
-/* cmark's name and version. */
-void markdown_library(struct buf *out);
-
-/* The byte at @at; ' ' behind the end. */
-int sign_at(struct str, size_t at);
-
-/* Pays for regex_match() and calls it. If the work is used up, it makes the check red and
- * returns -1. */
+/* regex_match() at a flat price. The caller pays extra for a pattern that can look far. */
 int64_t check_match(struct checked *, const struct regex *builtin, struct str text, size_t at,
 		    struct check_result *out);
 
-/* The place that makes it red, whatever stands elsewhere (`local`). */
-void set_place(struct check_result *, struct span);
-
-/* Adds one of several such places. It keeps them in order, and joins those that overlap. */
-void add_place(struct arena *scratch, struct check_result *, struct span);
-
-/* The facts of the job, for all checks of the text. */
 struct facts *check_facts(struct checked *, const struct brief *);
 
-/* Adds the graphemes that set_span() would set, if it finds them. */
-void add_span(struct arena *scratch, struct checked *, size_t at, size_t n, struct check_result *);
+/* ---- result.c: the verdict and its places ---- */
 
-/* Sets the result's place to the graphemes of the text whose folded forms hold bytes [at, at + n) of its `folded`. It stays "the whole
- * text" should folding piece by piece not give what folding at once gives, or if it is too far. */
-void set_span(struct arena *scratch, struct checked *, size_t at, size_t n, struct check_result *);
+/* A string that these functions are given must live until the type's run() has returned. */
 
-/* @detail becomes the result's and is released; nothing in it = the check is met, unless it could not be decided. */
-void set_detail(struct arena *scratch, struct buf *detail, struct check_result *out);
+void result_fail(struct check_result *, const char *detail);
+
+/* If @detail is not empty, it makes the result red with that text. It releases @detail. */
+void result_take_detail(struct arena *scratch, struct buf *detail, struct check_result *);
+
+/* Sets the sentence that people read instead of the detail. */
+void result_for_reader(struct check_result *, const char *english, const char *japanese);
+
+/* Sets the first place that makes the result red. check_places() finds the others. */
+void result_set_place(struct check_result *, struct span);
+
+/* Adds one of all such places. It keeps them in order, and joins those that overlap. */
+void result_add_place(struct arena *scratch, struct check_result *, struct span);
+
+/* Maps a place in checked->folded to the graphemes of checked->text that became it. Returns false
+ * if that is not possible, or if the checks of this text have already mapped too much. */
+bool result_unfold(struct checked *, struct span *place);
+
+/* ---- quote.c: parts of details and phrases ---- */
+
+/* Writes @before, and then @term in ASCII quotation marks. */
+void quote_term(struct buf *out, struct str term, const char *before);
+
+/* Writes an item of a list: "a", "b" in English, and 「a」、「b」 in Japanese. */
+void quote_item(struct buf *out, struct str item, bool japanese, bool first);
+void quote_list(struct buf *out, const struct texts *, bool japanese);
+
+/* Writes the words at the places as such a list. It cuts long ones and repeats none. */
+void quote_places(struct buf *out, struct str text, const struct span *place, int n, bool japanese);
+
+struct position {
+	size_t at;		 /* in bytes */
+	int64_t line, character; /* both count from 1; a character is a code point */
+};
+#define POSITION_START ((struct position){.line = 1, .character = 1})
+
+/* Moves forward to byte @at. So several positions in order take one pass over the text. */
+void position_advance(struct position *, struct str text, size_t at);
+
+/* ---- types/markdown.c ---- */
+
+/* Writes cmark's name and version. */
+void markdown_library(struct buf *out);
 
 #endif

@@ -124,6 +124,36 @@ static void a_place_far_away_is_the_whole_text(void **state)
 	assert_true(str_is(result.detail, "found: \"x\""));
 }
 
+/* No text has a fault, but each asks for a try of a pattern every few bytes. */
+static void built_in_patterns_pay_for_their_tries(void **state)
+{
+	static const struct {
+		const char *arguments, *unit;
+	} cases[] = {
+		{"\"type\": \"leftover\"", "[a] "},
+		{"\"type\": \"plain\"", "a["},
+		{"\"type\": \"register\"", "か\n"},
+		{"\"type\": \"urls\"", "a:"},
+	};
+
+	for (size_t i = 0; i < sizeof(cases) / sizeof(cases[0]); i++) {
+		const struct check check = check_of(cases[i].arguments);
+		struct buf text = BUF(1 << 20);
+		struct check_result result;
+
+		while (text.n < 200000)
+			buf_puts(&text, cases[i].unit);
+		struct checked little = {.scratch = arena, .text = str_cut(buf_view(&text), 2000)};
+		struct checked much = {.scratch = arena, .text = buf_view(&text)};
+
+		check_run(arena, &check, &brief, &little, &result);
+		assert_true(result.ok);
+		check_run(arena, &check, &brief, &much, &result);
+		assert_true(is_undecided(&result));
+		buf_release(&text);
+	}
+}
+
 int main(void)
 {
 #define T(f) cmocka_unit_test_setup_teardown(f, new_arena, free_arena)
@@ -131,6 +161,7 @@ int main(void)
 		T(checks_of_a_text_share_their_work),
 		T(a_text_too_slow_to_fold_meets_no_check_of_terms),
 		T(a_place_far_away_is_the_whole_text),
+		T(built_in_patterns_pay_for_their_tries),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);

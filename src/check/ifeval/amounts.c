@@ -2,7 +2,7 @@
  * check/ifeval/amounts.c - the IFEval checks that count something and compare the count with a
  * number. Each is one row of the table at the end; count.c does the counting.
  */
-#include "check/parts.h"
+#include "check/types.h"
 #include "count.h"
 
 enum { WORD_WORK = 2 }; /* for each byte of the text times each byte of the word */
@@ -108,7 +108,7 @@ static void phrase_counted(const void *data, const struct brief *brief, bool jap
 	MEMBER(struct counted, word), .required = true}
 #define COUNTED(...) run_counted, phrase_counted, DEFAULTS(struct counted, __VA_ARGS__, .n = 0)
 
-const struct check_type check_count_types[] = {
+const struct check_type check_amounts_types[] = {
 	{"keywords:frequency", 24,
 	 COUNTED(count_word, AT_LEAST, "time", "times", "", "の出現回数"),
 	 ARGS(N("frequency"), RELATION("relation"), WORD("keyword", as_phrase)),

@@ -2,7 +2,7 @@
  * check/ifeval/ends.c - the IFEval checks of how a text begins and ends: a repeated request, a
  * closing phrase, a postscript, quotation marks. They follow the reference, odd cases included.
  */
-#include "check/parts.h"
+#include "check/types.h"
 
 #include "base/text.h"
 
@@ -32,7 +32,7 @@ static void run_repeat(struct arena *scratch, const void *args, const struct bri
 
 	struct str text = text_lower(scratch, text_trim(checked->text));
 	if (!str_eq(str_sub(text, 0, prompt->lower.n), prompt->lower))
-		check_fail(out, "does not begin with the request, word for word");
+		result_fail(out, "does not begin with the request, word for word");
 }
 
 static void run_end(struct arena *scratch, const void *args, const struct brief *brief,
@@ -94,7 +94,7 @@ static void run_quotation(struct arena *scratch, const void *args, const struct 
 {
 	struct str text = text_trim(checked->text);
 	if (text.n < 2 || text.p[0] != '"' || text.p[text.n - 1] != '"')
-		check_fail(out, "is not wrapped in double quotation marks");
+		result_fail(out, "is not wrapped in double quotation marks");
 }
 
 /* clang-format off */

@@ -2,7 +2,7 @@
  * check/ifeval/form.c - the IFEval checks of a text's form: its paragraphs, title, set answers
  * and commas. They follow the reference, odd cases included.
  */
-#include "check/parts.h"
+#include "check/types.h"
 
 #include "base/text.h"
 
@@ -91,9 +91,10 @@ static void run_constrained(struct arena *scratch, const void *args, const struc
 	if (!str_has(checked->text, "My answer is yes.") &&
 	    !str_has(checked->text, "My answer is no.") &&
 	    !str_has(checked->text, "My answer is maybe."))
-		check_fail(out,
-			   "none of \"My answer is yes.\", \"My answer is no.\" and \"My answer is "
-			   "maybe.\" is in it");
+		result_fail(
+			out,
+			"none of \"My answer is yes.\", \"My answer is no.\" and \"My answer is "
+			"maybe.\" is in it");
 }
 
 /* A title reaches from the first << of a line to its last >>, and is not blank. */
@@ -121,7 +122,7 @@ static void run_title(struct arena *scratch, const void *args, const struct brie
 	while (str_part(&rest, "\n", &line))
 		if (has_title(line))
 			return;
-	check_fail(out, "has no title in double angle brackets, like <<title>>");
+	result_fail(out, "has no title in double angle brackets, like <<title>>");
 }
 
 static void run_two_responses(struct arena *scratch, const void *args, const struct brief *brief,
@@ -135,7 +136,7 @@ static void run_two_responses(struct arena *scratch, const void *args, const str
 		if (part.n && n < 2)
 			two[n] = part;
 		else if (!part.n && !first && rest.p)
-			check_fail(out, "an empty response stands between two ******");
+			result_fail(out, "an empty response stands between two ******");
 		n += part.n > 0;
 	}
 	if (out->ok && n != 2) {
@@ -143,7 +144,7 @@ static void run_two_responses(struct arena *scratch, const void *args, const str
 		out->detail = arena_printf(
 			scratch, "%lld responses parted by ******, exactly 2 wanted", (long long)n);
 	} else if (out->ok && str_eq(two[0], two[1])) {
-		check_fail(out, "the two responses are the same");
+		result_fail(out, "the two responses are the same");
 	}
 }
 
@@ -153,7 +154,7 @@ static void run_no_comma(struct arena *scratch, const void *args, const struct b
 	int64_t at = str_find(checked->text, STR_OF(","), 0);
 	if (at < 0)
 		return;
-	check_fail(out, "has a comma");
+	result_fail(out, "has a comma");
 	out->at = at;
 	out->n = 1;
 }

@@ -4,7 +4,7 @@
  * Case does not count. As in the reference, a required word is also found inside a longer word,
  * but a forbidden word only on its own.
  */
-#include "check/parts.h"
+#include "check/types.h"
 #include "count.h"
 
 enum { WORD_WORK = 8 };
@@ -27,9 +27,9 @@ static void run_existence(struct arena *scratch, const void *args, const struct 
 	for (int i = 0; i < words->word.n; i++) {
 		struct str word = text_ignore_case(scratch, words->word.text[i]);
 		if (str_find(text, word, 0) < 0)
-			put_quoted(&missing, words->word.text[i], missing.n ? ", " : "missing: ");
+			quote_term(&missing, words->word.text[i], missing.n ? ", " : "missing: ");
 	}
-	set_detail(scratch, &missing, out);
+	result_take_detail(scratch, &missing, out);
 }
 
 /* Works like \b in a regular expression: exactly one side belongs to a word. */
@@ -71,9 +71,9 @@ static void run_forbidden_words(struct arena *scratch, const void *args, const s
 			continue;
 		if (found.n == 0)
 			count_locate(checked->text, text, (size_t)at, word.n, &out->at, &out->n);
-		put_quoted(&found, words->word.text[i], found.n ? ", " : "found: ");
+		quote_term(&found, words->word.text[i], found.n ? ", " : "found: ");
 	}
-	set_detail(scratch, &found, out);
+	result_take_detail(scratch, &found, out);
 }
 
 static void phrase_words(const void *args, const struct brief *brief, bool japanese,
@@ -82,7 +82,7 @@ static void phrase_words(const void *args, const struct brief *brief, bool japan
 	const struct words *words = args;
 
 	buf_puts(out, words->says[japanese]);
-	put_list(out, &words->word, japanese);
+	quote_list(out, &words->word, japanese);
 	buf_puts(out, japanese ? "。" : ".");
 }
 

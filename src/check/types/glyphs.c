@@ -1,4 +1,12 @@
-#include "check/parts.h"
+/*
+ * check/types/glyphs.c - the check `glyphs`: a text has no character that is foreign to its
+ * language, such as simplified Chinese in a Japanese mail.
+ *
+ * The characters of `allow` and of the job's variables always pass, because a customer may be
+ * named 𠮷田. For a language other than English and Japanese, the check finds only broken characters
+ * and stray East Asian ones.
+ */
+#include "check/types.h"
 
 #include "base/range.h"
 #include "base/text.h"
@@ -9,31 +17,55 @@
 
 enum { BYTE_WORK = 6, NAMED_MAX = 10, ALLOW_BYTES_MAX = 4096 };
 
-/* What is foreign nowhere (Unicode 15, Blocks.txt): Latin with its marks, punctuation, numbers, symbols, emoji. */
-static const struct range
-	common[] =
-		{
-			{'\t', '\n'},	    {'\r', '\r'},
-			{' ', '~'},	    {0xA0, 0x36F},
-			{0x1AB0, 0x1AFF}, /* marks */
-			{0x1D00, 0x1EFF}, /* phonetic letters, Latin additional */
-			{0x2000, 0x2BFF}, /* from punctuation to arrows */
-			{0x2C60, 0x2C7F},   {0x2E00, 0x2E7F},
-			{0xA720, 0xA7FF},   {0xAB30, 0xAB6F},
-			{0xFB00, 0xFB06},   {0xFE00, 0xFE0F}, /* ligatures, variation selectors */
-			{0xFE20, 0xFE2F},   {0xFEFF, 0xFEFF},
-			{0x1D400, 0x1D7FF}, /* mathematical letters */
-			{0x1F000, 0x1F1FF}, {0x1F300, 0x1FAFF},
-			{0xE0020, 0xE007F}, /* emoji, and the tags of flags */
+/* These are foreign to no language (Unicode 15, Blocks.txt). */
+static const struct range common[] = {
+	{'\t', '\n'},	    /* tab and line feed */
+	{'\r', '\r'},	    /* carriage return */
+	{' ', '~'},	    /* ASCII */
+	{0xA0, 0x36F},	    /* Latin, with its accents */
+	{0x1AB0, 0x1AFF},   /* more accents */
+	{0x1D00, 0x1EFF},   /* phonetic letters, Latin additional */
+	{0x2000, 0x2BFF},   /* punctuation, symbols and arrows */
+	{0x2C60, 0x2C7F},   /* Latin extended C */
+	{0x2E00, 0x2E7F},   /* more punctuation */
+	{0xA720, 0xA7FF},   /* Latin extended D */
+	{0xAB30, 0xAB6F},   /* Latin extended E */
+	{0xFB00, 0xFB06},   /* Latin ligatures */
+	{0xFE00, 0xFE0F},   /* variation selectors */
+	{0xFE20, 0xFE2F},   /* halves of accents */
+	{0xFEFF, 0xFEFF},   /* byte order mark */
+	{0x1D400, 0x1D7FF}, /* mathematical letters */
+	{0x1F000, 0x1F1FF}, /* game pieces, enclosed letters, flags */
+	{0x1F300, 0x1FAFF}, /* emoji */
+	{0xE0020, 0xE007F}, /* the tags of flags */
 };
-/* Besides these in Japanese: the letters of its character sets, and forms made of them. */
+
+/* Japanese also has these, and the Han of JIS X 0208, JIS X 0213 and CP932 (glyphs.data). */
 static const struct range japanese[] = {
-	{0x391, 0x3C9},	    {0x401, 0x451},	{0x3000, 0x303F}, /* Greek, Cyrillic, punctuation */
-	{0x3041, 0x30FF},   {0x3190, 0x319F},	{0x31F0, 0x31FF}, /* kana, marks beside Chinese */
-	{0x3220, 0x325F},   {0x3280, 0x33FF},	{0xFE30, 0xFE4F}, /* enclosed, squared, vertical */
-	{0xFF01, 0xFF9F},   {0xFFE0, 0xFFE6},	{0x1B000, 0x1B16F},
-	{0x1F200, 0x1F2FF}, {0xE0100, 0xE01EF}, /* variation selectors of Han */
+	{0x391, 0x3C9},	    /* Greek */
+	{0x401, 0x451},	    /* Cyrillic */
+	{0x3000, 0x303F},   /* punctuation */
+	{0x3041, 0x30FF},   /* kana */
+	{0x3190, 0x319F},   /* kanbun */
+	{0x31F0, 0x31FF},   /* small katakana */
+	{0x3220, 0x325F},   /* enclosed Han and numbers */
+	{0x3280, 0x33FF},   /* enclosed and squared words */
+	{0xFE30, 0xFE4F},   /* vertical forms */
+	{0xFF01, 0xFF9F},   /* full and half width */
+	{0xFFE0, 0xFFE6},   /* currency signs in full width */
+	{0x1B000, 0x1B16F}, /* historic kana */
+	{0x1F200, 0x1F2FF}, /* squared Han and kana */
+	{0xE0100, 0xE01EF}, /* variation selectors of Han */
 };
+
+/* The main block of Han has a bit for each character. The others stand in a sorted list. */
+enum { HAN_FIRST = 0x4E00, HAN_LAST = 0x9FFF };
+enum { CODE_POINTS = 0x110000, WORD_BITS = 64 };
+
+static bool has_bit(const uint64_t *bits, int32_t i)
+{
+	return bits[i / WORD_BITS] >> (i % WORD_BITS) & 1;
+}
 
 static int by_number(const void *x, const void *y)
 {
@@ -44,8 +76,8 @@ static int by_number(const void *x, const void *y)
 
 static bool is_japanese_han(int32_t c)
 {
-	if (c >= 0x4E00 && c <= 0x9FFF)
-		return han_block[(c - 0x4E00) / 64] >> ((c - 0x4E00) % 64) & 1;
+	if (c >= HAN_FIRST && c <= HAN_LAST)
+		return has_bit(han_block, c - HAN_FIRST);
 	return bsearch(&c, han_others, sizeof(han_others) / sizeof(han_others[0]),
 		       sizeof(han_others[0]), by_number);
 }
@@ -79,7 +111,7 @@ static bool is_foreign(int32_t c, int language, const struct brief *brief)
 }
 
 struct glyphs {
-	int language; /* of enum language; N_LANGUAGES: the job's */
+	int language; /* an enum language, or N_LANGUAGES for that of the job */
 	struct str allow;
 };
 
@@ -91,28 +123,24 @@ static int language_of(const struct glyphs *glyphs, const struct brief *brief)
 	return brief_has_other_language(brief) ? OTHER_LANGUAGE : (int)brief->language;
 }
 
-enum { CODE_POINTS = 0x110000, WORD_BITS = 64 };
+static void set_bits(uint64_t *bits, struct str characters)
+{
+	int32_t c;
 
-/* The foreign characters that may stand, one bit each: of `allow`, and of the job's variables, a customer's name for one. */
+	for (size_t at = 0; (c = text_next(characters, &at)) >= 0;)
+		bits[c / WORD_BITS] |= UINT64_C(1) << c % WORD_BITS;
+}
+
+/* Returns one bit for each code point. It is set if the character passes although it is foreign. */
 static const uint64_t *allowed_of(struct arena *scratch, const struct glyphs *glyphs,
 				  const struct brief *brief)
 {
 	uint64_t *allowed = arena_array(scratch, uint64_t, CODE_POINTS / WORD_BITS);
-	int32_t c;
 
-	for (int i = -1; i < brief->n_variable; i++) {
-		struct str s = i < 0 ? glyphs->allow : brief->variable[i].value;
-		for (size_t at = 0; (c = text_next(s, &at)) >= 0;)
-			allowed[c / WORD_BITS] |= UINT64_C(1) << c % WORD_BITS;
-	}
+	set_bits(allowed, glyphs->allow);
+	for (int i = 0; i < brief->n_variable; i++)
+		set_bits(allowed, brief->variable[i].value);
 	return allowed;
-}
-
-static void put_glyph(struct buf *out, struct str sign, int32_t c, const struct text_place *place,
-		      bool first)
-{
-	buf_printf(out, "%s\"%.*s\" (U+%04X) in line %lld, character %lld", first ? "" : ", ",
-		   STR_ARG(sign), (unsigned)c, (long long)place->line, (long long)place->character);
 }
 
 static void run_glyphs(struct arena *scratch, const void *args, const struct brief *brief,
@@ -123,7 +151,8 @@ static void run_glyphs(struct arena *scratch, const void *args, const struct bri
 	const struct str names[] = {STR("English"), STR("Japanese"), brief->language_name};
 	struct str text = checked->text;
 	struct buf detail = BUF(4 * CHECK_DETAIL_BYTES_MAX);
-	struct text_place place = PLACE_BEGIN;
+	struct position position = POSITION_START;
+	const uint64_t *allowed = NULL; /* it is large, and most texts do not need it */
 	size_t n_bytes = glyphs->allow.n;
 	int32_t c;
 	int n = 0;
@@ -132,21 +161,25 @@ static void run_glyphs(struct arena *scratch, const void *args, const struct bri
 		n_bytes += brief->variable[i].value.n;
 	if (!check_afford(checked, BYTE_WORK * (int64_t)(text.n + n_bytes), out))
 		return;
-	const uint64_t *allowed = allowed_of(scratch, glyphs, brief);
 	for (size_t at = 0, from = 0; (c = text_next(text, &at)) >= 0; from = at) {
-		if (!is_foreign(c, language, brief) ||
-		    allowed[c / WORD_BITS] >> c % WORD_BITS & 1 || n++ >= NAMED_MAX)
+		if (!is_foreign(c, language, brief))
+			continue;
+		if (!allowed)
+			allowed = allowed_of(scratch, glyphs, brief);
+		if (has_bit(allowed, c) || n++ >= NAMED_MAX)
 			continue;
 		if (n == 1) {
 			buf_printf(&detail, "foreign to %.*s: ", STR_ARG(names[language]));
-			set_place(out, (struct span){(int64_t)from, (int64_t)(at - from)});
+			result_set_place(out, (struct span){(int64_t)from, (int64_t)(at - from)});
 		}
-		place_move(&place, text, from);
-		put_glyph(&detail, str_sub(text, from, at - from), c, &place, n == 1);
+		position_advance(&position, text, from);
+		quote_term(&detail, str_sub(text, from, at - from), n == 1 ? "" : ", ");
+		buf_printf(&detail, " (U+%04X) in line %lld, character %lld", (unsigned)c,
+			   (long long)position.line, (long long)position.character);
 	}
 	if (n > NAMED_MAX)
 		buf_printf(&detail, ", and %d more", n - NAMED_MAX);
-	set_detail(scratch, &detail, out);
+	result_take_detail(scratch, &detail, out);
 }
 
 static void phrase_glyphs(const void *args, const struct brief *brief, bool japanese_prompt,

@@ -1,9 +1,14 @@
 /*
- * The checks that compare a text with its job and with the calendar.
- * `grounded` finds claims that no fact supports. `dates` finds a weekday that its date is not.
+ * check/types/grounded.c - the checks that compare a text with its job and with the calendar.
+ *
+ * `grounded` finds the claims that no fact supports. A claim passes if the facts state it, if it
+ * stands within a quoted value of the job, or if it can be calculated from values that are known.
+ * `dates` finds a day that does not exist, and a weekday that does not fit its date.
+ *
+ * check/entity reads the claims and the facts.
  */
 #include "check/entity/facts.h"
-#include "check/parts.h"
+#include "check/types.h"
 
 #include "base/text.h"
 
@@ -24,15 +29,16 @@ struct search {
 	struct checked *checked;
 	struct check_result *out;
 	struct operands *operands; /* made at the first claim */
-	bool *is_quoted;   /* for each byte of the text; made at the first claim without a fact */
-	unsigned weekdays; /* that the text has given with a date */
+	bool *is_quoted;	   /* for each byte; made at the first claim without a fact */
+	unsigned weekdays;	   /* that the text has given with a date */
 	struct buf says[N_LANGUAGES];
 };
 
 /* ---- grounded ---- */
 
-/* Copies @text without blanks and with ASCII in lower case. @offset may be NULL. */
-static struct str without_blanks(struct arena *a, struct str text, uint32_t *offset)
+/* Copies @text without spaces and with ASCII in lower case. Unless @offset is NULL, it gets the
+ * offset in @text of each byte of the copy. */
+static struct str without_spaces(struct arena *a, struct str text, uint32_t *offset)
 {
 	char *copy = arena_alloc(a, text.n);
 	size_t n = 0;
@@ -58,46 +64,49 @@ static struct str without_hyphens(struct arena *a, struct str code)
 	return arena_take(a, &out);
 }
 
-/* Marks each place of @term. @text and @offset come from without_blanks(). */
-static void mark_term(struct search *s, struct str text, const uint32_t *offset, struct str term)
+/* Notes each place of @term as quoted. @text and @offset come from without_spaces(). */
+static void note_term(struct search *s, struct str text, const uint32_t *offset, struct str term)
 {
 	if (!check_afford(s->checked, (int64_t)text.n, s->out))
 		return;
-	term = without_blanks(s->scratch, term, NULL);
+	term = without_spaces(s->scratch, term, NULL);
 	for (int64_t at = 0; (at = str_find(text, term, (size_t)at)) >= 0; at += (int64_t)term.n)
 		memset(s->is_quoted + offset[at], true,
 		       offset[(size_t)at + term.n - 1] + 1 - offset[at]);
 }
 
-/* Marks the allowed terms, and in any grouping the values of variables and their long codes. */
-static void mark_quotes(struct search *s)
+/* A text may quote an allowed term, the value of a variable, or a long code within such a value.
+ * It may group them differently, as writers do with an IBAN. */
+static void note_quotes(struct search *s)
 {
 	uint32_t *offset = arena_array(s->scratch, uint32_t, s->checked->text.n);
-	const struct str text = without_blanks(s->scratch, s->checked->text, offset);
+	const struct str text = without_spaces(s->scratch, s->checked->text, offset);
 
 	s->is_quoted = arena_array(s->scratch, bool, s->checked->text.n);
 	for (int i = 0; i < s->args->allow.n && s->out->ok; i++)
-		mark_term(s, text, offset, s->args->allow.text[i]);
+		note_term(s, text, offset, s->args->allow.text[i]);
 	for (int i = 0; i < s->brief->n_variable && s->out->ok; i++) {
 		struct str value = s->brief->variable[i].value, word;
 
 		if (value.n < QUOTE_BYTES_MIN || value.n > QUOTE_BYTES_MAX)
 			continue;
-		mark_term(s, text, offset, value);
-		if (isupper(sign_at(value, 1)) && str_has(value, "-"))
-			mark_term(s, text, offset, without_hyphens(s->scratch, value));
-		while (str_part(&value, " ", &word))
-			if (word.n >= LONG_CODE_BYTES && isdigit(sign_at(word, word.n - 2)))
-				mark_term(s, text, offset,
-					  str_sub(word, 0,
-						  word.n - !!ispunct(sign_at(word, word.n - 1))));
+		note_term(s, text, offset, value);
+		if (isupper(byte_at(value, 1)) && str_has(value, "-"))
+			note_term(s, text, offset, without_hyphens(s->scratch, value));
+		while (str_part(&value, " ", &word)) {
+			if (word.n < LONG_CODE_BYTES || !isdigit(byte_at(word, word.n - 2)))
+				continue;
+			if (ispunct(byte_at(word, word.n - 1)))
+				word.n--;
+			note_term(s, text, offset, word);
+		}
 	}
 }
 
 static bool is_quoted(struct search *s, struct span place)
 {
 	if (!s->is_quoted)
-		mark_quotes(s);
+		note_quotes(s);
 	return !memchr(s->is_quoted + place.at, false, (size_t)place.n);
 }
 
@@ -115,7 +124,7 @@ static void ground_claim(void *search, const struct claim *c)
 		return;
 	if (!facts_state(facts, c) && !is_quoted(s, e->place) &&
 	    check_afford(s->checked, DERIVE_WORK, s->out) && !operands_give(s->operands, c)) {
-		add_place(s->scratch, s->out, e->place);
+		result_add_place(s->scratch, s->out, e->place);
 		return;
 	}
 	/* "The day before" lets the text name that day. */
@@ -125,7 +134,7 @@ static void ground_claim(void *search, const struct claim *c)
 		return;
 	s->weekdays |= c->weekdays;
 	if (!(c->weekdays & facts_weekdays_of(facts, e)))
-		add_place(s->scratch, s->out, c->with_weekday);
+		result_add_place(s->scratch, s->out, c->with_weekday);
 }
 
 static void run_grounded(struct arena *scratch, const void *args, const struct brief *brief,
@@ -138,9 +147,9 @@ static void run_grounded(struct arena *scratch, const void *args, const struct b
 	claim_read(scratch, checked->text, ground_claim, &s);
 	if (out->n_place > 0) {
 		buf_puts(&detail, "no fact says ");
-		put_places(&detail, checked->text, out->place, out->n_place, false);
+		quote_places(&detail, checked->text, out->place, out->n_place, false);
 	}
-	set_detail(scratch, &detail, out);
+	result_take_detail(scratch, &detail, out);
 }
 
 /* ---- dates ---- */
@@ -161,12 +170,12 @@ static void check_date(void *search, const struct claim *c)
 		return;
 	if (!c->weekdays && !e->year && str_has(e->written, "/")) /* a card expires 02/30 */
 		return;
-	add_place(s->scratch, s->out, c->with_weekday);
+	result_add_place(s->scratch, s->out, c->with_weekday);
 
 	const struct str written = span_text(s->checked->text, c->with_weekday);
 	struct buf *english = &s->says[LANG_EN], *japanese = &s->says[LANG_JA];
-	put_quoted(english, written, english->n ? " " : "");
-	put_item(japanese, written, true, true);
+	quote_term(english, written, english->n ? " " : "");
+	quote_item(japanese, written, true, true);
 	if (!possible) {
 		buf_puts(english, ": there is no such day.");
 		buf_puts(japanese, "は存在しない日付です。");
@@ -194,11 +203,11 @@ static void run_dates(struct arena *scratch, const void *args, const struct brie
 	claim_read(scratch, checked->text, check_date, &s);
 	if (out->n_place == 0)
 		return;
-	set_detail(scratch, &s.says[LANG_EN], out);
-	set_for_reader(out, out->detail.p, arena_take(scratch, &s.says[LANG_JA]).p);
+	result_take_detail(scratch, &s.says[LANG_EN], out);
+	result_for_reader(out, out->detail.p, arena_take(scratch, &s.says[LANG_JA]).p);
 }
 
-const struct check_type check_facts_types[] = {
+const struct check_type check_grounded_types[] = {
 	{.name = "grounded",
 	 .byte_work = READ_WORK,
 	 .run = run_grounded,

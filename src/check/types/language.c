@@ -1,117 +1,17 @@
 /*
- * The checks that guess the language of a text.
- * `language` compares it with the job's. The others are IFEval's.
+ * check/types/language.c - the check `language`: the text is in the language that the job names.
+ *
+ * A guess from a few words is often wrong. So a very short text always passes, and a short one
+ * gives only a soft finding.
  */
 #include "check/text/language.h"
-#include "check/parts.h"
+#include "check/types.h"
 
 #include "base/text.h"
 
-enum { LIST_BYTES_MAX = 400 };
-
-static void guess(struct arena *scratch, struct checked *checked, const char *wanted,
-		  struct check_result *out)
-{
-	if (!check_afford(checked, language_work(checked->text), out))
-		return;
-	const char *code = language_of(scratch, checked->text);
-	out->ok = !code || strcmp(code, wanted) == 0;
-	if (!out->ok)
-		out->detail = arena_printf(
-			scratch, "the language looks like \"%s\", \"%s\" is wanted", code, wanted);
-}
-
-struct wanted {
-	const char *code;
-};
-
-static bool read_language(struct field_reader *r, const struct field_row *row,
-			  const struct node *node, void *member)
-{
-	struct buf all = BUF(LIST_BYTES_MAX);
-	const char *code;
-
-	for (size_t i = 0; (code = language_at(i)) && !str_is(node->text, code); i++)
-		buf_printf(&all, "%s%s", i ? ", " : "", code);
-	*(const char **)member = code;
-	if (!code)
-		field_refuse(r, node, NULL, "unknown; give one of %s", all.p);
-	buf_release(&all);
-	return code != NULL;
-}
-
-static struct node *write_language(struct arena *a, const struct field_row *row, const void *member)
-{
-	return node_new(a, NODE_STRING, str_c(*(const char *const *)member));
-}
-
-static const struct field_type as_language = {"the code of a language", FIELD_TEXT_KINDS,
-					      read_language, write_language};
-
-static void run_language(struct arena *scratch, const void *args, const struct brief *brief,
-			 struct checked *checked, struct check_result *out)
-{
-	guess(scratch, checked, ((const struct wanted *)args)->code, out);
-}
-
-static void phrase_language(const void *args, const struct brief *brief, bool japanese,
-			    struct buf *out)
-{
-	buf_printf(out,
-		   japanese ? "全文を言語「%s」(ISO 639-1)で書くこと。"
-			    : "The whole text is in the language \"%s\" (ISO 639-1).",
-		   ((const struct wanted *)args)->code);
-}
-
-struct letters {
-	const char *name, *japanese;
-	bool (*good)(int32_t), (*bad)(int32_t);
-};
-
-/* Letters without a case are free. */
-static void run_letters(struct arena *scratch, const void *args, const struct brief *brief,
-			struct checked *checked, struct check_result *out)
-{
-	const struct letters *letters = args;
-	bool any = false;
-	int32_t c;
-
-	for (size_t at = 0, end = 0; (c = text_next(checked->text, &end)) >= 0; at = end) {
-		any = any || letters->good(c);
-		if (!letters->bad(c))
-			continue;
-		out->at = (int64_t)at;
-		out->n = (int64_t)(end - at);
-		any = false;
-		break;
-	}
-	out->ok = any;
-	if (any)
-		guess(scratch, checked, "en", out);
-	else
-		out->detail = arena_printf(scratch, "not all in %s letters", letters->name);
-}
-
-static void phrase_letters(const void *args, const struct brief *brief, bool japanese,
-			   struct buf *out)
-{
-	const struct letters *letters = args;
-
-	buf_printf(out,
-		   japanese ? "全文を英語の%sだけで書くこと。"
-			    : "The whole text is in English and in %s letters alone.",
-		   japanese ? letters->japanese : letters->name);
-}
-
-/* ---- the job's language ---- */
-
-enum {
-	SOFT_LETTERS = 60,
-	HARD_LETTERS = 120,
-	PROSE_WORK = 16,
-	VALUE_BYTES_MIN = 4,
-	VALUE_BYTES_MAX = 200
-};
+enum { PROSE_WORK = 16 };
+enum { SOFT_LETTERS = 60, HARD_LETTERS = 120 }; /* the least for a soft and for a hard finding */
+enum { VALUE_BYTES_MIN = 4, VALUE_BYTES_MAX = 200 }; /* of a value that may be a name or a title */
 
 /* Whether the guess can stand for the wanted language. It confuses close relatives. */
 static bool is_language(const char *guessed, struct str wanted)
@@ -174,25 +74,37 @@ static struct census census_of(struct str text)
 	return n;
 }
 
-/* East Asian scripts tell their language by themselves, however many Latin names stand between. */
+/* East Asian scripts show their language, even among many Latin names. Returns NULL for others. */
 static const char *language_by_script(struct census n)
 {
-	enum { LETTERS_A_SIGN = 4, HAN_A_KANA = 10 };
+	enum { LETTERS_PER_CHARACTER = 4, HAN_PER_KANA = 10 };
 
-	if (LETTERS_A_SIGN * (n.kana + n.han + n.hangul) < n.letters)
+	if (LETTERS_PER_CHARACTER * (n.kana + n.han + n.hangul) < n.letters)
 		return NULL;
-	return n.hangul > n.kana + n.han ? "ko" : HAN_A_KANA * n.kana > n.han ? "ja" : "zh";
+	if (n.hangul > n.kana + n.han)
+		return "ko";
+	return HAN_PER_KANA * n.kana > n.han ? "ja" : "zh";
 }
 
-static void run_job_language(struct arena *scratch, const void *args, const struct brief *brief,
-			     struct checked *checked, struct check_result *out)
+struct wanted {
+	struct str code, name;
+	const char *japanese_name;
+};
+
+static struct wanted wanted_by(const struct brief *brief)
 {
-	const bool is_japanese = brief->language == LANG_JA,
-		   is_other = brief_has_other_language(brief);
-	const struct str wanted =
-		is_other ? brief->language_code : str_c(is_japanese ? "ja" : "en");
-	const struct str name =
-		is_other ? brief->language_name : str_c(is_japanese ? "Japanese" : "English");
+	if (brief_has_other_language(brief))
+		return (struct wanted){brief->language_code, brief->language_name, "指定の言語"};
+	if (brief->language == LANG_JA)
+		return (struct wanted){STR("ja"), STR("Japanese"), "日本語"};
+	return (struct wanted){STR("en"), STR("English"), "英語"};
+}
+
+static void run_language(struct arena *scratch, const void *args, const struct brief *brief,
+			 struct checked *checked, struct check_result *out)
+{
+	const struct wanted language = wanted_by(brief);
+	const struct str wanted = language.code;
 	const int letters = census_of(checked->text).letters;
 
 	if (letters < SOFT_LETTERS || !check_afford(checked, language_work(checked->text), out))
@@ -206,43 +118,33 @@ static void run_job_language(struct arena *scratch, const void *args, const stru
 		guessed = language_of(scratch, prose);
 	if (!guessed || is_language(guessed, wanted))
 		return;
-	/* Of a language that the guess does not know, only the fall back to English can be told. */
+	/* Of a language that the guess does not know, only a lapse into English can be seen. */
 	if (!can_guess(wanted) && strcmp(guessed, "en") != 0)
 		return;
 	/* Where the job names no language, its task may ask for any. */
 	out->unsure = letters < HARD_LETTERS || census.letters < SOFT_LETTERS ||
 		      !brief->language_code.p || !can_guess(wanted);
-	check_fail(out, arena_printf(scratch, "the text looks like \"%s\"; write it in %.*s",
-				     guessed, STR_ARG(name))
-				.p);
-	set_for_reader(out,
-		       arena_printf(scratch, "The text %s in %.*s.",
-				    out->unsure ? "may not be" : "is not", STR_ARG(name))
-			       .p,
-		       arena_printf(scratch, "%sで書かれて%s。",
-				    is_other	  ? "指定の言語"
-				    : is_japanese ? "日本語"
-						  : "英語",
-				    out->unsure ? "いない可能性があります" : "いません")
-			       .p);
+
+	const struct str detail =
+		arena_printf(scratch, "the text looks like \"%s\"; write it in %.*s", guessed,
+			     STR_ARG(language.name));
+	const struct str english =
+		arena_printf(scratch, "The text %s in %.*s.", out->unsure ? "may not be" : "is not",
+			     STR_ARG(language.name));
+	const struct str japanese =
+		arena_printf(scratch, "%sで書かれて%s。", language.japanese_name,
+			     out->unsure ? "いない可能性があります" : "いません");
+
+	result_fail(out, detail.p);
+	result_for_reader(out, english.p, japanese.p);
 }
 
 const struct check_type check_language_types[] = {
 	{.name = "language",
 	 .byte_work = PROSE_WORK,
-	 .run = run_job_language,
+	 .run = run_language,
 	 .says = {"The whole text is in the language that is asked for.",
 		  "全文を指定の言語で書くこと。"},
 	 .about = "The text is in the job's language."},
-	{"language:response_language", 0, run_language, phrase_language,
-	 ARGS({"language", &as_language, "A code of ISO 639-1, or zh-cn or zh-tw.",
-	       MEMBER(struct wanted, code), .required = true}),
-	 DEFAULTS(struct wanted, .code = NULL), .about = "The text looks like that language."},
-	{"change_case:english_capital", 16, run_letters, phrase_letters,
-	 DEFAULTS(struct letters, "capital", "大文字", text_is_upper, text_is_lower),
-	 .about = "All letters are capitals, and the text looks like English."},
-	{"change_case:english_lowercase", 16, run_letters, phrase_letters,
-	 DEFAULTS(struct letters, "lower-case", "小文字", text_is_lower, text_is_upper),
-	 .about = "All letters are in lower case, and the text looks like English."},
 	{0},
 };

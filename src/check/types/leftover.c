@@ -7,14 +7,14 @@
  *
  * A new placeholder is one row in one of the three tables.
  */
-#include "check/parts.h"
+#include "check/types.h"
 
 #include "base/text.h"
 
 #include <ctype.h>
 
 enum { INSIDE_BYTES_MAX = 80, NAMED_MAX = 5, FILTER_SIZE = 1024 };
-enum { PAIR_WORK = 300, INSIDE_WORK = 40 /* for each byte that a rule looks at */ };
+enum { BYTE_WORK = 4, PAIR_WORK = 300, INSIDE_WORK = 40 /* for each byte that a rule looks at */ };
 
 /* ---- placeholders between signs ---- */
 
@@ -319,16 +319,16 @@ static void run_leftover(struct arena *scratch, const void *args, const struct b
 		    n_found++ >= NAMED_MAX)
 			continue;
 		if (n_found == 1)
-			set_place(out, span_of(text, found));
-		put_quoted(&detail, found, n_found == 1 ? "left over: " : ", ");
+			result_set_place(out, span_of(text, found));
+		quote_term(&detail, found, n_found == 1 ? "left over: " : ", ");
 	}
 	if (n_found > NAMED_MAX)
 		buf_puts(&detail, ", and more");
-	set_detail(scratch, &detail, out);
+	result_take_detail(scratch, &detail, out);
 }
 
 const struct check_type check_leftover_types[] = {
-	{"leftover", 4, run_leftover,
+	{"leftover", BYTE_WORK, run_leftover,
 	 .says = {"No placeholder is left over, such as {{name}}, [NAME] or TBD.",
 		  "{{name}}、[NAME]、〇〇様、TBDのような未記入の箇所を残さないこと。"},
 	 ARGS({"allow", &as_text, "These may stay. Give them as they stand in the text.",

@@ -1,6 +1,12 @@
-#include "check/parts.h"
+/*
+ * check/types/length.c - the checks `graphemes` and `words`: the length of a text lies within
+ * bounds.
+ */
+#include "check/types.h"
 
 #include "base/text.h"
+
+enum { BYTE_WORK = 24, DETAIL_BYTES_MAX = 100 };
 
 struct unit {
 	const char *one, *many, *japanese;
@@ -12,7 +18,7 @@ static const struct unit words = {"word", "words", "語", text_words};
 
 struct length {
 	const struct unit *unit;
-	int64_t min, max; /* both included; max INT64_MAX = none is set */
+	int64_t min, max; /* both are included; max is INT64_MAX if none is given */
 };
 
 static void settle_length(struct field_reader *r, const struct node *spec, void *args)
@@ -32,53 +38,59 @@ static void run_length(struct arena *a, const void *args, const struct brief *br
 {
 	const struct length *length = args;
 	const struct unit *unit = length->unit;
-	struct buf detail = BUF(100);
+	struct buf detail = BUF(DETAIL_BYTES_MAX);
+	const int64_t n = unit->count(text_trim(checked->text));
+	const bool is_short = n < length->min;
+	const long long limit = is_short ? length->min : length->max;
 
-	int64_t n = unit->count(text_trim(checked->text));
-	out->ok = n >= length->min && n <= length->max;
-	if (out->ok)
+	if (!is_short && n <= length->max)
 		return;
 	buf_number(&detail, n);
 	buf_printf(&detail, " %s, %s ", n == 1 ? unit->one : unit->many,
-		   n < length->min ? "at least" : "at most");
-	buf_number(&detail, n < length->min ? length->min : length->max);
+		   is_short ? "at least" : "at most");
+	buf_number(&detail, limit);
 	buf_puts(&detail, " wanted");
-	out->detail = arena_take(a, &detail);
+	result_take_detail(a, &detail, out);
 
-	const bool is_short = n < length->min;
-	const long long limit = is_short ? length->min : length->max;
 	const struct str english =
 		arena_printf(a, "Too %s: %s.", is_short ? "short" : "long", out->detail.p);
 	const struct str japanese =
 		arena_printf(a, "%lld%sあります。%lld%s%sにしてください。", (long long)n,
 			     unit->japanese, limit, unit->japanese, is_short ? "以上" : "以下");
-	set_for_reader(out, english.p, japanese.p);
+	result_for_reader(out, english.p, japanese.p);
 }
 
 static void phrase_length(const void *args, const struct brief *brief, bool japanese,
 			  struct buf *out)
 {
-	enum { EXACTLY, AT_LEAST, AT_MOST, BETWEEN };
-	static const char *const before[][2] = {{"Length: exactly ", "長さはちょうど"},
-						{"Length: at least ", "長さは"},
-						{"Length: at most ", "長さは"},
-						{"Length: ", "長さは"}},
-				 *const after[] = {"", "以上", "以下", ""};
 	const struct length *length = args;
-	const int shape = length->min == length->max ? EXACTLY
-			  : length->max == INT64_MAX ? AT_LEAST
-			  : length->min == 0	     ? AT_MOST
-						     : BETWEEN;
-	const int64_t last = shape == AT_LEAST ? length->min : length->max;
+	const char *english_before = "", *japanese_before = "", *japanese_after = "";
+	int64_t last = length->max;
+	bool is_range = false;
 
-	buf_puts(out, before[shape][japanese]);
-	if (shape == BETWEEN) {
+	if (length->min == length->max) {
+		english_before = "exactly ";
+		japanese_before = "ちょうど";
+	} else if (length->max == INT64_MAX) {
+		english_before = "at least ";
+		japanese_after = "以上";
+		last = length->min;
+	} else if (length->min == 0) {
+		english_before = "at most ";
+		japanese_after = "以下";
+	} else {
+		is_range = true;
+	}
+
+	buf_puts(out, japanese ? "長さは" : "Length: ");
+	buf_puts(out, japanese ? japanese_before : english_before);
+	if (is_range) {
 		buf_number(out, length->min);
 		buf_puts(out, japanese ? "〜" : " to ");
 	}
 	buf_number(out, last);
 	if (japanese)
-		buf_printf(out, "%s%s。", length->unit->japanese, after[shape]);
+		buf_printf(out, "%s%s。", length->unit->japanese, japanese_after);
 	else
 		buf_printf(out, " %s.", last == 1 ? length->unit->one : length->unit->many);
 }
@@ -90,11 +102,12 @@ static const struct field_row length_rows[] = {
 };
 
 const struct check_type check_length_types[] = {
-	{"graphemes", 24, run_length, phrase_length, .arg = length_rows, .settle = settle_length,
+	{"graphemes", BYTE_WORK, run_length, phrase_length, .arg = length_rows,
+	 .settle = settle_length,
 	 DEFAULTS(struct length, .unit = &graphemes, .min = -1, .max = INT64_MAX),
 	 .about = "The length is within the bounds. It counts characters as people see them "
 		  "(UAX #29), without white space at the ends."},
-	{"words", 24, run_length, phrase_length, .arg = length_rows, .settle = settle_length,
+	{"words", BYTE_WORK, run_length, phrase_length, .arg = length_rows, .settle = settle_length,
 	 DEFAULTS(struct length, .unit = &words, .min = -1, .max = INT64_MAX),
 	 .about = "The number of words is within the bounds."},
 	{0},

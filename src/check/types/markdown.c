@@ -1,20 +1,30 @@
-#include "check/parts.h"
+/*
+ * check/types/markdown.c - the check `markdown`: the text is CommonMark that no reader would see as
+ * broken.
+ *
+ * Any text is valid CommonMark, so the parser (cmark) reports no errors. The check walks its tree
+ * and looks for the signs that were meant as markup but stayed text. It also finds code that never
+ * ends, a link without a target, a skipped level of headings, and a table with uneven rows.
+ */
+#include "check/types.h"
 
 #include <cmark.h>
 #include <ctype.h>
 
-/* cmark looks at each bracket with each other one, and takes a microsecond or two for what might be a mark. */
-enum { BYTE_WORK = 40, LINE_WORK = 2000, MARK_WORK = 3000, BRACKETS_WORK = 8 };
+/* cmark is slow on lines and on signs of markup, and its time is quadratic in the brackets. */
+enum { BYTE_WORK = 40, LINE_WORK = 2000, SIGN_WORK = 3000, BRACKETS_WORK = 8 };
 enum { NAMED_MAX = 5, LABEL_BYTES_MAX = 200 };
+enum { HEADING_LEVELS = 6, EMPHASIS_SIGNS_MAX = 3 };
 
 struct document {
 	struct arena *scratch;
 	struct str text;
-	struct str
-		plain; /* the same with ".." for each escaped mark: what is left of marks in its words was not meant so */
-	const size_t *line; /* where each line begins, from 1; one more behind the last */
+	/* The text with ".." for each escaped sign. So a sign that is left was meant as markup. */
+	struct str plain;
+	/* The offset of each line, from line[1] on. One more entry follows the last line. */
+	const size_t *line;
 	int n_line;
-	int level; /* of the last heading; 0: there was none */
+	int level; /* of the last heading; 0 before the first */
 	struct check_result *out;
 	struct buf faults;
 	int n_fault;
@@ -29,7 +39,7 @@ static int64_t work_of(struct str s)
 		if (s.p[i] == '\n')
 			work += LINE_WORK;
 		else if (s.p[i] && strchr("*_[]!<>&\\`+-", s.p[i]))
-			work += MARK_WORK;
+			work += SIGN_WORK;
 	}
 	return work + BRACKETS_WORK * n_bracket * n_bracket;
 }
@@ -51,11 +61,11 @@ static void read_lines(struct document *d)
 	d->line = line;
 }
 
-/* Not of "\\`": in code a backslash escapes nothing. */
+/* An escaped backtick stays, because a backslash escapes nothing within code. */
 static void hide_escapes(struct document *d)
 {
-	struct str s = arena_str(d->scratch, d->text);
-	char *p = (char *)(uintptr_t)s.p;
+	const struct str s = d->text;
+	char *p = memcpy(arena_alloc(d->scratch, s.n + 1), s.p ? s.p : "", s.n);
 
 	for (size_t i = 0; i + 1 < s.n; i++) {
 		if (p[i] != '\\' || !ispunct((unsigned char)p[i + 1]))
@@ -64,10 +74,10 @@ static void hide_escapes(struct document *d)
 			p[i] = p[i + 1] = '.';
 		i++;
 	}
-	d->plain = s;
+	d->plain = (struct str){p, s.n};
 }
 
-/* A line without its end, and without blanks and marks of quotations at its front. */
+/* Returns line @no, trimmed and without the ">" of block quotes. */
 static struct str line_of(const struct document *d, int no)
 {
 	if (no < 1 || no > d->n_line)
@@ -78,20 +88,21 @@ static struct str line_of(const struct document *d, int no)
 	return s;
 }
 
-/* @mark, or else all of line @no, is what the refiner has to look at; it is searched for from byte @from of the line on. */
-static void fault(struct document *d, int no, size_t from, const char *mark, const char *why)
+/* Reports a fault in line @no. Its place is the first @signs from byte @from of that line on, or
+ * the whole line if @signs is empty. */
+static void fault(struct document *d, int no, size_t from, const char *signs, const char *why)
 {
 	size_t begin = d->line[no], end = d->line[no + 1] - 1;
 
 	if (d->n_fault++ >= NAMED_MAX)
 		return;
 	if (d->n_fault == 1) {
-		int64_t at = str_find(str_sub(d->plain, 0, end), str_c(mark), begin + from);
+		int64_t at = str_find(str_sub(d->plain, 0, end), str_c(signs), begin + from);
 		d->out->at = at < 0 ? (int64_t)begin : at;
-		d->out->n = at < 0 ? (int64_t)(end - begin) : (int64_t)strlen(mark);
+		d->out->n = at < 0 ? (int64_t)(end - begin) : (int64_t)strlen(signs);
 	}
 	buf_puts(&d->faults, d->n_fault > 1 ? "; " : "");
-	buf_printf(&d->faults, *mark ? "line %d: \"%s\" %s" : "line %d: %s%s", no, mark, why);
+	buf_printf(&d->faults, *signs ? "line %d: \"%s\" %s" : "line %d: %s%s", no, signs, why);
 }
 
 static void read_heading(struct document *d, cmark_node *node)
@@ -132,30 +143,31 @@ static void read_target(struct document *d, cmark_node *node)
 		fault(d, cmark_node_get_start_line(node), 0, "]()", "is a link to nowhere");
 }
 
-/* Whether the ']' at @at ends what was to be the text of a link: a[1][2] and f[0](x) are none, nor are [S1][S2], which cite. */
+/* Whether the ']' at @at ends what was meant as the text of a link. Indexes such as a[1][2] and
+ * f[0](x) are no links, nor are citations such as [S1][S2]. */
 static bool ends_label(struct str s, size_t at)
 {
 	size_t least = at > LABEL_BYTES_MAX ? at - LABEL_BYTES_MAX : 0, i = at;
 	bool has_digit = false;
 
 	for (; i > least && s.p[i - 1] != '['; i--)
-		has_digit = has_digit || isdigit(sign_at(s, i - 1));
-	if (has_digit && sign_at(s, at + 1) == '[' && !str_has(str_sub(s, i, at - i), " "))
+		has_digit = has_digit || isdigit(byte_at(s, i - 1));
+	if (has_digit && byte_at(s, at + 1) == '[' && !str_has(str_sub(s, i, at - i), " "))
 		return false;
-	return i == least || !isalnum(i > 1 ? sign_at(s, i - 2) : ' ');
+	return i == least || !isalnum(i > 1 ? byte_at(s, i - 2) : ' ');
 }
 
-/* A run of 2 or 3 of a mark of emphasis that is left as it is, but for 2 ** 3, snake__case and ____. */
-static bool is_left_mark(struct str s, size_t at, size_t n)
+/* Whether a run of @n signs was meant as emphasis. 2 ** 3, snake__case and ____ were not. */
+static bool is_stray_emphasis(struct str s, size_t at, size_t n)
 {
-	int before = at > 0 ? sign_at(s, at - 1) : ' ', behind = sign_at(s, at + n);
+	int before = at > 0 ? byte_at(s, at - 1) : ' ', behind = byte_at(s, at + n);
 
-	if (n < 2 || n > 3 || (isspace(before) && isspace(behind)))
+	if (n < 2 || n > EMPHASIS_SIGNS_MAX || (isspace(before) && isspace(behind)))
 		return false;
 	return s.p[at] == '*' || !isalnum(before) || !isalnum(behind);
 }
 
-/* Words as they are shown, with the marks that marked nothing still in them. */
+/* A text node holds what the reader sees. Signs of markup in it have had no effect. */
 static void read_words(struct document *d, cmark_node *node)
 {
 	struct str s = str_c(cmark_node_get_literal(node));
@@ -163,22 +175,24 @@ static void read_words(struct document *d, cmark_node *node)
 	size_t from = (size_t)cmark_node_get_start_column(node) - 1;
 
 	for (size_t at = 0, n; at < s.n; at += n) {
-		for (n = 1; at + n < s.n && s.p[at + n] == s.p[at] && strchr("*_", s.p[at]); n++)
-			;
-		if (s.p[at] == '*' && is_left_mark(s, at, n))
+		n = 1;
+		while (at + n < s.n && s.p[at + n] == s.p[at] && strchr("*_", s.p[at]))
+			n++;
+		if (s.p[at] == '*' && is_stray_emphasis(s, at, n))
 			fault(d, line, from, "**", "marks nothing");
-		else if (s.p[at] == '_' && is_left_mark(s, at, n))
+		else if (s.p[at] == '_' && is_stray_emphasis(s, at, n))
 			fault(d, line, from, "__", "marks nothing");
 		else if (s.p[at] == '`' && str_find(line_of(d, line), STR_OF("\\`"), 0) < 0)
 			fault(d, line, from, "`", "marks nothing");
-		else if (s.p[at] == ']' && sign_at(s, at + 1) == '(' && ends_label(s, at))
+		else if (s.p[at] == ']' && byte_at(s, at + 1) == '(' && ends_label(s, at))
 			fault(d, line, from, "](", "is a link that is broken");
-		else if (s.p[at] == ']' && sign_at(s, at + 1) == '[' && ends_label(s, at))
+		else if (s.p[at] == ']' && byte_at(s, at + 1) == '[' && ends_label(s, at))
 			fault(d, line, from, "][", "refers to nothing");
 	}
 }
 
-/* Cells of a row of a table; 0: it is none. *is_rule: of dashes and colons alone, as under the head. */
+/* Returns the number of cells in a row of a table, or 0 if it is no row. A rule is the row of
+ * dashes under the head. */
 static int cells_of(struct str row, bool *is_rule)
 {
 	int n = 1;
@@ -191,12 +205,13 @@ static int cells_of(struct str row, bool *is_rule)
 	return n;
 }
 
-/* CommonMark has no tables; where they are known (GFM), a rule unlike its head leaves bars and dashes, and cells too many are lost. */
+/* CommonMark has no tables, but GitHub's dialect has. There a rule that differs from its head
+ * breaks the table, and surplus cells are lost. */
 static void read_paragraph(struct document *d, cmark_node *node)
 {
 	int first = cmark_node_get_start_line(node), last = cmark_node_get_end_line(node);
-	int before = 0,
-	    head = 0; /* cells of the line before; of the table's head, 0: no table yet */
+	int before = 0; /* cells of the line before */
+	int head = 0;	/* cells of the head of the table; 0 before a table */
 
 	for (int no = first; no <= last && no <= d->n_line; no++) {
 		struct str line = line_of(d, no);
@@ -212,9 +227,9 @@ static void read_paragraph(struct document *d, cmark_node *node)
 		}
 		before = n_cell;
 		size_t n_hash = 0;
-		while (sign_at(line, n_hash) == '#')
+		while (byte_at(line, n_hash) == '#')
 			n_hash++;
-		if (n_hash >= 2 && n_hash <= 6 && sign_at(line, n_hash) != ' ')
+		if (n_hash >= 2 && n_hash <= HEADING_LEVELS && byte_at(line, n_hash) != ' ')
 			fault(d, no, 0, "##", "is no heading without a blank behind it");
 	}
 }
@@ -273,12 +288,13 @@ static void run_markdown(struct arena *scratch, const void *args, const struct b
 	read_document(&d);
 	if (d.n_fault > NAMED_MAX)
 		buf_puts(&d.faults, "; and more");
-	set_detail(scratch, &d.faults, out);
+	result_take_detail(scratch, &d.faults, out);
 }
 
 const struct check_type check_markdown_types[] = {
 	{"markdown", 0, run_markdown,
-	 .says = {"Must be sound Markdown: code and emphasis closed, links whole, no level of headings skipped.",
+	 .says = {"Must be sound Markdown: code and emphasis closed, links whole, "
+		  "no level of headings skipped.",
 		  "正しいMarkdownであること(閉じていないコードや強調、壊れたリンク、見出しの段飛ばしは不可)。"},
 	 .about = "The Markdown is not broken: code and emphasis are closed, links are whole, "
 		  "no level of headings is skipped, and the rows of a table fit its head."},

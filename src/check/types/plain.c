@@ -4,7 +4,7 @@
  *
  * It finds Markdown, HTML, line breaks in the subject, invisible characters and look-alikes.
  */
-#include "check/parts.h"
+#include "check/types.h"
 
 #include "base/range.h"
 #include "base/text.h"
@@ -183,13 +183,13 @@ static struct token token_at(struct str text, size_t at)
 			t.twin = c;
 			t.is_foreign |= !text_is_among(c, twins);
 		} else if (t.end == at || c == ' ' ||
-			   (!isalnum(sign_at(text, next)) && !IS_IN(text_at(text, next), wide))) {
+			   (!isalnum(byte_at(text, next)) && !IS_IN(text_at(text, next), wide))) {
 			return t;
 		} else if (text_is_among(c, "-‐‑‒−－ーｰ﹣")) {
 			t.dashes++;
 			t.hyphen = c == '-' ? t.hyphen : c;
-		} else if (text_is_among(c, "–—―") && !islower(sign_at(text, next)) &&
-			   sign_at(text, next + 1) != ' ') {
+		} else if (text_is_among(c, "–—―") && !islower(byte_at(text, next)) &&
+			   byte_at(text, next + 1) != ' ') {
 			t.dashes++;
 			t.dash = c;
 		} else {
@@ -220,7 +220,7 @@ static int32_t look_alike_in(const struct token *t, struct str word)
 	/* A dash is right in a range: 9AM–5PM, A10–A12, 2026–2027. */
 	size_t prefix = 0;
 
-	while (isupper(sign_at(word, prefix)))
+	while (isupper(byte_at(word, prefix)))
 		prefix++;
 	if (is_code && !begins_with_digit && (size_t)letters != 2 * prefix)
 		return t->dash;
@@ -242,15 +242,18 @@ static void report(struct findings *f, enum flaw flaw, size_t from, size_t to, i
 {
 	const struct span place = span_between((int64_t)from, (int64_t)to);
 
-	add_place(f->scratch, f->out, place);
+	result_add_place(f->scratch, f->out, place);
 	for (int language = 0; language < N_LANGUAGES && flaw != LINE_BREAK; language++) {
 		struct buf *out = &f->items[flaw][language];
 
 		if (!f->has[flaw])
 			buf_init(out, CHECK_PLACES_MAX * MARKUP_BYTES_MAX);
-		buf_puts(out, !f->has[flaw] ? ": " : language == LANG_JA ? "、" : ", ");
+		if (f->has[flaw])
+			buf_puts(out, language == LANG_JA ? "、" : ", ");
+		else
+			buf_puts(out, ": ");
 		if (flaw != HIDDEN)
-			put_places(out, f->text, &place, 1, language == LANG_JA);
+			quote_places(out, f->text, &place, 1, language == LANG_JA);
 		if (odd >= 0)
 			buf_printf(out, flaw == HIDDEN ? "U+%04X" : " (U+%04X)", (unsigned)odd);
 	}
@@ -327,8 +330,8 @@ static void run_plain(struct arena *scratch, const void *args, const struct brie
 	}
 	if (out->n_place == 0)
 		return;
-	set_for_reader(out, sentences(&f, LANG_EN), sentences(&f, LANG_JA));
-	check_fail(out, out->for_reader[LANG_EN].p);
+	result_for_reader(out, sentences(&f, LANG_EN), sentences(&f, LANG_JA));
+	result_fail(out, out->for_reader[LANG_EN].p);
 }
 
 const struct check_type check_plain_types[] = {

@@ -1,24 +1,76 @@
-#include "check/parts.h"
+/*
+ * check/types/regex.c - the check `regex`: a pattern must be found in the text, or must not.
+ *
+ * The pattern may come from a job. A search that takes too much work makes the check red.
+ */
+#include "check/types.h"
 
-#include "base/text.h"
+enum { DESCRIBE_BYTES_MAX = 1000 };
 
 struct wanted {
-	struct described pattern;
-	bool match; /* must be found; else must not */
+	struct regex regex;
+	bool match;	     /* true: it must be found; false: it must not */
+	struct str describe; /* the rule in words; may be absent */
 };
+
+static bool read_pattern(struct field_reader *r, const struct field_row *row,
+			 const struct node *node, void *member)
+{
+	struct err err;
+
+	if (node->text.n == 0 || node->text.n > (size_t)row->max)
+		return false;
+	if (regex_compile(r->a, arena_str(r->a, node->text), member, &err) != ST_OK)
+		return field_refuse(r, node, NULL, "%s", err.text);
+	return true;
+}
+
+static struct node *write_pattern(struct arena *a, const struct field_row *row, const void *member)
+{
+	return field_write_text(a, row, &((const struct regex *)member)->pattern);
+}
+
+static const struct field_type as_pattern = {"a regular expression", FIELD_TEXT_KINDS, read_pattern,
+					     write_pattern};
+
+/* @what completes "the pattern /x/ ...". People see only the description, never the pattern. */
+static void fail(struct arena *scratch, const struct wanted *wanted, const char *what,
+		 struct check_result *out)
+{
+	const struct str rule = wanted->describe;
+	const struct str fault = arena_printf(scratch, "the pattern /%.*s/ %s",
+					      STR_ARG(wanted->regex.pattern), what);
+
+	if (!rule.p) {
+		result_fail(out, fault.p);
+		return;
+	}
+	result_fail(out, arena_printf(scratch, "%.*s (%s)", STR_ARG(rule), fault.p).p);
+	result_for_reader(
+		out, arena_printf(scratch, "This rule is not met. %.*s", STR_ARG(rule)).p,
+		arena_printf(scratch, "次の条件を満たしていません。%.*s", STR_ARG(rule)).p);
+}
 
 static void run_regex(struct arena *scratch, const void *args, const struct brief *brief,
 		      struct checked *checked, struct check_result *out)
 {
 	const struct wanted *wanted = args;
 	struct span match[2];
-	enum regex_result result = pattern_find(scratch, &wanted->pattern, checked, 0, match, out);
+	struct err why;
+	const enum regex_result result =
+		regex_find(&wanted->regex, checked->text, 0, &checked->work,
+			   check_work_max(checked), match, &why);
 
-	if (result == REGEX_FOUND && !wanted->match) {
-		pattern_fail(scratch, &wanted->pattern, "is found", out);
-		set_place(out, match[0]);
+	if (result == REGEX_UNDECIDED) {
+		const struct str what = arena_printf(
+			scratch, "could not be decided: %s; make it simpler", why.text);
+
+		fail(scratch, wanted, what.p, out);
+	} else if (result == REGEX_FOUND && !wanted->match) {
+		fail(scratch, wanted, "is found", out);
+		result_set_place(out, match[0]);
 	} else if (result == REGEX_NOT_FOUND && wanted->match) {
-		pattern_fail(scratch, &wanted->pattern, "is not found", out);
+		fail(scratch, wanted, "is not found", out);
 	}
 }
 
@@ -26,10 +78,10 @@ static void phrase_regex(const void *args, const struct brief *brief, bool japan
 			 struct buf *out)
 {
 	const struct wanted *wanted = args;
-	struct str pattern = wanted->pattern.regex.pattern;
+	struct str pattern = wanted->regex.pattern;
 
-	if (wanted->pattern.describe.p)
-		buf_str(out, wanted->pattern.describe);
+	if (wanted->describe.p)
+		buf_str(out, wanted->describe);
 	else if (japanese)
 		buf_printf(out, "正規表現 /%.*s/ に一致%sこと。", STR_ARG(pattern),
 			   wanted->match ? "する" : "しない");
@@ -38,15 +90,13 @@ static void phrase_regex(const void *args, const struct brief *brief, bool japan
 			   STR_ARG(pattern));
 }
 
-enum { DESCRIBE_BYTES_MAX = 1000 };
-
 static const struct field_row regex_rows[] = {
 	{"pattern", &as_pattern, "The pattern, in the syntax of PCRE2.",
-	 MEMBER(struct wanted, pattern.regex), .max = REGEX_PATTERN_BYTES_MAX, .required = true},
+	 MEMBER(struct wanted, regex), .max = REGEX_PATTERN_BYTES_MAX, .required = true},
 	{"match", &as_bool, "With false, the pattern must not be found.",
 	 MEMBER(struct wanted, match), .fallback = "true"},
 	{"describe", &as_text, "Models and people read this sentence instead of the pattern.",
-	 MEMBER(struct wanted, pattern.describe), .max = DESCRIBE_BYTES_MAX},
+	 MEMBER(struct wanted, describe), .max = DESCRIBE_BYTES_MAX},
 	{0},
 };
 

@@ -6,13 +6,14 @@
  * quotation marks or brackets. A line without a stop counts only if it ends politely and is no item
  * of a list: a plain one may be a heading, or may go on in the next line.
  */
-#include "check/parts.h"
+#include "check/types.h"
 
 #include "base/range.h"
 #include "base/text.h"
 #include "check/text/sentence.h"
 
-enum { NAMED_MAX = 5, PARTICLES_MAX = 4 };
+enum { BYTE_WORK = 12, PARTICLES_MAX = 4 };
+enum { NAMED_MAX = 5, SHOWN_BYTES_MAX = 60 }; /* sentences in the detail, and the bytes of each */
 
 enum style { STYLE_EITHER, STYLE_POLITE, STYLE_PLAIN };
 static const char *const style_names[] = {"either", "polite", "plain", NULL};
@@ -22,9 +23,10 @@ enum ending { ENDING_POLITE, ENDING_PLAIN, N_ENDINGS, ENDING_NONE = N_ENDINGS };
 
 #define KANJI "[\\x{3400}-\\x{9FFF}々]"
 /* 高い is an adjective, but 願い is a noun. 早く is an adverb, but 書く is a verb. */
-#define ADJECTIVE                                                                                        \
-	"[高安良善悪長短多早速遅強弱重軽深浅近遠広狭若古暑寒熱冷痛辛甘苦" \
-	"旨低薄厚太細無赤青白黒丸暗明臭怖眠鋭鈍固硬堅緩尊賢]"
+#define ADJECTIVE                                                                                  \
+	"[高安良善悪長短多早速遅強弱重軽深浅近遠広狭"                         \
+	"若古暑寒熱冷痛辛甘苦旨低薄厚太細無赤青白黒"                          \
+	"丸暗明臭怖眠鋭鈍固硬堅緩尊賢]"
 
 /* The first row that matches the last letters wins. Each alternative must have a fixed length,
  * because the row becomes a lookbehind. */
@@ -236,7 +238,7 @@ static void run_register(struct arena *scratch, const void *args, const struct b
 		.letters = arena_alloc(scratch, checked->text.n),
 	};
 	struct buf detail = BUF(4 * CHECK_DETAIL_BYTES_MAX);
-	struct text_place place = PLACE_BEGIN;
+	struct position position = POSITION_START;
 
 	read_text(&r);
 
@@ -248,13 +250,17 @@ static void run_register(struct arena *scratch, const void *args, const struct b
 	buf_printf(&detail, "%lld in %s among %lld in %s: ", (long long)r.n_found[wrong],
 		   names[wrong], (long long)r.n_found[right], names[right]);
 	for (int i = 0; i < NAMED_MAX && i < r.n_found[wrong]; i++) {
-		place_move(&place, checked->text, (size_t)r.first[wrong][i].at);
-		buf_puts(&detail, i ? ", " : "");
-		put_place(&detail, &place, span_text(checked->text, r.first[wrong][i]));
+		const struct str sentence = span_text(checked->text, r.first[wrong][i]);
+		const struct str shown = str_cut(sentence, SHOWN_BYTES_MAX);
+
+		position_advance(&position, checked->text, (size_t)r.first[wrong][i].at);
+		buf_printf(&detail, "%sline %lld \"%.*s%s\"", i ? ", " : "",
+			   (long long)position.line, STR_ARG(shown),
+			   shown.n < sentence.n ? "..." : "");
 	}
 	out->at = r.first[wrong][0].at;
 	out->n = r.first[wrong][0].n;
-	set_detail(scratch, &detail, out);
+	result_take_detail(scratch, &detail, out);
 }
 
 static void phrase_register(const void *args, const struct brief *brief, bool japanese,
@@ -274,7 +280,7 @@ static void phrase_register(const void *args, const struct brief *brief, bool ja
 }
 
 const struct check_type check_register_types[] = {
-	{"register", 12, run_register, phrase_register,
+	{"register", BYTE_WORK, run_register, phrase_register,
 	 ARGS({"style", &as_choice, "`either` allows both styles, but not in one text.",
 	       MEMBER(struct register_args, style), .choices = style_names, .fallback = "either"}),
 	 DEFAULTS(struct register_args, .style = STYLE_EITHER), .settle = settle_register,

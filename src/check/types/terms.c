@@ -2,10 +2,10 @@
  * check/types/terms.c - the checks `must_include` and `forbidden`: terms that a text must have, and
  * terms that it must not have.
  *
- * A term is given in the check, or it is the value of one of the job's variables. Terms and text are
- * compared after text_fold(), so case, width and invisible characters do not matter.
+ * A term is given in the check, or it is the value of one of the job's variables. Terms and text
+ * are compared after text_fold(), so case, width and invisible characters do not matter.
  */
-#include "check/parts.h"
+#include "check/types.h"
 
 #include "base/range.h"
 #include "base/text.h"
@@ -267,29 +267,29 @@ static void run_must_include(struct arena *scratch, const void *args, const stru
 
 	for (int i = 0; can_search && i < terms->term.n; i++) {
 		if (lacks(&s, terms->folded.text[i], is_whole_number))
-			put_quoted(&missing, terms->term.text[i], missing.n ? ", " : "missing: ");
+			quote_term(&missing, terms->term.text[i], missing.n ? ", " : "missing: ");
 	}
 	for (int i = 0; i < terms->variable.n; i++) {
 		const struct str name = terms->variable.text[i],
 				 value = brief_variable(brief, name);
 
 		if (!has_value(brief, name))
-			put_quoted(&unknown, name,
+			quote_term(&unknown, name,
 				   unknown.n ? ", " : "the job gives no value for: ");
 		else if (can_search && lacks_value(&s, value))
-			put_quoted(&missing, value, missing.n ? ", " : "missing: ");
+			quote_term(&missing, value, missing.n ? ", " : "missing: ");
 	}
 	if (missing.n) {
 		const char *items = missing.p + strlen("missing: ");
 
-		set_for_reader(out, arena_printf(scratch, "Missing: %s", items).p,
-			       arena_printf(scratch, "必要な語句がありません: %s", items).p);
+		result_for_reader(out, arena_printf(scratch, "Missing: %s", items).p,
+				  arena_printf(scratch, "必要な語句がありません: %s", items).p);
 	}
 	if (missing.n && unknown.n)
 		buf_puts(&missing, "; ");
 	buf_str(&missing, buf_view(&unknown));
 	buf_release(&unknown);
-	set_detail(scratch, &missing, out);
+	result_take_detail(scratch, &missing, out);
 }
 
 /* ---- forbidden ---- */
@@ -346,7 +346,7 @@ static void run_forbidden(struct arena *scratch, const void *args, const struct 
 			continue;
 		if (at < first.at)
 			first = (struct span){at, (int64_t)term.n};
-		put_quoted(&found, terms->term.text[i], found.n ? ", " : "found: ");
+		quote_term(&found, terms->term.text[i], found.n ? ", " : "found: ");
 	}
 	for (int i = 0; i < terms->variable.n; i++) {
 		if (!has_value(brief, terms->variable.text[i]))
@@ -358,11 +358,11 @@ static void run_forbidden(struct arena *scratch, const void *args, const struct 
 			continue;
 		if (place.at < first.at)
 			first = place;
-		put_quoted(&found, value, found.n ? ", " : "found: ");
+		quote_term(&found, value, found.n ? ", " : "found: ");
 	}
-	if (first.n > 0)
-		set_span(scratch, checked, (size_t)first.at, (size_t)first.n, out);
-	set_detail(scratch, &found, out);
+	if (first.n > 0 && result_unfold(checked, &first))
+		result_set_place(out, first);
+	result_take_detail(scratch, &found, out);
 }
 
 /* ---- for prompts ---- */
@@ -373,11 +373,11 @@ static void phrase_must_include(const void *args, const struct brief *brief, boo
 	const struct terms *terms = args;
 
 	buf_puts(out, japanese ? "次の語句をすべて含めること: " : "Must contain: ");
-	put_list(out, &terms->term, japanese);
+	quote_list(out, &terms->term, japanese);
 	for (int i = 0; i < terms->variable.n; i++) {
 		struct str value = brief_variable(brief, terms->variable.text[i]);
-		put_item(out, value.p ? value : terms->variable.text[i], japanese,
-			 terms->term.n + i == 0);
+		quote_item(out, value.p ? value : terms->variable.text[i], japanese,
+			   terms->term.n + i == 0);
 	}
 	buf_puts(out, japanese ? "。" : ".");
 }
@@ -390,13 +390,13 @@ static void phrase_forbidden(const void *args, const struct brief *brief, bool j
 
 	if (terms->term.n > 0) {
 		buf_puts(out, japanese ? "次の語句を使わないこと: " : "Must not contain: ");
-		put_list(out, &terms->term, japanese);
+		quote_list(out, &terms->term, japanese);
 		buf_puts(out, japanese ? "。" : terms->variable.n ? ". " : ".");
 	}
 	if (terms->variable.n > 0) {
 		buf_puts(out, japanese ? "次の事項の値は読み手に見せないこと: "
 				       : "Never show the reader the value of: ");
-		put_list(out, &terms->variable, japanese);
+		quote_list(out, &terms->variable, japanese);
 		buf_puts(out, japanese ? "。" : ".");
 	}
 }

@@ -10,7 +10,7 @@
  * characters. It does not decode Punycode.
  */
 #include "check/entity/facts.h"
-#include "check/parts.h"
+#include "check/types.h"
 
 #include "base/text.h"
 
@@ -23,7 +23,7 @@ enum { AUTHORITY_BYTES_MAX = 1000 }; /* a host name has at most 253 */
 enum pattern { SCHEME, SCRIPT, TOP_LEVEL_DOMAIN, AUTHORITY, N_PATTERNS };
 
 static const char *const patterns[N_PATTERNS] = {
-	/* Any scheme with two slashes. Browsers need no slashes after the schemes that they know. */
+	/* Any scheme with two slashes. Browsers need none after the schemes that they know. */
 	[SCHEME] = "[a-z][\\w.%+~-]{0,19}:[/\\\\]{2,}|(?:https?|ftp|wss?):[/\\\\]?(?=[a-z\\d\\[])",
 	/* A link with one of these schemes runs or shows something without a host. */
 	[SCRIPT] = "(?<=[(<\"'=])(?:javascript|vbscript|data|file|blob):(?=[^\\0- ])",
@@ -146,11 +146,13 @@ static bool is_allowed(struct search *s, struct str host)
 
 static void report(struct search *s, size_t from, size_t to, const char *why)
 {
-	if (s->n_fault < CHECK_PLACES_MAX)
-		add_span(s->scratch, s->checked, from, to - from, s->out);
+	struct span place = span_between((int64_t)from, (int64_t)to);
+
+	if (s->n_fault < CHECK_PLACES_MAX && result_unfold(s->checked, &place))
+		result_add_place(s->scratch, s->out, place);
 	if (s->n_fault++ >= NAMED_MAX)
 		return;
-	put_quoted(&s->faults, str_sub(s->text, from, to - from), s->n_fault == 1 ? "" : ", ");
+	quote_term(&s->faults, str_sub(s->text, from, to - from), s->n_fault == 1 ? "" : ", ");
 	buf_puts(&s->faults, why);
 }
 
@@ -211,7 +213,7 @@ static size_t take_name(struct search *s, size_t at)
 	const struct str text = s->text;
 	const size_t end = skip_while(text, at, is_name_byte);
 
-	if (sign_at(text, end) == ':') {
+	if (byte_at(text, end) == ':') {
 		const int64_t scheme_bytes = match(s, SCHEME, text, at);
 
 		if (scheme_bytes > 0)
@@ -229,7 +231,7 @@ static size_t take_name(struct search *s, size_t at)
 
 	if (is_link_target || str_starts(host, "www."))
 		return take_authority(s, at);
-	if (label > 0 && sign_at(text, end) != '@' && match(s, TOP_LEVEL_DOMAIN, host, label) > 0)
+	if (label > 0 && byte_at(text, end) != '@' && match(s, TOP_LEVEL_DOMAIN, host, label) > 0)
 		return take_authority(s, at);
 	return end;
 }
@@ -253,11 +255,11 @@ static void run_urls(struct arena *scratch, const void *args, const struct brief
 	};
 
 	for (size_t at = 0; at < text.n && out->ok;) {
-		const int c = sign_at(text, at);
+		const int c = byte_at(text, at);
 
 		if (is_name_byte(c))
 			at = take_name(&s, at);
-		else if (c == '@' && at > 0 && sign_at(text, at - 1) > ' ' && at >= s.path_end)
+		else if (c == '@' && at > 0 && byte_at(text, at - 1) > ' ' && at >= s.path_end)
 			at = take_mail_host(&s, at + 1);
 		else
 			at++;
@@ -298,7 +300,7 @@ static void phrase_urls(const void *args, const struct brief *brief, bool japane
 				       : "Write only URLs that you were given");
 		if (urls->host.n > 0)
 			buf_puts(out, japanese ? "。次のホストも可: " : ", or of these hosts: ");
-		put_list(out, &urls->host, japanese);
+		quote_list(out, &urls->host, japanese);
 		buf_puts(out, japanese ? "。" : ".");
 		return;
 	}
@@ -308,7 +310,7 @@ static void phrase_urls(const void *args, const struct brief *brief, bool japane
 	}
 	buf_puts(out, japanese ? "URLに使えるホスト(サブドメインを含む): "
 			       : "URLs must be of these hosts or their sub-domains: ");
-	put_list(out, &urls->host, japanese);
+	quote_list(out, &urls->host, japanese);
 	buf_puts(out, japanese ? "。" : ".");
 }
 
@@ -329,7 +331,7 @@ static const struct field_row urls_rows[] = {
 	{0},
 };
 
-const struct check_type check_url_types[] = {
+const struct check_type check_urls_types[] = {
 	{"urls", 0, run_urls, phrase_urls, .arg = urls_rows, .settle = settle_urls,
 	 DEFAULTS(struct urls, .mail = false), .wanted = allowed_host,
 	 .fault = {"A link leads to a site that is not allowed",

@@ -1,0 +1,178 @@
+/*
+ * check/types.c - lists the types of checks, and reads and writes a check by the rows of its type.
+ */
+#include "types.h"
+
+#include "base/suggest.h"
+#include "base/text.h"
+
+enum { SEVERITY_MIN = 1, SEVERITY_MAX = 5, NAME_BYTES_MAX = 40 };
+
+/* Each file in types/ and ifeval/ that has types defines a table check_NAME_types, whose last row
+ * is {0}. The manuals list the types in this order. */
+#define TABLES(X)                                                                                  \
+	X(length) /* graphemes, words */                                                           \
+	X(terms)  /* must_include, forbidden */                                                    \
+	X(regex)                                                                                   \
+	X(json) /* json, json_schema */                                                            \
+	X(register)                                                                                \
+	X(glyphs)                                                                                  \
+	X(markdown)                                                                                \
+	X(urls)                                                                                    \
+	X(leftover)                                                                                \
+	X(grounded) /* grounded, dates */                                                          \
+	X(plain)                                                                                   \
+	X(language)                                                                                \
+	/* IFEval */                                                                               \
+	X(keywords)                                                                                \
+	X(amounts)                                                                                 \
+	X(form)                                                                                    \
+	X(ends)                                                                                    \
+	X(json_format)                                                                             \
+	X(response_language)
+
+#define DECLARE(name) extern const struct check_type check_##name##_types[];
+#define POINT_TO(name) check_##name##_types,
+
+TABLES(DECLARE)
+static const struct check_type *const tables[] = {TABLES(POINT_TO)};
+
+const struct check_type *check_type_at(size_t i)
+{
+	for (size_t k = 0; k < sizeof(tables) / sizeof(*tables); k++) {
+		for (const struct check_type *type = tables[k]; type->name; type++) {
+			if (i-- == 0)
+				return type;
+		}
+	}
+	return NULL;
+}
+
+/* ---- reading and writing ---- */
+
+static bool read_type(struct field_reader *r, const struct field_row *row, const struct node *node,
+		      void *member)
+{
+	struct suggest meant = {.wanted = node->text};
+	const struct check_type *type;
+
+	for (size_t i = 0; (type = check_type_at(i)); i++) {
+		if (str_is(node->text, type->name)) {
+			*(const struct check_type **)member = type;
+			return true;
+		}
+	}
+	for (size_t i = 0; (type = check_type_at(i)); i++)
+		suggest_offer(&meant, str_c(type->name));
+	if (meant.best.p)
+		field_refuse(r, node, NULL, "unknown; did you mean %s", meant.best.p);
+	return false;
+}
+
+static struct node *write_type(struct arena *a, const struct field_row *row, const void *member)
+{
+	return node_new(a, NODE_STRING, str_c((*(const struct check_type *const *)member)->name));
+}
+
+static const struct field_type as_type = {"a type from `draftmill help --checks`", FIELD_TEXT_KINDS,
+					  read_type, write_type};
+
+const struct field_row check_rows[] = {
+	{"name", &as_name, "Events and reports call the check by this name.",
+	 MEMBER(struct check, name), .max = NAME_BYTES_MAX, .required = true},
+	{"type", &as_type, "What is checked. Each type has further keys.",
+	 MEMBER(struct check, type), .required = true},
+	{"severity", &as_integer, "How bad it is when the check is red.",
+	 MEMBER(struct check, severity), RANGE(SEVERITY_MIN, SEVERITY_MAX), .fallback = "4"},
+	{"hard", &as_bool, "A draft never passes while a hard check is red.",
+	 MEMBER(struct check, hard), .fallback = "true"},
+	{"field", &as_text,
+	 "The field of the draft to check. Without it, the whole draft is checked.",
+	 MEMBER(struct check, field)},
+	{0},
+};
+
+static bool read_check(struct field_reader *r, const struct field_row *row, const struct node *spec,
+		       void *member)
+{
+	struct check *check = member;
+
+	*check = (struct check){0};
+	field_read_known(r, check_rows, spec, check);
+	const struct check_type *type = check->type;
+	if (!type)
+		return false;
+
+	void *args = arena_alloc(r->a, type->args_bytes);
+	check->args = args;
+	if (type->defaults)
+		memcpy(args, type->defaults, type->args_bytes);
+	field_refuse_unknown(r, check_rows, type->arg, spec);
+	if (field_read_known(r, type->arg, spec, args) && type->settle)
+		type->settle(r, spec, args);
+	return true;
+}
+
+static struct node *write_check(struct arena *a, const struct field_row *row, const void *member)
+{
+	const struct check *check = member;
+	struct node *map = field_write_map(a, row, check);
+
+	return field_write(a, check->type->arg, check->args, map) ? map : NULL;
+}
+
+const struct field_type as_check = {"a check", NODE_MAP, read_check, write_check};
+
+enum status check_read(struct arena *a, const struct json *spec, struct check *out, struct err *err)
+{
+	static const struct field_row row = {"check", &as_check, .rows = check_rows};
+	struct arena *scratch = arena_new();
+	struct faults faults = {0};
+	struct field_reader r = {.a = a, .faults = &faults};
+
+	const bool is_valid = field_read_value(&r, &row, node_of_json(scratch, spec), out);
+	arena_free(scratch);
+	return is_valid ? ST_OK : err_set(err, ST_INVALID, "%s", faults.first.text);
+}
+
+enum status check_read_list(struct arena *a, const struct json *array, const struct check **out,
+			    int *n, struct err *err)
+{
+	struct check *check = arena_array(a, struct check, json_size(array));
+
+	*out = check;
+	for (*n = 0; *n < (int)json_size(array); ++*n) {
+		if (check_read(a, json_item(array, (size_t)*n), &check[*n], err) != ST_OK) {
+			err_at(err, "/%d: ", *n);
+			return ST_INVALID;
+		}
+		if (str_row(check[*n].name, check, *n))
+			return err_set(err, ST_INVALID, "/%d/name: stands there twice", *n);
+	}
+	return ST_OK;
+}
+
+/* ---- arguments that several types have ---- */
+
+static bool read_phrase(struct field_reader *r, const struct field_row *row,
+			const struct node *node, void *member)
+{
+	const struct str phrase = text_trim(node->text);
+
+	*(struct str *)member = arena_str(r->a, phrase);
+	return phrase.n > 0;
+}
+
+const struct field_type as_phrase = {"a text", FIELD_TEXT_KINDS, read_phrase, field_write_text};
+
+struct texts texts_fold(struct field_reader *r, const struct node *list, struct texts given)
+{
+	struct str *folded = arena_array(r->a, struct str, given.n);
+
+	for (const struct node *item = list ? list->child : NULL; item; item = item->next) {
+		folded[item->index] = text_fold(r->a, given.text[item->index]);
+		if (folded[item->index].n == 0)
+			field_refuse(r, item, NULL, "it has no visible character; leave it out");
+	}
+	return (struct texts){folded, given.n};
+}
