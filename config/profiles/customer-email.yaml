@@ -1,6 +1,8 @@
-# A short mail to one customer, subject and body apart, in the job's `language`. The folder of the same name
-# has sample jobs and what must become of them: `draftmill profile test` plays them. A job gives the variables customer, plan and segment
-# (new, continuing or churn-risk).
+# A short mail to one customer, with subject and body apart, in the job's `language`. A job gives the
+# variables customer, plan and segment (new, continuing or churn-risk).
+#
+# To make a profile of your own, copy this file. The file's name is the profile's name. A folder of
+# the same name may hold sample jobs for `draftmill profile test`.
 
 mode: critic_refiner
 

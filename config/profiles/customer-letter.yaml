@@ -51,13 +51,13 @@ output_tokens:
   critic: 800
   refiner: 1200
 
-# Sentences that generator and critic read. They hold in both languages.
 labels:                         # what the desk calls the facts
   - {name: customer, ja: お客様}
   - {name: plan, ja: プラン}
   - {name: reference, ja: 受付番号}
   - {name: segment, ja: 区分}
 
+# Sentences that generator and critic read. They hold in both languages.
 constraints:
   - The text is the body of one e-mail to one customer, from the greeting to the signature, without a subject line.
   - Greet the customer by the name in the fact "customer" (in Japanese with 様).

@@ -264,10 +264,11 @@ static void print_json(const char *name, const struct answer *answer,
 static bool run_checks(struct arena *a, const struct checklist *list, const struct answer *answer,
 		       struct check_result *result)
 {
+	static const struct profile no_profile;
 	struct checked whole = {.scratch = a, .text = answer->text}, part[FIELDS_MAX];
 	bool green = true;
 
-	whole.facts = job_facts(a, &list->job, list->profile);
+	whole.facts = job_facts(a, &list->job, list->profile ? list->profile : &no_profile);
 	whole.extra_work = (int64_t)(answer->text.n / WORK_BYTES) * CHECK_WORK_MAX;
 	for (int i = 0; i < answer->n_field; i++) {
 		part[i] = whole;

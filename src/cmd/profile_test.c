@@ -96,7 +96,7 @@ static int run(const struct command *self, const struct command_line *line)
 }
 
 static const struct option options[] = {
-	{"live", NULL, "send the texts of blind.yaml to the real critic; this costs money"},
+	{"live", NULL, "send blind.yaml to the real critic; this costs money"},
 	{.name = NULL},
 };
 

@@ -323,6 +323,6 @@ const struct command submit_command = {
 	.operands_max = INT_MAX,
 	.operands = "give files of CSV or JSON lines, or - for standard input",
 	.run = run,
-	.notes = "FILE - is standard input. Rows that were sent before are skipped, so it is safe\n"
-		 "to run the same command again.\n\n" JOBFILE_NOTES,
+	.notes = "The FILE - is standard input. Known rows are skipped, so it is safe to run the\n"
+		 "same command again.\n\n" JOBFILE_NOTES,
 };

@@ -483,7 +483,7 @@ def test_report_counts_what_is_in_the_trail(run, stack, shown):
         assert word in text
     for form in ([], ["--json"]):
         unknown = run("report", "--batch", "none of that name", *form, status=65)
-        assert "no job of a this batch" in unknown.stderr and not unknown.stdout
+        assert "no job of this batch" in unknown.stderr and not unknown.stdout
 
 
 def test_reading_commands_need_no_more_than_to_read(run, stack, shown):

@@ -215,7 +215,8 @@ static void a_header_of_too_many_columns_is_refused(void **state)
 	for (int i = 0; i <= 5000; i++)
 		buf_printf(&text, "%sc%d", i ? "," : "", i);
 	assert_read("x.csv", &by_name, text.p, text.n,
-		    "1!refused: " NONE "the header has 5001 columns, at most 5000 can be\n");
+		    "1!refused: " NONE
+		    "the header has 5001 columns, but at most 5000 are allowed\n");
 	buf_release(&text);
 }
 

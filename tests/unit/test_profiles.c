@@ -296,7 +296,7 @@ static void a_profile_is_a_map(void **state)
 	fputs("- name: note\n", f);
 	assert_int_equal(fclose(f), 0);
 	assert_int_equal(count_faults(), 1);
-	assert_non_null(strstr(faults, "/note.yaml:1: give keys, as `name:`\n"));
+	assert_non_null(strstr(faults, "/note.yaml:1: give keys, as `models:`\n"));
 }
 
 static void models_must_exist_and_the_critic_be_another(void **state)
