@@ -14,7 +14,7 @@
 #include <inttypes.h>
 #include <stdio.h>
 
-/* The price of a call of this size shows a price row that is wrong by a factor. */
+/* It prints the price of a call of this size, so that a mistyped price stands out. */
 enum { REFERENCE_IN_TOKENS = 1000, REFERENCE_OUT_TOKENS = 200 };
 enum { MICRO_USD_A_USD = 1000000, REPORT_BYTES_MAX = 1 << 20 };
 

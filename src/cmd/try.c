@@ -151,7 +151,7 @@ static bool may_be_sent(const struct outcome_row *end)
 	return outcome == OUTCOME_passed || outcome == OUTCOME_direct;
 }
 
-/* The first result replaces the old content. So a run that fails early keeps the file. */
+/* The file is emptied only for the first result, so a run that fails early leaves it alone. */
 static void write_event(FILE *results, struct str event)
 {
 	if (ftello(results) == 0)
