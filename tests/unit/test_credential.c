@@ -237,8 +237,8 @@ static void what_is_no_token_is_no_answer_and_not_shown(void **state)
 		{"echo '{\"token\": \"secret'", "printed no {\"token\": TEXT}"},
 		{"echo '{\"access\": \"secret\"}'", "printed no {\"token\": TEXT}"},
 		{"echo '{\"token\": \"secret\", \"expires_at\": \"tomorrow\"}'",
-		 "a good expires_at"},
-		{"echo '{\"token\": \"secret\", \"expires_in\": -1}'", "a good expires_at"},
+		 "a valid expires_at"},
+		{"echo '{\"token\": \"secret\", \"expires_in\": -1}'", "a valid expires_at"},
 		{"echo '{\"token\": \"secret\", \"expires_at\": 1700000000}'", "has expired"},
 		{"echo '{\"token\": \"secret\", \"expires_in\": 0}'", "has expired"},
 	};

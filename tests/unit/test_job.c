@@ -390,7 +390,8 @@ static void the_schemas_of_a_job_have_a_size_together(void **state)
 				.p;
 		assert_string_equal(reason_of(f, job), more ? "out_of_range" : "none");
 	}
-	assert_true(str_starts(str_c(f->err.text), "#/checks/1/schema: more than 16384 bytes"));
+	assert_true(str_starts(str_c(f->err.text),
+			       "#/checks/1/schema: the job's schemas exceed 16384"));
 	buf_release(&spaces);
 }
 
