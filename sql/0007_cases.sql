@@ -128,18 +128,20 @@ begin
 		(select head from outcome where job_no = number));
 end $$;
 
--- Why no text may come of this case any more; null: one may.
+-- One row for each job. `bar` says why no text may come of its case any more; null: one may.
+create view v_bar as
+select job_no, batch, language, not_after, round, parent_no, case
+	when salt is null then 'erased'
+	when (select state from batch b where b.batch = j.batch) = 'cancelled' then 'cancelled'
+	when revision < (select max(k.revision) from job_key k where k.revision > 0
+		and k.first_key = (select first_key from job_key where job_no = j.job_no))
+		then 'superseded'
+	when not_after <= clock_timestamp() then 'expired' end as bar
+from job j;
+
 create function case_bar(number bigint) returns text language plpgsql as $$
-declare
-	identity constant uuid := (select first_key from job_key where job_no = number);
 begin
-	return (select case
-		when salt is null then 'erased'
-		when (select state from batch b where b.batch = job.batch) = 'cancelled' then 'cancelled'
-		when revision < (select max(k.revision) from job_key k
-			where k.first_key = identity and k.revision > 0) then 'superseded'
-		when not_after <= clock_timestamp() then 'expired' end
-		from job where job_no = number);
+	return (select bar from v_bar where job_no = number);
 end $$;
 
 create function why_closed(why text) returns text language sql immutable as $$
@@ -159,8 +161,12 @@ begin
 	perform from job where job_no = number for update;
 end $$;
 
--- Computes the row of open_case from the trail. A worker looks at an open case again whenever its
--- age has doubled. That finds a newer revision which committed while this function ran.
+-- A worker looks at an open case again whenever its age has doubled. That finds a newer revision
+-- which committed while the row of open_case was being computed.
+create function next_look(opened_at timestamptz) returns timestamptz language sql stable as
+$$ select now() + greatest(now() - opened_at, '1 minute') $$;
+
+-- Computes the row of open_case from the trail.
 create function refresh_case(number bigint) returns void language plpgsql as $$
 declare
 	pending_until constant timestamptz := (standing_decision(number)).due_at;
@@ -177,13 +183,35 @@ begin
 	select number,
 		case when is_closing then 'closing' when pending_until is null then 'open'
 			else 'pending' end,
-		case when is_closing then now() else least(not_after,
-			coalesce(pending_until, now() + greatest(now() - ended.at, '1 minute'))) end,
+		case when is_closing then now()
+			else least(not_after, coalesce(pending_until, next_look(ended.at))) end,
 		batch, coalesce(language, 'en'), not_after, ended.draft_no,
 		case when round > 0 then (standing_decision(parent_no)).reviewer end, ended.at
 	from job where job_no = number
 	on conflict (job_no) do update set state = excluded.state, wake_at = excluded.wake_at;
 end $$;
+
+-- Opens the cases of one commit together. It makes the rows that refresh_case() would make, but a
+-- new case has no decision and no end to look for.
+create function open_cases() returns trigger
+language plpgsql security definer set search_path = draftmill, pg_temp as $$
+declare
+	numbers constant bigint[] := array(select job_no from ended where outcome = 'escalated');
+begin
+	if numbers = '{}' then
+		return null;
+	end if;
+	insert into open_case
+	select job_no, case when bar is null then 'open' else 'closing' end,
+		case when bar is null then least(not_after, next_look(at)) else now() end,
+		batch, coalesce(language, 'en'), not_after, draft_no,
+		case when round > 0 then (standing_decision(parent_no)).reviewer end, at
+	from (select * from v_bar where job_no = any(numbers) offset 0) j join ended using (job_no)
+	on conflict do nothing;
+	return null;
+end $$;
+create trigger open_cases after insert on outcome referencing new table as ended
+	for each statement execute function open_cases();
 
 create function on_case_changed() returns trigger
 language plpgsql security definer set search_path = draftmill, pg_temp as $$
@@ -191,8 +219,6 @@ begin
 	perform refresh_case(new.job_no);
 	return null;
 end $$;
-create trigger refresh after insert on outcome for each row when (new.outcome = 'escalated')
-	execute function on_case_changed();
 create trigger refresh after insert on decision for each row execute function on_case_changed();
 create trigger refresh after insert on revocation for each row execute function on_case_changed();
 create trigger refresh after insert on case_end for each row execute function on_case_changed();

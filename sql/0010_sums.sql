@@ -6,16 +6,18 @@
 set role draftmill_owner;
 set search_path = draftmill;
 
+-- The jobs, or the cases, that one statement has ended. A row for each job would cost the worker
+-- an insert, an index entry and a delete for each.
 create table unsummed (
-	job_no bigint,
-	ended  text,                                   -- the table with the new row: outcome, case_end
-	primary key (job_no, ended)
+	jobs  bigint[] not null,
+	ended text not null                    -- the table with the new rows: outcome or case_end
 );
+alter table unsummed alter jobs set storage external;
 
 create function queue_for_sums() returns trigger
 language plpgsql security definer set search_path = draftmill, pg_temp as $$
 begin
-	insert into unsummed select job_no, tg_table_name from added on conflict do nothing;
+	insert into unsummed select array_agg(job_no), tg_table_name from added having count(*) > 0;
 	return null;
 end $$;
 create trigger queue_for_sums after insert on outcome referencing new table as added
@@ -23,21 +25,22 @@ create trigger queue_for_sums after insert on outcome referencing new table as a
 create trigger queue_for_sums after insert on case_end referencing new table as added
 	for each statement execute function queue_for_sums();
 
--- It holds no personal data, and it outlives the months of the trail.
+-- A row describes the values of one measure on one day. The table holds no personal data, and it
+-- outlives the months of the trail.
 create table day_sum (
-	batch       text collate "C",                  -- '': all jobs, with a batch or without
-	measure     text collate "C",                  -- these three: see job_measures()
+	batch       text collate "C",          -- '': all jobs, with a batch or without
+	measure     text collate "C",          -- job_sums() defines measure, kind and item
 	kind        text collate "C",
 	item        text collate "C",
-	day         date,                              -- UTC; when the job or the case ended
+	day         date,                      -- UTC; when the job or the case ended
 	profile     text collate "C",
 	profile_sha bytea,
-	arm         text collate "C",                  -- '': none
-	bin         int,                               -- times fall into bins that are 2 % wide
-	n           bigint not null,                   -- these four describe the values
+	arm         text collate "C",          -- '': none
+	bin         int,                       -- time_bin() of a time, else 0
+	n           bigint not null,
 	total       bigint not null,
-	squares     float8 not null,
-	largest     bigint not null,
+	squares     float8,                    -- of the measures `cost` and `critic_input`
+	largest     bigint,                    -- of times
 	primary key (measure, batch, kind, day, profile_sha, bin, item, profile, arm)
 ) with (fillfactor = 90);
 
@@ -49,151 +52,245 @@ $$ select day - (day - date '1970-01-05') % 7 $$;
 create function is_withdrawn(stop_reason text) returns boolean
 language sql immutable parallel safe as $$ select stop_reason in ('cancelled', 'superseded') $$;
 
--- The values that an ended job adds to the sums. A null value is not counted. A round after `back`
--- adds its money, calls and critiques, but it is no further text. Neither is a withdrawn job.
--- @wanted is a measure, or %.
-create function job_measures(wanted text, number bigint, job_round int, taken_at timestamptz,
-	o outcome) returns table (measure text, kind text, item text, value bigint)
-language sql stable as $$
-	select 'end', o.outcome, o.stop_reason, 0::bigint
-	where 'end' like wanted and job_round = 0
-	union all
-	-- How long before the start of its last day the job came, in ms. It gives a batch's beginning.
-	select 'age', '', '',
-		(extract(epoch from date_trunc('day', o.at, 'UTC') - taken_at) * 1000)::bigint
-	where 'age' like wanted
-	union all
-	select 'usage', v.kind,
-		case when draftmill.is_withdrawn(o.stop_reason) then o.stop_reason else '' end, v.value
-	from (values ('tokens_in', o.tokens_in), ('tokens_cached', o.tokens_cached),
-		('tokens_out', o.tokens_out), ('cost', o.cost_micro_usd)) v (kind, value)
-	where 'usage' like wanted
-	union all
-	-- The checks of the first draft and of the final text. The value is 1 if it was refined.
-	select 'checks', case when first.n_failed > 0 then 'red' else 'green' end,
-		case when final.n_failed > 0 then 'red' else 'green' end,
-		(final.from_draft_no is not null)::int
-	from (select n_failed from draftmill.draft where job_no = number and draft_no = (
-			select coalesce(sum(chosen_draft_no), 0) from draftmill.step
-			where job_no = number)) first,
-		(select n_failed, from_draft_no from draftmill.draft
-			where job_no = number and draft_no = coalesce(o.draft_no, draft_no)
-			order by draft_no desc limit 1) final
-	where 'checks' like wanted and job_round = 0 and not draftmill.is_withdrawn(o.stop_reason)
-	union all
-	-- One shot is what the generator cost up to its first draft. A job that never asked the
-	-- generator has nothing to compare.
-	select 'cost', v.kind, '', v.value
-	from (select sum(cost_micro_usd)::bigint as one_shot from draftmill.step
-		where job_no = number and job_round = 0 and role = 'generator'
-			and step_no <= coalesce((select step_no from draftmill.draft
-				where job_no = number and draft_no = 0), step_no)) s,
-		lateral (values ('one_shot', s.one_shot),
-			('job', case when s.one_shot is not null then o.cost_micro_usd end),
-			('later_round', case when job_round > 0 then o.cost_micro_usd end)) v (kind, value)
-	where 'cost' like wanted and not draftmill.is_withdrawn(o.stop_reason)
-	union all
-	-- Times fill many bins, so `time` and `wall_time` are summed by week. Alarms need `day_time`.
-	select m.measure, t.stage, '', t.ms
-	from (select role, latency_ms from draftmill.step where job_no = number and call_no is not null
-		union all select 'job', o.active_ms where job_round = 0 and o.n_calls > 0
-			and not draftmill.is_withdrawn(o.stop_reason)) t (stage, ms),
-		(values ('time'), ('day_time')) m (measure)
-	where wanted in ('%', 'time', 'day_time') and m.measure like wanted
-	union all
-	-- As elapsed_ms and own_ms of v_job.
-	select 'wall_time', v.kind, '', greatest(v.value, 0)
-	from cast(extract(epoch from o.at - taken_at) * 1000 as bigint) as elapsed,
-		(select coalesce(sum(latency_ms), 0)::bigint as ms from draftmill.step
-			where job_no = number and fact = 'replied') replies,
-		(select coalesce(sum(latency_ms), 0)::bigint as ms from draftmill.attempt
-			where job_no = number) attempts,
-		lateral (values ('elapsed', elapsed),
-			('own', elapsed - replies.ms - attempts.ms)) v (kind, value)
-	where 'wall_time' like wanted and job_round = 0
-	union all
-	select 'call', role, v.item, v.value
-	from draftmill.step, lateral (values ('cost', coalesce(cost_micro_usd, 0)),
-		('tokens_in', tokens_in), ('tokens_out', tokens_out),
-		('failed', case when fact <> 'replied' then 1 end),
-		('places', n_places), ('edits', n_edits),
-		('rewrites_taken', case when n_places = 0 then (rejected is null)::int end)) v (item, value)
-	where 'call' like wanted and job_no = number and call_no is not null
-	union all
-	select 'critic_input',
-		case row_number() over (order by step_no) when 1 then 'first' else 'later' end, '',
-		tokens_in
-	from draftmill.step
-	where 'critic_input' like wanted and job_no = number and tokens_in is not null
-		and role || '' = 'critic' -- keeps the planner off the index step_critic
-	union all
-	select 'critique', v.kind, '', v.value
-	from draftmill.critique, lateral (values
-		(case when valid then 'valid' else 'invalid' end, 0),
-		('score', case when valid then score end), (nullif(shape, 'whole'), 0),
-		('cut', nullif(n_cut, 0)), ('unlisted', nullif(n_unlisted, 0))) v (kind, value)
-	where 'critique' like wanted and job_no = number and v.kind is not null
-	union all
-	select 'issue', v.kind, v.item, 0
-	from draftmill.issue i, lateral (select role = 'critic' as by_critic from draftmill.step
-			where job_no = number and step_no = i.step_no limit 1) s,
-		lateral (values ('severity', severity::text, by_critic), ('category', category, by_critic),
-			('unanchored', '', i.at is null and snippet ~ '\S'),
-			('miscited', '', miscited is not null)) v (kind, item, counts)
-	where 'issue' like wanted and i.job_no = number and v.counts
-	union all
-	select 'edits', v.kind, '', v.value
-	from draftmill.v_edit_share,
-		lateral (values ('bytes', n_bytes), ('changed', n_changed)) v (kind, value)
-	where 'edits' like wanted and job_no = number and n_bytes > 0
-		and not draftmill.is_withdrawn(o.stop_reason)
-	union all
-	select 'failure', coalesce(model_asked, role), class, 0 from draftmill.v_failure
-	where 'failure' like wanted and job_no = number
-		and exists (select from draftmill.attempt where job_no = number)
-$$;
+-- Times fall into bins that are 2 % wide.
+create function time_bin(ms bigint) returns int language sql immutable parallel safe as
+$$ select floor(ln(greatest(ms, 0.5::float8)) / ln(1.02::float8))::int $$;
 
--- The sums of these jobs and cases by batch; null means any measure, batch or profile. The settings
--- pin the plan: it looks each job up by its number, however small the tables were when it was made.
-create function sums_of(queued unsummed[], of_measure text, of_batch text, of_profile text)
+-- The sums of these ended jobs. A null measure, batch or profile means all. A round after `back`
+-- adds its money, calls and critiques, but it is no further text. Neither is a withdrawn job.
+--
+-- Every job passes through here, so the query is written for speed. It reads each table once, and
+-- it aggregates by a small number, the `slot`, before it names the measures. The settings pin the
+-- plan: rows are found by index and joined by hash, however small the tables were at first.
+create function job_sums(numbers bigint[], of_measure text, of_batch text, of_profile text)
 returns setof day_sum language plpgsql stable security definer
-set search_path = draftmill, pg_temp set plan_cache_mode = force_generic_plan set jit = off
-set enable_seqscan = off set enable_bitmapscan = off set enable_nestloop = on
-set enable_hashjoin = off set enable_mergejoin = off set enable_sort = off
-set work_mem = '32MB' as $$
+set search_path = draftmill, pg_temp set timezone = 'UTC' set work_mem = '32MB' set jit = off
+set plan_cache_mode = force_generic_plan set enable_seqscan = off set enable_bitmapscan = off
+set enable_nestloop = off set enable_mergejoin = off set enable_sort = off as $$
+declare
+	wanted constant text := coalesce(of_measure, '%');
+	low bigint; -- The range lets the executor skip the other months.
+	high bigint;
 begin
+	select min(number), max(number) into low, high from unnest(numbers) number;
+	if low is null then
+		return;
+	end if;
 	return query
-	with jobs as (
-		select * from unnest(queued) q, lateral (
-			select batch, profile, profile_sha, arm, round, at as taken_at from job
-			where job_no = q.job_no limit 1) j
-		where (of_batch is null or batch = of_batch)
+	with ended as materialized (
+		select dense_rank() over (order by profile_sha, batch collate "C", arm collate "C",
+				o.at::date) as slot,
+			job_no, batch, profile, profile_sha, arm, round, j.at as taken_at, o.at,
+			outcome, stop_reason, draft_no, n_calls, tokens_in, tokens_cached,
+			tokens_out, cost_micro_usd, active_ms, is_withdrawn(stop_reason) as withdrawn
+		from job j join outcome o using (job_no)
+		where j.job_no = any(numbers) and j.job_no between low and high
+			and o.job_no = any(numbers) and o.job_no between low and high
+			and (of_batch is null or batch = of_batch)
 			and (of_profile is null or profile = of_profile)),
-	measured as (
-		select j.batch, j.profile, j.profile_sha, j.arm,
-			case when m.measure in ('time', 'wall_time') then week_of(e.day) else e.day end as day,
-			m.*
-		from jobs j, lateral (select o, (o.at at time zone 'UTC')::date as day from outcome o
-				where o.job_no = j.job_no limit 1) e,
-			job_measures(coalesce(of_measure, '%'), j.job_no, j.round, j.taken_at, e.o) m
-		where j.ended = 'outcome'
+	slots as materialized (
+		select slot, batch, profile, profile_sha, arm, at::date as day, count(*) as n_jobs,
+			min(taken_at) as first_taken_at
+		from ended group by 1, 2, 3, 4, 5, 6),
+	steps as materialized (
+		select slot, job_no, step_no, call_no, fact = 'replied' as is_reply, role,
+			s.tokens_in, s.tokens_out, s.cost_micro_usd, latency_ms, n_places, n_edits,
+			rejected, chosen_draft_no
+		from step s join ended using (job_no)
+		where s.job_no = any(numbers) and s.job_no between low and high
+			and (call_no is not null or chosen_draft_no is not null)),
+	drafts as materialized (
+		select job_no, draft_no, step_no, from_draft_no, n_failed, n_bytes, n_changed
+		from draft where job_no = any(numbers) and job_no between low and high),
+	job_attempts as materialized (
+		select job_no, sum(latency_ms)::bigint as attempt_ms from attempt
+		where job_no = any(numbers) and job_no between low and high group by job_no),
+	job_drafts as materialized (
+		select job_no, max(draft_no) as last_draft_no, max(n_bytes) as n_bytes,
+			least(sum(n_changed), max(n_bytes)) as n_changed,
+			min(step_no) filter (where draft_no = 0) as drafted_in
+		from drafts group by job_no),
+	-- One shot is what the generator cost up to its first draft.
+	job_steps as materialized (
+		select job_no, max(chosen_draft_no) as chosen_draft_no,
+			sum(latency_ms) filter (where is_reply)::bigint as reply_ms,
+			sum(cost_micro_usd) filter (where role = 'generator'
+				and step_no <= coalesce(drafted_in, step_no))::bigint as one_shot,
+			min(step_no) filter (where role = 'critic' and tokens_in is not null)
+				as first_critic_no
+		from steps left join job_drafts using (job_no) group by job_no),
+	times (slot, stage, bin, n, total, largest) as materialized (
+		select slot, role, time_bin(latency_ms), count(*), sum(latency_ms), max(latency_ms)
+		from steps where call_no is not null and latency_ms is not null group by 1, 2, 3
 		union all
-		select j.batch, j.profile, j.profile_sha, j.arm, (c.at at time zone 'UTC')::date,
-			'case', case when c.n is not null then 'decided' when c.why = 'again' then 'replaced'
-				else 'closed undecided' end, c.why, 0
-		from jobs j, lateral (select * from case_end where job_no = j.job_no limit 1) c
-		where j.ended = 'case_end' and coalesce(of_measure, 'case') = 'case')
+		select slot, 'job', time_bin(active_ms), count(*), sum(active_ms), max(active_ms)
+		from ended where round = 0 and n_calls > 0 and not withdrawn group by 1, 3),
+
+	measured (slot, measure, kind, item, bin, n, total, squares, largest) as (
+		select slot, 'end', outcome, stop_reason, 0, count(*), 0::numeric, null::float8,
+			null::bigint
+		from ended where 'end' like wanted and round = 0 group by 1, 3, 4
+		union all
+		-- How many ms before the start of the day its oldest job came. So a batch begins.
+		select slot, 'age', '', '', 0, n_jobs, 0, null,
+			(extract(epoch from day::timestamptz - first_taken_at) * 1000)::bigint
+		from slots where 'age' like wanted
+		union all
+		select slot, 'usage', v.kind, item, 0, n, v.total, null, null
+		from (select slot, case when withdrawn then stop_reason else '' end as item,
+				count(*) as n, sum(tokens_in) as tokens_in,
+				sum(tokens_cached) as tokens_cached, sum(tokens_out) as tokens_out,
+				sum(cost_micro_usd) as cost
+			from ended where 'usage' like wanted group by 1, 2) used,
+			lateral (values ('tokens_in', tokens_in), ('tokens_cached', tokens_cached),
+				('tokens_out', tokens_out), ('cost', cost)) v (kind, total)
+		union all
+		-- The checks of the first draft and of the final text. `total` counts refined texts.
+		select slot, 'checks', case when first.n_failed > 0 then 'red' else 'green' end,
+			case when final.n_failed > 0 then 'red' else 'green' end, 0, count(*),
+			count(final.from_draft_no), null, null
+		from ended e join job_drafts using (job_no) left join job_steps using (job_no)
+		join drafts first on first.job_no = e.job_no
+			and first.draft_no = coalesce(chosen_draft_no, 0)
+		join drafts final on final.job_no = e.job_no
+			and final.draft_no = coalesce(e.draft_no, last_draft_no)
+		where 'checks' like wanted and round = 0 and not withdrawn group by 1, 3, 4
+		union all
+		-- A job that never asked the generator has nothing to compare with.
+		select slot, 'cost', v.kind, '', 0, n, v.total, v.squares, null
+		from (select slot, round > 0 as is_later, count(*) as n,
+				sum(one_shot) as one_shot, sum(cost_micro_usd) as cost,
+				sum(cost_micro_usd::float8 * cost_micro_usd) as squares
+			from ended left join job_steps using (job_no)
+			where 'cost' like wanted and not withdrawn
+				and (round > 0 or one_shot is not null)
+			group by 1, 2) paid,
+			lateral (values ('one_shot', false, one_shot, null),
+				('job', false, cost, squares),
+				('later_round', true, cost, squares)) v (kind, is_later, total, squares)
+		where v.is_later = paid.is_later
+		union all
+		-- Times fill many bins, so `time` and `wall_time` are kept by week. Alarms need
+		-- `day_time`.
+		select slot, measure, stage, '', bin, n, total, null, largest
+		from times, (values ('time'), ('day_time')) m (measure)
+		where wanted in ('%', 'time', 'day_time') and measure like wanted
+		union all
+		-- These are elapsed_ms and own_ms of v_job.
+		select slot, 'wall_time', kind, '', time_bin(ms), count(*), sum(ms), null, max(ms)
+		from (select slot, (date_part('epoch', at - taken_at) * 1000)::bigint as elapsed_ms,
+				coalesce(reply_ms, 0) + coalesce(attempt_ms, 0) as model_ms
+			from ended left join job_steps using (job_no)
+				left join job_attempts using (job_no)
+			where 'wall_time' like wanted and round = 0) timed,
+			lateral (values ('elapsed', greatest(elapsed_ms, 0)),
+				('own', greatest(elapsed_ms - model_ms, 0))) v (kind, ms)
+		group by 1, 3, 5
+		union all
+		select slot, 'call', role, v.item, 0, v.n, v.total, null, null
+		from (select slot, role, count(*) as n, coalesce(sum(cost_micro_usd), 0) as cost,
+				count(tokens_in) as n_in, sum(tokens_in) as tokens_in,
+				count(tokens_out) as n_out, sum(tokens_out) as tokens_out,
+				count(*) filter (where not is_reply) as n_failed,
+				count(n_places) as n_asked, sum(n_places) as n_places,
+				count(n_edits) as n_edited, sum(n_edits) as n_edits,
+				count(*) filter (where n_places = 0) as n_rewrites,
+				count(*) filter (where n_places = 0 and rejected is null) as n_taken
+			from steps where 'call' like wanted and call_no is not null
+			group by 1, 2) calls,
+			lateral (values ('cost', n, cost), ('failed', n_failed, n_failed),
+				('tokens_in', n_in, tokens_in), ('tokens_out', n_out, tokens_out),
+				('places', n_asked, n_places), ('edits', n_edited, n_edits),
+				('rewrites_taken', n_rewrites, n_taken)) v (item, n, total)
+		union all
+		select slot, 'critic_input',
+			case step_no when first_critic_no then 'first' else 'later' end, '', 0,
+			count(*), sum(tokens_in), sum(tokens_in::float8 * tokens_in), null
+		from steps join job_steps using (job_no)
+		where 'critic_input' like wanted and role = 'critic' and tokens_in is not null
+		group by 1, 3
+		union all
+		select slot, 'critique', v.kind, '', 0, n, n * v.value, null, null
+		from (select slot, valid, score, shape, n_cut, n_unlisted, count(*) as n
+			from critique c join ended using (job_no)
+			where 'critique' like wanted
+				and c.job_no = any(numbers) and c.job_no between low and high
+			group by 1, 2, 3, 4, 5, 6) critiques,
+			lateral (values (case when valid then 'valid' else 'invalid' end, 0),
+				('score', case when valid then score end),
+				('unscored', case when valid and score is null then 0 end),
+				(nullif(shape, 'whole'), 0), ('cut', nullif(n_cut, 0)),
+				('unlisted', nullif(n_unlisted, 0))) v (kind, value)
+		where v.kind is not null and v.value is not null
+		union all
+		select slot, 'issue', v.kind, v.item, 0, n, 0, null, null
+		from (select slot, severity, category, role = 'critic' as by_critic,
+				i.at is null and snippet ~ '\S' as is_unanchored,
+				miscited is not null as is_miscited, count(*) as n
+			from issue i join steps using (job_no, step_no)
+			where 'issue' like wanted
+				and i.job_no = any(numbers) and i.job_no between low and high
+			group by 1, 2, 3, 4, 5, 6) issues,
+			lateral (values ('severity', severity::text, by_critic),
+				('category', category, by_critic), ('unanchored', '', is_unanchored),
+				('miscited', '', is_miscited)) v (kind, item, counts)
+		where v.counts
+		union all
+		-- This is v_edit_share.
+		select slot, 'edits', v.kind, '', 0, n, v.total, null, null
+		from (select slot, count(*) as n, sum(n_bytes) as bytes, sum(n_changed) as changed
+			from ended join job_drafts using (job_no)
+			where 'edits' like wanted and round = 0 and not withdrawn and n_bytes > 0
+			group by 1) edited,
+			lateral (values ('bytes', bytes), ('changed', changed)) v (kind, total)
+		union all
+		select slot, 'failure', coalesce(model_asked, role), class, 0, count(*), 0, null, null
+		from job_attempts join ended e using (job_no),
+			lateral (select model_asked, role, class from v_failure
+				where job_no = e.job_no offset 0) failed
+		where 'failure' like wanted group by 1, 3, 4)
+
 	select batch, measure, coalesce(kind, ''),
 		-- A category that the critic made up may quote the text, so it is not kept.
-		case when (measure, kind) <> ('issue', 'category') or exists (select from profile p
-			where p.profile_sha = m.profile_sha and p.body::jsonb -> 'categories' ? item)
+		case when (measure, kind) <> ('issue', 'category') or (select body::jsonb
+				from profile p where p.profile_sha = s.profile_sha) -> 'categories' ? item
 			then item else '' end,
-		day, profile, profile_sha, coalesce(arm, ''),
-		case when measure in ('time', 'day_time', 'wall_time')
-			then floor(ln(greatest(value, 0.5::float8)) / ln(1.02::float8))::int else 0 end as bin,
-		count(*), sum(value)::bigint, sum(value::float8 * value), max(value)
-	from measured m where value is not null
-	group by batch, measure, kind, item, day, profile, profile_sha, arm, bin;
+		case when measure in ('time', 'wall_time') then week_of(day) else day end,
+		profile, profile_sha, coalesce(arm, ''), bin, n, total::bigint, squares, largest
+	from measured join slots s using (slot) where n > 0;
+end $$;
+
+-- The measure `case` of these ended cases. A null batch or profile means all.
+create function case_sums(numbers bigint[], of_batch text, of_profile text)
+returns setof day_sum language sql stable security definer
+set search_path = draftmill, pg_temp set enable_seqscan = off set jit = off as $$
+	select batch, 'case',
+		case when c.n is not null then 'decided' when why = 'again' then 'replaced'
+			else 'closed undecided' end,
+		why, (c.at at time zone 'UTC')::date, profile, profile_sha, coalesce(arm, ''), 0,
+		count(*), 0, null::float8, null::bigint
+	from unnest(numbers) number,
+		lateral (select n, why, at from case_end where job_no = number limit 1) c,
+		lateral (select batch, profile, profile_sha, arm from job
+			where job_no = number limit 1) j
+	where (of_batch is null or batch = of_batch) and (of_profile is null or profile = of_profile)
+	group by 1, 3, 4, 5, 6, 7, 8
+$$;
+
+-- The sums of these rows of the queue. Several rows of the result may have the same key.
+create function sums_of(queued unsummed[], of_measure text, of_batch text, of_profile text)
+returns setof day_sum language plpgsql stable set search_path = draftmill as $$
+begin
+	if of_measure is distinct from 'case' then
+		return query select * from job_sums(
+			array(select unnest(jobs) from unnest(queued) where ended = 'outcome'),
+			of_measure, of_batch, of_profile);
+	end if;
+	if coalesce(of_measure, 'case') = 'case' then
+		return query select * from case_sums(
+			array(select unnest(jobs) from unnest(queued) where ended = 'case_end'),
+			of_batch, of_profile);
+	end if;
 end $$;
 
 -- The sums of one measure as they are now, for a batch and a profile; null means all. Several rows
@@ -221,26 +318,30 @@ $$;
 -- Whether so many jobs are queued that readers would feel it, or one is over a day old. A job that
 -- is still queued when its month is dropped would be missing from the sums.
 create function sums_are_due() returns boolean language sql stable as $$
-	select exists (select from draftmill.unsummed order by job_no offset 500)
+	select count(*) > 500
 		or coalesce(min(job_no) < draftmill.job_no_at(now() - interval '24 hours'), false)
-	from draftmill.unsummed
+	from (select unnest(jobs) as job_no from draftmill.unsummed limit 501) queued
 $$;
 
--- Moves up to @most queued jobs into the sums, and returns their number. Several sessions may call
+-- Moves about @most queued jobs into the sums, and returns their number. Several sessions may call
 -- it at once: each takes other jobs, and all lock the sums in the same order.
-create function add_to_sums(most int default 2000) returns int
+create function add_to_sums(most int default 10000) returns int
 language plpgsql security definer set search_path = draftmill, pg_temp
 set enable_nestloop = on set jit = off as $$
 declare
-	taken unsummed[];
+	queue cursor for select * from unsummed for update skip locked;
+	taken unsummed[] := '{}';
+	n_taken int := 0;
 begin
-	lock table day_sum in row exclusive mode; -- waits for reset_sums()
-	with gone as (
-		delete from unsummed q where ctid = any(array(
-			select ctid from unsummed order by job_no limit most for update skip locked))
-		returning q)
-	select array(select q from gone) into taken;
+	lock table day_sum in row exclusive mode; -- This waits for reset_sums().
+	for entry in queue loop
+		delete from unsummed where current of queue;
+		taken := taken || (entry.jobs, entry.ended)::unsummed;
+		n_taken := n_taken + cardinality(entry.jobs);
+		exit when n_taken >= most;
+	end loop;
 
+	-- A job counts in its batch, and once more among all jobs.
 	insert into day_sum as old
 	select scope, measure, kind, item, day, profile, profile_sha, arm, bin,
 		sum(n), sum(total), sum(squares), max(largest)
@@ -249,33 +350,39 @@ begin
 	group by 1, 2, 3, 4, 5, 6, 7, 8, 9 order by 1, 2, 3, 4, 5, 6, 7, 8, 9
 	on conflict on constraint day_sum_pkey do update
 	set n = old.n + excluded.n, total = old.total + excluded.total,
-		squares = old.squares + excluded.squares, largest = greatest(old.largest, excluded.largest);
-	return cardinality(taken);
+		squares = old.squares + excluded.squares,
+		largest = greatest(old.largest, excluded.largest);
+	return n_taken;
 end $$;
 
--- Does the workers' summing by hand, as after a bulk load.
+-- Does the workers' summing by hand, for example after a bulk load.
 create procedure add_all_to_sums() language plpgsql as $$
 begin
-	while draftmill.add_to_sums(10000) > 0 loop
+	while draftmill.add_to_sums() > 0 loop
 		commit;
 	end loop;
 end $$;
 
--- Forgets the sums and queues the whole trail again. Workers may go on. Only the owner may call it.
+-- Forgets the sums and queues the whole trail again. Only the owner may call it. Workers may go on:
+-- one statement empties and fills the queue, so it sees each of their commits whole or not at all.
 create function reset_sums() returns void language sql set search_path = draftmill, pg_temp as $$
 	lock table day_sum in exclusive mode;
 	delete from day_sum;
+	with emptied as (delete from unsummed)
 	insert into unsummed
-		select job_no, 'outcome' from outcome union all select job_no, 'case_end' from case_end
-		on conflict do nothing;
+	select array_agg(job_no), ended
+	from (select job_no, ended, row_number() over (order by job_no) / 100 as chunk
+		from (select job_no, 'outcome' as ended from outcome
+			union all select job_no, 'case_end' from case_end) every_end) numbered
+	group by chunk, ended order by chunk;
 $$;
 
--- One row a job that has not ended. It reads the queue and not all jobs.
+-- One row for each job that has not ended. It reads the queue, not all jobs.
 create view v_running as
 select job_no, batch, profile, profile_sha, arm, round, at from todo join job using (job_no)
 where what = 'run';
 
--- One row a batch that has a job or was changed. A job that another has replaced does not count.
+-- One row for each batch that has a job or was changed. A replaced job does not count.
 -- Money is in micro-USD; `spent` is what counts against the budget.
 create view v_batch as
 with parts (batch, n_running, n_done, n_for_person, cost, began_at) as (
@@ -304,11 +411,11 @@ from (select batch collate "default" as batch, sum(n_running + n_done)::bigint a
 	from parts group by 1) summed
 left join batch b using (batch) left join v_spend s using (batch);
 
-revoke all on routine queue_for_sums, job_measures, sums_of, sums, batch_sums, sums_are_due,
-	add_to_sums, add_all_to_sums, reset_sums, week_of from public;
+revoke all on routine queue_for_sums, week_of, time_bin, job_sums, case_sums, sums_of, sums,
+	batch_sums, sums_are_due, add_to_sums, add_all_to_sums, reset_sums from public;
 grant select on unsummed, day_sum, v_running, v_batch
 	to draftmill_worker, draftmill_operator, draftmill_reader, draftmill_reviewer;
-grant execute on function sums_of, sums, batch_sums, week_of
+grant execute on function job_sums, case_sums, sums_of, sums, batch_sums, week_of
 	to draftmill_worker, draftmill_operator, draftmill_reader, draftmill_reviewer;
 grant execute on routine sums_are_due, add_to_sums, add_all_to_sums
 	to draftmill_worker, draftmill_operator;

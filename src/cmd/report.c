@@ -26,8 +26,8 @@ static bool will_be_slow(struct pg *pg)
 	struct json *answer;
 	struct err err;
 
-	if (ask(pg, "select to_json(exists (select from draftmill.unsummed offset 20000))", NULL, 0,
-		&answer, &err) != ST_OK)
+	if (ask(pg, "select to_json(count(*) > 20000) from draftmill.unsummed, unnest(jobs)", NULL,
+		0, &answer, &err) != ST_OK)
 		return false; /* the report itself will tell the error */
 
 	const bool is_behind = json_bool(answer);

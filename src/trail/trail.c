@@ -23,6 +23,7 @@
 
 enum { BATCH_WRITES = 512, BATCH_BYTES = 16 << 20 };
 enum { PAUSE_MIN_MS = 50, PAUSE_MAX_MS = 2000, RIDE_MS = 100 };
+enum { GATHER_MS_MAX = 10 };
 
 struct write { /* of one kind: an intake and its first step, a step, an attempt, a dead letter; an event sent, an offset */
 	STAILQ_ENTRY(write) link;
@@ -427,6 +428,14 @@ static void send_batch(struct trail *t)
 	t->out = true;
 	t->sent_mono_ms = clock_mono_ms();
 	trail_sql_send(t->sql, t->pg, t->worker_id, t->again);
+
+	/* Any commit costs the server as much as some thirty writes. So a busy worker lets the next
+	 * batch gather, one millisecond for each write of this one. A lone job never waits. */
+	if (t->n_batch > 1) {
+		t->paused = true;
+		timer_start(t->pause_timer, t->n_batch < GATHER_MS_MAX ? t->n_batch : GATHER_MS_MAX,
+			    0);
+	}
 }
 
 /* ---- a batch: its end ---- */

@@ -311,7 +311,7 @@ def test_a_few_old_jobs_are_summed_before_their_month_can_be_dropped(stack):
     sum_all(stack)
     for age, is_due in (("1 hour", False), ("2 days", True)):
         stack.sql("insert into draftmill.unsummed "
-                  "values (draftmill.job_no_at(now() - %s::interval), 'outcome')", [age])
+                  "values (array[draftmill.job_no_at(now() - %s::interval)], 'outcome')", [age])
         assert stack.sql("select draftmill.sums_are_due()", role="draftmill_worker") == [(is_due,)]
 
 

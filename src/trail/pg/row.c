@@ -79,27 +79,53 @@ static void put_field(struct buf *out, enum column_type t, const char *field)
 	}
 }
 
-void array_column(struct buf *out, const struct column *c, const void *const *row, int n)
+static bool is_null(const struct column *column, const void *row)
 {
-	put_int32(out, 1); /* dimensions */
-	put_int32(out, 1); /* there may be NULLs */
-	put_int32(out, type[c->type].oid);
+	const void *field = (const char *)row + column->offset;
+
+	switch (column->type) {
+	case COL_BIGINT:
+	case COL_INTEGER:
+	case COL_SMALLINT:
+	case COL_TIME:
+		return *(const int64_t *)field == ROW_NULL;
+	case COL_TEXT:
+	case COL_BYTES:
+		return !((const struct str *)field)->p;
+	default:
+		return false;
+	}
+}
+
+void array_column(struct buf *out, const struct column *column, const void *const *row, int n)
+{
+	bool has_value = false;
+
+	for (int i = 0; i < n && !has_value; i++)
+		has_value = !is_null(column, row[i]);
+	put_int32(out, has_value ? 1 : 0); /* dimensions */
+	put_int32(out, 1);		   /* there may be NULLs */
+	put_int32(out, type[column->type].oid);
+	if (!has_value)
+		return;
 	put_int32(out, n);
 	put_int32(out, 1); /* lower bound */
 	for (int i = 0; i < n; i++)
-		put_field(out, c->type, (const char *)row[i] + c->offset);
+		put_field(out, column->type, (const char *)row[i] + column->offset);
 }
 
-void row_insert(struct buf *sql, const struct table *t)
+/* Side by side in the select list, the arrays are read in step. In the from list PostgreSQL would
+ * first copy each into a tuple store, which takes twice as long. */
+void row_insert(struct buf *sql, const struct table *table)
 {
-	struct buf names = BUF(4096);
-	for (int i = 0; i < t->n_column; i++)
-		buf_printf(&names, "%s\"%s\"", i ? ", " : "", t->column[i].name);
-	buf_printf(sql, "insert into draftmill.%s (%s) select * from unnest(", t->name, names.p);
-	for (int i = 0; i < t->n_column; i++)
-		buf_printf(sql, "%s$%d::%s[]", i ? ", " : "", i + 1, array_type(t->column[i].type));
-	buf_printf(sql, ") as t (%s)", names.p);
-	buf_release(&names);
+	buf_printf(sql, "insert into draftmill.%s (", table->name);
+	for (int i = 0; i < table->n_column; i++)
+		buf_printf(sql, "%s\"%s\"", i ? ", " : "", table->column[i].name);
+	buf_puts(sql, ") select * from (select ");
+	for (int i = 0; i < table->n_column; i++)
+		buf_printf(sql, "%sunnest($%d::%s[]) as \"%s\"", i ? ", " : "", i + 1,
+			   array_type(table->column[i].type), table->column[i].name);
+	buf_puts(sql, ") as t");
 }
 
 struct pg_param param_int8(uint8_t room[8], int64_t value)
