@@ -218,7 +218,6 @@ begin
 			group by 1, 2, 3, 4, 5, 6) critiques,
 			lateral (values (case when valid then 'valid' else 'invalid' end, 0),
 				('score', case when valid then score end),
-				('unscored', case when valid and score is null then 0 end),
 				(nullif(shape, 'whole'), 0), ('cut', nullif(n_cut, 0)),
 				('unlisted', nullif(n_unlisted, 0))) v (kind, value)
 		where v.kind is not null and v.value is not null
