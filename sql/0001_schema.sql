@@ -324,7 +324,7 @@ create table job (
 	hash        bytea                              -- the start of the chain
 ) partition by range (job_no);
 create index job_batch on job (batch) where batch is not null;
-create index job_id on job (id);                   -- `draftmill show ID`
+create index job_id on job (id text_pattern_ops); -- for `draftmill show ID`; it compares bytes
 create index job_parent on job (parent_no) where parent_no is not null;
 
 -- The fact log. Fed in again, in order, it gives the same decisions.

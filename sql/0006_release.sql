@@ -19,8 +19,7 @@ end $$;
 -- the lock until the commit.
 create function release_text(variadic jobs bigint[]) returns void language plpgsql as $$
 begin
-	insert into draftmill.release select unnest(jobs), (select draftmill.release_time())
-		on conflict do nothing;
+	insert into draftmill.release select unnest(jobs), (select draftmill.release_time());
 end $$;
 
 create function release_passed() returns trigger

@@ -59,9 +59,10 @@ $$ select floor(ln(greatest(ms, 0.5::float8)) / ln(1.02::float8))::int $$;
 -- The sums of these ended jobs. A null measure, batch or profile means all. A round after `back`
 -- adds its money, calls and critiques, but it is no further text. Neither is a withdrawn job.
 --
--- Every job passes through here, so the query is written for speed. It reads each table once, and
--- it aggregates by a small number, the `slot`, before it names the measures. The settings pin the
--- plan: rows are found by index and joined by hash, however small the tables were at first.
+-- Every job passes through here, so the query is written for speed. Jobs end roughly in the order
+-- of their numbers, so it reads each table once, by runs of consecutive numbers. It aggregates by
+-- a small number, the `slot`, before it names the measures. `offset 0` and the settings pin the
+-- plan: runs are found by index and joined by hash, however small the tables were at first.
 create function job_sums(numbers bigint[], of_measure text, of_batch text, of_profile text)
 returns setof day_sum language plpgsql stable security definer
 set search_path = draftmill, pg_temp set timezone = 'UTC' set work_mem = '32MB' set jit = off
@@ -69,62 +70,95 @@ set plan_cache_mode = force_generic_plan set enable_seqscan = off set enable_bit
 set enable_nestloop = off set enable_mergejoin = off set enable_sort = off as $$
 declare
 	wanted constant text := coalesce(of_measure, '%');
-	low bigint; -- The range lets the executor skip the other months.
-	high bigint;
 begin
-	select min(number), max(number) into low, high from unnest(numbers) number;
-	if low is null then
+	if numbers = '{}' then
 		return;
 	end if;
 	return query
-	with ended as materialized (
-		select dense_rank() over (order by profile_sha, batch collate "C", arm collate "C",
-				o.at::date) as slot,
-			job_no, batch, profile, profile_sha, arm, round, j.at as taken_at, o.at,
+	with runs as materialized (
+		select min(number) as low, max(number) as high
+		from (select number, number - row_number() over (order by number) as run
+			from unnest(numbers) number) numbered
+		group by run),
+	-- These six read the trail.
+	job_rows as (select j.* from runs, lateral (
+		select job_no, batch, profile, profile_sha, arm, round, j.at as taken_at, o.at,
 			outcome, stop_reason, draft_no, n_calls, tokens_in, tokens_cached,
-			tokens_out, cost_micro_usd, active_ms, is_withdrawn(stop_reason) as withdrawn
+			tokens_out, cost_micro_usd as cost, active_ms
 		from job j join outcome o using (job_no)
-		where j.job_no = any(numbers) and j.job_no between low and high
-			and o.job_no = any(numbers) and o.job_no between low and high
+		where j.job_no between low and high and o.job_no between low and high
 			and (of_batch is null or batch = of_batch)
-			and (of_profile is null or profile = of_profile)),
+			and (of_profile is null or profile = of_profile) offset 0) j offset 0),
+	draft_rows as (select d.* from runs, lateral (
+		select job_no, min(draft_no) as first_no, max(draft_no) as last_no,
+			min(draft_no) filter (where from_draft_no is not null) as first_refined_no,
+			array_agg(draft_no) filter (where n_failed > 0) as red_nos,
+			min(step_no) filter (where draft_no = 0) as drafted_in,
+			max(n_bytes) as n_bytes, least(sum(n_changed), max(n_bytes)) as n_changed
+		from draft where job_no between low and high group by job_no) d offset 0),
+	step_rows as (select s.* from runs, lateral (
+		select job_no, step_no, call_no, fact = 'replied' as is_reply, role, tokens_in,
+			tokens_out, cost_micro_usd as cost, latency_ms, n_places, n_edits, rejected,
+			chosen_draft_no
+		from step where job_no between low and high
+			and (call_no is not null or chosen_draft_no is not null)
+		offset 0) s offset 0),
+	attempt_rows as (select a.* from runs, lateral (
+		select job_no, sum(latency_ms)::bigint as attempt_ms
+		from attempt where job_no between low and high group by job_no) a offset 0),
+	critique_rows as (select c.* from runs, lateral (
+		select job_no, valid, score, shape, n_cut, n_unlisted
+		from critique where job_no between low and high offset 0) c offset 0),
+	issue_rows as (select i.* from runs, lateral (
+		select job_no, step_no, severity, category, miscited is not null as is_miscited,
+			at is null and snippet ~ '\S' as is_unanchored
+		from issue where job_no between low and high offset 0) i offset 0),
+
+	-- A measure runs only those of these that it needs.
+	ended as materialized (
+		select *, is_withdrawn(stop_reason) as withdrawn, dense_rank() over (
+			order by profile_sha, batch collate "C", arm collate "C", at::date) as slot
+		from job_rows),
 	slots as materialized (
 		select slot, batch, profile, profile_sha, arm, at::date as day, count(*) as n_jobs,
 			min(taken_at) as first_taken_at
 		from ended group by 1, 2, 3, 4, 5, 6),
+	drafted as materialized (
+		select slot, job_no, round, withdrawn, cost, n_bytes, n_changed, first_no, red_nos,
+			first_refined_no, drafted_in, coalesce(draft_no, last_no) as final_no,
+			(date_part('epoch', at - taken_at) * 1000)::bigint as elapsed_ms
+		from ended left join draft_rows using (job_no)),
 	steps as materialized (
-		select slot, job_no, step_no, call_no, fact = 'replied' as is_reply, role,
-			s.tokens_in, s.tokens_out, s.cost_micro_usd, latency_ms, n_places, n_edits,
-			rejected, chosen_draft_no
-		from step s join ended using (job_no)
-		where s.job_no = any(numbers) and s.job_no between low and high
-			and (call_no is not null or chosen_draft_no is not null)),
-	drafts as materialized (
-		select job_no, draft_no, step_no, from_draft_no, n_failed, n_bytes, n_changed
-		from draft where job_no = any(numbers) and job_no between low and high),
-	job_attempts as materialized (
-		select job_no, sum(latency_ms)::bigint as attempt_ms from attempt
-		where job_no = any(numbers) and job_no between low and high group by job_no),
-	job_drafts as materialized (
-		select job_no, max(draft_no) as last_draft_no, max(n_bytes) as n_bytes,
-			least(sum(n_changed), max(n_bytes)) as n_changed,
-			min(step_no) filter (where draft_no = 0) as drafted_in
-		from drafts group by job_no),
-	-- One shot is what the generator cost up to its first draft.
-	job_steps as materialized (
-		select job_no, max(chosen_draft_no) as chosen_draft_no,
-			sum(latency_ms) filter (where is_reply)::bigint as reply_ms,
-			sum(cost_micro_usd) filter (where role = 'generator'
+		select slot, s.*, drafted_in from step_rows s join drafted using (job_no)),
+	-- One shot is what the generator cost up to its first draft. Sums of float8 are exact
+	-- here, and cheaper than those of bigint.
+	job_steps as (
+		select job_no, max(chosen_draft_no) as chosen_no,
+			sum(latency_ms::float8) filter (where is_reply)::bigint as reply_ms,
+			sum(cost::float8) filter (where role = 'generator'
 				and step_no <= coalesce(drafted_in, step_no))::bigint as one_shot,
-			min(step_no) filter (where role = 'critic' and tokens_in is not null)
-				as first_critic_no
-		from steps left join job_drafts using (job_no) group by job_no),
-	times (slot, stage, bin, n, total, largest) as materialized (
-		select slot, role, time_bin(latency_ms), count(*), sum(latency_ms), max(latency_ms)
-		from steps where call_no is not null and latency_ms is not null group by 1, 2, 3
-		union all
-		select slot, 'job', time_bin(active_ms), count(*), sum(active_ms), max(active_ms)
-		from ended where round = 0 and n_calls > 0 and not withdrawn group by 1, 3),
+			(min(array[step_no, tokens_in]) filter (where role = 'critic'
+				and tokens_in is not null))[2] as first_input
+		from steps group by job_no),
+	jobs as materialized (
+		select slot, round, withdrawn, cost, first_no, final_no, red_nos, first_refined_no,
+			coalesce(chosen_no, 0) as chosen_no, one_shot, first_input, elapsed_ms,
+			elapsed_ms - coalesce(reply_ms, 0) - coalesce(attempt_ms, 0) as own_ms
+		from drafted left join job_steps using (job_no)
+			left join attempt_rows using (job_no)),
+	calls as materialized (
+		select slot, role, case when latency_ms >= 0 then time_bin(latency_ms) end as bin,
+			count(*) as n, count(*) filter (where not is_reply) as n_failed,
+			sum(latency_ms) as total_ms, max(latency_ms) as largest_ms,
+			coalesce(sum(cost), 0) as cost,
+			count(tokens_in) as n_in, sum(tokens_in) as tokens_in,
+			sum(tokens_in::float8 * tokens_in) as squares_in,
+			count(tokens_out) as n_out, sum(tokens_out) as tokens_out,
+			count(n_places) as n_asked, sum(n_places) as n_places,
+			count(n_edits) as n_edited, sum(n_edits) as n_edits,
+			count(*) filter (where n_places = 0) as n_rewrites,
+			count(*) filter (where n_places = 0 and rejected is null) as n_taken
+		from steps where call_no is not null group by 1, 2, 3),
 
 	measured (slot, measure, kind, item, bin, n, total, squares, largest) as (
 		select slot, 'end', outcome, stop_reason, 0, count(*), 0::numeric, null::float8,
@@ -140,29 +174,25 @@ begin
 		from (select slot, case when withdrawn then stop_reason else '' end as item,
 				count(*) as n, sum(tokens_in) as tokens_in,
 				sum(tokens_cached) as tokens_cached, sum(tokens_out) as tokens_out,
-				sum(cost_micro_usd) as cost
+				sum(cost) as cost
 			from ended where 'usage' like wanted group by 1, 2) used,
 			lateral (values ('tokens_in', tokens_in), ('tokens_cached', tokens_cached),
 				('tokens_out', tokens_out), ('cost', cost)) v (kind, total)
 		union all
 		-- The checks of the first draft and of the final text. `total` counts refined texts.
-		select slot, 'checks', case when first.n_failed > 0 then 'red' else 'green' end,
-			case when final.n_failed > 0 then 'red' else 'green' end, 0, count(*),
-			count(final.from_draft_no), null, null
-		from ended e join job_drafts using (job_no) left join job_steps using (job_no)
-		join drafts first on first.job_no = e.job_no
-			and first.draft_no = coalesce(chosen_draft_no, 0)
-		join drafts final on final.job_no = e.job_no
-			and final.draft_no = coalesce(e.draft_no, last_draft_no)
-		where 'checks' like wanted and round = 0 and not withdrawn group by 1, 3, 4
+		select slot, 'checks', case when chosen_no = any(red_nos) then 'red' else 'green' end,
+			case when final_no = any(red_nos) then 'red' else 'green' end, 0, count(*),
+			count(*) filter (where final_no >= first_refined_no), null, null
+		from jobs
+		where 'checks' like wanted and round = 0 and not withdrawn and first_no <= chosen_no
+		group by 1, 3, 4
 		union all
 		-- A job that never asked the generator has nothing to compare with.
 		select slot, 'cost', v.kind, '', 0, n, v.total, v.squares, null
 		from (select slot, round > 0 as is_later, count(*) as n,
-				sum(one_shot) as one_shot, sum(cost_micro_usd) as cost,
-				sum(cost_micro_usd::float8 * cost_micro_usd) as squares
-			from ended left join job_steps using (job_no)
-			where 'cost' like wanted and not withdrawn
+				sum(one_shot) as one_shot, sum(cost) as cost,
+				sum(cost::float8 * cost) as squares
+			from jobs where 'cost' like wanted and not withdrawn
 				and (round > 0 or one_shot is not null)
 			group by 1, 2) paid,
 			lateral (values ('one_shot', false, one_shot, null),
@@ -173,49 +203,46 @@ begin
 		-- Times fill many bins, so `time` and `wall_time` are kept by week. Alarms need
 		-- `day_time`.
 		select slot, measure, stage, '', bin, n, total, null, largest
-		from times, (values ('time'), ('day_time')) m (measure)
+		from (select slot, role, bin, n, total_ms, largest_ms from calls where bin is not null
+			union all
+			select slot, 'job', time_bin(active_ms), count(*), sum(active_ms), max(active_ms)
+			from ended where round = 0 and n_calls > 0 and not withdrawn group by 1, 3
+			) times (slot, stage, bin, n, total, largest),
+			(values ('time'), ('day_time')) m (measure)
 		where wanted in ('%', 'time', 'day_time') and measure like wanted
 		union all
 		-- These are elapsed_ms and own_ms of v_job.
 		select slot, 'wall_time', kind, '', time_bin(ms), count(*), sum(ms), null, max(ms)
-		from (select slot, (date_part('epoch', at - taken_at) * 1000)::bigint as elapsed_ms,
-				coalesce(reply_ms, 0) + coalesce(attempt_ms, 0) as model_ms
-			from ended left join job_steps using (job_no)
-				left join job_attempts using (job_no)
-			where 'wall_time' like wanted and round = 0) timed,
-			lateral (values ('elapsed', greatest(elapsed_ms, 0)),
-				('own', greatest(elapsed_ms - model_ms, 0))) v (kind, ms)
-		group by 1, 3, 5
+		from (select slot, 'elapsed', greatest(elapsed_ms, 0) from jobs where round = 0
+			union all
+			select slot, 'own', greatest(own_ms, 0) from jobs where round = 0
+			) times (slot, kind, ms)
+		where 'wall_time' like wanted group by 1, 3, 5
 		union all
-		select slot, 'call', role, v.item, 0, v.n, v.total, null, null
-		from (select slot, role, count(*) as n, coalesce(sum(cost_micro_usd), 0) as cost,
-				count(tokens_in) as n_in, sum(tokens_in) as tokens_in,
-				count(tokens_out) as n_out, sum(tokens_out) as tokens_out,
-				count(*) filter (where not is_reply) as n_failed,
-				count(n_places) as n_asked, sum(n_places) as n_places,
-				count(n_edits) as n_edited, sum(n_edits) as n_edits,
-				count(*) filter (where n_places = 0) as n_rewrites,
-				count(*) filter (where n_places = 0 and rejected is null) as n_taken
-			from steps where 'call' like wanted and call_no is not null
-			group by 1, 2) calls,
-			lateral (values ('cost', n, cost), ('failed', n_failed, n_failed),
-				('tokens_in', n_in, tokens_in), ('tokens_out', n_out, tokens_out),
-				('places', n_asked, n_places), ('edits', n_edited, n_edits),
-				('rewrites_taken', n_rewrites, n_taken)) v (item, n, total)
+		select slot, 'call', role, v.item, 0, sum(v.n)::bigint, sum(v.total), null, null
+		from calls, lateral (values ('cost', n, cost), ('failed', n_failed, n_failed),
+			('tokens_in', n_in, tokens_in), ('tokens_out', n_out, tokens_out),
+			('places', n_asked, n_places), ('edits', n_edited, n_edits),
+			('rewrites_taken', n_rewrites, n_taken)) v (item, n, total)
+		where 'call' like wanted group by 1, 3, 4
 		union all
-		select slot, 'critic_input',
-			case step_no when first_critic_no then 'first' else 'later' end, '', 0,
-			count(*), sum(tokens_in), sum(tokens_in::float8 * tokens_in), null
-		from steps join job_steps using (job_no)
-		where 'critic_input' like wanted and role = 'critic' and tokens_in is not null
-		group by 1, 3
+		-- The later calls of the critic are all its calls less each job's first.
+		select slot, 'critic_input', v.kind, '', 0, v.n, v.total, v.squares, null
+		from (select slot, count(first_input) as n, sum(first_input) as total,
+				sum(first_input::float8 * first_input) as squares
+			from jobs group by 1) first
+		join (select slot, sum(n_in)::bigint as n, sum(tokens_in) as total,
+				sum(squares_in) as squares
+			from calls where role = 'critic' group by 1) whole using (slot),
+			lateral (values ('first', first.n, first.total, first.squares),
+				('later', whole.n - first.n, whole.total - first.total,
+					whole.squares - first.squares)) v (kind, n, total, squares)
+		where 'critic_input' like wanted
 		union all
 		select slot, 'critique', v.kind, '', 0, n, n * v.value, null, null
 		from (select slot, valid, score, shape, n_cut, n_unlisted, count(*) as n
-			from critique c join ended using (job_no)
-			where 'critique' like wanted
-				and c.job_no = any(numbers) and c.job_no between low and high
-			group by 1, 2, 3, 4, 5, 6) critiques,
+			from critique_rows join ended using (job_no)
+			where 'critique' like wanted group by 1, 2, 3, 4, 5, 6) critiques,
 			lateral (values (case when valid then 'valid' else 'invalid' end, 0),
 				('score', case when valid then score end),
 				(nullif(shape, 'whole'), 0), ('cut', nullif(n_cut, 0)),
@@ -223,13 +250,12 @@ begin
 		where v.kind is not null and v.value is not null
 		union all
 		select slot, 'issue', v.kind, v.item, 0, n, 0, null, null
-		from (select slot, severity, category, role = 'critic' as by_critic,
-				i.at is null and snippet ~ '\S' as is_unanchored,
-				miscited is not null as is_miscited, count(*) as n
-			from issue i join steps using (job_no, step_no)
-			where 'issue' like wanted
-				and i.job_no = any(numbers) and i.job_no between low and high
-			group by 1, 2, 3, 4, 5, 6) issues,
+		from (select slot, severity, category, is_unanchored, is_miscited, count(*) as n,
+				tool.role is null as by_critic
+			from issue_rows join ended using (job_no)
+			left join (select job_no, step_no, role from steps where role = 'tool') tool
+				using (job_no, step_no)
+			where 'issue' like wanted group by 1, 2, 3, 4, 5, by_critic) issues,
 			lateral (values ('severity', severity::text, by_critic),
 				('category', category, by_critic), ('unanchored', '', is_unanchored),
 				('miscited', '', is_miscited)) v (kind, item, counts)
@@ -238,13 +264,13 @@ begin
 		-- This is v_edit_share.
 		select slot, 'edits', v.kind, '', 0, n, v.total, null, null
 		from (select slot, count(*) as n, sum(n_bytes) as bytes, sum(n_changed) as changed
-			from ended join job_drafts using (job_no)
+			from drafted
 			where 'edits' like wanted and round = 0 and not withdrawn and n_bytes > 0
 			group by 1) edited,
 			lateral (values ('bytes', bytes), ('changed', changed)) v (kind, total)
 		union all
 		select slot, 'failure', coalesce(model_asked, role), class, 0, count(*), 0, null, null
-		from job_attempts join ended e using (job_no),
+		from attempt_rows join ended e using (job_no),
 			lateral (select model_asked, role, class from v_failure
 				where job_no = e.job_no offset 0) failed
 		where 'failure' like wanted group by 1, 3, 4)

@@ -23,7 +23,7 @@
 
 enum { BATCH_WRITES = 512, BATCH_BYTES = 16 << 20 };
 enum { PAUSE_MIN_MS = 50, PAUSE_MAX_MS = 2000, RIDE_MS = 100 };
-enum { GATHER_MS_MAX = 10 };
+enum { GATHER_MS_MAX = 15 };
 
 struct write { /* of one kind: an intake and its first step, a step, an attempt, a dead letter; an event sent, an offset */
 	STAILQ_ENTRY(write) link;
