@@ -650,6 +650,7 @@ revoke all on all functions in schema draftmill from public;
 grant select on decision, revocation, case_end, refusal, open_case, undo_time,
 	v_case, v_decision, v_row, v_text
 	to draftmill_worker, draftmill_operator, draftmill_reader, draftmill_reviewer;
+grant select on v_bar to draftmill_reader;
 grant execute on function split_fields, why_closed
 	to draftmill_worker, draftmill_operator, draftmill_reader, draftmill_reviewer;
 grant execute on function decide, undo to draftmill_worker, draftmill_operator, draftmill_reviewer;
