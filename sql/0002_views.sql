@@ -1,17 +1,18 @@
--- Views for reports and panels. What can be computed from the trail is a view here, never a column. Read-only for all but the
--- owner; a view reads the trail as draftmill_owner, so a role needs no more than the view.
+-- Views of single jobs and calls. Whatever can be computed from the trail is a view, not a column.
+-- A view reads the trail as draftmill_owner, so a role needs no right but that to the view.
 set role draftmill_owner;
 set search_path = draftmill;
 
--- One row a call that has its stored reply, or that the worker gave up.
+-- One row for each call that has a stored reply, or that the worker gave up.
 create view v_call as
-select s.job_no, j.batch, j.profile, s.profile_sha, j.arm, s.call_no, s.step_no, s.fact, s.role, s.model_asked, s.model, s.class, s.finish_reason,
-	s.http_status, s.request_id, s.latency_ms, s.tokens_in, s.tokens_cached, s.tokens_out, s.cost_micro_usd, s.n_maybe_billed,
-	s.worker_id, s.at, s.n_places, s.n_edits, s.rejected, s.better, s.chosen_draft_no, s.chosen_by
+select s.job_no, j.batch, j.profile, s.profile_sha, j.arm, s.call_no, s.step_no, s.fact, s.role,
+	s.model_asked, s.model, s.class, s.finish_reason, s.http_status, s.request_id, s.latency_ms,
+	s.tokens_in, s.tokens_cached, s.tokens_out, s.cost_micro_usd, s.n_maybe_billed, s.worker_id,
+	s.at, s.n_places, s.n_edits, s.rejected, s.better, s.chosen_draft_no, s.chosen_by
 from step s join job j using (job_no)
 where s.call_no is not null;
 
--- One row an attempt that brought no answer. The last `resumed` step before it names the model,
+-- One row for each attempt without an answer. The last `resumed` step before it names the model,
 -- or else the job's profile does.
 create view v_failure as
 select a.job_no, j.batch, a.call_no, c.role,
@@ -25,15 +26,16 @@ left join profile p using (profile_sha)
 left join lateral (
 	select split_part(w.words, ' ', 1) as role
 	from step s cross join lateral string_to_table(substr(s.action, 6), ', ') as w (words)
-	where s.job_no = a.job_no and s.action like 'call %' and split_part(w.words, ' ', 2)::int = a.call_no
+	where s.job_no = a.job_no and s.action like 'call %'
+		and split_part(w.words, ' ', 2)::int = a.call_no
 	order by s.step_no limit 1) c on true
 where a.why not in ('intent', 'withdrawn');
 
--- One row an intent: from its commit on the call may have been sent. Of a step, for the i-th call of its action bit i of
--- intents; of an attempt, its row. attempt_no is 0 for a step's.
+-- One row for each intent: the call may have been sent once the intent was committed. A step holds
+-- the intent of its action's call i if bit i of `intents` is set; attempt_no is then 0.
 create view v_intent as
-select s.job_no, s.step_no, split_part(c.words, ' ', 2)::int as call_no, 0 as attempt_no, split_part(c.words, ' ', 1) as role,
-	s.worker_id, s.at
+select s.job_no, s.step_no, split_part(c.words, ' ', 2)::int as call_no, 0 as attempt_no,
+	split_part(c.words, ' ', 1) as role, s.worker_id, s.at
 from step s
 cross join lateral string_to_table(substr(s.action, 6), ', ') with ordinality as c (words, i)
 where s.action like 'call %' and (s.intents >> (c.i::int - 1)) & 1 = 1
@@ -41,82 +43,95 @@ union all
 select a.job_no, null, a.call_no, a.attempt_no, null, a.worker_id, a.at
 from attempt a where a.why = 'intent';
 
--- One row a critique that could be read: its issues, and how many of them quote what is not in the draft, or cite a source that the job
--- has not; both count against its critic.
+-- One row for each critique that could be read. Two kinds of issue count against its critic:
+-- unanchored ones quote words that the draft lacks, and miscited ones a source that the job lacks.
 create view v_critique as
 select c.job_no, j.batch, j.profile, c.step_no, c.draft_no, s.model, c.verdict, c.score, c.n_issue,
-	(select count(*)::int from issue i
-		where i.job_no = c.job_no and i.step_no = c.step_no and i.at is null and i.snippet ~ '\S') as n_unanchored,
-	(select count(i.miscited)::int from issue i where i.job_no = c.job_no and i.step_no = c.step_no) as n_miscited
+	(select count(*)::int from issue i where i.job_no = c.job_no and i.step_no = c.step_no
+		and i.at is null and i.snippet ~ '\S') as n_unanchored,
+	(select count(i.miscited)::int from issue i
+		where i.job_no = c.job_no and i.step_no = c.step_no) as n_miscited
 from critique c join job j using (job_no) join step s using (job_no, step_no)
 where c.valid;
 
--- One row a job that sent, or may have sent, more than it has replies for: retries, and calls lost in a crash.
+-- One row for each job that may have sent more requests than it has replies. The causes are retries
+-- and calls that were lost in a crash.
 create view v_unanswered as
-select i.job_no, i.n_intent, coalesce(r.n_reply, 0) as n_reply, i.n_intent - coalesce(r.n_reply, 0) as n_unanswered
+select i.job_no, i.n_intent, coalesce(r.n_reply, 0) as n_reply,
+	i.n_intent - coalesce(r.n_reply, 0) as n_unanswered
 from (select job_no, count(*) as n_intent from v_intent group by job_no) i
-left join (select job_no, count(*) as n_reply from step where fact = 'replied' group by job_no) r using (job_no)
+left join (select job_no, count(*) as n_reply from step where fact = 'replied' group by job_no) r
+	using (job_no)
 where i.n_intent > coalesce(r.n_reply, 0);
 
--- One row a job, with its outcome if it has one. elapsed_ms runs from the record's reading to the end; model_ms is the part
--- that model calls took, and own_ms the rest: waiting for slots, pauses before retries, the database, ourselves.
+-- One row for each job, with its outcome if it has one. elapsed_ms runs from intake to the end.
+-- model_ms is the part that model calls took. own_ms is the rest: waiting for limits, pauses before
+-- retries, the database and the worker itself.
 create view v_job as
-select j.job_no, j.source, j.id, j.revision, j.batch, j.tenant, j.subject, j.profile, j.profile_sha, j.arm, j.stakes, j.stakes_by,
-	j.at as taken_at, o.at as ended_at,
-	o.outcome, o.stop_reason, o.draft_no, o.score, o.n_iterations, o.n_calls, o.tokens_in, o.tokens_cached, o.tokens_out,
-	o.cost_micro_usd, o.active_ms, c.model_ms, e.elapsed_ms, greatest(e.elapsed_ms - c.model_ms, 0) as own_ms
+select j.job_no, j.source, j.id, j.revision, j.batch, j.tenant, j.subject, j.profile, j.profile_sha,
+	j.arm, j.stakes, j.stakes_by, j.at as taken_at, o.at as ended_at, o.outcome, o.stop_reason,
+	o.draft_no, o.score, o.n_iterations, o.n_calls, o.tokens_in, o.tokens_cached, o.tokens_out,
+	o.cost_micro_usd, o.active_ms, c.model_ms, e.elapsed_ms,
+	greatest(e.elapsed_ms - c.model_ms, 0) as own_ms
 from job j
 left join outcome o using (job_no)
 cross join lateral (select (extract(epoch from o.at - j.at) * 1000)::bigint as elapsed_ms) e
 cross join lateral (
 	select coalesce((select sum(s.latency_ms) from step s
 			where s.job_no = j.job_no and s.fact = 'replied'), 0)::bigint
-		+ coalesce((select sum(a.latency_ms) from attempt a where a.job_no = j.job_no), 0)::bigint as model_ms) c;
+		+ coalesce((select sum(a.latency_ms) from attempt a
+			where a.job_no = j.job_no), 0)::bigint as model_ms) c;
 
--- One row a job that has a draft: failed checks of the first draft, of two candidates the chosen one, and of the one its outcome names (without one: the latest).
+-- One row for each job with a draft: the failed checks of its first draft and of its last. Of two
+-- candidates, the chosen one is the first. The last is the one that the outcome names, if any.
 create view v_violation as
-select j.job_no, j.batch, j.profile, first.n_failed as first_n_failed, first.n_hard_failed as first_n_hard_failed,
-	last.draft_no as last_draft_no, last.n_failed as last_n_failed, last.n_hard_failed as last_n_hard_failed
+select j.job_no, j.batch, j.profile,
+	first.n_failed as first_n_failed, first.n_hard_failed as first_n_hard_failed,
+	last.draft_no as last_draft_no,
+	last.n_failed as last_n_failed, last.n_hard_failed as last_n_hard_failed
 from job j
 join draft first on first.job_no = j.job_no
-	and first.draft_no = coalesce((select s.chosen_draft_no from step s where s.job_no = j.job_no and s.chosen_draft_no is not null), 0)
+	and first.draft_no = coalesce((select s.chosen_draft_no from step s
+		where s.job_no = j.job_no and s.chosen_draft_no is not null), 0)
 left join outcome o on o.job_no = j.job_no
 cross join lateral (
 	select d.draft_no, d.n_failed, d.n_hard_failed from draft d
 	where d.job_no = j.job_no and d.draft_no = coalesce(o.draft_no, d.draft_no)
 	order by d.draft_no desc limit 1) last;
 
--- Where the true share lies that k of n show, with 95 % confidence, in permille: Wilson's score interval (Wilson 1927).
-create function share_interval(k bigint, n bigint, out low int, out high int) language sql immutable parallel safe as $$
+-- The 95 % interval of the share k / n, in permille. It is Wilson's score interval (Wilson 1927).
+create function share_interval(k bigint, n bigint, out low int, out high int)
+language sql immutable parallel safe as $$
 	select round(1000 * greatest(0, (centre - spread) / (1 + z * z / n)))::int,
 		round(1000 * least(1, (centre + spread) / (1 + z * z / n)))::int
 	from (select 1.959964::float8 as z) c
 	cross join lateral (select k / n::float8 + z * z / (2 * n) as centre,
-		z * sqrt(k / n::float8 * (1 - k / n::float8) / n + z * z / (4::float8 * n * n)) as spread) s
+		z * sqrt(k / n::float8 * (1 - k / n::float8) / n + z * z / (4::float8 * n * n))
+			as spread) s
 	where n > 0
 $$;
 
--- One row an ended job with a draft: the bytes of its longest draft, and how many the edits changed.
--- An edit counts from its first to its last difference.
+-- One row for each ended job with a draft: the bytes of its longest draft, and how many of them the
+-- edits changed. An edit counts from its first to its last difference.
 create view v_edit_share as
 select job_no, max(n_bytes) as n_bytes, least(sum(n_changed), max(n_bytes)) as n_changed
 from draft join outcome using (job_no) join job using (job_no)
 where round = 0 group by job_no;
-grant select on v_edit_share to draftmill_worker, draftmill_operator, draftmill_reader, draftmill_reviewer;
 
--- One row a stored profile: what tells two of them apart where results stand side by side. Of one checks_sha are profiles with the same
--- checks on the same parts.
+-- One row for each profile version, for results that stand side by side. Versions with the same
+-- checks_sha run the same checks on the same parts.
 create view v_profile as
 select profile_sha, name, body::json ->> 'mode' as mode,
-	sha256(convert_to(concat(body::json ->> 'checks', body::json ->> 'fields'), 'UTF8')) as checks_sha
+	sha256(convert_to(concat(body::json ->> 'checks', body::json ->> 'fields'), 'UTF8'))
+		as checks_sha
 from profile;
 
 revoke all on function share_interval(bigint, bigint) from public;
 grant execute on function share_interval(bigint, bigint)
 	to draftmill_worker, draftmill_operator, draftmill_reader;
-grant select on v_call, v_critique, v_failure, v_intent, v_unanswered, v_job, v_profile, v_violation
-	to draftmill_worker, draftmill_operator, draftmill_reader;
-grant select on v_call, v_job to draftmill_reviewer;
+grant select on v_call, v_critique, v_edit_share, v_failure, v_intent, v_unanswered, v_job,
+	v_profile, v_violation to draftmill_worker, draftmill_operator, draftmill_reader;
+grant select on v_call, v_edit_share, v_job to draftmill_reviewer;
 
 reset search_path;
 reset role;

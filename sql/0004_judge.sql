@@ -10,8 +10,8 @@ set search_path = draftmill;
 create table judge_sample (
 	job_no     bigint,
 	kind       text check (kind in ('loop', 'last_round', 'passed')),
-	later_no   smallint not null,                  -- numbers of drafts
-	earlier_no smallint not null,                  -- passed: the same as later_no
+	later_no   smallint not null, -- numbers of drafts
+	earlier_no smallint not null, -- passed: the same as later_no
 	primary key (job_no, kind)
 );
 
@@ -20,10 +20,10 @@ create table judge_sample (
 create table judgement (
 	judgement_no   bigint generated always as identity primary key,
 	job_no         bigint not null,
-	first_no       smallint not null,              -- the drafts in the order shown
-	second_no      smallint not null,              -- the same number: a critique of one draft
+	first_no       smallint not null,                -- the drafts in the order shown
+	second_no      smallint not null,                -- the same number: a critique of one draft
 	model          text not null,
-	verdict        text check (verdict in          -- null: on its way, or lost in a crash
+	verdict        text check (verdict in            -- null: on its way, or lost in a crash
 		('first', 'second', 'tie', 'sound', 'flawed', 'unreadable', 'failed')),
 	counts         boolean generated always as (verdict not in ('unreadable', 'failed')) stored,
 	cost_micro_usd bigint not null check (cost_micro_usd >= 0), -- until it ends, the worst case
@@ -33,9 +33,9 @@ create table judgement (
 create index judgement_job on judgement (job_no);
 create unique index judgement_once on judgement (job_no, first_no, second_no) where counts;
 
--- Draws up to @most jobs of a batch, or (null) of today and the seven days before. The draw is by
--- a hash of the job's number, so a second run gets the same jobs, and a larger sample holds a
--- smaller one. A round after `back` follows a person's note, so it is not drawn.
+-- Draws up to @most jobs of a batch. With a null batch it draws from today and the 7 days before.
+-- The order is a hash of the job's number, so a second run gets the same jobs, and a larger sample
+-- holds a smaller one. A round after `back` follows a person's note, so it is not drawn.
 create function draw_judge_sample(of_kind text, of_batch text, most int) returns setof judge_sample
 language sql security definer set search_path = draftmill, pg_temp as $$
 	with rounds as materialized (
@@ -46,17 +46,19 @@ language sql security definer set search_path = draftmill, pg_temp as $$
 		from job j join outcome o using (job_no) join rounds r using (profile_sha)
 		where j.salt is not null and j.round = 0 and o.outcome <> 'failed'
 			and (of_kind = 'passed' or not j.brought_draft)
-			and (j.batch = of_batch or (of_batch is null
-				and job_no >= job_no_at(date_trunc('day', now(), 'UTC') - interval '168 hours')))
+			and (j.batch = of_batch or (of_batch is null and job_no
+				>= job_no_at(date_trunc('day', now(), 'UTC') - interval '168 h')))
 			and case of_kind
 				when 'passed' then o.outcome = 'passed'
-				when 'last_round' then o.n_iterations >= r.allowed or o.stop_reason = 'max_iterations'
+				when 'last_round' then o.n_iterations >= r.allowed
+					or o.stop_reason = 'max_iterations'
 				else o.n_iterations > 0 end
 		order by md5(job_no::text)),
 	drawn as (
 		select job_no, of_kind,
 			case of_kind when 'last_round' then d.last_no else s.draft_no end,
-			case of_kind when 'last_round' then d.before_last_no when 'loop' then d.first_no
+			case of_kind when 'last_round' then d.before_last_no
+				when 'loop' then d.first_no
 				else s.draft_no end
 		from shuffled s cross join lateral (
 			select min(from_draft_no) as first_no, max(from_draft_no) as before_last_no,
@@ -77,7 +79,8 @@ language plpgsql security definer set search_path = draftmill, pg_temp as $$
 declare
 	began constant timestamptz := clock_timestamp();
 begin
-	if charge_day(worst_micro_usd, (began at time zone 'UTC')::date, nullif(day_micro_usd, 0)) then
+	if charge_day(worst_micro_usd, (began at time zone 'UTC')::date,
+		nullif(day_micro_usd, 0)) then
 		insert into judgement (job_no, first_no, second_no, model, cost_micro_usd, at)
 		values (job, first_draft, second_draft, model_id, worst_micro_usd, began)
 		returning judgement_no into number;
@@ -93,7 +96,8 @@ begin
 	select * into strict request from judgement
 		where judgement_no = number and verdict is null and login = session_user for update;
 	update judgement set verdict = said, cost_micro_usd = micro_usd where judgement_no = number;
-	perform charge_day(micro_usd - request.cost_micro_usd, (request.at at time zone 'UTC')::date);
+	perform charge_day(micro_usd - request.cost_micro_usd,
+		(request.at at time zone 'UTC')::date);
 end $$;
 
 -- One row for each answered question. The later draft wins or loses only if both orders agree.
@@ -110,25 +114,29 @@ join judgement one on one.counts
 join judgement other on other.counts
 	and (other.job_no, other.first_no, other.second_no) = (s.job_no, s.earlier_no, s.later_no);
 
--- The win rate is the share of wins among the pairs that are no tie, in permille, with its 95 %
--- interval. It is settled when the interval leaves out one half: (wins - losses)^2 > z^2 (wins +
--- losses). n_more is the number of further pairs that would settle it if the shares stayed as they
--- are; 0: it is settled; null: wins and losses are level. Under 6 wins and losses nothing is
--- settled, because a coin shows one side five times running in one try of 16.
+-- The win rate is the share of wins among the pairs that are not tied, in permille, with its 95 %
+-- interval. It is settled when the interval leaves out one half, that is when
+--   (wins - losses)^2 > z^2 (wins + losses).
+-- n_more is the number of further pairs that would settle it if the shares stayed the same. It is 0
+-- if the rate is settled, and null if wins and losses are equal. Fewer than 6 wins and losses
+-- settle nothing, because five tosses of a coin show the same side in one try of 16.
 create function win_rate(n_win bigint, n_tie bigint, n_loss bigint,
 	out rate int, out low int, out high int, out n_more bigint)
 language sql immutable parallel safe as $$
 	select round(1000.0 * n_win / nullif(n_win + n_loss, 0))::int, i.low, i.high,
 		case when n_win <> n_loss then greatest(0, ceil(6.0 * n / (n_win + n_loss)) - n,
-			floor(n * 1.959964 ^ 2 * (n_win + n_loss) / (n_win - n_loss) ^ 2) + 1 - n)::bigint end
-	from draftmill.share_interval(n_win, n_win + n_loss) i, (select n_win + n_tie + n_loss as n) pairs
+			floor(n * 1.959964 ^ 2 * (n_win + n_loss) / (n_win - n_loss) ^ 2)
+				+ 1 - n)::bigint end
+	from draftmill.share_interval(n_win, n_win + n_loss) i,
+		(select n_win + n_tie + n_loss as n) pairs
 $$;
 
 revoke all on function draw_judge_sample, begin_judgement, end_judgement, win_rate from public;
 grant execute on function draw_judge_sample, begin_judgement, end_judgement
 	to draftmill_worker, draftmill_operator;
 grant select on judge_sample, judgement to draftmill_worker, draftmill_operator, draftmill_reader;
-grant select on v_judged to draftmill_worker, draftmill_operator, draftmill_reader, draftmill_reviewer;
+grant select on v_judged
+	to draftmill_worker, draftmill_operator, draftmill_reader, draftmill_reviewer;
 grant execute on function win_rate, share_interval
 	to draftmill_worker, draftmill_operator, draftmill_reader, draftmill_reviewer;
 

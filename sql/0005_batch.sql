@@ -15,7 +15,8 @@ language sql set search_path = draftmill, pg_temp as $$
 	with changed as (
 		update batch set state = b.state, why = b.why, detail = b.detail, budget = b.budget,
 			changed_at = clock_timestamp()
-		where batch = b.batch and (state, why, budget) is distinct from (b.state, b.why, b.budget)
+		where batch = b.batch
+			and (state, why, budget) is distinct from (b.state, b.why, b.budget)
 		returning *)
 	insert into batch_change (batch, state, why, detail, budget, who, at)
 	select batch, state, why, detail, budget, coalesce(person, session_user), changed_at
@@ -32,7 +33,8 @@ declare
 	b batch;
 begin
 	if new_state not in ('running', 'paused', 'cancelled') then
-		raise exception 'the state of a batch is running, paused or cancelled, not %', new_state;
+		raise exception 'the state of a batch is running, paused or cancelled, not %',
+			new_state;
 	elsif new_budget < 0 then
 		raise exception 'the budget of a batch cannot be negative';
 	elsif coalesce(length(name), 0) not between 1 and 256 then
@@ -69,11 +71,11 @@ begin
 	return true;
 end $$;
 
--- Tells `submit` why a job has no text and may be written anew. Null: it has one, may get one, or
--- a person has rejected it.
---   void     it was cancelled or replaced
---   expired  its not_after passed before it was written or decided
---   ending   it will be one of these in a moment, unless its text is being stored just now
+-- Tells `submit` why a job has no text and may be written again. It returns null if the job has a
+-- text or may still get one, if a person rejected it, and if it is poison.
+--   void     It was cancelled or replaced.
+--   expired  Its not_after passed before it was written or decided.
+--   ending   It will be one of these in a moment, unless its text is being stored just now.
 create function why_no_text(number bigint) returns text
 language plpgsql stable security definer set search_path = draftmill, pg_temp as $$
 declare
@@ -125,21 +127,24 @@ declare
 begin
 	for name, version, sample in
 		select batch, profile_sha, array_agg(job_no) from job
-		where job_no = any(ended) and batch is not null and round = 0 group by 1, 2 order by 1, 2
+		where job_no = any(ended) and batch is not null and round = 0
+		group by 1, 2 order by 1, 2
 	loop
 		continue when exists (select from batch_sample
 			where batch = name and profile_sha = version and cardinality(jobs) = size);
 		insert into batch_sample values (name, version, '{}') on conflict do nothing;
 		update batch_sample set jobs = array(select job_no from outcome
 				where job_no = any(jobs || sample)
-					and stop_reason not in ('cancelled', 'superseded', 'expired')
+					and stop_reason
+						not in ('cancelled', 'superseded', 'expired')
 				order by at, job_no limit size)
 			where batch = name and profile_sha = version and cardinality(jobs) < size
 			returning jobs into sample;
 		continue when cardinality(sample) is distinct from size;
 		select ceil(100.0 * count(*) / size), mode() within group (order by stop_reason)
 			into percent, reason from outcome
-			where job_no = any(sample) and outcome = 'escalated' and stop_reason <> 'high_stakes';
+			where job_no = any(sample) and outcome = 'escalated'
+				and stop_reason <> 'high_stakes';
 		continue when percent <= 30;
 		if pause_batch(name, 'escalations', reason) then
 			return next;
@@ -164,7 +169,8 @@ begin
 	end if;
 	update todo set not_after = date_trunc('second', now()) where ctid = any(array(
 		select ctid from todo
-		where parked_for is not null and job_no in (select job_no from job where batch = name)
+		where parked_for is not null
+			and job_no in (select job_no from job where batch = name)
 		limit 5000 for update skip locked));
 	get diagnostics n_woken = row_count;
 	update batch set swept_at = now() where batch = name and n_woken = 0;
@@ -203,7 +209,8 @@ declare
 	older bigint[];
 	newest bigint;
 begin
-	select array_agg(job_no order by revision desc), max(revision) into older, newest from job_key
+	select array_agg(job_no order by revision desc), max(revision) into older, newest
+		from job_key
 		where round = 0 and (key = identity or (first_key = identity and revision > 0));
 	if older is null or newest >= new_revision or replaces <> older[1] then
 		return;

@@ -15,18 +15,18 @@ set search_path = draftmill;
 
 create table decision (
 	job_no      bigint,
-	n           int,                               -- counts from 0
-	decision_id uuid not null,                     -- the caller chooses it
-	verdict     text not null,                     -- approve edit reject back
-	reviewer    text not null,                     -- the name that the caller gave
-	login       text not null,                     -- who called
+	n           int,                           -- counts from 0
+	decision_id uuid not null,                 -- the caller chooses it
+	verdict     text not null,                 -- approve edit reject back
+	reviewer    text not null,                 -- the name that the caller gave
+	login       text not null,                 -- who called
 	at          timestamptz(3) not null,
-	due_at      timestamptz(3) not null,           -- the end of the undo time
-	shown_sha   personal_bytea,                    -- SHA-256 of the text that the person saw
-	body        personal_text compression lz4,     -- of an edit
-	fields      text,                              -- where its parts lie, as in table draft
+	due_at      timestamptz(3) not null,       -- the end of the undo time
+	shown_sha   personal_bytea,                -- SHA-256 of the text that the person saw
+	body        personal_text compression lz4, -- of an edit
+	fields      text,                          -- where its parts lie, as in table draft
 	note        personal_text,
-	anyway      text,                              -- JSON array: hard checks that may be red
+	anyway      text,                          -- JSON array: hard checks that may be red
 	seal        bytea not null,
 	hash        bytea not null,
 	primary key (job_no, n)
@@ -39,8 +39,8 @@ create index decision_by_time on decision (at);
 create table revocation (
 	job_no bigint,
 	n      int,
-	reason text not null,                          -- undone red_check unchecked, or a case_bar()
-	detail text not null,                          -- a sentence; it quotes no text
+	reason text not null, -- undone red_check unchecked, or a case_bar()
+	detail text not null, -- a sentence; it quotes no text
 	at     timestamptz(3) not null,
 	hash   bytea not null,
 	primary key (job_no, n)
@@ -48,8 +48,8 @@ create table revocation (
 
 create table case_end (
 	job_no bigint primary key,
-	why    text not null,                          -- a verdict, a case_bar(), or `again`
-	n      int,                                    -- the decision that holds; null: undecided
+	why    text not null, -- a verdict, a case_bar(), or `again`
+	n      int,           -- the decision that holds; null: undecided
 	at     timestamptz(3) not null,
 	hash   bytea not null
 ) partition by range (job_no);
@@ -72,13 +72,13 @@ select keep_no_samples('decision'), ensure_months();
 -- The queue of cases: one row until the event `closed` is made. refresh_case() computes it.
 create table open_case (
 	job_no    bigint primary key,
-	state     text not null,                       -- open pending closing
-	wake_at   timestamptz not null,                -- when a worker looks at it next
+	state     text not null,        -- open pending closing
+	wake_at   timestamptz not null, -- when a worker looks at it next
 	batch     text,
 	language  text not null,
 	not_after timestamptz(3),
-	draft_no  smallint,                            -- the text to show; null: there is none
-	back_to   text,                                -- the reviewer who sent it back
+	draft_no  smallint,             -- the text to show; null: there is none
+	back_to   text,                 -- the reviewer who sent it back
 	opened_at timestamptz(3) not null
 ) with (autovacuum_vacuum_scale_factor = 0.02);
 create index open_case_wake on open_case (state, wake_at);
@@ -226,12 +226,13 @@ create trigger refresh after insert on outbox for each row when (new.kind = 'clo
 	execute function on_case_changed();
 create trigger refresh after update of salt on job for each row execute function on_case_changed();
 
--- Intake must not wait for a reviewer, so this passes by a case that somebody has in hand.
+-- Intake must not wait for a reviewer, so this skips a case whose job is locked.
 create function on_new_revision() returns trigger
 language plpgsql security definer set search_path = draftmill, pg_temp as $$
 declare
 	older constant bigint[] := array(select job_no from job_key where revision < new.revision
-		and (key = new.first_key or (first_key = new.first_key and (revision > 0 or round > 0))));
+		and (key = new.first_key
+			or (first_key = new.first_key and (revision > 0 or round > 0))));
 begin
 	perform refresh_case(job_no) from (select job_no from job
 		where job_no = any(array(select job_no from open_case where job_no = any(older)))
@@ -280,11 +281,12 @@ end $$;
 -- The parts of a text by their names. @places is a column `fields`.
 create function split_fields(body text, places text) returns json language sql stable strict as $$
 	select json_object_agg(key, convert_from(
-		substr(convert_to(body, 'UTF8'), (value ->> 0)::int + 1, (value ->> 1)::int), 'UTF8'))
+		substr(convert_to(body, 'UTF8'), (value ->> 0)::int + 1, (value ->> 1)::int),
+		'UTF8'))
 	from json_each(places::json)
 $$;
 
--- One row a case that waits for a person. A query pays only for the columns that it names.
+-- One row for each case that waits for a person. A query pays only for the columns that it names.
 create view v_case as
 select c.job_no, (select j.id from job j where j.job_no = c.job_no) as id,
 	c.batch, c.language, c.not_after, c.back_to, c.opened_at, c.draft_no,
@@ -294,7 +296,8 @@ select c.job_no, (select j.id from job j where j.job_no = c.job_no) as id,
 	(select split_fields(d.body, d.fields) from draft d
 		where (d.job_no, d.draft_no) = (c.job_no, c.draft_no)) as fields,
 	encode(sha256(convert_to(coalesce((select d.body::text from draft d
-		where (d.job_no, d.draft_no) = (c.job_no, c.draft_no)), ''), 'UTF8')), 'hex') as shown
+		where (d.job_no, d.draft_no) = (c.job_no, c.draft_no)), ''), 'UTF8')), 'hex')
+		as shown
 from open_case c
 where c.state = 'open' and (c.not_after is null or c.not_after > now())
 	and (c.batch is null or c.batch not in (select batch from batch where state = 'cancelled'));
@@ -397,7 +400,8 @@ begin
 	foreach name in array names loop
 		body := coalesce(body || gap, '');
 		places := concat_ws(',', places,
-			format('"%s":[%s,%s]', name, octet_length(body), octet_length(parts ->> name)));
+			format('"%s":[%s,%s]', name,
+				octet_length(body), octet_length(parts ->> name)));
 		body := body || (parts ->> name);
 	end loop;
 	places := '{' || places || '}';
@@ -416,7 +420,8 @@ declare
 begin
 	select * into ended from outcome where job_no = d.job_no;
 	select * into shown from draft where job_no = d.job_no and draft_no = ended.draft_no;
-	select string_agg(c ->> 'name', ', ') into red from json_array_elements(shown.checks::json) c
+	select string_agg(c ->> 'name', ', ') into red
+	from json_array_elements(shown.checks::json) c
 	where c ->> 'hard' = 'true' and c ->> 'ok' = 'false'
 		and not coalesce(d.anyway, '[]')::jsonb ? (c ->> 'name');
 	return case
@@ -427,19 +432,23 @@ begin
 	when ended.outcome is distinct from 'escalated' then
 		array['no_case', 'This job_no is not the number of an escalated job.']
 	when first.n is not null then
-		array['already_decided', format('%s decided first: %s.', first.reviewer, first.verdict)]
+		array['already_decided',
+			format('%s decided first: %s.', first.reviewer, first.verdict)]
 	when closed is not null then array[closed, why_closed(closed)]
 	when d.shown_sha is distinct from sha256(hash_field(coalesce(shown.body::text, ''))) then
-		array['other_text', '`shown` is not the SHA-256 of this case''s text. Read the case again.']
+		array['other_text',
+			'`shown` is not the SHA-256 of this case''s text. Read the case again.']
 	when d.verdict <> 'edit' and brings_text then
 		array['other_text', 'Only the verdict edit brings a text.']
 	when d.verdict = 'edit' and d.body is null and field_names = '{}' then
 		array['no_text', 'An edit needs `text`, not blank, and no `fields`.']
 	when d.verdict = 'edit' and d.body is null then
-		array['no_text', format('An edit needs `fields` with %s, none blank, and no `text`.',
+		array['no_text',
+			format('An edit needs `fields` with %s, none blank, and no `text`.',
 			array_to_string(field_names, ', '))]
 	when d.verdict = 'approve' and shown.body is null then
-		array['no_text', 'The case has no text to approve. Write one with the verdict edit.']
+		array['no_text',
+			'The case has no text to approve. Write one with the verdict edit.']
 	when octet_length(d.body) > 2000000 or length(d.note) > 10000 then
 		array['invalid', 'A text may have 2,000,000 bytes, and a note 10,000 characters.']
 	when d.anyway !~ '^\[("[a-z0-9_-]{1,40}",?)+\]$' or length(d.anyway) > 10000 then
@@ -457,10 +466,11 @@ begin
 end $$;
 
 create function why_red(checks text) returns text language sql immutable as $$
-	select 'These hard checks are red: ' || checks || '. Fix the text, or name them in `anyway`.'
+	select 'These hard checks are red: ' || checks
+		|| '. Fix the text, or name them in `anyway`.'
 $$;
 
--- The one rule behind the desk, the topic and SQL. It returns a refusal and does not raise it.
+-- The desk, the topic and SQL all decide through this. It returns a refusal and does not raise it.
 -- @shown is v_case.shown. The same @decision_id again returns the state that it has by now.
 create function decide(job_no bigint, verdict text, shown text, reviewer text default null,
 	note text default null, text text default null, fields jsonb default null,
@@ -512,7 +522,8 @@ begin
 	d.n := (select count(*) from decision where job_no = d.job_no);
 	d.at := clock_timestamp();
 	d.due_at := d.at + make_interval(
-		secs => coalesce((select seconds from undo_time), (rules ->> 'undo_seconds')::int, 30));
+		secs => coalesce((select seconds from undo_time),
+			(rules ->> 'undo_seconds')::int, 30));
 	d.hash := hash_of('decision', case_head(d.job_no), hash_field(d.job_no), hash_field(d.n),
 		uuid_send(d.decision_id), hash_field(d.verdict), hash_field(d.reviewer),
 		hash_field(d.login), hash_field(d.at), hash_field(d.due_at), hash_field(d.fields),
@@ -531,14 +542,17 @@ begin
 	perform lock_job(d.job_no);
 	d := decision_by_id(decision_id);
 	if d.n is null then
-		return refused(decision_id, null, 'no_decision', 'No decision has this decision_id.');
+		return refused(decision_id, null, 'no_decision',
+			'No decision has this decision_id.');
 	elsif (d.login, d.reviewer) <> (session_user::text, coalesce(reviewer, session_user)) then
 		return refused(decision_id, d.job_no, 'not_yours',
-			format('Only %s can undo this decision, with the login %s.', d.reviewer, d.login));
+			format('Only %s can undo this decision, with the login %s.',
+				d.reviewer, d.login));
 	elsif d.state in ('undone', 'refused') then
 		return d;
 	elsif d.state = 'final' or d.due_at <= clock_timestamp() then
-		return refused(decision_id, d.job_no, 'too_late', 'The time to undo it has passed.');
+		return refused(decision_id, d.job_no, 'too_late',
+			'The time to undo it has passed.');
 	end if;
 	perform add_revocation(standing_decision(d.job_no), 'undone', 'The reviewer took it back.');
 	return decision_by_id(decision_id);
@@ -546,7 +560,7 @@ end $$;
 
 -- ---- for workers ----
 
--- The topic's door: @m fits config/schema/decision.schema.json.
+-- Takes a decision from the topic. @m fits config/schema/decision.schema.json.
 create function decide_message(m jsonb) returns v_decision language plpgsql as $$
 declare
 	id constant uuid := m ->> 'decision_id';
@@ -563,13 +577,18 @@ end $$;
 create function due_cases(most int) returns setof bigint language sql stable as $$
 	(select job_no from draftmill.open_case where state = 'pending' and wake_at <= now()
 		order by wake_at limit most)
-	union all (select job_no from draftmill.open_case where state = 'closing' and wake_at <= now()
+	union all
+	(select job_no from draftmill.open_case where state = 'closing' and wake_at <= now()
 		order by wake_at limit most)
-	union all (select job_no from draftmill.open_case where state = 'open' and wake_at <= now()
+	union all
+	(select job_no from draftmill.open_case where state = 'open' and wake_at <= now()
 		order by wake_at limit most)
-	union all (select job_no from draftmill.open_case
-		where batch = any(array(select batch from draftmill.batch where state = 'cancelled'))
-			and state <> 'closing' and wake_at - now() > '0' -- keeps the plan on the batch's index
+	union all
+	-- The odd spelling of `wake_at > now()` keeps the plan on the index of batches.
+	(select job_no from draftmill.open_case
+		where batch = any(array(
+				select batch from draftmill.batch where state = 'cancelled'))
+			and state <> 'closing' and wake_at - now() > '0'
 		limit most)
 $$;
 
@@ -639,8 +658,10 @@ begin
 	perform lock_job(number);
 	d := standing_decision(number);
 	if d.n = decision_n and not exists (select from case_end where job_no = number) then
-		perform add_revocation(d, case when checks is null then 'unchecked' else 'red_check' end,
-			coalesce(why_red(checks), 'The worker could not check the text. Its log says why.'));
+		perform add_revocation(d,
+			case when checks is null then 'unchecked' else 'red_check' end,
+			coalesce(why_red(checks),
+				'The worker could not check the text. Its log says why.'));
 	end if;
 	return decision_by_id(d.decision_id);
 end $$;

@@ -17,8 +17,8 @@ begin
 		where lease_until > '-infinity');
 end $$;
 
--- What all slices but one have of a batch's budget, or else of today's cap. `held` is the most
--- that they can come to. A request that is open at midnight counts on the new day too.
+-- Adds up all slices but one of a batch's budget. With a null batch it adds those of today's cap.
+-- `held` is the most that they can come to. A request that is open at midnight counts on both days.
 create function other_slices(of_batch text, today date, but_worker bigint, but_slice bigint,
 	out spent numeric, out reserved numeric, out held numeric) language plpgsql stable as $$
 begin
@@ -38,7 +38,7 @@ end $$;
 create function draw_money(worker bigint, number bigint, commit_no bigint, name text,
 	spent bigint, reserved bigint, sent bigint, refused bigint, draws boolean,
 	draws_ahead boolean, out granted bigint, out has_drawn boolean, out cap bigint,
-	out room bigint, out unspent bigint, out is_cancelled boolean)
+	out ceiling bigint, out unspent bigint, out is_cancelled boolean)
 language plpgsql security definer set search_path = draftmill, pg_temp as $$
 #variable_conflict use_variable
 declare
@@ -67,13 +67,13 @@ begin
 		lock table draw_lock in exclusive mode;
 		today := utc_day();
 		rest := other_slices(name, today, worker, number);
-		room := cap + case when name is not null or mine.day is null then 0
+		ceiling := cap + case when name is not null or mine.day is null then 0
 			when mine.day < today then mine.spent else mine.spent_earlier end;
-		unspent := greatest(room - rest.spent - spent, 0);
-		room := greatest(room - rest.held, 0);
-		-- It draws one more round of calls ahead, but leaves most of what is free to others.
-		granted := least(room, needed + case when draws_ahead
-			then least(reserved, greatest(room - needed, 0) / 4) else 0 end);
+		unspent := greatest(ceiling - rest.spent - spent, 0);
+		ceiling := greatest(ceiling - rest.held, 0);
+		-- Draw one more round of calls ahead, but leave most of the rest to others.
+		granted := least(ceiling, needed + case when draws_ahead
+			then least(reserved, greatest(ceiling - needed, 0) / 4) else 0 end);
 		granted := greatest(granted, spent + sent); -- a lowered cap cannot stop these
 
 		-- The pause waits for the open calls, so that cheaper calls can finish their jobs.

@@ -25,7 +25,8 @@ language sql stable
 		+ case when back_to = person then 0 when back_to is null then 1 else 2 end;
 
 create function lane_start(person text, tier bigint, lane int) returns bigint language sql immutable
-	return (tier << 56) | ((hashtextextended(person, lane) & 65535) << 40) | (lane::bigint << 32);
+	return (tier << 56) | ((hashtextextended(person, lane) & 65535) << 40)
+		| (lane::bigint << 32);
 
 create function place_of(person text, job_no bigint, not_after timestamptz, back_to text)
 returns bigint language sql stable
@@ -92,11 +93,12 @@ begin
 		or (tier >= tier_of(person, null, person)
 			and exists (select from offered_cases(languages, of_batch)
 				where not_after < now() + '24 hours'
-					and greatest(opened_at, not_after - interval '24 hours') > since));
+					and greatest(opened_at, not_after - interval '24 hours')
+						> since));
 end $$;
 
 -- Whether the person made another decision within the last half second, as a double click does.
--- The lock lines up one person's decisions.
+-- The lock makes one person's decisions run one after the other.
 create function is_hasty(person text, id uuid) returns boolean language plpgsql
 security definer set search_path = draftmill, pg_temp as $$
 begin
@@ -118,8 +120,8 @@ create index sample_day on sample (day);
 -- A person's newest row for a text counts.
 create table score (
 	job_no   bigint,
-	score_id uuid,                                 -- a form that is sent twice makes one row
-	reviewer text not null,                        -- the name that the caller gave
+	score_id uuid,                                   -- a form that is sent twice makes one row
+	reviewer text not null,                          -- the name that the caller gave
 	login    text not null default session_user,
 	score    smallint check (score between 1 and 5), -- null: the person took the score back
 	note     personal_text,
@@ -160,7 +162,8 @@ begin
 			on conflict do nothing;
 	end loop;
 exception when lock_not_available then
-	return; -- Somebody has drawn and not committed. Every page counts the sample, so none may hang.
+	-- Another session has drawn and not committed. Each page counts the sample; none may hang.
+	return;
 end $$;
 
 -- Today's sample, with the person's scores.
@@ -188,7 +191,8 @@ create function add_score(number bigint, id uuid, person text, points int, remar
 returns boolean language plpgsql security definer set search_path = draftmill, pg_temp as $$
 begin
 	if not is_name(person) or length(remark) > 10000 then
-		raise exception 'a name has 1 to 200 characters on one line, and a note at most 10,000';
+		raise exception
+			'a name has 1 to 200 characters on one line, and a note at most 10,000';
 	end if;
 	perform from job join sample using (job_no)
 		where job_no = number and salt is not null for share of job; -- waits for erase()

@@ -10,7 +10,7 @@ set search_path = draftmill;
 -- an insert, an index entry and a delete for each.
 create table unsummed (
 	jobs  bigint[] not null,
-	ended text not null                    -- the table with the new rows: outcome or case_end
+	ended text not null -- the table with the new rows: outcome or case_end
 );
 alter table unsummed alter jobs set storage external;
 
@@ -28,19 +28,19 @@ create trigger queue_for_sums after insert on case_end referencing new table as 
 -- A row describes the values of one measure on one day. The table holds no personal data, and it
 -- outlives the months of the trail.
 create table day_sum (
-	batch       text collate "C",          -- '': all jobs, with a batch or without
-	measure     text collate "C",          -- job_sums() defines measure, kind and item
+	batch       text collate "C", -- '': all jobs, with a batch or without
+	measure     text collate "C", -- job_sums() defines measure, kind and item
 	kind        text collate "C",
 	item        text collate "C",
-	day         date,                      -- UTC; when the job or the case ended
+	day         date,             -- UTC; when the job or the case ended
 	profile     text collate "C",
 	profile_sha bytea,
-	arm         text collate "C",          -- '': none
-	bin         int,                       -- time_bin() of a time, else 0
+	arm         text collate "C", -- '': none
+	bin         int,              -- time_bin() of a time, else 0
 	n           bigint not null,
 	total       bigint not null,
-	squares     float8,                    -- of the measures `cost` and `critic_input`
-	largest     bigint,                    -- of times
+	squares     float8,           -- of the measures `cost` and `critic_input`
+	largest     bigint,           -- of times
 	primary key (measure, batch, kind, day, profile_sha, bin, item, profile, arm)
 ) with (fillfactor = 90);
 
@@ -165,7 +165,7 @@ begin
 			null::bigint
 		from ended where 'end' like wanted and round = 0 group by 1, 3, 4
 		union all
-		-- How many ms before the start of the day its oldest job came. So a batch begins.
+		-- How many ms before the day's start its oldest job came. v_batch needs it.
 		select slot, 'age', '', '', 0, n_jobs, 0, null,
 			(extract(epoch from day::timestamptz - first_taken_at) * 1000)::bigint
 		from slots where 'age' like wanted
@@ -179,8 +179,9 @@ begin
 			lateral (values ('tokens_in', tokens_in), ('tokens_cached', tokens_cached),
 				('tokens_out', tokens_out), ('cost', cost)) v (kind, total)
 		union all
-		-- The checks of the first draft and of the final text. `total` counts refined texts.
-		select slot, 'checks', case when chosen_no = any(red_nos) then 'red' else 'green' end,
+		-- The checks of the first draft and of the final text. `total` counts fixed texts.
+		select slot, 'checks',
+			case when chosen_no = any(red_nos) then 'red' else 'green' end,
 			case when final_no = any(red_nos) then 'red' else 'green' end, 0, count(*),
 			count(*) filter (where final_no >= first_refined_no), null, null
 		from jobs
@@ -197,15 +198,18 @@ begin
 			group by 1, 2) paid,
 			lateral (values ('one_shot', false, one_shot, null),
 				('job', false, cost, squares),
-				('later_round', true, cost, squares)) v (kind, is_later, total, squares)
+				('later_round', true, cost, squares))
+				v (kind, is_later, total, squares)
 		where v.is_later = paid.is_later
 		union all
 		-- Times fill many bins, so `time` and `wall_time` are kept by week. Alarms need
 		-- `day_time`.
 		select slot, measure, stage, '', bin, n, total, null, largest
-		from (select slot, role, bin, n, total_ms, largest_ms from calls where bin is not null
+		from (select slot, role, bin, n, total_ms, largest_ms
+			from calls where bin is not null
 			union all
-			select slot, 'job', time_bin(active_ms), count(*), sum(active_ms), max(active_ms)
+			select slot, 'job', time_bin(active_ms), count(*),
+				sum(active_ms), max(active_ms)
 			from ended where round = 0 and n_calls > 0 and not withdrawn group by 1, 3
 			) times (slot, stage, bin, n, total, largest),
 			(values ('time'), ('day_time')) m (measure)
@@ -257,7 +261,8 @@ begin
 				using (job_no, step_no)
 			where 'issue' like wanted group by 1, 2, 3, 4, 5, by_critic) issues,
 			lateral (values ('severity', severity::text, by_critic),
-				('category', category, by_critic), ('unanchored', '', is_unanchored),
+				('category', category, by_critic),
+				('unanchored', '', is_unanchored),
 				('miscited', '', is_miscited)) v (kind, item, counts)
 		where v.counts
 		union all
@@ -269,7 +274,8 @@ begin
 			group by 1) edited,
 			lateral (values ('bytes', bytes), ('changed', changed)) v (kind, total)
 		union all
-		select slot, 'failure', coalesce(model_asked, role), class, 0, count(*), 0, null, null
+		select slot, 'failure', coalesce(model_asked, role), class, 0,
+			count(*), 0, null, null
 		from attempt_rows join ended e using (job_no),
 			lateral (select model_asked, role, class from v_failure
 				where job_no = e.job_no offset 0) failed
@@ -278,7 +284,8 @@ begin
 	select batch, measure, coalesce(kind, ''),
 		-- A category that the critic made up may quote the text, so it is not kept.
 		case when (measure, kind) <> ('issue', 'category') or (select body::jsonb
-				from profile p where p.profile_sha = s.profile_sha) -> 'categories' ? item
+				from profile p where p.profile_sha = s.profile_sha)
+				-> 'categories' ? item
 			then item else '' end,
 		case when measure in ('time', 'wall_time') then week_of(day) else day end,
 		profile, profile_sha, coalesce(arm, ''), bin, n, total::bigint, squares, largest
@@ -298,7 +305,8 @@ set search_path = draftmill, pg_temp set enable_seqscan = off set jit = off as $
 		lateral (select n, why, at from case_end where job_no = number limit 1) c,
 		lateral (select batch, profile, profile_sha, arm from job
 			where job_no = number limit 1) j
-	where (of_batch is null or batch = of_batch) and (of_profile is null or profile = of_profile)
+	where (of_batch is null or batch = of_batch)
+		and (of_profile is null or profile = of_profile)
 	group by 1, 3, 4, 5, 6, 7, 8
 $$;
 

@@ -12,7 +12,8 @@ set search_path = draftmill;
 create function margin_below(k float8, n float8, z float8) returns float8
 language sql immutable parallel safe as $$
 	select case when n > 0
-		then k / n - (k + z * z / 2 - z * sqrt(k * (n - k) / n + z * z / 4)) / (n + z * z) end
+		then k / n
+			- (k + z * z / 2 - z * sqrt(k * (n - k) / n + z * z / 4)) / (n + z * z) end
 $$;
 
 -- Whether the interval of the difference of two shares leaves out zero (Newcombe 1998, method 10).
@@ -20,7 +21,8 @@ $$;
 create function shares_differ(k1 float8, n1 float8, k2 float8, n2 float8, z float8 default 1.96)
 returns boolean language sql immutable parallel safe set search_path = draftmill as $$
 	select case when n1 >= 10 and n2 >= 10 then
-		k1 / n1 - k2 / n2 > sqrt(margin_below(k1, n1, z) ^ 2 + margin_below(n2 - k2, n2, z) ^ 2)
+		k1 / n1 - k2 / n2
+			> sqrt(margin_below(k1, n1, z) ^ 2 + margin_below(n2 - k2, n2, z) ^ 2)
 		or k2 / n2 - k1 / n1
 			> sqrt(margin_below(k2, n2, z) ^ 2 + margin_below(n1 - k1, n1, z) ^ 2) end
 $$;
@@ -48,16 +50,20 @@ create function panel_ends(of_batch text default null, of_profile text default n
 returns table (week date, outcome text, stop_reason text, n bigint, percent float8, n_jobs bigint,
 	n_alone bigint, alone_percent float8, changed boolean) language sql stable as $$
 	with ends as (
-		select draftmill.week_of(day) as week, kind as outcome, item as stop_reason, sum(n) as n
+		select draftmill.week_of(day) as week, kind as outcome, item as stop_reason,
+			sum(n) as n
 		from draftmill.sums('end', of_batch, of_profile)
 		where not draftmill.is_withdrawn(item) group by 1, 2, 3),
 	weeks as (
-		select week, sum(n) as n_jobs, sum(n * (outcome in ('passed', 'direct'))::int) as n_alone
+		select week, sum(n) as n_jobs,
+			sum(n * (outcome in ('passed', 'direct'))::int) as n_alone
 		from ends group by 1)
-	select week, outcome, stop_reason, n, 100 * n / n_jobs, n_jobs, n_alone, 100 * n_alone / n_jobs,
+	select week, outcome, stop_reason, n, 100 * n / n_jobs, n_jobs, n_alone,
+		100 * n_alone / n_jobs,
 		changed
 	from ends join (
-		select *, draftmill.shares_differ(n_alone, n_jobs, lag(n_alone) over w, lag(n_jobs) over w)
+		select *, draftmill.shares_differ(n_alone, n_jobs,
+			lag(n_alone) over w, lag(n_jobs) over w)
 			as changed
 		from weeks window w as (order by week)) compared using (week)
 $$;
@@ -71,7 +77,8 @@ returns table (week date, n_texts bigint, n_before bigint, n_after bigint, befor
 		draftmill.shares_differ(n_before, n, lag(n_before) over w, lag(n) over w, 2.24)
 		or draftmill.shares_differ(n_after, n, lag(n_after) over w, lag(n) over w, 2.24)
 	from (select draftmill.week_of(day) as week, sum(n) as n,
-			sum(n * (kind = 'red')::int) as n_before, sum(n * (item = 'red')::int) as n_after
+			sum(n * (kind = 'red')::int) as n_before,
+			sum(n * (item = 'red')::int) as n_after
 		from draftmill.sums('checks', of_batch, of_profile) group by 1) weeks
 	window w as (order by week)
 $$;
@@ -123,10 +130,10 @@ returns table (week date, n_jobs bigint, job_micro_usd float8, one_shot_micro_us
 		abs(job - lag(job) over w) >= lag(job) over w / 10
 		and abs(job - lag(job) over w) > 1.96 * sqrt(variance + lag(variance) over w) end
 	from (select draftmill.week_of(day) as week, sum(n) filter (where kind = 'job') as n,
-			sum(total) filter (where kind <> 'one_shot') / sum(n) filter (where kind = 'job')
-				as job,
-			sum(total) filter (where kind = 'one_shot') / sum(n) filter (where kind = 'job')
-				as one_shot,
+			sum(total) filter (where kind <> 'one_shot')
+				/ sum(n) filter (where kind = 'job') as job,
+			sum(total) filter (where kind = 'one_shot')
+				/ sum(n) filter (where kind = 'job') as one_shot,
 			draftmill.variance_of_mean(sum(n) filter (where kind = 'job'),
 				sum(total) filter (where kind = 'job'),
 				sum(squares) filter (where kind <> 'one_shot')) as variance
@@ -157,53 +164,67 @@ returns table (verdict text, since date, n_texts bigint, n_fixed bigint, n_refin
 		select * from (
 			select * from sums('end', of_batch, of_profile)
 			union all select * from sums('checks', of_batch, of_profile)
-			union all select * from sums('case', of_batch, of_profile) where kind = 'replaced'
-			union all select * from sums('usage', of_batch, of_profile) where kind = 'cost'
-			union all select * from sums('cost', of_batch, of_profile) where kind = 'one_shot') s
-		where day >= (select coalesce(since, '-infinity') from period) and not is_withdrawn(item)
-			and profile_sha not in (select profile_sha from v_profile where mode = 'oneshot')),
+			union all select * from sums('case', of_batch, of_profile)
+				where kind = 'replaced'
+			union all select * from sums('usage', of_batch, of_profile)
+				where kind = 'cost'
+			union all select * from sums('cost', of_batch, of_profile)
+				where kind = 'one_shot') s
+		where day >= (select coalesce(since, '-infinity') from period)
+			and not is_withdrawn(item)
+			and profile_sha not in
+				(select profile_sha from v_profile where mode = 'oneshot')),
 	counted as (
 		select coalesce(sum(n) filter (where measure = 'checks'), 0) as n_texts,
-			sum(n * ((kind = 'red')::int - (item = 'red')::int)) as n_fixed, -- less the broken ones
+			-- A text that got a red check counts against those that lost theirs.
+			sum(n * ((kind = 'red')::int - (item = 'red')::int)) as n_fixed,
 			sum(n * ((kind = 'red') <> (item = 'red'))::int) as n_flipped,
 			sum(total) filter (where measure = 'checks') as n_refined,
-			greatest(sum(case kind when 'escalated' then n when 'replaced' then -n end), 0)
-				as n_for_person,
-			sum(case kind when 'cost' then total when 'one_shot' then -total end) as extra
+			greatest(sum(case kind when 'escalated' then n when 'replaced' then -n end),
+				0) as n_for_person,
+			sum(case kind when 'cost' then total when 'one_shot' then -total end)
+				as extra
 		from looped),
 	pairs as (
-		select profile, count(*) as n_pairs, count(*) filter (where result = 'win') as n_win,
+		select profile, count(*) as n_pairs,
+			count(*) filter (where result = 'win') as n_win,
 			count(*) filter (where result = 'loss') as n_loss
 		from v_judged
 		where kind = 'loop' and (of_batch is null or batch = of_batch)
 			and (of_profile is null or profile = of_profile)
-			and (at at time zone 'UTC')::date >= (select coalesce(since, '-infinity') from period)
+			and (at at time zone 'UTC')::date
+				>= (select coalesce(since, '-infinity') from period)
 		group by profile),
-	-- Pairs speak for the refined texts of their own profile. Under 10 speak only for themselves.
+	-- The pairs are a sample of their profile's refined texts. Under 10 are not scaled up.
 	judged as (
 		select coalesce(sum(n_pairs), 0)::bigint as n_pairs, sum(n_win)::bigint as n_win,
 			sum(n_loss)::bigint as n_loss,
-			round(sum((n_win - n_loss) * case when n_pairs < 10 then 1 else (select sum(total)
-				from looped where measure = 'checks' and profile = pairs.profile) / n_pairs end))
-				as n_gained
+			round(sum((n_win - n_loss) * case when n_pairs < 10 then 1
+				else (select sum(total) from looped where measure = 'checks'
+					and profile = pairs.profile) / n_pairs end)) as n_gained
 		from pairs),
 	tested as (
 		select *,
-			-- The sign test holds when n_fixed - 1 >= 1.96 sqrt(n_flipped). This is the number of
-			-- texts at which it would hold. With none fixed, 300 texts put the share under 1 %.
-			case when n_fixed <= 0 then 300 else ceil(n_texts * ((1.96 * sqrt(n_flipped)
-				+ sqrt(1.96 ^ 2 * n_flipped + 4 * n_fixed)) / (2 * n_fixed)) ^ 2) end as n_needed,
+			-- The sign test holds when n_fixed - 1 >= 1.96 sqrt(n_flipped). n_needed is
+			-- the number of texts at which it would hold. If none was fixed, 300 texts
+			-- put the share under 1 %.
+			case when n_fixed <= 0 then 300
+				else ceil(n_texts * ((1.96 * sqrt(n_flipped)
+					+ sqrt(1.96 ^ 2 * n_flipped + 4 * n_fixed))
+					/ (2 * n_fixed)) ^ 2) end as n_needed,
 			case when (win_rate(n_win, n_pairs - n_win - n_loss, n_loss)).n_more = 0
 				and n_gained * (n_win - n_loss) > 0 then n_gained end as n_better
 		from counted, judged),
 	decided as (
 		select *, case when n_texts = 0 then 'no_loop'
 			when n_better < 0 then 'worse'
-			when n_fixed > 0 and n_texts >= n_needed and n_fixed >= coalesce(n_better, 0)
+			when n_fixed > 0 and n_texts >= n_needed
+				and n_fixed >= coalesce(n_better, 0)
 				then 'fixes'
 			when n_better > 0 then 'better'
 			-- Where checks would need far more texts, the judge tells sooner.
-			when n_texts < n_needed and (n_texts < 300 or n_needed <= 2 * n_texts) then 'too_few'
+			when n_texts < n_needed and (n_texts < 300 or n_needed <= 2 * n_texts)
+				then 'too_few'
 			when n_pairs < least(n_refined, 50) then 'unjudged'
 			else 'no_gain' end as verdict
 		from tested)
@@ -223,16 +244,19 @@ begin
 	return (select json_build_object('this_week', week_of((now() at time zone 'UTC')::date),
 		'ends', array(select p from panel_ends(of_batch, of_profile) p
 			order by week desc, n desc, stop_reason),
-		'checks', array(select p from panel_checks(of_batch, of_profile) p order by week desc),
+		'checks', array(select p from panel_checks(of_batch, of_profile) p
+			order by week desc),
 		'wins', array(select p from panel_wins(of_batch, of_profile) p order by week desc),
-		'times', array(select p from panel_times(of_batch, of_profile) p order by week desc, stage),
+		'times', array(select p from panel_times(of_batch, of_profile) p
+			order by week desc, stage),
 		'cost', array(select p from panel_cost(of_batch, of_profile) p order by week desc),
 		'worth', (select w from worth(of_batch, of_profile) w),
 		'n_ended', coalesce(sum(n), 0),
 		'n_for_person', coalesce(sum(n) filter (where kind = 'escalated'), 0) - (
 			select coalesce(sum(n), 0) from sums('case', of_batch, of_profile)
 			where kind = 'replaced'),
-		'cost_micro_usd', (select coalesce(sum(total), 0) from sums('usage', of_batch, of_profile)
+		'cost_micro_usd', (select coalesce(sum(total), 0)
+			from sums('usage', of_batch, of_profile)
 			where kind = 'cost'))
 	from sums('end', of_batch, of_profile) where not is_withdrawn(item));
 end $$;
@@ -244,18 +268,19 @@ end $$;
 create function arms(of_batch text) returns table (profile text, arm text, profile_sha bytea,
 	n_jobs bigint, n_open bigint, n_passed bigint, n_direct bigint, n_escalated bigint,
 	n_failed bigint, delivered_permille int, delivered_low int, delivered_high int,
-	n_drafted bigint,
-	n_red_before bigint, n_red_after bigint, red_after_permille int, red_after_low int,
-	red_after_high int, tokens_in bigint, tokens_out bigint, cost_micro_usd bigint,
-	cost_micro_usd_per_job bigint, p95_ms bigint)
+	n_drafted bigint, n_red_before bigint, n_red_after bigint, red_after_permille int,
+	red_after_low int, red_after_high int, tokens_in bigint, tokens_out bigint,
+	cost_micro_usd bigint, cost_micro_usd_per_job bigint, p95_ms bigint)
 language sql stable set search_path = draftmill set jit = off as $$
 	with bins as (
-		select profile, arm, profile_sha, measure, kind, item, sum(n) as n, sum(total) as total,
+		select profile, arm, profile_sha, measure, kind, item, sum(n) as n,
+			sum(total) as total,
 			max(largest) as largest
 		from (select * from sums('end', of_batch, null)
 			union all select * from sums('checks', of_batch, null)
 			union all select * from sums('usage', of_batch, null)
-			union all select * from sums('wall_time', of_batch, null) where kind = 'elapsed') s
+			union all select * from sums('wall_time', of_batch, null)
+				where kind = 'elapsed') s
 		where arm <> '' group by 1, 2, 3, 4, 5, 6, bin
 		union all
 		select profile, arm, profile_sha, 'open', '', '', count(*), 0, 0 from v_running
@@ -280,9 +305,8 @@ language sql stable set search_path = draftmill set jit = off as $$
 		from bins group by 1, 2, 3)
 	select profile, arm, profile_sha, n_ended + n_open, n_open, n_passed, n_direct, n_escalated,
 		n_failed, 1000 * (n_passed + n_direct) / nullif(n_ended, 0), d.low, d.high,
-		n_drafted, n_red_before, n_red_after, 1000 * n_red_after / nullif(n_drafted, 0), r.low,
-		r.high,
-		tokens_in, tokens_out, cost, cost / nullif(n_ended, 0), p95_ms
+		n_drafted, n_red_before, n_red_after, 1000 * n_red_after / nullif(n_drafted, 0),
+		r.low, r.high, tokens_in, tokens_out, cost, cost / nullif(n_ended, 0), p95_ms
 	from counted, share_interval(n_passed + n_direct, n_ended) d,
 		share_interval(n_red_after, n_drafted) r
 $$;
@@ -296,16 +320,17 @@ create function critic_input(of_batch text) returns table (profile text, arm tex
 	profile_sha bytea, n_calls bigint, baseline bigint, mean bigint, first_mean bigint,
 	later_mean bigint, last_day date, last_day_mean bigint, growth_permille bigint)
 language sql stable set search_path = draftmill set jit = off as $$
-	select profile, nullif(arm, ''), profile_sha, n_calls, baseline, mean, first_mean, later_mean,
+	select profile, nullif(arm, ''), profile_sha, n_calls, baseline, mean, first_mean,
+		later_mean,
 		last_day, last_day_mean, 1000 * last_day_mean / nullif(baseline, 0)
 	from (select profile, arm, profile_sha, last_day, sum(n) as n_calls,
-		sum(total) / sum(n) as mean,
-			sum(total) filter (where kind = 'first') / sum(n) filter (where kind = 'first')
-				as first_mean,
-			sum(total) filter (where kind = 'later') / sum(n) filter (where kind = 'later')
-				as later_mean,
-			round(sum(total) filter (where day = last_day) / sum(n) filter (where day = last_day))
-				as last_day_mean
+			sum(total) / sum(n) as mean,
+			sum(total) filter (where kind = 'first')
+				/ sum(n) filter (where kind = 'first') as first_mean,
+			sum(total) filter (where kind = 'later')
+				/ sum(n) filter (where kind = 'later') as later_mean,
+			round(sum(total) filter (where day = last_day)
+				/ sum(n) filter (where day = last_day)) as last_day_mean
 		from (select *, max(day) over (partition by profile_sha, arm) as last_day
 			from sums('critic_input', of_batch, null)) days
 		group by 1, 2, 3, 4) versions

@@ -5,14 +5,15 @@ set search_path = draftmill;
 -- The owner may change a threshold. Null switches the alarm off.
 create table alarm_rule (
 	alarm     text primary key,
-	threshold float8,                              -- a share, a factor, a count or days
+	threshold float8,        -- a share, a factor, a count or days
 	meaning   text not null,
-	command   text not null,                       -- the first one to run
-	fix       text not null                        -- the usual one
+	command   text not null, -- the first one to run
+	fix       text not null  -- the usual one
 );
 insert into alarm_rule values
 ('no_issues_high', 0.8, 'The critic may be too lenient.', 'draftmill judge --passed 50',
-	'Raise pass_score or lower severity_threshold. If the texts are sound, raise this threshold.'),
+	'Raise pass_score or lower severity_threshold. '
+	'If the texts are sound, raise this threshold.'),
 ('all_pass', 0.95, 'The critic holds next to no text back.',
 	'draftmill profile test PROFILE --live',
 	'If it misses faults, take a critic of another family. If not, raise this threshold.'),
@@ -23,13 +24,15 @@ insert into alarm_rule values
 ('slow', 2, 'A stage takes much longer.', 'draftmill check config',
 	'Wait for the provider, lower the model''s reasoning, or take another model.'),
 ('cost_up', 1.2, 'A job costs more.', 'draftmill report --batch NAME',
-	'Compare CALLS with an older batch. Undo the change of the dearer role''s prompt or model.'),
+	'Compare CALLS with an older batch. '
+	'Undo the change of the dearer role''s prompt or model.'),
 ('critic_input_up', 1.5, 'The critic reads much more.', 'draftmill report',
 	'Shorten the critic''s prompt, its examples, or the sources of the jobs.'),
 ('one_severity', 0.9, 'The critic no longer tells grave issues from small ones.',
 	'draftmill profile test PROFILE --live', 'Give each level of the rubric an example.'),
 ('one_category', 0.6, 'One kind of issue takes over.', 'draftmill desk',
-	'If the issues are real, add a constraint for the writer. If not, fix the critic''s prompt.'),
+	'If the issues are real, add a constraint for the writer. '
+	'If not, fix the critic''s prompt.'),
 ('sunset', 30, 'The maker will stop serving this model.', 'draftmill check config',
 	'Name its successor in the profiles, and remove its row.'),
 ('undecided', 1, 'Nobody decided these cases, so their texts were not sent.',
@@ -46,13 +49,16 @@ language sql stable set search_path = draftmill as $$
 			sum(sum(n)) over (partition by profile order by day desc) as n_since
 		from sums('end', null, null) where not is_withdrawn(item) group by 1, 2),
 	recent as (
-		select profile, min(day) as since, sum(n)::bigint as n_jobs, week_of(min(day)) as monday
-		from days where day > (now() at time zone 'UTC')::date - 7 and n_since - n < n_wanted
+		select profile, min(day) as since, sum(n)::bigint as n_jobs,
+			week_of(min(day)) as monday
+		from days
+		where day > (now() at time zone 'UTC')::date - 7 and n_since - n < n_wanted
 		group by 1)
 	select profile, since, n_jobs, n_jobs >= 50 as has_enough,
 		case when (select sum(n) >= 50 from days d where d.profile = r.profile
 			and week_of(day) = monday - 7)
-			then daterange(monday - 7, monday) else daterange(since - 35, since) end as before
+			then daterange(monday - 7, monday)
+			else daterange(since - 35, since) end as before
 	from recent r
 $$;
 create view v_alarm_period as select * from alarm_period(200);
@@ -64,9 +70,12 @@ create function alarms(n_wanted int) returns table (alarm text, profile text, fi
 language sql stable set search_path = draftmill set jit = off as $$
 	with figures as (
 		select profile, day >= since as is_recent, measure, kind, item, profile_sha, bin,
-			sum(n) as n, sum(total) as total, sum(squares) as squares, max(largest) as largest,
-			profile_sha not in (select profile_sha from v_profile where mode = 'oneshot') as loops
-		from unnest(array['end', 'checks', 'cost', 'day_time', 'critic_input', 'issue']) as wanted,
+			sum(n) as n, sum(total) as total, sum(squares) as squares,
+			max(largest) as largest,
+			profile_sha not in (select profile_sha from v_profile
+				where mode = 'oneshot') as loops
+		from unnest(array['end', 'checks', 'cost', 'day_time', 'critic_input', 'issue'])
+			as wanted,
 			sums(wanted, null, null) join alarm_period(n_wanted) using (profile)
 		where has_enough and (day >= since or day <@ before) and day > current_date - 44
 			and not is_withdrawn(item)
@@ -74,7 +83,8 @@ language sql stable set search_path = draftmill set jit = off as $$
 	-- Shares of stop reasons, severities and categories: k of n now, and k0 of n0 before.
 	shares as (
 		select *, sum(k) over whole as n, sum(k0) over whole as n0
-		from (select profile, case measure when 'end' then 'end' else kind end as topic, item,
+		from (select profile,
+				case measure when 'end' then 'end' else kind end as topic, item,
 				sum(n * is_recent::int) as k, sum(n * (not is_recent)::int) as k0
 			from figures where measure = 'end' or kind in ('severity', 'category')
 			group by 1, 2, 3) counts
@@ -94,51 +104,63 @@ language sql stable set search_path = draftmill set jit = off as $$
 	means as (
 		select profile, measure, is_recent, sum(total) / sum(n) as mean,
 			variance_of_mean(sum(n), sum(total), sum(squares)) as variance,
-			sum(n * b.tokens_in) / sum(n) filter (where b.tokens_in is not null) as baseline
+			sum(n * b.tokens_in) / sum(n) filter (where b.tokens_in is not null)
+				as baseline
 		from figures left join critic_baseline b using (profile_sha)
-		where measure = 'critic_input' or (measure, kind) = ('cost', 'job') group by 1, 2, 3),
+		where measure = 'critic_input'
+			or (measure, kind) = ('cost', 'job') group by 1, 2, 3),
 	-- Against its first calls, the critic's input also shows a growth that takes months.
 	risen_means as (
 		select a.profile, a.measure, a.mean, least(
-			case when a.mean - b.mean > 3 * sqrt(a.variance + b.variance) then b.mean end,
-			case when a.measure = 'critic_input' and a.mean - a.baseline > 3 * sqrt(a.variance)
+			case when a.mean - b.mean > 3 * sqrt(a.variance + b.variance)
+				then b.mean end,
+			case when a.measure = 'critic_input'
+				and a.mean - a.baseline > 3 * sqrt(a.variance)
 				then a.baseline end) as mean0
 		from means a left join means b on (a.profile, a.measure) = (b.profile, b.measure)
 			and not b.is_recent
 		where a.is_recent),
 	times as (
-		select profile, kind, is_recent, percentile(0.95, array_agg(n), array_agg(largest)) as p95,
+		select profile, kind, is_recent,
+			percentile(0.95, array_agg(n), array_agg(largest)) as p95,
 			percentile(0.95, array_agg(n), array_agg(largest), -3) as low,
-			coalesce(percentile(0.95, array_agg(n), array_agg(largest), 1.96), max(largest)) as high
+			coalesce(percentile(0.95, array_agg(n), array_agg(largest), 1.96),
+				max(largest)) as high
 		from figures where measure = 'day_time' group by 1, 2, 3 having sum(n) >= 50),
 	-- Each finding with the level that is set against the threshold.
 	findings (alarm, profile, level, finding) as (
-		select 'no_issues_high', profile, low, now_text || ' jobs ended as no_issues' || before_text
+		select 'no_issues_high', profile, low,
+			now_text || ' jobs ended as no_issues' || before_text
 		from tested_shares where (topic, item) = ('end', 'no_issues')
 		union all
 		select 'all_pass', profile, k / n - margin_below(k, n, 1.96),
-			format('%s of %s texts passed in the end; the loop changed %s', k, n, n_refined)
-		from (select profile, sum(n * (item in ('no_issues', 'high_stakes'))::int) as k, sum(n) as n
-			from figures where is_recent and loops and measure = 'end' and kind <> 'direct'
+			format('%s of %s texts passed in the end; the loop changed %s',
+				k, n, n_refined)
+		from (select profile,
+			sum(n * (item in ('no_issues', 'high_stakes'))::int) as k, sum(n) as n
+			from figures where is_recent and loops and measure = 'end'
+				and kind <> 'direct'
 			group by 1) judged join checks using (profile)
 		union all
 		select 'cap_reached', profile, share / greatest(share0, 0.01),
 			now_text || ' jobs ended as ' || item || before_text
-		from tested_shares where topic = 'end' and item in ('budget', 'timeout', 'max_iterations')
+		from tested_shares where topic = 'end'
+			and item in ('budget', 'timeout', 'max_iterations')
 			and has_risen and k >= 5
 		union all
 		select 'one_' || topic, profile, low, format('%s issues have %s%s', now_text,
-			case item when '' then 'no listed category' else topic || ' ' || item end, before_text)
+			case item when '' then 'no listed category' else topic || ' ' || item end,
+			before_text)
 		from tested_shares where topic <> 'end' and (has_risen or (n0 < 50 and item <> ''))
 		union all
 		select 'red_checks_stay', profile, n_after / greatest(n_before, 1),
-			format('%s first drafts had a red check, and %s final texts have one', n_before,
-				n_after)
+			format('%s first drafts had a red check, and %s final texts have one',
+				n_before, n_after)
 		from checks where n_after >= 10
 		union all
 		select 'cost_up', profile, mean / (mean0 + 1e-9),
 			format('a job costs %s cents, against %s before',
-			round(mean / 1e4, 2), round(mean0 / 1e4, 2))
+				round(mean / 1e4, 2), round(mean0 / 1e4, 2))
 		from risen_means where measure = 'cost'
 		union all
 		select 'critic_input_up', profile, mean / nullif(mean0, 0),

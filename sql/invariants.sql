@@ -18,7 +18,8 @@ effective as not materialized (
 
 -- I2: a job has an outcome or waits in the queue.
 select 'I2' as invariant, job_no, null::int as step_no, 'todo' as "table",
-	'the job has no outcome and is not in the queue; draftmill.requeue() rebuilds the queue' as breach
+	'the job has no outcome and is not in the queue; draftmill.requeue() rebuilds the queue'
+		as breach
 from job j
 where not exists (select from outcome o where o.job_no = j.job_no)
 	and not exists (select from todo t where t.job_no = j.job_no and t.what = 'run')
@@ -56,14 +57,17 @@ where not exists (select from draft d where d.job_no = c.job_no and d.draft_no =
 union all
 select 'I4', job_no, step_no, 'draft', 'the draft was refined without a critique or a red check'
 from draft d where from_draft_no is not null
-	and not exists (select from job j where j.job_no = d.job_no and brought_draft and d.from_draft_no = 0)
-	and not exists (select from critique c where c.job_no = d.job_no and c.draft_no = d.from_draft_no)
+	and not exists (select from job j where j.job_no = d.job_no
+		and brought_draft and d.from_draft_no = 0)
+	and not exists (select from critique c
+		where c.job_no = d.job_no and c.draft_no = d.from_draft_no)
 	and not exists (select from draft f
 		where f.job_no = d.job_no and f.draft_no = d.from_draft_no and f.n_failed > 0)
 union all
 select 'I4', job_no, step_no, 'issue', 'the critique counts another number of issues'
 from critique c where valid
-	and n_issue <> (select count(*) from issue i where i.job_no = c.job_no and i.step_no = c.step_no)
+	and n_issue <> (select count(*) from issue i
+		where i.job_no = c.job_no and i.step_no = c.step_no)
 union all
 select 'I4', job_no, step_no, 'issue', 'the issue cites a source that the job does not have'
 from issue i join job j using (job_no)
@@ -93,7 +97,8 @@ from outcome o where cost_micro_usd
 -- I7: an outcome has its events, and each event is sent or queued.
 union all
 select 'I7', job_no, null, 'outbox', 'the event `outcome` is missing'
-from outcome o where not exists (select from outbox b where b.job_no = o.job_no and b.kind = 'outcome')
+from outcome o
+where not exists (select from outbox b where b.job_no = o.job_no and b.kind = 'outcome')
 union all
 select 'I7', job_no, null, 'outbox', 'an escalated job has an event `opened`, and no other job has'
 from outcome o where (outcome = 'escalated')
@@ -103,9 +108,11 @@ select 'I7', job_no, step_no, 'outbox', 'the early event of draft ' || draft_no 
 from draft d join job using (job_no) join version using (profile_sha)
 where events = 'drafts' and round = 0
 	and (from_draft_no is not null or brought_draft or candidates is distinct from 2
-		or exists (select from step s where s.job_no = d.job_no and chosen_draft_no = draft_no))
+		or exists (select from step s
+			where s.job_no = d.job_no and chosen_draft_no = draft_no))
 	and not exists (select from outbox b where b.job_no = d.job_no
-		and kind = case when from_draft_no is null then 'draft' else 'edits.' || draft_no end)
+		and kind = case when from_draft_no is null then 'draft'
+			else 'edits.' || draft_no end)
 union all
 select 'I7', job_no, null, 'outbox_sent', 'the event `' || kind || '` must be either sent or queued'
 from outbox b
@@ -113,7 +120,8 @@ where exists (select from outbox_sent s where s.job_no = b.job_no and s.kind = b
 	= exists (select from todo t where t.job_no = b.job_no and t.what = b.kind)
 union all
 select 'I7', job_no, null, 'outbox', 'the event `' || kind || '` was sent, but its row is missing'
-from outbox_sent s where not exists (select from outbox b where b.job_no = s.job_no and b.kind = s.kind)
+from outbox_sent s
+where not exists (select from outbox b where b.job_no = s.job_no and b.kind = s.kind)
 
 -- I8: a text ships only if it met all conditions.
 union all
@@ -153,7 +161,8 @@ where not exists (select from v_row r where r.job_no = x.job_no and state = 'rea
 union all
 select 'I9', job_no, null, 'outcome', 'the text shipped although its last critique was invalid'
 from outcome o where outcome in ('passed', 'direct')
-	and (select not valid from critique c where c.job_no = o.job_no order by c.step_no desc limit 1)
+	and (select not valid from critique c where c.job_no = o.job_no
+		order by c.step_no desc limit 1)
 union all
 select 'I9', job_no, step_no, 'outcome', 'the text shipped although a call failed'
 from outcome join step s using (job_no)
@@ -188,7 +197,8 @@ select 'I10', job_no, null, 'case_end', 'no end of the case explains the event `
 from outbox left join case_end e using (job_no)
 where (kind = 'reviewed' and e.n is null) or (kind = 'closed' and e.why is null)
 union all
-select 'I10', job_no, null, 'release', 'a case must be released if it was approved or edited, else not'
+select 'I10', job_no, null, 'release',
+	'a case must be released if it was approved or edited, else not'
 from outcome left join case_end e using (job_no) left join release r using (job_no)
 where outcome = 'escalated' and (r.job_no is null) = coalesce(e.why in ('approve', 'edit'), false)
 union all
@@ -207,7 +217,8 @@ select distinct 'I11', null::bigint, null::int, relname::text collate "default",
 from pg_class c, pg_roles login, unnest(array['draftmill_worker', 'draftmill_operator',
 	'draftmill_reader', 'draftmill_reviewer']) as ours
 where relnamespace = 'draftmill'::regnamespace and relkind in ('r', 'p') and (rolname = ours
-		or (pg_has_role(login.oid, ours, 'usage') and not pg_has_role(login.oid, relowner, 'member')))
+		or (pg_has_role(login.oid, ours, 'usage')
+			and not pg_has_role(login.oid, relowner, 'member')))
 	and not (pg_has_role(login.oid, 'draftmill_worker', 'usage')
 		and relname in ('worker', 'worker_lease', 'todo', 'intake_offset'))
 	and (has_table_privilege(login.oid, c.oid, 'delete, truncate, trigger')
@@ -223,12 +234,14 @@ select 'I14', job_no, null, 'draft', 'the outcome names draft ' || draft_no || '
 from outcome o where draft_no is not null
 	and not exists (select from draft d where d.job_no = o.job_no and d.draft_no = o.draft_no)
 
--- I15: each reply answers an intent. Each intent is answered, unless the job was taken over or stopped.
+-- I15: each reply answers an intent. Each intent is answered, unless the job was taken over or
+-- stopped.
 union all
 select 'I15', job_no, step_no, 'step', 'call ' || call_no || ' was never answered'
 from v_intent i join outcome using (job_no)
 where not exists (select from step s where s.job_no = i.job_no and s.call_no = i.call_no)
-	and not exists (select from step s where s.job_no = i.job_no and s.fact in ('resumed', 'stopped')
+	and not exists (select from step s where s.job_no = i.job_no
+		and s.fact in ('resumed', 'stopped')
 		and s.step_no > coalesce(i.step_no, 0))
 union all
 select 'I15', job_no, step_no, 'step', 'the reply to call ' || call_no || ' has no intent'
@@ -241,7 +254,8 @@ from outcome o where not exists (select from step s
 
 -- I16: the verdict `back` starts exactly one round of the same job, from the text that was shown.
 union all
-select 'I16', e.job_no, null, 'job', 'the text was sent back, but ' || count(r.job_no) || ' rounds follow'
+select 'I16', e.job_no, null, 'job',
+	'the text was sent back, but ' || count(r.job_no) || ' rounds follow'
 from case_end e left join job r on r.parent_no = e.job_no
 where e.why = 'back' group by e.job_no having count(r.job_no) <> 1
 union all

@@ -3,7 +3,8 @@
 with by_version as materialized (
 	select measure, kind, item, profile_sha, bin, sum(n) as n, sum(total) as total,
 		max(largest) as largest
-	from unnest(array['end', 'usage', 'checks', 'time', 'wall_time', 'call', 'critique', 'issue',
+	from unnest(array['end', 'usage', 'checks', 'time', 'wall_time', 'call',
+		'critique', 'issue',
 		'failure', 'case', 'edits']) as wanted,
 		lateral (select * from draftmill.sums(wanted, $1, null) offset 0) sums
 	group by 1, 2, 3, 4, 5),
@@ -19,9 +20,8 @@ running as materialized (
 	select job_no, round from draftmill.v_running where $1::text is null or batch = $1),
 jobs as (
 	select coalesce(sum(n) filter (where measure = 'end'), 0) as n_ended,
-		coalesce(sum(n) filter (where kind in ('passed', 'direct') or item in ('approve', 'edit')),
-			0)
-			as n_sendable,
+		coalesce(sum(n) filter (where kind in ('passed', 'direct')
+			or item in ('approve', 'edit')), 0) as n_sendable,
 		(select count(*) from running where round = 0) as n_open
 	from s where measure in ('end', 'case'))
 
@@ -52,7 +52,8 @@ select json_build_object(
 		group by 1) pairs, draftmill.win_rate(n_win, n_tie, n_loss)
 	order by kind desc) x),
 'dead_letters', array(select to_json(x) from (
-	select reason, count(*) as n from draftmill.dead_letter group by 1 order by n desc, reason) x),
+	select reason, count(*) as n from draftmill.dead_letter
+	group by 1 order by n desc, reason) x),
 'violations', (select to_json(x) from (
 	select coalesce(sum(n), 0) as n_jobs,
 		coalesce(sum(n) filter (where kind = 'red'), 0) as n_before,
@@ -60,7 +61,8 @@ select json_build_object(
 	from s where measure = 'checks') x),
 'profiles', array(select to_json(x) from (
 	select name as profile, mode, encode(checks_sha, 'hex') as checks,
-		sum(n * (measure = 'end')::int) as n_jobs, sum(n * (measure = 'checks')::int) as n_texts,
+		sum(n * (measure = 'end')::int) as n_jobs,
+		sum(n * (measure = 'checks')::int) as n_texts,
 		sum(n * (kind = 'red')::int) as n_before, sum(n * (item = 'red')::int) as n_after,
 		round(sum(total) filter (where kind in ('tokens_in', 'tokens_out'))
 			/ sum(n) filter (where measure = 'end')) as tokens_per_job,
@@ -72,10 +74,10 @@ select json_build_object(
 	where measure in ('end', 'checks', 'usage', 'wall_time')
 	group by name, mode, checks_sha order by checks, name, mode) x),
 'critiques', (
-	select jsonb_object_agg('n_' || kind, coalesce(n, 0)) || jsonb_build_object('score_mean_tenths',
+	select jsonb_object_agg('n_' || kind, coalesce(n, 0))
+		|| jsonb_build_object('score_mean_tenths',
 		(select round(10 * total / n) from s where (measure, kind) = ('critique', 'score')))
-	from unnest(array['valid', 'invalid', 'fence', 'prose', 'thinking', 'cut',
-		'unlisted',
+	from unnest(array['valid', 'invalid', 'fence', 'prose', 'thinking', 'cut', 'unlisted',
 		'unanchored', 'miscited']) as kind
 	left join (select * from s where measure in ('critique', 'issue')) counted using (kind)),
 'fixes', (select to_json(x) from (
@@ -110,16 +112,19 @@ select json_build_object(
 		max(p50_ms) filter (where measure = 'time') as p50_ms,
 		max(p95_ms) filter (where measure = 'time') as p95_ms
 	from s where measure in ('call', 'time') and kind <> 'job'
-	group by 1 order by array_position(array['generator', 'tool', 'critic', 'refiner'], kind)) x),
+	group by 1
+	order by array_position(array['generator', 'tool', 'critic', 'refiner'], kind)) x),
 -- Running jobs count here too, because no job ends while a model is down.
 'failures', array(select to_json(x) from (
 	select kind as model, item as class, sum(n) as n
 	from (select kind, item, n from s where measure = 'failure'
 		union all
 		select coalesce(model_asked, role), class, 1
-		from (select job_no from running where job_no in (select job_no from draftmill.attempt
+		from (select job_no from running
+			where job_no in (select job_no from draftmill.attempt
 			where job_no >= (select min(job_no) from running))) r,
-			lateral (select * from draftmill.v_failure where job_no = r.job_no offset 0) f) failed
+			lateral (select * from draftmill.v_failure
+				where job_no = r.job_no offset 0) f) failed
 	group by 1, 2 order by model, n desc, class) x),
 'critic_input', array(select to_json(x) from (
 	select *, encode(profile_sha, 'hex') as version from draftmill.critic_input($1)

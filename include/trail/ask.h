@@ -1,5 +1,6 @@
 /*
- * trail/ask.h - a question to PostgreSQL whose answer is one JSON value: what reading commands print, and make their text from.
+ * trail/ask.h - runs a query whose answer is one JSON value. Commands that read the trail print
+ * that value, or make their text from it.
  */
 #ifndef TRAIL_ASK_H
 #define TRAIL_ASK_H
@@ -7,11 +8,12 @@
 #include "base/json.h"
 #include "trail/pg/pg.h"
 
-/* @sql gives one row of one column; NULL is JSON null. Times are in UTC. json_free(*out). */
+/* @sql must return one row of one column; NULL becomes JSON null. Times are in UTC. The caller
+ * frees *out with json_free(). It blocks, and it fails as pg_query() does. */
 enum status ask(struct pg *, const char *sql, const char *const *param, int n_param,
 		struct json **out, struct err *err) MUST_CHECK;
 
-/* Members of the answer: absent, ROW_NULL or false where there is none of that type. */
+/* Members of the answer. One that is missing or of another type gives absent, ROW_NULL or false. */
 struct str ask_text(const struct json *object, const char *key);
 int64_t ask_number(const struct json *object, const char *key);
 bool ask_true(const struct json *object, const char *key);

@@ -1,6 +1,8 @@
 /*
- * trail/migrate.h - the database's schema: numbered files of SQL (sql/0001_NAME.sql, 0002_..), each run once, in its own
- * transaction, and then never changed. Several may run them at the same moment: one does the work, the others find it done.
+ * trail/migrate.h - brings the database's schema up to date with the numbered files in sql/.
+ *
+ * Each file runs once, in its own transaction, and must not change afterwards. Several processes
+ * may migrate at the same time: one does the work, and the others find it done.
  */
 #ifndef TRAIL_MIGRATE_H
 #define TRAIL_MIGRATE_H
@@ -14,23 +16,26 @@ struct migration {
 	int version;	  /* from 1, without gaps */
 	const char *name; /* of the file */
 	struct str sql;
-	uint8_t sha[SHA_BYTES]; /* of the file as it is; the database keeps it */
+	uint8_t sha[SHA_BYTES]; /* of the file; the database keeps it */
 };
 
-/* Those of this program, which has them in it; in @a. */
+/* The *n migrations that are built into this program. The list is allocated in @a. */
 const struct migration *migrations(struct arena *a, int *n);
 
-/* Runs what the database does not have yet, and writes the program's stop reasons there. @done hears of each that was run. ST_INVALID: the
- * server's error, a file that was changed after it was run, a user without the right, or a database of a newer program; *pg may then
- * be in a failed transaction and is to be freed. */
+/*
+ * Runs the migrations that the database lacks, and calls @done after each. Then it stores the
+ * program's stop reasons. ST_INVALID has these causes: an error of the server, a file that changed
+ * after it ran, a user without the right, or a database of a newer program. After a failure the
+ * connection may be in a failed transaction, so free it.
+ */
 typedef void migrated_fn(void *owner, const struct migration *);
 enum status migrate_run(struct pg *, const struct migration *, int n, migrated_fn *done,
 			void *owner, struct err *err) MUST_CHECK;
 
-/* The same as a script for psql, which skips what the database has. */
+/* Writes the same work as a script for psql. The script skips what the database has. */
 void migrate_print(const struct migration *, int n, struct buf *out);
 
-/* That the database has these, and perhaps newer ones; a reader's right is enough. *err says what is to be done. */
+/* Checks that the database has these migrations; newer ones are fine. Any login may call it. */
 enum status migrate_check(struct pg *, const struct migration *, int n, struct err *err) MUST_CHECK;
 
 #endif

@@ -1,13 +1,12 @@
 /*
- * trail/trail.h - the trail in PostgreSQL: rows that are written once and never changed, and with them, in the same commit,
- * the todo queue and the intake offsets.
+ * trail/trail.h - a worker's writes to the trail. The same commits keep the queue `todo`, the
+ * intake offsets and the slices of money.
  *
- * Writes are queued and go out together, one transaction a turn; the next goes when the previous one's answer is back. Each begins with the fence. When
- * the connection is lost the batch's fate is unknown, so it is sent again (every statement is idempotent then). On a data
- * error it is sent again one write a transaction, and the one at fault is STORED_REFUSED.
+ * Writes are queued and committed together. One commit is under way at a time, and each begins with
+ * the fence. A write is retried until it is stored or refused, so callers see no outage.
  *
- * Rows given are borrowed until the write's callback, unless said otherwise. A job has at most one write queued.
- * Opened without a conninfo (`try`) every write is acknowledged on the next turn and nothing is kept.
+ * Rows are borrowed until the write's callback runs, unless a function says otherwise. A job may
+ * have only one write queued.
  */
 #ifndef TRAIL_TRAIL_H
 #define TRAIL_TRAIL_H
@@ -20,60 +19,65 @@ struct trail;
 
 enum stored {
 	STORED,
-	STORED_DUPLICATE, /* intake: identity and value are known; dead letter: known */
-	STORED_CONFLICT,  /* intake: the identity is known with other content */
-	STORED_REFUSED, /* PostgreSQL refuses the data; *why has the SQLSTATE. Nothing of this write is kept */
+	STORED_DUPLICATE, /* the same job, or the same dead letter, is stored already */
+	STORED_CONFLICT,  /* a job with this identity and other content is stored */
+	STORED_REFUSED,	  /* PostgreSQL refuses the data; nothing of this write is stored */
 };
 
+/* The details of an answer. They are borrowed for the callback. */
 struct stored_why {
 	int64_t first_job_no;	      /* CONFLICT, DUPLICATE: the job that has the identity */
-	uint8_t first_sha[SHA_BYTES]; /* CONFLICT: its content_sha() */
-	struct str cancelled_in;      /* the batch in which it was cancelled, or absent */
-	const char *sqlstate;	      /* REFUSED */
-	const char *text;
-	struct str profile_json;   /* of trail_find_profile(); absent: there is none */
-	int64_t profile_stored_ms; /* Unix time */
+	uint8_t first_sha[SHA_BYTES]; /* CONFLICT: the hash of that job's content */
+	struct str cancelled_in;      /* the batch in which that job was cancelled, or absent */
+	const char *sqlstate, *text;  /* REFUSED: the server's error */
+	struct str profile_json;      /* of trail_find_profile(); absent: there is none */
+	int64_t profile_stored_ms;    /* Unix time */
 };
 
-/* Runs once for each write, from the loop, never inside the call that queued it. */
+/* Runs once for each write, from the event loop. It never runs inside the call that queued it. */
 typedef void stored_fn(void *owner, enum stored, const struct stored_why *why);
 
 struct trail_events {
-	/* This incarnation is over: nothing more will be stored. */
+	/* The worker was declared dead. Nothing more will be stored. */
 	void (*fenced)(void *owner, const char *why);
+	/* An offset of trail_offset() is committed. */
 	void (*offset_stored)(void *owner, struct str topic, int32_t partition,
-			      int64_t next_offset); /* an offset is committed */
-	/* A batch of writes is committed, @ms after it was sent. May be NULL. */
+			      int64_t next_offset);
+	/* A commit has succeeded, @ms after it was sent. May be NULL. */
 	void (*committed)(void *owner, int n_writes, int64_t ms);
 };
 
-/* @worker_id comes from the fleet; writing starts with trail_start(). @conninfo NULL: nothing is kept. */
+/* With a NULL @conninfo, as in `draftmill try`, each write is acknowledged and nothing is kept. */
 struct trail *trail_open(struct reactor *, const char *conninfo, const struct trail_events *,
 			 void *owner);
+/* Connects and begins to write. @worker_id comes from the fleet. */
 void trail_start(struct trail *, int64_t worker_id);
 int64_t trail_worker_id(const struct trail *);
-bool trail_is_up(const struct trail *);	  /* false: start no call, its reply could not be stored */
-bool trail_is_idle(const struct trail *); /* nothing queued, nothing unanswered */
-size_t trail_bytes(const struct trail *); /* of the writes that wait, about */
-void trail_free(struct trail *); /* not from one of its callbacks; those still owed do not come */
+/* False: start no call, because its reply could not be stored. */
+bool trail_is_up(const struct trail *);
+bool trail_is_idle(const struct trail *); /* nothing is queued or unanswered */
+size_t trail_bytes(const struct trail *); /* roughly the size of the queued writes */
+/* Not from one of its callbacks. The callbacks of queued writes never run. NULL is fine. */
+void trail_free(struct trail *);
 
 struct intake {
 	const struct job_row *job;
 	uint8_t key[UUID_BYTES]; /* job_key() */
-	int64_t replaces;	 /* a job, or 0. If that job stays, this one is STORED_DUPLICATE */
-	const struct step_rows *first; /* may end the job at once */
-	const struct profile *profile; /* its row is made if it is new to the database */
+	/* A job, or 0. If that job cannot be replaced, this one is STORED_DUPLICATE. */
+	int64_t replaces;
+	const struct step_rows *first; /* it may end the job at once */
+	const struct profile *profile; /* it is stored if the database lacks it */
 };
-/* Key, job, todo row, first step with its intents: one commit. Copies the struct, not its rows. */
+/* Stores the key, the job, its row in todo and its first step. The struct itself is copied. */
 void trail_intake(struct trail *, const struct intake *, stored_fn *, void *owner);
 
-/* Reads a profile version with the next batch. */
+/* Reads a profile version in the next commit. */
 void trail_find_profile(struct trail *, const uint8_t sha[SHA_BYTES], stored_fn *, void *owner);
 
-/* A step and what it made; with an outcome also the outbox rows, and the todo row turns into one for each event. */
+/* Stores a step with its rows. If it ends the job, its events take the job's place in todo. */
 void trail_step(struct trail *, const struct step_rows *, stored_fn *, void *owner);
 
-/* An intent of its own, or the end of an intent. */
+/* Stores an intent that no step carries, or the end of an intent. */
 void trail_attempt(struct trail *, const struct attempt_row *, stored_fn *, void *owner);
 
 /* Why a job is parked. */
@@ -100,7 +104,7 @@ void trail_park(struct trail *, const struct parking *, stored_fn *, void *owner
 /* How a cap stood when a worker drew on it. Micro-USD. */
 struct draw {
 	int64_t cap;	   /* ROW_NULL: there is none, and the next two mean nothing */
-	int64_t room;	   /* the slice could grow to this */
+	int64_t ceiling;   /* the slice could grow to this */
 	int64_t unspent;   /* of the cap, by the whole fleet; reserves do not count */
 	bool is_cancelled; /* the batch */
 };
@@ -127,14 +131,16 @@ void trail_slice(struct trail *, struct slice_row *); /* borrowed until either r
 /* Makes a commit even if no write waits. */
 void trail_commit_soon(struct trail *);
 
-/* A message that is no job, with its outbox and todo rows. */
+/* Stores a message that is not a valid job, with its event. */
 void trail_dead_letter(struct trail *, const struct dead_letter_row *, const struct outbox_row *,
 		       stored_fn *, void *owner);
 
-/* An event is on its topic: outbox_sent row, todo row gone. Copied; rides with the next batch, 100 ms at most. */
+/* Stores that an event is on its topic, and deletes its row in todo. The row is copied. It goes
+ * with the next commit, and causes one only after 100 ms. */
 void trail_sent(struct trail *, const struct sent_row *);
 
-/* All records of the partition under @next_offset are settled. Copied; rides like trail_sent(). The database keeps the higher one. */
+/* Stores that all records of the partition below @next_offset are settled. It is copied and sent
+ * like trail_sent(). The database keeps the highest offset. */
 void trail_offset(struct trail *, const char *cluster, struct str topic, int32_t partition,
 		  int64_t next_offset);
 

@@ -1,3 +1,6 @@
+/*
+ * trail/ask.c - runs a query that answers with one JSON value, and reads members of that value.
+ */
 #include "trail/ask.h"
 
 #include "loop/row.h"
@@ -6,7 +9,7 @@ enum status ask(struct pg *pg, const char *sql, const char *const *param, int n_
 		struct json **out, struct err *err)
 {
 	struct pg_rows *rows;
-	/* PostgreSQL would compile a long question for a minute, to answer it in two seconds. */
+	/* The JIT compiler may take a minute for a long query that runs in two seconds. */
 	enum status status = pg_script(pg, "set timezone to 'UTC'; set jit to off", err);
 
 	if (status == ST_OK)

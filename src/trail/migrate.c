@@ -1,3 +1,9 @@
+/*
+ * trail/migrate.c - embeds the numbered files of sql/, and runs those that the database lacks.
+ *
+ * Each transaction takes one advisory lock and then looks at the table `migration`. So a second
+ * migrate waits for the first, and finds the work done.
+ */
 #include "trail/migrate.h"
 
 #include "base/embed.h"
@@ -7,21 +13,28 @@
 
 enum { SCRIPT_BYTES_MAX = 2 << 20 };
 
-/* Held to the end of each transaction: also behind a connection pool. */
+/* The lock ends with its transaction, so it also works behind a connection pooler. */
 static const char begin[] =
 	"begin;\nselect pg_advisory_xact_lock(hashtext('draftmill.migrate'));\n";
 
-/* --- those of this program --- */
+/* ---- the files ---- */
 
-/* The files in sql/ whose names begin with a number, in its order. */
-#define MIGRATIONS(X)                                                                              \
-	X(0001_schema)                                                                             \
-	X(0002_views)                                                                              \
-	X(0003_requeue)                                                                            \
-	X(0004_judge)                                                                              \
-	X(0005_batch)                                                                              \
-	X(0006_release)                                                                            \
-	X(0007_cases) X(0008_spend) X(0009_desk) X(0010_sums) X(0011_panels) X(0012_alarms)
+/* clang-format off */
+#define MIGRATIONS(X) \
+	X(0001_schema) \
+	X(0002_views) \
+	X(0003_requeue) \
+	X(0004_judge) \
+	X(0005_batch) \
+	X(0006_release) \
+	X(0007_cases) \
+	X(0008_spend) \
+	X(0009_desk) \
+	X(0010_sums) \
+	X(0011_panels) \
+	X(0012_alarms) \
+	X(0013_erasure)
+/* clang-format on */
 
 #define X(name) EMBED(sql_##name, "sql/" #name ".sql");
 MIGRATIONS(X)
@@ -45,7 +58,7 @@ const struct migration *migrations(struct arena *a, int *n)
 	return list;
 }
 
-/* --- scripts --- */
+/* ---- scripts ---- */
 
 static void put_migration(const struct migration *m, struct buf *out)
 {
@@ -58,8 +71,8 @@ static void put_migration(const struct migration *m, struct buf *out)
 	buf_puts(out, "');\ncommit;\n");
 }
 
-/* A reason that this program does not know any more stays: old jobs ended so. */
-static void put_stop_reasons(const struct migration *unused, struct buf *out)
+/* A reason that this program no longer knows stays in the table, because old jobs ended so. */
+static void put_stop_reasons(struct buf *out)
 {
 	buf_puts(out, "set local role draftmill_owner;\n"
 		      "insert into draftmill.stop_reason (name, outcome, rank) values");
@@ -87,12 +100,12 @@ void migrate_print(const struct migration *m, int n, struct buf *out)
 			 m[i].version, m[i].version + 1);
 	}
 	buf_printf(out, "\n-- stop reasons\n%s", begin);
-	put_stop_reasons(NULL, out);
+	put_stop_reasons(out);
 }
 
-/* --- what the database has --- */
+/* ---- what the database has ---- */
 
-/* Not to_regclass(): it trusts a cache, which does not hear of what another migrate did while this one waited for the lock. */
+/* to_regclass() would not do. Its cache misses what another migrate made while this one waited. */
 #define HAS_MIGRATIONS                                                                             \
 	"exists (select from pg_class c join pg_namespace s on s.oid = c.relnamespace"             \
 	" where s.nspname = 'draftmill' and c.relname = 'migration')"
@@ -133,7 +146,8 @@ static enum status refuse_changed(const struct migration *m, struct err *err)
 		       m->name);
 }
 
-/* Later migrations and the stop reasons are the owner's to write. The first one makes the owner, and says itself what that takes. */
+/* Only the owner may run later migrations and store the stop reasons. The first migration makes
+ * that role, and checks the user's rights itself. */
 static enum status refuse_stranger(struct pg *pg, struct err *err)
 {
 	struct pg_rows *rows;
@@ -173,18 +187,16 @@ static enum status refuse_newer(struct pg *pg, int n, struct err *err)
 	return ST_OK;
 }
 
-/* --- running --- */
+/* ---- running ---- */
 
-static enum status run_script(struct pg *pg, void (*put)(const struct migration *, struct buf *),
-			      const struct migration *m, struct err *err)
+/* Runs the script and releases it. */
+static enum status run_script(struct pg *pg, struct buf *script, struct err *err)
 {
-	struct buf script = BUF(SCRIPT_BYTES_MAX);
+	if (script->full)
+		BUG("a migration of more than %d bytes", SCRIPT_BYTES_MAX);
+	const enum status status = pg_script(pg, buf_view(script).p, err);
 
-	put(m, &script);
-	if (script.full)
-		BUG("%s is over its size", m ? m->name : "the list of stop reasons");
-	enum status status = pg_script(pg, buf_view(&script).p, err);
-	buf_release(&script);
+	buf_release(script);
 	return status;
 }
 
@@ -202,7 +214,11 @@ static enum status run_one(struct pg *pg, const struct migration *m, bool *was_r
 		return refuse_changed(m, err);
 	if (found == PRESENT)
 		return pg_script(pg, "commit", err);
-	status = run_script(pg, put_migration, m, err);
+
+	struct buf script = BUF(SCRIPT_BYTES_MAX);
+
+	put_migration(m, &script);
+	status = run_script(pg, &script, err);
 	if (status != ST_OK)
 		err_at(err, "%s: ", m->name);
 	return status;
@@ -223,9 +239,13 @@ enum status migrate_run(struct pg *pg, const struct migration *m, int n, migrate
 		status = pg_script(pg, begin, err);
 	if (status == ST_OK)
 		status = refuse_newer(pg, n, err);
-	if (status == ST_OK)
-		status = run_script(pg, put_stop_reasons, NULL, err);
-	return status;
+	if (status != ST_OK)
+		return status;
+
+	struct buf script = BUF(SCRIPT_BYTES_MAX);
+
+	put_stop_reasons(&script);
+	return run_script(pg, &script, err);
 }
 
 enum status migrate_check(struct pg *pg, const struct migration *m, int n, struct err *err)

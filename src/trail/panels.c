@@ -1,5 +1,7 @@
-/* Turns the rows of the panel views into tables and sentences. Each English text in this file
- * needs its entry in the desk's words.json. */
+/*
+ * trail/panels.c - turns the rows of the panel views into tables and sentences.
+ * Each English text in this file needs its entry in the desk's words.json.
+ */
 #include "trail/panels.h"
 
 #include "trail/ask.h"
@@ -9,6 +11,7 @@
 #include <time.h>
 
 enum { SENTENCE_BYTES_MAX = 4000, DAY_SECONDS = 86400, WEEK_DAYS = 7 };
+enum { SECOND_MS = 1000, CENT_MICRO_USD = 10000, USD_MICRO_USD = 1000000 };
 
 static const struct layout {
 	const char *member, *heading;
@@ -86,14 +89,24 @@ const char *panel_value(const struct wording *w, enum panel_unit unit, double va
 	if (isnan(value))
 		return "-";
 	switch (unit) {
-	case PANEL_PERCENT: /* a few must not look like none, nor nearly all like all */
-		return amount(w, value, fmod(value, 100) > 0 && (value < 1 || value > 99), "%");
-	case PANEL_MS:
-		return amount(w, value / 1e3, value < 1e4 ? 2 : 1, translate(w, "s"));
-	case PANEL_MICRO_USD:
-		if (value >= 1e6)
-			return amount(w, value / 1e6, 2, translate(w, "USD"));
-		return amount(w, value / 1e4, value > 0 && value < 1e3 ? 3 : 2, translate(w, "¢"));
+	case PANEL_PERCENT: {
+		/* A few must not look like none, nor nearly all like all. */
+		const bool is_near_an_end = fmod(value, 100) > 0 && (value < 1 || value > 99);
+
+		return amount(w, value, is_near_an_end ? 1 : 0, "%");
+	}
+	case PANEL_MS: {
+		const double seconds = value / SECOND_MS;
+
+		return amount(w, seconds, seconds < 10 ? 2 : 1, translate(w, "s"));
+	}
+	case PANEL_MICRO_USD: {
+		const double cents = value / CENT_MICRO_USD;
+
+		if (value >= USD_MICRO_USD)
+			return amount(w, value / USD_MICRO_USD, 2, translate(w, "USD"));
+		return amount(w, cents, cents > 0 && cents < 0.1 ? 3 : 2, translate(w, "¢"));
+	}
 	default:
 		buf_number(&digits, llround(fmax(value, 0)));
 		return arena_take(w->a, &digits).p;
@@ -251,12 +264,13 @@ static const char *wins_sentence(const struct wording *w, const struct json *now
 		return phrase(w, "The judge saw no difference in {0} pairs.",
 			      count(w, now, "n_tie"));
 
-	const char *rate = phrase(
-		w,
-		"A judge prefers it in {0} of {1} pairs ({2} to {3}, allowing for chance; {4} more tied).",
-		percent(w, now, "win_percent"), panel_value(w, PANEL_COUNT, n_win + n_loss),
-		percent(w, now, "low_percent"), percent(w, now, "high_percent"),
-		count(w, now, "n_tie"));
+	const char *rate =
+		phrase(w,
+		       "A judge prefers it in {0} of {1} pairs ({2} to {3}, allowing for chance; "
+		       "{4} more tied).",
+		       percent(w, now, "win_percent"), panel_value(w, PANEL_COUNT, n_win + n_loss),
+		       percent(w, now, "low_percent"), percent(w, now, "high_percent"),
+		       count(w, now, "n_tie"));
 
 	if (n_more == 0)
 		return then(w, n_win > n_loss ? translate(w, "Yes.") : translate(w, "No."), rate);

@@ -1,7 +1,9 @@
 /*
- * trail/statements.h - the statements of a batch. Rows are collected for each; sent, all rows of one statement go as arrays in one
- * execution, and the statements go in the order below. All workers take their locks in this order, and within a statement in
- * the order of the rows, so they cannot deadlock.
+ * trail/statements.h - the SQL statements of one commit of the trail.
+ *
+ * The caller collects rows for each statement. Each statement then runs once, with its rows as
+ * arrays, in the order below. All workers take their locks in this order, and within a statement in
+ * the order of the rows. So they cannot deadlock.
  */
 #ifndef TRAIL_STATEMENTS_H
 #define TRAIL_STATEMENTS_H
@@ -9,26 +11,33 @@
 #include "loop/row.h"
 #include "trail/pg/pg.h"
 
+/* The comments name the struct of each statement's rows, unless it is the row of its table. */
 enum statement {
-	FENCE,	       /* no rows */
-	REPLACE,       /* struct revision_row */
-	KEY_REPLACING, /* struct key_row; only where REPLACE has ended the older job */
-	KEY,	       /* struct key_row; one that is known is passed over */
-	PROFILE,       /* struct profile_row */
-	PROFILE_FOUND, /* struct profile_row; answer: hash, body and time of those that exist */
-	DEAD_LETTER,   /* struct dead_letter_row */
-	DEAD_LETTER_TOLD, /* the same rows; answer: row's number from 1, if it was this dead_letter_no that went in */
-	NEW_JOB, /* the NEW_ rows go in only where their job_no has the key */
+	FENCE, /* it has no rows */
+
+	REPLACE,       /* revision_row */
+	KEY_REPLACING, /* key_row; it is stored only if REPLACE has ended the older job */
+	KEY,	       /* key_row; a known key is skipped */
+	PROFILE,
+	PROFILE_FOUND, /* profile_row; it returns the hash, body and time of those that exist */
+	DEAD_LETTER,
+	DEAD_LETTER_FOUND, /* dead_letter_row; it returns the places of those that are stored */
+
+	/* These rows are stored only if their job got its key. */
+	NEW_JOB,
 	NEW_STEP,
 	NEW_DRAFT,
 	NEW_OUTCOME,
 	NEW_OUTBOX,
 	NEW_TODO,
-	/* The rows of both KEY statements. It answers with the row's number from 1, and with
-	 * job_no, sha and cancelled_in() of the job that has the key. That job may be a new one. */
-	KEY_TOLD,
-	DEAD_LETTER_OUTBOX, /* only where the dead letter went in */
+	/* key_row. For each key it returns the row's place, and the job_no, sha and cancelled_in()
+	 * of the job that has the key. That may be the new job. Places count from 1. */
+	KEY_FOUND,
+
+	/* These rows are stored only if their dead letter is. */
+	DEAD_LETTER_OUTBOX,
 	DEAD_LETTER_TODO,
+
 	STEP,
 	ATTEMPT,
 	DRAFT,
@@ -36,14 +45,14 @@ enum statement {
 	ISSUE,
 	OUTCOME,
 	OUTBOX,
-	RUN_GONE, /* struct outcome_row: its todo row `run` is deleted */
-	PARK,	  /* struct parking */
+	RUN_GONE, /* outcome_row; it deletes the job's row `run` from todo */
+	PARK,	  /* parking */
 	EVENT_TODO,
-	STEP_SAME, /* the STEP rows of a batch that is sent again; answer: those whose stored hash differs */
+	STEP_DIFFERS, /* step_row; on a retry it returns those stored with another hash */
 	SENT,
-	SENT_GONE,     /* the same rows: their todo rows are deleted */
-	INTAKE_OFFSET, /* struct offset_row; a lower one changes nothing */
-	SLICE,	       /* struct slice_row; the last one, because a draw holds the fleet's lock */
+	SENT_GONE,     /* sent_row; it deletes the event's row from todo */
+	INTAKE_OFFSET, /* offset_row; a lower offset changes nothing */
+	SLICE,	       /* slice_row; it comes last, because a draw blocks all other draws */
 	N_STATEMENTS
 };
 
@@ -69,19 +78,21 @@ struct offset_row {
 	int64_t part, next_offset;
 };
 
-struct trail_sql;
+struct statements;
 
-struct trail_sql *trail_sql_new(void);
-void trail_sql_free(struct trail_sql *);
+struct statements *statements_new(void);
+void statements_free(struct statements *);
 
-void trail_sql_clear(struct trail_sql *);				 /* forgets the rows */
-void trail_sql_add(struct trail_sql *, enum statement, const void *row); /* borrowed until sent */
+/* Forgets the collected rows. */
+void statements_clear(struct statements *);
+/* @row is borrowed until it is sent. */
+void statements_add(struct statements *, enum statement, const void *row);
 
-/* One transaction: the fence and all statements that have rows. @again: the batch may be stored already, in whole; then every
- * row that is there is passed over. */
-void trail_sql_send(struct trail_sql *, struct pg *, int64_t worker_id, bool again);
+/* Sends one transaction: the fence and all statements that have rows. If it @is_retry, it may have
+ * been committed already, so the inserts skip the rows that exist. */
+void statements_send(struct statements *, struct pg *, int64_t worker_id, bool is_retry);
 
-/* Which statement the next answer is of. */
-enum statement trail_sql_answered(struct trail_sql *);
+/* Returns the statement that the next answer belongs to. */
+enum statement statements_answered(struct statements *);
 
 #endif

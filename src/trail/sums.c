@@ -1,4 +1,6 @@
-/* Calls add_to_sums() in the background for as long as the database says that it is due. */
+/*
+ * trail/sums.c - calls add_to_sums() in the background for as long as sums_are_due() says so.
+ */
 #include "sums.h"
 
 #include "base/memory.h"

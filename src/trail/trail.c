@@ -1,12 +1,16 @@
 /*
- * Writes wait in a queue; a turn of the loop sends all of them as one batch (trail_sql.h), one transaction, and the next goes
- * when its answer is back:
+ * trail/trail.c - queues a worker's writes, and commits them in groups.
  *
- *	waiting -> batch -> stored                the connection is lost, or the server is in trouble: the same batch again
- *	             |
- *	             +-- data error --> alone     each in a transaction of its own: the one at fault is refused
+ * At the end of a turn of the event loop, the waiting writes become one commit (statements.h).
+ * Once it is answered, their callbacks run and the next commit may go. Sent events and offsets
+ * ride along: nobody waits for them, so they cause a commit of their own only after 100 ms.
  *
- * Events sent and offsets need no commit of their own: they ride with the next batch, and make one only after 100 ms.
+ * A commit can fail in three ways:
+ *
+ *   The connection breaks, or the server is in trouble. The commit may have succeeded, so it is
+ *   retried with statements that skip the rows that exist.
+ *   The server refuses the data. Each write is sent again alone, and the guilty one is refused.
+ *   The fence finds the worker dead. Nothing more is written.
  */
 #include "trail/trail.h"
 
@@ -21,29 +25,47 @@
 #include "loop/profile.h"
 #include "statements.h"
 
-enum { BATCH_WRITES = 512, BATCH_BYTES = 16 << 20 };
-enum { PAUSE_MIN_MS = 50, PAUSE_MAX_MS = 2000, RIDE_MS = 100 };
-enum { GATHER_MS_MAX = 15 };
+enum { COMMIT_WRITES = 512, COMMIT_BYTES = 16 << 20 };
+enum { RETRY_MIN_MS = 50, RETRY_MAX_MS = 2000, RIDE_MS = 100, GATHER_MS_MAX = 15 };
+enum { WRITE_BYTES = 1000 }; /* roughly what a write holds besides its texts */
 
-struct write { /* of one kind: an intake and its first step, a step, an attempt, a dead letter; an event sent, an offset */
+enum write_kind {
+	WRITE_INTAKE,
+	WRITE_STEP,
+	WRITE_ATTEMPT,
+	WRITE_PARK,
+	WRITE_DEAD_LETTER,
+	WRITE_FIND_PROFILE,
+	WRITE_SENT, /* the last two ride along */
+	WRITE_OFFSET,
+};
+
+struct write {
 	STAILQ_ENTRY(write) link;
-	int64_t job_no, call_no; /* the order of rows in a batch */
+	enum write_kind kind;
+	int64_t job_no, call_no; /* they order the rows of a commit */
 	size_t bytes;
-	struct intake intake;
-	struct key_row key;
-	const uint8_t *wanted_profile; /* its hash */
-	const struct step_rows *step;
-	const struct attempt_row *attempt;
-	const struct parking *parking;
-	const struct dead_letter_row *dead_letter;
-	const struct outbox_row *event; /* the dead letter's */
-	struct sent_row sent;
-	struct offset_row offset;
-	stored_fn *fn; /* NULL: it rides */
+	union {
+		struct {
+			struct intake intake;
+			struct key_row key;
+		};
+		const struct step_rows *step;
+		const struct attempt_row *attempt;
+		const struct parking *parking;
+		struct {
+			const struct dead_letter_row *dead_letter;
+			const struct outbox_row *event;
+		};
+		const uint8_t *profile_sha;
+		struct sent_row sent;
+		struct offset_row offset;
+	};
+	stored_fn *fn; /* NULL: it rides along */
 	void *owner;
-	enum stored stored; /* as the batch's answers say */
+	enum stored stored;
 	struct stored_why why;
-	char text[]; /* of the last two rows */
+	char text[]; /* the strings of `sent` or `offset` */
 };
 
 STAILQ_HEAD(queue, write);
@@ -55,33 +77,33 @@ struct trail {
 	void *owner;
 	int64_t worker_id;
 	struct pg *pg; /* NULL until trail_start() */
-	struct trail_sql *sql;
+	struct statements *sql;
 	bool fenced;
 
-	struct queue waiting, riding, alone;
+	struct queue waiting, riding;
+	struct queue alone; /* the writes of a commit whose data was refused */
 	size_t waiting_bytes;
 	struct timer *ride_timer, *pause_timer;
-	bool rides_due;
-	int64_t pause_ms;
-	bool paused;
+	bool rides_due, paused;
+	int64_t retry_ms;
 
 	reactor_fn *add_slices, *slices_stored; /* may be NULL */
 	void *slices_owner;
 
-	/* the batch */
-	struct slice_row **slice;
-	int n_slice, cap_slice;
-	struct write *batch[BATCH_WRITES];
-	int n_batch;
-	bool out, again;
-	int64_t sent_mono_ms;
-	struct write *intake[BATCH_WRITES], *dead_letter[BATCH_WRITES]; /* by the rows' numbers */
-	int n_intake, n_dead_letter;
-	bool step_differs;
-	struct arena *arena; /* of the batch's own rows */
-	uint8_t (*profile)
-		[SHA_BYTES]; /* that have their row; the last n_new_profile only with this batch */
+	/* The versions that the database has. The last n_new_profile come with this commit. */
+	uint8_t (*profile)[SHA_BYTES];
 	int n_profile, n_new_profile, cap_profile;
+
+	/* The rest belongs to the current commit. */
+	struct write *write[COMMIT_WRITES];
+	int n_write;
+	bool is_unanswered, is_retry, step_differs;
+	int64_t sent_mono_ms;
+	struct arena *arena; /* of the rows that this file makes */
+	/* Answers name a row by its place in one of these lists. */
+	struct write *intake[COMMIT_WRITES], *dead_letter[COMMIT_WRITES];
+	struct slice_row **slice;
+	int n_intake, n_dead_letter, n_slice, cap_slice;
 };
 
 /* ---- queueing ---- */
@@ -93,7 +115,7 @@ static struct write *queue_take(struct queue *q)
 	return w;
 }
 
-/* What a critic said counts as the reply that it stands in. */
+/* A critique and its issues are left out, because they are parts of the reply. */
 static size_t step_bytes(const struct step_rows *rows)
 {
 	size_t n = rows->step.reply.n;
@@ -104,71 +126,76 @@ static size_t step_bytes(const struct step_rows *rows)
 	return n;
 }
 
-static size_t write_bytes(const struct write *w)
-{
-	size_t n = 1000;
-	if (w->intake.job)
-		n += w->intake.job->payload.n;
-	if (w->step)
-		n += step_bytes(w->step);
-	if (w->dead_letter)
-		n += w->dead_letter->key.n + w->dead_letter->value.n + w->dead_letter->headers.n +
-		     w->event->key.n;
-	return n;
-}
-
 static void queue_write(struct trail *t, const struct write *given, stored_fn *fn, void *owner)
 {
 	struct write *w = mem_must(malloc(sizeof *w));
+
 	*w = *given;
 	w->fn = fn;
 	w->owner = owner;
-	w->bytes = write_bytes(w);
+	w->bytes += WRITE_BYTES;
 	t->waiting_bytes += w->bytes;
 	STAILQ_INSERT_TAIL(&t->waiting, w, link);
 	reactor_again(t->reactor);
 }
 
-void trail_intake(struct trail *t, const struct intake *in, stored_fn *fn, void *owner)
+void trail_intake(struct trail *t, const struct intake *intake, stored_fn *fn, void *owner)
 {
-	const struct write w = {.job_no = in->job->job_no, .intake = *in, .step = in->first};
+	const struct write w = {.kind = WRITE_INTAKE,
+				.job_no = intake->job->job_no,
+				.bytes = intake->job->payload.n + step_bytes(intake->first),
+				.intake = *intake};
 	queue_write(t, &w, fn, owner);
 }
 
 void trail_find_profile(struct trail *t, const uint8_t sha[SHA_BYTES], stored_fn *fn, void *owner)
 {
-	queue_write(t, &(struct write){.wanted_profile = sha}, fn, owner);
+	const struct write w = {.kind = WRITE_FIND_PROFILE, .profile_sha = sha};
+	queue_write(t, &w, fn, owner);
 }
 
 void trail_step(struct trail *t, const struct step_rows *rows, stored_fn *fn, void *owner)
 {
-	const struct write w = {.job_no = rows->step.job_no, .step = rows};
+	const struct write w = {.kind = WRITE_STEP,
+				.job_no = rows->step.job_no,
+				.bytes = step_bytes(rows),
+				.step = rows};
 	queue_write(t, &w, fn, owner);
 }
 
 void trail_attempt(struct trail *t, const struct attempt_row *row, stored_fn *fn, void *owner)
 {
-	const struct write w = {.job_no = row->job_no, .call_no = row->call_no, .attempt = row};
+	const struct write w = {.kind = WRITE_ATTEMPT,
+				.job_no = row->job_no,
+				.call_no = row->call_no,
+				.attempt = row};
 	queue_write(t, &w, fn, owner);
 }
 
 void trail_park(struct trail *t, const struct parking *parking, stored_fn *fn, void *owner)
 {
-	const struct write w = {.job_no = parking->job_no, .parking = parking};
+	const struct write w = {.kind = WRITE_PARK, .job_no = parking->job_no, .parking = parking};
 	queue_write(t, &w, fn, owner);
 }
 
 void trail_dead_letter(struct trail *t, const struct dead_letter_row *row,
 		       const struct outbox_row *event, stored_fn *fn, void *owner)
 {
-	const struct write w = {.job_no = row->dead_letter_no, .dead_letter = row, .event = event};
+	const struct write w = {.kind = WRITE_DEAD_LETTER,
+				.job_no = row->dead_letter_no,
+				.bytes = row->key.n + row->value.n + row->headers.n + event->key.n,
+				.dead_letter = row,
+				.event = event};
 	queue_write(t, &w, fn, owner);
 }
 
-/* Room for its row's texts is behind it. */
-static struct write *ride(struct trail *t, int64_t job_no, size_t text_bytes)
+/* Queues a write that rides along, with @text_bytes behind it for its strings. */
+static struct write *queue_ride(struct trail *t, enum write_kind kind, int64_t job_no,
+				size_t text_bytes)
 {
 	struct write *w = mem_must(calloc(1, sizeof *w + text_bytes));
+
+	w->kind = kind;
 	w->job_no = job_no;
 	if (STAILQ_EMPTY(&t->riding))
 		timer_start(t->ride_timer, RIDE_MS, 0);
@@ -178,23 +205,26 @@ static struct write *ride(struct trail *t, int64_t job_no, size_t text_bytes)
 
 void trail_sent(struct trail *t, const struct sent_row *row)
 {
-	struct write *w = ride(t, row->job_no, row->kind.n);
+	struct write *w = queue_ride(t, WRITE_SENT, row->job_no, row->kind.n);
+
 	w->sent = *row;
 	w->sent.kind.p = memcpy(w->text, row->kind.p, row->kind.n);
 }
 
-/* One of a partition rides, the latest: a statement cannot raise a row twice. */
+/* Only a partition's latest offset rides, because one statement cannot update a row twice. */
 void trail_offset(struct trail *t, const char *cluster, struct str topic, int32_t partition,
 		  int64_t next_offset)
 {
 	const size_t n = strlen(cluster);
 	struct write *w;
-	STAILQ_FOREACH(w, &t->riding, link)
-		if (w->offset.part == partition && str_eq(w->offset.topic, topic) &&
-		    str_is(w->offset.cluster, cluster))
+
+	STAILQ_FOREACH(w, &t->riding, link) {
+		if (w->kind == WRITE_OFFSET && w->offset.part == partition &&
+		    str_eq(w->offset.topic, topic) && str_is(w->offset.cluster, cluster))
 			break;
+	}
 	if (!w) {
-		w = ride(t, INT64_MAX, n + topic.n);
+		w = queue_ride(t, WRITE_OFFSET, INT64_MAX, n + topic.n);
 		w->offset.cluster = (struct str){memcpy(w->text, cluster, n), n};
 		w->offset.topic = (struct str){memcpy(w->text + n, topic.p, topic.n), topic.n};
 		w->offset.part = partition;
@@ -221,7 +251,7 @@ void trail_slice(struct trail *t, struct slice_row *row)
 {
 	mem_grow(t->slice, t->n_slice, t->cap_slice);
 	t->slice[t->n_slice++] = row;
-	trail_sql_add(t->sql, SLICE, row);
+	statements_add(t->sql, SLICE, row);
 }
 
 void trail_commit_soon(struct trail *t)
@@ -232,17 +262,18 @@ void trail_commit_soon(struct trail *t)
 
 static void read_slice(struct trail *t, const struct pg_rows *rows, int i)
 {
-	struct slice_row *row = t->slice[pg_int(rows, i, 0) - 1];
+	enum { PLACE, GRANTED, HAS_DRAWN, CAP, CEILING, UNSPENT, IS_CANCELLED };
+	struct slice_row *row = t->slice[pg_int(rows, i, PLACE) - 1];
 
-	row->granted = pg_int(rows, i, 1);
-	row->has_drawn = str_is(pg_text(rows, i, 2), "t");
-	row->draw = (struct draw){.cap = pg_int(rows, i, 3),
-				  .room = pg_int(rows, i, 4),
-				  .unspent = pg_int(rows, i, 5),
-				  .is_cancelled = str_is(pg_text(rows, i, 6), "t")};
+	row->granted = pg_int(rows, i, GRANTED);
+	row->has_drawn = pg_bool(rows, i, HAS_DRAWN);
+	row->draw = (struct draw){.cap = pg_int(rows, i, CAP),
+				  .ceiling = pg_int(rows, i, CEILING),
+				  .unspent = pg_int(rows, i, UNSPENT),
+				  .is_cancelled = pg_bool(rows, i, IS_CANCELLED)};
 }
 
-/* ---- a batch: its rows ---- */
+/* ---- the rows of a commit ---- */
 
 static void add_profile(struct trail *t, const struct profile *p)
 {
@@ -257,28 +288,28 @@ static void add_profile(struct trail *t, const struct profile *p)
 	memcpy(row->profile_sha, p->sha, SHA_BYTES);
 	row->name = p->name;
 	row->body = p->json;
-	trail_sql_add(t->sql, PROFILE, row);
+	statements_add(t->sql, PROFILE, row);
 }
 
 static void add_wanted_profile(struct trail *t, const uint8_t sha[SHA_BYTES])
 {
 	struct profile_row *row = arena_array(t->arena, struct profile_row, 1);
 	memcpy(row->profile_sha, sha, SHA_BYTES);
-	trail_sql_add(t->sql, PROFILE_FOUND, row);
+	statements_add(t->sql, PROFILE_FOUND, row);
 }
 
 static void add_todo(struct trail *t, enum statement which, int64_t job_no, struct str what)
 {
 	struct todo_row *row = arena_array(t->arena, struct todo_row, 1);
 	*row = (struct todo_row){job_no, what, t->worker_id};
-	trail_sql_add(t->sql, which, row);
+	statements_add(t->sql, which, row);
 }
 
 static void add_events(struct trail *t, const struct outbox_row *event, int n,
 		       enum statement outbox, enum statement todo)
 {
 	for (int i = 0; i < n; i++) {
-		trail_sql_add(t->sql, outbox, &event[i]);
+		statements_add(t->sql, outbox, &event[i]);
 		add_todo(t, todo, event[i].job_no, event[i].kind);
 	}
 }
@@ -286,35 +317,34 @@ static void add_events(struct trail *t, const struct outbox_row *event, int n,
 static void add_revision(struct trail *t, const struct write *w)
 {
 	struct revision_row *row = arena_array(t->arena, struct revision_row, 1);
-	*row = (struct revision_row){.job_no = w->job_no,
-				     .revision = w->key.revision,
-				     .replaces =
-					     w->intake.replaces ? w->intake.replaces : ROW_NULL};
+	row->job_no = w->job_no;
+	row->revision = w->key.revision;
+	row->replaces = w->intake.replaces ? w->intake.replaces : ROW_NULL;
 	memcpy(row->first_key, w->key.first_key, UUID_BYTES);
-	trail_sql_add(t->sql, REPLACE, row);
+	statements_add(t->sql, REPLACE, row);
 }
 
 static void add_intake(struct trail *t, struct write *w)
 {
 	const struct job_row *job = w->intake.job;
-	const struct step_rows *first = w->step;
+	const struct step_rows *first = w->intake.first;
+
 	if (first->critique || first->n_issue)
 		BUG("a first step that makes a critique");
 	w->key = key_row_of(job, w->intake.key);
-	w->stored = STORED_DUPLICATE;	   /* unless we are told that it has the key */
-	w->why.cancelled_in = str_c(NULL); /* a commit that failed may have set it */
+	w->stored = STORED_DUPLICATE; /* until KEY_FOUND says otherwise */
 	if (job->revision > 0)
 		add_revision(t, w);
-	trail_sql_add(t->sql, w->intake.replaces ? KEY_REPLACING : KEY, &w->key);
-	trail_sql_add(t->sql, KEY_TOLD, &w->key);
+	statements_add(t->sql, w->intake.replaces ? KEY_REPLACING : KEY, &w->key);
+	statements_add(t->sql, KEY_FOUND, &w->key);
 	t->intake[t->n_intake++] = w;
 	add_profile(t, w->intake.profile);
-	trail_sql_add(t->sql, NEW_JOB, job);
-	trail_sql_add(t->sql, NEW_STEP, &first->step);
+	statements_add(t->sql, NEW_JOB, job);
+	statements_add(t->sql, NEW_STEP, &first->step);
 	if (first->draft)
-		trail_sql_add(t->sql, NEW_DRAFT, first->draft);
+		statements_add(t->sql, NEW_DRAFT, first->draft);
 	if (first->outcome)
-		trail_sql_add(t->sql, NEW_OUTCOME, first->outcome);
+		statements_add(t->sql, NEW_OUTCOME, first->outcome);
 	else
 		add_todo(t, NEW_TODO, job->job_no, STR_OF("run"));
 	add_events(t, first->event, first->n_event, NEW_OUTBOX, NEW_TODO);
@@ -322,26 +352,26 @@ static void add_intake(struct trail *t, struct write *w)
 
 static void add_step(struct trail *t, const struct step_rows *rows)
 {
-	trail_sql_add(t->sql, STEP, &rows->step);
-	trail_sql_add(t->sql, STEP_SAME, &rows->step);
+	statements_add(t->sql, STEP, &rows->step);
+	statements_add(t->sql, STEP_DIFFERS, &rows->step);
 	if (rows->draft)
-		trail_sql_add(t->sql, DRAFT, rows->draft);
+		statements_add(t->sql, DRAFT, rows->draft);
 	if (rows->critique)
-		trail_sql_add(t->sql, CRITIQUE, rows->critique);
+		statements_add(t->sql, CRITIQUE, rows->critique);
 	for (int i = 0; i < rows->n_issue; i++)
-		trail_sql_add(t->sql, ISSUE, &rows->issue[i]);
+		statements_add(t->sql, ISSUE, &rows->issue[i]);
 	if (rows->outcome) {
-		trail_sql_add(t->sql, OUTCOME, rows->outcome);
-		trail_sql_add(t->sql, RUN_GONE, rows->outcome);
+		statements_add(t->sql, OUTCOME, rows->outcome);
+		statements_add(t->sql, RUN_GONE, rows->outcome);
 	}
 	add_events(t, rows->event, rows->n_event, OUTBOX, EVENT_TODO);
 }
 
 static void add_dead_letter(struct trail *t, struct write *w)
 {
-	w->stored = STORED_DUPLICATE; /* unless we are told that it went in */
-	trail_sql_add(t->sql, DEAD_LETTER, w->dead_letter);
-	trail_sql_add(t->sql, DEAD_LETTER_TOLD, w->dead_letter);
+	w->stored = STORED_DUPLICATE; /* until DEAD_LETTER_FOUND says otherwise */
+	statements_add(t->sql, DEAD_LETTER, w->dead_letter);
+	statements_add(t->sql, DEAD_LETTER_FOUND, w->dead_letter);
 	t->dead_letter[t->n_dead_letter++] = w;
 	add_events(t, w->event, 1, DEAD_LETTER_OUTBOX, DEAD_LETTER_TODO);
 }
@@ -350,27 +380,35 @@ static void add_write(struct trail *t, struct write *w)
 {
 	w->stored = STORED;
 	w->why = (struct stored_why){.first_job_no = ROW_NULL};
-	if (w->intake.job)
+	switch (w->kind) {
+	case WRITE_INTAKE:
 		add_intake(t, w);
-	else if (w->step)
+		break;
+	case WRITE_STEP:
 		add_step(t, w->step);
-	else if (w->wanted_profile)
-		add_wanted_profile(t, w->wanted_profile);
-	else if (w->attempt)
-		trail_sql_add(t->sql, ATTEMPT, w->attempt);
-	else if (w->parking)
-		trail_sql_add(t->sql, PARK, w->parking);
-	else if (w->dead_letter)
+		break;
+	case WRITE_ATTEMPT:
+		statements_add(t->sql, ATTEMPT, w->attempt);
+		break;
+	case WRITE_PARK:
+		statements_add(t->sql, PARK, w->parking);
+		break;
+	case WRITE_DEAD_LETTER:
 		add_dead_letter(t, w);
-	else if (w->offset.topic.p)
-		trail_sql_add(t->sql, INTAKE_OFFSET, &w->offset);
-	if (w->sent.kind.p) {
-		trail_sql_add(t->sql, SENT, &w->sent);
-		trail_sql_add(t->sql, SENT_GONE, &w->sent);
+		break;
+	case WRITE_FIND_PROFILE:
+		add_wanted_profile(t, w->profile_sha);
+		break;
+	case WRITE_SENT:
+		statements_add(t->sql, SENT, &w->sent);
+		statements_add(t->sql, SENT_GONE, &w->sent);
+		break;
+	case WRITE_OFFSET:
+		statements_add(t->sql, INTAKE_OFFSET, &w->offset);
 	}
 }
 
-/* ---- a batch: filled and sent ---- */
+/* ---- sending a commit ---- */
 
 static int by_job(const void *a, const void *b)
 {
@@ -383,8 +421,8 @@ static int by_job(const void *a, const void *b)
 static void fill_from(struct trail *t, struct queue *q)
 {
 	size_t bytes = 0;
-	while (!STAILQ_EMPTY(q) && t->n_batch < BATCH_WRITES && bytes < BATCH_BYTES) {
-		struct write *w = t->batch[t->n_batch++] = queue_take(q);
+	while (!STAILQ_EMPTY(q) && t->n_write < COMMIT_WRITES && bytes < COMMIT_BYTES) {
+		struct write *w = t->write[t->n_write++] = queue_take(q);
 		bytes += w->bytes;
 		t->waiting_bytes -= w->bytes;
 	}
@@ -393,12 +431,12 @@ static void fill_from(struct trail *t, struct queue *q)
 static void fill(struct trail *t)
 {
 	if (!STAILQ_EMPTY(&t->alone)) {
-		t->batch[t->n_batch++] = queue_take(&t->alone);
+		t->write[t->n_write++] = queue_take(&t->alone);
 		return;
 	}
 	fill_from(t, &t->riding);
 	fill_from(t, &t->waiting);
-	qsort(t->batch, (size_t)t->n_batch, sizeof(*t->batch), by_job);
+	qsort(t->write, (size_t)t->n_write, sizeof(*t->write), by_job);
 	t->rides_due = !STAILQ_EMPTY(&t->riding);
 	if (!t->rides_due)
 		timer_stop(t->ride_timer);
@@ -406,76 +444,81 @@ static void fill(struct trail *t)
 
 static bool has_work(const struct trail *t)
 {
-	return t->n_batch || t->rides_due || !STAILQ_EMPTY(&t->alone) || !STAILQ_EMPTY(&t->waiting);
+	return t->n_write || t->rides_due || !STAILQ_EMPTY(&t->alone) || !STAILQ_EMPTY(&t->waiting);
 }
 
-static void send_batch(struct trail *t)
+static void pause_for(struct trail *t, int64_t ms)
 {
-	if (!t->n_batch)
+	t->paused = true;
+	timer_start(t->pause_timer, ms, 0);
+}
+
+static void send_commit(struct trail *t)
+{
+	if (!t->n_write)
 		fill(t);
 	arena_free(t->arena);
 	t->arena = arena_new();
-	trail_sql_clear(t->sql);
+	statements_clear(t->sql);
 	t->n_intake = t->n_dead_letter = 0;
 	t->n_profile -= t->n_new_profile;
 	t->n_new_profile = 0;
 	t->step_differs = false;
-	for (int i = 0; i < t->n_batch; i++)
-		add_write(t, t->batch[i]);
+	for (int i = 0; i < t->n_write; i++)
+		add_write(t, t->write[i]);
 	t->n_slice = 0;
 	if (t->add_slices)
 		t->add_slices(t->slices_owner);
-	t->out = true;
+	t->is_unanswered = true;
 	t->sent_mono_ms = clock_mono_ms();
-	trail_sql_send(t->sql, t->pg, t->worker_id, t->again);
+	statements_send(t->sql, t->pg, t->worker_id, t->is_retry);
 
 	/* Any commit costs the server as much as some thirty writes. So a busy worker lets the next
-	 * batch gather, one millisecond for each write of this one. A lone job never waits. */
-	if (t->n_batch > 1) {
-		t->paused = true;
-		timer_start(t->pause_timer, t->n_batch < GATHER_MS_MAX ? t->n_batch : GATHER_MS_MAX,
-			    0);
-	}
+	 * one gather, a millisecond for each write of this one. */
+	if (t->n_write > 1)
+		pause_for(t, t->n_write < GATHER_MS_MAX ? t->n_write : GATHER_MS_MAX);
 }
 
-/* ---- a batch: its end ---- */
+/* ---- the answer to a commit ---- */
 
 static void end_write(struct trail *t, struct write *w)
 {
 	if (w->fn)
 		w->fn(w->owner, w->stored, &w->why);
 	else if (w->stored == STORED_REFUSED)
-		log_error("trail_ride_dropped", L_INT("job_no", w->sent.job_no));
-	else if (w->offset.topic.p)
+		log_error("trail_ride_dropped",
+			  L_INT("job_no", w->kind == WRITE_SENT ? w->job_no : 0));
+	else if (w->kind == WRITE_OFFSET)
 		t->events.offset_stored(t->owner, w->offset.topic, (int32_t)w->offset.part,
 					w->offset.next_offset);
 	free(w);
 }
 
-/* Callbacks queue more and may look at everything, so the batch is put away first. */
-static void end_batch(struct trail *t)
+/* The callbacks may call any function of this file, so the commit is cleared before they run. */
+static void end_commit(struct trail *t)
 {
-	struct write *ended[BATCH_WRITES];
-	int n = t->n_batch;
-	memcpy(ended, t->batch, (size_t)n * sizeof(*ended));
-	t->n_batch = 0;
-	t->again = false;
+	struct write *ended[COMMIT_WRITES];
+	int n = t->n_write;
+	memcpy(ended, t->write, (size_t)n * sizeof(*ended));
+	t->n_write = 0;
+	t->is_retry = false;
 	for (int i = 0; i < n; i++)
 		end_write(t, ended[i]);
 }
 
 static void on_committed(struct trail *t)
 {
-	int n = 0; /* that somebody waits for */
-	for (int i = 0; i < t->n_batch; i++)
-		n += t->batch[i]->fn != NULL;
-	t->pause_ms = PAUSE_MIN_MS;
+	int n_awaited = 0;
+
+	for (int i = 0; i < t->n_write; i++)
+		n_awaited += t->write[i]->fn != NULL;
+	t->retry_ms = RETRY_MIN_MS;
 	t->n_new_profile = 0;
 	if (t->events.committed)
-		t->events.committed(t->owner, n, clock_mono_ms() - t->sent_mono_ms);
+		t->events.committed(t->owner, n_awaited, clock_mono_ms() - t->sent_mono_ms);
 	if (t->slices_stored)
 		t->slices_stored(t->slices_owner);
-	end_batch(t);
+	end_commit(t);
 }
 
 static void fence(struct trail *t, const char *why)
@@ -485,32 +528,30 @@ static void fence(struct trail *t, const char *why)
 	t->events.fenced(t->owner, why);
 }
 
-/* The data of one of the batch's rows is at fault. */
 static void on_data_error(struct trail *t, const struct pg_error *error)
 {
 	log_warn("trail_data_error", L_STR("sqlstate", error->sqlstate), L_STR("text", error->text),
-		 L_INT("n_writes", t->n_batch));
-	if (t->n_batch == 1) {
-		t->batch[0]->stored = STORED_REFUSED;
-		t->batch[0]->why.sqlstate = error->sqlstate;
-		t->batch[0]->why.text = error->text;
-		end_batch(t);
+		 L_INT("n_writes", t->n_write));
+	if (t->n_write == 1) {
+		t->write[0]->stored = STORED_REFUSED;
+		t->write[0]->why.sqlstate = error->sqlstate;
+		t->write[0]->why.text = error->text;
+		end_commit(t);
 		return;
 	}
-	for (int i = 0; i < t->n_batch; i++)
-		STAILQ_INSERT_TAIL(&t->alone, t->batch[i], link);
-	t->n_batch = 0;
-	t->again = false;
+	for (int i = 0; i < t->n_write; i++)
+		STAILQ_INSERT_TAIL(&t->alone, t->write[i], link);
+	t->n_write = 0;
+	t->is_retry = false;
 }
 
 static void on_trouble(struct trail *t, const struct pg_error *error)
 {
 	log_warn("trail_trouble", L_STR("sqlstate", error->sqlstate), L_STR("text", error->text),
-		 L_INT("again_in_ms", t->pause_ms));
-	t->again = true;
-	t->paused = true;
-	timer_start(t->pause_timer, t->pause_ms, 0);
-	t->pause_ms = t->pause_ms * 2 > PAUSE_MAX_MS ? PAUSE_MAX_MS : t->pause_ms * 2;
+		 L_INT("again_in_ms", t->retry_ms));
+	t->is_retry = true;
+	pause_for(t, t->retry_ms);
+	t->retry_ms = t->retry_ms * 2 > RETRY_MAX_MS ? RETRY_MAX_MS : t->retry_ms * 2;
 }
 
 static void on_pause_over(void *owner)
@@ -519,8 +560,8 @@ static void on_pause_over(void *owner)
 	t->paused = false;
 }
 
-/* Data exceptions, broken constraints, and what is over a limit. 23514 is none: the trail has no check constraints, so it means
- * that a month's partition is missing. */
+/* The classes are data exception (22), broken constraint (23) and limit exceeded (54). The trail
+ * has no check constraints, so 23514 means that a month's partition is missing. */
 static bool is_data_error(const char *sqlstate)
 {
 	return strcmp(sqlstate, "23514") != 0 &&
@@ -531,12 +572,12 @@ static bool is_data_error(const char *sqlstate)
 static void on_synced(void *owner, const struct pg_error *error)
 {
 	struct trail *t = owner;
-	t->out = false;
+	t->is_unanswered = false;
 	if (!error && t->step_differs)
 		fence(t, "a step is stored with another hash");
 	else if (!error)
 		on_committed(t);
-	else if (strcmp(error->sqlstate, "DM001") == 0)
+	else if (strcmp(error->sqlstate, PG_FENCED) == 0)
 		fence(t, error->text);
 	else if (is_data_error(error->sqlstate))
 		on_data_error(t, error);
@@ -544,18 +585,20 @@ static void on_synced(void *owner, const struct pg_error *error)
 		on_trouble(t, error);
 }
 
-/* The job that has the key: this one, or one that was before it. */
+/* Reads which job has the key: this one, or an earlier one. */
 static void read_key(struct trail *t, const struct pg_rows *rows, int i)
 {
-	struct write *w = t->intake[pg_int(rows, i, 0) - 1];
-	int64_t first = pg_int(rows, i, 1);
-	if (first == w->job_no) {
+	enum { PLACE, JOB_NO, SHA, CANCELLED_IN };
+	struct write *w = t->intake[pg_int(rows, i, PLACE) - 1];
+	const int64_t first_job_no = pg_int(rows, i, JOB_NO);
+
+	if (first_job_no == w->job_no) {
 		w->stored = STORED;
 		return;
 	}
-	struct str sha = pg_bytes(rows, t->arena, i, 2);
-	w->why.first_job_no = first;
-	w->why.cancelled_in = arena_str(t->arena, pg_text(rows, i, 3));
+	const struct str sha = pg_bytes(rows, t->arena, i, SHA);
+	w->why.first_job_no = first_job_no;
+	w->why.cancelled_in = arena_str(t->arena, pg_text(rows, i, CANCELLED_IN));
 	/* An erased job has no hash. A conflict would store the person's text again. */
 	if (!w->intake.replaces && sha.n == SHA_BYTES &&
 	    memcmp(sha.p, w->key.sha, SHA_BYTES) != 0) {
@@ -566,30 +609,33 @@ static void read_key(struct trail *t, const struct pg_rows *rows, int i)
 
 static void read_profile(struct trail *t, const struct pg_rows *rows, int i)
 {
-	const struct str sha = pg_bytes(rows, t->arena, i, 0);
-	for (int k = 0; k < t->n_batch; k++) {
-		struct write *w = t->batch[k];
-		if (!w->wanted_profile || memcmp(w->wanted_profile, sha.p, SHA_BYTES) != 0)
+	enum { SHA, BODY, STORED_MS };
+	const struct str sha = pg_bytes(rows, t->arena, i, SHA);
+
+	for (int k = 0; k < t->n_write; k++) {
+		struct write *w = t->write[k];
+
+		if (w->kind != WRITE_FIND_PROFILE || memcmp(w->profile_sha, sha.p, SHA_BYTES) != 0)
 			continue;
-		w->why.profile_json = arena_str(t->arena, pg_text(rows, i, 1));
-		w->why.profile_stored_ms = pg_int(rows, i, 2);
+		w->why.profile_json = arena_str(t->arena, pg_text(rows, i, BODY));
+		w->why.profile_stored_ms = pg_int(rows, i, STORED_MS);
 	}
 }
 
 static void on_answer(void *owner, struct pg_rows *rows)
 {
 	struct trail *t = owner;
-	enum statement which = trail_sql_answered(t->sql);
+	enum statement which = statements_answered(t->sql);
 	for (int i = 0; i < pg_n(rows); i++) {
-		if (which == KEY_TOLD)
+		if (which == KEY_FOUND)
 			read_key(t, rows, i);
 		else if (which == PROFILE_FOUND)
 			read_profile(t, rows, i);
-		else if (which == DEAD_LETTER_TOLD)
+		else if (which == DEAD_LETTER_FOUND)
 			t->dead_letter[pg_int(rows, i, 0) - 1]->stored = STORED;
 		else if (which == SLICE)
 			read_slice(t, rows, i);
-		else if (which == STEP_SAME)
+		else if (which == STEP_DIFFERS)
 			t->step_differs = true;
 	}
 	pg_rows_free(rows);
@@ -605,19 +651,19 @@ static void on_down(void *owner, const char *why)
 {
 	struct trail *t = owner;
 	log_warn("trail_down", L_STR("why", why));
-	if (t->out)
-		t->again = true; /* its fate is unknown */
-	t->out = false;
+	if (t->is_unanswered)
+		t->is_retry = true; /* It may have been committed. */
+	t->is_unanswered = false;
 }
 
 /* ---- the trail ---- */
 
-/* `try`: what waited when the turn began is acknowledged, nothing is kept. */
+/* Without a database, the writes that waited when the turn began count as stored. */
 static void acknowledge(struct trail *t)
 {
 	fill(t);
-	for (int i = 0; i < t->n_batch; i++)
-		t->batch[i]->stored = STORED;
+	for (int i = 0; i < t->n_write; i++)
+		t->write[i]->stored = STORED;
 	on_committed(t);
 	if (!STAILQ_EMPTY(&t->waiting))
 		reactor_again(t->reactor);
@@ -630,8 +676,8 @@ static void on_turn(void *owner)
 		return;
 	if (!t->conninfo)
 		acknowledge(t);
-	else if (trail_is_up(t) && !t->out && !t->paused)
-		send_batch(t);
+	else if (trail_is_up(t) && !t->is_unanswered && !t->paused)
+		send_commit(t);
 }
 
 struct trail *trail_open(struct reactor *reactor, const char *conninfo,
@@ -642,11 +688,11 @@ struct trail *trail_open(struct reactor *reactor, const char *conninfo,
 	t->conninfo = conninfo ? mem_must(strdup(conninfo)) : NULL;
 	t->events = *events;
 	t->owner = owner;
-	t->sql = trail_sql_new();
+	t->sql = statements_new();
 	STAILQ_INIT(&t->waiting);
 	STAILQ_INIT(&t->riding);
 	STAILQ_INIT(&t->alone);
-	t->pause_ms = PAUSE_MIN_MS;
+	t->retry_ms = RETRY_MIN_MS;
 	t->ride_timer = timer_new(reactor, on_rides_due, t);
 	t->pause_timer = timer_new(reactor, on_pause_over, t);
 	reactor_turn(reactor, on_turn, t);
@@ -658,7 +704,7 @@ void trail_start(struct trail *t, int64_t worker_id)
 	static const struct pg_events events = {on_up, on_down, on_answer, on_synced};
 	char name[64];
 	t->worker_id = worker_id;
-	/* Whoever ends this worker finds its connection by this name. */
+	/* A worker that ends this one finds the connection by this name. */
 	snprintf(name, sizeof name, "draftmill-trail/%lld", (long long)worker_id);
 	if (t->conninfo)
 		t->pg = pg_open(t->reactor, t->conninfo, name, &events, t);
@@ -676,7 +722,7 @@ bool trail_is_up(const struct trail *t)
 
 bool trail_is_idle(const struct trail *t)
 {
-	return !has_work(t) && !t->out && STAILQ_EMPTY(&t->riding);
+	return !has_work(t) && !t->is_unanswered && STAILQ_EMPTY(&t->riding);
 }
 
 size_t trail_bytes(const struct trail *t)
@@ -698,12 +744,12 @@ void trail_free(struct trail *t)
 	pg_free(t->pg);
 	timer_close(t->ride_timer);
 	timer_close(t->pause_timer);
-	trail_sql_free(t->sql);
+	statements_free(t->sql);
 	free_writes(&t->waiting);
 	free_writes(&t->riding);
 	free_writes(&t->alone);
-	for (int i = 0; i < t->n_batch; i++)
-		free(t->batch[i]);
+	for (int i = 0; i < t->n_write; i++)
+		free(t->write[i]);
 	arena_free(t->arena);
 	free(t->profile);
 	free(t->slice);

@@ -92,7 +92,7 @@ static void go_on(struct cases *cases);
 #define SEND(cases, name, sql, ...)                                                                \
 	pg_send((cases)->pg, name, sql, (struct pg_param[]){__VA_ARGS__},                          \
 		sizeof((struct pg_param[]){__VA_ARGS__}) / sizeof(struct pg_param))
-#define NUMBER(value) param_int8((uint8_t[8]){0}, value)
+#define NUMBER(value) pg_param_int8((uint8_t[8]){0}, value)
 
 static void drop_answers(struct cases *cases)
 {
@@ -136,7 +136,7 @@ static void insert_row(struct cases *cases, const struct table *table, const voi
 	for (int i = 0; i < table->n_column; i++) {
 		struct buf array = BUF(SIZE_MAX / 2);
 
-		array_column(&array, &table->column[i], &row, 1);
+		row_array(&array, &table->column[i], &row, 1);
 		param[i].value = arena_take(cases->arena, &array);
 	}
 	row_insert(&sql, table);
@@ -256,7 +256,7 @@ static bool refuse_if_red(struct cases *cases, const struct taken *t)
 		 L_STR(red.p ? "red_checks" : "why", red.p ? red.p : err.text));
 	SEND(cases, "refuse",
 	     "select reason, detail from draftmill.refuse_decision($1, $2::int, $3)",
-	     NUMBER(t->job.job_no), NUMBER(t->decision.n), param_text(red));
+	     NUMBER(t->job.job_no), NUMBER(t->decision.n), pg_param_text(red));
 	return true;
 }
 
@@ -290,7 +290,7 @@ static void settle(struct cases *cases, struct taken *t)
 		insert_row(cases, &outbox_table, event);
 		SEND(cases, "queue",
 		     "insert into draftmill.todo (job_no, what, worker_id) values ($1, $2, $3)",
-		     NUMBER(event->job_no), param_text(event->kind),
+		     NUMBER(event->job_no), pg_param_text(event->kind),
 		     NUMBER(fleet_worker_id(cases->config.fleet)));
 	}
 }
@@ -488,7 +488,7 @@ static void go_on(struct cases *cases)
 	cases->n_taken = 0;
 	cases->is_for_message = !(may_look && cases->is_for_message) && pick_message(cases);
 	if (cases->is_for_message) {
-		const struct pg_param json = param_text(STAILQ_FIRST(&cases->waiting)->json);
+		const struct pg_param json = pg_param_text(STAILQ_FIRST(&cases->waiting)->json);
 
 		begin(cases);
 		cases->stand_in = str_c(NULL);

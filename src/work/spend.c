@@ -101,7 +101,7 @@ static bool is_capped(const struct slice *s)
 
 static bool can_reserve(const struct slice *s, int64_t micro_usd)
 {
-	return !is_capped(s) || s->spent + s->reserved + micro_usd <= s->draw.room;
+	return !is_capped(s) || s->spent + s->reserved + micro_usd <= s->draw.ceiling;
 }
 
 static bool exceeds_unspent(const struct slice *s, int64_t micro_usd)

@@ -228,7 +228,7 @@ static void much(struct world *w)
 	struct buf text = BUF(64 << 20);
 	for (int i = 0; i < 4 << 20; i++)
 		buf_putc(&text, 'x');
-	struct pg_param param = param_text(buf_view(&text));
+	struct pg_param param = pg_param_text(buf_view(&text));
 	for (int i = 0; i < 4; i++)
 		pg_send(w->pg, "echo", "select length($1::text), $1::text", &param, 1);
 	pg_sync(w->pg);
@@ -425,7 +425,7 @@ static void send_array(struct world *w, const struct column *c, const char *sql)
 {
 	const void *row[] = {&things[0], &things[1]};
 	struct buf array = BUF(1000);
-	array_column(&array, c, row, 2);
+	row_array(&array, c, row, 2);
 	struct pg_param param = {0, buf_view(&array)};
 	pg_send(w->pg, NULL, sql, &param, 1);
 	buf_release(&array);
@@ -458,7 +458,7 @@ static void overflow(struct world *w)
 {
 	const void *row[] = {&too_big};
 	struct buf array = BUF(1000);
-	array_column(&array, &small, row, 1);
+	row_array(&array, &small, row, 1);
 	struct pg_param param = {0, buf_view(&array)};
 	pg_send(w->pg, NULL, "select $1::smallint[]", &param, 1);
 	pg_sync(w->pg);

@@ -1,11 +1,15 @@
 /*
- * trail/fleet/fleet.h - rows that change: who works, who is alive, what is to be done, where intake stands, what crashed. On a connection
- * of its own, so that a heartbeat never waits for a commit of the trail.
+ * trail/fleet/fleet.h - a worker's place among the other workers: its lease, job numbers, jobs to
+ * take over, intake offsets, crash counts and the states of batches.
  *
- * A worker incarnation has a row and a lease in database time. A worker whose lease has run out is ended by the others in three
- * statements: its connections are terminated, it is marked dead, and (a later snapshot) its todo rows are orphaned.
- * A worker ends others only after the database has answered its heartbeats without a break for
+ * It has a connection of its own, so a heartbeat never waits for a commit of the trail.
+ *
+ * Each start of a worker gets a row and a lease, which runs by the database's clock. When a lease
+ * runs out, the other workers declare its owner dead, and its jobs and events become orphans.
+ * A worker does so only after the database has answered its own heartbeats without a break for
  * pg_reconnect_ms() plus one lease. So neither a newcomer nor an outage ends a healthy worker.
+ *
+ * All callbacks come from the event loop.
  */
 #ifndef TRAIL_FLEET_FLEET_H
 #define TRAIL_FLEET_FLEET_H
@@ -20,22 +24,23 @@ struct fleet;
 
 struct fleet_config {
 	const char *conninfo, *host, *version;
-	const char *
-		topics; /* cluster and prefix; a fleet whose living workers have others fences this one */
-	int64_t lease_ms;      /* beats come every third of it, at most 1 s apart */
+	/* The Kafka cluster and topic prefix. If living workers have others, this one is fenced. */
+	const char *topics;
+	int64_t lease_ms;      /* heartbeats are a third of it apart, and at most 1 s */
 	int64_t day_micro_usd; /* spend.day_usd; 0: none */
 };
 
-struct crash {		  /* a message or a job that was in hand at a crash */
-	struct str topic; /* absent: a job */
+/* The message or job that a worker was processing when it crashed. */
+struct crash {
+	struct str topic; /* absent: it is a job */
 	int32_t partition;
 	int64_t offset; /* or the job's number */
 };
 
-/* An orphan taken over, loaded whole; borrowed for the call. */
+/* A job that this worker has taken over, with all that is needed to resume it. */
 struct orphan_job {
 	struct fleet *fleet;
-	struct arena *arena; /* of all this */
+	struct arena *arena; /* holds all of this */
 	const struct job_row *job;
 	struct str profile_json;
 	int64_t profile_stored_ms;   /* Unix time */
@@ -45,65 +50,70 @@ struct orphan_job {
 	int n_attempt;
 	const struct draft_row *draft; /* by number */
 	int n_draft;
-	int n_crash; /* crashes with this job in hand */
+	int n_crash; /* how often a worker crashed while it processed this job */
 	bool was_parked;
 	bool was_in_lane; /* it was parked for its turn or for a pause */
 	bool is_replaced; /* by a newer revision: it must end without a text */
 };
+
+/* An event that this worker must publish. It is borrowed for the callback. */
 struct orphan_event {
-	const struct outbox_row *event; /* payload of a dead letter filled from its row */
-	const struct dead_letter_row *dead_letter; /* NULL: not a dead letter */
+	const struct outbox_row *event; /* a dead letter's event has the message as its payload */
+	const struct dead_letter_row *dead_letter; /* NULL: it is not a dead letter */
 };
 
 struct fleet_events {
-	/* Registered, numbers drawn, offsets and crashes read: work may begin. Once. */
+	/* The worker is registered and has numbers, offsets and crash counts. It runs once. */
 	void (*ready)(void *owner, int64_t worker_id);
-	/* Marked dead, or the server is on another timeline. Once; the connection is not used any more. */
+	/* The worker must stop: it was declared dead, a standby was promoted, or the other workers
+	 * have other topics. It runs once, and nothing is sent afterwards. */
 	void (*fenced)(void *owner, const char *why);
-	/* The receiver's, who frees it: orphan_free(). */
+	/* The receiver owns the job, and frees it with orphan_free(). */
 	void (*job)(void *owner, struct orphan_job *);
 	void (*event)(void *owner, const struct orphan_event *);
-	/* Asked before each orphan is loaded. True: loading waits for the next fleet_adopt(). May be NULL. */
+	/* Asked before each load. True: loading waits for the next fleet_adopt(). May be NULL. */
 	bool (*is_full)(void *owner);
-	/* Writes the keys whose parked jobs this worker passes by, one a line. Any other parked job
+	/* Writes the keys whose parked jobs this worker skips, one a line. Any other parked job
 	 * counts as an orphan once its time has come. May be NULL. */
 	void (*held)(void *owner, struct buf *keys);
 	/* Writes what is wrong with models, one a line, for `submit --wait`. May be NULL. */
 	void (*alarms)(void *owner, struct buf *lines);
 };
 
-/* Only then the next is loaded: memory holds a few more trails than jobs, not all. */
+/* Frees the job, and lets the next one load. So only a few loaded trails are in memory. */
 void orphan_free(struct orphan_job *);
 
-/* Connects and registers, and makes the months ahead, by itself; the strings of the configuration are copied. A registration
- * whose answer was lost is made again; the row of the first is ended by the others when its lease runs out. */
+/* Connects, registers and makes the coming months, all in the background. The strings are copied.
+ * If the answer to a registration is lost, it registers again, and the first lease runs out. */
 struct fleet *fleet_open(struct reactor *, const struct fleet_config *, const struct fleet_events *,
 			 void *owner);
 int64_t fleet_worker_id(const struct fleet *); /* 0: not registered yet */
-int fleet_n_alive(const struct fleet *); /* workers with a lease, this one included; at least 1 */
-
-/* Workers whose lease had run out and that this one has ended. */
-int64_t fleet_n_ended(const struct fleet *);
-/* The partitions of the month after that of @unix_ms are there, as far as they were made ahead. */
+int fleet_n_alive(const struct fleet *);       /* workers with a lease, this one included */
+int64_t fleet_n_ended(const struct fleet *);   /* dead workers whose jobs this one has freed */
+/* Whether this worker knows that the month after that of @unix_ms has its partitions. */
 bool fleet_has_next_month(const struct fleet *, int64_t unix_ms);
 
-/* The last answered heartbeat is younger than the lease, by CLOCK_BOOTTIME since the beat was sent. False: send nothing. */
+/* Whether the lease is sure to hold. It counts from the sending of the last answered heartbeat.
+ * False: send no call and no event, because another worker may have the jobs. */
 bool fleet_may_act(const struct fleet *);
-/* Until when, clock_mono_ms(); for a SIGCONT handler. 0: no heartbeat was answered yet. */
+/* The end of that lease by clock_mono_ms(). 0: no heartbeat was answered yet. */
 int64_t fleet_lease_until_mono_ms(const struct fleet *);
 
-/* A number from the blocks drawn ahead, rising; 0: none left just now. */
+/* The next number for a job or a dead letter. 0: none is left until the database answers. */
 int64_t fleet_number(struct fleet *);
-int64_t fleet_n_numbers(const struct fleet *); /* how many are left just now */
+int64_t fleet_n_numbers(const struct fleet *); /* how many are left */
 
-/* Takes over up to @n_jobs orphaned jobs and up to 256 orphaned events, if the last heartbeat saw any: ->job and ->event follow,
- * from the loop, one by one. A call while that goes on is ignored. */
+/* Takes over up to @n_jobs jobs and 256 events, if the last heartbeat saw any orphans. They arrive
+ * by the callbacks `job` and `event`. While they load, another call takes no more. */
 void fleet_adopt(struct fleet *, int n_jobs);
-/* Is this todo row in memory? Asked after each reconnect and twice a minute about all that is ours in the database. What is unknown
- * twice, 5 s apart, was lost with an answer: it comes by ->job or ->event like an orphan. */
+/*
+ * Sets the function that tells whether a row of todo is in memory. The fleet asks it about each of
+ * this worker's rows, twice a minute and after each reconnect. A row that is unknown twice, 5 s
+ * apart, was lost with the answer to its commit. It then arrives like an orphan.
+ */
 typedef bool fleet_known_fn(void *owner, int64_t job_no, struct str what);
 void fleet_knows(struct fleet *, fleet_known_fn *, void *owner);
-/* Jobs, by the last heartbeat and what was taken over since, and all that is still being loaded; intake leaves room for them. */
+/* Roughly the jobs that wait to be taken over or are loading. Intake leaves memory for them. */
 int64_t fleet_n_orphans(const struct fleet *);
 
 /* This worker has parked a job that is due at once. */
@@ -116,7 +126,7 @@ struct stopped_batch {
 /* Gets all batches that do not run, borrowed, whenever any batch has changed. */
 typedef void batches_fn(void *owner, const struct stopped_batch *, int n);
 void fleet_watch_batches(struct fleet *, batches_fn *);
-/* False: their states are older than this time, so send no call. */
+/* False: the known states are older than BATCHES_KNOWN_MS, so send no call. */
 enum { BATCHES_KNOWN_MS = 2000 };
 bool fleet_knows_batches(const struct fleet *);
 /* The outcome of this job is stored. Its batch may pause itself for that. */
@@ -125,24 +135,24 @@ void fleet_note_end(struct fleet *, int64_t job_no);
 /* The parked jobs of the whole fleet, as counted within the last seconds. */
 int64_t fleet_n_parked(const struct fleet *);
 
-/* The intake offset of a partition as last read from the database, -1: none. Read at ready and every heartbeat. */
+/* The intake offset of a partition, as of the last heartbeat. -1: it has none. */
 int64_t fleet_offset(const struct fleet *, const char *cluster, struct str topic,
 		     int32_t partition);
-/* How often the message was in hand at a crash; as of the last heartbeat. */
+/* The crash count of a message, as of the last heartbeat. */
 int fleet_n_crashes(const struct fleet *, struct str topic, int32_t partition, int64_t offset);
-/* Counts one; @done runs when it is committed, or was already (the same @incident, a unique text, counts once). */
+/* Counts a crash, once for each @incident. @done runs when fleet_n_crashes() includes it. */
 void fleet_add_crash(struct fleet *, const struct crash *, const char *incident, reactor_fn *done,
 		     void *owner);
 
-/* Whether all records under the ends are settled and none of their jobs or events is left in todo,
- * and no case is due. Answered later. */
+/* Asks whether all work up to the @n ends is done: each record is settled, none of their jobs or
+ * events is in todo, and no case is due. @n_left counts the last two. */
 typedef void drained_fn(void *owner, bool drained, int64_t n_left);
 void fleet_drained(struct fleet *, const char *cluster, const struct partition_end *, int n,
 		   drained_fn *, void *owner);
 
-/* Orderly end: marks itself dead ("stopped") and orphans what it still has. @done runs once, from the loop; without a database
- * after 2 s. No other callback follows but those of fleet_add_crash() and fleet_drained(). */
+/* Ends this worker in order, and makes orphans of what it still has. @done runs once, at the latest
+ * after 2 s. Only the callbacks of fleet_add_crash() and fleet_drained() may follow. */
 void fleet_leave(struct fleet *, reactor_fn *done, void *owner);
-void fleet_free(struct fleet *); /* not from within one of its callbacks; NULL is fine */
+void fleet_free(struct fleet *); /* not from one of its callbacks; NULL is fine */
 
 #endif

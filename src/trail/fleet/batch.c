@@ -23,11 +23,13 @@ static void tend_finish(struct fleet *f, struct op *op)
 			       "fix the profile, run `draftmill again`, and resume the batch"));
 }
 
+/* $1: the numbers of the ended jobs. */
+static const char sample_sql[] =
+	"select * from draftmill.sample_batches(string_to_array(rtrim($1), ' ')::bigint[])";
+
 static const struct op_kind tend = {
 	.name = "tend_batches",
-	.statement = {{.name = "fleet_sample",
-		       .sql = "select * from draftmill.sample_batches("
-			      "string_to_array(rtrim($1), ' ')::bigint[])"},
+	.statement = {{.name = "fleet_sample", .sql = sample_sql},
 		      {.name = "fleet_wake_cancelled", .sql = "select draftmill.wake_cancelled()"}},
 	.finish = tend_finish,
 };
@@ -52,15 +54,16 @@ static void read_finish(struct fleet *f, struct op *op)
 	w->changed(f->owner, stopped, n);
 }
 
-/* It returns no row while nothing changes. It counts the changes, because their numbers need not
- * commit in order. */
+/* $1: the number of changes at the last reading. It returns no row while that stays the same. It
+ * counts the changes, because their numbers need not commit in order. */
+static const char states_sql[] = "select c.n, b.batch, b.state"
+				 " from (select count(*) as n from draftmill.batch_change) c"
+				 " left join draftmill.batch b on b.state <> 'running'"
+				 " where c.n <> $1";
+
 static const struct op_kind read_states = {
 	.name = "read_batches",
-	.statement =
-		{{.name = "fleet_batches",
-		  .sql = "select c.n, b.batch, b.state"
-			 " from (select count(*) as n from draftmill.batch_change) c"
-			 " left join draftmill.batch b on b.state <> 'running' where c.n <> $1"}},
+	.statement = {{.name = "fleet_batches", .sql = states_sql}},
 	.finish = read_finish,
 };
 

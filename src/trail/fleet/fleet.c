@@ -1,6 +1,11 @@
 /*
- * A fleet's life: it registers, draws numbers and reads the ledger, then is ready; from then on a heartbeat keeps its lease.
- * A registration whose answer was lost is made again, and the first one's row is ended by the others when its lease runs out.
+ * trail/fleet/fleet.c - registers a worker and keeps its lease.
+ *
+ * After the registration it draws job numbers, makes the coming months and reads the ledger. When
+ * these and the first heartbeat are answered, the worker is ready. Each heartbeat extends the
+ * lease, and tells how many workers live, how many leases have expired and how many orphans wait.
+ *
+ * The worker is fenced if a heartbeat finds it dead, or finds the server on another timeline.
  */
 #include "op.h"
 
@@ -27,7 +32,7 @@ static void draw_finish(struct fleet *f, struct op *op)
 
 static const struct op_kind draw = {
 	.name = "draw",
-	.statement = {{"fleet_draw", "select draftmill.draw_block()", NULL}},
+	.statement = {{.name = "fleet_draw", .sql = "select draftmill.draw_block()"}},
 	.finish = draw_finish,
 };
 
@@ -78,7 +83,9 @@ static bool count_beat(struct fleet *f, const struct op *op)
 
 static void beat_finish(struct fleet *f, struct op *op)
 {
+	enum { N_ALIVE, N_EXPIRED, N_ORPHANS, HAS_ORPHAN_EVENTS, TIMELINE, NOW };
 	const struct pg_rows *rows = op->rows[0];
+
 	f->beating = false;
 	if (f->leaving)
 		return;
@@ -88,46 +95,53 @@ static void beat_finish(struct fleet *f, struct op *op)
 			"this worker was marked dead: its lease had run out, or somebody ended it");
 		return;
 	}
-	if (!str_is(pg_text(rows, 0, 4), f->timeline)) {
+	if (!str_is(pg_text(rows, 0, TIMELINE), f->timeline)) {
 		fleet_fence(f, "the database is on another timeline: a standby was promoted");
 		return;
 	}
 	const bool leases_count = count_beat(f, op);
 	f->lease_until_mono_ms = op->sent_mono_ms + f->lease_ms;
-	f->n_alive = pg_int(rows, 0, 0);
-	f->n_orphans = pg_int(rows, 0, 2);
-	f->orphan_events = str_is(pg_text(rows, 0, 3), "t");
-	if (pg_int(rows, 0, 1) > 0) /* a lease of -infinity was ended on purpose */
-		fleet_reap(f, leases_count ? pg_text(rows, 0, 5) : STR_OF("-infinity"));
+	f->n_alive = pg_int(rows, 0, N_ALIVE);
+	f->n_orphans = pg_int(rows, 0, N_ORPHANS);
+	f->orphan_events = pg_bool(rows, 0, HAS_ORPHAN_EVENTS);
+	if (pg_int(rows, 0, N_EXPIRED) > 0) /* A lease of -infinity was ended on purpose. */
+		fleet_reap(f, leases_count ? pg_text(rows, 0, NOW) : STR_OF("-infinity"));
 	fleet_get_ready(f);
 }
 
-/* The lease is set to -infinity together with the mark of death, so a heartbeat that waited for that finds nothing to extend.
- * The connection is named by the way: it was opened without a worker's number, and may be another one since. */
+/*
+ * $1: this worker; $2: the lease in ms; $3: where counting stops; $4: held keys; $5: alarms.
+ * Declaring a worker dead sets its lease to -infinity. So a heartbeat that waited for that commit
+ * finds nothing to extend. It also names the session, which was opened without the worker's id.
+ */
+static const char beat_sql[] =
+	"update draftmill.worker_lease"
+	" set lease_until = clock_timestamp() + $2 * interval '1 millisecond', alarms = $5"
+	" where worker_id = $1 and lease_until > '-infinity'"
+	"   and (select w.died_at from draftmill.worker w where w.worker_id = $1) is null"
+	" returning"
+	"    (select 1 + count(*) from draftmill.worker_lease o"
+	"     where o.worker_id <> $1 and o.lease_until >= clock_timestamp()) as n_alive,"
+	"    (select count(*) from draftmill.worker_lease o"
+	"     where o.worker_id <> $1 and o.lease_until < clock_timestamp()) as n_expired,"
+	"    (select count(*) from ("
+	"         select from draftmill.todo"
+	"         where worker_id is null and parked_for is null and what = 'run' limit $3) o)"
+	"    + (select count(*) from ("
+	"         select from draftmill.todo"
+	"         where parked_for is not null and parked_until <= now()"
+	"           and parked_on = any((select draftmill.due_keys($4))::text[])"
+	"         limit $3) p) as n_orphans,"
+	"    exists (select from draftmill.todo where not_after <= now())"
+	"    or exists (select from draftmill.todo"
+	"               where worker_id is null and parked_for is null and what <> 'run'),"
+	"    draftmill.timeline(),"
+	"    now(),"
+	"    set_config('application_name', 'draftmill-control/' || $1, false)";
+
 static const struct op_kind beat = {
 	.name = "beat",
-	.statement =
-		{{"fleet_beat",
-		  "update draftmill.worker_lease"
-		  " set lease_until = clock_timestamp() + $2 * interval '1 millisecond',"
-		  " alarms = $5"
-		  " where worker_id = $1 and lease_until > '-infinity'"
-		  " and (select w.died_at from draftmill.worker w where w.worker_id = $1) is null"
-		  " returning (select 1 + count(*) from draftmill.worker_lease o"
-		  " where o.worker_id <> $1 and o.lease_until >= clock_timestamp()),"
-		  " (select count(*) from draftmill.worker_lease o"
-		  " where o.worker_id <> $1 and o.lease_until < clock_timestamp()),"
-		  " (select count(*) from (select from draftmill.todo"
-		  " where worker_id is null and parked_for is null and what = 'run' limit $3) o)"
-		  " + (select count(*) from (select from draftmill.todo where parked_for is not null"
-		  " and parked_on = any((select draftmill.due_keys($4))::text[])"
-		  " and parked_until <= now() limit $3) p),"
-		  " exists (select from draftmill.todo where not_after <= now())"
-		  " or exists (select from draftmill.todo"
-		  " where worker_id is null and parked_for is null and what <> 'run'),"
-		  " draftmill.timeline(), now(),"
-		  " set_config('application_name', 'draftmill-control/' || $1, false)",
-		  NULL}},
+	.statement = {{.name = "fleet_beat", .sql = beat_sql}},
 	.finish = beat_finish,
 };
 
@@ -151,13 +165,14 @@ static void months_finish(struct fleet *f, struct op *op)
 	fleet_get_ready(f);
 }
 
+static const char months_sql[] =
+	"select extract(epoch from date_trunc('month', now() at time zone 'UTC')"
+	"                          + interval '2 months')::bigint * 1000"
+	" from draftmill.ensure_months(2), draftmill.note_baselines()";
+
 static const struct op_kind months = {
 	.name = "months",
-	.statement = {{"fleet_months",
-		       "select extract(epoch from date_trunc('month', now() at time zone 'UTC')"
-		       " + interval '2 months')::bigint * 1000"
-		       " from draftmill.ensure_months(2), draftmill.note_baselines()",
-		       NULL}},
+	.statement = {{.name = "fleet_months", .sql = months_sql}},
 	.finish = months_finish,
 };
 
@@ -189,44 +204,58 @@ static void on_tick(void *owner)
 
 static void register_finish(struct fleet *f, struct op *op)
 {
-	struct str timeline = pg_text(op->rows[0], 0, 1), host = pg_text(op->rows[0], 0, 2);
+	enum { WORKER_ID, TIMELINE, OTHER_HOST, OTHER_TOPICS };
+	const struct str timeline = pg_text(op->rows[0], 0, TIMELINE);
+	const struct str host = pg_text(op->rows[0], 0, OTHER_HOST);
+	const struct str topics = pg_text(op->rows[0], 0, OTHER_TOPICS);
+
 	if (host.p) {
 		const struct str why = arena_printf(
 			op->arena,
-			"the worker on %.*s uses the same database with the topics %.*s: stop it, or give these topics a database of their own",
-			STR_ARG(host), STR_ARG(pg_text(op->rows[0], 0, 3)));
+			"the worker on %.*s uses the same database with the topics %.*s: "
+			"stop it, or give these topics a database of their own",
+			STR_ARG(host), STR_ARG(topics));
 		fleet_fence(f, why.p);
 		return;
 	}
-	f->worker_id = pg_int(op->rows[0], 0, 0);
+	f->worker_id = pg_int(op->rows[0], 0, WORKER_ID);
 	snprintf(f->timeline, sizeof f->timeline, "%.*s", STR_ARG(timeline));
 	draw_ahead(f);
 	on_tick(f);
 }
 
-/* Workers take over each other's jobs, so all that live have the same topics. */
+/* $1: pid; $2: the lease in ms; $3: the day's cap; $4: host; $5: version; $6: topics.
+ * Workers take over each other's jobs, so all that live must have the same topics. */
+static const char register_sql[] =
+	"with other as ("
+	"    select host, topics"
+	"    from draftmill.worker join draftmill.worker_lease using (worker_id)"
+	"    where lease_until >= clock_timestamp() and topics <> $6 limit 1),"
+	" born as ("
+	"    insert into draftmill.worker (host, pid, version, topics)"
+	"    select $4, $1::int, $5, $6 where not exists (select from other)"
+	"    returning worker_id, timeline),"
+	" lease as ("
+	"    insert into draftmill.worker_lease (worker_id, lease_until, day_cap)"
+	"    select worker_id, clock_timestamp() + $2 * interval '1 millisecond', nullif($3, 0)"
+	"    from born)"
+	" select worker_id, timeline, null, null from born"
+	" union all"
+	" select 0, '', host, topics from other";
+
 static const struct op_kind registration = {
 	.name = "register",
-	.statement = {{"fleet_register",
-		       "with o as (select host, topics from draftmill.worker"
-		       " join draftmill.worker_lease using (worker_id)"
-		       " where lease_until >= clock_timestamp() and topics <> $6 limit 1),"
-		       " w as (insert into draftmill.worker (host, pid, version, topics)"
-		       " select $4, $1::int, $5, $6 where not exists (select from o)"
-		       " returning worker_id, timeline),"
-		       " l as (insert into draftmill.worker_lease (worker_id, lease_until, day_cap)"
-		       " select worker_id, clock_timestamp() + $2 * interval '1 millisecond',"
-		       " nullif($3, 0) from w)"
-		       " select worker_id, timeline, null, null from w"
-		       " union all select 0, '', host, topics from o",
-		       NULL}},
+	.statement = {{.name = "fleet_register", .sql = register_sql}},
 	.finish = register_finish,
 };
 
 void fleet_get_ready(struct fleet *f)
 {
-	if (f->ready || f->leaving || !f->last_month_ms || !f->lease_until_mono_ms ||
-	    !f->ledger.arena || f->block[1].next == f->block[1].end)
+	const bool has_numbers = f->block[1].next < f->block[1].end;
+	const bool has_all =
+		has_numbers && f->last_month_ms && f->lease_until_mono_ms && f->ledger.arena;
+
+	if (f->ready || f->leaving || !has_all)
 		return;
 	f->ready = true;
 	log_info("worker_registered", L_INT("worker_id", f->worker_id));

@@ -1,4 +1,7 @@
-/* Where intake stands and what crashed: read again with each heartbeat; and the question whether all is done. */
+/*
+ * trail/fleet/ledger.c - keeps a copy of the intake offsets and the crash counts, which each
+ * heartbeat renews. It also asks whether all work up to given offsets is done.
+ */
 #include "op.h"
 
 /* ---- reading ---- */
@@ -39,16 +42,17 @@ static void ledger_finish(struct fleet *f, struct op *op)
 		op->done(op->owner);
 }
 
-/* The crashes of jobs are counted when a job is taken over. */
+static const char offsets_sql[] =
+	"select cluster, topic, part, next_offset from draftmill.intake_offset";
+
+/* These are the messages. The crash count of a job is read when the job is taken over. */
+static const char crashes_sql[] =
+	"select what, count(*) from draftmill.crash where what like '%/%' group by what";
+
 static const struct op_kind read_all = {
 	.name = "ledger",
-	.statement = {{"fleet_offsets",
-		       "select cluster, topic, part, next_offset from draftmill.intake_offset",
-		       NULL},
-		      {"fleet_n_crashes",
-		       "select what, count(*) from draftmill.crash where what like '%/%'"
-		       " group by what",
-		       NULL}},
+	.statement = {{.name = "fleet_offsets", .sql = offsets_sql},
+		      {.name = "fleet_n_crashes", .sql = crashes_sql}},
 	.finish = ledger_finish,
 };
 
@@ -79,7 +83,7 @@ int64_t fleet_offset(const struct fleet *f, const char *cluster, struct str topi
 
 /* ---- crashes ---- */
 
-/* "TOPIC/PARTITION/OFFSET" (a topic's name has no slash), or a job's number */
+/* Returns TOPIC/PARTITION/OFFSET, or a job's number. A topic's name has no slash. */
 static struct str crash_what(struct arena *a, struct str topic, int32_t partition, int64_t number)
 {
 	if (!topic.p)
@@ -101,7 +105,7 @@ int fleet_n_crashes(const struct fleet *f, struct str topic, int32_t partition, 
 	return (int)n;
 }
 
-/* Who counted it may count on it: fleet_n_crashes() knows it before @done runs. */
+/* Reads the counts again, so that fleet_n_crashes() knows the crash before @done runs. */
 static void crash_finish(struct fleet *f, struct op *op)
 {
 	struct op *read = op_new(&read_all);
@@ -110,12 +114,12 @@ static void crash_finish(struct fleet *f, struct op *op)
 	fleet_queue(f, read);
 }
 
+static const char add_crash_sql[] =
+	"insert into draftmill.crash (incident, what) values ($1, $2) on conflict do nothing";
+
 static const struct op_kind crash_once = {
 	.name = "crash",
-	.statement = {{"fleet_add_crash",
-		       "insert into draftmill.crash (incident, what) values ($1, $2)"
-		       " on conflict do nothing",
-		       NULL}},
+	.statement = {{.name = "fleet_add_crash", .sql = add_crash_sql}},
 	.finish = crash_finish,
 };
 
@@ -134,34 +138,43 @@ void fleet_add_crash(struct fleet *f, const struct crash *s, const char *inciden
 
 static void drained_finish(struct fleet *f, struct op *op)
 {
-	int64_t n_behind = pg_int(op->rows[0], 0, 0), n_left = pg_int(op->rows[0], 0, 1);
+	const int64_t n_behind = pg_int(op->rows[0], 0, 0); /* partitions */
+	const int64_t n_left = pg_int(op->rows[0], 0, 1);
+
 	op->drained(op->owner, n_behind == 0 && n_left == 0, n_left);
 }
 
-/* Jobs and dead letters of todo are looked up by `= any`: the worker role's settings allow no nested loop, and a join by hash would
- * read the trail from end to end. */
+/* $1: the cluster; $2 to $5: the ends. The rows of todo are looked up by `= any`. The session
+ * allows no nested loop, and a hash join would read the whole trail. */
+static const char drained_sql[] =
+	"with ends as ("
+	"    select $1 as cluster, e.*"
+	"    from unnest($2::text[], $3::integer[], $4::bigint[], $5::bigint[])"
+	"         as e (topic, part, low, high)),"
+	" message as ("
+	"    select cluster, topic, part, \"offset\" from draftmill.job"
+	"    where job_no = any(array(select job_no from draftmill.todo))"
+	"    union all"
+	"    select cluster, topic, part, \"offset\" from draftmill.dead_letter"
+	"    where dead_letter_no = any(array(select job_no from draftmill.todo)))"
+	" select"
+	"    (select count(*)"
+	"     from ends e left join draftmill.intake_offset i using (cluster, topic, part)"
+	"     where e.high > e.low and coalesce(i.next_offset, 0) < e.high),"
+	"    (select count(*) from message m join ends e using (cluster, topic, part)"
+	"     where m.\"offset\" < e.high)"
+	"    + (select count(*) from draftmill.due_cases(1))";
+
 static const struct op_kind ask_drained = {
 	.name = "drained",
-	.statement =
-		{{"fleet_drained",
-		  "with e as (select $1 as cluster, e.* from unnest($2::text[], $3::integer[], $4::bigint[], $5::bigint[])"
-		  " as e (topic, part, low, high)),"
-		  " message as (select cluster, topic, part, \"offset\" from draftmill.job"
-		  " where job_no = any(array(select job_no from draftmill.todo))"
-		  " union all select cluster, topic, part, \"offset\" from draftmill.dead_letter"
-		  " where dead_letter_no = any(array(select job_no from draftmill.todo)))"
-		  " select (select count(*) from e left join draftmill.intake_offset m"
-		  " on m.cluster = e.cluster and m.topic = e.topic and m.part = e.part"
-		  " where e.high > e.low and coalesce(m.next_offset, 0) < e.high),"
-		  " (select count(*) from message m join e using (cluster, topic, part)"
-		  " where m.\"offset\" < e.high) + (select count(*) from draftmill.due_cases(1))",
-		  NULL}},
+	.statement = {{.name = "fleet_drained", .sql = drained_sql}},
 	.finish = drained_finish,
 };
 
 /* clang-format off */
 static const struct table end_table = TABLE("e",
-	COLUMN(TEXT, struct partition_end, topic), COLUMN(INTEGER, struct partition_end, partition),
+	COLUMN(TEXT, struct partition_end, topic),
+	COLUMN(INTEGER, struct partition_end, partition),
 	COLUMN(BIGINT, struct partition_end, low), COLUMN(BIGINT, struct partition_end, end));
 /* clang-format on */
 

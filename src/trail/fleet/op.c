@@ -1,3 +1,7 @@
+/*
+ * trail/fleet/op.c - the fleet's queue of operations: it sends them, matches the answers to them,
+ * and sends them again after a failure.
+ */
 #include "op.h"
 
 #include "base/memory.h"
@@ -10,7 +14,7 @@ enum { SQL_BYTES_MAX = 8 << 10, ARRAY_BYTES_MAX = 16 << 20 };
 
 static void add_param(struct op *op, struct pg_param param)
 {
-	if (op->n_param == sizeof op->param / sizeof *op->param)
+	if (op->n_param == OP_PARAMS_MAX)
 		BUG("%s has more than %d parameters", op->kind->name, op->n_param);
 	op->param[op->n_param++] = param;
 }
@@ -22,19 +26,19 @@ struct op *op_of(const struct op_kind *kind, size_t n, const int64_t *param)
 	op->kind = kind;
 	op->arena = a;
 	for (size_t i = 0; i < n; i++)
-		add_param(op, param_int8(arena_alloc(a, 8), param[i]));
+		add_param(op, pg_param_int8(arena_alloc(a, sizeof(param[i])), param[i]));
 	return op;
 }
 
 void op_text(struct op *op, struct str text)
 {
-	add_param(op, param_text(arena_str(op->arena, text)));
+	add_param(op, pg_param_text(arena_str(op->arena, text)));
 }
 
 void op_array(struct op *op, const struct column *column, const void *const *row, int n)
 {
 	struct buf array = BUF(ARRAY_BYTES_MAX);
-	array_column(&array, column, row, n);
+	row_array(&array, column, row, n);
 	if (array.full)
 		BUG("%s with an array of more than %d bytes", op->kind->name, ARRAY_BYTES_MAX);
 	add_param(op, (struct pg_param){0, arena_take(op->arena, &array)});
@@ -119,22 +123,24 @@ static void on_down(void *owner, const char *why)
 	f->last_beat_mono_ms = 0;
 	struct op *op;
 	STAILQ_FOREACH(op, &f->queue, link)
-		op->sent_mono_ms = 0; /* its fate is unknown */
+		op->sent_mono_ms = 0; /* Send it again, although it may be committed. */
 }
 
 static void on_answer(void *owner, struct pg_rows *rows)
 {
-	struct op *op = STAILQ_FIRST(&((struct fleet *)owner)->queue);
+	struct fleet *f = owner;
+	struct op *op = STAILQ_FIRST(&f->queue);
+
 	op->rows[op->n_answer++] = rows;
 }
 
-/* What the server refuses it may grant later (a lock, a month that is missing): with the next heartbeat it is asked again. */
+/* The cause of an error may pass, as a lock does. So the operation is queued again. */
 static void on_synced(void *owner, const struct pg_error *error)
 {
 	struct fleet *f = owner;
 	struct op *op = STAILQ_FIRST(&f->queue);
 	STAILQ_REMOVE_HEAD(&f->queue, link);
-	if (error && strcmp(error->sqlstate, "DM001") == 0)
+	if (error && strcmp(error->sqlstate, PG_FENCED) == 0)
 		fleet_fence(f, error->text);
 	else if (error)
 		log_warn("fleet_trouble", L_STR("what", op->kind->name),

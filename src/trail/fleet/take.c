@@ -1,7 +1,11 @@
 /*
- * From the database into memory: orphans, and rows that are ours but that memory does not know, because the answer to their
- * commit was lost. First the list, then each is loaded whole. Orphans load one at a time, so that
- * memory holds one trail more, not all. Jobs from lanes load several at a time.
+ * trail/fleet/take.c - brings jobs and events from the database into memory.
+ *
+ * They have two sources. Orphans and parked jobs that are due belong to nobody, and are adopted.
+ * Lost rows belong to this worker already, but the answer to their commit never came.
+ *
+ * First one operation lists the rows of todo. Then each is loaded by an operation of its own, one
+ * at a time, so that memory holds only one more trail. Jobs from lanes load several at a time.
  */
 #include "op.h"
 
@@ -9,8 +13,8 @@
 #include "base/os/log.h"
 #include "trail/trail.h"
 
-/* A row may be unknown because the answer to its commit is still under way; so it is lost only when two looks, this far apart,
- * find it unknown. */
+/* The answer to a row's commit may still be under way. So a row counts as lost only when two looks,
+ * LOOK_AGAIN_MS apart, do not find it in memory. */
 enum { LOOK_AGAIN_MS = 5000, LOOK_MS = 30000 };
 enum { EVENTS_MAX = 256, COUNT_PARKED_MS = 5000, HELD_BYTES_MAX = 1 << 20 };
 /* A whole backlog may come back from its lanes, and such jobs have short trails. Large jobs still
@@ -65,7 +69,13 @@ void take_release(struct take *t)
 
 /* ---- loading one ---- */
 
-/* All rows of the @i-th answer, in @a. */
+/* The statements of load_job, and the columns of its JOB_STATE. */
+enum { JOB, JOB_STEPS, JOB_ATTEMPTS, JOB_DRAFTS, JOB_STATE, JOB_EARLY_EVENTS };
+enum { N_CRASHES, PARKED_ON, N_REPLACEMENTS };
+/* The statements of load_event. */
+enum { EVENT, EVENT_DEAD_LETTER, EVENT_EARLY_EVENTS };
+
+/* Reads all rows of statement @i into an array in @a. */
 static void *read_rows(struct arena *a, const struct op *op, int i, const struct table *table,
 		       size_t size)
 {
@@ -81,22 +91,25 @@ static struct orphan_job *read_job(struct fleet *f, const struct op *op)
 	struct arena *a = arena_new();
 	struct orphan_job *o = arena_alloc(a, sizeof(*o));
 
+	const struct str parked_on = pg_text(op->rows[JOB_STATE], 0, PARKED_ON);
+
 	*o = (struct orphan_job){
 		.fleet = f,
 		.arena = a,
-		.job = read_rows(a, op, 0, &job_table, sizeof(struct job_row)),
-		.profile_json = arena_str(a, pg_text(op->rows[0], 0, job_table.n_column)),
-		.profile_stored_ms = pg_int(op->rows[0], 0, job_table.n_column + 1),
-		.step = read_rows(a, op, 1, &step_table, sizeof(struct step_row)),
-		.n_step = pg_n(op->rows[1]),
-		.attempt = read_rows(a, op, 2, &attempt_table, sizeof(struct attempt_row)),
-		.n_attempt = pg_n(op->rows[2]),
-		.draft = read_rows(a, op, 3, &draft_table, sizeof(struct draft_row)),
-		.n_draft = pg_n(op->rows[3]),
-		.n_crash = (int)pg_int(op->rows[4], 0, 0),
-		.was_parked = pg_text(op->rows[4], 0, 1).p != NULL,
-		.was_in_lane = str_starts(pg_text(op->rows[4], 0, 1), LANE_KEY),
-		.is_replaced = pg_int(op->rows[4], 0, 2) > 0,
+		.job = read_rows(a, op, JOB, &job_table, sizeof(struct job_row)),
+		.profile_json = arena_str(a, pg_text(op->rows[JOB], 0, job_table.n_column)),
+		.profile_stored_ms = pg_int(op->rows[JOB], 0, job_table.n_column + 1),
+		.step = read_rows(a, op, JOB_STEPS, &step_table, sizeof(struct step_row)),
+		.n_step = pg_n(op->rows[JOB_STEPS]),
+		.attempt =
+			read_rows(a, op, JOB_ATTEMPTS, &attempt_table, sizeof(struct attempt_row)),
+		.n_attempt = pg_n(op->rows[JOB_ATTEMPTS]),
+		.draft = read_rows(a, op, JOB_DRAFTS, &draft_table, sizeof(struct draft_row)),
+		.n_draft = pg_n(op->rows[JOB_DRAFTS]),
+		.n_crash = (int)pg_int(op->rows[JOB_STATE], 0, N_CRASHES),
+		.was_parked = parked_on.p != NULL,
+		.was_in_lane = str_starts(parked_on, LANE_KEY),
+		.is_replaced = pg_int(op->rows[JOB_STATE], 0, N_REPLACEMENTS) > 0,
 	};
 	f->take.last_was_small = o->job->payload.n <= SMALL_JOB_BYTES;
 	return o;
@@ -110,12 +123,14 @@ void orphan_free(struct orphan_job *o)
 	end_load(f);
 }
 
-/* The job's early events that are not sent yet, whoever has them (loop/event.h). This worker sends
- * them too, before anything later. So the first copies are in order on the topic. */
+/* The job's early events that are not sent yet, whichever worker has them. This worker sends them
+ * too, before anything later. So the first copies are in order on the topic. */
 static const char early_sql[] =
-	"select @ from draftmill.outbox where job_no = $2 and kind < $3 and kind = any(array("
-	"select what from draftmill.todo where job_no = $2"
-	" and (what = 'draft' or what like 'edits.%'))) order by kind";
+	"select @ from draftmill.outbox"
+	" where job_no = $2 and kind < $3"
+	"   and kind = any(array(select what from draftmill.todo"
+	"                        where job_no = $2 and (what = 'draft' or what like 'edits.%')))"
+	" order by kind";
 
 static void send_early(struct fleet *f, struct op *op, int answer)
 {
@@ -128,69 +143,81 @@ static void send_early(struct fleet *f, struct op *op, int answer)
 static void job_finish(struct fleet *f, struct op *op)
 {
 	f->take.n_asked--;
-	send_early(f, op, 5);
-	if (pg_n(op->rows[0]) && !f->leaving)
+	send_early(f, op, JOB_EARLY_EVENTS);
+	if (pg_n(op->rows[JOB]) && !f->leaving)
 		f->events.job(f->owner, read_job(f, op));
 	else
 		end_load(f);
 }
 
-/* $1 worker, $2 job, $3 what. No rows: it is not ours any more, so it was not lost after all. */
+/* Both loads take $1: this worker; $2: the job; $3: `what` of its row in todo. If that row is no
+ * longer ours, the first statement returns nothing. */
 #define IS_OURS                                                                                    \
-	" and exists (select from draftmill.todo t"                                                \
-	" where t.job_no = $2 and t.what = $3 and t.worker_id = $1)"
+	"exists (select from draftmill.todo t"                                                     \
+	"        where t.job_no = $2 and t.what = $3 and t.worker_id = $1)"
+
+static const char job_sql[] =
+	"select @,"
+	"       (select p.body from draftmill.profile p where p.profile_sha = j.profile_sha),"
+	"       (select (extract(epoch from p.at) * 1000)::bigint from draftmill.profile p"
+	"        where p.profile_sha = j.profile_sha)"
+	" from draftmill.job j where j.job_no = $2 and " IS_OURS;
+static const char steps_sql[] = "select @ from draftmill.step where job_no = $2 order by step_no";
+static const char attempts_sql[] =
+	"select @ from draftmill.attempt where job_no = $2 order by call_no, attempt_no";
+static const char drafts_sql[] =
+	"select @ from draftmill.draft where job_no = $2 order by draft_no";
+static const char state_sql[] =
+	"select (select count(*) from draftmill.crash where what = $2::text),"
+	"       (select max(parked_on) from draftmill.todo where job_no = $2),"
+	"       (select count(*) from draftmill.replacement where job_no = $2)"
+	"       + num_nonnulls(draftmill.next_revision($2))";
 
 static const struct op_kind load_job = {
 	.name = "load_job",
 	.statement =
-		{{"fleet_job",
-		  "select @, (select p.body from draftmill.profile p where p.profile_sha = j.profile_sha),"
-		  " (select (extract(epoch from p.at) * 1000)::bigint from draftmill.profile p"
-		  " where p.profile_sha = j.profile_sha)"
-		  " from draftmill.job j where j.job_no = $2" IS_OURS,
-		  &job_table},
-		 {"fleet_steps", "select @ from draftmill.step where job_no = $2 order by step_no",
-		  &step_table},
-		 {"fleet_attempts",
-		  "select @ from draftmill.attempt where job_no = $2 order by call_no, attempt_no",
-		  &attempt_table},
-		 {"fleet_drafts",
-		  "select @ from draftmill.draft where job_no = $2 order by draft_no",
-		  &draft_table},
-		 {"fleet_job_crashes",
-		  "select count(*), (select max(parked_on) from draftmill.todo where job_no = $2),"
-		  " (select count(*) from draftmill.replacement where job_no = $2)"
-		  " + num_nonnulls(draftmill.next_revision($2))"
-		  " from draftmill.crash where what = $2::text",
-		  NULL},
-		 {"fleet_early", early_sql, &outbox_table}},
+		{
+			[JOB] = {"fleet_job", job_sql, &job_table},
+			[JOB_STEPS] = {"fleet_steps", steps_sql, &step_table},
+			[JOB_ATTEMPTS] = {"fleet_attempts", attempts_sql, &attempt_table},
+			[JOB_DRAFTS] = {"fleet_drafts", drafts_sql, &draft_table},
+			[JOB_STATE] = {"fleet_job_state", state_sql, NULL},
+			[JOB_EARLY_EVENTS] = {"fleet_early", early_sql, &outbox_table},
+		},
 	.finish = job_finish,
 };
 
 static void event_finish(struct fleet *f, struct op *op)
 {
-	struct outbox_row *event = read_rows(op->arena, op, 0, &outbox_table, sizeof *event);
-	struct dead_letter_row *dead_letter =
-		read_rows(op->arena, op, 1, &dead_letter_table, sizeof *dead_letter);
-	if (!pg_n(op->rows[1]))
-		dead_letter = NULL;
-	else
-		event->payload = dead_letter->value;
-	send_early(f, op, 2);
-	if (pg_n(op->rows[0]) && !f->leaving)
+	struct outbox_row *event = read_rows(op->arena, op, EVENT, &outbox_table, sizeof *event);
+	struct dead_letter_row *dead_letter = NULL;
+
+	send_early(f, op, EVENT_EARLY_EVENTS);
+	if (pg_n(op->rows[EVENT]) && !f->leaving) {
+		if (pg_n(op->rows[EVENT_DEAD_LETTER])) {
+			dead_letter = read_rows(op->arena, op, EVENT_DEAD_LETTER,
+						&dead_letter_table, sizeof *dead_letter);
+			event->payload = dead_letter->value;
+		}
 		f->events.event(f->owner, &(struct orphan_event){event, dead_letter});
+	}
 	end_load(f);
 }
 
+static const char event_sql[] =
+	"select @ from draftmill.outbox where job_no = $2 and kind = $3 and " IS_OURS;
+static const char dead_letter_sql[] =
+	"select @ from draftmill.dead_letter where dead_letter_no = $2";
+
 static const struct op_kind load_event = {
 	.name = "load_event",
-	.statement = {{"fleet_event",
-		       "select @ from draftmill.outbox where job_no = $2 and kind = $3" IS_OURS,
-		       &outbox_table},
-		      {"fleet_letter",
-		       "select @ from draftmill.dead_letter where dead_letter_no = $2",
-		       &dead_letter_table},
-		      {"fleet_early", early_sql, &outbox_table}},
+	.statement =
+		{
+			[EVENT] = {"fleet_event", event_sql, &outbox_table},
+			[EVENT_DEAD_LETTER] = {"fleet_dead_letter", dead_letter_sql,
+					       &dead_letter_table},
+			[EVENT_EARLY_EVENTS] = {"fleet_early", early_sql, &outbox_table},
+		},
 	.finish = event_finish,
 };
 
@@ -204,8 +231,8 @@ static void load_next(struct fleet *f)
 
 		if (t->n_loading >= (row->is_in_lane && t->last_was_small ? LANE_LOADS_MAX : 1))
 			return;
-		t->waits_for_room = f->events.is_full && f->events.is_full(f->owner);
-		if (t->waits_for_room)
+		t->waits_for_memory = f->events.is_full && f->events.is_full(f->owner);
+		if (t->waits_for_memory)
 			return;
 		struct op *op = op_new(is_job ? &load_job : &load_event, f->worker_id, row->job_no);
 		op_text(op, row->what);
@@ -216,7 +243,7 @@ static void load_next(struct fleet *f)
 	}
 	if (t->n_loading > 0)
 		return;
-	t->busy = t->waits_for_room = false;
+	t->busy = t->waits_for_memory = false;
 	t->next = 0;
 	list_release(&t->list);
 }
@@ -238,16 +265,17 @@ static void count_finish(struct fleet *f, struct op *op)
 {
 	f->take.n_parked = pg_int(op->rows[0], 0, 0);
 	f->take.count_mono_ms = clock_mono_ms() + COUNT_PARKED_MS;
-	if (str_is(pg_text(op->rows[0], 0, 1), "t"))
+	if (pg_bool(op->rows[0], 0, 1))
 		sums_catch_up(f->sums);
 }
 
+/* The question about the sums goes along, because it is needed as often. */
+static const char count_sql[] = "select count(*), draftmill.sums_are_due()"
+				" from draftmill.todo where parked_for <> '" PARKED_FOR_TURN "'";
+
 static const struct op_kind count_parked = {
 	.name = "count_parked",
-	.statement = {{"fleet_parked",
-		       "select count(*), draftmill.sums_are_due()"
-		       " from draftmill.todo where parked_for <> '" PARKED_FOR_TURN "'",
-		       NULL}},
+	.statement = {{.name = "fleet_parked", .sql = count_sql}},
 	.finish = count_finish,
 };
 
@@ -268,19 +296,21 @@ int64_t fleet_n_parked(const struct fleet *f)
 
 static void adopt_finish(struct fleet *f, struct op *op)
 {
-	const struct pg_rows *rows = op->rows[1]; /* behind the fence's */
+	const struct pg_rows *rows = op->rows[1]; /* The first answer is the fence's. */
 	struct todo_list *l = &f->take.list;
 	list_init(l, pg_n(rows));
 	for (int i = 0; i < pg_n(rows); i++)
 		list_add(l, rows, i);
 	int n_orphans = 0;
 	for (int i = 0; i < l->n; i++) {
-		f->n_orphans -= f->n_orphans && str_is(l->row[i].what, "run");
-		n_orphans += !l->row[i].is_in_lane;
+		if (f->n_orphans > 0 && str_is(l->row[i].what, "run"))
+			f->n_orphans--;
+		if (!l->row[i].is_in_lane)
+			n_orphans++;
 	}
 	if (l->n == 0) { /* the next heartbeat says when there are more */
 		f->orphan_events = false;
-		if (f->take.has_room)
+		if (f->take.wants_jobs)
 			f->n_orphans = 0;
 	}
 	if (n_orphans)
@@ -288,45 +318,53 @@ static void adopt_finish(struct fleet *f, struct op *op)
 	load_next(f);
 }
 
-/* By the rows' addresses: they are locked, so nobody moves them; and two kinds of limit go into one statement.
- * Parked jobs load in random order. The first may be a model's trial, and bad jobs come in runs. */
+/*
+ * $1: this worker; $2: the limit of jobs; $3: the limit of events; $4: held keys.
+ * The three kinds of rows are locked, so their ctids hold until the update. Parked jobs load in
+ * random order, because the first may be a model's trial and bad jobs come in runs.
+ */
+static const char adopt_sql[] =
+	"with job as ("
+	"    select ctid from draftmill.todo"
+	"    where worker_id is null and parked_for is null and what = 'run'"
+	"    order by job_no limit $2 for update skip locked),"
+	" parked as ("
+	"    select ctid from draftmill.todo"
+	"    where job_no = any(array(select unnest("
+	"              draftmill.lock_due_jobs($4, $2 - (select count(*) from job)))))"
+	"      and what = 'run' and worker_id is null"
+	"    for update skip locked),"
+	" event as ("
+	"    select ctid from draftmill.todo"
+	"    where worker_id is null and parked_for is null and what <> 'run'"
+	"    order by job_no limit $3 for update skip locked),"
+	" mine as ("
+	"    update draftmill.todo set worker_id = $1, parked_for = null, not_after = null"
+	"    where ctid = any(array(table job) || array(table parked) || array(table event))"
+	"    returning job_no, what, parked_on, parked_until)"
+	" select job_no, what, parked_on from mine"
+	" order by case when parked_until is null then 0 else random() end, job_no, what";
+
 static const struct op_kind adopt = {
 	.name = "adopt",
-	.statement =
-		{{"fleet_fence", "select draftmill.fence($1)", NULL},
-		 {"fleet_adopt",
-		  "with job as (select ctid from draftmill.todo"
-		  " where worker_id is null and parked_for is null and what = 'run'"
-		  " order by job_no limit $2 for update skip locked),"
-		  " parked as (select ctid from draftmill.todo where job_no = any(array("
-		  "select unnest(draftmill.lock_due_jobs($4, $2 - (select count(*) from job)))))"
-		  " and what = 'run' and worker_id is null for update skip locked),"
-		  " event as (select ctid from draftmill.todo"
-		  " where worker_id is null and parked_for is null and what <> 'run'"
-		  " order by job_no limit $3 for update skip locked),"
-		  " mine as (update draftmill.todo"
-		  " set worker_id = $1, parked_for = null, not_after = null"
-		  " where ctid = any(array(table job) || array(table parked) || array(table event))"
-		  " returning job_no, what, parked_on, parked_until)"
-		  " select job_no, what, parked_on from mine"
-		  " order by case when parked_until is null then 0 else random() end, job_no, what",
-		  NULL}},
+	.statement = {{.name = "fleet_fence", .sql = "select draftmill.fence($1)"},
+		      {.name = "fleet_adopt", .sql = adopt_sql}},
 	.finish = adopt_finish,
 };
 
 void fleet_adopt(struct fleet *f, int n_jobs)
 {
-	if (f->take.waits_for_room)
+	if (f->take.waits_for_memory)
 		load_next(f);
 	bool any = (n_jobs > 0 && f->n_orphans) || f->orphan_events;
 	if (!any || !f->ready || f->take.busy || f->fenced || f->leaving)
 		return;
 	f->take.busy = true;
-	f->take.has_room = n_jobs > 0;
+	f->take.wants_jobs = n_jobs > 0;
 	fleet_queue(f, op_with_held(f, op_new(&adopt, f->worker_id, n_jobs, EVENTS_MAX)));
 }
 
-/* ---- lost ones ---- */
+/* ---- lost rows ---- */
 
 void fleet_knows(struct fleet *f, fleet_known_fn *knows, void *owner)
 {
@@ -357,12 +395,12 @@ static void look_finish(struct fleet *f, struct op *op)
 	load_next(f);
 }
 
+static const char mine_sql[] =
+	"select job_no, what, parked_on from draftmill.todo where worker_id = $1 order by 1, 2";
+
 static const struct op_kind look = {
 	.name = "look",
-	.statement = {{"fleet_mine",
-		       "select job_no, what, parked_on from draftmill.todo"
-		       " where worker_id = $1 order by 1, 2",
-		       NULL}},
+	.statement = {{.name = "fleet_mine", .sql = mine_sql}},
 	.finish = look_finish,
 };
 

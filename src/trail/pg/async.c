@@ -1,4 +1,12 @@
-/* A connection on the event loop: connects by itself, again and again; then a pipeline of statements and syncs. */
+/*
+ * trail/pg/async.c - a connection on the event loop, with libpq in pipeline mode.
+ *
+ * It resolves the host, runs the password command, and connects. Once it is up, statements go out
+ * without waiting for answers. A queue remembers which answers the server owes.
+ *
+ * Any failure closes the connection, empties that queue, tells the owner and starts a timer for
+ * the next attempt. The owner decides what to send again.
+ */
 #include <arpa/inet.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -8,8 +16,11 @@
 #include "base/os/child.h"
 #include "conn.h"
 
-/* Of each session, whatever the role has; options in the conninfo come behind them and win. Plans are pinned, for a plan made while
- * a table is empty would else stay a sequential scan; with these, arrays are looked up by index and joined by hash. */
+/*
+ * These settings override the role's; options in the conninfo override them in turn. They pin the
+ * plans, because a plan that is made while a table is empty would stay a sequential scan. With
+ * them, `= any(array)` uses an index and joins use a hash.
+ */
 static const char session_settings[] =
 	"-c statement_timeout=30s -c lock_timeout=5s -c idle_in_transaction_session_timeout=30s"
 	" -c synchronous_commit=on -c search_path=draftmill -c timezone=UTC"
@@ -18,7 +29,7 @@ static const char session_settings[] =
 	" -c plan_cache_mode=force_generic_plan -c jit=off"
 	" -c enable_seqscan=off -c enable_nestloop=off -c enable_mergejoin=off";
 
-enum { OPTIONS_MAX = 10000 };
+enum { OPTIONS_MAX = 10000, PARAMS_MAX = 64 };
 enum { CONNECT_MS = 5000, DELAY_MIN_MS = 100, DELAY_MAX_MS = 1000 };
 
 static void start(struct pg *pg);
@@ -39,11 +50,11 @@ static void disconnect(struct pg *pg)
 	pg->error = (struct pg_error){"", ""};
 }
 
-/* The next try comes after 50 to 100 % of the delay, so that a fleet does not come back as one. */
+/* The next attempt waits 50 to 100 % of the delay, so that workers do not all return together. */
 static void lose(struct pg *pg, const char *message)
 {
-	char why[400];
-	pg_say(why, sizeof why, message && *message ? message : "the connection broke");
+	char why[PG_MESSAGE_BYTES];
+	conn_copy_line(why, sizeof why, message && *message ? message : "the connection broke");
 	disconnect(pg);
 	pg->state = PG_WAITING;
 	int64_t half = pg->delay_ms / 2;
@@ -52,8 +63,11 @@ static void lose(struct pg *pg, const char *message)
 	pg->events.down(pg->owner, why);
 }
 
-/* From inside a call of the owner's: down() must come later, from the loop. The watch ends now, for libpq may have closed the socket:
- * libuv aborts on a change to a watch of no descriptor, and its number may be another's before the loop goes on. */
+/*
+ * For a failure inside one of the owner's calls: down() must come later, from the event loop.
+ * The watch ends now, because libpq may have closed the socket. libuv aborts if the watch of a
+ * closed descriptor changes, and the descriptor's number may soon be reused.
+ */
 static void lose_later(struct pg *pg)
 {
 	watch_close(pg->watch);
@@ -75,8 +89,8 @@ static void on_timer(void *owner)
 
 /* ---- coming up ---- */
 
-/* With a standby that does not answer, an operator can make a commit succeed without it: the server then only warns. What is
- * not durable is not stored, so a warning within a batch is its error. */
+/* If a synchronous standby does not answer, an operator can let a commit succeed without it. The
+ * server then only warns. Such a commit is not durable, so any warning counts as an error. */
 static void on_notice(void *owner, const PGresult *notice)
 {
 	struct pg *pg = owner;
@@ -84,9 +98,9 @@ static void on_notice(void *owner, const PGresult *notice)
 	if (pg->first == pg->end || pg->error.text[0] || !severity ||
 	    strcmp(severity, "WARNING") != 0)
 		return;
-	pg_say(pg->error.sqlstate, sizeof pg->error.sqlstate, "01000");
-	pg_say(pg->error.text, sizeof pg->error.text,
-	       PQresultErrorField(notice, PG_DIAG_MESSAGE_PRIMARY));
+	conn_copy_line(pg->error.sqlstate, sizeof pg->error.sqlstate, "01000");
+	conn_copy_line(pg->error.text, sizeof pg->error.text,
+		       PQresultErrorField(notice, PG_DIAG_MESSAGE_PRIMARY));
 }
 
 static void watch(struct pg *pg, int events)
@@ -97,7 +111,7 @@ static void watch(struct pg *pg, int events)
 
 static void connect_on(struct pg *pg)
 {
-	/* libpq may go on to another socket under the same number. */
+	/* libpq may open another socket under the same number. */
 	watch_close(pg->watch);
 	pg->watch = NULL;
 	switch (PQconnectPoll(pg->conn)) {
@@ -124,21 +138,21 @@ static void connect_on(struct pg *pg)
 	pg->events.up(pg->owner);
 }
 
-/* @password NULL: libpq looks for one itself, and reads a file of passwords anew. */
+/* Without a @password, libpq looks for one itself and reads its password file again. */
 static void connect_with(struct pg *pg, const char *password)
 {
-	struct pg_params params;
+	struct conn_options options;
 	char silence_ms[16];
-	params_init(&params, pg->conninfo, pg->application_name, "read-write");
+	conn_options_init(&options, pg->conninfo, pg->application_name, "read-write");
 	/* A silent network ends a connection as soon as it ends an attempt to connect. */
 	snprintf(silence_ms, sizeof silence_ms, "%d", CONNECT_MS);
-	params_put(&params, "tcp_user_timeout", silence_ms);
-	params_put(&params, "keepalives_idle", "2");
-	params_put(&params, "keepalives_interval", "1");
-	params_put(&params, "options", pg->options.p);
-	params_put(&params, "hostaddr", pg->hostaddr);
-	params_put(&params, "password", password);
-	pg->conn = PQconnectStartParams(params.key, params.value, 1);
+	conn_options_put(&options, "tcp_user_timeout", silence_ms);
+	conn_options_put(&options, "keepalives_idle", "2");
+	conn_options_put(&options, "keepalives_interval", "1");
+	conn_options_put(&options, "options", pg->options.p);
+	conn_options_put(&options, "hostaddr", pg->hostaddr);
+	conn_options_put(&options, "password", password);
+	pg->conn = PQconnectStartParams(options.key, options.value, 1);
 	if (PQstatus(pg->conn) == CONNECTION_BAD) {
 		lose(pg, PQerrorMessage(pg->conn));
 		return;
@@ -157,7 +171,7 @@ static void on_password(void *owner, enum status status, struct str output, cons
 	pg->child = NULL;
 	if (status != ST_OK)
 		lose(pg, why->text);
-	else if (password_read(output, password, &err) != ST_OK)
+	else if (conn_read_password(output, password, &err) != ST_OK)
 		lose(pg, err.text);
 	else
 		connect_with(pg, password);
@@ -166,11 +180,11 @@ static void on_password(void *owner, enum status status, struct str output, cons
 
 static void ask_password(struct pg *pg)
 {
-	if (!password_command()) {
+	if (!conn_password_command()) {
 		connect_with(pg, NULL);
 		return;
 	}
-	const struct child_how how = {.argv = password_command(), .limit_ms = PASSWORD_MS};
+	const struct child_how how = {.argv = conn_password_command(), .limit_ms = PASSWORD_MS};
 	pg->child = child_start(pg->reactor, &how, on_password, pg);
 }
 
@@ -197,7 +211,7 @@ static void start(struct pg *pg)
 
 /* ---- the connection ---- */
 
-/* The conninfo's value, else the environment's; NULL: neither has one. */
+/* The value from the conninfo, or else from the environment. NULL: neither has one. */
 static const char *given(const PQconninfoOption *o, const char *key, const char *variable)
 {
 	while (o->keyword && strcmp(o->keyword, key) != 0)
@@ -205,7 +219,7 @@ static const char *given(const PQconninfoOption *o, const char *key, const char 
 	return o->val ? o->val : getenv(variable);
 }
 
-/* One that libpq would look up, and wait for. A list of hosts is left to it. */
+/* Whether libpq would block on a name server for this host. A list of hosts is left to libpq. */
 static bool is_to_resolve(const char *host)
 {
 	uint8_t address[16];
@@ -218,8 +232,8 @@ static void read_conninfo(struct pg *pg)
 	PQconninfoOption *option = PQconninfoParse(pg->conninfo, NULL);
 	if (!option)
 		BUG("a conninfo that was not checked");
-	const char *host = given(option, "host", "PGHOST"),
-		   *own = given(option, "options", "PGOPTIONS");
+	const char *host = given(option, "host", "PGHOST");
+	const char *own = given(option, "options", "PGOPTIONS");
 	if (is_to_resolve(host) && !given(option, "hostaddr", "PGHOSTADDR"))
 		pg->host = mem_must(strdup(host));
 	buf_init(&pg->options, OPTIONS_MAX);
@@ -262,7 +276,7 @@ void pg_free(struct pg *pg)
 
 int64_t pg_reconnect_ms(void)
 {
-	return CONNECT_MS + DELAY_MAX_MS + (password_command() ? PASSWORD_MS : 0);
+	return CONNECT_MS + DELAY_MAX_MS + (conn_password_command() ? PASSWORD_MS : 0);
 }
 
 bool pg_is_up(const struct pg *pg)
@@ -297,16 +311,17 @@ static void on_prepared(struct pg *pg, const char *name, bool fine)
 {
 	struct prepared *p = prepared_as(pg, name);
 	if (fine)
-		p->sure = true;
+		p->is_confirmed = true;
 	else
 		*p = pg->prepared[--pg->n_prepared];
 }
 
-/* Whether the statement can be executed by @name. Not while an earlier batch that prepares it may still fail before it does. */
+/* Whether the statement can run by @name. It cannot while an earlier transaction that prepares it
+ * is unanswered, because that one may fail before it gets so far. */
 static bool can_name(const struct pg *pg, const char *name)
 {
 	const struct prepared *p = name ? prepared_as(pg, name) : NULL;
-	return name && (!p || p->sure || p->batch == pg->batch);
+	return name && (!p || p->is_confirmed || p->transaction_no == pg->transaction_no);
 }
 
 static bool prepare(struct pg *pg, const char *name, const char *sql, const Oid *type, int n)
@@ -316,14 +331,13 @@ static bool prepare(struct pg *pg, const char *name, const char *sql, const Oid 
 	if (!PQsendPrepare(pg->conn, name, sql, n, type))
 		return false;
 	mem_grow(pg->prepared, pg->n_prepared, pg->cap_prepared);
-	pg->prepared[pg->n_prepared++] = (struct prepared){name, pg->batch, false};
+	pg->prepared[pg->n_prepared++] = (struct prepared){name, pg->transaction_no, false};
 	expect(pg, (struct expected){EXPECT_PREPARED, name});
 	return true;
 }
 
 void pg_send(struct pg *pg, const char *name, const char *sql, const struct pg_param *param, int n)
 {
-	enum { PARAMS_MAX = 64 };
 	const char *value[PARAMS_MAX];
 	int length[PARAMS_MAX], binary[PARAMS_MAX];
 	Oid type[PARAMS_MAX];
@@ -337,11 +351,12 @@ void pg_send(struct pg *pg, const char *name, const char *sql, const struct pg_p
 		binary[i] = 1;
 		type[i] = param[i].oid;
 	}
-	bool fine =
-		can_name(pg, name)
-			? prepare(pg, name, sql, type, n) &&
-				  PQsendQueryPrepared(pg->conn, name, n, value, length, binary, 0)
-			: PQsendQueryParams(pg->conn, sql, n, type, value, length, binary, 0);
+	bool fine;
+	if (can_name(pg, name))
+		fine = prepare(pg, name, sql, type, n) &&
+		       PQsendQueryPrepared(pg->conn, name, n, value, length, binary, 0);
+	else
+		fine = PQsendQueryParams(pg->conn, sql, n, type, value, length, binary, 0);
 	if (fine)
 		expect(pg, (struct expected){EXPECT_ANSWER, NULL});
 	else
@@ -361,7 +376,7 @@ void pg_sync(struct pg *pg)
 {
 	if (pg->state != PG_UP)
 		return;
-	pg->batch++;
+	pg->transaction_no++;
 	if (PQpipelineSync(pg->conn))
 		expect(pg, (struct expected){EXPECT_SYNC, NULL});
 	else
@@ -378,11 +393,12 @@ static void note_error(struct pg *pg, const PGresult *r)
 		return;
 	const char *sqlstate = PQresultErrorField(r, PG_DIAG_SQLSTATE);
 	const char *text = PQresultErrorField(r, PG_DIAG_MESSAGE_PRIMARY);
-	pg_say(pg->error.sqlstate, sizeof pg->error.sqlstate, sqlstate ? sqlstate : "");
-	pg_say(pg->error.text, sizeof pg->error.text, text && *text ? text : "no reason given");
+	conn_copy_line(pg->error.sqlstate, sizeof pg->error.sqlstate, sqlstate ? sqlstate : "");
+	conn_copy_line(pg->error.text, sizeof pg->error.text,
+		       text && *text ? text : "no reason given");
 }
 
-/* True: the owner has it now. */
+/* Returns whether @r was handed to the owner. */
 static bool take_result(struct pg *pg, PGresult *r)
 {
 	struct expected e = pg->expected[pg->first];

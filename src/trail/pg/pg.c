@@ -1,5 +1,10 @@
+/*
+ * trail/pg/pg.c - the blocking connection, and what it shares with async.c: the options of a
+ * connection, the password, parameters and results.
+ */
 #include "trail/pg/pg.h"
 
+#include <endian.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -9,33 +14,35 @@
 #include "conn.h"
 #include "loop/row.h"
 
-/* ---- connecting ---- */
+enum { OID_INT8 = 20, OID_TEXT = 25 }; /* as in PostgreSQL's pg_type.dat */
 
-void params_init(struct pg_params *p, const char *conninfo, const char *application_name,
-		 const char *session)
+/* ---- options ---- */
+
+void conn_options_init(struct conn_options *p, const char *conninfo, const char *application_name,
+		       const char *session)
 {
-	*p = (struct pg_params){.n = 0};
-	params_put(p, "client_encoding", "UTF8");
-	params_put(p, "connect_timeout", "10");
+	*p = (struct conn_options){.n = 0};
+	conn_options_put(p, "client_encoding", "UTF8");
+	conn_options_put(p, "connect_timeout", "10");
 	/* A silent network is noticed after about 30 s, not after hours. */
-	params_put(p, "keepalives_idle", "10");
-	params_put(p, "keepalives_interval", "5");
-	params_put(p, "keepalives_count", "4");
-	params_put(p, "tcp_user_timeout", "30000"); /* ms */
-	params_put(p, "target_session_attrs", session);
-	params_put(p, "dbname", conninfo);
-	params_put(p, "application_name", application_name);
+	conn_options_put(p, "keepalives_idle", "10");
+	conn_options_put(p, "keepalives_interval", "5");
+	conn_options_put(p, "keepalives_count", "4");
+	conn_options_put(p, "tcp_user_timeout", "30000"); /* ms */
+	conn_options_put(p, "target_session_attrs", session);
+	conn_options_put(p, "dbname", conninfo);
+	conn_options_put(p, "application_name", application_name);
 }
 
-void params_put(struct pg_params *p, const char *key, const char *value)
+void conn_options_put(struct conn_options *p, const char *key, const char *value)
 {
-	if (p->n + 1 == sizeof p->key / sizeof *p->key)
+	if (p->n + 1 == CONN_OPTIONS_MAX) /* The lists end with NULL. */
 		BUG("more than %d connection options", p->n);
 	p->key[p->n] = key;
 	p->value[p->n++] = value;
 }
 
-void pg_say(char *out, size_t max, const char *message)
+void conn_copy_line(char *out, size_t max, const char *message)
 {
 	size_t n = 0;
 	for (const char *c = message; *c && n + 1 < max; c++)
@@ -55,7 +62,7 @@ enum status pg_conninfo_check(const char *conninfo, bool may_hold_secret, struct
 			"no libpq connection string; write it as `host=.. dbname=.. user=..` or "
 			"as postgresql://..");
 	for (const PQconninfoOption *o = option; o->keyword && !may_hold_secret; o++) {
-		if (o->val && *o->dispchar == '*') /* libpq's mark of what is not to be shown */
+		if (o->val && *o->dispchar == '*') /* So libpq flags a secret. */
 			secret = o->keyword;
 	}
 	enum status status =
@@ -70,19 +77,19 @@ enum status pg_conninfo_check(const char *conninfo, bool may_hold_secret, struct
 
 /* ---- the password ---- */
 
-static const char *const *command; /* of the process: it has one database */
+static const char *const *command; /* A process has only one database. */
 
 void pg_password_command(const char *const *argv)
 {
 	command = argv;
 }
 
-const char *const *password_command(void)
+const char *const *conn_password_command(void)
 {
 	return command;
 }
 
-enum status password_read(struct str output, char password[PASSWORD_MAX], struct err *err)
+enum status conn_read_password(struct str output, char password[PASSWORD_MAX], struct err *err)
 {
 	size_t n = 0;
 	while (n < output.n && output.p[n] != '\n' && output.p[n] != '\r')
@@ -98,8 +105,8 @@ enum status password_read(struct str output, char password[PASSWORD_MAX], struct
 	return ST_OK;
 }
 
-/* Adds the password to @params, from the command if there is one. */
-static enum status ask_password(struct pg_params *params, char password[PASSWORD_MAX],
+/* Adds the password to @options, from the command if there is one. */
+static enum status ask_password(struct conn_options *options, char password[PASSWORD_MAX],
 				struct err *err)
 {
 	struct buf output = BUF(CHILD_OUTPUT_MAX);
@@ -108,15 +115,30 @@ static enum status ask_password(struct pg_params *params, char password[PASSWORD
 	enum status status = child_run(
 		&(struct child_how){.argv = command, .limit_ms = PASSWORD_MS}, &output, err);
 	if (status == ST_OK)
-		status = password_read(buf_view(&output), password, err);
+		status = conn_read_password(buf_view(&output), password, err);
 	if (status == ST_OK)
-		params_put(params, "password", password);
+		conn_options_put(options, "password", password);
 	else
 		err_at(err, "database.password_command: ");
 	if (output.n)
 		explicit_bzero(output.p, output.n);
 	buf_release(&output);
 	return status;
+}
+
+/* ---- parameters ---- */
+
+struct pg_param pg_param_int8(uint8_t bytes[8], int64_t value)
+{
+	const uint64_t big_endian = htobe64((uint64_t)value);
+
+	memcpy(bytes, &big_endian, sizeof(big_endian));
+	return (struct pg_param){OID_INT8, {(const char *)bytes, sizeof(big_endian)}};
+}
+
+struct pg_param pg_param_text(struct str text)
+{
+	return (struct pg_param){OID_TEXT, text};
 }
 
 /* ---- results: a struct pg_rows is libpq's PGresult under another name ---- */
@@ -143,6 +165,11 @@ int64_t pg_int(const struct pg_rows *rows, int row, int column)
 {
 	struct str text = pg_text(rows, row, column);
 	return text.p ? strtoll(text.p, NULL, 10) : ROW_NULL;
+}
+
+bool pg_bool(const struct pg_rows *rows, int row, int column)
+{
+	return str_is(pg_text(rows, row, column), "t");
 }
 
 struct str pg_bytes(const struct pg_rows *rows, struct arena *a, int row, int column)
@@ -175,20 +202,20 @@ static void log_notice(void *owner, const PGresult *notice)
 enum status pg_connect(const char *conninfo, const char *application_name, struct pg **out,
 		       struct err *err)
 {
-	struct pg_params params;
+	struct conn_options options;
 	char password[PASSWORD_MAX];
 	*out = NULL;
 	if (pg_conninfo_check(conninfo, true, err) != ST_OK)
 		return ST_INVALID;
-	params_init(&params, conninfo, application_name, NULL);
-	enum status status = ask_password(&params, password, err);
-	PGconn *conn = status == ST_OK ? PQconnectdbParams(params.key, params.value, 1) : NULL;
+	conn_options_init(&options, conninfo, application_name, NULL);
+	enum status status = ask_password(&options, password, err);
+	PGconn *conn = status == ST_OK ? PQconnectdbParams(options.key, options.value, 1) : NULL;
 	explicit_bzero(password, sizeof password);
 	if (status != ST_OK)
 		return ST_DOWN;
 	if (PQstatus(conn) != CONNECTION_OK) {
-		char why[400];
-		pg_say(why, sizeof why, PQerrorMessage(conn));
+		char why[PG_MESSAGE_BYTES];
+		conn_copy_line(why, sizeof why, PQerrorMessage(conn));
 		PQfinish(conn);
 		return err_set(err, ST_DOWN, "no connection to PostgreSQL: %s", why);
 	}
@@ -198,7 +225,7 @@ enum status pg_connect(const char *conninfo, const char *application_name, struc
 	return ST_OK;
 }
 
-/* Keeps @r in *rows, or frees it and tells what went wrong. */
+/* Hands @r over in *rows, or frees it and reports its error. */
 static enum status check(struct pg *pg, PGresult *r, struct pg_rows **rows, struct err *err)
 {
 	ExecStatusType status = PQresultStatus(r);
@@ -210,15 +237,16 @@ static enum status check(struct pg *pg, PGresult *r, struct pg_rows **rows, stru
 			PQclear(r);
 		return ST_OK;
 	}
-	char why[400];
-	pg_say(why, sizeof why, r ? PQresultErrorMessage(r) : PQerrorMessage(pg->conn));
+	char why[PG_MESSAGE_BYTES];
+	conn_copy_line(why, sizeof why, r ? PQresultErrorMessage(r) : PQerrorMessage(pg->conn));
 	const char *field = r ? PQresultErrorField(r, PG_DIAG_SQLSTATE) : NULL;
-	char sqlstate[6] = "";
+	char sqlstate[PG_SQLSTATE_BYTES] = "";
 	if (field)
-		pg_say(sqlstate, sizeof sqlstate, field);
+		conn_copy_line(sqlstate, sizeof sqlstate, field);
 	PQclear(r);
 	if (PQstatus(pg->conn) != CONNECTION_OK)
 		return err_set(err, ST_DOWN, "the connection to PostgreSQL is gone: %s", why);
+	/* These are invalid_schema_name and undefined_table. */
 	bool no_schema = strcmp(sqlstate, "3F000") == 0 || strcmp(sqlstate, "42P01") == 0;
 	return err_set(err, ST_INVALID, "PostgreSQL (%s): %s%s", sqlstate, why,
 		       no_schema ? "; run `draftmill migrate`" : "");
@@ -238,7 +266,7 @@ enum status pg_script(struct pg *pg, const char *sql, struct err *err)
 	return check(pg, PQexec(pg->conn, sql), NULL, err);
 }
 
-/* A pooler has told us a number of its own in the place of a server process. */
+/* When a client connects, a pooler gives it a made-up process id. */
 enum status pg_refuse_pooler(struct pg *pg, struct err *err)
 {
 	struct pg_rows *rows;

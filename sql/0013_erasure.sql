@@ -1,0 +1,109 @@
+-- Erases a person's texts. This is the only change that the trail allows. It sets each column of a
+-- type personal_* to null, the salts among them. The seals stay, so the hash chain still verifies.
+set role draftmill_owner;
+set search_path = draftmill;
+
+-- A pattern that finds @word in a broken message, after encode(message, 'escape'). Each character
+-- may be UTF-8 or a JSON escape, which is a surrogate pair from U+10000 on (RFC 8259, section 7).
+create function word_pattern(word text) returns text language sql immutable as $$
+	select string_agg(format('(?:\\*%s|%s|%s)',
+		regexp_replace(encode(convert_to(letter, 'UTF8'), 'escape'), '\W', '\\\&', 'g'),
+		escaped, translate(escaped, 'abcdef', 'ABCDEF')), '' order by place)
+	from string_to_table(word, null) with ordinality as w (letter, place),
+		lateral (select ascii(letter) - x'10000'::int) as b (beyond),
+		concat('\\\\u', case when beyond < 0 then lpad(to_hex(ascii(letter)), 4, '0')
+			else to_hex(x'd800'::int + beyond / 1024) || '\\\\u'
+				|| to_hex(x'dc00'::int + beyond % 1024)
+		end) as escaped
+$$;
+
+-- The dead letters that have the id of one of these jobs, or that are decisions about one.
+create function dead_letters_of(jobs bigint[]) returns setof bigint language sql stable as $$
+	with theirs as materialized (
+		select source, id, '"id"\s*:\s*"' || draftmill.word_pattern(id) || '"' as has_id
+		from draftmill.job where job_no = any(jobs))
+	select dead_letter_no from draftmill.dead_letter l
+	where first_job_no = any(jobs) or (l.source, l.id) in (select source, id from theirs)
+		or substring(encode(value, 'escape') from '"job_no"\s*:\s*"?(\d+)')
+			= any(jobs::text[])
+		or (l.subject is null and l.id is null and exists (select from theirs t
+			where key = convert_to(t.id, 'UTF8') or encode(value, 'escape') ~ t.has_id))
+$$;
+
+-- All rounds of these jobs. Each round holds a copy of the text before it.
+create function rounds_of(jobs bigint[]) returns setof bigint language sql stable as $$
+	select r.job_no from draftmill.job_key own
+	join draftmill.job_key r on r.revision = own.revision and (r.key = own.first_key
+		or (r.first_key = own.first_key and (r.revision > 0 or r.round > 0)))
+	where own.job_no = any(jobs)
+$$;
+
+-- Erases the jobs and dead letters with these numbers, and the rounds and dead letters of those
+-- jobs. Returns how many were not erased yet. It erases all or nothing.
+-- Only the owner may call it.
+create function erase_numbers(variadic numbers bigint[]) returns bigint
+language plpgsql set search_path = draftmill, pg_temp as $$
+declare
+	content_id constant text := '^content-[0-9a-f]{32}$';
+	busy bigint;
+	statement text;
+	n_erased bigint;
+begin
+	if current_setting('transaction_isolation') <> 'read committed' then
+		raise exception 'nothing was erased: this transaction may not see the newest rows'
+			using hint = 'set transaction isolation level read committed';
+	end if;
+	numbers := numbers || array(select rounds_of(numbers));
+	numbers := numbers || array(select dead_letters_of(numbers));
+	-- This waits for a decision, or its events, under way.
+	perform from job where job_no = any(numbers) order by job_no for update;
+	-- That decision may have added a round.
+	numbers := numbers || array(select rounds_of(numbers));
+	busy := (select min(job_no) from todo where job_no = any(numbers));
+	if busy is not null then
+		raise exception 'nothing was erased: job or dead letter % is still under way', busy
+			using hint = 'let a worker finish it, then erase again';
+	end if;
+	insert into erasure (job_no)
+		select job_no from job_key where job_no = any(numbers)
+		union select dead_letter_no from dead_letter where dead_letter_no = any(numbers)
+		on conflict do nothing;
+	get diagnostics n_erased = row_count;
+	update job set id = null where job_no = any(numbers) and id ~ content_id;
+	delete from job_key where job_no = any(numbers) and of_content;
+	for statement in
+		select format('update %I set %s where %I = any($1)', relname,
+			string_agg(format('%I = null', personal), ', '),
+			case relname when 'dead_letter' then 'dead_letter_no' else 'job_no' end)
+		from pg_class, personal_columns(oid) as personal
+		where relnamespace = 'draftmill'::regnamespace and relkind in ('r', 'p')
+			and not relispartition
+		group by relname
+	loop
+		execute statement using numbers;
+	end loop;
+	return n_erased;
+end $$;
+
+-- Erases all jobs and dead letters whose `subject` is @person. A dead letter without a readable
+-- subject goes if @person stands in it between quotes, blanks or punctuation.
+create function erase(person text) returns bigint
+language plpgsql strict set search_path = draftmill, pg_temp as $$
+declare
+	boundary constant text := '(?:^|$|[][\s"'',:;=(){}<>]|\\\\[nrt"])';
+	has_person constant text := boundary || word_pattern(person) || '\.?' || boundary;
+	person_in_hex constant text := encode(convert_to(nullif(person, ''), 'UTF8'), 'hex');
+begin
+	return erase_numbers(variadic array(
+		select job_no from job_key where subject = person
+		union all
+		select dead_letter_no from dead_letter
+		where subject = person or (subject is null and (
+			encode(value, 'escape') ~ has_person or encode(key, 'escape') ~ has_person
+			or headers like '%"' || person_in_hex || '"]%'))));
+end $$;
+
+revoke all on function word_pattern, dead_letters_of, rounds_of, erase_numbers, erase from public;
+
+reset search_path;
+reset role;
