@@ -39,6 +39,9 @@ COMPILE      = $(CC_C11) $(CFLAGS) $(HARDEN) -Iinclude -Isrc
 COMPILE_TEST = $(CC_C11) $(SANITIZE) -DDRAFTMILL_FAILPOINTS -Iinclude -Isrc
 COMPILE_TOOL = $(CC_C11) $(CFLAGS) -pthread
 LIBS         = -Wl,--as-needed $(PKG_LIBS) -pthread -lm
+# With 2,000 jobs in flight, glibc's malloc() took a fifth of the worker's time. The sanitizers of
+# the test build bring their own allocator.
+ALLOCATOR    = -ljemalloc
 
 # Sources, and the objects and programs made of them.
 MAIN_C := src/cmd/main.c
@@ -102,9 +105,10 @@ check: ## the rules of the house: rooms, style, purity, words, format, warnings,
 	scripts/install-packages
 	+scripts/check
 
-bench: $(BUILD)/bench/bench_step $(BUILD)/bench/bench_check ## CPU times of steps at the size caps and MB a second of checks, in the build for use
-	$(BUILD)/bench/bench_step
-	$(BUILD)/bench/bench_check
+bench: ## CPU time a job and jobs a second, beside the last figures; RECORD=1 keeps the new ones
+	scripts/install-packages --test
+	+$(MAKE) all tools $(BUILD)/bench/bench_step $(BUILD)/bench/bench_check
+	BUILD=$(BUILD) tests/bench/run $(if $(RECORD),--record)
 
 demo: ## a batch on a private database, a mock broker and a scripted model; see scripts/demo
 	scripts/install-packages --demo
@@ -157,25 +161,27 @@ say = @mkdir -p $(@D); echo "$(1) $@"
 
 $(BUILD)/draftmill: $(OBJECTS)
 	$(call say,LD)
-	$(Q)$(CC) $(LDFLAGS) -o $@ $^ $(LIBS)
+	$(Q)$(CC) $(LDFLAGS) -o $@ $^ $(ALLOCATOR) $(LIBS)
 
 # Debian 13 has another soname for utf8proc. With that library built in, one package fits 12 and 13.
 $(BUILD)/package/draftmill: private PREFIX := /usr
 $(BUILD)/package/draftmill: $(filter src/%,$(STATED_C)) \
 		$(filter-out $(call objects,$(BUILD),$(STATED_C)),$(OBJECTS))
 	$(call say,LD)
-	$(Q)$(COMPILE) $(STATED) $(LDFLAGS) -o $@ $^ $(subst -lutf8proc,-l:libutf8proc.a,$(LIBS))
+	$(Q)$(COMPILE) $(STATED) $(LDFLAGS) -o $@ $^ $(ALLOCATOR) $(subst -lutf8proc,-l:libutf8proc.a,$(LIBS))
 
-$(BUILD)/bench/%: $(BUILD)/obj/tests/bench/%.o $(call objects,$(BUILD),$(ROOM_C))
+$(BUILD)/bench/%: $(BUILD)/obj/tests/bench/%.o $(BUILD)/rooms.a
 	$(call say,LD)
-	$(Q)$(CC) $(LDFLAGS) -o $@ $^ $(LIBS)
+	$(Q)$(CC) $(LDFLAGS) -o $@ $^ $(ALLOCATOR) $(LIBS)
 
 $T/draftmill: $(call objects,$T,$(MAIN_C)) $T/rooms.a
 	$(call say,LD)
 	$(Q)$(CC) $(SANITIZE) -o $@ $^ $(LIBS)
 
 # A thin archive: it names the objects, and a test links only those that it needs.
+$(BUILD)/rooms.a: $(call objects,$(BUILD),$(ROOM_C))
 $T/rooms.a: $(call objects,$T,$(ROOM_C))
+$(BUILD)/rooms.a $T/rooms.a:
 	@rm -f $@
 	$(Q)ar rcsT $@ $^
 

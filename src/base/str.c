@@ -7,7 +7,10 @@ int64_t str_find(struct str s, struct str needle, size_t from)
 {
 	if (needle.n == 0 || from >= s.n)
 		return -1;
-	const char *hit = memmem(s.p + from, s.n - from, needle.p, needle.n);
+	/* memchr() skips far faster than memmem(), and most needles begin with a rare byte. */
+	const char *hit = memchr(s.p + from, needle.p[0], s.n - from);
+	if (hit)
+		hit = memmem(hit, (size_t)(s.p + s.n - hit), needle.p, needle.n);
 	return hit ? hit - s.p : -1;
 }
 
@@ -94,7 +97,7 @@ bool str_only(struct str s, const char *set)
 int str_among(struct str s, const char *const *names)
 {
 	for (int i = 0; names[i]; i++) {
-		if (str_is(s, names[i]))
+		if ((s.n == 0 || s.p[0] == names[i][0]) && str_is(s, names[i]))
 			return i;
 	}
 	return -1;

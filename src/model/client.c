@@ -24,8 +24,8 @@
 
 enum {
 	/* libcurl's work for each transfer grows with the connections of its multi handle. */
-	SHARD_CONNECTIONS = 128,
-	IDLE_CONNECTIONS = 32, /* a shard may keep so many more */
+	SHARD_CONNECTIONS = 32,
+	IDLE_CONNECTIONS = 8, /* a shard may keep so many more */
 	SOCKS_MIN = 64,
 	EVENTS_PER_WAKE = 256,
 	KEPT_HEADER_BYTES = 2048,
@@ -250,10 +250,7 @@ static void set_headers(struct transfer *t, const struct endpoint *e)
 static struct transfer *transfer_new(struct client *client, const struct endpoint *e)
 {
 	struct transfer *t = mem_new(struct transfer);
-	struct err err;
 
-	if (endpoint_check(e, &err) != ST_OK)
-		BUG("an endpoint that was not checked: %s", err.text);
 	t->easy = mem_must(curl_easy_init());
 	t->client = client;
 	t->endpoint = e;

@@ -125,7 +125,8 @@ void endpoint_apply(const struct endpoint *endpoint, CURL *easy)
 {
 	bool https = false, loopback = false;
 
-	url_read(endpoint->url, &https, &loopback);
+	if (!url_read(endpoint->url, &https, &loopback) || !(https || loopback))
+		BUG("an endpoint that was not checked");
 	EASY_SET(easy, CURLOPT_URL, endpoint->url);
 	EASY_SET(easy, CURLOPT_PROTOCOLS_STR, https ? "https" : "http");
 	EASY_SET(easy, CURLOPT_HTTP_VERSION, (long)CURL_HTTP_VERSION_1_1);
