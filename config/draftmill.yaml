@@ -1,138 +1,195 @@
-# The settings of draftmill; this file is also what it reads when no other is named. Before each key: type, default and
-# what it is for, as `draftmill check config --help` tells them. Stronger than this file: the environment (DRAFTMILL_KAFKA_BROKERS
-# for kafka.brokers), and over it a flag (--kafka.brokers=...). Relative paths start at this file's folder; profiles/, prompts/ and
-# tools/ stand beside it.
-#
-# Secrets do not stand here: they come from the environment or from files of their own.
+# The settings of draftmill. A variable (DRAFTMILL_KAFKA_BROKERS) overrides this file, and a flag
+# (--kafka.brokers) overrides both. Relative paths start in this file's folder, which also holds
+# profiles/, prompts/ and tools/. Put no secret here.
 
+# The broker and the topics.
 kafka:
-  # text, default localhost:9092: host:port of the first brokers to ask, commas between
+  # HOST:PORT of the first brokers to ask, separated by commas. Give a text. Default:
+  # `localhost:9092`.
   brokers: localhost:9092
-  # text, default draftmill: consumer group that the workers share
+  # The consumer group that the workers share. Give a text. Default: `draftmill`.
   group: draftmill
-  # text, default draftmill.: stands before the name of every topic
+  # It stands before the name of every topic. Give a text. Default: `draftmill.`.
   topic_prefix: draftmill.
-  # list, default jobs: topics with jobs, without the prefix; earlier ones go first
+  # The topics with jobs, without the prefix. Earlier ones go first. Give a list of 1 or more items,
+  # each a text. Default: `[jobs]`.
   job_topics: [jobs]
-  # map: properties of librdkafka, as its manual names them; passwords belong in the environment
-  options: {}
+  # Properties of librdkafka, as its manual names them. Passwords belong in the environment. Give a
+  # map of names, each with a text.
+  #options:
 
+# The database of the trail.
 database:
-  # text, default "dbname=draftmill user=draftmill_worker": PostgreSQL connection string without a password; what it leaves out comes from PGHOST, PGPASSFILE and so on
+  # The connection string of PostgreSQL, without a password. What it leaves out comes from PGHOST,
+  # PGPASSFILE and so on. Give a text. Default: `dbname=draftmill user=draftmill_worker`.
   conninfo: dbname=draftmill user=draftmill_worker
-  # list: program and arguments, without a shell: the first line it prints is the password; run before each connection
-  #password_command: [vault, read, -field=password, secret/draftmill]
+  # A program and its arguments. It runs without a shell before each connection. Its first line of
+  # output is the password. Give a list of 1 or more items, each a text.
+  #password_command:
 
+# One process of `draftmill work`.
 worker:
-  # integer in jobs, default 2000: jobs in memory at once; small batches may add an eighth
+  # Jobs in memory at once. Small batches may add an eighth. Give an integer from 1 to 8000 (jobs).
+  # Default: `2000`.
   in_flight: 2000
-  # duration in ms, default 10000: a worker silent for so long is taken for dead
+  # A worker that is silent for so long counts as dead. Give an integer from 1000 to 600000 (ms).
+  # Default: `10000`.
   lease_ms: 10000
-  # duration in ms, default 30000: after SIGTERM, time for the calls that are open
+  # After SIGTERM, open calls have so long to end. Give an integer from 0 to 86400000 (ms). Default:
+  # `30000`.
   drain_ms: 30000
-  # path, default ~/.local/state/draftmill: private folder for crash notes
+  # A private folder for crash notes. Give a path. Default: `~/.local/state/draftmill`.
   state_dir: ~/.local/state/draftmill
 
+# Money.
 spend:
-  # decimal in USD: most that all workers together may spend in a day, UTC; without it there is no cap
-  #day_usd: 200
+  # The most that all workers together may spend in a day (UTC). Without it there is no cap. Give a
+  # decimal from 0.000001 to 1000000000 (USD).
+  #day_usd:
 
+# Metrics and health.
 web:
-  # address, default 127.0.0.1:9464: IP:PORT of /metrics, /healthz and /readyz, open to whoever reaches it; "" is off
+  # Where a worker serves /metrics, /healthz and /readyz, to anyone. "" turns them off. Give
+  # IP:PORT, as 127.0.0.1:9464 or [::1]:9464. Default: `127.0.0.1:9464`.
   listen: 127.0.0.1:9464
 
+# The log on standard error.
 log:
-  # text, default info: debug, info, warn or error
+  # The lowest level that is logged. Give debug, info, warn or error. Default: `info`.
   level: info
 
+# The second opinion.
 judge:
-  # text, default drafting-anthropic: the row of `models` that `draftmill judge` asks
+  # The one of `models` that `draftmill judge` asks. Give a text. Default: `drafting-anthropic`.
   model: drafting-anthropic
 
-# Whom to ask, by names of your own. A server on this machine needs no key: base_url http://127.0.0.1:8080/v1 alone will do.
+# The servers of models, under names of your own.
+# providers.NAME.base_url
+#     It must be https, or http to this machine. Without it, the maker of the wire format is asked.
+#     For the provider `openai`, OPENAI_BASE_URL is the default. Give a URL.
+# providers.NAME.key
+#     Where the API key comes from. A file is read again when it changes. A command runs again
+#     before its token expires. Give env:VARIABLE, file:PATH, or a command as [PROGRAM, ARGUMENT,
+#     ..].
+# providers.NAME.auth_header
+#     The header that carries the key, as "api-key: {key}". The wire format has a default. Give a
+#     text.
+# providers.NAME.path
+#     It follows base_url, and may hold {model} and a query. The wire format has a default. Give a
+#     text.
+# providers.NAME.headers
+#     More headers, each as "Name: value". Put no secret here. Give a list of 1 or more items, each
+#     a text.
+# providers.NAME.ca_file
+#     The certificates to trust instead of the system's. Give a path.
+# providers.NAME.client_cert
+#     Your own certificate and its key, both in one PEM file. Give a path.
+# providers.NAME.proxy
+#     A proxy, as http://HOST:PORT. Without it, https_proxy and no_proxy of the environment count.
+#     Requests to this machine never use a proxy. Give a text.
+# providers.NAME.proxy_key
+#     Where USER:PASSWORD for the proxy comes from. It may not be a command. Give env:VARIABLE,
+#     file:PATH, or a command as [PROGRAM, ARGUMENT, ..].
+# providers.NAME.no_proxy
+#     The hosts to reach without the proxy, separated by commas. Give a text.
+
+# The models, under names of your own. Profiles use these names.
+# models.NAME.id
+#     The model as its provider calls it. Give a text. Required.
+# models.NAME.provider
+#     One of `providers`. Give a text. Required.
+# models.NAME.wire
+#     The format of requests and replies. Give openai, gemini or anthropic. Default: `openai`.
+# models.NAME.tokens_per_kb
+#     An upper estimate of the input tokens in 1,000 bytes. Caps are reserved by it. Give an integer
+#     from 1 to 100000 (tokens). Default: `600`.
+# models.NAME.max_output_tokens
+#     The most that the model can write in one reply, reasoning included. Give an integer from 1 to
+#     1000000000 (tokens). Default: `16384`.
+# models.NAME.timeout_ms
+#     The longest time of one call. Give an integer from 1 to 86400000 (ms). Default: `300000`.
+# models.NAME.sampling
+#     Whether the temperature is sent. Many models take none. Give send or omit. Default: `omit`.
+# models.NAME.temperature
+#     It is sent with `sampling: send`. Give a decimal from 0 to 2. Default: `0.7`.
+# models.NAME.schema_mode
+#     How JSON is asked for. Older Gemini models need `openapi`. Give json_schema, json_object,
+#     openapi or none. Default: `json_schema`.
+# models.NAME.max_tokens_field
+#     What wire openai calls the cap of a reply. Older models and other servers need `max_tokens`.
+#     Give max_completion_tokens or max_tokens. Default: `max_completion_tokens`.
+# models.NAME.thinking
+#     A level of reasoning such as `low`, or a number of tokens, as the wire format has it. Without
+#     it, the model decides. Give a text.
+# models.NAME.family
+#     A word such as gpt, gemini or claude. The judge must be of another family than the writer.
+#     Give a text.
+# models.NAME.tier
+#     `flex` is the provider's slow and cheap tier. Give standard or flex. Default: `standard`.
+# models.NAME.flex_price_percent
+#     The share of the price that a flex answer costs. Give an integer from 1 to 100 (percent).
+#     Default: `50`.
+# models.NAME.fallback
+#     A standard model that takes a job over when flex has refused its call five times. Give a text.
+# models.NAME.sunset
+#     From this day on (UTC) the model is not served, and profiles may not use it. A warning comes
+#     30 days before. Give a date, as 2026-12-01.
+# models.NAME.requests_per_minute
+#     The limit of all workers together. 0 is no limit. Give an integer from 0 to 1000000000
+#     (requests). Default: `0`.
+# models.NAME.tokens_per_minute
+#     The limit of all workers together, for input and output. A call reserves its worst case, and
+#     the reply corrects that. 0 is no limit. Give an integer from 0 to 1000000000 (tokens).
+#     Default: `0`.
+# models.NAME.concurrency
+#     Calls that one worker has open at once. 0 is no limit. Give an integer from 0 to 100000
+#     (calls). Default: `128`.
+# models.NAME.prices
+#     The list prices: one for each day on which they change, and for each step by length. Give a
+#     list of 1 or more items, each a map. Required.
+# models.NAME.prices[].valid_from
+#     The first day of this price (UTC). Order the prices by it. Give a date, as 2026-12-01.
+#     Required.
+# models.NAME.prices[].over_prompt_tokens
+#     This price holds for the whole call if its input is longer. Each day begins with 0. Give an
+#     integer from 0 to 1000000000 (tokens). Default: `0`.
+# models.NAME.prices[].in_usd_per_mtok
+#     The price of input. Give a decimal from 0.001 to 10000 (USD per million tokens). Required.
+# models.NAME.prices[].cached_usd_per_mtok
+#     The price of input from the provider's cache. Without it, the price of input counts. Give a
+#     decimal from 0.001 to 10000 (USD per million tokens).
+# models.NAME.prices[].cache_write_usd_per_mtok
+#     The price of input that is written to the cache. Without it, a quarter more than input. Give a
+#     decimal from 0.001 to 10000 (USD per million tokens).
+# models.NAME.prices[].out_usd_per_mtok
+#     The price of output, reasoning included. Give a decimal from 0.001 to 10000 (USD per million
+#     tokens). Required.
+
+# ---- Your providers and models ----
+
+# You need a provider's key only if a profile uses one of its models. A server on this machine needs
+# no key, only its base_url.
 providers:
   openai:
-    # url: https, or http to this machine; without it the address of the wire's maker, for the provider openai OPENAI_BASE_URL before it
     #base_url: https://api.openai.com/v1
-    # credential: env:VARIABLE, file:PATH (read again when it changes), or a command as a list, [PROGRAM, ARGUMENT, ..]: what it prints, asked again before that expires
     key: env:OPENAI_API_KEY
     #key: file:/run/secrets/openai
     #key: [vault, read, -field=token, secret/openai]
-    # text: header that carries the key, as "api-key: {key}"; without it the one of the wire
-    #auth_header: "Authorization: Bearer {key}"
-    # text: behind base_url instead of the wire's, with {model} for the model's id; it may end in ?NAME=VALUE
-    #path: /openai/deployments/{model}/chat/completions?api-version=2024-10-21
-    # list: more headers, each as "Name: value"; they are no place for secrets
-    #headers: ["X-Team: letters"]
-    # path: certificates to trust instead of the system's
-    #ca_file: /etc/ssl/certs/ours.pem
-    # path: certificate and key of our own, both in one PEM file
-    #client_cert: /etc/draftmill/client.pem
-    # text: http://HOST:PORT to go through; without it https_proxy and no_proxy of the environment count; never for this machine
-    #proxy: http://proxy.example:3128
-    # credential: USER:PASSWORD for it: env:VARIABLE or file:PATH
-    #proxy_key: env:PROXY_USERPWD
-    # text: hosts that are reached without it, commas between
-    #no_proxy: models.example
-  # You need a provider's key only if a profile uses one of its models.
   gemini: {key: "env:GEMINI_API_KEY"}
   anthropic: {key: "env:ANTHROPIC_API_KEY"}
 
-# What to ask, by names of your own; profiles use these. A profile's critic must be another model than its generator. Prices and
-# limits are the provider's: look them up before you spend money. A model without a price is refused.
+# Prices and limits are the provider's. Look them up before you spend money.
 models:
   drafting:
-    # text, required: the model as its provider calls it
     id: gpt-6.2-sol
-    # text, required: one of the providers above
-    provider: openai
-    # text, default openai: wire format: openai, gemini or anthropic
-    wire: openai
-    # integer in tokens, default 600: upper estimate of the input tokens in 1,000 bytes; caps are reserved by it
-    tokens_per_kb: 600
-    # integer in tokens, default 16384: most the model may write in one reply, reasoning included
-    max_output_tokens: 16384
-    # duration in ms, default 300000: longest time of one call
-    timeout_ms: 300000
-    # text, default omit: send the temperature, or omit it where the model takes none
-    sampling: omit
-    # decimal, default 0.7: 0 to 2, with sampling: send
-    temperature: 0.7
-    # text, default json_schema: how JSON is asked for: json_schema, json_object, openapi (older Gemini) or none
-    schema_mode: json_schema
-    # text, default max_completion_tokens: of wire openai: max_completion_tokens, or max_tokens for older models and imitators
-    max_tokens_field: max_completion_tokens
-    # text: a level such as low, or a number of tokens, as the wire has it; without it the model decides
-    thinking: low
-    # text: a word such as gpt, gemini or claude; the judge must be of another family than the writer
     family: gpt
-    # text, default standard: standard, or flex: the provider's slow and cheap tier
-    tier: standard
-    # integer in percent, default 50: what an answer of the flex tier costs, of the prices below
-    flex_price_percent: 50
-    # text: a standard model that takes a job over when flex has refused its call five times
-    #fallback: careful
-    # date: day, UTC, from which on the maker does not serve it: refused then, warned of 30 days before
+    provider: openai
+    thinking: low
     #sunset: YYYY-MM-DD
-    # integer in requests, default 0: limit of all workers together; 0 is none
-    requests_per_minute: 0
-    # integer in tokens, default 0: the same of tokens, input and output: reserved at their worst case, corrected by the reply; 0 is none
-    tokens_per_minute: 0
-    # integer in calls, default 128: calls open at once in one worker; 0 is no limit
-    concurrency: 128
-    # list, required: list prices, a row for each day from which they hold and for each step by prompt length
     prices:
-        # date, required: first day, UTC; the rows stand in this order
       - valid_from: 2026-11-17
-        # integer in tokens, default 0: the row prices the whole call if its input is longer; each day starts with a row of 0
-        over_prompt_tokens: 0
-        # decimal in USD per million tokens, required: input
         in_usd_per_mtok: 2.00
-        # decimal in USD per million tokens: input read from the provider's cache; without it the price of input
         cached_usd_per_mtok: 0.10
-        # decimal in USD per million tokens: input written to the provider's cache; without it a quarter over the price of input
-        #cache_write_usd_per_mtok: 2.50
-        # decimal in USD per million tokens, required: output, all that is billed as such
         out_usd_per_mtok: 10.00
       - valid_from: 2026-11-17
         over_prompt_tokens: 272000
@@ -140,7 +197,8 @@ models:
         cached_usd_per_mtok: 0.20
         out_usd_per_mtok: 15.00
 
-  # The next tier up, for work that cannot miss: in a profile, `models: {generator: careful, critic: drafting}`. It costs four times as much.
+  # The next tier up costs four times as much. Use it for work that must not miss, in a profile with
+  # `models: {generator: careful, critic: drafting}`.
   #careful:
   #  id: gpt-6.2-astra
   #  provider: openai

@@ -1,5 +1,6 @@
 /*
- * config/profile_file.h - one profile file, with prompts and model rows put in, as the canonical JSON that loop/profile.h reads.
+ * config/profile_file.h - makes profiles of one file in profiles/: the file's own, and one for each
+ * of its arms. Each fault names a file and a line.
  */
 #ifndef CONFIG_PROFILE_FILE_H
 #define CONFIG_PROFILE_FILE_H
@@ -7,36 +8,36 @@
 #include "config/settings.h"
 #include "loop/arm.h"
 
-struct prompt_texts { /* of all profiles: prompts/LANG/ROLE.txt and rubric.txt */
+/* The prompts that all profiles share: prompts/LANGUAGE/ROLE.txt and rubric.txt. */
+struct prompt_texts {
 	struct str text[N_LANGUAGES][N_ROLES];
 	struct str rubric[N_LANGUAGES];
-	bool is_faulty; /* some file is, which was told */
+	bool is_faulty; /* a fault was added, and no profile can be made */
 };
 
-/* Faults are told with their file and line. */
 void prompt_texts_read(struct arena *, const struct settings *, struct faults *,
 		       struct prompt_texts *out);
-
-struct profile_arm { /* the profile with the arm's keys put over its own: whole, with a hash of its own */
-	struct str name;
-	int64_t share; /* 1..ARM_SHARE_MAX; see loop/arm.h */
-	const struct profile *profile;
-};
-
-struct profile_file {
-	struct str name;	       /* the file's, without .yaml; the profile bears it too */
-	const struct profile *profile; /* without its arms; NULL: there are faults */
-	const char *fault;	       /* the first of them, unless they were told; else "" */
-	struct profile_arm arm[ARMS_MAX];
-	int n_arm; /* 0, or 2..ARMS_MAX, no two of one name or one hash */
-};
-
-/* Faults are told with file and line. Lives in @a. @name is the file's, "customer-email.yaml". */
-void profile_file_read(struct arena *a, const struct settings *, const struct prompt_texts *,
-		       const char *name, struct profile_file *out, struct faults *);
 
 /* Reads and checks prompts/LANGUAGE/@name.txt into @a. Do not use it if a fault was added. */
 struct str template_read(struct arena *a, const struct settings *, enum language, const char *name,
 			 struct faults *);
+
+struct profile_arm {
+	struct str name;
+	int64_t share;		       /* 1..ARM_SHARE_MAX; see loop/arm.h */
+	const struct profile *profile; /* the file's keys, with those of the arm merged in */
+};
+
+struct profile_file {
+	struct str name;	       /* without .yaml; it is the profile's name too */
+	const struct profile *profile; /* without its arms; NULL: the file has faults */
+	const char *fault;	       /* the first fault, if the caller has not told it */
+	struct profile_arm *arm;       /* no two have the same name or hash */
+	int n_arm;		       /* 0, or 2..ARMS_MAX */
+};
+
+/* Reads profiles/@name, such as "customer-email.yaml", into @a. */
+void profile_file_read(struct arena *a, const struct settings *, const struct prompt_texts *,
+		       const char *name, struct profile_file *out, struct faults *);
 
 #endif

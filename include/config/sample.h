@@ -1,24 +1,16 @@
 /*
- * config/sample.h - the sample jobs of a profile, and what must become of them. They lie beside the profile, in a folder of its name:
+ * config/sample.h - the sample jobs of a profile, and what must become of them.
  *
- *	jobs.jsonl     one job a line, as `submit` and `try` take it; each with an id of its own
- *	expected.yaml  a list, one item for each job: `id`, `outcome`, `stop_reason`, optionally `text` (of the draft that is delivered) and
- *	               `score` (its critique's, 0..100) and `cites` (the sources that all issues name, in their order: "S1, no source"), and
- *	               `replies`: what the models and tools answer, in the order in which they are asked, each as `ROLE: text`
- *	               (generator, critic, refiner, tool)
- *
- * A reply is the JSON object of loop/form.h, whatever the model's row says. A draft without fields
- * may be the text alone. The player adds the call's key and the marks to a verdict.
- *
- * A sample is played through the loop itself with these replies: no model, no tool, no broker and no database is asked.
+ * They lie beside the profile, in a folder of its name. jobs.jsonl has one job a line, as `submit`
+ * takes it. expected.yaml has one item for each job, with the replies of models and tools.
+ * `draftmill help samples` lists its keys. A reply is the JSON object of loop/form.h, whatever the
+ * model's schema_mode is.
  */
 #ifndef CONFIG_SAMPLE_H
 #define CONFIG_SAMPLE_H
 
 #include "config/profiles.h"
 #include "loop/stop_reason.h"
-
-enum { SAMPLES_MAX = 1000, SAMPLE_REPLIES_MAX = 100 };
 
 #define SAMPLE_JOBS "jobs.jsonl"
 #define SAMPLE_EXPECTED "expected.yaml"
@@ -30,24 +22,28 @@ struct sample_reply {
 
 struct sample {
 	struct str id;
-	struct str job;	   /* absent: there is none of this id */
-	const char *place; /* "FILE:LINE" where it is expected */
+	struct str job;	   /* its message */
+	const char *place; /* "FILE:LINE" of its item */
+	enum outcome outcome;
 	enum stop_reason why;
 	struct str text;  /* absent: any */
-	struct str cites; /* as above; absent: any */
+	struct str cites; /* absent: any */
 	int64_t score;	  /* -1: any */
 	const struct sample_reply *reply;
 	int n_reply;
 };
 
-/* The folder of a profile's samples, in @a. */
+extern const struct field_row sample_rows[];
+
+/* Returns the folder of a profile's samples, in @a. */
 const char *sample_folder(struct arena *a, const struct settings *, struct str profile);
 
-/* All samples of @profile, in @a, in the order of expected.yaml. False: there are faults. */
+/* Reads all samples of a profile into @a, in the order of expected.yaml. False: it added faults. */
 bool samples_read(struct arena *a, const struct profiles *, const struct profile *,
 		  const struct sample **out, int *n, struct faults *) MUST_CHECK;
 
-/* Plays a sample. True: it went as expected. False: *difference says how it did not, for a person; it may quote drafts. */
+/* Plays a sample through the loop. Returns whether it ends as expected. If not, *difference tells a
+ * person how it differs, and may quote drafts. */
 bool sample_play(const struct profiles *, const struct profile *, const struct sample *,
 		 struct buf *difference);
 

@@ -1,17 +1,15 @@
 /*
- * config/settings.h - the configuration of a process. One table (settings_table.c) gives every key its type, default, unit and text; the sample
- * file, the README and --help are checked against it. Sources, strongest first: flag --a.b=V, environment DRAFTMILL_A_B, file, default.
+ * config/settings.h - the settings of a process. They are read once, at its start.
  *
- * Besides the table's scalar keys there are three open sections: `providers.NAME`, `models.NAME` (capability and price rows) and
- * `kafka.options` (any librdkafka property). Secrets never stand in the file: a provider names where its key comes from.
- *
- * Beside the file stand the folders profiles/, prompts/ and tools/.
+ * The table in settings.c gives each key its type, default and sentence. The sources are, from the
+ * strongest: the flag --a.b, the variable DRAFTMILL_A_B, the file, the default. The file holds no
+ * secret; it says where each one comes from. The folders profiles/, prompts/ and tools/ lie
+ * beside it.
  */
 #ifndef CONFIG_SETTINGS_H
 #define CONFIG_SETTINGS_H
 
-#include "base/fault.h"
-#include "base/yaml.h"
+#include "base/field.h"
 #include "kafka/consumer.h"
 #include "kafka/topics.h"
 #include "loop/profile.h"
@@ -19,27 +17,27 @@
 
 struct settings {
 	struct arena *arena;
-	const char *path;      /* of the file; NULL: defaults alone */
-	const char *directory; /* of the file: relative paths in it start there */
-	int64_t modified_ms;   /* of the file when it was read, Unix time */
+	const char *path;      /* of the file; NULL: there is none */
+	const char *directory; /* of the file */
+	int64_t modified_ms;   /* when the file was last changed, in Unix time */
 
+	/* The rows of settings.c describe the other members. */
 	const char *kafka_brokers, *kafka_group, *kafka_topic_prefix;
-	const char *const *job_topic; /* full names, prefix put before them */
+	const char *const *job_topic; /* with the prefix */
 	int n_job_topic;
 	const struct kafka_option *kafka_option;
 	int n_kafka_option;
 
 	const char *database_conninfo;
-	const char *const *password_command; /* NULL at its end; NULL: none */
+	const char *const *password_command; /* it ends with NULL; NULL: there is none */
 	int n_password_command;
 
-	int64_t in_flight; /* jobs in memory */
-	int64_t lease_ms, drain_ms;
-	int64_t day_micro_usd;	/* the fleet's cap; 0: none */
-	const char *state_dir;	/* for crash notes */
-	const char *web_listen; /* IP:PORT; NULL: off */
+	int64_t in_flight, lease_ms, drain_ms;
+	const char *state_dir;
+	int64_t day_micro_usd;	/* 0: no cap */
+	const char *web_listen; /* NULL: off */
 	const char *log_level;
-	struct str judge_model; /* the name of a row; `judge` checks it */
+	struct str judge_model;
 
 	const struct provider *provider;
 	int n_provider;
@@ -47,34 +45,37 @@ struct settings {
 	int n_model;
 };
 
-struct flag { /* of the command line: --a.b=V or --a.b V */
+extern const struct field_row settings_rows[];
+
+/* An option of the command line: --KEY=VALUE or --KEY VALUE. */
+struct flag {
 	const char *key, *value;
 };
 
-/* Reads file, environment and flags; everything lives in @a. False: there are faults, and *out is good for its path alone; unknown
- * keys come with a suggestion. @path NULL: DRAFTMILL_CONFIG, else config/draftmill.yaml here,
- * in /etc/draftmill or as installed, else none.
- * The environment sets keys of providers and models that the file or a flag names. */
+/*
+ * Reads the file, the environment and the flags into @a. If @path is NULL, the file is
+ * DRAFTMILL_CONFIG, config/draftmill.yaml, the one in /etc/draftmill, or the installed one.
+ * A variable can set keys only of the providers and models that the file names.
+ * Returns false if it has added faults. Then only `path` is valid in *out.
+ */
 bool settings_read(struct arena *a, const char *path, const struct flag *flag, int n_flag,
 		   struct settings *out, struct faults *) MUST_CHECK;
 
-/* One line of documentation a key: for --help, the README and the sample file. NULL past the end. @fallback NULL: it must be given;
- * "": there is none, it may be left out. @unit "": none. */
-struct setting_doc {
-	const char *key, *type, *fallback, *unit, *text;
-};
-const struct setting_doc *setting_doc_at(int i);
+/* Reads any YAML file of the configuration into @a. It borrows @path. NULL: it added a fault. */
+struct node *settings_read_yaml(struct arena *a, const char *path, struct faults *);
 
 /* Returns what kafka/topics.h needs of the settings. It lives in their arena. */
 const struct topics *settings_topics(const struct settings *);
-/* The topic's place among the job topics, from 0. An unknown one counts as the last. */
+
+/* Returns the topic's place among the job topics, from 0. An unknown one counts as the last. */
 int settings_topic_rank(const struct settings *, struct str topic);
 
-const struct model *settings_model(const struct settings *, struct str name); /* NULL: none */
-/* The fallback of the row that a profile names; NULL: it has none. */
+/* These three return NULL if there is none. @named is a model of a profile. */
+const struct provider *settings_provider(const struct settings *, struct str name);
+const struct model *settings_model(const struct settings *, struct str name);
 const struct model *settings_fallback(const struct settings *, const struct model *named);
-/* Whether @row is that row or its fallback. */
+
+/* Whether @row is the settings' model of that name, or its fallback. */
 bool settings_may_ask(const struct settings *, const struct model *named, const struct model *row);
-const struct provider *settings_provider(const struct settings *, struct str name); /* NULL: none */
 
 #endif

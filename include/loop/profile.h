@@ -136,25 +136,11 @@ struct profile {
 	int n_tool;
 };
 
-/* Reads a resolved profile; lives in @a. NULL: there are faults, each "models.critic.id: what is wrong; the fix". Checks rules among
- * keys too: critic and generator of one id are refused but in mode reflect, which wants one id for all, temperature_milli is
- * 0..2000, a model has a price, unknown template variables. */
-const struct profile *profile_read(struct arena *a, struct str canonical_json,
-				   struct faults *) MUST_CHECK;
-
 /* How many roles it calls, from ROLE_GENERATOR on. */
 int profile_n_roles(const struct profile *);
 /* The model that plays a role. In mode oneshot the generator's model fixes given issues. */
 const struct model *profile_model(const struct profile *, enum role);
 /* Whether one of these roles has a model of this name. */
 bool profile_uses(const struct profile *, struct str model_name);
-
-/* The rows of all roles as a JSON object in @a. It leaves out a role whose row has no name. */
-struct str role_models_json(struct arena *a, const struct model model[N_ROLES]);
-/* Reads such an object into N_ROLES rows in @a. NULL: it is none. */
-const struct model *role_models_read(struct arena *a, struct str json);
-
-/* A row as it stands in a profile's JSON. */
-void model_put(struct json_out *, const char *key, const struct model *);
 
 #endif

@@ -12,22 +12,18 @@
 #ifndef LOOP_STAKES_H
 #define LOOP_STAKES_H
 
-#include "base/fault.h"
 #include "loop/job.h"
 
 enum { STAKES_RULES_MAX = 20, STAKES_VALUE_BYTES_MAX = 1000 };
 
 struct stakes_rule {
 	struct str variable;
-	const struct str *value; /* one_of, folded */
+	const struct str *given; /* the texts of one_of */
+	const struct str *value; /* the same, trimmed and folded */
 	int n_value;
 	enum stakes stakes;
 	struct str by, by_doubt; /* what stakes_by says */
 };
-
-/* The profile's list; NULL: it has none. Each fault is added as "stakes_rules[0].stakes: what is wrong; the fix". */
-const struct stakes_rule *stakes_rules_read(struct arena *, const struct json *array, int *n,
-					    struct faults *);
 
 /* Sets stakes and stakes_by of a job just read. */
 void stakes_settle(struct job *, const struct profile *);

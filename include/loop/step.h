@@ -50,6 +50,8 @@ struct fact {
 	/* For started and resumed: the models of all roles from now on, borrowed. NULL: as
 	 * before. */
 	const struct model *models;
+	/* The same as they are stored. step_fact() sets only this; its caller reads `models`. */
+	struct str models_json;
 };
 
 struct draft {

@@ -31,8 +31,8 @@ extern const struct wire wire_tool;
 bool model_is_tool(const struct model *);
 const struct tool *tool_of(const struct model *); /* which it must be */
 
-/* A profile's tools; lives in @a. @array NULL: none. Faults are "tools[1].name: what is wrong; the fix". */
-const struct tool *tools_read(struct arena *a, const struct json *array, int *n, struct faults *);
+/* Returns the model of the runs of the tool @name. Its id lives in @a. */
+struct model tool_model(struct arena *a, struct str name, int64_t timeout_ms);
 
 /* Reads a run's answer about @draft, as a critique without score and verdict; category "tool:NAME", or "tool:NAME/CATEGORY". Always
  * fills *out; look at `valid`. */

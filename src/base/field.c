@@ -107,7 +107,7 @@ bool field_refuse(struct field_reader *r, const struct node *node, const char *b
 }
 
 /* Returns how a fault calls a value that does not fit. */
-static struct str shown(struct arena *a, const struct node *node)
+static struct str shown(struct arena *a, const struct field_row *row, const struct node *node)
 {
 	if (node->kind == NODE_MAP)
 		return STR_OF("this map");
@@ -115,6 +115,9 @@ static struct str shown(struct arena *a, const struct node *node)
 		return node->child ? STR_OF("this list") : STR_OF("an empty list");
 	if (node->text.n == 0)
 		return STR_OF("an empty value");
+	/* What stands in the place of a whole section, as in `database: URL`, may hold a secret. */
+	if (row->rows || row->is_named)
+		return STR_OF("a single value");
 	if (node->text.n > SHOWN_BYTES_MAX || strpbrk(node->text.p, "\r\n\033"))
 		return STR_OF("this text");
 	return node->kind == NODE_LITERAL ? node->text : arena_printf(a, "\"%s\"", node->text.p);
@@ -127,7 +130,7 @@ static bool refuse_unfit(struct field_reader *r, const struct field_row *row,
 	struct buf wanted = BUF(PHRASE_BYTES_MAX);
 
 	describe(row, &wanted);
-	return field_refuse(r, node, NULL, "%s does not fit; give %s", shown(r->a, node).p,
+	return field_refuse(r, node, NULL, "%s does not fit; give %s", shown(r->a, row, node).p,
 			    arena_take(r->a, &wanted).p);
 }
 

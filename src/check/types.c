@@ -65,7 +65,8 @@ static bool read_type(struct field_reader *r, const struct field_row *row, const
 	for (size_t i = 0; (type = check_type_at(i)); i++)
 		suggest_offer(&meant, str_c(type->name));
 	if (meant.best.p)
-		field_refuse(r, node, NULL, "unknown; did you mean %s", meant.best.p);
+		field_refuse(r, node, NULL, "\"%s\" is unknown; did you mean %s", node->text.p,
+			     meant.best.p);
 	return false;
 }
 
@@ -74,7 +75,7 @@ static struct node *write_type(struct arena *a, const struct field_row *row, con
 	return node_new(a, NODE_STRING, str_c((*(const struct check_type *const *)member)->name));
 }
 
-static const struct field_type as_type = {"a type from `draftmill help --checks`", FIELD_TEXT_KINDS,
+static const struct field_type as_type = {"a type from `draftmill help checks`", FIELD_TEXT_KINDS,
 					  read_type, write_type};
 
 const struct field_row check_rows[] = {

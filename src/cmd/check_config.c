@@ -147,7 +147,6 @@ const struct command check_config_command = {
 	.summary = "Finds faults in settings, profiles, keys and connections",
 	.option = options,
 	.reads_settings = true,
-	.lists_settings = true,
 	.run = run,
 	.notes = "Without --offline it sends each model a few short probes, which cost a\n"
 		 "little money.",

@@ -1,11 +1,141 @@
-/* `draftmill help`: the man page and bash's completion, from the tables that --help prints. */
+/*
+ * cmd/help.c - `draftmill help` prints the tables of commands and keys: as text, as Markdown, as
+ * the head of the sample file, as the man page, and as the completion for bash.
+ */
 #include "cmd/shared/command.h"
+
+#include "config/blind.h"
+#include "config/profile.h"
+#include "config/sample.h"
 
 #include <stdio.h>
 
-/* --- the man page, in the macros of man(7) --- */
+enum { COLUMNS = 80, YAML_COLUMNS = 100, PHRASE_BYTES_MAX = 4096 };
 
-/* Text of @s in roff: no character of it is a command, and a - can be copied from the page and used. */
+static const struct key_table {
+	const char *name, *title;
+	const struct field_row *rows; /* NULL: those of the check types */
+} tables[] = {
+	{"settings", "SETTINGS", settings_rows},
+	{"profile", "KEYS OF A PROFILE", profile_rows},
+	{"checks", "TYPES OF CHECKS", NULL},
+	{"samples", "KEYS OF A SAMPLE", sample_rows},
+	{"blind", "KEYS OF A BLIND TEST", blind_rows},
+	{0},
+};
+
+/* Visits all rows of a table. A check type is visited as a map of its arguments. */
+static void walk(const struct key_table *table, field_visit *visit, struct arena *a)
+{
+	const struct check_type *type;
+
+	field_walk(table->rows, "", visit, a);
+	for (size_t i = 0; !table->rows && (type = check_type_at(i)); i++) {
+		const struct field_row rows[] = {
+			{type->name, &as_map, type->about, .rows = type->arg}, {0}};
+
+		field_walk(rows, "", visit, a);
+	}
+}
+
+/* Whether the row only groups the keys below it. */
+static bool is_section(const struct field_row *row)
+{
+	return row->is_named ? row->rows != NULL : row->type == &as_map && !row->item_bytes;
+}
+
+/* Returns the row's sentences, followed by what to give and by the default. */
+static const char *explain(struct arena *a, const struct field_row *row)
+{
+	struct buf text = BUF(PHRASE_BYTES_MAX), value = BUF(PHRASE_BYTES_MAX);
+
+	if (is_section(row))
+		return row->about;
+	field_describe(row, &value);
+	buf_puts(&text, row->about);
+	if (!str_is(buf_view(&value), as_text.name))
+		buf_printf(&text, " Give %s.", value.p);
+	buf_release(&value);
+	if (row->fallback)
+		buf_printf(&text, " Default: `%s`.", row->fallback);
+	if (row->required)
+		buf_puts(&text, " Required.");
+	return arena_take(a, &text).p;
+}
+
+/* Prints @text in lines that each begin with @indent. */
+static void put_wrapped(const char *indent, const char *text, size_t columns)
+{
+	struct str rest = str_c(text), word;
+	size_t column = 0;
+
+	while (str_part(&rest, " ", &word)) {
+		if (column > 0 && column + 1 + word.n > columns) {
+			putchar('\n');
+			column = 0;
+		}
+		column += (size_t)printf("%s%.*s", column > 0 ? " " : indent, STR_ARG(word));
+	}
+	putchar('\n');
+}
+
+/* ---- text and Markdown ---- */
+
+static void put_text_row(void *arena, const char *key, const struct field_row *row)
+{
+	printf("%s  %s\n", row->rows || is_section(row) ? "\n" : "", key);
+	put_wrapped("      ", explain(arena, row), COLUMNS);
+}
+
+static void put_markdown_row(void *arena, const char *key, const struct field_row *row)
+{
+	struct buf value = BUF(PHRASE_BYTES_MAX);
+
+	if (is_section(row)) {
+		printf("| **`%s`** | %s | | |\n", key, row->about);
+		return;
+	}
+	field_describe(row, &value);
+	printf("| `%s` | %s | %s | ", key, row->about, arena_take(arena, &value).p);
+	if (row->fallback)
+		printf("`%s` |\n", row->fallback);
+	else
+		puts(row->required ? "required |" : "|");
+}
+
+/* ---- the sample file ---- */
+
+/* A key of a provider or of a model is only explained, because its name is the user's. */
+static void put_yaml_row(void *arena, const char *key, const struct field_row *row)
+{
+	if (strstr(key, "NAME")) {
+		put_wrapped("# ", key, YAML_COLUMNS);
+		put_wrapped("#     ", explain(arena, row), YAML_COLUMNS);
+	} else if (is_section(row)) {
+		printf(row->is_named ? "\n# %s\n" : "\n# %s\n%s:\n", row->about, key);
+	} else {
+		put_wrapped("  # ", explain(arena, row), YAML_COLUMNS);
+		if (row->fallback)
+			printf("  %s: %s\n", row->key, row->fallback);
+		else
+			printf("  #%s:\n", row->key);
+	}
+}
+
+static void put_yaml(struct arena *a)
+{
+	put_wrapped(
+		"# ",
+		"The settings of draftmill. A variable (DRAFTMILL_KAFKA_BROKERS) overrides this "
+		"file, and a flag (--kafka.brokers) overrides both. Relative paths start in this "
+		"file's folder, which also holds profiles/, prompts/ and tools/. Put no secret here.",
+		YAML_COLUMNS);
+	field_walk(settings_rows, "", put_yaml_row, a);
+}
+
+/* ---- the man page, in the macros of man(7) ---- */
+
+/* Escapes @s, so that roff sees no command in it and a reader can copy its hyphens. */
 static void put_roff(const char *s)
 {
 	bool line_starts = true;
@@ -42,61 +172,52 @@ static void put_term(const char *name, const char *value)
 	putchar('\n');
 }
 
-static void put_options(const struct option *option)
+static void put_options(struct arena *a, const struct option *option)
 {
 	for (; option && option->name; option++) {
-		char name[60];
-		snprintf(name, sizeof(name), "--%s", option->name);
-		put_term(name, option->value);
+		put_term(arena_printf(a, "--%s", option->name).p, option->value);
 		put_paragraph(option->text, "\n");
 	}
 }
 
-static void put_command(const struct command *command)
+static void put_command(struct arena *a, const struct command *command)
 {
 	printf(".SS %s\n\\fBdraftmill\\ %s\\fR ", command->name, command->name);
 	put_paragraph(command->usage, "\n.PP\n");
 	put_paragraph(command->summary, ".\n");
-	put_options(command->option);
+	put_options(a, command->option);
 	if (command->notes) {
 		fputs(".PP\n", stdout);
 		put_paragraph(command->notes, "\n");
 	}
 }
 
-static void put_settings(void)
+static void put_man_row(void *arena, const char *key, const struct field_row *row)
 {
-	const struct setting_doc *d;
-
-	for (int i = 0; (d = setting_doc_at(i)); i++) {
-		put_term(d->key, NULL);
-		put_paragraph(d->text, "\n");
-		printf("(%s%s%s", d->type, *d->unit ? " in " : "", d->unit);
-		if (!d->fallback || *d->fallback) {
-			fputs(d->fallback ? "; default " : "; required", stdout);
-			put_roff(d->fallback ? d->fallback : "");
-		}
-		fputs(")\n", stdout);
-	}
+	put_term(key, NULL);
+	put_paragraph(explain(arena, row), "\n");
 }
 
-static void put_man(void)
+static void put_man(struct arena *a)
 {
 	const struct command *command;
 
-	fputs(".TH DRAFTMILL 1 \"\" \"draftmill " DRAFTMILL_VERSION "\" \"User commands\"\n"
-	      ".SH NAME\ndraftmill \\- drafts texts with a critic in the loop, jobs from Kafka, trail in PostgreSQL\n"
-	      ".SH SYNOPSIS\n\\fBdraftmill\\fR \\fICOMMAND\\fR ...\n.SH COMMANDS\n",
-	      stdout);
+	puts(".TH DRAFTMILL 1 \"\" \"draftmill " DRAFTMILL_VERSION "\" \"User commands\"\n"
+	     ".SH NAME\ndraftmill \\- drafts texts with a critic in the loop, "
+	     "jobs from Kafka, trail in PostgreSQL\n"
+	     ".SH SYNOPSIS\n\\fBdraftmill\\fR \\fICOMMAND\\fR ...\n.SH COMMANDS");
 	for (int i = 0; (command = command_at(i)); i++)
-		put_command(command);
+		put_command(a, command);
 	fputs(".SH OPTIONS OF EVERY COMMAND\n", stdout);
-	put_options(command_common_options);
+	put_options(a, command_common_options);
 	put_term("--KEY", "VALUE");
-	fputs("A setting, as \\-\\-kafka.brokers \\fIHOST:PORT\\fR.\n.SH SETTINGS\n"
-	      "Strongest first: the flag \\-\\-a.b, the variable DRAFTMILL_A_B, the file, the default.\n",
-	      stdout);
-	put_settings();
+	put_paragraph("A setting, as --kafka.brokers HOST:PORT. It overrides the environment, "
+		      "which overrides the file.",
+		      "\n");
+	for (const struct key_table *table = tables; table->name; table++) {
+		printf(".SH %s\n", table->title);
+		walk(table, put_man_row, a);
+	}
 	fputs(".SH EXIT STATUS\n", stdout);
 #define X(name, status, text)                                                                      \
 	put_term(#status, NULL);                                                                   \
@@ -114,7 +235,7 @@ static void put_man(void)
 	fputs("The settings file here, else the one in /etc/draftmill, else the sample.\n", stdout);
 }
 
-/* --- bash --- */
+/* ---- bash ---- */
 
 static void put_words_of(const struct command *command)
 {
@@ -126,8 +247,14 @@ static void put_words_of(const struct command *command)
 	puts("' ;;");
 }
 
-/* A command of two words is completed word by word; after its options come files. */
-static void put_bash(void)
+static void put_flag(void *arena, const char *key, const struct field_row *row)
+{
+	if (!row->rows && !row->is_named && !strstr(key, "NAME"))
+		printf("--%s ", key);
+}
+
+/* It completes a command word by word, then its options, or else settings, and then files. */
+static void put_bash(struct arena *a)
 {
 	const struct command *command;
 
@@ -151,7 +278,11 @@ static void put_bash(void)
 	puts("\tesac\n\tcase $name in");
 	for (int i = 0; (command = command_at(i)); i++)
 		put_words_of(command);
-	puts("\tesac\n"
+	fputs("\tesac\n\tlocal settings='", stdout);
+	field_walk(settings_rows, "", put_flag, a);
+	puts("'\n"
+	     "\t[ -n \"$(compgen -W \"$words\" -- \"$now\")\" ] || [[ $now != --* ]] ||"
+	     " words=$settings\n"
 	     "\tif [ -n \"$words\" ] && { [[ $now == -* ]] || [ \"$COMP_CWORD\" -eq 2 ]; }; then\n"
 	     "\t\tmapfile -t COMPREPLY < <(compgen -W \"$words\" -- \"$now\")\n"
 	     "\telse\n"
@@ -161,22 +292,48 @@ static void put_bash(void)
 	     "complete -F _draftmill draftmill");
 }
 
+/* ---- the command ---- */
+
+static int put_table(const struct command *self, const struct command_line *line)
+{
+	const struct key_table *table = tables;
+
+	while (table->name && strcmp(table->name, line->operand[0]) != 0)
+		table++;
+	if (!table->name)
+		return command_fail(self, EXIT_USAGE, self->operands);
+	if (command_value(line, "markdown")) {
+		printf("| key | %s | value | default |\n|---|---|---|---|\n",
+		       table->rows ? "what it does" : "green when");
+		walk(table, put_markdown_row, line->a);
+	} else {
+		puts(table->title);
+		walk(table, put_text_row, line->a);
+	}
+	return EXIT_DONE;
+}
+
 static int help(const struct command *self, const struct command_line *line)
 {
-	bool man = command_value(line, "man"), bash = command_value(line, "bash");
+	const bool man = command_value(line, "man"), bash = command_value(line, "bash");
+	const bool yaml = command_value(line, "yaml");
 
-	if (man == bash)
-		return command_fail(
-			self, EXIT_USAGE,
-			"it takes --man or --bash; `draftmill --help` lists the commands");
+	if (line->n_operand + man + bash + yaml != 1)
+		return command_fail(self, EXIT_USAGE, self->operands);
 	if (man)
-		put_man();
+		put_man(line->a);
+	else if (bash)
+		put_bash(line->a);
+	else if (yaml)
+		put_yaml(line->a);
 	else
-		put_bash();
+		return put_table(self, line);
 	return EXIT_DONE;
 }
 
 static const struct option options[] = {
+	{"markdown", NULL, "the TABLE in Markdown"},
+	{"yaml", NULL, "a settings file with all defaults"},
 	{"man", NULL, "the man page, for man -l -"},
 	{"bash", NULL, "the completion for bash, for source <(...)"},
 	{.name = NULL},
@@ -184,9 +341,13 @@ static const struct option options[] = {
 
 const struct command help_command = {
 	.name = "help",
-	.usage = "--man | --bash",
-	.summary = "Prints the man page or bash's completion",
+	.usage = "TABLE | --yaml | --man | --bash",
+	.summary = "Lists all keys, or prints the man page or a completion",
+	.notes = "The tables are settings, profile, checks, samples and blind.",
 	.option = options,
+	.operands_max = 1,
+	.operands =
+		"give --yaml, --man, --bash, or a table: settings, profile, checks, samples, blind",
 	.reads_settings = true,
 	.run = help,
 };

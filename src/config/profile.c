@@ -1,359 +1,317 @@
-#include "loop/profile.h"
+/*
+ * config/profile.c - the table of a profile, with its tools, stakes rules and labels. It also
+ * writes and reads the stored text that names a profile version.
+ *
+ * SQL reads these members of the stored text: name, mode, events, candidates, pass_score,
+ * severity_threshold, undo_seconds, categories, checks, fields, limits.iterations and models.
+ */
+#include "config/profile.h"
 
-#include "config/member.h"
-#include "loop/cost.h"
-#include "loop/prompt.h"
+#include "base/text.h"
+#include "config/model.h"
+#include "config/profile_keys.h"
 #include "loop/stakes.h"
 #include "loop/tool.h"
-#include "profile_rules.h"
 
-#define TOKENS_MAX INT64_C(1000000000)
-#define MICRO_USD_MAX INT64_C(1000000000000)
-#define DAY_MS INT64_C(86400000)
+enum { VERSION = 1, JSON_BYTES_MAX = 4 << 20 };
+enum { PROFILE_NAME_BYTES_MAX = 64, NAME_BYTES_MAX = 40, RULE_BYTES_MAX = 200 };
 
-enum { VERSION = 1 };
-enum { MODELS_JSON_BYTES_MAX = 16 << 20 };
-
-/* By the values of their enums; NULL at the end. */
+/* In the order of their enums. */
 static const char *const mode_names[] = {"oneshot", "critic_refiner", "reflect", NULL};
 static const char *const critique_names[] = {"json", "plain_issues", NULL};
 static const char *const events_names[] = {"outcome", "drafts", NULL};
 
+static const struct field_type as_stakes_rule, as_tool, as_arm;
+
 /* clang-format off */
-static const struct member price_fields[] = {
-	INT(price, cache_write, 0, MICRO_USD_MAX),
-	INT(price, cached, 0, MICRO_USD_MAX),
-	INT(price, in, 0, MICRO_USD_MAX),
-	INT(price, out, 0, MICRO_USD_MAX),
-	FIELD(INTEGER, "over_prompt_tokens", AT(price, over_prompt_tokens), RANGE(0, TOKENS_MAX), .optional = true),
-	INT(price, valid_from_ms, 0, INT64_MAX),
-	{.key = NULL},
+#define KEYS(member) MEMBER(struct profile_keys, member)
+#define PROFILE(member) KEYS(profile.member)
+#define PROFILE_LIST(member) LIST(struct profile_keys, profile.member, profile.n_##member)
+
+static const struct field_row model_name_rows[] = {
+	{"generator", &as_text, "It writes the draft.",
+	 PROFILE(model[ROLE_GENERATOR].name), .required = true},
+	{"critic", &as_text, "It judges the draft. In mode critic_refiner it must be another model.",
+	 PROFILE(model[ROLE_CRITIC].name)},
+	{"refiner", &as_text, "It fixes the issues. Without it, the generator's model does.",
+	 PROFILE(model[ROLE_REFINER].name)},
+	{0},
 };
-static const struct member model_fields[] = {
-	STRING(model, id),
-	STRING(model, name),
-	STRING(model, provider),
-	INT(model, max_output_tokens, 1, TOKENS_MAX),
-	INT(model, temperature_milli, 0, 2000),
-	INT(model, timeout_ms, 1, DAY_MS),
-	INT(model, tokens_per_kb, 1, 100000),
-	FIELD(TEXT, "max_tokens_field", AT(model, max_tokens_field), .words = max_tokens_names),
-	ENUM(model, sampling, sampling_names),
-	ENUM(model, schema_mode, schema_mode_names),
-	FIELD(WIRE, "wire", AT(model, wire)),
-	FIELD(TEXT, "thinking", AT(model, thinking), .nullable = true),
-	FIELD(WORD, "tier", AT(model, tier), .words = tier_names, .optional = true),
-	ALONE("flex_price_percent"),
-	ALONE("prices"),
-	{.key = NULL},
+
+static const struct field_row limits_rows[] = {
+	{"iterations", &as_integer, "The critiques that count. More than 3 seldom pay.",
+	 PROFILE(limits.iterations), .fallback = "2", RANGE(1, ITERATIONS_MAX)},
+	{"tokens", &as_integer, "Input and output of all calls together.",
+	 PROFILE(limits.tokens), .fallback = "50000", RANGE(1, ROW_TOKENS_MAX), .unit = "tokens"},
+	{"micro_usd", &as_integer, "The cost of all calls together. 400000 is 0.40 USD.",
+	 PROFILE(limits.micro_usd), .required = true, RANGE(1, 1000000 * ONE_USD),
+	 .unit = "micro-USD"},
+	{"active_ms", &as_integer, "The time with an open call. Waiting does not count.",
+	 PROFILE(limits.active_ms), .fallback = "240000", RANGE(1, ONE_DAY_MS), .unit = "ms"},
+	{0},
 };
-static const struct member limits_fields[] = {
-	INT(limits, active_ms, 1, DAY_MS),
-	INT(limits, iterations, 1, ITERATIONS_MAX),
-	INT(limits, micro_usd, 1, MICRO_USD_MAX),
-	INT(limits, tokens, 1, TOKENS_MAX),
-	{.key = NULL},
+
+#define OUTPUT(role) PROFILE(output_tokens[role]), RANGE(1, ROW_TOKENS_MAX), .unit = "tokens"
+
+static const struct field_row output_rows[] = {
+	{"generator", &as_integer, "For a draft.", OUTPUT(ROLE_GENERATOR), .fallback = "2000"},
+	{"critic", &as_integer, "For a critique.", OUTPUT(ROLE_CRITIC), .fallback = "1000"},
+	{"refiner", &as_integer, "For a fix.", OUTPUT(ROLE_REFINER), .fallback = "2000"},
+	{0},
 };
-#define EACH_ROLE(most, ...) \
-	FIELD(INTEGER, "generator", OF(GENERATOR, int64_t), RANGE(1, most), __VA_ARGS__), \
-	FIELD(INTEGER, "critic", OF(CRITIC, int64_t), RANGE(1, most), __VA_ARGS__), \
-	FIELD(INTEGER, "refiner", OF(REFINER, int64_t), RANGE(1, most), __VA_ARGS__), {.key = NULL}
-static const struct member output_fields[] = {EACH_ROLE(TOKENS_MAX, .optional = false)};
-static const struct member profile_fields[] = {
-	STRING(profile, name),
-	ALONE("labels"),
-	ENUM(profile, mode, mode_names),
-	ENUM(profile, stakes, stakes_names),
-	FIELD(WORD, "critique", AT(profile, critique), .words = critique_names, .optional = true),
-	FIELD(WORD, "events", AT(profile, events), .words = events_names, .optional = true),
-	INT(profile, pass_score, 0, 100),
-	INT(profile, score_max, 10, 100),
-	INT(profile, severity_threshold, 1, 5),
-	FIELD(INTEGER, "candidates", AT(profile, candidates), RANGE(1, CANDIDATES_MAX), .optional = true),
-	FIELD(INTEGER, "undo_seconds", AT(profile, undo_seconds), RANGE(0, DAY_MS / 1000), .nullable = true, .optional = true),
-	FIELD(INTEGER, "gate_permille", AT(profile, gate_permille), RANGE(0, 1000), .nullable = true),
-	ALONE("categories"), ALONE("checks"), ALONE("cite_sources"), ALONE("constraints"), ALONE("fields"), ALONE("limits"),
-	ALONE("models"), ALONE("output_tokens"), ALONE("prompts"), ALONE("stakes_rules"), ALONE("tools"), ALONE("version"),
-	{.key = NULL},
+
+static const struct field_row prompt_file_rows[] = {
+	{"generator", &as_name, "The generator's template.",
+	 KEYS(prompt_file[ROLE_GENERATOR]), .fallback = "generator"},
+	{"critic", &as_name, "The critic's template.",
+	 KEYS(prompt_file[ROLE_CRITIC]), .fallback = "critic"},
+	{"refiner", &as_name, "The refiner's template.",
+	 KEYS(prompt_file[ROLE_REFINER]), .fallback = "refiner"},
+	{"approach_1", &as_name, "How the first of two candidates is to be written.",
+	 KEYS(approach_file[0]), .fallback = "approach-1"},
+	{"approach_2", &as_name, "How the second is to be written.",
+	 KEYS(approach_file[1]), .fallback = "approach-2"},
+	{"compare", &as_name, "The template by which the critic compares them.",
+	 KEYS(compare_file), .fallback = "compare"},
+	{0},
 };
-static const struct member label_fields[] = {
-	STRING(name_label, name),
-	FIELD(TEXT, "en", AT(name_label, text[LANG_EN]), .optional = true),
-	FIELD(TEXT, "ja", AT(name_label, text[LANG_JA]), .optional = true),
-	{.key = NULL},
+
+#define PROMPT_TEXTS(lang) (const struct field_row[]){ \
+	{"generator", &as_text, PROFILE(prompt[lang][ROLE_GENERATOR]), .required = true}, \
+	{"critic", &as_text, PROFILE(prompt[lang][ROLE_CRITIC]), .required = true}, \
+	{"refiner", &as_text, PROFILE(prompt[lang][ROLE_REFINER]), .required = true}, \
+	{"rubric", &as_text, PROFILE(rubric[lang]), .required = true}, \
+	{"approach_1", &as_text, PROFILE(candidate[lang].approach[0])}, \
+	{"approach_2", &as_text, PROFILE(candidate[lang].approach[1])}, \
+	{"compare", &as_text, PROFILE(candidate[lang].compare)}, \
+	{0}}
+
+static const struct field_row prompt_text_rows[] = {
+	{"en", &as_map, .rows = PROMPT_TEXTS(LANG_EN), .required = true},
+	{"ja", &as_map, .rows = PROMPT_TEXTS(LANG_JA), .required = true},
+	{0},
 };
-static const struct member role_fields[] = {ALONE("generator"), ALONE("critic"), ALONE("refiner"), {.key = NULL}};
-static const struct member language_fields[] = {ALONE("en"), ALONE("ja"), {.key = NULL}};
-static const struct member prompt_fields[] = {
-	FIELD(TEXT, "generator", OF(GENERATOR, struct str)),
-	FIELD(TEXT, "critic", OF(CRITIC, struct str)),
-	FIELD(TEXT, "refiner", OF(REFINER, struct str)),
-	ALONE("rubric"), ALONE("approach_1"), ALONE("approach_2"), ALONE("compare"),
-	{.key = NULL},
+
+static const struct field_row stakes_rule_rows[] = {
+	{"variable", &as_text, "The variable of the job to look at.",
+	 MEMBER(struct stakes_rule, variable), .required = true, .max = RULE_BYTES_MAX},
+	{"one_of", &as_text, "The rule holds for these values, in any case or width.",
+	 LIST(struct stakes_rule, given, n_value), .required = true, .max = RULE_BYTES_MAX,
+	 .min_items = 1, .max_items = 100},
+	{"stakes", &as_choice, "The stakes if it holds.",
+	 MEMBER(struct stakes_rule, stakes), .required = true, .choices = stakes_names},
+	{0},
 };
-/* Beside them where there are two candidates. */
-static const struct member candidate_fields[] = {
-	FIELD(TEXT, "approach_1", AT(candidate_texts, approach[0])),
-	FIELD(TEXT, "approach_2", AT(candidate_texts, approach[1])),
-	STRING(candidate_texts, compare),
-	{.key = NULL},
+
+static const struct field_row tool_rows[] = {
+	{"name", &as_name, "Its findings have the category tool:NAME.",
+	 MEMBER(struct tool, name), .required = true, .max = NAME_BYTES_MAX},
+	{"command", &as_text,
+	 "The program and its arguments. No shell runs. {tools} is the folder beside the settings.",
+	 LIST(struct tool, command, n_command), .required = true, .may_be_empty = true,
+	 .min_items = 1, .max_items = 64},
+	{"timeout_ms", &as_integer, "The longest time of one run.",
+	 MEMBER(struct tool, model.timeout_ms), .fallback = "10000", RANGE(1, 600000),
+	 .unit = "ms"},
+	{0},
 };
-static const struct member flex_price_field = INT(model, flex_price_percent, 1, 100);
-static const struct member rubric_field = FIELD(TEXT, "rubric", .offset = 0);
-static const struct member version_field = FIELD(INTEGER, "version", RANGE(VERSION, VERSION));
+
+static const struct field_row label_rows[] = {
+	{"name", &as_text, "A variable or a field.",
+	 MEMBER(struct name_label, name), .required = true},
+	{"en", &as_text, "Its label in English.", MEMBER(struct name_label, text[LANG_EN])},
+	{"ja", &as_text, "Its label in Japanese.", MEMBER(struct name_label, text[LANG_JA])},
+	{0},
+};
+
+static const struct field_row arm_rows[] = {
+	{"name", &as_name, "Reports call the arm by this name.",
+	 MEMBER(struct profile_arm, name), .required = true, .max = NAME_BYTES_MAX},
+	{"share", &as_integer, "Its share of the jobs, relative to the other arms.",
+	 MEMBER(struct profile_arm, share), .required = true, RANGE(1, ARM_SHARE_MAX)},
+	{0},
+};
+
+const struct field_row profile_rows[] = {
+	{"models", &as_map, "Which of the settings' `models` plays each role.",
+	 .rows = model_name_rows, .required = true, .form = FIELD_GIVEN},
+	{"name", &as_name, "The file's name without .yaml. You can leave it out.",
+	 PROFILE(name), .max = PROFILE_NAME_BYTES_MAX, .form = FIELD_GIVEN},
+	{"mode", &as_choice, "`oneshot` asks no critic. With `reflect`, one model plays all roles.",
+	 PROFILE(mode), .fallback = "critic_refiner", .choices = mode_names},
+	{"limits", &as_map, "The caps of one job. A job may ask for less, never for more.",
+	 .rows = limits_rows},
+	{"output_tokens", &as_map, "The cap of a reply's text. Reasoning comes on top.",
+	 .rows = output_rows},
+	{"constraints", &as_text, "Sentences that the generator and the critic both read.",
+	 PROFILE_LIST(constraint)},
+	{"fields", &as_name, "The named parts of a draft, such as subject and body.",
+	 PROFILE_LIST(field), .max = NAME_BYTES_MAX, .min_items = 1, .max_items = FIELDS_MAX,
+	 .is_unique = true},
+	{"checks", &as_check, "What the program itself checks in every draft.",
+	 PROFILE_LIST(check), .rows = check_rows, .max_items = CHECKS_MAX, .is_unique = true},
+	{"tools", &as_tool, "Commands that examine every draft, in this order.",
+	 PROFILE_LIST(tool), .rows = tool_rows, .max_items = TOOLS_MAX, .is_unique = true},
+	{"categories", &as_text, "The kinds of issues that the critic looks for.",
+	 PROFILE_LIST(category), .required = true, .min_items = 1, .is_unique = true},
+	{"critique", &as_choice, "With `plain_issues`, each issue is a text about the whole draft.",
+	 PROFILE(critique), .fallback = "json", .choices = critique_names},
+	{"pass_score", &as_integer, "The lowest score that passes. It is always out of 100.",
+	 PROFILE(pass_score), .fallback = "80", RANGE(0, 100)},
+	{"score_max", &as_integer, "The end of the scale that the critic is given: 10 or 100.",
+	 PROFILE(score_max), .fallback = "100", RANGE(10, 100)},
+	{"severity_threshold", &as_integer, "An issue of this severity or more must be fixed.",
+	 PROFILE(severity_threshold), .fallback = "3", RANGE(1, 5)},
+	{"cite_sources", &as_bool, "An issue names the source that shows the fault.",
+	 PROFILE(cite_sources), .fallback = "false"},
+	{"candidates", &as_integer, "With 2 first drafts, the critic chooses the better one.",
+	 PROFILE(candidates), .fallback = "1", RANGE(1, CANDIDATES_MAX)},
+	{"prompts", &as_map, "The files in prompts/en and prompts/ja, without .txt.",
+	 .rows = prompt_file_rows, .form = FIELD_GIVEN},
+	{"stakes", &as_choice, "With `high`, a person decides even about a text that has passed.",
+	 PROFILE(stakes), .fallback = "normal", .choices = stakes_names},
+	{"stakes_rules", &as_stakes_rule, "They raise the stakes of a job by its variables.",
+	 PROFILE_LIST(stakes_rule), .rows = stakes_rule_rows, .max_items = STAKES_RULES_MAX},
+	{"gate_permille", &as_integer,
+	 "With low stakes and green checks, a generator that is so confident needs no critic. "
+	 "Without it, the critic is always asked.",
+	 PROFILE(gate_permille), RANGE(0, 1000)},
+	{"events", &as_choice, "With `drafts`, drafts are published before the outcome.",
+	 PROFILE(events), .fallback = "outcome", .choices = events_names},
+	{"undo_seconds", &as_integer, "A reviewer can undo a decision for so long. Without it, 30.",
+	 PROFILE(undo_seconds), RANGE(0, ONE_DAY_MS / 1000), .unit = "seconds"},
+	{"labels", &as_map, "What the desk calls variables and fields.",
+	 PROFILE_LIST(label), .rows = label_rows},
+	{"arms", &as_arm,
+	 "Versions for an A/B comparison. Each arm also has the keys in which it differs.",
+	 LIST(struct profile_keys, arm, n_arm), .rows = arm_rows, .min_items = 2,
+	 .max_items = ARMS_MAX, .is_unique = true, .form = FIELD_GIVEN},
+
+	/* The stored text has these in the place of the rows of FIELD_GIVEN. */
+	{"version", &as_integer, KEYS(version), RANGE(VERSION, VERSION),
+	 .required = true, .form = FIELD_STORED},
+	{"name", &as_name, PROFILE(name), .max = PROFILE_NAME_BYTES_MAX,
+	 .required = true, .form = FIELD_STORED},
+	{"models", &as_map, PROFILE(model), .rows = role_model_rows,
+	 .required = true, .form = FIELD_STORED},
+	{"prompts", &as_map, .rows = prompt_text_rows, .required = true, .form = FIELD_STORED},
+	{0},
+};
 /* clang-format on */
 
-/* --- models --- */
+/* ---- the items of lists ---- */
 
-static void read_prices(const struct reader *r, const struct json *o, struct model *out)
+static bool read_stakes_rule(struct field_reader *r, const struct field_row *row,
+			     const struct node *node, void *member)
 {
-	const struct json *array = member_array(r, o, "prices", 1, &out->n_price);
-	struct price *price = arena_array(r->a, struct price, out->n_price);
+	struct stakes_rule *rule = member;
 
-	for (int i = 0; i < out->n_price; i++) {
-		const struct json *item = json_item(array, (size_t)i);
-		if (json_kind(item) != JSON_OBJECT) {
-			REFUSE(r, "prices[%d]: give an object", i);
-			continue;
-		}
-		members_read(&PART(r, "prices[%d].", i), item, price_fields, &price[i]);
-		if (!price_follows(i > 0 ? &price[i - 1] : NULL, &price[i]))
-			REFUSE(r,
-			       "prices[%d].valid_from_ms: not after the row before; order the rows "
-			       "by time, then by over_prompt_tokens from 0",
-			       i);
+	if (!field_read(r, stakes_rule_rows, node, rule))
+		return false;
+	struct str *folded = arena_array(r->a, struct str, rule->n_value);
+	for (int i = 0; i < rule->n_value; i++) {
+		folded[i] = text_fold(r->a, text_trim(rule->given[i]));
+		if (folded[i].n == 0)
+			return field_refuse(r, node_item(node_get(node, STR_OF("one_of")), i), NULL,
+					    "it has no visible character; leave it out");
 	}
-	out->price = price;
-	if (out->tier == TIER_FLEX)
-		member_read(r, o, &flex_price_field, out);
+	rule->value = folded;
+	rule->by = arena_printf(r->a, "stakes_rules[%d] %s", node->index, rule->variable.p);
+	rule->by_doubt = arena_printf(r->a, "%s, not judged", rule->by.p);
+	return true;
 }
 
-/* In mode oneshot nobody but the generator needs a model: null leaves the row empty. */
-static void read_models(const struct reader *r, const struct json *o, struct profile *out)
+static bool read_tool(struct field_reader *r, const struct field_row *row, const struct node *node,
+		      void *member)
 {
-	const struct json *models = member_object(r, o, "models", role_fields, NULL);
+	struct tool *tool = member;
 
-	for (int i = 0; models && i < N_ROLES; i++) {
-		const struct json *row = json_get(models, role_names[i]);
-		const struct reader part = PART(r, "models.%s.", role_names[i]);
-		if (json_kind(row) == JSON_OBJECT) {
-			members_read(&part, row, model_fields, &out->model[i]);
-			read_prices(&part, row, &out->model[i]);
-		} else if (!row || json_kind(row) != JSON_NULL || out->mode != MODE_ONESHOT ||
-			   i == ROLE_GENERATOR) {
-			member_unfit(&PART(r, "%s.", "models"), models, role_names[i],
-				     "a model row");
-		}
-	}
+	if (!field_read(r, tool_rows, node, tool))
+		return false;
+	if (tool->command[0].n == 0)
+		return field_refuse(r, node, "command", "its first item is empty; give a program");
+	tool->model = tool_model(r->a, tool->name, tool->model.timeout_ms);
+	return true;
 }
 
-void model_put(struct json_out *o, const char *key, const struct model *m)
+/* The arm's other keys are checked later, when they are merged into the profile's. */
+static bool read_arm(struct field_reader *r, const struct field_row *row, const struct node *node,
+		     void *member)
 {
-	json_open(o, key, '{');
-	members_put(o, model_fields, m);
-	if (m->tier == TIER_FLEX)
-		json_put_int(o, flex_price_field.key, m->flex_price_percent);
-	json_open(o, "prices", '[');
-	for (int i = 0; i < m->n_price; i++) {
-		json_open(o, NULL, '{');
-		members_put(o, price_fields, &m->price[i]);
-		json_close(o, '}');
-	}
-	json_close(o, ']');
-	json_close(o, '}');
+	if (node_get(node, STR_OF("arms")))
+		return field_refuse(r, node, "arms", "an arm has no arms; leave it out");
+	return field_read_known(r, arm_rows, node, member);
 }
 
-struct str role_models_json(struct arena *a, const struct model model[N_ROLES])
-{
-	struct buf text = BUF(MODELS_JSON_BYTES_MAX);
-	struct json_out o = {.buf = &text};
+static const struct field_type as_stakes_rule = {"a map", NODE_MAP, read_stakes_rule,
+						 field_write_map};
+static const struct field_type as_tool = {"a map", NODE_MAP, read_tool, field_write_map};
+static const struct field_type as_arm = {"a map", NODE_MAP, read_arm, NULL};
 
-	json_open(&o, NULL, '{');
-	for (int role = 0; role < N_ROLES; role++)
-		if (model[role].name.p)
-			model_put(&o, role_names[role], &model[role]);
-	json_close(&o, '}');
-	return arena_take(a, &text);
+/* ---- the whole ---- */
+
+struct profile_keys *profile_read_keys(struct field_reader *r, const struct node *root)
+{
+	struct profile_keys *keys = arena_alloc(r->a, sizeof(*keys));
+
+	/* For these two, 0 is a value. */
+	keys->profile.gate_permille = keys->profile.undo_seconds = -1;
+	keys->version = VERSION;
+	field_read(r, profile_rows, root, keys);
+	keys->profile.gate = keys->profile.gate_permille >= 0;
+	return keys;
 }
 
-const struct model *role_models_read(struct arena *a, struct str json)
+bool profile_name_version(struct field_reader *r, const struct node *root,
+			  struct profile_keys *keys)
 {
-	struct faults faults = {.tell = NULL};
-	const struct reader r = {a, &faults, ""};
-	struct model *model = arena_array(a, struct model, N_ROLES);
-	struct json *root;
-	struct err err;
+	struct profile *profile = &keys->profile;
+	struct arena *scratch = arena_new();
+	struct node *stored = node_new(scratch, NODE_MAP, str_c(NULL));
 
-	if (json_read(json, &root, &err) != JSON_FINE)
-		return NULL;
-	for (int role = 0; role < N_ROLES; role++) {
-		const struct json *row = json_get(root, role_names[role]);
-		if (json_kind(row) != JSON_OBJECT)
-			continue;
-		members_read(&r, row, model_fields, &model[role]);
-		read_prices(&r, row, &model[role]);
-	}
-	json_free(root);
-	return faults.n ? NULL : model;
-}
-
-/* --- prompts --- */
-
-/* A template that does not show what is worked on would have it judged or fixed unseen. @name: its key. */
-static void check_template(const struct reader *r, const char *name, struct str text,
-			   const char *const *must_show)
-{
-	struct err err;
-
-	if (prompt_check(text, &err) != ST_OK) {
-		REFUSE(r, "%s: %s", name, err.text);
-		return;
-	}
-	for (; *must_show; must_show++) {
-		if (str_find(text, str_c(*must_show), 0) < 0)
-			REFUSE(r, "%s: %s is not shown; put it where the role shall read it", name,
-			       *must_show);
-	}
-}
-
-static void read_candidates(const struct reader *r, const struct json *texts,
-			    struct candidate_texts *out)
-{
-	static const char *const shown[] = {"{{draft}}", "{{other}}", NULL};
-
-	for (const struct member *f = candidate_fields; f->key; f++)
-		member_read(r, texts, f, out);
-	if (out->compare.p)
-		check_template(r, "compare", out->compare, shown);
-	if (out->approach[0].p && str_eq(str_trim(out->approach[0]), str_trim(out->approach[1])))
-		REFUSE(r, "%s: the same as approach_1; let them differ, or the candidates will not",
-		       "approach_2");
-}
-
-static void read_prompts(const struct reader *r, const struct json *o, struct profile *out)
-{
-	static const char *const shown[N_ROLES][6] = {
-		[ROLE_GENERATOR] = {"{{task}}", "{{constraints}}"},
-		[ROLE_CRITIC] = {"{{draft}}", "{{constraints}}", "{{rubric}}"},
-		[ROLE_REFINER] = {"{{draft}}", "{{issues}}"},
-	};
-	const struct json *prompts = member_object(r, o, "prompts", language_fields, NULL);
-
-	for (int lang = 0; prompts && lang < N_LANGUAGES; lang++) {
-		const char *name = language_names[lang];
-		const struct json *texts = member_object(&PART(r, "%s.", "prompts"), prompts, name,
-							 prompt_fields, out->prompt[lang]);
-		struct reader part = PART(r, "prompts.%s.", name);
-		if (!texts)
-			continue;
-		member_read(&part, texts, &rubric_field, &out->rubric[lang]);
-		for (int role = 0; role < N_ROLES; role++) {
-			if (out->prompt[lang][role].p)
-				check_template(&part, role_names[role], out->prompt[lang][role],
-					       shown[role]);
-		}
-		if (out->candidates > 1)
-			read_candidates(&part, texts, &out->candidate[lang]);
-	}
-}
-
-/* --- the whole --- */
-
-static void read_checks(const struct reader *r, const struct json *o, struct profile *out)
-{
-	const struct json *array = member_array(r, o, "checks", 0, &out->n_check);
-	struct err err;
-
-	if (out->n_check > CHECKS_MAX) {
-		REFUSE(r, "checks: more than %d; put terms of one kind into one check", CHECKS_MAX);
-		return;
-	}
-	struct check *check = arena_array(r->a, struct check, out->n_check);
-	for (int i = 0; i < out->n_check; i++) {
-		if (check_read(r->a, json_item(array, (size_t)i), &check[i], &err) != ST_OK)
-			REFUSE(r, "checks[%d]: %s", i, err.text);
-		if (check[i].name.p && str_row(check[i].name, check, i))
-			REFUSE(r, "checks[%d].name: \"%.*s\" is taken; give each check its own", i,
-			       STR_ARG(check[i].name));
-	}
-	out->check = check;
-}
-
-static void read_labels(const struct reader *r, const struct json *o, struct profile *out)
-{
-	const struct json *array = member_array(r, o, "labels", 0, &out->n_label);
-	struct name_label *label = arena_array(r->a, struct name_label, out->n_label);
-
-	for (int i = 0; i < out->n_label; i++)
-		members_read(&PART(r, "labels[%d].", i), json_item(array, (size_t)i), label_fields,
-			     &label[i]);
-	out->label = label;
-}
-
-static void read_all(const struct reader *r, const struct json *o, struct profile *out)
-{
-	const int n_before = r->faults->n;
-	int64_t version;
-
-	member_read(r, o, &version_field, &version);
-	members_read(r, o, profile_fields, out);
-	out->candidates = out->candidates ? out->candidates : 1;
-	out->gate = json_kind(json_get(o, "gate_permille")) == JSON_INT;
-	(void)member_object(r, o, "limits", limits_fields, &out->limits);
-	(void)member_object(r, o, "output_tokens", output_fields, out->output_tokens);
-	if (json_get(o, "cite_sources") && !json_get_bool(o, "cite_sources", &out->cite_sources))
-		member_unfit(r, o, "cite_sources", "true or false");
-	read_models(r, o, out);
-	read_prompts(r, o, out);
-	out->category = member_texts(r, o, "categories", 1, &out->n_category);
-	out->constraint = member_texts(r, o, "constraints", 0, &out->n_constraint);
-	if (json_get(o, "fields"))
-		out->field = member_texts(r, o, "fields", 1, &out->n_field);
-	if (json_get(o, "labels"))
-		read_labels(r, o, out);
-	read_checks(r, o, out);
-	out->stakes_rule = stakes_rules_read(r->a, json_get(o, "stakes_rules"), &out->n_stakes_rule,
-					     r->faults);
-	out->tool = tools_read(r->a, json_get(o, "tools"), &out->n_tool, r->faults);
-	if (r->faults->n == n_before)
-		profile_check_fields(r, out);
-	if (r->faults->n == n_before)
-		profile_check_rules(r, o, out);
-}
-
-/* Another text of the same meaning would have another hash. */
-static bool is_canonical(const struct json *root, struct str text)
-{
-	struct buf canonical = BUF(text.n);
-
-	bool fine = json_canonical(root, &canonical) == ST_OK && str_eq(buf_view(&canonical), text);
-	buf_release(&canonical);
-	return fine;
+	if (!field_write(scratch, profile_rows, keys, stored))
+		BUG("the profile %s lacks a required key", profile->name.p);
+	profile->json = node_to_json(r->a, stored, JSON_BYTES_MAX);
+	arena_free(scratch);
+	if (!profile->json.p)
+		return field_refuse(r, root, NULL,
+				    "with its prompts it is over 4 MiB; shorten them");
+	sha256(profile->json, profile->sha);
+	return true;
 }
 
 const struct profile *profile_read(struct arena *a, struct str canonical_json,
 				   struct faults *faults)
 {
-	const struct reader r = {a, faults, ""};
+	struct field_reader r = {.a = a, .faults = faults, .is_stored = true};
+	struct buf canonical = BUF(canonical_json.n);
 	const int n_before = faults->n;
-	struct profile *profile = arena_array(a, struct profile, 1);
-	struct json *root;
+	struct json *doc;
 	struct err err;
 
-	if (json_read(canonical_json, &root, &err) != JSON_FINE) {
+	if (json_read(canonical_json, &doc, &err) != JSON_FINE) {
 		faults_add(faults, NULL, "%s", err.text);
 		return NULL;
 	}
-	if (!is_canonical(root, canonical_json))
+	/* Another text of the same meaning would have another hash. */
+	const bool is_canonical = json_canonical(doc, &canonical) == ST_OK &&
+				  str_eq(buf_view(&canonical), canonical_json);
+	buf_release(&canonical);
+	if (!is_canonical) {
 		faults_add(
 			faults, NULL,
 			"the text is not canonical JSON: keys sorted, no white space, integers only");
-	else if (json_kind(root) != JSON_OBJECT)
-		faults_add(faults, NULL, "a profile is a JSON object");
-	else
-		read_all(&r, root, profile);
-	json_free(root);
-	if (faults->n > n_before)
+		json_free(doc);
+		return NULL;
+	}
+
+	struct arena *scratch = arena_new();
+	const struct node *root = node_of_json(scratch, doc);
+	struct profile *profile = &profile_read_keys(&r, root)->profile;
+	const bool is_valid = faults->n == n_before && profile_check_rules(&r, root, profile);
+	arena_free(scratch);
+	json_free(doc);
+	if (!is_valid)
 		return NULL;
 	profile->json = arena_str(a, canonical_json);
 	sha256(profile->json, profile->sha);

@@ -1,146 +1,170 @@
-#include "profile_rules.h"
+/*
+ * config/profile_rules.c - checks what no single key of a profile can tell: that models, prompts,
+ * fields and the critic's scale fit together. Files and stored versions meet the same rules.
+ */
+#include "config/profile_keys.h"
 
-#include "model/wire/wire.h"
+#include "loop/model.h"
+#include "loop/prompt.h"
 
-#include <inttypes.h>
 #include <stdio.h>
 
-enum { NAME_BYTES_MAX = 64, FIELD_BYTES_MAX = 40 };
+enum { SHOWN_MAX = 3 }; /* the variables that one template must show */
 
-/* @why: also where to put it. */
-static void must_show(const struct reader *r, const struct profile *p, enum role role,
-		      const char *variable, const char *why)
+static void check_models(struct field_reader *r, const struct node *root, const struct profile *p)
 {
-	for (int lang = 0; lang < N_LANGUAGES; lang++)
-		if (str_find(p->prompt[lang][role], str_c(variable), 0) < 0)
-			REFUSE(r, "prompts.%s.%s: %s is not shown, %s", language_names[lang],
-			       role_names[role], variable, why);
+	const struct model *generator = &p->model[ROLE_GENERATOR], *critic = &p->model[ROLE_CRITIC];
+
+	for (int role = 0; role < N_ROLES; role++) {
+		const struct model *model = &p->model[role];
+
+		if (!model->id.p && role < profile_n_roles(p)) {
+			field_refuse(r, root, arena_printf(r->a, "models.%s", role_names[role]).p,
+				     "missing; give a model, or set mode: oneshot");
+			return;
+		}
+		if (model->id.p && p->output_tokens[role] > model->max_output_tokens)
+			field_refuse(r, root,
+				     arena_printf(r->a, "output_tokens.%s", role_names[role]).p,
+				     "it is over the model's max_output_tokens; give at most %lld",
+				     (long long)model->max_output_tokens);
+	}
+	if (p->mode == MODE_CRITIC_REFINER && model_same(critic, generator))
+		field_refuse(r, root, "models.critic.id",
+			     "the generator's model may not judge its own drafts; give the critic "
+			     "another one, or set mode: reflect");
+	if (p->mode == MODE_REFLECT && (!str_eq(critic->id, generator->id) ||
+					!str_eq(p->model[ROLE_REFINER].id, generator->id)))
+		field_refuse(r, root, "models",
+			     "in mode reflect one model plays all roles; name the generator alone");
 }
 
-void profile_check_fields(const struct reader *r, const struct profile *p)
+/* A field's name is a member of the generator's JSON reply, beside `confidence`. */
+static void check_fields(struct field_reader *r, const struct node *root, const struct profile *p)
 {
-	if (p->n_field > FIELDS_MAX)
-		REFUSE(r, "fields: more than %d; a draft of so many is several jobs", FIELDS_MAX);
-	for (int i = 0; i < p->n_field; i++) {
-		if (p->field[i].n > FIELD_BYTES_MAX ||
-		    !str_only(p->field[i], "abcdefghijklmnopqrstuvwxyz0123456789_") ||
-		    str_is(p->field[i], "confidence") || str_row(p->field[i], p->field, i))
-			REFUSE(r,
-			       "fields[%d]: give each its own name of 1 to %d characters of a-z 0-9 _, "
-			       "not \"confidence\"",
-			       i, FIELD_BYTES_MAX);
-	}
+	for (int i = 0; i < p->n_field; i++)
+		if (str_has(p->field[i], "-") || str_is(p->field[i], "confidence"))
+			field_refuse(r, node_item(node_get(root, STR_OF("fields")), i), NULL,
+				     "give a name without - that is not \"confidence\"");
 	for (int i = 0; i < p->n_check; i++)
 		if (p->check[i].field.p && !str_row(p->check[i].field, p->field, p->n_field))
-			REFUSE(r, "checks[%d].field: there is no \"%.*s\" among the fields", i,
-			       STR_ARG(p->check[i].field));
+			field_refuse(r, node_item(node_get(root, STR_OF("checks")), i), "field",
+				     "there is no \"%s\" among the fields; add it there",
+				     p->check[i].field.p);
 }
 
-/* Who judges: another model than the writer's, whatever rows and providers name it, or in mode reflect the same. */
-static void check_judge(const struct reader *r, const struct profile *p)
+/* Whether @text speaks of a scale that ends at @max, in one of the usual ways. */
+static bool names_scale(struct str text, int max)
 {
-	const struct model *m = p->model;
-	const bool same = str_eq(m[ROLE_CRITIC].id, m[ROLE_GENERATOR].id);
+	static const char *const ways[] = {"0 to ",  "0-",   "0–",	"0〜", "0から", "0 から ",
+					   "0から ", "0 - ", "out of ", "/",   NULL};
+	char end[sizeof("0 から 100")];
 
-	if (p->mode == MODE_CRITIC_REFINER && model_same(&m[ROLE_CRITIC], &m[ROLE_GENERATOR]))
-		REFUSE(r,
-		       "%s: the generator's model may not judge its own drafts; give the critic "
-		       "another one, or set mode: reflect",
-		       "models.critic.id");
-	if (p->mode == MODE_REFLECT && (!same || !str_eq(m[ROLE_REFINER].id, m[ROLE_GENERATOR].id)))
-		REFUSE(r, "%s: in mode reflect one model plays all roles; name the generator alone",
-		       "models");
-}
+	for (const char *const *way = ways; *way; way++) {
+		struct str rest = text, before;
 
-/* Whether @text tells of a scale that ends at @max, in one of the ways in which people write that. */
-static bool names_scale(struct str text, int64_t max)
-{
-	static const char *const ways[] = {"0 to ",   "0-",	"0–",	"0〜",	   "0から",
-					   "0 から ", "0から ", "0 - ", "out of ", "/"};
-	char end[64];
-
-	for (size_t i = 0; i < sizeof(ways) / sizeof(ways[0]); i++) {
-		int n = snprintf(end, sizeof(end), "%s%" PRId64, ways[i], max);
-		for (int64_t at = -1; (at = str_find(text, str_c(end), (size_t)(at + 1))) >= 0;) {
-			struct str behind = str_sub(text, (size_t)at + (size_t)n, 1);
-			if (behind.n == 0 || !str_only(behind, "0123456789"))
+		snprintf(end, sizeof(end), "%s%d", *way, max);
+		while (str_part(&rest, end, &before) && rest.p)
+			if (rest.n == 0 || !str_only(str_sub(rest, 0, 1), "0123456789"))
 				return true;
-		}
 	}
 	return false;
 }
 
-static enum status check_scale(const struct profile *p, struct str text, struct err *err)
+/* A template that does not show what is worked on would have a text judged or fixed unseen. */
+static void check_template(struct field_reader *r, const struct node *root, const char *key,
+			   struct str text, const char *const *must_show)
 {
-	const int64_t other = p->score_max == 10 ? 100 : 10;
-
-	if (names_scale(text, other))
-		return err_set(err, ST_INVALID,
-			       "it tells of a scale that ends at %" PRId64 ", score_max is %" PRId64
-			       "; take it out, the program states the scale",
-			       other, p->score_max);
-	return ST_OK;
-}
-
-static void check_critic_prompt(const struct reader *r, const struct profile *p, enum language lang)
-{
-	const struct str text = p->prompt[lang][ROLE_CRITIC];
-	const char *name = language_names[lang];
 	struct err err;
 
-	if (p->cite_sources && str_find(text, STR_OF("{{sources}}"), 0) < 0)
-		REFUSE(r,
-		       "cite_sources: the critic's prompt in %s does not show {{sources}}; put "
-		       "it there, or name one that does, as prompts: {critic: critic-sources}",
-		       name);
-	if (check_scale(p, text, &err) != ST_OK)
-		REFUSE(r, "prompts.%s.critic: %s", name, err.text);
+	if (prompt_check(text, &err) != ST_OK) {
+		field_refuse(r, root, key, "%s", err.text);
+		return;
+	}
+	for (; *must_show; must_show++)
+		if (!str_has(text, *must_show))
+			field_refuse(r, root, key,
+				     "%s is not shown; put it where the role shall read it",
+				     *must_show);
 }
 
-/* What is asked of the critic, and what its prompt says. */
-static void check_critique(const struct reader *r, const struct profile *p)
+static const char *prompt_key(struct field_reader *r, int language, const char *name)
 {
-	if (p->cite_sources && p->critique != CRITIQUE_JSON)
-		REFUSE(r, "%s: only an issue of critique: json can name its source; take it out",
-		       "cite_sources");
-	for (int lang = 0; lang < N_LANGUAGES; lang++)
-		check_critic_prompt(r, p, (enum language)lang);
-	for (int i = 0; i < p->n_category; i++)
-		if (str_row(p->category[i], p->category, i))
-			REFUSE(r, "categories[%d]: \"%.*s\" stands there already", i,
-			       STR_ARG(p->category[i]));
+	return arena_printf(r->a, "prompts.%s.%s", language_names[language], name).p;
 }
 
-/* Two candidates are for a critic to compare, and their texts are to differ. */
-static void check_candidates(const struct reader *r, const struct profile *p)
+static void check_prompts(struct field_reader *r, const struct node *root, const struct profile *p,
+			  int language)
 {
+	static const char *const shown[N_ROLES][SHOWN_MAX + 1] = {
+		[ROLE_GENERATOR] = {"{{task}}", "{{constraints}}"},
+		[ROLE_CRITIC] = {"{{draft}}", "{{constraints}}", "{{rubric}}"},
+		[ROLE_REFINER] = {"{{draft}}", "{{issues}}"},
+	};
+	static const char *const compared[] = {"{{draft}}", "{{other}}", NULL};
+	const struct str *prompt = p->prompt[language];
+	const struct candidate_texts *two = &p->candidate[language];
+	const int other_scale = p->score_max == 10 ? 100 : 10;
+
+	for (int role = 0; role < N_ROLES; role++)
+		check_template(r, root, prompt_key(r, language, role_names[role]), prompt[role],
+			       shown[role]);
+	if (names_scale(prompt[ROLE_CRITIC], other_scale))
+		field_refuse(
+			r, root, prompt_key(r, language, "critic"),
+			"it tells of a scale that ends at %d, but score_max is %d; take that out, "
+			"because the program states the scale",
+			other_scale, (int)p->score_max);
+	if (p->cite_sources && !str_has(prompt[ROLE_CRITIC], "{{sources}}"))
+		field_refuse(
+			r, root, "cite_sources",
+			"the critic's prompt in %s does not show {{sources}}; put it there, or "
+			"name one that does, as prompts: {critic: critic-sources}",
+			language_names[language]);
 	if (p->candidates == 1)
 		return;
-	if (p->mode == MODE_ONESHOT || p->gate)
-		REFUSE(r, "%s: %s; leave it out, or that", "candidates",
-		       p->gate ? "a gate passes a draft that no critic has seen"
-			       : "in mode oneshot there is no critic to compare them");
-	must_show(r, p, ROLE_GENERATOR, "{{approach}}",
-		  "by which the candidates differ; put it where the text is asked for");
+
+	if (!two->approach[0].n || !two->approach[1].n || !two->compare.n) {
+		field_refuse(r, root, "candidates",
+			     "an approach or the comparison in %s is empty; write it",
+			     language_names[language]);
+		return;
+	}
+	check_template(r, root, prompt_key(r, language, "compare"), two->compare, compared);
+	if (str_eq(str_trim(two->approach[0]), str_trim(two->approach[1])))
+		field_refuse(r, root, prompt_key(r, language, "approach_2"),
+			     "the same as approach_1; let them differ, or the candidates will not");
+	if (!str_has(prompt[ROLE_GENERATOR], "{{approach}}"))
+		field_refuse(
+			r, root, prompt_key(r, language, "generator"),
+			"{{approach}} is not shown, by which the candidates differ; put it where "
+			"the text is asked for");
 }
 
-void profile_check_rules(const struct reader *r, const struct json *o, const struct profile *p)
+bool profile_check_rules(struct field_reader *r, const struct node *root, const struct profile *p)
 {
-	if (p->name.n > NAME_BYTES_MAX ||
-	    !str_only(p->name, "abcdefghijklmnopqrstuvwxyz0123456789_-"))
-		member_unfit(r, o, "name", "1 to 64 characters of a-z 0-9 - _");
+	const int n_before = r->faults->n;
+
+	check_models(r, root, p);
+	check_fields(r, root, p);
+	for (int language = 0; language < N_LANGUAGES; language++)
+		check_prompts(r, root, p, language);
+
 	if (p->score_max != 10 && p->score_max != 100)
-		member_unfit(r, o, "score_max", "10 or 100");
+		field_refuse(r, root, "score_max", "%d does not fit; give 10 or 100",
+			     (int)p->score_max);
 	if (p->score_max == 10 && p->pass_score > 0 && p->pass_score <= 10)
-		REFUSE(r, "%s: it is of 100 whatever score_max is; 80 is 8 of 10", "pass_score");
-	check_judge(r, p);
-	check_critique(r, p);
-	check_candidates(r, p);
-	for (int i = 0; i < N_ROLES; i++) {
-		const struct model *m = &p->model[i];
-		if (m->id.p && p->output_tokens[i] > m->max_output_tokens)
-			REFUSE(r,
-			       "output_tokens.%s: over the model's max_output_tokens; at most %" PRId64,
-			       role_names[i], m->max_output_tokens);
-	}
+		field_refuse(r, root, "pass_score",
+			     "it is of 100 whatever score_max is; 80 is 8 of 10");
+	if (p->cite_sources && p->critique != CRITIQUE_JSON)
+		field_refuse(r, root, "cite_sources",
+			     "only an issue of critique: json can name its source; take it out");
+	if (p->candidates > 1 && p->gate)
+		field_refuse(
+			r, root, "candidates",
+			"a gate passes a draft that no critic has seen; leave one of them out");
+	else if (p->candidates > 1 && p->mode == MODE_ONESHOT)
+		field_refuse(r, root, "candidates",
+			     "in mode oneshot there is no critic to compare them; leave it out");
+	return r->faults->n == n_before;
 }

@@ -9,6 +9,7 @@
 #include "base/os/file.h"
 #include "base/os/log.h"
 #include "base/suggest.h"
+#include "config/profile.h"
 #include "config/profile_file.h"
 #include "loop/tool.h"
 

@@ -1,26 +1,162 @@
+/*
+ * config/settings.c - the table of settings, and how file, environment and flags fill it.
+ *
+ * The file becomes a tree. Variables and then flags replace nodes in it, and each node remembers
+ * its source. base/field.h reads the tree once. At last the keys are checked against each other.
+ * The rows of a model are in model.c, and the types of special values in settings_types.c.
+ */
 #include "config/settings.h"
 
 #include "base/os/file.h"
 #include "base/suggest.h"
-#include "settings_reader.h"
+#include "base/yaml.h"
+#include "config/model.h"
+#include "config/settings_types.h"
 
-#include <ctype.h>
 #include <stdlib.h>
 #include <unistd.h>
 
-static const char default_path[] = "config/draftmill.yaml";
+enum { NAMED_MAX = 200 }; /* providers, models, or options of Kafka */
+
+static const char *const log_levels[] = {"debug", "info", "warn", "error", NULL};
+
+/* clang-format off */
+#define SETTING(member) MEMBER(struct settings, member)
+#define PROVIDER(member) MEMBER(struct provider, member)
+
+static const struct field_row kafka_rows[] = {
+	{"brokers", &as_string, "HOST:PORT of the first brokers to ask, separated by commas.",
+	 SETTING(kafka_brokers), .fallback = "localhost:9092"},
+	{"group", &as_string, "The consumer group that the workers share.",
+	 SETTING(kafka_group), .fallback = "draftmill"},
+	{"topic_prefix", &as_string, "It stands before the name of every topic.",
+	 SETTING(kafka_topic_prefix), .fallback = "draftmill.", .may_be_empty = true},
+	{"job_topics", &as_string, "The topics with jobs, without the prefix. Earlier ones go first.",
+	 LIST(struct settings, job_topic, n_job_topic), .fallback = "[jobs]", .min_items = 1,
+	 .has_commas = true},
+	{"options", &as_kafka_option,
+	 "Properties of librdkafka, as its manual names them. Passwords belong in the environment.",
+	 LIST(struct settings, kafka_option, n_kafka_option), .is_named = true,
+	 .max_items = NAMED_MAX},
+	{0},
+};
+
+static const struct field_row database_rows[] = {
+	{"conninfo", &as_conninfo,
+	 "The connection string of PostgreSQL, without a password. What it leaves out comes from "
+	 "PGHOST, PGPASSFILE and so on.",
+	 SETTING(database_conninfo), .fallback = "dbname=draftmill user=draftmill_worker",
+	 .may_be_empty = true},
+	{"password_command", &as_string,
+	 "A program and its arguments. It runs without a shell before each connection. Its first "
+	 "line of output is the password.",
+	 LIST(struct settings, password_command, n_password_command), .min_items = 1,
+	 .has_commas = true},
+	{0},
+};
+
+static const struct field_row worker_rows[] = {
+	{"in_flight", &as_integer, "Jobs in memory at once. Small batches may add an eighth.",
+	 SETTING(in_flight), .fallback = "2000", RANGE(1, 8000), .unit = "jobs"},
+	{"lease_ms", &as_integer, "A worker that is silent for so long counts as dead.",
+	 SETTING(lease_ms), .fallback = "10000", RANGE(1000, 600000), .unit = "ms"},
+	{"drain_ms", &as_integer, "After SIGTERM, open calls have so long to end.",
+	 SETTING(drain_ms), .fallback = "30000", RANGE(0, ONE_DAY_MS), .unit = "ms"},
+	{"state_dir", &as_path, "A private folder for crash notes.",
+	 SETTING(state_dir), .fallback = "~/.local/state/draftmill"},
+	{0},
+};
+
+static const struct field_row spend_rows[] = {
+	{"day_usd", &as_decimal,
+	 "The most that all workers together may spend in a day (UTC). Without it there is no cap.",
+	 SETTING(day_micro_usd), .scale = ONE_USD, RANGE(1, 1000000000 * ONE_USD), .unit = "USD"},
+	{0},
+};
+
+static const struct field_row web_rows[] = {
+	{"listen", &as_address,
+	 "Where a worker serves /metrics, /healthz and /readyz, to anyone. \"\" turns them off.",
+	 SETTING(web_listen), .fallback = "127.0.0.1:9464", .may_be_empty = true},
+	{0},
+};
+
+static const struct field_row log_rows[] = {
+	{"level", &as_string, "The lowest level that is logged.",
+	 SETTING(log_level), .fallback = "info", .choices = log_levels},
+	{0},
+};
+
+static const struct field_row judge_rows[] = {
+	{"model", &as_line, "The one of `models` that `draftmill judge` asks.",
+	 SETTING(judge_model), .fallback = "drafting-anthropic"},
+	{0},
+};
+
+static const struct field_row provider_rows[] = {
+	{"base_url", &as_url,
+	 "It must be https, or http to this machine. Without it, the maker of the wire format is "
+	 "asked. For the provider `openai`, OPENAI_BASE_URL is the default.",
+	 PROVIDER(base_url)},
+	{"key", &as_key_source,
+	 "Where the API key comes from. A file is read again when it changes. A command runs again "
+	 "before its token expires.",
+	 PROVIDER(key)},
+	{"auth_header", &as_string,
+	 "The header that carries the key, as \"api-key: {key}\". The wire format has a default.",
+	 PROVIDER(auth_header)},
+	{"path", &as_string,
+	 "It follows base_url, and may hold {model} and a query. The wire format has a default.",
+	 PROVIDER(path)},
+	{"headers", &as_string, "More headers, each as \"Name: value\". Put no secret here.",
+	 LIST(struct provider, header, n_header), .min_items = 1, .has_commas = true},
+	{"ca_file", &as_path, "The certificates to trust instead of the system's.",
+	 PROVIDER(ca_file)},
+	{"client_cert", &as_path, "Your own certificate and its key, both in one PEM file.",
+	 PROVIDER(client_cert)},
+	{"proxy", &as_string,
+	 "A proxy, as http://HOST:PORT. Without it, https_proxy and no_proxy of the environment "
+	 "count. Requests to this machine never use a proxy.",
+	 PROVIDER(proxy)},
+	{"proxy_key", &as_key_source,
+	 "Where USER:PASSWORD for the proxy comes from. It may not be a command.",
+	 PROVIDER(proxy_key)},
+	{"no_proxy", &as_string, "The hosts to reach without the proxy, separated by commas.",
+	 PROVIDER(no_proxy)},
+	{0},
+};
+
+const struct field_row settings_rows[] = {
+	{"kafka", &as_map, "The broker and the topics.", .rows = kafka_rows},
+	{"database", &as_map, "The database of the trail.", .rows = database_rows},
+	{"worker", &as_map, "One process of `draftmill work`.", .rows = worker_rows},
+	{"spend", &as_map, "Money.", .rows = spend_rows},
+	{"web", &as_map, "Metrics and health.", .rows = web_rows},
+	{"log", &as_map, "The log on standard error.", .rows = log_rows},
+	{"judge", &as_map, "The second opinion.", .rows = judge_rows},
+	{"providers", &as_provider, "The servers of models, under names of your own.",
+	 LIST(struct settings, provider, n_provider), .is_named = true, .max_items = NAMED_MAX,
+	 .rows = provider_rows},
+	{"models", &as_named_model, "The models, under names of your own. Profiles use these names.",
+	 LIST(struct settings, model, n_model), .is_named = true, .max_items = NAMED_MAX,
+	 .rows = model_rows},
+	{0},
+};
+/* clang-format on */
+
+/* ---- the file ---- */
+
+static const char local_path[] = "config/draftmill.yaml";
 static const char system_path[] = "/etc/draftmill/draftmill.yaml";
 static const char installed_path[] = DRAFTMILL_DATADIR "/config/draftmill.yaml";
-static const char env_prefix[] = "DRAFTMILL_";
 
-/* --- the file --- */
-
+/* Returns NULL if there is no file. */
 static const char *find_file(const char *path)
 {
 	if (!path)
 		path = getenv("DRAFTMILL_CONFIG");
-	if (!path && access(default_path, F_OK) == 0)
-		path = default_path;
+	if (!path && access(local_path, F_OK) == 0)
+		path = local_path;
 	if (!path && access(system_path, F_OK) == 0)
 		path = system_path;
 	if (!path && access(installed_path, F_OK) == 0)
@@ -28,186 +164,227 @@ static const char *find_file(const char *path)
 	return path;
 }
 
-/* Of a file; without one, where the defaults find their folders. */
+/* Returns the folder of the file. Without a file, it returns where profiles/ may be. */
 static const char *folder_of(struct arena *a, const char *path)
 {
 	if (!path)
-		path = access("config", F_OK) == 0 ? default_path : installed_path;
+		path = access("config", F_OK) == 0 ? local_path : installed_path;
 	const char *slash = strrchr(path, '/');
-	if (!slash)
-		return ".";
-	return arena_str(a, (struct str){path, (size_t)(slash - path)}).p;
+	return slash ? arena_str(a, (struct str){path, (size_t)(slash - path)}).p : ".";
 }
 
-static void read_map(struct settings_reader *r, const struct yaml *map, struct str prefix)
+struct node *settings_read_yaml(struct arena *a, const char *path, struct faults *faults)
 {
-	for (const struct yaml *y = map->child; y; y = y->next) {
-		struct str key =
-			prefix.n ? arena_printf(r->a, "%s.%s", prefix.p, y->key.p) : y->key;
-		bool is_model = str_is(prefix, "models");
-		if ((is_model || str_is(prefix, "providers")) &&
-		    !settings_instance(r, is_model ? IN_MODEL : IN_PROVIDER, y->key,
-				       settings_line(r, y)))
-			continue;
-		bool is_section = setting_is_section(key);
-		/* Programs that rewrite YAML turn an empty section into this word. */
-		if (is_section && str_is(y->text, "null"))
-			continue;
-		if (is_section && y->kind == YAML_MAP)
-			read_map(r, y, key);
-		else if (!is_section || y->kind == YAML_LIST || y->text.n > 0)
-			settings_set(r, key, y, settings_line(r, y));
-	}
-}
-
-/* False: it is no YAML. */
-static bool read_file(struct settings_reader *r)
-{
-	const struct yaml *root;
+	struct node_source *source = arena_alloc(a, sizeof(*source));
+	struct node *root;
 	struct str text;
 	struct err err;
 
-	if (!r->out->path)
-		return true;
-	if (file_read(r->a, r->out->path, &text, &err) != ST_OK ||
-	    yaml_read(r->a, r->out->path, text, &root, &err) != ST_OK) {
-		faults_add(r->faults, NULL, "%s", err.text);
-		return false;
+	*source = (struct node_source){.name = path, .folder = folder_of(a, path)};
+	if (file_read(a, path, &text, &err) == ST_OK &&
+	    yaml_read(a, source, text, &root, &err) == ST_OK)
+		return root;
+	faults_add(faults, NULL, "%s", err.text);
+	return NULL;
+}
+
+/* ---- variables and flags ---- */
+
+/* The search for the key that a variable sets. */
+struct search {
+	struct arena *a;
+	const struct node *root;
+	struct suggest variable;
+	struct str key; /* absent: none was found */
+	const struct field_row *row;
+};
+
+static void try_key(struct search *s, struct str key, const struct field_row *row)
+{
+	const struct str variable = settings_variable(s->a, key);
+
+	suggest_offer(&s->variable, variable);
+	if (str_eq(variable, s->variable.wanted)) {
+		s->key = key;
+		s->row = row;
 	}
-	if (root->kind == YAML_MAP)
-		read_map(r, root, (struct str){"", 0});
-	else
-		faults_add(r->faults, settings_line(r, root).place, "give keys, as `kafka:`");
-	return true;
 }
 
-/* --- the environment --- */
-
-struct str settings_variable(struct arena *a, struct str key)
+/* A row below `providers` or `models` stands for one key of each name in the tree. */
+static void try_row(void *owner, const char *key, const struct field_row *row)
 {
-	struct str variable = arena_printf(a, "%s%.*s", env_prefix, STR_ARG(key));
-	char *p = arena_alloc(a, variable.n + 1);
+	struct search *s = owner;
+	struct str rest = str_c(key), section;
 
-	for (size_t i = 0; i < variable.n; i++)
-		p[i] = variable.p[i] == '.' || variable.p[i] == '-'
-			       ? '_'
-			       : (char)toupper((unsigned char)variable.p[i]);
-	return (struct str){p, variable.n};
-}
-
-/* DRAFTMILL_KAFKA_OPTIONS_SECURITY_PROTOCOL is kafka.options.security.protocol: librdkafka's names have no underscore. */
-static struct str option_of(struct arena *a, struct str variable)
-{
-	static const char options[] = "DRAFTMILL_KAFKA_OPTIONS_";
-
-	if (!str_starts(variable, options))
-		return (struct str){NULL, 0};
-	struct str property = str_sub(variable, strlen(options), variable.n);
-	char *p = arena_alloc(a, property.n + 1);
-	for (size_t i = 0; i < property.n; i++)
-		p[i] = property.p[i] == '_' ? '.' : (char)tolower((unsigned char)property.p[i]);
-	return arena_printf(a, "kafka.options.%s", p);
-}
-
-/* @key if @variable is the one that sets it; else absent, and it was offered. */
-static struct str fits(struct settings_reader *r, struct str variable, struct str key,
-		       struct suggest *s)
-{
-	struct str known = settings_variable(r->a, key);
-
-	suggest_offer(s, known);
-	return str_eq(variable, known) ? key : (struct str){NULL, 0};
-}
-
-/* The key that a variable sets; absent: none, and each variable that there is was offered. */
-static struct str key_of(struct settings_reader *r, struct str variable, struct suggest *s)
-{
-	struct str key = {NULL, 0};
-	const struct setting *setting;
-
-	for (int i = 0; !key.p && (setting = setting_at(i)); i++) {
-		if (setting->section == IN_SETTINGS)
-			key = fits(r, variable, str_c(setting->doc.key), s);
-		for (int k = 0; !key.p && k < r->n_instance; k++) {
-			if (setting->section == r->instance[k].section)
-				key = fits(r, variable,
-					   setting_key(r->a, setting, r->instance[k].name), s);
-		}
+	if (row->rows || row->is_named || str_has(rest, "[]"))
+		return;
+	(void)str_part(&rest, ".NAME.", &section);
+	if (!rest.p) {
+		try_key(s, arena_str(s->a, section), row);
+		return;
 	}
-	return key;
+	const struct node *names = node_get(s->root, section);
+	for (const struct node *name = names ? names->child : NULL; name; name = name->next)
+		try_key(s,
+			arena_printf(s->a, "%.*s.%.*s.%s", STR_ARG(section), STR_ARG(name->key),
+				     rest.p),
+			row);
 }
 
-static void read_variable(struct settings_reader *r, struct str variable, const char *value)
+static struct search search_key(struct arena *a, const struct node *root, struct str variable)
 {
-	struct yaml scalar = {.text = arena_str(r->a, str_c(value)), .quoted = true};
-	struct origin origin = {
-		arena_printf(r->a, "environment variable %.*s", STR_ARG(variable)).p, NULL};
-	struct suggest s = {.wanted = variable};
-	struct str key = option_of(r->a, variable);
+	struct search s = {.a = a, .root = root, .variable = {.wanted = variable}};
 
-	if (!key.p)
-		key = key_of(r, variable, &s);
-	if (key.p)
-		settings_set(r, key, &scalar, origin);
-	else
-		faults_add(r->faults, origin.place, "unknown; %s%.*s",
-			   s.best.p ? "did you mean " : "unset it", STR_ARG(s.best));
+	field_walk(settings_rows, "", try_row, &s);
+	return s;
 }
 
-static void read_environment(struct settings_reader *r)
+/* Sets a key such as "worker.in_flight". It splits the key at two dots at most, because the names
+ * below kafka.options have dots of their own. */
+static void set_key(struct arena *a, struct node *root, struct str key, const char *value,
+		    struct node_source from)
 {
+	enum { DOTS_MAX = 2 };
+	struct node_source *source = arena_alloc(a, sizeof(*source));
+	struct node *map = root;
+	struct str section;
+
+	/* A variable that a script forgot to fill must not lift a cap of the file. */
+	if (!*value) {
+		const struct field_row *row = search_key(a, root, settings_variable(a, key)).row;
+
+		if (row && !row->fallback && !row->required)
+			return;
+	}
+	*source = from;
+	key = arena_str(a, key);
+	for (int i = 0; i < DOTS_MAX && str_has(key, ".") && str_part(&key, ".", &section); i++) {
+		node_merge(a, map, arena_str(a, section),
+			   &(struct node){.kind = NODE_MAP, .source = source});
+		map = node_get(map, section);
+	}
+	node_merge(a, map, key,
+		   &(struct node){.kind = NODE_WORD, .text = str_c(value), .source = source});
+}
+
+static void read_environment(struct arena *a, struct node *root, struct faults *faults)
+{
+	const struct node *openai = node_get(node_get(root, STR_OF("providers")), STR_OF("openai"));
+	const char *openai_url = getenv("OPENAI_BASE_URL");
+
+	if (openai && openai_url && !node_get(openai, STR_OF("base_url")))
+		set_key(a, root, STR_OF("providers.openai.base_url"), openai_url,
+			(struct node_source){.name = "environment variable OPENAI_BASE_URL"});
+
 	for (char **entry = environ; *entry; entry++) {
-		const char *equals = strchr(*entry, '=');
-		if (!equals || !str_starts(str_c(*entry), env_prefix))
+		struct str value = str_c(*entry), variable;
+
+		if (!str_part(&value, "=", &variable) || !value.p ||
+		    !str_starts(variable, VARIABLE_PREFIX) ||
+		    str_is(variable, "DRAFTMILL_CONFIG") ||
+		    str_starts(variable, "DRAFTMILL_FAILPOINT"))
 			continue;
-		struct str variable = {*entry, (size_t)(equals - *entry)};
-		if (!str_is(variable, "DRAFTMILL_CONFIG") &&
-		    !str_starts(variable, "DRAFTMILL_FAILPOINT"))
-			read_variable(r, variable, equals + 1);
+		const char *place =
+			arena_printf(a, "environment variable %.*s", STR_ARG(variable)).p;
+		const struct search found = search_key(a, root, variable);
+		const struct str key = found.key.p ? found.key : settings_option_key(a, variable);
+
+		if (key.p)
+			set_key(a, root, key, value.p,
+				(struct node_source){.name = place, .is_private = true});
+		else if (found.variable.best.p)
+			faults_add(faults, place, "unknown; did you mean %s",
+				   found.variable.best.p);
+		else
+			faults_add(faults, place, "unknown; unset it");
 	}
 }
 
-/* --- the command line --- */
+/* ---- what keys must be together ---- */
 
-static void read_flag(struct settings_reader *r, const struct flag *flag)
+static void check_model(struct field_reader *r, const struct settings *s, const struct model *model,
+			const struct node *node)
 {
-	struct yaml scalar = {.text = arena_str(r->a, str_c(flag->value)), .quoted = true};
-	struct str key = arena_str(r->a, str_c(flag->key));
-	struct origin origin = {arena_printf(r->a, "flag --%s", flag->key).p, NULL};
+	const struct model *fallback = settings_model(s, model->fallback);
+	struct suggest meant = {.wanted = model->provider};
 
-	settings_set(r, key, &scalar, origin);
+	if (model->fallback.p && model->tier != TIER_FLEX)
+		field_refuse(r, node, "fallback",
+			     "only a model with `tier: flex` falls back; leave it out");
+	else if (model->fallback.p && (!fallback || fallback->tier != TIER_STANDARD))
+		field_refuse(r, node, "fallback", "name one of `models` whose tier is standard");
+
+	if (!model->provider.n || settings_provider(s, model->provider))
+		return;
+	for (int i = 0; i < s->n_provider; i++)
+		suggest_offer(&meant, s->provider[i].name);
+	field_refuse(r, node, "provider", "there is no provider \"%.*s\"; %s%.*s",
+		     STR_ARG(model->provider),
+		     meant.best.p ? "did you mean " : "name one of `providers`",
+		     STR_ARG(meant.best));
 }
 
-/* --- the whole --- */
+/* A worker that read its own dead letters would answer each with another, without end. */
+static void check_topics(struct field_reader *r, const struct settings *s, const struct node *root)
+{
+	int n_topic;
+	const struct topic_need *topic = topics_needed(settings_topics(s), &n_topic);
+
+	/* The job topics come first, and the topic of decisions comes last. */
+	for (int i = 0; i < s->n_job_topic; i++) {
+		const char *why = "is written by the workers themselves; leave it out, and send "
+				  "what is to be read again to a topic of jobs";
+		int same = i + 1;
+
+		while (same < n_topic && strcmp(topic[i].name, topic[same].name) != 0)
+			same++;
+		if (same < s->n_job_topic)
+			why = "is there twice; name it once";
+		else if (same == n_topic - 1)
+			why = "is the topic of decisions; leave it out";
+		if (same < n_topic)
+			field_refuse(r, root, "kafka.job_topics", "%s %s", topic[i].name, why);
+	}
+}
 
 bool settings_read(struct arena *a, const char *path, const struct flag *flag, int n_flag,
 		   struct settings *out, struct faults *faults)
 {
+	struct field_reader r = {.a = a, .faults = faults};
 	const int n_before = faults->n;
-	struct settings_reader r = {
-		.a = a,
-		.out = out,
-		.faults = faults,
-		.instance = arena_array(a, struct instance, 2 * INSTANCES_MAX),
-		.provider = arena_array(a, struct provider, INSTANCES_MAX),
-		.model = arena_array(a, struct model, INSTANCES_MAX),
-		.option = arena_array(a, struct kafka_option, OPTIONS_MAX),
-	};
 
-	*out = (struct settings){.arena = a, .path = find_file(path)};
-	out->modified_ms = out->path ? file_modified_ms(out->path) : 0;
-	out->directory = folder_of(a, out->path);
-	settings_defaults(&r);
-	if (!read_file(&r)) /* what else sets keys of its providers and models would seem unknown */
+	path = find_file(path);
+	*out = (struct settings){.arena = a,
+				 .path = path,
+				 .directory = folder_of(a, path),
+				 .modified_ms = path ? file_modified_ms(path) : 0};
+	struct node *root =
+		path ? settings_read_yaml(a, path, faults) : node_new(a, NODE_MAP, str_c(NULL));
+	if (!root)
 		return false;
-	r.may_hold_secrets = true;
-	read_environment(&r);
-	r.may_hold_secrets = false;
+	if (root->kind != NODE_MAP)
+		return field_refuse(&r, root, NULL, "give keys, as `kafka:`");
+	read_environment(a, root, faults);
 	for (int i = 0; i < n_flag; i++)
-		read_flag(&r, &flag[i]);
-	settings_finish(&r);
+		set_key(a, root, str_c(flag[i].key), flag[i].value,
+			(struct node_source){.name = arena_printf(a, "flag --%s", flag[i].key).p});
+
+	field_read(&r, settings_rows, root, out);
+	for (int i = 0; i < out->n_model; i++)
+		check_model(&r, out, &out->model[i],
+			    node_item(node_get(root, STR_OF("models")), i));
+	if (faults->n > n_before)
+		return false;
+
+	const char **topic = arena_array(a, const char *, out->n_job_topic);
+	for (int i = 0; i < out->n_job_topic; i++)
+		topic[i] = arena_printf(a, "%s%s", out->kafka_topic_prefix, out->job_topic[i]).p;
+	out->job_topic = topic;
+	check_topics(&r, out, root);
 	return faults->n == n_before;
 }
+
+/* ---- questions to the settings ---- */
 
 const struct topics *settings_topics(const struct settings *s)
 {

@@ -4,6 +4,7 @@
 #include "sheet.h"
 
 #include "base/os/log.h"
+#include "config/profile.h"
 
 /* Job $1, the draft that its outcome names, and the decision that is pending or holds. */
 #define TEXT_SQL                                                                                   \

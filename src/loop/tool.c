@@ -1,10 +1,6 @@
 #include "loop/tool.h"
 
-#include "base/fault.h"
 #include "loop/wire.h"
-
-enum { NAME_BYTES_MAX = 40, COMMAND_WORDS_MAX = 64 };
-enum { TIMEOUT_MS_DEFAULT = 10000, TIMEOUT_MS_MAX = 600000 };
 
 /* ---- a run as a call ---- */
 
@@ -31,7 +27,7 @@ const struct tool *tool_of(const struct model *m)
 	return (const struct tool *)((const char *)m - offsetof(struct tool, model));
 }
 
-static struct model model_of(struct arena *a, struct str name, int64_t timeout_ms)
+struct model tool_model(struct arena *a, struct str name, int64_t timeout_ms)
 {
 	static const struct price nothing;
 
@@ -42,80 +38,6 @@ static struct model model_of(struct arena *a, struct str name, int64_t timeout_m
 			      .timeout_ms = timeout_ms,
 			      .price = &nothing,
 			      .n_price = 1};
-}
-
-/* ---- in a profile ---- */
-
-static bool read_command(struct arena *a, const struct json *array, struct tool *out)
-{
-	const int n = json_kind(array) == JSON_ARRAY ? (int)json_size(array) : 0;
-	struct str *word = arena_array(a, struct str, n);
-
-	for (int i = 0; i < n; i++) {
-		const struct json *item = json_item(array, (size_t)i);
-		if (json_kind(item) != JSON_STRING)
-			return false;
-		word[i] = arena_str(a, json_str(item));
-	}
-	out->command = word;
-	out->n_command = n;
-	return n > 0 && n <= COMMAND_WORDS_MAX && word[0].n > 0;
-}
-
-/* ST_INVALID: *err is "key: the fix". */
-static enum status read_tool(struct arena *a, const struct json *o, struct tool *out,
-			     struct err *err)
-{
-	static const char *const keys[] = {"name", "command", "timeout_ms", NULL};
-	int64_t timeout_ms = TIMEOUT_MS_DEFAULT;
-	const struct json *value;
-	struct str key, name = {NULL, 0};
-
-	if (json_kind(o) != JSON_OBJECT)
-		return err_set(err, ST_INVALID, "name: missing; give name and command");
-	for (size_t i = 0; json_member(o, i, &key, &value); i++)
-		if (str_among(key, keys) < 0)
-			return err_set(err, ST_INVALID, "%.*s: unknown; leave it out",
-				       STR_ARG(str_cut(key, NAME_BYTES_MAX)));
-	if (!json_get_str(o, "name", &name) || name.n < 1 || name.n > NAME_BYTES_MAX ||
-	    !str_only(name, "abcdefghijklmnopqrstuvwxyz0123456789_-"))
-		return err_set(err, ST_INVALID, "name: give 1 to %d characters of a-z 0-9 - _",
-			       NAME_BYTES_MAX);
-	if (!read_command(a, json_get(o, "command"), out))
-		return err_set(err, ST_INVALID,
-			       "command: give a list of 1 to %d texts: program, arguments",
-			       COMMAND_WORDS_MAX);
-	if (json_get(o, "timeout_ms") &&
-	    !json_get_int(o, "timeout_ms", 1, TIMEOUT_MS_MAX, &timeout_ms))
-		return err_set(err, ST_INVALID, "timeout_ms: give an integer from 1 to %d",
-			       TIMEOUT_MS_MAX);
-	out->name = arena_str(a, name);
-	out->model = model_of(a, out->name, timeout_ms);
-	return ST_OK;
-}
-
-const struct tool *tools_read(struct arena *a, const struct json *array, int *n,
-			      struct faults *faults)
-{
-	struct tool *tool = arena_array(a, struct tool, json_size(array));
-	struct err err;
-
-	*n = 0;
-	if (!array)
-		return tool;
-	if (json_kind(array) != JSON_ARRAY || json_size(array) > TOOLS_MAX) {
-		faults_add(faults, NULL, "tools: give a list of at most %d", TOOLS_MAX);
-		return tool;
-	}
-	for (; *n < (int)json_size(array); ++*n) {
-		if (read_tool(a, json_item(array, (size_t)*n), &tool[*n], &err) != ST_OK)
-			faults_add(faults, NULL, "tools[%d].%s", *n, err.text);
-		if (tool[*n].name.p && str_row(tool[*n].name, tool, *n))
-			faults_add(faults, NULL,
-				   "tools[%d].name: \"%.*s\" is taken; give each its own", *n,
-				   STR_ARG(tool[*n].name));
-	}
-	return tool;
 }
 
 /* ---- its answer ---- */

@@ -60,8 +60,7 @@ def test_help_is_everywhere(alone, command):
     assert done.stdout.startswith("usage: draftmill") and not done.stderr
     for one in COMMANDS:
         assert command or one in done.stdout
-    before_the_settings = done.stdout.split("\nsettings")[0]
-    assert [line for line in before_the_settings.splitlines() if len(line) > 80] == []
+    assert [line for line in done.stdout.splitlines() if len(line) > 80] == []
 
 
 def test_version_names_the_libraries(alone):
@@ -79,8 +78,11 @@ def test_the_man_page_tells_every_command_and_setting(alone, tmp_path):
     assert not lint.stderr
     for one in COMMANDS:
         assert re.search(r"draftmill\s+" + one.replace(" ", r"\s+") + r"\s", lint.stdout)
-    for key in re.findall(r"^  ([a-z]+\.[a-zA-Z_.]+)$", alone.draftmill("check", "config", "--help").stdout, re.M):
-        assert f" {key}\n" in lint.stdout
+    for table in ("settings", "profile", "checks", "samples", "blind"):
+        keys = re.findall(r"^  (\S+)$", alone.draftmill("help", table).stdout, re.M)
+        assert len(keys) > 5
+        for key in keys:
+            assert re.search(rf" {re.escape(key)}\s", lint.stdout)
 
 
 def test_the_readme_has_the_exit_statuses_of_the_man_page(alone):
@@ -93,6 +95,7 @@ def test_the_readme_has_the_exit_statuses_of_the_man_page(alone):
 
 @pytest.mark.parametrize("line, wanted", [
     ("draftmill re", ["report"]), ("draftmill check ", ["config", "text"]), ("draftmill check config --o", ["--offline"]),
+    ("draftmill work --worker.l", ["--worker.lease_ms"]),
     ("draftmill submit --w", ["--wait"]), ("draftmill report --config READ", ["README.md"]),
 ])
 def test_bash_completes(alone, line, wanted):
@@ -171,11 +174,11 @@ def test_a_models_sunset_is_warned_of_and_then_refused(alone, config):
     ("draftmill.yaml", "in_flight: 2000", "in_flight: 0", ["in_flight", "1"]),
     ("draftmill.yaml", "lease_ms: 10000", "lease_ms: 10000\n  lease_ms: 1", ["lease_ms"]),
     ("draftmill.yaml", "in_usd_per_mtok: 2.00", "in_usd_per_mtok: 0.000002", ["in_usd_per_mtok", "0.000002"]),
-    ("draftmill.yaml", "    prices:\n        # date", "    prize:\n        # date", ["prize", "prices"]),
+    ("draftmill.yaml", "    prices:\n", "    prize:\n", ["prize", "prices"]),
     ("draftmill.yaml", "provider: openai", "provider: opnai", ["opnai"]),
     ("draftmill.yaml", "#base_url: https://api.openai.com/v1", "base_url: http://api.example.com/v1", ["base_url", "https"]),
     ("draftmill.yaml", "thinking: low", "thinking: lots", ["models.drafting.thinking", "lots", "low"]),
-    ("draftmill.yaml", "schema_mode: json_schema", "schema_mode: openapi", ["models.drafting.schema_mode", "openai"]),
+    ("draftmill.yaml", "thinking: low", "schema_mode: openapi", ["models.drafting.schema_mode", "openai"]),
     ("profiles/customer-letter.yaml", "critic: critiquing", "critic: drafting", ["customer-letter.yaml", "critic"]),
     ("profiles/customer-letter.yaml", "critic: critiquing", "critic: critiqing", ["critiqing", "critiquing"]),
     ("profiles/customer-letter.yaml", "pass_score: 80", "pass_socre: 80", ["pass_socre", "pass_score"]),

@@ -4,6 +4,8 @@
 #include "../lib/fuzz.h"
 #include "../lib/loop_case.h"
 
+#include "base/yaml.h"
+#include "config/profile.h"
 #include "config/settings.h"
 #include "loop/prompt.h"
 
@@ -28,13 +30,14 @@ static bool is_text(struct str s)
 	return s.p && strlen(s.p) == s.n && text_is_utf8(s);
 }
 
-static void check_tree(struct fuzz *f, const struct yaml *y, int depth)
+static void check_tree(struct fuzz *f, const struct node *y, int depth)
 {
 	FUZZ_TRUE(f, y->line >= 1 && depth <= 32);
-	FUZZ_TRUE(f, y->kind == YAML_SCALAR ? is_text(y->text) && !y->child : !y->text.p);
-	for (const struct yaml *c = y->child; c; c = c->next) {
-		FUZZ_TRUE(f, y->kind == YAML_MAP ? is_text(c->key) : !c->key.p);
-		FUZZ_TRUE(f, y->kind != YAML_MAP || yaml_get(y, c->key.p) == c);
+	FUZZ_TRUE(f,
+		  y->kind & (NODE_WORD | NODE_NULL) ? is_text(y->text) && !y->child : !y->text.p);
+	for (const struct node *c = y->child; c; c = c->next) {
+		FUZZ_TRUE(f, y->kind == NODE_MAP ? is_text(c->key) : !c->key.p);
+		FUZZ_TRUE(f, y->kind != NODE_MAP || node_get(y, c->key) == c);
 		check_tree(f, c, depth + 1);
 	}
 }
@@ -44,10 +47,10 @@ static void yaml_is_a_tree_of_texts_or_refused(struct fuzz *f)
 	struct str text = fuzz_chance(f, 60)
 				  ? fuzz_mutate(f, tricky, sizeof(tricky) / sizeof(*tricky))
 				  : fuzz_mutate(f, shipped, sizeof(shipped) / sizeof(*shipped));
-	const struct yaml *root;
+	struct node *root;
 	struct err err = {""};
 
-	if (yaml_read(f->a, "x.yaml", text, &root, &err) == ST_OK)
+	if (yaml_read(f->a, &(struct node_source){.name = "x.yaml"}, text, &root, &err) == ST_OK)
 		check_tree(f, root, 0);
 	else
 		FUZZ_TRUE(f,

@@ -5,6 +5,7 @@
 #ifndef TESTS_LIB_LOOP_CASE_H
 #define TESTS_LIB_LOOP_CASE_H
 
+#include "config/profile.h"
 #include "loop/job.h"
 #include "model/wire/wire.h"
 

@@ -26,7 +26,7 @@ static void what_all_checks_have_is_read_exactly(void **state)
 		"{\"name\": \"No Spaces\", \"type\": \"json\"}",
 		"name: \"No Spaces\" does not fit; give a name of a-z 0-9 - _, at most 40 bytes");
 	assert_refused("{\"name\": \"c\"}",
-		       "type: missing; give a type from `draftmill help --checks`");
+		       "type: missing; give a type from `draftmill help checks`");
 	assert_refused("{\"name\": \"c\", \"type\": \"json\", \"severity\": 6}",
 		       "severity: 6 does not fit; give an integer from 1 to 5");
 	assert_refused("{\"name\": \"c\", \"type\": \"json\", \"severity\": 4.0}",
@@ -52,11 +52,11 @@ static void a_name_has_at_most_40_characters(void **state)
 static void a_mistyped_type_gets_a_suggestion(void **state)
 {
 	assert_refused("{\"name\": \"c\", \"type\": \"grapheme\"}",
-		       "type: unknown; did you mean graphemes");
+		       "type: \"grapheme\" is unknown; did you mean graphemes");
 	assert_refused("{\"name\": \"c\", \"type\": \"must-include\"}",
-		       "type: unknown; did you mean must_include");
+		       "type: \"must-include\" is unknown; did you mean must_include");
 	assert_refused("{\"name\": \"c\", \"type\": \"zzz\"}",
-		       "type: \"zzz\" does not fit; give a type from `draftmill help --checks`");
+		       "type: \"zzz\" does not fit; give a type from `draftmill help checks`");
 }
 
 static void an_unknown_key_is_refused_with_those_allowed(void **state)
@@ -390,7 +390,7 @@ static void a_message_cuts_a_name_between_characters(void **state)
 {
 	assert_refused(
 		"{\"name\": \"c\", \"type\": \"ああああああああああああああ\"}",
-		"type: \"ああああああああああああああ\" does not fit; give a type from `draftmill help --checks`");
+		"type: \"ああああああああああああああ\" does not fit; give a type from `draftmill help checks`");
 }
 
 int main(void)

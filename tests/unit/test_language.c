@@ -189,8 +189,13 @@ static void an_unknown_language_is_refused_with_the_list(void **state)
 		assert_int_equal(json_read(str_c(specs[i]), &json, &err), JSON_FINE);
 		assert_int_equal(check_read(arena, json, &check, &err), ST_INVALID);
 		json_free(json);
-		assert_non_null(strstr(err.text, "language: unknown; give one of "
-						 "af, ar, bg, bn, ca, cs, "));
+		if (i > 0) {
+			assert_true(
+				str_ends(str_c(err.text), STR_OF("give the code of a language")));
+			continue;
+		}
+		assert_non_null(
+			strstr(err.text, "language: unknown; give one of af, ar, bg, bn, "));
 		assert_non_null(strstr(err.text, "vi, zh-cn, zh-tw"));
 	}
 }

@@ -1,4 +1,4 @@
-#include "loop/profile.h"
+#include "config/profile.h"
 #include "model/wire/wire.h"
 
 #include <setjmp.h>
@@ -202,29 +202,30 @@ static void a_fault_is_told_by_its_path_and_fix(void **state)
 		const char *from, *to, *fault;
 	} cases[] = {
 		{"\"version\":1", "\"version\":2",
-		 "version: this integer does not fit; give an integer from 1 to 1"},
+		 "version: 2 does not fit; give an integer from 1 to 1"},
 		{"\"stakes\":\"low\"", "\"stakes\":\"mid\"",
-		 "stakes: this string does not fit; give low or normal or high"},
-		{"\"stakes\":\"low\",", "", "stakes: missing; give low or normal or high"},
+		 "stakes: \"mid\" does not fit; give low, normal or high"},
+		{"\"categories\":[\"fact\",\"tone\"],", "", "categories: missing; give a list"},
 		{"\"score_max\":100", "\"score_max\":50",
-		 "score_max: this integer does not fit; give 10 or 100"},
+		 "score_max: 50 does not fit; give 10 or 100"},
 		{"\"version\":1", "\"version\":1,\"zebra\":1", "zebra: unknown"},
 		{"\"name\":\"customer-email\"", "\"name\":\"a b\"", "name: "},
 		{"\"mode\":\"critic_refiner\"", "\"mode\":\"reflex\"", "mode: "},
 		{"\"gate_permille\":900", "\"gate_permille\":1001", "gate_permille: "},
-		{"\"gate_permille\":900,", "", "gate_permille: missing"},
+		{",\"version\":1", "", "version: missing"},
 		{"\"iterations\":2", "\"iterations\":6",
-		 "limits.iterations: this integer does not fit; give an integer from 1 to 5"},
+		 "limits.iterations: 6 does not fit; give an integer from 1 to 5"},
 		{"\"tokens\":50000", "\"tokens\":0", "limits.tokens: "},
-		{"\"tokens\":50000", "\"tokens\":null",
-		 "limits.tokens: missing; give an integer from 1 to "},
+		{"\"micro_usd\":200000", "\"micro_usd\":null",
+		 "limits.micro_usd: missing; give an integer from 1 to "},
 		{"\"tokens\":50000", "\"tokens\":50000,\"usd\":1", "limits.usd: unknown"},
 		{"\"fact\",", "\"\",", "categories[0]: "},
-		{"[\"fact\",\"tone\"]", "[]", "categories: empty; give one item or more"},
+		{"[\"fact\",\"tone\"]", "[]",
+		 "categories: an empty list does not fit; give a list of 1 or more"},
 		{"[\"Be kind.\"]", "[7]", "constraints[0]: "},
-		{"\"type\":\"words\"", "\"type\":\"sords\"", "checks[0]: "},
+		{"\"type\":\"words\"", "\"type\":\"sords\"", "checks[0].type: "},
 		{"{\"max\":9,", "{\"max\":9,\"name\":\"length\",\"type\":\"words\"},{\"max\":9,",
-		 "checks[1].name: "},
+		 "checks[1]: \"length\" is there twice"},
 		{"\"critic\":800", "\"critic\":0", "output_tokens.critic: "},
 		{"\"models\":{\"critic\":" MODEL("c-1", "cheap"), "\"models\":{\"critic\":null",
 		 "models.critic: "},
@@ -239,7 +240,7 @@ static void a_fault_is_told_by_its_path_and_fix(void **state)
 		{"\"in\":3000000,", "", "models.critic.prices[0].in: missing"},
 		{"\"valid_from_ms\":0}",
 		 "\"valid_from_ms\":0},{\"cache_write\":1,\"cached\":1,\"in\":1,\"out\":1,\"valid_from_ms\":0}",
-		 "models.critic.prices[1].valid_from_ms: "},
+		 "models.critic.prices[1]: it is out of order"},
 		{"{{rubric}}", "{{rubrik}} {{rubric}}", "prompts.en.critic: line 1: "},
 		{"{{rubric}}", "", "prompts.en.critic: {{rubric}} is not shown"},
 		{"{{draft}} {{issues}}", "{{draft}}",
@@ -284,7 +285,7 @@ static void sources_are_cited_by_who_sees_them(void **state)
 
 	assert_false(read_good(*state, STR_OF(whole))->cite_sources);
 	refused(*state, plain, "\"cite_sources\":1,\"constraints\":[]",
-		"cite_sources: this integer does not fit; give true or false");
+		"cite_sources: 1 does not fit; give true or false");
 	assert_null(profile_read(*state, text, &faults));
 	assert_int_equal(faults.n, N_LANGUAGES);
 	assert_true(
@@ -307,7 +308,8 @@ static void checks_are_a_hundred_at_most(void **state)
 	buf_puts(&checks, "{\"max\":9,");
 	(void)read_good(*state, with(*state, "{\"max\":9,", checks.p));
 	buf_puts(&checks, "\"name\":\"c\",\"type\":\"words\"},{\"max\":9,");
-	refused(*state, "{\"max\":9,", checks.p, "checks: more than 100");
+	refused(*state, "{\"max\":9,", checks.p,
+		"checks: this list does not fit; give a list of at most 100 items");
 	buf_release(&checks);
 }
 

@@ -1,3 +1,4 @@
+#include "config/profile_keys.h"
 #include "config/profiles.h"
 
 #include <setjmp.h>
@@ -127,6 +128,27 @@ static void the_shipped_profile_is_fine(void **state)
 	profiles_free(profiles);
 }
 
+/* A worker runs a job under the stored text, so that text must say all that the file has said. */
+static void a_stored_version_is_read_back_exactly(void **state)
+{
+	struct field_reader r = {.a = a, .faults = &(struct faults){.tell = keep_fault}};
+	const struct profile *of_file;
+
+	settings.directory = "config";
+	struct profiles *profiles = open_all();
+	for (int i = 0; (of_file = profiles_at(profiles, i)); i++) {
+		const struct profile *stored = profile_read(a, of_file->json, r.faults);
+
+		assert_string_equal(faults, "");
+		assert_memory_equal(stored->sha, of_file->sha, SHA_BYTES);
+		assert_int_equal(stored->n_check, of_file->n_check);
+		struct profile_keys again = {.profile = *stored, .version = 1};
+		assert_true(profile_name_version(&r, NULL, &again));
+		assert_string_equal(again.profile.json.p, of_file->json.p);
+	}
+	profiles_free(profiles);
+}
+
 static void a_role_may_have_another_prompt(void **state)
 {
 	struct profiles *profiles = open_note("prompts:\n  critic: critic-sources\n");
@@ -137,7 +159,8 @@ static void a_role_may_have_another_prompt(void **state)
 	assert_true(str_find(p->prompt[LANG_JA][ROLE_CRITIC], STR_OF("一つ一つの主張"), 0) > 0);
 	assert_true(str_starts(p->prompt[LANG_EN][ROLE_GENERATOR], "You are the generator"));
 	profiles_free(profiles);
-	assert_fault("prompts:\n  critic: ../critic\n", 9, "prompts.critic: give a file's name");
+	assert_fault("prompts:\n  critic: ../critic\n", 9,
+		     "prompts.critic: \"../critic\" does not fit; give a name");
 	assert_fault("prompts:\n  critc: critic\n", 9,
 		     "prompts.critc: unknown; did you mean critic");
 	write_note("prompts:\n  critic: no-such\n");
@@ -158,7 +181,7 @@ static void what_is_left_out_has_its_default(void **state)
 	assert_int_equal(p->severity_threshold, 3);
 	assert_int_equal(p->stakes, STAKES_NORMAL);
 	assert_false(p->gate);
-	assert_int_equal(p->n_check, 0);
+	assert_int_equal(p->n_check + p->n_tool + p->n_stakes_rule, 0);
 	profiles_free(profiles);
 }
 
@@ -249,15 +272,17 @@ static void faults_have_file_line_and_fix(void **state)
 		     "output_tokens.critc: unknown; did you mean critic\n");
 	assert_fault("mode: fast\n", 8, "mode: ");
 	assert_fault("stakes: normal\npass_score: high\n", 9, "pass_score: ");
-	assert_fault("constraints: Be kind.\n", 8, "constraints: give a list\n");
-	assert_fault("stakes: [high]\n", 8, "stakes: give a single value\n");
+	assert_fault("constraints: Be kind.\n", 8,
+		     "constraints: \"Be kind.\" does not fit; give a list");
+	assert_fault("stakes: [high]\n", 8,
+		     "stakes: this list does not fit; give low, normal or high\n");
 	assert_fault("checks:\n"
 		     "  - name: short\n"
 		     "    type: words\n"
 		     "    max: 9\n"
 		     "  - name: long\n"
 		     "    type: wrds\n",
-		     12, "checks[1]: ");
+		     13, "checks[1].type: ");
 }
 
 static void all_faults_of_a_profile_are_told(void **state)
@@ -271,7 +296,7 @@ static void all_faults_of_a_profile_are_told(void **state)
 	assert_non_null(strstr(faults, "note.yaml:9: stakes: "));
 	assert_non_null(strstr(faults, "note.yaml:10: pass_score: "));
 	assert_non_null(strstr(faults, "note.yaml:11: output_tokens.critic: "));
-	assert_non_null(strstr(faults, "note.yaml:13: checks[0]: "));
+	assert_non_null(strstr(faults, "note.yaml:13: checks[0].type: "));
 }
 
 static void a_profile_bears_the_name_of_its_file(void **state)
@@ -487,22 +512,25 @@ static void a_job_has_the_arm_of_its_id_each_time(void **state)
 
 static void faults_of_arms_have_line_and_fix(void **state)
 {
-	assert_fault("arms: {a: 50}\n", 8, "arms: give a list of 2 to 8 maps");
-	assert_fault("arms:\n  - {name: a, share: 1}\n", 9 - 1, "arms: give a list of 2 to 8 maps");
-	assert_fault("arms:\n  - {name: a, share: 1}\n  - b\n", 9 - 1, "arms: give a list of");
+	assert_fault("arms: {a: 50}\n", 8,
+		     "arms: this map does not fit; give a list of 2 to 8 items");
+	assert_fault("arms:\n  - {name: a, share: 1}\n", 8,
+		     "arms: this list does not fit; give a list of 2 to 8");
+	assert_fault("arms:\n  - {name: a, share: 1}\n  - b\n", 10,
+		     "arms[1]: a single value does not fit; give a map");
 	assert_fault("arms:\n  - {name: a, share: 0}\n  - {name: b, share: 1, pass_score: 1}\n", 9,
-		     "arms[0].share: give an integer from 1 to 1000000\n");
+		     "arms[0].share: \"0\" does not fit; give an integer from 1 to 1000000\n");
 	assert_fault("arms:\n  - {name: a}\n  - {name: b, share: 1, pass_score: 1}\n", 9,
-		     "arms[0].share: give an integer");
+		     "arms[0].share: missing; give an integer");
 	assert_fault("arms:\n  - {share: 1}\n  - {name: b, share: 1, pass_score: 1}\n", 9,
-		     "arms[0].name: give 1 to 40 characters of a-z 0-9 - _\n");
+		     "arms[0].name: missing; give a name of a-z 0-9 - _, at most 40 bytes\n");
 	assert_fault("arms:\n  - {name: a, share: 1}\n  - {name: a, share: 1, pass_score: 1}\n", 10,
-		     "arms[1].name: \"a\" is taken; give each arm its own\n");
+		     "arms[1]: \"a\" is there twice; name it once\n");
 	assert_fault("arms:\n  - {name: a, share: 1}\n  - {name: b, share: 1}\n", 10,
 		     "arms[1]: it says the same as arm \"a\"; let it differ, or leave it out\n");
 	assert_fault(ARMS ", pass_scor: 3}\n", 10,
 		     "arm b: pass_scor: unknown; did you mean pass_score\n");
-	assert_fault(ARMS ", arms: []}\n", 10, "arms[1].arms: leave it out\n");
+	assert_fault(ARMS ", arms: []}\n", 10, "arms[1].arms: an arm has no arms; leave it out\n");
 	assert_fault(ARMS ", models: {generator: critiquing}}\n", 4,
 		     "arm b: models.critic.id: the generator's model may not judge its own drafts");
 	assert_fault("stakes: hihg\n" ARMS "}\n", 8, "stakes: "); /* once, not for each arm */
@@ -527,6 +555,7 @@ int main(void)
 {
 	const struct CMUnitTest tests[] = {
 		TEST(the_shipped_profile_is_fine),
+		TEST(a_stored_version_is_read_back_exactly),
 		TEST(a_role_may_have_another_prompt),
 		TEST(what_is_left_out_has_its_default),
 		TEST(scalars_have_the_type_of_their_key),

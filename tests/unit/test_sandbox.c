@@ -2,6 +2,7 @@
  * tests/unit/test_sandbox.c - the shipped tools do their work, and attacks on the sandbox fail.
  * The tools lie below a directory that only its owner can enter, as they do in /root.
  */
+#include "../lib/profile_key.h"
 #include "work/sandbox/sandbox.h"
 
 #include <setjmp.h>
@@ -24,13 +25,9 @@ static struct str run(struct arena *a, const char *json_command, const char *tex
 	struct child_how how = {.input = str_c(text), .limit_ms = LIMIT_MS};
 	struct buf out = BUF(CHILD_OUTPUT_MAX);
 	struct faults faults = {.tell = NULL};
-	struct json *json;
-	int n;
 
 	const char *spec = arena_printf(a, "[{\"name\":\"it\",\"command\":%s}]", json_command).p;
-	assert_int_equal(json_read(str_c(spec), &json, why), JSON_FINE);
-	const struct tool *tool = tools_read(a, json, &n, &faults);
-	json_free(json);
+	const struct tool *tool = profile_of_key(a, "tools", spec, &faults)->tool;
 	assert_int_equal(faults.n, 0);
 	sandbox_how(a, &settings, tool, &how);
 	why->text[0] = '\0';

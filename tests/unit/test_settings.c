@@ -172,9 +172,7 @@ static void a_credential_in_the_place_of_a_key_is_refused_and_not_shown(void **s
 		snprintf(text, sizeof(text), "providers:\n  p:\n    key: %s\n", values[i]);
 		assert_fault(
 			text, 3,
-			"providers.p.key: a credential does not stand here, but where it comes "
-			"from; write env:VARIABLE or file:PATH, or in the file a command as a "
-			"list, [PROGRAM, ARGUMENT, ..]");
+			"providers.p.key: say where the credential comes from, not what it is; give env:VARIABLE, file:PATH, or a command as [PROGRAM, ARGUMENT, ..]");
 	}
 }
 
@@ -203,15 +201,17 @@ static void a_topic_has_one_use(void **state)
 	const struct flag dead_letters = {"kafka.job_topics", "jobs,jobs.dlq"};
 	const struct flag results = {"kafka.job_topics", "results"};
 	const struct flag twice = {"kafka.job_topics", "jobs,jobs"};
-	char wanted[200];
+	char wanted[300];
 
 	assert_int_equal(read_text_with("kafka:\n  topic_prefix: t.\n", &dead_letters, 1), 1);
-	snprintf(wanted, sizeof(wanted), "kafka.job_topics: t.jobs.dlq%s", fix);
+	snprintf(wanted, sizeof(wanted), "flag --kafka.job_topics: kafka.job_topics: t.jobs.dlq%s",
+		 fix);
 	assert_string_equal(faults, wanted);
 	assert_int_equal(read_text_with("", &results, 1), 1);
 	assert_int_equal(read_text_with("", &twice, 1), 1);
-	assert_string_equal(faults,
-			    "kafka.job_topics: draftmill.jobs stands there twice; name it once\n");
+	assert_string_equal(
+		faults,
+		"flag --kafka.job_topics: kafka.job_topics: draftmill.jobs is there twice; name it once\n");
 }
 
 static void a_secret_of_the_broker_comes_from_the_environment_alone(void **state)
@@ -231,11 +231,11 @@ static void an_empty_address_is_none(void **state)
 	setenv("DRAFTMILL_KAFKA_BROKERS", "", 1);
 	assert_int_equal(read_text(""), 1);
 	assert_string_equal(faults,
-			    "environment variable DRAFTMILL_KAFKA_BROKERS: kafka.brokers: no "
-			    "value; give one, or leave the key out\n");
+			    "environment variable DRAFTMILL_KAFKA_BROKERS: kafka.brokers: an "
+			    "empty value does not fit; give a text\n");
 	unsetenv("DRAFTMILL_KAFKA_BROKERS");
 	assert_fault("kafka:\n  group: \"\"\n", 2,
-		     "kafka.group: no value; give one, or leave the key out");
+		     "kafka.group: an empty value does not fit; give a text");
 }
 
 static void unknown_keys_come_with_place_and_suggestion(void **state)
@@ -243,15 +243,14 @@ static void unknown_keys_come_with_place_and_suggestion(void **state)
 	const struct flag flag = {"worker.in_fligth", "5"};
 
 	assert_fault("log:\n  level: info\nkafka:\n  broker: x\n", 4,
-		     "kafka.broker: unknown; did you mean kafka.brokers");
-	assert_fault("kafak:\n  x: 1\n", 1,
-		     "kafak: unknown; `draftmill check config --help` lists the keys");
+		     "kafka.broker: unknown; did you mean brokers");
+	assert_fault("kafak:\n  x: 1\n", 1, "kafak: unknown; did you mean kafka");
 	assert_fault("providers:\n  local:\n    base_ulr: https://x\n", 3,
-		     "providers.local.base_ulr: unknown; did you mean providers.local.base_url");
+		     "providers.local.base_ulr: unknown; did you mean base_url");
 	assert_int_equal(read_text_with("", &flag, 1), 1);
 	assert_string_equal(
 		faults,
-		"flag --worker.in_fligth: worker.in_fligth: unknown; did you mean worker.in_flight\n");
+		"flag --worker.in_fligth: worker.in_fligth: unknown; did you mean in_flight\n");
 	setenv("DRAFTMILL_KAFKA_BROKER", "x", 1);
 	assert_int_equal(read_text(""), 1);
 	assert_string_equal(faults, "environment variable DRAFTMILL_KAFKA_BROKER: unknown; did you "
@@ -261,21 +260,23 @@ static void unknown_keys_come_with_place_and_suggestion(void **state)
 
 static void values_of_a_wrong_type_are_shown(void **state)
 {
-	assert_fault("worker:\n  in_flight: many\n", 2,
-		     "worker.in_flight: \"many\" is no integer; give 1 to 8000 jobs");
+	assert_fault(
+		"worker:\n  in_flight: many\n", 2,
+		"worker.in_flight: \"many\" does not fit; give an integer from 1 to 8000 (jobs)");
 	assert_fault("worker:\n  in_flight: 0\n", 2,
-		     "worker.in_flight: \"0\" is out of range; give 1 to 8000 jobs");
+		     "worker.in_flight: \"0\" does not fit; give an integer from 1 to 8000 (jobs)");
 	assert_fault("log:\n  level: loud\n", 2,
-		     "log.level: \"loud\" is none of them; give one of: debug, info, warn, error");
+		     "log.level: \"loud\" does not fit; give debug, info, warn or error");
 	assert_fault("kafka:\n  brokers: [a, b]\n", 2,
-		     "kafka.brokers: this is a list; give text: host:port of the first brokers to "
-		     "ask, commas between");
-	assert_fault("worker:\n  lease_ms:\n", 2,
-		     "worker.lease_ms: no value; give one, or leave the key out");
-	assert_fault("kafka: here\n", 1, "kafka: give keys under it");
+		     "kafka.brokers: this list does not fit; give a text");
+	assert_fault(
+		"worker:\n  lease_ms:\n", 2,
+		"worker.lease_ms: an empty value does not fit; give an integer from 1000 to 600000 (ms)");
+	assert_fault("kafka: here\n", 1, "kafka: a single value does not fit; give a map");
 	assert_fault("- a\n", 1, "give keys, as `kafka:`");
-	assert_fault("models:\n  gpt-5.4:\n    id: x\n", 2,
-		     "\"gpt-5.4\" is no name here; give 1 to 40 characters of a-z 0-9 -");
+	assert_fault(
+		"models:\n  gpt-5.4:\n    id: x\n", 2,
+		"models.gpt-5.4: this name does not fit; give 1 to 40 characters of a-z 0-9 -");
 }
 
 static void the_web_address_is_an_ip_and_a_port_or_off(void **state)
@@ -296,14 +297,14 @@ static void the_web_address_is_an_ip_and_a_port_or_off(void **state)
 	}
 	assert_fault(
 		"web:\n  listen: here\n", 2,
-		"web.listen: \"here\" is no address; give IP:PORT, as 127.0.0.1:9464 or [::1]:9464");
+		"web.listen: \"here\" does not fit; give IP:PORT, as 127.0.0.1:9464 or [::1]:9464");
 }
 
 static void credentials_in_a_url_are_refused_and_not_shown(void **state)
 {
-	assert_fault("providers:\n  p:\n    base_url: https://me:hunter2@x.example/v1\n", 3,
-		     "providers.p.base_url: a URL with a user in it is refused; name where the "
-		     "credential comes from by key");
+	assert_fault(
+		"providers:\n  p:\n    base_url: https://me:hunter2@x.example/v1\n", 3,
+		"providers.p.base_url: a URL with a user in it is refused; let `key` say where the credential comes from");
 }
 
 static void plain_http_is_for_this_machine(void **state)
@@ -334,7 +335,7 @@ static void a_model_has_a_known_provider_an_id_and_a_price(void **state)
 	assert_non_null(strstr(faults, ":4: models.m.id: missing; "));
 	assert_non_null(strstr(faults, ":4: models.m.prices: missing; "));
 	assert_non_null(strstr(faults,
-			       ":4: models.m.provider: there is no provider \"opanai\"; did "
+			       ":5: models.m.provider: there is no provider \"opanai\"; did "
 			       "you mean openai\n"));
 }
 
@@ -407,18 +408,18 @@ static void implausible_prices_are_refused_with_their_unit(void **state)
 		read_prices(
 			"    - {valid_from: 2026-12-01, in_usd_per_mtok: 0.0000025, out_usd_per_mtok: 1}\n"),
 		1);
-	assert_non_null(strstr(
-		faults, "models.m.prices.in_usd_per_mtok: \"0.0000025\" is no plain decimal"));
+	assert_non_null(
+		strstr(faults, "models.m.prices[0].in_usd_per_mtok: \"0.0000025\" does not fit"));
 	assert_int_equal(
 		read_prices(
 			"    - {valid_from: 2026-12-01, in_usd_per_mtok: 0.000025, out_usd_per_mtok: 10001}\n"),
 		2);
 	assert_non_null(strstr(faults,
-			       "models.m.prices.in_usd_per_mtok: \"0.000025\" is out of range; "
-			       "give 0.001 to 10000 USD per million tokens\n"));
+			       "models.m.prices[0].in_usd_per_mtok: \"0.000025\" does not fit; "
+			       "give a decimal from 0.001 to 10000 (USD per million tokens)\n"));
 	assert_non_null(strstr(faults,
-			       "models.m.prices.out_usd_per_mtok: \"10001\" is out of range; "
-			       "give 0.001 to 10000 USD per million tokens\n"));
+			       "models.m.prices[0].out_usd_per_mtok: \"10001\" does not fit; "
+			       "give a decimal from 0.001 to 10000 (USD per million tokens)\n"));
 	assert_int_equal(
 		read_prices(
 			"    - {valid_from: 2026-12-01, in_usd_per_mtok: 1e3, out_usd_per_mtok: -1}\n"),
@@ -428,37 +429,49 @@ static void implausible_prices_are_refused_with_their_unit(void **state)
 static void price_rows_are_whole_and_in_order(void **state)
 {
 	assert_int_equal(read_prices("    - {valid_from: 2026-12-01, in_usd_per_mtok: 1}\n"), 1);
-	assert_non_null(strstr(faults, ":8: models.m.prices.out_usd_per_mtok: missing; "));
+	assert_non_null(strstr(faults, ":8: models.m.prices[0].out_usd_per_mtok: missing; "));
 	assert_int_equal(
 		read_prices(
 			"    - {valid_from: 2026-12-01, in_usd_per_mtok: 1, out_usd_per_mtok: 1}\n"
 			"    - {valid_from: 2026-11-30, in_usd_per_mtok: 1, out_usd_per_mtok: 1}\n"),
 		1);
-	assert_non_null(strstr(faults, ":9: models.m.prices: not after the row before"));
+	assert_non_null(strstr(faults, ":9: models.m.prices[1]: it is out of order"));
 	assert_int_equal(
 		read_prices("    - {valid_from: soon, in_usd_per_mtok: 1, out_usd_per_mtok: 1}\n"),
 		1);
-	assert_non_null(strstr(faults, "\"soon\" is no date; give one as 2026-12-01"));
+	assert_non_null(strstr(faults, "\"soon\" does not fit; give a date, as 2026-12-01"));
 	assert_int_equal(
 		read_prices(
 			"    - {valid_from: 2026-12-01, in_usd_per_mtokens: 1, out_usd_per_mtok: 1}\n"),
 		2);
-	assert_non_null(strstr(faults, "did you mean models.m.prices.in_usd_per_mtok"));
-	assert_int_equal(read_prices("    - 3\n"), 3);
+	assert_non_null(strstr(faults, "did you mean in_usd_per_mtok"));
+	assert_int_equal(read_prices("    - 3\n"), 1);
 }
 
 /* ---- the table ---- */
 
+static void count_setting(void *owner, const char *key, const struct field_row *row)
+{
+	int *n_outside_kafka = owner;
+
+	*n_outside_kafka += !row->rows && strncmp(key, "kafka.", 6) != 0;
+	assert_true(str_ends(str_c(row->about), STR_OF(".")));
+}
+
 static void every_setting_says_what_it_is_for(void **state)
 {
-	const struct setting_doc *d;
-	int n_outside_kafka = -1; /* models.NAME.prices is a list of rows, whose keys count */
+	int n_outside_kafka = 0;
 
-	for (int i = 0; (d = setting_doc_at(i)); i++) {
-		n_outside_kafka += strncmp(d->key, "kafka.", 6) != 0;
-		assert_true(strlen(d->text) > 0 && strlen(d->type) > 0);
-	}
+	field_walk(settings_rows, "", count_setting, &n_outside_kafka);
 	assert_true(n_outside_kafka <= 45); /* more, and nobody reads them all */
+}
+
+static void an_empty_variable_lifts_no_cap(void **state)
+{
+	setenv("DRAFTMILL_SPEND_DAY_USD", "", 1);
+	assert_int_equal(read_text("spend: {day_usd: 2.5}\n"), 0);
+	assert_int_equal(settings.day_micro_usd, 2500000);
+	unsetenv("DRAFTMILL_SPEND_DAY_USD");
 }
 
 int main(void)
@@ -490,6 +503,7 @@ int main(void)
 		TEST(prices_are_exact_and_hold_from_their_day),
 		TEST(implausible_prices_are_refused_with_their_unit),
 		TEST(price_rows_are_whole_and_in_order),
+		TEST(an_empty_variable_lifts_no_cap),
 		TEST(every_setting_says_what_it_is_for),
 	};
 

@@ -1,4 +1,5 @@
 /* Stakes by rules: what a rule may be, for which values it holds, and how job, profile and rules come together. */
+#include "../lib/profile_key.h"
 #include "loop/stakes.h"
 
 #include <setjmp.h>
@@ -24,16 +25,11 @@ static int free_arena(void **state)
 
 static const struct stakes_rule *read_rules(const char *text, int *n, struct faults *faults)
 {
-	const struct stakes_rule *rule;
-	struct json *doc;
-	struct err err;
-
 	*faults = (struct faults){.tell = NULL};
-	if (json_read(str_c(text), &doc, &err) != JSON_FINE)
-		fail_msg("%s: %s", text, err.text);
-	rule = stakes_rules_read(arena, doc, n, faults);
-	json_free(doc);
-	return rule;
+	const struct profile *profile = profile_of_key(arena, "stakes_rules", text, faults);
+
+	*n = profile->n_stakes_rule;
+	return profile->stakes_rule;
 }
 
 /* ---- what a rule may be ---- */
@@ -52,8 +48,9 @@ static void a_name_may_have_200_bytes(void **state)
 		(void)read_rules(rules, &n, &faults);
 		assert_int_equal(faults.n, more);
 	}
-	assert_string_equal(faults.first.text,
-			    "stakes_rules[0].variable: a name of 200 bytes at most");
+	assert_string_equal(
+		faults.first.text,
+		"stakes_rules[0].variable: this text does not fit; give a text, at most 200 bytes");
 }
 
 static void a_rule_that_is_none_is_named_with_its_fix(void **state)
@@ -61,20 +58,26 @@ static void a_rule_that_is_none_is_named_with_its_fix(void **state)
 	static const struct {
 		const char *rules, *fault;
 	} cases[] = {
-		{"{}", "stakes_rules: give a list of at most 20"},
-		{"[" RULE("\"one_of\":[\"a\"]") ",7]", "stakes_rules[1]: give keys, as variable"},
+		{"{}", "stakes_rules: this map does not fit; give a list of at most 20"},
+		{"[" RULE("\"one_of\":[\"a\"]") ",7]",
+		 "stakes_rules[1]: a single value does not fit; give a map"},
 		{"[" RULE("\"equal\":\"a\"") "]", "stakes_rules[0].equal: unknown; leave it out"},
 		{"[{\"variable\":\"v\",\"stakes\":\"high\"}]",
-		 "stakes_rules[0].one_of: give a list"},
+		 "stakes_rules[0].one_of: missing; give a list"},
 		{"[{\"variable\":\"\",\"stakes\":\"high\",\"one_of\":[\"a\"]}]",
-		 "stakes_rules[0].variable: this string does not fit; give a text"},
+		 "stakes_rules[0].variable: an empty value does not fit; give a text"},
 		{"[{\"variable\":\"v\",\"one_of\":[\"a\"]}]",
-		 "stakes_rules[0].stakes: missing; give low or normal or high"},
-		{"[" RULE("\"one_of\":[\" \"]") "]", "stakes_rules[0].one_of: give a list"},
-		{"[" RULE("\"one_of\":[\"\u200b\"]") "]", "stakes_rules[0].one_of: give a list"},
-		{"[" RULE("\"one_of\":\"a\"") "]", "stakes_rules[0].one_of: give a list of 1"},
-		{"[" RULE("\"one_of\":[]") "]", "stakes_rules[0].one_of: give a list of 1"},
-		{"[" RULE("\"one_of\":[\"a\",true]") "]", "stakes_rules[0].one_of: give a list"},
+		 "stakes_rules[0].stakes: missing; give low, normal or high"},
+		{"[" RULE("\"one_of\":[\" \"]") "]",
+		 "stakes_rules[0].one_of[0]: it has no visible character"},
+		{"[" RULE("\"one_of\":[\"\u200b\"]") "]",
+		 "stakes_rules[0].one_of[0]: it has no visible character"},
+		{"[" RULE("\"one_of\":\"a\"") "]",
+		 "stakes_rules[0].one_of: \"a\" does not fit; give a list of 1"},
+		{"[" RULE("\"one_of\":[]") "]",
+		 "stakes_rules[0].one_of: an empty list does not fit; give a list of 1"},
+		{"[" RULE("\"one_of\":[\"a\",true]") "]",
+		 "stakes_rules[0].one_of[1]: true does not fit; give a text"},
 	};
 	struct faults faults;
 	int n;
@@ -85,16 +88,6 @@ static void a_rule_that_is_none_is_named_with_its_fix(void **state)
 			fail_msg("%s: '%s', not '%s'", cases[i].rules, faults.first.text,
 				 cases[i].fault);
 	}
-}
-
-static void a_profile_of_before_has_no_rules(void **state)
-{
-	struct faults faults = {.tell = NULL};
-	int n = -1;
-
-	(void)stakes_rules_read(arena, NULL, &n, &faults);
-	assert_int_equal(n, 0);
-	assert_int_equal(faults.n, 0);
 }
 
 /* ---- for which values it holds ---- */
@@ -222,7 +215,6 @@ int main(void)
 	const struct CMUnitTest tests[] = {
 		T(a_name_may_have_200_bytes),
 		T(a_rule_that_is_none_is_named_with_its_fix),
-		T(a_profile_of_before_has_no_rules),
 		T(texts_are_compared_as_people_read_them),
 		T(a_long_value_is_not_judged),
 		T(no_rule_holds_for_an_absent_variable),

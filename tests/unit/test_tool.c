@@ -1,3 +1,4 @@
+#include "../lib/profile_key.h"
 /* tests/unit/test_tool.c - a tool of a profile, and what counts as its answer. */
 #include "loop/tool.h"
 
@@ -19,12 +20,10 @@ struct world {
 static struct world tools(const char *text)
 {
 	struct world w = {.a = arena_new()};
-	struct json *json;
-	struct err err;
+	const struct profile *profile = profile_of_key(w.a, "tools", text, &w.faults);
 
-	assert_int_equal(json_read(str_c(text), &json, &err), JSON_FINE);
-	w.tool = tools_read(w.a, json, &w.n, &w.faults);
-	json_free(json);
+	w.tool = profile->tool;
+	w.n = profile->n_tool;
 	return w;
 }
 
@@ -46,8 +45,6 @@ static void a_tool_of_a_profile(void **state)
 	/* A run costs nothing and reserves nothing. */
 	assert_int_equal(cost_reserve_tokens(&w.tool[0].model, 0, 0), 0);
 	assert_int_equal(cost_reserve_micro_usd(&w.tool[0].model, 0, 0, 1700000000000), 0);
-	(void)tools_read(w.a, NULL, &w.n, &w.faults); /* a profile of before */
-	assert_int_equal(w.n + w.faults.n, 0);
 	arena_free(w.a);
 }
 
@@ -56,27 +53,28 @@ static void a_wrong_tool_is_named(void **state)
 	static const struct {
 		const char *json, *why;
 	} cases[] = {
-		{"{}", "tools: give a list of at most 4"},
-		{"[1,2,3,4,5]", "tools: give a list of at most 4"},
-		{"[1]", "tools[0].name: missing; give name and command"},
+		{"{}", "tools: this map does not fit; give a list of at most 4 items, each a map"},
+		{"[1,2,3,4,5]",
+		 "tools: this list does not fit; give a list of at most 4 items, each a map"},
+		{"[1]", "tools[0]: a single value does not fit; give a map"},
 		{"[{\"command\":[\"a\"]}]",
-		 "tools[0].name: give 1 to 40 characters of a-z 0-9 - _"},
+		 "tools[0].name: missing; give a name of a-z 0-9 - _, at most 40 bytes"},
 		{"[{\"name\":\"A\",\"command\":[\"a\"]}]",
-		 "tools[0].name: give 1 to 40 characters of a-z 0-9 - _"},
+		 "tools[0].name: \"A\" does not fit; give a name of a-z 0-9 - _, at most 40 bytes"},
 		{"[{\"name\":\"a\",\"command\":\"a | b\"}]",
-		 "tools[0].command: give a list of 1 to 64 texts: program, arguments"},
+		 "tools[0].command: \"a | b\" does not fit; give a list of 1 to 64 items, each a text"},
 		{"[{\"name\":\"a\",\"command\":[]}]",
-		 "tools[0].command: give a list of 1 to 64 texts: program, arguments"},
+		 "tools[0].command: an empty list does not fit; give a list of 1 to 64 items, each a text"},
 		{"[{\"name\":\"a\",\"command\":{\"a\":1}}]",
-		 "tools[0].command: give a list of 1 to 64 texts: program, arguments"},
+		 "tools[0].command: this map does not fit; give a list of 1 to 64 items, each a text"},
 		{"[{\"name\":\"a\",\"command\":[\"a\",1]}]",
-		 "tools[0].command: give a list of 1 to 64 texts: program, arguments"},
+		 "tools[0].command[1]: 1 does not fit; give a text"},
 		{"[{\"name\":\"a\",\"command\":[\"a\"],\"timeout_ms\":0}]",
-		 "tools[0].timeout_ms: give an integer from 1 to 600000"},
+		 "tools[0].timeout_ms: 0 does not fit; give an integer from 1 to 600000 (ms)"},
 		{"[{\"name\":\"a\",\"command\":[\"a\"],\"shell\":true}]",
 		 "tools[0].shell: unknown; leave it out"},
 		{"[{\"name\":\"a\",\"command\":[\"a\"]},{\"name\":\"a\",\"command\":[\"b\"]}]",
-		 "tools[1].name: \"a\" is taken; give each its own"},
+		 "tools[1]: \"a\" is there twice; name it once"},
 	};
 
 	for (size_t i = 0; i < sizeof(cases) / sizeof(cases[0]); i++) {

@@ -38,34 +38,15 @@ static void print_options(const struct option *option)
 	}
 }
 
-static void print_settings(void)
-{
-	const struct setting_doc *d;
-
-	printf("\nsettings: a flag (--kafka.brokers=...) overrides the environment\n"
-	       "(DRAFTMILL_KAFKA_BROKERS), and the environment overrides the file.\n");
-	for (int i = 0; (d = setting_doc_at(i)); i++) {
-		printf("  %s\n      %s%s%s", d->key, d->type, *d->unit ? " in " : "", d->unit);
-		if (!d->fallback)
-			printf(", required");
-		else if (*d->fallback)
-			printf(", default \"%s\"", d->fallback);
-		printf(": %s\n", d->text);
-	}
-}
-
 static void print_help(const struct command *command)
 {
 	printf("usage: draftmill %s%s%s\n\n%s.\n\noptions:\n", command->name,
 	       *command->usage ? " " : "", command->usage, command->summary);
 	print_options(command->option);
 	print_options(command_common_options);
-	printf("  %-21s %s\n", "--KEY VALUE",
-	       "a setting; `draftmill check config --help` lists them");
+	printf("  %-21s %s\n", "--KEY VALUE", "a setting; `draftmill help settings` lists them");
 	if (command->notes)
 		printf("\n%s\n", command->notes);
-	if (command->lists_settings)
-		print_settings();
 }
 
 /* --- the command line --- */

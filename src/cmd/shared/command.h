@@ -64,7 +64,6 @@ struct command {
 	int operands_min, operands_max;
 	const char *operands; /* the message for a wrong number of operands */
 	bool reads_settings;  /* the command does that itself, so the line's settings are empty */
-	bool lists_settings;  /* its help ends with all settings */
 	int (*run)(const struct command *,
 		   const struct command_line *); /* returns the exit status */
 };

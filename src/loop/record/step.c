@@ -307,7 +307,7 @@ void step_rows(const struct history *history, const struct fact *fact,
 	fill_fact(fact, row);
 	fill_reply(fact, out, row);
 	if (fact->models)
-		row->models = role_models_json(history->arena, fact->models);
+		row->models = arena_str(history->arena, fact->models_json);
 	if (fact->models && out->call && out->call->role != ROLE_TOOL)
 		row->model_asked = out->call->model->id;
 	row->attempt_sha = arena_str(history->arena, fold_view(&chain->attempts));
@@ -351,9 +351,7 @@ enum status step_fact(struct arena *a, const struct step_row *row, const struct 
 		return err_set(err, ST_DIVERGED,
 			       "step %d: unknown fact \"%.*s\" or stop reason \"%.*s\"",
 			       (int)row->step_no, STR_ARG(row->fact), STR_ARG(row->stop));
-	if (row->models.p && !(fact->models = role_models_read(a, row->models)))
-		return err_set(err, ST_DIVERGED, "step %d: its model rows cannot be read",
-			       (int)row->step_no);
+	fact->models_json = row->models;
 	if (fact->call_no < 0)
 		return ST_OK;
 	if (!model)

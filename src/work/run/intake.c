@@ -282,8 +282,8 @@ void run_set_started(struct run *r, const struct fit *fit)
 	r->fact = (struct fact){.type = FACT_started, .at_ms = clock_unix_ms(), .call_no = -1};
 	if (fit->status != ST_OK)
 		r->unfit_key = fit->key;
-	else if (fit->has_other_models)
-		r->fact.models = fit->models;
+	if (fit->status == ST_OK && fit->has_other_models)
+		run_set_models(r, &r->fact, fit->models);
 }
 
 /* The first step is made before the job is stored, so that job, step and first intent are one

@@ -271,6 +271,8 @@ void health_free(struct runs *);
 /* ---- profile.c ---- */
 /* How this worker can run r->profile. @stored_ms counts only while run_has_fit() is false. */
 const struct fit *run_fit(const struct run *, int64_t stored_ms);
+/* Makes a fact name the models of all roles. It borrows them. */
+void run_set_models(struct run *, struct fact *, const struct model *models);
 bool run_has_fit(const struct run *, const struct profile *);
 void fits_held(const struct runs *, struct buf *keys); /* part of runs_held() */
 

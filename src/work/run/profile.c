@@ -7,6 +7,7 @@
 #include "private.h"
 
 #include "base/os/log.h"
+#include "config/model.h"
 #include "loop/tool.h"
 
 /* Takes the worker's rows by name. If one was retired, takes all those of today's profile. */
@@ -141,4 +142,10 @@ void runs_follow_files(struct runs *runs)
 	log_info("profiles_read", L_STR("folder", runs->config.settings->directory));
 	for (struct fit *fit = runs->fits; fit; fit = fit->next)
 		fit->is_current = false;
+}
+
+void run_set_models(struct run *r, struct fact *fact, const struct model *models)
+{
+	fact->models = models;
+	fact->models_json = role_models_json(r->arena, models);
 }

@@ -17,6 +17,7 @@
 #include "base/os/clock.h"
 #include "base/os/failpoint.h"
 #include "base/os/log.h"
+#include "config/model.h"
 #include "loop/stakes.h"
 
 struct replay {
@@ -163,6 +164,9 @@ static enum status replay_step(struct run *r, const struct step_row *s, struct e
 
 	if (step_fact(r->arena, s, model_asked(r->loop, s), &f, err) != ST_OK)
 		return ST_DIVERGED;
+	if (f.models_json.p && !(f.models = role_models_read(r->arena, f.models_json)))
+		return err_set(err, ST_DIVERGED, "step %d: its model rows cannot be read",
+			       (int)s->step_no);
 	if (loop_step(r->loop, &f, &r->out) != ST_OK)
 		return err_set(err, ST_DIVERGED, "step %d answers no open call", (int)s->step_no);
 	if (step_compare(loop_history(r->loop), &r->out, s, err) != ST_OK)
@@ -228,7 +232,7 @@ static enum status resume(struct run *r, struct fact *resumed, struct err *err)
 	if (fit->status == ST_DIVERGED)
 		return err_set(err, ST_DIVERGED, "%s", fit->why.text);
 	if (fit->status == ST_OK)
-		resumed->models = with_fallbacks(r, fit->models);
+		run_set_models(r, resumed, with_fallbacks(r, fit->models));
 	else
 		r->unfit_key = fit->key;
 	return ST_OK;

@@ -1,0 +1,226 @@
+/*
+ * config/sample_play.c - plays a sample through the loop with its written replies, and says how the
+ * end differs from what is expected. It asks no model, tool, broker or database.
+ */
+#include "config/sample.h"
+
+#include "base/os/clock.h"
+#include "loop/fix.h"
+#include "loop/loop.h"
+
+enum { PLAYED_IN_TOKENS = 1000, PLAYED_OUT_TOKENS = 200 };
+enum { TEXT_BYTES_MAX = 16 << 20 };
+
+struct play {
+	struct arena *a;
+	const struct sample *sample;
+	const struct job *job;
+	struct loop *loop;
+	struct loop_output out;
+	int n_used; /* of the sample's replies */
+	struct buf *difference;
+};
+
+/* Returns the buffer for one more difference, or for what explains one. */
+static struct buf *add_difference(struct play *play)
+{
+	if (play->difference->n)
+		buf_puts(play->difference, "; ");
+	return play->difference;
+}
+
+static void put_marks(struct json_out *o, const struct profile *p)
+{
+	json_open(o, "marks", '{');
+	for (int i = 0; i < p->n_category; i++)
+		json_put_pair(o, p->category[i], STR_OF("ok")); /* a listed issue counts anyway */
+	json_close(o, '}');
+}
+
+/* Completes a sample's reply to what the call asks for. No file can know the key. */
+static struct str in_form(const struct play *play, const struct call *c, struct str text)
+{
+	const struct profile *p = loop_history(play->loop)->profile;
+	const bool is_object = str_starts(text, "{");
+	struct buf reply = BUF(TEXT_BYTES_MAX);
+	struct json_out o = {.buf = &reply};
+
+	if (c->role == ROLE_CRITIC && is_object) {
+		json_open(&o, NULL, '{');
+		json_put_str(&o, "key", str_c(c->key.text));
+		if (c->want == WANT_CRITIQUE && !str_has(text, "\"marks\":"))
+			put_marks(&o, p);
+		buf_printf(&reply, ",%.*s", STR_ARG(str_sub(text, 1, text.n)));
+	} else if (c->role != ROLE_CRITIC && !is_object) {
+		json_open(&o, NULL, '{');
+		json_put_str(&o, "text", text);
+		json_close(&o, '}');
+	} else {
+		return text;
+	}
+	return arena_take(play->a, &reply);
+}
+
+/* Makes a complete reply of the sample's next text. */
+static void answer(const struct play *play, const struct call *c, struct fact *out)
+{
+	const struct sample_reply *r = &play->sample->reply[play->n_used];
+
+	*out = (struct fact){.type = FACT_replied,
+			     .at_ms = clock_unix_ms(),
+			     .call_no = c->no,
+			     .reply = {.class = REPLY_complete,
+				       .text = in_form(play, c, r->text),
+				       .model = c->model->id,
+				       .usage = {.in = PLAYED_IN_TOKENS, .out = PLAYED_OUT_TOKENS},
+				       .retry_after_ms = -1}};
+	if (model_is_tool(c->model))
+		c->model->wire->reply(&(struct http_reply){.body = r->text, .whole = true},
+				      out->at_ms, play->a, &out->reply);
+}
+
+/* Returns false if the loop asks for another role than the sample has next. */
+static bool next_fact(const struct play *play, struct fact *out)
+{
+	const struct call *open = loop_open(play->loop);
+	const struct sample *s = play->sample;
+
+	if (play->n_used < s->n_reply && open->role == s->reply[play->n_used].role) {
+		answer(play, open, out);
+		return true;
+	}
+	buf_printf(play->difference, "the %s is asked (call %d), ", role_names[open->role],
+		   open->no);
+	if (play->n_used == s->n_reply)
+		buf_printf(play->difference, "and all %d replies are used up", s->n_reply);
+	else
+		buf_printf(play->difference, "but reply %d is the %s's", play->n_used + 1,
+			   role_names[s->reply[play->n_used].role]);
+	return false;
+}
+
+static bool play_through(struct play *play)
+{
+	struct fact f = {.type = FACT_started, .at_ms = clock_unix_ms(), .call_no = -1};
+
+	for (;;) {
+		if (loop_step(play->loop, &f, &play->out) != ST_OK)
+			BUG("the loop does not take an answer to its own call");
+		if (play->out.finished)
+			return true;
+		if (!next_fact(play, &f))
+			return false;
+		play->n_used++;
+	}
+}
+
+static void tell_red_checks(struct play *play, const struct draft *d)
+{
+	for (int i = 0; i < d->n_result; i++)
+		if (!d->result[i].ok)
+			buf_printf(add_difference(play), "draft %d, check %.*s: %.*s", d->no,
+				   STR_ARG(d->result[i].check->name), STR_ARG(d->result[i].detail));
+}
+
+/* Explains the end by the last draft, fix and critique. */
+static void tell_reasons(struct play *play)
+{
+	const struct history *h = loop_history(play->loop);
+
+	if (play->job->stakes == STAKES_HIGH)
+		buf_printf(add_difference(play), "the stakes are high by %.*s",
+			   STR_ARG(play->job->stakes_by));
+	if (h->n_draft)
+		tell_red_checks(play, &h->draft[h->n_draft - 1]);
+	if (h->n_rejected) {
+		buf_printf(add_difference(play), "refiner: %s",
+			   fix_explain(h->rejected[h->n_rejected - 1]));
+		for (int i = 0; !h->fix->whole && i < h->fix->n_place; i++)
+			buf_printf(add_difference(play), "place %d is \"%.*s\"", i + 1,
+				   STR_ARG(span_text(h->fix->draft->text, h->fix->place[i].span)));
+	}
+	if (h->n_critique && h->critique[h->n_critique - 1].fault.p)
+		buf_printf(add_difference(play), "critique: %.*s",
+			   STR_ARG(h->critique[h->n_critique - 1].fault));
+}
+
+static void compare_draft(struct play *play)
+{
+	const struct history *h = loop_history(play->loop);
+	const struct sample *s = play->sample;
+	const int no = play->out.finish.draft_no;
+	const struct str text = no < 0 ? STR_OF("") : h->draft[no].text;
+	const int64_t score = no < 0 ? -1 : h->draft[no].score;
+
+	if (s->text.p && !str_eq(str_trim(s->text), str_trim(text)))
+		buf_printf(add_difference(play), "the text is \"%.*s\"", STR_ARG(text));
+	if (s->score >= 0 && s->score != score)
+		buf_printf(add_difference(play), "the score is %d, expected %d", (int)score,
+			   (int)s->score);
+}
+
+/* Compares the sources that the issues of all critiques cite, in their order. */
+static void compare_citations(struct play *play)
+{
+	const struct history *h = loop_history(play->loop);
+	struct buf cited = BUF(TEXT_BYTES_MAX);
+
+	for (int i = 0; i < h->n_critique; i++) {
+		for (int k = 0; k < h->critique[i].n_issue; k++) {
+			const struct issue *issue = &h->critique[i].issue[k];
+			if (!issue->source.p && !issue->miscited.p)
+				continue;
+			buf_puts(&cited, cited.n ? ", " : "");
+			buf_str(&cited, issue->source.p ? issue->source : STR_OF("no source"));
+		}
+	}
+	if (play->sample->cites.p && !str_eq(play->sample->cites, buf_view(&cited)))
+		buf_printf(add_difference(play), "the issues cite \"%.*s\", expected \"%.*s\"",
+			   STR_ARG(buf_view(&cited)), STR_ARG(play->sample->cites));
+	buf_release(&cited);
+}
+
+static void compare(struct play *play)
+{
+	const enum stop_reason why = play->out.finish.why;
+	const struct sample *s = play->sample;
+
+	if (why != s->why) {
+		buf_printf(play->difference, "it ends %s %s, expected %s %s",
+			   outcome_names[stop_reason_outcome(why)], stop_reason_names[why],
+			   outcome_names[stop_reason_outcome(s->why)], stop_reason_names[s->why]);
+		tell_reasons(play);
+	}
+	if (play->n_used < s->n_reply)
+		buf_printf(add_difference(play), "%d of %d replies are not asked for",
+			   s->n_reply - play->n_used, s->n_reply);
+	compare_draft(play);
+	compare_citations(play);
+}
+
+bool sample_play(const struct profiles *profiles, const struct profile *profile,
+		 const struct sample *s, struct buf *difference)
+{
+	struct arena *a = arena_new();
+	struct play play = {.a = a, .sample = s, .difference = difference};
+	struct profile in_json = *profile;
+	struct job job;
+	struct err err;
+
+	for (int i = 0; i < N_ROLES; i++)
+		in_json.model[i].schema_mode = SCHEMA_MODE_JSON_SCHEMA;
+	if (job_read(a, &(struct record){.value = s->job}, profiles_job_schema(profiles), &job,
+		     &err) != DEAD_NONE ||
+	    job_bind(&job, profile, &err) != DEAD_NONE) {
+		buf_puts(difference, err.text);
+	} else {
+		play.job = &job;
+		play.loop = loop_new(a, &job, &in_json);
+		if (play_through(&play))
+			compare(&play);
+		else
+			tell_reasons(&play);
+	}
+	arena_free(a);
+	return difference->n == 0;
+}

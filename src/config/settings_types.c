@@ -1,0 +1,226 @@
+/*
+ * config/settings_types.c - reads the special values of the settings: paths, addresses, the sources
+ * of secrets, and named items. A fault here never shows a value that may be a secret.
+ */
+#include "config/settings_types.h"
+
+#include "base/os/file.h"
+#include "base/server/web.h"
+#include "base/suggest.h"
+#include "config/model.h"
+#include "config/settings.h"
+#include "model/wire/wire.h"
+#include "trail/pg/pg.h"
+
+#include <ctype.h>
+
+enum { NAME_BYTES_MAX = 40 };
+
+#define OPTIONS "kafka.options."
+#define LOWER_CASE_AND_DIGITS "abcdefghijklmnopqrstuvwxyz0123456789"
+
+struct str settings_variable(struct arena *a, struct str key)
+{
+	char *name = arena_alloc(a, key.n + 1);
+
+	for (size_t i = 0; i < key.n; i++)
+		name[i] = strchr(".-", key.p[i]) ? '_' : (char)toupper((unsigned char)key.p[i]);
+	return arena_printf(a, VARIABLE_PREFIX "%s", name);
+}
+
+/* The names of librdkafka have no underscore, so each one stands for a dot. */
+struct str settings_option_key(struct arena *a, struct str variable)
+{
+	if (!str_starts(variable, settings_variable(a, STR_OF(OPTIONS)).p))
+		return str_c(NULL);
+
+	const struct str name = str_sub(variable, strlen(VARIABLE_PREFIX), variable.n);
+	char *key = arena_alloc(a, name.n + 1);
+	for (size_t i = 0; i < name.n; i++)
+		key[i] = name.p[i] == '_' ? '.' : (char)tolower((unsigned char)name.p[i]);
+	return str_c(key);
+}
+
+/* ---- paths and addresses ---- */
+
+static const char *path_from(struct arena *a, const struct node_source *source, const char *path)
+{
+	return source && source->folder ? file_path(a, source->folder, path) : path;
+}
+
+static bool read_path(struct field_reader *r, const struct field_row *row, const struct node *node,
+		      void *member)
+{
+	const char **path = member;
+
+	if (!as_string.read(r, row, node, path))
+		return false;
+	if (str_starts(node->text, "~/"))
+		*path = arena_printf(r->a, "%s%s", file_home(), *path + 1).p;
+	*path = path_from(r->a, node->source, *path);
+	return true;
+}
+
+/* A password in a URL would end up in logs and in lists of processes. */
+static bool read_url(struct field_reader *r, const struct field_row *row, const struct node *node,
+		     void *member)
+{
+	const char **url = member;
+	struct str text = node->text;
+	struct err err;
+
+	if (!as_string.read(r, row, node, url))
+		return false;
+	if (strchr(*url, '@'))
+		return field_refuse(
+			r, node, NULL,
+			"a URL with a user in it is refused; let `key` say where the credential comes from");
+	if (strpbrk(*url, "?#"))
+		return field_refuse(
+			r, node, NULL,
+			"the API's path follows this URL; leave out ? and #, or give them in `path`");
+	while (str_ends(text, STR_OF("/")))
+		text.n--;
+	*url = arena_str(r->a, text).p;
+	if (endpoint_check(&(struct endpoint){.url = *url}, &err) != ST_OK)
+		return field_refuse(r, node, NULL, "%s", err.text);
+	return true;
+}
+
+static bool read_address(struct field_reader *r, const struct field_row *row,
+			 const struct node *node, void *member)
+{
+	if (node->text.n == 0)
+		return true;
+	return as_string.read(r, row, node, member) &&
+	       web_check(node->text.p, &(struct err){""}) == ST_OK;
+}
+
+const struct field_type as_path = {"a path", NODE_WORD, read_path, NULL};
+const struct field_type as_url = {"a URL", NODE_WORD, read_url, NULL};
+const struct field_type as_address = {"IP:PORT, as 127.0.0.1:9464 or [::1]:9464", NODE_WORD,
+				      read_address, NULL};
+
+/* ---- what may hold a secret ---- */
+
+static bool read_conninfo(struct field_reader *r, const struct field_row *row,
+			  const struct node *node, void *member)
+{
+	const bool may_hold_secret = node->source && node->source->is_private;
+	struct err err;
+
+	if (pg_conninfo_check(node->text.p, may_hold_secret, &err) != ST_OK)
+		return field_refuse(r, node, NULL, "%s", err.text);
+	return as_string.read(r, row, node, member);
+}
+
+static bool read_key_source(struct field_reader *r, const struct field_row *row,
+			    const struct node *node, void *member)
+{
+	static const struct field_row command = {
+		"key", &as_string, LIST(struct key_source, word, n_word), .min_items = 1};
+	static const char of_variable[] = LOWER_CASE_AND_DIGITS "ABCDEFGHIJKLMNOPQRSTUVWXYZ_";
+	const char **word = arena_array(r->a, const char *, 2);
+	struct key_source *source = member;
+	struct str rest, scheme;
+
+	*source = (struct key_source){word, 1, KEY_COMMAND};
+	if (node->kind == NODE_LIST)
+		return field_read_value(r, &command, node, source);
+	if (!as_line.read(r, row, node, &rest))
+		return false;
+	(void)str_part(&rest, ":", &scheme);
+	if (str_is(scheme, "env") && rest.n > 0 && str_only(rest, of_variable)) {
+		source->kind = KEY_ENV;
+		word[0] = rest.p;
+	} else if (str_is(scheme, "file") && rest.n > 0) {
+		source->kind = KEY_FILE;
+		word[0] = path_from(r->a, node->source, rest.p);
+	} else {
+		return field_refuse(r, node, NULL,
+				    "say where the credential comes from, not what it is; give %s",
+				    as_key_source.name);
+	}
+	return true;
+}
+
+static bool read_kafka_option(struct field_reader *r, const struct field_row *row,
+			      const struct node *node, void *member)
+{
+	const struct str key = arena_printf(r->a, OPTIONS "%s", node->key.p);
+	struct kafka_option *option = member;
+	struct suggest meant = {.wanted = node->key};
+	struct err err;
+	int n_name;
+
+	*option =
+		(struct kafka_option){arena_str(r->a, node->key).p, arena_str(r->a, node->text).p};
+	if (kafka_option_is_secret(option->key) && !node->source->is_private)
+		return field_refuse(
+			r, node, NULL,
+			"a secret does not belong here; put it into the environment, as %s",
+			settings_variable(r->a, key).p);
+	if (kafka_option_check(option, &err) == ST_OK)
+		return true;
+
+	/* The error begins with the key, which field_refuse() names as well. */
+	const char *why =
+		str_starts(str_c(err.text), key.p) ? err.text + key.n + strlen(": ") : err.text;
+	const char *const *name = kafka_option_names(r->a, &n_name);
+	for (int i = 0; i < n_name; i++)
+		suggest_offer(&meant, str_c(name[i]));
+	if (meant.best.p && !str_eq(meant.best, meant.wanted))
+		return field_refuse(r, node, NULL, "%s; did you mean %s", why, meant.best.p);
+	return field_refuse(r, node, NULL, "%s", why);
+}
+
+const struct field_type as_conninfo = {"a text", NODE_WORD, read_conninfo, NULL};
+const struct field_type as_key_source = {
+	"env:VARIABLE, file:PATH, or a command as [PROGRAM, ARGUMENT, ..]", NODE_WORD | NODE_LIST,
+	read_key_source, NULL};
+const struct field_type as_kafka_option = {"a text", NODE_WORD, read_kafka_option, NULL};
+
+/* ---- providers and models ---- */
+
+/* A name has no dot and no underscore, so that flags and variables can spell it. */
+static bool read_name(struct field_reader *r, const struct node *node, struct str *name)
+{
+	*name = arena_str(r->a, node->key);
+	if (name->n == 0 || name->n > NAME_BYTES_MAX || !str_only(*name, LOWER_CASE_AND_DIGITS "-"))
+		return field_refuse(r, node, NULL,
+				    "this name does not fit; give 1 to %d characters of a-z 0-9 -",
+				    NAME_BYTES_MAX);
+	return true;
+}
+
+static bool read_provider(struct field_reader *r, const struct field_row *row,
+			  const struct node *node, void *member)
+{
+	struct provider *provider = member;
+
+	return read_name(r, node, &provider->name) && field_read(r, row->rows, node, provider);
+}
+
+static bool read_named_model(struct field_reader *r, const struct field_row *row,
+			     const struct node *node, void *member)
+{
+	struct model *model = member;
+	struct str why, key;
+	struct err err;
+
+	if (!read_name(r, node, &model->name) || !as_model.read(r, row, node, model))
+		return false;
+	if (!str_is(model->max_tokens_field, "max_completion_tokens") &&
+	    strcmp(model->wire->name, "openai") != 0)
+		return field_refuse(r, node, "max_tokens_field",
+				    "wire %s has only one name for it; leave it out",
+				    model->wire->name);
+	if (wire_check(model, &err) == ST_OK)
+		return true;
+	why = str_c(err.text);
+	(void)str_part(&why, ": ", &key);
+	return field_refuse(r, node, arena_str(r->a, key).p, "%.*s", STR_ARG(why));
+}
+
+const struct field_type as_provider = {"a map", NODE_MAP, read_provider, NULL};
+const struct field_type as_named_model = {"a map", NODE_MAP, read_named_model, NULL};

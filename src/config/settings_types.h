@@ -1,0 +1,26 @@
+/*
+ * config/settings_types.h - the types of the settings' rows that base/field.h does not have.
+ */
+#ifndef CONFIG_SETTINGS_TYPES_H
+#define CONFIG_SETTINGS_TYPES_H
+
+#include "base/field.h"
+
+#define VARIABLE_PREFIX "DRAFTMILL_"
+
+extern const struct field_type as_path;		/* const char *, joined to its source's folder */
+extern const struct field_type as_url;		/* const char *, without a final slash */
+extern const struct field_type as_address;	/* const char *; NULL for "" */
+extern const struct field_type as_conninfo;	/* const char * */
+extern const struct field_type as_key_source;	/* struct key_source */
+extern const struct field_type as_kafka_option; /* struct kafka_option */
+extern const struct field_type as_provider;	/* struct provider */
+extern const struct field_type as_named_model;	/* struct model */
+
+/* Returns the variable that sets @key: DRAFTMILL_KAFKA_TOPIC_PREFIX for kafka.topic_prefix. */
+struct str settings_variable(struct arena *, struct str key);
+
+/* Returns the key below kafka.options that @variable sets, or the absent string. */
+struct str settings_option_key(struct arena *, struct str variable);
+
+#endif
