@@ -4,12 +4,11 @@
 
 # The broker and the topics.
 kafka:
-  # HOST:PORT of the first brokers to ask, separated by commas. Give a text. Default:
-  # `localhost:9092`.
+  # HOST:PORT of the first brokers to ask, separated by commas. Default: `localhost:9092`.
   brokers: localhost:9092
-  # The consumer group that the workers share. Give a text. Default: `draftmill`.
+  # The consumer group that the workers share. Default: `draftmill`.
   group: draftmill
-  # It stands before the name of every topic. Give a text. Default: `draftmill.`.
+  # It stands before the name of every topic. Default: `draftmill.`.
   topic_prefix: draftmill.
   # The topics with jobs, without the prefix. Earlier ones go first. Give a list of 1 or more items,
   # each a text. Default: `[jobs]`.
@@ -21,7 +20,7 @@ kafka:
 # The database of the trail.
 database:
   # The connection string of PostgreSQL, without a password. What it leaves out comes from PGHOST,
-  # PGPASSFILE and so on. Give a text. Default: `dbname=draftmill user=draftmill_worker`.
+  # PGPASSFILE and so on. Default: `dbname=draftmill user=draftmill_worker`.
   conninfo: dbname=draftmill user=draftmill_worker
   # A program and its arguments. It runs without a shell before each connection. Its first line of
   # output is the password. Give a list of 1 or more items, each a text.
@@ -60,7 +59,7 @@ log:
 
 # The second opinion.
 judge:
-  # The one of `models` that `draftmill judge` asks. Give a text. Default: `drafting-anthropic`.
+  # The one of `models` that `draftmill judge` asks. Default: `drafting-anthropic`.
   model: drafting-anthropic
 
 # The servers of models, under names of your own.
@@ -72,11 +71,9 @@ judge:
 #     before its token expires. Give env:VARIABLE, file:PATH, or a command as [PROGRAM, ARGUMENT,
 #     ..].
 # providers.NAME.auth_header
-#     The header that carries the key, as "api-key: {key}". The wire format has a default. Give a
-#     text.
+#     The header that carries the key, as "api-key: {key}". The wire format has a default.
 # providers.NAME.path
-#     It follows base_url, and may hold {model} and a query. The wire format has a default. Give a
-#     text.
+#     It follows base_url, and may hold {model} and a query. The wire format has a default.
 # providers.NAME.headers
 #     More headers, each as "Name: value". Put no secret here. Give a list of 1 or more items, each
 #     a text.
@@ -86,18 +83,18 @@ judge:
 #     Your own certificate and its key, both in one PEM file. Give a path.
 # providers.NAME.proxy
 #     A proxy, as http://HOST:PORT. Without it, https_proxy and no_proxy of the environment count.
-#     Requests to this machine never use a proxy. Give a text.
+#     Requests to this machine never use a proxy.
 # providers.NAME.proxy_key
 #     Where USER:PASSWORD for the proxy comes from. It may not be a command. Give env:VARIABLE,
 #     file:PATH, or a command as [PROGRAM, ARGUMENT, ..].
 # providers.NAME.no_proxy
-#     The hosts to reach without the proxy, separated by commas. Give a text.
+#     The hosts to reach without the proxy, separated by commas.
 
 # The models, under names of your own. Profiles use these names.
 # models.NAME.id
-#     The model as its provider calls it. Give a text. Required.
+#     The model as its provider calls it. Required.
 # models.NAME.provider
-#     One of `providers`. Give a text. Required.
+#     One of `providers`. Required.
 # models.NAME.wire
 #     The format of requests and replies. Give openai, gemini or anthropic. Default: `openai`.
 # models.NAME.tokens_per_kb
@@ -120,17 +117,16 @@ judge:
 #     Give max_completion_tokens or max_tokens. Default: `max_completion_tokens`.
 # models.NAME.thinking
 #     A level of reasoning such as `low`, or a number of tokens, as the wire format has it. Without
-#     it, the model decides. Give a text.
+#     it, the model decides.
 # models.NAME.family
 #     A word such as gpt, gemini or claude. The judge must be of another family than the writer.
-#     Give a text.
 # models.NAME.tier
 #     `flex` is the provider's slow and cheap tier. Give standard or flex. Default: `standard`.
 # models.NAME.flex_price_percent
 #     The share of the price that a flex answer costs. Give an integer from 1 to 100 (percent).
 #     Default: `50`.
 # models.NAME.fallback
-#     A standard model that takes a job over when flex has refused its call five times. Give a text.
+#     A standard model that takes a job over when flex has refused its call five times.
 # models.NAME.sunset
 #     From this day on (UTC) the model is not served, and profiles may not use it. A warning comes
 #     30 days before. Give a date, as 2026-12-01.
