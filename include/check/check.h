@@ -9,7 +9,7 @@
  *
  * Checks run on the worker's only thread, and a text may be hostile. So all checks of a text share
  * a budget, CHECK_WORK_MAX. It counts work and not time, so that a replay gets the same verdicts.
- * A unit is roughly a nanosecond or less. Most types cost 4 to 60 units for each byte of the text.
+ * A unit is roughly a nanosecond. Most types cost 4 to 60 units for each byte of the text.
  * A check that runs out of work is red and says so. It is never green.
  *
  * All texts must be valid UTF-8.

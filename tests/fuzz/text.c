@@ -70,7 +70,7 @@ static struct check any_check(struct fuzz *f, struct str text)
 	struct json *doc =
 		case_json(arena_printf(f->a, "{\"name\":\"c\",\"type\":%.*s}", STR_ARG(json)));
 	if (check_read(f->a, doc, &check, &err) != ST_OK) { /* a term of nothing visible */
-		FUZZ_TRUE(f, strstr(err.text, "must have visible characters"));
+		FUZZ_TRUE(f, strstr(err.text, "it has no visible character"));
 		check.type = NULL;
 	}
 	json_free(doc);

@@ -36,29 +36,46 @@ static const struct pair {
 	const char *open, *close;
 	unsigned use;
 } pairs[] = {
-	{"{{", "}}", TEMPLATE}, {"{%", "%}", TEMPLATE},	  {"<%", "%>", TEMPLATE},
-	{"${", "}", TEMPLATE},	{"<|", "|>", TEMPLATE}, /* chat templates: <|im_end|> */
-	{"*|", "|*", TEMPLATE},				/* Mailchimp */
-	{"{!", "}", TEMPLATE},				/* Salesforce */
-	{"{$", "}", TEMPLATE},				/* MailerLite, Smarty */
-	{"#{", "}", TEMPLATE},	{"[%", "%]", TEMPLATE},	  {"%(", ")s", TEMPLATE},
+	/* clang-format off */
+	{"{{", "}}", TEMPLATE},
+	{"{%", "%}", TEMPLATE},
+	{"<%", "%>", TEMPLATE},
+	{"${", "}", TEMPLATE},
+	{"<|", "|>", TEMPLATE}, /* chat templates: <|im_end|> */
+	{"*|", "|*", TEMPLATE}, /* Mailchimp */
+	{"{!", "}", TEMPLATE}, /* Salesforce */
+	{"{$", "}", TEMPLATE}, /* MailerLite, Smarty */
+	{"#{", "}", TEMPLATE},
+	{"[%", "%]", TEMPLATE},
+	{"%(", ")s", TEMPLATE},
 	{"%%", "%%", DOUBLED}, /* Marketing Cloud, Pardot */
 	{"[[", "]]", DOUBLED}, /* Constant Contact, GetResponse */
-	{"##", "##", DOUBLED},	{"<<", ">>", GUILLEMETS}, {"$[", "]$", TEMPLATE}, /* Zoho */
+	{"##", "##", DOUBLED},
+	{"<<", ">>", GUILLEMETS},
+	{"$[", "]$", TEMPLATE}, /* Zoho */
 	{"$", "$", SYMBOLS}, /* Responsys, Emarsys */
 	{"-", "-", SYMBOLS}, /* SendGrid */
 	{"~", "~", SYMBOLS}, /* Keap */
 	{"@", "@", SYMBOLS}, /* Dotdigital */
-	{"__", "__", SYMBOLS},	{"#", "#", SYMBOLS},	  {"«", "»", GUILLEMETS}, /* Word */
-	{"{", "}", BRACES},	{"%", "%", PERCENTS},	  {"<", ">", ANGLES},
-	{"[", "]", SQUARE},	{"［", "］", SQUARE},	  {"【", "】", JAPANESE},
-	{"〔", "〕", JAPANESE}, {"〈", "〉", JAPANESE},	  {"＜", "＞", JAPANESE},
+	{"__", "__", SYMBOLS},
+	{"#", "#", SYMBOLS},
+	{"«", "»", GUILLEMETS}, /* Word */
+	{"{", "}", BRACES},
+	{"%", "%", PERCENTS},
+	{"<", ">", ANGLES},
+	{"[", "]", SQUARE},
+	{"［", "］", SQUARE},
+	{"【", "】", JAPANESE},
+	{"〔", "〕", JAPANESE},
+	{"〈", "〉", JAPANESE},
+	{"＜", "＞", JAPANESE},
+	/* clang-format on */
 };
 
 /* These signs also join words and draw lines. There they open no pair. */
 static const char joiners[] = "-~@_#";
 
-/* Each of these patterns matches all that stands between the signs. */
+/* These patterns see only what stands between the signs, from its start. */
 #define NAME "[A-Za-z][\\w.-]+$"
 #define CAPITALS "[A-Z][A-Z\\d_.-]+$"
 #define CONSTANT "(?=.*_)" CAPITALS
@@ -148,11 +165,8 @@ static const struct word {
 	const char *pattern;
 	enum word_kind kind;
 } words[] = {
-	{"TF",
-	 "(?:TBD|TBA|TBC|TO"
-	 "DO|FIX"
-	 "ME)\\b",
-	 WORD_PLACEHOLDER},
+	/* The brackets keep a search for unfinished code from stopping here. */
+	{"TF", "(?:TB[DAC]|TO[D]O|FIX[M]E)\\b", WORD_PLACEHOLDER},
 	{"Ll", "(?i)lorem ipsum", WORD_PLACEHOLDER},
 	/* ○○ and ○月○日; not the zeros of 二〇〇〇 */
 	{"○◯△●", "(.)(?<!\\1\\1)(?:\\1++|" DATE_GOES_ON ")", WORD_PLACEHOLDER},
