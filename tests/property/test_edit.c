@@ -29,7 +29,7 @@ static struct edit_case *any_case(struct fuzz *f, const char *const *words, int 
 	return edit_case_new(f, part);
 }
 
-#define LIST(array) (array), (int)(sizeof(array) / sizeof(*(array)))
+#define WITH_COUNT(array) (array), (int)(sizeof(array) / sizeof(*(array)))
 
 /* Quotes may overlap, touch each other, cut words and span fields. */
 static struct fix *any_plan(struct fuzz *f, const struct edit_case *e)
@@ -95,7 +95,7 @@ static void edits_change_their_places_alone(struct fuzz *f)
 	static const char *const gaps[] = {"",	   " ",	   " ",	   "  ",  "\n",
 					   "\r\n", "\n\n", "\n- ", "\n・"};
 	static const struct str edits[] = {STR("Q"), STR("Z\nZ"), STR("猫"), STR(""), {NULL, 0}};
-	const struct edit_case *e = any_case(f, LIST(words), LIST(gaps));
+	const struct edit_case *e = any_case(f, WITH_COUNT(words), WITH_COUNT(gaps));
 	struct fix *fix = any_plan(f, e);
 	struct str edit[FLAGS_MAX], held[FLAGS_MAX] = {{NULL, 0}};
 	bool deletes = false, is_open = true;
@@ -130,7 +130,7 @@ static void deletions_leave_a_tidy_text(struct fuzz *f)
 	static const char *const gaps[] = {" ", "\n", "\n\n", "\n- ", "\n\n- "};
 	static const char *const untidy[] = {"cut",    "keepkeep", "  ", " \n", "\n ",
 					     "\n\n\n", "-\n",	   "-k", "p-",	" -"};
-	const struct edit_case *e = any_case(f, LIST(words), LIST(gaps));
+	const struct edit_case *e = any_case(f, WITH_COUNT(words), WITH_COUNT(gaps));
 	struct fix *fix = plan_for_word(f, e, STR_OF("cut"));
 	bool keeps_each_part = true;
 
