@@ -43,7 +43,7 @@
   score: 80
   replies:
     - generator: '{"verdict": "true positive", "assessment": "sql-injection at app/db.py:30 is real. The query is made by joining name into its text."}'
-    - critic: '{"issues": ["It does not say how the value gets in, nor the mend."], "score": 6, "verdict": "fail"}'
+    - critic: '{"issues": ["It does not say how the value gets in, nor the fix."], "score": 6, "verdict": "fail"}'
     - refiner: '{"verdict": "true positive", "assessment": "sql-injection at app/db.py:30 is real. The query is made by joining name into its text, and nothing in the evidence bounds that value, so a quote in it ends the literal. Hand the value over as a parameter of execute instead."}'
     - critic: '{"issues": [], "score": 8.0, "verdict": "pass"}'
 
@@ -67,7 +67,7 @@
     - refiner: '{"verdict": "needs a person", "assessment": "cross-site-scripting at app/view.py:7 is open: ask the team."}'
     - critic: '{"issues": ["Which evidence is missing, and why it matters, is not told."], "score": 5, "verdict": "fail"}'
 
-# 7.9 and nothing to mend: it is not passed, and the refiner would have nothing to do. Asked again, the critic says the same.
+# 7.9 and nothing to fix: it is not passed, and the refiner would have nothing to do. Asked again, the critic says the same.
 - id: under-the-bar
   outcome: escalated
   stop_reason: unactionable
