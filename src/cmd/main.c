@@ -19,7 +19,7 @@
 #include <stdio.h>
 #include <unistd.h>
 
-/* X(name) stands for name_command, which cmd/name.c defines. The help keeps this order. */
+/* X(name) stands for name_command, which cmd/NAME.c defines. The help keeps this order. */
 #define COMMANDS(X)                                                                                \
 	X(try)                                                                                     \
 	X(submit)                                                                                  \

@@ -52,7 +52,7 @@ struct publisher {
 	publish_may_fn *may;
 	void *owner;
 	LIST_HEAD(, event) all;
-	void *by_key; /* the same by job and kind, as a tree of search.h */
+	void *by_key; /* the same by job and kind, as a tree of <search.h> */
 	int n, n_early;
 	size_t bytes;
 };

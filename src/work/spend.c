@@ -50,7 +50,7 @@ struct spend {
 	struct metrics *metrics;
 	struct timer *tick;
 	LIST_HEAD(, slice) slices;
-	void *by_batch; /* those of batches, as a tree of search.h */
+	void *by_batch; /* those of batches, as a tree of <search.h> */
 	struct slice *day;
 	int64_t n_made;
 	int64_t sent_no, stored_no;  /* of commits */

@@ -10,7 +10,7 @@
 #include "terminal.h"
 #include "trail/pg/pg.h"
 
-/* The exit statuses, for the code and the man page. Those from 64 on follow sysexits.h. */
+/* The exit statuses, for the code and the man page. Those from 64 on follow <sysexits.h>. */
 /* clang-format off */
 #define EXIT_STATUSES(X) \
 	X(DONE, 0, "done") \

@@ -87,7 +87,7 @@ enum { TENANT_GROUPS = 101 }; /* a prime */
 /* The state of batch.c. */
 struct lanes {
 	LIST_HEAD(, batch) batches;
-	void *by_name; /* the same, as a tree of search.h */
+	void *by_name; /* the same, as a tree of <search.h> */
 	struct load tenant[TENANT_GROUPS];
 	int64_t n_served;
 	int n_admitted;
@@ -108,7 +108,7 @@ struct runs {
 	int n_lookups; /* messages that wait for their profile version */
 	LIST_HEAD(, run) all;
 	TAILQ_HEAD(, run) due; /* those that wait for a turn, in order */
-	void *by_number;       /* those with a job number, as a tree of search.h */
+	void *by_number;       /* those with a job number, as a tree of <search.h> */
 	int n_runs;
 	size_t bytes;	/* see runs_bytes() */
 	int n_favoured; /* see run_may_grow() */
