@@ -1,13 +1,20 @@
 /*
- * loop/tool.h - a command of the profile that examines each draft: what it is called, and how its answer is read.
+ * loop/tool.h - a tool is a command of the profile that examines each draft.
  *
- * It gets the draft on standard input. Its answer, trimmed, is exactly one JSON array of findings, at most TOOL_FINDINGS_MAX; none is
- * `[]`. A finding is an object: `severity` (integer 1..5), one of `suggestion` and `message` (a text that is not empty), and if it likes
- * `snippet` (the place, copied from the draft; what is not in the draft tells no place) and `category` (a text). Further members are
- * ignored and counted. Any other answer is no answer: nothing passes on it.
+ * It gets the draft on standard input, and prints exactly one JSON array of findings; `[]` if it
+ * has none. Any other output is not an answer, and the draft cannot pass. A finding has these
+ * members:
  *
- * In a profile: {"name", "command": [program, argument..], "timeout_ms"}; "{tools}" at the beginning of a word of the command stands for the
- * folder tools/ beside the settings. A run is a call of role `tool` that asks a model of no tokens and no price; what the command wrote is its reply.
+ * 	severity               an integer from 1 to 5
+ * 	suggestion or message  exactly one of them, and not empty
+ * 	snippet                optional: the place, copied exactly from the draft
+ * 	category               optional
+ *
+ * A finding whose snippet is not in the draft is about the whole text. Other members are counted
+ * and ignored.
+ *
+ * To the loop, a run is a call of the role `tool` to a model that costs nothing. So it is stored
+ * and replayed like any other call.
  */
 #ifndef LOOP_TOOL_H
 #define LOOP_TOOL_H
@@ -15,27 +22,35 @@
 #include "loop/critique.h"
 #include "loop/profile.h"
 
-enum { TOOLS_MAX = 4, /* of a profile */ TOOL_FINDINGS_MAX = 50 };
+enum {
+	TOOLS_MAX = 4,		/* of one profile */
+	TOOL_FINDINGS_MAX = 50, /* of one answer */
+};
 
+/* At the start of a command's word, this stands for the folder tools/ beside the settings. */
 #define TOOLS_DIR "{tools}"
 
 struct tool {
 	struct str name;	   /* 1 to 40 of a-z 0-9 - _ */
 	const struct str *command; /* program and arguments, without a shell */
 	int n_command;
-	struct model model; /* of a run: id "tool:NAME", timeout_ms of its own */
+	struct model model; /* from tool_model() */
 };
 
-/* The wire format of a run: whole: it ended well, class complete; else its body says why, class rejected. */
+/* Reads a run's output as a reply. `whole` means that the command succeeded, and gives the class
+ * `complete`. Otherwise the class is `rejected`, and the body says why. */
 extern const struct wire wire_tool;
-bool model_is_tool(const struct model *);
-const struct tool *tool_of(const struct model *); /* which it must be */
 
-/* Returns the model of the runs of the tool @name. Its id lives in @a. */
+bool model_is_tool(const struct model *);
+
+/* The tool that has this model as its member. Any other model is a bug. */
+const struct tool *tool_of(const struct model *);
+
+/* The model that stands for the tool @name in a call. Its id, "tool:NAME", lives in @a. */
 struct model tool_model(struct arena *a, struct str name, int64_t timeout_ms);
 
-/* Reads a run's answer about @draft, as a critique without score and verdict; category "tool:NAME", or "tool:NAME/CATEGORY". Always
- * fills *out; look at `valid`. */
+/* Reads a tool's answer about @draft into a critique without score and verdict. Its issues have the
+ * category "tool:NAME" or "tool:NAME/CATEGORY". It always fills *out; look at `valid`. */
 void tool_read_findings(struct arena *a, const struct tool *, struct str answer, struct str draft,
 			struct critique *out);
 

@@ -1,5 +1,5 @@
 /*
- * loop/model.c - compares the ids of models. Providers add prefixes and dates to them.
+ * loop/model.c - what follows from a model's row, and whether two ids name the same model.
  */
 #include "loop/model.h"
 
@@ -9,6 +9,28 @@
 
 /* A date or a build number has at least so many digits: "4-5" is not a version of "4". */
 enum { VERSION_DIGITS_MIN = 3 };
+enum { FLEX_TIMEOUT_MS = 20 * 60 * 1000, THINKING_TOKENS_MAX = 1000000000 };
+
+const char *const sampling_names[] = {"send", "omit", NULL};
+const char *const tier_names[] = {"standard", "flex", NULL};
+const char *const schema_mode_names[] = {"json_schema", "json_object", "openapi", "none", NULL};
+const char *const max_tokens_names[] = {"max_completion_tokens", "max_tokens", NULL};
+
+int64_t model_timeout_ms(const struct model *model)
+{
+	if (model->tier == TIER_FLEX && model->timeout_ms < FLEX_TIMEOUT_MS)
+		return FLEX_TIMEOUT_MS;
+	return model->timeout_ms;
+}
+
+int64_t model_thinking_tokens(const struct model *model)
+{
+	int64_t tokens;
+
+	if (model->thinking.p && str_to_int(model->thinking, 0, THINKING_TOKENS_MAX, &tokens))
+		return tokens;
+	return -1;
+}
 
 /* "openai/gpt-5.4" becomes "gpt-5.4". */
 static struct str without_prefixes(struct str id)

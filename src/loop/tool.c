@@ -1,3 +1,7 @@
+/*
+ * loop/tool.c - lets a tool stand in for a model, and reads the findings that it prints.
+ * The room `work` runs the command.
+ */
 #include "loop/tool.h"
 
 #include "loop/wire.h"
@@ -15,16 +19,16 @@ static void read_reply(const struct http_reply *http, int64_t received_ms, struc
 
 const struct wire wire_tool = {.name = "tool", .reply = read_reply};
 
-bool model_is_tool(const struct model *m)
+bool model_is_tool(const struct model *model)
 {
-	return m->wire == &wire_tool;
+	return model->wire == &wire_tool;
 }
 
-const struct tool *tool_of(const struct model *m)
+const struct tool *tool_of(const struct model *model)
 {
-	if (!model_is_tool(m))
-		BUG("%.*s is no tool", STR_ARG(m->id));
-	return (const struct tool *)((const char *)m - offsetof(struct tool, model));
+	if (!model_is_tool(model))
+		BUG("%.*s is not a tool", STR_ARG(model->id));
+	return (const struct tool *)((const char *)model - offsetof(struct tool, model));
 }
 
 struct model tool_model(struct arena *a, struct str name, int64_t timeout_ms)
@@ -42,10 +46,10 @@ struct model tool_model(struct arena *a, struct str name, int64_t timeout_ms)
 
 /* ---- its answer ---- */
 
-/* A text member that is not empty; absent: there is none. False: it is something else. */
-static bool read_text(struct arena *a, const struct json *o, const char *key, struct str *out)
+/* Reads an optional string. An empty one counts as absent. False: the member has another type. */
+static bool read_text(struct arena *a, const struct json *finding, const char *key, struct str *out)
 {
-	const struct json *value = json_get(o, key);
+	const struct json *value = json_get(finding, key);
 
 	*out = (struct str){NULL, 0};
 	if (!value || (json_kind(value) == JSON_STRING && !json_str(value).n))
@@ -56,18 +60,26 @@ static bool read_text(struct arena *a, const struct json *o, const char *key, st
 	return true;
 }
 
-static bool read_finding(struct arena *a, const struct tool *tool, const struct json *o,
+static bool read_finding(struct arena *a, const struct tool *tool, const struct json *finding,
 			 struct str draft, struct issue *out, int *n_ignored)
 {
+	enum { REQUIRED_MEMBERS = 2 }; /* severity, and suggestion or message */
 	struct str category, message;
 
-	if (json_kind(o) != JSON_OBJECT || !read_text(a, o, "category", &category) ||
-	    !read_text(a, o, "snippet", &out->snippet) ||
-	    !read_text(a, o, "suggestion", &out->suggestion) ||
-	    !read_text(a, o, "message", &message) || !out->suggestion.p == !message.p ||
-	    !json_get_int(o, "severity", ISSUE_SEVERITY_MIN, ISSUE_SEVERITY_MAX, &out->severity))
+	if (json_kind(finding) != JSON_OBJECT || !read_text(a, finding, "category", &category) ||
+	    !read_text(a, finding, "snippet", &out->snippet) ||
+	    !read_text(a, finding, "suggestion", &out->suggestion) ||
+	    !read_text(a, finding, "message", &message) ||
+	    !json_get_int(finding, "severity", ISSUE_SEVERITY_MIN, ISSUE_SEVERITY_MAX,
+			  &out->severity))
 		return false;
-	*n_ignored += (int)json_size(o) - 2 - !!json_get(o, "category") - !!json_get(o, "snippet");
+	if ((out->suggestion.p != NULL) == (message.p != NULL))
+		return false;
+
+	const int n_optional =
+		(json_get(finding, "category") != NULL) + (json_get(finding, "snippet") != NULL);
+
+	*n_ignored += (int)json_size(finding) - REQUIRED_MEMBERS - n_optional;
 	if (message.p)
 		out->suggestion = message;
 	out->category = category.p ? arena_printf(a, "%.*s/%.*s", STR_ARG(tool->model.id),
@@ -75,7 +87,7 @@ static bool read_finding(struct arena *a, const struct tool *tool, const struct 
 				   : tool->model.id;
 	out->at = out->snippet.p ? str_find(draft, out->snippet, 0) : -1;
 	out->n = out->at < 0 ? 0 : (int64_t)out->snippet.n;
-	if (out->at < 0) /* of the whole text */
+	if (out->at < 0) /* it is about the whole text */
 		out->snippet = STR_OF("");
 	return true;
 }

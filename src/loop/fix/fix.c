@@ -371,7 +371,7 @@ static bool read_edits(const struct history *history, const struct fix *fix,
 	return true;
 }
 
-/* Other spaces or another Unicode form are no change. A new line break is one. */
+/* Other spaces or another Unicode form do not count as a change. A new line break does. */
 static bool changes_nothing(struct arena *a, struct str old, struct str edit)
 {
 	return line_breaks(old) == line_breaks(edit) &&

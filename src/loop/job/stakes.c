@@ -15,7 +15,7 @@ static void raise_to(struct job *job, enum stakes stakes, struct str by)
 
 static void apply(struct arena *scratch, const struct stakes_rule *rule, struct job *job)
 {
-	/* A word such as "NA" is no value for the writer, but a rule may list it. */
+	/* A word such as "NA" counts as a missing value, but a rule may list it. */
 	const struct variable *null = str_row(rule->variable, job->null, job->n_null);
 	const struct str value =
 		text_trim(null ? null->value : brief_variable(&job->brief, rule->variable));
@@ -26,16 +26,16 @@ static void apply(struct arena *scratch, const struct stakes_rule *rule, struct 
 		raise_to(job, rule->stakes, rule->by);
 }
 
-void stakes_settle(struct job *job, const struct profile *p)
+void stakes_settle(struct job *job, const struct profile *profile)
 {
 	struct arena *scratch = arena_new();
-	const bool by_job = job->has_stakes && job->stakes >= p->stakes;
+	const bool by_job = job->has_stakes && job->stakes >= profile->stakes;
 
 	job->stakes_by = by_job ? STR_OF("job") : STR_OF("profile");
 	if (!by_job)
-		job->stakes = p->stakes;
-	for (int i = 0; i < p->n_stakes_rule; i++)
-		apply(scratch, &p->stakes_rule[i], job);
+		job->stakes = profile->stakes;
+	for (int i = 0; i < profile->n_stakes_rule; i++)
+		apply(scratch, &profile->stakes_rule[i], job);
 	arena_free(scratch);
 }
 
