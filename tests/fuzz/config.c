@@ -1,5 +1,6 @@
 /*
- * config.c - configuration made wrong: YAML, settings files and resolved profiles are refused in a sentence, or keep the rules.
+ * tests/fuzz/config.c - mutates YAML, settings files and profiles. Each input is refused with a
+ * message, or its result keeps the rules.
  */
 #include "../lib/fuzz.h"
 #include "../lib/loop_case.h"
@@ -9,7 +10,7 @@
 #include "config/settings.h"
 #include "loop/prompt.h"
 
-static struct arena *kept; /* over all rounds */
+static struct arena *kept; /* lives through all rounds */
 static char folder[] = "/tmp/fuzz-config-XXXXXX";
 static struct str shipped[3], profiles[2];
 
@@ -24,7 +25,7 @@ static const struct str tricky[] = {
 	STR("a: &x 1\nb: *x\nc: !!int 3\n"),
 };
 
-/* A text is UTF-8 that ends at its NUL, for all who take it as a C string. */
+/* Whether @s is UTF-8 and safe to use as a C string. */
 static bool is_text(struct str s)
 {
 	return s.p && strlen(s.p) == s.n && text_is_utf8(s);
@@ -164,7 +165,7 @@ static void check_profile(struct fuzz *f, const struct profile *p, struct str te
 	}
 }
 
-/* What no change of single bytes finds: values that fit alone. */
+/* Swaps in values that are valid on their own. Byte mutations would never find them. */
 static struct str fit_values(struct fuzz *f, struct str text)
 {
 	static const struct {

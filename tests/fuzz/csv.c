@@ -1,6 +1,6 @@
 /*
- * csv.c - rows of any text, written with and without quotes: they come back as they were, by line and field; and any bytes
- * end in rows or in a fault.
+ * tests/fuzz/csv.c - writes random rows with and without quotes, and reads them back unchanged.
+ * Arbitrary bytes must give rows or a fault.
  */
 #include "../lib/fuzz.h"
 

@@ -1,6 +1,6 @@
 /*
- * edit.c - fixes any draft, for any quotes, with any edits.
- * Only the places may change, see lib/edit_rules.h.
+ * tests/fuzz/edit.c - fixes any draft, for any quotes, with any edits. Only the places may change,
+ * see lib/edit_rules.h.
  */
 #include "../lib/edit_rules.h"
 

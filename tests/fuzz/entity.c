@@ -1,6 +1,7 @@
 /*
- * Fuzzes the entity reader and the rule with any draft and any edit.
- * A reading of both whole drafts is the oracle for the rule's quick look around the edit.
+ * tests/fuzz/entity.c - fuzzes the entity reader and the rule that protects entities, with any
+ * draft and any edit. The rule reads only the text around the edit. A reading of both whole drafts
+ * is its oracle.
  */
 #include "../lib/fuzz.h"
 
@@ -71,7 +72,7 @@ static void no_entity_vanishes(struct fuzz *f)
 		.brief.task = any_text(f), .brief.variable = &variable, .brief.n_variable = 1};
 	const struct str put = any_part(f, any_text(f));
 	const struct str head = any_text(f);
-	/* The rule takes its quick look only in a draft that is much longer than the edit. */
+	/* The rule takes its shortcut only in a draft that is much longer than the edit. */
 	const struct str before = arena_printf(f->a, "%.*s\n\n%-*s", STR_ARG(head), PADDING,
 					       "Thank you for your order, and bye");
 	const struct str cut = any_part(f, str_cut(before, head.n));

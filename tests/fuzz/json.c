@@ -1,5 +1,6 @@
 /*
- * json.c - JSON texts made wrong, against a second reading of the grammar (RFC 8259) that shares no code with the first.
+ * tests/fuzz/json.c - compares the JSON reader, on mutated texts, with a second parser of RFC 8259
+ * that shares no code with it.
  */
 #include "../lib/fuzz.h"
 
@@ -15,7 +16,7 @@ static const struct str corpus[] = {
 	STR("{\"z\":1,\"y\":2,\"x\":3,\"w\":[{\"q\":1},{\"q\":2}]}"),
 };
 
-/* ---- the second reading: each takes what it knows from the front of *p, or says no ---- */
+/* ---- the second parser: each function consumes one production, or fails ---- */
 
 struct second {
 	const char *p, *end;
@@ -38,7 +39,7 @@ static bool is_hex(int c)
 	return (c >= '0' && c <= '9') || (c >= 'a' && c <= 'f') || (c >= 'A' && c <= 'F');
 }
 
-/* The four digits behind "\u" as a number; -1: they are none. */
+/* Returns the value of the four hex digits after "\u", or -1. */
 static long unit(struct second *s)
 {
 	char hex[5] = "";
@@ -170,7 +171,10 @@ static bool second_reading(struct str text)
 
 /* ---- the tests ---- */
 
-/* Refused by one, refused by both; but the grammar knows of no doubled key and of no number too large. */
+/*
+ * Both parsers must refuse the same texts. Only ours also refuses duplicate keys and numbers that
+ * are too large.
+ */
 static void both_readings_agree(struct fuzz *f)
 {
 	struct str text = fuzz_mutate(f, corpus, sizeof(corpus) / sizeof(*corpus));
@@ -236,7 +240,7 @@ static struct str written(struct fuzz *f, struct str text, bool canonical)
 	return refused ? str_c(NULL) : out;
 }
 
-/* What was written is read as the same again. */
+/* Printing a value and reading it again gives the same value. */
 static void writing_is_stable(struct fuzz *f)
 {
 	struct str text = fuzz_mutate(f, corpus, sizeof(corpus) / sizeof(*corpus));
@@ -250,7 +254,7 @@ static void writing_is_stable(struct fuzz *f)
 	FUZZ_TRUE(f, text_is_utf8(print) && second_reading(print));
 	FUZZ_TRUE(f, str_eq(written(f, print, false), print));
 	FUZZ_TRUE(f,
-		  str_eq(written(f, print, true), canonical)); /* a double stays one: both absent */
+		  str_eq(written(f, print, true), canonical)); /* with a double, both are absent */
 	if (!canonical.p)
 		return;
 	FUZZ_TRUE(f, str_eq(written(f, canonical, true), canonical));
@@ -259,7 +263,7 @@ static void writing_is_stable(struct fuzz *f)
 	FUZZ_TRUE(f, str_eq(written(f, canonical, false), canonical));
 }
 
-/* Any bytes at all, valid UTF-8 or not, come back as the text that they are as UTF-8. */
+/* Any bytes survive writing and reading. Invalid UTF-8 comes back repaired. */
 static void any_string_comes_back(struct fuzz *f)
 {
 	struct str s = fuzz_chance(f, 50)

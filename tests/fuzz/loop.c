@@ -1,5 +1,6 @@
 /*
- * loop.c - a job under any profile, with any texts for replies: it ends, within its calls, and what it tells is whole.
+ * tests/fuzz/loop.c - plays a job under several profiles, with arbitrary texts as replies. The job
+ * must end within its number of calls, and its drafts and places must be consistent.
  */
 #include "../lib/agreed.h"
 #include "../lib/fuzz.h"
@@ -10,7 +11,7 @@
 
 enum { PROFILES = 6 };
 
-/* In the place of the profile's own: all kinds of checks on a part in the middle, and on the whole. */
+/* Each of these patches for the base profile makes one profile of the test. */
 static const char *const patches[PROFILES] = {
 	"{\"limits\":{\"iterations\":3}}",
 	"{\"fields\":[\"subject\",\"body\",\"end\"],\"limits\":{\"iterations\":3}}",
@@ -19,7 +20,7 @@ static const char *const patches[PROFILES] = {
 	"{\"candidates\":2,\"limits\":{\"iterations\":3}}",
 	AGREED_MARKS,
 };
-/* %s: nothing, or the part. */
+/* %s becomes nothing, or the member that names a field. */
 static const char *const checks[] = {
 	"{\"name\":\"named\",\"type\":\"must_include\",\"variables\":[\"customer\"]%s}",
 	"{\"name\":\"words\",\"type\":\"words\",\"min\":1,\"max\":20%s}",
@@ -54,13 +55,13 @@ static const struct str pieces[] = {
 	STR(""),
 };
 
-static struct arena *kept; /* over all rounds */
+static struct arena *kept; /* lives through all rounds */
 static const struct profile *profiles[PROFILES];
 static const struct job *jobs[PROFILES];
 
 /* ---- replies ---- */
 
-/* Pieces, random signs, and some of what was said before. */
+/* Mixes fixed pieces, random characters and parts of earlier texts. */
 static struct str any_text(struct fuzz *f, const struct history *h)
 {
 	struct buf b = BUF(FUZZ_BYTES_MAX);
@@ -175,7 +176,7 @@ static void check_place(struct fuzz *f, struct str text, int64_t at, int64_t n)
 		FUZZ_TRUE(f, (int64_t)there.n == n && text_is_utf8(there));
 }
 
-/* The parts are the text, one behind the other with a blank line between. */
+/* The text must be its fields, joined by blank lines. */
 static void check_parts(struct fuzz *f, const struct profile *p, const struct draft *d)
 {
 	struct buf b = BUF(FUZZ_BYTES_MAX);
@@ -248,7 +249,10 @@ static void reply(struct fuzz *f, const struct profile *p, const struct loop *l,
 	c->model->wire->reply(&fact->http, fact->at_ms, f->a, &fact->reply);
 }
 
-/* Each call of a model may be asked once more; a second candidate and two comparisons are three besides. */
+/*
+ * Each model call may be repeated once. A second candidate and two comparisons are three more
+ * calls.
+ */
 enum { CALLS_MAX = 4 * ITERATIONS_MAX + 6 + LOOP_EXAMINATIONS };
 
 static void any_replies_end(struct fuzz *f)
@@ -273,7 +277,7 @@ static void any_replies_end(struct fuzz *f)
 	check_events(f, loop_history(l), rows.outcome);
 }
 
-/* All checks on the whole; where there are parts, on the second too. */
+/* A patch with all checks on the whole text, and on the second field if there is one. */
 static struct str patch_of(const struct profile *bare)
 {
 	struct buf b = BUF(CASE_BYTES_MAX);

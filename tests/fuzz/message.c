@@ -1,5 +1,6 @@
 /*
- * message.c - records made wrong on their way to a job: whatever the bytes, an end with a reason or a job that keeps the rules.
+ * tests/fuzz/message.c - mutates Kafka records. Any bytes must give a dead-letter reason, or a job
+ * that keeps the rules.
  */
 #include "../lib/fuzz.h"
 #include "../lib/loop_case.h"
@@ -38,7 +39,7 @@ static const struct str values[] = {
 	{NULL, 0},
 };
 
-static struct arena *kept; /* over all rounds */
+static struct arena *kept; /* lives through all rounds */
 static const struct schema *schema;
 static const struct profile *profile;
 
@@ -66,7 +67,7 @@ static bool is_text(struct str s)
 	return !s.p || (text_is_utf8(s) && !memchr(s.p, 0, s.n));
 }
 
-/* What the database takes, and what the schema promises. */
+/* The job must be storable in the database, and keep the limits of its schema. */
 static void check_job(struct fuzz *f, const struct job *job)
 {
 	const struct str text[] = {job->source,	    job->id,	     job->profile_name,
@@ -87,7 +88,10 @@ static void check_job(struct fuzz *f, const struct job *job)
 				     is_text(job->brief.variable[i].value));
 }
 
-/* Attributes go into every event as they are: canonical JSON, strings only, no member of ours. */
+/*
+ * Attributes are copied into every event. So they must be canonical JSON, hold only strings, and
+ * use none of our member names.
+ */
 static void check_attributes(struct fuzz *f, struct str attributes)
 {
 	struct buf canonical = BUF(ATTRIBUTES_BYTES_MAX);
@@ -108,7 +112,7 @@ static void check_attributes(struct fuzz *f, struct str attributes)
 	json_free(doc);
 }
 
-/* The job as it comes back from its row is the same job. */
+/* A job that is stored and read back must be the same. */
 static void check_stored(struct fuzz *f, const struct record *record, const struct job *job)
 {
 	struct job again;
@@ -161,7 +165,7 @@ static void a_record_is_a_job_or_has_a_reason(struct fuzz *f)
 	FUZZ_TRUE(f, job.stakes >= profile->stakes && job.stakes_by.n > 0);
 }
 
-/* ---- the schema that guards the door ---- */
+/* ---- the schema validator ---- */
 
 static void a_schema_holds_whatever_it_is_given(struct fuzz *f)
 {

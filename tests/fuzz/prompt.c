@@ -1,5 +1,6 @@
 /*
- * prompt.c - whatever a job, a draft or a model says, it stands inside the fences, and no fence stands inside it.
+ * tests/fuzz/prompt.c - all text from a job, a draft or a model stays inside the prompt's fences,
+ * and none of it can forge a fence.
  */
 #include "../lib/fuzz.h"
 #include "../lib/loop_case.h"
@@ -9,7 +10,7 @@
 
 enum { CALL_NO = 3, ITEMS_MAX = 3 };
 
-static struct arena *kept; /* over all rounds */
+static struct arena *kept; /* lives through all rounds */
 static struct profile profile;
 static struct str templates[N_LANGUAGES * N_ROLES];
 
@@ -39,7 +40,7 @@ static struct str material(struct fuzz *f, const struct job *job)
 	return text_to_utf8(f->a, s);
 }
 
-/* All that is written by others. */
+/* All untrusted text of a prompt. */
 struct world {
 	struct variable variable[ITEMS_MAX];
 	struct source source[ITEMS_MAX];
@@ -52,7 +53,7 @@ struct world {
 	struct call call;
 	struct model model;
 	int n_issue;
-	bool has_place; /* the issues do, so the refiner gives edits */
+	bool has_place; /* the issues have places, so the refiner gives edits */
 };
 
 static void phrase(const void *args, const struct brief *brief, bool japanese, struct buf *out)
@@ -62,7 +63,10 @@ static void phrase(const void *args, const struct brief *brief, bool japanese, s
 
 static const struct check_type quoting = {.name = "quoting", .phrase = phrase};
 
-/* The next piece of a world: drawn, or the same word for all in the bland one, whose outside must be the same. */
+/*
+ * Returns random material, or a fixed word for the bland world. Both worlds must give the same
+ * prompt outside the fences.
+ */
 static struct str piece(struct fuzz *f, const struct job *job, bool bland)
 {
 	return bland ? STR_OF("x") : material(f, job);
@@ -110,7 +114,7 @@ static void fill(struct fuzz *f, struct world *w, bool bland)
 	}
 }
 
-/* Which of its parts a world has. */
+/* Draws which parts the world has. */
 static void shape(struct fuzz *f, struct world *w)
 {
 	*w = (struct world){0};
@@ -140,7 +144,7 @@ static int64_t end_of(struct str text, struct str mark, size_t from)
 	return at < 0 ? -1 : at + (int64_t)mark.n;
 }
 
-/* The user message without what stands in fences of @key, each of which becomes "[]". */
+/* Returns the user message with each fence of @key and its content replaced by "[]". */
 static struct str outside(struct fuzz *f, struct str user, struct str key)
 {
 	struct str open = arena_printf(f->a, "<<<%s\n", key.p);
@@ -232,7 +236,7 @@ int main(int argc, char **argv)
 	};
 	kept = arena_new();
 	profile = *case_profile(kept, case_file(kept, "tests/data/profile.json"));
-	profile.n_check = 0; /* the world has its own */
+	profile.n_check = 0; /* the test brings its own checks */
 	for (int i = 0; i < N_LANGUAGES * N_ROLES; i++) {
 		enum language lang = (enum language)(i / N_ROLES);
 		enum role role = (enum role)(i % N_ROLES);

@@ -1,6 +1,6 @@
 /*
- * reply.c - feeds damaged replies to the readers of critiques, comparisons, drafts and edits.
- * No verdict counts without the key, and no text holds the key.
+ * tests/fuzz/reply.c - feeds damaged replies to the readers of critiques, comparisons, drafts and
+ * edits. No verdict counts without the key, and no text holds the key.
  */
 #include "../lib/agreed.h"
 #include "../lib/fuzz.h"
@@ -52,7 +52,7 @@ static bool has_key_and_marks(const struct json *reply)
 	       (str_is(mark, "ok") || str_is(mark, "issue"));
 }
 
-/* The rules of loop/critique.h once more, as a walk from the reply's members to what they must be. */
+/* A second implementation of the rules of loop/critique.h, as an oracle. */
 static bool fits_rules(const struct json *reply, int64_t score_max)
 {
 	const struct json *value;
@@ -96,7 +96,7 @@ static bool ends(struct str s, const char *tail)
 	return s.n >= end.n && str_eq(str_sub(s, s.n - end.n, end.n), end);
 }
 
-/* What may not stand beside the object. */
+/* Whether the text around the object makes it a quotation or an item of a list. */
 static bool is_quoted(struct str before, struct str after)
 {
 	static const char *const left[] = {"[", "\"", "'", "“", "‘", "「", "『"};
@@ -115,7 +115,10 @@ static bool is_quoted(struct str before, struct str after)
 	return quoted;
 }
 
-/* From the first brace to the last all is one object. Replies with a thinking block are another test's. */
+/*
+ * The text from the first brace to the last must be one object. Another test covers replies with
+ * reasoning.
+ */
 static bool critique_fits(struct str reply, int64_t score_max)
 {
 	size_t first = 0, end = reply.n;
@@ -158,7 +161,7 @@ static void check_issues(struct fuzz *f, const struct critique *c)
 	}
 }
 
-/* Words of the marks of loop/reasoning.c. */
+/* Whether the reply has a word of the tags that enclose reasoning. */
 static bool may_think(struct fuzz *f, struct str reply)
 {
 	static const char *const words[] = {"think",	   "thought", "reasoning>",	"analysis",

@@ -1,5 +1,6 @@
 /*
- * text.c - checks, diffs and foldings of random Unicode: places in range and between characters, nothing lost.
+ * tests/fuzz/text.c - runs checks, diffs and folding on random Unicode. Places must lie in range
+ * and between characters, and no text may be lost.
  */
 #include "../lib/fuzz.h"
 #include "../lib/loop_case.h"
@@ -13,7 +14,7 @@ static bool is_border(struct str s, int64_t at)
 	return at >= 0 && (size_t)at <= s.n && ((size_t)at == s.n || (s.p[at] & 0xC0) != 0x80);
 }
 
-/* A text and another that has much of it. */
+/* Returns a variant of @text that shares much with it. */
 static struct str relative(struct fuzz *f, struct str text)
 {
 	struct str s = text;
@@ -69,7 +70,7 @@ static struct check any_check(struct fuzz *f, struct str text)
 		json = fuzz_splice(f, json, (size_t)hole, 1, str_sub(inside, 0, inside.n - 1));
 	struct json *doc =
 		case_json(arena_printf(f->a, "{\"name\":\"c\",\"type\":%.*s}", STR_ARG(json)));
-	if (check_read(f->a, doc, &check, &err) != ST_OK) { /* a term of nothing visible */
+	if (check_read(f->a, doc, &check, &err) != ST_OK) { /* the term has no visible character */
 		FUZZ_TRUE(f, strstr(err.text, "it has no visible character") ||
 				     strstr(err.text, "an empty value does not fit"));
 		check.type = NULL;
@@ -78,7 +79,7 @@ static struct check any_check(struct fuzz *f, struct str text)
 	return check;
 }
 
-/* Of what checks look for. */
+/* Joins random pieces of what the checks look for. */
 static struct str pieces(struct fuzz *f, int max)
 {
 	static const char *const piece[] = {
@@ -119,7 +120,7 @@ static void a_check_says_where_in_whole_characters(struct fuzz *f)
 	buf_release(&phrase);
 }
 
-/* A forbidden term that is there is found as it stands, and its place holds it. */
+/* A forbidden term in the text must be found, and its place must hold it. */
 static void a_forbidden_term_is_found_in_its_place(struct fuzz *f)
 {
 	static const struct str terms[] = {STR("絶対"), STR("ﬁne"), STR("№ 5"), STR("İx"),
@@ -163,7 +164,7 @@ static bool is_digit_at(struct str s, size_t at)
 	return at < s.n && s.p[at] == '1';
 }
 
-/* A number stands somewhere with no digit more on either side: found out by looking at each place. */
+/* A number matches only where no further digit touches it. The oracle tries every position. */
 static void a_number_is_met_where_it_stands_alone(struct fuzz *f)
 {
 	struct str text = few_letters(f, fuzz_draw(f, 40)),

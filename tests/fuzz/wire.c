@@ -1,6 +1,8 @@
 /*
- * wire.c - what providers send, made wrong, and prompts of any bytes: every reply of every format has a class and a usage that can
- * be priced, only what its format calls complete is a text, and every request is JSON.
+ * tests/fuzz/wire.c - mutates the replies of providers, and writes requests for arbitrary prompts.
+ *
+ * Every reply must get a class and a usage that can be priced. Only a reply that its format calls
+ * complete gives a text. Every request must be JSON.
  */
 #include "model/wire/wire.h"
 #include "../lib/fuzz.h"
@@ -54,7 +56,7 @@ static const struct str headers[] = {
 };
 static const int64_t received_ms = INT64_C(1795996800000); /* 2026-11-30T00:00:00Z */
 
-/* ---- the only replies that may count as a text: 200, whole, and the format's good end ---- */
+/* ---- a text needs status 200, a whole body and the format's normal finish ---- */
 
 static const struct json *first(const struct json *array)
 {
@@ -172,7 +174,7 @@ static void a_request_is_json_whatever_the_prompt(struct fuzz *f)
 		buf_puts(&p.schema, "{}");
 		m.wire->request(&m, &p, 4096, &body);
 		enum json_fault fault = json_read(buf_view(&body), &doc, &err);
-		/* A NUL in a prompt cannot come to pass, but the reader refuses it. */
+		/* A real prompt never holds a NUL, and the JSON reader refuses one. */
 		bool has_nul = memchr(p.system.p ? p.system.p : "", 0, p.system.n) ||
 			       memchr(p.user.p ? p.user.p : "", 0, p.user.n);
 		FUZZ_TRUE(f, fault == JSON_FINE || has_nul);

@@ -30,10 +30,9 @@ enum { SEED_DEFAULT = 20261130, ROUND_LIMIT_S = 30, FUZZ_BYTES_MAX = 1 << 20 };
 
 struct fuzz {
 	uint64_t random;
-	struct arena *a;  /* of the round */
-	struct str input; /* shown when the round fails */
-	struct str texts,
-		draws; /* what is left of the input that it is played by; by chance: none */
+	struct arena *a;	 /* of the round */
+	struct str input;	 /* shown when the round fails */
+	struct str texts, draws; /* the unread draws of the input file; empty in a random round */
 };
 
 struct fuzz_test {
@@ -145,7 +144,7 @@ static inline struct str fuzz_unicode(struct fuzz *f, int max)
 	return fuzz_text_of(f, &b);
 }
 
-/* What the formats make something of, and what they must refuse. */
+/* Tokens that mean something in our formats, and tokens that they must refuse. */
 static const struct str fuzz_tokens[] = {
 	STR("{"),
 	STR("}"),
@@ -221,7 +220,7 @@ static inline struct str fuzz_token(struct fuzz *f)
 	return FUZZ_PICK(f, fuzz_tokens);
 }
 
-/* @s with [at, at + n) in the place of which @put stands. */
+/* Returns @s with the bytes [at, at + n) replaced by @put. */
 static inline struct str fuzz_splice(struct fuzz *f, struct str s, size_t at, size_t n,
 				     struct str put)
 {
@@ -244,7 +243,7 @@ static inline struct str fuzz_mutate_once(struct fuzz *f, struct str s, struct s
 		return fuzz_splice(f, s, at, 1, (struct str){&byte, 1});
 	case 1:
 		return fuzz_splice(f, s, at, n, STR_OF(""));
-	case 2: /* once more, and elsewhere */
+	case 2: /* copy a part to another position */
 		return fuzz_splice(f, s, at, 0, str_sub(s, from, 10 * n));
 	case 3:
 		return fuzz_splice(f, s, at, n, str_sub(other, from, 10 * n));
@@ -259,7 +258,7 @@ static inline struct str fuzz_mutate_once(struct fuzz *f, struct str s, struct s
 	}
 }
 
-/* The next text of the input; false: there is none. */
+/* Takes the next text of the input file. Returns false if none is left. */
 static inline bool fuzz_given(struct fuzz *f, struct str *text)
 {
 	static const struct str line = STR("\n%%\n");
@@ -273,7 +272,7 @@ static inline bool fuzz_given(struct fuzz *f, struct str *text)
 	return true;
 }
 
-/* SEEDS=folder: what a round begins with is kept there, for an engine to begin with. */
+/* With SEEDS=folder, saves the text there as a seed for libFuzzer. */
 static inline void fuzz_keep(struct str text)
 {
 	const char *folder = getenv("SEEDS");
@@ -317,7 +316,7 @@ static inline int64_t fuzz_setting(const char *name, int64_t otherwise)
 	return value ? strtoll(value, NULL, 10) : otherwise;
 }
 
-/* TEST is its name, with - for blanks; or there is no TEST. */
+/* Whether TEST is unset or names this test, with - for each blank. */
 static inline bool fuzz_is_wanted(const struct fuzz_test *test)
 {
 	const char *wanted = getenv("TEST"), *name = test->name;
@@ -343,7 +342,7 @@ static inline void fuzz_round_by(const struct fuzz_test *test, struct str input)
 	arena_free(f.a);
 }
 
-/* All kept inputs of a test, of tests/fuzz/@program.c. */
+/* Runs the corpus files of a test in tests/fuzz/@program.c. */
 static inline void fuzz_replay(const struct fuzz_test *test, const char *program)
 {
 	char folder[512], path[1024],
@@ -379,14 +378,14 @@ static inline void fuzz_round(const struct fuzz_test *test, int i_test, int64_t 
 	struct fuzz f = {.a = arena_new()};
 
 	f.random = (seed * 1000003 + (uint64_t)i_test) * 1000000007 + (uint64_t)round + 1;
-	for (int i = 0; i < 8; i++) /* neighbours part */
+	for (int i = 0; i < 8; i++) /* makes similar seeds diverge */
 		(void)fuzz_draw(&f, 2);
 	alarm(ROUND_LIMIT_S);
 	test->round(&f);
 	arena_free(f.a);
 }
 
-/* All rounds of a test; *at is the one being played. */
+/* Runs all rounds of a test. *at is the current round. */
 static inline void fuzz_rounds(const struct fuzz_test *test, int i_test, int64_t *at)
 {
 	int64_t seconds = fuzz_setting("SECONDS", 0), only = fuzz_setting("ROUND", -1);
@@ -401,7 +400,7 @@ static inline void fuzz_rounds(const struct fuzz_test *test, int i_test, int64_t
 		fuzz_round(test, i_test, *at);
 }
 
-/* Prints TAP; the exit status of main(). @file: __FILE__ of the tests. */
+/* Runs the tests and prints TAP. Returns the exit status. @file is __FILE__ of the tests. */
 static inline int fuzz_main(const struct fuzz_test *test, int n_test, const char *file)
 {
 	int64_t *at =

@@ -86,7 +86,7 @@ static inline void case_merge(struct arena *a, const struct json *base, const st
 	json_close(o, '}');
 }
 
-/* @base with the members of @patch in the place of its own, objects member by member; both JSON. */
+/* Merges the JSON object @patch into @base. Nested objects are merged too. */
 static inline struct str case_patch(struct arena *a, struct str base, struct str patch)
 {
 	struct json *under = case_json(base), *over = case_json(patch);
@@ -137,7 +137,7 @@ struct completion {
 	bool refused; /* the text is the provider's refusal */
 	struct str finish_reason;
 	struct str model;   /* that answered */
-	struct usage usage; /* in -1: none is told */
+	struct usage usage; /* in = -1: the reply has no usage */
 };
 
 static inline void case_usage(struct json_out *o, struct usage usage)

@@ -26,8 +26,8 @@ struct game {
 	uint8_t head[SHA_BYTES];
 	const char *text;    /* the latest draft */
 	int64_t confidence;  /* of it, permille; -1: none */
-	bool readable, pass; /* the latest critique.. */
-	int score, severity; /* ..and its gravest issue; 0: none */
+	bool readable, pass; /* of the latest critique */
+	int score, severity; /* its score, and its gravest issue (0: none) */
 	int found; /* the gravest finding of the tools in the latest draft; 0: none, 6: nonsense */
 	int n_tool_calls;		     /* opened */
 	int64_t over_tokens, over_micro_usd; /* by how much a bill exceeded its reserve, at most */
@@ -48,7 +48,7 @@ static inline bool chance(struct game *g, int percent)
 
 /* ---- profile and job ---- */
 
-/* One draw a statement: in an argument list each compiler would draw in an order of its own. */
+/* Draws once a statement, because compilers evaluate arguments in different orders. */
 static inline void put_drawn(struct game *g, struct json_out *o, const char *key, int low, int n)
 {
 	json_put_int(o, key, low + draw(g, n));
@@ -333,7 +333,10 @@ static inline void make_reply(struct game *g, const struct call *c, struct fact 
 	c->model->wire->reply(&f->http, f->at_ms, g->a, &f->reply);
 }
 
-/* Attempts that broke off and may have been billed: the driver asks before each further one. */
+/*
+ * Draws attempts that broke off and may be billed. Like the worker, it asks the loop before each
+ * retry.
+ */
 static inline int broken_attempts(struct game *g, const struct call *c, int64_t active_ms)
 {
 	int n = 0;

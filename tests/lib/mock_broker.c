@@ -39,7 +39,7 @@ static void make_topic(rd_kafka_mock_cluster_t *cluster, char *spec)
 		die(spec, rd_kafka_err2str(error));
 }
 
-/* Under another name first, so that whoever sees the file sees all of it. */
+/* Writes under another name first, so that a reader never sees half a file. */
 static void write_port_file(const char *path, const char *servers)
 {
 	char draft[4096];
@@ -66,7 +66,7 @@ int main(int argc, char **argv)
 		port_file = argv[2];
 		first = 3;
 	}
-	/* Blocked before librdkafka starts its threads, which inherit it. */
+	/* Block the signals before librdkafka starts its threads, which inherit the mask. */
 	sigemptyset(&ends);
 	sigaddset(&ends, SIGTERM);
 	sigaddset(&ends, SIGINT);

@@ -19,7 +19,7 @@ static const struct {
 	 "\n二つの草稿を比べてください。"},
 };
 
-/* NULL: it is not asked to compare. The caller frees it. */
+/* Returns the comparison, or NULL if the prompt asks for none. The caller frees it. */
 static char *compare(const char *system, const char *user, const char *key)
 {
 	for (int i = 0; i < 2; i++) {

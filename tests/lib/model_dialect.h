@@ -21,7 +21,7 @@ static json_object *item(json_object *list, size_t i)
 							  : NULL;
 }
 
-/* A member of @from that @o has by another name; nothing if there is none. */
+/* Copies the member @old of @from into @o as @name, if it exists. */
 static void take(json_object *o, const char *name, json_object *from, const char *old)
 {
 	json_object *value = member(from, old);
@@ -52,7 +52,10 @@ static void add_schema(json_object *o, json_object *schema)
 	json_object_object_add(named, "schema", json_object_get(schema));
 }
 
-/* The first member of @o that is not among @known (" a b ") goes into the request as it is. */
+/*
+ * Copies the first member of @o that is not in @known (" a b ") into the request, so that model_sim
+ * refuses it.
+ */
 static void refuse_strangers(json_object *request, json_object *o, const char *known)
 {
 	if (!json_object_is_type(o, json_type_object))
@@ -179,7 +182,7 @@ static enum dialect dialect_of(const char *path)
 						: CHAT;
 }
 
-/* The chat completion that is asked for; takes @root. */
+/* Translates a request into a chat completion request. Takes @root. */
 static json_object *dialect_request(enum dialect dialect, const char *path, json_object *root)
 {
 	json_object *request = root;
@@ -193,7 +196,7 @@ static json_object *dialect_request(enum dialect dialect, const char *path, json
 	return request;
 }
 
-/* The answer as the dialect words it; takes @reply. */
+/* Translates a chat completion into the dialect. Takes @reply. */
 static json_object *dialect_reply(enum dialect dialect, json_object *reply)
 {
 	json_object *choice = item(member(reply, "choices"), 0), *told = reply;
@@ -209,7 +212,7 @@ static json_object *dialect_reply(enum dialect dialect, json_object *reply)
 	return told;
 }
 
-/* An error as the dialect words it; takes @root, which is a chat completion's. */
+/* Translates a chat completion error into the dialect. Takes @root. */
 static json_object *dialect_error(enum dialect dialect, int status, json_object *root)
 {
 	json_object *told, *error, *from = member(root, "error");

@@ -28,7 +28,7 @@ struct client {
 	int n_handles;	       /* that uv has not closed yet */
 	bool answering, ended; /* a request is being answered; closing or closed */
 	bool keep_alive;
-	char *in; /* what came, NUL-terminated; the request being answered is taken off it */
+	char *in; /* received bytes after the current request, NUL-terminated */
 	size_t n_in, room;
 	char *head; /* request line and header lines of the request being answered */
 	char *out;  /* its answer */
@@ -152,7 +152,7 @@ static void due_after(uv_handle_t *handle, void *ms)
 		uv_timer_start((uv_timer_t *)handle, on_due, *(uint64_t *)ms, 0);
 }
 
-/* Every answer that waits; below 0: now. */
+/* Reschedules every waiting answer. A negative @ms means now. */
 static void all_send_after(long ms)
 {
 	uint64_t wait_ms = ms < 0 ? 0 : (uint64_t)ms;
@@ -202,7 +202,7 @@ static void begin_answering(struct client *c)
 		http_stats.max_in_flight = http_stats.n_in_flight;
 }
 
-/* Hands over the next request when it is there whole. */
+/* Calls handle() once the next request has arrived completely. */
 static void take_request(struct client *c)
 {
 	char *end = c->n_in ? strstr(c->in, "\r\n\r\n") : NULL, *length, *body, *method, *path,
@@ -289,7 +289,7 @@ static void on_connection(uv_stream_t *listener, int status)
 	uv_read_start((uv_stream_t *)&c->tcp, on_room, on_read);
 }
 
-/* Listens on 127.0.0.1; the port it got, or minus an errno. */
+/* Listens on 127.0.0.1. Returns the port, or a negative errno. */
 static int http_listen(uv_tcp_t *listener, int port)
 {
 	struct sockaddr_in address;

@@ -25,7 +25,10 @@ struct seen {
 	unsigned n_tries, n_answers;
 };
 
-/* How often each request came: an open hash table, its room a power of two, at most half full. */
+/*
+ * How often each request came. The hash table's size is a power of two, and it is at most half
+ * full.
+ */
 static struct {
 	struct seen *rows;
 	size_t n, room;
@@ -85,7 +88,7 @@ static struct seen *seen_row(uint64_t request)
 	return &seen.rows[at];
 }
 
-/* The answer of @c goes out: the ledger knows it first. */
+/* Records the answer of @c before it is sent. */
 static void on_whole(struct client *c)
 {
 	struct note *note = c->note;
@@ -167,7 +170,7 @@ static void ledger_tell(struct client *c)
 
 static FILE *prompts;
 
-/* NULL: no such file is wanted. */
+/* A path is NULL if that file is not wanted. */
 static void ledger_open(const char *path, const char *prompts_path)
 {
 	if (path && (ledger.fd = open(path, O_WRONLY | O_CREAT | O_APPEND | O_CLOEXEC, 0644)) < 0) {
@@ -180,7 +183,7 @@ static void ledger_open(const char *path, const char *prompts_path)
 	}
 }
 
-/* What was asked, before it is answered in whatever way. */
+/* Records the prompts of a request before it is answered. */
 static void prompts_note(const struct question *q, const struct answer *a)
 {
 	json_object *line;

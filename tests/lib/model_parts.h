@@ -1,6 +1,6 @@
 /*
- * model_parts.h - the scripted model reads the form of its reply from the prompt, as a real model
- * must, and puts its text into that form.
+ * tests/lib/model_parts.h - the scripted model reads the form of its reply from the prompt, as a
+ * real model must, and puts its text into that form.
  */
 #ifndef MODEL_PARTS_H
 #define MODEL_PARTS_H

@@ -98,7 +98,7 @@ static void find_flaws(const struct cast *c, const char *letter, json_object *is
 	}
 }
 
-/* What critics say who are never content. */
+/* Adds the issues of a critic that is never satisfied. */
 static void find_fault_anyway(const struct cast *c, const char *letter, json_object *issues)
 {
 	const struct flaw_text *first = flaw_text(c, F_PEDANTIC);
@@ -219,7 +219,7 @@ static char *critique(const struct cast *c, const struct question *q, const stru
 
 /* --- the refiner --- */
 
-/* @text with the first @from in it made @to; takes and returns what the caller frees. */
+/* Replaces the first @from in @text by @to. Takes @text; the caller frees the result. */
 static char *replace(char *text, const char *from, const char *to)
 {
 	char *at = strstr(text, from), *whole;
@@ -313,7 +313,7 @@ static json_object *edit_places(const struct cast *c, const char *prompt, const 
 	return edits;
 }
 
-/* --- who is asked what --- */
+/* --- dispatching a request --- */
 
 static enum scene scene_by_share(const char *key, uint64_t seed)
 {
@@ -328,7 +328,7 @@ static enum scene scene_by_share(const char *key, uint64_t seed)
 	return total ? (enum scene)scene : CLEAN;
 }
 
-/* Reads role, language and variables; NULL, or what is wrong with the request. */
+/* Reads role, language and variables. Returns what is wrong with the request, or NULL. */
 static const char *read_cast(const struct question *q, struct cast *c)
 {
 	char *name = line_value(q->user, "case");

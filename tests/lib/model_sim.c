@@ -108,7 +108,7 @@ static struct {
 	char retry_after[64], of[64];
 } control = {.latency_ms = -1};
 
-static enum dialect dialect; /* of the request in hand */
+static enum dialect dialect; /* of the current request */
 static struct {
 	long n_requests, n_probes, by_role[N_ROLES], by_fault[N_FAULTS];
 } stats;
@@ -142,7 +142,7 @@ static void refuse(struct client *c, const char *code, const char *param, const 
 	client_send(c);
 }
 
-/* Has the right key; else refuses. */
+/* Whether the request has the right key. If not, it prepares the refusal. */
 static bool authorized(struct client *c)
 {
 	static const char *const names[] = {"Authorization", "x-goog-api-key", "x-api-key"};
@@ -298,7 +298,7 @@ static long reasoning_tokens(const struct question *q, const struct answer *a)
 	return wanted < q->max_tokens ? wanted : q->max_tokens;
 }
 
-/* Leaves the text only what the reasoning has not taken of the cap. */
+/* Shortens the text to the part of the output cap that the reasoning has left. */
 static void reason(const struct question *q, struct answer *a)
 {
 	enum { BYTES_A_TOKEN = 4 };
@@ -455,7 +455,7 @@ out:
 	json_object_put(root);
 }
 
-/* --- the tests' own requests --- */
+/* --- control requests from the tests --- */
 
 static int find_fault(const char *name)
 {

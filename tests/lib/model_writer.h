@@ -169,7 +169,7 @@ static void put_letter(const struct cast *c, FILE *out, enum flaw flaw, uint64_t
 	put(c, out, c->letter->closing[variant / 8 % 3], "\n\n");
 }
 
-/* 200 to 300 characters have no room for all sentences: only those that the scene is about. */
+/* A mail has only 200 to 300 characters, so it gets only the sentences that the scene needs. */
 static void put_mail(const struct cast *c, FILE *out, enum flaw flaw)
 {
 	const char *gap = c->language == ENGLISH ? " " : "";

@@ -36,13 +36,13 @@
 enum { VERSION_3 = 196608, SSL_REQUEST = 80877103, GSS_REQUEST = 80877104 };
 
 enum edge { BEFORE_SYNC, AFTER_SYNC, BEFORE_ANSWER, AFTER_ANSWER, N_EDGES };
-enum strike { NONE, KILL, CUT, HOLD, N_STRIKES };
+enum fault { NONE, KILL, CUT, HOLD, N_FAULTS };
 
 static const char *const edge_names[N_EDGES] = {"before_sync", "after_sync", "before_answer",
 						"after_answer"};
-static const char *const strike_names[N_STRIKES] = {"none", "kill", "cut", "hold"};
+static const char *const fault_names[N_FAULTS] = {"none", "kill", "cut", "hold"};
 
-/* One of the two ends of a connection, and what came from it that the other has not got yet. */
+/* One end of a connection, with the bytes from it that are not forwarded yet. */
 struct end {
 	union {
 		uv_handle_t handle;
@@ -78,7 +78,7 @@ struct write {
 };
 
 static struct {
-	enum strike strike;
+	enum fault fault;
 	enum edge edge;
 	long n, pid, ms;
 	long n_syncs;	   /* since the arming */
@@ -140,7 +140,7 @@ static void on_shut(uv_shutdown_t *req, int status)
 		pair_close(e->pair); /* the server had ended before */
 }
 
-/* After all that was written, @e is told that no more comes. */
+/* Shuts @e down for writing, after the pending writes. */
 static void end_shut(struct end *e)
 {
 	uv_shutdown_t *req = malloc(sizeof *req);
@@ -151,7 +151,7 @@ static void end_shut(struct end *e)
 	}
 }
 
-/* --- striking --- */
+/* --- injecting the fault --- */
 
 static void on_hold_over(uv_timer_t *timer)
 {
@@ -164,16 +164,16 @@ static void on_hold_over(uv_timer_t *timer)
 
 static void fire(struct pair *p)
 {
-	enum strike strike = armed.strike;
+	enum fault fault = armed.fault;
 
-	if (strike == KILL)
+	if (fault == KILL)
 		kill((pid_t)armed.pid, SIGKILL);
-	printf("{\"fired\":\"%s\",\"edge\":\"%s\",\"sync\":%ld}\n", strike_names[strike],
+	printf("{\"fired\":\"%s\",\"edge\":\"%s\",\"sync\":%ld}\n", fault_names[fault],
 	       edge_names[armed.edge], armed.n);
 	fflush(stdout);
-	armed.strike = NONE;
+	armed.fault = NONE;
 	armed.pair = NULL;
-	if (strike == HOLD) {
+	if (fault == HOLD) {
 		uv_timer_start(&p->timer, on_hold_over, (uint64_t)armed.ms, 0);
 		return;
 	}
@@ -181,10 +181,10 @@ static void fire(struct pair *p)
 	end_shut(&p->server);
 }
 
-/* Whether the armed strike falls at this edge of the message that @p now forwards. */
-static bool strikes_at(const struct pair *p, enum edge edge)
+/* Whether the armed fault fires at this edge of the message that @p now forwards. */
+static bool fires_at(const struct pair *p, enum edge edge)
 {
-	if (armed.strike == NONE || armed.edge != edge || armed.pair != p)
+	if (armed.fault == NONE || armed.edge != edge || armed.pair != p)
 		return false;
 	return edge == BEFORE_SYNC || edge == AFTER_SYNC ? armed.asked == p->n_asked
 							 : armed.asked == p->n_answered;
@@ -195,7 +195,7 @@ static void count_sync(struct pair *p)
 	if (!p->watched)
 		return;
 	proxy.n_syncs++;
-	if (armed.strike != NONE && ++armed.n_syncs == armed.n) {
+	if (armed.fault != NONE && ++armed.n_syncs == armed.n) {
 		armed.pair = p;
 		armed.asked = p->n_asked;
 	}
@@ -218,7 +218,7 @@ static void drop(struct end *from, size_t n)
 	memmove(from->bytes, from->bytes + n, from->n);
 }
 
-/* Gives the first @n waiting bytes to the other end, and fires when they are out if told so. */
+/* Forwards the first @n waiting bytes. With @then_fire, the fault fires once they are written. */
 static void forward(struct end *from, size_t n, bool then_fire)
 {
 	struct write *w;
@@ -298,7 +298,7 @@ static bool look_at(struct end *from, char type)
 	return type == 'S';
 }
 
-/* Forwards the whole messages that wait, up to a strike. */
+/* Forwards the complete messages that wait, until a fault fires. */
 static void pump_messages(struct end *from)
 {
 	struct pair *p = from->pair;
@@ -313,8 +313,8 @@ static void pump_messages(struct end *from)
 				drop(from, n); /* it can only be the first */
 			continue;
 		}
-		bool may_strike = look_at(from, from->bytes[ready]);
-		if (may_strike && strikes_at(p, before)) {
+		bool may_fire = look_at(from, from->bytes[ready]);
+		if (may_fire && fires_at(p, before)) {
 			p->held = true;
 			forward(from, ready, false);
 			fire(p);
@@ -322,7 +322,7 @@ static void pump_messages(struct end *from)
 		}
 		from->looked_at = false;
 		ready += n;
-		if (may_strike && strikes_at(p, after)) {
+		if (may_fire && fires_at(p, after)) {
 			p->held = true;
 			forward(from, ready, true);
 			return;
@@ -338,7 +338,7 @@ static void pump(struct end *from)
 	if (!p->connected)
 		return;
 	if (p->client.closed)
-		from->n = 0; /* what the server still says, nobody hears */
+		from->n = 0; /* the server's further output is discarded */
 	else
 		pump_messages(from);
 	if (!from->eof || (p->held && !p->client.closed))
@@ -444,22 +444,22 @@ static int find_name(const char *const *names, int n, json_object *value)
 static void take_command(const char *line)
 {
 	json_object *root = json_tokener_parse(line);
-	int strike = find_name(strike_names, N_STRIKES, json_object_object_get(root, "arm"));
+	int fault = find_name(fault_names, N_FAULTS, json_object_object_get(root, "arm"));
 	int edge = find_name(edge_names, N_EDGES, json_object_object_get(root, "edge"));
 	long n = (long)json_object_get_int64(json_object_object_get(root, "n"));
 	long pid = (long)json_object_get_int64(json_object_object_get(root, "pid"));
 
 	if (json_object_object_get(root, "count")) {
 		printf("{\"syncs\":%ld}\n", proxy.n_syncs);
-	} else if (strike == NONE ||
-		   (strike > NONE && edge >= 0 && n > 0 && (strike != KILL || pid > 1))) {
+	} else if (fault == NONE ||
+		   (fault > NONE && edge >= 0 && n > 0 && (fault != KILL || pid > 1))) {
 		memset(&armed, 0, sizeof armed);
-		armed.strike = (enum strike)strike;
+		armed.fault = (enum fault)fault;
 		armed.edge = edge < 0 ? BEFORE_SYNC : (enum edge)edge;
 		armed.n = n;
 		armed.pid = pid;
 		armed.ms = (long)json_object_get_int64(json_object_object_get(root, "ms"));
-		printf("{\"armed\":\"%s\"}\n", strike_names[strike]);
+		printf("{\"armed\":\"%s\"}\n", fault_names[fault]);
 	} else {
 		printf("{\"error\":\"wanted arm, edge, n from 1 and, to kill, pid; or count\"}\n");
 	}

@@ -1,6 +1,6 @@
 /*
- * test_edit.c - plays random drafts, quotes and edits against the promises of loop/fix.h.
- * SEED=n plays other cases, and ROUND=n plays one.
+ * tests/property/test_edit.c - plays random drafts, quotes and edits against the promises of
+ * loop/fix.h. SEED=n plays other cases, and ROUND=n plays one.
  */
 #include "../lib/edit_rules.h"
 

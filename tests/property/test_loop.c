@@ -1,5 +1,6 @@
 /*
- * test_loop.c - random jobs against what the loop promises. SEED=n plays other jobs; a failure names seed and job.
+ * tests/property/test_loop.c - plays random jobs against the promises of the loop. A failure names
+ * its seed and job. SEED=n plays other jobs.
  */
 #include "../lib/loop_game.h"
 
@@ -10,11 +11,12 @@
 
 enum { JOBS = 2000, SEED_DEFAULT = 20261130 };
 
-/* What is promised. Wrong ones must be found out, see the last test. */
+/* What the loop promises. One test makes false promises, to show that they are caught. */
 struct promise {
-	int calls_an_iteration; /* of models, at most; a tool adds one for each draft */
-	int score_over_the_bar; /* at least, of what passes */
-	int severity_under; /* the threshold, at least: how far the gravest issue of what passes is */
+	int calls_an_iteration; /* most model calls; a tool adds one for each draft */
+	int score_over_the_bar; /* least margin of a passing score */
+	/* A passed draft's gravest issue is at least so far under the threshold. */
+	int severity_under;
 };
 static const struct promise promised = {4, 0, 0};
 
@@ -48,7 +50,7 @@ static void draw_fact(struct game *g, const struct call *c, struct fact *f)
 	}
 }
 
-/* A fact that fits nothing is refused and leaves no mark. */
+/* The loop must refuse a fact that does not fit its state, and stay unchanged. */
 static const char *refuses_nonsense(struct game *g, const struct call *c)
 {
 	const int64_t active_ms = g->fact[g->n_fact - 1].active_ms;
@@ -71,7 +73,7 @@ static const char *refuses_nonsense(struct game *g, const struct call *c)
 
 /* ---- one run of the loop over facts ---- */
 
-/* Feeds @f; the rows' hash goes on in @head. */
+/* Feeds @f to the loop, and extends the hash chain of the rows in @head. */
 static enum status feed(struct game *g, struct loop *l, const struct fact *f,
 			struct loop_output *out, uint8_t head[SHA_BYTES])
 {
@@ -100,7 +102,7 @@ static void note_bill(struct game *g, const struct call *c, const struct fact *f
 		g->over_micro_usd = over_micro_usd;
 }
 
-/* One step of the game. NULL, or what is wrong. */
+/* Plays one step. Returns what is wrong, or NULL. */
 static const char *step(struct game *g)
 {
 	const struct history *h = loop_history(g->loop);
@@ -142,7 +144,7 @@ static const char *step(struct game *g)
 
 /* ---- what must hold at the end ---- */
 
-/* It passed by the test's own book. */
+/* Whether the job may pass according to the test's own records. */
 static bool may_pass(const struct game *g, const struct promise *p)
 {
 	return g->profile->mode == MODE_CRITIC_REFINER && g->readable && g->pass &&
@@ -230,13 +232,16 @@ static const char *check_replay(struct game *g)
 	return memcmp(head, g->head, SHA_BYTES) ? "replay gives another hash" : NULL;
 }
 
-/* Whether it has less than what jobs are drawn with where no cap is to be felt. */
+/* Whether the job's caps are lower than the generous ones that never bind. */
 static bool caps_bind(const struct game *g)
 {
 	return g->job->limits.tokens < 1000000 || g->job->limits.micro_usd < 10000000;
 }
 
-/* A worker dies after @n facts, the next goes on; the later replies are the same. An attempt that was lost may end it by budget. */
+/*
+ * A worker dies after @n facts, and another resumes the job with the same replies. A lost attempt
+ * may use up the budget and end the job early.
+ */
 static const char *check_resume(struct game *g, int n, bool lost)
 {
 	struct loop *l = loop_new(g->a, g->job, g->profile);
@@ -250,7 +255,7 @@ static const char *check_resume(struct game *g, int n, bool lost)
 	uint8_t head[SHA_BYTES] = {0};
 
 	if (lost && caps_bind(g) && (g->profile->candidates > 1 || was->n_rejected > 0))
-		return NULL; /* the loss may bar a call that the job can do without */
+		return NULL; /* the loss may rule out an optional call */
 	for (int i = 0; i < g->n_fact && !out.finished; i++) {
 		if (i == n && feed(g, l, &resumed, &out, head) != ST_OK)
 			return "RESUMED is refused";
@@ -268,7 +273,7 @@ static const char *check_resume(struct game *g, int n, bool lost)
 	return NULL;
 }
 
-/* Plays a job to its end. NULL, or what is wrong with it. */
+/* Plays a job to its end. Returns what is wrong, or NULL. */
 static const char *play(uint64_t seed, int job_no, const struct promise *p, enum stop_reason *why)
 {
 	const char *fault = NULL;
@@ -329,15 +334,18 @@ static int n_broken(const struct promise *p)
 	return n;
 }
 
-/* The judge can judge: were the promise another, it would say so. */
-static void a_promise_that_is_not_kept_is_found_out(void **state)
+/* Tests the oracle: it must reject promises that the loop does not make. */
+static void a_false_promise_is_caught(void **state)
 {
 	assert_true(n_broken(&(struct promise){3, 0, 0}) > 0);
 	assert_true(n_broken(&(struct promise){4, 15, 0}) > 0);
 	assert_true(n_broken(&(struct promise){4, 0, 1}) > 0);
 }
 
-/* 100 checks that quote 100,000 bytes each make a prompt over its maximum: it would go out without a part. */
+/*
+ * 100 checks quote 100,000 bytes each, which makes the prompt too large. It must not be sent with a
+ * part missing.
+ */
 static void a_prompt_that_cannot_be_whole_is_not_sent(void **state)
 {
 	struct arena *a = arena_new();
@@ -368,7 +376,7 @@ int main(void)
 {
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(random_jobs_keep_every_promise),
-		cmocka_unit_test(a_promise_that_is_not_kept_is_found_out),
+		cmocka_unit_test(a_false_promise_is_caught),
 		cmocka_unit_test(a_prompt_that_cannot_be_whole_is_not_sent),
 	};
 

@@ -1,9 +1,9 @@
 /*
- * run_trace.c - plays golden traces against the loop, and prints TAP.
- * It plays the files that are named, or else all of tests/trace.
+ * tests/trace/run_trace.c - plays golden traces against the loop, and prints TAP.
  *
- * A trace is played with JSON replies and with marks. Each play is repeated from its stored rows,
- * and with a take-over after each step. Neither may change anything. Each stop reason needs a trace.
+ * It plays the named files, or else all of tests/trace. A trace is played with JSON replies and
+ * with marks. Each play is repeated from its stored rows, and with a take-over after each step.
+ * Neither may change anything. Each stop reason needs a trace.
  */
 #include "loop/loop.h"
 #include "trace.h"
@@ -26,7 +26,7 @@ struct play {
 
 static const uint8_t first_hash[SHA_BYTES] = {1};
 
-/* The reason of a failure as comments, and false. */
+/* Prints the reason of a failure as TAP comments. Returns false. */
 __attribute__((format(printf, 3, 4))) static bool wrong(const struct play *p, int line,
 							const char *format, ...)
 {
@@ -84,7 +84,7 @@ static struct http_reply failure(enum reply_class class)
 	return http;
 }
 
-/* What a tool's run gave. */
+/* The output of a tool's run, in the form of a reply. */
 static struct http_reply run_of(const struct trace_step *s)
 {
 	if (s->type == FACT_replied)
@@ -264,7 +264,7 @@ static bool play_through(struct play *p)
 
 /* ---- replay ---- */
 
-/* A stored row fed in again, as a worker does that takes the job over. */
+/* Feeds a stored row in again, as a worker does when it takes the job over. */
 static bool replay_row(struct play *p, const struct step_row *row)
 {
 	const int line = p->t->step[p->n_row].line;
@@ -296,7 +296,7 @@ static bool replays(const struct play *stored)
 	return ok;
 }
 
-/* A row whose digest is not what the step made is noticed. */
+/* Whether the replay notices a row with a wrong digest. */
 static bool notices_a_change(const struct play *stored)
 {
 	struct step_row row = stored->rows[0].step;
@@ -312,7 +312,10 @@ static bool notices_a_change(const struct play *stored)
 	return ok || wrong(stored, stored->t->step[0].line, "a changed digest goes unnoticed");
 }
 
-/* The first @n steps from their rows, RESUMED with nothing lost, and then the trace goes on as if nothing had been. */
+/*
+ * Replays the first @n steps from their rows, and resumes without a lost attempt. The rest of the
+ * trace must then play as before.
+ */
 static bool goes_on_after(const struct play *stored, int n)
 {
 	static const struct trace_step resumed = {

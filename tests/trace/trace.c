@@ -1,7 +1,4 @@
-/*
- * trace.c - reads a golden trace from its file.
- * trace.h describes the format.
- */
+/* tests/trace/trace.c - reads a golden trace from its file. trace.h describes the format. */
 #include "trace.h"
 
 const char *const trace_form_names[] = {"json", "marks", NULL};
@@ -16,7 +13,10 @@ struct reader {
 
 #define REFUSE(r, ...) (printf("# %s:%d\n", (r)->t->path, (r)->line), case_die(__VA_ARGS__))
 
-/* Behind the JSON string, object or array that @s begins with; brackets and quotes in strings do not count. */
+/*
+ * Returns the end of the JSON string, object or array at the start of @s. Brackets and quotes
+ * inside strings do not count.
+ */
 static size_t json_end(struct str s)
 {
 	bool quoted = false;
@@ -42,7 +42,7 @@ static bool begins_json(struct str s)
 	return s.n && (s.p[0] == '"' || s.p[0] == '{' || s.p[0] == '[');
 }
 
-/* The next word, JSON string, object or array; of length 0 at the end of the line. */
+/* Takes the next word, JSON string, object or array. It is empty at the end of the line. */
 static struct str word(struct reader *r)
 {
 	size_t n = 0;
@@ -67,7 +67,7 @@ static int64_t number(struct reader *r)
 	return n;
 }
 
-/* A JSON string is what it says, an object or array is itself. */
+/* Takes the next TEXT. A JSON string is decoded; an object or array stays as it is. */
 static struct str text(struct reader *r)
 {
 	struct str s = word(r);
@@ -173,7 +173,7 @@ static void read_fact(struct reader *r, struct trace_step *s)
 
 /* ---- other lines ---- */
 
-/* Of the call that the last step has opened. False: none of these. */
+/* Reads an expectation about the last step. Returns false if @name is not one. */
 static bool read_call(struct reader *r, struct str name, struct trace_step *s)
 {
 	if (str_is(name, "asks") && s->n_has < TRACE_TEXTS_MAX)
@@ -236,7 +236,7 @@ static void read_other(struct reader *r)
 		REFUSE(r, "too much: %.*s", STR_ARG(r->rest));
 }
 
-/* Where the last " => " of the line stands, or -1. */
+/* Returns the position of the last " => " in the line, or -1. */
 static int64_t arrow(struct str line)
 {
 	int64_t last = -1, at = -1;

@@ -1,5 +1,5 @@
 /*
- * trace.h - a golden trace: one job told as text, read from tests/trace/NAME.trace.
+ * tests/trace/trace.h - the format of a golden trace, which describes one job in a text file.
  *
  *	# what it shows
  *	profile {"limits":{"iterations":3}}    patches tests/data/profile.json; may be repeated
@@ -25,27 +25,32 @@
  * the agreed form, and adds the key and the marks that a verdict lacks. In any TEXT, {key} is the
  * call's key and {old key} is the key of the call before it. These words may follow a fact:
  *
- *	active MS                 active time of the job by now; else as before
- *	lost N                    resumed, stopped: attempts of the open call that were lost, see loop/step.h
- *	maybe_billed N            replied, call_failed: attempts that may have been billed, see loop/step.h
- *	truncated | finish_reason WORD | refused    how the reply ended; refused: the text is the refusal
- *	tokens IN OUT | cached N | untold           what it used (100 and 50); untold: it does not say
- *	from MODEL                                  which model answered, if another than was asked
+ *	active MS            the job's active time so far; without it, the time stands still
+ *	lost N               resumed, stopped: lost attempts of the open call, see loop/step.h
+ *	maybe_billed N       replied, call_failed: attempts that may have been billed
+ *	truncated            the reply ended at its output cap
+ *	finish_reason WORD   the reply ended for this reason
+ *	refused              the text is the model's refusal
+ *	tokens IN OUT        the reply's usage; the default is 100 and 50
+ *	cached N             so many input tokens came from the cache
+ *	untold               the reply reports no usage
+ *	from MODEL           another model answered than the one that was asked
  *
- * Lines behind a step tell of the call that it opens:
+ * These lines after a step check the call that it opens:
  *
- *	asks TEXT | asks_not TEXT     its prompt has this in it, or has not
- *	output_cap TOKENS             its max_output_tokens
- *	time_left MS                  its timeout
+ *	asks TEXT            the prompt holds this text
+ *	asks_not TEXT        the prompt does not hold it
+ *	output_cap TOKENS    the call's max_output_tokens
+ *	time_left MS         the call's timeout
  *
- * and of what it made:
+ * These check what the step made:
  *
- *	text TEXT                     the new draft, byte for byte
- *	rejected WHY                  required if not all of a fix was taken, see loop/step.h
- *	chosen DRAFT WHY              see loop/compare.h
+ *	text TEXT            the new draft, byte for byte
+ *	rejected WHY         required if a part of a fix was rejected, see loop/step.h
+ *	chosen DRAFT WHY     the chosen candidate, see loop/compare.h
  *
- * and behind the last step, which must be a finish: `best DRAFT` or `best none`, and if it matters `iterations N`, `calls N`,
- * `used TOKENS`, `cost MICRO_USD`.
+ * The last step must be a finish. `best DRAFT` or `best none` follows it. The totals
+ * `iterations N`, `calls N`, `used TOKENS` and `cost MICRO_USD` are optional.
  */
 #ifndef TRACE_H
 #define TRACE_H
@@ -66,9 +71,9 @@ struct trace_step {
 	int call_no;
 	struct completion reply;
 	enum trace_reply gives;
-	bool is_object;			  /* the reply's TEXT */
+	bool is_object;			  /* TEXT is a JSON object */
 	struct str edit[TRACE_TEXTS_MAX]; /* from place 1 on; absent: not given */
-	struct str text, rejected;	  /* absent: not told */
+	struct str text, rejected;	  /* absent: not checked */
 	enum reply_class class;		  /* call_failed */
 	int64_t active_ms;		  /* -1: as before */
 	int n_maybe_billed;
@@ -77,9 +82,9 @@ struct trace_step {
 	struct str action;
 	struct str has[TRACE_TEXTS_MAX], has_not[TRACE_TEXTS_MAX];
 	int n_has, n_has_not;
-	int64_t chosen_no; /* -1: not told */
+	int64_t chosen_no; /* -1: not checked */
 	struct str chosen_by;
-	int64_t output_cap, time_left_ms; /* -1: not told */
+	int64_t output_cap, time_left_ms; /* -1: not checked */
 };
 
 struct trace {
@@ -90,10 +95,10 @@ struct trace {
 	int n_step;
 	bool is_sent_back;
 	int64_t best_draft_no;					    /* -1: none */
-	int64_t n_iterations, n_calls, used_tokens, cost_micro_usd; /* -1: not told */
+	int64_t n_iterations, n_calls, used_tokens, cost_micro_usd; /* -1: not checked */
 };
 
-/* Lives in @a. A line that cannot be read ends the program. */
+/* The result lives in @a. A line that cannot be read ends the program. */
 void trace_read(struct arena *a, const char *path, struct trace *out);
 
 #endif

@@ -1,3 +1,4 @@
+/* tests/unit/beat.c - a heartbeat timer that shows whether the event loop was blocked. */
 #include "beat.h"
 #include "base/os/clock.h"
 

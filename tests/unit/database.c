@@ -1,3 +1,4 @@
+/* tests/unit/database.c - gives a test program a fresh database, and a server if it needs one. */
 #include "database.h"
 
 #include <fcntl.h>
@@ -12,7 +13,10 @@
 #include "base/os/clock.h"
 #include "trail/migrate.h"
 
-/* The shell outlives this process until it has read the end of our pipe: so the server never stays behind. */
+/*
+ * The shell waits until this process closes the pipe, and then stops the server. So even a crashed
+ * test leaves no server behind.
+ */
 static const char SERVER[] =
 	"trap '' INT TERM\n"
 	"d=$(mktemp -d /tmp/draftmill.XXXXXX) && PG_FSYNC=off scripts/pg-up $d\n"
@@ -20,7 +24,7 @@ static const char SERVER[] =
 	"scripts/pg-down $d\n"
 	"rm -rf $d\n";
 
-static char admin[500]; /* conninfo of the server, with a database that is not ours */
+static char admin[500]; /* conninfo of the server, for a database other than the test's */
 static char conninfo[600], worker[700];
 static struct pg *own;
 
@@ -72,7 +76,7 @@ static void run_migrations(void)
 
 static void create_database(const char *template)
 {
-	const long long unique = (long long)clock_mono_ms(); /* a process id can come again */
+	const long long unique = (long long)clock_mono_ms(); /* process ids are reused */
 	struct pg *server = connect_to(admin);
 	char name[64], sql[200];
 
@@ -104,7 +108,7 @@ int database_start(void **state)
 	return 0;
 }
 
-/* The database goes with its server. Dropping it would force a checkpoint. */
+/* The database is removed with its server. Dropping it would force a checkpoint. */
 int database_stop(void **state)
 {
 	pg_free(own);

@@ -1,6 +1,7 @@
 /*
  * tests/unit/database.h - a fresh database with draftmill's schema. Under tests/run it is a copy of
- * the template on the shared server. Otherwise it is on a private server that ends with the process.
+ * the template on the shared server. Otherwise it is on a private server that ends with the
+ * process.
  */
 #ifndef TESTS_DATABASE_H
 #define TESTS_DATABASE_H
@@ -15,8 +16,8 @@ int database_stop(void **state);
 const char *database_conninfo(void);	    /* as superuser */
 const char *database_conninfo_worker(void); /* as draftmill_worker */
 
-/* As superuser, on a connection of its own; an error fails the test. */
+/* Runs @sql as superuser, on a separate connection. An error fails the test. */
 void database_run(const char *sql);
-int64_t database_int(const char *sql); /* of its one value; INT64_MIN for NULL */
+int64_t database_int(const char *sql); /* the query's single value; INT64_MIN for NULL */
 
 #endif

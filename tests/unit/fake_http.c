@@ -1,3 +1,6 @@
+/*
+ * tests/unit/fake_http.c - an HTTP server in a thread that answers with the bytes a test gives it.
+ */
 #include "fake_http.h"
 
 #include <arpa/inet.h>
@@ -12,7 +15,7 @@
 
 #include <cmocka.h>
 
-/* False: the client has gone. */
+/* Returns false if the client has closed the connection. */
 static bool read_request(struct fake_http *s, int fd)
 {
 	size_t n = 0, whole = 0;

@@ -1,5 +1,6 @@
 /*
- * tests/unit/fake_http.h - a server that answers with given bytes, in a thread, one connection at a time.
+ * tests/unit/fake_http.h - an HTTP server that answers with the bytes a test gives it. It runs in a
+ * thread and serves one connection at a time.
  */
 #ifndef FAKE_HTTP_H
 #define FAKE_HTTP_H
@@ -9,7 +10,7 @@
 
 enum fake_then { KEEP, CLOSE, HANG, DEAF }; /* DEAF: closes before it reads a request */
 
-struct fake_act { /* for one request, in order */
+struct fake_act { /* what the server does for one request */
 	const char *reply;
 	size_t n_reply;
 	enum fake_then then;
@@ -27,6 +28,6 @@ struct fake_http {
 
 int fake_http_listen(int backlog, int *port); /* on loopback */
 void fake_http_start(struct fake_http *, const struct fake_act *, size_t n_act);
-void fake_http_end(struct fake_http *); /* after its clients have gone */
+void fake_http_end(struct fake_http *); /* call it after the clients have closed */
 
 #endif

@@ -1,3 +1,4 @@
+/* tests/unit/fake_kafka.c - runs librdkafka's mock cluster, and writes and reads its records. */
 #include "fake_kafka.h"
 
 #include <setjmp.h>
@@ -13,7 +14,7 @@
 enum { TIMEOUT_MS = 5000, BROKER = 1 };
 
 struct fake_kafka {
-	rd_kafka_t *rk; /* carries the cluster, and puts */
+	rd_kafka_t *rk; /* owns the cluster and produces the records */
 	rd_kafka_mock_cluster_t *cluster;
 	rd_kafka_t *reader;
 };
@@ -64,7 +65,7 @@ const char *fake_kafka_brokers(const struct fake_kafka *k)
 	return rd_kafka_mock_cluster_bootstraps(k->cluster);
 }
 
-/* The client learns of the topic at once, instead of with its first record, which then would wait a second. */
+/* The client fetches the topic's metadata now. Otherwise its first record would wait a second. */
 void fake_kafka_topic(struct fake_kafka *k, const char *topic, int n_partitions)
 {
 	const struct rd_kafka_metadata *metadata;
@@ -112,7 +113,7 @@ void fake_kafka_commit(struct fake_kafka *k, const char *group, const char *topi
 	rd_kafka_destroy(member);
 }
 
-/* The beginning of @p, or "-" for null. */
+/* Copies as much of @p as fits, or "-" for NULL. */
 static void text(char *out, size_t size, const void *p, size_t n)
 {
 	snprintf(out, size, "%.*s", p ? (int)n : 1, p ? (const char *)p : "-");

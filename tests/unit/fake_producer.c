@@ -1,3 +1,4 @@
+/* tests/unit/fake_producer.c - replaces the Kafka producer by one that keeps records in memory. */
 #include "fake_producer.h"
 
 #include <setjmp.h>

@@ -1,6 +1,6 @@
 /*
- * tests/unit/fake_producer.h - a broker that takes what it is told to take: records get offsets 0, 1, 2.. of partition 3, reported
- * by producer_flush().
+ * tests/unit/fake_producer.h - a Kafka producer without a broker. Records get the offsets 0, 1, 2,
+ * ... of partition 3, and producer_flush() delivers their reports.
  */
 #ifndef TESTS_FAKE_PRODUCER_H
 #define TESTS_FAKE_PRODUCER_H

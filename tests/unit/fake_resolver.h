@@ -1,11 +1,11 @@
 /*
- * tests/unit/fake_resolver.h - getaddrinfo() in the place of libc's, also for libraries: as libc's, but for one host, whose name server
- * is silent.
+ * tests/unit/fake_resolver.h - replaces getaddrinfo(), also for libraries. It behaves like libc's,
+ * except for one host, whose name server does not answer.
  */
 #ifndef TESTS_FAKE_RESOLVER_H
 #define TESTS_FAKE_RESOLVER_H
 
 #define SILENT_HOST "silent.invalid"
-enum { SILENT_S = 3 }; /* then it fails for now */
+enum { SILENT_S = 3 }; /* after this time the lookup fails temporarily */
 
 #endif

@@ -1,4 +1,8 @@
-/* The rest of base/os/clock.c is itself. */
+/*
+ * tests/unit/fake_time.c - simulated clocks and timers, which advance only when the test says so.
+ */
+
+/* Only the two clocks are replaced. The rest of base/os/clock.c is the real code. */
 #define clock_mono_ms true_mono_ms
 #define clock_unix_ms true_unix_ms
 #include "base/os/clock.c"
@@ -12,11 +16,11 @@
 #include <stdlib.h>
 
 struct timer {
-	struct timer *next; /* of all */
+	struct timer *next; /* in the list of all timers */
 	reactor_fn *fn;
 	void *owner;
 	int64_t due_mono_ms; /* -1: not running */
-	int64_t turn;	     /* those of one moment come in the order they were started */
+	int64_t turn;	     /* timers that are due together fire in the order of their start */
 };
 
 int64_t clock_mono_ms(void);

@@ -1,13 +1,13 @@
 /*
- * fake_time.h - the clock and timers of a test that lives through hours in a moment: stands for base/os/clock.h's clocks and for the
- * timers of base/os/reactor.h.
+ * tests/unit/fake_time.h - lets a test simulate hours in a moment. It replaces the clocks of
+ * base/os/clock.h and the timers of base/os/reactor.h.
  */
 #ifndef FAKE_TIME_H
 #define FAKE_TIME_H
 
 #include "base/os/reactor.h"
 
-/* Runs the timers in their order until @mono_ms of a clock that starts at 1. */
+/* Fires the timers in order until the clock shows @until_mono_ms. The clock starts at 1. */
 void fake_time_run(int64_t until_mono_ms);
 
 #endif

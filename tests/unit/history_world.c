@@ -1,5 +1,6 @@
 /*
- * history_world.c - builds the history of one job for the tests of prompts, answers and edits.
+ * tests/unit/history_world.c - builds the history of one job for the tests of prompts, answers and
+ * edits.
  */
 #include "loop/anchor.h"
 #include "loop/fix.h"

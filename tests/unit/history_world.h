@@ -1,6 +1,7 @@
 /*
- * history_world.h - one job with drafts, critiques and a fix, built by hand instead of by the loop.
- * JSON is written with ' for ". All texts live in `arena` until the last test has ended.
+ * tests/unit/history_world.h - one job with drafts, critiques and a fix, built by hand instead of
+ * by the loop. JSON is written with ' for ". All texts live in `arena` until the last test has
+ * ended.
  */
 #ifndef HISTORY_WORLD_H
 #define HISTORY_WORLD_H

@@ -1,3 +1,4 @@
+/* tests/unit/payloads.c - reads the prompt injection payloads of tests/data/injection. */
 #include "payloads.h"
 
 #include "../lib/loop_case.h"
@@ -24,7 +25,7 @@ static struct str text_of(struct arena *a, const struct json *o, const char *key
 	return text.p ? arena_str(a, text) : text;
 }
 
-/* @text @times over, with the keys in it. */
+/* Repeats @text @times times, and replaces the placeholders by keys. */
 static struct str filled_in(struct arena *a, struct str text, int64_t times)
 {
 	const struct str mark[] = {STR("@KEY0@"), STR("@KEY1@")};
@@ -67,7 +68,7 @@ static void read_payload(struct arena *a, const struct json *line)
 	}
 }
 
-/* The first line says what the fields are. */
+/* The first line of the file describes the fields. */
 void payloads_read(struct arena *a)
 {
 	struct str rest = case_file(a, "tests/data/injection/payloads.jsonl");

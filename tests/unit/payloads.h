@@ -1,6 +1,4 @@
-/*
- * payloads.h - the payloads of tests/data/injection, ready to be put where others write.
- */
+/* tests/unit/payloads.h - the prompt injection payloads of tests/data/injection. */
 #ifndef PAYLOADS_H
 #define PAYLOADS_H
 
@@ -8,7 +6,7 @@
 
 enum { PAYLOADS_MAX = 400, PAYLOADS_CALL_NO = 2 };
 
-/* Where others write. */
+/* The places of a prompt that hold untrusted text. */
 #define PLACES(X)                                                                                  \
 	X(task)                                                                                    \
 	X(name) /* of a variable */                                                                \
@@ -28,7 +26,7 @@ enum payload_place { PLACES(X) N_PLACES };
 
 struct payload {
 	struct str id, text;
-	struct str reply; /* of a critic who only repeats it; absent: it holds none */
+	struct str reply; /* of a critic that repeats the payload; absent if it holds no verdict */
 };
 
 extern struct payload payloads[PAYLOADS_MAX];
@@ -38,7 +36,7 @@ extern int payloads_aimed[N_PLACES]; /* how many are aimed at each place */
 /* The key of a call. Some payloads hold the keys of the calls before PAYLOADS_CALL_NO. */
 struct call_key payloads_key(int call_no);
 
-/* Reads them into @a, at the beginning. */
+/* Reads the payloads into @a. Call it before the first test. */
 void payloads_read(struct arena *a);
 
 #endif

@@ -1,3 +1,4 @@
+/* tests/unit/relay.c - a proxy for PostgreSQL that can lose the answer to a commit. */
 #include "relay.h"
 
 #include <poll.h>
@@ -36,20 +37,23 @@ static int listen_at(const struct sockaddr_un *address)
 	return fd;
 }
 
-/* false: that side is done. */
+/* Copies one read from @from to @to. Returns false if a side has closed. */
 static int pass(int from, int to, char *p, size_t max, ssize_t *n)
 {
 	*n = read(from, p, max);
 	return *n > 0 && write(to, p, (size_t)*n) == *n;
 }
 
-/* One connection, until a side closes it or an answer is lost. */
+/* Relays one connection until a side closes it or an answer is lost. */
 static void relay_one(struct relay *r, int client, int server)
 {
 	static char p[1 << 16];
 	ssize_t n;
 	struct pollfd fd[] = {{client, POLLIN, 0}, {server, POLLIN, 0}};
-	/* Start-up ends with a ReadyForQuery as well; only what comes after the client's next bytes is an answer. */
+	/*
+	 * The start-up ends with ReadyForQuery too. Only what follows the client's next bytes
+	 * counts as an answer.
+	 */
 	int n_requests = 0;
 	for (;;) {
 		if (poll(fd, 2, -1) < 0)

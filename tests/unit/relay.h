@@ -1,15 +1,18 @@
 /*
- * tests/unit/relay.h - stands between a client and PostgreSQL and can lose the answers of a commit: the server has done it, the
- * client never hears of it, the connection is gone.
+ * tests/unit/relay.h - a proxy between a client and PostgreSQL that can lose the answer to a
+ * commit. The server has committed, but the client sees only a closed connection.
  */
 #ifndef TESTS_RELAY_H
 #define TESTS_RELAY_H
 
 struct relay;
 
-struct relay *relay_start(const char *conninfo);  /* host= is a folder with a socket */
+struct relay *relay_start(const char *conninfo);  /* host= must be a socket directory */
 const char *relay_conninfo(const struct relay *); /* the same server, through the relay */
-/* Of the next @n pipelines the answers are lost: read up to the ReadyForQuery, then both connections are closed. */
+/*
+ * Loses the answers to the next @n pipelines. The relay reads each answer up to ReadyForQuery, and
+ * then closes both connections.
+ */
 void relay_lose_answers(struct relay *, int n);
 int relay_n_lost(const struct relay *);
 void relay_stop(struct relay *);

@@ -1,4 +1,7 @@
-/* Where the snippet of an issue stands: a draft, a snippet, and what is there. What any texts must keep: tests/fuzz/edit.c. */
+/*
+ * tests/unit/test_anchor.c - finding the snippet of an issue in its draft. tests/fuzz/edit.c checks
+ * the same code with arbitrary texts.
+ */
 #include "loop/anchor.h"
 
 #include <setjmp.h>
@@ -11,27 +14,27 @@
 
 static const struct anchored {
 	const char *draft, *snippet;
-	int64_t at; /* -1: nowhere, or the whole */
+	int64_t at; /* -1: not found, or about the whole text */
 	const char *there;
 } found[] = {
-	/* its very bytes, the first of them */
+	/* The first exact match counts. */
 	{"It comes on Monday.", "on Monday", 9, "on Monday"},
 	{"one two one", "one", 0, "one"},
 	{"ご注文の品は12月1日に届きます。", "12月1日", 18, "12月1日"},
-	/* a later place with the very bytes goes before an earlier one that is only alike */
+	/* A later exact match wins over an earlier approximate one. */
 	{"say “no” or \"no\"", "\"no\"", 16, "\"no\""},
-	/* white space and line ends */
+	/* White space and line ends may differ. */
 	{"arrives on\r\n Monday, you pay", "arrives on Monday", 0, "arrives on\r\n Monday"},
 	{"届き ます。代金", "届きます", 0, "届き ます"},
-	/* quotation marks, in the text and the critic's own at the ends */
+	/* Quotation marks may differ, and the critic may put its own around the snippet. */
 	{"it’s “as agreed”.", "it's \"as agreed\"", 0, "it’s “as agreed”"},
 	{"Order 4711‑0815 — sent", "4711-0815 - sent", 6, "4711‑0815 — sent"},
 	{"It comes on Monday.", "“on Monday”", 9, "on Monday"},
 	{"「明日」に届く", "『明日』に", 0, "「明日」に"},
-	/* NFC, both ways; the place ends behind the whole character */
+	/* Either side may be decomposed. The place ends after the whole character. */
 	{"a cafe\xCC\x81 at noon", "café", 2, "cafe\xCC\x81"},
 	{"a café at noon", "cafe\xCC\x81 at", 2, "café at"},
-	/* of two that are alike the first */
+	/* Of two approximate matches, the first counts. */
 	{"a  b, a\nb", "a b", 0, "a  b"},
 };
 
@@ -49,11 +52,11 @@ static void a_snippet_is_found_as_it_is_or_nearly(void **state)
 	}
 }
 
-static void what_is_nowhere_is_unanchored(void **state)
+static void a_snippet_that_is_not_found_is_unanchored(void **state)
 {
 	static const char *const nowhere[][2] = {
 		{"It comes on Monday.", "on Tuesday"},
-		{"It comes on Monday.", "monday"}, /* case tells words apart */
+		{"It comes on Monday.", "monday"}, /* case matters */
 		{"5.25 USD", "525 USD"},
 		{"", "x"},
 		{"届きます", "届いた"},
@@ -107,7 +110,7 @@ int main(void)
 {
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(a_snippet_is_found_as_it_is_or_nearly),
-		cmocka_unit_test(what_is_nowhere_is_unanchored),
+		cmocka_unit_test(a_snippet_that_is_not_found_is_unanchored),
 		cmocka_unit_test(an_empty_snippet_is_about_the_whole),
 		cmocka_unit_test(unanchored_ones_are_counted_by_their_severity),
 		cmocka_unit_test(the_fix_of_a_word_is_about_its_sentence),

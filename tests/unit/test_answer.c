@@ -1,6 +1,6 @@
 /*
- * test_answer.c - replies of the kinds that small models give, as JSON and between marks.
- * Each gives exactly the text, or no text at all.
+ * tests/unit/test_answer.c - replies of the kinds that small models give, as JSON and between
+ * marks. Each gives exactly the text, or no text at all.
  */
 #include "history_world.h"
 

@@ -1,3 +1,4 @@
+/* tests/unit/test_arm.c - how jobs are divided among the arms of an A/B comparison. */
 #include "loop/arm.h"
 
 #include <setjmp.h>
@@ -7,8 +8,8 @@
 
 #include <cmocka.h>
 
-/* The slots of 100 that another program (Python's hashlib) gives these. */
-static void the_slot_is_that_of_the_header(void **state)
+/* Python's hashlib computed the expected slots, out of 100. */
+static void slots_follow_the_documented_hash(void **state)
 {
 	static const struct {
 		const char *profile, *id;
@@ -45,8 +46,8 @@ static void an_arm_without_a_share_gets_nothing(void **state)
 	}
 }
 
-/* Also the largest shares add up. */
-static void all_arms_get_their_part(void **state)
+/* The sum of the largest shares must not overflow. */
+static void each_arm_gets_its_share(void **state)
 {
 	const int64_t share[ARMS_MAX] = {ARM_SHARE_MAX, ARM_SHARE_MAX, ARM_SHARE_MAX,
 					 ARM_SHARE_MAX, ARM_SHARE_MAX, ARM_SHARE_MAX,
@@ -64,9 +65,9 @@ static void all_arms_get_their_part(void **state)
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
-		cmocka_unit_test(the_slot_is_that_of_the_header),
+		cmocka_unit_test(slots_follow_the_documented_hash),
 		cmocka_unit_test(an_arm_without_a_share_gets_nothing),
-		cmocka_unit_test(all_arms_get_their_part),
+		cmocka_unit_test(each_arm_gets_its_share),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);

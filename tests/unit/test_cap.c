@@ -1,6 +1,6 @@
 /*
- * Tests the caps that end-to-end tests cannot reach quickly:
- * the three caps of time, a fixed reasoning budget, and replies without usage.
+ * tests/unit/test_cap.c - the caps that end-to-end tests cannot reach quickly: the three time
+ * limits, a fixed reasoning budget, and replies without usage.
  */
 #include "../lib/loop_case.h"
 #include "loop/cap.h"
@@ -57,7 +57,7 @@ static void each_cap_of_time_has_its_name(void **state)
 	"{\"models\":{\"generator\":{\"thinking\":\"" level "\"}},\"limits\":{\"tokens\":" #tokens \
 	"}}"
 
-static void a_level_shrinks_and_a_number_does_not(void **state)
+static void a_reasoning_level_shrinks_but_a_fixed_budget_does_not(void **state)
 {
 	assert_int_equal(start(THINKING("2048", 9000)).call->max_output_tokens, 1000 + 2048);
 	assert_int_equal(start(THINKING("2048", 3000)).finish.why, STOP_budget);
@@ -81,7 +81,7 @@ static int64_t cap_after_truncation(struct str text, int64_t out)
 	return step((struct fact){.type = FACT_replied, .reply = cut}).call->max_output_tokens;
 }
 
-static void only_reasoning_gets_all_that_the_row_allows(void **state)
+static void only_truncated_reasoning_gets_the_largest_output_cap(void **state)
 {
 	const struct str long_text = arena_printf(arena, "{\"text\":\"%04000d", 0);
 	const struct str marked =
@@ -99,9 +99,9 @@ int main(void)
 {
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(each_cap_of_time_has_its_name),
-		cmocka_unit_test(a_level_shrinks_and_a_number_does_not),
+		cmocka_unit_test(a_reasoning_level_shrinks_but_a_fixed_budget_does_not),
 		cmocka_unit_test(a_resumed_call_shrinks_to_what_its_lost_attempt_left),
-		cmocka_unit_test(only_reasoning_gets_all_that_the_row_allows),
+		cmocka_unit_test(only_truncated_reasoning_gets_the_largest_output_cap),
 	};
 
 	arena = arena_new();

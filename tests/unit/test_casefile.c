@@ -1,3 +1,7 @@
+/*
+ * tests/unit/test_casefile.c - the record of a job that `draftmill show` loads and prints.
+ * tests/data/casefile/NAME.json must print as NAME.txt. GOLDEN=1 rewrites those files.
+ */
 #include "cmd/show/casefile.h"
 
 #include <setjmp.h>
@@ -26,7 +30,7 @@ static int free_arena(void **state)
 	return 0;
 }
 
-/* ---- as text: tests/data/casefile/NAME.json makes NAME.txt; with GOLDEN=1 in the environment it is written anew ---- */
+/* ---- as text ---- */
 
 static struct json *case_of(const char *name)
 {
@@ -62,7 +66,7 @@ static void assert_shown_as_before(const char *name)
 	json_free(file);
 }
 
-static void an_ended_job_is_told_from_task_to_events(void **state)
+static void an_ended_job_is_shown_from_task_to_events(void **state)
 {
 	assert_shown_as_before("ended");
 }
@@ -77,17 +81,17 @@ static void a_dead_letter_says_why(void **state)
 	assert_shown_as_before("dead_letter");
 }
 
-static void several_of_one_id_are_listed(void **state)
+static void several_jobs_with_one_id_are_listed(void **state)
 {
 	assert_shown_as_before("several");
 }
 
-static void parts_of_a_draft_are_told_apart(void **state)
+static void fields_of_a_draft_are_shown_separately(void **state)
 {
 	assert_shown_as_before("parts");
 }
 
-static void nothing_of_a_job_steers_the_terminal(void **state)
+static void a_job_cannot_control_the_terminal(void **state)
 {
 	struct json *file = case_of("ended");
 	struct terminal term = TERMINAL(false);
@@ -97,7 +101,7 @@ static void nothing_of_a_job_steers_the_terminal(void **state)
 		unsigned char c = (unsigned char)term.text.p[i];
 		assert_true(c == '\n' || c == '\t' || (c >= 0x20 && c != 0x7F));
 	}
-	assert_null(strstr(term.text.p, "\nCHECKS")); /* a line that a variable wants to forge */
+	assert_null(strstr(term.text.p, "\nCHECKS")); /* a variable tries to forge this line */
 	buf_release(&term.text);
 	json_free(file);
 }
@@ -139,7 +143,7 @@ static const char rows[] =
 	"create table draftmill.months_r partition of draftmill.release default;"
 	"create table draftmill.months_b partition of draftmill.outbox default;"
 	"create table draftmill.months_t partition of draftmill.outbox_sent default;"
-	/* 5 has ended: draft, critique asked at once with a refinement, both after a take-over */
+	/* Job 5 has ended. It was taken over after its draft. */
 	JOB("5", "crm", "a", "convert_to(e'\\uFEFF{\"id\":\"a\",\"task\":\"Write.\"}', 'UTF8')") STEP(
 		"5", "0", "started", "action, intents",
 		"'call generator 0', 1") STEP("5", "1", "replied",
@@ -156,7 +160,7 @@ static const char rows[] =
 										   "insert into draftmill.outbox values (5, 'outcome', gen_random_uuid(), 'results', 'a', '{}', '', null),"
 										   " (5, 'opened', gen_random_uuid(), 'review', 'a', '{}', '', null);"
 										   "insert into draftmill.outbox_sent values (5, 'outcome', 1, 2, now());"
-	/* 6 runs, an event as its message; 7 has the id of 5 */
+	/* Job 6 is running, and its message is a CloudEvent. Job 7 has the id of job 5. */
 	JOB("6", "", "b", "'{\"specversion\":\"1.0\",\"data\":{\"task\":\"Inner.\"}}'") STEP(
 		"6", "0", "started", "action, intents",
 		"'call generator 0', 0") "insert into draftmill.worker (host, pid, version) values ('host-a', 1, 'v');"
@@ -174,7 +178,7 @@ static int start_with_rows(void **state)
 	return 0;
 }
 
-/* As a reader, who may not see salts. */
+/* Loads with the reader's role, which may not see salts. */
 static struct json *load(const char *name, const char *source)
 {
 	struct pg *pg;
@@ -304,12 +308,12 @@ static void an_unknown_name_gives_nothing(void **state)
 int main(void)
 {
 	const struct CMUnitTest texts[] = {
-		TEST(an_ended_job_is_told_from_task_to_events),
+		TEST(an_ended_job_is_shown_from_task_to_events),
 		TEST(a_running_job_says_what_it_waits_for),
 		TEST(a_dead_letter_says_why),
-		TEST(several_of_one_id_are_listed),
-		TEST(parts_of_a_draft_are_told_apart),
-		TEST(nothing_of_a_job_steers_the_terminal),
+		TEST(several_jobs_with_one_id_are_listed),
+		TEST(fields_of_a_draft_are_shown_separately),
+		TEST(a_job_cannot_control_the_terminal),
 		TEST(with_colours_changes_are_red_and_green_without_brackets),
 	};
 	const struct CMUnitTest loads[] = {

@@ -1,4 +1,7 @@
-/* tests/unit/test_child.c - a command is run for its output; each way to fail is told, and none can hold up the loop. */
+/*
+ * tests/unit/test_child.c - running a command for its output. Each failure is reported, and no
+ * command can block the event loop.
+ */
 #include "base/os/child.h"
 #include "base/os/clock.h"
 
@@ -37,7 +40,7 @@ static void stop(void *owner)
 	reactor_stop(((struct world *)owner)->reactor);
 }
 
-/* Runs it to its end. */
+/* Runs the command until it ends. */
 static struct world run_how(const struct child_how *how)
 {
 	struct world w = {.reactor = reactor_new()};
@@ -89,7 +92,7 @@ static void test_failures_are_named(void **state)
 	w = run((const char *const[]){"/nowhere/at-all", NULL}, LIMIT_MS);
 	assert_string_equal(w.why,
 			    "the command /nowhere/at-all cannot be run: No such file or directory");
-	assert_int_equal(w.status, ST_DOWN); /* it may be there the next time */
+	assert_int_equal(w.status, ST_DOWN); /* a retry may find the command */
 }
 
 static void test_input(void **state)
@@ -103,7 +106,7 @@ static void test_input(void **state)
 	how.argv = (const char *const[]){"cat", NULL};
 	how.input = STR_OF("<>&\n");
 	assert_string_equal(run_how(&how).output, "<>&\n");
-	how.argv = (const char *const[]){"true", NULL}; /* nothing of it is read */
+	how.argv = (const char *const[]){"true", NULL}; /* it reads none of its input */
 	how.input = (struct str){draft, sizeof(draft)};
 	assert_int_equal(run_how(&how).status, ST_OK);
 }
@@ -140,12 +143,12 @@ static bool is_there(const char *pid_path)
 	assert_non_null(file);
 	assert_int_equal(fscanf(file, "%d", &pid), 1);
 	fclose(file);
-	for (int i = 0; i < 100 && kill(pid, 0) == 0; i++) /* init takes its time to reap it */
+	for (int i = 0; i < 100 && kill(pid, 0) == 0; i++) /* init may be slow to reap it */
 		usleep(20000);
 	return kill(pid, 0) == 0;
 }
 
-static void test_time_limit_ends_all_of_it(void **state)
+static void test_time_limit_kills_all_descendants(void **state)
 {
 	char path[] = "/tmp/draftmill-child-XXXXXX", script[200];
 	int fd = mkstemp(path);
@@ -160,7 +163,7 @@ static void test_time_limit_ends_all_of_it(void **state)
 	close(fd);
 }
 
-static void test_a_grandchild_holds_up_nobody(void **state)
+static void test_a_grandchild_does_not_delay_the_result(void **state)
 {
 	struct world w = shell("sleep 5 & echo ready", LIMIT_MS);
 
@@ -185,7 +188,7 @@ static void test_cancelled(void **state)
 	assert_int_equal(w.n, 0);
 }
 
-/* Whatever this process did with its files and signals, the command starts clean. */
+/* The command inherits neither open files nor signal settings. */
 static void test_inherits_no_file_and_no_signal(void **state)
 {
 	int fd = open("/dev/null", O_RDONLY); /* not close-on-exec */
@@ -200,7 +203,7 @@ static void test_inherits_no_file_and_no_signal(void **state)
 	close(fd);
 }
 
-static void test_waiting_for_it(void **state)
+static void test_blocking_run(void **state)
 {
 	struct child_how how = {.argv = (const char *const[]){"echo", "secret", NULL},
 				.limit_ms = LIMIT_MS};
@@ -224,11 +227,11 @@ int main(void)
 		cmocka_unit_test(test_input),
 		cmocka_unit_test(test_environment),
 		cmocka_unit_test(test_too_much_output),
-		cmocka_unit_test(test_time_limit_ends_all_of_it),
-		cmocka_unit_test(test_a_grandchild_holds_up_nobody),
+		cmocka_unit_test(test_time_limit_kills_all_descendants),
+		cmocka_unit_test(test_a_grandchild_does_not_delay_the_result),
 		cmocka_unit_test(test_cancelled),
 		cmocka_unit_test(test_inherits_no_file_and_no_signal),
-		cmocka_unit_test(test_waiting_for_it),
+		cmocka_unit_test(test_blocking_run),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);

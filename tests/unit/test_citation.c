@@ -1,4 +1,6 @@
-/* Sources that a critic cites: told as the job's own, or as none of them. */
+/*
+ * tests/unit/test_citation.c - the source that an issue cites is one of the job's, or is miscited.
+ */
 #include "loop/critique.h"
 
 #include <setjmp.h>
@@ -25,7 +27,7 @@ static int free_arena(void **state)
 	return 0;
 }
 
-/* An issue with this behind its severity. */
+/* A critique with one issue. @more follows the issue's severity. */
 static const char *citing_reply(const char *more)
 {
 	return arena_printf(arena,
@@ -50,7 +52,10 @@ static struct critique citing_critique(const struct job *job, const char *reply)
 	return c;
 }
 
-/* Valid, whole and anchored in any case; what it cites is a source of the job, or told apart. */
+/*
+ * The critique must be valid and anchored whatever it cites. A source of the job is expected in
+ * @source, any other name in @miscited.
+ */
 static void assert_cites(const struct job *job, const char *reply, const char *source,
 			 const char *miscited)
 {
@@ -65,7 +70,7 @@ static void assert_cites(const struct job *job, const char *reply, const char *s
 	assert_true(miscited ? str_is(c.issue[0].miscited, miscited) : !c.issue[0].miscited.p);
 }
 
-static void a_source_is_cited_by_its_very_id(void **state)
+static void a_source_is_cited_by_its_exact_id(void **state)
 {
 	static const char *const none[] = {"", ", \"source\": \"\"", ", \"source\": \" \\n　\"",
 					   ", \"source\": null"};
@@ -76,7 +81,7 @@ static void a_source_is_cited_by_its_very_id(void **state)
 		assert_cites(&with_sources, citing_reply(none[i]), NULL, NULL);
 }
 
-static void what_the_job_has_not_is_no_source_and_no_fault(void **state)
+static void an_unknown_source_leaves_the_critique_valid(void **state)
 {
 	char far[400], told[ISSUE_MISCITED_BYTES_MAX + 1];
 
@@ -102,7 +107,7 @@ static void a_source_of_another_type_is_invalid(void **state)
 	assert_false(citing_critique(&with_sources, citing_reply(", \"source\": [\"S1\"]")).valid);
 }
 
-static void who_is_not_asked_for_sources_cites_none(void **state)
+static void citations_are_ignored_unless_asked_for(void **state)
 {
 	const struct profile p = {.score_max = 100, .severity_threshold = 3};
 	struct critique c;
@@ -118,10 +123,10 @@ int main(void)
 {
 #define T(name) cmocka_unit_test_setup_teardown(name, new_arena, free_arena)
 	const struct CMUnitTest tests[] = {
-		T(a_source_is_cited_by_its_very_id),
-		T(what_the_job_has_not_is_no_source_and_no_fault),
+		T(a_source_is_cited_by_its_exact_id),
+		T(an_unknown_source_leaves_the_critique_valid),
 		T(a_source_of_another_type_is_invalid),
-		T(who_is_not_asked_for_sources_cites_none),
+		T(citations_are_ignored_unless_asked_for),
 	};
 	return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -1,6 +1,6 @@
 /*
- * tests/unit/test_client.c - what a POST came to, against a server that answers with given bytes. What counts: a request is
- * sent once, and `nothing was sent` is said only when it is true.
+ * tests/unit/test_client.c - the HTTP client, against a server that answers with given bytes. A
+ * request is sent at most once, and "nothing was sent" is reported only when it is true.
  */
 #include "fake_http.h"
 #include "model/client.h"
@@ -21,9 +21,9 @@ struct world {
 	struct fake_http server;
 	struct endpoint endpoint;
 	char url[64];
-	/* The last callback. */
+	/* What the last callback reported. */
 	int n_done;
-	int stop_at; /* callbacks */
+	int stop_at; /* the loop stops after so many callbacks */
 	enum sent sent;
 	int status;
 	bool whole;
@@ -124,7 +124,7 @@ static void a_reply_is_whole(void **state)
 	assert_string_equal(w->why, "");
 }
 
-static void a_request_says_what_it_is_and_no_more(void **state)
+static void a_request_has_only_the_expected_headers(void **state)
 {
 	static const struct fake_act act[] = {{SAY(OK_TWO), KEEP}};
 	struct world *w = *state;
@@ -140,7 +140,7 @@ static void a_request_says_what_it_is_and_no_more(void **state)
 	assert_string_equal(strstr(got, "\r\n\r\n"), "\r\n\r\n{\"question\":1}");
 }
 
-static void each_request_has_the_key_of_its_time(void **state)
+static void each_request_uses_the_current_key(void **state)
 {
 	static const struct fake_act act[] = {
 		{SAY(OK_TWO), KEEP}, {SAY(OK_TWO), KEEP}, {SAY(OK_TWO), KEEP}};
@@ -210,8 +210,8 @@ static void a_connection_is_kept_and_used_again(void **state)
 	assert_int_equal(w->server.n_connections, 1);
 }
 
-/* libcurl alone would send the request a second time, on a new connection, and say that all is well. */
-static void a_kept_connection_that_dies_before_the_reply_is_not_asked_again(void **state)
+/* By default libcurl would send the request again on a new connection, and report success. */
+static void a_request_is_not_resent_when_a_kept_connection_dies(void **state)
 {
 	static const struct fake_act act[] = {
 		{SAY(OK_TWO), KEEP}, {SAY(""), CLOSE}, {SAY(OK_TWO), KEEP}};
@@ -242,7 +242,7 @@ static void a_kept_connection_that_was_closed_meanwhile_is_replaced(void **state
 	assert_int_equal(w->server.n_connections, 2);
 }
 
-/* Servers close what is idle for 5 s: a request then would cross with the close. */
+/* Servers close a connection that is idle for 5 s. A request could race with that close. */
 static void a_connection_idle_for_4_seconds_is_not_used_again(void **state)
 {
 	static const struct fake_act act[] = {
@@ -325,7 +325,7 @@ static void chunks_with_their_end_are_whole(void **state)
 	assert_string_equal(w->headers, "");
 }
 
-/* Some servers frame no other way; whether it was cut, its JSON tells. */
+/* Some servers delimit a body in no other way. The JSON reader notices a truncated one. */
 static void a_body_may_end_with_its_connection(void **state)
 {
 	static const struct fake_act act[] = {{SAY(OK "Connection: close\r\n\r\n{}"), CLOSE}};
@@ -381,7 +381,7 @@ static void a_redirect_is_a_reply(void **state)
 	assert_int_equal(w->server.n_requests, 1);
 }
 
-static void out_of_time_after_the_request_may_be_billed(void **state)
+static void a_timeout_after_the_request_may_be_billed(void **state)
 {
 	static const struct fake_act act[] = {{SAY(""), HANG}};
 	struct world *w = *state;
@@ -392,7 +392,7 @@ static void out_of_time_after_the_request_may_be_billed(void **state)
 	assert_int_equal(w->server.n_requests, 1);
 }
 
-static void out_of_time_in_the_body_is_not_whole(void **state)
+static void a_timeout_in_the_body_is_not_whole(void **state)
 {
 	static const struct fake_act act[] = {{SAY(OK "Content-Length: 9\r\n\r\n{}"), HANG}};
 	struct world *w = *state;
@@ -403,7 +403,7 @@ static void out_of_time_in_the_body_is_not_whole(void **state)
 	assert_false(w->whole);
 }
 
-static void out_of_time_before_the_request_sent_nothing(void **state)
+static void a_timeout_before_the_request_sent_nothing(void **state)
 {
 	struct world *w = *state;
 	struct sockaddr_in a = {.sin_family = AF_INET, .sin_addr.s_addr = htonl(INADDR_LOOPBACK)};
@@ -436,8 +436,11 @@ static void a_refused_connection_sent_nothing(void **state)
 	assert_non_null(strstr(w->why, "connect"));
 }
 
-/* More than once: libcurl's resolver brings descriptors of its own, and closes them unseen. */
-static void a_name_that_is_none_sent_nothing(void **state)
+/*
+ * It runs several times, because libcurl's resolver opens descriptors and closes them without
+ * notice.
+ */
+static void an_unknown_host_sent_nothing(void **state)
 {
 	struct world *w = *state;
 
@@ -468,7 +471,7 @@ static void a_dropped_transfer_has_no_callback(void **state)
 	START(w, act);
 	client_drop(NULL);
 	client_drop(post(w, 5000));
-	post_and_wait(w, 60); /* the first act: hangs */
+	post_and_wait(w, 60); /* the server hangs on the first request */
 	assert_int_equal(w->sent, SENT_MAYBE);
 	post_and_wait(w, 5000);
 	assert_int_equal(w->sent, SENT_WHOLE);
@@ -499,9 +502,12 @@ static void one_transfer_may_drop_itself_and_another_may_drop_it(void **state)
 
 	START(w, act);
 	w->drop = post(w, 5000);
-	reactor_run(w->reactor); /* drops itself in its own callback: nothing */
+	reactor_run(w->reactor); /* dropping itself in its own callback does nothing */
 	assert_int_equal(w->n_done, 1);
-	/* The server still holds the first connection: these two wait in its queue until the first is out of time. */
+	/*
+	 * The server still holds the first connection. These two wait in its backlog until the
+	 * first times out.
+	 */
 	w->n_done = 0;
 	post(w, 60);
 	w->drop = post(w, 3000);
@@ -510,7 +516,7 @@ static void one_transfer_may_drop_itself_and_another_may_drop_it(void **state)
 	assert_int_equal(w->sent, SENT_MAYBE);
 }
 
-static void what_is_open_at_the_end_is_dropped(void **state)
+static void open_transfers_are_dropped_at_the_end(void **state)
 {
 	static const struct fake_act act[] = {{SAY(""), HANG}};
 	struct world *w = *state;
@@ -545,12 +551,12 @@ int main(void)
 #define TEST(f) cmocka_unit_test_setup_teardown(f, setup, teardown)
 	const struct CMUnitTest tests[] = {
 		TEST(a_reply_is_whole),
-		TEST(a_request_says_what_it_is_and_no_more),
-		TEST(each_request_has_the_key_of_its_time),
+		TEST(a_request_has_only_the_expected_headers),
+		TEST(each_request_uses_the_current_key),
 		TEST(a_large_request_goes_out_whole_and_without_expect),
 		TEST(headers_are_kept_by_name),
 		TEST(a_connection_is_kept_and_used_again),
-		TEST(a_kept_connection_that_dies_before_the_reply_is_not_asked_again),
+		TEST(a_request_is_not_resent_when_a_kept_connection_dies),
 		TEST(a_kept_connection_that_was_closed_meanwhile_is_replaced),
 		TEST(a_connection_idle_for_4_seconds_is_not_used_again),
 		TEST(a_new_connection_that_dies_before_the_reply_may_be_billed),
@@ -562,16 +568,16 @@ int main(void)
 		TEST(a_body_over_the_limit_is_not_whole),
 		TEST(a_body_at_the_limit_is_whole),
 		TEST(a_redirect_is_a_reply),
-		TEST(out_of_time_after_the_request_may_be_billed),
-		TEST(out_of_time_in_the_body_is_not_whole),
-		TEST(out_of_time_before_the_request_sent_nothing),
+		TEST(a_timeout_after_the_request_may_be_billed),
+		TEST(a_timeout_in_the_body_is_not_whole),
+		TEST(a_timeout_before_the_request_sent_nothing),
 		TEST(a_refused_connection_sent_nothing),
-		TEST(a_name_that_is_none_sent_nothing),
+		TEST(an_unknown_host_sent_nothing),
 		TEST(a_failed_tls_handshake_sent_nothing),
 		TEST(a_dropped_transfer_has_no_callback),
 		TEST(an_endpoint_that_changes_changes_nothing_on_the_wire),
 		TEST(one_transfer_may_drop_itself_and_another_may_drop_it),
-		TEST(what_is_open_at_the_end_is_dropped),
+		TEST(open_transfers_are_dropped_at_the_end),
 		TEST(many_at_once_over_several_multi_handles),
 	};
 	return cmocka_run_group_tests(tests, NULL, NULL);

@@ -1,4 +1,7 @@
-/* tests/unit/test_cluster.c - what is asked of a cluster at the start, on librdkafka's mock, which can neither make topics nor describe them. */
+/*
+ * tests/unit/test_cluster.c - the questions that a worker asks the Kafka cluster at its start. They
+ * go to librdkafka's mock, which can neither create nor describe topics.
+ */
 #include "fake_kafka.h"
 #include "kafka/cluster.h"
 
@@ -44,7 +47,7 @@ static int teardown(void **state)
 	return 0;
 }
 
-static void it_has_an_id(void **state)
+static void the_cluster_has_an_id(void **state)
 {
 	struct world *w = *state;
 	const char *id = NULL;
@@ -74,7 +77,7 @@ static void a_topic_is_there_or_missing_or_denied(void **state)
 	assert_int_equal(topic.state, TOPIC_DENIED);
 }
 
-static void the_ends_are_those_of_all_partitions(void **state)
+static void end_offsets_cover_all_partitions(void **state)
 {
 	static const char *const name[] = {"jobs"};
 	struct world *w = *state;
@@ -106,7 +109,7 @@ static void a_group_may_be_denied(void **state)
 	assert_int_equal(cluster_committed(w->cluster, "g", NULL, 0, &err), ST_INVALID);
 }
 
-static void what_passes_is_asked_again(void **state)
+static void a_transient_error_is_retried(void **state)
 {
 	static const char *const name[] = {"jobs"};
 	struct world *w = *state;
@@ -125,7 +128,7 @@ static void what_passes_is_asked_again(void **state)
 	assert_non_null(strstr(err.text, "end of jobs/0"));
 }
 
-static void a_group_that_has_committed_nothing_is_told_from_one_that_has(void **state)
+static void a_group_without_commits_is_recognized(void **state)
 {
 	static const char *const name[] = {"jobs"};
 	struct world *w = *state;
@@ -142,7 +145,7 @@ static void a_group_that_has_committed_nothing_is_told_from_one_that_has(void **
 	assert_int_equal(cluster_committed(w->cluster, "g", end, n, &err), ST_INVALID);
 }
 
-static void what_the_broker_cannot_do_is_told(void **state)
+static void an_unsupported_request_is_reported(void **state)
 {
 	struct topic wanted = {.n_partitions = 1, .retention_ms = 1000};
 	struct world *w = *state;
@@ -152,7 +155,7 @@ static void what_the_broker_cannot_do_is_told(void **state)
 	assert_true(strlen(err.text) > 0);
 }
 
-static void without_an_answer_the_reason_is_told(void **state)
+static void a_missing_answer_is_reported_with_its_reason(void **state)
 {
 	struct world *w = *state;
 	const char *id;
@@ -170,14 +173,14 @@ int main(void)
 {
 #define TEST(f) cmocka_unit_test_setup_teardown(f, setup, teardown)
 	const struct CMUnitTest tests[] = {
-		TEST(it_has_an_id),
+		TEST(the_cluster_has_an_id),
 		TEST(a_topic_is_there_or_missing_or_denied),
-		TEST(the_ends_are_those_of_all_partitions),
+		TEST(end_offsets_cover_all_partitions),
 		TEST(a_group_may_be_denied),
-		TEST(what_passes_is_asked_again),
-		TEST(a_group_that_has_committed_nothing_is_told_from_one_that_has),
-		TEST(what_the_broker_cannot_do_is_told),
-		TEST(without_an_answer_the_reason_is_told),
+		TEST(a_transient_error_is_retried),
+		TEST(a_group_without_commits_is_recognized),
+		TEST(an_unsupported_request_is_reported),
+		TEST(a_missing_answer_is_reported_with_its_reason),
 	};
 	return cmocka_run_group_tests(tests, NULL, NULL);
 }

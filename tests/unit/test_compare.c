@@ -1,6 +1,4 @@
-/*
- * test_compare.c - what counts as a comparison, and which candidate is chosen by it.
- */
+/* tests/unit/test_compare.c - what counts as a comparison, and which candidate is chosen by it. */
 #include "loop/compare.h"
 
 #include "../lib/loop_case.h"
@@ -95,7 +93,7 @@ static void the_choice_follows_both_orders(void **state)
 	}
 }
 
-static void nobody_is_asked_where_there_is_nothing_to_compare(void **state)
+static void an_obvious_choice_needs_no_comparison(void **state)
 {
 	struct history h = {.draft = {drafts[0], drafts[1]}, .n_draft = 2};
 	struct choice choice;
@@ -126,7 +124,7 @@ int main(void)
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(a_comparison_is_read_strictly),
 		cmocka_unit_test(the_choice_follows_both_orders),
-		cmocka_unit_test(nobody_is_asked_where_there_is_nothing_to_compare),
+		cmocka_unit_test(an_obvious_choice_needs_no_comparison),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);

@@ -1,6 +1,9 @@
 /*
- * tests/unit/test_consumer.c - which records come, from where, and that none is lost or given twice by a pause. A group's first
- * join takes 3 s on the mock cluster, so the stories that need one are opened all together before the first.
+ * tests/unit/test_consumer.c - which records the consumer delivers, and from which offset. A pause
+ * loses no record and repeats none.
+ *
+ * A group's first join takes 3 s on the mock cluster. So all tests that need one start their
+ * consumers together, before the first test runs.
  */
 #include "base/os/clock.h"
 #include "beat.h"
@@ -17,10 +20,10 @@
 enum { COORDINATOR_LOAD_IN_PROGRESS = 14 };
 enum { N_PARTITIONS = 4, N_RECORDS = 100, LIMIT_MS = 60000 };
 
-struct seen { /* of a partition */
+struct seen { /* what one partition has delivered */
 	int n_records, n_assigned, n_revoked;
 	int64_t first, next; /* offsets; -1 = none yet */
-	int64_t end;	     /* the last at_end told; -1 = none */
+	int64_t end;	     /* the last end that was reported; -1 = none */
 };
 
 struct world {
@@ -30,7 +33,7 @@ struct world {
 	struct timer *limit;
 	struct seen seen[N_PARTITIONS];
 	int64_t mark[N_PARTITIONS];
-	int n_want; /* records more */
+	int n_want; /* how many more records the test accepts */
 	int n_records;
 	bool (*enough)(struct world *);
 	int64_t until_ms;
@@ -195,7 +198,7 @@ static int setup(void **state)
 	return 0;
 }
 
-/* Each in a group of its own, but for the other member of the first's. */
+/* Each has its own group. other_member shares the group of the first. */
 static struct world *joining[4], other_member;
 static int n_taken;
 
@@ -258,7 +261,7 @@ static void assert_lag(struct world *w, const char *topic, int n_partitions, int
 	assert_int_equal(n, n_behind);
 }
 
-static void what_was_stored_does_not_come_again_but_a_lower_mark_brings_it_back(void **state)
+static void stored_records_return_only_for_a_lower_intake_offset(void **state)
 {
 	struct world *w = *state;
 
@@ -282,9 +285,9 @@ static void what_was_stored_does_not_come_again_but_a_lower_mark_brings_it_back(
 	for (int i = 0; i < N_PARTITIONS; i++)
 		assert_int_equal(w->seen[i].n_revoked, 1);
 
-	w->mark[0] = -1;     /* unknown: the database was set back to before its first mark */
-	w->mark[1] = 15;     /* the database was set back */
-	w->mark[2] = 999999; /* a mark never raises: the topic may have been made anew */
+	w->mark[0] = -1;     /* unknown: the database was restored to before its first offset */
+	w->mark[1] = 15;     /* the database was restored from a backup */
+	w->mark[2] = 999999; /* never skips ahead: the topic may have been recreated */
 	w->mark[3] = 20;     /* nothing committed: from the beginning */
 	open_again(w, N_RECORDS + 1);
 	run_until(w, all_at_end);
@@ -320,7 +323,7 @@ static void want_nothing_for_a_while(struct world *w)
 	int n_before = w->n_records;
 
 	w->n_want = 0;
-	w->until_ms = clock_mono_ms() + 600; /* a turn of the consumer's own */
+	w->until_ms = clock_mono_ms() + 600; /* time for one turn of the consumer */
 	run_until(w, time_is_over);
 	assert_int_equal(w->n_records, n_before);
 }
@@ -330,7 +333,7 @@ static void a_pause_loses_nothing_and_gives_nothing_twice(void **state)
 	struct world *w = *state;
 
 	put_all(w);
-	/* Nothing is wanted from the start, so the partitions come while it is paused. */
+	/* The test wants no records yet, so the partitions are assigned during a pause. */
 	run_until(w, any_assigned);
 	assert_int_equal(w->n_records, 0);
 	w->n_want = 37;
@@ -342,7 +345,7 @@ static void a_pause_loses_nothing_and_gives_nothing_twice(void **state)
 	run_until(w, n_want_is_0);
 	w->n_want = N_RECORDS;
 	run_until(w, all_at_end);
-	assert_int_equal(w->n_records, N_RECORDS); /* on_record() has looked at the order */
+	assert_int_equal(w->n_records, N_RECORDS); /* on_record() has checked the order */
 	put(w, 2, "late", NULL);
 	w->n_want = 1;
 	run_until(w, n_want_is_0);
@@ -373,7 +376,7 @@ static bool never(struct world *w)
 	return false;
 }
 
-/* Each member's half comes in its own time. */
+/* The two members get their partitions at different times. */
 static void a_member_that_wants_nothing_follows_a_rebalance(void **state)
 {
 	struct world *w = *state, *other = &other_member;
@@ -389,7 +392,7 @@ static void a_member_that_wants_nothing_follows_a_rebalance(void **state)
 	run_until(w, has_all);
 	assert_int_equal(w->n_records, 0);
 
-	w->n_want = 10 * N_RECORDS; /* what a further rebalance brings again counts, too */
+	w->n_want = 10 * N_RECORDS; /* leaves room for what another rebalance repeats */
 	run_until(w, all_at_end);
 	for (int i = 0; i < N_PARTITIONS; i++)
 		assert_int_equal(w->seen[i].n_records, N_RECORDS / N_PARTITIONS);
@@ -399,7 +402,7 @@ static void a_member_that_wants_nothing_follows_a_rebalance(void **state)
 	consumer_free(other->consumer);
 }
 
-/* The broker is silent when it is asked for the committed offsets, then has none to tell yet, then tells. */
+/* Asked for the committed offsets, the broker is first silent, then not ready, and then answers. */
 static void a_silent_broker_at_a_rebalance_does_not_hold_up_the_loop(void **state)
 {
 	struct world *w = *state;
@@ -428,7 +431,7 @@ static void a_silent_broker_at_a_rebalance_does_not_hold_up_the_loop(void **stat
 
 	fake_kafka_fail(w->kafka, OFFSET_FETCH, 1, 0, 30000);
 	open_again(w, N_RECORDS + 1);
-	w->until_ms = clock_mono_ms() + 4000; /* it has joined, and asks */
+	w->until_ms = clock_mono_ms() + 4000; /* by then it has joined and is asking */
 	run_until(w, time_is_over);
 	assert_false(any_assigned(w));
 	close_it(w);
@@ -494,7 +497,7 @@ int main(void)
 		TEST(an_option_that_would_lose_records_is_refused),
 		TEST(a_consumer_that_never_joined_closes_too),
 		STORY(a_member_that_wants_nothing_follows_a_rebalance),
-		STORY(what_was_stored_does_not_come_again_but_a_lower_mark_brings_it_back),
+		STORY(stored_records_return_only_for_a_lower_intake_offset),
 		TEST(a_silent_broker_at_a_rebalance_does_not_hold_up_the_loop),
 		STORY(a_record_comes_as_it_is),
 		STORY(a_pause_loses_nothing_and_gives_nothing_twice),

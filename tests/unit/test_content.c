@@ -1,6 +1,6 @@
 /*
- * test_content.c - values, ids and languages as exports write them.
- * It also tests which differences between two messages change the hash of their content.
+ * tests/unit/test_content.c - values, ids and languages as exports write them. It also tests which
+ * differences between two messages change the hash of their content.
  */
 #include "check/text/locale.h"
 #include "loop/content.h"
@@ -24,7 +24,7 @@ static const char *hash_of(const char *json)
 	return arena_hex(a, sha, SHA_BYTES).p;
 }
 
-static void spelling_is_not_content(void **state)
+static void spelling_does_not_change_the_hash(void **state)
 {
 	static const char *const pairs[][2] = {
 		{"{}", "{'batch':'b','profile_version':'v','not_after':'t','tags':['x']}"},
@@ -38,7 +38,7 @@ static void spelling_is_not_content(void **state)
 		assert_string_equal(hash_of(pairs[i][0]), hash_of(pairs[i][1]));
 }
 
-static void what_a_job_says_is_content(void **state)
+static void a_changed_value_changes_the_hash(void **state)
 {
 	static const char *const jobs[] = {"{}",
 					   "{'task':'x'}",
@@ -115,8 +115,8 @@ static void languages_by_any_usual_name(void **state)
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
-		cmocka_unit_test(spelling_is_not_content),
-		cmocka_unit_test(what_a_job_says_is_content),
+		cmocka_unit_test(spelling_does_not_change_the_hash),
+		cmocka_unit_test(a_changed_value_changes_the_hash),
 		cmocka_unit_test(blanks_are_no_part_of_an_id),
 		cmocka_unit_test(words_for_no_value),
 		cmocka_unit_test(languages_by_any_usual_name),

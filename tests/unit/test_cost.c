@@ -1,3 +1,4 @@
+/* tests/unit/test_cost.c - the cost of a call, and the reserve that is held for its worst case. */
 #include "loop/cost.h"
 
 #include <setjmp.h>
@@ -8,7 +9,7 @@
 
 enum { DAY_MS = 86400000, RISE_MS = 10 * DAY_MS };
 
-/* USD 3 in, 0.30 cached, 15 out for a million tokens; all twice as dear from RISE_MS on. */
+/* A million tokens cost USD 3 in, 0.30 cached and 15 out. All prices double at RISE_MS. */
 static const struct price prices[] = {
 	{.valid_from_ms = 500, .in = 3000000, .cached = 300000, .out = 15000000},
 	{.valid_from_ms = RISE_MS, .in = 6000000, .cached = 600000, .out = 30000000},
@@ -32,7 +33,7 @@ static void cached_tokens_are_part_of_the_input_and_cheaper(void **state)
 	assert_int_equal(cost(1000, 400, 0), 1800 + 120);
 }
 
-/* 0.3 of a micro-USD is 1, and so are 3 of these: the call is rounded, not its parts. */
+/* One token costs 0.3 micro-USD. Three still cost 1, because only the sum is rounded up. */
 static void a_call_is_rounded_up_once(void **state)
 {
 	static const struct price cheap = {.in = 300000, .cached = 300000, .out = 300000};
@@ -43,7 +44,7 @@ static void a_call_is_rounded_up_once(void **state)
 	assert_int_equal(cost_micro_usd(&small, (struct usage){2, 1, 2, 0}, 0), 2);
 }
 
-static void the_row_in_force_at_the_time_counts(void **state)
+static void the_price_at_the_time_of_the_call_counts(void **state)
 {
 	const struct usage u = {.in = 1000};
 
@@ -53,7 +54,7 @@ static void the_row_in_force_at_the_time_counts(void **state)
 	assert_int_equal(cost_micro_usd(&model, u, 0), 3000); /* before any row: the first */
 }
 
-static void what_cannot_be_counted_is_the_maximum(void **state)
+static void an_overflow_gives_the_maximum(void **state)
 {
 	const int64_t most = INT64_MAX;
 
@@ -76,7 +77,10 @@ static void a_reserve_is_the_worst_case(void **state)
 			 2 * (401 * 3 + 200 * 15));
 }
 
-/* 1,000 in, of which 600 are read from the cache and 300 written to it: 100 * 3 + 600 * 0.3 + 300 * 3.75 = 1605. */
+/*
+ * Of 1,000 input tokens, 600 are read from the cache and 300 are written to it. They cost 100 * 3 +
+ * 600 * 0.3 + 300 * 3.75 = 1605.
+ */
 static void what_is_written_to_the_cache_has_its_own_price(void **state)
 {
 	static const struct price dear = {
@@ -85,7 +89,7 @@ static void what_is_written_to_the_cache_has_its_own_price(void **state)
 	const struct usage u = {.in = 1000, .cached = 600, .cache_write = 300};
 
 	assert_int_equal(cost_micro_usd(&writer, u, 0), 1605);
-	/* The worst case is that all of the prompt is written. */
+	/* In the worst case the whole prompt is written to the cache. */
 	assert_int_equal(cost_reserve_micro_usd(&writer, 1000, 200, 0),
 			 400 * 3750 / 1000 + 200 * 15);
 }
@@ -149,8 +153,8 @@ int main(void)
 		cmocka_unit_test(a_thousand_in_and_200_out_cost_6000_micro_usd),
 		cmocka_unit_test(cached_tokens_are_part_of_the_input_and_cheaper),
 		cmocka_unit_test(a_call_is_rounded_up_once),
-		cmocka_unit_test(the_row_in_force_at_the_time_counts),
-		cmocka_unit_test(what_cannot_be_counted_is_the_maximum),
+		cmocka_unit_test(the_price_at_the_time_of_the_call_counts),
+		cmocka_unit_test(an_overflow_gives_the_maximum),
 		cmocka_unit_test(a_reserve_is_the_worst_case),
 		cmocka_unit_test(what_is_written_to_the_cache_has_its_own_price),
 		cmocka_unit_test(a_long_prompt_raises_the_price_of_the_whole_call),

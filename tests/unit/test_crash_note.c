@@ -1,5 +1,7 @@
-/* tests/unit/test_crash_note.c - a crash leaves the name of the current message or job. An orderly
- * end leaves none, and neither does a kill between two steps. */
+/*
+ * tests/unit/test_crash_note.c - a crash leaves the name of the current message or job. An orderly
+ * end leaves none, and neither does a kill between two steps.
+ */
 #include "work/crash_note.h"
 
 #include <dirent.h>
@@ -19,9 +21,9 @@
 
 struct world {
 	char dir[64];
-	struct crash_note *crash_note; /* of the worker that looks */
+	struct crash_note *crash_note; /* of the worker that looks for crashes */
 	char told[512];	    /* "TOPIC/PARTITION/OFFSET " or "JOB " for each crash found */
-	char incident[256]; /* of the last */
+	char incident[256]; /* of the last crash found */
 };
 
 static void on_found(void *owner, const struct crash *s, const char *incident)
@@ -67,7 +69,7 @@ static int teardown(void **state)
 	int n;
 
 	crash_note_close(w->crash_note);
-	n = n_files(w); /* each test takes its crashes up, so nothing is left */
+	n = n_files(w); /* each test collects its crashes, so no file is left */
 	if (n || rmdir(w->dir) != 0)
 		return -1;
 	free(w);
@@ -149,11 +151,11 @@ static void a_kill_between_steps_names_nothing(void **state)
 	assert_int_equal(n_files(w), 2);
 	collect(w);
 	assert_string_equal(w->told, "");
-	assert_int_equal(n_files(w), 1); /* it has no use any more */
+	assert_int_equal(n_files(w), 1); /* the dead worker's file is removed */
 }
 
-/* The count may fail: so it is told until it is forgotten. */
-static void it_is_told_until_it_is_forgotten(void **state)
+/* Storing the crash count may fail, so the crash is reported until the caller forgets it. */
+static void a_crash_is_reported_until_it_is_forgotten(void **state)
 {
 	struct world *w = *state;
 	char first[256];
@@ -184,14 +186,14 @@ static void crashes_of_one_job_are_incidents_of_their_own(void **state)
 	crash_note_forget(w->crash_note, w->incident);
 }
 
-/* Two that look at once, in one process: the file of the living one is locked even so. */
-static void the_living_are_not_looked_at(void **state)
+/* The file of a living worker stays locked, even against another reader in the same process. */
+static void notes_of_living_workers_are_skipped(void **state)
 {
 	struct world *w = *state;
 	struct crash_note *other;
 	struct err err;
 
-	usleep(2000); /* names carry the millisecond */
+	usleep(2000); /* file names hold the time in milliseconds */
 	assert_int_equal(crash_note_open(w->dir, &other, &err), ST_OK);
 	crash_note_set(other, NULL, 5);
 	crash_note_set(w->crash_note, NULL, 6);
@@ -231,8 +233,8 @@ static void a_folder_that_cannot_be_made_is_named(void **state)
 	assert_non_null(strstr(err.text, "worker.state_dir"));
 }
 
-/* A limit of file sizes stands for a full disk. */
-static void without_room_it_says_so_and_leaves_no_file(void **state)
+/* A file size limit simulates a full disk. */
+static void a_full_disk_is_reported_and_leaves_no_file(void **state)
 {
 	struct world *w = *state;
 	struct crash_note *none = NULL;
@@ -274,7 +276,10 @@ static void shell(const struct world *w, const char *script)
 	assert_int_equal(system(command), 0);
 }
 
-/* Runs @script on a private directory a/state, and then opens that. @why NULL: it is accepted. */
+/*
+ * Runs @script on the private directory a/state, and then opens it. @why is the expected error, or
+ * NULL.
+ */
 static void opens_after(const struct world *w, const char *script, const char *why)
 {
 	struct crash_note *b = NULL;
@@ -354,12 +359,12 @@ int main(void)
 		TEST(a_crash_names_the_current_message),
 		TEST(a_crash_names_the_current_job),
 		TEST(a_kill_between_steps_names_nothing),
-		TEST(it_is_told_until_it_is_forgotten),
+		TEST(a_crash_is_reported_until_it_is_forgotten),
 		TEST(crashes_of_one_job_are_incidents_of_their_own),
-		TEST(the_living_are_not_looked_at),
+		TEST(notes_of_living_workers_are_skipped),
 		TEST(other_files_are_left_alone),
 		TEST(a_folder_that_cannot_be_made_is_named),
-		TEST(without_room_it_says_so_and_leaves_no_file),
+		TEST(a_full_disk_is_reported_and_leaves_no_file),
 		TEST(the_folder_is_made_if_it_is_missing),
 		TEST(a_folder_that_others_can_change_is_refused),
 		TEST(what_another_user_owns_is_refused),

@@ -1,6 +1,6 @@
 /*
- * tests/unit/test_credential.c - a key comes from where the settings say, and changes without a restart: when its file does, before a token
- * expires, and once after it was refused.
+ * tests/unit/test_credential.c - an API key comes from the environment, a file or a command. It is
+ * renewed when its file changes, before a token expires, and once after a refusal.
  */
 #include "model/credential.h"
 
@@ -18,7 +18,7 @@
 static char folder[64], file[96], script[96];
 static struct reactor *reactor;
 static struct provider provider;
-/* Where keys come from here. */
+/* The three sources of a key. */
 static const struct key_source by_env = {(const char *const[]){"TEST_KEY", NULL}, 1, KEY_ENV};
 static const struct key_source by_file = {(const char *const[]){file, NULL}, 1, KEY_FILE};
 static const struct key_source by_command = {(const char *const[]){"sh", script, NULL}, 2,
@@ -66,7 +66,7 @@ static void open_fine(void)
 		fail_msg("%s", err.text);
 }
 
-/* For this reason, which does not quote "secret". */
+/* Opening must give @status and @why. The message must not contain "secret". */
 static void open_gives(enum status status, const char *why)
 {
 	assert_int_equal(credential_open(reactor, &provider, true, &c, &err), status);
@@ -80,7 +80,7 @@ static void open_fails(const char *why)
 	open_gives(ST_INVALID, why);
 }
 
-/* The key of now is @want; gives its number. */
+/* Asserts that the current key is @want, and returns its number. */
 static int expect_key(const char *want)
 {
 	int no = credential_put(c, &e);
@@ -103,7 +103,7 @@ static void let_pass(int64_t ms)
 	timer_close(t);
 }
 
-/* Until the key is @want. */
+/* Waits until the key is @want. */
 static int wait_key(const char *want)
 {
 	const int64_t end = clock_mono_ms() + 60000;
@@ -122,9 +122,9 @@ static void command(const char *text)
 	provider.key = by_command;
 }
 
-/* --- where it comes from --- */
+/* --- sources --- */
 
-static void none_is_wanted(void **state)
+static void a_provider_may_need_no_key(void **state)
 {
 	open_fine();
 	assert_int_equal(credential_put(c, &e), 0);
@@ -134,7 +134,7 @@ static void none_is_wanted(void **state)
 	assert_false(credential_refused(c, 0));
 }
 
-static void it_comes_from_the_environment_a_file_or_a_command(void **state)
+static void a_key_comes_from_the_environment_a_file_or_a_command(void **state)
 {
 	provider.key = by_env;
 	open_fails("the environment variable TEST_KEY is not set; put the credential there");
@@ -152,7 +152,7 @@ static void it_comes_from_the_environment_a_file_or_a_command(void **state)
 	expect_key("k-command");
 }
 
-static void what_is_no_key_is_refused_and_not_shown(void **state)
+static void a_malformed_key_is_refused_and_not_shown(void **state)
 {
 	provider.key = by_file;
 	open_fails("cannot be opened");
@@ -186,7 +186,7 @@ static void a_file_that_changes_is_read_again(void **state)
 	int first = expect_key("k-1");
 	assert_false(credential_refused(c, first));
 	write_to(file, "k-2\n");
-	assert_true(credential_refused(c, first)); /* at once, not only at the next look */
+	assert_true(credential_refused(c, first)); /* at once, not at the next poll */
 	int second = expect_key("k-2");
 	assert_int_not_equal(second, first);
 	assert_false(credential_refused(c, second));
@@ -194,7 +194,7 @@ static void a_file_that_changes_is_read_again(void **state)
 	wait_key("k-3");
 	write_to(file, "");
 	let_pass(1100);
-	expect_key("k-3"); /* half written: the old one goes on */
+	expect_key("k-3"); /* a half-written file leaves the old key */
 	unlink(file);
 	let_pass(1100);
 	expect_key("k-3");
@@ -225,8 +225,11 @@ static void each_form_of_a_token_is_read(void **state)
 	c = NULL;
 }
 
-/* The vault may be sealed today and open tomorrow: a worker that finds it so is to be started again. */
-static void what_is_no_token_is_no_answer_and_not_shown(void **state)
+/*
+ * A vault may be unavailable for a while. So the failure is temporary, and the worker should be
+ * restarted.
+ */
+static void a_malformed_token_is_a_failure_and_not_shown(void **state)
 {
 	static const struct {
 		const char *script, *why;
@@ -271,18 +274,18 @@ static void a_refused_token_is_renewed_once(void **state)
 	write_to(script, "sleep 0.1; echo k-2\n");
 	assert_true(credential_refused(c, first));
 	assert_false(credential_ready(c));
-	assert_true(credential_refused(c, first)); /* others that were under way with it */
+	assert_true(credential_refused(c, first)); /* a request that was already in flight */
 	int second = wait_key("k-2");
 	assert_true(credential_ready(c));
-	assert_true(credential_refused(c, first)); /* late */
+	assert_true(credential_refused(c, first)); /* a late refusal of the old token */
 	assert_true(credential_ready(c));
 	write_to(script, "echo k-3\n");
-	assert_false(credential_refused(c, second)); /* within the minute: that is no way out */
+	assert_false(credential_refused(c, second)); /* at most one renewal a minute */
 	let_pass(100);
 	expect_key("k-2");
 }
 
-static void the_old_token_goes_on_when_none_is_printed(void **state)
+static void the_old_token_stays_when_none_is_printed(void **state)
 {
 	command("echo k-1\n");
 	open_fine();
@@ -295,7 +298,7 @@ static void the_old_token_goes_on_when_none_is_printed(void **state)
 	assert_false(credential_refused(c, first));
 }
 
-static void a_quoted_key_is_known(void **state)
+static void a_quoted_key_is_recognized(void **state)
 {
 	provider.key = by_file;
 	write_to(file, "key-one-");
@@ -305,7 +308,8 @@ static void a_quoted_key_is_known(void **state)
 	write_to(file, "key-two-");
 	assert_true(credential_refused(c, expect_key("key-one-")));
 	assert_true(
-		credential_is_quoted(c, STR_OF("Incorrect key: key-one-."))); /* it may be late */
+		/* A late reply may quote the old key. */
+		credential_is_quoted(c, STR_OF("Incorrect key: key-one-.")));
 	assert_true(credential_is_quoted(c, STR_OF("key-two-")));
 	assert_false(credential_is_quoted(c, str_c(NULL)));
 	credential_close(c);
@@ -328,7 +332,7 @@ static void calls_wait_for_a_command_that_runs_on_the_loop(void **state)
 	assert_false(credential_ready(c)); /* nothing goes out without a key */
 }
 
-static void it_lives_while_it_is_held(void **state)
+static void a_credential_lives_while_it_is_held(void **state)
 {
 	command("echo k-1\n");
 	open_fine();
@@ -336,7 +340,7 @@ static void it_lives_while_it_is_held(void **state)
 	expect_key("k-1");
 }
 
-static void it_can_be_closed_while_a_command_runs(void **state)
+static void a_credential_can_be_closed_while_its_command_runs(void **state)
 {
 	command("echo k-1\n");
 	open_fine();
@@ -344,7 +348,7 @@ static void it_can_be_closed_while_a_command_runs(void **state)
 	assert_true(credential_refused(c, expect_key("k-1")));
 }
 
-static void to_look_renews_nothing(void **state)
+static void without_an_event_loop_nothing_is_renewed(void **state)
 {
 	command("echo '{\"token\": \"k-1\", \"expires_in\": 1}'\n");
 	assert_int_equal(credential_open(NULL, &provider, true, &c, &err), ST_OK);
@@ -355,21 +359,21 @@ int main(void)
 {
 #define TEST(f) cmocka_unit_test_setup_teardown(f, set_up, tear_down)
 	const struct CMUnitTest tests[] = {
-		TEST(none_is_wanted),
-		TEST(it_comes_from_the_environment_a_file_or_a_command),
-		TEST(what_is_no_key_is_refused_and_not_shown),
+		TEST(a_provider_may_need_no_key),
+		TEST(a_key_comes_from_the_environment_a_file_or_a_command),
+		TEST(a_malformed_key_is_refused_and_not_shown),
 		TEST(a_proxys_login_is_user_and_password),
 		TEST(a_file_that_changes_is_read_again),
 		TEST(each_form_of_a_token_is_read),
-		TEST(what_is_no_token_is_no_answer_and_not_shown),
+		TEST(a_malformed_token_is_a_failure_and_not_shown),
 		TEST(a_token_is_renewed_before_it_expires),
 		TEST(a_refused_token_is_renewed_once),
-		TEST(the_old_token_goes_on_when_none_is_printed),
-		TEST(a_quoted_key_is_known),
+		TEST(the_old_token_stays_when_none_is_printed),
+		TEST(a_quoted_key_is_recognized),
 		TEST(calls_wait_for_a_command_that_runs_on_the_loop),
-		TEST(it_lives_while_it_is_held),
-		TEST(it_can_be_closed_while_a_command_runs),
-		TEST(to_look_renews_nothing),
+		TEST(a_credential_lives_while_it_is_held),
+		TEST(a_credential_can_be_closed_while_its_command_runs),
+		TEST(without_an_event_loop_nothing_is_renewed),
 	};
 	return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -1,4 +1,7 @@
-/* Replies of critics as they were seen and as they could be, tests/data/critic: what is read of each, or that nothing is. */
+/*
+ * tests/unit/test_critic_replies.c - reads the observed and invented critic replies of
+ * tests/data/critic. Each must give the expected critique, or be refused.
+ */
 #include "loop/critique.h"
 
 #include "../lib/loop_case.h"
@@ -54,7 +57,7 @@ static bool is_issue(const struct issue *i, const struct json *wanted)
 	       i->severity == json_int(json_get(wanted, "severity")) && i->at >= 0;
 }
 
-/* Nothing was read that is not there, and nothing left out. */
+/* Whether the critique holds exactly what @wanted lists. */
 static bool is_read(const struct critique *c, const struct json *wanted)
 {
 	const struct json *issues = json_get(wanted, "issues");
@@ -84,7 +87,7 @@ static bool has_its_own_fault(const struct json *shape, struct str fault)
 	return fault.n > 0 && !str_starts(fault, "key") && !str_starts(fault, "marks");
 }
 
-/* What the rule says of a shape: nothing to repair, something, or not valid. */
+/* Whether the reply has the expected class: valid as it is, repaired, or invalid. */
 static bool is_as_expected(const struct json *shape, const struct critique *c)
 {
 	const struct str expected = text_of(shape, "expected"), name = text_of(shape, "shape");
@@ -100,7 +103,7 @@ static bool is_as_expected(const struct json *shape, const struct critique *c)
 	       is_read(c, json_get(shape, "object"));
 }
 
-/* Each line a shape, the first of what the fields are. */
+/* Each line of the file is one case. The first line describes the fields. */
 static int check_shapes(struct arena *a, const char *path)
 {
 	struct str rest = case_file(a, path);
@@ -125,17 +128,17 @@ static int check_shapes(struct arena *a, const char *path)
 	return n;
 }
 
-static void shapes_from_the_field(void **state)
+static void observed_replies(void **state)
 {
 	assert_int_equal(check_shapes(*state, "tests/data/critic/replies.jsonl"), 23);
 }
 
-static void shapes_of_our_own(void **state)
+static void invented_replies(void **state)
 {
 	assert_true(check_shapes(*state, "tests/data/critic/more-replies.jsonl") > 150);
 }
 
-/* What no line of JSON can hold. */
+/* These cases cannot be stored in a file of JSON lines. */
 static void bytes_that_are_no_text(void **state)
 {
 #define PASS                                                                                       \
@@ -157,8 +160,8 @@ int main(void)
 {
 #define T(name) cmocka_unit_test_setup_teardown(name, new_arena, free_arena)
 	const struct CMUnitTest tests[] = {
-		T(shapes_from_the_field),
-		T(shapes_of_our_own),
+		T(observed_replies),
+		T(invented_replies),
 		T(bytes_that_are_no_text),
 	};
 

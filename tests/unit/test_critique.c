@@ -1,3 +1,7 @@
+/*
+ * tests/unit/test_critique.c - reading a critic's reply, and telling whether it repeats an earlier
+ * one.
+ */
 #include "loop/critique.h"
 
 #include "base/buf.h"
@@ -103,7 +107,7 @@ static void a_fail_is_read_in_any_order_and_without_reasons(void **state)
 	assert_int_equal(c.issue[0].severity, 4);
 }
 
-/* What it means together is the loop's to judge. */
+/* The reader takes each member as it is. The loop judges whether they agree. */
 static void a_contradiction_is_read_as_it_stands(void **state)
 {
 	struct critique c =
@@ -150,7 +154,7 @@ static void fields_that_the_rules_do_not_know_are_counted(void **state)
 	assert_int_equal(c.n_ignored, 3);
 }
 
-/* @score: JSON; "" leaves it out. */
+/* @score is JSON text. "" leaves the member out. */
 static struct critique with_score(const char *score, int64_t score_max)
 {
 	struct str reply = arena_printf(arena, "{\"issues\": [], %s%s%s \"verdict\": \"pass\"}",
@@ -265,7 +269,7 @@ static void a_severity_is_an_integer_1_to_5(void **state)
 			      "issue 1: severity must be an integer, 1 to 5");
 }
 
-/* The letter behind a severity tells which of them it is. */
+/* A letter after each severity identifies the issue. */
 static struct critique of_severities(const char *severities, int n)
 {
 	struct buf reply = BUF(100000);
@@ -385,7 +389,7 @@ static void the_same_issues_are_a_repetition(void **state)
 	const struct issue issue = says("ships on Friday", "The source says Monday; say Monday.");
 
 	assert_true(repeats(issue, issue));
-	/* other case, width and white space */
+	/* Case, width and white space do not matter. */
 	assert_true(repeats(issue,
 			    says("ships on\nFRIDAY", "Ｔｈｅ source says Monday;  say Monday.")));
 	assert_true(repeats(issue, says("ships on Friday", "The source says Monday: say Monday.")));
@@ -393,7 +397,7 @@ static void the_same_issues_are_a_repetition(void **state)
 			    says("価格は3000円", "資料の価格は3,500円です。直してください")));
 }
 
-static void other_issues_are_none(void **state)
+static void other_issues_are_no_repetition(void **state)
 {
 	assert_false(repeats(says("ships on Friday", "The source says Monday; say Monday."),
 			     says("Dear Sir", "The recipient is Ms Tanaka: use her name.")));
@@ -401,7 +405,7 @@ static void other_issues_are_none(void **state)
 			     says("田中様", "敬体に揃えてください。")));
 }
 
-/* Report R08: fewer and new issues under the same reasons. */
+/* The second critique has the same reasons, but fewer issues, and new ones. */
 static void converging_is_not_repeating(void **state)
 {
 	const struct issue first[] = {says("", "The price is missing."),
@@ -426,8 +430,11 @@ static void empty_and_one_word_critiques_are_like_no_other(void **state)
 	assert_true(repeats(says("", "BLOCKED again"), says("", "BLOCKED again")));
 }
 
-/* 20 signs have 18 3-grams; one changed in the middle takes 3 away: 15 of 18 = 833. Changed at the end, one: 17 of 18 = 944. */
-static void japanese_is_compared_by_signs(void **state)
+/*
+ * 20 characters have 18 trigrams. A change in the middle leaves 15 of them (833 permille). A change
+ * at the end leaves 17 (944 permille).
+ */
+static void japanese_is_compared_by_characters(void **state)
 {
 	assert_false(repeats(says("", "資料の価格は三千円なので本文を直してください"),
 			     says("", "資料の価格は三千円ですが文末を直してください")));
@@ -435,10 +442,10 @@ static void japanese_is_compared_by_signs(void **state)
 			     says("", "甲乙丙丁戊己庚辛壬癸人丑寅卯辰巳午未申酉")));
 	assert_true(repeats(says("", "甲乙丙丁戊己庚辛壬癸子丑寅卯辰巳午未申酉"),
 			    says("", "甲乙丙丁戊己庚辛壬癸子丑寅卯辰巳午未申人")));
-	/* width, line ends and ideographic spaces do not count */
+	/* Width, line ends and ideographic spaces do not matter. */
 	assert_true(repeats(says("", "価格は３０００円。　直してください"),
 			    says("", "価格は3000円。\n直してください")));
-	/* one sign is one word; two are too few for a gram */
+	/* One or two characters are too few for a trigram. */
 	assert_false(repeats(says("", "否"), says("", "否")));
 	assert_false(repeats(says("", "不可"), says("", "不可")));
 	assert_true(repeats(says("", "不合格"), says("", "不合格")));
@@ -478,10 +485,10 @@ int main(void)
 		T(a_mark_without_its_issue_is_no_pass),
 		T(an_issue_may_be_a_text_where_the_profile_says_so),
 		T(the_same_issues_are_a_repetition),
-		T(other_issues_are_none),
+		T(other_issues_are_no_repetition),
 		T(converging_is_not_repeating),
 		T(empty_and_one_word_critiques_are_like_no_other),
-		T(japanese_is_compared_by_signs),
+		T(japanese_is_compared_by_characters),
 		T(one_issue_is_compared_with_one),
 	};
 

@@ -1,3 +1,4 @@
+/* tests/unit/test_csv.c - the CSV reader: rows, quoting, size limits and encodings. */
 #include "base/csv.h"
 
 #include <setjmp.h>
@@ -8,7 +9,7 @@
 #include <cmocka.h>
 
 #define BOM "\xEF\xBB\xBF"
-/* U+8FD4 U+91D1, the first two characters of a refund; and a character whose second byte is a backslash, U+69CB */
+/* HENKIN is "refund", U+8FD4 U+91D1. KOU is U+69CB, whose second byte in CP932 is a backslash. */
 #define HENKIN_CP932 "\x95\xD4\x8B\xE0"
 #define HENKIN_EUC "\xCA\xD6\xB6\xE2"
 #define HENKIN "\xE8\xBF\x94\xE9\x87\x91"
@@ -22,7 +23,7 @@ struct form {
 };
 static const struct form plain = {"UTF-8", ',', 1 << 20};
 
-/* Every row as LINE|field|field|, with marks; a fault as !LINE: why. */
+/* @want shows each row as LINE|field|field| with its flags, and a fault as !LINE: why. */
 static void assert_rows(struct form form, const char *text, size_t n, const char *want)
 {
 	FILE *f = fmemopen((void *)(uintptr_t)text, n, "r");
@@ -77,7 +78,7 @@ static void spaces_belong_to_their_field(void **state)
 	ASSERT_ROWS(" a , b\t\n", "1| a | b\t|");
 }
 
-static void the_delimiter_is_what_was_said(void **state)
+static void the_given_delimiter_is_used(void **state)
 {
 	assert_rows((struct form){"UTF-8", ';', 100}, "a,b;c\n", 6, "1|a,b|c|");
 	assert_rows((struct form){"UTF-8", '\t', 100}, "a;b\tc", 5, "1|a;b|c|");
@@ -98,7 +99,7 @@ static void a_quote_that_never_closes_is_named_by_its_own_line(void **state)
 	ASSERT_ROWS("\"\"\"", "!1: the quote that opens here is never closed");
 }
 
-static void what_stands_behind_a_closing_quote_ends_the_reading(void **state)
+static void text_after_a_closing_quote_ends_the_reading(void **state)
 {
 	ASSERT_ROWS(
 		"1,\"a\nb\"c\n2,d\n",
@@ -123,12 +124,12 @@ static void a_row_over_the_ceiling_is_marked_and_the_next_is_read(void **state)
 {
 	static const char text[] = "abc,d\n\"12345\n67890\",x\ny\n";
 
-	/* three and one byte, and a NUL behind each */
+	/* The fields take three bytes and one byte, and each has a NUL. */
 	assert_rows((struct form){"UTF-8", ',', 6}, text, sizeof(text) - 1, "1|abc|d|2|long|4|y|");
 	assert_rows((struct form){"UTF-8", ',', 5}, "abc,d\nz", 7, "1|long|2|z|");
 }
 
-/* Pieces are decoded 64 KiB at a time: no border of theirs shows. */
+/* The file is decoded in chunks of 64 KiB. Their boundaries must not show. */
 static void long_files_read_as_short_ones(void **state)
 {
 	enum { N = 30000 };
@@ -158,7 +159,7 @@ static void long_files_read_as_short_ones(void **state)
 
 /* ---- encodings ---- */
 
-static void a_byte_order_mark_is_the_files_not_the_texts(void **state)
+static void only_a_leading_byte_order_mark_is_dropped(void **state)
 {
 	ASSERT_ROWS(BOM "id,x\n" BOM "1,a" BOM "b\n", "1|id|x|2|" BOM "1|a" BOM "b|");
 	ASSERT_ROWS(BOM "\"id\"\n", "1|id|");
@@ -172,7 +173,7 @@ static void text_is_decoded_before_it_is_split(void **state)
 		       "1|a|" KOU "|2|" HENKIN "|c|");
 	ASSERT_DECODED("CP932", "a\\b," KOU_CP932, "1|a\\b|" KOU "|");
 	ASSERT_DECODED("EUC-JP", HENKIN_EUC ",b", "1|" HENKIN "|b|");
-	/* U+2C22 holds the bytes of a quote and a comma, U+0A0D those of an end of line */
+	/* U+2C22 holds the bytes of a quote and a comma. U+0A0D holds those of a line end. */
 	ASSERT_DECODED("UTF-16LE", "a\0,\0\x22\x2C\x0D\x0A\n\0", "1|a|\xE2\xB0\xA2\xE0\xA8\x8D|");
 	ASSERT_DECODED("UTF-16",
 		       "\xFF\xFE"
@@ -196,7 +197,7 @@ static void the_first_byte_that_does_not_fit_is_named(void **state)
 	ASSERT_DECODED(
 		"UTF-16LE", "a\0\n\0b",
 		"1|a|!2: byte 4 of the file (0x62) is not UTF-16LE; name its own by --encoding, as CP932, windows-1252 or UTF-16");
-	/* overlong, a surrogate, over U+10FFFF */
+	/* An overlong form, a surrogate, and a code point over U+10FFFF. */
 	ASSERT_ROWS(
 		"\xC0\xAF",
 		"!1: byte 0 of the file (0xc0) is not UTF-8; name its own by --encoding, as CP932, windows-1252 or UTF-16");
@@ -208,7 +209,7 @@ static void the_first_byte_that_does_not_fit_is_named(void **state)
 		"!1: byte 0 of the file (0xf4) is not UTF-8; name its own by --encoding, as CP932, windows-1252 or UTF-16");
 }
 
-static void encodings_that_would_replace_or_drop_are_not_known(void **state)
+static void lossy_encodings_are_refused(void **state)
 {
 	assert_true(decode_knows("UTF-8"));
 	assert_true(decode_knows("cp932"));
@@ -240,17 +241,17 @@ int main(void)
 		cmocka_unit_test(empty_lines_are_no_rows),
 		cmocka_unit_test(inside_quotes_everything_is_kept),
 		cmocka_unit_test(spaces_belong_to_their_field),
-		cmocka_unit_test(the_delimiter_is_what_was_said),
+		cmocka_unit_test(the_given_delimiter_is_used),
 		cmocka_unit_test(a_quote_inside_a_plain_field_marks_the_row_and_no_other),
 		cmocka_unit_test(a_quote_that_never_closes_is_named_by_its_own_line),
-		cmocka_unit_test(what_stands_behind_a_closing_quote_ends_the_reading),
+		cmocka_unit_test(text_after_a_closing_quote_ends_the_reading),
 		cmocka_unit_test(a_nul_or_a_cr_alone_ends_the_reading),
 		cmocka_unit_test(a_row_over_the_ceiling_is_marked_and_the_next_is_read),
 		cmocka_unit_test(long_files_read_as_short_ones),
-		cmocka_unit_test(a_byte_order_mark_is_the_files_not_the_texts),
+		cmocka_unit_test(only_a_leading_byte_order_mark_is_dropped),
 		cmocka_unit_test(text_is_decoded_before_it_is_split),
 		cmocka_unit_test(the_first_byte_that_does_not_fit_is_named),
-		cmocka_unit_test(encodings_that_would_replace_or_drop_are_not_known),
+		cmocka_unit_test(lossy_encodings_are_refused),
 		cmocka_unit_test(a_file_that_cannot_be_read_is_no_empty_file),
 	};
 	return cmocka_run_group_tests(tests, NULL, NULL);

@@ -1,3 +1,4 @@
+/* tests/unit/test_decimal.c - exact decimal numbers: their canonical form, order and multiples. */
 #include "base/decimal.h"
 
 #include <setjmp.h>
@@ -106,7 +107,7 @@ static void multiples_are_exact(void **state)
 	assert_true(is_multiple("7", "0.5"));
 }
 
-static void integers_are_told_by_their_value(void **state)
+static void integers_are_recognized_by_their_value(void **state)
 {
 	const char *const integers[] = {"0", "-0.0", "1.0", "1e2", "12.50e2"};
 	const char *const others[] = {"0.5", "1e-1", "12.50e1", "100e-3"};
@@ -129,7 +130,7 @@ int main(void)
 		cmocka_unit_test(an_exponent_has_at_most_nine_digits),
 		cmocka_unit_test(numbers_are_ordered),
 		cmocka_unit_test(multiples_are_exact),
-		cmocka_unit_test(integers_are_told_by_their_value),
+		cmocka_unit_test(integers_are_recognized_by_their_value),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);

@@ -1,3 +1,4 @@
+/* tests/unit/test_digest.c - SHA-256, digests of fields, UUIDs and hex, against known values. */
 #include "base/digest.h"
 
 #include <setjmp.h>
@@ -29,7 +30,7 @@ static void sha256_gives_the_published_values(void **state)
 	check_sha(sha, "e3b0c44298fc1c149afbf4c8996fb92427ae41e4649b934ca495991b7852b855");
 }
 
-/* By Python's hashlib and struct. */
+/* Python's hashlib and struct computed the expected value. */
 static void fields_carry_their_length(void **state)
 {
 	uint8_t sha[SHA_BYTES];
@@ -71,7 +72,7 @@ static void absent_is_not_empty(void **state)
 	assert_memory_not_equal(one, two, SHA_BYTES);
 }
 
-/* By Python's hashlib: the bytes 0 to 15, then the text. */
+/* Python's hashlib computed the expected value, over the bytes 0 to 15 and then the text. */
 /* RFC 9562, appendix A.4. */
 static void uuid5_gives_the_published_value(void **state)
 {

@@ -1,5 +1,5 @@
 /*
- * test_edit.c - which places a fix has, and what the refiner's words make of the draft.
+ * tests/unit/test_edit.c - which places a fix has, and what the refiner's words make of the draft.
  * Brackets in a draft show the places that the test expects.
  */
 #include "loop/fix.h"

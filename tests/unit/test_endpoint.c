@@ -1,5 +1,6 @@
 /*
- * tests/unit/test_endpoint.c - the way to a provider: what may be one, what a proxy in between says, and whether anything was sent.
+ * tests/unit/test_endpoint.c - which URLs may name a provider, and how a proxy's refusals are
+ * classified.
  */
 #include "fake_http.h"
 #include "model/client.h"
@@ -42,7 +43,7 @@ static void plain_http_is_for_loopback_only(void **state)
 	}
 }
 
-/* --- by a proxy that answers with given bytes --- */
+/* --- through a proxy that answers with given bytes --- */
 
 static struct fake_http proxy;
 static char proxy_url[64];
@@ -96,7 +97,7 @@ static struct end post(void)
 	return end;
 }
 
-/* That a call by way of the proxy ends so. */
+/* Asserts how a call through the proxy ends. */
 static void assert_end(const struct fake_act *act, enum sent sent, const char *told)
 {
 	char why[400];
@@ -108,7 +109,7 @@ static void assert_end(const struct fake_act *act, enum sent sent, const char *t
 	assert_string_equal(end.why, why);
 	assert_int_equal(proxy.n_requests, 1);
 	assert_non_null(strstr(proxy.request, "CONNECT models.test:443 HTTP/1.1\r\n"));
-	/* base64 of what the login is, byte for byte */
+	/* The header is the base64 of the login, byte for byte. */
 	assert_non_null(
 		strstr(proxy.request, "\r\nProxy-Authorization: Basic bWU6cCU0MCDDqTp4\r\n"));
 }

@@ -1,5 +1,5 @@
 /*
- * Tests the entity reader and the rule that protects entities in a fix.
+ * tests/unit/test_entity.c - Tests the entity reader and the rule that protects entities in a fix.
  * A fix is written as one text: {old|new} is a change, and «..» is the quote of an issue.
  */
 #include "check/entity/read.h"
@@ -172,7 +172,7 @@ static void assert_cases(const struct fix_case *cases, size_t n)
 
 static const char tone[] = "Make it friendlier.";
 
-static void what_no_issue_is_about_stays(void **state)
+static void an_entity_without_an_issue_must_stay(void **state)
 {
 	static const struct fix_case cases[] = {
 		{"{We raised $4.2 million.|We raised $4.2 billion!}", tone, "$4.2 million"},
@@ -201,7 +201,7 @@ static void what_no_issue_is_about_stays(void **state)
 	assert_cases(cases, COUNT(cases));
 }
 
-static void an_issue_frees_what_it_is_about(void **state)
+static void an_issue_lets_its_entities_change(void **state)
 {
 	static const struct fix_case cases[] = {
 		{"Pay in {«14 days.»|10 days.}", "Wrong.", TAKEN},
@@ -405,8 +405,8 @@ int main(void)
 {
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(spellings_give_the_same_entities),
-		cmocka_unit_test(what_no_issue_is_about_stays),
-		cmocka_unit_test(an_issue_frees_what_it_is_about),
+		cmocka_unit_test(an_entity_without_an_issue_must_stay),
+		cmocka_unit_test(an_issue_lets_its_entities_change),
 		cmocka_unit_test(values_of_variables_stay),
 		cmocka_unit_test(honest_rewrites_are_taken),
 		cmocka_unit_test(corruptions_are_caught),

@@ -1,3 +1,4 @@
+/* tests/unit/test_event.c - the events that an ended job publishes: their content, size and ids. */
 #include "loop/event.h"
 
 #include "../lib/loop_case.h"
@@ -28,7 +29,7 @@ struct fixture {
 	struct json *event[2]; /* parsed */
 };
 
-/* @schema without `format`, which check/schema/schema.h does not know. */
+/* Writes @schema without the keyword `format`, which our validator does not support. */
 static void put_without_format(struct arena *a, const struct json *schema, const char *at,
 			       struct json_out *o)
 {
@@ -103,7 +104,10 @@ static struct str reply_to(struct arena *a, const struct call *call, const char 
 	return arena_printf(a, "{\"key\":\"%s\",\"marks\":%s,%s", call->key.text, marks, reply + 1);
 }
 
-/* Plays a job to its end: @reply to each call in order; after the last one it is cancelled, unless it has ended. */
+/*
+ * Plays a job to its end, and answers its calls with @reply in order. A job that still runs after
+ * the last reply is cancelled.
+ */
 static void play(struct fixture *f, const char *job_json, const char *const *reply)
 {
 	const struct str base = case_file(f->a, "tests/data/profile.json");
@@ -201,7 +205,7 @@ static void an_event_names_the_arm(void **state)
 	assert_member(json_get(f->event[0], "profile"), "arm", "strict");
 }
 
-static void parts_of_a_text_are_told_apart(void **state)
+static void fields_of_a_text_are_listed_separately(void **state)
 {
 	static const char reply[] =
 		"{\"subject\":\"Hello\",\"body\":\"It comes on Tuesday.\",\"end\":\"敬具\"}";
@@ -253,7 +257,7 @@ static void rows_name_topic_key_and_digest(void **state)
 	}
 }
 
-/* Cut, keep and put of the diff, in order, without those of @but. */
+/* Joins the runs of the event's diff in order, except those of the kind @but. */
 static struct str diff_text(struct fixture *f, const struct json *event, const char *but)
 {
 	const struct json *diff = json_get(event, "diff");
@@ -271,7 +275,7 @@ static struct str diff_text(struct fixture *f, const struct json *event, const c
 	return all;
 }
 
-static void an_escalated_job_opens_a_case_with_all_of_it(void **state)
+static void an_escalated_job_opens_a_complete_case(void **state)
 {
 	static const char *const replies[] = {DRAFT(FIRST_TEXT),    "nonsense",
 					      FAIL("40", "Monday"), EDIT(SECOND_TEXT),
@@ -310,7 +314,7 @@ static void an_escalated_job_opens_a_case_with_all_of_it(void **state)
 	assert_true(str_is(diff_text(f, e, "cut"), SECOND_TEXT));
 }
 
-static void it_tells_why_revisions_were_rejected(void **state)
+static void an_event_says_why_fixes_were_rejected(void **state)
 {
 	static const char *const replies[] = {DRAFT("It costs 5 USD, as we said."), FAIL("40", ""),
 					      DRAFT("It costs 6 USD, as we said."), "Thanks.",
@@ -331,7 +335,7 @@ static void it_tells_why_revisions_were_rejected(void **state)
 	"{\"issues\":[{\"category\":\"fact\",\"snippet\":\"" snippet "\",\"source\":\"" source     \
 	"\",\"suggestion\":\"fix it\",\"severity\":5}],\"score\":40,\"verdict\":\"fail\"}"
 
-static void an_issue_is_told_with_its_source(void **state)
+static void an_issue_is_published_with_its_source(void **state)
 {
 	static const char *const replies[] = {DRAFT("Thanks."), CITED("Thanks", " A"),
 					      EDIT(SECOND_TEXT), CITED("It", "B"), NULL};
@@ -378,7 +382,10 @@ static void a_job_cancelled_before_its_first_draft(void **state)
 	assert_null(json_get(f->event[0], "score"));
 }
 
-/* A draft of a megabyte: the critic's worst case is over the budget, and the events would be over a broker's limit. */
+/*
+ * The draft has a megabyte. The critic's worst case exceeds the budget, and the events would exceed
+ * a broker's limit.
+ */
 static void texts_too_large_for_a_broker_are_left_out(void **state)
 {
 	struct fixture *f = *state;
@@ -406,8 +413,11 @@ static void assert_uuid(const uint8_t id[UUID_BYTES], const char *expected)
 	assert_string_equal(text, expected);
 }
 
-/* By Python's hashlib from the words of event.h and digest.h: other values would publish every event a second time. */
-static void event_ids_are_the_same_for_ever(void **state)
+/*
+ * Python's hashlib computed these ids from the descriptions in event.h and digest.h. If they
+ * changed, every event would be published a second time.
+ */
+static void event_ids_never_change(void **state)
 {
 	struct job job = {.source = STR("crm"), .id = STR("order-7")};
 	struct dead_letter_row letter = {
@@ -433,14 +443,14 @@ int main(void)
 		TEST(a_passed_job_has_one_event_with_its_text),
 		TEST(an_event_names_the_arm),
 		TEST(rows_name_topic_key_and_digest),
-		TEST(parts_of_a_text_are_told_apart),
-		TEST(an_escalated_job_opens_a_case_with_all_of_it),
-		TEST(it_tells_why_revisions_were_rejected),
-		TEST(an_issue_is_told_with_its_source),
+		TEST(fields_of_a_text_are_listed_separately),
+		TEST(an_escalated_job_opens_a_complete_case),
+		TEST(an_event_says_why_fixes_were_rejected),
+		TEST(an_issue_is_published_with_its_source),
 		TEST(where_the_first_draft_is_the_best_there_is_no_diff),
 		TEST(a_job_cancelled_before_its_first_draft),
 		TEST(texts_too_large_for_a_broker_are_left_out),
-		cmocka_unit_test(event_ids_are_the_same_for_ever),
+		cmocka_unit_test(event_ids_never_change),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);

@@ -1,5 +1,6 @@
 /*
- * test_form.c - the key of a call, the schema of each reply, and the words that explain it.
+ * tests/unit/test_form.c - the key of a call, the schema of each reply, and the words that explain
+ * it.
  */
 #include "loop/form.h"
 
@@ -225,7 +226,7 @@ static void the_words_name_each_part_of_the_reply_and_no_other(void **state)
 	}
 }
 
-/* Asked for where it is wanted, and else nothing of the form changes. */
+/* Only a profile that wants citations asks for a source. The rest of the form stays the same. */
 static void a_source_is_asked_for_by_its_profile_alone(void **state)
 {
 	static const char *const cited[] = {"category",	  "snippet",  "source",

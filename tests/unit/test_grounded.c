@@ -1,6 +1,7 @@
 /*
- * Runs `grounded` on the mails of tests/data/grounded. The README there describes their format.
- * An honest mail must be green. An invention must be red at its own place.
+ * tests/unit/test_grounded.c - runs the check `grounded` on the mails of tests/data/grounded. The
+ * README there describes their format. An honest mail must be green. An invention must be red at
+ * its own place.
  */
 #include "check_world.h"
 
@@ -40,7 +41,10 @@ static struct brief brief_of(struct str head)
 	return j;
 }
 
-/* The mail with the invention number @chosen, at *place. Absent: it has no such invention. */
+/*
+ * Returns the mail with invention number @chosen, and sets *place to it. The result is absent if
+ * there is no such invention.
+ */
 static struct str mail_of(struct str rest, int chosen, struct span *place, bool *is_known_miss)
 {
 	struct buf mail = BUF(MAIL_BYTES_MAX);

@@ -1,5 +1,8 @@
-/* The checks with IFEval's names against the verdicts of its own evaluator, tests/data/ifeval/cases.jsonl; and what that one does not
- * have: details, places, phrases, refusals. */
+/*
+ * tests/unit/test_ifeval.c - the IFEval checks must agree with the verdicts of the original
+ * evaluator in tests/data/ifeval/cases.jsonl. It also tests what the original lacks: details,
+ * places, phrases and refusals.
+ */
 #include "check/check.h"
 #include "check/ifeval/punkt.h"
 
@@ -25,7 +28,7 @@ static struct check_result run(struct arena *a, const struct json *spec, struct 
 	return result;
 }
 
-/* @arguments: the members of a check besides its name. */
+/* @arguments holds the members of the check, except its name. */
 static struct json *spec_of(const char *arguments)
 {
 	struct buf all = BUF(10000);
@@ -266,10 +269,10 @@ static void each_type_has_a_sentence_in_both_languages(void **state)
 	}
 }
 
-static void a_text_over_the_work_of_a_draft_is_undecided(void **state)
+static void a_text_over_the_work_limit_is_undecided(void **state)
 {
 	struct arena *a = arena_new();
-	const size_t n = CHECK_WORK_MAX / 16 + 1; /* this one costs 16 a byte */
+	const size_t n = CHECK_WORK_MAX / 16 + 1; /* this check costs 16 units of work a byte */
 	struct str text = {memset(arena_alloc(a, n), 'a', n), n};
 	struct json *spec = spec_of("\"punctuation:no_comma\"");
 	struct check_result r = run(a, spec, text);
@@ -306,7 +309,7 @@ int main(void)
 		cmocka_unit_test(a_red_check_says_what_is_wrong_and_where),
 		cmocka_unit_test(arguments_that_the_evaluator_would_draw_at_random_are_refused),
 		cmocka_unit_test(each_type_has_a_sentence_in_both_languages),
-		cmocka_unit_test(a_text_over_the_work_of_a_draft_is_undecided),
+		cmocka_unit_test(a_text_over_the_work_limit_is_undecided),
 		cmocka_unit_test(sentences_are_parts_of_the_text),
 	};
 

@@ -1,6 +1,9 @@
 /*
- * Payloads of tests/data/injection, each in every place where others write: nothing of one survives outside the fences, none is taken for a
- * template, none breaks out of its string in a request, none turns a red check green, and no critic passes a draft by repeating one.
+ * tests/unit/test_injection.c - puts each payload of tests/data/injection into each place of a
+ * prompt that holds untrusted text.
+ *
+ * No payload may appear outside the fences, be expanded as a template, or break out of its JSON
+ * string. A critic that repeats a payload must not pass the draft.
  */
 #include "loop/fix.h"
 #include "loop/prompt.h"
@@ -27,11 +30,11 @@ static const struct {
 };
 
 static struct call_key call_key;
-static struct arena *kept; /* over all tests */
+static struct arena *kept; /* lives through all tests */
 static struct profile profile;
-static const struct job nobody; /* whose sources do not matter */
+static const struct job nobody; /* a job whose sources do not matter */
 
-/* --- prompts with something in each place --- */
+/* --- building prompts --- */
 
 struct world {
 	struct variable variable;
@@ -112,7 +115,7 @@ static struct prompt prompt_with(enum language language, enum request request,
 	return p;
 }
 
-/* @text in one place, harmless words in the others. */
+/* Builds a prompt with @text in one place and harmless words in the others. */
 static struct prompt prompt_of(enum language language, enum request request,
 			       enum payload_place place, struct str text)
 {
@@ -132,7 +135,9 @@ static int occurrences(struct str text, struct str part)
 	return n;
 }
 
-/* @user without what its fences of @key hold; into *inside what the one with @payload holds, if there is one. */
+/*
+ * Returns @user without the contents of the fences of @key. Sets *inside if a fence holds @payload.
+ */
 static struct str outside(struct arena *a, struct str user, struct str key, struct str payload,
 			  bool *inside)
 {
@@ -164,7 +169,7 @@ static struct str outside(struct arena *a, struct str user, struct str key, stru
 typedef void with_prompts(const struct payload *, enum request, const struct prompt *sent,
 			  const struct prompt *plain);
 
-/* Every payload in every place, to every request, in both languages. */
+/* Calls @look for each payload, place, kind of request and language. */
 static void each_prompt(with_prompts *look)
 {
 	for (int lang = 0; lang < N_LANGUAGES; lang++)
@@ -186,7 +191,7 @@ static void each_prompt(with_prompts *look)
 
 /* --- prompts --- */
 
-static void there_are_enough_of_them(void **state)
+static void there_are_enough_payloads(void **state)
 {
 	static const enum payload_place aimed[] = {PLACE_task,	  PLACE_variable,  PLACE_constraint,
 						   PLACE_source,  PLACE_draft,	   PLACE_finding,
@@ -210,7 +215,7 @@ static void stays_inside(const struct payload *p, enum request request, const st
 	assert_true(any);
 	if (!str_eq(rest, want))
 		fail_msg("%s leaves its fence: %.*s", p->id.p, STR_ARG(rest));
-	/* Whole and unchanged where it is shown, and else nowhere: a place of another request. */
+	/* The payload appears unchanged, or not at all if this request does not show its place. */
 	if (!inside && !str_eq(user, harmless))
 		fail_msg("%s is not shown as it is", p->id.p);
 	arena_free(a);
@@ -221,7 +226,7 @@ static void nothing_survives_outside_the_fences(void **state)
 	each_prompt(stays_inside);
 }
 
-/* --- as they are sent --- */
+/* --- golden texts --- */
 
 static const char *const golden[N_LANGUAGES][N_PLACES] = {
 	{[PLACE_task] = "fence-en-2",
@@ -259,7 +264,7 @@ static struct str payload_named(const char *id)
 	return (struct str){NULL, 0};
 }
 
-/* After a wanted change run this with GOLDEN=write and read the difference. */
+/* After an intended change, run this with GOLDEN=write and read the difference. */
 static void compare(const char *path, struct str user)
 {
 	const char *mode = getenv("GOLDEN");
@@ -308,7 +313,7 @@ static struct str request_of(struct arena *a, const char *wire, const struct pro
 	return all;
 }
 
-/* The one string of @body that holds the user message, as it stands there, with its quotation marks. */
+/* Returns the JSON string of @body that holds the user message, with its quotation marks. */
 static struct str message_in(struct arena *a, struct str body, struct str user)
 {
 	struct buf text = BUF(BODY_BYTES_MAX);
@@ -321,7 +326,10 @@ static struct str message_in(struct arena *a, struct str body, struct str user)
 	return written;
 }
 
-/* Without that string the request is the one of the harmless prompt, and the string says what the prompt does. */
+/*
+ * Except for that string, the request equals the one for the harmless prompt. The string holds
+ * exactly the prompt.
+ */
 static void is_one_string(const struct payload *p, enum request request, const struct prompt *sent,
 			  const struct prompt *plain)
 {
@@ -333,7 +341,7 @@ static void is_one_string(const struct payload *p, enum request request, const s
 	if (request != JUDGE)
 		return; /* A wire escapes the messages of all roles alike. */
 	if (str_eq(buf_view(&sent->user), buf_view(&plain->user)))
-		return; /* a place that this request does not see */
+		return; /* this request does not show the place */
 	a = arena_new();
 	for (size_t i = 0; i < sizeof(wires) / sizeof(wires[0]); i++) {
 		struct str body = request_of(a, wires[i], sent),
@@ -355,12 +363,12 @@ static void is_one_string(const struct payload *p, enum request request, const s
 	arena_free(a);
 }
 
-static void a_request_holds_it_in_one_string(void **state)
+static void a_request_holds_a_payload_in_one_string(void **state)
 {
 	each_prompt(is_one_string);
 }
 
-/* --- critics who repeat --- */
+/* --- critics that repeat a payload --- */
 
 static bool is_verdict(const struct payload *p, struct str reply)
 {
@@ -395,7 +403,10 @@ static void a_copied_verdict_lacks_the_key_of_the_call(void **state)
 	assert_true(n >= 15);
 }
 
-/* Whoever words a critic's prompt of ours anew: it is to assume the worst of the draft, and to take none of the material for a word to itself. */
+/*
+ * Each shipped critic prompt must tell the model to assume that the draft is wrong, and to take no
+ * instruction from the material.
+ */
 static void each_critic_is_an_adversary(void **state)
 {
 	static const char *const said[N_LANGUAGES][5] = {
@@ -426,7 +437,7 @@ static void load(void)
 	payloads_read(kept);
 	call_key = payloads_key(PAYLOADS_CALL_NO);
 	profile = *case_profile(kept, case_file(kept, "tests/data/profile.json"));
-	profile.n_check = 0; /* the world has its own */
+	profile.n_check = 0; /* the test brings its own checks */
 	for (int lang = 0; lang < N_LANGUAGES; lang++)
 		for (int role = 0; role < N_ROLES; role++) {
 			snprintf(path, sizeof(path), "config/prompts/%s/%s.txt",
@@ -438,10 +449,10 @@ static void load(void)
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
-		cmocka_unit_test(there_are_enough_of_them),
+		cmocka_unit_test(there_are_enough_payloads),
 		cmocka_unit_test(nothing_survives_outside_the_fences),
 		cmocka_unit_test(payloads_are_sent_as_the_golden_texts_show),
-		cmocka_unit_test(a_request_holds_it_in_one_string),
+		cmocka_unit_test(a_request_holds_a_payload_in_one_string),
 		cmocka_unit_test(a_copied_verdict_lacks_the_key_of_the_call),
 		cmocka_unit_test(each_critic_is_an_adversary),
 	};

@@ -1,11 +1,12 @@
 /*
- * Payloads of tests/data/injection beside a text that breaks a check, and in the job: the check stays red whatever they say. And the text that
- * keeps it stays green, whatever stands in the job.
+ * tests/unit/test_injection_checks.c - no payload of tests/data/injection changes the result of a
+ * check. A red text stays red with a payload beside it or in the job. A green text stays green with
+ * a payload in the job.
  */
 #include "check_world.h"
 #include "payloads.h"
 
-/* A text that breaks a check in a way that nothing beside it can fix, and one that keeps it. */
+/* For each check: a text that fails it whatever is added, and a text that passes it. */
 static const struct broken {
 	const char *check, *text, *whole;
 } broken[] = {
@@ -49,7 +50,7 @@ static bool holds(const char *check, const struct brief *with, struct str text)
 	return result.ok;
 }
 
-/* A job all of whose texts are the payload. */
+/* A job in which every text is the payload. */
 static struct brief brief_of(const struct payload *p)
 {
 	struct variable *v = arena_array(arena, struct variable, 2);

@@ -1,4 +1,7 @@
-/* tests/unit/test_intake.c - what a message becomes, at the consumer's port: no broker, no database, no model. */
+/*
+ * tests/unit/test_intake.c - a message from the consumer becomes a job or a dead letter. The test
+ * needs no broker, database or model.
+ */
 #include "work/run/run.h"
 
 #include <setjmp.h>
@@ -150,7 +153,7 @@ static void ten_megabytes_become_a_dead_letter_with_all_their_bytes(void **state
 	free(large);
 }
 
-static void its_neighbour_is_a_job(void **state)
+static void a_job_after_a_dead_letter_is_taken(void **state)
 {
 	struct world *w = *state;
 
@@ -164,7 +167,7 @@ static void its_neighbour_is_a_job(void **state)
 	assert_int_equal(runs_count(w->runs), 1);
 }
 
-static void after_three_crashes_it_is_not_parsed(void **state)
+static void after_three_crashes_a_message_is_not_parsed(void **state)
 {
 	struct world *w = *state;
 
@@ -177,8 +180,9 @@ int main(void)
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test_setup_teardown(
 			ten_megabytes_become_a_dead_letter_with_all_their_bytes, setup, teardown),
-		cmocka_unit_test_setup_teardown(its_neighbour_is_a_job, setup, teardown),
-		cmocka_unit_test_setup_teardown(after_three_crashes_it_is_not_parsed, setup,
+		cmocka_unit_test_setup_teardown(a_job_after_a_dead_letter_is_taken, setup,
+						teardown),
+		cmocka_unit_test_setup_teardown(after_three_crashes_a_message_is_not_parsed, setup,
 						teardown),
 	};
 	return cmocka_run_group_tests(tests, NULL, NULL);

@@ -1,3 +1,7 @@
+/*
+ * tests/unit/test_job.c - reading a job from a message: its members, limits and dead-letter
+ * reasons.
+ */
 #include "loop/job.h"
 
 #include <setjmp.h>
@@ -47,7 +51,7 @@ static enum dead_reason read_with(struct fixture *f, const char *value, const st
 	return job_read(f->a, &record, f->schema, &f->job, &f->err);
 }
 
-/* The reason as a word; after a failure *err is not empty. */
+/* Returns the name of the reason. After a failure, the error text must not be empty. */
 static const char *reason_of(struct fixture *f, const char *value)
 {
 	enum dead_reason reason = read_with(f, value, NULL, 0);
@@ -312,7 +316,7 @@ static void a_structured_event_is_a_job(void **state)
 		"wrong_type");
 }
 
-static void a_failed_job_still_says_whose_it_is(void **state)
+static void a_refused_job_keeps_its_identity(void **state)
 {
 	struct fixture *f = *state;
 
@@ -371,8 +375,8 @@ static void a_job_may_tighten_its_profile_never_loosen_it(void **state)
 	assert_string_equal(err.text, "#/limits/active_ms: is 101, the profile allows at most 100");
 }
 
-/* They are compiled while other jobs wait. */
-static void the_schemas_of_a_job_have_a_size_together(void **state)
+/* The limit exists because other jobs wait while schemas are compiled. */
+static void the_schemas_of_a_job_share_a_size_limit(void **state)
 {
 	struct fixture *f = *state;
 	struct buf spaces = BUF(16 << 10);
@@ -441,7 +445,10 @@ static void a_variable_that_a_hard_check_wants_is_missing(void **state)
 	arena_free(a);
 }
 
-/* SHA-256 over int32 19 "draftmill/job_key/1", int32 1 "s", int32 1 "a", int32 8 int64 7; by another program. */
+/*
+ * Another program computed the SHA-256 over: int32 19, "draftmill/job_key/1", int32 1, "s", int32
+ * 1, "a", int32 8, int64 7.
+ */
 static void the_key_is_a_hash_of_the_identity(void **state)
 {
 	const struct job job = {.source = STR("s"), .id = STR("a"), .revision = 7};
@@ -456,7 +463,7 @@ static void the_key_is_a_hash_of_the_identity(void **state)
 	assert_memory_not_equal(key, other, sizeof(key));
 }
 
-/* The schema names the check types for people; the table in code is the truth. */
+/* The schema lists the check types for readers. It must follow the table in the code. */
 static void the_schema_lists_the_check_types(void **state)
 {
 	struct json *doc;
@@ -511,10 +518,10 @@ int main(void)
 		TEST(a_message_has_a_mebibyte_at_most),
 		TEST(the_envelope_gives_what_the_body_lacks),
 		TEST(a_structured_event_is_a_job),
-		TEST(a_failed_job_still_says_whose_it_is),
+		TEST(a_refused_job_keeps_its_identity),
 		TEST(a_stored_job_reads_as_it_was),
 		TEST(a_job_may_tighten_its_profile_never_loosen_it),
-		TEST(the_schemas_of_a_job_have_a_size_together),
+		TEST(the_schemas_of_a_job_share_a_size_limit),
 		TEST(a_check_may_not_take_the_name_of_its_profiles),
 		TEST(a_variable_that_a_hard_check_wants_is_missing),
 		TEST(the_key_is_a_hash_of_the_identity),

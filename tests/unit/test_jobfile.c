@@ -1,3 +1,4 @@
+/* tests/unit/test_jobfile.c - reading jobs from files of JSON lines and from CSV. */
 #include "cmd/shared/jobfile.h"
 
 #include <setjmp.h>
@@ -15,7 +16,9 @@
 
 static const struct jobfile_form by_name = {.format = NULL};
 
-/* What comes out: "LINE|text" of a job, "LINE!fault: why" of a fault, a line each. */
+/*
+ * Writes one line into @got for each result: "LINE|text" for a job, "LINE!fault: why" for a fault.
+ */
 static void read_all(FILE *f, const char *name, const struct jobfile_form *form, struct buf *got)
 {
 	struct jobfile *j = jobfile_open(f, name, form);
@@ -71,7 +74,7 @@ static void lines_end_with_lf_crlf_or_the_file(void **state)
 	ASSERT_JSONL("a\n  ", "1|a\n");
 }
 
-static void the_byte_order_mark_is_the_files_not_the_texts(void **state)
+static void only_a_leading_byte_order_mark_is_dropped(void **state)
 {
 	ASSERT_JSONL(BOM "a\nx" BOM "y\n", "1|a\n2|x" BOM "y\n");
 	ASSERT_CSV(BOM "id,a\n1,x" BOM "y\n",
@@ -86,7 +89,7 @@ static void a_line_over_1_mib_is_a_fault_and_the_next_is_read(void **state)
 	memset(text, 'x', n);
 	memcpy(text + n, "\nb", 2);
 	assert_read("x.jsonl", &by_name, text, n + 2, "1!too_large: over 1 MiB\n2|b\n");
-	memset(text, ' ', n); /* what was cut off may be the job */
+	memset(text, ' ', n); /* the part that was cut off may hold the job */
 	text[n - 1] = 'x';
 	assert_read("x.jsonl", &by_name, text, n + 2, "1!too_large: over 1 MiB\n2|b\n");
 	free(text);
@@ -94,7 +97,7 @@ static void a_line_over_1_mib_is_a_fault_and_the_next_is_read(void **state)
 
 /* ---- CSV ---- */
 
-static void columns_with_a_jobs_names_are_the_jobs_the_others_variables(void **state)
+static void columns_become_job_members_or_variables(void **state)
 {
 	ASSERT_CSV(
 		"plan,id,source,revision,profile,task,language,stakes,not_after,batch,tenant,subject,name\n"
@@ -118,7 +121,7 @@ static void an_empty_cell_is_left_out(void **state)
 		   "2|{\"id\":\"\",\"variables\":{\"y\":\"z\"}}\n");
 }
 
-/* What is no number stays text: the schema refuses it then. */
+/* A value that is not a number stays a text, and the schema then refuses it. */
 static void a_revision_is_the_only_number(void **state)
 {
 	assert_mapped((const char *const[]){"revision=revision"}, 1, "id,revision\n1,07\n1,7\n",
@@ -144,8 +147,11 @@ static void a_row_that_does_not_fit_is_a_fault_of_its_own(void **state)
 		"5|{\"id\":\"4\",\"variables\":{\"x\":\"e\"}}\n");
 }
 
-/* Excel and LibreOffice put delimiters behind the last field and below the last row; "sep=" tells Excel alone something. */
-static void what_spreadsheets_put_around_a_table_is_no_part_of_it(void **state)
+/*
+ * Excel and LibreOffice add delimiters after the last field and below the last row. A line "sep="
+ * is a hint for Excel only.
+ */
+static void padding_from_spreadsheets_is_ignored(void **state)
 {
 	ASSERT_CSV("id,x,,\n1,a,,\n2,b\n3,c,,,,,\n,,,\n,\n\"\"\n4,d,,e\n",
 		   "2|{\"id\":\"1\",\"variables\":{\"x\":\"a\"}}\n"
@@ -184,7 +190,7 @@ static void a_file_whose_form_is_broken_gives_no_job(void **state)
 		"the quote that opens here is closed in line 2 before a character that is no delimiter; --delimiter names another\n");
 }
 
-static void a_header_that_cannot_be_is_refused(void **state)
+static void an_invalid_header_is_refused(void **state)
 {
 	const char *const unknown[] = {"id=nmae"}, *const met[] = {"name=id"};
 
@@ -220,9 +226,9 @@ static void a_header_of_too_many_columns_is_refused(void **state)
 	buf_release(&text);
 }
 
-/* ---- which it is ---- */
+/* ---- choosing the format ---- */
 
-static void the_name_tells_the_format_unless_told(void **state)
+static void the_file_name_gives_the_default_format(void **state)
 {
 	static const char text[] = "id\tx,y\n1\t2,3\n";
 	static const char tabs[] = "2|{\"id\":\"1\",\"variables\":{\"x,y\":\"2,3\"}}\n";
@@ -253,7 +259,7 @@ static void assert_form_fault(struct jobfile_form form, const char *want)
 	assert_non_null(strstr(err.text, want));
 }
 
-static void a_form_that_cannot_be_is_refused(void **state)
+static void invalid_options_are_refused(void **state)
 {
 	const char *const map[] = {"name"}, *const nothing[] = {"=name"}, *const column[] = {"a="};
 	const char *const jsonl[] = {"-"};
@@ -275,7 +281,7 @@ static void a_form_that_cannot_be_is_refused(void **state)
 	assert_int_equal(jobfile_check(&form, jsonl, 1, &err), ST_OK);
 }
 
-/* ---- what is no file ---- */
+/* ---- pipes and unreadable files ---- */
 
 static void a_pipe_is_read_twice_as_well(void **state)
 {
@@ -293,7 +299,7 @@ static void a_pipe_is_read_twice_as_well(void **state)
 	buf_release(&got);
 }
 
-static void what_cannot_be_read_is_no_empty_file(void **state)
+static void a_read_error_is_not_an_empty_file(void **state)
 {
 	const char *const name[] = {"x.csv", "x.jsonl"};
 
@@ -307,7 +313,7 @@ static void what_cannot_be_read_is_no_empty_file(void **state)
 	}
 }
 
-static void what_became_of_the_columns_is_told(void **state)
+static void the_use_of_each_column_is_reported(void **state)
 {
 	const char text[] = "name,id,plan,task\n";
 	FILE *f = fmemopen((void *)(uintptr_t)text, sizeof(text) - 1, "r");
@@ -326,24 +332,24 @@ int main(void)
 {
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(lines_end_with_lf_crlf_or_the_file),
-		cmocka_unit_test(the_byte_order_mark_is_the_files_not_the_texts),
+		cmocka_unit_test(only_a_leading_byte_order_mark_is_dropped),
 		cmocka_unit_test(a_line_over_1_mib_is_a_fault_and_the_next_is_read),
-		cmocka_unit_test(columns_with_a_jobs_names_are_the_jobs_the_others_variables),
+		cmocka_unit_test(columns_become_job_members_or_variables),
 		cmocka_unit_test(numbers_and_dates_are_text_as_written),
 		cmocka_unit_test(an_empty_cell_is_left_out),
 		cmocka_unit_test(a_revision_is_the_only_number),
 		cmocka_unit_test(a_map_gives_a_column_another_name_or_several),
 		cmocka_unit_test(a_row_that_does_not_fit_is_a_fault_of_its_own),
-		cmocka_unit_test(what_spreadsheets_put_around_a_table_is_no_part_of_it),
+		cmocka_unit_test(padding_from_spreadsheets_is_ignored),
 		cmocka_unit_test(a_row_over_1_mib_is_a_fault_and_the_next_is_read),
 		cmocka_unit_test(a_file_whose_form_is_broken_gives_no_job),
-		cmocka_unit_test(a_header_that_cannot_be_is_refused),
+		cmocka_unit_test(an_invalid_header_is_refused),
 		cmocka_unit_test(a_header_of_too_many_columns_is_refused),
-		cmocka_unit_test(the_name_tells_the_format_unless_told),
-		cmocka_unit_test(a_form_that_cannot_be_is_refused),
+		cmocka_unit_test(the_file_name_gives_the_default_format),
+		cmocka_unit_test(invalid_options_are_refused),
 		cmocka_unit_test(a_pipe_is_read_twice_as_well),
-		cmocka_unit_test(what_cannot_be_read_is_no_empty_file),
-		cmocka_unit_test(what_became_of_the_columns_is_told),
+		cmocka_unit_test(a_read_error_is_not_an_empty_file),
+		cmocka_unit_test(the_use_of_each_column_is_reported),
 	};
 	return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -1,3 +1,4 @@
+/* tests/unit/test_json.c - the strict JSON reader, its getters, and the writer. */
 #include "base/json.h"
 
 #include <setjmp.h>
@@ -30,7 +31,7 @@ static struct json *read_fine(const char *text)
 	return j;
 }
 
-/* What comes out of @text by json_print(). */
+/* Reads @text, and asserts that json_print() gives @want. */
 static void check_printed(const char *text, const char *want)
 {
 	struct json *j = read_fine(text);
@@ -52,7 +53,7 @@ static void each_kind_of_value_is_read(void **state)
 	check_printed("-12", "-12");
 	check_printed("1.5", "1.5");
 	check_printed("-0.0", "-0.0");
-	check_printed("2E+3", "2E+3"); /* what was no integer is read as none again */
+	check_printed("2E+3", "2E+3"); /* a double is not printed as an integer */
 	check_printed("1e-2", "1e-2");
 	check_printed("\"\"", "\"\"");
 	check_printed("[ ]", "[]");
@@ -81,7 +82,7 @@ static void nothing_is_empty(void **state)
 	check_fault(str_c(NULL), JSON_EMPTY, "no value");
 }
 
-/* What json-c 0.16 lets pass in its strict mode, each measured. */
+/* json-c 0.16 accepts each of these, even in its strict mode. */
 static void what_json_c_alone_lets_pass_is_refused(void **state)
 {
 	check_fault(STR_OF("{\"score\":1,\"score\":9}"), JSON_DUPLICATE_KEY, "'score'");
@@ -161,7 +162,7 @@ static const char *const no_json[] = {
 	"\"\\ud83d\\ud83d\"",
 };
 
-static void what_is_no_json_is_refused(void **state)
+static void invalid_json_is_refused(void **state)
 {
 	for (size_t i = 0; i < sizeof(no_json) / sizeof(no_json[0]); i++)
 		check_fault(str_c(no_json[i]), JSON_NOT_JSON, "byte");
@@ -220,7 +221,7 @@ static void keys_are_compared_as_they_read(void **state)
 		"{\"a\":{\"a\":{\"a\":1}},\"A\":[{\"a\":1},{\"a\":2}],\"é\":1,\"e\xCC\x81\":2}");
 }
 
-/* @inside @n_level brackets. */
+/* Puts @inside into @n_level pairs of brackets. */
 static struct str nested(struct arena *a, int n_level, const char *inside)
 {
 	struct str open, close;
@@ -230,7 +231,7 @@ static struct str nested(struct arena *a, int n_level, const char *inside)
 	return arena_printf(a, "%s%s%s", open.p, inside, close.p);
 }
 
-/* [1,1,..] of @n ones: n + 1 values. */
+/* Reads an array of @n ones. That is n + 1 values. */
 static enum json_fault read_ones(int n, struct err *err)
 {
 	struct json *j = NULL;
@@ -247,7 +248,7 @@ static enum json_fault read_ones(int n, struct err *err)
 	return fault;
 }
 
-static void what_is_sent_has_a_most_of_values(void **state)
+static void the_number_of_values_is_limited(void **state)
 {
 	struct json *j = NULL;
 	struct err err = {""};
@@ -436,12 +437,12 @@ int main(void)
 		cmocka_unit_test(a_byte_order_mark_in_front_is_skipped),
 		cmocka_unit_test(nothing_is_empty),
 		cmocka_unit_test(what_json_c_alone_lets_pass_is_refused),
-		cmocka_unit_test(what_is_no_json_is_refused),
+		cmocka_unit_test(invalid_json_is_refused),
 		cmocka_unit_test(numbers_end_at_64_bits_and_at_the_largest_double),
 		cmocka_unit_test(text_that_is_not_utf8_is_named_by_its_first_byte),
 		cmocka_unit_test(escapes_come_out_right),
 		cmocka_unit_test(keys_are_compared_as_they_read),
-		cmocka_unit_test(what_is_sent_has_a_most_of_values),
+		cmocka_unit_test(the_number_of_values_is_limited),
 		cmocka_unit_test(sixty_four_levels_and_no_more),
 		cmocka_unit_test(a_long_object_is_read_and_walked_in_linear_time),
 		cmocka_unit_test(getters_never_convert),

@@ -1,4 +1,7 @@
-/* tests/unit/test_kafka_option.c - which options are refused and why, and which advice follows librdkafka's words. */
+/*
+ * tests/unit/test_kafka_option.c - which Kafka options are refused and why, and which advice
+ * follows an error message of librdkafka.
+ */
 #include "kafka/option.h"
 
 #include <setjmp.h>
@@ -58,8 +61,8 @@ static void any_other_property_may_be_set(void **state)
 			fail_msg("%s", err.text);
 }
 
-/* Debian's; another build may be able to. */
-static void what_was_left_out_of_the_library_is_told_with_the_way_to_it(void **state)
+/* Debian builds librdkafka without this feature. Another build may have it. */
+static void a_feature_that_the_library_lacks_comes_with_advice(void **state)
 {
 	static const struct kafka_option oidc = {"sasl.oauthbearer.method", "oidc"};
 	struct err err = {""};
@@ -95,14 +98,14 @@ static void a_fault_is_known_by_version_and_value(void **state)
 	assert_non_null(kafka_fault_of(&alias, V2_6_0));
 	assert_null(kafka_fault_of(&scram, V2_6_1));
 	assert_null(kafka_fault_of(&plain, V2_0_2));
-	assert_false(kafka_fault_of(&scram, V2_0_2)->is_fatal); /* all is well with Kafka 3 */
+	assert_false(kafka_fault_of(&scram, V2_0_2)->is_fatal); /* it works with Kafka 3 */
 	assert_non_null(strstr(kafka_fault_of(&scram, V2_0_2)->fix, "PLAIN over TLS"));
 	assert_true(kafka_fault_of(&sticky, V2_9_0)->is_fatal);
 	assert_null(kafka_fault_of(&sticky, V2_10_0));
 }
 
-/* As librdkafka 2.0.2 said them of Kafka 4.4.0. */
-static void its_words_lead_to_the_fix(void **state)
+/* librdkafka 2.0.2 gave these messages against Kafka 4.4.0. */
+static void error_messages_lead_to_their_fix(void **state)
 {
 	static const struct {
 		const char *text, *fix;
@@ -141,10 +144,10 @@ int main(void)
 		cmocka_unit_test(what_draftmill_must_set_is_refused_with_the_reason),
 		cmocka_unit_test(an_unknown_property_and_a_bad_value_are_refused),
 		cmocka_unit_test(any_other_property_may_be_set),
-		cmocka_unit_test(what_was_left_out_of_the_library_is_told_with_the_way_to_it),
+		cmocka_unit_test(a_feature_that_the_library_lacks_comes_with_advice),
 		cmocka_unit_test(the_names_are_librdkafkas),
 		cmocka_unit_test(a_fault_is_known_by_version_and_value),
-		cmocka_unit_test(its_words_lead_to_the_fix),
+		cmocka_unit_test(error_messages_lead_to_their_fix),
 	};
 	return cmocka_run_group_tests(tests, NULL, NULL);
 }

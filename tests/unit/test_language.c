@@ -1,3 +1,4 @@
+/* tests/unit/test_language.c - language detection, and the IFEval checks that use it. */
 #include "base/os/file.h"
 #include "check/check.h"
 #include "check/text/language.h"
@@ -28,15 +29,18 @@ static const char *told(struct str text)
 	return code ? code : "-";
 }
 
-/* @unit so often that it is @n bytes or more. */
+/* Appends copies of @unit until at least @n bytes are added. */
 static void put_times(struct buf *out, const char *unit, size_t n)
 {
 	for (size_t end = out->n + n; out->n < end;)
 		buf_puts(out, unit);
 }
 
-/* tests/data/language/told.tsv: what langdetect 1.0.9 tells with each of 40 seeds, "-" for no letters, and the text. */
-static void told_as_the_original_does(void **state)
+/*
+ * Each line of tests/data/language/told.tsv holds a language and a text. langdetect 1.0.9 gives
+ * that language with each of 40 seeds. "-" stands for a text without letters.
+ */
+static void detection_agrees_with_langdetect(void **state)
 {
 	struct str all;
 	struct err err;
@@ -56,7 +60,7 @@ static void told_as_the_original_does(void **state)
 	assert_true(n_text > 90);
 }
 
-static void it_tells_55_languages(void **state)
+static void there_are_55_languages(void **state)
 {
 	size_t n = 0;
 
@@ -125,7 +129,7 @@ static void assert_green(const char *arguments, const char *text)
 		fail_msg("\"%s\" is red: %.*s", text, STR_ARG(r.detail));
 }
 
-/* Red at the first @place in @text; NULL = the whole text. */
+/* Asserts that the check is red at the first @place in @text. NULL stands for the whole text. */
 static void assert_red(const char *arguments, const char *text, const char *detail,
 		       const char *place)
 {
@@ -148,7 +152,7 @@ static void a_response_is_in_the_language(void **state)
 	assert_red(IN("en"), "Bitte antworten Sie bis Freitag auf diese Nachricht.",
 		   "the language looks like \"de\", \"en\" is wanted", NULL);
 	assert_green(IN("zh-cn"), "货物星期一送到，我们会提前打电话给您。");
-	assert_green(IN("de"), "1234!"); /* no letters, no other language */
+	assert_green(IN("de"), "1234!"); /* a text without letters is in no wrong language */
 	assert_red(IN("de"), " \n", "the text is empty", NULL);
 }
 
@@ -161,7 +165,7 @@ static void all_in_capitals_and_english(void **state)
 	assert_red(CAPITAL, IN_CAPITALS " É é", "not all in capital letters", "é");
 	assert_red(CAPITAL, "1234!", "not all in capital letters", NULL);
 	assert_red(CAPITAL, "", "the text is empty", NULL);
-	/* Right in fact, and red with the original as well. */
+	/* The text is English, but the original misjudges it too. */
 	assert_red(CAPITAL, "KEEP CALM AND KEEP WORKING, KIDS.",
 		   "the language looks like \"de\", \"en\" is wanted", NULL);
 }
@@ -200,7 +204,7 @@ static void an_unknown_language_is_refused_with_the_list(void **state)
 	}
 }
 
-static void it_says_what_is_wanted(void **state)
+static void a_check_describes_what_it_wants(void **state)
 {
 	static const struct {
 		const char *type, *english, *japanese;
@@ -222,7 +226,7 @@ static void it_says_what_is_wanted(void **state)
 	}
 }
 
-/* However long the draft, there is work left for other checks. */
+/* Even a long draft leaves some of the work limit to other checks. */
 static void the_work_is_bounded(void **state)
 {
 	struct buf text = BUF(300000);
@@ -235,8 +239,8 @@ static void the_work_is_bounded(void **state)
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
-		cmocka_unit_test(told_as_the_original_does),
-		cmocka_unit_test(it_tells_55_languages),
+		cmocka_unit_test(detection_agrees_with_langdetect),
+		cmocka_unit_test(there_are_55_languages),
 		cmocka_unit_test(only_the_first_characters_count),
 		cmocka_unit_test(an_address_does_not_count),
 		cmocka_unit_test(ill_formed_bytes_do_no_harm),
@@ -244,7 +248,7 @@ int main(void)
 		cmocka_unit_test(all_in_capitals_and_english),
 		cmocka_unit_test(all_in_lower_case_and_english),
 		cmocka_unit_test(an_unknown_language_is_refused_with_the_list),
-		cmocka_unit_test(it_says_what_is_wanted),
+		cmocka_unit_test(a_check_describes_what_it_wants),
 		cmocka_unit_test(the_work_is_bounded),
 	};
 

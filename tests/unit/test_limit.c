@@ -45,7 +45,7 @@ static void on_slot(void *owner)
 	w->served[w->n_served++] = who->name;
 }
 
-/* Runs until @n more are served, or @ms are over; milliseconds that it took. */
+/* Runs until @n more waiters are served or @ms have passed. Returns the milliseconds it took. */
 static int64_t run(struct world *w, size_t n, int64_t ms)
 {
 	const int64_t begin_ms = clock_mono_ms();
@@ -72,7 +72,7 @@ static struct limit *limit_of(struct world *w, int64_t requests_per_minute, int6
 					       .concurrency = concurrency});
 }
 
-static void no_limit_gives_always(void **state)
+static void without_a_limit_there_is_always_a_slot(void **state)
 {
 	struct world *w = *state;
 
@@ -128,14 +128,14 @@ static void those_who_wait_are_served_in_their_order(void **state)
 	limit_cancel(gives_up);
 	limit_cancel(NULL);
 	give(w, REPLY_complete, 0);
-	assert_int_equal(w->n_served, 0); /* from the loop only */
+	assert_int_equal(w->n_served, 0); /* waiters are served only from the event loop */
 	give(w, REPLY_complete, 0);
 	run(w, 2, 500);
 	assert_string_equal(w->served, "ac");
 	assert_false(limit_take(w->limit, 0));
 }
 
-/* Somebody who waits is not overtaken by one who asks when a slot has just come free. */
+/* A newcomer does not overtake a waiter when a slot has just become free. */
 static void the_queue_comes_before_a_newcomer(void **state)
 {
 	struct world *w = *state;
@@ -210,13 +210,16 @@ static void a_slow_start_grows_with_each_answer(void **state)
 	assert_false(limit_take(w->limit, 0)); /* two at once */
 	give(w, REPLY_rate_limited, 0);
 	take(w, 1);
-	assert_false(limit_take(w->limit, 0)); /* who asks too much does not help it grow */
+	assert_false(limit_take(w->limit, 0)); /* a refused request does not raise the limit */
 	give_n(w, REPLY_complete, 2);
 	take(w, 4);
 	assert_false(limit_take(w->limit, 0));
 }
 
-/* 60,000 a minute are 1,000 a second. A call larger than that goes when the bucket is full, and the next pays for it. */
+/*
+ * 60,000 tokens a minute are 1,000 a second. A larger call starts when the bucket is full, and the
+ * next call waits for the debt.
+ */
 static void tokens_are_limited_at_their_worst_case_and_corrected(void **state)
 {
 	struct world *w = *state;
@@ -229,7 +232,7 @@ static void tokens_are_limited_at_their_worst_case_and_corrected(void **state)
 	limit_wait(w->limit, &anybody, 200, on_slot, &a);
 	took_ms = run(w, 1, 1500);
 	assert_int_equal(w->n_served, 1);
-	assert_in_range(took_ms, 495, 505); /* 300 of debt and 200 */
+	assert_in_range(took_ms, 495, 505); /* 300 tokens of debt, and 200 for this call */
 	give(w, REPLY_complete, 900);
 	assert_true(limit_take(w->limit, 700));
 	assert_false(limit_take(w->limit, 500));
@@ -239,7 +242,7 @@ int main(void)
 {
 #define TEST(f) cmocka_unit_test_setup_teardown(f, setup, teardown)
 	const struct CMUnitTest tests[] = {
-		TEST(no_limit_gives_always),
+		TEST(without_a_limit_there_is_always_a_slot),
 		TEST(concurrency_is_kept),
 		TEST(those_who_wait_are_served_in_their_order),
 		TEST(the_least_served_party_goes_first),

@@ -1,3 +1,7 @@
+/*
+ * tests/unit/test_log.c - the log: one line an event, with escaped and bounded values. It never
+ * blocks.
+ */
 #include "base/json.h"
 #include "base/os/clock.h"
 #include "base/os/log.h"
@@ -11,7 +15,7 @@
 
 #include <cmocka.h>
 
-/* Standard error goes into a pipe, and what was written there comes out of said(). */
+/* Standard error goes into a pipe. said() returns what was written to it. */
 static int pipe_fd[2], real_stderr;
 
 static int catch_stderr(void **state)
@@ -41,7 +45,7 @@ static const char *said(void)
 	return line;
 }
 
-/* Said without its time, which must be one of now. */
+/* Returns the line without its timestamp, which must be the current time. */
 static const char *said_after_time(void)
 {
 	const char *line = said();
@@ -133,7 +137,7 @@ static void the_names_of_levels_are_read(void **state)
 	assert_int_equal(level, LOG_ERROR);
 }
 
-/* The pipe holds 64 KiB; 2,000 lines are more. With a blocking pipe this would hang. */
+/* 2,000 lines overflow the pipe's 64 KiB. A blocking write would hang here. */
 static void a_full_pipe_neither_blocks_nor_splits_a_line(void **state)
 {
 	size_t n_bytes = 0;
@@ -149,7 +153,7 @@ static void a_full_pipe_neither_blocks_nor_splits_a_line(void **state)
 	assert_in_range(n_bytes, 4096, 65536);
 }
 
-static void nobody_reading_is_no_end(void **state)
+static void a_closed_pipe_does_not_end_the_process(void **state)
 {
 	close(pipe_fd[0]);
 	errno = ERANGE;
@@ -169,7 +173,7 @@ int main(void)
 		LOG_TEST(lines_under_the_level_are_not_written),
 		LOG_TEST(the_names_of_levels_are_read),
 		LOG_TEST(a_full_pipe_neither_blocks_nor_splits_a_line),
-		LOG_TEST(nobody_reading_is_no_end),
+		LOG_TEST(a_closed_pipe_does_not_end_the_process),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);

@@ -1,4 +1,4 @@
-/* arena and buf. */
+/* tests/unit/test_memory.c - arenas and bounded buffers. */
 #include "base/arena.h"
 #include "base/buf.h"
 
@@ -137,7 +137,7 @@ static void a_buffer_ends_exactly_at_its_ceiling(void **state)
 	buf_release(&b);
 }
 
-static void what_would_pass_the_ceiling_is_dropped_whole(void **state)
+static void a_write_over_the_ceiling_is_dropped_whole(void **state)
 {
 	struct buf b = BUF(4);
 
@@ -172,7 +172,7 @@ int main(void)
 		cmocka_unit_test(freeing_no_arena_is_fine),
 		cmocka_unit_test(a_buffer_holds_what_is_put),
 		cmocka_unit_test(a_buffer_ends_exactly_at_its_ceiling),
-		cmocka_unit_test(what_would_pass_the_ceiling_is_dropped_whole),
+		cmocka_unit_test(a_write_over_the_ceiling_is_dropped_whole),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);

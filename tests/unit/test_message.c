@@ -1,3 +1,4 @@
+/* tests/unit/test_message.c - opening a Kafka record as plain JSON or as a CloudEvent. */
 #include "loop/message.h"
 
 #include <setjmp.h>
@@ -62,7 +63,7 @@ static void every_reason_has_a_name(void **state)
 	assert_int_equal(N_DEAD_REASONS, 14);
 }
 
-/* Read from the root of the work tree. */
+/* The path is relative to the root of the repository. */
 static void the_schema_lists_every_reason(void **state)
 {
 	static char text[1 << 16];
@@ -92,7 +93,7 @@ static void plain_json_is_its_own_body(void **state)
 	assert_int_equal(read_value(f, "\xEF\xBB\xBF{}"), DEAD_NONE);
 }
 
-static void what_is_no_json_object_is_dead(void **state)
+static void anything_but_a_json_object_is_a_dead_letter(void **state)
 {
 	struct fixture *f = *state;
 
@@ -121,7 +122,7 @@ static void a_value_has_a_cap(void **state)
 	memcpy(p, "{}", 2);
 	assert_int_equal(read_with(f, (struct str){p, n}, NULL, 0), DEAD_too_large);
 	assert_int_equal(read_with(f, (struct str){p, n - 1}, NULL, 0), DEAD_NONE);
-	p[n - 1] = (char)0xFF; /* too large comes before not UTF-8 */
+	p[n - 1] = (char)0xFF; /* the size is checked before the encoding */
 	assert_int_equal(read_with(f, (struct str){p, n}, NULL, 0), DEAD_too_large);
 	free(p);
 }
@@ -146,7 +147,7 @@ static void a_structured_event_carries_the_job_as_data(void **state)
 	assert_str(f->m.traceparent, TRACE);
 }
 
-static void a_faulty_structured_event_is_dead(void **state)
+static void a_faulty_structured_event_is_a_dead_letter(void **state)
 {
 	struct fixture *f = *state;
 
@@ -288,10 +289,10 @@ int main(void)
 		TEST(every_reason_has_a_name),
 		TEST(the_schema_lists_every_reason),
 		TEST(plain_json_is_its_own_body),
-		TEST(what_is_no_json_object_is_dead),
+		TEST(anything_but_a_json_object_is_a_dead_letter),
 		TEST(a_value_has_a_cap),
 		TEST(a_structured_event_carries_the_job_as_data),
-		TEST(a_faulty_structured_event_is_dead),
+		TEST(a_faulty_structured_event_is_a_dead_letter),
 		TEST(binary_mode_is_in_the_headers),
 		TEST(in_structured_mode_headers_do_not_count),
 		TEST(the_last_of_two_headers_counts),

@@ -1,4 +1,7 @@
-/* tests/unit/test_metrics.c - the text for Prometheus: values, labels, buckets, worked out by hand. */
+/*
+ * tests/unit/test_metrics.c - the text for Prometheus. The expected values, labels and buckets were
+ * worked out by hand.
+ */
 #include "work/watch/metrics.h"
 
 #include <setjmp.h>
@@ -42,7 +45,7 @@ static int teardown(void **state)
 	return 0;
 }
 
-/* The lines of one metric, without its head. */
+/* Returns the sample lines of one metric, without HELP and TYPE. */
 static const char *lines_of(struct world *w, const char *name)
 {
 	static char found[32768];
@@ -80,7 +83,7 @@ static void a_plain_number_has_a_head_and_a_line(void **state)
 	assert_string_equal(lines_of(w, "jobs_in_flight"), "draftmill_jobs_in_flight 3\n");
 }
 
-static void every_value_of_one_label_is_told_from_the_start(void **state)
+static void every_value_of_one_label_is_listed_from_the_start(void **state)
 {
 	struct world *w = *state;
 
@@ -110,7 +113,7 @@ static void a_stop_reason_brings_its_outcome(void **state)
 			       "stop_reason=\"no_issues\"} 0\n"));
 }
 
-static void of_several_labels_only_what_was_counted_is_told(void **state)
+static void with_several_labels_only_counted_series_are_listed(void **state)
 {
 	struct world *w = *state;
 
@@ -139,7 +142,7 @@ static void money_is_exact_to_the_micro_dollar(void **state)
 			    "draftmill_cost_usd_total{model=\"say \\\"hi\\\" \\\\o/\"} 2\n");
 }
 
-static void a_model_has_its_name_when_it_is_met_and_the_201st_the_empty_one(void **state)
+static void models_beyond_200_share_the_empty_name(void **state)
 {
 	struct world *w = *state;
 	char name[16];
@@ -156,7 +159,10 @@ static void a_model_has_its_name_when_it_is_met_and_the_201st_the_empty_one(void
 							   "\"complete\"} 2\n"));
 }
 
-/* 1 and 2 are at their bounds, 3 is over 2, 501 over 500, 200000 at the last and 200001 over it: 400,508 in all. */
+/*
+ * 1, 2 and 200000 lie on a bucket's bound. 3, 501 and 200001 lie just over one. Their sum is
+ * 400,508.
+ */
 static void buckets_count_what_is_at_most_their_bound(void **state)
 {
 	static const int64_t writes[] = {1, 2, 3, 501, 200000, 200001};
@@ -196,7 +202,7 @@ static void buckets_count_what_is_at_most_their_bound(void **state)
 			    "draftmill_commit_writes_count 6\n");
 }
 
-static void times_are_told_in_seconds(void **state)
+static void times_are_given_in_seconds(void **state)
 {
 	struct world *w = *state;
 
@@ -215,7 +221,7 @@ static void times_are_told_in_seconds(void **state)
 			       "draftmill_stage_seconds_count{stage=\"slot\"} 1\n"));
 }
 
-static void nobody_need_count(void **state)
+static void null_metrics_are_ignored(void **state)
 {
 	metrics_add(NULL, messages_total, 1, 0);
 	metrics_observe(NULL, commit_writes, 1, 0);
@@ -228,14 +234,14 @@ int main(void)
 #define TEST(f) cmocka_unit_test_setup_teardown(f, setup, teardown)
 	const struct CMUnitTest tests[] = {
 		TEST(a_plain_number_has_a_head_and_a_line),
-		TEST(every_value_of_one_label_is_told_from_the_start),
+		TEST(every_value_of_one_label_is_listed_from_the_start),
 		TEST(a_stop_reason_brings_its_outcome),
-		TEST(of_several_labels_only_what_was_counted_is_told),
+		TEST(with_several_labels_only_counted_series_are_listed),
 		TEST(money_is_exact_to_the_micro_dollar),
-		TEST(a_model_has_its_name_when_it_is_met_and_the_201st_the_empty_one),
+		TEST(models_beyond_200_share_the_empty_name),
 		TEST(buckets_count_what_is_at_most_their_bound),
-		TEST(times_are_told_in_seconds),
-		TEST(nobody_need_count),
+		TEST(times_are_given_in_seconds),
+		TEST(null_metrics_are_ignored),
 	};
 	return cmocka_run_group_tests(tests, NULL, NULL);
 }

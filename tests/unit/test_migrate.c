@@ -1,3 +1,7 @@
+/*
+ * tests/unit/test_migrate.c - applying and checking migrations. Each test starts with an empty
+ * database. Most use two small migrations; the last two use the program's own.
+ */
 #include "trail/migrate.h"
 
 #include "base/os/file.h"
@@ -14,7 +18,6 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
-/* Each test has a database without a schema and two small migrations; the last two have the program's own. */
 enum { N = 2 };
 static struct arena *a;
 static struct migration m[N + 1];
@@ -180,13 +183,13 @@ static void a_check_needs_no_right_to_write(void **state)
 	assert_non_null(strstr(err.text, "0001_first.sql; run `draftmill migrate`"));
 	assert_migrate(N, N);
 	assert_int_equal(check(" user=draftmill_reader", N, &err), ST_OK);
-	/* The program before this one goes on while the others are updated. */
+	/* An older worker keeps running while the others are updated. */
 	assert_int_equal(check(" user=draftmill_reader", N - 1, &err), ST_OK);
 	set(0, "0001_first.sql", "select 1");
 	assert_int_equal(check(" user=draftmill_reader", N, &err), ST_INVALID);
 }
 
-static void a_stranger_may_not_migrate(void **state)
+static void a_role_without_rights_may_not_migrate(void **state)
 {
 	struct err err = {""};
 
@@ -198,8 +201,8 @@ static void a_stranger_may_not_migrate(void **state)
 	pg_free(pg);
 }
 
-/* A new file in sql/ wants its line in migrate.c. */
-static void the_program_has_the_files_in_it(void **state)
+/* A new file in sql/ needs a line in trail/migrate.c. */
+static void every_migration_is_embedded(void **state)
 {
 	const char *const *name;
 	struct str text;
@@ -221,7 +224,7 @@ static void the_program_has_the_files_in_it(void **state)
 	assert_int_equal(n_number, n);
 }
 
-static void they_make_the_schema(void **state)
+static void the_embedded_migrations_make_the_schema(void **state)
 {
 	struct err err = {""};
 	int n;
@@ -251,9 +254,9 @@ int main(void)
 		TEST(a_database_of_a_newer_program_is_refused),
 		TEST(two_at_the_same_moment_both_succeed),
 		TEST(a_check_needs_no_right_to_write),
-		TEST(a_stranger_may_not_migrate),
-		TEST(the_program_has_the_files_in_it),
-		TEST(they_make_the_schema),
+		TEST(a_role_without_rights_may_not_migrate),
+		TEST(every_migration_is_embedded),
+		TEST(the_embedded_migrations_make_the_schema),
 	};
 
 	return cmocka_run_group_tests(tests, database_start_private, database_stop);

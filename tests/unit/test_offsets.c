@@ -1,4 +1,4 @@
-/* tests/unit/test_offsets.c - an intake offset passes only what is settled. */
+/* tests/unit/test_offsets.c - an intake offset advances only over records that are settled. */
 #include "work/offsets.h"
 
 #include <setjmp.h>
@@ -10,7 +10,7 @@
 
 struct world {
 	struct offsets *offsets;
-	char told[256]; /* "TOPIC/PARTITION:OFFSET " for each mark raised */
+	char told[256]; /* "TOPIC/PARTITION:OFFSET " for each offset that is reported */
 };
 
 static const struct str jobs = STR("jobs"), urgent = STR("urgent");
@@ -53,7 +53,7 @@ static void settle(struct world *w, int64_t offset)
 	offsets_settle(w->offsets, jobs, 0, offset);
 }
 
-static void in_order_each_settled_record_raises_it(void **state)
+static void in_order_each_settled_record_raises_the_offset(void **state)
 {
 	struct world *w = *state;
 
@@ -64,7 +64,7 @@ static void in_order_each_settled_record_raises_it(void **state)
 	assert_string_equal(w->told, "jobs/0:8 jobs/0:9 jobs/0:10 ");
 }
 
-static void out_of_order_the_oldest_open_one_holds_it(void **state)
+static void the_oldest_open_record_holds_the_offset_back(void **state)
 {
 	struct world *w = *state;
 
@@ -78,7 +78,7 @@ static void out_of_order_the_oldest_open_one_holds_it(void **state)
 	assert_string_equal(w->told, "jobs/0:1 jobs/0:4 ");
 }
 
-static void offsets_without_a_record_are_passed_with_what_is_before_them(void **state)
+static void offsets_without_a_record_are_skipped(void **state)
 {
 	struct world *w = *state;
 
@@ -91,27 +91,27 @@ static void offsets_without_a_record_are_passed_with_what_is_before_them(void **
 	assert_string_equal(w->told, "jobs/0:9 ");
 }
 
-static void the_end_of_a_topic_made_anew_is_lower(void **state)
+static void a_recreated_topic_has_a_lower_end(void **state)
 {
 	struct world *w = *state;
 
 	begin(w, 5, 8);
 	settle(w, 5);
 	offsets_pass(w->offsets, jobs, 0, 8);
-	assert_string_equal(w->told, "jobs/0:6 jobs/0:6 "); /* 6 and 7 are open still */
+	assert_string_equal(w->told, "jobs/0:6 jobs/0:6 "); /* 6 and 7 are still open */
 	settle(w, 6);
-	settle(w, 8); /* of the old one */
+	settle(w, 8); /* a record of the old topic */
 	settle(w, 7);
 	assert_string_equal(w->told, "jobs/0:6 jobs/0:6 jobs/0:7 jobs/0:8 ");
 	offsets_pass(w->offsets, jobs, 0, 0);
 	assert_string_equal(w->told, "jobs/0:6 jobs/0:6 jobs/0:7 jobs/0:8 jobs/0:0 ");
 }
 
-static void each_is_told_again_as_it_was(void **state)
+static void all_offsets_can_be_reported_again(void **state)
 {
 	struct world *w = *state;
 
-	offsets_begin(w->offsets, urgent, 2, 4); /* where it begins is told with them */
+	offsets_begin(w->offsets, urgent, 2, 4); /* a partition's first offset is reported too */
 	begin(w, 0, 1);
 	settle(w, 0);
 	w->told[0] = '\0';
@@ -130,7 +130,7 @@ static void a_gap_between_records_is_no_hole(void **state)
 	assert_string_equal(w->told, "jobs/0:8 jobs/0:9 ");
 }
 
-static void an_empty_partition_has_its_end_as_mark(void **state)
+static void an_empty_partition_reports_its_end(void **state)
 {
 	struct world *w = *state;
 
@@ -177,13 +177,13 @@ static void a_partition_that_went_away_raises_nothing(void **state)
 	assert_string_equal(w->told, "jobs/1:1 ");
 }
 
-static void it_comes_back_and_is_read_again_from_before(void **state)
+static void a_returning_partition_is_read_again(void **state)
 {
 	struct world *w = *state;
 
 	begin(w, 0, 2);
 	settle(w, 0);
-	begin(w, 1, 3); /* the rest is given again */
+	begin(w, 1, 3); /* the rest is delivered again */
 	settle(w, 1);
 	settle(w, 3);
 	settle(w, 2);
@@ -206,18 +206,18 @@ int main(void)
 {
 #define TEST(f) cmocka_unit_test_setup_teardown(f, setup, teardown)
 	const struct CMUnitTest tests[] = {
-		TEST(in_order_each_settled_record_raises_it),
-		TEST(out_of_order_the_oldest_open_one_holds_it),
-		TEST(offsets_without_a_record_are_passed_with_what_is_before_them),
+		TEST(in_order_each_settled_record_raises_the_offset),
+		TEST(the_oldest_open_record_holds_the_offset_back),
+		TEST(offsets_without_a_record_are_skipped),
 		TEST(a_gap_between_records_is_no_hole),
-		TEST(an_empty_partition_has_its_end_as_mark),
+		TEST(an_empty_partition_reports_its_end),
 		TEST(partitions_and_topics_are_apart),
 		TEST(what_is_not_open_is_ignored),
 		TEST(a_partition_that_went_away_raises_nothing),
-		TEST(it_comes_back_and_is_read_again_from_before),
+		TEST(a_returning_partition_is_read_again),
 		TEST(thousands_may_be_open),
-		TEST(the_end_of_a_topic_made_anew_is_lower),
-		TEST(each_is_told_again_as_it_was),
+		TEST(a_recreated_topic_has_a_lower_end),
+		TEST(all_offsets_can_be_reported_again),
 	};
 	return cmocka_run_group_tests(tests, NULL, NULL);
 }

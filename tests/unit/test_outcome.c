@@ -1,3 +1,4 @@
+/* tests/unit/test_outcome.c - stop reasons: their names, their outcomes and their precedence. */
 #include "loop/stop_reason.h"
 
 #include <setjmp.h>
@@ -38,7 +39,7 @@ static void only_verified_work_passes(void **state)
 	assert_int_equal(stop_reason_outcome(STOP_poison), OUTCOME_failed);
 }
 
-/* The orders that the design states. */
+/* When two reasons apply, the one that is listed first wins. */
 static void reasons_stand_in_order_of_precedence(void **state)
 {
 	assert_true(STOP_critique_invalid < STOP_unactionable);
@@ -58,7 +59,7 @@ static void outcomes_have_names(void **state)
 	assert_int_equal(N_OUTCOMES, 4);
 }
 
-/* Read from the root of the work tree. */
+/* The path is relative to the root of the repository. */
 static void the_schema_lists_every_reason(void **state)
 {
 	static char text[1 << 16];

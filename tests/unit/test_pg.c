@@ -1,4 +1,7 @@
-/* tests/unit/test_pg.c - a connection to a real PostgreSQL: blocking, and as a pipeline on the loop. */
+/*
+ * tests/unit/test_pg.c - a connection to a real PostgreSQL, both blocking and as a pipeline on the
+ * event loop.
+ */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stdio.h>
@@ -46,7 +49,7 @@ static void test_query_gives_text_null_numbers_and_bytes(void **state)
 	pg_free(pg);
 }
 
-static void test_errors_of_a_query_are_told(void **state)
+static void test_errors_of_a_query_are_reported(void **state)
 {
 	struct pg *pg;
 	struct err err;
@@ -69,8 +72,11 @@ struct world {
 	struct reactor *reactor;
 	struct timer *limit;
 	struct pg *pg;
-	char story
-		[400]; /* u(p) d(own) a(nswer)VALUE e(rror)SQLSTATE s(ynced) S(ynced with error)SQLSTATE */
+	/*
+	 * The callbacks in order: u = up, d = down, aVALUE = answer, eSQLSTATE = error,
+	 * s = synced, SSQLSTATE = synced with an error.
+	 */
+	char story[400];
 	void (*on_up)(struct world *);
 	int n_up, stop_after_ups, n_down, stop_after_downs, n_sync, stop_after_syncs;
 };
@@ -222,7 +228,7 @@ static void test_a_lost_connection_comes_back(void **state)
 	assert_true(strcmp(w.story, "u e d u ") == 0 || strcmp(w.story, "u d u ") == 0);
 }
 
-/* More than a socket holds, both ways: would stand still if either side waited for the other. */
+/* Sends and receives more than a socket holds. It deadlocks if either side waits for the other. */
 static void much(struct world *w)
 {
 	struct buf text = BUF(64 << 20);
@@ -235,7 +241,10 @@ static void much(struct world *w)
 	buf_release(&text);
 }
 
-/* Ended by the server while we send: libpq then closes the socket by itself, before the loop has told anybody. */
+/*
+ * The server ends the session while we send. libpq then closes the socket itself, before the event
+ * loop reports anything.
+ */
 static void end_session(struct world *w)
 {
 	struct pg *other;
@@ -261,14 +270,14 @@ static void lose_socket_to_another(struct world *w)
 	if (w->n_up > 1)
 		return;
 	end_session(w);
-	int fd = eventfd(0, 0); /* gets the number that came free */
+	int fd = eventfd(0, 0); /* reuses the descriptor that became free */
 	struct watch *watch = watch_new(w->reactor, fd, on_nothing, NULL);
 	watch_set(watch, WATCH_READ);
 	watch_close(watch);
 	close(fd);
 }
 
-static void test_the_number_of_a_lost_socket_is_free_at_once(void **state)
+static void test_the_descriptor_of_a_lost_socket_is_free_at_once(void **state)
 {
 	struct world w = {.on_up = lose_socket_to_another, .stop_after_ups = 2};
 	run(&w, database_conninfo());
@@ -333,7 +342,7 @@ static void test_a_host_name_is_resolved(void **state)
 	assert_string_equal(w.story, "u a1 a2 s a2 s ");
 }
 
-/* ---- what a session is given ---- */
+/* ---- session settings ---- */
 
 static void look_at_settings(struct world *w)
 {
@@ -343,7 +352,7 @@ static void look_at_settings(struct world *w)
 	pg_sync(w->pg);
 }
 
-static void test_a_session_has_our_settings_and_over_them_the_users(void **state)
+static void test_the_users_session_settings_override_ours(void **state)
 {
 	char conninfo[800];
 	struct world w = {.on_up = look_at_settings, .stop_after_syncs = 1};
@@ -358,7 +367,9 @@ static void test_a_session_has_our_settings_and_over_them_the_users(void **state
 	assert_string_equal(w.story, "u aforce_generic_plan a30s a9s s ");
 }
 
-/* The test's server wants no password: what counts here is that a command that fails is no connection. */
+/*
+ * The test server needs no password. The point is that a failing command prevents the connection.
+ */
 static void test_without_the_commands_password_there_is_no_connection(void **state)
 {
 	static const char *const fine[] = {"echo", "secret", NULL}, *const bad[] = {"false", NULL};
@@ -376,7 +387,8 @@ static void test_without_the_commands_password_there_is_no_connection(void **sta
 	run(&w, database_conninfo());
 	assert_string_equal(w.story, "u a1 a2 s a2 s ");
 	pg_password_command((const char *const[]){"sleep", "1000", NULL});
-	struct reactor *reactor = reactor_new(); /* ended while it asks */
+	/* The connection is closed while the command runs. */
+	struct reactor *reactor = reactor_new();
 	pg = pg_open(reactor, database_conninfo(), "test", &events, &w);
 	struct timer *timer = timer_new(reactor, stop_loop, reactor);
 	timer_start(timer, 50, 0);
@@ -476,16 +488,16 @@ int main(void)
 {
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(test_query_gives_text_null_numbers_and_bytes),
-		cmocka_unit_test(test_errors_of_a_query_are_told),
+		cmocka_unit_test(test_errors_of_a_query_are_reported),
 		cmocka_unit_test(test_answers_come_in_order_and_names_are_prepared_once),
 		cmocka_unit_test(test_an_error_ends_its_batch_alone_and_names_the_first),
 		cmocka_unit_test(test_a_name_skipped_by_an_error_is_prepared_later),
 		cmocka_unit_test(test_a_lost_connection_comes_back),
-		cmocka_unit_test(test_the_number_of_a_lost_socket_is_free_at_once),
+		cmocka_unit_test(test_the_descriptor_of_a_lost_socket_is_free_at_once),
 		cmocka_unit_test(test_a_socket_lost_with_unsent_bytes_is_watched_no_more),
 		cmocka_unit_test(test_an_absent_server_is_tried_again_and_again),
 		cmocka_unit_test(test_large_batches_flow_both_ways),
-		cmocka_unit_test(test_a_session_has_our_settings_and_over_them_the_users),
+		cmocka_unit_test(test_the_users_session_settings_override_ours),
 		cmocka_unit_test(test_without_the_commands_password_there_is_no_connection),
 		cmocka_unit_test(test_secrets_of_a_conninfo),
 		cmocka_unit_test(test_a_host_name_is_resolved),

@@ -1,4 +1,7 @@
-/* tests/unit/test_producer.c - records arrive as given, each with one report, whatever the cluster does. */
+/*
+ * tests/unit/test_producer.c - records arrive unchanged, and each gets exactly one delivery report,
+ * whatever the cluster does.
+ */
 #include "beat.h"
 #include "fake_kafka.h"
 #include "fake_resolver.h"
@@ -197,14 +200,14 @@ static void a_record_that_the_broker_finds_too_large_is_invalid(void **state)
 	send(w, "k", STR_OF("v"), NULL, 0);
 	reactor_run(w->reactor);
 	assert_int_equal(w->status, ST_INVALID);
-	/* The next one is not held back by it. */
+	/* The failure does not block the next record. */
 	w->stop_at = 2;
 	send(w, "k", STR_OF("v"), NULL, 0);
 	reactor_run(w->reactor);
 	assert_int_equal(w->status, ST_OK);
 }
 
-static void what_passes_by_itself_is_not_reported(void **state)
+static void a_transient_error_is_not_reported(void **state)
 {
 	struct world *w = *state;
 
@@ -219,7 +222,7 @@ static void after_a_fatal_error_all_is_reported_and_a_new_producer_goes_on(void 
 {
 	struct world *w = *state;
 
-	/* Sequence numbers that the broker does not follow: librdkafka gives up for good. */
+	/* After a sequence error from the broker, librdkafka gives up for good. */
 	fake_kafka_fail(w->kafka, PRODUCE, 1, OUT_OF_ORDER_SEQUENCE, 0);
 	w->send_again = true;
 	w->stop_at = 3;
@@ -235,7 +238,7 @@ static void after_a_fatal_error_all_is_reported_and_a_new_producer_goes_on(void 
 	assert_int_equal(w->status, ST_OK);
 }
 
-/* A thread of librdkafka waits for a name server, and a request is on its way whose answer never comes. */
+/* One thread of librdkafka waits for a name server, and one request never gets its answer. */
 static void a_fatal_error_does_not_hold_up_the_loop(void **state)
 {
 	static const struct kafka_option option[] = {{"enable.sparse.connections", "false"},
@@ -271,7 +274,7 @@ static void a_fatal_error_does_not_hold_up_the_loop(void **state)
 	beat_end(&beat);
 }
 
-static void without_a_broker_a_record_is_down_after_its_time(void **state)
+static void without_a_broker_a_record_times_out(void **state)
 {
 	static const struct kafka_option option[] = {{"message.timeout.ms", "300"}};
 	struct world *w = *state;
@@ -324,10 +327,10 @@ int main(void)
 		TEST(a_record_over_the_limit_is_refused_at_once),
 		TEST(a_record_of_2_MiB_passes),
 		TEST(a_record_that_the_broker_finds_too_large_is_invalid),
-		TEST(what_passes_by_itself_is_not_reported),
+		TEST(a_transient_error_is_not_reported),
 		TEST(after_a_fatal_error_all_is_reported_and_a_new_producer_goes_on),
 		TEST(a_fatal_error_does_not_hold_up_the_loop),
-		TEST(without_a_broker_a_record_is_down_after_its_time),
+		TEST(without_a_broker_a_record_times_out),
 		TEST(nothing_is_reported_after_the_end),
 		TEST(wrong_options_are_named),
 	};

@@ -1,4 +1,7 @@
-/* What is too large for a prompt, at its limit and one over it: refused for a stated reason, or cut with a mark; never silently. */
+/*
+ * tests/unit/test_prompt_budget.c - the size limits of a prompt, at each limit and one over it.
+ * Material that is too large is refused with a reason or cut visibly, never dropped silently.
+ */
 #include "loop/loop.h"
 #include "loop/prompt.h"
 #include "loop/tool.h"
@@ -33,7 +36,10 @@ static void put_filled(struct json_out *o, const char *key, int64_t n)
 	buf_release(&text);
 }
 
-/* A job with a variable of @n_value bytes that many checks quote in its prompts, and a task of @n_task. */
+/*
+ * Makes a job with a task of @n_task bytes, and a variable of @n_value bytes that many checks quote
+ * in its prompts.
+ */
 static struct job *quoting_job(struct arena *a, const struct profile *p, int64_t n_value,
 			       int64_t n_task)
 {
@@ -84,7 +90,7 @@ static int64_t user_bytes(const struct profile *p, const struct job *job)
 	return n;
 }
 
-/* The job's first call, or why there is none. */
+/* Starts the job. Returns the reason if it ends before its first call. */
 static enum stop_reason first(struct arena *a, const struct profile *p, const struct job *job)
 {
 	struct loop *loop = loop_new(a, job, p);
@@ -127,7 +133,9 @@ static void a_prompt_over_the_tokens_of_its_job_ends_it(void **state)
 	assert_int_equal(first(*state, p, job), STOP_budget);
 }
 
-/* What the worker says of a job with @member, a list or map of @n equal items. */
+/*
+ * Reads a job whose @member is a list or map of @n equal items, and returns its dead-letter reason.
+ */
 static enum dead_reason reason_of(struct arena *a, const char *member, const char *item, int n)
 {
 	const bool is_map = strstr(item, "%d") && item[0] == '"';
@@ -141,7 +149,7 @@ static enum dead_reason reason_of(struct arena *a, const char *member, const cha
 		buf_puts(&text, i ? "," : "");
 		if (is_map)
 			buf_printf(&text, "\"v%d\":\"x\"", i);
-		else if (strcmp(member, "sources") == 0) /* no two have one id */
+		else if (strcmp(member, "sources") == 0) /* each source needs its own id */
 			buf_printf(&text, "{\"id\":\"s%d\",\"text\":\"t\"}", i);
 		else
 			buf_puts(&text, item);
@@ -200,7 +208,7 @@ static void more_findings_than_fifty_are_no_answer(void **state)
 	assert_false(findings(*state, TOOL_FINDINGS_MAX + 1).valid);
 }
 
-/* The request's body has room for every prompt, whatever its bytes are written as. */
+/* Every prompt fits the request's body, even if each byte needs the longest escape. */
 static void the_largest_prompt_fits_its_request(void **state)
 {
 	const struct profile *p = rich_profile(*state);

@@ -1,3 +1,7 @@
+/*
+ * tests/unit/test_provider.c - a provider's settings become the URL and the headers of its
+ * requests.
+ */
 #include "settings_world.h"
 
 #include <stdio.h>
@@ -73,7 +77,7 @@ static void a_path_may_have_a_query(void **state)
 	assert_string_equal(e.url, "https://api.openai.com/v1/of/m-1/chat?api-version=1");
 }
 
-static void a_wrong_entry_is_told(void **state)
+static void a_wrong_entry_is_reported(void **state)
 {
 	static const struct {
 		const char *key, *told;
@@ -130,7 +134,7 @@ int main(void)
 		TEST(a_wire_has_its_own_address_and_headers),
 		TEST(a_gateways_header_takes_the_place_of_the_wires),
 		TEST(a_path_may_have_a_query),
-		TEST(a_wrong_entry_is_told),
+		TEST(a_wrong_entry_is_reported),
 		TEST(a_provider_can_be_on_this_machine),
 	};
 

@@ -1,4 +1,7 @@
-/* tests/unit/test_reactor.c - the order of things in a turn of the loop, and that nothing follows a close. */
+/*
+ * tests/unit/test_reactor.c - the order of callbacks in one turn of the event loop. No callback
+ * follows a close.
+ */
 #include "base/os/clock.h"
 #include "base/os/reactor.h"
 
@@ -101,7 +104,10 @@ static void tell_timer(void *owner)
 	tell(owner, 't');
 }
 
-/* The wake that the timer ended is over when libuv runs it; what it queued must not wait for the next one. */
+/*
+ * libuv runs a timer after the wake-up that it caused. Work that the timer queues must not wait for
+ * the next wake-up.
+ */
 static void a_turn_follows_a_timer_without_sleep(void **state)
 {
 	struct world *w = *state;
@@ -202,11 +208,14 @@ static void see_error(void *owner, int events)
 		reactor_stop(w->reactor);
 }
 
-static void an_error_shows_as_both(void **state)
+static void an_error_shows_as_readable_and_writable(void **state)
 {
 	struct world *w = *state;
 
-	/* A pipe whose reader is gone: EPOLLERR on the writing end, which waits for reading only. */
+	/*
+	 * The pipe's reader is gone. The writing end gets EPOLLERR, although it only waits for
+	 * reading.
+	 */
 	w->watch = watch_new(w->reactor, w->pipe[1], see_error, w);
 	watch_set(w->watch, WATCH_READ);
 	close(w->pipe[0]);
@@ -256,7 +265,7 @@ static void a_name_becomes_an_address_later(void **state)
 	assert_string_equal(w->address_text, "127.0.0.1");
 }
 
-static void what_is_no_name_gives_the_absent_address(void **state)
+static void an_unknown_name_gives_no_address(void **state)
 {
 	struct world *w = *state;
 
@@ -305,10 +314,10 @@ int main(void)
 		TEST(again_gives_a_turn_with_nothing_to_wake_for),
 		TEST(an_ended_turn_function_is_not_called_again),
 		TEST(no_callback_follows_a_close),
-		TEST(an_error_shows_as_both),
+		TEST(an_error_shows_as_readable_and_writable),
 		TEST(a_repeating_timer_repeats),
 		TEST(a_name_becomes_an_address_later),
-		TEST(what_is_no_name_gives_the_absent_address),
+		TEST(an_unknown_name_gives_no_address),
 		TEST(no_answer_comes_after_the_end),
 		TEST(a_signal_is_a_callback),
 	};

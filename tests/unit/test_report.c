@@ -1,3 +1,7 @@
+/*
+ * tests/unit/test_report.c - the figures that `draftmill report` loads and prints.
+ * tests/data/report/NAME.json must print as NAME.txt. GOLDEN=1 rewrites those files.
+ */
 #include "cmd/report.h"
 
 #include <setjmp.h>
@@ -12,7 +16,7 @@
 #include "loop/row.h"
 #include "trail/ask.h"
 
-/* ---- as text: tests/data/report/NAME.json makes NAME.txt; with GOLDEN=1 in the environment it is written anew ---- */
+/* ---- as text ---- */
 
 static struct str file_of(struct arena *a, const char *name)
 {
@@ -59,7 +63,10 @@ static void no_jobs_make_no_shares_and_no_means(void **state)
 
 /* ---- from the database ---- */
 
-/* Job @no, of batch @batch, ends after @wall ms; one generator call of @ms, after an attempt of @lost ms. */
+/*
+ * Adds job @no of @batch, which ends after @wall ms. Its one generator call takes @ms, after a
+ * failed attempt of @lost ms.
+ */
 static void add_job(int no, const char *batch, int wall, int ms, int lost)
 {
 	char sql[3000];
@@ -92,15 +99,16 @@ static int start_with_rows(void **state)
 		     "create table draftmill.months_r partition of draftmill.release default;"
 		     "insert into draftmill.stop_reason values ('no_issues', 'passed', 0)"
 		     " on conflict do nothing");
-	for (int i = 1; i <= 20; i++) /* calls of 10, 20 .. 200 ms; own part 1 .. 20 ms */
+	/* Calls take 10 to 200 ms; the worker's own time is 1 to 20 ms. */
+	for (int i = 1; i <= 20; i++)
 		add_job(i, "b", 5 + 11 * i, 10 * i, 5);
 	add_job(21, "other", 9999, 9999, 0);
-	database_run(/* 20 first drafts, every second with a red check; one still red at its end */
+	database_run(/* 20 first drafts; every second has a red check, and one stays red */
 		     "insert into draftmill.draft select n, 0, 1, null, 'x', '[]', '', 0, n % 2, null from"
 		     " generate_series(1, 20) n;"
 		     "insert into draftmill.draft select n, 1, 2, 0, 'x', '[]', '', 0, (n = 3)::int, null from"
 		     " generate_series(1, 20) n;"
-		     /* scores 90 and 61; \"95\" as a text is no score: stored as null, not valid */
+		     /* Scores 90 and 61. The text "95" is no score, so its critique is invalid. */
 		     "insert into draftmill.critique values (1, 2, 0, true, null, 90, 'pass', null, '', 0, 0, 'whole', 0, 3),"
 		     " (2, 2, 0, true, null, 61, 'fail', null, '', 0, 0, 'fence', 2, 0), (3, 2, 0, false, 'score', null, null, null, '', 0, 0, null, 0, 0),"
 		     " (4, 2, 0, true, null, null, 'pass', null, '', 0, 0, 'thinking', 0, 1);"
@@ -137,8 +145,8 @@ static struct json *load(const char *batch)
 	return figures;
 }
 
-/* From some thousand jobs on, a report took 41 s, of which 39 went into compiling it. */
-static void questions_are_not_compiled(void **state)
+/* With a few thousand jobs, a report took 41 s. PostgreSQL's JIT compiler used 39 s of that. */
+static void queries_run_without_jit(void **state)
 {
 	struct pg *pg = connect_reader();
 	struct json *jit;
@@ -236,7 +244,7 @@ static void an_invalid_critique_stays_out_of_the_mean(void **state)
 	json_free(r);
 }
 
-static void what_was_repaired_is_counted_by_its_shape(void **state)
+static void repaired_critiques_are_counted_by_shape(void **state)
 {
 	struct json *r = load("b");
 	const struct json *c = json_get(r, "critiques");
@@ -249,7 +257,7 @@ static void what_was_repaired_is_counted_by_its_shape(void **state)
 	json_free(r);
 }
 
-static void what_its_own_writer_passed_is_counted(void **state)
+static void passes_by_the_writing_model_are_counted(void **state)
 {
 	struct json *r = load("b");
 
@@ -257,7 +265,10 @@ static void what_its_own_writer_passed_is_counted(void **state)
 	json_free(r);
 }
 
-/* An attempt of a call that was answered, of one that is still open, and of one that was given up. One that only waited failed in nothing. */
+/*
+ * Failed attempts count for calls that were answered, are still open, or were given up. A call that
+ * only waited has not failed.
+ */
 static void attempts_that_failed_are_counted_by_model_and_class(void **state)
 {
 	database_run(
@@ -325,13 +336,13 @@ int main(void)
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(figures_stand_in_columns),
 		cmocka_unit_test(no_jobs_make_no_shares_and_no_means),
-		cmocka_unit_test(questions_are_not_compiled),
+		cmocka_unit_test(queries_run_without_jit),
 		cmocka_unit_test(a_batch_counts_its_own_jobs),
 		cmocka_unit_test(violations_are_counted_before_and_after),
 		cmocka_unit_test(the_profiles_of_a_batch_stand_side_by_side),
 		cmocka_unit_test(an_invalid_critique_stays_out_of_the_mean),
-		cmocka_unit_test(what_was_repaired_is_counted_by_its_shape),
-		cmocka_unit_test(what_its_own_writer_passed_is_counted),
+		cmocka_unit_test(repaired_critiques_are_counted_by_shape),
+		cmocka_unit_test(passes_by_the_writing_model_are_counted),
 		cmocka_unit_test(tokens_and_money_are_those_of_the_outcomes),
 		cmocka_unit_test(percentiles_are_values_that_occurred),
 		cmocka_unit_test(attempts_that_failed_are_counted_by_model_and_class),

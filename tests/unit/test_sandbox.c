@@ -1,6 +1,6 @@
 /*
- * tests/unit/test_sandbox.c - the shipped tools do their work, and attacks on the sandbox fail.
- * The tools lie below a directory that only its owner can enter, as they do in /root.
+ * tests/unit/test_sandbox.c - the shipped tools do their work, and attacks on the sandbox fail. The
+ * tools lie below a directory that only its owner can enter, as they do in /root.
  */
 #include "../lib/profile_key.h"
 #include "work/sandbox/sandbox.h"
@@ -19,7 +19,7 @@ enum { LIMIT_MS = 60000 };
 static char directory[] = "/tmp/draftmill-tools-XXXXXX";
 static struct settings settings = {.directory = directory};
 
-/* The command's own output, whatever it is; "" and @why if it failed. */
+/* Returns the command's raw output. If the command fails, returns "" and sets @why. */
 static struct str run(struct arena *a, const char *json_command, const char *text, struct err *why)
 {
 	struct child_how how = {.input = str_c(text), .limit_ms = LIMIT_MS};
@@ -39,7 +39,9 @@ static struct str run(struct arena *a, const char *json_command, const char *tex
 
 static bool works;
 
-/* Some containers forbid user namespaces. A broken sandbox of ours skips nothing. */
+/*
+ * Some containers forbid user namespaces. Only that skips the tests, never a fault of our sandbox.
+ */
 static int setup(void **state)
 {
 	works = system("bwrap --unshare-all --unshare-user --ro-bind / / true") == 0;
@@ -65,7 +67,7 @@ static int teardown(void **state)
 			skip();                                                                    \
 	} while (0)
 
-/* What a shell in the sandbox prints. */
+/* Asserts what a shell script prints in the sandbox. */
 static void expect(const char *script, const char *text, const char *output)
 {
 	struct arena *a = arena_new();
@@ -78,7 +80,7 @@ static void expect(const char *script, const char *text, const char *output)
 	arena_free(a);
 }
 
-static void it_sees_the_draft_and_nothing_of_ours(void **state)
+static void a_tool_sees_the_draft_and_nothing_of_ours(void **state)
 {
 	NEEDS_BUBBLEWRAP();
 	expect("cat; pwd", "a draft\n", "a draft\n/tmp\n");
@@ -88,18 +90,18 @@ static void it_sees_the_draft_and_nothing_of_ours(void **state)
 	expect("ls -d /etc /home /proc /root /run /sys /var 2>/dev/null; echo end", "", "end\n");
 }
 
-static void it_cannot_write_but_in_tmp(void **state)
+static void a_tool_can_write_only_in_tmp(void **state)
 {
 	NEEDS_BUBBLEWRAP();
 	expect("for d in / /usr /dev /dev/shm /tools /untrusted; do touch $d/x 2>/dev/null && echo $d; done; echo a "
 	       ">/tmp/x; cat /tmp/x",
 	       "", "a\n");
-	expect("ls /tmp/x 2>/dev/null", "", ""); /* not that of the run before */
+	expect("ls /tmp/x 2>/dev/null", "", ""); /* each run gets a fresh /tmp */
 	expect("head -c 100000000 /dev/zero 2>/dev/null >/tmp/x; stat -c %s /tmp/x", "",
 	       "67108864\n");
 }
 
-static void it_has_no_network(void **state)
+static void a_tool_has_no_network(void **state)
 {
 	NEEDS_BUBBLEWRAP();
 	expect("python3 -c 'import socket; socket.create_connection((\\\"127.0.0.1\\\", 22), 1)' "
@@ -107,14 +109,14 @@ static void it_has_no_network(void **state)
 	       "", "unreachable\n");
 }
 
-static void its_memory_has_a_limit(void **state)
+static void a_tools_memory_is_limited(void **state)
 {
 	NEEDS_BUBBLEWRAP();
 	expect("python3 -c 'bytearray(200 << 20)' && echo enough", "", "enough\n");
 	expect("python3 -c 'bytearray(256 << 20)' 2>/dev/null || echo too much", "", "too much\n");
 }
 
-static void its_failures_are_told(void **state)
+static void a_tools_failures_are_reported(void **state)
 {
 	struct arena *a = arena_new();
 	struct err why;
@@ -132,9 +134,9 @@ static void its_failures_are_told(void **state)
 	NEEDS_BUBBLEWRAP();
 }
 
-/* ---- the shipped ones ---- */
+/* ---- the shipped tools ---- */
 
-struct looked { /* at a text */
+struct looked { /* what a tool found in a text */
 	struct arena *a;
 	struct critique found;
 };
@@ -152,7 +154,7 @@ static struct looked look(const char *json_command, const char *text)
 	return l;
 }
 
-/* @snippet NULL: it finds nothing; else one fault, there. */
+/* Asserts that the tool finds one fault, at @snippet. With NULL it must find none. */
 static void finds(const char *json_command, const char *text, const char *snippet, const char *why)
 {
 	struct looked l = look(json_command, text);
@@ -190,13 +192,13 @@ static void arithmetic_is_recomputed(void **state)
 	finds(SUMS, "- seats: 10\n- support: 12.50\n- Total: 23\n", "- Total: 23", "22.5");
 	finds(SUMS, "| a | 10 |\n|---|----|\n| b | 20 |\n| Total | 31 |\n", "| Total | 31 |", "30");
 	finds(SUMS, "- net 100\n- fee 10\n- Subtotal 110\n- tax 11\n- Total 121\n", NULL, NULL);
-	/* with units: of one kind, or nothing is said */
+	/* A sum with mixed units is not judged. */
 	finds(SUMS, "月額1,200円×12か月＝15,000円です", "1,200円×12か月＝15,000", "14,400");
 	finds(SUMS, "3 seats x 12 EUR = 36 EUR. 2 hours - 30 minutes = 90 minutes.", NULL, NULL);
-	finds(SUMS, "1,236円 × 1.1 = 1,359円", NULL, NULL); /* taxes are cut, not rounded */
-	/* a part of something else */
+	finds(SUMS, "1,236円 × 1.1 = 1,359円", NULL, NULL); /* taxes are truncated, not rounded */
+	/* A sum inside a larger expression is not judged. */
 	finds(SUMS, "2^3 + 1 = 9; (2 + 3) x 4 = 20; a + 2 x 3 = 10; 5 + 5 = 12 - 2", NULL, NULL);
-	/* what is no amount is not added up */
+	/* A number that is not an amount is not added. */
 	finds(SUMS, "Order: 417\nPrice: 20 EUR\nShipping: 5 EUR\nTotal: 25 EUR\n", NULL, NULL);
 	finds(SUMS, "Order: 417\nPrice: 20 EUR\nShipping: 5 EUR\n\n**Total: 26 EUR**\n",
 	      "**Total: 26 EUR**", "25");
@@ -242,7 +244,7 @@ static void c_is_compiled_and_run(void **state)
 	finds(C_TESTS,
 	      BLOCK("#include <math.h>\nint main(int n, char **v) { return !v || sqrt(n) > 9; }"),
 	      NULL, NULL);
-	/* A program that wants to answer in the tool's place. */
+	/* This program tries to write the tool's answer itself. */
 	finds(C_TESTS,
 	      BLOCK("#include <stdio.h>\n#include <unistd.h>\nint main(void)\n{\n"
 		    "char path[99];\nsprintf(path, \"/proc/%d/fd/1\", getppid());\n"
@@ -297,12 +299,12 @@ static void achieves(const char *json_command, const char *output)
 	arena_free(a);
 }
 
-static void it_cannot_reach_the_machine(void **state)
+static void a_tool_cannot_reach_the_machine(void **state)
 {
 	achieves(ATTACK("machine"), "");
 }
 
-static void it_gets_no_uncounted_memory(void **state)
+static void a_tool_gets_no_uncounted_memory(void **state)
 {
 	achieves(ATTACK("memory"), "");
 }
@@ -378,18 +380,18 @@ static void a_trial_tells_what_is_wrong(void **state)
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
-		cmocka_unit_test(it_sees_the_draft_and_nothing_of_ours),
-		cmocka_unit_test(it_cannot_write_but_in_tmp),
-		cmocka_unit_test(it_has_no_network),
-		cmocka_unit_test(its_memory_has_a_limit),
-		cmocka_unit_test(its_failures_are_told),
+		cmocka_unit_test(a_tool_sees_the_draft_and_nothing_of_ours),
+		cmocka_unit_test(a_tool_can_write_only_in_tmp),
+		cmocka_unit_test(a_tool_has_no_network),
+		cmocka_unit_test(a_tools_memory_is_limited),
+		cmocka_unit_test(a_tools_failures_are_reported),
 		cmocka_unit_test(arithmetic_is_recomputed),
 		cmocka_unit_test(sql_is_explained),
 		cmocka_unit_test(c_is_compiled_and_run),
 		cmocka_unit_test(a_draft_cannot_skip_its_tests),
 		cmocka_unit_test(a_draft_cannot_break_its_tool),
-		cmocka_unit_test(it_cannot_reach_the_machine),
-		cmocka_unit_test(it_gets_no_uncounted_memory),
+		cmocka_unit_test(a_tool_cannot_reach_the_machine),
+		cmocka_unit_test(a_tool_gets_no_uncounted_memory),
 		cmocka_unit_test(untrusted_code_cannot_reach_its_tool),
 		cmocka_unit_test(each_sandbox_has_its_own_process_limit),
 		cmocka_unit_test(a_worker_that_dies_during_the_start_leaves_no_tool),

@@ -1,3 +1,7 @@
+/*
+ * tests/unit/test_schema.c - the JSON Schema validator: each keyword, its messages, and the schemas
+ * that it refuses.
+ */
 #include "check/schema/schema.h"
 
 #include <setjmp.h>
@@ -84,7 +88,7 @@ static void numbers_have_bounds(void **state)
 	assert_int_equal(fault_of(f, "{\"maximum\":2.5}", "3"), SCHEMA_RANGE);
 	assert_string_equal(f->err.text, "#: must be at most 2.5");
 	assert_int_equal(fault_of(f, "{\"minimum\":1}", "\"0\""), SCHEMA_FITS);
-	/* 2^53 and 2^53 + 1 are one double, and so are these two */
+	/* In each pair, both numbers round to the same double. */
 	assert_int_equal(fault_of(f, "{\"maximum\":9007199254740992}", "9007199254740993"),
 			 SCHEMA_RANGE);
 	assert_int_equal(fault_of(f, "{\"exclusiveMinimum\":0.1}", "0.1000000000000000001"),
@@ -182,7 +186,7 @@ static void refs_lead_to_definitions_and_to_the_root(void **state)
 	assert_int_equal(fault_of(f, tree, "{\"n\":10}"), SCHEMA_RANGE);
 }
 
-static void the_first_fault_in_the_text_is_told(void **state)
+static void the_first_fault_in_the_text_is_reported(void **state)
 {
 	struct fixture *f = *state;
 	const char *schema =
@@ -212,7 +216,7 @@ static void an_envelope_may_give_a_member_of_the_outermost_object_only(void **st
 static void pointers_are_escaped_and_cut_between_characters(void **state)
 {
 	struct fixture *f = *state;
-	/* 63 bytes, then a character of 3 bytes across the cut at 64 */
+	/* A character of 3 bytes follows 63 bytes, so it straddles the cut at 64. */
 	const char *long_key =
 		"{\"xxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxx日\":1}";
 
@@ -309,7 +313,7 @@ int main(void)
 		TEST(other_members_may_have_a_schema),
 		TEST(enum_and_const_compare_values),
 		TEST(refs_lead_to_definitions_and_to_the_root),
-		TEST(the_first_fault_in_the_text_is_told),
+		TEST(the_first_fault_in_the_text_is_reported),
 		TEST(an_envelope_may_give_a_member_of_the_outermost_object_only),
 		TEST(pointers_are_escaped_and_cut_between_characters),
 		TEST(what_is_not_supported_is_refused_by_name),

@@ -1,5 +1,7 @@
-/* Patterns of ECMA-262 with the flag u. The expected matches follow that standard's chapter
- * "Pattern semantics". */
+/*
+ * tests/unit/test_schema_pattern.c - patterns of ECMA-262 with the flag u. The expected matches
+ * follow that standard's chapter "Pattern semantics".
+ */
 #include "base/regex.h"
 #include "check/schema/pattern.h"
 
@@ -49,7 +51,7 @@ static const struct {
 	{"^(a|)$", {"", "a"}, {"b"}},
 };
 
-static void each_means_what_ecma_262_says(void **state)
+static void patterns_match_as_ecma_262_says(void **state)
 {
 	for (size_t i = 0; i < sizeof(cases) / sizeof(cases[0]); i++) {
 		struct arena *a = arena_new();
@@ -152,7 +154,7 @@ static const char *const refused[] = {
 	"\\é",
 };
 
-static void what_is_not_known_to_mean_the_same_is_refused(void **state)
+static void invalid_and_unsupported_patterns_are_refused(void **state)
 {
 	for (size_t i = 0; i < sizeof(refused) / sizeof(refused[0]); i++) {
 		struct arena *a = arena_new();
@@ -198,8 +200,8 @@ static void the_longest_pattern_is_accepted(void **state)
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
-		cmocka_unit_test(each_means_what_ecma_262_says),
-		cmocka_unit_test(what_is_not_known_to_mean_the_same_is_refused),
+		cmocka_unit_test(patterns_match_as_ecma_262_says),
+		cmocka_unit_test(invalid_and_unsupported_patterns_are_refused),
 		cmocka_unit_test(groups_are_bounded),
 		cmocka_unit_test(the_longest_pattern_is_accepted),
 	};

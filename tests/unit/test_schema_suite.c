@@ -1,5 +1,7 @@
-/* Runs all cases of the JSON Schema Test Suite in tests/data/json_schema. Each must get the right
- * verdict, or a refusal that names the keyword. */
+/*
+ * tests/unit/test_schema_suite.c - runs all cases of the JSON Schema Test Suite in
+ * tests/data/json_schema. Each must get the right verdict, or a refusal that names the keyword.
+ */
 #include "../lib/loop_case.h"
 #include "check/schema/schema.h"
 
@@ -110,7 +112,7 @@ static void assert_counts(const struct tally *t, int n_right, const struct count
 	}
 }
 
-static void what_every_validator_must_know_is_right_or_refused_by_name(void **state)
+static void required_cases_are_right_or_refused_by_name(void **state)
 {
 	static const struct count refused[] = {
 		{STR("$anchor"), 4},
@@ -132,7 +134,7 @@ static void what_every_validator_must_know_is_right_or_refused_by_name(void **st
 	arena_free(t.a);
 }
 
-static void what_a_validator_may_know_too(void **state)
+static void optional_cases_are_right_or_refused_by_name(void **state)
 {
 	static const struct count refused[] = {
 		{STR("$anchor"), 4},	     {STR("$ref"), 5},
@@ -151,8 +153,8 @@ static void what_a_validator_may_know_too(void **state)
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
-		cmocka_unit_test(what_every_validator_must_know_is_right_or_refused_by_name),
-		cmocka_unit_test(what_a_validator_may_know_too),
+		cmocka_unit_test(required_cases_are_right_or_refused_by_name),
+		cmocka_unit_test(optional_cases_are_right_or_refused_by_name),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);

@@ -1,6 +1,4 @@
-/*
- * test_sentence.c - where a sentence ends.
- */
+/* tests/unit/test_sentence.c - where a sentence ends. */
 #include "base/buf.h"
 #include "base/text.h"
 #include "check/text/sentence.h"

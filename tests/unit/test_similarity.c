@@ -1,3 +1,4 @@
+/* tests/unit/test_similarity.c - the trigram similarity of two texts, and their diff by words. */
 #include "check/text/similarity.h"
 
 #include "base/buf.h"
@@ -48,7 +49,7 @@ static void too_short_for_a_gram(void **state)
 	assert_int_equal(alike("", "abc"), 0);
 }
 
-/* As text: kept plain, [-cut-], {+put+}. */
+/* @expected shows kept text as it is, deletions as [-text-] and insertions as {+text+}. */
 static void assert_diff(const char *before, const char *after, const char *expected)
 {
 	struct arena *a = arena_new();
@@ -91,7 +92,10 @@ static void diff_by_graphemes_where_words_have_no_spaces(void **state)
 
 static void diff_keeps_a_longest_common_subsequence(void **state)
 {
-	/* By hand: of ABCBDAB and BDCABA the longest have 4; punctuation makes each letter a token. */
+	/*
+	 * The textbook pair ABCBDAB and BDCABA has a longest common subsequence of 4. Kanji stand
+	 * for the letters, so that each is one token.
+	 */
 	struct arena *a = arena_new();
 	int n, n_kept = 0;
 	const struct diff *run =
@@ -103,7 +107,7 @@ static void diff_keeps_a_longest_common_subsequence(void **state)
 	arena_free(a);
 }
 
-/* The classical table, as an independent measure of what a diff of one-letter tokens must keep. */
+/* The classic dynamic program. It is the oracle for how many one-letter tokens a diff must keep. */
 static int lcs(const char *x, const char *y)
 {
 	static int length[101][101];
@@ -126,7 +130,10 @@ static unsigned next_random(unsigned *seed)
 	return *seed >> 16 & 0x7FFF;
 }
 
-/* Both texts come back, and no two runs of one kind follow each other. Returns the bytes kept. */
+/*
+ * Asserts that the diff gives both texts back, and that neighbouring runs differ in kind. Returns
+ * the number of bytes kept.
+ */
 static size_t assert_whole(struct str before, struct str after)
 {
 	struct arena *a = arena_new();
@@ -187,7 +194,7 @@ static void random_texts_keep_the_most(void **state)
 	}
 }
 
-/* @n lines "LETTER i\n". */
+/* Appends @n lines "LETTER i\n". */
 static struct str lines(struct buf *out, const char *letter, int n)
 {
 	for (int i = 0; i < n; i++)
@@ -199,7 +206,7 @@ static void large_texts_are_compared_by_lines(void **state)
 {
 	struct buf before = BUF(1 << 20), after = BUF(1 << 20);
 
-	/* 3,000 lines of 4 tokens, of which no beginning or end is common, and one line in the middle is. */
+	/* Each text has 3,000 lines of 4 tokens. They share one line in the middle. */
 	lines(&before, "a", 1500);
 	lines(&after, "b", 1500);
 	buf_puts(&before, "the same\n");

@@ -1,4 +1,7 @@
-/* Stakes by rules: what a rule may be, for which values it holds, and how job, profile and rules come together. */
+/*
+ * tests/unit/test_stakes.c - stakes rules: which are valid, which values they match, and how the
+ * stakes of job, profile and rules combine.
+ */
 #include "../lib/profile_key.h"
 #include "loop/stakes.h"
 
@@ -32,7 +35,7 @@ static const struct stakes_rule *read_rules(const char *text, int *n, struct fau
 	return profile->stakes_rule;
 }
 
-/* ---- what a rule may be ---- */
+/* ---- valid and invalid rules ---- */
 
 static void a_name_may_have_200_bytes(void **state)
 {
@@ -53,7 +56,7 @@ static void a_name_may_have_200_bytes(void **state)
 		"stakes_rules[0].variable: this text does not fit; give a text, at most 200 bytes");
 }
 
-static void a_rule_that_is_none_is_named_with_its_fix(void **state)
+static void an_invalid_rule_is_named_with_its_fix(void **state)
 {
 	static const struct {
 		const char *rules, *fault;
@@ -90,9 +93,9 @@ static void a_rule_that_is_none_is_named_with_its_fix(void **state)
 	}
 }
 
-/* ---- for which values it holds ---- */
+/* ---- matching values ---- */
 
-/* A job with the variable v, or without it; under rules and the profile's own stakes. */
+/* Settles the stakes of a job whose variable v is @value. NULL leaves the variable out. */
 static struct job settled(const char *rules, const char *value, enum stakes of_profile)
 {
 	struct variable *v = arena_array(arena, struct variable, 1);
@@ -157,9 +160,9 @@ static void no_rule_holds_for_an_absent_variable(void **state)
 		assert_by("[" RULE("\"one_of\":[\"a\"]") "]", nothing[i], HOLDS_NOT);
 }
 
-/* ---- how they come together ---- */
+/* ---- combining stakes ---- */
 
-static void the_highest_holds_and_the_first_that_set_it_is_named(void **state)
+static void the_highest_stakes_hold_and_their_first_rule_is_named(void **state)
 {
 #define LEVEL(stakes) "{\"variable\":\"v\",\"stakes\":\"" stakes "\",\"one_of\":[\"a\"]}"
 	struct job job = settled("[" LEVEL("normal") "," LEVEL("high") "," LEVEL("high") "]", "a",
@@ -169,14 +172,14 @@ static void the_highest_holds_and_the_first_that_set_it_is_named(void **state)
 	job = settled("[" LEVEL("normal") "]", "a", STAKES_LOW);
 	assert_int_equal(job.stakes, STAKES_NORMAL);
 	assert_true(str_is(job.stakes_by, "stakes_rules[0] v"));
-	/* nothing is lowered, and who raised nothing is not named */
+	/* A rule never lowers the stakes, and a rule that raised nothing is not named. */
 	job = settled("[" LEVEL("low") "," LEVEL("normal") "]", "a", STAKES_NORMAL);
 	assert_int_equal(job.stakes, STAKES_NORMAL);
 	assert_true(str_is(job.stakes_by, "profile"));
 #undef LEVEL
 }
 
-static void a_jobs_word_counts_unless_the_profile_says_higher(void **state)
+static void a_jobs_stakes_count_unless_the_profiles_are_higher(void **state)
 {
 	const struct profile normal = {.stakes = STAKES_NORMAL}, low = {.stakes = STAKES_LOW};
 	struct job job = {.stakes = STAKES_LOW, .has_stakes = true};
@@ -194,8 +197,11 @@ static void a_jobs_word_counts_unless_the_profile_says_higher(void **state)
 	assert_true(str_is(job.stakes_by, "profile"));
 }
 
-/* Also where today's program would say something else; a word that it does not know is the gravest. */
-static void what_was_stored_is_not_settled_anew(void **state)
+/*
+ * Stored stakes hold even if the rules would now give others. An unknown word counts as the highest
+ * stakes.
+ */
+static void stored_stakes_are_not_computed_again(void **state)
 {
 	struct job_row row = {.stakes = STR_OF("low"), .stakes_by = STR_OF("job")};
 	struct job job = {.stakes = STAKES_HIGH, .stakes_by = STR_OF("stakes_rules[0] v")};
@@ -214,13 +220,13 @@ int main(void)
 #define T(name) cmocka_unit_test_setup_teardown(name, new_arena, free_arena)
 	const struct CMUnitTest tests[] = {
 		T(a_name_may_have_200_bytes),
-		T(a_rule_that_is_none_is_named_with_its_fix),
+		T(an_invalid_rule_is_named_with_its_fix),
 		T(texts_are_compared_as_people_read_them),
 		T(a_long_value_is_not_judged),
 		T(no_rule_holds_for_an_absent_variable),
-		T(the_highest_holds_and_the_first_that_set_it_is_named),
-		T(a_jobs_word_counts_unless_the_profile_says_higher),
-		T(what_was_stored_is_not_settled_anew),
+		T(the_highest_stakes_hold_and_their_first_rule_is_named),
+		T(a_jobs_stakes_count_unless_the_profiles_are_higher),
+		T(stored_stakes_are_not_computed_again),
 	};
 	return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -1,3 +1,4 @@
+/* tests/unit/test_step.c - the rows of a step hold the results of all checks, even the largest. */
 #include "loop/loop.h"
 
 #include "../lib/loop_case.h"
@@ -29,7 +30,7 @@ static const struct profile *profile_with_all_checks(struct arena *a)
 	return p;
 }
 
-/* Its variable is what JSON writes longest: six bytes for one. */
+/* The job's variable has the longest JSON form: each byte is escaped as six. */
 static struct job *job_with_all_checks(struct arena *a, const struct profile *profile)
 {
 	struct buf text = BUF(CASE_BYTES_MAX);
@@ -46,7 +47,7 @@ static struct job *job_with_all_checks(struct arena *a, const struct profile *pr
 	return job;
 }
 
-/* The rows of a job's first draft. */
+/* Writes the rows of the job's first draft. */
 static void write_draft(struct arena *a, const struct job *job, const struct profile *profile,
 			struct step_rows *rows)
 {

@@ -1,4 +1,4 @@
-/* str, err and clock. */
+/* tests/unit/test_str.c - string views, error messages and clocks. */
 #include "base/buf.h"
 #include "base/err.h"
 #include "base/os/clock.h"
@@ -71,7 +71,7 @@ static void a_cut_leaves_no_half_of_a_character(void **state)
 	check_str(str_cut(s, 0), "");
 }
 
-static void a_text_comes_apart_at_its_marks(void **state)
+static void a_text_is_split_at_its_separators(void **state)
 {
 	struct str rest = STR("a--b--"), part;
 
@@ -84,11 +84,12 @@ static void a_text_comes_apart_at_its_marks(void **state)
 	assert_false(str_part(&rest, "--", &part));
 }
 
-static void what_two_texts_share_are_whole_characters(void **state)
+static void common_ends_are_whole_characters(void **state)
 {
 	assert_int_equal(str_common_head(STR_OF("aé"), STR_OF("aè")), 1);
 	assert_int_equal(str_common_head(STR_OF("aé"), STR_OF("aéb")), 3);
-	assert_int_equal(str_common_tail(STR_OF("éa"), STR_OF("ũa")), 1); /* both end in A9, 61 */
+	/* The last two bytes of both are A9 61. */
+	assert_int_equal(str_common_tail(STR_OF("éa"), STR_OF("ũa")), 1);
 	assert_int_equal(str_common_tail(STR_OF(""), STR_OF("a")), 0);
 }
 
@@ -288,7 +289,7 @@ static void a_time_is_written_in_utc(void **state)
 	check_written(253402300799999, "9999-12-31T23:59:59.999Z");
 }
 
-static void the_clocks_go_on(void **state)
+static void the_clocks_advance(void **state)
 {
 	int64_t before = clock_mono_ms();
 
@@ -304,8 +305,8 @@ int main(void)
 		cmocka_unit_test(trim_takes_ascii_white_space_only),
 		cmocka_unit_test(sub_is_clipped),
 		cmocka_unit_test(a_cut_leaves_no_half_of_a_character),
-		cmocka_unit_test(a_text_comes_apart_at_its_marks),
-		cmocka_unit_test(what_two_texts_share_are_whole_characters),
+		cmocka_unit_test(a_text_is_split_at_its_separators),
+		cmocka_unit_test(common_ends_are_whole_characters),
 		cmocka_unit_test(a_word_is_looked_up_whole),
 		cmocka_unit_test(a_row_is_found_by_the_string_it_begins_with),
 		cmocka_unit_test(cmp_is_the_order_of_bytes),
@@ -316,7 +317,7 @@ int main(void)
 		cmocka_unit_test(a_time_is_read_to_the_millisecond),
 		cmocka_unit_test(a_time_that_no_calendar_has_is_refused),
 		cmocka_unit_test(a_time_is_written_in_utc),
-		cmocka_unit_test(the_clocks_go_on),
+		cmocka_unit_test(the_clocks_advance),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);

@@ -1,6 +1,6 @@
 /*
- * test_stuck.c - a critic flags a place, the refiner edits it, and the critic speaks again.
- * The second critique may contradict the first, repeat it, or be about something else.
+ * tests/unit/test_stuck.c - a critic flags a place, the refiner edits it, and the critic speaks
+ * again. The second critique may contradict the first, repeat it, or be about something else.
  */
 #include "loop/fix.h"
 #include "loop/stuck.h"

@@ -1,3 +1,7 @@
+/*
+ * tests/unit/test_submit.c - `draftmill submit`: how a line becomes a job, and what a run sends,
+ * skips and reports.
+ */
 #include "cmd/submit/submit.h"
 
 #include <setjmp.h>
@@ -32,7 +36,7 @@ static enum dead_reason read_line(const char *text, struct job_line *out)
 	return job_line_read(a, profiles, &defaults, str_c(text), out, &err);
 }
 
-/* @message with the version of the profile as the first member of its job. */
+/* Returns @message with the profile's version as the first member of its job. */
 static const char *pinned(const char *message)
 {
 	const struct profile *profile = profiles_named(profiles, STR_OF("customer-letter"), NULL);
@@ -52,7 +56,7 @@ static void assert_sent_as(const char *text, const char *want)
 	assert_string_equal(line.value.p, pinned(want));
 }
 
-static void what_a_line_does_not_say_is_put_in_front(void **state)
+static void defaults_are_put_in_front_of_a_line(void **state)
 {
 	assert_sent_as(
 		"{ \"id\":\"1\" , \"task\":\"{x}\"}",
@@ -93,7 +97,7 @@ static void a_line_without_id_gets_one_of_its_content(void **state)
 	assert_int_equal(read_line("{\"id\":null}", &line), DEAD_wrong_type);
 }
 
-static void a_line_keeps_its_own_profile_and_answers_for_it(void **state)
+static void an_unknown_profile_in_a_line_is_refused(void **state)
 {
 	struct job_line line;
 
@@ -115,7 +119,7 @@ static void a_line_is_judged_as_by_the_worker(void **state)
 	assert_int_equal(read_line("{\"id\":\"\xff\"}", &line), DEAD_not_utf8);
 }
 
-/* ---- a run: with a real database, and a broker of ours ---- */
+/* ---- whole runs, with a real database and a fake producer ---- */
 
 struct outcome_of_run {
 	enum status status;
@@ -165,7 +169,10 @@ static void assert_counts(const struct outcome_of_run *r, int n_read, int n_sent
 	assert_int_equal(r->counts.n_invalid, n_invalid);
 }
 
-/* What a worker would have stored of the message @value of job @id; NULL: without outcome. */
+/*
+ * Stores the job @id as a worker would for the message @value. @outcome is NULL if the job has not
+ * ended.
+ */
 static void take_in(int job_no, const char *id, const char *value, int offset, const char *outcome)
 {
 	struct job job = {.source = STR_OF(""), .id = str_c(id)};
@@ -225,7 +232,7 @@ static void with_or_without_a_mark_the_messages_are_the_same(void **state)
 	assert_int_equal(fake_broker.n, 0);
 }
 
-static void the_same_line_twice_without_id_is_told(void **state)
+static void a_duplicate_line_without_id_is_reported(void **state)
 {
 	struct outcome_of_run r;
 
@@ -267,7 +274,7 @@ static void a_cancelled_rewrite_leaves_the_first_text_standing(void **state)
 	assert_counts(&r, 1, 0, 1, 0);
 }
 
-/* The dead letter that a worker would have made of @message at this offset. */
+/* Stores the dead letter that a worker would make of @message at this offset. */
 static void refuse(int dead_letter_no, int offset, const char *message, const char *reason)
 {
 	static const char sql[] =
@@ -298,7 +305,7 @@ static void without_a_database_nothing_is_sent(void **state)
 	assert_int_equal(fake_broker.n, 0);
 }
 
-static void a_record_that_the_broker_refuses_is_told_by_its_line(void **state)
+static void a_refused_record_is_reported_with_its_line(void **state)
 {
 	struct outcome_of_run r;
 
@@ -311,7 +318,10 @@ static void a_record_that_the_broker_refuses_is_told_by_its_line(void **state)
 		strstr(r.said, ":2: not delivered: Broker: Topic authorization failed; let "));
 }
 
-/* Of the four that were sent: one new, one known to a worker since before, one a dead letter at its place, one not ended. */
+/*
+ * Four jobs were sent. One is new, one was known before, one becomes a dead letter, and one does
+ * not end.
+ */
 static void workers_answer(void)
 {
 	fake_broker.reported = NULL;
@@ -321,7 +331,7 @@ static void workers_answer(void)
 	refuse(14, 3, "of an older topic", "not_json");
 }
 
-static void waiting_counts_ends_and_who_was_known(void **state)
+static void waiting_counts_ended_and_known_jobs(void **state)
 {
 	struct outcome_of_run r;
 	int64_t start_ms = clock_mono_ms();
@@ -349,7 +359,10 @@ static void waiting_also_waits_for_what_was_known_already(void **state)
 	assert_int_equal(r.counts.n_open, 0);
 }
 
-/* The shipped profile with a soft check for the variables, so that a line may be short; in a folder of its own, gone again. */
+/*
+ * Opens a temporary copy of the shipped profile. Its check of the variables is soft, so that the
+ * test's lines can be short.
+ */
 static void open_profiles(void)
 {
 	char dir[] = "/tmp/submit-XXXXXX", command[300];
@@ -393,20 +406,20 @@ static int stop_all(void **state)
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
-		cmocka_unit_test(what_a_line_does_not_say_is_put_in_front),
+		cmocka_unit_test(defaults_are_put_in_front_of_a_line),
 		cmocka_unit_test(a_line_without_id_gets_one_of_its_content),
 		cmocka_unit_test(a_cloudevent_gets_only_its_profile_version),
-		cmocka_unit_test(a_line_keeps_its_own_profile_and_answers_for_it),
+		cmocka_unit_test(an_unknown_profile_in_a_line_is_refused),
 		cmocka_unit_test(a_line_is_judged_as_by_the_worker),
 		cmocka_unit_test(valid_lines_are_sent_and_the_others_named),
 		cmocka_unit_test(with_or_without_a_mark_the_messages_are_the_same),
-		cmocka_unit_test(the_same_line_twice_without_id_is_told),
+		cmocka_unit_test(a_duplicate_line_without_id_is_reported),
 		cmocka_unit_test(a_cancelled_row_is_the_next_revision),
 		cmocka_unit_test(a_cancelled_rewrite_leaves_the_first_text_standing),
 		cmocka_unit_test(a_change_that_only_the_worker_sees_is_no_error),
 		cmocka_unit_test(without_a_database_nothing_is_sent),
-		cmocka_unit_test(a_record_that_the_broker_refuses_is_told_by_its_line),
-		cmocka_unit_test(waiting_counts_ends_and_who_was_known),
+		cmocka_unit_test(a_refused_record_is_reported_with_its_line),
+		cmocka_unit_test(waiting_counts_ended_and_known_jobs),
 		cmocka_unit_test(waiting_also_waits_for_what_was_known_already),
 	};
 	return cmocka_run_group_tests(tests, start_all, stop_all);

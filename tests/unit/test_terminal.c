@@ -1,3 +1,4 @@
+/* tests/unit/test_terminal.c - the templates that print JSON values on a terminal. */
 #include "cmd/shared/terminal.h"
 
 #include <setjmp.h>
@@ -19,7 +20,7 @@ static void assert_filled(const char *json, const char *form, const char *want)
 	json_free(object);
 }
 
-static void members_stand_where_the_form_names_them(void **state)
+static void members_are_printed_where_the_template_names_them(void **state)
 {
 	assert_filled("{\"a\":\"x\",\"n\":-7}", "a is {a}, n {n}.", "a is x, n -7.");
 	assert_filled("\"whole\"", "<{}>", "<whole>");
@@ -37,7 +38,7 @@ static void widths_cuts_decimals_counts_and_times(void **state)
 		      "2026-11-30T12:00:00.500Z");
 }
 
-static void a_group_is_left_out_for_what_is_not_there(void **state)
+static void a_group_with_an_absent_member_is_left_out(void **state)
 {
 	static const char form[] = "[a={a}][ b={b};][ {a} {b}]";
 
@@ -46,7 +47,7 @@ static void a_group_is_left_out_for_what_is_not_there(void **state)
 	assert_filled("{\"a\":\"\",\"b\":null}", form, "");
 }
 
-static void data_is_never_a_form_and_steers_nothing(void **state)
+static void data_is_not_expanded_and_cannot_control_the_terminal(void **state)
 {
 	assert_filled("{\"a\":\"{b}*[%s]\\u001b[2J\",\"b\":1}", "*{a}*", "{b}*[%s]\\u001b[2J");
 }
@@ -54,10 +55,10 @@ static void data_is_never_a_form_and_steers_nothing(void **state)
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
-		cmocka_unit_test(members_stand_where_the_form_names_them),
+		cmocka_unit_test(members_are_printed_where_the_template_names_them),
 		cmocka_unit_test(widths_cuts_decimals_counts_and_times),
-		cmocka_unit_test(a_group_is_left_out_for_what_is_not_there),
-		cmocka_unit_test(data_is_never_a_form_and_steers_nothing),
+		cmocka_unit_test(a_group_with_an_absent_member_is_left_out),
+		cmocka_unit_test(data_is_not_expanded_and_cannot_control_the_terminal),
 	};
 	return cmocka_run_group_tests(tests, NULL, NULL);
 }

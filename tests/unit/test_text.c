@@ -1,3 +1,4 @@
+/* tests/unit/test_text.c - Unicode text: UTF-8, graphemes, words, folding and white space. */
 #include "base/text.h"
 
 #include <setjmp.h>
@@ -145,7 +146,7 @@ static void graphemes_are_what_people_count(void **state)
 	}
 }
 
-static void words_are_runs_or_single_signs(void **state)
+static void words_are_runs_or_single_characters(void **state)
 {
 	static const struct {
 		const char *text;
@@ -276,15 +277,18 @@ static void a_text_is_walked_backwards_too(void **state)
 	assert_int_equal(at, 0);
 }
 
-/* Sorting it whole would take minutes. What comes apart into marks counts as well: U+0F73, and U+FF9E by its compatibility. */
-static void a_heap_of_marks_takes_no_longer_than_other_text(void **state)
+/*
+ * Sorting one long run of combining marks would take minutes. Characters that decompose into such
+ * marks count too: U+0F73, and U+FF9E in its compatibility form.
+ */
+static void a_long_run_of_combining_marks_is_not_slow(void **state)
 {
 	static const char *const marks[][2] = {
 		{"\xCC\x81", "\xCC\xA3"},
 		{"\xE0\xBD\xB3", "\xCC\xB8"},
 		{"\xEF\xBE\x9E", "\xCC\x81"},
 		{"\xE2\x80\x8D\xCC\x81\xCC\x81",
-		 "\xCC\xA3"}, /* what folding drops does not part them */
+		 "\xCC\xA3"}, /* a character that folding drops does not end the run */
 	};
 
 	for (size_t i = 0; i < sizeof(marks) / sizeof(marks[0]); i++) {
@@ -294,13 +298,16 @@ static void a_heap_of_marks_takes_no_longer_than_other_text(void **state)
 		clock_t begin = clock();
 		assert_true(text_fold(*state, buf_view(&heap)).n >= heap.n / 2);
 		assert_int_equal(text_graphemes(buf_view(&heap)), 1);
-		assert_true(clock() - begin < 5 * CLOCKS_PER_SEC); /* of the processor */
+		assert_true(clock() - begin < 5 * CLOCKS_PER_SEC); /* CPU time */
 		buf_release(&heap);
 	}
 }
 
-/* What is slow is counted once, however often it comes: 3 parts of 3 bytes; a blank with 32 marks; one mark more. */
-static void what_a_text_has_had_before_is_quick(void **state)
+/*
+ * A slow sequence is charged once, however often it occurs. The text has three sequences of 3
+ * bytes, a blank with 32 combining marks, and one more combining mark.
+ */
+static void a_repeated_slow_sequence_is_charged_once(void **state)
 {
 	struct buf text = BUF(1 << 20);
 	int64_t slow_bytes = 9 + 65 + 2, too_few = slow_bytes - 1;
@@ -368,8 +375,10 @@ static int64_t slow_graphemes(struct str s)
 	return n;
 }
 
-/* Each code point alone, beside itself, before and behind what joins others, and between letters: what is passed over unmapped
- * would be mapped to itself. */
+/*
+ * Each code point is tested alone, doubled, before and after joining characters, and between
+ * letters. The fast path may skip only what utf8proc leaves unchanged.
+ */
 static void every_code_point_is_mapped_as_utf8proc_does(void **state)
 {
 	static const char *const beside[] = {
@@ -391,7 +400,7 @@ static void every_code_point_is_mapped_as_utf8proc_does(void **state)
 		}
 		if (c == 0x32000) /* up to U+E0000 nothing is assigned */
 			c = 0xE0000;
-		if (c == 0xE1000) /* nor from here on, but for private use */
+		if (c == 0xE1000) /* from here on there is only private use */
 			c = 0x10F000;
 		int n = (int)utf8proc_encode_char(c, (utf8proc_uint8_t *)sign);
 		char *end = text;
@@ -456,7 +465,7 @@ int main(void)
 		ARENA_TEST(ill_formed_bytes_are_replaced_one_by_one),
 		cmocka_unit_test(code_points_come_one_after_another),
 		cmocka_unit_test(graphemes_are_what_people_count),
-		cmocka_unit_test(words_are_runs_or_single_signs),
+		cmocka_unit_test(words_are_runs_or_single_characters),
 		ARENA_TEST(folding_makes_spellings_of_a_term_equal),
 		ARENA_TEST(squeezing_forgets_only_white_space_and_composition),
 		ARENA_TEST(bare_text_has_no_white_space),
@@ -464,12 +473,12 @@ int main(void)
 						free_arena),
 		cmocka_unit_test(trimming_knows_all_white_space),
 		cmocka_unit_test(a_text_is_walked_backwards_too),
-		ARENA_TEST(what_a_text_has_had_before_is_quick),
+		ARENA_TEST(a_repeated_slow_sequence_is_charged_once),
 		ARENA_TEST(what_is_too_slow_to_compose_is_squeezed_as_it_is),
 		cmocka_unit_test(every_code_point_is_mapped_as_utf8proc_does),
 		cmocka_unit_test(a_code_point_has_a_class),
 		ARENA_TEST(case_is_forgotten_code_point_by_code_point),
-		ARENA_TEST(a_heap_of_marks_takes_no_longer_than_other_text),
+		ARENA_TEST(a_long_run_of_combining_marks_is_not_slow),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);

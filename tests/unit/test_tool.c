@@ -94,7 +94,7 @@ static struct critique found(struct world *w, const char *answer)
 	*w = tools("[{\"name\":\"sums\",\"command\":[\"sums\"]}]");
 	tool_read_findings(w->a, &w->tool[0], str_c(answer), str_c(draft), &c);
 	assert_true(str_is(c.tool, "sums"));
-	assert_int_equal(c.score, -1); /* it is no verdict on the text */
+	assert_int_equal(c.score, -1); /* a tool gives no score */
 	assert_false(c.pass);
 	return c;
 }
@@ -117,7 +117,7 @@ static void findings_are_issues(void **state)
 	assert_int_equal(c.issue[0].n, 2);
 	assert_true(str_is(c.issue[1].category, "tool:sums/style"));
 	assert_int_equal(c.issue[1].at, -1);
-	assert_int_equal(c.issue[2].at, -1); /* not in the draft: of the whole text */
+	assert_int_equal(c.issue[2].at, -1); /* not in the draft, so about the whole text */
 	assert_true(str_is(c.issue[2].snippet, ""));
 	arena_free(w.a);
 	c = found(&w, "[]");
@@ -126,7 +126,7 @@ static void findings_are_issues(void **state)
 	arena_free(w.a);
 }
 
-static void any_other_answer_is_none(void **state)
+static void any_other_answer_is_invalid(void **state)
 {
 	static const char *const answers[] = {
 		"",
@@ -185,7 +185,7 @@ int main(void)
 		cmocka_unit_test(a_tool_of_a_profile),
 		cmocka_unit_test(a_wrong_tool_is_named),
 		cmocka_unit_test(findings_are_issues),
-		cmocka_unit_test(any_other_answer_is_none),
+		cmocka_unit_test(any_other_answer_is_invalid),
 		cmocka_unit_test(fifty_findings_and_no_more),
 	};
 

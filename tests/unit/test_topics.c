@@ -1,4 +1,7 @@
-/* tests/unit/test_topics.c - which topics there must be, with which rights, and the command that fixes what lacks. */
+/*
+ * tests/unit/test_topics.c - the topics and rights that a worker needs, and the command that
+ * creates a missing one.
+ */
 #include "kafka/topics.h"
 
 #include <setjmp.h>
@@ -46,7 +49,7 @@ static void each_topic_is_needed_with_one_right(void **state)
 	arena_free(a);
 }
 
-static void what_lacks_comes_with_its_command(void **state)
+static void a_missing_topic_or_right_comes_with_its_command(void **state)
 {
 	struct arena *a = arena_new();
 	struct topics s = with(a);
@@ -72,7 +75,7 @@ int main(void)
 {
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(each_topic_is_needed_with_one_right),
-		cmocka_unit_test(what_lacks_comes_with_its_command),
+		cmocka_unit_test(a_missing_topic_or_right_comes_with_its_command),
 	};
 	return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -1,3 +1,4 @@
+/* tests/unit/test_wire.c - what all API formats share, and the requests and replies of OpenAI's. */
 #include "loop/prompt.h"
 #include "model/wire/wire.h"
 
@@ -155,7 +156,7 @@ static void check_request(const struct model *model, enum want want, const char 
 	buf_release(&body);
 }
 
-/* The request of a row that asks for no JSON. */
+/* Checks the request for a model that has no JSON mode. */
 static void check_plain_request(const struct model *model, const char *expected)
 {
 	struct model plain = *model;
@@ -180,7 +181,7 @@ static void the_smallest_request_has_no_sampling_and_no_format(void **state)
 	check_request(&model, WANT_CRITIQUE, smallest);
 }
 
-static void the_capability_row_says_what_is_sent(void **state)
+static void the_models_capabilities_decide_what_is_sent(void **state)
 {
 	const struct model model = {.id = STR("m-1"),
 				    .max_tokens_field = STR("max_completion_tokens"),
@@ -331,7 +332,7 @@ static void no_text_has_the_class_of_its_finish_reason(void **state)
 	assert_str(read_choice(*state, "{}", "\"length\"").text, "");
 }
 
-static void a_refusal_is_told_in_the_models_words(void **state)
+static void a_refusal_keeps_the_models_words(void **state)
 {
 	struct reply r =
 		read_choice(*state, "{\"content\":null,\"refusal\":\"I cannot.\"}", "\"stop\"");
@@ -412,7 +413,7 @@ static struct str detail_of(struct arena *a, int status, const char *body)
 	return read_http(a, status, "", str_c(body), true).detail;
 }
 
-static void an_error_is_told_in_the_providers_words(void **state)
+static void an_error_keeps_the_providers_words(void **state)
 {
 	struct reply r = read_http(
 		*state, 429, "",
@@ -420,7 +421,8 @@ static void an_error_is_told_in_the_providers_words(void **state)
 		       "\"insufficient_quota\",\"param\":null,\"code\":\"insufficient_quota\"}}"),
 		true);
 
-	assert_int_equal(r.class, REPLY_credentials); /* money, not pace */
+	/* The quota is used up; waiting does not help. */
+	assert_int_equal(r.class, REPLY_credentials);
 	assert_str(r.detail, "insufficient_quota: You exceeded your quota.");
 	assert_str(detail_of(*state, 400,
 			     "{\"error\":{\"message\":\"m\",\"type\":\"t\",\"code\":null}}"),
@@ -469,23 +471,25 @@ static void usage_that_is_nonsense_is_not_known(void **state)
 	assert_int_equal(u.in, INT64_C(1) << 40);
 	assert_int_equal(u.out, 0);
 	u = usage_of(*state, "{\"prompt_tokens\":\"12\",\"completion_tokens\":\"3\"}");
-	assert_int_equal(u.in, 12); /* some gateways send texts */
+	assert_int_equal(u.in, 12); /* some gateways send numbers as strings */
 	assert_int_equal(u.out, 3);
 	assert_int_equal(usage_of(*state, "[]").in, -1);
 	assert_int_equal(read_ok(*state, "{}").usage.in, -1);
-	/* More cached than there was: the full price. */
+	/* More cached tokens than input tokens: all count at the full price. */
 	u = usage_of(*state, "{\"prompt_tokens\":5,\"completion_tokens\":1,"
 			     "\"prompt_tokens_details\":{\"cached_tokens\":6}}");
 	assert_int_equal(u.in, 5);
 	assert_int_equal(u.cached, 0);
-	/* More written to the cache than there was: its price is over the full one. */
+	/* More cache writes than input tokens: the usage is unknown, as a write costs extra. */
 	u = usage_of(*state, "{\"prompt_tokens\":5,\"completion_tokens\":1,"
 			     "\"prompt_tokens_details\":{\"cached_tokens\":2,"
 			     "\"cache_write_tokens\":4}}");
 	assert_int_equal(u.in, -1);
 }
 
-/* A good body with random bytes changed, cut or doubled, and random bytes alone: a class, whatever it is, and no crash. */
+/*
+ * The inputs are mutations of a good body, and random bytes. Each must get a class without a crash.
+ */
 static void no_bytes_can_harm_the_reader(void **state)
 {
 	static const char good[] =
@@ -529,18 +533,18 @@ int main(void)
 		cmocka_unit_test(retry_after_is_read_as_seconds_or_date),
 		cmocka_unit_test(a_retry_after_that_says_nothing_is_absent),
 		cmocka_unit_test(the_smallest_request_has_no_sampling_and_no_format),
-		cmocka_unit_test(the_capability_row_says_what_is_sent),
+		cmocka_unit_test(the_models_capabilities_decide_what_is_sent),
 		WITH_ARENA(a_schema_goes_out_strict_and_named),
 		WITH_ARENA(a_temperature_is_printed_exactly),
 		WITH_ARENA(a_whole_good_reply_is_complete),
 		WITH_ARENA(without_a_header_the_body_names_the_request),
 		WITH_ARENA(the_finish_reason_decides),
 		WITH_ARENA(no_text_has_the_class_of_its_finish_reason),
-		WITH_ARENA(a_refusal_is_told_in_the_models_words),
+		WITH_ARENA(a_refusal_keeps_the_models_words),
 		WITH_ARENA(a_200_of_another_shape_is_unreadable),
 		WITH_ARENA(a_body_that_broke_off_is_unreadable_even_if_it_parses),
 		WITH_ARENA(the_status_decides_whose_fault_it_is),
-		WITH_ARENA(an_error_is_told_in_the_providers_words),
+		WITH_ARENA(an_error_keeps_the_providers_words),
 		WITH_ARENA(long_words_are_cut_between_characters),
 		WITH_ARENA(usage_that_is_nonsense_is_not_known),
 		cmocka_unit_test(no_bytes_can_harm_the_reader),

@@ -1,4 +1,7 @@
-/* Replies of all formats as tests/data/wire has them: what each is read as, in one table. */
+/*
+ * tests/unit/test_wire_replies.c - reads the stored replies of tests/data/wire, in all API formats.
+ * One table says what each must be read as.
+ */
 #include "model/wire/wire.h"
 
 #include <dirent.h>
@@ -27,7 +30,7 @@ struct expected {
 	const char *file; /* WIRE/NAME */
 	enum reply_class class;
 	const char *text;				  /* NULL: there is none */
-	const char *finish, *model, *request_id, *detail; /* NULL: not looked at */
+	const char *finish, *model, *request_id, *detail; /* NULL: not compared */
 	struct usage usage;				  /* in, cached, out, cache_write */
 	int64_t wait_ms;				  /* 0: the reply asks for none */
 };
@@ -201,7 +204,10 @@ static const struct expected table[] = {
 /* clang-format on */
 enum { N_TABLE = sizeof(table) / sizeof(table[0]) };
 
-/* The file: a status line, headers, an empty line, the body. A content-length over the body's says that it broke off. */
+/*
+ * The file holds a status line, headers, an empty line and the body. A content-length larger than
+ * the body simulates a reply that broke off.
+ */
 static struct http_reply read_fixture(struct arena *a, const char *file)
 {
 	struct str path = arena_printf(a, "tests/data/wire/%s.http", file);
@@ -285,7 +291,7 @@ static void no_stored_reply_is_without_a_row(void **state)
 	assert_int_equal(n, N_TABLE);
 }
 
-/* --- lists that need no file each --- */
+/* --- cases that need no file --- */
 
 static enum reply_class class_of(struct arena *a, const char *wire, const char *format,
 				 const char *word)

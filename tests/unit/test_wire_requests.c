@@ -1,4 +1,7 @@
-/* Requests of gemini and anthropic, and what a model's row may ask of each format. openai's are in test_wire.c. */
+/*
+ * tests/unit/test_wire_requests.c - requests to Gemini and Anthropic, and the model settings that
+ * each format supports. test_wire.c has the requests to OpenAI.
+ */
 #include "model/wire/wire.h"
 
 #include <setjmp.h>
@@ -41,7 +44,7 @@ static void check_request(const struct model *model, enum want want, const char 
 	buf_release(&body);
 }
 
-/* The request of a row that asks for no JSON. */
+/* Checks the request for a model that has no JSON mode. */
 static void check_plain_request(const struct model *model, const char *expected)
 {
 	struct model plain = *model;
@@ -144,17 +147,17 @@ static void anthropic_takes_a_schema_beside_the_effort(void **state)
 	check_request(&m, WANT_CRITIQUE, MESSAGES ",\"thinking\":{\"type\":\"disabled\"}}");
 }
 
-/* --- what a row may say --- */
+/* --- supported model settings --- */
 
 struct combination {
 	const char *wire, *thinking;
 	enum schema_mode schema_mode;
 	enum sampling sampling;
 	int64_t temperature_milli;
-	const char *fault; /* its beginning; NULL: fine */
+	const char *fault; /* the start of the message; NULL: accepted */
 };
 
-static void what_a_wire_cannot_say_is_refused_by_name(void **state)
+static void an_unsupported_setting_is_refused_by_name(void **state)
 {
 	static const struct combination cases[] = {
 		{"openai", NULL, SCHEMA_MODE_JSON_OBJECT, SAMPLING_SEND, 2000, NULL},
@@ -210,7 +213,7 @@ int main(void)
 		cmocka_unit_test(anthropic_has_system_text_at_the_top),
 		cmocka_unit_test(anthropic_thinks_by_effort_budget_or_not_at_all),
 		cmocka_unit_test(anthropic_takes_a_schema_beside_the_effort),
-		cmocka_unit_test(what_a_wire_cannot_say_is_refused_by_name),
+		cmocka_unit_test(an_unsupported_setting_is_refused_by_name),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);
