@@ -1,11 +1,13 @@
 /*
- * bench_check.c - how fast each type of check goes through a text of 256 KiB: over the texts that are known to give checks the most to do, the
- * slowest and English, in MB a second of CPU time, best of several runs; `under` what is under 10. No test: a table to be read.
+ * tests/bench/bench_check.c - measures how fast each type of check reads a text of 256 KiB.
  *
- *	make bench                         all
- *	build/bench/bench_check commas     what has the word in its name; each text
+ * It prints MB a second of CPU time, for English and for the slowest known text. Each figure is the
+ * best of several runs. `under` flags a rate under 10. This is a table to read, not a test.
  *
- * A regex is what its pattern makes of it; it is shown with one that finds nothing.
+ *    make bench                       all checks
+ *    build/bench/bench_check commas   those with the word in their name, for each text
+ *
+ * The speed of a regex depends on its pattern. The table uses one that finds nothing.
  */
 #include "../lib/loop_case.h"
 #include "bench_text.h"

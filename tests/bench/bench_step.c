@@ -1,12 +1,16 @@
 /*
- * bench_step.c - CPU time of what the worker does in one turn of its loop, at the caps of a job and of a reply, over the worst inputs
- * known. No test: a table to be read, best of several runs each, `over` what is over 20 ms. The yardstick is SHA-256 of 1 MiB in the same
- * run: two machines, or two versions on a noisy one, are compared by that column. Runs in the root of the repository.
+ * tests/bench/bench_step.c - measures the CPU time of one turn of the worker's event loop, on the
+ * worst known inputs at the size limits of a job and a reply.
  *
- *	make bench                    all
- *	build/bench/bench_step diff   what has the word in its name
+ * Each figure is the best of several runs. `over` flags a time over 20 ms. One column gives the
+ * time relative to SHA-256 of 1 MiB in the same run; use it to compare machines or versions. Run it
+ * in the root of the repository. This is a table to read, not a test.
  *
- * A reply takes up to three turns (work/run/run.c): it is parsed; a step is made of it; the events of a job that it ended are written.
+ *    make bench                    all cases
+ *    build/bench/bench_step diff   those with the word in their name
+ *
+ * A reply takes up to three turns (work/run/run.c). The first parses it, the second makes a step of
+ * it, and the third writes the events if the job has ended.
  */
 #include "../lib/agreed.h"
 #include "bench_text.h"

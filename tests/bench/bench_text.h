@@ -1,5 +1,6 @@
 /*
- * bench_text.h - texts at the caps, of scripts and forms that are known to take time. For bench_step.c and bench_check.c.
+ * tests/bench/bench_text.h - texts at the size limits, in scripts and forms that are known to be
+ * slow. bench_step.c and bench_check.c use them.
  */
 #ifndef BENCH_TEXT_H
 #define BENCH_TEXT_H

@@ -1,4 +1,7 @@
-/* profile_key.h - reads one key of a profile from JSON text, without the rest of the profile. */
+/*
+ * tests/lib/profile_key.h - reads one key of a profile from JSON text, without the rest of the
+ * profile.
+ */
 #ifndef PROFILE_KEY_H
 #define PROFILE_KEY_H
 

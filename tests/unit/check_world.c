@@ -1,3 +1,4 @@
+/* tests/unit/check_world.c - the shared set-up and assertions of the tests of checks. */
 #include "check_world.h"
 
 struct arena *arena;
@@ -28,7 +29,7 @@ enum status read_spec(const char *spec, struct check *out, struct err *err)
 
 	assert_int_equal(json_read(str_c(spec), &json, err), JSON_FINE);
 	enum status status = check_read(arena, json, out, err);
-	json_free(json); /* a check keeps nothing of it */
+	json_free(json); /* a check must not point into its JSON */
 	return status;
 }
 

@@ -1,5 +1,6 @@
 /*
- * check_world.h - what the tests of checks begin with: an arena and a job, checks from their members, verdicts and places.
+ * tests/unit/check_world.h - the shared set-up of the tests of checks: an arena, a job, and
+ * assertions on verdicts and places.
  */
 #ifndef CHECK_WORLD_H
 #define CHECK_WORLD_H
@@ -20,14 +21,14 @@ int new_arena(void **state);
 int free_arena(void **state);
 
 enum status read_spec(const char *spec, struct check *out, struct err *err);
-/* @spec: a whole check. */
+/* @spec is the JSON of a whole check. */
 void assert_refused(const char *spec, const char *said);
 
-/* @arguments: the members of a check besides its name. */
+/* @arguments holds the members of a check, except its name. */
 struct check check_of(const char *arguments);
 struct check_result result_of(const char *arguments, const char *text);
 void assert_green(const char *arguments, const char *text);
-/* Red, and the bytes concerned are the first @place in @text; NULL = the whole text. */
+/* Asserts that the check is red at the first @place in @text. NULL stands for the whole text. */
 void assert_red(const char *arguments, const char *text, const char *detail, const char *place);
 void assert_phrase(const char *arguments, const char *english, const char *japanese);
 

@@ -1,3 +1,4 @@
+/* tests/unit/fleet_world.c - the shared set-up of the tests of the fleet. */
 #include "fleet_world.h"
 
 #include <setjmp.h>
@@ -127,7 +128,7 @@ int fleet_teardown(void **state)
 	return 0;
 }
 
-/* ---- the other side, by plain SQL ---- */
+/* ---- plain SQL ---- */
 
 int64_t sql_int(const char *format, ...)
 {

@@ -1,5 +1,6 @@
 /*
- * tests/unit/fleet_world.h - workers on one loop that share the test program's PostgreSQL, and the other side by plain SQL.
+ * tests/unit/fleet_world.h - workers that share one event loop and the test's PostgreSQL. The test
+ * plays all other workers by plain SQL.
  */
 #ifndef TESTS_FLEET_WORLD_H
 #define TESTS_FLEET_WORLD_H
@@ -8,13 +9,13 @@
 #include "trail/pg/pg.h"
 
 enum {
-	LEASE_MS = 3000, /* longer than a busy machine holds up the loop */
-	SOON_MS = 60000, /* for what has to come */
+	LEASE_MS = 3000, /* longer than a busy machine stalls the loop */
+	SOON_MS = 60000, /* time limit for what must happen */
 	WORKERS = 2,
 	TAKEN = 400
 };
 
-struct worker { /* and what it was told */
+struct worker { /* with what its callbacks reported */
 	struct fleet *fleet;
 	int n_ready, n_fenced, n_done, n_drained;
 	int64_t worker_id, n_left;
@@ -32,7 +33,7 @@ struct world {
 	int64_t give_up_ms;
 	bool (*until)(struct world *);
 	struct worker worker[WORKERS];
-	int64_t n; /* for until() */
+	int64_t n; /* the number that a condition waits for */
 };
 
 /* cmocka fixtures of a test; *state is the world. */
@@ -41,10 +42,10 @@ int fleet_teardown(void **state);
 #define FLEET_TEST(test) cmocka_unit_test_setup_teardown(test, fleet_setup, fleet_teardown)
 
 void open_worker(struct world *, int i, const char *conninfo);
-/* Opens so many and waits until they are ready. */
+/* Starts @n_workers and waits until they are ready. */
 void start(struct world *, int n_workers);
 
-/* Runs the loop until @what, which may read w->n; false: it did not come about. */
+/* Runs the loop until @what is true. Returns false on a timeout. @what may read w->n. */
 bool happens(struct world *, bool (*what)(struct world *), int64_t within_ms);
 bool never(struct world *);
 bool both_ready(struct world *);
@@ -54,12 +55,12 @@ void on_done(void *worker);
 
 /* ---- by plain SQL, as superuser ---- */
 int64_t sql_int(const char *format, ...) PRINTF_LIKE(1, 2);
-/* A worker that is no more than its rows; its lease ran out, or will in an hour. */
+/* Inserts the rows of another worker. Its lease has expired, or lasts for an hour. */
 int64_t other_worker(bool expired);
 bool is_dead(int64_t worker_id);
-/* The smallest job there can be, in the hands of @worker_id (0: nobody's). */
+/* Inserts a minimal job that belongs to @worker_id, or to nobody if that is 0. */
 int64_t plain_job(int64_t worker_id, int64_t offset);
 int64_t n_owned(int64_t worker_id); /* todo rows */
-void cut_connections(void);	    /* the fleets' */
+void cut_connections(void);	    /* those of the workers */
 
 #endif

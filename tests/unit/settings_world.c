@@ -1,3 +1,4 @@
+/* tests/unit/settings_world.c - the shared set-up and assertions of the tests of settings. */
 #include "settings_world.h"
 
 #include <stdio.h>
@@ -42,7 +43,6 @@ int read_text(const char *text)
 	return read_text_with(text, NULL, 0);
 }
 
-/* That @text has exactly one fault, which is told at @line of the file as @what. */
 void assert_fault(const char *text, int line, const char *what)
 {
 	char want[600];

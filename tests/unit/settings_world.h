@@ -1,4 +1,7 @@
-/* settings_world.h - settings under test: a folder with a file of one's own, and an environment without our variables. */
+/*
+ * tests/unit/settings_world.h - the shared set-up of the tests of settings: a temporary folder for
+ * the file, and an environment without draftmill's variables.
+ */
 #ifndef SETTINGS_WORLD_H
 #define SETTINGS_WORLD_H
 
@@ -12,8 +15,8 @@
 extern char folder[64], path[96]; /* of the test; the file is s.yaml in it */
 extern struct arena *a;
 extern struct settings settings; /* as read last */
-extern char faults[4096];	 /* of the reading, one a line */
-extern const char a_model[];	 /* a file that has one */
+extern char faults[4096];	 /* of the last reading, one a line */
+extern const char a_model[];	 /* a settings file with one model */
 
 #define TEST(f) cmocka_unit_test_setup_teardown(f, set_up, tear_down)
 int set_up(void **state);
@@ -21,10 +24,10 @@ int tear_down(void **state);
 
 void keep_fault(void *owner, const struct err *);
 void write_file(const char *name, const char *text); /* in the folder */
-/* The number of faults. */
+/* Reads @text as the settings file. Returns the number of faults. */
 int read_text(const char *text);
 int read_text_with(const char *text, const struct flag *, int n_flag);
-/* That @text has exactly one fault, which is told at @line of the file as @what. */
+/* Asserts that @text has exactly one fault, @what, at @line. */
 void assert_fault(const char *text, int line, const char *what);
 
 #endif

@@ -1,8 +1,12 @@
+/*
+ * tests/unit/test_check.c - reading a check, and the basic check types: lengths, required and
+ * forbidden terms, patterns and JSON.
+ */
 #include "check_world.h"
 
 #include <time.h>
 
-/* Reading */
+/* ---- reading ---- */
 
 static void a_check_is_hard_and_of_severity_4_unless_it_says_otherwise(void **state)
 {
@@ -17,7 +21,7 @@ static void a_check_is_hard_and_of_severity_4_unless_it_says_otherwise(void **st
 	assert_int_equal(soft.severity, 2);
 }
 
-static void what_all_checks_have_is_read_exactly(void **state)
+static void common_keys_are_read_strictly(void **state)
 {
 	assert_refused("[]", "an empty list does not fit; give a check");
 	assert_refused("{\"type\": \"json\"}",
@@ -63,7 +67,7 @@ static void an_unknown_key_is_refused_with_those_allowed(void **state)
 {
 	assert_refused("{\"name\": \"c\", \"type\": \"words\", \"mni\": 3}",
 		       "mni: unknown; did you mean min");
-	/* another type's */
+	/* This key belongs to another type. */
 	assert_refused("{\"name\": \"c\", \"type\": \"json\", \"pattern\": \"x\"}",
 		       "pattern: unknown; leave it out");
 }
@@ -78,7 +82,7 @@ static void the_table_of_types_ends(void **state)
 	assert_null(check_type_at(n + 1));
 }
 
-/* Length */
+/* ---- length ---- */
 
 #define SIX "\"type\": \"graphemes\", \"min\": 6, \"max\": 6"
 
@@ -140,7 +144,7 @@ static void length_is_phrased_by_its_bounds(void **state)
 		      "長さはちょうど0語。");
 }
 
-/* Must include */
+/* ---- must_include ---- */
 
 #define MUST "\"type\": \"must_include\", "
 
@@ -167,7 +171,7 @@ static void a_number_is_not_met_by_a_longer_one(void **state)
 	assert_green(MUST "\"values\": [\"30\"]", "300 yen, no: 30円");
 }
 
-/* Each place of the text is one of the term, too, and none of them will do: no more work than for another text. */
+/* The term matches at every position, but never as a whole word. That must take no extra time. */
 static void a_term_of_one_letter_takes_no_longer(void **state)
 {
 	struct buf spec = BUF(1 << 20), text = BUF(1 << 20);
@@ -180,12 +184,12 @@ static void a_term_of_one_letter_takes_no_longer(void **state)
 		buf_putc(&text, '1');
 	clock_t begin = clock();
 	assert_false(result_of(spec.p, text.p).ok);
-	assert_true(clock() - begin < 5 * CLOCKS_PER_SEC); /* of the processor */
+	assert_true(clock() - begin < 5 * CLOCKS_PER_SEC); /* CPU time */
 	buf_release(&spec);
 	buf_release(&text);
 }
 
-/* A place that will not do may overlap the one that will. */
+/* A rejected match may overlap the right one. */
 static void a_term_is_found_behind_places_that_overlap_it(void **state)
 {
 	assert_green("\"type\": \"must_include\", \"values\": [\"1 1\"]", "11 1 11 1 1");
@@ -227,7 +231,7 @@ static void terms_are_lists_of_visible_strings(void **state)
 		       "terms[0]: it has no visible character; leave it out");
 }
 
-/* Forbidden */
+/* ---- forbidden ---- */
 
 #define FORBIDDEN "\"type\": \"forbidden\", \"terms\": "
 
@@ -245,7 +249,7 @@ static void forbidden_terms_are_found_in_disguise(void **state)
 
 static void the_place_is_in_bytes_of_the_text_as_it_is(void **state)
 {
-	/* Before it each kind of thing whose folded form is longer, shorter or nothing. */
+	/* The term follows characters whose folded forms are longer, shorter or empty. */
 	assert_red(FORBIDDEN "[\"free\"]", "\u200BＡ ㍿\r\nßﬁ ①e\u0301 ｶﾞ FREE!", "found: \"free\"",
 		   "FREE");
 }
@@ -257,7 +261,9 @@ static void a_legal_word_that_contains_a_term_is_no_hit(void **state)
 	assert_green(FORBIDDEN "[\"cafe\"]", "cafe\u0301");
 	assert_int_equal(result_of(FORBIDDEN "[\"ass\"]", "class, ass").at, 7);
 	assert_red(FORBIDDEN "[\"free\"]", "free-range", "found: \"free\"", "free");
-	/* Scripts without spaces have no such border; nor has a term that ends in a sign. */
+	/*
+	 * Scripts without spaces have no word boundary. Neither has a term that ends in a symbol.
+	 */
 	assert_red(FORBIDDEN "[\"必ず\"]", "必ずしも", "found: \"必ず\"", "必ず");
 	assert_red(FORBIDDEN "[\"SALE\"]", "大SALE中", "found: \"SALE\"", "SALE");
 	assert_red(FORBIDDEN "[\"100%\"]", "100%sure", "found: \"100%\"", "100%");
@@ -275,7 +281,7 @@ static void forbidden_is_phrased(void **state)
 		      "次の語句を使わないこと: 「free」、「絶対」。");
 }
 
-/* Regex */
+/* ---- regex ---- */
 
 static void a_pattern_must_be_found(void **state)
 {
@@ -313,7 +319,7 @@ static void a_pattern_that_meets_a_limit_is_red_either_way(void **state)
 	static char text[256 << 10];
 
 	memset(text, 'a', sizeof(text) - 1);
-	/* exponential, square without a single try too many at one place, deep */
+	/* The patterns take exponential time, quadratic time, or deep recursion. */
 	assert_red(
 		"\"type\": \"regex\", \"pattern\": \"(a+)+[bc]\"", text,
 		"the pattern /(a+)+[bc]/ could not be decided: match limit exceeded; make it simpler",
@@ -353,7 +359,7 @@ static void a_pattern_is_compiled_when_read(void **state)
 		"describe: an empty value does not fit; give a text, at most 1000 bytes");
 }
 
-/* JSON */
+/* ---- json ---- */
 
 static void the_whole_text_is_one_json_value(void **state)
 {
@@ -368,7 +374,7 @@ static void the_whole_text_is_one_json_value(void **state)
 			       "not one JSON value: "));
 }
 
-/* All types: what they say */
+/* ---- messages of all types ---- */
 
 static void a_long_detail_is_cut_between_characters(void **state)
 {
@@ -379,7 +385,7 @@ static void a_long_detail_is_cut_between_characters(void **state)
 		buf_puts(&spec, "あ");
 	buf_puts(&spec, "\"]");
 	struct str detail = result_of(spec.p, "").detail;
-	/* `missing: "x` is 11 bytes, so 3 * 328 more are within 1,000 - 3. */
+	/* `missing: "x` takes 11 bytes. 328 characters of 3 bytes and "..." then fit into 1,000. */
 	assert_int_equal(detail.n, 11 + 3 * 328 + 3);
 	assert_true(str_starts(detail, "missing: \"xあ"));
 	assert_string_equal(detail.p + detail.n - 6, "あ...");
@@ -397,7 +403,7 @@ int main(void)
 {
 	const struct CMUnitTest tests[] = {
 		T(a_check_is_hard_and_of_severity_4_unless_it_says_otherwise),
-		T(what_all_checks_have_is_read_exactly),
+		T(common_keys_are_read_strictly),
 		T(a_name_has_at_most_40_characters),
 		T(a_mistyped_type_gets_a_suggestion),
 		T(an_unknown_key_is_refused_with_those_allowed),

@@ -1,8 +1,12 @@
+/*
+ * tests/unit/test_check_japanese.c - the checks `register` (polite or plain Japanese) and `glyphs`
+ * (characters that are foreign to a language).
+ */
 #include "check_world.h"
 
 #include <iconv.h>
 
-/* Register */
+/* ---- register ---- */
 
 #define REGISTER "\"type\": \"register\""
 #define POLITE REGISTER ", \"style\": \"polite\""
@@ -27,7 +31,7 @@ static const struct {
 	{"本日は休みですので。", POLITE_END},
 	{"来ますけれども。", POLITE_END},
 	{"よろしくお願いします😊", POLITE_END},
-	{"よろしくお願いいたします", POLITE_END}, /* no mark: polite ones count all the same */
+	{"よろしくお願いいたします", POLITE_END}, /* a polite ending counts without a full stop */
 	{"楽しいです（笑）。", POLITE_END},
 	{"「そうだ」と思います。", POLITE_END},
 	{"これは本だ。", PLAIN_END},
@@ -81,12 +85,15 @@ static const struct {
 	{"「そうだ。」", NO_END},
 	{"『これは本です。』", NO_END},
 	{"（これは本です。）", NO_END},
-	{"料金を改定する", NO_END}, /* no mark: a heading, or a line that goes on */
+	{"料金を改定する", NO_END}, /* no full stop: a heading, or a wrapped line */
 	{"Thank you. This is it!", NO_END},
 	{"", NO_END},
 };
 
-/* Each sentence alone: a polite one is red where plain is wanted, a plain one where polite is, one that is neither is green in both. */
+/*
+ * A polite sentence is red where plain style is wanted, and the other way round. A neutral sentence
+ * is green in both.
+ */
 static void sentence_ends_tell_the_register(void **state)
 {
 	for (size_t i = 0; i < sizeof(sentences) / sizeof(sentences[0]); i++) {
@@ -125,7 +132,7 @@ static void one_register_may_be_wanted(void **state)
 		   "確認しました。");
 }
 
-static void what_is_no_running_text_does_not_count(void **state)
+static void only_running_text_counts(void **state)
 {
 	static const char *const apart[] = {
 		"# 料金を改定する。", "> 料金を改定した。",
@@ -143,7 +150,7 @@ static void what_is_no_running_text_does_not_count(void **state)
 		   "1 in plain style (常体) among 0 in polite style (敬体): line 1 "
 		   "\"料金を改定する。\"",
 		   "料金を改定する。");
-	/* A quotation that never closes ends with its paragraph; a bracket with its line. */
+	/* An unclosed quotation ends with its paragraph. An unclosed bracket ends with its line. */
 	assert_false(result_of(POLITE, "「それは\n改定です\n\n改定する。").ok);
 	assert_false(result_of(POLITE, "(注\n改定する。").ok);
 	/* A wrapped line is no sentence. */
@@ -162,12 +169,12 @@ static void register_is_phrased(void **state)
 		       "style: \"formal\" does not fit; give either, polite or plain");
 }
 
-/* Glyphs */
+/* ---- glyphs ---- */
 
 #define JA "\"type\": \"glyphs\", \"language\": \"ja\""
 #define EN "\"type\": \"glyphs\", \"language\": \"en\""
 
-/* The text and the three characters are of a report; 審問検証 would be right. */
+/* The text comes from a bug report. The right characters would be 審問検証. */
 static void characters_of_no_japanese_set_are_named_with_their_places(void **state)
 {
 	assert_red(JA, "内容は审问官が検证いたします。",
@@ -181,7 +188,7 @@ static void characters_of_no_japanese_set_are_named_with_their_places(void **sta
 		   "한");
 }
 
-static void what_a_language_is_written_with_is_not_foreign(void **state)
+static void a_languages_own_characters_are_not_foreign(void **state)
 {
 	static const struct {
 		const char *text;
@@ -230,7 +237,7 @@ static void foreign_characters_may_be_allowed(void **state)
 	assert_red(JA, "𠮷田様", "foreign to Japanese: \"𠮷\" (U+20BB7) in line 1, character 1",
 		   "𠮷");
 	assert_green(JA ", \"allow\": \"习𠮷\"", "习氏と𠮷田氏");
-	/* The job of the other tests names no language: English. */
+	/* The shared job names no language, so it is English. */
 	assert_red("\"type\": \"glyphs\"", "Dear 様",
 		   "foreign to English: \"様\" (U+69D8) in line 1, character 6", "様");
 }
@@ -242,7 +249,7 @@ static void many_foreign_characters_are_counted(void **state)
 	assert_true(str_find(r.detail, STR_OF("character 10, and 2 more"), 0) > 0);
 }
 
-/* The table against iconv: a character of Han is in it if one of the two sets can say it. */
+/* A Han character is in our table exactly if iconv can encode it in one of the two sets. */
 static void the_table_is_what_iconv_says(void **state)
 {
 	const char *const sets[] = {"EUC-JISX0213", "CP932"};
@@ -302,10 +309,10 @@ int main(void)
 		T(sentence_ends_tell_the_register),
 		T(mixed_registers_are_red_and_the_rarer_one_is_shown),
 		T(one_register_may_be_wanted),
-		T(what_is_no_running_text_does_not_count),
+		T(only_running_text_counts),
 		T(register_is_phrased),
 		T(characters_of_no_japanese_set_are_named_with_their_places),
-		T(what_a_language_is_written_with_is_not_foreign),
+		T(a_languages_own_characters_are_not_foreign),
 		T(foreign_characters_may_be_allowed),
 		T(many_foreign_characters_are_counted),
 		T(the_table_is_what_iconv_says),

@@ -1,4 +1,7 @@
-/* The check types json and json_schema; what a schema means is for test_schema.c and test_schema_suite.c. */
+/*
+ * tests/unit/test_check_json.c - the checks `json` and `json_schema`. test_schema.c and
+ * test_schema_suite.c test the meaning of schemas.
+ */
 #include "check/check.h"
 
 #include <setjmp.h>
@@ -37,7 +40,7 @@ static enum status read_schema(const char *schema, struct check *out, struct err
 	json_close(&o, '}');
 	assert_int_equal(json_read(buf_view(&text), &spec, err), JSON_FINE);
 	enum status status = check_read(arena, spec, out, err);
-	json_free(spec); /* a check keeps nothing of it */
+	json_free(spec); /* a check must not point into its JSON */
 	buf_release(&text);
 	return status;
 }
@@ -52,7 +55,7 @@ static struct check check_of(const char *schema)
 	return check;
 }
 
-/* What is red about it; NULL: nothing. */
+/* Returns the detail of the red check, or NULL if it is green. */
 static const char *fault_of(const char *schema, const char *text)
 {
 	struct checked checked = {.scratch = arena, .text = str_c(text)};
@@ -87,7 +90,7 @@ static void assert_red(const char *schema, const char *text, const char *detail)
 	"\"properties\": {\"price\": {\"type\": \"number\", \"multipleOf\": 0.01, "                 \
 	"\"exclusiveMinimum\": 0}}}}, \"note\": {\"maxLength\": 3}}}"
 
-static void faults_are_told_with_their_places(void **state)
+static void faults_are_reported_with_their_places(void **state)
 {
 	assert_fits(ORDER, "\n{\"items\": [{\"price\": 19.99}, {\"price\": 1e3}]}\n");
 	assert_red(
@@ -102,7 +105,7 @@ static void faults_are_told_with_their_places(void **state)
 		   "/3: must be at least 1; /4: must be at least 1");
 }
 
-static void what_is_no_json_fits_nothing(void **state)
+static void invalid_json_fits_no_schema(void **state)
 {
 	assert_red("true", "```json\n{}\n```", "not one JSON value: no JSON value at byte 0");
 	assert_red("true", "{\"a\": 1, \"a\": 2}",
@@ -162,7 +165,7 @@ static void what_is_not_supported_is_refused_when_the_profile_is_read(void **sta
 	assert_refused("schema", KEY "no JSON value at byte 0");
 }
 
-static void a_schema_has_a_size(void **state)
+static void a_schema_has_a_size_limit(void **state)
 {
 	char *schema = arena_alloc(arena, (64 << 10) + 2);
 	struct check check;
@@ -194,7 +197,7 @@ static void the_prompt_has_the_schema(void **state)
 	buf_release(&said);
 }
 
-/* @unit again and again between @begin and @end, TEXT_BYTES in all. */
+/* Repeats @unit between @begin and @end, up to TEXT_BYTES in all. */
 static const char *text_of(const char *begin, const char *unit, size_t n_unit, const char *end)
 {
 	struct buf text = BUF(TEXT_BYTES);
@@ -211,7 +214,7 @@ static const char *text_of(const char *begin, const char *unit, size_t n_unit, c
 
 #define TOO_MUCH "could not be decided: too much work for schema and text together"
 
-/* 2^30 visits, were they all made. */
+/* Without a bound, this would take 2^30 visits. */
 static void schemas_that_double_are_bounded(void **state)
 {
 	struct buf schema = BUF(TEXT_BYTES);
@@ -251,14 +254,14 @@ static void patterns_that_backtrack_are_bounded(void **state)
 
 	assert_red("{\"pattern\": \"(a+)+[bc]$\"}", text,
 		   "could not be decided: the pattern /(a+)+[bc]$/: match limit exceeded");
-	/* neither is what hides the limit */
+	/* `not` and `anyOf` must not hide that the limit was reached. */
 	assert_red("{\"not\": {\"pattern\": \"(a+)+[bc]$\"}}", text,
 		   "could not be decided: the pattern /(a+)+[bc]$/: match limit exceeded");
 	assert_red("{\"anyOf\": [{\"pattern\": \"(a+)+[bc]$\"}, true]}", text,
 		   "could not be decided: the pattern /(a+)+[bc]$/: match limit exceeded");
 }
 
-static void circles_and_towers_of_schemas_are_refused(void **state)
+static void cyclic_and_deep_schemas_are_refused(void **state)
 {
 	struct buf schema = BUF(TEXT_BYTES);
 	struct check check;
@@ -276,7 +279,7 @@ static void circles_and_towers_of_schemas_are_refused(void **state)
 	schema.p[schema.n - 1] = ' ';
 	assert_int_equal(read_schema(schema.p + strlen("{\"not\": "), &check, &err), ST_OK);
 	buf_release(&schema);
-	/* down into the value there is no end to be feared */
+	/* A recursion that descends into the value always ends. */
 	assert_fits(
 		"{\"items\": {\"$ref\": \"#\"}, \"type\": \"array\"}",
 		"[[[[[[[[[[[[[[[[[[[[[[[[[[[[[[[[[[[[[[[[]]]]]]]]]]]]]]]]]]]]]]]]]]]]]]]]]]]]]]]]");
@@ -286,16 +289,16 @@ int main(void)
 {
 #define T(name) cmocka_unit_test_setup_teardown(name, new_arena, free_arena)
 	const struct CMUnitTest tests[] = {
-		T(faults_are_told_with_their_places),
-		T(what_is_no_json_fits_nothing),
+		T(faults_are_reported_with_their_places),
+		T(invalid_json_fits_no_schema),
 		T(branches_say_why_they_do_not_fit),
 		T(what_is_not_supported_is_refused_when_the_profile_is_read),
-		T(a_schema_has_a_size),
+		T(a_schema_has_a_size_limit),
 		T(the_prompt_has_the_schema),
 		T(schemas_that_double_are_bounded),
 		T(long_texts_are_bounded),
 		T(patterns_that_backtrack_are_bounded),
-		T(circles_and_towers_of_schemas_are_refused),
+		T(cyclic_and_deep_schemas_are_refused),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);

@@ -1,8 +1,12 @@
+/*
+ * tests/unit/test_check_leftover.c - the check that finds placeholders and other leftovers of a
+ * template in a text.
+ */
 #include "check_world.h"
 
 #define LEFTOVER "\"type\": \"leftover\""
 
-/* The text, and what of it is left over; NULL: nothing is. */
+/* Each row has a text and its leftover, or NULL if it has none. */
 static const char *const cases[][2] = {
 	{"Dear {{name}},", "{{name}}"},
 	{"Dear {{ customer.first_name }},", "{{ customer.first_name }}"},
@@ -86,7 +90,7 @@ static const char *const cases[][2] = {
 	{"", NULL},
 };
 
-static void what_was_to_be_filled_in_is_found(void **state)
+static void unfilled_placeholders_are_found(void **state)
 {
 	for (size_t i = 0; i < sizeof(cases) / sizeof(cases[0]); i++) {
 		struct check_result r = result_of(LEFTOVER, cases[i][0]);
@@ -106,7 +110,7 @@ static void up_to_five_are_named(void **state)
 		   "{{a}}");
 }
 
-static void what_is_allowed_may_stand(void **state)
+static void allowed_leftovers_are_green(void **state)
 {
 	assert_red(LEFTOVER ", \"allow\": [\"{{coupon}}\", \"TBD\"]", "{{coupon}} TBD {{name}} TBA",
 		   "left over: \"{{name}}\", \"TBA\"", "{{name}}");
@@ -120,9 +124,9 @@ static void what_is_allowed_may_stand(void **state)
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
-		T(what_was_to_be_filled_in_is_found),
+		T(unfilled_placeholders_are_found),
 		T(up_to_five_are_named),
-		T(what_is_allowed_may_stand),
+		T(allowed_leftovers_are_green),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);

@@ -1,6 +1,6 @@
 /*
- * Tests the checks for mails through red_checks_of(): verdicts, places and sentences for readers.
- * test_grounded.c has whole mails for `grounded`.
+ * tests/unit/test_check_mail.c - the checks for mails, through red_checks_of(): verdicts, places
+ * and sentences for readers. test_grounded.c has whole mails for `grounded`.
  */
 #include "check_world.h"
 
@@ -43,7 +43,7 @@ static struct mail check_mail(const char *spec, const struct job *j, const char 
 	return (struct mail){answer.text, all.n ? all.red : NULL};
 }
 
-/* @bodies are parted by ¦. Each has its red places between ⟦ and ⟧. */
+/* A ¦ separates the @bodies. Each has its red places between ⟦ and ⟧. */
 static void assert_places(const char *spec, const char *bodies)
 {
 	int wrong = 0;

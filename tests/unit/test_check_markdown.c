@@ -1,3 +1,4 @@
+/* tests/unit/test_check_markdown.c - the check for Markdown that would be rendered wrongly. */
 #include "check_world.h"
 
 #include <time.h>
@@ -50,7 +51,10 @@ static void what_a_reader_would_see_as_broken_is_red(void **state)
 		{"a **bold and no end", "line 1: \"**\" marks nothing", "**"},
 		{"one\ntwo** three", "line 2: \"**\" marks nothing", "**"},
 		{"a ** bold** b", "line 1: \"**\" marks nothing", "**"},
-		/* CommonMark: between a letter and a bracket the mark neither opens nor closes. */
+		/*
+		 * In CommonMark, ** between a letter and a bracket neither opens nor closes
+		 * emphasis.
+		 */
 		{"これは**「強調」**です。",
 		 "line 1: \"**\" marks nothing; line 1: \"**\" marks nothing", "**"},
 		{"__重要 です", "line 1: \"__\" marks nothing", "__"},
@@ -74,7 +78,7 @@ static void what_a_reader_would_see_as_broken_is_red(void **state)
 		assert_red(MARKDOWN, red[i].text, red[i].detail, red[i].place);
 }
 
-static void up_to_five_faults_are_told(void **state)
+static void up_to_five_faults_are_reported(void **state)
 {
 	assert_red(MARKDOWN, "[]()\n\n[]()\n\n[]()\n\n[]()\n\n[]()\n\n[]()",
 		   "line 1: \"]()\" is a link to nowhere; line 3: \"]()\" is a link to nowhere; "
@@ -83,8 +87,8 @@ static void up_to_five_faults_are_told(void **state)
 		   "]()");
 }
 
-/* cmark takes half a minute for these: their work is known before. */
-static void what_takes_long_is_not_begun(void **state)
+/* cmark would take half a minute for these, so their work is estimated first. */
+static void a_slow_text_is_not_parsed(void **state)
 {
 	static char text[250001];
 
@@ -93,7 +97,7 @@ static void what_takes_long_is_not_begun(void **state)
 	clock_t begin = clock();
 	assert_red(MARKDOWN, text, "could not be decided: too many checks for so long a text",
 		   NULL);
-	assert_true(clock() - begin < 5 * CLOCKS_PER_SEC); /* of the processor */
+	assert_true(clock() - begin < 5 * CLOCKS_PER_SEC); /* CPU time */
 }
 
 static void markdown_is_phrased(void **state)
@@ -108,8 +112,10 @@ static void markdown_is_phrased(void **state)
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
-		T(sound_markdown_is_green),    T(what_a_reader_would_see_as_broken_is_red),
-		T(up_to_five_faults_are_told), T(what_takes_long_is_not_begun),
+		T(sound_markdown_is_green),
+		T(what_a_reader_would_see_as_broken_is_red),
+		T(up_to_five_faults_are_reported),
+		T(a_slow_text_is_not_parsed),
 		T(markdown_is_phrased),
 	};
 

@@ -1,3 +1,7 @@
+/*
+ * tests/unit/test_check_terms.c - how required and forbidden terms match: names, honorifics, kana
+ * and disguised spellings.
+ */
 #include "check_world.h"
 
 static const struct variable people[] = {
@@ -71,7 +75,7 @@ static void names_are_met_as_people_write_them(void **state)
 	}
 }
 
-/* What the profile itself says is meant to the letter. */
+/* A value that stands in the profile must match literally. */
 static void literal_values_keep_their_honorific(void **state)
 {
 	assert_green("\"type\": \"must_include\", \"values\": [\"お客 様\"]", "お客様へ");

@@ -1,3 +1,4 @@
+/* tests/unit/test_check_url.c - the check that allows links only to listed hosts. */
 #include "check_world.h"
 
 #define URLS                                                                                       \
@@ -42,7 +43,7 @@ static void only_allowed_hosts_are_green(void **state)
 		assert_green(URLS, green[i]);
 }
 
-/* Each text, the address as it is told, and the bytes of the text. */
+/* Each row has a text, the host as the detail names it, and the place in the text. */
 static const struct {
 	const char *text, *told, *place;
 } red[] = {
@@ -132,7 +133,7 @@ static void without_hosts_no_url_is_allowed(void **state)
 	assert_phrase("\"type\": \"urls\"", "Must not contain any URL.", "URLを書かないこと。");
 }
 
-static void hosts_are_hosts(void **state)
+static void a_listed_host_must_be_a_host_name(void **state)
 {
 	static const char *const bad[] = {"https://a.example",
 					  "a.example/x",
@@ -162,7 +163,7 @@ int main(void)
 	const struct CMUnitTest tests[] = {
 		T(only_allowed_hosts_are_green),    T(all_others_are_red),
 		T(all_are_named_up_to_five),	    T(mail_addresses_count_on_request),
-		T(without_hosts_no_url_is_allowed), T(hosts_are_hosts),
+		T(without_hosts_no_url_is_allowed), T(a_listed_host_must_be_a_host_name),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);

@@ -1,5 +1,6 @@
 /*
- * test_check_work.c - what checks of a text may take together, and what becomes of those that get too little.
+ * tests/unit/test_check_work.c - the checks of one text share a work limit. A check that runs out
+ * of work is red.
  */
 #include "check/check.h"
 
@@ -25,7 +26,7 @@ static int free_arena(void **state)
 	return 0;
 }
 
-/* @arguments: the members of a check besides its name. */
+/* @arguments holds the members of a check, except its name. */
 static struct check check_of(const char *arguments)
 {
 	struct json *spec;
@@ -46,7 +47,9 @@ static bool is_undecided(const struct check_result *r)
 	       str_is(r->detail, "could not be decided: too many checks for so long a text");
 }
 
-/* Each alone would be met; the last ones are red for what the first ones took. */
+/*
+ * Each check alone would be green. The last ones are red because the first ones used up the work.
+ */
 static void checks_of_a_text_share_their_work(void **state)
 {
 	static char text[200001];
@@ -57,7 +60,7 @@ static void checks_of_a_text_share_their_work(void **state)
 		{"\"type\": \"words\", \"max\": 1", 3}, /* 24 * 200,000 = 4.8 million each */
 		/* 4.8 million to fold it, then 0.2 million each */
 		{"\"type\": \"forbidden\", \"terms\": [\"x\"]", 56},
-		/* 3.2 million more to leave out what stands between Japanese letters */
+		/* 3.2 million more to remove the spaces between Japanese characters */
 		{"\"type\": \"must_include\", \"values\": [\"a\"]", 40},
 	};
 
@@ -75,7 +78,10 @@ static void checks_of_a_text_share_their_work(void **state)
 	}
 }
 
-/* 200,000 bytes of marks in heaps that differ are slow to fold; the same few letters with marks, and no heap, are not. */
+/*
+ * 200,000 bytes in differing runs of combining marks are slow to fold. A few accented letters that
+ * repeat are not.
+ */
 static void a_text_too_slow_to_fold_meets_no_check_of_terms(void **state)
 {
 	static const char *const mark[] = {"\u0301", "\u0323", "\u0308", "\u0331", "\u0302"};
@@ -97,7 +103,7 @@ static void a_text_too_slow_to_fold_meets_no_check_of_terms(void **state)
 	check_run(arena, &absent, &brief, &quick, &result);
 	assert_true(result.ok);
 	variable[0] =
-		(struct variable){STR("heap"), buf_view(&heap)}; /* the job's, not the draft's */
+		(struct variable){STR("heap"), buf_view(&heap)}; /* in the job, not in the draft */
 	struct check present = check_of("\"type\": \"must_include\", \"variables\": [\"heap\"]");
 	check_run(arena, &present, &brief, &small, &result);
 	assert_true(is_undecided(&result));
@@ -106,7 +112,10 @@ static void a_text_too_slow_to_fold_meets_no_check_of_terms(void **state)
 	buf_release(&letters);
 }
 
-/* The way to a place is walked, and all ways together have an end; that the term is there is known without it. */
+/*
+ * Finding the place of a term costs work too. When that runs out, the check is still red, for the
+ * whole text.
+ */
 static void a_place_far_away_is_the_whole_text(void **state)
 {
 	static char text[40001];
@@ -124,7 +133,7 @@ static void a_place_far_away_is_the_whole_text(void **state)
 	assert_true(str_is(result.detail, "found: \"x\""));
 }
 
-/* No text has a fault, but each asks for a try of a pattern every few bytes. */
+/* The texts have no fault, but each makes a pattern start a match every few bytes. */
 static void built_in_patterns_pay_for_their_tries(void **state)
 {
 	static const struct {

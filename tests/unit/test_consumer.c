@@ -32,7 +32,7 @@ struct world {
 	struct consumer *consumer;
 	struct timer *limit;
 	struct seen seen[N_PARTITIONS];
-	int64_t mark[N_PARTITIONS];
+	int64_t intake_offset[N_PARTITIONS];
 	int n_want; /* how many more records the test accepts */
 	int n_records;
 	bool (*enough)(struct world *);
@@ -80,7 +80,7 @@ static int64_t on_assigned(void *owner, struct str topic, int32_t partition)
 	s->n_assigned++;
 	s->first = s->next = s->end = -1;
 	s->n_records = 0;
-	return w->mark[partition];
+	return w->intake_offset[partition];
 }
 
 static void on_revoked(void *owner, struct str topic, int32_t partition)
@@ -187,7 +187,7 @@ static struct world *world_new(void)
 	w->limit = timer_new(w->reactor, out_of_time, w);
 	w->arena = arena_new();
 	for (int i = 0; i < N_PARTITIONS; i++)
-		w->mark[i] = -1;
+		w->intake_offset[i] = -1;
 	reactor_turn(w->reactor, turn, w);
 	return w;
 }
@@ -285,10 +285,11 @@ static void stored_records_return_only_for_a_lower_intake_offset(void **state)
 	for (int i = 0; i < N_PARTITIONS; i++)
 		assert_int_equal(w->seen[i].n_revoked, 1);
 
-	w->mark[0] = -1;     /* unknown: the database was restored to before its first offset */
-	w->mark[1] = 15;     /* the database was restored from a backup */
-	w->mark[2] = 999999; /* never skips ahead: the topic may have been recreated */
-	w->mark[3] = 20;     /* nothing committed: from the beginning */
+	w->intake_offset[0] =
+		-1; /* unknown: the database was restored to before its first offset */
+	w->intake_offset[1] = 15;     /* the database was restored from a backup */
+	w->intake_offset[2] = 999999; /* never skips ahead: the topic may have been recreated */
+	w->intake_offset[3] = 20;     /* nothing committed: from the beginning */
 	open_again(w, N_RECORDS + 1);
 	run_until(w, all_at_end);
 	assert_int_equal(w->seen[0].n_records, 25);
@@ -414,7 +415,7 @@ static void a_silent_broker_at_a_rebalance_does_not_hold_up_the_loop(void **stat
 	run_until(w, all_at_end);
 	for (int i = 0; i < N_PARTITIONS; i++) {
 		consumer_store(w->consumer, STR_OF("jobs"), i, 25);
-		w->mark[i] = 20;
+		w->intake_offset[i] = 20;
 	}
 	close_it(w);
 

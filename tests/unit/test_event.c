@@ -420,7 +420,7 @@ static void assert_uuid(const uint8_t id[UUID_BYTES], const char *expected)
 static void event_ids_never_change(void **state)
 {
 	struct job job = {.source = STR("crm"), .id = STR("order-7")};
-	struct dead_letter_row letter = {
+	struct dead_letter_row dead_letter = {
 		.cluster = STR("main"), .topic = STR("jobs"), .part = 3, .offset = 42};
 	uint8_t id[UUID_BYTES];
 
@@ -431,8 +431,8 @@ static void event_ids_never_change(void **state)
 	job.revision = 1;
 	event_id(&job, "outcome", 0, id);
 	assert_uuid(id, "d6b7d164-03ff-5cc7-8857-08646cad3732");
-	sha256(STR_OF("x"), letter.value_sha);
-	event_dead_letter_id(&letter, id);
+	sha256(STR_OF("x"), dead_letter.value_sha);
+	event_dead_letter_id(&dead_letter, id);
 	assert_uuid(id, "88c31025-fae8-5311-b661-66aef6508f7b");
 }
 

@@ -1,4 +1,7 @@
-/* tests/unit/test_fleet.c - how a worker lives and ends, in a real PostgreSQL, as the worker's role. */
+/*
+ * tests/unit/test_fleet.c - how a worker registers, keeps its lease and is declared dead. It uses a
+ * real PostgreSQL, with the worker's role.
+ */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stdio.h>
@@ -35,7 +38,7 @@ static void test_workers_register_and_see_each_other(void **state)
 	assert_int_equal(fleet_worker_id(w->worker[0].fleet), id);
 	assert_true(fleet_may_act(w->worker[0].fleet));
 	assert_true(fleet_has_next_month(w->worker[0].fleet, clock_unix_ms()));
-	/* Two months are made ahead; in 62 days or more it is the second of them at least. */
+	/* Partitions exist for two months ahead. In 62 days, the month after has none yet. */
 	assert_false(
 		fleet_has_next_month(w->worker[0].fleet, clock_unix_ms() + 62 * INT64_C(86400000)));
 	int64_t left_ms = fleet_lease_until_mono_ms(w->worker[0].fleet) - clock_mono_ms();
@@ -46,7 +49,7 @@ static void test_workers_register_and_see_each_other(void **state)
 				 (long long)id, (int)getpid()),
 			 1);
 	assert_true(happens(w, two_alive, SOON_MS));
-	/* Much longer than a lease. */
+	/* The workers stay alive for much longer than one lease. */
 	assert_false(happens(w, never, 2 * LEASE_MS));
 	assert_true(two_alive(w) && fleet_may_act(w->worker[0].fleet));
 	assert_int_equal(w->worker[0].n_ready, 1);
@@ -146,7 +149,7 @@ static bool second_ready(struct world *w)
 	return w->worker[1].n_ready;
 }
 
-/* They would publish what comes of each other's jobs. */
+/* Otherwise workers would publish each other's results to the wrong topics. */
 static void test_one_fleet_has_one_set_of_topics(void **state)
 {
 	struct world *w = *state;
@@ -187,7 +190,7 @@ static void test_without_a_database_the_lease_runs_out_and_comes_back(void **sta
 	assert_true(happens(w, other_is_dead, SOON_MS));
 }
 
-static void test_a_lost_answer_to_the_registration_is_made_good(void **state)
+static void test_registration_survives_a_lost_answer(void **state)
 {
 	struct world *w = *state;
 	int64_t before = database_int("select count(*) from draftmill.worker");
@@ -233,7 +236,7 @@ static void test_an_expired_worker_is_ended_and_its_rows_are_orphans(void **stat
 	assert_int_equal(fleet_n_orphans(w->worker[0].fleet), 0);
 }
 
-/* A connection of @worker_id that has stopped in the middle of a commit. */
+/* Opens a connection of @worker_id that has stopped in the middle of a commit. */
 static struct pg *hold_fence(int64_t worker_id, const char *application_name)
 {
 	struct pg *pg;
@@ -313,7 +316,7 @@ static void test_leaving_without_a_database_takes_two_seconds(void **state)
 	assert_true(took_ms >= 1900);
 }
 
-static void test_leaving_before_it_has_registered_is_quick(void **state)
+static void test_leaving_before_registration_is_quick(void **state)
 {
 	struct world *w = *state;
 	open_worker(w, 0, "host=/nowhere");
@@ -331,13 +334,13 @@ int main(void)
 		FLEET_TEST(test_another_timeline_fences),
 		FLEET_TEST(test_one_fleet_has_one_set_of_topics),
 		FLEET_TEST(test_without_a_database_the_lease_runs_out_and_comes_back),
-		FLEET_TEST(test_a_lost_answer_to_the_registration_is_made_good),
+		FLEET_TEST(test_registration_survives_a_lost_answer),
 		FLEET_TEST(test_an_expired_worker_is_ended_and_its_rows_are_orphans),
 		FLEET_TEST(test_connections_of_an_expired_worker_are_terminated),
 		FLEET_TEST(test_a_commit_under_way_holds_up_its_own_death_only),
 		FLEET_TEST(test_leaving_orphans_what_is_left),
 		FLEET_TEST(test_leaving_without_a_database_takes_two_seconds),
-		FLEET_TEST(test_leaving_before_it_has_registered_is_quick),
+		FLEET_TEST(test_leaving_before_registration_is_quick),
 	};
 	log_set_level(LOG_ERROR);
 	return cmocka_run_group_tests(tests, database_start_private, database_stop);

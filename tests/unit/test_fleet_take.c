@@ -1,4 +1,7 @@
-/* tests/unit/test_fleet_take.c - what a worker reads back from a real PostgreSQL: orphans, lost rows, crashes, offsets. */
+/*
+ * tests/unit/test_fleet_take.c - what a worker reads back from a real PostgreSQL: orphans, lost
+ * rows, crashes, offsets.
+ */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stdio.h>
@@ -43,7 +46,7 @@ static void test_a_crash_counts_once(void **state)
 	assert_int_equal(fleet_n_crashes(w->worker[0].fleet, STR_OF("job"), 1, 7), 0);
 }
 
-static void test_crashes_of_a_job_come_with_it(void **state)
+static void test_a_job_is_adopted_with_its_crash_count(void **state)
 {
 	struct world *w = *state;
 	int64_t job_no = plain_job(0, 0);
@@ -101,7 +104,7 @@ static bool drained(struct world *w)
 	return w->worker[0].drained;
 }
 
-static void test_drained_is_marked_to_the_ends_and_nothing_left_below(void **state)
+static void test_drained_needs_all_offsets_reached_and_no_earlier_job(void **state)
 {
 	struct world *w = *state;
 	start(w, 1);
@@ -111,7 +114,7 @@ static void test_drained_is_marked_to_the_ends_and_nothing_left_below(void **sta
 	assert_int_equal(w->worker[0].n_left, 0);
 	database_run("update draftmill.intake_offset set next_offset = 10");
 	assert_true(drained(w));
-	plain_job(0, 10); /* came after */
+	plain_job(0, 10); /* beyond the end offset */
 	assert_true(drained(w));
 	plain_job(0, 9);
 	assert_false(drained(w));
@@ -247,7 +250,7 @@ static void rest_waits(const struct orphan_job *o)
 	assert_int_equal(fleet_n_orphans(loading), 4 - o->job->offset);
 }
 
-/* By offsets: 0 to 2 are taken over, 3 and 4 are not. */
+/* The jobs at offsets 0 to 2 are taken over. Those at 3 and 4 are not. */
 static void test_intake_leaves_room_for_what_is_being_loaded(void **state)
 {
 	struct world *w = *state;
@@ -328,7 +331,7 @@ static void test_two_workers_share_orphans_out(void **state)
 	start(w, 2);
 	assert_int_equal(fleet_n_orphans(k[0].fleet), 10);
 	fleet_adopt(k[0].fleet, 3);
-	fleet_adopt(k[0].fleet, 3); /* while the first goes on: ignored */
+	fleet_adopt(k[0].fleet, 3); /* ignored while the first adoption runs */
 	fleet_adopt(k[1].fleet, 6);
 	w->n = 9;
 	assert_true(happens(w, all_taken, SOON_MS));
@@ -345,7 +348,7 @@ static void test_two_workers_share_orphans_out(void **state)
 		database_int("select count(*) from draftmill.todo where worker_id is null"), 1);
 }
 
-/* ---- what a lost answer hid ---- */
+/* ---- lost answers ---- */
 
 static bool knows_first(void *owner, int64_t job_no, struct str what)
 {
@@ -358,7 +361,7 @@ static bool first_has_job(struct world *w)
 	return w->worker[0].n_job > 0;
 }
 
-static void test_what_is_ours_but_unknown_twice_comes_as_lost(void **state)
+static void test_an_owned_row_that_is_unknown_twice_is_reported_lost(void **state)
 {
 	struct world *w = *state;
 	start(w, 1);
@@ -381,7 +384,7 @@ static bool knows_none(void *owner, int64_t job_no, struct str what)
 	return false;
 }
 
-/* The server has given the job to the worker, and the worker never hears of it. */
+/* The server has given the job to the worker, but its answer is lost. */
 static void test_a_lost_answer_to_an_adoption_loses_no_job(void **state)
 {
 	struct world *w = *state;
@@ -405,15 +408,15 @@ int main(void)
 {
 	const struct CMUnitTest tests[] = {
 		FLEET_TEST(test_a_crash_counts_once),
-		FLEET_TEST(test_crashes_of_a_job_come_with_it),
+		FLEET_TEST(test_a_job_is_adopted_with_its_crash_count),
 		FLEET_TEST(test_offsets_are_read_with_each_heartbeat),
-		FLEET_TEST(test_drained_is_marked_to_the_ends_and_nothing_left_below),
+		FLEET_TEST(test_drained_needs_all_offsets_reached_and_no_earlier_job),
 		FLEET_TEST(test_an_orphan_job_comes_whole),
 		FLEET_TEST(test_an_orphan_event_comes_with_its_payload),
 		FLEET_TEST(test_an_orphan_dead_letter_comes_with_what_was_received),
 		FLEET_TEST(test_intake_leaves_room_for_what_is_being_loaded),
 		FLEET_TEST(test_two_workers_share_orphans_out),
-		FLEET_TEST(test_what_is_ours_but_unknown_twice_comes_as_lost),
+		FLEET_TEST(test_an_owned_row_that_is_unknown_twice_is_reported_lost),
 		FLEET_TEST(test_a_lost_answer_to_an_adoption_loses_no_job),
 	};
 	log_set_level(LOG_ERROR);

@@ -1,3 +1,7 @@
+/*
+ * tests/unit/test_profile.c - reading a profile from its stored JSON, and the rules between its
+ * keys.
+ */
 #include "config/profile.h"
 #include "model/wire/wire.h"
 
@@ -50,7 +54,7 @@ static void assert_str(struct str got, const char *want)
 		fail_msg("'%.*s', not '%s'", STR_ARG(got), want);
 }
 
-/* The whole text with the first @from made @to. */
+/* Returns the whole profile with the first @from replaced by @to. */
 static struct str with(struct arena *a, const char *from, const char *to)
 {
 	struct str text = STR_OF(whole);
@@ -151,7 +155,7 @@ static void nothing_is_borrowed_from_the_text(void **state)
 
 #define THINKING(json) with(*state, "\"thinking\":null", "\"thinking\":" json)
 
-static void what_is_left_open_is_null(void **state)
+static void unset_values_are_null(void **state)
 {
 	const struct profile *p =
 		read_good(*state, with(*state, "\"gate_permille\":900", "\"gate_permille\":null"));
@@ -159,7 +163,7 @@ static void what_is_left_open_is_null(void **state)
 	assert_false(p->gate);
 }
 
-static void thinking_may_exceed_the_tokens_of_the_text(void **state)
+static void reasoning_may_exceed_the_tokens_of_the_text(void **state)
 {
 	const struct profile *p = read_good(*state, THINKING("\"2000\""));
 
@@ -167,7 +171,7 @@ static void thinking_may_exceed_the_tokens_of_the_text(void **state)
 	assert_int_equal(model_thinking_tokens(&p->model[ROLE_GENERATOR]), -1);
 }
 
-/* The same meaning in other bytes would be another hash. */
+/* The same profile in other bytes would have another hash. */
 static void only_canonical_text_is_a_profile(void **state)
 {
 	const char *fault = "the text is not canonical JSON";
@@ -181,7 +185,7 @@ static void only_canonical_text_is_a_profile(void **state)
 	assert_null(profile_read(*state, STR_OF("[]"), &(struct faults){.tell = NULL}));
 }
 
-/* Taken as it stands, 8 would be 0.8 of 10, and everything passed. */
+/* pass_score is always out of 100. So 8 would mean 0.8 of 10, and every draft would pass. */
 static void a_bar_on_the_scale_of_ten_is_refused(void **state)
 {
 	const struct str ten = with(*state, "\"score_max\":100", "\"score_max\":10");
@@ -196,7 +200,7 @@ static void a_bar_on_the_scale_of_ten_is_refused(void **state)
 			    "pass_score: it is of 100 whatever score_max is; 80 is 8 of 10");
 }
 
-static void a_fault_is_told_by_its_path_and_fix(void **state)
+static void a_fault_names_its_path_and_fix(void **state)
 {
 	static const struct {
 		const char *from, *to, *fault;
@@ -252,8 +256,8 @@ static void a_fault_is_told_by_its_path_and_fix(void **state)
 		refused(*state, cases[i].from, cases[i].to, cases[i].fault);
 }
 
-/* Scale, schema, prompt and reader are of one mind, or the profile is none. */
-static void what_the_critic_is_asked_fits_together(void **state)
+/* Scale, schema, prompt and reader must agree, or the profile is refused. */
+static void the_critics_settings_must_agree(void **state)
 {
 	static const struct {
 		const char *from, *to, *fault;
@@ -274,8 +278,8 @@ static void what_the_critic_is_asked_fits_together(void **state)
 		refused(*state, cases[i].from, cases[i].to, cases[i].fault);
 }
 
-/* Only who sees sources, and has a member for them, can be asked to cite them. */
-static void sources_are_cited_by_who_sees_them(void **state)
+/* A critic can cite sources only if it sees them and its reply has a member for them. */
+static void only_a_critic_that_sees_sources_cites_them(void **state)
 {
 	static const char plain[] = "\"constraints\":[\"Be kind.\"]",
 			  cite[] = "\"cite_sources\":true,\"constraints\":[],\"critique\":\"json\"",
@@ -345,7 +349,7 @@ static void in_mode_reflect_one_model_plays_all_roles(void **state)
 	assert_int_equal(read_good(a, reflects)->mode, MODE_REFLECT);
 }
 
-static void a_first_cap_is_within_the_models(void **state)
+static void the_first_output_cap_must_fit_the_model(void **state)
 {
 	refused(*state, "\"refiner\":1300", "\"refiner\":4097", "output_tokens.refiner: ");
 	(void)read_good(*state, with(*state, "\"refiner\":1300", "\"refiner\":4096"));
@@ -378,18 +382,18 @@ int main(void)
 		WITH_ARENA(a_profile_is_read_whole),
 		WITH_ARENA(the_hash_is_of_the_text),
 		WITH_ARENA(nothing_is_borrowed_from_the_text),
-		WITH_ARENA(what_is_left_open_is_null),
-		WITH_ARENA(thinking_may_exceed_the_tokens_of_the_text),
+		WITH_ARENA(unset_values_are_null),
+		WITH_ARENA(reasoning_may_exceed_the_tokens_of_the_text),
 		WITH_ARENA(only_canonical_text_is_a_profile),
 		WITH_ARENA(a_bar_on_the_scale_of_ten_is_refused),
-		WITH_ARENA(a_fault_is_told_by_its_path_and_fix),
-		WITH_ARENA(what_the_critic_is_asked_fits_together),
-		WITH_ARENA(sources_are_cited_by_who_sees_them),
+		WITH_ARENA(a_fault_names_its_path_and_fix),
+		WITH_ARENA(the_critics_settings_must_agree),
+		WITH_ARENA(only_a_critic_that_sees_sources_cites_them),
 		WITH_ARENA(checks_are_a_hundred_at_most),
 		WITH_ARENA(parts_have_names_that_prompts_and_checks_know),
 		WITH_ARENA(the_critic_is_another_model_than_the_generator),
 		WITH_ARENA(in_mode_reflect_one_model_plays_all_roles),
-		WITH_ARENA(a_first_cap_is_within_the_models),
+		WITH_ARENA(the_first_output_cap_must_fit_the_model),
 		WITH_ARENA(oneshot_needs_no_critic_and_no_refiner),
 		cmocka_unit_test(words_are_named),
 	};

@@ -1,3 +1,7 @@
+/*
+ * tests/unit/test_profiles.c - loading profiles from YAML files: defaults, faults, versions and
+ * arms. Each test writes one profile, note.yaml, and uses the shipped configuration otherwise.
+ */
 #include "config/profile_keys.h"
 #include "config/profiles.h"
 
@@ -53,7 +57,10 @@ static int tear_down(void **state)
 	return 0;
 }
 
-/* Line 1 names it, 2-4 are the models, 5-6 its money, 7 its categories; @more follows from line 8 on. */
+/*
+ * Writes note.yaml. Line 1 has its name, lines 2-4 the models, 5-6 the budget and 7 the categories.
+ * @more starts at line 8.
+ */
 static void write_note(const char *more)
 {
 	FILE *f = fopen(path, "w");
@@ -97,7 +104,7 @@ static struct profiles *open_note(const char *more)
 	return open_all();
 }
 
-/* That the file with @more has exactly one fault, told at @line as beginning with @what. */
+/* Asserts that the file with @more has exactly one fault. It is at @line and starts with @what. */
 static void assert_fault(const char *more, int line, const char *what)
 {
 	char want[600];
@@ -128,7 +135,7 @@ static void the_shipped_profile_is_fine(void **state)
 	profiles_free(profiles);
 }
 
-/* A worker runs a job under the stored text, so that text must say all that the file has said. */
+/* A worker runs a job under the stored text, so that text must hold everything from the file. */
 static void a_stored_version_is_read_back_exactly(void **state)
 {
 	struct field_reader r = {.a = a, .faults = &(struct faults){.tell = keep_fault}};
@@ -222,7 +229,7 @@ static void model_rows_and_prompts_are_written_out(void **state)
 	profiles_free(profiles);
 }
 
-/* The critic's row says that its model goes, at @day. */
+/* Reads settings in which the critic's model is retired on @day. */
 static void read_sunset(const char *day)
 {
 	read_settings(&(struct flag){"models.critiquing.sunset", day}, 1);
@@ -236,7 +243,7 @@ static void a_model_past_its_sunset_is_refused_where_it_is_used(void **state)
 	profiles_free(open_note(""));
 }
 
-static void a_profile_is_named_by_what_it_says_not_by_how(void **state)
+static void a_version_depends_on_content_not_on_layout(void **state)
 {
 	struct profiles *plain = open_note("constraints: [Be kind.]\n");
 	struct profiles *spelled =
@@ -285,11 +292,11 @@ static void faults_have_file_line_and_fix(void **state)
 		     13, "checks[1].type: ");
 }
 
-static void all_faults_of_a_profile_are_told(void **state)
+static void all_faults_of_a_profile_are_reported(void **state)
 {
 	write_note("severity_treshold: 2\nstakes: mid\npass_score: 101\n"
 		   "limits: {tokens: 0}\nchecks:\n  - {name: a, type: wrds}\n");
-	assert_int_equal(count_faults(), 1); /* two maps of limits are no YAML for us */
+	assert_int_equal(count_faults(), 1); /* a second key `limits` is a duplicate */
 	write_note("severity_treshold: 2\nstakes: mid\npass_score: 101\n"
 		   "output_tokens: {critic: 0}\nchecks:\n  - {name: a, type: wrds}\n");
 	assert_int_equal(count_faults(), 5);
@@ -335,7 +342,7 @@ static void models_must_exist_and_the_critic_be_another(void **state)
 		"models.critic: the settings have no model \"critiquing\"; add it to `models`\n");
 }
 
-/* An alias is another row with the same model, here or at another provider, as it is or in a dated version. */
+/* An alias is another entry for the same model. It may have another provider, or a dated name. */
 static void no_alias_makes_the_generator_its_own_critic(void **state)
 {
 	static const char *const id[] = {"gpt-6.2-sol", "openai/gpt-6.2-sol", "GPT-6.2-Sol",
@@ -368,7 +375,7 @@ static void missing_folders_and_prompts_are_named(void **state)
 	assert_non_null(strstr(faults, "/nowhere/profiles: cannot be listed"));
 }
 
-static void who_was_given_one_profile_minds_no_other(void **state)
+static void loading_one_profile_ignores_the_others(void **state)
 {
 	struct faults f = {.tell = keep_fault};
 	struct err err;
@@ -429,14 +436,14 @@ static void changed_files_are_taken_when_they_stand_still(void **state)
 	assert_false(profiles_refresh(profiles, &f));
 	assert_true(profiles_refresh(profiles, &f));
 	assert_non_null(strstr(f.first.text, "note.yaml:8: pass_score"));
-	assert_false(profiles_refresh(profiles, &f)); /* a fault is told once */
+	assert_false(profiles_refresh(profiles, &f)); /* a fault is reported once */
 	assert_ptr_equal(profiles_at(profiles, 0), second);
 
 	write_note("pass_score: 60\n");
 	assert_false(profiles_refresh(profiles, &f));
 	assert_true(profiles_refresh(profiles, &f));
 	assert_int_equal(profiles_at(profiles, 0)->pass_score, 60);
-	assert_int_equal(second->pass_score, 70); /* a running job may have it */
+	assert_int_equal(second->pass_score, 70); /* a running job may still use it */
 	profiles_free(profiles);
 }
 
@@ -444,7 +451,7 @@ static void changed_files_are_taken_when_they_stand_still(void **state)
 
 #define ARMS "arms:\n  - {name: a, share: 50}\n  - {name: b, share: 50, pass_score: 90"
 
-static void an_arm_is_the_profile_with_its_keys_put_over(void **state)
+static void an_arm_overrides_keys_of_its_profile(void **state)
 {
 	struct profiles *profiles = open_note(
 		"prompts: {critic: critic-sources}\noutput_tokens: {critic: 700, refiner: 800}\n" ARMS
@@ -455,7 +462,7 @@ static void an_arm_is_the_profile_with_its_keys_put_over(void **state)
 	assert_null(profiles_at(profiles, 2));
 	assert_true(str_is(profiles_name_at(profiles, 0), "note/a"));
 	assert_true(str_is(profiles_name_at(profiles, 1), "note/b"));
-	assert_memory_equal(first->sha, whole->sha, SHA_BYTES); /* it differs in nothing */
+	assert_memory_equal(first->sha, whole->sha, SHA_BYTES); /* this arm overrides nothing */
 	assert_memory_not_equal(second->sha, whole->sha, SHA_BYTES);
 	assert_true(str_is(second->name, "note"));
 	assert_int_equal(first->pass_score, 80);
@@ -469,7 +476,7 @@ static void an_arm_is_the_profile_with_its_keys_put_over(void **state)
 	profiles_free(profiles);
 }
 
-static void arms_change_no_version_of_what_they_leave(void **state)
+static void arms_leave_other_versions_unchanged(void **state)
 {
 	struct profiles *before = open_note("pass_score: 70\n");
 	struct profiles *after = open_note("pass_score: 70\n" ARMS "}\n");
@@ -536,14 +543,14 @@ static void faults_of_arms_have_line_and_fix(void **state)
 	assert_fault("stakes: hihg\n" ARMS "}\n", 8, "stakes: "); /* once, not for each arm */
 }
 
-/* ---- the rubric is nobody's to change ---- */
+/* ---- the rubric cannot be changed ---- */
 
 static void no_key_of_a_profile_replaces_the_rubric(void **state)
 {
 	assert_fault("rubric: mine\n", 8, "rubric: unknown");
 	assert_fault("prompts: {rubric: critic}\n", 8, "prompts.rubric: unknown");
 	assert_fault(ARMS ", prompts: {rubric: critic}}\n", 10, "arm b: prompts.rubric: unknown");
-	write_note("prompts: {critic: generator}\n"); /* nor leaves it out */
+	write_note("prompts: {critic: generator}\n"); /* a prompt cannot leave it out either */
 	assert_int_not_equal(count_faults(), 0);
 	assert_non_null(strstr(faults, "prompts.en.critic: {{rubric}} is not shown"));
 	assert_non_null(strstr(faults, "prompts.ja.critic: {{rubric}} is not shown"));
@@ -561,20 +568,20 @@ int main(void)
 		TEST(scalars_have_the_type_of_their_key),
 		TEST(model_rows_and_prompts_are_written_out),
 		TEST(a_model_past_its_sunset_is_refused_where_it_is_used),
-		TEST(a_profile_is_named_by_what_it_says_not_by_how),
+		TEST(a_version_depends_on_content_not_on_layout),
 		TEST(in_mode_oneshot_a_critic_is_not_needed),
 		TEST(faults_have_file_line_and_fix),
-		TEST(all_faults_of_a_profile_are_told),
+		TEST(all_faults_of_a_profile_are_reported),
 		TEST(a_profile_bears_the_name_of_its_file),
 		TEST(a_profile_is_a_map),
 		TEST(models_must_exist_and_the_critic_be_another),
 		TEST(no_alias_makes_the_generator_its_own_critic),
 		TEST(missing_folders_and_prompts_are_named),
-		TEST(who_was_given_one_profile_minds_no_other),
+		TEST(loading_one_profile_ignores_the_others),
 		TEST(a_pinned_profile_outlives_its_file),
 		TEST(changed_files_are_taken_when_they_stand_still),
-		TEST(an_arm_is_the_profile_with_its_keys_put_over),
-		TEST(arms_change_no_version_of_what_they_leave),
+		TEST(an_arm_overrides_keys_of_its_profile),
+		TEST(arms_leave_other_versions_unchanged),
 		TEST(a_job_has_the_arm_of_its_id_each_time),
 		TEST(faults_of_arms_have_line_and_fix),
 		TEST(no_key_of_a_profile_replaces_the_rubric),

@@ -1,3 +1,4 @@
+/* tests/unit/test_row.c - the column tables of the trail's rows, and the digest over them. */
 #include "loop/row.h"
 
 #include <setjmp.h>
@@ -47,7 +48,7 @@ static size_t field_bytes(enum column_type type)
 	return 0;
 }
 
-/* Only what aligns the next field may lie between two columns: so no field is without one. */
+/* Only alignment padding may lie between two columns. So every field has a column. */
 static void each_field_is_a_column_in_the_order_of_the_struct(void **state)
 {
 	for (int t = 0; t < N_TABLES; t++) {
@@ -96,7 +97,7 @@ static void check_digest(const struct table *table, const void *row, const uint8
 	assert_string_equal(hex, want);
 }
 
-/* Both values by Python's hashlib and struct, from the header's words. */
+/* Python's hashlib and struct computed both values from the description in the header. */
 static void the_digest_is_over_the_canonical_fields(void **state)
 {
 	struct outbox_row outbox = {.job_no = 7,
@@ -124,7 +125,7 @@ static void the_digest_is_over_the_canonical_fields(void **state)
 		     "cc55266c69273b4365845b5c8d5ca68c2256cb1401a85422ee59cfd6323b3488");
 }
 
-/* Sets a field to another value than zeros are. */
+/* Sets a field to a value other than zero. */
 static void change(char *row, const struct column *c)
 {
 	static const struct str other = STR("other");

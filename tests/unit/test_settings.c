@@ -1,3 +1,7 @@
+/*
+ * tests/unit/test_settings.c - reading settings from flags, the environment and the file, and the
+ * messages for their faults.
+ */
 #include "settings_world.h"
 
 #include <stdio.h>
@@ -65,7 +69,7 @@ static void DRAFTMILL_CONFIG_names_the_file(void **state)
 	unsetenv("DRAFTMILL_CONFIG");
 }
 
-/* What the file would have named is not known, so nothing else can be said to be unknown. */
+/* A broken file may have named providers, so their variables are not reported as unknown. */
 static void a_broken_file_is_one_fault(void **state)
 {
 	setenv("DRAFTMILL_PROVIDERS_MINE_BASE_URL", "https://x", 1);
@@ -89,7 +93,7 @@ static void the_environment_sets_a_key_of_a_named_provider(void **state)
 static void OPENAI_BASE_URL_is_the_default_of_openai(void **state)
 {
 	read_text(a_model);
-	assert_null(settings.provider[0].base_url); /* its wire knows */
+	assert_null(settings.provider[0].base_url); /* the wire has its own default */
 	setenv("OPENAI_BASE_URL", "https://gateway.example/v1", 1);
 	read_text(a_model);
 	assert_string_equal(settings.provider[0].base_url, "https://gateway.example/v1");
@@ -121,7 +125,7 @@ static void any_property_of_librdkafka_can_be_given(void **state)
 	unsetenv("DRAFTMILL_KAFKA_OPTIONS_SASL_PASSWORD");
 }
 
-static void paths_start_at_the_file_or_where_one_types(void **state)
+static void paths_are_relative_to_the_file_or_the_working_directory(void **state)
 {
 	const struct flag flag = {"worker.state_dir", "mine/state"};
 	char state_dir[96];
@@ -193,7 +197,7 @@ static void topics_are_a_list_with_the_prefix_put_before(void **state)
 
 /* ---- faults ---- */
 
-/* With its dead letters among its jobs a worker wrote one for each that it had written, without end. */
+/* A worker that read its own dead letters as jobs would write new ones without end. */
 static void a_topic_has_one_use(void **state)
 {
 	static const char fix[] = " is written by the workers themselves; leave it out, and send "
@@ -225,8 +229,8 @@ static void a_secret_of_the_broker_comes_from_the_environment_alone(void **state
 	assert_null(strstr(faults, "hush"));
 }
 
-/* As a variable that a script forgot to fill. */
-static void an_empty_address_is_none(void **state)
+/* A script may have forgotten to fill the variable. */
+static void an_empty_address_is_refused(void **state)
 {
 	setenv("DRAFTMILL_KAFKA_BROKERS", "", 1);
 	assert_int_equal(read_text(""), 1);
@@ -387,14 +391,14 @@ static void prices_are_exact_and_hold_from_their_day(void **state)
 	assert_int_equal(settings.model[0].n_price, 2);
 	assert_int_equal(price[0].valid_from_ms, INT64_C(86400000));
 	assert_int_equal(price[0].in, 1000);
-	assert_int_equal(price[0].cached, 1000); /* not told: as input */
+	assert_int_equal(price[0].cached, 1000); /* default: the input price */
 	assert_int_equal(price[0].out, INT64_C(10000000000));
 	assert_int_equal(price[1].valid_from_ms,
 			 INT64_C(1796083200000)); /* date -d 2026-12-01Z +%s */
 	assert_int_equal(price[1].in, 123456);
 	assert_int_equal(price[1].cached, 2800);
 	assert_int_equal(price[1].out, 3750000);
-	assert_int_equal(price[0].cache_write, 1250); /* not told: a quarter over input */
+	assert_int_equal(price[0].cache_write, 1250); /* default: 1.25 times the input price */
 	assert_int_equal(price[1].cache_write, 123456 + 30864);
 	assert_int_equal(read_prices("    - {valid_from: 1970-01-02, in_usd_per_mtok: 2, "
 				     "cache_write_usd_per_mtok: 4, out_usd_per_mtok: 10}\n"),
@@ -463,7 +467,7 @@ static void every_setting_says_what_it_is_for(void **state)
 	int n_outside_kafka = 0;
 
 	field_walk(settings_rows, "", count_setting, &n_outside_kafka);
-	assert_true(n_outside_kafka <= 45); /* more, and nobody reads them all */
+	assert_true(n_outside_kafka <= 45); /* nobody would read more */
 }
 
 static void an_empty_variable_lifts_no_cap(void **state)
@@ -485,13 +489,13 @@ int main(void)
 		TEST(a_broken_file_is_one_fault),
 		TEST(OPENAI_BASE_URL_is_the_default_of_openai),
 		TEST(any_property_of_librdkafka_can_be_given),
-		TEST(paths_start_at_the_file_or_where_one_types),
+		TEST(paths_are_relative_to_the_file_or_the_working_directory),
 		TEST(a_key_says_where_the_credential_comes_from),
 		TEST(a_credential_in_the_place_of_a_key_is_refused_and_not_shown),
 		TEST(topics_are_a_list_with_the_prefix_put_before),
 		TEST(a_topic_has_one_use),
 		TEST(a_secret_of_the_broker_comes_from_the_environment_alone),
-		TEST(an_empty_address_is_none),
+		TEST(an_empty_address_is_refused),
 		TEST(unknown_keys_come_with_place_and_suggestion),
 		TEST(values_of_a_wrong_type_are_shown),
 		TEST(the_web_address_is_an_ip_and_a_port_or_off),

@@ -1,5 +1,7 @@
-/* tests/unit/test_sql.c - the views, the invariants and the rebuilding of the queue, over one job written out by hand: two
- * drafts, a retry, passed. */
+/*
+ * tests/unit/test_sql.c - the views, the invariants and the rebuilding of the queue. They run over
+ * one hand-written job, which passes after two drafts and a retry.
+ */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stdio.h>
@@ -11,7 +13,10 @@
 #include "database.h"
 #include "trail/pg/pg.h"
 
-/* Job 2^60 or so: taken at 12:00:00, ended 12:00:10; calls took 1, 2, 1 and 1 s, a lost attempt 0.5 s. */
+/*
+ * The job runs from 12:00:00 to 12:00:10. Its calls take 1, 2, 1 and 1 s, and a lost attempt takes
+ * 0.5 s.
+ */
 static const char JOB[] =
 	"set search_path = draftmill;"
 	"insert into worker (host, pid, version) values ('h', 1, 'v');"
@@ -63,7 +68,7 @@ static void test_the_views_count_what_was_written(void **state)
 	assert_int_equal(database_int("select count(*) from v_call"), 4);
 	assert_int_equal(
 		database_int("select sum(cost_micro_usd) from v_call where role = 'critic'"), 10);
-	/* calls 0, 1 and 3 in their steps; call 2 waited, then was tried again */
+	/* Calls 0, 1 and 3 have one intent each. Call 2 waited and was retried, so it has two. */
 	assert_int_equal(database_int("select count(*) from v_intent"), 5);
 	assert_int_equal(database_int("select count(*) from v_intent where call_no = 2"), 2);
 	assert_int_equal(database_int("select count(*) from v_intent where role = 'critic'"), 2);
@@ -88,8 +93,10 @@ static void test_arms_stand_side_by_side(void **state)
 	assert_int_equal(database_int("select count(*) from arms('c')"), 0);
 }
 
-/* Two calls of 100 and 130 tokens; then 20 more, of 200 each, which the baseline does not take in. */
-static void test_what_the_critic_reads_is_told_against_its_first_calls(void **state)
+/*
+ * Two calls read 100 and 130 tokens. 20 later calls read 200 each, and do not enter the baseline.
+ */
+static void test_the_critics_input_is_compared_with_its_baseline(void **state)
 {
 	database_run("begin; update step set tokens_in = 100 where step_no = 2;"
 		     "update step set tokens_in = 130 where step_no = 4");
@@ -107,15 +114,14 @@ static void test_what_the_critic_reads_is_told_against_its_first_calls(void **st
 	assert_int_equal(database_int("select note_baselines()"), 0); /* once */
 	assert_int_equal(database_int("select n_call * 1000 + tokens_in from critic_baseline"),
 			 20000 + (100 + 130 + 18 * 200) / 20 + 1);
-	database_run(
-		"delete from step where step_no < 10"); /* a month that goes takes nothing from it */
+	database_run("delete from step where step_no < 10"); /* old steps go, the baseline stays */
 	assert_int_equal(database_int("select baseline from v_critic_input"), 192);
 	assert_int_equal(database_int("select growth_permille from critic_input('b')"), 1042);
 	assert_int_equal(database_int("select count(*) from critic_input('c')"), 0);
 	database_run("rollback");
 }
 
-/* The same as tests/model/figures.py gives. */
+/* tests/model/figures.py gives the same values. */
 static void test_the_interval_of_a_share_is_wilsons(void **state)
 {
 	assert_int_equal(database_int("select low * 10000 + high from share_interval(10, 10)"),
@@ -139,7 +145,7 @@ static void test_two_calls_of_one_action_have_an_intent_each(void **state)
 
 /* ---- invariants ---- */
 
-/* The names of those that are broken, each once: "I3 I7 ". */
+/* Returns the names of the broken invariants, each once: "I3 I7 ". */
 static const char *broken(struct pg *pg)
 {
 	static char text[1 << 15], out[200];
@@ -288,7 +294,7 @@ int main(void)
 		cmocka_unit_test(test_the_views_count_what_was_written),
 		cmocka_unit_test(test_arms_stand_side_by_side),
 		cmocka_unit_test(test_the_interval_of_a_share_is_wilsons),
-		cmocka_unit_test(test_what_the_critic_reads_is_told_against_its_first_calls),
+		cmocka_unit_test(test_the_critics_input_is_compared_with_its_baseline),
 		cmocka_unit_test(test_two_calls_of_one_action_have_an_intent_each),
 		cmocka_unit_test(test_each_breach_is_found_by_its_invariant),
 		cmocka_unit_test(test_requeue_makes_the_rows_that_the_trail_asks_for),

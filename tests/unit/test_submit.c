@@ -221,7 +221,7 @@ static void valid_lines_are_sent_and_the_others_named(void **state)
 	assert_non_null(strstr(r.said, ":1 has the same id with other content"));
 }
 
-static void with_or_without_a_mark_the_messages_are_the_same(void **state)
+static void a_byte_order_mark_changes_no_message(void **state)
 {
 	struct outcome_of_run r;
 
@@ -412,7 +412,7 @@ int main(void)
 		cmocka_unit_test(an_unknown_profile_in_a_line_is_refused),
 		cmocka_unit_test(a_line_is_judged_as_by_the_worker),
 		cmocka_unit_test(valid_lines_are_sent_and_the_others_named),
-		cmocka_unit_test(with_or_without_a_mark_the_messages_are_the_same),
+		cmocka_unit_test(a_byte_order_mark_changes_no_message),
 		cmocka_unit_test(a_duplicate_line_without_id_is_reported),
 		cmocka_unit_test(a_cancelled_row_is_the_next_revision),
 		cmocka_unit_test(a_cancelled_rewrite_leaves_the_first_text_standing),

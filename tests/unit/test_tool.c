@@ -1,5 +1,5 @@
-#include "../lib/profile_key.h"
 /* tests/unit/test_tool.c - a tool of a profile, and what counts as its answer. */
+#include "../lib/profile_key.h"
 #include "loop/tool.h"
 
 #include "base/json.h"

@@ -135,7 +135,7 @@ static void test_a_job_goes_from_intake_to_sent(void **state)
 	kind[0] = 'x'; /* it was copied */
 	assert_false(trail_is_idle(w.trail));
 	trail_offset(w.trail, "c", STR_OF("jobs"), 3, 50);
-	run(&w, 0); /* stops at the mark's event */
+	run(&w, 0); /* stops at the event of the intake offset */
 	assert_int_equal(w.stored_offset, 50);
 	assert_int_equal(count("outbox_sent", &w), 1);
 	assert_int_equal(count_todo(&w, "outcome"), 0);
@@ -162,7 +162,7 @@ static void test_values_come_back_as_they_were(void **state)
 	close_world(&w);
 }
 
-static void test_of_two_marks_the_database_keeps_the_higher(void **state)
+static void test_the_database_keeps_the_higher_intake_offset(void **state)
 {
 	struct world w;
 	open_world(&w, database_conninfo_worker());
@@ -180,7 +180,7 @@ static void test_of_two_marks_the_database_keeps_the_higher(void **state)
 				      " where cluster = 'm'"),
 			 120);
 	database_run("update draftmill.intake_offset set next_offset = 0 where cluster = 'm'");
-	trail_offset(w.trail, "m", STR_OF("jobs"), 3, 120); /* the same is told again */
+	trail_offset(w.trail, "m", STR_OF("jobs"), 3, 120); /* the same offset is reported again */
 	run(&w, 0);
 	assert_int_equal(database_int("select next_offset from draftmill.intake_offset"
 				      " where cluster = 'm'"),
@@ -221,16 +221,19 @@ static void test_the_same_record_makes_one_dead_letter(void **state)
 	close_world(&w);
 }
 
-/* Kafka sets no limit to a key of its own: 20 of 1 MiB, each in the dead letter and in its event, are more than a batch holds. */
+/*
+ * Kafka has no separate limit for keys. Each key is stored in the dead letter and in its event, so
+ * 20 keys of 1 MiB exceed one batch.
+ */
 static void test_large_keys_do_not_make_a_large_batch(void **state)
 {
-	enum { LETTERS = 20, KEY_BYTES = 1 << 20 };
+	enum { N_DEAD_LETTERS = 20, KEY_BYTES = 1 << 20 };
 	struct world w;
-	struct dead_letter_row dead_letter[LETTERS];
-	struct outbox_row event[LETTERS];
+	struct dead_letter_row dead_letter[N_DEAD_LETTERS];
+	struct outbox_row event[N_DEAD_LETTERS];
 	char *key = calloc(1, KEY_BYTES);
 	open_world(&w, database_conninfo_worker());
-	for (int i = 0; i < LETTERS; i++) {
+	for (int i = 0; i < N_DEAD_LETTERS; i++) {
 		dead_letter[i] = (struct dead_letter_row){.dead_letter_no = w.base + i,
 							  .cluster = STR_OF("c"),
 							  .topic = STR_OF("large"),
@@ -245,7 +248,7 @@ static void test_large_keys_do_not_make_a_large_batch(void **state)
 		event[i].key = dead_letter[i].key;
 		trail_dead_letter(w.trail, &dead_letter[i], &event[i], stored, &slot[i]);
 	}
-	run(&w, LETTERS);
+	run(&w, N_DEAD_LETTERS);
 	assert_int_equal(database_int("select count(distinct xmin::text) from draftmill.dead_letter"
 				      " where topic = 'large'"),
 			 3);
@@ -335,7 +338,7 @@ int main(void)
 		cmocka_unit_test(test_a_job_goes_from_intake_to_sent),
 		cmocka_unit_test(test_a_parking_sent_again_leaves_a_resumed_job_with_its_worker),
 		cmocka_unit_test(test_values_come_back_as_they_were),
-		cmocka_unit_test(test_of_two_marks_the_database_keeps_the_higher),
+		cmocka_unit_test(test_the_database_keeps_the_higher_intake_offset),
 		cmocka_unit_test(test_the_same_record_makes_one_dead_letter),
 		cmocka_unit_test(test_large_keys_do_not_make_a_large_batch),
 		cmocka_unit_test(test_the_worker_role_cannot_change_the_trail),

@@ -1,4 +1,7 @@
-/* tests/unit/test_trail_trouble.c - the trail when PostgreSQL refuses a row, loses the connection or has fenced the worker. */
+/*
+ * tests/unit/test_trail_trouble.c - the trail when PostgreSQL refuses a row, loses the connection
+ * or has fenced the worker.
+ */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stdio.h>
@@ -20,7 +23,7 @@ static void test_a_row_at_fault_is_refused_alone(void **state)
 	for (int i = 0; i < 5; i++)
 		make_job(&job[i], &w, w.base + i, i, "payload");
 	job[1].job.subject = (struct str){"a\0b", 3}; /* no NUL in a text */
-	job[3].first.step.lost = 70000;		      /* no smallint */
+	job[3].first.step.lost = 70000;		      /* too large for smallint */
 	for (int i = 0; i < 5; i++)
 		trail_intake(w.trail, &job[i].intake, stored, &slot[i]);
 	trail_offset(w.trail, "c", STR_OF("jobs"), 3, 900);
@@ -31,7 +34,7 @@ static void test_a_row_at_fault_is_refused_alone(void **state)
 	assert_string_equal(w.sqlstate[3], "22P03");
 	assert_int_equal(count("job", &w), 3);
 	assert_int_equal(count("todo", &w), 3);
-	run(&w, 0); /* the mark was not lost */
+	run(&w, 0); /* the intake offset was not lost */
 	assert_int_equal(w.stored_offset, 900);
 	close_world(&w);
 }
@@ -41,7 +44,7 @@ static void make_months(void *owner)
 	database_run("select draftmill.ensure_months(8)");
 }
 
-/* Without its month no row goes in; that is no fault of the row. */
+/* Without the month's partition no row can be stored. That is not the row's fault. */
 static void test_a_missing_month_stops_the_work_until_it_is_made(void **state)
 {
 	struct world w;
@@ -98,7 +101,7 @@ static void cut(void *owner)
 	database_run(sql);
 }
 
-/* The cut meets the batch at another point each time: before, while and after it is worked on. */
+/* Each cut hits the batch at another point: before, during or after its execution. */
 static void test_a_cut_connection_stores_each_write_once(void **state)
 {
 	enum { JOBS = 40, CUTS = 20 };
@@ -124,7 +127,7 @@ static void test_a_cut_connection_stores_each_write_once(void **state)
 	close_world(&w);
 }
 
-/* The server commits, and its answer is lost on the way: the worst case. */
+/* The worst case: the server commits, and its answer is lost. */
 static void test_a_lost_answer_stores_each_write_once(void **state)
 {
 	struct world w;
@@ -153,7 +156,7 @@ static void test_a_lost_answer_stores_each_write_once(void **state)
 	relay_stop(relay);
 }
 
-static void test_a_step_stored_otherwise_fences(void **state)
+static void test_a_conflicting_step_fences_the_worker(void **state)
 {
 	struct world w;
 	struct job_rows job[1];
@@ -190,7 +193,7 @@ int main(void)
 		cmocka_unit_test(test_a_worker_of_another_timeline_stores_nothing),
 		cmocka_unit_test(test_a_cut_connection_stores_each_write_once),
 		cmocka_unit_test(test_a_lost_answer_stores_each_write_once),
-		cmocka_unit_test(test_a_step_stored_otherwise_fences),
+		cmocka_unit_test(test_a_conflicting_step_fences_the_worker),
 	};
 	log_set_level(LOG_ERROR);
 	return cmocka_run_group_tests(tests, database_start_private, database_stop);

@@ -1,3 +1,4 @@
+/* tests/unit/test_yaml.c - the reader for the subset of YAML that the configuration uses. */
 #include "base/yaml.h"
 
 #include <setjmp.h>
@@ -87,7 +88,7 @@ static void a_key_that_is_not_there_gives_nothing(void **state)
 	assert_null(get(NULL, "b"));
 }
 
-static void only_a_plain_scalar_can_be_nothing(void **state)
+static void only_a_plain_scalar_can_be_null(void **state)
 {
 	const struct node *root = read_fine(*state, "plain: 7\nsingle: '7'\ndouble: \"7\\n\"\n"
 						    "block: |\n  7\n  8\nfolded: >\n  7\n  8\n"
@@ -131,7 +132,7 @@ static void an_empty_text_is_an_empty_map(void **state)
 	assert_int_equal(read_fine(*state, "''")->kind, NODE_WORD);
 }
 
-static void what_configuration_does_not_need_is_refused_by_line(void **state)
+static void unsupported_yaml_is_refused_with_its_line(void **state)
 {
 	check_refused(*state, "a: 1\nb: &x 2\n", "f.yaml:2: anchors");
 	check_refused(*state, "a: &x {b: 1}\n", "f.yaml:1: anchors");
@@ -157,7 +158,7 @@ static void a_key_stands_once_in_a_map(void **state)
 	read_fine(*state, "a: {b: 1}\nc: {b: 1}\n");
 }
 
-static void what_is_no_yaml_is_refused_by_line(void **state)
+static void invalid_yaml_is_refused_with_its_line(void **state)
 {
 	check_refused(*state, "a: 1\n b: 2\n", "f.yaml:2: ");
 	check_refused(*state, "a: [1, 2\n", "f.yaml:2: ");
@@ -165,7 +166,7 @@ static void what_is_no_yaml_is_refused_by_line(void **state)
 	check_refused(*state, "a:\n\t- 1\n", "f.yaml:2: ");
 }
 
-static void nesting_has_an_end(void **state)
+static void nesting_is_limited(void **state)
 {
 	char text[200];
 
@@ -205,13 +206,13 @@ int main(void)
 	const struct CMUnitTest tests[] = {
 		YAML_TEST(maps_lists_and_scalars_are_read_with_their_lines),
 		YAML_TEST(a_key_that_is_not_there_gives_nothing),
-		YAML_TEST(only_a_plain_scalar_can_be_nothing),
+		YAML_TEST(only_a_plain_scalar_can_be_null),
 		YAML_TEST(text_is_utf8),
 		YAML_TEST(an_empty_text_is_an_empty_map),
-		YAML_TEST(what_configuration_does_not_need_is_refused_by_line),
+		YAML_TEST(unsupported_yaml_is_refused_with_its_line),
 		YAML_TEST(a_key_stands_once_in_a_map),
-		YAML_TEST(what_is_no_yaml_is_refused_by_line),
-		YAML_TEST(nesting_has_an_end),
+		YAML_TEST(invalid_yaml_is_refused_with_its_line),
+		YAML_TEST(nesting_is_limited),
 		YAML_TEST(one_map_is_merged_into_another),
 	};
 

@@ -1,3 +1,4 @@
+/* tests/unit/trail_world.c - the shared set-up of the tests of the trail. */
 #include "trail_world.h"
 
 #include <setjmp.h>
@@ -146,7 +147,7 @@ void make_job(struct job_rows *j, const struct world *w, int64_t job_no, int key
 				       .payload = str_c(payload)}};
 	make_step(&j->first, w, job_no, 0);
 	j->intake = (struct intake){.job = &j->job, .first = &j->first, .profile = &profile};
-	/* Keys of different tests differ, those of one test by @key. */
+	/* Keys differ between tests, and within one test by @key. */
 	memcpy(j->intake.key, &w->base, sizeof w->base);
 	memcpy(j->intake.key + 8, &key, sizeof key);
 }

@@ -1,6 +1,6 @@
 /*
- * tests/unit/trail_world.h - a trail on a loop, the answers to its writes, and rows to write: small, and right as far as
- * PostgreSQL can tell.
+ * tests/unit/trail_world.h - the shared set-up of the tests of the trail: a trail on an event loop,
+ * the answers to its writes, and minimal rows that PostgreSQL accepts.
  */
 #ifndef TESTS_TRAIL_WORLD_H
 #define TESTS_TRAIL_WORLD_H
@@ -37,7 +37,7 @@ int64_t new_worker(void);
 /* Runs until @n writes in all are answered, or an event stops it. */
 void run(struct world *, int n);
 
-/* Rows of this test's jobs. */
+/* Counts the rows of this test's jobs in @table. */
 int64_t count(const char *table, const struct world *);
 int64_t count_todo(const struct world *, const char *what); /* of its worker */
 
@@ -46,7 +46,7 @@ struct job_rows {
 	struct step_rows first;
 	struct intake intake;
 };
-/* @key tells identities of one test apart. */
+/* Jobs of one test with the same @key have the same identity. */
 void make_job(struct job_rows *, const struct world *, int64_t job_no, int key,
 	      const char *payload);
 void make_step(struct step_rows *, const struct world *, int64_t job_no, int64_t step_no);
