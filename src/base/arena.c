@@ -1,10 +1,11 @@
 /*
- * base/arena.c - hands out memory from a list of zeroed chunks. The chunks double in size up to a
+ * base/arena.c - hands out memory from a list of chunks. The chunks double in size up to a
  * limit, so that a small arena stays small.
  */
 #include "base/arena.h"
 
 #include "base/buf.h"
+#include "base/memory.h"
 
 #include <stdarg.h>
 #include <stdio.h>
@@ -24,20 +25,9 @@ struct arena {
 	size_t bytes;
 };
 
-static void *zeroed(struct arena *a, size_t bytes)
-{
-	void *p = calloc(1, bytes);
-
-	if (!p)
-		BUG("out of memory: %zu bytes", bytes);
-	a->bytes += bytes;
-	return p;
-}
-
 struct arena *arena_new(void)
 {
-	struct arena none = {0};
-	struct arena *a = zeroed(&none, sizeof(*a));
+	struct arena *a = mem_new(struct arena);
 
 	a->bytes = sizeof(*a);
 	a->next_bytes = FIRST_CHUNK_BYTES;
@@ -62,8 +52,10 @@ static struct chunk *add_chunk(struct arena *a, size_t size)
 {
 	bool own = size > a->next_bytes - sizeof(struct chunk);
 	size_t bytes = own ? sizeof(struct chunk) + size : a->next_bytes;
-	struct chunk *c = zeroed(a, bytes);
+	struct chunk *c = mem_must(malloc(bytes));
 
+	a->bytes += bytes;
+	c->used = 0;
 	c->size = bytes - sizeof(*c);
 	if (own && a->chunk) {
 		c->next = a->chunk->next;
@@ -89,7 +81,7 @@ void *arena_alloc(struct arena *a, size_t size)
 		c = add_chunk(a, size);
 	void *p = c->data + c->used;
 	c->used += size;
-	return p;
+	return memset(p, 0, size); /* most of a chunk is never used, so calloc() would cost more */
 }
 
 struct str arena_str(struct arena *a, struct str s)

@@ -15,7 +15,7 @@
 #include <ctype.h>
 
 enum { FULL_WORD_LETTERS = 5 }; /* after fewer, a dot may end an abbreviation: "4 Mio. Euro" */
-enum { BRANCHES = 4 };
+enum { LOOK_BYTES = 4096, BRANCHES = 4 };
 
 /* What is known of one value. The tallies form a trie over the bits of their keys. */
 struct tally {
@@ -96,7 +96,8 @@ static bool same_around_changes(struct finder *finder, const struct fixed_text *
 				to = next_gap(fix->before, span_end(last->before) + reach, 1,
 					      (int64_t)fix->before.n);
 		} while (i < fix->n_change && fix->change[i].before.at - reach < to);
-		if (to - from > (int64_t)fix->before.n / 2) /* the quick look would save nothing */
+		/* A quick look that fails is wasted. In a long text that waste would be large. */
+		if (to - from > LOOK_BYTES && to - from > (int64_t)fix->before.n / 2)
 			return false;
 
 		const int64_t new_from = from + first->after.at - first->before.at;
