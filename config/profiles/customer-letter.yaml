@@ -1,5 +1,5 @@
-# A letter to one customer, in the job's `language`. It shows every key that a profile can have; those that
-# this one does without stand in comments. `draftmill check config` tells what is wrong here.
+# A letter to one customer, in the job's `language`. The keys that it does without stand in comments.
+# `draftmill help profile` explains all keys, and `draftmill check config` tells what is wrong here.
 
 # name: customer-letter         # the file's name is the profile's name; this key can only repeat it
 mode: critic_refiner            # oneshot: no critic, for measuring what the loop is worth; reflect: one model for all

@@ -1,8 +1,9 @@
 /*
- * config/profiles.h - the profile versions that a process knows. Some come from the files in profiles/
- * and prompts/ beside the settings. Others come from the database, because jobs are pinned to them.
+ * config/profiles.h - the profile versions that a process knows.
  *
- * A version never changes, and it lives until profiles_free().
+ * Some come from the files in profiles/ and prompts/ beside the settings. Others come from the
+ * database, because jobs are pinned to them. A version never changes. All that these functions
+ * return lives until profiles_free().
  */
 #ifndef CONFIG_PROFILES_H
 #define CONFIG_PROFILES_H
@@ -12,48 +13,55 @@
 
 struct profiles;
 
-/* Loads every *.yaml there. NULL: there are faults. @only: those of this profile alone; what is wrong with another is told to who names it.
- * NULL: those of all. */
+/* Reads all profile files. It borrows the settings. NULL: it has added faults. If @only names a
+ * profile, the faults of the others are kept back until somebody asks for one of those. */
 struct profiles *profiles_open(const struct settings *, const char *only,
 			       struct faults *) MUST_CHECK;
-void profiles_free(struct profiles *); /* NULL is fine */
+void profiles_free(struct profiles *); /* accepts NULL */
 
 /* Looks at the files; call it once a second. It reads them again when they have changed and then
- * stood still since the last call, and returns true. It takes all of them or, with faults, none.
- * The names of arms that were returned earlier become invalid. */
+ * stood still since the last call, and returns true. It takes all of them or, with faults, none. */
 bool profiles_refresh(struct profiles *, struct faults *);
 
-/* Without its arms. NULL: there is none, and *err says so, with a suggestion. */
+/* ---- the versions of the files ---- */
+
+/* Returns a profile without its arms. NULL: it is unknown or faulty, and *err says which. */
 const struct profile *profiles_named(const struct profiles *, struct str name, struct err *err);
-/* The one that a job of this id runs under: of a profile with arms its arm by loop/arm.h, whose name goes to *arm; absent: it has none. */
+
+/* The same, but of a profile with arms it returns the arm of this job (loop/arm.h). *arm is the
+ * arm's name, or absent. */
 const struct profile *profiles_of_job(const struct profiles *, struct str name, struct str job_id,
 				      struct str *arm, struct err *err);
-/* All that jobs may run under, one after the other: each profile, or in its place its arms. NULL past the end. */
+
+/* Lists what new jobs can run under: each profile, or its arms in its place. NULL: past the end. */
 const struct profile *profiles_at(const struct profiles *, int i);
-/* Its name, "customer-letter", or with that of the arm, "customer-letter/strict". Lives as long as they do. */
+/* Returns the name of that entry: "customer-letter", or "customer-letter/strict" for an arm. */
 struct str profiles_name_at(const struct profiles *, int i);
-/* From now on all jobs run under the arm of this name, where their profile has it. ST_INVALID: none has. */
+
+/* Gives all jobs the arm of this name, in each profile that has it. ST_INVALID: none has it. */
 enum status profiles_take_arm(struct profiles *, struct str arm, struct err *err) MUST_CHECK;
 
-/* NULL: this version is not in memory. */
-const struct profile *profiles_version(const struct profiles *, const uint8_t sha[SHA_BYTES]);
-/* The same, but a new version is read from its stored text and kept. ST_INVALID: that fails. */
-enum status profiles_pinned(struct profiles *, const uint8_t sha[SHA_BYTES], struct str json,
-			    const struct profile **out, struct err *err) MUST_CHECK;
+/* Whether an entry of profiles_at() may call this model of the settings. */
+bool profiles_use(const struct profiles *, const struct model *);
 
 /* Whether a profile file has had a tool with this very command since profiles_open(). */
 bool profiles_allow_tool(const struct profiles *, const struct tool *);
 
-/* Reads the stored text of version @sha into @a. NULL: @json is absent, invalid or another one. */
-const struct profile *profile_read_stored(struct arena *a, const uint8_t sha[SHA_BYTES],
-					  struct str json, struct err *err);
+/* ---- versions by their hash ---- */
 
-/* Whether any of them calls this model. */
-bool profiles_use(const struct profiles *, const struct model *);
+/* Returns NULL if this version is not in memory. */
+const struct profile *profiles_version(const struct profiles *, const uint8_t sha[SHA_BYTES]);
 
+/* The same, but it reads a new version from its stored text and keeps it.
+ * ST_INVALID: @json is absent, invalid, or has another hash. */
+enum status profiles_pinned(struct profiles *, const uint8_t sha[SHA_BYTES], struct str json,
+			    const struct profile **out, struct err *err) MUST_CHECK;
+
+/* ---- what comes with them ---- */
+
+const struct settings *profiles_settings(const struct profiles *);
 const struct schema *profiles_job_schema(const struct profiles *);
-/* The same for a command that reads no profile files. It lives in @a. */
+/* Reads that schema into @a, for a command that opens no profiles. */
 const struct schema *job_schema_read(struct arena *a);
-const struct settings *profiles_settings(const struct profiles *); /* that they were made with */
 
 #endif

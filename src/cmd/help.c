@@ -128,7 +128,8 @@ static void put_yaml(struct arena *a)
 		"# ",
 		"The settings of draftmill. A variable (DRAFTMILL_KAFKA_BROKERS) overrides this "
 		"file, and a flag (--kafka.brokers) overrides both. Relative paths start in this "
-		"file's folder, which also holds profiles/, prompts/ and tools/. Put no secret here.",
+		"file's folder, which also holds profiles/, prompts/ and tools/. "
+		"Put no secret here.",
 		YAML_COLUMNS);
 	field_walk(settings_rows, "", put_yaml_row, a);
 }

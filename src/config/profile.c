@@ -31,7 +31,8 @@ static const struct field_type as_stakes_rule, as_tool, as_arm;
 static const struct field_row model_name_rows[] = {
 	{"generator", &as_text, "It writes the draft.",
 	 PROFILE(model[ROLE_GENERATOR].name), .required = true},
-	{"critic", &as_text, "It judges the draft. In mode critic_refiner it must be another model.",
+	{"critic", &as_text,
+	 "It judges the draft. In mode critic_refiner it must be another model.",
 	 PROFILE(model[ROLE_CRITIC].name)},
 	{"refiner", &as_text, "It fixes the issues. Without it, the generator's model does.",
 	 PROFILE(model[ROLE_REFINER].name)},
@@ -298,9 +299,9 @@ const struct profile *profile_read(struct arena *a, struct str canonical_json,
 				  str_eq(buf_view(&canonical), canonical_json);
 	buf_release(&canonical);
 	if (!is_canonical) {
-		faults_add(
-			faults, NULL,
-			"the text is not canonical JSON: keys sorted, no white space, integers only");
+		faults_add(faults, NULL,
+			   "the text is not canonical JSON: keys sorted, "
+			   "no white space, integers only");
 		json_free(doc);
 		return NULL;
 	}

@@ -125,10 +125,10 @@ static void check_fallbacks(struct loader *l, const struct node *root, const str
 	for (int i = 0; writers[i]; i++)
 		for (int k = 0; critics[k]; k++)
 			if (model_same(writers[i], critics[k]))
-				field_refuse(
-					&l->reader, root, "models",
-					"after a fallback %.*s would judge its own text; name another fallback",
-					STR_ARG(critics[k]->id));
+				field_refuse(&l->reader, root, "models",
+					     "after a fallback %.*s would judge its own text; "
+					     "name another fallback",
+					     STR_ARG(critics[k]->id));
 }
 
 /* ---- the file ---- */
@@ -195,10 +195,10 @@ static bool load_arms(struct loader *file, const struct node *root, struct profi
 		arm->profile = &own->profile;
 		for (int k = 0; k < i; k++)
 			if (str_eq(keys->arm[k].profile->json, arm->profile->json))
-				return field_refuse(
-					&file->reader, node, NULL,
-					"it says the same as arm \"%s\"; let it differ, or leave it out",
-					keys->arm[k].name.p);
+				return field_refuse(&file->reader, node, NULL,
+						    "it says the same as arm \"%s\"; "
+						    "let it differ, or leave it out",
+						    keys->arm[k].name.p);
 	}
 	return true;
 }

@@ -9,20 +9,25 @@
 #include "base/os/file.h"
 #include "base/os/log.h"
 #include "base/suggest.h"
+#include "config/model.h"
 #include "config/profile.h"
 #include "config/profile_file.h"
 #include "loop/tool.h"
 
-#define DAY_MS (24 * 3600 * INT64_C(1000))
-#define SUNSET_WARN_MS (30 * DAY_MS)
+enum { SUNSET_WARN_DAYS = 30 };
 
 EMBED(job_schema, "config/schema/job.schema.json");
 
 struct version {
 	struct version *next;
-	struct arena *a; /* of the profile; NULL: it was read at the start */
 	const struct profile *profile;
-	bool is_of_file; /* else only the database has had it */
+	bool is_of_file; /* otherwise only the database has had it */
+};
+
+/* An arena that holds versions. */
+struct kept_arena {
+	struct kept_arena *next;
+	struct arena *arena;
 };
 
 struct profiles {
@@ -30,56 +35,96 @@ struct profiles {
 	const struct settings *settings;
 	struct profile_file *file;
 	int n_file;
-	struct arena *file_arena;    /* of @file once it was read again; else NULL */
 	uint8_t read_sha[SHA_BYTES]; /* of all files when they were last read */
 	uint8_t seen_sha[SHA_BYTES]; /* of all files at the last look */
 	struct version *versions;
+	struct kept_arena *arenas;
 	const struct schema *job_schema;
 };
 
-static bool is_named(const struct profile *profile, const uint8_t sha[SHA_BYTES])
-{
-	return memcmp(profile->sha, sha, SHA_BYTES) == 0;
-}
+/* ---- versions ---- */
 
 static struct version *find_version(const struct profiles *p, const uint8_t sha[SHA_BYTES])
 {
 	struct version *version = p->versions;
 
-	while (version && !is_named(version->profile, sha))
+	while (version && memcmp(version->profile->sha, sha, SHA_BYTES) != 0)
 		version = version->next;
 	return version;
 }
 
-static void add_version(struct profiles *p, struct arena *a, const struct profile *profile)
+/* Returns the version with this profile's hash. It adds the profile if there is none yet. */
+static struct version *keep_version(struct profiles *p, const struct profile *profile)
 {
-	struct version *version = arena_alloc(p->a, sizeof(*version));
+	struct version *version = find_version(p, profile->sha);
 
-	*version = (struct version){.next = p->versions, .a = a, .profile = profile};
-	p->versions = version;
+	if (!version) {
+		version = arena_alloc(p->a, sizeof(*version));
+		*version = (struct version){.next = p->versions, .profile = profile};
+		p->versions = version;
+	}
+	return version;
 }
 
-/* Replaces *profile, which a file has just given, with the same version in lasting memory. */
-static void keep(struct profiles *p, const struct profile **profile)
+static void keep_arena(struct profiles *p, struct arena *arena)
 {
-	struct err err;
+	struct kept_arena *kept = arena_alloc(p->a, sizeof(*kept));
 
-	if (!p->file_arena && !find_version(p, (*profile)->sha))
-		add_version(p, NULL, *profile);
-	if (profiles_pinned(p, (*profile)->sha, (*profile)->json, profile, &err) != ST_OK)
-		BUG("a profile cannot be read twice: %s", err.text);
-	find_version(p, (*profile)->sha)->is_of_file = true;
+	*kept = (struct kept_arena){.next = p->arenas, .arena = arena};
+	p->arenas = kept;
 }
 
-static void keep_versions(struct profiles *p)
+/* Workers compare versions by their address, so a file points to the first copy of its version. */
+static const struct profile *keep_of_file(struct profiles *p, const struct profile *profile)
+{
+	struct version *version = keep_version(p, profile);
+
+	version->is_of_file = true;
+	return version->profile;
+}
+
+static void keep_files(struct profiles *p)
 {
 	for (struct profile_file *f = p->file; f < p->file + p->n_file; f++) {
 		if (f->profile)
-			keep(p, &f->profile);
+			f->profile = keep_of_file(p, f->profile);
 		for (int i = 0; i < f->n_arm; i++)
-			keep(p, &f->arm[i].profile);
+			f->arm[i].profile = keep_of_file(p, f->arm[i].profile);
 	}
 }
+
+const struct profile *profiles_version(const struct profiles *p, const uint8_t sha[SHA_BYTES])
+{
+	const struct version *version = find_version(p, sha);
+
+	return version ? version->profile : NULL;
+}
+
+enum status profiles_pinned(struct profiles *p, const uint8_t sha[SHA_BYTES], struct str json,
+			    const struct profile **out, struct err *err)
+{
+	struct faults faults = {.tell = NULL};
+
+	*out = profiles_version(p, sha);
+	if (*out)
+		return ST_OK;
+	if (!json.p)
+		return err_set(err, ST_INVALID, "this database has no such profile version");
+
+	struct arena *a = arena_new();
+	const struct profile *profile = profile_read(a, json, &faults);
+	if (profile && memcmp(profile->sha, sha, SHA_BYTES) != 0)
+		faults_add(&faults, NULL, "the stored profile is not the one that its hash names");
+	if (faults.n > 0) {
+		arena_free(a);
+		return err_set(err, ST_INVALID, "%s", faults.first.text);
+	}
+	keep_arena(p, a);
+	*out = keep_version(p, profile)->profile;
+	return ST_OK;
+}
+
+/* ---- reading the files ---- */
 
 const struct schema *job_schema_read(struct arena *a)
 {
@@ -92,7 +137,7 @@ const struct schema *job_schema_read(struct arena *a)
 	return schema;
 }
 
-/* @only NULL: each of them has to be fine. */
+/* If @only is NULL, the faults of all profiles are added. */
 static void read_profiles(struct profiles *p, const char *only, struct faults *faults)
 {
 	const char *folder = file_path(p->a, p->settings->directory, "profiles");
@@ -122,9 +167,8 @@ void profiles_free(struct profiles *p)
 {
 	if (!p)
 		return;
-	for (const struct version *version = p->versions; version; version = version->next)
-		arena_free(version->a);
-	arena_free(p->file_arena);
+	for (const struct kept_arena *kept = p->arenas; kept; kept = kept->next)
+		arena_free(kept->arena);
 	arena_free(p->a);
 }
 
@@ -139,16 +183,18 @@ bool profiles_use(const struct profiles *p, const struct model *model)
 	return false;
 }
 
-/* Warns of models in use that will not be served for long; past the day their profiles are refused. */
-static void tell_sunsets(const struct profiles *p, const struct settings *settings)
+/* Warns of models in use that will soon not be served. From that day, profiles are refused. */
+static void tell_sunsets(const struct profiles *p)
 {
+	const struct settings *settings = p->settings;
 	const int64_t now = clock_unix_ms();
 
 	for (int i = 0; i < settings->n_model; i++) {
 		const struct model *m = &settings->model[i];
-		if (m->sunset_ms && m->sunset_ms - now < SUNSET_WARN_MS && profiles_use(p, m))
+		if (m->sunset_ms && m->sunset_ms - now < SUNSET_WARN_DAYS * ONE_DAY_MS &&
+		    profiles_use(p, m))
 			log_warn("model_sunset", L_STRN("model", m->name),
-				 L_INT("days_left", (m->sunset_ms - now) / DAY_MS));
+				 L_INT("days_left", (m->sunset_ms - now) / ONE_DAY_MS));
 	}
 }
 
@@ -197,8 +243,8 @@ struct profiles *profiles_open(const struct settings *settings, const char *only
 		profiles_free(p);
 		return NULL;
 	}
-	keep_versions(p);
-	tell_sunsets(p, settings);
+	keep_files(p);
+	tell_sunsets(p);
 	return p;
 }
 
@@ -219,6 +265,7 @@ bool profiles_refresh(struct profiles *p, struct faults *faults)
 		return false;
 	struct profiles fresh = {.a = arena_new(), .settings = p->settings};
 	read_profiles(&fresh, NULL, faults);
+	/* If a file has changed meanwhile, the next calls read all of them again. */
 	const bool is_whole = files_stood_still(p);
 	if (is_whole)
 		memcpy(p->read_sha, p->seen_sha, SHA_BYTES);
@@ -226,14 +273,15 @@ bool profiles_refresh(struct profiles *p, struct faults *faults)
 		arena_free(fresh.a);
 		return is_whole;
 	}
-	arena_free(p->file_arena);
-	p->file_arena = fresh.a;
+	keep_arena(p, fresh.a);
 	p->file = fresh.file;
 	p->n_file = fresh.n_file;
-	keep_versions(p);
-	tell_sunsets(p, p->settings);
+	keep_files(p);
+	tell_sunsets(p);
 	return true;
 }
+
+/* ---- finding a profile ---- */
 
 static struct profile_file *file_named(const struct profiles *p, struct str name, struct err *err)
 {
@@ -272,7 +320,7 @@ const struct profile *profiles_of_job(const struct profiles *p, struct str name,
 	return own->profile;
 }
 
-/* The @i-th of all that jobs may run under; *arm NULL: the file's own profile. */
+/* Returns the file of entry @i of profiles_at(). *arm is NULL for the file's own profile. */
 static const struct profile_file *file_at(const struct profiles *p, int i,
 					  const struct profile_arm **arm)
 {
@@ -293,7 +341,9 @@ const struct profile *profiles_at(const struct profiles *p, int i)
 	const struct profile_arm *arm;
 	const struct profile_file *f = file_at(p, i, &arm);
 
-	return arm ? arm->profile : f ? f->profile : NULL;
+	if (!f)
+		return NULL;
+	return arm ? arm->profile : f->profile;
 }
 
 struct str profiles_name_at(const struct profiles *p, int i)
@@ -311,41 +361,20 @@ enum status profiles_take_arm(struct profiles *p, struct str arm, struct err *er
 	bool found = false;
 
 	for (struct profile_file *f = p->file; f < p->file + p->n_file; f++) {
-		int i = 0;
-		for (; i < f->n_arm && !str_eq(f->arm[i].name, arm); i++)
+		const struct profile_arm *taken = str_row(arm, f->arm, f->n_arm);
+
+		found = found || taken;
+		for (int i = 0; i < f->n_arm; i++) {
 			suggest_offer(&near, f->arm[i].name);
-		found = found || i < f->n_arm;
-		for (int k = 0; i < f->n_arm && k < f->n_arm; k++)
-			f->arm[k].share = k == i;
+			if (taken)
+				f->arm[i].share = &f->arm[i] == taken ? 1 : 0;
+		}
 	}
 	if (found)
 		return ST_OK;
 	return err_set(err, ST_INVALID, "no profile has an arm \"%.*s\"%s%.*s%s", STR_ARG(arm),
 		       near.best.p ? "; did you mean \"" : "", STR_ARG(near.best),
 		       near.best.p ? "\"?" : "");
-}
-
-const struct profile *profiles_version(const struct profiles *p, const uint8_t sha[SHA_BYTES])
-{
-	const struct version *version = find_version(p, sha);
-
-	return version ? version->profile : NULL;
-}
-
-enum status profiles_pinned(struct profiles *p, const uint8_t sha[SHA_BYTES], struct str json,
-			    const struct profile **out, struct err *err)
-{
-	*out = profiles_version(p, sha);
-	if (*out)
-		return ST_OK;
-	struct arena *a = arena_new();
-	*out = profile_read_stored(a, sha, json, err);
-	if (!*out) {
-		arena_free(a);
-		return ST_INVALID;
-	}
-	add_version(p, a, *out);
-	return ST_OK;
 }
 
 static bool has_same_command(const struct tool *a, const struct tool *b)
@@ -374,19 +403,4 @@ const struct schema *profiles_job_schema(const struct profiles *p)
 const struct settings *profiles_settings(const struct profiles *p)
 {
 	return p->settings;
-}
-
-const struct profile *profile_read_stored(struct arena *a, const uint8_t sha[SHA_BYTES],
-					  struct str json, struct err *err)
-{
-	struct faults faults = {.tell = NULL};
-
-	if (!json.p)
-		return ERR_SET(err, NULL, "this database has no such profile version");
-	const struct profile *profile = profile_read(a, json, &faults);
-	if (!profile)
-		return ERR_SET(err, NULL, "%s", faults.first.text);
-	if (!is_named(profile, sha))
-		return ERR_SET(err, NULL, "the stored profile is not the one that its hash names");
-	return profile;
 }

@@ -72,13 +72,13 @@ static bool read_url(struct field_reader *r, const struct field_row *row, const 
 	if (!as_string.read(r, row, node, url))
 		return false;
 	if (strchr(*url, '@'))
-		return field_refuse(
-			r, node, NULL,
-			"a URL with a user in it is refused; let `key` say where the credential comes from");
+		return field_refuse(r, node, NULL,
+				    "a URL with a user in it is refused; "
+				    "let `key` say where the credential comes from");
 	if (strpbrk(*url, "?#"))
-		return field_refuse(
-			r, node, NULL,
-			"the API's path follows this URL; leave out ? and #, or give them in `path`");
+		return field_refuse(r, node, NULL,
+				    "the API's path follows this URL; "
+				    "leave out ? and #, or give them in `path`");
 	while (str_ends(text, STR_OF("/")))
 		text.n--;
 	*url = arena_str(r->a, text).p;

@@ -306,6 +306,8 @@ static void the_web_address_is_an_ip_and_a_port_or_off(void **state)
 
 static void credentials_in_a_url_are_refused_and_not_shown(void **state)
 {
+	assert_fault("database: postgres://me:hunter2@x/y\n", 1,
+		     "database: a single value does not fit; give a map");
 	assert_fault(
 		"providers:\n  p:\n    base_url: https://me:hunter2@x.example/v1\n", 3,
 		"providers.p.base_url: a URL with a user in it is refused; let `key` say where the credential comes from");
