@@ -192,7 +192,7 @@ static void arithmetic_is_recomputed(void **state)
 	finds(SUMS, "- seats: 10\n- support: 12.50\n- Total: 23\n", "- Total: 23", "22.5");
 	finds(SUMS, "| a | 10 |\n|---|----|\n| b | 20 |\n| Total | 31 |\n", "| Total | 31 |", "30");
 	finds(SUMS, "- net 100\n- fee 10\n- Subtotal 110\n- tax 11\n- Total 121\n", NULL, NULL);
-	/* A sum with mixed units is not judged. */
+	/* A sum with units is judged, unless it adds units of different kinds. */
 	finds(SUMS, "月額1,200円×12か月＝15,000円です", "1,200円×12か月＝15,000", "14,400");
 	finds(SUMS, "3 seats x 12 EUR = 36 EUR. 2 hours - 30 minutes = 90 minutes.", NULL, NULL);
 	finds(SUMS, "1,236円 × 1.1 = 1,359円", NULL, NULL); /* taxes are truncated, not rounded */
