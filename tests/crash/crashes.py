@@ -43,10 +43,16 @@ def n_steps(stack):
     return stack.sql("SELECT count(*) FROM draftmill.step")[0][0]
 
 
-def end(*workers):
-    """In order, by SIGTERM: they have started, and nothing is left for them."""
+def ready(*workers):
+    """Waits until they have started. Until then, a signal or a lost connection may end them."""
     for worker in workers:
         wait_until(lambda: events(worker, "worker_ready"), what="worker_ready")
+    return list(workers)
+
+
+def end(*workers):
+    """Ends workers by SIGTERM, and demands a clean exit."""
+    for worker in ready(*workers):
         assert worker.terminate() == 0
 
 

@@ -6,8 +6,8 @@ import time
 import cases
 import verify
 from crashes import crash_stack, jobs_of, n_left, seeded
-from jobs import send
-from stack import wait_until
+from jobs import PAUSE_HOLDS_S, send
+from stack import replace_in, wait_until
 
 N_CASES, N_WAITING = 60, 300
 
@@ -28,11 +28,11 @@ def test_each_reader_gets_exactly_one_text():
         send(stack, *jobs_of("case", *["clean"] * N_CASES, batch="b", stakes="high"))
         wait_until(lambda: count("v_case") == N_CASES)
         stack.draftmill("batch", "pause", "b")
-        time.sleep(2)
+        time.sleep(PAUSE_HOLDS_S)
         send(stack, *jobs_of("waiting", *["clean"] * N_WAITING, batch="b"))
         wait_until(lambda: count("todo WHERE parked_for = 'pause'") == N_WAITING)
         profile = pathlib.Path(stack.config).parent / "profiles/customer-letter.yaml"
-        profile.write_text(profile.read_text().replace("pass_score: 80", "pass_score: 79"))
+        replace_in(profile, "pass_score: 80", "pass_score: 79")
 
         stack.proxy.arm("cut", "before_answer", 2)
         with concurrent.futures.ThreadPoolExecutor() as pool:

@@ -2,7 +2,7 @@
 import time
 
 import pytest
-from crashes import assert_sound, crash_stack, end, n_facts, wait_all_ended
+from crashes import assert_sound, crash_stack, end, n_facts, ready, wait_all_ended
 from jobs import demo_batch, events, send
 from stack import HELD_MS, wait_until
 
@@ -39,7 +39,7 @@ def n_requests(stack):
 
 
 def test_all_connections_are_ended_every_two_seconds(stack, batch):
-    workers = [stack.start_worker() for _ in range(2)]
+    workers = ready(*(stack.start_worker() for _ in range(2)))
     at_work(stack)
     for _ in range(5):
         wait_until(lambda: end_connections(stack), what="connections that are back")
@@ -56,7 +56,7 @@ def test_a_fellow_comes_and_goes_every_four_seconds(stack, batch):
     for _ in range(4):
         fellow = stack.start_worker()
         time.sleep(4)
-        assert fellow.terminate() == 0
+        end(fellow)
     stack.model.control(latency_ms=20)
     wait_all_ended(stack, batch)
     end(worker)
@@ -67,8 +67,7 @@ def test_the_broker_says_nothing_for_eight_seconds(stack, batch):
     """It falls silent while a fellow joins, so that committed offsets are asked for and long not told."""
     workers = [stack.start_worker()]
     at_work(stack)
-    workers.append(stack.start_worker())
-    wait_until(lambda: events(workers[1], "worker_ready"))
+    workers += ready(stack.start_worker())
     time.sleep(1)
     stack.broker.sigstop()
     time.sleep(8)
@@ -82,10 +81,10 @@ def test_the_broker_says_nothing_for_eight_seconds(stack, batch):
 @pytest.mark.parametrize("n_workers", [1, 2])
 def test_the_database_is_down_for_longer_than_a_lease(stack, batch, n_workers):
     resumed = n_facts(stack, "resumed")
-    workers = [stack.start_worker("--worker.lease_ms=8000") for _ in range(n_workers)]
+    workers = ready(*(stack.start_worker("--worker.lease_ms=8000") for _ in range(n_workers)))
     at_work(stack)
     stack.stop_pg("immediate")
-    wait_until(lambda: all(events(worker, "fleet_down") for worker in workers))  # one may not have a trail yet
+    wait_until(lambda: all(events(worker, "fleet_down") for worker in workers))
     time.sleep(2)
     requests = n_requests(stack)
     time.sleep(8)

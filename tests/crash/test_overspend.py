@@ -3,6 +3,7 @@ import pytest
 from crashes import crash_stack, seeded
 from jobs import QUICK_MODEL, events, job
 from money import billed, n_parked, start_billing_model, submit
+from patience import avoid_midnight
 from stack import wait_until
 
 CAP = 20_000_000
@@ -25,6 +26,7 @@ def is_reached(stack, cap):
 # A broken reply counts for more than it costs. One run has none, so that they hide no lost call.
 @pytest.mark.parametrize("cap, broken", [("budget", 0.05), ("day", 0)])
 def test_1000_jobs_that_force_every_retry_stay_under_the_cap(cap, broken):
+    avoid_midnight()
     chance = seeded()
     with crash_stack(TEST_SPEEDUP="20", DRAFTMILL_MODELS_DRAFTING_CONCURRENCY="16") as stack:
         # Reasoning brings each call near its worst case.
@@ -33,11 +35,14 @@ def test_1000_jobs_that_force_every_retry_stay_under_the_cap(cap, broken):
         if cap == "day":
             stack.settings["DRAFTMILL_SPEND_DAY_USD"] = str(CAP / 1e6)
         jobs = [job(f"dear-{n}", chance.choice(CASES)) for n in range(1000)]
-        # A batch of under 200 jobs never pauses itself for its escalations.
+        # No batch may pause itself for its escalations. One of under 200 jobs never does.
         if cap == "day":
             assert all(submit(stack, f"dear-{n}", jobs[n::6]).returncode == 0 for n in range(6))
         else:
             assert submit(stack, "dear", jobs, "--budget", str(CAP / 1e6)).returncode == 0
+            # Nor does one whose sample of 200 ends is already full.
+            assert stack.sql("INSERT INTO draftmill.batch_sample SELECT 'dear', profile_sha, "
+                             "array_fill(0, '{200}') FROM draftmill.profile RETURNING batch")
         workers = [stack.start_worker() for _ in range(3)]
 
         for share in sorted(chance.uniform(0.05, 0.9) for _ in range(6)) + [0.96]:

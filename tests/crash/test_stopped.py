@@ -7,7 +7,7 @@ from jobs import events, send
 from stack import HELD_MS, wait_until
 
 CONCURRENCY = 4  # of each model: so that some calls are in flight and others wait for a slot
-LEASE_S = 6
+LEASE_S = 10
 
 
 @pytest.fixture(scope="module")
@@ -100,7 +100,7 @@ def test_nobody_was_there_to_take_over(stack):
 
 def test_a_stop_shorter_than_the_lease_is_nothing(stack):
     worker, batch = stop_at_work(stack, "short")
-    time.sleep(LEASE_S / 4)
+    time.sleep(1.5)
     worker.sigcont()
     stack.model.control(latency_ms=20)
     wait_all_ended(stack, batch)

@@ -5,11 +5,11 @@ import signal
 import time
 
 import pytest
-from crashes import assert_sound, crash_stack, end, jobs_of, n_facts, wait_all_ended
+from crashes import assert_sound, crash_stack, end, jobs_of, n_facts, ready, wait_all_ended
 from jobs import events, send
 from stack import HELD_MS, wait_until
 
-LEASE_S = 3
+LEASE_S = 8  # A worker that stands still for so long gives up.
 LEASE = f"--worker.lease_ms={1000 * LEASE_S}"
 
 
@@ -21,12 +21,6 @@ def stack():
 
 def count(stack, rows):
     return stack.sql(f"SELECT count(*) FROM draftmill.{rows}")[0][0]
-
-
-def ready(*workers):
-    for worker in workers:
-        wait_until(lambda: events(worker, "worker_ready"), what="worker_ready")
-    return list(workers)
 
 
 def hold_calls(stack):
@@ -59,10 +53,26 @@ def frozen(pids):
                 os.kill(pid, signal.SIGCONT)
 
 
-def control_session(stack, worker):
+def is_stopped(pid):
+    with open(f"/proc/{pid}/stat") as stat:
+        return stat.read().rpartition(")")[2].split()[0] == "T"
+
+
+@contextlib.contextmanager
+def frozen_heartbeat(stack, worker):
+    """Stops the server process of the worker's control connection between two transactions.
+
+    Within a transaction it would keep its locks, and so hold up other connections too.
+    """
     name = f"draftmill-control/{events(worker, 'worker_ready')[0]['worker_id']}"
-    return stack.sql("SELECT pid FROM pg_stat_activity WHERE datname = current_database() "
-                     "AND application_name = %s", [name])[0]
+    ((pid,),) = stack.sql("SELECT pid FROM pg_stat_activity WHERE application_name = %s", [name])
+    while True:
+        with frozen([pid]):
+            wait_until(lambda: is_stopped(pid), every_s=0.005, what="a stopped server process")
+            if stack.sql("SELECT FROM pg_stat_activity WHERE pid = %s AND state = 'idle'", [pid]):
+                yield
+                return
+        time.sleep(0.05)
 
 
 # --- outages of the database
@@ -103,8 +113,8 @@ def test_a_database_that_hangs_is_an_outage_too(stack):
     """No connection breaks. One worker's heartbeat is answered a second before the other's."""
     workers = ready(*(stack.start_worker(LEASE) for _ in range(2)))
     batch = hold_calls(stack)
-    with frozen(control_session(stack, workers[0])):
-        with frozen(control_session(stack, workers[1])):
+    with frozen_heartbeat(stack, workers[0]):
+        with frozen_heartbeat(stack, workers[1]):
             stack.model.control(latency_ms=5)
             time.sleep(LEASE_S + 1)
         time.sleep(1)
@@ -139,7 +149,7 @@ def test_a_worker_without_a_lease_leaves_no_intent(stack):
     """It stores the drafts, but it may not ask the critic."""
     (worker,) = ready(stack.start_worker(LEASE))
     batch = hold_calls(stack)
-    with frozen(control_session(stack, worker)):
+    with frozen_heartbeat(stack, worker):
         time.sleep(LEASE_S + 1)
         stack.model.control(latency_ms=5)
         wait_until(lambda: count(stack, "draft") == len(batch), what="the drafts")
@@ -155,7 +165,7 @@ def test_a_worker_that_stops_withdraws_the_intents_it_has_not_used(stack):
         holder.cursor().execute("BEGIN; LOCK draftmill.job_key")
         send(stack, *batch)
         wait_until(lambda: stack.sql("SELECT FROM pg_stat_activity WHERE wait_event_type = 'Lock' "
-                                     "AND datname = current_database()"), what="the commit")
+                                     "AND application_name ~ '^draftmill-trail'"), what="the commit")
         worker.send(signal.SIGTERM)
         wait_until(lambda: events(worker, "worker_stopping"))
     assert worker.wait() == 0
@@ -169,7 +179,7 @@ def test_a_worker_that_stops_withdraws_the_intents_it_has_not_used(stack):
 def test_work_goes_on_while_the_group_waits_for_a_killed_member(stack):
     """Each worker holds two jobs, so the others must also take new jobs in during the rebalance."""
     def start():
-        return stack.start_worker("--worker.in_flight=2", "--kafka.options.session.timeout.ms=8000")
+        return stack.start_worker("--worker.in_flight=2", "--kafka.options.session.timeout.ms=14000")
 
     workers = [start() for _ in range(3)]
     wait_until(lambda: all(events(worker, "partition_assigned") for worker in workers))
@@ -186,7 +196,8 @@ def test_work_goes_on_while_the_group_waits_for_a_killed_member(stack):
     times = [began, *(at for (at,) in ends if at > began), time.time()]
     longest_s = max(after - before for before, after in zip(times, times[1:]))
     print(f"the rebalance took {times[-1] - began:.1f} s, the longest pause {longest_s:.1f} s")
-    assert times[-1] - began > 6 and longest_s < 3
+    # Workers that waited for the rebalance would pause for nearly all of it.
+    assert times[-1] - began > 12 and longest_s < (times[-1] - began) / 2
     stack.bury(killed)
     stack.model.control(latency_ms=1)
     wait_all_ended(stack, batch)

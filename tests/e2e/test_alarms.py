@@ -3,7 +3,8 @@ import datetime
 import json
 
 import pytest
-from planted import TODAY, end_cases, plant, sum_all
+from patience import avoid_midnight
+from planted import end_cases, plant, sum_all, today
 from stack import Stack
 
 # Each regression has a profile of its own: what changes today, and the alarms that must follow.
@@ -23,6 +24,7 @@ REGRESSIONS = {
 
 @pytest.fixture(scope="module")
 def stack():
+    avoid_midnight()
     with Stack() as started:
         started.create_database()
         started.settings["DRAFTMILL_DATABASE_CONNINFO"] = started.conninfo_of("draftmill_reader")
@@ -47,7 +49,7 @@ def test_an_empty_trail_says_so(stack):
 
 def test_a_sunset_is_told_30_days_before(stack):
     for days, expected in ((32, {}), (29, {None: {"sunset"}}), (-1, {None: {"sunset"}})):
-        day = TODAY + datetime.timedelta(days)
+        day = today() + datetime.timedelta(days)
         assert alarms(stack, "--models.drafting.sunset", str(day)) == expected
 
 
@@ -73,7 +75,7 @@ def test_too_few_jobs_raise_no_alarm(stack):
         plant(stack, 40, profile=profile, **changes)
     sum_all(stack)
     text = stack.draftmill("report", "--alarms").stdout
-    assert f"Profile dear has 40 jobs since {TODAY}: too few to judge." in text
+    assert f"Profile dear has 40 jobs since {today()}: too few to judge." in text
 
 
 def test_each_regression_raises_its_alarm_and_no_other(stack):

@@ -1,10 +1,11 @@
 """The verdict `back`: one more round of the same job, which ends as a new case."""
 import json
+import time
 
 import pytest
 import verify
 from cases import case_of, decide, message, set_undo_seconds, undo, wait_settled
-from jobs import drain, job, send
+from jobs import PAUSE_HOLDS_S, drain, job, send
 from stack import wait_until
 
 
@@ -125,6 +126,7 @@ def test_a_round_outlives_a_crash_before_its_first_step(stack, worker):
 def test_a_round_obeys_its_batch(stack):
     def park(case):
         stack.draftmill("batch", "pause", "june")
+        time.sleep(PAUSE_HOLDS_S)
         decide(stack, case, "back", note="Thank her.")
         wait_until(lambda: stack.sql("SELECT FROM draftmill.todo WHERE parked_for IS NOT NULL"))
 

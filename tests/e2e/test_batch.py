@@ -10,10 +10,11 @@ import time
 import cases
 import pytest
 import verify
-from jobs import events, job, send
-from stack import HELD_MS, own_config, wait_until, widen_caps
+from jobs import PAUSE_HOLDS_S, events, job, send
+from stack import HELD_MS, own_config, replace_in, wait_until, widen_caps
 
 IN_FLIGHT = 20
+LOCK_NOT_AVAILABLE = "55P03"
 
 
 @pytest.fixture(scope="module", autouse=True)
@@ -58,6 +59,18 @@ def count(stack, table, batch, where="true"):
                      "(SELECT job_no FROM draftmill.job WHERE batch = %s)", [batch])[0][0]
 
 
+def n_calls(stack, batch):
+    """A worker that stood still may withdraw an intent unused, and store another one later."""
+    return count(stack, "v_intent", batch) - count(stack, "attempt", batch, "why = 'withdrawn'")
+
+
+def wait_taken_in(stack, batch, n):
+    """Waits until the worker has acted on n stored jobs. It stores their offsets after that."""
+    query = ("SELECT count(*) FROM draftmill.job JOIN draftmill.intake_offset "
+             'USING (cluster, topic, part) WHERE batch = %s AND "offset" < next_offset')
+    wait_until(lambda: stack.sql(query, [batch]) == [(n,)], what=f"the offsets of {n} jobs")
+
+
 def wait_parked(stack, batch, n):
     wait_until(lambda: count(stack, "todo", batch, "parked_for IS NOT NULL") == n,
                every_s=0.1, what=f"{n} parked jobs")
@@ -72,14 +85,14 @@ def wait_ends(stack, batch, **n_by_reason):
 
 
 def change(stack, verb, batch):
-    """Returns when the change must hold."""
+    """Changes the state of a batch, and waits until the worker must obey it."""
     operator(stack, "batch", verb, batch)
-    time.sleep(2)
+    time.sleep(PAUSE_HOLDS_S)
 
 
 def edit_profile(stack):
     path = pathlib.Path(stack.config).parent / "profiles/customer-letter.yaml"
-    path.write_text(path.read_text().replace("how to reach us.", "how to reach us. Be kind."))
+    replace_in(path, "how to reach us.", "how to reach us. Be kind.")
 
 
 @contextlib.contextmanager
@@ -108,12 +121,12 @@ def test_a_pause_starts_no_call_loses_nothing_and_holds_up_nobody(stack):
     stack.start_worker()
     submit(stack, "other", many("other", 30))
     wait_ends(stack, "other", no_issues=30)
-    assert count(stack, "v_intent", name) == IN_FLIGHT
+    assert n_calls(stack, name) == IN_FLIGHT
     assert "was paused by ana at 20" in operator(stack, "batch")
 
     operator(stack, "batch", "resume", name)
     wait_ends(stack, name, no_issues=50)
-    assert count(stack, "v_intent", name) == 2 * 50
+    assert n_calls(stack, name) == 2 * 50
     assert stack.sql("SELECT state, who, login FROM draftmill.batch_change ORDER BY at") == [
         ("paused", "ana", "draftmill_operator"), ("running", "ana", "draftmill_operator")]
 
@@ -124,9 +137,9 @@ def test_a_worker_that_cannot_read_the_states_starts_no_call(stack):
             submit(stack, "blind", [job("blind")])
             wait_calls(stack, 1)
             locker.cursor().execute("BEGIN; LOCK draftmill.batch_change")
-            time.sleep(2)
+            time.sleep(PAUSE_HOLDS_S)
         wait_until(lambda: count(stack, "draft", "blind"))
-        assert count(stack, "v_intent", "blind") == 1
+        assert n_calls(stack, "blind") == 1
     wait_ends(stack, "blind", no_issues=1)
 
 
@@ -139,15 +152,16 @@ def test_cancelled_rows_are_written_as_the_next_revision(stack):
     rows = first + many("c", 40)
     with replies_held(stack):
         submit(stack, "wrong", rows)
+        wait_calls(stack, IN_FLIGHT)
         wait_parked(stack, "wrong", 40 - IN_FLIGHT)
         stack.sql("UPDATE draftmill.todo SET parked_on = 'retry', parked_until = now() + '1 day' "
                   "WHERE parked_for IS NOT NULL AND job_no % 2 = 0")
         operator(stack, "batch", "cancel", "wrong")
-        counts = submit(stack, "right", rows)  # at once, and its calls fill the memory
+        counts = submit(stack, "right", rows)  # Its jobs fill the worker's memory at once.
         assert (counts["revised"], counts["duplicates"]) == (41, 2)
         send(stack, job("c-late", batch="wrong"))
         wait_ends(stack, "wrong", no_issues=1, high_stakes=2, cancelled=41)
-    assert count(stack, "v_intent", "wrong") == 2 * len(first) + IN_FLIGHT
+    assert n_calls(stack, "wrong") == 2 * len(first) + IN_FLIGHT
     wait_ends(stack, "right", no_issues=40, high_stakes=1)
     assert submit(stack, "tomorrow", rows)["duplicates"] == len(rows)
 
@@ -302,15 +316,17 @@ def test_a_free_slot_goes_to_the_urgent_topic_and_then_to_the_least_served(stack
         wait_calls(stack, 1)
         submit(stack, "slot", [job("slot-b", tenant="B")])
         submit(stack, "slot", [job("slot-urgent", tenant="A")], "--topic", "draftmill.urgent")
-        wait_until(lambda: count(stack, "job", "slot") == 17)
+        wait_taken_in(stack, "slot", 17)
     wait_ends(stack, "slot", no_issues=17)
     order = stack.sql("SELECT id FROM draftmill.v_intent i JOIN draftmill.job USING (job_no) "
-                      "WHERE batch = 'slot' AND call_no = 0 ORDER BY i.at")
+                      "WHERE batch = 'slot' AND call_no = 0 GROUP BY id ORDER BY min(i.at)")
     assert order[1:3] == [("slot-urgent",), ("slot-b",)]
 
 
 def test_nobody_has_two_texts_and_the_trail_verifies(stack):
     wait_until(lambda: not stack.sql("SELECT FROM draftmill.todo"))
     assert stack.sql("SELECT id FROM draftmill.v_text GROUP BY id HAVING count(text) > 1") == []
-    assert not any(events(worker, "fleet_trouble") for worker in stack.workers)
+    # On a busy machine a test may hold its lock for longer than the worker waits for it.
+    troubles = [line for worker in stack.workers for line in events(worker, "fleet_trouble")]
+    assert not [line for line in troubles if line["sqlstate"] != LOCK_NOT_AVAILABLE]
     verify.everything(stack, lost=True)

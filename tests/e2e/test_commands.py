@@ -13,6 +13,7 @@ import threading
 import pytest
 import verify
 from jobs import QUICK_MODEL, demo_batch, drain, ends, expected_end, job
+from patience import avoid_midnight
 from stack import DRAFTMILL, PATIENCE_S, ROOT, Stack
 
 COMMANDS = ["try", "submit", "batch", "again", "texts", "desk", "show", "report", "judge", "verify", "check config",
@@ -154,6 +155,7 @@ def test_the_shipped_configuration_is_sound(run):
 
 
 def test_a_models_sunset_is_warned_of_and_then_refused(alone, config):
+    avoid_midnight()
     soon = datetime.datetime.now(datetime.timezone.utc).date() + datetime.timedelta(days=10)
     spoil(config, "draftmill.yaml", "#sunset: YYYY-MM-DD", f"sunset: {soon}")
     words = ["check", "config", "--offline", "--config", str(config / "draftmill.yaml")]
@@ -359,7 +361,8 @@ def test_try_ends_when_the_provider_refuses_the_key_or_the_model(only_model, fau
 @pytest.mark.parametrize("fault, n", [("nobody", 2), ("hang", 1), ("429", 1)])
 def test_try_ends_when_the_provider_gives_no_answer(only_model, tmp_path, fault, n):
     """Of several jobs, at the first."""
-    words = ["--providers.openai.base_url=http://127.0.0.1:1/v1"] if fault == "nobody" else ["--models.drafting.timeout_ms=300"]
+    words = {"nobody": ["--providers.openai.base_url=http://127.0.0.1:1/v1"],
+             "hang": ["--models.drafting.timeout_ms=300"], "429": []}[fault]
     if fault != "nobody":
         only_model.model.control(fault, retry_after="600")
     jobs = tmp_path / "jobs.jsonl"
@@ -375,6 +378,7 @@ class HalfUsage(http.server.BaseHTTPRequestHandler):
     """Tells the tokens of the prompt alone."""
 
     def do_POST(self):
+        self.rfile.read(int(self.headers["Content-Length"]))  # Unread bytes would cause a reset.
         body = json.dumps({"choices": [{"message": {"content": "Dear Baker"}, "finish_reason": "stop"}], "usage": {"prompt_tokens": 5}})
         self.send_response(200)
         self.end_headers()

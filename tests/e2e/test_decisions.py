@@ -46,14 +46,14 @@ def row_of(stack, case):
 
 def by_topic(stack, *messages):
     """Returns the reason of each message's dead letter, or None where it was accepted."""
-    def mark():
+    def next_offset():
         return stack.sql("SELECT coalesce(max(next_offset), 0) FROM draftmill.intake_offset "
                          "WHERE topic = 'draftmill.decisions' AND part = 0")[0][0]
 
-    first = mark()
+    first = next_offset()
     values = [json.dumps(one) if isinstance(one, dict) else one for one in messages]
     stack.produce("draftmill.decisions", *values, partition=0)
-    wait_until(lambda: mark() == first + len(messages), what="the mark of the decisions")
+    wait_until(lambda: next_offset() == first + len(messages), what="the offset of the decisions")
     reasons = dict(stack.sql('SELECT "offset", reason FROM draftmill.dead_letter'))
     return [reasons.get(first + i) for i in range(len(messages))]
 
@@ -249,7 +249,8 @@ def test_a_locked_case_and_a_broken_one_hold_up_no_other(stack, worker):
         decide(stack, free, "approve")
         end_of(stack, free)
     end_of(stack, locked)
-    assert events(worker, "cases_trouble") and state_of(stack, stuck.decision_id) == ("pending", None)
+    wait_until(lambda: events(worker, "cases_trouble"), what="the trouble with the broken case")
+    assert state_of(stack, stuck.decision_id) == ("pending", None)
     stack.sql("ALTER TABLE draftmill.case_end DROP CONSTRAINT fault")
     stack.sql("UPDATE draftmill.open_case SET wake_at = now()")
     end_of(stack, broken)

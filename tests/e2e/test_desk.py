@@ -9,11 +9,13 @@ import re
 import pytest
 from cases import set_undo_seconds
 from desk import BODY, RED_BODY, Desk, decisions, mail, run_jobs
+from patience import avoid_midnight
 from stack import ROOT, wait_until
 
 
 @pytest.fixture(scope="module")
 def desk(stack):
+    avoid_midnight()
     stack.start_worker()
     with Desk(stack) as started:
         yield started

@@ -8,6 +8,7 @@ import pytest
 from browser import Browser
 from cases import set_undo_seconds
 from desk import BODY, RED_BODY, Desk, decisions, mail, proxy_headers, run_jobs
+from patience import avoid_midnight
 from stack import BUILD, ROOT
 
 SELECTED = "(f => f.value.slice(f.selectionStart, f.selectionEnd))(document.activeElement)"
@@ -20,6 +21,7 @@ MARKUP = ["<script>hit=1</script>", '"><img src=x onerror=hit=1>', "' autofocus 
 
 @pytest.fixture(scope="module")
 def desk(stack):
+    avoid_midnight()
     stack.start_worker()
     with Desk(stack, role="draftmill_operator") as started:
         yield started
@@ -161,6 +163,7 @@ def test_every_action_works_without_script(stack, desk, sit):
     for verdict in ("reject", "back", "edit"):
         tab.tab_to(f"[href='#{verdict}']")
         tab.press("Enter")
+        tab.wait(f"document.querySelector(':target')?.id == '{verdict}'")
         tab.tab_to(f"#{verdict} textarea")
         tab.type("Hello. ")
         if verdict == "edit":

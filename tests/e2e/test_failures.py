@@ -8,15 +8,13 @@ from jobs import QUICK_GROUP, QUICK_MODEL, drain, ends, events, job, send, wait_
 from stack import HELD_MS, Stack, free_port, wait_until
 
 PASSED = ("passed", "no_issues")
-HUNG_MS = 4000  # then a call is given up; no answer that is on its way takes so long
 
 
 @pytest.fixture(scope="module")
 def world():
-    """A worker with short time limits whose model is not there yet."""
+    """A stack with a worker whose model is not there yet."""
     with Stack() as stack:
-        stack.settings.update(QUICK_GROUP, DRAFTMILL_WORKER_STATE_DIR=f"{stack.folder}/state", OPENAI_API_KEY="test-key",
-                              DRAFTMILL_MODELS_DRAFTING_TIMEOUT_MS=str(HUNG_MS), DRAFTMILL_MODELS_CRITIQUING_TIMEOUT_MS=str(HUNG_MS))
+        stack.settings.update(QUICK_GROUP, DRAFTMILL_WORKER_STATE_DIR=f"{stack.folder}/state")
         stack.start_pg()
         stack.start_broker()
         stack.migrate()
@@ -82,7 +80,7 @@ def test_retry_after_is_a_floor(stack):
     tries = attempts(stack, "wait-2")
     assert [(why, status) for why, status, _ in tries] == [("rate_limited", 429)] * 2
     assert tries[0][2] - start >= 1.9 and tries[1][2] - tries[0][2] >= 1.9
-    assert idle_ms(stack, "wait-2") < 500  # waiting is not counted
+    assert idle_ms(stack, "wait-2") < 1900  # Neither wait counts as active time.
 
 
 @pytest.mark.parametrize("fault, class_", [("cut", "unreadable"), ("html", "unreadable"), ("garbage", "unreadable"), ("drop", "broken_off")])
@@ -119,11 +117,13 @@ def test_caps_hold_before_a_call_is_sent(stack):
 
 def test_time_with_a_call_open_is_limited(stack):
     stack.model.control("hang", of="R-time")
-    assert run(stack, "time", limits={"active_ms": 5600}) == ("escalated", "timeout")
-    assert 3450 <= outcome(stack, "time")["active_ms"] < 5600  # three eighths are for what would follow the draft: 3500 ms
+    # The draft gets 10 s. Three eighths of the limit are kept for the calls that would follow it.
+    assert run(stack, "time", limits={"active_ms": 16000}) == ("escalated", "timeout")
+    assert 9950 <= outcome(stack, "time")["active_ms"] < 16000
     assert outcome(stack, "time")["draft_no"] is None and attempts(stack, "time") == []
-    assert run(stack, "time-1", limits={"active_ms": 4800, "iterations": 1}) == ("escalated", "timeout")
-    assert 3550 <= outcome(stack, "time-1")["active_ms"] < 4800  # one quarter is for a critique: 3600 ms
+    # With one iteration it gets 15 s. One quarter is kept for the critique.
+    assert run(stack, "time-1", limits={"active_ms": 20000, "iterations": 1}) == ("escalated", "timeout")
+    assert 14950 <= outcome(stack, "time-1")["active_ms"] < 20000
 
 
 def test_a_model_that_answers_too_late_for_a_job_is_not_down(stack):

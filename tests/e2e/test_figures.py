@@ -12,11 +12,16 @@ import pytest
 import verify
 from desk import Desk
 from jobs import QUICK_GROUP, QUICK_MODEL, drain, job, send
-from planted import TODAY, end_cases, judge, plant, sum_all
+from patience import avoid_midnight
+from planted import end_cases, judge, plant, sum_all, today
 from stack import ROOT, Stack, own_config, wait_until
 
 PANELS = ["ends", "checks", "wins", "times", "cost"]
-WEEKS = [TODAY - datetime.timedelta(TODAY.weekday() + 7 * ago) for ago in (2, 1, 0)]
+
+
+def mondays():
+    """The first days of the three weeks that have jobs, the oldest first."""
+    return [today() - datetime.timedelta(today().weekday() + 7 * ago) for ago in (2, 1, 0)]
 
 
 def rows(stack, query, *parameters):
@@ -37,6 +42,7 @@ def sentences(stack, batch):
 @pytest.fixture(scope="module", autouse=True)
 def three_weeks(stack):
     """The newest jobs are not in the sums yet."""
+    avoid_midnight()
     assert stack.draftmill("report").stdout.endswith("nothing tells whether it pays.\n")
     for days_ago in (14, 7, 0):
         judge(stack, plant(stack, 300, days_ago), wins=30 + days_ago, ties=9, losses=11)
@@ -55,7 +61,7 @@ def test_the_views_agree_with_the_tables(stack, batch, profile):
             (select string_agg(verdict, ' ' order by first_no) from draftmill.judgement
                 where job_no = o.job_no) as verdicts
         from draftmill.outcome o join draftmill.job using (job_no)""")
-    for week in map(str, WEEKS):
+    for week in map(str, mondays()):
         own = [job for job in jobs if job["week"] == week
                and batch in (None, job["batch"]) and profile in (None, job["profile"])]
         ends, (checks,), (wins,), times, (cost,) = (
@@ -92,7 +98,7 @@ def cells_of_views(stack):
         rows(stack, f"select * from draftmill.v_panel_{name} order by week") for name in PANELS)
     share = {(row["week"], row["stop_reason"]): row["percent"] for row in ends}
     p95 = {(row["week"], row["stage"]): row["p95_ms"] / 1000 for row in times}
-    _, before, now = weeks = list(map(str, WEEKS))
+    _, before, now = weeks = list(map(str, mondays()))
     reasons = sorted({reason for _, reason in share}, key=lambda name: (-share[now, name], name))
 
     def percents(*values):
@@ -146,10 +152,10 @@ def test_the_queries_for_grafana_run(stack):
     with open(f"{ROOT}/sql/README.md", encoding="utf-8") as manual:
         queries = re.findall(r"^select week::.*?;", manual.read(), re.M | re.S)
     assert [re.search(r"v_panel_(\w+)", query)[1] for query in queries] == PANELS
-    between = f"week BETWEEN '{WEEKS[1]}T00:00:00Z' AND '{TODAY}T23:00:00Z'"  # as Grafana puts it
+    between = f"week BETWEEN '{mondays()[1]}T00:00:00Z' AND '{today()}T23:00:00Z'"  # as in Grafana
     for query in queries:
         found = stack.sql(query.replace("$__timeFilter(week)", between), role="draftmill_reader")
-        assert {row[0].date() for row in found} == set(WEEKS[1:])
+        assert {row[0].date() for row in found} == set(mondays()[1:])
         assert all(row[-1] > 0 for row in found)
 
 

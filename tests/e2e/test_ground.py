@@ -108,7 +108,7 @@ def test_a_finding_that_stays_goes_to_a_person(stack, tools):
 
 @needs_bubblewrap
 @pytest.mark.parametrize("name, script, argument, timeout_ms, words", [
-    ("fails", FAILS, "", 60000, "ended with status 1: no schema"), ("sleeps", SLEEPS, "60", 5000, "did not end within 5 s")])
+    ("fails", FAILS, "", 60000, "ended with status 1: no schema"), ("sleeps", SLEEPS, "60", 10000, "did not end within 10 s")])
 def test_a_tool_without_an_answer_passes_nothing(stack, tools, name, script, argument, timeout_ms, words):
     env = tools((name, script, argument), timeout_ms=timeout_ms)
     send(stack, job(f"ground-{name}"))

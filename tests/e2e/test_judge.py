@@ -11,6 +11,7 @@ import threading
 import pytest
 from cases import case_of, decide, set_undo_seconds
 from jobs import QUICK_GROUP, QUICK_MODEL, drain, job, send
+from patience import avoid_midnight
 from stack import DRAFTMILL, ROOT, Process, Stack, own_config, wait_until
 
 N = 10  # refined jobs in each batch
@@ -44,6 +45,7 @@ class Judge(http.server.BaseHTTPRequestHandler):
 
 @pytest.fixture(scope="module")
 def stack():
+    avoid_midnight()
     with Stack() as stack:
         stack.settings.update(QUICK_GROUP)
         stack.create_database()

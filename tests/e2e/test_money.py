@@ -6,6 +6,7 @@ import pytest
 import verify
 from jobs import QUICK_MODEL, ends, events, job, wait_ended
 from money import billed, n_parked, spent, start_billing_model, submit
+from patience import avoid_midnight
 from stack import HELD_MS, free_port, wait_until
 
 PAUSED, AGAIN = 3, 75
@@ -13,6 +14,7 @@ PAUSED, AGAIN = 3, 75
 
 @pytest.fixture(scope="module", autouse=True)
 def billing(stack):
+    avoid_midnight()
     start_billing_model(stack, **QUICK_MODEL)
 
 

@@ -9,7 +9,6 @@ from stack import PATIENCE_S, free_port, wait_until
 HEADER = "id,customer,plan,reference"
 REWRITE = ("--changed", "rewrite")
 WAIT = ("--wait", "--timeout", str(PATIENCE_S))
-PORT = free_port()
 
 
 def submit(stack, rows, *words, status=0, header=HEADER):
@@ -39,7 +38,8 @@ def worker(stack):
         stack.produce("draftmill.jobs", json.dumps(job("big")) + " " * 900_000, partition=1)
     for batch in ("monday", "tuesday"):
         assert submit(stack, [row("early")], "--batch", batch)[0] == {"sent": 1}
-    started = stack.start_worker(env={"DRAFTMILL_WEB_LISTEN": f"127.0.0.1:{PORT}"})
+    stack.address = f"127.0.0.1:{free_port()}"
+    started = stack.start_worker(env={"DRAFTMILL_WEB_LISTEN": stack.address})
     wait_ended(stack, "early", "big")
     return started
 
@@ -49,7 +49,7 @@ def test_offsets_that_retention_deleted_are_counted(stack, worker):
     (event,) = events(worker, "offsets_lost")
     assert (event["partition"], event["from"], event["count"]) == (1, 0, first)
     direct = urllib.request.build_opener(urllib.request.ProxyHandler({}))
-    metrics = direct.open(f"http://127.0.0.1:{PORT}/metrics").read().decode()
+    metrics = direct.open(f"http://{stack.address}/metrics").read().decode()
     assert f'offsets_lost_total{{topic="draftmill.jobs",partition="1"}} {first}\n' in metrics
 
 

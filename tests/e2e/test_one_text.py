@@ -1,11 +1,13 @@
 """Where cancel, again, rewrite, caps and `submit --wait` meet, each row gets exactly one text."""
 import concurrent.futures
 import json
+import time
 
 import pytest
 import verify
-from jobs import job, send
+from jobs import PAUSE_HOLDS_S, ends, job, send
 from money import n_parked, submit
+from patience import avoid_midnight
 from stack import HELD_MS, wait_until
 
 DO_NOT_REPEAT, REPEAT = 65, 75
@@ -23,7 +25,7 @@ def texts(stack, prefix):
 
 
 def wait_for(pool, stack, batch, rows):
-    return pool.submit(submit, stack, batch, rows, "--wait", "--timeout", "60", "--json")
+    return pool.submit(submit, stack, batch, rows, "--wait", "--timeout", "150", "--json")
 
 
 def wait_waiting(stack, n):
@@ -79,7 +81,7 @@ def test_a_row_that_was_rewritten_during_its_call_does_not_resume(stack):
     submit(stack, "prices", [job("price")])
     wait_until(lambda: stack.model.stats()["in_flight"] == 1)
     stack.draftmill("batch", "pause", "prices")
-    stack.sql("SELECT pg_sleep(2)")
+    time.sleep(PAUSE_HOLDS_S)
     submit(stack, "prices", [job("price", variables={"plan": "Pro"})], "--changed", "rewrite")
     wait_until(lambda: n_parked(stack, "pause") == 1)
     stack.model.control(latency_ms=-1)
@@ -92,6 +94,7 @@ def test_a_row_that_was_rewritten_during_its_call_does_not_resume(stack):
 
 
 def test_a_job_that_is_dearer_than_a_whole_day_holds_up_no_other(stack):
+    avoid_midnight()
     assert stack.workers[-1].terminate() == 0
     stack.sql("DELETE FROM draftmill.slice; SELECT draftmill.charge_day(100000)")
     stack.start_worker("--spend.day_usd", "0.1", "--worker.in_flight", "2")
@@ -100,5 +103,6 @@ def test_a_job_that_is_dearer_than_a_whole_day_holds_up_no_other(stack):
     submit(stack, "cheap", [job(f"cheap-{number}") for number in range(8)])
     wait_until(lambda: n_parked(stack, "day") == 9)
     stack.sql("UPDATE draftmill.slice SET day = day - 1")
-    wait_until(lambda: len(texts(stack, "cheap")) == 8, every_s=0.5, what="the cheap texts")
+    wait_until(lambda: len(ends(stack, "cheap")) == 8, what="the cheap jobs")
     wait_until(lambda: n_parked(stack, "day") == 1)
+    assert len(texts(stack, "cheap")) == 8

@@ -1,6 +1,7 @@
 """Whose fault a failure is, and how jobs wait for a model at fault. Waits are sped up."""
 import datetime
 import json
+import time
 
 import pytest
 import verify
@@ -8,8 +9,8 @@ from jobs import QUICK_MODEL, drain, ends, events, job, send, wait_ended
 from stack import HELD_MS, wait_until
 
 PASSED, FAILED = ("passed", "no_issues"), ("escalated", "request_failed")
-HUNG_MS = 1500
-QUICK = {"TEST_SPEEDUP": "20", "DRAFTMILL_MODELS_DRAFTING_TIMEOUT_MS": str(HUNG_MS)}
+QUICK = {"TEST_SPEEDUP": "20"}
+IMPATIENT = "--models.drafting.timeout_ms=5000"
 
 
 @pytest.fixture(scope="module", autouse=True)
@@ -18,9 +19,16 @@ def worker(stack):
 
 
 @pytest.fixture(autouse=True)
-def undisturbed(stack):
+def undisturbed(stack, request):
+    """Only a test of calls that hang gets a short timeout. A busy machine would reach it too."""
+    hangs = "fault" in request.fixturenames and request.node.callspec.params["fault"] == "hang"
+    if hangs:
+        restart(stack, IMPATIENT)
     stack.model.reset()
     stack.n_logged = len(events(stack.worker))
+    yield
+    if hangs:
+        restart(stack)
 
 
 def logged(stack, name):
@@ -34,8 +42,9 @@ def moment(seconds):
 
 
 def send_many(stack, prefix, n, **fields):
+    """The jobs share a partition, so that they reach the worker together."""
     ids = [f"{prefix}-{number}" for number in range(n)]
-    send(stack, *(job(id, **fields) for id in ids))
+    send(stack, *(job(id, **fields) for id in ids), partition=0)
     return ids
 
 
@@ -155,11 +164,17 @@ def test_jobs_that_fail_one_by_one_are_parked_from_the_tenth_on(stack):
 
 
 def test_bad_jobs_that_fail_sooner_than_a_good_one_is_answered_raise_no_alarm(stack):
-    restart(stack, env={"DRAFTMILL_MODELS_DRAFTING_TIMEOUT_MS": "60000"})
-    stack.model.control("400", of="R-fast-")
-    good = send_many(stack, "slow", 1, case="slow")
-    wait_until(lambda: stack.model.stats()["requests"])
+    restart(stack)
+    stack.model.control("400", of="R-fast-", latency_ms=HELD_MS)
+    good = send_many(stack, "slow", 1)
+    wait_until(lambda: stack.model.stats()["in_flight"], what="the good job's call")
+    stack.model.control(latency_ms=-1, only_new=True)
     bad = send_many(stack, "fast", 15)
+    wait_until(lambda: len(select(stack, "DISTINCT id", "step", "fast")) == len(bad)
+               and not select(stack, "1", "todo", "fast", "parked_for IS NULL"),
+               what="bad jobs that are parked")
+    time.sleep(1)  # A trial would be due many times over.
+    stack.model.control(latency_ms=-1)
     all_pass(stack, good)
     assert set(wait_ended(stack, *bad).values()) == {FAILED}
     assert not logged(stack, "model_at_fault")
@@ -174,14 +189,14 @@ def test_a_filter_ends_one_of_fifty(stack):
 
 def test_none_comes_before_retry_after_and_then_not_all_at_once(stack):
     ids = [f"told-{number}" for number in range(60)]
-    stack.model.control("429", count=60, retry_after="3")
+    stack.model.control("429", count=60, retry_after="10")
     send(stack, *(job(id) for id in ids))
     assert set(wait_ended(stack, *ids).values()) == {PASSED}
     waits = [wait for (wait,) in stack.sql(
         "SELECT extract(epoch FROM min(attempt.at) - job.at)::float FROM draftmill.attempt JOIN draftmill.job USING (job_no) "
         "WHERE starts_with(id, 'told-') AND why = 'intent' AND attempt_no > 1 GROUP BY job_no, job.at")]
-    assert len(waits) > 40 and min(waits) >= 3
-    assert max(waits) - min(waits) > 0.8  # over 1.5 s
+    assert len(waits) > 40 and min(waits) >= 10
+    assert max(waits) - min(waits) > 0.8  # They are spread over 5 s. A stall can shrink that.
 
 
 def test_a_job_told_to_wait_past_its_deadline_ends_at_once(stack):
@@ -271,13 +286,13 @@ def test_a_worker_with_a_good_key_finishes_what_one_with_a_bad_key_has_parked(st
 
 
 def test_tokens_per_minute_are_kept(stack):
-    """Ten drafts at 20,000 a minute; the last one is a debt that nobody pays any more."""
+    """Ten drafts at 20,000 tokens a minute. No call waits for the tokens of the last draft."""
     send(stack, *(job(f"tokens-{number}") for number in range(10)))
     drain(stack, "--models.drafting.tokens_per_minute=20000")
     (tokens,) = stack.sql("SELECT sum(tokens_in + tokens_out)::int FROM draftmill.step JOIN draftmill.job USING (job_no) "
                           "WHERE starts_with(id, 'tokens-') AND role = 'generator'")[0]
-    at = [at for (at,) in stack.sql("SELECT extract(epoch FROM step.at)::float FROM draftmill.step JOIN draftmill.job USING (job_no) "
-                                    "WHERE starts_with(id, 'tokens-') AND step.role = 'generator' ORDER BY 1")]
+    ((took_s,),) = select(stack, "extract(epoch FROM max(step.at) - min(job.at))::float", "step",
+                          "tokens-", "role = 'generator'")
     n_a_second = 20000 / 60
-    assert at[-1] - at[0] >= (tokens * 0.8) / n_a_second - 1
+    assert took_s >= (tokens * 0.8) / n_a_second - 1
     assert set(ends(stack, "tokens-").values()) == {PASSED}

@@ -15,6 +15,7 @@ from stack import BUILD, HELD_MS, ROOT, Stack, wait_until, widen_caps
 UNIT = f"{ROOT}/config/systemd/draftmill.service"
 WATCHDOG_MS = 2000
 KEY = "sim-key"
+LONG_LEASE = "--worker.lease_ms=60000"  # One test stops the worker for six seconds.
 
 
 class Manager:
@@ -55,7 +56,7 @@ def stack():
         change(stack, "draftmill.yaml", " key: env:OPENAI_API_KEY", f" key: file:{stack.folder}/key")
         write(f"{stack.folder}/key", "an-old-key\n")
         stack.manager = Manager(f"{stack.folder}/notify")
-        stack.worker = stack.start_worker(env={"NOTIFY_SOCKET": stack.manager.path, "WATCHDOG_USEC": str(WATCHDOG_MS * 1000)})
+        stack.worker = stack.start_worker(LONG_LEASE, env={"NOTIFY_SOCKET": stack.manager.path, "WATCHDOG_USEC": str(WATCHDOG_MS * 1000)})
         yield stack
         stack.manager.socket.close()
 
@@ -84,7 +85,8 @@ def test_ready_is_told_when_it_takes_work(stack):
 def test_the_loop_says_twice_in_the_watchdogs_time_that_it_turns(stack):
     stack.manager.read()
     begin = len(stack.manager.told)
-    wait_until(lambda: stack.manager.n_alive() >= 8, what="eight beats")
+    n_before = sum(text == "WATCHDOG=1" for _, text in stack.manager.told)
+    wait_until(lambda: stack.manager.n_alive() >= n_before + 8, what="eight beats")
     at = [when for when, text in stack.manager.told[begin:] if text == "WATCHDOG=1"]
     # The times are those of reading, every 50 ms; a busy machine may hold up one or the other.
     assert statistics.median(later - sooner for sooner, later in zip(at, at[1:])) < 0.75 * WATCHDOG_MS / 1000
@@ -116,10 +118,10 @@ def test_sighup_only_says_what_to_do(stack):
 
 
 def test_stopping_is_told(stack):
-    n = len(stack.manager.states())
     stack.model.control(latency_ms=HELD_MS)
     send(stack, job("last"))
     wait_until(lambda: stack.model.stats()["in_flight"] > 0, what="a call to wait for")
+    n = len(stack.manager.states())  # This also empties the socket, whose queue is short.
     stack.worker.send(signal.SIGTERM)
     wait_until(lambda: len(stack.manager.states()) > n, what="the word of its end")
     stack.model.control(latency_ms=-1)

@@ -9,6 +9,7 @@ import pytest
 from jobs import job, send, wait_ended
 from stack import DRAFTMILL, ROOT, wait_until
 
+BUSY = 69
 ODD = {"note": 'a "b", c;\n佐藤', "subject": "mine", "source": "fair", "phone": "+49 30 1234",
        "sum": "=cmd|' /C calc'!A0", "sneaky": " -1+SUM(A1)", "big": 10 ** 30}
 
@@ -66,7 +67,8 @@ def test_a_decided_text_comes_in_the_window_of_its_decision(stack):
     _, mark = export(stack)
     cases.decide(stack, cases.case_of(stack, "rejected"), "reject")
     cases.decide(stack, cases.case_of(stack, "approved"), "approve", reviewer="ana")
-    (row,) = wait_until(lambda: export(stack, "--since", mark)[0], every_s=0.5)
+    cases.wait_settled(stack)
+    (row,), _ = export(stack, "--since", mark)
     assert (row["id"], row["reviewer"]) == ("approved", "ana")
     assert ids(stack, "--since", row["ready_at"]) == ["approved"]
     assert ids(stack, "--until", row["ready_at"]) == ["letter", "mail", "other"]
@@ -91,7 +93,7 @@ def test_an_export_never_passes_a_text_that_is_being_committed(stack):
     slow = stack.connect()
     slow.cursor().execute("BEGIN; SELECT draftmill.release_text(%s)", [number])
     done = texts(stack, "--since", mark, check=False)
-    assert (done.returncode, done.stdout) == (69, "") and "run this again" in done.stderr
+    assert (done.returncode, done.stdout) == (BUSY, "") and "run this again" in done.stderr
     slow.cursor().execute("COMMIT")
     slow.close()
     assert ids(stack, "--since", mark) == ["other"]
@@ -106,8 +108,13 @@ def test_exports_beside_a_worker_have_each_text_once(stack):
 
     def export_more():
         nonlocal mark
-        rows, mark = export(stack, "--since", mark)
-        got.extend(row["id"] for row in rows)
+        done = texts(stack, "--json", "--since", mark, check=False)
+        if done.returncode == BUSY and "run this again" in done.stderr:  # A commit stands still.
+            assert not done.stdout
+            return False
+        assert done.returncode == 0, done.stderr
+        got.extend(json.loads(line)["id"] for line in done.stdout.splitlines())
+        mark = done.stderr.split()[-1]
         return len(got) >= len(wanted)
 
     wait_until(export_more)

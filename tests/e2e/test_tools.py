@@ -416,7 +416,8 @@ def test_the_proxy_holds_and_goes_on(database, edge):
     writer, name = Writer(database), f"hold {edge}"
     writer.insert("before")
     assert writer.hear() == "1"
-    database.proxy.arm("hold", edge, n=1, ms=4000)
+    hold_s = 8
+    database.proxy.arm("hold", edge, n=1, ms=1000 * hold_s)
     start = time.monotonic()
     writer.insert(name)
     assert database.proxy.wait_fired()["fired"] == "hold"
@@ -424,11 +425,11 @@ def test_the_proxy_holds_and_goes_on(database, edge):
         time.sleep(0.2)
         assert not stored(database, name)
     else:
-        wait_until(lambda: stored(database, name), 3)
+        wait_until(lambda: stored(database, name), hold_s - 1)
     assert writer.hear() == "1"
     writer.insert("after")
     assert writer.hear() == "1"
-    assert time.monotonic() - start >= 3.9 and stored(database, name)
+    assert time.monotonic() - start >= hold_s - 0.1 and stored(database, name)
     writer.end()
 
 

@@ -9,7 +9,7 @@ import psycopg2
 import pytest
 import verify
 from jobs import QUICK_GROUP, QUICK_MODEL, events, job, send, wait_ended
-from stack import HELD_MS, Stack, own_config, wait_until, widen_caps
+from stack import HELD_MS, Stack, own_config, replace_in, wait_until, widen_caps
 
 PROFILE = "profiles/customer-letter.yaml"
 ONESHOT = (PROFILE, "mode: critic_refiner", "mode: oneshot")
@@ -35,9 +35,7 @@ def sender(tmp_path):
 
 
 def edit(config, name, old, new):
-    path = pathlib.Path(config).parent / name
-    assert old in path.read_text()
-    path.write_text(path.read_text().replace(old, new))
+    replace_in(pathlib.Path(config).parent / name, old, new)
 
 
 def edit_worker(stack, *change, event="profiles_read"):

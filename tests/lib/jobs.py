@@ -45,6 +45,10 @@ QUICK_GROUP = {"DRAFTMILL_KAFKA_OPTIONS_SESSION_TIMEOUT_MS": "4000", "DRAFTMILL_
                "DRAFTMILL_KAFKA_OPTIONS_MAX_POLL_INTERVAL_MS": "15000", "DRAFTMILL_KAFKA_OPTIONS_FETCH_WAIT_MAX_MS": "50"}
 QUICK_MODEL = {"generator_ms": 5, "critic_ms": 3, "refiner_ms": 4}
 
+# So long after a batch is paused, no worker starts a call for it. This holds on a busy machine too,
+# because a worker whose knowledge of the batches is older starts no call at all.
+PAUSE_HOLDS_S = 2
+
 
 def job(id, case="clean", variables=None, **fields):
     """Makes a job of the shipped profile. Its reference tells it apart in the model's ledger."""
@@ -100,5 +104,6 @@ def wait_ended(stack, *ids):
 
 def events(worker, name=None):
     """The lines of a worker's log, of one event if it is named."""
-    lines = [json.loads(line) for line in worker.log().splitlines()]
+    *whole, _ = worker.log().split("\n")  # The last line may be only half written.
+    lines = [json.loads(line) for line in whole]
     return [line for line in lines if name in (None, line["event"])]

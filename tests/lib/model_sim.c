@@ -25,8 +25,8 @@
  *   GET  .../models   Gives an empty list, if the key is right.
  *   POST /control     {"fail":FAULT,"count":N,"of":"TEXT","retry_after":"2","latency_ms":M}
  *       FAULT may be "none". "of" limits it to requests with that text. A count of -1, the
- *       default, lasts until the next change. latency_ms also applies to calls that already wait;
- *       -1 restores the usual latencies.
+ *       default, lasts until the next change. latency_ms also applies to calls that already wait,
+ *       unless "only_new" is true; -1 restores the usual latencies.
  *   GET  /ledger      Lists every answer that was given whole, in order.
  *   GET  /stats       Gives counts.
  *   POST /reset       Forgets the ledger, the counts and the control.
@@ -488,8 +488,11 @@ static void take_control(struct client *c, const char *body)
 		snprintf(control.of, sizeof control.of, "%s",
 			 value ? json_object_get_string(value) : "");
 	}
-	if (json_object_object_get_ex(root, "latency_ms", &value))
-		all_send_after(control.latency_ms = json_object_get_int64(value));
+	if (json_object_object_get_ex(root, "latency_ms", &value)) {
+		control.latency_ms = json_object_get_int64(value);
+		if (!json_object_get_boolean(json_object_object_get(root, "only_new")))
+			all_send_after(control.latency_ms);
+	}
 	client_answer(c, 200, "{}");
 out:
 	json_object_put(root);

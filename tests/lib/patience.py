@@ -1,8 +1,9 @@
 """patience - how long tests wait for what has to come."""
 import time
 
-# Only what never comes takes so long, however busy the machine is. Who gives less tests a time.
+# No step of a test takes this long, however busy the machine is. A shorter timeout tests a time.
 PATIENCE_S = 180
+DAY_S = 24 * 3600
 
 
 def wait_until(condition, timeout_s=PATIENCE_S, every_s=0.05, what=None):
@@ -14,3 +15,10 @@ def wait_until(condition, timeout_s=PATIENCE_S, every_s=0.05, what=None):
             return value
         assert time.monotonic() < end, f"not within {timeout_s} s: {what or condition}"
         time.sleep(every_s)
+
+
+def avoid_midnight():
+    """Waits until 00:01 UTC if the day ends within five minutes. For tests that count by day."""
+    left_s = (60 - time.time()) % DAY_S
+    if left_s < 6 * 60:
+        time.sleep(left_s)

@@ -92,7 +92,9 @@ select job_no, shown, 1 - shown, 'judge', case when i > %(wins)s + %(losses)s th
 from drawn, generate_series(0, 1) shown
 """
 
-TODAY = datetime.datetime.now(datetime.timezone.utc).date()
+
+def today():
+    return datetime.datetime.now(datetime.timezone.utc).date()
 
 
 def plant(stack, n, days_ago=0, **changes):
@@ -100,7 +102,7 @@ def plant(stack, n, days_ago=0, **changes):
     assert changes.keys() <= HEALTHY.keys()
     values = {**HEALTHY, **changes}
     body = {key: values[key] for key in ("profile", "mode", "arm")} | {"categories": CATEGORIES}
-    values.update(n=n, day=TODAY - datetime.timedelta(days_ago), categories=CATEGORIES,
+    values.update(n=n, day=today() - datetime.timedelta(days_ago), categories=CATEGORIES,
                   body=json.dumps(body))
     return stack.sql(JOBS, values)[0][0]
 

@@ -79,6 +79,16 @@ def own_config(folder):
     return f"{shutil.copytree(f'{ROOT}/config', f'{folder}/config')}/draftmill.yaml"
 
 
+def replace_in(path, old, new):
+    """Edits a file in one step, so that a worker that watches it never reads half of it."""
+    with open(path, encoding="utf-8") as file:
+        text = file.read()
+    assert old in text, f"{path} does not contain {old}"
+    with open(f"{path}.new", "w", encoding="utf-8") as file:
+        file.write(text.replace(old, new))
+    os.replace(f"{path}.new", path)
+
+
 def widen_caps(config):
     """Changes all profiles beside these settings, so that no job ends by `budget` or `timeout`.
 
@@ -161,14 +171,17 @@ class Model(Process):
         with urllib.request.urlopen(urllib.request.Request(self.url + path, data), timeout=PATIENCE_S) as answer:
             return json.load(answer)
 
-    def control(self, fail=None, count=-1, of=None, retry_after=None, latency_ms=None):
+    def control(self, fail=None, count=-1, of=None, retry_after=None, latency_ms=None,
+                only_new=None):
         """Makes the next `count` requests with the text `of` fail. A count of -1 has no end.
 
         `fail` is one of 429 500 503 504 529 400 401 404 quota filter cut drop hang html garbage
         none. `latency_ms` also applies to answers that already wait, and -1 restores the usual
-        latencies. So HELD_MS holds all answers until the test lets them go.
+        latencies. So HELD_MS holds all answers until the test lets them go. With `only_new`, the
+        answers that already wait keep their time.
         """
-        wishes = {"fail": fail, "count": count if fail else None, "of": of, "retry_after": retry_after, "latency_ms": latency_ms}
+        wishes = {"fail": fail, "count": count if fail else None, "of": of, "retry_after": retry_after,
+                  "latency_ms": latency_ms, "only_new": only_new}
         self._ask("/control", {name: wish for name, wish in wishes.items() if wish is not None})
 
     def ledger(self):
