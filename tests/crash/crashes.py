@@ -1,4 +1,4 @@
-"""crashes - what the crash tests share: a stack, deaths that are noticed at once, and what must be true after any of them."""
+"""crashes - what the crash tests share: a stack, and the checks that must hold after any crash."""
 import contextlib
 import os
 import random
@@ -10,7 +10,10 @@ from stack import Stack, own_config, wait_until, widen_caps
 
 @contextlib.contextmanager
 def crash_stack(proxied=None, **settings):
-    """PostgreSQL, broker, model, all private; @proxied: the application_name whose connections go through the proxy."""
+    """A stack with a private PostgreSQL.
+
+    Connections whose application_name is `proxied` go through the proxy.
+    """
     with Stack() as stack:
         stack.config = own_config(stack.folder)
         widen_caps(stack.config)
@@ -25,7 +28,7 @@ def crash_stack(proxied=None, **settings):
 
 
 def seeded():
-    """A random source that SEED in the environment brings back."""
+    """A source of random numbers. SEED in the environment repeats it."""
     seed = int(os.environ.get("SEED") or random.SystemRandom().randrange(1 << 32))
     print(f"SEED={seed}")
     return random.Random(seed)
@@ -57,7 +60,7 @@ def end(*workers):
 
 
 def all_ended(stack, jobs):
-    """Whether each has its outcome and every event is out."""
+    """Whether each job has its outcome, and every event is published."""
     return n_left(stack) == 0 and len(ends(stack)) >= len(jobs) and {one["id"] for one in jobs} <= set(ends(stack))
 
 
@@ -66,15 +69,17 @@ def wait_all_ended(stack, jobs):
 
 
 def assert_ends(stack, jobs):
-    """Each ends as if nothing had happened."""
+    """Each job must end as if nothing had happened."""
     got = ends(stack)
     others = {one["id"]: (got.get(one["id"]), expected_end(one)) for one in jobs if got.get(one["id"]) != expected_end(one)}
     assert not others, f"ended and expected: {others}"
 
 
 def assert_sound(stack, jobs, lost):
-    """Nothing lost, nothing twice, and the trail stands; @lost: the most answers that may be lost since the stack began. Gives
-    the trail."""
+    """Checks that no job is lost or doubled and that the trail verifies. Returns the trail.
+
+    `lost` is the most answers of the model that may have been lost since the stack began.
+    """
     assert_ends(stack, jobs)
     trail = verify.everything(stack, lost=lost > 0)
     n_intents = sum(sum(verify.intents(trail, one["job_no"])[0].values()) for one in trail.jobs)

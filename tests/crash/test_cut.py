@@ -1,4 +1,4 @@
-"""A worker's connection is cut, or held up, at each edge of each Sync: the same worker goes on and loses nothing."""
+"""A connection is cut or held up at each edge of each Sync. Its worker loses nothing."""
 import pytest
 from crashes import assert_sound, crash_stack, end, jobs_of, n_facts, wait_all_ended
 from jobs import events, send
@@ -22,7 +22,7 @@ def control_stack():
 
 
 def run_cases(stack, strike, prefix):
-    """One worker through all of it; gives the jobs and how often the proxy struck."""
+    """Runs all cases with one worker. Returns the jobs, and how often the proxy struck."""
     worker = stack.start_worker()
     wait_until(lambda: events(worker, "partition_assigned"))
     done, n_fired = [], 0
@@ -52,7 +52,7 @@ def test_the_trail_is_cut_off_and_nothing_is_lost(stack, strike):
 
 @pytest.mark.parametrize("edge", EDGES)
 def test_a_start_survives_cuts_of_its_control_connection(control_stack, edge):
-    """Registration, numbers, marks, first heartbeats: each of them is cut once."""
+    """Each of the first queries is cut once: registration, job numbers, offsets, heartbeats."""
     stack = control_stack
     for n in range(1, 7):
         stack.proxy.arm("cut", edge, n)

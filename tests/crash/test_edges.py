@@ -1,4 +1,4 @@
-"""A worker is killed, or its connection cut, just before and after the n-th Sync of its trail connection and its answer."""
+"""A worker is killed just before and after each Sync of its trail connection, and its answer."""
 import concurrent.futures
 import contextlib
 
@@ -19,7 +19,7 @@ def joined(worker):
 
 
 class Lane:
-    """A stack of its own, in which case follows case: who finishes the jobs of one is killed in the next."""
+    """Runs cases in turn on one stack. The worker that finishes a case is killed in the next."""
 
     def __init__(self, number, stack):
         self.number, self.stack, self.jobs, self.n_fired = number, stack, [], 0

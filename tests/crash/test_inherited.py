@@ -1,4 +1,4 @@
-"""What the last worker of a job has spent, and what it ran under, is heeded by who takes the job over."""
+"""A worker that takes a job over heeds what the job has spent and which settings it ran under."""
 import pathlib
 import shutil
 
@@ -47,7 +47,7 @@ def test_attempts_that_broke_off_before_are_charged_as_well(stack):
 
 
 def inherit(stack, tmp_path, id, *changes):
-    """A job whose worker was killed, taken over by one with other settings; gives that worker's log."""
+    """Kills a job's worker. Returns a worker with changed settings that has finished the job."""
     worker, batch = start(stack), jobs_of(id, "clean")
     stack.model.control(latency_ms=HELD_MS)
     send(stack, *batch)

@@ -17,8 +17,11 @@ def start(stack, n_workers):
 
 
 def strike(stack, workers, random):
-    """Kills one worker or all, each replaced at once; gives how many were killed. Half of the strikes stop them first, so that the
-    answers to all calls in flight are given and none is read."""
+    """Kills one worker or all, and replaces them. Returns how many it killed.
+
+    Half of the strikes stop the workers first. The model then answers all open calls, and no answer
+    is read.
+    """
     victims = list(workers) if random.random() < 0.4 else [random.choice(workers)]
     if random.random() < 0.5:
         for victim in victims:
@@ -50,7 +53,7 @@ class Work:
             self.n_sent += 1
 
     def wait(self, random):
-        """For a moment with calls in flight."""
+        """Waits for a random moment at which calls are in flight."""
         working = False
         while not working:
             self.top_up()
@@ -71,7 +74,8 @@ def test_kills_lose_nothing_and_buy_nothing_twice(stack, n_workers):
         else:  # while they start, register, join or already work
             time.sleep(random.uniform(0, 3))
         n_killed += strike(stack, workers, random)
-    stack.model.control(latency_ms=HELD_MS)  # all others may have hit who had nothing in hand
+    # The earlier strikes may all have hit idle workers. The last one must hit open calls.
+    stack.model.control(latency_ms=HELD_MS)
     work.top_up()
     wait_until(lambda: stack.model.stats()["in_flight"] >= N_HIT, what="work for the last strike")
     replace(stack, workers, list(workers))

@@ -1,4 +1,4 @@
-"""The database, the model, the connections or a fellow go away in the middle of a batch, and come back."""
+"""The database, the model, the broker or another worker goes away during a batch and returns."""
 import time
 
 import pytest
@@ -15,7 +15,7 @@ def stack():
 
 @pytest.fixture
 def batch(stack, request):
-    """A batch whose first calls wait for at_work(); the model is quick again after the test."""
+    """A batch whose first calls are held until at_work()."""
     stack.model.control(latency_ms=HELD_MS)
     batch = list(demo_batch(request.node.name.replace("_", "-")[5:]))
     send(stack, *batch)
@@ -24,13 +24,13 @@ def batch(stack, request):
 
 
 def at_work(stack):
-    """Many calls are open; from here on each takes a while."""
+    """Waits until many calls are open, and then makes each call take a while."""
     wait_until(lambda: stack.model.stats()["in_flight"] > 20, what="calls in flight")
     stack.model.control(latency_ms=1500)
 
 
 def end_connections(stack):
-    """Of all workers; how many there were."""
+    """Ends the database connections of all workers. Returns their number."""
     return stack.sql("SELECT count(pg_terminate_backend(pid)) FROM pg_stat_activity WHERE usename = 'draftmill_worker'")[0][0]
 
 
@@ -64,7 +64,7 @@ def test_a_fellow_comes_and_goes_every_four_seconds(stack, batch):
 
 
 def test_the_broker_says_nothing_for_eight_seconds(stack, batch):
-    """It falls silent while a fellow joins, so that committed offsets are asked for and long not told."""
+    """It stops while a worker joins, so a request for the committed offsets waits long."""
     workers = [stack.start_worker()]
     at_work(stack)
     workers += ready(stack.start_worker())
@@ -111,7 +111,7 @@ def test_the_model_is_killed_and_started_again(stack, batch):
 
 
 def test_a_worker_with_parked_jobs_is_killed_while_the_model_is_down(stack, batch):
-    """The kill meets it while it parks its jobs. The heir parks the rest."""
+    """It is killed while it parks its jobs. The next worker parks the rest."""
     before = stack.model.stats()["answers"]
     stack.model.control("503", latency_ms=5)
     first = stack.start_worker()

@@ -1,4 +1,4 @@
-"""Who crashes the worker each time is taken out of the way; who was only there when it was killed is not."""
+"""A job that always crashes its worker is set aside. A job that was merely running is not."""
 import pytest
 from crashes import assert_sound, end, jobs_of, wait_all_ended
 from jobs import ends, send
@@ -31,7 +31,7 @@ def test_a_job_that_crashes_three_times_fails_alone(stack, place):
 
 
 def test_a_job_that_crashes_its_first_step_is_a_dead_letter(stack):
-    """It is never stored, so it is its message that is blamed."""
+    """The job is never stored, so the crashes count against its message."""
     batch = jobs_of("start", "clean", "forbidden", "clean")
     bad, others = batch[1], [batch[0], batch[2]]
     send(stack, *batch)

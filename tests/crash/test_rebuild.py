@@ -1,4 +1,4 @@
-"""The queue is lost with all workers dead in the middle of a batch, and built again from the trail."""
+"""All workers die during a batch and the queue is lost. It is rebuilt from the trail."""
 import psycopg2
 import pytest
 from crashes import assert_sound, end, n_left, wait_all_ended
@@ -20,7 +20,8 @@ def test_an_emptied_queue_is_rebuilt_from_the_trail(stack):
     before = set(stack.sql("SELECT job_no, what FROM draftmill.todo"))
     assert len(before) == len(rest)
     stack.sql("DELETE FROM draftmill.todo")
-    with pytest.raises(psycopg2.Error, match="a worker is alive"):  # for all that the database knows
+    # The database does not know yet that the workers are dead.
+    with pytest.raises(psycopg2.Error, match="a worker is alive"):
         stack.sql("SELECT draftmill.requeue()")
     stack.bury(*workers)
     (n_made,) = stack.sql("SELECT draftmill.requeue()")[0]

@@ -42,7 +42,7 @@ def n_events(stack):
 
 
 def stop_at_work(stack, prefix, n=12):
-    """A worker stopped with calls in flight and jobs that wait; the jobs."""
+    """Stops a worker that has open calls and waiting jobs. Returns the worker and the jobs."""
     worker, batch = start(stack), jobs_of(prefix, *["clean", "forbidden", "stubborn"] * (n // 3))
     send(stack, *batch)
     wait_until(lambda: stack.model.stats()["in_flight"] == CONCURRENCY, what="calls in flight")
@@ -72,7 +72,7 @@ def test_another_has_finished_its_jobs(stack):
 
 
 def test_another_is_at_work_on_its_jobs(stack):
-    """It wakes while the one who took over has calls out: none of the model's requests and no step is of the one who woke."""
+    """The stopped worker wakes while its successor has open calls. It must store nothing."""
     stopped, batch = stop_at_work(stack, "at-work")
     other = start(stack, concurrency=100)
     wait_until(lambda: events(other, "job_taken_over"))
@@ -87,7 +87,7 @@ def test_another_is_at_work_on_its_jobs(stack):
 
 
 def test_nobody_was_there_to_take_over(stack):
-    """Nobody has marked it dead: it knows by its own clock."""
+    """Nobody has declared the worker dead. Its own clock tells it that its lease is over."""
     stopped, batch = stop_at_work(stack, "alone")
     stack.model.control(latency_ms=20)
     time.sleep(LEASE_S + 1)

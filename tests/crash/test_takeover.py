@@ -1,4 +1,4 @@
-"""Who takes over is killed itself, at an edge of each Sync of its control connection: while it registers, reads, adopts, loads."""
+"""A worker that takes jobs over is killed at the edges of each Sync of its control connection."""
 import concurrent.futures
 import contextlib
 
@@ -7,7 +7,8 @@ from crashes import assert_sound, crash_stack, end, jobs_of, wait_all_ended
 from jobs import events, send
 from stack import HELD_MS, TOPICS, wait_until
 
-EDGES = ("before_sync", "after_sync")  # it is not committed; it is, and nobody has heard
+# Before the Sync nothing is committed. After it, the worker has not heard of the commit.
+EDGES = ("before_sync", "after_sync")
 SYNCS = range(6, 18)  # before these it registers, see test_cut.py
 N_LANES = 4
 CASES = ("clean", "forbidden", "stubborn")
@@ -19,7 +20,7 @@ def has_all_partitions(worker):
 
 
 def run_lane(stack, cases):
-    """Who finishes the jobs of one case leaves those of the next behind."""
+    """The worker that finishes the jobs of one case is killed with those of the next."""
     done, worker = [], stack.start_worker()
     for edge, n in cases:
         batch = jobs_of(f"{edge}-{n}", *CASES)

@@ -165,7 +165,8 @@ def test_the_readme_quotes_a_mail_of_the_demo(stack, results):
     readme = pathlib.Path(ROOT, "README.md").read_text()
     id, example = re.search(r"This is `(\S+)` of the demo.*?\n\n(.*?)\n\n", readme, re.S).groups()
     shown = stack.draftmill("show", id).stdout
-    shown = re.sub(r"(?m)^  \||\[-.*?-\]|\{\+|\+\}", "", shown)  # the margin, and the marks of a diff
+    # Removes the margin and the markup of the diff.
+    shown = re.sub(r"(?m)^  \||\[-.*?-\]|\{\+|\+\}", "", shown)
     shown = " ".join(shown.split())
     quotes = re.split(r"(?m)^    \w+|\[\.\.\]", example)
     assert len(quotes) > 10

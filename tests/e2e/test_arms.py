@@ -1,4 +1,4 @@
-"""An A/B comparison: which arm a job gets, that it keeps it whatever the settings become, and the arms side by side."""
+"""An A/B comparison: which arm a job gets, that it keeps its arm, and how arms are reported."""
 import hashlib
 import json
 import shutil
@@ -94,7 +94,8 @@ def test_arms_stand_side_by_side(stack):
 
 def test_what_the_critic_reads_is_told_against_its_baseline(stack):
     rows = json.loads(stack.draftmill("report", "--json", "--batch", "ab").stdout)["critic_input"]
-    assert [row["arm"] for row in rows] == ["plain", "strict"] and rows[0]["baseline"] < rows[1]["baseline"]  # its prompt is longer
+    # The strict arm's prompt is longer.
+    assert [row["arm"] for row in rows] == ["plain", "strict"] and rows[0]["baseline"] < rows[1]["baseline"]
     for row in rows:
         read = [n for n, in stack.sql("SELECT tokens_in FROM draftmill.step WHERE role = 'critic' AND encode(profile_sha, 'hex') = %s "
                                       "ORDER BY job_no, step_no", [row["version"]])]
@@ -108,7 +109,7 @@ def test_what_the_critic_reads_is_told_against_its_baseline(stack):
 
 
 def test_a_job_taken_over_keeps_its_arm_and_version_though_the_settings_have_changed(stack):
-    """Its worker is killed; the arms' names change places and the critic's prompt is another before the next one starts."""
+    """Before the next worker starts, the arms swap names and the critic's prompt changes."""
     ids = [f"moved-{i}" for i in range(8)]
     stack.model.control(latency_ms=HELD_MS)
     worker = stack.start_worker()
@@ -122,10 +123,12 @@ def test_a_job_taken_over_keeps_its_arm_and_version_though_the_settings_have_cha
     change(path, "name: strict", "name: plain")
     change(path, "name: was-plain", "name: strict")
     change(f"{stack.folder}/config/prompts/en/critic.txt", "Judge the draft.", "Judge the draft with care.")
-    stack.model.control(fail="filter", of="with care", latency_ms=-1)  # so that who asks by the new prompt is refused
+    # The model refuses every request with the new prompt.
+    stack.model.control(fail="filter", of="with care", latency_ms=-1)
     worker = stack.start_worker()
     assert set(wait_ended(stack, *ids).values()) == {("passed", "no_issues")}
-    send(stack, *(job(id, batch="moved") for id in ids))  # delivered again, under other settings: no second job, no other arm
+    # A second delivery under other settings makes no second job and changes no arm.
+    send(stack, *(job(id, batch="moved") for id in ids))
     new = next(f"new-{i}" for i in range(20) if arm_of(f"new-{i}") == "plain")
     send(stack, job(new, batch="moved"))
     assert wait_ended(stack, new)[new] == ("escalated", "refused")
@@ -140,7 +143,7 @@ def test_a_job_taken_over_keeps_its_arm_and_version_though_the_settings_have_cha
 
 
 def test_try_takes_the_arm_that_it_is_told(stack):
-    """Their names have changed places meanwhile."""
+    """The test before this one has swapped the names of the arms."""
     stack.model.control(fail="filter", of="apart into its claims")
     words = ["try", "--config", stack.config]
     try:

@@ -1,4 +1,4 @@
-"""Two candidates for the first draft, against the scripted model: both are bought once, compared in both orders, and the loop goes on with one."""
+"""Two candidates for the first draft: each is bought once, both are compared, one goes on."""
 import json
 import shutil
 

@@ -1,4 +1,4 @@
-"""`check config` and `migrate` from an empty server to a whole one: each problem is told in its turn, until there is none."""
+"""`check config` names each problem in turn, from an empty server to a complete setup."""
 import json
 import subprocess
 
@@ -108,7 +108,7 @@ def test_an_option_is_named_with_its_place(stack):
 
 @pytest.mark.parametrize("option, with_it", [("retries=0", "enable.idempotence"), ("session.timeout.ms=500000", "max.poll.interval.ms")])
 def test_options_that_do_not_go_together_are_named(stack, option, with_it):
-    """As by the worker, which would not start: the first is the producer's, the second the consumer's."""
+    """A worker would not start either. One pair is the producer's, the other the consumer's."""
     stack.migrate()
     (problem,) = problems(stack, f"--kafka.options.{option}")
     assert option.split("=")[0] in problem and with_it in problem

@@ -1,4 +1,4 @@
-"""What a person runs: each command by its own words."""
+"""The commands, run as a person runs them."""
 import datetime
 import http.server
 import json
@@ -149,7 +149,8 @@ def spoil(config, name, old, new):
 
 def test_the_shipped_configuration_is_sound(run):
     told = run("check config").stdout
-    assert "0 problems" in told and "0.004000 USD" in told  # 1,000 tokens in at 2 USD, 200 out at 10
+    # The reference call has 1,000 tokens in at 2 USD a million, and 200 out at 10.
+    assert "0 problems" in told and "0.004000 USD" in told
     parsed = json.loads(run("check config", "--json").stdout)
     assert parsed["problems"] == [] and {model["name"]: model["reference_call_micro_usd"] for model in parsed["models"]}["drafting"] == 4000
 
@@ -204,7 +205,10 @@ def test_a_fault_of_the_configuration_is_named_with_its_place_and_fix(alone, con
 
 
 def test_prices_are_for_a_million_tokens(alone, config):
-    """USD 3 in and 15 out: 1,000 tokens in and 200 out cost 3,000 + 3,000 micro-USD. Written for one token both rows are refused."""
+    """At 3 USD in and 15 out, 1,000 tokens in and 200 out cost 3,000 + 3,000 micro-USD.
+
+    The same prices are refused if they are written for one token.
+    """
     check = ["check", "config", "--offline", "--config", str(config / "draftmill.yaml")]
     spoil(config, "draftmill.yaml", "in_usd_per_mtok: 2.00", "in_usd_per_mtok: 3.00")
     spoil(config, "draftmill.yaml", "out_usd_per_mtok: 10.00", "out_usd_per_mtok: 15.00")
@@ -301,7 +305,7 @@ def test_submit_says_what_it_was_called_wrong(run):
 
 
 def test_closed_standard_files_are_in_nobodys_way(stack):
-    """Their numbers went to connections, which then got the log, and the program aborted at its end."""
+    """A connection must not get the descriptor of a closed stderr, or it would get the log."""
     closed = ["sh", "-c", 'exec "$@" <&- 2>&-', "sh", DRAFTMILL]
     env = stack.environment()
     (file := pathlib.Path(stack.folder, "closed.jsonl")).write_text(lines(bare("closed")))
@@ -360,7 +364,7 @@ def test_try_ends_when_the_provider_refuses_the_key_or_the_model(only_model, fau
 
 @pytest.mark.parametrize("fault, n", [("nobody", 2), ("hang", 1), ("429", 1)])
 def test_try_ends_when_the_provider_gives_no_answer(only_model, tmp_path, fault, n):
-    """Of several jobs, at the first."""
+    """Of several jobs, it ends at the first."""
     words = {"nobody": ["--providers.openai.base_url=http://127.0.0.1:1/v1"],
              "hang": ["--models.drafting.timeout_ms=300"], "429": []}[fault]
     if fault != "nobody":
@@ -375,7 +379,7 @@ def test_try_ends_when_the_provider_gives_no_answer(only_model, tmp_path, fault,
 
 
 class HalfUsage(http.server.BaseHTTPRequestHandler):
-    """Tells the tokens of the prompt alone."""
+    """A model server whose usage counts only the tokens of the prompt."""
 
     def do_POST(self):
         self.rfile.read(int(self.headers["Content-Length"]))  # Unread bytes would cause a reset.

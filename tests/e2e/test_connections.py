@@ -1,4 +1,5 @@
-"""Ways to the database: TLS, passwords that change, a pooler between, and a server whose superuser is somebody else."""
+"""Ways to the database: TLS, changing passwords, a pooler, and a server without superuser rights.
+"""
 import contextlib
 import json
 import os
@@ -44,7 +45,10 @@ def make_certificate(folder, name, common_name, ca="ca"):
 
 
 class Server:
-    """The stack's PostgreSQL under TLS: what it shows, and how it lets the worker in. The superuser comes by its socket."""
+    """Sets the certificate of the stack's PostgreSQL, and how it authenticates the worker.
+
+    The superuser connects by the Unix socket, without TLS.
+    """
 
     def __init__(self, stack):
         self.stack, self.data, self.tls = stack, f"{stack.folder}/pg/data", f"{stack.folder}/tls"
@@ -87,7 +91,7 @@ class Server:
                 f"sslrootcert={self.tls}/ca.crt {more}")
 
     def end_sessions(self):
-        """Those of the workers, as a failover would."""
+        """Ends the sessions of the workers, as a failover would."""
         self.stack.sql("SELECT pg_terminate_backend(pid) FROM pg_stat_activity WHERE usename = 'draftmill_worker'")
 
     def set_password(self, secret):
@@ -104,7 +108,7 @@ def stack():
 
 @contextlib.contextmanager
 def working(stack, **env):
-    """A worker that is ready; ends in order."""
+    """Yields a worker that is ready, and ends it by SIGTERM."""
     worker = stack.start_worker(env=env)
     wait_until(lambda: events(worker, "worker_ready"), what="a worker that is ready")
     wait_until(lambda: stack.sql("SELECT count(*) FROM pg_stat_activity WHERE application_name "
@@ -122,7 +126,7 @@ def problems(stack, conninfo, **env):
 
 
 def refused_worker(stack, status, conninfo, **env):
-    """The reason a worker gives that does not start."""
+    """Returns the reason why a worker does not start."""
     worker = stack.start_worker(env={"DRAFTMILL_DATABASE_CONNINFO": conninfo, **env})
     assert worker.wait() == status
     return events(worker, "worker_cannot_start")[0]["why"]
@@ -183,7 +187,7 @@ def write_secret(path, text):
 
 
 def change_under_way(stack, worker, id, change):
-    """Server and file get another password, and the sessions end: the worker comes back, and works."""
+    """Changes the password and ends all sessions. The worker must reconnect and finish a job."""
     change()
     n_down = len(events(worker, "trail_down"))
     stack.server.end_sessions()
@@ -262,7 +266,7 @@ def test_a_password_on_the_command_line_or_in_the_file_is_refused(stack, conninf
 # ---- no superuser
 
 def test_with_roles_made_beforehand_a_plain_user_does_the_rest():
-    """What README gives a DBA to run, then `migrate`, or its script by psql, as a user without any power over the server."""
+    """A DBA runs the SQL of the README. Then a plain user runs `migrate`, or its script."""
     with open("sql/README.md") as readme:
         (sql,) = re.findall(r"```sql\n(create role draftmill_owner.*?)```", readme.read(), re.S)
     with started_stack() as stack:
@@ -296,7 +300,7 @@ def test_without_the_roles_a_plain_user_is_told_what_it_takes():
 # ---- PgBouncer
 
 def start_pgbouncer(stack, mode):
-    """Debian's, as user postgres, on a port of its own; gives the conninfo of a role through it."""
+    """Starts PgBouncer. Returns a function that gives a role's conninfo through it."""
     folder = f"{stack.folder}/pgbouncer-{mode}"
     os.mkdir(folder, 0o755)
     port = free_port()

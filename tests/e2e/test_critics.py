@@ -1,4 +1,4 @@
-"""Critics of every form against the scripted model: what is asked of them, how their jobs end, and what a person is told of it."""
+"""Each form of critic: what it is asked, how its jobs end, and what a person is told."""
 import json
 import shutil
 

@@ -1,4 +1,4 @@
-"""CSV as it comes from the field: encodings, quotes, numbers that are names; and what submit says while it works."""
+"""CSV as real systems export it (encodings, quotes, numeric ids), and what `submit` says."""
 import json
 import os
 import pty
@@ -27,7 +27,11 @@ def lenient(tmp_path_factory):
 
 @pytest.fixture
 def submit(stack, tmp_path, lenient):
-    """Submits bytes under a name; gives counts (read, sent, duplicates, invalid), what stderr told of lines, and what came to the topic."""
+    """A function that submits bytes as a file.
+
+    It returns the counts (read, sent, duplicates, invalid), the messages about lines, and what
+    reached the topic.
+    """
     def submit(data, *words, name="jobs.csv", status=0, batch="b", config=lenient):
         path = tmp_path / name
         if data is not None:

@@ -236,4 +236,5 @@ def test_every_sentence_has_its_japanese(stack):
     for english, japanese in words["ja"].items():
         assert set(re.findall(r"{\w+}", english)) == set(re.findall(r"{\w+}", japanese))
     reasons = stack.sql("SELECT name FROM draftmill.stop_reason WHERE outcome = 'escalated'")
-    assert not set(words["reasons"]) - {name for (name,) in reasons}  # the others have the loop's sentence
+    # The desk shows the loop's own sentence for any other reason.
+    assert not set(words["reasons"]) - {name for (name,) in reasons}

@@ -33,7 +33,10 @@ def holders(stack, *needles):
 
 @pytest.fixture(scope="module", autouse=True)
 def hashes(stack):
-    """Runs 3 jobs and 6 dead letters of the person, and 1 and 2 of another. Returns what a guess gives."""
+    """Makes 3 jobs and 6 dead letters of the person, and 1 job and 2 dead letters of others.
+
+    Returns the hashes and ids that somebody could compute from a guess of the person's data.
+    """
     stack.model.control("503", count=1, of="R-first")
     send(stack, theirs("first", "stubborn"), theirs("second", "nonsense"), theirs("first", "tone"),
          theirs("misspelt", colour="red"), job("other", subject=f"{PERSON}11"), partition=0)

@@ -49,7 +49,7 @@ def test_a_kill_while_calls_are_open_blames_nobody(stack):
 
 
 def test_a_crash_within_a_replay_loses_nothing(stack):
-    """Taken over, and lost again between two of its stored steps: a third goes on where the first was."""
+    """The second worker crashes during the replay. A third goes on where the first stopped."""
     before = dict(crashes(stack))
     stack.model.control("hang", of="You are the refiner.")
     first = stack.start_worker()

@@ -1,4 +1,4 @@
-"""What goes wrong around a worker: the model, the database, the broker. One worker lives through most of it."""
+"""The model, the database and the broker fail. One worker lives through most of these tests."""
 import datetime
 import time
 
@@ -28,7 +28,7 @@ def world():
 
 @pytest.fixture(scope="module")
 def stack(world):
-    """The same with its model."""
+    """The same stack, after its model has started."""
     world.refused_n = len(world.sql("SELECT 1 FROM draftmill.attempt WHERE why = 'unsent'"))
     world.start_model(port=world.port, **QUICK_MODEL)
     wait_ended(world, "early")
@@ -48,7 +48,7 @@ def run(stack, id, **fields):
 
 
 def attempts(stack, id):
-    """Why and when each further attempt was made, and the status of the one before."""
+    """For each further attempt: the class and status of the failure before it, and its time."""
     return stack.sql("SELECT failure.why, failure.http_status, extract(epoch FROM intent.at)::float "
                      "FROM draftmill.attempt failure JOIN draftmill.attempt intent USING (job_no, call_no) "
                      "JOIN draftmill.job USING (job_no) WHERE id = %s AND intent.why = 'intent' "
@@ -62,7 +62,7 @@ def outcome(stack, id):
 
 
 def idle_ms(stack, id):
-    """Of the job's active time, that in which no answer was under way."""
+    """The part of the job's active time in which it waited for no stored answer."""
     answered, = stack.sql("SELECT sum(latency_ms)::int FROM draftmill.step JOIN draftmill.job USING (job_no) WHERE id = %s", [id])[0]
     return outcome(stack, id)["active_ms"] - answered
 
@@ -89,7 +89,8 @@ def test_what_may_be_billed_is_charged_and_tried_again(stack, fault, class_):
     stack.model.control(fault, count=1)
     assert run(stack, fault) == PASSED
     assert [why for why, _, _ in attempts(stack, fault)] == [class_]
-    assert outcome(stack, fault)["cost_micro_usd"] > plain + 1200 * 10  # the reserve of the output alone
+    # The failed attempt costs at least its cap of output tokens.
+    assert outcome(stack, fault)["cost_micro_usd"] > plain + 1200 * 10
 
 
 def test_a_filter_ends_its_own_job_alone(stack):
@@ -151,7 +152,7 @@ def test_a_deadline_ends_a_job_that_waits(stack):
 
 
 def test_answers_that_come_while_their_jobs_are_stopped(stack):
-    """All at once by a deadline, so many that some are answered before their turn to end has come."""
+    """So many jobs expire at once that some get an answer before the worker has ended them."""
     stack.model.control(latency_ms=1000)
     end, ids = moment(2), [f"late-{number}" for number in range(400)]
     for first in range(0, len(ids), 100):

@@ -1,4 +1,4 @@
-"""Tools through a worker: they look at every draft, and what they cannot say passes nothing."""
+"""Tools in a worker: they examine every draft, and a tool that gives no answer passes no text."""
 import json
 import os
 import subprocess
@@ -44,7 +44,10 @@ print("[]")
 
 @pytest.fixture
 def tools(stack, tmp_path):
-    """Gives a function: the environment of a worker whose profile has these tools, (name, script, argument..)."""
+    """A function that adds tools to the profile, and returns the environment for a worker.
+
+    Each tool is a tuple of its name, its script and its arguments.
+    """
     def make(*tools, timeout_ms=60000, **more):
         config = own_config(tmp_path)
         lines = ["tools:"]
@@ -132,7 +135,8 @@ def test_a_killed_worker_leaves_no_tool_and_no_stored_answer_is_asked_for_again(
     def running(program=""):
         return subprocess.run(["pgrep", "-f", f"{program}.*not-yet {tmp_path}"], stdout=subprocess.DEVNULL).returncode == 0
 
-    wait_until(lambda: running("^/usr/bin/python3 "), what="the second tool, in its sandbox")  # which by then ends with its parent
+    # Once the tool runs, its sandbox is set to end with the worker.
+    wait_until(lambda: running("^/usr/bin/python3 "), what="the second tool, in its sandbox")
     worker.kill()
     stack.bury(worker)
     wait_until(lambda: not running(), what="the end of the tool with its worker")

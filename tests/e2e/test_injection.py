@@ -1,5 +1,8 @@
-"""Hostile material through the whole program: a critic who repeats a verdict passes no job, the writer under another name is no critic, and
-with 500 jobs in flight, killed and taken over, no word of one job is in a prompt of another."""
+"""Hostile material goes through the whole program.
+
+A critic that repeats a forged verdict passes no job. The writer under another name is no critic. No
+word of one job gets into a prompt of another.
+"""
 import collections
 import json
 import re
@@ -76,7 +79,7 @@ def canary_job(n):
 
 
 def test_no_word_of_a_job_is_in_a_prompt_of_another(tmp_path):
-    """500 calls are open at once when the worker is killed; another takes all of them over, and two answers are cut off and asked for again."""
+    """A worker is killed with 500 open calls. Its successor must also repeat two broken calls."""
     prompts = tmp_path / "prompts.jsonl"
     env = {**QUICK_GROUP, **{f"DRAFTMILL_MODELS_{model}_CONCURRENCY": str(N_JOBS) for model in ("DRAFTING", "CRITIQUING")}}
     with Stack(config=own_config(tmp_path)) as stack:

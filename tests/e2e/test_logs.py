@@ -12,7 +12,7 @@ KEY, CUSTOMER, TASK, ID = "sk-canary-key-81c2", "Canaryname-4f7a", "canary-task-
 
 @pytest.fixture(scope="module")
 def log():
-    """All that a worker says at the most talkative, while it meets canaries in good jobs, bad messages and failed calls."""
+    """A worker's debug log, with canaries in good jobs, bad messages and failed calls."""
     with Stack() as stack:
         stack.settings.update(QUICK_GROUP, DRAFTMILL_WORKER_STATE_DIR=f"{stack.folder}/state", DRAFTMILL_LOG_LEVEL="debug")
         stack.create_database()

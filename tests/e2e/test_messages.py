@@ -68,7 +68,11 @@ def place_of(name):
 
 @pytest.fixture(scope="module")
 def sent(stack):
-    """All of BAD with neighbours in partition 0; envelopes, doubles and conflicts in partition 1; taken in by one worker."""
+    """Returns the worker that has taken in all messages of this file.
+
+    Partition 0 has BAD between good neighbours. Partition 1 has envelopes, duplicates and
+    conflicts.
+    """
     def at(partition, value, **more):
         stack.produce("draftmill.jobs", value, partition=partition, **more)
 
@@ -200,7 +204,8 @@ def test_a_conflict_names_both_hashes(stack, trail):
 
 
 def test_all_again_makes_nothing_new_but_the_job_whose_profile_is_fixed(stack, trail, tmp_path):
-    """A new group reads every record from the start, and a drain waits for that, though all marks are at the ends already."""
+    """A new group reads every record again. The drain waits for that, whatever offsets are stored.
+    """
     config = own_config(tmp_path)
     text = (tmp_path / "config/profiles/customer-letter.yaml").read_text()
     (tmp_path / "config/profiles/fixed.yaml").write_text(text)

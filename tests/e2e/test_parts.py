@@ -1,4 +1,4 @@
-"""A profile whose drafts have three named parts, from the job to the result, the review and the page of `show`."""
+"""Drafts with three named parts, from the job to the result, the review and `show`."""
 import json
 import shutil
 

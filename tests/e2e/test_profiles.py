@@ -1,4 +1,4 @@
-"""The shipped profiles end their samples as they say, a copy is a profile, and what differs is told. Nothing is started."""
+"""`profile test` on the shipped profiles, on copies and on changed ones. It needs no server."""
 import json
 import re
 import shutil

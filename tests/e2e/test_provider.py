@@ -1,4 +1,4 @@
-"""Ways to a model: through a gateway with a private CA, certificates and other paths, and a proxy that wants a password; and keys that change."""
+"""Ways to a model: a gateway with a private CA, proxies with a password, and changing keys."""
 import base64
 import http.server
 import json
@@ -41,7 +41,10 @@ def pki(tmp_path_factory):
 
 
 class Gateway(http.server.ThreadingHTTPServer):
-    """TLS before the scripted model, for clients with a certificate of our CA; keeps what it was asked. `keys`: those it knows; None is all."""
+    """A TLS gateway to the scripted model, for clients with a certificate of our CA.
+
+    `asked` lists its requests. It accepts the API keys in `keys`, or any key if that is None.
+    """
 
     def __init__(self, pki, model_url):
         gateway, self.asked, self.keys, self.n_refused = self, [], None, 0
@@ -98,7 +101,7 @@ def join(here, there):
 
 
 class SocksProxy(socketserver.ThreadingTCPServer):
-    """SOCKS 5 with user and password (RFC 1928, RFC 1929), for names alone; every name is this machine."""
+    """A SOCKS 5 proxy with a password (RFC 1928, RFC 1929). Every name leads to this machine."""
     daemon_threads = True
 
     def __init__(self):
@@ -128,7 +131,10 @@ class SocksProxy(socketserver.ThreadingTCPServer):
 
 
 class ConnectProxy(http.server.ThreadingHTTPServer):
-    """CONNECT alone, for whom it knows; every name is this machine. With a certificate it is reached by TLS."""
+    """An HTTP proxy for CONNECT, with a password. Every name leads to this machine.
+
+    With a certificate, it listens by TLS.
+    """
 
     def __init__(self, certificate=None):
         asked = self.asked = []
@@ -176,7 +182,10 @@ def proxy():
 
 @pytest.fixture
 def way(gateway, proxy, pki):
-    """The environment that leads by proxy to gateway; `without` leaves settings out, `env` changes them."""
+    """A function that returns the environment for calls through the proxy and the gateway.
+
+    `without` leaves settings out, and `env` changes them.
+    """
     gateway.asked.clear()
     gateway.keys, gateway.n_refused = None, 0
     proxy.asked.clear()
@@ -319,7 +328,7 @@ def test_check_config_runs_the_command_for_the_key(stack, way, tmp_path):
 
 @pytest.fixture
 def tokens(stack, gateway, tmp_path):
-    """A command that prints what we want it to, and counts how often it ran; in no log at the end."""
+    """A command that prints the given token and counts its runs. No log may show a token."""
     class Tokens:
         runs, text, script, seen = tmp_path / "runs", tmp_path / "text", tmp_path / "token", []
         config = by_command(tmp_path, "sh", str(script))
@@ -366,7 +375,7 @@ def test_a_token_is_renewed_before_it_expires(stack, way, gateway, tokens):
 
 
 def test_a_worker_that_gets_no_token_at_its_start_is_to_be_started_again(stack, way, tmp_path):
-    """Not 78, after which its manager leaves it dead: the vault may be open tomorrow."""
+    """The status is not 78, because systemd would not restart the worker after that."""
     worker = stack.start_worker(env=way(DRAFTMILL_CONFIG=by_command(tmp_path, "sh", "-c", "echo sealed >&2; exit 1")))
     assert worker.wait() == 75
     assert "providers.openai: key: the command sh ended with status 1: sealed" in worker.log()

@@ -22,7 +22,7 @@ def test_a_job_whose_draft_is_refused_fails_alone_with_what_it_has_cost(stack):
 
 
 def test_intake_waits_for_events_that_the_broker_does_not_take(stack):
-    """A producer that may send nothing stands for it."""
+    """A producer with a tiny limit of bytes plays the broker that takes nothing."""
     batch = [job(f"late-{number}") for number in range(30)]
     send(stack, *batch)
     in_flight = {"DRAFTMILL_WORKER_IN_FLIGHT": "5", "DRAFTMILL_WORKER_DRAIN_MS": "0"}

@@ -43,7 +43,7 @@ class Manager:
 
 @pytest.fixture(scope="module")
 def stack():
-    """A worker under a manager, with a configuration of its own that tests change. It begins with a key that the model refuses."""
+    """A worker under a service manager. It begins with a key that the model refuses."""
     with Stack() as stack:
         stack.config = f"{stack.folder}/config/draftmill.yaml"
         shutil.copytree(f"{ROOT}/config", f"{stack.folder}/config", ignore=lambda folder, names: [

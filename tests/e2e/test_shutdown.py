@@ -16,7 +16,8 @@ def start_held_jobs(stack, prefix, *words):
 
 
 def test_sigterm_stores_the_open_calls_and_begins_none(stack):
-    worker = start_held_jobs(stack, "term", "--worker.in_flight=10")  # the late job waits: it is not to begin before the signal
+    # The worker's memory is full, so the late job cannot begin before the signal.
+    worker = start_held_jobs(stack, "term", "--worker.in_flight=10")
     send(stack, job("term-late"))
     before = stack.model.stats()["requests"]
     worker.send(15)

@@ -24,7 +24,7 @@ def test_cases_that_the_batch_has_not(stack):
 
 
 def test_writer_and_critic_speak_other_formats(stack):
-    """Gemini drafts, Anthropic judges: paths, headers, bodies, finish reasons, usage and prices, against the real ends of a batch."""
+    """Gemini drafts and Anthropic criticises. The batch must end as it does with OpenAI."""
     batch = list(demo_batch("formats"))
     send(stack, *batch)
     drain(stack, env={"DRAFTMILL_MODELS_DRAFTING_WIRE": "gemini", "DRAFTMILL_MODELS_CRITIQUING_WIRE": "anthropic"})
@@ -36,7 +36,7 @@ def test_writer_and_critic_speak_other_formats(stack):
 
 
 def test_another_model_that_answers_is_told_once_and_priced_as_itself(stack):
-    """The writer's id is an alias: the critic's model answers. verify.everything() prices each reply by the row of its name."""
+    """The writer's id is an alias of the critic's model. verify checks each reply's price."""
     send(stack, *(job(f"alias-{number}") for number in range(3)))
     (worker,) = drain(stack, env={"DRAFTMILL_MODELS_DRAFTING_ID": "alias-gpt-6-luna"})
     (told,) = events(worker, "other_model")
@@ -59,7 +59,7 @@ def test_drain_with_nothing_to_do_ends(stack):
     ("issue", "severity", "1"), ("issue", "suggestion", "'nothing'"), ("outcome", "stop_reason", "'oneshot'"),
 ])
 def test_a_row_changed_by_the_owner_is_found(stack, table, column, value):
-    """The checker itself can fail: one row of an ended job is another, and it says which job."""
+    """The tests' own checker must find a changed row, and name its job."""
     (job_no,) = stack.sql(f"SELECT job_no FROM draftmill.{table} WHERE {column} IS NOT NULL ORDER BY job_no LIMIT 1")[0]
     one = f"ctid = (SELECT ctid FROM draftmill.{table} WHERE job_no = {job_no} AND {column} IS NOT NULL LIMIT 1) AND job_no = {job_no}"
     (before,) = stack.sql(f"SELECT {column} FROM draftmill.{table} WHERE {one}")[0]

@@ -1,4 +1,4 @@
-"""Stakes by rules of a profile through a worker: what they make of a job, where it is told, and that it stays so."""
+"""A profile's rules set the stakes of a job. The trail shows them, and a take-over keeps them."""
 import json
 
 import pytest

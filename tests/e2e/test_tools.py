@@ -331,7 +331,8 @@ def database():
         yield started
 
 
-# Neither psycopg2 nor psql 15 uses the extended protocol, so: libpq by ctypes, one statement and one Sync a line.
+# Neither psycopg2 nor psql 15 uses the extended protocol, so this client calls libpq by ctypes.
+# Each line of its input becomes one statement and one Sync.
 CHILD = """
 import ctypes, sys
 pq = ctypes.CDLL("libpq.so.5")
@@ -346,7 +347,7 @@ for statement in sys.stdin:
 
 
 class Writer(Process):
-    """A client that ends each statement by one Sync; prints 1 for a statement done, 7 for a failed one."""
+    """A client that sends one Sync for each statement. It prints 1 for success, 7 for failure."""
 
     def __init__(self, stack, app="draftmill-trail"):
         conninfo = f"{stack.conninfo_of('postgres', through_proxy=True)} application_name={app}"

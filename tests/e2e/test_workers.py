@@ -35,7 +35,10 @@ def test_all_workers_of_a_running_group_work(stack):
 
 
 def test_limits_of_a_worker_and_of_its_models_hold(stack):
-    """Three jobs at once, one draft at a time, three requests a second; a call that had to wait has an intent of its own."""
+    """The limits are three jobs at once, one draft at a time, and three critiques a second.
+
+    A call that had to wait for a slot stores an intent of its own.
+    """
     stack.model.reset()
     stack.model.control(latency_ms=50)
     send(stack, *(job(f"slot-{number}") for number in range(12)))
@@ -45,7 +48,8 @@ def test_limits_of_a_worker_and_of_its_models_hold(stack):
     stats = stack.model.stats()
     assert stats["max_in_flight"] <= 4  # three calls, and this question
     times = [line["at_ms"] for line in stack.model.ledger() if line["role"] == "critic"]
-    for first in range(12):  # a second's worth may come at once, and what was held up for a second with it
+    # A burst has the requests of one second, and up to three that a stall has held up.
+    for first in range(12):
         for last in range(first, 12):
             assert last - first + 1 <= 7 + 3 * (times[last] - times[first]) / 1000
     assert set(ends(stack, "slot-").values()) == {("passed", "no_issues")}

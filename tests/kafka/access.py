@@ -1,10 +1,11 @@
-"""access - how a program logs in at the broker's TLS listener, and the rights that the README names."""
+"""access - logs in at the broker's TLS listener, and grants the rights that the README names."""
 import json
 import re
 
 from stack import BUILD, ROOT
 
-SYSTEM, NEWER = f"{BUILD}/test/draftmill", f"{BUILD}/newer/draftmill"  # with the system's librdkafka, and with a newer one
+# The program with the system's librdkafka, and with a newer one.
+SYSTEM, NEWER = f"{BUILD}/test/draftmill", f"{BUILD}/newer/draftmill"
 
 
 def shown(word):
@@ -13,7 +14,7 @@ def shown(word):
 
 
 def login(broker, brokers=None, **options):
-    """As environment; an option (with _ for dots) replaces the right one, None leaves it out."""
+    """Returns the environment of a login. An option (with _ for dots) changes it; None drops it."""
     given = {"security_protocol": "sasl_ssl", "sasl_mechanism": "PLAIN", "sasl_username": broker.user,
              "sasl_password": broker.password, "ssl_ca_location": broker.ca, **options}
     words = {f"DRAFTMILL_KAFKA_OPTIONS_{name.upper()}": value for name, value in given.items() if value is not None}
@@ -21,7 +22,7 @@ def login(broker, brokers=None, **options):
 
 
 def rights():
-    """The rows of the README's table: (program, ["--topic", "draftmill.jobs", ..], [operation, ..])."""
+    """Yields the rows of the README's table of rights as (program, resources, operations)."""
     with open(f"{ROOT}/config/README.md") as file:
         table = re.search(r"<!-- acl: .*?-->\n(.*?)<!-- end -->", file.read(), re.S)[1]
     for line in table.splitlines()[2:]:

@@ -27,7 +27,8 @@ def test_a_refusal_is_told_with_its_fix(stack, monkeypatch, program, fault):
     monkeypatch.setattr(stacks, "DRAFTMILL", program)
     options, fix = FAULTS[fault]
     if (program, fault) == (NEWER, "no TLS"):
-        fix = "kafka.brokers"  # librdkafka 2.12 knows only that it was hung up on, and tells only its log
+        # librdkafka 2.12 reports only that the connection was closed.
+        fix = "kafka.brokers"
     brokers = {"127.0.0.1": stack.broker.tls_brokers.replace("localhost", "127.0.0.1"), "plain": stack.broker.brokers}
     env = login(stack.broker, **{**options, "brokers": brokers.get(options.get("brokers"))})
     worker = stack.start_worker(env=env)

@@ -1,4 +1,4 @@
-"""The broker goes away in the middle of a batch, in an orderly way or by kill -9, and comes back with its data."""
+"""The broker is stopped or killed during a batch, and comes back with its data."""
 import time
 
 import pytest

@@ -1,4 +1,4 @@
-"""The recipe for an outside tool takes cases from draftmill.review and answers on draftmill.decisions."""
+"""The recipe for an outside tool reads cases from Kafka and writes its decisions there."""
 import json
 import subprocess
 import sys

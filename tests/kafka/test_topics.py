@@ -1,4 +1,4 @@
-"""What happens to topics on a real broker: made anew, grown, cut by retention, written in transactions, with a limit of bytes."""
+"""Topics on a real broker: made anew, grown, cut by retention, transactional, limited in size."""
 import json
 import subprocess
 import sys
@@ -64,7 +64,7 @@ time.sleep(600)
 
 
 def test_a_topic_made_anew_is_read_from_its_beginning(stack):
-    """Its marks in the database are those of the old one, and higher than its end."""
+    """The stored offsets are those of the old topic, and lie beyond the end of the new one."""
     words = topic(stack, "anew")
     send_to(stack, "anew", *names("old", 5))
     drain(stack, *words)
@@ -80,7 +80,10 @@ def test_a_topic_made_anew_is_read_from_its_beginning(stack):
 
 @pytest.mark.parametrize("n_new", [3, 5])
 def test_a_drain_of_a_topic_made_anew_waits_for_its_records(stack, n_new):
-    """The marks are over its end, or at it, and a member that does not poll holds up the join: nothing is done before it is read."""
+    """The stored offsets lie at or beyond the end, and an idle member delays the join.
+
+    The drain must not end before it has read the records.
+    """
     late = f"late{n_new}"
     words = topic(stack, late)
     send_to(stack, late, *names(f"old{n_new}", 5))
@@ -110,7 +113,8 @@ def test_a_topic_made_anew_under_a_running_worker_is_read_from_its_beginning(sta
     topic(stack, "under")
     send_to(stack, "under", *names("after", 3))
     wait_ended(stack, *names("after", 3))
-    drain(stack, *words)  # of which the old mark is known to say nothing, though the worker has nothing more to read
+    # The drain must end, although the old topic's offset lies beyond the end of the new one.
+    drain(stack, *words)
     assert worker.terminate() == 0
     verify.everything(stack)
 
