@@ -163,7 +163,8 @@ def test_the_unit_goes_where_the_program_goes(tmp_path):
     with open(UNIT) as file:
         asked = re.search(r"^ExecStart=(\S+)", file.read(), re.M)[1]
     words = ["make", "-n", "-s", "-o", "all", f"BUILD={os.path.relpath(BUILD, ROOT)}", "PREFIX=/opt/d", f"DESTDIR={tmp_path}", "install"]
-    lines = subprocess.run(words, cwd=ROOT, text=True, capture_output=True, check=True).stdout.splitlines()
+    printed = subprocess.run(words, cwd=ROOT, text=True, capture_output=True, check=True).stdout
+    lines = printed.replace("\\\n", " ").splitlines()
     (line,) = [line for line in lines if "draftmill.service" in line]
     os.makedirs(f"{tmp_path}/opt/d/lib/systemd/system")
     subprocess.run(["sh", "-c", line], cwd=ROOT, check=True)
