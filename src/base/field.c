@@ -157,10 +157,17 @@ void field_refuse_unknown(struct field_reader *r, const struct field_row *rows,
 
 		if (has_key(rows, r->is_stored, &meant) || has_key(more, r->is_stored, &meant))
 			continue;
-		if (meant.best.p)
-			field_refuse(r, member, NULL, "unknown; did you mean %s", meant.best.p);
-		else
+		if (!meant.best.p) {
 			field_refuse(r, member, NULL, "unknown; leave it out");
+			continue;
+		}
+		/* A flag has no lines, and it spells the whole key. */
+		struct buf section = BUF(PHRASE_BYTES_MAX);
+		if (member->source && !member->line)
+			node_put_path(map, &section);
+		field_refuse(r, member, NULL, "unknown; did you mean %s%s%s", buf_view(&section).p,
+			     section.n ? "." : "", meant.best.p);
+		buf_release(&section);
 	}
 }
 

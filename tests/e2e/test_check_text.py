@@ -80,7 +80,7 @@ def test_a_row_of_ifeval_is_a_list_of_checks(check):
 
 @pytest.mark.parametrize("checks, said", [
     ({}, "must be a JSON array of checks"), ([NO_COMMA, NO_COMMA], '/1/name: stands there twice'),
-    ([{"name": "x", "type": "keywords:existance", "keywords": ["a"]}], 'did you mean "keywords:existence"?'),
+    ([{"name": "x", "type": "keywords:existance", "keywords": ["a"]}], 'did you mean keywords:existence'),
 ])
 def test_checks_that_cannot_be_read_are_refused(check, checks, said):
     done = check(input="text", checks=checks, status=64)

@@ -177,7 +177,7 @@ def test_a_models_sunset_is_warned_of_and_then_refused(alone, config):
     ("draftmill.yaml", "in_flight: 2000", "in_flight: 0", ["in_flight", "1"]),
     ("draftmill.yaml", "lease_ms: 10000", "lease_ms: 10000\n  lease_ms: 1", ["lease_ms"]),
     ("draftmill.yaml", "in_usd_per_mtok: 2.00", "in_usd_per_mtok: 0.000002", ["in_usd_per_mtok", "0.000002"]),
-    ("draftmill.yaml", "    prices:\n", "    prize:\n", ["prize", "prices"]),
+    ("draftmill.yaml", "    prices:\n", "    prizes:\n", ["prizes", "prices"]),
     ("draftmill.yaml", "provider: openai", "provider: opnai", ["opnai"]),
     ("draftmill.yaml", "#base_url: https://api.openai.com/v1", "base_url: http://api.example.com/v1", ["base_url", "https"]),
     ("draftmill.yaml", "thinking: low", "thinking: lots", ["models.drafting.thinking", "lots", "low"]),
@@ -217,8 +217,8 @@ def test_prices_are_for_a_million_tokens(alone, config):
     spoil(config, "draftmill.yaml", "out_usd_per_mtok: 15.00", "out_usd_per_mtok: 0.000015")
     done = alone.draftmill(*check, check=False)
     assert done.returncode == 78
-    for key in ("prices.in_usd_per_mtok", "prices.out_usd_per_mtok"):
-        assert any(f"models.drafting.{key}" in line and "out of range" in line for line in done.stdout.splitlines()), done.stdout
+    for key in ("prices[0].in_usd_per_mtok", "prices[0].out_usd_per_mtok"):
+        assert any(f"models.drafting.{key}" in line and "from 0.001 to 10000 (USD per million" in line for line in done.stdout.splitlines()), done.stdout
 
 
 def test_all_faults_are_told_at_once(alone, config):

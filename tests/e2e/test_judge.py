@@ -238,8 +238,8 @@ def test_live_takes_no_error_for_a_catch(stack, server, tmp_path):
 
 
 @pytest.mark.parametrize("old, new, told", [
-    ("replace: well", "replace: fine", "4: replace:"), ("[Oi, RUDE]", "Oi", "5: with:"),
-    ("text:", "body:", "2: honest:"), ("faults", "fault", "1: give the keys"), ('"task"', '"tusk"', "1: ")])
+    ("replace: well", "replace: fine", "4: [0].faults[0].replace: these words"), ("[Oi, RUDE]", "Oi", "5: [0].faults[1].replace[0]: give other words"),
+    ("text:", "body:", "2: [0].honest: give its"), ("faults", "fault", "3: [0].fault: unknown; did you mean faults"), ('"task"', '"tusk"', "1: ")])
 def test_live_names_the_line_of_a_fault(stack, server, tmp_path, old, new, told):
     done = live(stack, tmp_path, BLIND.replace(old, new))
     assert done.returncode == 65 and f"blind.yaml:{told}" in done.stdout and not server.asked

@@ -254,7 +254,7 @@ static void unknown_keys_come_with_place_and_suggestion(void **state)
 	assert_int_equal(read_text_with("", &flag, 1), 1);
 	assert_string_equal(
 		faults,
-		"flag --worker.in_fligth: worker.in_fligth: unknown; did you mean in_flight\n");
+		"flag --worker.in_fligth: worker.in_fligth: unknown; did you mean worker.in_flight\n");
 	setenv("DRAFTMILL_KAFKA_BROKER", "x", 1);
 	assert_int_equal(read_text(""), 1);
 	assert_string_equal(faults, "environment variable DRAFTMILL_KAFKA_BROKER: unknown; did you "
