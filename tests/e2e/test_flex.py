@@ -64,7 +64,7 @@ def test_without_a_fallback_a_job_waits_and_raises_no_alarm(stack, worker):
     ("critiquing-anthropic.tier=flex", "claude-haiku-5-5 has no flex tier"),
     ("drafting.fallback=critiquing", "whose tier is standard"),
     ("drafting.fallback=nobody", "whose tier is standard"),
-    ("drafting.tier=standard", "only a row with `tier: flex` falls back"),
+    ("drafting.tier=standard", "only a model with `tier: flex` falls back"),
     ("critiquing.fallback=drafting-anthropic", "would judge its own text")])
 def test_a_wrong_row_is_refused(stack, setting, words):
     done = stack.draftmill("check", "config", "--offline", f"--models.{setting}", check=False)
