@@ -77,7 +77,7 @@ const struct check_type check_json_types[] = {
 	{"json", BYTE_WORK, run_json, .says = {ONE_VALUE, ONE_VALUE_JA},
 	 .about = "The whole text is one JSON value."},
 	{"json_schema", BYTE_WORK, run_shape, phrase_shape,
-	 ARGS({"schema", &as_text, "The schema as JSON text. In YAML, write `schema: |`.",
+	 ARGS({"schema", &as_text, "The schema as JSON text. In YAML, write it as a literal block.",
 	       MEMBER(struct shape, text), .max = SCHEMA_BYTES_MAX, .required = true}),
 	 .settle = settle_shape, DEFAULTS(struct shape, .schema = NULL),
 	 .fault = {"The data do not have the required structure",
