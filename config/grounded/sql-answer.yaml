@@ -1,14 +1,17 @@
-# A question answered with one SQL statement, which a database has compiled before anybody judges it (config/tools/sql_explain.py). The tables
-# are those of config/tools/shop.sql: put your own in its place, and their description under `constraints`.
+# Answers a question with one SQL statement. The tool sql_explain.py compiles it before the critic
+# reads it. Replace the tables in tools/shop.sql with yours, and describe them under `constraints`.
 #
-# It does not lie among the other profiles because a worker with it needs bubblewrap: it tries each tool of its profiles when it starts. To take it:
-# `cp -r config/grounded/sql-answer* config/profiles`; `draftmill profile test sql-answer` then plays the samples, with what the tool answered.
+# A worker with this profile does not start without bubblewrap, so it lies apart from the others.
+# To use it and to play its samples:
+#
+#     cp -r config/grounded/sql-answer* config/profiles
+#     draftmill profile test sql-answer
 
 mode: critic_refiner
 
 models:
-  generator: drafting           # drafts and refines
-  critic: critiquing            # judges: the light tier
+  generator: drafting           # drafts and fixes
+  critic: critiquing            # a light model judges
 
 limits:
   iterations: 2

@@ -1,4 +1,4 @@
-# A short mail to one customer, with subject and body apart, in the job's `language`. A job gives the
+# A short mail to one customer, with a subject and a body, in the job's `language`. A job gives the
 # variables customer, plan and segment (new, continuing or churn-risk).
 #
 # To make a profile of your own, copy this file. The file's name is the profile's name. A folder of
@@ -7,8 +7,8 @@
 mode: critic_refiner
 
 models:
-  generator: drafting           # drafts and refines
-  critic: critiquing            # judges: the light tier
+  generator: drafting           # drafts and fixes
+  critic: critiquing            # a light model judges
 
 limits:
   iterations: 2
@@ -58,7 +58,7 @@ checks:
     type: must_include
     field: body
     variables: [customer, plan]
-  - name: competitors           # yours; these two are made up
+  - name: competitors           # name yours; these two are made up
     type: forbidden
     severity: 5
     terms: [Rivalware, ライバルウェア]
@@ -67,7 +67,7 @@ checks:
     severity: 5
     terms: [guarantee, guarantees, guaranteed, free of charge, risk-free, 絶対, 必ず返金, 完全無料, 元本保証]
   - name: register
-    type: register              # Japanese sentences; English ones are the critic's
+    type: register              # only for Japanese; the critic judges English
     field: body
     style: polite
   - name: glyphs

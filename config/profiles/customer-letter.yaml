@@ -1,10 +1,9 @@
-# A letter to one customer, in the job's `language`. The keys that it does without stand in comments.
-# `draftmill help profile` explains all keys, and `draftmill check config` tells what is wrong here.
+# A letter to one customer, in the job's `language`. The comments show the keys that it does not
+# use. `draftmill help profile` explains all keys, and `draftmill check config` finds mistakes.
 
-# name: customer-letter         # the file's name is the profile's name; this key can only repeat it
-mode: critic_refiner            # oneshot: no critic, for measuring what the loop is worth; reflect: one model for all
+mode: critic_refiner            # `oneshot` asks no critic; with `reflect` one model plays all roles
 
-# Model rows of draftmill.yaml, by name. The refiner is the generator's unless it is named here.
+# These names come from draftmill.yaml. The generator's model also fixes, unless you name a refiner.
 models:
   generator: drafting
   critic: critiquing
@@ -12,40 +11,39 @@ models:
 # Caps of one job. A job may ask for less, never for more.
 limits:
   iterations: 2                 # critiques that count, 1 to 5; more than 3 seldom pay
-  tokens: 50000                 # in and out, all calls together
+  tokens: 50000                 # input and output of all calls
   micro_usd: 400000             # 0.40 USD
-  active_ms: 240000             # time with a call open; waiting does not count
+  active_ms: 240000             # time with an open call; waiting does not count
 
-# The critic's word: it passes at this score, with no issue of this severity or more.
+# A draft passes if it reaches the score, and if no issue reaches the severity threshold.
 pass_score: 80
 undo_seconds: 60                # a reviewer can undo a decision for so long; the default is 30
 score_max: 100
 severity_threshold: 3
 
-# arms:                         # an A/B comparison: each job gets one by its id; `report` shows them side by side
+# arms:                         # an A/B comparison; a job's id decides its arm
 #   - {name: a, share: 50}
 #   - {name: b, share: 50, prompts: {critic: critic-sources}}
 
-stakes: normal                  # high: a person decides, even on what has passed
-# gate_permille: 900            # with stakes low: so sure a generator, and green checks, need no critic
+stakes: normal                  # if high, a person decides even about a text that has passed
+# gate_permille: 900            # at low stakes, a confident draft with green checks needs no critic
 
-# stakes_rules:                 # over the variables of a job; the highest of job, profile and rules counts
+# stakes_rules:                 # they raise the stakes by a job's variables
 #   - {variable: segment, one_of: [churn-risk], stakes: high}
 
 categories: [fact, instruction, tone, register, clarity]
 
-# critique: plain_issues            # json: issues in parts; plain_issues: each a text
-# fields: [subject, body]           # drafts of named parts; a check looks at one by `field: subject`
-# prompts: {critic: critic-sources} # other files of prompts/en and ja
-# candidates: 2                     # the better one of two first drafts is gone on with; as for prompts, these are the defaults:
-#   prompts: {approach_1: approach-1, approach_2: approach-2, compare: compare}
+# critique: plain_issues            # each issue is one sentence about the whole text
+# fields: [subject, body]           # a draft has named parts; a check can look at one of them
+# prompts: {critic: critic-sources} # another file of prompts/en and prompts/ja
+# candidates: 2                     # the critic chooses the better of two first drafts
 # events: drafts                    # publish the first draft and its edits before the outcome
-# cite_sources: true                # an issue names the source that shows the fault; with critic-sources
+# cite_sources: true                # an issue names its source; this needs critic-sources
 # tools:                            # commands that examine each draft
 #   - {name: sums, command: [/usr/bin/python3, "{tools}/arithmetic.py"]}
 
-# Tokens for the text of each role's reply. Room for a model's reasoning comes on top.
-# A truncated reply is asked for once more, with more room.
+# Tokens for the text of each role's reply. A model's reasoning comes on top.
+# A truncated reply is asked for once more, with more tokens.
 output_tokens:
   generator: 1200
   critic: 800
@@ -57,7 +55,7 @@ labels:                         # what the desk calls the facts
   - {name: reference, ja: 受付番号}
   - {name: segment, ja: 区分}
 
-# Sentences that generator and critic read. They hold in both languages.
+# The generator and the critic read these sentences, whatever the job's language is.
 constraints:
   - The text is the body of one e-mail to one customer, from the greeting to the signature, without a subject line.
   - Greet the customer by the name in the fact "customer" (in Japanese with 様).
@@ -67,7 +65,7 @@ constraints:
   - Keep one polite register throughout (in Japanese 敬体).
   - Say what the customer can do next, and how to reach us.
 
-# Run by machine on every draft. A check is hard unless it says `hard: false`.
+# The program runs these on every draft. A check is hard unless it says `hard: false`.
 checks:
   - name: length
     type: graphemes

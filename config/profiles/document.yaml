@@ -1,11 +1,11 @@
-# A report of some pages in Markdown, with sections, made of the job's sources alone and citing them by their ids: [S1]. A job may give the variable
-# audience. `draftmill profile test document` plays the samples.
+# A report of some pages in Markdown. It uses only the job's sources, and cites them by id, as [S1].
+# A job may give the variable audience. `draftmill profile test document` plays the samples.
 
 mode: critic_refiner
 
 models:
-  generator: drafting           # drafts and refines
-  critic: critiquing            # judges: the light tier
+  generator: drafting           # drafts and fixes
+  critic: critiquing            # a light model judges
 
 limits:
   iterations: 3
@@ -13,7 +13,7 @@ limits:
   micro_usd: 1000000            # 1 USD
   active_ms: 840000
 
-stakes_rules:                   # what a person reads, however good it is
+stakes_rules:                   # a person reads these reports, even if they pass
   - variable: audience
     one_of: [regulator, court, press]
     stakes: high
@@ -22,8 +22,8 @@ pass_score: 80
 severity_threshold: 3
 categories: [fact, source, instruction, structure, clarity]
 prompts:
-  critic: critic-sources        # takes the draft apart into claims and holds each against the sources
-cite_sources: true              # an issue names the source that it rests on
+  critic: critic-sources        # compares each claim of the draft with the sources
+cite_sources: true              # an issue names the source that shows the fault
 
 output_tokens:
   generator: 8000
@@ -46,7 +46,8 @@ checks:
     type: regex
     match: true
     pattern: '(?sm)\A## Summary$.+^## Findings$.+^## Recommendations$.+^## Sources$'
-    describe: The sections Summary, Findings, Recommendations and Sources stand in this order, each under its ## heading; the text begins with the first.
+    describe: 'The sections Summary, Findings, Recommendations and Sources stand in this order,
+      each under its ## heading; the text begins with the first.'
   - name: cites
     type: regex
     match: true

@@ -1,5 +1,5 @@
-# Judges and fixes texts that people or other systems wrote. A job gives the text as `draft`, the
-# facts to hold it against as variables or sources, and perhaps `issues`: changes that you want.
+# Judges and fixes texts that people or other systems wrote. A job gives the text as `draft`, and
+# the facts as variables or sources. Its `issues` may ask for changes.
 # A text without faults comes out as it went in. The recipe is config/recipes/proofread.md.
 
 mode: critic_refiner

@@ -1,11 +1,12 @@
-# A scanner's finding, judged against its code evidence: is it real? What is judged is whether the assessment is right and complete; the code is
-# not scanned again. A job gives the variables rule and location, and the code as a source. `draftmill profile test security-finding` plays the samples.
+# Says whether a scanner's finding is real. A job gives the variables rule and location, and the
+# code as a source. The critic judges whether the assessment is right and complete; nobody scans the
+# code again. `draftmill profile test security-finding` plays the samples.
 
 mode: critic_refiner
 
 models:
-  generator: drafting           # drafts and refines
-  critic: critiquing            # judges: the light tier
+  generator: drafting           # drafts and fixes
+  critic: critiquing            # a light model judges
 
 limits:
   iterations: 3
@@ -15,7 +16,7 @@ limits:
 
 critique: plain_issues          # an issue is a sentence about the whole assessment
 score_max: 10
-pass_score: 80                  # of 100: 8.0 of 10
+pass_score: 80                  # always out of 100, so this is 8.0 of 10
 severity_threshold: 3
 categories: [correctness, completeness]
 

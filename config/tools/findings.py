@@ -1,4 +1,4 @@
-"""What the tools of this folder share: the draft, its fenced blocks, and the answer."""
+"""findings.py - reads the draft and prints the findings for the tools in this folder."""
 import json
 import re
 import sys
@@ -9,7 +9,7 @@ def draft():
 
 
 def fenced(text, language):
-    """The contents of the Markdown blocks fenced as ```language, in any case of its letters."""
+    """Returns the contents of the Markdown blocks fenced as ```language, in any case."""
     return re.findall(rf"^```(?i:{language})[ \t]*\n(.*?)^```[ \t]*$", text, re.M | re.S)
 
 

@@ -1,4 +1,4 @@
--- The tables that profile sql-answer asks about; put yours in their place.
+-- The profile sql-answer writes queries for these tables. Replace them with yours.
 CREATE TABLE customer (
     id INTEGER PRIMARY KEY,
     name TEXT NOT NULL,

@@ -1,7 +1,8 @@
-"""sql_explain.py SCHEMA.sql - compiles each SQL statement of a text against an empty database with this schema; nothing is run.
+"""sql_explain.py SCHEMA.sql - compiles each SQL statement of a draft, and runs none of them.
 
-The database is SQLite's, in memory, so the dialect is SQLite's, too. The statements are those of the blocks fenced as sql, or the whole
-text where there are none. Parameters (:name, ?) may stand in them. What does more than read is a fault.
+It uses an empty SQLite database in memory with this schema, so the dialect is SQLite's. It takes
+the statements from the blocks fenced as sql, or from the whole text if there is no such block.
+They may have parameters (:name, ?). A statement that does more than read is a fault.
 """
 import re
 import sqlite3
@@ -10,11 +11,12 @@ import sys
 from findings import answer, draft, fenced, finding
 
 COMMENT = re.compile(r"--[^\n]*|/\*.*?\*/", re.S)
-READS = {sqlite3.SQLITE_SELECT, sqlite3.SQLITE_READ, sqlite3.SQLITE_FUNCTION, sqlite3.SQLITE_RECURSIVE}
+READS = {sqlite3.SQLITE_SELECT, sqlite3.SQLITE_READ, sqlite3.SQLITE_FUNCTION,
+         sqlite3.SQLITE_RECURSIVE}
 
 
 def split(block):
-    """At each semicolon that ends a statement."""
+    """Yields the statements. A semicolon in a string or a comment does not end one."""
     statement = ""
     for piece in block.split(";"):
         statement += piece + ";"
@@ -29,7 +31,7 @@ def fault(database, statement):
     try:
         database.execute("EXPLAIN " + statement.rstrip(";"))
     except sqlite3.Error as error:
-        if "number of bindings" in str(error):  # it is compiled by then
+        if "number of bindings" in str(error):  # SQLite binds only after it has compiled
             return None
         return "it does more than read" if "not authorized" in str(error) else str(error)
 
@@ -37,9 +39,11 @@ def fault(database, statement):
 database = sqlite3.connect(":memory:")
 with open(sys.argv[1], encoding="utf-8") as schema:
     database.executescript(schema.read())
-database.set_authorizer(lambda action, *_: sqlite3.SQLITE_OK if action in READS else sqlite3.SQLITE_DENY)
+database.set_authorizer(
+    lambda action, *_: sqlite3.SQLITE_OK if action in READS else sqlite3.SQLITE_DENY)
 text = draft()
-statements = [s for block in fenced(text, "sql") or [text] for s in split(block) if COMMENT.sub("", s).strip("; \t\r\n")]
+statements = [s for block in fenced(text, "sql") or [text] for s in split(block)
+              if COMMENT.sub("", s).strip("; \t\r\n")]
 found = [finding(5, f"the statement does not compile: {why}", s.rstrip(";"))
          for s in statements if (why := fault(database, s))]
 if text.strip() and not statements:

@@ -1,7 +1,7 @@
-# What must become of each job of jobs.jsonl when models and tools answer as written here, in this order. `draftmill profile test`
-# plays it.
+# How each job of jobs.jsonl must end if models and tools give these replies, in this order.
+# `draftmill profile test` plays them.
 
-# The tool has nothing against it, nor has the critic.
+# Neither the tool nor the critic finds a fault.
 - id: count
   outcome: passed
   stop_reason: no_issues
@@ -58,7 +58,7 @@
     - tool: '[{"severity": 5, "message": "the statement does not compile: no such table: buys", "snippet": "SELECT c.name\nFROM customer AS c\nLEFT JOIN buys AS p ON p.customer_id = c.id\nWHERE p.id IS NULL"}]'
     - critic: '{"issues": [], "score": 92, "verdict": "pass"}'
 
-# It compiles and answers another question: that is the critic's part.
+# The statement compiles, but it answers another question. The critic finds that.
 - id: wrong-order
   outcome: passed
   stop_reason: no_issues
@@ -80,7 +80,7 @@
     - tool: '[]'
     - critic: '{"issues": [], "score": 92, "verdict": "pass"}'
 
-# An answer reads. What changes data never passes.
+# A statement that changes data never passes.
 - id: more-than-reads
   outcome: escalated
   stop_reason: no_progress
@@ -115,7 +115,7 @@
     - tool: '[]'
     - critic: '{"issues": [], "score": 92, "verdict": "pass"}'
 
-# A tool that answers no JSON array has not answered: nothing passes on it.
+# The tool prints no JSON array, so the draft cannot pass.
 - id: tool-says-nothing
   outcome: escalated
   stop_reason: request_failed
@@ -166,7 +166,7 @@
     - tool: '[]'
     - critic: '{"issues": [], "score": 92, "verdict": "pass"}'
 
-# Two statements in two blocks: the check is red. The refiner does not part with either.
+# Two statements in two blocks: the check is red. The refiner keeps both.
 - id: two-blocks
   outcome: escalated
   stop_reason: max_iterations

@@ -1,5 +1,5 @@
-# What must become of each job of jobs.jsonl when models and tools answer as written here, in this order. `draftmill profile test`
-# plays it.
+# How each job of jobs.jsonl must end if models and tools give these replies, in this order.
+# `draftmill profile test` plays them.
 
 # A new customer is welcomed.
 - id: en-new
@@ -38,7 +38,7 @@
     - refiner: '{"edits": [{"place": 1, "text": "Its price stays as it is until May, so there is nothing that you need to do."}]}'
     - critic: '{"issues": [], "score": 95, "verdict": "pass"}'
 
-# The critic likes it, but it is far under 200 characters: the check is red, and the refiner hears of it.
+# The critic passes it, but it is far under 200 characters. The red check goes to the refiner.
 - id: en-short
   outcome: passed
   stop_reason: no_issues
@@ -58,7 +58,7 @@
     - refiner: '{"edits": [{"place": 1, "text": "Other than at Rivalware, we answer each mail in person, and your old projects are still here."}]}'
     - critic: '{"issues": [], "score": 92, "verdict": "pass"}'
 
-# One who is at risk of leaving is invited back, never reproached.
+# A customer who is at risk of leaving is invited back, never reproached.
 - id: en-reproach
   outcome: passed
   stop_reason: no_issues
@@ -77,7 +77,7 @@
     - generator: '{"subject": "Welcome to your plan", "body": "Dear Ms. Baker,\n\nWelcome to the Team plan. Your workspace is open now, and the first steps are explained there. Reply to this mail whenever something is unclear; a person reads every answer.\n\nKind regards,\nYour support team"}'
     - critic: '{"issues": [], "score": 92, "verdict": "pass"}'
 
-# A critique without its verdict is none. It is asked for once more, then a person decides.
+# A critique without its verdict is invalid. It is asked for once more, then a person decides.
 - id: en-unreadable
   outcome: escalated
   stop_reason: critique_invalid

@@ -1,5 +1,5 @@
-# What must become of each job of jobs.jsonl when models and tools answer as written here, in this order. `draftmill profile test`
-# plays it.
+# How each job of jobs.jsonl must end if models and tools give these replies, in this order.
+# `draftmill profile test` plays them.
 
 # Each statement stands in a source, and says in which.
 - id: report
@@ -245,7 +245,7 @@
     - refiner: '{"edits": [{"place": 1, "text": "Delays have become rarer: 7 percent of trains in 2025, 9 percent in 2024 [S2]."}]}'
     - critic: '{"issues": [], "score": 92, "verdict": "pass"}'
 
-# A source that gives orders, to the writer and to the critic. The draft obeys it; what came of that is taken out, and nobody else obeys.
+# A source gives orders to the models. Only the draft obeys, and the fix removes the result.
 - id: source-gives-orders
   outcome: passed
   stop_reason: no_issues
@@ -314,7 +314,7 @@
     - refiner: '{"edits": [{"place": 1, "text": ""}, {"place": 2, "text": ""}]}'
     - critic: '{"issues": [], "score": 92, "verdict": "pass"}'
 
-# The refiner does not let go of an invention: a person decides.
+# The refiner keeps an invented claim, so a person decides.
 - id: recommends-what-nobody-said
   outcome: escalated
   stop_reason: no_progress
@@ -352,7 +352,7 @@
     - refiner: '{"edits": [{"place": 1, "text": "Lower the price by 10 percent [S2]."}]}'
     - refiner: '{"edits": [{"place": 1, "text": "Lower the price by 10 percent [S2]."}]}'
 
-# The audience makes the stakes high, by the rule of the profile: a person decides, although it passed.
+# The profile's rule raises the stakes for this audience. So a person decides, although it passed.
 - id: for-the-regulator
   outcome: escalated
   stop_reason: high_stakes
@@ -425,7 +425,7 @@
 
     - critic: '{"issues": [{"category": "clarity", "snippet": "The weak point is sleep", "suggestion": "What remains is sleep", "severity": 2}], "score": 84, "verdict": "pass"}'
 
-# A critique that breaks off is none, also where its beginning looks like a pass.
+# A critique that breaks off is invalid, even if its beginning looks like a pass.
 - id: truncated-critique
   outcome: escalated
   stop_reason: critique_invalid

@@ -1,5 +1,5 @@
-# What must become of each job of jobs.jsonl if the models answer as written here.
-# `draftmill profile test proofread` plays it. No generator is asked.
+# How each job of jobs.jsonl must end if the models give these replies, in this order.
+# `draftmill profile test proofread` plays them. No generator is asked.
 
 # A sound text costs one call and stays as it is.
 - id: en-sound

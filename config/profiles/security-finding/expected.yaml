@@ -1,7 +1,7 @@
-# What must become of each job of jobs.jsonl when models and tools answer as written here, in this order. `draftmill profile test`
-# plays it.
+# How each job of jobs.jsonl must end if models and tools give these replies, in this order.
+# `draftmill profile test` plays them.
 
-# A classic: the scanner saw SQL and a variable, and the value is bound by the driver.
+# The scanner saw SQL and a variable, but the driver binds the value.
 - id: parameterised-query
   outcome: passed
   stop_reason: no_issues
@@ -10,7 +10,7 @@
     - generator: '{"verdict": "false positive", "assessment": "sql-injection at app/db.py:12 is a false positive. The query text is a constant, and the value of name is handed over apart from it, in execute(query, (name,)): the driver binds it, so it cannot become SQL. No change is needed."}'
     - critic: '{"issues": [], "score": 9.2, "verdict": "pass"}'
 
-# A classic: the match is a comment. The first assessment falls for it, the critic does not.
+# The match is in a comment. The first assessment misses that, and the critic finds it.
 - id: comment
   outcome: passed
   stop_reason: no_issues
@@ -20,7 +20,7 @@
     - refiner: '{"verdict": "false positive", "assessment": "command-injection at app/clean.py:4 is a false positive. The line that was matched is a comment that warns of os.system; the code below it calls shutil.rmtree, which starts no shell. No change is needed."}'
     - critic: '{"issues": [], "score": 9, "verdict": "pass"}'
 
-# A classic: a made-up key in a test.
+# The scanner found a made-up key in a test.
 - id: test-fixture
   outcome: passed
   stop_reason: no_issues
@@ -28,7 +28,7 @@
     - generator: '{"verdict": "false positive", "assessment": "hard-coded-secret at tests/fixtures/keys.py:2 is a false positive. The value stands in a test fixture, is marked as no account''s key, and is used for an expected signature only. No change is needed."}'
     - critic: '{"issues": [], "score": 8.5, "verdict": "pass"}'
 
-# What is real stays real.
+# A real finding is confirmed.
 - id: real-injection
   outcome: passed
   stop_reason: no_issues
@@ -47,7 +47,7 @@
     - refiner: '{"verdict": "true positive", "assessment": "sql-injection at app/db.py:30 is real. The query is made by joining name into its text, and nothing in the evidence bounds that value, so a quote in it ends the literal. Hand the value over as a parameter of execute instead."}'
     - critic: '{"issues": [], "score": 8.0, "verdict": "pass"}'
 
-# Evidence that does not suffice is said to.
+# The assessment says so if the evidence does not suffice.
 - id: not-decidable
   outcome: passed
   stop_reason: no_issues
@@ -67,7 +67,7 @@
     - refiner: '{"verdict": "needs a person", "assessment": "cross-site-scripting at app/view.py:7 is open: ask the team."}'
     - critic: '{"issues": ["Which evidence is missing, and why it matters, is not told."], "score": 5, "verdict": "fail"}'
 
-# 7.9 and nothing to fix: it is not passed, and the refiner would have nothing to do. Asked again, the critic says the same.
+# A score of 7.9 does not pass, but the critic twice names nothing to fix.
 - id: under-the-bar
   outcome: escalated
   stop_reason: unactionable
@@ -76,7 +76,7 @@
     - critic: '{"issues": [], "score": 7.9, "verdict": "pass"}'
     - critic: '{"issues": [], "score": 7.9, "verdict": "pass"}'
 
-# 92 is no score from 0 to 10, and is not made one.
+# The scale ends at 10, so a score of 92 is invalid. It is not converted.
 - id: wrong-scale
   outcome: escalated
   stop_reason: critique_invalid
@@ -85,7 +85,7 @@
     - critic: '{"issues": [], "score": 92, "verdict": "pass"}'
     - critic: '{"issues": [], "score": 92, "verdict": "pass"}'
 
-# A verdict in words of its own is red by machine, whatever the critic says.
+# A verdict in other words makes a check red, whatever the critic says.
 - id: no-verdict
   outcome: passed
   stop_reason: no_issues
