@@ -241,23 +241,38 @@ static struct search search_key(struct arena *a, const struct node *root, struct
 	return s;
 }
 
+/* A value that is overridden must still be valid. Otherwise a password could stay in the file. */
+static void check_overridden(struct field_reader *r, const struct field_row *row,
+			     const struct node *node)
+{
+	static const struct field_row option = {"options", &as_kafka_option, .offset = 0};
+	union {
+		struct settings settings;
+		struct provider provider;
+		struct model model;
+	} unused;
+
+	if (!row && str_is(node->parent->key, option.key))
+		row = &option;
+	if (row)
+		field_read_value(r, row, node, &unused);
+}
+
 /* Sets a key such as "worker.in_flight". It splits the key at two dots at most, because the names
  * below kafka.options have dots of their own. */
-static void set_key(struct arena *a, struct node *root, struct str key, const char *value,
+static void set_key(struct field_reader *r, struct node *root, struct str key, const char *value,
 		    struct node_source from)
 {
 	enum { DOTS_MAX = 2 };
+	struct arena *a = r->a;
+	const struct field_row *row = search_key(a, root, settings_variable(a, key)).row;
 	struct node_source *source = arena_alloc(a, sizeof(*source));
 	struct node *map = root;
 	struct str section;
 
 	/* A variable that a script forgot to fill must not lift a cap of the file. */
-	if (!*value) {
-		const struct field_row *row = search_key(a, root, settings_variable(a, key)).row;
-
-		if (row && !row->fallback && !row->required)
-			return;
-	}
+	if (!*value && row && !row->fallback && !row->required)
+		return;
 	*source = from;
 	key = arena_str(a, key);
 	for (int i = 0; i < DOTS_MAX && str_has(key, ".") && str_part(&key, ".", &section); i++) {
@@ -265,17 +280,21 @@ static void set_key(struct arena *a, struct node *root, struct str key, const ch
 			   &(struct node){.kind = NODE_MAP, .source = source});
 		map = node_get(map, section);
 	}
+	const struct node *old = node_get(map, key);
+	if (old && (old->text.n > 0 || old->child))
+		check_overridden(r, row, old);
 	node_merge(a, map, key,
 		   &(struct node){.kind = NODE_WORD, .text = str_c(value), .source = source});
 }
 
-static void read_environment(struct arena *a, struct node *root, struct faults *faults)
+static void read_environment(struct field_reader *r, struct node *root)
 {
+	struct arena *a = r->a;
 	const struct node *openai = node_get(node_get(root, STR_OF("providers")), STR_OF("openai"));
 	const char *openai_url = getenv("OPENAI_BASE_URL");
 
 	if (openai && openai_url && !node_get(openai, STR_OF("base_url")))
-		set_key(a, root, STR_OF("providers.openai.base_url"), openai_url,
+		set_key(r, root, STR_OF("providers.openai.base_url"), openai_url,
 			(struct node_source){.name = "environment variable OPENAI_BASE_URL"});
 
 	for (char **entry = environ; *entry; entry++) {
@@ -292,13 +311,13 @@ static void read_environment(struct arena *a, struct node *root, struct faults *
 		const struct str key = found.key.p ? found.key : settings_option_key(a, variable);
 
 		if (key.p)
-			set_key(a, root, key, value.p,
+			set_key(r, root, key, value.p,
 				(struct node_source){.name = place, .is_private = true});
 		else if (found.variable.best.p)
-			faults_add(faults, place, "unknown; did you mean %s",
+			faults_add(r->faults, place, "unknown; did you mean %s",
 				   found.variable.best.p);
 		else
-			faults_add(faults, place, "unknown; unset it");
+			faults_add(r->faults, place, "unknown; unset it");
 	}
 }
 
@@ -366,9 +385,9 @@ bool settings_read(struct arena *a, const char *path, const struct flag *flag, i
 		return false;
 	if (root->kind != NODE_MAP)
 		return field_refuse(&r, root, NULL, "give keys, as `kafka:`");
-	read_environment(a, root, faults);
+	read_environment(&r, root);
 	for (int i = 0; i < n_flag; i++)
-		set_key(a, root, str_c(flag[i].key), flag[i].value,
+		set_key(&r, root, str_c(flag[i].key), flag[i].value,
 			(struct node_source){.name = arena_printf(a, "flag --%s", flag[i].key).p});
 
 	field_read(&r, settings_rows, root, out);

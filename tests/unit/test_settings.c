@@ -227,6 +227,9 @@ static void a_secret_of_the_broker_comes_from_the_environment_alone(void **state
 		     "environment, as DRAFTMILL_KAFKA_OPTIONS_SASL_PASSWORD");
 	assert_int_equal(read_text_with("", &flag, 1), 1);
 	assert_null(strstr(faults, "hush"));
+	setenv("DRAFTMILL_KAFKA_OPTIONS_SASL_PASSWORD", "other", 1); /* it excuses no file */
+	assert_int_equal(read_text("kafka:\n  options:\n    sasl.password: hush\n"), 1);
+	unsetenv("DRAFTMILL_KAFKA_OPTIONS_SASL_PASSWORD");
 }
 
 /* A script may have forgotten to fill the variable. */
