@@ -38,6 +38,7 @@ static struct brief brief_of(struct str head)
 				variable[j.n_variable++] = (struct variable){name, item};
 		}
 	}
+	j.language = str_is(j.language_code, "ja") ? LANG_JA : LANG_EN;
 	return j;
 }
 

@@ -15,9 +15,11 @@ static const struct form {
 	const char *shape, *spelling;
 } forms[] = {
 	{"20######", "ABCD-EF-GH"},
+	{"20####", "ABCD-EF"},
 	{"2#.##.##", "20AB-DE-GH"},
 	{"2#/##/##", "20AB-DE-GH"},
 	{"##@@@20##", "AB CDE FGHI"},
+	{"##@@@##", "AB CDE 20FG"},
 	{"R#.#.#", "令和B年D月F日"},
 	{"R#.#.##", "令和B年D月FG日"},
 	{"R#.##.#", "令和B年DE月G日"},
@@ -31,9 +33,11 @@ static const struct form {
 	{"#h##m", "A h CD min"},
 	{"#d", "A days"},
 	{"##d", "AB days"},
-	{"@@0###", "ABDEF"},	 /* a flight */
-	{"#######", "ABC-DEFG"}, /* a Japanese postcode */
-	{"1##########", "+ABCDEFGHIJK"},
+	{"@@0###", "ABDEF"},		 /* a flight */
+	{"#######", "ABC-DEFG"},	 /* a Japanese postcode */
+	{"1##########", "+ABCDEFGHIJK"}, /* phone numbers that have lost their plus sign */
+	{"############", "+ABCDEFGHIJKL"},
+	{"#############", "+ABCDEFGHIJKLM"},
 };
 
 static bool is_capital_letter(char c)

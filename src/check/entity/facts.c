@@ -255,8 +255,15 @@ static void add_date_claim(struct facts *f, const struct claim *c)
 	for (int day = f->range_begin; day && day < (int)e->value; day++)
 		add_date(f, day, e->year, 0);
 	f->range_begin = e->begins_range && !is_list ? (int)e->value : 0;
-	if (e->other)
-		add_date(f, e->other, e->year, c->weekdays);
+	if (!e->other)
+		return;
+	add_date(f, e->other, e->year, c->weekdays);
+	if (f->is_own && e->year) { /* a deadline may count from either reading of 04/01/2027 */
+		struct claim swapped = *c;
+
+		swapped.entity.value = e->other;
+		operands_add(f->own, &swapped);
+	}
 }
 
 static void add_code_or_phone(struct facts *f, const struct entity *e)
@@ -338,15 +345,16 @@ static void read_bare_number(struct facts *f, struct str name, struct str number
 			names[NAME_price] = true;
 			f->is_price = !*p; /* a "price rise" may be a percentage */
 		}
-		if (part && part->value == NAME_count)
+		const bool counts = part && part->value == NAME_count;
+		if (counts)
 			add(f, TAG_noun, 0, str_cut(str_c(word), STEM_BYTES));
 		p = word;
 		const struct word *found = take_word(&p, WORD_unit);
 		if (!found)
 			continue;
 		/* trial_days, wait_min and 日数 are durations; start_day is not. */
-		const bool counts_time =
-			p[-1] == 's' || (found->value == MINUTE_S && !*p) || stands_at(p, "数");
+		const bool counts_time = counts || p[-1] == 's' ||
+					 (found->value == MINUTE_S && !*p) || stands_at(p, "数");
 		if (found->kind != ENTITY_duration || (counts_time && !names[NAME_price]))
 			unit = (struct str){word, (size_t)(p - word)};
 	}

@@ -410,8 +410,14 @@ static bool pair_gives(const struct operand *x, const struct operand *y, const s
 		return true; /* twelve monthly amounts less the yearly one */
 	if (wanted.kind == ENTITY_duration && gives_duration(x, y, c))
 		return true;
+	if (str_ends(c->entity.written, STR_OF("倍")) && x->kind <= ENTITY_text_size &&
+	    is_like(y, x) && is_result(c, x->value / y->value))
+		return true;
 	if (!is_like(x, &wanted) || x->value == y->value || wanted.use == USE_ordinal)
 		return false;
+	if (x->kind == ENTITY_measure && y->kind == ENTITY_percent) /* the used part, or the rest */
+		return is_result(c, x->value * y->value / PERCENT) ||
+		       is_result(c, x->value * (PERCENT - y->value) / PERCENT);
 	if (is_like(y, &wanted) &&
 	    (is_result(c, x->value + y->value) || is_result(c, x->value - y->value)))
 		return true;

@@ -9,8 +9,15 @@
 
 enum { LIST_DIGITS_MAX = 2 };
 
+/* Whether a list within a paragraph goes on at @p: "Do this: 1. Sign in. 2. Pay." */
+static bool is_next_item(const struct scan *s, const char *p)
+{
+	return p[-1] == ' ' && p[-2] == (s->list_number ? '.' : ':') &&
+	       *p == '1' + s->list_number && stands_at(p + 1, ". ");
+}
+
 /* "1." or "2)" at the start of a line, and "(3)" or "[3]" anywhere. */
-static bool take_list_number(const char **cursor)
+static bool take_list_number(struct scan *s, const char **cursor)
 {
 	const int n = count_digits(*cursor);
 	const char *p = *cursor + n;
@@ -24,6 +31,8 @@ static bool take_list_number(const char **cursor)
 	} else if (before == '\n') {
 		if (!take(&p, ")") && !take(&p, "、") && !(take(&p, ".") && !is_digit(*p)))
 			return false;
+	} else if (is_next_item(s, *cursor)) {
+		s->list_number++;
 	} else {
 		return false;
 	}
@@ -69,8 +78,8 @@ static bool take_numeric(struct scan *s, const char **cursor)
 	}
 	if (may_be_calendar(*cursor) && (take_dates(s, cursor) || take_times(s, cursor)))
 		return true;
-	return take_list_number(cursor) || take_block_number(s, cursor) || take_phone(s, cursor) ||
-	       take_amounts(s, cursor);
+	return take_list_number(s, cursor) || take_block_number(s, cursor) ||
+	       take_phone(s, cursor) || take_amounts(s, cursor);
 }
 
 /* Emits the word at @from, or skips one other character. Returns the end. */

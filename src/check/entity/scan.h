@@ -23,6 +23,7 @@ struct scan {
 	const uint32_t *offset;
 	/* The parsers have searched up to here in vain. A long run is searched only once. */
 	const char *no_address_until, *no_code_until;
+	int list_number; /* the items so far of a numbered list within a paragraph */
 	entity_visitor *visit;
 	void *context;
 };

@@ -51,6 +51,9 @@ static bool states_amount(const struct facts *f, const struct claim *c)
 		return true;
 	if (e->kind == ENTITY_money && has_value(f, TAG_price, e->figure))
 		return true;
+	if (has_unit(e, "cent") && (has_value(f, TAG_open, e->value / HUNDRED) ||
+				    has_value(f, TAG_price, e->value / HUNDRED)))
+		return true;
 	if (e->kind == ENTITY_measure && has_value(f, TAG_side, e->figure))
 		return true;
 	if ((e->kind == ENTITY_measure || e->kind == ENTITY_duration) &&
@@ -78,6 +81,16 @@ static bool states_date(const struct facts *f, int date, int year)
 		return has_value(f, TAG_date, date);
 	return has_value(f, TAG_dated, date_with(date, year)) ||
 	       has_value(f, TAG_dated, date_with(date, 0));
+}
+
+/* At the end of a sentence, "room 1.12." only looks like the first of December. */
+static bool states_decimal(const struct facts *f, struct str written)
+{
+	const char *p = written.p;
+	struct number number;
+
+	return take_number(&p, &number) && take(&p, ".") && p == written.p + written.n &&
+	       has_value(f, TAG_figure, number.value);
 }
 
 /* Japanese writes 5階 also as 5F. */
@@ -163,7 +176,8 @@ bool facts_state(struct facts *f, const struct claim *c)
 		return states_number(f, c);
 	case ENTITY_date:
 		return states_date(f, (int)e->value, e->year) ||
-		       (e->other && states_date(f, e->other, e->year));
+		       (e->other && states_date(f, e->other, e->year)) ||
+		       states_decimal(f, e->written);
 	case ENTITY_time:
 		return has_value(f, TAG_time, e->value) ||
 		       (e->other && has_value(f, TAG_time, e->other));
