@@ -105,6 +105,8 @@ static bool is_listed_day(const struct reader *r, const char *p)
 		return true;
 	if ((p[-1] == '(' && *next == ')') || (is_ascii(p[-1]) && (*next == ' ' || !*next)))
 		return true;
+	if (is_ascii(p[-1]) && (stands_at(next, "休") || stands_at(next, "定休"))) /* closed */
+		return true;
 	if (!take(&next, "・") && !take(&next, "、"))
 		take_word(&next, WORD_range);
 	return take_word(&next, WORD_weekday_hint);

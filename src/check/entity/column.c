@@ -31,6 +31,7 @@ static const struct form {
 	{"0##0", "AB:CD"},
 	{"0##5", "AB:CD"},
 	{"#h##m", "A h CD min"},
+	{"1#h", "AB:00"},
 	{"#d", "A days"},
 	{"##d", "AB days"},
 	{"@@0###", "ABDEF"},		 /* a flight */

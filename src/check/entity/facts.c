@@ -16,6 +16,7 @@
 enum { FIRST_SLOTS = 64, LOAD_PERCENT_MAX = 75 };
 enum { LAST_DIGITS = 4, LONG_NUMBER_DIGITS = 7 }; /* a long number is quoted by its last digits */
 enum { ROUNDED_PERCENT_MIN = 40 }; /* a lower one may be an interest rate, which must be exact */
+enum { ROUNDED_MEASURE_MIN = 40 }; /* 812.6 kWh are 813 kWh, but 1.7 litres are not 2 */
 
 static void add(struct facts *f, enum tag tag, double value, struct str text)
 {
@@ -187,6 +188,8 @@ static void add_amount(struct facts *f, const struct claim *c)
 		add(f, TAG_amount, e->value * HUNDRED, STR_OF("cent"));
 	if (e->kind == ENTITY_measure || e->begins_range)
 		add_value(f, TAG_counted, e->figure);
+	if (e->kind == ENTITY_measure && e->figure > ROUNDED_MEASURE_MIN)
+		add(f, TAG_amount, round(e->figure) * e->value / e->figure, unit_of(e));
 	if (e->kind == ENTITY_percent && e->value > ROUNDED_PERCENT_MIN && e->value < HUNDRED - 1) {
 		add(f, TAG_amount, round(e->value), unit_of(e));
 		add(f, TAG_amount, round(e->value * TEN) / TEN, unit_of(e));

@@ -318,7 +318,8 @@ static bool gives_duration(const struct operand *x, const struct operand *y, con
 
 	if (x->kind == ENTITY_time && y->kind == ENTITY_time) {
 		const double seconds = seconds_between(x->value, y->value);
-		const bool is_in_hours = wanted.value == HOUR_S * round(seconds / HOUR_S);
+		const bool is_in_hours =
+			seconds > HOUR_S && wanted.value == HOUR_S * round(seconds / HOUR_S);
 
 		return has_unit(&c->entity, "s") &&
 		       (is_result(c, seconds) || (c->is_about && is_in_hours));
@@ -504,6 +505,9 @@ bool operands_give(const struct operands *all, const struct claim *c)
 	for (const struct operand *x = all->item; x < end; x++) {
 		if (c->is_rest && x->kind == ENTITY_percent && is_result(c, PERCENT - x->value))
 			return true;
+		if (wanted.use == USE_ordinal && !c->may_be_day && is_like(x, &wanted) &&
+		    is_result(c, x->value + 1))
+			return true; /* after 9 visits comes the 10th */
 		if (c->may_be_day && x->kind == ENTITY_date && gives_day(all, x, wanted.figure))
 			return true;
 		if (is_across_month_end(x, c))
