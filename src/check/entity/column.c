@@ -15,7 +15,7 @@ static const struct form {
 	const char *shape, *spelling;
 } forms[] = {
 	{"20######", "ABCD-EF-GH"},
-	{"20####", "ABCD-EF"},
+	{"202###", "ABCD-EF"},
 	{"2#.##.##", "20AB-DE-GH"},
 	{"2#/##/##", "20AB-DE-GH"},
 	{"##@@@20##", "AB CDE FGHI"},
