@@ -2,8 +2,8 @@
  * trail/trail.c - queues a worker's writes, and commits them in groups.
  *
  * At the end of a turn of the event loop, the waiting writes become one commit (statements.h).
- * Once it is answered, their callbacks run and the next commit may go. Sent events and offsets
- * ride along: nobody waits for them, so they cause a commit of their own only after 100 ms.
+ * Once it is answered, their callbacks run. The next commit follows within 15 ms. Sent events and
+ * offsets ride along: nobody waits for them, so they cause a commit only after 100 ms.
  *
  * A commit can fail in three ways:
  *
@@ -25,8 +25,9 @@
 #include "loop/profile.h"
 #include "statements.h"
 
-enum { COMMIT_WRITES = 512, COMMIT_BYTES = 16 << 20 };
-enum { RETRY_MIN_MS = 50, RETRY_MAX_MS = 2000, RIDE_MS = 100, GATHER_MS_MAX = 15 };
+enum { COMMIT_WRITES = 1024, COMMIT_BYTES = 16 << 20 };
+enum { GATHER_WRITES = 256, GATHER_MS_MAX = 15 }; /* gathering ends at either */
+enum { RETRY_MIN_MS = 50, RETRY_MAX_MS = 2000, RIDE_MS = 100 };
 enum { WRITE_BYTES = 1000 }; /* roughly what a write holds besides its texts */
 
 enum write_kind {
@@ -83,8 +84,10 @@ struct trail {
 	struct queue waiting, riding;
 	struct queue alone; /* the writes of a commit whose data was refused */
 	size_t waiting_bytes;
+	int n_waiting;
 	struct timer *ride_timer, *pause_timer;
-	bool rides_due, paused;
+	bool rides_due;
+	bool paused; /* before a retry, or to let writes gather */
 	int64_t retry_ms;
 
 	reactor_fn *add_slices, *slices_stored; /* may be NULL */
@@ -135,6 +138,7 @@ static void queue_write(struct trail *t, const struct write *given, stored_fn *f
 	w->owner = owner;
 	w->bytes += WRITE_BYTES;
 	t->waiting_bytes += w->bytes;
+	t->n_waiting++;
 	STAILQ_INSERT_TAIL(&t->waiting, w, link);
 	reactor_again(t->reactor);
 }
@@ -425,6 +429,8 @@ static void fill_from(struct trail *t, struct queue *q)
 		struct write *w = t->write[t->n_write++] = queue_take(q);
 		bytes += w->bytes;
 		t->waiting_bytes -= w->bytes;
+		if (q == &t->waiting)
+			t->n_waiting--;
 	}
 }
 
@@ -472,11 +478,6 @@ static void send_commit(struct trail *t)
 	t->is_unanswered = true;
 	t->sent_mono_ms = clock_mono_ms();
 	statements_send(t->sql, t->pg, t->worker_id, t->is_retry);
-
-	/* Any commit costs the server as much as some thirty writes. So a busy worker lets the next
-	 * one gather, a millisecond for each write of this one. */
-	if (t->n_write > 1)
-		pause_for(t, t->n_write < GATHER_MS_MAX ? t->n_write : GATHER_MS_MAX);
 }
 
 /* ---- the answer to a commit ---- */
@@ -512,6 +513,10 @@ static void on_committed(struct trail *t)
 
 	for (int i = 0; i < t->n_write; i++)
 		n_awaited += t->write[i]->fn != NULL;
+	/* Any commit costs the server as much as dozens of writes. So a busy worker lets the next
+	 * one gather, a millisecond for each write of this one. A lone job never waits. */
+	if (t->pg && n_awaited > 1)
+		pause_for(t, n_awaited < GATHER_MS_MAX ? n_awaited : GATHER_MS_MAX);
 	t->retry_ms = RETRY_MIN_MS;
 	t->n_new_profile = 0;
 	if (t->events.committed)
@@ -672,11 +677,13 @@ static void acknowledge(struct trail *t)
 static void on_turn(void *owner)
 {
 	struct trail *t = owner;
+	const bool has_gathered = !t->is_retry && t->n_waiting >= GATHER_WRITES;
+
 	if (!has_work(t) || t->fenced)
 		return;
 	if (!t->conninfo)
 		acknowledge(t);
-	else if (trail_is_up(t) && !t->is_unanswered && !t->paused)
+	else if (trail_is_up(t) && !t->is_unanswered && (!t->paused || has_gathered))
 		send_commit(t);
 }
 
