@@ -80,7 +80,7 @@ begin
 		from (select number, number - row_number() over (order by number) as run
 			from unnest(numbers) number) numbered
 		group by run),
-	-- These six read the trail.
+	-- These six read the trail, each its own table.
 	job_rows as (select j.* from runs, lateral (
 		select job_no, batch, profile, profile_sha, arm, round, j.at as taken_at, o.at,
 			outcome, stop_reason, draft_no, n_calls, tokens_in, tokens_cached,
@@ -114,10 +114,11 @@ begin
 			at is null and snippet ~ '\S' as is_unanchored
 		from issue where job_no between low and high offset 0) i offset 0),
 
-	-- A measure runs only those of these that it needs.
+	-- These join the rows to jobs. For one measure, only those that it needs are computed.
 	ended as materialized (
-		select *, is_withdrawn(stop_reason) as withdrawn, dense_rank() over (
-			order by profile_sha, batch collate "C", arm collate "C", at::date) as slot
+		select *, is_withdrawn(stop_reason) as withdrawn,
+			dense_rank() over (order by profile_sha, profile collate "C",
+				batch collate "C", arm collate "C", at::date) as slot
 		from job_rows),
 	slots as materialized (
 		select slot, batch, profile, profile_sha, arm, at::date as day, count(*) as n_jobs,
@@ -160,6 +161,7 @@ begin
 			count(*) filter (where n_places = 0 and rejected is null) as n_taken
 		from steps where call_no is not null group by 1, 2, 3),
 
+	-- One branch for each measure.
 	measured (slot, measure, kind, item, bin, n, total, squares, largest) as (
 		select slot, 'end', outcome, stop_reason, 0, count(*), 0::numeric, null::float8,
 			null::bigint

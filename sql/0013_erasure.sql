@@ -7,11 +7,11 @@ set search_path = draftmill;
 -- may be UTF-8 or a JSON escape, which is a surrogate pair from U+10000 on (RFC 8259, section 7).
 create function word_pattern(word text) returns text language sql immutable as $$
 	select string_agg(format('(?:\\*%s|%s|%s)',
-		regexp_replace(encode(convert_to(letter, 'UTF8'), 'escape'), '\W', '\\\&', 'g'),
+		regexp_replace(encode(convert_to(symbol, 'UTF8'), 'escape'), '\W', '\\\&', 'g'),
 		escaped, translate(escaped, 'abcdef', 'ABCDEF')), '' order by place)
-	from string_to_table(word, null) with ordinality as w (letter, place),
-		lateral (select ascii(letter) - x'10000'::int) as b (beyond),
-		concat('\\\\u', case when beyond < 0 then lpad(to_hex(ascii(letter)), 4, '0')
+	from string_to_table(word, null) with ordinality as w (symbol, place),
+		lateral (select ascii(symbol) - x'10000'::int) as b (beyond),
+		concat('\\\\u', case when beyond < 0 then lpad(to_hex(ascii(symbol)), 4, '0')
 			else to_hex(x'd800'::int + beyond / 1024) || '\\\\u'
 				|| to_hex(x'dc00'::int + beyond % 1024)
 		end) as escaped
