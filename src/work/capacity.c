@@ -9,6 +9,7 @@
 enum {
 	UNADMITTED_MAX = 256, /* messages and jobs in memory that are not admitted */
 	ADOPTED_MAX = 256,    /* jobs at a time, so a late lane does not wait long */
+	JOBS_PER_USUAL_EVENT = 8,
 	BYTES_SPARE = BYTES_IN_MEMORY / 16,
 };
 
@@ -22,10 +23,13 @@ bool capacity_lacks_bytes(const struct holders *h)
 	return bytes_held(h) >= BYTES_IN_MEMORY;
 }
 
-/* An unpublished event counts like a job, so a broker that is down stops intake. */
+/* Some events are always on their way to the broker, and new jobs need not wait for them. Each
+ * further event counts like a job, so a broker that is down stops intake. */
 static int64_t n_free(const struct holders *h)
 {
-	const int64_t n_held = runs_admitted(h->runs) + publisher_count(h->publisher);
+	const int64_t n_usual = h->settings->in_flight / JOBS_PER_USUAL_EVENT;
+	const int64_t n_backlog = MAX(publisher_count(h->publisher) - n_usual, 0);
+	const int64_t n_held = runs_admitted(h->runs) + n_backlog;
 
 	return capacity_lacks_bytes(h) ? 0 : MAX(h->settings->in_flight - n_held, 0);
 }
