@@ -4,7 +4,7 @@
  * It prints MB a second of CPU time, for English and for the slowest known text. Each figure is the
  * best of several runs. `under` flags a rate under 10. This is a table to read, not a test.
  *
- *    make bench                       all checks
+ *    build/bench/bench_check          all checks
  *    build/bench/bench_check commas   those with the word in their name, for each text
  *
  * The speed of a regex depends on its pattern. The table uses one that finds nothing.

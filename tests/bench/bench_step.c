@@ -6,7 +6,7 @@
  * time relative to SHA-256 of 1 MiB in the same run; use it to compare machines or versions. Run it
  * in the root of the repository. This is a table to read, not a test.
  *
- *    make bench                    all cases
+ *    build/bench/bench_step        all cases
  *    build/bench/bench_step diff   those with the word in their name
  *
  * A reply takes up to three turns (work/run/run.c). The first parses it, the second makes a step of
