@@ -4,7 +4,7 @@
  */
 #include "base/decimal.h"
 #include "base/field.h"
-#include "base/os/clock.h"
+#include "base/timestamp.h"
 
 #include <ctype.h>
 
@@ -47,7 +47,7 @@ static bool read_date(struct field_reader *r, const struct field_row *row, const
 {
 	if (node->kind == NODE_LITERAL)
 		return str_to_int(node->text, INT64_MIN, INT64_MAX, member);
-	return time_read(arena_printf(r->a, "%sT00:00:00Z", node->text.p), member);
+	return timestamp_read(arena_printf(r->a, "%sT00:00:00Z", node->text.p), member);
 }
 
 static struct node *write_scaled(struct arena *a, const struct field_row *row, const void *member)

@@ -7,7 +7,7 @@
  */
 #include "cmd/shared/command.h"
 
-#include "base/os/clock.h"
+#include "base/timestamp.h"
 #include "cmd/shared/export.h"
 #include "loop/stop_reason.h"
 
@@ -132,8 +132,8 @@ static enum status open_cursor(struct pg *pg, const struct texts_query *query, s
 	struct buf since = BUF(TIME_BYTES_MAX), until = BUF(TIME_BYTES_MAX);
 	enum status status = pg_script(pg, begin, err);
 
-	time_write(&since, query->since_ms);
-	time_write(&until, query->until_ms);
+	timestamp_write(&since, query->since_ms);
+	timestamp_write(&until, query->until_ms);
 	if (status == ST_OK)
 		status = pg_query(pg, query->wants_missing ? missing_sql : texts_sql,
 				  (const char *const[]){query->batch, since.p, until.p}, 3, NULL,
@@ -193,8 +193,8 @@ static bool read_time(struct arena *a, const char *text, int64_t now_ms, int64_t
 	else if (strcmp(text, "yesterday") == 0)
 		*ms = today_ms - DAY_MS;
 	else
-		return time_read(str_c(text), ms) ||
-		       time_read(arena_printf(a, "%sT00:00:00Z", text), ms);
+		return timestamp_read(str_c(text), ms) ||
+		       timestamp_read(arena_printf(a, "%sT00:00:00Z", text), ms);
 	return true;
 }
 
@@ -202,7 +202,7 @@ static const char *time_text(struct arena *a, int64_t ms)
 {
 	struct buf text = BUF(TIME_BYTES_MAX);
 
-	time_write(&text, ms);
+	timestamp_write(&text, ms);
 	return arena_take(a, &text).p;
 }
 

@@ -4,7 +4,7 @@
  */
 #include "cmd/shared/command.h"
 
-#include "base/os/clock.h"
+#include "base/timestamp.h"
 #include "cmd/verify/trail.h"
 #include "loop/event.h"
 #include "trail/ask.h"
@@ -88,7 +88,7 @@ static int run(const struct command *self, const struct command_line *line)
 	if (scope.source && !scope.job)
 		return command_fail(self, EXIT_USAGE, "--source needs a job's id");
 	if (scope.month &&
-	    !time_read(arena_printf(line->a, "%s-01T00:00:00Z", scope.month), &month_ms))
+	    !timestamp_read(arena_printf(line->a, "%s-01T00:00:00Z", scope.month), &month_ms))
 		return command_fail(self, EXIT_USAGE, "--month: write it like 2026-12");
 	if (command_value(line, "results") &&
 	    cluster_open(settings->kafka_brokers, settings->kafka_option, settings->n_kafka_option,

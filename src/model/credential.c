@@ -13,6 +13,7 @@
 #include "base/os/clock.h"
 #include "base/os/file.h"
 #include "base/os/log.h"
+#include "base/timestamp.h"
 
 #include <ctype.h>
 #include <stdlib.h>
@@ -168,7 +169,7 @@ static bool read_expiry(const struct json *doc, int64_t *expires_ms)
 
 	*expires_ms = 0;
 	if (json_get_str(doc, "expires_at", &text))
-		return time_read(text, expires_ms);
+		return timestamp_read(text, expires_ms);
 	if (json_get_int(doc, "expires_at", 0, INT64_MAX / 1000, &s))
 		*expires_ms = s * 1000;
 	else if (json_get_int(doc, "expires_in", 0, INT32_MAX, &s))

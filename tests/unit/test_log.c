@@ -5,6 +5,7 @@
 #include "base/json.h"
 #include "base/os/clock.h"
 #include "base/os/log.h"
+#include "base/timestamp.h"
 
 #include <errno.h>
 #include <fcntl.h>
@@ -52,7 +53,7 @@ static const char *said_after_time(void)
 	int64_t at_ms;
 
 	assert_true(str_starts(str_c(line), "{\"at\":\""));
-	assert_true(time_read(str_sub(str_c(line), 7, 24), &at_ms));
+	assert_true(timestamp_read(str_sub(str_c(line), 7, 24), &at_ms));
 	assert_in_range(clock_unix_ms() - at_ms, 0, 5000);
 	return line + 7 + 24;
 }

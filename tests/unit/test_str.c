@@ -2,6 +2,7 @@
 #include "base/buf.h"
 #include "base/err.h"
 #include "base/os/clock.h"
+#include "base/timestamp.h"
 
 #include <setjmp.h>
 #include <stdarg.h>
@@ -229,7 +230,7 @@ static void a_time_is_read_to_the_millisecond(void **state)
 
 	for (size_t i = 0; i < sizeof(fine) / sizeof(fine[0]); i++) {
 		int64_t ms = -1;
-		assert_true(time_read(str_c(fine[i].text), &ms));
+		assert_true(timestamp_read(str_c(fine[i].text), &ms));
 		assert_int_equal(ms, fine[i].unix_ms);
 	}
 }
@@ -268,8 +269,8 @@ static void a_time_that_no_calendar_has_is_refused(void **state)
 	int64_t ms = 5;
 
 	for (size_t i = 0; i < sizeof(bad) / sizeof(bad[0]); i++)
-		assert_false(time_read(str_c(bad[i]), &ms));
-	assert_false(time_read(STR_OF("2026-11-30T12:00:00\0Z"), &ms));
+		assert_false(timestamp_read(str_c(bad[i]), &ms));
+	assert_false(timestamp_read(STR_OF("2026-11-30T12:00:00\0Z"), &ms));
 	assert_int_equal(ms, 5);
 }
 
@@ -277,7 +278,7 @@ static void check_written(int64_t unix_ms, const char *want)
 {
 	struct buf b = BUF(100);
 
-	time_write(&b, unix_ms);
+	timestamp_write(&b, unix_ms);
 	check_str(buf_view(&b), want);
 	buf_release(&b);
 }

@@ -5,6 +5,7 @@
 #include "base/os/log.h"
 #include "base/json.h"
 #include "base/os/clock.h"
+#include "base/timestamp.h"
 
 #include <errno.h>
 #include <poll.h>
@@ -74,7 +75,7 @@ void log_write(enum log_level level, const char *event, const struct log_field *
 		return;
 	json_open(&o, NULL, '{');
 	buf_puts(&b, "\"at\":\"");
-	time_write(&b, clock_unix_ms());
+	timestamp_write(&b, clock_unix_ms());
 	buf_putc(&b, '"');
 	o.comma = true;
 	json_put_str(&o, "level", str_c(level_names[level]));

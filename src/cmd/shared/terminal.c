@@ -3,8 +3,8 @@
  */
 #include "terminal.h"
 
-#include "base/os/clock.h"
 #include "base/text.h"
+#include "base/timestamp.h"
 
 #include <inttypes.h>
 #include <stdarg.h>
@@ -197,8 +197,8 @@ static void put_slot(struct terminal *term, const struct slot *slot)
 		put_integer(&cell.text, json_int(slot->value), slot);
 	else if (json_kind(slot->value) != JSON_STRING)
 		buf_str(&cell.text, slot->instead);
-	else if (slot->is_time && time_read(json_str(slot->value), &unix_ms))
-		time_write(&cell.text, unix_ms);
+	else if (slot->is_time && timestamp_read(json_str(slot->value), &unix_ms))
+		timestamp_write(&cell.text, unix_ms);
 	else
 		terminal_line(&cell, slot->max_bytes ? str_cut(json_str(slot->value),
 							       (size_t)slot->max_bytes)

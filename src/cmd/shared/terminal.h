@@ -67,7 +67,7 @@ void terminal_text_end(struct terminal *);
  *	{key.12}    the first 12 bytes of a text
  *	{key/6}     an integer with 6 decimals, such as micro-USD as USD
  *	{key#call}  "1 call" or "2 calls"
- *	{key@}      a PostgreSQL timestamp, written as time_write() does
+ *	{key@}      a PostgreSQL timestamp, written as timestamp_write() does
  *	[...]       left out if a member in it is null, 0, "" or absent
  *	*...*       bold
  */

@@ -6,9 +6,9 @@
  */
 #include "loop/job.h"
 
-#include "base/os/clock.h"
 #include "base/suggest.h"
 #include "base/text.h"
+#include "base/timestamp.h"
 #include "check/entity/facts.h"
 #include "check/text/locale.h"
 #include "loop/content.h"
@@ -227,7 +227,7 @@ static enum dead_reason read_not_after(const struct json *body, struct job *job,
 {
 	struct str time;
 
-	if (json_get_str(body, "not_after", &time) && !time_read(time, &job->not_after_ms))
+	if (json_get_str(body, "not_after", &time) && !timestamp_read(time, &job->not_after_ms))
 		return out_of_range("not_after", "a time like 2026-11-30T12:00:00Z (RFC 3339)",
 				    err);
 	return DEAD_NONE;

@@ -6,7 +6,7 @@
  */
 #include "loop/event.h"
 
-#include "base/os/clock.h"
+#include "base/timestamp.h"
 #include "check/text/similarity.h"
 
 enum { TIME_BYTES_MAX = 64 };
@@ -51,7 +51,7 @@ void event_put_time(struct json_out *o, const char *key, int64_t unix_ms)
 {
 	struct buf text = BUF(TIME_BYTES_MAX);
 
-	time_write(&text, unix_ms);
+	timestamp_write(&text, unix_ms);
 	json_put_str(o, key, buf_view(&text));
 	buf_release(&text);
 }

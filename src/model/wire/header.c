@@ -3,7 +3,7 @@
  */
 #include "parts.h"
 
-#include "base/os/clock.h"
+#include "base/timestamp.h"
 
 #include <ctype.h>
 #include <stdio.h>
@@ -67,7 +67,7 @@ static bool read_http_date(struct str s, int64_t *unix_ms)
 	if (!str_is(s, expected) || month_at < 0 || month_at % 3 != 0)
 		return false;
 	snprintf(iso, sizeof(iso), "%.4s-%02d-%.2sT%.8sZ", year, (int)month_at / 3 + 1, day, time);
-	return time_read(str_c(iso), unix_ms);
+	return timestamp_read(str_c(iso), unix_ms);
 }
 
 int64_t http_retry_after_ms(struct str headers, int64_t received_ms)
