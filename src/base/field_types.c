@@ -46,7 +46,7 @@ static bool read_date(struct field_reader *r, const struct field_row *row, const
 		      void *member)
 {
 	if (node->kind == NODE_LITERAL)
-		return str_to_int(node->text, INT64_MIN, INT64_MAX, member);
+		return str_to_int(node->text, 0, INT64_MAX, member);
 	return timestamp_read(arena_printf(r->a, "%sT00:00:00Z", node->text.p), member);
 }
 

@@ -4,6 +4,8 @@
  */
 #include "base/node.h"
 
+enum { SHOWN_KEY_BYTES_MAX = 64 };
+
 struct node *node_new(struct arena *a, enum node_kind kind, struct str text)
 {
 	struct node *node = arena_array(a, struct node, 1);
@@ -67,10 +69,14 @@ void node_put_path(const struct node *node, struct buf *out)
 	if (!node->parent)
 		return;
 	node_put_path(node->parent, out);
-	if (node->parent->kind == NODE_LIST)
+	if (node->parent->kind == NODE_LIST) {
 		buf_printf(out, "[%d]", node->index);
-	else
-		buf_printf(out, "%s%.*s", node->parent->parent ? "." : "", STR_ARG(node->key));
+		return;
+	}
+	/* A job chooses its own keys. A long one would leave no space for what is wrong. */
+	const struct str key = str_cut(node->key, SHOWN_KEY_BYTES_MAX);
+	buf_printf(out, "%s%.*s%s", node->parent->parent ? "." : "", STR_ARG(key),
+		   key.n < node->key.n ? "..." : "");
 }
 
 void node_put_place(const struct node *node, struct buf *out)

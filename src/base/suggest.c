@@ -36,10 +36,14 @@ static size_t distance(struct str a, struct str b)
 
 void suggest_offer(struct suggest *s, struct str word)
 {
+	const size_t most = s->wanted.n < BYTES_PER_EDIT ? 1 : s->wanted.n / BYTES_PER_EDIT;
+
 	if (s->wanted.n > WORD_BYTES_MAX || word.n > WORD_BYTES_MAX)
 		return;
-	size_t d = distance(s->wanted, word);
-	size_t most = s->wanted.n < BYTES_PER_EDIT ? 1 : s->wanted.n / BYTES_PER_EDIT;
+	/* The distance is at least the difference in length. This keeps many long words cheap. */
+	if (s->wanted.n > word.n + most || word.n > s->wanted.n + most)
+		return;
+	const size_t d = distance(s->wanted, word);
 	if (d > most || (s->best.p && d >= s->distance))
 		return;
 	s->best = word;

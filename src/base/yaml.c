@@ -140,7 +140,7 @@ static enum status read_map(struct reader *r, int depth, struct node *map)
 static enum status read_node(struct reader *r, int depth, struct node *node)
 {
 	if (depth == DEPTH_MAX)
-		return fail_here(r, "more than 32 levels");
+		return fail_here(r, arena_printf(r->arena, "more than %d levels", DEPTH_MAX).p);
 	node->source = r->source;
 	node->line = (int)r->event.start_mark.line + 1;
 	switch (r->event.type) {

@@ -10,13 +10,15 @@
 #include "model/wire/wire.h"
 
 enum { MODELS_JSON_BYTES_MAX = 16 << 20 };
+/* The default price of a cache write is a quarter more than input, and it must fit its row too. */
+enum { PRICE_USD_MAX = 10000, CACHE_WRITE_USD_MAX = PRICE_USD_MAX + PRICE_USD_MAX / 4 };
 
 static const struct field_type as_wire, as_price;
 
 /* clang-format off */
 #define MODEL(member) MEMBER(struct model, member)
-#define USD(member) MEMBER(struct price, member), .stored_key = #member, .scale = ONE_USD, \
-	RANGE(ONE_USD / 1000, 10000 * ONE_USD), .unit = "USD per million tokens"
+#define USD(member, most) MEMBER(struct price, member), .stored_key = #member, .scale = ONE_USD, \
+	RANGE(ONE_USD / 1000, (most) * ONE_USD), .unit = "USD per million tokens"
 
 static const struct field_row price_rows[] = {
 	{"valid_from", &as_date, "The first day of this price (UTC). Order the prices by it.",
@@ -25,15 +27,16 @@ static const struct field_row price_rows[] = {
 	 "This price holds for the whole call if its input is longer. Each day begins with 0.",
 	 MEMBER(struct price, over_prompt_tokens), .fallback = "0", RANGE(0, ROW_TOKENS_MAX),
 	 .unit = "tokens"},
-	{"in_usd_per_mtok", &as_decimal, "The price of input.", USD(in), .required = true},
+	{"in_usd_per_mtok", &as_decimal, "The price of input.", USD(in, PRICE_USD_MAX),
+	 .required = true},
 	{"cached_usd_per_mtok", &as_decimal,
 	 "The price of input from the provider's cache. Without it, the price of input counts.",
-	 USD(cached)},
+	 USD(cached, PRICE_USD_MAX)},
 	{"cache_write_usd_per_mtok", &as_decimal,
 	 "The price of input that is written to the cache. Without it, a quarter more than input.",
-	 USD(cache_write)},
+	 USD(cache_write, CACHE_WRITE_USD_MAX)},
 	{"out_usd_per_mtok", &as_decimal, "The price of output, reasoning included.",
-	 USD(out), .required = true},
+	 USD(out, PRICE_USD_MAX), .required = true},
 	{0},
 };
 
@@ -136,7 +139,7 @@ static bool read_price(struct field_reader *r, const struct field_row *row, cons
 	if (price->cached < 0)
 		price->cached = price->in;
 	if (price->cache_write < 0)
-		price->cache_write = price->in + (price->in + 3) / 4;
+		price->cache_write = price->in + (price->in + 3) / 4; /* rounded up */
 	return true;
 }
 

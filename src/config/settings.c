@@ -276,6 +276,13 @@ static void set_key(struct field_reader *r, struct node *root, struct str key, c
 	*source = from;
 	key = arena_str(a, key);
 	for (int i = 0; i < DOTS_MAX && str_has(key, ".") && str_part(&key, ".", &section); i++) {
+		const struct node *given = node_get(map, section);
+
+		if (given && given->kind != NODE_MAP && given->kind != NODE_NULL)
+			field_refuse(r, given, NULL,
+				     "it is not a map, so %s cannot set a key in it; "
+				     "change one of them",
+				     source->name);
 		node_merge(a, map, arena_str(a, section),
 			   &(struct node){.kind = NODE_MAP, .source = source});
 		map = node_get(map, section);

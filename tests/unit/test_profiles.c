@@ -156,6 +156,19 @@ static void a_stored_version_is_read_back_exactly(void **state)
 	profiles_free(profiles);
 }
 
+static void a_price_that_follows_from_the_highest_is_read_back(void **state)
+{
+	run("rm draftmill.yaml && echo '{providers: {p: }, models: {m: {id: m, provider: p, prices: "
+	    "[{valid_from: 2026-01-01, in_usd_per_mtok: 10000, out_usd_per_mtok: 1}]}}}' "
+	    ">draftmill.yaml");
+	read_settings(NULL, 0);
+	run("echo '{mode: oneshot, models: {generator: m}, limits: {micro_usd: 1}, "
+	    "categories: [fact]}' >profiles/note.yaml");
+	struct profiles *profiles = open_all();
+	assert_non_null(profile_read(a, profiles_at(profiles, 0)->json, &(struct faults){0}));
+	profiles_free(profiles);
+}
+
 static void a_role_may_have_another_prompt(void **state)
 {
 	struct profiles *profiles = open_note("prompts:\n  critic: critic-sources\n");
@@ -563,6 +576,7 @@ int main(void)
 	const struct CMUnitTest tests[] = {
 		TEST(the_shipped_profile_is_fine),
 		TEST(a_stored_version_is_read_back_exactly),
+		TEST(a_price_that_follows_from_the_highest_is_read_back),
 		TEST(a_role_may_have_another_prompt),
 		TEST(what_is_left_out_has_its_default),
 		TEST(scalars_have_the_type_of_their_key),

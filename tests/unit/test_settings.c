@@ -232,6 +232,16 @@ static void a_secret_of_the_broker_comes_from_the_environment_alone(void **state
 	unsetenv("DRAFTMILL_KAFKA_OPTIONS_SASL_PASSWORD");
 }
 
+static void a_variable_does_not_hide_a_section_that_is_no_map(void **state)
+{
+	setenv("DRAFTMILL_DATABASE_CONNINFO", "dbname=x", 1);
+	assert_fault("database: postgres://me:hush@host\n", 1,
+		     "database: it is not a map, so environment variable "
+		     "DRAFTMILL_DATABASE_CONNINFO cannot set a key in it; change one of them");
+	assert_int_equal(read_text("database:\n"), 0);
+	unsetenv("DRAFTMILL_DATABASE_CONNINFO");
+}
+
 /* A script may have forgotten to fill the variable. */
 static void an_empty_address_is_refused(void **state)
 {
@@ -500,6 +510,7 @@ int main(void)
 		TEST(topics_are_a_list_with_the_prefix_put_before),
 		TEST(a_topic_has_one_use),
 		TEST(a_secret_of_the_broker_comes_from_the_environment_alone),
+		TEST(a_variable_does_not_hide_a_section_that_is_no_map),
 		TEST(an_empty_address_is_refused),
 		TEST(unknown_keys_come_with_place_and_suggestion),
 		TEST(values_of_a_wrong_type_are_shown),

@@ -1,0 +1,181 @@
+/* tests/unit/test_field.c - the one reader and writer of configuration, on a table of its own. */
+#include "base/field.h"
+#include "base/yaml.h"
+
+#include <setjmp.h>
+#include <stdarg.h>
+
+#include <cmocka.h>
+
+enum { TEXT_BYTES_MAX = 4096 };
+
+struct shop {
+	struct str name, note;
+	int64_t staff, price_milli, opened_ms, shelves;
+	bool is_open;
+	enum { SIZE_SMALL, SIZE_LARGE } size;
+	const struct str *tag;
+	int n_tag;
+};
+
+static const char *const sizes[] = {"small", "large", NULL};
+
+/* clang-format off */
+#define SHOP(member) MEMBER(struct shop, member)
+
+static const struct field_row store_rows[] = {
+	{"shelves", &as_integer, SHOP(shelves), .fallback = "7", RANGE(1, 9)},
+	{0},
+};
+
+static const struct field_row rows[] = {
+	{"name", &as_name, SHOP(name), .required = true, .max = 5},
+	{"staff", &as_integer, SHOP(staff), RANGE(1, 99), .unit = "people"},
+	{"price", &as_decimal, SHOP(price_milli), .fallback = "0.5", .scale = 1000, RANGE(10, 2000),
+	 .stored_key = "price_milli"},
+	{"opened", &as_date, SHOP(opened_ms)},
+	{"open", &as_bool, SHOP(is_open), .fallback = "true"},
+	{"size", &as_choice, SHOP(size), .fallback = "small", .choices = sizes},
+	{"tags", &as_text, LIST(struct shop, tag, n_tag), .max_items = 2, .is_unique = true,
+	 .has_commas = true},
+	{"store", &as_map, .rows = store_rows},
+	{"note", &as_line, SHOP(note), .form = FIELD_GIVEN},
+	{0},
+};
+/* clang-format on */
+
+static struct arena *a;
+static struct faults faults;
+static struct shop shop;
+
+static int set_up(void **state)
+{
+	a = arena_new();
+	return 0;
+}
+
+static int tear_down(void **state)
+{
+	arena_free(a);
+	return 0;
+}
+
+/* Reads YAML as the given form, or JSON as the stored form. It frees the tree at once, so the
+ * sanitizer notices a member that borrows from it. */
+static bool read_shop(const char *text, bool is_stored)
+{
+	static const struct node_source file = {.name = "f"};
+	struct field_reader r = {.a = a, .faults = &faults, .is_stored = is_stored};
+	struct arena *scratch = arena_new();
+	struct node *root;
+	struct json *doc;
+	struct err err;
+
+	faults = (struct faults){0};
+	shop = (struct shop){0};
+	if (is_stored) {
+		assert_int_equal(json_read(str_c(text), &doc, &err), JSON_FINE);
+		root = node_of_json(scratch, doc);
+		json_free(doc);
+	} else {
+		assert_int_equal(yaml_read(scratch, &file, str_c(text), &root, &err), ST_OK);
+	}
+	const bool is_valid = field_read(&r, rows, root, &shop);
+	arena_free(scratch);
+	return is_valid;
+}
+
+static const char *stored_shop(void)
+{
+	struct node *map = node_new(a, NODE_MAP, str_c(NULL));
+
+	assert_true(field_write(a, rows, &shop, map));
+	return node_to_json(a, map, TEXT_BYTES_MAX).p;
+}
+
+static void assert_fault(const char *text, bool is_stored, const char *want)
+{
+	assert_false(read_shop(text, is_stored));
+	assert_string_equal(faults.first.text, want);
+	assert_int_equal(faults.n, 1);
+}
+
+static void absent_keys_get_their_defaults_or_are_not_stored(void **state)
+{
+	assert_true(read_shop("name: x\nstaff: ''\nstore:\n", false));
+	assert_string_equal(stored_shop(),
+			    "{\"name\":\"x\",\"open\":true,\"opened\":0,\"price_milli\":500,"
+			    "\"size\":\"small\",\"store\":{\"shelves\":7}}");
+}
+
+static void the_stored_form_is_read_back_exactly(void **state)
+{
+	static const char stored[] =
+		"{\"name\":\"007\",\"open\":false,\"opened\":86400000,\"price_milli\":1250,"
+		"\"size\":\"large\",\"staff\":3,\"store\":{\"shelves\":9},\"tags\":[\"b\",\"true\"]}";
+
+	assert_true(read_shop("{name: 007, staff: 3, price: 1.25, opened: 1970-01-02, open: false, "
+			      "size: large, tags: 'b, true', store: {shelves: 9}, note: hi}",
+			      false));
+	assert_string_equal(shop.note.p, "hi");
+	assert_string_equal(stored_shop(), stored);
+	assert_true(read_shop(stored, true));
+	assert_string_equal(stored_shop(), stored);
+	assert_null(shop.tag[shop.n_tag].p);
+}
+
+static void a_fault_names_the_place_and_the_fix(void **state)
+{
+	static const char *const cases[][2] = {
+		{"staff: 100",
+		 "staff: \"100\" does not fit; give an integer from 1 to 99 (people)"},
+		{"price: 0.001", "price: \"0.001\" does not fit; give a decimal from 0.01 to 2"},
+		{"opened: 2026-02-30",
+		 "opened: \"2026-02-30\" does not fit; give a date, as 2026-12-01"},
+		{"open: yes", "open: \"yes\" does not fit; give true or false"},
+		{"size:", "size: an empty value does not fit; give small or large"},
+		{"tags: [a, a]", "tags[1]: \"a\" is there twice; name it once"},
+		{"tags: [a, b, c]",
+		 "tags: this list does not fit; give a list of at most 2 items, each a text"},
+		{"store: secret", "store: a single value does not fit; give a map"},
+		{"store: {shelfes: 1}", "store.shelfes: unknown; did you mean shelves"},
+		{"zzz: 1", "zzz: unknown; leave it out"},
+	};
+
+	for (size_t i = 0; i < sizeof(cases) / sizeof(*cases); i++)
+		assert_fault(arena_printf(a, "name: x\n%s", cases[i][0]).p, false,
+			     arena_printf(a, "f:2: %s", cases[i][1]).p);
+	assert_fault("", false, "f:1: name: missing; give a name of a-z 0-9 - _, at most 5 bytes");
+	assert_false(read_shop("{name: toolong, staff: 0, zzz: 1}", false));
+	assert_int_equal(faults.n, 3);
+}
+
+static void json_keeps_its_types_and_the_stored_form_its_keys(void **state)
+{
+	assert_fault("{\"name\":\"x\",\"open\":\"true\"}", true,
+		     "open: \"true\" does not fit; give true or false");
+	assert_fault("{\"name\":\"x\",\"tags\":[1]}", true, "tags[0]: 1 does not fit; give a text");
+	assert_fault("{\"name\":\"x\",\"note\":\"y\"}", true, "note: unknown; leave it out");
+	assert_fault("{\"name\":\"x\",\"opened\":-1}", true,
+		     "opened: -1 does not fit; give a date, as 2026-12-01");
+}
+
+/* A job chooses the keys of its own checks. */
+static void a_long_key_does_not_push_the_fix_out_of_the_message(void **state)
+{
+	assert_fault(arena_printf(a, "{\"name\":\"x\",\"%01000d\":1}", 0).p, true,
+		     arena_printf(a, "%064d...: unknown; leave it out", 0).p);
+}
+
+int main(void)
+{
+	const struct CMUnitTest tests[] = {
+		cmocka_unit_test(absent_keys_get_their_defaults_or_are_not_stored),
+		cmocka_unit_test(the_stored_form_is_read_back_exactly),
+		cmocka_unit_test(a_fault_names_the_place_and_the_fix),
+		cmocka_unit_test(json_keeps_its_types_and_the_stored_form_its_keys),
+		cmocka_unit_test(a_long_key_does_not_push_the_fix_out_of_the_message),
+	};
+
+	return cmocka_run_group_tests(tests, set_up, tear_down);
+}
