@@ -31,7 +31,7 @@ struct profile_arm {
 struct profile_file {
 	struct str name;	       /* without .yaml; it is the profile's name too */
 	const struct profile *profile; /* without its arms; NULL: the file has faults */
-	const char *fault;	       /* the first fault, if the caller has not told it */
+	const char *fault;	       /* the first fault, if nobody has been told of it */
 	struct profile_arm *arm;       /* no two have the same name or hash */
 	int n_arm;		       /* 0, or 2..ARMS_MAX */
 };

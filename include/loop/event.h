@@ -49,6 +49,8 @@ const struct event_kind *event_kind_at(int i); /* NULL past the end */
 /* Members as all events write them: an absent text is left out, and a time is RFC 3339 in UTC. */
 void event_put_some(struct json_out *, const char *key, struct str);
 void event_put_time(struct json_out *, const char *key, int64_t unix_ms);
+/* Writes the member `job`: its identity and its labels. */
+void event_put_job(struct json_out *, const struct job_row *);
 
 /* UUIDv5 over the canonical fields source, id, revision, kind, n, and the round unless it is 0.
  * It is the same after a restore. */

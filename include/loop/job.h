@@ -87,6 +87,9 @@ enum dead_reason job_bind(struct job *, const struct profile *, struct err *err)
 /* What the job and its profile state, for the checks (check/entity/facts.h). It lives in @a. */
 struct facts *job_facts(struct arena *a, const struct job *, const struct profile *);
 
+/* Returns the tags as a JSON array in @a, or the absent string if there are none. */
+struct str job_tags_json(struct arena *a, const struct job *);
+
 /* The key that makes a job unique: the first 128 bits of SHA-256 over "draftmill/job_key/1",
  * source, id, revision, and the round unless it is 0. */
 void job_key(const struct job *, uint8_t out[UUID_BYTES]);

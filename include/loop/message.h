@@ -63,8 +63,8 @@ struct message {
 	struct json *doc;	 /* json_free() it; NULL after a failure */
 	const struct json *body; /* the job: doc itself, or its `data` */
 	struct str source, id;	 /* from the CloudEvent; absent if it has none */
-	struct str
-		attributes; /* the other attributes as a JSON object with sorted keys; or absent */
+	/* The other attributes, as a JSON object with sorted keys. Absent: there are none. */
+	struct str attributes;
 	struct str traceparent; /* of W3C Trace Context; absent if there is no valid one */
 };
 

@@ -6,11 +6,11 @@
  *
  * A rule is {variable, one_of, stakes}. It holds if the variable's value is one of the texts,
  * compared by text_fold() and without white space at the ends. It also holds for a value too long
- * to judge, because a person's look costs less than a wrong `low`.
+ * to judge, because a review costs less than a wrong `low`.
  *
  * The stakes are settled when the job arrives, and stored with it. job.stakes_by is "job",
- * "profile", or the first rule that set them: "stakes_rules[0] audience", perhaps followed by ",
- * not judged".
+ * "profile", or the first rule that set them, as "stakes_rules[0] audience". For a value that is
+ * too long it is "stakes_rules[0] audience, not judged".
  */
 #ifndef LOOP_STAKES_H
 #define LOOP_STAKES_H

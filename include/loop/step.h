@@ -79,9 +79,9 @@ struct span draft_part(const struct draft *, int i);
 
 /* What became of a refiner's reply, see loop/fix.h. */
 struct refinement {
-	int n_places; /* that were asked for; 0: the whole text was */
+	int n_places; /* that were asked for; 0 for the whole text */
 	int n_edits;  /* that were taken */
-	/* Why not all was taken: "form", "unchanged", "entity" or "check:NAME". Absent: all was. */
+	/* Why an edit was refused: "form", "unchanged", "entity" or "check:NAME"; or absent. */
 	struct str rejected;
 };
 
@@ -110,7 +110,7 @@ struct comparison {
 	int first_no; /* the draft that was shown first, 0 or 1 */
 	enum better better;
 	struct str reasons; /* absent if none */
-	struct str fault;   /* why invalid; else absent */
+	struct str fault;   /* why it is invalid, or absent */
 };
 
 /* The candidate that the loop goes on with, see loop/compare.h. */
@@ -120,7 +120,7 @@ struct choice {
 };
 
 /* What keeps a call's max_output_tokens from being higher. */
-enum capped_by { CAPPED_BY_PROFILE, CAPPED_BY_ROW, CAPPED_BY_TOKENS, CAPPED_BY_MONEY };
+enum capped_by { CAPPED_BY_PROFILE, CAPPED_BY_MODEL, CAPPED_BY_TOKENS, CAPPED_BY_MONEY };
 
 /* One question to a model or a tool. It gets at most one stored reply, ever. */
 struct call {
@@ -165,7 +165,7 @@ struct loop_output {
 	const struct comparison *comparison; /* read by this step, or NULL */
 	const struct choice *choice;	     /* made by this step, or NULL */
 	enum role role;			     /* of the call that the fact is about, or ROLE_NONE */
-	const struct model *model;	     /* asked by it, or NULL */
+	const struct model *model;	     /* that this call asked, or NULL */
 	int64_t cost_micro_usd;		     /* charged by this step */
 	const struct call *call;	     /* to be sent once stored, or NULL */
 	bool finished;

@@ -27,7 +27,7 @@ enum status credential_open(struct reactor *, const struct provider *, bool wait
 			    struct credential **out, struct err *err) MUST_CHECK;
 
 /* Checks the provider's variables and files as credential_open() does, but runs no command. */
-enum status credential_look(const struct provider *, struct err *err) MUST_CHECK;
+enum status credential_check(const struct provider *, struct err *err) MUST_CHECK;
 
 /* Adds a reference. Each reference needs a credential_close(), which accepts NULL. */
 struct credential *credential_hold(struct credential *);

@@ -11,7 +11,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 
-enum { FIRST_CHUNK_BYTES = 4 << 10, LAST_CHUNK_BYTES = 64 << 10 };
+enum { FIRST_CHUNK_BYTES = 4 << 10, CHUNK_BYTES_MAX = 64 << 10 };
 
 struct chunk {
 	struct chunk *next;
@@ -22,7 +22,7 @@ struct chunk {
 struct arena {
 	struct chunk *chunk; /* the one being filled, then all others */
 	size_t next_bytes;   /* size of the next chunk, with its header */
-	size_t bytes;
+	size_t bytes;	     /* all that it has taken from malloc() */
 };
 
 struct arena *arena_new(void)
@@ -50,21 +50,21 @@ void arena_free(struct arena *a)
  * the current chunk is not lost. */
 static struct chunk *add_chunk(struct arena *a, size_t size)
 {
-	bool own = size > a->next_bytes - sizeof(struct chunk);
-	size_t bytes = own ? sizeof(struct chunk) + size : a->next_bytes;
+	bool is_large = size > a->next_bytes - sizeof(struct chunk);
+	size_t bytes = is_large ? sizeof(struct chunk) + size : a->next_bytes;
 	struct chunk *c = mem_must(malloc(bytes));
 
 	a->bytes += bytes;
 	c->used = 0;
 	c->size = bytes - sizeof(*c);
-	if (own && a->chunk) {
+	if (is_large && a->chunk) {
 		c->next = a->chunk->next;
 		a->chunk->next = c;
 		return c;
 	}
 	c->next = a->chunk;
 	a->chunk = c;
-	if (!own && a->next_bytes < LAST_CHUNK_BYTES)
+	if (!is_large && a->next_bytes < CHUNK_BYTES_MAX)
 		a->next_bytes *= 2;
 	return c;
 }

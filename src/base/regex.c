@@ -9,7 +9,8 @@
 #include <pcre2.h>
 
 enum { MATCH_LIMIT = 1000000, DEPTH_LIMIT = 10000, HEAP_LIMIT_KIB = 20 << 10 };
-enum { STEP_WORK = 64, CALL_WORK = 400 };
+enum { STEP_WORK = 64, CALL_WORK = 400 }; /* for each item tried, and for each search */
+enum { ERROR_BYTES_MAX = 200 };
 enum { SPANS = 2 }; /* the whole match and the first group */
 
 static void *allocate(size_t size, void *arena)
@@ -17,6 +18,7 @@ static void *allocate(size_t size, void *arena)
 	return arena_alloc(arena, size);
 }
 
+/* It stands for free(). The arena frees all at once. */
 static void leave_to_arena(void *p, void *arena)
 {
 }
@@ -26,7 +28,7 @@ static enum status compile(struct arena *a, struct str pattern, uint32_t options
 {
 	pcre2_general_context *memory = pcre2_general_context_create(allocate, leave_to_arena, a);
 	pcre2_compile_context *context = pcre2_compile_context_create(memory);
-	char why[200];
+	char why[ERROR_BYTES_MAX];
 	int error;
 	uint32_t n_group;
 	size_t at;
@@ -74,7 +76,7 @@ static int count_work(pcre2_callout_block *step, void *data)
 	return *walk->work > walk->work_max ? PCRE2_ERROR_MATCHLIMIT : 0;
 }
 
-static void copy_match(pcre2_match_data *found, int n, struct span match[2])
+static void copy_match(pcre2_match_data *found, int n, struct span match[SPANS])
 {
 	const size_t *end = pcre2_get_ovector_pointer(found);
 
@@ -86,7 +88,7 @@ static void copy_match(pcre2_match_data *found, int n, struct span match[2])
 }
 
 enum regex_result regex_find(const struct regex *regex, struct str text, size_t from, int64_t *work,
-			     int64_t work_max, struct span match[2], struct err *why)
+			     int64_t work_max, struct span match[SPANS], struct err *why)
 {
 	pcre2_match_context *limits = mem_must(pcre2_match_context_create(NULL));
 	pcre2_match_data *found = mem_must(pcre2_match_data_create(SPANS, NULL));

@@ -51,8 +51,8 @@ static bool has_edge(const struct pass *p, int64_t size, const struct span *plac
 
 /* The grapheme that ends at @end became the next @size folded bytes. This records it for each span
  * that begins or ends there. */
-static void note(const struct pass *p, size_t end, int64_t size, const struct span *place,
-		 struct span *found, int n)
+static void record_edges(const struct pass *p, size_t end, int64_t size, const struct span *place,
+			 struct span *found, int n)
 {
 	const int64_t from = p->folded_at, to = from + size;
 
@@ -66,15 +66,15 @@ static void note(const struct pass *p, size_t end, int64_t size, const struct sp
 }
 
 /* Advances to @end, grapheme by grapheme. */
-static bool walk_slowly(struct pass *p, size_t end, const struct span *place, struct span *found,
-			int n)
+static bool walk_graphemes(struct pass *p, size_t end, const struct span *place, struct span *found,
+			   int n)
 {
 	while (p->at < end) {
 		const size_t next = text_grapheme_end(p->text, p->at);
 		const int64_t size = folded_size(p, next);
 		if (size < 0)
 			return false;
-		note(p, next, size, place, found, n);
+		record_edges(p, next, size, place, found, n);
 		p->at = next;
 		p->folded_at += size;
 	}
@@ -94,7 +94,7 @@ static bool walk(struct pass *p, size_t max, const struct span *place, struct sp
 		if (size >= 0 && !has_edge(p, size, place, n)) {
 			p->at = end;
 			p->folded_at += size;
-		} else if (!walk_slowly(p, end, place, found, n)) {
+		} else if (!walk_graphemes(p, end, place, found, n)) {
 			return false;
 		}
 	}

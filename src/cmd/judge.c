@@ -76,7 +76,7 @@ static const char texts_sql[] =
 enum { COLUMN_ID, COLUMN_PAYLOAD, COLUMN_SHA, COLUMN_PROFILE, COLUMN_TEXT, COLUMN_FIELDS };
 
 /* The loop's cost is that of all steps after the first draft, as in the panel of costs. The last
- * round's cost is that of all steps after the last critique of the earlier draft. */
+ * iteration's cost is that of all steps after the last critique of the earlier draft. */
 static const char summary_sql[] = WITH_SAMPLE
 	", judged as (select v.*, (select sum(cost_micro_usd) from draftmill.step s"
 	"   where s.job_no = v.job_no and s.step_no > case v.kind when 'loop'"
@@ -353,7 +353,7 @@ static enum status buy_verdicts(struct judge *judge, struct json **summary, stru
 
 /* ---- what a person reads ---- */
 
-/* Ties alone never settle a win rate. They do show that a round seldom helps. */
+/* Ties alone never settle a win rate. They do show that an iteration seldom helps. */
 enum { SELDOM_PERMILLE = 100 };
 
 static void put_pairs(struct terminal *term, const struct json *pairs, const char *heading)

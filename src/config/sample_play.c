@@ -37,8 +37,8 @@ static void put_marks(struct json_out *o, const struct profile *p)
 	json_close(o, '}');
 }
 
-/* Completes a sample's reply to what the call asks for. No file can know the key. */
-static struct str in_form(const struct play *play, const struct call *c, struct str text)
+/* Completes a sample's reply to what the call asks for. A file cannot know the call's key. */
+static struct str complete_reply(const struct play *play, const struct call *c, struct str text)
 {
 	const struct profile *p = loop_history(play->loop)->profile;
 	const bool is_object = str_starts(text, "{");
@@ -61,8 +61,8 @@ static struct str in_form(const struct play *play, const struct call *c, struct 
 	return arena_take(play->a, &reply);
 }
 
-/* Makes a complete reply of the sample's next text. */
-static void answer(const struct play *play, const struct call *c, struct fact *out)
+/* Makes the fact of a reply from the sample's next text. */
+static void reply_fact(const struct play *play, const struct call *c, struct fact *out)
 {
 	const struct sample_reply *r = &play->sample->reply[play->n_used];
 
@@ -70,7 +70,7 @@ static void answer(const struct play *play, const struct call *c, struct fact *o
 			     .at_ms = clock_unix_ms(),
 			     .call_no = c->no,
 			     .reply = {.class = REPLY_complete,
-				       .text = in_form(play, c, r->text),
+				       .text = complete_reply(play, c, r->text),
 				       .model = c->model->id,
 				       .usage = {.in = PLAYED_IN_TOKENS, .out = PLAYED_OUT_TOKENS},
 				       .retry_after_ms = -1}};
@@ -86,7 +86,7 @@ static bool next_fact(const struct play *play, struct fact *out)
 	const struct sample *s = play->sample;
 
 	if (play->n_used < s->n_reply && open->role == s->reply[play->n_used].role) {
-		answer(play, open, out);
+		reply_fact(play, open, out);
 		return true;
 	}
 	buf_printf(play->difference, "the %s is asked (call %d), ", role_names[open->role],
@@ -203,19 +203,19 @@ bool sample_play(const struct profiles *profiles, const struct profile *profile,
 {
 	struct arena *a = arena_new();
 	struct play play = {.a = a, .sample = s, .difference = difference};
-	struct profile in_json = *profile;
+	struct profile with_schema = *profile;
 	struct job job;
 	struct err err;
 
 	for (int i = 0; i < N_ROLES; i++)
-		in_json.model[i].schema_mode = SCHEMA_MODE_JSON_SCHEMA;
+		with_schema.model[i].schema_mode = SCHEMA_MODE_JSON_SCHEMA;
 	if (job_read(a, &(struct record){.value = s->job}, profiles_job_schema(profiles), &job,
 		     &err) != DEAD_NONE ||
 	    job_bind(&job, profile, &err) != DEAD_NONE) {
 		buf_puts(difference, err.text);
 	} else {
 		play.job = &job;
-		play.loop = loop_new(a, &job, &in_json);
+		play.loop = loop_new(a, &job, &with_schema);
 		if (play_through(&play))
 			compare(&play);
 		else

@@ -60,7 +60,7 @@ void cap_fit(const struct history *history, int64_t by_tokens, int64_t by_money,
 	}
 	if (cap >= ceiling) {
 		cap = ceiling;
-		call->capped_by = CAPPED_BY_ROW;
+		call->capped_by = CAPPED_BY_MODEL;
 	}
 	call->max_output_tokens = cap;
 }
@@ -112,7 +112,7 @@ bool cap_widen(const struct history *history, const struct reply *reply, struct 
 
 	call->needs_ceiling = left_for_text < text / 2;
 	call->min_output_tokens = call->max_output_tokens + text;
-	return call->capped_by != CAPPED_BY_ROW;
+	return call->capped_by != CAPPED_BY_MODEL;
 }
 
 /* ---- time ---- */
@@ -146,8 +146,8 @@ static struct str in_profile(const struct history *history, const char *section,
 			    STR_ARG(history->profile->name), (long long)value);
 }
 
-static struct str in_row(const struct history *history, const struct model *model, const char *key,
-			 int64_t value)
+static struct str in_model(const struct history *history, const struct model *model,
+			   const char *key, int64_t value)
 {
 	return arena_printf(history->arena, "models.%.*s.%s (settings: %lld)", STR_ARG(model->name),
 			    key, (long long)value);
@@ -173,9 +173,9 @@ static struct str output_cap_name(const struct history *history, const struct ca
 		return LIMIT(history, tokens);
 	case CAPPED_BY_MONEY:
 		return LIMIT(history, micro_usd);
-	case CAPPED_BY_ROW:
-		return in_row(history, call->model, "max_output_tokens",
-			      call->model->max_output_tokens);
+	case CAPPED_BY_MODEL:
+		return in_model(history, call->model, "max_output_tokens",
+				call->model->max_output_tokens);
 	default:
 		return in_profile(history, "output_tokens", role_names[call->role],
 				  history->profile->output_tokens[call->role]);
@@ -203,6 +203,6 @@ struct str cap_name(const struct history *history, enum stop_reason why, const s
 	if (why == STOP_max_iterations && history->job->limits.iterations < ITERATIONS_MAX)
 		return LIMIT(history, iterations);
 	if (why == STOP_request_failed && timed_out(last, fact))
-		return in_row(history, last->model, "timeout_ms", model_timeout_ms(last->model));
+		return in_model(history, last->model, "timeout_ms", model_timeout_ms(last->model));
 	return str_c(NULL);
 }

@@ -290,7 +290,7 @@ static enum status read_all(struct credential *credential, const struct provider
 	return status == ST_OK ? read_first(&credential->key, err) : status;
 }
 
-enum status credential_look(const struct provider *p, struct err *err)
+enum status credential_check(const struct provider *p, struct err *err)
 {
 	struct credential credential = {0};
 	enum status status = read_all(&credential, p, err);

@@ -38,7 +38,7 @@ static struct str issues_json(struct arena *a, struct str message, struct str no
 		earlier = json_get(m.body, "issues");
 	json_open(&o, NULL, '[');
 	for (size_t i = 0; i < json_size(earlier); i++) {
-		json_put_raw(&o, NULL, STR_OF(""));
+		json_put_raw(&o, NULL, STR_OF("")); /* only the comma */
 		json_print(json_item(earlier, i), &json);
 	}
 	json_put_str(&o, NULL, note);
@@ -47,23 +47,23 @@ static struct str issues_json(struct arena *a, struct str message, struct str no
 	return arena_take(a, &json);
 }
 
-struct round round_after(struct arena *a, const struct case_ending *back, int64_t job_no,
+struct round round_after(struct arena *a, const struct case_ending *ending, int64_t job_no,
 			 int64_t worker_id)
 {
 	static const char *const members[] = {"draft", "issues", NULL};
-	const struct job_row *parent = back->job;
-	const struct str values[] = {draft_json(a, &back->text),
-				     issues_json(a, parent->payload, back->decision->note)};
+	const struct job_row *parent = ending->job;
+	const struct str values[] = {draft_json(a, &ending->text),
+				     issues_json(a, parent->payload, ending->decision->note)};
 	struct job_row job = *parent;
 	uint8_t key[UUID_BYTES];
 
 	job.job_no = job_no;
 	job.parent_no = parent->job_no;
 	job.round = parent->round + 1;
-	job.brought_draft = back->text.text.p != NULL;
+	job.brought_draft = ending->text.text.p != NULL;
 	job.payload = message_with_members(a, parent->payload, members, values);
 	job.worker_id = worker_id;
-	job.at_ms = back->at_ms;
+	job.at_ms = ending->at_ms;
 	arc4random_buf(job.salt, SALT_BYTES);
 	row_seal(&job_table, &job, job.salt, job.seal);
 	row_digest(&job_table, &job, NULL, job.hash);

@@ -48,7 +48,7 @@ static inline struct edit_case *edit_case_new(struct fuzz *f, const struct str p
 }
 
 /* Places are exactly the quoted bytes. Quotes that overlap are one place, quotes that touch are
- * two, and no place leaves its field. Quotes beyond FLAGS_MAX wait for the next round. */
+ * two, and no place leaves its field. Quotes beyond FLAGS_MAX wait for the next fix. */
 static inline void edit_check_places(struct fuzz *f, const struct fix *fix)
 {
 	enum { UNQUOTED, FIRST_BYTE, LATER_BYTE };

@@ -28,7 +28,7 @@ struct child_how {
 };
 
 /*
- * Is called once, never from within child_start(). The child is freed afterwards.
+ * It is called once, never from within child_start(). The child is freed afterwards.
  * ST_OK: @output is the whole standard output, and is valid during the call.
  * ST_DOWN: the command could not be started; see @why.
  * ST_INVALID: it did not exit with 0, or it passed a limit; see @why.

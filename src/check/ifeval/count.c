@@ -8,6 +8,9 @@
 
 #include "check/ifeval/punkt.h"
 
+enum { CASE_BIT = 0x20, OTHER_LETTER_BYTES_MAX = 3 };
+
+/* Counts one match, and keeps its place if it is the first one too many. */
 static void hit(struct count *c, size_t from, size_t to)
 {
 	if (c->n++ == c->max) {
@@ -24,8 +27,8 @@ static void hit_part(struct count *c, struct str part)
 
 static size_t find_char(struct str s, char c, size_t from)
 {
-	const char *hit = from < s.n ? memchr(s.p + from, c, s.n - from) : NULL;
-	return hit ? (size_t)(hit - s.p) : s.n;
+	const char *found = from < s.n ? memchr(s.p + from, c, s.n - from) : NULL;
+	return found ? (size_t)(found - s.p) : s.n;
 }
 
 /* ---- words ---- */
@@ -66,7 +69,7 @@ void count_capitals(struct count *c)
 }
 
 /* Returns the length of the start of @text that has as many code points as @folded. */
-static size_t as_many(struct str text, struct str folded)
+static size_t same_length(struct str text, struct str folded)
 {
 	size_t at = 0;
 
@@ -78,10 +81,10 @@ static size_t as_many(struct str text, struct str folded)
 void count_locate(struct str text, struct str folded, size_t at, size_t n, int64_t *out_at,
 		  int64_t *out_n)
 {
-	size_t from = as_many(text, str_sub(folded, 0, at));
+	size_t from = same_length(text, str_sub(folded, 0, at));
 
 	*out_at = (int64_t)from;
-	*out_n = (int64_t)as_many(str_sub(text, from, text.n), str_sub(folded, at, n));
+	*out_n = (int64_t)same_length(str_sub(text, from, text.n), str_sub(folded, at, n));
 }
 
 void count_word(struct count *c)
@@ -101,13 +104,13 @@ void count_word(struct count *c)
 /* The reference lowers the text first. That makes an i of U+0130, and a k of the Kelvin sign. */
 void count_letter(struct count *c)
 {
-	const char lower = (char)(c->word.p[0] | 0x20), upper = (char)(lower & ~0x20);
+	const char lower = (char)(c->word.p[0] | CASE_BIT), upper = (char)(lower & ~CASE_BIT);
 	const char *other = lower == 'i' ? "\u0130" : lower == 'k' ? "\u212A" : NULL;
 
 	for (size_t at = 0; at < c->text.n; at++) {
 		if (c->text.p[at] == lower || c->text.p[at] == upper)
 			hit(c, at, at + 1);
-		else if (other && str_starts(str_sub(c->text, at, 3), other))
+		else if (other && str_starts(str_sub(c->text, at, OTHER_LETTER_BYTES_MAX), other))
 			hit(c, at, at + strlen(other));
 	}
 }
@@ -147,7 +150,7 @@ void count_bullets(struct count *c)
 {
 	const struct str text = c->text;
 
-	for (size_t line = 0, end, taken = 0; line < text.n; line = end + 1) {
+	for (size_t line = 0, end, joined_end = 0; line < text.n; line = end + 1) {
 		size_t first = line, next = line;
 		end = find_char(text, '\n', line);
 		while (next < end && text_is_space(text_next(text, &next)))
@@ -155,9 +158,9 @@ void count_bullets(struct count *c)
 		if (first == end)
 			continue;
 		bool star = text.p[first] == '*' && first + 1 < text.n &&
-			    text.p[first + 1] != '*' && first >= taken;
+			    text.p[first + 1] != '*' && first >= joined_end;
 		if (star && first + 1 == end)
-			taken = find_char(text, '\n', end + 1);
+			joined_end = find_char(text, '\n', end + 1);
 		if (star || text.p[first] == '-')
 			hit(c, first, end);
 	}

@@ -137,7 +137,7 @@ static enum status check_provider(struct prober *prober, const struct profiles *
 		    ST_OK)
 			return ST_INVALID;
 		if (offline)
-			status = credential_look(provider, err);
+			status = credential_check(provider, err);
 		else if (!prober->credential)
 			status = credential_open(NULL, provider, true, &prober->credential, err);
 		if (status != ST_OK) {

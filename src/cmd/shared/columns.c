@@ -44,7 +44,7 @@ static bool is_draft(struct str name)
 }
 
 /* Without a draft, a column "issues" is a fact like any other. */
-static bool is_of_job(const struct columns *c, struct str name)
+static bool is_job_member(const struct columns *c, struct str name)
 {
 	return str_among(name, members) >= 0 || is_draft(name) ||
 	       (str_is(name, "issues") && c->has_draft);
@@ -54,7 +54,7 @@ static enum status add_target(struct columns *c, int field, struct str name, boo
 			      struct err *err)
 {
 	const bool is_member =
-		is_of_job(c, name) && (is_mapped || str_among(name, by_map_only) < 0);
+		is_job_member(c, name) && (is_mapped || str_among(name, by_map_only) < 0);
 
 	for (int i = 0; i < c->n_target; i++)
 		if (str_eq(c->target[i].name, name) && c->target[i].is_member == is_member)
@@ -126,7 +126,7 @@ static enum status add_column(struct arena *a, struct columns *c, int field, str
 	if (c->n_target > n_before)
 		return ST_OK;
 	/* --columns cannot drop the id or the language by oversight. */
-	const bool is_own = is_of_job(c, name) && str_among(name, by_map_only) < 0;
+	const bool is_own = is_job_member(c, name) && str_among(name, by_map_only) < 0;
 	if (!is_own && !is_chosen(c->form, own))
 		return ST_OK;
 	if (own.n == 0)
@@ -142,16 +142,16 @@ static enum status add_column(struct arena *a, struct columns *c, int field, str
 static enum status find_column(const struct columns *c, const char *option, struct str value,
 			       struct str column, struct err *err)
 {
-	struct suggest near = {.wanted = column};
+	struct suggest meant = {.wanted = column};
 
 	for (int i = 0; i < c->n_field; i++) {
 		if (str_eq(c->field[i], column))
 			return ST_OK;
-		suggest_offer(&near, c->field[i]);
+		suggest_offer(&meant, c->field[i]);
 	}
 	return err_set(err, ST_INVALID, "%s %.*s: the header has no such column%s%.*s%s", option,
-		       STR_ARG(value), near.best.p ? "; did you mean \"" : "", STR_ARG(near.best),
-		       near.best.p ? "\"?" : "");
+		       STR_ARG(value), meant.best.p ? "; did you mean \"" : "", STR_ARG(meant.best),
+		       meant.best.p ? "\"?" : "");
 }
 
 /* Fills c->field. Returns the surplus fields, in which each empty field is one NUL. */
@@ -228,7 +228,7 @@ enum status columns_check(const struct columns *c, const struct csv_row *row, st
 {
 	int n_filled = 0;
 
-	/* The second reading names a broken row. */
+	/* A broken row is reported later, when the rows become jobs. */
 	if (row->is_too_long || row->has_stray_quote || !split_fits(c, row))
 		return ST_OK;
 	for (const struct target *t = c->target; t < c->target + c->n_target; t++) {
@@ -278,18 +278,19 @@ void columns_tell(const struct columns *c, struct buf *out)
 		buf_puts(out, "; subject is the key for erasing, which the writer does not see");
 	if (str_row(STR_OF("profile"), c->target, c->n_target))
 		buf_puts(out, "; --profile holds only where the column profile is empty");
-	/* The rows go out now. Advice must not change their identity, or they go out twice. */
+	/* Without an id, a job's content is its identity. Whoever followed the advice below and
+	 * sent the file again would then make each job twice. */
 	if (!str_row(STR_OF("id"), c->target, c->n_target))
 		return;
 	for (int i = 0; i < c->n_target; i++) {
 		const struct str name = c->target[i].name;
-		struct suggest near = {.wanted = name};
+		struct suggest meant = {.wanted = name};
 
 		for (const char *const *m = offered; *m && !c->target[i].is_member; m++)
-			suggest_offer(&near, str_c(*m));
-		if (near.best.p)
+			suggest_offer(&meant, str_c(*m));
+		if (meant.best.p)
 			buf_printf(out, "; did you mean the job's own? --map %.*s=\"%.*s\"",
-				   STR_ARG(near.best), STR_ARG(name));
+				   STR_ARG(meant.best), STR_ARG(name));
 	}
 }
 

@@ -17,6 +17,8 @@
 
 #include <inttypes.h>
 
+enum { TAGS_JSON_BYTES_MAX = 64 << 10 };
+
 static enum dead_reason out_of_range(const char *field, const char *fits, struct err *err)
 {
 	return ERR_SET(err, DEAD_out_of_range, "#/%s: must be %s", field, fits);
@@ -442,6 +444,17 @@ struct facts *job_facts(struct arena *a, const struct job *job, const struct pro
 	for (int i = 0; i < n_note; i++)
 		note[i] = job->issue[i].suggestion;
 	return facts_new(a, &job->brief, &more);
+}
+
+struct str job_tags_json(struct arena *a, const struct job *job)
+{
+	struct buf text = BUF(TAGS_JSON_BYTES_MAX);
+	struct json_out o = {.buf = &text};
+
+	if (!job->n_tag)
+		return str_c(NULL);
+	json_put_strs(&o, NULL, job->tag, job->n_tag);
+	return arena_take(a, &text);
 }
 
 void job_key(const struct job *job, uint8_t out[UUID_BYTES])

@@ -94,24 +94,6 @@ static void put_uuid(struct json_out *o, const char *key, const uint8_t uuid[UUI
 	json_put_str(o, key, str_c(text));
 }
 
-static void put_stored_job(struct json_out *o, const struct job_row *job)
-{
-	json_open(o, "job", '{');
-	json_put_str(o, "source", job->source);
-	event_put_some(o, "id", job->id);
-	json_put_int(o, "revision", job->revision);
-	if (job->round)
-		json_put_int(o, "round", job->round);
-	event_put_some(o, "batch", job->batch);
-	event_put_some(o, "tenant", job->tenant);
-	event_put_some(o, "subject", job->subject);
-	if (job->tags.p)
-		json_put_raw(o, "tags", job->tags);
-	if (job->attributes.p)
-		json_put_raw(o, "attributes", job->attributes);
-	json_close(o, '}');
-}
-
 static void put_text(struct json_out *o, const struct answer *text)
 {
 	json_put_str(o, "text", text->text);
@@ -151,7 +133,7 @@ static struct str payload_of(struct arena *a, const struct case_ending *ending,
 	json_open(&o, NULL, '{');
 	put_uuid(&o, "event_id", row->event_id);
 	json_put_str(&o, "kind", row->kind);
-	put_stored_job(&o, ending->job);
+	event_put_job(&o, ending->job);
 	json_put_str(&o, "job_no", arena_printf(a, "%lld", (long long)row->job_no));
 	if (!ending->closed_why.p) {
 		put_uuid(&o, "decision_id", ending->decision->decision_id);

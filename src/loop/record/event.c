@@ -58,22 +58,37 @@ void event_put_time(struct json_out *o, const char *key, int64_t unix_ms)
 
 /* ---- what `outcome` and `opened` share ---- */
 
-static void put_job(struct json_out *o, const struct job *job)
+void event_put_job(struct json_out *o, const struct job_row *job)
 {
 	json_open(o, "job", '{');
 	json_put_str(o, "source", job->source);
-	json_put_str(o, "id", job->id);
+	event_put_some(o, "id", job->id);
 	json_put_int(o, "revision", job->revision);
 	if (job->round)
 		json_put_int(o, "round", job->round);
 	event_put_some(o, "batch", job->batch);
 	event_put_some(o, "tenant", job->tenant);
 	event_put_some(o, "subject", job->subject);
-	if (job->n_tag)
-		json_put_strs(o, "tags", job->tag, job->n_tag);
+	if (job->tags.p)
+		json_put_raw(o, "tags", job->tags);
 	if (job->attributes.p)
 		json_put_raw(o, "attributes", job->attributes);
 	json_close(o, '}');
+}
+
+static void put_job(struct json_out *o, const struct history *history)
+{
+	const struct job *job = history->job;
+
+	event_put_job(o, &(struct job_row){.source = job->source,
+					   .id = job->id,
+					   .revision = job->revision,
+					   .round = job->round,
+					   .batch = job->batch,
+					   .tenant = job->tenant,
+					   .subject = job->subject,
+					   .tags = job_tags_json(history->arena, job),
+					   .attributes = job->attributes});
 }
 
 static void put_head(struct json_out *o, const struct ending *ending, const char *kind,
@@ -88,7 +103,7 @@ static void put_head(struct json_out *o, const struct ending *ending, const char
 	uuid_text(event_id, id);
 	json_put_str(o, "event_id", str_c(id));
 	json_put_str(o, "kind", str_c(kind));
-	put_job(o, job);
+	put_job(o, ending->history);
 	json_put_str(o, "job_no", arena_printf(a, "%lld", (long long)end->job_no));
 	if (job->revision > 0) {
 		json_open(o, "supersedes", '{');
@@ -478,7 +493,7 @@ static void write_early(const struct history *history, const struct draft *d,
 	json_open(&o, NULL, '{');
 	json_put_str(&o, "event_id", str_c(id));
 	json_put_str(&o, "kind", str_c(d->from < 0 ? "draft" : "edits"));
-	put_job(&o, history->job);
+	put_job(&o, history);
 	json_put_str(&o, "job_no", arena_printf(history->arena, "%lld", (long long)row->job_no));
 	json_put_int(&o, "draft_no", d->no);
 	put_known(&o, "from", d->from);

@@ -11,6 +11,7 @@
 
 enum { LABEL_BYTES_MAX = 64 };
 
+/* Each letter makes a column of one use. loop/row.h has the lists of columns. */
 /* clang-format off */
 #define H(type, name) {#name, COL_##type, USE_PLAIN, offsetof(ROW, name)},
 #define P(type, name) {#name, COL_##type, USE_PERSONAL, offsetof(ROW, name)},
@@ -141,6 +142,7 @@ struct key_row key_row_of(const struct job_row *job, const uint8_t key[UUID_BYTE
 	return row;
 }
 
+/* An id that was made from the job's content is as personal as that content. */
 static enum column_use use_of(const struct column *column, const void *row)
 {
 	if (column->use != USE_ID)

@@ -22,8 +22,6 @@
 
 #include <stdlib.h>
 
-enum { TAGS_JSON_BYTES_MAX = 64 << 10 };
-
 static void settled(const struct run *r, enum settled how)
 {
 	const struct runs_config *c = &r->runs->config;
@@ -201,17 +199,6 @@ void run_taken_in(void *owner, enum stored how, const struct stored_why *why)
 	}
 }
 
-static struct str tags_json(struct arena *a, const struct job *job)
-{
-	struct buf text = BUF(TAGS_JSON_BYTES_MAX);
-	struct json_out o = {.buf = &text};
-
-	if (!job->n_tag)
-		return str_c(NULL);
-	json_put_strs(&o, NULL, job->tag, job->n_tag);
-	return arena_take(a, &text);
-}
-
 static void fill_job_row(struct run *r)
 {
 	const struct record *m = r->message;
@@ -227,7 +214,7 @@ static void fill_job_row(struct run *r)
 				  .batch = job->batch,
 				  .tenant = job->tenant,
 				  .subject = job->subject,
-				  .tags = tags_json(r->arena, job),
+				  .tags = job_tags_json(r->arena, job),
 				  .attributes = job->attributes,
 				  .traceparent = job->traceparent,
 				  .profile = r->profile->name,
