@@ -156,7 +156,7 @@ judge:
 #     decimal from 0.001 to 10000 (USD per million tokens).
 # models.NAME.prices[].cache_write_usd_per_mtok
 #     The price of input that is written to the cache. Without it, a quarter more than input. Give a
-#     decimal from 0.001 to 10000 (USD per million tokens).
+#     decimal from 0.001 to 12500 (USD per million tokens).
 # models.NAME.prices[].out_usd_per_mtok
 #     The price of output, reasoning included. Give a decimal from 0.001 to 10000 (USD per million
 #     tokens). Required.

@@ -5,7 +5,6 @@
 
 #include <strings.h>
 
-/* An exact match goes first. Then the name may differ in ASCII case. */
 struct str brief_variable(const struct brief *brief, struct str name)
 {
 	const struct variable *v = str_row(name, brief->variable, brief->n_variable);
