@@ -32,9 +32,13 @@ struct provider {
 	const char *no_proxy;	     /* hosts to reach directly, separated by commas; NULL: none */
 };
 
+/* Refuses the values that would otherwise fail late or silently. It opens no file.
+ * ST_INVALID: *err is "KEY: what is wrong; the fix". */
+enum status provider_check(const struct provider *, struct err *err) MUST_CHECK;
+
 /*
  * Makes the endpoint of a model at its provider, in @a. credential_put() adds the secrets.
- * ST_INVALID: the provider is NULL or has a wrong value; *err names the setting and the fix.
+ * ST_INVALID: the provider is NULL, or one of its files cannot be read; *err names the setting.
  */
 enum status provider_endpoint(const struct provider *, struct arena *a, const struct model *,
 			      struct endpoint *out, struct err *err) MUST_CHECK;

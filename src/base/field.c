@@ -130,6 +130,10 @@ static bool refuse_unfit(struct field_reader *r, const struct field_row *row,
 	struct buf wanted = BUF(PHRASE_BYTES_MAX);
 
 	describe(row, &wanted);
+	/* YAML takes the item `- Note: be brief` for a map. */
+	if (row->type->kinds & NODE_STRING && node->kind == NODE_MAP && node->n_child == 1 &&
+	    node->line && node->parent && node->parent->kind == NODE_LIST)
+		buf_puts(&wanted, "; quote a text that has \": \" in it");
 	return field_refuse(r, node, NULL, "%s does not fit; give %s", shown(r->a, row, node).p,
 			    arena_take(r->a, &wanted).p);
 }
@@ -149,6 +153,21 @@ static bool has_key(const struct field_row *rows, bool is_stored, struct suggest
 	return false;
 }
 
+/* Returns the only section among @rows that has @key, or NULL. A wrong indent moves a key out. */
+static const struct field_row *section_with(const struct field_row *rows, struct str key)
+{
+	const struct field_row *found = NULL;
+	int n_found = 0;
+
+	for (const struct field_row *row = rows; row && row->key; row++)
+		if (!row->item_bytes &&
+		    has_key(row->rows, false, &(struct suggest){.wanted = key})) {
+			found = row;
+			n_found++;
+		}
+	return n_found == 1 ? found : NULL;
+}
+
 void field_refuse_unknown(struct field_reader *r, const struct field_row *rows,
 			  const struct field_row *more, const struct node *map)
 {
@@ -157,6 +176,13 @@ void field_refuse_unknown(struct field_reader *r, const struct field_row *rows,
 
 		if (has_key(rows, r->is_stored, &meant) || has_key(more, r->is_stored, &meant))
 			continue;
+		const struct field_row *home =
+			member->line ? section_with(rows, member->key) : NULL;
+		if (home) {
+			field_refuse(r, member, NULL, "unknown here; indent it below `%s:`",
+				     home->key);
+			continue;
+		}
 		if (!meant.best.p) {
 			field_refuse(r, member, NULL, "unknown; leave it out");
 			continue;

@@ -5,6 +5,7 @@
  */
 #include "base/yaml.h"
 
+#include <ctype.h>
 #include <yaml.h>
 
 enum { DEPTH_MAX = 32 };
@@ -16,6 +17,10 @@ struct reader {
 	const struct node_source *source;
 	struct str text;
 	struct err *err;
+
+	/* What line_at() has found last. */
+	size_t line_no;
+	struct str line, after_line;
 };
 
 static enum status fail(struct reader *r, size_t line, const char *what)
@@ -28,38 +33,84 @@ static enum status fail_here(struct reader *r, const char *what)
 	return fail(r, r->event.start_mark.line + 1, what);
 }
 
-/* Whether a tab follows the spaces at the start of @line, which counts from 1. */
-static bool begins_with_tab(struct str text, size_t line)
+/* Returns the line of this @number, which counts from 1. It goes on from the last call. */
+static struct str line_at(struct reader *r, size_t number)
+{
+	if (r->line_no == 0 || number < r->line_no) {
+		r->after_line = r->text;
+		r->line_no = 0;
+	}
+	for (; r->line_no < number; r->line_no++)
+		if (!str_part(&r->after_line, "\n", &r->line))
+			r->line = STR_OF("");
+	return r->line;
+}
+
+/* Whether a tab follows the spaces at the start of the line. */
+static bool begins_with_tab(struct str line)
 {
 	size_t i = 0;
 
-	for (; line > 1 && i < text.n; i++)
-		line -= text.p[i] == '\n';
-	while (i < text.n && text.p[i] == ' ')
+	while (i < line.n && line.p[i] == ' ')
 		i++;
-	return i < text.n && text.p[i] == '\t';
+	return i < line.n && line.p[i] == '\t';
 }
 
-static enum status next_event(struct reader *r)
+/* libyaml says what it has expected. For the common slips, this says what to do. */
+static const struct {
+	const char *problem; /* a part of libyaml's words */
+	const char *fix;
+	bool has_start; /* the fix goes on with the line where the faulty construct starts */
+} fixes[] = {
+	{"UTF-8", "save the file as UTF-8", false},
+	{"escape character", "put a text with a \\ into single quotes", false},
+	{"',' or ']'", "close the [ that opens", true},
+	{"',' or '}'", "close the { that opens", true},
+	{"end of stream", "close the quote that opens", true},
+	{"expected ':'", "write KEY: VALUE", true},
+	{"'-' indicator", "indent it like the other items of the list that begins", true},
+	{"expected key", "quote the whole value, or indent it like the keys that begin", true},
+	{"mapping values", "quote a text that has \": \" in it, or indent the key like the others",
+	 false},
+	{"cannot start any token", "quote a text that begins with this character", false},
+};
+
+static enum status refuse_syntax(struct reader *r)
 {
 	const yaml_parser_t *parser = &r->parser;
-
-	yaml_event_delete(&r->event);
-	if (yaml_parser_parse(&r->parser, &r->event))
-		return ST_OK;
-	if (parser->error == YAML_MEMORY_ERROR)
-		BUG("out of memory");
+	const char *what = parser->problem ? parser->problem : "no YAML";
+	size_t line = parser->problem_mark.line + 1;
 
 	/* For bad UTF-8, libyaml gives an offset instead of a line. */
-	size_t line = parser->problem_mark.line + 1;
 	if (parser->error == YAML_READER_ERROR) {
 		line = 1;
 		for (size_t i = 0; i < parser->problem_offset && i < r->text.n; i++)
 			line += r->text.p[i] == '\n';
 	}
-	if (parser->error == YAML_SCANNER_ERROR && begins_with_tab(r->text, line))
+	if (parser->error == YAML_SCANNER_ERROR && begins_with_tab(line_at(r, line)))
 		return fail(r, line, "a tab stands before the first word; indent by spaces");
-	return fail(r, line, parser->problem ? parser->problem : "no YAML");
+
+	for (size_t i = 0; i < sizeof(fixes) / sizeof(*fixes); i++) {
+		if (!strstr(what, fixes[i].problem))
+			continue;
+		what = arena_printf(r->arena, "%s; %s", what, fixes[i].fix).p;
+		if (fixes[i].has_start)
+			what = arena_printf(r->arena, "%s on line %zu", what,
+					    parser->context_mark.line + 1)
+				       .p;
+		break;
+	}
+	return fail(r, line, what);
+}
+
+static enum status next_event(struct reader *r)
+{
+	yaml_event_delete(&r->event);
+	if (yaml_parser_parse(&r->parser, &r->event))
+		return ST_OK;
+	if (r->parser.error == YAML_MEMORY_ERROR)
+		BUG("out of memory");
+	return refuse_syntax(r);
 }
 
 static enum status read_node(struct reader *r, int depth, struct node *node);
@@ -73,6 +124,20 @@ static enum status refuse_extras(struct reader *r, const void *anchor, const voi
 	return ST_OK;
 }
 
+/* Whether a comment cuts a plain scalar short, as in `Quote order #12` or `Use a ## heading`. A
+ * comment that is meant as one has a blank after its #, or several blanks before it. After a single
+ * word, only a number is suspect. */
+static bool is_cut_by_comment(struct reader *r, struct str text)
+{
+	struct str rest = line_at(r, r->event.end_mark.line + 1), before;
+
+	if (text.n == 0 || !str_part(&rest, " #", &before) || rest.n == 0 ||
+	    !str_ends(before, text))
+		return false;
+	const unsigned char next = (unsigned char)rest.p[0];
+	return str_has(text, " ") ? !isspace(next) : isdigit(next);
+}
+
 static enum status read_scalar(struct reader *r, struct node *node)
 {
 	const struct str text = {(const char *)r->event.data.scalar.value,
@@ -81,6 +146,10 @@ static enum status read_scalar(struct reader *r, struct node *node)
 
 	if (memchr(text.p, '\0', text.n))
 		return fail_here(r, "a NUL character (\\0) is not supported; leave it out");
+	if (is_plain && is_cut_by_comment(r, text))
+		return fail_here(r,
+				 "a # begins a comment and cuts this text short; quote the text, "
+				 "or put a blank after the #");
 	node->kind = is_plain && (text.n == 0 || str_is(text, "null")) ? NODE_NULL : NODE_WORD;
 	node->text = arena_str(r->arena, text);
 	return refuse_extras(r, r->event.data.scalar.anchor, r->event.data.scalar.tag);

@@ -112,7 +112,7 @@ static int run(const struct command *self, const struct command_line *line)
 	report.prefix = "note: ";
 	preflight_options(&settings, &notes);
 	if (profiles)
-		check_config_advise(profiles, &notes);
+		check_config_advise(&settings, profiles, &notes);
 	profiles_free(profiles);
 	json_close(&report.json, ']');
 

@@ -234,6 +234,8 @@ static void put_man(struct arena *a)
 	fputs("Print without colours.\n.SH FILES\n", stdout);
 	put_term("config/draftmill.yaml", NULL);
 	fputs("The settings file here, else the one in /etc/draftmill, else the sample.\n", stdout);
+	put_term(DRAFTMILL_DATADIR "/config/README.md", NULL);
+	fputs("The manual, which messages call config/README.md.\n", stdout);
 }
 
 /* ---- bash ---- */
@@ -342,13 +344,13 @@ static const struct option options[] = {
 
 const struct command help_command = {
 	.name = "help",
-	.usage = "TABLE | --yaml | --man | --bash",
+	.usage = "COMMAND | TABLE | --yaml | --man | --bash",
 	.summary = "Lists all keys, or prints the man page or a completion",
 	.notes = "The tables are settings, profile, checks, samples and blind.",
 	.option = options,
 	.operands_max = 1,
-	.operands =
-		"give --yaml, --man, --bash, or a table: settings, profile, checks, samples, blind",
+	.operands = "give a command, --yaml, --man, --bash, or a table: "
+		    "settings, profile, checks, samples, blind",
 	.reads_settings = true,
 	.run = help,
 };

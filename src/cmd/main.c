@@ -179,7 +179,13 @@ static int run(int argc, char **argv)
 		return EXIT_DONE;
 	}
 	int n_words;
-	const struct command *command = command_named(word, &n_words);
+	const bool is_about = strcmp(*word, "help") == 0; /* as in `draftmill help submit` */
+	const struct command *command = is_about ? command_named(word + 1, &n_words) : NULL;
+	char help[] = "--help";
+
+	if (command)
+		return command_run(command, 1, (char *[]){help, NULL});
+	command = command_named(word, &n_words);
 	if (command)
 		return command_run(command, argc - 1 - n_words, word + n_words);
 	if (argc == 3 && is_help(word[1]) && print_noun_help(*word))

@@ -35,17 +35,23 @@ static void put_bar(int percent)
 void submit_progress(struct submit *s, int64_t part, int64_t whole, const char *format, ...)
 {
 	const int64_t now_ms = clock_mono_ms();
+	char text[PROGRESS_BYTES_MAX];
 	va_list args;
 
 	if (now_ms - s->progress_mono_ms < (s->is_terminal ? TERMINAL_PROGRESS_MS : PROGRESS_MS))
 		return;
 	s->progress_mono_ms = now_ms;
+	va_start(args, format);
+	vsnprintf(text, sizeof(text), format, args);
+	va_end(args);
+	if (!s->is_terminal && strcmp(text, s->last_progress) == 0)
+		return;
+	strcpy(s->last_progress, text);
+
 	clear_progress(s);
 	if (s->is_terminal && whole > 0)
 		put_bar((int)(part * 100 / whole));
-	va_start(args, format);
-	vfprintf(stderr, format, args);
-	va_end(args);
+	fputs(text, stderr);
 	if (!s->is_terminal)
 		fputc('\n', stderr);
 	s->has_progress_line = s->is_terminal;

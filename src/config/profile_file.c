@@ -109,6 +109,10 @@ static void put_in_model(struct loader *l, const struct node *root, enum role ro
 	} else {
 		for (int i = 0; i < l->settings->n_model; i++)
 			suggest_offer(&meant, l->settings->model[i].name);
+		/* People write the provider's id of a model, but a profile names its row. */
+		for (int i = 0; i < l->settings->n_model && !meant.best.p; i++)
+			if (str_eq(l->settings->model[i].id, model->name))
+				meant.best = l->settings->model[i].name;
 		field_refuse(&l->reader, root, key, "the settings have no model \"%s\"; %s%.*s",
 			     model->name.p, meant.best.p ? "did you mean " : "add it to `models`",
 			     STR_ARG(meant.best));

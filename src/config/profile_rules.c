@@ -48,9 +48,10 @@ static void check_fields(struct field_reader *r, const struct node *root, const 
 				     "give a name without - that is not \"confidence\"");
 	for (int i = 0; i < p->n_check; i++)
 		if (p->check[i].field.p && !str_row(p->check[i].field, p->field, p->n_field))
-			field_refuse(r, node_item(node_get(root, STR_OF("checks")), i), "field",
-				     "there is no \"%s\" among the fields; add it there",
-				     p->check[i].field.p);
+			field_refuse(
+				r, node_item(node_get(root, STR_OF("checks")), i), "field",
+				"there is no field \"%s\"; name one of `fields`, or add it there",
+				p->check[i].field.p);
 }
 
 /* Whether @text speaks of a scale that ends at @max, in one of the usual ways. */

@@ -352,6 +352,32 @@ static void check_model(struct field_reader *r, const struct settings *s, const 
 		     STR_ARG(meant.best));
 }
 
+/* The default may lack its row, because only `draftmill judge` needs one. */
+static void check_judge(struct field_reader *r, const struct settings *s, const struct node *root)
+{
+	struct suggest meant = {.wanted = s->judge_model};
+
+	if (!s->judge_model.n || str_is(s->judge_model, judge_rows[0].fallback) ||
+	    settings_model(s, s->judge_model))
+		return;
+	for (int i = 0; i < s->n_model; i++)
+		suggest_offer(&meant, s->model[i].name);
+	field_refuse(r, root, "judge.model", "there is no model \"%.*s\"; %s%.*s",
+		     STR_ARG(s->judge_model),
+		     meant.best.p ? "did you mean " : "name one of `models`", STR_ARG(meant.best));
+}
+
+static void check_topic_name(struct field_reader *r, const struct node *root, const char *key,
+			     const char *name)
+{
+	static const char legal[] =
+		"abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789._-";
+
+	if (name[strspn(name, legal)])
+		field_refuse(r, root, key,
+			     "Kafka refuses such a topic; use only a-z A-Z 0-9 . _ -");
+}
+
 /* A worker that read its own dead letters would answer each with another, without end. */
 static void check_topics(struct field_reader *r, const struct settings *s, const struct node *root)
 {
@@ -404,9 +430,13 @@ bool settings_read(struct arena *a, const char *path, const struct flag *flag, i
 	if (faults->n > n_before)
 		return false;
 
+	check_judge(&r, out, root);
+	check_topic_name(&r, root, "kafka.topic_prefix", out->kafka_topic_prefix);
 	const char **topic = arena_array(a, const char *, out->n_job_topic);
-	for (int i = 0; i < out->n_job_topic; i++)
+	for (int i = 0; i < out->n_job_topic; i++) {
+		check_topic_name(&r, root, "kafka.job_topics", out->job_topic[i]);
 		topic[i] = arena_printf(a, "%s%s", out->kafka_topic_prefix, out->job_topic[i]).p;
+	}
 	out->job_topic = topic;
 	check_topics(&r, out, root);
 	return faults->n == n_before;

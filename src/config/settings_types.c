@@ -193,19 +193,30 @@ static bool read_name(struct field_reader *r, const struct node *node, struct st
 	return true;
 }
 
+/* @err is "KEY: why". The fault gets the line of that key. */
+static bool refuse_key(struct field_reader *r, const struct node *node, const struct err *err)
+{
+	struct str why = str_c(err->text), key;
+
+	(void)str_part(&why, ": ", &key);
+	return field_refuse(r, node, arena_str(r->a, key).p, "%.*s", STR_ARG(why));
+}
+
 static bool read_provider(struct field_reader *r, const struct field_row *row,
 			  const struct node *node, void *member)
 {
 	struct provider *provider = member;
+	struct err err;
 
-	return read_name(r, node, &provider->name) && field_read(r, row->rows, node, provider);
+	if (!read_name(r, node, &provider->name) || !field_read(r, row->rows, node, provider))
+		return false;
+	return provider_check(provider, &err) == ST_OK || refuse_key(r, node, &err);
 }
 
 static bool read_named_model(struct field_reader *r, const struct field_row *row,
 			     const struct node *node, void *member)
 {
 	struct model *model = member;
-	struct str why, key;
 	struct err err;
 
 	if (!read_name(r, node, &model->name) || !as_model.read(r, row, node, model))
@@ -215,11 +226,10 @@ static bool read_named_model(struct field_reader *r, const struct field_row *row
 		return field_refuse(r, node, "max_tokens_field",
 				    "wire %s has only one name for it; leave it out",
 				    model->wire->name);
-	if (wire_check(model, &err) == ST_OK)
-		return true;
-	why = str_c(err.text);
-	(void)str_part(&why, ": ", &key);
-	return field_refuse(r, node, arena_str(r->a, key).p, "%.*s", STR_ARG(why));
+	if (node_get(node, STR_OF("temperature")) && !node_get(node, STR_OF("sampling")))
+		return field_refuse(r, node, "temperature",
+				    "it would not be sent; add `sampling: send`, or leave it out");
+	return wire_check(model, &err) == ST_OK || refuse_key(r, node, &err);
 }
 
 const struct field_type as_provider = {"a map", NODE_MAP, read_provider, NULL};

@@ -32,12 +32,8 @@ static bool is_proxy(struct str url)
 	       str_starts(url, "socks5h://");
 }
 
-/* Refuses the values that would otherwise fail late or silently. */
-static enum status check_provider(const struct provider *p, struct err *err)
+enum status provider_check(const struct provider *p, struct err *err)
 {
-	if (check_file("ca_file", p->ca_file, err) != ST_OK ||
-	    check_file("client_cert", p->client_cert, err) != ST_OK)
-		return ST_INVALID;
 	if (p->auth_header && !is_header(p->auth_header, KEY_SLOT))
 		return err_set(err, ST_INVALID, "auth_header: write it as \"api-key: {key}\"");
 	if (p->path && (*p->path != '/' || strpbrk(p->path, "# ")))
@@ -97,7 +93,8 @@ enum status provider_endpoint(const struct provider *provider, struct arena *a,
 		return err_set(err, ST_INVALID,
 			       "models.%.*s: the settings have no provider \"%.*s\"; add it",
 			       STR_ARG(model->name), STR_ARG(model->provider));
-	if (check_provider(provider, err) != ST_OK) {
+	if (check_file("ca_file", provider->ca_file, err) != ST_OK ||
+	    check_file("client_cert", provider->client_cert, err) != ST_OK) {
 		err_at(err, "providers.%.*s: ", STR_ARG(provider->name));
 		return ST_INVALID;
 	}

@@ -64,6 +64,11 @@ def test_help_is_everywhere(alone, command):
     assert [line for line in done.stdout.splitlines() if len(line) > 80] == []
 
 
+@pytest.mark.parametrize("command", ["submit", "check config", "profile test"])
+def test_help_explains_a_command(alone, command):
+    assert alone.draftmill("help", *command.split()).stdout == alone.draftmill(*command.split(), "--help").stdout
+
+
 def test_version_names_the_libraries(alone):
     told = alone.draftmill("--version").stdout
     assert told.startswith("draftmill ")
@@ -76,7 +81,7 @@ def test_the_man_page_tells_every_command_and_setting(alone, tmp_path):
     (tmp_path / "draftmill.1").write_text(page)
     lint = subprocess.run(["man", "--warnings", "-l", tmp_path / "draftmill.1"], capture_output=True, text=True,
                           env={**os.environ, "MANWIDTH": "120", "MANROFFOPT": "-ww", "LC_ALL": "C.UTF-8"}, check=True)
-    assert not lint.stderr
+    assert not lint.stderr and "share/draftmill/config/README.md" in lint.stdout
     for one in COMMANDS:
         assert re.search(r"draftmill\s+" + one.replace(" ", r"\s+") + r"\s", lint.stdout)
     for table in ("settings", "profile", "checks", "samples", "blind"):
@@ -184,6 +189,9 @@ def test_a_models_sunset_is_warned_of_and_then_refused(alone, config):
     ("draftmill.yaml", "thinking: low", "schema_mode: openapi", ["models.drafting.schema_mode", "openai"]),
     ("profiles/customer-letter.yaml", "critic: critiquing", "critic: drafting", ["customer-letter.yaml", "critic"]),
     ("profiles/customer-letter.yaml", "critic: critiquing", "critic: critiqing", ["critiqing", "critiquing"]),
+    ("profiles/customer-letter.yaml", "critic: critiquing", "critic: gpt-6-luna", ["gpt-6-luna", "did you mean critiquing"]),
+    ("profiles/customer-email.yaml", "- Say what", "- Note: say what", ["constraints[6]", "quote a text"]),
+    ("profiles/customer-email.yaml", "field: body", "field: bdy", ["bdy", "name one of `fields`"]),
     ("profiles/customer-letter.yaml", "pass_score: 80", "pass_socre: 80", ["pass_socre", "pass_score"]),
     ("profiles/customer-letter.yaml", "type: graphemes", "type: grafemes", ["grafemes", "graphemes"]),
     ("profiles/customer-letter.yaml", "iterations: 2", "iterations: 9", ["iterations"]),
@@ -202,6 +210,12 @@ def test_a_fault_of_the_configuration_is_named_with_its_place_and_fix(alone, con
     assert any(all(word in fault for word in told) for fault in parsed["problems"])
     work = alone.draftmill("work", "--config", str(config / "draftmill.yaml"), check=False)
     assert work.returncode == 78 and told[0] in work.stderr
+
+
+def test_a_profile_that_is_not_read_is_noted(alone, config):
+    (config / "profiles/proofread.yaml").rename(config / "profiles/proofread.yml")
+    done = alone.draftmill("check", "config", "--offline", "--config", str(config / "draftmill.yaml"))
+    assert f"note: {config}/profiles/proofread.yml: it is not read; let its name end in .yaml" in done.stdout
 
 
 def test_prices_are_for_a_million_tokens(alone, config):

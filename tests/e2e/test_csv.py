@@ -250,13 +250,13 @@ def test_dead_letters_of_the_batch_are_listed(stack, submit):
 
 
 def test_how_far_it_is(stack, tmp_path):
-    """Nobody works: after three seconds it gives up waiting."""
+    """Nobody works: after some seconds it gives up waiting. A log gets no line twice."""
     path = tmp_path / "far.jsonl"
     path.write_text(json.dumps(job("far-1")) + "\n")
     words = [DRAFTMILL, "submit", *PROFILE, "--config", stack.config, "--wait", "--timeout", "3", str(path)]
-    plain = subprocess.run(words, cwd=ROOT, env=stack.environment(), text=True, capture_output=True)
+    plain = subprocess.run([*words, "--timeout", "5"], cwd=ROOT, env=stack.environment(), text=True, capture_output=True)
     cost, *progress = plain.stderr.splitlines()
-    assert plain.returncode == 75 and cost.startswith("cost: ") and set(progress) == {"0 of 1 ended"}
+    assert plain.returncode == 75 and cost.startswith("cost: ") and progress == ["0 of 1 ended"]
     terminal, its_end = pty.openpty()
     with subprocess.Popen(words, cwd=ROOT, env=stack.environment(), stdout=subprocess.PIPE, stderr=its_end, text=True) as child:
         os.close(its_end)

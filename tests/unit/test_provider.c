@@ -93,21 +93,34 @@ static void a_wrong_entry_is_reported(void **state)
 		{"auth_header: \": {key}\"", "auth_header: write it as"},
 		{"proxy_key: [sh, -c, secret]", "proxy_key: it takes no command"},
 		{"headers: [X-Team]", "headers: item 1 is not a header"},
-		{"ca_file: none.pem", "none.pem cannot be read"},
-		{"client_cert: none.pem", "none.pem cannot be read"},
 	};
 	char text[600];
-	struct endpoint e;
-	struct err err;
 
 	for (size_t i = 0; i < sizeof(cases) / sizeof(cases[0]); i++) {
 		snprintf(text, sizeof(text), "providers:\n  openai:\n    %s\n%s", cases[i].key,
 			 strstr(a_model, "models:"));
+		assert_int_equal(read_text(text), 1);
+		assert_non_null(strstr(faults, "s.yaml:3: providers.openai."));
+		if (!strstr(faults, cases[i].told))
+			fail_msg("%s: %s", cases[i].key, faults);
+		assert_null(strstr(faults, "secret"));
+	}
+}
+
+/* A command that asks no model needs neither file. */
+static void a_missing_file_is_reported_when_it_is_needed(void **state)
+{
+	static const char *const keys[] = {"ca_file", "client_cert"};
+	char text[600];
+	struct endpoint e;
+	struct err err;
+
+	for (size_t i = 0; i < sizeof(keys) / sizeof(keys[0]); i++) {
+		snprintf(text, sizeof(text), "providers:\n  openai:\n    %s: none.pem\n%s", keys[i],
+			 strstr(a_model, "models:"));
 		assert_int_equal(endpoint(text, &e, &err), ST_INVALID);
 		assert_ptr_equal(strstr(err.text, "providers.openai: "), err.text);
-		if (!strstr(err.text, cases[i].told))
-			fail_msg("%s: %s", cases[i].key, err.text);
-		assert_null(strstr(err.text, "secret"));
+		assert_non_null(strstr(err.text, "none.pem cannot be read"));
 	}
 }
 
@@ -135,6 +148,7 @@ int main(void)
 		TEST(a_gateways_header_takes_the_place_of_the_wires),
 		TEST(a_path_may_have_a_query),
 		TEST(a_wrong_entry_is_reported),
+		TEST(a_missing_file_is_reported_when_it_is_needed),
 		TEST(a_provider_can_be_on_this_machine),
 	};
 

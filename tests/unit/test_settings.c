@@ -218,6 +218,37 @@ static void a_topic_has_one_use(void **state)
 		"flag --kafka.job_topics: kafka.job_topics: draftmill.jobs is there twice; name it once\n");
 }
 
+static void a_topic_has_a_name_that_kafka_takes(void **state)
+{
+	assert_fault("kafka:\n  topic_prefix: mail/\n", 2,
+		     "kafka.topic_prefix: Kafka refuses such a topic; use only a-z A-Z 0-9 . _ -");
+	assert_fault("kafka:\n  job_topics: [urgent jobs]\n", 2,
+		     "kafka.job_topics: Kafka refuses such a topic; use only a-z A-Z 0-9 . _ -");
+}
+
+/* "Leave it out" would lift the cap. */
+static void a_key_without_its_indent_is_sent_to_its_section(void **state)
+{
+	assert_fault("spend:\nday_usd: 5\n", 2, "day_usd: unknown here; indent it below `spend:`");
+}
+
+static void the_judge_is_one_of_the_models(void **state)
+{
+	assert_fault(arena_printf(a, "judge:\n  model: draftng\n%s", a_model).p, 2,
+		     "judge.model: there is no model \"draftng\"; did you mean drafting");
+}
+
+static void a_temperature_is_not_dropped_silently(void **state)
+{
+	assert_fault(
+		arena_printf(a, "%s    temperature: 0.2\n", a_model).p, 12,
+		"models.drafting.temperature: it would not be sent; add `sampling: send`, or leave it out");
+	assert_int_equal(
+		read_text(
+			arena_printf(a, "%s    temperature: 0.2\n    sampling: send\n", a_model).p),
+		0);
+}
+
 static void a_secret_of_the_broker_comes_from_the_environment_alone(void **state)
 {
 	const struct flag flag = {"kafka.options.ssl.key.password", "hush"};
@@ -509,6 +540,10 @@ int main(void)
 		TEST(a_credential_in_the_place_of_a_key_is_refused_and_not_shown),
 		TEST(topics_are_a_list_with_the_prefix_put_before),
 		TEST(a_topic_has_one_use),
+		TEST(a_topic_has_a_name_that_kafka_takes),
+		TEST(a_key_without_its_indent_is_sent_to_its_section),
+		TEST(the_judge_is_one_of_the_models),
+		TEST(a_temperature_is_not_dropped_silently),
 		TEST(a_secret_of_the_broker_comes_from_the_environment_alone),
 		TEST(a_variable_does_not_hide_a_section_that_is_no_map),
 		TEST(an_empty_address_is_refused),

@@ -166,6 +166,30 @@ static void invalid_yaml_is_refused_with_its_line(void **state)
 	check_refused(*state, "a:\n\t- 1\n", "f.yaml:2: ");
 }
 
+static void a_slip_comes_with_its_fix(void **state)
+{
+	check_refused(*state, "a: 1\nb: [x\nc: 2\n", "close the [ that opens on line 2");
+	check_refused(*state, "a: {x: 1\nc: 2\n", "close the { that opens on line 1");
+	check_refused(*state, "a: 1\nb: 'x\nc: 2\n", "close the quote that opens on line 2");
+	check_refused(*state, "a: 1\nb 2\nc: 3\n", "write KEY: VALUE on line 2");
+	check_refused(*state, "a: \"\\d+\"\n", "into single quotes");
+	check_refused(*state, "a:\n  - b: 1\n   - b: 2\n", "the list that begins on line 2");
+	check_refused(*state, "a: \"Dear\" comes first\n", "quote the whole value");
+	check_refused(*state, "a: Note: be brief\n", "quote a text that has \": \" in it");
+	check_refused(*state, "a: @home\n", "quote a text that begins with this character");
+	check_refused(*state, "a: \xFF\n", "save the file as UTF-8");
+}
+
+static void a_comment_does_not_cut_a_sentence_silently(void **state)
+{
+	check_refused(*state, "a:\n  - Quote order #12 in full.\n",
+		      "f.yaml:2: a # begins a comment");
+	check_refused(*state, "a: 見出しは 必ず ## で始める\n", "f.yaml:1: a # begins a comment");
+	check_refused(*state, "- Quote #12\n", "f.yaml:1: a # begins a comment");
+	read_fine(*state, "a: two words # why\nb: two words  #why\nc: 1 #why\nd: 'order #12'\n"
+			  "e: two words #\r\nf: [two words] #why\n");
+}
+
 static void nesting_is_limited(void **state)
 {
 	char text[200];
@@ -212,6 +236,8 @@ int main(void)
 		YAML_TEST(unsupported_yaml_is_refused_with_its_line),
 		YAML_TEST(a_key_stands_once_in_a_map),
 		YAML_TEST(invalid_yaml_is_refused_with_its_line),
+		YAML_TEST(a_slip_comes_with_its_fix),
+		YAML_TEST(a_comment_does_not_cut_a_sentence_silently),
 		YAML_TEST(nesting_is_limited),
 		YAML_TEST(one_map_is_merged_into_another),
 	};

@@ -3,6 +3,7 @@
  */
 #include "check_config.h"
 
+#include "base/os/file.h"
 #include "base/suggest.h"
 #include "config/sample.h"
 #include "loop/job.h"
@@ -51,10 +52,27 @@ static void note_variables(const struct profiles *profiles, const struct profile
 	arena_free(a);
 }
 
-void check_config_advise(const struct profiles *profiles, struct faults *notes)
+static void note_unread_files(const struct settings *settings, struct faults *notes)
+{
+	struct arena *a = arena_new();
+	const char *folder = file_path(a, settings->directory, "profiles");
+	const char *const *name;
+	struct err err;
+	int n;
+
+	if (file_list(a, folder, ".yml", &name, &n, &err) == ST_OK)
+		for (int i = 0; i < n; i++)
+			faults_add(notes, file_path(a, folder, name[i]),
+				   "it is not read; let its name end in .yaml");
+	arena_free(a);
+}
+
+void check_config_advise(const struct settings *settings, const struct profiles *profiles,
+			 struct faults *notes)
 {
 	const struct profile *profile;
 
+	note_unread_files(settings, notes);
 	for (int i = 0; (profile = profiles_at(profiles, i)); i++) {
 		const struct str name = profiles_name_at(profiles, i);
 		if (profile->mode == MODE_REFLECT)

@@ -18,7 +18,7 @@ struct probe_bill check_config_models(const struct settings *, const struct prof
 				      bool offline, struct faults *);
 
 /* Notes what is allowed in a profile but unwise: a model that judges its own work, or a rule of
- * stakes whose variable no sample job gives. */
-void check_config_advise(const struct profiles *, struct faults *notes);
+ * stakes whose variable no sample job gives. It also notes a profile that is named NAME.yml. */
+void check_config_advise(const struct settings *, const struct profiles *, struct faults *notes);
 
 #endif

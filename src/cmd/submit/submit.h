@@ -86,6 +86,8 @@ struct item {
 	struct item *next;    /* in the order of the input */
 };
 
+enum { PROGRESS_BYTES_MAX = 80 };
+
 struct submit {
 	const struct submit_config *config;
 	struct submit_counts *counts;
@@ -100,6 +102,7 @@ struct submit {
 	bool is_terminal; /* stderr is one, so each progress line replaces the last */
 	bool has_progress_line;
 	int64_t progress_mono_ms;
+	char last_progress[PROGRESS_BYTES_MAX]; /* a log does not get the same line twice */
 };
 
 /* ---- cmd/submit.c ---- */
