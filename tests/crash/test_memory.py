@@ -102,6 +102,10 @@ def test_small_jobs_stop_growing_by_long_replies():
         wait_until(lambda: stack.sql("SELECT count(*) FROM draftmill.job") == [(2000,)])
         threading.Thread(target=server.serve_forever, daemon=True).start()
         wait_until(lambda: n_drafts() > 400, every_s=0.5)
-        assert settled(n_drafts) < 1900 and peak_bytes(worker) < 768 * MIB
+        settled(n_drafts)
+        # A job that is parked after its 429 frees its memory, and another one may get a draft.
+        ((n_in_memory,),) = stack.sql("SELECT count(*) FROM draftmill.draft JOIN draftmill.todo USING (job_no)"
+                                      " WHERE worker_id IS NOT NULL")
+        assert n_in_memory < 1900 and peak_bytes(worker) < 768 * MIB
         print(f"{n_drafts()} drafts, peak {peak_bytes(worker) // MIB} MiB")
         server.shutdown()
