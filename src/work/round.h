@@ -3,8 +3,8 @@
  *
  * A round is a row of the table job, with a number, a chain and limits of its own. It has the
  * identity, batch and profile version of its parent. Its message is the parent's, with the shown
- * text as `draft` and the reviewer's note as the last of its `issues` (loop/job/given.h). It is stored
- * without a step; the worker that adopts it makes the first one.
+ * text as `draft` and the reviewer's note as the last of its `issues` (loop/job/given.h). It is
+ * stored without a step; the worker that adopts it makes the first one.
  */
 #ifndef WORK_ROUND_H
 #define WORK_ROUND_H

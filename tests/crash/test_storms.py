@@ -192,12 +192,15 @@ def test_work_goes_on_while_the_group_waits_for_a_killed_member(stack):
     killed.kill()
     workers.append(start())
     wait_until(lambda: events(workers[-1], "partition_assigned"), what="the end of the rebalance")
+    # The group waits 14 s for the killed member. It may take longer, but then the jobs run out.
+    until = began + 12
+    assert time.time() > until
     ends = stack.sql("SELECT extract(epoch FROM at)::float FROM draftmill.outcome ORDER BY at")
-    times = [began, *(at for (at,) in ends if at > began), time.time()]
+    times = [began, *(at for (at,) in ends if began < at < until), until]
     longest_s = max(after - before for before, after in zip(times, times[1:]))
-    print(f"the rebalance took {times[-1] - began:.1f} s, the longest pause {longest_s:.1f} s")
+    print(f"the rebalance took {time.time() - began:.1f} s, the longest pause {longest_s:.1f} s")
     # Workers that waited for the rebalance would pause for nearly all of it.
-    assert times[-1] - began > 12 and longest_s < (times[-1] - began) / 2
+    assert longest_s < 7
     stack.bury(killed)
     stack.model.control(latency_ms=1)
     wait_all_ended(stack, batch)
