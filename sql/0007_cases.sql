@@ -495,6 +495,11 @@ begin
 	d.anyway := to_json(nullif(anyway, '{}'));
 
 	perform lock_job(d.job_no);
+	-- No index keeps an id unique across jobs, so calls with one id take turns. A generated id
+	-- needs no lock. That matters in bulk, because the server has only some thousand locks.
+	if decide.decision_id is not null then
+		perform pg_advisory_xact_lock(uuid_hash_extended(d.decision_id, 0));
+	end if;
 	select salt, (select body::json from profile p where p.profile_sha = j.profile_sha)
 	into job_salt, rules from job j where job_no = d.job_no;
 	field_names := array(select json_array_elements_text(rules -> 'fields'));

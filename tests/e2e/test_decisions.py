@@ -1,4 +1,5 @@
 """What a person decides finishes the job: by SQL and by the topic, with undo, checks and events."""
+import concurrent.futures
 import contextlib
 import datetime
 import json
@@ -267,6 +268,22 @@ def test_messages_pass_those_of_a_locked_case_and_these_keep_their_order(stack):
             wait_until(lambda: state_of(stack, other["decision_id"]), what="the other decision")
     assert end_of(stack, locked)[0]["decision_id"] == first["decision_id"]
     assert wait_until(lambda: state_of(stack, second["decision_id"]))[1] == "already_decided"
+
+
+def test_one_id_for_two_cases_at_once_decides_only_the_first(stack):
+    first, second = new_case(stack, "one-id-first"), new_case(stack, "one-id-second")
+    id = str(uuid.uuid4())
+    waiting = "SELECT pid FROM pg_stat_activity WHERE %s = any(pg_blocking_pids(pid))"
+    with concurrent.futures.ThreadPoolExecutor() as pool, \
+            contextlib.closing(stack.connect(REVIEWER)) as tool:
+        tool.cursor().execute("BEGIN; SELECT draftmill.decide(%s, 'reject', %s, decision_id => %s)",
+                              [first.job_no, first.shown, id])
+        late = pool.submit(decide, stack, second, "reject", decision_id=id)
+        wait_until(lambda: late.done() or stack.sql(waiting, [tool.get_backend_pid()]))
+        tool.cursor().execute("COMMIT")
+    assert late.result().reason == "id_in_use"
+    assert end_of(stack, first)[0]["decision_id"] == id
+    assert case_of(stack, "one-id-second") == second
 
 
 def test_a_rebuilt_queue_comes_to_the_same(stack, worker):
