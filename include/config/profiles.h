@@ -43,6 +43,8 @@ enum status profiles_take_arm(struct profiles *, struct str arm, struct err *err
 
 /* Whether an entry of profiles_at() may call this model of the settings. */
 bool profiles_use(const struct profiles *, const struct model *);
+/* Adds to *err, a fault of this model's provider, the first profile that needs the model. */
+void profiles_name_user(const struct profiles *, const struct model *, struct err *err);
 
 /* Whether a profile file has had a tool with this very command since profiles_open(). */
 bool profiles_allow_tool(const struct profiles *, const struct tool *);

@@ -35,6 +35,7 @@ struct tool {
 	const struct str *command; /* program and arguments, without a shell */
 	int n_command;
 	struct model model; /* from tool_model() */
+	const char *place;  /* of the command, as "FILE:LINE"; NULL in a stored profile version */
 };
 
 /* Reads a run's output as a reply. `whole` means that the command succeeded, and gives the class

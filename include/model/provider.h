@@ -30,6 +30,9 @@ struct provider {
 	const char *proxy;	     /* NULL: as https_proxy and no_proxy in the environment say */
 	struct key_source proxy_key; /* USER:PASSWORD for the proxy; never a command */
 	const char *no_proxy;	     /* hosts to reach directly, separated by commas; NULL: none */
+
+	/* Where the two files were named, as "FILE:LINE". Each is set if its file is. */
+	const char *ca_file_place, *client_cert_place;
 };
 
 /* Refuses the values that would otherwise fail late or silently. It opens no file.

@@ -402,7 +402,7 @@ static void put_passed(struct terminal *term, const struct json *passed)
 	terminal_printf(term, "\n");
 }
 
-static void put_text(const struct json *summary, struct terminal *term)
+static void put_verdicts(const struct json *summary, struct terminal *term)
 {
 	if (ask_number(summary, "n_wanted") == 0) {
 		terminal_printf(term,
@@ -416,9 +416,15 @@ static void put_text(const struct json *summary, struct terminal *term)
 	put_passed(term, json_get(summary, "passed"));
 	terminal_fill(term, summary,
 		      "[Judged by {model}. ]This sample has cost {cost_micro_usd/6} USD.\n");
+	if (ask_number(summary, "n_missing") > 0)
+		terminal_fill(term, summary, "It lacks {n_missing} of {n_wanted#verdict}.\n");
+}
+
+static void put_verdicts_and_advice(const struct json *summary, struct terminal *term)
+{
+	put_verdicts(summary, term);
 	if (ask_number(summary, "n_missing") == 0)
 		return;
-	terminal_fill(term, summary, "It lacks {n_missing} of {n_wanted#verdict}. ");
 	terminal_printf(term, "%s\n",
 			ask_true(summary, "is_out_of_money")
 				? "The next one could pass --budget or spend.day_usd; "
@@ -475,12 +481,15 @@ static int judge_and_print(const struct command *self, const struct command_line
 		status = buy_verdicts(judge, &summary, &err);
 	pg_rows_free(judge->missing);
 
-	/* After a failure, the summary still tells what was judged before it. */
+	/* After a failure, the summary still tells what was judged before it. It gives no advice
+	 * after a fault of the settings, because a second run would fail too. */
 	if (summary && !ask_true(summary, "is_batch_known"))
 		exit_status = command_fail(
 			self, EXIT_DATA, "--batch: no batch has this name; see `draftmill batch`");
 	else if (summary)
-		exit_status = command_print(self, line, summary, put_text);
+		exit_status = command_print(self, line, summary,
+					    status == ST_INVALID ? put_verdicts
+								 : put_verdicts_and_advice);
 	if (status != ST_OK)
 		exit_status = command_fail(self, status == ST_DOWN ? EXIT_TEMPORARY : EXIT_CONFIG,
 					   err.text);

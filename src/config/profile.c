@@ -10,6 +10,7 @@
 #include "base/text.h"
 #include "config/model.h"
 #include "config/profile_keys.h"
+#include "config/settings_types.h"
 #include "loop/stakes.h"
 #include "loop/tool.h"
 
@@ -231,6 +232,7 @@ static bool read_tool(struct field_reader *r, const struct field_row *row, const
 		return false;
 	if (tool->command[0].n == 0)
 		return field_refuse(r, node, "command", "its first item is empty; give a program");
+	tool->place = settings_place(r->a, node, "command");
 	tool->model = tool_model(r->a, tool->name, tool->model.timeout_ms);
 	return true;
 }

@@ -15,6 +15,8 @@
 #include "loop/model.h"
 #include "loop/prompt.h"
 
+#include <unistd.h>
+
 struct loader {
 	struct field_reader reader;
 	const struct settings *settings;
@@ -25,12 +27,19 @@ struct loader {
 
 enum prompt_kind { TEMPLATE, RUBRIC, APPROACH };
 
+static const char *prompt_path(struct arena *a, const struct settings *settings,
+			       enum language language, const char *name)
+{
+	const char *file = arena_printf(a, "prompts/%s/%s.txt", language_names[language], name).p;
+
+	return file_path(a, settings->directory, file);
+}
+
 static struct str read_prompt(struct arena *a, const struct settings *settings,
 			      enum language language, const char *name, enum prompt_kind kind,
 			      struct faults *faults)
 {
-	const char *file = arena_printf(a, "prompts/%s/%s.txt", language_names[language], name).p;
-	const char *path = file_path(a, settings->directory, file);
+	const char *path = prompt_path(a, settings, language, name);
 	struct str text = STR("");
 	struct err err;
 
@@ -66,11 +75,24 @@ void prompt_texts_read(struct arena *a, const struct settings *settings, struct 
 	out->is_faulty = faults->n > n_before;
 }
 
-static void put_in_prompts(const struct loader *l, struct profile_keys *keys,
-			   enum language language)
+/* Reads the prompt that the profile names at prompts.@key. A missing file is that key's fault. */
+static struct str read_named_prompt(struct loader *l, const struct node *root, const char *key,
+				    enum language language, struct str name, enum prompt_kind kind)
 {
 	struct arena *a = l->reader.a;
-	struct faults *faults = l->reader.faults;
+	const char *path = prompt_path(a, l->settings, language, name.p);
+
+	if (access(path, F_OK) == 0)
+		return read_prompt(a, l->settings, language, name.p, kind, l->reader.faults);
+	field_refuse(&l->reader, root, arena_printf(a, "prompts.%s", key).p,
+		     "there is no file %s; write it, or name another prompt", path);
+	return STR_OF("");
+}
+
+static void put_in_prompts(struct loader *l, const struct node *root, struct profile_keys *keys,
+			   enum language language)
+{
+	static const char *const approach_keys[CANDIDATES_MAX] = {"approach_1", "approach_2"};
 	struct profile *profile = &keys->profile;
 	struct candidate_texts *two = &profile->candidate[language];
 
@@ -81,14 +103,16 @@ static void put_in_prompts(const struct loader *l, struct profile_keys *keys,
 		profile->prompt[language][role] =
 			str_is(file, role_names[role])
 				? l->shared->text[language][role]
-				: template_read(a, l->settings, language, file.p, faults);
+				: read_named_prompt(l, root, role_names[role], language, file,
+						    TEMPLATE);
 	}
 	if (profile->candidates == 1)
 		return;
 	for (int i = 0; i < CANDIDATES_MAX; i++)
-		two->approach[i] = read_prompt(a, l->settings, language, keys->approach_file[i].p,
-					       APPROACH, faults);
-	two->compare = template_read(a, l->settings, language, keys->compare_file.p, faults);
+		two->approach[i] = read_named_prompt(l, root, approach_keys[i], language,
+						     keys->approach_file[i], APPROACH);
+	two->compare =
+		read_named_prompt(l, root, "compare", language, keys->compare_file, TEMPLATE);
 }
 
 /* ---- models ---- */
@@ -157,7 +181,7 @@ static struct profile_keys *load(struct loader *l, const struct node *root)
 		return NULL;
 
 	for (enum language language = 0; language < N_LANGUAGES; language++)
-		put_in_prompts(l, keys, language);
+		put_in_prompts(l, root, keys, language);
 	if (r->faults->n > n_before || !profile_check_rules(r, root, profile))
 		return NULL;
 	if (profile->mode == MODE_CRITIC_REFINER)

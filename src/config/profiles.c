@@ -172,15 +172,31 @@ void profiles_free(struct profiles *p)
 	arena_free(p->a);
 }
 
-bool profiles_use(const struct profiles *p, const struct model *model)
+/* Returns the first entry of profiles_at() that may call @model, or NULL. */
+static const struct profile *first_user(const struct profiles *p, const struct model *model)
 {
 	const struct profile *profile;
 
 	for (int i = 0; (profile = profiles_at(p, i)); i++)
 		for (int role = 0; role < profile_n_roles(profile); role++)
 			if (settings_may_ask(p->settings, &profile->model[role], model))
-				return true;
-	return false;
+				return profile;
+	return NULL;
+}
+
+bool profiles_use(const struct profiles *p, const struct model *model)
+{
+	return first_user(p, model) != NULL;
+}
+
+void profiles_name_user(const struct profiles *p, const struct model *model, struct err *err)
+{
+	const struct profile *user = first_user(p, model);
+	const struct err fault = *err;
+
+	if (user)
+		(void)err_set(err, ST_INVALID, "%s (the profile %.*s needs it for the model %.*s)",
+			      fault.text, STR_ARG(user->name), STR_ARG(model->name));
 }
 
 /* Warns of models in use that will soon not be served. From that day, profiles are refused. */

@@ -185,7 +185,8 @@ void preflight_tools(const struct settings *s, const struct profiles *profiles,
 	for (int i = 0; (p = profiles_at(profiles, i)); i++)
 		for (int k = 0; k < p->n_tool; k++)
 			if (sandbox_try(s, &p->tool[k], &err) != ST_OK)
-				faults_add(faults, profiles_name_at(profiles, i).p, "%s", err.text);
+				faults_add(faults, p->tool[k].place, "%s: %s",
+					   profiles_name_at(profiles, i).p, err.text);
 }
 
 enum status preflight_start(const struct settings *s, const struct profiles *profiles,

@@ -4,7 +4,7 @@ import subprocess
 
 import pytest
 from jobs import job
-from stack import Stack, own_config
+from stack import Stack, own_config, replace_in
 
 CONFIG = ["--config", "config/draftmill.yaml"]
 
@@ -61,6 +61,9 @@ def test_broker_and_credential_that_are_not_there_are_named(stack):
     found = problems(stack, "--kafka.brokers=127.0.0.1:1", env={"OPENAI_API_KEY": ""})
     assert [problem.split(":")[0] for problem in found] == ["providers.openai", "broker"]
     assert "OPENAI_API_KEY is not set" in found[0] and "kafka.brokers" in found[1]
+    assert found[0].endswith("(the profile customer-email needs it for the model drafting)")
+    done = stack.draftmill("work", *CONFIG, env={"OPENAI_API_KEY": ""}, check=False)
+    assert done.returncode == 78 and found[0] in done.stderr
     assert problems(stack, "--offline", "--kafka.brokers=127.0.0.1:1", env={"OPENAI_API_KEY": ""}) == found[:1]
     assert problems(stack, "--offline", "--kafka.brokers=127.0.0.1:1", "--providers.openai.base_url=http://127.0.0.1:1/v1") == []
 
@@ -104,6 +107,26 @@ def test_an_option_is_named_with_its_place(stack):
     found = problems(stack, "--offline", "--kafka.options.sesion.timeout.ms=3000", env={"DRAFTMILL_KAFKA_OPTIONS_ACKS": "1"})
     assert found[0].startswith("environment variable DRAFTMILL_KAFKA_OPTIONS_ACKS: kafka.options.acks: draftmill sets it itself")
     assert found[1].startswith("flag --kafka.options.sesion.timeout.ms: ") and found[1].endswith("did you mean session.timeout.ms")
+
+
+@pytest.mark.parametrize("key", ["ca_file", "client_cert"])
+def test_a_missing_certificate_is_named_with_its_line(stack, tmp_path, key):
+    config = own_config(tmp_path)
+    replace_in(config, "\n  openai:\n", f"\n  openai:\n    {key}: /none.pem\n")
+    line = (tmp_path / "config/draftmill.yaml").read_text().splitlines().index(f"    {key}: /none.pem") + 1
+    assert problems(stack, "--offline", "--config", config) == [
+        f"{config}:{line}: providers.openai.{key}: /none.pem cannot be read (No such file or directory); fix its path"]
+
+
+@pytest.mark.parametrize("keys, said", [
+    ("prompts:\n  critic: none", "prompts.critic: there is no file "),
+    ("tools:\n  - name: lint\n    command: [/no/such/program]", "customer-letter: tool lint ")])
+def test_a_missing_prompt_and_a_broken_tool_are_named_with_their_line(stack, tmp_path, keys, said):
+    config = own_config(tmp_path)
+    profile = tmp_path / "config/profiles/customer-letter.yaml"
+    profile.write_text(f"{keys}\n{profile.read_text()}")
+    found = problems(stack, "--offline", "--config", config)
+    assert found and all(line.startswith(f"{profile}:{len(keys.splitlines())}: {said}") for line in found)
 
 
 @pytest.mark.parametrize("option, with_it", [("retries=0", "enable.idempotence"), ("session.timeout.ms=500000", "max.poll.interval.ms")])

@@ -166,6 +166,12 @@ def test_an_error_is_no_verdict(stack, server, said, status):
     assert not stack.sql("SELECT 1 FROM draftmill.v_judged WHERE batch = 'garbage'")
 
 
+def test_without_its_key_it_advises_no_second_run(stack, server):
+    done = stack.draftmill("judge", "--batch", "garbage", env={"OPENAI_API_KEY": ""}, check=False)
+    assert done.returncode == 78 and "OPENAI_API_KEY is not set" in done.stderr
+    assert done.stdout.endswith(" verdicts.\n") and "again" not in done.stdout
+
+
 def test_the_stricter_critic_warns_from_a_tenth_on(stack, server):
     server.opinion = lambda user: critique("Baker" if re.search(r"R-\w+-3", user) else "words that it lacks")
     assert "in 1 of 11" in judge(stack, "wins", "--passed", "50")

@@ -119,7 +119,8 @@ static void a_missing_file_is_reported_when_it_is_needed(void **state)
 		snprintf(text, sizeof(text), "providers:\n  openai:\n    %s: none.pem\n%s", keys[i],
 			 strstr(a_model, "models:"));
 		assert_int_equal(endpoint(text, &e, &err), ST_INVALID);
-		assert_ptr_equal(strstr(err.text, "providers.openai: "), err.text);
+		snprintf(text, sizeof(text), ":3: providers.openai.%s: ", keys[i]);
+		assert_non_null(strstr(err.text, text));
 		assert_non_null(strstr(err.text, "none.pem cannot be read"));
 	}
 }

@@ -140,6 +140,8 @@ static enum status check_provider(struct prober *prober, const struct profiles *
 			status = credential_check(provider, err);
 		else if (!prober->credential)
 			status = credential_open(NULL, provider, true, &prober->credential, err);
+		if (status == ST_INVALID)
+			profiles_name_user(profiles, model, err);
 		if (status != ST_OK) {
 			err_at(err, "providers.%.*s: ", STR_ARG(provider->name));
 			return status;

@@ -159,6 +159,8 @@ enum status services_open(struct runs *runs, struct err *err)
 
 		if (needs_key(runs, service->model))
 			status = connect_service(runs, service, true, err);
+		if (status == ST_INVALID && !runs->config.only)
+			profiles_name_user(runs->config.profiles, service->model, err);
 	}
 	return status;
 }
