@@ -57,7 +57,7 @@ def inherit(stack, tmp_path, id, *changes):
     stack.model.control(latency_ms=20)
     shutil.copytree(f"{ROOT}/config", tmp_path / "config")
     for path in (tmp_path / "config/draftmill.yaml", *(tmp_path / "config/profiles").glob("*.yaml")):
-        for old, new in (("  drafting:", "  writing:"), (": drafting", ": writing"), *changes):
+        for old, new in (("  drafting", "  writing"), (": drafting", ": writing"), *changes):
             path.write_text(path.read_text().replace(old, new))
     stack.config = str(tmp_path / "config" / "draftmill.yaml")
     worker = start(stack)
