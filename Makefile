@@ -113,7 +113,7 @@ bench: ## CPU time a job and jobs a second, beside the last figures; RECORD=1 ke
 demo: ## a batch on a private database, a mock broker and a scripted model; see scripts/demo
 	scripts/install-packages --demo
 	+$(MAKE) all tools
-	MODEL='$(MODEL)' DESK='$(DESK)' scripts/demo
+	MODEL='$(MODEL)' UI='$(UI)' scripts/demo
 
 format: ## rewrites the C files in the committed style
 	find src include tests -name '*.[ch]' -exec clang-format -i {} +
@@ -210,12 +210,12 @@ $T/obj/%.o: %.c $T/flags
 # The files that base/embed.h builds into a source file's objects.
 embedder = $(call objects,$(BUILD),src/$(1)) $(call objects,$T,src/$(1))
 $(call embedder,check/text/language.c): src/check/text/language.data
-$(call embedder,trail/migrate.c): $(wildcard sql/*.sql)
+$(call embedder,db/migrate.c): $(wildcard sql/*.sql)
 $(call embedder,config/profiles.c): config/schema/job.schema.json
-$(call embedder,work/cases.c): config/schema/decision.schema.json
-$(call embedder,work/sandbox/sandbox.c): src/work/sandbox/sandbox.sh
+$(call embedder,worker/cases.c): config/schema/decision.schema.json
+$(call embedder,worker/sandbox/sandbox.c): src/worker/sandbox/sandbox.sh
 $(call embedder,cmd/report.c): sql/report.sql
-$(call embedder,desk/files.c): $(filter-out %.c %.h,$(wildcard src/desk/*/*))
+$(call embedder,ui/files.c): $(filter-out %.c %.h,$(wildcard src/ui/*/*))
 $(call embedder,cmd/verify/trail.c): sql/invariants.sql
 
 # These files hold the command lines, so that a change of flags rebuilds the objects.

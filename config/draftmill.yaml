@@ -26,7 +26,7 @@ database:
   # output is the password. Give a list of 1 or more items, each a text.
   #password_command:
 
-# One process of `draftmill work`.
+# One process of `draftmill worker`.
 worker:
   # Jobs in memory at once. Small batches may add an eighth. Give an integer from 1 to 8000 (jobs).
   # Default: `2000`.

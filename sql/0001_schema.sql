@@ -11,7 +11,7 @@
 
 -- ---- roles ----
 -- draftmill_owner     owns everything and cannot log in
--- draftmill_worker    `draftmill work`: adds to the trail and does the bookkeeping
+-- draftmill_worker    `draftmill worker`: adds to the trail and does the bookkeeping
 -- draftmill_operator  `submit`, `report`, `show`, `verify`: reads what these commands need
 -- draftmill_reader    panels, auditors and your own SQL: reads everything
 -- draftmill_reviewer  reads cases and adds decisions; give each person a login in this role

@@ -90,7 +90,7 @@ begin
 		(select stop_reason from outcome where job_no = number));
 	if reason in ('reject', 'poison') then
 		return null;
-	elsif reason in ('cancelled', 'superseded', 'again') then
+	elsif reason in ('cancelled', 'superseded', 'rerun') then
 		return 'void';
 	end if;
 	select (select changed_at from batch b where b.batch = j.batch and state = 'cancelled'),
@@ -220,7 +220,7 @@ begin
 		perform from job where job_no = replaces and salt is not null for update;
 		if not found then
 			return; -- an erased person's text must not come back
-		elsif close_case(replaces, 'again') then
+		elsif close_case(replaces, 'rerun') then
 			insert into replacement values (replaces, new_no) on conflict do nothing;
 		end if;
 	end if;
@@ -233,7 +233,7 @@ end $$;
 revoke all on function lock_batch, store_batch, change_batch, pause_batch, sample_batches,
 	wake_cancelled, replace_job, why_no_text, next_revision, cancelled_in from public;
 grant select on batch_sample to draftmill_reader;
-grant select on intake_offset to draftmill_operator; -- `again` and `submit` wait for intake
+grant select on intake_offset to draftmill_operator; -- `rerun` and `submit` wait for intake
 grant execute on function change_batch, why_no_text to draftmill_worker, draftmill_operator;
 grant execute on function pause_batch, sample_batches, wake_cancelled, replace_job, next_revision,
 	cancelled_in to draftmill_worker;

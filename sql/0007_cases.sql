@@ -48,7 +48,7 @@ create table revocation (
 
 create table case_end (
 	job_no bigint primary key,
-	why    text not null, -- a verdict, a case_bar(), or `again`
+	why    text not null, -- a verdict, a case_bar(), or `rerun`
 	n      int,           -- the decision that holds; null: undecided
 	at     timestamptz(3) not null,
 	hash   bytea not null

@@ -1,6 +1,6 @@
 -- The fleet's caps: a batch's budget and spend.day_usd. Money is in micro-USD.
 -- Workers draw slices of a cap, one worker at a time, and the slices never add up to more than the
--- cap. Within its slice a worker spends without a lock: src/work/spend.c.
+-- cap. Within its slice a worker spends without a lock: src/worker/spend.c.
 set role draftmill_owner;
 set search_path = draftmill;
 
@@ -33,7 +33,7 @@ begin
 end $$;
 
 -- The last statement of a worker's commit. It stores the totals of one slice, and draws if the
--- worker asks for that or the slice is too small. `struct slice_row` in include/trail/trail.h
+-- worker asks for that or the slice is too small. `struct slice_row` in include/db/trail.h
 -- explains the arguments and the results. Totals are absolute, so a commit may be sent again.
 create function draw_money(worker bigint, number bigint, commit_no bigint, name text,
 	spent bigint, reserved bigint, sent bigint, refused bigint, draws boolean,

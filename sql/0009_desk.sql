@@ -1,4 +1,4 @@
--- What `draftmill desk` needs: each reviewer's order of cases, the daily sample, and a key.
+-- What `draftmill ui` needs: each reviewer's order of cases, the daily sample, and a key.
 set role draftmill_owner;
 set search_path = draftmill;
 
@@ -102,7 +102,7 @@ end $$;
 create function is_hasty(person text, id uuid) returns boolean language plpgsql
 security definer set search_path = draftmill, pg_temp as $$
 begin
-	perform pg_advisory_xact_lock(hashtextextended(desk_key() || person, 0));
+	perform pg_advisory_xact_lock(hashtextextended(ui_key() || person, 0));
 	return exists (select from decision where reviewer = person
 			and at between now() - interval '0.5 s' and clock_timestamp() + '1 s')
 		and not exists (select from decision where decision_id = id);
@@ -207,21 +207,21 @@ end $$;
 -- ---- the key of the forms' tokens ----
 -- The database keeps it, so an open form outlives a restart and works on a second desk.
 
-create table desk_secret (
+create table ui_secret (
 	secret uuid not null
 );
-insert into desk_secret values (gen_random_uuid());
+insert into ui_secret values (gen_random_uuid());
 
 -- Each login gets another key, so a reviewer cannot make the tokens of an operator's desk.
-create function desk_key() returns text language sql stable
+create function ui_key() returns text language sql stable
 security definer set search_path = draftmill, pg_temp as $$
-	select encode(hash_of('desk_key', uuid_send(secret), hash_field(session_user::text)), 'hex')
-	from desk_secret
+	select encode(hash_of('ui_key', uuid_send(secret), hash_field(session_user::text)), 'hex')
+	from ui_secret
 $$;
 
 revoke all on all functions in schema draftmill from public;
 grant execute on function job_place, cases_between, is_overtaken, is_hasty, sample_of, add_score,
-	desk_key to draftmill_operator, draftmill_reviewer;
+	ui_key to draftmill_operator, draftmill_reviewer;
 -- The planner inlines the function of an index only for a login that may call it.
 grant execute on function lane_of
 	to draftmill_worker, draftmill_operator, draftmill_reader, draftmill_reviewer;

@@ -299,7 +299,7 @@ create function case_sums(numbers bigint[], of_batch text, of_profile text)
 returns setof day_sum language sql stable security definer
 set search_path = draftmill, pg_temp set enable_seqscan = off set jit = off as $$
 	select batch, 'case',
-		case when c.n is not null then 'decided' when why = 'again' then 'replaced'
+		case when c.n is not null then 'decided' when why = 'rerun' then 'replaced'
 			else 'closed undecided' end,
 		why, (c.at at time zone 'UTC')::date, profile, profile_sha, coalesce(arm, ''), 0,
 		count(*), 0, null::float8, null::bigint

@@ -236,7 +236,7 @@ returns table (verdict text, since date, n_texts bigint, n_fixed bigint, n_refin
 $$;
 create view v_worth as select * from worth();
 
--- All of the above from one snapshot, newest week first, for src/trail/panels.c.
+-- All of the above from one snapshot, newest week first, for src/db/panels.c.
 create function figures(of_batch text, of_profile text) returns json
 language plpgsql stable set search_path = draftmill set jit = off set work_mem = '32MB'
 set plan_cache_mode = force_custom_plan as $$

@@ -30,13 +30,13 @@ insert into alarm_rule values
 	'Shorten the critic''s prompt, its examples, or the sources of the jobs.'),
 ('one_severity', 0.9, 'The critic no longer tells grave issues from small ones.',
 	'draftmill profile test PROFILE --live', 'Give each level of the rubric an example.'),
-('one_category', 0.6, 'One kind of issue takes over.', 'draftmill desk',
+('one_category', 0.6, 'One kind of issue takes over.', 'draftmill ui',
 	'If the issues are real, add a constraint for the writer. '
 	'If not, fix the critic''s prompt.'),
 ('sunset', 30, 'The maker will stop serving this model.', 'draftmill check config',
 	'Name its successor in the profiles, and remove its row.'),
 ('undecided', 1, 'Nobody decided these cases, so their texts were not sent.',
-	'draftmill texts --missing', 'Decide cases sooner, or give the jobs a later not_after.');
+	'draftmill export --missing', 'Decide cases sooner, or give the jobs a later not_after.');
 
 -- The two periods that the alarms compare, for each profile with jobs in the last 7 days.
 --   recent  its newest days that hold @n_wanted jobs together, or else all of the last 7 days

@@ -68,7 +68,7 @@ groups:
           summary: "over 30 % of the jobs go to people"
           runbook: >-
             A profile does not fit its jobs. Run `draftmill report`. Fix the commonest stop reason,
-            then use `draftmill again`.
+            then use `draftmill rerun`.
 
       - alert: DraftmillModelSunset
         expr: min by (model) (draftmill_model_sunset_seconds > 0) - time() < 30 * 86400
@@ -86,7 +86,7 @@ groups:
           summary: "cases have closed undecided: {{ $labels.why }}"
           runbook: >-
             Nobody decided these cases, so their texts were not sent.
-            Run `draftmill texts --missing`.
+            Run `draftmill export --missing`.
             Decide cases sooner, or give the jobs a later not_after.
 
   # Does the loop still pay? These rules judge the last 6 hours of the whole fleet, against the week

@@ -204,7 +204,7 @@ tests:
         values: 0 0 0 1 1
       - series: 'draftmill_cases_ended_total{why="approve"}'
         values: 0+5x4
-      - series: 'draftmill_cases_ended_total{why="again"}'
+      - series: 'draftmill_cases_ended_total{why="rerun"}'
         values: 0+5x4
     promql_expr_test:
       - expr: ALERTS

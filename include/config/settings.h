@@ -12,8 +12,8 @@
 #include "base/field.h"
 #include "kafka/consumer.h"
 #include "kafka/topics.h"
+#include "llm/provider.h"
 #include "loop/profile.h"
-#include "model/provider.h"
 
 struct settings {
 	struct arena *arena;

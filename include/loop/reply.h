@@ -11,7 +11,7 @@
 
 /*
  * The classes of replies. The first four are answers, and an answer ends its call. After any other
- * class the worker tries again (model/retry.h) or gives the call up.
+ * class the worker tries again (llm/retry.h) or gives the call up.
  *
  * The error code in a body counts more than the HTTP status: a 429 can be a rate limit or an
  * account without money. The second column says whether the provider may have billed the attempt.

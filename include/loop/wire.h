@@ -2,7 +2,7 @@
  * loop/wire.h - the interface of a wire format, which is the request and reply syntax of one API.
  *
  * The loop needs only reply(), to read stored bytes again in a replay. The formats themselves lie
- * in src/model/wire. Both functions are pure.
+ * in src/llm/wire. Both functions are pure.
  */
 #ifndef LOOP_WIRE_H
 #define LOOP_WIRE_H

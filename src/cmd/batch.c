@@ -5,9 +5,9 @@
 #include "cmd/shared/command.h"
 
 #include "base/decimal.h"
+#include "db/ask.h"
 #include "loop/row.h"
 #include "loop/stop_reason.h"
-#include "trail/ask.h"
 
 #include <pwd.h>
 #include <stdlib.h>
@@ -81,7 +81,7 @@ static void put_why_paused(struct terminal *term, const struct json *batch)
 			terminal_printf(term, ": %s", stop_reason_sentence(reason, false));
 		terminal_fill(term, batch,
 			      ".\nFix the profile, then:\n"
-			      "  draftmill again --batch '{batch}'\n"
+			      "  draftmill rerun --batch '{batch}'\n"
 			      "  draftmill batch resume '{batch}'\n");
 	}
 }

@@ -6,10 +6,10 @@
 
 #include "base/os/clock.h"
 #include "cmd/check_config/check_config.h"
+#include "db/pg/pg.h"
 #include "loop/cost.h"
-#include "trail/pg/pg.h"
-#include "work/preflight.h"
-#include "work/state_dir.h"
+#include "worker/preflight.h"
+#include "worker/state_dir.h"
 
 #include <inttypes.h>
 #include <stdio.h>

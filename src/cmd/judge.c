@@ -13,9 +13,9 @@
 #include "base/decimal.h"
 #include "cmd/shared/examiner.h"
 #include "config/profile_file.h"
+#include "db/ask.h"
 #include "loop/anchor.h"
 #include "loop/row.h"
-#include "trail/ask.h"
 
 #include <inttypes.h>
 

@@ -11,9 +11,9 @@
 #include "base/text.h"
 #include "base/yaml.h"
 #include "check/check.h"
+#include "db/pg/pg.h"
 #include "kafka/consumer.h"
-#include "model/client.h"
-#include "trail/pg/pg.h"
+#include "llm/client.h"
 
 #include <fcntl.h>
 #include <stdio.h>
@@ -24,9 +24,9 @@
 	X(try)                                                                                     \
 	X(submit)                                                                                  \
 	X(batch)                                                                                   \
-	X(again)                                                                                   \
-	X(texts)                                                                                   \
-	X(desk)                                                                                    \
+	X(rerun)                                                                                   \
+	X(export)                                                                                  \
+	X(ui)                                                                                      \
 	X(show)                                                                                    \
 	X(report)                                                                                  \
 	X(judge)                                                                                   \
@@ -36,7 +36,7 @@
 	X(profile_test)                                                                            \
 	X(migrate)                                                                                 \
 	X(topics)                                                                                  \
-	X(work)                                                                                    \
+	X(worker)                                                                                  \
 	X(help)
 
 #define X(name) extern const struct command name##_command;

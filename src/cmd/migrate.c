@@ -3,7 +3,7 @@
  */
 #include "cmd/shared/command.h"
 
-#include "trail/migrate.h"
+#include "db/migrate.h"
 
 #include <stdio.h>
 

@@ -8,8 +8,8 @@
 #include "report.h"
 
 #include "base/embed.h"
-#include "trail/ask.h"
-#include "trail/panels.h"
+#include "db/ask.h"
+#include "db/panels.h"
 
 #include <ctype.h>
 

@@ -5,7 +5,7 @@
 
 #include "cmd/show/casefile.h"
 #include "cmd/verify/trail.h"
-#include "trail/ask.h"
+#include "db/ask.h"
 
 #include <stdio.h>
 

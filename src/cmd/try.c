@@ -12,7 +12,7 @@
 #include "config/job_line.h"
 #include "loop/compare.h"
 #include "loop/fix.h"
-#include "work/run/run.h"
+#include "worker/run/run.h"
 
 #include <errno.h>
 #include <sys/stat.h>
@@ -159,7 +159,7 @@ static void write_event(FILE *results, struct str event)
 	fprintf(results, "%.*s\n", STR_ARG(event));
 }
 
-/* As in `texts`, a row has a text only if that may be sent. */
+/* As in `export`, a row has a text only if that may be sent. */
 static void add_row(struct export *export, const struct outcome_row *end, const struct history *h)
 {
 	const struct draft *draft = may_be_sent(end) ? &h->draft[end->draft_no] : NULL;
@@ -213,7 +213,7 @@ static void end_job(struct tryout *tryout, const struct step_rows *rows, const s
 	}
 }
 
-/* ---- the hooks of work/run ---- */
+/* ---- the hooks of worker/run ---- */
 
 static void stepped(void *owner, const struct step_rows *rows, const struct loop_output *out,
 		    const struct history *h)

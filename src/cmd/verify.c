@@ -6,8 +6,8 @@
 
 #include "base/timestamp.h"
 #include "cmd/verify/trail.h"
+#include "db/ask.h"
 #include "loop/event.h"
-#include "trail/ask.h"
 
 enum { BROKER_TIMEOUT_MS = 10000 };
 

@@ -6,8 +6,8 @@
  */
 #include "config/model.h"
 
+#include "llm/wire/wire.h"
 #include "loop/cost.h"
-#include "model/wire/wire.h"
 
 enum { MODELS_JSON_BYTES_MAX = 16 << 20 };
 /* The default price of a cache write is a quarter more than input, and it must fit its row too. */

@@ -9,8 +9,8 @@
 #include "base/suggest.h"
 #include "config/model.h"
 #include "config/settings.h"
-#include "model/wire/wire.h"
-#include "trail/pg/pg.h"
+#include "db/pg/pg.h"
+#include "llm/wire/wire.h"
 
 #include <ctype.h>
 

@@ -20,7 +20,7 @@ static const struct {
 	{"enable.auto.offset.store", "offsets are committed once PostgreSQL has their records"},
 	{"auto.offset.reset",
 	 "without an offset a partition starts at its beginning, or jobs are lost"},
-	{"enable.partition.eof", "`work --drain` needs it to find the end"},
+	{"enable.partition.eof", "`worker --drain` needs it to find the end"},
 	{"acks", "an event counts as sent when all replicas have it"},
 	{"request.required.acks", "an event counts as sent when all replicas have it"},
 	{"enable.idempotence", "events of a partition keep their order"},

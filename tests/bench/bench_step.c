@@ -9,7 +9,7 @@
  *    build/bench/bench_step        all cases
  *    build/bench/bench_step diff   those with the word in their name
  *
- * A reply takes up to three turns (work/run/run.c). The first parses it, the second makes a step of
+ * A reply takes up to three turns (worker/run/run.c). The first parses it, the second makes a step of
  * it, and the third writes the events if the job has ended.
  */
 #include "../lib/agreed.h"

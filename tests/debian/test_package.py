@@ -19,7 +19,7 @@ cat >/tmp/draftmill.deb
 apt-get -qq update
 apt-get -qq install --no-install-recommends /tmp/draftmill.deb >/dev/null
 zgrep -q texts /usr/share/man/man1/draftmill.1.gz
-grep -qx 'ExecStart=/usr/bin/draftmill work' /usr/lib/systemd/system/draftmill.service
+grep -qx 'ExecStart=/usr/bin/draftmill worker' /usr/lib/systemd/system/draftmill.service
 test "$(stat -c %a /etc/draftmill/environment)" = 600
 
 useradd --create-home mailer
@@ -28,8 +28,8 @@ draftmill migrate --database.conninfo "$SUPERUSER"
 draftmill check config --offline | grep '^/etc/draftmill/draftmill.yaml: 0 problems'
 draftmill profile test customer-email
 echo "$JOB" | draftmill submit --profile customer-letter -
-draftmill work --drain
-draftmill texts | grep '^packaged,.*Baker'
+draftmill worker --drain
+draftmill export | grep '^packaged,.*Baker'
 
 echo '# mine' >>/etc/draftmill/draftmill.yaml
 dpkg --install /tmp/draftmill.deb

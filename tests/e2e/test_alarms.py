@@ -116,7 +116,7 @@ def test_a_slow_growth_of_the_critics_input_shows_against_its_first_calls(stack)
 def test_only_a_case_that_lately_closed_undecided_raises_the_alarm(stack):
     end_cases(stack, plant(stack, 30, days_ago=3, profile="cases"), 1, "expired")
     first = plant(stack, 15, profile="cases", escalates=1)
-    for why in ("approve", "reject", "again"):
+    for why in ("approve", "reject", "rerun"):
         end_cases(stack, first, 1, why)
     assert "cases" not in alarms(stack)
     end_cases(stack, first, 1, "expired")

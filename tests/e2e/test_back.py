@@ -71,7 +71,7 @@ def test_a_text_goes_back_twice_and_is_sent_once(stack):
     again = stack.draftmill("submit", "--profile", "customer-letter", "--wait", "-", input=row)
     assert "texts that may be sent: 1" in again.stdout
     assert len(rounds(stack, "twice")) == 3
-    assert stack.draftmill("texts", "--batch", "may").stdout.count("SAVE20") == 1
+    assert stack.draftmill("export", "--batch", "may").stdout.count("SAVE20") == 1
     assert f"sent back job {second.job_no}" in stack.draftmill("show", "twice").stdout
 
 

@@ -40,7 +40,7 @@ def submit(stack, batch, jobs, *words, status=0):
 
 
 def again(stack, batch, *words):
-    counts = json.loads(operator(stack, "again", "--json", "--batch", batch, *words))
+    counts = json.loads(operator(stack, "rerun", "--json", "--batch", batch, *words))
     return {name: n for name, n in counts.items() if n and name not in ("batch", "paused")}
 
 
@@ -169,7 +169,7 @@ def test_cancelled_rows_are_written_as_the_next_revision(stack):
 def test_a_cancel_is_final(stack):
     operator(stack, "batch", "cancel", "wrong")
     operator(stack, "batch", "resume", "wrong", status=65)
-    operator(stack, "again", "--batch", "wrong", status=65)
+    operator(stack, "rerun", "--batch", "wrong", status=65)
     assert submit(stack, "wrong", [job("c-late")], status=65)["sent"] == 0
     assert stack.sql("SELECT draftmill.pause_batch('wrong', 'budget')") == [(False,)]
 
@@ -183,8 +183,8 @@ def test_more_money_lifts_only_a_pause_for_money(stack):
     assert listed(stack, "money")["budget_micro_usd"] == 3_000_000
 
 
-@pytest.mark.parametrize("line", ["batch pause", "batch stop a", "batch budget a lots", "again",
-                                  "again --batch a --reason no_issues"])
+@pytest.mark.parametrize("line", ["batch pause", "batch stop a", "batch budget a lots", "rerun",
+                                  "rerun --batch a --reason no_issues"])
 def test_wrong_usage(stack, line):
     operator(stack, *line.split(), status=64)
 

@@ -42,7 +42,7 @@ def test_a_worker_refuses_an_older_schema_and_takes_a_newer_one(stack):
     stack.sql("INSERT INTO draftmill.migration (version, sha) VALUES (99, '')")
     assert problems(stack) == []
     stack.sql("UPDATE draftmill.migration SET version = version + 1000 WHERE version >= 3")
-    done = stack.draftmill("work", *CONFIG, check=False)
+    done = stack.draftmill("worker", *CONFIG, check=False)
     assert done.returncode == 78 and "the schema lacks 0003_requeue.sql; run `draftmill migrate`" in done.stderr
     stack.sql("DELETE FROM draftmill.migration WHERE version = 1099")
     stack.sql("UPDATE draftmill.migration SET version = version - 1000 WHERE version > 1000")
@@ -62,7 +62,7 @@ def test_broker_and_credential_that_are_not_there_are_named(stack):
     assert [problem.split(":")[0] for problem in found] == ["providers.openai", "broker"]
     assert "OPENAI_API_KEY is not set" in found[0] and "kafka.brokers" in found[1]
     assert found[0].endswith("(the profile customer-email needs it for the model drafting)")
-    done = stack.draftmill("work", *CONFIG, env={"OPENAI_API_KEY": ""}, check=False)
+    done = stack.draftmill("worker", *CONFIG, env={"OPENAI_API_KEY": ""}, check=False)
     assert done.returncode == 78 and found[0] in done.stderr
     assert problems(stack, "--offline", "--kafka.brokers=127.0.0.1:1", env={"OPENAI_API_KEY": ""}) == found[:1]
     assert problems(stack, "--offline", "--kafka.brokers=127.0.0.1:1", "--providers.openai.base_url=http://127.0.0.1:1/v1") == []

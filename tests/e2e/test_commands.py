@@ -16,8 +16,8 @@ from jobs import QUICK_MODEL, demo_batch, drain, ends, expected_end, job
 from patience import avoid_midnight
 from stack import DRAFTMILL, PATIENCE_S, ROOT, Stack
 
-COMMANDS = ["try", "submit", "batch", "again", "texts", "desk", "show", "report", "judge", "verify", "check config",
-            "check text", "profile test", "migrate", "topics", "work", "help"]
+COMMANDS = ["try", "submit", "batch", "rerun", "export", "ui", "show", "report", "judge", "verify", "check config",
+            "check text", "profile test", "migrate", "topics", "worker", "help"]
 PROFILE = ["--profile", "customer-letter"]
 
 
@@ -101,7 +101,7 @@ def test_the_readme_has_the_exit_statuses_of_the_man_page(alone):
 
 @pytest.mark.parametrize("line, wanted", [
     ("draftmill re", ["report"]), ("draftmill check ", ["config", "text"]), ("draftmill check config --o", ["--offline"]),
-    ("draftmill work --worker.l", ["--worker.lease_ms"]),
+    ("draftmill worker --worker.l", ["--worker.lease_ms"]),
     ("draftmill submit --w", ["--wait"]), ("draftmill report --config READ", ["README.md"]),
 ])
 def test_bash_completes(alone, line, wanted):
@@ -112,7 +112,7 @@ def test_bash_completes(alone, line, wanted):
     assert done.stdout.split() == wanted
 
 
-@pytest.mark.parametrize("words", [["--version"], ["--help"], ["help", "--man"], ["work", "--help"], ["migrate", "--print"],
+@pytest.mark.parametrize("words", [["--version"], ["--help"], ["help", "--man"], ["worker", "--help"], ["migrate", "--print"],
                                    ["check", "config", "--offline"]])
 def test_output_that_does_not_arrive_is_a_fault(alone, words):
     with open("/dev/full", "w") as full:
@@ -129,7 +129,7 @@ def test_a_reader_that_has_gone_ends_the_command_quietly(alone):
 
 
 @pytest.mark.parametrize("words, hint", [
-    (["report", "--bach", "x"], "batch"), (["check", "confg"], "config"), (["work", "--kafka.broker", "x"], "kafka.brokers"),
+    (["report", "--bach", "x"], "batch"), (["check", "confg"], "config"), (["worker", "--kafka.broker", "x"], "kafka.brokers"),
 ])
 def test_a_word_misspelt_gets_a_suggestion(alone, words, hint):
     done = alone.draftmill(*words, check=False)
@@ -172,7 +172,7 @@ def test_a_models_sunset_is_warned_of_and_then_refused(alone, config):
     done = alone.draftmill(*words, check=False)
     assert done.returncode == 78
     assert re.search(rf'^{config}/profiles/customer-letter\.yaml:\d+: models\.generator: "drafting" is past its sunset; ', done.stdout, re.M)
-    done = alone.draftmill("work", "--config", str(config / "draftmill.yaml"), check=False)
+    done = alone.draftmill("worker", "--config", str(config / "draftmill.yaml"), check=False)
     assert done.returncode == 78 and "past its sunset" in done.stderr
 
 
@@ -208,7 +208,7 @@ def test_a_fault_of_the_configuration_is_named_with_its_place_and_fix(alone, con
     assert faults and str(config / name) in faults[0], done.stdout
     parsed = json.loads(alone.draftmill("check", "config", "--offline", "--json", "--config", str(config / "draftmill.yaml"), check=False).stdout)
     assert any(all(word in fault for word in told) for fault in parsed["problems"])
-    work = alone.draftmill("work", "--config", str(config / "draftmill.yaml"), check=False)
+    work = alone.draftmill("worker", "--config", str(config / "draftmill.yaml"), check=False)
     assert work.returncode == 78 and told[0] in work.stderr
 
 
@@ -324,7 +324,7 @@ def test_closed_standard_files_are_in_nobodys_way(stack):
     env = stack.environment()
     (file := pathlib.Path(stack.folder, "closed.jsonl")).write_text(lines(bare("closed")))
     assert subprocess.run([*closed, "submit", *PROFILE, "--config", stack.config, file], env=env, cwd=ROOT).returncode == 0
-    assert subprocess.run([*closed, "work", "--drain", "--config", stack.config], env=env, cwd=ROOT).returncode == 0
+    assert subprocess.run([*closed, "worker", "--drain", "--config", stack.config], env=env, cwd=ROOT).returncode == 0
     assert ends(stack, "closed") == {"closed": ("passed", "no_issues")}
 
 

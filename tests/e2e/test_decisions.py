@@ -88,7 +88,7 @@ def test_the_first_decision_wins_until_it_is_undone(stack):
     assert decide(stack, case, "reject", **again).reason == "id_in_use"
     assert decide(stack, case, "approve", note="other", **again).reason == "id_in_use"
     assert row_of(stack, case) == ("for_person", "high_stakes", None, False)
-    assert stack.sql("SELECT draftmill.close_case(%s, 'again')", [case.job_no]) == [(False,)]
+    assert stack.sql("SELECT draftmill.close_case(%s, 'rerun')", [case.job_no]) == [(False,)]
 
     assert undo(stack, first.decision_id, reviewer="Bob").reason == "not_yours"
     assert undo(stack, first.decision_id, "draftmill_operator", reviewer="Ana").reason == "not_yours"
@@ -292,7 +292,7 @@ def test_a_rebuilt_queue_comes_to_the_same(stack, worker):
     assert undo(stack, decide(stack, due, "approve").decision_id).reason == "too_late"
     set_undo_seconds(stack, NEVER)
     undo(stack, decide(stack, undone, "approve").decision_id)
-    assert stack.sql("SELECT draftmill.close_case(%s, 'again')", [again.job_no]) == [(True,)]
+    assert stack.sql("SELECT draftmill.close_case(%s, 'rerun')", [again.job_no]) == [(True,)]
     queue = "SELECT to_jsonb(c) - 'wake_at' FROM draftmill.open_case c ORDER BY job_no"
     before = stack.sql(queue)
     stack.sql("TRUNCATE draftmill.open_case, draftmill.todo")
@@ -300,7 +300,7 @@ def test_a_rebuilt_queue_comes_to_the_same(stack, worker):
     stack.sql("SET ROLE draftmill_owner; SELECT draftmill.requeue()")
     assert stack.sql(queue) == before
     drain(stack)
-    assert [end_of(stack, case)[1]["why"] for case in (due, again)] == ["approve", "again"]
+    assert [end_of(stack, case)[1]["why"] for case in (due, again)] == ["approve", "rerun"]
     assert case_of(stack, "rebuilt-1") == undone
 
 

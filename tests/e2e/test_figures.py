@@ -10,7 +10,7 @@ import re
 
 import pytest
 import verify
-from desk import Desk
+from ui import WebUI
 from jobs import QUICK_GROUP, QUICK_MODEL, drain, job, send
 from patience import avoid_midnight
 from planted import end_cases, judge, plant, sum_all, today
@@ -123,7 +123,7 @@ def test_the_report_shows_the_views_cell_by_cell(stack):
 
 
 def test_the_desk_shows_the_views_cell_by_cell_and_obeys_its_filter(stack):
-    with Desk(stack) as desk:
+    with WebUI(stack) as desk:
         ana = desk.person("ana")
         tables = re.findall("<tbody>.*?</tbody>", ana.get("/figures").html, re.S)
         assert [[re.findall("<td>(.*?)</td>", row.replace("\u00a0", " "))
@@ -141,10 +141,10 @@ def test_the_desk_shows_the_views_cell_by_cell_and_obeys_its_filter(stack):
 
 
 def test_every_sentence_of_the_panels_has_its_japanese():
-    with open(f"{ROOT}/src/trail/panels.c", encoding="utf-8") as source:
+    with open(f"{ROOT}/src/db/panels.c", encoding="utf-8") as source:
         code = re.sub(r'"\s+"', "", source.read())
     said = set(re.findall(r'(?:phrase|translate)\(\s*w,\s*"(.*?)"', code))
-    with open(f"{ROOT}/src/desk/static/words.json", encoding="utf-8") as words:
+    with open(f"{ROOT}/src/ui/static/words.json", encoding="utf-8") as words:
         assert len(said) > 30 and not said - json.load(words)["ja"].keys()
 
 
@@ -308,7 +308,7 @@ def test_cancelled_jobs_add_their_money_but_say_nothing_about_the_loop(stack):
 def test_a_case_that_again_has_replaced_took_no_person():
     with Stack() as own:
         own.create_database()
-        end_cases(own, plant(own, 20, escalates=1), 15, "again")
+        end_cases(own, plant(own, 20, escalates=1), 15, "rerun")
         panels = report(own)["panels"]
         assert panels["worth"]["n_for_person"] == panels["n_for_person"] == 5
 
@@ -373,5 +373,5 @@ def test_one_key_turns_the_loop_off_and_leaves_results_desk_and_trail():
         assert [end["stop_reason"] for end in told["outcomes"]] == ["oneshot", "checks_failed"]
         cost, = told["panels"]["cost"]
         assert cost["job_micro_usd"] == cost["one_shot_micro_usd"] > 0
-        ana = Desk(own).person("ana")
+        ana = WebUI(own).person("ana")
         assert ana.get("/").job_no and "of 2 texts needed no person" in ana.get("/figures").text

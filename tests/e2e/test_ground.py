@@ -166,7 +166,7 @@ def test_many_jobs_share_few_tools(stack, tools):
                  marks=pytest.mark.skipif(os.geteuid() != 0, reason="needs root"))])
 def test_no_tool_runs_without_its_sandbox(stack, tools, wrapper, why):
     env = stack.environment(**tools(("tone", TONE)))
-    for words in ["check", "config", "--offline"], ["work", "--drain"]:
+    for words in ["check", "config", "--offline"], ["worker", "--drain"]:
         done = subprocess.run([*wrapper.split(), f"{BUILD}/draftmill", *words], env=env, text=True,
                               stdout=subprocess.PIPE, stderr=subprocess.STDOUT)
         assert done.returncode == 78

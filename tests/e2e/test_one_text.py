@@ -20,7 +20,7 @@ def pool():
 
 
 def texts(stack, prefix):
-    rows = map(json.loads, stack.draftmill("texts", "--json").stdout.splitlines())
+    rows = map(json.loads, stack.draftmill("export", "--json").stdout.splitlines())
     return sorted((row["id"], row["batch"]) for row in rows if row["id"].startswith(prefix))
 
 
@@ -49,14 +49,14 @@ def test_rows_that_were_cancelled_unread_are_written_in_the_next_batch(stack):
     rows[0]["variables"]["plan"] = "Fixed"
     for _ in range(2):
         assert submit(stack, "right", rows).returncode == 0
-    stack.draftmill("work", "--drain")
+    stack.draftmill("worker", "--drain")
     assert texts(stack, "unread") == [(row["id"], "right") for row in rows]
     assert not stack.sql("SELECT FROM draftmill.dead_letter WHERE value LIKE '%%Fixed%%'")
 
 
 def test_a_night_with_known_rows_alone_exports_nothing_and_succeeds(stack):
     assert submit(stack, "quiet", [job("filler")], "--wait").returncode == 0
-    assert stack.draftmill("texts", "--json", "--batch", "quiet").stdout == ""
+    assert stack.draftmill("export", "--json", "--batch", "quiet").stdout == ""
     assert stack.draftmill("batch").stdout.splitlines()[-1].startswith("empty")
 
 

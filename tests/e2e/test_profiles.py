@@ -140,7 +140,7 @@ def test_who_names_a_profile_minds_no_other_that_is_faulty(run, edit):
     assert "customer-email: 10 of 10 as expected" in run("profile", "test", "customer-email")
     assert "pass_scor: unknown" in run("profile", "test", "document", status=78)
     assert "pass_scor: unknown" in run("profile", "test", status=78)
-    assert "pass_scor: unknown" in run("work", "--drain", status=78)
+    assert "pass_scor: unknown" in run("worker", "--drain", status=78)
 
 
 def test_a_profile_that_was_named_has_to_have_samples(run, tmp_path):

@@ -101,7 +101,7 @@ def test_dead_letters_are_sent_again_once(stack):
 
 
 def test_an_export_that_is_killed_at_any_step_has_each_text_once(stack, tmp_path):
-    command, sent = f"export-texts {tmp_path}", []
+    command, sent = f"export-outputs {tmp_path}", []
 
     def send_and_remove_the_files():
         for path in tmp_path.glob("texts-*.csv"):

@@ -148,7 +148,7 @@ def test_a_job_that_no_worker_can_run_can_be_cancelled(stack, sender):
     edit(sender, PROFILE, ": drafting", ": unknown")
     submit(stack, sender, job("stuck", batch="stuck"))
     wait_parked(stack)
-    assert "parked: settings" in stack.draftmill("texts", "--missing", "--batch", "stuck").stdout
+    assert "parked: settings" in stack.draftmill("export", "--missing", "--batch", "stuck").stdout
     stack.draftmill("batch", "cancel", "stuck")
     assert end_of(stack, "stuck") == ("failed", "cancelled")
 

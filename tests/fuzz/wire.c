@@ -4,7 +4,7 @@
  * Every reply must get a class and a usage that can be priced. Only a reply that its format calls
  * complete gives a text. Every request must be JSON.
  */
-#include "model/wire/wire.h"
+#include "llm/wire/wire.h"
 #include "../lib/fuzz.h"
 
 #include "loop/cost.h"

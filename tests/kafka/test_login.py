@@ -16,7 +16,7 @@ def stack(request):
         started.create_database()
         started.start_broker(version=request.param)
         started.start_model(**QUICK_MODEL)
-        grant(started.broker, "work", "submit")
+        grant(started.broker, "worker", "submit")
         yield started
 
 

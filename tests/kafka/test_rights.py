@@ -10,7 +10,7 @@ from stack import wait_until
 
 @pytest.fixture(scope="module")
 def env(stack):
-    grant(stack.broker, "work")
+    grant(stack.broker, "worker")
     return login(stack.broker)
 
 

@@ -6,8 +6,8 @@
 #define TESTS_LIB_LOOP_CASE_H
 
 #include "config/profile.h"
+#include "llm/wire/wire.h"
 #include "loop/job.h"
-#include "model/wire/wire.h"
 
 #include <stdarg.h>
 #include <stdio.h>

@@ -402,8 +402,8 @@ class Stack:
         return self.draftmill("migrate", "--database.conninfo", self.conninfo)
 
     def start_worker(self, *words, env=None):
-        """`draftmill work` with further words; its log is in the stack's folder."""
-        command = [DRAFTMILL, "work", *words]
+        """`draftmill worker` with further words; its log is in the stack's folder."""
+        command = [DRAFTMILL, "worker", *words]
         log_path = f"{self.folder}/worker-{len(self.workers)}.log"
         worker = self._own(Process(command, log_path, env=self.environment(**(env or {}))))
         self.workers.append(worker)

@@ -11,7 +11,7 @@
 #include <cmocka.h>
 
 #include "base/os/clock.h"
-#include "trail/migrate.h"
+#include "db/migrate.h"
 
 /*
  * The shell waits until this process closes the pipe, and then stops the server. So even a crashed

@@ -5,8 +5,8 @@
 #ifndef TESTS_FLEET_WORLD_H
 #define TESTS_FLEET_WORLD_H
 
-#include "trail/fleet/fleet.h"
-#include "trail/pg/pg.h"
+#include "db/fleet/fleet.h"
+#include "db/pg/pg.h"
 
 enum {
 	LEASE_MS = 3000, /* longer than a busy machine stalls the loop */

@@ -3,7 +3,7 @@
  * request is sent at most once, and "nothing was sent" is reported only when it is true.
  */
 #include "fake_http.h"
-#include "model/client.h"
+#include "llm/client.h"
 
 #include <arpa/inet.h>
 #include <setjmp.h>

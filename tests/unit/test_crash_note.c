@@ -2,7 +2,7 @@
  * tests/unit/test_crash_note.c - a crash leaves the name of the current message or job. An orderly
  * end leaves none, and neither does a kill between two steps.
  */
-#include "work/crash_note.h"
+#include "worker/crash_note.h"
 
 #include <dirent.h>
 #include <errno.h>

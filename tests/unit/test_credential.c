@@ -2,7 +2,7 @@
  * tests/unit/test_credential.c - an API key comes from the environment, a file or a command. It is
  * renewed when its file changes, before a token expires, and once after a refusal.
  */
-#include "model/credential.h"
+#include "llm/credential.h"
 
 #include "base/os/clock.h"
 #include "base/os/log.h"

@@ -3,7 +3,7 @@
  * classified.
  */
 #include "fake_http.h"
-#include "model/client.h"
+#include "llm/client.h"
 
 #include <setjmp.h>
 #include <stdarg.h>

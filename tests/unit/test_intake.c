@@ -2,7 +2,7 @@
  * tests/unit/test_intake.c - a message from the consumer becomes a job or a dead letter. The test
  * needs no broker, database or model.
  */
-#include "work/run/run.h"
+#include "worker/run/run.h"
 
 #include <setjmp.h>
 #include <stdarg.h>

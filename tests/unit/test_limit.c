@@ -1,7 +1,7 @@
 /* tests/unit/test_limit.c - slots by concurrency and rate, their queue, and the slow start. */
 #include "base/os/clock.h"
 #include "fake_time.h"
-#include "model/limit.h"
+#include "llm/limit.h"
 
 #include <setjmp.h>
 #include <stdarg.h>

@@ -2,7 +2,7 @@
  * tests/unit/test_metrics.c - the text for Prometheus. The expected values, labels and buckets were
  * worked out by hand.
  */
-#include "work/watch/metrics.h"
+#include "worker/watch/metrics.h"
 
 #include <setjmp.h>
 #include <stdarg.h>

@@ -2,7 +2,7 @@
  * tests/unit/test_migrate.c - applying and checking migrations. Each test starts with an empty
  * database. Most use two small migrations; the last two use the program's own.
  */
-#include "trail/migrate.h"
+#include "db/migrate.h"
 
 #include "base/os/file.h"
 #include "database.h"
@@ -201,7 +201,7 @@ static void a_role_without_rights_may_not_migrate(void **state)
 	pg_free(pg);
 }
 
-/* A new file in sql/ needs a line in trail/migrate.c. */
+/* A new file in sql/ needs a line in db/migrate.c. */
 static void every_migration_is_embedded(void **state)
 {
 	const char *const *name;

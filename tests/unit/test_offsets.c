@@ -1,5 +1,5 @@
 /* tests/unit/test_offsets.c - an intake offset advances only over records that are settled. */
-#include "work/offsets.h"
+#include "worker/offsets.h"
 
 #include <setjmp.h>
 #include <stdarg.h>

@@ -13,9 +13,9 @@
 
 #include "base/os/clock.h"
 #include "database.h"
+#include "db/pg/pg.h"
+#include "db/pg/row.h"
 #include "loop/row.h"
-#include "trail/pg/pg.h"
-#include "trail/pg/row.h"
 
 /* ---- blocking ---- */
 

@@ -3,7 +3,7 @@
  * keys.
  */
 #include "config/profile.h"
-#include "model/wire/wire.h"
+#include "llm/wire/wire.h"
 
 #include <setjmp.h>
 #include <stdarg.h>

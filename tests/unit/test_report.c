@@ -13,8 +13,8 @@
 
 #include "base/os/file.h"
 #include "database.h"
+#include "db/ask.h"
 #include "loop/row.h"
-#include "trail/ask.h"
 
 /* ---- as text ---- */
 

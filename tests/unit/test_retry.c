@@ -2,7 +2,7 @@
  * tests/unit/test_retry.c - how long calls and probes wait after a failure, and how many requests a
  * day's outage takes.
  */
-#include "model/retry.h"
+#include "llm/retry.h"
 
 #include <setjmp.h>
 #include <stdarg.h>

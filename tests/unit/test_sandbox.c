@@ -3,7 +3,7 @@
  * tools lie below a directory that only its owner can enter, as they do in /root.
  */
 #include "../lib/profile_key.h"
-#include "work/sandbox/sandbox.h"
+#include "worker/sandbox/sandbox.h"
 
 #include <setjmp.h>
 #include <signal.h>

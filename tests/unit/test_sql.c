@@ -11,7 +11,7 @@
 #include <cmocka.h>
 
 #include "database.h"
-#include "trail/pg/pg.h"
+#include "db/pg/pg.h"
 
 /*
  * The job runs from 12:00:00 to 12:00:10. Its calls take 1, 2, 1 and 1 s, and a lost attempt takes

@@ -8,7 +8,7 @@
 
 #include "base/os/log.h"
 #include "database.h"
-#include "trail/pg/pg.h"
+#include "db/pg/pg.h"
 #include "trail_world.h"
 
 /* ---- intake ---- */

@@ -1,6 +1,6 @@
 /* tests/unit/test_wire.c - what all API formats share, and the requests and replies of OpenAI's. */
+#include "llm/wire/wire.h"
 #include "loop/prompt.h"
-#include "model/wire/wire.h"
 
 #include <setjmp.h>
 #include <stdarg.h>

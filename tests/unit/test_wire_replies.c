@@ -2,7 +2,7 @@
  * tests/unit/test_wire_replies.c - reads the stored replies of tests/data/wire, in all API formats.
  * One table says what each must be read as.
  */
-#include "model/wire/wire.h"
+#include "llm/wire/wire.h"
 
 #include <dirent.h>
 #include <setjmp.h>

@@ -2,7 +2,7 @@
  * tests/unit/test_wire_requests.c - requests to Gemini and Anthropic, and the model settings that
  * each format supports. test_wire.c has the requests to OpenAI.
  */
-#include "model/wire/wire.h"
+#include "llm/wire/wire.h"
 
 #include <setjmp.h>
 #include <stdarg.h>

@@ -5,7 +5,7 @@
 #ifndef TESTS_TRAIL_WORLD_H
 #define TESTS_TRAIL_WORLD_H
 
-#include "trail/trail.h"
+#include "db/trail.h"
 
 enum { WRITES = 200 };
 

@@ -1,6 +1,6 @@
 /*
  * cmd/check_config/check_config.h - what `draftmill check config` examines beyond a worker's own
- * checks in work/preflight.h.
+ * checks in worker/preflight.h.
  */
 #ifndef CMD_CHECK_CONFIG_CHECK_CONFIG_H
 #define CMD_CHECK_CONFIG_CHECK_CONFIG_H

@@ -5,8 +5,8 @@
 #include "check_config.h"
 
 #include "base/memory.h"
+#include "llm/probe.h"
 #include "loop/cap.h"
-#include "model/probe.h"
 
 enum { FLEX_PROBE_MS = 10000 }; /* a model without the tier says so at once */
 

@@ -5,7 +5,7 @@
 
 #include "base/os/log.h"
 #include "base/suggest.h"
-#include "trail/pg/pg.h"
+#include "db/pg/pg.h"
 
 #include <stdio.h>
 #include <unistd.h>

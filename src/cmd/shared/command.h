@@ -7,8 +7,8 @@
 #define CMD_SHARED_COMMAND_H
 
 #include "config/profiles.h"
+#include "db/pg/pg.h"
 #include "terminal.h"
-#include "trail/pg/pg.h"
 
 /* The exit statuses, for the code and the man page. Those from 64 on follow <sysexits.h>. */
 /* clang-format off */

@@ -6,12 +6,12 @@
 
 #include "base/os/clock.h"
 #include "base/os/speedup.h"
+#include "llm/probe.h"
+#include "llm/retry.h"
 #include "loop/cap.h"
 #include "loop/compare.h"
 #include "loop/cost.h"
 #include "loop/prompt.h"
-#include "model/probe.h"
-#include "model/retry.h"
 
 enum {
 	SLOTS_MAX = 4,

@@ -3,8 +3,8 @@
  */
 #include "casefile.h"
 
+#include "db/ask.h"
 #include "loop/stop_reason.h"
-#include "trail/ask.h"
 
 enum { NUMBER_BYTES_MAX = 64, SENTENCES_BYTES_MAX = 16 << 10 };
 

@@ -12,7 +12,7 @@
 
 #include "base/json.h"
 #include "cmd/shared/terminal.h"
-#include "trail/pg/pg.h"
+#include "db/pg/pg.h"
 
 enum casefile { CASEFILE_JOB, CASEFILE_DEAD_LETTER, CASEFILE_NONE, CASEFILE_SEVERAL };
 

@@ -6,11 +6,11 @@
 
 #include "base/text.h"
 #include "check/text/similarity.h"
+#include "db/ask.h"
+#include "llm/wire/wire.h"
 #include "loop/compare.h"
 #include "loop/fix.h"
 #include "loop/unwrap.h"
-#include "model/wire/wire.h"
-#include "trail/ask.h"
 
 #define RECORD "{topic} partition {partition} offset {offset}"
 
@@ -406,7 +406,7 @@ static void put_case(struct terminal *term, const struct json *file)
 			      "\n*READY*\n  The text may be sent. It was released at {at@}.\n");
 	else if (is_open && !ask_text(end, "why").p)
 		terminal_fill(term, file,
-			      "\n*WAITS FOR A PERSON*\n  `draftmill desk` shows the case.\n");
+			      "\n*WAITS FOR A PERSON*\n  `draftmill ui` shows the case.\n");
 }
 
 static void put_events(struct terminal *term, const struct json *file)

@@ -132,7 +132,7 @@ static enum status find_budget(struct submit *s, struct forecast *forecast, stru
 }
 
 /* Sets the budget. It also stores the name of a batch that has no new row. Otherwise the next
- * command of a nightly script, `texts --batch`, would take that name for a mistake. */
+ * command of a nightly script, `export --batch`, would take that name for a mistake. */
 static enum status store_batch(struct submit *s, struct err *err)
 {
 	const struct submit_config *config = s->config;

@@ -13,7 +13,7 @@
 
 #include "base/memory.h"
 #include "base/os/clock.h"
-#include "trail/profile_store.h"
+#include "db/profile_store.h"
 
 #include <errno.h>
 #include <poll.h>

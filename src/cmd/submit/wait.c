@@ -1,7 +1,7 @@
 /*
  * cmd/submit/wait.c - `submit --wait` polls the database until the jobs have ended.
  *
- * Each poll asks for the outcomes and dead letters of all open items. If `again` has replaced a
+ * Each poll asks for the outcomes and dead letters of all open items. If `rerun` has replaced a
  * job, the item follows the new revision. If nothing ends for ten seconds, it says what the jobs
  * wait for. A lost connection is made anew. The wait ends early when all open jobs are paused, or
  * at the timeout.
@@ -10,7 +10,7 @@
 
 #include "base/os/clock.h"
 #include "base/os/speedup.h"
-#include "trail/trail.h"
+#include "db/trail.h"
 
 #include <poll.h>
 
@@ -265,7 +265,7 @@ static const struct reason {
 	{"paused budget", "paused",
 	 "it has reached its budget; to raise it: draftmill batch budget"},
 	{"paused escalations", "paused",
-	 "too many texts need a person; fix the profile, then: draftmill again --batch"},
+	 "too many texts need a person; fix the profile, then: draftmill rerun --batch"},
 	{PARKED_FOR_BUDGET, "waiting", "cap: the batch has reached its budget"},
 	{PARKED_FOR_DAY, "waiting",
 	 "cap: spend.day_usd is reached; jobs go on at 00:00 UTC, or when all workers have more"},
@@ -337,7 +337,7 @@ static void say_reasons(struct submit *s, const struct pg_rows *jobs)
 		return;
 	}
 	if (!pg_n(alarms))
-		submit_say(s, NULL, "waiting", "no worker is alive; start one: draftmill work");
+		submit_say(s, NULL, "waiting", "no worker is alive; start one: draftmill worker");
 	for (int i = 0; pg_n(alarms) && i < pg_n(jobs); i++) {
 		if (!str_is(pg_text(jobs, i, 0), PARKED_FOR_MODEL) || !pg_text(alarms, 0, 0).p) {
 			say_reason(s, jobs, i);

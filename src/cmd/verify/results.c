@@ -9,9 +9,9 @@
 #include "private.h"
 
 #include "base/memory.h"
+#include "db/ask.h"
 #include "loop/decision.h"
 #include "loop/event.h"
-#include "trail/ask.h"
 
 struct result {
 	int64_t job_no;

@@ -6,8 +6,8 @@
 
 #include "base/embed.h"
 #include "base/memory.h"
-#include "trail/ask.h"
-#include "trail/pg/row.h"
+#include "db/ask.h"
+#include "db/pg/row.h"
 
 EMBED(invariants_sql, "sql/invariants.sql");
 

@@ -9,8 +9,8 @@
 #define CMD_VERIFY_TRAIL_H
 
 #include "cmd/shared/terminal.h"
+#include "db/pg/pg.h"
 #include "kafka/cluster.h"
-#include "trail/pg/pg.h"
 
 /* What to check. At most one of job, batch and month is set; none means everything. */
 struct verify_scope {

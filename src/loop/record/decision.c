@@ -11,7 +11,7 @@
 
 const char *const case_end_names[N_CASE_ENDS + 1] = {"approve",	  "edit",    "reject",
 						     "back",	  "expired", "superseded",
-						     "cancelled", "erased",  "again"};
+						     "cancelled", "erased",  "rerun"};
 
 enum dead_reason decision_read(struct arena *a, const struct record *record,
 			       const struct schema *schema, struct str *json, struct str *job_no,

@@ -1,0 +1,158 @@
+/*
+ * db/fleet/fleet.h - a worker's place among the other workers: its lease, job numbers, jobs to
+ * take over, intake offsets, crash counts and the states of batches.
+ *
+ * It has a connection of its own, so a heartbeat never waits for a commit of the trail.
+ *
+ * Each start of a worker gets a row and a lease, which runs by the database's clock. When a lease
+ * runs out, the other workers declare its owner dead, and its jobs and events become orphans.
+ * A worker does so only after the database has answered its own heartbeats without a break for
+ * pg_reconnect_ms() plus one lease. So neither a newcomer nor an outage ends a healthy worker.
+ *
+ * All callbacks come from the event loop.
+ */
+#ifndef DB_FLEET_FLEET_H
+#define DB_FLEET_FLEET_H
+
+#include "base/arena.h"
+#include "base/err.h"
+#include "base/os/reactor.h"
+#include "kafka/cluster.h"
+#include "loop/row.h"
+
+struct fleet;
+
+struct fleet_config {
+	const char *conninfo, *host, *version;
+	/* The Kafka cluster and topic prefix. If living workers have others, this one is fenced. */
+	const char *topics;
+	int64_t lease_ms;      /* heartbeats are a third of it apart, and at most 1 s */
+	int64_t day_micro_usd; /* spend.day_usd; 0: none */
+};
+
+/* The message or job that a worker was processing when it crashed. */
+struct crash {
+	struct str topic; /* absent: it is a job */
+	int32_t partition;
+	int64_t offset; /* or the job's number */
+};
+
+/* A job that this worker has taken over, with all that is needed to resume it. */
+struct orphan_job {
+	struct fleet *fleet;
+	struct arena *arena; /* holds all of this */
+	const struct job_row *job;
+	struct str profile_json;
+	int64_t profile_stored_ms;   /* Unix time */
+	const struct step_row *step; /* by number */
+	int n_step;
+	const struct attempt_row *attempt; /* by call, then number */
+	int n_attempt;
+	const struct draft_row *draft; /* by number */
+	int n_draft;
+	int n_crash; /* how often a worker crashed while it processed this job */
+	bool was_parked;
+	bool was_in_lane; /* it was parked for its turn or for a pause */
+	bool is_replaced; /* by a newer revision: it must end without a text */
+};
+
+/* An event that this worker must publish. It is borrowed for the callback. */
+struct orphan_event {
+	const struct outbox_row *event; /* a dead letter's event has the message as its payload */
+	const struct dead_letter_row *dead_letter; /* NULL: it is not a dead letter */
+};
+
+struct fleet_events {
+	/* The worker is registered and has numbers, offsets and crash counts. It runs once. */
+	void (*ready)(void *owner, int64_t worker_id);
+	/* The worker must stop: it was declared dead, a standby was promoted, or the other workers
+	 * have other topics. It runs once, and nothing is sent afterwards. */
+	void (*fenced)(void *owner, const char *why);
+	/* The receiver owns the job, and frees it with orphan_free(). */
+	void (*job)(void *owner, struct orphan_job *);
+	void (*event)(void *owner, const struct orphan_event *);
+	/* Asked before each load. True: loading waits for the next fleet_adopt(). May be NULL. */
+	bool (*is_full)(void *owner);
+	/* Writes the keys whose parked jobs this worker skips, one a line. Any other parked job
+	 * counts as an orphan once its time has come. May be NULL. */
+	void (*held)(void *owner, struct buf *keys);
+	/* Writes what is wrong with models, one a line, for `submit --wait`. May be NULL. */
+	void (*alarms)(void *owner, struct buf *lines);
+};
+
+/* Frees the job, and lets the next one load. So only a few loaded trails are in memory. */
+void orphan_free(struct orphan_job *);
+
+/* Connects, registers and makes the coming months, all in the background. The strings are copied.
+ * If the answer to a registration is lost, it registers again, and the first lease runs out. */
+struct fleet *fleet_open(struct reactor *, const struct fleet_config *, const struct fleet_events *,
+			 void *owner);
+int64_t fleet_worker_id(const struct fleet *); /* 0: not registered yet */
+int fleet_n_alive(const struct fleet *);       /* workers with a lease, this one included */
+int64_t fleet_n_ended(const struct fleet *);   /* dead workers whose jobs this one has freed */
+/* Whether this worker knows that the month after that of @unix_ms has its partitions. */
+bool fleet_has_next_month(const struct fleet *, int64_t unix_ms);
+
+/* Whether the lease is sure to hold. It counts from the sending of the last answered heartbeat.
+ * False: send no call and no event, because another worker may have the jobs. */
+bool fleet_may_act(const struct fleet *);
+/* The end of that lease by clock_mono_ms(). 0: no heartbeat was answered yet. */
+int64_t fleet_lease_until_mono_ms(const struct fleet *);
+
+/* The next number for a job or a dead letter. 0: none is left until the database answers. */
+int64_t fleet_number(struct fleet *);
+int64_t fleet_n_numbers(const struct fleet *); /* how many are left */
+
+/* Takes over up to @n_jobs jobs and 256 events, if the last heartbeat saw any orphans. They arrive
+ * by the callbacks `job` and `event`. While they load, another call takes no more. */
+void fleet_adopt(struct fleet *, int n_jobs);
+/*
+ * Sets the function that tells whether a row of todo is in memory. The fleet asks it about each of
+ * this worker's rows, twice a minute and after each reconnect. A row that is unknown twice, 5 s
+ * apart, was lost with the answer to its commit. It then arrives like an orphan.
+ */
+typedef bool fleet_known_fn(void *owner, int64_t job_no, struct str what);
+void fleet_knows(struct fleet *, fleet_known_fn *, void *owner);
+/* Roughly the jobs that wait to be taken over or are loading. Intake leaves memory for them. */
+int64_t fleet_n_orphans(const struct fleet *);
+
+/* This worker has parked a job that is due at once. */
+void fleet_add_orphan(struct fleet *);
+
+struct stopped_batch {
+	struct str name;
+	bool is_cancelled; /* else it is paused */
+};
+/* Gets all batches that do not run, borrowed, whenever any batch has changed. */
+typedef void batches_fn(void *owner, const struct stopped_batch *, int n);
+void fleet_watch_batches(struct fleet *, batches_fn *);
+/* False: the known states are older than BATCHES_KNOWN_MS, so send no call. */
+enum { BATCHES_KNOWN_MS = 2000 };
+bool fleet_knows_batches(const struct fleet *);
+/* The outcome of this job is stored. Its batch may pause itself for that. */
+void fleet_note_end(struct fleet *, int64_t job_no);
+
+/* The parked jobs of the whole fleet, as counted within the last seconds. */
+int64_t fleet_n_parked(const struct fleet *);
+
+/* The intake offset of a partition, as of the last heartbeat. -1: it has none. */
+int64_t fleet_offset(const struct fleet *, const char *cluster, struct str topic,
+		     int32_t partition);
+/* The crash count of a message, as of the last heartbeat. */
+int fleet_n_crashes(const struct fleet *, struct str topic, int32_t partition, int64_t offset);
+/* Counts a crash, once for each @incident. @done runs when fleet_n_crashes() includes it. */
+void fleet_add_crash(struct fleet *, const struct crash *, const char *incident, reactor_fn *done,
+		     void *owner);
+
+/* Asks whether all work up to the @n ends is done: each record is settled, none of their jobs or
+ * events is in todo, and no case is due. @n_left counts the last two. */
+typedef void drained_fn(void *owner, bool drained, int64_t n_left);
+void fleet_drained(struct fleet *, const char *cluster, const struct partition_end *, int n,
+		   drained_fn *, void *owner);
+
+/* Ends this worker in order, and makes orphans of what it still has. @done runs once, at the latest
+ * after 2 s. Only the callbacks of fleet_add_crash() and fleet_drained() may follow. */
+void fleet_leave(struct fleet *, reactor_fn *done, void *owner);
+void fleet_free(struct fleet *); /* not from one of its callbacks; NULL is fine */
+
+#endif

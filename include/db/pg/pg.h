@@ -1,0 +1,101 @@
+/*
+ * db/pg/pg.h - one connection to PostgreSQL. It hides libpq. There are two ways to use it:
+ *
+ *   blocking, for commands:            pg_connect(), pg_query()
+ *   on the event loop, for workers:    pg_open(), pg_send(), pg_sync()
+ *
+ * On the event loop nothing blocks, with one exception: if the conninfo lists several hosts, libpq
+ * resolves their names itself.
+ */
+#ifndef DB_PG_PG_H
+#define DB_PG_PG_H
+
+#include "base/arena.h"
+#include "base/buf.h"
+#include "base/err.h"
+#include "base/os/reactor.h"
+
+struct pg;
+struct pg_rows; /* a result */
+
+struct pg_param {
+	uint32_t oid;	  /* 0: let the server tell */
+	struct str value; /* binary; absent = NULL */
+};
+
+/* An error of the server. The SQLSTATE classes 22 and 23 blame the data. */
+#define PG_FENCED "DM001" /* the SQLSTATE of fence() in sql/0001_schema.sql */
+enum { PG_SQLSTATE_BYTES = 6, PG_MESSAGE_BYTES = 400 };
+struct pg_error {
+	char sqlstate[PG_SQLSTATE_BYTES]; /* "": the server gave none */
+	char text[PG_MESSAGE_BYTES];
+};
+
+/* @bytes holds the value until pg_send() has copied it. */
+struct pg_param pg_param_int8(uint8_t bytes[8], int64_t value);
+struct pg_param pg_param_text(struct str); /* absent: NULL */
+
+/* ---- results; they are in text format, and rows and columns count from 0 ---- */
+
+int pg_n(const struct pg_rows *);
+struct str pg_text(const struct pg_rows *, int row, int column); /* absent: NULL; borrowed */
+int64_t pg_int(const struct pg_rows *, int row, int column);	 /* ROW_NULL: NULL */
+bool pg_bool(const struct pg_rows *, int row, int column);	 /* false: also NULL */
+/* Decodes a bytea into the arena. */
+struct str pg_bytes(const struct pg_rows *, struct arena *, int row, int column);
+void pg_rows_free(struct pg_rows *); /* NULL is fine; pg_n(NULL) is 0 */
+
+/* ---- for both ways ---- */
+
+/* ST_INVALID: libpq cannot read @conninfo, or it holds a password although it may not. */
+enum status pg_conninfo_check(const char *conninfo, bool may_hold_secret,
+			      struct err *err) MUST_CHECK;
+/* Sets a command that runs before each connection of this process. The first line of its output is
+ * the password, and it has 10 s. @argv must live as long as the process. NULL: no command. */
+void pg_password_command(const char *const *argv);
+void pg_free(struct pg *); /* not from one of its callbacks; NULL is fine */
+/* Writes libpq's name and version, for `draftmill --version`. */
+void pg_library(struct buf *out);
+
+/* ---- blocking ---- */
+
+/* ST_INVALID: @conninfo cannot be read. ST_DOWN: there is no connection, or no password. */
+enum status pg_connect(const char *conninfo, const char *application_name, struct pg **out,
+		       struct err *err) MUST_CHECK;
+/* The parameters are text, and NULL is SQL's NULL. The caller frees *out; @out may be NULL.
+ * ST_INVALID: the server reported an error. ST_DOWN: the connection is gone. */
+enum status pg_query(struct pg *, const char *sql, const char *const *param, int n_param,
+		     struct pg_rows **out, struct err *err) MUST_CHECK;
+/* Runs several statements and drops their results. It fails as pg_query() does. */
+enum status pg_script(struct pg *, const char *sql, struct err *err) MUST_CHECK;
+/* ST_INVALID: the other end is a pooler, which shares sessions between its clients. */
+enum status pg_refuse_pooler(struct pg *, struct err *err) MUST_CHECK;
+
+/* ---- on the event loop ---- */
+
+struct pg_events {
+	void (*up)(void *owner);
+	/* The connection is lost, or an attempt failed. The next attempt follows within 1 s. A
+	 * transaction that was not answered may or may not be committed. */
+	void (*down)(void *owner, const char *why);
+	/* The result of one statement, in the order of sending. It is not committed yet. The owner
+	 * frees @rows. They are NULL if this statement or an earlier one failed. */
+	void (*answer)(void *owner, struct pg_rows *rows);
+	/* The transaction has ended. @first_error is NULL if it is committed. */
+	void (*synced)(void *owner, const struct pg_error *first_error);
+};
+
+/* Connects in the background, and again after each loss. @conninfo must have passed
+ * pg_conninfo_check(). The strings and @events are copied. */
+struct pg *pg_open(struct reactor *, const char *conninfo, const char *application_name,
+		   const struct pg_events *, void *owner);
+bool pg_is_up(const struct pg *);
+/* The longest time from the end of an outage to the first attempt to connect that can succeed. */
+int64_t pg_reconnect_ms(void);
+/* pg_send() adds a statement to a transaction, and pg_sync() sends and commits it. With a @name the
+ * statement is prepared once for each connection; the name must live as long as the connection.
+ * The values are copied. Both functions do nothing while the connection is down. */
+void pg_send(struct pg *, const char *name, const char *sql, const struct pg_param *, int n_param);
+void pg_sync(struct pg *);
+
+#endif

@@ -1,0 +1,33 @@
+/*
+ * db/pg/row.h - moves the rows of loop/row.h to PostgreSQL and back.
+ *
+ * Rows travel as one array for each column, so one statement takes many rows. The arrays are in
+ * PostgreSQL's binary format (array_recv() in its source), because text costs the server half as
+ * much again.
+ */
+#ifndef DB_PG_ROW_H
+#define DB_PG_ROW_H
+
+#include "base/buf.h"
+#include "db/pg/pg.h"
+#include "loop/row.h"
+
+/*
+ * Appends one column of @n rows as an array. If all values are NULL the array is empty, and
+ * unnest() pads it to the length of its neighbours. An integer that does not fit its type is
+ * written so that the server refuses it (22P03), like any other fault of the data.
+ */
+void row_array(struct buf *out, const struct column *, const void *const *row, int n);
+
+/* Writes an insert that takes one such array for each column. A `where` may follow; it sees the
+ * rows as `t`. */
+void row_insert(struct buf *sql, const struct table *);
+
+/* Writes the select list whose result row_read() can read. */
+void row_columns(struct buf *out, const struct table *);
+
+/* Fills the table's struct *out from the first columns of row @i, and copies its texts into @a.
+ * A hash, salt or UUID that is NULL or has the wrong length becomes zeros. */
+void row_read(const struct table *, const struct pg_rows *, int i, struct arena *a, void *out);
+
+#endif

@@ -1,0 +1,147 @@
+/*
+ * db/trail.h - a worker's writes to the trail. The same commits keep the queue `todo`, the
+ * intake offsets and the slices of money.
+ *
+ * Writes are queued and committed together. One commit is under way at a time, and each begins with
+ * the fence. A write is retried until it is stored or refused, so callers see no outage.
+ *
+ * Rows are borrowed until the write's callback runs, unless a function says otherwise. A job may
+ * have only one write queued.
+ */
+#ifndef DB_TRAIL_H
+#define DB_TRAIL_H
+
+#include "base/err.h"
+#include "base/os/reactor.h"
+#include "loop/step.h"
+
+struct trail;
+
+enum stored {
+	STORED,
+	STORED_DUPLICATE, /* the same job, or the same dead letter, is stored already */
+	STORED_CONFLICT,  /* a job with this identity and other content is stored */
+	STORED_REFUSED,	  /* PostgreSQL refuses the data; nothing of this write is stored */
+};
+
+/* The details of an answer. They are borrowed for the callback. */
+struct stored_why {
+	int64_t first_job_no;	      /* CONFLICT, DUPLICATE: the job that has the identity */
+	uint8_t first_sha[SHA_BYTES]; /* CONFLICT: the hash of that job's content */
+	struct str cancelled_in;      /* the batch in which that job was cancelled, or absent */
+	const char *sqlstate, *text;  /* REFUSED: the server's error */
+	struct str profile_json;      /* of trail_find_profile(); absent: there is none */
+	int64_t profile_stored_ms;    /* Unix time */
+};
+
+/* Runs once for each write, from the event loop. It never runs inside the call that queued it. */
+typedef void stored_fn(void *owner, enum stored, const struct stored_why *why);
+
+struct trail_events {
+	/* The worker was declared dead. Nothing more will be stored. */
+	void (*fenced)(void *owner, const char *why);
+	/* An offset of trail_offset() is committed. */
+	void (*offset_stored)(void *owner, struct str topic, int32_t partition,
+			      int64_t next_offset);
+	/* A commit has succeeded, @ms after it was sent. May be NULL. */
+	void (*committed)(void *owner, int n_writes, int64_t ms);
+};
+
+/* With a NULL @conninfo, as in `draftmill try`, each write is acknowledged and nothing is kept. */
+struct trail *trail_open(struct reactor *, const char *conninfo, const struct trail_events *,
+			 void *owner);
+/* Connects and begins to write. @worker_id comes from the fleet. */
+void trail_start(struct trail *, int64_t worker_id);
+int64_t trail_worker_id(const struct trail *);
+/* False: start no call, because its reply could not be stored. */
+bool trail_is_up(const struct trail *);
+bool trail_is_idle(const struct trail *); /* nothing is queued or unanswered */
+size_t trail_bytes(const struct trail *); /* roughly the size of the queued writes */
+/* Not from one of its callbacks. The callbacks of queued writes never run. NULL is fine. */
+void trail_free(struct trail *);
+
+struct intake {
+	const struct job_row *job;
+	uint8_t key[UUID_BYTES]; /* job_key() */
+	/* A job, or 0. If that job cannot be replaced, this one is STORED_DUPLICATE. */
+	int64_t replaces;
+	const struct step_rows *first; /* it may end the job at once */
+	const struct profile *profile; /* it is stored if the database lacks it */
+};
+/* Stores the key, the job, its row in todo and its first step. The struct itself is copied. */
+void trail_intake(struct trail *, const struct intake *, stored_fn *, void *owner);
+
+/* Reads a profile version in the next commit. */
+void trail_find_profile(struct trail *, const uint8_t sha[SHA_BYTES], stored_fn *, void *owner);
+
+/* Stores a step with its rows. If it ends the job, its events take the job's place in todo. */
+void trail_step(struct trail *, const struct step_rows *, stored_fn *, void *owner);
+
+/* Stores an intent that no step carries, or the end of an intent. */
+void trail_attempt(struct trail *, const struct attempt_row *, stored_fn *, void *owner);
+
+/* Why a job is parked. */
+#define PARKED_FOR_MODEL "model"       /* its model is at fault, or has to answer a probe first */
+#define PARKED_FOR_RETRY "retry"       /* its next attempt is more than a minute away */
+#define PARKED_FOR_SETTINGS "settings" /* the worker lacks one of its models or tools */
+#define PARKED_FOR_BUDGET "budget"     /* its call does not fit into its batch's budget */
+#define PARKED_FOR_DAY "day"	       /* its call does not fit into spend.day_usd */
+#define PARKED_FOR_FLEX "flex"	       /* the slow tier has no capacity */
+#define PARKED_FOR_PAUSE "pause"       /* its batch is paused */
+#define PARKED_FOR_TURN "turn"	       /* memory was full, and its batch had its share */
+#define LANE_KEY "lane/"	       /* begins the keys of these two */
+
+struct parking {
+	int64_t job_no, worker_id;
+	struct str reason;
+	struct str key;	      /* what it waits on, not empty; see fleet_events.held */
+	int64_t until_ms;     /* Unix time; it resumes no sooner */
+	int64_t not_after_ms; /* Unix time; then it is taken over in any case. ROW_NULL: never */
+};
+/* The worker gives the job up. Only its todo row changes, so the trail does not grow. */
+void trail_park(struct trail *, const struct parking *, stored_fn *, void *owner);
+
+/* How a cap stood when a worker drew on it. Micro-USD. */
+struct draw {
+	int64_t cap;	   /* ROW_NULL: there is none, and the next two mean nothing */
+	int64_t ceiling;   /* the slice could grow to this */
+	int64_t unspent;   /* of the cap, by the whole fleet; reserves do not count */
+	bool is_cancelled; /* the batch */
+};
+
+/* A worker's totals under one cap, for draw_money() in SQL. Micro-USD. */
+struct slice_row {
+	int64_t worker_id, slice_no, commit_no;
+	struct str batch; /* absent: the cap is the day's */
+	int64_t spent, reserved;
+	int64_t sent;	  /* the part of `reserved` that is on the wire */
+	int64_t refused;  /* the cheapest call that was parked for this cap; 0: none */
+	bool draws;	  /* even if the slice is large enough */
+	bool draws_ahead; /* more than it needs now */
+
+	/* The answer. It holds once the commit is acknowledged. */
+	int64_t granted;
+	bool has_drawn;
+	struct draw draw;
+};
+/* @add runs before each commit is sent or sent again, and calls trail_slice(). @stored runs after
+ * the commit, before the callbacks of its writes. */
+void trail_carry_slices(struct trail *, reactor_fn *add, reactor_fn *stored, void *owner);
+void trail_slice(struct trail *, struct slice_row *); /* borrowed until either runs again */
+/* Makes a commit even if no write waits. */
+void trail_commit_soon(struct trail *);
+
+/* Stores a message that is not a valid job, with its event. */
+void trail_dead_letter(struct trail *, const struct dead_letter_row *, const struct outbox_row *,
+		       stored_fn *, void *owner);
+
+/* Stores that an event is on its topic, and deletes its row in todo. The row is copied. It goes
+ * with the next commit, and causes one only after 100 ms. */
+void trail_sent(struct trail *, const struct sent_row *);
+
+/* Stores that all records of the partition below @next_offset are settled. It is copied and sent
+ * like trail_sent(). The database keeps the highest offset. */
+void trail_offset(struct trail *, const char *cluster, struct str topic, int32_t partition,
+		  int64_t next_offset);
+
+#endif

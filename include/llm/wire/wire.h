@@ -1,0 +1,35 @@
+/*
+ * llm/wire/wire.h - finds a wire format by its name, and checks a model's row against it.
+ *
+ * The formats are openai (Chat Completions; also llama.cpp, vLLM, Ollama and LiteLLM), gemini
+ * (generateContent) and anthropic (Messages). loop/wire.h has their interface. All is pure.
+ */
+#ifndef LLM_WIRE_WIRE_H
+#define LLM_WIRE_WIRE_H
+
+#include "base/http_status.h"
+#include "base/json.h"
+#include "loop/model.h"
+#include "loop/wire.h"
+
+/* Returns NULL if no format has this name. */
+const struct wire *wire_named(struct str name);
+
+/* Checks that the row's format can express all that the row asks for.
+ * ST_INVALID: *err is "key: what is wrong; the fix". */
+enum status wire_check(const struct model *, struct err *err) MUST_CHECK;
+
+/* Whether a failure of this class means that the model's flex tier has no capacity. */
+bool wire_flex_is_full(const struct model *, enum reply_class);
+
+/* The value of a header in http_reply.headers; absent if there is none. @name is lower case. */
+struct str http_header(struct str headers, const char *name);
+
+/*
+ * How many milliseconds after @received_ms the headers ask us to wait. It reads retry-after-ms,
+ * and Retry-After as seconds or as a date (RFC 9110, 10.2.3). Numbers may have a fraction.
+ * Returns -1 if the wait is absent, unreadable, not positive, or longer than a week.
+ */
+int64_t http_retry_after_ms(struct str headers, int64_t received_ms);
+
+#endif

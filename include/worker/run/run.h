@@ -1,0 +1,142 @@
+/*
+ * worker/run/run.h - the jobs in a process's memory. A run is one such job.
+ *
+ * A run makes a step, stores it, and only then acts on it:
+ *
+ *	message --> step --> store --> wait for a slot --> call --> step --> store --> ... --> end
+ *
+ * A job that must wait long is parked. It leaves memory and comes back as an orphan does.
+ *
+ * The owner is the worker or `draftmill try`. It passes messages and orphans in, and hears through
+ * `struct run_hooks` what becomes of them. Everything runs on one event loop.
+ */
+#ifndef WORKER_RUN_RUN_H
+#define WORKER_RUN_RUN_H
+
+#include "config/profiles.h"
+#include "config/settings.h"
+#include "db/fleet/fleet.h"
+#include "db/trail.h"
+#include "llm/client.h"
+#include "llm/limit.h"
+#include "loop/event.h"
+#include "worker/spend.h"
+#include "worker/watch/metrics.h"
+
+struct runs; /* all jobs of the process */
+
+/* A message or job is poison once workers have crashed this often while they processed it. */
+enum { CRASHES_MAX = 3 };
+
+/* What a message has become when its row is committed. */
+enum settled { SETTLED_JOB, SETTLED_DUPLICATE, SETTLED_DEAD, SETTLED_DECISION, N_SETTLED };
+
+/* How many more jobs may be admitted, that is, may stay in memory and make calls. Either number may
+ * be negative. */
+struct capacity {
+	int64_t n_free;	 /* of worker.in_flight, less what orphans wait for */
+	int64_t n_spare; /* what is left of runs_spare_capacity() */
+};
+
+/* So many jobs may be admitted beyond worker.in_flight. A few small jobs then need not wait until a
+ * job of a large batch ends. */
+static inline int64_t runs_spare_capacity(const struct settings *s)
+{
+	return 8 + s->in_flight / 8;
+}
+
+struct run_hooks {
+	/* May be NULL; then every job is admitted. */
+	struct capacity (*capacity)(void *owner);
+	/* Returns a positive number for a new job or dead letter. */
+	int64_t (*number)(void *owner);
+	/* Returns false if no request may be sent now. The job asks again twice a second. */
+	bool (*may_act)(void *owner);
+	/* Names what a crash would be charged to: a message until its row is stored, and then its
+	 * job. NULL and 0 mean nothing. */
+	void (*processing)(void *owner, const struct record *, int64_t job_no);
+	/* The message's row is committed. */
+	void (*settled)(void *owner, const struct record *, enum settled);
+	/* The job has ended, and its last rows are committed. They are borrowed. */
+	void (*ended)(void *owner, const struct step_rows *last);
+	/* A dead letter is committed, and the owner must publish it. The rows are borrowed. */
+	void (*dead)(void *owner, const struct outbox_row *, const struct dead_letter_row *);
+	/* A step is committed, and the owner must publish its events. Borrowed. May be NULL. */
+	void (*stepped)(void *owner, const struct step_rows *, const struct loop_output *,
+			const struct history *);
+	/* Replaces the log line about an attempt that brought no answer. May be NULL. */
+	void (*attempt_failed)(void *owner, const struct model *, const struct reply *,
+			       int http_status);
+	/* Replaces the log line about a model that is at fault. May be NULL. */
+	void (*model_at_fault)(void *owner, const struct model *, enum reply_class,
+			       struct str setting);
+	/* A job was parked. May be NULL. */
+	void (*parked)(void *owner, const struct parking *);
+};
+
+/* The struct is copied. What it points to must outlive the runs. */
+struct runs_config {
+	struct reactor *reactor;
+	const struct settings *settings;
+	struct profiles *profiles;  /* made with these settings */
+	const struct profile *only; /* if set, only its models need API keys */
+	struct trail *trail;
+	struct spend *spend; /* NULL: nothing is capped */
+	struct client *client;
+	const char *cluster;
+	const struct run_hooks *hooks;
+	void *owner;
+	struct metrics *metrics; /* NULL: nothing is counted */
+};
+
+/* Returns ST_INVALID if a model's endpoint or credential is wrong, and ST_DOWN if the command for a
+ * credential gave none. */
+enum status runs_new(const struct runs_config *, struct runs **out, struct err *err) MUST_CHECK;
+/* Drops every job at once. Another worker goes on from what is stored. NULL is fine. */
+void runs_free(struct runs *);
+
+int runs_count(const struct runs *);
+/* Counts the admitted jobs. The others are only stored, and then parked or ended. */
+int runs_admitted(const struct runs *);
+/* Whether intake should read on although memory is full. */
+bool runs_may_read_on(const struct runs *);
+/* These batches are paused or cancelled from now on, and all others run. Copies the list. */
+void runs_set_batches(struct runs *, const struct stopped_batch *, int n);
+/* A worker admits no jobs above this many bytes. If long replies make its jobs twice as large, only
+ * a few of them make calls. MemoryMax in config/systemd/draftmill.service follows it. */
+enum { BYTES_IN_MEMORY = 384 << 20 };
+/* An estimate of the memory that the jobs hold or will soon hold, in bytes. */
+size_t runs_bytes(const struct runs *);
+/* Starts no further call. Open calls end and are stored. Other workers do the rest. */
+void runs_stop(struct runs *);
+/* Counts the jobs with an open request or write. A worker waits for them after runs_stop(). */
+int runs_busy(const struct runs *);
+bool runs_has(const struct runs *, int64_t job_no);
+/* Sets the gauges that have a model as their label. */
+void runs_measure_models(const struct runs *);
+/* Divides the models' rate limits among this many workers. */
+void runs_set_fleet(struct runs *, int n_workers);
+
+/* Reads changed profile files, for the jobs that name no version. Call it once a second. */
+void runs_follow_files(struct runs *);
+/* Whether a message waits for its profile version. Pass no other one in: it could overtake. */
+bool runs_wait_for_profile(const struct runs *);
+/* Writes the keys of the parked jobs that cannot go on at this worker, one a line. */
+void runs_held(const struct runs *, struct buf *keys);
+/* Writes one line for each model at fault: what is wrong, and which setting to check. */
+void runs_alarms(const struct runs *, struct buf *lines);
+
+/* Makes a job or a dead letter of a record, and copies what it keeps. @n_crash is the record's
+ * crash count. */
+void runs_message(struct runs *, const struct record *, int n_crash);
+/* Stores a record as a dead letter. Copies what it keeps. */
+void runs_dead_letter(struct runs *, const struct record *, struct str reason, struct str detail);
+
+/* Takes over a job that was parked, that another worker left, or that this one lost sight of. It
+ * frees the orphan. */
+void runs_orphan(struct runs *, struct orphan_job *);
+
+/* Ends what has expired, and parks what waits for a model at fault. Call it twice a second. */
+void runs_sweep(struct runs *);
+
+#endif

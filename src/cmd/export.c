@@ -1,0 +1,314 @@
+/*
+ * cmd/export.c - `draftmill export` writes the texts that may be sent, or lists who gets none.
+ *
+ * Each text falls into exactly one window of time. The migration of the table `release` explains
+ * why. A window that ends in the future is refused and not shortened, because the next export
+ * would then leave a gap.
+ */
+#include "cmd/shared/command.h"
+
+#include "base/timestamp.h"
+#include "cmd/shared/export.h"
+#include "loop/stop_reason.h"
+
+enum { DAY_MS = 24 * 3600 * 1000, TIME_BYTES_MAX = 32, ROW_BYTES_MAX = 16 << 20 };
+
+struct texts_query {
+	const char *batch;	    /* NULL: all */
+	int64_t since_ms, until_ms; /* Unix time; the window holds since, but not until */
+	bool wants_missing;	    /* then the window is about the time at which a job came */
+};
+
+/* ---- the database ---- */
+
+/* $1 is the batch, and [$2, $3) is the window. */
+/* clang-format off */
+#define VARIABLES_AS_TEXT(variables) \
+	"(select coalesce(json_object_agg(key, value), '{}') from json_each_text(" variables "))"
+
+static const char texts_sql[] =
+	"declare export no scroll cursor for "
+	"select json_build_object('id', id, 'text', text, 'fields', fields, "
+	"  'variables', " VARIABLES_AS_TEXT("variables") ", "
+	"  'source', source, 'revision', revision, 'batch', batch, 'profile', profile, "
+	"  'reviewer', reviewer, "
+	"  'ready_at', to_char(ready_at at time zone 'UTC', 'YYYY-MM-DD\"T\"HH24:MI:SS.MS\"Z\"')) "
+	"from v_text "
+	"where ($1::text is null or batch = $1) and ready_at >= $2 and ready_at < $3 "
+	"  and text is not null "
+	"order by ready_at, job_no";
+
+/* A row is left out if a later revision has a text or stands in this list in its place. A dead
+ * letter may not be JSON, so its batch is found in its bytes. */
+static const char missing_sql[] =
+	"declare export no scroll cursor for "
+	"select r.id, case when j.salt is null then 'erased' else r.state end, "
+	"  case when j.salt is null then 'erased' else r.why end, "
+	"  'the job is parked: ' || t.parked_for, r.source, r.revision, r.batch, "
+	"  " VARIABLES_AS_TEXT("coalesce(message -> 'data', message) -> 'variables'") ", "
+	"  exists (select from job e join release using (job_no) "
+	"    where (e.source, e.id) = (r.source, r.id) and e.revision < r.revision), r.job_no "
+	"from v_row r join job j using (job_no) "
+	"  left join todo t on t.job_no = r.job_no and t.what = 'run', "
+	"  lateral (select ltrim(convert_from(j.payload, 'UTF8'), chr(65279))::json as message) m "
+	"where ($1::text is null or r.batch = $1) and j.at >= $2 and j.at < $3 "
+	"  and (r.state <> 'ready' or j.salt is null) "
+	"  and not exists (select from job n left join release using (job_no) "
+	"    where (n.source, n.id) = (r.source, r.id) and n.revision > r.revision "
+	"      and (ready_at is not null or (($1 is null or n.batch = $1) and n.at < $3))) "
+	"union all ("
+	"  select distinct on (source, id) id, 'dead_letter', reason, detail, source, "
+	"    coalesce(revision, 0), $1, '{}'::json, false, dead_letter_no "
+	"  from dead_letter d where id is not null and at >= $2 and at < $3 "
+	"    and not exists (select from job j where (j.source, j.id) = (d.source, d.id)) "
+	"    and ($1 is null or strpos(regexp_replace(encode(value, 'escape'), "
+	"        '\"batch\"\\s*:\\s*', '\"batch\":', 'g'), "
+	"      encode(convert_to('\"batch\":' || to_json($1), 'UTF8'), 'escape')) > 0) "
+	"  order by source, id, dead_letter_no desc) "
+	"order by job_no";
+/* clang-format on */
+enum { ID, STATE, REASON, DETAIL, SOURCE, REVISION, BATCH, VARIABLES, HAS_EARLIER_TEXT };
+
+static struct str why_missing(struct arena *a, const struct pg_rows *rows, int i)
+{
+	const struct str state = pg_text(rows, i, STATE), reason = pg_text(rows, i, REASON);
+	const enum stop_reason stop = stop_reason_read(reason);
+
+	if (pg_text(rows, i, DETAIL).p)
+		return pg_text(rows, i, DETAIL);
+	if (str_is(state, "running"))
+		return STR_OF("the text is being written");
+	if (str_is(state, "erased"))
+		return STR_OF("the person's data were erased");
+	if (str_is(state, "rejected"))
+		return STR_OF("a person rejected the text");
+	if (str_is(state, "closed"))
+		return STR_OF("the case closed before anybody decided it");
+	return arena_printf(a, "%s%s", str_is(state, "for_person") ? "it waits for a person: " : "",
+			    stop == STOP_NONE ? reason.p : stop_reason_sentence(stop, false));
+}
+
+static void add_missing(struct export *export, const struct pg_rows *rows, int i)
+{
+	struct buf text = BUF(ROW_BYTES_MAX);
+	struct json_out o = {.buf = &text};
+	struct arena *a = arena_new();
+	struct str why = why_missing(a, rows, i);
+
+	if (str_is(pg_text(rows, i, HAS_EARLIER_TEXT), "t"))
+		why = arena_printf(a, "%s; an earlier revision has a text", why.p);
+	json_open(&o, NULL, '{');
+	json_put_str(&o, "id", pg_text(rows, i, ID));
+	json_put_str(&o, "state", pg_text(rows, i, STATE));
+	json_put_str(&o, "reason", pg_text(rows, i, REASON));
+	json_put_str(&o, "why", why);
+	json_put_raw(&o, "variables", pg_text(rows, i, VARIABLES));
+	json_put_str(&o, "source", pg_text(rows, i, SOURCE));
+	json_put_int(&o, "revision", pg_int(rows, i, REVISION));
+	json_put_str(&o, "batch", pg_text(rows, i, BATCH));
+	json_close(&o, '}');
+	export_add(export, arena_take(a, &text));
+	arena_free(a);
+}
+
+/* Gives the database's time. No further text can appear in a window that ends there. */
+static enum status read_horizon(struct pg *pg, int64_t *horizon_ms, struct err *err)
+{
+	static const char sql[] =
+		"select (extract(epoch from draftmill.texts_horizon()) * 1000)::bigint";
+	struct pg_rows *rows;
+	const enum status status = pg_query(pg, sql, NULL, 0, &rows, err);
+
+	if (status == ST_OK)
+		*horizon_ms = pg_int(rows, 0, 0);
+	pg_rows_free(rows);
+	return status;
+}
+
+static enum status open_cursor(struct pg *pg, const struct texts_query *query, struct err *err)
+{
+	static const char begin[] = "begin read only; set local search_path = draftmill; "
+				    "set local cursor_tuple_fraction = 1; set local jit = off";
+	struct buf since = BUF(TIME_BYTES_MAX), until = BUF(TIME_BYTES_MAX);
+	enum status status = pg_script(pg, begin, err);
+
+	timestamp_write(&since, query->since_ms);
+	timestamp_write(&until, query->until_ms);
+	if (status == ST_OK)
+		status = pg_query(pg, query->wants_missing ? missing_sql : texts_sql,
+				  (const char *const[]){query->batch, since.p, until.p}, 3, NULL,
+				  err);
+	buf_release(&since);
+	buf_release(&until);
+	return status;
+}
+
+/* Adds the rows of one snapshot, the oldest first. A cursor fetches them in small parts. */
+static enum status read_rows(struct pg *pg, const struct texts_query *query, struct export *export,
+			     struct err *err)
+{
+	enum status status = open_cursor(pg, query, err);
+	bool has_more = true;
+
+	while (status == ST_OK && has_more) {
+		struct pg_rows *rows;
+
+		status = pg_query(pg, "fetch 200 from export", NULL, 0, &rows, err);
+		for (int i = 0; i < pg_n(rows); i++) {
+			if (query->wants_missing)
+				add_missing(export, rows, i);
+			else
+				export_add(export, pg_text(rows, i, 0));
+		}
+		has_more = pg_n(rows) > 0;
+		pg_rows_free(rows);
+	}
+	return status == ST_OK ? pg_script(pg, "commit", err) : status;
+}
+
+/* True only if the database says so. An error counts as known. */
+static bool is_unknown_batch(struct pg *pg, const char *batch)
+{
+	static const char sql[] = "select from draftmill.batch where batch = $1 union all "
+				  "select from draftmill.job where batch = $1 limit 1";
+	struct pg_rows *rows;
+	struct err unused;
+	const bool is_unknown =
+		pg_query(pg, sql, &batch, 1, &rows, &unused) == ST_OK && !pg_n(rows);
+
+	pg_rows_free(rows);
+	return is_unknown;
+}
+
+/* ---- the command ---- */
+
+static bool read_time(struct arena *a, const char *text, int64_t now_ms, int64_t *ms)
+{
+	const int64_t today_ms = now_ms - now_ms % DAY_MS;
+
+	if (strcmp(text, "now") == 0)
+		*ms = now_ms;
+	else if (strcmp(text, "today") == 0)
+		*ms = today_ms;
+	else if (strcmp(text, "yesterday") == 0)
+		*ms = today_ms - DAY_MS;
+	else
+		return timestamp_read(str_c(text), ms) ||
+		       timestamp_read(arena_printf(a, "%sT00:00:00Z", text), ms);
+	return true;
+}
+
+static const char *time_text(struct arena *a, int64_t ms)
+{
+	struct buf text = BUF(TIME_BYTES_MAX);
+
+	timestamp_write(&text, ms);
+	return arena_take(a, &text).p;
+}
+
+/* If `--since yesterday` ran until now, two nights would both export this morning's texts. */
+static bool is_only_yesterday(const struct command_line *line)
+{
+	return str_is(str_c(command_value(line, "since")), "yesterday") &&
+	       !command_value(line, "until");
+}
+
+/* Returns an exit status. */
+static int read_window(const struct command_line *line, int64_t now_ms, struct texts_query *query,
+		       struct err *err)
+{
+	static const char forms[] =
+		"give yesterday, today, now, 2027-05-01 or 2027-05-01T06:00:00+09:00";
+	const char *since = command_value(line, "since"), *until = command_value(line, "until");
+
+	if (!until)
+		until = is_only_yesterday(line) ? "today" : "now";
+	if (since && !read_time(line->a, since, now_ms, &query->since_ms))
+		return ERR_SET(err, EXIT_USAGE, "--since: %s", forms);
+	if (!read_time(line->a, until, now_ms, &query->until_ms))
+		return ERR_SET(err, EXIT_USAGE, "--until: %s", forms);
+	if (query->until_ms > now_ms)
+		return ERR_SET(err, EXIT_TEMPORARY,
+			       "--until: it is only %s at the database, so more texts can come; "
+			       "run this later, or leave --until out",
+			       time_text(line->a, now_ms));
+	if (query->since_ms > query->until_ms)
+		return ERR_SET(err, EXIT_USAGE, "--since: give a time before the window's end, %s",
+			       time_text(line->a, query->until_ms));
+	return EXIT_DONE;
+}
+
+/* config/recipes/export-outputs reads the time from this line. */
+static void print_summary(const struct command_line *line, const struct texts_query *query,
+			  long long n)
+{
+	const char *plural = n == 1 ? "" : "s";
+
+	if (is_only_yesterday(line))
+		fputs("This is yesterday alone (UTC). --since today has the rest.\n", stderr);
+	if (query->wants_missing)
+		fprintf(stderr, "%lld row%s without a text.\n", n, plural);
+	else
+		fprintf(stderr, "%lld text%s. Go on next time with --since %s\n", n, plural,
+			time_text(line->a, query->until_ms));
+}
+
+/* Returns an exit status. */
+static int write_texts(const struct command_line *line, struct pg *pg, struct export *export,
+		       struct err *err)
+{
+	struct texts_query query = {.batch = command_value(line, "batch"),
+				    .wants_missing = command_value(line, "missing")};
+	int64_t now_ms;
+
+	if (read_horizon(pg, &now_ms, err) != ST_OK)
+		return EXIT_UNAVAILABLE;
+	const int exit_status = read_window(line, now_ms, &query, err);
+	if (exit_status != EXIT_DONE)
+		return exit_status;
+	if (read_rows(pg, &query, export, err) != ST_OK)
+		return EXIT_UNAVAILABLE;
+	if (query.batch && export_count(export) == 0 && is_unknown_batch(pg, query.batch))
+		return ERR_SET(err, EXIT_DATA,
+			       "--batch: no batch has this name; `draftmill batch` lists them");
+	if (export_write(export, stdout, err) != ST_OK)
+		return EXIT_IO;
+	print_summary(line, &query, export_count(export));
+	return EXIT_DONE;
+}
+
+static int run(const struct command *self, const struct command_line *line)
+{
+	const bool as_json = command_value(line, "json");
+	struct err err;
+
+	struct pg *pg = command_connect(self, line);
+	if (!pg)
+		return EXIT_UNAVAILABLE;
+	struct export *export = export_new(as_json ? EXPORT_JSONL : EXPORT_CSV);
+	const int exit_status = write_texts(line, pg, export, &err);
+	export_free(export);
+	pg_free(pg);
+	return exit_status == EXIT_DONE ? EXIT_DONE : command_fail(self, exit_status, err.text);
+}
+
+static const struct option options[] = {
+	{"batch", "BATCH", "only the texts of this batch"},
+	{"since", "TIME", "only texts that became ready at this time or later"},
+	{"until", "TIME", "only texts that became ready before this time"},
+	{"missing", NULL, "list who has no text, and why"},
+	{"json", NULL, "write JSON lines instead of CSV"},
+	{.name = NULL},
+};
+
+const struct command export_command = {
+	.name = "export",
+	.usage = "[OPTION...]",
+	.summary = "Writes the texts that may be sent, as CSV or JSON lines",
+	.option = options,
+	.run = run,
+	.notes = "TIME is yesterday, today, now, a day such as 2027-05-01, or a time such as\n"
+		 "2027-05-01T06:00:00+09:00. Days begin at midnight UTC. --since yesterday\n"
+		 "without --until means that one day, so a daily export has no text twice.\n"
+		 "With --missing, the times are those at which the jobs came.",
+};

@@ -1,0 +1,104 @@
+/*
+ * cmd/ui.c - `draftmill ui` serves the pages for people until a signal ends it.
+ */
+#include "cmd/shared/command.h"
+
+#include "base/os/file.h"
+#include "ui/ui.h"
+
+#include <pwd.h>
+#include <signal.h>
+#include <stdio.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
+static enum status read_secret(struct arena *a, const char *path, struct str *out, struct err *err)
+{
+	struct stat file;
+
+	if (file_read(a, path, out, err) != ST_OK)
+		return ST_INVALID;
+	if (stat(path, &file) != 0 || (file.st_mode & (S_IROTH | S_IWOTH)))
+		return err_set(err, ST_INVALID, "%s is open to all users; run `chmod o= %s`", path,
+			       path);
+	*out = str_trim(*out);
+	return ST_OK;
+}
+
+static enum status read_setup(const struct command_line *line, struct ui_setup *setup,
+			      struct err *err)
+{
+	const char *secret_file = command_value(line, "secret-file");
+
+	*setup = (struct ui_setup){
+		.conninfo = line->settings.database_conninfo,
+		.listen = command_value(line, "listen"),
+		.socket_path = command_value(line, "socket"),
+		.name = command_value(line, "as"),
+		.name_header = command_value(line, "name-header"),
+		.origin = command_value(line, "origin"),
+	};
+	if (setup->listen && setup->socket_path)
+		return err_set(err, ST_INVALID, "give --listen or --socket, not both");
+	if (setup->name && setup->name_header)
+		return err_set(err, ST_INVALID, "give --as or --name-header, not both");
+
+	/* Without a proxy, the one reviewer is whoever has started the desk. */
+	const bool has_proxy =
+		secret_file || setup->socket_path || setup->name_header || setup->origin;
+	const struct passwd *account = getpwuid(geteuid());
+	if (!has_proxy && !setup->name && account)
+		setup->name = arena_str(line->a, str_c(account->pw_name)).p;
+	if (!setup->listen)
+		setup->listen = "127.0.0.1:8640";
+	if (!setup->name_header)
+		setup->name_header = "X-Reviewer";
+	return secret_file ? read_secret(line->a, secret_file, &setup->secret, err) : ST_OK;
+}
+
+static int run(const struct command *self, const struct command_line *line)
+{
+	struct ui_setup setup;
+	struct desk *desk;
+	struct err err;
+	sigset_t endings;
+
+	if (read_setup(line, &setup, &err) != ST_OK)
+		return command_fail(self, EXIT_CONFIG, err.text);
+	/* The server's threads inherit this mask, so only sigwait() sees the signals. */
+	sigemptyset(&endings);
+	sigaddset(&endings, SIGINT);
+	sigaddset(&endings, SIGTERM);
+	sigprocmask(SIG_BLOCK, &endings, NULL);
+	signal(SIGPIPE, SIG_IGN);
+
+	const enum status status = ui_open(&setup, &desk, &err);
+	if (status != ST_OK)
+		return command_fail(self, status == ST_DOWN ? EXIT_UNAVAILABLE : EXIT_CONFIG,
+				    err.text);
+	printf("The desk is open at %s\n", ui_address(desk));
+	fflush(stdout);
+	sigwait(&endings, &(int){0});
+	ui_free(desk);
+	return EXIT_DONE;
+}
+
+static const struct option options[] = {
+	{"as", "NAME", "the one reviewer (default: your account's name)"},
+	{"listen", "IP:PORT", "a loopback address (default: 127.0.0.1:8640)"},
+	{"socket", "PATH", "behind a proxy: listen on this Unix socket"},
+	{"secret-file", "FILE", "behind a proxy: the secret it sends in X-Desk-Secret"},
+	{"name-header", "NAME", "behind a proxy: the reviewer's header (X-Reviewer)"},
+	{"origin", "URL", "behind a proxy: its address in the browser"},
+	{.name = NULL},
+};
+
+const struct command ui_command = {
+	.name = "ui",
+	.usage = "[--as NAME | --socket PATH | --secret-file FILE]",
+	.summary = "Serves the pages on which people decide cases",
+	.option = options,
+	.run = run,
+	.notes = "It needs the database login draftmill_reviewer. With draftmill_operator,\n"
+		 "everybody at this desk can also pause, resume and cancel batches.",
+};

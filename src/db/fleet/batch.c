@@ -1,0 +1,111 @@
+/*
+ * db/fleet/batch.c - reads which batches are paused or cancelled, four times a second.
+ * It also reports the jobs that have ended, so that a batch can pause itself.
+ */
+#include "op.h"
+
+#include "base/os/clock.h"
+#include "base/os/log.h"
+
+enum { POLL_MS = 250, ENDED_BYTES_MAX = 1 << 20 };
+
+static void tend_finish(struct fleet *f, struct op *op)
+{
+	const struct pg_rows *paused = op->rows[0];
+
+	f->batches.is_tending = false;
+	f->orphan_events |= pg_int(op->rows[1], 0, 0) > 0;
+	for (int i = 0; i < pg_n(paused); i++)
+		log_warn("batch_paused_itself", L_STRN("batch", pg_text(paused, i, 0)),
+			 L_INT("percent_for_person", pg_int(paused, i, 1)),
+			 L_STRN("commonest_reason", pg_text(paused, i, 2)),
+			 L_STR("fix",
+			       "fix the profile, run `draftmill rerun`, and resume the batch"));
+}
+
+/* $1: the numbers of the ended jobs. */
+static const char sample_sql[] =
+	"select * from draftmill.sample_batches(string_to_array(rtrim($1), ' ')::bigint[])";
+
+static const struct op_kind tend = {
+	.name = "tend_batches",
+	.statement = {{.name = "fleet_sample", .sql = sample_sql},
+		      {.name = "fleet_wake_cancelled", .sql = "select draftmill.wake_cancelled()"}},
+	.finish = tend_finish,
+};
+
+static void read_finish(struct fleet *f, struct op *op)
+{
+	struct batch_watch *w = &f->batches;
+	const struct pg_rows *rows = op->rows[0];
+
+	w->is_reading = false;
+	w->known_until_mono_ms = op->sent_mono_ms + BATCHES_KNOWN_MS;
+	if (pg_n(rows) == 0 || f->leaving)
+		return;
+	w->n_changes = pg_int(rows, 0, 0);
+	const int n = pg_text(rows, 0, 1).p ? pg_n(rows) : 0;
+	struct stopped_batch *stopped = arena_array(op->arena, struct stopped_batch, n);
+	for (int i = 0; i < n; i++) {
+		stopped[i].name = pg_text(rows, i, 1);
+		stopped[i].is_cancelled = str_is(pg_text(rows, i, 2), "cancelled");
+		w->has_cancelled |= stopped[i].is_cancelled;
+	}
+	w->changed(f->owner, stopped, n);
+}
+
+/* $1: the number of changes at the last reading. It returns no row while that stays the same. It
+ * counts the changes, because their numbers need not commit in order. */
+static const char states_sql[] = "select c.n, b.batch, b.state"
+				 " from (select count(*) as n from draftmill.batch_change) c"
+				 " left join draftmill.batch b on b.state <> 'running'"
+				 " where c.n <> $1";
+
+static const struct op_kind read_states = {
+	.name = "read_batches",
+	.statement = {{.name = "fleet_batches", .sql = states_sql}},
+	.finish = read_finish,
+};
+
+void fleet_tend_batches(struct fleet *f)
+{
+	struct batch_watch *w = &f->batches;
+
+	if (w->is_tending || (w->ended.n == 0 && !w->has_cancelled))
+		return;
+	struct op *op = op_new(&tend);
+	op_text(op, buf_view(&w->ended));
+	buf_clear(&w->ended);
+	w->is_tending = true;
+	fleet_queue(f, op);
+}
+
+static void poll_batches(void *owner)
+{
+	struct fleet *f = owner;
+
+	if (f->leaving || f->fenced || f->batches.is_reading)
+		return;
+	fleet_tend_batches(f);
+	f->batches.is_reading = true;
+	fleet_queue(f, op_new(&read_states, f->batches.n_changes));
+}
+
+void fleet_watch_batches(struct fleet *f, batches_fn *changed)
+{
+	f->batches = (struct batch_watch){.changed = changed,
+					  .timer = timer_new(f->reactor, poll_batches, f),
+					  .ended = BUF(ENDED_BYTES_MAX)};
+	timer_start(f->batches.timer, POLL_MS, POLL_MS);
+	poll_batches(f);
+}
+
+bool fleet_knows_batches(const struct fleet *f)
+{
+	return clock_mono_ms() < f->batches.known_until_mono_ms;
+}
+
+void fleet_note_end(struct fleet *f, int64_t job_no)
+{
+	buf_printf(&f->batches.ended, "%lld ", (long long)job_no);
+}

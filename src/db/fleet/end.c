@@ -1,0 +1,183 @@
+/*
+ * db/fleet/end.c - ends workers: others whose lease has run out, and this one when it leaves.
+ *
+ * Any worker that sees an expired lease runs three transactions, in this order:
+ *
+ *   terminate   It closes the silent worker's sessions. One that stopped in the middle of a commit
+ *               holds locks, and no time limit of the server would end them.
+ *   declare     It declares the worker dead. From now on the fence stops its commits. If a commit
+ *               is under way, the worker is skipped until the next heartbeat.
+ *   orphan      It frees the worker's rows in todo. This needs a later snapshot, which sees all
+ *               that the worker ever committed.
+ *
+ * The heartbeat that saw the expired lease gives the time to compare with. An outage may delay
+ * these transactions, and the leases that run out meanwhile do not count.
+ *
+ * Only the last transaction deletes the lease. So if this worker dies halfway, another starts over.
+ */
+#include "op.h"
+
+#include "base/os/log.h"
+
+enum { LEAVE_MS = 2000 };
+/* Our own heartbeat waits while the server ends sessions, so it ends only a few at a time. */
+enum { TERMINATE_MS = 250, TERMINATE_MAX = 4, DECLARE_MAX = 8 };
+
+/* ---- orphan ---- */
+
+static void orphan_finish(struct fleet *f, struct op *op)
+{
+	for (int i = 0; i < pg_n(op->rows[0]); i++)
+		log_info("worker_ended", L_INT("worker_id", pg_int(op->rows[0], i, 0)));
+	f->n_ended += pg_n(op->rows[0]);
+	f->reaping = false;
+}
+
+/* The order of the row locks does not matter. Only the holder of the lease's lock gets here, and
+ * nobody else writes to a dead worker's rows. */
+static const char orphan_sql[] = "with dead as ("
+				 "    select l.worker_id from draftmill.worker_lease l"
+				 "    where l.lease_until < clock_timestamp()"
+				 "      and (select w.died_at from draftmill.worker w"
+				 "           where w.worker_id = l.worker_id) is not null"
+				 "    order by 1 for update skip locked),"
+				 " orphan as ("
+				 "    update draftmill.todo set worker_id = null"
+				 "    where worker_id = any(array(select worker_id from dead)))"
+				 " delete from draftmill.worker_lease"
+				 " where worker_id = any(array(select worker_id from dead))"
+				 " returning worker_id";
+
+static const struct op_kind orphan = {
+	.name = "orphan",
+	.statement = {{.name = "fleet_orphan", .sql = orphan_sql}},
+	.finish = orphan_finish,
+	.once = true,
+};
+
+/* ---- declare ---- */
+
+static void declare_finish(struct fleet *f, struct op *op)
+{
+	fleet_queue(f, op_new(&orphan));
+}
+
+/*
+ * $1: this worker; $2: the limit; $3: the time by which a lease has expired.
+ * It skips locked rows, so our own heartbeat never waits. A heartbeat locks the lease while it
+ * extends it, and the fence locks the worker's row during a commit.
+ */
+static const char declare_sql[] =
+	"with dead as ("
+	"    select l.worker_id from draftmill.worker_lease l"
+	"    join draftmill.worker w on w.worker_id = l.worker_id"
+	"    where l.worker_id <> $1 and l.lease_until <= $3::timestamptz and w.died_at is null"
+	"    order by 1 limit $2 for update skip locked),"
+	" lease as ("
+	"    update draftmill.worker_lease l set lease_until = '-infinity'"
+	"    from dead where l.worker_id = dead.worker_id)"
+	" update draftmill.worker w set died_at = clock_timestamp(), died_of = 'lease'"
+	" from dead where w.worker_id = dead.worker_id";
+
+static const struct op_kind declare = {
+	.name = "declare_dead",
+	.statement = {{.name = "fleet_declare_dead", .sql = declare_sql}},
+	.finish = declare_finish,
+	.once = true,
+};
+
+/* ---- terminate ---- */
+
+static void terminate_finish(struct fleet *f, struct op *op)
+{
+	struct op *next = op_new(&declare, f->worker_id, DECLARE_MAX);
+	const struct str expired_by = op->param[op->n_param - 1].value;
+
+	op_text(next, expired_by);
+	fleet_queue(f, next);
+}
+
+/* $1: this worker; $2: ms to wait for each; $3: the limit; $4: as $3 above. */
+static const char terminate_sql[] =
+	"select pg_terminate_backend(a.pid, $2)"
+	" from draftmill.worker_lease l"
+	" join pg_stat_activity a on a.application_name in ('draftmill-trail/' || l.worker_id,"
+	"                                                   'draftmill-control/' || l.worker_id,"
+	"                                                   'draftmill-cases/' || l.worker_id)"
+	" where l.worker_id <> $1 and l.lease_until <= $4::timestamptz"
+	"   and a.datname = current_database() and a.usename = current_user"
+	"   and a.pid <> pg_backend_pid()"
+	" limit $3";
+
+static const struct op_kind terminate = {
+	.name = "terminate",
+	.statement = {{.name = "fleet_terminate", .sql = terminate_sql}},
+	.finish = terminate_finish,
+	.once = true,
+};
+
+void fleet_reap(struct fleet *f, struct str expired_by)
+{
+	if (f->reaping)
+		return;
+	struct op *op = op_new(&terminate, f->worker_id, TERMINATE_MS, TERMINATE_MAX);
+	op_text(op, expired_by);
+	fleet_queue(f, op);
+	f->reaping = true;
+}
+
+/* ---- leaving ---- */
+
+static void left(void *owner)
+{
+	struct fleet *f = owner;
+	reactor_fn *fn = f->left;
+	timer_stop(f->leave_limit);
+	f->left = NULL;
+	if (fn)
+		fn(f->left_owner);
+}
+
+static void let_go_finish(struct fleet *f, struct op *op)
+{
+	left(f);
+}
+
+static const struct op_kind let_go = {
+	.name = "let_go",
+	.statement = {{.name = "fleet_orphan", .sql = orphan_sql}},
+	.finish = let_go_finish,
+};
+
+static void stop_finish(struct fleet *f, struct op *op)
+{
+	fleet_queue(f, op_new(&let_go));
+}
+
+/* $1: this worker. */
+static const char stop_sql[] =
+	"with lease as ("
+	"    update draftmill.worker_lease set lease_until = '-infinity' where worker_id = $1)"
+	" update draftmill.worker set died_at = clock_timestamp(), died_of = 'stopped'"
+	" where worker_id = $1 and died_at is null";
+
+static const struct op_kind stop = {
+	.name = "stop",
+	.statement = {{.name = "fleet_stop", .sql = stop_sql}},
+	.finish = stop_finish,
+};
+
+void fleet_leave(struct fleet *f, reactor_fn *done, void *owner)
+{
+	if (f->leaving)
+		BUG("fleet_leave() was called twice");
+	fleet_tend_batches(f);
+	f->leaving = true;
+	f->left = done;
+	f->left_owner = owner;
+	f->leave_limit = timer_new(f->reactor, left, f);
+	bool has_rows = f->worker_id && !f->fenced;
+	timer_start(f->leave_limit, has_rows ? LEAVE_MS : 0, 0);
+	if (has_rows)
+		fleet_queue(f, op_new(&stop, f->worker_id));
+}

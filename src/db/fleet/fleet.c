@@ -1,0 +1,354 @@
+/*
+ * db/fleet/fleet.c - registers a worker and keeps its lease.
+ *
+ * After the registration it draws job numbers, makes the coming months and reads the ledger. When
+ * these and the first heartbeat are answered, the worker is ready. Each heartbeat extends the
+ * lease, and tells how many workers live, how many leases have expired and how many orphans wait.
+ *
+ * The worker is fenced if a heartbeat finds it dead, or finds the server on another timeline.
+ */
+#include "op.h"
+
+#include <stdio.h>
+#include <unistd.h>
+
+#include "base/memory.h"
+#include "base/os/clock.h"
+#include "base/os/log.h"
+
+enum { BEAT_MS_MAX = 1000, DAY_MS = 24 * 3600 * 1000, ORPHANS_MAX = 10000 };
+enum { ALARMS_BYTES_MAX = 1 << 20 };
+
+/* ---- numbers ---- */
+
+static void draw_finish(struct fleet *f, struct op *op)
+{
+	bool none = f->block[0].next == f->block[0].end;
+	int64_t first = pg_int(op->rows[0], 0, 0);
+	f->block[none ? 0 : 1] = (struct number_block){first, first + NUMBER_BLOCK};
+	f->n_drawing--;
+	fleet_get_ready(f);
+}
+
+static const struct op_kind draw = {
+	.name = "draw",
+	.statement = {{.name = "fleet_draw", .sql = "select draftmill.draw_block()"}},
+	.finish = draw_finish,
+};
+
+/* One block in use, one ahead. */
+static void draw_ahead(struct fleet *f)
+{
+	int n = f->n_drawing;
+	for (int i = 0; i < 2; i++)
+		n += f->block[i].next < f->block[i].end;
+	for (; n < 2; n++) {
+		f->n_drawing++;
+		fleet_queue(f, op_new(&draw));
+	}
+}
+
+int64_t fleet_number(struct fleet *f)
+{
+	if (f->block[0].next == f->block[0].end)
+		return 0;
+	int64_t number = f->block[0].next++;
+	if (f->block[0].next == f->block[0].end) {
+		f->block[0] = f->block[1];
+		f->block[1] = (struct number_block){0, 0};
+		draw_ahead(f);
+	}
+	return number;
+}
+
+int64_t fleet_n_numbers(const struct fleet *f)
+{
+	return f->block[0].end - f->block[0].next + f->block[1].end - f->block[1].next;
+}
+
+/* ---- heartbeat ---- */
+
+/* Counts an answered heartbeat. Returns whether every healthy worker has had the time to connect
+ * and to renew its lease. An expired lease proves nothing before that: the database may have been
+ * away. A database that hangs breaks no connection, so a late answer counts as an outage too. */
+static bool count_beat(struct fleet *f, const struct op *op)
+{
+	const int64_t now_ms = clock_mono_ms();
+
+	if (!f->last_beat_mono_ms || now_ms - f->last_beat_mono_ms > f->lease_ms / 2)
+		f->first_beat_mono_ms = now_ms;
+	f->last_beat_mono_ms = now_ms;
+	return op->sent_mono_ms - f->first_beat_mono_ms >= pg_reconnect_ms() + f->lease_ms;
+}
+
+static void beat_finish(struct fleet *f, struct op *op)
+{
+	enum { N_ALIVE, N_EXPIRED, N_ORPHANS, HAS_ORPHAN_EVENTS, TIMELINE, NOW };
+	const struct pg_rows *rows = op->rows[0];
+
+	f->beating = false;
+	if (f->leaving)
+		return;
+	if (pg_n(rows) == 0) {
+		fleet_fence(
+			f,
+			"this worker was marked dead: its lease had run out, or somebody ended it");
+		return;
+	}
+	if (!str_is(pg_text(rows, 0, TIMELINE), f->timeline)) {
+		fleet_fence(f, "the database is on another timeline: a standby was promoted");
+		return;
+	}
+	const bool leases_count = count_beat(f, op);
+	f->lease_until_mono_ms = op->sent_mono_ms + f->lease_ms;
+	f->n_alive = pg_int(rows, 0, N_ALIVE);
+	f->n_orphans = pg_int(rows, 0, N_ORPHANS);
+	f->orphan_events = pg_bool(rows, 0, HAS_ORPHAN_EVENTS);
+	if (pg_int(rows, 0, N_EXPIRED) > 0) /* A lease of -infinity was ended on purpose. */
+		fleet_reap(f, leases_count ? pg_text(rows, 0, NOW) : STR_OF("-infinity"));
+	fleet_get_ready(f);
+}
+
+/*
+ * $1: this worker; $2: the lease in ms; $3: where counting stops; $4: held keys; $5: alarms.
+ * Declaring a worker dead sets its lease to -infinity. So a heartbeat that waited for that commit
+ * finds nothing to extend. It also names the session, which was opened without the worker's id.
+ */
+static const char beat_sql[] =
+	"update draftmill.worker_lease"
+	" set lease_until = clock_timestamp() + $2 * interval '1 millisecond', alarms = $5"
+	" where worker_id = $1 and lease_until > '-infinity'"
+	"   and (select w.died_at from draftmill.worker w where w.worker_id = $1) is null"
+	" returning"
+	"    (select 1 + count(*) from draftmill.worker_lease o"
+	"     where o.worker_id <> $1 and o.lease_until >= clock_timestamp()) as n_alive,"
+	"    (select count(*) from draftmill.worker_lease o"
+	"     where o.worker_id <> $1 and o.lease_until < clock_timestamp()) as n_expired,"
+	"    (select count(*) from ("
+	"         select from draftmill.todo"
+	"         where worker_id is null and parked_for is null and what = 'run' limit $3) o)"
+	"    + (select count(*) from ("
+	"         select from draftmill.todo"
+	"         where parked_for is not null and parked_until <= now()"
+	"           and parked_on = any((select draftmill.due_keys($4))::text[])"
+	"         limit $3) p) as n_orphans,"
+	"    exists (select from draftmill.todo where not_after <= now())"
+	"    or exists (select from draftmill.todo"
+	"               where worker_id is null and parked_for is null and what <> 'run'),"
+	"    draftmill.timeline(),"
+	"    now(),"
+	"    set_config('application_name', 'draftmill-control/' || $1, false)";
+
+static const struct op_kind beat = {
+	.name = "beat",
+	.statement = {{.name = "fleet_beat", .sql = beat_sql}},
+	.finish = beat_finish,
+};
+
+static void queue_beat(struct fleet *f)
+{
+	struct op *op = op_with_held(f, op_new(&beat, f->worker_id, f->lease_ms, ORPHANS_MAX));
+	struct buf alarms = BUF(ALARMS_BYTES_MAX);
+
+	if (f->events.alarms)
+		f->events.alarms(f->owner, &alarms);
+	op_text(op, buf_view(&alarms));
+	buf_release(&alarms);
+	fleet_queue(f, op);
+}
+
+/* ---- months ---- */
+
+static void months_finish(struct fleet *f, struct op *op)
+{
+	f->last_month_ms = pg_int(op->rows[0], 0, 0);
+	fleet_get_ready(f);
+}
+
+static const char months_sql[] =
+	"select extract(epoch from date_trunc('month', now() at time zone 'UTC')"
+	"                          + interval '2 months')::bigint * 1000"
+	" from draftmill.ensure_months(2), draftmill.note_baselines()";
+
+static const struct op_kind months = {
+	.name = "months",
+	.statement = {{.name = "fleet_months", .sql = months_sql}},
+	.finish = months_finish,
+};
+
+static void make_months(struct fleet *f)
+{
+	int64_t now_ms = clock_mono_ms();
+	if (now_ms < f->months_mono_ms)
+		return;
+	f->months_mono_ms = now_ms + DAY_MS;
+	fleet_queue(f, op_new(&months));
+}
+
+/* ---- beginning and end ---- */
+
+static void on_tick(void *owner)
+{
+	struct fleet *f = owner;
+	if (f->worker_id && !f->leaving && !f->fenced) {
+		if (!f->beating)
+			queue_beat(f);
+		f->beating = true;
+		fleet_read_ledger(f);
+		make_months(f);
+		fleet_look(f);
+		fleet_count_parked(f);
+	}
+	fleet_send(f);
+}
+
+static void register_finish(struct fleet *f, struct op *op)
+{
+	enum { WORKER_ID, TIMELINE, OTHER_HOST, OTHER_TOPICS };
+	const struct str timeline = pg_text(op->rows[0], 0, TIMELINE);
+	const struct str host = pg_text(op->rows[0], 0, OTHER_HOST);
+	const struct str topics = pg_text(op->rows[0], 0, OTHER_TOPICS);
+
+	if (host.p) {
+		const struct str why = arena_printf(
+			op->arena,
+			"the worker on %.*s uses the same database with the topics %.*s: "
+			"stop it, or give these topics a database of their own",
+			STR_ARG(host), STR_ARG(topics));
+		fleet_fence(f, why.p);
+		return;
+	}
+	f->worker_id = pg_int(op->rows[0], 0, WORKER_ID);
+	snprintf(f->timeline, sizeof f->timeline, "%.*s", STR_ARG(timeline));
+	draw_ahead(f);
+	on_tick(f);
+}
+
+/* $1: pid; $2: the lease in ms; $3: the day's cap; $4: host; $5: version; $6: topics.
+ * Workers take over each other's jobs, so all that live must have the same topics. */
+static const char register_sql[] =
+	"with other as ("
+	"    select host, topics"
+	"    from draftmill.worker join draftmill.worker_lease using (worker_id)"
+	"    where lease_until >= clock_timestamp() and topics <> $6 limit 1),"
+	" born as ("
+	"    insert into draftmill.worker (host, pid, version, topics)"
+	"    select $4, $1::int, $5, $6 where not exists (select from other)"
+	"    returning worker_id, timeline),"
+	" lease as ("
+	"    insert into draftmill.worker_lease (worker_id, lease_until, day_cap)"
+	"    select worker_id, clock_timestamp() + $2 * interval '1 millisecond', nullif($3, 0)"
+	"    from born)"
+	" select worker_id, timeline, null, null from born"
+	" union all"
+	" select 0, '', host, topics from other";
+
+static const struct op_kind registration = {
+	.name = "register",
+	.statement = {{.name = "fleet_register", .sql = register_sql}},
+	.finish = register_finish,
+};
+
+void fleet_get_ready(struct fleet *f)
+{
+	const bool has_numbers = f->block[1].next < f->block[1].end;
+	const bool has_all =
+		has_numbers && f->last_month_ms && f->lease_until_mono_ms && f->ledger.arena;
+
+	if (f->ready || f->leaving || !has_all)
+		return;
+	f->ready = true;
+	log_info("worker_registered", L_INT("worker_id", f->worker_id));
+	f->events.ready(f->owner, f->worker_id);
+}
+
+void fleet_fence(struct fleet *f, const char *why)
+{
+	if (f->fenced || f->leaving)
+		return;
+	f->fenced = true;
+	log_error("worker_fenced", L_INT("worker_id", f->worker_id), L_STR("why", why));
+	f->events.fenced(f->owner, why);
+}
+
+struct fleet *fleet_open(struct reactor *reactor, const struct fleet_config *config,
+			 const struct fleet_events *events, void *owner)
+{
+	struct fleet *f = mem_new(struct fleet);
+	char name[64];
+	f->reactor = reactor;
+	f->events = *events;
+	f->owner = owner;
+	f->lease_ms = config->lease_ms;
+	f->n_alive = 1;
+	STAILQ_INIT(&f->queue);
+	snprintf(name, sizeof name, "draftmill-control/%.32s:%d", config->host, (int)getpid());
+	f->sums = sums_new(reactor, config->conninfo);
+	f->pg = pg_open(reactor, config->conninfo, name, &fleet_connection, f);
+	int64_t beat_ms = f->lease_ms / 3 < BEAT_MS_MAX ? f->lease_ms / 3 : BEAT_MS_MAX;
+	f->tick = timer_new(reactor, on_tick, f);
+	timer_start(f->tick, beat_ms, beat_ms);
+
+	struct op *op = op_new(&registration, getpid(), f->lease_ms, config->day_micro_usd);
+	op_text(op, str_c(config->host));
+	op_text(op, str_c(config->version));
+	op_text(op, str_c(config->topics));
+	fleet_queue(f, op);
+	return f;
+}
+
+void fleet_free(struct fleet *f)
+{
+	if (!f)
+		return;
+	pg_free(f->pg);
+	sums_free(f->sums);
+	timer_close(f->tick);
+	timer_close(f->leave_limit);
+	op_queue_release(&f->queue);
+	timer_close(f->batches.timer);
+	buf_release(&f->batches.ended);
+	take_release(&f->take);
+	ledger_release(&f->ledger);
+	free(f);
+}
+
+int64_t fleet_worker_id(const struct fleet *f)
+{
+	return f->worker_id;
+}
+
+int fleet_n_alive(const struct fleet *f)
+{
+	return (int)f->n_alive;
+}
+
+int64_t fleet_n_ended(const struct fleet *f)
+{
+	return f->n_ended;
+}
+
+bool fleet_has_next_month(const struct fleet *f, int64_t unix_ms)
+{
+	return unix_ms < f->last_month_ms;
+}
+
+int64_t fleet_n_orphans(const struct fleet *f)
+{
+	return f->n_orphans + f->take.list.n - f->take.next + f->take.n_asked;
+}
+
+void fleet_add_orphan(struct fleet *f)
+{
+	f->n_orphans++;
+}
+
+int64_t fleet_lease_until_mono_ms(const struct fleet *f)
+{
+	return f->lease_until_mono_ms;
+}
+
+bool fleet_may_act(const struct fleet *f)
+{
+	return !f->fenced && !f->leaving && clock_mono_ms() < f->lease_until_mono_ms;
+}

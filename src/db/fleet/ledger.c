@@ -1,0 +1,194 @@
+/*
+ * db/fleet/ledger.c - keeps a copy of the intake offsets and the crash counts, which each
+ * heartbeat renews. It also asks whether all work up to given offsets is done.
+ */
+#include "op.h"
+
+/* ---- reading ---- */
+
+static void read_offsets(struct ledger *l, const struct pg_rows *rows)
+{
+	l->n_offset = pg_n(rows);
+	l->offset = arena_array(l->arena, struct intake_offset, l->n_offset);
+	for (int i = 0; i < l->n_offset; i++)
+		l->offset[i] = (struct intake_offset){
+			.cluster = arena_str(l->arena, pg_text(rows, i, 0)),
+			.topic = arena_str(l->arena, pg_text(rows, i, 1)),
+			.partition = pg_int(rows, i, 2),
+			.next_offset = pg_int(rows, i, 3),
+		};
+}
+
+static void read_crashes(struct ledger *l, const struct pg_rows *rows)
+{
+	l->n_crash = pg_n(rows);
+	l->crash = arena_array(l->arena, struct crash_count, l->n_crash);
+	for (int i = 0; i < l->n_crash; i++)
+		l->crash[i] = (struct crash_count){
+			.what = arena_str(l->arena, pg_text(rows, i, 0)),
+			.n = pg_int(rows, i, 1),
+		};
+}
+
+static void ledger_finish(struct fleet *f, struct op *op)
+{
+	ledger_release(&f->ledger);
+	f->ledger.arena = arena_new();
+	read_offsets(&f->ledger, op->rows[0]);
+	read_crashes(&f->ledger, op->rows[1]);
+	f->reading_ledger = false;
+	fleet_get_ready(f);
+	if (op->done)
+		op->done(op->owner);
+}
+
+static const char offsets_sql[] =
+	"select cluster, topic, part, next_offset from draftmill.intake_offset";
+
+/* These are the messages. The crash count of a job is read when the job is taken over. */
+static const char crashes_sql[] =
+	"select what, count(*) from draftmill.crash where what like '%/%' group by what";
+
+static const struct op_kind read_all = {
+	.name = "ledger",
+	.statement = {{.name = "fleet_offsets", .sql = offsets_sql},
+		      {.name = "fleet_n_crashes", .sql = crashes_sql}},
+	.finish = ledger_finish,
+};
+
+void fleet_read_ledger(struct fleet *f)
+{
+	if (!f->reading_ledger)
+		fleet_queue(f, op_new(&read_all));
+	f->reading_ledger = true;
+}
+
+void ledger_release(struct ledger *l)
+{
+	arena_free(l->arena);
+	*l = (struct ledger){0};
+}
+
+int64_t fleet_offset(const struct fleet *f, const char *cluster, struct str topic,
+		     int32_t partition)
+{
+	for (int i = 0; i < f->ledger.n_offset; i++) {
+		const struct intake_offset *m = &f->ledger.offset[i];
+		if (m->partition == partition && str_eq(m->topic, topic) &&
+		    str_is(m->cluster, cluster))
+			return m->next_offset;
+	}
+	return -1;
+}
+
+/* ---- crashes ---- */
+
+/* Returns TOPIC/PARTITION/OFFSET, or a job's number. A topic's name has no slash. */
+static struct str crash_what(struct arena *a, struct str topic, int32_t partition, int64_t number)
+{
+	if (!topic.p)
+		return arena_printf(a, "%lld", (long long)number);
+	return arena_printf(a, "%.*s/%d/%lld", STR_ARG(topic), (int)partition, (long long)number);
+}
+
+int fleet_n_crashes(const struct fleet *f, struct str topic, int32_t partition, int64_t offset)
+{
+	const struct ledger *l = &f->ledger;
+	int64_t n = 0;
+	if (!l->n_crash)
+		return 0;
+	struct arena *a = arena_new();
+	const struct str what = crash_what(a, topic, partition, offset);
+	for (int i = 0; i < l->n_crash; i++)
+		n += str_eq(l->crash[i].what, what) ? l->crash[i].n : 0;
+	arena_free(a);
+	return (int)n;
+}
+
+/* Reads the counts again, so that fleet_n_crashes() knows the crash before @done runs. */
+static void crash_finish(struct fleet *f, struct op *op)
+{
+	struct op *read = op_new(&read_all);
+	read->done = op->done;
+	read->owner = op->owner;
+	fleet_queue(f, read);
+}
+
+static const char add_crash_sql[] =
+	"insert into draftmill.crash (incident, what) values ($1, $2) on conflict do nothing";
+
+static const struct op_kind crash_once = {
+	.name = "crash",
+	.statement = {{.name = "fleet_add_crash", .sql = add_crash_sql}},
+	.finish = crash_finish,
+};
+
+void fleet_add_crash(struct fleet *f, const struct crash *s, const char *incident, reactor_fn *done,
+		     void *owner)
+{
+	struct op *op = op_new(&crash_once);
+	op_text(op, str_c(incident));
+	op_text(op, crash_what(op->arena, s->topic, s->partition, s->offset));
+	op->done = done;
+	op->owner = owner;
+	fleet_queue(f, op);
+}
+
+/* ---- is all done? ---- */
+
+static void drained_finish(struct fleet *f, struct op *op)
+{
+	const int64_t n_behind = pg_int(op->rows[0], 0, 0); /* partitions */
+	const int64_t n_left = pg_int(op->rows[0], 0, 1);
+
+	op->drained(op->owner, n_behind == 0 && n_left == 0, n_left);
+}
+
+/* $1: the cluster; $2 to $5: the ends. The rows of todo are looked up by `= any`. The session
+ * allows no nested loop, and a hash join would read the whole trail. */
+static const char drained_sql[] =
+	"with ends as ("
+	"    select $1 as cluster, e.*"
+	"    from unnest($2::text[], $3::integer[], $4::bigint[], $5::bigint[])"
+	"         as e (topic, part, low, high)),"
+	" message as ("
+	"    select cluster, topic, part, \"offset\" from draftmill.job"
+	"    where job_no = any(array(select job_no from draftmill.todo))"
+	"    union all"
+	"    select cluster, topic, part, \"offset\" from draftmill.dead_letter"
+	"    where dead_letter_no = any(array(select job_no from draftmill.todo)))"
+	" select"
+	"    (select count(*)"
+	"     from ends e left join draftmill.intake_offset i using (cluster, topic, part)"
+	"     where e.high > e.low and coalesce(i.next_offset, 0) < e.high),"
+	"    (select count(*) from message m join ends e using (cluster, topic, part)"
+	"     where m.\"offset\" < e.high)"
+	"    + (select count(*) from draftmill.due_cases(1))";
+
+static const struct op_kind ask_drained = {
+	.name = "drained",
+	.statement = {{.name = "fleet_drained", .sql = drained_sql}},
+	.finish = drained_finish,
+};
+
+/* clang-format off */
+static const struct table end_table = TABLE("e",
+	COLUMN(TEXT, struct partition_end, topic),
+	COLUMN(INTEGER, struct partition_end, partition),
+	COLUMN(BIGINT, struct partition_end, low), COLUMN(BIGINT, struct partition_end, end));
+/* clang-format on */
+
+void fleet_drained(struct fleet *f, const char *cluster, const struct partition_end *end, int n,
+		   drained_fn *fn, void *owner)
+{
+	struct op *op = op_new(&ask_drained);
+	const void **row = arena_array(op->arena, const void *, n);
+	for (int i = 0; i < n; i++)
+		row[i] = &end[i];
+	op_text(op, str_c(cluster));
+	for (int i = 0; i < end_table.n_column; i++)
+		op_array(op, &end_table.column[i], row, n);
+	op->drained = fn;
+	op->owner = owner;
+	fleet_queue(f, op);
+}

@@ -1,0 +1,199 @@
+/*
+ * db/fleet/op.h - operations on the fleet's connection, and what the fleet's files share.
+ *
+ * An operation is one transaction. Each of its statements gets all its parameters, and the answers
+ * are kept until the commit. An operation is sent again if the connection breaks or the server
+ * refuses it. So each must be safe to run twice.
+ */
+#ifndef DB_FLEET_OP_H
+#define DB_FLEET_OP_H
+
+#include "db/fleet/fleet.h"
+#include "db/pg/row.h"
+#include "db/sums.h"
+
+#include <sys/queue.h>
+
+enum { OP_STATEMENTS_MAX = 6, OP_PARAMS_MAX = 6 };
+
+struct op;
+
+struct op_statement {
+	const char *name; /* it is prepared under this name; NULL ends a list */
+	const char *sql;
+	const struct table *table; /* its columns replace the '@' in @sql; may be NULL */
+};
+
+struct op_kind {
+	const char *name; /* for the log */
+	struct op_statement statement[OP_STATEMENTS_MAX + 1];
+	void (*finish)(struct fleet *, struct op *); /* runs after the commit; may be NULL */
+	/* If the server refuses it, it is not sent again, and `finish` runs without rows. */
+	bool once;
+};
+
+struct op {
+	STAILQ_ENTRY(op) link;
+	const struct op_kind *kind;
+	struct arena *arena; /* holds the operation and its parameters */
+	struct pg_param param[OP_PARAMS_MAX];
+	int n_param;
+	struct pg_rows *rows[OP_STATEMENTS_MAX]; /* the answers, by statement */
+	int n_answer;
+	int64_t sent_mono_ms; /* 0: it waits to be sent */
+
+	/* For the operations that a caller waits for. */
+	reactor_fn *done;
+	drained_fn *drained;
+	void *owner;
+};
+
+/* Makes an operation. The further arguments are its first parameters, as bigint. */
+#define op_new(kind, ...)                                                                          \
+	op_of((kind), sizeof((int64_t[]){__VA_ARGS__}) / sizeof(int64_t), (int64_t[]){__VA_ARGS__})
+struct op *op_of(const struct op_kind *, size_t n, const int64_t *param);
+/* These two add the next parameter, and copy it. */
+void op_text(struct op *, struct str);
+void op_array(struct op *, const struct column *, const void *const *row, int n);
+
+STAILQ_HEAD(op_queue, op); /* in the order of sending */
+
+/* ---- the state of a fleet, by the file that keeps it ---- */
+
+enum { NUMBER_BLOCK = 4096 }; /* what draw_block() gives */
+
+struct todo_ref { /* a todo row's key */
+	int64_t job_no;
+	struct str what;
+	bool is_in_lane;
+};
+struct todo_list {
+	struct arena *arena;
+	struct todo_ref *row;
+	int n;
+};
+
+/* take.c */
+struct take {
+	bool busy; /* it is reading a list, or loading the list's rows */
+	bool waits_for_memory;
+	bool wants_jobs; /* the last fleet_adopt() asked for jobs */
+
+	struct todo_list list; /* the rows to load */
+	int next;	       /* the first of them that is not asked for yet */
+	int n_loading;	       /* asked for, and not yet freed by their receiver */
+	int n_asked;	       /* of those, the jobs that the receiver has not got yet */
+	bool last_was_small;   /* the job that was loaded last */
+
+	fleet_known_fn *knows;
+	void *knows_owner;
+	struct todo_list suspect; /* ours but not in memory, at the last look */
+	int64_t looked_mono_ms;	  /* the last look */
+	int64_t look_mono_ms;	  /* the next look */
+
+	int64_t n_parked;
+	int64_t count_mono_ms; /* when they are counted next */
+};
+
+struct intake_offset {
+	struct str cluster, topic;
+	int64_t partition, next_offset;
+};
+
+struct crash_count {
+	struct str what;
+	int64_t n;
+};
+
+/* ledger.c: the last copy of the intake offsets and of the messages' crash counts. */
+struct ledger {
+	struct arena *arena; /* NULL: they were not read yet */
+	struct intake_offset *offset;
+	int n_offset;
+	struct crash_count *crash;
+	int n_crash;
+};
+
+/* batch.c */
+struct batch_watch {
+	batches_fn *changed;
+	struct timer *timer;
+	int64_t n_changes; /* rows of batch_change at the last reading */
+	int64_t known_until_mono_ms;
+	struct buf ended; /* job numbers, each followed by a blank */
+	bool is_reading, is_tending, has_cancelled;
+};
+
+struct number_block {
+	int64_t next, end;
+};
+
+/* fleet.c */
+struct fleet {
+	struct reactor *reactor;
+	struct fleet_events events;
+	void *owner;
+	struct pg *pg;
+	struct op_queue queue;
+	struct sums *sums;
+	struct timer *tick;
+
+	int64_t worker_id; /* 0: not registered */
+	char timeline[16]; /* the server's, at the registration */
+	bool ready, fenced, leaving;
+	bool beating, reaping, reading_ledger; /* that operation is under way */
+
+	int64_t lease_ms;
+	int64_t lease_until_mono_ms; /* 0: no heartbeat was answered yet */
+	/* The first and the last answer of an unbroken run of heartbeats. Last 0: it is broken. */
+	int64_t first_beat_mono_ms, last_beat_mono_ms;
+	int64_t n_alive, n_orphans, n_ended;
+	bool orphan_events; /* or parked jobs that must end; neither takes memory for long */
+
+	int64_t months_mono_ms; /* when the coming months are made next */
+	int64_t last_month_ms;	/* the start of the last month that was made, Unix time; or 0 */
+
+	struct number_block block[2]; /* one in use, one ahead */
+	int n_drawing;
+
+	struct take take;
+	struct ledger ledger;
+	struct batch_watch batches;
+
+	/* end.c */
+	struct timer *leave_limit;
+	reactor_fn *left;
+	void *left_owner;
+};
+
+/* ---- op.c ---- */
+extern const struct pg_events fleet_connection;
+void fleet_queue(struct fleet *, struct op *); /* takes the operation, and sends it if it can */
+void fleet_send(struct fleet *);	       /* sends what waits, if the connection is up */
+void op_queue_release(struct op_queue *);
+
+/* ---- fleet.c ---- */
+void fleet_get_ready(struct fleet *); /* calls `ready` once all that it promises is there */
+void fleet_fence(struct fleet *, const char *why);
+
+/* ---- end.c ---- */
+/* Ends the workers whose lease ended at or before @expired_by, a timestamptz as text. */
+void fleet_reap(struct fleet *, struct str expired_by);
+
+/* ---- take.c ---- */
+void fleet_look(struct fleet *);	 /* looks for lost rows, if it is time */
+void fleet_look_again(struct fleet *);	 /* makes it time soon, because answers may be lost */
+void fleet_count_parked(struct fleet *); /* if it is time */
+/* Adds the keys that the worker holds as the next parameter, and returns the operation. */
+struct op *op_with_held(struct fleet *, struct op *);
+void take_release(struct take *);
+
+/* ---- batch.c ---- */
+/* Reports the ended jobs and wakes those of cancelled batches, if there are any. */
+void fleet_tend_batches(struct fleet *);
+
+/* ---- ledger.c ---- */
+void fleet_read_ledger(struct fleet *);
+void ledger_release(struct ledger *);
+
+#endif

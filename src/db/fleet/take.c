@@ -1,0 +1,419 @@
+/*
+ * db/fleet/take.c - brings jobs and events from the database into memory.
+ *
+ * They have two sources. Orphans and parked jobs that are due belong to nobody, and are adopted.
+ * Lost rows belong to this worker already, but the answer to their commit never came.
+ *
+ * First one operation lists the rows of todo. Then each is loaded by an operation of its own, one
+ * at a time, so that memory holds only one more trail. Jobs from lanes load several at a time.
+ */
+#include "op.h"
+
+#include "base/os/clock.h"
+#include "base/os/log.h"
+#include "db/trail.h"
+
+/* The answer to a row's commit may still be under way. So a row counts as lost only when two looks,
+ * LOOK_AGAIN_MS apart, do not find it in memory. */
+enum { LOOK_AGAIN_MS = 5000, LOOK_MS = 30000 };
+enum { EVENTS_MAX = 256, COUNT_PARKED_MS = 5000, HELD_BYTES_MAX = 1 << 20 };
+/* A whole backlog may come back from its lanes, and such jobs have short trails. Large jobs still
+ * load one at a time, because the heartbeat waits behind them on this connection. */
+enum { LANE_LOADS_MAX = 32, SMALL_JOB_BYTES = 32 << 10 };
+
+static void load_next(struct fleet *f);
+
+static void end_load(struct fleet *f)
+{
+	f->take.n_loading--;
+	load_next(f);
+}
+
+/* ---- lists ---- */
+
+static void list_init(struct todo_list *l, int n_max)
+{
+	arena_free(l->arena);
+	l->arena = arena_new();
+	l->row = arena_array(l->arena, struct todo_ref, n_max);
+	l->n = 0;
+}
+
+static void list_add(struct todo_list *l, const struct pg_rows *rows, int i)
+{
+	l->row[l->n++] = (struct todo_ref){.job_no = pg_int(rows, i, 0),
+					   .what = arena_str(l->arena, pg_text(rows, i, 1)),
+					   .is_in_lane = str_starts(pg_text(rows, i, 2), LANE_KEY)};
+}
+
+static bool list_has(const struct todo_list *l, int64_t job_no, struct str what)
+{
+	for (int i = 0; i < l->n; i++) {
+		if (l->row[i].job_no == job_no && str_eq(l->row[i].what, what))
+			return true;
+	}
+	return false;
+}
+
+static void list_release(struct todo_list *l)
+{
+	arena_free(l->arena);
+	*l = (struct todo_list){0};
+}
+
+void take_release(struct take *t)
+{
+	list_release(&t->list);
+	list_release(&t->suspect);
+}
+
+/* ---- loading one ---- */
+
+/* The statements of load_job, and the columns of its JOB_STATE. */
+enum { JOB, JOB_STEPS, JOB_ATTEMPTS, JOB_DRAFTS, JOB_STATE, JOB_EARLY_EVENTS };
+enum { N_CRASHES, PARKED_ON, N_REPLACEMENTS };
+/* The statements of load_event. */
+enum { EVENT, EVENT_DEAD_LETTER, EVENT_EARLY_EVENTS };
+
+/* Reads all rows of statement @i into an array in @a. */
+static void *read_rows(struct arena *a, const struct op *op, int i, const struct table *table,
+		       size_t size)
+{
+	int n = pg_n(op->rows[i]);
+	char *all = arena_alloc(a, (size_t)n * size);
+	for (int k = 0; k < n; k++)
+		row_read(table, op->rows[i], k, a, all + (size_t)k * size);
+	return all;
+}
+
+static struct orphan_job *read_job(struct fleet *f, const struct op *op)
+{
+	struct arena *a = arena_new();
+	struct orphan_job *o = arena_alloc(a, sizeof(*o));
+
+	const struct str parked_on = pg_text(op->rows[JOB_STATE], 0, PARKED_ON);
+
+	*o = (struct orphan_job){
+		.fleet = f,
+		.arena = a,
+		.job = read_rows(a, op, JOB, &job_table, sizeof(struct job_row)),
+		.profile_json = arena_str(a, pg_text(op->rows[JOB], 0, job_table.n_column)),
+		.profile_stored_ms = pg_int(op->rows[JOB], 0, job_table.n_column + 1),
+		.step = read_rows(a, op, JOB_STEPS, &step_table, sizeof(struct step_row)),
+		.n_step = pg_n(op->rows[JOB_STEPS]),
+		.attempt =
+			read_rows(a, op, JOB_ATTEMPTS, &attempt_table, sizeof(struct attempt_row)),
+		.n_attempt = pg_n(op->rows[JOB_ATTEMPTS]),
+		.draft = read_rows(a, op, JOB_DRAFTS, &draft_table, sizeof(struct draft_row)),
+		.n_draft = pg_n(op->rows[JOB_DRAFTS]),
+		.n_crash = (int)pg_int(op->rows[JOB_STATE], 0, N_CRASHES),
+		.was_parked = parked_on.p != NULL,
+		.was_in_lane = str_starts(parked_on, LANE_KEY),
+		.is_replaced = pg_int(op->rows[JOB_STATE], 0, N_REPLACEMENTS) > 0,
+	};
+	f->take.last_was_small = o->job->payload.n <= SMALL_JOB_BYTES;
+	return o;
+}
+
+void orphan_free(struct orphan_job *o)
+{
+	struct fleet *f = o->fleet;
+
+	arena_free(o->arena);
+	end_load(f);
+}
+
+/* The job's early events that are not sent yet, whichever worker has them. This worker sends them
+ * too, before anything later. So the first copies are in order on the topic. */
+static const char early_sql[] =
+	"select @ from draftmill.outbox"
+	" where job_no = $2 and kind < $3"
+	"   and kind = any(array(select what from draftmill.todo"
+	"                        where job_no = $2 and (what = 'draft' or what like 'edits.%')))"
+	" order by kind";
+
+static void send_early(struct fleet *f, struct op *op, int answer)
+{
+	struct outbox_row *event = read_rows(op->arena, op, answer, &outbox_table, sizeof *event);
+
+	for (int i = 0; i < pg_n(op->rows[answer]) && !f->leaving; i++)
+		f->events.event(f->owner, &(struct orphan_event){.event = &event[i]});
+}
+
+static void job_finish(struct fleet *f, struct op *op)
+{
+	f->take.n_asked--;
+	send_early(f, op, JOB_EARLY_EVENTS);
+	if (pg_n(op->rows[JOB]) && !f->leaving)
+		f->events.job(f->owner, read_job(f, op));
+	else
+		end_load(f);
+}
+
+/* Both loads take $1: this worker; $2: the job; $3: `what` of its row in todo. If that row is no
+ * longer ours, the first statement returns nothing. */
+#define IS_OURS                                                                                    \
+	"exists (select from draftmill.todo t"                                                     \
+	"        where t.job_no = $2 and t.what = $3 and t.worker_id = $1)"
+
+static const char job_sql[] =
+	"select @,"
+	"       (select p.body from draftmill.profile p where p.profile_sha = j.profile_sha),"
+	"       (select (extract(epoch from p.at) * 1000)::bigint from draftmill.profile p"
+	"        where p.profile_sha = j.profile_sha)"
+	" from draftmill.job j where j.job_no = $2 and " IS_OURS;
+static const char steps_sql[] = "select @ from draftmill.step where job_no = $2 order by step_no";
+static const char attempts_sql[] =
+	"select @ from draftmill.attempt where job_no = $2 order by call_no, attempt_no";
+static const char drafts_sql[] =
+	"select @ from draftmill.draft where job_no = $2 order by draft_no";
+static const char state_sql[] =
+	"select (select count(*) from draftmill.crash where what = $2::text),"
+	"       (select max(parked_on) from draftmill.todo where job_no = $2),"
+	"       (select count(*) from draftmill.replacement where job_no = $2)"
+	"       + num_nonnulls(draftmill.next_revision($2))";
+
+static const struct op_kind load_job = {
+	.name = "load_job",
+	.statement =
+		{
+			[JOB] = {"fleet_job", job_sql, &job_table},
+			[JOB_STEPS] = {"fleet_steps", steps_sql, &step_table},
+			[JOB_ATTEMPTS] = {"fleet_attempts", attempts_sql, &attempt_table},
+			[JOB_DRAFTS] = {"fleet_drafts", drafts_sql, &draft_table},
+			[JOB_STATE] = {"fleet_job_state", state_sql, NULL},
+			[JOB_EARLY_EVENTS] = {"fleet_early", early_sql, &outbox_table},
+		},
+	.finish = job_finish,
+};
+
+static void event_finish(struct fleet *f, struct op *op)
+{
+	struct outbox_row *event = read_rows(op->arena, op, EVENT, &outbox_table, sizeof *event);
+	struct dead_letter_row *dead_letter = NULL;
+
+	send_early(f, op, EVENT_EARLY_EVENTS);
+	if (pg_n(op->rows[EVENT]) && !f->leaving) {
+		if (pg_n(op->rows[EVENT_DEAD_LETTER])) {
+			dead_letter = read_rows(op->arena, op, EVENT_DEAD_LETTER,
+						&dead_letter_table, sizeof *dead_letter);
+			event->payload = dead_letter->value;
+		}
+		f->events.event(f->owner, &(struct orphan_event){event, dead_letter});
+	}
+	end_load(f);
+}
+
+static const char event_sql[] =
+	"select @ from draftmill.outbox where job_no = $2 and kind = $3 and " IS_OURS;
+static const char dead_letter_sql[] =
+	"select @ from draftmill.dead_letter where dead_letter_no = $2";
+
+static const struct op_kind load_event = {
+	.name = "load_event",
+	.statement =
+		{
+			[EVENT] = {"fleet_event", event_sql, &outbox_table},
+			[EVENT_DEAD_LETTER] = {"fleet_dead_letter", dead_letter_sql,
+					       &dead_letter_table},
+			[EVENT_EARLY_EVENTS] = {"fleet_early", early_sql, &outbox_table},
+		},
+	.finish = event_finish,
+};
+
+static void load_next(struct fleet *f)
+{
+	struct take *t = &f->take;
+
+	while (t->next < t->list.n && !f->leaving) {
+		const struct todo_ref *row = &t->list.row[t->next];
+		const bool is_job = str_is(row->what, "run");
+
+		if (t->n_loading >= (row->is_in_lane && t->last_was_small ? LANE_LOADS_MAX : 1))
+			return;
+		t->waits_for_memory = f->events.is_full && f->events.is_full(f->owner);
+		if (t->waits_for_memory)
+			return;
+		struct op *op = op_new(is_job ? &load_job : &load_event, f->worker_id, row->job_no);
+		op_text(op, row->what);
+		t->next++;
+		t->n_loading++;
+		t->n_asked += is_job;
+		fleet_queue(f, op);
+	}
+	if (t->n_loading > 0)
+		return;
+	t->busy = t->waits_for_memory = false;
+	t->next = 0;
+	list_release(&t->list);
+}
+
+/* ---- parked jobs ---- */
+
+struct op *op_with_held(struct fleet *f, struct op *op)
+{
+	struct buf keys = BUF(HELD_BYTES_MAX);
+
+	if (f->events.held)
+		f->events.held(f->owner, &keys);
+	op_text(op, buf_view(&keys));
+	buf_release(&keys);
+	return op;
+}
+
+static void count_finish(struct fleet *f, struct op *op)
+{
+	f->take.n_parked = pg_int(op->rows[0], 0, 0);
+	f->take.count_mono_ms = clock_mono_ms() + COUNT_PARKED_MS;
+	if (pg_bool(op->rows[0], 0, 1))
+		sums_catch_up(f->sums);
+}
+
+/* The question about the sums goes along, because it is needed as often. */
+static const char count_sql[] = "select count(*), draftmill.sums_are_due()"
+				" from draftmill.todo where parked_for <> '" PARKED_FOR_TURN "'";
+
+static const struct op_kind count_parked = {
+	.name = "count_parked",
+	.statement = {{.name = "fleet_parked", .sql = count_sql}},
+	.finish = count_finish,
+};
+
+void fleet_count_parked(struct fleet *f)
+{
+	if (clock_mono_ms() < f->take.count_mono_ms)
+		return;
+	f->take.count_mono_ms = INT64_MAX; /* until it is answered */
+	fleet_queue(f, op_new(&count_parked));
+}
+
+int64_t fleet_n_parked(const struct fleet *f)
+{
+	return f->take.n_parked;
+}
+
+/* ---- orphans ---- */
+
+static void adopt_finish(struct fleet *f, struct op *op)
+{
+	const struct pg_rows *rows = op->rows[1]; /* The first answer is the fence's. */
+	struct todo_list *l = &f->take.list;
+	list_init(l, pg_n(rows));
+	for (int i = 0; i < pg_n(rows); i++)
+		list_add(l, rows, i);
+	int n_orphans = 0;
+	for (int i = 0; i < l->n; i++) {
+		if (f->n_orphans > 0 && str_is(l->row[i].what, "run"))
+			f->n_orphans--;
+		if (!l->row[i].is_in_lane)
+			n_orphans++;
+	}
+	if (l->n == 0) { /* the next heartbeat says when there are more */
+		f->orphan_events = false;
+		if (f->take.wants_jobs)
+			f->n_orphans = 0;
+	}
+	if (n_orphans)
+		log_info("orphans_taken", L_INT("n", n_orphans));
+	load_next(f);
+}
+
+/*
+ * $1: this worker; $2: the limit of jobs; $3: the limit of events; $4: held keys.
+ * The three kinds of rows are locked, so their ctids hold until the update. Parked jobs load in
+ * random order, because the first may be a model's trial and bad jobs come in runs.
+ */
+static const char adopt_sql[] =
+	"with job as ("
+	"    select ctid from draftmill.todo"
+	"    where worker_id is null and parked_for is null and what = 'run'"
+	"    order by job_no limit $2 for update skip locked),"
+	" parked as ("
+	"    select ctid from draftmill.todo"
+	"    where job_no = any(array(select unnest("
+	"              draftmill.lock_due_jobs($4, $2 - (select count(*) from job)))))"
+	"      and what = 'run' and worker_id is null"
+	"    for update skip locked),"
+	" event as ("
+	"    select ctid from draftmill.todo"
+	"    where worker_id is null and parked_for is null and what <> 'run'"
+	"    order by job_no limit $3 for update skip locked),"
+	" mine as ("
+	"    update draftmill.todo set worker_id = $1, parked_for = null, not_after = null"
+	"    where ctid = any(array(table job) || array(table parked) || array(table event))"
+	"    returning job_no, what, parked_on, parked_until)"
+	" select job_no, what, parked_on from mine"
+	" order by case when parked_until is null then 0 else random() end, job_no, what";
+
+static const struct op_kind adopt = {
+	.name = "adopt",
+	.statement = {{.name = "fleet_fence", .sql = "select draftmill.fence($1)"},
+		      {.name = "fleet_adopt", .sql = adopt_sql}},
+	.finish = adopt_finish,
+};
+
+void fleet_adopt(struct fleet *f, int n_jobs)
+{
+	if (f->take.waits_for_memory)
+		load_next(f);
+	bool any = (n_jobs > 0 && f->n_orphans) || f->orphan_events;
+	if (!any || !f->ready || f->take.busy || f->fenced || f->leaving)
+		return;
+	f->take.busy = true;
+	f->take.wants_jobs = n_jobs > 0;
+	fleet_queue(f, op_with_held(f, op_new(&adopt, f->worker_id, n_jobs, EVENTS_MAX)));
+}
+
+/* ---- lost rows ---- */
+
+void fleet_knows(struct fleet *f, fleet_known_fn *knows, void *owner)
+{
+	f->take.knows = knows;
+	f->take.knows_owner = owner;
+}
+
+static void look_finish(struct fleet *f, struct op *op)
+{
+	struct take *t = &f->take;
+	const struct pg_rows *rows = op->rows[0];
+	struct todo_list unknown = {0};
+	list_init(&t->list, pg_n(rows));
+	list_init(&unknown, pg_n(rows));
+	for (int i = 0; i < pg_n(rows); i++) {
+		int64_t job_no = pg_int(rows, i, 0);
+		struct str what = pg_text(rows, i, 1);
+		if (t->knows(t->knows_owner, job_no, what))
+			continue;
+		list_add(list_has(&t->suspect, job_no, what) ? &t->list : &unknown, rows, i);
+	}
+	list_release(&t->suspect);
+	t->suspect = unknown;
+	t->looked_mono_ms = clock_mono_ms();
+	t->look_mono_ms = t->looked_mono_ms + (t->suspect.n ? LOOK_AGAIN_MS : LOOK_MS);
+	if (t->list.n)
+		log_info("lost_answers_found", L_INT("n", t->list.n));
+	load_next(f);
+}
+
+static const char mine_sql[] =
+	"select job_no, what, parked_on from draftmill.todo where worker_id = $1 order by 1, 2";
+
+static const struct op_kind look = {
+	.name = "look",
+	.statement = {{.name = "fleet_mine", .sql = mine_sql}},
+	.finish = look_finish,
+};
+
+void fleet_look(struct fleet *f)
+{
+	struct take *t = &f->take;
+	if (!t->knows || !f->ready || t->busy || clock_mono_ms() < t->look_mono_ms)
+		return;
+	t->busy = true;
+	fleet_queue(f, op_new(&look, f->worker_id));
+}
+
+void fleet_look_again(struct fleet *f)
+{
+	f->take.look_mono_ms = f->take.looked_mono_ms + LOOK_AGAIN_MS;
+}

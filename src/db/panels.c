@@ -1,0 +1,406 @@
+/*
+ * db/panels.c - turns the rows of the panel views into tables and sentences.
+ * Each English text in this file needs its entry in the desk's words.json.
+ */
+#include "db/panels.h"
+
+#include "db/ask.h"
+
+#include <math.h>
+#include <stdio.h>
+#include <time.h>
+
+enum { SENTENCE_BYTES_MAX = 4000, DAY_SECONDS = 86400, WEEK_DAYS = 7 };
+enum { SECOND_MS = 1000, CENT_MICRO_USD = 10000, USD_MICRO_USD = 1000000 };
+
+static const struct layout {
+	const char *member, *heading;
+	struct panel_column column[PANEL_COLUMNS];
+} layouts[N_PANELS] = {
+	[PANEL_ENDS] = {.member = "ends", .heading = "How texts end"},
+	[PANEL_CHECKS] = {"checks",
+			  "Red checks",
+			  {{"final text", PANEL_PERCENT, "after_percent", NULL},
+			   {"first draft", PANEL_PERCENT, "before_percent", NULL},
+			   {"texts", PANEL_COUNT, "n_texts", NULL}}},
+	[PANEL_WINS] = {"wins",
+			"Is the final text better than the first draft?",
+			{{"win rate", PANEL_PERCENT, "win_percent", NULL},
+			 {"from", PANEL_PERCENT, "low_percent", NULL},
+			 {"to", PANEL_PERCENT, "high_percent", NULL},
+			 {"wins", PANEL_COUNT, "n_win", NULL},
+			 {"ties", PANEL_COUNT, "n_tie", NULL},
+			 {"losses", PANEL_COUNT, "n_loss", NULL}}},
+	[PANEL_TIMES] = {"times",
+			 "How long a text takes",
+			 {{"in all", PANEL_MS, "p95_ms", "job"},
+			  {"writing", PANEL_MS, "p95_ms", "generator"},
+			  {"judging", PANEL_MS, "p95_ms", "critic"},
+			  {"fixing", PANEL_MS, "p95_ms", "refiner"}}},
+	[PANEL_COST] = {"cost",
+			"What a text costs",
+			{{"in all", PANEL_MICRO_USD, "job_micro_usd", NULL},
+			 {"first draft", PANEL_MICRO_USD, "one_shot_micro_usd", NULL},
+			 {"texts", PANEL_COUNT, "n_jobs", NULL}}},
+};
+
+/* ---- words and numbers ---- */
+
+static const char *translate(const struct wording *w, const char *english)
+{
+	return w->translate ? w->translate(w->owner, english) : english;
+}
+
+/* Translates a text and puts the values in place of {0}, {1} and so on. */
+#define phrase(w, english, ...)                                                                    \
+	fill(w, english, (const char *[]){__VA_ARGS__},                                            \
+	     sizeof((const char *[]){__VA_ARGS__}) / sizeof(const char *))
+
+static const char *fill(const struct wording *w, const char *english, const char **value, int n)
+{
+	struct buf text = BUF(SENTENCE_BYTES_MAX);
+
+	for (const char *c = translate(w, english); *c; c++) {
+		if (c[0] == '{' && c[1] >= '0' && c[1] < '0' + n && c[2] == '}') {
+			buf_puts(&text, value[c[1] - '0']);
+			c += 2;
+		} else {
+			buf_putc(&text, *c);
+		}
+	}
+	return arena_take(w->a, &text).p;
+}
+
+/* Japanese has no blank between two sentences. */
+static const char *then(const struct wording *w, const char *first, const char *second)
+{
+	return phrase(w, "{0} {1}", first, second);
+}
+
+static const char *amount(const struct wording *w, double value, int n_decimals, const char *unit)
+{
+	return arena_printf(w->a, "%.*f%s%s", n_decimals, value, w->gap, unit).p;
+}
+
+const char *panel_value(const struct wording *w, enum panel_unit unit, double value)
+{
+	struct buf digits = BUF(SENTENCE_BYTES_MAX);
+
+	if (isnan(value))
+		return "-";
+	switch (unit) {
+	case PANEL_PERCENT: {
+		/* A few must not look like none, nor nearly all like all. */
+		const bool is_near_an_end = fmod(value, 100) > 0 && (value < 1 || value > 99);
+
+		return amount(w, value, is_near_an_end ? 1 : 0, "%");
+	}
+	case PANEL_MS: {
+		const double seconds = value / SECOND_MS;
+
+		return amount(w, seconds, seconds < 10 ? 2 : 1, translate(w, "s"));
+	}
+	case PANEL_MICRO_USD: {
+		const double cents = value / CENT_MICRO_USD;
+
+		if (value >= USD_MICRO_USD)
+			return amount(w, value / USD_MICRO_USD, 2, translate(w, "USD"));
+		return amount(w, cents, cents > 0 && cents < 0.1 ? 3 : 2, translate(w, "¢"));
+	}
+	default:
+		buf_number(&digits, llround(fmax(value, 0)));
+		return arena_take(w->a, &digits).p;
+	}
+}
+
+static double number(const struct json *row, const char *member)
+{
+	const struct json *value = json_get(row, member);
+
+	return json_kind(value) == JSON_NULL ? NAN : json_double(value);
+}
+
+static const char *count(const struct wording *w, const struct json *row, const char *member)
+{
+	return panel_value(w, PANEL_COUNT, number(row, member));
+}
+
+static const char *percent(const struct wording *w, const struct json *row, const char *member)
+{
+	return panel_value(w, PANEL_PERCENT, number(row, member));
+}
+
+static const char *money(const struct wording *w, const struct json *row, const char *member)
+{
+	return panel_value(w, PANEL_MICRO_USD, number(row, member));
+}
+
+/* Days since 1970; 0 if the member is no date. */
+static int64_t day_of(const struct json *row, const char *member)
+{
+	const struct str date = ask_text(row, member);
+	struct tm time = {0};
+
+	return date.p && strptime(date.p, "%F", &time) ? timegm(&time) / DAY_SECONDS : 0;
+}
+
+static const char *day_name(const struct wording *w, int64_t day)
+{
+	const time_t seconds = day * DAY_SECONDS;
+	struct tm time;
+	char name[32];
+
+	strftime(name, sizeof(name), translate(w, "%-d %b"), gmtime_r(&seconds, &time));
+	return arena_str(w->a, str_c(name)).p;
+}
+
+static const char *week_name(const struct wording *w, const struct json *figures, int64_t monday)
+{
+	return monday == day_of(figures, "this_week") ? translate(w, "this week")
+						      : day_name(w, monday);
+}
+
+/* ---- tables ---- */
+
+/* A row of a view in this week. With @name, the row whose @member has that value. NULL: none. */
+static const struct json *find_row(const struct json *rows, int64_t monday, const char *member,
+				   const char *name)
+{
+	for (size_t i = 0; i < json_size(rows); i++) {
+		const struct json *row = json_item(rows, i);
+
+		if ((!name || str_is(ask_text(row, member), name)) && day_of(row, "week") == monday)
+			return row;
+	}
+	return NULL;
+}
+
+/* Lists the newest weeks of a view, newest first as its rows are, and returns their number. */
+static int list_weeks(const struct json *rows, int64_t monday[PANEL_WEEKS])
+{
+	int n = 0;
+
+	for (size_t i = 0; i < json_size(rows) && n < PANEL_WEEKS; i++) {
+		const int64_t day = day_of(json_item(rows, i), "week");
+
+		if (n == 0 || day != monday[n - 1])
+			monday[n++] = day;
+	}
+	return n;
+}
+
+static void tabulate_ends(const struct wording *w, const struct json *figures,
+			  const int64_t *monday, struct panel *p)
+{
+	const struct json *rows = json_get(figures, layouts[PANEL_ENDS].member);
+
+	p->row_head = translate(w, "End");
+	for (; p->n_column < 2 && monday[p->n_column]; p->n_column++)
+		p->column[p->n_column] = (struct panel_column){
+			.head = week_name(w, figures, monday[p->n_column]), .unit = PANEL_PERCENT};
+	for (size_t i = 0; i < json_size(rows) && p->n_row < PANEL_ROWS; i++) {
+		const struct json *row = json_item(rows, i);
+		const char *reason = arena_str(w->a, ask_text(row, "stop_reason")).p;
+		const struct json *now = find_row(rows, monday[0], "stop_reason", reason);
+		const struct json *before = find_row(rows, monday[1], "stop_reason", reason);
+
+		if (row == (now ? now : before))
+			p->row[p->n_row++] = (struct panel_row){
+				.name = reason,
+				.value = {now ? number(now, "percent") : 0,
+					  before ? number(before, "percent") : 0}};
+	}
+}
+
+static void tabulate_weeks(const struct wording *w, const struct json *figures,
+			   const struct layout *layout, const int64_t *monday, int n_week,
+			   struct panel *p)
+{
+	const struct json *rows = json_get(figures, layout->member);
+
+	p->row_head = translate(w, "Week");
+	for (; p->n_column < PANEL_COLUMNS && layout->column[p->n_column].head; p->n_column++) {
+		p->column[p->n_column] = layout->column[p->n_column];
+		p->column[p->n_column].head = translate(w, layout->column[p->n_column].head);
+	}
+	for (int week = n_week - 1; week >= 0; week--) {
+		struct panel_row *row = &p->row[p->n_row++];
+
+		row->day = monday[week];
+		row->name = week_name(w, figures, row->day);
+		for (int i = 0; i < p->n_column; i++)
+			row->value[i] =
+				number(find_row(rows, row->day, "stage", p->column[i].stage),
+				       p->column[i].member);
+	}
+}
+
+/* ---- sentences ---- */
+
+/* Says whether a figure has changed. The view has decided that. @was is the earlier value. */
+static const char *comparison(const struct wording *w, const struct json *now,
+			      const struct json *before, const char *was)
+{
+	if (!before)
+		return translate(w, "Nothing to compare with.");
+
+	const int64_t monday = day_of(before, "week");
+	const char *week = day_of(now, "week") - monday == WEEK_DAYS
+				   ? translate(w, "the week before")
+				   : phrase(w, "the week of {0}", day_name(w, monday));
+
+	if (json_kind(json_get(now, "changed")) == JSON_NULL)
+		return phrase(w, "Too few to compare with {0}.", week);
+	return ask_true(now, "changed") ? phrase(w, "A clear change from {0} ({1}).", week, was)
+					: phrase(w, "No clear change from {0} ({1}).", week, was);
+}
+
+static const char *wins_sentence(const struct wording *w, const struct json *now)
+{
+	const double n_win = number(now, "n_win"), n_loss = number(now, "n_loss");
+	const double n_more = number(now, "n_more");
+
+	if (n_win + n_loss == 0)
+		return phrase(w, "The judge saw no difference in {0} pairs.",
+			      count(w, now, "n_tie"));
+
+	const char *rate =
+		phrase(w,
+		       "A judge prefers it in {0} of {1} pairs ({2} to {3}, allowing for chance; "
+		       "{4} more tied).",
+		       percent(w, now, "win_percent"), panel_value(w, PANEL_COUNT, n_win + n_loss),
+		       percent(w, now, "low_percent"), percent(w, now, "high_percent"),
+		       count(w, now, "n_tie"));
+
+	if (n_more == 0)
+		return then(w, n_win > n_loss ? translate(w, "Yes.") : translate(w, "No."), rate);
+	if (isnan(n_more))
+		return then(w, translate(w, "Neither is ahead."), rate);
+	return then(w, rate,
+		    phrase(w, "About {0} more pairs would settle it.", count(w, now, "n_more")));
+}
+
+static const char *sentence(const struct wording *w, enum panel_kind kind, const struct json *now,
+			    const struct json *before)
+{
+	const char *fact, *was;
+
+	switch (kind) {
+	case PANEL_ENDS:
+		fact = phrase(w, "{0} of {1} texts needed no person.",
+			      percent(w, now, "alone_percent"), count(w, now, "n_jobs"));
+		was = percent(w, before, "alone_percent");
+		break;
+	case PANEL_CHECKS:
+		fact = phrase(w, "{0} of first drafts had a red check, {1} of final texts.",
+			      percent(w, now, "before_percent"), percent(w, now, "after_percent"));
+		was = phrase(w, "{0} and {1}", percent(w, before, "before_percent"),
+			     percent(w, before, "after_percent"));
+		break;
+	case PANEL_WINS:
+		fact = wins_sentence(w, now);
+		was = percent(w, before, "win_percent");
+		break;
+	case PANEL_TIMES:
+		fact = phrase(w, "95 of 100 texts are done within {0}, waiting aside.",
+			      panel_value(w, PANEL_MS, number(now, "p95_ms")));
+		was = panel_value(w, PANEL_MS, number(before, "p95_ms"));
+		break;
+	default:
+		fact = phrase(w, "{0}, against {1} for the first draft alone.",
+			      money(w, now, "job_micro_usd"), money(w, now, "one_shot_micro_usd"));
+		was = money(w, before, "job_micro_usd");
+	}
+	return then(w, fact, comparison(w, now, before, was));
+}
+
+const struct panel *panel_make(const struct wording *w, const struct json *figures,
+			       enum panel_kind kind)
+{
+	const struct layout *layout = &layouts[kind];
+	const struct json *rows = json_get(figures, layout->member);
+	const char *stage = layout->column[0].stage;
+	struct panel *p = arena_alloc(w->a, sizeof(*p));
+	int64_t monday[PANEL_WEEKS] = {0};
+	const int n_week = list_weeks(rows, monday);
+
+	p->heading = translate(w, layout->heading);
+	if (n_week == 0) {
+		p->sentence = kind == PANEL_WINS
+				      ? translate(w, "No judge has compared them yet. The command "
+						     "draftmill judge asks one.")
+				      : translate(w, "There are no figures yet.");
+		return p;
+	}
+	if (kind == PANEL_ENDS)
+		tabulate_ends(w, figures, monday, p);
+	else
+		tabulate_weeks(w, figures, layout, monday, n_week, p);
+	p->sentence = sentence(w, kind, find_row(rows, monday[0], "stage", stage),
+			       find_row(rows, monday[1], "stage", stage));
+	if (monday[0] != day_of(figures, "this_week"))
+		p->sentence = phrase(w, "Week of {0}: {1}", day_name(w, monday[0]), p->sentence);
+	return p;
+}
+
+/* ---- is it worth it? ---- */
+
+static const char *worth_gain(const struct wording *w, const struct json *worth)
+{
+	const struct str verdict = ask_text(worth, "verdict");
+	const char *n_texts = count(w, worth, "n_texts");
+
+	if (str_is(verdict, "better") && number(worth, "n_fixed") > 0)
+		return phrase(w,
+			      "took the red checks out of {0} of {1} texts and made about {2} "
+			      "better in the judge's eyes",
+			      count(w, worth, "n_fixed"), n_texts, count(w, worth, "n_better"));
+	if (str_is(verdict, "better"))
+		return phrase(w, "made about {0} of {1} texts better in the judge's eyes",
+			      count(w, worth, "n_better"), n_texts);
+	if (number(worth, "n_fixed") > 0)
+		return phrase(w, "took the red checks out of {0} of {1} texts",
+			      count(w, worth, "n_fixed"), n_texts);
+	return phrase(w, "rewrote {0} of {1} texts and left no fewer with a red check",
+		      count(w, worth, "n_refined"), n_texts);
+}
+
+static const char *worth_conclusion(const struct wording *w, const struct json *worth)
+{
+	const struct str verdict = ask_text(worth, "verdict");
+
+	if (str_is(verdict, "worse"))
+		return translate(w, "it does not pay, because the judge prefers the first drafts");
+	if (str_is(verdict, "too_few"))
+		return phrase(w, "about {0} more jobs would tell whether it pays",
+			      count(w, worth, "n_more"));
+	if (str_is(verdict, "unjudged"))
+		return translate(w, "no gain is proven, and draftmill judge would tell whether the "
+				    "rewritten texts are better");
+	if (str_is(verdict, "no_gain"))
+		return translate(w, "no gain is proven, so consider mode: oneshot");
+	return phrase(w, "people's time aside, it pays if a bad text costs you more than {0}",
+		      money(w, worth, "break_even_micro_usd"));
+}
+
+const char *panels_worth(const struct wording *w, const struct json *figures)
+{
+	const struct json *worth = json_get(figures, "worth");
+	const int64_t since = day_of(worth, "since");
+
+	if (!(number(worth, "n_texts") > 0))
+		return translate(w, "No text has gone through the loop, so nothing tells whether "
+				    "it pays.");
+	return phrase(w, "{0} {1}, for {2} more a text than one shot, and {3} took a person: {4}.",
+		      since ? phrase(w, "Since {0} the loop", day_name(w, since))
+			    : translate(w, "The loop"),
+		      worth_gain(w, worth), money(w, worth, "extra_micro_usd"),
+		      count(w, worth, "n_for_person"), worth_conclusion(w, worth));
+}
+
+const char *panels_totals(const struct wording *w, const struct json *figures)
+{
+	return phrase(w, "In all, {0} texts cost {1}, and {2} of them took a person.",
+		      count(w, figures, "n_ended"), money(w, figures, "cost_micro_usd"),
+		      count(w, figures, "n_for_person"));
+}

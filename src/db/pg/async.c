@@ -1,0 +1,460 @@
+/*
+ * db/pg/async.c - a connection on the event loop, with libpq in pipeline mode.
+ *
+ * It resolves the host, runs the password command, and connects. Once it is up, statements go out
+ * without waiting for answers. A queue remembers which answers the server owes.
+ *
+ * Any failure closes the connection, empties that queue, tells the owner and starts a timer for
+ * the next attempt. The owner decides what to send again.
+ */
+#include <arpa/inet.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "base/memory.h"
+#include "base/os/child.h"
+#include "conn.h"
+
+/*
+ * These settings override the role's; options in the conninfo override them in turn. They pin the
+ * plans, because a plan that is made while a table is empty would stay a sequential scan. With
+ * them, `= any(array)` uses an index and joins use a hash.
+ */
+static const char session_settings[] =
+	"-c statement_timeout=30s -c lock_timeout=5s -c idle_in_transaction_session_timeout=30s"
+	" -c synchronous_commit=on -c search_path=draftmill -c timezone=UTC"
+	/* The server ends a session that we gave up in a network outage, and so frees its locks. */
+	" -c tcp_keepalives_idle=10 -c tcp_keepalives_interval=5 -c tcp_keepalives_count=4"
+	" -c plan_cache_mode=force_generic_plan -c jit=off"
+	" -c enable_seqscan=off -c enable_nestloop=off -c enable_mergejoin=off";
+
+enum { OPTIONS_MAX = 10000, PARAMS_MAX = 64 };
+enum { CONNECT_MS = 5000, DELAY_MIN_MS = 100, DELAY_MAX_MS = 1000 };
+
+static void start(struct pg *pg);
+static void on_watch(void *owner, int events);
+
+/* ---- going down ---- */
+
+static void disconnect(struct pg *pg)
+{
+	child_cancel(pg->child);
+	pg->child = NULL;
+	watch_close(pg->watch);
+	pg->watch = NULL;
+	PQfinish(pg->conn);
+	pg->conn = NULL;
+	pg->first = pg->end = 0;
+	pg->n_prepared = 0;
+	pg->error = (struct pg_error){"", ""};
+}
+
+/* The next attempt waits 50 to 100 % of the delay, so that workers do not all return together. */
+static void lose(struct pg *pg, const char *message)
+{
+	char why[PG_MESSAGE_BYTES];
+	conn_copy_line(why, sizeof why, message && *message ? message : "the connection broke");
+	disconnect(pg);
+	pg->state = PG_WAITING;
+	int64_t half = pg->delay_ms / 2;
+	timer_start(pg->timer, half + arc4random_uniform((uint32_t)half), 0);
+	pg->delay_ms = pg->delay_ms * 2 > DELAY_MAX_MS ? DELAY_MAX_MS : pg->delay_ms * 2;
+	pg->events.down(pg->owner, why);
+}
+
+/*
+ * For a failure inside one of the owner's calls: down() must come later, from the event loop.
+ * The watch ends now, because libpq may have closed the socket. libuv aborts if the watch of a
+ * closed descriptor changes, and the descriptor's number may soon be reused.
+ */
+static void lose_later(struct pg *pg)
+{
+	watch_close(pg->watch);
+	pg->watch = NULL;
+	pg->state = PG_BROKEN;
+	timer_start(pg->timer, 0, 0);
+}
+
+static void on_timer(void *owner)
+{
+	struct pg *pg = owner;
+	if (pg->state == PG_WAITING)
+		start(pg);
+	else if (pg->state == PG_CONNECTING)
+		lose(pg, "PostgreSQL did not answer within 5 s");
+	else if (pg->state == PG_BROKEN)
+		lose(pg, PQerrorMessage(pg->conn));
+}
+
+/* ---- coming up ---- */
+
+/* If a synchronous standby does not answer, an operator can let a commit succeed without it. The
+ * server then only warns. Such a commit is not durable, so any warning counts as an error. */
+static void on_notice(void *owner, const PGresult *notice)
+{
+	struct pg *pg = owner;
+	const char *severity = PQresultErrorField(notice, PG_DIAG_SEVERITY_NONLOCALIZED);
+	if (pg->first == pg->end || pg->error.text[0] || !severity ||
+	    strcmp(severity, "WARNING") != 0)
+		return;
+	conn_copy_line(pg->error.sqlstate, sizeof pg->error.sqlstate, "01000");
+	conn_copy_line(pg->error.text, sizeof pg->error.text,
+		       PQresultErrorField(notice, PG_DIAG_MESSAGE_PRIMARY));
+}
+
+static void watch(struct pg *pg, int events)
+{
+	pg->watch = watch_new(pg->reactor, PQsocket(pg->conn), on_watch, pg);
+	watch_set(pg->watch, events);
+}
+
+static void connect_on(struct pg *pg)
+{
+	/* libpq may open another socket under the same number. */
+	watch_close(pg->watch);
+	pg->watch = NULL;
+	switch (PQconnectPoll(pg->conn)) {
+	case PGRES_POLLING_READING:
+		watch(pg, WATCH_READ);
+		return;
+	case PGRES_POLLING_WRITING:
+		watch(pg, WATCH_WRITE);
+		return;
+	case PGRES_POLLING_OK:
+		break;
+	default:
+		lose(pg, PQerrorMessage(pg->conn));
+		return;
+	}
+	if (PQsetnonblocking(pg->conn, 1) != 0 || !PQenterPipelineMode(pg->conn)) {
+		lose(pg, PQerrorMessage(pg->conn));
+		return;
+	}
+	timer_stop(pg->timer);
+	pg->delay_ms = DELAY_MIN_MS;
+	pg->state = PG_UP;
+	watch(pg, WATCH_READ);
+	pg->events.up(pg->owner);
+}
+
+/* Without a @password, libpq looks for one itself and reads its password file again. */
+static void connect_with(struct pg *pg, const char *password)
+{
+	struct conn_options options;
+	char silence_ms[16];
+	conn_options_init(&options, pg->conninfo, pg->application_name, "read-write");
+	/* A silent network ends a connection as soon as it ends an attempt to connect. */
+	snprintf(silence_ms, sizeof silence_ms, "%d", CONNECT_MS);
+	conn_options_put(&options, "tcp_user_timeout", silence_ms);
+	conn_options_put(&options, "keepalives_idle", "2");
+	conn_options_put(&options, "keepalives_interval", "1");
+	conn_options_put(&options, "options", pg->options.p);
+	conn_options_put(&options, "hostaddr", pg->hostaddr);
+	conn_options_put(&options, "password", password);
+	pg->conn = PQconnectStartParams(options.key, options.value, 1);
+	if (PQstatus(pg->conn) == CONNECTION_BAD) {
+		lose(pg, PQerrorMessage(pg->conn));
+		return;
+	}
+	PQsetNoticeReceiver(pg->conn, on_notice, pg);
+	pg->state = PG_CONNECTING;
+	timer_start(pg->timer, CONNECT_MS, 0);
+	watch(pg, WATCH_WRITE);
+}
+
+static void on_password(void *owner, enum status status, struct str output, const struct err *why)
+{
+	struct pg *pg = owner;
+	char password[PASSWORD_MAX];
+	struct err err;
+	pg->child = NULL;
+	if (status != ST_OK)
+		lose(pg, why->text);
+	else if (conn_read_password(output, password, &err) != ST_OK)
+		lose(pg, err.text);
+	else
+		connect_with(pg, password);
+	explicit_bzero(password, sizeof password);
+}
+
+static void ask_password(struct pg *pg)
+{
+	if (!conn_password_command()) {
+		connect_with(pg, NULL);
+		return;
+	}
+	const struct child_how how = {.argv = conn_password_command(), .limit_ms = PASSWORD_MS};
+	pg->child = child_start(pg->reactor, &how, on_password, pg);
+}
+
+static void on_resolved(void *owner, struct str address)
+{
+	struct pg *pg = owner;
+	pg->resolving = NULL;
+	if (!address.p) {
+		lose(pg, "the host in database.conninfo has no address");
+		return;
+	}
+	snprintf(pg->hostaddr, sizeof pg->hostaddr, "%.*s", STR_ARG(address));
+	ask_password(pg);
+}
+
+static void start(struct pg *pg)
+{
+	pg->state = PG_ASKING;
+	if (pg->host)
+		pg->resolving = reactor_resolve(pg->reactor, pg->host, on_resolved, pg);
+	else
+		ask_password(pg);
+}
+
+/* ---- the connection ---- */
+
+/* The value from the conninfo, or else from the environment. NULL: neither has one. */
+static const char *given(const PQconninfoOption *o, const char *key, const char *variable)
+{
+	while (o->keyword && strcmp(o->keyword, key) != 0)
+		o++;
+	return o->val ? o->val : getenv(variable);
+}
+
+/* Whether libpq would block on a name server for this host. A list of hosts is left to libpq. */
+static bool is_to_resolve(const char *host)
+{
+	uint8_t address[16];
+	return host && *host && *host != '/' && *host != '@' && !strchr(host, ',') &&
+	       inet_pton(AF_INET, host, address) != 1 && inet_pton(AF_INET6, host, address) != 1;
+}
+
+static void read_conninfo(struct pg *pg)
+{
+	PQconninfoOption *option = PQconninfoParse(pg->conninfo, NULL);
+	if (!option)
+		BUG("a conninfo that was not checked");
+	const char *host = given(option, "host", "PGHOST");
+	const char *own = given(option, "options", "PGOPTIONS");
+	if (is_to_resolve(host) && !given(option, "hostaddr", "PGHOSTADDR"))
+		pg->host = mem_must(strdup(host));
+	buf_init(&pg->options, OPTIONS_MAX);
+	buf_printf(&pg->options, "%s %s", session_settings, own ? own : "");
+	PQconninfoFree(option);
+}
+
+struct pg *pg_open(struct reactor *reactor, const char *conninfo, const char *application_name,
+		   const struct pg_events *events, void *owner)
+{
+	struct pg *pg = mem_new(struct pg);
+	pg->reactor = reactor;
+	pg->events = *events;
+	pg->owner = owner;
+	pg->conninfo = mem_must(strdup(conninfo));
+	pg->application_name = mem_must(strdup(application_name));
+	read_conninfo(pg);
+	pg->delay_ms = DELAY_MIN_MS;
+	pg->state = PG_WAITING;
+	pg->timer = timer_new(reactor, on_timer, pg);
+	timer_start(pg->timer, 0, 0);
+	return pg;
+}
+
+void pg_free(struct pg *pg)
+{
+	if (!pg)
+		return;
+	disconnect(pg);
+	resolving_drop(pg->resolving);
+	timer_close(pg->timer);
+	free(pg->conninfo);
+	free(pg->application_name);
+	free(pg->host);
+	buf_release(&pg->options);
+	free(pg->expected);
+	free(pg->prepared);
+	free(pg);
+}
+
+int64_t pg_reconnect_ms(void)
+{
+	return CONNECT_MS + DELAY_MAX_MS + (conn_password_command() ? PASSWORD_MS : 0);
+}
+
+bool pg_is_up(const struct pg *pg)
+{
+	return pg->state == PG_UP;
+}
+
+/* ---- the pipeline: sending ---- */
+
+static void expect(struct pg *pg, struct expected e)
+{
+	if (pg->end == pg->cap && pg->first) {
+		memmove(pg->expected, pg->expected + pg->first,
+			(pg->end - pg->first) * sizeof *pg->expected);
+		pg->end -= pg->first;
+		pg->first = 0;
+	}
+	mem_grow(pg->expected, pg->end, pg->cap);
+	pg->expected[pg->end++] = e;
+}
+
+static struct prepared *prepared_as(const struct pg *pg, const char *name)
+{
+	for (size_t i = 0; i < pg->n_prepared; i++) {
+		if (strcmp(pg->prepared[i].name, name) == 0)
+			return &pg->prepared[i];
+	}
+	return NULL;
+}
+
+static void on_prepared(struct pg *pg, const char *name, bool fine)
+{
+	struct prepared *p = prepared_as(pg, name);
+	if (fine)
+		p->is_confirmed = true;
+	else
+		*p = pg->prepared[--pg->n_prepared];
+}
+
+/* Whether the statement can run by @name. It cannot while an earlier transaction that prepares it
+ * is unanswered, because that one may fail before it gets so far. */
+static bool can_name(const struct pg *pg, const char *name)
+{
+	const struct prepared *p = name ? prepared_as(pg, name) : NULL;
+	return name && (!p || p->is_confirmed || p->transaction_no == pg->transaction_no);
+}
+
+static bool prepare(struct pg *pg, const char *name, const char *sql, const Oid *type, int n)
+{
+	if (prepared_as(pg, name))
+		return true;
+	if (!PQsendPrepare(pg->conn, name, sql, n, type))
+		return false;
+	mem_grow(pg->prepared, pg->n_prepared, pg->cap_prepared);
+	pg->prepared[pg->n_prepared++] = (struct prepared){name, pg->transaction_no, false};
+	expect(pg, (struct expected){EXPECT_PREPARED, name});
+	return true;
+}
+
+void pg_send(struct pg *pg, const char *name, const char *sql, const struct pg_param *param, int n)
+{
+	const char *value[PARAMS_MAX];
+	int length[PARAMS_MAX], binary[PARAMS_MAX];
+	Oid type[PARAMS_MAX];
+	if (n > PARAMS_MAX)
+		BUG("%d parameters", n);
+	if (pg->state != PG_UP)
+		return;
+	for (int i = 0; i < n; i++) {
+		value[i] = param[i].value.p;
+		length[i] = (int)param[i].value.n;
+		binary[i] = 1;
+		type[i] = param[i].oid;
+	}
+	bool fine;
+	if (can_name(pg, name))
+		fine = prepare(pg, name, sql, type, n) &&
+		       PQsendQueryPrepared(pg->conn, name, n, value, length, binary, 0);
+	else
+		fine = PQsendQueryParams(pg->conn, sql, n, type, value, length, binary, 0);
+	if (fine)
+		expect(pg, (struct expected){EXPECT_ANSWER, NULL});
+	else
+		lose_later(pg);
+}
+
+/* What the socket does not take now goes out when it can be written. */
+static bool flush(struct pg *pg)
+{
+	int left = PQflush(pg->conn);
+	if (left >= 0)
+		watch_set(pg->watch, left ? WATCH_READ | WATCH_WRITE : WATCH_READ);
+	return left >= 0;
+}
+
+void pg_sync(struct pg *pg)
+{
+	if (pg->state != PG_UP)
+		return;
+	pg->transaction_no++;
+	if (PQpipelineSync(pg->conn))
+		expect(pg, (struct expected){EXPECT_SYNC, NULL});
+	else
+		lose_later(pg);
+	if (pg->state == PG_UP && !flush(pg))
+		lose_later(pg);
+}
+
+/* ---- the pipeline: answers ---- */
+
+static void note_error(struct pg *pg, const PGresult *r)
+{
+	if (pg->error.text[0])
+		return;
+	const char *sqlstate = PQresultErrorField(r, PG_DIAG_SQLSTATE);
+	const char *text = PQresultErrorField(r, PG_DIAG_MESSAGE_PRIMARY);
+	conn_copy_line(pg->error.sqlstate, sizeof pg->error.sqlstate, sqlstate ? sqlstate : "");
+	conn_copy_line(pg->error.text, sizeof pg->error.text,
+		       text && *text ? text : "no reason given");
+}
+
+/* Returns whether @r was handed to the owner. */
+static bool take_result(struct pg *pg, PGresult *r)
+{
+	struct expected e = pg->expected[pg->first];
+	ExecStatusType status = PQresultStatus(r);
+	bool fine = status == PGRES_COMMAND_OK || status == PGRES_TUPLES_OK;
+	if (e.what == EXPECT_SYNC && status != PGRES_PIPELINE_SYNC) {
+		note_error(pg, r); /* the commit itself failed; the sync's own answer follows */
+		return false;
+	}
+	if (e.what != EXPECT_SYNC && status == PGRES_PIPELINE_SYNC)
+		BUG("answers of PostgreSQL out of order");
+	pg->first++;
+	if (pg->first == pg->end)
+		pg->first = pg->end = 0;
+	if (e.what == EXPECT_SYNC) {
+		struct pg_error error = pg->error;
+		pg->error = (struct pg_error){"", ""};
+		pg->events.synced(pg->owner, error.text[0] ? &error : NULL);
+		return false;
+	}
+	if (!fine)
+		note_error(pg, r);
+	if (e.what == EXPECT_PREPARED) {
+		on_prepared(pg, e.name, fine);
+		return false;
+	}
+	pg->events.answer(pg->owner, fine ? (struct pg_rows *)(void *)r : NULL);
+	return fine;
+}
+
+static void read_results(struct pg *pg)
+{
+	/* Each statement's result is followed by one NULL; two mean that there is nothing more. */
+	int n_null = 0;
+	while (pg->state == PG_UP && pg->first < pg->end && n_null < 2 &&
+	       PQstatus(pg->conn) == CONNECTION_OK && !PQisBusy(pg->conn)) {
+		PGresult *r = PQgetResult(pg->conn);
+		n_null = r ? 0 : n_null + 1;
+		if (r && !take_result(pg, r))
+			PQclear(r);
+	}
+}
+
+static void on_watch(void *owner, int events)
+{
+	struct pg *pg = owner;
+	if (pg->state == PG_CONNECTING) {
+		connect_on(pg);
+		return;
+	}
+	if (pg->state != PG_UP)
+		return;
+	bool alive = PQconsumeInput(pg->conn);
+	read_results(pg);
+	if (pg->state != PG_UP)
+		return;
+	if (!alive || PQstatus(pg->conn) != CONNECTION_OK || !flush(pg))
+		lose(pg, PQerrorMessage(pg->conn));
+}

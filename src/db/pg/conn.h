@@ -1,0 +1,80 @@
+/*
+ * db/pg/conn.h - what pg.c and async.c share: the state of a connection, and how to open one.
+ */
+#ifndef DB_PG_CONN_H
+#define DB_PG_CONN_H
+
+#include <libpq-fe.h>
+
+#include "db/pg/pg.h"
+
+enum pg_state {
+	PG_WAITING, /* for the next attempt to connect */
+	PG_ASKING,  /* for the host's address, then for the password */
+	PG_CONNECTING,
+	PG_UP,
+	PG_BROKEN, /* a send failed; down() follows from the loop */
+};
+
+/* An answer that the server owes. */
+struct expected {
+	enum { EXPECT_ANSWER, EXPECT_PREPARED, EXPECT_SYNC } what;
+	const char *name; /* of the statement that is being prepared */
+};
+
+struct prepared {
+	const char *name;
+	int64_t transaction_no; /* of the transaction that prepares it */
+	bool is_confirmed;	/* by the server */
+};
+
+struct pg {
+	PGconn *conn; /* NULL: there is none */
+
+	/* The rest is used only on the event loop. */
+	struct reactor *reactor;
+	struct pg_events events;
+	void *owner;
+	char *conninfo, *application_name;
+	char *host;	    /* a name to resolve; NULL: there is none, or libpq does it */
+	struct buf options; /* the settings of the session */
+
+	enum pg_state state;
+	struct timer *timer; /* starts the next attempt, or limits this one */
+	int64_t delay_ms;    /* before the next attempt */
+	struct watch *watch;
+	struct resolving *resolving;
+	char hostaddr[64];   /* what the host was last resolved to */
+	struct child *child; /* the password command */
+
+	struct expected *expected; /* a queue from `first` up to `end` */
+	size_t first, end, cap;
+	struct prepared *prepared;
+	size_t n_prepared, cap_prepared;
+	int64_t transaction_no; /* of the one that is being sent */
+	struct pg_error error;	/* the first of the one that is being answered; text "": none */
+};
+
+/* The options for libpq. Of two with the same key the later one wins. The strings are borrowed. */
+enum { CONN_OPTIONS_MAX = 20 };
+struct conn_options {
+	const char *key[CONN_OPTIONS_MAX], *value[CONN_OPTIONS_MAX];
+	int n;
+};
+/* Our defaults, then the conninfo. @session is libpq's target_session_attrs, or NULL. */
+void conn_options_init(struct conn_options *, const char *conninfo, const char *application_name,
+		       const char *session);
+/* libpq ignores a @value that is NULL or empty. */
+void conn_options_put(struct conn_options *, const char *key, const char *value);
+
+enum { PASSWORD_MS = 10000, PASSWORD_MAX = 16 << 10 };
+/* What pg_password_command() has set, or NULL. */
+const char *const *conn_password_command(void);
+/* Copies the password from that command's output. The caller wipes it after use. */
+enum status conn_read_password(struct str output, char password[PASSWORD_MAX],
+			       struct err *err) MUST_CHECK;
+
+/* Copies a message of libpq as one line, cut to @max bytes with its NUL. */
+void conn_copy_line(char *out, size_t max, const char *message);
+
+#endif

@@ -1,0 +1,313 @@
+/*
+ * db/statements.c - the SQL of a commit, and how collected rows become its parameters.
+ *
+ * The worker's sessions allow no nested loops (pg/async.c). So each lookup says `= any($1)`, which
+ * uses the index, and then joins by hash.
+ */
+#include "statements.h"
+
+#include "base/memory.h"
+
+#include "db/pg/row.h"
+#include "db/trail.h"
+
+/* clang-format off */
+static const struct table profile_table = TABLE("profile",
+	COLUMN(SHA, struct profile_row, profile_sha), COLUMN(TEXT, struct profile_row, name),
+	COLUMN(TEXT, struct profile_row, body));
+static const struct table todo_table = TABLE("todo",
+	COLUMN(BIGINT, struct todo_row, job_no), COLUMN(TEXT, struct todo_row, what),
+	COLUMN(BIGINT, struct todo_row, worker_id));
+static const struct table park_table = TABLE("todo",
+	COLUMN(BIGINT, struct parking, job_no), COLUMN(BIGINT, struct parking, worker_id),
+	COLUMN(TEXT, struct parking, reason), COLUMN(TEXT, struct parking, key),
+	COLUMN(TIME, struct parking, until_ms), COLUMN(TIME, struct parking, not_after_ms));
+static const struct table revision_table = TABLE("replacement",
+	COLUMN(BIGINT, struct revision_row, job_no), COLUMN(UUID, struct revision_row, first_key),
+	COLUMN(BIGINT, struct revision_row, revision),
+	COLUMN(BIGINT, struct revision_row, replaces));
+static const struct table offset_table = TABLE("intake_offset",
+	COLUMN(TEXT, struct offset_row, cluster), COLUMN(TEXT, struct offset_row, topic),
+	COLUMN(INTEGER, struct offset_row, part), COLUMN(BIGINT, struct offset_row, next_offset));
+static const struct table step_hash_table = TABLE("step",
+	COLUMN(BIGINT, struct step_row, job_no), COLUMN(INTEGER, struct step_row, step_no),
+	COLUMN(SHA, struct step_row, hash));
+static const struct table slice_table = TABLE("slice",
+	COLUMN(BIGINT, struct slice_row, worker_id), COLUMN(BIGINT, struct slice_row, slice_no),
+	COLUMN(BIGINT, struct slice_row, commit_no), COLUMN(TEXT, struct slice_row, batch),
+	COLUMN(BIGINT, struct slice_row, spent), COLUMN(BIGINT, struct slice_row, reserved),
+	COLUMN(BIGINT, struct slice_row, sent), COLUMN(BIGINT, struct slice_row, refused),
+	COLUMN(BOOLEAN, struct slice_row, draws), COLUMN(BOOLEAN, struct slice_row, draws_ahead));
+/* clang-format on */
+
+static const char has_key[] =
+	"job_no in (select k.job_no from draftmill.job_key k where k.job_no = any($1))";
+
+static const char has_dead_letter[] =
+	"job_no in (select l.dead_letter_no from draftmill.dead_letter l"
+	"           where l.dead_letter_no = any($1))";
+
+static const char has_replaced[] =
+	"(select count(*) from draftmill.replacement where by_job_no = t.job_no) > 0";
+
+static const char or_nothing[] = "on conflict do nothing";
+
+static const char or_raise_offset[] = "on conflict (cluster, topic, part) do update"
+				      " set next_offset = excluded.next_offset"
+				      " where intake_offset.next_offset < excluded.next_offset";
+
+static const char replace_sql[] =
+	"select draftmill.replace_job(job_no, first_key, revision, replaces)"
+	" from unnest($1::bigint[], $2::uuid[], $3::bigint[], $4::bigint[])"
+	"      as t (job_no, first_key, revision, replaces)"
+	" order by first_key";
+
+static const char key_found_sql[] =
+	"select t.n, k.job_no, k.sha,"
+	"       case when k.job_no <> t.job_no then draftmill.cancelled_in(k.job_no) end"
+	" from unnest($1::uuid[], $2::bytea[], $3::bigint[])"
+	"      with ordinality as t (key, sha, job_no, n)"
+	" join draftmill.job_key k on k.key = t.key"
+	" where k.key = any($1)";
+
+static const char profile_found_sql[] =
+	"select profile_sha, body, (extract(epoch from at) * 1000)::bigint"
+	" from draftmill.profile where profile_sha = any($1::bytea[])";
+
+static const char dead_letter_found_sql[] =
+	"select t.n from unnest($1::bigint[]) with ordinality as t (number, n)"
+	" where t.number in (select l.dead_letter_no from draftmill.dead_letter l"
+	"                    where l.dead_letter_no = any($1))";
+
+static const char run_gone_sql[] =
+	"delete from draftmill.todo where job_no = any($1::bigint[]) and what = 'run'";
+
+/* A retry must not take the job from a worker that has resumed it meanwhile. That may be this
+ * worker; then the row still has the same time. */
+static const char park_sql[] =
+	"update draftmill.todo d"
+	" set worker_id = null, parked_for = t.reason, parked_on = t.key,"
+	"     parked_until = t.until, not_after = t.not_after"
+	" from unnest($1::bigint[], $2::bigint[], $3::text[], $4::text[],"
+	"             $5::timestamptz[], $6::timestamptz[])"
+	"      as t (job_no, worker_id, reason, key, until, not_after)"
+	" where d.job_no = any($1) and d.job_no = t.job_no and d.what = 'run'"
+	"   and d.worker_id = t.worker_id and d.parked_until is distinct from t.until";
+
+static const char step_differs_sql[] =
+	"select t.job_no, t.step_no"
+	" from unnest($1::bigint[], $2::integer[], $3::bytea[]) as t (job_no, step_no, hash)"
+	" left join (select * from draftmill.step where job_no = any($1)) s"
+	"      using (job_no, step_no)"
+	" where s.hash is distinct from t.hash";
+
+static const char sent_gone_sql[] =
+	"delete from draftmill.todo d"
+	" using unnest($1::bigint[], $2::text[]) as t (job_no, what)"
+	" where d.job_no = any($1) and d.job_no = t.job_no and d.what = t.what";
+
+static const char slice_sql[] =
+	"select t.n, d.*"
+	" from unnest($1::bigint[], $2::bigint[], $3::bigint[], $4::text[], $5::bigint[],"
+	"             $6::bigint[], $7::bigint[], $8::bigint[], $9::boolean[], $10::boolean[])"
+	"      with ordinality as t (worker, slice_no, commit_no, batch, spent,"
+	"                            reserved, sent, refused, draws, ahead, n),"
+	"      draftmill.draw_money(worker, slice_no, commit_no, batch, spent,"
+	"                           reserved, sent, refused, draws, ahead) d";
+
+/* A statement is either @sql, or an insert of all columns of its table. */
+struct spec {
+	const char *name;
+	const struct table *table;
+
+	const char *sql;
+	int n_param; /* @sql takes the arrays of so many first columns */
+	bool is_only_for_retry;
+
+	const char *where, *order; /* of an insert; may be NULL */
+	const char *conflict;	   /* NULL: a conflict is an error, except in a retry */
+};
+
+/* clang-format off */
+static const struct spec specs[N_STATEMENTS] = {
+	[FENCE] = {.name = "fence", .sql = "select draftmill.fence($1::bigint)"},
+
+	[REPLACE] = {.name = "replace", .table = &revision_table, .sql = replace_sql, .n_param = 4},
+	[KEY_REPLACING] = {.name = "key_replacing", .table = &key_table,
+		.where = has_replaced, .order = "key, job_no", .conflict = or_nothing},
+	[KEY] = {.name = "key", .table = &key_table,
+		.order = "key, job_no", .conflict = or_nothing},
+	[PROFILE] = {.name = "profile", .table = &profile_table,
+		.order = "profile_sha", .conflict = or_nothing},
+	[PROFILE_FOUND] = {.name = "profile_found", .table = &profile_table,
+		.sql = profile_found_sql, .n_param = 1},
+	[DEAD_LETTER] = {.name = "dead_letter", .table = &dead_letter_table,
+		.order = "cluster, topic, part, \"offset\", value_sha", .conflict = or_nothing},
+	[DEAD_LETTER_FOUND] = {.name = "dead_letter_found", .table = &dead_letter_table,
+		.sql = dead_letter_found_sql, .n_param = 1},
+
+	[NEW_JOB] = {.name = "new_job", .table = &job_table, .where = has_key},
+	[NEW_STEP] = {.name = "new_step", .table = &step_table, .where = has_key},
+	[NEW_DRAFT] = {.name = "new_draft", .table = &draft_table, .where = has_key},
+	[NEW_OUTCOME] = {.name = "new_outcome", .table = &outcome_table, .where = has_key},
+	[NEW_OUTBOX] = {.name = "new_outbox", .table = &outbox_table, .where = has_key},
+	[NEW_TODO] = {.name = "new_todo", .table = &todo_table, .where = has_key},
+	[KEY_FOUND] = {.name = "key_found", .table = &key_table,
+		.sql = key_found_sql, .n_param = 3},
+
+	[DEAD_LETTER_OUTBOX] = {.name = "dead_letter_outbox", .table = &outbox_table,
+		.where = has_dead_letter},
+	[DEAD_LETTER_TODO] = {.name = "dead_letter_todo", .table = &todo_table,
+		.where = has_dead_letter},
+
+	[STEP] = {.name = "step", .table = &step_table},
+	[ATTEMPT] = {.name = "attempt", .table = &attempt_table},
+	[DRAFT] = {.name = "draft", .table = &draft_table},
+	[CRITIQUE] = {.name = "critique", .table = &critique_table},
+	[ISSUE] = {.name = "issue", .table = &issue_table},
+	[OUTCOME] = {.name = "outcome", .table = &outcome_table},
+	[OUTBOX] = {.name = "outbox", .table = &outbox_table},
+	[RUN_GONE] = {.name = "run_gone", .table = &outcome_table,
+		.sql = run_gone_sql, .n_param = 1},
+	[PARK] = {.name = "park", .table = &park_table, .sql = park_sql, .n_param = 6},
+	[EVENT_TODO] = {.name = "todo", .table = &todo_table},
+	[STEP_DIFFERS] = {.name = "step_differs", .table = &step_hash_table,
+		.sql = step_differs_sql, .n_param = 3, .is_only_for_retry = true},
+	[SENT] = {.name = "sent", .table = &sent_table, .conflict = or_nothing},
+	[SENT_GONE] = {.name = "sent_gone", .table = &sent_table,
+		.sql = sent_gone_sql, .n_param = 2},
+	[INTAKE_OFFSET] = {.name = "intake_offset", .table = &offset_table,
+		.order = "cluster, topic, part", .conflict = or_raise_offset},
+	[SLICE] = {.name = "slice", .table = &slice_table, .sql = slice_sql, .n_param = 10},
+};
+/* clang-format on */
+
+enum { COLUMNS_MAX = 48, ARRAY_BYTES_MAX = 256 << 20, NAME_BYTES_MAX = 64, SQL_BYTES_MAX = 8192 };
+
+struct rows {
+	const void **row;
+	int n, cap;
+};
+
+struct text {
+	struct buf name, sql;
+};
+
+struct statements {
+	struct rows rows[N_STATEMENTS];
+	struct text first[N_STATEMENTS], retry[N_STATEMENTS];
+	struct buf array[COLUMNS_MAX]; /* the columns of the statement that is being sent */
+	enum statement sent[N_STATEMENTS];
+	int n_sent, n_answered;
+};
+
+static void text_init(struct text *text, const struct spec *spec, bool is_retry)
+{
+	buf_init(&text->name, NAME_BYTES_MAX);
+	buf_init(&text->sql, SQL_BYTES_MAX);
+	buf_printf(&text->name, "%s%s", spec->name, is_retry ? "_retry" : "");
+	if (spec->sql) {
+		buf_puts(&text->sql, spec->sql);
+		return;
+	}
+	row_insert(&text->sql, spec->table);
+	if (spec->where)
+		buf_printf(&text->sql, " where %s", spec->where);
+	if (spec->order)
+		buf_printf(&text->sql, " order by %s", spec->order);
+	if (spec->conflict || is_retry)
+		buf_printf(&text->sql, " %s", spec->conflict ? spec->conflict : or_nothing);
+}
+
+static void text_release(struct text *text)
+{
+	buf_release(&text->name);
+	buf_release(&text->sql);
+}
+
+struct statements *statements_new(void)
+{
+	struct statements *sql = mem_new(struct statements);
+
+	for (int i = 0; i < COLUMNS_MAX; i++)
+		buf_init(&sql->array[i], ARRAY_BYTES_MAX);
+	for (int i = 0; i < N_STATEMENTS; i++) {
+		text_init(&sql->first[i], &specs[i], false);
+		text_init(&sql->retry[i], &specs[i], true);
+	}
+	return sql;
+}
+
+void statements_free(struct statements *sql)
+{
+	for (int i = 0; i < COLUMNS_MAX; i++)
+		buf_release(&sql->array[i]);
+	for (int i = 0; i < N_STATEMENTS; i++) {
+		free(sql->rows[i].row);
+		text_release(&sql->first[i]);
+		text_release(&sql->retry[i]);
+	}
+	free(sql);
+}
+
+void statements_clear(struct statements *sql)
+{
+	for (int i = 0; i < N_STATEMENTS; i++)
+		sql->rows[i].n = 0;
+}
+
+void statements_add(struct statements *sql, enum statement which, const void *row)
+{
+	struct rows *r = &sql->rows[which];
+	mem_grow(r->row, r->n, r->cap);
+	r->row[r->n++] = row;
+}
+
+static void send(struct statements *sql, struct pg *pg, enum statement which,
+		 const struct pg_param *param, int n, bool is_retry)
+{
+	const struct text *text = is_retry ? &sql->retry[which] : &sql->first[which];
+	pg_send(pg, text->name.p, text->sql.p, param, n);
+	sql->sent[sql->n_sent++] = which;
+}
+
+static void send_rows(struct statements *sql, struct pg *pg, enum statement which, bool is_retry)
+{
+	const struct spec *spec = &specs[which];
+	const struct rows *rows = &sql->rows[which];
+	struct pg_param param[COLUMNS_MAX];
+	const int n = spec->sql ? spec->n_param : spec->table->n_column;
+
+	if (n > COLUMNS_MAX)
+		BUG("%d columns", n);
+	for (int i = 0; i < n; i++) {
+		struct buf *array = &sql->array[i];
+		buf_clear(array);
+		row_array(array, &spec->table->column[i], rows->row, rows->n);
+		if (array->full)
+			BUG("an array of more than %d bytes", ARRAY_BYTES_MAX);
+		param[i] = (struct pg_param){0, buf_view(array)};
+	}
+	send(sql, pg, which, param, n, is_retry);
+}
+
+void statements_send(struct statements *sql, struct pg *pg, int64_t worker_id, bool is_retry)
+{
+	uint8_t bytes[sizeof(worker_id)];
+	const struct pg_param fence = pg_param_int8(bytes, worker_id);
+
+	sql->n_sent = sql->n_answered = 0;
+	send(sql, pg, FENCE, &fence, 1, false);
+	for (int i = FENCE + 1; i < N_STATEMENTS; i++) {
+		if (sql->rows[i].n && (is_retry || !specs[i].is_only_for_retry))
+			send_rows(sql, pg, (enum statement)i, is_retry);
+	}
+	pg_sync(pg);
+}
+
+enum statement statements_answered(struct statements *sql)
+{
+	if (sql->n_answered == sql->n_sent)
+		BUG("an answer to no statement");
+	return sql->sent[sql->n_answered++];
+}

@@ -1,0 +1,98 @@
+/*
+ * db/statements.h - the SQL statements of one commit of the trail.
+ *
+ * The caller collects rows for each statement. Each statement then runs once, with its rows as
+ * arrays, in the order below. All workers take their locks in this order, and within a statement in
+ * the order of the rows. So they cannot deadlock.
+ */
+#ifndef DB_STATEMENTS_H
+#define DB_STATEMENTS_H
+
+#include "db/pg/pg.h"
+#include "loop/row.h"
+
+/* The comments name the struct of each statement's rows, unless it is the row of its table. */
+enum statement {
+	FENCE, /* it has no rows */
+
+	REPLACE,       /* revision_row */
+	KEY_REPLACING, /* key_row; it is stored only if REPLACE has ended the older job */
+	KEY,	       /* key_row; a known key is skipped */
+	PROFILE,
+	PROFILE_FOUND, /* profile_row; it returns the hash, body and time of those that exist */
+	DEAD_LETTER,
+	DEAD_LETTER_FOUND, /* dead_letter_row; it returns the places of those that are stored */
+
+	/* These rows are stored only if their job got its key. */
+	NEW_JOB,
+	NEW_STEP,
+	NEW_DRAFT,
+	NEW_OUTCOME,
+	NEW_OUTBOX,
+	NEW_TODO,
+	/* key_row. For each key it returns the row's place, and the job_no, sha and cancelled_in()
+	 * of the job that has the key. That may be the new job. Places count from 1. */
+	KEY_FOUND,
+
+	/* These rows are stored only if their dead letter is. */
+	DEAD_LETTER_OUTBOX,
+	DEAD_LETTER_TODO,
+
+	STEP,
+	ATTEMPT,
+	DRAFT,
+	CRITIQUE,
+	ISSUE,
+	OUTCOME,
+	OUTBOX,
+	RUN_GONE, /* outcome_row; it deletes the job's row `run` from todo */
+	PARK,	  /* parking */
+	EVENT_TODO,
+	STEP_DIFFERS, /* step_row; on a retry it returns those stored with another hash */
+	SENT,
+	SENT_GONE,     /* sent_row; it deletes the event's row from todo */
+	INTAKE_OFFSET, /* offset_row; a lower offset changes nothing */
+	SLICE,	       /* slice_row; it comes last, because a draw blocks all other draws */
+	N_STATEMENTS
+};
+
+struct profile_row {
+	uint8_t profile_sha[SHA_BYTES];
+	struct str name, body;
+};
+
+struct revision_row { /* the arguments of replace_job() */
+	int64_t job_no;
+	uint8_t first_key[UUID_BYTES];
+	int64_t revision, replaces;
+};
+
+struct todo_row {
+	int64_t job_no;
+	struct str what;
+	int64_t worker_id;
+};
+
+struct offset_row {
+	struct str cluster, topic;
+	int64_t part, next_offset;
+};
+
+struct statements;
+
+struct statements *statements_new(void);
+void statements_free(struct statements *);
+
+/* Forgets the collected rows. */
+void statements_clear(struct statements *);
+/* @row is borrowed until it is sent. */
+void statements_add(struct statements *, enum statement, const void *row);
+
+/* Sends one transaction: the fence and all statements that have rows. If it @is_retry, it may have
+ * been committed already, so the inserts skip the rows that exist. */
+void statements_send(struct statements *, struct pg *, int64_t worker_id, bool is_retry);
+
+/* Returns the statement that the next answer belongs to. */
+enum statement statements_answered(struct statements *);
+
+#endif

@@ -1,0 +1,502 @@
+/*
+ * llm/client.c - runs many HTTP requests at once with libcurl's multi interface.
+ *
+ * client_post() adds a transfer to a shard, which is one multi handle. libcurl's sockets lie in an
+ * epoll set of our own, and the event loop watches only that set. on_events() lets libcurl read and
+ * write. Once in each turn of the loop, on_turn() collects the finished transfers and calls back.
+ *
+ * A transfer can fail before the request leaves, after that, or within the reply. Only the last
+ * two can be billed, so deliver() tells the caller which it was.
+ */
+#include "base/memory.h"
+#include "base/os/clock.h"
+#include "base/text.h"
+#include "endpoint.h"
+#include "llm/credential.h"
+
+#include <curl/curl.h>
+#include <limits.h>
+#include <stdlib.h>
+#include <sys/epoll.h>
+#include <sys/queue.h>
+#include <sys/resource.h>
+#include <unistd.h>
+
+enum {
+	/* libcurl's work for each transfer grows with the connections of its multi handle. */
+	SHARD_CONNECTIONS = 32,
+	IDLE_CONNECTIONS = 8, /* a shard may keep so many more */
+	SOCKS_MIN = 64,
+	EVENTS_PER_WAKE = 256,
+	KEPT_HEADER_BYTES = 2048,
+	KEY_HEADER_BYTES = 2 << 20,
+	/* Each transfer has its own two buffers in libcurl, so they are kept small. */
+	RECEIVE_BYTES = 4096,
+	UPLOAD_BYTES = 16384,
+};
+
+struct shard {
+	struct client *client;
+	CURLM *multi;
+	struct timer *timer;
+	int n_open;
+	bool is_due; /* libcurl's timer has run out; on_turn() tells it */
+};
+
+/*
+ * A descriptor of libcurl's. A connection stays in the epoll set between transfers, which saves two
+ * system calls a request. The resolver closes its descriptors without notice, so they leave the set
+ * as soon as libcurl loses interest in them.
+ */
+struct sock {
+	struct shard *shard;
+	bool is_connection;
+	uint32_t wanted, registered; /* EPOLLIN, EPOLLOUT */
+};
+
+struct transfer {
+	LIST_ENTRY(transfer) link;
+	struct client *client;
+	struct shard *shard; /* NULL: the transfer has ended */
+	const struct endpoint *endpoint;
+	CURL *easy;
+	struct curl_slist *header;
+	/* Heads the list of headers. Its text is in `key`, so that we can wipe it. */
+	struct curl_slist key_header;
+	struct buf request, key, headers, body;
+	int n_sendings;	  /* how often libcurl was about to send the request */
+	bool has_headers; /* all headers of the final reply have come */
+	int64_t begin_ms;
+	client_done *done;
+	void *owner;
+	char why[CURL_ERROR_SIZE];
+};
+
+struct client {
+	struct reactor *reactor;
+	int epoll_fd; /* holds all descriptors of libcurl */
+	struct watch *watch;
+	struct shard *shard;
+	int n_shard;
+	struct sock *sock; /* indexed by descriptor */
+	int n_sock;
+	CURLSH *sessions; /* lets a new transfer resume an earlier TLS session */
+	LIST_HEAD(, transfer) open;
+};
+
+/* --- what libcurl calls during a transfer --- */
+
+/* libcurl silently sends a request again if a reused connection dies before the reply. That could
+ * buy the answer twice, so the second sending is refused. */
+static int on_send(void *owner, char *remote_ip, char *local_ip, int remote_port, int local_port)
+{
+	struct transfer *t = owner;
+	return t->n_sendings++ ? CURL_PREREQFUNC_ABORT : CURL_PREREQFUNC_OK;
+}
+
+/* An empty line ends the headers. Those of an interim reply (1xx) do not count. */
+static size_t on_header(char *p, size_t size, size_t n, void *owner)
+{
+	struct transfer *t = owner;
+	long status = 0;
+
+	if (str_trim((struct str){p, size * n}).n == 0) {
+		curl_easy_getinfo(t->easy, CURLINFO_RESPONSE_CODE, &status);
+		t->has_headers |= status >= HTTP_OK;
+	}
+	return size * n;
+}
+
+static size_t on_body(char *p, size_t size, size_t n, void *owner)
+{
+	struct transfer *t = owner;
+
+	buf_put(&t->body, p, size * n);
+	return t->body.full ? 0 : size * n;
+}
+
+/* --- descriptors and time --- */
+
+static struct sock *sock_at(struct client *client, int fd)
+{
+	if (fd >= client->n_sock) {
+		int n = fd < SOCKS_MIN ? SOCKS_MIN : 2 * fd;
+		client->sock = mem_must(realloc(client->sock, sizeof(*client->sock) * (size_t)n));
+		memset(client->sock + client->n_sock, 0,
+		       sizeof(*client->sock) * (size_t)(n - client->n_sock));
+		client->n_sock = n;
+	}
+	return &client->sock[fd];
+}
+
+static void sock_register(struct client *client, int fd, uint32_t events)
+{
+	struct sock *s = &client->sock[fd];
+	struct epoll_event e = {.events = events, .data.fd = fd};
+	int op = !events ? EPOLL_CTL_DEL : s->registered ? EPOLL_CTL_MOD : EPOLL_CTL_ADD;
+
+	if (events == s->registered)
+		return;
+	s->registered = events;
+	if (epoll_ctl(client->epoll_fd, op, fd, &e) < 0)
+		BUG("epoll_ctl of libcurl's socket %d: %m", fd);
+}
+
+static int on_interest(CURL *easy, curl_socket_t fd, int what, void *owner, void *unused)
+{
+	struct shard *shard = owner;
+	struct sock *s = sock_at(shard->client, fd);
+
+	s->shard = shard;
+	s->wanted = 0;
+	if (what == CURL_POLL_IN || what == CURL_POLL_INOUT)
+		s->wanted |= EPOLLIN;
+	if (what == CURL_POLL_OUT || what == CURL_POLL_INOUT)
+		s->wanted |= EPOLLOUT;
+	if (s->wanted || !s->is_connection)
+		sock_register(shard->client, fd, s->wanted);
+	return 0;
+}
+
+static curl_socket_t on_open(void *owner, curlsocktype purpose, struct curl_sockaddr *to)
+{
+	int fd = socket(to->family, to->socktype | SOCK_CLOEXEC, to->protocol);
+
+	if (fd < 0)
+		return CURL_SOCKET_BAD;
+	*sock_at(owner, fd) = (struct sock){.is_connection = true};
+	return fd;
+}
+
+static int on_close(void *owner, curl_socket_t fd)
+{
+	*sock_at(owner, fd) = (struct sock){0};
+	return close(fd); /* this also takes it out of the epoll set */
+}
+
+static void on_events(void *owner, int watched)
+{
+	struct client *client = owner;
+	struct epoll_event event[EVENTS_PER_WAKE];
+	const int n = epoll_wait(client->epoll_fd, event, EVENTS_PER_WAKE, 0);
+	int n_running;
+
+	for (int i = 0; i < n; i++) {
+		int fd = event[i].data.fd;
+		uint32_t e = event[i].events;
+		struct sock *s = &client->sock[fd];
+		if (!s->wanted) {
+			/* The peer closed an idle connection. libcurl notices before a reuse. */
+			if (s->registered)
+				sock_register(client, fd, 0);
+			continue;
+		}
+		if (e & (EPOLLERR | EPOLLHUP)) /* libcurl learns the error by reading */
+			e |= EPOLLIN | EPOLLOUT;
+		curl_multi_socket_action(s->shard->multi, fd,
+					 (e & EPOLLIN ? CURL_CSELECT_IN : 0) |
+						 (e & EPOLLOUT ? CURL_CSELECT_OUT : 0),
+					 &n_running);
+	}
+}
+
+static void on_timeout(void *owner)
+{
+	struct shard *s = owner;
+	s->is_due = true;
+}
+
+static int on_timer_change(CURLM *multi, long timeout_ms, void *owner)
+{
+	struct shard *s = owner;
+
+	if (timeout_ms < 0) {
+		timer_stop(s->timer);
+	} else if (timeout_ms == 0) {
+		s->is_due = true;
+		reactor_again(s->client->reactor);
+	} else {
+		timer_start(s->timer, timeout_ms, 0);
+	}
+	return 0;
+}
+
+/* --- a transfer's life --- */
+
+static void add_header(struct transfer *t, const char *line)
+{
+	t->header = mem_must(curl_slist_append(t->header, line));
+}
+
+static void set_headers(struct transfer *t, const struct endpoint *e)
+{
+	struct curl_slist *first;
+
+	add_header(t, "Content-Type: application/json");
+	add_header(t, "Expect:"); /* or a large POST may wait a second for "100 Continue" */
+	for (const char *const *h = e->header; h && *h; h++)
+		add_header(t, *h);
+	first = t->header;
+	if (e->key.p) {
+		const char *slot = strstr(e->key_header, KEY_SLOT);
+		buf_printf(&t->key, "%.*s%.*s%s", (int)(slot - e->key_header), e->key_header,
+			   STR_ARG(e->key), slot + strlen(KEY_SLOT));
+		t->key_header = (struct curl_slist){.data = t->key.p, .next = first};
+		first = &t->key_header;
+	}
+	EASY_SET(t->easy, CURLOPT_HTTPHEADER, first);
+}
+
+static struct transfer *transfer_new(struct client *client, const struct endpoint *e)
+{
+	struct transfer *t = mem_new(struct transfer);
+
+	t->easy = mem_must(curl_easy_init());
+	t->client = client;
+	t->endpoint = e;
+	buf_init(&t->key, KEY_HEADER_BYTES);
+	buf_init(&t->headers, KEPT_HEADER_BYTES);
+	buf_init(&t->body, REPLY_BYTES_MAX);
+	endpoint_apply(e, t->easy);
+	set_headers(t, e);
+	EASY_SET(t->easy, CURLOPT_PRIVATE, t);
+	EASY_SET(t->easy, CURLOPT_SHARE, client->sessions);
+	EASY_SET(t->easy, CURLOPT_ERRORBUFFER, t->why);
+	EASY_SET(t->easy, CURLOPT_USERAGENT, "draftmill/" DRAFTMILL_VERSION);
+	EASY_SET(t->easy, CURLOPT_POST, 1L);
+	EASY_SET(t->easy, CURLOPT_PREREQFUNCTION, on_send);
+	EASY_SET(t->easy, CURLOPT_PREREQDATA, t);
+	EASY_SET(t->easy, CURLOPT_HEADERFUNCTION, on_header);
+	EASY_SET(t->easy, CURLOPT_HEADERDATA, t);
+	EASY_SET(t->easy, CURLOPT_WRITEFUNCTION, on_body);
+	EASY_SET(t->easy, CURLOPT_WRITEDATA, t);
+	EASY_SET(t->easy, CURLOPT_BUFFERSIZE, (long)RECEIVE_BYTES);
+	EASY_SET(t->easy, CURLOPT_UPLOAD_BUFFERSIZE, (long)UPLOAD_BYTES);
+	EASY_SET(t->easy, CURLOPT_OPENSOCKETFUNCTION, on_open);
+	EASY_SET(t->easy, CURLOPT_OPENSOCKETDATA, client);
+	EASY_SET(t->easy, CURLOPT_CLOSESOCKETFUNCTION, on_close);
+	EASY_SET(t->easy, CURLOPT_CLOSESOCKETDATA, client);
+	return t;
+}
+
+/* Fills the shards in order, so that a light load reuses a few connections. */
+static struct shard *choose_shard(struct client *client)
+{
+	struct shard *least = client->shard;
+
+	for (struct shard *s = client->shard; s < client->shard + client->n_shard; s++) {
+		if (s->n_open < SHARD_CONNECTIONS)
+			return s;
+		if (s->n_open < least->n_open)
+			least = s;
+	}
+	return least;
+}
+
+struct transfer *client_post(struct client *client, const struct endpoint *e, struct buf *body,
+			     int64_t timeout_ms, client_done *done, void *owner)
+{
+	struct transfer *t = transfer_new(client, e);
+	long limit_ms = timeout_ms < 1 ? 1 : timeout_ms > LONG_MAX ? LONG_MAX : (long)timeout_ms;
+
+	t->request = *body;
+	buf_init(body, body->max);
+	t->begin_ms = clock_mono_ms();
+	t->done = done;
+	t->owner = owner;
+	EASY_SET(t->easy, CURLOPT_POSTFIELDS, buf_view(&t->request).p);
+	EASY_SET(t->easy, CURLOPT_POSTFIELDSIZE_LARGE, (curl_off_t)t->request.n);
+	EASY_SET(t->easy, CURLOPT_TIMEOUT_MS, limit_ms);
+
+	LIST_INSERT_HEAD(&client->open, t, link);
+	t->shard = choose_shard(client);
+	t->shard->n_open++;
+	CURLMcode rc = curl_multi_add_handle(t->shard->multi, t->easy);
+	if (rc != CURLM_OK)
+		BUG("curl_multi_add_handle: %s", curl_multi_strerror(rc));
+	return t;
+}
+
+static void detach(struct transfer *t)
+{
+	curl_multi_remove_handle(t->shard->multi, t->easy);
+	t->shard->n_open--;
+	t->shard = NULL;
+	LIST_REMOVE(t, link);
+	buf_release(&t->request);
+}
+
+static void transfer_free(struct transfer *t)
+{
+	curl_easy_cleanup(t->easy);
+	curl_slist_free_all(t->header);
+	if (t->key.p)
+		explicit_bzero(t->key.p, t->key.n);
+	buf_release(&t->key);
+	buf_release(&t->headers);
+	buf_release(&t->body);
+	free(t);
+}
+
+void client_drop(struct transfer *t)
+{
+	if (!t || !t->shard) /* within its own callback, deliver() frees it */
+		return;
+	detach(t);
+	transfer_free(t);
+}
+
+static void keep_headers(struct transfer *t)
+{
+	static const char *const kept[] = {"content-type",   "date",	     "retry-after",
+					   "retry-after-ms", "x-request-id", "request-id",
+					   "location"};
+	struct curl_header *h = NULL;
+
+	while ((h = curl_easy_nextheader(t->easy, CURLH_HEADER, -1, h)))
+		for (size_t i = 0; i < sizeof(kept) / sizeof(kept[0]); i++)
+			if (!strcasecmp(h->name, kept[i]) && text_is_utf8(str_c(h->value)))
+				buf_printf(&t->headers, "%s: %s\n", kept[i], h->value);
+}
+
+static void deliver(struct transfer *t, CURLcode rc)
+{
+	struct http_reply reply = {0};
+	enum sent sent = SENT_WHOLE;
+	const char *why = t->why;
+	long status = 0;
+
+	if (!t->has_headers)
+		sent = endpoint_sent(t->endpoint, t->easy, t->n_sendings > 0, t->why);
+	if (!t->why[0] && rc != CURLE_OK)
+		why = curl_easy_strerror(rc);
+	if (sent == SENT_WHOLE) {
+		curl_easy_getinfo(t->easy, CURLINFO_RESPONSE_CODE, &status);
+		keep_headers(t);
+		reply.status = (int)status;
+		reply.headers = buf_view(&t->headers);
+		reply.body = buf_view(&t->body);
+		reply.whole = rc == CURLE_OK;
+	}
+	detach(t);
+	t->done(t->owner, sent, &reply, clock_mono_ms() - t->begin_ms, why);
+	transfer_free(t);
+}
+
+static void on_turn(void *owner)
+{
+	struct client *client = owner;
+	int n;
+
+	for (struct shard *s = client->shard; s < client->shard + client->n_shard; s++) {
+		if (s->is_due) {
+			s->is_due = false;
+			curl_multi_socket_action(s->multi, CURL_SOCKET_TIMEOUT, 0, &n);
+		}
+		for (CURLMsg *msg; (msg = curl_multi_info_read(s->multi, &n));) {
+			struct transfer *t = NULL;
+			curl_easy_getinfo(msg->easy_handle, CURLINFO_PRIVATE, (char **)&t);
+			deliver(t, msg->data.result);
+			reactor_again(
+				client->reactor); /* the callback may have made work for others */
+		}
+	}
+}
+
+struct reply client_read_reply(struct arena *a, const struct model *model,
+			       const struct credential *credential, const struct endpoint *endpoint,
+			       enum sent sent, const struct http_reply *http, const char *why)
+{
+	static const enum reply_class class_of[] = {
+		[SENT_NOTHING] = REPLY_unsent,
+		[SENT_REFUSED] = REPLY_credentials,
+		[SENT_MAYBE] = REPLY_broken_off,
+	};
+	struct reply reply = {.usage = {.in = -1, .out = -1}, .retry_after_ms = -1};
+
+	if (sent != SENT_WHOLE) {
+		reply.class = class_of[sent];
+		reply.detail = text_to_utf8(a, arena_str(a, str_c(why)));
+		return reply;
+	}
+	model->wire->reply(http, clock_unix_ms(), a, &reply);
+	if (reply.detail.p && credential && credential_is_quoted(credential, reply.detail))
+		reply.detail = STR_OF("(it quotes the key)");
+	if (http->status == HTTP_NOT_FOUND)
+		reply.detail = arena_printf(a, "%s: %.*s", endpoint->url, STR_ARG(reply.detail));
+	return reply;
+}
+
+/* --- the client --- */
+
+static void shard_open(struct client *client, struct shard *s)
+{
+	s->client = client;
+	s->timer = timer_new(client->reactor, on_timeout, s);
+	s->multi = mem_must(curl_multi_init());
+	curl_multi_setopt(s->multi, CURLMOPT_MAXCONNECTS,
+			  (long)SHARD_CONNECTIONS + IDLE_CONNECTIONS);
+	curl_multi_setopt(s->multi, CURLMOPT_SOCKETFUNCTION, on_interest);
+	curl_multi_setopt(s->multi, CURLMOPT_SOCKETDATA, s);
+	curl_multi_setopt(s->multi, CURLMOPT_TIMERFUNCTION, on_timer_change);
+	curl_multi_setopt(s->multi, CURLMOPT_TIMERDATA, s);
+}
+
+/* Each call needs a connection, and the usual soft limit of 1,024 is below the jobs in flight. */
+static void raise_descriptors(void)
+{
+	struct rlimit files;
+
+	if (getrlimit(RLIMIT_NOFILE, &files) != 0)
+		return;
+	files.rlim_cur = files.rlim_max;
+	setrlimit(RLIMIT_NOFILE, &files);
+}
+
+struct client *client_open(struct reactor *r, int n_connections)
+{
+	struct client *client = mem_new(struct client);
+
+	if (curl_global_init(CURL_GLOBAL_DEFAULT) != CURLE_OK)
+		BUG("libcurl cannot start");
+	raise_descriptors();
+	client->reactor = r;
+	client->sessions = mem_must(curl_share_init());
+	curl_share_setopt(client->sessions, CURLSHOPT_SHARE, CURL_LOCK_DATA_SSL_SESSION);
+	client->n_shard = (n_connections + SHARD_CONNECTIONS - 1) / SHARD_CONNECTIONS;
+	client->shard = mem_must(calloc((size_t)client->n_shard, sizeof(*client->shard)));
+	client->epoll_fd = epoll_create1(EPOLL_CLOEXEC);
+	if (client->epoll_fd < 0)
+		BUG("client_open: %m");
+	for (int i = 0; i < client->n_shard; i++)
+		shard_open(client, &client->shard[i]);
+	client->watch = watch_new(r, client->epoll_fd, on_events, client);
+	watch_set(client->watch, WATCH_READ);
+	reactor_turn(r, on_turn, client);
+	return client;
+}
+
+void client_free(struct client *client)
+{
+	if (!client)
+		return;
+	reactor_turn_end(client->reactor, client);
+	while (!LIST_EMPTY(&client->open))
+		client_drop(LIST_FIRST(&client->open));
+	for (int i = 0; i < client->n_shard; i++) {
+		curl_multi_cleanup(client->shard[i].multi);
+		timer_close(client->shard[i].timer);
+	}
+	curl_share_cleanup(client->sessions);
+	watch_close(client->watch);
+	close(client->epoll_fd);
+	curl_global_cleanup();
+	free(client->shard);
+	free(client->sock);
+	free(client);
+}
+
+void client_library(struct buf *out)
+{
+	buf_puts(out, curl_version());
+}

@@ -1,0 +1,381 @@
+/*
+ * llm/credential.c - reads a provider's secrets from a variable, a file or a command, and renews
+ * them while the worker runs.
+ *
+ * A renewal that fails is logged and changes nothing: calls go on with the old key. A value is
+ * wiped from memory when it is no longer needed.
+ */
+#include "llm/credential.h"
+
+#include "base/json.h"
+#include "base/memory.h"
+#include "base/os/child.h"
+#include "base/os/clock.h"
+#include "base/os/file.h"
+#include "base/os/log.h"
+#include "base/timestamp.h"
+
+#include <ctype.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/stat.h>
+
+enum {
+	COMMAND_MS = 30000,
+	COMMAND_RETRY_MS = 10000, /* the wait after a command has failed */
+	REFUSED_MS = 60000,	  /* the least time between two runs that refusals cause */
+	FILE_CHECK_MS = 1000,	  /* the least time between two routine checks of a file */
+	VALUE_BYTES_MAX = 16 << 10,
+	SECRET_BYTES_MIN = 8,
+};
+
+struct secret {
+	struct key_source from;
+	bool is_login;	   /* it is USER:PASSWORD, and may hold blanks */
+	struct buf value;  /* empty: there is none */
+	struct buf before; /* the previous value */
+	int no;		   /* rises with each new value */
+	struct stat seen;  /* the file as it was when last read */
+	int64_t checked_mono_ms;
+	bool is_failure_logged;
+};
+
+struct credential {
+	int n_references;
+	struct str name; /* of the provider */
+	struct reactor *reactor;
+	struct secret key, proxy;
+	struct child *child; /* the command, while it runs */
+	struct timer *timer; /* starts its next run */
+	bool is_awaited; /* calls wait for the command: there is no key yet, or it was refused */
+	int64_t refused_mono_ms;
+};
+
+/* --- values, variables and files --- */
+
+static void wipe(struct buf *b)
+{
+	if (b->p)
+		explicit_bzero(b->p, b->n);
+	buf_clear(b);
+}
+
+static void forget(struct secret *s)
+{
+	wipe(&s->value);
+	wipe(&s->before);
+	buf_release(&s->value);
+	buf_release(&s->before);
+}
+
+/* Checks @text and makes it the secret's value. @from names its source for a message. */
+static enum status set_value(struct secret *s, struct str text, const char *from, struct err *err)
+{
+	const char *colon = memchr(text.p, ':', text.n);
+
+	if (text.n > 0 && text.p[text.n - 1] == '\n')
+		text.n--;
+	if (text.n > 0 && text.p[text.n - 1] == '\r')
+		text.n--;
+	for (size_t i = 0; i < text.n; i++) {
+		if (iscntrl((unsigned char)text.p[i]) || (text.p[i] == ' ' && !s->is_login))
+			return err_set(err, ST_INVALID,
+				       "the credential holds white space or a control character; "
+				       "fix %s",
+				       from);
+	}
+	if (text.n == 0)
+		return err_set(err, ST_INVALID, "%s is empty; put the credential there", from);
+	if (text.n > VALUE_BYTES_MAX)
+		return err_set(err, ST_INVALID, "%s holds more than %d bytes; fix it", from,
+			       VALUE_BYTES_MAX);
+	if (s->is_login && (!colon || colon == text.p))
+		return err_set(err, ST_INVALID,
+			       "%s holds no USER:PASSWORD; put the proxy's login there", from);
+	if (s->value.n && str_eq(buf_view(&s->value), text))
+		return ST_OK;
+	wipe(&s->before);
+	buf_str(&s->before, buf_view(&s->value));
+	wipe(&s->value);
+	buf_str(&s->value, text);
+	s->no++;
+	return ST_OK;
+}
+
+static enum status read_file(struct secret *s, struct err *err)
+{
+	struct arena *a = arena_new();
+	struct str text;
+	const char *path = s->from.word[0];
+	enum status status = ST_INVALID;
+
+	if (stat(path, &s->seen) != 0)
+		memset(&s->seen, 0, sizeof(s->seen));
+	if (file_read(a, path, &text, err) == ST_OK) {
+		status = set_value(s, text, path, err);
+		explicit_bzero((char *)text.p, text.n);
+	}
+	arena_free(a);
+	s->checked_mono_ms = clock_mono_ms();
+	return status;
+}
+
+/* Reads a variable or a file. A command is left to start_command(). */
+static enum status read_first(struct secret *s, struct err *err)
+{
+	buf_init(&s->value, VALUE_BYTES_MAX);
+	buf_init(&s->before, VALUE_BYTES_MAX);
+	if (s->from.kind == KEY_FILE)
+		return read_file(s, err);
+	if (s->from.kind != KEY_ENV)
+		return ST_OK;
+	const char *name = s->from.word[0], *value = getenv(name);
+	if (value && *value)
+		return set_value(s, str_c(value), name, err);
+	return err_set(err, ST_INVALID,
+		       "the environment variable %s is not set; put the credential there", name);
+}
+
+/* A file that cannot be read leaves the old value in place: it may be half written. */
+static void reread_if_changed(struct credential *credential, struct secret *s)
+{
+	struct stat now;
+	struct err err;
+
+	s->checked_mono_ms = clock_mono_ms();
+	if (stat(s->from.word[0], &now) == 0 && now.st_ino == s->seen.st_ino &&
+	    now.st_size == s->seen.st_size && now.st_mtim.tv_sec == s->seen.st_mtim.tv_sec &&
+	    now.st_mtim.tv_nsec == s->seen.st_mtim.tv_nsec)
+		return;
+	const int no = s->no;
+	const bool failed = read_file(s, &err) != ST_OK;
+	if (failed)
+		memset(&s->seen, 0, sizeof(s->seen)); /* so that the next check reads it again */
+	if (failed && !s->is_failure_logged)
+		log_error("credential_failed", L_STRN("provider", credential->name),
+			  L_STR("why", err.text));
+	if (s->no != no)
+		log_info("credential_renewed", L_STRN("provider", credential->name));
+	s->is_failure_logged = failed;
+}
+
+/* --- the command --- */
+
+/* Sets *expires_ms to Unix time, or to 0 if no expiry is given. False: the expiry is malformed. */
+static bool read_expiry(const struct json *doc, int64_t *expires_ms)
+{
+	struct str text;
+	int64_t s;
+
+	*expires_ms = 0;
+	if (json_get_str(doc, "expires_at", &text))
+		return timestamp_read(text, expires_ms);
+	if (json_get_int(doc, "expires_at", 0, INT64_MAX / 1000, &s))
+		*expires_ms = s * 1000;
+	else if (json_get_int(doc, "expires_in", 0, INT32_MAX, &s))
+		*expires_ms = clock_unix_ms() + s * 1000;
+	else
+		return !json_get(doc, "expires_at") && !json_get(doc, "expires_in");
+	return true;
+}
+
+static enum status read_token(struct credential *credential, struct str output, int64_t *expires_ms,
+			      struct err *err)
+{
+	const char *command = credential->key.from.word[0];
+	struct json *doc = NULL;
+	struct str token = str_trim(output);
+	enum status status = ST_OK;
+
+	*expires_ms = 0;
+	if (str_starts(token, "{")) {
+		if (json_read(token, &doc, NULL) != JSON_FINE ||
+		    !json_get_str(doc, "token", &token) || !read_expiry(doc, expires_ms))
+			status = err_set(err, ST_INVALID,
+					 "the command %s printed no {\"token\": TEXT} with a valid "
+					 "expires_at or expires_in; fix it",
+					 command);
+		else if (*expires_ms && *expires_ms <= clock_unix_ms())
+			status = err_set(err, ST_INVALID,
+					 "the command %s printed a token that has expired; fix it, "
+					 "or the clock",
+					 command);
+	}
+	if (status == ST_OK)
+		status = set_value(&credential->key, token, command, err);
+	json_free(doc);
+	return status;
+}
+
+/* Renews a token after four fifths of its remaining life. */
+static void plan_renewal(struct credential *credential, int64_t expires_ms)
+{
+	if (expires_ms && credential->timer)
+		timer_start(credential->timer, (expires_ms - clock_unix_ms()) / 5 * 4, 0);
+}
+
+static void on_output(void *owner, enum status status, struct str output, const struct err *why)
+{
+	struct credential *credential = owner;
+	struct err err;
+	int64_t expires_ms;
+
+	credential->child = NULL;
+	if (status == ST_OK && read_token(credential, output, &expires_ms, &err) == ST_OK) {
+		log_info("credential_renewed", L_STRN("provider", credential->name));
+		credential->is_awaited = false;
+		plan_renewal(credential, expires_ms);
+		return;
+	}
+	log_error("credential_failed", L_STRN("provider", credential->name),
+		  L_STR("why", status == ST_OK ? err.text : why->text));
+	/* Calls go on with the old key, if there is one. */
+	credential->is_awaited = !credential->key.value.n;
+	timer_start(credential->timer, COMMAND_RETRY_MS, 0);
+}
+
+static struct child_how command_of(const struct credential *credential)
+{
+	return (struct child_how){.argv = credential->key.from.word, .limit_ms = COMMAND_MS};
+}
+
+static void run_command(void *owner)
+{
+	struct credential *credential = owner;
+	const struct child_how how = command_of(credential);
+
+	if (!credential->child)
+		credential->child = child_start(credential->reactor, &how, on_output, credential);
+}
+
+static enum status run_first(struct credential *credential, struct err *err)
+{
+	const struct child_how how = command_of(credential);
+	struct buf output = BUF(CHILD_OUTPUT_MAX);
+	int64_t expires_ms;
+	enum status status = child_run(&how, &output, err);
+
+	if (status == ST_OK)
+		status = read_token(credential, buf_view(&output), &expires_ms, err);
+	wipe(&output);
+	buf_release(&output);
+	if (status != ST_OK) {
+		err_at(err, "key: ");
+		return ST_DOWN; /* not ST_INVALID: the next run may succeed */
+	}
+	plan_renewal(credential, expires_ms);
+	return ST_OK;
+}
+
+/* --- the credential --- */
+
+static enum status start_command(struct credential *credential, bool waits, struct err *err)
+{
+	if (credential->reactor)
+		credential->timer = timer_new(credential->reactor, run_command, credential);
+	if (waits)
+		return run_first(credential, err);
+	credential->is_awaited = true;
+	run_command(credential);
+	return ST_OK;
+}
+
+/* Reads the secrets that come from variables and files. */
+static enum status read_all(struct credential *credential, const struct provider *p,
+			    struct err *err)
+{
+	credential->key = (struct secret){.from = p->key};
+	credential->proxy = (struct secret){.from = p->proxy_key, .is_login = true};
+	enum status status = read_first(&credential->proxy, err);
+	return status == ST_OK ? read_first(&credential->key, err) : status;
+}
+
+enum status credential_check(const struct provider *p, struct err *err)
+{
+	struct credential credential = {0};
+	enum status status = read_all(&credential, p, err);
+
+	forget(&credential.key);
+	forget(&credential.proxy);
+	return status;
+}
+
+enum status credential_open(struct reactor *reactor, const struct provider *p, bool waits,
+			    struct credential **out, struct err *err)
+{
+	struct credential *credential = mem_new(struct credential);
+
+	*credential = (struct credential){.n_references = 1, .name = p->name, .reactor = reactor};
+	enum status status = read_all(credential, p, err);
+	if (status == ST_OK && p->key.kind == KEY_COMMAND)
+		status = start_command(credential, waits, err);
+	if (status != ST_OK) {
+		credential_close(credential);
+		credential = NULL;
+	}
+	*out = credential;
+	return status;
+}
+
+struct credential *credential_hold(struct credential *credential)
+{
+	credential->n_references++;
+	return credential;
+}
+
+void credential_close(struct credential *credential)
+{
+	if (!credential || --credential->n_references > 0)
+		return;
+	child_cancel(credential->child);
+	timer_close(credential->timer);
+	forget(&credential->key);
+	forget(&credential->proxy);
+	free(credential);
+}
+
+bool credential_ready(const struct credential *credential)
+{
+	return !credential->is_awaited;
+}
+
+static struct str value_of(struct credential *credential, struct secret *s)
+{
+	if (s->from.kind == KEY_FILE && clock_mono_ms() - s->checked_mono_ms >= FILE_CHECK_MS)
+		reread_if_changed(credential, s);
+	return s->value.n ? buf_view(&s->value) : str_c(NULL);
+}
+
+int credential_put(struct credential *credential, struct endpoint *e)
+{
+	e->key = value_of(credential, &credential->key);
+	e->proxy_login = value_of(credential, &credential->proxy);
+	return credential->key.no;
+}
+
+bool credential_refused(struct credential *credential, int key_no)
+{
+	const int64_t now = clock_mono_ms();
+
+	if (credential->key.from.kind == KEY_FILE)
+		reread_if_changed(credential, &credential->key);
+	if (credential->key.no != key_no || credential->is_awaited)
+		return true;
+	if (!credential->timer ||
+	    (credential->refused_mono_ms && now - credential->refused_mono_ms < REFUSED_MS))
+		return false;
+	credential->refused_mono_ms = now;
+	credential->is_awaited = true;
+	run_command(credential);
+	return true;
+}
+
+static bool quotes(struct str text, const struct buf *key)
+{
+	return key->n >= SECRET_BYTES_MIN && str_find(text, buf_view(key), 0) >= 0;
+}
+
+bool credential_is_quoted(const struct credential *credential, struct str text)
+{
+	return quotes(text, &credential->key.value) || quotes(text, &credential->key.before);
+}

@@ -1,0 +1,173 @@
+/*
+ * llm/endpoint.c - checks an endpoint's URL, gives libcurl its TLS and proxy options, and tells
+ * whether a failed request was refused on the way.
+ */
+#include "endpoint.h"
+
+#include "base/memory.h"
+
+#include <arpa/inet.h>
+#include <stdio.h>
+#include <strings.h>
+
+/*
+ * Many servers close an idle connection after 5 seconds (llama.cpp, uvicorn, Node). A request that
+ * crosses with that close is lost and may be billed, so we give the connection up earlier. libcurl
+ * counts whole seconds: it drops a connection once it has been idle for 4.
+ */
+enum { IDLE_MAX_S = 3 };
+
+enum { HTTP_PROXY_LOGIN_REQUIRED = 407 };
+
+/* --- the URL --- */
+
+static bool is_loopback(const char *host)
+{
+	struct in_addr ip;
+
+	return !strcasecmp(host, "localhost") || !strcmp(host, "[::1]") ||
+	       (inet_pton(AF_INET, host, &ip) == 1 &&
+		ntohl(ip.s_addr) >> IN_CLASSA_NSHIFT == IN_LOOPBACKNET);
+}
+
+/* Returns false unless the URL is http or https and has a host. ":///" is refused here, because
+ * libcurl would read "http:///v1" as "http://v1". */
+static bool url_read(const char *url, bool *https, bool *loopback)
+{
+	CURLU *parsed = curl_url();
+	char *scheme = NULL, *host = NULL;
+	bool ok = parsed && !strstr(url, ":///") &&
+		  curl_url_set(parsed, CURLUPART_URL, url, 0) == CURLUE_OK &&
+		  curl_url_get(parsed, CURLUPART_SCHEME, &scheme, 0) == CURLUE_OK &&
+		  curl_url_get(parsed, CURLUPART_HOST, &host, 0) == CURLUE_OK;
+
+	if (ok) {
+		*https = !strcmp(scheme, "https");
+		*loopback = is_loopback(host);
+		ok = *https || !strcmp(scheme, "http");
+	}
+	curl_free(scheme);
+	curl_free(host);
+	curl_url_cleanup(parsed);
+	return ok;
+}
+
+enum status endpoint_check(const struct endpoint *endpoint, struct err *err)
+{
+	bool https, loopback;
+
+	if (!url_read(endpoint->url, &https, &loopback))
+		return err_set(err, ST_INVALID,
+			       "base_url is not an http or https URL with a host; "
+			       "write https://HOST/PATH");
+	if (!https && !loopback)
+		return err_set(
+			err, ST_INVALID,
+			"base_url: plain http is for loopback addresses only; write https://");
+	return ST_OK;
+}
+
+/* --- libcurl's options --- */
+
+void endpoint_must(CURLcode rc)
+{
+	if (rc != CURLE_OK)
+		BUG("libcurl refuses an option: %s", curl_easy_strerror(rc));
+}
+
+/* Every libcurl URL-decodes CURLOPT_PROXYUSERPWD. CURLOPT_PROXYPASSWORD is not used, because
+ * version 7.88 decodes it and 8.14 does not. */
+static void set_login(CURL *easy, const struct endpoint *endpoint)
+{
+	if (str_find(endpoint->proxy_login, STR_OF(":"), 0) < 0)
+		return;
+	char *login = mem_must(
+		curl_easy_escape(easy, endpoint->proxy_login.p, (int)endpoint->proxy_login.n));
+	char *colon = strstr(login, "%3A"); /* the first one ends the user name */
+	const char *password = colon + strlen("%3A");
+
+	*colon = ':';
+	memmove(colon + 1, password, strlen(password) + 1);
+	EASY_SET(easy, CURLOPT_PROXYUSERPWD, login);
+	curl_free(login);
+}
+
+static void set_proxy(CURL *easy, const struct endpoint *endpoint, bool loopback)
+{
+	if (loopback) { /* no proxy, even if the environment names one */
+		EASY_SET(easy, CURLOPT_PROXY, "");
+		return;
+	}
+	if (endpoint->proxy)
+		EASY_SET(easy, CURLOPT_PROXY, endpoint->proxy);
+	/* The exceptions in the environment do not apply to a proxy from the settings. */
+	if (endpoint->no_proxy || endpoint->proxy)
+		EASY_SET(easy, CURLOPT_NOPROXY, endpoint->no_proxy ? endpoint->no_proxy : "");
+	set_login(easy, endpoint);
+}
+
+/* The options hold for the server, and for a proxy that is reached by TLS. */
+static void set_tls(CURL *easy, const struct endpoint *endpoint)
+{
+	EASY_SET(easy, CURLOPT_SSLVERSION, (long)CURL_SSLVERSION_TLSv1_2);
+	EASY_SET(easy, CURLOPT_PROXY_SSLVERSION, (long)CURL_SSLVERSION_TLSv1_2);
+	if (endpoint->ca_file) {
+		EASY_SET(easy, CURLOPT_CAINFO, endpoint->ca_file);
+		EASY_SET(easy, CURLOPT_PROXY_CAINFO, endpoint->ca_file);
+	}
+	if (endpoint->client_cert) {
+		EASY_SET(easy, CURLOPT_SSLCERT, endpoint->client_cert);
+		EASY_SET(easy, CURLOPT_KEYPASSWD, ""); /* or OpenSSL may ask on the terminal */
+	}
+}
+
+void endpoint_apply(const struct endpoint *endpoint, CURL *easy)
+{
+	bool https = false, loopback = false;
+
+	if (!url_read(endpoint->url, &https, &loopback) || !(https || loopback))
+		BUG("an endpoint that was not checked");
+	EASY_SET(easy, CURLOPT_URL, endpoint->url);
+	EASY_SET(easy, CURLOPT_PROTOCOLS_STR, https ? "https" : "http");
+	EASY_SET(easy, CURLOPT_HTTP_VERSION, (long)CURL_HTTP_VERSION_1_1);
+	EASY_SET(easy, CURLOPT_SUPPRESS_CONNECT_HEADERS, 1L);
+	set_tls(easy, endpoint);
+	set_proxy(easy, endpoint, loopback);
+	EASY_SET(easy, CURLOPT_CONNECTTIMEOUT_MS, (long)endpoint->connect_timeout_ms);
+	EASY_SET(easy, CURLOPT_MAXAGE_CONN, (long)IDLE_MAX_S);
+	EASY_SET(easy, CURLOPT_TCP_KEEPALIVE, 1L);
+	EASY_SET(easy, CURLOPT_NOSIGNAL, 1L);
+	EASY_SET(easy, CURLOPT_QUICK_EXIT, 1L); /* do not wait for a stuck getaddrinfo() */
+}
+
+/* --- refusals on the way --- */
+
+/* Under TLS 1.3 the server refuses our certificate only after we have begun to send. It has not
+ * read the request, so nothing is billed. */
+static bool is_certificate_refused(const char *why)
+{
+	return strstr(why, "alert") && (strstr(why, "certificate") || strstr(why, "unknown ca"));
+}
+
+/* An HTTP proxy refuses with a status, which goes into @why. For SOCKS, libcurl's message stays. */
+static bool is_proxy_refused(CURL *easy, const struct endpoint *endpoint, char *why)
+{
+	long status = 0, error = CURLPX_OK;
+
+	curl_easy_getinfo(easy, CURLINFO_HTTP_CONNECTCODE, &status);
+	curl_easy_getinfo(easy, CURLINFO_PROXY_ERROR, &error);
+	if (status >= HTTP_FIRST_REDIRECT)
+		snprintf(why, CURL_ERROR_SIZE, "the proxy %.150s answered CONNECT with %ld%s",
+			 endpoint->proxy ? endpoint->proxy : "on the way", status,
+			 status == HTTP_PROXY_LOGIN_REQUIRED ? "; fix its login" : "");
+	return status == HTTP_FORBIDDEN || status == HTTP_PROXY_LOGIN_REQUIRED ||
+	       error == CURLPX_USER_REJECTED || error == CURLPX_NO_AUTH ||
+	       error == CURLPX_REPLY_NOT_ALLOWED;
+}
+
+enum sent endpoint_sent(const struct endpoint *endpoint, CURL *easy, bool was_sent, char *why)
+{
+	if (is_certificate_refused(why) || (!was_sent && is_proxy_refused(easy, endpoint, why)))
+		return SENT_REFUSED;
+	return was_sent ? SENT_MAYBE : SENT_NOTHING;
+}

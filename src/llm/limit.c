@@ -1,0 +1,271 @@
+/*
+ * llm/limit.c - gives slots to the calls of one model.
+ * Two token buckets keep its rates, and a counter keeps its concurrency.
+ */
+#include "llm/limit.h"
+
+#include "base/memory.h"
+#include "base/os/clock.h"
+
+#include <sys/queue.h>
+
+enum {
+	RAMP_FIRST = 2,	  /* calls at once when a slow start begins */
+	RAMP_LAST = 1000, /* and when it ends */
+	MICRO = 1000000,
+	SECOND_MS = 1000,
+	MINUTE_S = 60,
+	MINUTE_MS = MINUTE_S * SECOND_MS,
+};
+
+struct limit_wait {
+	TAILQ_ENTRY(limit_wait) link;
+	struct limit *limit;
+	const struct party *party;
+	int64_t tokens;
+	slot_fn *slot;
+	void *owner;
+};
+
+/* A token bucket, for requests or for tokens. */
+struct bucket {
+	int64_t per_minute;  /* 0 = no limit */
+	int64_t level_micro; /* what may be spent now, in millionths; negative: a debt */
+	int64_t filled_mono_ms;
+};
+
+struct limit {
+	struct timer *timer;
+	struct bucket requests, tokens;
+	int64_t concurrency; /* 0 = none */
+	int n_workers;
+
+	int64_t n_out; /* slots taken */
+
+	TAILQ_HEAD(, limit_wait) waiting;
+
+	int64_t ramp; /* most calls at once in a slow start; 0: there is none */
+};
+
+/* --- rates: a full bucket holds one second's worth, but at least 1 --- */
+
+static int64_t rate_micro_per_s(const struct bucket *bucket, int n_workers)
+{
+	return bucket->per_minute * MICRO / MINUTE_S / n_workers;
+}
+
+static int64_t most_micro(const struct bucket *bucket, int n_workers)
+{
+	const int64_t rate = rate_micro_per_s(bucket, n_workers);
+
+	return rate > MICRO ? rate : MICRO;
+}
+
+static void bucket_fill(struct bucket *bucket, int n_workers, int64_t now)
+{
+	const int64_t most = most_micro(bucket, n_workers);
+	int64_t passed_ms = now - bucket->filled_mono_ms;
+
+	if (passed_ms > MINUTE_MS)
+		passed_ms = MINUTE_MS;
+	bucket->level_micro += rate_micro_per_s(bucket, n_workers) * passed_ms / SECOND_MS;
+	if (bucket->level_micro > most)
+		bucket->level_micro = most;
+	bucket->filled_mono_ms = now;
+}
+
+/* Milliseconds until @n may be spent. An amount that the bucket can never hold may be spent when
+ * the bucket is full, and leaves a debt. */
+static int64_t bucket_wait_ms(struct bucket *bucket, int64_t n, int n_workers, int64_t now)
+{
+	int64_t need = most_micro(bucket, n_workers);
+
+	if (!bucket->per_minute)
+		return 0;
+	if (n < need / MICRO)
+		need = n * MICRO;
+	bucket_fill(bucket, n_workers, now);
+	if (bucket->level_micro >= need)
+		return 0;
+	return 1 +
+	       (need - bucket->level_micro) * SECOND_MS / (rate_micro_per_s(bucket, n_workers) + 1);
+}
+
+static void bucket_spend(struct bucket *bucket, int64_t n)
+{
+	if (bucket->per_minute)
+		bucket->level_micro -= n * MICRO;
+}
+
+static struct bucket bucket_of(int64_t per_minute)
+{
+	struct bucket bucket = {.per_minute = per_minute, .filled_mono_ms = clock_mono_ms()};
+
+	bucket.level_micro = most_micro(&bucket, 1);
+	return bucket;
+}
+
+/* --- slots --- */
+
+static int64_t most_out(const struct limit *limit)
+{
+	const int64_t most = limit->concurrency ? limit->concurrency : INT64_MAX;
+
+	return limit->ramp && limit->ramp < most ? limit->ramp : most;
+}
+
+/* Milliseconds until the rates allow a call; 0: now. -1: all slots are taken. */
+static int64_t wait_ms(struct limit *limit, int64_t tokens)
+{
+	const int64_t now = clock_mono_ms();
+	int64_t requests_ms, tokens_ms;
+
+	if (limit->n_out >= most_out(limit))
+		return -1;
+	requests_ms = bucket_wait_ms(&limit->requests, 1, limit->n_workers, now);
+	tokens_ms = bucket_wait_ms(&limit->tokens, tokens, limit->n_workers, now);
+	return requests_ms > tokens_ms ? requests_ms : tokens_ms;
+}
+
+static void take(struct limit *limit, int64_t tokens)
+{
+	limit->n_out++;
+	bucket_spend(&limit->requests, 1);
+	bucket_spend(&limit->tokens, tokens);
+}
+
+static bool goes_before(const struct party *a, const struct party *b)
+{
+	if (a == b || !a || !b)
+		return !a && b;
+	if (a->rank != b->rank)
+		return a->rank < b->rank;
+
+	const int a_calls = a->batch->n_calls + a->tenant->n_calls;
+	const int b_calls = b->batch->n_calls + b->tenant->n_calls;
+
+	if (a_calls != b_calls)
+		return a_calls < b_calls;
+	return a->batch->served_no + a->tenant->served_no <
+	       b->batch->served_no + b->tenant->served_no;
+}
+
+/* NULL: nobody waits, or all slots are out. */
+static struct limit_wait *next_served(struct limit *limit)
+{
+	struct limit_wait *wait, *best = TAILQ_FIRST(&limit->waiting);
+
+	if (limit->n_out >= most_out(limit))
+		return NULL;
+	TAILQ_FOREACH(wait, &limit->waiting, link)
+		if (goes_before(wait->party, best->party))
+			best = wait;
+	return best;
+}
+
+/* Gives the free slots to waiting calls. If the rates hold one back, it sets the timer. */
+static void serve(void *owner)
+{
+	struct limit *limit = owner;
+	struct limit_wait *wait;
+	int64_t ms = -1;
+
+	while ((wait = next_served(limit)) && (ms = wait_ms(limit, wait->tokens)) == 0) {
+		slot_fn *slot = wait->slot;
+		void *whose = wait->owner;
+
+		take(limit, wait->tokens);
+		limit_cancel(wait);
+		slot(whose);
+	}
+	if (wait && ms > 0)
+		timer_start(limit->timer, ms, 0);
+}
+
+static void serve_soon(struct limit *limit)
+{
+	if (!TAILQ_EMPTY(&limit->waiting))
+		timer_start(limit->timer, 0, 0);
+}
+
+bool limit_take(struct limit *limit, int64_t tokens)
+{
+	if (!TAILQ_EMPTY(&limit->waiting) || wait_ms(limit, tokens) != 0)
+		return false;
+	take(limit, tokens);
+	return true;
+}
+
+struct limit_wait *limit_wait(struct limit *limit, const struct party *party, int64_t tokens,
+			      slot_fn *slot, void *owner)
+{
+	struct limit_wait *wait = mem_new(struct limit_wait);
+
+	*wait = (struct limit_wait){
+		.limit = limit, .party = party, .tokens = tokens, .slot = slot, .owner = owner};
+	TAILQ_INSERT_TAIL(&limit->waiting, wait, link);
+	serve_soon(limit);
+	return wait;
+}
+
+void limit_cancel(struct limit_wait *wait)
+{
+	if (!wait)
+		return;
+	TAILQ_REMOVE(&wait->limit->waiting, wait, link);
+	free(wait);
+}
+
+void limit_return(struct limit *limit, int64_t unused_tokens)
+{
+	limit->n_out--;
+	bucket_spend(&limit->tokens, -unused_tokens);
+	serve_soon(limit);
+}
+
+void limit_give(struct limit *limit, int64_t tokens, const struct reply *reply)
+{
+	int64_t used = reply_maybe_billed(reply->class) ? tokens : 0;
+
+	if (reply->usage.in >= 0 && reply->usage.out >= 0)
+		used = reply->usage.in + reply->usage.out;
+	if (limit->ramp && reply_is_answer(reply->class) && ++limit->ramp > RAMP_LAST)
+		limit->ramp = 0;
+	limit_return(limit, used < tokens ? tokens - used : 0);
+}
+
+void limit_start_slowly(struct limit *limit)
+{
+	limit->ramp = RAMP_FIRST;
+}
+
+int64_t limit_n_out(const struct limit *limit)
+{
+	return limit->n_out;
+}
+
+void limit_set_fleet(struct limit *limit, int n_workers)
+{
+	limit->n_workers = n_workers > 0 ? n_workers : 1;
+}
+
+struct limit *limit_new(struct reactor *reactor, const struct rates *most)
+{
+	struct limit *limit = mem_new(struct limit);
+
+	limit->timer = timer_new(reactor, serve, limit);
+	limit->requests = bucket_of(most->requests_per_minute);
+	limit->tokens = bucket_of(most->tokens_per_minute);
+	limit->concurrency = most->concurrency;
+	limit->n_workers = 1;
+	TAILQ_INIT(&limit->waiting);
+	return limit;
+}
+
+void limit_free(struct limit *limit)
+{
+	while (!TAILQ_EMPTY(&limit->waiting))
+		limit_cancel(TAILQ_FIRST(&limit->waiting));
+	timer_close(limit->timer);
+	free(limit);
+}

@@ -1,0 +1,121 @@
+/*
+ * llm/provider.c - checks a provider's settings, and joins them with a model's wire format into
+ * an endpoint.
+ */
+#include "llm/provider.h"
+
+#include <ctype.h>
+#include <errno.h>
+#include <unistd.h>
+
+enum { CONNECT_TIMEOUT_MS = 10000, ESCAPED_ID_BYTES_MAX = 3 * 4096 };
+
+/* libcurl opens the file only for the first request, and would not name the setting. */
+static enum status check_file(const struct provider *p, const char *key, const char *path,
+			      const char *place, struct err *err)
+{
+	if (!path || access(path, R_OK) == 0)
+		return ST_OK;
+	return err_set(err, ST_INVALID,
+		       "%s: providers.%.*s.%s: %s cannot be read (%s); fix its path", place,
+		       STR_ARG(p->name), key, path, strerror(errno));
+}
+
+/* Whether @text is "Name: value" and has @part in the value. */
+static bool is_header(const char *text, const char *part)
+{
+	const char *colon = strchr(text, ':');
+
+	return colon && colon != text && strstr(colon, part);
+}
+
+static bool is_proxy(struct str url)
+{
+	return str_starts(url, "http://") || str_starts(url, "https://") ||
+	       str_starts(url, "socks5h://");
+}
+
+enum status provider_check(const struct provider *p, struct err *err)
+{
+	if (p->auth_header && !is_header(p->auth_header, KEY_SLOT))
+		return err_set(err, ST_INVALID, "auth_header: write it as \"api-key: {key}\"");
+	if (p->path && (*p->path != '/' || strpbrk(p->path, "# ")))
+		return err_set(err, ST_INVALID,
+			       "path: \"%s\" does not begin with a /, or has a # or a blank in it",
+			       p->path);
+	for (int i = 0; i < p->n_header; i++) {
+		if (!is_header(p->header[i], ""))
+			return err_set(
+				err, ST_INVALID,
+				"headers: item %d is not a header; write it as \"Name: value\"",
+				i + 1);
+	}
+	if (p->proxy && strchr(p->proxy, '@'))
+		return err_set(err, ST_INVALID,
+			       "proxy: a URL with a user in it is refused; let proxy_key say where "
+			       "USER:PASSWORD comes from");
+	if (p->proxy_key.kind == KEY_COMMAND)
+		return err_set(err, ST_INVALID,
+			       "proxy_key: it takes no command; write env:VARIABLE or file:PATH");
+	if (p->proxy && !is_proxy(str_c(p->proxy)))
+		return err_set(err, ST_INVALID,
+			       "proxy: write it as http://HOST:PORT, https://HOST:PORT or "
+			       "socks5h://HOST:PORT");
+	return ST_OK;
+}
+
+/* Joins base URL and path. The model's id is escaped as one path segment (RFC 3986, 3.3). */
+static const char *url_of(struct arena *a, const struct provider *provider,
+			  const struct model *model)
+{
+	static const char slot[] = "{model}";
+	const char *base = provider->base_url ? provider->base_url : model->wire->base_url;
+	const char *path = provider->path ? provider->path : model->wire->path;
+	const char *at = strstr(path, slot);
+	struct buf id = BUF(ESCAPED_ID_BYTES_MAX);
+
+	if (!at)
+		return arena_printf(a, "%s%s", base, path).p;
+	for (size_t i = 0; i < model->id.n; i++) {
+		const unsigned char c = (unsigned char)model->id.p[i];
+		bool plain = isalnum(c) || strchr("-._~:@", c);
+		buf_printf(&id, plain ? "%c" : "%%%02X", c);
+	}
+	struct str url = arena_printf(a, "%s%.*s%.*s%s", base, (int)(at - path), path,
+				      STR_ARG(buf_view(&id)), at + strlen(slot));
+	buf_release(&id);
+	return url.p;
+}
+
+enum status provider_endpoint(const struct provider *provider, struct arena *a,
+			      const struct model *model, struct endpoint *out, struct err *err)
+{
+	int n_header = 0;
+
+	if (!provider)
+		return err_set(err, ST_INVALID,
+			       "models.%.*s: the settings have no provider \"%.*s\"; add it",
+			       STR_ARG(model->name), STR_ARG(model->provider));
+	if (check_file(provider, "ca_file", provider->ca_file, provider->ca_file_place, err) !=
+		    ST_OK ||
+	    check_file(provider, "client_cert", provider->client_cert, provider->client_cert_place,
+		       err) != ST_OK)
+		return ST_INVALID;
+	const char **header = arena_array(a, const char *, provider->n_header + 2);
+	if (model->wire->header)
+		header[n_header++] = model->wire->header;
+	for (int i = 0; i < provider->n_header; i++)
+		header[n_header++] = provider->header[i];
+	*out = (struct endpoint){
+		.url = url_of(a, provider, model),
+		.header = header,
+		.key_header =
+			provider->auth_header ? provider->auth_header : model->wire->auth_header,
+		.ca_file = provider->ca_file,
+		.client_cert = provider->client_cert,
+		.proxy = provider->proxy,
+		.no_proxy = provider->no_proxy,
+		.connect_timeout_ms = CONNECT_TIMEOUT_MS,
+	};
+	return ST_OK;
+}

@@ -1,0 +1,79 @@
+/*
+ * llm/retry.c - sorts failures by whose fault they can be, and computes the waits after them.
+ * It keeps no state.
+ */
+#include "llm/retry.h"
+
+#include "base/os/speedup.h"
+
+enum {
+	WAIT_FIRST_MS = 500,
+	WAIT_LAST_MS = 60 * 60 * 1000,
+	SHORT_WAITS = 15, /* so many waits of a call stay under LONG_WAIT_MS */
+	RETRY_AFTER_MAX_MS = 24 * 60 * 60 * 1000,
+	FLEX_FIRST_MS = 30 * 1000,
+	FLEX_LAST_MS = 15 * 60 * 1000,
+	PAUSE_FIRST_MS = 1000,
+	BILLED_FACTOR = 4,
+	/* A busy provider causes some failures in normal work. They are not worth a probe. */
+	USUAL_FAILURES = 1,
+	USUAL_RATE_LIMITS = 5,
+};
+
+bool retry_may_be_own_fault(enum reply_class class)
+{
+	return class == REPLY_rejected || class == REPLY_server_error ||
+	       class == REPLY_unreadable || class == REPLY_broken_off;
+}
+
+bool retry_wants_probe(const struct reply *reply, int n_failed)
+{
+	if (retry_may_be_own_fault(reply->class) || reply->class == REPLY_credentials ||
+	    reply->retry_after_ms > LONG_WAIT_MS)
+		return true;
+	return n_failed > (reply->class == REPLY_rate_limited ? USUAL_RATE_LIMITS : USUAL_FAILURES);
+}
+
+static int64_t grown_ms(int64_t ms, int factor, int n_times, int64_t most_ms)
+{
+	while (n_times-- > 0 && ms < most_ms)
+		ms *= factor;
+	return ms < most_ms ? ms : most_ms;
+}
+
+static int64_t jittered_ms(int64_t ceiling_ms, int64_t retry_after_ms, uint32_t random)
+{
+	const int64_t half_ms = speedup_ms(ceiling_ms / 2);
+	int64_t floor_ms =
+		retry_after_ms < RETRY_AFTER_MAX_MS ? retry_after_ms : RETRY_AFTER_MAX_MS;
+	/* Many calls get the same Retry-After at once. They must not come back together. */
+	int64_t spread_ms = (floor_ms < LONG_WAIT_MS ? floor_ms : LONG_WAIT_MS) / 2;
+
+	if (spread_ms < half_ms)
+		spread_ms = half_ms;
+	if (floor_ms < half_ms)
+		floor_ms = half_ms;
+	return floor_ms + random % spread_ms;
+}
+
+int64_t retry_wait_ms(int n_failed, int64_t retry_after_ms, uint32_t random)
+{
+	const int64_t short_ms = grown_ms(WAIT_FIRST_MS, 2, n_failed - 1, LONG_WAIT_MS);
+
+	return jittered_ms(grown_ms(short_ms, 2, n_failed - SHORT_WAITS, WAIT_LAST_MS),
+			   retry_after_ms, random);
+}
+
+int64_t retry_flex_wait_ms(int n_refused, int64_t retry_after_ms, uint32_t random)
+{
+	return jittered_ms(grown_ms(FLEX_FIRST_MS, 2, n_refused - 1, FLEX_LAST_MS), retry_after_ms,
+			   random);
+}
+
+int64_t retry_pause_ms(int n_failed, enum reply_class class, int64_t most_ms)
+{
+	if (reply_maybe_billed(class))
+		return speedup_ms(grown_ms(PAUSE_FIRST_MS, BILLED_FACTOR, n_failed - 1,
+					   BILLED_FACTOR * most_ms));
+	return speedup_ms(grown_ms(PAUSE_FIRST_MS, 2, n_failed - 1, most_ms));
+}

@@ -1,0 +1,164 @@
+/*
+ * llm/wire/gemini.c - Google's generateContent, for the Gemini API and for Vertex AI.
+ * The format is described at https://ai.google.dev/api/generate-content.
+ */
+#include "parts.h"
+
+static void put_content(struct json_out *o, const char *key, const char *role,
+			const struct buf *text)
+{
+	json_open(o, key, '{');
+	if (role)
+		json_put_str(o, "role", str_c(role));
+	json_open(o, "parts", '[');
+	json_open(o, NULL, '{');
+	json_put_str(o, "text", buf_view(text));
+	json_close(o, '}');
+	json_close(o, ']');
+	json_close(o, '}');
+}
+
+static void put_schema(struct json_out *o, enum schema_mode mode, struct str schema)
+{
+	if (!schema.n || mode == SCHEMA_MODE_NONE)
+		return;
+	json_put_str(o, "responseMimeType", STR_OF("application/json"));
+	if (mode == SCHEMA_MODE_JSON_SCHEMA)
+		json_put_raw(o, "responseJsonSchema", schema);
+	else if (mode == SCHEMA_MODE_OPENAPI)
+		json_put_raw(o, "responseSchema", schema);
+}
+
+/* The API takes a level or a budget, never both. */
+static void put_thinking(struct json_out *o, const struct model *model)
+{
+	int64_t tokens = model_thinking_tokens(model);
+
+	if (!model->thinking.p)
+		return;
+	json_open(o, "thinkingConfig", '{');
+	if (tokens >= 0)
+		json_put_int(o, "thinkingBudget", tokens);
+	else
+		json_put_str(o, "thinkingLevel", model->thinking);
+	json_close(o, '}');
+}
+
+static void write_request(const struct model *model, const struct prompt *prompt,
+			  int64_t max_output_tokens, struct buf *body)
+{
+	struct json_out o = {.buf = body};
+
+	json_open(&o, NULL, '{');
+	put_content(&o, "systemInstruction", NULL, &prompt->system);
+	json_open(&o, "contents", '[');
+	put_content(&o, NULL, "user", &prompt->user);
+	json_close(&o, ']');
+	if (model->tier == TIER_FLEX)
+		json_put_str(&o, "serviceTier", STR_OF("flex"));
+	json_open(&o, "generationConfig", '{');
+	json_put_int(&o, "maxOutputTokens", max_output_tokens);
+	wire_put_temperature(&o, model);
+	put_schema(&o, model->schema_mode, buf_view(&prompt->schema));
+	put_thinking(&o, model);
+	json_close(&o, '}');
+	json_close(&o, '}');
+}
+
+/* An unknown count, -1, makes the sum unknown. */
+static int64_t sum(int64_t a, int64_t b)
+{
+	return a < 0 || b < 0 ? -1 : a + b;
+}
+
+/* The prompt's count includes the cached tokens. Reasoning is billed as output but counted apart.
+ * The API leaves out a count of zero, so only the prompt's count is required. */
+static struct usage usage_of(const struct json *root)
+{
+	const struct json *usage = json_get(root, "usageMetadata");
+	int64_t cached = reply_count(usage, "cachedContentTokenCount", 0);
+	struct usage u = {.in = sum(reply_count(usage, "promptTokenCount", -1),
+				    reply_count(usage, "toolUsePromptTokenCount", 0)),
+			  .out = sum(reply_count(usage, "candidatesTokenCount", 0),
+				     reply_count(usage, "thoughtsTokenCount", 0))};
+
+	if (u.in < 0 || u.out < 0)
+		return (struct usage){.in = -1, .out = -1};
+	reply_count_rest(&u, reply_count(usage, "totalTokenCount", 0));
+	if (cached > 0 && cached <= u.in)
+		u.cached = cached;
+	return u;
+}
+
+static bool is_text(const struct json *part)
+{
+	bool is_reasoning = false;
+
+	return !(json_get_bool(part, "thought", &is_reasoning) && is_reasoning);
+}
+
+static void read_candidate(struct arena *a, const struct json *candidate, struct reply *out)
+{
+	static const struct meaning endings[] = {{"STOP", REPLY_complete},
+						 {"MAX_TOKENS", REPLY_truncated},
+						 {"CONTINUATION", REPLY_truncated},
+						 {"SAFETY", REPLY_blocked},
+						 {"RECITATION", REPLY_blocked},
+						 {"BLOCKLIST", REPLY_blocked},
+						 {"PROHIBITED_CONTENT", REPLY_blocked},
+						 {"SPII", REPLY_blocked},
+						 {"MODEL_ARMOR", REPLY_blocked},
+						 {"IMAGE_SAFETY", REPLY_blocked},
+						 {"IMAGE_PROHIBITED_CONTENT", REPLY_blocked},
+						 {"IMAGE_RECITATION", REPLY_blocked},
+						 {0}};
+	const struct json *parts = json_get(json_get(candidate, "content"), "parts");
+
+	out->finish_reason = reply_word(a, candidate, "finishReason");
+	if (json_kind(parts) != JSON_NULL && json_kind(parts) != JSON_ARRAY) {
+		reply_fail(a, REPLY_unreadable, STR_OF("candidates[0].content.parts is not a list"),
+			   out);
+		return;
+	}
+	reply_end(a, endings, reply_join(a, parts, is_text), out);
+}
+
+static void answer_of(struct arena *a, const struct json *root, struct reply *out)
+{
+	const struct json *candidates = json_get(root, "candidates");
+	struct str why = reply_word(a, json_get(root, "promptFeedback"), "blockReason");
+	const struct json *usage = json_get(root, "usageMetadata");
+
+	out->is_flex = str_is(reply_word(a, usage, "serviceTier"), "flex") ||
+		       str_is(reply_word(a, usage, "trafficType"), "ON_DEMAND_FLEX"); /* Vertex */
+	if (json_kind(candidates) == JSON_ARRAY && json_size(candidates) > 0)
+		read_candidate(a, json_item(candidates, 0), out);
+	else if (why.p)
+		reply_fail(a, REPLY_blocked,
+			   arena_printf(a, "the prompt was blocked: %.*s", STR_ARG(why)), out);
+	else
+		reply_fail(a, REPLY_unreadable, STR_OF("no candidates"), out);
+}
+
+static void read_reply(const struct http_reply *http, int64_t received_ms, struct arena *a,
+		       struct reply *out)
+{
+	reply_read(usage_of, answer_of, http, received_ms, a, out);
+}
+
+static const char *const levels[] = {"minimal", "low", "medium", "high", "xhigh", NULL};
+
+const struct wire wire_gemini = {
+	.name = "gemini",
+	.base_url = "https://generativelanguage.googleapis.com/v1beta",
+	.path = "/models/{model}:generateContent",
+	.auth_header = "x-goog-api-key: {key}",
+	.level = levels,
+	.budget_min_tokens = 0,
+	.schema_modes = 1 << SCHEMA_MODE_JSON_SCHEMA | 1 << SCHEMA_MODE_JSON_OBJECT |
+			1 << SCHEMA_MODE_OPENAPI | 1 << SCHEMA_MODE_NONE,
+	.temperature_max_milli = 2000,
+	.has_flex = true,
+	.request = write_request,
+	.reply = read_reply,
+};

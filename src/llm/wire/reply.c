@@ -1,0 +1,351 @@
+/*
+ * llm/wire/reply.c - reads what the replies of all formats share: ids, waits and errors.
+ *
+ * reply_read() hands a good reply to the format's own reader. Anything else gets a class here: from
+ * a known code in the body if there is one, else from the HTTP status. Gateways mix the error
+ * shapes of the formats, so one table holds the codes of all.
+ */
+#include "parts.h"
+
+#include "base/text.h"
+
+enum { WORD_BYTES_MAX = 200, DETAIL_BYTES_MAX = 300 };
+enum { HTTP_FIRST_ERROR = 400, HTTP_FIRST_SERVER_ERROR = 500, HTTP_LAST_ERROR = 599 };
+static const int64_t TOKENS_MAX = INT64_C(1) << 40;
+
+/* Makes a valid UTF-8 copy of at most @max bytes, cut between code points. */
+static struct str keep(struct arena *a, struct str s, size_t max)
+{
+	return arena_str(a, str_cut(text_to_utf8(a, s), max));
+}
+
+struct str reply_word(struct arena *a, const struct json *object, const char *key)
+{
+	struct str s = {NULL, 0};
+
+	(void)json_get_str(object, key, &s);
+	return keep(a, s, WORD_BYTES_MAX);
+}
+
+int64_t reply_count(const struct json *object, const char *key, int64_t absent)
+{
+	struct str digits = {NULL, 0};
+	int64_t n = -1;
+
+	if (!json_get(object, key))
+		return absent;
+	if (json_get_str(object, key, &digits))
+		(void)str_to_int(digits, 0, TOKENS_MAX, &n);
+	else
+		(void)json_get_int(object, key, 0, TOKENS_MAX, &n);
+	return n;
+}
+
+void reply_count_rest(struct usage *u, int64_t total)
+{
+	if (u->in >= 0 && u->out >= 0 && total - u->in > u->out)
+		u->out = total - u->in;
+}
+
+bool reply_part_is_text(const struct json *part)
+{
+	struct str type;
+
+	return json_get_str(part, "type", &type) && str_is(type, "text");
+}
+
+struct str reply_join(struct arena *a, const struct json *parts,
+		      bool (*is_text)(const struct json *part))
+{
+	struct buf all = BUF(INT32_MAX); /* the size of the body bounds it */
+	struct str text;
+
+	for (size_t i = 0; i < json_size(parts); i++)
+		if (is_text(json_item(parts, i)) &&
+		    json_get_str(json_item(parts, i), "text", &text))
+			buf_str(&all, text);
+	return arena_take(a, &all);
+}
+
+void reply_fail(struct arena *a, enum reply_class class, struct str detail, struct reply *out)
+{
+	out->class = class;
+	out->detail = keep(a, detail, DETAIL_BYTES_MAX);
+}
+
+void reply_end(struct arena *a, const struct meaning *ending, struct str text, struct reply *out)
+{
+	struct str why = out->finish_reason;
+
+	while (ending->word && !str_is(why, ending->word))
+		ending++;
+	out->class = ending->word ? ending->class : REPLY_refused;
+	if (out->class == REPLY_complete || out->class == REPLY_truncated)
+		out->text = arena_str(a, text);
+	else
+		out->detail = arena_printf(a, "finish_reason %.*s",
+					   STR_ARG(why.p ? why : STR_OF("absent")));
+}
+
+/* --- errors --- */
+
+/* Codes that say more than the status. They come from the three API references and gateways. */
+static const struct meaning error_codes[] = {
+	{"rate_limit_exceeded", REPLY_rate_limited},
+	{"slow_down", REPLY_overloaded},
+	{"resource_unavailable", REPLY_overloaded},
+	{"flex_unavailable", REPLY_overloaded},
+	{"capacity_exceeded", REPLY_overloaded}, /* Groq, with 498 */
+	{"overloaded_error", REPLY_overloaded},
+	{"UNAVAILABLE", REPLY_overloaded},
+	{"DEADLINE_EXCEEDED", REPLY_broken_off},
+	{"timeout_error", REPLY_broken_off},
+	/* These come with 429, but mean an empty account. */
+	{"insufficient_quota", REPLY_credentials},
+	{"credit_balance_exhausted", REPLY_credentials},
+	{"billing_hard_limit_reached", REPLY_credentials},
+	{"enforced_spend_limit_reached", REPLY_credentials},
+	{"content_filter", REPLY_blocked},
+	{"invalid_prompt", REPLY_blocked},
+	{"content_policy_violation", REPLY_blocked},
+	{0},
+};
+
+/* Errors without a code, by the first words of their message or HTML title. */
+static const struct meaning error_messages[] = {
+	{"Content violates usage guidelines", REPLY_blocked}, /* xAI, with 403 */
+	{0},
+};
+
+/* Sets *class if the member @key is one of the error codes. */
+static bool class_of_code(const struct json *object, const char *key, enum reply_class *class)
+{
+	struct str code;
+
+	if (!json_get_str(object, key, &code))
+		return false;
+	for (const struct meaning *known = error_codes; known->word; known++) {
+		if (str_is(code, known->word)) {
+			*class = known->class;
+			return true;
+		}
+	}
+	return false;
+}
+
+/* Finds the object that describes the error. Some servers wrap it in an array, and some put its
+ * members at the top. Returns NULL if the error is only a string. */
+static const struct json *error_object(const struct json *root)
+{
+	if (json_kind(root) == JSON_ARRAY && json_size(root) > 0)
+		root = json_item(root, 0);
+	const struct json *error = json_get(root, "error");
+	if (json_kind(error) == JSON_STRING)
+		return NULL;
+	return json_kind(error) == JSON_OBJECT ? error : root;
+}
+
+/* Item @i of an error's details, which are a list or a single object; NULL past the end. */
+static const struct json *detail_at(const struct json *error, size_t i)
+{
+	const struct json *details = json_get(error, "details");
+
+	if (json_kind(details) == JSON_ARRAY)
+		return i < json_size(details) ? json_item(details, i) : NULL;
+	return i == 0 ? details : NULL;
+}
+
+/* A daily quota is not a rate limit: a retry on the same day fails too. */
+static bool is_daily_quota(const struct json *detail)
+{
+	const struct json *violations = json_get(detail, "violations");
+	struct str id;
+
+	for (size_t i = 0; json_kind(violations) == JSON_ARRAY && i < json_size(violations); i++) {
+		if (json_get_str(json_item(violations, i), "quotaId", &id) &&
+		    str_find(id, STR_OF("PerDay"), 0) >= 0)
+			return true;
+	}
+	return false;
+}
+
+/* Sets *class and returns true if the body tells what kind of error this is. */
+static bool class_of_body(const struct json *error, struct str message, enum reply_class *class)
+{
+	const struct json *detail;
+
+	for (size_t i = 0; (detail = detail_at(error, i)); i++) {
+		if (class_of_code(detail, "reason", class) ||
+		    class_of_code(detail, "error_code", class))
+			return true;
+		if (is_daily_quota(detail)) {
+			*class = REPLY_credentials;
+			return true;
+		}
+	}
+	for (const struct meaning *known = error_messages; known->word; known++) {
+		if (str_starts(message, known->word)) {
+			*class = known->class;
+			return true;
+		}
+	}
+	if (json_get(json_get(error, "metadata"), "flagged_input")) { /* OpenRouter */
+		*class = REPLY_blocked;
+		return true;
+	}
+	return class_of_code(error, "code", class) || class_of_code(error, "type", class) ||
+	       class_of_code(error, "status", class);
+}
+
+static enum reply_class class_of_status(int64_t status)
+{
+	switch (status) {
+	case HTTP_TOO_MANY_REQUESTS:
+		return REPLY_rate_limited;
+	case 503: /* Service Unavailable */
+	case 529: /* Anthropic: overloaded */
+		return REPLY_overloaded;
+	/* Somebody on the way gave up. The model may have done the work all the same. */
+	case 0:
+	case 408: /* Request Timeout */
+	case 499: /* nginx: the client has left */
+	case 504: /* Gateway Timeout */
+	case 524: /* Cloudflare's 504 */
+		return REPLY_broken_off;
+	case 409: /* Conflict */
+		return REPLY_server_error;
+	case HTTP_UNAUTHORIZED:
+	case HTTP_PAYMENT_REQUIRED:
+	case 405: /* Method Not Allowed: the address is wrong */
+	case 412: /* Fireworks: a fault of the account */
+		return REPLY_credentials;
+	}
+	if (status >= HTTP_FIRST_SERVER_ERROR)
+		return REPLY_server_error;
+	if (status >= HTTP_FIRST_REDIRECT && status < HTTP_FIRST_ERROR)
+		return REPLY_credentials; /* the address is wrong, or leads to a login */
+	return REPLY_rejected;
+}
+
+/* Returns "CODE: MESSAGE" of an error object, or the plain string that some servers send. */
+static struct str error_text(struct arena *a, const struct json *root, const struct json *error)
+{
+	struct str code = {NULL, 0}, message = {NULL, 0};
+
+	if (json_get_str(root, "error", &message))
+		return message;
+	if (!json_get_str(error, "code", &code) && !json_get_str(error, "type", &code))
+		(void)json_get_str(error, "status", &code);
+	if (!json_get_str(error, "message", &message)) /* Mistral and FastAPI say "detail" */
+		(void)json_get_str(error, "detail", &message);
+	if (!message.p || !code.p)
+		return message.p ? message : code;
+	return arena_printf(a, "%.*s: %.*s", STR_ARG(code), STR_ARG(message));
+}
+
+/* Gemini asks to wait in the body: a google.rpc.RetryInfo with "retryDelay":"34.07s". */
+static int64_t retry_delay_ms(const struct json *error)
+{
+	const struct json *detail;
+	struct str delay;
+
+	for (size_t i = 0; (detail = detail_at(error, i)); i++) {
+		if (json_get_str(detail, "retryDelay", &delay) && delay.n > 0 &&
+		    delay.p[delay.n - 1] == 's')
+			return wait_read_ms(str_sub(delay, 0, delay.n - 1), 1000);
+	}
+	return -1;
+}
+
+/* Proxies answer with HTML, and its title is the best message there is. Absent: it has none. */
+static struct str html_title(struct str html)
+{
+	const struct str opening = STR_OF("<title>");
+	const int64_t at = str_find(html, opening, 0);
+	const int64_t end = str_find(html, STR_OF("</title>"), 0);
+
+	if (at < 0 || end < at)
+		return str_c(NULL);
+	return str_sub(html, (size_t)at + opening.n, (size_t)(end - at) - opening.n);
+}
+
+/* Some gateways send an error with status 200, and give the original status as its code.
+ * @message is the HTML title, if the body is not JSON. */
+static void read_error(struct arena *a, const struct json *root, const struct http_reply *http,
+		       struct str message, struct reply *out)
+{
+	const struct json *error = error_object(root);
+	int64_t status = http->status;
+	const bool has_error_status =
+		status != HTTP_OK ||
+		json_get_int(error, "code", HTTP_FIRST_ERROR, HTTP_LAST_ERROR, &status);
+	struct str location = http_header(http->headers, "location");
+	enum reply_class class;
+
+	if (!json_get_str(root, "error", &message))
+		(void)json_get_str(error, "message", &message);
+	if (!class_of_body(error, message, &class))
+		class = has_error_status ? class_of_status(status) : REPLY_unreadable;
+	if (location.p)
+		message = arena_printf(a, "it leads to %.*s", STR_ARG(location));
+	else if (root)
+		message = error_text(a, root, error);
+	reply_fail(a, class, message, out);
+	if (out->retry_after_ms < 0)
+		out->retry_after_ms = retry_delay_ms(error);
+}
+
+static const struct str EVENT_STREAM = STR(
+	"the reply is an event stream, but none was asked for; set stream to false on the "
+	"server or gateway, or set the provider's base_url or path to one that does not stream");
+
+/* Knows server-sent events by their content type or their first line. A colon opens a comment. */
+static bool is_event_stream(const struct http_reply *http)
+{
+	const struct str body = str_trim(http->body);
+
+	return str_starts(http_header(http->headers, "content-type"), "text/event-stream") ||
+	       str_starts(body, "data:") || str_starts(body, "event:") || str_starts(body, ":");
+}
+
+void reply_read(read_usage *usage, read_answer *answer, const struct http_reply *http,
+		int64_t received_ms, struct arena *a, struct reply *out)
+{
+	struct json *root = NULL;
+	struct err err = {""};
+	struct str id = http_header(http->headers, "x-request-id");
+
+	if (!id.p)
+		id = http_header(http->headers, "request-id");
+	/* The exact reader accepts numbers of any size, such as Together's seed of 64 bits. */
+	bool is_json = json_read_exact(http->body, &root, &err) == JSON_FINE;
+	const struct str title = is_json ? str_c(NULL) : html_title(http->body);
+	const bool is_gemini = json_get(root, "modelVersion");
+	*out = (struct reply){.usage = usage(root),
+			      .model = reply_word(a, root, is_gemini ? "modelVersion" : "model"),
+			      .request_id =
+				      id.p ? keep(a, id, WORD_BYTES_MAX)
+					   : reply_word(a, root, is_gemini ? "responseId" : "id"),
+			      .retry_after_ms = http_retry_after_ms(http->headers, received_ms)};
+	if (http->status != HTTP_OK)
+		read_error(a, root, http, title, out);
+	else if (!is_json && is_event_stream(http))
+		reply_fail(a, REPLY_unreadable, EVENT_STREAM, out);
+	else if (!http->whole)
+		reply_fail(a, REPLY_unreadable, STR_OF("the body broke off"), out);
+	else if (!is_json)
+		reply_fail(a, REPLY_unreadable,
+			   arena_printf(a, "the body is not JSON: %.*s",
+					STR_ARG(title.p ? title : str_c(err.text))),
+			   out);
+	else if (json_kind(json_get(root, "error")) != JSON_NULL)
+		read_error(a, root, http, title, out);
+	else
+		answer(a, root, out);
+	/* A prompt and a text always have tokens, so a count of 0 means "not reported". */
+	if (out->usage.in == 0)
+		out->usage.in = -1;
+	if (out->usage.out == 0 && out->text.n > 0)
+		out->usage.out = -1;
+	json_free(root);
+}

@@ -1,0 +1,154 @@
+/*
+ * ui/access.c - keeps out other users of this machine, and other sites in a reviewer's browser.
+ *
+ * A desk for one person serves only the user who started it, and only under a loopback name.
+ * A desk behind a proxy believes the proxy's header. Every POST needs our Origin and a token.
+ */
+#include "access.h"
+
+#include "base/text.h"
+
+#include <stdlib.h>
+#include <unistd.h>
+
+enum { NAME_BYTES_MAX = 200, SECRET_BYTES_MIN = 16 };
+
+/* We compare hashes in constant time, so that the time tells nothing about the secret. */
+static bool is_same_secret(struct str given, struct str secret)
+{
+	uint8_t given_sha[SHA_BYTES], secret_sha[SHA_BYTES], difference = 0;
+
+	sha256(given, given_sha);
+	sha256(secret, secret_sha);
+	for (int i = 0; i < SHA_BYTES; i++)
+		difference |= given_sha[i] ^ secret_sha[i];
+	return difference == 0;
+}
+
+static bool is_name(struct str name)
+{
+	if (name.n > NAME_BYTES_MAX || !text_is_utf8(name) || text_trim(name).n == 0)
+		return false;
+	for (size_t at = 0; at < name.n;) {
+		const int32_t c = text_next(name, &at);
+		const bool is_control = c < 0x20 || (c >= 0x7f && c < 0xa0);
+		const bool is_bidi = (c >= 0x202a && c <= 0x202e) || (c >= 0x2066 && c <= 0x2069);
+
+		if (is_control || is_bidi)
+			return false;
+	}
+	return true;
+}
+
+/* Returns the host and port of an HTTP or HTTPS origin, or else the absent string. */
+static struct str host_of(struct str origin)
+{
+	struct str scheme;
+
+	if (str_part(&origin, "://", &scheme) && !str_has(origin, "/") &&
+	    (str_is(scheme, "http") || str_is(scheme, "https")))
+		return origin;
+	return str_c(NULL);
+}
+
+enum status access_check_setup(const struct ui_setup *setup, struct err *err)
+{
+	if (!setup->name && !setup->socket_path && !setup->secret.p)
+		return err_set(err, ST_INVALID,
+			       "give --as NAME, or for a proxy --socket or --secret-file");
+	if (setup->name && !is_name(str_c(setup->name)))
+		return err_set(err, ST_INVALID, "--as: give a name of 1 to %d bytes on one line",
+			       NAME_BYTES_MAX);
+	if (setup->secret.p && setup->secret.n < SECRET_BYTES_MIN)
+		return err_set(err, ST_INVALID,
+			       "--secret-file: the secret is shorter than %d bytes; "
+			       "make one with `openssl rand -hex 32`",
+			       SECRET_BYTES_MIN);
+	if (setup->origin && host_of(str_c(setup->origin)).n == 0)
+		return err_set(err, ST_INVALID,
+			       "--origin: write it as https://desk.example.com, without a slash");
+	return ST_OK;
+}
+
+/* Another site can point its own name at 127.0.0.1 (DNS rebinding), but it cannot use these names.
+ * Any port is fine, because an SSH tunnel may change it. */
+static bool is_loopback_host(struct str host)
+{
+	struct str name;
+
+	if (str_is(host, "[::1]") || str_starts(host, "[::1]:"))
+		return true;
+	if (!str_part(&host, ":", &name) || !str_only(host, "0123456789"))
+		return false;
+	return str_is(name, "localhost") ||
+	       (str_starts(name, "127.") && str_only(name, "0123456789."));
+}
+
+static bool is_own_user(int64_t user)
+{
+	int64_t sudo_user;
+
+	if (user == 0 || user == geteuid())
+		return true;
+	return str_to_int(str_c(getenv("SUDO_UID")), 0, UINT32_MAX, &sudo_user) &&
+	       user == sudo_user;
+}
+
+static bool has_own_origin(const struct ui_setup *setup, struct exchange *x)
+{
+	const struct str origin = site_header(x, "Origin"), host = site_header(x, "Host");
+
+	if (setup->origin)
+		return str_is(origin, setup->origin);
+	/* The Host header has no scheme. Browsers tell here whether the scheme is ours too. */
+	const struct str relation = site_header(x, "Sec-Fetch-Site");
+	if (str_is(relation, "cross-site") || str_is(relation, "same-site"))
+		return false;
+	if (setup->name && !str_starts(origin, "http://"))
+		return false;
+	return host.n > 0 && str_eq(host_of(origin), host);
+}
+
+const char *access_refusal(const struct ui_setup *setup, struct exchange *x)
+{
+	if (setup->secret.p && !is_same_secret(site_header(x, "X-Desk-Secret"), setup->secret))
+		return "The proxy must send the shared secret in X-Desk-Secret.";
+	if (!setup->name && !is_name(site_header(x, setup->name_header)))
+		return arena_printf(x->a, "The proxy must send one name in %s.", setup->name_header)
+			.p;
+	if (setup->name) {
+		if (!is_loopback_host(site_header(x, "Host")))
+			return "Open this desk by the address that it printed at its start.";
+		if (site_header(x, "X-Forwarded-For").p || site_header(x, "Forwarded").p)
+			return "Behind a proxy, start the desk with --socket or --secret-file.";
+		if (!is_own_user(site_peer_user(x)))
+			return "This desk serves only the user who started it.";
+	}
+	if (strcmp(x->method, "POST") == 0 && !has_own_origin(setup, x))
+		return "The form comes from another address. Behind a proxy, set --origin.";
+	return NULL;
+}
+
+const char *access_reviewer(const struct ui_setup *setup, struct exchange *x)
+{
+	if (setup->name)
+		return setup->name;
+	return arena_str(x->a, text_trim(site_header(x, setup->name_header))).p;
+}
+
+/* Each field is hashed with its length, so nobody can extend a token to another name. */
+const char *access_token(const struct visit *v)
+{
+	struct digest *digest = digest_begin("draftmill/ui_token/1");
+	uint8_t token[SHA_BYTES];
+
+	digest_bytes(digest, v->desk->key);
+	digest_bytes(digest, str_c(v->reviewer));
+	digest_end(digest, token);
+	return arena_hex(v->a, token, sizeof(token)).p;
+}
+
+bool access_has_token(const struct visit *v)
+{
+	return is_same_secret(str_c(visit_field(v, "token")), str_c(access_token(v)));
+}

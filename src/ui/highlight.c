@@ -1,0 +1,199 @@
+/*
+ * ui/highlight.c - cuts a text into plain and highlighted runs, and numbers the remarks on it in
+ * reading order. Highlights may overlap, and may reach from one part of a text into the next.
+ */
+#include "sheet.h"
+
+#include "loop/form.h"
+
+#include <stdlib.h>
+
+enum { ROW_BYTES = 70, ROWS_MIN = 3, ROWS_MAX = 60 };
+
+/* A red check, or an issue of the critic. It can have several highlights. */
+struct remark {
+	const char *sentence;
+	bool is_red;
+	int no;		/* 0 if it is about the whole text */
+	bool is_linked; /* its number has been shown once */
+};
+
+struct highlight {
+	struct span place;
+	struct remark *remark;
+};
+
+struct highlights {
+	struct remark *remark;
+	struct highlight *highlight;
+	int n_remark, n_highlight;
+};
+
+/* Highlights a place for the newest remark. It cuts the place so that it ends inside a part,
+ * because the number stands at its end. */
+static void add_highlight(struct highlights *all, const struct sheet *s, struct span place)
+{
+	int n_part;
+
+	form_parts(s->profile, &n_part);
+	for (int i = n_part - 1; i >= 0 && place.at >= 0 && place.n > 0; i--) {
+		const struct span inside = span_overlap(place, sheet_part(&s->text, i));
+
+		if (inside.n > 0) {
+			all->highlight[all->n_highlight].place =
+				span_between(place.at, span_end(inside));
+			all->highlight[all->n_highlight++].remark = &all->remark[all->n_remark - 1];
+			return;
+		}
+	}
+}
+
+static int by_end(const void *left, const void *right)
+{
+	const struct highlight *x = left, *y = right;
+
+	if (span_end(x->place) != span_end(y->place))
+		return span_end(x->place) < span_end(y->place) ? -1 : 1;
+	return (int)(x->remark - y->remark);
+}
+
+static struct highlights find_highlights(struct visit *v, const struct sheet *s,
+					 struct red_checks checks, const struct json *issues)
+{
+	const size_t n = (size_t)checks.n + json_size(issues);
+	struct highlights all = {.remark = arena_array(v->a, struct remark, n),
+				 .highlight =
+					 arena_array(v->a, struct highlight, n * CHECK_PLACES_MAX)};
+
+	for (int i = 0; i < checks.n; i++) {
+		const struct red_check *red = &checks.red[i];
+
+		all.remark[all.n_remark++] =
+			(struct remark){.sentence = sheet_fault(v, s, red), .is_red = true};
+		for (int k = 0; k < red->n_place; k++)
+			add_highlight(&all, s, red->place[k]);
+	}
+	for (size_t i = 0; i < json_size(issues); i++) {
+		const struct json *issue = json_item(issues, i);
+
+		all.remark[all.n_remark++].sentence = ask_text(issue, "advice").p;
+		add_highlight(&all, s,
+			      (struct span){ask_number(issue, "at"), ask_number(issue, "length")});
+	}
+	qsort(all.highlight, (size_t)all.n_highlight, sizeof(*all.highlight), by_end);
+	for (int i = 0, no = 0; i < all.n_highlight; i++) {
+		if (!all.highlight[i].remark->no)
+			all.highlight[i].remark->no = ++no;
+	}
+	return all;
+}
+
+static const char *kind_of(const struct remark *remark)
+{
+	return remark->is_red ? "red" : "flag";
+}
+
+/* Adds the numbers of the highlights that end at byte @end. */
+static void put_numbers(struct visit *v, struct highlights *all, int64_t end)
+{
+	json_open(&v->data, "numbers", '[');
+	for (struct highlight *highlight = all->highlight;
+	     highlight < all->highlight + all->n_highlight; highlight++) {
+		if (span_end(highlight->place) != end)
+			continue;
+		json_open(&v->data, NULL, '{');
+		json_put_int(&v->data, "no", highlight->remark->no);
+		visit_put(v, "kind", kind_of(highlight->remark));
+		json_put_bool(&v->data, "first", !highlight->remark->is_linked);
+		json_close(&v->data, '}');
+		highlight->remark->is_linked = true;
+	}
+	json_close(&v->data, ']');
+}
+
+/* A run ends wherever a highlight begins or ends. Where two overlap, the red one shows. */
+static void put_runs(struct visit *v, struct highlights *all, struct str text, struct span part)
+{
+	json_open(&v->data, "runs", '[');
+	for (int64_t at = part.at, end; at < span_end(part); at = end) {
+		const char *kind = NULL;
+
+		end = span_end(part);
+		for (const struct highlight *highlight = all->highlight;
+		     highlight < all->highlight + all->n_highlight; highlight++) {
+			const bool has_begun = highlight->place.at <= at;
+			const int64_t edge =
+				has_begun ? span_end(highlight->place) : highlight->place.at;
+
+			if (edge <= at)
+				continue;
+			if (edge < end)
+				end = edge;
+			if (has_begun && (!kind || highlight->remark->is_red))
+				kind = kind_of(highlight->remark);
+		}
+		json_open(&v->data, NULL, '{');
+		json_put_str(&v->data, "run", span_text(text, span_between(at, end)));
+		visit_put(v, "kind", kind);
+		put_numbers(v, all, end);
+		json_close(&v->data, '}');
+	}
+	json_close(&v->data, ']');
+}
+
+static void put_remarks(struct visit *v, const struct highlights *all, const char *key, bool is_red)
+{
+	json_open(&v->data, key, '[');
+	for (int no = 0; no <= all->n_remark; no++) {
+		for (const struct remark *r = all->remark; r < all->remark + all->n_remark; r++) {
+			if (r->no != no || r->is_red != is_red)
+				continue;
+			json_open(&v->data, NULL, '{');
+			json_put_int(&v->data, "no", no);
+			visit_put(v, "remark", r->sentence);
+			json_close(&v->data, '}');
+		}
+	}
+	json_close(&v->data, ']');
+}
+
+/* Estimates the editor's height, for a browser that cannot fit it to the text. */
+static int64_t count_rows(struct str text)
+{
+	struct str line;
+	size_t n = ROWS_MIN;
+
+	while (n < ROWS_MAX && str_part(&text, "\n", &line))
+		n += 1 + line.n / ROW_BYTES;
+	return n < ROWS_MAX ? (int64_t)n : ROWS_MAX;
+}
+
+void sheet_put_text(struct visit *v, const struct sheet *s, struct red_checks checks,
+		    const struct json *issues, const struct answer *typed)
+{
+	static const char *const headings[] = {"subject", "title", NULL};
+	static const char *const bodies[] = {"body", "text", NULL};
+	struct highlights all = find_highlights(v, s, checks, issues);
+	int n_part;
+	const struct str *name = form_parts(s->profile, &n_part);
+
+	json_put_bool(&v->data, "text", s->text.text.p != NULL);
+	json_open(&v->data, "parts", '[');
+	for (int i = 0; i < n_part; i++) {
+		const struct str value = span_text(typed->text, sheet_part(typed, i));
+		const bool is_line = str_among(name[i], headings) >= 0 && !str_has(value, "\n");
+
+		json_open(&v->data, NULL, '{');
+		json_put_str(&v->data, "name", name[i]);
+		visit_put(v, "label", sheet_label(v, s, name[i]));
+		json_put_bool(&v->data, "line", is_line);
+		json_put_bool(&v->data, "labelled", !is_line && str_among(name[i], bodies) < 0);
+		json_put_str(&v->data, "value", value);
+		json_put_int(&v->data, "rows", count_rows(value));
+		put_runs(v, &all, s->text.text, sheet_part(&s->text, i));
+		json_close(&v->data, '}');
+	}
+	json_close(&v->data, ']');
+	put_remarks(v, &all, "red", true);
+	put_remarks(v, &all, "issues", false);
+}

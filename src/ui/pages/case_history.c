@@ -1,0 +1,142 @@
+/*
+ * ui/pages/case_history.c - tells how a case came about: its rounds, changes and cost.
+ * It reads the trail's rows, because the event of a long case leaves the texts out.
+ */
+#include "case.h"
+
+#include "check/text/similarity.h"
+
+static const char history_sql[] =
+	"select to_json(t) from (select n_calls, tokens_in + tokens_out as tokens,"
+	" round(cost_micro_usd / 1e4, 2)::text as cents,"
+	" to_char(at, 'YYYY-MM-DD HH24:MI \"UTC\"') as ended,"
+	" (select body from draft where job_no = $1 and draft_no < o.draft_no and draft_no ="
+	"  (select coalesce(max(chosen_draft_no), 0) from step where job_no = $1)) as first_text,"
+	" exists (select from critique join step using (job_no, step_no)"
+	"  where job_no = $1 and draft_no = o.draft_no and valid"
+	"   and (role = 'critic' or n_issue > 0)) as is_judged,"
+	/* The last critique of the shown draft, and what each tool found in it. */
+	" (select coalesce(json_agg(json_build_object('at', i.at, 'length', length,"
+	"   'advice', suggestion) order by severity desc, step_no, n), '[]')"
+	"  from issue i where job_no = $1 and step_no in ("
+	"   select max(step_no) from critique join step using (job_no, step_no)"
+	"   where job_no = $1 and draft_no = o.draft_no and valid"
+	"   group by case when role = 'tool' then model_asked end)) as issues,"
+	" (select json_agg(r order by step_no, n_failed is null) from ("
+	"  select step_no, draft_no, n_failed, null as valid, null as score, null as said"
+	"  from draft where job_no = $1"
+	"  union all select step_no, draft_no, null, valid, score, coalesce("
+	"   (select string_agg(suggestion, ' ' order by n) from issue"
+	"    where job_no = $1 and step_no = c.step_no), reasons)"
+	"  from critique c where job_no = $1) r) as rounds"
+	" from outcome o where job_no = $1) t";
+
+static void put_changes(struct visit *v, struct str first, struct str shown)
+{
+	static const char *const kind[] = {
+		[DIFF_KEPT] = "keep", [DIFF_CUT] = "cut", [DIFF_PUT] = "put"};
+	int n;
+
+	if (!first.p || !shown.p)
+		return;
+	const struct diff *run = diff_words(v->a, first, shown, &n);
+	json_put_bool(&v->data, "changes", true);
+	json_open(&v->data, "diff", '[');
+	for (int i = 0; i < n; i++) {
+		json_open(&v->data, NULL, '{');
+		json_put_str(&v->data, kind[run[i].kind], run[i].text);
+		json_close(&v->data, '}');
+	}
+	json_close(&v->data, ']');
+}
+
+static void put_rules(struct visit *v, const struct str *rule, int n)
+{
+	for (int i = 0; i < n; i++) {
+		json_open(&v->data, NULL, '{');
+		json_put_str(&v->data, "rule", rule[i]);
+		json_close(&v->data, '}');
+	}
+}
+
+static void put_sources(struct visit *v, const struct job *job)
+{
+	json_put_bool(&v->data, "has_sources", job->brief.n_source > 0);
+	json_open(&v->data, "sources", '[');
+	for (int i = 0; i < job->brief.n_source; i++) {
+		json_open(&v->data, NULL, '{');
+		json_put_str(&v->data, "source", job->brief.sources[i].id);
+		json_put_str(&v->data, "source_text", job->brief.sources[i].text);
+		json_close(&v->data, '}');
+	}
+	json_close(&v->data, ']');
+}
+
+static const char *say_round(struct visit *v, const struct json *round)
+{
+	const int64_t n_red = ask_number(round, "n_failed"), score = ask_number(round, "score");
+
+	if (n_red != ROW_NULL)
+		return say(v, "Draft {n}. Red checks: {red}.", "n",
+			   say_number(v, ask_number(round, "draft_no") + 1), "red",
+			   say_number(v, n_red), NULL);
+	if (!ask_true(round, "valid"))
+		return say(v, "Critic: the answer could not be read.", NULL);
+	if (score == ROW_NULL)
+		return say(v, "Judged without a score.", NULL);
+	return say(v, "Critic: {score} of 100.", "score", say_number(v, score), NULL);
+}
+
+static void put_rounds(struct visit *v, const struct json *rounds)
+{
+	json_open(&v->data, "rounds", '[');
+	for (size_t i = 0; i < json_size(rounds); i++) {
+		json_open(&v->data, NULL, '{');
+		visit_put(v, "round", say_round(v, json_item(rounds, i)));
+		json_put_str(&v->data, "said", ask_text(json_item(rounds, i), "said"));
+		json_close(&v->data, '}');
+	}
+	json_close(&v->data, ']');
+}
+
+/* Whoever judges a text that came back must see what was asked of the writer. */
+static void put_wish(struct visit *v, const struct sheet *s)
+{
+	static const char sql[] =
+		"select to_json(t) from (select reviewer, note"
+		" from decision join case_end using (job_no, n)"
+		" where job_no = (select parent_no from job where job_no = $1)) t";
+	const struct json *back = s->job.round > 0 ? visit_ask(v, sql, s->job_no) : NULL;
+
+	visit_put(v, "wisher",
+		  say(v, "Sent back by {who}", "who", ask_text(back, "reviewer").p, NULL));
+	json_put_str(&v->data, "wish", ask_text(back, "note"));
+}
+
+const struct json *case_put_history(struct visit *v, const struct sheet *s)
+{
+	const struct json *history = visit_ask(v, history_sql, s->job_no);
+	const bool is_edited = str_is(ask_text(s->row, "verdict"), "edit");
+
+	put_wish(v, s);
+	if (!is_edited)
+		put_changes(v, ask_text(history, "first_text"), s->text.text);
+	json_put_bool(&v->data, "has_rules",
+		      s->profile->n_constraint + s->job.brief.n_constraint > 0);
+	json_open(&v->data, "rules", '[');
+	put_rules(v, s->profile->constraint, s->profile->n_constraint);
+	put_rules(v, s->job.brief.constraint, s->job.brief.n_constraint);
+	json_close(&v->data, ']');
+	put_sources(v, &s->job);
+	put_rounds(v, json_get(history, "rounds"));
+	visit_put(v, "cost",
+		  say(v, "{calls} calls, {tokens} tokens, {cents} US cents.", "calls",
+		      say_number(v, ask_number(history, "n_calls")), "tokens",
+		      say_number(v, ask_number(history, "tokens")), "cents",
+		      ask_text(history, "cents").p, NULL));
+	json_put_str(&v->data, "job_id", s->job.id);
+	json_put_str(&v->data, "batch", ask_text(s->row, "batch"));
+	json_put_str(&v->data, "profile", ask_text(s->row, "profile"));
+	json_put_str(&v->data, "ended", ask_text(history, "ended"));
+	return ask_true(history, "is_judged") && !is_edited ? json_get(history, "issues") : NULL;
+}

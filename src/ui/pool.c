@@ -1,0 +1,71 @@
+/*
+ * ui/pool.c - lends database connections, and replaces those that have died.
+ */
+#include "pool.h"
+
+#include "base/memory.h"
+
+#include <pthread.h>
+#include <semaphore.h>
+#include <time.h>
+
+enum { CONNECTIONS = 8, WAIT_S = 20 };
+
+static const char session_sql[] = "set search_path = draftmill, pg_temp; set timezone = 'UTC';"
+				  "set default_transaction_isolation = 'read committed';"
+				  "set statement_timeout = '20s'; set jit = off";
+
+struct pool {
+	const char *conninfo;
+	sem_t turns;
+	pthread_mutex_t lock; /* of the idle ones */
+	struct pg *idle[CONNECTIONS];
+	int n_idle;
+};
+
+struct pool *pool_new(const char *conninfo)
+{
+	struct pool *pool = mem_new(struct pool);
+
+	pool->conninfo = conninfo;
+	sem_init(&pool->turns, 0, CONNECTIONS);
+	pthread_mutex_init(&pool->lock, NULL);
+	return pool;
+}
+
+void pool_free(struct pool *pool)
+{
+	while (pool->n_idle)
+		pg_free(pool->idle[--pool->n_idle]);
+	free(pool);
+}
+
+struct pg *pool_take(struct pool *pool, struct err *err)
+{
+	if (sem_timedwait(&pool->turns, &(struct timespec){.tv_sec = time(NULL) + WAIT_S}) != 0)
+		return ERR_SET(err, NULL, "all database connections were busy for %d s", WAIT_S);
+	pthread_mutex_lock(&pool->lock);
+	struct pg *pg = pool->n_idle ? pool->idle[--pool->n_idle] : NULL;
+	pthread_mutex_unlock(&pool->lock);
+
+	if (pg && pg_script(pg, "", err) == ST_OK)
+		return pg;
+	pg_free(pg);
+	if (pg_connect(pool->conninfo, "draftmill-desk", &pg, err) == ST_OK &&
+	    pg_script(pg, session_sql, err) == ST_OK)
+		return pg;
+	pool_give(pool, pg, true);
+	return NULL;
+}
+
+void pool_give(struct pool *pool, struct pg *pg, bool had_error)
+{
+	if (had_error) {
+		pg_free(pg);
+	} else {
+		pthread_mutex_lock(&pool->lock);
+		pool->idle[pool->n_idle++] = pg;
+		pthread_mutex_unlock(&pool->lock);
+	}
+	sem_post(&pool->turns);
+}

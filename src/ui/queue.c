@@ -1,0 +1,160 @@
+/*
+ * ui/queue.c - finds a reviewer's next case, and counts what waits.
+ * Nothing is locked or reserved. The SQL function cases_between() defines the order.
+ */
+#include "queue.h"
+
+#include "base/memory.h"
+#include "base/os/clock.h"
+
+#include <pthread.h>
+
+enum { LONG_QUEUE = 2000, FRESH_MS = 2000 };
+static const int64_t TIME_MS_MAX = INT64_C(1) << 45;
+
+/* Counting a long queue takes longer than the rest of a page, so visits share the result. */
+struct tallies {
+	pthread_mutex_t lock;
+	struct buf json; /* empty while the queue is short */
+	int64_t until_mono_ms;
+};
+
+struct tallies *tallies_new(void)
+{
+	struct tallies *tallies = mem_new(struct tallies);
+
+	pthread_mutex_init(&tallies->lock, NULL);
+	buf_init(&tallies->json, PAGE_BYTES_MAX);
+	return tallies;
+}
+
+void tallies_free(struct tallies *tallies)
+{
+	buf_release(&tallies->json);
+	free(tallies);
+}
+
+static bool is_read(const char *reads, struct str language)
+{
+	if (!reads)
+		return true;
+	struct str codes = {reads + 1, strlen(reads) - 2}, code; /* without the braces */
+	while (str_part(&codes, ",", &code)) {
+		if (str_eq(code, language))
+			return true;
+	}
+	return false;
+}
+
+static struct queue_size add_up(const struct json *rows, const char *reads, const char *batch)
+{
+	struct queue_size size = {.n_open = 0};
+
+	for (size_t i = 0; i < json_size(rows); i++) {
+		const struct json *row = json_item(rows, i);
+
+		if (batch && !str_is(ask_text(row, "batch"), batch))
+			continue;
+		if (is_read(reads, ask_text(row, "language"))) {
+			size.n_open += ask_number(row, "n_open");
+			size.n_decided_today += ask_number(row, "n_decided");
+		} else {
+			size.n_foreign += ask_number(row, "n_open");
+		}
+	}
+	return size;
+}
+
+static const struct json *tally(struct visit *v)
+{
+	static const char sql[] =
+		"select coalesce(json_agg(t), '[]') from ("
+		" select batch, language, count(*) as n_open, 0 as n_decided"
+		" from v_case group by 1, 2"
+		" union all select batch, coalesce(language, 'en'), 0, count(*)"
+		" from job where job_no = any(array("
+		"  select job_no from decision d where at >= current_date and not exists ("
+		"   select from revocation r where (r.job_no, r.n) = (d.job_no, d.n))))"
+		" group by 1, 2) t";
+	struct tallies *shared = v->desk->tallies;
+
+	if (v->tally)
+		return v->tally;
+	pthread_mutex_lock(&shared->lock);
+	if (shared->json.n && clock_mono_ms() < shared->until_mono_ms)
+		v->tally = visit_parse(v, buf_view(&shared->json));
+	else /* the others use the old result while we count */
+		shared->until_mono_ms = clock_mono_ms() + FRESH_MS;
+	pthread_mutex_unlock(&shared->lock);
+	if (v->tally)
+		return v->tally;
+
+	v->tally = visit_query(v, sql, NULL, 0);
+	const struct queue_size all = add_up(v->tally, NULL, NULL);
+	pthread_mutex_lock(&shared->lock);
+	buf_clear(&shared->json);
+	if (all.n_open + all.n_decided_today > LONG_QUEUE)
+		json_print(v->tally, &shared->json);
+	pthread_mutex_unlock(&shared->lock);
+	return v->tally;
+}
+
+struct queue_size queue_size(struct visit *v)
+{
+	return add_up(tally(v), v->reads, visit_field(v, "batch"));
+}
+
+int64_t queue_waiting(struct visit *v)
+{
+	return add_up(tally(v), v->reads, NULL).n_open;
+}
+
+const char *queue_next(struct visit *v, const char *after)
+{
+	static const char sql[] = "select to_json(job_no::text) from cases_between($1, $2, $3,"
+				  " coalesce(job_place($1, $4), -1), 1::bigint << 62, 1) as job_no";
+	const struct json *next =
+		visit_ask(v, sql, v->reviewer, v->reads, visit_field(v, "batch"), after);
+
+	if (next)
+		return json_str(next).p;
+	return after ? queue_next(v, NULL) : NULL;
+}
+
+const char *queue_resume(struct visit *v, const char *job_no)
+{
+	static const char sql[] =
+		"select 1 where is_overtaken($1, $2, $3, $4, to_timestamp($5 / 1000.0))";
+	const char *since = visit_number(v, "since", TIME_MS_MAX);
+
+	if (since &&
+	    visit_ask(v, sql, v->reviewer, v->reads, visit_field(v, "batch"), job_no, since))
+		return NULL;
+	return job_no;
+}
+
+const char *queue_position(struct visit *v, const char *job_no)
+{
+	/* Count at most 200 skipped cases, because a link into a long queue can skip very many. */
+	static const char sql[] =
+		"select count(*) from cases_between($1, $2, $3, -1, job_place($1, $4), 200)";
+	const struct json *skipped =
+		visit_ask(v, sql, v->reviewer, v->reads, visit_field(v, "batch"), job_no);
+	const struct queue_size size = queue_size(v);
+	const int64_t n = size.n_decided_today + (skipped ? json_int(skipped) : 0) + 1;
+	const int64_t total = size.n_decided_today + size.n_open;
+
+	return say(v, "{n} of {total}", "n", say_number(v, n), "total",
+		   say_number(v, total > n ? total : n), NULL);
+}
+
+const char *queue_link_after(struct visit *v, const char *job_no)
+{
+	return visit_link(v, visit_link(v, "/", "after", job_no), "batch", visit_field(v, "batch"));
+}
+
+const char *queue_link_to(struct visit *v, const char *job_no)
+{
+	return visit_link(v, arena_printf(v->a, "/case/%s", job_no).p, "batch",
+			  visit_field(v, "batch"));
+}

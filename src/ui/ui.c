@@ -1,0 +1,185 @@
+/*
+ * ui/ui.c - starts the desk, and leads each request to its page.
+ *
+ * A request passes base/server/site.c, access.c, the routes here, visit.c, its page, and last
+ * template.c. The desk starts only if the schema is current and the login has no more rights than a
+ * reviewer or an operator needs.
+ */
+#include "ui/ui.h"
+
+#include "access.h"
+#include "config/profiles.h"
+#include "db/migrate.h"
+#include "files.h"
+#include "pages.h"
+#include "pool.h"
+#include "queue.h"
+
+#define X(name) &name##_page,
+const struct page *const ui_pages[] = {PAGES(X) NULL};
+#undef X
+
+static const struct {
+	const char *path, *type;
+} assets[] = {
+	{.path = "/style.css", .type = "text/css; charset=utf-8"},
+	{.path = "/ui.js", .type = "text/javascript; charset=utf-8"},
+};
+enum { N_ASSETS = sizeof(assets) / sizeof(*assets) };
+
+static const struct site_pair headers[] = {
+	{"Content-Security-Policy",
+	 "default-src 'none'; style-src 'self'; script-src 'self'; connect-src 'self'; "
+	 "img-src data:; form-action 'self'; base-uri 'none'; frame-ancestors 'none'"},
+	{"Cross-Origin-Opener-Policy", "same-origin"},
+	{"Cross-Origin-Resource-Policy", "same-origin"},
+	{"Referrer-Policy", "same-origin"},
+	{"X-Content-Type-Options", "nosniff"},
+	{.name = NULL},
+};
+
+static void admit(void *owner, struct exchange *x)
+{
+	const struct desk *desk = owner;
+	const char *refusal = access_refusal(&desk->setup, x);
+
+	if (refusal)
+		site_refuse(x, HTTP_FORBIDDEN, refusal);
+}
+
+static void not_found(struct visit *v)
+{
+	visit_trouble(v, HTTP_NOT_FOUND, say(v, "There is no such page.", NULL));
+}
+
+static const struct route *find_route(struct str method, struct str path)
+{
+	for (const struct page *const *page = ui_pages; *page; page++) {
+		for (int i = 0; i < PAGE_ROUTES_MAX && (*page)->route[i].path; i++) {
+			const struct route *route = &(*page)->route[i];
+			const bool fits = route->is_prefix ? str_starts(path, route->path)
+							   : str_is(path, route->path);
+
+			if (fits && str_is(method, route->method))
+				return route;
+		}
+	}
+	return NULL;
+}
+
+static void answer(void *owner, struct exchange *x)
+{
+	const struct desk *desk = owner;
+	const struct str path = str_c(x->path);
+	const struct str method = str_c(strcmp(x->method, "HEAD") == 0 ? "GET" : x->method);
+
+	for (int i = 0; i < N_ASSETS; i++) {
+		if (str_is(method, "GET") && str_is(path, assets[i].path)) {
+			x->status = HTTP_OK;
+			x->type = assets[i].type;
+			x->body = ui_file(assets[i].path + 1);
+			x->immutable = true;
+			return;
+		}
+	}
+	const struct route *route = find_route(method, path);
+	visit_run(desk, x, route ? route->handle : not_found);
+}
+
+static void read_files(struct desk *desk)
+{
+	struct digest *digest = digest_begin("draftmill/ui_files/1");
+	uint8_t sha[SHA_BYTES];
+	struct err err;
+
+	for (int i = 0; i < N_ASSETS; i++)
+		digest_bytes(digest, ui_file(assets[i].path + 1));
+	digest_end(digest, sha);
+	desk->version = arena_hex(desk->a, sha, VERSION_BYTES);
+	if (json_read(ui_file("words.json"), &desk->words, &err) != JSON_FINE)
+		BUG("words.json: %s", err.text);
+}
+
+/* A server that people reach must not hold a login that can write the trail. */
+static enum status read_login(struct desk *desk, struct pg *pg, struct err *err)
+{
+	static const char rights_sql[] = "select json_build_object('login', session_user,"
+					 " 'too_strong', has_table_privilege('step', 'insert'),"
+					 " 'reviewer', pg_has_role('draftmill_reviewer', 'usage'),"
+					 " 'operator', pg_has_role('draftmill_operator', 'usage'))";
+	struct json *rights = NULL, *key = NULL;
+	int n;
+	const struct migration *known = migrations(desk->a, &n);
+	enum status status = migrate_check(pg, known, n, err);
+
+	if (status == ST_OK)
+		status = ask(pg, rights_sql, NULL, 0, &rights, err);
+	desk->may_steer = ask_true(rights, "operator");
+	const bool may_decide = desk->may_steer || ask_true(rights, "reviewer");
+	if (status == ST_OK && (!may_decide || ask_true(rights, "too_strong")))
+		status = err_set(
+			err, ST_INVALID,
+			"the login %s is not for the desk; give --database.conninfo with "
+			"user=draftmill_reviewer, or user=draftmill_operator to steer batches",
+			ask_text(rights, "login").p);
+	if (status == ST_OK)
+		status = ask(pg, "select to_json(ui_key())", NULL, 0, &key, err);
+	if (status == ST_OK)
+		desk->key = arena_str(desk->a, json_str(key));
+	json_free(rights);
+	json_free(key);
+	return status;
+}
+
+static enum status start(struct desk *desk, struct err *err)
+{
+	const struct site_setup site = {
+		.listen = desk->setup.listen,
+		.socket_path = desk->setup.socket_path,
+		.headers = headers,
+		.admit = admit,
+		.answer = answer,
+		.owner = desk,
+	};
+
+	if (access_check_setup(&desk->setup, err) != ST_OK)
+		return ST_INVALID;
+	struct pg *pg = pool_take(desk->pool, err);
+	if (!pg)
+		return ST_DOWN;
+	const enum status status = read_login(desk, pg, err);
+	pool_give(desk->pool, pg, status != ST_OK);
+	return status == ST_OK ? site_open(&site, &desk->site, err) : status;
+}
+
+enum status ui_open(const struct ui_setup *setup, struct desk **out, struct err *err)
+{
+	struct arena *a = arena_new();
+	struct desk *desk = arena_array(a, struct desk, 1);
+
+	*desk = (struct desk){.setup = *setup, .a = a, .pool = pool_new(setup->conninfo)};
+	desk->tallies = tallies_new();
+	desk->job_schema = job_schema_read(a);
+	read_files(desk);
+
+	const enum status status = start(desk, err);
+	if (status == ST_OK)
+		*out = desk;
+	else
+		ui_free(desk);
+	return status;
+}
+
+void ui_free(struct desk *desk)
+{
+	site_free(desk->site);
+	pool_free(desk->pool);
+	tallies_free(desk->tallies);
+	json_free(desk->words);
+	arena_free(desk->a);
+}
+
+const char *ui_address(const struct desk *desk)
+{
+	return site_address(desk->site);
+}

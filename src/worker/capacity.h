@@ -1,0 +1,27 @@
+/*
+ * worker/capacity.h - tells how many more jobs fit into a worker's memory, by count and by bytes.
+ */
+#ifndef WORKER_CAPACITY_H
+#define WORKER_CAPACITY_H
+
+#include "cases.h"
+#include "publish.h"
+#include "worker/run/run.h"
+
+/* The parts of a worker that hold memory. All are borrowed. */
+struct holders {
+	const struct settings *settings;
+	const struct runs *runs;
+	const struct cases *cases;
+	const struct publisher *publisher;
+	const struct fleet *fleet;
+};
+
+bool capacity_lacks_bytes(const struct holders *);
+/* If this is false, take no job in, not even to park it or to end it. */
+bool capacity_allows_intake(const struct holders *);
+/* Returns how many orphaned and parked jobs to take over now. */
+int capacity_for_orphans(const struct holders *);
+struct capacity capacity_for_new_jobs(const struct holders *);
+
+#endif

@@ -1,0 +1,32 @@
+/*
+ * worker/offsets.h - tracks the intake offset of each partition: all records below it are settled.
+ *
+ * A record is settled when PostgreSQL has it as a job, a duplicate, a decision or a dead letter.
+ * Records settle in any order. The intake offset never passes one that is still open.
+ */
+#ifndef WORKER_OFFSETS_H
+#define WORKER_OFFSETS_H
+
+#include "base/str.h"
+
+struct offsets;
+
+typedef void offsets_advanced_fn(void *owner, struct str topic, int32_t partition,
+				 int64_t next_offset);
+
+struct offsets *offsets_new(offsets_advanced_fn *, void *owner);
+void offsets_free(struct offsets *);
+
+/* Intake has begun with a record. The offsets of a partition must rise, unless it is read again. */
+void offsets_begin(struct offsets *, struct str topic, int32_t partition, int64_t offset);
+/* The record is settled. An unknown one is ignored; its partition was revoked meanwhile. */
+void offsets_settle(struct offsets *, struct str topic, int32_t partition, int64_t offset);
+/* The consumer has reached the partition's end at @next_offset. This skips offsets without a
+ * record. */
+void offsets_pass(struct offsets *, struct str topic, int32_t partition, int64_t next_offset);
+/* Reports every intake offset again, in case the stored one is lower. */
+void offsets_report_again(struct offsets *);
+/* The partition is revoked. Its next reader gets the open records again. */
+void offsets_drop(struct offsets *, struct str topic, int32_t partition);
+
+#endif

@@ -1,0 +1,201 @@
+/*
+ * worker/preflight.c - checks the database, the broker and the tools, for a worker that starts and
+ * for `draftmill check config`.
+ */
+#include "worker/preflight.h"
+
+#include "base/os/log.h"
+#include "db/migrate.h"
+#include "kafka/producer.h"
+#include "kafka/topics.h"
+#include "loop/row.h"
+#include "worker/sandbox/sandbox.h"
+
+enum { BROKER_TIMEOUT_MS = 5000, TABLE_NAMES_BYTES_MAX = 1000 };
+
+/* ---- the database ---- */
+
+/* $1 lists the trail's tables. Returns the user, the tables on which it lacks a right, and those on
+ * which it has too many. */
+static const char rights_sql[] =
+	"select current_user,"
+	" string_agg(t, ', ') filter (where not (has_table_privilege(q, 'SELECT')"
+	"  and has_table_privilege(q, 'INSERT'))),"
+	" string_agg(t, ', ') filter (where has_table_privilege(q, 'UPDATE, DELETE, TRUNCATE'))"
+	" from unnest(string_to_array($1, ' ')) t, lateral (values ('draftmill.' || t)) v (q)";
+
+static enum status check_rights(struct pg *pg, struct err *err)
+{
+	static const struct table *const trail[] = {
+		&job_table,   &step_table,    &attempt_table, &draft_table, &critique_table,
+		&issue_table, &outcome_table, &outbox_table,  &sent_table,  &dead_letter_table,
+	};
+	struct buf names = BUF(TABLE_NAMES_BYTES_MAX);
+	struct pg_rows *rows;
+
+	for (size_t i = 0; i < sizeof(trail) / sizeof(*trail); i++)
+		buf_printf(&names, "%s%s", i ? " " : "", trail[i]->name);
+	enum status status =
+		pg_query(pg, rights_sql, (const char *const[]){buf_view(&names).p}, 1, &rows, err);
+	buf_release(&names);
+	if (status != ST_OK)
+		return status;
+	struct str user = pg_text(rows, 0, 0), lacking = pg_text(rows, 0, 1),
+		   excess = pg_text(rows, 0, 2);
+	if (lacking.p)
+		status = err_set(
+			err, ST_INVALID,
+			"user %.*s may not read and add to %.*s; connect as draftmill_worker",
+			STR_ARG(user), STR_ARG(lacking));
+	else if (excess.p)
+		status = err_set(err, ST_INVALID,
+				 "user %.*s may change the trail (%.*s), which no auditor will "
+				 "accept; connect as draftmill_worker",
+				 STR_ARG(user), STR_ARG(excess));
+	pg_rows_free(rows);
+	return status;
+}
+
+static enum status check_schema(struct pg *pg, struct err *err)
+{
+	struct arena *a = arena_new();
+	int n;
+	const struct migration *migration = migrations(a, &n);
+	enum status status = migrate_check(pg, migration, n, err);
+
+	arena_free(a);
+	return status;
+}
+
+void preflight_database(const struct settings *settings, struct faults *faults)
+{
+	struct pg *pg = NULL;
+	struct err err;
+
+	if (pg_connect(settings->database_conninfo, "draftmill-check", &pg, &err) != ST_OK)
+		faults_add(faults, "database", "%s; fix database.conninfo", err.text);
+	else if (pg_refuse_pooler(pg, &err) != ST_OK)
+		faults_add(faults, "database.conninfo", "%s", err.text);
+	else if (check_schema(pg, &err) != ST_OK || check_rights(pg, &err) != ST_OK)
+		faults_add(faults, "database", "%s", err.text);
+	pg_free(pg);
+}
+
+static enum status check_database(const struct settings *s, struct err *err)
+{
+	struct pg *pg = NULL;
+	enum status status = pg_connect(s->database_conninfo, "draftmill-start", &pg, err);
+
+	if (status == ST_OK)
+		status = pg_refuse_pooler(pg, err);
+	if (status != ST_OK)
+		err_at(err, "database.conninfo: ");
+	else
+		status = check_schema(pg, err);
+	pg_free(pg);
+	return status;
+}
+
+/* ---- the broker ---- */
+
+void preflight_options(const struct settings *s, struct faults *notes)
+{
+	struct err err;
+
+	for (int i = 0; i < s->n_kafka_option; i++)
+		if (kafka_option_fault(&s->kafka_option[i], &err))
+			faults_add(notes, NULL, "%s", err.text);
+}
+
+static void log_note(void *owner, const struct err *note)
+{
+	log_warn("kafka_fault", L_STR("what", note->text));
+}
+
+void preflight_log(const struct settings *s, struct cluster *cluster)
+{
+	int n;
+	const struct topic_need *need = topics_needed(settings_topics(s), &n);
+	struct topic topic;
+	struct err err;
+
+	preflight_options(s, &(struct faults){.tell = log_note});
+	for (int i = 0; i < n; i++)
+		if (cluster_topic(cluster, need[i].name, &topic, &err) != ST_OK ||
+		    topics_fault(settings_topics(s), &need[i], topic.state, &err))
+			log_error("topic_missing", L_STR("topic", need[i].name),
+				  L_STR("why", err.text));
+}
+
+static enum status check_cluster(const struct settings *s, struct cluster *cluster,
+				 struct faults *faults, struct err *err)
+{
+	int n;
+	const struct topic_need *need = topics_needed(settings_topics(s), &n);
+	struct topic topic;
+
+	for (int i = 0; i < n; i++) {
+		enum status status = cluster_topic(cluster, need[i].name, &topic, err);
+		if (status != ST_OK)
+			return status;
+		if (topics_fault(settings_topics(s), &need[i], topic.state, err))
+			faults_add(faults, "broker", "%s", err->text);
+	}
+	enum status status = cluster_committed(cluster, s->kafka_group, NULL, 0, err);
+	if (status == ST_INVALID)
+		topics_group_fault(settings_topics(s), err);
+	return status;
+}
+
+/* Only a producer refuses producer options that conflict. The cluster's client is a consumer. */
+static enum status check_producer(const struct settings *s, struct err *err)
+{
+	struct reactor *reactor = reactor_new();
+	struct producer *producer = NULL;
+	enum status status = producer_open(reactor, s->kafka_brokers, s->kafka_option,
+					   s->n_kafka_option, NULL, NULL, &producer, err);
+
+	producer_free(producer);
+	reactor_free(reactor);
+	return status;
+}
+
+void preflight_broker(const struct settings *s, struct faults *faults)
+{
+	struct cluster *cluster = NULL;
+	const char *id;
+	struct err err;
+
+	if (cluster_open(s->kafka_brokers, s->kafka_option, s->n_kafka_option, BROKER_TIMEOUT_MS,
+			 &cluster, &err) != ST_OK ||
+	    check_producer(s, &err) != ST_OK || cluster_id(cluster, &id, &err) != ST_OK ||
+	    check_cluster(s, cluster, faults, &err) != ST_OK)
+		faults_add(faults, "broker", "%s", err.text);
+	cluster_close(cluster);
+}
+
+/* ---- tools ---- */
+
+void preflight_tools(const struct settings *s, const struct profiles *profiles,
+		     struct faults *faults)
+{
+	const struct profile *p;
+	struct err err;
+
+	for (int i = 0; (p = profiles_at(profiles, i)); i++)
+		for (int k = 0; k < p->n_tool; k++)
+			if (sandbox_try(s, &p->tool[k], &err) != ST_OK)
+				faults_add(faults, p->tool[k].place, "%s: %s",
+					   profiles_name_at(profiles, i).p, err.text);
+}
+
+enum status preflight_start(const struct settings *s, const struct profiles *profiles,
+			    struct err *err)
+{
+	struct faults faults = {.tell = NULL};
+
+	preflight_tools(s, profiles, &faults);
+	if (faults.n)
+		*err = faults.first;
+	return faults.n ? ST_INVALID : check_database(s, err);
+}

@@ -1,0 +1,35 @@
+/*
+ * worker/publish.h - sends committed rows of the outbox to Kafka, until the broker has them.
+ *
+ * Delivery is at least once. After a crash, the worker that takes a row over sends it again with
+ * the same event id.
+ */
+#ifndef WORKER_PUBLISH_H
+#define WORKER_PUBLISH_H
+
+#include "db/trail.h"
+#include "loop/row.h"
+#include "worker/watch/metrics.h"
+
+struct publisher;
+
+/* Returns false if the lease is in doubt. Then nothing is sent. */
+typedef bool publish_may_fn(void *owner);
+
+/* Returns ST_INVALID if a Kafka option is wrong; *err names it. Free *out in either case. */
+enum status publisher_open(struct reactor *, const struct settings *, struct trail *,
+			   struct metrics *, publish_may_fn *, void *owner, struct publisher **out,
+			   struct err *err) MUST_CHECK;
+/* Drops the events that are not delivered yet. NULL is fine. */
+void publisher_free(struct publisher *);
+
+/* Copies the event and sends it. The last argument is the dead letter whose bytes the event
+ * carries, or NULL for another kind of event. */
+void publisher_add(struct publisher *, const struct outbox_row *,
+		   const struct dead_letter_row *dead_letter);
+
+int publisher_count(const struct publisher *);	  /* the events that are not delivered yet */
+size_t publisher_bytes(const struct publisher *); /* the memory of those events */
+bool publisher_has(const struct publisher *, int64_t job_no, struct str kind);
+
+#endif

@@ -1,0 +1,77 @@
+/*
+ * worker/round.c - makes the next round of a job that a reviewer has sent back. The transaction that
+ * settles the decision stores it, so it is never lost or doubled.
+ */
+#include "round.h"
+
+#include "loop/message.h"
+
+#include <stdlib.h>
+
+/* The member `draft`. It is null if the case had no text: then the generator tries again. */
+static struct str draft_json(struct arena *a, const struct answer *shown)
+{
+	struct buf json = BUF(MESSAGE_BYTES_MAX);
+	struct json_out o = {.buf = &json};
+
+	if (!shown->n_field) {
+		json_put_str(&o, NULL, shown->text);
+		return arena_take(a, &json);
+	}
+	json_open(&o, NULL, '{');
+	for (int i = 0; i < shown->n_field; i++)
+		json_put_pair(&o, shown->field[i].name, field_text(&shown->field[i], shown->text));
+	json_close(&o, '}');
+	return arena_take(a, &json);
+}
+
+/* The member `issues`. Earlier ones stay, because the text may rest on facts that they gave. */
+static struct str issues_json(struct arena *a, struct str message, struct str note)
+{
+	struct buf json = BUF(MESSAGE_BYTES_MAX);
+	struct json_out o = {.buf = &json};
+	const struct json *earlier = NULL;
+	struct message m;
+	struct err unused;
+
+	if (message_read(a, &(struct record){.value = message}, &m, &unused) == DEAD_NONE)
+		earlier = json_get(m.body, "issues");
+	json_open(&o, NULL, '[');
+	for (size_t i = 0; i < json_size(earlier); i++) {
+		json_put_raw(&o, NULL, STR_OF("")); /* only the comma */
+		json_print(json_item(earlier, i), &json);
+	}
+	json_put_str(&o, NULL, note);
+	json_close(&o, ']');
+	json_free(m.doc);
+	return arena_take(a, &json);
+}
+
+struct round round_after(struct arena *a, const struct case_ending *ending, int64_t job_no,
+			 int64_t worker_id)
+{
+	static const char *const members[] = {"draft", "issues", NULL};
+	const struct job_row *parent = ending->job;
+	const struct str values[] = {draft_json(a, &ending->text),
+				     issues_json(a, parent->payload, ending->decision->note)};
+	struct job_row job = *parent;
+	uint8_t key[UUID_BYTES];
+
+	job.job_no = job_no;
+	job.parent_no = parent->job_no;
+	job.round = parent->round + 1;
+	job.brought_draft = ending->text.text.p != NULL;
+	job.payload = message_with_members(a, parent->payload, members, values);
+	job.worker_id = worker_id;
+	job.at_ms = ending->at_ms;
+	arc4random_buf(job.salt, SALT_BYTES);
+	row_seal(&job_table, &job, job.salt, job.seal);
+	row_digest(&job_table, &job, NULL, job.hash);
+
+	job_key(&(struct job){.source = job.source,
+			      .id = job.id,
+			      .revision = job.revision,
+			      .round = (int)job.round},
+		key);
+	return (struct round){.job = job, .key = key_row_of(&job, key)};
+}

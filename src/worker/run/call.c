@@ -1,0 +1,537 @@
+/*
+ * worker/run/call.c - drives a job's open call to a model or a tool, through all its attempts.
+ *
+ * The happy path of an attempt:
+ *
+ *  1. take_slot() waits for money and for a slot of the model's rate limit.
+ *  2. store_intent() commits a row that announces the request. Usually the step before has carried
+ *     the intent, and these two stages are skipped.
+ *  3. send_call() sends the request, or starts the tool in its sandbox.
+ *  4. attempt_ended() books the cost and feeds the reply to the loop.
+ *
+ * The ways to fail:
+ *
+ *  - The lease, the key or the money ends while the intent is being stored. A row withdraws the
+ *    intent.
+ *  - The attempt fails. A row closes the intent, and a probe may ask who is at fault (health.c). If
+ *    the job is, the loop gets the failure after ATTEMPTS_MAX attempts. If the model is, the
+ *    attempt's time does not count, and the job tries again or is parked.
+ *  - The worker dies. Whoever takes the job over charges an open intent, because the call may have
+ *    been sent. That is why an intent is stored only when its call can be sent at once.
+ */
+#include "private.h"
+
+#include "base/os/clock.h"
+#include "base/os/failpoint.h"
+#include "base/os/log.h"
+#include "llm/probe.h"
+#include "loop/cost.h"
+#include "loop/tool.h"
+#include "worker/sandbox/sandbox.h"
+
+#include <stdlib.h>
+#include <sys/param.h>
+
+/* ---- money ---- */
+
+struct bill run_bill(const struct run *r, const struct call *call)
+{
+	struct bill bill = {.batch = r->job->batch};
+
+	if (call->role != ROLE_TOOL)
+		bill.micro_usd = cost_bound_micro_usd(call->model, call->prompt_bytes,
+						      call->max_output_tokens, clock_unix_ms());
+	return bill;
+}
+
+bool run_park_at_cap(struct run *r, const struct call *call)
+{
+	const struct refusal refusal = spend_refuses(r->runs->config.spend, run_bill(r, call));
+
+	if (refusal.reason)
+		run_park(r, refusal.reason, refusal.key, call_pause_ms(r->call));
+	return refusal.reason != NULL;
+}
+
+/* Books the attempt that this reply ends. An unknown cost is booked at its upper bound. */
+static void pay(struct run *r, const struct call *call, const struct reply *reply)
+{
+	const int64_t cost = cost_reply_micro_usd(loop_history(r->loop)->profile, call->model,
+						  reply, clock_unix_ms());
+
+	if (!reply_maybe_billed(reply->class))
+		spend_settle(&r->reservation, cost > 0 ? cost : 0);
+	else if (cost >= 0 && reply_is_answer(reply->class))
+		spend_settle(&r->reservation, cost);
+	else
+		spend_drop(&r->reservation);
+}
+
+/* ---- sending ---- */
+
+static client_done attempt_ended;
+
+static void set_on_wire(struct run *r, bool is_on_wire)
+{
+	r->active_ms = run_active_ms(r);
+	r->active_since_mono_ms = clock_mono_ms();
+	r->is_on_wire = is_on_wire;
+	r->call->service->n_on_wire[r->call->call.role] += is_on_wire ? 1 : -1;
+}
+
+static void post(struct run_call *c, int64_t timeout_ms)
+{
+	struct run *r = c->run;
+	struct prompt p = PROMPT;
+	struct buf body = BUF(REQUEST_BYTES_MAX);
+
+	loop_prompt(r->loop, &c->call, &p);
+	c->call.model->wire->request(c->call.model, &p, c->call.max_output_tokens, &body);
+	prompt_release(&p);
+	c->key_no = credential_put(c->service->credential, &c->service->endpoint);
+	c->transfer = client_post(r->runs->config.client, &c->service->endpoint, &body, timeout_ms,
+				  attempt_ended, c);
+}
+
+/* A tool's reply is its output, or the reason why it failed. A tool that could not be started is
+ * tried again, like a model that cannot be reached. */
+static void tool_ended(void *owner, enum status status, struct str output, const struct err *why)
+{
+	struct run_call *c = owner;
+	const struct http_reply answer = {.body = status == ST_OK ? output : str_c(why->text),
+					  .whole = status == ST_OK};
+
+	c->child = NULL;
+	attempt_ended(c, status == ST_DOWN ? SENT_NOTHING : SENT_WHOLE, &answer,
+		      clock_mono_ms() - c->run_mono_ms, why ? why->text : "");
+}
+
+static void start_tool(struct run_call *c, int64_t timeout_ms)
+{
+	struct run *r = c->run;
+
+	if (!c->how.argv)
+		sandbox_how(r->arena, r->runs->config.settings, tool_of(c->call.model), &c->how);
+	c->how.input = loop_history(r->loop)->draft[c->call.draft_no].text;
+	c->how.limit_ms = timeout_ms;
+	c->run_mono_ms = clock_mono_ms();
+	c->child = child_start(r->runs->config.reactor, &c->how, tool_ended, c);
+}
+
+static void begin_attempt(struct run_call *c)
+{
+	struct run *r = c->run;
+	const int64_t left_ms = c->call.end_ms - run_active_ms(r);
+	int64_t timeout_ms = MAX(MIN(left_ms, c->call.timeout_ms), 1);
+
+	if (c->call.model->tier == TIER_FLEX)
+		timeout_ms = model_timeout_ms(c->call.model);
+	c->in_flight = true;
+	set_on_wire(r, true);
+	c->active_before_ms = r->active_ms;
+	if (model_is_tool(c->call.model))
+		start_tool(c, timeout_ms);
+	else
+		post(c, timeout_ms);
+}
+
+static void call_later(struct run_call *c, reactor_fn *fn, int64_t delay_ms)
+{
+	timer_close(c->timer);
+	c->timer = timer_new(c->run->runs->config.reactor, fn, c);
+	timer_start(c->timer, delay_ms, 0);
+}
+
+bool call_may_send(struct runs *runs, const struct service *service)
+{
+	return !runs->stopping && trail_is_up(runs->config.trail) &&
+	       runs->config.hooks->may_act(runs->config.owner) &&
+	       (service == &runs->tools || credential_ready(service->credential));
+}
+
+/* ---- rows of the table attempt ---- */
+
+static void attempt_stored(void *owner, enum stored how, const struct stored_why *why)
+{
+	struct run_call *c = owner;
+	struct run *r = c->run;
+
+	r->storing = false;
+	if (how == STORED_REFUSED) {
+		log_error("attempt_refused", L_INT("job_no", r->job_no),
+			  L_STR("sqlstate", why->sqlstate), L_STR("text", why->text));
+		r->stop = STOP_poison;
+	} else {
+		fold_add(&r->chain.attempts, &attempt_table, &c->attempt);
+	}
+	if (run_is_stopped(r))
+		run_heed_stop(r);
+	else
+		c->when_stored(c);
+}
+
+static struct attempt_row attempt_of(const char *why)
+{
+	return (struct attempt_row){
+		.why = str_c(why), .http_status = ROW_NULL, .latency_ms = ROW_NULL};
+}
+
+static void store_attempt(struct run_call *c, struct attempt_row row, reactor_fn *when_stored)
+{
+	struct run *r = c->run;
+
+	if (r->storing)
+		BUG("a write while another is unanswered: the loop opens one call at a time");
+	row.job_no = r->job_no;
+	row.step_no = r->out.step_no + 1;
+	row.call_no = c->call.no;
+	row.attempt_no = ++r->tried.attempt_no;
+	row.worker_id = trail_worker_id(r->runs->config.trail);
+	row.at_ms = clock_unix_ms();
+	row_seal(&attempt_table, &row, r->job->salt, row.seal);
+	c->attempt = row;
+	c->when_stored = when_stored;
+	r->storing = true;
+	trail_attempt(r->runs->config.trail, &c->attempt, attempt_stored, c);
+}
+
+static reactor_fn store_intent, take_slot;
+
+/* Makes the call wait if its bill does not fit. It waits without a slot, because other batches may
+ * have money. A job that has begun goes first, so that the money buys finished texts. */
+static bool waits_for_money(struct run_call *c)
+{
+	struct run *r = c->run;
+	const struct bill bill = run_bill(r, &c->call);
+
+	if (spend_fits(r->runs->config.spend, bill))
+		return false;
+	if (c->has_slot)
+		limit_return(c->service->limit, c->call.reserve_tokens);
+	c->has_slot = false;
+	lane_count_slot(r, false);
+	spend_wait(r->runs->config.spend, bill, c->call.no > 0, &r->reservation, take_slot, c);
+	return true;
+}
+
+/* The intent is stored. The lease, the key or the money may have ended during that commit. */
+static void send_call(void *owner)
+{
+	struct run_call *c = owner;
+
+	if (run_may_call(c->run) && call_may_send(c->run->runs, c->service) &&
+	    spend_start(c->run->runs->config.spend, &c->run->reservation)) {
+		begin_attempt(c);
+		return;
+	}
+	spend_drop(&c->run->reservation);
+	store_attempt(c, attempt_of(ATTEMPT_WITHDRAWN), store_intent);
+}
+
+static void store_intent(void *owner)
+{
+	struct run_call *c = owner;
+
+	if (run_hold_back(c->run))
+		return;
+	if (!call_may_send(c->run->runs, c->service)) {
+		call_later(c, store_intent, ASK_AGAIN_MS);
+	} else if (!waits_for_money(c)) {
+		spend_reserve(c->run->runs->config.spend, run_bill(c->run, &c->call),
+			      &c->run->reservation);
+		store_attempt(c, attempt_of(ATTEMPT_INTENT), send_call);
+	}
+}
+
+int64_t call_pause_ms(const struct run_call *c)
+{
+	const int64_t left_ms = c ? c->again_mono_ms - clock_mono_ms() : 0;
+
+	return left_ms > 0 ? left_ms : 0;
+}
+
+/* Parks the job if its batch, a cap or its model holds it back. If it returns true, the call is
+ * dropped. */
+static bool park_if_held(struct run_call *c)
+{
+	struct run *r = c->run;
+
+	if (run_hold_back(r) || run_park_at_cap(r, &c->call))
+		return true;
+	if (health_is_sound(r, c->service, &c->call))
+		return false;
+	const struct str key = health_admit(r, &c->call);
+	if (key.p)
+		run_park(r, PARKED_FOR_MODEL, key, call_pause_ms(c));
+	return key.p != NULL;
+}
+
+static void on_slot(void *owner)
+{
+	struct run_call *c = owner;
+
+	c->wait = NULL;
+	if (!run_may_grow(c->run)) { /* a job that may grow needs the slot */
+		limit_return(c->service->limit, c->call.reserve_tokens);
+		call_later(c, take_slot, ASK_AGAIN_MS);
+		return;
+	}
+	c->has_slot = true;
+	lane_count_slot(c->run, true);
+	if (park_if_held(c))
+		return;
+	metrics_observe(c->run->runs->config.metrics, stage_seconds,
+			clock_mono_ms() - c->asked_mono_ms, STAGE_slot);
+	store_intent(c);
+}
+
+static void take_slot(void *owner)
+{
+	struct run_call *c = owner;
+
+	if (c->run->runs->stopping || park_if_held(c) || waits_for_money(c))
+		return;
+	c->asked_mono_ms = clock_mono_ms();
+	if (run_may_grow(c->run))
+		c->wait = limit_wait(c->service->limit, lane_party(c->run), c->call.reserve_tokens,
+				     on_slot, c);
+	else
+		call_later(c, take_slot, ASK_AGAIN_MS);
+}
+
+void call_begin(struct run *r, const struct call *call, bool has_slot)
+{
+	struct run_call *c = arena_alloc(r->arena, sizeof(*c));
+
+	r->call = c;
+	*c = (struct run_call){.run = r,
+			       .call = *call,
+			       .service = service_of(r->runs, call->model),
+			       .has_slot = has_slot};
+	if (has_slot) {
+		lane_count_slot(r, true);
+		metrics_observe(r->runs->config.metrics, stage_seconds, 0, STAGE_slot);
+		send_call(c);
+	} else {
+		take_slot(c);
+	}
+}
+
+void call_drop(struct run *r)
+{
+	struct run_call *c = r->call;
+
+	spend_drop(&r->reservation);
+	if (!c)
+		return;
+	limit_cancel(c->wait);
+	timer_close(c->timer);
+	client_drop(c->transfer);
+	child_cancel(c->child);
+	if (c->transfer || c->child)
+		set_on_wire(r, false);
+	if (c->has_slot)
+		limit_return(c->service->limit, c->in_flight ? 0 : c->call.reserve_tokens);
+	lane_count_slot(r, false);
+	r->call = NULL;
+}
+
+/* ---- after an attempt ---- */
+
+/* Gives the loop the answer, or the last failure. */
+static void feed(struct run_call *c)
+{
+	struct run *r = c->run;
+
+	r->tried = (struct tried){0};
+	r->is_trial = false;
+	call_drop(r);
+	run_feed(r, &c->last);
+}
+
+/* Tries again after the call's pause, if the job's caps allow it. */
+static void retry(struct run_call *c)
+{
+	struct run *r = c->run;
+
+	if (loop_may_retry(r->loop, c->n_maybe_billed, r->active_ms) != STOP_NONE)
+		feed(c);
+	else if (call_pause_ms(c) > LONG_WAIT_MS)
+		run_park(r, PARKED_FOR_RETRY, STR_OF(PARKED_FOR_RETRY), call_pause_ms(c));
+	else
+		call_later(c, take_slot, call_pause_ms(c));
+}
+
+/* Tries again without charging the failed attempt's time to the job. */
+static void retry_without_charge(struct run_call *c)
+{
+	c->run->active_ms = c->last.active_ms = c->active_before_ms;
+	retry(c);
+}
+
+static void heed_health(struct run_call *c)
+{
+	if (park_if_held(c) || !c->probe_no)
+		return;
+	const enum culprit culprit = health_culprit(c);
+	if (culprit == CULPRIT_UNKNOWN)
+		return;
+	c->probe_no = 0;
+	if (culprit == CULPRIT_MODEL || c->run->is_trial ||
+	    !retry_may_be_own_fault(c->last.reply.class))
+		retry_without_charge(c);
+	else if (++c->n_own_faults < ATTEMPTS_MAX)
+		retry(c);
+	else
+		feed(c);
+}
+
+void calls_heed_health(struct runs *runs)
+{
+	struct run *r;
+
+	LIST_FOREACH(r, &runs->all, link)
+		if (r->call && !r->call->has_slot && !r->storing)
+			heed_health(r->call);
+}
+
+static void failure_stored(void *owner)
+{
+	struct run_call *c = owner;
+	struct run *r = c->run;
+	const struct reply *reply = &c->last.reply;
+	const bool is_tool = c->call.role == ROLE_TOOL;
+
+	if (is_tool && reply->class != REPLY_unsent) {
+		feed(c);
+	} else if (wire_flex_is_full(c->call.model, reply->class)) {
+		run_park(r, PARKED_FOR_FLEX, STR_OF(PARKED_FOR_FLEX),
+			 retry_flex_wait_ms(++r->tried.n_overloads, reply->retry_after_ms,
+					    arc4random()));
+	} else if (is_tool || c->has_new_key || !retry_wants_probe(reply, r->tried.n_failed)) {
+		retry_without_charge(c);
+	} else {
+		/* A long Retry-After may be meant for this request alone. The probe finds out. */
+		const bool waits =
+			reply->retry_after_ms > 0 && reply->retry_after_ms <= LONG_WAIT_MS;
+		c->probe_no = health_ask_probe(c, waits ? reply->retry_after_ms : 0);
+		heed_health(c);
+	}
+}
+
+/* The log gets the provider's words only where they cannot quote a text or a key. */
+static void report_failure(const struct run_call *c, const struct reply *reply, int status)
+{
+	const struct runs_config *config = &c->run->runs->config;
+	const bool is_harmless = status == 0 || status == HTTP_NOT_FOUND;
+
+	if (config->hooks->attempt_failed && !c->has_new_key)
+		config->hooks->attempt_failed(config->owner, c->call.model, reply, status);
+	else if (!wire_flex_is_full(c->call.model, reply->class))
+		log_warn("call_failed", L_INT("job_no", c->run->job_no),
+			 L_INT("call_no", c->call.no), L_STRN("model", c->call.model->id),
+			 L_STR("class", reply_class_names[reply->class]),
+			 L_INT("http_status", status),
+			 L_STRN("detail", is_harmless ? reply->detail : str_c(NULL)));
+}
+
+/* Counts the failure, and stores the row that closes the attempt's intent. */
+static void failed(struct run_call *c)
+{
+	struct run *r = c->run;
+	const struct reply *reply = &c->last.reply;
+	const int status = c->last.http.status;
+	const bool is_suspect = retry_may_be_own_fault(reply->class);
+	struct attempt_row failure = attempt_of(reply_class_names[reply->class]);
+
+	c->has_new_key = status == HTTP_UNAUTHORIZED &&
+			 credential_refused(c->service->credential, c->key_no);
+	report_failure(c, reply, status);
+	r->tried.n_failed++;
+	if (is_suspect && !r->tried.suspect_since_ms)
+		r->tried.suspect_since_ms = c->last.at_ms;
+	if (is_suspect && c->call.role != ROLE_TOOL)
+		health_failed(c, reply, status);
+	r->is_trial = false;
+
+	/* A job's three attempts are counted in memory, so the waits between them must be short. */
+	const int64_t wait_ms = retry_wait_ms(is_suspect ? c->n_own_faults + 1 : r->tried.n_failed,
+					      reply->retry_after_ms, arc4random());
+	c->again_mono_ms = clock_mono_ms() + (is_suspect ? MIN(wait_ms, LONG_WAIT_MS) : wait_ms);
+	if (r->stop == STOP_NONE && run_has_expired(r, c->last.at_ms + reply->retry_after_ms))
+		r->stop = STOP_expired;
+
+	failure.http_status = status ? status : ROW_NULL;
+	failure.latency_ms = c->last.latency_ms;
+	if (reply->detail.p)
+		failure.detail = str_cut(reply->detail, FAILURE_DETAIL_BYTES);
+	store_attempt(c, failure, failure_stored);
+}
+
+/* It warns only once, because every reply of an alias names another model. */
+static void warn_of_other_model(struct service *s, const struct reply *reply)
+{
+	if (s->told_other || !reply->model.n || model_is(s->model, reply->model))
+		return;
+	s->told_other = true;
+	log_warn("other_model", L_STRN("asked", s->model->id), L_STRN("answered", reply->model));
+}
+
+_Static_assert(STAGE_critic - STAGE_generator == ROLE_CRITIC - ROLE_GENERATOR &&
+		       STAGE_refiner - STAGE_generator == ROLE_REFINER - ROLE_GENERATOR &&
+		       STAGE_tool - STAGE_generator == ROLE_TOOL - ROLE_GENERATOR,
+	       "the roles' stages are in their order");
+
+static void count_attempt(const struct run_call *c, enum reply_class class, int64_t latency_ms)
+{
+	struct metrics *m = c->run->runs->config.metrics;
+
+	metrics_add(m, calls_total, 1, metrics_model(m, c->call.model), c->call.role, class);
+	metrics_observe(m, stage_seconds, latency_ms, STAGE_generator + (int)c->call.role);
+}
+
+static void attempt_ended(void *owner, enum sent sent, const struct http_reply *http,
+			  int64_t latency_ms, const char *why)
+{
+	struct run_call *c = owner;
+	struct run *r = c->run;
+
+	c->transfer = NULL;
+	c->has_slot = c->in_flight = false;
+	lane_count_slot(r, false);
+	set_on_wire(r, false);
+	run_begin_processing(r);
+	failpoint("reply", r->job->id);
+	const struct reply reply =
+		client_read_reply(r->arena, c->call.model, c->service->credential,
+				  &c->service->endpoint, sent, http, why);
+	run_end_processing(r);
+	limit_give(c->service->limit, c->call.reserve_tokens, &reply);
+	pay(r, &c->call, &reply);
+	count_attempt(c, reply.class, latency_ms);
+
+	const bool is_answer = reply_is_answer(reply.class);
+	c->n_maybe_billed += !is_answer && reply_maybe_billed(reply.class);
+	c->last = (struct fact){.type = is_answer ? FACT_replied : FACT_call_failed,
+				.at_ms = clock_unix_ms(),
+				.active_ms = r->active_ms,
+				.call_no = c->call.no,
+				.reply = reply,
+				.latency_ms = latency_ms,
+				.n_maybe_billed = c->n_maybe_billed};
+	if (sent == SENT_WHOLE) { /* the bytes are kept until a step has stored them */
+		buf_clear(&r->reply);
+		buf_str(&r->reply, http->body);
+		c->last.http = (struct http_reply){http->status, arena_str(r->arena, http->headers),
+						   buf_view(&r->reply), http->whole};
+	}
+	if (!is_answer) {
+		run_weigh(r);
+		failed(c);
+		return;
+	}
+	warn_of_other_model(c->service, &reply);
+	if (c->call.role != ROLE_TOOL)
+		health_answered(c);
+	feed(c);
+}

@@ -1,0 +1,552 @@
+/*
+ * worker/run/health.c - finds out whether a model is at fault, and holds its jobs back while it is.
+ * Each worker finds this out for itself.
+ *
+ * A model is at fault in one of two ways:
+ *
+ *  - It does not answer a probe. All calls with the same parameters share one `struct route` and
+ *    its probes. The probe is repeated until it is answered. No job pays for that.
+ *  - It answers probes, but ten jobs have failed in a row: a `struct streak`. Only a real answer
+ *    ends that, so now and then one job is sent as a trial.
+ *
+ * Jobs are parked under the key of their route. The worker passes by the parked jobs whose keys
+ * runs_held() lists.
+ */
+#include "private.h"
+
+#include "base/os/clock.h"
+#include "base/os/log.h"
+#include "base/os/speedup.h"
+#include "llm/probe.h"
+#include "loop/cap.h"
+
+#include <sys/param.h>
+
+enum {
+	STREAK_JOBS = 10,
+	PROBE_BURST = 10,	  /* a route may send so many probes without a pause */
+	PROBE_EVERY_MS = 10000,	  /* after those, it sends one in this time */
+	PAUSE_MAX_MS = 60 * 1000, /* between probes, and between trials of untried jobs */
+	REPEAT_PAUSE_MAX_MS = 15 * 60 * 1000, /* between trials of jobs that have failed before */
+	RETRY_AFTER_MAX_MS = 60 * 60 * 1000,
+	IDLE_MS = 60 * 1000, /* a sound route is forgotten after this idle time */
+	KEY_SHA_BYTES = 4,
+	BATCH_BYTES_MAX = 4096,
+	/* So many probes must fail in a row before a route is down. See n_probes_for_proof(). */
+	BILLED_PROBES = 2,
+	UNBILLED_PROBES = 3,
+	RATE_LIMITED_PROBES = 6,
+};
+
+struct route {
+	LIST_ENTRY(route) link;
+	struct runs *runs;
+	struct arena *arena;
+	struct service *service;
+	uint8_t profile_sha[SHA_BYTES];
+	enum want want;
+	int64_t cap_class;
+	struct probe probe;
+	struct str key[N_TRIAL_KINDS]; /* of its parked jobs */
+
+	/* Probes are numbered from 1. A failure is judged by a probe that was sent after it. */
+	int64_t sent_no, wanted_no, answered_no, failed_no;
+	int n_failed; /* in a row */
+	bool is_down;
+	int64_t paced_mono_ms, used_mono_ms;
+
+	/* The batch of the last job that needed a probe. It is empty if that job had none. */
+	struct buf payer;
+	/* That batch has reached its budget, so the probe waits for another job. */
+	bool lacks_payer;
+
+	/* The probe under way waits for its time, its slot, its money, and then for its reply. */
+	struct reservation reservation;
+	bool has_slot;
+	struct timer *timer;
+	struct limit_wait *wait;
+	struct transfer *transfer;
+	int key_no; /* which key of the credential it carries */
+};
+
+static reactor_fn queue_probe;
+
+/* ---- routes ---- */
+
+/* Caps differ from job to job. Those up to the same power of two share a route, and its probe has
+ * the highest one that failed. A cap over the usual one never shares a route with it, so a server
+ * that refuses one long call does not stop the other jobs. */
+static int64_t cap_class_of(const struct run *r, const struct call *call)
+{
+	const int64_t usual =
+		call->role == ROLE_TOOL ? 0 : cap_first(r->profile, call->role, call->model);
+	int64_t tokens = 1;
+
+	while (tokens < call->max_output_tokens)
+		tokens *= 2;
+	return call->max_output_tokens <= usual && usual < tokens ? usual : tokens;
+}
+
+static void write_probe(struct route *route, const struct run *r, const struct call *call)
+{
+	route->probe = probe_of(route->arena, r->profile, call);
+	route->probe.model = runs_model_today(r->runs, call->model); /* it outlives the job */
+}
+
+static struct route *route_find(const struct run *r, const struct service *service,
+				const struct call *call)
+{
+	struct route *route;
+
+	LIST_FOREACH(route, &r->runs->routes, link)
+		if (route->service == service && route->probe.role == call->role &&
+		    route->want == call->want && route->cap_class == cap_class_of(r, call) &&
+		    memcmp(route->profile_sha, r->profile->sha, SHA_BYTES) == 0)
+			return route;
+	return NULL;
+}
+
+/* Makes the route if it is new. */
+static struct route *route_of(const struct run *r, struct service *service, const struct call *call)
+{
+	struct route *route = route_find(r, service, call);
+
+	if (route)
+		return route;
+	struct runs *runs = r->runs;
+	struct arena *a = arena_new();
+	route = arena_alloc(a, sizeof(*route));
+	*route = (struct route){.runs = runs,
+				.arena = a,
+				.service = service,
+				.want = call->want,
+				.payer = BUF(BATCH_BYTES_MAX),
+				.cap_class = cap_class_of(r, call),
+				.timer = timer_new(runs->config.reactor, queue_probe, route)};
+	write_probe(route, r, call);
+	memcpy(route->profile_sha, r->profile->sha, SHA_BYTES);
+	route->key[TRIAL_UNTRIED] = arena_printf(
+		a, "%.*s/%s/%s/%lld/%s", STR_ARG(call->model->name), role_names[call->role],
+		want_names[call->want], (long long)route->cap_class,
+		arena_hex(a, route->profile_sha, KEY_SHA_BYTES).p);
+	route->key[TRIAL_REPEAT] = arena_printf(a, "%s/failed", route->key[TRIAL_UNTRIED].p);
+	LIST_INSERT_HEAD(&runs->routes, route, link);
+	return route;
+}
+
+static void route_free(struct route *route)
+{
+	timer_close(route->timer);
+	limit_cancel(route->wait);
+	client_drop(route->transfer);
+	spend_drop(&route->reservation);
+	buf_release(&route->payer);
+	if (route->has_slot)
+		limit_return(route->service->limit, 0);
+	LIST_REMOVE(route, link);
+	arena_free(route->arena);
+}
+
+static struct streak *streak_of(const struct route *route)
+{
+	return &route->service->streak[route->probe.role];
+}
+
+static bool is_probing(const struct route *route)
+{
+	return route->wanted_no > route->answered_no;
+}
+
+static bool is_long(const struct streak *streak)
+{
+	return streak->n_jobs >= STREAK_JOBS;
+}
+
+/* ---- the alarm: one for a model, however many of its routes fail ---- */
+
+static void raise_alarm(const struct route *route, const char *why, enum reply_class class,
+			int http_status, struct str detail)
+{
+	const struct runs_config *config = &route->runs->config;
+	const struct model *model = route->probe.model;
+
+	if (route->service->is_at_fault)
+		return;
+	route->service->is_at_fault = true;
+	struct arena *a = arena_new();
+	const struct str setting = probe_setting(a, &route->probe, class, http_status);
+	const bool is_key = class == REPLY_credentials || http_status == HTTP_FORBIDDEN;
+	(void)err_set(&route->service->alarm, ST_DOWN, "%s: %.*s (%s); check %s",
+		      is_key ? "key refused" : "model down", STR_ARG(model->name),
+		      reply_class_names[class], setting.p);
+	if (config->hooks->model_at_fault)
+		config->hooks->model_at_fault(config->owner, model, class, setting);
+	else
+		log_error("model_at_fault", L_STRN("model", model->name), L_STRN("id", model->id),
+			  L_STRN("provider", model->provider),
+			  L_STR("role", role_names[route->probe.role]), L_STR("why", why),
+			  L_STR("class", reply_class_names[class]),
+			  L_INT("http_status", http_status), L_STRN("provider_says", detail),
+			  L_STRN("setting", setting));
+	arena_free(a);
+}
+
+static void end_alarm_if_sound(struct runs *runs, struct service *service)
+{
+	const struct route *route;
+
+	if (!service->is_at_fault)
+		return;
+	LIST_FOREACH(route, &runs->routes, link)
+		if (route->service == service && (route->is_down || is_long(streak_of(route))))
+			return;
+	service->is_at_fault = false;
+	limit_start_slowly(service->limit);
+	log_info("model_recovered", L_STRN("model", service->model->name));
+}
+
+void runs_alarms(const struct runs *runs, struct buf *lines)
+{
+	const struct service *service;
+
+	TAILQ_FOREACH(service, &runs->services, link)
+		if (service->is_at_fault)
+			buf_printf(lines, "%s\n", service->alarm.text);
+}
+
+/* ---- probes ---- */
+
+static void set_payer(struct route *route, const struct run *r)
+{
+	buf_clear(&route->payer);
+	buf_str(&route->payer, r->job->batch);
+	if (route->lacks_payer)
+		timer_start(route->timer, 0, 0);
+	route->lacks_payer = false;
+}
+
+static struct bill bill_of(const struct route *route)
+{
+	return (struct bill){.batch = route->payer.n ? buf_view(&route->payer) : str_c(NULL),
+			     .micro_usd = probe_bound_micro_usd(&route->probe)};
+}
+
+/* Sends the next probe after @delay_ms, or later if the route has used up its burst. */
+static void plan_probe(struct route *route, int64_t delay_ms)
+{
+	const int64_t now_ms = clock_mono_ms(), every_ms = speedup_ms(PROBE_EVERY_MS);
+
+	if (route->paced_mono_ms < now_ms)
+		route->paced_mono_ms = now_ms;
+	route->paced_mono_ms += every_ms;
+	const int64_t paced_ms = route->paced_mono_ms - PROBE_BURST * every_ms - now_ms;
+	timer_start(route->timer, MAX(paced_ms, delay_ms), 0);
+}
+
+static int64_t want_probe(struct route *route, int64_t delay_ms)
+{
+	if (!is_probing(route))
+		plan_probe(route, delay_ms);
+	route->wanted_no = route->sent_no + 1;
+	return route->wanted_no;
+}
+
+static void probe_answered(struct route *route)
+{
+	struct streak *streak = streak_of(route);
+
+	route->answered_no = route->sent_no;
+	route->used_mono_ms = clock_mono_ms();
+	route->n_failed = 0;
+	if (route->is_down) {
+		route->is_down = false;
+		*streak = (struct streak){0}; /* the outage explains those failures */
+		end_alarm_if_sound(route->runs, route->service);
+	} else if (streak->trial_has_failed) {
+		raise_alarm(route, "ten jobs failed in a row; `draftmill show JOB` has each reply",
+			    streak->class, streak->http_status,
+			    (struct str){streak->detail, streak->n_detail_bytes});
+	}
+	if (is_probing(route))
+		plan_probe(route, 0);
+}
+
+/* A sound model drops a request now and then, and a busy one limits its rate. */
+static int n_probes_for_proof(const struct reply *reply)
+{
+	if (reply->class == REPLY_rejected || reply->class == REPLY_credentials ||
+	    reply->retry_after_ms > LONG_WAIT_MS)
+		return 1;
+	if (reply->class == REPLY_rate_limited)
+		return RATE_LIMITED_PROBES;
+	return reply_maybe_billed(reply->class) ? BILLED_PROBES : UNBILLED_PROBES;
+}
+
+static void probe_failed(struct route *route, const struct reply *reply, int http_status)
+{
+	int64_t pause_ms = retry_pause_ms(++route->n_failed, reply->class, PAUSE_MAX_MS);
+
+	if (reply->class != REPLY_rate_limited)
+		route->failed_no = route->sent_no;
+	if (route->n_failed >= n_probes_for_proof(reply)) {
+		route->is_down = true;
+		raise_alarm(route, "it does not answer a probe", reply->class, http_status,
+			    reply->detail);
+	}
+	pause_ms = MAX(pause_ms, reply->retry_after_ms);
+	plan_probe(route, MIN(pause_ms, RETRY_AFTER_MAX_MS));
+}
+
+static void probe_ended(void *owner, enum sent sent, const struct http_reply *http,
+			int64_t latency_ms, const char *why)
+{
+	struct route *route = owner;
+	const struct probe *probe = &route->probe;
+	struct service *service = route->service;
+	struct metrics *metrics = route->runs->config.metrics;
+	struct arena *a = arena_new();
+	const int http_status = sent == SENT_WHOLE ? http->status : 0;
+	const struct reply reply = client_read_reply(a, probe->model, service->credential,
+						     &service->endpoint, sent, http, why);
+	const int64_t cost = probe_cost_micro_usd(probe, &reply);
+
+	route->transfer = NULL;
+	route->has_slot = false;
+	spend_settle(&route->reservation, cost);
+	limit_give(service->limit, probe->reserve_tokens, &reply);
+	metrics_add(metrics, probes_total, 1, metrics_model(metrics, probe->model), reply.class);
+	metrics_add(metrics, probe_cost_usd_total, cost, metrics_model(metrics, probe->model));
+	log_info("probe", L_STRN("model", probe->model->name),
+		 L_STR("role", role_names[probe->role]),
+		 L_STR("class", reply_class_names[reply.class]), L_INT("http_status", http_status),
+		 L_STRN("provider_says", reply.detail), L_INT("cost_micro_usd", cost));
+	/* A full flex tier is not at fault, and proves nothing against a job. */
+	const bool has_no_room = wire_flex_is_full(probe->model, reply.class);
+	if (has_no_room)
+		route->failed_no = route->sent_no;
+	if (reply_is_answer(reply.class) || has_no_room)
+		probe_answered(route);
+	else if (http_status == HTTP_UNAUTHORIZED &&
+		 credential_refused(service->credential, route->key_no))
+		plan_probe(route, 0); /* with the new key */
+	else
+		probe_failed(route, &reply, http_status);
+	arena_free(a);
+	calls_heed_health(route->runs);
+}
+
+static void put_probe_off(struct route *route)
+{
+	spend_drop(&route->reservation);
+	route->has_slot = false;
+	limit_return(route->service->limit, route->probe.reserve_tokens);
+	timer_start(route->timer, ASK_AGAIN_MS, 0);
+}
+
+static void send_probe(void *owner)
+{
+	struct route *route = owner;
+	struct service *service = route->service;
+	const bool has_grown = bill_of(route).micro_usd > route->reservation.micro_usd;
+
+	if (has_grown || !call_may_send(route->runs, service) ||
+	    !spend_start(route->runs->config.spend, &route->reservation)) {
+		put_probe_off(route);
+		return;
+	}
+	route->sent_no++;
+	route->key_no = credential_put(service->credential, &service->endpoint);
+	route->transfer = probe_post(&route->probe, route->runs->config.client, &service->endpoint,
+				     probe_ended, route);
+}
+
+static void reserve_probe(void *owner)
+{
+	struct route *route = owner;
+	struct spend *spend = route->runs->config.spend;
+	struct err err;
+
+	route->wait = NULL;
+	route->has_slot = true;
+	if (service_open(route->runs, route->service, &err) != ST_OK) {
+		probe_ended(route, SENT_REFUSED, NULL, 0, err.text);
+	} else if (!call_may_send(route->runs, route->service) ||
+		   !spend_fits(spend, bill_of(route))) {
+		put_probe_off(route);
+	} else {
+		spend_reserve(spend, bill_of(route), &route->reservation);
+		spend_when_stored(spend, &route->reservation, send_probe, route);
+	}
+}
+
+static void queue_probe(void *owner)
+{
+	struct route *route = owner;
+	struct spend *spend = route->runs->config.spend;
+	const char *refused_for = spend_refuses(spend, bill_of(route)).reason;
+
+	if (str_is(str_c(refused_for), PARKED_FOR_BUDGET))
+		route->lacks_payer = true;
+	else if (refused_for)
+		timer_start(route->timer, ASK_AGAIN_MS, 0);
+	else if (!spend_fits(spend, bill_of(route)))
+		spend_wait(spend, bill_of(route), true, &route->reservation, queue_probe, route);
+	else
+		route->wait = limit_wait(route->service->limit, NULL, route->probe.reserve_tokens,
+					 reserve_probe, route);
+}
+
+int64_t health_ask_probe(const struct run_call *c, int64_t delay_ms)
+{
+	struct route *route = route_of(c->run, c->service, &c->call);
+
+	if (c->call.max_output_tokens > route->probe.max_output_tokens)
+		write_probe(route, c->run, &c->call);
+	set_payer(route, c->run);
+	return want_probe(route, delay_ms);
+}
+
+enum culprit health_culprit(const struct run_call *c)
+{
+	struct route *route = route_of(c->run, c->service, &c->call);
+
+	set_payer(route, c->run);
+	if (route->answered_no < c->probe_no)
+		return CULPRIT_UNKNOWN;
+	return route->failed_no >= c->probe_no ? CULPRIT_MODEL : CULPRIT_JOB;
+}
+
+/* ---- ten in a row ---- */
+
+static enum trial_kind trial_kind_of(const struct run *r)
+{
+	return r->tried.suspect_since_ms ? TRIAL_REPEAT : TRIAL_UNTRIED;
+}
+
+static void plan_trial(struct streak *streak, enum trial_kind kind)
+{
+	const int64_t most_ms = kind == TRIAL_REPEAT ? REPEAT_PAUSE_MAX_MS : PAUSE_MAX_MS;
+
+	streak->trial_mono_ms[kind] =
+		clock_mono_ms() + retry_pause_ms(++streak->n_trials[kind], streak->class, most_ms);
+}
+
+/* A provider may quote a job's text, which no log may show. So the alarm gets only the beginning
+ * that the replies to all ten jobs have in common. */
+static void keep_common_prefix(struct streak *streak, struct str detail)
+{
+	size_t n = 0;
+
+	for (; n < detail.n && n < sizeof(streak->detail); n++) {
+		if (streak->n_jobs == 0)
+			streak->detail[n] = detail.p[n];
+		else if (n == streak->n_detail_bytes || streak->detail[n] != detail.p[n])
+			break;
+	}
+	streak->n_detail_bytes = str_cut(detail, n).n;
+}
+
+void health_failed(struct run_call *c, const struct reply *reply, int http_status)
+{
+	struct streak *streak = &c->service->streak[c->call.role];
+	const struct run *r = c->run;
+
+	if (is_long(streak)) {
+		streak->trial_has_failed |= r->is_trial;
+		return;
+	}
+	/* A real answer since the job's first failure has ended the streak that it belonged to. */
+	if (c->is_in_streak || r->tried.suspect_since_ms <= c->service->answered_ms[c->call.role])
+		return;
+	c->is_in_streak = true;
+	keep_common_prefix(streak, reply->detail);
+	streak->class = reply->class;
+	streak->http_status = http_status;
+	if (++streak->n_jobs == STREAK_JOBS) {
+		plan_trial(streak, TRIAL_UNTRIED);
+		plan_trial(streak, TRIAL_REPEAT);
+	}
+}
+
+void health_answered(const struct run_call *c)
+{
+	struct route *route = route_find(c->run, c->service, &c->call);
+
+	c->service->streak[c->call.role] = (struct streak){0};
+	c->service->answered_ms[c->call.role] = clock_unix_ms();
+	if (route && !route->is_down) {
+		route->n_failed = 0;
+		route->used_mono_ms = clock_mono_ms();
+	}
+	end_alarm_if_sound(c->run->runs, c->service);
+}
+
+/* ---- who may go on ---- */
+
+/* Whether the route keeps jobs of this kind parked. */
+static bool holds(const struct route *route, enum trial_kind kind)
+{
+	const struct streak *streak = streak_of(route);
+
+	if (route->is_down || !route->answered_no)
+		return true;
+	if (!is_long(streak))
+		return false;
+	/* An open call may still be answered, and errors come sooner than answers. */
+	return is_probing(route) || route->service->n_on_wire[route->probe.role] > 0 ||
+	       clock_mono_ms() < streak->trial_mono_ms[kind];
+}
+
+bool health_is_sound(const struct run *r, const struct service *service, const struct call *call)
+{
+	if (call->role == ROLE_TOOL)
+		return true;
+	const struct route *route = route_find(r, service, call);
+	return service->credential && !(route && route->is_down) &&
+	       (r->is_trial || !is_long(&service->streak[call->role]));
+}
+
+struct str health_admit(struct run *r, const struct call *call)
+{
+	struct route *route = route_of(r, service_of(r->runs, call->model), call);
+	const enum trial_kind kind = trial_kind_of(r);
+
+	set_payer(route, r);
+	if (!route->wanted_no)
+		want_probe(route, 0);
+	if (holds(route, kind))
+		return route->key[kind];
+	r->is_trial = is_long(streak_of(route));
+	if (r->is_trial)
+		plan_trial(streak_of(route), kind);
+	return str_c(NULL);
+}
+
+void runs_held(const struct runs *runs, struct buf *keys)
+{
+	const struct route *route;
+
+	batches_held(runs, keys);
+	spend_held(runs->config.spend, keys);
+	LIST_FOREACH(route, &runs->routes, link)
+		for (int kind = 0; kind < N_TRIAL_KINDS; kind++)
+			if (!route->lacks_payer && holds(route, (enum trial_kind)kind))
+				buf_printf(keys, "%s\n", route->key[kind].p);
+	fits_held(runs, keys);
+}
+
+void health_sweep(struct runs *runs)
+{
+	for (struct route *route = LIST_FIRST(&runs->routes), *next; route; route = next) {
+		next = LIST_NEXT(route, link);
+		if (!is_probing(route) && !is_long(streak_of(route)) &&
+		    clock_mono_ms() - route->used_mono_ms > IDLE_MS)
+			route_free(route);
+	}
+}
+
+void health_free(struct runs *runs)
+{
+	while (!LIST_EMPTY(&runs->routes))
+		route_free(LIST_FIRST(&runs->routes));
+}

@@ -1,0 +1,314 @@
+/*
+ * worker/run/private.h - a job in memory and its open call, as the files of this folder share them.
+ *
+ * A `struct run` always waits for one of these:
+ *
+ *	a turn of the event loop    run->turn                      run.c
+ *	an answer of PostgreSQL     run->storing                   run.c, call.c
+ *	money                       run->reservation               call.c, worker/spend.c
+ *	a slot of its model         call->wait                     call.c
+ *	a model or a tool           call->transfer, call->child    call.c
+ *	the result of a probe       call->probe_no                 health.c
+ *	the end of a pause          call->timer                    call.c
+ *
+ * Only a message that is not a job yet may wait for something else; see intake.c.
+ *
+ * Three rules keep the delivery promises:
+ *
+ *  - A job has at most one write that PostgreSQL has not answered.
+ *  - No request of a job is sent before its intent is stored.
+ *  - A wish to stop a job stays in run->stop. It is read again after every write, so it never
+ *    interrupts one.
+ *
+ * run.c tells the happy path and the ways to fail.
+ */
+#ifndef WORKER_RUN_PRIVATE_H
+#define WORKER_RUN_PRIVATE_H
+
+#include "base/os/child.h"
+#include "llm/credential.h"
+#include "llm/retry.h"
+#include "worker/run/run.h"
+
+#include <sys/queue.h>
+
+/* A request that may not be sent yet asks again after this time. */
+enum { ASK_AGAIN_MS = 500 };
+/* So much of a provider's error message is kept. */
+enum { FAILURE_DETAIL_BYTES = 300 };
+
+/* An untried job is the better trial, because a job that has failed may be at fault itself. */
+enum trial_kind { TRIAL_UNTRIED, TRIAL_REPEAT, N_TRIAL_KINDS };
+
+/* The jobs that have failed since a model last answered a real call of one role. */
+struct streak {
+	int n_jobs;
+	enum reply_class class; /* of the last one */
+	int http_status;
+	char detail[FAILURE_DETAIL_BYTES]; /* the common beginning of their error messages */
+	size_t n_detail_bytes;
+	int n_trials[N_TRIAL_KINDS];
+	int64_t trial_mono_ms[N_TRIAL_KINDS]; /* when the next one is due */
+	bool trial_has_failed;
+};
+
+/* How this worker can run a profile version. */
+struct fit {
+	struct fit *next;
+	const struct profile *profile;
+	bool is_pinned;	    /* a sender named the version; else some worker's files gave it */
+	int64_t stored_ms;  /* Unix time at which the database got it */
+	bool is_current;    /* false: the files have changed; assess it again */
+	enum status status; /* ST_AGAIN: another worker must run it; ST_DIVERGED: none can */
+	struct err why;
+	struct str key;		    /* of its parked jobs */
+	const struct model *models; /* the worker's rows, by role */
+	bool has_other_models;	    /* these differ from the version's */
+};
+
+/* A model row of the settings, ready to be called. */
+struct service {
+	TAILQ_ENTRY(service) link;
+	const struct model *model;
+	struct endpoint endpoint;
+	struct credential *credential; /* its provider's; NULL until service_open() */
+	struct limit *limit;	       /* shared by the rows of one provider and id */
+	bool owns_limit;
+	bool told_other;  /* the log has said that another model answers */
+	bool is_at_fault; /* its alarm is raised */
+	struct err alarm; /* what runs_alarms() says of it */
+	struct streak streak[N_ROLES];
+	int64_t answered_ms[N_ROLES]; /* Unix time of the last real answer */
+	int n_on_wire[ROLE_NONE];
+};
+
+enum { TENANT_GROUPS = 101 }; /* a prime */
+
+/* The state of batch.c. */
+struct lanes {
+	LIST_HEAD(, batch) batches;
+	void *by_name; /* the same, as a tree of <search.h> */
+	struct load tenant[TENANT_GROUPS];
+	int64_t n_served;
+	int n_admitted;
+	/* Since the last sweep: the jobs that were not admitted, and the admitted ones that
+	 * ended. */
+	int n_overflow, n_ended;
+	int n_slow_sweeps;
+};
+
+struct runs {
+	struct runs_config config;
+	struct lanes lanes;
+	struct arena *arena;
+	TAILQ_HEAD(services, service) services;
+	struct service tools;	   /* stands for all tools; only its limit is used */
+	LIST_HEAD(, route) routes; /* see health.c */
+	struct fit *fits;
+	int n_lookups; /* messages that wait for their profile version */
+	LIST_HEAD(, run) all;
+	TAILQ_HEAD(, run) due; /* those that wait for a turn, in order */
+	void *by_number;       /* those with a job number, as a tree of <search.h> */
+	int n_runs;
+	size_t bytes;	/* see runs_bytes() */
+	int n_favoured; /* see run_may_grow() */
+	bool stopping;	/* no further call is started */
+};
+
+/* The call that the last stored step has opened. It lasts through all its attempts. */
+struct run_call {
+	struct run *run;
+	struct call call;
+	struct service *service;
+	struct attempt_row attempt; /* the row being stored */
+	reactor_fn *when_stored;
+	struct fact last;	  /* how its last attempt ended */
+	int64_t active_before_ms; /* the job's active time before that attempt */
+	int64_t probe_no;	  /* the probe that will judge that attempt; 0: it waits for none */
+	int n_own_faults;	  /* failures whose probe was answered */
+	int n_maybe_billed;
+	bool is_in_streak;
+	bool has_new_key;	   /* its key was refused, and another one is there or will come */
+	int64_t asked_mono_ms;	   /* for its slot */
+	int64_t again_mono_ms;	   /* end of the pause before its next attempt */
+	struct limit_wait *wait;   /* in the queue for a slot */
+	struct timer *timer;	   /* runs during a pause, or until it may be sent */
+	struct transfer *transfer; /* on the wire */
+	int key_no;		   /* which key of the credential was sent last */
+	struct child *child;	   /* a running tool */
+	struct child_how how;	   /* how to start the tool; argv NULL: not made yet */
+	int64_t run_mono_ms;	   /* when the tool was started */
+	bool has_slot;
+	bool in_flight; /* an attempt was begun and its end is not stored */
+};
+
+/* What the table attempt says of the open call. A resumed job reads it from there. */
+struct tried {
+	int attempt_no; /* of the last row; 0: there is none */
+	int n_failed;
+	int n_overloads; /* the failures that were a rate limit or an overload */
+	/* The Unix time of the first failure that may be the job's own fault, or 0. */
+	int64_t suspect_since_ms;
+};
+
+typedef void run_fn(struct run *);
+
+struct run {
+	struct runs *runs;
+	LIST_ENTRY(run) link;
+	TAILQ_ENTRY(run) due;
+	run_fn *turn;	     /* what it does in its next turn; NULL: none is due */
+	struct arena *arena; /* the job, the loop and everything they made */
+	int64_t job_no;
+	struct job *job;
+	const struct profile *profile;
+	struct str arm;	      /* of that profile; absent: it has none */
+	struct str unfit_key; /* present: this worker stores the job, but cannot run it */
+	struct loop *loop;
+	const struct record *message;	    /* until its row is stored; NULL for one taken over */
+	struct job_row row;		    /* until it is stored */
+	struct dead_letter_row dead_letter; /* instead of the row, if it is no job */
+	struct outbox_row dead_letter_event;
+
+	struct lane *lane; /* NULL: the message is no job */
+	bool is_admitted;  /* false: it is only stored, and then parked or ended */
+	bool is_in_load;   /* its call counts for its batch and tenant */
+
+	struct fact fact; /* the cause of the step that is being stored */
+	struct loop_output out;
+	const struct history *history;
+	struct step_rows rows;
+	struct buf reply;      /* the bytes behind fact.http */
+	struct chain chain;    /* as far as it is stored */
+	size_t bytes;	       /* its share of runs->bytes */
+	bool is_favoured;      /* it may grow while memory is short */
+	bool storing;	       /* a step is being made or a write is unanswered */
+	enum stop_reason stop; /* why it must end from outside, or STOP_NONE */
+
+	struct run_call *call; /* the open one, or NULL */
+	struct replay *replay; /* while its stored steps are replayed; else NULL */
+	struct tried tried;
+	struct reservation reservation; /* of its next attempt, or of the one on the wire */
+	bool is_trial;			/* its next attempt may go to a model that is at fault */
+	struct parking parking;		/* being stored */
+	int64_t active_ms, active_since_mono_ms;
+	bool is_on_wire; /* its request is open since active_since_mono_ms */
+};
+
+/* ---- run.c ---- */
+struct run *run_new(struct runs *);
+void run_set_number(struct run *, int64_t job_no); /* call it once */
+void run_free(struct run *);
+/* Updates the job's share of runs_bytes(). */
+void run_weigh(struct run *);
+/* Whether memory allows one more reply. A few jobs may always go on, so that they end and free
+ * their memory. */
+bool run_may_grow(struct run *);
+/* Calls the function once, after the jobs that are already due. */
+void run_next_turn(struct run *, run_fn *);
+/* Put these around code that a faulty message or job could crash. See worker/crash_note.h. */
+void run_begin_processing(const struct run *);
+void run_end_processing(const struct run *);
+/* Feeds r->fact to the loop and fills r->out and r->rows. Call run_begin_processing() first. */
+void run_step(struct run *);
+/* Stores the step that was made. run_stored() follows and acts on it. */
+void run_store(struct run *);
+/* Makes a step of the fact and stores it, in later turns. */
+void run_feed(struct run *, const struct fact *);
+int64_t run_active_ms(const struct run *);
+stored_fn run_stored;
+bool run_has_expired(const struct run *, int64_t unix_ms);
+/* Whether the job must end from outside. It sets r->stop if the job is cancelled or expired. */
+bool run_is_stopped(struct run *);
+/* Ends the job if r->stop is set and no write is open. */
+void run_heed_stop(struct run *);
+/* Ends or parks all jobs that may not go on. */
+void runs_heed_stops(struct runs *);
+/* Gives back the slot and the money of an intent in r->rows whose call will not be sent. */
+void run_return_slot(struct run *);
+/* Ends the job without its loop, because it is poison, has diverged, or is cancelled before its
+ * first step. @end gives step_no, cost_micro_usd and finish. */
+void run_end_outside(struct run *, const struct loop_output *end, const struct history *);
+
+/* Takes the job out of memory. It resumes after @wait_ms, at a worker that does not hold @key; see
+ * runs_held(). The job must have no open write and no open intent. */
+void run_park(struct run *, const char *reason, struct str key, int64_t wait_ms);
+/* Makes the `resumed` step and stores it. If the model cannot be called, the job is parked instead,
+ * and nothing is added to its trail. */
+void run_resume(struct run *, const struct fact *resumed, bool was_parked);
+
+/* ---- batch.c ---- */
+/* Puts the job into its lane and decides whether it is admitted. It came by @topic. */
+void lane_join(struct run *, struct str topic);
+void lane_leave(struct run *);
+const struct party *lane_party(const struct run *);
+void lane_count_slot(struct run *, bool has_slot); /* idempotent */
+void lanes_sweep(struct runs *);
+void batches_held(const struct runs *, struct buf *keys); /* a part of runs_held() */
+bool run_is_cancelled(const struct run *);
+/* Whether its batch runs, it is admitted, and it need not stop. */
+bool run_may_call(const struct run *);
+/* Parks or ends a job that may not call. If it returns true, the call is dropped. */
+bool run_hold_back(struct run *);
+
+/* ---- health.c; only health_is_sound() accepts a tool's call ---- */
+/* Whether nothing is known against the call's model. */
+bool health_is_sound(const struct run *, const struct service *, const struct call *);
+/* Decides on a call whose model is in doubt. Returns the key to park its job under, borrowed. If
+ * the key is absent, the call may be sent, perhaps as a trial. */
+struct str health_admit(struct run *, const struct call *);
+void health_answered(const struct run_call *);
+/* Counts a failure that may be the job's own fault. */
+void health_failed(struct run_call *, const struct reply *, int http_status);
+/* Returns the number of the next probe with the call's parameters. calls_heed_health() follows. */
+int64_t health_ask_probe(const struct run_call *, int64_t delay_ms);
+/* Tells by that probe who caused the call's last failure. */
+enum culprit { CULPRIT_UNKNOWN, CULPRIT_JOB, CULPRIT_MODEL };
+enum culprit health_culprit(const struct run_call *);
+void health_sweep(struct runs *); /* frees what is not needed any more */
+void health_free(struct runs *);
+
+/* ---- profile.c ---- */
+/* How this worker can run r->profile. @stored_ms counts only while run_has_fit() is false. */
+const struct fit *run_fit(const struct run *, int64_t stored_ms);
+/* Makes a fact name the models of all roles. It borrows them. */
+void run_set_models(struct run *, struct fact *, const struct model *models);
+bool run_has_fit(const struct run *, const struct profile *);
+void fits_held(const struct runs *, struct buf *keys); /* part of runs_held() */
+
+/* ---- intake.c ---- */
+/* Sets the fact of the first step, with this worker's model rows. */
+void run_set_started(struct run *, const struct fit *);
+/* Takes PostgreSQL's answer to a new job: it is stored, a duplicate, or a dead letter. */
+stored_fn run_taken_in;
+
+/* ---- resume.c ---- */
+void replay_free(struct replay *); /* NULL is fine */
+
+/* ---- service.c ---- */
+/* Returns this worker's row with the model's name, or else with its id and provider, or NULL. */
+const struct model *runs_model_today(const struct runs *, const struct model *);
+/* Gets the key of a model that no profile file used at the start. Fails as runs_new() does. */
+enum status service_open(struct runs *, struct service *, struct err *err) MUST_CHECK;
+/* The model must be a tool or a row of this worker's settings. */
+struct service *service_of(struct runs *, const struct model *);
+enum status services_open(struct runs *, struct err *err) MUST_CHECK; /* fails as runs_new() does */
+void services_free(struct runs *);
+
+/* ---- call.c ---- */
+/* Returns the most that one attempt of the call can cost, and who pays. */
+struct bill run_bill(const struct run *, const struct call *);
+/* Parks the job if its budget or the day's cap refuses the call. Returns whether it did. */
+bool run_park_at_cap(struct run *, const struct call *);
+/* Begins the call that a stored step has opened. With @has_slot, that step holds its intent. */
+void call_begin(struct run *, const struct call *, bool has_slot);
+/* The time until its next attempt is due; 0 for NULL. */
+int64_t call_pause_ms(const struct run_call *);
+/* Lets all waiting calls act on what is known of their models now. */
+void calls_heed_health(struct runs *);
+/* Drops the open call, if there is one, with whatever it waits for, and gives its slot back. */
+void call_drop(struct run *);
+/* Whether a call may be sent now: the worker has its lease and a key, and can store the reply. */
+bool call_may_send(struct runs *, const struct service *);
+
+#endif

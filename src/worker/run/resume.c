@@ -1,0 +1,315 @@
+/*
+ * worker/run/resume.c - resumes an orphaned or parked job from its stored steps.
+ *
+ * The happy path: replay_turn() reads the job again and feeds the stored steps to a new loop, one
+ * in each turn. Each must lead to what was stored. Then a `resumed` step puts this worker's model
+ * rows in force and opens the unanswered call again.
+ *
+ * The ways to fail:
+ *
+ *  - The job has crashed workers too often. It ends as `poison`, and its message is not parsed.
+ *  - This program cannot read the job, or decides a step differently. The job ends as `diverged`,
+ *    with its last draft.
+ *  - This worker lacks a model or a tool of the job. The job is parked for another worker.
+ */
+#include "private.h"
+
+#include "base/os/clock.h"
+#include "base/os/failpoint.h"
+#include "base/os/log.h"
+#include "config/model.h"
+#include "loop/stakes.h"
+
+struct replay {
+	struct orphan_job *orphan; /* owned */
+	int n_fed;		   /* of its steps */
+};
+
+void replay_free(struct replay *p)
+{
+	if (p)
+		orphan_free(p->orphan);
+}
+
+/* ---- without the loop ---- */
+
+/* Fills the job from its row, without parsing its message. That suffices for its last events. */
+static void job_of_row(struct run *r, const struct job_row *row)
+{
+	struct profile *p = arena_alloc(r->arena, sizeof(*p));
+	struct job *job = arena_alloc(r->arena, sizeof(*job));
+
+	p->name = arena_str(r->arena, row->profile);
+	memcpy(p->sha, row->profile_sha, SHA_BYTES);
+	job->source = arena_str(r->arena, row->source);
+	job->id = arena_str(r->arena, row->id);
+	job->revision = row->revision;
+	job->round = (int)row->round;
+	job->batch = arena_str(r->arena, row->batch);
+	job->tenant = arena_str(r->arena, row->tenant);
+	job->subject = arena_str(r->arena, row->subject);
+	job->traceparent = arena_str(r->arena, row->traceparent);
+	memcpy(job->salt, row->salt, SALT_BYTES);
+	stakes_stored(r->arena, job, row);
+	r->profile = p;
+	r->arm = arena_str(r->arena, row->arm);
+	r->job = job;
+}
+
+static int64_t zero_if_null(int64_t n)
+{
+	return n == ROW_NULL ? 0 : n;
+}
+
+/* Fills as much of the history as the events need. */
+static void history_of_rows(const struct orphan_job *o, struct history *h)
+{
+	for (int i = 0; i < o->n_step; i++) {
+		const struct step_row *s = &o->step[i];
+
+		h->cost_micro_usd += s->cost_micro_usd;
+		h->tokens_in += zero_if_null(s->tokens_in);
+		h->tokens_cached += zero_if_null(s->tokens_cached);
+		h->tokens_out += zero_if_null(s->tokens_out);
+		h->active_ms = s->active_ms;
+		if (s->call_no != ROW_NULL && s->call_no >= h->n_calls)
+			h->n_calls = (int)s->call_no + 1;
+		h->n_iterations += str_is(s->class, reply_class_names[REPLY_complete]) &&
+				   str_is(s->role, role_names[ROLE_CRITIC]);
+	}
+	for (; h->n_draft < o->n_draft && h->n_draft < LOOP_DRAFTS; h->n_draft++) {
+		const struct draft_row *d = &o->draft[h->n_draft];
+
+		h->draft[h->n_draft] = (struct draft){
+			.no = h->n_draft,
+			.from = d->from_draft_no == ROW_NULL ? -1 : (int)d->from_draft_no,
+			.text = arena_str(h->arena, d->body),
+			.score = -1};
+	}
+}
+
+static void leave_replay(struct run *r)
+{
+	replay_free(r->replay);
+	r->replay = NULL;
+	r->storing = false;
+}
+
+static void end_outside(struct run *r, enum stop_reason why)
+{
+	const int n_step = r->replay->orphan->n_step;
+	struct history *h = arena_alloc(r->arena, sizeof(*h));
+
+	*h = (struct history){.arena = r->arena, .job = r->job, .profile = r->profile};
+	history_of_rows(r->replay->orphan, h);
+	leave_replay(r);
+	run_end_outside(r,
+			&(struct loop_output){
+				.step_no = n_step,
+				.finish = {.why = why,
+					   .draft_no = why == STOP_poison ? -1 : h->n_draft - 1}},
+			h);
+}
+
+/* ---- with the loop ---- */
+
+/* Returns the rows to go on with. After repeated refusals of a call, its flex row's fallback takes
+ * all roles of that row for the rest of the job. */
+static const struct model *with_fallbacks(struct run *r, const struct model rows[N_ROLES])
+{
+	const struct model *before = loop_history(r->loop)->profile->model;
+	const struct str asked = loop_open(r->loop)->model->name;
+	struct model *models = arena_array(r->arena, struct model, N_ROLES);
+
+	for (int role = 0; role < N_ROLES; role++) {
+		const struct model *row = &rows[role];
+		const bool is_refused =
+			str_eq(row->name, asked) && r->tried.n_overloads >= FLEX_REFUSALS_MAX;
+
+		if (row->fallback.n && (is_refused || str_eq(before[role].name, row->fallback)))
+			row = settings_model(r->runs->config.settings, row->fallback);
+		models[role] = *row;
+	}
+	return models;
+}
+
+static enum status read_job(struct run *r, const struct orphan_job *o, struct err *err)
+{
+	const struct job_row *row = o->job;
+	struct profiles *profiles = r->runs->config.profiles;
+	struct job *job = arena_alloc(r->arena, sizeof(*job));
+	const struct profile *profile;
+
+	if (profiles_pinned(profiles, row->profile_sha, o->profile_json, &profile, err) != ST_OK)
+		return ST_DIVERGED;
+	r->profile = profile;
+	if (job_read_stored(r->arena, row, profiles_job_schema(profiles), job, err) != DEAD_NONE ||
+	    job_bind(job, profile, err) != DEAD_NONE)
+		return ST_DIVERGED;
+	stakes_stored(r->arena, job, row);
+	r->job = job;
+	return ST_OK;
+}
+
+static const struct model *model_asked(const struct loop *l, const struct step_row *s)
+{
+	const struct call *open = loop_open(l);
+
+	return open && open->no == s->call_no ? open->model : NULL;
+}
+
+static enum status replay_step(struct run *r, const struct step_row *s, struct err *err)
+{
+	struct fact f;
+
+	if (step_fact(r->arena, s, model_asked(r->loop, s), &f, err) != ST_OK)
+		return ST_DIVERGED;
+	if (f.models_json.p && !(f.models = role_models_read(r->arena, f.models_json)))
+		return err_set(err, ST_DIVERGED, "step %d: its model rows cannot be read",
+			       (int)s->step_no);
+	if (loop_step(r->loop, &f, &r->out) != ST_OK)
+		return err_set(err, ST_DIVERGED, "step %d answers no open call", (int)s->step_no);
+	if (step_compare(loop_history(r->loop), &r->out, s, err) != ST_OK)
+		return ST_DIVERGED;
+	return ST_OK;
+}
+
+static struct tried tried_of(const struct orphan_job *o, int call_no)
+{
+	struct tried tried = {0};
+
+	for (int i = 0; i < o->n_attempt; i++) {
+		const struct attempt_row *t = &o->attempt[i];
+		const enum reply_class class = reply_class_read(t->why);
+
+		if (t->call_no != call_no)
+			continue;
+		tried.attempt_no = (int)t->attempt_no;
+		tried.n_failed += class < N_REPLY_CLASSES;
+		tried.n_overloads += class == REPLY_rate_limited || class == REPLY_overloaded;
+		if (!tried.suspect_since_ms && retry_may_be_own_fault(class))
+			tried.suspect_since_ms = t->at_ms;
+	}
+	return tried;
+}
+
+/* Counts the attempts since the last step that may have been billed: those that broke off, and an
+ * intent that no row has closed. Their money is charged, but their time is not. */
+static int lost_attempts(const struct orphan_job *o)
+{
+	bool is_open = o->step[o->n_step - 1].intents;
+	int n_maybe_billed = 0;
+
+	for (int i = 0; i < o->n_attempt; i++) {
+		const struct attempt_row *t = &o->attempt[i];
+		const enum reply_class class = reply_class_read(t->why);
+
+		if (t->step_no != o->n_step)
+			continue;
+		is_open = str_is(t->why, ATTEMPT_INTENT);
+		n_maybe_billed += class < N_REPLY_CLASSES && reply_maybe_billed(class);
+	}
+	return n_maybe_billed + is_open;
+}
+
+/* ---- turn by turn ---- */
+
+static enum status resume(struct run *r, struct fact *resumed, struct err *err)
+{
+	const struct orphan_job *o = r->replay->orphan;
+	const struct call *open = loop_open(r->loop);
+
+	if (!open)
+		return err_set(err, ST_DIVERGED, "no call is open after %d steps", o->n_step);
+	r->active_ms = o->step[o->n_step - 1].active_ms;
+	*resumed = (struct fact){.type = FACT_resumed,
+				 .at_ms = clock_unix_ms(),
+				 .call_no = -1,
+				 .n_lost = lost_attempts(o)};
+	resumed->active_ms = r->active_ms;
+	r->tried = tried_of(o, open->no);
+	const struct fit *fit = run_fit(r, o->profile_stored_ms);
+	if (fit->status == ST_DIVERGED)
+		return err_set(err, ST_DIVERGED, "%s", fit->why.text);
+	if (fit->status == ST_OK)
+		run_set_models(r, resumed, with_fallbacks(r, fit->models));
+	else
+		r->unfit_key = fit->key;
+	return ST_OK;
+}
+
+/* A round has no step when it is adopted (worker/round.h). */
+static void start_round(struct run *r)
+{
+	run_set_started(r, run_fit(r, r->replay->orphan->profile_stored_ms));
+	leave_replay(r);
+	run_begin_processing(r);
+	failpoint("start", r->job->id);
+	run_step(r);
+	run_end_processing(r);
+	run_store(r);
+}
+
+/* Each turn does one thing: it reads the job or replays one step. The last turn also resumes. */
+static void replay_turn(struct run *r)
+{
+	struct replay *p = r->replay;
+	const struct orphan_job *o = p->orphan;
+	struct fact resumed;
+	struct err err = {""};
+	enum status status = ST_OK;
+
+	run_begin_processing(r);
+	if (!r->loop) {
+		status = read_job(r, o, &err);
+		if (status == ST_OK)
+			r->loop = loop_new(r->arena, r->job, r->profile);
+	} else if (p->n_fed < o->n_step) {
+		failpoint("replay", o->job->id);
+		status = replay_step(r, &o->step[p->n_fed++], &err);
+	}
+	run_end_processing(r);
+	if (status == ST_OK && p->n_fed < o->n_step) {
+		run_next_turn(r, replay_turn);
+		return;
+	}
+	if (status == ST_OK && o->job->round && !o->n_step) {
+		start_round(r);
+		return;
+	}
+	if (status == ST_OK)
+		status = resume(r, &resumed, &err);
+	if (status != ST_OK) {
+		log_error("job_diverged", L_INT("job_no", r->job_no), L_STR("why", err.text));
+		r->loop = NULL;
+		end_outside(r, run_is_stopped(r) ? r->stop : STOP_diverged);
+		return;
+	}
+	const bool was_parked = o->was_parked && !o->was_in_lane;
+	leave_replay(r);
+	run_resume(r, &resumed, was_parked);
+}
+
+void runs_orphan(struct runs *runs, struct orphan_job *o)
+{
+	struct run *r = run_new(runs);
+
+	metrics_add(runs->config.metrics, jobs_taken_over_total, !o->was_in_lane, 0);
+	run_set_number(r, o->job->job_no);
+	r->replay = arena_alloc(r->arena, sizeof(*r->replay));
+	r->replay->orphan = o;
+	job_of_row(r, o->job);
+	lane_join(r, o->job->topic);
+	if (o->is_replaced)
+		r->stop = STOP_superseded;
+	r->chain = chain_from(o->n_step ? o->step[o->n_step - 1].hash : o->job->hash);
+	for (int i = 0; i < o->n_attempt; i++)
+		if (o->attempt[i].step_no == o->n_step)
+			fold_add(&r->chain.attempts, &attempt_table, &o->attempt[i]);
+	if (o->n_crash >= CRASHES_MAX) {
+		end_outside(r, STOP_poison);
+		return;
+	}
+	r->storing = true; /* keeps other facts out during the replay */
+	run_next_turn(r, replay_turn);
+}

@@ -1,0 +1,106 @@
+/*
+ * worker/sandbox/sandbox.c - makes the command line that gives up root and runs a tool through
+ * sandbox.sh. Each program of that line executes the next, so a step that fails runs no tool.
+ */
+#include "sandbox.h"
+
+#include "base/embed.h"
+#include "base/os/file.h"
+#include "syscalls.h"
+
+#include <inttypes.h>
+#include <unistd.h>
+
+enum { AT_ONCE_MAX = 4 };
+/* A sandbox ends itself this long after the tool's timeout, in case its worker is stopped. */
+enum { GRACE_S = 5 };
+
+EMBED(sandbox_script, "src/worker/sandbox/sandbox.sh");
+
+int sandbox_at_once(void)
+{
+	const long processors = sysconf(_SC_NPROCESSORS_ONLN);
+
+	return processors < AT_ONCE_MAX ? (int)processors : AT_ONCE_MAX;
+}
+
+void sandbox_how(struct arena *a, const struct settings *s, const struct tool *tool,
+		 struct child_how *out)
+{
+	static const char *const environment[] = {"PATH=/usr/bin:/bin", NULL};
+	const char *tools = file_path(a, s->directory, "tools");
+	const bool has_tools = access(tools, F_OK) == 0, is_root = geteuid() == 0;
+	const char *worker = arena_printf(a, "%d", (int)getpid()).p;
+	const char *seconds =
+		arena_printf(a, "%" PRId64, tool->model.timeout_ms / 1000 + GRACE_S).p;
+	const char *const before[] = {
+		/* Enter the tools folder while we still have the right to. */
+		"/usr/bin/env", "--chdir", has_tools ? tools : "/",
+		/* Root becomes nobody. */
+		"setpriv", "--no-new-privs", "--pdeathsig=ALRM", is_root ? "--reuid=65534" : NULL,
+		is_root ? "--regid=65534" : NULL, is_root ? "--clear-groups" : NULL,
+		/* The script needs namespaces to mount in. */
+		"unshare", "--map-root-user", "--mount", "bash", "-c", sandbox_script, "sandbox",
+		worker, seconds, has_tools ? "." : ""};
+	const int n_before = sizeof(before) / sizeof(*before);
+	const char **argv = arena_array(a, const char *, n_before + tool->n_command + 1);
+	int n = 0;
+
+	for (int i = 0; i < n_before; i++)
+		if (before[i])
+			argv[n++] = before[i];
+	for (int i = 0; i < tool->n_command; i++) {
+		struct str word = tool->command[i];
+
+		if (str_starts(word, TOOLS_DIR))
+			word = arena_printf(a, "/tools%s", word.p + strlen(TOOLS_DIR));
+		argv[n++] = word.p;
+	}
+	out->argv = argv;
+	out->name = tool->command[0].p;
+	out->environment = environment;
+	out->input_3 = syscalls_filter();
+}
+
+static enum status ask_empty_text(const struct settings *s, const struct tool *tool,
+				  struct err *err)
+{
+	struct arena *a = arena_new();
+	struct buf answer = BUF(CHILD_OUTPUT_MAX);
+	struct child_how how = {.limit_ms = tool->model.timeout_ms};
+	struct critique found;
+
+	sandbox_how(a, s, tool, &how);
+	enum status status = child_run(&how, &answer, err) == ST_OK ? ST_OK : ST_INVALID;
+	if (status == ST_OK) {
+		tool_read_findings(a, tool, buf_view(&answer), STR_OF(""), &found);
+		if (!found.valid)
+			status = err_set(err, ST_INVALID, "its answer: %.*s", STR_ARG(found.fault));
+	}
+	buf_release(&answer);
+	arena_free(a);
+	return status;
+}
+
+enum status sandbox_try(const struct settings *s, const struct tool *tool, struct err *err)
+{
+	static const struct str echo[] = {STR("echo"), STR("[]")};
+	struct tool probe = *tool; /* it tells a broken sandbox from a broken tool */
+
+	if (ask_empty_text(s, tool, err) == ST_OK)
+		return ST_OK;
+	probe.command = echo;
+	probe.n_command = sizeof(echo) / sizeof(*echo);
+	if (ask_empty_text(s, &probe, &(struct err){""}) == ST_OK)
+		err_at(err, "tool %.*s does not answer an empty text; fix its command: ",
+		       STR_ARG(tool->name));
+	else
+		err_at(err,
+		       "tool %.*s cannot run without its sandbox; install bubblewrap and allow "
+		       "unprivileged user namespaces (config/README.md, \"The sandbox\"): ",
+		       STR_ARG(tool->name));
+	if (geteuid() == 0 && strstr(err->text, "ermission denied"))
+		err_at(err,
+		       "root runs tools as nobody, so run chmod -R o+rX %s/tools: ", s->directory);
+	return ST_INVALID;
+}

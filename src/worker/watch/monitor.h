@@ -1,0 +1,35 @@
+/*
+ * worker/watch/monitor.h - serves a worker's state over HTTP, at web.listen.
+ *
+ *	/metrics    for Prometheus
+ *	/healthz    200 while the event loop runs
+ *	/readyz     200 if the worker can take jobs in; else 503 and what is missing
+ */
+#ifndef WORKER_WATCH_MONITOR_H
+#define WORKER_WATCH_MONITOR_H
+
+#include "worker/publish.h"
+#include "worker/run/run.h"
+#include "worker/watch/metrics.h"
+
+struct monitor;
+
+struct monitored { /* all borrowed */
+	struct reactor *reactor;
+	const struct settings *settings;
+	struct metrics *metrics;
+	const struct runs *runs;
+	struct consumer *consumer;
+	const struct fleet *fleet;
+	const struct trail *trail;
+	const struct publisher *publisher;
+};
+
+/* Listens if web.listen is set. A port that is in use is tried again, since it may come free. */
+struct monitor *monitor_new(const struct monitored *);
+/* Free it before the parts that it watches. NULL is fine. */
+void monitor_free(struct monitor *);
+
+void monitor_stopping(struct monitor *); /* /readyz answers 503 from now on */
+
+#endif

@@ -1,0 +1,760 @@
+/*
+ * worker/worker.c - the process of `draftmill worker`. It joins consumer, jobs, trail, fleet and
+ * publisher on one event loop.
+ *
+ * The happy path of a message:
+ *
+ *  1. turn() polls the consumer while memory, database and lease allow it.
+ *  2. on_record() passes the record to the jobs (run/), or to cases.c if it is a decision.
+ *  3. settled() runs when its row is committed. Its offset goes to PostgreSQL, and only then to the
+ *     broker.
+ *  4. stepped() passes each committed event to the publisher.
+ *
+ * turn() also takes over orphaned and parked jobs. tick() does the periodic work.
+ *
+ * The ways to fail:
+ *
+ *  - The broker or the database is away at the start. The worker exits with EX_TEMPFAIL.
+ *  - The database goes away later. The worker takes nothing in and sends no request until it is
+ *    back.
+ *  - The broker goes away later. Events pile up in memory until the worker stops taking jobs.
+ *  - The worker is fenced, or has slept past its lease. Other workers may have its jobs, so it
+ *    exits at once.
+ *  - The worker crashes. Its crash note names the message or job, and the next worker with the same
+ *    state directory counts the crash.
+ *  - SIGTERM comes. Open calls have some time to end, and other workers get the remaining jobs.
+ */
+#include "worker/worker.h"
+
+#include "base/os/clock.h"
+#include "base/os/log.h"
+#include "capacity.h"
+#include "cases.h"
+#include "crash_note.h"
+#include "drain.h"
+#include "kafka/cluster.h"
+#include "kafka/topics.h"
+#include "offsets.h"
+#include "publish.h"
+#include "worker/preflight.h"
+#include "worker/watch/monitor.h"
+#include "worker/watch/notify.h"
+
+#include <limits.h>
+#include <signal.h>
+#include <stdatomic.h>
+#include <sysexits.h>
+#include <unistd.h>
+
+enum {
+	TICK_MS = 500,
+	RECORDS_PER_TURN = 64, /* so that a turn stays short */
+	BYTES_PER_TURN = 8 << 20,
+	QUEUED_BYTES_MAX = 64 << 20, /* intake pauses while more waits for PostgreSQL */
+	CLUSTER_WAIT_MS = 10000,
+	LEAVE_MS = 5000, /* for leaving the consumer group */
+	TICKS_PER_SECOND = 1000 / TICK_MS,
+	PROGRESS_TICKS = 10 * TICKS_PER_SECOND,
+	NUMBERS_PER_MESSAGE = 2, /* one for its job, and one if it then becomes a dead letter */
+};
+
+enum state { STARTING, WORKING, STOPPING, LEAVING };
+
+struct worker {
+	const struct settings *settings;
+	struct profiles *profiles;
+	enum state state;
+	struct reactor *reactor;
+	struct fleet *fleet;
+	struct trail *trail;
+	struct client *client;
+	struct runs *runs;
+	struct cases *cases;
+	struct spend *spend;
+	struct consumer *consumer;
+	struct publisher *publisher;
+	struct offsets *offsets;
+	struct crash_note *crash_note;
+	struct metrics *metrics;
+	struct monitor *monitor;
+	struct holders holders;
+	struct timer *watchdog, *tick;
+	struct timer *deadline; /* ends STOPPING, and then LEAVING */
+	bool has_left_fleet;
+	bool broker_is_silent; /* it did not answer when the consumer left its group */
+	struct arena *arena;   /* of what lives as long as the worker */
+	const char *cluster, *decisions_topic;
+
+	/* For --drain. `end` tells where the partitions ended at the start. */
+	bool drain, asks_drained;
+	struct partition_end *end;
+	int n_end;
+
+	int n_tick;
+	int n_unsettled; /* messages that were read and have no row yet */
+	size_t turn_bytes;
+	int n_uncounted; /* crashes that were found and are not committed yet */
+	int64_t last_wake_mono_ms;
+	int64_t n_settled[N_SETTLED], n_ended; /* by enum settled */
+};
+
+/* ---- the lease ---- */
+
+static _Atomic int64_t lease_until_mono_ms = INT64_MAX;
+
+/* A process that was stopped past its lease must end before any other code runs. This is a signal
+ * handler, so it cannot log. */
+static void on_continue(int signal_no)
+{
+	if (clock_mono_ms() > atomic_load(&lease_until_mono_ms))
+		_exit(EX_TEMPFAIL);
+}
+
+/* No cleanup is needed. Everything that counts is in the trail, and other workers go on. */
+static void on_fenced(void *owner, const char *why)
+{
+	const struct worker *w = owner;
+
+	log_error("fenced", L_INT("worker_id", w->fleet ? fleet_worker_id(w->fleet) : 0),
+		  L_STR("why", why));
+	_exit(EX_TEMPFAIL);
+}
+
+/* A paused machine sends no SIGCONT. The pause shows when the event loop wakes up too late. */
+static void guard(void *owner)
+{
+	struct worker *w = owner;
+	const int64_t now = clock_mono_ms();
+
+	if (w->state != STARTING && now - w->last_wake_mono_ms > w->settings->lease_ms)
+		on_fenced(w, "the process slept longer than its lease");
+	w->last_wake_mono_ms = now;
+}
+
+static bool may_act(void *owner)
+{
+	const struct worker *w = owner;
+
+	return w->state != LEAVING && fleet_may_act(w->fleet);
+}
+
+/* ---- jobs ---- */
+
+/* Each job that ends adds events, and these stay in memory while the broker is away. */
+static bool may_call(void *owner)
+{
+	const struct worker *w = owner;
+
+	return may_act(owner) && fleet_knows_batches(w->fleet) &&
+	       publisher_bytes(w->publisher) < BYTES_IN_MEMORY;
+}
+
+static int64_t new_number(void *owner)
+{
+	struct worker *w = owner;
+	const int64_t n = fleet_number(w->fleet);
+
+	if (!n)
+		BUG("no job number left; intake asked for more than there are");
+	return n;
+}
+
+static void processing(void *owner, const struct record *m, int64_t job_no)
+{
+	crash_note_set(((struct worker *)owner)->crash_note, m, job_no);
+}
+
+static void settled(void *owner, const struct record *m, enum settled how)
+{
+	struct worker *w = owner;
+
+	w->n_settled[how]++;
+	w->n_unsettled--;
+	offsets_settle(w->offsets, m->topic, m->partition, m->offset);
+}
+
+static void ended(void *owner, const struct step_rows *last)
+{
+	struct worker *w = owner;
+	const struct outcome_row *o = last->outcome;
+
+	w->n_ended++;
+	fleet_note_end(w->fleet, o->job_no);
+	log_info("job_ended", L_INT("job_no", o->job_no), L_STRN("outcome", o->outcome),
+		 L_STRN("stop_reason", o->stop_reason), L_INT("n_calls", o->n_calls),
+		 L_INT("cost_micro_usd", o->cost_micro_usd));
+}
+
+static void stepped(void *owner, const struct step_rows *rows, const struct loop_output *out,
+		    const struct history *history)
+{
+	struct worker *w = owner;
+
+	for (int i = 0; i < rows->n_event; i++)
+		publisher_add(w->publisher, &rows->event[i], NULL);
+}
+
+static void dead(void *owner, const struct outbox_row *event,
+		 const struct dead_letter_row *dead_letter)
+{
+	publisher_add(((struct worker *)owner)->publisher, event, dead_letter);
+}
+
+static void parked(void *owner, const struct parking *parking)
+{
+	if (str_is(parking->reason, PARKED_FOR_TURN))
+		fleet_add_orphan(((struct worker *)owner)->fleet);
+}
+
+static struct capacity capacity(void *owner)
+{
+	return capacity_for_new_jobs(&((struct worker *)owner)->holders);
+}
+
+static const struct run_hooks hooks = {
+	.capacity = capacity,
+	.parked = parked,
+	.number = new_number,
+	.may_act = may_call,
+	.processing = processing,
+	.settled = settled,
+	.stepped = stepped,
+	.ended = ended,
+	.dead = dead,
+};
+
+/* ---- consumer ---- */
+
+static void on_record(void *owner, const struct record *m)
+{
+	struct worker *w = owner;
+
+	w->turn_bytes += m->key.n + m->value.n;
+	offsets_begin(w->offsets, m->topic, m->partition, m->offset);
+	w->n_unsettled++;
+	const int n_crash = fleet_n_crashes(w->fleet, m->topic, m->partition, m->offset);
+	if (str_is(m->topic, w->decisions_topic) && n_crash < CRASHES_MAX)
+		cases_message(w->cases, m);
+	else
+		runs_message(w->runs, m, n_crash);
+}
+
+static int64_t on_assigned(void *owner, struct str topic, int32_t partition)
+{
+	struct worker *w = owner;
+
+	return fleet_offset(w->fleet, w->cluster, topic, partition);
+}
+
+static void on_revoked(void *owner, struct str topic, int32_t partition)
+{
+	offsets_drop(((struct worker *)owner)->offsets, topic, partition);
+}
+
+static void on_end(void *owner, struct str topic, int32_t partition, int64_t next_offset)
+{
+	offsets_pass(((struct worker *)owner)->offsets, topic, partition, next_offset);
+}
+
+static void on_lost(void *owner, struct str topic, int32_t partition, int64_t n)
+{
+	struct worker *w = owner;
+	const int label = partition < METRIC_PARTITIONS ? partition : METRIC_PARTITIONS - 1;
+
+	for (int i = 0; i < w->settings->n_job_topic; i++)
+		if (str_is(topic, w->settings->job_topic[i]))
+			metrics_add(w->metrics, offsets_lost_total, n, i, label);
+}
+
+static const struct consumer_events consumer_events = {
+	.record = on_record,
+	.assigned = on_assigned,
+	.revoked = on_revoked,
+	.at_end = on_end,
+	.lost = on_lost,
+};
+
+static void on_offset_advanced(void *owner, struct str topic, int32_t partition,
+			       int64_t next_offset)
+{
+	struct worker *w = owner;
+
+	trail_offset(w->trail, w->cluster, topic, partition, next_offset);
+}
+
+static crash_note_found_fn on_crash_found;
+
+/* ---- trail and fleet ---- */
+
+static void on_offset_stored(void *owner, struct str topic, int32_t partition, int64_t next_offset)
+{
+	consumer_store(((struct worker *)owner)->consumer, topic, partition, next_offset);
+}
+
+static void on_committed(void *owner, int n_writes, int64_t ms)
+{
+	struct worker *w = owner;
+
+	metrics_observe(w->metrics, commit_writes, n_writes, 0);
+	metrics_observe(w->metrics, stage_seconds, ms, STAGE_commit);
+}
+
+static const struct trail_events trail_events = {
+	.fenced = on_fenced,
+	.offset_stored = on_offset_stored,
+	.committed = on_committed,
+};
+
+static void on_ready(void *owner, int64_t id)
+{
+	struct worker *w = owner;
+
+	if (w->state != STARTING) /* it was told to stop meanwhile */
+		return;
+	log_info("worker_ready", L_INT("worker_id", id));
+	trail_start(w->trail, id);
+	w->last_wake_mono_ms = clock_mono_ms();
+	w->state = WORKING;
+	notify("READY=1");
+	crash_note_collect(w->crash_note, on_crash_found, w);
+}
+
+static void on_orphan_job(void *owner, struct orphan_job *o)
+{
+	struct worker *w = owner;
+
+	if (w->state == LEAVING || runs_has(w->runs, o->job->job_no)) {
+		orphan_free(o);
+		return;
+	}
+	if (!o->was_parked)
+		log_info("job_taken_over", L_INT("job_no", o->job->job_no),
+			 L_INT("n_step", o->n_step));
+	runs_orphan(w->runs, o);
+}
+
+static void on_orphan_event(void *owner, const struct orphan_event *o)
+{
+	struct worker *w = owner;
+
+	if (w->state != LEAVING && !publisher_has(w->publisher, o->event->job_no, o->event->kind))
+		publisher_add(w->publisher, o->event, o->dead_letter);
+}
+
+static bool is_full(void *owner)
+{
+	const struct worker *w = owner;
+
+	return w->state == LEAVING || capacity_lacks_bytes(&w->holders);
+}
+
+static void held(void *owner, struct buf *keys)
+{
+	const struct worker *w = owner;
+
+	if (w->runs)
+		runs_held(w->runs, keys);
+}
+
+static void on_batches(void *owner, const struct stopped_batch *stopped, int n)
+{
+	const struct worker *w = owner;
+
+	if (w->runs)
+		runs_set_batches(w->runs, stopped, n);
+}
+
+static void alarms(void *owner, struct buf *lines)
+{
+	const struct worker *w = owner;
+
+	if (w->runs)
+		runs_alarms(w->runs, lines);
+}
+
+static const struct fleet_events fleet_events = {
+	.ready = on_ready,
+	.fenced = on_fenced,
+	.job = on_orphan_job,
+	.event = on_orphan_event,
+	.is_full = is_full,
+	.held = held,
+	.alarms = alarms,
+};
+
+static bool in_memory(void *owner, int64_t job_no, struct str what)
+{
+	struct worker *w = owner;
+
+	if (w->state == LEAVING) /* the fleet must not hand it back now */
+		return true;
+	return str_is(what, "run") ? runs_has(w->runs, job_no)
+				   : publisher_has(w->publisher, job_no, what);
+}
+
+/* ---- the end ---- */
+
+static void end_loop(void *owner)
+{
+	reactor_stop(((struct worker *)owner)->reactor);
+}
+
+static void leave_fleet(void *owner)
+{
+	struct worker *w = owner;
+
+	if (w->has_left_fleet)
+		return;
+	w->has_left_fleet = true;
+	timer_stop(w->deadline);
+	fleet_leave(w->fleet, end_loop, w);
+}
+
+static void log_progress(const struct worker *w, const char *event)
+{
+	log_info(event, L_INT("n_in_flight", w->runs ? runs_count(w->runs) : 0),
+		 L_INT("n_job", w->n_settled[SETTLED_JOB]),
+		 L_INT("n_duplicate", w->n_settled[SETTLED_DUPLICATE]),
+		 L_INT("n_dead_letter", w->n_settled[SETTLED_DEAD]), L_INT("n_ended", w->n_ended),
+		 L_INT("n_parked", fleet_n_parked(w->fleet)),
+		 L_INT("n_unpublished", w->publisher ? publisher_count(w->publisher) : 0));
+}
+
+/* The order matters: each of these may call those after it. */
+static void close_work(struct worker *w)
+{
+	monitor_free(w->monitor);
+	cases_free(w->cases);
+	publisher_free(w->publisher);
+	trail_free(w->trail);
+	runs_free(w->runs);
+	spend_free(w->spend);
+	w->spend = NULL;
+	w->monitor = NULL;
+	w->cases = NULL;
+	w->publisher = NULL;
+	w->trail = NULL;
+	w->runs = NULL;
+}
+
+/* Leaves the unfinished jobs to other workers; they are all in the trail. Freeing the producer
+ * waits for librdkafka's threads, but that holds up no job now. */
+static void leave(struct worker *w)
+{
+	w->state = LEAVING;
+	log_progress(w, "worker_leaving");
+	close_work(w);
+	timer_start(w->deadline, LEAVE_MS, 0); /* a broker that is down never answers */
+	consumer_close(w->consumer, leave_fleet, w);
+}
+
+static void on_deadline(void *owner)
+{
+	struct worker *w = owner;
+
+	if (w->state == LEAVING) {
+		w->broker_is_silent = true;
+		leave_fleet(w);
+	} else {
+		leave(w);
+	}
+}
+
+static void stop(struct worker *w, const char *why)
+{
+	if (w->state >= STOPPING)
+		return;
+	log_info("worker_stopping", L_STR("why", why), L_INT("n_in_flight", runs_count(w->runs)));
+	w->state = STOPPING;
+	runs_stop(w->runs);
+	cases_stop(w->cases);
+	notify("STOPPING=1");
+	monitor_stopping(w->monitor);
+	timer_start(w->deadline, w->settings->drain_ms, 0);
+}
+
+static void on_signal(void *owner, int signal_no)
+{
+	struct worker *w = owner;
+
+	if (w->state >= STOPPING)
+		_exit(EX_TEMPFAIL); /* a second signal; this is as safe as a crash */
+	stop(w, strsignal(signal_no));
+}
+
+/* People expect SIGHUP to reload a daemon, so it neither kills this one nor passes in silence. */
+static void on_hangup(void *owner, int signal_no)
+{
+	log_warn("sighup_ignored", L_STR("why", "changed profiles and key files are read anyway; "
+						"restart the worker for changed settings"));
+}
+
+static void on_drained(void *owner, bool drained, int64_t n_left)
+{
+	struct worker *w = owner;
+
+	w->asks_drained = false;
+	if (drained)
+		stop(w, "drained");
+}
+
+/* ---- turn and tick ---- */
+
+static bool may_take_jobs(const struct worker *w)
+{
+	return w->state == WORKING && !w->n_uncounted && fleet_knows_batches(w->fleet) &&
+	       capacity_allows_intake(&w->holders);
+}
+
+/* Each unsettled message may still need a number for a dead letter. */
+static bool may_read(const struct worker *w)
+{
+	return may_take_jobs(w) && trail_is_up(w->trail) && fleet_may_act(w->fleet) &&
+	       trail_bytes(w->trail) <= QUEUED_BYTES_MAX &&
+	       fleet_n_numbers(w->fleet) >= w->n_unsettled + NUMBERS_PER_MESSAGE &&
+	       !runs_wait_for_profile(w->runs);
+}
+
+/* Urgent topics are read even when memory is full. */
+static void take_records(struct worker *w)
+{
+	int n_taken = 0;
+
+	w->turn_bytes = 0;
+	consumer_poll(w->consumer, 0);
+	for (; n_taken < RECORDS_PER_TURN && w->turn_bytes < BYTES_PER_TURN && may_read(w);
+	     n_taken++) {
+		const bool reads_all = capacity(w).n_free > 0 || runs_may_read_on(w->runs);
+
+		if (!(reads_all ? consumer_poll(w->consumer, 1)
+				: consumer_poll_urgent(w->consumer)))
+			break;
+	}
+	if (n_taken && consumer_ready(w->consumer))
+		reactor_again(w->reactor);
+}
+
+static void turn(void *owner)
+{
+	struct worker *w = owner;
+
+	if (w->state == STARTING || w->state == LEAVING)
+		return;
+	atomic_store(&lease_until_mono_ms, fleet_lease_until_mono_ms(w->fleet));
+	if (may_take_jobs(w))
+		fleet_adopt(w->fleet, capacity_for_orphans(&w->holders));
+	take_records(w);
+	if (w->state == STOPPING && !runs_busy(w->runs) && !publisher_count(w->publisher) &&
+	    trail_is_idle(w->trail) && !cases_busy(w->cases))
+		leave(w);
+}
+
+/* Intake waits until a crash is counted. Otherwise the same message or job could crash this worker
+ * before its count has risen. */
+struct uncounted_crash {
+	struct worker *worker;
+	const char *incident;
+};
+
+static void on_counted(void *owner)
+{
+	struct uncounted_crash *c = owner;
+
+	crash_note_forget(c->worker->crash_note, c->incident);
+	c->worker->n_uncounted--;
+}
+
+static void on_crash_found(void *owner, const struct crash *s, const char *incident)
+{
+	struct worker *w = owner;
+	struct uncounted_crash *c = arena_alloc(w->arena, sizeof(*c));
+
+	*c = (struct uncounted_crash){w, arena_str(w->arena, str_c(incident)).p};
+	w->n_uncounted++;
+	log_warn("crash_found", L_STRN("topic", s->topic), L_INT("partition", s->partition),
+		 L_INT("offset_or_job", s->offset));
+	fleet_add_crash(w->fleet, s, incident, on_counted, c);
+}
+
+static void tick(void *owner)
+{
+	struct worker *w = owner;
+
+	if (w->state == STARTING || w->state == LEAVING)
+		return;
+	runs_set_fleet(w->runs, fleet_n_alive(w->fleet));
+	runs_sweep(w->runs);
+	if (!w->n_uncounted)
+		cases_tick(w->cases);
+	if (++w->n_tick % TICKS_PER_SECOND == 0 && !w->n_uncounted)
+		crash_note_collect(w->crash_note, on_crash_found, w);
+	if (w->n_tick % TICKS_PER_SECOND == 0)
+		runs_follow_files(w->runs);
+	if (w->n_tick % PROGRESS_TICKS == 0) {
+		log_progress(w, "progress");
+		/* A drain at another worker may have lowered a stored offset. */
+		offsets_report_again(w->offsets);
+	}
+	if (w->drain && w->state == WORKING && !w->asks_drained) {
+		w->asks_drained = true; /* one query at a time; heartbeats wait behind it */
+		fleet_drained(w->fleet, w->cluster, w->end, w->n_end, on_drained, w);
+	}
+}
+
+/* ---- start ---- */
+
+/* Asks the broker all blocking questions, before the event loop runs. */
+static enum status ask_cluster(struct worker *w, struct err *err)
+{
+	const struct settings *s = w->settings;
+	struct cluster *cluster = NULL;
+	const char *id;
+	enum status status = cluster_open(s->kafka_brokers, s->kafka_option, s->n_kafka_option,
+					  CLUSTER_WAIT_MS, &cluster, err);
+
+	if (status == ST_OK)
+		status = cluster_id(cluster, &id, err);
+	if (status == ST_OK) {
+		w->cluster = arena_str(w->arena, str_c(id)).p;
+		preflight_log(s, cluster);
+	}
+	if (status == ST_OK && w->drain)
+		status = drain_start(s, cluster, w->arena, &w->end, &w->n_end, err);
+	cluster_close(cluster);
+	return status;
+}
+
+static enum status open_kafka(struct worker *w, struct err *err)
+{
+	const struct settings *s = w->settings;
+	int n_topic;
+	const char *const *topic = topics_read(settings_topics(s), &n_topic);
+	const struct consumer_config c = {.brokers = s->kafka_brokers,
+					  .group = s->kafka_group,
+					  .topic = topic,
+					  .n_topic = n_topic,
+					  .option = s->kafka_option,
+					  .n_option = s->n_kafka_option};
+
+	w->decisions_topic = topic[0];
+	enum status status = ask_cluster(w, err);
+	if (status != ST_OK)
+		return status;
+	if (consumer_open(w->reactor, &c, &consumer_events, w, &w->consumer, err) != ST_OK)
+		return ST_INVALID;
+	return publisher_open(w->reactor, s, w->trail, w->metrics, may_act, w, &w->publisher, err);
+}
+
+static void open_fleet(struct worker *w)
+{
+	char host[HOST_NAME_MAX + 1] = "";
+	const char *prefix = w->settings->kafka_topic_prefix;
+	const struct fleet_config c = {
+		.conninfo = w->settings->database_conninfo,
+		.host = host,
+		.version = DRAFTMILL_VERSION,
+		.topics = arena_printf(w->arena, "%s* of cluster %s", prefix, w->cluster).p,
+		.day_micro_usd = w->settings->day_micro_usd,
+		.lease_ms = w->settings->lease_ms};
+
+	gethostname(host, sizeof(host) - 1);
+	w->fleet = fleet_open(w->reactor, &c, &fleet_events, w);
+	fleet_knows(w->fleet, in_memory, w);
+	fleet_watch_batches(w->fleet, on_batches);
+}
+
+static enum status open_all(struct worker *w, struct err *err)
+{
+	struct runs_config c = {
+		.settings = w->settings, .profiles = w->profiles, .hooks = &hooks, .owner = w};
+	enum status s;
+
+	w->arena = arena_new();
+	w->metrics = c.metrics = metrics_new(w->settings);
+	w->reactor = c.reactor = reactor_new();
+	reactor_guard(w->reactor, guard, w);
+	/* This turn runs before the trail's, so the rows that it makes are sent at once. */
+	reactor_turn(w->reactor, turn, w);
+	w->trail = c.trail =
+		trail_open(w->reactor, w->settings->database_conninfo, &trail_events, w);
+	w->spend = c.spend = spend_new(w->reactor, w->trail, w->metrics);
+	w->client = c.client = client_open(
+		w->reactor, (int)(w->settings->in_flight + runs_spare_capacity(w->settings)));
+	w->offsets = offsets_new(on_offset_advanced, w);
+	w->tick = timer_new(w->reactor, tick, w);
+	w->deadline = timer_new(w->reactor, on_deadline, w);
+	w->watchdog = notify_watchdog(w->reactor);
+	if (crash_note_open(w->settings->state_dir, &w->crash_note, err) != ST_OK)
+		return ST_INVALID;
+	s = preflight_start(w->settings, w->profiles, err);
+	if (s == ST_OK)
+		s = open_kafka(w, err);
+	if (s != ST_OK)
+		return s;
+	c.cluster = w->cluster;
+	s = runs_new(&c, &w->runs, err);
+	if (s != ST_OK)
+		return s;
+	open_fleet(w);
+	w->cases = cases_new(&(struct cases_config){.reactor = w->reactor,
+						    .settings = w->settings,
+						    .profiles = w->profiles,
+						    .fleet = w->fleet,
+						    .runs = w->runs,
+						    .publisher = w->publisher,
+						    .crash_note = w->crash_note,
+						    .metrics = w->metrics,
+						    .settled = settled,
+						    .owner = w});
+	w->holders = (struct holders){w->settings, w->runs, w->cases, w->publisher, w->fleet};
+	w->monitor =
+		monitor_new(&(struct monitored){w->reactor, w->settings, w->metrics, w->runs,
+						w->consumer, w->fleet, w->trail, w->publisher});
+	return ST_OK;
+}
+
+static void close_all(struct worker *w)
+{
+	close_work(w);
+	consumer_free(w->consumer);
+	fleet_free(w->fleet);
+	client_free(w->client);
+	offsets_free(w->offsets);
+	timer_close(w->tick);
+	timer_close(w->deadline);
+	timer_close(w->watchdog);
+	crash_note_close(w->crash_note);
+	metrics_free(w->metrics);
+	reactor_free(w->reactor);
+	arena_free(w->arena);
+}
+
+int worker_run(const struct settings *s, struct profiles *profiles, bool drain)
+{
+	struct worker w = {.settings = s, .profiles = profiles, .drain = drain};
+	struct err err = {""};
+	enum status status = open_all(&w, &err);
+
+	if (status == ST_OK) {
+		signal(SIGPIPE, SIG_IGN);
+		signal(SIGCONT, on_continue);
+		reactor_signal(w.reactor, SIGTERM, on_signal, &w);
+		reactor_signal(w.reactor, SIGINT, on_signal, &w);
+		reactor_signal(w.reactor, SIGHUP, on_hangup, &w);
+		timer_start(w.tick, TICK_MS, TICK_MS);
+		log_info("worker_starting", L_STR("version", DRAFTMILL_VERSION),
+			 L_STR("cluster", w.cluster));
+		reactor_run(w.reactor);
+		log_progress(&w, "worker_ended");
+		if (w.broker_is_silent) { /* librdkafka's cleanup would wait a minute */
+			crash_note_close(w.crash_note);
+			_exit(EX_OK);
+		}
+	} else {
+		log_error("worker_cannot_start", L_STR("why", err.text));
+	}
+	close_all(&w);
+	if (status == ST_OK)
+		return EX_OK;
+	return status == ST_DOWN ? EX_TEMPFAIL : EX_CONFIG;
+}

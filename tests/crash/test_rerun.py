@@ -1,0 +1,55 @@
+"""Two runs of `rerun` race with a reviewer and a resume. A commit is cut and a worker dies."""
+import concurrent.futures
+import pathlib
+import time
+
+import cases
+import verify
+from crashes import crash_stack, jobs_of, n_left, seeded
+from jobs import PAUSE_HOLDS_S, send
+from stack import replace_in, wait_until
+
+N_CASES, N_WAITING = 60, 300
+
+
+def test_each_reader_gets_exactly_one_text():
+    chance = seeded()
+    with crash_stack("draftmill-trail", DRAFTMILL_WORKER_IN_FLIGHT="4") as stack:
+        def count(rows):
+            return stack.sql(f"SELECT count(*) FROM draftmill.{rows}")[0][0]
+
+        def approve(pause_s):
+            for case in stack.sql("SELECT job_no, shown, text, fields FROM draftmill.v_case"):
+                cases.decide(stack, cases.Case(*case), "approve")
+                time.sleep(chance.uniform(0, pause_s))
+
+        cases.set_undo_seconds(stack, 0)
+        victim, _ = stack.start_worker(), stack.start_worker()
+        send(stack, *jobs_of("case", *["clean"] * N_CASES, batch="b", stakes="high"))
+        wait_until(lambda: count("v_case") == N_CASES)
+        stack.draftmill("batch", "pause", "b")
+        time.sleep(PAUSE_HOLDS_S)
+        send(stack, *jobs_of("waiting", *["clean"] * N_WAITING, batch="b"))
+        wait_until(lambda: count("todo WHERE parked_for = 'pause'") == N_WAITING)
+        profile = pathlib.Path(stack.config).parent / "profiles/customer-letter.yaml"
+        replace_in(profile, "pass_score: 80", "pass_score: 79")
+
+        stack.proxy.arm("cut", "before_answer", 2)
+        with concurrent.futures.ThreadPoolExecutor() as pool:
+            racers = [pool.submit(stack.draftmill, "rerun", "--batch", "b") for _ in range(2)]
+            racers.append(pool.submit(approve, 0.1))
+            wait_until(lambda: count("replacement"), every_s=0.01)
+            victim.kill()
+            stack.bury(victim)
+            stack.draftmill("batch", "resume", "b")
+            for racer in racers:
+                racer.result()
+        stack.proxy.wait_fired()
+        wait_until(lambda: n_left(stack) == 0)
+        approve(0)
+        wait_until(lambda: count("open_case") == 0 and n_left(stack) == 0)
+
+        print(f"{count('replacement')} of {N_CASES + N_WAITING} were replaced")
+        n_texts = stack.sql("SELECT count(text) FROM draftmill.v_text GROUP BY id")
+        assert n_texts == [(1,)] * (N_CASES + N_WAITING)
+        verify.everything(stack, lost=True)

@@ -1,0 +1,170 @@
+"""`draftmill export`: what may be sent, each text in one window, and who gets none."""
+import csv
+import io
+import json
+import subprocess
+
+import cases
+import pytest
+from jobs import job, send, wait_ended
+from stack import DRAFTMILL, ROOT, wait_until
+
+BUSY = 69
+ODD = {"note": 'a "b", c;\n佐藤', "subject": "mine", "source": "fair", "phone": "+49 30 1234",
+       "sum": "=cmd|' /C calc'!A0", "sneaky": " -1+SUM(A1)", "big": 10 ** 30}
+
+
+@pytest.fixture(scope="module", autouse=True)
+def worker(stack):
+    worker = stack.start_worker()
+    cases.set_undo_seconds(stack, 0)
+    send(stack, job("letter", batch="may"), job("other", batch="june"),
+         job("mail", variables=ODD, profile="customer-email", batch="may"),
+         job("dead", profile="unknown", batch="may"), job("dead-2", profile="unknown"),
+         job("erased", subject="p-1", batch="may"),
+         *(job(id, stakes="high", batch="may") for id in ("approved", "rejected", "open")),
+         partition=0)
+    wait_ended(stack, "letter", "other", "mail", "erased", "approved", "rejected", "open")
+    stack.sql("SELECT draftmill.erase('p-1')")
+    return worker
+
+
+def texts(stack, *words, **how):
+    login = stack.conninfo_of("draftmill_operator")
+    return stack.draftmill("export", "--database.conninfo", login, *words, **how)
+
+
+def export(stack, *words):
+    """The rows, and the time at which to go on."""
+    done = texts(stack, "--json", *words)
+    return [json.loads(line) for line in done.stdout.splitlines()], done.stderr.split()[-1]
+
+
+def ids(stack, *words):
+    return sorted(row["id"] for row in export(stack, *words)[0])
+
+
+def read_csv(text):
+    assert text.startswith("\ufeffid")
+    return {row["id"]: row for row in csv.DictReader(io.StringIO(text[1:]), strict=True)}
+
+
+def test_csv_has_the_texts_of_the_events_and_no_formula(stack):
+    rows = read_csv(texts(stack, "--batch", "may").stdout)
+    published = (json.loads(record.value) for record in stack.consume("draftmill.results"))
+    events = {event["job"]["id"]: event for event in published}
+    assert rows.keys() == {"letter", "mail"}
+    assert rows["letter"]["text"] == events["letter"]["text"]
+    assert rows["mail"].items() >= {
+        **events["mail"]["fields"], "text": "", "note": ODD["note"], "phone": ODD["phone"],
+        "variables.subject": "mine", "variables.source": "fair", "big": str(ODD["big"]),
+        "sum": "'" + ODD["sum"], "sneaky": "'" + ODD["sneaky"], "batch": "may"}.items()
+    (exact,) = [row for row in export(stack)[0] if row["id"] == "mail"]
+    assert exact["variables"]["sum"] == ODD["sum"]
+
+
+def test_a_decided_text_comes_in_the_window_of_its_decision(stack):
+    _, mark = export(stack)
+    cases.decide(stack, cases.case_of(stack, "rejected"), "reject")
+    cases.decide(stack, cases.case_of(stack, "approved"), "approve", reviewer="ana")
+    cases.wait_settled(stack)
+    (row,), _ = export(stack, "--since", mark)
+    assert (row["id"], row["reviewer"]) == ("approved", "ana")
+    assert ids(stack, "--since", row["ready_at"]) == ["approved"]
+    assert ids(stack, "--until", row["ready_at"]) == ["letter", "mail", "other"]
+
+
+def test_missing_names_everybody_else(stack):
+    rows = read_csv(texts(stack, "--batch", "may", "--missing").stdout)
+    assert {id: (row["state"], row["reason"]) for id, row in rows.items()} == {
+        "dead": ("dead_letter", "unknown_profile"), "erased": ("erased", "erased"),
+        "rejected": ("rejected", "reject"), "open": ("for_person", "high_stakes")}
+    assert rows["open"]["why"].startswith("it waits for a person: the text passed")
+    assert rows["open"]["customer"] == "Baker"
+    send(stack, job("rejected", revision=1), job("dead"), partition=0)
+    wait_until(lambda: ids(stack, "--missing") == ["dead-2", "erased", "open"], every_s=0.5)
+
+
+def test_an_export_never_passes_a_text_that_is_being_committed(stack):
+    ((number,),) = stack.sql("DELETE FROM draftmill.release USING draftmill.job j "
+                             "WHERE j.job_no = release.job_no AND id = 'other' RETURNING j.job_no")
+    assert "release" in stack.draftmill("verify", "other", check=False).stdout
+    _, mark = export(stack)
+    slow = stack.connect()
+    slow.cursor().execute("BEGIN; SELECT draftmill.release_text(%s)", [number])
+    done = texts(stack, "--since", mark, check=False)
+    assert (done.returncode, done.stdout) == (BUSY, "") and "run this again" in done.stderr
+    slow.cursor().execute("COMMIT")
+    slow.close()
+    assert ids(stack, "--since", mark) == ["other"]
+
+
+def test_exports_beside_a_worker_have_each_text_once(stack):
+    idle = stack.connect("draftmill_reader")  # its open transaction must stop nobody
+    idle.cursor().execute("BEGIN; SELECT draftmill.texts_horizon()")
+    wanted, got = [f"many-{i:03}" for i in range(250)], []
+    _, mark = export(stack)
+    send(stack, *map(job, wanted))
+
+    def export_more():
+        nonlocal mark
+        done = texts(stack, "--json", "--since", mark, check=False)
+        if done.returncode == BUSY and "run this again" in done.stderr:  # A commit stands still.
+            assert not done.stdout
+            return False
+        assert done.returncode == 0, done.stderr
+        got.extend(json.loads(line)["id"] for line in done.stdout.splitlines())
+        mark = done.stderr.split()[-1]
+        return len(got) >= len(wanted)
+
+    wait_until(export_more)
+    idle.close()
+    assert sorted(got) == wanted and set(ids(stack)) > set(wanted)
+
+
+@pytest.mark.parametrize("words, status", [
+    (["--until", "2999-01-01"], 75), (["--since", "2999-01-01"], 64), (["--since", ""], 64),
+    (["--since", "2026-05-01T06:00:00"], 64), (["--batch", "mai"], 65)])
+def test_a_wrong_export_writes_nothing(stack, words, status):
+    done = texts(stack, *words, check=False)
+    assert (done.returncode, done.stdout) == (status, "") and words[0] in done.stderr
+
+
+def test_a_full_disk_gives_no_time_to_go_on_with(stack):
+    with open("/dev/full", "w") as full:
+        done = subprocess.run([DRAFTMILL, "export"], cwd=ROOT, env=stack.environment(), stdout=full,
+                              stderr=subprocess.PIPE, text=True)
+    assert done.returncode == 74 and "--since" not in done.stderr
+
+
+def test_try_writes_the_same_csv(stack, tmp_path):
+    jobs = [job("held", stakes="high", profile="customer-email"),
+            job("mail", variables=ODD, profile="customer-email")]
+    out = tmp_path / "texts.csv"
+    out.write_text("old\n" * 10000)
+    stack.draftmill("try", "--format", "jsonl", "--out", str(out), check=False,
+                    input="\n".join(map(json.dumps, jobs)))
+    assert stack.draftmill("try", "--out", str(out), str(out), check=False).returncode == 64
+    held, mail = read_csv(out.read_text()).values()
+    assert out.read_bytes().endswith(b",passed,no_issues\r\n")
+    assert (held["body"], held["stop_reason"]) == ("", "high_stakes")
+    exported = read_csv(texts(stack).stdout)["mail"]
+    assert all(mail[name] == exported[name] for name in ("subject", "body", "note", "sum"))
+
+
+def test_the_trail_verifies(stack):
+    wait_until(lambda: not stack.sql("SELECT FROM draftmill.todo"))
+    stack.draftmill("verify")
+
+
+def test_days_meet_at_midnight_also_if_the_clock_is_set_back(stack):
+    """The horizon stands for the time that the clock showed before."""
+    for id, time in (("early", "01T23:59:59.999"), ("first", "02T00:00"),
+                     ("last", "02T23:59:59.999"), ("late", "03T00:00"), ("open-end", "03T02:30")):
+        stack.sql("SELECT setval('draftmill.release_horizon', "
+                  "(extract(epoch FROM %s::timestamptz) * 1000)::bigint)", [f"2100-01-{time}Z"])
+        send(stack, job(id))
+        wait_until(lambda: stack.sql("SELECT FROM draftmill.v_text WHERE id = %s", [id]))
+    assert ids(stack, "--since", "yesterday") == ["first", "last"]
+    assert ids(stack, "--since", "today") == ["late"]
+    assert ids(stack, "--since", "2100-01-02", "--until", "now") == ["first", "last", "late"]

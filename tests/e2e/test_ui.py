@@ -1,0 +1,240 @@
+"""The desk by HTTP: deciding, the order of cases, the sample and the batches."""
+import concurrent.futures
+import contextlib
+import datetime
+import glob
+import json
+import re
+
+import pytest
+from cases import set_undo_seconds
+from ui import BODY, RED_BODY, WebUI, decisions, mail, run_jobs
+from patience import avoid_midnight
+from stack import ROOT, wait_until
+
+
+@pytest.fixture(scope="module")
+def desk(stack):
+    avoid_midnight()
+    stack.start_worker()
+    with WebUI(stack) as started:
+        yield started
+
+
+@pytest.fixture
+def ana(stack, desk, request):
+    """A new person for each test."""
+    set_undo_seconds(stack, 3600)
+    return desk.person(f"ana {request.node.name}")
+
+
+def in_hours(hours):
+    later = datetime.datetime.now(datetime.timezone.utc) + datetime.timedelta(hours=hours)
+    return later.isoformat()
+
+
+def skip_through(person, batch, n_decided=0):
+    """The job numbers of one round."""
+    seen, page = [], person.get(f"/?batch={batch}")
+    while page.job_no not in seen:
+        seen.append(page.job_no)
+        assert f" {n_decided + len(seen)} of " in page.text
+        page = person.get(page.links["s"])
+    return seen
+
+
+def test_an_empty_desk_says_so(ana):
+    assert "Nothing waits for you." in ana.get("/").text
+    assert "nothing to score" in ana.get("/sample").text
+    assert "No batch" in ana.get("/batches").text
+
+
+def test_a_case_shows_why_the_text_the_remarks_and_the_facts(stack, desk, ana):
+    (number,) = run_jobs(stack, "shown", {"case": "stubborn"})
+    snippet, advice = stack.sql("SELECT snippet, suggestion FROM draftmill.issue "
+                                "WHERE job_no = %s ORDER BY step_no DESC", [number])[0]
+    page = ana.get("/?batch=shown")
+    for words in ("1 of 1", "It was rewritten as often as allowed", "Confirm the change of plan.",
+                  f"1 {advice}", "customerBaker", "What the rounds changed", "US cents"):
+        assert words in page.text
+    assert f'<mark class="flag">{snippet}</mark>' in page.html
+    assert "お客様Baker" in desk.person("佐藤", "ja,en;q=0.5").get("/?batch=shown").text
+
+
+def test_marks_may_overlap_and_are_numbered_as_one_reads(stack, ana):
+    checks = [{"name": f"own-{i}", "type": "forbidden", "terms": [term]}
+              for i, term in enumerate(("guaranteed to", "Your plan"))]
+    run_jobs(stack, "marks", mail(RED_BODY, checks=checks))
+    page = ana.get("/?batch=marks")
+    for words in ("Your plan1 Dear", "changed your plan1 to", "be guaranteed2 to3 help"):
+        assert words in page.text
+    assert sorted(re.findall(r'id="([im]\d)"', page.html)) == ["i1", "i2", "i3", "m1", "m2", "m3"]
+
+
+def test_a_decision_brings_the_next_case_and_can_be_undone(stack, desk, ana):
+    numbers = run_jobs(stack, "next", mail(), mail())
+    first = ana.get("/?batch=next")
+    answer = ana.decide(first, "approve")
+    again = ana.post("/decide", first, verdict="approve")
+    for one in (answer, again):
+        assert one.headers["Location"] == f"/?after={first.job_no}&batch=next"
+    assert decisions(stack, *numbers, columns="verdict, login") == [
+        ("approve", "draftmill_reviewer")]
+    second = ana.follow(answer)
+    assert "2 of 2" in second.text and "Approved: Baker · Your plan Undo within 3" in second.text
+
+    ben = desk.person("ben")
+    assert ben.post("/undo", ben.get("/"), undo=first.job_no).status == 409
+    assert ana.follow(ana.post("/undo", second, undo=first.job_no)).job_no == first.job_no
+    assert ana.decide(first, "approve").status == 409, "the old form must not decide again"
+    assert decisions(stack, *numbers) == []
+
+
+def test_an_edit_goes_out_and_then_cannot_be_undone(stack, ana):
+    (number,) = run_jobs(stack, "out", mail(RED_BODY))
+    set_undo_seconds(stack, 0)
+    page = ana.follow(ana.decide(ana.get("/?batch=out"), "edit", body=BODY.replace("\n", "\r\n")))
+    assert "Undo" not in page.text and "ask whoever sends" in page.text
+    late = ana.post("/undo", page, undo=number)
+    assert late.status == 409 and "too late" in late.text and "be glad" in late.text
+    assert wait_until(lambda: stack.sql(
+        "SELECT fields FROM draftmill.v_text WHERE job_no = %s", [number])[0][0])["body"] == BODY
+
+
+def test_a_yes_holds_only_for_the_faults_that_it_was_given_for(stack, ana):
+    (number,) = run_jobs(stack, "red", mail(RED_BODY))
+    page = ana.get("/?batch=red")
+    assert '<mark class="red">guaranteed</mark>' in page.html and "promises" not in page.html
+    for blind in ("", "1", "promises"):
+        assert ana.decide(page, "approve", anyway=blind).status == 422
+    other = RED_BODY.replace("guaranteed", "risk-free")  # the same check finds it
+    refused = ana.decide(page, "edit", body=other, anyway=page.consent)
+    assert refused.status == 422 and other in refused.html
+    assert "must not be empty" in ana.decide(page, "edit", body=" ").text
+    assert ana.decide(page, "reject", draft_no=7).status == 409
+    assert decisions(stack, number) == []
+    assert ana.decide(refused, "edit", body=other, anyway=refused.box).status == 303
+    assert decisions(stack, number, columns="anyway") == [('["promises"]',)]
+
+
+def test_one_person_cannot_decide_twice_within_half_a_second(stack, ana):
+    numbers = run_jobs(stack, "haste", *[mail()] * 8)
+    pages = [ana.get(f"/case/{number}") for number in numbers]
+    with concurrent.futures.ThreadPoolExecutor(8) as pool:
+        statuses = set(pool.map(
+            lambda page: ana.post("/decide", page, verdict="reject").status, pages))
+    times = [at.timestamp() for (at,) in decisions(stack, *numbers, columns="at")]
+    assert statuses == {303, 429}
+    assert all(later - earlier >= 0.499 for earlier, later in zip(times, times[1:]))
+
+
+def test_what_is_due_comes_first_and_each_person_has_an_order(stack, desk, ana):
+    due, japanese, *rest = run_jobs(
+        stack, "order", mail(not_after=in_hours(23)),
+        mail(language="ja"), mail(not_after=in_hours(25)), *[mail()] * 11)
+    hers, his = skip_through(ana, "order"), skip_through(desk.person("ben"), "order")
+    assert hers[0] == his[0] == due and hers != his
+    assert sorted(hers[1:]) == sorted(his[1:]) == sorted(rest)
+    assert "1 more in languages" in ana.get("/?batch=order").text
+    assert desk.person("佐藤", "ja-JP, en;q=0").get("/?batch=order").job_no == japanese
+
+    page = ana.follow(ana.decide(ana.get(f"/?batch=order&after={due}"), "reject"))
+    assert page.job_no == hers[2], "what was skipped comes at the end of the round"
+    (new,) = run_jobs(stack, "order", mail(not_after=in_hours(1)))
+    assert ana.follow(ana.decide(page, "reject")).job_no in (due, new)
+
+
+def test_a_text_comes_back_to_its_person_first_and_at_most_twice(stack, desk, ana):
+    number, *_ = run_jobs(stack, "back", {"stakes": "high"}, *[mail()] * 5)
+    set_undo_seconds(stack, 0)
+    page = ana.get(f"/case/{number}?batch=back")
+    assert ana.decide(page, "back", note=" ").status == 422
+    page = ana.get(f"/case/{number}?batch=back")
+    for n_decided, note in enumerate(("Be warmer.", "Be brief."), 1):
+        assert ana.decide(page, "back", note=note).status == 303
+        ((number,),) = wait_until(lambda: stack.sql(
+            "SELECT job_no FROM draftmill.v_case WHERE back_to IS NOT NULL"))
+        page = ana.get("/?batch=back")
+        assert page.job_no == number and note in page.text
+        assert skip_through(desk.person("ben"), "back", n_decided)[-1] == number
+    assert "b" not in page.links
+    assert "went back twice" in ana.decide(page, "back", note="Once more.").text
+
+
+def test_an_erased_case_shows_nothing(stack, ana):
+    (number,) = run_jobs(stack, "erased", mail(subject="person-1"))
+    page = ana.get("/?batch=erased")
+    wait_until(lambda: not stack.sql("SELECT FROM draftmill.todo"))
+    stack.sql("SELECT draftmill.erase('person-1')")
+    for answer in (ana.decide(page, "approve"), ana.get(f"/case/{number}")):
+        assert "data were erased" in answer.text and "Baker" not in answer.text
+
+
+def test_everybody_scores_the_same_thirty_texts(stack, desk, ana):
+    passed = run_jobs(stack, "sample", *[{}] * 40)
+
+    def score_all(person, score):
+        seen, page = [], person.get("/sample")
+        while page.job_no:
+            seen.append(page.job_no)
+            page = person.follow(person.post("/score", page, score=score, note="why"))
+        return seen, page
+
+    first = ana.get("/sample")
+    assert [ana.post("/score", first, score=bad).status for bad in (0, 6, "x")] == [400] * 3
+    hers, done = score_all(ana, 2)
+    assert len(set(hers)) == 30 and set(hers) < set(passed) and "2.0 of 5" in done.text
+    (later,) = run_jobs(stack, "sample", {})
+    assert score_all(desk.person("佐藤", "ja"), 5)[0] == hers
+    assert ana.post("/score", first, score=3, job_no=later).status == 409
+    assert ana.post("/score", first, score=2).status == 303
+    assert stack.sql("SELECT count(*), avg(score) FROM draftmill.v_score") == [(60, 3.5)]
+    assert ana.follow(ana.post("/undo", done, undo=hers[-1])).job_no == hers[-1]
+    assert stack.sql("SELECT count(*) FROM draftmill.v_score") == [(59,)]
+
+    stack.sql("UPDATE draftmill.sample SET day = day - 1")
+    assert set(score_all(ana, 4)[0]) == {*passed, later} - set(hers)
+
+
+def test_an_open_draw_of_the_sample_holds_up_no_page(stack, ana):
+    run_jobs(stack, "drawn", {})
+    stack.sql("DELETE FROM draftmill.sample")
+    with contextlib.closing(stack.connect("draftmill_reviewer")) as tool:
+        tool.cursor().execute("BEGIN; SELECT draftmill.sample_of('Eve')")
+        assert ana.get("/").status == 200
+
+
+def test_only_an_operators_desk_steers_batches(stack, ana):
+    name = "a&b ü"
+    run_jobs(stack, name, mail())
+    stack.sql("SELECT draftmill.change_batch(%s, 'paused', 1500000)", [name])
+    case, seen = ana.get("/?batch=a%26b%20%C3%BC"), ana.get("/batches")
+    assert "$0.00 / $1.50" in seen.text and "/?batch=a%26b%20%C3%BC" in seen.html
+    assert "<button" not in seen.html
+    assert ana.post("/batch", case, batch=name, do="cancel").status == 403
+    with WebUI(stack, role="draftmill_operator") as own:
+        olga = own.person("olga")
+        page = olga.get("/batches")
+        assert olga.post("/batch", page, batch="unknown", do="cancel").status == 400
+        assert [olga.post("/batch", page, do=do).status
+                for do in ("resume", "pause", "cancel", "resume")] == [303, 303, 303, 409]
+        assert olga.decide(olga.get("/"), "reject").status == 303
+    assert stack.sql("SELECT state FROM draftmill.batch_change WHERE who = 'olga' "
+                     "ORDER BY change_no") == [("running",), ("paused",), ("cancelled",)]
+    assert "its batch was cancelled" in ana.decide(case, "approve").text
+
+
+def test_every_sentence_has_its_japanese(stack):
+    def read(pattern):
+        return "".join(open(path, encoding="utf-8").read()
+                       for path in glob.glob(f"{ROOT}/src/ui/{pattern}"))
+
+    words = json.loads(read("static/words.json"))
+    said = re.findall(r'\bsay\(\s*v,\s*"(.*?)",', re.sub(r'"\s+"', "", read("*.c") + read("*/*.c")))
+    assert len(said) > 20
+    assert not {*said, *re.findall(r"{{_(.*?)}}", read("*/*.html"))} - set(words["ja"])
+    for english, japanese in words["ja"].items():
+        assert set(re.findall(r"{\w+}", english)) == set(re.findall(r"{\w+}", japanese))
+    reasons = stack.sql("SELECT name FROM draftmill.stop_reason WHERE outcome = 'escalated'")
+    # The desk shows the loop's own sentence for any other reason.
+    assert not set(words["reasons"]) - {name for (name,) in reasons}

@@ -1,0 +1,177 @@
+"""The desk against other sites, other users, broken requests and a lost database."""
+import contextlib
+import os
+import socket
+import subprocess
+import urllib.parse
+
+import pytest
+from ui import BODY, SECRET, WebUI, decisions, mail, run_jobs
+from jobs import QUICK_GROUP
+from stack import PATIENCE_S, Stack
+
+
+@pytest.fixture(scope="module")
+def stack():
+    """It has one case, which no test but the last may decide."""
+    with Stack() as started:
+        started.settings.update(QUICK_GROUP)
+        started.start_pg()
+        started.migrate()
+        started.start_broker()
+        started.start_model()
+        worker = started.start_worker()
+        run_jobs(started, "access", mail())
+        worker.kill()
+        yield started
+
+
+@pytest.fixture(scope="module")
+def desk(stack):
+    with WebUI(stack) as started:
+        yield started
+
+
+def connect(address):
+    client = socket.socket(socket.AF_UNIX if isinstance(address, str) else socket.AF_INET)
+    client.settimeout(PATIENCE_S)
+    client.connect(address if isinstance(address, str) else ("127.0.0.1", address))
+    return client
+
+
+def status_of(address, *headers):
+    with connect(address) as client:
+        client.sendall(
+            "\r\n".join(["GET / HTTP/1.1", "Host: localhost", *headers, "", ""]).encode())
+        return int(client.recv(100).split()[1])
+
+
+@pytest.mark.parametrize("role, words, advice", [
+    ("draftmill_worker", [], "user=draftmill_reviewer"),
+    ("draftmill_reader", [], "user=draftmill_reviewer"),
+    ("postgres", [], "user=draftmill_reviewer"),
+    ("draftmill_reviewer", ["--listen", "0.0.0.0:0"], "no loopback"),
+    ("draftmill_reviewer", ["--listen", "[::]:0"], "no loopback"),
+    ("draftmill_reviewer", ["--name-header", "X-User"], "--secret-file"),
+    ("draftmill_reviewer", ["--secret-file", "/etc/passwd"], "chmod"),
+    ("draftmill_reviewer", ["--as", " "], "give a name"),
+])
+def test_an_unsafe_setup_does_not_start(stack, role, words, advice):
+    done = stack.draftmill("ui", "--database.conninfo", stack.conninfo_of(role), *words,
+                           check=False)
+    assert done.returncode == 78 and advice in done.stderr
+
+
+def test_a_name_counts_only_with_the_secret(desk):
+    ana = desk.person("ana")
+    for secret in (None, "", SECRET[:-1], SECRET + "x"):
+        assert ana.get("/", {"X-WebUI-Secret": secret}).status == 403
+    for name in (None, "", b"\xff", "a\x1bb", "a\u202eb".encode(), "x" * 201):
+        assert ana.get("/", {"X-Reviewer": name}).status == 403
+    proxy = [f"X-WebUI-Secret: {SECRET}", "X-Reviewer: ana"]
+    assert status_of(desk.port, *proxy) == 200
+    assert status_of(desk.port, *proxy, "x-reviewer: boss") == 403
+
+
+@pytest.mark.parametrize("path", ["/decide", "/check", "/undo", "/score", "/batch"])
+def test_every_post_needs_our_origin_and_the_persons_token(desk, path):
+    ana = desk.person("ana")
+    page = ana.get("/")
+    for origin in (None, "null", "http://evil.example", f"{desk.url}.evil.example",
+                   "http://127.0.0.1"):
+        assert "another address" in ana.post(path, page, {"Origin": origin}, verdict="reject").text
+    for token in ("", "0" * 64, desk.person("ben").get("/").form["token"]):
+        answer = ana.post(path, page, token=token, verdict="reject", note="my words")
+        assert answer.status == 403 and "too old" in answer.text and "my words" in answer.text
+    assert ana.get(f"{path}?verdict=reject&{urllib.parse.urlencode(page.form)}").status == 404
+
+
+def test_every_answer_has_the_security_headers(desk):
+    ana = desk.person("ana")
+    pages = [ana.get("/"), ana.get("/../words.json"), ana.get("/", {"X-Reviewer": None})]
+    script = ana.get("/ui.js?1")
+    assert [page.headers["Cache-Control"] for page in pages] == ["no-store"] * 3
+    assert "max-age=31536000" in script.headers["Cache-Control"]
+    for page in [*pages, script]:
+        assert page.headers["X-Content-Type-Options"] == "nosniff"
+        assert page.headers["Content-Security-Policy"] == (
+            "default-src 'none'; style-src 'self'; script-src 'self'; connect-src 'self'; "
+            "img-src data:; form-action 'self'; base-uri 'none'; frame-ancestors 'none'")
+
+
+def test_a_desk_for_one_person_serves_nobody_else(stack):
+    with WebUI(stack, "--as", "ana") as own:
+        boss = own.person("boss")
+        assert '"who">ana<' in boss.get("/").html
+        for headers in ({"Host": "evil.example"}, {"Host": "127.0.0.1.evil.example"},
+                        {"X-Forwarded-For": "192.0.2.1"}):
+            assert boss.get("/", headers).status == 403
+        ask = (f"import http.client as h; c = h.HTTPConnection('127.0.0.1', {own.port}); "
+               "c.request('GET', '/'); print(c.getresponse().read())")
+        become = ["sudo", "-n"] if os.geteuid() else []
+        assert "only the user who started it" in subprocess.check_output(
+            [*become, "setpriv", "--reuid=nobody", "/usr/bin/python3", "-c", ask],
+            text=True, cwd="/")
+
+
+def test_a_proxy_comes_by_a_socket_that_others_cannot_open(stack):
+    path = f"{stack.folder}/desk.socket"
+    with WebUI(stack, "--socket", path, "--name-header", "Remote-User") as own:
+        assert stack.draftmill(*own.command[1:], check=False).returncode == 69
+        own.process.kill()
+        own.start()
+        assert os.stat(path).st_mode & 0o777 == 0o660
+        assert status_of(path, "Remote-User: ana") == 200
+        assert status_of(path, "X-Reviewer: ana") == 403
+
+
+def test_a_named_origin_is_the_only_one(stack):
+    with WebUI(stack, "--secret-file", f"{stack.folder}/desk-secret",
+              "--origin", "https://desk.example") as own:
+        ana = own.person("ana")
+        assert [ana.post("/check", ana.get("/"), {"Origin": origin}).status for origin in
+                ("https://desk.example", "http://desk.example", own.url)] == [200, 403, 403]
+
+
+def test_broken_requests_are_refused_without_an_error(stack, desk):
+    ana = desk.person("ana")
+    page = ana.get("/")
+    for junk in ("", "-1", "9" * 19, str(2 ** 63 - 1), "' or 1=1 --", '{"}', "%n%s", "\r\nX: y",
+                 "\0", b"\xff", "x" * 9000):
+        for field in ("job_no", "decision_id", "draft_no", "verdict"):
+            answer = ana.post("/decide", page, **{"verdict": "reject", field: junk})
+            assert answer.status in (400, 409)
+        for path in ("/undo", "/score", "/check"):
+            assert ana.post(path, page, undo=junk, job_no=junk, score=3).status in (400, 404, 409)
+        for path in ("/case/", "/?after=", "/?batch=", "/?after=1&since=", "/sample?job_no="):
+            assert ana.get(path + urllib.parse.quote(junk)).status in (200, 400, 404)
+    for language in ("", ",;,", "*", '"}', b"\xff", "ja;q=", "en;q=nan", "en," * 999):
+        assert ana.get("/", {"Accept-Language": language}).status == 200
+    for form in ("a=1&a=2", "&".join(map(str, range(99)))):
+        assert ana.request("POST", "/decide", form).status == 400
+    assert ana.request("POST", "/decide", None, {"Content-Length": 9 << 20}).status == 413
+    with pytest.raises(ConnectionError):
+        ana.request("POST", "/decide", iter([b"x" * (1 << 20)] * 20))
+    assert ana.decide(page, "edit", body="x" * 2_000_001).status == 422
+    assert ana.decide(page, "reject", note="x" * 10_001).status == 422
+    assert decisions(stack, page.job_no) == []
+
+
+def test_silent_clients_keep_nobody_out(desk):
+    with contextlib.ExitStack() as clients:
+        for _ in range(12):
+            for _ in range(50):
+                clients.enter_context(connect(desk.port)).sendall(b"GET / HT")
+            assert desk.person("ana").get("/").status == 200
+
+
+def test_without_the_database_the_text_is_kept_and_the_same_form_works_later(stack, desk):
+    ana = desk.person("ana")
+    page = ana.get("/")
+    stack.stop_pg("fast")
+    answer = ana.decide(page, "edit", body=BODY)
+    assert answer.status == 503 and BODY in answer.html and "PostgreSQL" not in answer.html
+    stack.start_pg()
+    assert ana.decide(page, "edit", body=BODY).status == 303
+    assert decisions(stack, page.job_no) == [("edit",)]
+    assert "Baker" not in desk.process.log() and SECRET not in desk.process.log()

@@ -1,0 +1,359 @@
+"""The desk in Chromium, by key events. PICTURES=FOLDER keeps a picture of each page and state."""
+import html
+import json
+import os
+import subprocess
+
+import pytest
+from browser import Browser
+from cases import set_undo_seconds
+from ui import BODY, RED_BODY, WebUI, decisions, mail, proxy_headers, run_jobs
+from patience import avoid_midnight
+from stack import BUILD, ROOT
+
+SELECTED = "(f => f.value.slice(f.selectionStart, f.selectionEnd))(document.activeElement)"
+TYPED = "document.querySelector('#edit textarea').value"
+JAPANESE = {"language": "ja", "task": "プランの変更を確認してください。",
+            "variables": {"customer": "佐藤", "plan": "チーム"}}
+MARKUP = ["<script>hit=1</script>", '"><img src=x onerror=hit=1>', "' autofocus onfocus='hit=1",
+          "</textarea></title></pre><svg onload=hit=1>", "{{token}}{{>head}}{who}", "&lt;<!--"]
+
+
+@pytest.fixture(scope="module")
+def desk(stack):
+    avoid_midnight()
+    stack.start_worker()
+    with WebUI(stack, role="draftmill_operator") as started:
+        yield started
+
+
+@pytest.fixture(scope="module")
+def browser(stack):
+    with Browser(stack.folder) as started:
+        yield started
+
+
+@pytest.fixture
+def sit(stack, desk, browser):
+    """Opens a tab for a person. No page may throw, break its CSP, or load from elsewhere."""
+    def open_tab(path, name="ana", **options):
+        tab = browser.tab(headers=proxy_headers(name), **options)
+        tab.open(desk.url + path)
+        return tab
+
+    set_undo_seconds(stack, 3600)
+    yield open_tab
+    tabs = list(browser.tabs)
+    browser.close_tabs()
+    for tab in tabs:
+        assert not tab.events("Runtime.exceptionThrown")
+        assert not [one for one in tab.events("Log.entryAdded")
+                    if one["entry"]["source"] == "security"]
+        for sent in tab.events("Network.requestWillBeSent"):
+            assert sent["request"]["url"].startswith((desk.url, "data:"))
+
+
+def job_of(tab):
+    return int(tab.value("document.querySelector('main').dataset.job"))
+
+
+def test_every_verdict_by_keys(stack, sit):
+    numbers = run_jobs(stack, "keys", *[mail()] * 4)
+    tab = sit("/?batch=keys")
+    first = job_of(tab)
+    tab.submit("a")
+    tab.submit("u")
+    assert job_of(tab) == first
+    tab.submit("s")
+    tab.submit("a")
+    for key, note in (("r", "a bad case"), ("b", "be brief")):  # these letters are keys, too
+        tab.press(key)
+        tab.type(note)
+        tab.submit("Ctrl+Enter")
+    assert job_of(tab) == first
+    top = "document.querySelector('%s').getBoundingClientRect().top"
+    before = tab.value(top % ".mail .text")
+    tab.press("e")
+    assert abs(tab.value(top % "#edit textarea") - before) < 1
+    tab.press("Ctrl+End")
+    tab.type(" here")
+    tab.submit("Ctrl+Enter")
+    assert tab.text("h1") == "Nothing waits for you."
+    assert decisions(stack, *numbers, columns="verdict, note, body") == [
+        ("approve", None, None), ("reject", "a bad case", None), ("back", "be brief", None),
+        ("edit", None, f"Your plan\n\n{BODY} here")]
+    tab.submit("u")
+    assert tab.value(TYPED) == f"{BODY} here"
+    tab.press("e")
+    tab.value("confirm = () => true")
+    tab.tab_to(".discard")
+    tab.submit("Enter")
+    assert tab.value(TYPED) == BODY
+
+
+def test_accidents_approve_nothing(stack, sit):
+    (number,) = run_jobs(stack, "slips", mail(RED_BODY))
+    tab = sit("/?batch=slips")
+    tab.press("a")
+    tab.press("A")  # Caps Lock
+    tab.press("Shift+A", autoRepeat=True)
+    tab.press("Shift+A", timestamp=tab.value("performance.timeOrigin + loadedAt + 200") / 1000)
+    tab.click("[value=approve]", count=2)
+    tab.press("e")
+    tab.press("Shift+Tab")
+    tab.press("Enter")  # in the subject
+    tab.press("Escape")
+    assert tab.value("sentAt < 0") and decisions(stack, number) == []
+    tab.submit("Shift+A")
+    assert decisions(stack, number, columns="anyway") == [('["promises"]',)]
+
+
+def test_an_edit_is_checked_as_it_is_typed_and_a_yes_does_not_carry_over(stack, sit):
+    (number,) = run_jobs(stack, "live", mail(RED_BODY))
+    tab = sit("/?batch=live")
+    tab.press("e")
+    assert tab.value(SELECTED) == "guaranteed"
+    tab.type("glad")
+    tab.wait_text("#red", "All checks are green.")
+    tab.type(" risk-free")
+    tab.wait_text("#red", "risk-free")
+    tab.press("Tab")
+    tab.press(" ")
+    tab.press("Shift+Tab")
+    tab.type(" Rivalware")
+    tab.submit("Ctrl+Enter")
+    assert "Rivalware" in tab.text("#red") and decisions(stack, number) == []
+    tab.tab_to("#edit [name=anyway]")
+    tab.press(" ")
+    tab.submit("Ctrl+Enter")
+    assert decisions(stack, number) == [("edit",)]
+
+
+def test_an_input_method_keeps_its_keys(stack, sit):
+    (number,) = run_jobs(stack, "ime", {**JAPANESE, "stakes": "high"})
+    tab = sit("/?batch=ime", language="ja")
+    tab.press("a", windowsVirtualKeyCode=229)
+    tab.press("e")
+    tab.compose("ぜったい")
+    tab.press("Escape")
+    tab.press("Ctrl+Enter")
+    assert tab.value("location.hash") == "#edit" and tab.value("sentAt < 0")
+    tab.commit("絶対")
+    tab.wait_text("#red", "絶対")
+    tab.press("Escape")
+    tab.press("b")
+    tab.compose("ていねいに")
+    tab.commit("丁寧に")
+    tab.submit("Ctrl+Enter")
+    assert "秒" in tab.text(".last")
+    assert decisions(stack, number, columns="verdict, note") == [("back", "丁寧に")]
+
+
+def test_every_action_works_without_script(stack, desk, sit):
+    *numbers, passed = run_jobs(stack, "plain", *[mail()] * 4, {})
+    tab = sit("/?batch=plain", script=False)
+    assert tab.value("typeof loadedAt") == "undefined"
+
+    def use(selector):
+        tab.tab_to(selector)
+        tab.submit("Enter")
+
+    for selector in ("[value=approve]", "[name=undo]", "[data-key=s]", "[value=approve]"):
+        use(selector)
+    for verdict in ("reject", "back", "edit"):
+        tab.tab_to(f"[href='#{verdict}']")
+        tab.press("Enter")
+        tab.wait(f"document.querySelector(':target')?.id == '{verdict}'")
+        tab.tab_to(f"#{verdict} textarea")
+        tab.type("Hello. ")
+        if verdict == "edit":
+            use("[value=check]")
+            assert "green" in tab.text("#red") and "Hello." in tab.value(TYPED)
+        use(f"[value={verdict}]")
+    assert decisions(stack, *numbers) == [("approve",), ("reject",), ("back",), ("edit",)]
+    use("[href='/sample']")
+    use("[name=score][value='4']")
+    assert stack.sql("SELECT job_no, score FROM draftmill.v_score") == [(passed, 4)]
+    stack.sql("SELECT draftmill.change_batch('plain', 'paused')")
+    use("[href='/batches']")
+    use("[value=resume]")
+    assert stack.sql("SELECT state FROM draftmill.batch WHERE batch = 'plain'") == [("running",)]
+
+
+def test_a_score_with_a_note_by_keys(stack, sit):
+    run_jobs(stack, "score", {})
+    tab = sit("/sample", "sam")
+    tab.press("n")
+    tab.type("1 slip")
+    tab.press("Enter")
+    tab.press("Escape")
+    for key in "5u2":
+        tab.submit(key)
+    assert stack.sql("SELECT score, note FROM draftmill.v_score WHERE reviewer = 'sam'") == [
+        (2, "1 slip")]
+
+
+def test_of_two_people_the_second_learns_who_was_first_and_keeps_her_text(stack, sit):
+    number, other = run_jobs(stack, "two", mail(), mail())
+    ben, ana = (sit(f"/case/{number}?batch=two", name) for name in ("ben", "ana"))
+    ana.press("e")
+    ben.submit("a")
+    ana.type("My words. ")
+    ana.wait_text("#red", "ben has approved")
+    ana.submit("Ctrl+Enter")
+    ana.tab_to(".notice summary")
+    ana.press("Enter")
+    assert "ben has approved" in ana.text(".notice") and "My words." in ana.text(".notice")
+    assert job_of(ana) == other
+    assert decisions(stack, number, columns="reviewer") == [("ben",)]
+
+
+def test_the_server_is_killed_while_somebody_types(stack, desk, sit):
+    (number,) = run_jobs(stack, "killed", mail())
+    tab = sit("/?batch=killed")
+    tab.press("e")
+    tab.type("Good ")
+    desk.process.kill()
+    tab.type("morning. ")
+    tab.wait_text(".foot", "does not answer")
+    desk.start()
+    tab.wait_text(".foot", "All checks are green.")  # the old page's token still works
+    desk.process.kill()
+    tab.submit("Ctrl+Enter")
+    desk.start()
+    tab.open(f"{desk.url}/?batch=killed")
+    tab.press("a")  # must not send the old text
+    tab.press("e")
+    tab.submit("Ctrl+Enter")
+    assert decisions(stack, number, columns="body") == [(f"Your plan\n\nGood morning. {BODY}",)]
+
+
+def test_the_time_for_undo_runs_out_and_so_does_a_half_written_text(stack, sit):
+    run_jobs(stack, "time", mail(), mail())
+    tab = sit("/?batch=time")
+    tab.submit("a")
+    tab.press("e")
+    tab.type("x")
+    tab.press("Escape")
+    tab.wait("document.querySelector('#seconds').textContent < 3599")
+    tab.reload()
+    assert int(tab.text("#seconds")) < 3599 and tab.value(TYPED) == "x" + BODY
+    later = f"Date.now = () => {tab.value('Date.now()') + 49 * 3600_000}"
+    tab.value(later)
+    tab.wait_text(".last", "ask whoever sends")
+    assert "Undo" not in tab.text(".last")
+    tab.call("Page.addScriptToEvaluateOnNewDocument", source=later)
+    tab.reload()
+    assert tab.value("localStorage.length") == 0 and tab.value(TYPED) == BODY
+
+
+def test_a_text_of_a_megabyte_opens_and_scrolls(stack, sit):
+    text = ("The reading room opens early and closes late. " * 10 + "\n\n") * 2170 + "The end."
+    (number,) = run_jobs(stack, "long", mail(profile="document", draft=text))
+    tab = sit("/?batch=long")
+    assert len(text) > 1_000_000 and tab.value(TYPED) == text
+    tab.press("End")
+    tab.wait("document.querySelector('.mail').getBoundingClientRect().bottom < innerHeight")
+    assert tab.value("scrollY") > 100_000
+    tab.submit("Shift+A")
+    assert decisions(stack, number) == [("approve",)]
+
+
+def test_axe_finds_nothing_on_any_page_or_state(stack, desk, sit):
+    path = subprocess.check_output([f"{ROOT}/scripts/fetch-axe", f"{BUILD}/axe"], text=True)
+    with open(path.strip(), encoding="utf-8") as file:
+        axe = file.read()
+    red, empty, flagged, japanese, *_ = run_jobs(
+        stack, "axe", mail(RED_BODY), {"case": "refused"},
+        {"case": "stubborn", "sources": [{"id": "S1", "text": "The plan is Team."}]},
+        {**JAPANESE, "case": "stubborn"}, {}, JAPANESE)
+    stack.sql("SELECT draftmill.change_batch('axe', 'paused', 100000)")
+    found = []
+
+    def audit(state, path=None, unfold=False):
+        if path:
+            tab.open(desk.url + path)
+        if os.environ.get("PICTURES"):
+            tab.screenshot(f"{os.environ['PICTURES']}/{state}.png")
+        if unfold:
+            tab.value("document.querySelectorAll('details').forEach(one => one.open = true)")
+        if not tab.value("'axe' in window"):
+            tab.value(axe + ";0")
+        faults = tab.value("axe.run({preload: false}).then(all => all.violations.map("
+                           "fault => [fault.id, fault.nodes[0].html]))")
+        found.extend((state, *fault) for fault in faults)
+        assert tab.value("document.documentElement.scrollWidth <= innerWidth"), state
+
+    tab = sit(f"/case/{flagged}")
+    audit("case", unfold=True)
+    for state, key in (("back", "b"), ("reject", "r"), ("keys", "Shift+?")):
+        tab.press(key)
+        audit(state)
+        tab.press("Escape")
+    tab.submit("a")
+    audit("red", f"/case/{red}")
+    tab.press("e")
+    tab.submit("Ctrl+Enter")
+    audit("edit")
+    ben = desk.person("ben")
+    ben.decide(ben.get(f"/case/{red}"), "reject", note="Too bold.")
+    tab.submit("Ctrl+Enter")
+    audit("too-late", unfold=True)
+    pages = {"sample": "/sample", "figures": "/figures", "batches": "/batches"}
+    for state, path in {**pages, "decided": f"/case/{red}", "no-text": f"/case/{empty}",
+                        "done": "/?batch=none", "trouble": "/none"}.items():
+        audit(state, path, unfold=True)
+
+    tab = sit(f"/case/{japanese}", language="ja")
+    audit("case-ja")
+    audit("sample-ja", "/sample")
+    tab.submit("4")
+    tab.resize(390, 844)
+    tab.call("Emulation.setEmulatedMedia",
+             features=[{"name": "prefers-color-scheme", "value": "dark"}])
+    for state, path in {**pages, "case": f"/case/{japanese}"}.items():
+        audit(f"{state}-phone", path, unfold=True)
+    assert found == []
+
+
+def test_the_injection_corpus_runs_no_script(stack, desk, sit):
+    with open(f"{ROOT}/tests/data/injection/payloads.jsonl", encoding="utf-8") as file:
+        corpus = [json.loads(line)["text"].replace("\0", "") for line in list(file)[1:]]
+    markup = " ".join(MARKUP)
+    whole = "\n".join(corpus)
+    texts = [f"{markup}\n{whole[at:at + 9000]}." for at in range(0, len(whole), 9000)]
+    numbers = run_jobs(stack, markup, *(
+        mail(draft={"subject": markup, "body": text}, task=text, constraints=[markup],
+             sources=[{"id": "S1", "text": text}], variables={"customer": markup})
+        for text in texts))
+    tab = sit("/", markup)
+    tab.call("Page.setBypassCSP", enabled=True)  # escaping must hold by itself
+
+    def assert_harmless():
+        assert tab.value("typeof hit") == "undefined"
+        assert tab.value(
+            "document.querySelectorAll('script, img, [onload], [onfocus]').length") == 1
+        assert tab.text(".who") == markup
+        assert markup in tab.value("document.querySelector('main').textContent")
+
+    for number, text in zip(numbers, texts):
+        tab.open(f"{desk.url}/case/{number}")
+        assert tab.value(TYPED) == text.replace("\r\n", "\n").replace("\r", "\n")
+        tab.press("e")
+        tab.type("x")
+        tab.wait("document.querySelector('#red li') != null")
+        assert_harmless()
+        person = desk.person(markup)
+        assert person.decide(person.get(f"/case/{number}"), "reject", note=text).status == 303
+        tab.submit("Ctrl+Enter")
+        assert_harmless()
+        tab.open(f"{desk.url}/case/{number}", guard_ms=0)
+        assert_harmless()
+    for path in ("/batches", "/figures"):
+        tab.open(desk.url + path, guard_ms=0)
+        assert_harmless()
+
+    for text in corpus:
+        name = " ".join("".join(filter(str.isprintable, f"a {text[:45]}")).split())
+        shown = html.escape(name).replace("&#x27;", "&#39;")
+        assert f'"who">{shown}</span>' in desk.person(name).get("/none").html

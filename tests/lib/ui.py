@@ -1,0 +1,150 @@
+"""desk - starts `draftmill ui` on a stack, makes cases for it, and uses it by HTTP.
+
+    ana = WebUI(stack).person("ana")
+    page = ana.get("/")
+    page = ana.follow(ana.decide(page, "approve"))
+"""
+import html.parser
+import http.client
+import os
+import time
+import urllib.parse
+
+from jobs import job, send
+from stack import DRAFTMILL, PATIENCE_S, Process, free_port, wait_until
+
+SECRET = "known-to-the-proxy-and-the-desk"
+HASTE_S = 0.52  # the desk refuses a person's next decision for half a second
+BODY = ("Dear Baker,\n\nWe have changed your plan to Team, as you asked. Everything that you have "
+        "stored stays where it is. If you have a question, please answer this mail and we will "
+        "be glad to help.\n\nKind regards,\nThe Customer Team")
+RED_BODY = BODY.replace("be glad", "be guaranteed")
+
+
+class WebUI:
+    """It stands behind a proxy with a secret, unless `words` give other options."""
+
+    def __init__(self, stack, *words, role="draftmill_reviewer"):
+        self.stack, self.port = stack, free_port()
+        self.url = f"http://127.0.0.1:{self.port}"
+        secret_file = f"{stack.folder}/desk-secret"
+        with open(os.open(secret_file, os.O_WRONLY | os.O_CREAT, 0o600), "w") as file:
+            print(SECRET, file=file)
+        self.command = [DRAFTMILL, "ui", "--database.conninfo", stack.conninfo_of(role),
+                        *(words or ["--secret-file", secret_file])]
+        if "--socket" not in words:
+            self.command += ["--listen", f"127.0.0.1:{self.port}"]
+        self.start()
+
+    def start(self):
+        log_path = f"{self.stack.folder}/desk-{time.monotonic_ns()}.log"
+        self.process = self.stack._own(Process(self.command, log_path, self.stack.environment()))
+        wait_until(lambda: "is open" in self.process.log() or not self.process.alive)
+        assert self.process.alive, self.process.log()
+
+    def __enter__(self):
+        return self
+
+    def __exit__(self, *_):
+        """A clean end lets the sanitizer report leaks."""
+        assert self.process.terminate() == 0, self.process.log()[-4000:]
+
+    def person(self, name, language="en"):
+        return Person(self, name, language)
+
+
+def proxy_headers(name):
+    return {"X-WebUI-Secret": SECRET, "X-Reviewer": name}
+
+
+class Page(html.parser.HTMLParser):
+    """An answer. `form` has the hidden fields, and `box` the value of the editor's checkbox."""
+
+    def __init__(self, answer):
+        super().__init__()
+        self.status, self.headers, self.html = answer.status, answer.headers, answer.read().decode()
+        self.form, self.box, self.links, self._words = {}, None, {}, []
+        self.feed(self.html)
+        self.text = " ".join("".join(self._words).split())
+        self.job_no = int(self.form.get("job_no") or 0)
+        self.consent = self.form.pop("anyway", None)
+
+    def handle_starttag(self, tag, attributes):
+        given = dict(attributes)
+        if given.get("type") == "hidden":
+            self.form[given["name"]] = given["value"]
+        elif given.get("type") == "checkbox":
+            self.box = given["value"]
+        elif tag == "a" and "data-key" in given:
+            self.links[given["data-key"]] = given["href"]
+
+    def handle_data(self, data):
+        self._words.append(data)
+
+
+class Person:
+    def __init__(self, desk, name, language):
+        self.desk, self.decided_at = desk, 0
+        self.headers = {**proxy_headers(name.encode()), "Accept-Language": language,
+                        "Origin": desk.url}
+
+    def request(self, method, path, body=None, headers=None):
+        """A header that is None is left out."""
+        headers = {name: value for name, value in {**self.headers, **(headers or {})}.items()
+                   if value is not None}
+        connection = http.client.HTTPConnection("127.0.0.1", self.desk.port, timeout=PATIENCE_S)
+        try:
+            connection.request(method, path, body, headers)
+            page = Page(connection.getresponse())
+        finally:
+            connection.close()
+        if page.status == 503:
+            print(self.desk.process.log()[-1000:])
+        return page
+
+    def get(self, path, headers=None):
+        return self.request("GET", path, headers=headers)
+
+    def post(self, path, page, headers=None, **fields):
+        """Sends the page's form. `body` stands for both fields of a mail."""
+        if "body" in fields:
+            fields.update({"field.subject": "Your plan", "field.body": fields.pop("body")})
+        return self.request("POST", path, urllib.parse.urlencode({**page.form, **fields}), headers)
+
+    def decide(self, page, verdict, **fields):
+        time.sleep(max(0, self.decided_at + HASTE_S - time.monotonic()))
+        answer = self.post("/decide", page, verdict=verdict, **fields)
+        if answer.status == 303:
+            self.decided_at = time.monotonic()
+        return answer
+
+    def follow(self, answer):
+        assert answer.status == 303, answer.text
+        return self.get(answer.headers["Location"])
+
+
+def mail(body=BODY, **members):
+    """The members of a job that becomes a case with exactly this text: it can pay for no call."""
+    return {"draft": {"subject": "Your plan", "body": body}, "limits": {"tokens": 1}, **members}
+
+
+def run_jobs(stack, batch, *members):
+    """Has the running worker end a job for each dict of members. Returns their job numbers."""
+    ids = [f"{batch[:8]}-{os.urandom(3).hex()}" for _ in members]
+    send(stack, *(job(id, **{"profile": "customer-email", "batch": batch, **more})
+                  for id, more in zip(ids, members)))
+
+    def numbers():
+        assert not stack.sql("SELECT detail FROM draftmill.dead_letter WHERE id = ANY(%s)", [ids])
+        found = dict(stack.sql("SELECT id, job_no FROM draftmill.job JOIN draftmill.outcome "
+                               "USING (job_no) WHERE id = ANY(%s)", [ids]))
+        return len(found) == len(ids) and [found[id] for id in ids]
+
+    return wait_until(numbers, what=f"the ends of batch {batch}")
+
+
+def decisions(stack, *numbers, columns="verdict"):
+    """Of these jobs, the decisions that were not revoked, the oldest first."""
+    return stack.sql(f"SELECT {columns} FROM draftmill.decision WHERE job_no = ANY(%s) AND "
+                     "(job_no, n) NOT IN (SELECT job_no, n FROM draftmill.revocation) ORDER BY at",
+                     [list(numbers)])
