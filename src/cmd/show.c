@@ -3,7 +3,7 @@
  */
 #include "cmd/shared/command.h"
 
-#include "cmd/show/casefile.h"
+#include "cmd/show/job_record.h"
 #include "cmd/verify/trail.h"
 #include "db/ask.h"
 
@@ -14,15 +14,15 @@ static int print_case(const struct command *self, const struct command_line *lin
 	struct json *file;
 	struct err err;
 
-	if (casefile_load(pg, line->operand[0], command_value(line, "source"), &file, &err) !=
+	if (job_record_load(pg, line->operand[0], command_value(line, "source"), &file, &err) !=
 	    ST_OK)
 		return command_fail(self, EXIT_UNAVAILABLE, err.text);
-	enum casefile kind = casefile_kind(file);
-	int exit_status = kind == CASEFILE_NONE
+	enum job_record kind = job_record_kind(file);
+	int exit_status = kind == JOB_RECORD_NONE
 				  ? command_fail(self, EXIT_DATA,
 						 "no job and no dead letter has this number or id")
-				  : command_print(self, line, file, casefile_text);
-	if (exit_status == EXIT_DONE && kind == CASEFILE_SEVERAL)
+				  : command_print(self, line, file, job_record_text);
+	if (exit_status == EXIT_DONE && kind == JOB_RECORD_SEVERAL)
 		exit_status = command_fail(
 			self, EXIT_DATA,
 			"several have this id: name one by its number, or give --source");

@@ -1,8 +1,8 @@
 /*
- * tests/unit/test_casefile.c - the record of a job that `draftmill show` loads and prints.
- * tests/data/casefile/NAME.json must print as NAME.txt. GOLDEN=1 rewrites those files.
+ * tests/unit/test_job_record.c - the record of a job that `draftmill show` loads and prints.
+ * tests/data/job_record/NAME.json must print as NAME.txt. GOLDEN=1 rewrites those files.
  */
-#include "cmd/show/casefile.h"
+#include "cmd/show/job_record.h"
 
 #include <setjmp.h>
 #include <stdarg.h>
@@ -39,7 +39,7 @@ static struct json *case_of(const char *name)
 	struct err err = {""};
 
 	assert_int_equal(
-		file_read(a, arena_printf(a, "tests/data/casefile/%s.json", name).p, &text, &err),
+		file_read(a, arena_printf(a, "tests/data/job_record/%s.json", name).p, &text, &err),
 		ST_OK);
 	assert_int_equal(json_read(text, &file, &err), JSON_FINE);
 	return file;
@@ -47,13 +47,13 @@ static struct json *case_of(const char *name)
 
 static void assert_shown_as_before(const char *name)
 {
-	const char *path = arena_printf(a, "tests/data/casefile/%s.txt", name).p;
+	const char *path = arena_printf(a, "tests/data/job_record/%s.txt", name).p;
 	struct terminal term = TERMINAL(false);
 	struct json *file = case_of(name);
 	struct str want;
 	struct err err = {""};
 
-	casefile_text(file, &term);
+	job_record_text(file, &term);
 	if (getenv("GOLDEN")) {
 		FILE *f = fopen(path, "w");
 		assert_non_null(f);
@@ -96,7 +96,7 @@ static void a_job_cannot_control_the_terminal(void **state)
 	struct json *file = case_of("ended");
 	struct terminal term = TERMINAL(false);
 
-	casefile_text(file, &term);
+	job_record_text(file, &term);
 	for (size_t i = 0; i < term.text.n; i++) {
 		unsigned char c = (unsigned char)term.text.p[i];
 		assert_true(c == '\n' || c == '\t' || (c >= 0x20 && c != 0x7F));
@@ -111,7 +111,7 @@ static void with_colours_changes_are_red_and_green_without_brackets(void **state
 	struct json *file = case_of("ended");
 	struct terminal term = TERMINAL(true);
 
-	casefile_text(file, &term);
+	job_record_text(file, &term);
 	assert_non_null(strstr(term.text.p, "costs 5 \033[31mUSD\033[0m\033[32mEUR\033[0m."));
 	assert_null(strstr(term.text.p, "[-"));
 	assert_null(strstr(term.text.p, "{+"));
@@ -187,7 +187,7 @@ static struct json *load(const char *name, const char *source)
 	const char *conninfo = arena_printf(a, "%s user=draftmill_reader", database_conninfo()).p;
 
 	if (pg_connect(conninfo, "test", &pg, &err) != ST_OK ||
-	    casefile_load(pg, name, source, &file, &err) != ST_OK)
+	    job_record_load(pg, name, source, &file, &err) != ST_OK)
 		fail_msg("%s", err.text);
 	pg_free(pg);
 	return file;
@@ -214,7 +214,7 @@ static void a_job_is_found_by_its_number(void **state)
 	struct json *file = load("5", NULL);
 	const struct json *outcome = json_get(file, "outcome");
 
-	assert_int_equal(casefile_kind(file), CASEFILE_JOB);
+	assert_int_equal(job_record_kind(file), JOB_RECORD_JOB);
 	assert_text(json_get(file, "job"), "id", "a");
 	assert_text(json_get(file, "job"), "at", "2026-11-30T12:00:00.123+00:00");
 	assert_text(json_get(file, "request"), "task", "Write.");
@@ -273,7 +273,7 @@ static void an_id_of_two_sources_gives_both(void **state)
 {
 	struct json *file = load("a", NULL);
 
-	assert_int_equal(casefile_kind(file), CASEFILE_SEVERAL);
+	assert_int_equal(job_record_kind(file), JOB_RECORD_SEVERAL);
 	assert_text(item(file, "jobs", 0), "outcome", "escalated");
 	assert_text(item(file, "jobs", 1), "source", "web");
 	json_free(file);
@@ -289,7 +289,7 @@ static void a_dead_letter_is_found_by_number_id_or_key(void **state)
 
 	for (int i = 0; i < 4; i++) {
 		struct json *file = load(name[i], NULL);
-		assert_int_equal(casefile_kind(file), CASEFILE_DEAD_LETTER);
+		assert_int_equal(job_record_kind(file), JOB_RECORD_DEAD_LETTER);
 		assert_text(item(file, "dead_letters", 0), "dead_letter_no", want[i]);
 		json_free(file);
 	}
@@ -299,7 +299,7 @@ static void an_unknown_name_gives_nothing(void **state)
 {
 	struct json *file = load("99999999999999999999", NULL); /* over 64 bits: an id */
 
-	assert_int_equal(casefile_kind(file), CASEFILE_NONE);
+	assert_int_equal(job_record_kind(file), JOB_RECORD_NONE);
 	json_free(file);
 }
 

@@ -1,7 +1,7 @@
 /*
- * cmd/show/casefile.c - finds the job that a name stands for, and loads its case file.
+ * cmd/show/job_record.c - finds the job that a name stands for, and loads its case file.
  */
-#include "casefile.h"
+#include "job_record.h"
 
 #include "db/ask.h"
 #include "loop/stop_reason.h"
@@ -138,8 +138,8 @@ static enum status load_job(struct pg *pg, struct str job_no, struct json **out,
 	return status;
 }
 
-enum status casefile_load(struct pg *pg, const char *name, const char *source, struct json **out,
-			  struct err *err)
+enum status job_record_load(struct pg *pg, const char *name, const char *source, struct json **out,
+			    struct err *err)
 {
 	int64_t number;
 	bool is_number = str_to_int(str_c(name), 0, INT64_MAX, &number);
@@ -159,14 +159,14 @@ enum status casefile_load(struct pg *pg, const char *name, const char *source, s
 	return status;
 }
 
-enum casefile casefile_kind(const struct json *file)
+enum job_record job_record_kind(const struct json *file)
 {
 	size_t n_job = json_size(json_get(file, "jobs"));
 	size_t n_dead_letter = json_size(json_get(file, "dead_letters"));
 
 	if (json_get(file, "job"))
-		return CASEFILE_JOB;
+		return JOB_RECORD_JOB;
 	if (n_job + n_dead_letter == 0)
-		return CASEFILE_NONE;
-	return n_job == 0 && n_dead_letter == 1 ? CASEFILE_DEAD_LETTER : CASEFILE_SEVERAL;
+		return JOB_RECORD_NONE;
+	return n_job == 0 && n_dead_letter == 1 ? JOB_RECORD_DEAD_LETTER : JOB_RECORD_SEVERAL;
 }

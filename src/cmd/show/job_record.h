@@ -1,5 +1,5 @@
 /*
- * cmd/show/casefile.h - everything that the trail knows about one job.
+ * cmd/show/job_record.h - everything that the trail knows about one job.
  *
  * A case file is one JSON object. One query makes it, so it shows one moment. Its members are job,
  * request, drafts, critiques, comparisons, calls, takeovers, outcome, decisions, case_end, waits,
@@ -7,21 +7,21 @@
  *
  * If a name fits no job or several, the object lists what fits, as {"jobs", "dead_letters"}.
  */
-#ifndef CMD_SHOW_CASEFILE_H
-#define CMD_SHOW_CASEFILE_H
+#ifndef CMD_SHOW_JOB_RECORD_H
+#define CMD_SHOW_JOB_RECORD_H
 
 #include "base/json.h"
 #include "cmd/shared/terminal.h"
 #include "db/pg/pg.h"
 
-enum casefile { CASEFILE_JOB, CASEFILE_DEAD_LETTER, CASEFILE_NONE, CASEFILE_SEVERAL };
+enum job_record { JOB_RECORD_JOB, JOB_RECORD_DEAD_LETTER, JOB_RECORD_NONE, JOB_RECORD_SEVERAL };
 
 /* @name is the number or the id of a job or a dead letter. @source may be NULL. The caller frees
  * *out with json_free(). Errors are those of pg_query(). */
-enum status casefile_load(struct pg *, const char *name, const char *source, struct json **out,
-			  struct err *err) MUST_CHECK;
+enum status job_record_load(struct pg *, const char *name, const char *source, struct json **out,
+			    struct err *err) MUST_CHECK;
 
-enum casefile casefile_kind(const struct json *);
-void casefile_text(const struct json *, struct terminal *);
+enum job_record job_record_kind(const struct json *);
+void job_record_text(const struct json *, struct terminal *);
 
 #endif

@@ -1,8 +1,8 @@
 /*
- * cmd/show/casefile_text.c - writes a case file for a person.
- * The forms are those of terminal_fill(), and their slots name the columns of casefile.c's queries.
+ * cmd/show/job_record_text.c - writes a case file for a person.
+ * The forms are those of terminal_fill(), and their slots name the columns of job_record.c's queries.
  */
-#include "casefile.h"
+#include "job_record.h"
 
 #include "base/text.h"
 #include "check/text/similarity.h"
@@ -464,17 +464,17 @@ static void put_candidates(struct terminal *term, const struct json *jobs,
 	terminal_fill_each(term, dead_letters, "  {dead_letter_no}  " CANDIDATE "{reason}\n");
 }
 
-void casefile_text(const struct json *file, struct terminal *term)
+void job_record_text(const struct json *file, struct terminal *term)
 {
 	const struct json *jobs = json_get(file, "jobs"),
 			  *dead_letters = json_get(file, "dead_letters");
-	enum casefile kind = casefile_kind(file);
+	enum job_record kind = job_record_kind(file);
 
-	if (kind == CASEFILE_DEAD_LETTER) {
+	if (kind == JOB_RECORD_DEAD_LETTER) {
 		put_dead_letter(term, json_item(dead_letters, 0));
 		return;
 	}
-	if (kind != CASEFILE_JOB) {
+	if (kind != JOB_RECORD_JOB) {
 		put_candidates(term, jobs, dead_letters);
 		return;
 	}
