@@ -45,14 +45,14 @@ ALLOCATOR    = -ljemalloc
 
 # Sources, and the objects and programs made of them.
 MAIN_C := src/cmd/main.c
-ROOM_C := $(filter-out $(MAIN_C),$(wildcard src/*/*.c src/*/*/*.c))
+MODULE_C := $(filter-out $(MAIN_C),$(wildcard src/*/*.c src/*/*/*.c))
 TEST_C := $(wildcard tests/unit/*.c tests/trace/*.c tests/property/*.c tests/fuzz/*.c)
 TOOL_C := $(wildcard tests/lib/*.c)
 
 T := $(BUILD)/test
 objects = $(patsubst %.c,$(1)/obj/%.o,$(2))
-OBJECTS  := $(call objects,$(BUILD),$(ROOM_C) $(MAIN_C))
-TEST_OBJ := $(call objects,$T,$(ROOM_C) $(MAIN_C) $(TEST_C))
+OBJECTS  := $(call objects,$(BUILD),$(MODULE_C) $(MAIN_C))
+TEST_OBJ := $(call objects,$T,$(MODULE_C) $(MAIN_C) $(TEST_C))
 TOOLS    := $(patsubst tests/lib/%.c,$T/lib/%,$(TOOL_C))
 programs  = $(patsubst tests/%.c,$T/%,$(wildcard $(1)))
 UNIT     := $(call programs,tests/unit/test_*.c)
@@ -78,7 +78,7 @@ test: ## the quick suite: units, traces, properties, the fuzz corpus, the main e
 	+tests/run
 
 test-all: ## make test, then the test targets below
-	+scripts/run-stages test test-slow test-kafka test-model test-package test-debian
+	+scripts/support/run-stages test test-slow test-kafka test-model test-package test-debian
 
 test-slow: ## the other end-to-end tests, all crash tests, random and guided fuzzing
 	scripts/install-packages
@@ -94,7 +94,7 @@ test-package: deb ## installs the package on a fresh Debian 12 and 13, and write
 
 test-debian: ## make demo and make test on a fresh Debian of the other release (12 or 13)
 	scripts/install-packages --all
-	timeout --foreground 25m scripts/try-other-debian
+	timeout --foreground 25m scripts/support/try-other-debian
 
 test-model: ## 24 jobs on a small real model: one shot and loop, with and without a schema
 	scripts/install-packages
@@ -170,26 +170,26 @@ $(BUILD)/package/draftmill: $(filter src/%,$(STATED_C)) \
 	$(call say,LD)
 	$(Q)$(COMPILE) $(STATED) $(LDFLAGS) -o $@ $^ $(ALLOCATOR) $(subst -lutf8proc,-l:libutf8proc.a,$(LIBS))
 
-$(BUILD)/bench/%: $(BUILD)/obj/tests/bench/%.o $(BUILD)/rooms.a
+$(BUILD)/bench/%: $(BUILD)/obj/tests/bench/%.o $(BUILD)/modules.a
 	$(call say,LD)
 	$(Q)$(CC) $(LDFLAGS) -o $@ $^ $(ALLOCATOR) $(LIBS)
 
-$T/draftmill: $(call objects,$T,$(MAIN_C)) $T/rooms.a
+$T/draftmill: $(call objects,$T,$(MAIN_C)) $T/modules.a
 	$(call say,LD)
 	$(Q)$(CC) $(SANITIZE) -o $@ $^ $(LIBS)
 
 # A thin archive: it names the objects, and a test links only those that it needs.
-$(BUILD)/rooms.a: $(call objects,$(BUILD),$(ROOM_C))
-$T/rooms.a: $(call objects,$T,$(ROOM_C))
-$(BUILD)/rooms.a $T/rooms.a:
+$(BUILD)/modules.a: $(call objects,$(BUILD),$(MODULE_C))
+$T/modules.a: $(call objects,$T,$(MODULE_C))
+$(BUILD)/modules.a $T/modules.a:
 	@rm -f $@
 	$(Q)ar rcsT $@ $^
 
-$(TRACE): $(call objects,$T,$(wildcard tests/trace/*.c)) $T/rooms.a
+$(TRACE): $(call objects,$T,$(wildcard tests/trace/*.c)) $T/modules.a
 	$(call say,LD)
 	$(Q)$(CC) $(SANITIZE) -o $@ $^ $(LIBS)
 
-$(UNIT) $(PROPERTY) $(FUZZ): $T/%: $T/obj/tests/%.o $(FAKES) $T/rooms.a
+$(UNIT) $(PROPERTY) $(FUZZ): $T/%: $T/obj/tests/%.o $(FAKES) $T/modules.a
 	$(call say,LD)
 	$(Q)$(CC) $(SANITIZE) -o $@ $< $(call fakes_of,tests/$*.c) $(filter %.a,$^) \
 		$(LIBS) -lcmocka $(FUZZ_ENGINE)

@@ -270,7 +270,7 @@ create table stop_reason (
 -- ---- the trail ----
 -- Most tables are partitioned into months by ranges of job_no, and each key begins with job_no.
 -- include/loop/row.h lists the same columns, and says which of them enter the hash chain.
--- scripts/check-trail-columns compares the two lists. Three things are left out on purpose:
+-- scripts/checks/trail-columns compares the two lists. Three things are left out on purpose:
 --   foreign keys       They would triple the cost of an insert, and no month could be detached.
 --   check constraints  A worker takes SQLSTATE 23514 for a missing month, and waits for it.
 --   floats and jsonb   The hash chain needs exactly one spelling of each value.

@@ -2,7 +2,7 @@
  * loop/row.h - the rows of the trail, each as one list of columns.
  *
  * From a list follow the struct, the INSERT and the SELECT, and the bytes that enter the hash
- * chain. scripts/check-trail-columns compares the lists with sql/.
+ * chain. scripts/checks/trail-columns compares the lists with sql/.
  *
  * Each column is plain, personal or unhashed. A row's `seal` is a salted hash of its personal
  * columns, and its digest covers the plain columns and the seal. Erasing a person takes the

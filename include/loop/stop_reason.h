@@ -1,7 +1,7 @@
 /*
  * loop/stop_reason.h - the one list of the ways in which a job can end.
  *
- * `migrate` fills the SQL table stop_reason from it. `scripts/check-outcomes --write` copies it
+ * `migrate` fills the SQL table stop_reason from it. `scripts/checks/outcomes --write` copies it
  * into src/loop/README.md and the schemas of the events.
  */
 #ifndef LOOP_STOP_REASON_H

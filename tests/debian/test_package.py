@@ -50,6 +50,6 @@ def test_the_package_installs_and_runs(release):
         stack.settings["DRAFTMILL_DATABASE_CONNINFO"] += " host=127.0.0.1"
         env = {**stack.settings, **QUICK_GROUP, "DEBIAN_FRONTEND": "noninteractive",
                "SUPERUSER": f"{stack.conninfo} host=127.0.0.1", "JOB": json.dumps(job("packaged"))}
-        subprocess.run([f"{ROOT}/scripts/try-other-debian", "--release", release, "env",
+        subprocess.run([f"{ROOT}/scripts/support/try-other-debian", "--release", release, "env",
                         *(f"{name}={value}" for name, value in env.items()), "bash", "-exc", SCRIPT],
                        stdin=package, check=True)

@@ -27,7 +27,7 @@ def served(maker, **options):
         model = stack.start_model(key="" if maker == OWN else "k", **QUICK_MODEL, **options)
         del stack.settings["DRAFTMILL_PROVIDERS_OPENAI_BASE_URL"]
         stack.settings.update(reach(maker, model))
-        stack.config = subprocess.check_output([f"{ROOT}/scripts/demo-config", stack.folder, maker],
+        stack.config = subprocess.check_output([f"{ROOT}/scripts/support/demo-config", stack.folder, maker],
                                                env=stack.environment(), text=True).strip()
         yield stack
 

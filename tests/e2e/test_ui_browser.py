@@ -260,7 +260,7 @@ def test_a_text_of_a_megabyte_opens_and_scrolls(stack, sit):
 
 
 def test_axe_finds_nothing_on_any_page_or_state(stack, desk, sit):
-    path = subprocess.check_output([f"{ROOT}/scripts/fetch-axe", f"{BUILD}/axe"], text=True)
+    path = subprocess.check_output([f"{ROOT}/scripts/support/fetch-axe", f"{BUILD}/axe"], text=True)
     with open(path.strip(), encoding="utf-8") as file:
         axe = file.read()
     red, empty, flagged, japanese, *_ = run_jobs(

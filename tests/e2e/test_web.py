@@ -177,7 +177,7 @@ def test_histograms_are_cumulative(port):
 
 
 def test_promtool_accepts(port):
-    promtool = subprocess.run([f"{ROOT}/scripts/fetch-promtool", f"{BUILD}/prometheus"], check=True, text=True,
+    promtool = subprocess.run([f"{ROOT}/scripts/support/fetch-promtool", f"{BUILD}/prometheus"], check=True, text=True,
                               stdout=subprocess.PIPE).stdout.strip()
     check = subprocess.run([promtool, "check", "metrics"], input=ask(port, "/metrics")[2], text=True, capture_output=True)
     assert (check.returncode, check.stdout, check.stderr) == (0, "", "")

@@ -58,7 +58,7 @@ def job(id, case="clean", variables=None, **fields):
 
 def demo_batch(prefix):
     """The demo's batch with ids and references of its own; these are short, since a mail is."""
-    lines = subprocess.run([sys.executable, f"{ROOT}/scripts/demo-batch", "--scripted"], check=True, text=True, capture_output=True)
+    lines = subprocess.run([sys.executable, f"{ROOT}/scripts/support/demo-batch", "--scripted"], check=True, text=True, capture_output=True)
     for line in lines.stdout.splitlines():
         one = json.loads(line)
         one["variables"]["reference"] += f"-{zlib.crc32(prefix.encode()) % 0x10000:x}"

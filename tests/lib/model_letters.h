@@ -160,7 +160,7 @@ static const struct letter {
 	},
 };
 
-/* The tasks of scripts/demo-batch. A mail with such a task has this subject and this news. */
+/* The tasks of scripts/support/demo-batch. A mail with such a task has this subject and this news. */
 static const struct errand {
 	const char *task, *subject, *news;
 } errands[] = {

@@ -1,4 +1,4 @@
-"""real_broker - gives a stack a real Apache Kafka of one node, from scripts/kafka-up."""
+"""real_broker - gives a stack a real Apache Kafka of one node, from scripts/services/kafka-up."""
 import json
 import os
 import shlex
@@ -25,7 +25,7 @@ def has_leader(consumer, name, number):
 
 
 class RealBroker:
-    """It ends with the stack. `brokers` is the plain listener; scripts/kafka-up has the others."""
+    """It ends with the stack. `brokers` is the plain listener; scripts/services/kafka-up has the others."""
 
     def __init__(self, folder, version):
         self.folder, self.version = folder, version
@@ -35,7 +35,7 @@ class RealBroker:
 
     def start(self):
         """Also again, with the same data on the same ports."""
-        script = subprocess.run([f"{ROOT}/scripts/kafka-up", self.folder, self.version], text=True, capture_output=True)
+        script = subprocess.run([f"{ROOT}/scripts/services/kafka-up", self.folder, self.version], text=True, capture_output=True)
         assert script.returncode == 0, script.stderr
         self.__dict__.update(line.split("=", 1) for line in script.stdout.splitlines())
         with open(f"{self.folder}/pid") as file:
@@ -43,7 +43,7 @@ class RealBroker:
 
     def stop(self, mode):
         """fast: in an orderly way; immediate: kill -9."""
-        subprocess.run([f"{ROOT}/scripts/kafka-down", self.folder, mode], check=True)
+        subprocess.run([f"{ROOT}/scripts/services/kafka-down", self.folder, mode], check=True)
 
     def kill(self):
         self.stop("immediate")

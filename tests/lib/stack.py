@@ -286,14 +286,14 @@ class Stack:
         """Starts an empty private server, or restarts it on the same port after stop_pg().
         `conninfo` is the owner's."""
         os.makedirs(f"{self.folder}/pg", exist_ok=True)
-        script = subprocess.run([f"{ROOT}/scripts/pg-up", f"{self.folder}/pg"], check=True, text=True, stdout=subprocess.PIPE,
+        script = subprocess.run([f"{ROOT}/scripts/services/pg-up", f"{self.folder}/pg"], check=True, text=True, stdout=subprocess.PIPE,
                                 env={**os.environ, "PG_FSYNC": "off"})  # others write to the same disk
         self.conninfo = script.stdout.strip()
         self.settings["DRAFTMILL_DATABASE_CONNINFO"] = self.conninfo_of("draftmill_worker")
 
     def stop_pg(self, mode="immediate"):
         assert os.path.isdir(f"{self.folder}/pg"), "the server is shared; use start_pg()"
-        subprocess.run([f"{ROOT}/scripts/pg-down", f"{self.folder}/pg", mode], check=True)
+        subprocess.run([f"{ROOT}/scripts/services/pg-down", f"{self.folder}/pg", mode], check=True)
 
     def conninfo_of(self, role, through_proxy=False):
         """The same database for another role."""

@@ -19,9 +19,9 @@
  */
 static const char SERVER[] =
 	"trap '' INT TERM\n"
-	"d=$(mktemp -d /tmp/draftmill.XXXXXX) && PG_FSYNC=off scripts/pg-up $d\n"
+	"d=$(mktemp -d /tmp/draftmill.XXXXXX) && PG_FSYNC=off scripts/services/pg-up $d\n"
 	"cat >/dev/null\n"
-	"scripts/pg-down $d\n"
+	"scripts/services/pg-down $d\n"
 	"rm -rf $d\n";
 
 static char admin[500]; /* conninfo of the server, for a database other than the test's */

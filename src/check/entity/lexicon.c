@@ -1,7 +1,7 @@
 /*
  * check/entity/lexicon.c - finds the numerals, units and calendar words of lexicon.txt in a text.
  *
- * scripts/make-lexicon-data sorts the rows by their bytes and indexes them by the first two.
+ * scripts/generate/lexicon-data sorts the rows by their bytes and indexes them by the first two.
  */
 #include "scan.h"
 

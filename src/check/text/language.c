@@ -30,7 +30,7 @@ enum { BYTE_WORK = 4, CHARACTER_WORK = 240, DRAW_WORK = 130 }; /* see check/chec
 
 /* ---- the trie ---- */
 
-/* scripts/make-language-data describes the layout. All numbers are little-endian. */
+/* scripts/generate/language-data describes the layout. All numbers are little-endian. */
 EMBED(language_data, "src/check/text/language.data");
 
 enum { HEAD_BYTES = 16, CODE_BYTES = 8, ALIAS_BYTES = 4, NODE_BYTES = 8, ENTRY_BYTES = 2 };
