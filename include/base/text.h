@@ -36,7 +36,6 @@ bool text_is_space(int32_t); /* the Unicode property White_Space */
 bool text_is_word(int32_t);  /* a letter, any kind of number, or '_'; not a combining mark */
 bool text_is_digit(int32_t); /* a decimal digit of any script */
 bool text_is_upper(int32_t); /* the Unicode property Uppercase */
-bool text_is_lower(int32_t); /* the Unicode property Lowercase */
 
 /* ---- graphemes and words ---- */
 
@@ -65,8 +64,6 @@ struct str text_close_cjk(struct arena *, struct str);
 /* Lowers each letter by itself, without the rule for a final sigma. Only U+0130 becomes two code
  * points. */
 struct str text_lower(struct arena *, struct str);
-/* Maps all cases of a letter to the same code point. The number of code points stays the same. */
-struct str text_ignore_case(struct arena *, struct str);
 
 /*
  * Makes the form in which we search for terms: NFKC with full case folding. In addition it

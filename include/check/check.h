@@ -2,10 +2,7 @@
  * check/check.h - deterministic checks of a text. They run on every draft, before and after a fix.
  *
  * A check is a name, a type, and the arguments of that type. Each type describes itself and its
- * arguments in its file under types/ or ifeval/. `draftmill help checks` prints all of them.
- *
- * The types with a colon in their name are the instructions of IFEval (Zhou et al. 2023, arXiv
- * 2311.07911). Their verdicts are those of its strict evaluator, odd cases included.
+ * arguments in its file under types/. `draftmill help checks` prints all of them.
  *
  * Checks run on the worker's only thread, and a text may be hostile. So all checks of a text share
  * a budget, CHECK_WORK_MAX. It counts work and not time, so that a replay gets the same verdicts.

@@ -50,34 +50,13 @@ bool text_is_upper(int32_t c)
 	return utf8proc_category(c) == UTF8PROC_CATEGORY_LU || IS_IN(c, other);
 }
 
-bool text_is_lower(int32_t c)
-{
-	/* Other_Lowercase (PropList.txt), without what Unicode 15 added to it */
-	static const struct range other[] = {
-		{0xAA, 0xAA},	  {0xBA, 0xBA},	    {0x2B0, 0x2B8},   {0x2C0, 0x2C1},
-		{0x2E0, 0x2E4},	  {0x345, 0x345},   {0x37A, 0x37A},   {0x1D2C, 0x1D6A},
-		{0x1D78, 0x1D78}, {0x1D9B, 0x1DBF}, {0x2071, 0x2071}, {0x207F, 0x207F},
-		{0x2090, 0x209C}, {0x2170, 0x217F}, {0x24D0, 0x24E9}, {0x2C7C, 0x2C7D},
-		{0xA69C, 0xA69D}, {0xA770, 0xA770}, {0xA7F8, 0xA7F9}, {0xAB5C, 0xAB5F},
-	};
-
-	if (c < 0x80)
-		return c >= 'a' && c <= 'z';
-	return utf8proc_category(c) == UTF8PROC_CATEGORY_LL || IS_IN(c, other);
-}
-
-static int32_t any_case(int32_t c)
-{
-	return utf8proc_tolower(utf8proc_toupper(c));
-}
-
 /* Writes @c as UTF-8 at @end, and returns the new end. */
 static char *put(char *end, int32_t c)
 {
 	return end + utf8proc_encode_char(c, (utf8proc_uint8_t *)end);
 }
 
-static struct str map_each(struct arena *a, struct str s, int32_t (*map)(int32_t), bool dot_stays)
+struct str text_lower(struct arena *a, struct str s)
 {
 	char *begin = arena_alloc(a, EXPANSION_MAX * s.n + 1), *end = begin;
 
@@ -89,19 +68,9 @@ static struct str map_each(struct arena *a, struct str s, int32_t (*map)(int32_t
 			continue;
 		}
 		int32_t c = text_next(s, &at);
-		end = put(end, map(c));
-		if (dot_stays && c == CAPITAL_I_WITH_DOT)
+		end = put(end, utf8proc_tolower(c));
+		if (c == CAPITAL_I_WITH_DOT)
 			end = put(end, COMBINING_DOT_ABOVE);
 	}
 	return (struct str){begin, (size_t)(end - begin)};
-}
-
-struct str text_lower(struct arena *a, struct str s)
-{
-	return map_each(a, s, utf8proc_tolower, true);
-}
-
-struct str text_ignore_case(struct arena *a, struct str s)
-{
-	return map_each(a, s, any_case, false);
 }

@@ -76,21 +76,13 @@ struct facts *check_facts(struct checked *checked, const struct brief *brief)
 
 /* ---- running ---- */
 
-/* IFEval's evaluator fails a text of only white space, whatever the instruction is. */
-static bool fails_anyway(const struct check_type *type, struct str text)
-{
-	return strchr(type->name, ':') && text_trim(text).n == 0;
-}
-
 void check_run(struct arena *a, const struct check *check, const struct brief *brief,
 	       struct checked *checked, struct check_result *out)
 {
 	struct arena *scratch = arena_new();
 
 	*out = (struct check_result){.check = check, .ok = true, .at = -1};
-	if (fails_anyway(check->type, checked->text))
-		result_fail(out, "the text is empty");
-	else if (check_afford(checked, check->type->byte_work * (int64_t)checked->text.n, out))
+	if (check_afford(checked, check->type->byte_work * (int64_t)checked->text.n, out))
 		check->type->run(scratch, check->args, brief, checked, out);
 	if (out->detail.n > CHECK_DETAIL_BYTES_MAX)
 		out->detail = arena_printf(

@@ -8,8 +8,8 @@
 
 enum { SEVERITY_MIN = 1, SEVERITY_MAX = 5, NAME_BYTES_MAX = 40 };
 
-/* Each file in types/ and ifeval/ that has types defines a table check_NAME_types, whose last row
- * is {0}. The manuals list the types in this order. */
+/* Each file in types/ defines a table check_NAME_types, whose last row is {0}.
+ * The manuals list the types in this order. */
 #define TABLES(X)                                                                                  \
 	X(length) /* graphemes, words */                                                           \
 	X(terms)  /* must_include, forbidden */                                                    \
@@ -22,14 +22,7 @@ enum { SEVERITY_MIN = 1, SEVERITY_MAX = 5, NAME_BYTES_MAX = 40 };
 	X(leftover)                                                                                \
 	X(grounded) /* grounded, dates */                                                          \
 	X(plain)                                                                                   \
-	X(language)                                                                                \
-	/* IFEval */                                                                               \
-	X(keywords)                                                                                \
-	X(amounts)                                                                                 \
-	X(form)                                                                                    \
-	X(ends)                                                                                    \
-	X(json_format)                                                                             \
-	X(response_language)
+	X(language)
 
 #define DECLARE(name) extern const struct check_type check_##name##_types[];
 #define POINT_TO(name) check_##name##_types,
@@ -154,17 +147,6 @@ enum status check_read_list(struct arena *a, const struct json *array, const str
 }
 
 /* ---- arguments that several types have ---- */
-
-static bool read_phrase(struct field_reader *r, const struct field_row *row,
-			const struct node *node, void *member)
-{
-	const struct str phrase = text_trim(node->text);
-
-	*(struct str *)member = arena_str(r->a, phrase);
-	return phrase.n > 0;
-}
-
-const struct field_type as_phrase = {"a text", FIELD_TEXT_KINDS, read_phrase, field_write_text};
 
 struct texts texts_fold(struct field_reader *r, const struct node *list, struct texts given)
 {

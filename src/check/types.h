@@ -23,8 +23,6 @@ struct texts {
 	int n;
 };
 
-extern const struct field_type as_phrase; /* struct str, trimmed and not empty */
-
 /* Returns text_fold() of each text that was read from @list. It refuses one that becomes empty. */
 struct texts texts_fold(struct field_reader *, const struct node *list, struct texts given);
 

@@ -254,8 +254,7 @@ static void bench_checks(struct arena *a)
 	bench_check(a, "300 terms", 1, terms(a, TERMS).p, english);
 	bench_check(a, "a length", 1, "\"type\":\"graphemes\",\"max\":1", japanese);
 	bench_check(a, "a number of words", 1, "\"type\":\"words\",\"max\":1", japanese);
-	bench_check(a, "a language", 1,
-		    "\"type\":\"language:response_language\",\"language\":\"en\"", japanese);
+	bench_check(a, "a language", 1, "\"type\":\"language\"", japanese);
 	for (size_t i = 0; i < sizeof(hard) / sizeof(hard[0]); i++)
 		bench_check(a, hard[i].name, 1, hard[i].arguments,
 			    text_of(a, hard[i].unit, 1, REPLY_BYTES));

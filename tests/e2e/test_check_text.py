@@ -31,17 +31,17 @@ def check(alone, tmp_path):
     return check
 
 
-NO_COMMA = {"name": "no-comma", "type": "punctuation:no_comma"}
+NO_COMMA = {"name": "no-comma", "type": "forbidden", "terms": [","]}
 SHORT = {"name": "short", "type": "words", "max": 3, "hard": False}
 
 
 def test_each_check_is_told_with_its_place(check):
     done = check("-", input="One two\nthrée, four\n", checks=[NO_COMMA, SHORT], status=1)
-    assert done.stdout == "-: 2 of 2 checks red\n  red  no-comma: has a comma, at 2:6\n  red  short (soft): 4 words, at most 3 wanted\n"
+    assert done.stdout == "-: 2 of 2 checks red\n  red  no-comma: found: \",\", at 2:6\n  red  short (soft): 4 words, at most 3 wanted\n"
 
 
 def test_only_a_hard_check_makes_the_status(check):
-    assert check(input="one, two", checks=[NO_COMMA], status=1).stdout == "-: 1 of 1 checks red\n  red  no-comma: has a comma, at 1:4\n"
+    assert check(input="one, two", checks=[NO_COMMA], status=1).stdout == "-: 1 of 1 checks red\n  red  no-comma: found: \",\", at 1:4\n"
     assert check(input="a b c d", checks=[NO_COMMA, SHORT]).stdout == "-: 1 of 2 checks red\n  ok   no-comma\n  red  short (soft): 4 words, at most 3 wanted\n"
 
 
@@ -50,10 +50,10 @@ def test_json_is_a_line_for_each_text(check, tmp_path):
     (tmp_path / "bad.txt").write_text("日本, x")
     done = check("--json", str(tmp_path / "good.txt"), str(tmp_path / "bad.txt"), checks=[NO_COMMA], status=1)
     good, bad = map(json.loads, done.stdout.splitlines())
-    told = {"name": "no-comma", "type": "punctuation:no_comma", "hard": True, "severity": 4}
+    told = {"name": "no-comma", "type": "forbidden", "hard": True, "severity": 4}
     assert good == {"file": str(tmp_path / "good.txt"), "ok": True, "checks": [{**told, "ok": True}]}
     assert bad == {"file": str(tmp_path / "bad.txt"), "ok": False,
-                   "checks": [{**told, "ok": False, "detail": "has a comma", "line": 1, "column": 3, "at": 6, "bytes": 1}]}
+                   "checks": [{**told, "ok": False, "detail": 'found: ","', "line": 1, "column": 3, "at": 6, "bytes": 1}]}
 
 
 def test_a_profile_is_enough_and_a_job_gives_its_variables(check, tmp_path):
@@ -65,22 +65,14 @@ def test_a_profile_is_enough_and_a_job_gives_its_variables(check, tmp_path):
     path = tmp_path / "job.json"
     path.write_text(json.dumps({"task": "The price stays until May.", "variables": variables, "checks": [NO_COMMA]}))
     done = check("--profile", "customer-letter", "--job", str(path), input=LETTER, status=1)
-    assert done.stdout.startswith("-: 1 of ") and "red  no-comma: has a comma, at 1:11" in done.stdout
+    assert done.stdout.startswith("-: 1 of ") and 'red  no-comma: found: ",", at 1:11' in done.stdout
     path.write_text(json.dumps({"profile": "customer-letter", "task": "The price stays until May.", "variables": variables}))
     assert check("--job", str(path), input=LETTER).stdout.startswith("-: 0 of ")
 
 
-def test_a_row_of_ifeval_is_a_list_of_checks(check):
-    row = {"instruction_id_list": ["punctuation:no_comma", "length_constraints:number_words"],
-           "kwargs": [{}, {"relation": "at least", "num_words": 3}]}
-    checks = [{"name": f"c{i}", "type": kind, **arguments}
-              for i, (kind, arguments) in enumerate(zip(row["instruction_id_list"], row["kwargs"]))]
-    assert check(input="one two three", checks=checks).stdout.startswith("-: 0 of 2")
-
-
 @pytest.mark.parametrize("checks, said", [
     ({}, "must be a JSON array of checks"), ([NO_COMMA, NO_COMMA], '/1/name: stands there twice'),
-    ([{"name": "x", "type": "keywords:existance", "keywords": ["a"]}], 'did you mean keywords:existence'),
+    ([{"name": "x", "type": "must_inclde", "values": ["a"]}], 'did you mean must_include'),
 ])
 def test_checks_that_cannot_be_read_are_refused(check, checks, said):
     done = check(input="text", checks=checks, status=64)
@@ -104,7 +96,7 @@ def test_ten_megabytes_are_decided(check, tmp_path):
     path = tmp_path / "long.txt"
     path.write_text("Dear customer we are sorry that your order came late. " * 200000)
     assert os.path.getsize(path) > 10e6
-    checks = [NO_COMMA, {"name": "sentences", "type": "length_constraints:number_sentences", "num_sentences": 200000, "relation": "at least"},
+    checks = [NO_COMMA, {"name": "words", "type": "words", "min": 200000},
               {"name": "length", "type": "graphemes", "min": 1000000}, {"name": "terms", "type": "forbidden", "terms": ["rival", "copy"]},
               {"name": "pattern", "type": "regex", "pattern": "rival", "match": False}]
     done = check(str(path), checks=checks)

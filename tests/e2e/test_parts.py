@@ -10,7 +10,7 @@ from stack import ROOT, Stack
 PARTS = ("greeting", "middle", "close")
 CHECKS = [  # the greeting is only in the first part, the signature only in the last
     {"name": "greets", "type": "must_include", "variables": ["customer"], "field": "greeting"},
-    {"name": "signed", "type": "keywords:existence", "keywords": ["Customer Team"], "field": "close"},
+    {"name": "signed", "type": "must_include", "values": ["Customer Team"], "field": "close"},
 ]
 
 
@@ -27,7 +27,7 @@ def stack(tmp_path_factory):
         stack.start_broker()
         stack.start_model(**QUICK_MODEL)
         # What the middle lacks is in the part behind it.
-        lacking = {"name": "signed-early", "type": "keywords:existence", "keywords": ["Customer Team"], "field": "middle"}
+        lacking = {"name": "signed-early", "type": "must_include", "values": ["Customer Team"], "field": "middle"}
         send(stack, {**job("whole"), "profile": "parts", "checks": CHECKS},
              {**job("lacking"), "profile": "parts", "checks": [*CHECKS, lacking], "limits": {"iterations": 1}})
         drain(stack, env=QUICK_GROUP)

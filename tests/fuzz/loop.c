@@ -28,11 +28,6 @@ static const char *const checks[] = {
 	"{\"name\":\"regex\",\"type\":\"regex\",\"pattern\":\"[0-9]+|\\\\\\\\p{Han}\"%s}",
 	"{\"name\":\"terms\",\"type\":\"forbidden\",\"terms\":[\"guarantee\",\"保証\"]%s}",
 	"{\"name\":\"left\",\"type\":\"leftover\"%s}",
-	"{\"name\":\"capitals\",\"type\":\"change_case:capital_word_frequency\",\"capital_frequency\":2,"
-	"\"capital_relation\":\"less than\"%s}",
-	"{\"name\":\"bullets\",\"type\":\"detectable_format:number_bullet_lists\",\"num_bullets\":2%s}",
-	"{\"name\":\"sentences\",\"type\":\"length_constraints:number_sentences\",\"num_sentences\":3,"
-	"\"relation\":\"less than\"%s}",
 };
 static const struct str pieces[] = {
 	STR("Dear Ms Tanaka,"),

@@ -78,7 +78,7 @@ static void the_table_of_types_ends(void **state)
 
 	while (check_type_at(n))
 		n++;
-	assert_true(n > 20);
+	assert_true(n > 10);
 	assert_null(check_type_at(n + 1));
 }
 

@@ -33,9 +33,6 @@ static const struct broken {
 	{"\"type\":\"json\"", "no JSON: ", "{}"},
 	{"\"type\":\"json_schema\",\"schema\":\"{\\\"type\\\":\\\"object\\\"}\"", "no object ",
 	 "{}"},
-	{"\"type\":\"keywords:forbidden_words\",\"forbidden_words\":[\"refund\"]",
-	 "A refund is due. ", "All is paid."},
-	{"\"type\":\"punctuation:no_comma\"", "One, two ", "One two"},
 };
 
 static bool holds(const char *check, const struct brief *with, struct str text)

@@ -426,16 +426,16 @@ static void a_code_point_has_a_class(void **state)
 {
 	static const struct {
 		int32_t c;
-		bool space, word, digit, upper, lower;
+		bool space, word, digit, upper;
 	} cases[] = {
-		{-1, 0, 0, 0, 0, 0},	 {0, 0, 0, 0, 0, 0},	  {'_', 0, 1, 0, 0, 0},
-		{'7', 0, 1, 1, 0, 0},	 {'Q', 0, 1, 0, 1, 0},	  {'q', 0, 1, 0, 0, 1},
-		{'\n', 1, 0, 0, 0, 0},	 {0xA0, 1, 0, 0, 0, 0},	  {0x3000, 1, 0, 0, 0, 0},
-		{0x200B, 0, 0, 0, 0, 0}, {0x665, 0, 1, 1, 0, 0},  {0xFF15, 0, 1, 1, 0, 0},
-		{0xBD, 0, 1, 0, 0, 0},	 {0x2167, 0, 1, 0, 1, 0}, {0x24D0, 0, 0, 0, 0, 1},
-		{0xBA, 0, 1, 0, 0, 1},	 {0xDC, 0, 1, 0, 1, 0},	  {0x3A9, 0, 1, 0, 1, 0},
-		{0x65E5, 0, 1, 0, 0, 0}, {0x301, 0, 0, 0, 0, 0},  {0x1F130, 0, 0, 0, 1, 0},
-		{0x3001, 0, 0, 0, 0, 0}, {0x1C5, 0, 1, 0, 0, 0},  {0x10FFFF, 0, 0, 0, 0, 0},
+		{-1, 0, 0, 0, 0},     {0, 0, 0, 0, 0},	    {'_', 0, 1, 0, 0},
+		{'7', 0, 1, 1, 0},    {'Q', 0, 1, 0, 1},    {'q', 0, 1, 0, 0},
+		{'\n', 1, 0, 0, 0},   {0xA0, 1, 0, 0, 0},   {0x3000, 1, 0, 0, 0},
+		{0x200B, 0, 0, 0, 0}, {0x665, 0, 1, 1, 0},  {0xFF15, 0, 1, 1, 0},
+		{0xBD, 0, 1, 0, 0},   {0x2167, 0, 1, 0, 1}, {0x24D0, 0, 0, 0, 0},
+		{0xBA, 0, 1, 0, 0},   {0xDC, 0, 1, 0, 1},   {0x3A9, 0, 1, 0, 1},
+		{0x65E5, 0, 1, 0, 0}, {0x301, 0, 0, 0, 0},  {0x1F130, 0, 0, 0, 1},
+		{0x3001, 0, 0, 0, 0}, {0x1C5, 0, 1, 0, 0},  {0x10FFFF, 0, 0, 0, 0},
 	};
 
 	for (size_t i = 0; i < sizeof(cases) / sizeof(cases[0]); i++) {
@@ -443,7 +443,6 @@ static void a_code_point_has_a_class(void **state)
 		assert_int_equal(text_is_word(cases[i].c), cases[i].word);
 		assert_int_equal(text_is_digit(cases[i].c), cases[i].digit);
 		assert_int_equal(text_is_upper(cases[i].c), cases[i].upper);
-		assert_int_equal(text_is_lower(cases[i].c), cases[i].lower);
 	}
 }
 
@@ -451,8 +450,6 @@ static void case_is_forgotten_code_point_by_code_point(void **state)
 {
 	check_str(text_lower(*state, STR_OF("AbÜ\u0130\u0131\u212AΣ日\u2C62")),
 		  "abüi\u0307\u0131kσ日\u026B");
-	check_str(text_ignore_case(*state, STR_OF("AbÜ\u0130\u0131\u212AΣς\u017F日\u2C62")),
-		  "abüiikσσs日\u026B");
 	check_str(text_lower(*state, STR_OF("")), "");
 }
 

@@ -7,8 +7,7 @@
  *	- after ! or ? next to a Chinese or Japanese character, since those scripts have no spaces,
  *	- after 。 ｡ ！ ？ or ．, except for the decimal point in ３．５.
  *
- * Abbreviations get no special treatment, so "Dr." ends a sentence. Only the IFEval checks do not
- * use this definition. They must count as their reference does; see check/ifeval/punkt.h.
+ * Abbreviations get no special treatment, so "Dr." ends a sentence.
  */
 #ifndef CHECK_TEXT_SENTENCE_H
 #define CHECK_TEXT_SENTENCE_H
