@@ -210,7 +210,7 @@ $T/obj/%.o: %.c $T/flags
 # The files that base/embed.h builds into a source file's objects.
 embedder = $(call objects,$(BUILD),src/$(1)) $(call objects,$T,src/$(1))
 $(call embedder,check/text/language.c): src/check/text/language.data
-$(call embedder,db/migrate.c): $(wildcard sql/*.sql)
+$(call embedder,db/migrate.c): $(wildcard sql/*.sql sql/*/*.sql)
 $(call embedder,config/profiles.c): config/schema/job.schema.json
 $(call embedder,worker/cases.c): config/schema/decision.schema.json
 $(call embedder,worker/sandbox/sandbox.c): src/worker/sandbox/sandbox.sh

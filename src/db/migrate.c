@@ -21,28 +21,32 @@ static const char begin[] =
 
 /* clang-format off */
 #define MIGRATIONS(X) \
-	X(0001_schema) \
-	X(0002_views) \
-	X(0003_requeue) \
-	X(0004_judge) \
-	X(0005_batch) \
-	X(0006_release) \
-	X(0007_cases) \
-	X(0008_spend) \
-	X(0009_desk) \
-	X(0010_sums) \
-	X(0011_panels) \
-	X(0012_alarms) \
-	X(0013_erasure)
+	X(migrations, 0001_initial) \
+	X(routines, jobs) \
+	X(routines, partitions) \
+	X(routines, queue) \
+	X(routines, budgets) \
+	X(routines, batches) \
+	X(routines, outputs) \
+	X(routines, reviews) \
+	X(routines, erasure) \
+	X(routines, job_views) \
+	X(routines, judge) \
+	X(routines, ui) \
+	X(routines, rollups) \
+	X(routines, dashboard) \
+	X(routines, alerts) \
+	X(routines, triggers) \
+	X(., finish)
 /* clang-format on */
 
-#define X(name) EMBED(sql_##name, "sql/" #name ".sql");
+#define X(dir, name) EMBED(sql_##name, "sql/" #dir "/" #name ".sql");
 MIGRATIONS(X)
 #undef X
 
 const struct migration *migrations(struct arena *a, int *n)
 {
-#define X(name) {#name ".sql", sql_##name, sql_##name##_end},
+#define X(dir, name) {#name ".sql", sql_##name, sql_##name##_end},
 	static const struct {
 		const char *name, *begin, *end;
 	} file[] = {MIGRATIONS(X)};

@@ -24,7 +24,7 @@ struct pg_param {
 };
 
 /* An error of the server. The SQLSTATE classes 22 and 23 blame the data. */
-#define PG_FENCED "DM001" /* the SQLSTATE of fence() in sql/0001_schema.sql */
+#define PG_FENCED "DM001" /* the SQLSTATE of fence() in sql/routines/queue.sql */
 enum { PG_SQLSTATE_BYTES = 6, PG_MESSAGE_BYTES = 400 };
 struct pg_error {
 	char sqlstate[PG_SQLSTATE_BYTES]; /* "": the server gave none */

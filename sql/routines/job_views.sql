@@ -1,10 +1,9 @@
--- Views of single jobs and calls. Whatever can be computed from the trail is a view, not a column.
--- A view reads the trail as draftmill_owner, so a role needs no right but that to the view.
-set role draftmill_owner;
-set search_path = draftmill;
+-- Views of individual jobs and model calls. Anything that can be computed from the audit trail is a
+-- view rather than a column. Views run as draftmill_owner, so a role needs no privilege on the
+-- underlying tables.
 
 -- One row for each call that has a stored reply, or that the worker gave up.
-create view v_call as
+create or replace view v_call as
 select s.job_no, j.batch, j.profile, s.profile_sha, j.arm, s.call_no, s.step_no, s.fact, s.role,
 	s.model_asked, s.model, s.class, s.finish_reason, s.http_status, s.request_id, s.latency_ms,
 	s.tokens_in, s.tokens_cached, s.tokens_out, s.cost_micro_usd, s.n_maybe_billed, s.worker_id,
@@ -14,7 +13,7 @@ where s.call_no is not null;
 
 -- One row for each attempt without an answer. The last `resumed` step before it names the model,
 -- or else the job's profile does.
-create view v_failure as
+create or replace view v_failure as
 select a.job_no, j.batch, a.call_no, c.role,
 	coalesce((select s.models::json from step s
 		where s.job_no = a.job_no and s.step_no < a.step_no and s.models is not null
@@ -33,7 +32,7 @@ where a.why not in ('intent', 'withdrawn');
 
 -- One row for each intent: the call may have been sent once the intent was committed. A step holds
 -- the intent of its action's call i if bit i of `intents` is set; attempt_no is then 0.
-create view v_intent as
+create or replace view v_intent as
 select s.job_no, s.step_no, split_part(c.words, ' ', 2)::int as call_no, 0 as attempt_no,
 	split_part(c.words, ' ', 1) as role, s.worker_id, s.at
 from step s
@@ -45,7 +44,7 @@ from attempt a where a.why = 'intent';
 
 -- One row for each critique that could be read. Two kinds of issue count against its critic:
 -- unanchored ones quote words that the draft lacks, and miscited ones a source that the job lacks.
-create view v_critique as
+create or replace view v_critique as
 select c.job_no, j.batch, j.profile, c.step_no, c.draft_no, s.model, c.verdict, c.score, c.n_issue,
 	(select count(*)::int from issue i where i.job_no = c.job_no and i.step_no = c.step_no
 		and i.at is null and i.snippet ~ '\S') as n_unanchored,
@@ -56,7 +55,7 @@ where c.valid;
 
 -- One row for each job that may have sent more requests than it has replies. The causes are retries
 -- and calls that were lost in a crash.
-create view v_unanswered as
+create or replace view v_unanswered as
 select i.job_no, i.n_intent, coalesce(r.n_reply, 0) as n_reply,
 	i.n_intent - coalesce(r.n_reply, 0) as n_unanswered
 from (select job_no, count(*) as n_intent from v_intent group by job_no) i
@@ -67,7 +66,7 @@ where i.n_intent > coalesce(r.n_reply, 0);
 -- One row for each job, with its outcome if it has one. elapsed_ms runs from intake to the end.
 -- model_ms is the part that model calls took. own_ms is the rest: waiting for limits, pauses before
 -- retries, the database and the worker itself.
-create view v_job as
+create or replace view v_job as
 select j.job_no, j.source, j.id, j.revision, j.batch, j.tenant, j.subject, j.profile, j.profile_sha,
 	j.arm, j.stakes, j.stakes_by, j.at as taken_at, o.at as ended_at, o.outcome, o.stop_reason,
 	o.draft_no, o.score, o.n_iterations, o.n_calls, o.tokens_in, o.tokens_cached, o.tokens_out,
@@ -84,7 +83,7 @@ cross join lateral (
 
 -- One row for each job with a draft: the failed checks of its first draft and of its last. Of two
 -- candidates, the chosen one is the first. The last is the one that the outcome names, if any.
-create view v_violation as
+create or replace view v_violation as
 select j.job_no, j.batch, j.profile,
 	first.n_failed as first_n_failed, first.n_hard_failed as first_n_hard_failed,
 	last.draft_no as last_draft_no,
@@ -100,7 +99,7 @@ cross join lateral (
 	order by d.draft_no desc limit 1) last;
 
 -- The 95 % interval of the share k / n, in permille. It is Wilson's score interval (Wilson 1927).
-create function share_interval(k bigint, n bigint, out low int, out high int)
+create or replace function share_interval(k bigint, n bigint, out low int, out high int)
 language sql immutable parallel safe as $$
 	select round(1000 * greatest(0, (centre - spread) / (1 + z * z / n)))::int,
 		round(1000 * least(1, (centre + spread) / (1 + z * z / n)))::int
@@ -113,25 +112,24 @@ $$;
 
 -- One row for each ended job with a draft: the bytes of its longest draft, and how many of them the
 -- edits changed. An edit counts from its first to its last difference.
-create view v_edit_share as
+create or replace view v_edit_share as
 select job_no, max(n_bytes) as n_bytes, least(sum(n_changed), max(n_bytes)) as n_changed
 from draft join outcome using (job_no) join job using (job_no)
 where round = 0 group by job_no;
 
 -- One row for each profile version, for results that stand side by side. Versions with the same
 -- checks_sha run the same checks on the same parts.
-create view v_profile as
+create or replace view v_profile as
 select profile_sha, name, body::json ->> 'mode' as mode,
 	sha256(convert_to(concat(body::json ->> 'checks', body::json ->> 'fields'), 'UTF8'))
 		as checks_sha
 from profile;
 
-revoke all on function share_interval(bigint, bigint) from public;
-grant execute on function share_interval(bigint, bigint)
-	to draftmill_worker, draftmill_operator, draftmill_reader;
-grant select on v_call, v_critique, v_edit_share, v_failure, v_intent, v_unanswered, v_job,
-	v_profile, v_violation to draftmill_worker, draftmill_operator, draftmill_reader;
-grant select on v_call, v_edit_share, v_job to draftmill_reviewer;
+-- ---- privileges ----
 
-reset search_path;
-reset role;
+grant execute on routine share_interval
+	to draftmill_worker, draftmill_operator, draftmill_reader, draftmill_reviewer;
+grant select on v_critique, v_failure, v_intent, v_unanswered, v_violation
+	to draftmill_worker, draftmill_operator, draftmill_reader;
+grant select on v_call, v_edit_share, v_job, v_profile
+	to draftmill_worker, draftmill_operator, draftmill_reader, draftmill_reviewer;

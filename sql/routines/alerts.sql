@@ -1,47 +1,9 @@
--- The alarms of `draftmill report --alarms`. They judge each profile by itself.
-set role draftmill_owner;
-set search_path = draftmill;
-
--- The owner may change a threshold. Null switches the alarm off.
-create table alarm_rule (
-	alarm     text primary key,
-	threshold float8,        -- a share, a factor, a count or days
-	meaning   text not null,
-	command   text not null, -- the first one to run
-	fix       text not null  -- the usual one
-);
-insert into alarm_rule values
-('no_issues_high', 0.8, 'The critic may be too lenient.', 'draftmill judge --passed 50',
-	'Raise pass_score or lower severity_threshold. '
-	'If the texts are sound, raise this threshold.'),
-('all_pass', 0.95, 'The critic holds next to no text back.',
-	'draftmill profile test PROFILE --live',
-	'If it misses faults, take a critic of another family. If not, raise this threshold.'),
-('red_checks_stay', 1, 'The loop does not take red checks out.', 'draftmill report',
-	'Look for checks that contradict each other or the task, or take a stronger generator.'),
-('cap_reached', 1.5, 'More jobs run into a limit.', 'draftmill report',
-	'Undo the last change of prompt or model, or raise the limit that `draftmill show` names.'),
-('slow', 2, 'A stage takes much longer.', 'draftmill check config',
-	'Wait for the provider, lower the model''s reasoning, or take another model.'),
-('cost_up', 1.2, 'A job costs more.', 'draftmill report --batch NAME',
-	'Compare CALLS with an older batch. '
-	'Undo the change of the dearer role''s prompt or model.'),
-('critic_input_up', 1.5, 'The critic reads much more.', 'draftmill report',
-	'Shorten the critic''s prompt, its examples, or the sources of the jobs.'),
-('one_severity', 0.9, 'The critic no longer tells grave issues from small ones.',
-	'draftmill profile test PROFILE --live', 'Give each level of the rubric an example.'),
-('one_category', 0.6, 'One kind of issue takes over.', 'draftmill ui',
-	'If the issues are real, add a constraint for the writer. '
-	'If not, fix the critic''s prompt.'),
-('sunset', 30, 'The maker will stop serving this model.', 'draftmill check config',
-	'Name its successor in the profiles, and remove its row.'),
-('undecided', 1, 'Nobody decided these cases, so their texts were not sent.',
-	'draftmill export --missing', 'Decide cases sooner, or give the jobs a later not_after.');
+-- The quality alerts of `draftmill report`. Each profile is evaluated separately.
 
 -- The two periods that the alarms compare, for each profile with jobs in the last 7 days.
 --   recent  its newest days that hold @n_wanted jobs together, or else all of the last 7 days
 --   before  the calendar week before them; if that had under 50 jobs, the 35 days before them
-create function alarm_period(n_wanted int)
+create or replace function alarm_period(n_wanted int)
 returns table (profile text, since date, n_jobs bigint, has_enough boolean, before daterange)
 language sql stable set search_path = draftmill as $$
 	with days as (
@@ -61,12 +23,14 @@ language sql stable set search_path = draftmill as $$
 			else daterange(since - 35, since) end as before
 	from recent r
 $$;
-create view v_alarm_period as select * from alarm_period(200);
+
+create or replace view v_alarm_period as select * from alarm_period(200);
 
 -- One row for each alarm that is on. A share must be over its threshold with 95 % confidence. A
 -- rise must be three standard deviations, because many figures are compared every day. The alarm
 -- `sunset` is not here: only the settings know it.
-create function alarms(n_wanted int) returns table (alarm text, profile text, finding text)
+create or replace function alarms(n_wanted int)
+returns table (alarm text, profile text, finding text)
 language sql stable set search_path = draftmill set jit = off as $$
 	with figures as (
 		select profile, day >= since as is_recent, measure, kind, item, profile_sha, bin,
@@ -184,17 +148,14 @@ $$;
 
 -- 200 jobs show a small change. 50 jobs show a large one on its first day, which the good days
 -- among the 200 would hide.
-create view v_alarm as
+create or replace view v_alarm as
 with wide as (select * from alarms(200))
 select * from wide
 union all
 select * from alarms(50) where (alarm, profile) not in (select alarm, profile from wide);
 
-revoke all on function alarm_period, alarms from public;
-grant execute on function alarm_period, alarms
-	to draftmill_worker, draftmill_operator, draftmill_reader;
-grant select on alarm_rule, v_alarm_period, v_alarm
-	to draftmill_worker, draftmill_operator, draftmill_reader;
+-- ---- privileges ----
 
-reset search_path;
-reset role;
+grant execute on routine alarm_period, alarms
+	to draftmill_worker, draftmill_operator, draftmill_reader;
+grant select on v_alarm_period, v_alarm to draftmill_worker, draftmill_operator, draftmill_reader;

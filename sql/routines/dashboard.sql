@@ -3,13 +3,11 @@
 -- A panel is a function of a batch and a profile, where null means all, and a view of all jobs. It
 -- has rows for each week with jobs. Weeks begin on Monday, UTC. `changed` compares a week with the
 -- last one before it that has rows, and is true only where chance is ruled out at 95 %.
-set role draftmill_owner;
-set search_path = draftmill;
 
 -- ---- statistics: @z is the width of an interval in standard deviations ----
 
 -- How far Wilson's interval of the share k / n reaches below it.
-create function margin_below(k float8, n float8, z float8) returns float8
+create or replace function margin_below(k float8, n float8, z float8) returns float8
 language sql immutable parallel safe as $$
 	select case when n > 0
 		then k / n
@@ -18,7 +16,8 @@ $$;
 
 -- Whether the interval of the difference of two shares leaves out zero (Newcombe 1998, method 10).
 -- It is null if either has under 10 cases.
-create function shares_differ(k1 float8, n1 float8, k2 float8, n2 float8, z float8 default 1.96)
+create or replace function shares_differ(k1 float8, n1 float8, k2 float8, n2 float8,
+	z float8 default 1.96)
 returns boolean language sql immutable parallel safe set search_path = draftmill as $$
 	select case when n1 >= 10 and n2 >= 10 then
 		k1 / n1 - k2 / n2
@@ -28,14 +27,15 @@ returns boolean language sql immutable parallel safe set search_path = draftmill
 $$;
 
 -- The squared standard error of a mean. It is null under 30 values, where it cannot be trusted.
-create function variance_of_mean(n float8, total float8, squares float8) returns float8
+create or replace function variance_of_mean(n float8, total float8, squares float8) returns float8
 language sql immutable parallel safe as
 $$ select case when n >= 30 then greatest(squares - total * total / n, 0) / (n - 1) / n end $$;
 
 -- A percentile of binned times: the largest time in the bin that holds it. That is a time that
 -- occurred, at most 2 % over the exact one. With @z it is an end of the percentile's interval, or
 -- null if there are too few times to have one.
-create function percentile(share numeric, counts numeric[], largest bigint[], z numeric default 0)
+create or replace function percentile(share numeric, counts numeric[], largest bigint[],
+	z numeric default 0)
 returns bigint language sql immutable parallel safe as $$
 	select min(ms) from (
 		select ms, sum(n) over (order by ms) as n_within, sum(n) over () as n_all
@@ -46,7 +46,7 @@ $$;
 -- ---- the five panels ----
 
 -- How jobs end. n_alone of the week's n_jobs gave a text without a person; `changed` is about them.
-create function panel_ends(of_batch text default null, of_profile text default null)
+create or replace function panel_ends(of_batch text default null, of_profile text default null)
 returns table (week date, outcome text, stop_reason text, n bigint, percent float8, n_jobs bigint,
 	n_alone bigint, alone_percent float8, changed boolean) language sql stable as $$
 	with ends as (
@@ -70,7 +70,7 @@ $$;
 
 -- Texts with a red check before the loop and after it. `changed` is about either share;
 -- 2.24 standard deviations give 95 % confidence for the two tests together.
-create function panel_checks(of_batch text default null, of_profile text default null)
+create or replace function panel_checks(of_batch text default null, of_profile text default null)
 returns table (week date, n_texts bigint, n_before bigint, n_after bigint, before_percent float8,
 	after_percent float8, changed boolean) language sql stable as $$
 	select *, 100 * n_before / n, 100 * n_after / n,
@@ -85,7 +85,7 @@ $$;
 
 -- The judge's verdicts on final text against first draft, by the week in which the job came.
 -- win_rate() explains the rate and n_more.
-create function panel_wins(of_batch text default null, of_profile text default null)
+create or replace function panel_wins(of_batch text default null, of_profile text default null)
 returns table (week date, n_win bigint, n_tie bigint, n_loss bigint, win_percent float8,
 	low_percent float8, high_percent float8, n_more bigint, changed boolean)
 language sql stable as $$
@@ -105,7 +105,7 @@ $$;
 
 -- The 95th percentile of one call by role. The stage `job` is all active time of a job, so pauses
 -- and queues do not count. A change is at least a tenth, and the two intervals do not meet.
-create function panel_times(of_batch text default null, of_profile text default null)
+create or replace function panel_times(of_batch text default null, of_profile text default null)
 returns table (week date, stage text, n bigint, p95_ms bigint, changed boolean)
 language sql stable as $$
 	select week, stage, n, p95, case when n >= 30 and lag(n) over w >= 30 then
@@ -123,7 +123,7 @@ $$;
 
 -- The mean cost of a job with all its rounds, and of its first draft alone. Jobs that brought
 -- their own draft are left out. A change is at least a tenth.
-create function panel_cost(of_batch text default null, of_profile text default null)
+create or replace function panel_cost(of_batch text default null, of_profile text default null)
 returns table (week date, n_jobs bigint, job_micro_usd float8, one_shot_micro_usd float8,
 	changed boolean) language sql stable as $$
 	select week, n, job, one_shot, case when n >= 30 and lag(n) over w >= 30 then
@@ -142,17 +142,21 @@ returns table (week date, n_jobs bigint, job_micro_usd float8, one_shot_micro_us
 	window w as (order by week)
 $$;
 
-create view v_panel_ends as select * from panel_ends();
-create view v_panel_checks as select * from panel_checks();
-create view v_panel_wins as select * from panel_wins();
-create view v_panel_times as select * from panel_times();
-create view v_panel_cost as select * from panel_cost();
+create or replace view v_panel_ends as select * from panel_ends();
+
+create or replace view v_panel_checks as select * from panel_checks();
+
+create or replace view v_panel_wins as select * from panel_wins();
+
+create or replace view v_panel_times as select * from panel_times();
+
+create or replace view v_panel_cost as select * from panel_cost();
 
 -- ---- is it worth it? ----
 
 -- What the loop gained and what it cost, for a batch or else for the newest 28 days with jobs.
 -- Profiles in mode oneshot are left out. sql/README.md explains the verdicts.
-create function worth(of_batch text default null, of_profile text default null)
+create or replace function worth(of_batch text default null, of_profile text default null)
 returns table (verdict text, since date, n_texts bigint, n_fixed bigint, n_refined bigint,
 	n_better bigint, n_for_person bigint, extra_micro_usd float8, break_even_micro_usd float8,
 	n_more bigint) language sql stable set search_path = draftmill set jit = off as $$
@@ -234,10 +238,11 @@ returns table (verdict text, since date, n_texts bigint, n_fixed bigint, n_refin
 		case verdict when 'too_few' then n_needed - n_texts end
 	from decided, period
 $$;
-create view v_worth as select * from worth();
+
+create or replace view v_worth as select * from worth();
 
 -- All of the above from one snapshot, newest week first, for src/db/panels.c.
-create function figures(of_batch text, of_profile text) returns json
+create or replace function figures(of_batch text, of_profile text) returns json
 language plpgsql stable set search_path = draftmill set jit = off set work_mem = '32MB'
 set plan_cache_mode = force_custom_plan as $$
 begin
@@ -265,7 +270,8 @@ end $$;
 
 -- The arms of A/B comparisons, for a batch or (null) all jobs. Each version of an arm has its own
 -- row. Shares are in permille of the ended jobs, with intervals. Delivered is passed or direct.
-create function arms(of_batch text) returns table (profile text, arm text, profile_sha bytea,
+create or replace function arms(of_batch text)
+returns table (profile text, arm text, profile_sha bytea,
 	n_jobs bigint, n_open bigint, n_passed bigint, n_direct bigint, n_escalated bigint,
 	n_failed bigint, delivered_permille int, delivered_low int, delivered_high int,
 	n_drafted bigint, n_red_before bigint, n_red_after bigint, red_after_permille int,
@@ -310,13 +316,14 @@ language sql stable set search_path = draftmill set jit = off as $$
 	from counted, share_interval(n_passed + n_direct, n_ended) d,
 		share_interval(n_red_after, n_drafted) r
 $$;
-create view v_arm as select * from arms(null);
+
+create or replace view v_arm as select * from arms(null);
 
 -- What the critic reads in one call, in tokens, by version, for a batch or (null) all jobs.
 --   baseline         the version's first 20 calls, or those that it has had
 --   first, later     a job's first critique, and those after it
 --   growth_permille  the mean of the last day with jobs, against the baseline
-create function critic_input(of_batch text) returns table (profile text, arm text,
+create or replace function critic_input(of_batch text) returns table (profile text, arm text,
 	profile_sha bytea, n_calls bigint, baseline bigint, mean bigint, first_mean bigint,
 	later_mean bigint, last_day date, last_day_mean bigint, growth_permille bigint)
 language sql stable set search_path = draftmill set jit = off as $$
@@ -337,19 +344,16 @@ language sql stable set search_path = draftmill set jit = off as $$
 	left join critic_baseline stored using (profile_sha),
 		coalesce(stored.tokens_in, (first_critic_input(profile_sha)).tokens_in) as baseline
 $$;
-create view v_critic_input as select * from critic_input(null);
 
-revoke all on function margin_below, shares_differ, variance_of_mean, percentile,
-	is_withdrawn, panel_ends, panel_checks, panel_wins, panel_times, panel_cost, worth, figures,
-	arms, critic_input from public;
-grant execute on function margin_below, shares_differ, variance_of_mean, percentile,
-	is_withdrawn, panel_ends, panel_checks, panel_wins, panel_times, panel_cost, worth, figures
+create or replace view v_critic_input as select * from critic_input(null);
+
+-- ---- privileges ----
+
+grant execute on routine arms, critic_input
+	to draftmill_worker, draftmill_operator, draftmill_reader;
+grant execute on routine margin_below, shares_differ, variance_of_mean, percentile, panel_ends,
+	panel_checks, panel_wins, panel_times, panel_cost, worth, figures
 	to draftmill_worker, draftmill_operator, draftmill_reader, draftmill_reviewer;
-grant select on v_panel_ends, v_panel_checks, v_panel_wins, v_panel_times, v_panel_cost, v_worth,
-	v_profile to draftmill_worker, draftmill_operator, draftmill_reader, draftmill_reviewer;
-grant execute on function arms, critic_input to draftmill_worker, draftmill_operator,
-	draftmill_reader;
 grant select on v_arm, v_critic_input to draftmill_worker, draftmill_operator, draftmill_reader;
-
-reset search_path;
-reset role;
+grant select on v_panel_ends, v_panel_checks, v_panel_wins, v_panel_times, v_panel_cost, v_worth
+	to draftmill_worker, draftmill_operator, draftmill_reader, draftmill_reviewer;

@@ -1,8 +1,9 @@
--- draftmill's database, for PostgreSQL 15 or later. This file makes the roles and the tables of
--- jobs. Everything lives in the schema draftmill and belongs to draftmill_owner.
+-- draftmill's initial schema, for PostgreSQL 15 or later: roles, types, tables and indexes.
+-- Everything is in the schema draftmill and is owned by draftmill_owner. Functions, views and
+-- triggers are in sql/routines.
 --
--- `draftmill migrate` runs each numbered file once, in one transaction. It needs a superuser. If
--- the five roles exist, a member of draftmill_owner who may create a schema is enough.
+-- `draftmill migrate` runs this file once. It needs a superuser, unless the five roles already
+-- exist. In that case, a member of draftmill_owner who may create a schema is enough.
 --
 -- There are two kinds of table:
 --   the trail        Rows are added and never changed, except by erase(). No login may update them.
@@ -50,52 +51,23 @@ create domain personal_text as text;
 create domain personal_bytea as bytea;
 create domain personal_uuid as uuid;
 
-create function personal_columns(of_table regclass) returns setof name language sql stable as $$
-	select attname from pg_attribute where attrelid = of_table and atttypid = any(array[
-		'draftmill.personal_text', 'draftmill.personal_bytea',
-		'draftmill.personal_uuid']::regtype[])
-$$;
-
--- The planner's statistics keep sample values, which pg_stats would show after an erasure. An id
--- and its key may be a hash of the job's content.
-create function keep_no_samples(of_table regclass) returns void language plpgsql as $$
-declare
-	column_name name;
-begin
-	for column_name in select draftmill.personal_columns(of_table)
-		union select attname from pg_attribute where attrelid = of_table
-			and attname in ('id', 'key', 'first_key')
-	loop
-		execute format('alter table %s alter %I set statistics 0', of_table, column_name);
-	end loop;
-end $$;
-
--- ---- numbers and times ----
--- A job_no is the milliseconds since 2025-01-01 UTC, shifted left by 20 bits, plus a sequence
--- number. It is the job's identity, its partition key and roughly its age. So all rows of a job lie
--- in the same month, whenever they were written. Dead letters are numbered in the same way.
-create function job_no_at(t timestamptz) returns bigint language sql immutable parallel safe as
-$$ select ((extract(epoch from t) * 1000)::bigint - 1735689600000) << 20 $$;
-
-create function job_time(n bigint) returns timestamptz language sql immutable parallel safe as
-$$ select to_timestamp(((n >> 20) + 1735689600000) / 1000.0) $$;
-
--- A worker draws 4096 numbers at a time, by the database's clock. 256 such blocks fit into one
--- millisecond. The mask 1044480 is 255 * 4096.
+-- ---- job numbers ----
+-- Workers allocate job numbers in blocks of 4096. routines/jobs.sql describes their format.
 create sequence job_block as bigint increment 4096 cache 1;
-
-create function draw_block() returns bigint language sql volatile as
-$$ select draftmill.job_no_at(clock_timestamp()) | (nextval('draftmill.job_block') & 1044480) $$;
-
--- The server's timeline. It changes when a standby is promoted, which may lose the last commits.
-create function timeline() returns text language sql volatile as
-$$ select substr(pg_walfile_name(pg_current_wal_lsn()), 1, 8) $$;
 
 -- ---- bookkeeping ----
 create table migration (
 	version int primary key,
 	at      timestamptz not null default clock_timestamp(),
 	sha     bytea not null -- SHA-256 of the file as it was run
+);
+
+-- The files of sql/routines as `migrate` last applied them.
+create table routine_file (
+	name    text primary key,
+	version int not null,   -- ROUTINES_VERSION of the program that last ran `migrate`
+	sha     bytea not null, -- SHA-256 of the file
+	at      timestamptz not null default now()
 );
 
 -- One row for each start of a worker. It is updated once, when the worker ends. Each commit of the
@@ -106,7 +78,7 @@ create table worker (
 	pid       int not null,
 	version   text not null,
 	topics    text not null default '', -- the Kafka cluster and prefix that it publishes to
-	timeline  text not null default draftmill.timeline(),
+	timeline  text not null default substr(pg_walfile_name(pg_current_wal_lsn()), 1, 8),
 	born_at   timestamptz not null default clock_timestamp(),
 	died_at   timestamptz,
 	died_of   text
@@ -135,20 +107,6 @@ create table slice (
 	primary key (worker_id, slice_no)
 ) with (fillfactor = 50);
 create index slice_batch on slice (batch, day);
-
--- Settles the slices of dead workers: their open requests count in full, and the rest is free.
--- A worker's lease is deleted only after the fence has stopped its commits.
-create view v_slice as
-select worker_id, slice_no, batch, day, spent_earlier,
-	case when lives then spent else spent + reserved end as spent,
-	case when lives then reserved else 0 end as reserved,
-	case when lives then granted else spent + reserved end as granted
-from (select *, worker_id in (select worker_id from worker_lease) as lives from slice) s;
-
--- What counts against each batch's budget.
-create view v_spend as
-select batch, sum(spent)::bigint as spent, sum(reserved)::bigint as reserved
-from v_slice where batch is not null group by batch;
 
 -- Makes sure that an identity (source, id, revision) becomes only one job. The key is 128 bits of
 -- the identity's SHA-256. The table is not partitioned, so a row outlives the month of its job.
@@ -180,55 +138,6 @@ create table todo (
 create index todo_orphan on todo (job_no) where worker_id is null and parked_for is null;
 create index todo_parked on todo (parked_on, parked_until) where parked_for is not null;
 create index todo_deadline on todo (not_after) where not_after is not null;
-
--- Returns up to 1,000 keys whose parked jobs may resume. It skips the keys in @held, one a line.
--- The key of a lane is lane/RANK/BATCH/TENANT, and a line with BATCH holds all lanes of that batch.
--- It jumps from key to key in the index, so the number of held jobs does not matter.
-create function due_keys(held text) returns text[] language plpgsql stable as $$
-declare
-	passed_by constant text[] := string_to_array(held, E'\n');
-	due text[] := '{}';
-	key text := '';
-	soonest timestamptz;
-begin
-	while cardinality(due) < 1000 loop
-		select parked_on, parked_until into key, soonest from draftmill.todo
-			where parked_for is not null and parked_on > key
-			order by parked_on, parked_until limit 1;
-		exit when not found;
-		continue when soonest > now() or key = any(passed_by)
-			or (key like 'lane/%' and split_part(key, '/', 3) = any(passed_by));
-		due := due || key;
-	end loop;
-	return due;
-end $$;
-
--- Locks up to @most parked jobs that a worker may resume. Lanes of a lower rank go first, and keys
--- of one rank get equal parts. Other keys share the last rank. A few jobs whose deadline has
--- passed are added, held or not. They end at once, so they take no place in the worker's memory.
-create function lock_due_jobs(held text, most bigint) returns bigint[] language plpgsql as $$
-declare
-	due bigint[] := '{}';
-	key text;
-	n_keys_left bigint;
-begin
-	for key, n_keys_left in
-		select k, row_number() over (partition by rank order by random()) as place
-		from (select k, coalesce(own_rank, max(own_rank) over ()) as rank
-			from (select k, substring(k, '^lane/(\d+)/') as own_rank
-				from unnest(draftmill.due_keys(held)) k) keys) ranked
-		order by rank, place desc
-	loop
-		exit when cardinality(due) >= most;
-		due := due || array(select job_no from draftmill.todo
-			where parked_for is not null and parked_on = key and parked_until <= now()
-			order by parked_until
-			limit ceil((most - cardinality(due))::numeric / n_keys_left)
-			for update skip locked);
-	end loop;
-	return due || array(select job_no from draftmill.todo where not_after <= now()
-		order by not_after limit 64 for update skip locked);
-end $$;
 
 -- What a worker was processing when it crashed: a message as topic/partition/offset, or a job's
 -- number. After three crashes the message or job is poison.
@@ -286,21 +195,6 @@ create table profile (
 	body        text compression lz4 not null,
 	at          timestamptz not null default clock_timestamp()
 );
-
--- Stores a version for `submit`. Views cast these members, so one bad row would break them for all.
-create function store_profile(body text) returns void
-language plpgsql strict security definer set search_path = draftmill, pg_temp as $$
-declare
-	given constant json := body::json;
-begin
-	if octet_length(body) > 4 << 20 or num_nulls(body::jsonb, (given ->> 'pass_score')::int,
-		(given ->> 'severity_threshold')::int, (given #>> '{limits,iterations}')::int) > 0
-	then
-		raise exception 'this is no profile version' using hint = 'use `draftmill submit`';
-	end if;
-	insert into profile values (sha256(convert_to(body, 'UTF8')), given ->> 'name', body)
-		on conflict do nothing;
-end $$;
 
 -- How many input tokens a version's critic read in its first 20 calls. v_critic_input measures
 -- growth against this. The row stays when the months of those calls are dropped.
@@ -585,107 +479,247 @@ create table dead_letter (
 	unique (cluster, topic, part, "offset", value_sha)
 );
 
-select keep_no_samples(oid) from pg_class
-where relnamespace = 'draftmill'::regnamespace and relkind in ('r', 'p');
+-- ---- the judge ----
 
--- ---- months ----
--- Makes the missing partitions of this month and of the next @ahead months. Returns their number.
--- A worker may call it, but may make no other table. It uses `like` and `attach`, because
--- `partition of` would wait for every open reader and hold up all inserts meanwhile.
-create function ensure_months(ahead int default 2) returns int
-language plpgsql security definer set search_path = draftmill, pg_temp as $$
-declare
-	month timestamp;
-	parent text;
-	child text;
-	low bigint;
-	high bigint;
-	n_made int := 0;
-begin
-	if ahead not between 0 and 24 then
-		raise exception 'ahead is %, allowed is 0 to 24', ahead;
-	end if;
-	-- One caller at a time. Any login could hold an advisory lock; only the owner holds this.
-	lock table migration in share update exclusive mode;
-	for i in 0..ahead loop
-		month := date_trunc('month', now() at time zone 'UTC') + make_interval(months => i);
-		low := job_no_at(month at time zone 'UTC');
-		high := job_no_at((month + interval '1 month') at time zone 'UTC');
-		for parent in
-			select relname from pg_class
-			where relnamespace = 'draftmill'::regnamespace and relkind = 'p' order by 1
-		loop
-			child := parent || to_char(month, '_YYYY_MM');
-			continue when to_regclass('draftmill.' || child) is not null;
-			execute format('create table %I (like %I including all, '
-				'constraint %I check (job_no >= %s and job_no < %s))',
-				child, parent, child || '_range', low, high);
-			perform keep_no_samples(child::regclass);
-			execute format('alter table %I attach partition %I '
-				'for values from (%s) to (%s)', parent, child, low, high);
-			execute format('alter table %I drop constraint %I',
-				child, child || '_range');
-			n_made := n_made + 1;
-		end loop;
-	end loop;
-	return n_made;
-end $$;
-select ensure_months();
+-- The jobs that were drawn for a question:
+--   loop        Is the final text better than the first draft?
+--   last_round  Is the last draft better than the one before it?
+--   passed      Does a stricter critic find a real issue?
+create table judge_sample (
+	job_no     bigint,
+	kind       text check (kind in ('loop', 'last_round', 'passed')),
+	later_no   smallint not null, -- numbers of drafts
+	earlier_no smallint not null, -- passed: the same as later_no
+	primary key (job_no, kind)
+);
 
--- ---- the critic's baseline ----
--- The mean input tokens of a version's first critic calls. n_call is their number, at most 20.
-create function first_critic_input(version bytea, out n_call int, out tokens_in bigint)
-language sql stable as $$
-	select count(*)::int, round(avg(c.tokens_in))::bigint from (
-		select s.tokens_in from draftmill.step s
-		-- With `=` in place of `between`, the planner may scan all steps.
-		where s.profile_sha between version and version
-			and s.role = 'critic' and s.tokens_in is not null
-		order by s.profile_sha, s.job_no, s.step_no limit 20) c
-$$;
+-- One request, stored before it is sent. It names drafts and not a kind, so two questions about
+-- the same pair share their verdicts.
+create table judgement (
+	judgement_no   bigint generated always as identity primary key,
+	job_no         bigint not null,
+	first_no       smallint not null,                -- the drafts in the order shown
+	second_no      smallint not null,                -- the same number: a critique of one draft
+	model          text not null,
+	verdict        text check (verdict in            -- null: on its way, or lost in a crash
+		('first', 'second', 'tie', 'sound', 'flawed', 'unreadable', 'failed')),
+	counts         boolean generated always as (verdict not in ('unreadable', 'failed')) stored,
+	cost_micro_usd bigint not null check (cost_micro_usd >= 0), -- until it ends, the worst case
+	login          text not null default session_user,
+	at             timestamptz not null default clock_timestamp()
+);
+create index judgement_job on judgement (job_no);
+create unique index judgement_once on judgement (job_no, first_no, second_no) where counts;
 
--- Stores the baseline of each version that has had 20 critic calls, and returns their number.
--- Workers call it once a day, so it runs before the month of those calls can be dropped.
-create function note_baselines() returns bigint language sql volatile as $$
-	with noted as (
-		insert into draftmill.critic_baseline (profile_sha, n_call, tokens_in)
-		select p.profile_sha, f.n_call, f.tokens_in
-		from draftmill.profile p, draftmill.first_critic_input(p.profile_sha) f
-		where f.n_call = 20 and not exists (select from draftmill.critic_baseline b
-			where b.profile_sha = p.profile_sha)
-		on conflict do nothing returning 1)
-	select count(*) from noted
-$$;
+-- ---- batches ----
 
--- ---- the fence ----
--- Each commit of a worker begins with this. It holds a share lock until the commit, and the worker
--- cannot be declared dead meanwhile. If the worker is dead already, or was started on another
--- timeline, it raises DM001 and the whole commit rolls back.
-create function fence(id bigint) returns void language plpgsql as $$
-begin
-	perform from draftmill.worker w
-		where w.worker_id = id and w.died_at is null and w.timeline = draftmill.timeline()
-		for share;
-	if not found then
-		raise exception 'worker % is fenced', id using errcode = 'DM001';
-	end if;
-end $$;
+-- The first 200 finished jobs of a batch. A fixed profile is a new version, and gets a new sample.
+create table batch_sample (
+	batch       text,
+	profile_sha bytea,
+	jobs        bigint[] not null,
+	primary key (batch, profile_sha)
+);
 
--- ---- privileges: no more than the statements need ----
-revoke all on all functions in schema draftmill from public;
+-- ---- outputs ----
+
+-- The latest horizon, in milliseconds of Unix time. It is a sequence because all sessions see a
+-- sequence's new value at once.
+create sequence release_horizon;
+
+-- ---- reviews ----
+
+-- Its hash chain is: outcome, decision 0, revocation 0, decision 1, ..., case_end.
+create table decision (
+	job_no      bigint,
+	n           int,                           -- counts from 0
+	decision_id uuid not null,                 -- the caller chooses it
+	verdict     text not null,                 -- approve edit reject back
+	reviewer    text not null,                 -- the name that the caller gave
+	login       text not null,                 -- who called
+	at          timestamptz(3) not null,
+	due_at      timestamptz(3) not null,       -- the end of the undo time
+	shown_sha   personal_bytea,                -- SHA-256 of the text that the person saw
+	body        personal_text compression lz4, -- of an edit
+	fields      text,                          -- where its parts lie, as in table draft
+	note        personal_text,
+	anyway      text,                          -- JSON array: hard checks that may be red
+	seal        bytea not null,
+	hash        bytea not null,
+	primary key (job_no, n)
+) partition by range (job_no);
+create index decision_by_id on decision (decision_id);
+create index decision_by_reviewer on decision (reviewer, at);
+create index decision_by_time on decision (at);
+
+-- The decision with this number never takes effect.
+create table revocation (
+	job_no bigint,
+	n      int,
+	reason text not null, -- undone red_check unchecked, or a case_bar()
+	detail text not null, -- a sentence; it quotes no text
+	at     timestamptz(3) not null,
+	hash   bytea not null,
+	primary key (job_no, n)
+) partition by range (job_no);
+
+create table case_end (
+	job_no bigint primary key,
+	why    text not null, -- a verdict, a case_bar(), or `rerun`
+	n      int,           -- the decision that holds; null: undecided
+	at     timestamptz(3) not null,
+	hash   bytea not null
+) partition by range (job_no);
+create index case_end_undecided on case_end (at) where n is null;
+
+-- What decide() did not accept, so that the caller can look it up. The job need not exist.
+create table refusal (
+	decision_id uuid primary key,
+	job_no      bigint,
+	reason      text not null,
+	detail      text not null,
+	login       text not null default session_user,
+	at          timestamptz(3) not null default clock_timestamp()
+);
+
+-- The queue of cases: one row until the event `closed` is made. refresh_case() computes it.
+create table open_case (
+	job_no    bigint primary key,
+	state     text not null,        -- open pending closing
+	wake_at   timestamptz not null, -- when a worker looks at it next
+	batch     text,
+	language  text not null,
+	not_after timestamptz(3),
+	draft_no  smallint,             -- the text to show; null: there is none
+	back_to   text,                 -- the reviewer who sent it back
+	opened_at timestamptz(3) not null
+) with (autovacuum_vacuum_scale_factor = 0.02);
+create index open_case_wake on open_case (state, wake_at);
+create index open_case_batch on open_case (batch);
+
+-- A row here overrides `undo_seconds` of all profiles, also for the cases that are open.
+create table undo_time (
+	seconds int not null check (seconds >= 0)
+);
+create unique index undo_time_is_one_row on undo_time ((true));
+
+-- ---- budgets ----
+
+-- Whoever draws locks this table. It has no rows, so no vacuum competes for the lock.
+create table draw_lock ();
+
+-- ---- the web UI ----
+
+-- The first expression must match lane_of() in routines/ui.sql.
+create index open_case_lane on open_case
+	((hashint8(job_no) & 255), coalesce(not_after, 'infinity'), language, coalesce(batch, ''))
+	where state = 'open';
+create index open_case_due on open_case (not_after) where not_after is not null;
+create index open_case_returned on open_case (back_to) where back_to is not null;
+
+-- The passed texts that everybody is asked to score on a day (UTC).
+create table sample (
+	job_no bigint primary key,
+	day    date not null
+);
+create index sample_day on sample (day);
+
+-- A person's newest row for a text counts.
+create table score (
+	job_no   bigint,
+	score_id uuid,                                   -- a form that is sent twice makes one row
+	reviewer text not null,                          -- the name that the caller gave
+	login    text not null default session_user,
+	score    smallint check (score between 1 and 5), -- null: the person took the score back
+	note     personal_text,
+	at       timestamptz not null default clock_timestamp(),
+	primary key (job_no, score_id)
+) partition by range (job_no);
+
+-- The database keeps it, so an open form outlives a restart and works on a second desk.
+
+create table ui_secret (
+	secret uuid not null
+);
+insert into ui_secret values (gen_random_uuid());
+
+-- ---- rollups ----
+
+-- The jobs, or the cases, that one statement has ended. A row for each job would cost the worker
+-- an insert, an index entry and a delete for each.
+create table unsummed (
+	jobs  bigint[] not null,
+	ended text not null -- the table with the new rows: outcome or case_end
+);
+alter table unsummed alter jobs set storage external;
+
+-- A row describes the values of one measure on one day. The table holds no personal data, and it
+-- outlives the months of the trail.
+create table day_sum (
+	batch       text collate "C", -- '': all jobs, with a batch or without
+	measure     text collate "C", -- job_sums() defines measure, kind and item
+	kind        text collate "C",
+	item        text collate "C",
+	day         date,             -- UTC; when the job or the case ended
+	profile     text collate "C",
+	profile_sha bytea,
+	arm         text collate "C", -- '': none
+	bin         int,              -- time_bin() of a time, else 0
+	n           bigint not null,
+	total       bigint not null,
+	squares     float8,           -- of the measures `cost` and `critic_input`
+	largest     bigint,           -- of times
+	primary key (measure, batch, kind, day, profile_sha, bin, item, profile, arm)
+) with (fillfactor = 90);
+
+-- ---- alerts ----
+
+-- The owner may change a threshold. Null switches the alarm off.
+create table alarm_rule (
+	alarm     text primary key,
+	threshold float8,        -- a share, a factor, a count or days
+	meaning   text not null,
+	command   text not null, -- the first one to run
+	fix       text not null  -- the usual one
+);
+insert into alarm_rule values
+('no_issues_high', 0.8, 'The critic may be too lenient.', 'draftmill judge --passed 50',
+	'Raise pass_score or lower severity_threshold. '
+	'If the texts are sound, raise this threshold.'),
+('all_pass', 0.95, 'The critic holds next to no text back.',
+	'draftmill profile test PROFILE --live',
+	'If it misses faults, take a critic of another family. If not, raise this threshold.'),
+('red_checks_stay', 1, 'The loop does not take red checks out.', 'draftmill report',
+	'Look for checks that contradict each other or the task, or take a stronger generator.'),
+('cap_reached', 1.5, 'More jobs run into a limit.', 'draftmill report',
+	'Undo the last change of prompt or model, or raise the limit that `draftmill show` names.'),
+('slow', 2, 'A stage takes much longer.', 'draftmill check config',
+	'Wait for the provider, lower the model''s reasoning, or take another model.'),
+('cost_up', 1.2, 'A job costs more.', 'draftmill report --batch NAME',
+	'Compare CALLS with an older batch. '
+	'Undo the change of the dearer role''s prompt or model.'),
+('critic_input_up', 1.5, 'The critic reads much more.', 'draftmill report',
+	'Shorten the critic''s prompt, its examples, or the sources of the jobs.'),
+('one_severity', 0.9, 'The critic no longer tells grave issues from small ones.',
+	'draftmill profile test PROFILE --live', 'Give each level of the rubric an example.'),
+('one_category', 0.6, 'One kind of issue takes over.', 'draftmill ui',
+	'If the issues are real, add a constraint for the writer. '
+	'If not, fix the critic''s prompt.'),
+('sunset', 30, 'The maker will stop serving this model.', 'draftmill check config',
+	'Name its successor in the profiles, and remove its row.'),
+('undecided', 1, 'Nobody decided these cases, so their texts were not sent.',
+	'draftmill export --missing', 'Decide cases sooner, or give the jobs a later not_after.');
+
+-- ---- privileges: each role gets only what its statements need ----
 grant usage on schema draftmill
 	to draftmill_worker, draftmill_operator, draftmill_reader, draftmill_reviewer;
 
 -- Reading. `show` and `verify` need the salts. A salt tells nothing to a login that can read the
 -- text beside it, and it is erased with that text.
-grant select on migration, worker, job_key, todo, stop_reason, profile, critic_baseline, job, step,
-	attempt, draft, critique, issue, outcome, outbox, outbox_sent, erasure, dead_letter
+grant select on worker, job_key, todo, stop_reason, profile, critic_baseline, job, step, attempt,
+	draft, critique, issue, outcome, outbox, outbox_sent, erasure, dead_letter
 	to draftmill_worker, draftmill_operator, draftmill_reader;
 grant select on worker_lease, crash, intake_offset to draftmill_worker, draftmill_reader;
-grant execute on function job_no_at(timestamptz), job_time(bigint), first_critic_input(bytea)
-	to draftmill_worker, draftmill_operator, draftmill_reader;
-
-grant execute on function store_profile(text) to draftmill_operator, draftmill_worker;
 
 -- The worker alone adds to the trail and does the bookkeeping.
 grant insert on job_key, job, step, attempt, draft, critique, issue, outcome, outbox, outbox_sent,
@@ -696,11 +730,8 @@ grant insert (host, pid, version, topics), update (died_at, died_of) on worker t
 grant insert, update (lease_until, alarms), delete on worker_lease to draftmill_worker;
 grant insert, update (worker_id, parked_for, parked_on, parked_until, not_after), delete on todo
 	to draftmill_worker;
-grant execute on function due_keys, lock_due_jobs to draftmill_worker;
 grant insert (incident, what) on crash to draftmill_worker;
 grant insert, update (next_offset) on intake_offset to draftmill_worker;
-grant execute on function draw_block, timeline, ensure_months, note_baselines, fence
-	to draftmill_worker;
 grant usage on sequence job_block to draftmill_worker;
 
 -- The reviewer reads cases, and decides by the function decide().
@@ -710,5 +741,21 @@ grant select (job_no, source, id, revision, batch, tenant, subject, tags, attrib
 grant select on profile, step, draft, critique, issue, outcome, outbox, stop_reason
 	to draftmill_reviewer;
 
-reset search_path;
-reset role;
+-- The remaining tables are written only through functions.
+grant select on judge_sample, judgement to draftmill_worker, draftmill_operator, draftmill_reader;
+grant select on batch_sample to draftmill_reader;
+grant select on intake_offset to draftmill_operator; -- `rerun` and `submit` wait for intake
+grant select on batch, batch_change, replacement
+	to draftmill_worker, draftmill_operator, draftmill_reader, draftmill_reviewer;
+grant select on release
+	to draftmill_worker, draftmill_operator, draftmill_reader, draftmill_reviewer;
+grant select on decision, revocation, case_end, refusal, open_case, undo_time
+	to draftmill_worker, draftmill_operator, draftmill_reader, draftmill_reviewer;
+grant select on slice, draw_lock to draftmill_reader;
+grant select on sample, score
+	to draftmill_worker, draftmill_operator, draftmill_reader, draftmill_reviewer;
+grant select on migration, routine_file
+	to draftmill_worker, draftmill_operator, draftmill_reader, draftmill_reviewer;
+grant select on unsummed, day_sum
+	to draftmill_worker, draftmill_operator, draftmill_reader, draftmill_reviewer;
+grant select on alarm_rule to draftmill_worker, draftmill_operator, draftmill_reader;

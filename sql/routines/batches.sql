@@ -1,16 +1,14 @@
--- Batches: how people and workers pause, resume and cancel them.
-set role draftmill_owner;
-set search_path = draftmill;
+-- Pausing, resuming and canceling batches, and replacing a job with a newer revision.
 
 -- Locks the row of a batch until the commit, and makes the row if it is missing.
-create function lock_batch(name text) returns batch
+create or replace function lock_batch(name text) returns batch
 language sql set search_path = draftmill, pg_temp as $$
 	insert into batch (batch) values (name) on conflict do nothing;
 	select * from batch where batch = name for update;
 $$;
 
 -- Stores the new row of a locked batch. If it differs from the old one, the trail gets a row too.
-create function store_batch(b batch, person text) returns void
+create or replace function store_batch(b batch, person text) returns void
 language sql set search_path = draftmill, pg_temp as $$
 	with changed as (
 		update batch set state = b.state, why = b.why, detail = b.detail, budget = b.budget,
@@ -26,8 +24,8 @@ $$;
 -- A person sets the state of a batch, its budget in micro-USD, or both. Null changes nothing.
 -- Returns the state afterwards. A higher budget resumes a batch that its budget has paused.
 -- A cancelled batch never changes again.
-create function change_batch(name text, new_state text default null, new_budget bigint default null,
-	who text default null) returns text
+create or replace function change_batch(name text, new_state text default null,
+	new_budget bigint default null, who text default null) returns text
 language plpgsql security definer set search_path = draftmill, pg_temp as $$
 declare
 	b batch;
@@ -56,8 +54,8 @@ end $$;
 
 -- A batch pauses itself, for `budget` or `escalations`. Returns whether this call has paused it.
 -- Escalations win over the budget, so that more money does not resume a wrong profile.
-create function pause_batch(name text, why text, detail text default null) returns boolean
-language plpgsql security definer set search_path = draftmill, pg_temp as $$
+create or replace function pause_batch(name text, why text, detail text default null)
+returns boolean language plpgsql security definer set search_path = draftmill, pg_temp as $$
 declare
 	b batch := lock_batch(name);
 begin
@@ -76,7 +74,7 @@ end $$;
 --   void     It was cancelled or replaced.
 --   expired  Its not_after passed before it was written or decided.
 --   ending   It will be one of these in a moment, unless its text is being stored just now.
-create function why_no_text(number bigint) returns text
+create or replace function why_no_text(number bigint) returns text
 language plpgsql stable security definer set search_path = draftmill, pg_temp as $$
 declare
 	reason text;
@@ -105,20 +103,11 @@ begin
 		when cancelled_at is null then 'expired' else 'void' end;
 end $$;
 
--- ---- what workers do for batches ----
-
--- The first 200 finished jobs of a batch. A fixed profile is a new version, and gets a new sample.
-create table batch_sample (
-	batch       text,
-	profile_sha bytea,
-	jobs        bigint[] not null,
-	primary key (batch, profile_sha)
-);
-
 -- Adds jobs that have ended to their samples. When a sample becomes full and over 30 % of it need
 -- a person, its batch pauses. Returns those batches. Heartbeats wait behind this function, so it
 -- does not wait long for a lock.
-create function sample_batches(ended bigint[]) returns table (name text, percent int, reason text)
+create or replace function sample_batches(ended bigint[])
+returns table (name text, percent int, reason text)
 language plpgsql security definer set search_path = draftmill, pg_temp set lock_timeout = 200 as $$
 declare
 	size constant int := 200;
@@ -154,7 +143,7 @@ end $$;
 
 -- Makes parked jobs of a cancelled batch due, whatever they wait for, and returns their number.
 -- It looks again for a minute, because a worker may have parked a job before it knew.
-create function wake_cancelled() returns bigint
+create or replace function wake_cancelled() returns bigint
 language plpgsql security definer set search_path = draftmill, pg_temp as $$
 declare
 	name text;
@@ -178,7 +167,7 @@ begin
 end $$;
 
 -- The lowest revision of a job's id that is higher than its own; null: it is the newest.
-create function next_revision(number bigint) returns bigint language plpgsql stable as $$
+create or replace function next_revision(number bigint) returns bigint language plpgsql stable as $$
 declare
 	own draftmill.job_key;
 begin
@@ -189,7 +178,7 @@ end $$;
 
 -- The batch in which a job ended as `cancelled`, so that the revision after it may write its text.
 -- Null: it did not, its person is erased, or the sender has skipped that revision.
-create function cancelled_in(number bigint) returns text language plpgsql stable as $$
+create or replace function cancelled_in(number bigint) returns text language plpgsql stable as $$
 begin
 	perform from draftmill.outcome where job_no = number and stop_reason = 'cancelled';
 	if not found then
@@ -203,7 +192,8 @@ end $$;
 -- worker holds will end as `superseded`. If the job names one that it @replaces, that must be the
 -- newest one, and its open case is closed too. Intake then stores the new job only if the table
 -- replacement names it, so at most one of the two can ever have a text.
-create function replace_job(new_no bigint, identity uuid, new_revision bigint, replaces bigint)
+create or replace function replace_job(new_no bigint, identity uuid, new_revision bigint,
+	replaces bigint)
 returns void language plpgsql security definer set search_path = draftmill, pg_temp as $$
 declare
 	older bigint[];
@@ -230,15 +220,8 @@ begin
 	insert into replacement select job_no, new_no from woken on conflict do nothing;
 end $$;
 
-revoke all on function lock_batch, store_batch, change_batch, pause_batch, sample_batches,
-	wake_cancelled, replace_job, why_no_text, next_revision, cancelled_in from public;
-grant select on batch_sample to draftmill_reader;
-grant select on intake_offset to draftmill_operator; -- `rerun` and `submit` wait for intake
-grant execute on function change_batch, why_no_text to draftmill_worker, draftmill_operator;
-grant execute on function pause_batch, sample_batches, wake_cancelled, replace_job, next_revision,
-	cancelled_in to draftmill_worker;
-grant select on batch, batch_change, replacement
-	to draftmill_worker, draftmill_operator, draftmill_reader, draftmill_reviewer;
+-- ---- privileges ----
 
-reset search_path;
-reset role;
+grant execute on routine pause_batch, sample_batches, wake_cancelled, replace_job, next_revision,
+	cancelled_in to draftmill_worker;
+grant execute on routine change_batch, why_no_text to draftmill_worker, draftmill_operator;

@@ -1,43 +1,10 @@
--- What `draftmill judge` asked an independent model about finished jobs, and what it answered.
--- These tables hold no text, and they are no part of a job's hash chain.
-set role draftmill_owner;
-set search_path = draftmill;
-
--- The jobs that were drawn for a question:
---   loop        Is the final text better than the first draft?
---   last_round  Is the last draft better than the one before it?
---   passed      Does a stricter critic find a real issue?
-create table judge_sample (
-	job_no     bigint,
-	kind       text check (kind in ('loop', 'last_round', 'passed')),
-	later_no   smallint not null, -- numbers of drafts
-	earlier_no smallint not null, -- passed: the same as later_no
-	primary key (job_no, kind)
-);
-
--- One request, stored before it is sent. It names drafts and not a kind, so two questions about
--- the same pair share their verdicts.
-create table judgement (
-	judgement_no   bigint generated always as identity primary key,
-	job_no         bigint not null,
-	first_no       smallint not null,                -- the drafts in the order shown
-	second_no      smallint not null,                -- the same number: a critique of one draft
-	model          text not null,
-	verdict        text check (verdict in            -- null: on its way, or lost in a crash
-		('first', 'second', 'tie', 'sound', 'flawed', 'unreadable', 'failed')),
-	counts         boolean generated always as (verdict not in ('unreadable', 'failed')) stored,
-	cost_micro_usd bigint not null check (cost_micro_usd >= 0), -- until it ends, the worst case
-	login          text not null default session_user,
-	at             timestamptz not null default clock_timestamp()
-);
-create index judgement_job on judgement (job_no);
-create unique index judgement_once on judgement (job_no, first_no, second_no) where counts;
+-- Draws samples for `draftmill judge`, records its requests, and computes win rates.
 
 -- Draws up to @most jobs of a batch. With a null batch it draws from today and the 7 days before.
 -- The order is a hash of the job's number, so a second run gets the same jobs, and a larger sample
 -- holds a smaller one. A round after `back` follows a person's note, so it is not drawn.
-create function draw_judge_sample(of_kind text, of_batch text, most int) returns setof judge_sample
-language sql security definer set search_path = draftmill, pg_temp as $$
+create or replace function draw_judge_sample(of_kind text, of_batch text, most int)
+returns setof judge_sample language sql security definer set search_path = draftmill, pg_temp as $$
 	with rounds as materialized (
 		select profile_sha, (body::json -> 'limits' ->> 'iterations')::int as allowed
 		from profile),
@@ -73,8 +40,8 @@ $$;
 
 -- Charges the day with a request's worst case, and returns the request's number. Null: it does not
 -- fit. @day_micro_usd is the caller's spend.day_usd, or 0.
-create function begin_judgement(job bigint, first_draft int, second_draft int, model_id text,
-	worst_micro_usd bigint, day_micro_usd bigint, out number bigint)
+create or replace function begin_judgement(job bigint, first_draft int, second_draft int,
+	model_id text, worst_micro_usd bigint, day_micro_usd bigint, out number bigint)
 language plpgsql security definer set search_path = draftmill, pg_temp as $$
 declare
 	began constant timestamptz := clock_timestamp();
@@ -88,7 +55,7 @@ begin
 end $$;
 
 -- Stores how a request ended, once, and gives the day back what it did not cost.
-create function end_judgement(number bigint, said text, micro_usd bigint) returns void
+create or replace function end_judgement(number bigint, said text, micro_usd bigint) returns void
 language plpgsql strict security definer set search_path = draftmill, pg_temp as $$
 declare
 	request judgement;
@@ -101,7 +68,7 @@ begin
 end $$;
 
 -- One row for each answered question. The later draft wins or loses only if both orders agree.
-create view v_judged as
+create or replace view v_judged as
 select s.job_no, j.id, j.batch, j.profile, j.at, s.kind, s.earlier_no, s.later_no,
 	case when s.kind = 'passed' then one.verdict
 		when (one.verdict, other.verdict) = ('first', 'second') then 'win'
@@ -120,7 +87,7 @@ join judgement other on other.counts
 -- n_more is the number of further pairs that would settle it if the shares stayed the same. It is 0
 -- if the rate is settled, and null if wins and losses are equal. Fewer than 6 wins and losses
 -- settle nothing, because five tosses of a coin show the same side in one try of 16.
-create function win_rate(n_win bigint, n_tie bigint, n_loss bigint,
+create or replace function win_rate(n_win bigint, n_tie bigint, n_loss bigint,
 	out rate int, out low int, out high int, out n_more bigint)
 language sql immutable parallel safe as $$
 	select round(1000.0 * n_win / nullif(n_win + n_loss, 0))::int, i.low, i.high,
@@ -131,14 +98,11 @@ language sql immutable parallel safe as $$
 		(select n_win + n_tie + n_loss as n) pairs
 $$;
 
-revoke all on function draw_judge_sample, begin_judgement, end_judgement, win_rate from public;
-grant execute on function draw_judge_sample, begin_judgement, end_judgement
+-- ---- privileges ----
+
+grant execute on routine draw_judge_sample, begin_judgement, end_judgement
 	to draftmill_worker, draftmill_operator;
-grant select on judge_sample, judgement to draftmill_worker, draftmill_operator, draftmill_reader;
+grant execute on routine win_rate
+	to draftmill_worker, draftmill_operator, draftmill_reader, draftmill_reviewer;
 grant select on v_judged
 	to draftmill_worker, draftmill_operator, draftmill_reader, draftmill_reviewer;
-grant execute on function win_rate, share_interval
-	to draftmill_worker, draftmill_operator, draftmill_reader, draftmill_reviewer;
-
-reset search_path;
-reset role;

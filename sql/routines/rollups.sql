@@ -3,57 +3,24 @@
 -- The commit that ends a job or a case also queues it in `unsummed`. A worker moves queued jobs
 -- into `day_sum`, in one transaction. A reader adds the queued jobs to the stored sums. So each
 -- snapshot counts each job exactly once, whether a worker runs or not.
-set role draftmill_owner;
-set search_path = draftmill;
 
--- The jobs, or the cases, that one statement has ended. A row for each job would cost the worker
--- an insert, an index entry and a delete for each.
-create table unsummed (
-	jobs  bigint[] not null,
-	ended text not null -- the table with the new rows: outcome or case_end
-);
-alter table unsummed alter jobs set storage external;
-
-create function queue_for_sums() returns trigger
+create or replace function queue_for_sums() returns trigger
 language plpgsql security definer set search_path = draftmill, pg_temp as $$
 begin
 	insert into unsummed select array_agg(job_no), tg_table_name from added having count(*) > 0;
 	return null;
 end $$;
-create trigger queue_for_sums after insert on outcome referencing new table as added
-	for each statement execute function queue_for_sums();
-create trigger queue_for_sums after insert on case_end referencing new table as added
-	for each statement execute function queue_for_sums();
-
--- A row describes the values of one measure on one day. The table holds no personal data, and it
--- outlives the months of the trail.
-create table day_sum (
-	batch       text collate "C", -- '': all jobs, with a batch or without
-	measure     text collate "C", -- job_sums() defines measure, kind and item
-	kind        text collate "C",
-	item        text collate "C",
-	day         date,             -- UTC; when the job or the case ended
-	profile     text collate "C",
-	profile_sha bytea,
-	arm         text collate "C", -- '': none
-	bin         int,              -- time_bin() of a time, else 0
-	n           bigint not null,
-	total       bigint not null,
-	squares     float8,           -- of the measures `cost` and `critic_input`
-	largest     bigint,           -- of times
-	primary key (measure, batch, kind, day, profile_sha, bin, item, profile, arm)
-) with (fillfactor = 90);
 
 -- The Monday of a day's week.
-create function week_of(day date) returns date language sql immutable parallel safe as
+create or replace function week_of(day date) returns date language sql immutable parallel safe as
 $$ select day - (day - date '1970-01-05') % 7 $$;
 
 -- Jobs that their owner took back say nothing about the loop.
-create function is_withdrawn(stop_reason text) returns boolean
+create or replace function is_withdrawn(stop_reason text) returns boolean
 language sql immutable parallel safe as $$ select stop_reason in ('cancelled', 'superseded') $$;
 
 -- Times fall into bins that are 2 % wide.
-create function time_bin(ms bigint) returns int language sql immutable parallel safe as
+create or replace function time_bin(ms bigint) returns int language sql immutable parallel safe as
 $$ select floor(ln(greatest(ms, 0.5::float8)) / ln(1.02::float8))::int $$;
 
 -- The sums of these ended jobs. A null measure, batch or profile means all. A round after `back`
@@ -63,7 +30,8 @@ $$ select floor(ln(greatest(ms, 0.5::float8)) / ln(1.02::float8))::int $$;
 -- of their numbers, so it reads each table once, by runs of consecutive numbers. It aggregates by
 -- a small number, the `slot`, before it names the measures. `offset 0` and the settings pin the
 -- plan: runs are found by index and joined by hash, however small the tables were at first.
-create function job_sums(numbers bigint[], of_measure text, of_batch text, of_profile text)
+create or replace function job_sums(numbers bigint[], of_measure text, of_batch text,
+	of_profile text)
 returns setof day_sum language plpgsql stable security definer
 set search_path = draftmill, pg_temp set timezone = 'UTC' set work_mem = '32MB' set jit = off
 set plan_cache_mode = force_generic_plan set enable_seqscan = off set enable_bitmapscan = off
@@ -295,7 +263,7 @@ begin
 end $$;
 
 -- The measure `case` of these ended cases. A null batch or profile means all.
-create function case_sums(numbers bigint[], of_batch text, of_profile text)
+create or replace function case_sums(numbers bigint[], of_batch text, of_profile text)
 returns setof day_sum language sql stable security definer
 set search_path = draftmill, pg_temp set enable_seqscan = off set jit = off as $$
 	select batch, 'case',
@@ -313,7 +281,8 @@ set search_path = draftmill, pg_temp set enable_seqscan = off set jit = off as $
 $$;
 
 -- The sums of these rows of the queue. Several rows of the result may have the same key.
-create function sums_of(queued unsummed[], of_measure text, of_batch text, of_profile text)
+create or replace function sums_of(queued unsummed[], of_measure text, of_batch text,
+	of_profile text)
 returns setof day_sum language plpgsql stable set search_path = draftmill as $$
 begin
 	if of_measure is distinct from 'case' then
@@ -330,8 +299,8 @@ end $$;
 
 -- The sums of one measure as they are now, for a batch and a profile; null means all. Several rows
 -- may have the same key.
-create function sums(of_measure text, of_batch text, of_profile text) returns setof day_sum
-language sql stable as $$
+create or replace function sums(of_measure text, of_batch text, of_profile text)
+returns setof day_sum language sql stable as $$
 	select * from draftmill.day_sum
 	where batch = coalesce(of_batch, '') and measure = of_measure
 		and (of_profile is null or profile = of_profile)
@@ -341,7 +310,8 @@ language sql stable as $$
 $$;
 
 -- The same for each batch by itself.
-create function batch_sums(of_measure text) returns setof day_sum language sql stable as $$
+create or replace function batch_sums(of_measure text)
+returns setof day_sum language sql stable as $$
 	select * from (
 		select * from draftmill.day_sum where measure = of_measure
 		union all
@@ -352,7 +322,7 @@ $$;
 
 -- Whether so many jobs are queued that readers would feel it, or one is over a day old. A job that
 -- is still queued when its month is dropped would be missing from the sums.
-create function sums_are_due() returns boolean language sql stable as $$
+create or replace function sums_are_due() returns boolean language sql stable as $$
 	select count(*) > 500
 		or coalesce(min(job_no) < draftmill.job_no_at(now() - interval '24 hours'), false)
 	from (select unnest(jobs) as job_no from draftmill.unsummed limit 501) queued
@@ -360,7 +330,7 @@ $$;
 
 -- Moves about @most queued jobs into the sums, and returns their number. Several sessions may call
 -- it at once: each takes other jobs, and all lock the sums in the same order.
-create function add_to_sums(most int default 10000) returns int
+create or replace function add_to_sums(most int default 10000) returns int
 language plpgsql security definer set search_path = draftmill, pg_temp
 set enable_nestloop = on set jit = off as $$
 declare
@@ -391,7 +361,7 @@ begin
 end $$;
 
 -- Does the workers' summing by hand, for example after a bulk load.
-create procedure add_all_to_sums() language plpgsql as $$
+create or replace procedure add_all_to_sums() language plpgsql as $$
 begin
 	while draftmill.add_to_sums() > 0 loop
 		commit;
@@ -400,7 +370,8 @@ end $$;
 
 -- Forgets the sums and queues the whole trail again. Only the owner may call it. Workers may go on:
 -- one statement empties and fills the queue, so it sees each of their commits whole or not at all.
-create function reset_sums() returns void language sql set search_path = draftmill, pg_temp as $$
+create or replace function reset_sums()
+returns void language sql set search_path = draftmill, pg_temp as $$
 	lock table day_sum in exclusive mode;
 	delete from day_sum;
 	with emptied as (delete from unsummed)
@@ -413,13 +384,13 @@ create function reset_sums() returns void language sql set search_path = draftmi
 $$;
 
 -- One row for each job that has not ended. It reads the queue, not all jobs.
-create view v_running as
+create or replace view v_running as
 select job_no, batch, profile, profile_sha, arm, round, at from todo join job using (job_no)
 where what = 'run';
 
 -- One row for each batch that has a job or was changed. A replaced job does not count.
 -- Money is in micro-USD; `spent` is what counts against the budget.
-create view v_batch as
+create or replace view v_batch as
 with parts (batch, n_running, n_done, n_for_person, cost, began_at) as (
 	select batch, count(*), 0, 0, 0, min(at) from v_running r
 	where batch is not null and round = 0
@@ -446,14 +417,11 @@ from (select batch collate "default" as batch, sum(n_running + n_done)::bigint a
 	from parts group by 1) summed
 left join batch b using (batch) left join v_spend s using (batch);
 
-revoke all on routine queue_for_sums, week_of, time_bin, job_sums, case_sums, sums_of, sums,
-	batch_sums, sums_are_due, add_to_sums, add_all_to_sums, reset_sums from public;
-grant select on unsummed, day_sum, v_running, v_batch
-	to draftmill_worker, draftmill_operator, draftmill_reader, draftmill_reviewer;
-grant execute on function job_sums, case_sums, sums_of, sums, batch_sums, week_of
-	to draftmill_worker, draftmill_operator, draftmill_reader, draftmill_reviewer;
+-- ---- privileges ----
+
 grant execute on routine sums_are_due, add_to_sums, add_all_to_sums
 	to draftmill_worker, draftmill_operator;
-
-reset search_path;
-reset role;
+grant execute on routine job_sums, case_sums, sums_of, sums, batch_sums, week_of, is_withdrawn
+	to draftmill_worker, draftmill_operator, draftmill_reader, draftmill_reviewer;
+grant select on v_running, v_batch
+	to draftmill_worker, draftmill_operator, draftmill_reader, draftmill_reviewer;

@@ -7,99 +7,19 @@
 --
 -- Only the functions of this file write its tables. Each takes the lock on the job's row before it
 -- reads the state of the case.
-set role draftmill_owner;
-set search_path = draftmill;
-
--- ---- the trail of a case ----
--- Its hash chain is: outcome, decision 0, revocation 0, decision 1, ..., case_end.
-
-create table decision (
-	job_no      bigint,
-	n           int,                           -- counts from 0
-	decision_id uuid not null,                 -- the caller chooses it
-	verdict     text not null,                 -- approve edit reject back
-	reviewer    text not null,                 -- the name that the caller gave
-	login       text not null,                 -- who called
-	at          timestamptz(3) not null,
-	due_at      timestamptz(3) not null,       -- the end of the undo time
-	shown_sha   personal_bytea,                -- SHA-256 of the text that the person saw
-	body        personal_text compression lz4, -- of an edit
-	fields      text,                          -- where its parts lie, as in table draft
-	note        personal_text,
-	anyway      text,                          -- JSON array: hard checks that may be red
-	seal        bytea not null,
-	hash        bytea not null,
-	primary key (job_no, n)
-) partition by range (job_no);
-create index decision_by_id on decision (decision_id);
-create index decision_by_reviewer on decision (reviewer, at);
-create index decision_by_time on decision (at);
-
--- The decision with this number never takes effect.
-create table revocation (
-	job_no bigint,
-	n      int,
-	reason text not null, -- undone red_check unchecked, or a case_bar()
-	detail text not null, -- a sentence; it quotes no text
-	at     timestamptz(3) not null,
-	hash   bytea not null,
-	primary key (job_no, n)
-) partition by range (job_no);
-
-create table case_end (
-	job_no bigint primary key,
-	why    text not null, -- a verdict, a case_bar(), or `rerun`
-	n      int,           -- the decision that holds; null: undecided
-	at     timestamptz(3) not null,
-	hash   bytea not null
-) partition by range (job_no);
-create index case_end_undecided on case_end (at) where n is null;
-
--- What decide() did not accept, so that the caller can look it up. The job need not exist.
-create table refusal (
-	decision_id uuid primary key,
-	job_no      bigint,
-	reason      text not null,
-	detail      text not null,
-	login       text not null default session_user,
-	at          timestamptz(3) not null default clock_timestamp()
-);
-
-select keep_no_samples('decision'), ensure_months();
-
--- ---- bookkeeping ----
-
--- The queue of cases: one row until the event `closed` is made. refresh_case() computes it.
-create table open_case (
-	job_no    bigint primary key,
-	state     text not null,        -- open pending closing
-	wake_at   timestamptz not null, -- when a worker looks at it next
-	batch     text,
-	language  text not null,
-	not_after timestamptz(3),
-	draft_no  smallint,             -- the text to show; null: there is none
-	back_to   text,                 -- the reviewer who sent it back
-	opened_at timestamptz(3) not null
-) with (autovacuum_vacuum_scale_factor = 0.02);
-create index open_case_wake on open_case (state, wake_at);
-create index open_case_batch on open_case (batch);
-
--- A row here overrides `undo_seconds` of all profiles, also for the cases that are open.
-create table undo_time (
-	seconds int not null check (seconds >= 0)
-);
-create unique index undo_time_is_one_row on undo_time ((true));
 
 -- ---- hashes, as include/loop/row.h defines them ----
 
-create function hash_field(text) returns bytea language sql stable as
+create or replace function hash_field(text) returns bytea language sql stable as
 $$ select convert_to($1, 'UTF8') $$;
-create function hash_field(bigint) returns bytea language sql immutable as
+
+create or replace function hash_field(bigint) returns bytea language sql immutable as
 $$ select int8send($1) $$;
-create function hash_field(timestamptz) returns bytea language sql stable as
+
+create or replace function hash_field(timestamptz) returns bytea language sql stable as
 $$ select int8send((extract(epoch from $1) * 1000)::bigint) $$;
 
-create function hash_of(label text, variadic fields bytea[]) returns bytea
+create or replace function hash_of(label text, variadic fields bytea[]) returns bytea
 language plpgsql stable as $$
 declare
 	whole bytea := '';
@@ -114,14 +34,15 @@ end $$;
 -- ---- the state of a case ----
 
 -- The decision that is pending or holds; all null: there is none.
-create function standing_decision(number bigint) returns decision language plpgsql stable as $$
+create or replace function standing_decision(number bigint)
+returns decision language plpgsql stable as $$
 begin
 	return (select d from decision d where job_no = number
 		and n > (select coalesce(max(n), -1) from revocation where job_no = number));
 end $$;
 
 -- The newest hash of a case that has not ended.
-create function case_head(number bigint) returns bytea language plpgsql stable as $$
+create or replace function case_head(number bigint) returns bytea language plpgsql stable as $$
 begin
 	return coalesce((standing_decision(number)).hash,
 		(select hash from revocation where job_no = number order by n desc limit 1),
@@ -129,7 +50,7 @@ begin
 end $$;
 
 -- One row for each job. `bar` says why no text may come of its case any more; null: one may.
-create view v_bar as
+create or replace view v_bar as
 select job_no, batch, language, not_after, round, parent_no, case
 	when salt is null then 'erased'
 	when (select state from batch b where b.batch = j.batch) = 'cancelled' then 'cancelled'
@@ -139,12 +60,12 @@ select job_no, batch, language, not_after, round, parent_no, case
 	when not_after <= clock_timestamp() then 'expired' end as bar
 from job j;
 
-create function case_bar(number bigint) returns text language plpgsql as $$
+create or replace function case_bar(number bigint) returns text language plpgsql as $$
 begin
 	return (select bar from v_bar where job_no = number);
 end $$;
 
-create function why_closed(why text) returns text language sql immutable as $$
+create or replace function why_closed(why text) returns text language sql immutable as $$
 	select 'The case is closed: ' || case why
 		when 'erased' then 'the person''s data were erased.'
 		when 'cancelled' then 'its batch was cancelled.'
@@ -152,7 +73,7 @@ create function why_closed(why text) returns text language sql immutable as $$
 		else 'a newer revision exists.' end
 $$;
 
-create function lock_job(number bigint) returns void language plpgsql as $$
+create or replace function lock_job(number bigint) returns void language plpgsql as $$
 begin
 	if current_setting('transaction_isolation') not like 'read %' then
 		raise exception 'nothing was changed: this transaction may not see the newest rows'
@@ -163,11 +84,12 @@ end $$;
 
 -- A worker looks at an open case again whenever its age has doubled. That finds a newer revision
 -- which committed while the row of open_case was being computed.
-create function next_look(opened_at timestamptz) returns timestamptz language sql stable as
+create or replace function next_look(opened_at timestamptz)
+returns timestamptz language sql stable as
 $$ select now() + greatest(now() - opened_at, '1 minute') $$;
 
 -- Computes the row of open_case from the trail.
-create function refresh_case(number bigint) returns void language plpgsql as $$
+create or replace function refresh_case(number bigint) returns void language plpgsql as $$
 declare
 	pending_until constant timestamptz := (standing_decision(number)).due_at;
 	is_closing constant boolean :=
@@ -193,7 +115,7 @@ end $$;
 
 -- Opens the cases of one commit together. It makes the rows that refresh_case() would make, but a
 -- new case has no decision and no end to look for.
-create function open_cases() returns trigger
+create or replace function open_cases() returns trigger
 language plpgsql security definer set search_path = draftmill, pg_temp as $$
 declare
 	numbers constant bigint[] := array(select job_no from ended where outcome = 'escalated');
@@ -210,24 +132,16 @@ begin
 	on conflict do nothing;
 	return null;
 end $$;
-create trigger open_cases after insert on outcome referencing new table as ended
-	for each statement execute function open_cases();
 
-create function on_case_changed() returns trigger
+create or replace function on_case_changed() returns trigger
 language plpgsql security definer set search_path = draftmill, pg_temp as $$
 begin
 	perform refresh_case(new.job_no);
 	return null;
 end $$;
-create trigger refresh after insert on decision for each row execute function on_case_changed();
-create trigger refresh after insert on revocation for each row execute function on_case_changed();
-create trigger refresh after insert on case_end for each row execute function on_case_changed();
-create trigger refresh after insert on outbox for each row when (new.kind = 'closed')
-	execute function on_case_changed();
-create trigger refresh after update of salt on job for each row execute function on_case_changed();
 
 -- Intake must not wait for a reviewer, so this skips a case whose job is locked.
-create function on_new_revision() returns trigger
+create or replace function on_new_revision() returns trigger
 language plpgsql security definer set search_path = draftmill, pg_temp as $$
 declare
 	older constant bigint[] := array(select job_no from job_key where revision < new.revision
@@ -239,11 +153,9 @@ begin
 		for update skip locked) free;
 	return null;
 end $$;
-create trigger supersede after insert on job_key for each row when (new.revision > 0)
-	execute function on_new_revision();
 
 -- The caller of these two holds the job's lock.
-create function add_revocation(d decision, reason text, detail text) returns void
+create or replace function add_revocation(d decision, reason text, detail text) returns void
 language plpgsql as $$
 declare
 	at constant timestamptz(3) := clock_timestamp();
@@ -253,7 +165,8 @@ begin
 			hash_field(reason), hash_field(detail), hash_field(at)));
 end $$;
 
-create function add_case_end(number bigint, why text, n int) returns void language plpgsql as $$
+create or replace function add_case_end(number bigint, why text, n int)
+returns void language plpgsql as $$
 declare
 	at constant timestamptz(3) := clock_timestamp();
 begin
@@ -263,7 +176,7 @@ end $$;
 
 -- Ends a case undecided; a worker then makes the event `closed`. False: the job is no case, the
 -- case has ended, or a decision is pending.
-create function close_case(number bigint, why text) returns boolean
+create or replace function close_case(number bigint, why text) returns boolean
 language plpgsql set search_path = draftmill, pg_temp as $$
 begin
 	perform lock_job(number);
@@ -278,16 +191,8 @@ end $$;
 
 -- ---- views ----
 
--- The parts of a text by their names. @places is a column `fields`.
-create function split_fields(body text, places text) returns json language sql stable strict as $$
-	select json_object_agg(key, convert_from(
-		substr(convert_to(body, 'UTF8'), (value ->> 0)::int + 1, (value ->> 1)::int),
-		'UTF8'))
-	from json_each(places::json)
-$$;
-
 -- One row for each case that waits for a person. A query pays only for the columns that it names.
-create view v_case as
+create or replace view v_case as
 select c.job_no, (select j.id from job j where j.job_no = c.job_no) as id,
 	c.batch, c.language, c.not_after, c.back_to, c.opened_at, c.draft_no,
 	(select o.stop_reason from outcome o where o.job_no = c.job_no) as stop_reason,
@@ -303,7 +208,7 @@ where c.state = 'open' and (c.not_after is null or c.not_after > now())
 	and (c.batch is null or c.batch not in (select batch from batch where state = 'cancelled'));
 
 -- One row for each decision id. state: pending, final, undone or refused.
-create view v_decision as
+create or replace view v_decision as
 select d.decision_id, d.job_no,
 	case when r.reason = 'undone' then 'undone' when r.reason is not null then 'refused'
 		when e.n is not null then 'final' else 'pending' end as state,
@@ -314,55 +219,17 @@ union all
 select decision_id, job_no, 'refused', reason, detail, null, null, null, login, at, null
 from refusal;
 
--- One row for each (source, id, revision), with its last round, unless it was replaced.
--- Its state and why are:
---   running
---   ready       the text may be sent; the stop reason, or `approve` or `edit`
---   for_person  the case is open, or its decision is pending; the stop reason
---   rejected    `reject`
---   closed      the case ended undecided; case_end.why
---   failed      the stop reason
-create view v_row as
-select j.source, j.id, j.revision, j.batch, j.profile, j.job_no, j.round,
-	case when o.outcome is null then 'running'
-		when o.outcome in ('passed', 'direct') or e.why in ('approve', 'edit') then 'ready'
-		when o.outcome = 'failed' then 'failed'
-		when e.why is null then 'for_person'
-		when e.why = 'reject' then 'rejected'
-		else 'closed' end as state,
-	coalesce(e.why, o.stop_reason) as why
-from job j left join outcome o using (job_no) left join case_end e using (job_no)
-where e.why is distinct from 'back'
-	and not exists (select from replacement x where x.job_no = j.job_no);
-
--- The rows of v_row that have ended, with their variables. text and fields are null unless the
--- text may be sent.
-create view v_text as
-select j.job_no, j.source, j.id, j.revision, j.batch, j.profile, o.outcome, o.stop_reason,
-	p.verdict, p.reviewer, coalesce(p.body, d.body)::text as text,
-	split_fields(coalesce(p.body, d.body), coalesce(p.fields, d.fields)) as fields,
-	coalesce(m.message -> 'data', m.message) -> 'variables' as variables, r.ready_at
-from job j
-join outcome o using (job_no)
-left join case_end e using (job_no)
-left join decision p using (job_no, n)
-left join release r using (job_no)
-left join draft d on (d.job_no, d.draft_no) = (j.job_no, o.draft_no)
-	and (o.outcome in ('passed', 'direct') or e.why = 'approve')
-cross join lateral (select ltrim(convert_from(j.payload, 'UTF8'), chr(65279))::json as message) m
-where e.why is distinct from 'back';
-
 -- ---- deciding ----
 
-create function decision_by_id(id uuid) returns v_decision
+create or replace function decision_by_id(id uuid) returns v_decision
 language plpgsql set enable_nestloop = on as $$
 begin
 	return (select v from v_decision v where decision_id = id order by at limit 1);
 end $$;
 
 -- An answer that is not stored.
-create function refused(id uuid, number bigint, reason text, detail text) returns v_decision
-language plpgsql as $$
+create or replace function refused(id uuid, number bigint, reason text, detail text)
+returns v_decision language plpgsql as $$
 declare
 	answer v_decision;
 begin
@@ -372,17 +239,18 @@ begin
 end $$;
 
 -- \s alone depends on the database's locale, and may miss the wide and the no-break space.
-create function is_blank(text) returns boolean language sql immutable as
+create or replace function is_blank(text) returns boolean language sql immutable as
 $$ select coalesce($1, '') !~ '[^\s\u00a0\u3000]' $$;
 
 -- A name has no control characters, and none that change the order in which its letters are shown.
-create function is_name(text) returns boolean language sql immutable as $$
+create or replace function is_name(text) returns boolean language sql immutable as $$
 	select not draftmill.is_blank($1) and $1 ~ '^[^[:cntrl:]\u202a-\u202e\u2066-\u2069]{1,200}$'
 $$;
 
 -- Joins an edit as the loop joins a draft. @names: the profile's fields. body is null unless the
 -- edit has exactly these, or a @whole text where there are none, and nothing is blank.
-create function join_edit(names text[], whole text, parts jsonb, out body text, out places text)
+create or replace function join_edit(names text[], whole text, parts jsonb, out body text,
+	out places text)
 language plpgsql immutable as $$
 declare
 	gap constant text := E'\n\n';
@@ -408,8 +276,8 @@ begin
 end $$;
 
 -- Why @d cannot be accepted, as {reason, sentence}; null: it can.
-create function decision_fault(d decision, brings_text boolean, field_names text[]) returns text[]
-language plpgsql as $$
+create or replace function decision_fault(d decision, brings_text boolean, field_names text[])
+returns text[] language plpgsql as $$
 declare
 	first constant decision := standing_decision(d.job_no);
 	closed constant text :=
@@ -465,14 +333,15 @@ begin
 	end;
 end $$;
 
-create function why_red(checks text) returns text language sql immutable as $$
+create or replace function why_red(checks text) returns text language sql immutable as $$
 	select 'These hard checks are red: ' || checks
 		|| '. Fix the text, or name them in `anyway`.'
 $$;
 
 -- The desk, the topic and SQL all decide through this. It returns a refusal and does not raise it.
 -- @shown is v_case.shown. The same @decision_id again returns the state that it has by now.
-create function decide(job_no bigint, verdict text, shown text, reviewer text default null,
+create or replace function decide(job_no bigint, verdict text, shown text,
+	reviewer text default null,
 	note text default null, text text default null, fields jsonb default null,
 	anyway text[] default null, decision_id uuid default null) returns v_decision
 language plpgsql security definer set search_path = draftmill, pg_temp as $$
@@ -539,7 +408,7 @@ end $$;
 
 -- Takes back a pending decision of the same login and reviewer, and opens the case again. The
 -- state in the answer is `undone`, or `refused`: then nothing has changed.
-create function undo(decision_id uuid, reviewer text default null) returns v_decision
+create or replace function undo(decision_id uuid, reviewer text default null) returns v_decision
 language plpgsql security definer set search_path = draftmill, pg_temp as $$
 declare
 	d v_decision := decision_by_id(decision_id);
@@ -566,7 +435,7 @@ end $$;
 -- ---- for workers ----
 
 -- Takes a decision from the topic. @m fits config/schema/decision.schema.json.
-create function decide_message(m jsonb) returns v_decision language plpgsql as $$
+create or replace function decide_message(m jsonb) returns v_decision language plpgsql as $$
 declare
 	id constant uuid := m ->> 'decision_id';
 begin
@@ -579,7 +448,7 @@ begin
 end $$;
 
 -- The cases whose time has come, decided ones first, and up to @most of each kind.
-create function due_cases(most int) returns setof bigint language sql stable as $$
+create or replace function due_cases(most int) returns setof bigint language sql stable as $$
 	(select job_no from draftmill.open_case where state = 'pending' and wake_at <= now()
 		order by wake_at limit most)
 	union all
@@ -599,7 +468,7 @@ $$;
 
 -- Locks up to @most due cases, and ends those that are barred.
 -- is_due: the caller must settle the case, and make its events, in this transaction.
-create function take_cases(most int) returns table (number bigint, is_due boolean)
+create or replace function take_cases(most int) returns table (number bigint, is_due boolean)
 language plpgsql security definer set search_path = draftmill, pg_temp as $$
 declare
 	n_tried constant int := 16 * most; -- other workers may hold the first ones
@@ -628,7 +497,7 @@ begin
 end $$;
 
 -- The worker could not settle this case. It must not hold up the others.
-create function postpone_case(number bigint) returns void
+create or replace function postpone_case(number bigint) returns void
 language sql security definer set search_path = draftmill, pg_temp as $$
 	update open_case set wake_at = now() + '1 minute',
 		state = case when case_bar(number) is null then state else 'closing' end
@@ -636,7 +505,7 @@ language sql security definer set search_path = draftmill, pg_temp as $$
 $$;
 
 -- Lets a decision hold. The caller has checked its text, and adds its events in this transaction.
-create function settle_decision(number bigint, decision_n int) returns void
+create or replace function settle_decision(number bigint, decision_n int) returns void
 language plpgsql security definer set search_path = draftmill, pg_temp as $$
 declare
 	d decision;
@@ -655,8 +524,8 @@ begin
 end $$;
 
 -- Revokes a pending decision whose text fails these checks; null: it could not be checked.
-create function refuse_decision(number bigint, decision_n int, checks text) returns v_decision
-language plpgsql security definer set search_path = draftmill, pg_temp as $$
+create or replace function refuse_decision(number bigint, decision_n int, checks text)
+returns v_decision language plpgsql security definer set search_path = draftmill, pg_temp as $$
 declare
 	d decision;
 begin
@@ -672,16 +541,12 @@ begin
 end $$;
 
 -- ---- privileges ----
-revoke all on all functions in schema draftmill from public;
-grant select on decision, revocation, case_end, refusal, open_case, undo_time,
-	v_case, v_decision, v_row, v_text
-	to draftmill_worker, draftmill_operator, draftmill_reader, draftmill_reviewer;
-grant select on v_bar to draftmill_reader;
-grant execute on function split_fields, why_closed
-	to draftmill_worker, draftmill_operator, draftmill_reader, draftmill_reviewer;
-grant execute on function decide, undo to draftmill_worker, draftmill_operator, draftmill_reviewer;
-grant execute on function decide_message, due_cases, take_cases, postpone_case, settle_decision,
-	refuse_decision to draftmill_worker;
 
-reset search_path;
-reset role;
+grant execute on routine decide_message, due_cases, take_cases, postpone_case, settle_decision,
+	refuse_decision to draftmill_worker;
+grant execute on routine why_closed
+	to draftmill_worker, draftmill_operator, draftmill_reader, draftmill_reviewer;
+grant execute on routine decide, undo to draftmill_worker, draftmill_operator, draftmill_reviewer;
+grant select on v_bar to draftmill_reader;
+grant select on v_case, v_decision
+	to draftmill_worker, draftmill_operator, draftmill_reader, draftmill_reviewer;

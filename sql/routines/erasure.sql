@@ -1,11 +1,10 @@
--- Erases a person's texts. This is the only change that the trail allows. It sets each column of a
--- type personal_* to null, the salts among them. The seals stay, so the hash chain still verifies.
-set role draftmill_owner;
-set search_path = draftmill;
+-- Erases a person's data, which is the only change that the audit trail allows. Every column of a
+-- type personal_* is set to null, including the salts. The seals remain, so the hash chain still
+-- verifies.
 
 -- A pattern that finds @word in a broken message, after encode(message, 'escape'). Each character
 -- may be UTF-8 or a JSON escape, which is a surrogate pair from U+10000 on (RFC 8259, section 7).
-create function word_pattern(word text) returns text language sql immutable as $$
+create or replace function word_pattern(word text) returns text language sql immutable as $$
 	select string_agg(format('(?:\\*%s|%s|%s)',
 		regexp_replace(encode(convert_to(symbol, 'UTF8'), 'escape'), '\W', '\\\&', 'g'),
 		escaped, translate(escaped, 'abcdef', 'ABCDEF')), '' order by place)
@@ -18,7 +17,8 @@ create function word_pattern(word text) returns text language sql immutable as $
 $$;
 
 -- The dead letters that have the id of one of these jobs, or that are decisions about one.
-create function dead_letters_of(jobs bigint[]) returns setof bigint language sql stable as $$
+create or replace function dead_letters_of(jobs bigint[])
+returns setof bigint language sql stable as $$
 	with theirs as materialized (
 		select source, id, '"id"\s*:\s*"' || draftmill.word_pattern(id) || '"' as has_id
 		from draftmill.job where job_no = any(jobs))
@@ -31,7 +31,7 @@ create function dead_letters_of(jobs bigint[]) returns setof bigint language sql
 $$;
 
 -- All rounds of these jobs. Each round holds a copy of the text before it.
-create function rounds_of(jobs bigint[]) returns setof bigint language sql stable as $$
+create or replace function rounds_of(jobs bigint[]) returns setof bigint language sql stable as $$
 	select r.job_no from draftmill.job_key own
 	join draftmill.job_key r on r.revision = own.revision and (r.key = own.first_key
 		or (r.first_key = own.first_key and (r.revision > 0 or r.round > 0)))
@@ -41,7 +41,7 @@ $$;
 -- Erases the jobs and dead letters with these numbers, and the rounds and dead letters of those
 -- jobs. Returns how many were not erased yet. It erases all or nothing.
 -- Only the owner may call it.
-create function erase_numbers(variadic numbers bigint[]) returns bigint
+create or replace function erase_numbers(variadic numbers bigint[]) returns bigint
 language plpgsql set search_path = draftmill, pg_temp as $$
 declare
 	content_id constant text := '^content-[0-9a-f]{32}$';
@@ -87,7 +87,7 @@ end $$;
 
 -- Erases all jobs and dead letters whose `subject` is @person. A dead letter without a readable
 -- subject goes if @person stands in it between quotes, blanks or punctuation.
-create function erase(person text) returns bigint
+create or replace function erase(person text) returns bigint
 language plpgsql strict set search_path = draftmill, pg_temp as $$
 declare
 	boundary constant text := '(?:^|$|[][\s"'',:;=(){}<>]|\\\\[nrt"])';
@@ -102,8 +102,3 @@ begin
 			encode(value, 'escape') ~ has_person or encode(key, 'escape') ~ has_person
 			or headers like '%"' || person_in_hex || '"]%'))));
 end $$;
-
-revoke all on function word_pattern, dead_letters_of, rounds_of, erase_numbers, erase from public;
-
-reset search_path;
-reset role;

@@ -1,17 +1,26 @@
--- The fleet's caps: a batch's budget and spend.day_usd. Money is in micro-USD.
--- Workers draw slices of a cap, one worker at a time, and the slices never add up to more than the
--- cap. Within its slice a worker spends without a lock: src/worker/spend.c.
-set role draftmill_owner;
-set search_path = draftmill;
+-- Enforces the two spending caps that all workers share: a batch's budget and the daily cap.
+-- Workers acquire parts of a cap one at a time, and the parts never add up to more than the cap.
+-- Within its part, a worker spends without taking a lock. Amounts are in micro-USD.
 
--- Whoever draws locks this table. It has no rows, so no vacuum competes for the lock.
-create table draw_lock ();
+-- Settles the slices of dead workers: their open requests count in full, and the rest is free.
+-- A worker's lease is deleted only after the fence has stopped its commits.
+create or replace view v_slice as
+select worker_id, slice_no, batch, day, spent_earlier,
+	case when lives then spent else spent + reserved end as spent,
+	case when lives then reserved else 0 end as reserved,
+	case when lives then granted else spent + reserved end as granted
+from (select *, worker_id in (select worker_id from worker_lease) as lives from slice) s;
 
-create function utc_day() returns date language sql volatile as
+-- What counts against each batch's budget.
+create or replace view v_spend as
+select batch, sum(spent)::bigint as spent, sum(reserved)::bigint as reserved
+from v_slice where batch is not null group by batch;
+
+create or replace function utc_day() returns date language sql volatile as
 $$ select (clock_timestamp() at time zone 'UTC')::date $$;
 
 -- The lowest spend.day_usd of the workers that have not ended; null: none has one.
-create function day_cap() returns bigint language plpgsql stable as $$
+create or replace function day_cap() returns bigint language plpgsql stable as $$
 begin
 	return (select min(l.day_cap) from draftmill.worker_lease l
 		where lease_until > '-infinity');
@@ -19,7 +28,8 @@ end $$;
 
 -- Adds up all slices but one of a batch's budget. With a null batch it adds those of today's cap.
 -- `held` is the most that they can come to. A request that is open at midnight counts on both days.
-create function other_slices(of_batch text, today date, but_worker bigint, but_slice bigint,
+create or replace function other_slices(of_batch text, today date, but_worker bigint,
+	but_slice bigint,
 	out spent numeric, out reserved numeric, out held numeric) language plpgsql stable as $$
 begin
 	select coalesce(sum(s.spent - earlier), 0), coalesce(sum(s.reserved), 0),
@@ -35,7 +45,7 @@ end $$;
 -- The last statement of a worker's commit. It stores the totals of one slice, and draws if the
 -- worker asks for that or the slice is too small. `struct slice_row` in include/db/trail.h
 -- explains the arguments and the results. Totals are absolute, so a commit may be sent again.
-create function draw_money(worker bigint, number bigint, commit_no bigint, name text,
+create or replace function draw_money(worker bigint, number bigint, commit_no bigint, name text,
 	spent bigint, reserved bigint, sent bigint, refused bigint, draws boolean,
 	draws_ahead boolean, out granted bigint, out has_drawn boolean, out cap bigint,
 	out ceiling bigint, out unspent bigint, out is_cancelled boolean)
@@ -97,7 +107,7 @@ end $$;
 
 -- Charges a day for a request that no worker sends. False: it does not fit, and nothing is charged.
 -- A negative amount is a refund. @own_cap is the caller's spend.day_usd.
-create function charge_day(micro_usd bigint, on_day date default utc_day(),
+create or replace function charge_day(micro_usd bigint, on_day date default utc_day(),
 	own_cap bigint default null) returns boolean
 language plpgsql set search_path = draftmill, pg_temp as $$
 begin
@@ -114,24 +124,17 @@ begin
 end $$;
 
 -- What the fleet has used of today's cap.
-create view v_spend_today as
+create or replace view v_spend_today as
 select (select min(day_cap) from worker_lease where lease_until > '-infinity') as cap,
 	coalesce(sum(spent - spent_earlier) filter (where day >= today), 0)::bigint as spent,
 	coalesce(sum(reserved), 0)::bigint as reserved
 from v_slice, cast(now() at time zone 'UTC' as date) as today
 where batch is null and day >= today - 1;
 
--- The workers that are alive, and what each says of models at fault.
-create view v_worker as
-select worker_id, host, pid, version, born_at, day_cap, alarms
-from worker join worker_lease using (worker_id) where lease_until >= clock_timestamp();
+-- ---- privileges ----
 
-revoke all on function utc_day, day_cap, other_slices, draw_money, charge_day from public;
-grant execute on function draw_money to draftmill_worker;
-grant select on slice, draw_lock, v_slice to draftmill_reader;
-grant select on v_spend_today, v_worker to draftmill_worker, draftmill_operator, draftmill_reader;
+grant execute on routine draw_money to draftmill_worker;
+grant select on v_slice to draftmill_reader;
+grant select on v_spend_today to draftmill_worker, draftmill_operator, draftmill_reader;
 grant select on v_spend
 	to draftmill_worker, draftmill_operator, draftmill_reader, draftmill_reviewer;
-
-reset search_path;
-reset role;

@@ -1,41 +1,34 @@
--- What `draftmill ui` needs: each reviewer's order of cases, the daily sample, and a key.
-set role draftmill_owner;
-set search_path = draftmill;
+-- Functions for the web UI: each reviewer's queue order, the daily sample, and the key that signs
+-- forms.
 
 -- ---- the order of cases ----
 -- Each reviewer has an order of their own, so two people seldom meet. Sorting all cases for each
 -- page would be slow. So a hash deals the cases into 256 lanes. A reviewer takes the lanes in a
 -- personal order, and only the lane at hand is sorted.
 -- A case's place in that order is one number: its tier, its lane's place, its place in the lane.
-
-create function lane_of(job_no bigint) returns int language sql immutable
+create or replace function lane_of(job_no bigint) returns int language sql immutable
 	return hashint8(job_no) & 255;
-
-create index open_case_lane on open_case
-	(lane_of(job_no), coalesce(not_after, 'infinity'), language, coalesce(batch, ''))
-	where state = 'open';
-create index open_case_due on open_case (not_after) where not_after is not null;
-create index open_case_returned on open_case (back_to) where back_to is not null;
 
 -- What is due within a day comes first. Among equals, a text that came back goes first for the
 -- person who sent it back, and last for all others.
-create function tier_of(person text, not_after timestamptz, back_to text) returns bigint
+create or replace function tier_of(person text, not_after timestamptz, back_to text) returns bigint
 language sql stable
 	return case when not_after < now() + '24 hours' then 0 else 3 end
 		+ case when back_to = person then 0 when back_to is null then 1 else 2 end;
 
-create function lane_start(person text, tier bigint, lane int) returns bigint language sql immutable
+create or replace function lane_start(person text, tier bigint, lane int)
+returns bigint language sql immutable
 	return (tier << 56) | ((hashtextextended(person, lane) & 65535) << 40)
 		| (lane::bigint << 32);
 
-create function place_of(person text, job_no bigint, not_after timestamptz, back_to text)
+create or replace function place_of(person text, job_no bigint, not_after timestamptz, back_to text)
 returns bigint language sql stable
 	return lane_start(person, tier_of(person, not_after, back_to), lane_of(job_no))
 		| (hashtextextended(person, job_no) & 4294967295);
 
 -- The same for any job, also after its case has ended.
-create function job_place(person text, number bigint) returns bigint language plpgsql stable
-security definer set search_path = draftmill, pg_temp as $$
+create or replace function job_place(person text, number bigint)
+returns bigint language plpgsql stable security definer set search_path = draftmill, pg_temp as $$
 begin
 	return (select place_of(person, number, not_after,
 		case when round > 0 then (standing_decision(parent_no)).reviewer end)
@@ -43,7 +36,7 @@ begin
 end $$;
 
 -- Null stands for all languages, or all batches.
-create function offered_cases(languages text[], of_batch text) returns setof v_case
+create or replace function offered_cases(languages text[], of_batch text) returns setof v_case
 language sql stable as $$
 	select * from draftmill.v_case where (languages is null or language = any(languages))
 		and (of_batch is null or coalesce(batch, '') = of_batch)
@@ -51,8 +44,8 @@ $$;
 
 -- The first @most open cases whose places lie between @low and @high, in the person's order.
 -- The conditions are spelled as in open_case_lane, so that the index alone rules cases out.
-create function cases_between(person text, languages text[], of_batch text, low bigint, high bigint,
-	most int) returns setof bigint language plpgsql stable
+create or replace function cases_between(person text, languages text[], of_batch text, low bigint,
+	high bigint, most int) returns setof bigint language plpgsql stable
 security definer set search_path = draftmill, pg_temp
 set plan_cache_mode = force_custom_plan set enable_seqscan = off set jit = off as $$
 declare
@@ -81,7 +74,7 @@ begin
 end $$;
 
 -- Whether a case has come back or become due since @since, and belongs before the tier of @number.
-create function is_overtaken(person text, languages text[], of_batch text, number bigint,
+create or replace function is_overtaken(person text, languages text[], of_batch text, number bigint,
 	since timestamptz) returns boolean language plpgsql stable
 security definer set search_path = draftmill, pg_temp as $$
 declare
@@ -99,7 +92,7 @@ end $$;
 
 -- Whether the person made another decision within the last half second, as a double click does.
 -- The lock makes one person's decisions run one after the other.
-create function is_hasty(person text, id uuid) returns boolean language plpgsql
+create or replace function is_hasty(person text, id uuid) returns boolean language plpgsql
 security definer set search_path = draftmill, pg_temp as $$
 begin
 	perform pg_advisory_xact_lock(hashtextextended(ui_key() || person, 0));
@@ -108,29 +101,9 @@ begin
 		and not exists (select from decision where decision_id = id);
 end $$;
 
--- ---- the sample ----
+-- ---- the daily sample ----
 
--- The passed texts that everybody is asked to score on a day (UTC).
-create table sample (
-	job_no bigint primary key,
-	day    date not null
-);
-create index sample_day on sample (day);
-
--- A person's newest row for a text counts.
-create table score (
-	job_no   bigint,
-	score_id uuid,                                   -- a form that is sent twice makes one row
-	reviewer text not null,                          -- the name that the caller gave
-	login    text not null default session_user,
-	score    smallint check (score between 1 and 5), -- null: the person took the score back
-	note     personal_text,
-	at       timestamptz not null default clock_timestamp(),
-	primary key (job_no, score_id)
-) partition by range (job_no);
-select keep_no_samples('score'), ensure_months();
-
-create view v_score as
+create or replace view v_score as
 select job_no, j.batch, j.profile, s.reviewer, s.score, s.note::text, s.at
 from (select distinct on (job_no, reviewer) * from score order by job_no, reviewer, at desc) s
 join job j using (job_no)
@@ -139,7 +112,7 @@ where s.score is not null;
 -- Fills today's sample up. It draws from the texts of the last 24 hours, or else of the last
 -- week, so that Monday has Friday's texts. The draw is stored, so new texts cannot shift it.
 -- It tries a random thousandth first, which is enough on a day with millions of texts.
-create function draw_sample(today date, wanted int) returns void
+create or replace function draw_sample(today date, wanted int) returns void
 language plpgsql set plan_cache_mode = force_custom_plan set lock_timeout = '1s' as $$
 declare
 	seed constant bigint := random() * 1e15;
@@ -167,7 +140,7 @@ exception when lock_not_available then
 end $$;
 
 -- Today's sample, with the person's scores.
-create function sample_of(person text)
+create or replace function sample_of(person text)
 returns table (job_no bigint, language text, score smallint, at timestamptz)
 language plpgsql security definer set search_path = draftmill, pg_temp
 set plan_cache_mode = force_generic_plan as $$
@@ -187,7 +160,7 @@ end $$;
 
 -- Scores a text of a sample. Null @points take the person's score back.
 -- False: the text is in no sample, or it is erased.
-create function add_score(number bigint, id uuid, person text, points int, remark text)
+create or replace function add_score(number bigint, id uuid, person text, points int, remark text)
 returns boolean language plpgsql security definer set search_path = draftmill, pg_temp as $$
 begin
 	if not is_name(person) or length(remark) > 10000 then
@@ -204,30 +177,18 @@ begin
 	return true;
 end $$;
 
--- ---- the key of the forms' tokens ----
--- The database keeps it, so an open form outlives a restart and works on a second desk.
-
-create table ui_secret (
-	secret uuid not null
-);
-insert into ui_secret values (gen_random_uuid());
+-- ---- the key that signs forms ----
 
 -- Each login gets another key, so a reviewer cannot make the tokens of an operator's desk.
-create function ui_key() returns text language sql stable
+create or replace function ui_key() returns text language sql stable
 security definer set search_path = draftmill, pg_temp as $$
 	select encode(hash_of('ui_key', uuid_send(secret), hash_field(session_user::text)), 'hex')
 	from ui_secret
 $$;
 
-revoke all on all functions in schema draftmill from public;
-grant execute on function job_place, cases_between, is_overtaken, is_hasty, sample_of, add_score,
-	ui_key to draftmill_operator, draftmill_reviewer;
--- The planner inlines the function of an index only for a login that may call it.
-grant execute on function lane_of
-	to draftmill_worker, draftmill_operator, draftmill_reader, draftmill_reviewer;
-grant select on sample, score, v_score
-	to draftmill_worker, draftmill_operator, draftmill_reader, draftmill_reviewer;
-grant select on migration to draftmill_reviewer;
+-- ---- privileges ----
 
-reset search_path;
-reset role;
+grant execute on routine job_place, cases_between, is_overtaken, is_hasty, sample_of, add_score,
+	ui_key to draftmill_operator, draftmill_reviewer;
+grant select on v_score
+	to draftmill_worker, draftmill_operator, draftmill_reader, draftmill_reviewer;

@@ -1,0 +1,101 @@
+-- Releases outputs and lists them for export. Each released output has one row in the table
+-- `release`, with a timestamp. An export reads a window [since, until) of these timestamps. The
+-- horizon is the time before which no new row can appear, so adjacent windows neither share nor
+-- miss an output.
+
+-- Now, or the latest horizon if the server's clock has been set back behind that.
+create or replace function release_time() returns timestamptz language plpgsql as $$
+begin
+	return greatest(date_trunc('milliseconds', clock_timestamp()),
+		(select to_timestamp(last_value / 1000.0) from draftmill.release_horizon));
+end $$;
+
+-- Releases the texts of these jobs. The insert locks the table before it reads the time, and holds
+-- the lock until the commit.
+create or replace function release_text(variadic jobs bigint[]) returns void language plpgsql as $$
+begin
+	insert into draftmill.release select unnest(jobs), (select draftmill.release_time());
+end $$;
+
+create or replace function release_passed() returns trigger
+language plpgsql security definer set search_path = draftmill, pg_temp as $$
+begin
+	perform release_text(variadic array(
+		select job_no from ended where outcome in ('passed', 'direct')));
+	return null;
+end $$;
+
+-- Returns a time. Every text that will ever have an earlier ready_at is committed by now. Read the
+-- texts in a later transaction.
+create or replace function texts_horizon() returns timestamptz
+language plpgsql security definer set search_path = draftmill, pg_temp set lock_timeout = '3s' as $$
+declare
+	horizon timestamptz;
+begin
+	lock table only release in share row exclusive mode; -- waits for the commits under way
+	horizon := release_time();
+	perform setval('release_horizon', (extract(epoch from horizon) * 1000)::bigint);
+	-- Rolling back frees the lock at once. So a caller's open transaction stops no worker.
+	raise sqlstate 'DM000';
+exception when sqlstate 'DM000' then
+	return horizon;
+when lock_not_available then
+	raise exception 'a commit with new texts has been open for seconds; run this again';
+when read_only_sql_transaction then
+	raise exception 'a read-only session may miss texts; connect to the primary server';
+end $$;
+
+-- The parts of a text by their names. @places is a column `fields`.
+create or replace function split_fields(body text, places text)
+returns json language sql stable strict as $$
+	select json_object_agg(key, convert_from(
+		substr(convert_to(body, 'UTF8'), (value ->> 0)::int + 1, (value ->> 1)::int),
+		'UTF8'))
+	from json_each(places::json)
+$$;
+
+-- One row for each (source, id, revision), with its last round, unless it was replaced.
+-- Its state and why are:
+--   running
+--   ready       the text may be sent; the stop reason, or `approve` or `edit`
+--   for_person  the case is open, or its decision is pending; the stop reason
+--   rejected    `reject`
+--   closed      the case ended undecided; case_end.why
+--   failed      the stop reason
+create or replace view v_row as
+select j.source, j.id, j.revision, j.batch, j.profile, j.job_no, j.round,
+	case when o.outcome is null then 'running'
+		when o.outcome in ('passed', 'direct') or e.why in ('approve', 'edit') then 'ready'
+		when o.outcome = 'failed' then 'failed'
+		when e.why is null then 'for_person'
+		when e.why = 'reject' then 'rejected'
+		else 'closed' end as state,
+	coalesce(e.why, o.stop_reason) as why
+from job j left join outcome o using (job_no) left join case_end e using (job_no)
+where e.why is distinct from 'back'
+	and not exists (select from replacement x where x.job_no = j.job_no);
+
+-- The rows of v_row that have ended, with their variables. text and fields are null unless the
+-- text may be sent.
+create or replace view v_text as
+select j.job_no, j.source, j.id, j.revision, j.batch, j.profile, o.outcome, o.stop_reason,
+	p.verdict, p.reviewer, coalesce(p.body, d.body)::text as text,
+	split_fields(coalesce(p.body, d.body), coalesce(p.fields, d.fields)) as fields,
+	coalesce(m.message -> 'data', m.message) -> 'variables' as variables, r.ready_at
+from job j
+join outcome o using (job_no)
+left join case_end e using (job_no)
+left join decision p using (job_no, n)
+left join release r using (job_no)
+left join draft d on (d.job_no, d.draft_no) = (j.job_no, o.draft_no)
+	and (o.outcome in ('passed', 'direct') or e.why = 'approve')
+cross join lateral (select ltrim(convert_from(j.payload, 'UTF8'), chr(65279))::json as message) m
+where e.why is distinct from 'back';
+
+-- ---- privileges ----
+
+grant execute on routine texts_horizon to draftmill_worker, draftmill_operator, draftmill_reader;
+grant execute on routine split_fields
+	to draftmill_worker, draftmill_operator, draftmill_reader, draftmill_reviewer;
+grant select on v_row, v_text
+	to draftmill_worker, draftmill_operator, draftmill_reader, draftmill_reviewer;

@@ -1,0 +1,69 @@
+-- Creates the monthly partitions of the audit trail, and keeps personal data out of the planner's
+-- statistics.
+
+create or replace function personal_columns(of_table regclass)
+returns setof name language sql stable as $$
+	select attname from pg_attribute where attrelid = of_table and atttypid = any(array[
+		'draftmill.personal_text', 'draftmill.personal_bytea',
+		'draftmill.personal_uuid']::regtype[])
+$$;
+
+-- The planner's statistics keep sample values, which pg_stats would show after an erasure. An id
+-- and its key may be a hash of the job's content.
+create or replace function keep_no_samples(of_table regclass) returns void language plpgsql as $$
+declare
+	column_name name;
+begin
+	for column_name in select draftmill.personal_columns(of_table)
+		union select attname from pg_attribute where attrelid = of_table
+			and attname in ('id', 'key', 'first_key')
+	loop
+		execute format('alter table %s alter %I set statistics 0', of_table, column_name);
+	end loop;
+end $$;
+
+-- Makes the missing partitions of this month and of the next @ahead months. Returns their number.
+-- A worker may call it, but may make no other table. It uses `like` and `attach`, because
+-- `partition of` would wait for every open reader and hold up all inserts meanwhile.
+create or replace function ensure_months(ahead int default 2) returns int
+language plpgsql security definer set search_path = draftmill, pg_temp as $$
+declare
+	month timestamp;
+	parent text;
+	child text;
+	low bigint;
+	high bigint;
+	n_made int := 0;
+begin
+	if ahead not between 0 and 24 then
+		raise exception 'ahead is %, allowed is 0 to 24', ahead;
+	end if;
+	-- One caller at a time. Any login could hold an advisory lock; only the owner holds this.
+	lock table migration in share update exclusive mode;
+	for i in 0..ahead loop
+		month := date_trunc('month', now() at time zone 'UTC') + make_interval(months => i);
+		low := job_no_at(month at time zone 'UTC');
+		high := job_no_at((month + interval '1 month') at time zone 'UTC');
+		for parent in
+			select relname from pg_class
+			where relnamespace = 'draftmill'::regnamespace and relkind = 'p' order by 1
+		loop
+			child := parent || to_char(month, '_YYYY_MM');
+			continue when to_regclass('draftmill.' || child) is not null;
+			execute format('create table %I (like %I including all, '
+				'constraint %I check (job_no >= %s and job_no < %s))',
+				child, parent, child || '_range', low, high);
+			perform keep_no_samples(child::regclass);
+			execute format('alter table %I attach partition %I '
+				'for values from (%s) to (%s)', parent, child, low, high);
+			execute format('alter table %I drop constraint %I',
+				child, child || '_range');
+			n_made := n_made + 1;
+		end loop;
+	end loop;
+	return n_made;
+end $$;
+
+-- ---- privileges ----
+
+grant execute on routine ensure_months to draftmill_worker;

@@ -1,0 +1,110 @@
+-- The work queue: fencing dead workers, resuming parked jobs, and rebuilding the queue.
+
+-- The server's timeline. It changes when a standby is promoted, which may lose the last commits.
+create or replace function timeline() returns text language sql volatile as
+$$ select substr(pg_walfile_name(pg_current_wal_lsn()), 1, 8) $$;
+
+-- Returns up to 1,000 keys whose parked jobs may resume. It skips the keys in @held, one a line.
+-- The key of a lane is lane/RANK/BATCH/TENANT, and a line with BATCH holds all lanes of that batch.
+-- It jumps from key to key in the index, so the number of held jobs does not matter.
+create or replace function due_keys(held text) returns text[] language plpgsql stable as $$
+declare
+	passed_by constant text[] := string_to_array(held, E'\n');
+	due text[] := '{}';
+	key text := '';
+	soonest timestamptz;
+begin
+	while cardinality(due) < 1000 loop
+		select parked_on, parked_until into key, soonest from draftmill.todo
+			where parked_for is not null and parked_on > key
+			order by parked_on, parked_until limit 1;
+		exit when not found;
+		continue when soonest > now() or key = any(passed_by)
+			or (key like 'lane/%' and split_part(key, '/', 3) = any(passed_by));
+		due := due || key;
+	end loop;
+	return due;
+end $$;
+
+-- Locks up to @most parked jobs that a worker may resume. Lanes of a lower rank go first, and keys
+-- of one rank get equal parts. Other keys share the last rank. A few jobs whose deadline has
+-- passed are added, held or not. They end at once, so they take no place in the worker's memory.
+create or replace function lock_due_jobs(held text, most bigint)
+returns bigint[] language plpgsql as $$
+declare
+	due bigint[] := '{}';
+	key text;
+	n_keys_left bigint;
+begin
+	for key, n_keys_left in
+		select k, row_number() over (partition by rank order by random()) as place
+		from (select k, coalesce(own_rank, max(own_rank) over ()) as rank
+			from (select k, substring(k, '^lane/(\d+)/') as own_rank
+				from unnest(draftmill.due_keys(held)) k) keys) ranked
+		order by rank, place desc
+	loop
+		exit when cardinality(due) >= most;
+		due := due || array(select job_no from draftmill.todo
+			where parked_for is not null and parked_on = key and parked_until <= now()
+			order by parked_until
+			limit ceil((most - cardinality(due))::numeric / n_keys_left)
+			for update skip locked);
+	end loop;
+	return due || array(select job_no from draftmill.todo where not_after <= now()
+		order by not_after limit 64 for update skip locked);
+end $$;
+
+-- Each commit of a worker begins with this. It holds a share lock until the commit, and the worker
+-- cannot be declared dead meanwhile. If the worker is dead already, or was started on another
+-- timeline, it raises DM001 and the whole commit rolls back.
+create or replace function fence(id bigint) returns void language plpgsql as $$
+begin
+	perform from draftmill.worker w
+		where w.worker_id = id and w.died_at is null and w.timeline = draftmill.timeline()
+		for share;
+	if not found then
+		raise exception 'worker % is fenced', id using errcode = 'DM001';
+	end if;
+end $$;
+
+-- Rebuilds the queues todo and open_case from the trail, for example after a restore without them.
+-- Only the owner may call it, and only while no worker is alive:
+--   set role draftmill_owner; select draftmill.requeue();
+-- It returns the number of new rows in todo, and leaves existing rows alone. The new rows are
+-- orphans, so the next workers take them over.
+create or replace function requeue() returns bigint
+language plpgsql set search_path = draftmill, pg_temp as $$
+declare
+	n_made bigint;
+begin
+	lock table todo in share row exclusive mode; -- This waits for the commits under way.
+	if exists (select from worker join worker_lease using (worker_id)
+		where died_at is null and lease_until > clock_timestamp()) then
+		raise exception 'a worker is alive' using hint =
+			'stop all workers first; a killed one counts until its lease has run out';
+	end if;
+	insert into todo (job_no, what)
+	select j.job_no, 'run' from job j
+		where not exists (select from outcome o where o.job_no = j.job_no)
+	union all
+	select e.job_no, e.kind from outbox e
+		where not exists (select from outbox_sent s
+			where s.job_no = e.job_no and s.kind = e.kind)
+	on conflict do nothing;
+	get diagnostics n_made = row_count;
+	perform refresh_case(job_no)
+	from (select job_no from outcome o where outcome = 'escalated' and not exists (
+			select from outbox b where b.job_no = o.job_no and b.kind = 'closed')) c,
+		lock_job(c.job_no);
+	return n_made;
+end $$;
+
+-- The workers that are alive, and what each says of models at fault.
+create or replace view v_worker as
+select worker_id, host, pid, version, born_at, day_cap, alarms
+from worker join worker_lease using (worker_id) where lease_until >= clock_timestamp();
+
+-- ---- privileges ----
+
+grant execute on routine due_keys, lock_due_jobs, timeline, fence to draftmill_worker;
+grant select on v_worker to draftmill_worker, draftmill_operator, draftmill_reader;

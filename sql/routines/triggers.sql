@@ -1,0 +1,34 @@
+-- All triggers. Their functions are in the files of their subjects.
+--
+-- Replacing a trigger blocks writes to its table, so this file is applied last, and only when it
+-- has changed or a migration has run.
+
+create or replace trigger release_passed after insert on outcome referencing new table as ended
+	for each statement execute function release_passed();
+
+create or replace trigger open_cases after insert on outcome referencing new table as ended
+	for each statement execute function open_cases();
+
+create or replace trigger refresh after insert on decision
+	for each row execute function on_case_changed();
+
+create or replace trigger refresh after insert on revocation
+	for each row execute function on_case_changed();
+
+create or replace trigger refresh after insert on case_end
+	for each row execute function on_case_changed();
+
+create or replace trigger refresh after insert on outbox for each row when (new.kind = 'closed')
+	execute function on_case_changed();
+
+create or replace trigger refresh after update of salt on job
+	for each row execute function on_case_changed();
+
+create or replace trigger supersede after insert on job_key for each row when (new.revision > 0)
+	execute function on_new_revision();
+
+create or replace trigger queue_for_sums after insert on outcome referencing new table as added
+	for each statement execute function queue_for_sums();
+
+create or replace trigger queue_for_sums after insert on case_end referencing new table as added
+	for each statement execute function queue_for_sums();
