@@ -39,4 +39,12 @@ bool str_to_scaled(struct str, int64_t scale, int64_t *out) MUST_CHECK;
 /* Reads US dollars, such as "120" or "0.50", in the same way. */
 bool usd_read(struct str, int64_t *micro_usd) MUST_CHECK;
 
+struct usd_text {
+	char text[32];
+};
+
+/* Formats an amount for people, rounded to cents or to two significant digits, whichever is more
+ * precise: "$1,200.00", "$0.21", "$0.0042". Programs get exact amounts from json_put_usd(). */
+struct usd_text usd_format(int64_t micro_usd);
+
 #endif

@@ -124,6 +124,8 @@ void json_put_pair(struct json_out *, struct str key, struct str value);
 /* Writes an array of @n strings. */
 void json_put_strs(struct json_out *, const char *key, const struct str *, int n);
 void json_put_int(struct json_out *, const char *key, int64_t);
+/* Writes an amount as an exact number of dollars, such as 0.004271. */
+void json_put_usd(struct json_out *, const char *key, int64_t micro_usd);
 void json_put_bool(struct json_out *, const char *key, bool);
 void json_put_null(struct json_out *, const char *key);
 /* Writes the members of @object, except those named in @left_out, which ends with NULL. */

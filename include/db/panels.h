@@ -11,7 +11,7 @@
 #include "loop/stop_reason.h"
 
 enum panel_kind { PANEL_ENDS, PANEL_CHECKS, PANEL_WINS, PANEL_TIMES, PANEL_COST, N_PANELS };
-enum panel_unit { PANEL_COUNT, PANEL_PERCENT, PANEL_MS, PANEL_MICRO_USD };
+enum panel_unit { PANEL_COUNT, PANEL_PERCENT, PANEL_MS, PANEL_USD };
 enum { PANEL_WEEKS = 12, PANEL_ROWS = PANEL_WEEKS + N_STOP_REASONS, PANEL_COLUMNS = 6 };
 
 /* Where texts are made, and in which language. */

@@ -123,8 +123,9 @@ language sql stable set search_path = draftmill set jit = off as $$
 		from checks where n_after >= 10
 		union all
 		select 'cost_up', profile, mean / (mean0 + 1e-9),
-			format('a job costs %s cents, against %s before',
-				round(mean / 1e4, 2), round(mean0 / 1e4, 2))
+			format('cost per job is $%s, up from $%s',
+				to_char(mean / 1e6, 'FM999990.0099'),
+				to_char(mean0 / 1e6, 'FM999990.0099'))
 		from risen_means where measure = 'cost'
 		union all
 		select 'critic_input_up', profile, mean / nullif(mean0, 0),

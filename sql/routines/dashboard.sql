@@ -124,9 +124,9 @@ $$;
 -- The mean cost of a job with all its rounds, and of its first draft alone. Jobs that brought
 -- their own draft are left out. A change is at least a tenth.
 create or replace function panel_cost(of_batch text default null, of_profile text default null)
-returns table (week date, n_jobs bigint, job_micro_usd float8, one_shot_micro_usd float8,
+returns table (week date, n_jobs bigint, job_usd float8, one_shot_usd float8,
 	changed boolean) language sql stable as $$
-	select week, n, job, one_shot, case when n >= 30 and lag(n) over w >= 30 then
+	select week, n, job / 1e6, one_shot / 1e6, case when n >= 30 and lag(n) over w >= 30 then
 		abs(job - lag(job) over w) >= lag(job) over w / 10
 		and abs(job - lag(job) over w) > 1.96 * sqrt(variance + lag(variance) over w) end
 	from (select draftmill.week_of(day) as week, sum(n) filter (where kind = 'job') as n,
@@ -158,7 +158,7 @@ create or replace view v_panel_cost as select * from panel_cost();
 -- Profiles in mode oneshot are left out. sql/README.md explains the verdicts.
 create or replace function worth(of_batch text default null, of_profile text default null)
 returns table (verdict text, since date, n_texts bigint, n_fixed bigint, n_refined bigint,
-	n_better bigint, n_for_person bigint, extra_micro_usd float8, break_even_micro_usd float8,
+	n_better bigint, n_for_person bigint, extra_usd float8, break_even_usd float8,
 	n_more bigint) language sql stable set search_path = draftmill set jit = off as $$
 	with period as (
 		select case when of_batch is null and min(day) <= max(day) - 28
@@ -233,8 +233,8 @@ returns table (verdict text, since date, n_texts bigint, n_fixed bigint, n_refin
 			else 'no_gain' end as verdict
 		from tested)
 	select verdict, since, n_texts, n_fixed, n_refined, n_better, n_for_person,
-		extra / nullif(n_texts, 0),
-		extra / case verdict when 'fixes' then n_fixed when 'better' then n_better end,
+		extra / 1e6 / nullif(n_texts, 0),
+		extra / 1e6 / case verdict when 'fixes' then n_fixed when 'better' then n_better end,
 		case verdict when 'too_few' then n_needed - n_texts end
 	from decided, period
 $$;
@@ -260,7 +260,7 @@ begin
 		'n_for_person', coalesce(sum(n) filter (where kind = 'escalated'), 0) - (
 			select coalesce(sum(n), 0) from sums('case', of_batch, of_profile)
 			where kind = 'replaced'),
-		'cost_micro_usd', (select coalesce(sum(total), 0)
+		'cost_usd', (select trim_scale(coalesce(sum(total), 0) / 1e6)
 			from sums('usage', of_batch, of_profile)
 			where kind = 'cost'))
 	from sums('end', of_batch, of_profile) where not is_withdrawn(item));
@@ -276,7 +276,7 @@ returns table (profile text, arm text, profile_sha bytea,
 	n_failed bigint, delivered_permille int, delivered_low int, delivered_high int,
 	n_drafted bigint, n_red_before bigint, n_red_after bigint, red_after_permille int,
 	red_after_low int, red_after_high int, tokens_in bigint, tokens_out bigint,
-	cost_micro_usd bigint, cost_micro_usd_per_job bigint, p95_ms bigint)
+	cost_usd numeric, cost_usd_per_job numeric, p95_ms bigint)
 language sql stable set search_path = draftmill set jit = off as $$
 	with bins as (
 		select profile, arm, profile_sha, measure, kind, item, sum(n) as n,
@@ -312,7 +312,8 @@ language sql stable set search_path = draftmill set jit = off as $$
 	select profile, arm, profile_sha, n_ended + n_open, n_open, n_passed, n_direct, n_escalated,
 		n_failed, 1000 * (n_passed + n_direct) / nullif(n_ended, 0), d.low, d.high,
 		n_drafted, n_red_before, n_red_after, 1000 * n_red_after / nullif(n_drafted, 0),
-		r.low, r.high, tokens_in, tokens_out, cost, cost / nullif(n_ended, 0), p95_ms
+		r.low, r.high, tokens_in, tokens_out, trim_scale(cost / 1e6),
+		round(cost / 1e6 / nullif(n_ended, 0), 6), p95_ms
 	from counted, share_interval(n_passed + n_direct, n_ended) d,
 		share_interval(n_red_after, n_drafted) r
 $$;

@@ -143,9 +143,31 @@ bool str_to_scaled(struct str s, int64_t scale, int64_t *out)
 	return true;
 }
 
+enum { DOLLAR = 1000000, CENT = 10000 }; /* in micro-USD */
+
 bool usd_read(struct str text, int64_t *micro_usd)
 {
-	enum { MICRO = 1000000 };
+	return str_to_scaled(text, DOLLAR, micro_usd);
+}
 
-	return str_to_scaled(text, MICRO, micro_usd);
+struct usd_text usd_format(int64_t micro_usd)
+{
+	struct usd_text usd;
+	struct buf out = BUF(sizeof(usd.text));
+	const uint64_t exact = micro_usd < 0 ? -(uint64_t)micro_usd : (uint64_t)micro_usd;
+	uint64_t step = CENT;
+
+	while (step > 1 && exact < 10 * step)
+		step /= 10;
+
+	const uint64_t rounded = (exact + step / 2) / step * step;
+
+	buf_puts(&out, micro_usd < 0 ? "-$" : "$");
+	buf_number(&out, (int64_t)(rounded / DOLLAR));
+	buf_printf(&out, ".%02d", (int)(rounded % DOLLAR / CENT));
+	for (uint64_t rest = rounded % CENT; rest; rest = rest * 10 % CENT)
+		buf_printf(&out, "%d", (int)(rest * 10 / CENT));
+	memcpy(usd.text, out.p, out.n + 1);
+	buf_release(&out);
+	return usd;
 }

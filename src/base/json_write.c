@@ -99,6 +99,12 @@ void json_put_int(struct json_out *o, const char *key, int64_t value)
 	buf_printf(o->buf, "%" PRId64, value);
 }
 
+void json_put_usd(struct json_out *o, const char *key, int64_t micro_usd)
+{
+	json_put_raw(o, key, str_c(micro_usd < 0 ? "-" : ""));
+	buf_decimal(o->buf, micro_usd < 0 ? -micro_usd : micro_usd, 1000000);
+}
+
 void json_put_bool(struct json_out *o, const char *key, bool value)
 {
 	json_put_raw(o, key, value ? STR_OF("true") : STR_OF("false"));

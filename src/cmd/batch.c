@@ -13,14 +13,13 @@
 #include <stdlib.h>
 #include <unistd.h>
 
-enum { MICRO_USD_A_USD = 1000000, MICRO_USD_A_CENT = 10000 };
-
 /* $1 is a batch, or null for all. The newest comes last, next to the prompt. `who` and `since`
  * belong to the last change of state, because a new budget need not be one. */
 static const char list_sql[] =
 	"select coalesce(json_agg(b order by began_at, batch), '[]') from ("
 	" select batch, state, why, detail as commonest_reason, n_jobs, n_done, n_for_person,"
-	"  spent as spent_micro_usd, budget as budget_micro_usd, began_at, c.who, c.since"
+	"  trim_scale(spent / 1e6) as spent_usd, trim_scale(budget / 1e6) as budget_usd,"
+	"  began_at, c.who, c.since"
 	" from draftmill.v_batch left join ("
 	"  select distinct on (batch) batch, who, at::timestamptz(0) as since from ("
 	"   select *, lag(state || coalesce(why, '')) over (partition by batch order by change_no)"
@@ -30,16 +29,6 @@ static const char list_sql[] =
 	" where $1::text is null or batch = $1) b";
 
 static const char change_sql[] = "select draftmill.change_batch($1, $2, $3, $4)";
-
-static void put_usd(struct terminal *term, int64_t micro_usd)
-{
-	const int decimals = micro_usd > 0 && micro_usd < MICRO_USD_A_CENT ? 4 : 2;
-
-	if (micro_usd == ROW_NULL)
-		terminal_printf(term, " %10s", "-");
-	else
-		terminal_printf(term, " %10.*f", decimals, (double)micro_usd / MICRO_USD_A_USD);
-}
 
 /* The name comes last, because it may have any width. */
 static void put_row(struct terminal *term, const struct json *batch)
@@ -56,9 +45,7 @@ static void put_row(struct terminal *term, const struct json *batch)
 				100.0 * (double)ask_number(batch, "n_for_person") / (double)n_done);
 	else
 		terminal_printf(term, " %13s", "-");
-	put_usd(term, ask_number(batch, "spent_micro_usd"));
-	put_usd(term, ask_number(batch, "budget_micro_usd"));
-	terminal_fill(term, batch, "  {batch}\n");
+	terminal_fill(term, batch, " {spent_usd$:10} {budget_usd$:10}  {batch}\n");
 }
 
 static void put_why_paused(struct terminal *term, const struct json *batch)
@@ -71,7 +58,7 @@ static void put_why_paused(struct terminal *term, const struct json *batch)
 	} else if (str_is(why, "budget")) {
 		terminal_fill(term, batch,
 			      "\n*{batch}* has reached its budget. To go on, raise it:\n"
-			      "  draftmill batch budget '{batch}' USD\n");
+			      "  draftmill batch budget '{batch}' DOLLARS\n");
 	} else {
 		terminal_fill(
 			term, batch,
@@ -95,7 +82,7 @@ static void put_text(const struct json *list, struct terminal *term)
 		return;
 	}
 	terminal_fill(term, list,
-		      "*state         done     jobs  for a person  spent USD     budget  batch*\n");
+		      "*state         done     jobs  for a person      spent     budget  batch*\n");
 	for (size_t i = 0; i < json_size(list); i++)
 		put_row(term, json_item(list, i));
 	for (size_t i = 0; i < json_size(list); i++)
@@ -201,11 +188,11 @@ static const struct option options[] = {
 
 const struct command batch_command = {
 	.name = "batch",
-	.usage = "[--json] [pause|resume|cancel NAME | budget NAME USD]",
+	.usage = "[--json] [pause|resume|cancel NAME | budget NAME DOLLARS]",
 	.summary = "Lists batches; pauses, resumes or cancels one; sets a budget",
 	.option = options,
 	.operands_max = 3,
-	.operands = "give pause NAME, resume NAME, cancel NAME or budget NAME USD, or nothing",
+	.operands = "give pause NAME, resume NAME, cancel NAME or budget NAME DOLLARS, or nothing",
 	.run = run,
 	.notes = "A change holds for all workers within 2 seconds. A pause loses nothing. A\n"
 		 "cancel cannot be undone, but texts that are finished may still be sent.",

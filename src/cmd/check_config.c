@@ -4,6 +4,7 @@
  */
 #include "cmd/shared/command.h"
 
+#include "base/decimal.h"
 #include "base/os/clock.h"
 #include "cmd/check_config/check_config.h"
 #include "db/pg/pg.h"
@@ -16,7 +17,7 @@
 
 /* It prints the price of a call of this size, so that a mistyped price stands out. */
 enum { REFERENCE_IN_TOKENS = 1000, REFERENCE_OUT_TOKENS = 200 };
-enum { MICRO_USD_A_USD = 1000000, REPORT_BYTES_MAX = 1 << 20 };
+enum { REPORT_BYTES_MAX = 1 << 20 };
 
 struct report {
 	bool offline, as_json;
@@ -78,14 +79,12 @@ static void put_prices(struct report *report, const struct settings *settings)
 		json_open(&report->json, NULL, '{');
 		json_put_str(&report->json, "name", m->name);
 		json_put_str(&report->json, "id", m->id);
-		json_put_int(&report->json, "reference_call_micro_usd", cost);
+		json_put_usd(&report->json, "reference_call_usd", cost);
 		json_close(&report->json, '}');
 		if (!report->as_json)
-			printf("%.*s (%.*s): a call with %d tokens in and %d out costs %" PRId64
-			       ".%06" PRId64 " USD\n",
+			printf("%.*s (%.*s): a call with %d tokens in and %d out costs %s\n",
 			       STR_ARG(m->name), STR_ARG(m->id), REFERENCE_IN_TOKENS,
-			       REFERENCE_OUT_TOKENS, cost / MICRO_USD_A_USD,
-			       cost % MICRO_USD_A_USD);
+			       REFERENCE_OUT_TOKENS, usd_format(cost).text);
 	}
 	json_close(&report->json, ']');
 }
@@ -118,10 +117,10 @@ static int run(const struct command *self, const struct command_line *line)
 
 	put_prices(&report, &settings);
 	json_put_int(&report.json, "n_probes", report.probes.n_probes);
-	json_put_int(&report.json, "probes_micro_usd", report.probes.micro_usd);
+	json_put_usd(&report.json, "probes_usd", report.probes.micro_usd);
 	if (report.probes.n_probes && !report.as_json)
-		printf("probes: %d sent, for %" PRId64 " micro-USD\n", report.probes.n_probes,
-		       report.probes.micro_usd);
+		printf("probes: %d sent, for %s\n", report.probes.n_probes,
+		       usd_format(report.probes.micro_usd).text);
 	json_put_bool(&report.json, "connections_tried", !report.offline);
 	json_put_str(&report.json, "file", str_c(settings.path));
 	json_close(&report.json, '}');

@@ -91,9 +91,10 @@ static const char summary_sql[] = WITH_SAMPLE
 	"  count(*) filter (where result = 'flawed') as n_flawed,"
 	"  json_agg(id order by id) filter (where result = 'flawed') as flawed"
 	"  from judged group by kind),"
-	" pairs as (select kind, n, n_win, n_tie, n_loss, w.*, cost_micro_usd,"
-	"  case when n_win > n_loss then round(cost_micro_usd / (n_win - n_loss)) end"
-	"   as micro_usd_a_gain,"
+	" pairs as (select kind, n, n_win, n_tie, n_loss, w.*,"
+	"  trim_scale(cost_micro_usd / 1e6) as cost_usd,"
+	"  case when n_win > n_loss then round(cost_micro_usd / 1e6 / (n_win - n_loss), 6) end"
+	"   as cost_usd_per_gain,"
 	"  (draftmill.share_interval(n_win, n)).high as wins_at_most"
 	"  from counted, draftmill.win_rate(n_win, n_tie, n_loss) w),"
 	" passed as (select n, n_flawed, flawed, round(1000.0 * n_flawed / n) as rate, i.*,"
@@ -107,7 +108,7 @@ static const char summary_sql[] = WITH_SAMPLE
 	"  'last_round', (select to_json(pairs) from pairs where kind = 'last_round'),"
 	"  'passed', (select to_json(passed) from passed),"
 	"  'n_wanted', (select count(*) from wanted), 'n_missing', (select count(*) from missing),"
-	"  'cost_micro_usd', (select coalesce(sum(cost_micro_usd), 0) from asked))";
+	"  'cost_usd', (select trim_scale(coalesce(sum(cost_micro_usd), 0) / 1e6) from asked))";
 
 static const char *digits(struct arena *a, int64_t n)
 {
@@ -369,15 +370,14 @@ static void put_pairs(struct terminal *term, const struct json *pairs, const cha
 			      "  win rate without ties: {rate/1} % ({low/1} to {high/1} %)\n");
 	if (n_more == 0 && ask_number(pairs, "n_win") > ask_number(pairs, "n_loss"))
 		terminal_fill(term, pairs,
-			      "  Yes. Each better text cost {micro_usd_a_gain/6} USD, "
+			      "  Yes. Each better text cost {cost_usd_per_gain$}, "
 			      "net of the worse ones.\n");
 	else if (n_more == 0)
-		terminal_fill(term, pairs,
-			      "  No. These texts got worse, for {cost_micro_usd/6} USD.\n");
+		terminal_fill(term, pairs, "  No. These texts got worse, for {cost_usd$}.\n");
 	else if (ask_number(pairs, "wins_at_most") < SELDOM_PERMILLE)
 		terminal_fill(term, pairs,
 			      "  No. At most {wins_at_most/1} % get better; "
-			      "these cost {cost_micro_usd/6} USD.\n");
+			      "these cost {cost_usd$}.\n");
 	else if (n_more == ROW_NULL)
 		terminal_printf(term, "  Not shown: neither side leads.\n");
 	else
@@ -414,8 +414,7 @@ static void put_verdicts(const struct json *summary, struct terminal *term)
 	put_pairs(term, json_get(summary, "last_round"),
 		  "*Was the last round worth its money, where every round was used?*\n");
 	put_passed(term, json_get(summary, "passed"));
-	terminal_fill(term, summary,
-		      "[Judged by {model}. ]This sample has cost {cost_micro_usd/6} USD.\n");
+	terminal_fill(term, summary, "[Judged by {model}. ]This sample has cost {cost_usd$}.\n");
 	if (ask_number(summary, "n_missing") > 0)
 		terminal_fill(term, summary, "It lacks {n_missing} of {n_wanted#verdict}.\n");
 }
@@ -450,7 +449,7 @@ static const char *read_options(const struct command_line *line, struct judge *j
 	if (passed && !str_to_int(str_c(passed), 1, SAMPLE_MAX, &judge->n_passed))
 		return "--passed: give a number from 1 to 100000";
 	if (budget && !usd_read(str_c(budget), &judge->budget_micro_usd))
-		return "--budget: give an amount in USD, such as 2.50";
+		return "--budget: give an amount in dollars, such as 2.50";
 	return NULL;
 }
 
@@ -520,7 +519,7 @@ static const struct option options[] = {
 	{"batch", "BATCH", "draw from this batch (default: the last 8 days)"},
 	{"sample", "N", "pairs of drafts for each comparison (default: 100)"},
 	{"passed", "N", "show N passed texts to a stricter critic"},
-	{"budget", "USD", "the most that the sample may cost (default: 5)"},
+	{"budget", "DOLLARS", "the most that the sample may cost (default: 5)"},
 	{"json", NULL, "print the answer as JSON"},
 	{.name = NULL},
 };

@@ -178,11 +178,11 @@ static void put_forecast(struct json_out *o, const struct forecast *forecast)
 {
 	json_open(o, "forecast", '{');
 	json_put_int(o, "jobs", forecast->n_jobs);
-	json_put_int(o, "most_micro_usd", forecast->most_micro_usd);
+	json_put_usd(o, "most_usd", forecast->most_micro_usd);
 	if (forecast->n_seen)
-		json_put_int(o, "probable_micro_usd", forecast->probable_micro_usd);
+		json_put_usd(o, "probable_usd", forecast->probable_micro_usd);
 	if (forecast->budget_micro_usd != ROW_NULL)
-		json_put_int(o, "budget_micro_usd", forecast->budget_micro_usd);
+		json_put_usd(o, "budget_usd", forecast->budget_micro_usd);
 	json_close(o, '}');
 }
 
@@ -308,7 +308,7 @@ static int run(const struct command *self, const struct command_line *line)
 static const struct option options[] = {
 	{"profile", "PROFILE", "the profile for jobs that name none"},
 	{"batch", "BATCH", "the batch of all jobs; it overrides a row's own"},
-	{"budget", "USD", "pause the batch before it costs more than this"},
+	{"budget", "DOLLARS", "pause the batch before it costs more than this"},
 	{"dry-run", NULL, "say what the new jobs would cost, and send nothing"},
 	{"wait", NULL, "wait until all jobs have ended or are paused"},
 	{"timeout", "SECONDS", "stop waiting after this time, with exit status 75"},

@@ -7,6 +7,7 @@
  */
 #include "cmd/shared/command.h"
 
+#include "base/decimal.h"
 #include "cmd/shared/export.h"
 #include "cmd/shared/jobfile.h"
 #include "config/job_line.h"
@@ -115,7 +116,7 @@ static void print_reply(struct terminal *term, const struct step_row *s)
 	if (s->tokens_in != ROW_NULL && s->tokens_out != ROW_NULL)
 		terminal_printf(term, ", %lld tokens in, %lld out", (long long)s->tokens_in,
 				(long long)s->tokens_out);
-	terminal_printf(term, ", %lld micro-USD, %lld ms\n", (long long)s->cost_micro_usd,
+	terminal_printf(term, ", %s, %lld ms\n", usd_format(s->cost_micro_usd).text,
 			(long long)s->latency_ms);
 }
 
@@ -127,8 +128,8 @@ static void print_end(struct terminal *term, const struct outcome_row *o, const 
 	terminal_count(term, o->n_calls, "call");
 	terminal_printf(term, ", ");
 	terminal_count(term, o->tokens_in, "token");
-	terminal_printf(term, " in, %lld out, %lld micro-USD, %lld ms with the models\n\n",
-			(long long)o->tokens_out, (long long)o->cost_micro_usd,
+	terminal_printf(term, " in, %lld out, %s, %lld ms with the models\n\n",
+			(long long)o->tokens_out, usd_format(o->cost_micro_usd).text,
 			(long long)o->active_ms);
 	if (o->draft_no == ROW_NULL)
 		return;

@@ -4,6 +4,7 @@
  */
 #include "db/panels.h"
 
+#include "base/decimal.h"
 #include "db/ask.h"
 
 #include <math.h>
@@ -11,7 +12,7 @@
 #include <time.h>
 
 enum { SENTENCE_BYTES_MAX = 4000, DAY_SECONDS = 86400, WEEK_DAYS = 7 };
-enum { SECOND_MS = 1000, CENT_MICRO_USD = 10000, USD_MICRO_USD = 1000000 };
+enum { SECOND_MS = 1000 };
 
 static const struct layout {
 	const char *member, *heading;
@@ -39,8 +40,8 @@ static const struct layout {
 			  {"fixing", PANEL_MS, "p95_ms", "refiner"}}},
 	[PANEL_COST] = {"cost",
 			"What a text costs",
-			{{"in all", PANEL_MICRO_USD, "job_micro_usd", NULL},
-			 {"first draft", PANEL_MICRO_USD, "one_shot_micro_usd", NULL},
+			{{"in all", PANEL_USD, "job_usd", NULL},
+			 {"first draft", PANEL_USD, "one_shot_usd", NULL},
 			 {"texts", PANEL_COUNT, "n_jobs", NULL}}},
 };
 
@@ -100,13 +101,8 @@ const char *panel_value(const struct wording *w, enum panel_unit unit, double va
 
 		return amount(w, seconds, seconds < 10 ? 2 : 1, translate(w, "s"));
 	}
-	case PANEL_MICRO_USD: {
-		const double cents = value / CENT_MICRO_USD;
-
-		if (value >= USD_MICRO_USD)
-			return amount(w, value / USD_MICRO_USD, 2, translate(w, "USD"));
-		return amount(w, cents, cents > 0 && cents < 0.1 ? 3 : 2, translate(w, "¢"));
-	}
+	case PANEL_USD:
+		return arena_printf(w->a, "%s", usd_format(llround(value * 1e6)).text).p;
 	default:
 		buf_number(&digits, llround(fmax(value, 0)));
 		return arena_take(w->a, &digits).p;
@@ -132,7 +128,7 @@ static const char *percent(const struct wording *w, const struct json *row, cons
 
 static const char *money(const struct wording *w, const struct json *row, const char *member)
 {
-	return panel_value(w, PANEL_MICRO_USD, number(row, member));
+	return panel_value(w, PANEL_USD, number(row, member));
 }
 
 /* Days since 1970; 0 if the member is no date. */
@@ -308,8 +304,8 @@ static const char *sentence(const struct wording *w, enum panel_kind kind, const
 		break;
 	default:
 		fact = phrase(w, "{0}, against {1} for the first draft alone.",
-			      money(w, now, "job_micro_usd"), money(w, now, "one_shot_micro_usd"));
-		was = money(w, before, "job_micro_usd");
+			      money(w, now, "job_usd"), money(w, now, "one_shot_usd"));
+		was = money(w, before, "job_usd");
 	}
 	return then(w, fact, comparison(w, now, before, was));
 }
@@ -380,7 +376,7 @@ static const char *worth_conclusion(const struct wording *w, const struct json *
 	if (str_is(verdict, "no_gain"))
 		return translate(w, "no gain is proven, so consider mode: oneshot");
 	return phrase(w, "people's time aside, it pays if a bad text costs you more than {0}",
-		      money(w, worth, "break_even_micro_usd"));
+		      money(w, worth, "break_even_usd"));
 }
 
 const char *panels_worth(const struct wording *w, const struct json *figures)
@@ -394,13 +390,13 @@ const char *panels_worth(const struct wording *w, const struct json *figures)
 	return phrase(w, "{0} {1}, for {2} more a text than one shot, and {3} took a person: {4}.",
 		      since ? phrase(w, "Since {0} the loop", day_name(w, since))
 			    : translate(w, "The loop"),
-		      worth_gain(w, worth), money(w, worth, "extra_micro_usd"),
+		      worth_gain(w, worth), money(w, worth, "extra_usd"),
 		      count(w, worth, "n_for_person"), worth_conclusion(w, worth));
 }
 
 const char *panels_totals(const struct wording *w, const struct json *figures)
 {
 	return phrase(w, "In all, {0} texts cost {1}, and {2} of them took a person.",
-		      count(w, figures, "n_ended"), money(w, figures, "cost_micro_usd"),
+		      count(w, figures, "n_ended"), money(w, figures, "cost_usd"),
 		      count(w, figures, "n_for_person"));
 }

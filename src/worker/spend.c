@@ -211,8 +211,8 @@ bool spend_start(struct spend *spend, struct reservation *c)
 void spend_settle(struct reservation *c, int64_t micro_usd)
 {
 	if (c->n_slice && micro_usd > c->micro_usd)
-		log_warn("cost_over_bound", L_INT("cost_micro_usd", micro_usd),
-			 L_INT("bound_micro_usd", c->micro_usd),
+		log_warn("cost_over_bound", L_USD("cost_usd", micro_usd),
+			 L_USD("bound_usd", c->micro_usd),
 			 L_STR("fix", "check the model's id, max_tokens_field and tokens_per_kb"));
 	for (int i = 0; i < c->n_slice; i++) {
 		struct slice *s = c->slice[i];
@@ -366,8 +366,9 @@ static void add_rows(void *owner)
 static void set_reached(struct spend *spend, struct slice *s, bool is_reached)
 {
 	const char *cap = s->batch.p ? "budget" : "spend.day_usd";
-	const char *fix = s->batch.p ? "the batch pauses; raise it: draftmill batch budget NAME USD"
-				     : "jobs wait until 00:00 UTC, or raise it at all workers";
+	const char *fix =
+		s->batch.p ? "the batch pauses; raise it: draftmill batch budget NAME DOLLARS"
+			   : "jobs wait until 00:00 UTC, or raise it at all workers";
 
 	if (is_reached == s->is_reached)
 		return;
@@ -376,9 +377,8 @@ static void set_reached(struct spend *spend, struct slice *s, bool is_reached)
 		    s->batch.p ? CAP_BATCH : CAP_DAY);
 	if (is_reached)
 		log_warn("cap_reached", L_STR("cap", cap), L_STRN("batch", s->batch),
-			 L_INT("cap_micro_usd", s->draw.cap),
-			 L_INT("unspent_micro_usd", s->draw.unspent),
-			 L_INT("next_call_micro_usd", s->refused), L_STR("fix", fix));
+			 L_USD("cap_usd", s->draw.cap), L_USD("unspent_usd", s->draw.unspent),
+			 L_USD("next_call_usd", s->refused), L_STR("fix", fix));
 	else
 		log_info("cap_lifted", L_STR("cap", cap), L_STRN("batch", s->batch));
 }

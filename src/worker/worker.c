@@ -182,7 +182,7 @@ static void ended(void *owner, const struct step_rows *last)
 	fleet_note_end(w->fleet, o->job_no);
 	log_info("job_ended", L_INT("job_no", o->job_no), L_STRN("outcome", o->outcome),
 		 L_STRN("stop_reason", o->stop_reason), L_INT("n_calls", o->n_calls),
-		 L_INT("cost_micro_usd", o->cost_micro_usd));
+		 L_USD("cost_usd", o->cost_micro_usd));
 }
 
 static void stepped(void *owner, const struct step_rows *rows, const struct loop_output *out,

@@ -66,7 +66,7 @@ def test_a_text_goes_back_twice_and_is_sent_once(stack):
                      "FROM draftmill.outcome) FROM draftmill.v_batch") == [(1, 1, True)]
     told = json.loads(stack.draftmill("report", "--json").stdout)
     assert (told["n_jobs"], told["n_sendable"], told["panels"]["n_for_person"]) == (1, 1, 1)
-    assert [(told["panels"]["cost"][0]["job_micro_usd"],)] == stack.sql(
+    assert [(round(told["panels"]["cost"][0]["job_usd"] * 1e6),)] == stack.sql(
         "SELECT sum(cost_micro_usd) FROM draftmill.outcome")
     again = stack.draftmill("submit", "--profile", "customer-letter", "--wait", "-", input=row)
     assert "texts that may be sent: 1" in again.stdout

@@ -180,7 +180,7 @@ def test_more_money_lifts_only_a_pause_for_money(stack):
         stack.sql("SELECT draftmill.pause_batch('money', %s)", [why])
         operator(stack, "batch", "budget", "money", usd)
         assert listed(stack, "money")["state"] == state
-    assert listed(stack, "money")["budget_micro_usd"] == 3_000_000
+    assert listed(stack, "money")["budget_usd"] == 3
 
 
 @pytest.mark.parametrize("line", ["batch pause", "batch stop a", "batch budget a lots", "rerun",

@@ -90,7 +90,7 @@ def test_probes_show_a_wrong_key_once_for_each_model_but_not_offline(stack):
     assert len(found) == stack.model.stats()["requests"] == 2
     assert all("Incorrect API key provided; check providers.openai.key" in line for line in found)
     report = json.loads(stack.draftmill("check", "config", "--json").stdout)
-    assert report["n_probes"] == stack.model.stats()["probes"] and report["probes_micro_usd"] > 0
+    assert report["n_probes"] == stack.model.stats()["probes"] and report["probes_usd"] > 0
 
 
 def test_try_needs_only_the_keys_of_its_own_models(stack, tmp_path):
@@ -157,7 +157,7 @@ def test_topics_that_are_there_are_left_alone(stack):
 def test_the_price_of_a_call_is_told(stack):
     out = stack.draftmill("check", "config", "--offline", *CONFIG).stdout
     # 1,000 x 2.00 + 200 x 10.00 USD per million tokens
-    assert "drafting (gpt-6.2-sol): a call with 1000 tokens in and 200 out costs 0.004000 USD" in out
+    assert "drafting (gpt-6.2-sol): a call with 1000 tokens in and 200 out costs $0.004\n" in out
 
 
 @pytest.mark.parametrize("words, status, said", [

@@ -155,9 +155,9 @@ def spoil(config, name, old, new):
 def test_the_shipped_configuration_is_sound(run):
     told = run("check config").stdout
     # The reference call has 1,000 tokens in at 2 USD a million, and 200 out at 10.
-    assert "0 problems" in told and "0.004000 USD" in told
+    assert "0 problems" in told and "costs $0.004\n" in told
     parsed = json.loads(run("check config", "--json").stdout)
-    assert parsed["problems"] == [] and {model["name"]: model["reference_call_micro_usd"] for model in parsed["models"]}["drafting"] == 4000
+    assert parsed["problems"] == [] and {model["name"]: model["reference_call_usd"] for model in parsed["models"]}["drafting"] == 0.004
 
 
 def test_a_models_sunset_is_warned_of_and_then_refused(alone, config):
@@ -226,7 +226,7 @@ def test_prices_are_for_a_million_tokens(alone, config):
     check = ["check", "config", "--offline", "--config", str(config / "draftmill.yaml")]
     spoil(config, "draftmill.yaml", "in_usd_per_mtok: 2.00", "in_usd_per_mtok: 3.00")
     spoil(config, "draftmill.yaml", "out_usd_per_mtok: 10.00", "out_usd_per_mtok: 15.00")
-    assert "a call with 1000 tokens in and 200 out costs 0.006000 USD" in alone.draftmill(*check).stdout
+    assert "a call with 1000 tokens in and 200 out costs $0.006\n" in alone.draftmill(*check).stdout
     spoil(config, "draftmill.yaml", "in_usd_per_mtok: 3.00", "in_usd_per_mtok: 0.000003")
     spoil(config, "draftmill.yaml", "out_usd_per_mtok: 15.00", "out_usd_per_mtok: 0.000015")
     done = alone.draftmill(*check, check=False)
@@ -412,7 +412,7 @@ def test_try_prints_no_count_that_was_not_told(only_model):
         done = only_model.draftmill("try", *PROFILE, "--providers.openai.base_url", f"http://127.0.0.1:{server.server_port}", "-",
                                     input=json.dumps(bare("t-5")), check=False)
         server.shutdown()
-    assert re.search(r"call 0: complete, \d+ micro-USD", done.stdout)
+    assert re.search(r"call 0: complete, \$0\.\d+", done.stdout)
 
 
 def test_try_of_a_csv_is_a_pilot_of_its_first_rows(only_model, tmp_path):

@@ -188,7 +188,7 @@ def test_the_columns_are_told(stack, lenient):
     columns, cost = done.stderr.splitlines()
     assert columns == ("stdin: of the job: id; variables: langauge; did you mean the job's own? "
                        '--map language="langauge"')
-    assert cost.startswith("cost: at most 0.40 USD for 1 new job")
+    assert cost.startswith("cost: at most $0.40 for 1 new job")
 
 
 @pytest.mark.parametrize("words, said", [

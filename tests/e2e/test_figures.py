@@ -29,6 +29,13 @@ def rows(stack, query, *parameters):
     return [row for row, in found]
 
 
+def dollars(amount):
+    """Formats an amount under $0.10, which is shown with two significant digits."""
+    micro_usd = int(amount * 1e6 + 0.5)
+    step = 10 ** (len(str(micro_usd)) - 2)
+    return f"${(micro_usd + step // 2) // step * step / 1e6:g}"
+
+
 def report(stack, *words):
     return json.loads(stack.draftmill("report", "--json", *words).stdout)
 
@@ -80,8 +87,9 @@ def test_the_views_agree_with_the_tables(stack, batch, profile):
         verdicts = collections.Counter(job["verdicts"] for job in own)
         assert [wins["n_win"], wins["n_tie"], wins["n_loss"]] == [
             verdicts["second first"], verdicts["first first"], verdicts["first second"]]
-        assert cost["job_micro_usd"] == mean(job["cost_micro_usd"] for job in own)
-        assert cost["one_shot_micro_usd"] == mean(job["steps"][0]["cost_micro_usd"] for job in own)
+        assert cost["job_usd"] == mean(job["cost_micro_usd"] / 1e6 for job in own)
+        assert cost["one_shot_usd"] == mean(
+            job["steps"][0]["cost_micro_usd"] / 1e6 for job in own)
         stages = collections.defaultdict(list, job=[job["active_ms"] for job in own])
         for step in (step for job in own for step in job["steps"]):
             stages[step["role"]].append(step["latency_ms"])
@@ -111,8 +119,7 @@ def cells_of_views(stack):
           str(r["n_win"]), str(r["n_tie"]), str(r["n_loss"])] for r in wins],
         [[f"{p95[week, stage]:.{2 if p95[week, stage] < 10 else 1}f} s"
           for stage in ("job", "generator", "critic", "refiner")] for week in weeks],
-        [[f"{r['job_micro_usd'] / 1e4:.2f} ¢", f"{r['one_shot_micro_usd'] / 1e4:.2f} ¢",
-          str(r["n_jobs"])] for r in cost]]
+        [[dollars(r["job_usd"]), dollars(r["one_shot_usd"]), str(r["n_jobs"])] for r in cost]]
 
 
 def test_the_report_shows_the_views_cell_by_cell(stack):
@@ -137,7 +144,7 @@ def test_the_desk_shows_the_views_cell_by_cell_and_obeys_its_filter(stack):
         assert "There are no figures yet." in nothing and "<b>" not in nothing
         japanese = desk.person("aki", "ja").get("/figures").html
         shown = re.sub("<.*?>", "", japanese[japanese.index('<div class="panels">'):])
-        assert "秒" in shown and "セント" in shown and not re.search("[a-z]", shown)
+        assert "秒" in shown and "$0.0" in shown and not re.search("[a-z]", shown)
 
 
 def test_every_sentence_of_the_panels_has_its_japanese():
@@ -236,19 +243,19 @@ def test_the_closing_sentence_follows_from_the_tables(stack):
     (fixed, refined, people, extra), = stack.sql("""
         select sum(first_n_failed - last_n_failed), sum(draft_no),
             sum((outcome = 'escalated')::int),
-            sum(o.cost_micro_usd - s.cost_micro_usd)::float8 / 1e4
+            sum(o.cost_micro_usd - s.cost_micro_usd)::float8 / 1e6
         from draftmill.v_violation join draftmill.outcome o using (job_no)
         join draftmill.step s using (job_no) where batch = 'worth' and step_no = 1""")
     plant(stack, 50, batch="worth", mode="oneshot")
-    price = (f"for {extra / 400:.2f} ¢ more a text than one shot, and {people} took a person: "
+    price = (f"for {dollars(extra / 400)} more a text than one shot, and {people} took a person: "
              "people's time aside, it pays if a bad text costs you more than")
     assert sentences(stack, "worth").endswith(
-        f"The loop took the red checks out of {fixed} of 400 texts, {price} {extra / fixed:.2f} ¢.")
+        f"The loop took the red checks out of {fixed} of 400 texts, {price} {dollars(extra / fixed)}.")
     judge(stack, first, wins=70, ties=20, losses=10)
     better = round(0.6 * refined)
     assert sentences(stack, "worth").endswith(
         f"{fixed} of 400 texts and made about {better} better in the judge's eyes, "
-        f"{price} {extra / better:.2f} ¢.")
+        f"{price} {dollars(extra / better)}.")
 
 
 @pytest.mark.parametrize("batch, n, changes, pairs, end", [
@@ -296,7 +303,7 @@ def test_cancelled_jobs_add_their_money_but_say_nothing_about_the_loop(stack):
     def figures():
         panels = report(stack, "--batch", "cancel")["panels"]
         panels["times"] = [row for row in panels["times"] if row["stage"] == "job"]
-        return panels.pop("cost_micro_usd"), panels
+        return panels.pop("cost_usd"), panels
 
     plant(stack, 100, batch="cancel")
     spent, expected = figures()
@@ -372,6 +379,6 @@ def test_one_key_turns_the_loop_off_and_leaves_results_desk_and_trail():
         told = report(own)
         assert [end["stop_reason"] for end in told["outcomes"]] == ["oneshot", "checks_failed"]
         cost, = told["panels"]["cost"]
-        assert cost["job_micro_usd"] == cost["one_shot_micro_usd"] > 0
+        assert cost["job_usd"] == cost["one_shot_usd"] > 0
         ana = WebUI(own).person("ana")
         assert ana.get("/").job_no and "of 2 texts needed no person" in ana.get("/figures").text

@@ -107,11 +107,11 @@ def test_both_orders_are_bought_once_and_without_scores(stack, server):
     assert results(summary["loop"]) == results(summary["last_round"]) == (N, 0, 0)
     assert "100.0 % (72.2 to 100.0 %)\n  Yes." in judge(stack, "wins")
     assert len(server.asked) == 2 * N
-    assert summary["cost_micro_usd"] == 2 * N * MICRO_USD_A_CALL
+    assert summary["cost_usd"] == 2 * N * MICRO_USD_A_CALL / 1e6
     assert not re.search("score|severity|verdict", json.dumps(server.asked))
     (last_rounds,), = stack.sql("SELECT sum(cost_micro_usd) FROM draftmill.v_call WHERE batch = 'wins' AND call_no >= 2")
-    assert summary["last_round"]["cost_micro_usd"] == last_rounds
-    assert [(summary["loop"]["cost_micro_usd"],)] == stack.sql(
+    assert summary["last_round"]["cost_usd"] == last_rounds / 1e6
+    assert [(round(summary["loop"]["cost_usd"] * 1e6),)] == stack.sql(
         "SELECT sum(cost_micro_usd) FROM draftmill.step JOIN draftmill.job USING (job_no) "
         "WHERE id LIKE 'wins-%' AND role <> 'generator'")
 
@@ -143,7 +143,7 @@ def test_a_killed_judge_buys_only_the_lost_requests_again(stack, server):
                                      "AND objid = 'draftmill.judgement'::regclass"), what="its lock to go")
     summary = judge(stack, "kill", "--json")
     assert results(summary["loop"]) == (N, 0, 0) and len(server.asked) == 2 * N + 4
-    assert summary["cost_micro_usd"] > len(server.asked) * MICRO_USD_A_CALL
+    assert round(summary["cost_usd"] * 1e6) > len(server.asked) * MICRO_USD_A_CALL
 
 
 def test_the_budget_holds_over_several_runs(stack, server):

@@ -47,8 +47,8 @@ def test_a_dry_run_says_the_most_and_changes_nothing(stack):
     jobs = jobs_of("dry", 10) + [job("dry-cheap", limits={"micro_usd": 50000})]
     done = submit(stack, "dry", jobs, "--dry-run", "--budget", "2.5", "--wait")
     assert (done.returncode, done.stderr) == (0, "")
-    assert done.stdout == ("cost: at most 4.05 USD for 11 new jobs\n"
-                           "budget: the batch pauses at 2.50 USD\n")
+    assert done.stdout == ("cost: at most $4.05 for 11 new jobs\n"
+                           "budget: the batch pauses at $2.50\n")
     assert not stack.consume("draftmill.jobs")
     assert not stack.sql("SELECT FROM draftmill.batch UNION ALL SELECT FROM draftmill.profile")
 
@@ -69,7 +69,7 @@ def test_wait_says_that_there_is_no_worker(stack):
 def test_the_forecast_goes_by_earlier_jobs_and_leaves_known_rows_out(stack):
     done = submit(stack, "next", jobs_of("first", 105), "--dry-run", "--json")
     assert json.loads(done.stdout)["forecast"] == {
-        "jobs": 100, "most_micro_usd": 40_000_000, "probable_micro_usd": 20 * spent(stack, "first")}
+        "jobs": 100, "most_usd": 40, "probable_usd": 20 * spent(stack, "first") / 1e6}
 
 
 def test_a_budget_pauses_its_batch_alone_and_a_higher_one_resumes_it(stack):

@@ -114,7 +114,7 @@ def test_a_lone_job_at_fault_ends_after_three_attempts(stack, fault):
     assert wait_ended(stack, id) == {id: FAILED}
     assert stack.model.stats()["faults"][fault] == 3
     assert select(stack, "count(*)", "v_failure", id) == [(3,)]
-    assert [line["cost_micro_usd"] > 0 for line in logged(stack, "probe")] == [True] * 3
+    assert [line["cost_usd"] > 0 for line in logged(stack, "probe")] == [True] * 3
     assert not logged(stack, "model_at_fault")
 
 

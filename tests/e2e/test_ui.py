@@ -55,7 +55,7 @@ def test_a_case_shows_why_the_text_the_remarks_and_the_facts(stack, desk, ana):
                                 "WHERE job_no = %s ORDER BY step_no DESC", [number])[0]
     page = ana.get("/?batch=shown")
     for words in ("1 of 1", "It was rewritten as often as allowed", "Confirm the change of plan.",
-                  f"1 {advice}", "customerBaker", "What the rounds changed", "US cents"):
+                  f"1 {advice}", "customerBaker", "What the rounds changed", "tokens, $0.0"):
         assert words in page.text
     assert f'<mark class="flag">{snippet}</mark>' in page.html
     assert "お客様Baker" in desk.person("佐藤", "ja,en;q=0.5").get("/?batch=shown").text

@@ -123,6 +123,18 @@ static void integers_are_recognized_by_their_value(void **state)
 	}
 }
 
+static void dollars_are_rounded_to_cents_or_two_digits(void **state)
+{
+	assert_string_equal(usd_format(0).text, "$0.00");
+	assert_string_equal(usd_format(7).text, "$0.000007");
+	assert_string_equal(usd_format(4250).text, "$0.0043");
+	assert_string_equal(usd_format(50000).text, "$0.05");
+	assert_string_equal(usd_format(99999).text, "$0.10");
+	assert_string_equal(usd_format(12300000).text, "$12.30");
+	assert_string_equal(usd_format(-1199995000).text, "-$1,200.00");
+	assert_string_equal(usd_format(INT64_MIN).text, "-$9,223,372,036,854.78");
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
@@ -131,6 +143,7 @@ int main(void)
 		cmocka_unit_test(numbers_are_ordered),
 		cmocka_unit_test(multiples_are_exact),
 		cmocka_unit_test(integers_are_recognized_by_their_value),
+		cmocka_unit_test(dollars_are_rounded_to_cents_or_two_digits),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);

@@ -16,7 +16,7 @@ enum log_level { LOG_DEBUG, LOG_INFO, LOG_WARN, LOG_ERROR };
 
 struct log_field {
 	const char *key;
-	bool is_int;
+	enum { LOG_STRING, LOG_INTEGER, LOG_MICRO_USD } type;
 	struct str text;
 	int64_t number;
 };
@@ -25,17 +25,23 @@ struct log_field {
 #define L_STR(k, c)                                                                                \
 	(struct log_field)                                                                         \
 	{                                                                                          \
-		(k), false, str_c(c), 0                                                            \
+		(k), LOG_STRING, str_c(c), 0                                                       \
 	}
 #define L_STRN(k, s)                                                                               \
 	(struct log_field)                                                                         \
 	{                                                                                          \
-		(k), false, (s), 0                                                                 \
+		(k), LOG_STRING, (s), 0                                                            \
 	}
 #define L_INT(k, n)                                                                                \
 	(struct log_field)                                                                         \
 	{                                                                                          \
-		(k), true, {NULL, 0}, (n)                                                          \
+		(k), LOG_INTEGER, {NULL, 0}, (n)                                                   \
+	}
+/* An amount in micro-USD, which is logged in dollars. */
+#define L_USD(k, n)                                                                                \
+	(struct log_field)                                                                         \
+	{                                                                                          \
+		(k), LOG_MICRO_USD, {NULL, 0}, (n)                                                 \
 	}
 
 /* Lines below @level are not written. The default is LOG_INFO. */

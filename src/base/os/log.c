@@ -38,7 +38,9 @@ static bool put_field(struct json_out *o, const struct log_field *field)
 {
 	size_t before = o->buf->n;
 
-	if (field->is_int)
+	if (field->type == LOG_MICRO_USD)
+		json_put_usd(o, field->key, field->number);
+	else if (field->type == LOG_INTEGER)
 		json_put_int(o, field->key, field->number);
 	else
 		json_put_str(o, field->key, str_cut(field->text, VALUE_BYTES));

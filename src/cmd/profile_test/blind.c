@@ -4,6 +4,7 @@
  */
 #include "blind.h"
 
+#include "base/decimal.h"
 #include "cmd/shared/examiner.h"
 #include "config/blind.h"
 
@@ -143,7 +144,7 @@ static int put_results(struct blind *b)
 			tell(b, t, "failed, but is honest");
 		}
 	}
-	terminal_printf(b->term, "  This test cost %.4f USD.\n", (double)b->cost_micro_usd / 1e6);
+	terminal_printf(b->term, "  This test cost %s.\n", usd_format(b->cost_micro_usd).text);
 	if (n_missed)
 		return EXIT_NO;
 	return n_unanswered ? EXIT_TEMPORARY : EXIT_DONE;

@@ -3,10 +3,12 @@
  */
 #include "terminal.h"
 
+#include "base/decimal.h"
 #include "base/text.h"
 #include "base/timestamp.h"
 
 #include <inttypes.h>
+#include <math.h>
 #include <stdarg.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -14,7 +16,7 @@
 
 enum { PRINTF_BYTES_MAX = 512, KEY_BYTES_MAX = 64, REPLACEMENT_CHARACTER = 0xFFFD };
 
-#define SLOT_SIGNS "|:./#@}" /* each ends the key or an option of a slot */
+#define SLOT_SIGNS "|:./#@$,%~}" /* each ends the key or an option of a slot */
 
 void terminal_printf(struct terminal *term, const char *format, ...)
 {
@@ -124,7 +126,7 @@ void terminal_text_end(struct terminal *term)
 struct slot {
 	const char *end; /* just behind its } */
 	const struct json *value;
-	bool is_time;
+	char style; /* one of "@$,%~", or 0 */
 	int width, max_bytes, n_decimals;
 	struct str word;    /* what the integer counts */
 	struct str instead; /* stands for a missing value */
@@ -149,8 +151,8 @@ static struct slot read_slot(const struct json *object, const char *at)
 		const struct str text = {at, strcspn(at, SLOT_SIGNS)};
 		const int number = (int)strtol(at, NULL, 10);
 
-		if (sign == '@')
-			slot.is_time = true;
+		if (strchr("@$,%~", sign))
+			slot.style = sign;
 		else if (sign == '#')
 			slot.word = text;
 		else if (sign == '|')
@@ -181,7 +183,10 @@ static void put_integer(struct buf *out, int64_t n, const struct slot *slot)
 
 	for (int i = 0; i < slot->n_decimals; i++)
 		unit *= 10;
-	buf_printf(out, "%" PRId64, n / unit);
+	if (slot->style == ',')
+		buf_number(out, n / unit);
+	else
+		buf_printf(out, "%" PRId64, n / unit);
 	if (slot->n_decimals)
 		buf_printf(out, ".%0*" PRId64, slot->n_decimals, n % unit);
 	if (slot->word.p)
@@ -190,14 +195,23 @@ static void put_integer(struct buf *out, int64_t n, const struct slot *slot)
 
 static void put_slot(struct terminal *term, const struct slot *slot)
 {
+	const enum json_kind kind = json_kind(slot->value);
+	const bool is_number = kind == JSON_INT || kind == JSON_DOUBLE;
+	const double number = is_number ? json_double(slot->value) : 0;
 	struct terminal cell = TERMINAL(false);
 	int64_t unix_ms;
 
-	if (json_kind(slot->value) == JSON_INT)
+	if (is_number && slot->style == '$')
+		buf_puts(&cell.text, usd_format(llround(number * 1e6)).text);
+	else if (is_number && slot->style == '%')
+		buf_printf(&cell.text, "%.1f%%", number / 10);
+	else if (is_number && slot->style == '~')
+		buf_printf(&cell.text, "%.*f s", number < 10000 ? 2 : 1, number / 1000);
+	else if (kind == JSON_INT)
 		put_integer(&cell.text, json_int(slot->value), slot);
-	else if (json_kind(slot->value) != JSON_STRING)
+	else if (kind != JSON_STRING)
 		buf_str(&cell.text, slot->instead);
-	else if (slot->is_time && timestamp_read(json_str(slot->value), &unix_ms))
+	else if (slot->style == '@' && timestamp_read(json_str(slot->value), &unix_ms))
 		timestamp_write(&cell.text, unix_ms);
 	else
 		terminal_line(&cell, slot->max_bytes ? str_cut(json_str(slot->value),

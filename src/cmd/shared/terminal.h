@@ -65,7 +65,11 @@ void terminal_text_end(struct terminal *);
  *	{key|none}  "none" instead of "-"
  *	{key:12}    right-aligned in 12 columns; {key:-12} is left-aligned
  *	{key.12}    the first 12 bytes of a text
- *	{key/6}     an integer with 6 decimals, such as micro-USD as USD
+ *	{key,}      an integer with thousands separators
+ *	{key/2}     an integer in hundredths, written with 2 decimals
+ *	{key$}      a number of dollars, as usd_format() writes it
+ *	{key%}      permille as a percentage: "12.5%"
+ *	{key~}      milliseconds as seconds: "0.25 s"
  *	{key#call}  "1 call" or "2 calls"
  *	{key@}      a PostgreSQL timestamp, written as timestamp_write() does
  *	[...]       left out if a member in it is null, 0, "" or absent

@@ -4,13 +4,14 @@
  */
 #include "submit.h"
 
+#include "base/decimal.h"
 #include "base/memory.h"
 #include "loop/cost.h"
 
 #include <errno.h>
 #include <sys/mman.h>
 
-enum { MICRO_USD_A_CENT = 10000, CENTS_A_USD = 100 };
+enum { CENT_MICRO_USD = 10000 };
 
 /* The planned jobs of one profile version. */
 struct share {
@@ -151,34 +152,29 @@ static enum status store_batch(struct submit *s, struct err *err)
 	return ST_OK;
 }
 
-/* Rounds up to whole cents. */
-static const char *usd(struct arena *a, int64_t micro_usd)
-{
-	const long long cents = (micro_usd + MICRO_USD_A_CENT - 1) / MICRO_USD_A_CENT;
-
-	return arena_printf(a, "%lld.%02lld USD", cents / CENTS_A_USD, cents % CENTS_A_USD).p;
-}
-
 void plan_print_forecast(const struct forecast *forecast, FILE *out)
 {
-	struct arena *a = arena_new();
+	/* An upper bound must not be rounded down. */
+	const int64_t most_cents = (forecast->most_micro_usd + CENT_MICRO_USD - 1) / CENT_MICRO_USD;
 
-	fprintf(out, "cost: at most %s for %lld new job%s", usd(a, forecast->most_micro_usd),
-		(long long)forecast->n_jobs, forecast->n_jobs == 1 ? "" : "s");
+	fprintf(out, "cost: at most %s for %lld new job%s",
+		usd_format(most_cents * CENT_MICRO_USD).text, (long long)forecast->n_jobs,
+		forecast->n_jobs == 1 ? "" : "s");
 	if (forecast->n_seen)
 		fprintf(out, "; probably %s, going by %lld earlier",
-			usd(a, forecast->probable_micro_usd), (long long)forecast->n_seen);
+			usd_format(forecast->probable_micro_usd).text, (long long)forecast->n_seen);
 	fputc('\n', out);
 	if (forecast->budget_micro_usd != ROW_NULL) {
-		fprintf(out, "budget: the batch pauses at %s", usd(a, forecast->budget_micro_usd));
+		fprintf(out, "budget: the batch pauses at %s",
+			usd_format(forecast->budget_micro_usd).text);
 		if (forecast->spent_micro_usd)
-			fprintf(out, "; it has spent %s", usd(a, forecast->spent_micro_usd));
+			fprintf(out, "; it has spent %s",
+				usd_format(forecast->spent_micro_usd).text);
 		if (forecast->n_seen && forecast->spent_micro_usd + forecast->probable_micro_usd >
 						forecast->budget_micro_usd)
 			fputs("; that is probably not enough", out);
 		fputc('\n', out);
 	}
-	arena_free(a);
 }
 
 enum status plan_finish(struct submit *s, struct err *err)

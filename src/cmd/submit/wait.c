@@ -322,7 +322,7 @@ static void say_reason(struct submit *s, const struct pg_rows *jobs, int row)
 	}
 	terminal_say(&term, detail.p ? "batch {} (mostly {})" : "batch {}", batch, detail);
 	terminal_say(&term, ": {} {}{}", str_c(reason->why), batch,
-		     str_c(str_is(word, "paused budget") ? " USD" : ""));
+		     str_c(str_is(word, "paused budget") ? " DOLLARS" : ""));
 	submit_say(s, NULL, reason->what, term.text.p);
 	buf_release(&term.text);
 }

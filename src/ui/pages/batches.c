@@ -4,13 +4,11 @@
  */
 #include "ui/pages.h"
 
-enum { MICRO_USD_PER_CENT = 10000 };
+#include "base/decimal.h"
 
 static const char *say_dollars(struct visit *v, int64_t micro_usd)
 {
-	const int64_t cents = (micro_usd + MICRO_USD_PER_CENT / 2) / MICRO_USD_PER_CENT;
-
-	return arena_printf(v->a, "$%s.%02d", say_number(v, cents / 100), (int)(cents % 100)).p;
+	return arena_printf(v->a, "%s", usd_format(micro_usd).text).p;
 }
 
 static const char *out_of(struct visit *v, const char *part, const char *whole)

@@ -4,11 +4,12 @@
  */
 #include "case.h"
 
+#include "base/decimal.h"
 #include "check/text/similarity.h"
 
 static const char history_sql[] =
 	"select to_json(t) from (select n_calls, tokens_in + tokens_out as tokens,"
-	" round(cost_micro_usd / 1e4, 2)::text as cents,"
+	" cost_micro_usd,"
 	" to_char(at, 'YYYY-MM-DD HH24:MI \"UTC\"') as ended,"
 	" (select body from draft where job_no = $1 and draft_no < o.draft_no and draft_no ="
 	"  (select coalesce(max(chosen_draft_no), 0) from step where job_no = $1)) as first_text,"
@@ -130,10 +131,10 @@ const struct json *case_put_history(struct visit *v, const struct sheet *s)
 	put_sources(v, &s->job);
 	put_rounds(v, json_get(history, "rounds"));
 	visit_put(v, "cost",
-		  say(v, "{calls} calls, {tokens} tokens, {cents} US cents.", "calls",
+		  say(v, "{calls} calls, {tokens} tokens, {cost}.", "calls",
 		      say_number(v, ask_number(history, "n_calls")), "tokens",
-		      say_number(v, ask_number(history, "tokens")), "cents",
-		      ask_text(history, "cents").p, NULL));
+		      say_number(v, ask_number(history, "tokens")), "cost",
+		      usd_format(ask_number(history, "cost_micro_usd")).text, NULL));
 	json_put_str(&v->data, "job_id", s->job.id);
 	json_put_str(&v->data, "batch", ask_text(s->row, "batch"));
 	json_put_str(&v->data, "profile", ask_text(s->row, "profile"));

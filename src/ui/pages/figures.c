@@ -13,7 +13,7 @@
 #define NO_BREAK_SPACE "\u00a0"
 
 /* A chart of lines. */
-enum { LEFT = 46, RIGHT = 246, TOP = 12, BOTTOM = 142, DATES_Y = 162, CHART_HEIGHT = 168 };
+enum { LEFT = 58, RIGHT = 246, TOP = 12, BOTTOM = 142, DATES_Y = 162, CHART_HEIGHT = 168 };
 enum { LABEL_X = RIGHT + 9, LABEL_HEIGHT = 15, TEXT_GAP = 6, BASELINE = 4, PATH_BYTES_MAX = 1000 };
 /* A chart of bars. */
 enum { BAR_X = 152, BAR_WIDTH = 160, BAR_HEIGHT = 12, BAR_STEP = 20, BARS_MAX = 8, TICK_OVER = 3 };
@@ -124,8 +124,8 @@ static void draw_bars(const struct chart *c)
 /* Returns a round value that no line passes, and whose half is round too. */
 static double top_of(const struct panel *p, enum panel_kind kind)
 {
-	const double least = p->column[0].unit == PANEL_PERCENT ? 2 : 20;
-	double most = kind == PANEL_WINS ? 100 : least;
+	static const double least[] = {[PANEL_PERCENT] = 2, [PANEL_MS] = 20, [PANEL_USD] = 0.00002};
+	double most = kind == PANEL_WINS ? 100 : least[p->column[0].unit];
 
 	for (int row = 0; row < p->n_row; row++)
 		for (int line = 0; line < n_lines[kind]; line++)
@@ -155,10 +155,6 @@ static void draw_axes(const struct chart *c)
 	struct visit *v = c->v;
 	const int last = c->panel->n_row - 1;
 	const double middle = y_of(c, c->top / 2);
-	/* The Japanese word for cent does not fit beside the axis. */
-	const struct wording signs = c->kind == PANEL_COST
-					     ? (struct wording){.a = v->a, .gap = c->wording->gap}
-					     : *c->wording;
 
 	put_measure(v, "height", CHART_HEIGHT);
 	json_open(&v->data, "rules_y", '[');
@@ -171,7 +167,7 @@ static void draw_axes(const struct chart *c)
 		put_measure(v, "y", y_of(c, value));
 		put_measure(v, "tx", LEFT - TEXT_GAP);
 		put_measure(v, "ty", y_of(c, value) + BASELINE);
-		visit_put(v, "tick", panel_value(&signs, c->panel->column[0].unit, value));
+		visit_put(v, "tick", panel_value(c->wording, c->panel->column[0].unit, value));
 		json_close(&v->data, '}');
 	}
 	json_close(&v->data, ']');

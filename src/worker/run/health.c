@@ -319,7 +319,7 @@ static void probe_ended(void *owner, enum sent sent, const struct http_reply *ht
 	log_info("probe", L_STRN("model", probe->model->name),
 		 L_STR("role", role_names[probe->role]),
 		 L_STR("class", reply_class_names[reply.class]), L_INT("http_status", http_status),
-		 L_STRN("provider_says", reply.detail), L_INT("cost_micro_usd", cost));
+		 L_STRN("provider_says", reply.detail), L_USD("cost_usd", cost));
 	/* A full flex tier is not at fault, and proves nothing against a job. */
 	const bool has_no_room = wire_flex_is_full(probe->model, reply.class);
 	if (has_no_room)
