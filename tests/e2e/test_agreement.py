@@ -50,7 +50,7 @@ def add_setups(path):
 
 @pytest.fixture(scope="module")
 def demo():
-    lines = subprocess.check_output([f"{ROOT}/scripts/support/demo-batch", "--scripted"]).splitlines()
+    lines = subprocess.check_output([f"{ROOT}/scripts/support/demo-batch", "--simulated"]).splitlines()
     return [{**json.loads(line), "profile": "customer-email", "batch": "demo"} for line in lines]
 
 

@@ -48,7 +48,7 @@ def hashes(stack):
     drain(stack)
     set_undo_seconds(stack, 3600)
     assert decide(stack, case_of(stack, "first"), "edit", text=NAME, note=NAME).state == "pending"
-    # Providers and critics may quote the text in these, which the scripted model does not.
+    # Providers and critics may quote the text in these, which the simulated model does not.
     stack.sql("UPDATE draftmill.attempt SET detail = %(name)s; UPDATE draftmill.issue SET category = %(name)s;"
               "UPDATE draftmill.critique SET fault = %(name)s WHERE NOT valid; ANALYZE", {"name": NAME})
     values = [record.value for topic in ("jobs", "results", "review") for record in stack.consume(f"draftmill.{topic}")]

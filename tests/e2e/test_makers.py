@@ -132,4 +132,4 @@ def test_the_demo_runs_with_one_key_or_none(maker, writer, n_jobs):
 def test_the_demo_does_not_choose_between_two_keys():
     with Stack() as stack:
         done = demo(stack, GEMINI_API_KEY="k")
-        assert done.returncode == 64 and "openai gemini scripted" in done.stderr
+        assert done.returncode == 64 and "openai gemini simulated" in done.stderr

@@ -41,7 +41,7 @@ def pki(tmp_path_factory):
 
 
 class Gateway(http.server.ThreadingHTTPServer):
-    """A TLS gateway to the scripted model, for clients with a certificate of our CA.
+    """A TLS gateway to the simulated model, for clients with a certificate of our CA.
 
     `asked` lists its requests. It accepts the API keys in `keys`, or any key if that is None.
     """

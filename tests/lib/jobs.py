@@ -6,7 +6,7 @@ import zlib
 
 from stack import ROOT, wait_until
 
-# How each case of the scripted model ends under the shipped profile (two iterations).
+# How each case of the simulated model ends under the shipped profile (two iterations).
 ENDS = {
     "clean": ("passed", "no_issues"),
     "forbidden": ("passed", "no_issues"),
@@ -58,7 +58,7 @@ def job(id, case="clean", variables=None, **fields):
 
 def demo_batch(prefix):
     """The demo's batch with ids and references of its own; these are short, since a mail is."""
-    lines = subprocess.run([sys.executable, f"{ROOT}/scripts/support/demo-batch", "--scripted"], check=True, text=True, capture_output=True)
+    lines = subprocess.run([sys.executable, f"{ROOT}/scripts/support/demo-batch", "--simulated"], check=True, text=True, capture_output=True)
     for line in lines.stdout.splitlines():
         one = json.loads(line)
         one["variables"]["reference"] += f"-{zlib.crc32(prefix.encode()) % 0x10000:x}"

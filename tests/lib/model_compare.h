@@ -1,5 +1,5 @@
 /*
- * tests/lib/model_compare.h - how the scripted critic compares two drafts: the longer one wins,
+ * tests/lib/model_compare.h - how the simulated critic compares two drafts: the longer one wins,
  * and equal lengths tie. Only model_script.h includes it.
  */
 #ifndef MODEL_COMPARE_H

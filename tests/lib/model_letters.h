@@ -1,5 +1,5 @@
 /*
- * tests/lib/model_letters.h - the words of the scripted model: its roles, its scenes, and the good
+ * tests/lib/model_letters.h - the words of the simulated model: its roles, its scenes, and the good
  * and bad sentences of a letter in English and Japanese. Only model_script.h includes it.
  */
 #ifndef MODEL_LETTERS_H
@@ -160,7 +160,7 @@ static const struct letter {
 	},
 };
 
-/* The tasks of scripts/support/demo-batch. A mail with such a task has this subject and this news. */
+/* The subject and the opening of the email for each task in scripts/support/demo-batch. */
 static const struct errand {
 	const char *task, *subject, *news;
 } errands[] = {

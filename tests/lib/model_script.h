@@ -1,5 +1,5 @@
 /*
- * tests/lib/model_script.h - makes the scripted reply to a request's two prompts. It is pure, so
+ * tests/lib/model_script.h - makes the simulated reply to a request's two prompts. It is pure, so
  * equal requests get equal replies. Only model_sim.c includes it.
  *
  * The first line of the system prompt gives the role and the language. The user prompt has the

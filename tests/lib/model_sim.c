@@ -1,6 +1,6 @@
 /*
- * tests/lib/model_sim.c - a scripted model server on 127.0.0.1, with one thread. It speaks OpenAI's
- * chat completions, Gemini's generateContent and Anthropic's Messages.
+ * tests/lib/model_sim.c - a single-threaded simulated model server on 127.0.0.1. It implements
+ * OpenAI's chat completions, Gemini's generateContent and Anthropic's Messages.
  *
  *   model_sim [--port N] [--seed N] [--key KEY] [--keep 1] [--shares CASE=N,CASE=N,..]
  *             [--ledger FILE] [--prompts FILE] [--bill FILE]

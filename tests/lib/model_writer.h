@@ -1,5 +1,5 @@
 /*
- * tests/lib/model_writer.h - the scripted generator: it reads the job from the prompt, and writes
+ * tests/lib/model_writer.h - the simulated generator: it reads the job from the prompt, and writes
  * a letter or a mail. Only model_script.h includes it.
  */
 #ifndef MODEL_WRITER_H

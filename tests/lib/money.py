@@ -1,4 +1,4 @@
-"""money - what the scripted model would charge, and batches with a budget. Sums are micro-USD."""
+"""money - what the simulated model would charge, and batches with a budget. Sums are micro-USD."""
 import json
 
 # USD per million tokens in config/draftmill.yaml: input, cached input, output.

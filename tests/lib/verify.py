@@ -5,7 +5,7 @@
 
 It recomputes each job's hash chain, the salted hashes, the digests of each step, the prices and the
 event ids. It compares the trail with sql/invariants.sql, with the records on Kafka and their
-schemas in config/schema, and with the scripted model's ledger.
+schemas in config/schema, and with the simulated model's ledger.
 """
 import collections
 import hashlib
