@@ -30,13 +30,13 @@ database:
 worker:
   # Jobs in memory at once. Small batches may add an eighth. Give an integer from 1 to 8000 (jobs).
   # Default: `2000`.
-  in_flight: 2000
+  max_in_flight: 2000
   # A worker that is silent for so long counts as dead. Give an integer from 1000 to 600000 (ms).
   # Default: `10000`.
-  lease_ms: 10000
+  lease_timeout_ms: 10000
   # After SIGTERM, open calls have so long to end. Give an integer from 0 to 86400000 (ms). Default:
   # `30000`.
-  drain_ms: 30000
+  drain_timeout_ms: 30000
   # A private folder for crash notes. Give a path. Default: `~/.local/state/draftmill`.
   state_dir: ~/.local/state/draftmill
 
@@ -44,10 +44,10 @@ worker:
 spend:
   # The most that all workers together may spend in a day (UTC). Without it there is no cap. Give a
   # decimal from 0.000001 to 1000000000 (USD).
-  #day_usd:
+  #daily_cap_usd:
 
 # Metrics and health.
-web:
+metrics:
   # Where a worker serves /metrics, /healthz and /readyz, to anyone. "" turns them off. Give
   # IP:PORT, as 127.0.0.1:9464 or [::1]:9464. Default: `127.0.0.1:9464`.
   listen: 127.0.0.1:9464
@@ -127,7 +127,7 @@ judge:
 #     Default: `50`.
 # models.NAME.fallback
 #     A standard model that takes a job over when flex has refused its call five times.
-# models.NAME.sunset
+# models.NAME.retirement_date
 #     From this day on (UTC) the model is not served, and profiles may not use it. A warning comes
 #     30 days before. Give a date, as 2026-12-01.
 # models.NAME.requests_per_minute
@@ -149,7 +149,7 @@ judge:
 # models.NAME.prices[].over_prompt_tokens
 #     This price holds for the whole call if its input is longer. Each day begins with 0. Give an
 #     integer from 0 to 1000000000 (tokens). Default: `0`.
-# models.NAME.prices[].in_usd_per_mtok
+# models.NAME.prices[].input_usd_per_mtok
 #     The price of input. Give a decimal from 0.001 to 10000 (USD per million tokens). Required.
 # models.NAME.prices[].cached_usd_per_mtok
 #     The price of input from the provider's cache. Without it, the price of input counts. Give a
@@ -157,7 +157,7 @@ judge:
 # models.NAME.prices[].cache_write_usd_per_mtok
 #     The price of input that is written to the cache. Without it, a quarter more than input. Give a
 #     decimal from 0.001 to 12500 (USD per million tokens).
-# models.NAME.prices[].out_usd_per_mtok
+# models.NAME.prices[].output_usd_per_mtok
 #     The price of output, reasoning included. Give a decimal from 0.001 to 10000 (USD per million
 #     tokens). Required.
 
@@ -181,17 +181,17 @@ models:
     family: gpt
     provider: openai
     thinking: low
-    #sunset: YYYY-MM-DD
+    #retirement_date: YYYY-MM-DD
     prices:
       - valid_from: 2026-11-17
-        in_usd_per_mtok: 2.00
+        input_usd_per_mtok: 2.00
         cached_usd_per_mtok: 0.10
-        out_usd_per_mtok: 10.00
+        output_usd_per_mtok: 10.00
       - valid_from: 2026-11-17
         over_prompt_tokens: 272000
-        in_usd_per_mtok: 4.00
+        input_usd_per_mtok: 4.00
         cached_usd_per_mtok: 0.20
-        out_usd_per_mtok: 15.00
+        output_usd_per_mtok: 15.00
 
   # The next tier up costs four times as much. Use it for work that must not miss, in a profile with
   # `models: {generator: careful, critic: drafting}`.
@@ -200,7 +200,7 @@ models:
   #  provider: openai
   #  thinking: high
   #  prices:
-  #    - {valid_from: 2026-11-17, in_usd_per_mtok: 8.00, cached_usd_per_mtok: 0.40, out_usd_per_mtok: 40.00}
+  #    - {valid_from: 2026-11-17, input_usd_per_mtok: 8.00, cached_usd_per_mtok: 0.40, output_usd_per_mtok: 40.00}
 
   # The light tier, which judges.
   critiquing:
@@ -211,9 +211,9 @@ models:
     timeout_ms: 60000
     prices:
       - valid_from: 2026-09-22
-        in_usd_per_mtok: 0.10
+        input_usd_per_mtok: 0.10
         cached_usd_per_mtok: 0.01
-        out_usd_per_mtok: 0.50
+        output_usd_per_mtok: 0.50
 
   # The same two tiers from Google and from Anthropic. To use them, name them in a profile:
   # `models: {generator: drafting-gemini, critic: critiquing-gemini}`.
@@ -225,9 +225,9 @@ models:
     thinking: low
     prices:
       - valid_from: 2026-11-19
-        in_usd_per_mtok: 3.00
+        input_usd_per_mtok: 3.00
         cached_usd_per_mtok: 0.15
-        out_usd_per_mtok: 15.00
+        output_usd_per_mtok: 15.00
 
   critiquing-gemini:
     id: gemini-3.5-flash-lite
@@ -238,9 +238,9 @@ models:
     timeout_ms: 60000
     prices:
       - valid_from: 2026-07-21
-        in_usd_per_mtok: 0.30
+        input_usd_per_mtok: 0.30
         cached_usd_per_mtok: 0.03
-        out_usd_per_mtok: 2.50
+        output_usd_per_mtok: 2.50
 
   drafting-anthropic:
     id: claude-sonnet-5-5
@@ -250,9 +250,9 @@ models:
     thinking: low
     prices:
       - valid_from: 2026-10-07
-        in_usd_per_mtok: 2.00
+        input_usd_per_mtok: 2.00
         cached_usd_per_mtok: 0.10
-        out_usd_per_mtok: 10.00
+        output_usd_per_mtok: 10.00
 
   critiquing-anthropic:
     id: claude-haiku-5-5
@@ -263,11 +263,11 @@ models:
     timeout_ms: 60000
     prices:
       - valid_from: 2026-10-07
-        in_usd_per_mtok: 0.10
+        input_usd_per_mtok: 0.10
         cached_usd_per_mtok: 0.01
-        out_usd_per_mtok: 0.50
+        output_usd_per_mtok: 0.50
       - valid_from: 2026-10-07
         over_prompt_tokens: 100000
-        in_usd_per_mtok: 0.50
+        input_usd_per_mtok: 0.50
         cached_usd_per_mtok: 0.05
-        out_usd_per_mtok: 2.50
+        output_usd_per_mtok: 2.50

@@ -23,7 +23,7 @@ pass_score: 80
 severity_threshold: 3
 categories: [fact, instruction, clarity]
 
-output_tokens:
+max_output_tokens:
   generator: 1500
   critic: 800
   refiner: 1500

@@ -21,7 +21,7 @@ undo_seconds: 60                # a reviewer can undo a decision for so long; th
 severity_threshold: 3
 categories: [fact, instruction, tone, register, clarity]
 
-output_tokens:
+max_output_tokens:
   generator: 800
   critic: 800
   refiner: 800

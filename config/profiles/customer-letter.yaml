@@ -44,7 +44,7 @@ categories: [fact, instruction, tone, register, clarity]
 
 # Tokens for the text of each role's reply. A model's reasoning comes on top.
 # A truncated reply is asked for once more, with more tokens.
-output_tokens:
+max_output_tokens:
   generator: 1200
   critic: 800
   refiner: 1200

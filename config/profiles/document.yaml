@@ -25,7 +25,7 @@ prompts:
   critic: critic-sources        # compares each claim of the draft with the sources
 cite_sources: true              # an issue names the source that shows the fault
 
-output_tokens:
+max_output_tokens:
   generator: 8000
   critic: 2000
   refiner: 8000

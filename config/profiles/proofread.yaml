@@ -18,7 +18,7 @@ pass_score: 80
 severity_threshold: 3           # matters of taste (1 and 2) stay as the author wrote them
 categories: [fact, instruction, tone, spelling, clarity]
 
-output_tokens:
+max_output_tokens:
   generator: 2000
   critic: 800
   refiner: 2000

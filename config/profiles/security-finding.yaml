@@ -20,7 +20,7 @@ pass_score: 80                  # always out of 100, so this is 8.0 of 10
 severity_threshold: 3
 categories: [correctness, completeness]
 
-output_tokens:
+max_output_tokens:
   generator: 1200
   critic: 800
   refiner: 1200

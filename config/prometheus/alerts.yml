@@ -70,10 +70,10 @@ groups:
             A profile does not fit its jobs. Run `draftmill report`. Fix the commonest stop reason,
             then use `draftmill rerun`.
 
-      - alert: DraftmillModelSunset
-        expr: min by (model) (draftmill_model_sunset_seconds > 0) - time() < 30 * 86400
+      - alert: DraftmillModelRetiring
+        expr: min by (model) (draftmill_model_retirement_seconds > 0) - time() < 30 * 86400
         annotations:
-          summary: "the sunset of {{ $labels.model }} is less than 30 days away"
+          summary: "the retirement date of {{ $labels.model }} is less than 30 days away"
           runbook: >-
             The maker will stop serving this model. Run `draftmill check config`.
             Name its successor in the profiles, and remove its row.

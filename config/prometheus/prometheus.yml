@@ -1,4 +1,4 @@
-# A sample: what Prometheus needs to know of draftmill's workers. Each tells of itself at its own web.listen; several on one host
+# A sample: what Prometheus needs to know of draftmill's workers. Each tells of itself at its own metrics.listen; several on one host
 # need a port each.
 scrape_configs:
   - job_name: draftmill

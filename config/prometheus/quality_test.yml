@@ -193,12 +193,12 @@ tests:
         eval_time: 38h
         exp_samples: []
 
-  - name: a sunset and an undecided case need no jobs
+  - name: a retirement date and an undecided case need no jobs
     interval: 1h
     input_series:
-      - series: 'draftmill_model_sunset_seconds{model="old"}'
+      - series: 'draftmill_model_retirement_seconds{model="old"}'
         values: 2599200x4 # 30 days and 2 hours
-      - series: 'draftmill_model_sunset_seconds{model="without"}'
+      - series: 'draftmill_model_retirement_seconds{model="without"}'
         values: 0x4
       - series: 'draftmill_cases_ended_total{why="expired"}'
         values: 0 0 0 1 1
@@ -213,5 +213,5 @@ tests:
       - expr: count without (alertstate) (ALERTS{alertstate="firing"})
         eval_time: 4h
         exp_samples:
-          - {labels: '{alertname="DraftmillModelSunset", model="old"}', value: 1}
+          - {labels: '{alertname="DraftmillModelRetiring", model="old"}', value: 1}
           - {labels: '{alertname="DraftmillCasesUndecided", why="expired"}', value: 1}

@@ -32,10 +32,10 @@ struct settings {
 	const char *const *password_command; /* it ends with NULL; NULL: there is none */
 	int n_password_command;
 
-	int64_t in_flight, lease_ms, drain_ms;
+	int64_t max_in_flight, lease_timeout_ms, drain_timeout_ms;
 	const char *state_dir;
-	int64_t day_micro_usd;	/* 0: no cap */
-	const char *web_listen; /* NULL: off */
+	int64_t daily_cap_micro_usd; /* 0: no cap */
+	const char *metrics_listen;  /* NULL: off */
 	const char *log_level;
 	struct str judge_model;
 

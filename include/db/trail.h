@@ -85,7 +85,7 @@ void trail_attempt(struct trail *, const struct attempt_row *, stored_fn *, void
 #define PARKED_FOR_RETRY "retry"       /* its next attempt is more than a minute away */
 #define PARKED_FOR_SETTINGS "settings" /* the worker lacks one of its models or tools */
 #define PARKED_FOR_BUDGET "budget"     /* its call does not fit into its batch's budget */
-#define PARKED_FOR_DAY "day"	       /* its call does not fit into spend.day_usd */
+#define PARKED_FOR_DAY "day"	       /* its call does not fit into spend.daily_cap_usd */
 #define PARKED_FOR_FLEX "flex"	       /* the slow tier has no capacity */
 #define PARKED_FOR_PAUSE "pause"       /* its batch is paused */
 #define PARKED_FOR_TURN "turn"	       /* memory was full, and its batch had its share */

@@ -1,7 +1,7 @@
 /*
  * loop/cap.h - the output cap and the deadline of a call, and the name of the cap that ended a job.
  *
- * An API has one cap for reasoning and text together. A profile's `output_tokens` is for the text
+ * An API has one cap for reasoning and text together. A profile's `max_output_tokens` is for the text
  * alone, so a call asks for that plus an allowance for reasoning. All counts are tokens.
  */
 #ifndef LOOP_CAP_H

@@ -51,9 +51,9 @@ struct model {
 	int64_t flex_price_percent; /* of `price`, for a reply from the flex tier */
 
 	/* The rest is not stored in a profile's version. 0 or absent means none. */
-	struct str family;   /* models of one family do not judge each other */
-	struct str fallback; /* the name of a model of the standard tier */
-	int64_t sunset_ms;   /* the Unix time from which the provider no longer serves it */
+	struct str family;     /* models of one family do not judge each other */
+	struct str fallback;   /* the name of a model of the standard tier */
+	int64_t retirement_ms; /* the Unix time from which the provider no longer serves it */
 	int64_t requests_per_minute, tokens_per_minute; /* of all workers together */
 	int64_t concurrency;				/* of one worker */
 };

@@ -75,7 +75,7 @@ struct profile {
 
 	/* How a text is written. */
 	struct model model[N_ROLES];
-	int64_t output_tokens[N_ROLES];		 /* for the text of a reply, see loop/cap.h */
+	int64_t max_output_tokens[N_ROLES];	 /* for the text of a reply, see loop/cap.h */
 	struct str prompt[N_LANGUAGES][N_ROLES]; /* templates, see loop/prompt.h */
 	const struct str *constraint;		 /* sentences that generator and critic both see */
 	int n_constraint;

@@ -1,6 +1,6 @@
 /*
  * worker/spend.h - keeps a worker's requests within the fleet's caps: a batch's budget and
- * spend.day_usd. Money is in micro-USD.
+ * spend.daily_cap_usd. Money is in micro-USD.
  *
  *	spend_reserve() --> a commit of the trail --> spend_start() --> request --> spend_settle()
  *

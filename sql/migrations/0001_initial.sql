@@ -88,7 +88,7 @@ create table worker (
 create table worker_lease (
 	worker_id   bigint primary key,
 	lease_until timestamptz not null,
-	day_cap     bigint,                  -- its spend.day_usd, in micro-USD
+	daily_cap     bigint,                  -- its spend.daily_cap_usd, in micro-USD
 	alarms      text not null default '' -- its models at fault, one a line
 ) with (fillfactor = 10, autovacuum_vacuum_threshold = 50);
 
@@ -98,7 +98,7 @@ create table slice (
 	worker_id     bigint,                    -- 0: a command, see charge_day()
 	slice_no      bigint,
 	commit_no     bigint not null,
-	batch         text,                      -- null: it is a slice of the day's cap
+	batch         text,                      -- null: it is a slice of the daily cap
 	day           date not null,             -- of the last commit, UTC
 	spent         bigint not null,
 	spent_earlier bigint not null default 0, -- the part of it before that day
@@ -705,7 +705,7 @@ insert into alarm_rule values
 ('one_category', 0.6, 'One kind of issue takes over.', 'draftmill ui',
 	'If the issues are real, add a constraint for the writer. '
 	'If not, fix the critic''s prompt.'),
-('sunset', 30, 'The maker will stop serving this model.', 'draftmill check config',
+('model_retiring', 30, 'The maker will stop serving this model.', 'draftmill check config',
 	'Name its successor in the profiles, and remove its row.'),
 ('undecided', 1, 'Nobody decided these cases, so their texts were not sent.',
 	'draftmill export --missing', 'Decide cases sooner, or give the jobs a later not_after.');

@@ -28,7 +28,7 @@ create or replace view v_alarm_period as select * from alarm_period(200);
 
 -- One row for each alarm that is on. A share must be over its threshold with 95 % confidence. A
 -- rise must be three standard deviations, because many figures are compared every day. The alarm
--- `sunset` is not here: only the settings know it.
+-- `model_retiring` is not here: only the settings know it.
 create or replace function alarms(n_wanted int)
 returns table (alarm text, profile text, finding text)
 language sql stable set search_path = draftmill set jit = off as $$

@@ -19,10 +19,10 @@ from v_slice where batch is not null group by batch;
 create or replace function utc_day() returns date language sql volatile as
 $$ select (clock_timestamp() at time zone 'UTC')::date $$;
 
--- The lowest spend.day_usd of the workers that have not ended; null: none has one.
-create or replace function day_cap() returns bigint language plpgsql stable as $$
+-- The lowest spend.daily_cap_usd of the workers that have not ended; null: none has one.
+create or replace function daily_cap() returns bigint language plpgsql stable as $$
 begin
-	return (select min(l.day_cap) from draftmill.worker_lease l
+	return (select min(l.daily_cap) from draftmill.worker_lease l
 		where lease_until > '-infinity');
 end $$;
 
@@ -59,7 +59,7 @@ declare
 	rest record;
 begin
 	if name is null then
-		cap := day_cap();
+		cap := daily_cap();
 	else
 		select b.budget, b.state into cap, state from batch b where b.batch = name;
 	end if;
@@ -106,14 +106,14 @@ begin
 end $$;
 
 -- Charges a day for a request that no worker sends. False: it does not fit, and nothing is charged.
--- A negative amount is a refund. @own_cap is the caller's spend.day_usd.
+-- A negative amount is a refund. @own_cap is the caller's spend.daily_cap_usd.
 create or replace function charge_day(micro_usd bigint, on_day date default utc_day(),
 	own_cap bigint default null) returns boolean
 language plpgsql set search_path = draftmill, pg_temp as $$
 begin
 	lock table draw_lock in exclusive mode;
 	if micro_usd > 0 and (other_slices(null, on_day, 0, 0)).held + micro_usd
-		> least(day_cap(), own_cap) then
+		> least(daily_cap(), own_cap) then
 		return false;
 	end if;
 	insert into slice as s (worker_id, slice_no, commit_no, day, spent, reserved, granted)
@@ -125,7 +125,7 @@ end $$;
 
 -- What the fleet has used of today's cap.
 create or replace view v_spend_today as
-select (select min(day_cap) from worker_lease where lease_until > '-infinity') as cap,
+select (select min(daily_cap) from worker_lease where lease_until > '-infinity') as cap,
 	coalesce(sum(spent - spent_earlier) filter (where day >= today), 0)::bigint as spent,
 	coalesce(sum(reserved), 0)::bigint as reserved
 from v_slice, cast(now() at time zone 'UTC' as date) as today

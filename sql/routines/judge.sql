@@ -39,15 +39,15 @@ returns setof judge_sample language sql security definer set search_path = draft
 $$;
 
 -- Charges the day with a request's worst case, and returns the request's number. Null: it does not
--- fit. @day_micro_usd is the caller's spend.day_usd, or 0.
+-- fit. @daily_cap_micro_usd is the caller's spend.daily_cap_usd, or 0.
 create or replace function begin_judgement(job bigint, first_draft int, second_draft int,
-	model_id text, worst_micro_usd bigint, day_micro_usd bigint, out number bigint)
+	model_id text, worst_micro_usd bigint, daily_cap_micro_usd bigint, out number bigint)
 language plpgsql security definer set search_path = draftmill, pg_temp as $$
 declare
 	began constant timestamptz := clock_timestamp();
 begin
 	if charge_day(worst_micro_usd, (began at time zone 'UTC')::date,
-		nullif(day_micro_usd, 0)) then
+		nullif(daily_cap_micro_usd, 0)) then
 		insert into judgement (job_no, first_no, second_no, model, cost_micro_usd, at)
 		values (job, first_draft, second_draft, model_id, worst_micro_usd, began)
 		returning judgement_no into number;

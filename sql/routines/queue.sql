@@ -101,7 +101,7 @@ end $$;
 
 -- The workers that are alive, and what each says of models at fault.
 create or replace view v_worker as
-select worker_id, host, pid, version, born_at, day_cap, alarms
+select worker_id, host, pid, version, born_at, daily_cap, alarms
 from worker join worker_lease using (worker_id) where lease_until >= clock_timestamp();
 
 -- ---- privileges ----

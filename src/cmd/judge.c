@@ -255,7 +255,7 @@ static enum status begin(void *owner, struct question *q, bool *fits, struct err
 			       pg_text(judge->missing, q->no, MISSING_SECOND_NO).p,
 			       arena_str(a, judge->model->id).p,
 			       digits(a, q->worst_micro_usd),
-			       digits(a, judge->settings->day_micro_usd)};
+			       digits(a, judge->settings->daily_cap_micro_usd)};
 	enum status status =
 		pg_query(judge->pg, "select draftmill.begin_judgement($1, $2, $3, $4, $5, $6)",
 			 param, 6, &rows, err);
@@ -426,7 +426,7 @@ static void put_verdicts_and_advice(const struct json *summary, struct terminal 
 		return;
 	terminal_printf(term, "%s\n",
 			ask_true(summary, "is_out_of_money")
-				? "The next one could pass --budget or spend.day_usd; "
+				? "The next one could pass --budget or spend.daily_cap_usd; "
 				  "raise it to go on."
 				: "Run this again to ask for them.");
 }

@@ -16,7 +16,7 @@
 enum { LINE_COLUMNS = 96, NAME_COLUMNS = 22, CELL_COLUMNS = 12 };
 enum { WEEKS_SHOWN = 4 };
 enum { EDITS_PERMILLE_MAX = 100 }; /* over it, early drafts mislead their readers */
-enum { SUNSETS_BYTES_MAX = 1 << 20 };
+enum { RETIREMENTS_BYTES_MAX = 1 << 20 };
 
 EMBED(report_sql, "sql/report.sql");
 
@@ -322,7 +322,7 @@ void report_text(const struct json *report, struct terminal *term)
 
 /* ---- alarms ---- */
 
-/* $1 maps the names of models to their sunsets, in Unix milliseconds. */
+/* $1 maps the names of models to their retirements, in Unix milliseconds. */
 static const char alarms_sql[] =
 	"select json_build_object("
 	" 'profiles', array(select to_json(p) from draftmill.v_alarm_period p order by profile),"
@@ -331,27 +331,29 @@ static const char alarms_sql[] =
 	"   replace(command, 'PROFILE', coalesce(profile, '')) as command"
 	"  from (select * from draftmill.v_alarm"
 	"   union all"
-	"   select alarm, null, format('the sunset of model %s is on %s', key, sunset::date)"
-	"   from json_each_text($1), to_timestamp(value::bigint / 1000) as sunset,"
+	"   select alarm, null, format('the retirement date of model %s is on %s', key, retirement_date::date)"
+	"   from json_each_text($1), to_timestamp(value::bigint / 1000) as retirement,"
 	"    draftmill.alarm_rule"
-	"   where alarm = 'sunset' and sunset < now() + threshold * interval '1 day') found"
+	"   where alarm = 'model_retiring' and retirement < now() + threshold * interval '1 day') found"
 	"  join draftmill.alarm_rule using (alarm) order by profile, alarm, finding) x))";
 
 static enum status load_alarms(struct pg *pg, const struct settings *settings, struct json **out,
 			       struct err *err)
 {
-	struct buf sunsets = BUF(SUNSETS_BYTES_MAX);
-	struct json_out o = {.buf = &sunsets};
+	struct buf retirements = BUF(RETIREMENTS_BYTES_MAX);
+	struct json_out o = {.buf = &retirements};
 
 	json_open(&o, NULL, '{');
 	for (int i = 0; i < settings->n_model; i++)
-		if (settings->model[i].sunset_ms)
-			json_put_int(&o, settings->model[i].name.p, settings->model[i].sunset_ms);
+		if (settings->model[i].retirement_ms)
+			json_put_int(&o, settings->model[i].name.p,
+				     settings->model[i].retirement_ms);
 	json_close(&o, '}');
 
-	const enum status status = ask(pg, alarms_sql, (const char *[]){sunsets.p}, 1, out, err);
+	const enum status status =
+		ask(pg, alarms_sql, (const char *[]){retirements.p}, 1, out, err);
 
-	buf_release(&sunsets);
+	buf_release(&retirements);
 	return status;
 }
 

@@ -28,6 +28,6 @@ const struct command worker_command = {
 	.summary = "Runs a worker, which takes jobs from Kafka and writes texts",
 	.option = options,
 	.run = run,
-	.notes = "On SIGTERM it waits for open calls, for up to worker.drain_ms. A second\n"
+	.notes = "On SIGTERM it waits for open calls, for up to worker.drain_timeout_ms. A second\n"
 		 "SIGTERM ends it at once, which loses no job.",
 };

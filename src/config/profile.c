@@ -53,7 +53,7 @@ static const struct field_row limits_rows[] = {
 	{0},
 };
 
-#define OUTPUT(role) PROFILE(output_tokens[role]), RANGE(1, ROW_TOKENS_MAX), .unit = "tokens"
+#define OUTPUT(role) PROFILE(max_output_tokens[role]), RANGE(1, ROW_TOKENS_MAX), .unit = "tokens"
 
 static const struct field_row output_rows[] = {
 	{"generator", &as_integer, "For a draft.", OUTPUT(ROLE_GENERATOR), .fallback = "2000"},
@@ -143,7 +143,7 @@ const struct field_row profile_rows[] = {
 	 PROFILE(mode), .fallback = "critic_refiner", .choices = mode_names},
 	{"limits", &as_map, "The caps of one job. A job may ask for less, never for more.",
 	 .rows = limits_rows},
-	{"output_tokens", &as_map, "The cap of a reply's text. Reasoning comes on top.",
+	{"max_output_tokens", &as_map, "The cap of a reply's text. Reasoning comes on top.",
 	 .rows = output_rows},
 	{"constraints", &as_text, "Sentences that the generator and the critic both read.",
 	 PROFILE_LIST(constraint)},

@@ -125,8 +125,9 @@ static void put_in_model(struct loader *l, const struct node *root, enum role ro
 	const struct model *known = settings_model(l->settings, model->name);
 	struct suggest meant = {.wanted = model->name};
 
-	if (known && known->sunset_ms && known->sunset_ms <= clock_unix_ms()) {
-		field_refuse(&l->reader, root, key, "\"%s\" is past its sunset; name its successor",
+	if (known && known->retirement_ms && known->retirement_ms <= clock_unix_ms()) {
+		field_refuse(&l->reader, root, key,
+			     "\"%s\" is past its retirement date; name its successor",
 			     model->name.p);
 	} else if (known) {
 		*model = *known;

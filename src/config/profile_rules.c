@@ -23,9 +23,9 @@ static void check_models(struct field_reader *r, const struct node *root, const 
 				     "missing; give a model, or set mode: oneshot");
 			return;
 		}
-		if (model->id.p && p->output_tokens[role] > model->max_output_tokens)
+		if (model->id.p && p->max_output_tokens[role] > model->max_output_tokens)
 			field_refuse(r, root,
-				     arena_printf(r->a, "output_tokens.%s", role_names[role]).p,
+				     arena_printf(r->a, "max_output_tokens.%s", role_names[role]).p,
 				     "it is over the model's max_output_tokens; give at most %lld",
 				     (long long)model->max_output_tokens);
 	}

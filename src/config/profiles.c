@@ -14,7 +14,7 @@
 #include "config/profile_file.h"
 #include "loop/tool.h"
 
-enum { SUNSET_WARN_DAYS = 30 };
+enum { RETIREMENT_WARN_DAYS = 30 };
 
 EMBED(job_schema, "config/schema/job.schema.json");
 
@@ -200,17 +200,18 @@ void profiles_name_user(const struct profiles *p, const struct model *model, str
 }
 
 /* Warns of models in use that will soon not be served. From that day, profiles are refused. */
-static void tell_sunsets(const struct profiles *p)
+static void warn_of_retirements(const struct profiles *p)
 {
 	const struct settings *settings = p->settings;
 	const int64_t now = clock_unix_ms();
 
 	for (int i = 0; i < settings->n_model; i++) {
 		const struct model *m = &settings->model[i];
-		if (m->sunset_ms && m->sunset_ms - now < SUNSET_WARN_DAYS * ONE_DAY_MS &&
+		if (m->retirement_ms &&
+		    m->retirement_ms - now < RETIREMENT_WARN_DAYS * ONE_DAY_MS &&
 		    profiles_use(p, m))
-			log_warn("model_sunset", L_STRN("model", m->name),
-				 L_INT("days_left", (m->sunset_ms - now) / ONE_DAY_MS));
+			log_warn("model_retiring", L_STRN("model", m->name),
+				 L_INT("days_left", (m->retirement_ms - now) / ONE_DAY_MS));
 	}
 }
 
@@ -260,7 +261,7 @@ struct profiles *profiles_open(const struct settings *settings, const char *only
 		return NULL;
 	}
 	keep_files(p);
-	tell_sunsets(p);
+	warn_of_retirements(p);
 	return p;
 }
 
@@ -293,7 +294,7 @@ bool profiles_refresh(struct profiles *p, struct faults *faults)
 	p->file = fresh.file;
 	p->n_file = fresh.n_file;
 	keep_files(p);
-	tell_sunsets(p);
+	warn_of_retirements(p);
 	return true;
 }
 

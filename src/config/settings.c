@@ -57,28 +57,28 @@ static const struct field_row database_rows[] = {
 };
 
 static const struct field_row worker_rows[] = {
-	{"in_flight", &as_integer, "Jobs in memory at once. Small batches may add an eighth.",
-	 SETTING(in_flight), .fallback = "2000", RANGE(1, 8000), .unit = "jobs"},
-	{"lease_ms", &as_integer, "A worker that is silent for so long counts as dead.",
-	 SETTING(lease_ms), .fallback = "10000", RANGE(1000, 600000), .unit = "ms"},
-	{"drain_ms", &as_integer, "After SIGTERM, open calls have so long to end.",
-	 SETTING(drain_ms), .fallback = "30000", RANGE(0, ONE_DAY_MS), .unit = "ms"},
+	{"max_in_flight", &as_integer, "Jobs in memory at once. Small batches may add an eighth.",
+	 SETTING(max_in_flight), .fallback = "2000", RANGE(1, 8000), .unit = "jobs"},
+	{"lease_timeout_ms", &as_integer, "A worker that is silent for so long counts as dead.",
+	 SETTING(lease_timeout_ms), .fallback = "10000", RANGE(1000, 600000), .unit = "ms"},
+	{"drain_timeout_ms", &as_integer, "After SIGTERM, open calls have so long to end.",
+	 SETTING(drain_timeout_ms), .fallback = "30000", RANGE(0, ONE_DAY_MS), .unit = "ms"},
 	{"state_dir", &as_path, "A private folder for crash notes.",
 	 SETTING(state_dir), .fallback = "~/.local/state/draftmill"},
 	{0},
 };
 
 static const struct field_row spend_rows[] = {
-	{"day_usd", &as_decimal,
+	{"daily_cap_usd", &as_decimal,
 	 "The most that all workers together may spend in a day (UTC). Without it there is no cap.",
-	 SETTING(day_micro_usd), .scale = ONE_USD, RANGE(1, 1000000000 * ONE_USD), .unit = "USD"},
+	 SETTING(daily_cap_micro_usd), .scale = ONE_USD, RANGE(1, 1000000000 * ONE_USD), .unit = "USD"},
 	{0},
 };
 
-static const struct field_row web_rows[] = {
+static const struct field_row metrics_rows[] = {
 	{"listen", &as_address,
 	 "Where a worker serves /metrics, /healthz and /readyz, to anyone. \"\" turns them off.",
-	 SETTING(web_listen), .fallback = "127.0.0.1:9464", .may_be_empty = true},
+	 SETTING(metrics_listen), .fallback = "127.0.0.1:9464", .may_be_empty = true},
 	{0},
 };
 
@@ -132,7 +132,7 @@ const struct field_row settings_rows[] = {
 	{"database", &as_map, "The database of the trail.", .rows = database_rows},
 	{"worker", &as_map, "One process of `draftmill worker`.", .rows = worker_rows},
 	{"spend", &as_map, "Money.", .rows = spend_rows},
-	{"web", &as_map, "Metrics and health.", .rows = web_rows},
+	{"metrics", &as_map, "Metrics and health.", .rows = metrics_rows},
 	{"log", &as_map, "The log on standard error.", .rows = log_rows},
 	{"judge", &as_map, "The second opinion.", .rows = judge_rows},
 	{"providers", &as_provider, "The servers of models, under names of your own.",
@@ -258,7 +258,7 @@ static void check_overridden(struct field_reader *r, const struct field_row *row
 		field_read_value(r, row, node, &unused);
 }
 
-/* Sets a key such as "worker.in_flight". It splits the key at two dots at most, because the names
+/* Sets a key such as "worker.max_in_flight". It splits the key at two dots at most, because the names
  * below kafka.options have dots of their own. */
 static void set_key(struct field_reader *r, struct node *root, struct str key, const char *value,
 		    struct node_source from)

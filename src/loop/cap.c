@@ -37,13 +37,13 @@ static int64_t allowance_by_row(const struct model *model)
 
 int64_t cap_first(const struct profile *profile, enum role role, const struct model *model)
 {
-	return MIN(profile->output_tokens[role] + allowance_by_row(model),
+	return MIN(profile->max_output_tokens[role] + allowance_by_row(model),
 		   model->max_output_tokens);
 }
 
 void cap_fit(const struct history *history, int64_t by_tokens, int64_t by_money, struct call *call)
 {
-	const int64_t text = history->profile->output_tokens[call->role];
+	const int64_t text = history->profile->max_output_tokens[call->role];
 	const int64_t ceiling = call->model->max_output_tokens;
 	const int64_t allowance = MAX(allowance_by_row(call->model),
 				      SEEN_MARGIN * history->reasoning_tokens[call->role]);
@@ -95,7 +95,7 @@ void cap_learn(struct history *history, const struct call *call, const struct re
 	if (call->role == ROLE_TOOL)
 		return;
 	const int64_t seen = reasoning_tokens(call, reply);
-	if (seen <= profile->output_tokens[call->role] / 2) /* within the estimate's error */
+	if (seen <= profile->max_output_tokens[call->role] / 2) /* within the estimate's error */
 		return;
 	for (int role = 0; role < N_ROLES; role++)
 		if (str_eq(profile->model[role].name, call->model->name))
@@ -107,7 +107,7 @@ void cap_learn(struct history *history, const struct call *call, const struct re
  * long it would have gone on. There is no third call, so the second gets all that is allowed. */
 bool cap_widen(const struct history *history, const struct reply *reply, struct call *call)
 {
-	const int64_t text = history->profile->output_tokens[call->role];
+	const int64_t text = history->profile->max_output_tokens[call->role];
 	const int64_t left_for_text = call->max_output_tokens - reasoning_tokens(call, reply);
 
 	call->needs_ceiling = left_for_text < text / 2;
@@ -177,8 +177,8 @@ static struct str output_cap_name(const struct history *history, const struct ca
 		return in_model(history, call->model, "max_output_tokens",
 				call->model->max_output_tokens);
 	default:
-		return in_profile(history, "output_tokens", role_names[call->role],
-				  history->profile->output_tokens[call->role]);
+		return in_profile(history, "max_output_tokens", role_names[call->role],
+				  history->profile->max_output_tokens[call->role]);
 	}
 }
 

@@ -27,11 +27,11 @@ bool capacity_lacks_bytes(const struct holders *h)
  * further event counts like a job, so a broker that is down stops intake. */
 static int64_t n_free(const struct holders *h)
 {
-	const int64_t n_usual = h->settings->in_flight / JOBS_PER_USUAL_EVENT;
+	const int64_t n_usual = h->settings->max_in_flight / JOBS_PER_USUAL_EVENT;
 	const int64_t n_backlog = MAX(publisher_count(h->publisher) - n_usual, 0);
 	const int64_t n_held = runs_admitted(h->runs) + n_backlog;
 
-	return capacity_lacks_bytes(h) ? 0 : MAX(h->settings->in_flight - n_held, 0);
+	return capacity_lacks_bytes(h) ? 0 : MAX(h->settings->max_in_flight - n_held, 0);
 }
 
 bool capacity_allows_intake(const struct holders *h)
@@ -40,7 +40,7 @@ bool capacity_allows_intake(const struct holders *h)
 		runs_count(h->runs) - runs_admitted(h->runs) + cases_n_waiting(h->cases);
 
 	return n_unadmitted < UNADMITTED_MAX && bytes_held(h) < BYTES_IN_MEMORY + 2 * BYTES_SPARE &&
-	       publisher_count(h->publisher) < h->settings->in_flight;
+	       publisher_count(h->publisher) < h->settings->max_in_flight;
 }
 
 int capacity_for_orphans(const struct holders *h)
@@ -50,7 +50,7 @@ int capacity_for_orphans(const struct holders *h)
 
 struct capacity capacity_for_new_jobs(const struct holders *h)
 {
-	const int64_t n_over = MAX(runs_admitted(h->runs) - h->settings->in_flight, 0);
+	const int64_t n_over = MAX(runs_admitted(h->runs) - h->settings->max_in_flight, 0);
 	const bool has_bytes = bytes_held(h) < BYTES_IN_MEMORY + BYTES_SPARE;
 
 	return (struct capacity){.n_free = n_free(h) - fleet_n_orphans(h->fleet),

@@ -365,7 +365,7 @@ static void add_rows(void *owner)
 
 static void set_reached(struct spend *spend, struct slice *s, bool is_reached)
 {
-	const char *cap = s->batch.p ? "budget" : "spend.day_usd";
+	const char *cap = s->batch.p ? "budget" : "spend.daily_cap_usd";
 	const char *fix =
 		s->batch.p ? "the batch pauses; raise it: draftmill batch budget NAME DOLLARS"
 			   : "jobs wait until 00:00 UTC, or raise it at all workers";

@@ -126,7 +126,7 @@ static void guard(void *owner)
 	struct worker *w = owner;
 	const int64_t now = clock_mono_ms();
 
-	if (w->state != STARTING && now - w->last_wake_mono_ms > w->settings->lease_ms)
+	if (w->state != STARTING && now - w->last_wake_mono_ms > w->settings->lease_timeout_ms)
 		on_fenced(w, "the process slept longer than its lease");
 	w->last_wake_mono_ms = now;
 }
@@ -470,7 +470,7 @@ static void stop(struct worker *w, const char *why)
 	cases_stop(w->cases);
 	notify("STOPPING=1");
 	monitor_stopping(w->monitor);
-	timer_start(w->deadline, w->settings->drain_ms, 0);
+	timer_start(w->deadline, w->settings->drain_timeout_ms, 0);
 }
 
 static void on_signal(void *owner, int signal_no)
@@ -654,8 +654,8 @@ static void open_fleet(struct worker *w)
 		.host = host,
 		.version = DRAFTMILL_VERSION,
 		.topics = arena_printf(w->arena, "%s* of cluster %s", prefix, w->cluster).p,
-		.day_micro_usd = w->settings->day_micro_usd,
-		.lease_ms = w->settings->lease_ms};
+		.daily_cap_micro_usd = w->settings->daily_cap_micro_usd,
+		.lease_timeout_ms = w->settings->lease_timeout_ms};
 
 	gethostname(host, sizeof(host) - 1);
 	w->fleet = fleet_open(w->reactor, &c, &fleet_events, w);
@@ -679,7 +679,7 @@ static enum status open_all(struct worker *w, struct err *err)
 		trail_open(w->reactor, w->settings->database_conninfo, &trail_events, w);
 	w->spend = c.spend = spend_new(w->reactor, w->trail, w->metrics);
 	w->client = c.client = client_open(
-		w->reactor, (int)(w->settings->in_flight + runs_spare_capacity(w->settings)));
+		w->reactor, (int)(w->settings->max_in_flight + runs_spare_capacity(w->settings)));
 	w->offsets = offsets_new(on_offset_advanced, w);
 	w->tick = timer_new(w->reactor, tick, w);
 	w->deadline = timer_new(w->reactor, on_deadline, w);

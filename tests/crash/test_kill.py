@@ -13,7 +13,7 @@ MOMENTS = ["at work"] * 4 + ["any time"] * 2  # at each, one worker is killed or
 
 
 def start(stack, n_workers):
-    return stack.start_worker("--worker.in_flight", str(IN_FLIGHT // n_workers))
+    return stack.start_worker("--worker.max_in_flight", str(IN_FLIGHT // n_workers))
 
 
 def strike(stack, workers, random):

@@ -81,7 +81,7 @@ def test_the_broker_says_nothing_for_eight_seconds(stack, batch):
 @pytest.mark.parametrize("n_workers", [1, 2])
 def test_the_database_is_down_for_longer_than_a_lease(stack, batch, n_workers):
     resumed = n_facts(stack, "resumed")
-    workers = ready(*(stack.start_worker("--worker.lease_ms=8000") for _ in range(n_workers)))
+    workers = ready(*(stack.start_worker("--worker.lease_timeout_ms=8000") for _ in range(n_workers)))
     at_work(stack)
     stack.stop_pg("immediate")
     wait_until(lambda: all(events(worker, "fleet_down") for worker in workers))

@@ -33,7 +33,7 @@ def test_1000_jobs_that_force_every_retry_stay_under_the_cap(cap, broken):
         start_billing_model(stack, **QUICK_MODEL, scale=30, reasoning=2400,
                             fail_429=0.05, fail_500=0.05, cut=broken, drop=broken)
         if cap == "day":
-            stack.settings["DRAFTMILL_SPEND_DAY_USD"] = str(CAP / 1e6)
+            stack.settings["DRAFTMILL_SPEND_DAILY_CAP_USD"] = str(CAP / 1e6)
         jobs = [job(f"dear-{n}", chance.choice(CASES)) for n in range(1000)]
         # No batch may pause itself for its escalations. One of under 200 jobs never does.
         if cap == "day":

@@ -14,7 +14,7 @@ N_CASES, N_WAITING = 60, 300
 
 def test_each_reader_gets_exactly_one_text():
     chance = seeded()
-    with crash_stack("draftmill-trail", DRAFTMILL_WORKER_IN_FLIGHT="4") as stack:
+    with crash_stack("draftmill-trail", DRAFTMILL_WORKER_MAX_IN_FLIGHT="4") as stack:
         def count(rows):
             return stack.sql(f"SELECT count(*) FROM draftmill.{rows}")[0][0]
 

@@ -12,7 +12,7 @@ LEASE_S = 10
 
 @pytest.fixture(scope="module")
 def stack():
-    with crash_stack(DRAFTMILL_WORKER_LEASE_MS=str(1000 * LEASE_S)) as started:
+    with crash_stack(DRAFTMILL_WORKER_LEASE_TIMEOUT_MS=str(1000 * LEASE_S)) as started:
         yield started
 
 

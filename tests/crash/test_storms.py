@@ -10,7 +10,7 @@ from jobs import events, send
 from stack import HELD_MS, wait_until
 
 LEASE_S = 8  # A worker that stands still for so long gives up.
-LEASE = f"--worker.lease_ms={1000 * LEASE_S}"
+LEASE = f"--worker.lease_timeout_ms={1000 * LEASE_S}"
 
 
 @pytest.fixture
@@ -179,7 +179,7 @@ def test_a_worker_that_stops_withdraws_the_intents_it_has_not_used(stack):
 def test_work_goes_on_while_the_group_waits_for_a_killed_member(stack):
     """Each worker holds two jobs, so the others must also take new jobs in during the rebalance."""
     def start():
-        return stack.start_worker("--worker.in_flight=2", "--kafka.options.session.timeout.ms=14000")
+        return stack.start_worker("--worker.max_in_flight=2", "--kafka.options.session.timeout.ms=14000")
 
     workers = [start() for _ in range(3)]
     wait_until(lambda: all(events(worker, "partition_assigned") for worker in workers))

@@ -47,10 +47,10 @@ def test_an_empty_trail_says_so(stack):
     assert stack.draftmill("report", "--alarms", "--batch", "b", check=False).returncode == 64
 
 
-def test_a_sunset_is_told_30_days_before(stack):
-    for days, expected in ((32, {}), (29, {None: {"sunset"}}), (-1, {None: {"sunset"}})):
+def test_a_retirement_date_is_told_30_days_before(stack):
+    for days, expected in ((32, {}), (29, {None: {"model_retiring"}}), (-1, {None: {"model_retiring"}})):
         day = today() + datetime.timedelta(days)
-        assert alarms(stack, "--models.drafting.sunset", str(day)) == expected
+        assert alarms(stack, "--models.drafting.retirement_date", str(day)) == expected
 
 
 def test_chance_and_harmless_changes_raise_no_alarm(stack):

@@ -22,7 +22,7 @@ def fleet(stack):
     stack.config = own_config(stack.folder)
     widen_caps(stack.config)
     stack.settings.update(DRAFTMILL_KAFKA_JOB_TOPICS="urgent,jobs",
-                          DRAFTMILL_WORKER_IN_FLIGHT=str(IN_FLIGHT))
+                          DRAFTMILL_WORKER_MAX_IN_FLIGHT=str(IN_FLIGHT))
     stack.start_worker()
 
 

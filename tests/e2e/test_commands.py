@@ -101,7 +101,7 @@ def test_the_readme_has_the_exit_statuses_of_the_man_page(alone):
 
 @pytest.mark.parametrize("line, wanted", [
     ("draftmill re", ["report"]), ("draftmill check ", ["config", "text"]), ("draftmill check config --o", ["--offline"]),
-    ("draftmill worker --worker.l", ["--worker.lease_ms"]),
+    ("draftmill worker --worker.l", ["--worker.lease_timeout_ms"]),
     ("draftmill submit --w", ["--wait"]), ("draftmill report --config READ", ["README.md"]),
 ])
 def test_bash_completes(alone, line, wanted):
@@ -160,28 +160,28 @@ def test_the_shipped_configuration_is_sound(run):
     assert parsed["problems"] == [] and {model["name"]: model["reference_call_usd"] for model in parsed["models"]}["drafting"] == 0.004
 
 
-def test_a_models_sunset_is_warned_of_and_then_refused(alone, config):
+def test_a_models_retirement_date_is_warned_of_and_then_refused(alone, config):
     avoid_midnight()
     soon = datetime.datetime.now(datetime.timezone.utc).date() + datetime.timedelta(days=10)
-    spoil(config, "draftmill.yaml", "#sunset: YYYY-MM-DD", f"sunset: {soon}")
+    spoil(config, "draftmill.yaml", "#retirement_date: YYYY-MM-DD", f"retirement_date: {soon}")
     words = ["check", "config", "--offline", "--config", str(config / "draftmill.yaml")]
     (line,) = alone.draftmill(*words).stderr.splitlines()
     told = json.loads(line)
-    assert (told["event"], told["model"], told["days_left"]) == ("model_sunset", "drafting", 9)
-    spoil(config, "draftmill.yaml", f"sunset: {soon}", "sunset: 2026-01-01")
+    assert (told["event"], told["model"], told["days_left"]) == ("model_retiring", "drafting", 9)
+    spoil(config, "draftmill.yaml", f"retirement_date: {soon}", "retirement_date: 2026-01-01")
     done = alone.draftmill(*words, check=False)
     assert done.returncode == 78
-    assert re.search(rf'^{config}/profiles/customer-letter\.yaml:\d+: models\.generator: "drafting" is past its sunset; ', done.stdout, re.M)
+    assert re.search(rf'^{config}/profiles/customer-letter\.yaml:\d+: models\.generator: "drafting" is past its retirement date; ', done.stdout, re.M)
     done = alone.draftmill("worker", "--config", str(config / "draftmill.yaml"), check=False)
-    assert done.returncode == 78 and "past its sunset" in done.stderr
+    assert done.returncode == 78 and "past its retirement date" in done.stderr
 
 
 @pytest.mark.parametrize("name, old, new, told", [
     ("draftmill.yaml", "group: draftmill", "gruop: draftmill", ["gruop", "group"]),
-    ("draftmill.yaml", "in_flight: 2000", "in_flight: many", ["in_flight", "many"]),
-    ("draftmill.yaml", "in_flight: 2000", "in_flight: 0", ["in_flight", "1"]),
-    ("draftmill.yaml", "lease_ms: 10000", "lease_ms: 10000\n  lease_ms: 1", ["lease_ms"]),
-    ("draftmill.yaml", "in_usd_per_mtok: 2.00", "in_usd_per_mtok: 0.000002", ["in_usd_per_mtok", "0.000002"]),
+    ("draftmill.yaml", "max_in_flight: 2000", "max_in_flight: many", ["max_in_flight", "many"]),
+    ("draftmill.yaml", "max_in_flight: 2000", "max_in_flight: 0", ["max_in_flight", "1"]),
+    ("draftmill.yaml", "lease_timeout_ms: 10000", "lease_timeout_ms: 10000\n  lease_timeout_ms: 1", ["lease_timeout_ms"]),
+    ("draftmill.yaml", "input_usd_per_mtok: 2.00", "input_usd_per_mtok: 0.000002", ["input_usd_per_mtok", "0.000002"]),
     ("draftmill.yaml", "    prices:\n", "    prizes:\n", ["prizes", "prices"]),
     ("draftmill.yaml", "provider: openai", "provider: opnai", ["opnai"]),
     ("draftmill.yaml", "#base_url: https://api.openai.com/v1", "base_url: http://api.example.com/v1", ["base_url", "https"]),
@@ -224,22 +224,22 @@ def test_prices_are_for_a_million_tokens(alone, config):
     The same prices are refused if they are written for one token.
     """
     check = ["check", "config", "--offline", "--config", str(config / "draftmill.yaml")]
-    spoil(config, "draftmill.yaml", "in_usd_per_mtok: 2.00", "in_usd_per_mtok: 3.00")
-    spoil(config, "draftmill.yaml", "out_usd_per_mtok: 10.00", "out_usd_per_mtok: 15.00")
+    spoil(config, "draftmill.yaml", "input_usd_per_mtok: 2.00", "input_usd_per_mtok: 3.00")
+    spoil(config, "draftmill.yaml", "output_usd_per_mtok: 10.00", "output_usd_per_mtok: 15.00")
     assert "a call with 1000 tokens in and 200 out costs $0.006\n" in alone.draftmill(*check).stdout
-    spoil(config, "draftmill.yaml", "in_usd_per_mtok: 3.00", "in_usd_per_mtok: 0.000003")
-    spoil(config, "draftmill.yaml", "out_usd_per_mtok: 15.00", "out_usd_per_mtok: 0.000015")
+    spoil(config, "draftmill.yaml", "input_usd_per_mtok: 3.00", "input_usd_per_mtok: 0.000003")
+    spoil(config, "draftmill.yaml", "output_usd_per_mtok: 15.00", "output_usd_per_mtok: 0.000015")
     done = alone.draftmill(*check, check=False)
     assert done.returncode == 78
-    for key in ("prices[0].in_usd_per_mtok", "prices[0].out_usd_per_mtok"):
+    for key in ("prices[0].input_usd_per_mtok", "prices[0].output_usd_per_mtok"):
         assert any(f"models.drafting.{key}" in line and "from 0.001 to 10000 (USD per million" in line for line in done.stdout.splitlines()), done.stdout
 
 
 def test_all_faults_are_told_at_once(alone, config):
     spoil(config, "draftmill.yaml", "group: draftmill", "gruop: draftmill")
-    spoil(config, "draftmill.yaml", "in_flight: 2000", "in_flight: many")
+    spoil(config, "draftmill.yaml", "max_in_flight: 2000", "max_in_flight: many")
     done = alone.draftmill("check", "config", "--offline", "--config", str(config / "draftmill.yaml"), check=False)
-    assert "gruop" in done.stdout and "in_flight" in done.stdout and "2 problems" in done.stdout
+    assert "gruop" in done.stdout and "max_in_flight" in done.stdout and "2 problems" in done.stdout
 
 
 def test_connections_are_tried(run, stack):

@@ -267,7 +267,7 @@ def test_sigterm_at_any_moment_of_the_start(stack):
 
 
 def test_sigterm_while_the_database_is_away(stack):
-    worker = stack.start_worker("--worker.drain_ms=500")
+    worker = stack.start_worker("--worker.drain_timeout_ms=500")
     wait_until(lambda: events(worker, "worker_ready"))
     stack.model.control(latency_ms=HELD_MS)
     send(stack, *(job(f"away-{number}") for number in range(5)))
@@ -286,7 +286,7 @@ def test_sigterm_while_the_database_is_away(stack):
 
 
 def test_sigterm_while_the_broker_stands_still(stack):
-    worker = stack.start_worker("--worker.drain_ms=1500")
+    worker = stack.start_worker("--worker.drain_timeout_ms=1500")
     wait_until(lambda: events(worker, "worker_ready"))
     stack.model.control(latency_ms=HELD_MS)
     send(stack, *(job(f"still-{number}") for number in range(5)))
@@ -305,7 +305,7 @@ def test_sigterm_while_the_broker_stands_still(stack):
 
 
 def test_sigterm_ends_also_when_the_broker_never_comes_back(stack):
-    worker = stack.start_worker("--worker.drain_ms=500")
+    worker = stack.start_worker("--worker.drain_timeout_ms=500")
     wait_until(lambda: events(worker, "worker_ready"))
     send(stack, job("gone-1"))
     wait_ended(stack, "gone-1")

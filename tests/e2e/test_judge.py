@@ -155,7 +155,7 @@ def test_the_budget_holds_over_several_runs(stack, server):
 
 
 def test_the_cap_of_the_day_holds(stack, server):
-    assert "spend.day_usd" in judge(stack, "day", "--spend.day_usd", "0.01", status=3)
+    assert "spend.daily_cap_usd" in judge(stack, "day", "--spend.daily_cap_usd", "0.01", status=3)
     assert not server.asked
 
 

@@ -68,7 +68,7 @@ def test_the_room_for_reasoning_shrinks_to_the_budget(limits):
 
 
 @pytest.mark.parametrize("reasoning, fields, reason, cap", [
-    (0, {"case": "truncated"}, "truncated", "output_tokens.generator (profile customer-email: 800)"),
+    (0, {"case": "truncated"}, "truncated", "max_output_tokens.generator (profile customer-email: 800)"),
     (20000, {}, "truncated", "models.drafting.max_output_tokens (settings: 16384)"),
     (20000, {"limits": {"micro_usd": 100000}}, "truncated", "limits.micro_usd (job: 100000)"),
     (20000, {"limits": {"tokens": 12000}}, "truncated", "limits.tokens (job: 12000)"),
@@ -104,7 +104,7 @@ def test_try_names_an_event_stream():
 def test_the_trail_tells_the_cap_and_the_cost_of_a_text_that_may_be_sent(stack):
     send(stack, job("c-1"), job("c-2"), job("c-3", "truncated", language="ja"))
     drain(stack)
-    cap = "output_tokens.generator (profile customer-letter: 1200)"
+    cap = "max_output_tokens.generator (profile customer-letter: 1200)"
     assert f"; raise {cap}" in stack.draftmill("show", "c-3").stdout
     assert "; raise" not in stack.draftmill("show", "c-1").stdout
     (review,) = stack.consume("draftmill.review")

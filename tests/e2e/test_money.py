@@ -1,4 +1,4 @@
-"""The forecast, budgets, the day's cap, and why `submit --wait` says that nothing moves."""
+"""The forecast, budgets, the daily cap, and why `submit --wait` says that nothing moves."""
 import json
 import urllib.request
 
@@ -24,7 +24,7 @@ def jobs_of(batch, n):
 
 def start_worker(stack, *words):
     stack.address = f"127.0.0.1:{free_port()}"
-    stack.worker = stack.start_worker("--web.listen", stack.address, *words,
+    stack.worker = stack.start_worker("--metrics.listen", stack.address, *words,
                                       env={"TEST_SPEEDUP": "20"})
 
 
@@ -126,7 +126,7 @@ def test_a_killed_worker_is_charged_its_open_calls_and_no_more(stack):
     stack.worker.kill()
     stack.bury(stack.worker)
     stack.model.control(latency_ms=-1)
-    start_worker(stack, "--spend.day_usd", "0.1")  # today's earlier jobs have used that up
+    start_worker(stack, "--spend.daily_cap_usd", "0.1")  # today's earlier jobs have used that up
     wait_until(lambda: n_parked(stack, "day") == 3, what="the take-over")
     wait_until(lambda: stack.sql("SELECT sum(spent), sum(granted) FROM draftmill.v_slice "
                                  "WHERE batch = 'lost'") == [(reserved, reserved)], what="settling")
@@ -134,18 +134,18 @@ def test_a_killed_worker_is_charged_its_open_calls_and_no_more(stack):
 
 
 def test_the_days_cap_parks_until_the_next_day_or_a_higher_cap(stack):
-    wait_says(stack, "daily", 80, "waiting: cap: spend.day_usd is reached")
+    wait_says(stack, "daily", 80, "waiting: cap: spend.daily_cap_usd is reached")
     wait_until(lambda: n_parked(stack, "day") == 83, what="all jobs parked")
     assert 'draftmill_caps_reached{cap="day"} 1' in metrics(stack)
     for day in (1, 2):
         before = billed(stack)
         stack.sql("UPDATE draftmill.slice SET day = day - 1")
-        wait_until(lambda: sum(line["cap"] == "spend.day_usd"
+        wait_until(lambda: sum(line["cap"] == "spend.daily_cap_usd"
                                for line in events(stack.worker, "cap_reached")) == day + 1)
         wait_until(lambda: not stack.sql("SELECT FROM draftmill.todo WHERE worker_id > 0"))
         today = stack.sql("SELECT spent + reserved FROM draftmill.v_spend_today")[0][0]
         assert 30_000 < billed(stack) - before <= today <= 100_000
     assert stack.sql("SELECT draftmill.charge_day(100000), draftmill.charge_day(1)") == [(False, True)]
     assert stack.worker.terminate() == 0
-    start_worker(stack, "--spend.day_usd", "5")
+    start_worker(stack, "--spend.daily_cap_usd", "5")
     assert submit(stack, "daily", jobs_of("daily", 80), "--wait").returncode == 0

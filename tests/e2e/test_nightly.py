@@ -39,7 +39,7 @@ def worker(stack):
     for batch in ("monday", "tuesday"):
         assert submit(stack, [row("early")], "--batch", batch)[0] == {"sent": 1}
     stack.address = f"127.0.0.1:{free_port()}"
-    started = stack.start_worker(env={"DRAFTMILL_WEB_LISTEN": stack.address})
+    started = stack.start_worker(env={"DRAFTMILL_METRICS_LISTEN": stack.address})
     wait_ended(stack, "early", "big")
     return started
 

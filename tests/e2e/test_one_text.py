@@ -97,7 +97,7 @@ def test_a_job_that_is_dearer_than_a_whole_day_holds_up_no_other(stack):
     avoid_midnight()
     assert stack.workers[-1].terminate() == 0
     stack.sql("DELETE FROM draftmill.slice; SELECT draftmill.charge_day(100000)")
-    stack.start_worker("--spend.day_usd", "0.1", "--worker.in_flight", "2")
+    stack.start_worker("--spend.daily_cap_usd", "0.1", "--worker.max_in_flight", "2")
     submit(stack, "dear", [job("dear", sources=[{"id": "a", "text": "word " * 10000}])])
     wait_until(lambda: n_parked(stack, "day") == 1)
     submit(stack, "cheap", [job(f"cheap-{number}") for number in range(8)])

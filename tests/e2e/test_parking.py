@@ -227,7 +227,7 @@ def test_a_parked_job_ends_at_its_deadline(stack):
 
 
 def test_parked_jobs_leave_their_room_to_other_profiles(stack):
-    restart(stack, "--worker.in_flight=4")
+    restart(stack, "--worker.max_in_flight=4")
     stack.model.control("400", of='"subject"')  # only the schema of mails has it
     mails = send_many(stack, "mail", 8, profile="customer-email")
     wait_parked(stack, 8)

@@ -25,7 +25,7 @@ def test_intake_waits_for_events_that_the_broker_does_not_take(stack):
     """A producer with a tiny limit of bytes plays the broker that takes nothing."""
     batch = [job(f"late-{number}") for number in range(30)]
     send(stack, *batch)
-    in_flight = {"DRAFTMILL_WORKER_IN_FLIGHT": "5", "DRAFTMILL_WORKER_DRAIN_MS": "0"}
+    in_flight = {"DRAFTMILL_WORKER_MAX_IN_FLIGHT": "5", "DRAFTMILL_WORKER_DRAIN_TIMEOUT_MS": "0"}
     worker = stack.start_worker(env={**in_flight, "DRAFTMILL_KAFKA_OPTIONS_MESSAGE_MAX_BYTES": "1000"})
     wait_until(lambda: len(ends(stack, "late-")) == 5)
     time.sleep(3)

@@ -15,7 +15,7 @@ from stack import BUILD, HELD_MS, ROOT, Stack, wait_until, widen_caps
 UNIT = f"{ROOT}/config/systemd/draftmill.service"
 WATCHDOG_MS = 2000
 KEY = "sim-key"
-LONG_LEASE = "--worker.lease_ms=60000"  # One test stops the worker for six seconds.
+LONG_LEASE = "--worker.lease_timeout_ms=60000"  # One test stops the worker for six seconds.
 
 
 class Manager:

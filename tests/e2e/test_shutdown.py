@@ -17,7 +17,7 @@ def start_held_jobs(stack, prefix, *words):
 
 def test_sigterm_stores_the_open_calls_and_begins_none(stack):
     # The worker's memory is full, so the late job cannot begin before the signal.
-    worker = start_held_jobs(stack, "term", "--worker.in_flight=10")
+    worker = start_held_jobs(stack, "term", "--worker.max_in_flight=10")
     send(stack, job("term-late"))
     before = stack.model.stats()["requests"]
     worker.send(15)
@@ -32,7 +32,7 @@ def test_sigterm_stores_the_open_calls_and_begins_none(stack):
 
 
 def test_sigterm_leaves_to_others_what_takes_too_long(stack):
-    worker = start_held_jobs(stack, "limit", "--worker.drain_ms=500")
+    worker = start_held_jobs(stack, "limit", "--worker.drain_timeout_ms=500")
     start = time.monotonic()
     assert worker.terminate() == 0
     assert time.monotonic() - start < 25  # without that setting it waits for 30 s

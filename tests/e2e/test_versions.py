@@ -90,7 +90,7 @@ def test_a_worker_needs_no_file_of_the_profile(stack, sender):
 
 def test_the_workers_model_and_price_hold(stack, sender):
     edit(sender, "draftmill.yaml", "id: gpt-6.2-sol", "id: gpt-7")
-    edit(sender, "draftmill.yaml", "out_usd_per_mtok: 10.00", "out_usd_per_mtok: 0.01")
+    edit(sender, "draftmill.yaml", "output_usd_per_mtok: 10.00", "output_usd_per_mtok: 0.01")
     submit(stack, sender, job("priced"))
     assert end_of(stack, "priced") == PASSED
     model, cost = generator_of(stack, "before")

@@ -17,7 +17,7 @@ from jobs import QUICK_GROUP, QUICK_MODEL, demo_batch, events, job, send, wait_e
 from stack import BUILD, PATIENCE_S, ROOT, Stack, wait_until
 
 TCP_ESTABLISHED = 1
-ANY_PORT = {"DRAFTMILL_WEB_LISTEN": "127.0.0.1:0"}
+ANY_PORT = {"DRAFTMILL_METRICS_LISTEN": "127.0.0.1:0"}
 MODEL_IDS = dict(re.findall(r"^  (\w+):\n(?:    .*\n)*?    id: (\S+)", open(f"{ROOT}/config/draftmill.yaml").read(), re.M))
 
 
@@ -67,7 +67,7 @@ def wait_ready(port, status=200, *says):
 def stack():
     with Stack() as started:
         started.settings.update(QUICK_GROUP, **ANY_PORT,
-                                DRAFTMILL_MODELS_DRAFTING_SUNSET="2099-01-01")
+                                DRAFTMILL_MODELS_DRAFTING_RETIREMENT_DATE="2099-01-01")
         started.start_pg()
         started.start_broker()
         started.start_model(**QUICK_MODEL)
@@ -145,7 +145,7 @@ def test_the_counters_of_quality_agree_with_the_trail_and_the_report(stack, port
         "JOIN draftmill.critique USING (job_no, step_no)")
     assert without_zeros(told["issues_total"]) == {(str(severity),): n for severity, n in stack.sql(
         "SELECT severity, count(*) FROM draftmill.issue GROUP BY 1")}
-    assert without_zeros(told["model_sunset_seconds"]) == {("drafting",): 4070908800}
+    assert without_zeros(told["model_retirement_seconds"]) == {("drafting",): 4070908800}
     from_the_trail = stack.draftmill("report").stdout
     stack.sql("CALL draftmill.add_all_to_sums()")
     assert stack.draftmill("report").stdout == from_the_trail
@@ -287,7 +287,7 @@ def test_a_model_at_fault_and_parked_jobs(stack, port):
 def test_a_taken_port_stops_no_worker(stack, port):
     with socket.create_connection(("127.0.0.1", port)):
         assert stack.workers[0].terminate() == 0
-    taken = {"DRAFTMILL_WEB_LISTEN": f"127.0.0.1:{port}"}
+    taken = {"DRAFTMILL_METRICS_LISTEN": f"127.0.0.1:{port}"}
     first = stack.start_worker(env=taken)
     assert port_of(first) == port
     wait_ready(port)

@@ -43,7 +43,7 @@ def test_limits_of_a_worker_and_of_its_models_hold(stack):
     stack.model.control(latency_ms=50)
     send(stack, *(job(f"slot-{number}") for number in range(12)))
     start = time.monotonic()
-    drain(stack, "--worker.in_flight=3", "--models.drafting.concurrency=1", "--models.critiquing.requests_per_minute=180")
+    drain(stack, "--worker.max_in_flight=3", "--models.drafting.concurrency=1", "--models.critiquing.requests_per_minute=180")
     assert time.monotonic() - start > 3
     stats = stack.model.stats()
     assert stats["max_in_flight"] <= 4  # three calls, and this question

@@ -87,7 +87,7 @@ static void check_settings(struct fuzz *f, const struct settings *s)
 	struct endpoint endpoint;
 	struct err err;
 
-	FUZZ_TRUE(f, s->in_flight >= 1 && s->lease_ms >= 1 && s->drain_ms >= 0);
+	FUZZ_TRUE(f, s->max_in_flight >= 1 && s->lease_timeout_ms >= 1 && s->drain_timeout_ms >= 0);
 	FUZZ_TRUE(f, s->n_job_topic >= 1 && s->kafka_brokers[0] && s->kafka_group[0]);
 	for (int i = 0; i < s->n_provider; i++) {
 		endpoint = (struct endpoint){
@@ -159,7 +159,7 @@ static void check_profile(struct fuzz *f, const struct profile *p, struct str te
 		const struct model *m = &p->model[role];
 		FUZZ_TRUE(f, m->id.p ? m->wire && m->n_price >= 1
 				     : p->mode == MODE_ONESHOT && role > 0);
-		FUZZ_TRUE(f, !m->id.p || p->output_tokens[role] <= m->max_output_tokens);
+		FUZZ_TRUE(f, !m->id.p || p->max_output_tokens[role] <= m->max_output_tokens);
 		for (int lang = 0; lang < N_LANGUAGES; lang++)
 			FUZZ_TRUE(f, prompt_check(p->prompt[lang][role], &err) == ST_OK);
 	}
@@ -215,10 +215,10 @@ int main(int argc, char **argv)
 	kept = arena_new();
 	shipped[0] = case_file(kept, "config/draftmill.yaml");
 	shipped[1] = (struct str)STR(
-		"kafka: {brokers: 'a:1,b:2', job_topics: [x, y]}\nworker: {in_flight: 7}\n"
+		"kafka: {brokers: 'a:1,b:2', job_topics: [x, y]}\nworker: {max_in_flight: 7}\n"
 		"providers: {here: {base_url: 'http://127.0.0.1:8080/v1', key: [a, b], proxy_key: 'file:c'}}\n"
 		"models:\n  m: {id: m-1, provider: here, sampling: send, temperature: 0.5, prices: "
-		"[{valid_from: 2026-01-01, in_usd_per_mtok: 0.1, out_usd_per_mtok: 2}]}\n");
+		"[{valid_from: 2026-01-01, input_usd_per_mtok: 0.1, output_usd_per_mtok: 2}]}\n");
 	shipped[2] = case_file(kept, "config/profiles/customer-letter.yaml");
 	profiles[0] = canonical(kept, case_file(kept, "tests/data/profile.json"));
 	profiles[1] = canonical(

@@ -94,7 +94,7 @@ void open_worker(struct world *w, int i, const char *conninfo)
 				      .host = "host-a",
 				      .version = "1.2.3",
 				      .topics = "",
-				      .lease_ms = LEASE_MS};
+				      .lease_timeout_ms = LEASE_MS};
 	w->worker[i].fleet = fleet_open(w->reactor, &config, &events, &w->worker[i]);
 }
 

@@ -87,5 +87,5 @@ const char a_model[] = "providers:\n"
 		       "    provider: openai\n"
 		       "    prices:\n"
 		       "      - valid_from: 2026-11-17\n"
-		       "        in_usd_per_mtok: 2.00\n"
-		       "        out_usd_per_mtok: 10\n";
+		       "        input_usd_per_mtok: 2.00\n"
+		       "        output_usd_per_mtok: 10\n";

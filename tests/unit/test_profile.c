@@ -31,7 +31,7 @@ static const char whole[] =
 		"g-1",
 		"strong") ",\"refiner\":" MODEL("g-1",
 						"strong") "},\"name\":\"customer-email\","
-							  "\"output_tokens\":{\"critic\":800,\"generator\":1200,\"refiner\":1300},\"pass_score\":80,"
+							  "\"max_output_tokens\":{\"critic\":800,\"generator\":1200,\"refiner\":1300},\"pass_score\":80,"
 							  "\"prompts\":{\"en\":" PROMPTS("5: wrong") ",\"ja\":" PROMPTS(
 								  "5: 誤り") "},\"score_max\":100,"
 									     "\"severity_threshold\":3,\"stakes\":\"low\",\"version\":1}";
@@ -104,9 +104,9 @@ static void a_profile_is_read_whole(void **state)
 	assert_true(p->gate);
 	assert_int_equal(p->gate_permille, 900);
 	assert_int_equal(p->stakes, STAKES_LOW);
-	assert_int_equal(p->output_tokens[ROLE_GENERATOR], 1200);
-	assert_int_equal(p->output_tokens[ROLE_CRITIC], 800);
-	assert_int_equal(p->output_tokens[ROLE_REFINER], 1300);
+	assert_int_equal(p->max_output_tokens[ROLE_GENERATOR], 1200);
+	assert_int_equal(p->max_output_tokens[ROLE_CRITIC], 800);
+	assert_int_equal(p->max_output_tokens[ROLE_REFINER], 1300);
 	assert_int_equal(p->n_category, 2);
 	assert_str(p->category[1], "tone");
 	assert_int_equal(p->n_constraint, 1);
@@ -230,7 +230,7 @@ static void a_fault_names_its_path_and_fix(void **state)
 		{"\"type\":\"words\"", "\"type\":\"sords\"", "checks[0].type: "},
 		{"{\"max\":9,", "{\"max\":9,\"name\":\"length\",\"type\":\"words\"},{\"max\":9,",
 		 "checks[1]: \"length\" is there twice"},
-		{"\"critic\":800", "\"critic\":0", "output_tokens.critic: "},
+		{"\"critic\":800", "\"critic\":0", "max_output_tokens.critic: "},
 		{"\"models\":{\"critic\":" MODEL("c-1", "cheap"), "\"models\":{\"critic\":null",
 		 "models.critic: "},
 		{"\"id\":\"c-1\",", "", "models.critic.id: missing"},
@@ -351,7 +351,7 @@ static void in_mode_reflect_one_model_plays_all_roles(void **state)
 
 static void the_first_output_cap_must_fit_the_model(void **state)
 {
-	refused(*state, "\"refiner\":1300", "\"refiner\":4097", "output_tokens.refiner: ");
+	refused(*state, "\"refiner\":1300", "\"refiner\":4097", "max_output_tokens.refiner: ");
 	(void)read_good(*state, with(*state, "\"refiner\":1300", "\"refiner\":4096"));
 }
 

@@ -159,7 +159,7 @@ static void a_stored_version_is_read_back_exactly(void **state)
 static void a_price_that_follows_from_the_highest_is_read_back(void **state)
 {
 	run("rm draftmill.yaml && echo '{providers: {p: }, models: {m: {id: m, provider: p, prices: "
-	    "[{valid_from: 2026-01-01, in_usd_per_mtok: 10000, out_usd_per_mtok: 1}]}}}' "
+	    "[{valid_from: 2026-01-01, input_usd_per_mtok: 10000, output_usd_per_mtok: 1}]}}}' "
 	    ">draftmill.yaml");
 	read_settings(NULL, 0);
 	run("echo '{mode: oneshot, models: {generator: m}, limits: {micro_usd: 1}, "
@@ -243,16 +243,18 @@ static void model_rows_and_prompts_are_written_out(void **state)
 }
 
 /* Reads settings in which the critic's model is retired on @day. */
-static void read_sunset(const char *day)
+static void read_retirement_date(const char *day)
 {
-	read_settings(&(struct flag){"models.critiquing.sunset", day}, 1);
+	read_settings(&(struct flag){"models.critiquing.retirement_date", day}, 1);
 }
 
-static void a_model_past_its_sunset_is_refused_where_it_is_used(void **state)
+static void a_model_past_its_retirement_date_is_refused_where_it_is_used(void **state)
 {
-	read_sunset("2026-01-01");
-	assert_fault("", 4, "models.critic: \"critiquing\" is past its sunset; name its successor");
-	read_sunset("9000-01-01");
+	read_retirement_date("2026-01-01");
+	assert_fault(
+		"", 4,
+		"models.critic: \"critiquing\" is past its retirement date; name its successor");
+	read_retirement_date("9000-01-01");
 	profiles_free(open_note(""));
 }
 
@@ -288,8 +290,8 @@ static void faults_have_file_line_and_fix(void **state)
 {
 	assert_fault("severity_treshold: 2\n", 8,
 		     "severity_treshold: unknown; did you mean severity_threshold\n");
-	assert_fault("output_tokens:\n  critc: 900\n", 9,
-		     "output_tokens.critc: unknown; did you mean critic\n");
+	assert_fault("max_output_tokens:\n  critc: 900\n", 9,
+		     "max_output_tokens.critc: unknown; did you mean critic\n");
 	assert_fault("mode: fast\n", 8, "mode: ");
 	assert_fault("stakes: normal\npass_score: high\n", 9, "pass_score: ");
 	assert_fault("constraints: Be kind.\n", 8,
@@ -311,11 +313,11 @@ static void all_faults_of_a_profile_are_reported(void **state)
 		   "limits: {tokens: 0}\nchecks:\n  - {name: a, type: wrds}\n");
 	assert_int_equal(count_faults(), 1); /* a second key `limits` is a duplicate */
 	write_note("severity_treshold: 2\nstakes: mid\npass_score: 101\n"
-		   "output_tokens: {critic: 0}\nchecks:\n  - {name: a, type: wrds}\n");
+		   "max_output_tokens: {critic: 0}\nchecks:\n  - {name: a, type: wrds}\n");
 	assert_int_equal(count_faults(), 5);
 	assert_non_null(strstr(faults, "note.yaml:9: stakes: "));
 	assert_non_null(strstr(faults, "note.yaml:10: pass_score: "));
-	assert_non_null(strstr(faults, "note.yaml:11: output_tokens.critic: "));
+	assert_non_null(strstr(faults, "note.yaml:11: max_output_tokens.critic: "));
 	assert_non_null(strstr(faults, "note.yaml:13: checks[0].type: "));
 }
 
@@ -467,8 +469,8 @@ static void changed_files_are_taken_when_they_stand_still(void **state)
 static void an_arm_overrides_keys_of_its_profile(void **state)
 {
 	struct profiles *profiles = open_note(
-		"prompts: {critic: critic-sources}\noutput_tokens: {critic: 700, refiner: 800}\n" ARMS
-		", output_tokens: {critic: 900}, prompts: {critic: critic}}\n");
+		"prompts: {critic: critic-sources}\nmax_output_tokens: {critic: 700, refiner: 800}\n" ARMS
+		", max_output_tokens: {critic: 900}, prompts: {critic: critic}}\n");
 	const struct profile *whole = profiles_named(profiles, STR_OF("note"), NULL),
 			     *first = profiles_at(profiles, 0), *second = profiles_at(profiles, 1);
 
@@ -480,8 +482,8 @@ static void an_arm_overrides_keys_of_its_profile(void **state)
 	assert_true(str_is(second->name, "note"));
 	assert_int_equal(first->pass_score, 80);
 	assert_int_equal(second->pass_score, 90);
-	assert_int_equal(second->output_tokens[ROLE_CRITIC], 900);
-	assert_int_equal(second->output_tokens[ROLE_REFINER], 800);
+	assert_int_equal(second->max_output_tokens[ROLE_CRITIC], 900);
+	assert_int_equal(second->max_output_tokens[ROLE_REFINER], 800);
 	assert_true(str_find(first->prompt[LANG_EN][ROLE_CRITIC], STR_OF("into its claims"), 0) >
 		    0);
 	assert_true(str_find(second->prompt[LANG_EN][ROLE_CRITIC], STR_OF("into its claims"), 0) <
@@ -581,7 +583,7 @@ int main(void)
 		TEST(what_is_left_out_has_its_default),
 		TEST(scalars_have_the_type_of_their_key),
 		TEST(model_rows_and_prompts_are_written_out),
-		TEST(a_model_past_its_sunset_is_refused_where_it_is_used),
+		TEST(a_model_past_its_retirement_date_is_refused_where_it_is_used),
 		TEST(a_version_depends_on_content_not_on_layout),
 		TEST(in_mode_oneshot_a_critic_is_not_needed),
 		TEST(faults_have_file_line_and_fix),

@@ -74,7 +74,7 @@ static const struct profile *rich_profile(struct arena *a)
 		a,
 		case_patch(a, case_file(a, "tests/data/profile.json"),
 			   STR_OF("{\"limits\":{\"tokens\":1000000000,\"micro_usd\":900000000000},"
-				  "\"output_tokens\":{\"generator\":1000}}")));
+				  "\"max_output_tokens\":{\"generator\":1000}}")));
 }
 
 static int64_t user_bytes(const struct profile *p, const struct job *job)

@@ -42,7 +42,7 @@ static void a_wire_has_its_own_address_and_headers(void **state)
 		endpoint(
 			"providers:\n  p:\n    key: env:TEST_KEY\nmodels:\n  m:\n    id: tuned/m 1:x\n"
 			"    provider: p\n    wire: gemini\n    prices:\n      - {valid_from: "
-			"2026-01-01, in_usd_per_mtok: 1, out_usd_per_mtok: 1}\n",
+			"2026-01-01, input_usd_per_mtok: 1, output_usd_per_mtok: 1}\n",
 			&e, &err),
 		ST_OK);
 	assert_string_equal(e.url, "https://generativelanguage.googleapis.com/v1beta/models/"
@@ -133,8 +133,8 @@ static void a_provider_can_be_on_this_machine(void **state)
 	assert_int_equal(
 		endpoint(
 			"providers:\n  p:\n    base_url: http://localhost:8080/v1\nmodels:\n  m:\n    id: x\n"
-			"    provider: p\n    prices:\n      - {valid_from: 2026-01-01, in_usd_per_mtok: 1, "
-			"out_usd_per_mtok: 1}\n",
+			"    provider: p\n    prices:\n      - {valid_from: 2026-01-01, input_usd_per_mtok: 1, "
+			"output_usd_per_mtok: 1}\n",
 			&e, &err),
 		ST_OK);
 	assert_string_equal(e.url, "http://localhost:8080/v1/chat/completions");

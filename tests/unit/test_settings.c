@@ -17,8 +17,8 @@ static void an_empty_file_gives_the_defaults(void **state)
 	assert_int_equal(settings.n_job_topic, 1);
 	assert_string_equal(settings.job_topic[0], "draftmill.jobs");
 	assert_int_equal(settings.n_kafka_option, 0);
-	assert_int_equal(settings.in_flight, 2000);
-	assert_int_equal(settings.lease_ms, 10000);
+	assert_int_equal(settings.max_in_flight, 2000);
+	assert_int_equal(settings.lease_timeout_ms, 10000);
 	assert_int_equal(settings.n_provider, 0);
 	assert_int_equal(settings.n_model, 0);
 	assert_string_equal(settings.directory, folder);
@@ -58,10 +58,10 @@ static void DRAFTMILL_CONFIG_names_the_file(void **state)
 	struct faults f = {.tell = keep_fault};
 
 	faults[0] = '\0';
-	write_file("s.yaml", "worker:\n  in_flight: 7\n");
+	write_file("s.yaml", "worker:\n  max_in_flight: 7\n");
 	setenv("DRAFTMILL_CONFIG", path, 1);
 	assert_true(settings_read(a, NULL, NULL, 0, &settings, &f));
-	assert_int_equal(settings.in_flight, 7);
+	assert_int_equal(settings.max_in_flight, 7);
 	assert_false(settings_read(a, "/nowhere.yaml", NULL, 0, &settings, &f));
 	assert_string_equal(
 		faults,
@@ -229,7 +229,8 @@ static void a_topic_has_a_name_that_kafka_takes(void **state)
 /* "Leave it out" would lift the cap. */
 static void a_key_without_its_indent_is_sent_to_its_section(void **state)
 {
-	assert_fault("spend:\nday_usd: 5\n", 2, "day_usd: unknown here; indent it below `spend:`");
+	assert_fault("spend:\ndaily_cap_usd: 5\n", 2,
+		     "daily_cap_usd: unknown here; indent it below `spend:`");
 }
 
 static void the_judge_is_one_of_the_models(void **state)
@@ -288,7 +289,7 @@ static void an_empty_address_is_refused(void **state)
 
 static void unknown_keys_come_with_place_and_suggestion(void **state)
 {
-	const struct flag flag = {"worker.in_fligth", "5"};
+	const struct flag flag = {"worker.max_in_fligth", "5"};
 
 	assert_fault("log:\n  level: info\nkafka:\n  broker: x\n", 4,
 		     "kafka.broker: unknown; did you mean brokers");
@@ -298,7 +299,7 @@ static void unknown_keys_come_with_place_and_suggestion(void **state)
 	assert_int_equal(read_text_with("", &flag, 1), 1);
 	assert_string_equal(
 		faults,
-		"flag --worker.in_fligth: worker.in_fligth: unknown; did you mean worker.in_flight\n");
+		"flag --worker.max_in_fligth: worker.max_in_fligth: unknown; did you mean worker.max_in_flight\n");
 	setenv("DRAFTMILL_KAFKA_BROKER", "x", 1);
 	assert_int_equal(read_text(""), 1);
 	assert_string_equal(faults, "environment variable DRAFTMILL_KAFKA_BROKER: unknown; did you "
@@ -309,17 +310,18 @@ static void unknown_keys_come_with_place_and_suggestion(void **state)
 static void values_of_a_wrong_type_are_shown(void **state)
 {
 	assert_fault(
-		"worker:\n  in_flight: many\n", 2,
-		"worker.in_flight: \"many\" does not fit; give an integer from 1 to 8000 (jobs)");
-	assert_fault("worker:\n  in_flight: 0\n", 2,
-		     "worker.in_flight: \"0\" does not fit; give an integer from 1 to 8000 (jobs)");
+		"worker:\n  max_in_flight: many\n", 2,
+		"worker.max_in_flight: \"many\" does not fit; give an integer from 1 to 8000 (jobs)");
+	assert_fault(
+		"worker:\n  max_in_flight: 0\n", 2,
+		"worker.max_in_flight: \"0\" does not fit; give an integer from 1 to 8000 (jobs)");
 	assert_fault("log:\n  level: loud\n", 2,
 		     "log.level: \"loud\" does not fit; give debug, info, warn or error");
 	assert_fault("kafka:\n  brokers: [a, b]\n", 2,
 		     "kafka.brokers: this list does not fit; give a text");
 	assert_fault(
-		"worker:\n  lease_ms:\n", 2,
-		"worker.lease_ms: an empty value does not fit; give an integer from 1000 to 600000 (ms)");
+		"worker:\n  lease_timeout_ms:\n", 2,
+		"worker.lease_timeout_ms: an empty value does not fit; give an integer from 1000 to 600000 (ms)");
 	assert_fault("kafka: here\n", 1, "kafka: a single value does not fit; give a map");
 	assert_fault("- a\n", 1, "give keys, as `kafka:`");
 	assert_fault(
@@ -334,18 +336,18 @@ static void the_web_address_is_an_ip_and_a_port_or_off(void **state)
 	char text[100];
 
 	assert_int_equal(read_text(""), 0);
-	assert_string_equal(settings.web_listen, "127.0.0.1:9464");
-	assert_int_equal(read_text("web:\n  listen: \"\"\n"), 0);
-	assert_null(settings.web_listen);
-	assert_int_equal(read_text("web:\n  listen: \"[::1]:0\"\n"), 0);
-	assert_string_equal(settings.web_listen, "[::1]:0");
+	assert_string_equal(settings.metrics_listen, "127.0.0.1:9464");
+	assert_int_equal(read_text("metrics:\n  listen: \"\"\n"), 0);
+	assert_null(settings.metrics_listen);
+	assert_int_equal(read_text("metrics:\n  listen: \"[::1]:0\"\n"), 0);
+	assert_string_equal(settings.metrics_listen, "[::1]:0");
 	for (size_t i = 0; i < sizeof(bad) / sizeof(*bad); i++) {
-		snprintf(text, sizeof(text), "web:\n  listen: \"%s\"\n", bad[i]);
+		snprintf(text, sizeof(text), "metrics:\n  listen: \"%s\"\n", bad[i]);
 		assert_int_equal(read_text(text), 1);
 	}
 	assert_fault(
-		"web:\n  listen: here\n", 2,
-		"web.listen: \"here\" does not fit; give IP:PORT, as 127.0.0.1:9464 or [::1]:9464");
+		"metrics:\n  listen: here\n", 2,
+		"metrics.listen: \"here\" does not fit; give IP:PORT, as 127.0.0.1:9464 or [::1]:9464");
 }
 
 static void credentials_in_a_url_are_refused_and_not_shown(void **state)
@@ -399,9 +401,9 @@ static int read_row(const char *keys)
 
 static void a_row_asks_for_no_more_than_its_model_takes(void **state)
 {
-	assert_int_equal(read_row("    sampling: omit\n    sunset: 2027-11-17\n"), 0);
+	assert_int_equal(read_row("    sampling: omit\n    retirement_date: 2027-11-17\n"), 0);
 	assert_int_equal(settings.model[0].sampling, SAMPLING_OMIT);
-	assert_int_equal(settings.model[0].sunset_ms,
+	assert_int_equal(settings.model[0].retirement_ms,
 			 INT64_C(1826409600000)); /* date -d 2027-11-17Z +%s */
 	assert_int_equal(read_row("    wire: gemini\n    max_tokens_field: max_tokens\n"), 1);
 	assert_non_null(strstr(faults, ": models.drafting.max_tokens_field: wire gemini has "));
@@ -429,9 +431,9 @@ static void prices_are_exact_and_hold_from_their_day(void **state)
 {
 	assert_int_equal(
 		read_prices(
-			"    - {valid_from: 1970-01-02, in_usd_per_mtok: 0.001, out_usd_per_mtok: 10000}\n"
-			"    - {valid_from: 2026-12-01, in_usd_per_mtok: 0.123456, "
-			"cached_usd_per_mtok: 0.0028, out_usd_per_mtok: 3.75}\n"),
+			"    - {valid_from: 1970-01-02, input_usd_per_mtok: 0.001, output_usd_per_mtok: 10000}\n"
+			"    - {valid_from: 2026-12-01, input_usd_per_mtok: 0.123456, "
+			"cached_usd_per_mtok: 0.0028, output_usd_per_mtok: 3.75}\n"),
 		0);
 	const struct price *price = settings.model[0].price;
 	assert_int_equal(settings.model[0].n_price, 2);
@@ -446,8 +448,8 @@ static void prices_are_exact_and_hold_from_their_day(void **state)
 	assert_int_equal(price[1].out, 3750000);
 	assert_int_equal(price[0].cache_write, 1250); /* default: 1.25 times the input price */
 	assert_int_equal(price[1].cache_write, 123456 + 30864);
-	assert_int_equal(read_prices("    - {valid_from: 1970-01-02, in_usd_per_mtok: 2, "
-				     "cache_write_usd_per_mtok: 4, out_usd_per_mtok: 10}\n"),
+	assert_int_equal(read_prices("    - {valid_from: 1970-01-02, input_usd_per_mtok: 2, "
+				     "cache_write_usd_per_mtok: 4, output_usd_per_mtok: 10}\n"),
 			 0);
 	assert_int_equal(settings.model[0].price[0].cache_write, 4000000);
 }
@@ -456,45 +458,46 @@ static void implausible_prices_are_refused_with_their_unit(void **state)
 {
 	assert_int_equal(
 		read_prices(
-			"    - {valid_from: 2026-12-01, in_usd_per_mtok: 0.0000025, out_usd_per_mtok: 1}\n"),
+			"    - {valid_from: 2026-12-01, input_usd_per_mtok: 0.0000025, output_usd_per_mtok: 1}\n"),
 		1);
-	assert_non_null(
-		strstr(faults, "models.m.prices[0].in_usd_per_mtok: \"0.0000025\" does not fit"));
+	assert_non_null(strstr(
+		faults, "models.m.prices[0].input_usd_per_mtok: \"0.0000025\" does not fit"));
 	assert_int_equal(
 		read_prices(
-			"    - {valid_from: 2026-12-01, in_usd_per_mtok: 0.000025, out_usd_per_mtok: 10001}\n"),
+			"    - {valid_from: 2026-12-01, input_usd_per_mtok: 0.000025, output_usd_per_mtok: 10001}\n"),
 		2);
 	assert_non_null(strstr(faults,
-			       "models.m.prices[0].in_usd_per_mtok: \"0.000025\" does not fit; "
+			       "models.m.prices[0].input_usd_per_mtok: \"0.000025\" does not fit; "
 			       "give a decimal from 0.001 to 10000 (USD per million tokens)\n"));
 	assert_non_null(strstr(faults,
-			       "models.m.prices[0].out_usd_per_mtok: \"10001\" does not fit; "
+			       "models.m.prices[0].output_usd_per_mtok: \"10001\" does not fit; "
 			       "give a decimal from 0.001 to 10000 (USD per million tokens)\n"));
 	assert_int_equal(
 		read_prices(
-			"    - {valid_from: 2026-12-01, in_usd_per_mtok: 1e3, out_usd_per_mtok: -1}\n"),
+			"    - {valid_from: 2026-12-01, input_usd_per_mtok: 1e3, output_usd_per_mtok: -1}\n"),
 		2);
 }
 
 static void price_rows_are_whole_and_in_order(void **state)
 {
-	assert_int_equal(read_prices("    - {valid_from: 2026-12-01, in_usd_per_mtok: 1}\n"), 1);
-	assert_non_null(strstr(faults, ":8: models.m.prices[0].out_usd_per_mtok: missing; "));
+	assert_int_equal(read_prices("    - {valid_from: 2026-12-01, input_usd_per_mtok: 1}\n"), 1);
+	assert_non_null(strstr(faults, ":8: models.m.prices[0].output_usd_per_mtok: missing; "));
 	assert_int_equal(
 		read_prices(
-			"    - {valid_from: 2026-12-01, in_usd_per_mtok: 1, out_usd_per_mtok: 1}\n"
-			"    - {valid_from: 2026-11-30, in_usd_per_mtok: 1, out_usd_per_mtok: 1}\n"),
+			"    - {valid_from: 2026-12-01, input_usd_per_mtok: 1, output_usd_per_mtok: 1}\n"
+			"    - {valid_from: 2026-11-30, input_usd_per_mtok: 1, output_usd_per_mtok: 1}\n"),
 		1);
 	assert_non_null(strstr(faults, ":9: models.m.prices[1]: it is out of order"));
 	assert_int_equal(
-		read_prices("    - {valid_from: soon, in_usd_per_mtok: 1, out_usd_per_mtok: 1}\n"),
+		read_prices(
+			"    - {valid_from: soon, input_usd_per_mtok: 1, output_usd_per_mtok: 1}\n"),
 		1);
 	assert_non_null(strstr(faults, "\"soon\" does not fit; give a date, as 2026-12-01"));
 	assert_int_equal(
 		read_prices(
-			"    - {valid_from: 2026-12-01, in_usd_per_mtokens: 1, out_usd_per_mtok: 1}\n"),
+			"    - {valid_from: 2026-12-01, input_usd_per_mtokens: 1, output_usd_per_mtok: 1}\n"),
 		2);
-	assert_non_null(strstr(faults, "did you mean in_usd_per_mtok"));
+	assert_non_null(strstr(faults, "did you mean input_usd_per_mtok"));
 	assert_int_equal(read_prices("    - 3\n"), 1);
 }
 
@@ -518,10 +521,10 @@ static void every_setting_says_what_it_is_for(void **state)
 
 static void an_empty_variable_lifts_no_cap(void **state)
 {
-	setenv("DRAFTMILL_SPEND_DAY_USD", "", 1);
-	assert_int_equal(read_text("spend: {day_usd: 2.5}\n"), 0);
-	assert_int_equal(settings.day_micro_usd, 2500000);
-	unsetenv("DRAFTMILL_SPEND_DAY_USD");
+	setenv("DRAFTMILL_SPEND_DAILY_CAP_USD", "", 1);
+	assert_int_equal(read_text("spend: {daily_cap_usd: 2.5}\n"), 0);
+	assert_int_equal(settings.daily_cap_micro_usd, 2500000);
+	unsetenv("DRAFTMILL_SPEND_DAILY_CAP_USD");
 }
 
 int main(void)

@@ -26,8 +26,8 @@ struct fleet_config {
 	const char *conninfo, *host, *version;
 	/* The Kafka cluster and topic prefix. If living workers have others, this one is fenced. */
 	const char *topics;
-	int64_t lease_ms;      /* heartbeats are a third of it apart, and at most 1 s */
-	int64_t day_micro_usd; /* spend.day_usd; 0: none */
+	int64_t lease_timeout_ms;    /* heartbeats are a third of it apart, and at most 1 s */
+	int64_t daily_cap_micro_usd; /* spend.daily_cap_usd; 0: none */
 };
 
 /* The message or job that a worker was processing when it crashed. */

@@ -34,15 +34,15 @@ enum settled { SETTLED_JOB, SETTLED_DUPLICATE, SETTLED_DEAD, SETTLED_DECISION, N
 /* How many more jobs may be admitted, that is, may stay in memory and make calls. Either number may
  * be negative. */
 struct capacity {
-	int64_t n_free;	 /* of worker.in_flight, less what orphans wait for */
+	int64_t n_free;	 /* of worker.max_in_flight, less what orphans wait for */
 	int64_t n_spare; /* what is left of runs_spare_capacity() */
 };
 
-/* So many jobs may be admitted beyond worker.in_flight. A few small jobs then need not wait until a
+/* So many jobs may be admitted beyond worker.max_in_flight. A few small jobs then need not wait until a
  * job of a large batch ends. */
 static inline int64_t runs_spare_capacity(const struct settings *s)
 {
-	return 8 + s->in_flight / 8;
+	return 8 + s->max_in_flight / 8;
 }
 
 struct run_hooks {

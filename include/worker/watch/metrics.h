@@ -67,7 +67,7 @@
 	  "calls that hold a slot: they are sent or about to be sent") \
 	X(model_at_fault, gauge, 1, (MODEL), \
 	  "1 while the model is at fault and this worker parks its jobs") \
-	X(model_sunset_seconds, gauge, 1000, (MODEL), \
+	X(model_retirement_seconds, gauge, 1000, (MODEL), \
 	  "Unix time at which the provider retires the model; 0 if its row names none") \
 	X(profile_faults, gauge, 1, (NONE), \
 	  "errors that keep changed profile files from taking effect") \

@@ -75,10 +75,10 @@ static bool count_beat(struct fleet *f, const struct op *op)
 {
 	const int64_t now_ms = clock_mono_ms();
 
-	if (!f->last_beat_mono_ms || now_ms - f->last_beat_mono_ms > f->lease_ms / 2)
+	if (!f->last_beat_mono_ms || now_ms - f->last_beat_mono_ms > f->lease_timeout_ms / 2)
 		f->first_beat_mono_ms = now_ms;
 	f->last_beat_mono_ms = now_ms;
-	return op->sent_mono_ms - f->first_beat_mono_ms >= pg_reconnect_ms() + f->lease_ms;
+	return op->sent_mono_ms - f->first_beat_mono_ms >= pg_reconnect_ms() + f->lease_timeout_ms;
 }
 
 static void beat_finish(struct fleet *f, struct op *op)
@@ -100,7 +100,7 @@ static void beat_finish(struct fleet *f, struct op *op)
 		return;
 	}
 	const bool leases_count = count_beat(f, op);
-	f->lease_until_mono_ms = op->sent_mono_ms + f->lease_ms;
+	f->lease_until_mono_ms = op->sent_mono_ms + f->lease_timeout_ms;
 	f->n_alive = pg_int(rows, 0, N_ALIVE);
 	f->n_orphans = pg_int(rows, 0, N_ORPHANS);
 	f->orphan_events = pg_bool(rows, 0, HAS_ORPHAN_EVENTS);
@@ -147,7 +147,8 @@ static const struct op_kind beat = {
 
 static void queue_beat(struct fleet *f)
 {
-	struct op *op = op_with_held(f, op_new(&beat, f->worker_id, f->lease_ms, ORPHANS_MAX));
+	struct op *op =
+		op_with_held(f, op_new(&beat, f->worker_id, f->lease_timeout_ms, ORPHANS_MAX));
 	struct buf alarms = BUF(ALARMS_BYTES_MAX);
 
 	if (f->events.alarms)
@@ -224,7 +225,7 @@ static void register_finish(struct fleet *f, struct op *op)
 	on_tick(f);
 }
 
-/* $1: pid; $2: the lease in ms; $3: the day's cap; $4: host; $5: version; $6: topics.
+/* $1: pid; $2: the lease in ms; $3: the daily cap; $4: host; $5: version; $6: topics.
  * Workers take over each other's jobs, so all that live must have the same topics. */
 static const char register_sql[] =
 	"with other as ("
@@ -236,7 +237,7 @@ static const char register_sql[] =
 	"    select $4, $1::int, $5, $6 where not exists (select from other)"
 	"    returning worker_id, timeline),"
 	" lease as ("
-	"    insert into draftmill.worker_lease (worker_id, lease_until, day_cap)"
+	"    insert into draftmill.worker_lease (worker_id, lease_until, daily_cap)"
 	"    select worker_id, clock_timestamp() + $2 * interval '1 millisecond', nullif($3, 0)"
 	"    from born)"
 	" select worker_id, timeline, null, null from born"
@@ -279,17 +280,19 @@ struct fleet *fleet_open(struct reactor *reactor, const struct fleet_config *con
 	f->reactor = reactor;
 	f->events = *events;
 	f->owner = owner;
-	f->lease_ms = config->lease_ms;
+	f->lease_timeout_ms = config->lease_timeout_ms;
 	f->n_alive = 1;
 	STAILQ_INIT(&f->queue);
 	snprintf(name, sizeof name, "draftmill-control/%.32s:%d", config->host, (int)getpid());
 	f->sums = sums_new(reactor, config->conninfo);
 	f->pg = pg_open(reactor, config->conninfo, name, &fleet_connection, f);
-	int64_t beat_ms = f->lease_ms / 3 < BEAT_MS_MAX ? f->lease_ms / 3 : BEAT_MS_MAX;
+	int64_t beat_ms =
+		f->lease_timeout_ms / 3 < BEAT_MS_MAX ? f->lease_timeout_ms / 3 : BEAT_MS_MAX;
 	f->tick = timer_new(reactor, on_tick, f);
 	timer_start(f->tick, beat_ms, beat_ms);
 
-	struct op *op = op_new(&registration, getpid(), f->lease_ms, config->day_micro_usd);
+	struct op *op =
+		op_new(&registration, getpid(), f->lease_timeout_ms, config->daily_cap_micro_usd);
 	op_text(op, str_c(config->host));
 	op_text(op, str_c(config->version));
 	op_text(op, str_c(config->topics));

@@ -143,7 +143,7 @@ struct fleet {
 	bool ready, fenced, leaving;
 	bool beating, reaping, reading_ledger; /* that operation is under way */
 
-	int64_t lease_ms;
+	int64_t lease_timeout_ms;
 	int64_t lease_until_mono_ms; /* 0: no heartbeat was answered yet */
 	/* The first and the last answer of an unbroken run of heartbeats. Last 0: it is broken. */
 	int64_t first_beat_mono_ms, last_beat_mono_ms;

@@ -298,7 +298,7 @@ void services_free(struct runs *);
 /* ---- call.c ---- */
 /* Returns the most that one attempt of the call can cost, and who pays. */
 struct bill run_bill(const struct run *, const struct call *);
-/* Parks the job if its budget or the day's cap refuses the call. Returns whether it did. */
+/* Parks the job if its budget or the daily cap refuses the call. Returns whether it did. */
 bool run_park_at_cap(struct run *, const struct call *);
 /* Begins the call that a stored step has opened. With @has_slot, that step holds its intent. */
 void call_begin(struct run *, const struct call *, bool has_slot);

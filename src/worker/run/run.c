@@ -119,7 +119,7 @@ void run_weigh(struct run *r)
 	size_t bytes = 2 * arena_bytes(r->arena) + r->reply.cap;
 
 	if (r->loop) {
-		const int64_t *cap = r->profile->output_tokens;
+		const int64_t *cap = r->profile->max_output_tokens;
 		const int64_t tokens =
 			r->profile->candidates * cap[ROLE_GENERATOR] +
 			r->job->limits.iterations * (cap[ROLE_CRITIC] + cap[ROLE_REFINER]);

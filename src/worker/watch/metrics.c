@@ -129,8 +129,8 @@ struct metrics *metrics_new(const struct settings *settings)
 	(void)metrics_model(m, &(struct model){.name = STR("")});
 	metrics_set(m, build_info, 1, 0);
 	for (int i = 0; i < settings->n_model; i++)
-		if (settings->model[i].sunset_ms)
-			metrics_set(m, model_sunset_seconds, settings->model[i].sunset_ms,
+		if (settings->model[i].retirement_ms)
+			metrics_set(m, model_retirement_seconds, settings->model[i].retirement_ms,
 				    metrics_model(m, &settings->model[i]));
 	return m;
 }

@@ -155,7 +155,8 @@ static void listen_now(void *owner)
 	struct monitor *m = owner;
 	struct err err;
 
-	if (web_open(m->of.reactor, m->of.settings->web_listen, answer, m, &m->web, &err) == ST_OK)
+	if (web_open(m->of.reactor, m->of.settings->metrics_listen, answer, m, &m->web, &err) ==
+	    ST_OK)
 		return;
 	if (!m->has_warned)
 		log_warn("web_not_listening", L_STR("why", err.text));
@@ -175,7 +176,7 @@ struct monitor *monitor_new(const struct monitored *of)
 	m->of = *of;
 	m->again = timer_new(of->reactor, listen_now, m);
 	metrics_set(of->metrics, start_time_seconds, clock_unix_ms(), 0);
-	if (of->settings->web_listen)
+	if (of->settings->metrics_listen)
 		listen_now(m);
 	return m;
 }

@@ -1,5 +1,5 @@
 /*
- * worker/watch/monitor.h - serves a worker's state over HTTP, at web.listen.
+ * worker/watch/monitor.h - serves a worker's state over HTTP, at metrics.listen.
  *
  *	/metrics    for Prometheus
  *	/healthz    200 while the event loop runs
@@ -25,7 +25,7 @@ struct monitored { /* all borrowed */
 	const struct publisher *publisher;
 };
 
-/* Listens if web.listen is set. A port that is in use is tried again, since it may come free. */
+/* Listens if metrics.listen is set. A port that is in use is tried again, since it may come free. */
 struct monitor *monitor_new(const struct monitored *);
 /* Free it before the parts that it watches. NULL is fine. */
 void monitor_free(struct monitor *);
