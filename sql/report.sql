@@ -64,7 +64,7 @@ select json_build_object(
 		sum(n * (measure = 'end')::int) as n_jobs,
 		sum(n * (measure = 'checks')::int) as n_texts,
 		sum(n * (kind = 'red')::int) as n_before, sum(n * (item = 'red')::int) as n_after,
-		round(sum(total) filter (where kind in ('tokens_in', 'tokens_out'))
+		round(sum(total) filter (where kind in ('input_tokens', 'output_tokens'))
 			/ sum(n) filter (where measure = 'end')) as tokens_per_job,
 		round(sum(total) filter (where kind = 'cost')
 			/ sum(n) filter (where measure = 'end')) as cost_micro_usd_per_job,
@@ -94,9 +94,9 @@ select json_build_object(
 	group by 1 order by 1) x),
 'spent', (select to_json(x) from (
 	select n_ended as n_jobs,
-		coalesce(sum(total) filter (where kind = 'tokens_in'), 0) as tokens_in,
-		coalesce(sum(total) filter (where kind = 'tokens_cached'), 0) as tokens_cached,
-		coalesce(sum(total) filter (where kind = 'tokens_out'), 0) as tokens_out,
+		coalesce(sum(total) filter (where kind = 'input_tokens'), 0) as input_tokens,
+		coalesce(sum(total) filter (where kind = 'cached_tokens'), 0) as cached_tokens,
+		coalesce(sum(total) filter (where kind = 'output_tokens'), 0) as output_tokens,
 		coalesce(sum(total) filter (where kind = 'cost'), 0) as cost_micro_usd,
 		round(sum(total) filter (where kind = 'cost') / nullif(n_sendable, 0))
 			as cost_micro_usd_per_sendable,
@@ -106,8 +106,8 @@ select json_build_object(
 'calls', array(select to_json(x) from (
 	select kind as role, sum(n * (item = 'cost')::int) as n,
 		sum(n * (item = 'failed')::int) as n_failed,
-		sum(total * (item = 'tokens_in')::int) as tokens_in,
-		sum(total * (item = 'tokens_out')::int) as tokens_out,
+		sum(total * (item = 'input_tokens')::int) as input_tokens,
+		sum(total * (item = 'output_tokens')::int) as output_tokens,
 		sum(total * (item = 'cost')::int) as cost_micro_usd,
 		max(p50_ms) filter (where measure = 'time') as p50_ms,
 		max(p95_ms) filter (where measure = 'time') as p95_ms

@@ -40,8 +40,8 @@ struct history {
 
 	int n_iterations; /* critiques that counted: valid, and final for their draft */
 	int n_calls;	  /* including repeats */
-	/* As billed. An attempt that may have been billed adds its whole reserve to tokens_in. */
-	int64_t tokens_in, tokens_cached, tokens_out;
+	/* As billed. An attempt that may have been billed adds its whole reserve to input_tokens. */
+	int64_t input_tokens, cached_tokens, output_tokens;
 	int64_t cost_micro_usd;
 	int64_t active_ms;
 	int64_t reasoning_tokens[N_ROLES]; /* the most that each role's model was seen to need */

@@ -105,7 +105,7 @@ struct table {
 	H(TEXT, role) H(TEXT, model_asked) H(TEXT, model) \
 	P(TEXT, request_id) H(TEXT, class) P(TEXT, finish_reason) \
 	H(SMALLINT, http_status) P(TEXT, headers) H(BOOLEAN, whole) \
-	H(BIGINT, tokens_in) H(BIGINT, tokens_cached) H(BIGINT, tokens_out) \
+	H(BIGINT, input_tokens) H(BIGINT, cached_tokens) H(BIGINT, output_tokens) \
 	H(BIGINT, cost_micro_usd) H(BIGINT, latency_ms) \
 	/* A refinement. */ \
 	H(INTEGER, n_places) H(INTEGER, n_edits) H(TEXT, rejected) \
@@ -154,7 +154,7 @@ struct table {
 #define OUTCOME_ROW(H, P, I, U, T) \
 	H(BIGINT, job_no) H(TEXT, outcome) H(TEXT, stop_reason) \
 	H(SMALLINT, draft_no) H(SMALLINT, score) H(SMALLINT, n_iterations) H(SMALLINT, n_calls) \
-	H(BIGINT, tokens_in) H(BIGINT, tokens_cached) H(BIGINT, tokens_out) \
+	H(BIGINT, input_tokens) H(BIGINT, cached_tokens) H(BIGINT, output_tokens) \
 	H(BIGINT, cost_micro_usd) H(BIGINT, active_ms) H(BIGINT, worker_id) T(at) \
 	U(SHA, head) /* follows the hash of the last step */ \
 	H(TEXT, cap) /* the setting that ended the job, see loop/cap.h */

@@ -201,7 +201,7 @@ create table profile (
 create table critic_baseline (
 	profile_sha bytea primary key,
 	n_call      smallint not null, -- always 20
-	tokens_in   bigint not null,   -- the mean of those calls
+	input_tokens   bigint not null,   -- the mean of those calls
 	at          timestamptz not null default clock_timestamp()
 );
 
@@ -268,9 +268,9 @@ create table step (
 	http_status     smallint,
 	headers         personal_text,
 	whole           boolean not null default false,
-	tokens_in       bigint,
-	tokens_cached   bigint,
-	tokens_out      bigint,
+	input_tokens       bigint,
+	cached_tokens   bigint,
+	output_tokens      bigint,
 	cost_micro_usd  bigint,
 	latency_ms      bigint,
 	n_places        int,                    -- given to the refiner; 0: the whole text
@@ -379,9 +379,9 @@ create table outcome (
 	score          smallint,
 	n_iterations   smallint not null,
 	n_calls        smallint not null,
-	tokens_in      bigint not null,
-	tokens_cached  bigint not null,
-	tokens_out     bigint not null,
+	input_tokens      bigint not null,
+	cached_tokens  bigint not null,
+	output_tokens     bigint not null,
 	cost_micro_usd bigint not null,
 	active_ms      bigint not null,
 	worker_id      bigint not null,
@@ -725,7 +725,7 @@ grant select on worker_lease, crash, intake_offset to draftmill_worker, draftmil
 grant insert on job_key, job, step, attempt, draft, critique, issue, outcome, outbox, outbox_sent,
 	dead_letter to draftmill_worker;
 grant insert (profile_sha, name, body) on profile to draftmill_worker;
-grant insert (profile_sha, n_call, tokens_in) on critic_baseline to draftmill_worker;
+grant insert (profile_sha, n_call, input_tokens) on critic_baseline to draftmill_worker;
 grant insert (host, pid, version, topics), update (died_at, died_of) on worker to draftmill_worker;
 grant insert, update (lease_until, alarms), delete on worker_lease to draftmill_worker;
 grant insert, update (worker_id, parked_for, parked_on, parked_until, not_after), delete on todo

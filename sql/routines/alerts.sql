@@ -68,7 +68,7 @@ language sql stable set search_path = draftmill set jit = off as $$
 	means as (
 		select profile, measure, is_recent, sum(total) / sum(n) as mean,
 			variance_of_mean(sum(n), sum(total), sum(squares)) as variance,
-			sum(n * b.tokens_in) / sum(n) filter (where b.tokens_in is not null)
+			sum(n * b.input_tokens) / sum(n) filter (where b.input_tokens is not null)
 				as baseline
 		from figures left join critic_baseline b using (profile_sha)
 		where measure = 'critic_input'

@@ -275,7 +275,7 @@ returns table (profile text, arm text, profile_sha bytea,
 	n_jobs bigint, n_open bigint, n_passed bigint, n_direct bigint, n_escalated bigint,
 	n_failed bigint, delivered_permille int, delivered_low int, delivered_high int,
 	n_drafted bigint, n_red_before bigint, n_red_after bigint, red_after_permille int,
-	red_after_low int, red_after_high int, tokens_in bigint, tokens_out bigint,
+	red_after_low int, red_after_high int, input_tokens bigint, output_tokens bigint,
 	cost_usd numeric, cost_usd_per_job numeric, p95_ms bigint)
 language sql stable set search_path = draftmill set jit = off as $$
 	with bins as (
@@ -303,8 +303,8 @@ language sql stable set search_path = draftmill set jit = off as $$
 			sum(n * (measure = 'checks')::int)::bigint as n_drafted,
 			sum(n * (kind = 'red')::int)::bigint as n_red_before,
 			sum(n * (item = 'red')::int)::bigint as n_red_after,
-			sum(total * (kind = 'tokens_in')::int)::bigint as tokens_in,
-			sum(total * (kind = 'tokens_out')::int)::bigint as tokens_out,
+			sum(total * (kind = 'input_tokens')::int)::bigint as input_tokens,
+			sum(total * (kind = 'output_tokens')::int)::bigint as output_tokens,
 			sum(total * (kind = 'cost')::int)::bigint as cost,
 			percentile(0.95, array_agg(n) filter (where kind = 'elapsed'),
 				array_agg(largest) filter (where kind = 'elapsed')) as p95_ms
@@ -312,7 +312,7 @@ language sql stable set search_path = draftmill set jit = off as $$
 	select profile, arm, profile_sha, n_ended + n_open, n_open, n_passed, n_direct, n_escalated,
 		n_failed, 1000 * (n_passed + n_direct) / nullif(n_ended, 0), d.low, d.high,
 		n_drafted, n_red_before, n_red_after, 1000 * n_red_after / nullif(n_drafted, 0),
-		r.low, r.high, tokens_in, tokens_out, trim_scale(cost / 1e6),
+		r.low, r.high, input_tokens, output_tokens, trim_scale(cost / 1e6),
 		round(cost / 1e6 / nullif(n_ended, 0), 6), p95_ms
 	from counted, share_interval(n_passed + n_direct, n_ended) d,
 		share_interval(n_red_after, n_drafted) r
@@ -343,7 +343,7 @@ language sql stable set search_path = draftmill set jit = off as $$
 			from sums('critic_input', of_batch, null)) days
 		group by 1, 2, 3, 4) versions
 	left join critic_baseline stored using (profile_sha),
-		coalesce(stored.tokens_in, (first_critic_input(profile_sha)).tokens_in) as baseline
+		coalesce(stored.input_tokens, (first_critic_input(profile_sha)).input_tokens) as baseline
 $$;
 
 create or replace view v_critic_input as select * from critic_input(null);

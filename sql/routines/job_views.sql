@@ -6,7 +6,7 @@
 create or replace view v_call as
 select s.job_no, j.batch, j.profile, s.profile_sha, j.arm, s.call_no, s.step_no, s.fact, s.role,
 	s.model_asked, s.model, s.class, s.finish_reason, s.http_status, s.request_id, s.latency_ms,
-	s.tokens_in, s.tokens_cached, s.tokens_out, s.cost_micro_usd, s.n_maybe_billed, s.worker_id,
+	s.input_tokens, s.cached_tokens, s.output_tokens, s.cost_micro_usd, s.n_maybe_billed, s.worker_id,
 	s.at, s.n_places, s.n_edits, s.rejected, s.better, s.chosen_draft_no, s.chosen_by
 from step s join job j using (job_no)
 where s.call_no is not null;
@@ -69,7 +69,7 @@ where i.n_intent > coalesce(r.n_reply, 0);
 create or replace view v_job as
 select j.job_no, j.source, j.id, j.revision, j.batch, j.tenant, j.subject, j.profile, j.profile_sha,
 	j.arm, j.stakes, j.stakes_by, j.at as taken_at, o.at as ended_at, o.outcome, o.stop_reason,
-	o.draft_no, o.score, o.n_iterations, o.n_calls, o.tokens_in, o.tokens_cached, o.tokens_out,
+	o.draft_no, o.score, o.n_iterations, o.n_calls, o.input_tokens, o.cached_tokens, o.output_tokens,
 	o.cost_micro_usd, o.active_ms, c.model_ms, e.elapsed_ms,
 	greatest(e.elapsed_ms - c.model_ms, 0) as own_ms
 from job j

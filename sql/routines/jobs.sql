@@ -32,13 +32,13 @@ begin
 end $$;
 
 -- The mean input tokens of a version's first critic calls. n_call is their number, at most 20.
-create or replace function first_critic_input(version bytea, out n_call int, out tokens_in bigint)
+create or replace function first_critic_input(version bytea, out n_call int, out input_tokens bigint)
 language sql stable as $$
-	select count(*)::int, round(avg(c.tokens_in))::bigint from (
-		select s.tokens_in from draftmill.step s
+	select count(*)::int, round(avg(c.input_tokens))::bigint from (
+		select s.input_tokens from draftmill.step s
 		-- With `=` in place of `between`, the planner may scan all steps.
 		where s.profile_sha between version and version
-			and s.role = 'critic' and s.tokens_in is not null
+			and s.role = 'critic' and s.input_tokens is not null
 		order by s.profile_sha, s.job_no, s.step_no limit 20) c
 $$;
 
@@ -46,8 +46,8 @@ $$;
 -- Workers call it once a day, so it runs before the month of those calls can be dropped.
 create or replace function note_baselines() returns bigint language sql volatile as $$
 	with noted as (
-		insert into draftmill.critic_baseline (profile_sha, n_call, tokens_in)
-		select p.profile_sha, f.n_call, f.tokens_in
+		insert into draftmill.critic_baseline (profile_sha, n_call, input_tokens)
+		select p.profile_sha, f.n_call, f.input_tokens
 		from draftmill.profile p, draftmill.first_critic_input(p.profile_sha) f
 		where f.n_call = 20 and not exists (select from draftmill.critic_baseline b
 			where b.profile_sha = p.profile_sha)

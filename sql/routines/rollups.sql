@@ -51,8 +51,8 @@ begin
 	-- These six read the trail, each its own table.
 	job_rows as (select j.* from runs, lateral (
 		select job_no, batch, profile, profile_sha, arm, round, j.at as taken_at, o.at,
-			outcome, stop_reason, draft_no, n_calls, tokens_in, tokens_cached,
-			tokens_out, cost_micro_usd as cost, active_ms
+			outcome, stop_reason, draft_no, n_calls, input_tokens, cached_tokens,
+			output_tokens, cost_micro_usd as cost, active_ms
 		from job j join outcome o using (job_no)
 		where j.job_no between low and high and o.job_no between low and high
 			and (of_batch is null or batch = of_batch)
@@ -65,8 +65,8 @@ begin
 			max(n_bytes) as n_bytes, least(sum(n_changed), max(n_bytes)) as n_changed
 		from draft where job_no between low and high group by job_no) d offset 0),
 	step_rows as (select s.* from runs, lateral (
-		select job_no, step_no, call_no, fact = 'replied' as is_reply, role, tokens_in,
-			tokens_out, cost_micro_usd as cost, latency_ms, n_places, n_edits, rejected,
+		select job_no, step_no, call_no, fact = 'replied' as is_reply, role, input_tokens,
+			output_tokens, cost_micro_usd as cost, latency_ms, n_places, n_edits, rejected,
 			chosen_draft_no
 		from step where job_no between low and high
 			and (call_no is not null or chosen_draft_no is not null)
@@ -106,8 +106,8 @@ begin
 			sum(latency_ms::float8) filter (where is_reply)::bigint as reply_ms,
 			sum(cost::float8) filter (where role = 'generator'
 				and step_no <= coalesce(drafted_in, step_no))::bigint as one_shot,
-			(min(array[step_no, tokens_in]) filter (where role = 'critic'
-				and tokens_in is not null))[2] as first_input
+			(min(array[step_no, input_tokens]) filter (where role = 'critic'
+				and input_tokens is not null))[2] as first_input
 		from steps group by job_no),
 	jobs as materialized (
 		select slot, round, withdrawn, cost, first_no, final_no, red_nos, first_refined_no,
@@ -120,9 +120,9 @@ begin
 			count(*) as n, count(*) filter (where not is_reply) as n_failed,
 			sum(latency_ms) as total_ms, max(latency_ms) as largest_ms,
 			coalesce(sum(cost), 0) as cost,
-			count(tokens_in) as n_in, sum(tokens_in) as tokens_in,
-			sum(tokens_in::float8 * tokens_in) as squares_in,
-			count(tokens_out) as n_out, sum(tokens_out) as tokens_out,
+			count(input_tokens) as n_in, sum(input_tokens) as input_tokens,
+			sum(input_tokens::float8 * input_tokens) as squares_in,
+			count(output_tokens) as n_out, sum(output_tokens) as output_tokens,
 			count(n_places) as n_asked, sum(n_places) as n_places,
 			count(n_edits) as n_edited, sum(n_edits) as n_edits,
 			count(*) filter (where n_places = 0) as n_rewrites,
@@ -142,12 +142,12 @@ begin
 		union all
 		select slot, 'usage', v.kind, item, 0, n, v.total, null, null
 		from (select slot, case when withdrawn then stop_reason else '' end as item,
-				count(*) as n, sum(tokens_in) as tokens_in,
-				sum(tokens_cached) as tokens_cached, sum(tokens_out) as tokens_out,
+				count(*) as n, sum(input_tokens) as input_tokens,
+				sum(cached_tokens) as cached_tokens, sum(output_tokens) as output_tokens,
 				sum(cost) as cost
 			from ended where 'usage' like wanted group by 1, 2) used,
-			lateral (values ('tokens_in', tokens_in), ('tokens_cached', tokens_cached),
-				('tokens_out', tokens_out), ('cost', cost)) v (kind, total)
+			lateral (values ('input_tokens', input_tokens), ('cached_tokens', cached_tokens),
+				('output_tokens', output_tokens), ('cost', cost)) v (kind, total)
 		union all
 		-- The checks of the first draft and of the final text. `total` counts fixed texts.
 		select slot, 'checks',
@@ -195,7 +195,7 @@ begin
 		union all
 		select slot, 'call', role, v.item, 0, sum(v.n)::bigint, sum(v.total), null, null
 		from calls, lateral (values ('cost', n, cost), ('failed', n_failed, n_failed),
-			('tokens_in', n_in, tokens_in), ('tokens_out', n_out, tokens_out),
+			('input_tokens', n_in, input_tokens), ('output_tokens', n_out, output_tokens),
 			('places', n_asked, n_places), ('edits', n_edited, n_edits),
 			('rewrites_taken', n_rewrites, n_taken)) v (item, n, total)
 		where 'call' like wanted group by 1, 3, 4
@@ -205,7 +205,7 @@ begin
 		from (select slot, count(first_input) as n, sum(first_input) as total,
 				sum(first_input::float8 * first_input) as squares
 			from jobs group by 1) first
-		join (select slot, sum(n_in)::bigint as n, sum(tokens_in) as total,
+		join (select slot, sum(n_in)::bigint as n, sum(input_tokens) as total,
 				sum(squares_in) as squares
 			from calls where role = 'critic' group by 1) whole using (slot),
 			lateral (values ('first', first.n, first.total, first.squares),

@@ -142,9 +142,9 @@ static const char fixes_form[] =
 	"  rewrites of the whole text        {n_rewrites:12}{n_rewrites_taken:12}\n";
 static const char spent_form[] =
 	"\n*SPENT by jobs that have ended       *      tokens\n"
-	"  in                                {tokens_in:12}\n"
-	"  of these cached                   {tokens_cached:12}\n"
-	"  out                               {tokens_out:12}\n"
+	"  in                                {input_tokens:12}\n"
+	"  of these cached                   {cached_tokens:12}\n"
+	"  out                               {output_tokens:12}\n"
 	"\n*                                    *         USD\n"
 	"  in all                            {cost_micro_usd/6:12}\n"
 	"  a job                             {cost_micro_usd_per_job/6:12}\n"
@@ -180,7 +180,7 @@ static void put_arms(struct terminal *term, const struct json *arms)
 		      "   ... a job      p95 ms\n");
 	terminal_fill_each(term, arms,
 			   "  {profile:-18} {arm:-8} {version.6}"
-			   "{tokens_in:12}{tokens_out:12}{cost_micro_usd:12}"
+			   "{input_tokens:12}{output_tokens:12}{cost_micro_usd:12}"
 			   "{cost_micro_usd_per_job:12}{p95_ms:12}\n");
 }
 

@@ -113,9 +113,9 @@ static void print_reply(struct terminal *term, const struct step_row *s)
 {
 	terminal_printf(term, "%.*s %.*s call %lld: %.*s", STR_ARG(s->fact), STR_ARG(s->role),
 			(long long)s->call_no, STR_ARG(s->class));
-	if (s->tokens_in != ROW_NULL && s->tokens_out != ROW_NULL)
-		terminal_printf(term, ", %lld tokens in, %lld out", (long long)s->tokens_in,
-				(long long)s->tokens_out);
+	if (s->input_tokens != ROW_NULL && s->output_tokens != ROW_NULL)
+		terminal_printf(term, ", %lld tokens in, %lld out", (long long)s->input_tokens,
+				(long long)s->output_tokens);
 	terminal_printf(term, ", %s, %lld ms\n", usd_format(s->cost_micro_usd).text,
 			(long long)s->latency_ms);
 }
@@ -127,9 +127,9 @@ static void print_end(struct terminal *term, const struct outcome_row *o, const 
 		stop_reason_explain(h->arena, stop_reason_read(o->stop_reason), o->cap, false).p);
 	terminal_count(term, o->n_calls, "call");
 	terminal_printf(term, ", ");
-	terminal_count(term, o->tokens_in, "token");
+	terminal_count(term, o->input_tokens, "token");
 	terminal_printf(term, " in, %lld out, %s, %lld ms with the models\n\n",
-			(long long)o->tokens_out, usd_format(o->cost_micro_usd).text,
+			(long long)o->output_tokens, usd_format(o->cost_micro_usd).text,
 			(long long)o->active_ms);
 	if (o->draft_no == ROW_NULL)
 		return;

@@ -191,7 +191,8 @@ static bool timed_out(const struct call *call, const struct fact *f)
 struct str cap_name(const struct history *history, enum stop_reason why, const struct call *last,
 		    const struct fact *fact)
 {
-	const int64_t tokens = history->tokens_in + history->tokens_out + last->reserve_tokens;
+	const int64_t tokens =
+		history->input_tokens + history->output_tokens + last->reserve_tokens;
 
 	if (why == STOP_budget)
 		return tokens > history->job->limits.tokens ? LIMIT(history, tokens)

@@ -28,7 +28,7 @@ void charge_ahead(const struct history *history, int64_t at_ms, struct call *cal
 {
 	const struct limits *limits = &history->job->limits;
 	const struct draft *draft = history->draft;
-	const int64_t tokens = limits->tokens - history->tokens_in - history->tokens_out;
+	const int64_t tokens = limits->tokens - history->input_tokens - history->output_tokens;
 	const int64_t micro_usd = limits->micro_usd - history->cost_micro_usd;
 	struct call critique = {.role = ROLE_CRITIC, .want = WANT_CRITIQUE, .key = call->key};
 
@@ -46,7 +46,7 @@ void charge_ahead(const struct history *history, int64_t at_ms, struct call *cal
 
 void charge_reserve(struct history *history, const struct call *call, int n)
 {
-	history->tokens_in += n * call->reserve_tokens;
+	history->input_tokens += n * call->reserve_tokens;
 	history->cost_micro_usd += n * call->reserve_micro_usd;
 }
 
@@ -60,8 +60,8 @@ void charge_reply(struct history *history, const struct fact *fact, const struct
 		charge_reserve(history, call, 1);
 		return;
 	}
-	history->tokens_in += usage->in;
-	history->tokens_cached += usage->cached;
-	history->tokens_out += usage->out;
+	history->input_tokens += usage->in;
+	history->cached_tokens += usage->cached;
+	history->output_tokens += usage->out;
 	history->cost_micro_usd += cost;
 }

@@ -89,7 +89,7 @@ static enum stop_reason guard(const struct loop *loop, const struct call *call, 
 {
 	const struct history *history = &loop->history;
 	const struct limits *limits = &history->job->limits;
-	const int64_t tokens = history->tokens_in + history->tokens_out +
+	const int64_t tokens = history->input_tokens + history->output_tokens +
 			       n_attempts * call->reserve_tokens + call->ahead_tokens;
 	const int64_t micro_usd = history->cost_micro_usd + n_attempts * call->reserve_micro_usd +
 				  call->ahead_micro_usd;

@@ -82,7 +82,7 @@ def test_arms_stand_side_by_side(stack):
     assert plain["version"] != strict["version"]
     for a in (plain, strict):
         assert a["delivered_permille"] == a["delivered_high"] == 1000 > a["delivered_low"] > 600
-        assert a["tokens_in"] > a["tokens_out"] > 0 and a["cost_usd_per_job"] > 0 and a["p95_ms"] > 0
+        assert a["input_tokens"] > a["output_tokens"] > 0 and a["cost_usd_per_job"] > 0 and a["p95_ms"] > 0
     assert sum(a["n_red_before"] for a in (plain, strict)) == stack.sql(
         "SELECT count(*) FROM draftmill.v_violation WHERE batch = 'ab' AND first_n_failed > 0")[0][0]
     text = stack.draftmill("report", "--batch", "ab").stdout
@@ -97,7 +97,7 @@ def test_what_the_critic_reads_is_told_against_its_baseline(stack):
     # The strict arm's prompt is longer.
     assert [row["arm"] for row in rows] == ["plain", "strict"] and rows[0]["baseline"] < rows[1]["baseline"]
     for row in rows:
-        read = [n for n, in stack.sql("SELECT tokens_in FROM draftmill.step WHERE role = 'critic' AND encode(profile_sha, 'hex') = %s "
+        read = [n for n, in stack.sql("SELECT input_tokens FROM draftmill.step WHERE role = 'critic' AND encode(profile_sha, 'hex') = %s "
                                       "ORDER BY job_no, step_no", [row["version"]])]
         first = read[:20]
         assert row["n_calls"] == len(read) and abs(row["baseline"] - sum(first) / len(first)) <= 0.5

@@ -498,9 +498,9 @@ def test_report_counts_what_is_in_the_trail(run, stack, shown):
     assert told["violations"] == {"n_jobs": 7, "n_before": 2, "n_after": 1}
     assert stack.sql("SELECT left(id, 6) FROM draftmill.v_violation JOIN draftmill.job USING (job_no, batch) "
                      "WHERE batch = 'shown' AND last_n_failed > 0") == [("r-evil",)]
-    cost, tokens = stack.sql("SELECT sum(cost_micro_usd)::int, sum(tokens_in)::int FROM draftmill.outcome JOIN draftmill.job USING (job_no) "
+    cost, tokens = stack.sql("SELECT sum(cost_micro_usd)::int, sum(input_tokens)::int FROM draftmill.outcome JOIN draftmill.job USING (job_no) "
                              "WHERE batch = 'shown'")[0]
-    assert (told["spent"]["cost_micro_usd"], told["spent"]["tokens_in"]) == (cost, tokens)
+    assert (told["spent"]["cost_micro_usd"], told["spent"]["input_tokens"]) == (cost, tokens)
     assert {row["role"] for row in told["calls"]} == {"generator", "critic", "refiner"}
     assert told["elapsed"]["p50_ms"] >= 0 and told["own"]["p95_ms"] >= told["own"]["p50_ms"] >= 0
     text = run("report", "--batch", "shown").stdout

@@ -56,7 +56,7 @@ def attempts(stack, id):
 
 
 def outcome(stack, id):
-    columns = "n_calls, tokens_in, tokens_out, cost_micro_usd, draft_no, active_ms"
+    columns = "n_calls, input_tokens, output_tokens, cost_micro_usd, draft_no, active_ms"
     (row,) = stack.sql(f"SELECT {columns} FROM draftmill.outcome JOIN draftmill.job USING (job_no) WHERE id = %s", [id])
     return dict(zip(columns.split(", "), row))
 
@@ -110,10 +110,10 @@ def test_caps_hold_before_a_call_is_sent(stack):
     japanese = "お客様へのご案内を丁寧に書いてください。" * 150
     assert run(stack, "cap-japanese", task=japanese, language="ja", limits={"tokens": 3000}) == ("escalated", "budget")
     assert stack.model.stats()["requests"] == before
-    assert outcome(stack, "cap-none") == {"n_calls": 0, "tokens_in": 0, "tokens_out": 0, "cost_micro_usd": 0, "draft_no": None, "active_ms": 0}
+    assert outcome(stack, "cap-none") == {"n_calls": 0, "input_tokens": 0, "output_tokens": 0, "cost_micro_usd": 0, "draft_no": None, "active_ms": 0}
     assert run(stack, "cap-one", limits={"tokens": 3600}) == ("escalated", "budget")
     one = outcome(stack, "cap-one")
-    assert one["n_calls"] == 1 and one["draft_no"] == 0 and one["tokens_in"] + one["tokens_out"] <= 3600
+    assert one["n_calls"] == 1 and one["draft_no"] == 0 and one["input_tokens"] + one["output_tokens"] <= 3600
 
 
 def test_time_with_a_call_open_is_limited(stack):

@@ -35,7 +35,7 @@ def test_a_slow_answer_passes_the_time_limits_and_costs_half(stack):
     stack.model.control(latency_ms=-1)
     assert wait_ended(stack, "slow") == {"slow": PASSED}
     assert stack.model.stats()["requests"] == 2
-    steps = replies(stack, "slow", "cost_micro_usd, tokens_in - tokens_cached, tokens_cached, tokens_out")
+    steps = replies(stack, "slow", "cost_micro_usd, input_tokens - cached_tokens, cached_tokens, output_tokens")
     for (cost, *tokens), prices in zip(steps, [(2, 0.1, 10), (0.1, 0.01, 0.5)], strict=True):
         assert cost == pytest.approx(sum(n * usd for n, usd in zip(tokens, prices)) / 2, abs=1)
 

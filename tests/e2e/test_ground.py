@@ -81,7 +81,7 @@ def test_each_draft_is_examined_before_the_critic(stack, tools):
     send(stack, job("ground-tone", "tone"))
     drain(stack, env=env)
     assert ends(stack, "ground-tone") == {"ground-tone": ("passed", "no_issues")}
-    assert steps(stack, "ground-tone", "role, model_asked, class, cost_micro_usd > 0, tokens_in IS NULL") == [
+    assert steps(stack, "ground-tone", "role, model_asked, class, cost_micro_usd > 0, input_tokens IS NULL") == [
         (None, None, None, False, True),
         ("generator", "gpt-6.2-sol", "complete", True, False),
         ("tool", "tool:tone", "complete", False, True), ("tool", "tool:sums", "complete", False, True),

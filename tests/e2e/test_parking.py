@@ -289,7 +289,7 @@ def test_tokens_per_minute_are_kept(stack):
     """Ten drafts at 20,000 tokens a minute. No call waits for the tokens of the last draft."""
     send(stack, *(job(f"tokens-{number}") for number in range(10)))
     drain(stack, "--models.drafting.tokens_per_minute=20000")
-    (tokens,) = stack.sql("SELECT sum(tokens_in + tokens_out)::int FROM draftmill.step JOIN draftmill.job USING (job_no) "
+    (tokens,) = stack.sql("SELECT sum(input_tokens + output_tokens)::int FROM draftmill.step JOIN draftmill.job USING (job_no) "
                           "WHERE starts_with(id, 'tokens-') AND role = 'generator'")[0]
     ((took_s,),) = select(stack, "extract(epoch FROM max(step.at) - min(job.at))::float", "step",
                           "tokens-", "role = 'generator'")

@@ -127,7 +127,7 @@ def test_calls_agree_with_the_trail(stack, port):
 def test_tokens_and_money_agree_with_the_trail(stack, port):
     told = metrics(port)
     for name, id in MODEL_IDS.items():
-        *tokens, cost = stack.sql("SELECT coalesce(sum(tokens_in), 0), coalesce(sum(tokens_cached), 0), coalesce(sum(tokens_out), 0), "
+        *tokens, cost = stack.sql("SELECT coalesce(sum(input_tokens), 0), coalesce(sum(cached_tokens), 0), coalesce(sum(output_tokens), 0), "
                                   "coalesce(sum(cost_micro_usd), 0) FROM draftmill.step WHERE model_asked = %s", [id])[0]
         assert [told["tokens_total"].get((name, kind), 0) for kind in ("input", "cached", "output")] == tokens
         assert told["cost_usd_total"][name,] * 1000000 == cost
@@ -141,7 +141,7 @@ def test_the_counters_of_quality_agree_with_the_trail_and_the_report(stack, port
     assert (told["red_first_drafts_total"][()], told["red_final_texts_total"][()]) == red != (0, 0)
     assert stack.sql("SELECT sum(n_before), sum(n_after) FROM draftmill.v_panel_checks") == [red]
     assert [(told["critiques_total"][()], told["critic_tokens_total"][()])] == stack.sql(
-        "SELECT count(tokens_in), sum(tokens_in) FROM draftmill.step "
+        "SELECT count(input_tokens), sum(input_tokens) FROM draftmill.step "
         "JOIN draftmill.critique USING (job_no, step_no)")
     assert without_zeros(told["issues_total"]) == {(str(severity),): n for severity, n in stack.sql(
         "SELECT severity, count(*) FROM draftmill.issue GROUP BY 1")}

@@ -57,7 +57,7 @@ insert into job (job_no, source, id, revision, batch, profile, profile_sha, arm,
 select job_no, '', 'p' || serial, 0, %(batch)s, %(profile)s, sha, %(arm)s, 'normal', '', 'c', 't',
     0, serial, 1, at, '' from planned;
 insert into step (job_no, step_no, fact, profile_sha, call_no, worker_id, at, active_ms, role,
-    tokens_in, tokens_out, cost_micro_usd, latency_ms, seal, action, hash)
+    input_tokens, output_tokens, cost_micro_usd, latency_ms, seal, action, hash)
 select job_no, step_no, 'replied', sha, step_no - 1, 1, at, 0, role, tokens, 200, cost, ms, '',
     'wait', '' from calls;
 insert into draft (job_no, draft_no, step_no, from_draft_no, body, checks, seal, n_hard_failed,
@@ -71,8 +71,8 @@ from calls where role = 'critic';
 insert into issue (job_no, step_no, n, category, severity, seal)
 select job_no, 2, 0, coalesce(%(category)s, (%(categories)s)[1 + floor(4 * random())]),
     coalesce(%(severity)s, 2 + 3 * random()), '' from planned where is_refined;
-insert into outcome (job_no, outcome, stop_reason, draft_no, n_iterations, n_calls, tokens_in,
-    tokens_cached, tokens_out, cost_micro_usd, active_ms, worker_id, at, head)
+insert into outcome (job_no, outcome, stop_reason, draft_no, n_iterations, n_calls, input_tokens,
+    cached_tokens, output_tokens, cost_micro_usd, active_ms, worker_id, at, head)
 select job_no, r.outcome, stop_reason, is_refined::int, n / 2, n, tokens, 0, 200 * n, cost, ms, 1,
     at + (ms + 500 * random()) * interval '1 ms', ''
 from planned join stop_reason r on r.name = planned.stop_reason

@@ -43,13 +43,13 @@ PLAIN = {
     "job": "job_no source id revision batch tenant traceparent profile profile_sha arm stakes stakes_by not_after cluster topic part offset "
            "worker_id at seal round parent_no brought_draft language",
     "step": "job_no step_no fact profile_sha call_no worker_id at active_ms stop lost models n_maybe_billed intents role model_asked model "
-            "class http_status whole tokens_in tokens_cached tokens_out cost_micro_usd latency_ms n_places n_edits rejected better "
+            "class http_status whole input_tokens cached_tokens output_tokens cost_micro_usd latency_ms n_places n_edits rejected better "
             "chosen_draft_no chosen_by seal action attempt_sha draft_sha critique_sha issue_sha",
     "attempt": "job_no call_no attempt_no worker_id at why http_status latency_ms step_no seal",
     "draft": "job_no draft_no step_no from_draft_no seal n_hard_failed n_failed confidence_permille n_bytes n_changed fields",
     "critique": "job_no step_no draft_no valid score verdict seal n_issue n_ignored shape n_cut n_unlisted",
     "issue": "job_no step_no n severity at length seal",
-    "outcome": "job_no outcome stop_reason draft_no score n_iterations n_calls tokens_in tokens_cached tokens_out cost_micro_usd "
+    "outcome": "job_no outcome stop_reason draft_no score n_iterations n_calls input_tokens cached_tokens output_tokens cost_micro_usd "
                "active_ms worker_id at cap",
 }
 PERSONAL = {
@@ -176,10 +176,10 @@ def price(profile, model_id, step):
     for model in profile["models"].values():
         if model["id"] != model_id:
             continue
-        rows = [p for p in model["prices"] if p["over_prompt_tokens"] < step["tokens_in"]]
+        rows = [p for p in model["prices"] if p["over_prompt_tokens"] < step["input_tokens"]]
         row = [p for p in rows if p["valid_from_ms"] <= step["at"]][-1:] or rows[:1]
-        cached = step["tokens_cached"]
-        micro = (step["tokens_in"] - cached) * row[0]["in"] + cached * row[0]["cached"] + step["tokens_out"] * row[0]["out"]
+        cached = step["cached_tokens"]
+        micro = (step["input_tokens"] - cached) * row[0]["in"] + cached * row[0]["cached"] + step["output_tokens"] * row[0]["out"]
         standard = -(-micro // 1_000_000)
         is_flex = model.get("tier") == "flex" and b'"flex"' in bytes(step["reply"])
         return -(-standard * model["flex_price_percent"] // 100) if is_flex else standard
@@ -191,7 +191,7 @@ def check_money(trail, job, faults):
     for step in trail.steps[job_no]:
         if step["models"]:
             profile["models"] = json.loads(step["models"])
-        if step["fact"] == "replied" and step["tokens_in"] is not None and not step["n_maybe_billed"]:
+        if step["fact"] == "replied" and step["input_tokens"] is not None and not step["n_maybe_billed"]:
             cost = price(profile, step["model"], step)
             faults.want(cost == step["cost_micro_usd"], f"{job_no}: step {step['step_no']} costs {cost}, not {step['cost_micro_usd']}")
 
@@ -271,7 +271,7 @@ def check_event_content(trail, event, job, row, faults):
     faults.want(event["profile"] == {"name": job["profile"], "sha256": job["profile_sha"].hex(), **({"arm": job["arm"]} if job["arm"] else {})},
                 f"{what}: profile")
     faults.want(event["cost_micro_usd"] == outcome["cost_micro_usd"], f"{what}: cost")
-    faults.want(event["usage"] == {key: outcome[key] for key in ("tokens_in", "tokens_cached", "tokens_out")}, f"{what}: usage")
+    faults.want(event["usage"] == {key: outcome[key] for key in ("input_tokens", "cached_tokens", "output_tokens")}, f"{what}: usage")
     faults.want([event["job"][key] for key in ("source", "id", "revision")] == [job[key] for key in ("source", "id", "revision")],
                 f"{what}: identity")
     if row["kind"] == "outcome" and "texts_omitted" not in event:
@@ -402,7 +402,7 @@ def check_ledger(stack, trail, lost, faults):
             line = ledger.get(id)
             stored[id] += 1
             unanswered[reference, step["role"]] -= 1
-            faults.want(line and (line["prompt_tokens"], line["completion_tokens"]) == (step["tokens_in"], step["tokens_out"]),
+            faults.want(line and (line["prompt_tokens"], line["completion_tokens"]) == (step["input_tokens"], step["output_tokens"]),
                         f"{job['job_no']}: step {step['step_no']} is not what the model answered")
     faults += [f"reply {id} is stored {count} times" for id, count in stored.items() if count > 1]
     extra = collections.Counter((line["reference"], line["role"]) for id, line in ledger.items() if id not in stored)

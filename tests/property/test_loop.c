@@ -106,7 +106,7 @@ static void note_bill(struct game *g, const struct call *c, const struct fact *f
 static const char *step(struct game *g)
 {
 	const struct history *h = loop_history(g->loop);
-	const int64_t tokens = h->tokens_in + h->tokens_out, micro_usd = h->cost_micro_usd;
+	const int64_t tokens = h->input_tokens + h->output_tokens, micro_usd = h->cost_micro_usd;
 	struct fact *f = &g->fact[g->n_fact];
 	const struct call *open = loop_open(g->loop);
 	struct call c = {.no = -1};
@@ -132,7 +132,7 @@ static const char *step(struct game *g)
 		g->found = 0;
 	}
 	if (f->type == FACT_replied)
-		note_bill(g, &c, f, h->tokens_in + h->tokens_out - tokens,
+		note_bill(g, &c, f, h->input_tokens + h->output_tokens - tokens,
 			  h->cost_micro_usd - micro_usd);
 	g->n_tool_calls += g->out.call && g->out.call->no != c.no && g->out.call->role == ROLE_TOOL;
 	if (regexec(&grammar, g->out.action.p, 0, NULL, 0) != 0)
@@ -213,7 +213,7 @@ static const char *check_caps(const struct game *g, const struct promise *p)
 		return "a tool's second look at a draft";
 	if (h->n_iterations > max->iterations)
 		return "more iterations than allowed";
-	if (h->tokens_in + h->tokens_out > max->tokens + g->over_tokens)
+	if (h->input_tokens + h->output_tokens > max->tokens + g->over_tokens)
 		return "over the cap of tokens";
 	if (h->cost_micro_usd > max->micro_usd + g->over_micro_usd)
 		return "over the cap of money";

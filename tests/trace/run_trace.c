@@ -250,7 +250,7 @@ static bool ends_as_told(const struct play *p)
 		return wrong(p, last, "the best draft is %d", best);
 	return is(p, "iterations", t->n_iterations, h->n_iterations) &&
 	       is(p, "calls", t->n_calls, h->n_calls) &&
-	       is(p, "used", t->used_tokens, h->tokens_in + h->tokens_out) &&
+	       is(p, "used", t->used_tokens, h->input_tokens + h->output_tokens) &&
 	       is(p, "cost", t->cost_micro_usd, h->cost_micro_usd);
 }
 

@@ -186,8 +186,8 @@ static void a_passed_job_has_one_event_with_its_text(void **state)
 	assert_int_equal(number(f->event[0], "draft_no"), 0);
 	assert_int_equal(number(f->event[0], "score"), 92);
 	assert_int_equal(number(f->event[0], "n_calls"), 2);
-	assert_int_equal(number(json_get(f->event[0], "usage"), "tokens_in"), 200);
-	assert_int_equal(number(json_get(f->event[0], "usage"), "tokens_out"), 100);
+	assert_int_equal(number(json_get(f->event[0], "usage"), "input_tokens"), 200);
+	assert_int_equal(number(json_get(f->event[0], "usage"), "output_tokens"), 100);
 	assert_int_equal(number(f->event[0], "cost_micro_usd"), 300 + 150);
 }
 

@@ -161,7 +161,7 @@ static const char WHOLE_JOB[] =
 	" decode(repeat('22', 16), 'hex'), 'c', 'jobs', 4, 5000000000, 9,"
 	" '2026-11-30 12:00:00.123+00', '\\x7b00ff7d', " SHA("33") ");"
 	"insert into draftmill.step (job_no, step_no, fact, call_no, worker_id, at, active_ms,"
-	" n_maybe_billed, intents, role, http_status, whole, tokens_in, reply, seal, action,"
+	" n_maybe_billed, intents, role, http_status, whole, input_tokens, reply, seal, action,"
 	" draft_sha, hash, profile_sha) values"
 	" (%1$lld, 1, 'replied', 0, 9, '2026-11-30 12:00:01+00', 7, 2, 1, 'generator', 200, true, 12,"
 	" '\\x00', " SHA("44") ", 'call critic 1', " SHA("55") ", " SHA("66") ", " SHA("11") "),"

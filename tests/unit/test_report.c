@@ -308,9 +308,9 @@ static void tokens_and_money_are_those_of_the_outcomes(void **state)
 	struct json *r = load("b");
 	const struct json *s = json_get(r, "spent");
 
-	assert_number(s, "tokens_in", 2000);
-	assert_number(s, "tokens_cached", 800);
-	assert_number(s, "tokens_out", 400);
+	assert_number(s, "input_tokens", 2000);
+	assert_number(s, "cached_tokens", 800);
+	assert_number(s, "output_tokens", 400);
 	assert_number(s, "cost_micro_usd", 600);
 	assert_number(s, "cost_micro_usd_per_job", 30);
 	json_free(r);

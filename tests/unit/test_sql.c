@@ -98,8 +98,8 @@ static void test_arms_stand_side_by_side(void **state)
  */
 static void test_the_critics_input_is_compared_with_its_baseline(void **state)
 {
-	database_run("begin; update step set tokens_in = 100 where step_no = 2;"
-		     "update step set tokens_in = 130 where step_no = 4");
+	database_run("begin; update step set input_tokens = 100 where step_no = 2;"
+		     "update step set input_tokens = 130 where step_no = 4");
 	assert_int_equal(database_int("select baseline from v_critic_input"), 115);
 	assert_int_equal(database_int("select note_baselines()"), 0); /* too few */
 	assert_int_equal(database_int("select first_mean * 1000 + later_mean from v_critic_input"),
@@ -107,12 +107,12 @@ static void test_the_critics_input_is_compared_with_its_baseline(void **state)
 	assert_int_equal(database_int("select last_day_mean from v_critic_input"), 115);
 	assert_int_equal(database_int("select growth_permille from v_critic_input"), 1000);
 	database_run(
-		"insert into step (job_no, step_no, fact, call_no, worker_id, at, active_ms, role, tokens_in,"
+		"insert into step (job_no, step_no, fact, call_no, worker_id, at, active_ms, role, input_tokens,"
 		" cost_micro_usd, action, seal, draft_sha, hash, profile_sha) select j, i, 'replied', i, 1, now(), 0,"
 		" 'critic', 200, 0, 'wait', '', '', '', '\\x01' from n, generate_series(10, 29) i");
 	assert_int_equal(database_int("select note_baselines()"), 1);
 	assert_int_equal(database_int("select note_baselines()"), 0); /* once */
-	assert_int_equal(database_int("select n_call * 1000 + tokens_in from critic_baseline"),
+	assert_int_equal(database_int("select n_call * 1000 + input_tokens from critic_baseline"),
 			 20000 + (100 + 130 + 18 * 200) / 20 + 1);
 	database_run("delete from step where step_no < 10"); /* old steps go, the baseline stays */
 	assert_int_equal(database_int("select baseline from v_critic_input"), 192);

@@ -283,7 +283,7 @@ static void put_call(struct terminal *term, const struct json *call)
 	struct str class = ask_text(call, "class"), rejected = ask_text(call, "rejected");
 
 	terminal_fill(term, call,
-		      "{call_no:4}  {role:-9}{tokens_in:10}{tokens_cached:7}{tokens_out:11}"
+		      "{call_no:4}  {role:-9}{input_tokens:10}{cached_tokens:7}{output_tokens:11}"
 		      "{cost_micro_usd:10}{latency_ms:8}{n_attempts:9}  ");
 	terminal_fill(term, call,
 		      class.p ? "{model_asked}" : "no answer yet, asked at {opened_at@}");
@@ -323,14 +323,15 @@ static void put_calls(struct terminal *term, const struct json *file)
 
 /* ---- the end ---- */
 
-static const char end_form[] = "\n*OUTCOME {outcome}: {stop_reason}*\n"
-			       "[  why         {why}\n]"
-			       "  best draft  {draft_no}, score {score}\n"
-			       "  in all      {n_calls#call}, {n_iterations#iteration}, "
-			       "{tokens_in#token} in ({tokens_cached} cached), "
-			       "{tokens_out} out, {cost_micro_usd/6} USD, {active_ms} ms active\n"
-			       "[  at          {at@}\n]"
-			       "[  chain head  {chain_head}\n]";
+static const char end_form[] =
+	"\n*OUTCOME {outcome}: {stop_reason}*\n"
+	"[  why         {why}\n]"
+	"  best draft  {draft_no}, score {score}\n"
+	"  in all      {n_calls#call}, {n_iterations#iteration}, "
+	"{input_tokens#token} in ({cached_tokens} cached), "
+	"{output_tokens} out, {cost_micro_usd/6} USD, {active_ms} ms active\n"
+	"[  at          {at@}\n]"
+	"[  chain head  {chain_head}\n]";
 
 static void put_waits(struct terminal *term, const struct json *file)
 {

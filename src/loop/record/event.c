@@ -130,9 +130,9 @@ static void put_tail(struct json_out *o, const struct ending *ending)
 	json_put_int(o, "n_iterations", end->n_iterations);
 	json_put_int(o, "n_calls", end->n_calls);
 	json_open(o, "usage", '{');
-	json_put_int(o, "tokens_in", end->tokens_in);
-	json_put_int(o, "tokens_cached", end->tokens_cached);
-	json_put_int(o, "tokens_out", end->tokens_out);
+	json_put_int(o, "input_tokens", end->input_tokens);
+	json_put_int(o, "cached_tokens", end->cached_tokens);
+	json_put_int(o, "output_tokens", end->output_tokens);
 	json_close(o, '}');
 	json_put_int(o, "cost_micro_usd", end->cost_micro_usd);
 	json_put_int(o, "active_ms", end->active_ms);

@@ -228,7 +228,7 @@ static void fill_reply(const struct fact *fact, const struct loop_output *out, s
 	row->n_maybe_billed = about_call ? fact->n_maybe_billed : 0;
 	row->latency_ms = about_call ? fact->latency_ms : ROW_NULL;
 	row->http_status = about_call && fact->http.status > 0 ? fact->http.status : ROW_NULL;
-	row->tokens_in = row->tokens_cached = row->tokens_out = ROW_NULL;
+	row->input_tokens = row->cached_tokens = row->output_tokens = ROW_NULL;
 	if (about_call) {
 		row->role = str_c(role_names[out->role]);
 		row->model_asked = out->model->id;
@@ -241,9 +241,9 @@ static void fill_reply(const struct fact *fact, const struct loop_output *out, s
 		row->model = fact->reply.model;
 		row->request_id = fact->reply.request_id;
 		row->finish_reason = fact->reply.finish_reason;
-		row->tokens_in = or_null(fact->reply.usage.in);
-		row->tokens_cached = or_null(fact->reply.usage.cached);
-		row->tokens_out = or_null(fact->reply.usage.out);
+		row->input_tokens = or_null(fact->reply.usage.in);
+		row->cached_tokens = or_null(fact->reply.usage.cached);
+		row->output_tokens = or_null(fact->reply.usage.out);
 	}
 	row->cost_micro_usd = out->cost_micro_usd;
 	row->n_places = out->refinement ? out->refinement->n_places : ROW_NULL;
@@ -272,9 +272,9 @@ static const struct outcome_row *make_outcome_row(const struct history *history,
 							  : ROW_NULL,
 		.n_iterations = history->n_iterations,
 		.n_calls = history->n_calls,
-		.tokens_in = history->tokens_in,
-		.tokens_cached = history->tokens_cached,
-		.tokens_out = history->tokens_out,
+		.input_tokens = history->input_tokens,
+		.cached_tokens = history->cached_tokens,
+		.output_tokens = history->output_tokens,
 		.cost_micro_usd = history->cost_micro_usd,
 		.active_ms = history->active_ms,
 		.worker_id = last->worker_id,

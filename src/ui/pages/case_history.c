@@ -8,7 +8,7 @@
 #include "check/text/similarity.h"
 
 static const char history_sql[] =
-	"select to_json(t) from (select n_calls, tokens_in + tokens_out as tokens,"
+	"select to_json(t) from (select n_calls, input_tokens + output_tokens as tokens,"
 	" cost_micro_usd,"
 	" to_char(at, 'YYYY-MM-DD HH24:MI \"UTC\"') as ended,"
 	" (select body from draft where job_no = $1 and draft_no < o.draft_no and draft_no ="

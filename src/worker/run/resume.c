@@ -68,9 +68,9 @@ static void history_of_rows(const struct orphan_job *o, struct history *h)
 		const struct step_row *s = &o->step[i];
 
 		h->cost_micro_usd += s->cost_micro_usd;
-		h->tokens_in += zero_if_null(s->tokens_in);
-		h->tokens_cached += zero_if_null(s->tokens_cached);
-		h->tokens_out += zero_if_null(s->tokens_out);
+		h->input_tokens += zero_if_null(s->input_tokens);
+		h->cached_tokens += zero_if_null(s->cached_tokens);
+		h->output_tokens += zero_if_null(s->output_tokens);
 		h->active_ms = s->active_ms;
 		if (s->call_no != ROW_NULL && s->call_no >= h->n_calls)
 			h->n_calls = (int)s->call_no + 1;

@@ -422,9 +422,9 @@ static void count_quality(const struct run *r)
 	struct metrics *m = r->runs->config.metrics;
 	const struct critique *critique = r->out.role == ROLE_CRITIC ? r->out.critique : NULL;
 
-	if (critique && r->rows.step.tokens_in != ROW_NULL) {
+	if (critique && r->rows.step.input_tokens != ROW_NULL) {
 		metrics_add(m, critiques_total, 1, 0);
-		metrics_add(m, critic_tokens_total, r->rows.step.tokens_in, 0);
+		metrics_add(m, critic_tokens_total, r->rows.step.input_tokens, 0);
 	}
 	for (int i = 0; critique && critique->valid && i < critique->n_issue; i++)
 		metrics_add(m, issues_total, 1, (int)critique->issue[i].severity - 1);
@@ -445,9 +445,9 @@ static void count_stored(const struct run *r)
 {
 	struct metrics *m = r->runs->config.metrics;
 	const struct step_row *s = &r->rows.step;
-	const int64_t tokens[N_TOKEN_KINDS] = {[TOKENS_INPUT] = s->tokens_in,
-					       [TOKENS_CACHED] = s->tokens_cached,
-					       [TOKENS_OUTPUT] = s->tokens_out};
+	const int64_t tokens[N_TOKEN_KINDS] = {[TOKENS_INPUT] = s->input_tokens,
+					       [TOKENS_CACHED] = s->cached_tokens,
+					       [TOKENS_OUTPUT] = s->output_tokens};
 	const int model = metrics_model(m, r->out.model);
 
 	count_quality(r);
