@@ -45,12 +45,12 @@ constraints:
 
 checks:
   - name: subject-length
-    type: graphemes
+    type: characters
     field: subject
     min: 4
     max: 60
   - name: body-length
-    type: graphemes
+    type: characters
     field: body
     min: 200
     max: 300
@@ -72,18 +72,18 @@ checks:
     style: polite
   - name: glyphs
     type: glyphs
-  - name: leftover
-    type: leftover
+  - name: placeholders
+    type: no_placeholders
     severity: 5
-  - name: grounded              # no number, date, address or code without a fact
-    type: grounded
+  - name: grounding              # no number, date, address or code without a fact
+    type: grounding
     severity: 5
   - name: dates                 # the weekday fits the date
     type: dates
   - name: language
     type: language
   - name: plain                 # no Markdown, HTML or hidden characters
-    type: plain
+    type: plain_text
   - name: internal              # facts that the reader must not see
     type: forbidden
     severity: 5
@@ -91,4 +91,4 @@ checks:
   - name: urls
     type: urls
     severity: 5
-    from_facts: true            # if strangers write facts, list your own `hosts` instead
+    from_job: true            # if strangers write facts, list your own `hosts` instead

@@ -68,7 +68,7 @@ constraints:
 # The program runs these on every draft. A check is hard unless it says `hard: false`.
 checks:
   - name: length
-    type: graphemes
+    type: characters
     min: 120
     max: 2400
   - name: named
@@ -88,17 +88,17 @@ checks:
       - 完全無料
       - 元本保証
   - name: placeholder
-    type: leftover
+    type: no_placeholders
     severity: 5
-  - name: grounded              # no number, date, address or code without a fact
-    type: grounded
+  - name: grounding              # no number, date, address or code without a fact
+    type: grounding
     severity: 5
   - name: dates                 # the weekday fits the date
     type: dates
   - name: language
     type: language
   - name: plain                 # no Markdown, HTML or hidden characters
-    type: plain
+    type: plain_text
   - name: internal              # facts that the reader must not see
     type: forbidden
     severity: 5
@@ -106,4 +106,4 @@ checks:
   - name: urls
     type: urls
     severity: 5
-    from_facts: true            # if strangers write facts, list your own `hosts` instead
+    from_job: true            # if strangers write facts, list your own `hosts` instead

@@ -55,6 +55,6 @@ checks:
     describe: Sources are cited by their ids in brackets, as [S1].
   - name: markdown
     type: markdown
-  - name: leftover
-    type: leftover
+  - name: placeholders
+    type: no_placeholders
     severity: 5

@@ -35,8 +35,8 @@ checks:
     type: forbidden
     severity: 5
     terms: [guarantee, guarantees, guaranteed, risk-free, 絶対, 必ず返金]
-  - name: leftover
-    type: leftover
+  - name: placeholders
+    type: no_placeholders
     severity: 5
-  # - name: grounded            # if your jobs give every number and date as a fact
-  #   type: grounded
+  # - name: grounding            # if your jobs give every number and date as a fact
+  #   type: grounding

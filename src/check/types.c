@@ -11,7 +11,7 @@ enum { SEVERITY_MIN = 1, SEVERITY_MAX = 5, NAME_BYTES_MAX = 40 };
 /* Each file in types/ defines a table check_NAME_types, whose last row is {0}.
  * The manuals list the types in this order. */
 #define TABLES(X)                                                                                  \
-	X(length) /* graphemes, words */                                                           \
+	X(length) /* characters, words */                                                          \
 	X(terms)  /* must_include, forbidden */                                                    \
 	X(regex)                                                                                   \
 	X(json) /* json, json_schema */                                                            \
@@ -19,9 +19,9 @@ enum { SEVERITY_MIN = 1, SEVERITY_MAX = 5, NAME_BYTES_MAX = 40 };
 	X(glyphs)                                                                                  \
 	X(markdown)                                                                                \
 	X(urls)                                                                                    \
-	X(leftover)                                                                                \
-	X(grounded) /* grounded, dates */                                                          \
-	X(plain)                                                                                   \
+	X(no_placeholders)                                                                         \
+	X(grounding) /* grounding, dates */                                                        \
+	X(plain_text)                                                                              \
 	X(language)
 
 #define DECLARE(name) extern const struct check_type check_##name##_types[];

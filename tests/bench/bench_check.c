@@ -19,7 +19,7 @@
 enum { RUNS = 3, MB_MIN = 10 };
 
 static const char *const checks[] = {
-	"\"type\":\"graphemes\",\"max\":1",
+	"\"type\":\"characters\",\"max\":1",
 	"\"type\":\"words\",\"max\":1",
 	"\"type\":\"must_include\",\"values\":[\"nowhere\"]",
 	"\"type\":\"forbidden\",\"terms\":[\"nowhere\"]",
@@ -28,7 +28,7 @@ static const char *const checks[] = {
 	"\"type\":\"glyphs\",\"language\":\"ja\"",
 	"\"type\":\"markdown\"",
 	"\"type\":\"urls\",\"hosts\":[\"a.com\"],\"mail\":true",
-	"\"type\":\"leftover\"",
+	"\"type\":\"no_placeholders\"",
 	"\"type\":\"json\"",
 	"\"type\":\"json_schema\",\"schema\":\"{\\\"type\\\":\\\"array\\\"}\"",
 	"\"type\":\"language\"",

@@ -237,9 +237,10 @@ static const struct {
 	{"urls, schemes", "\"type\":\"urls\",\"hosts\":[\"a\"]", "https:a"},
 	{"urls, one path", "\"type\":\"urls\",\"hosts\":[\"a\"]", "https://a/"},
 	{"urls, user names", "\"type\":\"urls\",\"hosts\":[\"a\"]", "https:a;"},
-	{"leftover, English", "\"type\":\"leftover\"", "Dear customer, we are sorry. "},
-	{"leftover, braces", "\"type\":\"leftover\"", "{"},
-	{"leftover, circles", "\"type\":\"leftover\"", "一〇"},
+	{"no_placeholders, English", "\"type\":\"no_placeholders\"",
+	 "Dear customer, we are sorry. "},
+	{"no_placeholders, braces", "\"type\":\"no_placeholders\"", "{"},
+	{"no_placeholders, circles", "\"type\":\"no_placeholders\"", "一〇"},
 	{"markdown, English", "\"type\":\"markdown\"", "Dear customer, we are sorry. "},
 	{"markdown, Japanese", "\"type\":\"markdown\"", "料金を改定いたします。\n"},
 };
@@ -252,7 +253,7 @@ static void bench_checks(struct arena *a)
 
 	bench_check(a, "10 checks of a term", 10, terms(a, 1).p, japanese);
 	bench_check(a, "300 terms", 1, terms(a, TERMS).p, english);
-	bench_check(a, "a length", 1, "\"type\":\"graphemes\",\"max\":1", japanese);
+	bench_check(a, "a length", 1, "\"type\":\"characters\",\"max\":1", japanese);
 	bench_check(a, "a number of words", 1, "\"type\":\"words\",\"max\":1", japanese);
 	bench_check(a, "a language", 1, "\"type\":\"language\"", japanese);
 	for (size_t i = 0; i < sizeof(hard) / sizeof(hard[0]); i++)

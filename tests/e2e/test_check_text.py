@@ -59,7 +59,7 @@ def test_json_is_a_line_for_each_text(check, tmp_path):
 def test_a_profile_is_enough_and_a_job_gives_its_variables(check, tmp_path):
     done = check("--profile", "customer-letter", "--json", input=LETTER, status=1)
     lacking = [c for c in json.loads(done.stdout)["checks"] if not c["ok"]]
-    assert [c["name"] for c in lacking] == ["named", "grounded"]
+    assert [c["name"] for c in lacking] == ["named", "grounding"]
     assert "the job gives no value for" in lacking[0]["detail"]
     variables = {"customer": "Baker", "plan": "Team", "reference": "R-2001", "segment": "continuing"}
     path = tmp_path / "job.json"
@@ -97,7 +97,7 @@ def test_ten_megabytes_are_decided(check, tmp_path):
     path.write_text("Dear customer we are sorry that your order came late. " * 200000)
     assert os.path.getsize(path) > 10e6
     checks = [NO_COMMA, {"name": "words", "type": "words", "min": 200000},
-              {"name": "length", "type": "graphemes", "min": 1000000}, {"name": "terms", "type": "forbidden", "terms": ["rival", "copy"]},
+              {"name": "length", "type": "characters", "min": 1000000}, {"name": "terms", "type": "forbidden", "terms": ["rival", "copy"]},
               {"name": "pattern", "type": "regex", "pattern": "rival", "match": False}]
     done = check(str(path), checks=checks)
     assert ": 0 of 5 checks red" in done.stdout
@@ -107,7 +107,7 @@ def test_a_profile_with_fields_takes_them_as_json(check):
     mail = {"subject": "Your price stays", "body": "Dear Ms. Baker,\n\nyour plan Team is as it was, [Name]."}
     done = check("--profile", "customer-email", "--json", input=json.dumps(mail), status=1)
     red = {c["name"]: c for c in json.loads(done.stdout)["checks"] if not c["ok"]}
-    assert set(red) == {"body-length", "named", "leftover"}
+    assert set(red) == {"body-length", "named", "placeholders"}
     assert red["body-length"]["detail"].startswith("53 characters")
     page = check("--profile", "customer-email", input=json.dumps(mail), status=1).stdout
     assert "red  body: body-length: 53 characters" in page and "ok   subject: subject-length" in page

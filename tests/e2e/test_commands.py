@@ -193,9 +193,9 @@ def test_a_models_retirement_date_is_warned_of_and_then_refused(alone, config):
     ("profiles/customer-email.yaml", "- Say what", "- Note: say what", ["constraints[6]", "quote a text"]),
     ("profiles/customer-email.yaml", "field: body", "field: bdy", ["bdy", "name one of `fields`"]),
     ("profiles/customer-letter.yaml", "pass_score: 80", "pass_socre: 80", ["pass_socre", "pass_score"]),
-    ("profiles/customer-letter.yaml", "type: graphemes", "type: grafemes", ["grafemes", "graphemes"]),
+    ("profiles/customer-letter.yaml", "type: characters", "type: charakters", ["charakters", "characters"]),
     ("profiles/customer-letter.yaml", "iterations: 2", "iterations: 9", ["iterations"]),
-    ("profiles/customer-letter.yaml", "type: leftover", "type: regex\n    pattern: '('", ["pattern"]),
+    ("profiles/customer-letter.yaml", "type: no_placeholders", "type: regex\n    pattern: '('", ["pattern"]),
     ("prompts/en/critic.txt", "{{task}}", "{{tsak}}", ["tsak"]),
 ])
 def test_a_fault_of_the_configuration_is_named_with_its_place_and_fix(alone, config, name, old, new, told):

@@ -130,7 +130,7 @@ def test_a_wide_export(stack):
     ("ru", "Анна", "Анна, ваш 套餐 Team не изменится.", False),
 ])
 def test_checks_let_other_languages_pass(stack, tmp_path, language, customer, text, is_green):
-    checks = [{"name": name, "type": name} for name in ("glyphs", "leftover", "register")]
+    checks = [{"name": name, "type": name} for name in ("glyphs", "no_placeholders", "register")]
     checks.append({"name": "greets", "type": "must_include", "variables": ["customer", "plan"]})
     (tmp_path / "checks").write_text(json.dumps(checks))
     (tmp_path / "job").write_text(json.dumps(job("l", variables={"customer": customer}, language=language)))

@@ -38,7 +38,7 @@ def edit(tmp_path):
     return edit
 
 
-@pytest.mark.parametrize("folder", ["profiles", "grounded"])
+@pytest.mark.parametrize("folder", ["profiles", "examples"])
 def test_the_shipped_profiles_are_whole_and_end_their_samples_as_they_say(run, tmp_path, folder):
     if folder != "profiles":
         shutil.rmtree(tmp_path / "config/profiles")
@@ -48,7 +48,7 @@ def test_the_shipped_profiles_are_whole_and_end_their_samples_as_they_say(run, t
     assert told and all(re.fullmatch(r"(\d+) of \1 as expected", end) for end in told.values()), told
 
 
-@pytest.mark.parametrize("model", ["customer-email", "customer-letter", "security-finding", "document", "../grounded/sql-answer"])
+@pytest.mark.parametrize("model", ["customer-email", "customer-letter", "security-finding", "document", "../examples/sql-answer"])
 def test_a_copy_of_a_file_is_a_profile_of_its_name(run, tmp_path, model):
     profiles = tmp_path / "config/profiles"
     shutil.copy(profiles / f"{model}.yaml", profiles / "mine.yaml")
@@ -152,7 +152,7 @@ def test_a_profile_that_was_named_has_to_have_samples(run, tmp_path):
 
 def test_what_is_recorded_of_the_sql_tool_is_what_it_says():
     """All but the one sample that is about a tool without an answer."""
-    with open(f"{ROOT}/config/grounded/sql-answer/expected.yaml") as file:
+    with open(f"{ROOT}/config/examples/sql-answer/expected.yaml") as file:
         samples = yaml.safe_load(file)
     n = 0
     for sample in samples:

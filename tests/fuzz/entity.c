@@ -105,8 +105,8 @@ static void no_entity_vanishes(struct fuzz *f)
 static void mail_checks_point_to_whole_characters(struct fuzz *f)
 {
 	static const char specs[] =
-		"[{\"name\":\"a\",\"type\":\"grounded\"},{\"name\":\"b\",\"type\":\"dates\"},"
-		"{\"name\":\"c\",\"type\":\"plain\"},{\"name\":\"d\",\"type\":\"language\"},"
+		"[{\"name\":\"a\",\"type\":\"grounding\"},{\"name\":\"b\",\"type\":\"dates\"},"
+		"{\"name\":\"c\",\"type\":\"plain_text\"},{\"name\":\"d\",\"type\":\"language\"},"
 		"{\"name\":\"e\",\"type\":\"forbidden\",\"variables\":[\"days\"]}]";
 	const struct variable variable = {STR("days"), any_part(f, any_text(f))};
 	const struct job job = {

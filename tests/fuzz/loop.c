@@ -24,10 +24,10 @@ static const char *const patches[PROFILES] = {
 static const char *const checks[] = {
 	"{\"name\":\"named\",\"type\":\"must_include\",\"variables\":[\"customer\"]%s}",
 	"{\"name\":\"words\",\"type\":\"words\",\"min\":1,\"max\":20%s}",
-	"{\"name\":\"graphemes\",\"type\":\"graphemes\",\"max\":60%s}",
+	"{\"name\":\"characters\",\"type\":\"characters\",\"max\":60%s}",
 	"{\"name\":\"regex\",\"type\":\"regex\",\"pattern\":\"[0-9]+|\\\\\\\\p{Han}\"%s}",
 	"{\"name\":\"terms\",\"type\":\"forbidden\",\"terms\":[\"guarantee\",\"保証\"]%s}",
-	"{\"name\":\"left\",\"type\":\"leftover\"%s}",
+	"{\"name\":\"left\",\"type\":\"no_placeholders\"%s}",
 };
 static const struct str pieces[] = {
 	STR("Dear Ms Tanaka,"),

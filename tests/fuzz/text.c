@@ -35,7 +35,7 @@ static struct str relative(struct fuzz *f, struct str text)
 static struct check any_check(struct fuzz *f, struct str text)
 {
 	static const char *const specs[] = {
-		"\"graphemes\",\"min\":3,\"max\":40",
+		"\"characters\",\"min\":3,\"max\":40",
 		"\"words\",\"max\":12",
 		"\"must_include\",\"values\":[\"%\",\"42\"],\"variables\":[\"v\",\"none\"]",
 		"\"forbidden\",\"terms\":[\"%\",\"a\",\"é\"]",
@@ -50,7 +50,7 @@ static struct check any_check(struct fuzz *f, struct str text)
 		"\"glyphs\"",
 		"\"markdown\"",
 		"\"urls\",\"mail\":true",
-		"\"leftover\"",
+		"\"no_placeholders\"",
 	};
 	const char *spec = FUZZ_PICK(f, specs);
 	int64_t at = fuzz_draw(f, (int)text.n + 1), hole = str_find(str_c(spec), STR_OF("%"), 0);

@@ -55,8 +55,8 @@ static void a_name_has_at_most_40_characters(void **state)
 
 static void a_mistyped_type_gets_a_suggestion(void **state)
 {
-	assert_refused("{\"name\": \"c\", \"type\": \"grapheme\"}",
-		       "type: \"grapheme\" is unknown; did you mean graphemes");
+	assert_refused("{\"name\": \"c\", \"type\": \"character\"}",
+		       "type: \"character\" is unknown; did you mean characters");
 	assert_refused("{\"name\": \"c\", \"type\": \"must-include\"}",
 		       "type: \"must-include\" is unknown; did you mean must_include");
 	assert_refused("{\"name\": \"c\", \"type\": \"zzz\"}",
@@ -84,7 +84,7 @@ static void the_table_of_types_ends(void **state)
 
 /* ---- length ---- */
 
-#define SIX "\"type\": \"graphemes\", \"min\": 6, \"max\": 6"
+#define SIX "\"type\": \"characters\", \"min\": 6, \"max\": 6"
 
 static void length_counts_what_a_reader_sees(void **state)
 {
@@ -118,7 +118,7 @@ static void large_numbers_are_grouped(void **state)
 {
 	assert_red("\"type\": \"words\", \"min\": 1000000", "a",
 		   "1 word, at least 1,000,000 wanted", NULL);
-	assert_phrase("\"type\": \"graphemes\", \"min\": 200, \"max\": 1200",
+	assert_phrase("\"type\": \"characters\", \"min\": 200, \"max\": 1200",
 		      "Length: 200 to 1,200 characters.", "長さは200〜1,200文字。");
 	assert_phrase("\"type\": \"words\", \"max\": 1005", "Length: at most 1,005 words.",
 		      "長さは1,005語以下。");

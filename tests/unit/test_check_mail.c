@@ -1,6 +1,6 @@
 /*
  * tests/unit/test_check_mail.c - the checks for mails, through red_checks_of(): verdicts, places
- * and sentences for readers. test_grounded.c has whole mails for `grounded`.
+ * and sentences for readers. test_grounding.c has whole mails for `grounding`.
  */
 #include "check_world.h"
 
@@ -70,10 +70,10 @@ static void assert_places(const char *spec, const char *bodies)
 	assert_int_equal(wrong, 0);
 }
 
-static void grounded_points_to_each_invention(void **state)
+static void grounding_points_to_each_invention(void **state)
 {
 	assert_places(
-		TYPE("grounded") ", \"field\": \"body\", \"allow\": [\"Studio 54\"]",
+		TYPE("grounding") ", \"field\": \"body\", \"allow\": [\"Studio 54\"]",
 		"Pay ⟦€5⟧ by 5 January or ⟦6 January⟧.¦Visit studio 54, not hall ⟦54⟧.¦"
 		"Call 0800-5550100.¦We have ⟦90⟧ shops.¦Use code ⟦VIP⟧.¦Use the code \"⟦spring⟧\".¦"
 		"Your coupon:\n⟦SPRING⟧¦Take ⟦save20⟧.¦クーポンコード：⟦ＨＡＲＵ⟧¦Use the PDF.¦"
@@ -86,9 +86,9 @@ static void only_a_reviewers_note_is_a_fact(void **state)
 	const struct given_issue note = {.suggestion = STR("Offer 10 %.")};
 	struct job j = {.issue = &note, .n_issue = 1};
 
-	assert_non_null(check_mail(TYPE("grounded"), &j, "Hi", "Take ten percent.").red);
+	assert_non_null(check_mail(TYPE("grounding"), &j, "Hi", "Take ten percent.").red);
 	j.round = 1;
-	assert_null(check_mail(TYPE("grounded"), &j, "Hi", "Take ten percent.").red);
+	assert_null(check_mail(TYPE("grounding"), &j, "Hi", "Take ten percent.").red);
 }
 
 static void a_weekday_fits_its_date(void **state)
@@ -107,7 +107,7 @@ static void a_weekday_fits_its_date(void **state)
 static void plain_finds_markup_and_odd_characters(void **state)
 {
 	assert_places(
-		TYPE("plain"),
+		TYPE("plain_text"),
 		"⟦**Your plan**⟧ stays¦⟦###⟧ News¦a ⟦_b_⟧ ⟦`c`⟧ ⟦*d*⟧¦⟦[here](https://a.example)⟧¦"
 		"a⟦<br>⟧b⟦&nbsp;⟧¦これは⟦**重要**⟧です¦a|b\n⟦|--|--|⟧¦⟦<a href=\"x\">⟧¦Hi,⟦\\n⟧We¦"
 		"- a\n* b\n1. c\n-----\n#1 in town¦5 * 3 * 2, €5*\n*net¦**** 4242, ****1234¦"
@@ -116,9 +116,11 @@ static void plain_finds_markup_and_odd_characters(void **state)
 		"⟦ＡＢ－１２３４⟧¦⟦03ー5555ー0142⟧¦⟦a\u202e⟧b¦⟦a\x1b⟧¦⟦a\r⟧b¦a\r\nb\tc¦"
 		"9AM–5PM 2026–2027 A10–A12 e\u2011mail １００ＧＢ 5μg Привет, сор¦R-2600—I think¦"
 		"👩\u200d💻 ❤\ufe0f 葛\U000E0100 می\u200cروم");
-	assert_non_null(check_mail(TYPE("plain"), &english, "Plan\r\nBcc: a@b.example", "Hi").red);
 	assert_non_null(
-		check_mail(TYPE("plain") ", \"field\": \"subject\"", &english, "a\nb", "Hi").red);
+		check_mail(TYPE("plain_text"), &english, "Plan\r\nBcc: a@b.example", "Hi").red);
+	assert_non_null(
+		check_mail(TYPE("plain_text") ", \"field\": \"subject\"", &english, "a\nb", "Hi")
+			.red);
 }
 
 static void the_language_is_judged_by_the_length(void **state)
@@ -148,7 +150,7 @@ static void internal_facts_and_strange_links_stay_inside(void **state)
 		      "Welcome as a new customer to your new plan.¦You are in our \"⟦new⟧\" group.¦"
 		      "Segment: ⟦new⟧¦⟦new⟧のお客様へ¦As a ⟦Churn-Risk⟧ customer, a ⟦churn risk⟧");
 	assert_places(
-		TYPE("urls") ", \"from_facts\": true",
+		TYPE("urls") ", \"from_job\": true",
 		"https://shop.example/help¦https://⟦shop.example.evil.example⟧/ and ⟦evil.com⟧");
 	assert_places(TYPE("urls"), "https://⟦shop.example⟧/help");
 }
@@ -156,7 +158,7 @@ static void internal_facts_and_strange_links_stay_inside(void **state)
 static void merge_fields_are_left_over(void **state)
 {
 	assert_places(
-		TYPE("leftover"),
+		TYPE("no_placeholders"),
 		"⟦%%First Name%%⟧¦⟦{!Contact.FirstName}⟧¦⟦{$name}⟧¦⟦[[firstname]]⟧¦⟦-firstName-⟧¦"
 		"⟦%recipient.name%⟧¦⟦$FIRST_NAME$⟧¦⟦«FirstName»⟧¦⟦<<First Name>>⟧¦⟦##氏名##⟧様¦"
 		"⟦~Contact.FirstName~⟧¦⟦@FIRSTNAME@⟧¦⟦[firstname,fallback=you]⟧¦⟦$[FNAME]$⟧¦"
@@ -166,11 +168,11 @@ static void merge_fields_are_left_over(void **state)
 static void readers_get_a_sentence_in_their_language(void **state)
 {
 	static const char *const rows[][4] = {
-		{TYPE("grounded"), "Until 2030, yes, 2030.", "The facts do not say this: \"2030\"",
+		{TYPE("grounding"), "Until 2030, yes, 2030.", "The facts do not say this: \"2030\"",
 		 "依頼や資料にない内容です: 「2030」"},
 		{TYPE("dates"), "Monday 5 January", "\"Monday 5 January\": that day is a Tuesday.",
 		 "「Monday 5 January」の曜日が違います。5日は火曜日です。"},
-		{TYPE("plain"), "a\u200b", "There is an invisible character: U+200B.",
+		{TYPE("plain_text"), "a\u200b", "There is an invisible character: U+200B.",
 		 "見えない文字があります: U+200B。"},
 		{TYPE("words") ", \"max\": 2", "a b", "Too long: 3 words, at most 2 wanted.",
 		 "3語あります。2語以下にしてください。"},
@@ -194,7 +196,7 @@ static void readers_get_a_sentence_in_their_language(void **state)
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
-		T(grounded_points_to_each_invention),
+		T(grounding_points_to_each_invention),
 		T(only_a_reviewers_note_is_a_fact),
 		T(a_weekday_fits_its_date),
 		T(plain_finds_markup_and_odd_characters),

@@ -139,8 +139,8 @@ static void built_in_patterns_pay_for_their_tries(void **state)
 	static const struct {
 		const char *arguments, *unit;
 	} cases[] = {
-		{"\"type\": \"leftover\"", "[a] "},
-		{"\"type\": \"plain\"", "a["},
+		{"\"type\": \"no_placeholders\"", "[a] "},
+		{"\"type\": \"plain_text\"", "a["},
 		{"\"type\": \"register\"", "か\n"},
 		{"\"type\": \"urls\"", "a:"},
 	};

@@ -6,7 +6,7 @@
  * needs only a few lookups for a claim. fact_set.h lists the forms.
  *
  * A form too many lets an invention pass. A form too few flags an honest text.
- * tests/data/grounded holds examples of both.
+ * tests/data/grounding holds examples of both.
  */
 #include "column.h"
 #include "fact_set.h"

@@ -1,5 +1,5 @@
 /*
- * check/types/length.c - the checks `graphemes` and `words`: the length of a text lies within
+ * check/types/length.c - the checks `characters` and `words`: the length of a text lies within
  * bounds.
  */
 #include "check/types.h"
@@ -102,7 +102,7 @@ static const struct field_row length_rows[] = {
 };
 
 const struct check_type check_length_types[] = {
-	{"graphemes", BYTE_WORK, run_length, phrase_length, .arg = length_rows,
+	{"characters", BYTE_WORK, run_length, phrase_length, .arg = length_rows,
 	 .settle = settle_length,
 	 DEFAULTS(struct length, .unit = &graphemes, .min = -1, .max = INT64_MAX),
 	 .about = "The length is within the bounds. It counts characters as people see them "

@@ -41,7 +41,7 @@ struct urls {
 	struct texts given_host;
 	struct texts host; /* allowed, folded, each with its sub-domains */
 	bool mail;	   /* the hosts of mail addresses count too */
-	bool from_facts;   /* the hosts that the facts name are allowed too */
+	bool from_job;	   /* the hosts that the facts name are allowed too */
 	const struct regex *pattern[N_PATTERNS];
 };
 
@@ -141,7 +141,7 @@ static bool is_allowed(struct search *s, struct str host)
 		if (is_within(host, s->urls->host.text[i]))
 			return true;
 	}
-	return s->urls->from_facts && facts_have_host(check_facts(s->checked, s->brief), host);
+	return s->urls->from_job && facts_have_host(check_facts(s->checked, s->brief), host);
 }
 
 static void report(struct search *s, size_t from, size_t to, const char *why)
@@ -295,7 +295,7 @@ static void phrase_urls(const void *args, const struct brief *brief, bool japane
 {
 	const struct urls *urls = args;
 
-	if (urls->from_facts) {
+	if (urls->from_job) {
 		buf_puts(out, japanese ? "URLは与えられたものだけを書くこと"
 				       : "Write only URLs that you were given");
 		if (urls->host.n > 0)
@@ -324,8 +324,8 @@ static struct str allowed_host(const void *args, int i)
 static const struct field_row urls_rows[] = {
 	{"hosts", &as_text, "These hosts and their sub-domains are allowed.",
 	 TEXTS(struct urls, given_host), .max_items = HOSTS_MAX},
-	{"from_facts", &as_bool, "The hosts that the facts name are allowed too.",
-	 MEMBER(struct urls, from_facts), .fallback = "false"},
+	{"from_job", &as_bool, "The hosts that the facts name are allowed too.",
+	 MEMBER(struct urls, from_job), .fallback = "false"},
 	{"mail", &as_bool, "The hosts of mail addresses are checked too.",
 	 MEMBER(struct urls, mail), .fallback = "false"},
 	{0},

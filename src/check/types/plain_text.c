@@ -1,5 +1,5 @@
 /*
- * check/types/plain.c - the check `plain`: a mail program shows the text as it is meant, and its
+ * check/types/plain_text.c - the check `plain_text`: a mail program shows the text as it is meant, and its
  * codes can be pasted.
  *
  * It finds Markdown, HTML, line breaks in the subject, invisible characters and look-alikes.
@@ -78,7 +78,7 @@ struct plain {
 	bool may_begin[0x80]; /* by ASCII character; it spares the others a look at the table */
 };
 
-static void settle_plain(struct field_reader *r, const struct node *spec, void *args)
+static void settle_plain_text(struct field_reader *r, const struct node *spec, void *args)
 {
 	struct plain *plain = args;
 
@@ -286,8 +286,8 @@ static bool is_given(const struct brief *brief, struct str word, struct checked 
 	return false;
 }
 
-static void run_plain(struct arena *scratch, const void *args, const struct brief *brief,
-		      struct checked *checked, struct check_result *out)
+static void run_plain_text(struct arena *scratch, const void *args, const struct brief *brief,
+			   struct checked *checked, struct check_result *out)
 {
 	const struct plain *plain = args;
 	const struct str text = checked->text;
@@ -334,12 +334,12 @@ static void run_plain(struct arena *scratch, const void *args, const struct brie
 	result_fail(out, out->for_reader[LANG_EN].p);
 }
 
-const struct check_type check_plain_types[] = {
-	{.name = "plain",
+const struct check_type check_plain_text_types[] = {
+	{.name = "plain_text",
 	 .byte_work = BYTE_WORK,
-	 .run = run_plain,
+	 .run = run_plain_text,
 	 DEFAULTS(struct plain, .markup = {NULL}),
-	 .settle = settle_plain,
+	 .settle = settle_plain_text,
 	 .says = {"Plain text without Markdown or HTML. A subject is one line. Copy codes exactly.",
 		  "MarkdownやHTMLを使わず、件名は一行にし、コードはそのまま写すこと。"},
 	 .about = "There is no Markdown, HTML, invisible character or look-alike in a code. The "

@@ -1,5 +1,5 @@
 /*
- * check/types/leftover.c - the check `leftover`: finds placeholders that nobody filled in.
+ * check/types/no_placeholders.c - the check `no_placeholders`: finds placeholders that nobody filled in.
  *
  * There are two kinds. One stands between a pair of signs, as {{name}} and [Your Name] do. Prose
  * uses many of these signs too, so `rules` says when a pair holds a placeholder. The other kind is
@@ -190,7 +190,7 @@ enum {
 	N_WORDS = sizeof(words) / sizeof(*words),
 };
 
-struct leftovers {
+struct placeholders {
 	struct texts allow; /* as they stand in the text */
 	struct {
 		const struct regex *before, *inside, *after;
@@ -201,7 +201,7 @@ struct leftovers {
 };
 
 struct search {
-	const struct leftovers *leftovers;
+	const struct placeholders *placeholders;
 	const struct brief *brief;
 	struct checked *checked;
 	struct check_result *out;
@@ -212,23 +212,23 @@ static const struct regex *compile(struct arena *a, const char *pattern)
 	return pattern ? regex_builtin(a, pattern) : NULL;
 }
 
-static void settle_leftover(struct field_reader *r, const struct node *spec, void *args)
+static void settle_no_placeholders(struct field_reader *r, const struct node *spec, void *args)
 {
-	struct leftovers *leftovers = args;
+	struct placeholders *placeholders = args;
 
 	for (int i = 0; i < N_PAIRS; i++)
-		leftovers->may_begin[text_at(str_c(pairs[i].open), 0) % FILTER_SIZE] = true;
+		placeholders->may_begin[text_at(str_c(pairs[i].open), 0) % FILTER_SIZE] = true;
 	for (int i = 0; i < N_RULES; i++) {
-		leftovers->rule[i].before = compile(r->a, rules[i].before);
-		leftovers->rule[i].inside = compile(r->a, rules[i].inside);
-		leftovers->rule[i].after = compile(r->a, rules[i].after);
+		placeholders->rule[i].before = compile(r->a, rules[i].before);
+		placeholders->rule[i].inside = compile(r->a, rules[i].inside);
+		placeholders->rule[i].after = compile(r->a, rules[i].after);
 	}
 	for (int i = 0; i < N_WORDS; i++) {
 		int32_t c;
 
-		leftovers->word[i] = compile(r->a, words[i].pattern);
+		placeholders->word[i] = compile(r->a, words[i].pattern);
 		for (size_t at = 0; (c = text_next(str_c(words[i].first), &at)) >= 0;)
-			leftovers->may_begin[c % FILTER_SIZE] = true;
+			placeholders->may_begin[c % FILTER_SIZE] = true;
 	}
 }
 
@@ -258,10 +258,10 @@ static size_t pair_bytes(const struct search *s, const struct pair *pair, size_t
 		return 0;
 	for (int i = 0; i < N_RULES; i++) {
 		if ((rules[i].uses & pair->use) &&
-		    holds(s, s->leftovers->rule[i].before, text, at) &&
-		    holds(s, s->leftovers->rule[i].after, text, end) &&
+		    holds(s, s->placeholders->rule[i].before, text, at) &&
+		    holds(s, s->placeholders->rule[i].after, text, end) &&
 		    check_afford(s->checked, INSIDE_WORK * n, s->out) &&
-		    holds(s, s->leftovers->rule[i].inside, inside, 0))
+		    holds(s, s->placeholders->rule[i].inside, inside, 0))
 			return end - at;
 	}
 	return 0;
@@ -299,7 +299,8 @@ static size_t placeholder_bytes(const struct search *s, size_t at, int32_t c, in
 	for (int i = 0; i < N_WORDS; i++) {
 		if (!text_is_among(c, words[i].first))
 			continue;
-		const int64_t n = check_match(s->checked, s->leftovers->word[i], text, at, s->out);
+		const int64_t n =
+			check_match(s->checked, s->placeholders->word[i], text, at, s->out);
 
 		if (n > 0 &&
 		    (words[i].kind == WORD_PLACEHOLDER || is_null(s, words[i].kind, at, (size_t)n)))
@@ -308,11 +309,11 @@ static size_t placeholder_bytes(const struct search *s, size_t at, int32_t c, in
 	return 0;
 }
 
-static void run_leftover(struct arena *scratch, const void *args, const struct brief *brief,
-			 struct checked *checked, struct check_result *out)
+static void run_no_placeholders(struct arena *scratch, const void *args, const struct brief *brief,
+				struct checked *checked, struct check_result *out)
 {
-	const struct leftovers *leftovers = args;
-	const struct search search = {leftovers, brief, checked, out};
+	const struct placeholders *placeholders = args;
+	const struct search search = {placeholders, brief, checked, out};
 	const struct str text = checked->text;
 	struct buf detail = BUF(4 * CHECK_DETAIL_BYTES_MAX);
 	int32_t c, before = -1;
@@ -320,7 +321,7 @@ static void run_leftover(struct arena *scratch, const void *args, const struct b
 
 	for (size_t at = 0, end = 0; out->ok && (c = text_next(text, &end)) >= 0;
 	     at = end, before = c) {
-		if (!leftovers->may_begin[c % FILTER_SIZE] ||
+		if (!placeholders->may_begin[c % FILTER_SIZE] ||
 		    (is_ascii_word(c) && is_ascii_word(before)))
 			continue;
 		const struct str found =
@@ -329,7 +330,7 @@ static void run_leftover(struct arena *scratch, const void *args, const struct b
 		if (found.n == 0)
 			continue;
 		end = at + found.n;
-		if (str_row(found, leftovers->allow.text, leftovers->allow.n) ||
+		if (str_row(found, placeholders->allow.text, placeholders->allow.n) ||
 		    n_found++ >= NAMED_MAX)
 			continue;
 		if (n_found == 1)
@@ -341,13 +342,13 @@ static void run_leftover(struct arena *scratch, const void *args, const struct b
 	result_take_detail(scratch, &detail, out);
 }
 
-const struct check_type check_leftover_types[] = {
-	{"leftover", BYTE_WORK, run_leftover,
+const struct check_type check_no_placeholders_types[] = {
+	{"no_placeholders", BYTE_WORK, run_no_placeholders,
 	 .says = {"No placeholder is left over, such as {{name}}, [NAME] or TBD.",
 		  "{{name}}、[NAME]、〇〇様、TBDのような未記入の箇所を残さないこと。"},
 	 ARGS({"allow", &as_text, "These may stay. Give them as they stand in the text.",
-	       TEXTS(struct leftovers, allow)}),
-	 DEFAULTS(struct leftovers, .allow = {0}), .settle = settle_leftover,
+	       TEXTS(struct placeholders, allow)}),
+	 DEFAULTS(struct placeholders, .allow = {0}), .settle = settle_no_placeholders,
 	 .fault = {"A placeholder is not filled in", "未記入の箇所があります"},
 	 .about = "No placeholder is left over, such as `{{name}}`, `[Your Name]`, "
 		  "`%NAME%`, `〇〇様`, `TBD` or the merge field of a mail system."},

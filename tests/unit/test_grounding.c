@@ -1,5 +1,5 @@
 /*
- * tests/unit/test_grounded.c - runs the check `grounded` on the mails of tests/data/grounded. The
+ * tests/unit/test_grounding.c - runs the check `grounding` on the mails of tests/data/grounding. The
  * README there describes their format. An honest mail must be green. An invention must be red at
  * its own place.
  */
@@ -69,7 +69,7 @@ static struct str mail_of(struct str rest, int chosen, struct span *place, bool 
 
 static void run_case(struct str block, struct tally *t)
 {
-	const struct check check = check_of("\"type\": \"grounded\"");
+	const struct check check = check_of("\"type\": \"grounding\"");
 	struct str head;
 
 	assert_true(str_part(&block, "\n>", &head) && block.p);
@@ -106,7 +106,7 @@ static void honest_mails_are_green_and_inventions_red(void **state)
 	int unexpected = 0;
 	glob_t files;
 
-	assert_int_equal(glob("tests/data/grounded/*.txt", 0, NULL, &files), 0);
+	assert_int_equal(glob("tests/data/grounding/*.txt", 0, NULL, &files), 0);
 	for (size_t i = 0; i < files.gl_pathc; i++) {
 		struct tally t = {.honest = 0};
 		struct str rest, block;

@@ -1,7 +1,7 @@
 /*
- * check/types/grounded.c - the checks that compare a text with its job and with the calendar.
+ * check/types/grounding.c - the checks that compare a text with its job and with the calendar.
  *
- * `grounded` finds the claims that no fact supports. A claim passes if the facts state it, if it
+ * `grounding` finds the claims that no fact supports. A claim passes if the facts state it, if it
  * stands within a quoted value of the job, or if it can be calculated from values that are known.
  * `dates` finds a day that does not exist, and a weekday that does not fit its date.
  *
@@ -18,13 +18,13 @@ enum { READ_WORK = 60 /* a byte */, DERIVE_WORK = 20000 /* a claim */ };
 enum { DAY_SECONDS = 24 * 60 * 60 };
 enum { ALLOW_MAX = 200, QUOTE_BYTES_MIN = 4, QUOTE_BYTES_MAX = 200, LONG_CODE_BYTES = 12 };
 
-struct grounded {
+struct grounding {
 	struct texts allow;
 };
 
 struct search {
 	struct arena *scratch;
-	const struct grounded *args;
+	const struct grounding *args;
 	const struct brief *brief;
 	struct checked *checked;
 	struct check_result *out;
@@ -34,7 +34,7 @@ struct search {
 	struct buf says[N_LANGUAGES];
 };
 
-/* ---- grounded ---- */
+/* ---- grounding ---- */
 
 /* Copies @text without spaces and with ASCII in lower case. Unless @offset is NULL, it gets the
  * offset in @text of each byte of the copy. */
@@ -137,8 +137,8 @@ static void ground_claim(void *search, const struct claim *c)
 		result_add_place(s->scratch, s->out, c->with_weekday);
 }
 
-static void run_grounded(struct arena *scratch, const void *args, const struct brief *brief,
-			 struct checked *checked, struct check_result *out)
+static void run_grounding(struct arena *scratch, const void *args, const struct brief *brief,
+			  struct checked *checked, struct check_result *out)
 {
 	struct search s = {
 		.scratch = scratch, .args = args, .brief = brief, .checked = checked, .out = out};
@@ -207,16 +207,16 @@ static void run_dates(struct arena *scratch, const void *args, const struct brie
 	result_for_reader(out, out->detail.p, arena_take(scratch, &s.says[LANG_JA]).p);
 }
 
-const struct check_type check_grounded_types[] = {
-	{.name = "grounded",
+const struct check_type check_grounding_types[] = {
+	{.name = "grounding",
 	 .byte_work = READ_WORK,
-	 .run = run_grounded,
+	 .run = run_grounding,
 	 .says = {"Every number, price, date, time, duration, address and code needs a fact, "
 		  "even \"takes ten minutes\".",
 		  "数値、金額、日時、期間、連絡先、コードは、与えられたものだけを書くこと(「10分で完了」なども)。"},
-	 ARGS({"allow", &as_text, "These terms need no fact.", TEXTS(struct grounded, allow),
+	 ARGS({"allow", &as_text, "These terms need no fact.", TEXTS(struct grounding, allow),
 	       .max_items = ALLOW_MAX}),
-	 DEFAULTS(struct grounded, .allow = {0}),
+	 DEFAULTS(struct grounding, .allow = {0}),
 	 .fault = {"The facts do not say this", "依頼や資料にない内容です"},
 	 .about = "Each number, price, date, time, phone number, address and code has a fact."},
 	{.name = "dates",

@@ -4,7 +4,7 @@
 # A worker with this profile does not start without bubblewrap, so it lies apart from the others.
 # To use it and to play its samples:
 #
-#     cp -r config/grounded/sql-answer* config/profiles
+#     cp -r config/examples/sql-answer* config/profiles
 #     draftmill profile test sql-answer
 
 mode: critic_refiner

@@ -1,12 +1,12 @@
 /*
- * tests/unit/test_check_leftover.c - the check that finds placeholders and other leftovers of a
+ * tests/unit/test_check_no_placeholders.c - the check that finds placeholders and other leftovers of a
  * template in a text.
  */
 #include "check_world.h"
 
-#define LEFTOVER "\"type\": \"leftover\""
+#define NO_PLACEHOLDERS "\"type\": \"no_placeholders\""
 
-/* Each row has a text and its leftover, or NULL if it has none. */
+/* Each row has a text and its placeholder, or NULL if it has none. */
 static const char *const cases[][2] = {
 	{"Dear {{name}},", "{{name}}"},
 	{"Dear {{ customer.first_name }},", "{{ customer.first_name }}"},
@@ -93,7 +93,7 @@ static const char *const cases[][2] = {
 static void unfilled_placeholders_are_found(void **state)
 {
 	for (size_t i = 0; i < sizeof(cases) / sizeof(cases[0]); i++) {
-		struct check_result r = result_of(LEFTOVER, cases[i][0]);
+		struct check_result r = result_of(NO_PLACEHOLDERS, cases[i][0]);
 		struct str found = cases[i][1]
 					   ? str_sub(str_c(cases[i][0]), (size_t)r.at, (size_t)r.n)
 					   : STR_OF("");
@@ -104,20 +104,21 @@ static void unfilled_placeholders_are_found(void **state)
 
 static void up_to_five_are_named(void **state)
 {
-	assert_red(LEFTOVER, "[NAME], {{a}}", "left over: \"[NAME]\", \"{{a}}\"", "[NAME]");
-	assert_red(LEFTOVER, "{{a}} {{b}} {{c}} {{d}} {{e}} {{f}}",
+	assert_red(NO_PLACEHOLDERS, "[NAME], {{a}}", "left over: \"[NAME]\", \"{{a}}\"", "[NAME]");
+	assert_red(NO_PLACEHOLDERS, "{{a}} {{b}} {{c}} {{d}} {{e}} {{f}}",
 		   "left over: \"{{a}}\", \"{{b}}\", \"{{c}}\", \"{{d}}\", \"{{e}}\", and more",
 		   "{{a}}");
 }
 
-static void allowed_leftovers_are_green(void **state)
+static void allowed_placeholders_are_green(void **state)
 {
-	assert_red(LEFTOVER ", \"allow\": [\"{{coupon}}\", \"TBD\"]", "{{coupon}} TBD {{name}} TBA",
-		   "left over: \"{{name}}\", \"TBA\"", "{{name}}");
+	assert_red(NO_PLACEHOLDERS ", \"allow\": [\"{{coupon}}\", \"TBD\"]",
+		   "{{coupon}} TBD {{name}} TBA", "left over: \"{{name}}\", \"TBA\"", "{{name}}");
 	assert_refused(
-		"{\"name\": \"c\", \"type\": \"leftover\", \"allow\": []}",
+		"{\"name\": \"c\", \"type\": \"no_placeholders\", \"allow\": []}",
 		"allow: an empty list does not fit; give a list of 1 or more items, each a text");
-	assert_phrase(LEFTOVER, "No placeholder is left over, such as {{name}}, [NAME] or TBD.",
+	assert_phrase(NO_PLACEHOLDERS,
+		      "No placeholder is left over, such as {{name}}, [NAME] or TBD.",
 		      "{{name}}、[NAME]、〇〇様、TBDのような未記入の箇所を残さないこと。");
 }
 
@@ -126,7 +127,7 @@ int main(void)
 	const struct CMUnitTest tests[] = {
 		T(unfilled_placeholders_are_found),
 		T(up_to_five_are_named),
-		T(allowed_leftovers_are_green),
+		T(allowed_placeholders_are_green),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);
