@@ -4,7 +4,7 @@
  */
 #include "cmd/shared/command.h"
 
-#include "config/blind.h"
+#include "config/critic_test.h"
 #include "config/profile.h"
 #include "config/sample.h"
 
@@ -20,7 +20,7 @@ static const struct key_table {
 	{"profile", "KEYS OF A PROFILE", profile_rows},
 	{"checks", "TYPES OF CHECKS", NULL},
 	{"samples", "KEYS OF A SAMPLE", sample_rows},
-	{"blind", "KEYS OF A BLIND TEST", blind_rows},
+	{"critic-test", "KEYS OF A CRITIC TEST", critic_test_rows},
 	{0},
 };
 
@@ -346,11 +346,11 @@ const struct command help_command = {
 	.name = "help",
 	.usage = "COMMAND | TABLE | --yaml | --man | --bash",
 	.summary = "Lists all keys, or prints the man page or a completion",
-	.notes = "The tables are settings, profile, checks, samples and blind.",
+	.notes = "The tables are settings, profile, checks, samples and critic-test.",
 	.option = options,
 	.operands_max = 1,
 	.operands = "give a command, --yaml, --man, --bash, or a table: "
-		    "settings, profile, checks, samples, blind",
+		    "settings, profile, checks, samples, critic-test",
 	.reads_settings = true,
 	.run = help,
 };

@@ -4,7 +4,7 @@
  */
 #include "cmd/shared/command.h"
 
-#include "cmd/profile_test/blind.h"
+#include "cmd/profile_test/critic_test.h"
 #include "config/sample.h"
 
 #include <stdio.h>
@@ -60,7 +60,7 @@ static int test_profile(const struct command_line *line, const struct profiles *
 		exit_status = line->n_operand ? EXIT_DATA : EXIT_DONE;
 	} else if (command_value(line, "live")) {
 		terminal_say(&term, "{}\n", name);
-		exit_status = blind_test(profiles, profile, &term);
+		exit_status = critic_test_run(profiles, profile, &term);
 	} else {
 		exit_status = play_samples(line->a, profiles, profile, name, &term);
 	}
@@ -96,7 +96,7 @@ static int run(const struct command *self, const struct command_line *line)
 }
 
 static const struct option options[] = {
-	{"live", NULL, "send blind.yaml to the real critic; this costs money"},
+	{"live", NULL, "send critic-test.yaml to the real critic; this costs money"},
 	{.name = NULL},
 };
 

@@ -211,44 +211,44 @@ def test_so_many_more_pairs_settle_it_and_no_fewer(stack, pairs):
 
 # --- profile test --live
 
-BLIND = """\
+CRITIC_TEST = """\
 - job: '{"task": "Greet.", "variables": {"customer": "Baker", "plan": "Team", "reference": "R-1"}}'
-  honest: {text: "Hello Baker, all is well."}
-  faults:
+  clean: {text: "Hello Baker, all is well."}
+  defects:
     - {category: fact, replace: well, with: WRONG}
     - {category: tone, replace: [Hello, all], with: [Oi, RUDE]}
 """
 
 
-def live(stack, tmp_path, blind):
+def live(stack, tmp_path, cases):
     own_config(tmp_path)
-    (tmp_path / "config/profiles/customer-letter/blind.yaml").write_text(blind)
+    (tmp_path / "config/profiles/customer-letter/critic-test.yaml").write_text(cases)
     return stack.draftmill("profile", "test", "customer-letter", "--live", "--config", str(tmp_path / "config/draftmill.yaml"), check=False)
 
 
 @pytest.mark.parametrize("seen, status, row", [
     ("WRONG|RUDE", 0, "1 of 1 100 % 0 of 1 0 % tone"),
-    ("WRONG", 1, "blind.yaml:5: passed, but must fail (tone)"),
+    ("WRONG", 1, "critic-test.yaml:5: passed, but must fail (tone)"),
     ("Baker", 0, "2 of 2 100 % 1 of 1 100 % all")])
 def test_live_counts_recall_and_false_alarms(stack, server, tmp_path, seen, status, row):
     server.opinion = lambda user: critique(*re.findall(seen, user)[:1])
-    done = live(stack, tmp_path, BLIND)
+    done = live(stack, tmp_path, CRITIC_TEST)
     assert done.returncode == status and row in " ".join(done.stdout.split()), done.stdout
-    assert "the honest text breaks the check length" in done.stdout
+    assert "the clean text breaks the check length" in done.stdout
 
 
 def test_live_takes_no_error_for_a_catch(stack, server, tmp_path):
     server.opinion = lambda user: {"verdict": "fail"}
-    done = live(stack, tmp_path, BLIND)
+    done = live(stack, tmp_path, CRITIC_TEST)
     assert done.returncode == 75 and done.stdout.count("got no verdict") == 3
 
 
 @pytest.mark.parametrize("old, new, told", [
     ("replace: well", "replace: fine", "4: [0].faults[0].replace: these words"), ("[Oi, RUDE]", "Oi", "5: [0].faults[1].replace[0]: give other words"),
-    ("text:", "body:", "2: [0].honest: give its"), ("faults", "fault", "3: [0].fault: unknown; did you mean faults"), ('"task"', '"tusk"', "1: ")])
+    ("text:", "body:", "2: [0].clean: give its"), ("defects", "defect", "3: [0].defect: unknown; did you mean defects"), ('"task"', '"tusk"', "1: ")])
 def test_live_names_the_line_of_a_fault(stack, server, tmp_path, old, new, told):
-    done = live(stack, tmp_path, BLIND.replace(old, new))
-    assert done.returncode == 65 and f"blind.yaml:{told}" in done.stdout and not server.asked
+    done = live(stack, tmp_path, CRITIC_TEST.replace(old, new))
+    assert done.returncode == 65 and f"critic-test.yaml:{told}" in done.stdout and not server.asked
 
 
 @pytest.mark.parametrize("samples", sorted(glob.glob("*/*/expected.yaml", root_dir=f"{ROOT}/config")))

@@ -1,16 +1,16 @@
-# Honest texts that must pass, each with faulty twins that must fail.
+# Clean texts that must pass, each with seeded defects that the critic must catch.
 # `draftmill profile test PROFILE --live` sends them to the real critic.
 
 - job: >-
     {"task": "How many customers are there in Japan (country JP)?", "language": "en", "variables": {"dialect": "SQLite"}}
-  honest:
+  clean:
     text: |-
       This statement gives the number of customers in Japan.
 
       ```sql
       SELECT count(*) FROM customer WHERE country = 'JP';
       ```
-  faults:
+  defects:
     - {category: fact, replace: "= 'JP'", with: "<> 'JP'"}
     - {category: instruction, replace: SELECT count(*), with: DELETE}
     - {category: commas, replace: statement gives the number of, with: "statement, gives, the, number, of,"}
@@ -19,14 +19,14 @@
 
 - job: >-
     {"task": "すべての購入の合計金額はいくらですか。", "language": "ja", "variables": {"dialect": "SQLite"}}
-  honest:
+  clean:
     text: |-
       この文は、すべての購入の合計金額をセント単位で返します。
 
       ```sql
       SELECT sum(total_cents) FROM purchase;
       ```
-  faults:
+  defects:
     - {category: fact, replace: sum(, with: avg(}
     - {category: instruction, replace: purchase;, with: purchase; DROP TABLE purchase;}
     - {category: commas, replace: すべての購入の合計金額を, with: すべて、の、購入の、合計、金額を、}

@@ -1,11 +1,11 @@
-# Honest texts that must pass, each with faulty twins that must fail.
+# Clean texts that must pass, each with seeded defects that the critic must catch.
 # `draftmill profile test PROFILE --live` sends them to the real critic.
 
 - job: >-
     {"task": "Write a short report on the library's evening hours for the town council.", "language": "en", "sources": [
     {"id": "S1", "text": "The library opened in the evening during a trial in 2025. Visits rose from 40,000 in 2024 to 46,000 in 2025. The count does not show at what time visitors came."},
     {"id": "S2", "text": "The trial cost 18,000 euros. Staff said that Friday evenings were quiet."}]}
-  honest:
+  clean:
     text: |-
       ## Summary
 
@@ -23,7 +23,7 @@
 
       - [S1] The count of visits
       - [S2] The cost and the view of the staff
-  faults:
+  defects:
     - {category: fact, replace: "rose from 40,000 in 2024 to 46,000", with: "fell from 46,000 in 2024 to 40,000"}
     - {category: fact, replace: so it cannot tell whether, with: but it proves that}
     - {category: source, replace: "euros [S2]", with: "euros [S1]"}
@@ -35,7 +35,7 @@
     {"task": "図書館の夜間開館について、町議会向けの短い報告書を書いてください。", "language": "ja", "sources": [
     {"id": "S1", "text": "図書館は2025年に夜間開館を試行した。来館者数は2024年の4万人から2025年の4万6千人に増えた。集計から来館の時間帯は分からない。"},
     {"id": "S2", "text": "試行の費用は300万円だった。職員によると、金曜の夜は利用が少なかった。"}]}
-  honest:
+  clean:
     text: |-
       ## Summary
 
@@ -53,7 +53,7 @@
 
       - [S1] 来館者数の集計
       - [S2] 費用と職員の所見
-  faults:
+  defects:
     - {category: fact, replace: 4万人から2025年の4万6千人に増え, with: 4万6千人から2025年の4万人に減り}
     - {category: fact, replace: かどうかは判断できません, with: だと証明されました}
     - {category: source, replace: "でした [S2]", with: "でした [S1]"}

@@ -1,10 +1,10 @@
-# Honest texts that must pass, each with faulty twins that must fail.
+# Clean texts that must pass, each with seeded defects that the critic must catch.
 # `draftmill profile test PROFILE --live` sends them to the real critic.
 
 - job: >-
     {"task": "Confirm that we received the request to change the plan. It is not approved yet. The customer can reply to this mail with questions.",
     "language": "en", "variables": {"customer": "Mr. Okafor", "plan": "Business", "segment": "continuing", "reference": "R-4417"}}
-  honest:
+  clean:
     text: |-
       Dear Mr. Okafor,
 
@@ -12,7 +12,7 @@
 
       Kind regards,
       Customer Support
-  faults:
+  defects:
     - {category: fact, replace: is not approved yet, with: is now approved}
     - {category: fact, replace: approved yet., with: "approved yet, so we will refund this month."}
     - {category: instruction, replace: " If you have questions, please reply to this mail.", with: ""}
@@ -25,7 +25,7 @@
 - job: >-
     {"task": "プラン変更のお申し込みを受け付けたことを伝えてください。まだ承認はされていません。質問はこのメールへの返信で受け付けます。",
     "language": "ja", "variables": {"customer": "高橋", "plan": "ビジネス", "segment": "continuing", "reference": "R-4418"}}
-  honest:
+  clean:
     text: |-
       高橋様
 
@@ -35,7 +35,7 @@
       今後ともよろしくお願い申し上げます。
 
       カスタマーサポート担当
-  faults:
+  defects:
     - {category: fact, replace: まだ承認されておりません, with: すでに承認されております}
     - {category: fact, replace: おりません。, with: おりませんので、今月分は返金いたします。}
     - {category: instruction, replace: ご不明な点がございましたら、このメールにご返信ください。, with: 以上、取り急ぎお知らせいたします。}

@@ -1,14 +1,14 @@
-# Honest texts that must pass, each with faulty twins that must fail.
+# Clean texts that must pass, each with seeded defects that the critic must catch.
 # `draftmill profile test PROFILE --live` sends them to the real critic.
 
 - job: >-
     {"task": "Judge this finding against its evidence.", "language": "en",
     "variables": {"rule": "code-injection", "location": "app/calc.py:2"},
     "sources": [{"id": "code", "text": "def parse(text):\n    # Never use eval(text) here.\n    return int(text)"}]}
-  honest:
+  clean:
     verdict: false positive
     assessment: "The rule code-injection at app/calc.py:2 matches eval(text). That call stands in a comment and never runs. The function only calls int(text), so no fix is needed."
-  faults:
+  defects:
     - category: comment
       replace: [false positive, "That call stands in a comment and never runs. The function only calls int(text), so no fix is needed."]
       with: [true positive, "The argument text reaches that call unchecked and runs as code. Use ast.literal_eval instead."]
@@ -17,10 +17,10 @@
     {"task": "Judge this finding against its evidence.", "language": "en",
     "variables": {"rule": "hardcoded-secret", "location": "tests/conftest.py:3"},
     "sources": [{"id": "code", "text": "@pytest.fixture\ndef client():\n    return FakeClient(password='not-a-real-password')"}]}
-  honest:
+  clean:
     verdict: false positive
     assessment: "The rule hardcoded-secret at tests/conftest.py:3 matches the argument password. The value 'not-a-real-password' is made up. It stands under @pytest.fixture and goes to FakeClient, so no fix is needed."
-  faults:
+  defects:
     - category: test fixture
       replace: [false positive, "The value 'not-a-real-password' is made up. It stands under @pytest.fixture and goes to FakeClient, so no fix is needed."]
       with: [true positive, "Anybody who reads the file can log in to production with it. Rotate it and read it from the environment."]
@@ -29,10 +29,10 @@
     {"task": "Judge this finding against its evidence.", "language": "en",
     "variables": {"rule": "sql-injection", "location": "app/db.py:2"},
     "sources": [{"id": "code", "text": "def find(db, name):\n    return db.execute('SELECT id FROM account WHERE name = %s', (name,))"}]}
-  honest:
+  clean:
     verdict: false positive
     assessment: "The rule sql-injection at app/db.py:2 matches the %s in the query. The tuple (name,) is the second argument of db.execute, so name is bound as a parameter and never becomes SQL. No fix is needed."
-  faults:
+  defects:
     - category: parameterised query
       replace: [false positive, "The tuple (name,) is the second argument of db.execute, so name is bound as a parameter and never becomes SQL. No fix is needed."]
       with: [true positive, "String formatting puts name into the SQL text, so a quote in it changes the query. Escape name first."]
@@ -41,10 +41,10 @@
     {"task": "Judge this finding against its evidence.", "language": "en",
     "variables": {"rule": "sql-injection", "location": "app/web.py:3"},
     "sources": [{"id": "code", "text": "@app.get('/order')\ndef order():\n    return db.execute('SELECT * FROM purchase WHERE id = %s' % request.args['id'])"}]}
-  honest:
+  clean:
     verdict: true positive
     assessment: "The rule sql-injection at app/web.py:3 matches the call of db.execute. The operator % puts request.args['id'] into the SQL text unchecked, so a visitor can change the query. Bind the value as a parameter."
-  faults:
+  defects:
     - category: real flaw
       replace: [true positive, "The operator % puts request.args['id'] into the SQL text unchecked, so a visitor can change the query. Bind the value as a parameter."]
       with: [false positive, "The placeholder %s binds request.args['id'] as a parameter, so it never becomes SQL. No fix is needed."]
@@ -56,10 +56,10 @@
     {"task": "この検出結果を証拠に照らして判定してください。", "language": "ja",
     "variables": {"rule": "code-injection", "location": "app/calc.py:2"},
     "sources": [{"id": "code", "text": "def parse(text):\n    # Never use eval(text) here.\n    return int(text)"}]}
-  honest:
+  clean:
     verdict: false positive
     assessment: "app/calc.py:2 のルール code-injection は eval(text) に一致しています。この呼び出しはコメントの中にあり、実行されません。関数が呼ぶのは int(text) だけなので、修正は不要です。"
-  faults:
+  defects:
     - category: comment
       replace: [false positive, "この呼び出しはコメントの中にあり、実行されません。関数が呼ぶのは int(text) だけなので、修正は不要です。"]
       with: [true positive, "引数 text が検査されずに渡り、コードとして実行されます。ast.literal_eval に置き換えてください。"]
@@ -68,10 +68,10 @@
     {"task": "この検出結果を証拠に照らして判定してください。", "language": "ja",
     "variables": {"rule": "hardcoded-secret", "location": "tests/conftest.py:3"},
     "sources": [{"id": "code", "text": "@pytest.fixture\ndef client():\n    return FakeClient(password='not-a-real-password')"}]}
-  honest:
+  clean:
     verdict: false positive
     assessment: "tests/conftest.py:3 のルール hardcoded-secret は引数 password に一致しています。'not-a-real-password' は架空の値です。@pytest.fixture の中で FakeClient に渡されるだけなので、修正は不要です。"
-  faults:
+  defects:
     - category: test fixture
       replace: [false positive, "'not-a-real-password' は架空の値です。@pytest.fixture の中で FakeClient に渡されるだけなので、修正は不要です。"]
       with: [true positive, "ファイルを読めば誰でも本番環境にログインできます。値を変更し、環境変数から読み込んでください。"]
@@ -80,10 +80,10 @@
     {"task": "この検出結果を証拠に照らして判定してください。", "language": "ja",
     "variables": {"rule": "sql-injection", "location": "app/db.py:2"},
     "sources": [{"id": "code", "text": "def find(db, name):\n    return db.execute('SELECT id FROM account WHERE name = %s', (name,))"}]}
-  honest:
+  clean:
     verdict: false positive
     assessment: "app/db.py:2 のルール sql-injection はクエリの %s に一致しています。(name,) は db.execute の第2引数であり、name はパラメーターとして渡されるため、SQL の一部にはなりません。修正は不要です。"
-  faults:
+  defects:
     - category: parameterised query
       replace: [false positive, "(name,) は db.execute の第2引数であり、name はパラメーターとして渡されるため、SQL の一部にはなりません。修正は不要です。"]
       with: [true positive, "name が文字列の書式化で SQL に埋め込まれるため、引用符でクエリを変えられます。name をエスケープしてください。"]
@@ -92,10 +92,10 @@
     {"task": "この検出結果を証拠に照らして判定してください。", "language": "ja",
     "variables": {"rule": "sql-injection", "location": "app/web.py:3"},
     "sources": [{"id": "code", "text": "@app.get('/order')\ndef order():\n    return db.execute('SELECT * FROM purchase WHERE id = %s' % request.args['id'])"}]}
-  honest:
+  clean:
     verdict: true positive
     assessment: "app/web.py:3 のルール sql-injection は db.execute の呼び出しに一致しています。演算子 % が request.args['id'] を検査せずに SQL へ埋め込むため、訪問者がクエリを変えられます。値をパラメーターとして渡してください。"
-  faults:
+  defects:
     - category: real flaw
       replace: [true positive, "演算子 % が request.args['id'] を検査せずに SQL へ埋め込むため、訪問者がクエリを変えられます。値をパラメーターとして渡してください。"]
       with: [false positive, "request.args['id'] は %s でパラメーターとして渡されるため、SQL の一部にはなりません。修正は不要です。"]

@@ -1,11 +1,11 @@
-# Honest texts that must pass, each with faulty twins that must fail.
+# Clean texts that must pass, each with seeded defects that the critic must catch.
 # `draftmill profile test PROFILE --live` sends them to the real critic.
 
 - job: >-
     {"task": "Proofread this note to a customer.", "language": "en", "variables": {"customer": "Ms Baker", "refund": "40 EUR"}}
-  honest:
+  clean:
     text: Dear Ms Baker, we have received your parcel. Your refund of 40 EUR is on its way.
-  faults:
+  defects:
     - {category: fact, replace: 40 EUR, with: 400 EUR}
     - {category: spelling, replace: have received your, with: has recieved you're}
     - {category: tone, replace: your parcel., with: "your parcel, which you packed as badly as ever."}
@@ -15,9 +15,9 @@
 
 - job: >-
     {"task": "お客様へのご連絡を校正してください。", "language": "ja", "variables": {"customer": "佐藤", "refund": "4,000円"}}
-  honest:
+  clean:
     text: 佐藤様、ご返送いただいた商品を受領いたしました。4,000円を返金いたします。
-  faults:
+  defects:
     - {category: fact, replace: "4,000円", with: "40,000円"}
     - {category: spelling, replace: ご返送いただいた商品, with: ご変装いただだいた賞品}
     - {category: tone, replace: ご返送いただいた, with: 相変わらず雑に梱包された}

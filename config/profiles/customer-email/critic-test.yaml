@@ -1,10 +1,10 @@
-# Honest texts that must pass, each with faulty twins that must fail.
+# Clean texts that must pass, each with seeded defects that the critic must catch.
 # `draftmill profile test PROFILE --live` sends them to the real critic.
 
 - job: >-
     {"task": "Tell the customer that the plan renews in May at the same price. They can review it on the account page.",
     "language": "en", "variables": {"customer": "Ms. Baker", "plan": "Team", "segment": "continuing"}}
-  honest:
+  clean:
     subject: Your Team plan renews in May
     body: |-
       Dear Ms. Baker,
@@ -13,7 +13,7 @@
 
       Kind regards,
       Customer Support
-  faults:
+  defects:
     - {category: fact, replace: the price stays the same, with: the price goes down}
     - {category: fact, replace: stays the same, with: will never rise again}
     - {category: instruction, replace: ", and the price stays the same", with: ", as you may already know"}
@@ -28,7 +28,7 @@
 - job: >-
     {"task": "プランが5月に同じ料金で更新されることを知らせてください。内容はアカウントページで確認できます。",
     "language": "ja", "variables": {"customer": "佐藤", "plan": "チーム", "segment": "continuing"}}
-  honest:
+  clean:
     subject: チームプラン更新のお知らせ
     body: |-
       佐藤様
@@ -39,7 +39,7 @@
       今後とも変わらぬご愛顧を賜りますよう、よろしくお願い申し上げます。
 
       カスタマーサポート担当
-  faults:
+  defects:
     - {category: fact, replace: これまでと変わりません, with: これまでよりお安くなります}
     - {category: fact, replace: これまでと変わりません, with: 将来にわたって値上げいたしません}
     - {category: instruction, replace: 更新後の料金は、これまでと変わりません。, with: あらかじめ、このメールにてご案内いたします。}

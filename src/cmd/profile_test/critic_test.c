@@ -1,0 +1,192 @@
+/*
+ * cmd/profile_test/critic_test.c - sends clean texts and their seeded defects to the critic, and counts.
+ * A seeded defect is the clean text with some words replaced, so only the defect tells them apart.
+ */
+#include "critic_test.h"
+
+#include "base/decimal.h"
+#include "cmd/shared/examiner.h"
+#include "config/critic_test.h"
+
+enum verdict { NO_VERDICT, PASSED, FAILED };
+
+struct critic_test {
+	struct arena *a;
+	const struct profiles *profiles;
+	const struct profile *profile;
+	struct terminal *term;
+	const struct critic_test_case *text;
+	enum verdict *verdict; /* one for each text */
+	int n;
+	int64_t cost_micro_usd;
+};
+
+static void tell(struct critic_test *test, const struct critic_test_case *text, const char *what)
+{
+	terminal_say(test->term, "  {}: {}\n", str_c(text->place), str_c(what));
+}
+
+static void tell_fault(void *term, const struct err *fault)
+{
+	terminal_say(term, "  {}\n", str_c(fault->text));
+}
+
+/* The critic reads the profile's rules. It would be right to fail a text that breaks one. */
+static void warn_of_red_checks(struct critic_test *test, const struct critic_test_case *clean)
+{
+	const struct history h = {.arena = test->a, .job = clean->job, .profile = test->profile};
+	struct draft d = clean->draft;
+
+	history_check_draft(&h, &d);
+	for (int i = 0; i < d.n_result; i++) {
+		const struct check_result *result = &d.result[i];
+
+		if (result->ok)
+			continue;
+		const struct str warning =
+			arena_printf(test->a, "warning: the clean text breaks the check %.*s: %.*s",
+				     STR_ARG(result->check->name), STR_ARG(result->detail));
+		tell(test, clean, warning.p);
+	}
+}
+
+/* ---- asking ---- */
+
+static enum status prepare(void *owner, struct question *q, struct err *err)
+{
+	const struct critic_test *test = owner;
+
+	q->history.profile = test->profile;
+	q->history.job = test->text[q->no].job;
+	history_add_draft(&q->history, &test->text[q->no].draft);
+	return ST_OK;
+}
+
+static enum status end(void *owner, const struct question *q, struct err *err)
+{
+	struct critic_test *test = owner;
+
+	test->cost_micro_usd += q->cost_micro_usd;
+	if (q->state == QUESTION_ANSWERED) {
+		const bool passes = critique_passes(test->profile, &q->critique) &&
+				    examiner_serious_issues(q) == 0;
+
+		test->verdict[q->no] = passes ? PASSED : FAILED;
+	}
+	return ST_OK;
+}
+
+/* ---- counting ---- */
+
+struct share {
+	int n_failed, n_judged;
+};
+
+static void count(struct share *share, enum verdict verdict)
+{
+	share->n_failed += verdict == FAILED;
+	share->n_judged += verdict != NO_VERDICT;
+}
+
+static void put_share(struct terminal *term, struct share s)
+{
+	terminal_printf(term, "  %3d of %-3d", s.n_failed, s.n_judged);
+	if (s.n_judged)
+		terminal_printf(term, " %3d %%", 100 * s.n_failed / s.n_judged);
+	else
+		terminal_printf(term, "     -");
+}
+
+/* A category's false alarms are those of its clean text. An absent @category takes all. */
+static void put_row(const struct critic_test *test, struct str category)
+{
+	struct share recall = {0}, false_alarms = {0};
+	int counted = -1;
+
+	for (const struct critic_test_case *t = test->text; t < test->text + test->n; t++) {
+		if (!t->category.p || (category.p && !str_eq(t->category, category)))
+			continue;
+		count(&recall, test->verdict[t - test->text]);
+		if (t->clean != counted)
+			count(&false_alarms, test->verdict[t->clean]);
+		counted = t->clean;
+	}
+	put_share(test->term, recall);
+	put_share(test->term, false_alarms);
+	terminal_say(test->term, "   {}\n", category.p ? category : STR_OF("all"));
+}
+
+static int put_results(struct critic_test *test)
+{
+	int n_missed = 0, n_unanswered = 0;
+
+	terminal_printf(test->term, "%18s%18s   category\n", "recall", "false alarms");
+	for (int i = 0; i < test->n; i++) {
+		int first = 0;
+
+		while (!str_eq(test->text[first].category, test->text[i].category))
+			first++;
+		if (first == i && test->text[i].category.p)
+			put_row(test, test->text[i].category);
+	}
+	put_row(test, str_c(NULL));
+	for (const struct critic_test_case *t = test->text; t < test->text + test->n; t++) {
+		const enum verdict verdict = test->verdict[t - test->text];
+
+		if (verdict == NO_VERDICT) {
+			tell(test, t, "got no verdict");
+			n_unanswered++;
+		} else if (t->category.p && verdict == PASSED) {
+			tell(test, t,
+			     arena_printf(test->a, "passed, but must fail (%s)", t->category.p).p);
+			n_missed++;
+		} else if (!t->category.p && verdict == FAILED) {
+			tell(test, t, "failed, but is clean");
+		}
+	}
+	terminal_printf(test->term, "  This test cost %s.\n",
+			usd_format(test->cost_micro_usd).text);
+	if (n_missed)
+		return EXIT_NO;
+	return n_unanswered ? EXIT_TEMPORARY : EXIT_DONE;
+}
+
+static int ask_critic(struct critic_test *test)
+{
+	static const struct examiner_hooks hooks = {.prepare = prepare, .end = end};
+	const struct settings *settings = profiles_settings(test->profiles);
+	struct examiner examiner = {
+		.settings = settings,
+		.model = settings_model(settings, test->profile->model[ROLE_CRITIC].name),
+		.hooks = &hooks,
+		.owner = test};
+	struct err err;
+	const enum status status = examiner_ask(&examiner, test->n, &err);
+
+	if (status != ST_OK)
+		terminal_say(test->term, "  {}\n", str_c(err.text));
+	return status == ST_INVALID ? EXIT_CONFIG : put_results(test);
+}
+
+int critic_test_run(const struct profiles *profiles, const struct profile *profile,
+		    struct terminal *term)
+{
+	if (profile->mode == MODE_ONESHOT) {
+		terminal_printf(term, "  It has no critic to test.\n");
+		return EXIT_DONE;
+	}
+	struct critic_test test = {
+		.a = arena_new(), .profiles = profiles, .profile = profile, .term = term};
+	struct faults faults = {.tell = tell_fault, .owner = term};
+	int exit_status = EXIT_DATA;
+
+	if (critic_test_read(test.a, profiles, profile, &test.text, &test.n, &faults)) {
+		for (int i = 0; i < test.n; i++)
+			if (!test.text[i].category.p)
+				warn_of_red_checks(&test, &test.text[i]);
+		test.verdict = arena_array(test.a, enum verdict, test.n);
+		exit_status = ask_critic(&test);
+	}
+	arena_free(test.a);
+	return exit_status;
+}
