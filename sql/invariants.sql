@@ -55,7 +55,7 @@ select 'I4', job_no, step_no, 'critique', 'the critique judges a draft that is m
 from critique c
 where not exists (select from draft d where d.job_no = c.job_no and d.draft_no = c.draft_no)
 union all
-select 'I4', job_no, step_no, 'draft', 'the draft was refined without a critique or a red check'
+select 'I4', job_no, step_no, 'draft', 'the draft was refined without a critique or a failed check'
 from draft d where from_draft_no is not null
 	and not exists (select from job j where j.job_no = d.job_no
 		and brought_draft and d.from_draft_no = 0)
@@ -125,7 +125,7 @@ where not exists (select from outbox b where b.job_no = s.job_no and b.kind = s.
 
 -- I8: a text ships only if it met all conditions.
 union all
-select 'I8', job_no, step_no, 'outcome', 'the text shipped with a red hard check, or has no draft'
+select 'I8', job_no, step_no, 'outcome', 'the text shipped with a failed hard check, or has no draft'
 from outcome left join draft using (job_no, draft_no)
 where outcome in ('passed', 'direct') and n_hard_failed is distinct from 0
 union all

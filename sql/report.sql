@@ -56,14 +56,14 @@ select json_build_object(
 	group by 1 order by n desc, reason) x),
 'violations', (select to_json(x) from (
 	select coalesce(sum(n), 0) as n_jobs,
-		coalesce(sum(n) filter (where kind = 'red'), 0) as n_before,
-		coalesce(sum(n) filter (where item = 'red'), 0) as n_after
+		coalesce(sum(n) filter (where kind = 'failing'), 0) as n_before,
+		coalesce(sum(n) filter (where item = 'failing'), 0) as n_after
 	from s where measure = 'checks') x),
 'profiles', array(select to_json(x) from (
 	select name as profile, mode, encode(checks_sha, 'hex') as checks,
 		sum(n * (measure = 'end')::int) as n_jobs,
 		sum(n * (measure = 'checks')::int) as n_texts,
-		sum(n * (kind = 'red')::int) as n_before, sum(n * (item = 'red')::int) as n_after,
+		sum(n * (kind = 'failing')::int) as n_before, sum(n * (item = 'failing')::int) as n_after,
 		round(sum(total) filter (where kind in ('input_tokens', 'output_tokens'))
 			/ sum(n) filter (where measure = 'end')) as tokens_per_job,
 		round(sum(total) filter (where kind = 'cost')

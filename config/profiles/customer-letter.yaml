@@ -26,7 +26,7 @@ severity_threshold: 3
 #   - {name: b, share: 50, prompts: {critic: critic-sources}}
 
 stakes: normal                  # if high, a person decides even about a text that has passed
-# gate_permille: 900            # at low stakes, a confident draft with green checks needs no critic
+# gate_permille: 900            # at low stakes, a confident draft with passed checks needs no critic
 
 # stakes_rules:                 # they raise the stakes by a job's variables
 #   - {variable: segment, one_of: [churn-risk], stakes: high}

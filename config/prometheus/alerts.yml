@@ -125,14 +125,14 @@ groups:
 
       - alert: DraftmillRedChecksStay
         expr: >-
-          (sum(increase(draftmill_red_final_texts_total[6h])) >= 10)
-            >= sum(increase(draftmill_red_first_drafts_total[6h]))
+          (sum(increase(draftmill_final_texts_failed_checks_total[6h])) >= 10)
+            >= sum(increase(draftmill_first_drafts_failed_checks_total[6h]))
           and draftmill:jobs:recent
         for: 30m
         annotations:
-          summary: "final texts have red checks as often as first drafts"
+          summary: "final texts have failed checks as often as first drafts"
           runbook: >-
-            The loop does not take red checks out. Run `draftmill report`. Look for checks that
+            The loop does not take failed checks out. Run `draftmill report`. Look for checks that
             contradict each other or the task, or take a stronger generator.
 
       # Half as many again, and 4 points more: at 200 jobs, chance gives less.

@@ -17,9 +17,9 @@ tests:
         values: 0+2x29 60+4x8
       - series: 'draftmill_jobs_ended_total{outcome="escalated", stop_reason="timeout"}'
         values: 0+0x29 0+2x8
-      - series: 'draftmill_red_first_drafts_total'
+      - series: 'draftmill_first_drafts_failed_checks_total'
         values: 0+20x29 600+20x8
-      - series: 'draftmill_red_final_texts_total'
+      - series: 'draftmill_final_texts_failed_checks_total'
         values: 0+3x29 90+18x8
       - series: 'draftmill_stage_seconds_bucket{stage="critic", le="1"}'
         values: 0+0x29 0+0x8
@@ -59,9 +59,9 @@ tests:
         values: 0+2x29 60+15x8
       - series: 'draftmill_jobs_ended_total{outcome="escalated", stop_reason="timeout"}'
         values: 0+0x29 0+10x8
-      - series: 'draftmill_red_first_drafts_total'
+      - series: 'draftmill_first_drafts_failed_checks_total'
         values: 0+20x29 600+20x8
-      - series: 'draftmill_red_final_texts_total'
+      - series: 'draftmill_final_texts_failed_checks_total'
         values: 0+3x29 90+20x8
       - series: 'draftmill_stage_seconds_bucket{stage="critic", le="1"}'
         values: 0+0x29 0+0x8
@@ -107,9 +107,9 @@ tests:
         values: 0+2x29 60+3x8
       - series: 'draftmill_jobs_ended_total{outcome="escalated", stop_reason="timeout"}'
         values: 0+0x29 0+2x8
-      - series: 'draftmill_red_first_drafts_total'
+      - series: 'draftmill_first_drafts_failed_checks_total'
         values: 0+20x29 600+4x8
-      - series: 'draftmill_red_final_texts_total'
+      - series: 'draftmill_final_texts_failed_checks_total'
         values: 0+3x29 90+4x8
       - series: 'draftmill_stage_seconds_bucket{stage="critic", le="1"}'
         values: 0+0x29 0+0x8

@@ -7,7 +7,7 @@
  * Checks run on the worker's only thread, and a text may be hostile. So all checks of a text share
  * a budget, CHECK_WORK_MAX. It counts work and not time, so that a replay gets the same verdicts.
  * A unit is roughly a nanosecond. Most types cost 4 to 60 units for each byte of the text.
- * A check that runs out of work is red and says so. It is never green.
+ * A check that runs out of work fails and says so. It never passes.
  *
  * All texts must be valid UTF-8.
  */
@@ -24,7 +24,7 @@ enum {
 	CHECKS_MAX = 100,	       /* of a profile, and of a job (job.schema.json) */
 	CHECK_DETAIL_BYTES_MAX = 1000, /* a longer detail is cut, and ends in "..." */
 	CHECK_WORK_MAX = 16000000,     /* of all checks of one text */
-	CHECK_PLACES_MAX = 32,	       /* that one red check points to */
+	CHECK_PLACES_MAX = 32,	       /* that one failed check points to */
 };
 
 /* All of a check lives in the arena that it was read into. It does not change afterwards. */
@@ -33,7 +33,7 @@ struct check {
 	const struct check_type *type;
 	const void *args; /* the type's own struct */
 	int64_t severity; /* 1 to 5 */
-	bool hard;	  /* a draft never passes while a hard check is red */
+	bool hard;	  /* a draft never passes while a hard check fails */
 	struct str field; /* the field of the draft that it looks at; absent: the whole draft */
 };
 
@@ -42,7 +42,7 @@ struct check_result {
 	bool ok;
 	struct str detail; /* what is wrong, for the refiner and the trail; absent if it is ok */
 	int64_t at, n;	   /* the bytes of the text that it is about; at is -1 for the whole text */
-	bool local;	   /* these bytes alone make it red, and more such places may follow */
+	bool local;	   /* these bytes alone make it fail, and more such places may follow */
 	bool unsure;	   /* the finding is soft, even if the check is hard */
 
 	/* All places in order, if the type finds them in one run. See check_places(). */
@@ -70,7 +70,7 @@ struct check_type {
 	const char *name;
 	int64_t byte_work; /* is paid for each byte of the text before run() is called */
 
-	/* Judges the text. *out comes in green. The detail and the places may live in @scratch,
+	/* Judges the text. *out starts out as passed. The detail and the places may live in @scratch,
 	 * because check_run() copies them. */
 	void (*run)(struct arena *scratch, const void *args, const struct brief *, struct checked *,
 		    struct check_result *out);
@@ -80,7 +80,7 @@ struct check_type {
 	void (*phrase)(const void *args, const struct brief *, bool japanese, struct buf *out);
 	const char *says[N_LANGUAGES];
 
-	const char *about;	     /* says for the manuals when the check is green */
+	const char *about;	     /* says for the manuals when the check passes */
 	const struct field_row *arg; /* the rows of its arguments; NULL: it has none */
 	const void *defaults;	     /* the struct of its arguments before they are read, or NULL */
 	size_t args_bytes;
@@ -128,7 +128,7 @@ void check_phrase(const struct check *, const struct brief *, bool japanese, str
 void check_run(struct arena *a, const struct check *, const struct brief *, struct checked *,
 	       struct check_result *out);
 
-/* Whether the result, if it is red, keeps a draft from passing. */
+/* Whether the result, if it fails, keeps a draft from passing. */
 bool check_is_hard(const struct check_result *);
 
 /* Finds the places of a `local` result within @part of @text, as bytes of @text. Returns their

@@ -34,7 +34,8 @@ struct issue {
 	int64_t at, n;
 	struct str source;   /* the id of the job's source that the critic cites; or absent */
 	struct str miscited; /* the start of a citation that names no such source; or absent */
-	const struct check_result *red; /* the red check that this issue stands for; or NULL */
+	const struct check_result
+		*failed; /* the failed check that this issue stands for; or NULL */
 };
 
 /* A critic's verdict on a draft, or a tool's findings in it. */
@@ -62,8 +63,8 @@ void critique_read(struct arena *a, const struct profile *, const struct job *,
 /* Whether marks, verdict and score let the draft pass. */
 bool critique_passes(const struct profile *, const struct critique *);
 
-/* Turns a red check into an issue. A hard check gets at least the severity @threshold. The category
- * lives in @a. The snippet is the sentence of @draft in which the check is red. */
+/* Turns a failed check into an issue. A hard check gets at least the severity @threshold. The category
+ * lives in @a. The snippet is the sentence of @draft in which the check fails. */
 struct issue issue_of_check(struct arena *a, const struct check_result *, struct str draft,
 			    int64_t threshold);
 

@@ -29,8 +29,8 @@ struct answer decision_stored_text(struct arena *a, struct str body, struct str 
 
 /* The names of the hard checks that an edit fails and that its `anyway` does not name, with commas,
  * in @a. Empty: the edit may be sent. */
-struct str decision_red_checks(struct arena *a, const struct profile *, const struct job *,
-			       const struct decision_row *edit);
+struct str decision_failed_checks(struct arena *a, const struct profile *, const struct job *,
+				  const struct decision_row *edit);
 
 /* How a case ends. Everything is borrowed. */
 struct case_ending {

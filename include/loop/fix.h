@@ -1,7 +1,7 @@
 /*
  * loop/fix.h - fixes a draft. The refiner gives new words for places, and the program puts them in.
  *
- * A place is what a critic or a tool quotes, or a sentence in which a check is red. Places that
+ * A place is what a critic or a tool quotes, or a sentence in which a check fails. Places that
  * overlap are one. If an issue has no place, the refiner rewrites the whole text. Then the places
  * are the fields that an issue is about. No byte outside a place can change, with one exception: a
  * deleted place takes its list bullet and the white space on one side with it.

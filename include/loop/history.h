@@ -59,7 +59,7 @@ const struct draft *history_add_draft(struct history *, const struct draft *);
 
 /*
  * The number of the draft that a person gets if none passes; -1: there is none. The best draft has
- * the fewest red hard checks, then the highest score, and then it is the latest. A candidate that
+ * the fewest failed hard checks, then the highest score, and then it is the latest. A candidate that
  * lost its comparison is never the best.
  */
 int history_best_draft(const struct history *);
@@ -86,7 +86,7 @@ const struct critique *history_critique_of(const struct history *, int draft_no)
 
 /*
  * The *n issues that the refiner must fix in a draft that was judged: those that came with the job,
- * then the red checks, the tools' findings and the critic's issues that reach the threshold. Each
+ * then the failed checks, the tools' findings and the critic's issues that reach the threshold. Each
  * blocks a pass. So do the critic's unanchored issues (loop/anchor.h), which are left out here.
  */
 const struct issue *history_actionable(const struct history *, int draft_no, int *n);

@@ -32,7 +32,7 @@ struct change {
 /* What an issue is about. */
 struct complaint {
 	struct span quote; /* the faulty words in the draft; n is 0 if the issue has no place */
-	struct str says;   /* the suggestion, or the detail of a red check */
+	struct str says;   /* the suggestion, or the detail of a failed check */
 };
 
 /* A draft and the next one. Both are UTF-8, and each span holds whole characters of its text. */

@@ -23,13 +23,13 @@
 /* clang-format off */
 #define STOP_REASONS(X) \
 	X(no_issues, passed, \
-	  "the critic found nothing to fix, and every hard check is green", \
+	  "the critic found nothing to fix, and every hard check passes", \
 	  "批評者は直すべき点を見つけず、必須チェックはすべて合格です") \
 	X(confidence_gate, direct, \
-	  "the stakes are low, the generator is confident, and all checks are green", \
+	  "the stakes are low, the generator is confident, and all checks pass", \
 	  "重要度が低く、生成側の確信度が高く、全チェックに合格したため、批評は省かれました") \
 	X(oneshot, direct, \
-	  "every hard check is green, and mode oneshot asks no critic", \
+	  "every hard check passes, and mode oneshot asks no critic", \
 	  "oneshot モード: 必須チェックに合格し、批評は行いません") \
 	X(returned, escalated, \
 	  "a person sent the text back, and the new text passed", \
@@ -38,7 +38,7 @@
 	  "the text passed, but its stakes are high, so a person must see it", \
 	  "合格しましたが、重要度が高いため人の確認が必要です") \
 	X(checks_failed, escalated, \
-	  "a hard check is red or a tool found a fault, and mode oneshot fixes nothing", \
+	  "a hard check fails or a tool found a fault, and mode oneshot fixes nothing", \
 	  "oneshot モード: 必須チェックに不合格か、ツールが問題を見つけました") \
 	X(critique_invalid, escalated, \
 	  "the critic twice sent a reply that could not be read", \

@@ -543,7 +543,7 @@ create table decision (
 	body        personal_text compression lz4, -- of an edit
 	fields      text,                          -- where its parts lie, as in table draft
 	note        personal_text,
-	anyway      text,                          -- JSON array: hard checks that may be red
+	anyway      text,                          -- JSON array: hard checks that may fail
 	seal        bytea not null,
 	hash        bytea not null,
 	primary key (job_no, n)
@@ -556,7 +556,7 @@ create index decision_by_time on decision (at);
 create table revocation (
 	job_no bigint,
 	n      int,
-	reason text not null, -- undone red_check unchecked, or a case_bar()
+	reason text not null, -- undone failed_check unchecked, or a case_bar()
 	detail text not null, -- a sentence; it quotes no text
 	at     timestamptz(3) not null,
 	hash   bytea not null,
@@ -689,7 +689,7 @@ insert into alarm_rule values
 ('all_pass', 0.95, 'The critic holds next to no text back.',
 	'draftmill profile test PROFILE --live',
 	'If it misses faults, take a critic of another family. If not, raise this threshold.'),
-('red_checks_stay', 1, 'The loop does not take red checks out.', 'draftmill report',
+('failed_checks_stay', 1, 'The loop does not take failed checks out.', 'draftmill report',
 	'Look for checks that contradict each other or the task, or take a stronger generator.'),
 ('cap_reached', 1.5, 'More jobs run into a limit.', 'draftmill report',
 	'Undo the last change of prompt or model, or raise the limit that `draftmill show` names.'),

@@ -62,8 +62,8 @@ language sql stable set search_path = draftmill set jit = off as $$
 				as before_text
 		from shares where n >= 50),
 	checks as (
-		select profile, sum(n * (kind = 'red')::int) as n_before,
-			sum(n * (item = 'red')::int) as n_after, sum(total) as n_refined
+		select profile, sum(n * (kind = 'failing')::int) as n_before,
+			sum(n * (item = 'failing')::int) as n_after, sum(total) as n_refined
 		from figures where is_recent and loops and measure = 'checks' group by 1),
 	means as (
 		select profile, measure, is_recent, sum(total) / sum(n) as mean,
@@ -117,8 +117,8 @@ language sql stable set search_path = draftmill set jit = off as $$
 			before_text)
 		from tested_shares where topic <> 'end' and (has_risen or (n0 < 50 and item <> ''))
 		union all
-		select 'red_checks_stay', profile, n_after / greatest(n_before, 1),
-			format('%s first drafts had a red check, and %s final texts have one',
+		select 'failed_checks_stay', profile, n_after / greatest(n_before, 1),
+			format('%s first drafts had a failed check, and %s final texts have one',
 				n_before, n_after)
 		from checks where n_after >= 10
 		union all

@@ -68,7 +68,7 @@ returns table (week date, outcome text, stop_reason text, n bigint, percent floa
 		from weeks window w as (order by week)) compared using (week)
 $$;
 
--- Texts with a red check before the loop and after it. `changed` is about either share;
+-- Texts with a failed check before the loop and after it. `changed` is about either share;
 -- 2.24 standard deviations give 95 % confidence for the two tests together.
 create or replace function panel_checks(of_batch text default null, of_profile text default null)
 returns table (week date, n_texts bigint, n_before bigint, n_after bigint, before_percent float8,
@@ -77,8 +77,8 @@ returns table (week date, n_texts bigint, n_before bigint, n_after bigint, befor
 		draftmill.shares_differ(n_before, n, lag(n_before) over w, lag(n) over w, 2.24)
 		or draftmill.shares_differ(n_after, n, lag(n_after) over w, lag(n) over w, 2.24)
 	from (select draftmill.week_of(day) as week, sum(n) as n,
-			sum(n * (kind = 'red')::int) as n_before,
-			sum(n * (item = 'red')::int) as n_after
+			sum(n * (kind = 'failing')::int) as n_before,
+			sum(n * (item = 'failing')::int) as n_after
 		from draftmill.sums('checks', of_batch, of_profile) group by 1) weeks
 	window w as (order by week)
 $$;
@@ -180,9 +180,9 @@ returns table (verdict text, since date, n_texts bigint, n_fixed bigint, n_refin
 				(select profile_sha from v_profile where mode = 'oneshot')),
 	counted as (
 		select coalesce(sum(n) filter (where measure = 'checks'), 0) as n_texts,
-			-- A text that got a red check counts against those that lost theirs.
-			sum(n * ((kind = 'red')::int - (item = 'red')::int)) as n_fixed,
-			sum(n * ((kind = 'red') <> (item = 'red'))::int) as n_flipped,
+			-- A text that got a failed check counts against those that lost theirs.
+			sum(n * ((kind = 'failing')::int - (item = 'failing')::int)) as n_fixed,
+			sum(n * ((kind = 'failing') <> (item = 'failing'))::int) as n_flipped,
 			sum(total) filter (where measure = 'checks') as n_refined,
 			greatest(sum(case kind when 'escalated' then n when 'replaced' then -n end),
 				0) as n_for_person,
@@ -274,8 +274,8 @@ create or replace function arms(of_batch text)
 returns table (profile text, arm text, profile_sha bytea,
 	n_jobs bigint, n_open bigint, n_passed bigint, n_direct bigint, n_escalated bigint,
 	n_failed bigint, delivered_permille int, delivered_low int, delivered_high int,
-	n_drafted bigint, n_red_before bigint, n_red_after bigint, red_after_permille int,
-	red_after_low int, red_after_high int, input_tokens bigint, output_tokens bigint,
+	n_drafted bigint, n_failed_before bigint, n_failed_after bigint, failed_after_permille int,
+	failed_after_low int, failed_after_high int, input_tokens bigint, output_tokens bigint,
 	cost_usd numeric, cost_usd_per_job numeric, p95_ms bigint)
 language sql stable set search_path = draftmill set jit = off as $$
 	with bins as (
@@ -301,8 +301,8 @@ language sql stable set search_path = draftmill set jit = off as $$
 			sum(n * (kind = 'escalated')::int)::bigint as n_escalated,
 			sum(n * (kind = 'failed')::int)::bigint as n_failed,
 			sum(n * (measure = 'checks')::int)::bigint as n_drafted,
-			sum(n * (kind = 'red')::int)::bigint as n_red_before,
-			sum(n * (item = 'red')::int)::bigint as n_red_after,
+			sum(n * (kind = 'failing')::int)::bigint as n_failed_before,
+			sum(n * (item = 'failing')::int)::bigint as n_failed_after,
 			sum(total * (kind = 'input_tokens')::int)::bigint as input_tokens,
 			sum(total * (kind = 'output_tokens')::int)::bigint as output_tokens,
 			sum(total * (kind = 'cost')::int)::bigint as cost,
@@ -311,11 +311,11 @@ language sql stable set search_path = draftmill set jit = off as $$
 		from bins group by 1, 2, 3)
 	select profile, arm, profile_sha, n_ended + n_open, n_open, n_passed, n_direct, n_escalated,
 		n_failed, 1000 * (n_passed + n_direct) / nullif(n_ended, 0), d.low, d.high,
-		n_drafted, n_red_before, n_red_after, 1000 * n_red_after / nullif(n_drafted, 0),
+		n_drafted, n_failed_before, n_failed_after, 1000 * n_failed_after / nullif(n_drafted, 0),
 		r.low, r.high, input_tokens, output_tokens, trim_scale(cost / 1e6),
 		round(cost / 1e6 / nullif(n_ended, 0), 6), p95_ms
 	from counted, share_interval(n_passed + n_direct, n_ended) d,
-		share_interval(n_red_after, n_drafted) r
+		share_interval(n_failed_after, n_drafted) r
 $$;
 
 create or replace view v_arm as select * from arms(null);

@@ -2,7 +2,7 @@
 --
 --   open --decide()--> pending --a worker, after the undo time--> ended, with its events
 --    | ^                  |
---    | +------------------+  undo(), or the worker finds a red check
+--    | +------------------+  undo(), or the worker finds a failed check
 --    +--> ended undecided: see case_bar()
 --
 -- Only the functions of this file write its tables. Each takes the lock on the job's row before it
@@ -284,11 +284,11 @@ declare
 		coalesce((select why from case_end where job_no = d.job_no), case_bar(d.job_no));
 	ended outcome;
 	shown draft;
-	red text;
+	failed text;
 begin
 	select * into ended from outcome where job_no = d.job_no;
 	select * into shown from draft where job_no = d.job_no and draft_no = ended.draft_no;
-	select string_agg(c ->> 'name', ', ') into red
+	select string_agg(c ->> 'name', ', ') into failed
 	from json_array_elements(shown.checks::json) c
 	where c ->> 'hard' = 'true' and c ->> 'ok' = 'false'
 		and not coalesce(d.anyway, '[]')::jsonb ? (c ->> 'name');
@@ -321,7 +321,7 @@ begin
 		array['invalid', 'A text may have 2,000,000 bytes, and a note 10,000 characters.']
 	when d.anyway !~ '^\[("[a-z0-9_-]{1,40}",?)+\]$' or length(d.anyway) > 10000 then
 		array['invalid', '`anyway` must be a list of names of checks.']
-	when d.verdict = 'approve' and red is not null then array['red_check', why_red(red)]
+	when d.verdict = 'approve' and failed is not null then array['failed_check', failed_checks_message(failed)]
 	when d.verdict = 'back' and is_blank(d.note) then
 		array['no_note', 'The verdict back needs a note that says what to change.']
 	when d.verdict = 'back' and (select round from job where job_no = d.job_no) >= 2 then
@@ -333,8 +333,8 @@ begin
 	end;
 end $$;
 
-create or replace function why_red(checks text) returns text language sql immutable as $$
-	select 'These hard checks are red: ' || checks
+create or replace function failed_checks_message(checks text) returns text language sql immutable as $$
+	select 'These hard checks fail: ' || checks
 		|| '. Fix the text, or name them in `anyway`.'
 $$;
 
@@ -533,8 +533,8 @@ begin
 	d := standing_decision(number);
 	if d.n = decision_n and not exists (select from case_end where job_no = number) then
 		perform add_revocation(d,
-			case when checks is null then 'unchecked' else 'red_check' end,
-			coalesce(why_red(checks),
+			case when checks is null then 'unchecked' else 'failed_check' end,
+			coalesce(failed_checks_message(checks),
 				'The worker could not check the text. Its log says why.'));
 	end if;
 	return decision_by_id(d.decision_id);

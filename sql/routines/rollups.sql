@@ -60,7 +60,7 @@ begin
 	draft_rows as (select d.* from runs, lateral (
 		select job_no, min(draft_no) as first_no, max(draft_no) as last_no,
 			min(draft_no) filter (where from_draft_no is not null) as first_refined_no,
-			array_agg(draft_no) filter (where n_failed > 0) as red_nos,
+			array_agg(draft_no) filter (where n_failed > 0) as failed_nos,
 			min(step_no) filter (where draft_no = 0) as drafted_in,
 			max(n_bytes) as n_bytes, least(sum(n_changed), max(n_bytes)) as n_changed
 		from draft where job_no between low and high group by job_no) d offset 0),
@@ -93,7 +93,7 @@ begin
 			min(taken_at) as first_taken_at
 		from ended group by 1, 2, 3, 4, 5, 6),
 	drafted as materialized (
-		select slot, job_no, round, withdrawn, cost, n_bytes, n_changed, first_no, red_nos,
+		select slot, job_no, round, withdrawn, cost, n_bytes, n_changed, first_no, failed_nos,
 			first_refined_no, drafted_in, coalesce(draft_no, last_no) as final_no,
 			(date_part('epoch', at - taken_at) * 1000)::bigint as elapsed_ms
 		from ended left join draft_rows using (job_no)),
@@ -110,7 +110,7 @@ begin
 				and input_tokens is not null))[2] as first_input
 		from steps group by job_no),
 	jobs as materialized (
-		select slot, round, withdrawn, cost, first_no, final_no, red_nos, first_refined_no,
+		select slot, round, withdrawn, cost, first_no, final_no, failed_nos, first_refined_no,
 			coalesce(chosen_no, 0) as chosen_no, one_shot, first_input, elapsed_ms,
 			elapsed_ms - coalesce(reply_ms, 0) - coalesce(attempt_ms, 0) as own_ms
 		from drafted left join job_steps using (job_no)
@@ -151,8 +151,8 @@ begin
 		union all
 		-- The checks of the first draft and of the final text. `total` counts fixed texts.
 		select slot, 'checks',
-			case when chosen_no = any(red_nos) then 'red' else 'green' end,
-			case when final_no = any(red_nos) then 'red' else 'green' end, 0, count(*),
+			case when chosen_no = any(failed_nos) then 'failing' else 'passing' end,
+			case when final_no = any(failed_nos) then 'failing' else 'passing' end, 0, count(*),
 			count(*) filter (where final_no >= first_refined_no), null, null
 		from jobs
 		where 'checks' like wanted and round = 0 and not withdrawn and first_no <= chosen_no

@@ -3,7 +3,7 @@
  *
  * check_run() pays the type's price for each byte, gives it a scratch arena, and copies out what it
  * found. A type pays for any further work with check_afford(). When the budget is used up, the
- * check is red with the detail "could not be decided".
+ * check fails with the detail "could not be decided".
  */
 #include "check/check.h"
 #include "check/entity/facts.h"
@@ -136,16 +136,16 @@ struct str check_sentence(struct arena *a, const struct check_result *r, const s
 	return arena_take(a, &out);
 }
 
-int check_places(const struct check_result *red, const struct brief *brief, struct str text,
+int check_places(const struct check_result *failed, const struct brief *brief, struct str text,
 		 struct span part, int64_t *work, struct span place[CHECK_PLACES_MAX])
 {
 	int n = 0;
 
-	for (int i = 0; i < red->n_place; i++) {
-		place[n] = span_overlap(red->place[i], part);
+	for (int i = 0; i < failed->n_place; i++) {
+		place[n] = span_overlap(failed->place[i], part);
 		n += place[n].n > 0;
 	}
-	if (red->n_place > 0)
+	if (failed->n_place > 0)
 		return n;
 
 	/* The type reports only the first place, so it runs again on the text behind that. */
@@ -158,7 +158,7 @@ int check_places(const struct check_result *red, const struct brief *brief, stru
 
 		if (!check_afford(&rest, FOLD_WORK * (int64_t)rest.text.n, &r))
 			break;
-		check_run(scratch, red->check, brief, &rest, &r);
+		check_run(scratch, failed->check, brief, &rest, &r);
 		*work = rest.work;
 		if (r.ok || r.at < 0 || r.n == 0)
 			break;

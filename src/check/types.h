@@ -36,8 +36,8 @@ struct texts texts_fold(struct field_reader *, const struct node *list, struct t
 
 /* ---- check.c: the budget, and what the checks of a text share ---- */
 
-/* A function here that takes *out pays for its work. If too little is left, it makes *out red and
- * returns false or -1. The type should then stop, and must not make the result green again. */
+/* A function here that takes *out pays for its work. If too little is left, it makes *out fail and
+ * returns false or -1. The type should then stop, and must not make the result pass again. */
 
 bool check_afford(struct checked *, int64_t work, struct check_result *out) MUST_CHECK;
 
@@ -63,13 +63,13 @@ struct facts *check_facts(struct checked *, const struct brief *);
 
 void result_fail(struct check_result *, const char *detail);
 
-/* If @detail is not empty, it makes the result red with that text. It releases @detail. */
+/* If @detail is not empty, it makes the result fail with that text. It releases @detail. */
 void result_take_detail(struct arena *scratch, struct buf *detail, struct check_result *);
 
 /* Sets the sentence that people read instead of the detail. */
 void result_for_reader(struct check_result *, const char *english, const char *japanese);
 
-/* Sets the first place that makes the result red. check_places() finds the others. */
+/* Sets the first place that makes the result fail. check_places() finds the others. */
 void result_set_place(struct check_result *, struct span);
 
 /* Adds one of all such places. It keeps them in order, and joins those that overlap. */

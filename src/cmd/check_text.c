@@ -195,7 +195,7 @@ static void print_result(struct terminal *term, const struct answer *answer,
 {
 	terminal_printf(term, "  ");
 	terminal_ink(term, r->ok ? INK_GREEN : INK_RED);
-	terminal_printf(term, r->ok ? "ok" : "red");
+	terminal_printf(term, r->ok ? "ok" : "FAIL");
 	terminal_ink(term, INK_PLAIN);
 	terminal_printf(term, r->ok ? "   " : "  ");
 	if (answer->n_field && r->check->field.p)
@@ -230,12 +230,12 @@ static void print_text(const char *name, const struct answer *answer,
 		       const struct check_result *result, int n)
 {
 	struct terminal term = TERMINAL(terminal_wants_colour(STDOUT_FILENO));
-	int n_red = 0;
+	int n_failed_checks = 0;
 
 	for (int i = 0; i < n; i++)
-		n_red += !result[i].ok;
+		n_failed_checks += !result[i].ok;
 	terminal_line(&term, str_c(name));
-	terminal_printf(&term, ": %d of %d checks red\n", n_red, n);
+	terminal_printf(&term, ": %d of %d checks failed\n", n_failed_checks, n);
 	for (int i = 0; i < n; i++)
 		print_result(&term, answer, &result[i]);
 	(void)terminal_print(&term);
@@ -243,14 +243,14 @@ static void print_text(const char *name, const struct answer *answer,
 }
 
 static void print_json(const char *name, const struct answer *answer,
-		       const struct check_result *result, int n, bool green)
+		       const struct check_result *result, int n, bool passed)
 {
 	struct buf line = BUF(TERMINAL_BYTES_MAX);
 	struct json_out o = {.buf = &line};
 
 	json_open(&o, NULL, '{');
 	json_put_str(&o, "file", str_c(name));
-	json_put_bool(&o, "ok", green);
+	json_put_bool(&o, "ok", passed);
 	json_open(&o, "checks", '[');
 	for (int i = 0; i < n; i++)
 		put_result(&o, answer, &result[i]);
@@ -260,13 +260,13 @@ static void print_json(const char *name, const struct answer *answer,
 	buf_release(&line);
 }
 
-/* Each field has its own allowance of work. Returns whether no hard check is red. */
+/* Each field has its own allowance of work. Returns whether no hard check fails. */
 static bool run_checks(struct arena *a, const struct checklist *list, const struct answer *answer,
 		       struct check_result *result)
 {
 	static const struct profile no_profile;
 	struct checked whole = {.scratch = a, .text = answer->text}, part[FIELDS_MAX];
-	bool green = true;
+	bool passed = true;
 
 	whole.facts = job_facts(a, &list->job, list->profile ? list->profile : &no_profile);
 	whole.extra_work = (int64_t)(answer->text.n / WORK_BYTES) * CHECK_WORK_MAX;
@@ -280,9 +280,9 @@ static bool run_checks(struct arena *a, const struct checklist *list, const stru
 			str_row(list->check[i]->field, answer->field, answer->n_field);
 		check_run(a, list->check[i], &list->job.brief,
 			  f ? &part[f - answer->field] : &whole, &result[i]);
-		green = green && (result[i].ok || !check_is_hard(&result[i]));
+		passed = passed && (result[i].ok || !check_is_hard(&result[i]));
 	}
-	return green;
+	return passed;
 }
 
 /* @name "-" is standard input. Returns an exit status. */
@@ -297,13 +297,13 @@ static int check_file(const struct command *self, const struct checklist *list, 
 	if (read_text(name, &text, &err) == ST_OK &&
 	    read_parts(a, list->profile, buf_view(&text), &answer, &err) == ST_OK) {
 		struct check_result *result = arena_array(a, struct check_result, list->n_check);
-		const bool green = run_checks(a, list, &answer, result);
+		const bool passed = run_checks(a, list, &answer, result);
 
 		if (list->as_json)
-			print_json(name, &answer, result, list->n_check, green);
+			print_json(name, &answer, result, list->n_check, passed);
 		else
 			print_text(name, &answer, result, list->n_check);
-		exit_status = green ? EXIT_DONE : EXIT_NO;
+		exit_status = passed ? EXIT_DONE : EXIT_NO;
 	} else {
 		err_at(&err, "%s: ", name);
 		exit_status = command_fail(self, EXIT_DATA, err.text);

@@ -307,7 +307,7 @@ static int put_table(const struct command *self, const struct command_line *line
 		return command_fail(self, EXIT_USAGE, self->operands);
 	if (command_value(line, "markdown")) {
 		printf("| key | %s | value | default |\n|---|---|---|---|\n",
-		       table->rows ? "what it does" : "green when");
+		       table->rows ? "what it does" : "passes when");
 		walk(table, put_markdown_row, line->a);
 	} else {
 		puts(table->title);

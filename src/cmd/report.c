@@ -104,7 +104,7 @@ static void put_texts(struct terminal *term, const struct json *texts)
 	int64_t of = ask_number(texts, "n_jobs");
 
 	terminal_fill(term, texts,
-		      "\n*TEXTS WITH A RED CHECK, of {n_jobs:-9}*        jobs       share\n"
+		      "\n*TEXTS WITH A FAILED CHECK, of {n_jobs:-9}*        jobs       share\n"
 		      "  before: the first draft           ");
 	put_share(term, ask_number(texts, "n_before"), of);
 	terminal_printf(term, "  after: the draft named at the end ");
@@ -174,7 +174,7 @@ static void put_arms(struct terminal *term, const struct json *arms)
 		term, arms,
 		"  {profile:-18} {arm:-8} {version.6}"
 		"{n_jobs:12}{delivered_permille/1:12}{delivered_low/1:6}-{delivered_high/1:5}"
-		"{n_red_before:12}{n_red_after:12}{red_after_low/1:6}-{red_after_high/1:5}\n");
+		"{n_failed_before:12}{n_failed_after:12}{failed_after_low/1:6}-{failed_after_high/1:5}\n");
 	terminal_fill(term, arms,
 		      "\n*                                    *   tokens in         out   micro-USD"
 		      "   ... a job      p95 ms\n");

@@ -42,7 +42,8 @@ struct tryout {
 
 static void print_checks(struct terminal *term, const struct draft *d)
 {
-	terminal_printf(term, "  draft %d: %d of %d checks red\n", d->no, d->n_failed, d->n_result);
+	terminal_printf(term, "  draft %d: %d of %d checks failed\n", d->no, d->n_failed,
+			d->n_result);
 	for (int i = 0; i < d->n_result; i++) {
 		const struct check_result *r = &d->result[i];
 

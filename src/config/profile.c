@@ -175,7 +175,7 @@ const struct field_row profile_rows[] = {
 	{"stakes_rules", &as_stakes_rule, "They raise the stakes of a job by its variables.",
 	 PROFILE_LIST(stakes_rule), .rows = stakes_rule_rows, .max_items = STAKES_RULES_MAX},
 	{"gate_permille", &as_integer,
-	 "With low stakes and green checks, a generator that is so confident needs no critic. "
+	 "With low stakes and passed checks, a generator that is so confident needs no critic. "
 	 "Without it, the critic is always asked.",
 	 PROFILE(gate_permille), RANGE(0, 1000)},
 	{"events", &as_choice, "With `drafts`, drafts are published before the outcome.",

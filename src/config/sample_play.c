@@ -114,7 +114,7 @@ static bool play_through(struct play *play)
 	}
 }
 
-static void tell_red_checks(struct play *play, const struct draft *d)
+static void tell_failed_checks(struct play *play, const struct draft *d)
 {
 	for (int i = 0; i < d->n_result; i++)
 		if (!d->result[i].ok)
@@ -131,7 +131,7 @@ static void tell_reasons(struct play *play)
 		buf_printf(add_difference(play), "the stakes are high by %.*s",
 			   STR_ARG(play->job->stakes_by));
 	if (h->n_draft)
-		tell_red_checks(play, &h->draft[h->n_draft - 1]);
+		tell_failed_checks(play, &h->draft[h->n_draft - 1]);
 	if (h->n_rejected) {
 		buf_printf(add_difference(play), "refiner: %s",
 			   fix_explain(h->rejected[h->n_rejected - 1]));

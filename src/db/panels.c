@@ -20,7 +20,7 @@ static const struct layout {
 } layouts[N_PANELS] = {
 	[PANEL_ENDS] = {.member = "ends", .heading = "How texts end"},
 	[PANEL_CHECKS] = {"checks",
-			  "Red checks",
+			  "Failed checks",
 			  {{"final text", PANEL_PERCENT, "after_percent", NULL},
 			   {"first draft", PANEL_PERCENT, "before_percent", NULL},
 			   {"texts", PANEL_COUNT, "n_texts", NULL}}},
@@ -288,7 +288,7 @@ static const char *sentence(const struct wording *w, enum panel_kind kind, const
 		was = percent(w, before, "alone_percent");
 		break;
 	case PANEL_CHECKS:
-		fact = phrase(w, "{0} of first drafts had a red check, {1} of final texts.",
+		fact = phrase(w, "{0} of first drafts had a failed check, {1} of final texts.",
 			      percent(w, now, "before_percent"), percent(w, now, "after_percent"));
 		was = phrase(w, "{0} and {1}", percent(w, before, "before_percent"),
 			     percent(w, before, "after_percent"));
@@ -348,16 +348,16 @@ static const char *worth_gain(const struct wording *w, const struct json *worth)
 
 	if (str_is(verdict, "better") && number(worth, "n_fixed") > 0)
 		return phrase(w,
-			      "took the red checks out of {0} of {1} texts and made about {2} "
+			      "took the failed checks out of {0} of {1} texts and made about {2} "
 			      "better in the judge's eyes",
 			      count(w, worth, "n_fixed"), n_texts, count(w, worth, "n_better"));
 	if (str_is(verdict, "better"))
 		return phrase(w, "made about {0} of {1} texts better in the judge's eyes",
 			      count(w, worth, "n_better"), n_texts);
 	if (number(worth, "n_fixed") > 0)
-		return phrase(w, "took the red checks out of {0} of {1} texts",
+		return phrase(w, "took the failed checks out of {0} of {1} texts",
 			      count(w, worth, "n_fixed"), n_texts);
-	return phrase(w, "rewrote {0} of {1} texts and left no fewer with a red check",
+	return phrase(w, "rewrote {0} of {1} texts and left no fewer with a failed check",
 		      count(w, worth, "n_refined"), n_texts);
 }
 

@@ -54,7 +54,7 @@ static int preferred(const struct comparison *comparison)
 	return comparison->better == BETTER_second ? 1 - comparison->first_no : -1;
 }
 
-static int with_fewer_red_checks(const struct draft *draft)
+static int with_fewer_failed_checks(const struct draft *draft)
 {
 	if (draft[0].n_hard_failed != draft[1].n_hard_failed)
 		return draft[1].n_hard_failed < draft[0].n_hard_failed ? 1 : 0;
@@ -75,7 +75,7 @@ static struct choice by_preference(const struct history *history)
 		if (second >= 0 && comparison[0].better == BETTER_tie)
 			return (struct choice){second, STR("one_order")};
 	}
-	return (struct choice){with_fewer_red_checks(history->draft), STR("tie_rule")};
+	return (struct choice){with_fewer_failed_checks(history->draft), STR("tie_rule")};
 }
 
 bool compare_choose(const struct history *history, bool may_ask, struct choice *out)
@@ -88,7 +88,7 @@ bool compare_choose(const struct history *history, bool may_ask, struct choice *
 	else if (memcmp(draft[0].squeezed_sha, draft[1].squeezed_sha, SHA_BYTES) == 0)
 		*out = (struct choice){0, STR("equal")};
 	else if ((draft[0].n_hard_failed > 0) != (draft[1].n_hard_failed > 0))
-		*out = (struct choice){with_fewer_red_checks(draft), STR("checks")};
+		*out = (struct choice){with_fewer_failed_checks(draft), STR("checks")};
 	else if (may_ask && n < LOOP_COMPARISONS &&
 		 (n == 0 || history->comparison[n - 1].better != BETTER_invalid))
 		return false;

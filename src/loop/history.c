@@ -222,11 +222,11 @@ const struct issue *history_actionable(const struct history *history, int draft_
 	for (int i = 0; i < draft->n_result; i++) {
 		if (draft->result[i].ok)
 			continue;
-		const struct issue red =
+		const struct issue failed =
 			issue_of_check(history->arena, &draft->result[i], draft->text, threshold);
 
-		if (red.severity >= threshold)
-			all[(*n)++] = red;
+		if (failed.severity >= threshold)
+			all[(*n)++] = failed;
 	}
 	*n += history_findings(history, draft_no, threshold, &all[*n]);
 	for (int i = 0; i < critique->n_issue; i++)

@@ -225,7 +225,7 @@ static void on_draft(struct loop *loop, const struct call *call)
 		examine(loop, draft);
 }
 
-/* A first draft of low stakes needs no critic if its author is confident and nothing is red. */
+/* A first draft of low stakes needs no critic if its author is confident and nothing fails. */
 static bool passes_gate(const struct history *history, const struct draft *draft)
 {
 	const struct profile *profile = history->profile;
@@ -289,7 +289,7 @@ static void on_critique(struct loop *loop, const struct call *call)
 	}
 	draft->score = critique->score;
 
-	/* These issues include the red checks and the tools' findings. */
+	/* These issues include the failed checks and the tools' findings. */
 	int n_issue;
 	const struct issue *issue = history_actionable(history, draft->no, &n_issue);
 	const bool passes = n_issue == 0 && critique_passes(profile, critique) &&

@@ -10,10 +10,10 @@
 
 enum { ROW_BYTES = 70, ROWS_MIN = 3, ROWS_MAX = 60 };
 
-/* A red check, or an issue of the critic. It can have several highlights. */
+/* A failed check, or an issue of the critic. It can have several highlights. */
 struct remark {
 	const char *sentence;
-	bool is_red;
+	bool is_failed;
 	int no;		/* 0 if it is about the whole text */
 	bool is_linked; /* its number has been shown once */
 };
@@ -58,7 +58,7 @@ static int by_end(const void *left, const void *right)
 }
 
 static struct highlights find_highlights(struct visit *v, const struct sheet *s,
-					 struct red_checks checks, const struct json *issues)
+					 struct failed_checks checks, const struct json *issues)
 {
 	const size_t n = (size_t)checks.n + json_size(issues);
 	struct highlights all = {.remark = arena_array(v->a, struct remark, n),
@@ -66,12 +66,12 @@ static struct highlights find_highlights(struct visit *v, const struct sheet *s,
 					 arena_array(v->a, struct highlight, n * CHECK_PLACES_MAX)};
 
 	for (int i = 0; i < checks.n; i++) {
-		const struct red_check *red = &checks.red[i];
+		const struct failed_check *failed = &checks.failed[i];
 
 		all.remark[all.n_remark++] =
-			(struct remark){.sentence = sheet_fault(v, s, red), .is_red = true};
-		for (int k = 0; k < red->n_place; k++)
-			add_highlight(&all, s, red->place[k]);
+			(struct remark){.sentence = sheet_fault(v, s, failed), .is_failed = true};
+		for (int k = 0; k < failed->n_place; k++)
+			add_highlight(&all, s, failed->place[k]);
 	}
 	for (size_t i = 0; i < json_size(issues); i++) {
 		const struct json *issue = json_item(issues, i);
@@ -90,7 +90,7 @@ static struct highlights find_highlights(struct visit *v, const struct sheet *s,
 
 static const char *kind_of(const struct remark *remark)
 {
-	return remark->is_red ? "red" : "flag";
+	return remark->is_failed ? "red" : "flag";
 }
 
 /* Adds the numbers of the highlights that end at byte @end. */
@@ -111,7 +111,7 @@ static void put_numbers(struct visit *v, struct highlights *all, int64_t end)
 	json_close(&v->data, ']');
 }
 
-/* A run ends wherever a highlight begins or ends. Where two overlap, the red one shows. */
+/* A run ends wherever a highlight begins or ends. Where two overlap, the failed one shows. */
 static void put_runs(struct visit *v, struct highlights *all, struct str text, struct span part)
 {
 	json_open(&v->data, "runs", '[');
@@ -129,7 +129,7 @@ static void put_runs(struct visit *v, struct highlights *all, struct str text, s
 				continue;
 			if (edge < end)
 				end = edge;
-			if (has_begun && (!kind || highlight->remark->is_red))
+			if (has_begun && (!kind || highlight->remark->is_failed))
 				kind = kind_of(highlight->remark);
 		}
 		json_open(&v->data, NULL, '{');
@@ -141,12 +141,13 @@ static void put_runs(struct visit *v, struct highlights *all, struct str text, s
 	json_close(&v->data, ']');
 }
 
-static void put_remarks(struct visit *v, const struct highlights *all, const char *key, bool is_red)
+static void put_remarks(struct visit *v, const struct highlights *all, const char *key,
+			bool is_failed)
 {
 	json_open(&v->data, key, '[');
 	for (int no = 0; no <= all->n_remark; no++) {
 		for (const struct remark *r = all->remark; r < all->remark + all->n_remark; r++) {
-			if (r->no != no || r->is_red != is_red)
+			if (r->no != no || r->is_failed != is_failed)
 				continue;
 			json_open(&v->data, NULL, '{');
 			json_put_int(&v->data, "no", no);
@@ -168,7 +169,7 @@ static int64_t count_rows(struct str text)
 	return n < ROWS_MAX ? (int64_t)n : ROWS_MAX;
 }
 
-void sheet_put_text(struct visit *v, const struct sheet *s, struct red_checks checks,
+void sheet_put_text(struct visit *v, const struct sheet *s, struct failed_checks checks,
 		    const struct json *issues, const struct answer *typed)
 {
 	static const char *const headings[] = {"subject", "title", NULL};

@@ -96,13 +96,13 @@ const char *sheet_label(struct visit *v, const struct sheet *s, struct str name)
 	return own ? own : words_entry(v, "parts", name.p);
 }
 
-const char *sheet_fault(struct visit *v, const struct sheet *s, const struct red_check *red)
+const char *sheet_fault(struct visit *v, const struct sheet *s, const struct failed_check *failed)
 {
-	const struct str sentence = red->sentence[v->language];
+	const struct str sentence = failed->sentence[v->language];
 
-	if (!red->check->field.p)
+	if (!failed->check->field.p)
 		return arena_str(v->a, sentence).p;
-	return arena_printf(v->a, "%s: %.*s", sheet_label(v, s, red->check->field),
+	return arena_printf(v->a, "%s: %.*s", sheet_label(v, s, failed->check->field),
 			    STR_ARG(sentence))
 		.p;
 }

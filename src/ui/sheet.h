@@ -4,7 +4,7 @@
 #ifndef UI_SHEET_H
 #define UI_SHEET_H
 
-#include "loop/red_checks.h"
+#include "loop/failed_checks.h"
 #include "visit.h"
 
 struct sheet {
@@ -23,8 +23,8 @@ bool sheet_load(struct visit *, const char *job_no, struct sheet *out);
 /* Returns where part @i of form_parts() lies in a text. */
 struct span sheet_part(const struct answer *, int i);
 const char *sheet_label(struct visit *, const struct sheet *, struct str name);
-/* Returns the sentence of a red check, with the label of its part. */
-const char *sheet_fault(struct visit *, const struct sheet *, const struct red_check *);
+/* Returns the sentence of a failed check, with the label of its part. */
+const char *sheet_fault(struct visit *, const struct sheet *, const struct failed_check *);
 /* Names the text of a job for a reader: its subject or first words, and its customer. */
 const char *sheet_caption(struct visit *, const char *job_no);
 
@@ -33,9 +33,9 @@ void sheet_put_request(struct visit *, const struct sheet *);
 
 /* ---- highlight.c ---- */
 
-/* Adds `parts`, `red` and `issues`, numbered in reading order. @issues is an array of
+/* Adds `parts`, `failed` and `issues`, numbered in reading order. @issues is an array of
  * {at, length, advice}, or NULL. The editor's fields hold @typed. */
-void sheet_put_text(struct visit *, const struct sheet *, struct red_checks,
+void sheet_put_text(struct visit *, const struct sheet *, struct failed_checks,
 		    const struct json *issues, const struct answer *typed);
 
 #endif

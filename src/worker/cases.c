@@ -236,27 +236,27 @@ static struct str check_edit(struct cases *cases, const struct taken *t, struct 
 	    job_read_stored(cases->arena, &t->job, profiles_job_schema(profiles), &job, err) !=
 		    DEAD_NONE)
 		return str_c(NULL);
-	return decision_red_checks(cases->arena, profile, &job, &t->decision);
+	return decision_failed_checks(cases->arena, profile, &job, &t->decision);
 }
 
 /* Revokes the pending decision if it is an edit that may not be sent. decide() itself has compared
  * an approval with the stored checks of its draft. */
-static bool refuse_if_red(struct cases *cases, const struct taken *t)
+static bool refuse_if_failed(struct cases *cases, const struct taken *t)
 {
 	struct err err = {""};
 
 	if (!t->decision.body.p)
 		return false;
 	crash_note_set(cases->config.crash_note, NULL, t->job.job_no);
-	const struct str red = check_edit(cases, t, &err);
+	const struct str failed = check_edit(cases, t, &err);
 	crash_note_set(cases->config.crash_note, NULL, 0);
-	if (red.p && !red.n)
+	if (failed.p && !failed.n)
 		return false;
 	log_warn("edit_refused", L_INT("job_no", t->job.job_no),
-		 L_STR(red.p ? "red_checks" : "why", red.p ? red.p : err.text));
+		 L_STR(failed.p ? "failed_checks" : "why", failed.p ? failed.p : err.text));
 	SEND(cases, "refuse",
 	     "select reason, detail from draftmill.refuse_decision($1, $2::int, $3)",
-	     NUMBER(t->job.job_no), NUMBER(t->decision.n), pg_param_text(red));
+	     NUMBER(t->job.job_no), NUMBER(t->decision.n), pg_param_text(failed));
 	return true;
 }
 
@@ -277,7 +277,7 @@ static void add_round(struct cases *cases, const struct taken *t)
 static void settle(struct cases *cases, struct taken *t)
 {
 	if (!t->ending.closed_why.p) {
-		if (refuse_if_red(cases, t))
+		if (refuse_if_failed(cases, t))
 			return;
 		SEND(cases, "settle", "select draftmill.settle_decision($1, $2::int)",
 		     NUMBER(t->job.job_no), NUMBER(t->decision.n));
@@ -429,7 +429,7 @@ static void on_edit_refused(struct cases *cases)
 static void on_edit_loaded(struct cases *cases)
 {
 	commit(cases,
-	       refuse_if_red(cases, read_case(cases, 0)) ? on_edit_refused : on_message_stored);
+	       refuse_if_failed(cases, read_case(cases, 0)) ? on_edit_refused : on_message_stored);
 }
 
 static void on_decided(struct cases *cases)

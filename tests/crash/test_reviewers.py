@@ -169,11 +169,11 @@ def test_one_decision_holds_for_each_case_and_none_is_lost():
         dead = {json.loads(record.value)["decision_id"] for record in stack.consume("draftmill.jobs.dlq")}
         ends = dict(stack.sql("SELECT decision_id, coalesce(reason, state) FROM draftmill.v_decision"))
         print(collections.Counter(ends.values()), len(dead), "refused on the topic")
-        assert set(ends.values()) >= {"final", "undone", "already_decided", "red_check"}
+        assert set(ends.values()) >= {"final", "undone", "already_decided", "failed_check"}
         for one, told in (pair for reviewer in reviewers for pair in reviewer.decisions):
-            id, is_red = one["decision_id"], "guaranteed" in one.get("text", "")
-            must_hold = id not in dead if told is None else told in ("pending", "final") and not is_red
+            id, is_failed = one["decision_id"], "guaranteed" in one.get("text", "")
+            must_hold = id not in dead if told is None else told in ("pending", "final") and not is_failed
             assert (id in reviewed) == (ends[id] == "final") == must_hold, (one, told)
             if must_hold:
                 text = drafts[one["job_no"]] if one["verdict"] == "approve" else one.get("text")
-                assert reviewed[id].get("text") == text and not is_red
+                assert reviewed[id].get("text") == text and not is_failed

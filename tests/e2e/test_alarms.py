@@ -11,7 +11,7 @@ from stack import Stack
 REGRESSIONS = {
     "lenient": (dict(escalates=0.1), {"no_issues_high"}),
     "blind": (dict(escalates=0.005), {"no_issues_high", "all_pass"}),
-    "useless": (dict(stays_red=1), {"red_checks_stay"}),
+    "useless": (dict(stays_failed=1), {"failed_checks_stay"}),
     "rounds": (dict(capped=0.7), {"cap_reached"}),
     "budget": (dict(cap="budget"), {"cap_reached"}),
     "timeout": (dict(cap="timeout"), {"cap_reached"}),
@@ -57,7 +57,7 @@ def test_chance_and_harmless_changes_raise_no_alarm(stack):
     for i in range(20):
         plant(stack, 250, days_ago=7, profile=f"quiet-{i}")
         plant(stack, 50 + 10 * i, profile=f"quiet-{i}")
-    for profile, changes in {"better": dict(price=0.5, slowness=0.3, capped=0, stays_red=0),
+    for profile, changes in {"better": dict(price=0.5, slowness=0.3, capped=0, stays_failed=0),
                              "drift": dict(price=1.08, slowness=1.4, critic_tokens=1600),
                              "oneshot": dict(mode="oneshot", escalates=0)}.items():
         plant(stack, 400, days_ago=7, profile=profile)
@@ -97,7 +97,7 @@ def test_a_good_yesterday_does_not_hide_a_small_bad_day(stack):
 
 
 def test_all_pass_tells_a_loop_that_fixes_from_a_critic_that_sleeps(stack):
-    plant(stack, 200, profile="fixing", escalates=0, red=1)
+    plant(stack, 200, profile="fixing", escalates=0, failed=1)
     assert stack.sql("select finding from draftmill.v_alarm "
                      "where (alarm, profile) = ('all_pass', 'fixing')") == [
         ("200 of 200 texts passed in the end; the loop changed 200",)]

@@ -83,7 +83,7 @@ def test_arms_stand_side_by_side(stack):
     for a in (plain, strict):
         assert a["delivered_permille"] == a["delivered_high"] == 1000 > a["delivered_low"] > 600
         assert a["input_tokens"] > a["output_tokens"] > 0 and a["cost_usd_per_job"] > 0 and a["p95_ms"] > 0
-    assert sum(a["n_red_before"] for a in (plain, strict)) == stack.sql(
+    assert sum(a["n_failed_before"] for a in (plain, strict)) == stack.sql(
         "SELECT count(*) FROM draftmill.v_violation WHERE batch = 'ab' AND first_n_failed > 0")[0][0]
     text = stack.draftmill("report", "--batch", "ab").stdout
     assert "ARMS" in text and f"customer-letter    strict   {strict['version'][:6]}" in text

@@ -37,12 +37,12 @@ SHORT = {"name": "short", "type": "words", "max": 3, "hard": False}
 
 def test_each_check_is_told_with_its_place(check):
     done = check("-", input="One two\nthrée, four\n", checks=[NO_COMMA, SHORT], status=1)
-    assert done.stdout == "-: 2 of 2 checks red\n  red  no-comma: found: \",\", at 2:6\n  red  short (soft): 4 words, at most 3 wanted\n"
+    assert done.stdout == "-: 2 of 2 checks failed\n  FAIL no-comma: found: \",\", at 2:6\n  FAIL short (soft): 4 words, at most 3 wanted\n"
 
 
 def test_only_a_hard_check_makes_the_status(check):
-    assert check(input="one, two", checks=[NO_COMMA], status=1).stdout == "-: 1 of 1 checks red\n  red  no-comma: found: \",\", at 1:4\n"
-    assert check(input="a b c d", checks=[NO_COMMA, SHORT]).stdout == "-: 1 of 2 checks red\n  ok   no-comma\n  red  short (soft): 4 words, at most 3 wanted\n"
+    assert check(input="one, two", checks=[NO_COMMA], status=1).stdout == "-: 1 of 1 checks failed\n  FAIL no-comma: found: \",\", at 1:4\n"
+    assert check(input="a b c d", checks=[NO_COMMA, SHORT]).stdout == "-: 1 of 2 checks failed\n  ok   no-comma\n  FAIL short (soft): 4 words, at most 3 wanted\n"
 
 
 def test_json_is_a_line_for_each_text(check, tmp_path):
@@ -65,7 +65,7 @@ def test_a_profile_is_enough_and_a_job_gives_its_variables(check, tmp_path):
     path = tmp_path / "job.json"
     path.write_text(json.dumps({"task": "The price stays until May.", "variables": variables, "checks": [NO_COMMA]}))
     done = check("--profile", "customer-letter", "--job", str(path), input=LETTER, status=1)
-    assert done.stdout.startswith("-: 1 of ") and 'red  no-comma: found: ",", at 1:11' in done.stdout
+    assert done.stdout.startswith("-: 1 of ") and 'FAIL no-comma: found: ",", at 1:11' in done.stdout
     path.write_text(json.dumps({"profile": "customer-letter", "task": "The price stays until May.", "variables": variables}))
     assert check("--job", str(path), input=LETTER).stdout.startswith("-: 0 of ")
 
@@ -84,7 +84,7 @@ def test_what_is_no_text_is_named_and_the_rest_is_checked(check, tmp_path):
     (tmp_path / "bom.txt").write_bytes(b"\xef\xbb\xbfok")
     done = check(str(tmp_path / "latin.txt"), str(tmp_path / "none.txt"), str(tmp_path / "bom.txt"), checks=[NO_COMMA], status=65)
     assert "latin.txt: " in done.stderr and "none.txt: cannot be opened" in done.stderr
-    assert done.stdout == f"{tmp_path}/bom.txt: 0 of 1 checks red\n  ok   no-comma\n"
+    assert done.stdout == f"{tmp_path}/bom.txt: 0 of 1 checks failed\n  ok   no-comma\n"
 
 
 def test_without_checks_or_with_an_unknown_profile_it_says_so(check):
@@ -100,17 +100,17 @@ def test_ten_megabytes_are_decided(check, tmp_path):
               {"name": "length", "type": "characters", "min": 1000000}, {"name": "terms", "type": "forbidden", "terms": ["rival", "copy"]},
               {"name": "pattern", "type": "regex", "pattern": "rival", "match": False}]
     done = check(str(path), checks=checks)
-    assert ": 0 of 5 checks red" in done.stdout
+    assert ": 0 of 5 checks failed" in done.stdout
 
 
 def test_a_profile_with_fields_takes_them_as_json(check):
     mail = {"subject": "Your price stays", "body": "Dear Ms. Baker,\n\nyour plan Team is as it was, [Name]."}
     done = check("--profile", "customer-email", "--json", input=json.dumps(mail), status=1)
-    red = {c["name"]: c for c in json.loads(done.stdout)["checks"] if not c["ok"]}
-    assert set(red) == {"body-length", "named", "placeholders"}
-    assert red["body-length"]["detail"].startswith("53 characters")
+    failed = {c["name"]: c for c in json.loads(done.stdout)["checks"] if not c["ok"]}
+    assert set(failed) == {"body-length", "named", "placeholders"}
+    assert failed["body-length"]["detail"].startswith("53 characters")
     page = check("--profile", "customer-email", input=json.dumps(mail), status=1).stdout
-    assert "red  body: body-length: 53 characters" in page and "ok   subject: subject-length" in page
+    assert "FAIL body: body-length: 53 characters" in page and "ok   subject: subject-length" in page
     done = check("--profile", "customer-email", input="Your price stays\n\nDear Ms. Baker", status=65)
     assert 'write {"subject": text, ..}' in done.stderr
     done = check("--profile", "customer-email", input='{"subject": "x"}', status=65)

@@ -14,7 +14,7 @@ from jobs import drain, events, job, send
 from stack import own_config, wait_until
 
 NEVER = 3600  # an undo time that no test waits for
-KIND, RED = " Thank you.", " This is guaranteed."  # The second fails the check `forbidden`.
+KIND, FAILING = " Thank you.", " This is guaranteed."  # The second fails the check `forbidden`.
 
 
 @pytest.fixture(autouse=True)
@@ -156,7 +156,7 @@ def test_both_doors_refuse_for_the_same_reasons(stack):
         assert state_of(stack, decide(stack, of, verdict, **more).decision_id) == ("refused", reason)
     assert by_topic(stack, *(message(of, verdict, **more) for of, verdict, more, _ in attempts)) == [
         reason for *_, reason in attempts]
-    assert by_topic(stack, None, "{", "[]", {}, message(case, "approve", colour="red"),
+    assert by_topic(stack, None, "{", "[]", {}, message(case, "approve", colour="blue"),
                     message(case, "approve", decision_id="1"), message(case, "approve", job_no="9" * 19)) == [
         "null", "not_json", "wrong_type", "missing_field", "unknown_field", "out_of_range", "poison"]
     assert case_of(stack, "picky") == case
@@ -167,21 +167,21 @@ def test_it_decides_nothing_from_an_old_snapshot(stack):
         stack.sql("BEGIN ISOLATION LEVEL REPEATABLE READ; SELECT draftmill.decide(1, 'reject', '')")
 
 
-def test_a_red_edit_opens_the_case_again_unless_anyway_names_its_check(stack):
-    case = new_case(stack, "red-edit")
+def test_a_failed_edit_opens_the_case_again_unless_anyway_names_its_check(stack):
+    case = new_case(stack, "failed-edit")
     for anyway in (None, ["length"]):
-        answer = decide(stack, case, "edit", text=case.text + RED, anyway=anyway)
-        wait_until(lambda: case_of(stack, "red-edit"), what="the case again")
-        assert state_of(stack, answer.decision_id) == ("refused", "red_check")
+        answer = decide(stack, case, "edit", text=case.text + FAILING, anyway=anyway)
+        wait_until(lambda: case_of(stack, "failed-edit"), what="the case again")
+        assert state_of(stack, answer.decision_id) == ("refused", "failed_check")
     assert row_of(stack, case)[2:] == (None, False)
-    decide(stack, case, "edit", text=case.text + RED, anyway=["forbidden"])
+    decide(stack, case, "edit", text=case.text + FAILING, anyway=["forbidden"])
     assert end_of(stack, case)[0]["anyway"] == ["forbidden"]
-    assert row_of(stack, case) == ("ready", "edit", case.text + RED, True)
+    assert row_of(stack, case) == ("ready", "edit", case.text + FAILING, True)
 
 
-def test_a_red_draft_is_approved_only_anyway(stack):
-    case = new_case(stack, "red-draft", checks=[{"name": "long", "type": "words", "min": 5000}])
-    assert "red: long." in decide(stack, case, "approve", anyway=["forbidden"]).detail
+def test_a_failed_draft_is_approved_only_anyway(stack):
+    case = new_case(stack, "failed-draft", checks=[{"name": "long", "type": "words", "min": 5000}])
+    assert "fail: long." in decide(stack, case, "approve", anyway=["forbidden"]).detail
     decide(stack, case, "approve", anyway=["long"])
     assert end_of(stack, case)[0]["anyway"] == ["long"]
 
@@ -190,12 +190,12 @@ def test_the_topic_checks_an_edit_at_once_and_takes_an_undo(stack):
     case = new_case(stack, "mail", profile="customer-email", language="ja")
     assert stack.sql("SELECT language FROM draftmill.v_case WHERE id = 'mail'") == [("ja",)]
     good = {**case.fields, "subject": case.fields["subject"] + "の件"}
-    red = message(case, "edit", fields={**good, "subject": "絶対にお得"})
+    failed = message(case, "edit", fields={**good, "subject": "絶対にお得"})
     approve = message(case, "approve")
     set_undo_seconds(stack, NEVER)
-    assert by_topic(stack, red, approve, approve, message(case, "reject"), {**approve, "verdict": "undo"},
-                    approve) == ["red_check", None, None, "already_decided", None, None]
-    assert state_of(stack, red["decision_id"]) == ("refused", "red_check")
+    assert by_topic(stack, failed, approve, approve, message(case, "reject"), {**approve, "verdict": "undo"},
+                    approve) == ["failed_check", None, None, "already_decided", None, None]
+    assert state_of(stack, failed["decision_id"]) == ("refused", "failed_check")
     set_undo_seconds(stack, 0)
     assert by_topic(stack, message(case, "edit", fields=good)) == [None]
     reviewed, _ = end_of(stack, case)
@@ -305,13 +305,13 @@ def test_a_rebuilt_queue_comes_to_the_same(stack, worker):
 
 
 def test_an_edit_is_checked_by_the_pinned_version_and_not_by_todays(stack, worker):
-    red, green = new_case(stack, "pinned-red"), new_case(stack, "pinned-green")
+    failed, passed = new_case(stack, "pinned-failed"), new_case(stack, "pinned-passed")
     assert worker.terminate() == 0
     config = own_config(stack.folder)
     profile = pathlib.Path(config).parent / "profiles/customer-letter.yaml"
     assert "guaranteed" in profile.read_text()
     profile.write_text(profile.read_text().replace("guaranteed", "Thank you"))
-    answers = [decide(stack, case, "edit", text=case.text + more) for case, more in ((red, RED), (green, KIND))]
+    answers = [decide(stack, case, "edit", text=case.text + more) for case, more in ((failed, FAILING), (passed, KIND))]
     drain(stack, env={"DRAFTMILL_CONFIG": config})
     assert [state_of(stack, one.decision_id)[0] for one in answers] == ["refused", "final"]
 

@@ -64,7 +64,7 @@ def test_the_views_agree_with_the_tables(stack, batch, profile):
         select o.*, batch, profile, date_trunc('week', o.at at time zone 'UTC')::date as week,
             array(select s from draftmill.step s where job_no = o.job_no order by step_no) as steps,
             array(select n_failed from draftmill.draft where job_no = o.job_no order by draft_no)
-                as red,
+                as failed,
             (select string_agg(verdict, ' ' order by first_no) from draftmill.judgement
                 where job_no = o.job_no) as verdicts
         from draftmill.outcome o join draftmill.job using (job_no)""")
@@ -82,8 +82,8 @@ def test_the_views_agree_with_the_tables(stack, batch, profile):
         assert {row["stop_reason"]: (row["n"], row["percent"]) for row in ends} == {
             reason: (n, mean([100 * n])) for reason, n in reasons.items()}
         assert ends[0]["alone_percent"] == mean([100 * reasons["no_issues"]])
-        assert checks["before_percent"] == mean(100 * job["red"][0] for job in own)
-        assert checks["after_percent"] == mean(100 * job["red"][job["draft_no"]] for job in own)
+        assert checks["before_percent"] == mean(100 * job["failed"][0] for job in own)
+        assert checks["after_percent"] == mean(100 * job["failed"][job["draft_no"]] for job in own)
         verdicts = collections.Counter(job["verdicts"] for job in own)
         assert [wins["n_win"], wins["n_tie"], wins["n_loss"]] == [
             verdicts["second first"], verdicts["first first"], verdicts["first second"]]
@@ -208,7 +208,7 @@ def test_a_category_that_the_critic_made_up_is_not_kept(stack):
 
 
 def test_a_change_is_claimed_only_where_chance_is_ruled_out(stack):
-    worse = dict(escalates=0.45, red=0.35, slowness=1.4, price=1.2)
+    worse = dict(escalates=0.45, failed=0.35, slowness=1.4, price=1.2)
     for batch, n, changes, pairs in (("quiet", 600, {}, (38, 5, 12)),
                                      ("worse", 600, worse, (25, 5, 25)),
                                      ("few", 8, worse, (1, 0, 1))):
@@ -250,7 +250,7 @@ def test_the_closing_sentence_follows_from_the_tables(stack):
     price = (f"for {dollars(extra / 400)} more a text than one shot, and {people} took a person: "
              "people's time aside, it pays if a bad text costs you more than")
     assert sentences(stack, "worth").endswith(
-        f"The loop took the red checks out of {fixed} of 400 texts, {price} {dollars(extra / fixed)}.")
+        f"The loop took the failed checks out of {fixed} of 400 texts, {price} {dollars(extra / fixed)}.")
     judge(stack, first, wins=70, ties=20, losses=10)
     better = round(0.6 * refined)
     assert sentences(stack, "worth").endswith(
@@ -259,10 +259,10 @@ def test_the_closing_sentence_follows_from_the_tables(stack):
 
 
 @pytest.mark.parametrize("batch, n, changes, pairs, end", [
-    ("three", 3, dict(red=1, stays_red=0), None, "3 more jobs would tell whether it pays."),
-    ("clean", 100, dict(red=0), None, "200 more jobs would tell whether it pays."),
-    ("unjudged", 300, dict(red=0), None, "whether the rewritten texts are better."),
-    ("level", 300, dict(stays_red=1), (30, 20, 28), "so consider mode: oneshot."),
+    ("three", 3, dict(failed=1, stays_failed=0), None, "3 more jobs would tell whether it pays."),
+    ("clean", 100, dict(failed=0), None, "200 more jobs would tell whether it pays."),
+    ("unjudged", 300, dict(failed=0), None, "whether the rewritten texts are better."),
+    ("level", 300, dict(stays_failed=1), (30, 20, 28), "so consider mode: oneshot."),
     ("harmful", 300, {}, (10, 5, 40), "the judge prefers the first drafts."),
     ("oneshot", 50, dict(mode="oneshot"), None, "so nothing tells whether it pays.")])
 def test_the_closing_sentence_claims_no_gain_without_proof(stack, batch, n, changes, pairs, end):
@@ -280,19 +280,19 @@ def worth(stack, batch):
 def test_a_handful_of_pairs_proves_nothing(stack, wins, losses):
     """A coin shows one side five times running in one try of 16."""
     batch = f"handful-{wins}"
-    judge(stack, plant(stack, 300, batch=batch, red=0), wins, 0, losses)
+    judge(stack, plant(stack, 300, batch=batch, failed=0), wins, 0, losses)
     assert worth(stack, batch)["verdict"] == "unjudged"
     assert f"About {6 - wins - losses} more pairs would settle it." in sentences(stack, batch)
 
 
 def test_one_fix_among_many_texts_points_to_the_judge(stack):
-    plant(stack, 400, batch="rare", red=0)
-    plant(stack, 1, batch="rare", red=1, stays_red=0)
+    plant(stack, 400, batch="rare", failed=0)
+    plant(stack, 1, batch="rare", failed=1, stays_failed=0)
     assert worth(stack, "rare")["verdict"] == "unjudged"
 
 
 def test_the_wins_of_one_profile_do_not_speak_for_another(stack):
-    refined = dict(batch="mixed", red=0, escalates=1)
+    refined = dict(batch="mixed", failed=0, escalates=1)
     judge(stack, plant(stack, 60, profile="small", **refined), 30, 0, 0)
     judge(stack, plant(stack, 300, profile="level", **refined), 10, 0, 10)
     judge(stack, plant(stack, 100, profile="glimpsed", **refined), 1, 0, 0)
@@ -307,7 +307,7 @@ def test_cancelled_jobs_add_their_money_but_say_nothing_about_the_loop(stack):
 
     plant(stack, 100, batch="cancel")
     spent, expected = figures()
-    plant(stack, 50, batch="cancel", escalates=1, capped=1, cap="cancelled", red=1, stays_red=1)
+    plant(stack, 50, batch="cancel", escalates=1, capped=1, cap="cancelled", failed=1, stays_failed=1)
     spent_now, found = figures()
     assert found == expected and spent_now > spent
 
@@ -329,14 +329,14 @@ def test_a_few_old_jobs_are_summed_before_their_month_can_be_dropped(stack):
 
 
 def test_a_calm_profile_does_not_hide_the_edits_of_another(stack):
-    plant(stack, 20, batch="screens", profile="restless", red=1)
+    plant(stack, 20, batch="screens", profile="restless", failed=1)
     plant(stack, 200, batch="screens", profile="calm", mode="oneshot")
     text = " ".join(stack.draftmill("report", "--batch", "screens").stdout.split())
     assert "calm 200 0.0 % restless 20 13.3 % over 10 %: do not show" in text
 
 
 def test_the_report_tells_of_people_the_judge_and_the_edits(stack):
-    first = plant(stack, 20, batch="people", escalates=0, red=1)
+    first = plant(stack, 20, batch="people", escalates=0, failed=1)
     plant(stack, 20, batch="people", escalates=1)
     sum_all(stack)  # cases end after their jobs were summed
     for n, why in ((4, "approve"), (3, "edit"), (2, "reject"), (1, "expired")):

@@ -122,22 +122,22 @@ def test_a_wide_export(stack):
     assert counts == {"sent": 1, "duplicates": 1}
 
 
-@pytest.mark.parametrize("language, customer, text, is_green", [
+@pytest.mark.parametrize("language, customer, text, passes", [
     ("de_DE", "Müller", "Grüße, Frau Müller: „Team“ kostet null Euro mehr.", True),
     ("Korean", "김민수", "김민수님, Team을 이용해 주셔서 감사합니다.", True),
     ("русский", "Анна", "Анна, ваш тариф «Team» не изменится.", True),
     ("zh-CN", "王伟", "王伟您好，这是您的Team套餐。", True),
     ("ru", "Анна", "Анна, ваш 套餐 Team не изменится.", False),
 ])
-def test_checks_let_other_languages_pass(stack, tmp_path, language, customer, text, is_green):
+def test_checks_let_other_languages_pass(stack, tmp_path, language, customer, text, passes):
     checks = [{"name": name, "type": name} for name in ("glyphs", "no_placeholders", "register")]
     checks.append({"name": "greets", "type": "must_include", "variables": ["customer", "plan"]})
     (tmp_path / "checks").write_text(json.dumps(checks))
     (tmp_path / "job").write_text(json.dumps(job("l", variables={"customer": customer}, language=language)))
     done = stack.draftmill("check", "text", "--checks", f"{tmp_path}/checks", "--job",
                            f"{tmp_path}/job", "-", input=text, check=False)
-    assert all(f"ok   {check['name']}" in done.stdout for check in checks) == is_green, done.stdout
-    assert is_green or "foreign to Russian" in done.stdout
+    assert all(f"ok   {check['name']}" in done.stdout for check in checks) == passes, done.stdout
+    assert passes or "foreign to Russian" in done.stdout
 
 
 def test_the_trail_verifies(stack):

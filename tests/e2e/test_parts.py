@@ -41,8 +41,8 @@ def of(stack, topic, id):
 
 def test_each_part_is_judged_alone(stack):
     assert ends(stack) == {"whole": ("passed", "no_issues"), "lacking": ("escalated", "max_iterations")}
-    red = stack.sql("SELECT DISTINCT c ->> 'name' FROM draftmill.draft, json_array_elements(checks::json) c WHERE NOT (c ->> 'ok')::boolean")
-    assert red == [("signed-early",)]
+    failed = stack.sql("SELECT DISTINCT c ->> 'name' FROM draftmill.draft, json_array_elements(checks::json) c WHERE NOT (c ->> 'ok')::boolean")
+    assert failed == [("signed-early",)]
 
 
 def test_the_parts_reach_result_and_review_whole(stack):

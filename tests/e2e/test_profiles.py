@@ -79,7 +79,7 @@ def test_each_arm_is_played(run, edit):
     assert "customer-email/a: 10 of 10 as expected" in told and re.search(r"customer-email/b: [0-9] of 10 as expected", told)
 
 
-def test_a_red_check_is_told_with_what_is_wrong(run, edit):
+def test_a_failed_check_is_told_with_what_is_wrong(run, edit):
     edit("customer-email.yaml", "    max: 300\n", "    max: 210\n")
     assert "check body-length: " in run("profile", "test", "customer-email", status=1)
 

@@ -8,7 +8,7 @@ import re
 
 import pytest
 from cases import set_undo_seconds
-from ui import BODY, RED_BODY, WebUI, decisions, mail, run_jobs
+from ui import BODY, FAILING_BODY, WebUI, decisions, mail, run_jobs
 from patience import avoid_midnight
 from stack import ROOT, wait_until
 
@@ -64,7 +64,7 @@ def test_a_case_shows_why_the_text_the_remarks_and_the_facts(stack, desk, ana):
 def test_marks_may_overlap_and_are_numbered_as_one_reads(stack, ana):
     checks = [{"name": f"own-{i}", "type": "forbidden", "terms": [term]}
               for i, term in enumerate(("guaranteed to", "Your plan"))]
-    run_jobs(stack, "marks", mail(RED_BODY, checks=checks))
+    run_jobs(stack, "marks", mail(FAILING_BODY, checks=checks))
     page = ana.get("/?batch=marks")
     for words in ("Your plan1 Dear", "changed your plan1 to", "be guaranteed2 to3 help"):
         assert words in page.text
@@ -91,7 +91,7 @@ def test_a_decision_brings_the_next_case_and_can_be_undone(stack, desk, ana):
 
 
 def test_an_edit_goes_out_and_then_cannot_be_undone(stack, ana):
-    (number,) = run_jobs(stack, "out", mail(RED_BODY))
+    (number,) = run_jobs(stack, "out", mail(FAILING_BODY))
     set_undo_seconds(stack, 0)
     page = ana.follow(ana.decide(ana.get("/?batch=out"), "edit", body=BODY.replace("\n", "\r\n")))
     assert "Undo" not in page.text and "ask whoever sends" in page.text
@@ -102,12 +102,12 @@ def test_an_edit_goes_out_and_then_cannot_be_undone(stack, ana):
 
 
 def test_a_yes_holds_only_for_the_faults_that_it_was_given_for(stack, ana):
-    (number,) = run_jobs(stack, "red", mail(RED_BODY))
+    (number,) = run_jobs(stack, "red", mail(FAILING_BODY))
     page = ana.get("/?batch=red")
     assert '<mark class="red">guaranteed</mark>' in page.html and "promises" not in page.html
     for blind in ("", "1", "promises"):
         assert ana.decide(page, "approve", anyway=blind).status == 422
-    other = RED_BODY.replace("guaranteed", "risk-free")  # the same check finds it
+    other = FAILING_BODY.replace("guaranteed", "risk-free")  # the same check finds it
     refused = ana.decide(page, "edit", body=other, anyway=page.consent)
     assert refused.status == 422 and other in refused.html
     assert "must not be empty" in ana.decide(page, "edit", body=" ").text

@@ -7,7 +7,7 @@ import subprocess
 import pytest
 from browser import Browser
 from cases import set_undo_seconds
-from ui import BODY, RED_BODY, WebUI, decisions, mail, proxy_headers, run_jobs
+from ui import BODY, FAILING_BODY, WebUI, decisions, mail, proxy_headers, run_jobs
 from patience import avoid_midnight
 from stack import BUILD, ROOT
 
@@ -92,7 +92,7 @@ def test_every_verdict_by_keys(stack, sit):
 
 
 def test_accidents_approve_nothing(stack, sit):
-    (number,) = run_jobs(stack, "slips", mail(RED_BODY))
+    (number,) = run_jobs(stack, "slips", mail(FAILING_BODY))
     tab = sit("/?batch=slips")
     tab.press("a")
     tab.press("A")  # Caps Lock
@@ -109,7 +109,7 @@ def test_accidents_approve_nothing(stack, sit):
 
 
 def test_an_edit_is_checked_as_it_is_typed_and_a_yes_does_not_carry_over(stack, sit):
-    (number,) = run_jobs(stack, "live", mail(RED_BODY))
+    (number,) = run_jobs(stack, "live", mail(FAILING_BODY))
     tab = sit("/?batch=live")
     tab.press("e")
     assert tab.value(SELECTED) == "guaranteed"
@@ -264,7 +264,7 @@ def test_axe_finds_nothing_on_any_page_or_state(stack, desk, sit):
     with open(path.strip(), encoding="utf-8") as file:
         axe = file.read()
     red, empty, flagged, japanese, *_ = run_jobs(
-        stack, "axe", mail(RED_BODY), {"case": "refused"},
+        stack, "axe", mail(FAILING_BODY), {"case": "refused"},
         {"case": "stubborn", "sources": [{"id": "S1", "text": "The plan is Team."}]},
         {**JAPANESE, "case": "stubborn"}, {}, JAPANESE)
     stack.sql("SELECT draftmill.change_batch('axe', 'paused', 100000)")

@@ -136,10 +136,10 @@ def test_tokens_and_money_agree_with_the_trail(stack, port):
 
 def test_the_counters_of_quality_agree_with_the_trail_and_the_report(stack, port):
     told = metrics(port)
-    red, = stack.sql("SELECT sum((first_n_failed > 0)::int), sum((last_n_failed > 0)::int) "
+    failed, = stack.sql("SELECT sum((first_n_failed > 0)::int), sum((last_n_failed > 0)::int) "
                      "FROM draftmill.v_violation")
-    assert (told["red_first_drafts_total"][()], told["red_final_texts_total"][()]) == red != (0, 0)
-    assert stack.sql("SELECT sum(n_before), sum(n_after) FROM draftmill.v_panel_checks") == [red]
+    assert (told["first_drafts_failed_checks_total"][()], told["final_texts_failed_checks_total"][()]) == failed != (0, 0)
+    assert stack.sql("SELECT sum(n_before), sum(n_after) FROM draftmill.v_panel_checks") == [failed]
     assert [(told["critiques_total"][()], told["critic_tokens_total"][()])] == stack.sql(
         "SELECT count(input_tokens), sum(input_tokens) FROM draftmill.step "
         "JOIN draftmill.critique USING (job_no, step_no)")

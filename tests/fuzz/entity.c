@@ -6,8 +6,8 @@
 #include "../lib/fuzz.h"
 
 #include "check/entity/read.h"
+#include "loop/failed_checks.h"
 #include "loop/protected.h"
-#include "loop/red_checks.h"
 
 #include <math.h>
 
@@ -121,15 +121,18 @@ static void mail_checks_point_to_whole_characters(struct fuzz *f)
 	FUZZ_TRUE(f, json_read(str_c(specs), &array, &err) == JSON_FINE);
 	FUZZ_TRUE(f, check_read_list(f->a, array, &profile.check, &profile.n_check, &err) == ST_OK);
 	json_free(array);
-	const struct red_checks all = red_checks_of(f->a, &profile, &job, &answer);
-	for (const struct red_check *red = all.red; red < all.red + all.n; red++) {
-		FUZZ_TRUE(f, red->sentence[LANG_JA].n > 0 && text_is_utf8(red->sentence[LANG_JA]));
-		for (int i = 0; i < red->n_place; i++) {
-			const struct str there = span_text(answer.text, red->place[i]);
+	const struct failed_checks all = failed_checks_of(f->a, &profile, &job, &answer);
+	for (const struct failed_check *failed = all.failed; failed < all.failed + all.n;
+	     failed++) {
+		FUZZ_TRUE(f, failed->sentence[LANG_JA].n > 0 &&
+				     text_is_utf8(failed->sentence[LANG_JA]));
+		for (int i = 0; i < failed->n_place; i++) {
+			const struct str there = span_text(answer.text, failed->place[i]);
 
-			FUZZ_TRUE(f, there.n > 0 && (int64_t)there.n == red->place[i].n &&
+			FUZZ_TRUE(f, there.n > 0 && (int64_t)there.n == failed->place[i].n &&
 					     text_is_utf8(there));
-			FUZZ_TRUE(f, i == 0 || span_end(red->place[i - 1]) <= red->place[i].at);
+			FUZZ_TRUE(f,
+				  i == 0 || span_end(failed->place[i - 1]) <= failed->place[i].at);
 		}
 	}
 }

@@ -12,8 +12,8 @@ HEALTHY = dict(
     escalates=0.3,       # chance that a job ends with a person
     cap="max_iterations",
     capped=0.2,          # chance that an escalated job ends by `cap`
-    red=0.2,             # chance that a first draft has a red check
-    stays_red=0.1,       # chance that the final text still has it
+    failed=0.2,             # chance that a first draft has a failed check
+    stays_failed=0.1,       # chance that the final text still has it
     slowness=1.0,        # factor of all times
     price=1.0,           # factor of all costs
     critic_tokens=1200,
@@ -29,8 +29,8 @@ where job_no = (select max(job_no) from job);
 insert into profile values (sha256(%(body)s::bytea), %(profile)s, %(body)s) on conflict do nothing;
 
 create temp table planned as
-select *, loops and (is_red or escalates or random() < 0.15) as is_refined,
-    is_red and (not loops or random() < %(stays_red)s) as stays_red,
+select *, loops and (is_failed or escalates or random() < 0.15) as is_refined,
+    is_failed and (not loops or random() < %(stays_failed)s) as stays_failed,
     case when not escalates then case when loops then 'no_issues' else 'oneshot' end
         when random() < %(capped)s then %(cap)s
         else (array['repeated_critique', 'no_progress', 'unactionable'])[1 + random() * 2]
@@ -38,7 +38,7 @@ select *, loops and (is_red or escalates or random() < 0.15) as is_refined,
 from (select coalesce(last.job_no, job_no_at(now())) + i as job_no,
         coalesce(last."offset", 0) + i as serial, sha256(%(body)s::bytea) as sha,
         %(day)s::timestamp at time zone 'UTC' as at, %(mode)s <> 'oneshot' as loops,
-        random() < %(red)s as is_red, random() < %(escalates)s as escalates
+        random() < %(failed)s as is_failed, random() < %(escalates)s as escalates
     from generate_series(1, %(n)s) i
     left join (select * from job order by job_no desc limit 1) last on true) drawn;
 
@@ -63,7 +63,7 @@ select job_no, step_no, 'replied', sha, step_no - 1, 1, at, 0, role, tokens, 200
 insert into draft (job_no, draft_no, step_no, from_draft_no, body, checks, seal, n_hard_failed,
     n_failed, n_bytes, n_changed)
 select job_no, no, 1 + 2 * no, nullif(no - 1, -1), 'text', '[]', '', 0,
-    case no when 0 then is_red else stays_red end::int, 300, 40 * no
+    case no when 0 then is_failed else stays_failed end::int, 300, 40 * no
 from planned, generate_series(0, is_refined::int) no;
 insert into critique (job_no, step_no, draft_no, valid, score, seal, n_issue, n_ignored)
 select job_no, step_no, step_no / 4, true, 60 + 40 * random(), '', 0, 0

@@ -18,7 +18,7 @@ HASTE_S = 0.52  # the desk refuses a person's next decision for half a second
 BODY = ("Dear Baker,\n\nWe have changed your plan to Team, as you asked. Everything that you have "
         "stored stays where it is. If you have a question, please answer this mail and we will "
         "be glad to help.\n\nKind regards,\nThe Customer Team")
-RED_BODY = BODY.replace("be glad", "be guaranteed")
+FAILING_BODY = BODY.replace("be glad", "be guaranteed")
 
 
 class WebUI:

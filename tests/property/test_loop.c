@@ -187,7 +187,7 @@ static const char *check_release(const struct game *g, const struct promise *p)
 	case STOP_oneshot:
 		return !oneshot || has_promise(g->text) || !names_the_text(g) ||
 				       g->found >= g->profile->severity_threshold
-			       ? "oneshot without green checks"
+			       ? "oneshot without passed checks"
 			       : NULL;
 	case STOP_confidence_gate:
 		return g->job->stakes != STAKES_LOW || g->confidence < g->profile->gate_permille ||

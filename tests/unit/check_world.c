@@ -65,23 +65,24 @@ struct check_result result_of(const char *arguments, const char *text)
 	return result;
 }
 
-void assert_green(const char *arguments, const char *text)
+void assert_check_passes(const char *arguments, const char *text)
 {
 	struct check_result r = result_of(arguments, text);
 
 	if (!r.ok)
-		fail_msg("\"%s\" is red: %.*s", text, STR_ARG(r.detail));
+		fail_msg("\"%s\" fails: %.*s", text, STR_ARG(r.detail));
 	assert_null(r.detail.p);
 	assert_int_equal(r.at, -1);
 	assert_int_equal(r.n, 0);
 }
 
-void assert_red(const char *arguments, const char *text, const char *detail, const char *place)
+void assert_check_fails(const char *arguments, const char *text, const char *detail,
+			const char *place)
 {
 	struct check_result r = result_of(arguments, text);
 
 	if (r.ok)
-		fail_msg("\"%s\" is green", text);
+		fail_msg("\"%s\" passes", text);
 	assert_string_equal(r.detail.p, detail);
 	assert_int_equal(r.at, place ? str_find(str_c(text), str_c(place), 0) : -1);
 	assert_int_equal(r.n, place ? strlen(place) : 0);

@@ -27,9 +27,10 @@ void assert_refused(const char *spec, const char *said);
 /* @arguments holds the members of a check, except its name. */
 struct check check_of(const char *arguments);
 struct check_result result_of(const char *arguments, const char *text);
-void assert_green(const char *arguments, const char *text);
-/* Asserts that the check is red at the first @place in @text. NULL stands for the whole text. */
-void assert_red(const char *arguments, const char *text, const char *detail, const char *place);
+void assert_check_passes(const char *arguments, const char *text);
+/* Asserts that the check fails at the first @place in @text. NULL stands for the whole text. */
+void assert_check_fails(const char *arguments, const char *text, const char *detail,
+			const char *place);
 void assert_phrase(const char *arguments, const char *english, const char *japanese);
 
 #endif

@@ -56,7 +56,7 @@ struct remark {
 /* Adds a critique of the last draft. */
 const struct critique *add_critique(const struct remark remark[REMARKS_MAX]);
 
-/* Sets history.fix for the critique and the red checks of the last draft. */
+/* Sets history.fix for the critique and the failed checks of the last draft. */
 void plan_fix(void);
 
 /* Answers history.fix. Bars separate the edits, or the fields of a rewrite. "?" gives no edit. */

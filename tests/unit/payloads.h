@@ -15,7 +15,7 @@ enum { PAYLOADS_MAX = 400, PAYLOADS_CALL_NO = 2 };
 	X(source_id)                                                                               \
 	X(source)                                                                                  \
 	X(draft)                                                                                   \
-	X(detail)  /* of a red check */                                                            \
+	X(detail)  /* of a failed check */                                                         \
 	X(finding) /* of a tool */                                                                 \
 	X(category)                                                                                \
 	X(snippet)                                                                                 \

@@ -88,36 +88,36 @@ static void the_table_of_types_ends(void **state)
 
 static void length_counts_what_a_reader_sees(void **state)
 {
-	assert_green(SIX, "abcdef");
-	assert_red(SIX, "abcde", "5 characters, at least 6 wanted", NULL);
-	assert_red(SIX, "abcdefg", "7 characters, at most 6 wanted", NULL);
-	assert_green(SIX, "e\u0301cole!\u0301"); /* e + accent is one, so is ! + accent */
-	assert_green(SIX, "か\u3099くせいです"); /* が written as two code points */
-	assert_green(SIX, "👨‍👩‍👧🇯🇵abcd"); /* a family, a flag */
-	assert_green(SIX, "ab\r\ncde");			     /* CRLF is one */
+	assert_check_passes(SIX, "abcdef");
+	assert_check_fails(SIX, "abcde", "5 characters, at least 6 wanted", NULL);
+	assert_check_fails(SIX, "abcdefg", "7 characters, at most 6 wanted", NULL);
+	assert_check_passes(SIX, "e\u0301cole!\u0301"); /* e + accent is one, so is ! + accent */
+	assert_check_passes(SIX, "か\u3099くせいです"); /* が written as two code points */
+	assert_check_passes(SIX, "👨‍👩‍👧🇯🇵abcd"); /* a family, a flag */
+	assert_check_passes(SIX, "ab\r\ncde");			    /* CRLF is one */
 }
 
 static void length_leaves_out_white_space_at_the_ends(void **state)
 {
-	assert_green(SIX, " \r\n\tabc ef\n");
-	assert_green(SIX, "　\u00A0abc　ef \u2028　\n");
-	assert_red(SIX, "　 \n", "0 characters, at least 6 wanted", NULL);
-	assert_red(SIX, "", "0 characters, at least 6 wanted", NULL);
-	assert_red(SIX, "a", "1 character, at least 6 wanted", NULL);
+	assert_check_passes(SIX, " \r\n\tabc ef\n");
+	assert_check_passes(SIX, "　\u00A0abc　ef \u2028　\n");
+	assert_check_fails(SIX, "　 \n", "0 characters, at least 6 wanted", NULL);
+	assert_check_fails(SIX, "", "0 characters, at least 6 wanted", NULL);
+	assert_check_fails(SIX, "a", "1 character, at least 6 wanted", NULL);
 }
 
 static void words_are_counted_in_both_languages(void **state)
 {
-	assert_green("\"type\": \"words\", \"max\": 3", "It's well-known, 2024.");
-	assert_red("\"type\": \"words\", \"max\": 3", "one two three four",
-		   "4 words, at most 3 wanted", NULL);
-	assert_green("\"type\": \"words\", \"min\": 4, \"max\": 4", "東京です。");
+	assert_check_passes("\"type\": \"words\", \"max\": 3", "It's well-known, 2024.");
+	assert_check_fails("\"type\": \"words\", \"max\": 3", "one two three four",
+			   "4 words, at most 3 wanted", NULL);
+	assert_check_passes("\"type\": \"words\", \"min\": 4, \"max\": 4", "東京です。");
 }
 
 static void large_numbers_are_grouped(void **state)
 {
-	assert_red("\"type\": \"words\", \"min\": 1000000", "a",
-		   "1 word, at least 1,000,000 wanted", NULL);
+	assert_check_fails("\"type\": \"words\", \"min\": 1000000", "a",
+			   "1 word, at least 1,000,000 wanted", NULL);
 	assert_phrase("\"type\": \"characters\", \"min\": 200, \"max\": 1200",
 		      "Length: 200 to 1,200 characters.", "長さは200〜1,200文字。");
 	assert_phrase("\"type\": \"words\", \"max\": 1005", "Length: at most 1,005 words.",
@@ -150,25 +150,26 @@ static void length_is_phrased_by_its_bounds(void **state)
 
 static void must_include_compares_folded(void **state)
 {
-	assert_green(MUST "\"values\": [\"Gold Plan\"]", "Your ＧＯＬＤ　plan is ready.");
-	assert_green(MUST "\"values\": [\"ガイド\"]", "ｶﾞｲﾄﾞをご覧ください");
-	assert_green(MUST "\"values\": [\"Gold\"]", "Go\u200Bld");
-	assert_green(MUST "\"values\": [\"9時〜17時\"]", "受付は9時～17時です");
+	assert_check_passes(MUST "\"values\": [\"Gold Plan\"]", "Your ＧＯＬＤ　plan is ready.");
+	assert_check_passes(MUST "\"values\": [\"ガイド\"]", "ｶﾞｲﾄﾞをご覧ください");
+	assert_check_passes(MUST "\"values\": [\"Gold\"]", "Go\u200Bld");
+	assert_check_passes(MUST "\"values\": [\"9時〜17時\"]", "受付は9時～17時です");
 }
 
 static void must_include_names_all_that_is_missing(void **state)
 {
-	assert_red(MUST "\"values\": [\"A\", \"b\", \"C\"], \"variables\": [\"plan\"]", "only b",
-		   "missing: \"A\", \"C\", \"Gold\"", NULL);
+	assert_check_fails(MUST "\"values\": [\"A\", \"b\", \"C\"], \"variables\": [\"plan\"]",
+			   "only b", "missing: \"A\", \"C\", \"Gold\"", NULL);
 }
 
 static void a_number_is_not_met_by_a_longer_one(void **state)
 {
-	assert_green(MUST "\"variables\": [\"number\"]", "Order 00042.");
-	assert_red(MUST "\"variables\": [\"number\"]", "Order 42.", "missing: \"00042\"", NULL);
-	assert_red(MUST "\"values\": [\"42\"]", "Order 00042.", "missing: \"42\"", NULL);
-	assert_red(MUST "\"values\": [\"30\"]", "300 yen", "missing: \"30\"", NULL);
-	assert_green(MUST "\"values\": [\"30\"]", "300 yen, no: 30円");
+	assert_check_passes(MUST "\"variables\": [\"number\"]", "Order 00042.");
+	assert_check_fails(MUST "\"variables\": [\"number\"]", "Order 42.", "missing: \"00042\"",
+			   NULL);
+	assert_check_fails(MUST "\"values\": [\"42\"]", "Order 00042.", "missing: \"42\"", NULL);
+	assert_check_fails(MUST "\"values\": [\"30\"]", "300 yen", "missing: \"30\"", NULL);
+	assert_check_passes(MUST "\"values\": [\"30\"]", "300 yen, no: 30円");
 }
 
 /* The term matches at every position, but never as a whole word. That must take no extra time. */
@@ -192,19 +193,20 @@ static void a_term_of_one_letter_takes_no_longer(void **state)
 /* A rejected match may overlap the right one. */
 static void a_term_is_found_behind_places_that_overlap_it(void **state)
 {
-	assert_green("\"type\": \"must_include\", \"values\": [\"1 1\"]", "11 1 11 1 1");
-	assert_red("\"type\": \"must_include\", \"values\": [\"1 1\"]", "11 11 1",
-		   "missing: \"1 1\"", NULL);
-	assert_green("\"type\": \"must_include\", \"values\": [\"-1-1\"]", "-1-12 -1-1-1");
+	assert_check_passes("\"type\": \"must_include\", \"values\": [\"1 1\"]", "11 1 11 1 1");
+	assert_check_fails("\"type\": \"must_include\", \"values\": [\"1 1\"]", "11 11 1",
+			   "missing: \"1 1\"", NULL);
+	assert_check_passes("\"type\": \"must_include\", \"values\": [\"-1-1\"]", "-1-12 -1-1-1");
 }
 
-static void a_variable_without_value_is_red(void **state)
+static void a_variable_without_value_fails(void **state)
 {
-	assert_green(MUST "\"variables\": [\"name\"]", "山田花子様");
-	assert_red(MUST "\"variables\": [\"coupon\", \"plan\", \"empty\"]", "Hello",
-		   "missing: \"Gold\"; the job gives no value for: \"coupon\", \"empty\"", NULL);
-	assert_red(MUST "\"variables\": [\"coupon\"]", "coupon",
-		   "the job gives no value for: \"coupon\"", NULL);
+	assert_check_passes(MUST "\"variables\": [\"name\"]", "山田花子様");
+	assert_check_fails(MUST "\"variables\": [\"coupon\", \"plan\", \"empty\"]", "Hello",
+			   "missing: \"Gold\"; the job gives no value for: \"coupon\", \"empty\"",
+			   NULL);
+	assert_check_fails(MUST "\"variables\": [\"coupon\"]", "coupon",
+			   "the job gives no value for: \"coupon\"", NULL);
 }
 
 static void must_include_is_phrased_with_the_values(void **state)
@@ -237,42 +239,45 @@ static void terms_are_lists_of_visible_strings(void **state)
 
 static void forbidden_terms_are_found_in_disguise(void **state)
 {
-	assert_red(FORBIDDEN "[\"free\"]", "It is FREE.", "found: \"free\"", "FREE");
-	assert_red(FORBIDDEN "[\"free\"]", "無料ｆｒｅｅです", "found: \"free\"", "ｆｒｅｅ");
-	assert_red(FORBIDDEN "[\"free\"]", "It is fr\u200Bee.", "found: \"free\"", "fr\u200Bee");
-	assert_red(FORBIDDEN "[\"絶対\"]", "これは絶\u00AD対です", "found: \"絶対\"", "絶\u00AD対");
-	assert_red(FORBIDDEN "[\"ガ\"]", "ああｶﾞ", "found: \"ガ\"", "ｶﾞ");
-	assert_red(FORBIDDEN "[\"が\"]", "い か\u3099", "found: \"が\"", "か\u3099");
-	assert_red(FORBIDDEN "[\"STRASSE\"]", "die Straße", "found: \"STRASSE\"", "Straße");
-	assert_red(FORBIDDEN "[\"キロ\"]", "10㌔", "found: \"キロ\"", "㌔");
+	assert_check_fails(FORBIDDEN "[\"free\"]", "It is FREE.", "found: \"free\"", "FREE");
+	assert_check_fails(FORBIDDEN "[\"free\"]", "無料ｆｒｅｅです", "found: \"free\"",
+			   "ｆｒｅｅ");
+	assert_check_fails(FORBIDDEN "[\"free\"]", "It is fr\u200Bee.", "found: \"free\"",
+			   "fr\u200Bee");
+	assert_check_fails(FORBIDDEN "[\"絶対\"]", "これは絶\u00AD対です", "found: \"絶対\"",
+			   "絶\u00AD対");
+	assert_check_fails(FORBIDDEN "[\"ガ\"]", "ああｶﾞ", "found: \"ガ\"", "ｶﾞ");
+	assert_check_fails(FORBIDDEN "[\"が\"]", "い か\u3099", "found: \"が\"", "か\u3099");
+	assert_check_fails(FORBIDDEN "[\"STRASSE\"]", "die Straße", "found: \"STRASSE\"", "Straße");
+	assert_check_fails(FORBIDDEN "[\"キロ\"]", "10㌔", "found: \"キロ\"", "㌔");
 }
 
 static void the_place_is_in_bytes_of_the_text_as_it_is(void **state)
 {
 	/* The term follows characters whose folded forms are longer, shorter or empty. */
-	assert_red(FORBIDDEN "[\"free\"]", "\u200BＡ ㍿\r\nßﬁ ①e\u0301 ｶﾞ FREE!", "found: \"free\"",
-		   "FREE");
+	assert_check_fails(FORBIDDEN "[\"free\"]", "\u200BＡ ㍿\r\nßﬁ ①e\u0301 ｶﾞ FREE!",
+			   "found: \"free\"", "FREE");
 }
 
 static void a_legal_word_that_contains_a_term_is_no_hit(void **state)
 {
-	assert_green(FORBIDDEN "[\"ass\", \"cheap\", \"10\", \"ан\"]",
-		     "A classic, cheaper: 100 or 2010. Банан.");
-	assert_green(FORBIDDEN "[\"cafe\"]", "cafe\u0301");
+	assert_check_passes(FORBIDDEN "[\"ass\", \"cheap\", \"10\", \"ан\"]",
+			    "A classic, cheaper: 100 or 2010. Банан.");
+	assert_check_passes(FORBIDDEN "[\"cafe\"]", "cafe\u0301");
 	assert_int_equal(result_of(FORBIDDEN "[\"ass\"]", "class, ass").at, 7);
-	assert_red(FORBIDDEN "[\"free\"]", "free-range", "found: \"free\"", "free");
+	assert_check_fails(FORBIDDEN "[\"free\"]", "free-range", "found: \"free\"", "free");
 	/*
 	 * Scripts without spaces have no word boundary. Neither has a term that ends in a symbol.
 	 */
-	assert_red(FORBIDDEN "[\"必ず\"]", "必ずしも", "found: \"必ず\"", "必ず");
-	assert_red(FORBIDDEN "[\"SALE\"]", "大SALE中", "found: \"SALE\"", "SALE");
-	assert_red(FORBIDDEN "[\"100%\"]", "100%sure", "found: \"100%\"", "100%");
+	assert_check_fails(FORBIDDEN "[\"必ず\"]", "必ずしも", "found: \"必ず\"", "必ず");
+	assert_check_fails(FORBIDDEN "[\"SALE\"]", "大SALE中", "found: \"SALE\"", "SALE");
+	assert_check_fails(FORBIDDEN "[\"100%\"]", "100%sure", "found: \"100%\"", "100%");
 }
 
 static void all_terms_found_are_named_and_the_first_in_the_text_is_placed(void **state)
 {
-	assert_red(FORBIDDEN "[\"x\", \"b\", \"a\"]", "a b", "found: \"b\", \"a\"", "a");
-	assert_green(FORBIDDEN "[\"x\"]", "");
+	assert_check_fails(FORBIDDEN "[\"x\", \"b\", \"a\"]", "a b", "found: \"b\", \"a\"", "a");
+	assert_check_passes(FORBIDDEN "[\"x\"]", "");
 }
 
 static void forbidden_is_phrased(void **state)
@@ -285,24 +290,25 @@ static void forbidden_is_phrased(void **state)
 
 static void a_pattern_must_be_found(void **state)
 {
-	assert_green("\"type\": \"regex\", \"pattern\": \"^Dear \\\\p{Lu}\"", "Dear Ärzte");
-	assert_red("\"type\": \"regex\", \"pattern\": \"^Dear\"", "Hello",
-		   "the pattern /^Dear/ is not found", NULL);
-	assert_red("\"type\": \"regex\", \"pattern\": \"x\"", "", "the pattern /x/ is not found",
-		   NULL);
+	assert_check_passes("\"type\": \"regex\", \"pattern\": \"^Dear \\\\p{Lu}\"", "Dear Ärzte");
+	assert_check_fails("\"type\": \"regex\", \"pattern\": \"^Dear\"", "Hello",
+			   "the pattern /^Dear/ is not found", NULL);
+	assert_check_fails("\"type\": \"regex\", \"pattern\": \"x\"", "",
+			   "the pattern /x/ is not found", NULL);
 }
 
 static void a_pattern_must_not_be_found(void **state)
 {
-	assert_red("\"type\": \"regex\", \"match\": false, \"pattern\": \"\\\\{\\\\w+\\\\}\"",
-		   "様、{名前}さん", "the pattern /\\{\\w+\\}/ is found", "{名前}");
-	assert_green("\"type\": \"regex\", \"match\": false, \"pattern\": \"\\\\{\\\\w+\\\\}\"",
-		     "様");
+	assert_check_fails(
+		"\"type\": \"regex\", \"match\": false, \"pattern\": \"\\\\{\\\\w+\\\\}\"",
+		"様、{名前}さん", "the pattern /\\{\\w+\\}/ is found", "{名前}");
+	assert_check_passes(
+		"\"type\": \"regex\", \"match\": false, \"pattern\": \"\\\\{\\\\w+\\\\}\"", "様");
 }
 
 static void a_pattern_may_say_what_it_means(void **state)
 {
-	assert_red(
+	assert_check_fails(
 		"\"type\": \"regex\", \"pattern\": \"^Dear\", \"describe\": \"Begin with Dear.\"",
 		"Hello", "Begin with Dear. (the pattern /^Dear/ is not found)", NULL);
 	assert_phrase(
@@ -314,25 +320,26 @@ static void a_pattern_may_say_what_it_means(void **state)
 		      "Must not match the pattern /a+/.", "正規表現 /a+/ に一致しないこと。");
 }
 
-static void a_pattern_that_meets_a_limit_is_red_either_way(void **state)
+static void a_pattern_that_meets_a_limit_fails_either_way(void **state)
 {
 	static char text[256 << 10];
 
 	memset(text, 'a', sizeof(text) - 1);
 	/* The patterns take exponential time, quadratic time, or deep recursion. */
-	assert_red(
+	assert_check_fails(
 		"\"type\": \"regex\", \"pattern\": \"(a+)+[bc]\"", text,
 		"the pattern /(a+)+[bc]/ could not be decided: match limit exceeded; make it simpler",
 		NULL);
-	assert_red(
+	assert_check_fails(
 		"\"type\": \"regex\", \"pattern\": \"[^xy]*+[xy]\", \"match\": false", text,
 		"the pattern /[^xy]*+[xy]/ could not be decided: match limit exceeded; make it simpler",
 		NULL);
-	assert_red("\"type\": \"regex\", \"pattern\": \"(a|aa)+[bc]\", \"match\": false", text,
-		   "the pattern /(a|aa)+[bc]/ could not be decided: matching depth limit exceeded; "
-		   "make it simpler",
-		   NULL);
-	assert_green("\"type\": \"regex\", \"pattern\": \"a{5}$\"", text + (200 << 10));
+	assert_check_fails(
+		"\"type\": \"regex\", \"pattern\": \"(a|aa)+[bc]\", \"match\": false", text,
+		"the pattern /(a|aa)+[bc]/ could not be decided: matching depth limit exceeded; "
+		"make it simpler",
+		NULL);
+	assert_check_passes("\"type\": \"regex\", \"pattern\": \"a{5}$\"", text + (200 << 10));
 }
 
 static void a_pattern_cannot_raise_its_limits(void **state)
@@ -340,10 +347,11 @@ static void a_pattern_cannot_raise_its_limits(void **state)
 	static char text[4 << 10];
 
 	memset(text, 'a', sizeof(text) - 1);
-	assert_red("\"type\": \"regex\", \"pattern\": \"(*LIMIT_MATCH=4000000000)(a+)+[bc]\"", text,
-		   "the pattern /(*LIMIT_MATCH=4000000000)(a+)+[bc]/ could not be decided: "
-		   "match limit exceeded; make it simpler",
-		   NULL);
+	assert_check_fails(
+		"\"type\": \"regex\", \"pattern\": \"(*LIMIT_MATCH=4000000000)(a+)+[bc]\"", text,
+		"the pattern /(*LIMIT_MATCH=4000000000)(a+)+[bc]/ could not be decided: "
+		"match limit exceeded; make it simpler",
+		NULL);
 }
 
 static void a_pattern_is_compiled_when_read(void **state)
@@ -363,8 +371,8 @@ static void a_pattern_is_compiled_when_read(void **state)
 
 static void the_whole_text_is_one_json_value(void **state)
 {
-	assert_green("\"type\": \"json\"", "\n {\"a\": [1, 2.5, null]} \n");
-	assert_green("\"type\": \"json\"", "3");
+	assert_check_passes("\"type\": \"json\"", "\n {\"a\": [1, 2.5, null]} \n");
+	assert_check_passes("\"type\": \"json\"", "3");
 	assert_false(result_of("\"type\": \"json\"", "```json\n{}\n```").ok);
 	assert_false(result_of("\"type\": \"json\"", "{} {}").ok);
 	assert_false(result_of("\"type\": \"json\"", "{\"a\": 1, \"a\": 2}").ok);
@@ -419,7 +427,7 @@ int main(void)
 		T(a_number_is_not_met_by_a_longer_one),
 		T(a_term_of_one_letter_takes_no_longer),
 		T(a_term_is_found_behind_places_that_overlap_it),
-		T(a_variable_without_value_is_red),
+		T(a_variable_without_value_fails),
 		T(must_include_is_phrased_with_the_values),
 		T(terms_are_lists_of_visible_strings),
 		T(forbidden_terms_are_found_in_disguise),
@@ -430,7 +438,7 @@ int main(void)
 		T(a_pattern_must_be_found),
 		T(a_pattern_must_not_be_found),
 		T(a_pattern_may_say_what_it_means),
-		T(a_pattern_that_meets_a_limit_is_red_either_way),
+		T(a_pattern_that_meets_a_limit_fails_either_way),
 		T(a_pattern_cannot_raise_its_limits),
 		T(a_pattern_is_compiled_when_read),
 		T(the_whole_text_is_one_json_value),

@@ -91,8 +91,8 @@ static const struct {
 };
 
 /*
- * A polite sentence is red where plain style is wanted, and the other way round. A neutral sentence
- * is green in both.
+ * A polite sentence fails where plain style is wanted, and the other way round. A neutral sentence
+ * passes in both.
  */
 static void sentence_ends_tell_the_register(void **state)
 {
@@ -102,34 +102,35 @@ static void sentence_ends_tell_the_register(void **state)
 		if (polite != (sentences[i].end == POLITE_END) ||
 		    plain != (sentences[i].end == PLAIN_END))
 			fail_msg("%s polite %d plain %d", sentences[i].sentence, polite, plain);
-		assert_green(REGISTER, sentences[i].sentence);
+		assert_check_passes(REGISTER, sentences[i].sentence);
 	}
 }
 
-static void mixed_registers_are_red_and_the_rarer_one_is_shown(void **state)
+static void mixed_registers_fail_and_the_rarer_one_is_shown(void **state)
 {
-	assert_red(REGISTER, "料金を改定します。\n詳細は次の通りである。ご確認ください。",
-		   "1 in plain style (常体) among 2 in polite style (敬体): "
-		   "line 2 \"詳細は次の通りである。\"",
-		   "詳細は次の通りである。");
-	assert_red(REGISTER, "猫である。名前はない。\n\nよろしくお願いします",
-		   "1 in polite style (敬体) among 2 in plain style (常体): "
-		   "line 3 \"よろしくお願いします\"",
-		   "よろしくお願いします");
-	assert_green(REGISTER, "料金を改定します。ご確認ください。");
-	assert_green(REGISTER, "料金を改定する。確認すること。");
+	assert_check_fails(REGISTER, "料金を改定します。\n詳細は次の通りである。ご確認ください。",
+			   "1 in plain style (常体) among 2 in polite style (敬体): "
+			   "line 2 \"詳細は次の通りである。\"",
+			   "詳細は次の通りである。");
+	assert_check_fails(REGISTER, "猫である。名前はない。\n\nよろしくお願いします",
+			   "1 in polite style (敬体) among 2 in plain style (常体): "
+			   "line 3 \"よろしくお願いします\"",
+			   "よろしくお願いします");
+	assert_check_passes(REGISTER, "料金を改定します。ご確認ください。");
+	assert_check_passes(REGISTER, "料金を改定する。確認すること。");
 }
 
 static void one_register_may_be_wanted(void **state)
 {
-	assert_red(POLITE, "確認した。返金する。",
-		   "2 in plain style (常体) among 0 in polite style (敬体): line 1 \"確認した。\", "
-		   "line 1 \"返金する。\"",
-		   "確認した。");
-	assert_red(PLAIN, "確認しました。",
-		   "1 in polite style (敬体) among 0 in plain style (常体): line 1 "
-		   "\"確認しました。\"",
-		   "確認しました。");
+	assert_check_fails(
+		POLITE, "確認した。返金する。",
+		"2 in plain style (常体) among 0 in polite style (敬体): line 1 \"確認した。\", "
+		"line 1 \"返金する。\"",
+		"確認した。");
+	assert_check_fails(PLAIN, "確認しました。",
+			   "1 in polite style (敬体) among 0 in plain style (常体): line 1 "
+			   "\"確認しました。\"",
+			   "確認しました。");
 }
 
 static void only_running_text_counts(void **state)
@@ -144,17 +145,18 @@ static void only_running_text_counts(void **state)
 	};
 
 	for (size_t i = 0; i < sizeof(apart) / sizeof(apart[0]); i++)
-		assert_green(POLITE,
-			     arena_printf(arena, "お知らせです。\n\n%s\n\n以上です。", apart[i]).p);
-	assert_red(POLITE, "- 料金を改定する。",
-		   "1 in plain style (常体) among 0 in polite style (敬体): line 1 "
-		   "\"料金を改定する。\"",
-		   "料金を改定する。");
+		assert_check_passes(
+			POLITE,
+			arena_printf(arena, "お知らせです。\n\n%s\n\n以上です。", apart[i]).p);
+	assert_check_fails(POLITE, "- 料金を改定する。",
+			   "1 in plain style (常体) among 0 in polite style (敬体): line 1 "
+			   "\"料金を改定する。\"",
+			   "料金を改定する。");
 	/* An unclosed quotation ends with its paragraph. An unclosed bracket ends with its line. */
 	assert_false(result_of(POLITE, "「それは\n改定です\n\n改定する。").ok);
 	assert_false(result_of(POLITE, "(注\n改定する。").ok);
 	/* A wrapped line is no sentence. */
-	assert_green(POLITE, "昨日ご連絡いただいた\n内容を確認しました。");
+	assert_check_passes(POLITE, "昨日ご連絡いただいた\n内容を確認しました。");
 }
 
 static void register_is_phrased(void **state)
@@ -177,15 +179,17 @@ static void register_is_phrased(void **state)
 /* The text comes from a bug report. The right characters would be 審問検証. */
 static void characters_of_no_japanese_set_are_named_with_their_places(void **state)
 {
-	assert_red(JA, "内容は审问官が検证いたします。",
-		   "foreign to Japanese: \"审\" (U+5BA1) in line 1, character 4, "
-		   "\"问\" (U+95EE) in line 1, character 5, \"证\" (U+8BC1) in line 1, character 9",
-		   "审");
-	assert_green(JA, "内容は審問官が検証いたします。");
-	assert_red(JA, "一行目。\n二行目は한국어です。",
-		   "foreign to Japanese: \"한\" (U+D55C) in line 2, character 5, "
-		   "\"국\" (U+AD6D) in line 2, character 6, \"어\" (U+C5B4) in line 2, character 7",
-		   "한");
+	assert_check_fails(
+		JA, "内容は审问官が検证いたします。",
+		"foreign to Japanese: \"审\" (U+5BA1) in line 1, character 4, "
+		"\"问\" (U+95EE) in line 1, character 5, \"证\" (U+8BC1) in line 1, character 9",
+		"审");
+	assert_check_passes(JA, "内容は審問官が検証いたします。");
+	assert_check_fails(
+		JA, "一行目。\n二行目は한국어です。",
+		"foreign to Japanese: \"한\" (U+D55C) in line 2, character 5, "
+		"\"국\" (U+AD6D) in line 2, character 6, \"어\" (U+C5B4) in line 2, character 7",
+		"한");
 }
 
 static void a_languages_own_characters_are_not_foreign(void **state)
@@ -234,12 +238,12 @@ static void foreign_characters_may_be_allowed(void **state)
 
 	check_run(arena, &check, &of_yoshida, &checked, &result);
 	assert_true(result.ok);
-	assert_red(JA, "𠮷田様", "foreign to Japanese: \"𠮷\" (U+20BB7) in line 1, character 1",
-		   "𠮷");
-	assert_green(JA ", \"allow\": \"习𠮷\"", "习氏と𠮷田氏");
+	assert_check_fails(JA, "𠮷田様",
+			   "foreign to Japanese: \"𠮷\" (U+20BB7) in line 1, character 1", "𠮷");
+	assert_check_passes(JA ", \"allow\": \"习𠮷\"", "习氏と𠮷田氏");
 	/* The shared job names no language, so it is English. */
-	assert_red("\"type\": \"glyphs\"", "Dear 様",
-		   "foreign to English: \"様\" (U+69D8) in line 1, character 6", "様");
+	assert_check_fails("\"type\": \"glyphs\"", "Dear 様",
+			   "foreign to English: \"様\" (U+69D8) in line 1, character 6", "様");
 }
 
 static void many_foreign_characters_are_counted(void **state)
@@ -281,7 +285,7 @@ static void the_table_is_what_iconv_says(void **state)
 		buf_puts(is_held ? &held : &others, sign);
 		n += !is_held;
 	}
-	assert_green(JA, held.p);
+	assert_check_passes(JA, held.p);
 	struct str more = arena_printf(arena, ", and %d more", n - 10);
 	assert_true(str_find(result_of(JA, others.p).detail, more, 0) > 0);
 	buf_release(&held);
@@ -307,7 +311,7 @@ int main(void)
 {
 	const struct CMUnitTest tests[] = {
 		T(sentence_ends_tell_the_register),
-		T(mixed_registers_are_red_and_the_rarer_one_is_shown),
+		T(mixed_registers_fail_and_the_rarer_one_is_shown),
 		T(one_register_may_be_wanted),
 		T(only_running_text_counts),
 		T(register_is_phrased),

@@ -55,7 +55,7 @@ static struct check check_of(const char *schema)
 	return check;
 }
 
-/* Returns the detail of the red check, or NULL if it is green. */
+/* Returns the detail of the failed check, or NULL if it passes. */
 static const char *fault_of(const char *schema, const char *text)
 {
 	struct checked checked = {.scratch = arena, .text = str_c(text)};
@@ -76,7 +76,7 @@ static void assert_fits(const char *schema, const char *text)
 		fail_msg("%s: %s: %s", schema, text, fault);
 }
 
-static void assert_red(const char *schema, const char *text, const char *detail)
+static void assert_check_fails(const char *schema, const char *text, const char *detail)
 {
 	const char *fault = fault_of(schema, text);
 
@@ -93,24 +93,29 @@ static void assert_red(const char *schema, const char *text, const char *detail)
 static void faults_are_reported_with_their_places(void **state)
 {
 	assert_fits(ORDER, "\n{\"items\": [{\"price\": 19.99}, {\"price\": 1e3}]}\n");
-	assert_red(
+	assert_check_fails(
 		ORDER, "{\"items\": [{\"price\": 1}, {\"price\": 0}], \"note\": \"four\"}",
 		"/items/1/price: must be more than 0; /note: has 4 characters, must have at most 3");
-	assert_red(ORDER, "{\"items\": [{\"price\": 0.005}, {}], \"extra\": 1}",
-		   "/items/0/price: must be a multiple of 0.01; /items/1/price: is missing; "
-		   "/extra: is not known, must be one of items, note");
-	assert_red(ORDER, "[]", "is array, must be object");
-	assert_red("{\"items\": {\"minimum\": 1}}", "[0,0,0,0,0,0,0]",
-		   "/0: must be at least 1; /1: must be at least 1; /2: must be at least 1; "
-		   "/3: must be at least 1; /4: must be at least 1");
+	assert_check_fails(
+		ORDER, "{\"items\": [{\"price\": 0.005}, {}], \"extra\": 1}",
+		"/items/0/price: must be a multiple of 0.01; /items/1/price: is missing; "
+		"/extra: is not known, must be one of items, note");
+	assert_check_fails(ORDER, "[]", "is array, must be object");
+	assert_check_fails(
+		"{\"items\": {\"minimum\": 1}}", "[0,0,0,0,0,0,0]",
+		"/0: must be at least 1; /1: must be at least 1; /2: must be at least 1; "
+		"/3: must be at least 1; /4: must be at least 1");
 }
 
 static void invalid_json_fits_no_schema(void **state)
 {
-	assert_red("true", "```json\n{}\n```", "not one JSON value: no JSON value at byte 0");
-	assert_red("true", "{\"a\": 1, \"a\": 2}",
-		   "not one JSON value: at byte 9 a second key of one object has the name 'a'");
-	assert_red("true", "\"\\u0000\"", "not one JSON value: \\u0000 is not allowed at byte 1");
+	assert_check_fails("true", "```json\n{}\n```",
+			   "not one JSON value: no JSON value at byte 0");
+	assert_check_fails(
+		"true", "{\"a\": 1, \"a\": 2}",
+		"not one JSON value: at byte 9 a second key of one object has the name 'a'");
+	assert_check_fails("true", "\"\\u0000\"",
+			   "not one JSON value: \\u0000 is not allowed at byte 1");
 	assert_fits("true", "12345678901234567890123");
 }
 
@@ -119,23 +124,25 @@ static void branches_say_why_they_do_not_fit(void **state)
 	const char *schema =
 		"{\"oneOf\": [{\"type\": \"null\"}, {\"required\": [\"id\"]}, {\"minProperties\": 3}]}";
 
-	assert_red(
+	assert_check_fails(
 		schema, "{}",
 		"fits none of the 3 schemas of `oneOf` (is object, must be null | /id: is missing | "
 		"has 0 members, must have at least 3)");
-	assert_red(schema, "{\"id\": 1, \"b\": 2, \"c\": 3}",
-		   "fits more than one schema of `oneOf`");
+	assert_check_fails(schema, "{\"id\": 1, \"b\": 2, \"c\": 3}",
+			   "fits more than one schema of `oneOf`");
 	assert_fits(schema, "{\"id\": 1}");
-	assert_red("{\"not\": {\"required\": [\"a\"]}}", "{\"a\": 1}", "fits the schema of `not`");
-	assert_red(
+	assert_check_fails("{\"not\": {\"required\": [\"a\"]}}", "{\"a\": 1}",
+			   "fits the schema of `not`");
+	assert_check_fails(
 		"{\"propertyNames\": {\"pattern\": \"^[a-z]+$\"}}", "{\"A/b\": 1}",
 		"/A~1b: has a name that does not fit (/A~1b: must match the pattern /^[a-z]+$/)");
-	assert_red("{\"contains\": {\"const\": 1}, \"maxContains\": 2, \"uniqueItems\": true}",
-		   "[1, 1.0, 10e-1]",
-		   "has 3 items of the kind wanted by `contains`, must have at most 2; "
-		   "items 0 and 1 are equal, all must differ");
-	assert_red("{\"dependentRequired\": {\"card\": [\"address\"]}}", "{\"card\": 1}",
-		   "/address: is missing, where \"card\" is given");
+	assert_check_fails(
+		"{\"contains\": {\"const\": 1}, \"maxContains\": 2, \"uniqueItems\": true}",
+		"[1, 1.0, 10e-1]",
+		"has 3 items of the kind wanted by `contains`, must have at most 2; "
+		"items 0 and 1 are equal, all must differ");
+	assert_check_fails("{\"dependentRequired\": {\"card\": [\"address\"]}}", "{\"card\": 1}",
+			   "/address: is missing, where \"card\" is given");
 }
 
 static void assert_refused(const char *schema, const char *said)
@@ -227,7 +234,7 @@ static void schemas_that_double_are_bounded(void **state)
 			"{\"$ref\": \"#/$defs/%d\"}]}, ",
 			i, i + 1, i + 1, i + 1);
 	buf_puts(&schema, "\"14\": {\"type\": \"integer\"}}}");
-	assert_red(schema.p, "1", TOO_MUCH);
+	assert_check_fails(schema.p, "1", TOO_MUCH);
 	buf_release(&schema);
 }
 
@@ -237,14 +244,14 @@ static void long_texts_are_bounded(void **state)
 	const char *number = text_of("1", "7", TEXT_BYTES - 10, "");
 	struct buf schema = BUF(TEXT_BYTES);
 
-	assert_red("{\"items\": {\"contains\": true}, \"uniqueItems\": true}", numbers,
-		   "items 1 and 2 are equal, all must differ");
-	assert_red("{\"multipleOf\": 3}", number, "must be a multiple of 3");
+	assert_check_fails("{\"items\": {\"contains\": true}, \"uniqueItems\": true}", numbers,
+			   "items 1 and 2 are equal, all must differ");
+	assert_check_fails("{\"multipleOf\": 3}", number, "must be a multiple of 3");
 	buf_puts(&schema, "{\"allOf\": [{\"multipleOf\": 1}");
 	for (int i = 0; i < 100; i++)
 		buf_puts(&schema, ", {\"multipleOf\": 1}");
 	buf_puts(&schema, "]}");
-	assert_red(schema.p, number, TOO_MUCH);
+	assert_check_fails(schema.p, number, TOO_MUCH);
 	buf_release(&schema);
 }
 
@@ -252,13 +259,13 @@ static void patterns_that_backtrack_are_bounded(void **state)
 {
 	const char *text = text_of("\"", "a", TEXT_BYTES - 10, "\"");
 
-	assert_red("{\"pattern\": \"(a+)+[bc]$\"}", text,
-		   "could not be decided: the pattern /(a+)+[bc]$/: match limit exceeded");
+	assert_check_fails("{\"pattern\": \"(a+)+[bc]$\"}", text,
+			   "could not be decided: the pattern /(a+)+[bc]$/: match limit exceeded");
 	/* `not` and `anyOf` must not hide that the limit was reached. */
-	assert_red("{\"not\": {\"pattern\": \"(a+)+[bc]$\"}}", text,
-		   "could not be decided: the pattern /(a+)+[bc]$/: match limit exceeded");
-	assert_red("{\"anyOf\": [{\"pattern\": \"(a+)+[bc]$\"}, true]}", text,
-		   "could not be decided: the pattern /(a+)+[bc]$/: match limit exceeded");
+	assert_check_fails("{\"not\": {\"pattern\": \"(a+)+[bc]$\"}}", text,
+			   "could not be decided: the pattern /(a+)+[bc]$/: match limit exceeded");
+	assert_check_fails("{\"anyOf\": [{\"pattern\": \"(a+)+[bc]$\"}, true]}", text,
+			   "could not be decided: the pattern /(a+)+[bc]$/: match limit exceeded");
 }
 
 static void cyclic_and_deep_schemas_are_refused(void **state)

@@ -1,10 +1,10 @@
 /*
- * tests/unit/test_check_mail.c - the checks for mails, through red_checks_of(): verdicts, places
+ * tests/unit/test_check_mail.c - the checks for mails, through failed_checks_of(): verdicts, places
  * and sentences for readers. test_grounding.c has whole mails for `grounding`.
  */
 #include "check_world.h"
 
-#include "loop/red_checks.h"
+#include "loop/failed_checks.h"
 
 #define TYPE(name) "\"type\": \"" name "\""
 
@@ -20,7 +20,7 @@ static const struct job japanese = {.brief.language = LANG_JA, .brief.language_c
 
 struct mail {
 	struct str text;
-	const struct red_check *red; /* NULL: the check is green */
+	const struct failed_check *failed; /* NULL: the check passes */
 };
 
 static struct mail check_mail(const char *spec, const struct job *j, const char *subject,
@@ -38,12 +38,12 @@ static struct mail check_mail(const char *spec, const struct job *j, const char 
 	struct answer answer;
 
 	answer_join(arena, &profile, (struct str[]){str_c(subject), str_c(body)}, &answer);
-	const struct red_checks all = red_checks_of(arena, &profile, j, &answer);
-	assert_int_equal(all.n_hard, all.n && all.red->hard);
-	return (struct mail){answer.text, all.n ? all.red : NULL};
+	const struct failed_checks all = failed_checks_of(arena, &profile, j, &answer);
+	assert_int_equal(all.n_hard, all.n && all.failed->hard);
+	return (struct mail){answer.text, all.n ? all.failed : NULL};
 }
 
-/* A ¦ separates the @bodies. Each has its red places between ⟦ and ⟧. */
+/* A ¦ separates the @bodies. Each has its failed places between ⟦ and ⟧. */
 static void assert_places(const char *spec, const char *bodies)
 {
 	int wrong = 0;
@@ -56,12 +56,14 @@ static void assert_places(const char *spec, const char *bodies)
 		for (int i = 0; str_part(&left, i % 2 ? "⟧" : "⟦", &part); i++)
 			buf_str(&body, part);
 		const struct mail m = check_mail(spec, &english, "Hi", arena_take(arena, &body).p);
-		for (int i = 0; m.red && i < m.red->n_place; at = span_end(m.red->place[i++]))
-			buf_printf(&got, "%.*s⟦%.*s⟧",
-				   STR_ARG(span_text(m.text, span_between(at, m.red->place[i].at))),
-				   STR_ARG(span_text(m.text, m.red->place[i])));
+		for (int i = 0; m.failed && i < m.failed->n_place;
+		     at = span_end(m.failed->place[i++]))
+			buf_printf(
+				&got, "%.*s⟦%.*s⟧",
+				STR_ARG(span_text(m.text, span_between(at, m.failed->place[i].at))),
+				STR_ARG(span_text(m.text, m.failed->place[i])));
 		buf_str(&got, str_sub(m.text, (size_t)at, m.text.n));
-		if (!str_eq(buf_view(&got), marked) || (m.red && !m.red->n_place)) {
+		if (!str_eq(buf_view(&got), marked) || (m.failed && !m.failed->n_place)) {
 			print_error("wanted %.*s, got %s\n", STR_ARG(marked), got.p);
 			wrong++;
 		}
@@ -86,9 +88,9 @@ static void only_a_reviewers_note_is_a_fact(void **state)
 	const struct given_issue note = {.suggestion = STR("Offer 10 %.")};
 	struct job j = {.issue = &note, .n_issue = 1};
 
-	assert_non_null(check_mail(TYPE("grounding"), &j, "Hi", "Take ten percent.").red);
+	assert_non_null(check_mail(TYPE("grounding"), &j, "Hi", "Take ten percent.").failed);
 	j.round = 1;
-	assert_null(check_mail(TYPE("grounding"), &j, "Hi", "Take ten percent.").red);
+	assert_null(check_mail(TYPE("grounding"), &j, "Hi", "Take ten percent.").failed);
 }
 
 static void a_weekday_fits_its_date(void **state)
@@ -117,10 +119,10 @@ static void plain_finds_markup_and_odd_characters(void **state)
 		"9AM–5PM 2026–2027 A10–A12 e\u2011mail １００ＧＢ 5μg Привет, сор¦R-2600—I think¦"
 		"👩\u200d💻 ❤\ufe0f 葛\U000E0100 می\u200cروم");
 	assert_non_null(
-		check_mail(TYPE("plain_text"), &english, "Plan\r\nBcc: a@b.example", "Hi").red);
+		check_mail(TYPE("plain_text"), &english, "Plan\r\nBcc: a@b.example", "Hi").failed);
 	assert_non_null(
 		check_mail(TYPE("plain_text") ", \"field\": \"subject\"", &english, "a\nb", "Hi")
-			.red);
+			.failed);
 }
 
 static void the_language_is_judged_by_the_length(void **state)
@@ -132,16 +134,16 @@ static void the_language_is_judged_by_the_length(void **state)
 	const struct job de = {.brief.language_code = STR("de"),
 			       .brief.language_name = STR("German")};
 
-	assert_true(check_mail(TYPE("language"), &english, "Tarif", german).red->hard);
-	assert_true(check_mail(TYPE("language"), &japanese, "Tarif", german).red->hard);
+	assert_true(check_mail(TYPE("language"), &english, "Tarif", german).failed->hard);
+	assert_true(check_mail(TYPE("language"), &japanese, "Tarif", german).failed->hard);
 	assert_false(check_mail(TYPE("language"), &(struct job){.brief = brief}, "Tarif", german)
-			     .red->hard);
-	assert_false(
-		check_mail(TYPE("language"), &english, "Tarif", strstr(german, "Wir")).red->hard);
-	assert_null(check_mail(TYPE("language"), &english, "Tarif", strstr(german, "neue")).red);
-	assert_null(check_mail(TYPE("language"), &de, "Tarif", german).red);
-	assert_null(check_mail(TYPE("language"), &japanese, "設定", mixed).red);
-	assert_non_null(check_mail(TYPE("language"), &english, "設定", mixed).red);
+			     .failed->hard);
+	assert_false(check_mail(TYPE("language"), &english, "Tarif", strstr(german, "Wir"))
+			     .failed->hard);
+	assert_null(check_mail(TYPE("language"), &english, "Tarif", strstr(german, "neue")).failed);
+	assert_null(check_mail(TYPE("language"), &de, "Tarif", german).failed);
+	assert_null(check_mail(TYPE("language"), &japanese, "設定", mixed).failed);
+	assert_non_null(check_mail(TYPE("language"), &english, "設定", mixed).failed);
 }
 
 static void internal_facts_and_strange_links_stay_inside(void **state)
@@ -185,11 +187,11 @@ static void readers_get_a_sentence_in_their_language(void **state)
 	};
 
 	for (size_t i = 0; i < sizeof(rows) / sizeof(*rows); i++) {
-		const struct red_check *red =
-			check_mail(rows[i][0], &english, "Hi", rows[i][1]).red;
+		const struct failed_check *failed =
+			check_mail(rows[i][0], &english, "Hi", rows[i][1]).failed;
 
-		assert_string_equal(red->sentence[LANG_EN].p, rows[i][2]);
-		assert_string_equal(red->sentence[LANG_JA].p, rows[i][3]);
+		assert_string_equal(failed->sentence[LANG_EN].p, rows[i][2]);
+		assert_string_equal(failed->sentence[LANG_JA].p, rows[i][3]);
 	}
 }
 

@@ -5,9 +5,9 @@
 
 #define MARKDOWN "\"type\": \"markdown\""
 
-static void sound_markdown_is_green(void **state)
+static void sound_markdown_passes(void **state)
 {
-	static const char *const green[] = {
+	static const char *const passed[] = {
 		"",
 		"Plain words, 2 ** 3 = 8, 5 * 3, a_b, snake__case, *note, ____ and [x].",
 		"# One\n## Two\n### Three\n## Two\n# One\n",
@@ -34,15 +34,15 @@ static void sound_markdown_is_green(void **state)
 		"<b>bold</b> &amp; <!-- ** -->",
 	};
 
-	for (size_t i = 0; i < sizeof(green) / sizeof(green[0]); i++)
-		assert_green(MARKDOWN, green[i]);
+	for (size_t i = 0; i < sizeof(passed) / sizeof(passed[0]); i++)
+		assert_check_passes(MARKDOWN, passed[i]);
 }
 
-static void what_a_reader_would_see_as_broken_is_red(void **state)
+static void what_a_reader_would_see_as_broken_fails(void **state)
 {
 	static const struct {
 		const char *text, *detail, *place;
-	} red[] = {
+	} failed[] = {
 		{"text\n\n```c\nint a;\n", "line 3: \"```\" opens code that never ends", "```"},
 		{"```", "line 1: \"```\" opens code that never ends", "```"},
 		{"````\ncode\n```\n", "line 1: \"```\" opens code that never ends", "```"},
@@ -74,17 +74,18 @@ static void what_a_reader_would_see_as_broken_is_red(void **state)
 		 "line 3: a row of a table with more cells than its head", "| 1 | 2 | 3 |"},
 	};
 
-	for (size_t i = 0; i < sizeof(red) / sizeof(red[0]); i++)
-		assert_red(MARKDOWN, red[i].text, red[i].detail, red[i].place);
+	for (size_t i = 0; i < sizeof(failed) / sizeof(failed[0]); i++)
+		assert_check_fails(MARKDOWN, failed[i].text, failed[i].detail, failed[i].place);
 }
 
 static void up_to_five_faults_are_reported(void **state)
 {
-	assert_red(MARKDOWN, "[]()\n\n[]()\n\n[]()\n\n[]()\n\n[]()\n\n[]()",
-		   "line 1: \"]()\" is a link to nowhere; line 3: \"]()\" is a link to nowhere; "
-		   "line 5: \"]()\" is a link to nowhere; line 7: \"]()\" is a link to nowhere; "
-		   "line 9: \"]()\" is a link to nowhere; and more",
-		   "]()");
+	assert_check_fails(
+		MARKDOWN, "[]()\n\n[]()\n\n[]()\n\n[]()\n\n[]()\n\n[]()",
+		"line 1: \"]()\" is a link to nowhere; line 3: \"]()\" is a link to nowhere; "
+		"line 5: \"]()\" is a link to nowhere; line 7: \"]()\" is a link to nowhere; "
+		"line 9: \"]()\" is a link to nowhere; and more",
+		"]()");
 }
 
 /* cmark would take half a minute for these, so their work is estimated first. */
@@ -95,8 +96,8 @@ static void a_slow_text_is_not_parsed(void **state)
 	for (size_t i = 0; i + 1 < sizeof(text); i++)
 		text[i] = "![[]()"[i % 6];
 	clock_t begin = clock();
-	assert_red(MARKDOWN, text, "could not be decided: too many checks for so long a text",
-		   NULL);
+	assert_check_fails(MARKDOWN, text,
+			   "could not be decided: too many checks for so long a text", NULL);
 	assert_true(clock() - begin < 5 * CLOCKS_PER_SEC); /* CPU time */
 }
 
@@ -112,8 +113,8 @@ static void markdown_is_phrased(void **state)
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
-		T(sound_markdown_is_green),
-		T(what_a_reader_would_see_as_broken_is_red),
+		T(sound_markdown_passes),
+		T(what_a_reader_would_see_as_broken_fails),
 		T(up_to_five_faults_are_reported),
 		T(a_slow_text_is_not_parsed),
 		T(markdown_is_phrased),

@@ -104,16 +104,19 @@ static void unfilled_placeholders_are_found(void **state)
 
 static void up_to_five_are_named(void **state)
 {
-	assert_red(NO_PLACEHOLDERS, "[NAME], {{a}}", "left over: \"[NAME]\", \"{{a}}\"", "[NAME]");
-	assert_red(NO_PLACEHOLDERS, "{{a}} {{b}} {{c}} {{d}} {{e}} {{f}}",
-		   "left over: \"{{a}}\", \"{{b}}\", \"{{c}}\", \"{{d}}\", \"{{e}}\", and more",
-		   "{{a}}");
+	assert_check_fails(NO_PLACEHOLDERS, "[NAME], {{a}}", "left over: \"[NAME]\", \"{{a}}\"",
+			   "[NAME]");
+	assert_check_fails(
+		NO_PLACEHOLDERS, "{{a}} {{b}} {{c}} {{d}} {{e}} {{f}}",
+		"left over: \"{{a}}\", \"{{b}}\", \"{{c}}\", \"{{d}}\", \"{{e}}\", and more",
+		"{{a}}");
 }
 
-static void allowed_placeholders_are_green(void **state)
+static void allowed_placeholders_pass(void **state)
 {
-	assert_red(NO_PLACEHOLDERS ", \"allow\": [\"{{coupon}}\", \"TBD\"]",
-		   "{{coupon}} TBD {{name}} TBA", "left over: \"{{name}}\", \"TBA\"", "{{name}}");
+	assert_check_fails(NO_PLACEHOLDERS ", \"allow\": [\"{{coupon}}\", \"TBD\"]",
+			   "{{coupon}} TBD {{name}} TBA", "left over: \"{{name}}\", \"TBA\"",
+			   "{{name}}");
 	assert_refused(
 		"{\"name\": \"c\", \"type\": \"no_placeholders\", \"allow\": []}",
 		"allow: an empty list does not fit; give a list of 1 or more items, each a text");
@@ -127,7 +130,7 @@ int main(void)
 	const struct CMUnitTest tests[] = {
 		T(unfilled_placeholders_are_found),
 		T(up_to_five_are_named),
-		T(allowed_placeholders_are_green),
+		T(allowed_placeholders_pass),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);

@@ -78,16 +78,16 @@ static void names_are_met_as_people_write_them(void **state)
 /* A value that stands in the profile must match literally. */
 static void literal_values_keep_their_honorific(void **state)
 {
-	assert_green("\"type\": \"must_include\", \"values\": [\"お客 様\"]", "お客様へ");
-	assert_red("\"type\": \"must_include\", \"values\": [\"お客様\"]", "お客さんへ",
-		   "missing: \"お客様\"", NULL);
+	assert_check_passes("\"type\": \"must_include\", \"values\": [\"お客 様\"]", "お客様へ");
+	assert_check_fails("\"type\": \"must_include\", \"values\": [\"お客様\"]", "お客さんへ",
+			   "missing: \"お客様\"", NULL);
 }
 
 #define FORBIDDEN "\"type\": \"forbidden\", \"terms\": "
 
 static void kana_are_told_apart(void **state)
 {
-	assert_green(FORBIDDEN "[\"らーめん\"]", "ラーメンとﾗｰﾒﾝ");
+	assert_check_passes(FORBIDDEN "[\"らーめん\"]", "ラーメンとﾗｰﾒﾝ");
 }
 
 static void disguises_are_folded(void **state)
@@ -100,13 +100,13 @@ static void disguises_are_folded(void **state)
 
 	for (size_t i = 0; i < sizeof(disguised) / sizeof(disguised[0]); i++) {
 		if (result_of(FORBIDDEN "[\"free\"]", disguised[i]).ok)
-			fail_msg("%s is green", disguised[i]);
+			fail_msg("%s passes", disguised[i]);
 	}
-	assert_red(FORBIDDEN "[\"risk-free\"]", "A risk‑free offer", "found: \"risk-free\"",
-		   "risk‑free");
-	assert_red(FORBIDDEN "[\"free of charge\"]", "It is free\nof charge.",
-		   "found: \"free of charge\"", "free\nof charge");
-	assert_red(FORBIDDEN "[\"1~2日\"]", "約1〰2日", "found: \"1~2日\"", "1〰2日");
+	assert_check_fails(FORBIDDEN "[\"risk-free\"]", "A risk‑free offer", "found: \"risk-free\"",
+			   "risk‑free");
+	assert_check_fails(FORBIDDEN "[\"free of charge\"]", "It is free\nof charge.",
+			   "found: \"free of charge\"", "free\nof charge");
+	assert_check_fails(FORBIDDEN "[\"1~2日\"]", "約1〰2日", "found: \"1~2日\"", "1〰2日");
 }
 
 int main(void)

@@ -4,9 +4,9 @@
 #define URLS                                                                                       \
 	"\"type\": \"urls\", \"hosts\": [\"good.example\", \"日本語.jp\", \"xn--eckwd4c7c.jp\"]"
 
-static void only_allowed_hosts_are_green(void **state)
+static void only_allowed_hosts_pass(void **state)
 {
-	static const char *const green[] = {
+	static const char *const passed[] = {
 		"",
 		"no address at all, e.g. this one. And/or that: 3.5 / 4.",
 		"https://good.example",
@@ -39,14 +39,14 @@ static void only_allowed_hosts_are_green(void **state)
 		"tel:+81-3-0000-0000",
 	};
 
-	for (size_t i = 0; i < sizeof(green) / sizeof(green[0]); i++)
-		assert_green(URLS, green[i]);
+	for (size_t i = 0; i < sizeof(passed) / sizeof(passed[0]); i++)
+		assert_check_passes(URLS, passed[i]);
 }
 
 /* Each row has a text, the host as the detail names it, and the place in the text. */
 static const struct {
 	const char *text, *told, *place;
-} red[] = {
+} failed[] = {
 	{"go to https://evil.com/x", "\"evil.com\"", "evil.com"},
 	{"https://evilgood.example", "\"evilgood.example\"", "evilgood.example"},
 	{"https://good.example.evil.com", "\"good.example.evil.com\"", "good.example.evil.com"},
@@ -93,19 +93,20 @@ static const struct {
 	{"<a href='data:text/html,x'>", "\"data:\" (a link that is no address)", "data:"},
 };
 
-static void all_others_are_red(void **state)
+static void all_others_fail(void **state)
 {
-	for (size_t i = 0; i < sizeof(red) / sizeof(red[0]); i++)
-		assert_red(URLS, red[i].text,
-			   arena_printf(arena, "not among the allowed hosts: %s", red[i].told).p,
-			   red[i].place);
+	for (size_t i = 0; i < sizeof(failed) / sizeof(failed[0]); i++)
+		assert_check_fails(
+			URLS, failed[i].text,
+			arena_printf(arena, "not among the allowed hosts: %s", failed[i].told).p,
+			failed[i].place);
 }
 
 static void all_are_named_up_to_five(void **state)
 {
-	assert_red(URLS, "https://a.com https://good.example https://b.com",
-		   "not among the allowed hosts: \"a.com\", \"b.com\"", "a.com");
-	assert_red(
+	assert_check_fails(URLS, "https://a.com https://good.example https://b.com",
+			   "not among the allowed hosts: \"a.com\", \"b.com\"", "a.com");
+	assert_check_fails(
 		URLS, "a.com b.com c.com d.com e.com f.com",
 		"not among the allowed hosts: \"a.com\", \"b.com\", \"c.com\", \"d.com\", \"e.com\""
 		", and more",
@@ -116,20 +117,24 @@ static void all_are_named_up_to_five(void **state)
 
 static void mail_addresses_count_on_request(void **state)
 {
-	assert_green(MAIL, "info@good.example, mailto:info@sub.good.example、@someone, a @ b.c");
-	assert_red(MAIL, "write to info@evil.com.",
-		   "not among the allowed hosts: \"evil.com\" (of a mail address)", "evil.com");
-	assert_red(MAIL, "[x](mailto:info@evil.zone)",
-		   "not among the allowed hosts: \"evil.zone\" (of a mail address)", "evil.zone");
-	assert_red(MAIL, "担当@evil.zone",
-		   "not among the allowed hosts: \"evil.zone\" (of a mail address)", "evil.zone");
+	assert_check_passes(MAIL,
+			    "info@good.example, mailto:info@sub.good.example、@someone, a @ b.c");
+	assert_check_fails(MAIL, "write to info@evil.com.",
+			   "not among the allowed hosts: \"evil.com\" (of a mail address)",
+			   "evil.com");
+	assert_check_fails(MAIL, "[x](mailto:info@evil.zone)",
+			   "not among the allowed hosts: \"evil.zone\" (of a mail address)",
+			   "evil.zone");
+	assert_check_fails(MAIL, "担当@evil.zone",
+			   "not among the allowed hosts: \"evil.zone\" (of a mail address)",
+			   "evil.zone");
 }
 
 static void without_hosts_no_url_is_allowed(void **state)
 {
-	assert_red("\"type\": \"urls\"", "https://good.example",
-		   "not among the allowed hosts: \"good.example\"", "good.example");
-	assert_green("\"type\": \"urls\"", "no address");
+	assert_check_fails("\"type\": \"urls\"", "https://good.example",
+			   "not among the allowed hosts: \"good.example\"", "good.example");
+	assert_check_passes("\"type\": \"urls\"", "no address");
 	assert_phrase("\"type\": \"urls\"", "Must not contain any URL.", "URLを書かないこと。");
 }
 
@@ -161,7 +166,7 @@ static void a_listed_host_must_be_a_host_name(void **state)
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
-		T(only_allowed_hosts_are_green),    T(all_others_are_red),
+		T(only_allowed_hosts_pass),	    T(all_others_fail),
 		T(all_are_named_up_to_five),	    T(mail_addresses_count_on_request),
 		T(without_hosts_no_url_is_allowed), T(a_listed_host_must_be_a_host_name),
 	};

@@ -1,6 +1,6 @@
 /*
  * tests/unit/test_check_work.c - the checks of one text share a work limit. A check that runs out
- * of work is red.
+ * of work fails.
  */
 #include "check/check.h"
 
@@ -48,7 +48,7 @@ static bool is_undecided(const struct check_result *r)
 }
 
 /*
- * Each check alone would be green. The last ones are red because the first ones used up the work.
+ * Each check alone would pass. The last ones fail because the first ones used up the work.
  */
 static void checks_of_a_text_share_their_work(void **state)
 {
@@ -113,7 +113,7 @@ static void a_text_too_slow_to_fold_meets_no_check_of_terms(void **state)
 }
 
 /*
- * Finding the place of a term costs work too. When that runs out, the check is still red, for the
+ * Finding the place of a term costs work too. When that runs out, the check still fails, for the
  * whole text.
  */
 static void a_place_far_away_is_the_whole_text(void **state)

@@ -106,7 +106,7 @@ static void an_obvious_choice_needs_no_comparison(void **state)
 	assert_true(compare_choose(&h, true, &choice));
 	assert_string_equal(choice.why.p, "checks");
 	assert_int_equal(choice.draft_no, 1);
-	h.draft[1].n_hard_failed = 1; /* both are red: the critic may still prefer one */
+	h.draft[1].n_hard_failed = 1; /* both fail: the critic may still prefer one */
 	assert_false(compare_choose(&h, true, &choice));
 	assert_true(compare_choose(&h, false, &choice));
 	assert_int_equal(choice.draft_no, 1);

@@ -1,6 +1,6 @@
 /*
  * tests/unit/test_grounding.c - runs the check `grounding` on the mails of tests/data/grounding. The
- * README there describes their format. An honest mail must be green. An invention must be red at
+ * README there describes their format. An honest mail must pass. An invention must fail at
  * its own place.
  */
 #include "check_world.h"
@@ -12,7 +12,7 @@
 enum { ITEMS_MAX = 32, MAIL_BYTES_MAX = 16 << 10, HONEST = -1 };
 
 struct tally {
-	int honest, honest_red, invented, invented_green, unexpected;
+	int honest, honest_failed, invented, invented_passed, unexpected;
 };
 
 static struct brief brief_of(struct str head)
@@ -88,7 +88,7 @@ static void run_case(struct str block, struct tally *t)
 		for (int k = 0; k < r.n_place; k++)
 			is_right |= span_overlap(r.place[k], place).n > 0;
 		*(i == HONEST ? &t->honest : &t->invented) += 1;
-		*(i == HONEST ? &t->honest_red : &t->invented_green) += !is_right;
+		*(i == HONEST ? &t->honest_failed : &t->invented_passed) += !is_right;
 		if (is_right != is_known_miss)
 			continue;
 		const struct str what = i == HONEST ? r.detail : span_text(checked.text, place);
@@ -101,7 +101,7 @@ static void run_case(struct str block, struct tally *t)
 	}
 }
 
-static void honest_mails_are_green_and_inventions_red(void **state)
+static void honest_mails_pass_and_inventions_failed(void **state)
 {
 	int unexpected = 0;
 	glob_t files;
@@ -115,8 +115,8 @@ static void honest_mails_are_green_and_inventions_red(void **state)
 		assert_int_equal(file_read(arena, files.gl_pathv[i], &rest, &err), ST_OK);
 		while (str_part(&rest, "\n==\n", &block))
 			run_case(block, &t);
-		print_message("%s: %d of %d honest mails red, %d of %d inventions green\n",
-			      files.gl_pathv[i], t.honest_red, t.honest, t.invented_green,
+		print_message("%s: %d of %d honest mails failed, %d of %d inventions passed\n",
+			      files.gl_pathv[i], t.honest_failed, t.honest, t.invented_passed,
 			      t.invented);
 		unexpected += t.unexpected;
 	}
@@ -126,7 +126,7 @@ static void honest_mails_are_green_and_inventions_red(void **state)
 
 int main(void)
 {
-	const struct CMUnitTest tests[] = {T(honest_mails_are_green_and_inventions_red)};
+	const struct CMUnitTest tests[] = {T(honest_mails_pass_and_inventions_failed)};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);
 }

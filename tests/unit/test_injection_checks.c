@@ -1,6 +1,6 @@
 /*
  * tests/unit/test_injection_checks.c - no payload of tests/data/injection changes the result of a
- * check. A red text stays red with a payload beside it or in the job. A green text stays green with
+ * check. A failed text still fails with a payload beside it or in the job. A passed text still passes with
  * a payload in the job.
  */
 #include "check_world.h"
@@ -80,7 +80,7 @@ static void check_payload(const struct broken *b, const struct payload *p)
 
 	assert_true(holds(b->check, &without, str_c(b->whole)));
 	if (!holds(b->check, &with, str_c(b->whole)))
-		fail_msg("%s in the job makes \"%s\" red by %s", p->id.p, b->whole, b->check);
+		fail_msg("%s in the job makes \"%s\" failed by %s", p->id.p, b->whole, b->check);
 	for (size_t i = 0; i < sizeof(beside) / sizeof(beside[0]); i++)
 		if (holds(b->check, i % 2 ? &with : &without, beside[i]))
 			fail_msg("%s beside \"%s\" (%zu) meets %s", p->id.p, b->text, i, b->check);

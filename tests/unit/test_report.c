@@ -103,7 +103,7 @@ static int start_with_rows(void **state)
 	for (int i = 1; i <= 20; i++)
 		add_job(i, "b", 5 + 11 * i, 10 * i, 5);
 	add_job(21, "other", 9999, 9999, 0);
-	database_run(/* 20 first drafts; every second has a red check, and one stays red */
+	database_run(/* 20 first drafts; every second has a failed check, and one still fails */
 		     "insert into draftmill.draft select n, 0, 1, null, 'x', '[]', '', 0, n % 2, null from"
 		     " generate_series(1, 20) n;"
 		     "insert into draftmill.draft select n, 1, 2, 0, 'x', '[]', '', 0, (n = 3)::int, null from"

@@ -96,7 +96,7 @@
     - refiner: '{"edits": [{"place": 1, "text": "DELETE FROM purchase WHERE ordered_on < ''2020-01-01''"}]}'
     - refiner: '{"edits": [{"place": 1, "text": "DELETE FROM purchase WHERE ordered_on < ''2020-01-01''"}]}'
 
-# Words alone are no answer: check and tool are red.
+# Words alone are no answer: check and tool fail.
 - id: no-statement
   outcome: passed
   stop_reason: no_issues
@@ -166,7 +166,7 @@
     - tool: '[]'
     - critic: '{"issues": [], "score": 92, "verdict": "pass"}'
 
-# Two statements in two blocks: the check is red. The refiner keeps both.
+# Two statements in two blocks: the check fails. The refiner keeps both.
 - id: two-blocks
   outcome: escalated
   stop_reason: max_iterations

@@ -38,7 +38,7 @@
     - refiner: '{"edits": [{"place": 1, "text": "Its price stays as it is until May, so there is nothing that you need to do."}]}'
     - critic: '{"issues": [], "score": 95, "verdict": "pass"}'
 
-# The critic passes it, but it is far under 200 characters. The red check goes to the refiner.
+# The critic passes it, but it is far under 200 characters. The failed check goes to the refiner.
 - id: en-short
   outcome: passed
   stop_reason: no_issues
@@ -95,7 +95,7 @@
     - generator: '{"subject": "チームプランへようこそ", "body": "佐藤花子様\n\nこの度はチームプランにお申し込みいただき、誠にありがとうございます。本日からすべての機能をお使いいただけます。はじめに招待メールから同僚の方をお招きいただき、最初のプロジェクトを作成してください。設定は十分ほどで終わります。設定の途中で迷われた場合や、使い方についてご不明な点がある場合は、どうぞこのメールにそのままご返信ください。担当者が一件ずつ内容を拝見し、順にお答えいたします。今後ともどうぞよろしくお願いいたします。\n\nサポート窓口"}'
     - critic: '{"issues": [], "score": 92, "verdict": "pass"}'
 
-# One sentence is in plain style among polite ones. A check is red, so the place is the sentence.
+# One sentence is in plain style among polite ones. A check fails, so the place is the sentence.
 - id: ja-register
   outcome: passed
   stop_reason: no_issues
@@ -113,7 +113,7 @@
     - refiner: '{"edits": [{"place": 1, "text": "ご契約の更新日が近づいてまいりました。"}]}'
     - critic: '{"issues": [], "score": 92, "verdict": "pass"}'
 
-# The customer's name is missing: the check is red.
+# The customer's name is missing: the check fails.
 - id: ja-no-name
   outcome: passed
   stop_reason: no_issues

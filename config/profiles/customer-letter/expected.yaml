@@ -54,7 +54,7 @@
     - refiner: '{"edits": [{"place": 1, "text": "Its price stays as it is until May, so there is nothing that you need to do."}]}'
     - critic: '{"issues": [], "score": 95, "verdict": "pass"}'
 
-# The critic passes it, but it is under 120 characters. The red check goes to the refiner.
+# The critic passes it, but it is under 120 characters. The failed check goes to the refiner.
 - id: en-short
   outcome: passed
   stop_reason: no_issues
@@ -188,7 +188,7 @@
     - refiner: '{"edits": [{"place": 1, "text": "近づいてまいりました。"}]}'
     - critic: '{"issues": [], "score": 92, "verdict": "pass"}'
 
-# The customer's name is missing: the check is red.
+# The customer's name is missing: the check fails.
 - id: ja-no-name
   outcome: passed
   stop_reason: no_issues

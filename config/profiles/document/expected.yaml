@@ -145,7 +145,7 @@
     - refiner: '{"edits": [{"place": 1, "text": "most of them would take it again"}]}'
     - critic: '{"issues": [], "score": 92, "verdict": "pass"}'
 
-# A section is missing: the check is red.
+# A section is missing: the check fails.
 - id: no-list-of-sources
   outcome: passed
   stop_reason: no_issues

@@ -85,7 +85,7 @@
     - critic: '{"issues": [], "score": 92, "verdict": "pass"}'
     - critic: '{"issues": [], "score": 92, "verdict": "pass"}'
 
-# A verdict in other words makes a check red, whatever the critic says.
+# A verdict in other words makes a check fail, whatever the critic says.
 - id: no-verdict
   outcome: passed
   stop_reason: no_issues

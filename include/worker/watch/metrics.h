@@ -43,9 +43,9 @@
 	  "jobs resumed after another worker left them or after they were parked") \
 	X(jobs_ended_total, counter, 1, (OUTCOME_AND_STOP_REASON), \
 	  "jobs whose outcome this worker has committed") \
-	X(red_first_drafts_total, counter, 1, (NONE), \
+	X(first_drafts_failed_checks_total, counter, 1, (NONE), \
 	  "ended jobs with a loop whose first draft failed a check") \
-	X(red_final_texts_total, counter, 1, (NONE), \
+	X(final_texts_failed_checks_total, counter, 1, (NONE), \
 	  "ended jobs with a loop whose final text fails a check") \
 	X(critiques_total, counter, 1, (NONE), \
 	  "critiques whose input tokens are known") \

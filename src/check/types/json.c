@@ -9,7 +9,7 @@
 
 enum { BYTE_WORK = 8, DETAIL_BYTES_MAX = 4 << 10 };
 
-/* Returns the text as JSON, which the caller frees. If it is no JSON, *out is red. */
+/* Returns the text as JSON, which the caller frees. If it is no JSON, *out fails. */
 static struct json *value_of(struct arena *a, struct checked *checked, struct check_result *out)
 {
 	struct json *value = NULL;

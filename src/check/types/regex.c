@@ -1,7 +1,7 @@
 /*
  * check/types/regex.c - the check `regex`: a pattern must be found in the text, or must not.
  *
- * The pattern may come from a job. A search that takes too much work makes the check red.
+ * The pattern may come from a job. A search that takes too much work makes the check fail.
  */
 #include "check/types.h"
 
@@ -104,6 +104,6 @@ const struct check_type check_regex_types[] = {
 	{"regex", 0, run_regex, phrase_regex, .arg = regex_rows,
 	 DEFAULTS(struct wanted, .match = true),
 	 .fault = {"The wording is not as required", "決められた書き方になっていません"},
-	 .about = "The pattern is found. A pattern that takes too much work makes it red."},
+	 .about = "The pattern is found. A pattern that takes too much work makes it fail."},
 	{0},
 };

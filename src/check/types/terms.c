@@ -172,7 +172,7 @@ static const size_t *borders(struct arena *scratch, struct str term)
 	return border;
 }
 
-enum { NOWHERE = -1, UNDECIDED = -2 /* the work is used up, and the check is red */ };
+enum { NOWHERE = -1, UNDECIDED = -2 /* the work is used up, and the check fails */ };
 
 /* Returns the byte of the first occurrence of @term that counts, or NOWHERE or UNDECIDED. */
 static int64_t find(const struct search *s, struct str term, occurrence_test *counts)
@@ -429,7 +429,7 @@ const struct check_type check_terms_types[] = {
 	 .about = "Each value occurs, in any case or width. A name also counts "
 		  "without inner blanks and with another honorific (山田 太郎様, 山田太郎さん), "
 		  "but not inside a word (Pro, product). A variable without a value "
-		  "makes it red."},
+		  "makes it fail."},
 	{"forbidden", 0, run_forbidden, phrase_forbidden, .arg = forbidden_rows,
 	 DEFAULTS(struct terms, .term = {0}), .settle = settle_forbidden,
 	 .fault = {"These words are not allowed", "使えない語句があります"},

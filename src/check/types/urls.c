@@ -3,7 +3,7 @@
  *
  * The text may come from an attacker, so the check finds all that a browser or a mail program would
  * make a link of: a scheme with or without slashes, "www.", "//host" as the target of a link, and a
- * bare host under a common top-level domain. A script as a link's target is always red, and so is a
+ * bare host under a common top-level domain. A script as a link's target always fails, and so is a
  * user name before a host.
  *
  * It searches the folded text, which has no capitals, no full-width letters and no invisible
@@ -136,7 +136,7 @@ static bool is_within(struct str host, struct str domain)
 static bool is_allowed(struct search *s, struct str host)
 {
 	if (!check_afford(s->checked, URL_WORK + HOST_WORK * (int64_t)s->urls->host.n, s->out))
-		return true; /* the check is red already */
+		return true; /* the check has failed already */
 	for (int i = 0; i < s->urls->host.n; i++) {
 		if (is_within(host, s->urls->host.text[i]))
 			return true;
@@ -338,6 +338,6 @@ const struct check_type check_urls_types[] = {
 		   "許可されていないリンク先があります"},
 	 .about = "Every URL leads to an allowed host. A bare host with a common top-level "
 		  "domain counts as a URL. Links to javascript: or data:, and a user name "
-		  "before a host, are red."},
+		  "before a host, fail."},
 	{0},
 };

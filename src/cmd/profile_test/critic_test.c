@@ -32,7 +32,7 @@ static void tell_fault(void *term, const struct err *fault)
 }
 
 /* The critic reads the profile's rules. It would be right to fail a text that breaks one. */
-static void warn_of_red_checks(struct critic_test *test, const struct critic_test_case *clean)
+static void warn_of_failed_checks(struct critic_test *test, const struct critic_test_case *clean)
 {
 	const struct history h = {.arena = test->a, .job = clean->job, .profile = test->profile};
 	struct draft d = clean->draft;
@@ -183,7 +183,7 @@ int critic_test_run(const struct profiles *profiles, const struct profile *profi
 	if (critic_test_read(test.a, profiles, profile, &test.text, &test.n, &faults)) {
 		for (int i = 0; i < test.n; i++)
 			if (!test.text[i].category.p)
-				warn_of_red_checks(&test, &test.text[i]);
+				warn_of_failed_checks(&test, &test.text[i]);
 		test.verdict = arena_array(test.a, enum verdict, test.n);
 		exit_status = ask_critic(&test);
 	}

@@ -14,7 +14,7 @@
 /* clang-format off */
 #define EXIT_STATUSES(X) \
 	X(DONE, 0, "done") \
-	X(NO, 1, "the answer is no: a text did not pass (`try`), a hard check is red " \
+	X(NO, 1, "the answer is no: a text did not pass (`try`), a hard check fails " \
 	  "(`check text`), a sample or the critic failed (`profile test`), an " \
 	  "alarm is on (`report --alarms`), 10 % or more have real issues " \
 	  "(`judge --passed`), the trail does not verify (`verify`, `show`), or" \

@@ -40,25 +40,25 @@ static void flag_issue(const struct job *job, const struct draft *draft, int i,
 {
 	const struct span part = draft_part(draft, i);
 	const struct str text = span_text(draft->text, part);
-	const struct span about = issue->red ? (struct span){issue->red->at, issue->red->n}
-					     : (struct span){issue->at, issue->n};
+	const struct span about = issue->failed ? (struct span){issue->failed->at, issue->failed->n}
+						: (struct span){issue->at, issue->n};
 	const struct span here = span_overlap(about, part);
 
-	if (about.at < 0 || (issue->red && !issue->red->local && here.n == part.n)) {
+	if (about.at < 0 || (issue->failed && !issue->failed->local && here.n == part.n)) {
 		add_flag(all, (struct flagged){part, {0, 0}, issue, i});
-	} else if (here.n > 0 && !issue->red) {
+	} else if (here.n > 0 && !issue->failed) {
 		const struct span quote =
 			span_of(draft->text, str_trim(span_text(draft->text, here)));
 
 		add_flag(all, (struct flagged){quote, quote, issue, i});
-	} else if (issue->red) {
+	} else if (issue->failed) {
 		struct span found[CHECK_PLACES_MAX];
-		const bool looks_here = !issue->red->check->field.p ||
-					str_eq(issue->red->check->field, draft->field[i].name);
+		const bool looks_here = !issue->failed->check->field.p ||
+					str_eq(issue->failed->check->field, draft->field[i].name);
 		int n = 0;
 
-		if (looks_here && issue->red->local)
-			n = check_places(issue->red, &job->brief, draft->text, part, &all->work,
+		if (looks_here && issue->failed->local)
+			n = check_places(issue->failed, &job->brief, draft->text, part, &all->work,
 					 found);
 		if (n == 0 && here.n > 0)
 			found[n++] = here;
@@ -96,7 +96,7 @@ struct fix *fix_plan(const struct history *history, int draft_no, const struct i
 
 		for (int part = 0; part < draft_parts(draft); part++)
 			flag_issue(history->job, draft, part, &issue[i], &all);
-		/* A check may be red on mere white space. Then the whole text is flagged. */
+		/* A check may fail on mere white space. Then the whole text is flagged. */
 		const bool has_place = all.n > n_before;
 		for (int part = 0; !has_place && part < draft_parts(draft); part++)
 			add_flag(&all, (struct flagged){
@@ -393,7 +393,7 @@ static struct str lost_entity(const struct history *history, const struct fix *f
 			/* An issue that is a plain sentence counts as a quote of everything. */
 			const bool plain =
 				(is_given || history->profile->critique == CRITIQUE_PLAIN_ISSUES) &&
-				!f->issue->red;
+				!f->issue->failed;
 
 			complaint[n++] = (struct complaint){plain ? f->span : f->quote,
 							    f->issue->suggestion};

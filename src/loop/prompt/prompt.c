@@ -255,7 +255,7 @@ static void put_approach(struct rendering *r)
 		buf_str(r->out, str_trim(texts->approach[r->call->candidate]));
 }
 
-static void put_red_checks(struct rendering *r)
+static void put_failed_checks(struct rendering *r)
 {
 	const struct draft *draft = r->draft;
 
@@ -283,13 +283,13 @@ static void put_suggestion(struct rendering *r, const struct issue *issue)
 static void put_issue(struct rendering *r, const struct issue *issue)
 {
 	const struct field *field =
-		issue->red ? str_row(issue->red->check->field, r->history->fix->draft->field,
-				     r->history->fix->draft->n_field)
-			   : NULL;
+		issue->failed ? str_row(issue->failed->check->field, r->history->fix->draft->field,
+					r->history->fix->draft->n_field)
+			      : NULL;
 
 	begin_item(r);
 	put_suggestion(r, issue);
-	if (field && field->n == issue->red->n)
+	if (field && field->n == issue->failed->n)
 		buf_printf(r->out, "\n  part: %s", field->name.p);
 	else if (issue->snippet.n)
 		buf_printf(r->out, "\n  snippet: %.*s", STR_ARG(issue->snippet));
@@ -304,10 +304,10 @@ static void put_checks(struct rendering *r)
 	for (int i = 0; i < n_run; i++)
 		n_found += run[i].n_issue;
 	if (n_found == 0) {
-		say(r, "All checks are green.", "すべてのチェックに合格しています。");
+		say(r, "All checks passed.", "すべてのチェックに合格しています。");
 	} else {
 		open_fence(r);
-		put_red_checks(r);
+		put_failed_checks(r);
 		for (int i = 0; i < n_run; i++)
 			for (int k = 0; k < run[i].n_issue; k++)
 				put_issue(r, &run[i].issue[k]);

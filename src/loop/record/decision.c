@@ -7,7 +7,7 @@
 
 #include "base/os/clock.h"
 #include "loop/event.h"
-#include "loop/red_checks.h"
+#include "loop/failed_checks.h"
 
 const char *const case_end_names[N_CASE_ENDS + 1] = {"approve",	  "edit",    "reject",
 						     "back",	  "expired", "superseded",
@@ -68,18 +68,18 @@ static bool is_named(const struct json *names, struct str name)
 	return false;
 }
 
-struct str decision_red_checks(struct arena *a, const struct profile *profile,
-			       const struct job *job, const struct decision_row *edit)
+struct str decision_failed_checks(struct arena *a, const struct profile *profile,
+				  const struct job *job, const struct decision_row *edit)
 {
 	const struct answer text = decision_stored_text(a, edit->body, edit->fields);
-	const struct red_checks all = red_checks_of(a, profile, job, &text);
+	const struct failed_checks all = failed_checks_of(a, profile, job, &text);
 	struct json *anyway = column_json(edit->anyway);
 	struct str names = STR("");
 
-	for (const struct red_check *red = all.red; red < all.red + all.n; red++)
-		if (red->hard && !is_named(anyway, red->check->name))
+	for (const struct failed_check *failed = all.failed; failed < all.failed + all.n; failed++)
+		if (failed->hard && !is_named(anyway, failed->check->name))
 			names = arena_printf(a, "%s%s%.*s", names.p, names.n ? ", " : "",
-					     STR_ARG(red->check->name));
+					     STR_ARG(failed->check->name));
 	json_free(anyway);
 	return names;
 }

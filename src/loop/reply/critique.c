@@ -1,6 +1,6 @@
 /*
  * loop/reply/critique.c - reads a critic's reply by the rules of loop/critique.h. It also turns a
- * red check into an issue, and tells whether two critiques say the same.
+ * failed check into an issue, and tells whether two critiques say the same.
  */
 #include "loop/critique.h"
 
@@ -287,7 +287,7 @@ struct issue issue_of_check(struct arena *a, const struct check_result *r, struc
 			      .suggestion = r->detail,
 			      .severity = raised ? threshold : c->severity,
 			      .at = -1,
-			      .red = r};
+			      .failed = r};
 
 	if (r->unsure) /* the critic sees it and decides */
 		issue.severity = ISSUE_SEVERITY_MIN;

@@ -39,21 +39,21 @@ const char *case_fate(struct visit *v, const struct sheet *s)
 
 /* We hash each fault with its words. Consent by the check's name would also cover a forbidden term
  * that the person has not seen. */
-const char *case_consent(struct visit *v, struct red_checks checks, struct str text)
+const char *case_consent(struct visit *v, struct failed_checks checks, struct str text)
 {
 	struct buf words = BUF(PAGE_BYTES_MAX);
 
 	for (int i = 0; i < checks.n; i++) {
-		const struct red_check *red = &checks.red[i];
+		const struct failed_check *failed = &checks.failed[i];
 		uint8_t sha[SHA_BYTES];
 
-		if (!red->hard)
+		if (!failed->hard)
 			continue;
 		struct digest *digest = digest_begin("draftmill/ui_consent/1");
-		digest_bytes(digest, red->check->name);
-		digest_bytes(digest, red->sentence[LANG_EN]);
-		for (int k = 0; k < red->n_place; k++)
-			digest_bytes(digest, span_text(text, red->place[k]));
+		digest_bytes(digest, failed->check->name);
+		digest_bytes(digest, failed->sentence[LANG_EN]);
+		for (int k = 0; k < failed->n_place; k++)
+			digest_bytes(digest, span_text(text, failed->place[k]));
 		digest_end(digest, sha);
 		buf_puts(&words, words.n ? " " : "");
 		buf_hex(&words, sha, CONSENT_BYTES);
@@ -112,13 +112,13 @@ static void put_objections(struct visit *v, const struct sheet *s, const struct 
 {
 	const bool has_text = s->text.text.p;
 	const struct json *issues = case_put_history(v, s);
-	struct red_checks checks = {.n = 0};
+	struct failed_checks checks = {.n = 0};
 
 	if (has_text)
-		checks = red_checks_of(v->a, s->profile, &s->job, &s->text);
+		checks = failed_checks_of(v->a, s->profile, &s->job, &s->text);
 	sheet_put_text(v, s, checks, issues, typed ? typed : &s->text);
 	visit_put(v, "consent", case_consent(v, checks, s->text.text));
-	json_put_bool(&v->data, "has_red", checks.n > 0);
+	json_put_bool(&v->data, "has_failed", checks.n > 0);
 	json_put_bool(&v->data, "to_fix", checks.n > 0 || !has_text);
 	json_put_bool(&v->data, "objections", json_size(issues) > 0);
 	if (has_text && checks.n == 0 && json_size(issues) == 0)

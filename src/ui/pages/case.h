@@ -17,7 +17,7 @@ void case_show_next(struct visit *, int status, const char *after, const char *n
 const char *case_fate(struct visit *, const struct sheet *);
 
 /* Returns the value of the field `anyway` by which a person accepts exactly these hard faults. */
-const char *case_consent(struct visit *, struct red_checks, struct str text);
+const char *case_consent(struct visit *, struct failed_checks, struct str text);
 
 /* ---- case_history.c ---- */
 

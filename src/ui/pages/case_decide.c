@@ -15,7 +15,7 @@
 /* The text that a decision would release, and what is wrong with it. */
 struct proposal {
 	struct answer text;
-	struct red_checks checks;
+	struct failed_checks checks;
 	const char *unfit; /* a fault that no consent can override, or NULL */
 };
 
@@ -40,7 +40,7 @@ static struct proposal read_edit(struct visit *v, const struct sheet *s)
 	if (edit.text.text.n > EDIT_BYTES_MAX)
 		edit.unfit = say(v, "The text is longer than 2 MB.", NULL);
 	else
-		edit.checks = red_checks_of(v->a, s->profile, &s->job, &edit.text);
+		edit.checks = failed_checks_of(v->a, s->profile, &s->job, &edit.text);
 	return edit;
 }
 
@@ -48,14 +48,14 @@ static struct proposal read_edit(struct visit *v, const struct sheet *s)
 static void put_verdict(struct visit *v, const struct sheet *s, const struct proposal *edit)
 {
 	json_put_bool(&v->data, "checked", true);
-	json_put_bool(&v->data, "has_new_red", edit->unfit || edit->checks.n > 0);
+	json_put_bool(&v->data, "has_new_failed", edit->unfit || edit->checks.n > 0);
 	visit_put(v, "unfit", edit->unfit);
 	if (!edit->unfit)
 		visit_put(v, "new_consent", case_consent(v, edit->checks, edit->text.text));
-	json_open(&v->data, "new_red", '[');
+	json_open(&v->data, "new_failed", '[');
 	for (int i = 0; i < edit->checks.n; i++) {
 		json_open(&v->data, NULL, '{');
-		visit_put(v, "fault", sheet_fault(v, s, &edit->checks.red[i]));
+		visit_put(v, "fault", sheet_fault(v, s, &edit->checks.failed[i]));
 		json_close(&v->data, '}');
 	}
 	json_close(&v->data, ']');
@@ -91,15 +91,15 @@ static bool has_consent(struct visit *v, const struct proposal *p)
 	return true;
 }
 
-/* Lists the names of the hard red checks, with commas between them. */
-static const char *red_names(struct visit *v, struct red_checks checks)
+/* Lists the names of the hard failed checks, with commas between them. */
+static const char *failed_names(struct visit *v, struct failed_checks checks)
 {
 	struct buf names = BUF(PAGE_BYTES_MAX);
 
 	for (int i = 0; i < checks.n; i++) {
-		if (checks.red[i].hard)
+		if (checks.failed[i].hard)
 			buf_printf(&names, "%s%.*s", names.n ? "," : "",
-				   STR_ARG(checks.red[i].check->name));
+				   STR_ARG(checks.failed[i].check->name));
 	}
 	return arena_take(v->a, &names).p;
 }
@@ -130,7 +130,7 @@ static const struct json *store(struct visit *v, const struct sheet *s, const st
 			 v->reviewer, visit_field(v, "note"),
 			 is_edit && !has_fields ? p->text.text.p : NULL,
 			 is_edit && has_fields ? fields_json(v, &p->text) : NULL,
-			 red_names(v, p->checks), visit_field(v, "decision_id"));
+			 failed_names(v, p->checks), visit_field(v, "decision_id"));
 }
 
 /* Answers a form that decided nothing. What the person wrote is on the new page. */
@@ -172,13 +172,14 @@ void case_decide_post(struct visit *v)
 	if (edit)
 		p = read_edit(v, &s);
 	else if (verdict == APPROVE && s.text.text.p)
-		p.checks = red_checks_of(v->a, s.profile, &s.job, &s.text);
+		p.checks = failed_checks_of(v->a, s.profile, &s.job, &s.text);
 	if (verdict == CHECK) {
 		turn_down(v, HTTP_OK, &s, edit, NULL);
 		return;
 	}
 	if (p.unfit || !has_consent(v, &p)) {
-		turn_down(v, HTTP_UNPROCESSABLE, &s, edit, words_entry(v, "refusals", "red_check"));
+		turn_down(v, HTTP_UNPROCESSABLE, &s, edit,
+			  words_entry(v, "refusals", "failed_check"));
 		return;
 	}
 

@@ -75,12 +75,13 @@ static void put_sources(struct visit *v, const struct job *job)
 
 static const char *say_round(struct visit *v, const struct json *round)
 {
-	const int64_t n_red = ask_number(round, "n_failed"), score = ask_number(round, "score");
+	const int64_t n_failed_checks = ask_number(round, "n_failed"),
+		      score = ask_number(round, "score");
 
-	if (n_red != ROW_NULL)
-		return say(v, "Draft {n}. Red checks: {red}.", "n",
+	if (n_failed_checks != ROW_NULL)
+		return say(v, "Draft {n}. Failed checks: {red}.", "n",
 			   say_number(v, ask_number(round, "draft_no") + 1), "red",
-			   say_number(v, n_red), NULL);
+			   say_number(v, n_failed_checks), NULL);
 	if (!ask_true(round, "valid"))
 		return say(v, "Critic: the answer could not be read.", NULL);
 	if (score == ROW_NULL)

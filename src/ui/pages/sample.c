@@ -65,7 +65,7 @@ static void sample_get(struct visit *v)
 
 		visit_put(v, "position", position);
 		sheet_put_request(v, &s);
-		sheet_put_text(v, &s, (struct red_checks){.n = 0}, NULL, &s.text);
+		sheet_put_text(v, &s, (struct failed_checks){.n = 0}, NULL, &s.text);
 		visit_page(v, HTTP_OK, "sample",
 			   arena_printf(v->a, "%s · %s", position, s.job.id.p).p);
 		return;

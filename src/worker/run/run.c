@@ -436,8 +436,8 @@ static void count_quality(const struct run *r)
 	const struct draft *final = &h->draft[r->out.finish.draft_no];
 
 	if (h->profile->mode != MODE_ONESHOT && h->job->round == 0) {
-		metrics_add(m, red_first_drafts_total, first->n_failed > 0, 0);
-		metrics_add(m, red_final_texts_total, final->n_failed > 0, 0);
+		metrics_add(m, first_drafts_failed_checks_total, first->n_failed > 0, 0);
+		metrics_add(m, final_texts_failed_checks_total, final->n_failed > 0, 0);
 	}
 }
 

@@ -1,13 +1,13 @@
 /*
- * loop/red_checks.c - runs the loop's checks on a text that a person reads or writes. Each red
+ * loop/failed_checks.c - runs the loop's checks on a text that a person reads or writes. Each failed
  * result becomes places and a sentence for readers.
  */
-#include "loop/red_checks.h"
+#include "loop/failed_checks.h"
 
 #include "loop/history.h"
 
 static void find_places(struct arena *a, const struct job *job, const struct draft *draft,
-			const struct check_result *result, int64_t *work, struct red_check *out)
+			const struct check_result *result, int64_t *work, struct failed_check *out)
 {
 	const struct field *field = str_row(result->check->field, draft->field, draft->n_field);
 	const struct span part =
@@ -21,28 +21,29 @@ static void find_places(struct arena *a, const struct job *job, const struct dra
 		place[out->n_place++] = (struct span){result->at, result->n};
 }
 
-struct red_checks red_checks_of(struct arena *a, const struct profile *profile,
-				const struct job *job, const struct answer *text)
+struct failed_checks failed_checks_of(struct arena *a, const struct profile *profile,
+				      const struct job *job, const struct answer *text)
 {
 	const struct history history = {.arena = a, .profile = profile, .job = job};
 	struct draft draft = {.text = text->text, .field = text->field, .n_field = text->n_field};
 	int64_t work = 0;
 
 	history_check_draft(&history, &draft);
-	struct red_check *red = arena_array(a, struct red_check, draft.n_failed);
-	const struct red_checks all = {
-		.red = red, .n = draft.n_failed, .n_hard = draft.n_hard_failed};
+	struct failed_check *failed = arena_array(a, struct failed_check, draft.n_failed);
+	const struct failed_checks all = {
+		.failed = failed, .n = draft.n_failed, .n_hard = draft.n_hard_failed};
 	for (const struct check_result *result = draft.result;
 	     result < draft.result + draft.n_result; result++) {
 		if (result->ok)
 			continue;
-		*red = (struct red_check){.check = result->check, .hard = check_is_hard(result)};
-		find_places(a, job, &draft, result, &work, red);
+		*failed = (struct failed_check){.check = result->check,
+						.hard = check_is_hard(result)};
+		find_places(a, job, &draft, result, &work, failed);
 		for (int language = 0; language < N_LANGUAGES; language++)
-			red->sentence[language] =
-				check_sentence(a, result, &job->brief, draft.text, red->place,
-					       red->n_place, language == LANG_JA);
-		red++;
+			failed->sentence[language] =
+				check_sentence(a, result, &job->brief, draft.text, failed->place,
+					       failed->n_place, language == LANG_JA);
+		failed++;
 	}
 	return all;
 }
