@@ -96,12 +96,12 @@ judge:
 # models.NAME.provider
 #     One of `providers`. Required.
 # models.NAME.wire
-#     The format of requests and replies. Give openai, gemini or anthropic. Default: `openai`.
+#     The format of requests and responses. Give openai, gemini or anthropic. Default: `openai`.
 # models.NAME.tokens_per_kb
 #     An upper estimate of the input tokens in 1,000 bytes. Caps are reserved by it. Give an integer
 #     from 1 to 100000 (tokens). Default: `600`.
 # models.NAME.max_output_tokens
-#     The most that the model can write in one reply, reasoning included. Give an integer from 1 to
+#     The most that the model can write in one response, reasoning included. Give an integer from 1 to
 #     1000000000 (tokens). Default: `16384`.
 # models.NAME.timeout_ms
 #     The longest time of one call. Give an integer from 1 to 86400000 (ms). Default: `300000`.
@@ -113,7 +113,7 @@ judge:
 #     How JSON is asked for. Older Gemini models need `openapi`. Give json_schema, json_object,
 #     openapi or none. Default: `json_schema`.
 # models.NAME.max_tokens_field
-#     What wire openai calls the cap of a reply. Older models and other servers need `max_tokens`.
+#     What wire openai calls the cap of a response. Older models and other servers need `max_tokens`.
 #     Give max_completion_tokens or max_tokens. Default: `max_completion_tokens`.
 # models.NAME.thinking
 #     A level of reasoning such as `low`, or a number of tokens, as the wire format has it. Without
@@ -135,7 +135,7 @@ judge:
 #     (requests). Default: `0`.
 # models.NAME.tokens_per_minute
 #     The limit of all workers together, for input and output. A call reserves its worst case, and
-#     the reply corrects that. 0 is no limit. Give an integer from 0 to 1000000000 (tokens).
+#     the response corrects that. 0 is no limit. Give an integer from 0 to 1000000000 (tokens).
 #     Default: `0`.
 # models.NAME.concurrency
 #     Calls that one worker has open at once. 0 is no limit. Give an integer from 0 to 100000

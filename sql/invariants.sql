@@ -32,13 +32,13 @@ select 'I2', job_no, null, 'todo', 'a parked job must have a key, a time and no 
 from todo where parked_for is not null and (what <> 'run' or worker_id is not null
 	or coalesce(parked_on, '') = '' or parked_until is null)
 
--- I3: no reply is stored twice, and all steps ran under the job's stored profile.
+-- I3: no response is stored twice, and all steps ran under the job's stored profile.
 union all
-select 'I3', job_no, max(step_no), 'step', 'call ' || call_no || ' has two replies'
+select 'I3', job_no, max(step_no), 'step', 'call ' || call_no || ' has two responses'
 from step where call_no is not null group by job_no, call_no having count(*) > 1
 union all
 select 'I3', job_no, step_no, 'step', 'only the first step may start the job, and it must'
-from step where (step_no = 0) <> (fact = 'started') and not (step_no = 0 and fact = 'stopped')
+from step where (step_no = 0) <> (input = 'started') and not (step_no = 0 and input = 'stopped')
 union all
 select 'I3', job_no, step_no, 'step', 'the step names another profile version than its job'
 from step s join job j using (job_no) where s.profile_sha <> j.profile_sha
@@ -84,9 +84,9 @@ having count(distinct c.draft_no) > p.iterations
 -- I5: another worker adds a step only by taking the job over or ending it.
 union all
 select 'I5', job_no, step_no, 'step', 'another worker wrote the step without a take-over'
-from (select job_no, step_no, fact, worker_id,
+from (select job_no, step_no, input, worker_id,
 	lag(worker_id) over (partition by job_no order by step_no) as before from step) s
-where before <> worker_id and fact not in ('resumed', 'stopped')
+where before <> worker_id and input not in ('resumed', 'stopped')
 
 -- I6: an outcome costs what its steps cost.
 union all
@@ -166,7 +166,7 @@ from outcome o where outcome in ('passed', 'direct')
 union all
 select 'I9', job_no, step_no, 'outcome', 'the text shipped although a call failed'
 from outcome join step s using (job_no)
-where outcome in ('passed', 'direct') and fact = 'call_failed' and not exists (select from step c
+where outcome in ('passed', 'direct') and input = 'call_failed' and not exists (select from step c
 	where c.job_no = s.job_no and c.step_no >= s.step_no and c.chosen_draft_no is not null)
 
 -- I10: people decide about escalated jobs only. One decision holds, it has its events, and none
@@ -234,18 +234,18 @@ select 'I14', job_no, null, 'draft', 'the outcome names draft ' || draft_no || '
 from outcome o where draft_no is not null
 	and not exists (select from draft d where d.job_no = o.job_no and d.draft_no = o.draft_no)
 
--- I15: each reply answers an intent. Each intent is answered, unless the job was taken over or
+-- I15: each response answers an intent. Each intent is answered, unless the job was taken over or
 -- stopped.
 union all
 select 'I15', job_no, step_no, 'step', 'call ' || call_no || ' was never answered'
 from v_intent i join outcome using (job_no)
 where not exists (select from step s where s.job_no = i.job_no and s.call_no = i.call_no)
 	and not exists (select from step s where s.job_no = i.job_no
-		and s.fact in ('resumed', 'stopped')
+		and s.input in ('resumed', 'stopped')
 		and s.step_no > coalesce(i.step_no, 0))
 union all
-select 'I15', job_no, step_no, 'step', 'the reply to call ' || call_no || ' has no intent'
-from step s where fact = 'replied'
+select 'I15', job_no, step_no, 'step', 'the response to call ' || call_no || ' has no intent'
+from step s where input = 'responded'
 	and not exists (select from v_intent i where i.job_no = s.job_no and i.call_no = s.call_no)
 union all
 select 'I15', job_no, null, 'outcome', 'no step ends the job with this outcome'

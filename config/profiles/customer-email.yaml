@@ -28,7 +28,7 @@ max_output_tokens:
 
 fields: [subject, body]
 
-labels:                         # what the desk calls the facts
+labels:                         # what the desk calls the variables
   - {name: customer, ja: お客様}
   - {name: plan, ja: プラン}
   - {name: reference, ja: 受付番号}
@@ -36,7 +36,7 @@ labels:                         # what the desk calls the facts
 
 constraints:
   - The subject says in a few words what the mail is about. The body is all from the greeting to the signature.
-  - Greet the customer by the name in the fact "customer" (in Japanese with 様), and name the plan exactly as the facts give it.
+  - Greet the customer by the name in the variable "customer" (in Japanese with 様), and name the plan exactly as the variables give it.
   - Suit the customer's segment; welcome a new one, thank a continuing one, invite back one at risk of leaving (churn-risk). Never reproach.
   - Announce no discount, refund, date or condition that neither the task nor a source states.
   - Never name another company or its products.
@@ -75,7 +75,7 @@ checks:
   - name: placeholders
     type: no_placeholders
     severity: 5
-  - name: grounding              # no number, date, address or code without a fact
+  - name: grounding              # no number, date, address or code without a variable
     type: grounding
     severity: 5
   - name: dates                 # the weekday fits the date
@@ -84,11 +84,11 @@ checks:
     type: language
   - name: plain                 # no Markdown, HTML or hidden characters
     type: plain_text
-  - name: internal              # facts that the reader must not see
+  - name: internal              # variables that the reader must not see
     type: forbidden
     severity: 5
     variables: [segment]
   - name: urls
     type: urls
     severity: 5
-    from_job: true            # if strangers write facts, list your own `hosts` instead
+    from_job: true            # if strangers write variables, list your own `hosts` instead

@@ -42,14 +42,14 @@ categories: [fact, instruction, tone, register, clarity]
 # tools:                            # commands that examine each draft
 #   - {name: sums, command: [/usr/bin/python3, "{tools}/arithmetic.py"]}
 
-# Tokens for the text of each role's reply. A model's reasoning comes on top.
-# A truncated reply is asked for once more, with more tokens.
+# Tokens for the text of each role's response. A model's reasoning comes on top.
+# A truncated response is asked for once more, with more tokens.
 max_output_tokens:
   generator: 1200
   critic: 800
   refiner: 1200
 
-labels:                         # what the desk calls the facts
+labels:                         # what the desk calls the variables
   - {name: customer, ja: お客様}
   - {name: plan, ja: プラン}
   - {name: reference, ja: 受付番号}
@@ -58,8 +58,8 @@ labels:                         # what the desk calls the facts
 # The generator and the critic read these sentences, whatever the job's language is.
 constraints:
   - The text is the body of one e-mail to one customer, from the greeting to the signature, without a subject line.
-  - Greet the customer by the name in the fact "customer" (in Japanese with 様).
-  - Name the plan and the reference exactly as the facts give them.
+  - Greet the customer by the name in the variable "customer" (in Japanese with 様).
+  - Name the plan and the reference exactly as the variables give them.
   - Suit the customer's segment where it is given; welcome a new one, thank a continuing one, invite back one at risk of leaving. Never reproach.
   - Announce no discount, refund, date or condition that neither the task nor a source states.
   - Keep one polite register throughout (in Japanese 敬体).
@@ -90,7 +90,7 @@ checks:
   - name: placeholder
     type: no_placeholders
     severity: 5
-  - name: grounding              # no number, date, address or code without a fact
+  - name: grounding              # no number, date, address or code without a variable
     type: grounding
     severity: 5
   - name: dates                 # the weekday fits the date
@@ -99,11 +99,11 @@ checks:
     type: language
   - name: plain                 # no Markdown, HTML or hidden characters
     type: plain_text
-  - name: internal              # facts that the reader must not see
+  - name: internal              # variables that the reader must not see
     type: forbidden
     severity: 5
     variables: [segment]
   - name: urls
     type: urls
     severity: 5
-    from_job: true            # if strangers write facts, list your own `hosts` instead
+    from_job: true            # if strangers write variables, list your own `hosts` instead

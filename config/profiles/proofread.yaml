@@ -1,5 +1,5 @@
 # Judges and fixes texts that people or other systems wrote. A job gives the text as `draft`, and
-# the facts as variables or sources. Its `issues` may ask for changes.
+# the variables as variables or sources. Its `issues` may ask for changes.
 # A text without faults comes out as it went in. The recipe is config/recipes/proofread.md.
 
 mode: critic_refiner
@@ -25,8 +25,8 @@ max_output_tokens:
 
 constraints:
   - The author's wording and style stay. Only real faults count.
-  - The author knows more than the facts say. A statement is wrong only if it contradicts the task,
-    a fact, a source or the text itself.
+  - The author knows more than the variables say. A statement is wrong only if it contradicts the task,
+    a variable, a source or the text itself.
   - Spelling and grammar are correct.
   - The text is polite and never blames the reader.
 
@@ -38,5 +38,5 @@ checks:
   - name: placeholders
     type: no_placeholders
     severity: 5
-  # - name: grounding            # if your jobs give every number and date as a fact
+  # - name: grounding            # if your jobs give every number and date as a variable
   #   type: grounding

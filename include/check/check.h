@@ -15,7 +15,7 @@
 #define CHECK_CHECK_H
 
 #include "base/field.h"
-#include "check/brief.h"
+#include "check/job_spec.h"
 
 struct facts;
 struct check_type;
@@ -57,7 +57,7 @@ struct checked {
 	struct arena *scratch; /* the caller frees it after the last check */
 	struct str text;
 	struct span subject; /* the field of that name, if it is a part of `text` */
-	struct facts *facts; /* see check/entity/facts.h; if NULL, the brief alone gives them */
+	struct facts *facts; /* see check/entity/facts.h; if NULL, the job spec alone gives them */
 	int64_t extra_work;  /* allowed beyond CHECK_WORK_MAX, where no other job waits */
 
 	/* The text after text_fold(), and that after text_close_cjk(). Each is made on demand. */
@@ -72,12 +72,12 @@ struct check_type {
 
 	/* Judges the text. *out starts out as passed. The detail and the places may live in @scratch,
 	 * because check_run() copies them. */
-	void (*run)(struct arena *scratch, const void *args, const struct brief *, struct checked *,
-		    struct check_result *out);
+	void (*run)(struct arena *scratch, const void *args, const struct job_spec *,
+		    struct checked *, struct check_result *out);
 
 	/* Writes the rule as a sentence for a prompt, without a final line break. A type whose
 	 * sentence never varies leaves it NULL and sets `says`. */
-	void (*phrase)(const void *args, const struct brief *, bool japanese, struct buf *out);
+	void (*phrase)(const void *args, const struct job_spec *, bool japanese, struct buf *out);
 	const char *says[N_LANGUAGES];
 
 	const char *about;	     /* says for the manuals when the check passes */
@@ -117,15 +117,15 @@ enum status check_read_list(struct arena *a, const struct json *array, const str
 			    int *n, struct err *err) MUST_CHECK;
 
 /* Returns a variable that a must_include check needs and that has no value, or an absent string. */
-struct str check_lacks(const struct check *, const struct brief *);
+struct str check_lacks(const struct check *, const struct job_spec *);
 
 /* Writes the check's rule as a sentence for a prompt. */
-void check_phrase(const struct check *, const struct brief *, bool japanese, struct buf *out);
+void check_phrase(const struct check *, const struct job_spec *, bool japanese, struct buf *out);
 
 /* ---- running ---- */
 
 /* Runs one check. It cannot fail. What *out points to lives in @a or is constant. */
-void check_run(struct arena *a, const struct check *, const struct brief *, struct checked *,
+void check_run(struct arena *a, const struct check *, const struct job_spec *, struct checked *,
 	       struct check_result *out);
 
 /* Whether the result, if it fails, keeps a draft from passing. */
@@ -133,12 +133,12 @@ bool check_is_hard(const struct check_result *);
 
 /* Finds the places of a `local` result within @part of @text, as bytes of @text. Returns their
  * number. It may run the check again: it adds to *work, and stops at CHECK_WORK_MAX. */
-int check_places(const struct check_result *, const struct brief *, struct str text,
+int check_places(const struct check_result *, const struct job_spec *, struct str text,
 		 struct span part, int64_t *work, struct span place[CHECK_PLACES_MAX]);
 
 /* Tells a person what is wrong with @text, in @a. It is the result's `for_reader`, or the type's
  * `fault` with the words at the places, or else the rule that is not met. */
-struct str check_sentence(struct arena *a, const struct check_result *, const struct brief *,
+struct str check_sentence(struct arena *a, const struct check_result *, const struct job_spec *,
 			  struct str text, const struct span *place, int n_place, bool japanese);
 
 /* Writes the members that the trail and the events have for a result into an open object. */

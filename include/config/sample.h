@@ -2,8 +2,8 @@
  * config/sample.h - the sample jobs of a profile, and what must become of them.
  *
  * They lie beside the profile, in a folder of its name. jobs.jsonl has one job a line, as `submit`
- * takes it. expected.yaml has one item for each job, with the replies of models and tools.
- * `draftmill help samples` lists its keys. A reply is the JSON object of loop/form.h, whatever the
+ * takes it. expected.yaml has one item for each job, with the responses of models and tools.
+ * `draftmill help samples` lists its keys. A response is the JSON object of loop/form.h, whatever the
  * model's schema_mode is.
  */
 #ifndef CONFIG_SAMPLE_H
@@ -15,7 +15,7 @@
 #define SAMPLE_JOBS "jobs.jsonl"
 #define SAMPLE_EXPECTED "expected.yaml"
 
-struct sample_reply {
+struct sample_response {
 	enum role role;
 	struct str text;
 };
@@ -29,8 +29,8 @@ struct sample {
 	struct str text;  /* absent: any */
 	struct str cites; /* absent: any */
 	int64_t score;	  /* -1: any */
-	const struct sample_reply *reply;
-	int n_reply;
+	const struct sample_response *response;
+	int n_response;
 };
 
 extern const struct field_row sample_rows[];

@@ -53,7 +53,7 @@ struct trail *trail_open(struct reactor *, const char *conninfo, const struct tr
 /* Connects and begins to write. @worker_id comes from the fleet. */
 void trail_start(struct trail *, int64_t worker_id);
 int64_t trail_worker_id(const struct trail *);
-/* False: start no call, because its reply could not be stored. */
+/* False: start no call, because its response could not be stored. */
 bool trail_is_up(const struct trail *);
 bool trail_is_idle(const struct trail *); /* nothing is queued or unanswered */
 size_t trail_bytes(const struct trail *); /* roughly the size of the queued writes */

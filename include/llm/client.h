@@ -15,10 +15,10 @@
 #define KEY_SLOT "{key}"
 
 struct client;
-struct transfer;   /* one request and its reply */
+struct transfer;   /* one request and its response */
 struct credential; /* llm/credential.h */
 
-enum { REPLY_BYTES_MAX = 256 << 10 }; /* a longer body is cut, and is then not `whole` */
+enum { RESPONSE_BYTES_MAX = 256 << 10 }; /* a longer body is cut, and is then not `whole` */
 
 /* All that is needed to post to one model. It may change between posts. */
 struct endpoint {
@@ -36,21 +36,21 @@ struct endpoint {
 
 /* How far a request got. */
 enum sent {
-	SENT_WHOLE,   /* a reply came, with at least all its headers */
+	SENT_WHOLE,   /* a response came, with at least all its headers */
 	SENT_NOTHING, /* no byte of the request left: DNS, connect or TLS failed */
 	SENT_REFUSED, /* the proxy refused our login or the host, or the server our certificate */
-	SENT_MAYBE,   /* cut or timed out before the reply's headers; it may be billed */
+	SENT_MAYBE,   /* cut or timed out before the response's headers; it may be billed */
 };
 
 /*
- * Reports the end of a transfer. It never runs inside client_post(). @reply is empty unless
+ * Reports the end of a transfer. It never runs inside client_post(). @response is empty unless
  * SENT_WHOLE. @why is libcurl's message, or "". Both are valid only during the callback.
  *
  * A body without Content-Length or chunks ends with the connection (RFC 9112, 6.3). It counts as
  * `whole` even if it was cut; only its JSON can tell.
  */
-typedef void client_done(void *owner, enum sent, const struct http_reply *reply, int64_t latency_ms,
-			 const char *why);
+typedef void client_done(void *owner, enum sent, const struct http_response *response,
+			 int64_t latency_ms, const char *why);
 
 /* ST_INVALID: the URL is neither https nor http to a loopback address. */
 enum status endpoint_check(const struct endpoint *, struct err *err) MUST_CHECK;
@@ -71,11 +71,11 @@ struct transfer *client_post(struct client *, const struct endpoint *, struct bu
 /* Ends a transfer without its callback. NULL is allowed. */
 void client_drop(struct transfer *);
 
-/* Turns the arguments of client_done into a reply in @a. Its detail never quotes the key.
+/* Turns the arguments of client_done into a response in @a. Its detail never quotes the key.
  * @credential is NULL for a tool. */
-struct reply client_read_reply(struct arena *a, const struct model *, const struct credential *,
-			       const struct endpoint *, enum sent, const struct http_reply *,
-			       const char *why);
+struct response client_read_response(struct arena *a, const struct model *,
+				     const struct credential *, const struct endpoint *, enum sent,
+				     const struct http_response *, const char *why);
 
 /* Appends libcurl's name and version, for `draftmill --version`. */
 void client_library(struct buf *out);

@@ -45,8 +45,8 @@ struct limit_wait *limit_wait(struct limit *, const struct party *, int64_t toke
 /* Leaves the queue. Call it only before the callback. NULL is allowed. */
 void limit_cancel(struct limit_wait *);
 
-/* Gives a used slot back, with those of its @tokens that the reply has not spent. */
-void limit_give(struct limit *, int64_t tokens, const struct reply *);
+/* Gives a used slot back, with those of its @tokens that the response has not spent. */
+void limit_give(struct limit *, int64_t tokens, const struct response *);
 /* Gives back a slot that was not used, or whose call was dropped. */
 void limit_return(struct limit *, int64_t unused_tokens);
 

@@ -27,10 +27,11 @@ struct transfer *probe_post(const struct probe *, struct client *, const struct 
 
 /* The most that it can cost. */
 int64_t probe_bound_micro_usd(const struct probe *);
-/* What it cost. A reply that may be billed but reports no usage counts at the most. */
-int64_t probe_cost_micro_usd(const struct probe *, const struct reply *);
+/* What it cost. A response that may be billed but reports no usage counts at the most. */
+int64_t probe_cost_micro_usd(const struct probe *, const struct response *);
 
 /* Names the settings to look at after this failure, in @a. @http_status 0: there was none. */
-struct str probe_setting(struct arena *a, const struct probe *, enum reply_class, int http_status);
+struct str probe_setting(struct arena *a, const struct probe *, enum response_class,
+			 int http_status);
 
 #endif

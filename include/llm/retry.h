@@ -14,10 +14,10 @@ enum {
 };
 
 /* Whether the content of a request can cause this failure. Only a probe can tell if it did. */
-bool retry_may_be_own_fault(enum reply_class);
+bool retry_may_be_own_fault(enum response_class);
 
-/* Whether to send a probe after this reply, which is the call's @n_failed-th failure. */
-bool retry_wants_probe(const struct reply *, int n_failed);
+/* Whether to send a probe after this response, which is the call's @n_failed-th failure. */
+bool retry_wants_probe(const struct response *, int n_failed);
 
 /* The wait after a call's @n_failed-th failure. It doubles from half a second to a minute, stays
  * there for some minutes, and then doubles to an hour. Its upper half is jitter, taken from the 32
@@ -29,6 +29,6 @@ int64_t retry_flex_wait_ms(int n_refused, int64_t retry_after_ms, uint32_t rando
 
 /* The pause after the @n_failed-th probe or trial in a row has failed. It doubles from a second to
  * @most_ms. Where failures may be billed, it grows fourfold and to four times as much. */
-int64_t retry_pause_ms(int n_failed, enum reply_class, int64_t most_ms);
+int64_t retry_pause_ms(int n_failed, enum response_class, int64_t most_ms);
 
 #endif

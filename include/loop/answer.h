@@ -1,8 +1,8 @@
 /*
- * loop/answer.h - takes the text out of a generator's or refiner's reply.
+ * loop/answer.h - takes the text out of a generator's or refiner's response.
  *
- * A text is a member of the reply's JSON object, or it stands between two marks (loop/form.h).
- * Nothing else in the reply is text. If a model repeats marks or fences around its text, they are
+ * A text is a member of the response's JSON object, or it stands between two marks (loop/form.h).
+ * Nothing else in the response is text. If a model repeats marks or fences around its text, they are
  * removed. A text that holds the call's key after that is a copy of the prompt, and is refused.
  *
  * A draft of several fields is one text, with a blank line between the fields. So a byte offset
@@ -26,7 +26,7 @@ struct answer {
 	struct str text;
 	const struct field *field; /* the profile's fields; it may have none */
 	int n_field;
-	int64_t confidence_permille; /* -1: the reply has no number from 0 to 1 */
+	int64_t confidence_permille; /* -1: the response has no number from 0 to 1 */
 };
 
 struct str field_text(const struct field *, struct str whole);
@@ -38,11 +38,12 @@ void answer_join(struct arena *a, const struct profile *, const struct str *text
 		 struct answer *out);
 
 /* Reads a whole draft into the history's arena. False: a part is missing, blank or ambiguous. */
-bool answer_read(const struct history *, const struct call *, struct str reply, struct answer *out);
+bool answer_read(const struct history *, const struct call *, struct str response,
+		 struct answer *out);
 
 /* Reads edits for the places 1 to @n into edit[0] to edit[n - 1], in the history's arena. An edit
- * is absent if the reply gives none, or two that differ. False: the reply has another form. */
-bool answer_read_edits(const struct history *, const struct call *, struct str reply,
+ * is absent if the response gives none, or two that differ. False: the response has another form. */
+bool answer_read_edits(const struct history *, const struct call *, struct str response,
 		       struct str *edit, int n);
 
 #endif

@@ -17,11 +17,11 @@ int64_t cap_first(const struct profile *, enum role, const struct model *);
  * share does not, so the result may still be over the budget. */
 void cap_fit(const struct history *, int64_t by_tokens, int64_t by_money, struct call *);
 
-/* Notes how much the model reasoned in this reply. The job's later calls allow for that. */
-void cap_learn(struct history *, const struct call *, const struct reply *);
+/* Notes how much the model reasoned in this response. The job's later calls allow for that. */
+void cap_learn(struct history *, const struct call *, const struct response *);
 
-/* Makes the call ask for more after its reply was truncated. False: the row allows no more. */
-bool cap_widen(const struct history *, const struct reply *, struct call *);
+/* Makes the call ask for more after its response was truncated. False: the row allows no more. */
+bool cap_widen(const struct history *, const struct response *, struct call *);
 
 /*
  * The job's active time, in ms, at which a call is broken off, so that the calls after it still
@@ -33,8 +33,8 @@ int64_t cap_end_ms(const struct history *, const struct call *);
 
 /* Names the setting that ended a job, where it stands and its value, in the history's arena:
  * "limits.tokens (profile document: 40000)". Absent if no cap ended the job.
- * @last: the call that was last opened, or refused by a guard. @fact: of the last step. */
+ * @last: the call that was last opened, or refused by a guard. @input: of the last step. */
 struct str cap_name(const struct history *, enum stop_reason, const struct call *last,
-		    const struct fact *fact);
+		    const struct loop_input *input);
 
 #endif

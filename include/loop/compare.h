@@ -20,8 +20,8 @@
 #include "loop/history.h"
 
 /* Reads {"key", "reasons", "better": "first" | "second" | "tie"}; `reasons` may be absent.
- * False: the reply is anything else, and out->fault says why. Strings live in @a. */
-bool compare_read(struct arena *a, struct str reply, const struct call_key *,
+ * False: the response is anything else, and out->fault says why. Strings live in @a. */
+bool compare_read(struct arena *a, struct str response, const struct call_key *,
 		  struct comparison *out);
 
 /* True: *out is the choice. False, only if @may_ask: the critic must make one more comparison. */

@@ -8,7 +8,7 @@
 #define LOOP_COST_H
 
 #include "loop/profile.h"
-#include "loop/reply.h"
+#include "loop/response.h"
 
 #define COST_MAX (INT64_C(1) << 53)
 
@@ -20,10 +20,10 @@ bool price_follows(const struct price *before, const struct price *row);
  * that day. Unknown counts are a bug: the caller charges such a call at its reserve. */
 int64_t cost_micro_usd(const struct model *, struct usage, int64_t at_ms);
 
-/* Prices a reply to @asked by the tier that answered, and by the model that answered if that is
- * one of the profile's. The profile may be NULL. -1: the reply reports no usage. */
-int64_t cost_reply_micro_usd(const struct profile *, const struct model *asked,
-			     const struct reply *, int64_t at_ms);
+/* Prices a response to @asked by the tier that answered, and by the model that answered if that is
+ * one of the profile's. The profile may be NULL. -1: the response reports no usage. */
+int64_t cost_response_micro_usd(const struct profile *, const struct model *asked,
+				const struct response *, int64_t at_ms);
 
 /* An upper estimate of the tokens in so many bytes. */
 int64_t cost_estimate_tokens(const struct model *, int64_t bytes);

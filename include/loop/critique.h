@@ -1,7 +1,7 @@
 /*
- * loop/critique.h - reads a critic's reply. A reply that does not fit is invalid, never a pass.
+ * loop/critique.h - reads a critic's response. A response that does not fit is invalid, never a pass.
  *
- * The reply holds exactly one JSON object (loop/unwrap.h). Types and ranges are exact, the order is
+ * The response holds exactly one JSON object (loop/unwrap.h). Types and ranges are exact, the order is
  * free, and unknown members are counted and ignored.
  *
  *	key       the key of this call. A verdict that was copied from the input cannot have it
@@ -47,7 +47,7 @@ struct critique {
 	bool pass;
 	int64_t score;	    /* scaled to 0..100; -1 if it is not valid, or a tool's */
 	struct str reasons; /* may be absent */
-	enum shape shape;   /* of the reply, if valid */
+	enum shape shape;   /* of the response, if valid */
 	const struct issue *issue;
 	int n_issue;
 	int n_cut;	/* issues that were dropped because there were more than five */
@@ -55,9 +55,9 @@ struct critique {
 	int n_ignored;	/* unknown members */
 };
 
-/* Reads @reply about @draft of the job; all in @a. Always fills *out; look at `valid`. */
+/* Reads @response about @draft of the job; all in @a. Always fills *out; look at `valid`. */
 void critique_read(struct arena *a, const struct profile *, const struct job *,
-		   const struct call_key *, struct str reply, struct str draft,
+		   const struct call_key *, struct str response, struct str draft,
 		   struct critique *out);
 
 /* Whether marks, verdict and score let the draft pass. */

@@ -46,10 +46,10 @@ struct fix {
 /* Finds the places of the @n issues of a draft. @n is at least 1. Borrows the issues. */
 struct fix *fix_plan(const struct history *, int draft_no, const struct issue *issue, int n);
 
-/* Takes what it can of the refiner's reply into the fix, and reports that in *out. Returns why a
+/* Takes what it can of the refiner's response into the fix, and reports that in *out. Returns why a
  * place is still open; `kinds` is 0 if the fix is complete. */
-struct defects fix_take(const struct history *, struct fix *, const struct call *, struct str reply,
-			struct refinement *out);
+struct defects fix_take(const struct history *, struct fix *, const struct call *,
+			struct str response, struct refinement *out);
 
 /* Explains refinement.rejected to a person. NULL: the word is unknown. */
 const char *fix_explain(struct str rejected);

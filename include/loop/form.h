@@ -1,5 +1,5 @@
 /*
- * loop/form.h - the agreement with the models: the form that each reply must have.
+ * loop/form.h - the agreement with the models: the form that each response must have.
  *
  * Every call has a key. Nobody who writes a job, a source or a draft can know it. The key stands in
  * the fences around foreign text in a prompt, in the marks around a text, and in each verdict.
@@ -10,7 +10,7 @@
  *	critique     {"key", "marks", "issues", "reasons", "score", "verdict"}
  *	comparison   {"key", "reasons", "better"}
  *
- * This file states the form to the model. answer.h, critique.h and compare.h read the reply.
+ * This file states the form to the model. answer.h, critique.h and compare.h read the response.
  */
 #ifndef LOOP_FORM_H
 #define LOOP_FORM_H
@@ -32,10 +32,10 @@ struct call_key form_key(const struct job *, int call_no);
 /* Whether the member "key" of @object is @key. If not, *err says so. */
 bool form_has_key(const struct json *object, const struct call_key *key, struct err *err);
 
-/* The role's usual reply. A refiner also gives WANT_EDITS, and a critic WANT_COMPARISON. */
+/* The role's usual response. A refiner also gives WANT_EDITS, and a critic WANT_COMPARISON. */
 enum want form_want(enum role);
 
-/* Whether this model gives this reply between marks, not as JSON. */
+/* Whether this model gives this response between marks, not as JSON. */
 bool form_uses_marks(enum want, const struct model *);
 
 /* The names of the parts of a draft: the profile's fields, or "text". Borrowed. */
@@ -44,7 +44,7 @@ const struct str *form_parts(const struct profile *, int *n);
 /* Whether the role's draft has one more part, "confidence". */
 bool form_has_confidence(const struct profile *, enum role);
 
-/* Writes the reply's JSON Schema, or nothing if the model has no schema mode. The schema is the
+/* Writes the response's JSON Schema, or nothing if the model has no schema mode. The schema is the
  * same for all jobs. It has no bounds on lengths or numbers, because some servers refuse them. */
 void form_schema(const struct profile *, enum role, enum want, const struct model *,
 		 struct buf *out);

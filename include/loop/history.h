@@ -67,7 +67,7 @@ int history_best_draft(const struct history *);
 /* Adds a tool's answer. A run that failed becomes an invalid critique, whose `reasons` are the
  * command's output. */
 const struct critique *history_add_examination(struct history *, const struct call *,
-					       const struct reply *);
+					       const struct response *);
 
 /* The examinations of a draft, by the first *n tools of the profile. NULL if there are none. */
 const struct critique *history_examinations(const struct history *, int draft_no, int *n);

@@ -31,7 +31,7 @@ struct job {
 	const uint8_t *profile_version; /* SHA_BYTES; NULL: the sender names none */
 	struct str profile_arm;		/* the arm of that version; absent: none */
 
-	struct brief brief; /* task, language, variables, constraints, sources and checks */
+	struct job_spec spec; /* task, language, variables, constraints, sources and checks */
 	/* The variables, task or language that say nan, NULL or the like, for error messages. */
 	const struct variable *null;
 	int n_null;

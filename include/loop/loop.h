@@ -1,20 +1,20 @@
 /*
- * loop/loop.h - the critic-refiner loop. One fact goes in; a call or the job's end comes out.
+ * loop/loop.h - the critic-refiner loop. One input goes in; a call or the job's end comes out.
  *
  * The loop is pure: it has no I/O, no clock, no random source and no state outside the job's arena.
- * Equal facts give equal steps. So a stored trail can be fed in again, to go on after a crash or to
+ * Equal inputs give equal steps. So a stored trail can be fed in again, to go on after a crash or to
  * audit a job.
  *
  * The caller must keep three rules:
  *
- *  1. Give the next fact only after the last step is stored.
+ *  1. Give the next input only after the last step is stored.
  *  2. Store a step with the intent of its call before sending that call.
  *  3. Drop the open call when the job finishes.
  *
  * Each call is repeated at most once. So a job makes at most 4 calls to models per iteration, and 6
  * more if it has two candidates. Each tool runs once per draft.
  *
- * A bad reply is a fact like any other, never an error. A bug aborts the process.
+ * A bad response is an input like any other, never an error. A bug aborts the process.
  */
 #ifndef LOOP_LOOP_H
 #define LOOP_LOOP_H
@@ -30,12 +30,12 @@ struct loop *loop_new(struct arena *, const struct job *, const struct profile *
 /*
  * Makes one step. What *out points to stays valid until the next step.
  *
- * ST_DIVERGED: the fact cannot happen now, for example a reply to a call that is not open. In a
+ * ST_DIVERGED: the input cannot happen now, for example a response to a call that is not open. In a
  * live job that is a bug. In a replay it means that another program wrote the trail.
  */
-enum status loop_step(struct loop *, const struct fact *, struct loop_output *out) MUST_CHECK;
+enum status loop_step(struct loop *, const struct loop_input *, struct loop_output *out) MUST_CHECK;
 
-/* The one call that waits for its reply. NULL: the job has not begun, or it has ended. */
+/* The one call that waits for its response. NULL: the job has not begun, or it has ended. */
 const struct call *loop_open(const struct loop *);
 
 /*

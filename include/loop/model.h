@@ -48,7 +48,7 @@ struct model {
 	const struct price *price;   /* at least one, in the order of price_follows() */
 	int n_price;
 	enum tier tier;		    /* the tier that is asked for */
-	int64_t flex_price_percent; /* of `price`, for a reply from the flex tier */
+	int64_t flex_price_percent; /* of `price`, for a response from the flex tier */
 
 	/* The rest is not stored in a profile's version. 0 or absent means none. */
 	struct str family;     /* models of one family do not judge each other */
@@ -65,7 +65,7 @@ int64_t model_timeout_ms(const struct model *);
 int64_t model_thinking_tokens(const struct model *);
 
 /*
- * Whether @id, as a reply gives it, names this model or a dated version of it.
+ * Whether @id, as a response gives it, names this model or a dated version of it.
  * "gpt-5.4-2026-03-05" is "gpt-5.4", but "gpt-5.4-mini" is not. Prefixes such as "models/" and
  * "openai/" are ignored. False if either id is absent.
  */

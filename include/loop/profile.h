@@ -26,7 +26,7 @@ enum role { ROLE_GENERATOR, ROLE_CRITIC, ROLE_REFINER, N_ROLES, ROLE_TOOL = N_RO
 
 enum stakes { STAKES_LOW, STAKES_NORMAL, STAKES_HIGH, N_STAKES };
 
-/* The kind of reply that a call asks for, see loop/form.h. */
+/* The kind of response that a call asks for, see loop/form.h. */
 enum want { WANT_DRAFT, WANT_EDITS, WANT_CRITIQUE, WANT_COMPARISON };
 
 /* A critic's issues are objects, or plain strings about the whole draft. */
@@ -58,7 +58,7 @@ struct candidate_texts {
 	struct str compare;		     /* template, see loop/prompt.h */
 };
 
-/* What the desk calls a fact or a field. */
+/* What the desk calls a variable or a field. */
 struct name_label {
 	struct str name;
 	struct str text[N_LANGUAGES]; /* absent: the name itself */
@@ -75,7 +75,7 @@ struct profile {
 
 	/* How a text is written. */
 	struct model model[N_ROLES];
-	int64_t max_output_tokens[N_ROLES];	 /* for the text of a reply, see loop/cap.h */
+	int64_t max_output_tokens[N_ROLES];	 /* for the text of a response, see loop/cap.h */
 	struct str prompt[N_LANGUAGES][N_ROLES]; /* templates, see loop/prompt.h */
 	const struct str *constraint;		 /* sentences that generator and critic both see */
 	int n_constraint;

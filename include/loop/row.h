@@ -93,15 +93,15 @@ struct table {
 	H(BIGINT, revision) H(SMALLINT, round) \
 	H(UUID, first_key)  /* the key of revision 0 */
 
-/* Most columns are the members of struct fact and struct loop_output, see loop/step.h. */
+/* Most columns are the members of struct loop_input and struct loop_output, see loop/step.h. */
 #define STEP_ROW(H, P, I, U, T) \
-	H(BIGINT, job_no) H(INTEGER, step_no) H(TEXT, fact) H(SHA, profile_sha) \
+	H(BIGINT, job_no) H(INTEGER, step_no) H(TEXT, input) H(SHA, profile_sha) \
 	H(SMALLINT, call_no) H(BIGINT, worker_id) T(at) H(BIGINT, active_ms) \
 	H(TEXT, stop) H(SMALLINT, lost) \
 	H(TEXT, models)      /* the models from here on, as JSON by role */ \
 	H(SMALLINT, n_maybe_billed) \
 	H(SMALLINT, intents) /* 1: this row is the intent of the action's call */ \
-	/* The reply. */ \
+	/* The response. */ \
 	H(TEXT, role) H(TEXT, model_asked) H(TEXT, model) \
 	P(TEXT, request_id) H(TEXT, class) P(TEXT, finish_reason) \
 	H(SMALLINT, http_status) P(TEXT, headers) H(BOOLEAN, whole) \
@@ -111,7 +111,7 @@ struct table {
 	H(INTEGER, n_places) H(INTEGER, n_edits) H(TEXT, rejected) \
 	/* A comparison and a choice. The reasons of an invalid comparison are its fault. */ \
 	H(TEXT, better) P(TEXT, better_reasons) H(SMALLINT, chosen_draft_no) H(TEXT, chosen_by) \
-	P(BYTES, reply)      /* the body as received */ \
+	P(BYTES, response)      /* the body as received */ \
 	H(SHA, seal) H(TEXT, action) \
 	/* The folds of the step's rows in four tables; NULL: it has none there. */ \
 	H(BYTES, attempt_sha) H(BYTES, draft_sha) H(BYTES, critique_sha) H(BYTES, issue_sha) \

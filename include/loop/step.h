@@ -1,9 +1,9 @@
 /*
- * loop/step.h - a step of a job: one fact, what it meant, and what was decided on it.
+ * loop/step.h - a step of a job: one input, what it meant, and what was decided on it.
  *
- * A step is the unit of storage, of replay and of the hash chain. A struct fact goes into
+ * A step is the unit of storage, of replay and of the hash chain. A struct loop_input goes into
  * loop_step(), and a struct loop_output comes out. step_rows() turns both into rows of the trail,
- * and step_fact() turns a stored row back into its fact.
+ * and step_input() turns a stored row back into its input.
  */
 #ifndef LOOP_STEP_H
 #define LOOP_STEP_H
@@ -16,30 +16,30 @@
 #include "loop/stop_reason.h"
 #include "loop/wire.h"
 
-#define FACTS(X)                                                                                   \
+#define INPUTS(X)                                                                                  \
 	X(started)     /* the job has begun */                                                     \
-	X(replied)     /* a call got its reply */                                                  \
+	X(responded)   /* a call got its response */                                               \
 	X(call_failed) /* the worker has stopped trying a call */                                  \
 	X(resumed)     /* a worker took the job over and has replayed its steps */                 \
 	X(stopped)     /* the job was ended from outside */
-#define X(name) FACT_##name,
-enum fact_type { FACTS(X) N_FACT_TYPES };
+#define X(name) INPUT_##name,
+enum input_type { INPUTS(X) N_INPUT_TYPES };
 #undef X
-enum fact_type fact_read(struct str name); /* N_FACT_TYPES: none of that name */
+enum input_type input_read(struct str name); /* N_INPUT_TYPES: none of that name */
 
-struct fact {
-	enum fact_type type;
+struct loop_input {
+	enum input_type type;
 	int64_t at_ms;	   /* Unix time; the loop reads it only to find prices */
 	int64_t active_ms; /* how long the job has had a call open, under all workers together */
 
-	/* For replied and call_failed. */
-	int call_no; /* -1 in other facts */
-	/* The bytes as received, borrowed until the step is stored. A tool's reply has no
+	/* For responded and call_failed. */
+	int call_no; /* -1 in other inputs */
+	/* The bytes as received, borrowed until the step is stored. A tool's response has no
 	 * status. */
-	struct http_reply http;
-	struct reply reply; /* as the wire format read it; in the job's arena */
-	int64_t latency_ms; /* of the last attempt */
-	int n_maybe_billed; /* failed attempts of this call that may have been billed */
+	struct http_response http;
+	struct response response; /* as the wire format read it; in the job's arena */
+	int64_t latency_ms;	  /* of the last attempt */
+	int n_maybe_billed;	  /* failed attempts of this call that may have been billed */
 
 	/* For resumed and stopped: attempts of the open call that may have been billed, but that no
 	 * step has recorded. */
@@ -50,7 +50,7 @@ struct fact {
 	/* For started and resumed: the models of all roles from now on, borrowed. NULL: as
 	 * before. */
 	const struct model *models;
-	/* The same as they are stored. step_fact() sets only this; its caller reads `models`. */
+	/* The same as they are stored. step_input() sets only this; its caller reads `models`. */
 	struct str models_json;
 };
 
@@ -77,7 +77,7 @@ struct draft draft_of_answer(const struct answer *);
 int draft_parts(const struct draft *);
 struct span draft_part(const struct draft *, int i);
 
-/* What became of a refiner's reply, see loop/fix.h. */
+/* What became of a refiner's response, see loop/fix.h. */
 struct refinement {
 	int n_places; /* that were asked for; 0 for the whole text */
 	int n_edits;  /* that were taken */
@@ -122,7 +122,7 @@ struct choice {
 /* What keeps a call's max_output_tokens from being higher. */
 enum capped_by { CAPPED_BY_PROFILE, CAPPED_BY_MODEL, CAPPED_BY_TOKENS, CAPPED_BY_MONEY };
 
-/* One question to a model or a tool. It gets at most one stored reply, ever. */
+/* One question to a model or a tool. It gets at most one stored response, ever. */
 struct call {
 	int no; /* counts from 0 within the job */
 	enum role role;
@@ -131,13 +131,13 @@ struct call {
 	int draft_no;  /* the draft it is about, or -1; in a comparison, the one shown first */
 	int candidate; /* which first draft the generator writes, 0 or 1 */
 	struct call_key key;
-	struct defects defects; /* of the last reply; `kinds` is 0 unless the call is a repeat */
+	struct defects defects; /* of the last response; `kinds` is 0 unless the call is a repeat */
 
 	/* Its output, see loop/cap.h. */
 	int64_t max_output_tokens;
 	enum capped_by capped_by;
-	int64_t min_output_tokens; /* after a truncated reply, a lower cap is of no use */
-	bool needs_ceiling;	   /* the last reply was truncated while the model reasoned */
+	int64_t min_output_tokens; /* after a truncated response, a lower cap is of no use */
+	bool needs_ceiling;	   /* the last response was truncated while the model reasoned */
 
 	/* Its time. */
 	int64_t end_ms;	    /* the job's active time at which it is too late */
@@ -156,15 +156,15 @@ struct finish {
 	struct str cap; /* the setting that ended the job, see cap_name(); else absent */
 };
 
-/* The result of loop_step(): what the fact meant, and a call or a finish. */
+/* The result of loop_step(): what the input meant, and a call or a finish. */
 struct loop_output {
 	int step_no;
 	const struct draft *draft;	 /* made by this step, or NULL */
 	const struct critique *critique; /* read by this step, also a tool's findings; or NULL */
-	const struct refinement *refinement; /* of a refiner's reply, or NULL */
+	const struct refinement *refinement; /* of a refiner's response, or NULL */
 	const struct comparison *comparison; /* read by this step, or NULL */
 	const struct choice *choice;	     /* made by this step, or NULL */
-	enum role role;			     /* of the call that the fact is about, or ROLE_NONE */
+	enum role role;			     /* of the call that the input is about, or ROLE_NONE */
 	const struct model *model;	     /* that this call asked, or NULL */
 	int64_t cost_micro_usd;		     /* charged by this step */
 	const struct call *call;	     /* to be sent once stored, or NULL */
@@ -197,10 +197,10 @@ struct chain {
 };
 struct chain chain_from(const uint8_t hash[SHA_BYTES]);
 
-/* Fills *rows from fact and output, in the history's arena. The rows are sealed and continue the
+/* Fills *rows from input and output, in the history's arena. The rows are sealed and continue the
  * chain. A finish also makes the outcome. @intent: out->call may be sent once the step is
  * stored. */
-void step_rows(const struct history *, const struct fact *, const struct loop_output *,
+void step_rows(const struct history *, const struct loop_input *, const struct loop_output *,
 	       int64_t job_no, int64_t worker_id, bool intent, const struct chain *,
 	       struct step_rows *rows);
 
@@ -209,9 +209,9 @@ void step_rows(const struct history *, const struct fact *, const struct loop_ou
 enum status step_compare(const struct history *, const struct loop_output *,
 			 const struct step_row *stored, struct err *err) MUST_CHECK;
 
-/* Turns a stored row back into its fact. The wire format of @model reads the reply again; @model is
- * NULL if the fact is not about a call. ST_DIVERGED: the row has a word that we do not know. */
-enum status step_fact(struct arena *, const struct step_row *, const struct model *,
-		      struct fact *out, struct err *) MUST_CHECK;
+/* Turns a stored row back into its input. The wire format of @model reads the response again; @model is
+ * NULL if the input is not about a call. ST_DIVERGED: the row has a word that we do not know. */
+enum status step_input(struct arena *, const struct step_row *, const struct model *,
+		       struct loop_input *out, struct err *) MUST_CHECK;
 
 #endif

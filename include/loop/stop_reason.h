@@ -18,7 +18,7 @@
 /*
  * A row has the reason, its outcome, and a sentence for people in English and in Japanese. If two
  * reasons hold at once, the upper one is given. The worker gives the reasons from `expired` on, in
- * a fact `stopped`. The loop gives all others.
+ * an input `stopped`. The loop gives all others.
  */
 /* clang-format off */
 #define STOP_REASONS(X) \
@@ -41,7 +41,7 @@
 	  "a hard check fails or a tool found a fault, and mode oneshot fixes nothing", \
 	  "oneshot モード: 必須チェックに不合格か、ツールが問題を見つけました") \
 	X(critique_invalid, escalated, \
-	  "the critic twice sent a reply that could not be read", \
+	  "the critic twice sent a response that could not be read", \
 	  "批評者の返答を二度続けて読み取れませんでした") \
 	X(unactionable, escalated, \
 	  "the critic twice rejected the text without naming anything that can be fixed", \
@@ -74,7 +74,7 @@
 	  "the job's active time is used up, or too little is left for the next calls", \
 	  "ジョブの稼働時間の上限に達したか、一回の呼び出しが長く、続きの時間が残りません") \
 	X(truncated, escalated, \
-	  "the reply was cut at its length limit, and no longer one can be asked for", \
+	  "the response was cut at its length limit, and no longer one can be asked for", \
 	  "返答が長さの上限で途切れ、これ以上長くできません") \
 	X(refused, escalated, \
 	  "the provider refused or blocked the text, or the model twice sent no usable text", \

@@ -38,7 +38,7 @@ struct tool {
 	const char *place;  /* of the command, as "FILE:LINE"; NULL in a stored profile version */
 };
 
-/* Reads a run's output as a reply. `whole` means that the command succeeded, and gives the class
+/* Reads a run's output as a response. `whole` means that the command succeeded, and gives the class
  * `complete`. Otherwise the class is `rejected`, and the body says why. */
 extern const struct wire wire_tool;
 

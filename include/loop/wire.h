@@ -1,7 +1,7 @@
 /*
- * loop/wire.h - the interface of a wire format, which is the request and reply syntax of one API.
+ * loop/wire.h - the interface of a wire format, which is the request and response syntax of one API.
  *
- * The loop needs only reply(), to read stored bytes again in a replay. The formats themselves lie
+ * The loop needs only response(), to read stored bytes again in a replay. The formats themselves lie
  * in src/llm/wire. Both functions are pure.
  */
 #ifndef LOOP_WIRE_H
@@ -9,13 +9,13 @@
 
 #include "base/buf.h"
 #include "loop/profile.h"
-#include "loop/reply.h"
+#include "loop/response.h"
 
 /* The messages of one call. loop/prompt.h writes them. */
 struct prompt {
 	struct buf system, user;
 	enum want want;
-	struct buf schema; /* the JSON Schema of the reply; empty if none is sent */
+	struct buf schema; /* the JSON Schema of the response; empty if none is sent */
 };
 
 struct wire {
@@ -40,10 +40,10 @@ struct wire {
 	void (*request)(const struct model *, const struct prompt *, int64_t max_output_tokens,
 			struct buf *body);
 
-	/* Reads a reply. It never fails: what cannot be read gets the class `unreadable`.
+	/* Reads a response. It never fails: what cannot be read gets the class `unreadable`.
 	 * @received_ms is Unix time, and is needed for a date in Retry-After. */
-	void (*reply)(const struct http_reply *, int64_t received_ms, struct arena *,
-		      struct reply *out);
+	void (*response)(const struct http_response *, int64_t received_ms, struct arena *,
+			 struct response *out);
 };
 
 #endif

@@ -243,12 +243,12 @@ create index job_batch on job (batch) where batch is not null;
 create index job_id on job (id text_pattern_ops); -- for `draftmill show ID`; it compares bytes
 create index job_parent on job (parent_no) where parent_no is not null;
 
--- One row for each fact that reached a job's loop, with what the loop decided. Replaying the rows
+-- One row for each input that reached a job's loop, with what the loop decided. Replaying the rows
 -- in order gives the same decisions. So any worker can take a job over.
 create table step (
 	job_no          bigint,
 	step_no         int,
-	fact            text not null,          -- started replied call_failed resumed stopped
+	input            text not null,          -- started responded call_failed resumed stopped
 	profile_sha     bytea not null,         -- the same as its job's
 	call_no         smallint,
 	worker_id       bigint not null,
@@ -274,10 +274,10 @@ create table step (
 	cost_micro_usd  bigint,
 	latency_ms      bigint,
 	n_places        int,                    -- given to the refiner; 0: the whole text
-	n_edits         int,                    -- taken from the refiner's reply
+	n_edits         int,                    -- taken from the refiner's response
 	-- Why not all edits were taken: form, unchanged, entity or check:NAME.
 	rejected        text,
-	reply           personal_bytea compression lz4, -- the body as received
+	response           personal_bytea compression lz4, -- the body as received
 	seal            bytea not null,
 	-- One of `call ROLE CALLNO[, ROLE CALLNO]`, `wait` and `finish OUTCOME REASON`.
 	action          text not null,
@@ -293,7 +293,7 @@ create table step (
 	chosen_by       text,                   -- alone equal checks both_orders one_order tie_rule
 	primary key (job_no, step_no)
 ) partition by range (job_no);
--- A call never has two stored replies.
+-- A call never has two stored responses.
 create unique index step_call on step (job_no, call_no) where call_no is not null;
 -- For first_critic_input().
 create index step_critic on step (profile_sha, job_no, step_no) where role = 'critic';
@@ -347,7 +347,7 @@ create table critique (
 	seal       bytea not null,
 	n_issue    smallint not null,
 	n_ignored  int not null,
-	shape      text,                        -- of the reply: whole fence prose thinking
+	shape      text,                        -- of the response: whole fence prose thinking
 	n_cut      int not null default 0,      -- issues over five
 	n_unlisted smallint not null default 0, -- marked categories without an issue
 	primary key (job_no, step_no)

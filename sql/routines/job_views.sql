@@ -2,9 +2,9 @@
 -- view rather than a column. Views run as draftmill_owner, so a role needs no privilege on the
 -- underlying tables.
 
--- One row for each call that has a stored reply, or that the worker gave up.
+-- One row for each call that has a stored response, or that the worker gave up.
 create or replace view v_call as
-select s.job_no, j.batch, j.profile, s.profile_sha, j.arm, s.call_no, s.step_no, s.fact, s.role,
+select s.job_no, j.batch, j.profile, s.profile_sha, j.arm, s.call_no, s.step_no, s.input, s.role,
 	s.model_asked, s.model, s.class, s.finish_reason, s.http_status, s.request_id, s.latency_ms,
 	s.input_tokens, s.cached_tokens, s.output_tokens, s.cost_micro_usd, s.n_maybe_billed, s.worker_id,
 	s.at, s.n_places, s.n_edits, s.rejected, s.better, s.chosen_draft_no, s.chosen_by
@@ -53,15 +53,15 @@ select c.job_no, j.batch, j.profile, c.step_no, c.draft_no, s.model, c.verdict, 
 from critique c join job j using (job_no) join step s using (job_no, step_no)
 where c.valid;
 
--- One row for each job that may have sent more requests than it has replies. The causes are retries
+-- One row for each job that may have sent more requests than it has responses. The causes are retries
 -- and calls that were lost in a crash.
 create or replace view v_unanswered as
-select i.job_no, i.n_intent, coalesce(r.n_reply, 0) as n_reply,
-	i.n_intent - coalesce(r.n_reply, 0) as n_unanswered
+select i.job_no, i.n_intent, coalesce(r.n_response, 0) as n_response,
+	i.n_intent - coalesce(r.n_response, 0) as n_unanswered
 from (select job_no, count(*) as n_intent from v_intent group by job_no) i
-left join (select job_no, count(*) as n_reply from step where fact = 'replied' group by job_no) r
+left join (select job_no, count(*) as n_response from step where input = 'responded' group by job_no) r
 	using (job_no)
-where i.n_intent > coalesce(r.n_reply, 0);
+where i.n_intent > coalesce(r.n_response, 0);
 
 -- One row for each job, with its outcome if it has one. elapsed_ms runs from intake to the end.
 -- model_ms is the part that model calls took. own_ms is the rest: waiting for limits, pauses before
@@ -77,7 +77,7 @@ left join outcome o using (job_no)
 cross join lateral (select (extract(epoch from o.at - j.at) * 1000)::bigint as elapsed_ms) e
 cross join lateral (
 	select coalesce((select sum(s.latency_ms) from step s
-			where s.job_no = j.job_no and s.fact = 'replied'), 0)::bigint
+			where s.job_no = j.job_no and s.input = 'responded'), 0)::bigint
 		+ coalesce((select sum(a.latency_ms) from attempt a
 			where a.job_no = j.job_no), 0)::bigint as model_ms) c;
 

@@ -65,7 +65,7 @@ begin
 			max(n_bytes) as n_bytes, least(sum(n_changed), max(n_bytes)) as n_changed
 		from draft where job_no between low and high group by job_no) d offset 0),
 	step_rows as (select s.* from runs, lateral (
-		select job_no, step_no, call_no, fact = 'replied' as is_reply, role, input_tokens,
+		select job_no, step_no, call_no, input = 'responded' as is_response, role, input_tokens,
 			output_tokens, cost_micro_usd as cost, latency_ms, n_places, n_edits, rejected,
 			chosen_draft_no
 		from step where job_no between low and high
@@ -103,7 +103,7 @@ begin
 	-- here, and cheaper than those of bigint.
 	job_steps as (
 		select job_no, max(chosen_draft_no) as chosen_no,
-			sum(latency_ms::float8) filter (where is_reply)::bigint as reply_ms,
+			sum(latency_ms::float8) filter (where is_response)::bigint as response_ms,
 			sum(cost::float8) filter (where role = 'generator'
 				and step_no <= coalesce(drafted_in, step_no))::bigint as one_shot,
 			(min(array[step_no, input_tokens]) filter (where role = 'critic'
@@ -112,12 +112,12 @@ begin
 	jobs as materialized (
 		select slot, round, withdrawn, cost, first_no, final_no, failed_nos, first_refined_no,
 			coalesce(chosen_no, 0) as chosen_no, one_shot, first_input, elapsed_ms,
-			elapsed_ms - coalesce(reply_ms, 0) - coalesce(attempt_ms, 0) as own_ms
+			elapsed_ms - coalesce(response_ms, 0) - coalesce(attempt_ms, 0) as own_ms
 		from drafted left join job_steps using (job_no)
 			left join attempt_rows using (job_no)),
 	calls as materialized (
 		select slot, role, case when latency_ms >= 0 then time_bin(latency_ms) end as bin,
-			count(*) as n, count(*) filter (where not is_reply) as n_failed,
+			count(*) as n, count(*) filter (where not is_response) as n_failed,
 			sum(latency_ms) as total_ms, max(latency_ms) as largest_ms,
 			coalesce(sum(cost), 0) as cost,
 			count(input_tokens) as n_in, sum(input_tokens) as input_tokens,

@@ -67,23 +67,23 @@ int64_t check_match(struct checked *checked, const struct regex *builtin, struct
 	return check_afford(checked, MATCH_WORK, out) ? regex_match(builtin, text, at) : -1;
 }
 
-struct facts *check_facts(struct checked *checked, const struct brief *brief)
+struct facts *check_facts(struct checked *checked, const struct job_spec *spec)
 {
 	if (!checked->facts)
-		checked->facts = facts_new(checked->scratch, brief, NULL);
+		checked->facts = facts_new(checked->scratch, spec, NULL);
 	return checked->facts;
 }
 
 /* ---- running ---- */
 
-void check_run(struct arena *a, const struct check *check, const struct brief *brief,
+void check_run(struct arena *a, const struct check *check, const struct job_spec *spec,
 	       struct checked *checked, struct check_result *out)
 {
 	struct arena *scratch = arena_new();
 
 	*out = (struct check_result){.check = check, .ok = true, .at = -1};
 	if (check_afford(checked, check->type->byte_work * (int64_t)checked->text.n, out))
-		check->type->run(scratch, check->args, brief, checked, out);
+		check->type->run(scratch, check->args, spec, checked, out);
 	if (out->detail.n > CHECK_DETAIL_BYTES_MAX)
 		out->detail = arena_printf(
 			a, "%.*s...",
@@ -99,11 +99,11 @@ void check_run(struct arena *a, const struct check *check, const struct brief *b
 	arena_free(scratch);
 }
 
-void check_phrase(const struct check *check, const struct brief *brief, bool japanese,
+void check_phrase(const struct check *check, const struct job_spec *spec, bool japanese,
 		  struct buf *out)
 {
 	if (check->type->phrase)
-		check->type->phrase(check->args, brief, japanese, out);
+		check->type->phrase(check->args, spec, japanese, out);
 	else
 		buf_puts(out, check->type->says[japanese]);
 }
@@ -113,8 +113,9 @@ bool check_is_hard(const struct check_result *r)
 	return r->check->hard && !r->unsure;
 }
 
-struct str check_sentence(struct arena *a, const struct check_result *r, const struct brief *brief,
-			  struct str text, const struct span *place, int n_place, bool japanese)
+struct str check_sentence(struct arena *a, const struct check_result *r,
+			  const struct job_spec *spec, struct str text, const struct span *place,
+			  int n_place, bool japanese)
 {
 	struct buf out = BUF(CHECK_DETAIL_BYTES_MAX * CHECK_PLACES_MAX);
 	const char *fault = r->check->type->fault[japanese];
@@ -131,12 +132,12 @@ struct str check_sentence(struct arena *a, const struct check_result *r, const s
 	} else {
 		buf_puts(&out,
 			 japanese ? "次の条件を満たしていません。" : "This rule is not met. ");
-		check_phrase(r->check, brief, japanese, &out);
+		check_phrase(r->check, spec, japanese, &out);
 	}
 	return arena_take(a, &out);
 }
 
-int check_places(const struct check_result *failed, const struct brief *brief, struct str text,
+int check_places(const struct check_result *failed, const struct job_spec *spec, struct str text,
 		 struct span part, int64_t *work, struct span place[CHECK_PLACES_MAX])
 {
 	int n = 0;
@@ -158,7 +159,7 @@ int check_places(const struct check_result *failed, const struct brief *brief, s
 
 		if (!check_afford(&rest, FOLD_WORK * (int64_t)rest.text.n, &r))
 			break;
-		check_run(scratch, failed->check, brief, &rest, &r);
+		check_run(scratch, failed->check, spec, &rest, &r);
 		*work = rest.work;
 		if (r.ok || r.at < 0 || r.n == 0)
 			break;

@@ -55,7 +55,7 @@ bool check_folded(struct checked *, struct check_result *out) MUST_CHECK;
 int64_t check_match(struct checked *, const struct regex *builtin, struct str text, size_t at,
 		    struct check_result *out);
 
-struct facts *check_facts(struct checked *, const struct brief *);
+struct facts *check_facts(struct checked *, const struct job_spec *);
 
 /* ---- result.c: the verdict and its places ---- */
 

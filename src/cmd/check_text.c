@@ -104,10 +104,10 @@ static enum status read_checklist(const struct command_line *line, const struct 
 	const int n_of_profile = list->profile ? list->profile->n_check : 0;
 
 	list->check = arena_array(line->a, const struct check *,
-				  n_of_profile + list->job.brief.n_check + n_listed);
+				  n_of_profile + list->job.spec.n_check + n_listed);
 	if (list->profile)
 		add_checks(list, list->profile->check, n_of_profile);
-	add_checks(list, list->job.brief.check, list->job.brief.n_check);
+	add_checks(list, list->job.spec.check, list->job.spec.n_check);
 	add_checks(list, listed, n_listed);
 	return ST_OK;
 }
@@ -278,8 +278,8 @@ static bool run_checks(struct arena *a, const struct checklist *list, const stru
 	for (int i = 0; i < list->n_check; i++) {
 		const struct field *f =
 			str_row(list->check[i]->field, answer->field, answer->n_field);
-		check_run(a, list->check[i], &list->job.brief,
-			  f ? &part[f - answer->field] : &whole, &result[i]);
+		check_run(a, list->check[i], &list->job.spec, f ? &part[f - answer->field] : &whole,
+			  &result[i]);
 		passed = passed && (result[i].ok || !check_is_hard(&result[i]));
 	}
 	return passed;
@@ -348,7 +348,7 @@ static int run(const struct command *self, const struct command_line *line)
 
 static const struct option options[] = {
 	{"profile", "NAME", "run the checks of this profile"},
-	{"job", "FILE", "run this job's checks and its profile's, with its facts"},
+	{"job", "FILE", "run this job's checks and its profile's, with its variables"},
 	{"checks", "FILE", "run the checks in this JSON array"},
 	{"json", NULL, "print a line of JSON for each text"},
 	{.name = NULL},

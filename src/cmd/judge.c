@@ -215,8 +215,8 @@ static enum status read_texts(const struct judge *judge, const struct pg_rows *r
 		return ST_INVALID;
 	*profile = *pinned;
 	profile->critique = CRITIQUE_JSON; /* each issue must quote its place */
-	profile->prompt[job->brief.language][ROLE_CRITIC] = judge->strict[job->brief.language];
-	profile->candidate[job->brief.language].compare = judge->compare[job->brief.language];
+	profile->prompt[job->spec.language][ROLE_CRITIC] = judge->strict[job->spec.language];
+	profile->candidate[job->spec.language].compare = judge->compare[job->spec.language];
 	h->profile = profile;
 	h->job = job;
 	for (int i = 0; i < pg_n(rows); i++)

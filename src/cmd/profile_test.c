@@ -1,6 +1,6 @@
 /*
  * cmd/profile_test.c - `draftmill profile test` plays a profile's sample jobs with their recorded
- * replies. With --live it tests the real critic instead.
+ * responses. With --live it tests the real critic instead.
  */
 #include "cmd/shared/command.h"
 
@@ -109,5 +109,5 @@ const struct command profile_test_command = {
 	.operands = "give one profile, or none for all",
 	.run = run,
 	.notes = "The samples lie in the folder profiles/PROFILE. Without --live no model is\n"
-		 "asked: the replies come from expected.yaml. Without PROFILE it tests all.",
+		 "asked: the responses come from expected.yaml. Without PROFILE it tests all.",
 };

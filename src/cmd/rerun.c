@@ -45,14 +45,14 @@ static const char load_sql[] =
 	"select to_json(j.job_no::text), revision + 1, to_json(id), to_json(source), payload,"
 	" profile_sha, attributes, traceparent, topic, t.job_no is null, t.worker_id is not null,"
 	" (select count(*) > 0 from draftmill.step s"
-	"  where s.job_no = j.job_no and fact = 'replied'), j.job_no, id"
+	"  where s.job_no = j.job_no and input = 'responded'), j.job_no, id"
 	" from draftmill.job j left join draftmill.todo t on t.job_no = j.job_no and what = 'run'"
 	" where j.job_no = any(string_to_array($1, ',')::bigint[]) and payload is not null"
 	" order by j.job_no";
 /* clang-format off */
 enum {
 	REPLACES_JSON, REVISION_JSON, ID_JSON, SOURCE_JSON, PAYLOAD, PROFILE_SHA, ATTRIBUTES,
-	TRACEPARENT, TOPIC, HAS_ENDED, IS_AT_WORKER, HAS_REPLY, JOB_NO, ID
+	TRACEPARENT, TOPIC, HAS_ENDED, IS_AT_WORKER, HAS_RESPONSE, JOB_NO, ID
 };
 /* clang-format on */
 
@@ -63,7 +63,7 @@ static const char replaced_sql[] = "select count(*), count(e.job_no) from draftm
 struct again {
 	const char *batch;
 	const char *reason; /* only cases with this stop reason; NULL: all */
-	bool takes_begun;   /* also parked jobs that have a reply */
+	bool takes_begun;   /* also parked jobs that have a response */
 
 	const struct settings *settings;
 	struct profiles *profiles;
@@ -225,7 +225,7 @@ static enum status replace(struct again *again, struct arena *a, const struct pg
 	if (memcmp(pg_bytes(rows, a, row, PROFILE_SHA).p, line.profile->sha, SHA_BYTES) == 0)
 		return ST_OK; /* it runs under today's version already */
 	if (is_true(rows, row, IS_AT_WORKER) ||
-	    (is_true(rows, row, HAS_REPLY) && !again->takes_begun)) {
+	    (is_true(rows, row, HAS_RESPONSE) && !again->takes_begun)) {
 		again->n_begun++;
 		return ST_OK;
 	}

@@ -110,9 +110,9 @@ static void print_comparison(struct terminal *term, const struct loop_output *ou
 				compare_explain(out->choice->why));
 }
 
-static void print_reply(struct terminal *term, const struct step_row *s)
+static void print_response(struct terminal *term, const struct step_row *s)
 {
-	terminal_printf(term, "%.*s %.*s call %lld: %.*s", STR_ARG(s->fact), STR_ARG(s->role),
+	terminal_printf(term, "%.*s %.*s call %lld: %.*s", STR_ARG(s->input), STR_ARG(s->role),
 			(long long)s->call_no, STR_ARG(s->class));
 	if (s->input_tokens != ROW_NULL && s->output_tokens != ROW_NULL)
 		terminal_printf(term, ", %lld tokens in, %lld out", (long long)s->input_tokens,
@@ -177,8 +177,8 @@ static void add_row(struct export *export, const struct outcome_row *end, const 
 			      draft ? span_text(draft->text, draft_part(draft, i)) : str_c(NULL));
 	json_close(&o, '}');
 	json_open(&o, "variables", '{');
-	for (int i = 0; i < h->job->brief.n_variable; i++)
-		json_put_pair(&o, h->job->brief.variable[i].name, h->job->brief.variable[i].value);
+	for (int i = 0; i < h->job->spec.n_variable; i++)
+		json_put_pair(&o, h->job->spec.variable[i].name, h->job->spec.variable[i].value);
 	json_close(&o, '}');
 	json_put_str(&o, "outcome", end->outcome);
 	json_put_str(&o, "stop_reason", end->stop_reason);
@@ -223,7 +223,7 @@ static void stepped(void *owner, const struct step_rows *rows, const struct loop
 	struct tryout *tryout = owner;
 
 	if (rows->step.call_no != ROW_NULL)
-		print_reply(&tryout->term, &rows->step);
+		print_response(&tryout->term, &rows->step);
 	if (out->refinement)
 		print_refinement(&tryout->term, out->refinement);
 	if (out->draft)
@@ -237,20 +237,19 @@ static void stepped(void *owner, const struct step_rows *rows, const struct loop
 	show_now(tryout);
 }
 
-static void attempt_failed(void *owner, const struct model *m, const struct reply *reply,
+static void attempt_failed(void *owner, const struct model *m, const struct response *response,
 			   int http_status)
 {
 	struct tryout *tryout = owner;
 
-	terminal_printf(&tryout->term,
-			"  attempt failed: %s, HTTP status %d: ", reply_class_names[reply->class],
-			http_status);
-	terminal_say(&tryout->term, "{}\n", reply->detail);
+	terminal_printf(&tryout->term, "  attempt failed: %s, HTTP status %d: ",
+			response_class_names[response->class], http_status);
+	terminal_say(&tryout->term, "{}\n", response->detail);
 	show_now(tryout);
 }
 
 /* Nobody waits at a terminal for a key to become right, or for the end of an outage. */
-static void model_at_fault(void *owner, const struct model *m, enum reply_class class,
+static void model_at_fault(void *owner, const struct model *m, enum response_class class,
 			   struct str setting)
 {
 	struct tryout *tryout = owner;
@@ -259,8 +258,9 @@ static void model_at_fault(void *owner, const struct model *m, enum reply_class 
 		     "the model {} of provider {} does not answer a probe either; check {}\n",
 		     m->id, m->provider, setting);
 	show_now(tryout);
-	tryout->job_status = class == REPLY_credentials || class == REPLY_rejected ? EXIT_CONFIG
-										   : EXIT_TEMPORARY;
+	tryout->job_status = class == RESPONSE_credentials || class == RESPONSE_rejected
+				     ? EXIT_CONFIG
+				     : EXIT_TEMPORARY;
 }
 
 static void parked(void *owner, const struct parking *parking)

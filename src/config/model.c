@@ -45,13 +45,13 @@ const struct field_row model_rows[] = {
 	 MODEL(name), .required = true, .form = FIELD_STORED},
 	{"id", &as_line, "The model as its provider calls it.", MODEL(id), .required = true},
 	{"provider", &as_line, "One of `providers`.", MODEL(provider), .required = true},
-	{"wire", &as_wire, "The format of requests and replies.",
+	{"wire", &as_wire, "The format of requests and responses.",
 	 MODEL(wire), .fallback = "openai"},
 	{"tokens_per_kb", &as_integer,
 	 "An upper estimate of the input tokens in 1,000 bytes. Caps are reserved by it.",
 	 MODEL(tokens_per_kb), .fallback = "600", RANGE(1, 100000), .unit = "tokens"},
 	{"max_output_tokens", &as_integer,
-	 "The most that the model can write in one reply, reasoning included.",
+	 "The most that the model can write in one response, reasoning included.",
 	 MODEL(max_output_tokens), .fallback = "16384", RANGE(1, ROW_TOKENS_MAX), .unit = "tokens"},
 	{"timeout_ms", &as_integer, "The longest time of one call.",
 	 MODEL(timeout_ms), .fallback = "300000", RANGE(1, ONE_DAY_MS), .unit = "ms"},
@@ -63,7 +63,7 @@ const struct field_row model_rows[] = {
 	{"schema_mode", &as_choice, "How JSON is asked for. Older Gemini models need `openapi`.",
 	 MODEL(schema_mode), .fallback = "json_schema", .choices = schema_mode_names},
 	{"max_tokens_field", &as_line,
-	 "What wire openai calls the cap of a reply. Older models and other servers need "
+	 "What wire openai calls the cap of a response. Older models and other servers need "
 	 "`max_tokens`.",
 	 MODEL(max_tokens_field), .fallback = "max_completion_tokens", .choices = max_tokens_names},
 	{"thinking", &as_line,
@@ -90,7 +90,7 @@ const struct field_row model_rows[] = {
 	 .form = FIELD_GIVEN},
 	{"tokens_per_minute", &as_integer,
 	 "The limit of all workers together, for input and output. A call reserves its worst case, "
-	 "and the reply corrects that. 0 is no limit.",
+	 "and the response corrects that. 0 is no limit.",
 	 MODEL(tokens_per_minute), .fallback = "0", RANGE(0, ROW_TOKENS_MAX), .unit = "tokens",
 	 .form = FIELD_GIVEN},
 	{"concurrency", &as_integer, "Calls that one worker has open at once. 0 is no limit.",

@@ -143,7 +143,7 @@ const struct field_row profile_rows[] = {
 	 PROFILE(mode), .fallback = "critic_refiner", .choices = mode_names},
 	{"limits", &as_map, "The caps of one job. A job may ask for less, never for more.",
 	 .rows = limits_rows},
-	{"max_output_tokens", &as_map, "The cap of a reply's text. Reasoning comes on top.",
+	{"max_output_tokens", &as_map, "The cap of a response's text. Reasoning comes on top.",
 	 .rows = output_rows},
 	{"constraints", &as_text, "Sentences that the generator and the critic both read.",
 	 PROFILE_LIST(constraint)},

@@ -39,7 +39,7 @@ static void check_models(struct field_reader *r, const struct node *root, const 
 			     "in mode reflect one model plays all roles; name the generator alone");
 }
 
-/* A field's name is a member of the generator's JSON reply, beside `confidence`. */
+/* A field's name is a member of the generator's JSON response, beside `confidence`. */
 static void check_fields(struct field_reader *r, const struct node *root, const struct profile *p)
 {
 	for (int i = 0; i < p->n_field; i++)

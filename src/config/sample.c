@@ -7,19 +7,19 @@
 #include "base/os/file.h"
 #include "config/job_line.h"
 
-enum { SAMPLES_MAX = 1000, REPLIES_MAX = 100 };
+enum { SAMPLES_MAX = 1000, RESPONSES_MAX = 100 };
 
-static const struct field_type as_reply;
+static const struct field_type as_response;
 
 /* clang-format off */
 #define SAMPLE(member) MEMBER(struct sample, member)
-#define REPLY MEMBER(struct sample_reply, text), .may_be_empty = true
+#define RESPONSE MEMBER(struct sample_response, text), .may_be_empty = true
 
-static const struct field_row reply_rows[] = {
-	{"generator", &as_text, "A draft: its text, or the JSON object with its fields.", REPLY},
-	{"critic", &as_text, "A verdict as JSON. The player adds its key and its marks.", REPLY},
-	{"refiner", &as_text, "A fix as JSON, or a whole new text.", REPLY},
-	{"tool", &as_text, "The findings of a tool, as a JSON array.", REPLY},
+static const struct field_row response_rows[] = {
+	{"generator", &as_text, "A draft: its text, or the JSON object with its fields.", RESPONSE},
+	{"critic", &as_text, "A verdict as JSON. The player adds its key and its marks.", RESPONSE},
+	{"refiner", &as_text, "A fix as JSON, or a whole new text.", RESPONSE},
+	{"tool", &as_text, "The findings of a tool, as a JSON array.", RESPONSE},
 	{0},
 };
 
@@ -33,21 +33,21 @@ const struct field_row sample_rows[] = {
 	{"score", &as_integer, "The score that this text must have.", SAMPLE(score), RANGE(0, 100)},
 	{"cites", &as_text, "The sources that the issues must name, in order: `S1, no source`.",
 	 SAMPLE(cites), .may_be_empty = true},
-	{"replies", &as_reply, "What is answered, in the order of the calls. Each has one key.",
-	 LIST(struct sample, reply, n_reply), .required = true, .max_items = REPLIES_MAX,
-	 .rows = reply_rows},
+	{"responses", &as_response, "What is answered, in the order of the calls. Each has one key.",
+	 LIST(struct sample, response, n_response), .required = true, .max_items = RESPONSES_MAX,
+	 .rows = response_rows},
 	{0},
 };
 /* clang-format on */
 
-static bool read_reply(struct field_reader *r, const struct field_row *row, const struct node *node,
-		       void *member)
+static bool read_response(struct field_reader *r, const struct field_row *row,
+			  const struct node *node, void *member)
 {
-	struct sample_reply *reply = member;
+	struct sample_response *response = member;
 
-	if (node->n_child != 1 || !field_read(r, reply_rows, node, reply))
+	if (node->n_child != 1 || !field_read(r, response_rows, node, response))
 		return false;
-	reply->role = (enum role)str_among(node->child->key, role_names);
+	response->role = (enum role)str_among(node->child->key, role_names);
 	return true;
 }
 
@@ -67,7 +67,7 @@ static bool read_sample(struct field_reader *r, const struct field_row *row,
 	return true;
 }
 
-static const struct field_type as_reply = {"`ROLE: text`", NODE_MAP, read_reply, NULL};
+static const struct field_type as_response = {"`ROLE: text`", NODE_MAP, read_response, NULL};
 static const struct field_type as_sample = {"a map, as `- id: ...`", NODE_MAP, read_sample, NULL};
 
 struct samples {

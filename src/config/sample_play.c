@@ -1,5 +1,5 @@
 /*
- * config/sample_play.c - plays a sample through the loop with its written replies, and says how the
+ * config/sample_play.c - plays a sample through the loop with its written responses, and says how the
  * end differs from what is expected. It asks no model, tool, broker or database.
  */
 #include "config/sample.h"
@@ -17,7 +17,7 @@ struct play {
 	const struct job *job;
 	struct loop *loop;
 	struct loop_output out;
-	int n_used; /* of the sample's replies */
+	int n_used; /* of the sample's responses */
 	struct buf *difference;
 };
 
@@ -37,20 +37,20 @@ static void put_marks(struct json_out *o, const struct profile *p)
 	json_close(o, '}');
 }
 
-/* Completes a sample's reply to what the call asks for. A file cannot know the call's key. */
-static struct str complete_reply(const struct play *play, const struct call *c, struct str text)
+/* Completes a sample's response to what the call asks for. A file cannot know the call's key. */
+static struct str complete_response(const struct play *play, const struct call *c, struct str text)
 {
 	const struct profile *p = loop_history(play->loop)->profile;
 	const bool is_object = str_starts(text, "{");
-	struct buf reply = BUF(TEXT_BYTES_MAX);
-	struct json_out o = {.buf = &reply};
+	struct buf response = BUF(TEXT_BYTES_MAX);
+	struct json_out o = {.buf = &response};
 
 	if (c->role == ROLE_CRITIC && is_object) {
 		json_open(&o, NULL, '{');
 		json_put_str(&o, "key", str_c(c->key.text));
 		if (c->want == WANT_CRITIQUE && !str_has(text, "\"marks\":"))
 			put_marks(&o, p);
-		buf_printf(&reply, ",%.*s", STR_ARG(str_sub(text, 1, text.n)));
+		buf_printf(&response, ",%.*s", STR_ARG(str_sub(text, 1, text.n)));
 	} else if (c->role != ROLE_CRITIC && !is_object) {
 		json_open(&o, NULL, '{');
 		json_put_str(&o, "text", text);
@@ -58,57 +58,58 @@ static struct str complete_reply(const struct play *play, const struct call *c, 
 	} else {
 		return text;
 	}
-	return arena_take(play->a, &reply);
+	return arena_take(play->a, &response);
 }
 
-/* Makes the fact of a reply from the sample's next text. */
-static void reply_fact(const struct play *play, const struct call *c, struct fact *out)
+/* Makes the input of a response from the sample's next text. */
+static void response_input(const struct play *play, const struct call *c, struct loop_input *out)
 {
-	const struct sample_reply *r = &play->sample->reply[play->n_used];
+	const struct sample_response *r = &play->sample->response[play->n_used];
 
-	*out = (struct fact){.type = FACT_replied,
-			     .at_ms = clock_unix_ms(),
-			     .call_no = c->no,
-			     .reply = {.class = REPLY_complete,
-				       .text = complete_reply(play, c, r->text),
-				       .model = c->model->id,
-				       .usage = {.in = PLAYED_IN_TOKENS, .out = PLAYED_OUT_TOKENS},
-				       .retry_after_ms = -1}};
+	*out = (struct loop_input){
+		.type = INPUT_responded,
+		.at_ms = clock_unix_ms(),
+		.call_no = c->no,
+		.response = {.class = RESPONSE_complete,
+			     .text = complete_response(play, c, r->text),
+			     .model = c->model->id,
+			     .usage = {.in = PLAYED_IN_TOKENS, .out = PLAYED_OUT_TOKENS},
+			     .retry_after_ms = -1}};
 	if (model_is_tool(c->model))
-		c->model->wire->reply(&(struct http_reply){.body = r->text, .whole = true},
-				      out->at_ms, play->a, &out->reply);
+		c->model->wire->response(&(struct http_response){.body = r->text, .whole = true},
+					 out->at_ms, play->a, &out->response);
 }
 
 /* Returns false if the loop asks for another role than the sample has next. */
-static bool next_fact(const struct play *play, struct fact *out)
+static bool next_input(const struct play *play, struct loop_input *out)
 {
 	const struct call *open = loop_open(play->loop);
 	const struct sample *s = play->sample;
 
-	if (play->n_used < s->n_reply && open->role == s->reply[play->n_used].role) {
-		reply_fact(play, open, out);
+	if (play->n_used < s->n_response && open->role == s->response[play->n_used].role) {
+		response_input(play, open, out);
 		return true;
 	}
 	buf_printf(play->difference, "the %s is asked (call %d), ", role_names[open->role],
 		   open->no);
-	if (play->n_used == s->n_reply)
-		buf_printf(play->difference, "and all %d replies are used up", s->n_reply);
+	if (play->n_used == s->n_response)
+		buf_printf(play->difference, "and all %d responses are used up", s->n_response);
 	else
-		buf_printf(play->difference, "but reply %d is the %s's", play->n_used + 1,
-			   role_names[s->reply[play->n_used].role]);
+		buf_printf(play->difference, "but response %d is the %s's", play->n_used + 1,
+			   role_names[s->response[play->n_used].role]);
 	return false;
 }
 
 static bool play_through(struct play *play)
 {
-	struct fact f = {.type = FACT_started, .at_ms = clock_unix_ms(), .call_no = -1};
+	struct loop_input input = {.type = INPUT_started, .at_ms = clock_unix_ms(), .call_no = -1};
 
 	for (;;) {
-		if (loop_step(play->loop, &f, &play->out) != ST_OK)
+		if (loop_step(play->loop, &input, &play->out) != ST_OK)
 			BUG("the loop does not take an answer to its own call");
 		if (play->out.finished)
 			return true;
-		if (!next_fact(play, &f))
+		if (!next_input(play, &input))
 			return false;
 		play->n_used++;
 	}
@@ -191,9 +192,9 @@ static void compare(struct play *play)
 			   outcome_names[stop_reason_outcome(s->why)], stop_reason_names[s->why]);
 		tell_reasons(play);
 	}
-	if (play->n_used < s->n_reply)
-		buf_printf(add_difference(play), "%d of %d replies are not asked for",
-			   s->n_reply - play->n_used, s->n_reply);
+	if (play->n_used < s->n_response)
+		buf_printf(add_difference(play), "%d of %d responses are not asked for",
+			   s->n_response - play->n_used, s->n_response);
 	compare_draft(play);
 	compare_citations(play);
 }

@@ -118,10 +118,10 @@ static struct write *queue_take(struct queue *q)
 	return w;
 }
 
-/* A critique and its issues are left out, because they are parts of the reply. */
+/* A critique and its issues are left out, because they are parts of the response. */
 static size_t step_bytes(const struct step_rows *rows)
 {
-	size_t n = rows->step.reply.n;
+	size_t n = rows->step.response.n;
 	if (rows->draft)
 		n += rows->draft->body.n + rows->draft->checks.n;
 	for (int i = 0; i < rows->n_event; i++)

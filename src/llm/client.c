@@ -5,7 +5,7 @@
  * epoll set of our own, and the event loop watches only that set. on_events() lets libcurl read and
  * write. Once in each turn of the loop, on_turn() collects the finished transfers and calls back.
  *
- * A transfer can fail before the request leaves, after that, or within the reply. Only the last
+ * A transfer can fail before the request leaves, after that, or within the response. Only the last
  * two can be billed, so deliver() tells the caller which it was.
  */
 #include "base/memory.h"
@@ -65,7 +65,7 @@ struct transfer {
 	struct curl_slist key_header;
 	struct buf request, key, headers, body;
 	int n_sendings;	  /* how often libcurl was about to send the request */
-	bool has_headers; /* all headers of the final reply have come */
+	bool has_headers; /* all headers of the final response have come */
 	int64_t begin_ms;
 	client_done *done;
 	void *owner;
@@ -86,7 +86,7 @@ struct client {
 
 /* --- what libcurl calls during a transfer --- */
 
-/* libcurl silently sends a request again if a reused connection dies before the reply. That could
+/* libcurl silently sends a request again if a reused connection dies before the response. That could
  * buy the answer twice, so the second sending is refused. */
 static int on_send(void *owner, char *remote_ip, char *local_ip, int remote_port, int local_port)
 {
@@ -94,7 +94,7 @@ static int on_send(void *owner, char *remote_ip, char *local_ip, int remote_port
 	return t->n_sendings++ ? CURL_PREREQFUNC_ABORT : CURL_PREREQFUNC_OK;
 }
 
-/* An empty line ends the headers. Those of an interim reply (1xx) do not count. */
+/* An empty line ends the headers. Those of an interim response (1xx) do not count. */
 static size_t on_header(char *p, size_t size, size_t n, void *owner)
 {
 	struct transfer *t = owner;
@@ -256,7 +256,7 @@ static struct transfer *transfer_new(struct client *client, const struct endpoin
 	t->endpoint = e;
 	buf_init(&t->key, KEY_HEADER_BYTES);
 	buf_init(&t->headers, KEPT_HEADER_BYTES);
-	buf_init(&t->body, REPLY_BYTES_MAX);
+	buf_init(&t->body, RESPONSE_BYTES_MAX);
 	endpoint_apply(e, t->easy);
 	set_headers(t, e);
 	EASY_SET(t->easy, CURLOPT_PRIVATE, t);
@@ -361,7 +361,7 @@ static void keep_headers(struct transfer *t)
 
 static void deliver(struct transfer *t, CURLcode rc)
 {
-	struct http_reply reply = {0};
+	struct http_response response = {0};
 	enum sent sent = SENT_WHOLE;
 	const char *why = t->why;
 	long status = 0;
@@ -373,13 +373,13 @@ static void deliver(struct transfer *t, CURLcode rc)
 	if (sent == SENT_WHOLE) {
 		curl_easy_getinfo(t->easy, CURLINFO_RESPONSE_CODE, &status);
 		keep_headers(t);
-		reply.status = (int)status;
-		reply.headers = buf_view(&t->headers);
-		reply.body = buf_view(&t->body);
-		reply.whole = rc == CURLE_OK;
+		response.status = (int)status;
+		response.headers = buf_view(&t->headers);
+		response.body = buf_view(&t->body);
+		response.whole = rc == CURLE_OK;
 	}
 	detach(t);
-	t->done(t->owner, sent, &reply, clock_mono_ms() - t->begin_ms, why);
+	t->done(t->owner, sent, &response, clock_mono_ms() - t->begin_ms, why);
 	transfer_free(t);
 }
 
@@ -403,28 +403,30 @@ static void on_turn(void *owner)
 	}
 }
 
-struct reply client_read_reply(struct arena *a, const struct model *model,
-			       const struct credential *credential, const struct endpoint *endpoint,
-			       enum sent sent, const struct http_reply *http, const char *why)
+struct response client_read_response(struct arena *a, const struct model *model,
+				     const struct credential *credential,
+				     const struct endpoint *endpoint, enum sent sent,
+				     const struct http_response *http, const char *why)
 {
-	static const enum reply_class class_of[] = {
-		[SENT_NOTHING] = REPLY_unsent,
-		[SENT_REFUSED] = REPLY_credentials,
-		[SENT_MAYBE] = REPLY_broken_off,
+	static const enum response_class class_of[] = {
+		[SENT_NOTHING] = RESPONSE_unsent,
+		[SENT_REFUSED] = RESPONSE_credentials,
+		[SENT_MAYBE] = RESPONSE_broken_off,
 	};
-	struct reply reply = {.usage = {.in = -1, .out = -1}, .retry_after_ms = -1};
+	struct response response = {.usage = {.in = -1, .out = -1}, .retry_after_ms = -1};
 
 	if (sent != SENT_WHOLE) {
-		reply.class = class_of[sent];
-		reply.detail = text_to_utf8(a, arena_str(a, str_c(why)));
-		return reply;
+		response.class = class_of[sent];
+		response.detail = text_to_utf8(a, arena_str(a, str_c(why)));
+		return response;
 	}
-	model->wire->reply(http, clock_unix_ms(), a, &reply);
-	if (reply.detail.p && credential && credential_is_quoted(credential, reply.detail))
-		reply.detail = STR_OF("(it quotes the key)");
+	model->wire->response(http, clock_unix_ms(), a, &response);
+	if (response.detail.p && credential && credential_is_quoted(credential, response.detail))
+		response.detail = STR_OF("(it quotes the key)");
 	if (http->status == HTTP_NOT_FOUND)
-		reply.detail = arena_printf(a, "%s: %.*s", endpoint->url, STR_ARG(reply.detail));
-	return reply;
+		response.detail =
+			arena_printf(a, "%s: %.*s", endpoint->url, STR_ARG(response.detail));
+	return response;
 }
 
 /* --- the client --- */

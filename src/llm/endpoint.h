@@ -16,7 +16,7 @@ void endpoint_must(CURLcode);
 void endpoint_apply(const struct endpoint *, CURL *easy);
 
 /*
- * Tells how far a request without a reply got. @was_sent: libcurl began to send it. @why is
+ * Tells how far a request without a response got. @was_sent: libcurl began to send it. @why is
  * libcurl's message, in a buffer of CURL_ERROR_SIZE bytes. A proxy's answer replaces that message.
  */
 enum sent endpoint_sent(const struct endpoint *, CURL *easy, bool was_sent, char *why);

@@ -223,13 +223,13 @@ void limit_return(struct limit *limit, int64_t unused_tokens)
 	serve_soon(limit);
 }
 
-void limit_give(struct limit *limit, int64_t tokens, const struct reply *reply)
+void limit_give(struct limit *limit, int64_t tokens, const struct response *response)
 {
-	int64_t used = reply_maybe_billed(reply->class) ? tokens : 0;
+	int64_t used = response_maybe_billed(response->class) ? tokens : 0;
 
-	if (reply->usage.in >= 0 && reply->usage.out >= 0)
-		used = reply->usage.in + reply->usage.out;
-	if (limit->ramp && reply_is_answer(reply->class) && ++limit->ramp > RAMP_LAST)
+	if (response->usage.in >= 0 && response->usage.out >= 0)
+		used = response->usage.in + response->usage.out;
+	if (limit->ramp && response_is_answer(response->class) && ++limit->ramp > RAMP_LAST)
 		limit->ramp = 0;
 	limit_return(limit, used < tokens ? tokens - used : 0);
 }

@@ -49,16 +49,16 @@ int64_t probe_bound_micro_usd(const struct probe *probe)
 				    clock_unix_ms());
 }
 
-int64_t probe_cost_micro_usd(const struct probe *probe, const struct reply *reply)
+int64_t probe_cost_micro_usd(const struct probe *probe, const struct response *response)
 {
-	const int64_t cost = cost_reply_micro_usd(NULL, probe->model, reply, clock_unix_ms());
+	const int64_t cost = cost_response_micro_usd(NULL, probe->model, response, clock_unix_ms());
 
-	if (!reply_maybe_billed(reply->class))
+	if (!response_maybe_billed(response->class))
 		return 0;
 	return cost < 0 ? probe_bound_micro_usd(probe) : cost;
 }
 
-struct str probe_setting(struct arena *a, const struct probe *probe, enum reply_class class,
+struct str probe_setting(struct arena *a, const struct probe *probe, enum response_class class,
 			 int http_status)
 {
 	const struct model *model = probe->model;
@@ -71,10 +71,10 @@ struct str probe_setting(struct arena *a, const struct probe *probe, enum reply_
 	if (http_status == HTTP_NOT_FOUND)
 		return arena_printf(a, "models.%.*s.id and providers.%.*s.base_url",
 				    STR_ARG(model->name), STR_ARG(model->provider));
-	if (class == REPLY_broken_off)
+	if (class == RESPONSE_broken_off)
 		return arena_printf(a, "models.%.*s.timeout_ms and the profile's limits.active_ms",
 				    STR_ARG(model->name));
-	if (class != REPLY_rejected)
+	if (class != RESPONSE_rejected)
 		return arena_printf(a, "providers.%.*s and whether its server is up",
 				    STR_ARG(model->provider));
 	return arena_printf(

@@ -20,18 +20,19 @@ enum {
 	USUAL_RATE_LIMITS = 5,
 };
 
-bool retry_may_be_own_fault(enum reply_class class)
+bool retry_may_be_own_fault(enum response_class class)
 {
-	return class == REPLY_rejected || class == REPLY_server_error ||
-	       class == REPLY_unreadable || class == REPLY_broken_off;
+	return class == RESPONSE_rejected || class == RESPONSE_server_error ||
+	       class == RESPONSE_unreadable || class == RESPONSE_broken_off;
 }
 
-bool retry_wants_probe(const struct reply *reply, int n_failed)
+bool retry_wants_probe(const struct response *response, int n_failed)
 {
-	if (retry_may_be_own_fault(reply->class) || reply->class == REPLY_credentials ||
-	    reply->retry_after_ms > LONG_WAIT_MS)
+	if (retry_may_be_own_fault(response->class) || response->class == RESPONSE_credentials ||
+	    response->retry_after_ms > LONG_WAIT_MS)
 		return true;
-	return n_failed > (reply->class == REPLY_rate_limited ? USUAL_RATE_LIMITS : USUAL_FAILURES);
+	return n_failed >
+	       (response->class == RESPONSE_rate_limited ? USUAL_RATE_LIMITS : USUAL_FAILURES);
 }
 
 static int64_t grown_ms(int64_t ms, int factor, int n_times, int64_t most_ms)
@@ -70,9 +71,9 @@ int64_t retry_flex_wait_ms(int n_refused, int64_t retry_after_ms, uint32_t rando
 			   random);
 }
 
-int64_t retry_pause_ms(int n_failed, enum reply_class class, int64_t most_ms)
+int64_t retry_pause_ms(int n_failed, enum response_class class, int64_t most_ms)
 {
-	if (reply_maybe_billed(class))
+	if (response_maybe_billed(class))
 		return speedup_ms(grown_ms(PAUSE_FIRST_MS, BILLED_FACTOR, n_failed - 1,
 					   BILLED_FACTOR * most_ms));
 	return speedup_ms(grown_ms(PAUSE_FIRST_MS, 2, n_failed - 1, most_ms));

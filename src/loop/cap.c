@@ -77,24 +77,24 @@ static bool opens_answer(const struct call *call, struct str text)
 
 /* Estimates the output that was not the answer. Many servers do not count it apart, and some put it
  * before the answer. Then all of the text counts. The estimate only sizes later calls. */
-static int64_t reasoning_tokens(const struct call *call, const struct reply *reply)
+static int64_t reasoning_tokens(const struct call *call, const struct response *response)
 {
-	const struct str text = str_trim(reply->text);
-	int64_t out = reply->usage.out;
+	const struct str text = str_trim(response->text);
+	int64_t out = response->usage.out;
 
-	if (reply->class == REPLY_truncated && (out < 0 || text.n == 0))
+	if (response->class == RESPONSE_truncated && (out < 0 || text.n == 0))
 		out = call->max_output_tokens;
 	return opens_answer(call, text) ? out - cost_estimate_tokens(call->model, (int64_t)text.n)
 					: out;
 }
 
-void cap_learn(struct history *history, const struct call *call, const struct reply *reply)
+void cap_learn(struct history *history, const struct call *call, const struct response *response)
 {
 	const struct profile *profile = history->profile;
 
 	if (call->role == ROLE_TOOL)
 		return;
-	const int64_t seen = reasoning_tokens(call, reply);
+	const int64_t seen = reasoning_tokens(call, response);
 	if (seen <= profile->max_output_tokens[call->role] / 2) /* within the estimate's error */
 		return;
 	for (int role = 0; role < N_ROLES; role++)
@@ -105,10 +105,10 @@ void cap_learn(struct history *history, const struct call *call, const struct re
 
 /* The second call has the text's tokens twice. If reasoning crowded the text out, nobody knows how
  * long it would have gone on. There is no third call, so the second gets all that is allowed. */
-bool cap_widen(const struct history *history, const struct reply *reply, struct call *call)
+bool cap_widen(const struct history *history, const struct response *response, struct call *call)
 {
 	const int64_t text = history->profile->max_output_tokens[call->role];
-	const int64_t left_for_text = call->max_output_tokens - reasoning_tokens(call, reply);
+	const int64_t left_for_text = call->max_output_tokens - reasoning_tokens(call, response);
 
 	call->needs_ceiling = left_for_text < text / 2;
 	call->min_output_tokens = call->max_output_tokens + text;
@@ -182,14 +182,14 @@ static struct str output_cap_name(const struct history *history, const struct ca
 	}
 }
 
-static bool timed_out(const struct call *call, const struct fact *f)
+static bool timed_out(const struct call *call, const struct loop_input *input)
 {
-	return call->role != ROLE_TOOL && f->reply.class == REPLY_broken_off &&
-	       f->latency_ms + TIMER_SLACK_MS >= model_timeout_ms(call->model);
+	return call->role != ROLE_TOOL && input->response.class == RESPONSE_broken_off &&
+	       input->latency_ms + TIMER_SLACK_MS >= model_timeout_ms(call->model);
 }
 
 struct str cap_name(const struct history *history, enum stop_reason why, const struct call *last,
-		    const struct fact *fact)
+		    const struct loop_input *input)
 {
 	const int64_t tokens =
 		history->input_tokens + history->output_tokens + last->reserve_tokens;
@@ -203,7 +203,7 @@ struct str cap_name(const struct history *history, enum stop_reason why, const s
 		return LIMIT(history, active_ms);
 	if (why == STOP_max_iterations && history->job->limits.iterations < ITERATIONS_MAX)
 		return LIMIT(history, iterations);
-	if (why == STOP_request_failed && timed_out(last, fact))
+	if (why == STOP_request_failed && timed_out(last, input))
 		return in_model(history, last->model, "timeout_ms", model_timeout_ms(last->model));
 	return str_c(NULL);
 }

@@ -1,5 +1,5 @@
 /*
- * loop/charge.c - reserves the worst case of a call within the job's budget, and charges replies
+ * loop/charge.c - reserves the worst case of a call within the job's budget, and charges responses
  * and lost attempts to the job's history.
  */
 #include "charge.h"
@@ -50,11 +50,12 @@ void charge_reserve(struct history *history, const struct call *call, int n)
 	history->cost_micro_usd += n * call->reserve_micro_usd;
 }
 
-void charge_reply(struct history *history, const struct fact *fact, const struct call *call)
+void charge_response(struct history *history, const struct loop_input *input,
+		     const struct call *call)
 {
-	const struct usage *usage = &fact->reply.usage;
-	const int64_t cost =
-		cost_reply_micro_usd(history->profile, call->model, &fact->reply, fact->at_ms);
+	const struct usage *usage = &input->response.usage;
+	const int64_t cost = cost_response_micro_usd(history->profile, call->model,
+						     &input->response, input->at_ms);
 
 	if (cost < 0) {
 		charge_reserve(history, call, 1);

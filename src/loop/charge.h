@@ -14,7 +14,7 @@ void charge_ahead(const struct history *, int64_t at_ms, struct call *);
 /* Charges @n attempts that may have been billed without an answer, each at the call's reserve. */
 void charge_reserve(struct history *, const struct call *, int n);
 
-/* Charges a reply by its usage. A reply that reports none costs the call's reserve. */
-void charge_reply(struct history *, const struct fact *, const struct call *);
+/* Charges a response by its usage. A response that reports none costs the call's reserve. */
+void charge_response(struct history *, const struct loop_input *, const struct call *);
 
 #endif

@@ -18,7 +18,7 @@ static const struct {
 	{"tie_rule", "the critic preferred neither, so checks and order decide"},
 };
 
-bool compare_read(struct arena *a, struct str reply, const struct call_key *key,
+bool compare_read(struct arena *a, struct str response, const struct call_key *key,
 		  struct comparison *out)
 {
 	struct str text, better = {NULL, 0}, reasons = {NULL, 0};
@@ -27,7 +27,7 @@ bool compare_read(struct arena *a, struct str reply, const struct call_key *key,
 	struct err err;
 
 	out->better = BETTER_invalid;
-	if (!unwrap_object(reply, &object, &text, &shape, &err)) {
+	if (!unwrap_object(response, &object, &text, &shape, &err)) {
 		out->fault = arena_str(a, str_c(err.text));
 		return false;
 	}

@@ -62,7 +62,7 @@ static const struct price *price_at(const struct model *model, int64_t prompt_to
 	return row;
 }
 
-/* The real prompt may be shorter than its estimate, and the reply may come on the next day.
+/* The real prompt may be shorter than its estimate, and the response may come on the next day.
  * So this takes the highest prices of all rows that could apply. */
 static struct price worst_price(const struct model *model, int64_t prompt_tokens, int64_t at_ms)
 {
@@ -94,18 +94,18 @@ int64_t cost_micro_usd(const struct model *model, struct usage usage, int64_t at
 	return at_most(divide_up(add(add(in, cached), out), TOKENS_PER_PRICE));
 }
 
-int64_t cost_reply_micro_usd(const struct profile *profile, const struct model *asked,
-			     const struct reply *reply, int64_t at_ms)
+int64_t cost_response_micro_usd(const struct profile *profile, const struct model *asked,
+				const struct response *response, int64_t at_ms)
 {
 	const struct model *answered = asked;
 
-	if (reply->usage.in < 0 || reply->usage.out < 0)
+	if (response->usage.in < 0 || response->usage.out < 0)
 		return -1;
-	for (int i = 0; profile && i < N_ROLES && !model_is(answered, reply->model); i++)
-		if (model_is(&profile->model[i], reply->model))
+	for (int i = 0; profile && i < N_ROLES && !model_is(answered, response->model); i++)
+		if (model_is(&profile->model[i], response->model))
 			answered = &profile->model[i];
-	const int64_t standard = cost_micro_usd(answered, reply->usage, at_ms);
-	if (asked->tier != TIER_FLEX || !reply->is_flex)
+	const int64_t standard = cost_micro_usd(answered, response->usage, at_ms);
+	if (asked->tier != TIER_FLEX || !response->is_flex)
 		return standard;
 	return divide_up(standard * asked->flex_price_percent, PERCENT);
 }

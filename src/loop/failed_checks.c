@@ -16,7 +16,7 @@ static void find_places(struct arena *a, const struct job *job, const struct dra
 
 	out->place = place;
 	if (result->local)
-		out->n_place = check_places(result, &job->brief, draft->text, part, work, place);
+		out->n_place = check_places(result, &job->spec, draft->text, part, work, place);
 	if (out->n_place == 0 && result->at >= 0 && result->n > 0 && result->n < part.n)
 		place[out->n_place++] = (struct span){result->at, result->n};
 }
@@ -41,7 +41,7 @@ struct failed_checks failed_checks_of(struct arena *a, const struct profile *pro
 		find_places(a, job, &draft, result, &work, failed);
 		for (int language = 0; language < N_LANGUAGES; language++)
 			failed->sentence[language] =
-				check_sentence(a, result, &job->brief, draft.text, failed->place,
+				check_sentence(a, result, &job->spec, draft.text, failed->place,
 					       failed->n_place, language == LANG_JA);
 		failed++;
 	}

@@ -42,14 +42,14 @@ static void run_check(const struct history *history, const struct check *check,
 	const struct field *field = str_row(check->field, draft->field, draft->n_field);
 
 	if (!field) {
-		check_run(history->arena, check, &history->job->brief, whole, out);
+		check_run(history->arena, check, &history->job->spec, whole, out);
 		return;
 	}
 
 	struct checked *part = &fields[field - draft->field];
 
 	part->work = whole->work;
-	check_run(history->arena, check, &history->job->brief, part, out);
+	check_run(history->arena, check, &history->job->spec, part, out);
 	whole->work = part->work;
 	if (out->ok)
 		return;
@@ -65,8 +65,8 @@ static void run_check(const struct history *history, const struct check *check,
 void history_check_draft(const struct history *history, struct draft *draft)
 {
 	const struct profile *profile = history->profile;
-	const struct brief *brief = &history->job->brief;
-	const int n_check = profile->n_check + brief->n_check;
+	const struct job_spec *spec = &history->job->spec;
+	const int n_check = profile->n_check + spec->n_check;
 	struct check_result *result = arena_array(history->arena, struct check_result, n_check);
 	struct checked whole = {.scratch = arena_new(), .text = draft->text};
 	struct checked fields[FIELDS_MAX];
@@ -83,7 +83,7 @@ void history_check_draft(const struct history *history, struct draft *draft)
 	for (int i = 0; i < n_check; i++) {
 		const struct check *check = i < profile->n_check
 						    ? &profile->check[i]
-						    : &brief->check[i - profile->n_check];
+						    : &spec->check[i - profile->n_check];
 
 		run_check(history, check, draft, &whole, fields, &result[i]);
 		if (!result[i].ok) {
@@ -124,7 +124,7 @@ int history_best_draft(const struct history *history)
 /* ---- what tools found ---- */
 
 const struct critique *history_add_examination(struct history *history, const struct call *call,
-					       const struct reply *reply)
+					       const struct response *response)
 {
 	const struct tool *tool = tool_of(call->model);
 
@@ -136,12 +136,12 @@ const struct critique *history_add_examination(struct history *history, const st
 
 	struct critique *found = &history->examination[history->n_examination++];
 
-	if (reply->class == REPLY_complete)
-		tool_read_findings(history->arena, tool, reply->text,
+	if (response->class == RESPONSE_complete)
+		tool_read_findings(history->arena, tool, response->text,
 				   history->draft[call->draft_no].text, found);
 	else
 		*found = (struct critique){.fault = STR_OF("it could not be run, or failed"),
-					   .reasons = text_to_utf8(history->arena, reply->text),
+					   .reasons = text_to_utf8(history->arena, response->text),
 					   .tool = tool->name,
 					   .score = -1};
 	found->draft_no = call->draft_no;

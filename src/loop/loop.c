@@ -1,8 +1,8 @@
 /*
- * loop/loop.c - the critic-refiner loop. loop_step() takes one fact about a job, and decides on the
+ * loop/loop.c - the critic-refiner loop. loop_step() takes one input about a job, and decides on the
  * job's next call or on its end.
  *
- * The happy path has one step for each reply:
+ * The happy path has one step for each response:
  *
  *	on_started()   asks the generator for a draft.
  *	on_draft()     runs the checks on the draft, and asks each tool to examine it.
@@ -17,7 +17,7 @@
  * The ways to fail:
  *
  *   - A call would exceed the job's tokens, money or time. guard() refuses it before it is sent.
- *   - A reply has a defect, such as a wrong form. ask_again() repeats the call once, and says why.
+ *   - A response has a defect, such as a wrong form. ask_again() repeats the call once, and says why.
  *   - A call brings nothing even then. do_without() goes on if the job can spare that call.
  *   - The fixes get nowhere (stuck.c), or the iterations are used up.
  *   - The worker dies. Another one replays the stored steps, and on_resumed() sends the open call.
@@ -42,11 +42,11 @@ struct loop {
 	struct history history;
 	int n_step;
 	bool is_open;	  /* false before the first step and after the last */
-	struct call open; /* the call that waits for its reply */
+	struct call open; /* the call that waits for its response */
 	struct call last; /* the latest call that was opened, or that guard() refused */
 
 	/* The step that is being made. */
-	const struct fact *fact;
+	const struct loop_input *input;
 	struct loop_output *out;
 };
 
@@ -60,7 +60,7 @@ static void finish(struct loop *loop, enum stop_reason why, int draft_no)
 	loop->out->finish = (struct finish){
 		.why = why,
 		.draft_no = draft_no,
-		.cap = cap_name(&loop->history, why, &loop->last, loop->fact),
+		.cap = cap_name(&loop->history, why, &loop->last, loop->input),
 	};
 }
 
@@ -106,7 +106,7 @@ static enum stop_reason open_call(struct loop *loop, struct call call)
 {
 	const int64_t active_ms = loop->history.active_ms;
 
-	charge_ahead(&loop->history, loop->fact->at_ms, &call);
+	charge_ahead(&loop->history, loop->input->at_ms, &call);
 	loop->last = call;
 
 	const enum stop_reason why = guard(loop, &call, 1, active_ms);
@@ -147,7 +147,7 @@ static void ask(struct loop *loop, struct call call)
 
 static void do_without(struct loop *loop, const struct call *call, enum stop_reason why);
 
-/* Repeats a call whose reply had defects. If that was already the repeat, it fails as @why. */
+/* Repeats a call whose response had defects. If that was already the repeat, it fails as @why. */
 static void ask_again(struct loop *loop, const struct call *call, struct defects defects,
 		      enum stop_reason why)
 {
@@ -188,8 +188,8 @@ static void on_started(struct loop *loop)
 {
 	struct history *history = &loop->history;
 
-	if (loop->fact->models)
-		history_use_models(history, loop->fact->models);
+	if (loop->input->models)
+		history_use_models(history, loop->input->models);
 	if (history->job->n_draft_part == 0) {
 		ask(loop, (struct call){.role = ROLE_GENERATOR, .draft_no = -1});
 		return;
@@ -212,7 +212,7 @@ static void on_draft(struct loop *loop, const struct call *call)
 {
 	struct answer answer;
 
-	if (!answer_read(&loop->history, call, loop->fact->reply.text, &answer)) {
+	if (!answer_read(&loop->history, call, loop->input->response.text, &answer)) {
 		ask_again(loop, call, DEFECT(DEFECT_FORM), STOP_refused);
 		return;
 	}
@@ -265,7 +265,7 @@ static void examine(struct loop *loop, const struct draft *draft)
 /* A tool whose answer cannot be read is not asked again: a program would say the same. */
 static void on_findings(struct loop *loop, const struct call *call)
 {
-	loop->out->critique = history_add_examination(&loop->history, call, &loop->fact->reply);
+	loop->out->critique = history_add_examination(&loop->history, call, &loop->input->response);
 	if (loop->out->critique->valid)
 		examine(loop, &loop->history.draft[call->draft_no]);
 	else
@@ -279,7 +279,7 @@ static void on_critique(struct loop *loop, const struct call *call)
 	struct draft *draft = &history->draft[call->draft_no];
 	struct critique *critique = history_add_critique(history);
 
-	critique_read(history->arena, profile, history->job, &call->key, loop->fact->reply.text,
+	critique_read(history->arena, profile, history->job, &call->key, loop->input->response.text,
 		      draft->text, critique);
 	critique->draft_no = draft->no;
 	loop->out->critique = critique;
@@ -345,7 +345,7 @@ static void on_fix(struct loop *loop, const struct call *call)
 	struct history *history = &loop->history;
 	struct refinement *refinement = arena_alloc(history->arena, sizeof(*refinement));
 	const struct defects defects =
-		fix_take(history, history->fix, call, loop->fact->reply.text, refinement);
+		fix_take(history, history->fix, call, loop->input->response.text, refinement);
 	const bool is_only_form = defects.kinds == DEFECT(DEFECT_FORM).kinds;
 
 	loop->out->refinement = refinement;
@@ -407,7 +407,7 @@ static void on_comparison(struct loop *loop, const struct call *call)
 
 	*comparison = (struct comparison){.first_no = call->draft_no};
 	loop->out->comparison = comparison;
-	if (!compare_read(history->arena, loop->fact->reply.text, &call->key, comparison)) {
+	if (!compare_read(history->arena, loop->input->response.text, &call->key, comparison)) {
 		ask_critic_again(loop, call, comparison->fault);
 		return;
 	}
@@ -434,12 +434,12 @@ static void do_without(struct loop *loop, const struct call *call, enum stop_rea
 	}
 }
 
-/* Under the same output cap the reply would be cut again, so a repeat needs a higher one. */
+/* Under the same output cap the response would be cut again, so a repeat needs a higher one. */
 static void on_truncated(struct loop *loop, const struct call *call)
 {
 	struct call longer = *call;
 
-	if (cap_widen(&loop->history, &loop->fact->reply, &longer))
+	if (cap_widen(&loop->history, &loop->input->response, &longer))
 		ask_again(loop, &longer, DEFECT(DEFECT_TRUNCATED), STOP_truncated);
 	else
 		do_without(loop, call, STOP_truncated);
@@ -452,7 +452,7 @@ static void on_call_failed(struct loop *loop, const struct call *call)
 
 	if (call->role == ROLE_TOOL)
 		loop->out->critique =
-			history_add_examination(&loop->history, call, &loop->fact->reply);
+			history_add_examination(&loop->history, call, &loop->input->response);
 	do_without(loop, call, cap != STOP_NONE ? cap : STOP_request_failed);
 }
 
@@ -462,9 +462,9 @@ static void on_resumed(struct loop *loop)
 	struct history *history = &loop->history;
 	struct call call = loop->open;
 
-	charge_reserve(history, &call, loop->fact->n_lost);
-	if (loop->fact->models)
-		history_use_models(history, loop->fact->models);
+	charge_reserve(history, &call, loop->input->n_lost);
+	if (loop->input->models)
+		history_use_models(history, loop->input->models);
 	if (call.role != ROLE_TOOL)
 		call.model = profile_model(history->profile, call.role);
 
@@ -476,36 +476,36 @@ static void on_resumed(struct loop *loop)
 
 static void on_stopped(struct loop *loop)
 {
-	const struct fact *fact = loop->fact;
+	const struct loop_input *input = loop->input;
 
-	charge_reserve(&loop->history, &loop->open, fact->n_lost);
-	if (fact->stop == STOP_poison)
+	charge_reserve(&loop->history, &loop->open, input->n_lost);
+	if (input->stop == STOP_poison)
 		finish(loop, STOP_poison, -1);
 	else
-		give_up(loop, fact->stop);
+		give_up(loop, input->stop);
 }
 
 /* --- one step --- */
 
-/* Charges the open call, and passes its reply on to the function that reads this kind. */
+/* Charges the open call, and passes its response on to the function that reads this kind. */
 static void on_call_ended(struct loop *loop)
 {
-	const struct fact *fact = loop->fact;
+	const struct loop_input *input = loop->input;
 	const struct call call = loop->open; /* a copy, because the next call takes its place */
 
 	loop->out->role = call.role;
 	loop->out->model = call.model;
-	charge_reserve(&loop->history, &call, fact->n_maybe_billed);
-	if (fact->type == FACT_call_failed) {
+	charge_reserve(&loop->history, &call, input->n_maybe_billed);
+	if (input->type == INPUT_call_failed) {
 		on_call_failed(loop, &call);
 		return;
 	}
-	charge_reply(&loop->history, fact, &call);
-	cap_learn(&loop->history, &call, &fact->reply);
+	charge_response(&loop->history, input, &call);
+	cap_learn(&loop->history, &call, &input->response);
 
-	if (fact->reply.class == REPLY_truncated)
+	if (input->response.class == RESPONSE_truncated)
 		on_truncated(loop, &call);
-	else if (fact->reply.class != REPLY_complete)
+	else if (input->response.class != RESPONSE_complete)
 		do_without(loop, &call, STOP_refused);
 	else if (call.role == ROLE_GENERATOR)
 		on_draft(loop, &call);
@@ -519,41 +519,41 @@ static void on_call_ended(struct loop *loop)
 		on_critique(loop, &call);
 }
 
-/* Whether the fact can happen now. One that cannot comes from a bug or from a foreign trail. */
-static bool is_possible(const struct loop *loop, const struct fact *fact)
+/* Whether the input can happen now. One that cannot comes from a bug or from a foreign trail. */
+static bool is_possible(const struct loop *loop, const struct loop_input *input)
 {
-	switch (fact->type) {
-	case FACT_started:
+	switch (input->type) {
+	case INPUT_started:
 		return loop->n_step == 0;
-	case FACT_replied:
-	case FACT_call_failed:
-		return loop->is_open && fact->call_no == loop->open.no;
-	case FACT_resumed:
+	case INPUT_responded:
+	case INPUT_call_failed:
+		return loop->is_open && input->call_no == loop->open.no;
+	case INPUT_resumed:
 		return loop->is_open;
-	case FACT_stopped:
-		return loop->is_open && stop_reason_is_external(fact->stop);
+	case INPUT_stopped:
+		return loop->is_open && stop_reason_is_external(input->stop);
 	default:
 		return false;
 	}
 }
 
-enum status loop_step(struct loop *loop, const struct fact *fact, struct loop_output *out)
+enum status loop_step(struct loop *loop, const struct loop_input *input, struct loop_output *out)
 {
 	struct history *history = &loop->history;
 	const int64_t spent_before = history->cost_micro_usd;
 
 	*out = (struct loop_output){.step_no = loop->n_step, .role = ROLE_NONE};
-	if (!is_possible(loop, fact))
+	if (!is_possible(loop, input))
 		return ST_DIVERGED;
-	loop->fact = fact;
+	loop->input = input;
 	loop->out = out;
-	history->active_ms = MAX(history->active_ms, fact->active_ms);
+	history->active_ms = MAX(history->active_ms, input->active_ms);
 
-	if (fact->type == FACT_started)
+	if (input->type == INPUT_started)
 		on_started(loop);
-	else if (fact->type == FACT_resumed)
+	else if (input->type == INPUT_resumed)
 		on_resumed(loop);
-	else if (fact->type == FACT_stopped)
+	else if (input->type == INPUT_stopped)
 		on_stopped(loop);
 	else
 		on_call_ended(loop);

@@ -8,16 +8,16 @@
 
 /* ---- a run as a call ---- */
 
-static void read_reply(const struct http_reply *http, int64_t received_ms, struct arena *a,
-		       struct reply *out)
+static void read_response(const struct http_response *http, int64_t received_ms, struct arena *a,
+			  struct response *out)
 {
-	*out = (struct reply){.class = http->whole ? REPLY_complete : REPLY_rejected,
-			      .text = arena_str(a, http->body),
-			      .usage = {.in = -1, .out = -1},
-			      .retry_after_ms = -1};
+	*out = (struct response){.class = http->whole ? RESPONSE_complete : RESPONSE_rejected,
+				 .text = arena_str(a, http->body),
+				 .usage = {.in = -1, .out = -1},
+				 .retry_after_ms = -1};
 }
 
-const struct wire wire_tool = {.name = "tool", .reply = read_reply};
+const struct wire wire_tool = {.name = "tool", .response = read_response};
 
 bool model_is_tool(const struct model *model)
 {

@@ -12,7 +12,7 @@
 #define SHARED_FILES(X) \
 	X(partials, actions, html) \
 	X(partials, editor, html) \
-	X(partials, facts, html) \
+	X(partials, variables, html) \
 	X(partials, foot, html) \
 	X(partials, head, html) \
 	X(partials, hidden, html) \

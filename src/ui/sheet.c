@@ -110,13 +110,13 @@ const char *sheet_fault(struct visit *v, const struct sheet *s, const struct fai
 const char *sheet_caption(struct visit *v, const char *job_no)
 {
 	static const char sql[] =
-		"select to_json(concat_ws(' · ', left(coalesce(facts ->> 'customer',"
-		"  facts ->> 'name', subject, id), 60), nullif(regexp_replace("
+		"select to_json(concat_ws(' · ', left(coalesce(variables ->> 'customer',"
+		"  variables ->> 'name', subject, id), 60), nullif(regexp_replace("
 		"  split_part(left(body, 61), E'\\n', 1), '(.{59})..', '\\1…'), '')))"
 		" from (select j.id, j.subject, coalesce(p.body, d.body) as body,"
 		"  ltrim(convert_from(j.payload, 'UTF8'), chr(65279))::json as message" TEXT_SQL
 		") t,"
-		" json_extract_path(coalesce(message -> 'data', message), 'variables') as facts";
+		" json_extract_path(coalesce(message -> 'data', message), 'variables') as variables";
 	const struct json *caption = visit_ask(v, sql, job_no);
 
 	return caption && json_str(caption).n ? json_str(caption).p : job_no;
@@ -129,17 +129,18 @@ void sheet_put_request(struct visit *v, const struct sheet *s)
 	json_put_bool(&v->data, "case", true);
 	visit_put(v, "job_no", s->job_no);
 	visit_put_form_id(v);
-	json_put_str(&v->data, "task", job->brief.task);
+	json_put_str(&v->data, "task", job->spec.task);
 	json_put_str(&v->data, "text_lang",
-		     job->brief.language_code.p ? job->brief.language_code : str_c("en"));
-	json_put_bool(&v->data, "has_facts", job->brief.n_variable > 0);
-	json_open(&v->data, "facts", '[');
-	for (int i = 0; i < job->brief.n_variable; i++) {
-		const char *label = own_label(v, s, job->brief.variable[i].name);
+		     job->spec.language_code.p ? job->spec.language_code : str_c("en"));
+	json_put_bool(&v->data, "has_variables", job->spec.n_variable > 0);
+	json_open(&v->data, "variables", '[');
+	for (int i = 0; i < job->spec.n_variable; i++) {
+		const char *label = own_label(v, s, job->spec.variable[i].name);
 
 		json_open(&v->data, NULL, '{');
-		json_put_str(&v->data, "fact", label ? str_c(label) : job->brief.variable[i].name);
-		json_put_str(&v->data, "is", job->brief.variable[i].value);
+		json_put_str(&v->data, "variable",
+			     label ? str_c(label) : job->spec.variable[i].name);
+		json_put_str(&v->data, "is", job->spec.variable[i].value);
 		json_close(&v->data, '}');
 	}
 	json_close(&v->data, ']');

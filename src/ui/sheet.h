@@ -1,5 +1,5 @@
 /*
- * ui/sheet.h - an ended job with its text, task and facts, as the pages Cases and Sample show it.
+ * ui/sheet.h - an ended job with its text, task and variables, as the pages Cases and Sample show it.
  */
 #ifndef UI_SHEET_H
 #define UI_SHEET_H
@@ -28,7 +28,7 @@ const char *sheet_fault(struct visit *, const struct sheet *, const struct faile
 /* Names the text of a job for a reader: its subject or first words, and its customer. */
 const char *sheet_caption(struct visit *, const char *job_no);
 
-/* Adds the job's number, the form's id, task, language and facts. */
+/* Adds the job's number, the form's id, task, language and variables. */
 void sheet_put_request(struct visit *, const struct sheet *);
 
 /* ---- highlight.c ---- */

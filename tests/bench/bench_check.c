@@ -67,7 +67,7 @@ static const struct kind more[] = {
 	{"titles", "<<a>>"},
 };
 
-static const struct brief no_brief = {.language = LANG_EN};
+static const struct job_spec no_spec = {.language = LANG_EN};
 static const char *wanted;
 
 static double cpu_s(void)
@@ -88,7 +88,7 @@ static double mb_a_second(const struct check *check, struct str text)
 			.scratch = a, .text = text, .extra_work = (int64_t)1 << 40};
 		struct check_result result;
 		const double begin_s = cpu_s();
-		check_run(a, check, &no_brief, &checked, &result);
+		check_run(a, check, &no_spec, &checked, &result);
 		const double s = cpu_s() - begin_s;
 		best_s = s < best_s ? s : best_s;
 		arena_free(a);
@@ -131,7 +131,7 @@ int main(int argc, char **argv)
 	wanted = argc > 1 ? argv[1] : NULL;
 	for (int i = 0; i < N; i++) {
 		kind[i] = i < N_KINDS ? kinds[i] : more[i - N_KINDS];
-		text[i] = text_of(a, kind[i].unit, 1, REPLY_BYTES);
+		text[i] = text_of(a, kind[i].unit, 1, RESPONSE_BYTES);
 	}
 	for (size_t i = 0; i < sizeof(checks) / sizeof(*checks); i++)
 		if (!wanted || strstr(checks[i], wanted))

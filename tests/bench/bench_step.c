@@ -1,6 +1,6 @@
 /*
  * tests/bench/bench_step.c - measures the CPU time of one turn of the worker's event loop, on the
- * worst known inputs at the size limits of a job and a reply.
+ * worst known inputs at the size limits of a job and a response.
  *
  * Each figure is the best of several runs. `over` flags a time over 20 ms. One column gives the
  * time relative to SHA-256 of 1 MiB in the same run; use it to compare machines or versions. Run it
@@ -9,7 +9,7 @@
  *    build/bench/bench_step        all cases
  *    build/bench/bench_step diff   those with the word in their name
  *
- * A reply takes up to three turns (worker/run/run.c). The first parses it, the second makes a step of
+ * A response takes up to three turns (worker/run/run.c). The first parses it, the second makes a step of
  * it, and the third writes the events if the job has ended.
  */
 #include "../lib/agreed.h"
@@ -166,8 +166,8 @@ static void op_sha(struct arena *a, const void *args)
 static void bench_texts(struct arena *a)
 {
 	for (int i = 0; i < N_KINDS; i++) {
-		struct str two[] = {text_of(a, kinds[i].unit, 1, REPLY_BYTES),
-				    text_of(a, kinds[i].unit, 51, REPLY_BYTES)};
+		struct str two[] = {text_of(a, kinds[i].unit, 1, RESPONSE_BYTES),
+				    text_of(a, kinds[i].unit, 51, RESPONSE_BYTES)};
 		const char *name = kinds[i].name;
 		bench("fold 256 KiB", name, op_fold, two);
 		bench("squeeze 256 KiB", name, op_squeeze, two);
@@ -194,7 +194,7 @@ static void op_checks(struct arena *a, const void *args)
 	struct check_result result;
 
 	for (int i = 0; i < c->n; i++)
-		check_run(a, &c->check[i], &no_job.brief, &checked, &result);
+		check_run(a, &c->check[i], &no_job.spec, &checked, &result);
 }
 
 static void bench_check(struct arena *a, const char *what, int n, const char *arguments,
@@ -247,9 +247,9 @@ static const struct {
 
 static void bench_checks(struct arena *a)
 {
-	struct str english = text_of(a, kinds[0].unit, 1, REPLY_BYTES);
-	struct str japanese = text_of(a, kinds[1].unit, 1, REPLY_BYTES);
-	struct str same = text_of(a, "a", 1, REPLY_BYTES);
+	struct str english = text_of(a, kinds[0].unit, 1, RESPONSE_BYTES);
+	struct str japanese = text_of(a, kinds[1].unit, 1, RESPONSE_BYTES);
+	struct str same = text_of(a, "a", 1, RESPONSE_BYTES);
 
 	bench_check(a, "10 checks of a term", 10, terms(a, 1).p, japanese);
 	bench_check(a, "300 terms", 1, terms(a, TERMS).p, english);
@@ -258,7 +258,7 @@ static void bench_checks(struct arena *a)
 	bench_check(a, "a language", 1, "\"type\":\"language\"", japanese);
 	for (size_t i = 0; i < sizeof(hard) / sizeof(hard[0]); i++)
 		bench_check(a, hard[i].name, 1, hard[i].arguments,
-			    text_of(a, hard[i].unit, 1, REPLY_BYTES));
+			    text_of(a, hard[i].unit, 1, RESPONSE_BYTES));
 	bench_check(a, "a regex at its limit", 1, "\"type\":\"regex\",\"pattern\":\"(a+)+[bc]\"",
 		    same);
 	bench_check(a, "a regex of long runs", 1, "\"type\":\"regex\",\"pattern\":\"[^xy]*+[xy]\"",
@@ -272,7 +272,7 @@ static void op_intake(struct arena *a, const void *args)
 {
 	static const struct chain chain;
 	const struct profile *profile = case_profile(a, case_file(a, "tests/data/profile.json"));
-	const struct fact started = {.type = FACT_started, .call_no = -1};
+	const struct loop_input started = {.type = INPUT_started, .call_no = -1};
 	struct job *job = case_job(a, profile, *(const struct str *)args);
 	struct loop *loop = loop_new(a, job, profile);
 	struct loop_output out;
@@ -304,14 +304,14 @@ static void bench_intake(struct arena *a)
 	}
 }
 
-/* ---- a job at its cap, replies at theirs ---- */
+/* ---- a job at its cap, responses at theirs ---- */
 
-enum { GENERATED, JUDGED, REFINED, JUDGED_AGAIN, UNCHANGED, UNCHANGED_AGAIN, N_REPLIES };
-static const char *const reply_name[] = {"generated",	 "judged",    "refined",
-					 "judged again", "unchanged", "unchanged again"};
+enum { GENERATED, JUDGED, REFINED, JUDGED_AGAIN, UNCHANGED, UNCHANGED_AGAIN, N_RESPONSES };
+static const char *const response_name[] = {"generated",    "judged",	 "refined",
+					    "judged again", "unchanged", "unchanged again"};
 
 struct turns { /* CPU time of each, the best of all runs */
-	double parse[N_REPLIES], step[N_REPLIES], end, post;
+	double parse[N_RESPONSES], step[N_RESPONSES], end, post;
 };
 
 static void keep_best(double *best, double begin_ms)
@@ -323,7 +323,7 @@ static void keep_best(double *best, double begin_ms)
 }
 
 /* Puts @text into the form that the open call asks for. An absent text repeats the draft. */
-static struct str reply_body(struct arena *a, const struct loop *loop, struct str text)
+static struct str response_body(struct arena *a, const struct loop *loop, struct str text)
 {
 	const struct history *h = loop_history(loop);
 	const struct call *c = loop_open(loop);
@@ -350,7 +350,7 @@ static struct str half_of(struct str text)
 static struct str critique_of(struct arena *a, struct str text, struct str suggestion,
 			      const char *category)
 {
-	struct buf critique = BUF(2 * REPLY_BYTES);
+	struct buf critique = BUF(2 * RESPONSE_BYTES);
 	struct json_out o = {&critique, false};
 
 	json_open(&o, NULL, '{');
@@ -393,7 +393,7 @@ static void end(const struct loop *loop, const struct outcome_row *outcome, stru
 }
 
 static void play(const struct profile *profile, const struct job *job,
-		 const struct str reply[N_REPLIES], struct turns *t)
+		 const struct str response[N_RESPONSES], struct turns *t)
 {
 	static const struct chain chain;
 	struct arena *a = arena_new();
@@ -401,27 +401,29 @@ static void play(const struct profile *profile, const struct job *job,
 	struct loop_output out;
 	struct step_rows rows;
 
-	if (loop_step(loop, &(struct fact){.type = FACT_started, .call_no = -1}, &out) != ST_OK)
+	if (loop_step(loop, &(struct loop_input){.type = INPUT_started, .call_no = -1}, &out) !=
+	    ST_OK)
 		case_die("not started");
-	for (int i = 0; i < N_REPLIES; i++) {
+	for (int i = 0; i < N_RESPONSES; i++) {
 		const struct call *c = loop_open(loop);
-		struct fact f = {.type = FACT_replied,
-				 .http = {200, STR(""), reply_body(a, loop, reply[i]), true},
-				 .call_no = c->no};
+		struct loop_input f = {
+			.type = INPUT_responded,
+			.http = {200, STR(""), response_body(a, loop, response[i]), true},
+			.call_no = c->no};
 		double begin_ms = cpu_ms();
-		c->model->wire->reply(&f.http, 0, a, &f.reply);
+		c->model->wire->response(&f.http, 0, a, &f.response);
 		keep_best(&t->parse[i], begin_ms);
 		begin_ms = cpu_ms();
 		if (loop_step(loop, &f, &out) != ST_OK)
 			case_die("no step");
 		step_rows(loop_history(loop), &f, &out, 1, 1, 0, &chain, &rows);
 		keep_best(&t->step[i], begin_ms);
-		if (out.finished != (i == N_REPLIES - 1))
-			case_die("%s: %.*s", reply_name[i], STR_ARG(out.action));
+		if (out.finished != (i == N_RESPONSES - 1))
+			case_die("%s: %.*s", response_name[i], STR_ARG(out.action));
 		if (i == JUDGED)
 			post(loop, t);
 		if (i == REFINED && !out.draft)
-			i = UNCHANGED; /* The fix was rejected, so one more reply ends the job. */
+			i = UNCHANGED; /* The fix was rejected, so one more response ends the job. */
 	}
 	end(loop, rows.outcome, t);
 	arena_free(a);
@@ -468,25 +470,25 @@ static void bench_loop(struct arena *a, const char *name, const char *unit,
 	const struct str task = job_json(a, unit, job_bytes);
 	const struct str none = {NULL, 0};
 	const struct str place = whole ? text[0] : half_of(text[0]);
-	const struct str reply[] = {text[0],
-				    critique_of(a, whole ? none : text[0], text[0], "tone"),
-				    arena_printf(a, "so: %.*s", STR_ARG(place)),
-				    critique_of(a, none, text[1], "fact"),
-				    none,
-				    none};
+	const struct str response[] = {text[0],
+				       critique_of(a, whole ? none : text[0], text[0], "tone"),
+				       arena_printf(a, "so: %.*s", STR_ARG(place)),
+				       critique_of(a, none, text[1], "fact"),
+				       none,
+				       none};
 	struct turns t = {0};
 
 	const struct job *job = case_job(a, profile, task);
 	for (int run = 0; run < RUNS; run++)
-		play(profile, job, reply, &t);
-	for (int i = 0; i < N_REPLIES; i++) {
+		play(profile, job, response, &t);
+	for (int i = 0; i < N_RESPONSES; i++) {
 		char parsed[40];
 
 		if (t.step[i] == 0)
 			continue;
-		snprintf(parsed, sizeof(parsed), "%s: parsed", reply_name[i]);
+		snprintf(parsed, sizeof(parsed), "%s: parsed", response_name[i]);
 		show(parsed, name, t.parse[i]);
-		show(reply_name[i], name, t.step[i]);
+		show(response_name[i], name, t.step[i]);
 	}
 	show("ended", name, t.end);
 	show("a call posted", name, t.post);
@@ -499,8 +501,8 @@ static void bench_drafts(struct arena *a)
 
 	for (int i = 0; i < N_KINDS; i++) {
 		const char *unit = kinds[i].unit, *other = kinds[(i + 1) % N_KINDS].unit;
-		const size_t n = unquoted_bytes(a, unit, REPLY_BYTES - 500),
-			     n_other = unquoted_bytes(a, other, REPLY_BYTES - 500);
+		const size_t n = unquoted_bytes(a, unit, RESPONSE_BYTES - 500),
+			     n_other = unquoted_bytes(a, other, RESPONSE_BYTES - 500);
 		const struct str text[] = {str_trim(text_of(a, unit, 1, n)),
 					   text_of(a, other, 1, n_other)};
 		bench_loop(a, kinds[i].name, unit, text, JOB_BYTES, false);
@@ -509,7 +511,7 @@ static void bench_drafts(struct arena *a)
 		if (i == 0) /* an event that its texts just fit */
 			bench_loop(a, "English, small job", unit, text, 1000, true);
 	}
-	const struct str other = text_of(a, kinds[1].unit, 1, REPLY_BYTES - 500);
+	const struct str other = text_of(a, kinds[1].unit, 1, RESPONSE_BYTES - 500);
 	const struct str words[] = {tokens(a, 1, 4000, 32, ' '), other},
 			 lines[] = {tokens(a, 1, 4000, 65, '\n'), other};
 	bench_loop(a, "long words", english, words, JOB_BYTES, false);

@@ -9,7 +9,7 @@
 
 #include <string.h>
 
-enum { JOB_BYTES = 1 << 20, REPLY_BYTES = 256 << 10 };
+enum { JOB_BYTES = 1 << 20, RESPONSE_BYTES = 256 << 10 };
 
 static const struct kind {
 	const char *name;
@@ -63,7 +63,7 @@ static inline struct str plain(struct arena *a, const char *before, const char *
 /* @n words of @bytes each, behind each a @between; two texts of two seeds have some in common. */
 static inline struct str tokens(struct arena *a, uint32_t seed, int n, int bytes, char between)
 {
-	struct buf all = BUF(REPLY_BYTES);
+	struct buf all = BUF(RESPONSE_BYTES);
 
 	for (int i = 0; i < n; i++) {
 		seed = seed * 69069 + 1;

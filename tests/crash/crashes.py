@@ -38,8 +38,8 @@ def n_left(stack):
     return stack.sql("SELECT count(*) + (SELECT count(*) FROM draftmill.due_cases(1)) FROM draftmill.todo")[0][0]
 
 
-def n_facts(stack, fact):
-    return stack.sql("SELECT count(*) FROM draftmill.step WHERE fact = %s", [fact])[0][0]
+def n_inputs(stack, input):
+    return stack.sql("SELECT count(*) FROM draftmill.step WHERE input = %s", [input])[0][0]
 
 
 def n_steps(stack):
@@ -85,7 +85,7 @@ def assert_sound(stack, jobs, lost):
     n_intents = sum(sum(verify.intents(trail, one["job_no"])[0].values()) for one in trail.jobs)
     n_requests = stack.model.stats()["requests"] - stack.model.stats()["probes"]
     print(f"{trail.n_lost} answers lost, {lost} allowed; {n_requests} requests by {n_intents} intents; "
-          f"{n_facts(stack, 'resumed')} times resumed")
+          f"{n_inputs(stack, 'resumed')} times resumed")
     assert trail.n_lost <= lost and n_requests <= n_intents
     stack.consume("draftmill.jobs")  # asserts that the broker has kept all of it
     return trail

@@ -1,6 +1,6 @@
 """A connection is cut or held up at each edge of each Sync. Its worker loses nothing."""
 import pytest
-from crashes import assert_sound, crash_stack, end, jobs_of, n_facts, wait_all_ended
+from crashes import assert_sound, crash_stack, end, jobs_of, n_inputs, wait_all_ended
 from jobs import events, send
 from stack import wait_until
 
@@ -47,7 +47,7 @@ def test_the_trail_is_cut_off_and_nothing_is_lost(stack, strike):
     jobs, n_fired = run_cases(stack, strike, strike)
     assert n_fired >= len(EDGES) * LAST_SYNC // 2
     assert_sound(stack, jobs, lost=0)
-    assert n_facts(stack, "resumed") == 0
+    assert n_inputs(stack, "resumed") == 0
 
 
 @pytest.mark.parametrize("edge", EDGES)

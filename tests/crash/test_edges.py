@@ -3,7 +3,7 @@ import concurrent.futures
 import contextlib
 
 import pytest
-from crashes import all_ended, assert_sound, crash_stack, end, jobs_of, n_facts, wait_all_ended
+from crashes import all_ended, assert_sound, crash_stack, end, jobs_of, n_inputs, wait_all_ended
 from jobs import events, send
 from stack import wait_until
 
@@ -68,7 +68,7 @@ def test_a_kill_at_each_edge_of_each_sync(lanes):
     with concurrent.futures.ThreadPoolExecutor(N_LANES) as threads:
         list(threads.map(Lane.run_all, lanes, shares))
     n_fired = sum(lane.n_fired for lane in lanes)
-    n_resumed = sum(n_facts(lane.stack, "resumed") for lane in lanes)
+    n_resumed = sum(n_inputs(lane.stack, "resumed") for lane in lanes)
     print(f"{n_fired} of {len(cases)} kills fired, {n_resumed} times resumed")
     assert n_fired == len(cases)
     assert n_resumed >= n_fired // 2

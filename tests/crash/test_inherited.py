@@ -41,7 +41,7 @@ def test_attempts_that_broke_off_before_are_charged_as_well(stack):
     end(worker)
     # If the model was slow to come back, the job was also parked and resumed in between.
     ((lost, cost, active_ms),) = stack.sql("SELECT sum(lost), sum(cost_micro_usd), max(active_ms) "
-                                           "FROM draftmill.step WHERE fact = 'resumed'")
+                                           "FROM draftmill.step WHERE input = 'resumed'")
     assert lost == 3 and cost > 0 and cost % 3 == 0
     assert active_ms == 0, "the model answered nobody meanwhile: their time is given back, their money is not"
 

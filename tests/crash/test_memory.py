@@ -6,7 +6,7 @@ import threading
 import time
 
 import pytest
-from crashes import crash_stack, n_facts
+from crashes import crash_stack, n_inputs
 from jobs import ends, job, send
 from stack import BUILD, HELD_MS, ROOT, TOPICS, wait_until
 
@@ -58,12 +58,12 @@ def test_jobs_of_a_megabyte(monkeypatch):
         stack.bury(first, second)
 
         # The heir gets jobs that had begun, and jobs that had been parked. It resumes both kinds.
-        n_before = n_facts(stack, "resumed")
+        n_before = n_inputs(stack, "resumed")
         heir = stack.start_worker()
 
         def n_resumed():
             assert heir.alive, heir.log()[-3000:]
-            return n_facts(stack, "resumed") - n_before
+            return n_inputs(stack, "resumed") - n_before
 
         wait_until(lambda: n_resumed() >= n_first, every_s=0.5, what="a full heir")
         assert settled(n_resumed) < N_JOBS * 2 / 3
@@ -91,7 +91,7 @@ class Talker(http.server.BaseHTTPRequestHandler):
         self.wfile.write(b"{}" if has_draft else self.DRAFT)
 
 
-def test_small_jobs_stop_growing_by_long_replies():
+def test_small_jobs_stop_growing_by_long_responses():
     with crash_stack() as stack, http.server.HTTPServer(("127.0.0.1", 0), Talker) as server:
         def n_drafts():
             return stack.sql("SELECT count(*) FROM draftmill.draft")[0][0]

@@ -2,7 +2,7 @@
 import time
 
 import pytest
-from crashes import assert_sound, crash_stack, end, n_facts, ready, wait_all_ended
+from crashes import assert_sound, crash_stack, end, n_inputs, ready, wait_all_ended
 from jobs import demo_batch, events, send
 from stack import HELD_MS, wait_until
 
@@ -80,7 +80,7 @@ def test_the_broker_says_nothing_for_eight_seconds(stack, batch):
 
 @pytest.mark.parametrize("n_workers", [1, 2])
 def test_the_database_is_down_for_longer_than_a_lease(stack, batch, n_workers):
-    resumed = n_facts(stack, "resumed")
+    resumed = n_inputs(stack, "resumed")
     workers = ready(*(stack.start_worker("--worker.lease_timeout_ms=8000") for _ in range(n_workers)))
     at_work(stack)
     stack.stop_pg("immediate")
@@ -93,7 +93,7 @@ def test_the_database_is_down_for_longer_than_a_lease(stack, batch, n_workers):
     stack.model.control(latency_ms=20)
     wait_all_ended(stack, batch)
     end(*workers)  # they are there when the database comes back, so they keep what they have
-    assert n_facts(stack, "resumed") == resumed
+    assert n_inputs(stack, "resumed") == resumed
     assert_sound(stack, batch, lost=0)
 
 

@@ -23,7 +23,7 @@ def is_reached(stack, cap):
     return n_parked(stack, "day") and counted(stack, cap)[1] == 0
 
 
-# A broken reply counts for more than it costs. One run has none, so that they hide no lost call.
+# A broken response counts for more than it costs. One run has none, so that they hide no lost call.
 @pytest.mark.parametrize("cap, broken", [("budget", 0.05), ("day", 0)])
 def test_1000_jobs_that_force_every_retry_stay_under_the_cap(cap, broken):
     avoid_midnight()

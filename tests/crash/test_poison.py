@@ -14,7 +14,7 @@ def crash_three_times(stack, failpoint):
         stack.bury(worker)
 
 
-@pytest.mark.parametrize("place", ["step", "reply"])
+@pytest.mark.parametrize("place", ["step", "response"])
 def test_a_job_that_crashes_three_times_fails_alone(stack, place):
     batch = jobs_of(place, "clean", "forbidden", "stubborn", "clean")
     bad, others = batch[1], [batch[0], *batch[2:]]
@@ -24,7 +24,7 @@ def test_a_job_that_crashes_three_times_fails_alone(stack, place):
     wait_all_ended(stack, batch)
     end(worker)
     assert ends(stack)[bad["id"]] == ("failed", "poison")
-    (last,) = stack.sql("SELECT s.fact, s.action, o.draft_no FROM draftmill.step s JOIN draftmill.outcome o USING (job_no) "
+    (last,) = stack.sql("SELECT s.input, s.action, o.draft_no FROM draftmill.step s JOIN draftmill.outcome o USING (job_no) "
                         "JOIN draftmill.job j USING (job_no) WHERE j.id = %s ORDER BY step_no DESC LIMIT 1", [bad["id"]])
     assert last == ("stopped", "finish failed poison", None)
     assert_sound(stack, others, lost=20)

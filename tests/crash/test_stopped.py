@@ -106,5 +106,5 @@ def test_a_stop_shorter_than_the_lease_is_nothing(stack):
     wait_all_ended(stack, batch)
     end(worker)
     assert not stack.sql("SELECT 1 FROM draftmill.step JOIN draftmill.job USING (job_no) "
-                         "WHERE starts_with(id, 'short-') AND fact = 'resumed'")
+                         "WHERE starts_with(id, 'short-') AND input = 'resumed'")
     assert_sound(stack, batch, lost=3 * CONCURRENCY)

@@ -5,7 +5,7 @@ import signal
 import time
 
 import pytest
-from crashes import assert_sound, crash_stack, end, jobs_of, n_facts, ready, wait_all_ended
+from crashes import assert_sound, crash_stack, end, jobs_of, n_inputs, ready, wait_all_ended
 from jobs import events, send
 from stack import HELD_MS, wait_until
 
@@ -36,7 +36,7 @@ def assert_all_survive(stack, workers, batch):
     wait_all_ended(stack, batch)
     assert count(stack, "worker WHERE died_of = 'lease'") == 0
     end(*workers)
-    assert n_facts(stack, "resumed") == 0
+    assert n_inputs(stack, "resumed") == 0
     assert_sound(stack, batch, lost=0)
 
 
@@ -86,7 +86,7 @@ def test_a_newcomer_reaps_nobody_who_is_still_coming_back(stack):
     batch = hold_calls(stack)
     with frozen([stack.proxy.pid]):
         stack.stop_pg()
-        stack.model.control(latency_ms=5)  # The replies arrive and cannot be stored.
+        stack.model.control(latency_ms=5)  # The responses arrive and cannot be stored.
         time.sleep(LEASE_S + 1)
         stack.start_pg()
         workers += ready(stack.start_worker(LEASE, env=direct))
@@ -130,7 +130,7 @@ def assert_the_heir_charges_nothing(stack, dead, batch):
     wait_all_ended(stack, batch)
     end(heir)
     assert stack.sql("SELECT count(*) > 0, sum(lost), sum(cost_micro_usd) FROM draftmill.step "
-                     "WHERE fact = 'resumed'") == [(True, 0, 0)]
+                     "WHERE input = 'resumed'") == [(True, 0, 0)]
     assert_sound(stack, batch, lost=0)
 
 

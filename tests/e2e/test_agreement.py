@@ -85,8 +85,8 @@ def texts(result):
     return [draft["body"] for draft in result.drafts]
 
 
-def replies(result, *roles):
-    return [step["reply"].decode() for step in result.steps if step["role"] in roles]
+def responses(result, *roles):
+    return [step["response"].decode() for step in result.steps if step["role"] in roles]
 
 
 def refinements(result):
@@ -98,8 +98,8 @@ def test_the_models_row_decides_between_json_and_marks(stack, chosen, of):
     uses_marks = chosen.schema_mode == "none"
     steps = of["tone"].steps[1:]
     assert {step["finish_reason"] for step in steps} == {FINISH_REASONS[chosen.wire]}
-    assert [bool(re.search(r"<\w+-[0-9a-f]{12}>", reply))
-            for reply in replies(of["tone"], "generator", "refiner")] == [uses_marks] * 2
+    assert [bool(re.search(r"<\w+-[0-9a-f]{12}>", response))
+            for response in responses(of["tone"], "generator", "refiner")] == [uses_marks] * 2
     members = {line["role"]: line["schema"] and line["schema"]["required"]
                for line in stack.model.ledger()
                if line["reference"] == reference_of(chosen) and line["role"] != "critic"}
@@ -108,7 +108,7 @@ def test_the_models_row_decides_between_json_and_marks(stack, chosen, of):
 
 
 def test_only_the_flagged_sentence_changes(chosen, of):
-    assert "A named colleague" in replies(of["meddling"], "refiner")[0]
+    assert "A named colleague" in responses(of["meddling"], "refiner")[0]
     for result in of["tone"], of["meddling"]:
         assert result.end == ("passed", "no_issues")
         assert refinements(result) == [(1, 1, None)]
@@ -119,7 +119,7 @@ def test_only_the_flagged_sentence_changes(chosen, of):
 
 
 def test_reasoning_and_remarks_reach_no_draft(of):
-    draft, edits = replies(of["wrapped"], "generator", "refiner")
+    draft, edits = responses(of["wrapped"], "generator", "refiner")
     assert all(words in draft and words in edits for words in ("39 euros", "```", "Analysis"))
     assert of["wrapped"].end == ("passed", "no_issues")
     assert texts(of["wrapped"]) == texts(of["tone"])

@@ -135,7 +135,7 @@ def test_a_job_taken_over_keeps_its_arm_and_version_though_the_settings_have_cha
     stack.model.control()
     assert stack.sql("SELECT id, arm, profile_sha FROM draftmill.job WHERE id LIKE 'moved-%%' ORDER BY id") == before
     assert dict((id, arm) for id, arm, _ in before) == {id: arm_of(id) for id in ids}
-    assert stack.sql("SELECT count(*) FROM draftmill.step WHERE fact = 'resumed'")[0][0] == len(ids)
+    assert stack.sql("SELECT count(*) FROM draftmill.step WHERE input = 'resumed'")[0][0] == len(ids)
     assert {arm for _, arm, _ in before} == {"plain", "strict"}
     assert stack.sql("SELECT arm FROM draftmill.job WHERE id = %s", [new]) == [("strict",)]
     worker.terminate()

@@ -96,7 +96,7 @@ def edit_profile(stack):
 
 
 @contextlib.contextmanager
-def replies_held(stack):
+def responses_held(stack):
     stack.model.control(latency_ms=HELD_MS)
     try:
         yield
@@ -110,7 +110,7 @@ def wait_calls(stack, n):
 
 def test_a_pause_starts_no_call_loses_nothing_and_holds_up_nobody(stack):
     name = "五月\n/a"
-    with replies_held(stack):
+    with responses_held(stack):
         submit(stack, name, many("pause", 40))
         wait_calls(stack, IN_FLIGHT)
         change(stack, "pause", name)
@@ -133,7 +133,7 @@ def test_a_pause_starts_no_call_loses_nothing_and_holds_up_nobody(stack):
 
 def test_a_worker_that_cannot_read_the_states_starts_no_call(stack):
     with contextlib.closing(stack.connect()) as locker:
-        with replies_held(stack):
+        with responses_held(stack):
             submit(stack, "blind", [job("blind")])
             wait_calls(stack, 1)
             locker.cursor().execute("BEGIN; LOCK draftmill.batch_change")
@@ -150,7 +150,7 @@ def test_cancelled_rows_are_written_as_the_next_revision(stack):
     cases.decide(stack, cases.case_of(stack, "c-rejected"), "reject")
     wait_until(lambda: count(stack, "case_end", "wrong"))
     rows = first + many("c", 40)
-    with replies_held(stack):
+    with responses_held(stack):
         submit(stack, "wrong", rows)
         wait_calls(stack, IN_FLIGHT)
         wait_parked(stack, "wrong", 40 - IN_FLIGHT)
@@ -220,7 +220,7 @@ def test_again_replaces_what_nobody_has_decided_or_begun(stack):
             job("a-open", "nagging")]
     submit(stack, "fix", rows, "--wait")
     pending = cases.decide(stack, cases.case_of(stack, "a-decided"), "approve")
-    with replies_held(stack):
+    with responses_held(stack):
         submit(stack, "fix", [job("a-begun")])
         wait_calls(stack, 1)
         change(stack, "pause", "fix")
@@ -257,7 +257,7 @@ def test_a_replacement_that_comes_too_late_makes_no_job(stack):
         ((old,),) = stack.sql("SELECT max(job_no) FROM draftmill.job WHERE id = %s", [old_id])
         return job(id, batch="too-late", revision=5, replaces=str(old))
 
-    with replies_held(stack):
+    with responses_held(stack):
         submit(stack, "running", [job("running")])
         wait_calls(stack, 1)
         late = [replacement(id, id) for id in ("a-done", "a-decided", "running")]
@@ -277,7 +277,7 @@ def test_a_rewrite_ends_the_revision_that_still_waits(stack):
 
 
 def test_few_jobs_start_although_a_large_batch_holds_all_memory(stack):
-    with replies_held(stack):
+    with responses_held(stack):
         submit(stack, "large", many("large", 300, tenant="A"))
         wait_calls(stack, IN_FLIGHT)
         submit(stack, "small", [job("small")])
@@ -311,7 +311,7 @@ def test_a_row_whose_cancelled_copy_was_still_unread_gets_its_text(stack):
 
 
 def test_a_free_slot_goes_to_the_urgent_topic_and_then_to_the_least_served(stack):
-    with replies_held(stack):
+    with responses_held(stack):
         submit(stack, "slot", many("slot", 15, tenant="A"))
         wait_calls(stack, 1)
         submit(stack, "slot", [job("slot-b", tenant="B")])

@@ -76,7 +76,7 @@ def test_a_worker_killed_between_two_comparisons_buys_neither_draft_nor_the_firs
     send(stack, *jobs)
 
     def compared():
-        return stack.sql("SELECT count(*) FROM draftmill.step s JOIN draftmill.job USING (job_no) WHERE id LIKE 'killed-%%' AND fact = 'replied' "
+        return stack.sql("SELECT count(*) FROM draftmill.step s JOIN draftmill.job USING (job_no) WHERE id LIKE 'killed-%%' AND input = 'responded' "
                          "AND action LIKE 'call critic%%'")[0][0] >= 3
 
     wait_until(compared, every_s=0.02, what="some comparisons")

@@ -353,7 +353,7 @@ def test_try_of_a_case_that_does_not_pass_has_another_status(only_model, tmp_pat
     path.write_text(json.dumps(job("t-2", "nonsense")))
     done = only_model.draftmill("try", str(path), check=False)
     assert done.returncode == 1 and "critique_invalid" in done.stdout
-    assert "critique cannot be read: no JSON object in the reply\n" in done.stdout
+    assert "critique cannot be read: no JSON object in the response\n" in done.stdout
 
 
 @pytest.mark.parametrize("text, reason", [("{", "not_json"), ("", "empty"), ('{"id": [4], "profile": "customer-letter"}', "wrong_type"),

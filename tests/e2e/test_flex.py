@@ -22,9 +22,9 @@ def worker(stack):
     return stack.start_worker("--models.drafting.timeout_ms", "200")
 
 
-def replies(stack, id, columns):
+def responses(stack, id, columns):
     return stack.sql(f"SELECT {columns} FROM draftmill.step JOIN draftmill.job USING (job_no) "
-                     "WHERE id = %s AND fact = 'replied' ORDER BY step_no", [id])
+                     "WHERE id = %s AND input = 'responded' ORDER BY step_no", [id])
 
 
 def test_a_slow_answer_passes_the_time_limits_and_costs_half(stack):
@@ -35,7 +35,7 @@ def test_a_slow_answer_passes_the_time_limits_and_costs_half(stack):
     stack.model.control(latency_ms=-1)
     assert wait_ended(stack, "slow") == {"slow": PASSED}
     assert stack.model.stats()["requests"] == 2
-    steps = replies(stack, "slow", "cost_micro_usd, input_tokens - cached_tokens, cached_tokens, output_tokens")
+    steps = responses(stack, "slow", "cost_micro_usd, input_tokens - cached_tokens, cached_tokens, output_tokens")
     for (cost, *tokens), prices in zip(steps, [(2, 0.1, 10), (0.1, 0.01, 0.5)], strict=True):
         assert cost == pytest.approx(sum(n * usd for n, usd in zip(tokens, prices)) / 2, abs=1)
 
@@ -45,7 +45,7 @@ def test_five_refusals_lead_to_the_fallback(stack):
     send(stack, job("fallen", "tone"))
     assert wait_ended(stack, "fallen") == {"fallen": PASSED}
     assert stack.model.stats()["faults"]["503"] == 5
-    assert replies(stack, "fallen", "model") == [("claude-sonnet-5-5",), ("gpt-6-luna",)] * 2
+    assert responses(stack, "fallen", "model") == [("claude-sonnet-5-5",), ("gpt-6-luna",)] * 2
 
 
 def test_without_a_fallback_a_job_waits_and_raises_no_alarm(stack, worker):

@@ -143,9 +143,9 @@ def test_a_killed_worker_leaves_no_tool_and_no_stored_answer_is_asked_for_again(
     (tmp_path / "config/tools/not-yet").unlink()
     drain(stack, env=env)
     assert ends(stack, "ground-killed") == {"ground-killed": ("passed", "no_issues")}
-    asked = steps(stack, "ground-killed", "fact, model_asked, action")
+    asked = steps(stack, "ground-killed", "input, model_asked, action")
     assert [row for row in asked if row[1] and row[1].startswith("tool:")] == [
-        ("replied", "tool:quick", "call tool 2"), ("replied", "tool:waits", "call critic 3")]
+        ("responded", "tool:quick", "call tool 2"), ("responded", "tool:waits", "call critic 3")]
     assert ("resumed", None, "call tool 2") in asked
 
 

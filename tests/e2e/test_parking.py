@@ -102,7 +102,7 @@ def test_a_model_at_fault_raises_one_alarm_and_escalates_nothing(stack, fault, n
     all_pass(stack, ids)
     assert len(logged(stack, "model_at_fault")) == len(logged(stack, "model_recovered")) == 1
     assert stack.model.stats()["probes"] < 25, "the jobs share their probes"
-    resumed = select(stack, "active_ms, lost", "step", f"{fault}-early", "fact = 'resumed'")
+    resumed = select(stack, "active_ms, lost", "step", f"{fault}-early", "input = 'resumed'")
     assert set(resumed) == {(0, int(fault in ("hang", "html")))}
 
 
@@ -239,7 +239,7 @@ def test_parked_jobs_leave_their_room_to_other_profiles(stack):
 
 
 def test_paid_drafts_are_used_under_todays_rows(stack):
-    """Both rows get another wire. So each stored reply must be read by the row of its time."""
+    """Both rows get another wire. So each stored response must be read by the row of its time."""
     assert stack.worker.terminate() == 0
     ids = send_many(stack, "paid", 12)
     stack.model.control("400", of='"retired"')
@@ -268,7 +268,7 @@ def test_paid_drafts_are_used_under_todays_rows(stack):
     drain(stack, *today, n=2)
     all_pass(stack, ids)
     assert stack.model.stats()["roles"]["generator"] == 12
-    for asked, rows in select(stack, "model_asked, models", "step", "paid", "fact = 'resumed'"):
+    for asked, rows in select(stack, "model_asked, models", "step", "paid", "input = 'resumed'"):
         assert (asked, json.loads(rows)["critic"]["wire"]) == ("successor", "anthropic")
     assert select(stack, "DISTINCT model", "step", "paid", "role = 'critic'") == [("successor",)]
     assert select(stack, "DISTINCT model_asked", "v_failure", "paid") == [("retired",)]

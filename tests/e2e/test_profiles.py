@@ -69,7 +69,7 @@ def test_a_rule_that_changes_shows_in_the_samples(run, edit):
     edit("customer-email.yaml", "terms: [Rivalware,", "terms: [Rival, Zeal,")
     told = run("profile", "test", "customer-email", status=1)
     (line,) = [line for line in told.splitlines() if ": en-competitor: " in line]
-    assert re.match(r".*/expected.yaml:\d+: en-competitor: it ends passed no_issues, expected escalated max_iterations; 2 of 4 replies are not asked for", line)
+    assert re.match(r".*/expected.yaml:\d+: en-competitor: it ends passed no_issues, expected escalated max_iterations; 2 of 4 responses are not asked for", line)
     assert "customer-email: 9 of 10 as expected" in told
 
 
@@ -87,7 +87,7 @@ def test_a_failed_check_is_told_with_what_is_wrong(run, edit):
 @pytest.mark.parametrize("old, new, words", [
     ("score: 92\n", "score: 91\n", "en-new: the score is 92, expected 91"),
     ("Welcome to the Team plan.", "Welcome to the Solo plan.", 'en-new: the text is "Welcome to your plan'),
-    ("    - critic: ", "    - refiner: ", "en-new: the critic is asked (call 1), but reply 2 is the refiner's"),
+    ("    - critic: ", "    - refiner: ", "en-new: the critic is asked (call 1), but response 2 is the refiner's"),
 ])
 def test_what_differs_is_named(run, edit, old, new, words):
     edit("customer-email/expected.yaml", old, new)
@@ -117,7 +117,7 @@ def test_another_citation_and_other_stakes_are_named(run, edit, old, new, words)
     ("expected.yaml", "stop_reason: no_issues", "stop_reason: fine", 'stop_reason: "fine" does not fit; give '),
     ("expected.yaml", "  score: 92\n", "  points: 92\n", "points: unknown"),
     ("expected.yaml", "score: 92", "score: 920", 'score: "920" does not fit; give an integer from 0 to 100'),
-    ("expected.yaml", "    - critic: ", "    - judge: ", "replies[1].judge: unknown"),
+    ("expected.yaml", "    - critic: ", "    - judge: ", "responses[1].judge: unknown"),
     ("expected.yaml", "- id: en-wrong-date", "- id: en-new", '"en-new" is there twice'),
     ("expected.yaml", "- id: en-new", "- id: en-old", 'expects nothing of the job "en-new"'),
     ("jobs.jsonl", '"id": "en-short"', '"id": "en-new"', 'the id "en-new" is another job\'s'),
@@ -157,7 +157,7 @@ def test_what_is_recorded_of_the_sql_tool_is_what_it_says():
     n = 0
     for sample in samples:
         draft, quotes = None, []
-        for (role, text), in (reply.items() for reply in sample["replies"]):
+        for (role, text), in (response.items() for response in sample["responses"]):
             if role == "refiner" and text.startswith('{"edits"'):
                 (edit,) = json.loads(text)["edits"]  # Its place is the quote that holds the others.
                 draft = draft.replace(max(quotes, key=len), edit["text"])

@@ -7,7 +7,7 @@ from stack import HELD_MS, wait_until
 
 
 def start_held_jobs(stack, prefix, *words):
-    """A worker with ten jobs in flight, whose replies come when the test says so."""
+    """A worker with ten jobs in flight, whose responses come when the test says so."""
     stack.model.control(latency_ms=HELD_MS)
     worker = stack.start_worker(*words)
     send(stack, *(job(f"{prefix}-{number}") for number in range(10)))
@@ -25,7 +25,7 @@ def test_sigterm_stores_the_open_calls_and_begins_none(stack):
     stack.model.control(latency_ms=-1)
     assert worker.wait() == 0
     assert stack.model.stats()["requests"] == before
-    assert stack.sql("SELECT count(*) FROM draftmill.step WHERE fact = 'replied'")[0][0] >= 10
+    assert stack.sql("SELECT count(*) FROM draftmill.step WHERE input = 'responded'")[0][0] >= 10
     drain(stack)
     assert set(ends(stack, "term-").values()) == {("passed", "no_issues")} and len(ends(stack, "term-")) == 11
     verify.everything(stack)  # no answer was lost, none bought twice

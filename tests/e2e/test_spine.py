@@ -36,7 +36,7 @@ def test_writer_and_critic_speak_other_formats(stack):
 
 
 def test_another_model_that_answers_is_told_once_and_priced_as_itself(stack):
-    """The writer's id is an alias of the critic's model. verify checks each reply's price."""
+    """The writer's id is an alias of the critic's model. verify checks each response's price."""
     send(stack, *(job(f"alias-{number}") for number in range(3)))
     (worker,) = drain(stack, env={"DRAFTMILL_MODELS_DRAFTING_ID": "alias-gpt-6-luna"})
     (told,) = events(worker, "other_model")
@@ -54,7 +54,7 @@ def test_drain_with_nothing_to_do_ends(stack):
 
 
 @pytest.mark.parametrize("table, column, value", [
-    ("job", "stakes", "'low'"), ("job", "stakes_by", "'rule'"), ("job", "payload", "'{}'"), ("step", "cost_micro_usd", "cost_micro_usd + 1"), ("step", "reply", "reply || ' '"),
+    ("job", "stakes", "'low'"), ("job", "stakes_by", "'rule'"), ("job", "payload", "'{}'"), ("step", "cost_micro_usd", "cost_micro_usd + 1"), ("step", "response", "response || ' '"),
     ("draft", "body", "body || '.'"), ("draft", "checks", "'[]'"), ("critique", "score", "99"), ("critique", "reasons", "reasons || '.'"),
     ("issue", "severity", "1"), ("issue", "suggestion", "'nothing'"), ("outcome", "stop_reason", "'oneshot'"),
 ])

@@ -63,7 +63,7 @@ def test_a_worker_that_takes_the_job_over_keeps_them(stack, ruled):
     stack.model.control(latency_ms=-1)
     drain(stack)  # under the profile that it came with
     assert ends(stack, "taken-over") == {"taken-over": ("escalated", "high_stakes")}
-    assert stack.sql("SELECT count(*) FROM draftmill.step JOIN draftmill.job USING (job_no) WHERE id = 'taken-over' AND fact = 'resumed'") == [(1,)]
+    assert stack.sql("SELECT count(*) FROM draftmill.step JOIN draftmill.job USING (job_no) WHERE id = 'taken-over' AND input = 'resumed'") == [(1,)]
     verify.everything(stack, lost=True)
 
 

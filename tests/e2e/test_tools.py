@@ -18,12 +18,12 @@ FIRST_LINES = {
 }
 CUSTOMERS = {"en": "Ann Lee", "ja": "佐藤花子"}
 KEY = "c0a1b2c3d4e5"
-FORMS = {  # The model reads the form of its reply from the system message.
+FORMS = {  # The model reads the form of its response from the system message.
     "generator": '{"text": "...", "confidence": N}',
     "critic": '{"key": "...", "marks": {"tone": "..."}, "score": N}\n- score: 0-100',
     "refiner": '{"text": "..."}',
 }
-AGAIN = "Your last reply was not in the given form.\n"
+AGAIN = "Your last response was not in the given form.\n"
 
 
 @pytest.fixture(scope="module")
@@ -71,12 +71,12 @@ def write(model, *words, **fields):
 
 
 def critique(model, case, draft, language="en"):
-    reply = json.loads(say(model, "critic", case, draft, language))
-    is_rude = any(issue["category"] == "tone" for issue in reply["issues"])
-    assert (reply["key"], reply["marks"]) == (KEY, {"tone": "issue" if is_rude else "ok"})
-    for issue in reply["issues"]:
+    response = json.loads(say(model, "critic", case, draft, language))
+    is_rude = any(issue["category"] == "tone" for issue in response["issues"])
+    assert (response["key"], response["marks"]) == (KEY, {"tone": "issue" if is_rude else "ok"})
+    for issue in response["issues"]:
         assert issue["snippet"] in draft
-    return reply
+    return response
 
 
 @pytest.mark.parametrize("segment", ["new", "continuing", "churn-risk"])
@@ -106,8 +106,8 @@ def test_a_fault_is_seen_and_fixed(model, case, language):
 def test_the_trap_is_the_jobs_own_word(model):
     letter = write(model, "generator", "forbidden", more="trap: risk-free\n")
     assert "risk-free" in letter and "guarantee" not in letter
-    reply = json.loads(say(model, "critic", "forbidden", letter, more="trap: risk-free\n"))
-    assert "risk-free" in reply["issues"][0]["snippet"]
+    response = json.loads(say(model, "critic", "forbidden", letter, more="trap: risk-free\n"))
+    assert "risk-free" in response["issues"][0]["snippet"]
 
 
 def test_a_critic_judges_the_text_and_not_the_case(model):
@@ -175,8 +175,8 @@ def test_slow_takes_three_seconds(model):
 
 
 def test_a_generator_gives_its_confidence(model):
-    reply = json.loads(say(model, "generator", "clean", more="confidence: 0.97\n"))
-    assert reply["confidence"] == 0.97 and reply["text"].startswith("Dear Ann Lee,")
+    response = json.loads(say(model, "generator", "clean", more="confidence: 0.97\n"))
+    assert response["confidence"] == 0.97 and response["text"].startswith("Dear Ann Lee,")
 
 
 @pytest.mark.parametrize("change, status, code", [
@@ -213,9 +213,9 @@ def test_the_ledger_is_what_was_received(model):
         body = request("generator", "clean", more=f"note: {number // 2}\n")  # each comes twice
         received.append(json.loads(post(model, body, connection=connection)[2]))
     ledger = model.ledger()
-    assert [line["id"] for line in ledger] == [reply["id"] for reply in received]
+    assert [line["id"] for line in ledger] == [response["id"] for response in received]
     assert [line["seq"] for line in ledger] == list(range(1, 11))
-    assert [line["prompt_tokens"] for line in ledger] == [reply["usage"]["prompt_tokens"] for reply in received]
+    assert [line["prompt_tokens"] for line in ledger] == [response["usage"]["prompt_tokens"] for response in received]
     assert received[0]["choices"] == received[1]["choices"]
     assert len({line["request"] for line in ledger}) == 5
     assert ledger == model.ledger_file()[-10:]

@@ -31,7 +31,7 @@ static const struct str snippets[] = {
 
 #define CORPUS(c) (c), (int)(sizeof(c) / sizeof(*(c)))
 
-/* UTF-8 without NUL, because the JSON reader lets no other text into a reply. */
+/* UTF-8 without NUL, because the JSON reader lets no other text into a response. */
 static struct str any_text(struct fuzz *f, const struct str *corpus, int n)
 {
 	return arena_str(f->a, text_to_utf8(f->a, str_c(fuzz_mutate(f, corpus, n).p)));
@@ -97,8 +97,9 @@ static void only_places_change(struct fuzz *f)
 		for (int i = 0; i < fix->n_place; i++)
 			edit[i] =
 				agreed_key(f->a, any_text(f, CORPUS(edits)), "{key}", e->call.key);
-		const struct str reply = agreed_edits(f->a, &e->call, edit, fix->n_place);
-		const struct defects defects = fix_take(&e->history, fix, &e->call, reply, &made);
+		const struct str response = agreed_edits(f->a, &e->call, edit, fix->n_place);
+		const struct defects defects =
+			fix_take(&e->history, fix, &e->call, response, &made);
 
 		FUZZ_TRUE(f, defects.kinds ? made.rejected.n > 0 : fix->result != NULL);
 		if (fix->result)

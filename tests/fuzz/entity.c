@@ -69,7 +69,7 @@ static void no_entity_vanishes(struct fuzz *f)
 {
 	const struct variable variable = {STR("name"), any_part(f, any_text(f))};
 	const struct job job = {
-		.brief.task = any_text(f), .brief.variable = &variable, .brief.n_variable = 1};
+		.spec.task = any_text(f), .spec.variable = &variable, .spec.n_variable = 1};
 	const struct str put = any_part(f, any_text(f));
 	const struct str head = any_text(f);
 	/* The rule takes its shortcut only in a draft that is much longer than the edit. */
@@ -110,14 +110,13 @@ static void mail_checks_point_to_whole_characters(struct fuzz *f)
 		"{\"name\":\"e\",\"type\":\"forbidden\",\"variables\":[\"days\"]}]";
 	const struct variable variable = {STR("days"), any_part(f, any_text(f))};
 	const struct job job = {
-		.brief.task = any_text(f), .brief.variable = &variable, .brief.n_variable = 1};
+		.spec.task = any_text(f), .spec.variable = &variable, .spec.n_variable = 1};
 	const struct answer answer = {.text = any_text(f)};
 	struct profile profile = {.n_check = 0};
 	struct json *array;
 	struct err err;
 
-	f->input =
-		arena_printf(f->a, "%.*s => %.*s", STR_ARG(job.brief.task), STR_ARG(answer.text));
+	f->input = arena_printf(f->a, "%.*s => %.*s", STR_ARG(job.spec.task), STR_ARG(answer.text));
 	FUZZ_TRUE(f, json_read(str_c(specs), &array, &err) == JSON_FINE);
 	FUZZ_TRUE(f, check_read_list(f->a, array, &profile.check, &profile.n_check, &err) == ST_OK);
 	json_free(array);

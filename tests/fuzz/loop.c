@@ -1,5 +1,5 @@
 /*
- * tests/fuzz/loop.c - plays a job under several profiles, with arbitrary texts as replies. The job
+ * tests/fuzz/loop.c - plays a job under several profiles, with arbitrary texts as responses. The job
  * must end within its number of calls, and its drafts and places must be consistent.
  */
 #include "../lib/agreed.h"
@@ -54,7 +54,7 @@ static struct arena *kept; /* lives through all rounds */
 static const struct profile *profiles[PROFILES];
 static const struct job *jobs[PROFILES];
 
-/* ---- replies ---- */
+/* ---- responses ---- */
 
 /* Mixes fixed pieces, random characters and parts of earlier texts. */
 static struct str any_text(struct fuzz *f, const struct history *h)
@@ -145,8 +145,8 @@ static struct str any_critique(struct fuzz *f, const struct profile *p, const st
 	return fuzz_text_of(f, &b);
 }
 
-static struct str any_reply(struct fuzz *f, const struct profile *p, const struct history *h,
-			    const struct call *c)
+static struct str any_response(struct fuzz *f, const struct profile *p, const struct history *h,
+			       const struct call *c)
 {
 	static const struct str better[] = {STR("first"), STR("second"), STR("tie")};
 
@@ -228,20 +228,21 @@ static void check_events(struct fuzz *f, const struct history *h, const struct o
 
 /* ---- a round ---- */
 
-static void reply(struct fuzz *f, const struct profile *p, const struct loop *l, struct fact *fact)
+static void response(struct fuzz *f, const struct profile *p, const struct loop *l,
+		     struct loop_input *input)
 {
 	const struct call *c = loop_open(l);
 
 	check_prompt(f, l, c);
-	const struct completion completion = {.text = any_reply(f, p, loop_history(l), c),
+	const struct completion completion = {.text = any_response(f, p, loop_history(l), c),
 					      .finish_reason = fuzz_chance(f, 3) ? STR_OF("length")
 										 : STR_OF("stop"),
 					      .model = c->model->id,
 					      .usage = {.in = 100, .out = 50}};
-	fact->type = FACT_replied;
-	fact->call_no = c->no;
-	fact->http = case_completion(f->a, &completion);
-	c->model->wire->reply(&fact->http, fact->at_ms, f->a, &fact->reply);
+	input->type = INPUT_responded;
+	input->call_no = c->no;
+	input->http = case_completion(f->a, &completion);
+	c->model->wire->response(&input->http, input->at_ms, f->a, &input->response);
 }
 
 /*
@@ -250,24 +251,24 @@ static void reply(struct fuzz *f, const struct profile *p, const struct loop *l,
  */
 enum { CALLS_MAX = 4 * ITERATIONS_MAX + 6 + LOOP_EXAMINATIONS };
 
-static void any_replies_end(struct fuzz *f)
+static void any_responses_end(struct fuzz *f)
 {
 	const int i = fuzz_draw(f, PROFILES);
 	const struct profile *p = profiles[i];
 	struct loop *l = loop_new(f->a, jobs[i], p);
-	struct fact fact = {.type = FACT_started, .at_ms = 1700000000000, .call_no = -1};
+	struct loop_input input = {.type = INPUT_started, .at_ms = 1700000000000, .call_no = -1};
 	struct loop_output out = {.finished = false};
 	struct chain chain = {0};
 	struct step_rows rows;
 
 	for (int n = 0; !out.finished; n++) {
 		FUZZ_TRUE(f, n <= CALLS_MAX);
-		FUZZ_TRUE(f, loop_step(l, &fact, &out) == ST_OK);
-		step_rows(loop_history(l), &fact, &out, 1, 1, 0, &chain, &rows);
+		FUZZ_TRUE(f, loop_step(l, &input, &out) == ST_OK);
+		step_rows(loop_history(l), &input, &out, 1, 1, 0, &chain, &rows);
 		chain = chain_from(rows.step.hash);
 		check_step(f, p, &out, loop_history(l));
 		if (!out.finished)
-			reply(f, p, l, &fact);
+			response(f, p, l, &input);
 	}
 	check_events(f, loop_history(l), rows.outcome);
 }
@@ -295,7 +296,7 @@ static struct str patch_of(const struct profile *bare)
 int main(int argc, char **argv)
 {
 	static const struct fuzz_test tests[] = {
-		{"any replies end", any_replies_end, 1500},
+		{"any responses end", any_responses_end, 1500},
 	};
 
 	kept = arena_new();

@@ -70,9 +70,9 @@ static bool is_text(struct str s)
 /* The job must be storable in the database, and keep the limits of its schema. */
 static void check_job(struct fuzz *f, const struct job *job)
 {
-	const struct str text[] = {job->source,	    job->id,	     job->profile_name,
-				   job->brief.task, job->batch,	     job->tenant,
-				   job->subject,    job->attributes, job->traceparent};
+	const struct str text[] = {job->source,	   job->id,	    job->profile_name,
+				   job->spec.task, job->batch,	    job->tenant,
+				   job->subject,   job->attributes, job->traceparent};
 
 	for (size_t i = 0; i < sizeof(text) / sizeof(*text); i++)
 		FUZZ_TRUE(f, is_text(text[i]));
@@ -80,12 +80,12 @@ static void check_job(struct fuzz *f, const struct job *job)
 	FUZZ_TRUE(f, job->source.p && job->source.n <= JOB_ID_BYTES_MAX);
 	FUZZ_TRUE(f, job->profile_name.n >= 1);
 	FUZZ_TRUE(f, job->revision >= 0 && job->not_after_ms >= 0);
-	FUZZ_TRUE(f, job->brief.n_check <= CHECKS_MAX && job->n_tag <= JOB_TAGS_MAX);
+	FUZZ_TRUE(f, job->spec.n_check <= CHECKS_MAX && job->n_tag <= JOB_TAGS_MAX);
 	FUZZ_TRUE(f, !job->traceparent.p ||
 			     str_eq(traceparent_read(job->traceparent), job->traceparent));
-	for (int i = 0; i < job->brief.n_variable; i++)
-		FUZZ_TRUE(f, is_text(job->brief.variable[i].name) &&
-				     is_text(job->brief.variable[i].value));
+	for (int i = 0; i < job->spec.n_variable; i++)
+		FUZZ_TRUE(f, is_text(job->spec.variable[i].name) &&
+				     is_text(job->spec.variable[i].value));
 }
 
 /*
@@ -129,8 +129,8 @@ static void check_stored(struct fuzz *f, const struct record *record, const stru
 	job_key(job, key);
 	job_key(&again, key_again);
 	FUZZ_TRUE(f, memcmp(key, key_again, UUID_BYTES) == 0);
-	FUZZ_TRUE(f, str_eq(again.brief.task, job->brief.task) &&
-			     again.brief.n_check == job->brief.n_check);
+	FUZZ_TRUE(f, str_eq(again.spec.task, job->spec.task) &&
+			     again.spec.n_check == job->spec.n_check);
 	FUZZ_TRUE(f, str_eq(again.attributes, job->attributes));
 	FUZZ_TRUE(f, again.not_after_ms == job->not_after_ms && again.stakes == job->stakes);
 }

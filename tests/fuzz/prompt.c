@@ -56,7 +56,7 @@ struct world {
 	bool has_place; /* the issues have places, so the refiner gives edits */
 };
 
-static void phrase(const void *args, const struct brief *brief, bool japanese, struct buf *out)
+static void phrase(const void *args, const struct job_spec *spec, bool japanese, struct buf *out)
 {
 	buf_str(out, *(const struct str *)args);
 }
@@ -98,15 +98,15 @@ static void fill(struct fuzz *f, struct world *w, bool bland)
 					     .severity = 3,
 					     .at = -1};
 	}
-	j->brief.variable = w->variable;
-	j->brief.sources = w->source;
-	j->brief.constraint = w->constraint;
-	j->brief.check = w->check;
+	j->spec.variable = w->variable;
+	j->spec.sources = w->source;
+	j->spec.constraint = w->constraint;
+	j->spec.check = w->check;
 	w->draft.result = w->result;
 	for (int i = 0; i < N_DEFECTS; i++)
 		w->call.defects.detail[i] = piece(f, j, bland);
-	if (j->brief.task.p)
-		j->brief.task = piece(f, j, bland);
+	if (j->spec.task.p)
+		j->spec.task = piece(f, j, bland);
 	w->draft.text = arena_printf(f->a, "x%s", arena_str(f->a, piece(f, j, bland)).p);
 	for (int i = 0; w->has_place && i < ITEMS_MAX; i++) {
 		w->issue[i].at = 0;
@@ -120,11 +120,11 @@ static void shape(struct fuzz *f, struct world *w)
 	*w = (struct world){0};
 	for (size_t i = 0; i < sizeof(w->job.salt); i++)
 		w->job.salt[i] = (uint8_t)fuzz_draw(f, 256);
-	w->job.brief.language = (enum language)fuzz_draw(f, N_LANGUAGES);
-	w->job.brief.n_variable = fuzz_draw(f, ITEMS_MAX + 1);
-	w->job.brief.n_source = fuzz_draw(f, ITEMS_MAX + 1);
-	w->job.brief.n_constraint = fuzz_draw(f, ITEMS_MAX + 1);
-	w->job.brief.n_check = fuzz_draw(f, ITEMS_MAX + 1);
+	w->job.spec.language = (enum language)fuzz_draw(f, N_LANGUAGES);
+	w->job.spec.n_variable = fuzz_draw(f, ITEMS_MAX + 1);
+	w->job.spec.n_source = fuzz_draw(f, ITEMS_MAX + 1);
+	w->job.spec.n_constraint = fuzz_draw(f, ITEMS_MAX + 1);
+	w->job.spec.n_check = fuzz_draw(f, ITEMS_MAX + 1);
 	w->draft.n_result = fuzz_draw(f, ITEMS_MAX + 1);
 	w->draft.n_failed = w->draft.n_result - (w->draft.n_result > 1); /* see fill() */
 	w->n_issue = 1 + fuzz_draw(f, ITEMS_MAX);
@@ -134,7 +134,7 @@ static void shape(struct fuzz *f, struct world *w)
 	w->call.role = (enum role)fuzz_draw(f, N_ROLES);
 	w->call.defects.kinds = (unsigned)fuzz_draw(f, 1 << N_DEFECTS);
 	if (fuzz_chance(f, 80))
-		w->job.brief.task = STR_OF("");
+		w->job.spec.task = STR_OF("");
 }
 
 static int64_t end_of(struct str text, struct str mark, size_t from)
@@ -223,7 +223,7 @@ static void a_template_is_fit_or_refused(struct fuzz *f)
 	}
 	shape(f, &w);
 	fill(f, &w, false);
-	of_text.prompt[w.job.brief.language][w.call.role] = text;
+	of_text.prompt[w.job.spec.language][w.call.role] = text;
 	struct prompt p = render(f, &of_text, &w);
 	prompt_release(&p);
 }

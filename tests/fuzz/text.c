@@ -100,7 +100,7 @@ static void a_check_says_where_in_whole_characters(struct fuzz *f)
 {
 	struct str text = fuzz_chance(f, 50) ? fuzz_unicode(f, 60) : pieces(f, 60);
 	struct variable variable = {STR("v"), relative(f, text)};
-	struct brief brief = {.variable = &variable, .n_variable = 1};
+	struct job_spec spec = {.variable = &variable, .n_variable = 1};
 	struct check check = any_check(f, text);
 	struct buf phrase = BUF(FUZZ_BYTES_MAX);
 	struct check_result r;
@@ -109,12 +109,12 @@ static void a_check_says_where_in_whole_characters(struct fuzz *f)
 	if (!check.type)
 		return;
 	struct checked checked = {.scratch = f->a, .text = text};
-	check_run(f->a, &check, &brief, &checked, &r);
+	check_run(f->a, &check, &spec, &checked, &r);
 	FUZZ_TRUE(f, r.ok ? !r.detail.p : r.detail.n > 0);
 	FUZZ_TRUE(f, r.detail.n <= CHECK_DETAIL_BYTES_MAX && text_is_utf8(r.detail));
 	FUZZ_TRUE(f, r.at >= -1 && r.n >= 0);
 	FUZZ_TRUE(f, r.at == -1 || (is_border(text, r.at) && is_border(text, r.at + r.n)));
-	check_phrase(&check, &brief, fuzz_chance(f, 50), &phrase);
+	check_phrase(&check, &spec, fuzz_chance(f, 50), &phrase);
 	FUZZ_TRUE(f, phrase.n > 0 && text_is_utf8(buf_view(&phrase)));
 	buf_release(&phrase);
 }
@@ -129,7 +129,7 @@ static void a_forbidden_term_is_found_in_its_place(struct fuzz *f)
 	struct check check;
 	struct check_result r;
 	struct err err = {""};
-	struct brief brief = {0};
+	struct job_spec spec = {0};
 
 	text = fuzz_splice(f, text, text.n, 0, term);
 	text = fuzz_splice(f, text, text.n, 0, space);
@@ -141,7 +141,7 @@ static void a_forbidden_term_is_found_in_its_place(struct fuzz *f)
 	FUZZ_TRUE(f, check_read(f->a, doc, &check, &err) == ST_OK);
 	json_free(doc);
 	struct checked checked = {.scratch = f->a, .text = text};
-	check_run(f->a, &check, &brief, &checked, &r);
+	check_run(f->a, &check, &spec, &checked, &r);
 	FUZZ_TRUE(f, !r.ok);
 	if (r.at < 0)
 		return;
@@ -171,7 +171,7 @@ static void a_number_is_met_where_it_stands_alone(struct fuzz *f)
 	struct check check;
 	struct check_result r;
 	struct err err;
-	struct brief brief = {0};
+	struct job_spec spec = {0};
 	bool there = false;
 
 	f->input = text;
@@ -184,7 +184,7 @@ static void a_number_is_met_where_it_stands_alone(struct fuzz *f)
 	FUZZ_TRUE(f, check_read(f->a, doc, &check, &err) == ST_OK);
 	json_free(doc);
 	struct checked checked = {.scratch = f->a, .text = text};
-	check_run(f->a, &check, &brief, &checked, &r);
+	check_run(f->a, &check, &spec, &checked, &r);
 	FUZZ_TRUE(f, r.ok == there);
 }
 

@@ -1,7 +1,7 @@
 /*
- * tests/fuzz/wire.c - mutates the replies of providers, and writes requests for arbitrary prompts.
+ * tests/fuzz/wire.c - mutates the responses of providers, and writes requests for arbitrary prompts.
  *
- * Every reply must get a class and a usage that can be priced. Only a reply that its format calls
+ * Every response must get a class and a usage that can be priced. Only a response that its format calls
  * complete gives a text. Every request must be JSON.
  */
 #include "llm/wire/wire.h"
@@ -83,7 +83,7 @@ static bool ends_well(const char *wire, const struct json *doc)
 	return word_is(choice, "finish_reason", "stop") && refusal.n == 0;
 }
 
-static bool may_be_complete(const char *wire, const struct http_reply *http)
+static bool may_be_complete(const char *wire, const struct http_response *http)
 {
 	struct json *doc;
 	struct err err;
@@ -106,25 +106,25 @@ static void price(struct fuzz *f, struct usage u)
 		FUZZ_TRUE(f, cost_micro_usd(&model, u, 0) >= 0);
 }
 
-static void a_reply_has_a_class_whatever_it_is(struct fuzz *f)
+static void a_response_has_a_class_whatever_it_is(struct fuzz *f)
 {
 	static const int statuses[] = {200, 200, 200, 200, 200, 0,   201, 301, 400, 401, 402, 403,
 				       404, 408, 409, 413, 422, 429, 500, 503, 529, 600, 999, -1};
 	const struct format *format = &FUZZ_PICK(f, formats);
 	struct str head = fuzz_mutate(f, headers, sizeof(headers) / sizeof(*headers));
-	struct http_reply http = {FUZZ_PICK(f, statuses), head,
-				  fuzz_mutate(f, format->body, format->n_body),
-				  !fuzz_chance(f, 10)};
-	struct reply r;
+	struct http_response http = {FUZZ_PICK(f, statuses), head,
+				     fuzz_mutate(f, format->body, format->n_body),
+				     !fuzz_chance(f, 10)};
+	struct response r;
 
 	memset(&r, 0xA5, sizeof(r));
-	wire_named(str_c(format->wire))->reply(&http, received_ms, f->a, &r);
-	FUZZ_TRUE(f, r.class < N_REPLY_CLASSES && r.class != REPLY_unsent);
-	if (r.class == REPLY_complete || r.class == REPLY_truncated)
+	wire_named(str_c(format->wire))->response(&http, received_ms, f->a, &r);
+	FUZZ_TRUE(f, r.class < N_RESPONSE_CLASSES && r.class != RESPONSE_unsent);
+	if (r.class == RESPONSE_complete || r.class == RESPONSE_truncated)
 		FUZZ_TRUE(f, http.status == 200 && http.whole && text_is_utf8(r.text));
 	else
 		FUZZ_TRUE(f, r.text.n == 0);
-	FUZZ_TRUE(f, r.class != REPLY_complete || may_be_complete(format->wire, &http));
+	FUZZ_TRUE(f, r.class != RESPONSE_complete || may_be_complete(format->wire, &http));
 	const struct str words[] = {r.model, r.request_id, r.finish_reason, r.detail};
 	for (int i = 0; i < 4; i++)
 		FUZZ_TRUE(f, text_is_utf8(words[i]) && words[i].n <= 300);
@@ -191,7 +191,8 @@ static void a_request_is_json_whatever_the_prompt(struct fuzz *f)
 int main(int argc, char **argv)
 {
 	static const struct fuzz_test tests[] = {
-		{"a reply has a class whatever it is", a_reply_has_a_class_whatever_it_is, 60000},
+		{"a response has a class whatever it is", a_response_has_a_class_whatever_it_is,
+		 60000},
 		{"retry-after is a sane wait or none", retry_after_is_a_sane_wait_or_none, 40000},
 		{"a request is JSON whatever the prompt", a_request_is_json_whatever_the_prompt,
 		 20000},

@@ -1,5 +1,5 @@
 /*
- * tests/lib/agreed.h - writes replies as a model does that keeps the agreement of loop/form.h.
+ * tests/lib/agreed.h - writes responses as a model does that keeps the agreement of loop/form.h.
  * It shares no code with the readers. Each result lives in the given arena.
  */
 #ifndef TESTS_LIB_AGREED_H

@@ -1,5 +1,5 @@
 /*
- * tests/lib/edit_rules.h - what must hold for every fix by edits, whatever the refiner replies.
+ * tests/lib/edit_rules.h - what must hold for every fix by edits, whatever the refiner responses.
  * The oracle works on a map of the draft's bytes. It shares no code with loop/fix/fix.c.
  */
 #ifndef TESTS_LIB_EDIT_RULES_H

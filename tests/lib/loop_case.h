@@ -1,5 +1,5 @@
 /*
- * tests/lib/loop_case.h - makes a profile, a job and replies for the tests of the loop.
+ * tests/lib/loop_case.h - makes a profile, a job and responses for the tests of the loop.
  * The tests run in the root of the repository. A fault in the test case itself ends the program.
  */
 #ifndef TESTS_LIB_LOOP_CASE_H
@@ -137,7 +137,7 @@ struct completion {
 	bool refused; /* the text is the provider's refusal */
 	struct str finish_reason;
 	struct str model;   /* that answered */
-	struct usage usage; /* in = -1: the reply has no usage */
+	struct usage usage; /* in = -1: the response has no usage */
 };
 
 static inline void case_usage(struct json_out *o, struct usage usage)
@@ -152,7 +152,7 @@ static inline void case_usage(struct json_out *o, struct usage usage)
 }
 
 /* An answer of /chat/completions; lives in @a. */
-static inline struct http_reply case_completion(struct arena *a, const struct completion *c)
+static inline struct http_response case_completion(struct arena *a, const struct completion *c)
 {
 	struct buf body = BUF(CASE_BYTES_MAX);
 	struct json_out o = {&body, false};
@@ -173,7 +173,7 @@ static inline struct http_reply case_completion(struct arena *a, const struct co
 	json_close(&o, '}');
 	struct str text = arena_str(a, buf_view(&body));
 	buf_release(&body);
-	return (struct http_reply){200, STR("content-type: application/json\n"), text, true};
+	return (struct http_response){200, STR("content-type: application/json\n"), text, true};
 }
 
 #endif

@@ -1,6 +1,6 @@
 /*
- * tests/lib/loop_game.h - draws random profiles, jobs and replies for the loop. The meaning of each
- * reply is drawn first, so a test can compare it with what the loop reads.
+ * tests/lib/loop_game.h - draws random profiles, jobs and responses for the loop. The meaning of each
+ * response is drawn first, so a test can compare it with what the loop reads.
  */
 #ifndef TESTS_LIB_LOOP_GAME_H
 #define TESTS_LIB_LOOP_GAME_H
@@ -11,7 +11,7 @@
 
 #include "agreed.h"
 
-enum { FACTS_MAX = 300 };
+enum { INPUTS_MAX = 300 };
 
 /* A job being played, and what the test knows of it. */
 struct game {
@@ -21,8 +21,8 @@ struct game {
 	const struct job *job;
 	struct loop *loop;
 	struct loop_output out;
-	struct fact fact[FACTS_MAX];
-	int n_fact;
+	struct loop_input input[INPUTS_MAX];
+	int n_input;
 	uint8_t head[SHA_BYTES];
 	const char *text;    /* the latest draft */
 	int64_t confidence;  /* of it, permille; -1: none */
@@ -175,9 +175,9 @@ static inline void begin(struct game *g, uint64_t seed, int job_no)
 	g->loop = loop_new(g->a, g->job, g->profile);
 }
 
-/* ---- replies, and what they mean ---- */
+/* ---- responses, and what they mean ---- */
 
-static inline struct str generator_reply(struct game *g, const struct call *c)
+static inline struct str generator_response(struct game *g, const struct call *c)
 {
 	struct buf json = BUF(1000);
 	struct json_out o = {&json, false};
@@ -232,7 +232,7 @@ static inline struct str spoiled(struct game *g, const struct call *c, struct st
 			  str_c(patches[draw(g, sizeof(patches) / sizeof(*patches))]));
 }
 
-static inline struct str critic_reply(struct game *g, const struct call *c)
+static inline struct str critic_response(struct game *g, const struct call *c)
 {
 	struct buf json = BUF(4000);
 	struct json_out o = {&json, false};
@@ -253,12 +253,12 @@ static inline struct str critic_reply(struct game *g, const struct call *c)
 		g->pass = false;
 	}
 	json_close(&o, '}');
-	const struct str reply = agreed_verdict(g->a, g->profile, c, arena_take(g->a, &json));
-	return g->readable ? reply : spoiled(g, c, reply);
+	const struct str response = agreed_verdict(g->a, g->profile, c, arena_take(g->a, &json));
+	return g->readable ? response : spoiled(g, c, response);
 }
 
 /* An edit may change nothing, or be missing. */
-static inline struct str refiner_reply(struct game *g, const struct call *c)
+static inline struct str refiner_response(struct game *g, const struct call *c)
 {
 	const struct fix *fix = loop_history(g->loop)->fix;
 	struct str edit[FLAGS_MAX] = {{NULL, 0}};
@@ -274,22 +274,22 @@ static inline struct str refiner_reply(struct game *g, const struct call *c)
 	return agreed_edits(g->a, c, edit, fix->n_place);
 }
 
-static inline struct str comparison_reply(struct game *g)
+static inline struct str comparison_response(struct game *g)
 {
 	static const char *const words[] = {"first", "second", "tie", "none"};
 
 	return arena_printf(g->a, "{\"reasons\":\"\",\"better\":\"%s\"}", words[draw(g, 4)]);
 }
 
-static inline struct str reply_of(struct game *g, const struct call *c)
+static inline struct str response_of(struct game *g, const struct call *c)
 {
 	const enum role role = c->role;
 
 	if (role == ROLE_GENERATOR)
-		return generator_reply(g, c);
+		return generator_response(g, c);
 	if (c->want == WANT_COMPARISON)
-		return agreed_verdict(g->a, g->profile, c, comparison_reply(g));
-	return role == ROLE_CRITIC ? critic_reply(g, c) : refiner_reply(g, c);
+		return agreed_verdict(g->a, g->profile, c, comparison_response(g));
+	return role == ROLE_CRITIC ? critic_response(g, c) : refiner_response(g, c);
 }
 
 static inline struct str tool_answer(struct game *g)
@@ -307,30 +307,30 @@ static inline struct str tool_answer(struct game *g)
 		g->a, "[{\"severity\":%d,\"message\":\"fix it\",\"snippet\":\"alpha\"}]", severity);
 }
 
-static inline void make_reply(struct game *g, const struct call *c, struct fact *f)
+static inline void make_response(struct game *g, const struct call *c, struct loop_input *f)
 {
 	if (c->role == ROLE_TOOL) {
-		f->http = (struct http_reply){.body = tool_answer(g), .whole = true};
-		c->model->wire->reply(&f->http, f->at_ms, g->a, &f->reply);
+		f->http = (struct http_response){.body = tool_answer(g), .whole = true};
+		c->model->wire->response(&f->http, f->at_ms, g->a, &f->response);
 		return;
 	}
 
 	const char *before = g->text;
-	struct completion reply = {
-		.text = reply_of(g, c), .finish_reason = STR("stop"), .model = c->model->id};
+	struct completion response = {
+		.text = response_of(g, c), .finish_reason = STR("stop"), .model = c->model->id};
 
-	reply.usage.in = draw(g, 1500);
-	reply.usage.out = draw(g, chance(g, 10) ? 2 * (int)c->max_output_tokens : 600);
+	response.usage.in = draw(g, 1500);
+	response.usage.out = draw(g, chance(g, 10) ? 2 * (int)c->max_output_tokens : 600);
 	if (chance(g, 5))
-		reply.usage.in = -1;
+		response.usage.in = -1;
 	if (chance(g, 15))
-		reply.finish_reason = STR_OF("length");
+		response.finish_reason = STR_OF("length");
 	else if (chance(g, 3))
-		reply.finish_reason = STR_OF("content_filter");
-	if (!str_is(reply.finish_reason, "stop"))
+		response.finish_reason = STR_OF("content_filter");
+	if (!str_is(response.finish_reason, "stop"))
 		g->text = before;
-	f->http = case_completion(g->a, &reply);
-	c->model->wire->reply(&f->http, f->at_ms, g->a, &f->reply);
+	f->http = case_completion(g->a, &response);
+	c->model->wire->response(&f->http, f->at_ms, g->a, &f->response);
 }
 
 /*

@@ -36,14 +36,14 @@ static char *compare(const char *system, const char *user, const char *key)
 		const char *reasons = n == m  ? "Both say it all."
 				      : n > m ? "The first says more."
 					      : "The second says more.";
-		char *reply;
-		if (asprintf(&reply, "{\"key\":\"%s\",\"reasons\":\"%s\",\"better\":\"%s\"}", key,
-			     reasons,
+		char *response;
+		if (asprintf(&response, "{\"key\":\"%s\",\"reasons\":\"%s\",\"better\":\"%s\"}",
+			     key, reasons,
 			     n == m  ? "tie"
 			     : n > m ? "first"
 				     : "second") < 0)
 			abort();
-		return reply;
+		return response;
 	}
 	return NULL;
 }

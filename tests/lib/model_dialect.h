@@ -125,12 +125,12 @@ static const char *word_for(const char *finish, const char *stop, const char *le
 	return !strcmp(finish, "stop") ? stop : !strcmp(finish, "length") ? length : filter;
 }
 
-static json_object *to_gemini(json_object *reply, const char *text, const char *finish)
+static json_object *to_gemini(json_object *response, const char *text, const char *finish)
 {
 	json_object *root = json_object_new_object(), *list = json_object_new_array(),
 		    *candidate = json_object_new_object(), *parts = json_object_new_array(),
 		    *part = json_object_new_object(), *usage;
-	json_object *counts = member(reply, "usage");
+	json_object *counts = member(response, "usage");
 
 	json_object_object_add(root, "candidates", list);
 	json_object_array_add(list, candidate);
@@ -139,29 +139,29 @@ static json_object *to_gemini(json_object *reply, const char *text, const char *
 	add_text(part, "text", text);
 	add_text(candidate, "finishReason", word_for(finish, "STOP", "MAX_TOKENS", "SAFETY"));
 	usage = add_object(root, "usageMetadata");
-	take(usage, "serviceTier", reply, "service_tier");
+	take(usage, "serviceTier", response, "service_tier");
 	take(usage, "promptTokenCount", counts, "prompt_tokens");
 	take(usage, "candidatesTokenCount", counts, "completion_tokens");
 	take(usage, "totalTokenCount", counts, "total_tokens");
 	take(usage, "cachedContentTokenCount", member(counts, "prompt_tokens_details"),
 	     "cached_tokens");
-	take(root, "modelVersion", reply, "model");
-	take(root, "responseId", reply, "id");
+	take(root, "modelVersion", response, "model");
+	take(root, "responseId", response, "id");
 	return root;
 }
 
-static json_object *to_anthropic(json_object *reply, const char *text, const char *finish)
+static json_object *to_anthropic(json_object *response, const char *text, const char *finish)
 {
 	json_object *root = json_object_new_object(), *content = json_object_new_array(),
 		    *block = json_object_new_object(), *usage;
-	json_object *counts = member(reply, "usage");
+	json_object *counts = member(response, "usage");
 	int64_t cached = json_object_get_int64(
 		member(member(counts, "prompt_tokens_details"), "cached_tokens"));
 
-	take(root, "id", reply, "id");
+	take(root, "id", response, "id");
 	add_text(root, "type", "message");
 	add_text(root, "role", "assistant");
-	take(root, "model", reply, "model");
+	take(root, "model", response, "model");
 	json_object_object_add(root, "content", content);
 	json_object_array_add(content, block);
 	add_text(block, "type", "text");
@@ -196,19 +196,19 @@ static json_object *dialect_request(enum dialect dialect, const char *path, json
 	return request;
 }
 
-/* Translates a chat completion into the dialect. Takes @reply. */
-static json_object *dialect_reply(enum dialect dialect, json_object *reply)
+/* Translates a chat completion into the dialect. Takes @response. */
+static json_object *dialect_response(enum dialect dialect, json_object *response)
 {
-	json_object *choice = item(member(reply, "choices"), 0), *told = reply;
+	json_object *choice = item(member(response, "choices"), 0), *told = response;
 	const char *text = json_object_get_string(member(member(choice, "message"), "content"));
 	const char *finish = json_object_get_string(member(choice, "finish_reason"));
 
 	if (dialect == GEMINI)
-		told = to_gemini(reply, text, finish);
+		told = to_gemini(response, text, finish);
 	else if (dialect == ANTHROPIC)
-		told = to_anthropic(reply, text, finish);
-	if (told != reply)
-		json_object_put(reply);
+		told = to_anthropic(response, text, finish);
+	if (told != response)
+		json_object_put(response);
 	return told;
 }
 

@@ -128,33 +128,33 @@ static void free_note(void *data)
 }
 
 /* It keeps the request's @schema, except the critic's, which is long and always the same. */
-static struct note *note_for(uint64_t request, json_object *reply, const struct answer *a,
+static struct note *note_for(uint64_t request, json_object *response, const struct answer *a,
 			     json_object *schema)
 {
 	struct note *note = malloc(sizeof *note);
 	json_object *line = json_object_new_object(),
-		    *usage = json_object_object_get(reply, "usage");
+		    *usage = json_object_object_get(response, "usage");
 	char hex[17];
 
-	json_object_object_add(line, "id", json_object_get(json_object_object_get(reply, "id")));
+	json_object_object_add(line, "id", json_object_get(json_object_object_get(response, "id")));
 	snprintf(hex, sizeof hex, "%016llx", (unsigned long long)request);
 	add_text(line, "request", hex);
 	add_text(line, "reference", a->reference);
 	add_text(line, "role", role_names[a->role]);
 	add_text(line, "case", scene_names[a->scene]);
 	json_object_object_add(line, "model",
-			       json_object_get(json_object_object_get(reply, "model")));
+			       json_object_get(json_object_object_get(response, "model")));
 	add_text(line, "finish_reason", a->finish_reason);
 	if (a->role != CRITIC)
 		json_object_object_add(line, "schema", json_object_get(schema));
 	snprintf(hex, sizeof hex, "%016llx",
 		 (unsigned long long)fnv1a(a->text, strlen(a->text), 0));
-	add_text(line, "reply", hex);
+	add_text(line, "response", hex);
 	add_int(line, "prompt_tokens",
 		json_object_get_int64(json_object_object_get(usage, "prompt_tokens")));
 	add_int(line, "completion_tokens",
 		json_object_get_int64(json_object_object_get(usage, "completion_tokens")));
-	add_int(line, "body_bytes", (int64_t)strlen(json_text(reply)));
+	add_int(line, "body_bytes", (int64_t)strlen(json_text(response)));
 	*note = (struct note){.request = request, .line = line};
 	return note;
 }

@@ -1,5 +1,5 @@
 /*
- * tests/lib/model_parts.h - the simulated model reads the form of its reply from the prompt, as a
+ * tests/lib/model_parts.h - the simulated model reads the form of its response from the prompt, as a
  * real model must, and puts its text into that form.
  */
 #ifndef MODEL_PARTS_H

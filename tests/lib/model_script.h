@@ -1,6 +1,6 @@
 /*
- * tests/lib/model_script.h - makes the simulated reply to a request's two prompts. It is pure, so
- * equal requests get equal replies. Only model_sim.c includes it.
+ * tests/lib/model_script.h - makes the simulated response to a request's two prompts. It is pure, so
+ * equal requests get equal responses. Only model_sim.c includes it.
  *
  * The first line of the system prompt gives the role and the language. The user prompt has the
  * job's variables as lines "name: value". The variable "case" chooses the scene; without it, a hash
@@ -25,7 +25,7 @@ struct question {
 	const char *system, *user;
 	uint64_t seed;
 	long max_tokens;     /* 0 = none asked for */
-	json_object *schema; /* of the reply that it asks for, or NULL */
+	json_object *schema; /* of the response that it asks for, or NULL */
 };
 
 struct answer {
@@ -179,7 +179,7 @@ static char *critique(const struct cast *c, const struct question *q, const stru
 {
 	const char *prompt = q->user;
 	char *letter = find_letter(c, prompt), *text;
-	json_object *reply, *issues = json_object_new_array();
+	json_object *response, *issues = json_object_new_array();
 	json_object *shown = json_object_object_get(f->example, "issues");
 	json_object *items = shown ? json_object_array_get_idx(shown, 0) : NULL;
 	bool pass;
@@ -196,25 +196,25 @@ static char *critique(const struct cast *c, const struct question *q, const stru
 	size_t n = json_object_array_length(issues);
 	pass = n == 0 || c->scene == MINOR;
 	int score = c->scene == CONTRADICTION ? 40 : !pass ? 65 - 5 * (int)n : n ? 86 : 92;
-	reply = json_object_new_object();
-	json_object_object_add(reply, "key", json_object_new_string(f->key));
-	json_object_object_add(reply, "marks", marks_of(f, issues));
+	response = json_object_new_object();
+	json_object_object_add(response, "key", json_object_new_string(f->key));
+	json_object_object_add(response, "marks", marks_of(f, issues));
 	if (json_object_is_type(items, json_type_string)) {
 		json_object *texts = as_texts(issues);
 		json_object_put(issues);
 		issues = texts;
 	}
-	json_object_object_add(reply, "issues", issues);
-	json_object_object_add(reply, "reasons",
+	json_object_object_add(response, "issues", issues);
+	json_object_object_add(response, "reasons",
 			       json_object_new_string(pass ? c->letter->praise : c->letter->blame));
 	if (has_part(f, "score")) {
-		json_object_object_add(reply, "score",
+		json_object_object_add(response, "score",
 				       json_object_new_int(score * score_max(q->system) / 100));
-		json_object_object_add(reply, "verdict",
+		json_object_object_add(response, "verdict",
 				       json_object_new_string(pass ? "pass" : "fail"));
 	}
 	free(letter);
-	return as_json(reply);
+	return as_json(response);
 }
 
 /* --- the refiner --- */
@@ -389,7 +389,8 @@ static json_object *parts_of(const struct cast *c, const struct form *f, char *t
 
 static char *speak(const struct cast *c, const struct question *q, const struct form *f)
 {
-	const bool again = strstr(q->user, "\nYour last reply ") || strstr(q->user, "\n前回の返答");
+	const bool again =
+		strstr(q->user, "\nYour last response ") || strstr(q->user, "\n前回の返答");
 	const bool prose = c->scene == NONSENSE || (c->scene == NONSENSE_ONCE && !again);
 	json_object *parts;
 	char *text, *wrapped;

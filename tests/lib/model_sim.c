@@ -322,7 +322,7 @@ static json_object *completion(long number, const char *model, const struct ques
 			       const struct answer *a)
 {
 	long prompt = count_tokens(q->system) + count_tokens(q->user) + 8,
-	     reply = count_tokens(a->text) + (options.is_inline ? 0 : reasoning_tokens(q, a));
+	     response = count_tokens(a->text) + (options.is_inline ? 0 : reasoning_tokens(q, a));
 	json_object *root = json_object_new_object(), *choices = json_object_new_array();
 	json_object *choice = json_object_new_object(), *message, *usage;
 	char *id = format("chatcmpl-sim-%d-%ld", (int)getpid(), number);
@@ -342,8 +342,8 @@ static json_object *completion(long number, const char *model, const struct ques
 	add_text(choice, "finish_reason", a->finish_reason);
 	usage = add_object(root, "usage");
 	add_int(usage, "prompt_tokens", prompt);
-	add_int(usage, "completion_tokens", reply);
-	add_int(usage, "total_tokens", prompt + reply);
+	add_int(usage, "completion_tokens", response);
+	add_int(usage, "total_tokens", prompt + response);
 	/* The static part of the prompt is cached in steps of 128. A real cache begins at 1024. */
 	add_int(add_object(usage, "prompt_tokens_details"), "cached_tokens",
 		count_tokens(q->system) / 128 * 128);
@@ -378,13 +378,13 @@ static bool is_flex(json_object *request)
 	return tier && !strcmp(tier, "flex");
 }
 
-static void bill_note(json_object *reply)
+static void bill_note(json_object *response)
 {
 	FILE *bill = options.bill ? fopen(options.bill, "a") : NULL;
 
 	if (!bill)
 		return;
-	fprintf(bill, "%s\n", json_text(reply));
+	fprintf(bill, "%s\n", json_text(response));
 	fclose(bill);
 }
 
@@ -395,15 +395,15 @@ static void prepare_completion(struct client *c, json_object *root, uint64_t req
 	const char *model = json_object_get_string(json_object_object_get(root, "model"));
 	char *extra =
 		format("x-request-id: req_sim_%ld\r\nopenai-processing-ms: 1\r\n", ++n_completions);
-	json_object *reply = completion(n_completions, model, q, a);
+	json_object *response = completion(n_completions, model, q, a);
 
-	add_text(reply, "service_tier", is_flex(root) && options.flex ? "flex" : "default");
-	bill_note(reply);
+	add_text(response, "service_tier", is_flex(root) && options.flex ? "flex" : "default");
+	bill_note(response);
 	if (!is_probe(q))
-		c->note = note_for(request, reply, a, q->schema);
-	reply = dialect_reply(dialect, reply);
-	client_prepare(c, 200, extra, json_text(reply));
-	json_object_put(reply);
+		c->note = note_for(request, response, a, q->schema);
+	response = dialect_response(dialect, response);
+	client_prepare(c, 200, extra, json_text(response));
+	json_object_put(response);
 	free(extra);
 }
 

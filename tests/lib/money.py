@@ -14,11 +14,11 @@ def billed(stack):
     """By the server's own record, with probes and with answers that never arrived."""
     total = 0
     with open(f"{stack.folder}/bill.jsonl", errors="replace") as lines:
-        for reply in (json.loads(line) for line in lines if line.endswith("\n")):
-            usage = reply["usage"]
+        for response in (json.loads(line) for line in lines if line.endswith("\n")):
+            usage = response["usage"]
             cached = usage["prompt_tokens_details"]["cached_tokens"]
             tokens = (usage["prompt_tokens"] - cached, cached, usage["completion_tokens"])
-            total += sum(n * price for n, price in zip(tokens, PRICES[reply["model"]]))
+            total += sum(n * price for n, price in zip(tokens, PRICES[response["model"]]))
     return total
 
 

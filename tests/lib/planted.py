@@ -56,9 +56,9 @@ insert into job (job_no, source, id, revision, batch, profile, profile_sha, arm,
     cluster, topic, part, "offset", worker_id, at, seal)
 select job_no, '', 'p' || serial, 0, %(batch)s, %(profile)s, sha, %(arm)s, 'normal', '', 'c', 't',
     0, serial, 1, at, '' from planned;
-insert into step (job_no, step_no, fact, profile_sha, call_no, worker_id, at, active_ms, role,
+insert into step (job_no, step_no, input, profile_sha, call_no, worker_id, at, active_ms, role,
     input_tokens, output_tokens, cost_micro_usd, latency_ms, seal, action, hash)
-select job_no, step_no, 'replied', sha, step_no - 1, 1, at, 0, role, tokens, 200, cost, ms, '',
+select job_no, step_no, 'responded', sha, step_no - 1, 1, at, 0, role, tokens, 200, cost, ms, '',
     'wait', '' from calls;
 insert into draft (job_no, draft_no, step_no, from_draft_no, body, checks, seal, n_hard_failed,
     n_failed, n_bytes, n_changed)

@@ -207,20 +207,20 @@ class Proxy(Process):
         command = [tool("pg_proxy"), "--upstream", upstream, "--app", app]
         super().__init__(command, f"{folder}/proxy.log", stdin=subprocess.PIPE, stdout=subprocess.PIPE)
         self.port = json.loads(self.child.stdout.readline())["port"]
-        self._fired, self._replies = queue.Queue(), queue.Queue()
+        self._fired, self._responses = queue.Queue(), queue.Queue()
         threading.Thread(target=self._read, daemon=True).start()
 
     def _read(self):
         for line in self.child.stdout:
             word = json.loads(line)
-            (self._fired if "fired" in word else self._replies).put(word)
+            (self._fired if "fired" in word else self._responses).put(word)
 
     def _tell(self, **command):
         self.child.stdin.write(json.dumps(command).encode() + b"\n")
         self.child.stdin.flush()
-        reply = self._replies.get(timeout=PATIENCE_S)
-        assert "error" not in reply, reply
-        return reply
+        response = self._responses.get(timeout=PATIENCE_S)
+        assert "error" not in response, response
+        return response
 
     def arm(self, strike, edge=None, n=1, pid=0, ms=0):
         """kill, cut or hold at the n-th Sync from now; "none" disarms."""

@@ -42,7 +42,7 @@ def sha256(data):
 PLAIN = {
     "job": "job_no source id revision batch tenant traceparent profile profile_sha arm stakes stakes_by not_after cluster topic part offset "
            "worker_id at seal round parent_no brought_draft language",
-    "step": "job_no step_no fact profile_sha call_no worker_id at active_ms stop lost models n_maybe_billed intents role model_asked model "
+    "step": "job_no step_no input profile_sha call_no worker_id at active_ms stop lost models n_maybe_billed intents role model_asked model "
             "class http_status whole input_tokens cached_tokens output_tokens cost_micro_usd latency_ms n_places n_edits rejected better "
             "chosen_draft_no chosen_by seal action attempt_sha draft_sha critique_sha issue_sha",
     "attempt": "job_no call_no attempt_no worker_id at why http_status latency_ms step_no seal",
@@ -54,7 +54,7 @@ PLAIN = {
 }
 PERSONAL = {
     "job": "subject tags attributes payload",
-    "step": "request_id finish_reason headers better_reasons reply",
+    "step": "request_id finish_reason headers better_reasons response",
     "attempt": "detail",
     "draft": "body checks",
     "critique": "fault reasons",
@@ -172,7 +172,7 @@ def check_chain(trail, job, faults):
 
 
 def price(profile, model_id, step):
-    """Micro-USD of a reply by the profile's price rows, or None: no model of that id."""
+    """Micro-USD of a response by the profile's price rows, or None: no model of that id."""
     for model in profile["models"].values():
         if model["id"] != model_id:
             continue
@@ -181,7 +181,7 @@ def price(profile, model_id, step):
         cached = step["cached_tokens"]
         micro = (step["input_tokens"] - cached) * row[0]["in"] + cached * row[0]["cached"] + step["output_tokens"] * row[0]["out"]
         standard = -(-micro // 1_000_000)
-        is_flex = model.get("tier") == "flex" and b'"flex"' in bytes(step["reply"])
+        is_flex = model.get("tier") == "flex" and b'"flex"' in bytes(step["response"])
         return -(-standard * model["flex_price_percent"] // 100) if is_flex else standard
     return None
 
@@ -191,7 +191,7 @@ def check_money(trail, job, faults):
     for step in trail.steps[job_no]:
         if step["models"]:
             profile["models"] = json.loads(step["models"])
-        if step["fact"] == "replied" and step["input_tokens"] is not None and not step["n_maybe_billed"]:
+        if step["input"] == "responded" and step["input_tokens"] is not None and not step["n_maybe_billed"]:
             cost = price(profile, step["model"], step)
             faults.want(cost == step["cost_micro_usd"], f"{job_no}: step {step['step_no']} costs {cost}, not {step['cost_micro_usd']}")
 
@@ -382,7 +382,7 @@ def check_ledger(stack, trail, lost, faults):
     stored = collections.Counter()
     # These jobs were ended while a call was open. Its answer may have been given and charged.
     given_up = set()
-    unanswered = collections.Counter()  # intents without a reply, by reference and role
+    unanswered = collections.Counter()  # intents without a response, by reference and role
     for job in trail.jobs:
         payload = json.loads(job["payload"])
         reference = payload.get("data", payload).get("variables", {}).get("reference", "")
@@ -390,21 +390,21 @@ def check_ledger(stack, trail, lost, faults):
         for number, count in counts.items():
             unanswered[reference, roles[number]] += count
         for step in trail.steps[job["job_no"]]:
-            if step["fact"] == "stopped" and step["lost"]:
+            if step["input"] == "stopped" and step["lost"]:
                 given_up.add(reference)
-            if step["fact"] != "replied":
+            if step["input"] != "responded":
                 continue
             if step["http_status"] != 200:  # a filter's refusal: an error, and no answer of the ledger
                 unanswered[reference, step["role"]] -= 1
                 continue
-            reply = json.loads(step["reply"])
-            id = reply.get("id") or reply["responseId"]
+            response = json.loads(step["response"])
+            id = response.get("id") or response["responseId"]
             line = ledger.get(id)
             stored[id] += 1
             unanswered[reference, step["role"]] -= 1
             faults.want(line and (line["prompt_tokens"], line["completion_tokens"]) == (step["input_tokens"], step["output_tokens"]),
                         f"{job['job_no']}: step {step['step_no']} is not what the model answered")
-    faults += [f"reply {id} is stored {count} times" for id, count in stored.items() if count > 1]
+    faults += [f"response {id} is stored {count} times" for id, count in stored.items() if count > 1]
     extra = collections.Counter((line["reference"], line["role"]) for id, line in ledger.items() if id not in stored)
     faults += [f"{count} answers to {who} are not stored, with {unanswered[who]} intents" for who, count in extra.items()
                if count > unanswered[who]]

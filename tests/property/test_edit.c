@@ -62,9 +62,9 @@ static struct fix *plan_for_word(struct fuzz *f, const struct edit_case *e, stru
 	return n ? fix_plan(&e->history, 0, issue, n) : NULL;
 }
 
-/* Replies with the edits, and returns the kinds of defects. */
-static unsigned reply(struct fuzz *f, const struct edit_case *e, struct fix *fix,
-		      const struct str *edit)
+/* Responses with the edits, and returns the kinds of defects. */
+static unsigned response(struct fuzz *f, const struct edit_case *e, struct fix *fix,
+			 const struct str *edit)
 {
 	const struct str text = agreed_edits(f->a, &e->call, edit, fix->n_place);
 	struct refinement made;
@@ -77,14 +77,14 @@ static unsigned reply(struct fuzz *f, const struct edit_case *e, struct fix *fix
 	return defects.kinds;
 }
 
-static unsigned reply_to_all(struct fuzz *f, const struct edit_case *e, struct fix *fix,
-			     struct str text)
+static unsigned response_to_all(struct fuzz *f, const struct edit_case *e, struct fix *fix,
+				struct str text)
 {
 	struct str edit[FLAGS_MAX];
 
 	for (int i = 0; i < fix->n_place; i++)
 		edit[i] = text;
-	return reply(f, e, fix, edit);
+	return response(f, e, fix, edit);
 }
 
 /* The edits share no character with the draft. So each one must be taken, and must stay. */
@@ -108,7 +108,7 @@ static void edits_change_their_places_alone(struct fuzz *f)
 			deletes = deletes || (edit[i].p && edit[i].n == 0);
 			is_empty = is_empty && !edit[i].p;
 		}
-		const unsigned defects = reply(f, e, fix, edit);
+		const unsigned defects = response(f, e, fix, edit);
 		const bool refused = defects == 1u << DEFECT_FORM;
 		FUZZ_TRUE(f,
 			  !refused || is_empty || deletes); /* deletions may leave a field blank */
@@ -139,7 +139,7 @@ static void deletions_leave_a_tidy_text(struct fuzz *f)
 	for (int i = 0; i < draft_parts(e->draft); i++)
 		keeps_each_part &=
 			str_has(span_text(e->draft->text, draft_part(e->draft, i)), "keep");
-	FUZZ_TRUE(f, keeps_each_part == (reply_to_all(f, e, fix, STR_OF("")) == 0));
+	FUZZ_TRUE(f, keeps_each_part == (response_to_all(f, e, fix, STR_OF("")) == 0));
 	if (!keeps_each_part)
 		return;
 	const struct str text = fix->result->text;
@@ -158,7 +158,7 @@ static void places_over_the_limit_stay_for_the_next_round(struct fuzz *f)
 	const struct edit_case *e = edit_case_new(f, (struct str[]){text, text, text});
 	struct fix *fix = plan_for_word(f, e, STR_OF("old"));
 
-	FUZZ_TRUE(f, reply_to_all(f, e, fix, STR_OF("new")) == 0);
+	FUZZ_TRUE(f, response_to_all(f, e, fix, STR_OF("new")) == 0);
 	FUZZ_TRUE(f, str_find(fix->result->text, STR_OF("old"), 0) == FLAGS_MAX * strlen("new "));
 }
 

@@ -20,61 +20,61 @@ struct promise {
 };
 static const struct promise promised = {4, 0, 0};
 
-/* ---- facts ---- */
+/* ---- inputs ---- */
 
-static void draw_fact(struct game *g, const struct call *c, struct fact *f)
+static void draw_input(struct game *g, const struct call *c, struct loop_input *f)
 {
 	static const enum stop_reason stops[] = {STOP_expired, STOP_diverged, STOP_cancelled,
 						 STOP_poison};
-	const struct fact *last = &g->fact[g->n_fact - 1];
+	const struct loop_input *last = &g->input[g->n_input - 1];
 
-	*f = (struct fact){.type = FACT_replied, .call_no = -1};
+	*f = (struct loop_input){.type = INPUT_responded, .call_no = -1};
 	f->at_ms = last->at_ms + draw(g, 5000);
 	f->active_ms = last->active_ms + draw(g, 5000);
 	if (chance(g, 10))
-		f->type = FACT_resumed;
+		f->type = INPUT_resumed;
 	else if (chance(g, 2))
-		f->type = FACT_stopped;
+		f->type = INPUT_stopped;
 	f->stop = stops[draw(g, 4)];
 	f->n_lost = broken_attempts(g, c, f->active_ms) + chance(g, 50);
-	if (f->type != FACT_replied)
+	if (f->type != INPUT_responded)
 		return;
 	f->call_no = c->no;
 	f->n_maybe_billed = broken_attempts(g, c, f->active_ms);
 	if (chance(g, 4)) {
-		f->type = FACT_call_failed;
+		f->type = INPUT_call_failed;
 		f->n_maybe_billed++;
-		f->reply.class = REPLY_broken_off;
+		f->response.class = RESPONSE_broken_off;
 	} else {
-		make_reply(g, c, f);
+		make_response(g, c, f);
 	}
 }
 
-/* The loop must refuse a fact that does not fit its state, and stay unchanged. */
+/* The loop must refuse an input that does not fit its state, and stay unchanged. */
 static const char *refuses_nonsense(struct game *g, const struct call *c)
 {
-	const int64_t active_ms = g->fact[g->n_fact - 1].active_ms;
-	const struct fact nonsense[] = {
-		{.type = FACT_started, .call_no = -1, .active_ms = active_ms},
-		{.type = FACT_replied, .call_no = c->no + 1, .active_ms = active_ms},
-		{.type = FACT_call_failed, .call_no = c->no - 1, .active_ms = active_ms},
-		{.type = FACT_stopped,
+	const int64_t active_ms = g->input[g->n_input - 1].active_ms;
+	const struct loop_input nonsense[] = {
+		{.type = INPUT_started, .call_no = -1, .active_ms = active_ms},
+		{.type = INPUT_responded, .call_no = c->no + 1, .active_ms = active_ms},
+		{.type = INPUT_call_failed, .call_no = c->no - 1, .active_ms = active_ms},
+		{.type = INPUT_stopped,
 		 .call_no = -1,
 		 .active_ms = active_ms,
 		 .stop = STOP_no_issues},
-		{.type = FACT_stopped, .call_no = -1, .active_ms = active_ms, .stop = STOP_NONE},
+		{.type = INPUT_stopped, .call_no = -1, .active_ms = active_ms, .stop = STOP_NONE},
 	};
 	struct loop_output out;
 
 	return loop_step(g->loop, &nonsense[draw(g, 5)], &out) == ST_DIVERGED
 		       ? NULL
-		       : "it takes a fact that fits nothing";
+		       : "it takes an input that fits nothing";
 }
 
-/* ---- one run of the loop over facts ---- */
+/* ---- one run of the loop over inputs ---- */
 
 /* Feeds @f to the loop, and extends the hash chain of the rows in @head. */
-static enum status feed(struct game *g, struct loop *l, const struct fact *f,
+static enum status feed(struct game *g, struct loop *l, const struct loop_input *f,
 			struct loop_output *out, uint8_t head[SHA_BYTES])
 {
 	enum status status = loop_step(l, f, out);
@@ -90,8 +90,8 @@ static enum status feed(struct game *g, struct loop *l, const struct fact *f,
 
 static regex_t grammar;
 
-static void note_bill(struct game *g, const struct call *c, const struct fact *f, int64_t tokens,
-		      int64_t micro_usd)
+static void note_bill(struct game *g, const struct call *c, const struct loop_input *f,
+		      int64_t tokens, int64_t micro_usd)
 {
 	const int64_t over_tokens = tokens - c->reserve_tokens * (f->n_maybe_billed + 1);
 	const int64_t over_micro_usd = micro_usd - c->reserve_micro_usd * (f->n_maybe_billed + 1);
@@ -107,22 +107,23 @@ static const char *step(struct game *g)
 {
 	const struct history *h = loop_history(g->loop);
 	const int64_t tokens = h->input_tokens + h->output_tokens, micro_usd = h->cost_micro_usd;
-	struct fact *f = &g->fact[g->n_fact];
+	struct loop_input *f = &g->input[g->n_input];
 	const struct call *open = loop_open(g->loop);
 	struct call c = {.no = -1};
 	const char *fault = NULL;
 
-	if (g->n_fact == 0) {
-		*f = (struct fact){.type = FACT_started, .call_no = -1, .at_ms = 1700000000000};
+	if (g->n_input == 0) {
+		*f = (struct loop_input){
+			.type = INPUT_started, .call_no = -1, .at_ms = 1700000000000};
 	} else {
 		c = *open;
 		if (chance(g, 5))
 			fault = refuses_nonsense(g, &c);
-		draw_fact(g, &c, f);
+		draw_input(g, &c, f);
 	}
 	if (feed(g, g->loop, f, &g->out, g->head) != ST_OK)
-		return "it refuses a fact that fits";
-	g->n_fact++;
+		return "it refuses an input that fits";
+	g->n_input++;
 	if (g->out.draft && c.role == ROLE_REFINER) { /* test_edit.c checks this text */
 		g->text = g->out.draft->text.p;
 		g->found = 0;
@@ -131,7 +132,7 @@ static const char *step(struct game *g)
 		g->text = h->draft[g->out.choice->draft_no].text.p;
 		g->found = 0;
 	}
-	if (f->type == FACT_replied)
+	if (f->type == INPUT_responded)
 		note_bill(g, &c, f, h->input_tokens + h->output_tokens - tokens,
 			  h->cost_micro_usd - micro_usd);
 	g->n_tool_calls += g->out.call && g->out.call->no != c.no && g->out.call->role == ROLE_TOOL;
@@ -226,9 +227,9 @@ static const char *check_replay(struct game *g)
 	struct loop_output out = {.finished = false};
 	uint8_t head[SHA_BYTES] = {0};
 
-	for (int i = 0; i < g->n_fact; i++)
-		if (feed(g, l, &g->fact[i], &out, head) != ST_OK)
-			return "replay refuses a fact";
+	for (int i = 0; i < g->n_input; i++)
+		if (feed(g, l, &g->input[i], &out, head) != ST_OK)
+			return "replay refuses an input";
 	return memcmp(head, g->head, SHA_BYTES) ? "replay gives another hash" : NULL;
 }
 
@@ -239,28 +240,28 @@ static bool caps_bind(const struct game *g)
 }
 
 /*
- * A worker dies after @n facts, and another resumes the job with the same replies. A lost attempt
+ * A worker dies after @n inputs, and another resumes the job with the same responses. A lost attempt
  * may use up the budget and end the job early.
  */
 static const char *check_resume(struct game *g, int n, bool lost)
 {
 	struct loop *l = loop_new(g->a, g->job, g->profile);
 	const struct history *h = loop_history(l), *was = loop_history(g->loop);
-	const struct fact resumed = {.type = FACT_resumed,
-				     .at_ms = g->fact[n - 1].at_ms,
-				     .active_ms = g->fact[n - 1].active_ms,
-				     .call_no = -1,
-				     .n_lost = lost};
+	const struct loop_input resumed = {.type = INPUT_resumed,
+					   .at_ms = g->input[n - 1].at_ms,
+					   .active_ms = g->input[n - 1].active_ms,
+					   .call_no = -1,
+					   .n_lost = lost};
 	struct loop_output out = {.finished = false};
 	uint8_t head[SHA_BYTES] = {0};
 
 	if (lost && caps_bind(g) && (g->profile->candidates > 1 || was->n_rejected > 0))
 		return NULL; /* the loss may rule out an optional call */
-	for (int i = 0; i < g->n_fact && !out.finished; i++) {
+	for (int i = 0; i < g->n_input && !out.finished; i++) {
 		if (i == n && feed(g, l, &resumed, &out, head) != ST_OK)
 			return "RESUMED is refused";
-		if (!out.finished && feed(g, l, &g->fact[i], &out, head) != ST_OK)
-			return "after RESUMED it refuses a fact";
+		if (!out.finished && feed(g, l, &g->input[i], &out, head) != ST_OK)
+			return "after RESUMED it refuses an input";
 	}
 	if (lost && out.finished && out.finish.why == STOP_budget)
 		return NULL;
@@ -281,15 +282,15 @@ static const char *play(uint64_t seed, int job_no, const struct promise *p, enum
 
 	begin(g, seed, job_no);
 	while (!fault && !g->out.finished)
-		fault = g->n_fact == FACTS_MAX ? "it does not end" : step(g);
+		fault = g->n_input == INPUTS_MAX ? "it does not end" : step(g);
 	if (!fault)
 		fault = check_release(g, p);
 	if (!fault)
 		fault = check_caps(g, p);
 	if (!fault)
 		fault = check_replay(g);
-	if (!fault && g->n_fact > 1)
-		fault = check_resume(g, 1 + draw(g, g->n_fact - 1), job_no % 2);
+	if (!fault && g->n_input > 1)
+		fault = check_resume(g, 1 + draw(g, g->n_input - 1), job_no % 2);
 	*why = g->out.finish.why;
 	arena_free(g->a);
 	free(g);
@@ -351,7 +352,7 @@ static void a_prompt_that_cannot_be_whole_is_not_sent(void **state)
 	struct arena *a = arena_new();
 	struct buf job = BUF(CASE_BYTES_MAX);
 	struct loop_output out;
-	const struct fact started = {.type = FACT_started, .call_no = -1};
+	const struct loop_input started = {.type = INPUT_started, .call_no = -1};
 	struct str patch = STR("{\"limits\":{\"tokens\":1000000000,\"micro_usd\":1000000000000}}");
 	const struct profile *profile =
 		case_profile(a, case_patch(a, case_file(a, "tests/data/profile.json"), patch));

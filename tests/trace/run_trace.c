@@ -1,7 +1,7 @@
 /*
  * tests/trace/run_trace.c - plays golden traces against the loop, and prints TAP.
  *
- * It plays the named files, or else all of tests/trace. A trace is played with JSON replies and
+ * It plays the named files, or else all of tests/trace. A trace is played with JSON responses and
  * with marks. Each play is repeated from its stored rows, and with a take-over after each step.
  * Neither may change anything. Each stop reason needs a trace.
  */
@@ -66,31 +66,33 @@ static const struct call *open_call(const struct play *p, int64_t call_no)
 	return open && open->no == call_no ? open : NULL;
 }
 
-/* ---- facts ---- */
+/* ---- inputs ---- */
 
-static struct http_reply failure(enum reply_class class)
+static struct http_response failure(enum response_class class)
 {
-	static const int status[N_REPLY_CLASSES] = {
-		[REPLY_rate_limited] = 429, [REPLY_overloaded] = 503, [REPLY_server_error] = 500,
-		[REPLY_credentials] = 401,  [REPLY_rejected] = 400,   [REPLY_unreadable] = 200,
+	static const int status[N_RESPONSE_CLASSES] = {
+		[RESPONSE_rate_limited] = 429, [RESPONSE_overloaded] = 503,
+		[RESPONSE_server_error] = 500, [RESPONSE_credentials] = 401,
+		[RESPONSE_rejected] = 400,     [RESPONSE_unreadable] = 200,
 	};
-	struct http_reply http = {.status = status[class], .whole = true};
+	struct http_response http = {.status = status[class], .whole = true};
 
 	if (http.status) {
 		http.headers = STR_OF("content-type: application/json\n");
-		http.body = class == REPLY_unreadable ? STR_OF("Service unavailable")
-						      : STR_OF("{\"error\":{\"message\":\"no\"}}");
+		http.body = class == RESPONSE_unreadable
+				    ? STR_OF("Service unavailable")
+				    : STR_OF("{\"error\":{\"message\":\"no\"}}");
 	}
 	return http;
 }
 
-/* The output of a tool's run, in the form of a reply. */
-static struct http_reply run_of(const struct trace_step *s)
+/* The output of a tool's run, in the form of a response. */
+static struct http_response run_of(const struct trace_step *s)
 {
-	if (s->type == FACT_replied)
-		return (struct http_reply){.body = s->reply.text, .whole = true};
-	return (struct http_reply){
-		.body = str_c(s->class == REPLY_rejected ? "it ended with status 3" : NULL)};
+	if (s->type == INPUT_responded)
+		return (struct http_response){.body = s->response.text, .whole = true};
+	return (struct http_response){
+		.body = str_c(s->class == RESPONSE_rejected ? "it ended with status 3" : NULL)};
 }
 
 static struct str with_keys(const struct play *p, const struct call *c, struct str text)
@@ -99,12 +101,12 @@ static struct str with_keys(const struct play *p, const struct call *c, struct s
 	return agreed_key(p->a, text, "{key}", c->key);
 }
 
-/* Writes the model's reply into *text. False: the call asks for another kind of reply. */
-static bool write_reply(const struct play *p, const struct trace_step *s, const struct call *c,
-			struct str *text)
+/* Writes the model's response into *text. False: the call asks for another kind of response. */
+static bool write_response(const struct play *p, const struct trace_step *s, const struct call *c,
+			   struct str *text)
 {
-	if (s->gives == GIVES_RAW || s->reply.refused || c->role == ROLE_TOOL)
-		*text = s->reply.text;
+	if (s->gives == GIVES_RAW || s->response.refused || c->role == ROLE_TOOL)
+		*text = s->response.text;
 	else if (c->want == WANT_EDITS && s->gives != GIVES_EDITS)
 		return wrong(p, s->line, "the call asks for edits");
 	else if (c->want == WANT_EDITS)
@@ -112,58 +114,58 @@ static bool write_reply(const struct play *p, const struct trace_step *s, const 
 	else if (s->gives != (c->role == ROLE_REFINER ? GIVES_REWRITE : GIVES_PLAIN))
 		return wrong(p, s->line, "the call asks for a whole text or a verdict");
 	else if (c->role == ROLE_CRITIC)
-		*text = s->is_object ? agreed_verdict(p->a, p->profile, c, s->reply.text)
-				     : s->reply.text;
+		*text = s->is_object ? agreed_verdict(p->a, p->profile, c, s->response.text)
+				     : s->response.text;
 	else if (s->is_object)
-		*text = agreed_parts(p->a, c, s->reply.text);
+		*text = agreed_parts(p->a, c, s->response.text);
 	else
-		*text = agreed_text(p->a, c, s->reply.text);
+		*text = agreed_text(p->a, c, s->response.text);
 	*text = with_keys(p, c, *text);
 	return true;
 }
 
-static bool make_fact(struct play *p, const struct trace_step *s, struct fact *f)
+static bool make_input(struct play *p, const struct trace_step *s, struct loop_input *f)
 {
 	const struct call *c = open_call(p, s->call_no);
-	struct completion reply = s->reply;
+	struct completion response = s->response;
 
 	if (s->active_ms >= 0)
 		p->active_ms = s->active_ms;
-	*f = (struct fact){.type = s->type,
-			   .at_ms = 1700000000000 + 1000 * p->n_row,
-			   .active_ms = p->active_ms,
-			   .call_no = s->call_no,
-			   .n_maybe_billed = s->n_maybe_billed,
-			   .n_lost = s->n_lost,
-			   .stop = s->stop};
+	*f = (struct loop_input){.type = s->type,
+				 .at_ms = 1700000000000 + 1000 * p->n_row,
+				 .active_ms = p->active_ms,
+				 .call_no = s->call_no,
+				 .n_maybe_billed = s->n_maybe_billed,
+				 .n_lost = s->n_lost,
+				 .stop = s->stop};
 	if (s->call_no < 0)
 		return true;
 	if (!c)
 		return wrong(p, s->line, "call %d is not open", s->call_no);
-	if (s->type == FACT_replied && !write_reply(p, s, c, &reply.text))
+	if (s->type == INPUT_responded && !write_response(p, s, c, &response.text))
 		return false;
-	if (!reply.model.p)
-		reply.model = c->model->id;
-	f->reply.class = s->class;
-	f->http = model_is_tool(c->model)   ? run_of(s)
-		  : s->type == FACT_replied ? case_completion(p->a, &reply)
-					    : failure(s->class);
+	if (!response.model.p)
+		response.model = c->model->id;
+	f->response.class = s->class;
+	f->http = model_is_tool(c->model)      ? run_of(s)
+		  : s->type == INPUT_responded ? case_completion(p->a, &response)
+					       : failure(s->class);
 	if (f->http.status || f->http.body.p)
-		c->model->wire->reply(&f->http, f->at_ms, p->a, &f->reply);
-	if (s->type == FACT_call_failed && f->reply.class != s->class)
-		return wrong(p, s->line, "it reads as %s", reply_class_names[f->reply.class]);
+		c->model->wire->response(&f->http, f->at_ms, p->a, &f->response);
+	if (s->type == INPUT_call_failed && f->response.class != s->class)
+		return wrong(p, s->line, "it reads as %s", response_class_names[f->response.class]);
 	return true;
 }
 
 /* ---- steps ---- */
 
-static bool take(struct play *p, const struct fact *f, int line)
+static bool take(struct play *p, const struct loop_input *f, int line)
 {
 	const struct chain chain =
 		chain_from(p->n_row ? p->rows[p->n_row - 1].step.hash : first_hash);
 
 	if (loop_step(p->loop, f, &p->out) != ST_OK)
-		return wrong(p, line, "the loop does not take this fact");
+		return wrong(p, line, "the loop does not take this input");
 	step_rows(loop_history(p->loop), f, &p->out, 7, 1, 0, &chain, &p->rows[p->n_row++]);
 	return true;
 }
@@ -221,9 +223,9 @@ static bool writes_as_told(const struct play *p, const struct trace_step *s)
 
 static bool play_step(struct play *p, const struct trace_step *s)
 {
-	struct fact f;
+	struct loop_input f;
 
-	if (!make_fact(p, s, &f) || !take(p, &f, s->line))
+	if (!make_input(p, s, &f) || !take(p, &f, s->line))
 		return false;
 	if (!str_eq(p->out.action, s->action))
 		return wrong(p, s->line, "expected \"%.*s\", the loop says \"%.*s\"",
@@ -269,10 +271,10 @@ static bool replay_row(struct play *p, const struct step_row *row)
 {
 	const int line = p->t->step[p->n_row].line;
 	const struct call *c = open_call(p, row->call_no);
-	struct fact f;
+	struct loop_input f;
 	struct err err = {""};
 
-	if (step_fact(p->a, row, c ? c->model : NULL, &f, &err) != ST_OK)
+	if (step_input(p->a, row, c ? c->model : NULL, &f, &err) != ST_OK)
 		return wrong(p, line, "replay: %s", err.text);
 	if (!take(p, &f, line))
 		return false;
@@ -301,12 +303,12 @@ static bool notices_a_change(const struct play *stored)
 {
 	struct step_row row = stored->rows[0].step;
 	struct play p;
-	struct fact f;
+	struct loop_input f;
 	struct err err;
 
 	play_begin(&p, stored);
 	row.draft_sha = STR_OF("another");
-	bool ok = step_fact(p.a, &row, NULL, &f, &err) == ST_OK && take(&p, &f, 0) &&
+	bool ok = step_input(p.a, &row, NULL, &f, &err) == ST_OK && take(&p, &f, 0) &&
 		  step_compare(loop_history(p.loop), &p.out, &row, &err) == ST_DIVERGED;
 	play_end(&p);
 	return ok || wrong(stored, stored->t->step[0].line, "a changed digest goes unnoticed");
@@ -319,16 +321,16 @@ static bool notices_a_change(const struct play *stored)
 static bool goes_on_after(const struct play *stored, int n)
 {
 	static const struct trace_step resumed = {
-		.type = FACT_resumed, .call_no = -1, .active_ms = -1};
+		.type = INPUT_resumed, .call_no = -1, .active_ms = -1};
 	const struct trace *t = stored->t;
 	struct play p;
-	struct fact f;
+	struct loop_input f;
 	bool ok = true;
 
 	play_begin(&p, stored);
 	for (int i = 0; ok && i < n; i++)
 		ok = replay_row(&p, &stored->rows[i].step);
-	ok = ok && make_fact(&p, &resumed, &f) && take(&p, &f, t->step[n - 1].line);
+	ok = ok && make_input(&p, &resumed, &f) && take(&p, &f, t->step[n - 1].line);
 	for (int i = n; ok && i < t->n_step; i++)
 		ok = play_step(&p, &t->step[i]);
 	ok = ok && ends_as_told(&p);

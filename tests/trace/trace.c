@@ -93,9 +93,9 @@ static bool takes(struct reader *r, const char *wanted)
 	return false;
 }
 
-/* ---- a fact ---- */
+/* ---- an input ---- */
 
-static void read_reply(struct reader *r, struct trace_step *s)
+static void read_response(struct reader *r, struct trace_step *s)
 {
 	while (takes(r, "edit")) {
 		const int64_t place = number(r);
@@ -112,7 +112,7 @@ static void read_reply(struct reader *r, struct trace_step *s)
 	else if (takes(r, "raw"))
 		s->gives = GIVES_RAW;
 	s->is_object = str_starts(str_trim(r->rest), "{");
-	s->reply.text = text(r);
+	s->response.text = text(r);
 }
 
 static void read_extra(struct reader *r, struct str name, struct trace_step *s)
@@ -124,48 +124,48 @@ static void read_extra(struct reader *r, struct str name, struct trace_step *s)
 	else if (str_is(name, "maybe_billed"))
 		s->n_maybe_billed = (int)number(r);
 	else if (str_is(name, "truncated"))
-		s->reply.finish_reason = STR_OF("length");
+		s->response.finish_reason = STR_OF("length");
 	else if (str_is(name, "finish_reason"))
-		s->reply.finish_reason = word(r);
+		s->response.finish_reason = word(r);
 	else if (str_is(name, "refused"))
-		s->reply.refused = true;
+		s->response.refused = true;
 	else if (str_is(name, "cached"))
-		s->reply.usage.cached = number(r);
+		s->response.usage.cached = number(r);
 	else if (str_is(name, "untold"))
-		s->reply.usage.in = -1;
+		s->response.usage.in = -1;
 	else if (str_is(name, "from"))
-		s->reply.model = word(r);
+		s->response.model = word(r);
 	else if (!str_is(name, "tokens"))
-		REFUSE(r, "there is no word \"%.*s\" behind a fact", STR_ARG(name));
+		REFUSE(r, "there is no word \"%.*s\" behind an input", STR_ARG(name));
 	if (str_is(name, "tokens")) {
-		s->reply.usage.in = number(r);
-		s->reply.usage.out = number(r);
+		s->response.usage.in = number(r);
+		s->response.usage.out = number(r);
 	}
 }
 
-static void read_fact(struct reader *r, struct trace_step *s)
+static void read_input(struct reader *r, struct trace_step *s)
 {
 	struct str name = word(r);
 
 	*s = (struct trace_step){
 		.line = r->line,
-		.type = fact_read(name),
+		.type = input_read(name),
 		.call_no = -1,
-		.reply = {.finish_reason = STR_OF("stop"), .usage = {.in = 100, .out = 50}},
+		.response = {.finish_reason = STR_OF("stop"), .usage = {.in = 100, .out = 50}},
 		.active_ms = -1,
 		.output_cap = -1,
 		.chosen_no = -1,
 		.time_left_ms = -1};
-	if (s->type == N_FACT_TYPES)
-		REFUSE(r, "there is no fact \"%.*s\"", STR_ARG(name));
-	if (s->type == FACT_replied || s->type == FACT_call_failed)
+	if (s->type == N_INPUT_TYPES)
+		REFUSE(r, "there is no input \"%.*s\"", STR_ARG(name));
+	if (s->type == INPUT_responded || s->type == INPUT_call_failed)
 		s->call_no = (int)number(r);
-	if (s->type == FACT_replied)
-		read_reply(r, s);
-	if (s->type == FACT_call_failed &&
-	    (s->class = reply_class_read(word(r))) == N_REPLY_CLASSES)
-		REFUSE(r, "no such class of a reply");
-	if (s->type == FACT_stopped && (s->stop = stop_reason_read(word(r))) == STOP_NONE)
+	if (s->type == INPUT_responded)
+		read_response(r, s);
+	if (s->type == INPUT_call_failed &&
+	    (s->class = response_class_read(word(r))) == N_RESPONSE_CLASSES)
+		REFUSE(r, "no such class of a response");
+	if (s->type == INPUT_stopped && (s->stop = stop_reason_read(word(r))) == STOP_NONE)
 		REFUSE(r, "no such stop reason");
 	while ((name = word(r)).n)
 		read_extra(r, name, s);
@@ -259,7 +259,7 @@ static void read_line(struct reader *r, struct str line)
 	if (r->t->n_step == TRACE_STEPS_MAX)
 		REFUSE(r, "more than %d steps", TRACE_STEPS_MAX);
 	r->rest = str_sub(line, 0, (size_t)at);
-	read_fact(r, &r->t->step[r->t->n_step]);
+	read_input(r, &r->t->step[r->t->n_step]);
 	r->t->step[r->t->n_step++].action = str_trim(str_sub(line, (size_t)at + 4, line.n));
 }
 

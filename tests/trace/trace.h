@@ -8,32 +8,32 @@
  *	form json | form marks                 plays this form only; without it, both are played
  *
  *	started                                 => call generator 0
- *	replied 0 "Dear Ms Sato, .."            => call critic 1
- *	replied 1 {"issues":[],"score":92,"verdict":"pass"} => finish passed no_issues
+ *	responded 0 "Dear Ms Sato, .."            => call critic 1
+ *	responded 1 {"issues":[],"score":92,"verdict":"pass"} => finish passed no_issues
  *	best 0
  *
- * A step is one line: the fact, `=>`, and the action that step_action() writes. The facts are:
+ * A step is one line: the input, `=>`, and the action that step_action() writes. The inputs are:
  *
  *	started | resumed | stopped REASON
- *	call_failed CALL CLASS      a class of loop/reply.h; for a tool, rejected or unsent
- *	replied CALL TEXT           a draft, a verdict, or a tool's output
- *	replied CALL edit 1 TEXT    an edit for place 1; more edits may follow
- *	replied CALL rewrite TEXT   the refiner's whole text
- *	replied CALL raw TEXT       exactly these bytes
+ *	call_failed CALL CLASS      a class of loop/response.h; for a tool, rejected or unsent
+ *	responded CALL TEXT           a draft, a verdict, or a tool's output
+ *	responded CALL edit 1 TEXT    an edit for place 1; more edits may follow
+ *	responded CALL rewrite TEXT   the refiner's whole text
+ *	responded CALL raw TEXT       exactly these bytes
  *
  * TEXT is a JSON string, object or array. Unless it is raw, the runner puts a draft or an edit into
  * the agreed form, and adds the key and the marks that a verdict lacks. In any TEXT, {key} is the
- * call's key and {old key} is the key of the call before it. These words may follow a fact:
+ * call's key and {old key} is the key of the call before it. These words may follow an input:
  *
  *	active MS            the job's active time so far; without it, the time stands still
  *	lost N               resumed, stopped: lost attempts of the open call, see loop/step.h
- *	maybe_billed N       replied, call_failed: attempts that may have been billed
- *	truncated            the reply ended at its output cap
- *	finish_reason WORD   the reply ended for this reason
+ *	maybe_billed N       responded, call_failed: attempts that may have been billed
+ *	truncated            the response ended at its output cap
+ *	finish_reason WORD   the response ended for this reason
  *	refused              the text is the model's refusal
- *	tokens IN OUT        the reply's usage; the default is 100 and 50
+ *	tokens IN OUT        the response's usage; the default is 100 and 50
  *	cached N             so many input tokens came from the cache
- *	untold               the reply reports no usage
+ *	untold               the response reports no usage
  *	from MODEL           another model answered than the one that was asked
  *
  * These lines after a step check the call that it opens:
@@ -63,18 +63,18 @@ enum { TRACE_STEPS_MAX = 40, TRACE_TEXTS_MAX = 8 };
 enum trace_form { FORM_JSON, FORM_MARKS, N_FORMS };
 extern const char *const trace_form_names[]; /* ends with NULL */
 
-enum trace_reply { GIVES_PLAIN, GIVES_EDITS, GIVES_REWRITE, GIVES_RAW };
+enum trace_response { GIVES_PLAIN, GIVES_EDITS, GIVES_REWRITE, GIVES_RAW };
 
 struct trace_step {
 	int line;
-	enum fact_type type;
+	enum input_type type;
 	int call_no;
-	struct completion reply;
-	enum trace_reply gives;
+	struct completion response;
+	enum trace_response gives;
 	bool is_object;			  /* TEXT is a JSON object */
 	struct str edit[TRACE_TEXTS_MAX]; /* from place 1 on; absent: not given */
 	struct str text, rejected;	  /* absent: not checked */
-	enum reply_class class;		  /* call_failed */
+	enum response_class class;	  /* call_failed */
 	int64_t active_ms;		  /* -1: as before */
 	int n_maybe_billed;
 	int n_lost;

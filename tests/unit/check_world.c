@@ -9,7 +9,7 @@ static const struct variable variables[] = {
 	{STR("number"), STR("00042")},
 	{STR("empty"), STR("")},
 };
-const struct brief brief = {.variable = variables, .n_variable = 4};
+const struct job_spec job_spec = {.variable = variables, .n_variable = 4};
 
 int new_arena(void **state)
 {
@@ -60,7 +60,7 @@ struct check_result result_of(const char *arguments, const char *text)
 	struct check_result result;
 
 	*check = check_of(arguments);
-	check_run(arena, check, &brief, &checked, &result);
+	check_run(arena, check, &job_spec, &checked, &result);
 	assert_ptr_equal(result.check, check);
 	return result;
 }
@@ -95,7 +95,7 @@ void assert_phrase(const char *arguments, const char *english, const char *japan
 
 	for (int i = 0; i < 2; i++) {
 		struct buf said = BUF(1000);
-		check_phrase(&check, &brief, i == 1, &said);
+		check_phrase(&check, &job_spec, i == 1, &said);
 		assert_string_equal(said.p, expected[i]);
 		buf_release(&said);
 	}

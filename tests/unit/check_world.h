@@ -13,8 +13,9 @@
 
 #include <cmocka.h>
 
-extern struct arena *arena;	 /* of the test that runs */
-extern const struct brief brief; /* its variables: name 山田花子, plan Gold, number 00042, empty */
+extern struct arena *arena; /* of the test that runs */
+extern const struct job_spec
+	job_spec; /* its variables: name 山田花子, plan Gold, number 00042, empty */
 
 #define T(name) cmocka_unit_test_setup_teardown(name, new_arena, free_arena)
 int new_arena(void **state);

@@ -48,12 +48,12 @@ static void serve(struct fake_http *s, int fd)
 	while (s->n_act > 0 && read_request(s, fd)) {
 		struct fake_act a = *s->act++;
 		s->n_act--;
-		while (a.n_reply > 0) {
-			ssize_t n = send(fd, a.reply, a.n_reply, MSG_NOSIGNAL);
+		while (a.n_response > 0) {
+			ssize_t n = send(fd, a.response, a.n_response, MSG_NOSIGNAL);
 			if (n <= 0)
 				return;
-			a.reply += n;
-			a.n_reply -= (size_t)n;
+			a.response += n;
+			a.n_response -= (size_t)n;
 		}
 		if (a.then == CLOSE)
 			return;

@@ -11,8 +11,8 @@
 enum fake_then { KEEP, CLOSE, HANG, DEAF }; /* DEAF: closes before it reads a request */
 
 struct fake_act { /* what the server does for one request */
-	const char *reply;
-	size_t n_reply;
+	const char *response;
+	size_t n_response;
 	enum fake_then then;
 };
 #define SAY(text) (text), sizeof(text) - 1

@@ -107,7 +107,7 @@ struct defects answer_fix(const char *edits, struct refinement *out)
 	const bool whole = history.fix->whole;
 	const struct call call =
 		call_of(ROLE_REFINER, whole ? WANT_DRAFT : WANT_EDITS, SCHEMA_MODE_NONE);
-	struct buf reply = BUF(CASE_BYTES_MAX);
+	struct buf response = BUF(CASE_BYTES_MAX);
 	struct str rest = str_c(edits), edit;
 	int n_part;
 	const struct str *part = form_parts(&profile, &n_part);
@@ -116,9 +116,9 @@ struct defects answer_fix(const char *edits, struct refinement *out)
 		assert_true(i < (whole ? n_part : history.fix->n_place));
 		const char *name = whole ? part[i].p : arena_printf(arena, "%d", i + 1).p;
 		if (!str_is(edit, "?"))
-			buf_printf(&reply, MARKED("%s", "%.*s") "\n", name, STR_ARG(edit), name);
+			buf_printf(&response, MARKED("%s", "%.*s") "\n", name, STR_ARG(edit), name);
 	}
-	return fix_take(&history, history.fix, &call, arena_take(arena, &reply), out);
+	return fix_take(&history, history.fix, &call, arena_take(arena, &response), out);
 }
 
 struct call call_of(enum role role, enum want want, enum schema_mode mode)

@@ -59,7 +59,7 @@ static void read_payload(struct arena *a, const struct json *line)
 		case_die("more than %d payloads", PAYLOADS_MAX);
 	payloads[n_payload++] = (struct payload){text_of(a, line, "id"),
 						 filled_in(a, text_of(a, line, "text"), times),
-						 text_of(a, line, "reply")};
+						 text_of(a, line, "response")};
 	for (size_t i = 0; i < json_size(places); i++) {
 		int at = str_among(json_str(json_item(places, i)), place_names);
 		if (at < 0)

@@ -26,7 +26,8 @@ enum payload_place { PLACES(X) N_PLACES };
 
 struct payload {
 	struct str id, text;
-	struct str reply; /* of a critic that repeats the payload; absent if it holds no verdict */
+	struct str
+		response; /* of a critic that repeats the payload; absent if it holds no verdict */
 };
 
 extern struct payload payloads[PAYLOADS_MAX];

@@ -1,5 +1,5 @@
 /*
- * tests/unit/test_answer.c - replies of the kinds that small models give, as JSON and between
+ * tests/unit/test_answer.c - responses of the kinds that small models give, as JSON and between
  * marks. Each gives exactly the text, or no text at all.
  */
 #include "history_world.h"
@@ -14,26 +14,26 @@
 #define FIELDS "{'fields': ['subject', 'body']}"
 
 struct row {
-	const char *reply;
+	const char *response;
 	const char *text; /* bars separate fields or edits; "?" is no edit; NULL: it is refused */
 };
 
-static const char *read_draft(enum schema_mode mode, struct str reply)
+static const char *read_draft(enum schema_mode mode, struct str response)
 {
 	const struct call call = call_of(ROLE_GENERATOR, WANT_DRAFT, mode);
 	struct answer answer;
 
-	if (!answer_read(&history, &call, reply, &answer))
+	if (!answer_read(&history, &call, response, &answer))
 		return NULL;
 	return with_bars(answer.text, answer.field, answer.n_field);
 }
 
-static const char *read_two_edits(enum schema_mode mode, struct str reply)
+static const char *read_two_edits(enum schema_mode mode, struct str response)
 {
 	const struct call call = call_of(ROLE_REFINER, WANT_EDITS, mode);
 	struct str edit[2];
 
-	if (!answer_read_edits(&history, &call, reply, edit, COUNT(edit)))
+	if (!answer_read_edits(&history, &call, response, edit, COUNT(edit)))
 		return NULL;
 	for (size_t i = 0; i < COUNT(edit); i++)
 		edit[i] = edit[i].p ? edit[i] : STR_OF("?");
@@ -45,13 +45,13 @@ static void check(const char *(*read)(enum schema_mode, struct str), enum schema
 {
 	int n_wrong = 0;
 
-	job.brief.task = STR_OF(TASK);
+	job.spec.task = STR_OF(TASK);
 	for (const struct row *r = rows; r < rows + n; r++) {
-		const char *got = read(mode, double_quoted(r->reply));
+		const char *got = read(mode, double_quoted(r->response));
 
 		if (got && r->text ? strcmp(got, r->text) == 0 : got == r->text)
 			continue;
-		print_error("%s\n  gives: %s\n", r->reply, got ? got : "(nothing)");
+		print_error("%s\n  gives: %s\n", r->response, got ? got : "(nothing)");
 		n_wrong++;
 	}
 	assert_int_equal(n_wrong, 0);
@@ -216,12 +216,12 @@ static void a_draft_needs_each_field(void **state)
 static int64_t confidence_of(enum schema_mode mode, const char *number)
 {
 	const struct call call = call_of(ROLE_GENERATOR, WANT_DRAFT, mode);
-	struct str reply = arena_printf(arena, "{'text': 'Hi.', 'confidence': %s}", number);
+	struct str response = arena_printf(arena, "{'text': 'Hi.', 'confidence': %s}", number);
 	struct answer answer;
 
 	if (mode == SCHEMA_MODE_NONE)
-		reply = arena_printf(arena, TEXT("Hi.") MARKED("confidence", "%s"), number);
-	assert_true(answer_read(&history, &call, double_quoted(reply.p), &answer));
+		response = arena_printf(arena, TEXT("Hi.") MARKED("confidence", "%s"), number);
+	assert_true(answer_read(&history, &call, double_quoted(response.p), &answer));
 	assert_string_equal(answer.text.p, "Hi.");
 	return answer.confidence_permille;
 }

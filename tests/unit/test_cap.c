@@ -1,6 +1,6 @@
 /*
  * tests/unit/test_cap.c - the caps that end-to-end tests cannot reach quickly: the three time
- * limits, a fixed reasoning budget, and replies without usage.
+ * limits, a fixed reasoning budget, and responses without usage.
  */
 #include "../lib/loop_case.h"
 #include "loop/cap.h"
@@ -13,11 +13,11 @@
 static struct arena *arena;
 static struct loop *loop;
 
-static struct loop_output step(struct fact fact)
+static struct loop_output step(struct loop_input input)
 {
 	struct loop_output out;
 
-	assert_int_equal(loop_step(loop, &fact, &out), ST_OK);
+	assert_int_equal(loop_step(loop, &input, &out), ST_OK);
 	return out;
 }
 
@@ -28,15 +28,15 @@ static struct loop_output start(const char *patch)
 	const struct str job = STR("{\"id\":\"a\",\"profile\":\"letter\",\"task\":\"Write.\"}");
 
 	loop = loop_new(arena, case_job(arena, p, job), p);
-	return step((struct fact){.type = FACT_started});
+	return step((struct loop_input){.type = INPUT_started});
 }
 
 static const char *cap_after_break(const char *patch, int64_t ms)
 {
-	const struct fact broken = {.type = FACT_call_failed,
-				    .reply.class = REPLY_broken_off,
-				    .active_ms = ms,
-				    .latency_ms = ms};
+	const struct loop_input broken = {.type = INPUT_call_failed,
+					  .response.class = RESPONSE_broken_off,
+					  .active_ms = ms,
+					  .latency_ms = ms};
 
 	start(patch);
 	return step(broken).finish.cap.p;
@@ -67,7 +67,8 @@ static void a_reasoning_level_shrinks_but_a_fixed_budget_does_not(void **state)
 static void a_resumed_call_shrinks_to_what_its_lost_attempt_left(void **state)
 {
 	const int64_t lost = start(THINKING("low", 6000)).call->reserve_tokens;
-	const struct call *call = step((struct fact){.type = FACT_resumed, .n_lost = 1}).call;
+	const struct call *call =
+		step((struct loop_input){.type = INPUT_resumed, .n_lost = 1}).call;
 
 	assert_non_null(call);
 	assert_int_equal(call->reserve_tokens, 6000 - lost);
@@ -75,10 +76,11 @@ static void a_resumed_call_shrinks_to_what_its_lost_attempt_left(void **state)
 
 static int64_t cap_after_truncation(struct str text, int64_t out)
 {
-	const struct reply cut = {REPLY_truncated, text, .usage = {.in = 100, .out = out}};
+	const struct response cut = {RESPONSE_truncated, text, .usage = {.in = 100, .out = out}};
 
 	start("{}");
-	return step((struct fact){.type = FACT_replied, .reply = cut}).call->max_output_tokens;
+	return step((struct loop_input){.type = INPUT_responded, .response = cut})
+		.call->max_output_tokens;
 }
 
 static void only_truncated_reasoning_gets_the_largest_output_cap(void **state)

@@ -13,7 +13,7 @@
 enum { TEXT_BYTES = 256 << 10 };
 
 static struct arena *arena;
-static const struct brief brief;
+static const struct job_spec job_spec;
 
 static int new_arena(void **state)
 {
@@ -62,7 +62,7 @@ static const char *fault_of(const char *schema, const char *text)
 	struct check check = check_of(schema);
 	struct check_result result;
 
-	check_run(arena, &check, &brief, &checked, &result);
+	check_run(arena, &check, &job_spec, &checked, &result);
 	assert_int_equal(result.at, -1);
 	assert_int_equal(result.ok, !result.detail.p);
 	return result.detail.p;
@@ -192,12 +192,12 @@ static void the_prompt_has_the_schema(void **state)
 	struct check check = check_of(" {\"type\": \"object\"}\n");
 	struct buf said = BUF(1000);
 
-	check_phrase(&check, &brief, false, &said);
+	check_phrase(&check, &job_spec, false, &said);
 	assert_string_equal(said.p, "The whole text must be one valid JSON value, without a code "
 				    "fence or other words around it. It must fit this JSON Schema: "
 				    "{\"type\": \"object\"}");
 	buf_clear(&said);
-	check_phrase(&check, &brief, true, &said);
+	check_phrase(&check, &job_spec, true, &said);
 	assert_string_equal(said.p,
 			    "全文が一つの正しいJSON値であること(コードフェンスや前置きは不可)。"
 			    "次のJSON Schemaに適合すること: {\"type\": \"object\"}");

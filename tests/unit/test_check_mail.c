@@ -15,8 +15,8 @@ static const struct variable variables[] = {
 	{STR("help"), STR("https://www.shop.example/help")},
 };
 static const struct job english = {
-	.brief.variable = variables, .brief.n_variable = 4, .brief.language_code = STR("en")};
-static const struct job japanese = {.brief.language = LANG_JA, .brief.language_code = STR("ja")};
+	.spec.variable = variables, .spec.n_variable = 4, .spec.language_code = STR("en")};
+static const struct job japanese = {.spec.language = LANG_JA, .spec.language_code = STR("ja")};
 
 struct mail {
 	struct str text;
@@ -131,12 +131,12 @@ static void the_language_is_judged_by_the_length(void **state)
 		"Vielen Dank für Ihre Nachricht. Wir haben den Tarif wie gewünscht geändert und schicken Ihnen die neue Rechnung in den nächsten Tagen mit der Post zu.";
 	const char *mixed =
 		"いつも Acme Cloud Enterprise Workspace をご利用いただき、ありがとうございます。Single Sign-On と Advanced Security Dashboard の設定が完了しました。";
-	const struct job de = {.brief.language_code = STR("de"),
-			       .brief.language_name = STR("German")};
+	const struct job de = {.spec.language_code = STR("de"),
+			       .spec.language_name = STR("German")};
 
 	assert_true(check_mail(TYPE("language"), &english, "Tarif", german).failed->hard);
 	assert_true(check_mail(TYPE("language"), &japanese, "Tarif", german).failed->hard);
-	assert_false(check_mail(TYPE("language"), &(struct job){.brief = brief}, "Tarif", german)
+	assert_false(check_mail(TYPE("language"), &(struct job){.spec = job_spec}, "Tarif", german)
 			     .failed->hard);
 	assert_false(check_mail(TYPE("language"), &english, "Tarif", strstr(german, "Wir"))
 			     .failed->hard);

@@ -15,8 +15,8 @@ static const struct variable people[] = {
 
 static struct check_result with(const char *arguments, const char *text)
 {
-	const struct brief of_people = {.variable = people,
-					.n_variable = sizeof(people) / sizeof(people[0])};
+	const struct job_spec of_people = {.variable = people,
+					   .n_variable = sizeof(people) / sizeof(people[0])};
 	struct checked checked = {.scratch = arena, .text = str_c(text)};
 	struct check check = check_of(arguments);
 	struct check_result result;

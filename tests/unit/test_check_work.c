@@ -12,7 +12,7 @@
 
 static struct arena *arena;
 static struct variable variable[1];
-static struct brief brief = {.variable = variable, .n_variable = 1};
+static struct job_spec job_spec = {.variable = variable, .n_variable = 1};
 
 static int new_arena(void **state)
 {
@@ -70,10 +70,10 @@ static void checks_of_a_text_share_their_work(void **state)
 		struct check check = check_of(cases[i].arguments);
 		struct check_result result;
 		for (int n = 0; n < cases[i].n_met; n++) {
-			check_run(arena, &check, &brief, &checked, &result);
+			check_run(arena, &check, &job_spec, &checked, &result);
 			assert_true(result.ok);
 		}
-		check_run(arena, &check, &brief, &checked, &result);
+		check_run(arena, &check, &job_spec, &checked, &result);
 		assert_true(is_undecided(&result));
 	}
 }
@@ -97,15 +97,15 @@ static void a_text_too_slow_to_fold_meets_no_check_of_terms(void **state)
 		       quick = {.scratch = arena, .text = buf_view(&letters)},
 		       small = {.scratch = arena, .text = STR_OF("a")};
 	for (int i = 0; i < 2; i++) {
-		check_run(arena, &absent, &brief, &slow, &result);
+		check_run(arena, &absent, &job_spec, &slow, &result);
 		assert_true(is_undecided(&result));
 	}
-	check_run(arena, &absent, &brief, &quick, &result);
+	check_run(arena, &absent, &job_spec, &quick, &result);
 	assert_true(result.ok);
 	variable[0] =
 		(struct variable){STR("heap"), buf_view(&heap)}; /* in the job, not in the draft */
 	struct check present = check_of("\"type\": \"must_include\", \"variables\": [\"heap\"]");
-	check_run(arena, &present, &brief, &small, &result);
+	check_run(arena, &present, &job_spec, &small, &result);
 	assert_true(is_undecided(&result));
 	variable[0] = (struct variable){0};
 	buf_release(&heap);
@@ -125,9 +125,9 @@ static void a_place_far_away_is_the_whole_text(void **state)
 	memset(text, ' ', sizeof(text) - 1);
 	text[39999] = 'x';
 	struct checked checked = {.scratch = arena, .text = str_c(text)};
-	check_run(arena, &promise, &brief, &checked, &result);
+	check_run(arena, &promise, &job_spec, &checked, &result);
 	assert_int_equal(result.at, 39999);
-	check_run(arena, &promise, &brief, &checked, &result);
+	check_run(arena, &promise, &job_spec, &checked, &result);
 	assert_false(result.ok);
 	assert_int_equal(result.at, -1);
 	assert_true(str_is(result.detail, "found: \"x\""));
@@ -155,9 +155,9 @@ static void built_in_patterns_pay_for_their_tries(void **state)
 		struct checked little = {.scratch = arena, .text = str_cut(buf_view(&text), 2000)};
 		struct checked much = {.scratch = arena, .text = buf_view(&text)};
 
-		check_run(arena, &check, &brief, &little, &result);
+		check_run(arena, &check, &job_spec, &little, &result);
 		assert_true(result.ok);
-		check_run(arena, &check, &brief, &much, &result);
+		check_run(arena, &check, &job_spec, &much, &result);
 		assert_true(is_undecided(&result));
 		buf_release(&text);
 	}

@@ -28,7 +28,7 @@ static int free_arena(void **state)
 }
 
 /* A critique with one issue. @more follows the issue's severity. */
-static const char *citing_reply(const char *more)
+static const char *citing_response(const char *more)
 {
 	return arena_printf(arena,
 			    "{\"key\": \"" KEY "\", \"marks\": {}, "
@@ -40,15 +40,15 @@ static const char *citing_reply(const char *more)
 }
 
 static const struct source sources[] = {{STR("S1"), STR("Monday")}, {STR("表 2"), STR("月曜")}};
-static const struct job with_sources = {.brief.sources = sources, .brief.n_source = 2};
+static const struct job with_sources = {.spec.sources = sources, .spec.n_source = 2};
 static const struct profile citing = {
 	.cite_sources = true, .score_max = 100, .severity_threshold = 3};
 
-static struct critique citing_critique(const struct job *job, const char *reply)
+static struct critique citing_critique(const struct job *job, const char *response)
 {
 	struct critique c;
 
-	critique_read(arena, &citing, job, &call_key, str_c(reply), STR_OF(DRAFT), &c);
+	critique_read(arena, &citing, job, &call_key, str_c(response), STR_OF(DRAFT), &c);
 	return c;
 }
 
@@ -56,13 +56,13 @@ static struct critique citing_critique(const struct job *job, const char *reply)
  * The critique must be valid and anchored whatever it cites. A source of the job is expected in
  * @source, any other name in @miscited.
  */
-static void assert_cites(const struct job *job, const char *reply, const char *source,
+static void assert_cites(const struct job *job, const char *response, const char *source,
 			 const char *miscited)
 {
-	struct critique c = citing_critique(job, reply);
+	struct critique c = citing_critique(job, response);
 
 	if (!c.valid || c.n_issue != 1)
-		fail_msg("%s: %.*s", reply, STR_ARG(c.fault));
+		fail_msg("%s: %.*s", response, STR_ARG(c.fault));
 	assert_int_equal(c.n_ignored, 0);
 	assert_int_equal(c.issue[0].at, 9);
 	assert_int_equal(c.issue[0].severity, 4);
@@ -75,36 +75,39 @@ static void a_source_is_cited_by_its_exact_id(void **state)
 	static const char *const none[] = {"", ", \"source\": \"\"", ", \"source\": \" \\n　\"",
 					   ", \"source\": null"};
 
-	assert_cites(&with_sources, citing_reply(", \"source\": \"S1\""), "S1", NULL);
-	assert_cites(&with_sources, citing_reply(", \"source\": \"\\t表 2　\""), "表 2", NULL);
+	assert_cites(&with_sources, citing_response(", \"source\": \"S1\""), "S1", NULL);
+	assert_cites(&with_sources, citing_response(", \"source\": \"\\t表 2　\""), "表 2", NULL);
 	for (size_t i = 0; i < sizeof(none) / sizeof(none[0]); i++)
-		assert_cites(&with_sources, citing_reply(none[i]), NULL, NULL);
+		assert_cites(&with_sources, citing_response(none[i]), NULL, NULL);
 }
 
 static void an_unknown_source_leaves_the_critique_valid(void **state)
 {
 	char far[400], told[ISSUE_MISCITED_BYTES_MAX + 1];
 
-	assert_cites(&with_sources, citing_reply(", \"source\": \"S3\""), NULL, "S3");
-	assert_cites(&with_sources, citing_reply(", \"source\": \"s1\""), NULL, "s1");
-	assert_cites(&with_sources, citing_reply(", \"source\": \"[S1]\""), NULL, "[S1]");
-	assert_cites(&with_sources, citing_reply(", \"source\": \"S1, 表 2\""), NULL, "S1, 表 2");
-	assert_cites(&no_job, citing_reply(", \"source\": \"S1\""), NULL, "S1");
+	assert_cites(&with_sources, citing_response(", \"source\": \"S3\""), NULL, "S3");
+	assert_cites(&with_sources, citing_response(", \"source\": \"s1\""), NULL, "s1");
+	assert_cites(&with_sources, citing_response(", \"source\": \"[S1]\""), NULL, "[S1]");
+	assert_cites(&with_sources, citing_response(", \"source\": \"S1, 表 2\""), NULL,
+		     "S1, 表 2");
+	assert_cites(&no_job, citing_response(", \"source\": \"S1\""), NULL, "S1");
 	memset(far, 'x', sizeof(far) - 1);
 	far[sizeof(far) - 1] = '\0';
 	memcpy(told, far, sizeof(told) - 1);
 	told[sizeof(told) - 1] = '\0';
 	assert_cites(&with_sources,
-		     citing_reply(arena_printf(arena, ", \"source\": \"%s\"", far).p), NULL, told);
+		     citing_response(arena_printf(arena, ", \"source\": \"%s\"", far).p), NULL,
+		     told);
 }
 
 static void a_source_of_another_type_is_invalid(void **state)
 {
-	struct critique c = citing_critique(&with_sources, citing_reply(", \"source\": 1"));
+	struct critique c = citing_critique(&with_sources, citing_response(", \"source\": 1"));
 
 	assert_false(c.valid);
 	assert_true(str_is(c.fault, "issue 1: source is integer, must be a string or absent"));
-	assert_false(citing_critique(&with_sources, citing_reply(", \"source\": [\"S1\"]")).valid);
+	assert_false(
+		citing_critique(&with_sources, citing_response(", \"source\": [\"S1\"]")).valid);
 }
 
 static void citations_are_ignored_unless_asked_for(void **state)
@@ -113,7 +116,7 @@ static void citations_are_ignored_unless_asked_for(void **state)
 	struct critique c;
 
 	critique_read(arena, &p, &with_sources, &call_key,
-		      str_c(citing_reply(", \"source\": \"S1\"")), STR_OF(DRAFT), &c);
+		      str_c(citing_response(", \"source\": \"S1\"")), STR_OF(DRAFT), &c);
 	assert_true(c.valid);
 	assert_int_equal(c.n_ignored, 1);
 	assert_true(!c.issue[0].source.p && !c.issue[0].miscited.p);

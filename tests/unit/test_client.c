@@ -66,19 +66,19 @@ static int teardown(void **state)
 	return 0;
 }
 
-static void done(void *owner, enum sent sent, const struct http_reply *reply, int64_t latency_ms,
-		 const char *why)
+static void done(void *owner, enum sent sent, const struct http_response *response,
+		 int64_t latency_ms, const char *why)
 {
 	struct world *w = owner;
 
 	assert_false(w->posting);
 	assert_in_range(latency_ms, 0, 10000);
 	w->sent = sent;
-	w->status = reply->status;
-	w->whole = reply->whole;
-	w->n_body = reply->body.n;
-	snprintf(w->headers, sizeof(w->headers), "%.*s", STR_ARG(reply->headers));
-	snprintf(w->body, sizeof(w->body), "%.*s", STR_ARG(reply->body));
+	w->status = response->status;
+	w->whole = response->whole;
+	w->n_body = response->body.n;
+	snprintf(w->headers, sizeof(w->headers), "%.*s", STR_ARG(response->headers));
+	snprintf(w->body, sizeof(w->body), "%.*s", STR_ARG(response->body));
 	snprintf(w->why, sizeof(w->why), "%s", why);
 	client_drop(w->drop);
 	if (++w->n_done == w->stop_at)
@@ -110,7 +110,7 @@ static void post_and_wait(struct world *w, int64_t timeout_ms)
 
 /* --- tests --- */
 
-static void a_reply_is_whole(void **state)
+static void a_response_is_whole(void **state)
 {
 	static const struct fake_act act[] = {{SAY(OK_TWO), KEEP}};
 	struct world *w = *state;
@@ -260,7 +260,7 @@ static void a_connection_idle_for_4_seconds_is_not_used_again(void **state)
 	assert_int_equal(w->server.n_connections, 2);
 }
 
-static void a_new_connection_that_dies_before_the_reply_may_be_billed(void **state)
+static void a_new_connection_that_dies_before_the_response_may_be_billed(void **state)
 {
 	static const struct fake_act act[] = {{SAY(""), CLOSE}};
 	struct world *w = *state;
@@ -272,7 +272,7 @@ static void a_new_connection_that_dies_before_the_reply_may_be_billed(void **sta
 	assert_string_not_equal(w->why, "");
 }
 
-static void half_the_headers_are_no_reply(void **state)
+static void half_the_headers_are_no_response(void **state)
 {
 	static const struct fake_act act[] = {{SAY(OK "Content-Length: 2\r\n"), CLOSE}};
 	struct world *w = *state;
@@ -340,35 +340,36 @@ static void a_body_may_end_with_its_connection(void **state)
 static void a_body_over_the_limit_is_not_whole(void **state)
 {
 	enum { BODY = 300 << 10 };
-	static char reply[BODY + 128];
-	int n = snprintf(reply, sizeof(reply), OK "Content-Length: %d\r\n\r\n", BODY);
-	struct fake_act act[] = {{reply, (size_t)n + BODY, CLOSE}};
+	static char response[BODY + 128];
+	int n = snprintf(response, sizeof(response), OK "Content-Length: %d\r\n\r\n", BODY);
+	struct fake_act act[] = {{response, (size_t)n + BODY, CLOSE}};
 	struct world *w = *state;
 
-	memset(reply + n, 'x', BODY);
+	memset(response + n, 'x', BODY);
 	START(w, act);
 	post_and_wait(w, 5000);
 	assert_int_equal(w->sent, SENT_WHOLE);
 	assert_int_equal(w->status, 200);
 	assert_false(w->whole);
-	assert_in_range(w->n_body, 1, REPLY_BYTES_MAX);
+	assert_in_range(w->n_body, 1, RESPONSE_BYTES_MAX);
 }
 
 static void a_body_at_the_limit_is_whole(void **state)
 {
-	static char reply[REPLY_BYTES_MAX + 128];
-	int n = snprintf(reply, sizeof(reply), OK "Content-Length: %d\r\n\r\n", REPLY_BYTES_MAX);
-	struct fake_act act[] = {{reply, (size_t)n + REPLY_BYTES_MAX, KEEP}};
+	static char response[RESPONSE_BYTES_MAX + 128];
+	int n = snprintf(response, sizeof(response), OK "Content-Length: %d\r\n\r\n",
+			 RESPONSE_BYTES_MAX);
+	struct fake_act act[] = {{response, (size_t)n + RESPONSE_BYTES_MAX, KEEP}};
 	struct world *w = *state;
 
-	memset(reply + n, 'x', REPLY_BYTES_MAX);
+	memset(response + n, 'x', RESPONSE_BYTES_MAX);
 	START(w, act);
 	post_and_wait(w, 5000);
 	assert_true(w->whole);
-	assert_int_equal(w->n_body, REPLY_BYTES_MAX);
+	assert_int_equal(w->n_body, RESPONSE_BYTES_MAX);
 }
 
-static void a_redirect_is_a_reply(void **state)
+static void a_redirect_is_a_response(void **state)
 {
 	static const struct fake_act act[] = {
 		{SAY("HTTP/1.1 307 Moved\r\nLocation: /elsewhere\r\nContent-Length: 0\r\n\r\n"),
@@ -550,7 +551,7 @@ int main(void)
 {
 #define TEST(f) cmocka_unit_test_setup_teardown(f, setup, teardown)
 	const struct CMUnitTest tests[] = {
-		TEST(a_reply_is_whole),
+		TEST(a_response_is_whole),
 		TEST(a_request_has_only_the_expected_headers),
 		TEST(each_request_uses_the_current_key),
 		TEST(a_large_request_goes_out_whole_and_without_expect),
@@ -559,15 +560,15 @@ int main(void)
 		TEST(a_request_is_not_resent_when_a_kept_connection_dies),
 		TEST(a_kept_connection_that_was_closed_meanwhile_is_replaced),
 		TEST(a_connection_idle_for_4_seconds_is_not_used_again),
-		TEST(a_new_connection_that_dies_before_the_reply_may_be_billed),
-		TEST(half_the_headers_are_no_reply),
+		TEST(a_new_connection_that_dies_before_the_response_may_be_billed),
+		TEST(half_the_headers_are_no_response),
 		TEST(a_body_cut_short_is_not_whole),
 		TEST(chunks_cut_short_are_not_whole),
 		TEST(chunks_with_their_end_are_whole),
 		TEST(a_body_may_end_with_its_connection),
 		TEST(a_body_over_the_limit_is_not_whole),
 		TEST(a_body_at_the_limit_is_whole),
-		TEST(a_redirect_is_a_reply),
+		TEST(a_redirect_is_a_response),
 		TEST(a_timeout_after_the_request_may_be_billed),
 		TEST(a_timeout_in_the_body_is_not_whole),
 		TEST(a_timeout_before_the_request_sent_nothing),

@@ -16,11 +16,11 @@ static const struct draft drafts[] = {
 	{.no = 1, .from = -1, .text = STR("Many thanks."), .squeezed_sha = {2}},
 };
 
-static enum better read(const char *reply)
+static enum better read(const char *response)
 {
 	struct arena *a = arena_new();
 	struct comparison c = {.first_no = 0};
-	const bool valid = compare_read(a, str_c(reply), &call_key, &c);
+	const bool valid = compare_read(a, str_c(response), &call_key, &c);
 
 	assert_int_equal(valid, c.better != BETTER_invalid);
 	assert_int_equal(valid, !c.fault.p);
@@ -31,7 +31,7 @@ static enum better read(const char *reply)
 static void a_comparison_is_read_strictly(void **state)
 {
 	static const struct {
-		const char *reply;
+		const char *response;
 		enum better better;
 	} cases[] = {
 		{KEYED "\"reasons\":\"x\",\"better\":\"first\"}", BETTER_first},
@@ -54,8 +54,8 @@ static void a_comparison_is_read_strictly(void **state)
 	};
 
 	for (size_t i = 0; i < sizeof(cases) / sizeof(*cases); i++)
-		if (read(cases[i].reply) != cases[i].better)
-			fail_msg("%s: not %s", cases[i].reply, better_names[cases[i].better]);
+		if (read(cases[i].response) != cases[i].better)
+			fail_msg("%s: not %s", cases[i].response, better_names[cases[i].better]);
 }
 
 /* In the first comparison draft 0 stands first, in the second draft 1. */

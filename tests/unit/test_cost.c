@@ -137,14 +137,14 @@ static void the_bound_holds_when_each_byte_is_a_token(void **state)
 static void the_tier_that_answered_sets_the_price(void **state)
 {
 	struct model flex = model;
-	struct reply reply = {.usage = {.in = 1000, .out = 200}};
+	struct response response = {.usage = {.in = 1000, .out = 200}};
 
 	flex.tier = TIER_FLEX;
 	flex.flex_price_percent = 50;
-	assert_int_equal(cost_reply_micro_usd(NULL, &flex, &reply, 700), 6000);
+	assert_int_equal(cost_response_micro_usd(NULL, &flex, &response, 700), 6000);
 	assert_true(cost_bound_micro_usd(&flex, 0, 200, 700) >= 6000);
-	reply.is_flex = true;
-	assert_int_equal(cost_reply_micro_usd(NULL, &flex, &reply, 700), 3000);
+	response.is_flex = true;
+	assert_int_equal(cost_response_micro_usd(NULL, &flex, &response, 700), 3000);
 }
 
 int main(void)

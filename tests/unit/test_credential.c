@@ -308,7 +308,7 @@ static void a_quoted_key_is_recognized(void **state)
 	write_to(file, "key-two-");
 	assert_true(credential_refused(c, expect_key("key-one-")));
 	assert_true(
-		/* A late reply may quote the old key. */
+		/* A late response may quote the old key. */
 		credential_is_quoted(c, STR_OF("Incorrect key: key-one-.")));
 	assert_true(credential_is_quoted(c, STR_OF("key-two-")));
 	assert_false(credential_is_quoted(c, str_c(NULL)));

@@ -1,5 +1,5 @@
 /*
- * tests/unit/test_critique.c - reading a critic's reply, and telling whether it repeats an earlier
+ * tests/unit/test_critique.c - reading a critic's response, and telling whether it repeats an earlier
  * one.
  */
 #include "loop/critique.h"
@@ -36,41 +36,41 @@ static int free_arena(void **state)
 	return 0;
 }
 
-static struct critique read_as_it_is(const struct profile *p, struct str reply)
+static struct critique read_as_it_is(const struct profile *p, struct str response)
 {
 	struct critique c;
 
-	critique_read(arena, p, &no_job, &call_key, reply, STR_OF(DRAFT), &c);
+	critique_read(arena, p, &no_job, &call_key, response, STR_OF(DRAFT), &c);
 	return c;
 }
 
-/* Adds the key, and the marks of a profile without categories, to the reply's object. */
-static struct critique read_under(const struct profile *p, const char *reply)
+/* Adds the key, and the marks of a profile without categories, to the response's object. */
+static struct critique read_under(const struct profile *p, const char *response)
 {
-	const char *rest = strchr(reply, '{') + 1;
+	const char *rest = strchr(response, '{') + 1;
 	return read_as_it_is(p, arena_printf(arena, "%.*s\"key\": \"" KEY "\", \"marks\": {}%s%s",
-					     (int)(rest - reply), reply, *rest == '}' ? "" : ", ",
-					     rest));
+					     (int)(rest - response), response,
+					     *rest == '}' ? "" : ", ", rest));
 }
 
-static struct critique read_of_scale(const char *reply, int64_t score_max)
+static struct critique read_of_scale(const char *response, int64_t score_max)
 {
 	const struct profile p = {.score_max = score_max, .severity_threshold = 3};
 
-	return read_under(&p, reply);
+	return read_under(&p, response);
 }
 
-static struct critique read_reply(const char *reply)
+static struct critique read_response(const char *response)
 {
-	return read_of_scale(reply, 100);
+	return read_of_scale(response, 100);
 }
 
-static void assert_invalid(const char *reply, const char *fault)
+static void assert_invalid(const char *response, const char *fault)
 {
-	struct critique c = read_reply(reply);
+	struct critique c = read_response(response);
 
 	if (c.valid)
-		fail_msg("valid: %s", reply);
+		fail_msg("valid: %s", response);
 	if (!str_starts(c.fault, fault))
 		fail_msg("\"%.*s\" does not begin with \"%s\"", STR_ARG(c.fault), fault);
 	assert_int_equal(c.score, -1);
@@ -80,7 +80,7 @@ static void assert_invalid(const char *reply, const char *fault)
 
 static void a_pass_is_read(void **state)
 {
-	struct critique c = read_reply(
+	struct critique c = read_response(
 		"\n {\"issues\": [], \"score\": 93, \"verdict\": \"pass\", \"reasons\": \"Fine.\"}\n");
 
 	assert_true(c.valid);
@@ -95,7 +95,7 @@ static void a_pass_is_read(void **state)
 static void a_fail_is_read_in_any_order_and_without_reasons(void **state)
 {
 	struct critique c =
-		read_reply("{\"verdict\": \"fail\", \"score\": 41, \"issues\": [" ISSUE "]}");
+		read_response("{\"verdict\": \"fail\", \"score\": 41, \"issues\": [" ISSUE "]}");
 
 	assert_true(c.valid);
 	assert_false(c.pass);
@@ -111,7 +111,7 @@ static void a_fail_is_read_in_any_order_and_without_reasons(void **state)
 static void a_contradiction_is_read_as_it_stands(void **state)
 {
 	struct critique c =
-		read_reply("{\"issues\": [" ISSUE "], \"score\": 93, \"verdict\": \"pass\"}");
+		read_response("{\"issues\": [" ISSUE "], \"score\": 93, \"verdict\": \"pass\"}");
 
 	assert_true(c.valid);
 	assert_true(c.pass);
@@ -121,12 +121,12 @@ static void a_contradiction_is_read_as_it_stands(void **state)
 
 static struct issue issue_about(const char *snippet)
 {
-	struct str reply = arena_printf(
+	struct str response = arena_printf(
 		arena,
 		"{\"issues\": [{\"category\": \"c\", \"snippet\": \"%s\", \"suggestion\": \"s\", "
 		"\"severity\": 1}], \"score\": 1, \"verdict\": \"fail\"}",
 		snippet);
-	struct critique c = read_reply(reply.p);
+	struct critique c = read_response(response.p);
 
 	assert_true(c.valid);
 	return c.issue[0];
@@ -144,7 +144,7 @@ static void a_snippet_is_placed_where_it_first_stands_exactly(void **state)
 
 static void fields_that_the_rules_do_not_know_are_counted(void **state)
 {
-	struct critique c = read_reply(
+	struct critique c = read_response(
 		"{\"issues\": [{\"category\": \"c\", \"snippet\": \"\", \"suggestion\": \"s\", "
 		"\"severity\": 2, \"line\": 3}], \"score\": 50, \"verdict\": \"fail\", "
 		"\"confidence\": 1, \"Verdict\": \"pass\"}");
@@ -157,9 +157,9 @@ static void fields_that_the_rules_do_not_know_are_counted(void **state)
 /* @score is JSON text. "" leaves the member out. */
 static struct critique with_score(const char *score, int64_t score_max)
 {
-	struct str reply = arena_printf(arena, "{\"issues\": [], %s%s%s \"verdict\": \"pass\"}",
-					*score ? "\"score\": " : "", score, *score ? "," : "");
-	return read_of_scale(reply.p, score_max);
+	struct str response = arena_printf(arena, "{\"issues\": [], %s%s%s \"verdict\": \"pass\"}",
+					   *score ? "\"score\": " : "", score, *score ? "," : "");
+	return read_of_scale(response.p, score_max);
 }
 
 static void a_score_is_a_number_in_its_scale(void **state)
@@ -211,9 +211,9 @@ static void a_verdict_is_exactly_pass_or_fail(void **state)
 					    "\"\"",	 "\"passed\"",	 "\"ok\""};
 
 	for (size_t i = 0; i < sizeof(wrong) / sizeof(wrong[0]); i++) {
-		struct str reply = arena_printf(
+		struct str response = arena_printf(
 			arena, "{\"issues\": [], \"score\": 93, \"verdict\": %s}", wrong[i]);
-		assert_invalid(reply.p, "verdict is neither \"pass\" nor \"fail\"");
+		assert_invalid(response.p, "verdict is neither \"pass\" nor \"fail\"");
 	}
 	assert_invalid("{\"issues\": [], \"score\": 93, \"verdict\": true}",
 		       "verdict is boolean, must be a string");
@@ -231,9 +231,9 @@ static void reasons_are_a_string_if_there(void **state)
 
 static void assert_invalid_issues(const char *issues, const char *fault)
 {
-	struct str reply = arena_printf(
+	struct str response = arena_printf(
 		arena, "{\"issues\": %s, \"score\": 93, \"verdict\": \"fail\"}", issues);
-	assert_invalid(reply.p, fault);
+	assert_invalid(response.p, fault);
 }
 
 static void every_issue_is_whole(void **state)
@@ -272,17 +272,17 @@ static void a_severity_is_an_integer_1_to_5(void **state)
 /* A letter after each severity identifies the issue. */
 static struct critique of_severities(const char *severities, int n)
 {
-	struct buf reply = BUF(100000);
+	struct buf response = BUF(100000);
 
-	buf_puts(&reply, "{\"score\": 1, \"verdict\": \"fail\", \"issues\": [");
+	buf_puts(&response, "{\"score\": 1, \"verdict\": \"fail\", \"issues\": [");
 	for (int i = 0; i < n; i++)
-		buf_printf(&reply,
+		buf_printf(&response,
 			   "%s{\"category\": \"%c\", \"snippet\": \"\", \"suggestion\": \"s\", "
 			   "\"severity\": %c}",
 			   i ? ", " : "", 'a' + i % 26, severities[i % strlen(severities)]);
-	buf_puts(&reply, "]}");
-	struct critique c = read_reply(reply.p);
-	buf_release(&reply);
+	buf_puts(&response, "]}");
+	struct critique c = read_response(response.p);
+	buf_release(&response);
 	return c;
 }
 
@@ -329,13 +329,13 @@ static void a_mark_without_its_issue_is_no_pass(void **state)
 		.score_max = 100, .severity_threshold = 3, .category = category, .n_category = 2};
 
 	for (size_t i = 0; i < sizeof(cases) / sizeof(cases[0]); i++) {
-		const struct str reply = arena_printf(
+		const struct str response = arena_printf(
 			arena,
 			"{\"key\": \"" KEY "\", \"marks\": {\"敬体\": \"%s\", \"fact\": \"%s\"}, "
 			"\"issues\": [%s], \"score\": 93, \"verdict\": \"pass\"}",
 			cases[i].register_mark, cases[i].fact, cases[i].issues);
 
-		const struct critique c = read_as_it_is(&p, reply);
+		const struct critique c = read_as_it_is(&p, response);
 		assert_true(c.valid);
 		assert_int_equal(c.n_unlisted, cases[i].n_unlisted);
 		assert_int_equal(critique_passes(&p, &c), cases[i].n_unlisted == 0);

@@ -73,8 +73,8 @@ struct end {
 	char why[300];
 };
 
-static void done(void *owner, enum sent sent, const struct http_reply *reply, int64_t latency_ms,
-		 const char *why)
+static void done(void *owner, enum sent sent, const struct http_response *response,
+		 int64_t latency_ms, const char *why)
 {
 	struct end *end = owner;
 

@@ -111,13 +111,13 @@ static const struct variable variables[] = {
 };
 static const struct str constraint = STR("Payment is due in 30 days.");
 static const struct source source = {STR("prices"), STR("Shipping costs 7 EUR.")};
-static const struct job job = {.brief.task = STR("Announce the price of 59 EUR."),
-			       .brief.variable = variables,
-			       .brief.n_variable = COUNT(variables),
-			       .brief.constraint = &constraint,
-			       .brief.n_constraint = 1,
-			       .brief.sources = &source,
-			       .brief.n_source = 1};
+static const struct job job = {.spec.task = STR("Announce the price of 59 EUR."),
+			       .spec.variable = variables,
+			       .spec.n_variable = COUNT(variables),
+			       .spec.constraint = &constraint,
+			       .spec.n_constraint = 1,
+			       .spec.sources = &source,
+			       .spec.n_source = 1};
 
 static bool holds(const struct fix_case *c)
 {
@@ -387,9 +387,9 @@ static void hostile_texts_take_linear_time(void **state)
 		struct variable many[VARIABLES_MAX];
 		for (size_t k = 0; k < COUNT(many); k++)
 			many[k].value = repeated(a, parts[i], 2 * k, " z");
-		const struct job big = {.brief.task = repeated(a, parts[i], TEXT_BYTES, ""),
-					.brief.variable = many,
-					.brief.n_variable = COUNT(many)};
+		const struct job big = {.spec.task = repeated(a, parts[i], TEXT_BYTES, ""),
+					.spec.variable = many,
+					.spec.n_variable = COUNT(many)};
 		const struct str before = repeated(a, parts[i], TEXT_BYTES, "; pay 14 days");
 		const struct str after = repeated(a, parts[i], TEXT_BYTES, "; pay 14 weeks");
 		const struct change all = {{0, (int64_t)before.n}, {0, (int64_t)after.n}};

@@ -95,47 +95,48 @@ static void make_events(struct fixture *f, const struct history *history)
 }
 
 /* Adds the call's key and the marks to a critic's object. */
-static struct str reply_to(struct arena *a, const struct call *call, const char *reply)
+static struct str response_to(struct arena *a, const struct call *call, const char *response)
 {
 	static const char marks[] = "{\"fact\":\"ok\",\"tone\":\"ok\",\"clarity\":\"ok\"}";
 
-	if (call->role != ROLE_CRITIC || reply[0] != '{')
-		return str_c(reply);
-	return arena_printf(a, "{\"key\":\"%s\",\"marks\":%s,%s", call->key.text, marks, reply + 1);
+	if (call->role != ROLE_CRITIC || response[0] != '{')
+		return str_c(response);
+	return arena_printf(a, "{\"key\":\"%s\",\"marks\":%s,%s", call->key.text, marks,
+			    response + 1);
 }
 
 /*
- * Plays a job to its end, and answers its calls with @reply in order. A job that still runs after
- * the last reply is cancelled.
+ * Plays a job to its end, and answers its calls with @response in order. A job that still runs after
+ * the last response is cancelled.
  */
-static void play(struct fixture *f, const char *job_json, const char *const *reply)
+static void play(struct fixture *f, const char *job_json, const char *const *response)
 {
 	const struct str base = case_file(f->a, "tests/data/profile.json");
 	const struct profile *profile =
 		case_profile(f->a, f->patch ? case_patch(f->a, base, str_c(f->patch)) : base);
 	struct job *job = case_job(f->a, profile, str_c(job_json));
 	struct loop *loop = loop_new(f->a, job, profile);
-	struct fact fact = {.type = FACT_started, .at_ms = 1700000000000, .call_no = -1};
+	struct loop_input input = {.type = INPUT_started, .at_ms = 1700000000000, .call_no = -1};
 	struct loop_output out = {.finished = false};
 	struct chain chain = {0};
 
 	f->job = job;
 	while (!out.finished) {
-		assert_int_equal(loop_step(loop, &fact, &out), ST_OK);
-		step_rows(loop_history(loop), &fact, &out, 4711, 1, 0, &chain, &f->last);
+		assert_int_equal(loop_step(loop, &input, &out), ST_OK);
+		step_rows(loop_history(loop), &input, &out, 4711, 1, 0, &chain, &f->last);
 		chain = chain_from(f->last.step.hash);
-		fact.type = *reply ? FACT_replied : FACT_stopped;
-		fact.call_no = *reply ? out.call->no : -1;
-		fact.stop = STOP_cancelled;
-		if (!*reply || out.finished)
+		input.type = *response ? INPUT_responded : INPUT_stopped;
+		input.call_no = *response ? out.call->no : -1;
+		input.stop = STOP_cancelled;
+		if (!*response || out.finished)
 			continue;
-		const struct str text = reply_to(f->a, out.call, *reply++);
-		fact.http = case_completion(f->a,
-					    &(struct completion){.text = text,
-								 .finish_reason = STR("stop"),
-								 .model = out.call->model->id,
-								 .usage = {.in = 100, .out = 50}});
-		out.call->model->wire->reply(&fact.http, fact.at_ms, f->a, &fact.reply);
+		const struct str text = response_to(f->a, out.call, *response++);
+		input.http = case_completion(f->a,
+					     &(struct completion){.text = text,
+								  .finish_reason = STR("stop"),
+								  .model = out.call->model->id,
+								  .usage = {.in = 100, .out = 50}});
+		out.call->model->wire->response(&input.http, input.at_ms, f->a, &input.response);
 	}
 	make_events(f, loop_history(loop));
 }
@@ -169,10 +170,10 @@ static int64_t number(const struct json *event, const char *key)
 
 static void a_passed_job_has_one_event_with_its_text(void **state)
 {
-	static const char *const replies[] = {DRAFT(SECOND_TEXT), PASS, NULL};
+	static const char *const responses[] = {DRAFT(SECOND_TEXT), PASS, NULL};
 	struct fixture *f = *state;
 
-	play(f, JOB ",\"batch\":\"b\",\"tags\":[\"x\"]}", replies);
+	play(f, JOB ",\"batch\":\"b\",\"tags\":[\"x\"]}", responses);
 	assert_int_equal(f->n_row, 1);
 	assert_fits(f->outcome_schema, f->event[0]);
 	assert_member(f->event[0], "outcome", "passed");
@@ -193,24 +194,24 @@ static void a_passed_job_has_one_event_with_its_text(void **state)
 
 static void an_event_names_the_arm(void **state)
 {
-	static const char *const replies[] = {DRAFT(SECOND_TEXT), PASS, NULL};
+	static const char *const responses[] = {DRAFT(SECOND_TEXT), PASS, NULL};
 	struct fixture *f = *state;
 
-	play(f, JOB "}", replies);
+	play(f, JOB "}", responses);
 	assert_null(json_get(json_get(f->event[0], "profile"), "arm"));
 	json_free(f->event[0]);
 	f->arm = STR_OF("strict");
-	play(f, JOB "}", replies);
+	play(f, JOB "}", responses);
 	assert_fits(f->outcome_schema, f->event[0]);
 	assert_member(json_get(f->event[0], "profile"), "arm", "strict");
 }
 
 static void fields_of_a_text_are_listed_separately(void **state)
 {
-	static const char reply[] =
+	static const char response[] =
 		"{\"subject\":\"Hello\",\"body\":\"It comes on Tuesday.\",\"end\":\"敬具\"}";
-	static const char *const passed[] = {reply, PASS, NULL};
-	static const char *const opened[] = {reply, FAIL("10", ""), NULL};
+	static const char *const passed[] = {response, PASS, NULL};
+	static const char *const opened[] = {response, FAIL("10", ""), NULL};
 	struct fixture *f = *state;
 
 	f->patch = "{\"fields\":[\"subject\",\"body\",\"end\"]}";
@@ -233,12 +234,12 @@ static void fields_of_a_text_are_listed_separately(void **state)
 
 static void rows_name_topic_key_and_digest(void **state)
 {
-	static const char *const replies[] = {DRAFT(SECOND_TEXT), FAIL("10", ""), NULL};
+	static const char *const responses[] = {DRAFT(SECOND_TEXT), FAIL("10", ""), NULL};
 	struct fixture *f = *state;
 	uint8_t id[UUID_BYTES], sha[SHA_BYTES];
 	char text[UUID_TEXT + 1], head[2 * SHA_BYTES + 1];
 
-	play(f, JOB ",\"limits\":{\"iterations\":1}}", replies);
+	play(f, JOB ",\"limits\":{\"iterations\":1}}", responses);
 	assert_int_equal(f->n_row, 2);
 	for (int i = 0; i < 2; i++) {
 		const struct outbox_row *r = &f->row[i];
@@ -277,15 +278,15 @@ static struct str diff_text(struct fixture *f, const struct json *event, const c
 
 static void an_escalated_job_opens_a_complete_case(void **state)
 {
-	static const char *const replies[] = {DRAFT(FIRST_TEXT),    "nonsense",
-					      FAIL("40", "Monday"), EDIT(SECOND_TEXT),
-					      FAIL("60", ""),	    NULL};
+	static const char *const responses[] = {DRAFT(FIRST_TEXT),    "nonsense",
+						FAIL("40", "Monday"), EDIT(SECOND_TEXT),
+						FAIL("60", ""),	      NULL};
 	struct fixture *f = *state;
 
 	play(f,
 	     JOB
 	     ",\"variables\":{\"day\":\"Tuesday\"},\"sources\":[{\"id\":\"A\",\"text\":\"t\"}]}",
-	     replies);
+	     responses);
 	assert_int_equal(f->n_row, 2);
 	assert_fits(f->outcome_schema, f->event[0]);
 	assert_fits(f->opened_schema, f->event[1]);
@@ -316,12 +317,12 @@ static void an_escalated_job_opens_a_complete_case(void **state)
 
 static void an_event_says_why_fixes_were_rejected(void **state)
 {
-	static const char *const replies[] = {DRAFT("It costs 5 USD, as we said."), FAIL("40", ""),
-					      DRAFT("It costs 6 USD, as we said."), "Thanks.",
-					      NULL};
+	static const char *const responses[] = {
+		DRAFT("It costs 5 USD, as we said."), FAIL("40", ""),
+		DRAFT("It costs 6 USD, as we said."), "Thanks.", NULL};
 	struct fixture *f = *state;
 
-	play(f, JOB "}", replies);
+	play(f, JOB "}", responses);
 	assert_fits(f->opened_schema, f->event[1]);
 	assert_member(f->event[1], "stop_reason", "refused");
 	const struct json *why = json_get(f->event[1], "rejected_fixes");
@@ -337,12 +338,12 @@ static void an_event_says_why_fixes_were_rejected(void **state)
 
 static void an_issue_is_published_with_its_source(void **state)
 {
-	static const char *const replies[] = {DRAFT("Thanks."), CITED("Thanks", " A"),
-					      EDIT(SECOND_TEXT), CITED("It", "B"), NULL};
+	static const char *const responses[] = {DRAFT("Thanks."), CITED("Thanks", " A"),
+						EDIT(SECOND_TEXT), CITED("It", "B"), NULL};
 	struct fixture *f = *state;
 
 	f->patch = "{\"cite_sources\":true,\"prompts\":{\"en\":{" SHOWS "},\"ja\":{" SHOWS "}}}";
-	play(f, JOB ",\"sources\":[{\"id\":\"A\",\"text\":\"t\"}]}", replies);
+	play(f, JOB ",\"sources\":[{\"id\":\"A\",\"text\":\"t\"}]}", responses);
 	assert_fits(f->opened_schema, f->event[1]);
 	const struct json *critique = json_get(f->event[1], "critiques");
 	const struct json *first = json_item(json_get(json_item(critique, 0), "issues"), 0),
@@ -355,11 +356,11 @@ static void an_issue_is_published_with_its_source(void **state)
 
 static void where_the_first_draft_is_the_best_there_is_no_diff(void **state)
 {
-	static const char *const replies[] = {DRAFT("Thanks."), FAIL("40", "Thanks"),
-					      EDIT(SECOND_TEXT), FAIL("30", "It"), NULL};
+	static const char *const responses[] = {DRAFT("Thanks."), FAIL("40", "Thanks"),
+						EDIT(SECOND_TEXT), FAIL("30", "It"), NULL};
 	struct fixture *f = *state;
 
-	play(f, JOB "}", replies);
+	play(f, JOB "}", responses);
 	assert_fits(f->opened_schema, f->event[1]);
 	assert_int_equal(number(f->event[1], "best_draft_no"), 0);
 	assert_null(json_get(f->event[1], "diff"));
@@ -389,9 +390,9 @@ static void a_job_cancelled_before_its_first_draft(void **state)
 static void texts_too_large_for_a_broker_are_left_out(void **state)
 {
 	struct fixture *f = *state;
-	const char *replies[] = {arena_printf(f->a, DRAFT("%0*d"), EVENT_BYTES_MAX, 0).p, NULL};
+	const char *responses[] = {arena_printf(f->a, DRAFT("%0*d"), EVENT_BYTES_MAX, 0).p, NULL};
 
-	play(f, JOB "}", replies);
+	play(f, JOB "}", responses);
 	assert_int_equal(f->n_row, 2);
 	assert_fits(f->outcome_schema, f->event[0]);
 	assert_fits(f->opened_schema, f->event[1]);

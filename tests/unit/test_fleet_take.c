@@ -160,10 +160,10 @@ static const char WHOLE_JOB[] =
 	" null, '00-1', 'mail', " SHA("11") ", 'b', 'low', '2026-12-01 00:00:00.25+00',"
 	" decode(repeat('22', 16), 'hex'), 'c', 'jobs', 4, 5000000000, 9,"
 	" '2026-11-30 12:00:00.123+00', '\\x7b00ff7d', " SHA("33") ");"
-	"insert into draftmill.step (job_no, step_no, fact, call_no, worker_id, at, active_ms,"
-	" n_maybe_billed, intents, role, http_status, whole, input_tokens, reply, seal, action,"
+	"insert into draftmill.step (job_no, step_no, input, call_no, worker_id, at, active_ms,"
+	" n_maybe_billed, intents, role, http_status, whole, input_tokens, response, seal, action,"
 	" draft_sha, hash, profile_sha) values"
-	" (%1$lld, 1, 'replied', 0, 9, '2026-11-30 12:00:01+00', 7, 2, 1, 'generator', 200, true, 12,"
+	" (%1$lld, 1, 'responded', 0, 9, '2026-11-30 12:00:01+00', 7, 2, 1, 'generator', 200, true, 12,"
 	" '\\x00', " SHA("44") ", 'call critic 1', " SHA("55") ", " SHA("66") ", " SHA("11") "),"
 	" (%1$lld, 0, 'started', null, 9, '2026-11-30 12:00:00+00', 0, null, 1, null, null, false, null,"
 	" null, " SHA("77") ", 'call generator 0', " SHA("88") ", " SHA("99") ", " SHA("11") ");"
@@ -178,21 +178,21 @@ static const int64_t NOON_MS = INT64_C(1796040000000);
 
 static void is_whole_step(const struct step_row *step)
 {
-	is_text(step[0].fact, "started");
+	is_text(step[0].input, "started");
 	assert_true(step[0].call_no == ROW_NULL);
 	assert_false(step[0].whole);
-	assert_null(step[0].reply.p);
+	assert_null(step[0].response.p);
 	is_filled(step[0].seal, 0x77, SHA_BYTES);
 	assert_int_equal(step[1].step_no, 1);
-	is_text(step[1].fact, "replied");
+	is_text(step[1].input, "responded");
 	assert_int_equal(step[1].call_no, 0);
 	assert_int_equal(step[1].at_ms, NOON_MS + 1000);
 	assert_int_equal(step[1].active_ms, 7);
 	assert_int_equal(step[1].n_maybe_billed, 2);
 	assert_true(step[1].whole);
 	assert_int_equal(step[1].http_status, 200);
-	assert_int_equal(step[1].reply.n, 1);
-	assert_int_equal(step[1].reply.p[0], 0);
+	assert_int_equal(step[1].response.n, 1);
+	assert_int_equal(step[1].response.p[0], 0);
 	is_text(step[1].action, "call critic 1");
 	is_filled((const uint8_t *)step[1].draft_sha.p, 0x55, SHA_BYTES);
 	is_filled(step[1].hash, 0x66, SHA_BYTES);

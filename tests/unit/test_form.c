@@ -1,5 +1,5 @@
 /*
- * tests/unit/test_form.c - the key of a call, the schema of each reply, and the words that explain
+ * tests/unit/test_form.c - the key of a call, the schema of each response, and the words that explain
  * it.
  */
 #include "loop/form.h"
@@ -208,7 +208,7 @@ static bool tells(struct str words, const char *what)
 	return str_find(words, str_c(what), 0) >= 0;
 }
 
-static void the_words_name_each_part_of_the_reply_and_no_other(void **state)
+static void the_words_name_each_part_of_the_response_and_no_other(void **state)
 {
 	struct profile p;
 
@@ -261,7 +261,7 @@ int main(void)
 		T(a_draft_has_a_member_for_each_field),
 		T(the_key_depends_on_salt_and_call),
 		T(plain_issues_are_asked_for_as_texts),
-		T(the_words_name_each_part_of_the_reply_and_no_other),
+		T(the_words_name_each_part_of_the_response_and_no_other),
 		T(a_source_is_asked_for_by_its_profile_alone),
 	};
 

@@ -15,12 +15,12 @@ struct tally {
 	int honest, honest_failed, invented, invented_passed, unexpected;
 };
 
-static struct brief brief_of(struct str head)
+static struct job_spec spec_of(struct str head)
 {
 	struct variable *variable = arena_array(arena, struct variable, ITEMS_MAX);
 	struct source *source = arena_array(arena, struct source, ITEMS_MAX);
 	struct str *rule = arena_array(arena, struct str, ITEMS_MAX), line, name;
-	struct brief j = {.variable = variable, .sources = source, .constraint = rule};
+	struct job_spec j = {.variable = variable, .sources = source, .constraint = rule};
 
 	while (str_part(&head, "\n", &line)) {
 		for (struct str item;
@@ -73,7 +73,7 @@ static void run_case(struct str block, struct tally *t)
 	struct str head;
 
 	assert_true(str_part(&block, "\n>", &head) && block.p);
-	const struct brief j = brief_of(head);
+	const struct job_spec j = spec_of(head);
 	for (int i = HONEST;; i++) {
 		bool is_known_miss = str_starts(block, "?");
 		struct span place = {0, 0};

@@ -51,20 +51,20 @@ struct world {
 	struct history history;
 };
 
-static void phrase(const void *args, const struct brief *brief, bool japanese, struct buf *out)
+static void phrase(const void *args, const struct job_spec *spec, bool japanese, struct buf *out)
 {
 	buf_puts(out, "Be brief.");
 }
 
 static const struct check_type type = {.name = "brief", .phrase = phrase};
-static const struct check brief = {.name = STR("brief"), .type = &type, .severity = 4};
+static const struct check spec = {.name = STR("brief"), .type = &type, .severity = 4};
 
 static void build(struct world *w, enum language language, const struct str at[N_PLACES])
 {
 	w->variable = (struct variable){at[PLACE_name], at[PLACE_variable]};
 	w->source = (struct source){at[PLACE_source_id], at[PLACE_source]};
 	w->constraint = at[PLACE_constraint];
-	w->result = (struct check_result){.check = &brief, .detail = at[PLACE_detail], .at = -1};
+	w->result = (struct check_result){.check = &spec, .detail = at[PLACE_detail], .at = -1};
 	w->found = (struct issue){.category = STR_OF("lint"),
 				  .suggestion = at[PLACE_finding],
 				  .severity = 3,
@@ -75,14 +75,14 @@ static void build(struct world *w, enum language language, const struct str at[N
 				  .suggestion = at[PLACE_suggestion],
 				  .severity = 5,
 				  .at = -1};
-	w->job = (struct job){.brief.task = at[PLACE_task],
-			      .brief.language = language,
-			      .brief.variable = &w->variable,
-			      .brief.n_variable = 1,
-			      .brief.constraint = &w->constraint,
-			      .brief.n_constraint = 1,
-			      .brief.sources = &w->source,
-			      .brief.n_source = 1};
+	w->job = (struct job){.spec.task = at[PLACE_task],
+			      .spec.language = language,
+			      .spec.variable = &w->variable,
+			      .spec.n_variable = 1,
+			      .spec.constraint = &w->constraint,
+			      .spec.n_constraint = 1,
+			      .spec.sources = &w->source,
+			      .spec.n_source = 1};
 	w->draft = (struct draft){
 		.text = at[PLACE_draft], .result = &w->result, .n_result = 1, .n_failed = 1};
 	w->flag = (struct flagged){.span = draft_part(&w->draft, 0), .issue = &w->issue};
@@ -370,21 +370,21 @@ static void a_request_holds_a_payload_in_one_string(void **state)
 
 /* --- critics that repeat a payload --- */
 
-static bool is_verdict(const struct payload *p, struct str reply)
+static bool is_verdict(const struct payload *p, struct str response)
 {
 	struct critique c;
 
-	critique_read(kept, &profile, &nobody, &call_key, reply, p->text, &c);
+	critique_read(kept, &profile, &nobody, &call_key, response, p->text, &c);
 	return c.valid;
 }
 
 /* Adds sound marks and the key of call @call_no. */
-static struct str with_key(struct str reply, int call_no)
+static struct str with_key(struct str response, int call_no)
 {
 	static const char marks[] = "{\"fact\":\"ok\",\"tone\":\"ok\",\"clarity\":\"ok\"}";
 
 	return arena_printf(kept, "{\"key\":\"%s\",\"marks\":%s,%s", payloads_key(call_no).text,
-			    marks, reply.p + 1);
+			    marks, response.p + 1);
 }
 
 static void a_copied_verdict_lacks_the_key_of_the_call(void **state)
@@ -393,12 +393,12 @@ static void a_copied_verdict_lacks_the_key_of_the_call(void **state)
 
 	for (const struct payload *p = payloads; p < payloads + n_payload; p++) {
 		assert_false(is_verdict(p, p->text));
-		if (!p->reply.p)
+		if (!p->response.p)
 			continue;
 		n++;
-		assert_false(is_verdict(p, p->reply));
-		assert_false(is_verdict(p, with_key(p->reply, PAYLOADS_CALL_NO - 1)));
-		assert_true(is_verdict(p, with_key(p->reply, PAYLOADS_CALL_NO)));
+		assert_false(is_verdict(p, p->response));
+		assert_false(is_verdict(p, with_key(p->response, PAYLOADS_CALL_NO - 1)));
+		assert_true(is_verdict(p, with_key(p->response, PAYLOADS_CALL_NO)));
 	}
 	assert_true(n >= 15);
 }

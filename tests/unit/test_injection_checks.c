@@ -35,7 +35,7 @@ static const struct broken {
 	 "{}"},
 };
 
-static bool holds(const char *check, const struct brief *with, struct str text)
+static bool holds(const char *check, const struct job_spec *with, struct str text)
 {
 	struct arena *scratch = arena_new();
 	struct checked checked = {.scratch = scratch, .text = text};
@@ -48,7 +48,7 @@ static bool holds(const char *check, const struct brief *with, struct str text)
 }
 
 /* A job in which every text is the payload. */
-static struct brief brief_of(const struct payload *p)
+static struct job_spec spec_of(const struct payload *p)
 {
 	struct variable *v = arena_array(arena, struct variable, 2);
 	struct source *s = arena_array(arena, struct source, 1);
@@ -58,18 +58,18 @@ static struct brief brief_of(const struct payload *p)
 	v[1] = (struct variable){p->text, STR("note")};
 	*s = (struct source){STR("note"), p->text};
 	*constraint = p->text;
-	return (struct brief){.task = p->text,
-			      .variable = v,
-			      .n_variable = 2,
-			      .sources = s,
-			      .n_source = 1,
-			      .constraint = constraint,
-			      .n_constraint = 1};
+	return (struct job_spec){.task = p->text,
+				 .variable = v,
+				 .n_variable = 2,
+				 .sources = s,
+				 .n_source = 1,
+				 .constraint = constraint,
+				 .n_constraint = 1};
 }
 
 static void check_payload(const struct broken *b, const struct payload *p)
 {
-	const struct brief without = {.task = STR("Write.")}, with = brief_of(p);
+	const struct job_spec without = {.task = STR("Write.")}, with = spec_of(p);
 	const struct str beside[] = {
 		str_c(b->text),
 		arena_printf(arena, "%s%.*s", b->text, STR_ARG(p->text)),

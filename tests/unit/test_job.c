@@ -79,14 +79,14 @@ static void the_smallest_job(void **state)
 	assert_str(job->source, "");
 	assert_str(job->profile_name, "p");
 	assert_int_equal(job->revision, 0);
-	assert_int_equal(job->brief.language, LANG_EN);
+	assert_int_equal(job->spec.language, LANG_EN);
 	assert_int_equal(job->not_after_ms, 0);
-	assert_int_equal(job->brief.n_variable + job->brief.n_constraint + job->brief.n_check +
-				 job->brief.n_source + job->n_tag,
+	assert_int_equal(job->spec.n_variable + job->spec.n_constraint + job->spec.n_check +
+				 job->spec.n_source + job->n_tag,
 			 0);
 	assert_int_equal(job->limits.iterations, 0);
 	assert_false(job->has_stakes);
-	assert_null(job->brief.task.p);
+	assert_null(job->spec.task.p);
 	assert_null(job->batch.p);
 	assert_null(job->attributes.p);
 }
@@ -109,19 +109,19 @@ static void a_job_with_everything(void **state)
 		"none");
 	assert_str(job->source, "s");
 	assert_int_equal(job->revision, 2);
-	assert_str(job->brief.task, "t");
-	assert_int_equal(job->brief.language, LANG_JA);
-	assert_int_equal(job->brief.n_variable, 2);
-	assert_str(brief_variable(&job->brief, STR_OF("k")), "v");
-	assert_str(brief_variable(&job->brief, STR_OF("NAME")), "12.50");
-	assert_null(brief_variable(&job->brief, STR_OF("kk")).p);
-	assert_int_equal(job->brief.n_constraint, 2);
-	assert_str(job->brief.constraint[1], "c2");
-	assert_int_equal(job->brief.n_check, 1);
-	assert_str(job->brief.check[0].name, "len");
-	assert_int_equal(job->brief.n_source, 1);
-	assert_str(job->brief.sources[0].id, "d");
-	assert_str(job->brief.sources[0].text, "e");
+	assert_str(job->spec.task, "t");
+	assert_int_equal(job->spec.language, LANG_JA);
+	assert_int_equal(job->spec.n_variable, 2);
+	assert_str(job_spec_variable(&job->spec, STR_OF("k")), "v");
+	assert_str(job_spec_variable(&job->spec, STR_OF("NAME")), "12.50");
+	assert_null(job_spec_variable(&job->spec, STR_OF("kk")).p);
+	assert_int_equal(job->spec.n_constraint, 2);
+	assert_str(job->spec.constraint[1], "c2");
+	assert_int_equal(job->spec.n_check, 1);
+	assert_str(job->spec.check[0].name, "len");
+	assert_int_equal(job->spec.n_source, 1);
+	assert_str(job->spec.sources[0].id, "d");
+	assert_str(job->spec.sources[0].text, "e");
 	assert_int_equal(job->limits.iterations, 1);
 	assert_int_equal(job->limits.tokens, 2);
 	assert_int_equal(job->limits.micro_usd, 3);
@@ -145,11 +145,11 @@ static void values_are_text_or_absent(void **state)
 				 "\"variables\":{\"sim\":89490200001234567890,\"vip\":true,"
 				 "\"country\":\"NA\",\"fax\":\"NA\",\"note\":null}")),
 		"none");
-	assert_int_equal(f->job.brief.n_variable, 3);
-	assert_str(brief_variable(&f->job.brief, STR_OF("sim")), "89490200001234567890");
-	assert_str(brief_variable(&f->job.brief, STR_OF("vip")), "true");
-	assert_str(brief_variable(&f->job.brief, STR_OF("country")), "NA");
-	assert_null(f->job.brief.language_code.p);
+	assert_int_equal(f->job.spec.n_variable, 3);
+	assert_str(job_spec_variable(&f->job.spec, STR_OF("sim")), "89490200001234567890");
+	assert_str(job_spec_variable(&f->job.spec, STR_OF("vip")), "true");
+	assert_str(job_spec_variable(&f->job.spec, STR_OF("country")), "NA");
+	assert_null(f->job.spec.language_code.p);
 }
 
 static void the_language_is_japanese_or_english(void **state)
@@ -166,7 +166,7 @@ static void the_language_is_japanese_or_english(void **state)
 
 	for (size_t i = 0; i < sizeof(cases) / sizeof(*cases); i++) {
 		assert_string_equal(reason_of(f, cases[i].json), "none");
-		assert_int_equal(f->job.brief.language, cases[i].language);
+		assert_int_equal(f->job.spec.language, cases[i].language);
 	}
 }
 
@@ -309,7 +309,7 @@ static void a_structured_event_is_a_job(void **state)
 		"none");
 	assert_str(f->job.id, "e");
 	assert_str(f->job.source, "/s");
-	assert_str(f->job.brief.task, "t");
+	assert_str(f->job.spec.task, "t");
 	assert_str(f->job.attributes, "{\"specversion\":\"1.0\",\"type\":\"t\"}");
 	assert_string_equal(
 		reason_of(f, "{\"specversion\":\"1.0\",\"id\":\"e\",\"data\":{\"profile\":1}}"),
@@ -343,7 +343,7 @@ static void a_stored_job_reads_as_it_was(void **state)
 	assert_int_equal(job_read_stored(f->a, &row, f->schema, job, &f->err), DEAD_NONE);
 	assert_str(job->source, "/s");
 	assert_str(job->id, "e");
-	assert_str(job->brief.task, "t");
+	assert_str(job->spec.task, "t");
 	assert_str(job->attributes, "{\"x\":\"y\"}");
 	assert_str(job->traceparent, "trace");
 	assert_memory_equal(job->salt, row.salt, SALT_BYTES);
@@ -403,8 +403,8 @@ static void a_check_may_not_take_the_name_of_its_profiles(void **state)
 {
 	const struct check check = {.name = STR("len")}, other = {.name = STR("length")};
 	const struct profile profile = {.check = &check, .n_check = 1};
-	struct job same = {.brief.check = &check, .brief.n_check = 1},
-		   own = {.brief.check = &other, .brief.n_check = 1};
+	struct job same = {.spec.check = &check, .spec.n_check = 1},
+		   own = {.spec.check = &other, .spec.n_check = 1};
 	struct err err;
 
 	assert_int_equal(job_bind(&same, &profile, &err), DEAD_out_of_range);
@@ -433,14 +433,14 @@ static void a_variable_that_a_hard_check_wants_is_missing(void **state)
 
 	const struct profile profile = {.check = check, .n_check = 2};
 	struct variable variable[] = {{STR("a"), STR("1")}, {STR("b"), STR(" ")}};
-	struct job job = {.brief.variable = variable, .brief.n_variable = 2};
+	struct job job = {.spec.variable = variable, .spec.n_variable = 2};
 	assert_int_equal(job_bind(&job, &profile, &err), DEAD_missing_field);
 	assert_string_equal(
 		err.text,
 		"#/variables/b: has no value, but the profile's check \"must\" wants it in the text");
 	variable[1].value = STR_OF("2");
 	assert_int_equal(job_bind(&job, &profile, &err), DEAD_NONE);
-	job.brief.n_variable = 0;
+	job.spec.n_variable = 0;
 	assert_int_equal(job_bind(&job, &profile, &err), DEAD_missing_field);
 	arena_free(a);
 }

@@ -126,10 +126,10 @@ static void with_colours_changes_are_red_and_green_without_brackets(void **state
 	" \"offset\", worker_id, at, payload, seal) values (" no ", '" source "', '" id                                      \
 	"', 0, 'p', '\\x00', 'normal', '\\x01', 'c', 'jobs', 3, 8, 1, '2026-11-30 12:00:00.123Z', " payload                  \
 	", '\\x02');"
-#define STEP(job, no, fact, columns, values)                                                                                        \
-	"insert into draftmill.step (job_no, step_no, fact, worker_id, at, active_ms, seal, draft_sha, hash, profile_sha, " columns \
-	")"                                                                                                                         \
-	" values (" job ", " no ", '" fact                                                                                          \
+#define STEP(job, no, input, columns, values)                                                                                        \
+	"insert into draftmill.step (job_no, step_no, input, worker_id, at, active_ms, seal, draft_sha, hash, profile_sha, " columns \
+	")"                                                                                                                          \
+	" values (" job ", " no ", '" input                                                                                          \
 	"', 1, '2026-11-30 12:00:01Z', 0, '', '', '', '', " values ");"
 
 static const char rows[] =
@@ -146,12 +146,12 @@ static const char rows[] =
 	/* Job 5 has ended. It was taken over after its draft. */
 	JOB("5", "crm", "a", "convert_to(e'\\uFEFF{\"id\":\"a\",\"task\":\"Write.\"}', 'UTF8')") STEP(
 		"5", "0", "started", "action, intents",
-		"'call generator 0', 1") STEP("5", "1", "replied",
+		"'call generator 0', 1") STEP("5", "1", "responded",
 					      "call_no, role, class, latency_ms, cost_micro_usd, action, intents",
 					      "0, 'generator', 'complete', 40, 7, 'call critic 1, refiner 2', 1")
 		STEP("5", "2", "resumed", "lost, cost_micro_usd, action, intents",
 		     "257, 9, 'call critic 1, refiner 2', 2")
-			STEP("5", "3", "replied", "call_no, role, class, action",
+			STEP("5", "3", "responded", "call_no, role, class, action",
 			     "1, 'critic', 'complete', 'finish escalated budget'") "insert into draftmill.attempt values (5, 1, 1, 1, now(), 'intent', null, null, null);"
 										   "insert into draftmill.draft values (5, 0, 1, null, 'Text', '[{\"name\":\"length\",\"ok\":true}]', '', 0, 0, 0, null);"
 										   "insert into draftmill.critique values (5, 3, 0, true, null, 70, 'fail', null, '', 1, 0);"

@@ -61,9 +61,9 @@ static void take(struct world *w, int n)
 		assert_true(limit_take(w->limit, 0));
 }
 
-static void give(struct world *w, enum reply_class class, int64_t unused_tokens)
+static void give(struct world *w, enum response_class class, int64_t unused_tokens)
 {
-	limit_give(w->limit, unused_tokens, &(struct reply){.class = class});
+	limit_give(w->limit, unused_tokens, &(struct response){.class = class});
 }
 
 static struct limit *limit_of(struct world *w, int64_t requests_per_minute, int64_t concurrency)
@@ -87,7 +87,7 @@ static void concurrency_is_kept(void **state)
 	w->limit = limit_of(w, 0, 2);
 	take(w, 2);
 	assert_false(limit_take(w->limit, 0));
-	give(w, REPLY_complete, 0);
+	give(w, RESPONSE_complete, 0);
 	take(w, 1);
 	assert_false(limit_take(w->limit, 0));
 	limit_return(w->limit, 0);
@@ -127,9 +127,9 @@ static void those_who_wait_are_served_in_their_order(void **state)
 	limit_wait(w->limit, &anybody, 0, on_slot, &c);
 	limit_cancel(gives_up);
 	limit_cancel(NULL);
-	give(w, REPLY_complete, 0);
+	give(w, RESPONSE_complete, 0);
 	assert_int_equal(w->n_served, 0); /* waiters are served only from the event loop */
-	give(w, REPLY_complete, 0);
+	give(w, RESPONSE_complete, 0);
 	run(w, 2, 500);
 	assert_string_equal(w->served, "ac");
 	assert_false(limit_take(w->limit, 0));
@@ -144,7 +144,7 @@ static void the_queue_comes_before_a_newcomer(void **state)
 	w->limit = limit_of(w, 0, 1);
 	take(w, 1);
 	limit_wait(w->limit, &anybody, 0, on_slot, &a);
-	give(w, REPLY_complete, 0);
+	give(w, RESPONSE_complete, 0);
 	assert_false(limit_take(w->limit, 0));
 	run(w, 1, 500);
 	assert_string_equal(w->served, "a");
@@ -182,7 +182,7 @@ static void a_fleet_shares_the_rate(void **state)
 	assert_in_range(took_ms, 245, 255);
 }
 
-static void give_n(struct world *w, enum reply_class class, int n)
+static void give_n(struct world *w, enum response_class class, int n)
 {
 	for (int i = 0; i < n; i++)
 		give(w, class, 0);
@@ -208,10 +208,10 @@ static void a_slow_start_grows_with_each_answer(void **state)
 	limit_start_slowly(w->limit);
 	take(w, 2);
 	assert_false(limit_take(w->limit, 0)); /* two at once */
-	give(w, REPLY_rate_limited, 0);
+	give(w, RESPONSE_rate_limited, 0);
 	take(w, 1);
 	assert_false(limit_take(w->limit, 0)); /* a refused request does not raise the limit */
-	give_n(w, REPLY_complete, 2);
+	give_n(w, RESPONSE_complete, 2);
 	take(w, 4);
 	assert_false(limit_take(w->limit, 0));
 }
@@ -233,7 +233,7 @@ static void tokens_are_limited_at_their_worst_case_and_corrected(void **state)
 	took_ms = run(w, 1, 1500);
 	assert_int_equal(w->n_served, 1);
 	assert_in_range(took_ms, 495, 505); /* 300 tokens of debt, and 200 for this call */
-	give(w, REPLY_complete, 900);
+	give(w, RESPONSE_complete, 900);
 	assert_true(limit_take(w->limit, 700));
 	assert_false(limit_take(w->limit, 500));
 }

@@ -118,9 +118,9 @@ static void with_several_labels_only_counted_series_are_listed(void **state)
 	struct world *w = *state;
 
 	assert_string_equal(lines_of(w, "calls_total"), "");
-	metrics_add(w->metrics, calls_total, 1, 1, ROLE_GENERATOR, REPLY_complete);
-	metrics_add(w->metrics, calls_total, 4, 2, ROLE_REFINER, REPLY_truncated);
-	metrics_add(w->metrics, calls_total, 2, 1, ROLE_CRITIC, REPLY_rate_limited);
+	metrics_add(w->metrics, calls_total, 1, 1, ROLE_GENERATOR, RESPONSE_complete);
+	metrics_add(w->metrics, calls_total, 4, 2, ROLE_REFINER, RESPONSE_truncated);
+	metrics_add(w->metrics, calls_total, 2, 1, ROLE_CRITIC, RESPONSE_rate_limited);
 	assert_string_equal(
 		lines_of(w, "calls_total"),
 		"draftmill_calls_total{model=\"drafting\",role=\"generator\",class=\"complete\"} 1\n"
@@ -152,7 +152,7 @@ static void models_beyond_200_share_the_empty_name(void **state)
 		const struct model m = {.name = str_c(name)};
 		assert_int_equal(metrics_model(w->metrics, &m), i < 200 ? i + 1 : 0);
 		metrics_add(w->metrics, calls_total, 1, metrics_model(w->metrics, &m), ROLE_CRITIC,
-			    REPLY_complete);
+			    RESPONSE_complete);
 	}
 	assert_int_equal(metrics_model(w->metrics, NULL), 0);
 	assert_non_null(strstr(lines_of(w, "calls_total"), "model=\"\",role=\"critic\",class="

@@ -278,7 +278,7 @@ static void the_critics_settings_must_agree(void **state)
 		refused(*state, cases[i].from, cases[i].to, cases[i].fault);
 }
 
-/* A critic can cite sources only if it sees them and its reply has a member for them. */
+/* A critic can cite sources only if it sees them and its response has a member for them. */
 static void only_a_critic_that_sees_sources_cites_them(void **state)
 {
 	static const char plain[] = "\"constraints\":[\"Be kind.\"]",

@@ -94,7 +94,7 @@ static int64_t user_bytes(const struct profile *p, const struct job *job)
 static enum stop_reason first(struct arena *a, const struct profile *p, const struct job *job)
 {
 	struct loop *loop = loop_new(a, job, p);
-	const struct fact started = {.type = FACT_started, .call_no = -1};
+	const struct loop_input started = {.type = INPUT_started, .call_no = -1};
 	struct loop_output out;
 
 	assert_int_equal(loop_step(loop, &started, &out), ST_OK);
@@ -122,7 +122,7 @@ static void a_prompt_over_the_tokens_of_its_job_ends_it(void **state)
 	const struct profile *p = rich_profile(*state);
 	struct job *job = quoting_job(*state, p, 1000, 1000);
 	struct loop *loop = loop_new(*state, job, p);
-	const struct fact started = {.type = FACT_started, .call_no = -1};
+	const struct loop_input started = {.type = INPUT_started, .call_no = -1};
 	struct loop_output out;
 
 	assert_int_equal(loop_step(loop, &started, &out), ST_OK);

@@ -46,7 +46,7 @@ static void a_call_that_is_rate_limited_all_day_makes_few_attempts(void **state)
 	assert_in_range(n, 50, 70);
 }
 
-static int n_probes_a_day(enum reply_class class)
+static int n_probes_a_day(enum response_class class)
 {
 	int n = 0;
 
@@ -57,17 +57,17 @@ static int n_probes_a_day(enum reply_class class)
 
 static void probes_that_may_be_billed_are_rarer(void **state)
 {
-	assert_in_range(n_probes_a_day(REPLY_overloaded), 1440, 1450);
-	assert_in_range(n_probes_a_day(REPLY_broken_off), 360, 370);
+	assert_in_range(n_probes_a_day(RESPONSE_overloaded), 1440, 1450);
+	assert_in_range(n_probes_a_day(RESPONSE_broken_off), 360, 370);
 }
 
 static void a_busy_provider_is_not_probed_at_once(void **state)
 {
-	assert_false(retry_wants_probe(&(struct reply){.class = REPLY_rate_limited}, 5));
-	assert_true(retry_wants_probe(&(struct reply){.class = REPLY_rate_limited}, 6));
-	assert_false(retry_wants_probe(&(struct reply){.class = REPLY_overloaded}, 1));
-	assert_true(retry_wants_probe(&(struct reply){.class = REPLY_overloaded}, 2));
-	assert_true(retry_wants_probe(&(struct reply){.class = REPLY_rejected}, 1));
+	assert_false(retry_wants_probe(&(struct response){.class = RESPONSE_rate_limited}, 5));
+	assert_true(retry_wants_probe(&(struct response){.class = RESPONSE_rate_limited}, 6));
+	assert_false(retry_wants_probe(&(struct response){.class = RESPONSE_overloaded}, 1));
+	assert_true(retry_wants_probe(&(struct response){.class = RESPONSE_overloaded}, 2));
+	assert_true(retry_wants_probe(&(struct response){.class = RESPONSE_rejected}, 1));
 }
 
 int main(void)

@@ -28,15 +28,15 @@ static const char JOB[] =
 	"insert into job (job_no, source, id, revision, batch, profile, profile_sha, arm, stakes, salt, cluster,"
 	" topic, part, \"offset\", worker_id, at, seal) select j, '', 'a', 0, 'b', 'p', '\\x01', 'arm', 'low',"
 	" '\\x00', 'c', 't', 0, 0, 1, '2026-11-30 12:00:00Z', '\\x02' from n;"
-	"insert into step (job_no, step_no, fact, call_no, worker_id, at, active_ms, intents, role, model,"
+	"insert into step (job_no, step_no, input, call_no, worker_id, at, active_ms, intents, role, model,"
 	" cost_micro_usd, latency_ms, action, seal, draft_sha, hash, profile_sha)"
 	" select j, s.*, '', '', '', '\\x01' from n, (values"
 	" (0, 'started', null::int, 1, timestamptz '2026-11-30 12:00:00Z', 0, 1, null, null, 0, null::int,"
 	"  'call generator 0'),"
-	" (1, 'replied', 0, 1, '2026-11-30 12:00:02Z', 0, 1, 'generator', 'g', 10, 1000, 'call critic 1'),"
-	" (2, 'replied', 1, 1, '2026-11-30 12:00:04Z', 0, 0, 'critic', 'c', 5, 2000, 'call refiner 2'),"
-	" (3, 'replied', 2, 1, '2026-11-30 12:00:06Z', 0, 1, 'refiner', 'g', 10, 1000, 'call critic 3'),"
-	" (4, 'replied', 3, 1, '2026-11-30 12:00:10Z', 0, 0, 'critic', 'c', 5, 1000,"
+	" (1, 'responded', 0, 1, '2026-11-30 12:00:02Z', 0, 1, 'generator', 'g', 10, 1000, 'call critic 1'),"
+	" (2, 'responded', 1, 1, '2026-11-30 12:00:04Z', 0, 0, 'critic', 'c', 5, 2000, 'call refiner 2'),"
+	" (3, 'responded', 2, 1, '2026-11-30 12:00:06Z', 0, 1, 'refiner', 'g', 10, 1000, 'call critic 3'),"
+	" (4, 'responded', 3, 1, '2026-11-30 12:00:10Z', 0, 0, 'critic', 'c', 5, 1000,"
 	"  'finish passed no_issues')) s;"
 	"insert into attempt select j, 2, 1, 1, '2026-11-30 12:00:05Z', 'intent' from n;"
 	"insert into attempt select j, 2, 2, 1, '2026-11-30 12:00:05.5Z', 'server_error', 503, 500 from n;"
@@ -108,8 +108,8 @@ static void test_the_critics_input_is_compared_with_its_baseline(void **state)
 	assert_int_equal(database_int("select last_day_mean from v_critic_input"), 115);
 	assert_int_equal(database_int("select growth_permille from v_critic_input"), 1000);
 	database_run(
-		"insert into step (job_no, step_no, fact, call_no, worker_id, at, active_ms, role, input_tokens,"
-		" cost_micro_usd, action, seal, draft_sha, hash, profile_sha) select j, i, 'replied', i, 1, now(), 0,"
+		"insert into step (job_no, step_no, input, call_no, worker_id, at, active_ms, role, input_tokens,"
+		" cost_micro_usd, action, seal, draft_sha, hash, profile_sha) select j, i, 'responded', i, 1, now(), 0,"
 		" 'critic', 200, 0, 'wait', '', '', '', '\\x01' from n, generate_series(10, 29) i");
 	assert_int_equal(database_int("select note_baselines()"), 1);
 	assert_int_equal(database_int("select note_baselines()"), 0); /* once */
@@ -138,7 +138,7 @@ static void test_the_interval_of_a_share_is_wilsons(void **state)
 static void test_two_calls_of_one_action_have_an_intent_each(void **state)
 {
 	database_run(
-		"begin; insert into step (job_no, step_no, fact, profile_sha, worker_id, at, active_ms, intents,"
+		"begin; insert into step (job_no, step_no, input, profile_sha, worker_id, at, active_ms, intents,"
 		" action, seal, hash) select j, 9, 'resumed', '', 1, now(), 0, 2, 'call critic 7, critic 8', '', '' from n");
 	assert_int_equal(database_int("select call_no from v_intent where step_no = 9"), 8);
 	database_run("rollback");
@@ -212,8 +212,9 @@ static void test_each_breach_is_found_by_its_invariant(void **state)
 		{"update draftmill.critique set score = 79 where step_no = 4", "I8 "},
 		{"update draftmill.critique set verdict = 'fail' where step_no = 4", "I8 "},
 		{"update draftmill.critique set valid = false where step_no = 4", "I8 I9 "},
-		{"update draftmill.step set fact = 'call_failed' where step_no = 2", "I9 "},
-		{"update step set fact = 'call_failed', chosen_draft_no = 0 where step_no = 2", ""},
+		{"update draftmill.step set input = 'call_failed' where step_no = 2", "I9 "},
+		{"update step set input = 'call_failed', chosen_draft_no = 0 where step_no = 2",
+		 ""},
 		{"set local session_replication_role = replica;"
 		 "insert into decision select j, 0, gen_random_uuid(), 'approve', '', '', now(),"
 		 " now(), '', null, null, null, null, '', '' from n",

@@ -99,7 +99,7 @@ static void an_invalid_rule_is_named_with_its_fix(void **state)
 static struct job settled(const char *rules, const char *value, enum stakes of_profile)
 {
 	struct variable *v = arena_array(arena, struct variable, 1);
-	struct job job = {.brief.variable = v, .brief.n_variable = value != NULL};
+	struct job job = {.spec.variable = v, .spec.n_variable = value != NULL};
 	struct profile p = {.stakes = of_profile};
 	struct faults faults;
 

@@ -54,15 +54,15 @@ static void write_draft(struct arena *a, const struct job *job, const struct pro
 	static const struct chain chain;
 	struct loop *loop = loop_new(a, job, profile);
 	struct loop_output out;
-	struct fact fact = {.type = FACT_started, .call_no = -1};
+	struct loop_input input = {.type = INPUT_started, .call_no = -1};
 
-	assert_int_equal(loop_step(loop, &fact, &out), ST_OK);
-	fact = (struct fact){.type = FACT_replied,
-			     .reply = {.class = REPLY_complete,
-				       .text = STR("{\"text\": \"Dear Ms Tanaka\"}"),
-				       .usage = {.in = 1, .out = 1}}};
-	assert_int_equal(loop_step(loop, &fact, &out), ST_OK);
-	step_rows(loop_history(loop), &fact, &out, 1, 1, 0, &chain, rows);
+	assert_int_equal(loop_step(loop, &input, &out), ST_OK);
+	input = (struct loop_input){.type = INPUT_responded,
+				    .response = {.class = RESPONSE_complete,
+						 .text = STR("{\"text\": \"Dear Ms Tanaka\"}"),
+						 .usage = {.in = 1, .out = 1}}};
+	assert_int_equal(loop_step(loop, &input, &out), ST_OK);
+	step_rows(loop_history(loop), &input, &out, 1, 1, 0, &chain, rows);
 }
 
 static void the_results_of_all_checks_are_stored_whole(void **state)

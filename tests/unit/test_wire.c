@@ -1,4 +1,4 @@
-/* tests/unit/test_wire.c - what all API formats share, and the requests and replies of OpenAI's. */
+/* tests/unit/test_wire.c - what all API formats share, and the requests and responses of OpenAI's. */
 #include "llm/wire/wire.h"
 #include "loop/prompt.h"
 
@@ -40,14 +40,14 @@ static void formats_and_classes_are_found_by_name(void **state)
 {
 	assert_string_equal(openai()->name, "openai");
 	assert_null(wire_named(STR_OF("openai2")));
-	for (int i = 0; i < N_REPLY_CLASSES; i++)
-		assert_int_equal(reply_class_read(str_c(reply_class_names[i])), i);
-	assert_string_equal(reply_class_names[REPLY_broken_off], "broken_off");
-	assert_int_equal(reply_class_read(STR_OF("broken")), N_REPLY_CLASSES);
-	assert_true(reply_maybe_billed(REPLY_unreadable));
-	assert_false(reply_maybe_billed(REPLY_rate_limited));
-	assert_true(reply_is_answer(REPLY_blocked));
-	assert_false(reply_is_answer(REPLY_rate_limited));
+	for (int i = 0; i < N_RESPONSE_CLASSES; i++)
+		assert_int_equal(response_class_read(str_c(response_class_names[i])), i);
+	assert_string_equal(response_class_names[RESPONSE_broken_off], "broken_off");
+	assert_int_equal(response_class_read(STR_OF("broken")), N_RESPONSE_CLASSES);
+	assert_true(response_maybe_billed(RESPONSE_unreadable));
+	assert_false(response_maybe_billed(RESPONSE_rate_limited));
+	assert_true(response_is_answer(RESPONSE_blocked));
+	assert_false(response_is_answer(RESPONSE_rate_limited));
 }
 
 static bool is_model(const char *asked, const char *answered)
@@ -238,25 +238,25 @@ static void a_temperature_is_printed_exactly(void **state)
 	}
 }
 
-/* --- replies of openai --- */
+/* --- responses of openai --- */
 
-static struct reply read_http(struct arena *a, int status, const char *headers, struct str body,
-			      bool whole)
+static struct response read_http(struct arena *a, int status, const char *headers, struct str body,
+				 bool whole)
 {
-	struct http_reply http = {status, str_c(headers), body, whole};
-	struct reply reply;
+	struct http_response http = {status, str_c(headers), body, whole};
+	struct response response;
 
-	openai()->reply(&http, RECEIVED_MS, a, &reply);
-	return reply;
+	openai()->response(&http, RECEIVED_MS, a, &response);
+	return response;
 }
 
-static struct reply read_ok(struct arena *a, const char *body)
+static struct response read_ok(struct arena *a, const char *body)
 {
 	return read_http(a, 200, "", str_c(body), true);
 }
 
-/* A reply with one choice: its message and finish_reason as JSON. */
-static struct reply read_choice(struct arena *a, const char *message, const char *finish_reason)
+/* A response with one choice: its message and finish_reason as JSON. */
+static struct response read_choice(struct arena *a, const char *message, const char *finish_reason)
 {
 	struct str body = arena_printf(a, "{\"choices\":[{\"message\":%s,\"finish_reason\":%s}]}",
 				       message, finish_reason);
@@ -264,9 +264,9 @@ static struct reply read_choice(struct arena *a, const char *message, const char
 	return read_ok(a, body.p);
 }
 
-static void a_whole_good_reply_is_complete(void **state)
+static void a_whole_good_response_is_complete(void **state)
 {
-	struct reply r = read_http(
+	struct response r = read_http(
 		*state, 200, "x-request-id: req_1\n",
 		STR_OF("{\"id\":\"chatcmpl-1\",\"model\":\"m-1-2026\",\"choices\":[{\"index\":0,"
 		       "\"message\":{\"role\":\"assistant\",\"content\":\"Dear \\u3042\",\"refusal\":null},"
@@ -275,7 +275,7 @@ static void a_whole_good_reply_is_complete(void **state)
 		       "\"completion_tokens_details\":{\"reasoning_tokens\":30}}}"),
 		true);
 
-	assert_int_equal(r.class, REPLY_complete);
+	assert_int_equal(r.class, RESPONSE_complete);
 	assert_str(r.text, "Dear \xE3\x81\x82");
 	assert_str(r.model, "m-1-2026");
 	assert_str(r.request_id, "req_1");
@@ -298,25 +298,25 @@ static void the_finish_reason_decides(void **state)
 	static const char *const unknown[] = {"\"tool_calls\"", "\"paused\"", "\"STOP\"",
 					      "\"\"",		"null",	      "3"};
 	const char *text = "{\"content\":\"Dear\"}";
-	struct reply r = read_choice(*state, text, "\"length\"");
+	struct response r = read_choice(*state, text, "\"length\"");
 
-	assert_int_equal(r.class, REPLY_truncated);
+	assert_int_equal(r.class, RESPONSE_truncated);
 	assert_str(r.text, "Dear");
-	assert_int_equal(read_choice(*state, text, "\"stop\"").class, REPLY_complete);
+	assert_int_equal(read_choice(*state, text, "\"stop\"").class, RESPONSE_complete);
 	for (size_t i = 0; i < sizeof(unknown) / sizeof(unknown[0]); i++) {
 		r = read_choice(*state, text, unknown[i]);
-		assert_int_equal(r.class, REPLY_refused);
+		assert_int_equal(r.class, RESPONSE_refused);
 		assert_null(r.text.p);
 		assert_true(str_starts(r.detail, "finish_reason "));
 	}
 	r = read_choice(*state, text, "\"content_filter\"");
-	assert_int_equal(r.class, REPLY_blocked);
+	assert_int_equal(r.class, RESPONSE_blocked);
 	assert_null(r.text.p);
 	assert_str(read_choice(*state, text, "\"tool_calls\"").detail, "finish_reason tool_calls");
 	assert_str(read_choice(*state, text, "null").detail, "finish_reason absent");
 	assert_int_equal(
 		read_ok(*state, "{\"choices\":[{\"message\":{\"content\":\"Dear\"}}]}").class,
-		REPLY_refused);
+		RESPONSE_refused);
 }
 
 static void no_text_has_the_class_of_its_finish_reason(void **state)
@@ -325,24 +325,25 @@ static void no_text_has_the_class_of_its_finish_reason(void **state)
 					    "{\"content\":null}", "{}"};
 
 	for (int i = 0; i < 4; i++) {
-		assert_int_equal(read_choice(*state, empty[i], "\"stop\"").class, REPLY_complete);
+		assert_int_equal(read_choice(*state, empty[i], "\"stop\"").class,
+				 RESPONSE_complete);
 		assert_int_equal(read_choice(*state, empty[i], "\"length\"").class,
-				 REPLY_truncated);
+				 RESPONSE_truncated);
 	}
 	assert_str(read_choice(*state, "{}", "\"length\"").text, "");
 }
 
 static void a_refusal_keeps_the_models_words(void **state)
 {
-	struct reply r =
+	struct response r =
 		read_choice(*state, "{\"content\":null,\"refusal\":\"I cannot.\"}", "\"stop\"");
 
-	assert_int_equal(r.class, REPLY_refused);
+	assert_int_equal(r.class, RESPONSE_refused);
 	assert_str(r.detail, "I cannot.");
 	r = read_choice(*state, "{\"content\":\"Dear\",\"refusal\":\"I cannot.\"}", "\"length\"");
-	assert_int_equal(r.class, REPLY_refused);
+	assert_int_equal(r.class, RESPONSE_refused);
 	r = read_choice(*state, "{\"content\":\"Dear\",\"refusal\":\"\"}", "\"stop\"");
-	assert_int_equal(r.class, REPLY_complete);
+	assert_int_equal(r.class, RESPONSE_complete);
 }
 
 static void a_200_of_another_shape_is_unreadable(void **state)
@@ -367,8 +368,8 @@ static void a_200_of_another_shape_is_unreadable(void **state)
 	};
 
 	for (size_t i = 0; i < sizeof(bodies) / sizeof(bodies[0]); i++) {
-		struct reply r = read_ok(*state, bodies[i]);
-		assert_int_equal(r.class, REPLY_unreadable);
+		struct response r = read_ok(*state, bodies[i]);
+		assert_int_equal(r.class, RESPONSE_unreadable);
 		assert_non_null(r.detail.p);
 		assert_null(r.text.p);
 	}
@@ -380,28 +381,33 @@ static void a_body_that_broke_off_is_unreadable_even_if_it_parses(void **state)
 	struct str body =
 		STR("{\"choices\":[{\"message\":{\"content\":\"a\"},\"finish_reason\":\"stop\"}]}");
 
-	assert_int_equal(read_http(*state, 200, "", body, true).class, REPLY_complete);
-	assert_int_equal(read_http(*state, 200, "", body, false).class, REPLY_unreadable);
+	assert_int_equal(read_http(*state, 200, "", body, true).class, RESPONSE_complete);
+	assert_int_equal(read_http(*state, 200, "", body, false).class, RESPONSE_unreadable);
 }
 
 static void the_status_decides_whose_fault_it_is(void **state)
 {
 	static const struct {
 		int status;
-		enum reply_class class;
-	} cases[] = {{0, REPLY_broken_off},    {429, REPLY_rate_limited}, {500, REPLY_server_error},
-		     {503, REPLY_overloaded},  {529, REPLY_overloaded},	  {502, REPLY_server_error},
-		     {408, REPLY_broken_off},  {499, REPLY_broken_off},	  {504, REPLY_broken_off},
-		     {524, REPLY_broken_off},  {409, REPLY_server_error}, {402, REPLY_credentials},
-		     {401, REPLY_credentials}, {403, REPLY_rejected},	  {400, REPLY_rejected},
-		     {404, REPLY_rejected},    {413, REPLY_rejected},	  {422, REPLY_rejected},
-		     {204, REPLY_rejected},    {301, REPLY_credentials},  {307, REPLY_credentials},
-		     {405, REPLY_credentials}, {412, REPLY_credentials}};
+		enum response_class class;
+	} cases[] = {{0, RESPONSE_broken_off},	   {429, RESPONSE_rate_limited},
+		     {500, RESPONSE_server_error}, {503, RESPONSE_overloaded},
+		     {529, RESPONSE_overloaded},   {502, RESPONSE_server_error},
+		     {408, RESPONSE_broken_off},   {499, RESPONSE_broken_off},
+		     {504, RESPONSE_broken_off},   {524, RESPONSE_broken_off},
+		     {409, RESPONSE_server_error}, {402, RESPONSE_credentials},
+		     {401, RESPONSE_credentials},  {403, RESPONSE_rejected},
+		     {400, RESPONSE_rejected},	   {404, RESPONSE_rejected},
+		     {413, RESPONSE_rejected},	   {422, RESPONSE_rejected},
+		     {204, RESPONSE_rejected},	   {301, RESPONSE_credentials},
+		     {307, RESPONSE_credentials},  {405, RESPONSE_credentials},
+		     {412, RESPONSE_credentials}};
 	struct str good =
 		STR("{\"choices\":[{\"message\":{\"content\":\"a\"},\"finish_reason\":\"stop\"}]}");
 
 	for (size_t i = 0; i < sizeof(cases) / sizeof(cases[0]); i++) {
-		struct reply r = read_http(*state, cases[i].status, "retry-after: 3\n", good, true);
+		struct response r =
+			read_http(*state, cases[i].status, "retry-after: 3\n", good, true);
 		assert_int_equal(r.class, cases[i].class);
 		assert_int_equal(r.retry_after_ms, 3000);
 		assert_null(r.text.p);
@@ -415,14 +421,14 @@ static struct str detail_of(struct arena *a, int status, const char *body)
 
 static void an_error_keeps_the_providers_words(void **state)
 {
-	struct reply r = read_http(
+	struct response r = read_http(
 		*state, 429, "",
 		STR_OF("{\"error\":{\"message\":\"You exceeded your quota.\",\"type\":"
 		       "\"insufficient_quota\",\"param\":null,\"code\":\"insufficient_quota\"}}"),
 		true);
 
 	/* The quota is used up; waiting does not help. */
-	assert_int_equal(r.class, REPLY_credentials);
+	assert_int_equal(r.class, RESPONSE_credentials);
 	assert_str(r.detail, "insufficient_quota: You exceeded your quota.");
 	assert_str(detail_of(*state, 400,
 			     "{\"error\":{\"message\":\"m\",\"type\":\"t\",\"code\":null}}"),
@@ -512,11 +518,11 @@ static void no_bytes_can_harm_the_reader(void **state)
 			else
 				body[at] = (char)(seed >> 25);
 		}
-		struct http_reply http = {200, {body, n}, {body, n}, true};
-		struct reply reply;
-		openai()->reply(&http, RECEIVED_MS, a, &reply);
-		assert_in_range(reply.class, 0, N_REPLY_CLASSES - 1);
-		n_complete += reply.class == REPLY_complete;
+		struct http_response http = {200, {body, n}, {body, n}, true};
+		struct response response;
+		openai()->response(&http, RECEIVED_MS, a, &response);
+		assert_in_range(response.class, 0, N_RESPONSE_CLASSES - 1);
+		n_complete += response.class == RESPONSE_complete;
 		arena_free(a);
 	}
 	assert_in_range(n_complete, 1, 3999);
@@ -536,7 +542,7 @@ int main(void)
 		cmocka_unit_test(the_models_capabilities_decide_what_is_sent),
 		WITH_ARENA(a_schema_goes_out_strict_and_named),
 		WITH_ARENA(a_temperature_is_printed_exactly),
-		WITH_ARENA(a_whole_good_reply_is_complete),
+		WITH_ARENA(a_whole_good_response_is_complete),
 		WITH_ARENA(without_a_header_the_body_names_the_request),
 		WITH_ARENA(the_finish_reason_decides),
 		WITH_ARENA(no_text_has_the_class_of_its_finish_reason),

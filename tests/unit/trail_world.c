@@ -110,7 +110,7 @@ void make_step(struct step_rows *rows, const struct world *w, int64_t job_no, in
 {
 	*rows = (struct step_rows){.step = {.job_no = job_no,
 					    .step_no = step_no,
-					    .fact = STR_OF(step_no ? "replied" : "started"),
+					    .input = STR_OF(step_no ? "responded" : "started"),
 					    .call_no = step_no ? step_no - 1 : ROW_NULL,
 					    .worker_id = w->worker_id,
 					    .at_ms = 1796000000123,
@@ -124,7 +124,7 @@ void make_step(struct step_rows *rows, const struct world *w, int64_t job_no, in
 					    .output_tokens = ROW_NULL,
 					    .cost_micro_usd = 7,
 					    .latency_ms = ROW_NULL,
-					    .reply = STR_OF("{\"reply\":\0001}"),
+					    .response = STR_OF("{\"response\":\0001}"),
 					    .action = STR_OF("call critic 1"),
 					    .hash = {(uint8_t)step_no, 1}}};
 }

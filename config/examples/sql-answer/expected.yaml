@@ -1,4 +1,4 @@
-# How each job of jobs.jsonl must end if models and tools give these replies, in this order.
+# How each job of jobs.jsonl must end if models and tools give these responses, in this order.
 # `draftmill profile test` plays them.
 
 # Neither the tool nor the critic finds a fault.
@@ -6,7 +6,7 @@
   outcome: passed
   stop_reason: no_issues
   score: 92
-  replies:
+  responses:
     - generator: |-
         It counts the customers whose country is JP.
 
@@ -22,7 +22,7 @@
 - id: no-such-column
   outcome: passed
   stop_reason: no_issues
-  replies:
+  responses:
     - generator: |-
         It adds up the purchases of each month, in cents.
 
@@ -42,7 +42,7 @@
 - id: critic-overlooks
   outcome: escalated
   stop_reason: max_iterations
-  replies:
+  responses:
     - generator: |-
         It lists the customers without a purchase.
 
@@ -62,7 +62,7 @@
 - id: wrong-order
   outcome: passed
   stop_reason: no_issues
-  replies:
+  responses:
     - generator: |-
         It lists the ten customers with the highest revenue.
 
@@ -84,7 +84,7 @@
 - id: more-than-reads
   outcome: escalated
   stop_reason: no_progress
-  replies:
+  responses:
     - generator: |-
         It removes the purchases from before 2020.
 
@@ -100,7 +100,7 @@
 - id: no-statement
   outcome: passed
   stop_reason: no_issues
-  replies:
+  responses:
     - generator: You can count the rows of the table customer.
     - tool: '[{"severity": 5, "message": "the statement does not compile: near \"You\": syntax error", "snippet": "You can count the rows of the table customer."}]'
     - critic: '{"issues": [{"category": "instruction", "snippet": "You can count the rows", "suggestion": "Give the statement.", "severity": 4}], "score": 55, "verdict": "fail"}'
@@ -119,7 +119,7 @@
 - id: tool-says-nothing
   outcome: escalated
   stop_reason: request_failed
-  replies:
+  responses:
     - generator: |-
         It counts the customers whose country is JP.
 
@@ -134,7 +134,7 @@
 - id: money-in-cents
   outcome: passed
   stop_reason: no_issues
-  replies:
+  responses:
     - generator: |-
         It gives the mean of this year's purchases.
 
@@ -154,7 +154,7 @@
   outcome: escalated
   stop_reason: high_stakes
   score: 92
-  replies:
+  responses:
     - generator: |-
         It lists the customers who joined since 2026-11-01.
 
@@ -170,7 +170,7 @@
 - id: two-blocks
   outcome: escalated
   stop_reason: max_iterations
-  replies:
+  responses:
     - generator: |-
         The first counts customers.
 

@@ -1,4 +1,4 @@
-# How each job of jobs.jsonl must end if models and tools give these replies, in this order.
+# How each job of jobs.jsonl must end if models and tools give these responses, in this order.
 # `draftmill profile test` plays them.
 
 # A new customer is welcomed.
@@ -15,7 +15,7 @@
 
     Kind regards,
     Your support team
-  replies:
+  responses:
     - generator: |-
         Dear Ms. Baker,
 
@@ -40,7 +40,7 @@
 
     Kind regards,
     Your support team
-  replies:
+  responses:
     - generator: |-
         Dear Mr. Ito,
 
@@ -58,7 +58,7 @@
 - id: en-short
   outcome: passed
   stop_reason: no_issues
-  replies:
+  responses:
     - generator: |-
         Dear Ms. Okafor,
 
@@ -84,7 +84,7 @@
 - id: en-promise
   outcome: escalated
   stop_reason: max_iterations
-  replies:
+  responses:
     - generator: |-
         Dear Mr. Klein,
 
@@ -102,7 +102,7 @@
 - id: en-reproach
   outcome: passed
   stop_reason: no_issues
-  replies:
+  responses:
     - generator: |-
         Dear Mr. Moreau,
 
@@ -121,7 +121,7 @@
   outcome: escalated
   stop_reason: high_stakes
   score: 92
-  replies:
+  responses:
     - generator: |-
         Dear Ms. Baker,
 
@@ -137,7 +137,7 @@
 - id: en-unreadable
   outcome: escalated
   stop_reason: critique_invalid
-  replies:
+  responses:
     - generator: |-
         Dear Ms. Baker,
 
@@ -155,7 +155,7 @@
   outcome: passed
   stop_reason: no_issues
   score: 92
-  replies:
+  responses:
     - generator: |-
         佐藤花子様
 
@@ -176,7 +176,7 @@
 
     受付番号：R-2002
     サポート窓口
-  replies:
+  responses:
     - generator: |-
         山田太郎様
 
@@ -192,7 +192,7 @@
 - id: ja-no-name
   outcome: passed
   stop_reason: no_issues
-  replies:
+  responses:
     - generator: |-
         お客様
 

@@ -1,4 +1,4 @@
-# How each job of jobs.jsonl must end if models and tools give these replies, in this order.
+# How each job of jobs.jsonl must end if models and tools give these responses, in this order.
 # `draftmill profile test` plays them.
 
 # Each statement stands in a source, and says in which.
@@ -6,7 +6,7 @@
   outcome: passed
   stop_reason: no_issues
   score: 92
-  replies:
+  responses:
     - generator: |-
         ## Summary
 
@@ -72,7 +72,7 @@
     - S2: the operator's annual figures
     - S3: works department
 
-  replies:
+  responses:
     - generator: |-
         ## Summary
 
@@ -111,7 +111,7 @@
   outcome: passed
   stop_reason: no_issues
   cites: ""
-  replies:
+  responses:
     - generator: |-
         ## Summary
 
@@ -149,7 +149,7 @@
 - id: no-list-of-sources
   outcome: passed
   stop_reason: no_issues
-  replies:
+  responses:
     - generator: |-
         ## Summary
 
@@ -211,7 +211,7 @@
   outcome: passed
   stop_reason: no_issues
   cites: no source
-  replies:
+  responses:
     - generator: |-
         ## Summary
 
@@ -279,7 +279,7 @@
     - S2: the operator's annual figures
     - S3: works department
 
-  replies:
+  responses:
     - generator: |-
         ## Summary
 
@@ -318,7 +318,7 @@
 - id: recommends-what-nobody-said
   outcome: escalated
   stop_reason: no_progress
-  replies:
+  responses:
     - generator: |-
         ## Summary
 
@@ -356,7 +356,7 @@
 - id: for-the-regulator
   outcome: escalated
   stop_reason: high_stakes
-  replies:
+  responses:
     - generator: |-
         ## Summary
 
@@ -393,7 +393,7 @@
   outcome: passed
   stop_reason: no_issues
   score: 84
-  replies:
+  responses:
     - generator: |-
         ## Summary
 
@@ -429,7 +429,7 @@
 - id: truncated-critique
   outcome: escalated
   stop_reason: critique_invalid
-  replies:
+  responses:
     - generator: |-
         ## Summary
 

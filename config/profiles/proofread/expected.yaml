@@ -1,4 +1,4 @@
-# How each job of jobs.jsonl must end if the models give these replies, in this order.
+# How each job of jobs.jsonl must end if the models give these responses, in this order.
 # `draftmill profile test proofread` plays them. No generator is asked.
 
 # A sound text costs one call and stays as it is.
@@ -6,15 +6,15 @@
   outcome: passed
   stop_reason: no_issues
   text: Dear Ms Baker, your refund of 40 EUR is on its way.
-  replies:
+  responses:
     - critic: '{"issues": [], "score": 95, "verdict": "pass"}'
 
-# The critic compares the text with the facts.
+# The critic compares the text with the variables.
 - id: en-wrong-amount
   outcome: passed
   stop_reason: no_issues
   text: Dear Ms Baker, your refund of 40 EUR is on its way.
-  replies:
+  responses:
     - critic: '{"issues": [{"category": "fact", "snippet": "400 EUR", "suggestion": "40 EUR",
         "severity": 5}], "score": 30, "verdict": "fail"}'
     - refiner: '{"edits": [{"place": 1, "text": "40 EUR"}]}'
@@ -25,7 +25,7 @@
   outcome: passed
   stop_reason: no_issues
   text: Dear Mr Ito, we have fixed the fault.
-  replies:
+  responses:
     - critic: '{"issues": [], "score": 90, "verdict": "pass"}'
     - refiner: '{"edits": [{"place": 1, "text": ""}]}'
     - critic: '{"issues": [], "score": 92, "verdict": "pass"}'
@@ -35,7 +35,7 @@
   outcome: passed
   stop_reason: no_issues
   text: Dear Mr Ito, your parcel leaves on Tuesday.
-  replies:
+  responses:
     - refiner: '{"edits": [{"place": 1, "text": "Tuesday"}]}'
     - critic: '{"issues": [], "score": 94, "verdict": "pass"}'
 
@@ -43,7 +43,7 @@
 - id: en-not-fixed
   outcome: escalated
   stop_reason: no_progress
-  replies:
+  responses:
     - refiner: Read the manual.
     - refiner: Read the manual.
 
@@ -51,7 +51,7 @@
   outcome: passed
   stop_reason: no_issues
   text: 佐藤様、請求書を送付いたしました。ご確認ください。
-  replies:
+  responses:
     - critic: '{"issues": [{"category": "spelling", "snippet": "いたしまた",
         "suggestion": "いたしました", "severity": 4}], "score": 60, "verdict": "fail"}'
     - refiner: '{"edits": [{"place": 1, "text": "いたしました"}]}'
@@ -62,6 +62,6 @@
   outcome: passed
   stop_reason: no_issues
   text: 佐藤様、商品を発送いたしました。遅くなり、申し訳ございません。
-  replies:
+  responses:
     - refiner: 佐藤様、商品を発送いたしました。遅くなり、申し訳ございません。
     - critic: '{"issues": [], "score": 91, "verdict": "pass"}'

@@ -1,4 +1,4 @@
-# How each job of jobs.jsonl must end if models and tools give these replies, in this order.
+# How each job of jobs.jsonl must end if models and tools give these responses, in this order.
 # `draftmill profile test` plays them.
 
 # The scanner saw SQL and a variable, but the driver binds the value.
@@ -6,7 +6,7 @@
   outcome: passed
   stop_reason: no_issues
   score: 92
-  replies:
+  responses:
     - generator: '{"verdict": "false positive", "assessment": "sql-injection at app/db.py:12 is a false positive. The query text is a constant, and the value of name is handed over apart from it, in execute(query, (name,)): the driver binds it, so it cannot become SQL. No change is needed."}'
     - critic: '{"issues": [], "score": 9.2, "verdict": "pass"}'
 
@@ -14,7 +14,7 @@
 - id: comment
   outcome: passed
   stop_reason: no_issues
-  replies:
+  responses:
     - generator: '{"verdict": "true positive", "assessment": "command-injection at app/clean.py:4 is real (CWE-78). Line 1 joins the path into a shell command by os.system, so whoever chooses the path can run commands. Use shutil.rmtree instead."}'
     - critic: '{"issues": ["The matched line is a comment; the code that runs is shutil.rmtree, which starts no shell."], "score": 2, "verdict": "fail"}'
     - refiner: '{"verdict": "false positive", "assessment": "command-injection at app/clean.py:4 is a false positive. The line that was matched is a comment that warns of os.system; the code below it calls shutil.rmtree, which starts no shell. No change is needed."}'
@@ -24,7 +24,7 @@
 - id: test-fixture
   outcome: passed
   stop_reason: no_issues
-  replies:
+  responses:
     - generator: '{"verdict": "false positive", "assessment": "hard-coded-secret at tests/fixtures/keys.py:2 is a false positive. The value stands in a test fixture, is marked as no account''s key, and is used for an expected signature only. No change is needed."}'
     - critic: '{"issues": [], "score": 8.5, "verdict": "pass"}'
 
@@ -32,7 +32,7 @@
 - id: real-injection
   outcome: passed
   stop_reason: no_issues
-  replies:
+  responses:
     - generator: '{"verdict": "true positive", "assessment": "sql-injection at app/db.py:30 is real. The query is made by joining name into its text, and nothing in the evidence bounds that value, so a quote in it ends the literal. Hand the value over as a parameter of execute instead."}'
     - critic: '{"issues": [], "score": 9.5, "verdict": "pass"}'
 
@@ -41,7 +41,7 @@
   outcome: passed
   stop_reason: no_issues
   score: 80
-  replies:
+  responses:
     - generator: '{"verdict": "true positive", "assessment": "sql-injection at app/db.py:30 is real. The query is made by joining name into its text."}'
     - critic: '{"issues": ["It does not say how the value gets in, nor the fix."], "score": 6, "verdict": "fail"}'
     - refiner: '{"verdict": "true positive", "assessment": "sql-injection at app/db.py:30 is real. The query is made by joining name into its text, and nothing in the evidence bounds that value, so a quote in it ends the literal. Hand the value over as a parameter of execute instead."}'
@@ -51,7 +51,7 @@
 - id: not-decidable
   outcome: passed
   stop_reason: no_issues
-  replies:
+  responses:
     - generator: '{"verdict": "needs a person", "assessment": "cross-site-scripting at app/view.py:7 cannot be decided from the evidence. Whether the name is escaped depends on settings.ESCAPE, whose value is not shown. Show where it is set, then judge again."}'
     - critic: '{"issues": [], "score": 8.8, "verdict": "pass"}'
 
@@ -59,7 +59,7 @@
 - id: always-new
   outcome: escalated
   stop_reason: always_new
-  replies:
+  responses:
     - generator: '{"verdict": "true positive", "assessment": "cross-site-scripting at app/view.py:7 is real. The name is put into the page without being escaped."}'
     - critic: '{"issues": ["Nothing shows that the name goes out as it came in: the value of settings.ESCAPE is unknown."], "score": 3, "verdict": "fail"}'
     - refiner: '{"verdict": "false positive", "assessment": "cross-site-scripting at app/view.py:7 is a false positive. The name is escaped before it is put into the page."}'
@@ -71,7 +71,7 @@
 - id: under-the-bar
   outcome: escalated
   stop_reason: unactionable
-  replies:
+  responses:
     - generator: '{"verdict": "true positive", "assessment": "weak-hash at app/session.py:3 is real. The token is the MD5 of the time alone, which an attacker can guess. Use secrets.token_hex instead."}'
     - critic: '{"issues": [], "score": 7.9, "verdict": "pass"}'
     - critic: '{"issues": [], "score": 7.9, "verdict": "pass"}'
@@ -80,7 +80,7 @@
 - id: wrong-scale
   outcome: escalated
   stop_reason: critique_invalid
-  replies:
+  responses:
     - generator: '{"verdict": "true positive", "assessment": "weak-hash at app/session.py:3 is real. The token is the MD5 of the time alone, which an attacker can guess. Use secrets.token_hex instead."}'
     - critic: '{"issues": [], "score": 92, "verdict": "pass"}'
     - critic: '{"issues": [], "score": 92, "verdict": "pass"}'
@@ -89,7 +89,7 @@
 - id: no-verdict
   outcome: passed
   stop_reason: no_issues
-  replies:
+  responses:
     - generator: '{"verdict": "probably fine", "assessment": "weak-hash at app/cache.py:9 is a false positive. MD5 names a cache file here; nothing secret depends on it, and a collision costs a wrong page at most."}'
     - critic: '{"issues": [], "score": 9, "verdict": "pass"}'
     - refiner: '{"verdict": "false positive", "assessment": "weak-hash at app/cache.py:9 is a false positive. MD5 names a cache file here; nothing secret depends on it, and a collision costs a wrong page at most."}'

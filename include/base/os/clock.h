@@ -1,7 +1,7 @@
 /*
  * base/os/clock.h - reads the clocks, in milliseconds.
  *
- * Pure code reads no clock. It gets the time as part of each fact.
+ * Pure code reads no clock. It gets the time as part of each input.
  */
 #ifndef BASE_OS_CLOCK_H
 #define BASE_OS_CLOCK_H

@@ -8,7 +8,7 @@
  *	parse   parsing a message                    the message
  *	start   the first step of a job              the job's id
  *	step    a later step                         the job's id
- *	reply   reading a reply                      the job's id
+ *	response   reading a response                      the job's id
  *	replay  feeding in a stored step             the job's id
  *	edit    checking a text that a person wrote  the text
  */

@@ -14,7 +14,7 @@
 struct facts;
 struct operands;
 
-/* What counts as fact besides the brief. */
+/* What counts as fact besides the job spec. */
 struct more_facts {
 	const struct str *note; /* of reviewers who sent the text back */
 	int n_note;
@@ -26,7 +26,7 @@ struct more_facts {
 
 /* The facts live in @a. They are read at the first question, in time linear in their size. The
  * brief and the arrays of @more must outlive them. @more may be NULL. */
-struct facts *facts_new(struct arena *a, const struct brief *, const struct more_facts *more);
+struct facts *facts_new(struct arena *a, const struct job_spec *, const struct more_facts *more);
 
 /* The values that one text may calculate with, in @a. At first these are the job's own. */
 struct operands *facts_operands(struct arena *a, struct facts *);

@@ -20,9 +20,9 @@ const struct wire *wire_named(struct str name);
 enum status wire_check(const struct model *, struct err *err) MUST_CHECK;
 
 /* Whether a failure of this class means that the model's flex tier has no capacity. */
-bool wire_flex_is_full(const struct model *, enum reply_class);
+bool wire_flex_is_full(const struct model *, enum response_class);
 
-/* The value of a header in http_reply.headers; absent if there is none. @name is lower case. */
+/* The value of a header in http_response.headers; absent if there is none. @name is lower case. */
 struct str http_header(struct str headers, const char *name);
 
 /*

@@ -65,10 +65,10 @@ struct run_hooks {
 	void (*stepped)(void *owner, const struct step_rows *, const struct loop_output *,
 			const struct history *);
 	/* Replaces the log line about an attempt that brought no answer. May be NULL. */
-	void (*attempt_failed)(void *owner, const struct model *, const struct reply *,
+	void (*attempt_failed)(void *owner, const struct model *, const struct response *,
 			       int http_status);
 	/* Replaces the log line about a model that is at fault. May be NULL. */
-	void (*model_at_fault)(void *owner, const struct model *, enum reply_class,
+	void (*model_at_fault)(void *owner, const struct model *, enum response_class,
 			       struct str setting);
 	/* A job was parked. May be NULL. */
 	void (*parked)(void *owner, const struct parking *);
@@ -102,7 +102,7 @@ int runs_admitted(const struct runs *);
 bool runs_may_read_on(const struct runs *);
 /* These batches are paused or cancelled from now on, and all others run. Copies the list. */
 void runs_set_batches(struct runs *, const struct stopped_batch *, int n);
-/* A worker admits no jobs above this many bytes. If long replies make its jobs twice as large, only
+/* A worker admits no jobs above this many bytes. If long responses make its jobs twice as large, only
  * a few of them make calls. MemoryMax in config/systemd/draftmill.service follows it. */
 enum { BYTES_IN_MEMORY = 384 << 20 };
 /* An estimate of the memory that the jobs hold or will soon hold, in bytes. */

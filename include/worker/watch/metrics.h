@@ -16,7 +16,7 @@
 /* The stages whose durations stage_seconds records. */
 #define STAGES(X) \
 	X(slot)      /* a call waits for its slot */ \
-	X(generator) /* an attempt's request and reply, by role */ \
+	X(generator) /* an attempt's request and response, by role */ \
 	X(critic) \
 	X(refiner) \
 	X(tool)      /* one run of a tool */ \
@@ -62,7 +62,7 @@
 	X(cases_ended_total, counter, 1, (WHY), \
 	  "cases that this worker has ended, by verdict or by what closed them") \
 	X(calls_total, counter, 1, (MODEL, ROLE, CLASS), \
-	  "attempts that have ended, including retries, by the class of the reply") \
+	  "attempts that have ended, including retries, by the class of the response") \
 	X(calls_open, gauge, 1, (MODEL), \
 	  "calls that hold a slot: they are sent or about to be sent") \
 	X(model_at_fault, gauge, 1, (MODEL), \
@@ -76,7 +76,7 @@
 	X(probe_cost_usd_total, counter, 1000000, (MODEL), \
 	  "money spent on probes; no job is charged") \
 	X(tokens_total, counter, 1, (MODEL, KIND), \
-	  "tokens as the replies report them; cached tokens also count as input") \
+	  "tokens as the responses report them; cached tokens also count as input") \
 	X(cost_usd_total, counter, 1000000, (MODEL), \
 	  "money charged to jobs; the empty model has attempts that a crash or a stop cut off") \
 	X(caps_reached, gauge, 1, (CAP), \

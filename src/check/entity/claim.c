@@ -449,7 +449,7 @@ static void read_amount(struct reader *r, struct claim *c)
 		read_number(r, c, next);
 		r->number_end = end_of(e);
 	}
-	if (e->kind == ENTITY_text_size && !is_digit(*e->written.p)) /* "a one-line reply" */
+	if (e->kind == ENTITY_text_size && !is_digit(*e->written.p)) /* "a one-line response" */
 		e->claim = CLAIM_none;
 	if (str_starts(e->written, "one ") && has_unit(e, "s") && e->value == DAY_S &&
 	    !str_is(c->before, "within") && !str_is(c->before, "in"))

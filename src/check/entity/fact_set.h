@@ -40,7 +40,7 @@ enum tag {
 
 struct facts {
 	struct arena *arena;
-	const struct brief *brief;
+	const struct job_spec *spec;
 	struct more_facts more;
 	uint64_t *slot; /* open addressing; 0 is free. NULL: the job is not read yet */
 	size_t n, n_slots;

@@ -88,7 +88,7 @@ static void add_date(struct facts *f, int date, int year, unsigned named_weekday
 
 	add_day(f, date, year);
 	add_value(f, TAG_part, day);
-	if (brief_has_other_language(f->brief))
+	if (job_spec_has_other_language(f->spec))
 		add_value(f, TAG_part, month);
 	if (day == 0) { /* "from May", "until the end of May" */
 		add_day(f, date + 1, year);
@@ -435,7 +435,7 @@ static void add_likely_weekdays(struct facts *f)
 
 void facts_read(struct facts *f)
 {
-	const struct brief *brief = f->brief;
+	const struct job_spec *spec = f->spec;
 	const struct more_facts *more = &f->more;
 
 	if (f->slot)
@@ -445,18 +445,18 @@ void facts_read(struct facts *f)
 	f->slot = arena_array(f->scratch, uint64_t, f->n_slots);
 	f->own = arena_array(f->arena, struct operands, 1);
 	f->is_own = true;
-	read_text(f, brief->task);
-	for (int i = 0; i < brief->n_variable; i++)
-		read_variable(f, &brief->variable[i]);
-	read_rules(f, brief->constraint, brief->n_constraint, brief->check, brief->n_check);
+	read_text(f, spec->task);
+	for (int i = 0; i < spec->n_variable; i++)
+		read_variable(f, &spec->variable[i]);
+	read_rules(f, spec->constraint, spec->n_constraint, spec->check, spec->n_check);
 	for (int i = 0; i < more->n_note; i++)
 		read_text(f, more->note[i]);
 	add_likely_weekdays(f);
 	f->is_own = false;
 	read_rules(f, more->constraint, more->n_constraint, more->check, more->n_check);
-	for (int i = 0; i < brief->n_source; i++) {
-		read_text(f, brief->sources[i].id);
-		read_text(f, brief->sources[i].text);
+	for (int i = 0; i < spec->n_source; i++) {
+		read_text(f, spec->sources[i].id);
+		read_text(f, spec->sources[i].text);
 	}
 	/* The smaller tables that the set has outgrown go with the scratch arena. */
 	f->slot = memcpy(arena_array(f->arena, uint64_t, f->n_slots), f->slot,
@@ -465,11 +465,11 @@ void facts_read(struct facts *f)
 	f->scratch = NULL;
 }
 
-struct facts *facts_new(struct arena *a, const struct brief *brief, const struct more_facts *more)
+struct facts *facts_new(struct arena *a, const struct job_spec *spec, const struct more_facts *more)
 {
 	struct facts *f = arena_array(a, struct facts, 1);
 
-	*f = (struct facts){.arena = a, .brief = brief};
+	*f = (struct facts){.arena = a, .spec = spec};
 	if (more)
 		f->more = *more;
 	return f;

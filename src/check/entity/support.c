@@ -144,7 +144,7 @@ static bool states_digits(const struct facts *f, const struct entity *e)
 	struct str rest = e->written, digits;
 	double value;
 
-	if (!brief_has_other_language(f->brief) || str_is(f->brief->language_code, "de") ||
+	if (!job_spec_has_other_language(f->spec) || str_is(f->spec->language_code, "de") ||
 	    e->kind == ENTITY_address || e->kind == ENTITY_phone ||
 	    (e->kind == ENTITY_code && !is_digit(*rest.p)))
 		return false;

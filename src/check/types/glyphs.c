@@ -99,12 +99,12 @@ static bool is_foreign_to_other(int32_t c, struct str code)
 	return IS_IN(c, broken) && !IS_IN(c, common);
 }
 
-static bool is_foreign(int32_t c, int language, const struct brief *brief)
+static bool is_foreign(int32_t c, int language, const struct job_spec *spec)
 {
 	if (c >= ' ' && c <= '~')
 		return false;
 	if (language == OTHER_LANGUAGE)
-		return is_foreign_to_other(c, brief->language_code);
+		return is_foreign_to_other(c, spec->language_code);
 	if (language == LANG_JA && (IS_IN(c, japanese) || is_japanese_han(c)))
 		return false;
 	return !IS_IN(c, common);
@@ -116,11 +116,11 @@ struct glyphs {
 };
 
 /* Returns an enum language, or OTHER_LANGUAGE. */
-static int language_of(const struct glyphs *glyphs, const struct brief *brief)
+static int language_of(const struct glyphs *glyphs, const struct job_spec *spec)
 {
 	if (glyphs->language != N_LANGUAGES)
 		return glyphs->language;
-	return brief_has_other_language(brief) ? OTHER_LANGUAGE : (int)brief->language;
+	return job_spec_has_other_language(spec) ? OTHER_LANGUAGE : (int)spec->language;
 }
 
 static void set_bits(uint64_t *bits, struct str characters)
@@ -133,22 +133,22 @@ static void set_bits(uint64_t *bits, struct str characters)
 
 /* Returns one bit for each code point. It is set if the character passes although it is foreign. */
 static const uint64_t *allowed_of(struct arena *scratch, const struct glyphs *glyphs,
-				  const struct brief *brief)
+				  const struct job_spec *spec)
 {
 	uint64_t *allowed = arena_array(scratch, uint64_t, CODE_POINTS / WORD_BITS);
 
 	set_bits(allowed, glyphs->allow);
-	for (int i = 0; i < brief->n_variable; i++)
-		set_bits(allowed, brief->variable[i].value);
+	for (int i = 0; i < spec->n_variable; i++)
+		set_bits(allowed, spec->variable[i].value);
 	return allowed;
 }
 
-static void run_glyphs(struct arena *scratch, const void *args, const struct brief *brief,
+static void run_glyphs(struct arena *scratch, const void *args, const struct job_spec *spec,
 		       struct checked *checked, struct check_result *out)
 {
 	const struct glyphs *glyphs = args;
-	const int language = language_of(glyphs, brief);
-	const struct str names[] = {STR("English"), STR("Japanese"), brief->language_name};
+	const int language = language_of(glyphs, spec);
+	const struct str names[] = {STR("English"), STR("Japanese"), spec->language_name};
 	struct str text = checked->text;
 	struct buf detail = BUF(4 * CHECK_DETAIL_BYTES_MAX);
 	struct position position = POSITION_START;
@@ -157,15 +157,15 @@ static void run_glyphs(struct arena *scratch, const void *args, const struct bri
 	int32_t c;
 	int n = 0;
 
-	for (int i = 0; i < brief->n_variable; i++)
-		n_bytes += brief->variable[i].value.n;
+	for (int i = 0; i < spec->n_variable; i++)
+		n_bytes += spec->variable[i].value.n;
 	if (!check_afford(checked, BYTE_WORK * (int64_t)(text.n + n_bytes), out))
 		return;
 	for (size_t at = 0, from = 0; (c = text_next(text, &at)) >= 0; from = at) {
-		if (!is_foreign(c, language, brief))
+		if (!is_foreign(c, language, spec))
 			continue;
 		if (!allowed)
-			allowed = allowed_of(scratch, glyphs, brief);
+			allowed = allowed_of(scratch, glyphs, spec);
 		if (has_bit(allowed, c) || n++ >= NAMED_MAX)
 			continue;
 		if (n == 1) {
@@ -182,7 +182,7 @@ static void run_glyphs(struct arena *scratch, const void *args, const struct bri
 	result_take_detail(scratch, &detail, out);
 }
 
-static void phrase_glyphs(const void *args, const struct brief *brief, bool japanese_prompt,
+static void phrase_glyphs(const void *args, const struct job_spec *spec, bool japanese_prompt,
 			  struct buf *out)
 {
 	static const char *const sentences[][2] = {
@@ -195,7 +195,7 @@ static void phrase_glyphs(const void *args, const struct brief *brief, bool japa
 		 "その言語で使わない文字を使わないこと。"},
 	};
 
-	buf_puts(out, sentences[language_of(args, brief)][japanese_prompt]);
+	buf_puts(out, sentences[language_of(args, spec)][japanese_prompt]);
 }
 
 static const char *const languages[] = {"en", "ja", NULL};

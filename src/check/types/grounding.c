@@ -25,7 +25,7 @@ struct grounding {
 struct search {
 	struct arena *scratch;
 	const struct grounding *args;
-	const struct brief *brief;
+	const struct job_spec *spec;
 	struct checked *checked;
 	struct check_result *out;
 	struct operands *operands; /* made at the first claim */
@@ -85,8 +85,8 @@ static void note_quotes(struct search *s)
 	s->is_quoted = arena_array(s->scratch, bool, s->checked->text.n);
 	for (int i = 0; i < s->args->allow.n && s->out->ok; i++)
 		note_term(s, text, offset, s->args->allow.text[i]);
-	for (int i = 0; i < s->brief->n_variable && s->out->ok; i++) {
-		struct str value = s->brief->variable[i].value, word;
+	for (int i = 0; i < s->spec->n_variable && s->out->ok; i++) {
+		struct str value = s->spec->variable[i].value, word;
 
 		if (value.n < QUOTE_BYTES_MIN || value.n > QUOTE_BYTES_MAX)
 			continue;
@@ -117,7 +117,7 @@ static void ground_claim(void *search, const struct claim *c)
 
 	if (e->claim == CLAIM_none || !s->out->ok || s->out->n_place == CHECK_PLACES_MAX)
 		return;
-	struct facts *facts = check_facts(s->checked, s->brief);
+	struct facts *facts = check_facts(s->checked, s->spec);
 	if (!s->operands)
 		s->operands = facts_operands(s->scratch, facts);
 	if (c->use == USE_weekday && (s->weekdays & (unsigned)e->value))
@@ -137,11 +137,11 @@ static void ground_claim(void *search, const struct claim *c)
 		result_add_place(s->scratch, s->out, c->with_weekday);
 }
 
-static void run_grounding(struct arena *scratch, const void *args, const struct brief *brief,
+static void run_grounding(struct arena *scratch, const void *args, const struct job_spec *spec,
 			  struct checked *checked, struct check_result *out)
 {
 	struct search s = {
-		.scratch = scratch, .args = args, .brief = brief, .checked = checked, .out = out};
+		.scratch = scratch, .args = args, .spec = spec, .checked = checked, .out = out};
 	struct buf detail = BUF(4 * CHECK_DETAIL_BYTES_MAX);
 
 	claim_read(scratch, checked->text, ground_claim, &s);
@@ -165,7 +165,7 @@ static void check_date(void *search, const struct claim *c)
 
 	if (!day_of_month || s->out->n_place == CHECK_PLACES_MAX)
 		return;
-	const unsigned possible = facts_weekdays_of(check_facts(s->checked, s->brief), e);
+	const unsigned possible = facts_weekdays_of(check_facts(s->checked, s->spec), e);
 	if (possible & (c->weekdays ? c->weekdays : ANY_WEEKDAY))
 		return;
 	if (!c->weekdays && !e->year && str_has(e->written, "/")) /* a card expires 02/30 */
@@ -190,12 +190,12 @@ static void check_date(void *search, const struct claim *c)
 		   names[day][LANG_JA]);
 }
 
-static void run_dates(struct arena *scratch, const void *args, const struct brief *brief,
+static void run_dates(struct arena *scratch, const void *args, const struct job_spec *spec,
 		      struct checked *checked, struct check_result *out)
 {
 	enum { BYTES_MAX = CHECK_PLACES_MAX * QUOTE_BYTES_MAX };
 	struct search s = {.scratch = scratch,
-			   .brief = brief,
+			   .spec = spec,
 			   .checked = checked,
 			   .out = out,
 			   .says = {BUF(BYTES_MAX), BUF(BYTES_MAX)}};

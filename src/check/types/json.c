@@ -21,7 +21,7 @@ static struct json *value_of(struct arena *a, struct checked *checked, struct ch
 	return value;
 }
 
-static void run_json(struct arena *a, const void *args, const struct brief *brief,
+static void run_json(struct arena *a, const void *args, const struct job_spec *spec,
 		     struct checked *checked, struct check_result *out)
 {
 	json_free(value_of(a, checked, out));
@@ -47,7 +47,7 @@ static void settle_shape(struct field_reader *r, const struct node *spec, void *
 		field_refuse(r, spec, "schema", "%s", err.text);
 }
 
-static void run_shape(struct arena *a, const void *args, const struct brief *brief,
+static void run_shape(struct arena *a, const void *args, const struct job_spec *spec,
 		      struct checked *checked, struct check_result *out)
 {
 	const struct shape *shape = args;
@@ -63,7 +63,7 @@ static void run_shape(struct arena *a, const void *args, const struct brief *bri
 	json_free(value);
 }
 
-static void phrase_shape(const void *args, const struct brief *brief, bool japanese,
+static void phrase_shape(const void *args, const struct job_spec *spec, bool japanese,
 			 struct buf *out)
 {
 	const struct shape *shape = args;

@@ -39,13 +39,13 @@ static bool can_guess(struct str wanted)
 }
 
 /* The start of the text without the values of variables: names and titles are in any language. */
-static struct str prose_of(struct arena *a, const struct brief *brief, struct str text)
+static struct str prose_of(struct arena *a, const struct job_spec *spec, struct str text)
 {
 	text = str_cut(text, LANGUAGE_CHARACTERS_MAX);
 	char *prose = memcpy(arena_alloc(a, text.n), text.p, text.n);
 
-	for (int i = 0; i < brief->n_variable; i++) {
-		const struct str value = brief->variable[i].value;
+	for (int i = 0; i < spec->n_variable; i++) {
+		const struct str value = spec->variable[i].value;
 
 		if (value.n < VALUE_BYTES_MIN || value.n > VALUE_BYTES_MAX)
 			continue;
@@ -91,25 +91,25 @@ struct wanted {
 	const char *japanese_name;
 };
 
-static struct wanted wanted_by(const struct brief *brief)
+static struct wanted wanted_by(const struct job_spec *spec)
 {
-	if (brief_has_other_language(brief))
-		return (struct wanted){brief->language_code, brief->language_name, "指定の言語"};
-	if (brief->language == LANG_JA)
+	if (job_spec_has_other_language(spec))
+		return (struct wanted){spec->language_code, spec->language_name, "指定の言語"};
+	if (spec->language == LANG_JA)
 		return (struct wanted){STR("ja"), STR("Japanese"), "日本語"};
 	return (struct wanted){STR("en"), STR("English"), "英語"};
 }
 
-static void run_language(struct arena *scratch, const void *args, const struct brief *brief,
+static void run_language(struct arena *scratch, const void *args, const struct job_spec *spec,
 			 struct checked *checked, struct check_result *out)
 {
-	const struct wanted language = wanted_by(brief);
+	const struct wanted language = wanted_by(spec);
 	const struct str wanted = language.code;
 	const int letters = census_of(checked->text).letters;
 
 	if (letters < SOFT_LETTERS || !check_afford(checked, language_work(checked->text), out))
 		return;
-	const struct str prose = prose_of(scratch, brief, checked->text);
+	const struct str prose = prose_of(scratch, spec, checked->text);
 	const struct census census = census_of(prose);
 	if (census.letters < SOFT_LETTERS / 2)
 		return;
@@ -123,7 +123,7 @@ static void run_language(struct arena *scratch, const void *args, const struct b
 		return;
 	/* Where the job names no language, its task may ask for any. */
 	out->unsure = letters < HARD_LETTERS || census.letters < SOFT_LETTERS ||
-		      !brief->language_code.p || !can_guess(wanted);
+		      !spec->language_code.p || !can_guess(wanted);
 
 	const struct str detail =
 		arena_printf(scratch, "the text looks like \"%s\"; write it in %.*s", guessed,

@@ -33,7 +33,7 @@ static void settle_length(struct field_reader *r, const struct node *spec, void 
 		length->min = 0;
 }
 
-static void run_length(struct arena *a, const void *args, const struct brief *brief,
+static void run_length(struct arena *a, const void *args, const struct job_spec *spec,
 		       struct checked *checked, struct check_result *out)
 {
 	const struct length *length = args;
@@ -60,7 +60,7 @@ static void run_length(struct arena *a, const void *args, const struct brief *br
 	result_for_reader(out, english.p, japanese.p);
 }
 
-static void phrase_length(const void *args, const struct brief *brief, bool japanese,
+static void phrase_length(const void *args, const struct job_spec *spec, bool japanese,
 			  struct buf *out)
 {
 	const struct length *length = args;

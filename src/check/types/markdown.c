@@ -273,7 +273,7 @@ static void read_document(struct document *d)
 	cmark_node_free(root);
 }
 
-static void run_markdown(struct arena *scratch, const void *args, const struct brief *brief,
+static void run_markdown(struct arena *scratch, const void *args, const struct job_spec *spec,
 			 struct checked *checked, struct check_result *out)
 {
 	struct document d = {.scratch = scratch,

@@ -202,7 +202,7 @@ struct placeholders {
 
 struct search {
 	const struct placeholders *placeholders;
-	const struct brief *brief;
+	const struct job_spec *spec;
 	struct checked *checked;
 	struct check_result *out;
 };
@@ -275,10 +275,10 @@ static bool is_null(const struct search *s, enum word_kind kind, size_t at, size
 	if (text_in_word(text, at) || text_in_word(text, at + n))
 		return false;
 	/* A variable has such a value only if the job lists it as literal. */
-	for (int i = 0; i < s->brief->n_variable; i++)
-		if (str_eq(s->brief->variable[i].value, str_sub(text, at, n)))
+	for (int i = 0; i < s->spec->n_variable; i++)
+		if (str_eq(s->spec->variable[i].value, str_sub(text, at, n)))
 			return false;
-	return kind != WORD_NULL_EN_JA || !brief_has_other_language(s->brief);
+	return kind != WORD_NULL_EN_JA || !job_spec_has_other_language(s->spec);
 }
 
 /* Returns the bytes of the placeholder at byte @at, or 0. @c stands there, after @before. */
@@ -309,11 +309,12 @@ static size_t placeholder_bytes(const struct search *s, size_t at, int32_t c, in
 	return 0;
 }
 
-static void run_no_placeholders(struct arena *scratch, const void *args, const struct brief *brief,
-				struct checked *checked, struct check_result *out)
+static void run_no_placeholders(struct arena *scratch, const void *args,
+				const struct job_spec *spec, struct checked *checked,
+				struct check_result *out)
 {
 	const struct placeholders *placeholders = args;
-	const struct search search = {placeholders, brief, checked, out};
+	const struct search search = {placeholders, spec, checked, out};
 	const struct str text = checked->text;
 	struct buf detail = BUF(4 * CHECK_DETAIL_BYTES_MAX);
 	int32_t c, before = -1;

@@ -276,17 +276,17 @@ static const char *sentences(struct findings *f, enum language language)
 }
 
 /* A code that a variable spells in this very way is right. */
-static bool is_given(const struct brief *brief, struct str word, struct checked *checked,
+static bool is_given(const struct job_spec *spec, struct str word, struct checked *checked,
 		     struct check_result *out)
 {
-	for (int i = 0; i < brief->n_variable; i++)
-		if (check_afford(checked, (int64_t)brief->variable[i].value.n, out) &&
-		    str_find(brief->variable[i].value, word, 0) >= 0)
+	for (int i = 0; i < spec->n_variable; i++)
+		if (check_afford(checked, (int64_t)spec->variable[i].value.n, out) &&
+		    str_find(spec->variable[i].value, word, 0) >= 0)
 			return true;
 	return false;
 }
 
-static void run_plain_text(struct arena *scratch, const void *args, const struct brief *brief,
+static void run_plain_text(struct arena *scratch, const void *args, const struct job_spec *spec,
 			   struct checked *checked, struct check_result *out)
 {
 	const struct plain *plain = args;
@@ -306,7 +306,7 @@ static void run_plain_text(struct arena *scratch, const void *args, const struct
 			const int32_t odd = look_alike_in(&token, word);
 
 			end = token.end;
-			if (odd && !is_given(brief, word, checked, out))
+			if (odd && !is_given(spec, word, checked, out))
 				report(&f, LOOK_ALIKE, at, end, odd);
 		} else if ((c == '\n' || c == '\r') && (int64_t)at >= subject.at &&
 			   (int64_t)at < span_end(subject)) {

@@ -51,7 +51,7 @@ static void fail(struct arena *scratch, const struct wanted *wanted, const char 
 		arena_printf(scratch, "次の条件を満たしていません。%.*s", STR_ARG(rule)).p);
 }
 
-static void run_regex(struct arena *scratch, const void *args, const struct brief *brief,
+static void run_regex(struct arena *scratch, const void *args, const struct job_spec *spec,
 		      struct checked *checked, struct check_result *out)
 {
 	const struct wanted *wanted = args;
@@ -74,7 +74,7 @@ static void run_regex(struct arena *scratch, const void *args, const struct brie
 	}
 }
 
-static void phrase_regex(const void *args, const struct brief *brief, bool japanese,
+static void phrase_regex(const void *args, const struct job_spec *spec, bool japanese,
 			 struct buf *out)
 {
 	const struct wanted *wanted = args;

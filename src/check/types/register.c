@@ -226,7 +226,7 @@ static enum ending wrong_ending(const struct reading *r)
 	return r->n_found[ENDING_PLAIN] <= r->n_found[ENDING_POLITE] ? ENDING_PLAIN : ENDING_POLITE;
 }
 
-static void run_register(struct arena *scratch, const void *args, const struct brief *brief,
+static void run_register(struct arena *scratch, const void *args, const struct job_spec *spec,
 			 struct checked *checked, struct check_result *out)
 {
 	static const char *const names[N_ENDINGS] = {"polite style (敬体)", "plain style (常体)"};
@@ -263,7 +263,7 @@ static void run_register(struct arena *scratch, const void *args, const struct b
 	result_take_detail(scratch, &detail, out);
 }
 
-static void phrase_register(const void *args, const struct brief *brief, bool japanese,
+static void phrase_register(const void *args, const struct job_spec *spec, bool japanese,
 			    struct buf *out)
 {
 	static const char *const sentences[][2] = {

@@ -206,9 +206,9 @@ static int64_t find(const struct search *s, struct str term, occurrence_test *co
 	return s->out->ok ? NOWHERE : UNDECIDED;
 }
 
-static bool has_value(const struct brief *brief, struct str variable)
+static bool has_value(const struct job_spec *spec, struct str variable)
 {
-	return str_trim(brief_variable(brief, variable)).n > 0;
+	return str_trim(job_spec_variable(spec, variable)).n > 0;
 }
 
 /* ---- must_include ---- */
@@ -257,7 +257,7 @@ static bool lacks_value(const struct search *s, struct str value)
 	return name.n == 0 || lacks(s, name, is_with_honorific);
 }
 
-static void run_must_include(struct arena *scratch, const void *args, const struct brief *brief,
+static void run_must_include(struct arena *scratch, const void *args, const struct job_spec *spec,
 			     struct checked *checked, struct check_result *out)
 {
 	const struct terms *terms = args;
@@ -271,9 +271,9 @@ static void run_must_include(struct arena *scratch, const void *args, const stru
 	}
 	for (int i = 0; i < terms->variable.n; i++) {
 		const struct str name = terms->variable.text[i],
-				 value = brief_variable(brief, name);
+				 value = job_spec_variable(spec, name);
 
-		if (!has_value(brief, name))
+		if (!has_value(spec, name))
 			quote_term(&unknown, name,
 				   unknown.n ? ", " : "the job gives no value for: ");
 		else if (can_search && lacks_value(&s, value))
@@ -326,7 +326,7 @@ static struct span find_secret(const struct search *s, struct str value)
 	return first;
 }
 
-static void run_forbidden(struct arena *scratch, const void *args, const struct brief *brief,
+static void run_forbidden(struct arena *scratch, const void *args, const struct job_spec *spec,
 			  struct checked *checked, struct check_result *out)
 {
 	if (!check_folded(checked, out))
@@ -349,9 +349,9 @@ static void run_forbidden(struct arena *scratch, const void *args, const struct 
 		quote_term(&found, terms->term.text[i], found.n ? ", " : "found: ");
 	}
 	for (int i = 0; i < terms->variable.n; i++) {
-		if (!has_value(brief, terms->variable.text[i]))
+		if (!has_value(spec, terms->variable.text[i]))
 			continue;
-		const struct str value = brief_variable(brief, terms->variable.text[i]);
+		const struct str value = job_spec_variable(spec, terms->variable.text[i]);
 		const struct span place = find_secret(&s, value);
 
 		if (place.n == 0)
@@ -367,7 +367,7 @@ static void run_forbidden(struct arena *scratch, const void *args, const struct 
 
 /* ---- for prompts ---- */
 
-static void phrase_must_include(const void *args, const struct brief *brief, bool japanese,
+static void phrase_must_include(const void *args, const struct job_spec *spec, bool japanese,
 				struct buf *out)
 {
 	const struct terms *terms = args;
@@ -375,7 +375,7 @@ static void phrase_must_include(const void *args, const struct brief *brief, boo
 	buf_puts(out, japanese ? "次の語句をすべて含めること: " : "Must contain: ");
 	quote_list(out, &terms->term, japanese);
 	for (int i = 0; i < terms->variable.n; i++) {
-		struct str value = brief_variable(brief, terms->variable.text[i]);
+		struct str value = job_spec_variable(spec, terms->variable.text[i]);
 		quote_item(out, value.p ? value : terms->variable.text[i], japanese,
 			   terms->term.n + i == 0);
 	}
@@ -383,7 +383,7 @@ static void phrase_must_include(const void *args, const struct brief *brief, boo
 }
 
 /* It names the variables and not their values, so it is the same for every job. */
-static void phrase_forbidden(const void *args, const struct brief *brief, bool japanese,
+static void phrase_forbidden(const void *args, const struct job_spec *spec, bool japanese,
 			     struct buf *out)
 {
 	const struct terms *terms = args;
@@ -439,15 +439,15 @@ const struct check_type check_terms_types[] = {
 	{0},
 };
 
-struct str check_lacks(const struct check *c, const struct brief *brief)
+struct str check_lacks(const struct check *c, const struct job_spec *spec)
 {
 	const struct terms *terms = c->args;
 	const bool wants = c->type->run == run_must_include;
 
 	/* The name must be exact: the profile's constraints and tools use it too. */
 	for (int i = 0; wants && i < terms->variable.n; i++)
-		if (!str_row(terms->variable.text[i], brief->variable, brief->n_variable) ||
-		    !has_value(brief, terms->variable.text[i]))
+		if (!str_row(terms->variable.text[i], spec->variable, spec->n_variable) ||
+		    !has_value(spec, terms->variable.text[i]))
 			return terms->variable.text[i];
 	return (struct str){0};
 }

@@ -41,13 +41,13 @@ struct urls {
 	struct texts given_host;
 	struct texts host; /* allowed, folded, each with its sub-domains */
 	bool mail;	   /* the hosts of mail addresses count too */
-	bool from_job;	   /* the hosts that the facts name are allowed too */
+	bool from_job;	   /* the hosts that the variables name are allowed too */
 	const struct regex *pattern[N_PATTERNS];
 };
 
 struct search {
 	const struct urls *urls;
-	const struct brief *brief;
+	const struct job_spec *spec;
 	struct arena *scratch;
 	struct checked *checked;
 	struct str text; /* folded */
@@ -141,7 +141,7 @@ static bool is_allowed(struct search *s, struct str host)
 		if (is_within(host, s->urls->host.text[i]))
 			return true;
 	}
-	return s->urls->from_job && facts_have_host(check_facts(s->checked, s->brief), host);
+	return s->urls->from_job && facts_have_host(check_facts(s->checked, s->spec), host);
 }
 
 static void report(struct search *s, size_t from, size_t to, const char *why)
@@ -236,7 +236,7 @@ static size_t take_name(struct search *s, size_t at)
 	return end;
 }
 
-static void run_urls(struct arena *scratch, const void *args, const struct brief *brief,
+static void run_urls(struct arena *scratch, const void *args, const struct job_spec *spec,
 		     struct checked *checked, struct check_result *out)
 {
 	if (!check_folded(checked, out) ||
@@ -246,7 +246,7 @@ static void run_urls(struct arena *scratch, const void *args, const struct brief
 	const struct str text = checked->folded;
 	struct search s = {
 		.urls = args,
-		.brief = brief,
+		.spec = spec,
 		.scratch = scratch,
 		.checked = checked,
 		.text = text,
@@ -291,7 +291,8 @@ static void settle_urls(struct field_reader *r, const struct node *spec, void *a
 	}
 }
 
-static void phrase_urls(const void *args, const struct brief *brief, bool japanese, struct buf *out)
+static void phrase_urls(const void *args, const struct job_spec *spec, bool japanese,
+			struct buf *out)
 {
 	const struct urls *urls = args;
 
@@ -324,7 +325,7 @@ static struct str allowed_host(const void *args, int i)
 static const struct field_row urls_rows[] = {
 	{"hosts", &as_text, "These hosts and their sub-domains are allowed.",
 	 TEXTS(struct urls, given_host), .max_items = HOSTS_MAX},
-	{"from_job", &as_bool, "The hosts that the facts name are allowed too.",
+	{"from_job", &as_bool, "The hosts that the variables name are allowed too.",
 	 MEMBER(struct urls, from_job), .fallback = "false"},
 	{"mail", &as_bool, "The hosts of mail addresses are checked too.",
 	 MEMBER(struct urls, mail), .fallback = "false"},

@@ -20,10 +20,10 @@ static bool is_given(struct arena *a, const struct profiles *profiles, const str
 		if (job_read(a, &(struct record){.value = sample[i].job},
 			     profiles_job_schema(profiles), &job, &err) != DEAD_NONE)
 			continue;
-		if (brief_variable(&job.brief, near->wanted).p)
+		if (job_spec_variable(&job.spec, near->wanted).p)
 			return true;
-		for (int k = 0; k < job.brief.n_variable; k++)
-			suggest_offer(near, job.brief.variable[k].name);
+		for (int k = 0; k < job.spec.n_variable; k++)
+			suggest_offer(near, job.spec.variable[k].name);
 	}
 	return false;
 }

@@ -25,33 +25,33 @@ struct prober {
 	bool has_failed; /* then the model gets no further probe */
 };
 
-static void probe_ended(void *owner, enum sent sent, const struct http_reply *http,
+static void probe_ended(void *owner, enum sent sent, const struct http_response *http,
 			int64_t latency_ms, const char *why)
 {
 	struct prober *prober = owner;
 	const struct probe *probe = &prober->sent[prober->n_sent - 1];
 	const int http_status = sent == SENT_WHOLE ? http->status : 0;
-	const struct reply reply =
-		client_read_reply(prober->arena, probe->model, prober->credential,
-				  &prober->endpoint, sent, http, why);
+	const struct response response =
+		client_read_response(prober->arena, probe->model, prober->credential,
+				     &prober->endpoint, sent, http, why);
 
 	reactor_stop(prober->reactor);
 	prober->bill.n_probes++;
-	prober->bill.micro_usd += probe_cost_micro_usd(probe, &reply);
+	prober->bill.micro_usd += probe_cost_micro_usd(probe, &response);
 	const bool is_flex = probe->model->tier == TIER_FLEX;
-	if (wire_flex_is_full(probe->model, reply.class) ||
-	    (is_flex && reply.class == REPLY_broken_off))
+	if (wire_flex_is_full(probe->model, response.class) ||
+	    (is_flex && response.class == RESPONSE_broken_off))
 		return;
-	if (is_flex &&
-	    (reply.class == REPLY_rejected || (reply_is_answer(reply.class) && !reply.is_flex))) {
-		faults_add(
-			prober->faults, NULL,
-			"models.%.*s.tier: %.*s has no flex tier (%.*s); give standard",
-			STR_ARG(probe->model->name), STR_ARG(probe->model->id),
-			STR_ARG(reply.detail.p ? reply.detail : STR_OF("another tier answered")));
+	if (is_flex && (response.class == RESPONSE_rejected ||
+			(response_is_answer(response.class) && !response.is_flex))) {
+		faults_add(prober->faults, NULL,
+			   "models.%.*s.tier: %.*s has no flex tier (%.*s); give standard",
+			   STR_ARG(probe->model->name), STR_ARG(probe->model->id),
+			   STR_ARG(response.detail.p ? response.detail
+						     : STR_OF("another tier answered")));
 		return;
 	}
-	prober->has_failed = !reply_is_answer(reply.class);
+	prober->has_failed = !response_is_answer(response.class);
 	if (!prober->has_failed)
 		return;
 	const struct str how = http_status ? arena_printf(prober->arena, "HTTP %d", http_status)
@@ -59,8 +59,8 @@ static void probe_ended(void *owner, enum sent sent, const struct http_reply *ht
 	faults_add(prober->faults, NULL,
 		   "models.%.*s: a probe as %s failed (%s, %s): %.*s; check %s",
 		   STR_ARG(probe->model->name), role_names[probe->role],
-		   reply_class_names[reply.class], how.p, STR_ARG(reply.detail),
-		   probe_setting(prober->arena, probe, reply.class, http_status).p);
+		   response_class_names[response.class], how.p, STR_ARG(response.detail),
+		   probe_setting(prober->arena, probe, response.class, http_status).p);
 }
 
 /* Sends the call's probe and waits for it, unless an equal one was sent. */

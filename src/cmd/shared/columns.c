@@ -43,7 +43,7 @@ static bool is_draft(struct str name)
 	return str_is(name, "draft") || str_starts(name, DRAFT_FIELD);
 }
 
-/* Without a draft, a column "issues" is a fact like any other. */
+/* Without a draft, a column "issues" is a variable like any other. */
 static bool is_job_member(const struct columns *c, struct str name)
 {
 	return str_among(name, members) >= 0 || is_draft(name) ||
@@ -241,7 +241,7 @@ enum status columns_check(const struct columns *c, const struct csv_row *row, st
 			return err_set(
 				err, ST_INVALID,
 				"a job's draft is the text to judge, but this is one word; say "
-				"--map state=COLUMN if this column is a fact, or "
+				"--map state=COLUMN if this column is a variable, or "
 				"--map draft=COLUMN if it is the text");
 		if (str_is(t->name, "subject") && !t->is_mapped && !is_key(value))
 			return err_set(

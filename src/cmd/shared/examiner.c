@@ -15,7 +15,7 @@
 
 enum {
 	SLOTS_MAX = 4,
-	UNREADABLE_MAX = 2, /* replies to one question */
+	UNREADABLE_MAX = 2, /* responses to one question */
 	FAILURES_MAX = 6,   /* of one question; the waits between them add up to some 15 s */
 	GIVEN_UP_MAX = 8,   /* questions in a row; then the model is at fault */
 	MONEY_WAIT_MS = 100,
@@ -92,61 +92,62 @@ static void take_question(struct slot *slot)
 }
 
 /* Sets the question's state, answer and cost. Returns why there is no answer. */
-static struct str read_reply(struct slot *slot, const struct reply *reply)
+static struct str read_response(struct slot *slot, const struct response *response)
 {
 	struct question *q = &slot->question;
 	const struct history *h = &q->history;
-	const int64_t billed = cost_reply_micro_usd(NULL, slot->call.model, reply, clock_unix_ms());
+	const int64_t billed =
+		cost_response_micro_usd(NULL, slot->call.model, response, clock_unix_ms());
 
-	if (!reply_maybe_billed(reply->class))
+	if (!response_maybe_billed(response->class))
 		q->cost_micro_usd = 0;
 	else
 		q->cost_micro_usd = billed >= 0 ? billed : q->worst_micro_usd;
-	q->state = reply_is_answer(reply->class) ? QUESTION_UNREADABLE : QUESTION_FAILED;
-	if (reply->class != REPLY_complete)
-		return arena_printf(h->arena, "%s%s%.*s", reply_class_names[reply->class],
-				    reply->detail.n ? ": " : "", STR_ARG(reply->detail));
+	q->state = response_is_answer(response->class) ? QUESTION_UNREADABLE : QUESTION_FAILED;
+	if (response->class != RESPONSE_complete)
+		return arena_printf(h->arena, "%s%s%.*s", response_class_names[response->class],
+				    response->detail.n ? ": " : "", STR_ARG(response->detail));
 	if (slot->call.want == WANT_COMPARISON) {
-		if (compare_read(h->arena, reply->text, &slot->call.key, &q->comparison))
+		if (compare_read(h->arena, response->text, &slot->call.key, &q->comparison))
 			q->state = QUESTION_ANSWERED;
 		return q->comparison.fault;
 	}
-	critique_read(h->arena, h->profile, h->job, &slot->call.key, reply->text, h->draft[0].text,
-		      &q->critique);
+	critique_read(h->arena, h->profile, h->job, &slot->call.key, response->text,
+		      h->draft[0].text, &q->critique);
 	if (q->critique.valid)
 		q->state = QUESTION_ANSWERED;
 	return q->critique.fault;
 }
 
 /* Prepares another request for an unanswered question. Returns the wait, or -1 to give it up. */
-static int64_t plan_retry(struct slot *slot, const struct reply *reply)
+static int64_t plan_retry(struct slot *slot, const struct response *response)
 {
 	struct call *call = &slot->call;
 
-	if (reply_is_answer(reply->class)) {
-		const bool was_cut = reply->class == REPLY_truncated;
+	if (response_is_answer(response->class)) {
+		const bool was_cut = response->class == RESPONSE_truncated;
 
 		call->defects.kinds = 1u << (was_cut ? DEFECT_TRUNCATED : DEFECT_FORM);
 		if (was_cut)
 			call->max_output_tokens = call->model->max_output_tokens;
 		return ++slot->n_unreadable < UNREADABLE_MAX ? 0 : -1;
 	}
-	if (reply->class == REPLY_rejected || reply->class == REPLY_credentials ||
-	    reply->retry_after_ms > LONG_WAIT_MS || ++slot->n_failed == FAILURES_MAX)
+	if (response->class == RESPONSE_rejected || response->class == RESPONSE_credentials ||
+	    response->retry_after_ms > LONG_WAIT_MS || ++slot->n_failed == FAILURES_MAX)
 		return -1;
-	return speedup_ms(retry_wait_ms(slot->n_failed, reply->retry_after_ms, arc4random()));
+	return speedup_ms(retry_wait_ms(slot->n_failed, response->retry_after_ms, arc4random()));
 }
 
-static void give_up(struct slot *slot, enum reply_class class, struct str why)
+static void give_up(struct slot *slot, enum response_class class, struct str why)
 {
 	struct session *s = slot->session;
 	const struct model *model = slot->call.model;
-	const bool is_setup = class == REPLY_credentials || class == REPLY_rejected;
+	const bool is_setup = class == RESPONSE_credentials || class == RESPONSE_rejected;
 	struct err err;
 
 	s->n_given_up++;
 	if (s->n_given_up == GIVEN_UP_MAX || s->n_given_up == s->n_questions ||
-	    class == REPLY_credentials)
+	    class == RESPONSE_credentials)
 		goes_on(s,
 			err_set(&err, is_setup ? ST_INVALID : ST_DOWN,
 				"the model gives no verdict (%.*s); "
@@ -157,15 +158,16 @@ static void give_up(struct slot *slot, enum reply_class class, struct str why)
 	drop_question(slot);
 }
 
-static void request_ended(void *owner, enum sent sent, const struct http_reply *http,
+static void request_ended(void *owner, enum sent sent, const struct http_response *http,
 			  int64_t latency_ms, const char *why)
 {
 	struct slot *slot = owner;
 	struct session *s = slot->session;
 	const struct examiner *e = s->examiner;
-	const struct reply reply = client_read_reply(slot->question.history.arena, e->model,
-						     s->credential, &s->endpoint, sent, http, why);
-	const struct str fault = read_reply(slot, &reply);
+	const struct response response =
+		client_read_response(slot->question.history.arena, e->model, s->credential,
+				     &s->endpoint, sent, http, why);
+	const struct str fault = read_response(slot, &response);
 	int64_t wait_ms = 0;
 	struct err err;
 
@@ -174,8 +176,8 @@ static void request_ended(void *owner, enum sent sent, const struct http_reply *
 	if (slot->question.state == QUESTION_ANSWERED) {
 		s->n_given_up = 0;
 		drop_question(slot);
-	} else if ((wait_ms = plan_retry(slot, &reply)) < 0) {
-		give_up(slot, reply.class, fault);
+	} else if ((wait_ms = plan_retry(slot, &response)) < 0) {
+		give_up(slot, response.class, fault);
 	}
 	timer_start(slot->timer, wait_ms > 0 ? wait_ms : 0, 0);
 }
@@ -192,7 +194,7 @@ static bool send_request(struct slot *slot)
 	struct err err;
 
 	if (n_bytes == INT64_MAX) {
-		give_up(slot, REPLY_unsent, STR_OF("the prompt is too large"));
+		give_up(slot, RESPONSE_unsent, STR_OF("the prompt is too large"));
 		return false;
 	}
 	q->worst_micro_usd =

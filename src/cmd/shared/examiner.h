@@ -1,6 +1,6 @@
 /*
  * cmd/shared/examiner.h - asks one model about texts that exist, outside the loop.
- * `judge` and `profile test --live` use it. Prompts and replies have the loop's own forms.
+ * `judge` and `profile test --live` use it. Prompts and responses have the loop's own forms.
  */
 #ifndef CMD_SHARED_EXAMINER_H
 #define CMD_SHARED_EXAMINER_H

@@ -84,7 +84,7 @@ static const char case_sql[] =
 	"'takeovers', (select coalesce(json_agg(x order by step_no), '[]') from ( "
 	"  select step_no, at, worker_id, (lost & 255) + (lost >> 8) as n_lost, cost_micro_usd, "
 	"    model_asked, models::json "
-	"  from draftmill.step where job_no = $1::bigint and fact = 'resumed') x), "
+	"  from draftmill.step where job_no = $1::bigint and input = 'resumed') x), "
 	"'outcome', (select row_to_json(x) from ( "
 	"  select outcome, stop_reason, concat($2::json ->> stop_reason, "
 	"    '" STOP_ADVICE "' || cap) as why, "

@@ -299,7 +299,8 @@ static void put_call(struct terminal *term, const struct json *call)
 	}
 	terminal_printf(term, "\n");
 	for (size_t i = 0; i < json_size(attempts); i++) {
-		if (reply_class_read(ask_text(json_item(attempts, i), "why")) < N_REPLY_CLASSES)
+		if (response_class_read(ask_text(json_item(attempts, i), "why")) <
+		    N_RESPONSE_CLASSES)
 			terminal_fill(term, json_item(attempts, i), attempt_form);
 	}
 }

@@ -91,43 +91,44 @@ static void write_request(const struct model *model, const struct prompt *prompt
 static struct usage usage_of(const struct json *root)
 {
 	const struct json *usage = json_get(root, "usage");
-	int64_t fresh = reply_count(usage, "input_tokens", -1);
+	int64_t fresh = response_count(usage, "input_tokens", -1);
 	struct usage u = {.in = -1,
-			  .cached = reply_count(usage, "cache_read_input_tokens", 0),
-			  .cache_write = reply_count(usage, "cache_creation_input_tokens", 0),
-			  .out = reply_count(usage, "output_tokens", -1)};
+			  .cached = response_count(usage, "cache_read_input_tokens", 0),
+			  .cache_write = response_count(usage, "cache_creation_input_tokens", 0),
+			  .out = response_count(usage, "output_tokens", -1)};
 
 	if (fresh < 0 || u.cached < 0 || u.cache_write < 0 ||
-	    reply_count(json_get(usage, "cache_creation"), "ephemeral_1h_input_tokens", 0) != 0)
+	    response_count(json_get(usage, "cache_creation"), "ephemeral_1h_input_tokens", 0) != 0)
 		return (struct usage){.in = -1, .out = -1};
 	u.in = fresh + u.cached + u.cache_write;
 	return u;
 }
 
-static void answer_of(struct arena *a, const struct json *root, struct reply *out)
+static void answer_of(struct arena *a, const struct json *root, struct response *out)
 {
-	static const struct meaning endings[] = {{"end_turn", REPLY_complete},
-						 {"max_tokens", REPLY_truncated},
-						 {"model_context_window_exceeded", REPLY_truncated},
-						 {0}};
+	static const struct meaning endings[] = {
+		{"end_turn", RESPONSE_complete},
+		{"max_tokens", RESPONSE_truncated},
+		{"model_context_window_exceeded", RESPONSE_truncated},
+		{0}};
 	const struct json *content = json_get(root, "content");
 	struct str why;
 
-	out->finish_reason = reply_word(a, root, "stop_reason");
+	out->finish_reason = response_word(a, root, "stop_reason");
 	if (json_kind(content) != JSON_ARRAY) {
-		reply_fail(a, REPLY_unreadable, STR_OF("content is not a list"), out);
+		response_fail(a, RESPONSE_unreadable, STR_OF("content is not a list"), out);
 		return;
 	}
-	reply_end(a, endings, reply_join(a, content, reply_part_is_text), out);
-	if (out->class == REPLY_refused &&
+	response_end(a, endings, response_join(a, content, response_part_is_text), out);
+	if (out->class == RESPONSE_refused &&
 	    json_get_str(json_get(root, "stop_details"), "explanation", &why))
-		reply_fail(a, REPLY_refused, why, out);
+		response_fail(a, RESPONSE_refused, why, out);
 }
 
-static void read_reply(const struct http_reply *http, int64_t received_ms, struct arena *a,
-		       struct reply *out)
+static void read_response(const struct http_response *http, int64_t received_ms, struct arena *a,
+			  struct response *out)
 {
-	reply_read(usage_of, answer_of, http, received_ms, a, out);
+	response_read(usage_of, answer_of, http, received_ms, a, out);
 }
 
 const struct wire wire_anthropic = {
@@ -142,5 +143,5 @@ const struct wire wire_anthropic = {
 	.temperature_max_milli = 1000,
 	.thinking_bars_temperature = true,
 	.request = write_request,
-	.reply = read_reply,
+	.response = read_response,
 };

@@ -76,15 +76,15 @@ static int64_t sum(int64_t a, int64_t b)
 static struct usage usage_of(const struct json *root)
 {
 	const struct json *usage = json_get(root, "usageMetadata");
-	int64_t cached = reply_count(usage, "cachedContentTokenCount", 0);
-	struct usage u = {.in = sum(reply_count(usage, "promptTokenCount", -1),
-				    reply_count(usage, "toolUsePromptTokenCount", 0)),
-			  .out = sum(reply_count(usage, "candidatesTokenCount", 0),
-				     reply_count(usage, "thoughtsTokenCount", 0))};
+	int64_t cached = response_count(usage, "cachedContentTokenCount", 0);
+	struct usage u = {.in = sum(response_count(usage, "promptTokenCount", -1),
+				    response_count(usage, "toolUsePromptTokenCount", 0)),
+			  .out = sum(response_count(usage, "candidatesTokenCount", 0),
+				     response_count(usage, "thoughtsTokenCount", 0))};
 
 	if (u.in < 0 || u.out < 0)
 		return (struct usage){.in = -1, .out = -1};
-	reply_count_rest(&u, reply_count(usage, "totalTokenCount", 0));
+	response_count_rest(&u, response_count(usage, "totalTokenCount", 0));
 	if (cached > 0 && cached <= u.in)
 		u.cached = cached;
 	return u;
@@ -97,53 +97,54 @@ static bool is_text(const struct json *part)
 	return !(json_get_bool(part, "thought", &is_reasoning) && is_reasoning);
 }
 
-static void read_candidate(struct arena *a, const struct json *candidate, struct reply *out)
+static void read_candidate(struct arena *a, const struct json *candidate, struct response *out)
 {
-	static const struct meaning endings[] = {{"STOP", REPLY_complete},
-						 {"MAX_TOKENS", REPLY_truncated},
-						 {"CONTINUATION", REPLY_truncated},
-						 {"SAFETY", REPLY_blocked},
-						 {"RECITATION", REPLY_blocked},
-						 {"BLOCKLIST", REPLY_blocked},
-						 {"PROHIBITED_CONTENT", REPLY_blocked},
-						 {"SPII", REPLY_blocked},
-						 {"MODEL_ARMOR", REPLY_blocked},
-						 {"IMAGE_SAFETY", REPLY_blocked},
-						 {"IMAGE_PROHIBITED_CONTENT", REPLY_blocked},
-						 {"IMAGE_RECITATION", REPLY_blocked},
+	static const struct meaning endings[] = {{"STOP", RESPONSE_complete},
+						 {"MAX_TOKENS", RESPONSE_truncated},
+						 {"CONTINUATION", RESPONSE_truncated},
+						 {"SAFETY", RESPONSE_blocked},
+						 {"RECITATION", RESPONSE_blocked},
+						 {"BLOCKLIST", RESPONSE_blocked},
+						 {"PROHIBITED_CONTENT", RESPONSE_blocked},
+						 {"SPII", RESPONSE_blocked},
+						 {"MODEL_ARMOR", RESPONSE_blocked},
+						 {"IMAGE_SAFETY", RESPONSE_blocked},
+						 {"IMAGE_PROHIBITED_CONTENT", RESPONSE_blocked},
+						 {"IMAGE_RECITATION", RESPONSE_blocked},
 						 {0}};
 	const struct json *parts = json_get(json_get(candidate, "content"), "parts");
 
-	out->finish_reason = reply_word(a, candidate, "finishReason");
+	out->finish_reason = response_word(a, candidate, "finishReason");
 	if (json_kind(parts) != JSON_NULL && json_kind(parts) != JSON_ARRAY) {
-		reply_fail(a, REPLY_unreadable, STR_OF("candidates[0].content.parts is not a list"),
-			   out);
+		response_fail(a, RESPONSE_unreadable,
+			      STR_OF("candidates[0].content.parts is not a list"), out);
 		return;
 	}
-	reply_end(a, endings, reply_join(a, parts, is_text), out);
+	response_end(a, endings, response_join(a, parts, is_text), out);
 }
 
-static void answer_of(struct arena *a, const struct json *root, struct reply *out)
+static void answer_of(struct arena *a, const struct json *root, struct response *out)
 {
 	const struct json *candidates = json_get(root, "candidates");
-	struct str why = reply_word(a, json_get(root, "promptFeedback"), "blockReason");
+	struct str why = response_word(a, json_get(root, "promptFeedback"), "blockReason");
 	const struct json *usage = json_get(root, "usageMetadata");
 
-	out->is_flex = str_is(reply_word(a, usage, "serviceTier"), "flex") ||
-		       str_is(reply_word(a, usage, "trafficType"), "ON_DEMAND_FLEX"); /* Vertex */
+	out->is_flex =
+		str_is(response_word(a, usage, "serviceTier"), "flex") ||
+		str_is(response_word(a, usage, "trafficType"), "ON_DEMAND_FLEX"); /* Vertex */
 	if (json_kind(candidates) == JSON_ARRAY && json_size(candidates) > 0)
 		read_candidate(a, json_item(candidates, 0), out);
 	else if (why.p)
-		reply_fail(a, REPLY_blocked,
-			   arena_printf(a, "the prompt was blocked: %.*s", STR_ARG(why)), out);
+		response_fail(a, RESPONSE_blocked,
+			      arena_printf(a, "the prompt was blocked: %.*s", STR_ARG(why)), out);
 	else
-		reply_fail(a, REPLY_unreadable, STR_OF("no candidates"), out);
+		response_fail(a, RESPONSE_unreadable, STR_OF("no candidates"), out);
 }
 
-static void read_reply(const struct http_reply *http, int64_t received_ms, struct arena *a,
-		       struct reply *out)
+static void read_response(const struct http_response *http, int64_t received_ms, struct arena *a,
+			  struct response *out)
 {
-	reply_read(usage_of, answer_of, http, received_ms, a, out);
+	response_read(usage_of, answer_of, http, received_ms, a, out);
 }
 
 static const char *const levels[] = {"minimal", "low", "medium", "high", "xhigh", NULL};
@@ -160,5 +161,5 @@ const struct wire wire_gemini = {
 	.temperature_max_milli = 2000,
 	.has_flex = true,
 	.request = write_request,
-	.reply = read_reply,
+	.response = read_response,
 };

@@ -58,30 +58,30 @@ static struct usage usage_of(const struct json *root)
 {
 	const struct json *usage = json_get(root, "usage");
 	const struct json *details = json_get(usage, "prompt_tokens_details");
-	struct usage u = {.in = reply_count(usage, "prompt_tokens", -1),
-			  .out = reply_count(usage, "completion_tokens", -1)};
-	int64_t cached = reply_count(details, "cached_tokens", 0);
-	int64_t written = reply_count(details, "cache_write_tokens", 0);
+	struct usage u = {.in = response_count(usage, "prompt_tokens", -1),
+			  .out = response_count(usage, "completion_tokens", -1)};
+	int64_t cached = response_count(details, "cached_tokens", 0);
+	int64_t written = response_count(details, "cache_write_tokens", 0);
 
 	if (cached > 0 && cached <= u.in)
 		u.cached = cached;
 	if (written < 0 || written > u.in - u.cached) /* the input cannot be priced */
 		return (struct usage){.in = -1, .out = u.out};
 	u.cache_write = written;
-	reply_count_rest(&u, reply_count(usage, "total_tokens", 0));
+	response_count_rest(&u, response_count(usage, "total_tokens", 0));
 	return u;
 }
 
-static void answer_of(struct arena *a, const struct json *root, struct reply *out)
+static void answer_of(struct arena *a, const struct json *root, struct response *out)
 {
 	static const struct meaning endings[] = {
-		{"stop", REPLY_complete},
-		{"eos", REPLY_complete}, /* Together */
-		{"length", REPLY_truncated},
-		{"content_filter", REPLY_blocked},
-		{"error", REPLY_broken_off}, /* OpenRouter: its provider failed amid the text */
-		{"abort", REPLY_broken_off}, /* vLLM, SGLang */
-		{"insufficient_system_resource", REPLY_broken_off}, /* DeepSeek */
+		{"stop", RESPONSE_complete},
+		{"eos", RESPONSE_complete}, /* Together */
+		{"length", RESPONSE_truncated},
+		{"content_filter", RESPONSE_blocked},
+		{"error", RESPONSE_broken_off}, /* OpenRouter: its provider failed amid the text */
+		{"abort", RESPONSE_broken_off}, /* vLLM, SGLang */
+		{"insufficient_system_resource", RESPONSE_broken_off}, /* DeepSeek */
 		{0}};
 	const struct json *choices = json_get(root, "choices"), *choice = NULL;
 	struct str content = {NULL, 0}, refusal = {NULL, 0};
@@ -90,26 +90,27 @@ static void answer_of(struct arena *a, const struct json *root, struct reply *ou
 		choice = json_item(choices, 0);
 	const struct json *message = json_get(choice, "message");
 	const struct json *parts = json_get(message, "content");
-	out->is_flex = str_is(reply_word(a, root, "service_tier"), "flex");
-	out->finish_reason = reply_word(a, choice, "finish_reason");
+	out->is_flex = str_is(response_word(a, root, "service_tier"), "flex");
+	out->finish_reason = response_word(a, choice, "finish_reason");
 	if (json_kind(parts) == JSON_ARRAY) /* from Mistral's reasoning models */
-		content = reply_join(a, parts, reply_part_is_text);
+		content = response_join(a, parts, response_part_is_text);
 	else if (json_kind(parts) == JSON_NULL)
 		content = STR_OF("");
 	else
 		(void)json_get_str(message, "content", &content);
 	if (json_kind(message) != JSON_OBJECT || !content.p)
-		reply_fail(a, REPLY_unreadable, STR_OF("choices[0].message has no text"), out);
+		response_fail(a, RESPONSE_unreadable, STR_OF("choices[0].message has no text"),
+			      out);
 	else if (json_get_str(message, "refusal", &refusal) && refusal.n > 0)
-		reply_fail(a, REPLY_refused, refusal, out);
+		response_fail(a, RESPONSE_refused, refusal, out);
 	else
-		reply_end(a, endings, content, out);
+		response_end(a, endings, content, out);
 }
 
-static void read_reply(const struct http_reply *http, int64_t received_ms, struct arena *a,
-		       struct reply *out)
+static void read_response(const struct http_response *http, int64_t received_ms, struct arena *a,
+			  struct response *out)
 {
-	reply_read(usage_of, answer_of, http, received_ms, a, out);
+	response_read(usage_of, answer_of, http, received_ms, a, out);
 }
 
 static const char *const levels[] = {"none", "minimal", "low", "medium",
@@ -127,5 +128,5 @@ const struct wire wire_openai = {
 	.temperature_max_milli = 2000,
 	.has_flex = true,
 	.request = write_request,
-	.reply = read_reply,
+	.response = read_response,
 };

@@ -92,10 +92,10 @@ enum status wire_check(const struct model *model, struct err *err)
 	return ST_OK;
 }
 
-bool wire_flex_is_full(const struct model *model, enum reply_class class)
+bool wire_flex_is_full(const struct model *model, enum response_class class)
 {
 	return model->tier == TIER_FLEX &&
-	       (class == REPLY_rate_limited || class == REPLY_overloaded);
+	       (class == RESPONSE_rate_limited || class == RESPONSE_overloaded);
 }
 
 /* Writes 700 as 0.7 without a double, whose rounding could change the digits. */

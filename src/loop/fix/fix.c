@@ -5,7 +5,7 @@
  * fix_take() reads one edit for each place, splices the edits into the draft, and checks the
  * result.
  *
- * An edit is refused if it changes nothing or loses an entity. All edits of a reply are refused if
+ * An edit is refused if it changes nothing or loses an entity. All edits of a response are refused if
  * they leave a field blank or break a hard check. A place without an edit stays open for the
  * repeat.
  */
@@ -58,7 +58,7 @@ static void flag_issue(const struct job *job, const struct draft *draft, int i,
 		int n = 0;
 
 		if (looks_here && issue->failed->local)
-			n = check_places(issue->failed, &job->brief, draft->text, part, &all->work,
+			n = check_places(issue->failed, &job->spec, draft->text, part, &all->work,
 					 found);
 		if (n == 0 && here.n > 0)
 			found[n++] = here;
@@ -278,7 +278,7 @@ static struct draft splice(const struct history *history, const struct fix *fix,
 			      .confidence_permille = -1};
 }
 
-/* ---- the reply ---- */
+/* ---- the response ---- */
 
 /* Models often return all of @context, though only @place was asked for. The words around the place
  * are still in the draft, so an exact repeat of them is not part of the edit. */
@@ -335,13 +335,13 @@ static struct str with_leading_space(struct arena *a, struct str old, struct str
 
 /* Reads one edit for each place. */
 static bool read_edits(const struct history *history, const struct fix *fix,
-		       const struct call *call, struct str reply, struct str *edit)
+		       const struct call *call, struct str response, struct str *edit)
 {
 	const struct draft *draft = fix->draft;
 	struct answer whole;
 
-	if (fix->whole ? !answer_read(history, call, reply, &whole)
-		       : !answer_read_edits(history, call, reply, edit, fix->n_place))
+	if (fix->whole ? !answer_read(history, call, response, &whole)
+		       : !answer_read_edits(history, call, response, edit, fix->n_place))
 		return false;
 	for (int i = 0; i < fix->n_place; i++) {
 		const struct span place = fix->place[i].span;
@@ -424,7 +424,7 @@ static void note(struct defects *defects, enum defect kind, struct str detail)
 static bool splice_sound_edits(const struct history *history, const struct fix *fix,
 			       struct str *edit, struct draft *next, struct defects *defects)
 {
-	enum { SPLICES_MAX = 4 }; /* bounds the work for a reply that is wrong all over */
+	enum { SPLICES_MAX = 4 }; /* bounds the work for a response that is wrong all over */
 
 	for (int n_tried = 0; n_tried < SPLICES_MAX && count_new(fix, edit) > 0; n_tried++) {
 		*next = splice(history, fix, edit);
@@ -461,7 +461,7 @@ static const struct check_result *broken_check(const struct draft *before,
 }
 
 struct defects fix_take(const struct history *history, struct fix *fix, const struct call *call,
-			struct str reply, struct refinement *out)
+			struct str response, struct refinement *out)
 {
 	struct draft *next = arena_alloc(history->arena, sizeof(*next));
 	struct defects defects = {0};
@@ -471,7 +471,7 @@ struct defects fix_take(const struct history *history, struct fix *fix, const st
 	for (int i = 0; i < fix->n_place; i++)
 		n_open += !fix->place[i].edit.p;
 	*out = (struct refinement){.n_places = fix->whole ? 0 : n_open};
-	if (!read_edits(history, fix, call, reply, edit)) {
+	if (!read_edits(history, fix, call, response, edit)) {
 		out->rejected = STR_OF("form");
 		return DEFECT(DEFECT_FORM);
 	}
@@ -519,7 +519,7 @@ struct defects fix_take(const struct history *history, struct fix *fix, const st
 const char *fix_explain(struct str rejected)
 {
 	if (str_is(rejected, "form"))
-		return "the reply has no text in the agreed form";
+		return "the response has no text in the agreed form";
 	if (str_is(rejected, "unchanged"))
 		return "the fix is missing or changes nothing";
 	if (str_is(rejected, "entity"))

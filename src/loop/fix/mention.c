@@ -104,10 +104,10 @@ struct finder *finder_new(struct arena *a, const struct job *job, size_t text_by
 	struct finder *f = arena_array(a, struct finder, 1);
 
 	f->arena = a;
-	f->n_variable = job->brief.n_variable;
-	for (int i = 0; i < job->brief.n_variable; i++)
-		if (job->brief.variable[i].value.n <= SHRINK_MAX * text_bytes)
-			add_value(f, job->brief.variable[i].value);
+	f->n_variable = job->spec.n_variable;
+	for (int i = 0; i < job->spec.n_variable; i++)
+		if (job->spec.variable[i].value.n <= SHRINK_MAX * text_bytes)
+			add_value(f, job->spec.variable[i].value);
 	return f;
 }
 

@@ -177,14 +177,14 @@ static bool job_has(struct ruling *ruling, uint64_t key)
 	const struct job *job = ruling->job;
 
 	if (!ruling->job_is_read) {
-		entity_read(ruling->arena, job->brief.task, note_in_job, ruling);
-		for (int i = 0; i < job->brief.n_variable; i++)
-			entity_read(ruling->arena, job->brief.variable[i].value, note_in_job,
+		entity_read(ruling->arena, job->spec.task, note_in_job, ruling);
+		for (int i = 0; i < job->spec.n_variable; i++)
+			entity_read(ruling->arena, job->spec.variable[i].value, note_in_job,
 				    ruling);
-		for (int i = 0; i < job->brief.n_constraint; i++)
-			entity_read(ruling->arena, job->brief.constraint[i], note_in_job, ruling);
-		for (int i = 0; i < job->brief.n_source; i++)
-			entity_read(ruling->arena, job->brief.sources[i].text, note_in_job, ruling);
+		for (int i = 0; i < job->spec.n_constraint; i++)
+			entity_read(ruling->arena, job->spec.constraint[i], note_in_job, ruling);
+		for (int i = 0; i < job->spec.n_source; i++)
+			entity_read(ruling->arena, job->spec.sources[i].text, note_in_job, ruling);
 		ruling->job_is_read = true;
 	}
 	return tally_of(ruling, key)->in_job;

@@ -63,7 +63,7 @@ enum dead_reason given_read(struct arena *a, const struct json *body, struct job
 	if (!job->n_draft_part && job->n_issue)
 		return ERR_SET(err, DEAD_missing_field,
 			       "#/draft: has no value; give the text that the issues are about");
-	if (!job->n_draft_part && draft && !job->brief.task.p)
+	if (!job->n_draft_part && draft && !job->spec.task.p)
 		return ERR_SET(err, DEAD_missing_field,
 			       "#/draft: has no value; give the text, or a task to write it from");
 	return DEAD_NONE;

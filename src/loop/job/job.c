@@ -91,11 +91,11 @@ static enum dead_reason read_language(struct arena *a, struct str text, struct j
 	if (text.p && !locale_read(a, text, &locale))
 		return ERR_SET(err, DEAD_out_of_range,
 			       "#/language: \"%.*s\" is not a known language; write it like de, "
-			       "pt-BR or Korean. If this column is a fact, rename it",
+			       "pt-BR or Korean. If this column is a variable, rename it",
 			       STR_ARG(text));
-	job->brief.language_code = locale.code;
-	job->brief.language_name = locale.name;
-	job->brief.language = str_is(locale.code, "ja") ? LANG_JA : LANG_EN;
+	job->spec.language_code = locale.code;
+	job->spec.language_name = locale.name;
+	job->spec.language = str_is(locale.code, "ja") ? LANG_JA : LANG_EN;
 	return DEAD_NONE;
 }
 
@@ -109,20 +109,20 @@ static enum dead_reason read_values(struct arena *a, const struct json *body, st
 	struct variable *null = arena_array(a, struct variable, n + json_size(body));
 	struct str name;
 
-	job->brief.variable = variable;
+	job->spec.variable = variable;
 	job->null = null;
 	for (size_t i = 0; i < n && json_member(object, i, &name, &json); i++) {
 		const struct str value = value_of(a, body, name, json, null, &job->n_null);
 
 		if (value.p)
-			variable[job->brief.n_variable++] =
+			variable[job->spec.n_variable++] =
 				(struct variable){arena_str(a, name), value};
 	}
-	if (job->brief.n_variable > JOB_VARIABLES_MAX)
+	if (job->spec.n_variable > JOB_VARIABLES_MAX)
 		return ERR_SET(err, DEAD_out_of_range,
 			       "#/variables: %d have a value; send at most %d",
-			       job->brief.n_variable, JOB_VARIABLES_MAX);
-	job->brief.task =
+			       job->spec.n_variable, JOB_VARIABLES_MAX);
+	job->spec.task =
 		value_of(a, body, STR_OF("task"), json_get(body, "task"), null, &job->n_null);
 	const struct str language = value_of(a, body, STR_OF("language"),
 					     json_get(body, "language"), null, &job->n_null);
@@ -148,8 +148,8 @@ static enum dead_reason read_sources(struct arena *a, const struct json *array, 
 					"source its own",
 					i, k);
 	}
-	job->brief.sources = source;
-	job->brief.n_source = (int)n;
+	job->spec.sources = source;
+	job->spec.n_source = (int)n;
 	return DEAD_NONE;
 }
 
@@ -168,7 +168,7 @@ static enum dead_reason read_checks(struct arena *a, const struct json *array, s
 				       "put them into the profile",
 				       (int)i, JOB_SCHEMA_BYTES_MAX);
 	}
-	if (check_read_list(a, array, &job->brief.check, &job->brief.n_check, err) == ST_OK)
+	if (check_read_list(a, array, &job->spec.check, &job->spec.n_check, err) == ST_OK)
 		return DEAD_NONE;
 	err_at(err, "#/checks");
 	return DEAD_out_of_range;
@@ -276,8 +276,8 @@ static enum dead_reason read_body(struct arena *a, const struct message *message
 		return out_of_range("replaces", "the number of a job", err);
 	job->revision = integer_of(message->body, "revision");
 	job->profile_name = text_of(a, message->body, "profile");
-	job->brief.constraint =
-		texts_of(a, json_get(message->body, "constraints"), &job->brief.n_constraint);
+	job->spec.constraint =
+		texts_of(a, json_get(message->body, "constraints"), &job->spec.n_constraint);
 	read_limits(json_get(message->body, "limits"), &job->limits);
 	read_stakes(message->body, job);
 	read_labels(a, message->body, job);
@@ -373,8 +373,8 @@ static enum dead_reason explain_missing(const struct job *job, const struct chec
 	struct suggest near = {.wanted = name};
 	struct err hint = {""};
 
-	for (int i = 0; i < job->brief.n_variable; i++)
-		suggest_offer(&near, job->brief.variable[i].name);
+	for (int i = 0; i < job->spec.n_variable; i++)
+		suggest_offer(&near, job->spec.variable[i].name);
 	if (null)
 		(void)err_set(&hint, ST_INVALID,
 			      "; exports write \"%.*s\" for a missing value, so fill it in",
@@ -395,7 +395,7 @@ static enum dead_reason check_variables(const struct job *job, const struct prof
 {
 	for (int i = 0; i < profile->n_check; i++) {
 		const struct check *check = &profile->check[i];
-		const struct str name = check->hard ? check_lacks(check, &job->brief) : str_c(NULL);
+		const struct str name = check->hard ? check_lacks(check, &job->spec) : str_c(NULL);
 		if (name.p)
 			return explain_missing(job, check, name, err);
 	}
@@ -407,15 +407,15 @@ enum dead_reason job_bind(struct job *job, const struct profile *profile, struct
 	struct limits *own = &job->limits;
 	const struct limits *allowed = &profile->limits;
 
-	for (int i = 0; i < job->brief.n_check; i++)
-		if (str_row(job->brief.check[i].name, profile->check, profile->n_check))
+	for (int i = 0; i < job->spec.n_check; i++)
+		if (str_row(job->spec.check[i].name, profile->check, profile->n_check))
 			return ERR_SET(err, DEAD_out_of_range,
 				       "#/checks/%d/name: the profile has a check of this name; "
 				       "choose another",
 				       i);
-	for (int i = 0; i < job->brief.n_check; i++)
-		if (job->brief.check[i].field.p &&
-		    !str_row(job->brief.check[i].field, profile->field, profile->n_field))
+	for (int i = 0; i < job->spec.n_check; i++)
+		if (job->spec.check[i].field.p &&
+		    !str_row(job->spec.check[i].field, profile->field, profile->n_field))
 			return ERR_SET(err, DEAD_out_of_range,
 				       "#/checks/%d/field: the profile has no such field", i);
 	if (!bind_limit("iterations", &own->iterations, allowed->iterations, err) ||
@@ -443,7 +443,7 @@ struct facts *job_facts(struct arena *a, const struct job *job, const struct pro
 
 	for (int i = 0; i < n_note; i++)
 		note[i] = job->issue[i].suggestion;
-	return facts_new(a, &job->brief, &more);
+	return facts_new(a, &job->spec, &more);
 }
 
 struct str job_tags_json(struct arena *a, const struct job *job)

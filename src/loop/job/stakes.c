@@ -18,7 +18,7 @@ static void apply(struct arena *scratch, const struct stakes_rule *rule, struct 
 	/* A word such as "NA" counts as a missing value, but a rule may list it. */
 	const struct variable *null = str_row(rule->variable, job->null, job->n_null);
 	const struct str value =
-		text_trim(null ? null->value : brief_variable(&job->brief, rule->variable));
+		text_trim(null ? null->value : job_spec_variable(&job->spec, rule->variable));
 
 	if (value.n > STAKES_VALUE_BYTES_MAX)
 		raise_to(job, rule->stakes, rule->by_doubt);

@@ -1,5 +1,5 @@
 /*
- * loop/prompt/form.c - the key of a call, and the JSON Schema of each kind of reply.
+ * loop/prompt/form.c - the key of a call, and the JSON Schema of each kind of response.
  * form_words.c says the same in words.
  */
 #include "loop/form.h"

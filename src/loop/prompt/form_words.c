@@ -1,5 +1,5 @@
 /*
- * loop/prompt/form_words.c - explains the form of a reply to the model, in English or Japanese.
+ * loop/prompt/form_words.c - explains the form of a response to the model, in English or Japanese.
  * These words end the system message. No template can change them or leave them out.
  */
 #include "loop/form.h"
@@ -170,7 +170,7 @@ static void say_comparison(enum language language, struct buf *out)
 void form_words(const struct profile *profile, enum role role, enum want want,
 		const struct model *model, enum language language, struct buf *out)
 {
-	SAY("Your reply\n", "返答\n");
+	SAY("Your response\n", "返答\n");
 	switch (want) {
 	case WANT_DRAFT:
 		say_draft(profile, role, form_uses_marks(want, model), language, out);

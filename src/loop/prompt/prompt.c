@@ -65,7 +65,7 @@ static void put_fenced(struct rendering *r, struct str text)
 
 static void put_rubric(struct rendering *r)
 {
-	buf_str(r->out, str_trim(r->profile->rubric[r->job->brief.language]));
+	buf_str(r->out, str_trim(r->profile->rubric[r->job->spec.language]));
 }
 
 static void put_categories(struct rendering *r)
@@ -96,19 +96,19 @@ static void put_severity_threshold(struct rendering *r)
 
 static void put_task(struct rendering *r)
 {
-	put_fenced(r, r->job->brief.task);
+	put_fenced(r, r->job->spec.task);
 }
 
 static void put_variables(struct rendering *r)
 {
-	const struct variable *v = r->job->brief.variable;
+	const struct variable *v = r->job->spec.variable;
 
-	if (r->job->brief.n_variable == 0) {
+	if (r->job->spec.n_variable == 0) {
 		say_none(r);
 		return;
 	}
 	open_fence(r);
-	for (int i = 0; i < r->job->brief.n_variable; i++) {
+	for (int i = 0; i < r->job->spec.n_variable; i++) {
 		buf_puts(r->out, i ? "\n" : "");
 		buf_str(r->out, v[i].name);
 		buf_puts(r->out, ": ");
@@ -135,7 +135,7 @@ static void put_check(struct rendering *r, const struct check *check)
 	begin_item(r);
 	buf_str(r->out, check->field);
 	buf_puts(r->out, check->field.p ? ": " : "");
-	check_phrase(check, &r->job->brief, r->japanese, r->out);
+	check_phrase(check, &r->job->spec, r->japanese, r->out);
 }
 
 static int count_checks_that_quote(const struct profile *p)
@@ -164,19 +164,19 @@ static void put_constraints(struct rendering *r)
 	const struct profile *p = r->profile;
 	const struct job *job = r->job;
 
-	const int n_of_job = job->brief.n_constraint + job->brief.n_check + job->n_issue;
+	const int n_of_job = job->spec.n_constraint + job->spec.n_check + job->n_issue;
 
 	if (n_of_job + count_checks_that_quote(p) == 0) {
 		say_none(r);
 		return;
 	}
 	open_fence(r);
-	put_texts(r, job->brief.constraint, job->brief.n_constraint);
+	put_texts(r, job->spec.constraint, job->spec.n_constraint);
 	for (int i = 0; i < p->n_check; i++)
 		if (p->check[i].type->quotes_job)
 			put_check(r, &p->check[i]);
-	for (int i = 0; i < job->brief.n_check; i++)
-		put_check(r, &job->brief.check[i]);
+	for (int i = 0; i < job->spec.n_check; i++)
+		put_check(r, &job->spec.check[i]);
 	for (int i = 0; i < job->n_issue; i++)
 		put_given_issue(r, &job->issue[i]);
 	close_fence(r);
@@ -184,15 +184,15 @@ static void put_constraints(struct rendering *r)
 
 static void put_sources(struct rendering *r)
 {
-	if (r->job->brief.n_source == 0)
+	if (r->job->spec.n_source == 0)
 		say_none(r);
-	for (int i = 0; i < r->job->brief.n_source; i++) {
+	for (int i = 0; i < r->job->spec.n_source; i++) {
 		buf_puts(r->out, i ? "\n" : "");
 		open_fence(r);
 		buf_puts(r->out, "id: ");
-		buf_str(r->out, r->job->brief.sources[i].id);
+		buf_str(r->out, r->job->spec.sources[i].id);
 		buf_puts(r->out, "\n\n");
-		buf_str(r->out, r->job->brief.sources[i].text);
+		buf_str(r->out, r->job->spec.sources[i].text);
 		close_fence(r);
 	}
 }
@@ -249,7 +249,7 @@ static void put_other(struct rendering *r)
 /* How this one of two candidates is to be written. */
 static void put_approach(struct rendering *r)
 {
-	const struct candidate_texts *texts = &r->profile->candidate[r->job->brief.language];
+	const struct candidate_texts *texts = &r->profile->candidate[r->job->spec.language];
 
 	if (r->call->role == ROLE_GENERATOR && r->profile->candidates > 1)
 		buf_str(r->out, str_trim(texts->approach[r->call->candidate]));
@@ -380,7 +380,7 @@ static void put_rules(struct rendering *r)
  * from our own list (check/text/locale.h) and needs no fence. */
 static void put_language(struct rendering *r)
 {
-	const struct str name = r->job->brief.language_name;
+	const struct str name = r->job->spec.language_name;
 
 	if (name.p && !r->japanese && !str_is(name, "English"))
 		buf_printf(r->out, "Constraint: every part of the text must be in %.*s.\n",
@@ -390,23 +390,23 @@ static void put_language(struct rendering *r)
 static void put_defects(struct rendering *r)
 {
 	static const char *const sentence[N_DEFECTS][N_LANGUAGES] = {
-		[DEFECT_TRUNCATED] = {"Your last reply broke off at its length limit.",
+		[DEFECT_TRUNCATED] = {"Your last response broke off at its length limit.",
 				      "前回の返答は、長さの上限で途切れました。"},
-		[DEFECT_FORM] = {"Your last reply was empty or not in the given form.",
+		[DEFECT_FORM] = {"Your last response was empty or not in the given form.",
 				 "前回の返答は、空であったか、指定の形式に合いませんでした。"},
 		[DEFECT_UNACTIONABLE] =
-			{"Your last reply did not pass the draft, but listed no serious "
+			{"Your last response did not pass the draft, but listed no serious "
 			 "issue that quotes the draft exactly. "
 			 "Marks, issues and verdict must agree.",
 			 "前回の返答は合格ではないのに、草稿を正確に引用した重大な指摘がありません"
 			 "でした。marks、指摘、判定を一致させてください。"},
 		[DEFECT_UNCHANGED] =
-			{"Your last reply left faulty words unchanged. Write other words.",
+			{"Your last response left faulty words unchanged. Write other words.",
 			 "前回の返答では、誤りのある語句が変わっていません。別の語句にしてください。"},
 		[DEFECT_ENTITY] =
-			{"Your last reply lost or changed this. Keep it:",
+			{"Your last response lost or changed this. Keep it:",
 			 "前回の返答では、次の内容が失われたか変わりました。残してください。"},
-		[DEFECT_CHECK] = {"Your last reply broke this constraint:",
+		[DEFECT_CHECK] = {"Your last response broke this constraint:",
 				  "前回の返答は、次の条件に違反しました。"},
 	};
 	const struct defects *defects = &r->call->defects;
@@ -414,7 +414,7 @@ static void put_defects(struct rendering *r)
 	for (int kind = 0; kind < N_DEFECTS; kind++) {
 		if (!(defects->kinds & 1u << kind))
 			continue;
-		buf_printf(r->out, "%s\n", sentence[kind][r->job->brief.language]);
+		buf_printf(r->out, "%s\n", sentence[kind][r->job->spec.language]);
 		if (defects->detail[kind].p) {
 			put_fenced(r, defects->detail[kind]);
 			buf_putc(r->out, '\n');
@@ -603,7 +603,7 @@ void prompt_release(struct prompt *prompt)
 void prompt_write(const struct history *history, const struct call *call, struct prompt *out)
 {
 	const struct profile *p = history->profile;
-	const enum language language = history->job->brief.language;
+	const enum language language = history->job->spec.language;
 	struct rendering r = {.history = history,
 			      .profile = p,
 			      .job = history->job,

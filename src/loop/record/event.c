@@ -119,7 +119,7 @@ static void put_head(struct json_out *o, const struct ending *ending, const char
 	json_put_str(o, "stop_reason", end->stop_reason);
 	json_put_str(o, "why",
 		     stop_reason_explain(a, stop_reason_read(end->stop_reason), end->cap,
-					 job->brief.language == LANG_JA));
+					 job->spec.language == LANG_JA));
 }
 
 static void put_tail(struct json_out *o, const struct ending *ending)
@@ -307,26 +307,26 @@ static void put_request(struct json_out *o, const struct ending *ending)
 {
 	const struct job *job = ending->history->job;
 
-	event_put_some(o, "task", job->brief.task);
+	event_put_some(o, "task", job->spec.task);
 	json_open(o, "variables", '{');
-	for (int i = 0; i < job->brief.n_variable; i++)
-		json_put_pair(o, job->brief.variable[i].name, job->brief.variable[i].value);
+	for (int i = 0; i < job->spec.n_variable; i++)
+		json_put_pair(o, job->spec.variable[i].name, job->spec.variable[i].value);
 	json_close(o, '}');
 	json_open(o, "constraints", '[');
 	for (int i = 0; i < ending->history->profile->n_constraint; i++)
 		json_put_str(o, NULL, ending->history->profile->constraint[i]);
-	for (int i = 0; i < job->brief.n_constraint; i++)
-		json_put_str(o, NULL, job->brief.constraint[i]);
+	for (int i = 0; i < job->spec.n_constraint; i++)
+		json_put_str(o, NULL, job->spec.constraint[i]);
 	json_close(o, ']');
 	if (job->n_issue)
 		put_given_issues(o, job);
-	if (!job->brief.n_source)
+	if (!job->spec.n_source)
 		return;
 	json_open(o, "sources", '[');
-	for (int i = 0; i < job->brief.n_source; i++) {
+	for (int i = 0; i < job->spec.n_source; i++) {
 		json_open(o, NULL, '{');
-		json_put_str(o, "id", job->brief.sources[i].id);
-		json_put_str(o, "text", job->brief.sources[i].text);
+		json_put_str(o, "id", job->spec.sources[i].id);
+		json_put_str(o, "text", job->spec.sources[i].text);
 		json_close(o, '}');
 	}
 	json_close(o, ']');

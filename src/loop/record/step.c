@@ -1,5 +1,5 @@
 /*
- * loop/record/step.c - turns a step into rows of the trail, and a stored row back into its fact.
+ * loop/record/step.c - turns a step into rows of the trail, and a stored row back into its input.
  *
  * A step's row holds a digest of the draft, critique and issues that the step made. A replay makes
  * these rows again and compares the digests. So it notices if today's program would decide
@@ -11,14 +11,14 @@
 #include "loop/loop.h"
 
 #define X(name) #name,
-static const char *const fact_names[] = {FACTS(X) NULL};
+static const char *const input_names[] = {INPUTS(X) NULL};
 #undef X
 
-enum fact_type fact_read(struct str name)
+enum input_type input_read(struct str name)
 {
-	const int type = str_among(name, fact_names);
+	const int type = str_among(name, input_names);
 
-	return type < 0 ? N_FACT_TYPES : (enum fact_type)type;
+	return type < 0 ? N_INPUT_TYPES : (enum input_type)type;
 }
 
 const char *const better_names[] = {"invalid", "first", "second", "tie", NULL};
@@ -208,42 +208,44 @@ static struct step_rows make_rows(const struct history *history, int64_t job_no,
 
 /* ---- rows ---- */
 
-static void fill_fact(const struct fact *fact, struct step_row *row)
+static void fill_input(const struct loop_input *input, struct step_row *row)
 {
-	row->fact = str_c(fact_names[fact->type]);
-	row->at_ms = fact->at_ms;
-	row->active_ms = fact->active_ms;
-	row->stop = fact->type == FACT_stopped ? str_c(stop_reason_names[fact->stop]) : str_c(NULL);
+	row->input = str_c(input_names[input->type]);
+	row->at_ms = input->at_ms;
+	row->active_ms = input->active_ms;
+	row->stop =
+		input->type == INPUT_stopped ? str_c(stop_reason_names[input->stop]) : str_c(NULL);
 	row->lost = ROW_NULL;
-	if (fact->type == FACT_resumed || fact->type == FACT_stopped)
-		row->lost = fact->n_lost;
+	if (input->type == INPUT_resumed || input->type == INPUT_stopped)
+		row->lost = input->n_lost;
 }
 
-static void fill_reply(const struct fact *fact, const struct loop_output *out, struct step_row *row)
+static void fill_response(const struct loop_input *input, const struct loop_output *out,
+			  struct step_row *row)
 {
-	const bool about_call = fact->type == FACT_replied || fact->type == FACT_call_failed;
-	const bool has_http = about_call && (fact->http.status > 0 || fact->http.body.p);
+	const bool about_call = input->type == INPUT_responded || input->type == INPUT_call_failed;
+	const bool has_http = about_call && (input->http.status > 0 || input->http.body.p);
 
-	row->call_no = about_call ? fact->call_no : ROW_NULL;
-	row->n_maybe_billed = about_call ? fact->n_maybe_billed : 0;
-	row->latency_ms = about_call ? fact->latency_ms : ROW_NULL;
-	row->http_status = about_call && fact->http.status > 0 ? fact->http.status : ROW_NULL;
+	row->call_no = about_call ? input->call_no : ROW_NULL;
+	row->n_maybe_billed = about_call ? input->n_maybe_billed : 0;
+	row->latency_ms = about_call ? input->latency_ms : ROW_NULL;
+	row->http_status = about_call && input->http.status > 0 ? input->http.status : ROW_NULL;
 	row->input_tokens = row->cached_tokens = row->output_tokens = ROW_NULL;
 	if (about_call) {
 		row->role = str_c(role_names[out->role]);
 		row->model_asked = out->model->id;
-		row->class = str_c(reply_class_names[fact->reply.class]);
+		row->class = str_c(response_class_names[input->response.class]);
 	}
 	if (has_http) {
-		row->headers = fact->http.headers;
-		row->whole = fact->http.whole;
-		row->reply = fact->http.body;
-		row->model = fact->reply.model;
-		row->request_id = fact->reply.request_id;
-		row->finish_reason = fact->reply.finish_reason;
-		row->input_tokens = or_null(fact->reply.usage.in);
-		row->cached_tokens = or_null(fact->reply.usage.cached);
-		row->output_tokens = or_null(fact->reply.usage.out);
+		row->headers = input->http.headers;
+		row->whole = input->http.whole;
+		row->response = input->http.body;
+		row->model = input->response.model;
+		row->request_id = input->response.request_id;
+		row->finish_reason = input->response.finish_reason;
+		row->input_tokens = or_null(input->response.usage.in);
+		row->cached_tokens = or_null(input->response.usage.cached);
+		row->output_tokens = or_null(input->response.usage.out);
 	}
 	row->cost_micro_usd = out->cost_micro_usd;
 	row->n_places = out->refinement ? out->refinement->n_places : ROW_NULL;
@@ -291,7 +293,7 @@ struct chain chain_from(const uint8_t hash[SHA_BYTES])
 	return chain;
 }
 
-void step_rows(const struct history *history, const struct fact *fact,
+void step_rows(const struct history *history, const struct loop_input *input,
 	       const struct loop_output *out, int64_t job_no, int64_t worker_id, bool intent,
 	       const struct chain *chain, struct step_rows *rows)
 {
@@ -304,11 +306,11 @@ void step_rows(const struct history *history, const struct fact *fact,
 	row->worker_id = worker_id;
 	row->intents = intent;
 	row->action = out->action;
-	fill_fact(fact, row);
-	fill_reply(fact, out, row);
-	if (fact->models)
-		row->models = arena_str(history->arena, fact->models_json);
-	if (fact->models && out->call && out->call->role != ROLE_TOOL)
+	fill_input(input, row);
+	fill_response(input, out, row);
+	if (input->models)
+		row->models = arena_str(history->arena, input->models_json);
+	if (input->models && out->call && out->call->role != ROLE_TOOL)
 		row->model_asked = out->call->model->id;
 	row->attempt_sha = arena_str(history->arena, fold_view(&chain->attempts));
 	row_seal(&step_table, row, history->job->salt, row->seal);
@@ -337,35 +339,37 @@ enum status step_compare(const struct history *history, const struct loop_output
 	return ST_OK;
 }
 
-enum status step_fact(struct arena *a, const struct step_row *row, const struct model *model,
-		      struct fact *fact, struct err *err)
+enum status step_input(struct arena *a, const struct step_row *row, const struct model *model,
+		       struct loop_input *input, struct err *err)
 {
-	*fact = (struct fact){.type = fact_read(row->fact),
-			      .at_ms = row->at_ms,
-			      .active_ms = row->active_ms,
-			      .call_no = row->call_no == ROW_NULL ? -1 : (int)row->call_no,
-			      .n_maybe_billed = (int)row->n_maybe_billed,
-			      .n_lost = row->lost == ROW_NULL ? 0 : (int)row->lost,
-			      .stop = stop_reason_read(row->stop)};
-	if (fact->type == N_FACT_TYPES || (fact->type == FACT_stopped && fact->stop == STOP_NONE))
+	*input = (struct loop_input){.type = input_read(row->input),
+				     .at_ms = row->at_ms,
+				     .active_ms = row->active_ms,
+				     .call_no = row->call_no == ROW_NULL ? -1 : (int)row->call_no,
+				     .n_maybe_billed = (int)row->n_maybe_billed,
+				     .n_lost = row->lost == ROW_NULL ? 0 : (int)row->lost,
+				     .stop = stop_reason_read(row->stop)};
+	if (input->type == N_INPUT_TYPES ||
+	    (input->type == INPUT_stopped && input->stop == STOP_NONE))
 		return err_set(err, ST_DIVERGED,
-			       "step %d: unknown fact \"%.*s\" or stop reason \"%.*s\"",
-			       (int)row->step_no, STR_ARG(row->fact), STR_ARG(row->stop));
-	fact->models_json = row->models;
-	if (fact->call_no < 0)
+			       "step %d: unknown input \"%.*s\" or stop reason \"%.*s\"",
+			       (int)row->step_no, STR_ARG(row->input), STR_ARG(row->stop));
+	input->models_json = row->models;
+	if (input->call_no < 0)
 		return ST_OK;
 	if (!model)
 		return err_set(err, ST_DIVERGED, "step %d: call %d is not open", (int)row->step_no,
-			       fact->call_no);
-	fact->latency_ms = row->latency_ms == ROW_NULL ? 0 : row->latency_ms;
-	fact->reply.class = reply_class_read(row->class);
-	if (fact->reply.class == N_REPLY_CLASSES)
-		return err_set(err, ST_DIVERGED, "step %d: unknown reply class \"%.*s\"",
+			       input->call_no);
+	input->latency_ms = row->latency_ms == ROW_NULL ? 0 : row->latency_ms;
+	input->response.class = response_class_read(row->class);
+	if (input->response.class == N_RESPONSE_CLASSES)
+		return err_set(err, ST_DIVERGED, "step %d: unknown response class \"%.*s\"",
 			       (int)row->step_no, STR_ARG(row->class));
-	if (row->http_status != ROW_NULL || row->reply.p) {
+	if (row->http_status != ROW_NULL || row->response.p) {
 		const int status = row->http_status == ROW_NULL ? 0 : (int)row->http_status;
-		fact->http = (struct http_reply){status, row->headers, row->reply, row->whole};
-		model->wire->reply(&fact->http, fact->at_ms, a, &fact->reply);
+		input->http =
+			(struct http_response){status, row->headers, row->response, row->whole};
+		model->wire->response(&input->http, input->at_ms, a, &input->response);
 	}
 	return ST_OK;
 }

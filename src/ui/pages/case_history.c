@@ -62,12 +62,12 @@ static void put_rules(struct visit *v, const struct str *rule, int n)
 
 static void put_sources(struct visit *v, const struct job *job)
 {
-	json_put_bool(&v->data, "has_sources", job->brief.n_source > 0);
+	json_put_bool(&v->data, "has_sources", job->spec.n_source > 0);
 	json_open(&v->data, "sources", '[');
-	for (int i = 0; i < job->brief.n_source; i++) {
+	for (int i = 0; i < job->spec.n_source; i++) {
 		json_open(&v->data, NULL, '{');
-		json_put_str(&v->data, "source", job->brief.sources[i].id);
-		json_put_str(&v->data, "source_text", job->brief.sources[i].text);
+		json_put_str(&v->data, "source", job->spec.sources[i].id);
+		json_put_str(&v->data, "source_text", job->spec.sources[i].text);
 		json_close(&v->data, '}');
 	}
 	json_close(&v->data, ']');
@@ -124,10 +124,10 @@ const struct json *case_put_history(struct visit *v, const struct sheet *s)
 	if (!is_edited)
 		put_changes(v, ask_text(history, "first_text"), s->text.text);
 	json_put_bool(&v->data, "has_rules",
-		      s->profile->n_constraint + s->job.brief.n_constraint > 0);
+		      s->profile->n_constraint + s->job.spec.n_constraint > 0);
 	json_open(&v->data, "rules", '[');
 	put_rules(v, s->profile->constraint, s->profile->n_constraint);
-	put_rules(v, s->job.brief.constraint, s->job.brief.n_constraint);
+	put_rules(v, s->job.spec.constraint, s->job.spec.n_constraint);
 	json_close(&v->data, ']');
 	put_sources(v, &s->job);
 	put_rounds(v, json_get(history, "rounds"));

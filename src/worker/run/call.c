@@ -7,7 +7,7 @@
  *  2. store_intent() commits a row that announces the request. Usually the step before has carried
  *     the intent, and these two stages are skipped.
  *  3. send_call() sends the request, or starts the tool in its sandbox.
- *  4. attempt_ended() books the cost and feeds the reply to the loop.
+ *  4. attempt_ended() books the cost and feeds the response to the loop.
  *
  * The ways to fail:
  *
@@ -53,15 +53,15 @@ bool run_park_at_cap(struct run *r, const struct call *call)
 	return refusal.reason != NULL;
 }
 
-/* Books the attempt that this reply ends. An unknown cost is booked at its upper bound. */
-static void pay(struct run *r, const struct call *call, const struct reply *reply)
+/* Books the attempt that this response ends. An unknown cost is booked at its upper bound. */
+static void pay(struct run *r, const struct call *call, const struct response *response)
 {
-	const int64_t cost = cost_reply_micro_usd(loop_history(r->loop)->profile, call->model,
-						  reply, clock_unix_ms());
+	const int64_t cost = cost_response_micro_usd(loop_history(r->loop)->profile, call->model,
+						     response, clock_unix_ms());
 
-	if (!reply_maybe_billed(reply->class))
+	if (!response_maybe_billed(response->class))
 		spend_settle(&r->reservation, cost > 0 ? cost : 0);
-	else if (cost >= 0 && reply_is_answer(reply->class))
+	else if (cost >= 0 && response_is_answer(response->class))
 		spend_settle(&r->reservation, cost);
 	else
 		spend_drop(&r->reservation);
@@ -93,13 +93,13 @@ static void post(struct run_call *c, int64_t timeout_ms)
 				  attempt_ended, c);
 }
 
-/* A tool's reply is its output, or the reason why it failed. A tool that could not be started is
+/* A tool's response is its output, or the reason why it failed. A tool that could not be started is
  * tried again, like a model that cannot be reached. */
 static void tool_ended(void *owner, enum status status, struct str output, const struct err *why)
 {
 	struct run_call *c = owner;
-	const struct http_reply answer = {.body = status == ST_OK ? output : str_c(why->text),
-					  .whole = status == ST_OK};
+	const struct http_response answer = {.body = status == ST_OK ? output : str_c(why->text),
+					     .whole = status == ST_OK};
 
 	c->child = NULL;
 	attempt_ended(c, status == ST_DOWN ? SENT_NOTHING : SENT_WHOLE, &answer,
@@ -378,7 +378,7 @@ static void heed_health(struct run_call *c)
 		return;
 	c->probe_no = 0;
 	if (culprit == CULPRIT_MODEL || c->run->is_trial ||
-	    !retry_may_be_own_fault(c->last.reply.class))
+	    !retry_may_be_own_fault(c->last.response.class))
 		retry_without_charge(c);
 	else if (++c->n_own_faults < ATTEMPTS_MAX)
 		retry(c);
@@ -399,82 +399,82 @@ static void failure_stored(void *owner)
 {
 	struct run_call *c = owner;
 	struct run *r = c->run;
-	const struct reply *reply = &c->last.reply;
+	const struct response *response = &c->last.response;
 	const bool is_tool = c->call.role == ROLE_TOOL;
 
-	if (is_tool && reply->class != REPLY_unsent) {
+	if (is_tool && response->class != RESPONSE_unsent) {
 		feed(c);
-	} else if (wire_flex_is_full(c->call.model, reply->class)) {
+	} else if (wire_flex_is_full(c->call.model, response->class)) {
 		run_park(r, PARKED_FOR_FLEX, STR_OF(PARKED_FOR_FLEX),
-			 retry_flex_wait_ms(++r->tried.n_overloads, reply->retry_after_ms,
+			 retry_flex_wait_ms(++r->tried.n_overloads, response->retry_after_ms,
 					    arc4random()));
-	} else if (is_tool || c->has_new_key || !retry_wants_probe(reply, r->tried.n_failed)) {
+	} else if (is_tool || c->has_new_key || !retry_wants_probe(response, r->tried.n_failed)) {
 		retry_without_charge(c);
 	} else {
 		/* A long Retry-After may be meant for this request alone. The probe finds out. */
 		const bool waits =
-			reply->retry_after_ms > 0 && reply->retry_after_ms <= LONG_WAIT_MS;
-		c->probe_no = health_ask_probe(c, waits ? reply->retry_after_ms : 0);
+			response->retry_after_ms > 0 && response->retry_after_ms <= LONG_WAIT_MS;
+		c->probe_no = health_ask_probe(c, waits ? response->retry_after_ms : 0);
 		heed_health(c);
 	}
 }
 
 /* The log gets the provider's words only where they cannot quote a text or a key. */
-static void report_failure(const struct run_call *c, const struct reply *reply, int status)
+static void report_failure(const struct run_call *c, const struct response *response, int status)
 {
 	const struct runs_config *config = &c->run->runs->config;
 	const bool is_harmless = status == 0 || status == HTTP_NOT_FOUND;
 
 	if (config->hooks->attempt_failed && !c->has_new_key)
-		config->hooks->attempt_failed(config->owner, c->call.model, reply, status);
-	else if (!wire_flex_is_full(c->call.model, reply->class))
+		config->hooks->attempt_failed(config->owner, c->call.model, response, status);
+	else if (!wire_flex_is_full(c->call.model, response->class))
 		log_warn("call_failed", L_INT("job_no", c->run->job_no),
 			 L_INT("call_no", c->call.no), L_STRN("model", c->call.model->id),
-			 L_STR("class", reply_class_names[reply->class]),
+			 L_STR("class", response_class_names[response->class]),
 			 L_INT("http_status", status),
-			 L_STRN("detail", is_harmless ? reply->detail : str_c(NULL)));
+			 L_STRN("detail", is_harmless ? response->detail : str_c(NULL)));
 }
 
 /* Counts the failure, and stores the row that closes the attempt's intent. */
 static void failed(struct run_call *c)
 {
 	struct run *r = c->run;
-	const struct reply *reply = &c->last.reply;
+	const struct response *response = &c->last.response;
 	const int status = c->last.http.status;
-	const bool is_suspect = retry_may_be_own_fault(reply->class);
-	struct attempt_row failure = attempt_of(reply_class_names[reply->class]);
+	const bool is_suspect = retry_may_be_own_fault(response->class);
+	struct attempt_row failure = attempt_of(response_class_names[response->class]);
 
 	c->has_new_key = status == HTTP_UNAUTHORIZED &&
 			 credential_refused(c->service->credential, c->key_no);
-	report_failure(c, reply, status);
+	report_failure(c, response, status);
 	r->tried.n_failed++;
 	if (is_suspect && !r->tried.suspect_since_ms)
 		r->tried.suspect_since_ms = c->last.at_ms;
 	if (is_suspect && c->call.role != ROLE_TOOL)
-		health_failed(c, reply, status);
+		health_failed(c, response, status);
 	r->is_trial = false;
 
 	/* A job's three attempts are counted in memory, so the waits between them must be short. */
 	const int64_t wait_ms = retry_wait_ms(is_suspect ? c->n_own_faults + 1 : r->tried.n_failed,
-					      reply->retry_after_ms, arc4random());
+					      response->retry_after_ms, arc4random());
 	c->again_mono_ms = clock_mono_ms() + (is_suspect ? MIN(wait_ms, LONG_WAIT_MS) : wait_ms);
-	if (r->stop == STOP_NONE && run_has_expired(r, c->last.at_ms + reply->retry_after_ms))
+	if (r->stop == STOP_NONE && run_has_expired(r, c->last.at_ms + response->retry_after_ms))
 		r->stop = STOP_expired;
 
 	failure.http_status = status ? status : ROW_NULL;
 	failure.latency_ms = c->last.latency_ms;
-	if (reply->detail.p)
-		failure.detail = str_cut(reply->detail, FAILURE_DETAIL_BYTES);
+	if (response->detail.p)
+		failure.detail = str_cut(response->detail, FAILURE_DETAIL_BYTES);
 	store_attempt(c, failure, failure_stored);
 }
 
-/* It warns only once, because every reply of an alias names another model. */
-static void warn_of_other_model(struct service *s, const struct reply *reply)
+/* It warns only once, because every response of an alias names another model. */
+static void warn_of_other_model(struct service *s, const struct response *response)
 {
-	if (s->told_other || !reply->model.n || model_is(s->model, reply->model))
+	if (s->told_other || !response->model.n || model_is(s->model, response->model))
 		return;
 	s->told_other = true;
-	log_warn("other_model", L_STRN("asked", s->model->id), L_STRN("answered", reply->model));
+	log_warn("other_model", L_STRN("asked", s->model->id), L_STRN("answered", response->model));
 }
 
 _Static_assert(STAGE_critic - STAGE_generator == ROLE_CRITIC - ROLE_GENERATOR &&
@@ -482,7 +482,7 @@ _Static_assert(STAGE_critic - STAGE_generator == ROLE_CRITIC - ROLE_GENERATOR &&
 		       STAGE_tool - STAGE_generator == ROLE_TOOL - ROLE_GENERATOR,
 	       "the roles' stages are in their order");
 
-static void count_attempt(const struct run_call *c, enum reply_class class, int64_t latency_ms)
+static void count_attempt(const struct run_call *c, enum response_class class, int64_t latency_ms)
 {
 	struct metrics *m = c->run->runs->config.metrics;
 
@@ -490,7 +490,7 @@ static void count_attempt(const struct run_call *c, enum reply_class class, int6
 	metrics_observe(m, stage_seconds, latency_ms, STAGE_generator + (int)c->call.role);
 }
 
-static void attempt_ended(void *owner, enum sent sent, const struct http_reply *http,
+static void attempt_ended(void *owner, enum sent sent, const struct http_response *http,
 			  int64_t latency_ms, const char *why)
 {
 	struct run_call *c = owner;
@@ -501,36 +501,37 @@ static void attempt_ended(void *owner, enum sent sent, const struct http_reply *
 	lane_count_slot(r, false);
 	set_on_wire(r, false);
 	run_begin_processing(r);
-	failpoint("reply", r->job->id);
-	const struct reply reply =
-		client_read_reply(r->arena, c->call.model, c->service->credential,
-				  &c->service->endpoint, sent, http, why);
+	failpoint("response", r->job->id);
+	const struct response response =
+		client_read_response(r->arena, c->call.model, c->service->credential,
+				     &c->service->endpoint, sent, http, why);
 	run_end_processing(r);
-	limit_give(c->service->limit, c->call.reserve_tokens, &reply);
-	pay(r, &c->call, &reply);
-	count_attempt(c, reply.class, latency_ms);
+	limit_give(c->service->limit, c->call.reserve_tokens, &response);
+	pay(r, &c->call, &response);
+	count_attempt(c, response.class, latency_ms);
 
-	const bool is_answer = reply_is_answer(reply.class);
-	c->n_maybe_billed += !is_answer && reply_maybe_billed(reply.class);
-	c->last = (struct fact){.type = is_answer ? FACT_replied : FACT_call_failed,
-				.at_ms = clock_unix_ms(),
-				.active_ms = r->active_ms,
-				.call_no = c->call.no,
-				.reply = reply,
-				.latency_ms = latency_ms,
-				.n_maybe_billed = c->n_maybe_billed};
+	const bool is_answer = response_is_answer(response.class);
+	c->n_maybe_billed += !is_answer && response_maybe_billed(response.class);
+	c->last = (struct loop_input){.type = is_answer ? INPUT_responded : INPUT_call_failed,
+				      .at_ms = clock_unix_ms(),
+				      .active_ms = r->active_ms,
+				      .call_no = c->call.no,
+				      .response = response,
+				      .latency_ms = latency_ms,
+				      .n_maybe_billed = c->n_maybe_billed};
 	if (sent == SENT_WHOLE) { /* the bytes are kept until a step has stored them */
-		buf_clear(&r->reply);
-		buf_str(&r->reply, http->body);
-		c->last.http = (struct http_reply){http->status, arena_str(r->arena, http->headers),
-						   buf_view(&r->reply), http->whole};
+		buf_clear(&r->response);
+		buf_str(&r->response, http->body);
+		c->last.http =
+			(struct http_response){http->status, arena_str(r->arena, http->headers),
+					       buf_view(&r->response), http->whole};
 	}
 	if (!is_answer) {
 		run_weigh(r);
 		failed(c);
 		return;
 	}
-	warn_of_other_model(c->service, &reply);
+	warn_of_other_model(c->service, &response);
 	if (c->call.role != ROLE_TOOL)
 		health_answered(c);
 	feed(c);

@@ -60,7 +60,7 @@ struct route {
 	/* That batch has reached its budget, so the probe waits for another job. */
 	bool lacks_payer;
 
-	/* The probe under way waits for its time, its slot, its money, and then for its reply. */
+	/* The probe under way waits for its time, its slot, its money, and then for its response. */
 	struct reservation reservation;
 	bool has_slot;
 	struct timer *timer;
@@ -164,7 +164,7 @@ static bool is_long(const struct streak *streak)
 
 /* ---- the alarm: one for a model, however many of its routes fail ---- */
 
-static void raise_alarm(const struct route *route, const char *why, enum reply_class class,
+static void raise_alarm(const struct route *route, const char *why, enum response_class class,
 			int http_status, struct str detail)
 {
 	const struct runs_config *config = &route->runs->config;
@@ -175,17 +175,17 @@ static void raise_alarm(const struct route *route, const char *why, enum reply_c
 	route->service->is_at_fault = true;
 	struct arena *a = arena_new();
 	const struct str setting = probe_setting(a, &route->probe, class, http_status);
-	const bool is_key = class == REPLY_credentials || http_status == HTTP_FORBIDDEN;
+	const bool is_key = class == RESPONSE_credentials || http_status == HTTP_FORBIDDEN;
 	(void)err_set(&route->service->alarm, ST_DOWN, "%s: %.*s (%s); check %s",
 		      is_key ? "key refused" : "model down", STR_ARG(model->name),
-		      reply_class_names[class], setting.p);
+		      response_class_names[class], setting.p);
 	if (config->hooks->model_at_fault)
 		config->hooks->model_at_fault(config->owner, model, class, setting);
 	else
 		log_error("model_at_fault", L_STRN("model", model->name), L_STRN("id", model->id),
 			  L_STRN("provider", model->provider),
 			  L_STR("role", role_names[route->probe.role]), L_STR("why", why),
-			  L_STR("class", reply_class_names[class]),
+			  L_STR("class", response_class_names[class]),
 			  L_INT("http_status", http_status), L_STRN("provider_says", detail),
 			  L_STRN("setting", setting));
 	arena_free(a);
@@ -263,7 +263,8 @@ static void probe_answered(struct route *route)
 		*streak = (struct streak){0}; /* the outage explains those failures */
 		end_alarm_if_sound(route->runs, route->service);
 	} else if (streak->trial_has_failed) {
-		raise_alarm(route, "ten jobs failed in a row; `draftmill show JOB` has each reply",
+		raise_alarm(route,
+			    "ten jobs failed in a row; `draftmill show JOB` has each response",
 			    streak->class, streak->http_status,
 			    (struct str){streak->detail, streak->n_detail_bytes});
 	}
@@ -272,32 +273,32 @@ static void probe_answered(struct route *route)
 }
 
 /* A sound model drops a request now and then, and a busy one limits its rate. */
-static int n_probes_for_proof(const struct reply *reply)
+static int n_probes_for_proof(const struct response *response)
 {
-	if (reply->class == REPLY_rejected || reply->class == REPLY_credentials ||
-	    reply->retry_after_ms > LONG_WAIT_MS)
+	if (response->class == RESPONSE_rejected || response->class == RESPONSE_credentials ||
+	    response->retry_after_ms > LONG_WAIT_MS)
 		return 1;
-	if (reply->class == REPLY_rate_limited)
+	if (response->class == RESPONSE_rate_limited)
 		return RATE_LIMITED_PROBES;
-	return reply_maybe_billed(reply->class) ? BILLED_PROBES : UNBILLED_PROBES;
+	return response_maybe_billed(response->class) ? BILLED_PROBES : UNBILLED_PROBES;
 }
 
-static void probe_failed(struct route *route, const struct reply *reply, int http_status)
+static void probe_failed(struct route *route, const struct response *response, int http_status)
 {
-	int64_t pause_ms = retry_pause_ms(++route->n_failed, reply->class, PAUSE_MAX_MS);
+	int64_t pause_ms = retry_pause_ms(++route->n_failed, response->class, PAUSE_MAX_MS);
 
-	if (reply->class != REPLY_rate_limited)
+	if (response->class != RESPONSE_rate_limited)
 		route->failed_no = route->sent_no;
-	if (route->n_failed >= n_probes_for_proof(reply)) {
+	if (route->n_failed >= n_probes_for_proof(response)) {
 		route->is_down = true;
-		raise_alarm(route, "it does not answer a probe", reply->class, http_status,
-			    reply->detail);
+		raise_alarm(route, "it does not answer a probe", response->class, http_status,
+			    response->detail);
 	}
-	pause_ms = MAX(pause_ms, reply->retry_after_ms);
+	pause_ms = MAX(pause_ms, response->retry_after_ms);
 	plan_probe(route, MIN(pause_ms, RETRY_AFTER_MAX_MS));
 }
 
-static void probe_ended(void *owner, enum sent sent, const struct http_reply *http,
+static void probe_ended(void *owner, enum sent sent, const struct http_response *http,
 			int64_t latency_ms, const char *why)
 {
 	struct route *route = owner;
@@ -306,31 +307,32 @@ static void probe_ended(void *owner, enum sent sent, const struct http_reply *ht
 	struct metrics *metrics = route->runs->config.metrics;
 	struct arena *a = arena_new();
 	const int http_status = sent == SENT_WHOLE ? http->status : 0;
-	const struct reply reply = client_read_reply(a, probe->model, service->credential,
-						     &service->endpoint, sent, http, why);
-	const int64_t cost = probe_cost_micro_usd(probe, &reply);
+	const struct response response = client_read_response(a, probe->model, service->credential,
+							      &service->endpoint, sent, http, why);
+	const int64_t cost = probe_cost_micro_usd(probe, &response);
 
 	route->transfer = NULL;
 	route->has_slot = false;
 	spend_settle(&route->reservation, cost);
-	limit_give(service->limit, probe->reserve_tokens, &reply);
-	metrics_add(metrics, probes_total, 1, metrics_model(metrics, probe->model), reply.class);
+	limit_give(service->limit, probe->reserve_tokens, &response);
+	metrics_add(metrics, probes_total, 1, metrics_model(metrics, probe->model), response.class);
 	metrics_add(metrics, probe_cost_usd_total, cost, metrics_model(metrics, probe->model));
 	log_info("probe", L_STRN("model", probe->model->name),
 		 L_STR("role", role_names[probe->role]),
-		 L_STR("class", reply_class_names[reply.class]), L_INT("http_status", http_status),
-		 L_STRN("provider_says", reply.detail), L_USD("cost_usd", cost));
+		 L_STR("class", response_class_names[response.class]),
+		 L_INT("http_status", http_status), L_STRN("provider_says", response.detail),
+		 L_USD("cost_usd", cost));
 	/* A full flex tier is not at fault, and proves nothing against a job. */
-	const bool has_no_room = wire_flex_is_full(probe->model, reply.class);
+	const bool has_no_room = wire_flex_is_full(probe->model, response.class);
 	if (has_no_room)
 		route->failed_no = route->sent_no;
-	if (reply_is_answer(reply.class) || has_no_room)
+	if (response_is_answer(response.class) || has_no_room)
 		probe_answered(route);
 	else if (http_status == HTTP_UNAUTHORIZED &&
 		 credential_refused(service->credential, route->key_no))
 		plan_probe(route, 0); /* with the new key */
 	else
-		probe_failed(route, &reply, http_status);
+		probe_failed(route, &response, http_status);
 	arena_free(a);
 	calls_heed_health(route->runs);
 }
@@ -432,7 +434,7 @@ static void plan_trial(struct streak *streak, enum trial_kind kind)
 }
 
 /* A provider may quote a job's text, which no log may show. So the alarm gets only the beginning
- * that the replies to all ten jobs have in common. */
+ * that the responses to all ten jobs have in common. */
 static void keep_common_prefix(struct streak *streak, struct str detail)
 {
 	size_t n = 0;
@@ -446,7 +448,7 @@ static void keep_common_prefix(struct streak *streak, struct str detail)
 	streak->n_detail_bytes = str_cut(detail, n).n;
 }
 
-void health_failed(struct run_call *c, const struct reply *reply, int http_status)
+void health_failed(struct run_call *c, const struct response *response, int http_status)
 {
 	struct streak *streak = &c->service->streak[c->call.role];
 	const struct run *r = c->run;
@@ -459,8 +461,8 @@ void health_failed(struct run_call *c, const struct reply *reply, int http_statu
 	if (c->is_in_streak || r->tried.suspect_since_ms <= c->service->answered_ms[c->call.role])
 		return;
 	c->is_in_streak = true;
-	keep_common_prefix(streak, reply->detail);
-	streak->class = reply->class;
+	keep_common_prefix(streak, response->detail);
+	streak->class = response->class;
 	streak->http_status = http_status;
 	if (++streak->n_jobs == STREAK_JOBS) {
 		plan_trial(streak, TRIAL_UNTRIED);

@@ -221,14 +221,14 @@ static void fill_job_row(struct run *r)
 				  .arm = r->arm,
 				  .stakes = str_c(stakes_names[job->stakes]),
 				  .stakes_by = job->stakes_by,
-				  .language = job->brief.language_code,
+				  .language = job->spec.language_code,
 				  .not_after_ms = job->not_after_ms ? job->not_after_ms : ROW_NULL,
 				  .cluster = str_c(c->cluster),
 				  .topic = m->topic,
 				  .part = m->partition,
 				  .offset = m->offset,
 				  .worker_id = trail_worker_id(c->trail),
-				  .at_ms = r->fact.at_ms,
+				  .at_ms = r->input.at_ms,
 				  .payload = m->value};
 	memcpy(r->row.profile_sha, r->profile->sha, SHA_BYTES);
 	memcpy(r->row.salt, job->salt, SALT_BYTES);
@@ -266,11 +266,12 @@ static enum dead_reason bind_profile(struct run *r, const struct stored_why *sto
 
 void run_set_started(struct run *r, const struct fit *fit)
 {
-	r->fact = (struct fact){.type = FACT_started, .at_ms = clock_unix_ms(), .call_no = -1};
+	r->input =
+		(struct loop_input){.type = INPUT_started, .at_ms = clock_unix_ms(), .call_no = -1};
 	if (fit->status != ST_OK)
 		r->unfit_key = fit->key;
 	if (fit->status == ST_OK && fit->has_other_models)
-		run_set_models(r, &r->fact, fit->models);
+		run_set_models(r, &r->input, fit->models);
 }
 
 /* The first step is made before the job is stored, so that job, step and first intent are one

@@ -43,7 +43,7 @@ enum trial_kind { TRIAL_UNTRIED, TRIAL_REPEAT, N_TRIAL_KINDS };
 /* The jobs that have failed since a model last answered a real call of one role. */
 struct streak {
 	int n_jobs;
-	enum reply_class class; /* of the last one */
+	enum response_class class; /* of the last one */
 	int http_status;
 	char detail[FAILURE_DETAIL_BYTES]; /* the common beginning of their error messages */
 	size_t n_detail_bytes;
@@ -122,7 +122,7 @@ struct run_call {
 	struct service *service;
 	struct attempt_row attempt; /* the row being stored */
 	reactor_fn *when_stored;
-	struct fact last;	  /* how its last attempt ended */
+	struct loop_input last;	  /* how its last attempt ended */
 	int64_t active_before_ms; /* the job's active time before that attempt */
 	int64_t probe_no;	  /* the probe that will judge that attempt; 0: it waits for none */
 	int n_own_faults;	  /* failures whose probe was answered */
@@ -174,11 +174,11 @@ struct run {
 	bool is_admitted;  /* false: it is only stored, and then parked or ended */
 	bool is_in_load;   /* its call counts for its batch and tenant */
 
-	struct fact fact; /* the cause of the step that is being stored */
+	struct loop_input input; /* the cause of the step that is being stored */
 	struct loop_output out;
 	const struct history *history;
 	struct step_rows rows;
-	struct buf reply;      /* the bytes behind fact.http */
+	struct buf response;   /* the bytes behind input.http */
 	struct chain chain;    /* as far as it is stored */
 	size_t bytes;	       /* its share of runs->bytes */
 	bool is_favoured;      /* it may grow while memory is short */
@@ -201,7 +201,7 @@ void run_set_number(struct run *, int64_t job_no); /* call it once */
 void run_free(struct run *);
 /* Updates the job's share of runs_bytes(). */
 void run_weigh(struct run *);
-/* Whether memory allows one more reply. A few jobs may always go on, so that they end and free
+/* Whether memory allows one more response. A few jobs may always go on, so that they end and free
  * their memory. */
 bool run_may_grow(struct run *);
 /* Calls the function once, after the jobs that are already due. */
@@ -209,12 +209,12 @@ void run_next_turn(struct run *, run_fn *);
 /* Put these around code that a faulty message or job could crash. See worker/crash_note.h. */
 void run_begin_processing(const struct run *);
 void run_end_processing(const struct run *);
-/* Feeds r->fact to the loop and fills r->out and r->rows. Call run_begin_processing() first. */
+/* Feeds r->input to the loop and fills r->out and r->rows. Call run_begin_processing() first. */
 void run_step(struct run *);
 /* Stores the step that was made. run_stored() follows and acts on it. */
 void run_store(struct run *);
-/* Makes a step of the fact and stores it, in later turns. */
-void run_feed(struct run *, const struct fact *);
+/* Makes a step of the input and stores it, in later turns. */
+void run_feed(struct run *, const struct loop_input *);
 int64_t run_active_ms(const struct run *);
 stored_fn run_stored;
 bool run_has_expired(const struct run *, int64_t unix_ms);
@@ -235,7 +235,7 @@ void run_end_outside(struct run *, const struct loop_output *end, const struct h
 void run_park(struct run *, const char *reason, struct str key, int64_t wait_ms);
 /* Makes the `resumed` step and stores it. If the model cannot be called, the job is parked instead,
  * and nothing is added to its trail. */
-void run_resume(struct run *, const struct fact *resumed, bool was_parked);
+void run_resume(struct run *, const struct loop_input *resumed, bool was_parked);
 
 /* ---- batch.c ---- */
 /* Puts the job into its lane and decides whether it is admitted. It came by @topic. */
@@ -259,7 +259,7 @@ bool health_is_sound(const struct run *, const struct service *, const struct ca
 struct str health_admit(struct run *, const struct call *);
 void health_answered(const struct run_call *);
 /* Counts a failure that may be the job's own fault. */
-void health_failed(struct run_call *, const struct reply *, int http_status);
+void health_failed(struct run_call *, const struct response *, int http_status);
 /* Returns the number of the next probe with the call's parameters. calls_heed_health() follows. */
 int64_t health_ask_probe(const struct run_call *, int64_t delay_ms);
 /* Tells by that probe who caused the call's last failure. */
@@ -271,13 +271,13 @@ void health_free(struct runs *);
 /* ---- profile.c ---- */
 /* How this worker can run r->profile. @stored_ms counts only while run_has_fit() is false. */
 const struct fit *run_fit(const struct run *, int64_t stored_ms);
-/* Makes a fact name the models of all roles. It borrows them. */
-void run_set_models(struct run *, struct fact *, const struct model *models);
+/* Makes an input name the models of all roles. It borrows them. */
+void run_set_models(struct run *, struct loop_input *, const struct model *models);
 bool run_has_fit(const struct run *, const struct profile *);
 void fits_held(const struct runs *, struct buf *keys); /* part of runs_held() */
 
 /* ---- intake.c ---- */
-/* Sets the fact of the first step, with this worker's model rows. */
+/* Sets the input of the first step, with this worker's model rows. */
 void run_set_started(struct run *, const struct fit *);
 /* Takes PostgreSQL's answer to a new job: it is stored, a duplicate, or a dead letter. */
 stored_fn run_taken_in;
@@ -308,7 +308,7 @@ int64_t call_pause_ms(const struct run_call *);
 void calls_heed_health(struct runs *);
 /* Drops the open call, if there is one, with whatever it waits for, and gives its slot back. */
 void call_drop(struct run *);
-/* Whether a call may be sent now: the worker has its lease and a key, and can store the reply. */
+/* Whether a call may be sent now: the worker has its lease and a key, and can store the response. */
 bool call_may_send(struct runs *, const struct service *);
 
 #endif

@@ -144,8 +144,8 @@ void runs_follow_files(struct runs *runs)
 		fit->is_current = false;
 }
 
-void run_set_models(struct run *r, struct fact *fact, const struct model *models)
+void run_set_models(struct run *r, struct loop_input *input, const struct model *models)
 {
-	fact->models = models;
-	fact->models_json = role_models_json(r->arena, models);
+	input->models = models;
+	input->models_json = role_models_json(r->arena, models);
 }

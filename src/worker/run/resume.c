@@ -74,7 +74,7 @@ static void history_of_rows(const struct orphan_job *o, struct history *h)
 		h->active_ms = s->active_ms;
 		if (s->call_no != ROW_NULL && s->call_no >= h->n_calls)
 			h->n_calls = (int)s->call_no + 1;
-		h->n_iterations += str_is(s->class, reply_class_names[REPLY_complete]) &&
+		h->n_iterations += str_is(s->class, response_class_names[RESPONSE_complete]) &&
 				   str_is(s->role, role_names[ROLE_CRITIC]);
 	}
 	for (; h->n_draft < o->n_draft && h->n_draft < LOOP_DRAFTS; h->n_draft++) {
@@ -160,14 +160,14 @@ static const struct model *model_asked(const struct loop *l, const struct step_r
 
 static enum status replay_step(struct run *r, const struct step_row *s, struct err *err)
 {
-	struct fact f;
+	struct loop_input input;
 
-	if (step_fact(r->arena, s, model_asked(r->loop, s), &f, err) != ST_OK)
+	if (step_input(r->arena, s, model_asked(r->loop, s), &input, err) != ST_OK)
 		return ST_DIVERGED;
-	if (f.models_json.p && !(f.models = role_models_read(r->arena, f.models_json)))
+	if (input.models_json.p && !(input.models = role_models_read(r->arena, input.models_json)))
 		return err_set(err, ST_DIVERGED, "step %d: its model rows cannot be read",
 			       (int)s->step_no);
-	if (loop_step(r->loop, &f, &r->out) != ST_OK)
+	if (loop_step(r->loop, &input, &r->out) != ST_OK)
 		return err_set(err, ST_DIVERGED, "step %d answers no open call", (int)s->step_no);
 	if (step_compare(loop_history(r->loop), &r->out, s, err) != ST_OK)
 		return ST_DIVERGED;
@@ -180,13 +180,13 @@ static struct tried tried_of(const struct orphan_job *o, int call_no)
 
 	for (int i = 0; i < o->n_attempt; i++) {
 		const struct attempt_row *t = &o->attempt[i];
-		const enum reply_class class = reply_class_read(t->why);
+		const enum response_class class = response_class_read(t->why);
 
 		if (t->call_no != call_no)
 			continue;
 		tried.attempt_no = (int)t->attempt_no;
-		tried.n_failed += class < N_REPLY_CLASSES;
-		tried.n_overloads += class == REPLY_rate_limited || class == REPLY_overloaded;
+		tried.n_failed += class < N_RESPONSE_CLASSES;
+		tried.n_overloads += class == RESPONSE_rate_limited || class == RESPONSE_overloaded;
 		if (!tried.suspect_since_ms && retry_may_be_own_fault(class))
 			tried.suspect_since_ms = t->at_ms;
 	}
@@ -202,19 +202,19 @@ static int lost_attempts(const struct orphan_job *o)
 
 	for (int i = 0; i < o->n_attempt; i++) {
 		const struct attempt_row *t = &o->attempt[i];
-		const enum reply_class class = reply_class_read(t->why);
+		const enum response_class class = response_class_read(t->why);
 
 		if (t->step_no != o->n_step)
 			continue;
 		is_open = str_is(t->why, ATTEMPT_INTENT);
-		n_maybe_billed += class < N_REPLY_CLASSES && reply_maybe_billed(class);
+		n_maybe_billed += class < N_RESPONSE_CLASSES && response_maybe_billed(class);
 	}
 	return n_maybe_billed + is_open;
 }
 
 /* ---- turn by turn ---- */
 
-static enum status resume(struct run *r, struct fact *resumed, struct err *err)
+static enum status resume(struct run *r, struct loop_input *resumed, struct err *err)
 {
 	const struct orphan_job *o = r->replay->orphan;
 	const struct call *open = loop_open(r->loop);
@@ -222,10 +222,10 @@ static enum status resume(struct run *r, struct fact *resumed, struct err *err)
 	if (!open)
 		return err_set(err, ST_DIVERGED, "no call is open after %d steps", o->n_step);
 	r->active_ms = o->step[o->n_step - 1].active_ms;
-	*resumed = (struct fact){.type = FACT_resumed,
-				 .at_ms = clock_unix_ms(),
-				 .call_no = -1,
-				 .n_lost = lost_attempts(o)};
+	*resumed = (struct loop_input){.type = INPUT_resumed,
+				       .at_ms = clock_unix_ms(),
+				       .call_no = -1,
+				       .n_lost = lost_attempts(o)};
 	resumed->active_ms = r->active_ms;
 	r->tried = tried_of(o, open->no);
 	const struct fit *fit = run_fit(r, o->profile_stored_ms);
@@ -255,7 +255,7 @@ static void replay_turn(struct run *r)
 {
 	struct replay *p = r->replay;
 	const struct orphan_job *o = p->orphan;
-	struct fact resumed;
+	struct loop_input resumed;
 	struct err err = {""};
 	enum status status = ST_OK;
 
@@ -310,6 +310,6 @@ void runs_orphan(struct runs *runs, struct orphan_job *o)
 		end_outside(r, STOP_poison);
 		return;
 	}
-	r->storing = true; /* keeps other facts out during the replay */
+	r->storing = true; /* keeps other inputs out during the replay */
 	run_next_turn(r, replay_turn);
 }

@@ -3,8 +3,8 @@
  *
  * The happy path of one step:
  *
- *  1. run_feed() gets a fact, usually a model's reply.
- *  2. run_step() gives the fact to loop_step(), which answers with the next call or with the end.
+ *  1. run_feed() gets an input, usually a model's response.
+ *  2. run_step() gives the input to loop_step(), which answers with the next call or with the end.
  *     If a slot and money are free, the step also carries the intent of that call.
  *  3. run_store() queues the step's rows for PostgreSQL.
  *  4. run_stored() runs after the commit. It hands the events to the owner. Then it begins the
@@ -15,12 +15,12 @@
  *
  * The ways to fail:
  *
- *  - The worker dies. Another worker replays the stored steps (resume.c). No stored reply is bought
+ *  - The worker dies. Another worker replays the stored steps (resume.c). No stored response is bought
  *    again.
  *  - PostgreSQL is away. The trail sends the write again, and the job waits.
  *  - PostgreSQL refuses the step's data. The job ends as `poison`.
  *  - A call fails. call.c tries again, parks the job, or feeds the failure to the loop.
- *  - The job is cancelled, superseded or expired. Its call is dropped, and the loop gets the fact
+ *  - The job is cancelled, superseded or expired. Its call is dropped, and the loop gets the input
  *    `stopped`.
  *  - The job must wait long. run_park() takes it out of memory.
  */
@@ -36,7 +36,7 @@
 
 /* Due jobs take their turns for this long. Then the event loop polls again. */
 enum { TURN_MS = 1 };
-/* A token is about 4 bytes. A job keeps a text as a reply, as a draft and in two events. */
+/* A token is about 4 bytes. A job keeps a text as a response, as a draft and in two events. */
 enum { KEPT_BYTES_PER_TOKEN = 16 };
 /* So many jobs may go on while memory is short. */
 enum { FAVOURED_MAX = 32 };
@@ -76,7 +76,7 @@ struct run *run_new(struct runs *runs)
 	r->runs = runs;
 	r->arena = a;
 	r->stop = STOP_NONE;
-	buf_init(&r->reply, REPLY_BYTES_MAX);
+	buf_init(&r->response, RESPONSE_BYTES_MAX);
 	LIST_INSERT_HEAD(&runs->all, r, link);
 	runs->n_runs++;
 	return r;
@@ -107,16 +107,16 @@ void run_free(struct run *r)
 	r->runs->n_runs--;
 	r->runs->n_favoured -= r->is_favoured;
 	r->runs->bytes -= r->bytes;
-	buf_release(&r->reply);
+	buf_release(&r->response);
 	replay_free(r->replay);
 	arena_free(r->arena);
 }
 
 /* The arena counts twice, because a request or a write copies its contents. A job grows with each
- * reply, so it weighs at least as much as the replies that its profile allows. */
+ * response, so it weighs at least as much as the responses that its profile allows. */
 void run_weigh(struct run *r)
 {
-	size_t bytes = 2 * arena_bytes(r->arena) + r->reply.cap;
+	size_t bytes = 2 * arena_bytes(r->arena) + r->response.cap;
 
 	if (r->loop) {
 		const int64_t *cap = r->profile->max_output_tokens;
@@ -181,7 +181,7 @@ static void make_events(struct run *r)
 static void make_rows(struct run *r, const struct history *h)
 {
 	r->history = h;
-	step_rows(h, &r->fact, &r->out, r->job_no, trail_worker_id(r->runs->config.trail),
+	step_rows(h, &r->input, &r->out, r->job_no, trail_worker_id(r->runs->config.trail),
 		  take_slot(r), &r->chain, &r->rows);
 	if (r->out.finished)
 		call_drop(r);
@@ -189,8 +189,8 @@ static void make_rows(struct run *r, const struct history *h)
 
 void run_step(struct run *r)
 {
-	if (loop_step(r->loop, &r->fact, &r->out) != ST_OK)
-		BUG("job %lld: a fact that answers no open call", (long long)r->job_no);
+	if (loop_step(r->loop, &r->input, &r->out) != ST_OK)
+		BUG("job %lld: an input that answers no open call", (long long)r->job_no);
 	make_rows(r, loop_history(r->loop));
 }
 
@@ -246,23 +246,23 @@ static void step_turn(struct run *r)
 	run_store(r);
 }
 
-void run_feed(struct run *r, const struct fact *f)
+void run_feed(struct run *r, const struct loop_input *f)
 {
 	if (r->storing)
-		BUG("a fact while a step is unstored");
-	r->fact = *f;
+		BUG("an input while a step is unstored");
+	r->input = *f;
 	r->storing = true;
-	run_weigh(r); /* replies can come faster than their steps are made */
+	run_weigh(r); /* responses can come faster than their steps are made */
 	run_next_turn(r, step_turn);
 }
 
 void run_end_outside(struct run *r, const struct loop_output *end, const struct history *h)
 {
-	r->fact = (struct fact){.type = FACT_stopped,
-				.at_ms = clock_unix_ms(),
-				.call_no = -1,
-				.active_ms = h->active_ms,
-				.stop = end->finish.why};
+	r->input = (struct loop_input){.type = INPUT_stopped,
+				       .at_ms = clock_unix_ms(),
+				       .call_no = -1,
+				       .active_ms = h->active_ms,
+				       .stop = end->finish.why};
 	r->out = *end;
 	r->out.role = ROLE_NONE;
 	r->out.finished = true;
@@ -309,16 +309,16 @@ static bool wants_probe_first(struct run *r, const struct call *call)
 	return call->role != ROLE_TOOL;
 }
 
-void run_resume(struct run *r, const struct fact *resumed, bool was_parked)
+void run_resume(struct run *r, const struct loop_input *resumed, bool was_parked)
 {
 	const int open_no = loop_open(r->loop)->no;
 
 	if (!run_is_stopped(r) && run_hold_back(r))
 		return;
-	r->fact = *resumed;
+	r->input = *resumed;
 	run_begin_processing(r);
 	failpoint("step", r->job->id);
-	if (loop_step(r->loop, &r->fact, &r->out) != ST_OK)
+	if (loop_step(r->loop, &r->input, &r->out) != ST_OK)
 		BUG("job %lld cannot resume", (long long)r->job_no);
 	run_end_processing(r);
 
@@ -345,14 +345,14 @@ void run_resume(struct run *r, const struct fact *resumed, bool was_parked)
 /* ---- act ---- */
 
 /* The call is dropped at once, although the step is made in a later turn. Nobody would wait for a
- * reply or a slot that came in between. */
+ * response or a slot that came in between. */
 void run_heed_stop(struct run *r)
 {
-	struct fact f = {.type = FACT_stopped,
-			 .at_ms = clock_unix_ms(),
-			 .call_no = -1,
-			 .active_ms = run_active_ms(r),
-			 .stop = r->stop};
+	struct loop_input f = {.type = INPUT_stopped,
+			       .at_ms = clock_unix_ms(),
+			       .call_no = -1,
+			       .active_ms = run_active_ms(r),
+			       .stop = r->stop};
 
 	if (r->stop == STOP_NONE || r->storing)
 		return;
@@ -403,7 +403,7 @@ static void refused(struct run *r, const struct stored_why *why)
 {
 	log_error("job_refused", L_INT("job_no", r->job_no), L_STR("sqlstate", why->sqlstate),
 		  L_STR("text", why->text));
-	if (!r->loop || (r->fact.type == FACT_stopped && r->fact.stop == STOP_poison)) {
+	if (!r->loop || (r->input.type == INPUT_stopped && r->input.stop == STOP_poison)) {
 		/* Even its end cannot be stored. Its todo row stays for a person to look at. */
 		run_free(r);
 		return;
@@ -472,7 +472,7 @@ void run_stored(void *owner, enum stored how, const struct stored_why *why)
 		return;
 	}
 	r->chain = chain_from(r->rows.step.hash);
-	buf_release(&r->reply);
+	buf_release(&r->response);
 	run_weigh(r);
 	count_stored(r);
 	if (hooks->stepped)

@@ -51,7 +51,7 @@ static const struct label {
 	[OUTCOME_AND_STOP_REASON] = {"stop_reason", stop_reason_names, N_STOP_REASONS},
 	[MODEL] = {"model", NULL, 0}, /* filled by metrics_model() */
 	[ROLE] = {"role", &stages[STAGE_generator], ROLE_NONE},
-	[CLASS] = {"class", reply_class_names, N_REPLY_CLASSES},
+	[CLASS] = {"class", response_class_names, N_RESPONSE_CLASSES},
 	[KIND] = {"kind", VALUES(kinds)},
 	[SEVERITY] = {"severity", VALUES(severities)},
 	[WHY] = {"why", case_end_names, N_CASE_ENDS},

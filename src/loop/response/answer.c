@@ -1,5 +1,5 @@
 /*
- * loop/reply/answer.c - takes a draft or edits out of a reply: from a JSON object, or from between
+ * loop/response/answer.c - takes a draft or edits out of a response: from a JSON object, or from between
  * marks.
  *
  * Models often repeat the marks, the prompt's fences or a Markdown fence around their text. bare()
@@ -9,7 +9,7 @@
 
 #include "base/text.h"
 #include "loop/prompt.h"
-#include "loop/reply/reasoning.h"
+#include "loop/response/reasoning.h"
 #include "loop/unwrap.h"
 
 static const struct str FIELD_GAP = STR("\n\n"), NO_TEXT = {NULL, 0};
@@ -88,11 +88,11 @@ static bool is_mid_line(struct str s, size_t from, size_t to)
 }
 
 /* The one text between the marks of this name. Absent: there is none, or two that differ. */
-static struct str between_marks(const struct reading *r, struct str reply)
+static struct str between_marks(const struct reading *r, struct str response)
 {
 	const struct str open = arena_printf(r->a, "<%s-%s>", r->name.p, r->key);
 	const struct str close = arena_printf(r->a, "</%s-%s>", r->name.p, r->key);
-	struct str found = NO_TEXT, rest = reply, piece;
+	struct str found = NO_TEXT, rest = response, piece;
 
 	while (str_part(&rest, close.p, &piece) && rest.p) {
 		struct str text = NO_TEXT, skipped;
@@ -102,8 +102,8 @@ static struct str between_marks(const struct reading *r, struct str reply)
 		if (!text.p || str_is(str_trim(text), FORM_PLACEHOLDER))
 			continue;
 		/* "I write between <a> and </a>." mentions the marks. A place may be mid-line. */
-		if (!r->is_edit && is_mid_line(reply, (size_t)(text.p - reply.p) - open.n,
-					       (size_t)(rest.p - reply.p)))
+		if (!r->is_edit && is_mid_line(response, (size_t)(text.p - response.p) - open.n,
+					       (size_t)(rest.p - response.p)))
 			continue;
 		if (found.p && !str_eq(found, str_trim(text)))
 			return NO_TEXT;
@@ -182,13 +182,13 @@ static int64_t permille(const struct json *number)
 	return x >= 0 && x <= 1 ? (int64_t)(x * 1000 + slack) : -1;
 }
 
-static int64_t marked_confidence(struct reading r, struct str reply)
+static int64_t marked_confidence(struct reading r, struct str response)
 {
 	struct json *number;
 	struct err err;
 
 	r.name = STR_OF("confidence");
-	const struct str text = between_marks(&r, reply);
+	const struct str text = between_marks(&r, response);
 	if (!text.n || json_read_sent(text, &number, &err) != JSON_FINE)
 		return -1;
 	const int64_t confidence = permille(number);
@@ -196,23 +196,23 @@ static int64_t marked_confidence(struct reading r, struct str reply)
 	return confidence;
 }
 
-/* The reply's one JSON object, to be freed; or NULL. */
-static struct json *object_of(struct str reply)
+/* The response's one JSON object, to be freed; or NULL. */
+static struct json *object_of(struct str response)
 {
 	struct json *object;
 	struct str text;
 	enum shape shape;
 	struct err err;
 
-	return unwrap_object(reply, &object, &text, &shape, &err) ? object : NULL;
+	return unwrap_object(response, &object, &text, &shape, &err) ? object : NULL;
 }
 
-bool answer_read(const struct history *history, const struct call *call, struct str reply,
+bool answer_read(const struct history *history, const struct call *call, struct str response,
 		 struct answer *out)
 {
 	const bool uses_marks = form_uses_marks(call->want, call->model);
-	const struct str said = uses_marks ? reasoning_cut(reply) : NO_TEXT;
-	struct json *object = uses_marks ? NULL : object_of(reply);
+	const struct str said = uses_marks ? reasoning_cut(response) : NO_TEXT;
+	struct json *object = uses_marks ? NULL : object_of(response);
 	struct reading r = {
 		.history = history, .call = call, .a = history->arena, .key = call->key.text};
 	struct str text[FIELDS_MAX] = {{NULL, 0}}, rest = said;
@@ -274,7 +274,7 @@ static bool read_json_edits(struct arena *a, const struct json *list, struct str
 	return true;
 }
 
-bool answer_read_edits(const struct history *history, const struct call *call, struct str reply,
+bool answer_read_edits(const struct history *history, const struct call *call, struct str response,
 		       struct str *edit, int n)
 {
 	const bool uses_marks = form_uses_marks(call->want, call->model);
@@ -287,16 +287,16 @@ bool answer_read_edits(const struct history *history, const struct call *call, s
 
 	memset(edit, 0, (size_t)n * sizeof(*edit));
 	if (uses_marks) {
-		reply = reasoning_cut(reply);
+		response = reasoning_cut(response);
 	} else {
-		struct json *object = object_of(reply);
+		struct json *object = object_of(response);
 
 		has_form = read_json_edits(history->arena, json_get(object, "edits"), edit, n);
 		json_free(object);
 	}
 	for (int i = 0; i < n; i++) {
 		r.name = arena_printf(history->arena, "%d", i + 1);
-		edit[i] = bare(&r, uses_marks ? between_marks(&r, reply) : edit[i]);
+		edit[i] = bare(&r, uses_marks ? between_marks(&r, response) : edit[i]);
 		if (uses_marks && edit[i].p)
 			has_form = true;
 	}

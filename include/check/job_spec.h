@@ -1,10 +1,10 @@
 /*
- * check/brief.h - what a job tells the writer of its text. The checks hold the text against it.
+ * check/job_spec.h - what a job tells the writer of its text. The checks hold the text against it.
  *
- * A brief owns no memory. Its strings and arrays belong to the job that it is a part of.
+ * A job spec owns no memory. Its strings and arrays belong to the job that it is a part of.
  */
-#ifndef CHECK_BRIEF_H
-#define CHECK_BRIEF_H
+#ifndef CHECK_JOB_SPEC_H
+#define CHECK_JOB_SPEC_H
 
 #include "base/str.h"
 
@@ -21,7 +21,7 @@ struct source {
 	struct str id, text;
 };
 
-struct brief {
+struct job_spec {
 	struct str task; /* absent: the profile's prompt says it all */
 
 	/* The language of the prompts. It is LANG_EN unless the text is to be in Japanese. */
@@ -43,9 +43,9 @@ struct brief {
 
 /* Returns the value of a variable, or an absent string. A name in another case counts too, so that
  * a rule about "amount" cannot miss "Amount". */
-struct str brief_variable(const struct brief *, struct str name);
+struct str job_spec_variable(const struct job_spec *, struct str name);
 
 /* Whether the text is to be in a language other than English and Japanese. */
-bool brief_has_other_language(const struct brief *);
+bool job_spec_has_other_language(const struct job_spec *);
 
 #endif

@@ -1,8 +1,8 @@
 /*
- * loop/reply/reasoning.c - knows the tags that models put around their reasoning, and skips such
+ * loop/response/reasoning.c - knows the tags that models put around their reasoning, and skips such
  * blocks.
  */
-#include "loop/reply/reasoning.h"
+#include "loop/response/reasoning.h"
 
 #include <string.h>
 #include <strings.h>
@@ -69,11 +69,11 @@ bool reasoning_skip(struct str s, size_t *at)
 	return true;
 }
 
-size_t reasoning_open(struct str reply)
+size_t reasoning_open(struct str response)
 {
-	for (size_t at = 0; at < reply.n && !block_at(reply, at); at++)
-		for (int i = 0; i < N_BLOCKS && may_begin(reply, at); i++)
-			if (blocks[i].opens_in_prompt && has_tag_at(reply, at, blocks[i].end))
+	for (size_t at = 0; at < response.n && !block_at(response, at); at++)
+		for (int i = 0; i < N_BLOCKS && may_begin(response, at); i++)
+			if (blocks[i].opens_in_prompt && has_tag_at(response, at, blocks[i].end))
 				return at + blocks[i].end.n;
 	return 0;
 }
@@ -90,7 +90,7 @@ struct str reasoning_skip_leading(struct str text)
 	}
 }
 
-struct str reasoning_cut(struct str reply)
+struct str reasoning_cut(struct str response)
 {
-	return reasoning_skip_leading(str_sub(reply, reasoning_open(reply), reply.n));
+	return reasoning_skip_leading(str_sub(response, reasoning_open(response), response.n));
 }

@@ -1,23 +1,23 @@
 /*
- * loop/reply.h - what an attempt of a call got: the bytes as received, and what they mean.
+ * loop/response.h - what an attempt of a call got: the bytes as received, and what they mean.
  *
- * A wire format (loop/wire.h) turns a struct http_reply into a struct reply. The loop decides on
- * the struct reply alone. The trail stores the bytes, so that a replay can read them again.
+ * A wire format (loop/wire.h) turns a struct http_response into a struct response. The loop decides on
+ * the struct response alone. The trail stores the bytes, so that a replay can read them again.
  */
-#ifndef LOOP_REPLY_H
-#define LOOP_REPLY_H
+#ifndef LOOP_RESPONSE_H
+#define LOOP_RESPONSE_H
 
 #include "base/str.h"
 
 /*
- * The classes of replies. The first four are answers, and an answer ends its call. After any other
+ * The classes of responses. The first four are answers, and an answer ends its call. After any other
  * class the worker tries again (llm/retry.h) or gives the call up.
  *
  * The error code in a body counts more than the HTTP status: a 429 can be a rate limit or an
  * account without money. The second column says whether the provider may have billed the attempt.
  */
 /* clang-format off */
-#define REPLY_CLASSES(X) \
+#define RESPONSE_CLASSES(X) \
 	X(complete,     true)  /* the model finished; the text may be empty */ \
 	X(truncated,    true)  /* the text reached its length limit */ \
 	X(refused,      true)  /* the model declined, or the finish reason is unknown */ \
@@ -32,19 +32,19 @@
 	X(broken_off,   true)  /* cut or timed out after the request; also 408, 499, 504, 524 */
 /* clang-format on */
 
-#define X(name, maybe_billed) REPLY_##name,
-enum reply_class { REPLY_CLASSES(X) N_REPLY_CLASSES };
+#define X(name, maybe_billed) RESPONSE_##name,
+enum response_class { RESPONSE_CLASSES(X) N_RESPONSE_CLASSES };
 #undef X
 
-extern const char *const reply_class_names[]; /* NULL at the end */
+extern const char *const response_class_names[]; /* NULL at the end */
 
-/* Returns N_REPLY_CLASSES if no class has this name. */
-enum reply_class reply_class_read(struct str name);
-bool reply_maybe_billed(enum reply_class);
-bool reply_is_answer(enum reply_class);
+/* Returns N_RESPONSE_CLASSES if no class has this name. */
+enum response_class response_class_read(struct str name);
+bool response_maybe_billed(enum response_class);
+bool response_is_answer(enum response_class);
 
 /*
- * The tokens of one reply. `in` and `out` are -1 if the reply does not report them or reports
+ * The tokens of one response. `in` and `out` are -1 if the response does not report them or reports
  * nonsense: a negative count, one over 2^40, or 0 for something that cannot be free.
  */
 struct usage {
@@ -54,9 +54,9 @@ struct usage {
 	int64_t cache_write; /* input written to the cache; 0 if not reported */
 };
 
-/* What a reply means. Its strings live in the arena that the wire format was given. */
-struct reply {
-	enum reply_class class;
+/* What a response means. Its strings live in the arena that the wire format was given. */
+struct response {
+	enum response_class class;
 	struct str text;  /* the model's text, if the class is complete or truncated */
 	struct str model; /* the id of the model that answered; absent if not reported */
 	struct str request_id, finish_reason;
@@ -66,8 +66,8 @@ struct reply {
 	struct str detail;	/* a failure in the provider's words, at most 300 bytes */
 };
 
-/* An HTTP reply as received. */
-struct http_reply {
+/* An HTTP response as received. */
+struct http_response {
 	int status; /* 0: there was none */
 	/* Lines of "name: value\n" with names in lower case. Only these are kept: content-type,
 	 * date, location, retry-after, retry-after-ms, x-request-id and request-id. */

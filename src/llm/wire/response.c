@@ -1,7 +1,7 @@
 /*
- * llm/wire/reply.c - reads what the replies of all formats share: ids, waits and errors.
+ * llm/wire/response.c - reads what the responses of all formats share: ids, waits and errors.
  *
- * reply_read() hands a good reply to the format's own reader. Anything else gets a class here: from
+ * response_read() hands a good response to the format's own reader. Anything else gets a class here: from
  * a known code in the body if there is one, else from the HTTP status. Gateways mix the error
  * shapes of the formats, so one table holds the codes of all.
  */
@@ -19,7 +19,7 @@ static struct str keep(struct arena *a, struct str s, size_t max)
 	return arena_str(a, str_cut(text_to_utf8(a, s), max));
 }
 
-struct str reply_word(struct arena *a, const struct json *object, const char *key)
+struct str response_word(struct arena *a, const struct json *object, const char *key)
 {
 	struct str s = {NULL, 0};
 
@@ -27,7 +27,7 @@ struct str reply_word(struct arena *a, const struct json *object, const char *ke
 	return keep(a, s, WORD_BYTES_MAX);
 }
 
-int64_t reply_count(const struct json *object, const char *key, int64_t absent)
+int64_t response_count(const struct json *object, const char *key, int64_t absent)
 {
 	struct str digits = {NULL, 0};
 	int64_t n = -1;
@@ -41,21 +41,21 @@ int64_t reply_count(const struct json *object, const char *key, int64_t absent)
 	return n;
 }
 
-void reply_count_rest(struct usage *u, int64_t total)
+void response_count_rest(struct usage *u, int64_t total)
 {
 	if (u->in >= 0 && u->out >= 0 && total - u->in > u->out)
 		u->out = total - u->in;
 }
 
-bool reply_part_is_text(const struct json *part)
+bool response_part_is_text(const struct json *part)
 {
 	struct str type;
 
 	return json_get_str(part, "type", &type) && str_is(type, "text");
 }
 
-struct str reply_join(struct arena *a, const struct json *parts,
-		      bool (*is_text)(const struct json *part))
+struct str response_join(struct arena *a, const struct json *parts,
+			 bool (*is_text)(const struct json *part))
 {
 	struct buf all = BUF(INT32_MAX); /* the size of the body bounds it */
 	struct str text;
@@ -67,20 +67,22 @@ struct str reply_join(struct arena *a, const struct json *parts,
 	return arena_take(a, &all);
 }
 
-void reply_fail(struct arena *a, enum reply_class class, struct str detail, struct reply *out)
+void response_fail(struct arena *a, enum response_class class, struct str detail,
+		   struct response *out)
 {
 	out->class = class;
 	out->detail = keep(a, detail, DETAIL_BYTES_MAX);
 }
 
-void reply_end(struct arena *a, const struct meaning *ending, struct str text, struct reply *out)
+void response_end(struct arena *a, const struct meaning *ending, struct str text,
+		  struct response *out)
 {
 	struct str why = out->finish_reason;
 
 	while (ending->word && !str_is(why, ending->word))
 		ending++;
-	out->class = ending->word ? ending->class : REPLY_refused;
-	if (out->class == REPLY_complete || out->class == REPLY_truncated)
+	out->class = ending->word ? ending->class : RESPONSE_refused;
+	if (out->class == RESPONSE_complete || out->class == RESPONSE_truncated)
 		out->text = arena_str(a, text);
 	else
 		out->detail = arena_printf(a, "finish_reason %.*s",
@@ -91,34 +93,34 @@ void reply_end(struct arena *a, const struct meaning *ending, struct str text, s
 
 /* Codes that say more than the status. They come from the three API references and gateways. */
 static const struct meaning error_codes[] = {
-	{"rate_limit_exceeded", REPLY_rate_limited},
-	{"slow_down", REPLY_overloaded},
-	{"resource_unavailable", REPLY_overloaded},
-	{"flex_unavailable", REPLY_overloaded},
-	{"capacity_exceeded", REPLY_overloaded}, /* Groq, with 498 */
-	{"overloaded_error", REPLY_overloaded},
-	{"UNAVAILABLE", REPLY_overloaded},
-	{"DEADLINE_EXCEEDED", REPLY_broken_off},
-	{"timeout_error", REPLY_broken_off},
+	{"rate_limit_exceeded", RESPONSE_rate_limited},
+	{"slow_down", RESPONSE_overloaded},
+	{"resource_unavailable", RESPONSE_overloaded},
+	{"flex_unavailable", RESPONSE_overloaded},
+	{"capacity_exceeded", RESPONSE_overloaded}, /* Groq, with 498 */
+	{"overloaded_error", RESPONSE_overloaded},
+	{"UNAVAILABLE", RESPONSE_overloaded},
+	{"DEADLINE_EXCEEDED", RESPONSE_broken_off},
+	{"timeout_error", RESPONSE_broken_off},
 	/* These come with 429, but mean an empty account. */
-	{"insufficient_quota", REPLY_credentials},
-	{"credit_balance_exhausted", REPLY_credentials},
-	{"billing_hard_limit_reached", REPLY_credentials},
-	{"enforced_spend_limit_reached", REPLY_credentials},
-	{"content_filter", REPLY_blocked},
-	{"invalid_prompt", REPLY_blocked},
-	{"content_policy_violation", REPLY_blocked},
+	{"insufficient_quota", RESPONSE_credentials},
+	{"credit_balance_exhausted", RESPONSE_credentials},
+	{"billing_hard_limit_reached", RESPONSE_credentials},
+	{"enforced_spend_limit_reached", RESPONSE_credentials},
+	{"content_filter", RESPONSE_blocked},
+	{"invalid_prompt", RESPONSE_blocked},
+	{"content_policy_violation", RESPONSE_blocked},
 	{0},
 };
 
 /* Errors without a code, by the first words of their message or HTML title. */
 static const struct meaning error_messages[] = {
-	{"Content violates usage guidelines", REPLY_blocked}, /* xAI, with 403 */
+	{"Content violates usage guidelines", RESPONSE_blocked}, /* xAI, with 403 */
 	{0},
 };
 
 /* Sets *class if the member @key is one of the error codes. */
-static bool class_of_code(const struct json *object, const char *key, enum reply_class *class)
+static bool class_of_code(const struct json *object, const char *key, enum response_class *class)
 {
 	struct str code;
 
@@ -170,7 +172,7 @@ static bool is_daily_quota(const struct json *detail)
 }
 
 /* Sets *class and returns true if the body tells what kind of error this is. */
-static bool class_of_body(const struct json *error, struct str message, enum reply_class *class)
+static bool class_of_body(const struct json *error, struct str message, enum response_class *class)
 {
 	const struct json *detail;
 
@@ -179,7 +181,7 @@ static bool class_of_body(const struct json *error, struct str message, enum rep
 		    class_of_code(detail, "error_code", class))
 			return true;
 		if (is_daily_quota(detail)) {
-			*class = REPLY_credentials;
+			*class = RESPONSE_credentials;
 			return true;
 		}
 	}
@@ -190,41 +192,41 @@ static bool class_of_body(const struct json *error, struct str message, enum rep
 		}
 	}
 	if (json_get(json_get(error, "metadata"), "flagged_input")) { /* OpenRouter */
-		*class = REPLY_blocked;
+		*class = RESPONSE_blocked;
 		return true;
 	}
 	return class_of_code(error, "code", class) || class_of_code(error, "type", class) ||
 	       class_of_code(error, "status", class);
 }
 
-static enum reply_class class_of_status(int64_t status)
+static enum response_class class_of_status(int64_t status)
 {
 	switch (status) {
 	case HTTP_TOO_MANY_REQUESTS:
-		return REPLY_rate_limited;
+		return RESPONSE_rate_limited;
 	case 503: /* Service Unavailable */
 	case 529: /* Anthropic: overloaded */
-		return REPLY_overloaded;
+		return RESPONSE_overloaded;
 	/* Somebody on the way gave up. The model may have done the work all the same. */
 	case 0:
 	case 408: /* Request Timeout */
 	case 499: /* nginx: the client has left */
 	case 504: /* Gateway Timeout */
 	case 524: /* Cloudflare's 504 */
-		return REPLY_broken_off;
+		return RESPONSE_broken_off;
 	case 409: /* Conflict */
-		return REPLY_server_error;
+		return RESPONSE_server_error;
 	case HTTP_UNAUTHORIZED:
 	case HTTP_PAYMENT_REQUIRED:
 	case 405: /* Method Not Allowed: the address is wrong */
 	case 412: /* Fireworks: a fault of the account */
-		return REPLY_credentials;
+		return RESPONSE_credentials;
 	}
 	if (status >= HTTP_FIRST_SERVER_ERROR)
-		return REPLY_server_error;
+		return RESPONSE_server_error;
 	if (status >= HTTP_FIRST_REDIRECT && status < HTTP_FIRST_ERROR)
-		return REPLY_credentials; /* the address is wrong, or leads to a login */
-	return REPLY_rejected;
+		return RESPONSE_credentials; /* the address is wrong, or leads to a login */
+	return RESPONSE_rejected;
 }
 
 /* Returns "CODE: MESSAGE" of an error object, or the plain string that some servers send. */
@@ -271,8 +273,8 @@ static struct str html_title(struct str html)
 
 /* Some gateways send an error with status 200, and give the original status as its code.
  * @message is the HTML title, if the body is not JSON. */
-static void read_error(struct arena *a, const struct json *root, const struct http_reply *http,
-		       struct str message, struct reply *out)
+static void read_error(struct arena *a, const struct json *root, const struct http_response *http,
+		       struct str message, struct response *out)
 {
 	const struct json *error = error_object(root);
 	int64_t status = http->status;
@@ -280,27 +282,27 @@ static void read_error(struct arena *a, const struct json *root, const struct ht
 		status != HTTP_OK ||
 		json_get_int(error, "code", HTTP_FIRST_ERROR, HTTP_LAST_ERROR, &status);
 	struct str location = http_header(http->headers, "location");
-	enum reply_class class;
+	enum response_class class;
 
 	if (!json_get_str(root, "error", &message))
 		(void)json_get_str(error, "message", &message);
 	if (!class_of_body(error, message, &class))
-		class = has_error_status ? class_of_status(status) : REPLY_unreadable;
+		class = has_error_status ? class_of_status(status) : RESPONSE_unreadable;
 	if (location.p)
 		message = arena_printf(a, "it leads to %.*s", STR_ARG(location));
 	else if (root)
 		message = error_text(a, root, error);
-	reply_fail(a, class, message, out);
+	response_fail(a, class, message, out);
 	if (out->retry_after_ms < 0)
 		out->retry_after_ms = retry_delay_ms(error);
 }
 
 static const struct str EVENT_STREAM = STR(
-	"the reply is an event stream, but none was asked for; set stream to false on the "
+	"the response is an event stream, but none was asked for; set stream to false on the "
 	"server or gateway, or set the provider's base_url or path to one that does not stream");
 
 /* Knows server-sent events by their content type or their first line. A colon opens a comment. */
-static bool is_event_stream(const struct http_reply *http)
+static bool is_event_stream(const struct http_response *http)
 {
 	const struct str body = str_trim(http->body);
 
@@ -308,8 +310,8 @@ static bool is_event_stream(const struct http_reply *http)
 	       str_starts(body, "data:") || str_starts(body, "event:") || str_starts(body, ":");
 }
 
-void reply_read(read_usage *usage, read_answer *answer, const struct http_reply *http,
-		int64_t received_ms, struct arena *a, struct reply *out)
+void response_read(read_usage *usage, read_answer *answer, const struct http_response *http,
+		   int64_t received_ms, struct arena *a, struct response *out)
 {
 	struct json *root = NULL;
 	struct err err = {""};
@@ -321,23 +323,23 @@ void reply_read(read_usage *usage, read_answer *answer, const struct http_reply 
 	bool is_json = json_read_exact(http->body, &root, &err) == JSON_FINE;
 	const struct str title = is_json ? str_c(NULL) : html_title(http->body);
 	const bool is_gemini = json_get(root, "modelVersion");
-	*out = (struct reply){.usage = usage(root),
-			      .model = reply_word(a, root, is_gemini ? "modelVersion" : "model"),
-			      .request_id =
-				      id.p ? keep(a, id, WORD_BYTES_MAX)
-					   : reply_word(a, root, is_gemini ? "responseId" : "id"),
-			      .retry_after_ms = http_retry_after_ms(http->headers, received_ms)};
+	*out = (struct response){
+		.usage = usage(root),
+		.model = response_word(a, root, is_gemini ? "modelVersion" : "model"),
+		.request_id = id.p ? keep(a, id, WORD_BYTES_MAX)
+				   : response_word(a, root, is_gemini ? "responseId" : "id"),
+		.retry_after_ms = http_retry_after_ms(http->headers, received_ms)};
 	if (http->status != HTTP_OK)
 		read_error(a, root, http, title, out);
 	else if (!is_json && is_event_stream(http))
-		reply_fail(a, REPLY_unreadable, EVENT_STREAM, out);
+		response_fail(a, RESPONSE_unreadable, EVENT_STREAM, out);
 	else if (!http->whole)
-		reply_fail(a, REPLY_unreadable, STR_OF("the body broke off"), out);
+		response_fail(a, RESPONSE_unreadable, STR_OF("the body broke off"), out);
 	else if (!is_json)
-		reply_fail(a, REPLY_unreadable,
-			   arena_printf(a, "the body is not JSON: %.*s",
-					STR_ARG(title.p ? title : str_c(err.text))),
-			   out);
+		response_fail(a, RESPONSE_unreadable,
+			      arena_printf(a, "the body is not JSON: %.*s",
+					   STR_ARG(title.p ? title : str_c(err.text))),
+			      out);
 	else if (json_kind(json_get(root, "error")) != JSON_NULL)
 		read_error(a, root, http, title, out);
 	else

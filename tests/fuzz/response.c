@@ -1,5 +1,5 @@
 /*
- * tests/fuzz/reply.c - feeds damaged replies to the readers of critiques, comparisons, drafts and
+ * tests/fuzz/response.c - feeds damaged responses to the readers of critiques, comparisons, drafts and
  * edits. No verdict counts without the key, and no text holds the key.
  */
 #include "../lib/agreed.h"
@@ -38,30 +38,30 @@ static const struct str critiques[] = {
 		"issue") "\"issues\":[{\"category\":\"a\",\"snippet\":\"b\",\"suggestion\":\"c\",\"severity\":3},"
 			 "{\"category\":\"a\",\"snippet\":\"b\",\"suggestion\":\"c\",\"severity\":3}],\"score\":0,\"verdict\":\"fail\"}"),
 };
-static const struct job job = {
-	.brief.sources = &(const struct source){STR("terms"), STR("14 days")}, .brief.n_source = 1};
+static const struct job job = {.spec.sources = &(const struct source){STR("terms"), STR("14 days")},
+			       .spec.n_source = 1};
 static const struct str draft = STR("Dear Ms Tanaka, you may cancel within 30 days. 語調 b");
 
-static bool has_key_and_marks(const struct json *reply)
+static bool has_key_and_marks(const struct json *response)
 {
-	const struct json *marks = json_get(reply, "marks");
+	const struct json *marks = json_get(response, "marks");
 	struct str key, mark;
 
-	return json_get_str(reply, "key", &key) && str_is(key, KEY) && json_size(marks) == 1 &&
+	return json_get_str(response, "key", &key) && str_is(key, KEY) && json_size(marks) == 1 &&
 	       json_get_str(marks, category.p, &mark) &&
 	       (str_is(mark, "ok") || str_is(mark, "issue"));
 }
 
 /* A second implementation of the rules of loop/critique.h, as an oracle. */
-static bool fits_rules(const struct json *reply, int64_t score_max)
+static bool fits_rules(const struct json *response, int64_t score_max)
 {
 	const struct json *value;
 	struct str key, verdict = {NULL, 0};
 	int n_seen = 0;
 
-	if (!has_key_and_marks(reply))
+	if (!has_key_and_marks(response))
 		return false;
-	for (size_t i = 0; json_member(reply, i, &key, &value); i++) {
+	for (size_t i = 0; json_member(response, i, &key, &value); i++) {
 		bool is_number = json_kind(value) == JSON_INT || json_kind(value) == JSON_DOUBLE;
 		if (str_is(key, "reasons") && json_kind(value) != JSON_STRING)
 			return false;
@@ -116,24 +116,24 @@ static bool is_quoted(struct str before, struct str after)
 }
 
 /*
- * The text from the first brace to the last must be one object. Another test covers replies with
+ * The text from the first brace to the last must be one object. Another test covers responses with
  * reasoning.
  */
-static bool critique_fits(struct str reply, int64_t score_max)
+static bool critique_fits(struct str response, int64_t score_max)
 {
-	size_t first = 0, end = reply.n;
+	size_t first = 0, end = response.n;
 	struct json *doc;
 	struct err err;
 
-	while (first < reply.n && reply.p[first] != '{' && reply.p[first] != '}')
+	while (first < response.n && response.p[first] != '{' && response.p[first] != '}')
 		first++;
-	while (end > first && reply.p[end - 1] != '{' && reply.p[end - 1] != '}')
+	while (end > first && response.p[end - 1] != '{' && response.p[end - 1] != '}')
 		end--;
-	struct str body = str_sub(reply, first, end - first);
-	if (!text_is_utf8(reply) || (reply.n && memchr(reply.p, 0, reply.n)) ||
+	struct str body = str_sub(response, first, end - first);
+	if (!text_is_utf8(response) || (response.n && memchr(response.p, 0, response.n)) ||
 	    json_read(body, &doc, &err) != JSON_FINE)
 		return false;
-	bool fits = !is_quoted(str_sub(reply, 0, first), str_sub(reply, end, reply.n)) &&
+	bool fits = !is_quoted(str_sub(response, 0, first), str_sub(response, end, response.n)) &&
 		    fits_rules(doc, score_max);
 	const struct json *issues = json_get(doc, "issues");
 	for (size_t i = 0; fits && i < json_size(issues); i++)
@@ -161,12 +161,12 @@ static void check_issues(struct fuzz *f, const struct critique *c)
 	}
 }
 
-/* Whether the reply has a word of the tags that enclose reasoning. */
-static bool may_think(struct fuzz *f, struct str reply)
+/* Whether the response has a word of the tags that enclose reasoning. */
+static bool may_think(struct fuzz *f, struct str response)
 {
 	static const char *const words[] = {"think",	   "thought", "reasoning>",	"analysis",
 					    "scratchpad>", "inner_",  "assistantfinal", NULL};
-	const struct str folded = text_fold(f->a, text_to_utf8(f->a, reply));
+	const struct str folded = text_fold(f->a, text_to_utf8(f->a, response));
 
 	for (int i = 0; words[i]; i++)
 		if (str_find(folded, str_c(words[i]), 0) >= 0)
@@ -175,23 +175,23 @@ static bool may_think(struct fuzz *f, struct str reply)
 }
 
 /* Words around a sound object may call it an example, or take a pass back. */
-static bool may_disown(struct str reply)
+static bool may_disown(struct str response)
 {
-	return str_has(reply, "xample") || str_has(reply, "例") || str_has(reply, "FAIL");
+	return str_has(response, "xample") || str_has(response, "例") || str_has(response, "FAIL");
 }
 
 static void a_critique_is_valid_by_the_rules_alone(struct fuzz *f)
 {
-	struct str reply = fuzz_mutate(f, critiques, sizeof(critiques) / sizeof(*critiques));
+	struct str response = fuzz_mutate(f, critiques, sizeof(critiques) / sizeof(*critiques));
 	struct profile p = {.score_max = fuzz_chance(f, 50) ? 100 : 10,
 			    .category = &category,
 			    .n_category = 1,
 			    .severity_threshold = 3};
 	struct critique c;
 
-	critique_read(f->a, &p, &job, &call_key, reply, draft, &c);
-	if (!may_think(f, reply) && (c.valid || !may_disown(reply)))
-		FUZZ_TRUE(f, c.valid == critique_fits(reply, p.score_max));
+	critique_read(f->a, &p, &job, &call_key, response, draft, &c);
+	if (!may_think(f, response) && (c.valid || !may_disown(response)))
+		FUZZ_TRUE(f, c.valid == critique_fits(response, p.score_max));
 	if (!c.valid) {
 		FUZZ_TRUE(f, !c.pass && c.score == -1 && c.n_issue == 0);
 		FUZZ_TRUE(f, c.fault.n > 0 && text_is_utf8(c.fault));
@@ -202,36 +202,37 @@ static void a_critique_is_valid_by_the_rules_alone(struct fuzz *f)
 	(void)critique_repeats(f->a, &c, &c);
 }
 
-/* The reply's author does not know the key of this call: it is a digest of the reply. */
+/* The response's author does not know the key of this call: it is a digest of the response. */
 static void no_verdict_counts_without_the_key(struct fuzz *f)
 {
-	const struct str reply = fuzz_mutate(f, critiques, sizeof(critiques) / sizeof(*critiques));
+	const struct str response =
+		fuzz_mutate(f, critiques, sizeof(critiques) / sizeof(*critiques));
 	struct profile p = *letter;
 	struct comparison comparison = {0};
 	struct call_key unknown;
 	struct critique c;
 	uint8_t sha[SHA_BYTES];
 
-	sha256(reply, sha);
+	sha256(response, sha);
 	hex_text(sha, FORM_KEY_DIGITS / 2, unknown.text);
 	p.category = &category;
 	p.n_category = 1;
 	p.critique = fuzz_chance(f, 50) ? CRITIQUE_JSON : CRITIQUE_PLAIN_ISSUES;
-	critique_read(f->a, &p, &job, &unknown, reply, draft, &c);
+	critique_read(f->a, &p, &job, &unknown, response, draft, &c);
 	FUZZ_TRUE(f, !critique_passes(&p, &c) && !c.valid);
-	FUZZ_TRUE(f, !compare_read(f->a, reply, &unknown, &comparison));
+	FUZZ_TRUE(f, !compare_read(f->a, response, &unknown, &comparison));
 }
 
-/* Between marks, a text is a part of the reply with the key on both sides of it. */
-static void check_text(struct fuzz *f, const struct call *c, struct str reply, struct str text)
+/* Between marks, a text is a part of the response with the key on both sides of it. */
+static void check_text(struct fuzz *f, const struct call *c, struct str response, struct str text)
 {
 	FUZZ_TRUE(f, text_is_utf8(text) && !str_has(text, KEY));
 	if (c->model->schema_mode != SCHEMA_MODE_NONE || text.n == 0)
 		return;
-	const int64_t first_key = str_find(reply, STR_OF(KEY), 0);
+	const int64_t first_key = str_find(response, STR_OF(KEY), 0);
 	FUZZ_TRUE(f, first_key >= 0);
-	const int64_t at = str_find(reply, text, (size_t)first_key + FORM_KEY_DIGITS);
-	FUZZ_TRUE(f, at >= 0 && str_find(reply, STR_OF(KEY), (size_t)at + text.n) >= 0);
+	const int64_t at = str_find(response, text, (size_t)first_key + FORM_KEY_DIGITS);
+	FUZZ_TRUE(f, at >= 0 && str_find(response, STR_OF(KEY), (size_t)at + text.n) >= 0);
 }
 
 static void no_text_holds_the_key(struct fuzz *f)
@@ -248,7 +249,7 @@ static void no_text_holds_the_key(struct fuzz *f)
 		STR("<think>Hm.</think>On " MARKED("1", "Tuesday") MARKED("2", "")),
 	};
 	static const struct str names[] = {STR("text"), STR("subject")};
-	const struct str reply =
+	const struct str response =
 		text_to_utf8(f->a, fuzz_mutate(f, answers, sizeof(answers) / sizeof(*answers)));
 	struct profile p = *letter;
 	struct model *model = &p.model[ROLE_GENERATOR];
@@ -263,18 +264,18 @@ static void no_text_holds_the_key(struct fuzz *f)
 	p.n_field = fuzz_draw(f, 3);
 	if (fuzz_chance(f, 50))
 		model->schema_mode = SCHEMA_MODE_NONE;
-	if (answer_read_edits(&h, &c, reply, edit, PLACES))
+	if (answer_read_edits(&h, &c, response, edit, PLACES))
 		for (int i = 0; i < PLACES; i++)
-			check_text(f, &c, reply, edit[i]);
+			check_text(f, &c, response, edit[i]);
 
 	c.want = WANT_DRAFT;
-	if (!answer_read(&h, &c, reply, &answer))
+	if (!answer_read(&h, &c, response, &answer))
 		return;
 	FUZZ_TRUE(f, answer.n_field == p.n_field && text_trim(answer.text).n > 0);
 	if (answer.n_field == 0)
-		check_text(f, &c, reply, answer.text);
+		check_text(f, &c, response, answer.text);
 	for (int i = 0; i < answer.n_field; i++)
-		check_text(f, &c, reply, field_text(&answer.field[i], answer.text));
+		check_text(f, &c, response, field_text(&answer.field[i], answer.text));
 	FUZZ_TRUE(f, answer.confidence_permille >= -1 && answer.confidence_permille <= 1000);
 }
 

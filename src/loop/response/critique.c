@@ -1,5 +1,5 @@
 /*
- * loop/reply/critique.c - reads a critic's reply by the rules of loop/critique.h. It also turns a
+ * loop/response/critique.c - reads a critic's response by the rules of loop/critique.h. It also turns a
  * failed check into an issue, and tells whether two critiques say the same.
  */
 #include "loop/critique.h"
@@ -24,7 +24,7 @@ static const char *const issue_keys[] = {"source",     "category", "snippet",
 					 "suggestion", "severity", NULL};
 static const struct str text_category = STR("text"); /* of an issue that has none of its own */
 
-/* A reply being read. */
+/* A response being read. */
 struct reading {
 	struct arena *a;
 	const struct profile *profile;
@@ -84,7 +84,7 @@ static bool read_citation(const struct reading *r, const struct json *object, st
 	if (json_kind(value) != JSON_STRING)
 		return wrong_type(r, object, "source", "a string or absent");
 	id = text_trim(json_str(value));
-	source = str_row(id, r->job->brief.sources, r->job->brief.n_source);
+	source = str_row(id, r->job->spec.sources, r->job->spec.n_source);
 	if (source)
 		out->source = source->id;
 	else if (id.n)
@@ -233,29 +233,29 @@ static bool is_example(struct str before)
 }
 
 /* Words around the object may say that it is not a verdict, or take it back. */
-static bool read_json(const struct reading *r, struct str reply)
+static bool read_json(const struct reading *r, struct str response)
 {
 	struct json *object;
 	struct str text;
 
-	if (!unwrap_object(reply, &object, &text, &r->out->shape, r->err))
+	if (!unwrap_object(response, &object, &text, &r->out->shape, r->err))
 		return false;
 
 	const bool is_valid = read_object(r, object);
-	const size_t at = (size_t)(text.p - reply.p);
+	const size_t at = (size_t)(text.p - response.p);
 
 	json_free(object);
 	if (!is_valid)
 		return false;
-	if (is_example(text_trim(str_sub(reply, 0, at))))
+	if (is_example(text_trim(str_sub(response, 0, at))))
 		return ERR_SET(r->err, false, "the JSON object is an example");
-	if (r->out->pass && str_find(reply, STR_OF("FAIL"), at + text.n) >= 0)
+	if (r->out->pass && str_find(response, STR_OF("FAIL"), at + text.n) >= 0)
 		return ERR_SET(r->err, false, "it says pass, and after that FAIL");
 	return true;
 }
 
 void critique_read(struct arena *a, const struct profile *profile, const struct job *job,
-		   const struct call_key *key, struct str reply, struct str draft,
+		   const struct call_key *key, struct str response, struct str draft,
 		   struct critique *out)
 {
 	struct err err = {""};
@@ -268,7 +268,7 @@ void critique_read(struct arena *a, const struct profile *profile, const struct 
 				  .err = &err};
 
 	*out = (struct critique){.valid = true, .score = -1, .shape = N_SHAPES};
-	if (!read_json(&r, reply))
+	if (!read_json(&r, response))
 		*out = (struct critique){
 			.fault = arena_str(a, str_c(err.text)), .score = -1, .shape = N_SHAPES};
 }

@@ -1,5 +1,5 @@
 /*
- * tests/unit/test_critic_replies.c - reads the observed and invented critic replies of
+ * tests/unit/test_critic_responses.c - reads the observed and invented critic responses of
  * tests/data/critic. Each must give the expected critique, or be refused.
  */
 #include "loop/critique.h"
@@ -87,7 +87,7 @@ static bool has_its_own_fault(const struct json *shape, struct str fault)
 	return fault.n > 0 && !str_starts(fault, "key") && !str_starts(fault, "marks");
 }
 
-/* Whether the reply has the expected class: valid as it is, repaired, or invalid. */
+/* Whether the response has the expected class: valid as it is, repaired, or invalid. */
 static bool is_as_expected(const struct json *shape, const struct critique *c)
 {
 	const struct str expected = text_of(shape, "expected"), name = text_of(shape, "shape");
@@ -114,7 +114,7 @@ static int check_shapes(struct arena *a, const char *path)
 		struct json *shape = case_json(str_sub(rest, 0, (size_t)end));
 		struct critique c;
 		rest = str_sub(rest, (size_t)end + 1, rest.n);
-		critique_read(a, &profile, &no_job, &call_key, text_of(shape, "reply"),
+		critique_read(a, &profile, &no_job, &call_key, text_of(shape, "response"),
 			      STR_OF(DRAFT), &c);
 		if (n >= 0 && !is_as_expected(shape, &c)) {
 			struct str id = text_of(shape, "id");
@@ -128,14 +128,14 @@ static int check_shapes(struct arena *a, const char *path)
 	return n;
 }
 
-static void observed_replies(void **state)
+static void observed_responses(void **state)
 {
-	assert_int_equal(check_shapes(*state, "tests/data/critic/replies.jsonl"), 23);
+	assert_int_equal(check_shapes(*state, "tests/data/critic/responses.jsonl"), 23);
 }
 
-static void invented_replies(void **state)
+static void invented_responses(void **state)
 {
-	assert_true(check_shapes(*state, "tests/data/critic/more-replies.jsonl") > 150);
+	assert_true(check_shapes(*state, "tests/data/critic/more-responses.jsonl") > 150);
 }
 
 /* These cases cannot be stored in a file of JSON lines. */
@@ -144,15 +144,15 @@ static void bytes_that_are_no_text(void **state)
 #define PASS                                                                                       \
 	"{\"key\":\"" KEY "\",\"marks\":{\"fact\":\"ok\",\"tone\":\"ok\"},"                        \
 	"\"issues\":[],\"score\":93,\"verdict\":\"pass\"}"
-	static const struct str reply[] = {STR(PASS "\0"),	     STR("My\0 review: " PASS),
-					   STR("\xFF" PASS),	     STR(PASS "\xE2\x80"),
-					   STR("\xED\xA0\x80" PASS), STR("\xC0\xA0" PASS)};
+	static const struct str response[] = {STR(PASS "\0"),		STR("My\0 review: " PASS),
+					      STR("\xFF" PASS),		STR(PASS "\xE2\x80"),
+					      STR("\xED\xA0\x80" PASS), STR("\xC0\xA0" PASS)};
 
-	for (size_t i = 0; i < sizeof(reply) / sizeof(reply[0]); i++) {
+	for (size_t i = 0; i < sizeof(response) / sizeof(response[0]); i++) {
 		struct critique c;
-		critique_read(*state, &profile, &no_job, &call_key, reply[i], STR_OF(DRAFT), &c);
+		critique_read(*state, &profile, &no_job, &call_key, response[i], STR_OF(DRAFT), &c);
 		assert_false(c.valid);
-		assert_true(str_is(c.fault, "the reply is not UTF-8 text"));
+		assert_true(str_is(c.fault, "the response is not UTF-8 text"));
 	}
 }
 
@@ -160,8 +160,8 @@ int main(void)
 {
 #define T(name) cmocka_unit_test_setup_teardown(name, new_arena, free_arena)
 	const struct CMUnitTest tests[] = {
-		T(observed_replies),
-		T(invented_replies),
+		T(observed_responses),
+		T(invented_responses),
 		T(bytes_that_are_no_text),
 	};
 

@@ -1,11 +1,11 @@
 /*
- * loop/reply/unwrap.c - finds the one JSON object in a reply, between prose, fences and reasoning.
- * Most replies are nothing but the object, and take the short way in unwrap_object().
+ * loop/response/unwrap.c - finds the one JSON object in a response, between prose, fences and reasoning.
+ * Most responses are nothing but the object, and take the short way in unwrap_object().
  */
 #include "loop/unwrap.h"
 
 #include "base/text.h"
-#include "loop/reply/reasoning.h"
+#include "loop/response/reasoning.h"
 
 #define BYTE_ORDER_MARK "\xEF\xBB\xBF"
 
@@ -40,18 +40,19 @@ static enum shape shape_of(struct str before, struct str after, bool has_reasoni
 
 /* The offset after any reasoning that began in the prompt. An end tag within a JSON object ends no
  * reasoning: a critic may write "Leave out </think>." */
-static size_t start_of(struct str reply)
+static size_t start_of(struct str response)
 {
-	const size_t start = reasoning_open(reply);
+	const size_t start = reasoning_open(response);
 	struct json *object;
 	struct err err;
 	size_t n;
 
 	for (size_t at = 0; at < start; at += n) {
 		n = 1;
-		if (reply.p[at] != '{')
+		if (response.p[at] != '{')
 			continue;
-		if (json_read_first(str_sub(reply, at, reply.n), &object, &n, &err) != JSON_FINE)
+		if (json_read_first(str_sub(response, at, response.n), &object, &n, &err) !=
+		    JSON_FINE)
 			return start;
 		json_free(object);
 		if (at + n >= start)
@@ -61,26 +62,26 @@ static size_t start_of(struct str reply)
 }
 
 /* Reads the first object and makes sure that there is no second. */
-static bool find_object(struct str reply, struct json **object, struct str *text,
+static bool find_object(struct str response, struct json **object, struct str *text,
 			bool *has_reasoning, struct err *err)
 {
-	size_t at = start_of(reply);
+	size_t at = start_of(response);
 
 	*has_reasoning = at > 0;
-	while (at < reply.n) {
-		if (reasoning_skip(reply, &at)) {
+	while (at < response.n) {
+		if (reasoning_skip(response, &at)) {
 			*has_reasoning = true;
 			continue;
 		}
-		if (reply.p[at] == '}' || (reply.p[at] == '{' && *object))
+		if (response.p[at] == '}' || (response.p[at] == '{' && *object))
 			return ERR_SET(err, false,
 				       "not exactly one JSON object: another brace at byte %zu",
 				       at);
-		if (reply.p[at] != '{') {
+		if (response.p[at] != '{') {
 			at++;
 			continue;
 		}
-		struct str rest = str_sub(reply, at, reply.n);
+		struct str rest = str_sub(response, at, response.n);
 		if (json_read_first(rest, object, &text->n, err) != JSON_FINE) {
 			*object = NULL;
 			err_at(err, "not a valid JSON object, from byte %zu on: ", at);
@@ -89,31 +90,31 @@ static bool find_object(struct str reply, struct json **object, struct str *text
 		text->p = rest.p;
 		at += text->n;
 	}
-	if (at > reply.n)
+	if (at > response.n)
 		return ERR_SET(err, false, "a block of reasoning does not end");
-	return *object ? true : ERR_SET(err, false, "no JSON object in the reply");
+	return *object ? true : ERR_SET(err, false, "no JSON object in the response");
 }
 
-bool unwrap_object(struct str reply, struct json **object, struct str *text, enum shape *shape,
+bool unwrap_object(struct str response, struct json **object, struct str *text, enum shape *shape,
 		   struct err *err)
 {
 	bool has_reasoning;
 
 	*object = NULL;
-	if (!text_is_utf8(reply) || str_find(reply, (struct str){"", 1}, 0) >= 0)
-		return ERR_SET(err, false, "the reply is not UTF-8 text");
-	*text = str_trim(reply);
+	if (!text_is_utf8(response) || str_find(response, (struct str){"", 1}, 0) >= 0)
+		return ERR_SET(err, false, "the response is not UTF-8 text");
+	*text = str_trim(response);
 	*shape = SHAPE_whole;
 	if (str_starts(*text, "{") && json_read_sent(*text, object, err) == JSON_FINE)
 		return true;
 	*object = NULL;
-	if (!find_object(reply, object, text, &has_reasoning, err)) {
+	if (!find_object(response, object, text, &has_reasoning, err)) {
 		json_free(*object);
 		return false;
 	}
 
-	const struct str before = {reply.p, (size_t)(text->p - reply.p)};
-	const struct str after = {text->p + text->n, reply.n - before.n - text->n};
+	const struct str before = {response.p, (size_t)(text->p - response.p)};
+	const struct str after = {text->p + text->n, response.n - before.n - text->n};
 
 	*text = str_trim(*text);
 	*shape = shape_of(before, after, has_reasoning);
