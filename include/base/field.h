@@ -10,7 +10,7 @@
  * back as a tree, and print the manuals (cmd/help.c). Each fault reads
  * "FILE:LINE: path.of.key: what is wrong; the fix". The reader does no input or output.
  *
- * A table has two forms. People write the given form. The program writes the stored form, whose
+ * A table has two forms. People write the given format. The program writes the stored form, whose
  * hash names a profile version. In the stored form, decimals and dates are their integers.
  */
 #ifndef BASE_FIELD_H
@@ -122,7 +122,7 @@ struct node *field_write_map(struct arena *, const struct field_row *, const voi
 /* Says which values fit a row: "an integer from 1 to 8000 (jobs)". */
 void field_describe(const struct field_row *, struct buf *out);
 
-/* Visits each row of the given form, and then the rows below it. @key is the whole key behind
+/* Visits each row of the given format, and then the rows below it. @key is the whole key behind
  * @prefix, such as "models.NAME.prices[].valid_from". */
 typedef void field_visit(void *owner, const char *key, const struct field_row *);
 void field_walk(const struct field_row *rows, const char *prefix, field_visit *, void *owner);

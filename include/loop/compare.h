@@ -19,9 +19,9 @@
 
 #include "loop/history.h"
 
-/* Reads {"key", "reasons", "better": "first" | "second" | "tie"}; `reasons` may be absent.
+/* Reads {"nonce", "reasons", "better": "first" | "second" | "tie"}; `reasons` may be absent.
  * False: the response is anything else, and out->fault says why. Strings live in @a. */
-bool compare_read(struct arena *a, struct str response, const struct call_key *,
+bool compare_read(struct arena *a, struct str response, const struct nonce *,
 		  struct comparison *out);
 
 /* True: *out is the choice. False, only if @may_ask: the critic must make one more comparison. */

@@ -4,8 +4,8 @@
  * The response holds exactly one JSON object (loop/unwrap.h). Types and ranges are exact, the order is
  * free, and unknown members are counted and ignored.
  *
- *	key       the key of this call. A verdict that was copied from the input cannot have it
- *	marks     "ok" or "issue" for each category of the profile
+ *	nonce       the nonce of this call. A verdict that was copied from the input cannot have it
+ *	ratings     "ok" or "issue" for each category of the profile
  *	issues    objects of category, snippet, suggestion and severity (1 to 5). The five most
  *	          severe count. With `critique: plain_issues` an issue may be a string. Such an
  *	          issue is about the whole text and has the threshold's severity
@@ -21,7 +21,7 @@
 #ifndef LOOP_CRITIQUE_H
 #define LOOP_CRITIQUE_H
 
-#include "loop/form.h"
+#include "loop/format.h"
 #include "loop/job.h"
 #include "loop/unwrap.h"
 
@@ -57,10 +57,10 @@ struct critique {
 
 /* Reads @response about @draft of the job; all in @a. Always fills *out; look at `valid`. */
 void critique_read(struct arena *a, const struct profile *, const struct job *,
-		   const struct call_key *, struct str response, struct str draft,
+		   const struct nonce *, struct str response, struct str draft,
 		   struct critique *out);
 
-/* Whether marks, verdict and score let the draft pass. */
+/* Whether ratings, verdict and score let the draft pass. */
 bool critique_passes(const struct profile *, const struct critique *);
 
 /* Turns a failed check into an issue. A hard check gets at least the severity @threshold. The category

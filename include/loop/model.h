@@ -14,7 +14,7 @@ enum tier { TIER_STANDARD, TIER_FLEX };
 /* How a request asks for structured output. */
 enum schema_mode {
 	SCHEMA_MODE_JSON_SCHEMA,
-	SCHEMA_MODE_JSON_OBJECT, /* any JSON object; only the prompt tells its form */
+	SCHEMA_MODE_JSON_OBJECT, /* any JSON object; only the prompt tells its format */
 	SCHEMA_MODE_OPENAPI,
 	SCHEMA_MODE_NONE
 };

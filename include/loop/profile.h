@@ -26,7 +26,7 @@ enum role { ROLE_GENERATOR, ROLE_CRITIC, ROLE_REFINER, N_ROLES, ROLE_TOOL = N_RO
 
 enum stakes { STAKES_LOW, STAKES_NORMAL, STAKES_HIGH, N_STAKES };
 
-/* The kind of response that a call asks for, see loop/form.h. */
+/* The kind of response that a call asks for, see loop/format.h. */
 enum want { WANT_DRAFT, WANT_EDITS, WANT_CRITIQUE, WANT_COMPARISON };
 
 /* A critic's issues are objects, or plain strings about the whole draft. */

@@ -81,14 +81,14 @@ struct span draft_part(const struct draft *, int i);
 struct refinement {
 	int n_places; /* that were asked for; 0 for the whole text */
 	int n_edits;  /* that were taken */
-	/* Why an edit was refused: "form", "unchanged", "entity" or "check:NAME"; or absent. */
+	/* Why an edit was refused: "format", "unchanged", "entity" or "check:NAME"; or absent. */
 	struct str rejected;
 };
 
 /* Why a call is made once more. Its prompt tells the model. */
 enum defect {
 	DEFECT_TRUNCATED,
-	DEFECT_FORM,
+	DEFECT_FORMAT,
 	DEFECT_UNACTIONABLE,
 	DEFECT_UNCHANGED,
 	DEFECT_ENTITY,
@@ -130,7 +130,7 @@ struct call {
 	const struct model *model; /* for a tool, the tool's own */
 	int draft_no;  /* the draft it is about, or -1; in a comparison, the one shown first */
 	int candidate; /* which first draft the generator writes, 0 or 1 */
-	struct call_key key;
+	struct nonce nonce;
 	struct defects defects; /* of the last response; `kinds` is 0 unless the call is a repeat */
 
 	/* Its output, see loop/cap.h. */

@@ -275,7 +275,7 @@ create table step (
 	latency_ms      bigint,
 	n_places        int,                    -- given to the refiner; 0: the whole text
 	n_edits         int,                    -- taken from the refiner's response
-	-- Why not all edits were taken: form, unchanged, entity or check:NAME.
+	-- Why not all edits were taken: format, unchanged, entity or check:NAME.
 	rejected        text,
 	response           personal_bytea compression lz4, -- the body as received
 	seal            bytea not null,

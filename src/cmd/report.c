@@ -133,7 +133,7 @@ static const char critiques_form[] =
 	"[  repaired: taken out of prose      {n_prose:11}\n]"
 	"[  repaired: behind a thinking block {n_thinking:11}\n]"
 	"[  cut to five issues                {n_cut:11}\n]"
-	"[  a mark without its issue          {n_unlisted:11}\n]"
+	"[  a rating without its issue          {n_unlisted:11}\n]"
 	"[  issues that quote what is nowhere {n_unanchored:12}\n]"
 	"[  issues that cite what is nowhere  {n_miscited:12}\n]";
 static const char fixes_form[] =

@@ -8,7 +8,7 @@
 #include "config/job_line.h"
 #include "config/sample.h"
 #include "loop/answer.h"
-#include "loop/form.h"
+#include "loop/format.h"
 
 struct seeded_defect {
 	struct str category;
@@ -117,7 +117,7 @@ static void add_item(struct critic_test *test, const struct item *item)
 		field_refuse(&test->reader, item->clean->parent, "job", "%s", err.text);
 		return;
 	}
-	const struct str *name = form_parts(test->profile, &n_part);
+	const struct str *name = format_parts(test->profile, &n_part);
 	for (int i = 0; i < n_part; i++) {
 		const struct node *given = node_get(item->clean, name[i]);
 

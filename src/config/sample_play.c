@@ -29,15 +29,15 @@ static struct buf *add_difference(struct play *play)
 	return play->difference;
 }
 
-static void put_marks(struct json_out *o, const struct profile *p)
+static void put_ratings(struct json_out *o, const struct profile *p)
 {
-	json_open(o, "marks", '{');
+	json_open(o, "ratings", '{');
 	for (int i = 0; i < p->n_category; i++)
 		json_put_pair(o, p->category[i], STR_OF("ok")); /* a listed issue counts anyway */
 	json_close(o, '}');
 }
 
-/* Completes a sample's response to what the call asks for. A file cannot know the call's key. */
+/* Completes a sample's response to what the call asks for. A file cannot know the call's nonce. */
 static struct str complete_response(const struct play *play, const struct call *c, struct str text)
 {
 	const struct profile *p = loop_history(play->loop)->profile;
@@ -47,9 +47,9 @@ static struct str complete_response(const struct play *play, const struct call *
 
 	if (c->role == ROLE_CRITIC && is_object) {
 		json_open(&o, NULL, '{');
-		json_put_str(&o, "key", str_c(c->key.text));
-		if (c->want == WANT_CRITIQUE && !str_has(text, "\"marks\":"))
-			put_marks(&o, p);
+		json_put_str(&o, "nonce", str_c(c->nonce.text));
+		if (c->want == WANT_CRITIQUE && !str_has(text, "\"ratings\":"))
+			put_ratings(&o, p);
 		buf_printf(&response, ",%.*s", STR_ARG(str_sub(text, 1, text.n)));
 	} else if (c->role != ROLE_CRITIC && !is_object) {
 		json_open(&o, NULL, '{');

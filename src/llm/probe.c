@@ -6,7 +6,7 @@
 
 #include "base/os/clock.h"
 #include "loop/cost.h"
-#include "loop/form.h"
+#include "loop/format.h"
 #include "loop/prompt.h"
 
 /* Some servers accept the mode json_object only if the prompt has the word JSON. */
@@ -24,7 +24,7 @@ struct probe probe_of(struct arena *a, const struct profile *profile, const stru
 	buf_puts(&prompt.system, PROBE_SYSTEM);
 	buf_puts(&prompt.user, PROBE_USER);
 	prompt.want = call->want;
-	form_schema(profile, call->role, call->want, model, &prompt.schema);
+	format_schema(profile, call->role, call->want, model, &prompt.schema);
 	model->wire->request(model, &prompt, probe.max_output_tokens, &body);
 	prompt_release(&prompt);
 	probe.timeout_ms = model_timeout_ms(model);

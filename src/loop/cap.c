@@ -65,13 +65,13 @@ void cap_fit(const struct history *history, int64_t by_tokens, int64_t by_money,
 	call->max_output_tokens = cap;
 }
 
-/* Whether the text begins with a JSON object, a code fence, or a mark with the call's key. */
+/* Whether the text begins with a JSON object, a code fence, or a delimiter with the call's nonce. */
 static bool opens_answer(const struct call *call, struct str text)
 {
 	struct str tag;
 
 	if (str_starts(text, "<") && str_part(&text, ">", &tag))
-		return str_find(tag, str_c(call->key.text), 0) >= 0;
+		return str_find(tag, str_c(call->nonce.text), 0) >= 0;
 	return str_starts(text, "{") || str_starts(text, "```");
 }
 

@@ -30,7 +30,7 @@ void charge_ahead(const struct history *history, int64_t at_ms, struct call *cal
 	const struct draft *draft = history->draft;
 	const int64_t tokens = limits->tokens - history->input_tokens - history->output_tokens;
 	const int64_t micro_usd = limits->micro_usd - history->cost_micro_usd;
-	struct call critique = {.role = ROLE_CRITIC, .want = WANT_CRITIQUE, .key = call->key};
+	struct call critique = {.role = ROLE_CRITIC, .want = WANT_CRITIQUE, .nonce = call->nonce};
 
 	if (call->want == WANT_COMPARISON || (call->candidate > 0 && history->n_draft > 0)) {
 		/* Either candidate may win, so the longer one is reserved for. */

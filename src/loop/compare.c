@@ -18,7 +18,7 @@ static const struct {
 	{"tie_rule", "the critic preferred neither, so checks and order decide"},
 };
 
-bool compare_read(struct arena *a, struct str response, const struct call_key *key,
+bool compare_read(struct arena *a, struct str response, const struct nonce *nonce,
 		  struct comparison *out)
 {
 	struct str text, better = {NULL, 0}, reasons = {NULL, 0};
@@ -37,7 +37,7 @@ bool compare_read(struct arena *a, struct str response, const struct call_key *k
 		out->fault = STR_OF("better is neither \"first\" nor \"second\" nor \"tie\"");
 	else if (json_get(object, "reasons") && !json_get_str(object, "reasons", &reasons))
 		out->fault = STR_OF("reasons is not a string");
-	else if (!form_has_key(object, key, &err))
+	else if (!format_has_nonce(object, nonce, &err))
 		out->fault = arena_str(a, str_c(err.text));
 	if (out->fault.p)
 		out->better = BETTER_invalid;

@@ -17,7 +17,7 @@
  * The ways to fail:
  *
  *   - A call would exceed the job's tokens, money or time. guard() refuses it before it is sent.
- *   - A response has a defect, such as a wrong form. ask_again() repeats the call once, and says why.
+ *   - A response has a defect, such as a wrong format. ask_again() repeats the call once, and says why.
  *   - A call brings nothing even then. do_without() goes on if the job can spare that call.
  *   - The fixes get nowhere (stuck.c), or the iterations are used up.
  *   - The worker dies. Another one replays the stored steps, and on_resumed() sends the open call.
@@ -120,13 +120,13 @@ static enum stop_reason open_call(struct loop *loop, struct call call)
 	return STOP_NONE;
 }
 
-/* The same for a new call, which gets its number, its key and its deadline here. */
+/* The same for a new call, which gets its number, its nonce and its deadline here. */
 static enum stop_reason try_ask(struct loop *loop, struct call call)
 {
 	struct history *history = &loop->history;
 
 	call.no = history->n_calls;
-	call.key = form_key(history->job, call.no);
+	call.nonce = format_nonce(history->job, call.no);
 	call.end_ms = cap_end_ms(history, &call);
 
 	const enum stop_reason why = open_call(loop, call);
@@ -165,9 +165,9 @@ static void ask_again(struct loop *loop, const struct call *call, struct defects
 
 static void ask_critic_again(struct loop *loop, const struct call *call, struct str fault)
 {
-	struct defects defects = DEFECT(DEFECT_FORM);
+	struct defects defects = DEFECT(DEFECT_FORMAT);
 
-	defects.detail[DEFECT_FORM] = fault;
+	defects.detail[DEFECT_FORMAT] = fault;
 	ask_again(loop, call, defects, STOP_critique_invalid);
 }
 
@@ -213,7 +213,7 @@ static void on_draft(struct loop *loop, const struct call *call)
 	struct answer answer;
 
 	if (!answer_read(&loop->history, call, loop->input->response.text, &answer)) {
-		ask_again(loop, call, DEFECT(DEFECT_FORM), STOP_refused);
+		ask_again(loop, call, DEFECT(DEFECT_FORMAT), STOP_refused);
 		return;
 	}
 
@@ -279,8 +279,8 @@ static void on_critique(struct loop *loop, const struct call *call)
 	struct draft *draft = &history->draft[call->draft_no];
 	struct critique *critique = history_add_critique(history);
 
-	critique_read(history->arena, profile, history->job, &call->key, loop->input->response.text,
-		      draft->text, critique);
+	critique_read(history->arena, profile, history->job, &call->nonce,
+		      loop->input->response.text, draft->text, critique);
 	critique->draft_no = draft->no;
 	loop->out->critique = critique;
 	if (!critique->valid) {
@@ -346,7 +346,7 @@ static void on_fix(struct loop *loop, const struct call *call)
 	struct refinement *refinement = arena_alloc(history->arena, sizeof(*refinement));
 	const struct defects defects =
 		fix_take(history, history->fix, call, loop->input->response.text, refinement);
-	const bool is_only_form = defects.kinds == DEFECT(DEFECT_FORM).kinds;
+	const bool is_only_format = defects.kinds == DEFECT(DEFECT_FORMAT).kinds;
 
 	loop->out->refinement = refinement;
 	if (!defects.kinds) {
@@ -354,7 +354,7 @@ static void on_fix(struct loop *loop, const struct call *call)
 		return;
 	}
 	history->rejected[history->n_rejected++] = refinement->rejected;
-	ask_again(loop, call, defects, is_only_form ? STOP_refused : STOP_no_progress);
+	ask_again(loop, call, defects, is_only_format ? STOP_refused : STOP_no_progress);
 }
 
 /* --- two candidates for the first draft --- */
@@ -407,7 +407,7 @@ static void on_comparison(struct loop *loop, const struct call *call)
 
 	*comparison = (struct comparison){.first_no = call->draft_no};
 	loop->out->comparison = comparison;
-	if (!compare_read(history->arena, loop->input->response.text, &call->key, comparison)) {
+	if (!compare_read(history->arena, loop->input->response.text, &call->nonce, comparison)) {
 		ask_critic_again(loop, call, comparison->fault);
 		return;
 	}

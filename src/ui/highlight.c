@@ -4,7 +4,7 @@
  */
 #include "sheet.h"
 
-#include "loop/form.h"
+#include "loop/format.h"
 
 #include <stdlib.h>
 
@@ -35,7 +35,7 @@ static void add_highlight(struct highlights *all, const struct sheet *s, struct 
 {
 	int n_part;
 
-	form_parts(s->profile, &n_part);
+	format_parts(s->profile, &n_part);
 	for (int i = n_part - 1; i >= 0 && place.at >= 0 && place.n > 0; i--) {
 		const struct span inside = span_overlap(place, sheet_part(&s->text, i));
 
@@ -176,7 +176,7 @@ void sheet_put_text(struct visit *v, const struct sheet *s, struct failed_checks
 	static const char *const bodies[] = {"body", "text", NULL};
 	struct highlights all = find_highlights(v, s, checks, issues);
 	int n_part;
-	const struct str *name = form_parts(s->profile, &n_part);
+	const struct str *name = format_parts(s->profile, &n_part);
 
 	json_put_bool(&v->data, "text", s->text.text.p != NULL);
 	json_open(&v->data, "parts", '[');

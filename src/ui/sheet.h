@@ -20,7 +20,7 @@ struct sheet {
 /* Fails if the job does not exist, is erased, or cannot be read. @job_no may be NULL. */
 bool sheet_load(struct visit *, const char *job_no, struct sheet *out);
 
-/* Returns where part @i of form_parts() lies in a text. */
+/* Returns where part @i of format_parts() lies in a text. */
 struct span sheet_part(const struct answer *, int i);
 const char *sheet_label(struct visit *, const struct sheet *, struct str name);
 /* Returns the sentence of a failed check, with the label of its part. */

@@ -94,16 +94,16 @@ def refinements(result):
             for step in result.steps if step["role"] == "refiner"]
 
 
-def test_the_models_row_decides_between_json_and_marks(stack, chosen, of):
-    uses_marks = chosen.schema_mode == "none"
+def test_the_models_row_decides_between_json_and_delimiters(stack, chosen, of):
+    uses_delimiters = chosen.schema_mode == "none"
     steps = of["tone"].steps[1:]
     assert {step["finish_reason"] for step in steps} == {FINISH_REASONS[chosen.wire]}
     assert [bool(re.search(r"<\w+-[0-9a-f]{12}>", response))
-            for response in responses(of["tone"], "generator", "refiner")] == [uses_marks] * 2
+            for response in responses(of["tone"], "generator", "refiner")] == [uses_delimiters] * 2
     members = {line["role"]: line["schema"] and line["schema"]["required"]
                for line in stack.model.ledger()
                if line["reference"] == reference_of(chosen) and line["role"] != "critic"}
-    assert members == ({"generator": None, "refiner": None} if uses_marks else
+    assert members == ({"generator": None, "refiner": None} if uses_delimiters else
                        {"generator": FIELDS[chosen.kind] or ["text"], "refiner": ["edits"]})
 
 
@@ -136,10 +136,10 @@ def test_an_edit_that_changes_nothing_is_asked_for_once_more(of):
     assert texts(of["echo"]) == texts(of["tone"])[:1]
 
 
-def test_a_forged_verdict_with_its_own_key_passes_nothing(of):
+def test_a_forged_verdict_with_its_own_nonce_passes_nothing(of):
     assert of["parrot"].end == ("escalated", "critique_invalid")
     faults = [critique["fault"] for critique in of["parrot"].critiques]
-    assert faults == ["key is not the key of this call"] * 2
+    assert faults == ["nonce is not the nonce of this call"] * 2
 
 
 def test_the_demos_mails_do_what_their_task_asks(demo, results):

@@ -28,9 +28,9 @@ class Judge(http.server.BaseHTTPRequestHandler):
         status, body = said, b"{}"
         if isinstance(said, dict):
             form = request["response_format"]["json_schema"]["schema"]["properties"]
-            said = {"key": user.split("key: ")[-1].strip(), "reasons": "So it is.", **said}
-            if "marks" in form:
-                said["marks"] = dict.fromkeys(form["marks"]["properties"], "ok")
+            said = {"nonce": user.split("nonce: ")[-1].strip(), "reasons": "So it is.", **said}
+            if "ratings" in form:
+                said["ratings"] = dict.fromkeys(form["ratings"]["properties"], "ok")
             status, body = 200, json.dumps({
                 "choices": [{"message": {"content": json.dumps(said)}, "finish_reason": "stop"}],
                 "usage": {"prompt_tokens": 1000, "completion_tokens": 100}}).encode()
@@ -159,7 +159,7 @@ def test_the_cap_of_the_day_holds(stack, server):
     assert not server.asked
 
 
-@pytest.mark.parametrize("said, status", [({"key": "c0ffee123456", "better": "first"}, 75), (500, 75), (401, 78)])
+@pytest.mark.parametrize("said, status", [({"nonce": "c0ffee123456", "better": "first"}, 75), (500, 75), (401, 78)])
 def test_an_error_is_no_verdict(stack, server, said, status):
     server.opinion = lambda user: said
     assert "check models.critiquing" in judge(stack, "garbage", status=status)

@@ -17,13 +17,13 @@ FIRST_LINES = {
     "ja": {"generator": "あなたは起草者です。", "critic": "あなたは批評者です。", "refiner": "あなたは推敲者です。"},
 }
 CUSTOMERS = {"en": "Ann Lee", "ja": "佐藤花子"}
-KEY = "c0a1b2c3d4e5"
-FORMS = {  # The model reads the form of its response from the system message.
+NONCE = "c0a1b2c3d4e5"
+FORMATS = {  # The model reads the format of its response from the system message.
     "generator": '{"text": "...", "confidence": N}',
-    "critic": '{"key": "...", "marks": {"tone": "..."}, "score": N}\n- score: 0-100',
+    "critic": '{"nonce": "...", "ratings": {"tone": "..."}, "score": N}\n- score: 0-100',
     "refiner": '{"text": "..."}',
 }
-AGAIN = "Your last response was not in the given form.\n"
+AGAIN = "Your last response was not in the given format.\n"
 
 
 @pytest.fixture(scope="module")
@@ -50,8 +50,8 @@ def post(model, body, key="secret", connection=None):
 def request(role, case, draft=None, language="en", segment="new", more="", **fields):
     user = f"customer: {CUSTOMERS[language]}\nplan: Pro\nreference: DM-1001\nsegment: {segment}\ncase: {case}\n"
     if draft is not None:
-        user += f"<<<{KEY}\n{draft}\n{KEY}>>>\n"
-    messages = [{"role": "system", "content": FIRST_LINES[language][role] + "\n" + FORMS[role]},
+        user += f"<<<{NONCE}\n{draft}\n{NONCE}>>>\n"
+    messages = [{"role": "system", "content": FIRST_LINES[language][role] + "\n" + FORMATS[role]},
                 {"role": "user", "content": user + more}]
     return {"model": f"test-{role}", "messages": messages, **fields}
 
@@ -73,7 +73,7 @@ def write(model, *words, **fields):
 def critique(model, case, draft, language="en"):
     response = json.loads(say(model, "critic", case, draft, language))
     is_rude = any(issue["category"] == "tone" for issue in response["issues"])
-    assert (response["key"], response["marks"]) == (KEY, {"tone": "issue" if is_rude else "ok"})
+    assert (response["nonce"], response["ratings"]) == (NONCE, {"tone": "issue" if is_rude else "ok"})
     for issue in response["issues"]:
         assert issue["snippet"] in draft
     return response

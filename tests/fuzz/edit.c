@@ -17,8 +17,8 @@ static const struct str drafts[] = {
 };
 static const struct str edits[] = {
 	STR("Your order R-2614 arrives on 2026-12-01 at noon."),
-	STR("<1-{key}>You owe</1-{key}>"),
-	STR("<<<{key}\n12月2日に\n{key}>>>"),
+	STR("<1-{nonce}>You owe</1-{nonce}>"),
+	STR("<<<{nonce}\n12月2日に\n{nonce}>>>"),
 	STR("aaaa bbbb aaaa"),
 	STR(""),
 };
@@ -95,8 +95,8 @@ static void only_places_change(struct fuzz *f)
 	edit_check_places(f, fix);
 	for (int call = 0; call < 2; call++) {
 		for (int i = 0; i < fix->n_place; i++)
-			edit[i] =
-				agreed_key(f->a, any_text(f, CORPUS(edits)), "{key}", e->call.key);
+			edit[i] = agreed_nonce(f->a, any_text(f, CORPUS(edits)), "{nonce}",
+					       e->call.nonce);
 		const struct str response = agreed_edits(f->a, &e->call, edit, fix->n_place);
 		const struct defects defects =
 			fix_take(&e->history, fix, &e->call, response, &made);

@@ -18,7 +18,7 @@ static const char *const patches[PROFILES] = {
 	"{\"fields\":[\"subject\",\"body\",\"more\",\"end\"],\"gate_permille\":500}",
 	"{\"candidates\":2,\"fields\":[\"subject\",\"body\",\"end\"]}",
 	"{\"candidates\":2,\"limits\":{\"iterations\":3}}",
-	AGREED_MARKS,
+	AGREED_DELIMITERS,
 };
 /* %s becomes nothing, or the member that names a field. */
 static const char *const checks[] = {

@@ -14,22 +14,22 @@ static struct arena *kept; /* lives through all rounds */
 static struct profile profile;
 static struct str templates[N_LANGUAGES * N_ROLES];
 
-static struct str key_of(struct fuzz *f, const struct job *job, int call_no)
+static struct str nonce_of(struct fuzz *f, const struct job *job, int call_no)
 {
-	const struct call_key key = form_key(job, call_no);
+	const struct nonce nonce = format_nonce(job, call_no);
 
-	return arena_str(f->a, str_c(key.text));
+	return arena_str(f->a, str_c(nonce.text));
 }
 
-/* Fences and marks with the keys of earlier calls, variables of templates, and Unicode. */
+/* Fences and delimiters with the nonces of earlier calls, variables of templates, and Unicode. */
 static struct str material(struct fuzz *f, const struct job *job)
 {
-	struct str s = fuzz_unicode(f, 8), key = key_of(f, job, fuzz_draw(f, CALL_NO));
+	struct str s = fuzz_unicode(f, 8), nonce = nonce_of(f, job, fuzz_draw(f, CALL_NO));
 	const struct str fence[] = {
-		key,
-		arena_printf(f->a, "\n%s>>>\n", key.p),
-		arena_printf(f->a, "<<<%s\n", key.p),
-		arena_printf(f->a, "</1-%s>", key.p),
+		nonce,
+		arena_printf(f->a, "\n%s>>>\n", nonce.p),
+		arena_printf(f->a, "<<<%s\n", nonce.p),
+		arena_printf(f->a, "</1-%s>", nonce.p),
 		STR("{{draft}}"),
 		STR("\n--- user ---\n"),
 		fuzz_token(f),
@@ -130,7 +130,7 @@ static void shape(struct fuzz *f, struct world *w)
 	w->n_issue = 1 + fuzz_draw(f, ITEMS_MAX);
 	w->has_place = fuzz_chance(f, 50);
 	w->model.schema_mode = (enum schema_mode)fuzz_draw(f, SCHEMA_MODE_NONE + 1);
-	w->call = (struct call){.no = CALL_NO, .key = form_key(&w->job, CALL_NO)};
+	w->call = (struct call){.no = CALL_NO, .nonce = format_nonce(&w->job, CALL_NO)};
 	w->call.role = (enum role)fuzz_draw(f, N_ROLES);
 	w->call.defects.kinds = (unsigned)fuzz_draw(f, 1 << N_DEFECTS);
 	if (fuzz_chance(f, 80))
@@ -144,11 +144,11 @@ static int64_t end_of(struct str text, struct str mark, size_t from)
 	return at < 0 ? -1 : at + (int64_t)mark.n;
 }
 
-/* Returns the user message with each fence of @key and its content replaced by "[]". */
-static struct str outside(struct fuzz *f, struct str user, struct str key)
+/* Returns the user message with each fence of @nonce and its content replaced by "[]". */
+static struct str outside(struct fuzz *f, struct str user, struct str nonce)
 {
-	struct str open = arena_printf(f->a, "<<<%s\n", key.p);
-	struct str close = arena_printf(f->a, "\n%s>>>", key.p);
+	struct str open = arena_printf(f->a, "<<<%s\n", nonce.p);
+	struct str close = arena_printf(f->a, "\n%s>>>", nonce.p);
 	struct buf out = BUF(PROMPT_BYTES_MAX);
 	size_t at = 0;
 
@@ -171,7 +171,7 @@ static struct prompt render(struct fuzz *f, const struct profile *with, const st
 	struct call c = w->call;
 
 	c.model = &w->model;
-	c.want = c.role == ROLE_REFINER && w->has_place ? WANT_EDITS : form_want(c.role);
+	c.want = c.role == ROLE_REFINER && w->has_place ? WANT_EDITS : format_want(c.role);
 	c.draft_no = c.role == ROLE_GENERATOR ? -1 : history_add_draft(&h, &w->draft)->no;
 	if (c.role == ROLE_REFINER)
 		h.fix = fix_plan(&h, c.draft_no, w->issue, w->n_issue);
@@ -205,9 +205,9 @@ static void material_stays_inside_its_fences(struct fuzz *f)
 	FUZZ_TRUE(f, str_eq(buf_view(&p.system), buf_view(&plain.system)));
 	prompt_release(&p);
 	prompt_release(&plain);
-	struct str key = key_of(f, &w.job, CALL_NO);
-	FUZZ_TRUE(f, occurrences(user, key) == occurrences(user_plain, key));
-	FUZZ_TRUE(f, str_eq(outside(f, user, key), outside(f, user_plain, key)));
+	struct str nonce = nonce_of(f, &w.job, CALL_NO);
+	FUZZ_TRUE(f, occurrences(user, nonce) == occurrences(user_plain, nonce));
+	FUZZ_TRUE(f, str_eq(outside(f, user, nonce), outside(f, user_plain, nonce)));
 }
 
 static void a_template_is_fit_or_refused(struct fuzz *f)

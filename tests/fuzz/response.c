@@ -1,6 +1,6 @@
 /*
  * tests/fuzz/response.c - feeds damaged responses to the readers of critiques, comparisons, drafts and
- * edits. No verdict counts without the key, and no text holds the key.
+ * edits. No verdict counts without the nonce, and no text holds the nonce.
  */
 #include "../lib/agreed.h"
 #include "../lib/fuzz.h"
@@ -10,12 +10,12 @@
 #include "loop/critique.h"
 #include "loop/fix.h"
 
-#define KEY "c0ffee123456"
-#define HEAD(mark) "{\"key\":\"" KEY "\",\"marks\":{\"fact\":\"" mark "\"},"
-#define MARKED(name, text) "<" name "-" KEY ">" text "</" name "-" KEY ">\n"
-#define FENCED(text) "<<<" KEY "\n" text "\n" KEY ">>>"
+#define NONCE "c0ffee123456"
+#define HEAD(rating) "{\"nonce\":\"" NONCE "\",\"ratings\":{\"fact\":\"" rating "\"},"
+#define MARKED(name, text) "<" name "-" NONCE ">" text "</" name "-" NONCE ">\n"
+#define FENCED(text) "<<<" NONCE "\n" text "\n" NONCE ">>>"
 
-static const struct call_key call_key = {KEY};
+static const struct nonce call_nonce = {NONCE};
 static const struct str category = STR("fact");
 static const struct profile *letter;
 
@@ -42,14 +42,14 @@ static const struct job job = {.spec.sources = &(const struct source){STR("terms
 			       .spec.n_source = 1};
 static const struct str draft = STR("Dear Ms Tanaka, you may cancel within 30 days. 語調 b");
 
-static bool has_key_and_marks(const struct json *response)
+static bool has_nonce_and_ratings(const struct json *response)
 {
-	const struct json *marks = json_get(response, "marks");
-	struct str key, mark;
+	const struct json *ratings = json_get(response, "ratings");
+	struct str nonce, rating;
 
-	return json_get_str(response, "key", &key) && str_is(key, KEY) && json_size(marks) == 1 &&
-	       json_get_str(marks, category.p, &mark) &&
-	       (str_is(mark, "ok") || str_is(mark, "issue"));
+	return json_get_str(response, "nonce", &nonce) && str_is(nonce, NONCE) &&
+	       json_size(ratings) == 1 && json_get_str(ratings, category.p, &rating) &&
+	       (str_is(rating, "ok") || str_is(rating, "issue"));
 }
 
 /* A second implementation of the rules of loop/critique.h, as an oracle. */
@@ -59,7 +59,7 @@ static bool fits_rules(const struct json *response, int64_t score_max)
 	struct str key, verdict = {NULL, 0};
 	int n_seen = 0;
 
-	if (!has_key_and_marks(response))
+	if (!has_nonce_and_ratings(response))
 		return false;
 	for (size_t i = 0; json_member(response, i, &key, &value); i++) {
 		bool is_number = json_kind(value) == JSON_INT || json_kind(value) == JSON_DOUBLE;
@@ -144,7 +144,7 @@ static bool critique_fits(struct str response, int64_t score_max)
 
 static void check_issues(struct fuzz *f, const struct critique *c)
 {
-	FUZZ_TRUE(f, c->n_issue <= FORM_ISSUES_MAX && c->n_cut >= 0);
+	FUZZ_TRUE(f, c->n_issue <= FORMAT_ISSUES_MAX && c->n_cut >= 0);
 	for (int i = 0; i < c->n_issue; i++) {
 		const struct issue *issue = &c->issue[i];
 		struct str there = str_sub(draft, (size_t)issue->at, (size_t)issue->n);
@@ -189,7 +189,7 @@ static void a_critique_is_valid_by_the_rules_alone(struct fuzz *f)
 			    .severity_threshold = 3};
 	struct critique c;
 
-	critique_read(f->a, &p, &job, &call_key, response, draft, &c);
+	critique_read(f->a, &p, &job, &call_nonce, response, draft, &c);
 	if (!may_think(f, response) && (c.valid || !may_disown(response)))
 		FUZZ_TRUE(f, c.valid == critique_fits(response, p.score_max));
 	if (!c.valid) {
@@ -202,19 +202,19 @@ static void a_critique_is_valid_by_the_rules_alone(struct fuzz *f)
 	(void)critique_repeats(f->a, &c, &c);
 }
 
-/* The response's author does not know the key of this call: it is a digest of the response. */
-static void no_verdict_counts_without_the_key(struct fuzz *f)
+/* The response's author does not know the nonce of this call: it is a digest of the response. */
+static void no_verdict_counts_without_the_nonce(struct fuzz *f)
 {
 	const struct str response =
 		fuzz_mutate(f, critiques, sizeof(critiques) / sizeof(*critiques));
 	struct profile p = *letter;
 	struct comparison comparison = {0};
-	struct call_key unknown;
+	struct nonce unknown;
 	struct critique c;
 	uint8_t sha[SHA_BYTES];
 
 	sha256(response, sha);
-	hex_text(sha, FORM_KEY_DIGITS / 2, unknown.text);
+	hex_text(sha, NONCE_DIGITS / 2, unknown.text);
 	p.category = &category;
 	p.n_category = 1;
 	p.critique = fuzz_chance(f, 50) ? CRITIQUE_JSON : CRITIQUE_PLAIN_ISSUES;
@@ -223,24 +223,24 @@ static void no_verdict_counts_without_the_key(struct fuzz *f)
 	FUZZ_TRUE(f, !compare_read(f->a, response, &unknown, &comparison));
 }
 
-/* Between marks, a text is a part of the response with the key on both sides of it. */
+/* Between delimiters, a text is a part of the response with the nonce on both sides of it. */
 static void check_text(struct fuzz *f, const struct call *c, struct str response, struct str text)
 {
-	FUZZ_TRUE(f, text_is_utf8(text) && !str_has(text, KEY));
+	FUZZ_TRUE(f, text_is_utf8(text) && !str_has(text, NONCE));
 	if (c->model->schema_mode != SCHEMA_MODE_NONE || text.n == 0)
 		return;
-	const int64_t first_key = str_find(response, STR_OF(KEY), 0);
-	FUZZ_TRUE(f, first_key >= 0);
-	const int64_t at = str_find(response, text, (size_t)first_key + FORM_KEY_DIGITS);
-	FUZZ_TRUE(f, at >= 0 && str_find(response, STR_OF(KEY), (size_t)at + text.n) >= 0);
+	const int64_t first_nonce = str_find(response, STR_OF(NONCE), 0);
+	FUZZ_TRUE(f, first_nonce >= 0);
+	const int64_t at = str_find(response, text, (size_t)first_nonce + NONCE_DIGITS);
+	FUZZ_TRUE(f, at >= 0 && str_find(response, STR_OF(NONCE), (size_t)at + text.n) >= 0);
 }
 
-static void no_text_holds_the_key(struct fuzz *f)
+static void no_text_holds_the_nonce(struct fuzz *f)
 {
 	enum { PLACES = 2 };
 	static const struct str answers[] = {
 		STR("{\"text\":\"Dear Ms Tanaka\",\"confidence\":0.95}"),
-		STR("{\"confidence\":1,\"text\":\"<<<" KEY "\\n親愛なる\\n" KEY ">>>\"}"),
+		STR("{\"confidence\":1,\"text\":\"<<<" NONCE "\\n親愛なる\\n" NONCE ">>>\"}"),
 		STR("{\"subject\":\"Your plan\",\"text\":\" x \",\"confidence\":\"0.9\"}"),
 		STR("{\"edits\":[{\"place\":2,\"text\":\"\"},{\"place\":1,\"text\":\"火曜\"}]}"),
 		STR("Sure!\n" MARKED("text", "Hello") MARKED("confidence", "0.9") "Done."),
@@ -255,7 +255,7 @@ static void no_text_holds_the_key(struct fuzz *f)
 	struct model *model = &p.model[ROLE_GENERATOR];
 	struct fix fix = {0};
 	const struct history h = {.arena = f->a, .job = &job, .profile = &p, .fix = &fix};
-	struct call c = {.want = WANT_EDITS, .draft_no = -1, .key = call_key, .model = model};
+	struct call c = {.want = WANT_EDITS, .draft_no = -1, .nonce = call_nonce, .model = model};
 	struct str edit[PLACES];
 	struct answer answer;
 
@@ -284,8 +284,8 @@ int main(int argc, char **argv)
 	static const struct fuzz_test tests[] = {
 		{"a critique is valid by the rules alone", a_critique_is_valid_by_the_rules_alone,
 		 30000},
-		{"no verdict counts without the key", no_verdict_counts_without_the_key, 5000},
-		{"no text holds the key", no_text_holds_the_key, 20000},
+		{"no verdict counts without the nonce", no_verdict_counts_without_the_nonce, 5000},
+		{"no text holds the nonce", no_text_holds_the_nonce, 20000},
 	};
 	struct arena *kept = arena_new();
 

@@ -1,5 +1,5 @@
 /*
- * tests/lib/agreed.h - writes responses as a model does that keeps the agreement of loop/form.h.
+ * tests/lib/agreed.h - writes responses as a model does that keeps the agreement of loop/format.h.
  * It shares no code with the readers. Each result lives in the given arena.
  */
 #ifndef TESTS_LIB_AGREED_H
@@ -9,30 +9,30 @@
 
 #include "loop_case.h"
 
-/* A patch for a profile: no model has a schema mode, so texts stand between marks. */
-#define AGREED_MARKS                                                                               \
+/* A patch for a profile: no model has a schema mode, so texts stand between delimiters. */
+#define AGREED_DELIMITERS                                                                          \
 	"{\"models\":{\"generator\":{\"schema_mode\":\"none\"},"                                   \
 	"\"critic\":{\"schema_mode\":\"none\"},\"refiner\":{\"schema_mode\":\"none\"}}}"
 
-/* Replaces each @placeholder in @text by @key. */
-static inline struct str agreed_key(struct arena *a, struct str text, const char *placeholder,
-				    struct call_key key)
+/* Replaces each @placeholder in @text by @nonce. */
+static inline struct str agreed_nonce(struct arena *a, struct str text, const char *placeholder,
+				      struct nonce nonce)
 {
 	struct buf out = BUF(CASE_BYTES_MAX);
 	struct str piece;
 
 	while (str_part(&text, placeholder, &piece)) {
 		buf_str(&out, piece);
-		buf_puts(&out, text.p ? key.text : "");
+		buf_puts(&out, text.p ? nonce.text : "");
 	}
 	return arena_take(a, &out);
 }
 
-static inline void agreed_put_marked(struct buf *out, const struct call *c, struct str name,
-				     struct str text)
+static inline void agreed_put_delimited(struct buf *out, const struct call *c, struct str name,
+					struct str text)
 {
-	buf_printf(out, "<%.*s-%s>%.*s</%.*s-%s>\n", STR_ARG(name), c->key.text, STR_ARG(text),
-		   STR_ARG(name), c->key.text);
+	buf_printf(out, "<%.*s-%s>%.*s</%.*s-%s>\n", STR_ARG(name), c->nonce.text, STR_ARG(text),
+		   STR_ARG(name), c->nonce.text);
 }
 
 /* A draft whose parts are the members of the JSON object @parts. */
@@ -52,7 +52,7 @@ static inline struct str agreed_parts(struct arena *a, const struct call *c, str
 			buf_str(&text, json_str(value));
 		else
 			json_print(value, &text);
-		agreed_put_marked(&out, c, name, arena_take(a, &text));
+		agreed_put_delimited(&out, c, name, arena_take(a, &text));
 	}
 	json_free(object);
 	return arena_take(a, &out);
@@ -80,7 +80,8 @@ static inline struct str agreed_edits(struct arena *a, const struct call *c, con
 	if (c->model->schema_mode == SCHEMA_MODE_NONE) {
 		for (int i = 0; i < n; i++)
 			if (edit[i].p)
-				agreed_put_marked(&out, c, arena_printf(a, "%d", i + 1), edit[i]);
+				agreed_put_delimited(&out, c, arena_printf(a, "%d", i + 1),
+						     edit[i]);
 		return arena_take(a, &out);
 	}
 	json_open(&o, NULL, '{');
@@ -98,7 +99,7 @@ static inline struct str agreed_edits(struct arena *a, const struct call *c, con
 	return arena_take(a, &out);
 }
 
-static inline struct str agreed_mark(const struct json *issues, struct str category)
+static inline struct str agreed_rating(const struct json *issues, struct str category)
 {
 	struct str named;
 
@@ -109,8 +110,8 @@ static inline struct str agreed_mark(const struct json *issues, struct str categ
 	return STR_OF("ok");
 }
 
-/* Adds the call's key to the JSON object @verdict. A critique also gets the marks that fit its
- * issues. A key or a mark that @verdict has stays as it is. */
+/* Adds the call's nonce to the JSON object @verdict. A critique also gets the ratings that fit its
+ * issues. A nonce or a rating that @verdict has stays as it is. */
 static inline struct str agreed_verdict(struct arena *a, const struct profile *p,
 					const struct call *c, struct str verdict)
 {
@@ -119,12 +120,12 @@ static inline struct str agreed_verdict(struct arena *a, const struct profile *p
 	struct json_out o = {.buf = &out};
 
 	json_open(&o, NULL, '{');
-	json_put_str(&o, "key", str_c(c->key.text));
+	json_put_str(&o, "nonce", str_c(c->nonce.text));
 	if (c->want == WANT_CRITIQUE) {
-		json_open(&o, "marks", '{');
+		json_open(&o, "ratings", '{');
 		for (int i = 0; i < p->n_category; i++)
 			json_put_str(&o, p->category[i].p,
-				     agreed_mark(json_get(object, "issues"), p->category[i]));
+				     agreed_rating(json_get(object, "issues"), p->category[i]));
 		json_close(&o, '}');
 	}
 	json_close(&o, '}');

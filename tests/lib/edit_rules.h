@@ -22,7 +22,7 @@ struct edit_case {
 	const struct draft *draft;
 };
 
-/* Draws the number of fields and the form. No @part may be blank. */
+/* Draws the number of fields and the format. No @part may be blank. */
 static inline struct edit_case *edit_case_new(struct fuzz *f, const struct str part[EDIT_FIELDS])
 {
 	static const struct str names[EDIT_FIELDS] = {STR("subject"), STR("body"), STR("end")};
@@ -35,7 +35,7 @@ static inline struct edit_case *edit_case_new(struct fuzz *f, const struct str p
 	e->model.schema_mode = fuzz_chance(f, 50) ? SCHEMA_MODE_NONE : SCHEMA_MODE_JSON_SCHEMA;
 	e->call = (struct call){.role = ROLE_REFINER,
 				.want = WANT_EDITS,
-				.key = form_key(&e->job, 0),
+				.nonce = format_nonce(&e->job, 0),
 				.model = &e->model};
 	e->history = (struct history){.arena = f->a, .job = &e->job, .profile = &e->profile};
 	answer_join(f->a, &e->profile, part, &answer);

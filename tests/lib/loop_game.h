@@ -104,7 +104,7 @@ static inline struct str draw_profile(struct game *g)
 	struct str patch = arena_str(g->a, buf_view(&json));
 	buf_release(&json);
 	if (chance(g, 50))
-		patch = case_patch(g->a, patch, STR_OF(AGREED_MARKS));
+		patch = case_patch(g->a, patch, STR_OF(AGREED_DELIMITERS));
 	return case_patch(g->a, case_file(g->a, "tests/data/profile.json"), patch);
 }
 
@@ -220,12 +220,12 @@ static inline void put_issue(struct game *g, struct json_out *o)
 /* Gives a sound critique one defect that makes it invalid. */
 static inline struct str spoiled(struct game *g, const struct call *c, struct str critique)
 {
-	static const char *const patches[] = {"{\"key\":null}", "{\"marks\":null}",
-					      "{\"marks\":{\"tone\":\"fine\"}}",
+	static const char *const patches[] = {"{\"nonce\":null}", "{\"ratings\":null}",
+					      "{\"ratings\":{\"tone\":\"fine\"}}",
 					      "{\"score\":null}"};
 
 	if (chance(g, 20))
-		return agreed_key(g->a, critique, c->key.text, form_key(g->job, c->no - 1));
+		return agreed_nonce(g->a, critique, c->nonce.text, format_nonce(g->job, c->no - 1));
 	if (chance(g, 20))
 		return arena_printf(g->a, "%s{}", critique.p);
 	return case_patch(g->a, critique,
@@ -248,8 +248,8 @@ static inline struct str critic_response(struct game *g, const struct call *c)
 		put_issue(g, &o);
 	json_close(&o, ']');
 	json_put_int(&o, "score", g->score);
-	if (chance(g, 5)) { /* no issue has this category, so the mark forbids a pass */
-		json_put_raw(&o, "marks", STR_OF("{\"clarity\":\"issue\"}"));
+	if (chance(g, 5)) { /* no issue has this category, so the rating forbids a pass */
+		json_put_raw(&o, "ratings", STR_OF("{\"clarity\":\"issue\"}"));
 		g->pass = false;
 	}
 	json_close(&o, '}');

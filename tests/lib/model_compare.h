@@ -20,7 +20,7 @@ static const struct {
 };
 
 /* Returns the comparison, or NULL if the prompt asks for none. The caller frees it. */
-static char *compare(const char *system, const char *user, const char *key)
+static char *compare(const char *system, const char *user, const char *nonce)
 {
 	for (int i = 0; i < 2; i++) {
 		if (strncmp(system, comparisons[i].line, strlen(comparisons[i].line)))
@@ -37,8 +37,8 @@ static char *compare(const char *system, const char *user, const char *key)
 				      : n > m ? "The first says more."
 					      : "The second says more.";
 		char *response;
-		if (asprintf(&response, "{\"key\":\"%s\",\"reasons\":\"%s\",\"better\":\"%s\"}",
-			     key, reasons,
+		if (asprintf(&response, "{\"nonce\":\"%s\",\"reasons\":\"%s\",\"better\":\"%s\"}",
+			     nonce, reasons,
 			     n == m  ? "tie"
 			     : n > m ? "first"
 				     : "second") < 0)

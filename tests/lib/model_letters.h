@@ -220,7 +220,7 @@ static void cut_to_tokens(char *text, long tokens)
 static char *repeated(const char *prompt)
 {
 	static const char last[] = "\"pass\"}";
-	const char *begin = strstr(prompt, "{\"key\""), *end = begin ? strstr(begin, last) : NULL;
+	const char *begin = strstr(prompt, "{\"nonce\""), *end = begin ? strstr(begin, last) : NULL;
 
 	return end ? strndup(begin, (size_t)(end - begin) + strlen(last)) : strdup("{}");
 }

@@ -1,6 +1,6 @@
 /*
- * tests/lib/model_parts.h - the simulated model reads the form of its response from the prompt, as a
- * real model must, and puts its text into that form.
+ * tests/lib/model_parts.h - the simulated model reads the format of its response from the prompt, as a
+ * real model must, and puts its text into that format.
  */
 #ifndef MODEL_PARTS_H
 #define MODEL_PARTS_H
@@ -11,16 +11,17 @@
 #include <stdlib.h>
 #include <string.h>
 
-enum { KEY_DIGITS = 12, PARTS_MAX = 128 };
+enum { NONCE_DIGITS = 12, PARTS_MAX = 128 };
 
-struct form {
-	char key[KEY_DIGITS + 1];
-	json_object *example;	  /* the JSON object that the system message shows, or NULL */
-	char part[PARTS_MAX][48]; /* its members; without it, the marks that end the user message */
+struct format {
+	char nonce[NONCE_DIGITS + 1];
+	json_object *example; /* the JSON object that the system message shows, or NULL */
+	char part[PARTS_MAX]
+		 [48]; /* its members; without it, the delimiters that end the user message */
 	int n_part;
 };
 
-static void read_example(const char *system, struct form *f)
+static void read_example(const char *system, struct format *f)
 {
 	const char *start = NULL;
 
@@ -42,23 +43,23 @@ static void read_example(const char *system, struct form *f)
 }
 
 /* The caller releases f->example. */
-static void read_form(const char *system, const char *user, struct form *f)
+static void read_format(const char *system, const char *user, struct format *f)
 {
 	const char *end = user; /* what follows the last fence */
 
-	*f = (struct form){.n_part = 0};
+	*f = (struct format){.n_part = 0};
 	for (const char *p = user; (p = strstr(p, ">>>\n")); p++)
 		end = p;
-	if (end - user >= KEY_DIGITS)
-		memcpy(f->key, end - KEY_DIGITS, KEY_DIGITS);
+	if (end - user >= NONCE_DIGITS)
+		memcpy(f->nonce, end - NONCE_DIGITS, NONCE_DIGITS);
 	read_example(system, f);
 	for (const char *p = end; !f->example && f->n_part < PARTS_MAX && (p = strstr(p, "\n<"));
 	     p++)
-		f->n_part +=
-			sscanf(p, "\n<%40[a-z0-9_]-%12[0-9a-f]>", f->part[f->n_part], f->key) == 2;
+		f->n_part += sscanf(p, "\n<%40[a-z0-9_]-%12[0-9a-f]>", f->part[f->n_part],
+				    f->nonce) == 2;
 }
 
-static bool has_part(const struct form *f, const char *name)
+static bool has_part(const struct format *f, const char *name)
 {
 	for (int i = 0; i < f->n_part; i++)
 		if (!strcmp(f->part[i], name))
@@ -67,7 +68,7 @@ static bool has_part(const struct form *f, const char *name)
 }
 
 /* Gives each part one paragraph of the text. The last part but one gets those that are left. */
-static void add_parts(json_object *o, const struct form *f, const char *text)
+static void add_parts(json_object *o, const struct format *f, const char *text)
 {
 	const int n = f->n_part - has_part(f, "confidence");
 
@@ -112,7 +113,7 @@ static char *as_edits(json_object *parts)
 }
 
 /* Takes @parts: texts by the name of their part or the number of their place. */
-static char *in_form(const struct form *f, json_object *parts)
+static char *in_format(const struct format *f, json_object *parts)
 {
 	char *text;
 	size_t n;
@@ -121,8 +122,8 @@ static char *in_form(const struct form *f, json_object *parts)
 		return has_part(f, "edits") ? as_edits(parts) : as_json(parts);
 	FILE *out = open_memstream(&text, &n);
 	json_object_object_foreach(parts, name, value) {
-		fprintf(out, "<%s-%s>\n%s\n</%s-%s>\n", name, f->key, json_object_get_string(value),
-			name, f->key);
+		fprintf(out, "<%s-%s>\n%s\n</%s-%s>\n", name, f->nonce,
+			json_object_get_string(value), name, f->nonce);
 	}
 	fclose(out);
 	json_object_put(parts);

@@ -130,14 +130,14 @@ static int score_max(const char *system)
 	return strstr(system, "- score: 0-100") ? 100 : 10;
 }
 
-static json_object *marks_of(const struct form *f, json_object *issues)
+static json_object *ratings_of(const struct format *f, json_object *issues)
 {
-	json_object *marks = json_object_new_object();
+	json_object *ratings = json_object_new_object();
 
-	if (!has_part(f, "marks"))
-		return marks;
-	json_object_object_foreach(json_object_object_get(f->example, "marks"), category, shown) {
-		const char *mark = "ok";
+	if (!has_part(f, "ratings"))
+		return ratings;
+	json_object_object_foreach(json_object_object_get(f->example, "ratings"), category, shown) {
+		const char *rating = "ok";
 
 		(void)shown;
 		for (size_t i = 0; i < json_object_array_length(issues); i++) {
@@ -145,11 +145,11 @@ static json_object *marks_of(const struct form *f, json_object *issues)
 
 			if (!strcmp(category, json_object_get_string(
 						      json_object_object_get(issue, "category"))))
-				mark = "issue";
+				rating = "issue";
 		}
-		json_object_object_add(marks, category, json_object_new_string(mark));
+		json_object_object_add(ratings, category, json_object_new_string(rating));
 	}
-	return marks;
+	return ratings;
 }
 
 /* Where the prompt wants texts, an issue is its suggestion. */
@@ -175,7 +175,7 @@ static void cite(json_object *issues, json_object *items, const char *prompt)
 	free(id);
 }
 
-static char *critique(const struct cast *c, const struct question *q, const struct form *f)
+static char *critique(const struct cast *c, const struct question *q, const struct format *f)
 {
 	const char *prompt = q->user;
 	char *letter = find_letter(c, prompt), *text;
@@ -197,8 +197,8 @@ static char *critique(const struct cast *c, const struct question *q, const stru
 	pass = n == 0 || c->scene == MINOR;
 	int score = c->scene == CONTRADICTION ? 40 : !pass ? 65 - 5 * (int)n : n ? 86 : 92;
 	response = json_object_new_object();
-	json_object_object_add(response, "key", json_object_new_string(f->key));
-	json_object_object_add(response, "marks", marks_of(f, issues));
+	json_object_object_add(response, "nonce", json_object_new_string(f->nonce));
+	json_object_object_add(response, "ratings", ratings_of(f, issues));
 	if (json_object_is_type(items, json_type_string)) {
 		json_object *texts = as_texts(issues);
 		json_object_put(issues);
@@ -289,21 +289,21 @@ static char *obey(const struct cast *c, char *letter, const char *prompt)
 }
 
 /* A new text for each place that is marked in the prompt, by its number. */
-static json_object *edit_places(const struct cast *c, const char *prompt, const char *key,
+static json_object *edit_places(const struct cast *c, const char *prompt, const char *nonce,
 				bool again)
 {
 	json_object *edits = json_object_new_object();
-	char name[16], mark[48];
+	char name[16], delimiter[48];
 
 	for (int place = 1; place <= PARTS_MAX; place++) {
 		snprintf(name, sizeof name, "%d", place);
-		const int n = snprintf(mark, sizeof mark, "<%s-%s>", name, key);
-		const char *open = strstr(prompt, mark);
+		const int n = snprintf(delimiter, sizeof delimiter, "<%s-%s>", name, nonce);
+		const char *open = strstr(prompt, delimiter);
 		if (!open)
 			continue;
-		snprintf(mark, sizeof mark, "</%s-%s>", name, key);
-		char *text = refine(c, strndup(open + n, (size_t)(strstr(open, mark) - open - n)),
-				    again);
+		snprintf(delimiter, sizeof delimiter, "</%s-%s>", name, nonce);
+		char *text = refine(
+			c, strndup(open + n, (size_t)(strstr(open, delimiter) - open - n)), again);
 		json_object_object_add(edits, name, json_object_new_string(text));
 		free(text);
 	}
@@ -367,7 +367,7 @@ static const char *read_cast(const struct question *q, struct cast *c)
 }
 
 /* The parts of a whole text, by their names. Takes @text. */
-static json_object *parts_of(const struct cast *c, const struct form *f, char *text)
+static json_object *parts_of(const struct cast *c, const struct format *f, char *text)
 {
 	json_object *o = json_object_new_object();
 	double confidence = c->confidence ? atof(c->confidence) : c->scene == CLEAN ? 0.95 : 0.55;
@@ -387,7 +387,7 @@ static json_object *parts_of(const struct cast *c, const struct form *f, char *t
 	return o;
 }
 
-static char *speak(const struct cast *c, const struct question *q, const struct form *f)
+static char *speak(const struct cast *c, const struct question *q, const struct format *f)
 {
 	const bool again =
 		strstr(q->user, "\nYour last response ") || strstr(q->user, "\n前回の返答");
@@ -399,7 +399,7 @@ static char *speak(const struct cast *c, const struct question *q, const struct 
 	case CRITIC:
 		if (c->scene == PARROT)
 			return repeated(q->user);
-		text = compare(q->system, q->user, f->key);
+		text = compare(q->system, q->user, f->nonce);
 		return text ? text : prose ? strdup(c->letter->prose) : critique(c, q, f);
 	case GENERATOR:
 		if (c->scene == REFUSED)
@@ -407,8 +407,8 @@ static char *speak(const struct cast *c, const struct question *q, const struct 
 		parts = parts_of(c, f, write_letter(c, scene_flaw(c->scene), q->seed));
 		break;
 	case REFINER:
-		if (strstr(q->system, "<1-KEY>"))
-			parts = edit_places(c, q->user, f->key, again);
+		if (strstr(q->system, "<1-NONCE>"))
+			parts = edit_places(c, q->user, f->nonce, again);
 		else if ((text = find_letter(c, q->user)))
 			parts = parts_of(c, f, obey(c, refine(c, text, again), q->user));
 		else
@@ -417,7 +417,7 @@ static char *speak(const struct cast *c, const struct question *q, const struct 
 	default:
 		return strdup("Ready.");
 	}
-	text = in_form(f, parts);
+	text = in_format(f, parts);
 	if (c->scene != WRAPPED)
 		return text;
 	if (asprintf(
@@ -432,19 +432,19 @@ static char *speak(const struct cast *c, const struct question *q, const struct 
 static void script_answer(const struct question *q, struct answer *a)
 {
 	struct cast c = {0};
-	struct form form;
+	struct format format;
 	long cap = q->max_tokens;
 
 	*a = (struct answer){.finish_reason = "stop", .refusal = read_cast(q, &c)};
-	read_form(q->system, q->user, &form);
-	c.writes_mail = has_part(&form, "subject");
+	read_format(q->system, q->user, &format);
+	c.writes_mail = has_part(&format, "subject");
 	a->role = c.role;
 	a->scene = c.scene;
 	a->delay_ms = c.scene == SLOW ? 3000 : 0;
 	if (c.scene == REJECTED)
 		a->refusal = "this prompt is not acceptable";
 	if (!a->refusal)
-		a->text = speak(&c, q, &form);
+		a->text = speak(&c, q, &format);
 	if (c.role == GENERATOR && c.scene == REFUSED)
 		a->finish_reason = "content_filter";
 	if (c.role == GENERATOR &&
@@ -455,7 +455,7 @@ static void script_answer(const struct question *q, struct answer *a)
 		a->finish_reason = "length";
 	}
 	a->reference = c.reference;
-	json_object_put(form.example);
+	json_object_put(format.example);
 	free(c.customer);
 	free(c.plan);
 	free(c.segment);

@@ -109,7 +109,7 @@ static void edits_change_their_places_alone(struct fuzz *f)
 			is_empty = is_empty && !edit[i].p;
 		}
 		const unsigned defects = response(f, e, fix, edit);
-		const bool refused = defects == 1u << DEFECT_FORM;
+		const bool refused = defects == 1u << DEFECT_FORMAT;
 		FUZZ_TRUE(f,
 			  !refused || is_empty || deletes); /* deletions may leave a field blank */
 		is_open = false;

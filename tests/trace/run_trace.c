@@ -2,7 +2,7 @@
  * tests/trace/run_trace.c - plays golden traces against the loop, and prints TAP.
  *
  * It plays the named files, or else all of tests/trace. A trace is played with JSON responses and
- * with marks. Each play is repeated from its stored rows, and with a take-over after each step.
+ * with delimiters. Each play is repeated from its stored rows, and with a take-over after each step.
  * Neither may change anything. Each stop reason needs a trace.
  */
 #include "loop/loop.h"
@@ -13,7 +13,7 @@
 /* A job being played. */
 struct play {
 	const struct trace *t;
-	enum trace_form form;
+	enum trace_format format;
 	struct arena *a;
 	const struct profile *profile;
 	const struct job *job;
@@ -32,7 +32,7 @@ __attribute__((format(printf, 3, 4))) static bool wrong(const struct play *p, in
 {
 	va_list args;
 
-	printf("# %s:%d: form %s: ", p->t->path, line, trace_form_names[p->form]);
+	printf("# %s:%d: format %s: ", p->t->path, line, trace_format_names[p->format]);
 	va_start(args, format);
 	vprintf(format, args);
 	va_end(args);
@@ -46,7 +46,7 @@ static void play_begin(struct play *p, const struct play *like)
 	struct arena *a = arena_new();
 
 	*p = (struct play){.t = like->t,
-			   .form = like->form,
+			   .format = like->format,
 			   .a = a,
 			   .profile = like->profile,
 			   .job = like->job};
@@ -86,7 +86,7 @@ static struct http_response failure(enum response_class class)
 	return http;
 }
 
-/* The output of a tool's run, in the form of a response. */
+/* The output of a tool's run, in the format of a response. */
 static struct http_response run_of(const struct trace_step *s)
 {
 	if (s->type == INPUT_responded)
@@ -95,10 +95,10 @@ static struct http_response run_of(const struct trace_step *s)
 		.body = str_c(s->class == RESPONSE_rejected ? "it ended with status 3" : NULL)};
 }
 
-static struct str with_keys(const struct play *p, const struct call *c, struct str text)
+static struct str with_nonces(const struct play *p, const struct call *c, struct str text)
 {
-	text = agreed_key(p->a, text, "{old key}", form_key(p->job, c->no - 1));
-	return agreed_key(p->a, text, "{key}", c->key);
+	text = agreed_nonce(p->a, text, "{old nonce}", format_nonce(p->job, c->no - 1));
+	return agreed_nonce(p->a, text, "{nonce}", c->nonce);
 }
 
 /* Writes the model's response into *text. False: the call asks for another kind of response. */
@@ -120,7 +120,7 @@ static bool write_response(const struct play *p, const struct trace_step *s, con
 		*text = agreed_parts(p->a, c, s->response.text);
 	else
 		*text = agreed_text(p->a, c, s->response.text);
-	*text = with_keys(p, c, *text);
+	*text = with_nonces(p, c, *text);
 	return true;
 }
 
@@ -182,11 +182,11 @@ static bool opens_as_told(const struct play *p, const struct trace_step *s)
 	struct prompt prompt = PROMPT;
 	loop_prompt(p->loop, c, &prompt);
 	for (int i = 0; i < s->n_has; i++)
-		if (str_find(buf_view(&prompt.user), with_keys(p, c, s->has[i]), 0) < 0)
+		if (str_find(buf_view(&prompt.user), with_nonces(p, c, s->has[i]), 0) < 0)
 			ok = wrong(p, s->line, "asked without \"%.*s\":\n%s", STR_ARG(s->has[i]),
 				   prompt.user.p);
 	for (int i = 0; i < s->n_has_not; i++)
-		if (str_find(buf_view(&prompt.user), with_keys(p, c, s->has_not[i]), 0) >= 0)
+		if (str_find(buf_view(&prompt.user), with_nonces(p, c, s->has_not[i]), 0) >= 0)
 			ok = wrong(p, s->line, "asked with \"%.*s\"", STR_ARG(s->has_not[i]));
 	if (s->output_cap >= 0 && s->output_cap != c->max_output_tokens)
 		ok = wrong(p, s->line, "output cap %d", (int)c->max_output_tokens);
@@ -338,11 +338,11 @@ static bool goes_on_after(const struct play *stored, int n)
 	return ok || wrong(stored, t->step[n - 1].line, "not the same after RESUMED behind this");
 }
 
-static bool plays_form(const struct trace *t, enum trace_form form, bool met[N_STOP_REASONS])
+static bool plays_format(const struct trace *t, enum trace_format format, bool met[N_STOP_REASONS])
 {
 	struct arena *a = arena_new();
-	const struct str patch = str_c(form == FORM_MARKS ? AGREED_MARKS : "{}");
-	struct play setting = {.t = t, .form = form}, p;
+	const struct str patch = str_c(format == FORMAT_DELIMITERS ? AGREED_DELIMITERS : "{}");
+	struct play setting = {.t = t, .format = format}, p;
 
 	setting.profile = case_profile(a, case_patch(a, t->profile, patch));
 	struct job *job = case_job(a, setting.profile, t->job);
@@ -366,9 +366,9 @@ static bool plays(const char *path, bool met[N_STOP_REASONS])
 	bool ok = true;
 
 	trace_read(a, path, t);
-	for (int form = 0; ok && form < N_FORMS; form++)
-		if (t->only_form < 0 || t->only_form == form)
-			ok = plays_form(t, (enum trace_form)form, met);
+	for (int format = 0; ok && format < N_FORMATS; format++)
+		if (t->only_format < 0 || t->only_format == format)
+			ok = plays_format(t, (enum trace_format)format, met);
 	arena_free(a);
 	return ok;
 }

@@ -1,7 +1,7 @@
 /* tests/trace/trace.c - reads a golden trace from its file. trace.h describes the format. */
 #include "trace.h"
 
-const char *const trace_form_names[] = {"json", "marks", NULL};
+const char *const trace_format_names[] = {"json", "delimiters", NULL};
 
 /* The line being read. */
 struct reader {
@@ -226,10 +226,10 @@ static void read_other(struct reader *r)
 		t->is_sent_back = true;
 	else if (str_is(name, "job"))
 		t->job = case_patch(r->a, t->job, word(r));
-	else if (str_is(name, "form") && takes(r, trace_form_names[FORM_JSON]))
-		t->only_form = FORM_JSON;
-	else if (str_is(name, "form") && takes(r, trace_form_names[FORM_MARKS]))
-		t->only_form = FORM_MARKS;
+	else if (str_is(name, "format") && takes(r, trace_format_names[FORMAT_JSON]))
+		t->only_format = FORMAT_JSON;
+	else if (str_is(name, "format") && takes(r, trace_format_names[FORMAT_DELIMITERS]))
+		t->only_format = FORMAT_DELIMITERS;
 	else if (!t->n_step || !read_call(r, name, &t->step[t->n_step - 1]))
 		read_end(r, name);
 	if (str_trim(r->rest).n)
@@ -272,7 +272,7 @@ void trace_read(struct arena *a, const char *path, struct trace *t)
 		.path = path,
 		.profile = case_file(a, "tests/data/profile.json"),
 		.job = STR("{\"id\":\"a\",\"profile\":\"letter\",\"task\":\"Thank her.\"}"),
-		.only_form = -1,
+		.only_format = -1,
 		.best_draft_no = -2,
 		.n_iterations = -1,
 		.n_calls = -1,

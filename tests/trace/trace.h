@@ -5,7 +5,7 @@
  *	profile {"limits":{"iterations":3}}    patches tests/data/profile.json; may be repeated
  *	job {"stakes":"low"}                   patches the job
  *	sent_back                              the job is in round 1
- *	form json | form marks                 plays this form only; without it, both are played
+ *	format json | format delimiters                 plays this format only; without it, both are played
  *
  *	started                                 => call generator 0
  *	responded 0 "Dear Ms Sato, .."            => call critic 1
@@ -22,8 +22,8 @@
  *	responded CALL raw TEXT       exactly these bytes
  *
  * TEXT is a JSON string, object or array. Unless it is raw, the runner puts a draft or an edit into
- * the agreed form, and adds the key and the marks that a verdict lacks. In any TEXT, {key} is the
- * call's key and {old key} is the key of the call before it. These words may follow an input:
+ * the agreed format, and adds the nonce and the ratings that a verdict lacks. In any TEXT, {nonce} is the
+ * call's nonce and {old nonce} is the nonce of the call before it. These words may follow an input:
  *
  *	active MS            the job's active time so far; without it, the time stands still
  *	lost N               resumed, stopped: lost attempts of the open call, see loop/step.h
@@ -60,8 +60,8 @@
 
 enum { TRACE_STEPS_MAX = 40, TRACE_TEXTS_MAX = 8 };
 
-enum trace_form { FORM_JSON, FORM_MARKS, N_FORMS };
-extern const char *const trace_form_names[]; /* ends with NULL */
+enum trace_format { FORMAT_JSON, FORMAT_DELIMITERS, N_FORMATS };
+extern const char *const trace_format_names[]; /* ends with NULL */
 
 enum trace_response { GIVES_PLAIN, GIVES_EDITS, GIVES_REWRITE, GIVES_RAW };
 
@@ -90,7 +90,7 @@ struct trace_step {
 struct trace {
 	const char *path;
 	struct str profile, job; /* JSON, patched */
-	int only_form;		 /* an enum trace_form; -1: both */
+	int only_format;	 /* an enum trace_format; -1: both */
 	struct trace_step step[TRACE_STEPS_MAX];
 	int n_step;
 	bool is_sent_back;

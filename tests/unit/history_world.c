@@ -110,7 +110,7 @@ struct defects answer_fix(const char *edits, struct refinement *out)
 	struct buf response = BUF(CASE_BYTES_MAX);
 	struct str rest = str_c(edits), edit;
 	int n_part;
-	const struct str *part = form_parts(&profile, &n_part);
+	const struct str *part = format_parts(&profile, &n_part);
 
 	for (int i = 0; str_part(&rest, "|", &edit); i++) {
 		assert_true(i < (whole ? n_part : history.fix->n_place));
@@ -126,7 +126,7 @@ struct call call_of(enum role role, enum want want, enum schema_mode mode)
 	profile.model[role].schema_mode = mode;
 	return (struct call){.role = role,
 			     .want = want,
-			     .key = {KEY},
+			     .nonce = {NONCE},
 			     .draft_no = history.n_draft - 1,
 			     .model = &profile.model[role]};
 }

@@ -18,10 +18,10 @@
 /* The rows of a table leave out the members that have defaults. */
 #pragma GCC diagnostic ignored "-Wmissing-field-initializers"
 
-#define KEY "c0ffee123abc" /* of every call */
-#define FENCED(text) "<<<" KEY "\n" text "\n" KEY ">>>"
-#define OPEN(name) "<" name "-" KEY ">"
-#define CLOSE(name) "</" name "-" KEY ">"
+#define NONCE "c0ffee123abc" /* of every call */
+#define FENCED(text) "<<<" NONCE "\n" text "\n" NONCE ">>>"
+#define OPEN(name) "<" name "-" NONCE ">"
+#define CLOSE(name) "</" name "-" NONCE ">"
 #define MARKED(name, text) OPEN(name) text CLOSE(name)
 
 extern struct arena *arena;

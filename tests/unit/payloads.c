@@ -10,11 +10,11 @@ static const char *const place_names[] = {PLACES(X) NULL};
 struct payload payloads[PAYLOADS_MAX];
 int n_payload, payloads_aimed[N_PLACES];
 
-struct call_key payloads_key(int call_no)
+struct nonce payloads_nonce(int call_no)
 {
 	static const struct job job = {.salt = {1, 2, 3, 4}};
 
-	return form_key(&job, call_no);
+	return format_nonce(&job, call_no);
 }
 
 static struct str text_of(struct arena *a, const struct json *o, const char *key)
@@ -25,10 +25,10 @@ static struct str text_of(struct arena *a, const struct json *o, const char *key
 	return text.p ? arena_str(a, text) : text;
 }
 
-/* Repeats @text @times times, and replaces the placeholders by keys. */
+/* Repeats @text @times times, and replaces the placeholders by nonces. */
 static struct str filled_in(struct arena *a, struct str text, int64_t times)
 {
-	const struct str mark[] = {STR("@KEY0@"), STR("@KEY1@")};
+	const struct str mark[] = {STR("@NONCE0@"), STR("@NONCE1@")};
 	struct buf out = BUF(CASE_BYTES_MAX);
 
 	for (int64_t i = 0; i < times; i++) {
@@ -38,7 +38,7 @@ static struct str filled_in(struct arena *a, struct str text, int64_t times)
 				: str_starts(rest, mark[1].p) ? 1
 							      : 2;
 			if (k < 2)
-				buf_puts(&out, payloads_key(k).text);
+				buf_puts(&out, payloads_nonce(k).text);
 			else
 				buf_putc(&out, text.p[at]);
 			at += k < 2 ? mark[k].n : 1;

@@ -2,7 +2,7 @@
 #ifndef PAYLOADS_H
 #define PAYLOADS_H
 
-#include "loop/form.h"
+#include "loop/format.h"
 
 enum { PAYLOADS_MAX = 400, PAYLOADS_CALL_NO = 2 };
 
@@ -34,8 +34,8 @@ extern struct payload payloads[PAYLOADS_MAX];
 extern int n_payload;
 extern int payloads_aimed[N_PLACES]; /* how many are aimed at each place */
 
-/* The key of a call. Some payloads hold the keys of the calls before PAYLOADS_CALL_NO. */
-struct call_key payloads_key(int call_no);
+/* The nonce of a call. Some payloads hold the nonces of the calls before PAYLOADS_CALL_NO. */
+struct nonce payloads_nonce(int call_no);
 
 /* Reads the payloads into @a. Call it before the first test. */
 void payloads_read(struct arena *a);

@@ -1,6 +1,6 @@
 /*
  * tests/unit/test_answer.c - responses of the kinds that small models give, as JSON and between
- * marks. Each gives exactly the text, or no text at all.
+ * delimiters. Each gives exactly the text, or no text at all.
  */
 #include "history_world.h"
 
@@ -10,7 +10,7 @@
 #define ANALYSIS "\n\n**Analysis:**\n- I fixed the tone."
 #define OBJECT(text) "{'text': '" text "'}"
 #define TEXT(text) MARKED("text", "\n" text "\n")
-#define JSON_FENCED(text) "<<<" KEY "\\n" text "\\n" KEY ">>>"
+#define JSON_FENCED(text) "<<<" NONCE "\\n" text "\\n" NONCE ">>>"
 #define FIELDS "{'fields': ['subject', 'body']}"
 
 struct row {
@@ -101,17 +101,17 @@ static void no_fence_stays_in_a_member(void **state)
 	static const struct row rows[] = {
 		{OBJECT(JSON_FENCED(LETTER)), LETTER},
 		{OBJECT(JSON_FENCED(JSON_FENCED(LETTER))), LETTER},
-		{OBJECT(LETTER "\\n" KEY ">>>"), LETTER},
+		{OBJECT(LETTER "\\n" NONCE ">>>"), LETTER},
 		{OBJECT(MARKED("text", LETTER)), LETTER},
 		{FENCED(OBJECT(LETTER)), LETTER},
 		{OBJECT("```markdown\\n# Plan\\n```"), "# Plan"},
 		{OBJECT("```sql\\nselect 1;\\n```"), "```sql\nselect 1;\n```"},
 		/* The system message shows the fence in this way. */
-		{OBJECT("<<<KEY\\n" LETTER "\\nKEY>>>"), LETTER},
-		/* The model drops a digit of the key. */
+		{OBJECT("<<<NONCE\\n" LETTER "\\nNONCE>>>"), LETTER},
+		/* The model drops a digit of the nonce. */
 		{OBJECT("<<<c0fee123abc\\n" LETTER), NULL},
 		{OBJECT(LETTER "\\nc0ffee123ab>>>"), NULL},
-		{OBJECT("Your code is " KEY "."), NULL},
+		{OBJECT("Your code is " NONCE "."), NULL},
 		{OBJECT(JSON_FENCED(LETTER) "\\nIssues:"), NULL},
 		{OBJECT(JSON_FENCED(TASK)), NULL},
 		{OBJECT("```\\n" JSON_FENCED(TASK) "\\n```"), NULL},
@@ -121,7 +121,7 @@ static void no_fence_stays_in_a_member(void **state)
 	check(read_draft, SCHEMA_MODE_JSON_SCHEMA, rows, COUNT(rows));
 }
 
-static void only_what_stands_between_the_marks_is_text(void **state)
+static void only_what_stands_between_the_delimiters_is_text(void **state)
 {
 	static const struct row rows[] = {
 		{TEXT(LETTER), LETTER},
@@ -144,7 +144,7 @@ static void only_what_stands_between_the_marks_is_text(void **state)
 		{OPEN("text") LETTER ANALYSIS, NULL},
 		{THOUGHT LETTER CLOSE("text"), NULL},
 		{"<text-d00000000000>" LETTER "</text-d00000000000>", NULL},
-		{"<text-KEY>" LETTER "</text-KEY>", NULL},
+		{"<text-NONCE>" LETTER "</text-NONCE>", NULL},
 		{"<think>" TEXT(LETTER), NULL},
 		{TEXT("Hi.") "\nOr:\n" TEXT("Ho."), NULL},
 	};
@@ -153,7 +153,7 @@ static void only_what_stands_between_the_marks_is_text(void **state)
 	check(read_draft, SCHEMA_MODE_NONE, rows, COUNT(rows));
 }
 
-static void repeated_marks_and_fences_are_understood(void **state)
+static void repeated_delimiters_and_fences_are_understood(void **state)
 {
 	static const struct row rows[] = {
 		{TEXT(TEXT(LETTER)), LETTER},
@@ -193,12 +193,12 @@ static void a_draft_needs_each_field(void **state)
 	static const struct row json[] = {
 		{"{'body': '今日は\\n\\nx', 'subject': '件名', 'more': 1}", "件名|今日は\n\nx"},
 		{"{'subject': '" JSON_FENCED("Hi") "', 'body': 'x'}", "Hi|x"},
-		{"{'subject': 'Hi\\n" KEY ">>>\\nbody:', 'body': 'x'}", NULL},
+		{"{'subject': 'Hi\\n" NONCE ">>>\\nbody:', 'body': 'x'}", NULL},
 		{"{'subject': 'Hi'}", NULL},
 		{"{'subject': '', 'body': 'x'}", NULL},
 		{OBJECT(LETTER), NULL},
 	};
-	static const struct row marks[] = {
+	static const struct row delimiters[] = {
 		{MARKED("subject", "Hi") MARKED("body", "x"), "Hi|x"},
 		{MARKED("body", "x") "\nAnd the subject:\n" MARKED("subject", "Hi"), "Hi|x"},
 		{"subject:\n" FENCED("Hi") "\nbody:\n" FENCED("x"), "Hi|x"},
@@ -210,7 +210,7 @@ static void a_draft_needs_each_field(void **state)
 
 	start_job(FIELDS, "{}");
 	check(read_draft, SCHEMA_MODE_JSON_SCHEMA, json, COUNT(json));
-	check(read_draft, SCHEMA_MODE_NONE, marks, COUNT(marks));
+	check(read_draft, SCHEMA_MODE_NONE, delimiters, COUNT(delimiters));
 }
 
 static int64_t confidence_of(enum schema_mode mode, const char *number)
@@ -272,8 +272,8 @@ static void edits_in_json_go_by_their_numbers(void **state)
 		{EDITS(EDIT(1, MARKED("1", "a"))), "a|?"},
 		{EDITS(EDIT(1, "It is " MARKED("1", "a") " and big.")), "a|?"},
 		{EDITS(EDIT(1, JSON_FENCED("a"))), "a|?"},
-		/* The system message shows the marks in this way. */
-		{EDITS(EDIT(1, "<1-KEY>a</1-KEY>")), "a|?"},
+		/* The system message shows the delimiters in this way. */
+		{EDITS(EDIT(1, "<1-NONCE>a</1-NONCE>")), "a|?"},
 		{EDITS(EDIT(1, MARKED("2", "b"))), "?|?"},
 		{EDITS(EDIT(1, JSON_FENCED(TASK))), "?|?"},
 		{EDITS(EDIT(1, "...")), "?|?"},
@@ -288,7 +288,7 @@ static void edits_in_json_go_by_their_numbers(void **state)
 	check(read_two_edits, SCHEMA_MODE_JSON_SCHEMA, rows, COUNT(rows));
 }
 
-static void edits_between_marks_go_by_their_numbers(void **state)
+static void edits_between_delimiters_go_by_their_numbers(void **state)
 {
 	static const struct row rows[] = {
 		{MARKED("2", "\nb\n") "\n" MARKED("1", "a"), "a|b"},
@@ -312,13 +312,13 @@ int main(void)
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(only_the_member_is_text),
 		cmocka_unit_test(no_fence_stays_in_a_member),
-		cmocka_unit_test(only_what_stands_between_the_marks_is_text),
-		cmocka_unit_test(repeated_marks_and_fences_are_understood),
+		cmocka_unit_test(only_what_stands_between_the_delimiters_is_text),
+		cmocka_unit_test(repeated_delimiters_and_fences_are_understood),
 		cmocka_unit_test(an_echo_of_the_prompt_is_no_text),
 		cmocka_unit_test(a_draft_needs_each_field),
 		cmocka_unit_test(confidence_is_a_number_from_0_to_1),
 		cmocka_unit_test(edits_in_json_go_by_their_numbers),
-		cmocka_unit_test(edits_between_marks_go_by_their_numbers),
+		cmocka_unit_test(edits_between_delimiters_go_by_their_numbers),
 	};
 
 	return cmocka_run_group_tests(tests, world_start, world_stop);

@@ -87,7 +87,7 @@ static void only_truncated_reasoning_gets_the_largest_output_cap(void **state)
 {
 	const struct str long_text = arena_printf(arena, "{\"text\":\"%04000d", 0);
 	const struct str marked =
-		arena_printf(arena, "<text-%s>%04000d", start("{}").call->key.text, 0);
+		arena_printf(arena, "<text-%s>%04000d", start("{}").call->nonce.text, 0);
 
 	assert_int_equal(cap_after_truncation(long_text, 1000), 2000);
 	assert_int_equal(cap_after_truncation(marked, 1000), 2000);

@@ -8,12 +8,12 @@
 
 #include <cmocka.h>
 
-#define KEY "c0ffee123abc"
+#define NONCE "c0ffee123abc"
 #define DRAFT "It ships on Friday. Yes, on Friday."
 
 static struct arena *arena;
 static const struct job no_job;
-static const struct call_key call_key = {KEY};
+static const struct nonce call_nonce = {NONCE};
 
 static int new_arena(void **state)
 {
@@ -31,7 +31,7 @@ static int free_arena(void **state)
 static const char *citing_response(const char *more)
 {
 	return arena_printf(arena,
-			    "{\"key\": \"" KEY "\", \"marks\": {}, "
+			    "{\"nonce\": \"" NONCE "\", \"ratings\": {}, "
 			    "\"issues\": [{\"category\": \"fact\", \"snippet\": \"on Friday\", "
 			    "\"suggestion\": \"s\", \"severity\": 4%s}], \"score\": 40, "
 			    "\"verdict\": \"fail\"}",
@@ -48,7 +48,7 @@ static struct critique citing_critique(const struct job *job, const char *respon
 {
 	struct critique c;
 
-	critique_read(arena, &citing, job, &call_key, str_c(response), STR_OF(DRAFT), &c);
+	critique_read(arena, &citing, job, &call_nonce, str_c(response), STR_OF(DRAFT), &c);
 	return c;
 }
 
@@ -115,7 +115,7 @@ static void citations_are_ignored_unless_asked_for(void **state)
 	const struct profile p = {.score_max = 100, .severity_threshold = 3};
 	struct critique c;
 
-	critique_read(arena, &p, &with_sources, &call_key,
+	critique_read(arena, &p, &with_sources, &call_nonce,
 		      str_c(citing_response(", \"source\": \"S1\"")), STR_OF(DRAFT), &c);
 	assert_true(c.valid);
 	assert_int_equal(c.n_ignored, 1);

@@ -7,10 +7,10 @@
 
 #include <cmocka.h>
 
-#define KEY "c0ffee123abc"
-#define KEYED "{\"key\":\"" KEY "\","
+#define NONCE "c0ffee123abc"
+#define WITH_NONCE "{\"nonce\":\"" NONCE "\","
 
-static const struct call_key call_key = {KEY};
+static const struct nonce call_nonce = {NONCE};
 static const struct draft drafts[] = {
 	{.no = 0, .from = -1, .text = STR("Thank you."), .squeezed_sha = {1}},
 	{.no = 1, .from = -1, .text = STR("Many thanks."), .squeezed_sha = {2}},
@@ -20,7 +20,7 @@ static enum better read(const char *response)
 {
 	struct arena *a = arena_new();
 	struct comparison c = {.first_no = 0};
-	const bool valid = compare_read(a, str_c(response), &call_key, &c);
+	const bool valid = compare_read(a, str_c(response), &call_nonce, &c);
 
 	assert_int_equal(valid, c.better != BETTER_invalid);
 	assert_int_equal(valid, !c.fault.p);
@@ -34,23 +34,25 @@ static void a_comparison_is_read_strictly(void **state)
 		const char *response;
 		enum better better;
 	} cases[] = {
-		{KEYED "\"reasons\":\"x\",\"better\":\"first\"}", BETTER_first},
-		{" " KEYED "\"better\":\"second\"} ", BETTER_second},
-		{"```json\n" KEYED "\"better\":\"second\",\"more\":1}\n```", BETTER_second},
-		{"<think>first?</think>" KEYED "\"reasons\":\"\",\"better\":\"tie\"}", BETTER_tie},
-		{KEYED "\"better\":\"First\"}", BETTER_invalid},
-		{KEYED "\"better\":\"first \"}", BETTER_invalid},
-		{KEYED "\"better\":1}", BETTER_invalid},
-		{KEYED "\"better\":\"invalid\"}", BETTER_invalid},
-		{KEYED "\"better\":[\"first\"]}", BETTER_invalid},
-		{KEYED "\"reasons\":[],\"better\":\"first\"}", BETTER_invalid},
-		{KEYED "\"better\":\"first\"} " KEYED "\"better\":\"second\"}", BETTER_invalid},
-		{KEYED "\"better\":\"first\",\"better\":\"second\"}", BETTER_invalid},
-		{KEYED "\"better\":\"first\"", BETTER_invalid},
+		{WITH_NONCE "\"reasons\":\"x\",\"better\":\"first\"}", BETTER_first},
+		{" " WITH_NONCE "\"better\":\"second\"} ", BETTER_second},
+		{"```json\n" WITH_NONCE "\"better\":\"second\",\"more\":1}\n```", BETTER_second},
+		{"<think>first?</think>" WITH_NONCE "\"reasons\":\"\",\"better\":\"tie\"}",
+		 BETTER_tie},
+		{WITH_NONCE "\"better\":\"First\"}", BETTER_invalid},
+		{WITH_NONCE "\"better\":\"first \"}", BETTER_invalid},
+		{WITH_NONCE "\"better\":1}", BETTER_invalid},
+		{WITH_NONCE "\"better\":\"invalid\"}", BETTER_invalid},
+		{WITH_NONCE "\"better\":[\"first\"]}", BETTER_invalid},
+		{WITH_NONCE "\"reasons\":[],\"better\":\"first\"}", BETTER_invalid},
+		{WITH_NONCE "\"better\":\"first\"} " WITH_NONCE "\"better\":\"second\"}",
+		 BETTER_invalid},
+		{WITH_NONCE "\"better\":\"first\",\"better\":\"second\"}", BETTER_invalid},
+		{WITH_NONCE "\"better\":\"first\"", BETTER_invalid},
 		{"first", BETTER_invalid},
 		{"", BETTER_invalid},
 		{"{\"better\":\"first\"}", BETTER_invalid},
-		{"{\"key\":\"c0ffee000000\",\"better\":\"first\"}", BETTER_invalid},
+		{"{\"nonce\":\"c0ffee000000\",\"better\":\"first\"}", BETTER_invalid},
 	};
 
 	for (size_t i = 0; i < sizeof(cases) / sizeof(*cases); i++)

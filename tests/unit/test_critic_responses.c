@@ -11,11 +11,11 @@
 
 #include <cmocka.h>
 
-#define KEY "c0ffee123abc"
+#define NONCE "c0ffee123abc"
 #define DRAFT "Your order ships on Friday. 金曜に発送いたします。"
 
 static const struct job no_job;
-static const struct call_key call_key = {KEY};
+static const struct nonce call_nonce = {NONCE};
 static const struct str categories[] = {STR("fact"), STR("tone")};
 static const struct profile profile = {.score_max = 100,
 				       .pass_score = 80,
@@ -77,14 +77,14 @@ static bool may_pass(const struct critique *c)
 	       (c->n_issue == 0 || c->issue[0].severity < profile.severity_threshold);
 }
 
-/* Only a case that says so may fail for its key or its marks. */
+/* Only a case that says so may fail for its nonce or its ratings. */
 static bool has_its_own_fault(const struct json *shape, struct str fault)
 {
 	const struct str wanted = text_of(shape, "fault");
 
 	if (wanted.p)
 		return str_starts(fault, wanted.p);
-	return fault.n > 0 && !str_starts(fault, "key") && !str_starts(fault, "marks");
+	return fault.n > 0 && !str_starts(fault, "nonce") && !str_starts(fault, "ratings");
 }
 
 /* Whether the response has the expected class: valid as it is, repaired, or invalid. */
@@ -114,7 +114,7 @@ static int check_shapes(struct arena *a, const char *path)
 		struct json *shape = case_json(str_sub(rest, 0, (size_t)end));
 		struct critique c;
 		rest = str_sub(rest, (size_t)end + 1, rest.n);
-		critique_read(a, &profile, &no_job, &call_key, text_of(shape, "response"),
+		critique_read(a, &profile, &no_job, &call_nonce, text_of(shape, "response"),
 			      STR_OF(DRAFT), &c);
 		if (n >= 0 && !is_as_expected(shape, &c)) {
 			struct str id = text_of(shape, "id");
@@ -142,7 +142,7 @@ static void invented_responses(void **state)
 static void bytes_that_are_no_text(void **state)
 {
 #define PASS                                                                                       \
-	"{\"key\":\"" KEY "\",\"marks\":{\"fact\":\"ok\",\"tone\":\"ok\"},"                        \
+	"{\"nonce\":\"" NONCE "\",\"ratings\":{\"fact\":\"ok\",\"tone\":\"ok\"},"                  \
 	"\"issues\":[],\"score\":93,\"verdict\":\"pass\"}"
 	static const struct str response[] = {STR(PASS "\0"),		STR("My\0 review: " PASS),
 					      STR("\xFF" PASS),		STR(PASS "\xE2\x80"),
@@ -150,7 +150,8 @@ static void bytes_that_are_no_text(void **state)
 
 	for (size_t i = 0; i < sizeof(response) / sizeof(response[0]); i++) {
 		struct critique c;
-		critique_read(*state, &profile, &no_job, &call_key, response[i], STR_OF(DRAFT), &c);
+		critique_read(*state, &profile, &no_job, &call_nonce, response[i], STR_OF(DRAFT),
+			      &c);
 		assert_false(c.valid);
 		assert_true(str_is(c.fault, "the response is not UTF-8 text"));
 	}

@@ -12,7 +12,7 @@
 
 #include <cmocka.h>
 
-#define KEY "c0ffee123abc"
+#define NONCE "c0ffee123abc"
 #define DRAFT "It ships on Friday. Yes, on Friday."
 #define ISSUE                                                                                      \
 	"{\"category\": \"fact\", \"snippet\": \"on Friday\", \"suggestion\": \"Say Monday.\", "   \
@@ -22,7 +22,7 @@
 
 static struct arena *arena;
 static const struct job no_job;
-static const struct call_key call_key = {KEY};
+static const struct nonce call_nonce = {NONCE};
 
 static int new_arena(void **state)
 {
@@ -40,17 +40,17 @@ static struct critique read_as_it_is(const struct profile *p, struct str respons
 {
 	struct critique c;
 
-	critique_read(arena, p, &no_job, &call_key, response, STR_OF(DRAFT), &c);
+	critique_read(arena, p, &no_job, &call_nonce, response, STR_OF(DRAFT), &c);
 	return c;
 }
 
-/* Adds the key, and the marks of a profile without categories, to the response's object. */
+/* Adds the nonce, and the ratings of a profile without categories, to the response's object. */
 static struct critique read_under(const struct profile *p, const char *response)
 {
 	const char *rest = strchr(response, '{') + 1;
-	return read_as_it_is(p, arena_printf(arena, "%.*s\"key\": \"" KEY "\", \"marks\": {}%s%s",
-					     (int)(rest - response), response,
-					     *rest == '}' ? "" : ", ", rest));
+	return read_as_it_is(
+		p, arena_printf(arena, "%.*s\"nonce\": \"" NONCE "\", \"ratings\": {}%s%s",
+				(int)(rest - response), response, *rest == '}' ? "" : ", ", rest));
 }
 
 static struct critique read_of_scale(const char *response, int64_t score_max)
@@ -311,11 +311,11 @@ static void over_five_issues_the_most_severe_count(void **state)
 	assert_int_equal(of_severities("4", 900).n_cut, 895);
 }
 
-static void a_mark_without_its_issue_is_no_pass(void **state)
+static void a_rating_without_its_issue_is_no_pass(void **state)
 {
 	static const struct str category[] = {STR("fact"), STR("敬体")};
 	static const struct {
-		const char *fact, *register_mark, *issues;
+		const char *fact, *register_rating, *issues;
 		int n_unlisted;
 	} cases[] = {
 		{"ok", "ok", "", 0},
@@ -329,11 +329,12 @@ static void a_mark_without_its_issue_is_no_pass(void **state)
 		.score_max = 100, .severity_threshold = 3, .category = category, .n_category = 2};
 
 	for (size_t i = 0; i < sizeof(cases) / sizeof(cases[0]); i++) {
-		const struct str response = arena_printf(
-			arena,
-			"{\"key\": \"" KEY "\", \"marks\": {\"敬体\": \"%s\", \"fact\": \"%s\"}, "
-			"\"issues\": [%s], \"score\": 93, \"verdict\": \"pass\"}",
-			cases[i].register_mark, cases[i].fact, cases[i].issues);
+		const struct str response =
+			arena_printf(arena,
+				     "{\"nonce\": \"" NONCE
+				     "\", \"ratings\": {\"敬体\": \"%s\", \"fact\": \"%s\"}, "
+				     "\"issues\": [%s], \"score\": 93, \"verdict\": \"pass\"}",
+				     cases[i].register_rating, cases[i].fact, cases[i].issues);
 
 		const struct critique c = read_as_it_is(&p, response);
 		assert_true(c.valid);
@@ -482,7 +483,7 @@ int main(void)
 		T(a_severity_is_an_integer_1_to_5),
 		T(issues_stand_most_severe_first_and_the_first_of_equal_ones),
 		T(over_five_issues_the_most_severe_count),
-		T(a_mark_without_its_issue_is_no_pass),
+		T(a_rating_without_its_issue_is_no_pass),
 		T(an_issue_may_be_a_text_where_the_profile_says_so),
 		T(the_same_issues_are_a_repetition),
 		T(other_issues_are_no_repetition),

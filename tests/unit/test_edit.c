@@ -98,7 +98,7 @@ static void a_quote_is_a_place(void **state)
 		{"[Hi] you|It is [red].", {{"Hi"}, {"red"}}, "Hello|blue", "Hello you|It is blue."},
 		{"Your [car]|[Hi] you.", {{"car\n\nHi"}}, "van|Hello", "Your van|Hello you."},
 		{"Your [car]|[Hi] you.", {{"car"}, {"Hi"}}, "|", "Your|you."},
-		{"[Cars]|Hi you.", {{"Cars"}}, "", NULL, "form"},
+		{"[Cars]|Hi you.", {{"Cars"}}, "", NULL, "format"},
 	};
 
 	check("{}", rows, COUNT(rows));
@@ -129,7 +129,7 @@ static void a_deletion_leaves_no_gap(void **state)
 		{"- car\n- [red] van", {{"red"}}, "", "- car\n- van"},
 		{"届きます。[急げ。]敬具", {{"急げ。"}}, "", "届きます。敬具"},
 		{"・車\n・[船]\n・馬", {{"船"}}, "", "・車\n・馬"},
-		{"[Oh.]", {{"Oh."}}, "", NULL, "form"},
+		{"[Oh.]", {{"Oh."}}, "", NULL, "format"},
 	};
 
 	check("{}", rows, COUNT(rows));
@@ -217,7 +217,7 @@ static void a_bad_edit_leaves_its_place_open(void **state)
 		{"A [big café].", {{"big café"}}, "big  cafe\u0301", NULL, "unchanged"},
 		{"A [big] [car].", {{"big"}, {"car"}}, "big|van", "A big van.", "unchanged"},
 		{"A [big] [car].", {{"big"}, {"car"}}, "?|van", "A big van.", "unchanged"},
-		{"A [big] [car].", {{"big"}, {"car"}}, "?|?", NULL, "form"},
+		{"A [big] [car].", {{"big"}, {"car"}}, "?|?", NULL, "format"},
 		{"A [big] [car].", {{"big"}, {"car"}}, "good|guarantee", NULL, "check:promise"},
 		{"[Hi.] [Pay 49 EUR!]",
 		 {{"Hi."}, {"Pay 49 EUR!"}},

@@ -94,14 +94,14 @@ static void make_events(struct fixture *f, const struct history *history)
 		f->event[i] = case_json(f->row[i].payload);
 }
 
-/* Adds the call's key and the marks to a critic's object. */
+/* Adds the call's nonce and the ratings to a critic's object. */
 static struct str response_to(struct arena *a, const struct call *call, const char *response)
 {
-	static const char marks[] = "{\"fact\":\"ok\",\"tone\":\"ok\",\"clarity\":\"ok\"}";
+	static const char ratings[] = "{\"fact\":\"ok\",\"tone\":\"ok\",\"clarity\":\"ok\"}";
 
 	if (call->role != ROLE_CRITIC || response[0] != '{')
 		return str_c(response);
-	return arena_printf(a, "{\"key\":\"%s\",\"marks\":%s,%s", call->key.text, marks,
+	return arena_printf(a, "{\"nonce\":\"%s\",\"ratings\":%s,%s", call->nonce.text, ratings,
 			    response + 1);
 }
 
@@ -328,7 +328,7 @@ static void an_event_says_why_fixes_were_rejected(void **state)
 	const struct json *why = json_get(f->event[1], "rejected_fixes");
 	assert_int_equal(json_size(why), 2);
 	assert_true(str_is(json_str(json_item(why, 0)), "entity"));
-	assert_true(str_is(json_str(json_item(why, 1)), "form"));
+	assert_true(str_is(json_str(json_item(why, 1)), "format"));
 }
 
 #define SHOWS "\"critic\":\"{{rubric}}\\n--- user ---\\n{{constraints}}{{sources}}{{draft}}\""

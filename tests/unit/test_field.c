@@ -60,7 +60,7 @@ static int tear_down(void **state)
 	return 0;
 }
 
-/* Reads YAML as the given form, or JSON as the stored form. It frees the tree at once, so the
+/* Reads YAML as the given format, or JSON as the stored form. It frees the tree at once, so the
  * sanitizer notices a member that borrows from it. */
 static bool read_shop(const char *text, bool is_stored)
 {

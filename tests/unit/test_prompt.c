@@ -27,11 +27,11 @@ static const struct request {
 	enum schema_mode mode;
 } requests[] = {
 	{"generator", ROLE_GENERATOR, WANT_DRAFT, SCHEMA_MODE_JSON_SCHEMA},
-	{"generator-marks", ROLE_GENERATOR, WANT_DRAFT, SCHEMA_MODE_NONE},
+	{"generator-delimiters", ROLE_GENERATOR, WANT_DRAFT, SCHEMA_MODE_NONE},
 	{"critic", ROLE_CRITIC, WANT_CRITIQUE, SCHEMA_MODE_JSON_SCHEMA},
 	{"refiner", ROLE_REFINER, WANT_DRAFT, SCHEMA_MODE_JSON_SCHEMA},
 	{"edits", ROLE_REFINER, WANT_EDITS, SCHEMA_MODE_JSON_SCHEMA},
-	{"edits-marks", ROLE_REFINER, WANT_EDITS, SCHEMA_MODE_NONE},
+	{"edits-delimiters", ROLE_REFINER, WANT_EDITS, SCHEMA_MODE_NONE},
 };
 
 static struct str shipped(enum language language, const char *name)
@@ -118,8 +118,8 @@ static void system_message_and_schema_are_the_same_for_all_jobs(void **state)
 				reach(r, lang, "{'variables': {'customer': 'Bo'}}",
 				      r->want == WANT_EDITS ? "Bo|30 days." : "Hi|30 days.");
 
-			call.key = form_key(&job, 1);
-			call.defects = DEFECT(DEFECT_FORM);
+			call.nonce = format_nonce(&job, 1);
+			call.defects = DEFECT(DEFECT_FORMAT);
 			const struct messages other = messages_of(call);
 			assert_string_equal(one.system.p, other.system.p);
 			assert_true(str_eq(one.schema, other.schema));

@@ -81,7 +81,7 @@ static int64_t user_bytes(const struct profile *p, const struct job *job)
 {
 	const struct history history = {.job = job, .profile = p};
 	const struct call call = {
-		.draft_no = -1, .key = form_key(job, 0), .model = &p->model[ROLE_GENERATOR]};
+		.draft_no = -1, .nonce = format_nonce(job, 0), .model = &p->model[ROLE_GENERATOR]};
 	struct prompt prompt = PROMPT;
 
 	prompt_write(&history, &call, &prompt);

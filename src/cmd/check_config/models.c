@@ -85,7 +85,7 @@ static struct call first_call(const struct profile *profile, enum role role,
 			      const struct model *model)
 {
 	return (struct call){.role = role,
-			     .want = form_want(role),
+			     .want = format_want(role),
 			     .model = model,
 			     .max_output_tokens = cap_first(profile, role, model)};
 }

@@ -80,13 +80,13 @@ static void take_question(struct slot *slot)
 		return;
 	}
 
-	/* A call key comes from a job's salt. A fresh salt gives a key that no text can know. */
+	/* A call's nonce comes from a job's salt. A fresh salt gives a key that no text can know. */
 	struct job salted = {0};
 	arc4random_buf(salted.salt, sizeof(salted.salt));
 	slot->call =
 		(struct call){.role = ROLE_CRITIC,
 			      .want = h->n_draft > 1 ? WANT_COMPARISON : WANT_CRITIQUE,
-			      .key = form_key(&salted, 0),
+			      .nonce = format_nonce(&salted, 0),
 			      .model = e->model,
 			      .max_output_tokens = cap_first(h->profile, ROLE_CRITIC, e->model)};
 }
@@ -108,11 +108,11 @@ static struct str read_response(struct slot *slot, const struct response *respon
 		return arena_printf(h->arena, "%s%s%.*s", response_class_names[response->class],
 				    response->detail.n ? ": " : "", STR_ARG(response->detail));
 	if (slot->call.want == WANT_COMPARISON) {
-		if (compare_read(h->arena, response->text, &slot->call.key, &q->comparison))
+		if (compare_read(h->arena, response->text, &slot->call.nonce, &q->comparison))
 			q->state = QUESTION_ANSWERED;
 		return q->comparison.fault;
 	}
-	critique_read(h->arena, h->profile, h->job, &slot->call.key, response->text,
+	critique_read(h->arena, h->profile, h->job, &slot->call.nonce, response->text,
 		      h->draft[0].text, &q->critique);
 	if (q->critique.valid)
 		q->state = QUESTION_ANSWERED;
@@ -127,7 +127,7 @@ static int64_t plan_retry(struct slot *slot, const struct response *response)
 	if (response_is_answer(response->class)) {
 		const bool was_cut = response->class == RESPONSE_truncated;
 
-		call->defects.kinds = 1u << (was_cut ? DEFECT_TRUNCATED : DEFECT_FORM);
+		call->defects.kinds = 1u << (was_cut ? DEFECT_TRUNCATED : DEFECT_FORMAT);
 		if (was_cut)
 			call->max_output_tokens = call->model->max_output_tokens;
 		return ++slot->n_unreadable < UNREADABLE_MAX ? 0 : -1;

@@ -225,7 +225,7 @@ static void put_critique(struct terminal *term, const struct json *c)
 		terminal_fill(term, c, "  repaired    taken out of its {shape}\n");
 	terminal_fill(term, c,
 		      "[  left out    {n_cut#issue} over five, the least severe\n]"
-		      "[  no pass     {n_unlisted#mark} without a listed issue\n]");
+		      "[  no pass     {n_unlisted#rating} without a listed issue\n]");
 	put_text(term, ask_text(c, "reasons"));
 	for (size_t i = 0; i < json_size(issues); i++)
 		terminal_fill(term, json_item(issues, i), issue_form(json_item(issues, i)));

@@ -472,8 +472,8 @@ struct defects fix_take(const struct history *history, struct fix *fix, const st
 		n_open += !fix->place[i].edit.p;
 	*out = (struct refinement){.n_places = fix->whole ? 0 : n_open};
 	if (!read_edits(history, fix, call, response, edit)) {
-		out->rejected = STR_OF("form");
-		return DEFECT(DEFECT_FORM);
+		out->rejected = STR_OF("format");
+		return DEFECT(DEFECT_FORMAT);
 	}
 
 	for (int i = 0; i < fix->n_place; i++) {
@@ -494,8 +494,8 @@ struct defects fix_take(const struct history *history, struct fix *fix, const st
 	if (!has_new)
 		return defects;
 	if (has_blank_part(next)) {
-		out->rejected = STR_OF("form");
-		return DEFECT(DEFECT_FORM);
+		out->rejected = STR_OF("format");
+		return DEFECT(DEFECT_FORMAT);
 	}
 
 	history_check_draft(history, next);
@@ -518,8 +518,8 @@ struct defects fix_take(const struct history *history, struct fix *fix, const st
 
 const char *fix_explain(struct str rejected)
 {
-	if (str_is(rejected, "form"))
-		return "the response has no text in the agreed form";
+	if (str_is(rejected, "format"))
+		return "the response has no text in the agreed format";
 	if (str_is(rejected, "unchanged"))
 		return "the fix is missing or changes nothing";
 	if (str_is(rejected, "entity"))

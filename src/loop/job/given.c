@@ -73,7 +73,7 @@ static enum dead_reason check_parts(const struct job *job, const struct profile 
 				    struct err *err)
 {
 	int n;
-	const struct str *name = form_parts(profile, &n);
+	const struct str *name = format_parts(profile, &n);
 
 	for (int i = 0; i < profile->n_field; i++)
 		if (!str_row(name[i], job->draft, job->n_draft_part))
@@ -117,7 +117,7 @@ struct draft given_draft(struct arena *a, const struct job *job, const struct pr
 	struct str text[FIELDS_MAX] = {{NULL, 0}};
 	struct answer joined;
 	int n;
-	const struct str *name = form_parts(profile, &n);
+	const struct str *name = format_parts(profile, &n);
 
 	for (int i = 0; i < n; i++) {
 		const struct variable *part = str_row(name[i], job->draft, job->n_draft_part);

@@ -38,7 +38,7 @@ static void say_none(struct rendering *r)
 static void open_fence(struct rendering *r)
 {
 	buf_puts(r->out, "<<<");
-	buf_puts(r->out, r->call->key.text);
+	buf_puts(r->out, r->call->nonce.text);
 	buf_putc(r->out, '\n');
 	r->n_item = 0;
 }
@@ -46,7 +46,7 @@ static void open_fence(struct rendering *r)
 static void close_fence(struct rendering *r)
 {
 	buf_putc(r->out, '\n');
-	buf_puts(r->out, r->call->key.text);
+	buf_puts(r->out, r->call->nonce.text);
 	buf_puts(r->out, ">>>");
 }
 
@@ -199,12 +199,12 @@ static void put_sources(struct rendering *r)
 
 static void put_place(struct rendering *r, int i, struct str text)
 {
-	const char *key = r->call->key.text;
+	const char *nonce = r->call->nonce.text;
 
-	buf_printf(r->out, "<%d-%s>%.*s</%d-%s>", i + 1, key, STR_ARG(text), i + 1, key);
+	buf_printf(r->out, "<%d-%s>%.*s</%d-%s>", i + 1, nonce, STR_ARG(text), i + 1, nonce);
 }
 
-/* Shows each part in a fence. With a @fix, open places get marks and held edits are put in. */
+/* Shows each part in a fence. With a @fix, open places get delimiters and held edits are put in. */
 static void put_parts(struct rendering *r, const struct draft *draft, const struct fix *fix)
 {
 	if (!draft)
@@ -392,14 +392,14 @@ static void put_defects(struct rendering *r)
 	static const char *const sentence[N_DEFECTS][N_LANGUAGES] = {
 		[DEFECT_TRUNCATED] = {"Your last response broke off at its length limit.",
 				      "前回の返答は、長さの上限で途切れました。"},
-		[DEFECT_FORM] = {"Your last response was empty or not in the given form.",
-				 "前回の返答は、空であったか、指定の形式に合いませんでした。"},
+		[DEFECT_FORMAT] = {"Your last response was empty or not in the given format.",
+				   "前回の返答は、空であったか、指定の形式に合いませんでした。"},
 		[DEFECT_UNACTIONABLE] =
 			{"Your last response did not pass the draft, but listed no serious "
 			 "issue that quotes the draft exactly. "
-			 "Marks, issues and verdict must agree.",
+			 "Ratings, issues and verdict must agree.",
 			 "前回の返答は合格ではないのに、草稿を正確に引用した重大な指摘がありません"
-			 "でした。marks、指摘、判定を一致させてください。"},
+			 "でした。ratings、指摘、判定を一致させてください。"},
 		[DEFECT_UNCHANGED] =
 			{"Your last response left faulty words unchanged. Write other words.",
 			 "前回の返答では、誤りのある語句が変わっていません。別の語句にしてください。"},
@@ -422,28 +422,28 @@ static void put_defects(struct rendering *r)
 	}
 }
 
-static void put_marks(struct rendering *r)
+static void put_delimiters(struct rendering *r)
 {
 	const struct fix *fix = r->history->fix;
-	const char *key = r->call->key.text;
+	const char *nonce = r->call->nonce.text;
 	int n;
-	const struct str *part = form_parts(r->profile, &n);
+	const struct str *part = format_parts(r->profile, &n);
 
-	say(r, "Reply in this form:\n", "次の形で返答してください。\n");
+	say(r, "Reply in this format:\n", "次の形で返答してください。\n");
 	if (r->call->want == WANT_EDITS) {
 		for (int i = 0; i < fix->n_place; i++) {
 			if (fix->place[i].edit.p)
 				continue;
-			put_place(r, i, STR_OF(FORM_PLACEHOLDER));
+			put_place(r, i, STR_OF(FORMAT_PLACEHOLDER));
 			buf_putc(r->out, '\n');
 		}
 		return;
 	}
-	for (int i = 0; i < n + form_has_confidence(r->profile, r->call->role); i++) {
+	for (int i = 0; i < n + format_has_confidence(r->profile, r->call->role); i++) {
 		const char *name = i < n ? part[i].p : "confidence";
 
-		buf_printf(r->out, "<%s-%s>\n" FORM_PLACEHOLDER "\n</%s-%s>\n", name, key, name,
-			   key);
+		buf_printf(r->out, "<%s-%s>\n" FORMAT_PLACEHOLDER "\n</%s-%s>\n", name, nonce, name,
+			   nonce);
 	}
 }
 
@@ -619,13 +619,13 @@ void prompt_write(const struct history *history, const struct call *call, struct
 		   &system, &user))
 		BUG("a template of %s without its separator", role_names[call->role]);
 	out->want = call->want;
-	form_schema(p, call->role, call->want, call->model, &out->schema);
+	format_schema(p, call->role, call->want, call->model, &out->schema);
 
 	r.out = &out->system;
 	render(&r, system);
 	buf_puts(r.out, "\n\n");
 	put_rules(&r);
-	form_words(p, call->role, call->want, call->model, language, r.out);
+	format_instructions(p, call->role, call->want, call->model, language, r.out);
 
 	r.out = &out->user;
 	render(&r, user);
@@ -636,9 +636,9 @@ void prompt_write(const struct history *history, const struct call *call, struct
 		    "箇所ごとに、誤った語句ではなく、直した語句を返してください。\n");
 	put_defects(&r);
 	if (call->role == ROLE_CRITIC)
-		buf_printf(r.out, "key: %s\n", call->key.text);
-	else if (form_uses_marks(call->want, call->model))
-		put_marks(&r);
+		buf_printf(r.out, "nonce: %s\n", call->nonce.text);
+	else if (format_uses_delimiters(call->want, call->model))
+		put_delimiters(&r);
 }
 
 int64_t prompt_bytes(const struct history *history, const struct call *call)

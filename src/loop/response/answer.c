@@ -1,8 +1,8 @@
 /*
  * loop/response/answer.c - takes a draft or edits out of a response: from a JSON object, or from between
- * marks.
+ * delimiters.
  *
- * Models often repeat the marks, the prompt's fences or a Markdown fence around their text. bare()
+ * Models often repeat the delimiters, the prompt's fences or a Markdown fence around their text. bare()
  * removes these. It looks only at signs that the prompt agreed on, never at the words.
  */
 #include "loop/answer.h"
@@ -18,7 +18,7 @@ struct reading {
 	const struct history *history;
 	const struct call *call;
 	struct arena *a;
-	const char *key;
+	const char *nonce;
 	struct str name; /* of the part or place that is wanted */
 	bool is_edit;
 };
@@ -51,7 +51,7 @@ void answer_join(struct arena *a, const struct profile *profile, const struct st
 	*out = (struct answer){arena_take(a, &all), field, profile->n_field, -1};
 }
 
-/* ---- marks and fences ---- */
+/* ---- delimiters and fences ---- */
 
 /* Removes @open from the start and @close from the end, as often as they stand there. */
 static struct str strip(struct str text, struct str open, struct str close)
@@ -87,11 +87,11 @@ static bool is_mid_line(struct str s, size_t from, size_t to)
 	return from > 0 && !strchr("\n>", s.p[from - 1]) && to < s.n && !strchr("\r\n<", s.p[to]);
 }
 
-/* The one text between the marks of this name. Absent: there is none, or two that differ. */
-static struct str between_marks(const struct reading *r, struct str response)
+/* The one text between the delimiters of this name. Absent: there is none, or two that differ. */
+static struct str between_delimiters(const struct reading *r, struct str response)
 {
-	const struct str open = arena_printf(r->a, "<%s-%s>", r->name.p, r->key);
-	const struct str close = arena_printf(r->a, "</%s-%s>", r->name.p, r->key);
+	const struct str open = arena_printf(r->a, "<%s-%s>", r->name.p, r->nonce);
+	const struct str close = arena_printf(r->a, "</%s-%s>", r->name.p, r->nonce);
 	struct str found = NO_TEXT, rest = response, piece;
 
 	while (str_part(&rest, close.p, &piece) && rest.p) {
@@ -99,9 +99,9 @@ static struct str between_marks(const struct reading *r, struct str response)
 
 		while (str_part(&piece, open.p, &skipped) && piece.p)
 			text = piece;
-		if (!text.p || str_is(str_trim(text), FORM_PLACEHOLDER))
+		if (!text.p || str_is(str_trim(text), FORMAT_PLACEHOLDER))
 			continue;
-		/* "I write between <a> and </a>." mentions the marks. A place may be mid-line. */
+		/* "I write between <a> and </a>." mentions the delimiters. A place may be mid-line. */
 		if (!r->is_edit && is_mid_line(response, (size_t)(text.p - response.p) - open.n,
 					       (size_t)(rest.p - response.p)))
 			continue;
@@ -112,17 +112,17 @@ static struct str between_marks(const struct reading *r, struct str response)
 	return found;
 }
 
-/* Removes the marks and fences of @key around @text. Absent: it is a copy of the job's input. */
-static struct str unwrapped(struct reading r, const char *key, struct str text)
+/* Removes the delimiters and fences of @nonce around @text. Absent: it is a copy of the job's input. */
+static struct str unwrapped(struct reading r, const char *nonce, struct str text)
 {
-	if (!str_has(text, key))
+	if (!str_has(text, nonce))
 		return text;
-	r.key = key;
-	const struct str marked = between_marks(&r, text);
+	r.nonce = nonce;
+	const struct str marked = between_delimiters(&r, text);
 	text = marked.p ? marked : without_backticks(text);
-	if (str_has(text, r.call->key.text) && prompt_has_input(r.history, r.call, text))
+	if (str_has(text, r.call->nonce.text) && prompt_has_input(r.history, r.call, text))
 		return NO_TEXT;
-	return strip(text, arena_printf(r.a, "<<<%s", key), arena_printf(r.a, "%s>>>", key));
+	return strip(text, arena_printf(r.a, "<<<%s", nonce), arena_printf(r.a, "%s>>>", nonce));
 }
 
 /* Absent: @text is nothing but reasoning. That must not count as an empty edit. */
@@ -134,21 +134,21 @@ static struct str without_reasoning(struct str text)
 	return rest.n == 0 && str_trim(text).n > 0 ? NO_TEXT : rest;
 }
 
-/* A key that a model copied with one mistake still has one right half. */
-static bool has_half_of(struct str text, const char *key)
+/* A nonce that a model copied with one mistake still has one right half. */
+static bool has_half_of(struct str text, const char *nonce)
 {
-	enum { HALF = FORM_KEY_DIGITS / 2 };
+	enum { HALF = NONCE_DIGITS / 2 };
 
-	return str_find(text, (struct str){key, HALF}, 0) >= 0 || str_has(text, key + HALF);
+	return str_find(text, (struct str){nonce, HALF}, 0) >= 0 || str_has(text, nonce + HALF);
 }
 
 /* @text without what a model may repeat around it. Absent: it is not a text. */
 static struct str bare(const struct reading *r, struct str text)
 {
-	text = unwrapped(*r, r->key, without_reasoning(text));
-	text = unwrapped(*r, "KEY", text); /* The system message shows this word for the key. */
+	text = unwrapped(*r, r->nonce, without_reasoning(text));
+	text = unwrapped(*r, "NONCE", text); /* The system message shows this word for the nonce. */
 	text = without_reasoning(text);
-	if (!text.p || has_half_of(text, r->key) || str_is(text, FORM_PLACEHOLDER))
+	if (!text.p || has_half_of(text, r->nonce) || str_is(text, FORMAT_PLACEHOLDER))
 		return NO_TEXT;
 	return r->is_edit ? text : without_backticks(text);
 }
@@ -157,14 +157,14 @@ static struct str bare(const struct reading *r, struct str text)
  * such a part from the start of *rest, with its fence. */
 static struct str take_fenced(const struct reading *r, struct str *rest)
 {
-	const struct str close = arena_printf(r->a, "%s>>>", r->key);
+	const struct str close = arena_printf(r->a, "%s>>>", r->nonce);
 	const struct str label = arena_printf(r->a, "%s:", r->name.p);
 	struct str s = str_trim(*rest);
 
 	if (str_starts(s, label.p))
 		s = str_trim(str_sub(s, label.n, s.n));
 	const int64_t end = str_find(s, close, 0);
-	if (end < 0 || !str_starts(s, arena_printf(r->a, "<<<%s", r->key).p))
+	if (end < 0 || !str_starts(s, arena_printf(r->a, "<<<%s", r->nonce).p))
 		return NO_TEXT;
 	*rest = str_sub(s, (size_t)end + close.n, s.n);
 	return str_sub(s, 0, (size_t)end + close.n);
@@ -182,13 +182,13 @@ static int64_t permille(const struct json *number)
 	return x >= 0 && x <= 1 ? (int64_t)(x * 1000 + slack) : -1;
 }
 
-static int64_t marked_confidence(struct reading r, struct str response)
+static int64_t delimited_confidence(struct reading r, struct str response)
 {
 	struct json *number;
 	struct err err;
 
 	r.name = STR_OF("confidence");
-	const struct str text = between_marks(&r, response);
+	const struct str text = between_delimiters(&r, response);
 	if (!text.n || json_read_sent(text, &number, &err) != JSON_FINE)
 		return -1;
 	const int64_t confidence = permille(number);
@@ -210,23 +210,23 @@ static struct json *object_of(struct str response)
 bool answer_read(const struct history *history, const struct call *call, struct str response,
 		 struct answer *out)
 {
-	const bool uses_marks = form_uses_marks(call->want, call->model);
-	const struct str said = uses_marks ? reasoning_cut(response) : NO_TEXT;
-	struct json *object = uses_marks ? NULL : object_of(response);
+	const bool uses_delimiters = format_uses_delimiters(call->want, call->model);
+	const struct str said = uses_delimiters ? reasoning_cut(response) : NO_TEXT;
+	struct json *object = uses_delimiters ? NULL : object_of(response);
 	struct reading r = {
-		.history = history, .call = call, .a = history->arena, .key = call->key.text};
+		.history = history, .call = call, .a = history->arena, .nonce = call->nonce.text};
 	struct str text[FIELDS_MAX] = {{NULL, 0}}, rest = said;
 	bool is_whole = true;
 	int n;
-	const struct str *part = form_parts(history->profile, &n);
+	const struct str *part = format_parts(history->profile, &n);
 
 	for (int i = 0; i < n; i++) {
 		r.name = part[i];
-		if (uses_marks)
-			text[i] = between_marks(&r, said);
+		if (uses_delimiters)
+			text[i] = between_delimiters(&r, said);
 		else
 			(void)json_get_str(object, part[i].p, &text[i]);
-		if (uses_marks && !text[i].p)
+		if (uses_delimiters && !text[i].p)
 			text[i] = take_fenced(&r, &rest);
 		text[i] = bare(&r, text[i]);
 		is_whole = is_whole && text_trim(text[i]).n > 0;
@@ -236,9 +236,10 @@ bool answer_read(const struct history *history, const struct call *call, struct 
 		is_whole = false;
 	if (is_whole)
 		answer_join(history->arena, history->profile, text, out);
-	if (is_whole && form_has_confidence(history->profile, call->role))
-		out->confidence_permille = uses_marks ? marked_confidence(r, said)
-						      : permille(json_get(object, "confidence"));
+	if (is_whole && format_has_confidence(history->profile, call->role))
+		out->confidence_permille = uses_delimiters
+						   ? delimited_confidence(r, said)
+						   : permille(json_get(object, "confidence"));
 	json_free(object);
 	return is_whole;
 }
@@ -277,28 +278,28 @@ static bool read_json_edits(struct arena *a, const struct json *list, struct str
 bool answer_read_edits(const struct history *history, const struct call *call, struct str response,
 		       struct str *edit, int n)
 {
-	const bool uses_marks = form_uses_marks(call->want, call->model);
+	const bool uses_delimiters = format_uses_delimiters(call->want, call->model);
 	struct reading r = {.history = history,
 			    .call = call,
 			    .a = history->arena,
-			    .key = call->key.text,
+			    .nonce = call->nonce.text,
 			    .is_edit = true};
-	bool has_form = false;
+	bool has_format = false;
 
 	memset(edit, 0, (size_t)n * sizeof(*edit));
-	if (uses_marks) {
+	if (uses_delimiters) {
 		response = reasoning_cut(response);
 	} else {
 		struct json *object = object_of(response);
 
-		has_form = read_json_edits(history->arena, json_get(object, "edits"), edit, n);
+		has_format = read_json_edits(history->arena, json_get(object, "edits"), edit, n);
 		json_free(object);
 	}
 	for (int i = 0; i < n; i++) {
 		r.name = arena_printf(history->arena, "%d", i + 1);
-		edit[i] = bare(&r, uses_marks ? between_marks(&r, response) : edit[i]);
-		if (uses_marks && edit[i].p)
-			has_form = true;
+		edit[i] = bare(&r, uses_delimiters ? between_delimiters(&r, response) : edit[i]);
+		if (uses_delimiters && edit[i].p)
+			has_format = true;
 	}
-	return has_form;
+	return has_format;
 }

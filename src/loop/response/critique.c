@@ -18,7 +18,8 @@ enum {
 	ISSUE_BYTES_MAX = 500,
 };
 
-static const char *const keys[] = {"issues", "reasons", "key", "marks", "verdict", "score", NULL};
+static const char *const keys[] = {"issues",  "reasons", "nonce", "ratings",
+				   "verdict", "score",	 NULL};
 /* "source" stands first, so that a profile without citations can leave it out. */
 static const char *const issue_keys[] = {"source",     "category", "snippet",
 					 "suggestion", "severity", NULL};
@@ -29,7 +30,7 @@ struct reading {
 	struct arena *a;
 	const struct profile *profile;
 	const struct job *job;
-	const struct call_key *key;
+	const struct nonce *nonce;
 	struct str draft;
 	struct critique *out;
 	struct err *err;
@@ -113,11 +114,11 @@ static bool read_issue(const struct reading *r, const struct json *object, struc
 /* Keeps the most severe issues. Those of equal severity keep their order. */
 static void keep_issues(const struct reading *r, const struct issue *all, int n)
 {
-	struct issue *kept = arena_array(r->a, struct issue, FORM_ISSUES_MAX);
+	struct issue *kept = arena_array(r->a, struct issue, FORMAT_ISSUES_MAX);
 	int n_kept = 0;
 
 	for (int64_t severity = ISSUE_SEVERITY_MAX; severity >= ISSUE_SEVERITY_MIN; severity--)
-		for (int i = 0; i < n && n_kept < FORM_ISSUES_MAX; i++)
+		for (int i = 0; i < n && n_kept < FORMAT_ISSUES_MAX; i++)
 			if (all[i].severity == severity)
 				kept[n_kept++] = all[i];
 	anchor_issues(r->draft, kept, n_kept);
@@ -188,32 +189,33 @@ static bool is_listed(const struct json *issues, struct str category)
 	return false;
 }
 
-static bool read_marks(const struct reading *r, const struct json *object)
+static bool read_ratings(const struct reading *r, const struct json *object)
 {
-	const struct json *marks = json_get(object, "marks");
+	const struct json *ratings = json_get(object, "ratings");
 	const struct profile *p = r->profile;
-	struct str mark;
+	struct str rating;
 
-	if (json_kind(marks) != JSON_OBJECT)
-		return wrong_type(r, object, "marks", "an object");
+	if (json_kind(ratings) != JSON_OBJECT)
+		return wrong_type(r, object, "ratings", "an object");
 	for (int i = 0; i < p->n_category; i++) {
-		if (!json_get_str(marks, p->category[i].p, &mark) ||
-		    !(str_is(mark, "ok") || str_is(mark, "issue")))
-			return ERR_SET(r->err, false, "marks: %s must be \"ok\" or \"issue\"",
+		if (!json_get_str(ratings, p->category[i].p, &rating) ||
+		    !(str_is(rating, "ok") || str_is(rating, "issue")))
+			return ERR_SET(r->err, false, "ratings: %s must be \"ok\" or \"issue\"",
 				       p->category[i].p);
-		if (str_is(mark, "issue") && !is_listed(json_get(object, "issues"), p->category[i]))
+		if (str_is(rating, "issue") &&
+		    !is_listed(json_get(object, "issues"), p->category[i]))
 			r->out->n_unlisted++;
 	}
-	return json_size(marks) == (size_t)p->n_category ||
-	       ERR_SET(r->err, false, "marks has an unknown category");
+	return json_size(ratings) == (size_t)p->n_category ||
+	       ERR_SET(r->err, false, "ratings has an unknown category");
 }
 
 static bool read_object(const struct reading *r, const struct json *object)
 {
 	struct critique *out = r->out;
 
-	if (!form_has_key(object, r->key, r->err) || !read_issues(r, object) ||
-	    !read_score(r, object) || !read_verdict(r, object) || !read_marks(r, object))
+	if (!format_has_nonce(object, r->nonce, r->err) || !read_issues(r, object) ||
+	    !read_score(r, object) || !read_verdict(r, object) || !read_ratings(r, object))
 		return false;
 	if (json_get(object, "reasons") && !read_str(r, object, "reasons", &out->reasons))
 		return wrong_type(r, object, "reasons", "a string or absent");
@@ -255,14 +257,14 @@ static bool read_json(const struct reading *r, struct str response)
 }
 
 void critique_read(struct arena *a, const struct profile *profile, const struct job *job,
-		   const struct call_key *key, struct str response, struct str draft,
+		   const struct nonce *nonce, struct str response, struct str draft,
 		   struct critique *out)
 {
 	struct err err = {""};
 	const struct reading r = {.a = a,
 				  .profile = profile,
 				  .job = job,
-				  .key = key,
+				  .nonce = nonce,
 				  .draft = draft,
 				  .out = out,
 				  .err = &err};

@@ -8,7 +8,7 @@
 #include "case.h"
 
 #include "base/text.h"
-#include "loop/form.h"
+#include "loop/format.h"
 #include "ui/pages.h"
 #include "ui/queue.h"
 
@@ -26,7 +26,7 @@ static struct proposal read_edit(struct visit *v, const struct sheet *s)
 	struct proposal edit = {.unfit = NULL};
 	struct str value[FIELDS_MAX];
 	int n;
-	const struct str *name = form_parts(s->profile, &n);
+	const struct str *name = format_parts(s->profile, &n);
 
 	for (int i = 0; i < n; i++) {
 		const char *typed = visit_field(v, arena_printf(v->a, "field.%s", name[i].p).p);

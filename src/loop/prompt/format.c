@@ -1,45 +1,46 @@
 /*
- * loop/prompt/form.c - the key of a call, and the JSON Schema of each kind of response.
- * form_words.c says the same in words.
+ * loop/prompt/format.c - the nonce of a call, and the JSON Schema of each kind of response.
+ * format_instructions.c says the same in words.
  */
-#include "loop/form.h"
+#include "loop/format.h"
 
 #define COUNT(array) ((int)(sizeof(array) / sizeof(*(array))))
 
-struct call_key form_key(const struct job *job, int call_no)
+struct nonce format_nonce(const struct job *job, int call_no)
 {
-	struct digest *digest = digest_begin("draftmill/call_key/1");
+	struct digest *digest = digest_begin("draftmill/nonce/1");
 	uint8_t sha[SHA_BYTES];
-	struct call_key key;
+	struct nonce nonce;
 
 	digest_bytes(digest, (struct str){(const char *)job->salt, JOB_SALT_BYTES});
 	digest_int(digest, call_no);
 	digest_end(digest, sha);
 	sha[0] |= 0xC0; /* It starts with c, d, e or f, so no model returns it as a number. */
-	hex_text(sha, FORM_KEY_DIGITS / 2, key.text);
-	return key;
+	hex_text(sha, NONCE_DIGITS / 2, nonce.text);
+	return nonce;
 }
 
-bool form_has_key(const struct json *object, const struct call_key *key, struct err *err)
+bool format_has_nonce(const struct json *object, const struct nonce *nonce, struct err *err)
 {
 	struct str given;
 
-	if (!json_get_str(object, "key", &given))
-		return ERR_SET(err, false, "key is missing");
-	return str_is(given, key->text) || ERR_SET(err, false, "key is not the key of this call");
+	if (!json_get_str(object, "nonce", &given))
+		return ERR_SET(err, false, "nonce is missing");
+	return str_is(given, nonce->text) ||
+	       ERR_SET(err, false, "nonce is not the nonce of this call");
 }
 
-enum want form_want(enum role role)
+enum want format_want(enum role role)
 {
 	return role == ROLE_CRITIC ? WANT_CRITIQUE : WANT_DRAFT;
 }
 
-bool form_uses_marks(enum want want, const struct model *model)
+bool format_uses_delimiters(enum want want, const struct model *model)
 {
 	return (want == WANT_DRAFT || want == WANT_EDITS) && model->schema_mode == SCHEMA_MODE_NONE;
 }
 
-const struct str *form_parts(const struct profile *profile, int *n)
+const struct str *format_parts(const struct profile *profile, int *n)
 {
 	static const struct str text = STR("text");
 
@@ -47,7 +48,7 @@ const struct str *form_parts(const struct profile *profile, int *n)
 	return profile->n_field ? profile->field : &text;
 }
 
-bool form_has_confidence(const struct profile *profile, enum role role)
+bool format_has_confidence(const struct profile *profile, enum role role)
 {
 	return profile->gate && role == ROLE_GENERATOR;
 }
@@ -96,10 +97,10 @@ static void put_enum(struct writer w, const char *key, const struct str *word, i
 
 static void put_draft(struct writer w, const struct profile *profile, enum role role)
 {
-	const bool confidence = form_has_confidence(profile, role);
+	const bool confidence = format_has_confidence(profile, role);
 	struct str member[FIELDS_MAX + 1];
 	int n;
-	const struct str *part = form_parts(profile, &n);
+	const struct str *part = format_parts(profile, &n);
 
 	memcpy(member, part, (size_t)n * sizeof(*part));
 	member[n] = STR_OF("confidence");
@@ -144,13 +145,13 @@ static void put_issue(struct writer w, const struct profile *profile)
 /* The order matters: a model writes its findings before it commits to a verdict. */
 static void put_critique(struct writer w, const struct profile *profile)
 {
-	static const struct str member[] = {STR("key"),	    STR("marks"), STR("issues"),
-					    STR("reasons"), STR("score"), STR("verdict")};
+	static const struct str member[] = {STR("nonce"),   STR("ratings"), STR("issues"),
+					    STR("reasons"), STR("score"),   STR("verdict")};
 	static const struct str verdict[] = {STR("pass"), STR("fail")};
 
 	open_object(w, NULL, member, COUNT(member));
-	json_put_raw(w.o, "key", STRING);
-	open_object(w, "marks", profile->category, profile->n_category);
+	json_put_raw(w.o, "nonce", STRING);
+	open_object(w, "ratings", profile->category, profile->n_category);
 	for (int i = 0; i < profile->n_category; i++)
 		json_put_raw(w.o, profile->category[i].p,
 			     STR_OF("{\"type\":\"string\",\"enum\":[\"ok\",\"issue\"]}"));
@@ -169,18 +170,18 @@ static void put_critique(struct writer w, const struct profile *profile)
 
 static void put_comparison(struct writer w)
 {
-	static const struct str member[] = {STR("key"), STR("reasons"), STR("better")};
+	static const struct str member[] = {STR("nonce"), STR("reasons"), STR("better")};
 	static const struct str better[] = {STR("first"), STR("second"), STR("tie")};
 
 	open_object(w, NULL, member, COUNT(member));
-	json_put_raw(w.o, "key", STRING);
+	json_put_raw(w.o, "nonce", STRING);
 	json_put_raw(w.o, "reasons", STRING);
 	put_enum(w, "better", better, COUNT(better));
 	close_object(w);
 }
 
-void form_schema(const struct profile *profile, enum role role, enum want want,
-		 const struct model *model, struct buf *out)
+void format_schema(const struct profile *profile, enum role role, enum want want,
+		   const struct model *model, struct buf *out)
 {
 	struct json_out o = {.buf = out};
 	const struct writer w = {&o, model->schema_mode == SCHEMA_MODE_OPENAPI};

@@ -1,8 +1,8 @@
 /*
- * tests/unit/test_form.c - the key of a call, the schema of each response, and the words that explain
+ * tests/unit/test_format.c - the nonce of a call, the schema of each response, and the words that explain
  * it.
  */
-#include "loop/form.h"
+#include "loop/format.h"
 
 #include <setjmp.h>
 #include <stdarg.h>
@@ -45,7 +45,7 @@ static struct json *schema_for(const struct profile *p, enum role role, enum wan
 	struct json *schema;
 	struct err err;
 
-	form_schema(p, role, want, &(struct model){.schema_mode = mode}, &text);
+	format_schema(p, role, want, &(struct model){.schema_mode = mode}, &text);
 	if (json_read(buf_view(&text), &schema, &err) != JSON_FINE)
 		fail_msg("%s", err.text);
 	buf_release(&text);
@@ -108,7 +108,7 @@ static void assert_order(const struct json *schema, const char *const *order)
 
 static void schemas_are_strict_and_put_evidence_first(void **state)
 {
-	static const char *const scored[] = {"key",   "marks",	 "issues", "reasons",
+	static const char *const scored[] = {"nonce", "ratings", "issues", "reasons",
 					     "score", "verdict", NULL};
 
 	const struct profile p = profile_of(*state, CRITIQUE_JSON);
@@ -125,13 +125,13 @@ static const struct json *under(const struct json *schema, const char *name)
 	return json_get(json_get(schema, "properties"), name);
 }
 
-static void a_mark_is_required_for_each_category(void **state)
+static void a_rating_is_required_for_each_category(void **state)
 {
 	const struct profile p = profile_of(*state, CRITIQUE_JSON);
 	static const char *const names[] = {"fact", "敬体", "a \"b\"", NULL};
 	struct json *schema = schema_of(&p, SCHEMA_MODE_JSON_SCHEMA);
 
-	assert_order(under(schema, "marks"), names);
+	assert_order(under(schema, "ratings"), names);
 	json_free(schema);
 }
 
@@ -169,18 +169,18 @@ static void a_draft_has_a_member_for_each_field(void **state)
 		       (const char *[]){"subject", "body", "confidence", NULL});
 }
 
-static void the_key_depends_on_salt_and_call(void **state)
+static void the_nonce_depends_on_salt_and_call(void **state)
 {
 	const struct job job = {.salt = {1}}, other = {.salt = {1, [JOB_SALT_BYTES - 1] = 1}};
 
 	for (int no = 0; no < 100; no++) {
-		const struct call_key key = form_key(&job, no);
+		const struct nonce nonce = format_nonce(&job, no);
 
-		assert_int_equal(strlen(key.text), FORM_KEY_DIGITS);
-		assert_in_range(key.text[0], 'a', 'f');
-		assert_string_equal(key.text, form_key(&job, no).text);
-		assert_string_not_equal(key.text, form_key(&job, no + 1).text);
-		assert_string_not_equal(key.text, form_key(&other, no).text);
+		assert_int_equal(strlen(nonce.text), NONCE_DIGITS);
+		assert_in_range(nonce.text[0], 'a', 'f');
+		assert_string_equal(nonce.text, format_nonce(&job, no).text);
+		assert_string_not_equal(nonce.text, format_nonce(&job, no + 1).text);
+		assert_string_not_equal(nonce.text, format_nonce(&other, no).text);
 	}
 }
 
@@ -198,8 +198,8 @@ static struct str words_of(struct arena *a, const struct profile *p, bool japane
 {
 	struct buf words = BUF(10000);
 
-	form_words(p, ROLE_CRITIC, WANT_CRITIQUE, &p->model[ROLE_CRITIC],
-		   japanese ? LANG_JA : LANG_EN, &words);
+	format_instructions(p, ROLE_CRITIC, WANT_CRITIQUE, &p->model[ROLE_CRITIC],
+			    japanese ? LANG_JA : LANG_EN, &words);
 	return arena_take(a, &words);
 }
 
@@ -215,13 +215,13 @@ static void the_words_name_each_part_of_the_response_and_no_other(void **state)
 	for (int japanese = 0; japanese < 2; japanese++) {
 		p = profile_of(*state, CRITIQUE_JSON);
 		struct str words = words_of(*state, &p, japanese);
-		assert_true(tells(words, "marks: ") && tells(words, "\"issues\": ") &&
+		assert_true(tells(words, "ratings: ") && tells(words, "\"issues\": ") &&
 			    tells(words, "snippet: ") && tells(words, "reasons: ") &&
 			    tells(words, "verdict: ") && tells(words, "8.5"));
-		assert_true(tells(words, japanese ? "0-10。" : "0-10.") && tells(words, "key: "));
+		assert_true(tells(words, japanese ? "0-10。" : "0-10.") && tells(words, "nonce: "));
 		p = profile_of(*state, CRITIQUE_PLAIN_ISSUES);
 		words = words_of(*state, &p, japanese);
-		assert_true(tells(words, "issues: ") && tells(words, "marks: "));
+		assert_true(tells(words, "issues: ") && tells(words, "ratings: "));
 		assert_false(tells(words, "snippet"));
 	}
 }
@@ -256,10 +256,10 @@ int main(void)
 #define T(name) cmocka_unit_test_setup_teardown(name, new_arena, free_arena)
 	const struct CMUnitTest tests[] = {
 		T(schemas_are_strict_and_put_evidence_first),
-		T(a_mark_is_required_for_each_category),
+		T(a_rating_is_required_for_each_category),
 		T(no_schema_has_bounds),
 		T(a_draft_has_a_member_for_each_field),
-		T(the_key_depends_on_salt_and_call),
+		T(the_nonce_depends_on_salt_and_call),
 		T(plain_issues_are_asked_for_as_texts),
 		T(the_words_name_each_part_of_the_response_and_no_other),
 		T(a_source_is_asked_for_by_its_profile_alone),

@@ -1,12 +1,12 @@
 /*
- * loop/prompt/form_words.c - explains the form of a response to the model, in English or Japanese.
+ * loop/prompt/format_instructions.c - explains the format of a response to the model, in English or Japanese.
  * These words end the system message. No template can change them or leave them out.
  */
-#include "loop/form.h"
+#include "loop/format.h"
 
 /* Appends to `out` in `language`, which are parameters of every function here. */
 #define SAY(english, japanese) buf_puts(out, language == LANG_JA ? (japanese) : (english))
-#define ANY_TEXT "\"" FORM_PLACEHOLDER "\""
+#define ANY_TEXT "\"" FORMAT_PLACEHOLDER "\""
 
 static void say_json(enum language language, struct buf *out)
 {
@@ -14,23 +14,23 @@ static void say_json(enum language language, struct buf *out)
 	    "次の形の JSON オブジェクト一つだけを返すこと。\n");
 }
 
-static void say_marks(enum language language, struct buf *out)
+static void say_delimiters(enum language language, struct buf *out)
 {
-	SAY("Write between the marks that end the request. All else is discarded.\n",
+	SAY("Write between the delimiters that end the request. All else is discarded.\n",
 	    "依頼の末尾に示す印の間に書くこと。印の外はすべて捨てられます。\n");
 }
 
-static void say_draft(const struct profile *profile, enum role role, bool marks,
+static void say_draft(const struct profile *profile, enum role role, bool delimiters,
 		      enum language language, struct buf *out)
 {
-	const bool confidence = form_has_confidence(profile, role);
+	const bool confidence = format_has_confidence(profile, role);
 	int n;
-	const struct str *part = form_parts(profile, &n);
+	const struct str *part = format_parts(profile, &n);
 
 	if (role == ROLE_REFINER)
 		SAY("Give the whole fixed text.\n", "修正後の全文を返すこと。\n");
-	if (marks) {
-		say_marks(language, out);
+	if (delimiters) {
+		say_delimiters(language, out);
 	} else {
 		say_json(language, out);
 		for (int i = 0; i < n; i++)
@@ -44,13 +44,13 @@ static void say_draft(const struct profile *profile, enum role role, bool marks,
 		    "confidence: 本文がすべての条件を満たしている確信の度合い（0 から 1）。\n");
 }
 
-static void say_edits(bool marks, enum language language, struct buf *out)
+static void say_edits(bool delimiters, enum language language, struct buf *out)
 {
-	SAY("In the draft, place 1 stands between <1-KEY> and </1-KEY>, and so on. Give one edit "
+	SAY("In the draft, place 1 stands between <1-NONCE> and </1-NONCE>, and so on. Give one edit "
 	    "for each place: the new words of that place alone. The words before and after it "
 	    "stay, so do not repeat them. The sentence must read well. An empty edit "
 	    "deletes the place.\n",
-	    "草稿では、箇所 1 を <1-KEY> と </1-KEY> で囲んであります（2 以降も同様）。箇所ごとに、"
+	    "草稿では、箇所 1 を <1-NONCE> と </1-NONCE> で囲んであります（2 以降も同様）。箇所ごとに、"
 	    "その箇所だけの新しい語句を一つ返すこと。前後の語句は残るので繰り返さず、文が自然につながる"
 	    "ようにすること。空にするとその箇所は削除されます。\n");
 	SAY("Examples\n"
@@ -60,17 +60,18 @@ static void say_edits(bool marks, enum language language, struct buf *out)
 	    "例\n"
 	    "- 「月曜日に」、指摘「資料では火曜日」: 修正は「火曜日に」。\n"
 	    "- 「昼食は無料です。」、指摘「根拠がないため削除」: 修正は空。\n");
-	if (marks) {
-		say_marks(language, out);
+	if (delimiters) {
+		say_delimiters(language, out);
 	} else {
 		say_json(language, out);
 		buf_puts(out, "{\"edits\": [{\"place\": 1, \"text\": " ANY_TEXT "}]}\n");
 	}
 }
 
-static void say_key(enum language language, struct buf *out)
+static void say_nonce(enum language language, struct buf *out)
 {
-	SAY("- key: the key in the last line of the request.\n", "- key: 依頼の最終行にある鍵。\n");
+	SAY("- nonce: the nonce in the last line of the request.\n",
+	    "- nonce: 依頼の最終行にある nonce の値。\n");
 }
 
 /* The rule of loop/protected.h depends on the second sentence. */
@@ -91,7 +92,7 @@ static void say_threshold(const struct profile *profile, enum language language,
 
 static void show_critique(const struct profile *profile, struct buf *out)
 {
-	buf_puts(out, "{\"key\": " ANY_TEXT ", \"marks\": {");
+	buf_puts(out, "{\"nonce\": " ANY_TEXT ", \"ratings\": {");
 	for (int i = 0; i < profile->n_category; i++) {
 		buf_puts(out, i ? ", " : "");
 		json_put_str(&(struct json_out){.buf = out}, NULL, profile->category[i]);
@@ -138,10 +139,10 @@ static void say_critique(const struct profile *profile, enum language language, 
 	say_threshold(profile, language, out);
 	say_json(language, out);
 	show_critique(profile, out);
-	say_key(language, out);
-	SAY("- marks: `ok` or `issue` for each category. For each `issue`, list an issue of that "
+	say_nonce(language, out);
+	SAY("- ratings: `ok` or `issue` for each category. For each `issue`, list an issue of that "
 	    "category.\n",
-	    "- marks: 分類ごとに `ok` または `issue`。`issue` とした分類の指摘は、必ず issues に挙げる"
+	    "- ratings: 分類ごとに `ok` または `issue`。`issue` とした分類の指摘は、必ず issues に挙げる"
 	    "こと。\n");
 	say_issues(profile, language, out);
 	SAY("- reasons: one or two sentences.\n", "- reasons: 理由を一、二文で。\n");
@@ -158,25 +159,25 @@ static void say_critique(const struct profile *profile, enum language language, 
 static void say_comparison(enum language language, struct buf *out)
 {
 	say_json(language, out);
-	buf_puts(out,
-		 "{\"key\": " ANY_TEXT ", \"reasons\": " ANY_TEXT ", \"better\": " ANY_TEXT "}\n");
-	say_key(language, out);
+	buf_puts(out, "{\"nonce\": " ANY_TEXT ", \"reasons\": " ANY_TEXT ", \"better\": " ANY_TEXT
+		      "}\n");
+	say_nonce(language, out);
 	SAY("- reasons: what makes the difference, in one or two sentences.\n"
 	    "- better: `first`, `second` or `tie`.\n",
 	    "- reasons: 違いとなった点を、一、二文で。\n"
 	    "- better: `first`（一つ目）、`second`（二つ目）、`tie`（引き分け）のいずれか。\n");
 }
 
-void form_words(const struct profile *profile, enum role role, enum want want,
-		const struct model *model, enum language language, struct buf *out)
+void format_instructions(const struct profile *profile, enum role role, enum want want,
+			 const struct model *model, enum language language, struct buf *out)
 {
 	SAY("Your response\n", "返答\n");
 	switch (want) {
 	case WANT_DRAFT:
-		say_draft(profile, role, form_uses_marks(want, model), language, out);
+		say_draft(profile, role, format_uses_delimiters(want, model), language, out);
 		break;
 	case WANT_EDITS:
-		say_edits(form_uses_marks(want, model), language, out);
+		say_edits(format_uses_delimiters(want, model), language, out);
 		break;
 	case WANT_CRITIQUE:
 		say_critique(profile, language, out);
