@@ -80,8 +80,8 @@ select json_build_object(
 	from unnest(array['valid', 'invalid', 'fence', 'prose', 'thinking', 'cut', 'unlisted',
 		'unanchored', 'miscited']) as kind
 	left join (select * from s where measure in ('critique', 'issue')) counted using (kind)),
-'fixes', (select to_json(x) from (
-	select coalesce(sum(total) filter (where item = 'places'), 0) as n_places,
+'refinements', (select to_json(x) from (
+	select coalesce(sum(total) filter (where item = 'spans'), 0) as n_spans,
 		coalesce(sum(total) filter (where item = 'edits'), 0) as n_edits,
 		coalesce(sum(n) filter (where item = 'rewrites_taken'), 0) as n_rewrites,
 		coalesce(sum(total) filter (where item = 'rewrites_taken'), 0) as n_rewrites_taken

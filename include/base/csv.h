@@ -32,7 +32,7 @@ struct csv *csv_new(FILE *, const char *encoding, char delimiter, size_t row_byt
 void csv_free(struct csv *); /* NULL is fine */
 
 /* Reads a row. ST_INVALID: the file is malformed. ST_DOWN: it cannot be read. Both are final;
- * @err gives the reason and row->line_no the place. */
+ * @err gives the reason and row->line_no the location. */
 enum status csv_next(struct csv *, struct csv_row *row, struct err *err) MUST_CHECK;
 
 /* Takes the first field off *rest, which starts as a row's text. */

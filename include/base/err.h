@@ -23,7 +23,7 @@ enum status err_set(struct err *err, enum status status, const char *format, ...
 #define ERR_SET(err, result, ...) ((void)err_set((err), ST_INVALID, __VA_ARGS__), (result))
 void err_setv(struct err *err, const char *format, va_list args);
 
-/* Puts the place before the text: err_at(err, "profiles/%s.yaml: ", name). */
+/* Puts the location before the text: err_at(err, "profiles/%s.yaml: ", name). */
 void err_at(struct err *err, const char *format, ...) PRINTF_LIKE(2, 3);
 
 #endif

@@ -1,7 +1,7 @@
 /*
  * base/fault.h - collects what is wrong with something that a person wrote.
  *
- * A reader reports all faults, not only the first. Each reads "place: what is wrong; the fix".
+ * A reader reports all faults, not only the first. Each reads "location: what is wrong; the fix".
  */
 #ifndef BASE_FAULT_H
 #define BASE_FAULT_H
@@ -15,7 +15,7 @@ struct faults {
 	struct err first;
 };
 
-/* Counts a fault and passes it on. @place is NULL if the text already names the place. */
-void faults_add(struct faults *, const char *place, const char *format, ...) PRINTF_LIKE(3, 4);
+/* Counts a fault and passes it on. @location is NULL if the text already names the location. */
+void faults_add(struct faults *, const char *location, const char *format, ...) PRINTF_LIKE(3, 4);
 
 #endif

@@ -56,7 +56,7 @@ void node_merge(struct arena *a, struct node *map, struct str key, const struct 
 void node_put_path(const struct node *, struct buf *out);
 
 /* Writes "FILE:LINE", or the name of a source without lines, or nothing. */
-void node_put_place(const struct node *, struct buf *out);
+void node_put_location(const struct node *, struct buf *out);
 
 /* Copies a JSON value into a tree without a source. NULL gives NODE_NULL. */
 struct node *node_of_json(struct arena *a, const struct json *);

@@ -88,7 +88,7 @@ struct str text_squeeze(struct arena *, struct str);
  * @text, or if folding grapheme by grapheme does not give @folded.
  */
 bool text_unfold(struct str text, struct str folded, struct str (*fold)(struct arena *, struct str),
-		 size_t max, struct span *place, int n);
+		 size_t max, struct span *span, int n);
 
 /* Writes utf8proc's name and version, for `draftmill --version`. */
 void text_library(struct buf *out);

@@ -1,5 +1,5 @@
 /*
- * check/check.h - deterministic checks of a text. They run on every draft, before and after a fix.
+ * check/check.h - deterministic checks of a text. They run on every draft, before and after a refinement.
  *
  * A check is a name, a type, and the arguments of that type. Each type describes itself and its
  * arguments in its file under types/. `draftmill help checks` prints all of them.
@@ -24,7 +24,7 @@ enum {
 	CHECKS_MAX = 100,	       /* of a profile, and of a job (job.schema.json) */
 	CHECK_DETAIL_BYTES_MAX = 1000, /* a longer detail is cut, and ends in "..." */
 	CHECK_WORK_MAX = 16000000,     /* of all checks of one text */
-	CHECK_PLACES_MAX = 32,	       /* that one failed check points to */
+	CHECK_SPANS_MAX = 32,	       /* that one failed check points to */
 };
 
 /* All of a check lives in the arena that it was read into. It does not change afterwards. */
@@ -42,12 +42,12 @@ struct check_result {
 	bool ok;
 	struct str detail; /* what is wrong, for the refiner and the trail; absent if it is ok */
 	int64_t at, n;	   /* the bytes of the text that it is about; at is -1 for the whole text */
-	bool local;	   /* these bytes alone make it fail, and more such places may follow */
+	bool local;	   /* these bytes alone make it fail, and more such spans may follow */
 	bool unsure;	   /* the finding is soft, even if the check is hard */
 
-	/* All places in order, if the type finds them in one run. See check_places(). */
-	struct span *place;
-	int n_place;
+	/* All spans in order, if the type finds them in one run. See check_spans(). */
+	struct span *span;
+	int n_span;
 
 	struct str for_reader[N_LANGUAGES]; /* may be absent; see check_sentence() */
 };
@@ -63,14 +63,14 @@ struct checked {
 	/* The text after text_fold(), and that after text_close_cjk(). Each is made on demand. */
 	struct str folded, closed;
 	int64_t work;	  /* done so far */
-	int64_t n_walked; /* bytes passed to map places from `folded` back to `text` */
+	int64_t n_walked; /* bytes passed to map spans from `folded` back to `text` */
 };
 
 struct check_type {
 	const char *name;
 	int64_t byte_work; /* is paid for each byte of the text before run() is called */
 
-	/* Judges the text. *out starts out as passed. The detail and the places may live in @scratch,
+	/* Judges the text. *out starts out as passed. The detail and the spans may live in @scratch,
 	 * because check_run() copies them. */
 	void (*run)(struct arena *scratch, const void *args, const struct job_spec *,
 		    struct checked *, struct check_result *out);
@@ -95,7 +95,7 @@ struct check_type {
 	 * last. These values count as facts. It may be NULL. */
 	struct str (*wanted)(const void *args, int i);
 
-	/* What people read before the quoted places; see check_sentence(). It may be NULL. */
+	/* What people read before the quoted spans; see check_sentence(). It may be NULL. */
 	const char *fault[N_LANGUAGES];
 };
 
@@ -131,15 +131,15 @@ void check_run(struct arena *a, const struct check *, const struct job_spec *, s
 /* Whether the result, if it fails, keeps a draft from passing. */
 bool check_is_hard(const struct check_result *);
 
-/* Finds the places of a `local` result within @part of @text, as bytes of @text. Returns their
+/* Finds the spans of a `local` result within @part of @text, as bytes of @text. Returns their
  * number. It may run the check again: it adds to *work, and stops at CHECK_WORK_MAX. */
-int check_places(const struct check_result *, const struct job_spec *, struct str text,
-		 struct span part, int64_t *work, struct span place[CHECK_PLACES_MAX]);
+int check_spans(const struct check_result *, const struct job_spec *, struct str text,
+		struct span part, int64_t *work, struct span span[CHECK_SPANS_MAX]);
 
 /* Tells a person what is wrong with @text, in @a. It is the result's `for_reader`, or the type's
- * `fault` with the words at the places, or else the rule that is not met. */
+ * `fault` with the words at the spans, or else the rule that is not met. */
 struct str check_sentence(struct arena *a, const struct check_result *, const struct job_spec *,
-			  struct str text, const struct span *place, int n_place, bool japanese);
+			  struct str text, const struct span *span, int n_span, bool japanese);
 
 /* Writes the members that the trail and the events have for a result into an open object. */
 void check_put(const struct check_result *, bool with_detail, struct json_out *);

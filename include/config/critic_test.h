@@ -11,7 +11,7 @@
 #define CRITIC_TEST_FILE "critic-test.yaml"
 
 struct critic_test_case {
-	const char *place; /* "FILE:LINE" */
+	const char *location; /* "FILE:LINE" */
 	const struct job *job;
 	struct draft draft;
 	struct str category; /* of its defect; absent: it is clean */

@@ -22,8 +22,8 @@ struct sample_response {
 
 struct sample {
 	struct str id;
-	struct str job;	   /* its message */
-	const char *place; /* "FILE:LINE" of its item */
+	struct str job;	      /* its message */
+	const char *location; /* "FILE:LINE" of its item */
 	enum outcome outcome;
 	enum stop_reason why;
 	struct str text;  /* absent: any */

@@ -32,7 +32,7 @@ struct provider {
 	const char *no_proxy;	     /* hosts to reach directly, separated by commas; NULL: none */
 
 	/* Where the two files were named, as "FILE:LINE". Each is set if its file is. */
-	const char *ca_file_place, *client_cert_place;
+	const char *ca_file_location, *client_cert_location;
 };
 
 /* Refuses the values that would otherwise fail late or silently. It opens no file.

@@ -1,14 +1,14 @@
 /*
- * loop/anchor.h - finds the place in a draft that an issue's snippet quotes.
+ * loop/anchor.h - finds the span in a draft that an issue's snippet quotes.
  *
- * Models do not always quote exactly. The place of a snippet is
+ * Models do not always quote exactly. The span of a snippet is
  *
  *  1. the first exact match, preferring one of whole words;
  *  2. else, for a snippet of at most 4,000 bytes, the first loose match. That ignores white space
  *     and Unicode form, and takes all quotation marks, apostrophes and dashes for the same. The
  *     snippet may have a pair of quotation marks around it that the draft lacks.
  *
- * An issue with a blank snippet is about the whole text. An issue whose snippet has no place is
+ * An issue with a blank snippet is about the whole text. An issue whose snippet has no span is
  * unanchored. It blocks a pass, but the refiner is not told of it.
  */
 #ifndef LOOP_ANCHOR_H
@@ -21,9 +21,9 @@ void anchor_issues(struct str draft, struct issue *issue, int n);
 
 bool issue_is_unanchored(const struct issue *);
 
-/* Widens a place to whole sentences, by at most 500 bytes on each side, without the white space at
- * their ends. A check finds a word, but its fix may need the sentence. */
-struct span anchor_sentence(struct str text, struct span place);
+/* Widens a span to whole sentences, by at most 500 bytes on each side, without the white space at
+ * their ends. A check finds a word, but its refinement may need the sentence. */
+struct span anchor_sentence(struct str text, struct span span);
 
 /* How many issues of @severity or more are unanchored. */
 int anchor_missing(const struct critique *, int64_t severity);

@@ -41,7 +41,7 @@ void answer_join(struct arena *a, const struct profile *, const struct str *text
 bool answer_read(const struct history *, const struct call *, struct str response,
 		 struct answer *out);
 
-/* Reads edits for the places 1 to @n into edit[0] to edit[n - 1], in the history's arena. An edit
+/* Reads edits for the spans 1 to @n into edit[0] to edit[n - 1], in the history's arena. An edit
  * is absent if the response gives none, or two that differ. False: the response has another format. */
 bool answer_read_edits(const struct history *, const struct call *, struct str response,
 		       struct str *edit, int n);

@@ -25,8 +25,8 @@ bool cap_widen(const struct history *, const struct response *, struct call *);
 
 /*
  * The job's active time, in ms, at which a call is broken off, so that the calls after it still
- * fit. A draft or a comparison needs a critique after it, and with a second iteration also a fix
- * and its critique. A fix needs its critique. Each of these holds back active_ms / (4 *
+ * fit. A draft or a comparison needs a critique after it, and with a second iteration also a refinement
+ * and its critique. A refinement needs its critique. Each of these holds back active_ms / (4 *
  * iterations).
  */
 int64_t cap_end_ms(const struct history *, const struct call *);

@@ -30,7 +30,7 @@ enum { ISSUE_SEVERITY_MIN = 1, ISSUE_SEVERITY_MAX = 5, ISSUE_MISCITED_BYTES_MAX 
 struct issue {
 	struct str category, snippet, suggestion;
 	int64_t severity;
-	/* The snippet's bytes in the draft (loop/anchor.h). `at` is -1 if it has no place there. */
+	/* The snippet's bytes in the draft (loop/anchor.h). `at` is -1 if it has no span there. */
 	int64_t at, n;
 	struct str source;   /* the id of the job's source that the critic cites; or absent */
 	struct str miscited; /* the start of a citation that names no such source; or absent */

@@ -15,8 +15,8 @@ struct failed_check {
 	/* For readers, by enum language, without check names or patterns. It does not name the
 	 * field. It can quote the text and the job, so it is personal data. */
 	struct str sentence[N_LANGUAGES];
-	const struct span *place; /* bytes of the joined text, in reading order */
-	int n_place;		  /* 0: the fault is about the whole text or field */
+	const struct span *span; /* bytes of the joined text, in reading order */
+	int n_span;		 /* 0: the fault is about the whole text or field */
 };
 
 struct failed_checks {

@@ -6,7 +6,7 @@
  *
  *	want         the model's row has a schema mode          schema_mode: none
  *	draft        {"text": ".."}, or a member for each field <text-NONCE>..</text-NONCE>
- *	edits        {"edits": [{"place": 1, "text": ".."}]}    <1-NONCE>..</1-NONCE>
+ *	edits        {"edits": [{"span": 1, "text": ".."}]}    <1-NONCE>..</1-NONCE>
  *	critique     {"nonce", "ratings", "issues", "reasons", "score", "verdict"}
  *	comparison   {"nonce", "reasons", "better"}
  *

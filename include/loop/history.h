@@ -12,8 +12,9 @@
 
 /* The most that one job can have. */
 enum {
-	LOOP_DRAFTS = CANDIDATES_MAX + ITERATIONS_MAX - 1, /* the last iteration makes no fix */
-	LOOP_CRITIQUES = 2 * ITERATIONS_MAX,		   /* each may be asked for again */
+	LOOP_DRAFTS =
+		CANDIDATES_MAX + ITERATIONS_MAX - 1, /* the last iteration makes no refinement */
+	LOOP_CRITIQUES = 2 * ITERATIONS_MAX,	     /* each may be asked for again */
 	LOOP_EXAMINATIONS = TOOLS_MAX * LOOP_DRAFTS,
 	LOOP_COMPARISONS = 2, /* one in each order */
 };
@@ -33,8 +34,8 @@ struct history {
 	int n_examination;
 	struct comparison comparison[LOOP_COMPARISONS];
 	int n_comparison;
-	const struct choice *choice;	     /* between two candidates; NULL: none was made */
-	struct fix *fix;		     /* the latest fix (loop/fix.h), or NULL */
+	const struct choice *choice;   /* between two candidates; NULL: none was made */
+	struct refinement *refinement; /* the latest refinement (loop/refinement.h), or NULL */
 	struct str rejected[LOOP_CRITIQUES]; /* each refinement.rejected so far */
 	int n_rejected;
 

@@ -62,7 +62,7 @@ extern const enum dead_reason dead_of_schema_fault[]; /* by enum schema_fault */
  * Reads a record into a job that lives in @a. The salt stays zero. @job_schema must be that of
  * config/schema, because the code relies on the types that it has checked.
  *
- * Returns DEAD_NONE, or the reason for a dead letter; *err then names the place. After a failure
+ * Returns DEAD_NONE, or the reason for a dead letter; *err then names the location. After a failure
  * *out still has the source, id and subject, as far as they could be read.
  */
 enum dead_reason job_read(struct arena *a, const struct record *, const struct schema *job_schema,

@@ -68,7 +68,7 @@ struct message {
 	struct str traceparent; /* of W3C Trace Context; absent if there is no valid one */
 };
 
-/* Returns DEAD_NONE, or the reason for a dead letter; *err then names the place. */
+/* Returns DEAD_NONE, or the reason for a dead letter; *err then names the location. */
 enum dead_reason message_read(struct arena *a, const struct record *, struct message *out,
 			      struct err *err) MUST_CHECK;
 

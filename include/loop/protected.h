@@ -31,7 +31,7 @@ struct change {
 
 /* What an issue is about. */
 struct complaint {
-	struct span quote; /* the faulty words in the draft; n is 0 if the issue has no place */
+	struct span quote; /* the faulty words in the draft; n is 0 if the issue has no span */
 	struct str says;   /* the suggestion, or the detail of a failed check */
 };
 

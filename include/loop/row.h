@@ -108,7 +108,7 @@ struct table {
 	H(BIGINT, input_tokens) H(BIGINT, cached_tokens) H(BIGINT, output_tokens) \
 	H(BIGINT, cost_micro_usd) H(BIGINT, latency_ms) \
 	/* A refinement. */ \
-	H(INTEGER, n_places) H(INTEGER, n_edits) H(TEXT, rejected) \
+	H(INTEGER, n_spans) H(INTEGER, n_edits) H(TEXT, rejected) \
 	/* A comparison and a choice. The reasons of an invalid comparison are its fault. */ \
 	H(TEXT, better) P(TEXT, better_reasons) H(SMALLINT, chosen_draft_no) H(TEXT, chosen_by) \
 	P(BYTES, response)      /* the body as received */ \
@@ -148,7 +148,7 @@ struct table {
 #define ISSUE_ROW(H, P, I, U, T) \
 	H(BIGINT, job_no) H(INTEGER, step_no) H(SMALLINT, n) \
 	P(TEXT, category) H(SMALLINT, severity) \
-	H(INTEGER, at) H(INTEGER, length) /* bytes of the draft; NULL: it has no place there */ \
+	H(INTEGER, at) H(INTEGER, length) /* bytes of the draft; NULL: it has no span there */ \
 	P(TEXT, snippet) P(TEXT, suggestion) H(SHA, seal) P(TEXT, source) P(TEXT, miscited)
 
 #define OUTCOME_ROW(H, P, I, U, T) \

@@ -77,10 +77,10 @@ struct draft draft_of_answer(const struct answer *);
 int draft_parts(const struct draft *);
 struct span draft_part(const struct draft *, int i);
 
-/* What became of a refiner's response, see loop/fix.h. */
-struct refinement {
-	int n_places; /* that were asked for; 0 for the whole text */
-	int n_edits;  /* that were taken */
+/* What became of a refiner's response, see loop/refinement.h. */
+struct refinement_result {
+	int n_spans; /* that were asked for; 0 for the whole text */
+	int n_edits; /* that were taken */
 	/* Why an edit was refused: "format", "unchanged", "entity" or "check:NAME"; or absent. */
 	struct str rejected;
 };
@@ -161,13 +161,13 @@ struct loop_output {
 	int step_no;
 	const struct draft *draft;	 /* made by this step, or NULL */
 	const struct critique *critique; /* read by this step, also a tool's findings; or NULL */
-	const struct refinement *refinement; /* of a refiner's response, or NULL */
-	const struct comparison *comparison; /* read by this step, or NULL */
-	const struct choice *choice;	     /* made by this step, or NULL */
-	enum role role;			     /* of the call that the input is about, or ROLE_NONE */
-	const struct model *model;	     /* that this call asked, or NULL */
-	int64_t cost_micro_usd;		     /* charged by this step */
-	const struct call *call;	     /* to be sent once stored, or NULL */
+	const struct refinement_result *refinement; /* of a refiner's response, or NULL */
+	const struct comparison *comparison;	    /* read by this step, or NULL */
+	const struct choice *choice;		    /* made by this step, or NULL */
+	enum role role;		   /* of the call that the input is about, or ROLE_NONE */
+	const struct model *model; /* that this call asked, or NULL */
+	int64_t cost_micro_usd;	   /* charged by this step */
+	const struct call *call;   /* to be sent once stored, or NULL */
 	bool finished;
 	struct finish finish;
 	struct str action; /* `call ROLE CALLNO` | `finish OUTCOME REASON` */

@@ -50,10 +50,10 @@
 	  "the critic asked for a change, and then for its opposite", \
 	  "批評者が修正を求めた後、その逆を求めました") \
 	X(repeated_critique, escalated, \
-	  "the critic raised the same issue again after the fix", \
+	  "the critic raised the same issue again after the refinement", \
 	  "修正後も批評者が同じ指摘を繰り返しました") \
 	X(oscillation, escalated, \
-	  "the critic went back to an issue of an earlier iteration, so the fixes go in circles", \
+	  "the critic went back to an issue of an earlier iteration, so the refinements go in circles", \
 	  "批評者が二回以上前と同じ指摘に戻り、修正が堂々巡りしています") \
 	X(always_new, escalated, \
 	  "each issue was fixed, but the critic keeps finding as many new small ones", \
@@ -62,7 +62,7 @@
 	  "the refiner twice changed nothing, lost a fact or broke a hard check", \
 	  "推敲者の修正が二度とも、無変更、事実の欠落、または必須チェック違反でした") \
 	X(loop_detected, escalated, \
-	  "the fix brought back an earlier draft", \
+	  "the refinement brought back an earlier draft", \
 	  "修正後の草稿が以前の草稿と同一です") \
 	X(max_iterations, escalated, \
 	  "the text still did not pass in the last iteration that is allowed", \

@@ -7,7 +7,7 @@
  *
  * 	severity               an integer from 1 to 5
  * 	suggestion or message  exactly one of them, and not empty
- * 	snippet                optional: the place, copied exactly from the draft
+ * 	snippet                optional: the text, copied exactly from the draft
  * 	category               optional
  *
  * A finding whose snippet is not in the draft is about the whole text. Other members are counted
@@ -34,8 +34,8 @@ struct tool {
 	struct str name;	   /* 1 to 40 of a-z 0-9 - _ */
 	const struct str *command; /* program and arguments, without a shell */
 	int n_command;
-	struct model model; /* from tool_model() */
-	const char *place;  /* of the command, as "FILE:LINE"; NULL in a stored profile version */
+	struct model model;   /* from tool_model() */
+	const char *location; /* of the command, as "FILE:LINE"; NULL in a stored profile version */
 };
 
 /* Reads a run's output as a response. `whole` means that the command succeeded, and gives the class

@@ -273,7 +273,7 @@ create table step (
 	output_tokens      bigint,
 	cost_micro_usd  bigint,
 	latency_ms      bigint,
-	n_places        int,                    -- given to the refiner; 0: the whole text
+	n_spans        int,                    -- given to the refiner; 0: the whole text
 	n_edits         int,                    -- taken from the refiner's response
 	-- Why not all edits were taken: format, unchanged, entity or check:NAME.
 	rejected        text,

@@ -7,7 +7,7 @@ create or replace view v_call as
 select s.job_no, j.batch, j.profile, s.profile_sha, j.arm, s.call_no, s.step_no, s.input, s.role,
 	s.model_asked, s.model, s.class, s.finish_reason, s.http_status, s.request_id, s.latency_ms,
 	s.input_tokens, s.cached_tokens, s.output_tokens, s.cost_micro_usd, s.n_maybe_billed, s.worker_id,
-	s.at, s.n_places, s.n_edits, s.rejected, s.better, s.chosen_draft_no, s.chosen_by
+	s.at, s.n_spans, s.n_edits, s.rejected, s.better, s.chosen_draft_no, s.chosen_by
 from step s join job j using (job_no)
 where s.call_no is not null;
 

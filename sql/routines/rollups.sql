@@ -66,7 +66,7 @@ begin
 		from draft where job_no between low and high group by job_no) d offset 0),
 	step_rows as (select s.* from runs, lateral (
 		select job_no, step_no, call_no, input = 'responded' as is_response, role, input_tokens,
-			output_tokens, cost_micro_usd as cost, latency_ms, n_places, n_edits, rejected,
+			output_tokens, cost_micro_usd as cost, latency_ms, n_spans, n_edits, rejected,
 			chosen_draft_no
 		from step where job_no between low and high
 			and (call_no is not null or chosen_draft_no is not null)
@@ -123,10 +123,10 @@ begin
 			count(input_tokens) as n_in, sum(input_tokens) as input_tokens,
 			sum(input_tokens::float8 * input_tokens) as squares_in,
 			count(output_tokens) as n_out, sum(output_tokens) as output_tokens,
-			count(n_places) as n_asked, sum(n_places) as n_places,
+			count(n_spans) as n_asked, sum(n_spans) as n_spans,
 			count(n_edits) as n_edited, sum(n_edits) as n_edits,
-			count(*) filter (where n_places = 0) as n_rewrites,
-			count(*) filter (where n_places = 0 and rejected is null) as n_taken
+			count(*) filter (where n_spans = 0) as n_rewrites,
+			count(*) filter (where n_spans = 0 and rejected is null) as n_taken
 		from steps where call_no is not null group by 1, 2, 3),
 
 	-- One branch for each measure.
@@ -196,7 +196,7 @@ begin
 		select slot, 'call', role, v.item, 0, sum(v.n)::bigint, sum(v.total), null, null
 		from calls, lateral (values ('cost', n, cost), ('failed', n_failed, n_failed),
 			('input_tokens', n_in, input_tokens), ('output_tokens', n_out, output_tokens),
-			('places', n_asked, n_places), ('edits', n_edited, n_edits),
+			('spans', n_asked, n_spans), ('edits', n_edited, n_edits),
 			('rewrites_taken', n_rewrites, n_taken)) v (item, n, total)
 		where 'call' like wanted group by 1, 3, 4
 		union all

@@ -3,7 +3,7 @@
  */
 #include "base/fault.h"
 
-void faults_add(struct faults *f, const char *place, const char *format, ...)
+void faults_add(struct faults *f, const char *location, const char *format, ...)
 {
 	struct err err;
 	va_list args;
@@ -11,8 +11,8 @@ void faults_add(struct faults *f, const char *place, const char *format, ...)
 	va_start(args, format);
 	err_setv(&err, format, args);
 	va_end(args);
-	if (place)
-		err_at(&err, "%s: ", place);
+	if (location)
+		err_at(&err, "%s: ", location);
 	if (f->n++ == 0)
 		f->first = err;
 	if (f->tell)

@@ -81,7 +81,7 @@ void field_walk(const struct field_row *rows, const char *prefix, field_visit *v
 bool field_refuse(struct field_reader *r, const struct node *node, const char *below,
 		  const char *format, ...)
 {
-	struct buf place = BUF(PHRASE_BYTES_MAX), path = BUF(PHRASE_BYTES_MAX);
+	struct buf location = BUF(PHRASE_BYTES_MAX), path = BUF(PHRASE_BYTES_MAX);
 	struct str rest = str_c(below), key;
 	struct err what;
 	va_list args;
@@ -91,17 +91,17 @@ bool field_refuse(struct field_reader *r, const struct node *node, const char *b
 		buf_printf(&path, "%s%s", path.n ? "." : "", below);
 	while (str_part(&rest, ".", &key) && node_get(node, key))
 		node = node_get(node, key);
-	node_put_place(node, &place);
+	node_put_location(node, &location);
 	if (r->context)
-		buf_printf(&place, "%s%s", place.n ? ": " : "", r->context);
+		buf_printf(&location, "%s%s", location.n ? ": " : "", r->context);
 	if (path.n)
-		buf_printf(&place, "%s%s", place.n ? ": " : "", path.p);
+		buf_printf(&location, "%s%s", location.n ? ": " : "", path.p);
 
 	va_start(args, format);
 	err_setv(&what, format, args);
 	va_end(args);
-	faults_add(r->faults, place.n ? place.p : NULL, "%s", what.text);
-	buf_release(&place);
+	faults_add(r->faults, location.n ? location.p : NULL, "%s", what.text);
+	buf_release(&location);
 	buf_release(&path);
 	return false;
 }

@@ -1,5 +1,5 @@
 /*
- * base/node.c - builds and merges trees of configuration, names places in them, and converts
+ * base/node.c - builds and merges trees of configuration, names locations in them, and converts
  * them from and to JSON.
  */
 #include "base/node.h"
@@ -79,7 +79,7 @@ void node_put_path(const struct node *node, struct buf *out)
 		   key.n < node->key.n ? "..." : "");
 }
 
-void node_put_place(const struct node *node, struct buf *out)
+void node_put_location(const struct node *node, struct buf *out)
 {
 	if (node->source)
 		buf_puts(out, node->source->name);

@@ -37,13 +37,13 @@ static int64_t folded_size(const struct pass *p, size_t end)
 }
 
 /* Tells whether a span begins or ends among the next @size folded bytes. */
-static bool has_edge(const struct pass *p, int64_t size, const struct span *place, int n)
+static bool has_edge(const struct pass *p, int64_t size, const struct span *span, int n)
 {
 	const int64_t from = p->folded_at, to = from + size;
 
 	for (int i = 0; i < n; i++) {
-		const int64_t end = place[i].at + place[i].n;
-		if ((place[i].at >= from && place[i].at < to) || (end > from && end <= to))
+		const int64_t end = span[i].at + span[i].n;
+		if ((span[i].at >= from && span[i].at < to) || (end > from && end <= to))
 			return true;
 	}
 	return false;
@@ -51,14 +51,14 @@ static bool has_edge(const struct pass *p, int64_t size, const struct span *plac
 
 /* The grapheme that ends at @end became the next @size folded bytes. This records it for each span
  * that begins or ends there. */
-static void record_edges(const struct pass *p, size_t end, int64_t size, const struct span *place,
+static void record_edges(const struct pass *p, size_t end, int64_t size, const struct span *span,
 			 struct span *found, int n)
 {
 	const int64_t from = p->folded_at, to = from + size;
 
 	for (int i = 0; i < n; i++) {
-		const int64_t last = place[i].at + place[i].n - 1;
-		if (place[i].at >= from && place[i].at < to)
+		const int64_t last = span[i].at + span[i].n - 1;
+		if (span[i].at >= from && span[i].at < to)
 			found[i].at = (int64_t)p->at;
 		if (last >= from && last < to)
 			found[i].n = (int64_t)end - found[i].at;
@@ -66,7 +66,7 @@ static void record_edges(const struct pass *p, size_t end, int64_t size, const s
 }
 
 /* Advances to @end, grapheme by grapheme. */
-static bool walk_graphemes(struct pass *p, size_t end, const struct span *place, struct span *found,
+static bool walk_graphemes(struct pass *p, size_t end, const struct span *span, struct span *found,
 			   int n)
 {
 	while (p->at < end) {
@@ -74,7 +74,7 @@ static bool walk_graphemes(struct pass *p, size_t end, const struct span *place,
 		const int64_t size = folded_size(p, next);
 		if (size < 0)
 			return false;
-		record_edges(p, next, size, place, found, n);
+		record_edges(p, next, size, span, found, n);
 		p->at = next;
 		p->folded_at += size;
 	}
@@ -82,19 +82,19 @@ static bool walk_graphemes(struct pass *p, size_t end, const struct span *place,
 }
 
 /* Advances to the end of the last span, but gives up after @max bytes of the text. */
-static bool walk(struct pass *p, size_t max, const struct span *place, struct span *found, int n)
+static bool walk(struct pass *p, size_t max, const struct span *span, struct span *found, int n)
 {
 	int64_t last = 0;
 
 	for (int i = 0; i < n; i++)
-		last = place[i].at + place[i].n > last ? place[i].at + place[i].n : last;
+		last = span[i].at + span[i].n > last ? span[i].at + span[i].n : last;
 	while (p->at < p->text.n && p->at < max && p->folded_at < last) {
 		const size_t end = piece_end(p->text, p->at);
 		const int64_t size = folded_size(p, end);
-		if (size >= 0 && !has_edge(p, size, place, n)) {
+		if (size >= 0 && !has_edge(p, size, span, n)) {
 			p->at = end;
 			p->folded_at += size;
-		} else if (!walk_graphemes(p, end, place, found, n)) {
+		} else if (!walk_graphemes(p, end, span, found, n)) {
 			return false;
 		}
 	}
@@ -102,14 +102,14 @@ static bool walk(struct pass *p, size_t max, const struct span *place, struct sp
 }
 
 bool text_unfold(struct str text, struct str folded, struct str (*fold)(struct arena *, struct str),
-		 size_t max, struct span *place, int n)
+		 size_t max, struct span *span, int n)
 {
 	struct pass pass = {.scratch = arena_new(), .text = text, .folded = folded, .fold = fold};
 	struct span *found = arena_array(pass.scratch, struct span, n);
-	bool ok = walk(&pass, max, place, found, n);
+	bool ok = walk(&pass, max, span, found, n);
 
 	if (ok)
-		memcpy(place, found, sizeof(*place) * (size_t)n);
+		memcpy(span, found, sizeof(*span) * (size_t)n);
 	arena_free(pass.scratch);
 	return ok;
 }

@@ -92,9 +92,9 @@ void check_run(struct arena *a, const struct check *check, const struct job_spec
 		out->detail = arena_str(a, out->detail);
 	result_for_reader(out, arena_str(a, out->for_reader[LANG_EN]).p,
 			  arena_str(a, out->for_reader[LANG_JA]).p);
-	if (out->n_place > 0) {
-		const size_t bytes = (size_t)out->n_place * sizeof(*out->place);
-		out->place = memcpy(arena_alloc(a, bytes), out->place, bytes);
+	if (out->n_span > 0) {
+		const size_t bytes = (size_t)out->n_span * sizeof(*out->span);
+		out->span = memcpy(arena_alloc(a, bytes), out->span, bytes);
 	}
 	arena_free(scratch);
 }
@@ -114,21 +114,21 @@ bool check_is_hard(const struct check_result *r)
 }
 
 struct str check_sentence(struct arena *a, const struct check_result *r,
-			  const struct job_spec *spec, struct str text, const struct span *place,
-			  int n_place, bool japanese)
+			  const struct job_spec *spec, struct str text, const struct span *span,
+			  int n_span, bool japanese)
 {
-	struct buf out = BUF(CHECK_DETAIL_BYTES_MAX * CHECK_PLACES_MAX);
+	struct buf out = BUF(CHECK_DETAIL_BYTES_MAX * CHECK_SPANS_MAX);
 	const char *fault = r->check->type->fault[japanese];
 
 	if (r->for_reader[japanese].p)
 		return r->for_reader[japanese];
 	if (fault) {
 		buf_puts(&out, fault);
-		if (n_place > 0)
+		if (n_span > 0)
 			buf_puts(&out, ": ");
 		else
 			buf_puts(&out, japanese ? "。" : ".");
-		quote_places(&out, text, place, n_place, japanese);
+		quote_spans(&out, text, span, n_span, japanese);
 	} else {
 		buf_puts(&out,
 			 japanese ? "次の条件を満たしていません。" : "This rule is not met. ");
@@ -137,22 +137,22 @@ struct str check_sentence(struct arena *a, const struct check_result *r,
 	return arena_take(a, &out);
 }
 
-int check_places(const struct check_result *failed, const struct job_spec *spec, struct str text,
-		 struct span part, int64_t *work, struct span place[CHECK_PLACES_MAX])
+int check_spans(const struct check_result *failed, const struct job_spec *spec, struct str text,
+		struct span part, int64_t *work, struct span span[CHECK_SPANS_MAX])
 {
 	int n = 0;
 
-	for (int i = 0; i < failed->n_place; i++) {
-		place[n] = span_overlap(failed->place[i], part);
-		n += place[n].n > 0;
+	for (int i = 0; i < failed->n_span; i++) {
+		span[n] = span_overlap(failed->span[i], part);
+		n += span[n].n > 0;
 	}
-	if (failed->n_place > 0)
+	if (failed->n_span > 0)
 		return n;
 
-	/* The type reports only the first place, so it runs again on the text behind that. */
+	/* The type reports only the first span, so it runs again on the text behind that. */
 	struct arena *scratch = arena_new();
 	text.n = (size_t)span_end(part);
-	for (size_t from = (size_t)part.at; n < CHECK_PLACES_MAX && from < text.n;) {
+	for (size_t from = (size_t)part.at; n < CHECK_SPANS_MAX && from < text.n;) {
 		struct checked rest = {
 			.scratch = scratch, .text = str_sub(text, from, text.n), .work = *work};
 		struct check_result r;
@@ -163,7 +163,7 @@ int check_places(const struct check_result *failed, const struct job_spec *spec,
 		*work = rest.work;
 		if (r.ok || r.at < 0 || r.n == 0)
 			break;
-		place[n++] = (struct span){(int64_t)from + r.at, r.n};
+		span[n++] = (struct span){(int64_t)from + r.at, r.n};
 		from += (size_t)(r.at + r.n);
 	}
 	arena_free(scratch);

@@ -1,5 +1,5 @@
 /*
- * check/quote.c - quotes terms and places of a text, in English and in Japanese punctuation.
+ * check/quote.c - quotes terms and spans of a text, in English and in Japanese punctuation.
  */
 #include "types.h"
 
@@ -30,13 +30,13 @@ void quote_list(struct buf *out, const struct texts *list, bool japanese)
 		quote_item(out, list->text[i], japanese, i == 0);
 }
 
-void quote_places(struct buf *out, struct str text, const struct span *place, int n, bool japanese)
+void quote_spans(struct buf *out, struct str text, const struct span *span, int n, bool japanese)
 {
 	for (int i = 0; i < n; i++) {
-		const struct str words = span_text(text, place[i]);
+		const struct str words = span_text(text, span[i]);
 		int first = 0;
 
-		while (!str_eq(span_text(text, place[first]), words))
+		while (!str_eq(span_text(text, span[first]), words))
 			first++;
 		if (first == i)
 			quote_item(out, str_cut(words, QUOTED_BYTES_MAX), japanese, i == 0);

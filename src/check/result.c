@@ -1,5 +1,5 @@
 /*
- * check/result.c - records what a check type has found: the detail, and the places in the text.
+ * check/result.c - records what a check type has found: the detail, and the spans in the text.
  */
 #include "types.h"
 
@@ -7,7 +7,7 @@
 
 #include <sys/param.h>
 
-/* Mapping a place back walks the text from its start. This bounds all such walks in one text. */
+/* Mapping a span back walks the text from its start. This bounds all such walks in one text. */
 enum { WALKED_BYTES_MAX = 64 << 10 };
 
 void result_fail(struct check_result *out, const char *detail)
@@ -30,43 +30,42 @@ void result_for_reader(struct check_result *out, const char *english, const char
 	out->for_reader[LANG_JA] = str_c(japanese);
 }
 
-void result_set_place(struct check_result *out, struct span place)
+void result_set_span(struct check_result *out, struct span span)
 {
-	out->at = place.at;
-	out->n = place.n;
+	out->at = span.at;
+	out->n = span.n;
 	out->local = true;
 }
 
-void result_add_place(struct arena *scratch, struct check_result *out, struct span place)
+void result_add_span(struct arena *scratch, struct check_result *out, struct span span)
 {
 	int first = 0, end;
 
-	if (!out->place)
-		out->place = arena_array(scratch, struct span, CHECK_PLACES_MAX);
-	if (out->n_place == CHECK_PLACES_MAX)
+	if (!out->span)
+		out->span = arena_array(scratch, struct span, CHECK_SPANS_MAX);
+	if (out->n_span == CHECK_SPANS_MAX)
 		return;
-	while (first < out->n_place && span_end(out->place[first]) <= place.at)
+	while (first < out->n_span && span_end(out->span[first]) <= span.at)
 		first++;
-	/* The places from `first` to `end` overlap the new one, which replaces them. */
-	for (end = first; end < out->n_place && out->place[end].at < span_end(place); end++)
-		place = span_between(MIN(place.at, out->place[end].at),
-				     MAX(span_end(place), span_end(out->place[end])));
-	memmove(out->place + first + 1, out->place + end,
-		(size_t)(out->n_place - end) * sizeof(place));
-	out->place[first] = place;
-	out->n_place += 1 - (end - first);
-	result_set_place(out, out->place[0]);
+	/* The spans from `first` to `end` overlap the new one, which replaces them. */
+	for (end = first; end < out->n_span && out->span[end].at < span_end(span); end++)
+		span = span_between(MIN(span.at, out->span[end].at),
+				    MAX(span_end(span), span_end(out->span[end])));
+	memmove(out->span + first + 1, out->span + end, (size_t)(out->n_span - end) * sizeof(span));
+	out->span[first] = span;
+	out->n_span += 1 - (end - first);
+	result_set_span(out, out->span[0]);
 }
 
-bool result_unfold(struct checked *checked, struct span *place)
+bool result_unfold(struct checked *checked, struct span *span)
 {
 	const int64_t left = WALKED_BYTES_MAX - checked->n_walked;
 
 	if (left <= 0 ||
-	    !text_unfold(checked->text, checked->folded, text_fold, (size_t)left, place, 1)) {
+	    !text_unfold(checked->text, checked->folded, text_fold, (size_t)left, span, 1)) {
 		checked->n_walked = WALKED_BYTES_MAX;
 		return false;
 	}
-	checked->n_walked += span_end(*place);
+	checked->n_walked += span_end(*span);
 	return true;
 }

@@ -57,7 +57,7 @@ int64_t check_match(struct checked *, const struct regex *builtin, struct str te
 
 struct facts *check_facts(struct checked *, const struct job_spec *);
 
-/* ---- result.c: the verdict and its places ---- */
+/* ---- result.c: the verdict and its spans ---- */
 
 /* A string that these functions are given must live until the type's run() has returned. */
 
@@ -69,15 +69,15 @@ void result_take_detail(struct arena *scratch, struct buf *detail, struct check_
 /* Sets the sentence that people read instead of the detail. */
 void result_for_reader(struct check_result *, const char *english, const char *japanese);
 
-/* Sets the first place that makes the result fail. check_places() finds the others. */
-void result_set_place(struct check_result *, struct span);
+/* Sets the first span that makes the result fail. check_spans() finds the others. */
+void result_set_span(struct check_result *, struct span);
 
-/* Adds one of all such places. It keeps them in order, and joins those that overlap. */
-void result_add_place(struct arena *scratch, struct check_result *, struct span);
+/* Adds one of all such spans. It keeps them in order, and joins those that overlap. */
+void result_add_span(struct arena *scratch, struct check_result *, struct span);
 
-/* Maps a place in checked->folded to the graphemes of checked->text that became it. Returns false
+/* Maps a span in checked->folded to the graphemes of checked->text that became it. Returns false
  * if that is not possible, or if the checks of this text have already mapped too much. */
-bool result_unfold(struct checked *, struct span *place);
+bool result_unfold(struct checked *, struct span *span);
 
 /* ---- quote.c: parts of details and phrases ---- */
 
@@ -88,8 +88,8 @@ void quote_term(struct buf *out, struct str term, const char *before);
 void quote_item(struct buf *out, struct str item, bool japanese, bool first);
 void quote_list(struct buf *out, const struct texts *, bool japanese);
 
-/* Writes the words at the places as such a list. It cuts long ones and repeats none. */
-void quote_places(struct buf *out, struct str text, const struct span *place, int n, bool japanese);
+/* Writes the words at the spans as such a list. It cuts long ones and repeats none. */
+void quote_spans(struct buf *out, struct str text, const struct span *span, int n, bool japanese);
 
 struct position {
 	size_t at;		 /* in bytes */

@@ -1,6 +1,6 @@
 /*
  * cmd/check_config.c - `draftmill check config` finds what is wrong before the first job.
- * It prints each problem at once, as "place: what is wrong; the fix".
+ * It prints each problem at once, as "location: what is wrong; the fix".
  */
 #include "cmd/shared/command.h"
 

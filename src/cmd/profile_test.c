@@ -35,7 +35,7 @@ static int play_samples(struct arena *a, const struct profiles *profiles,
 		if (sample_play(profiles, profile, &sample[i], &difference))
 			n_as_expected++;
 		else
-			terminal_say(term, "{}: {}: {}\n", str_c(sample[i].place), sample[i].id,
+			terminal_say(term, "{}: {}: {}\n", str_c(sample[i].location), sample[i].id,
 				     buf_view(&difference));
 		buf_release(&difference);
 	}

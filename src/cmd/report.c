@@ -136,9 +136,9 @@ static const char critiques_form[] =
 	"[  a rating without its issue          {n_unlisted:11}\n]"
 	"[  issues that quote what is nowhere {n_unanchored:12}\n]"
 	"[  issues that cite what is nowhere  {n_miscited:12}\n]";
-static const char fixes_form[] =
+static const char refinements_form[] =
 	"\n*FIXES                               *   asked for       taken\n"
-	"  edits of a place                  {n_places:12}{n_edits:12}\n"
+	"  edits of a span                   {n_spans:12}{n_edits:12}\n"
 	"  rewrites of the whole text        {n_rewrites:12}{n_rewrites_taken:12}\n";
 static const char spent_form[] =
 	"\n*SPENT by jobs that have ended       *      tokens\n"
@@ -300,7 +300,7 @@ void report_text(const struct json *report, struct terminal *term)
 	put_texts(term, json_get(report, "violations"));
 	put_profiles(term, json_get(report, "profiles"));
 	terminal_fill(term, json_get(report, "critiques"), critiques_form);
-	terminal_fill(term, json_get(report, "fixes"), fixes_form);
+	terminal_fill(term, json_get(report, "refinements"), refinements_form);
 	put_early_drafts(term, json_get(report, "early_drafts"));
 	terminal_fill(term, json_get(report, "spent"), spent_form);
 	terminal_fill(term, report,

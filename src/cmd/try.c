@@ -12,7 +12,7 @@
 #include "cmd/shared/jobfile.h"
 #include "config/job_line.h"
 #include "loop/compare.h"
-#include "loop/fix.h"
+#include "loop/refinement.h"
 #include "worker/run/run.h"
 
 #include <errno.h>
@@ -54,15 +54,16 @@ static void print_checks(struct terminal *term, const struct draft *d)
 	}
 }
 
-static void print_refinement(struct terminal *term, const struct refinement *r)
+static void print_refinement(struct terminal *term, const struct refinement_result *r)
 {
-	if (r->n_places)
-		terminal_printf(term, "  fix: %d of %d places edited", r->n_edits, r->n_places);
+	if (r->n_spans)
+		terminal_printf(term, "  refinement: %d of %d spans edited", r->n_edits,
+				r->n_spans);
 	else
-		terminal_printf(term, "  fix: the whole text");
+		terminal_printf(term, "  refinement: the whole text");
 	if (r->rejected.p)
 		terminal_printf(term, "; rejected (%.*s): %s", STR_ARG(r->rejected),
-				fix_explain(r->rejected));
+				refinement_explain(r->rejected));
 	terminal_printf(term, "\n");
 }
 

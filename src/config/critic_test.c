@@ -62,7 +62,7 @@ static void add_text(struct critic_test *test, const struct node *node,
 	answer_join(test->reader.a, test->profile, part, &answer);
 	text.draft = (struct draft){
 		.from = -1, .text = answer.text, .field = answer.field, .n_field = answer.n_field};
-	text.place = arena_printf(test->reader.a, "%s:%d", node->source->name, node->line).p;
+	text.location = arena_printf(test->reader.a, "%s:%d", node->source->name, node->line).p;
 	test->text[test->n_text++] = text;
 }
 

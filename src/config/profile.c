@@ -58,7 +58,7 @@ static const struct field_row limits_rows[] = {
 static const struct field_row output_rows[] = {
 	{"generator", &as_integer, "For a draft.", OUTPUT(ROLE_GENERATOR), .fallback = "2000"},
 	{"critic", &as_integer, "For a critique.", OUTPUT(ROLE_CRITIC), .fallback = "1000"},
-	{"refiner", &as_integer, "For a fix.", OUTPUT(ROLE_REFINER), .fallback = "2000"},
+	{"refiner", &as_integer, "For a refinement.", OUTPUT(ROLE_REFINER), .fallback = "2000"},
 	{0},
 };
 
@@ -232,7 +232,7 @@ static bool read_tool(struct field_reader *r, const struct field_row *row, const
 		return false;
 	if (tool->command[0].n == 0)
 		return field_refuse(r, node, "command", "its first item is empty; give a program");
-	tool->place = settings_place(r->a, node, "command");
+	tool->location = settings_location(r->a, node, "command");
 	tool->model = tool_model(r->a, tool->name, tool->model.timeout_ms);
 	return true;
 }

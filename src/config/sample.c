@@ -18,7 +18,7 @@ static const struct field_type as_response;
 static const struct field_row response_rows[] = {
 	{"generator", &as_text, "A draft: its text, or the JSON object with its fields.", RESPONSE},
 	{"critic", &as_text, "A verdict as JSON. The player adds its nonce and its ratings.", RESPONSE},
-	{"refiner", &as_text, "A fix as JSON, or a whole new text.", RESPONSE},
+	{"refiner", &as_text, "Edits as JSON, or a whole new text.", RESPONSE},
 	{"tool", &as_text, "The findings of a tool, as a JSON array.", RESPONSE},
 	{0},
 };
@@ -57,7 +57,7 @@ static bool read_sample(struct field_reader *r, const struct field_row *row,
 	struct sample *sample = member;
 
 	sample->score = -1;
-	sample->place = arena_printf(r->a, "%s:%d", node->source->name, node->line).p;
+	sample->location = arena_printf(r->a, "%s:%d", node->source->name, node->line).p;
 	if (!field_read(r, sample_rows, node, sample))
 		return false;
 	if (sample->outcome != stop_reason_outcome(sample->why))
@@ -76,7 +76,7 @@ struct samples {
 };
 
 static void read_job(struct field_reader *r, const struct profiles *profiles,
-		     const struct profile *profile, const char *place, struct str text,
+		     const struct profile *profile, const char *location, struct str text,
 		     struct samples *samples)
 {
 	const struct job_defaults defaults = {.profile = profile->name};
@@ -84,16 +84,16 @@ static void read_job(struct field_reader *r, const struct profiles *profiles,
 	struct err err;
 
 	if (job_line_read(r->a, profiles, &defaults, text, &line, &err) != DEAD_NONE) {
-		faults_add(r->faults, place, "%s", err.text);
+		faults_add(r->faults, location, "%s", err.text);
 		return;
 	}
 	struct sample *sample = str_row(line.job.id, samples->item, samples->n);
 	if (!sample)
-		faults_add(r->faults, place,
+		faults_add(r->faults, location,
 			   SAMPLE_EXPECTED " expects nothing of the job \"%.*s\"; add it there",
 			   STR_ARG(line.job.id));
 	else if (sample->job.p)
-		faults_add(r->faults, place,
+		faults_add(r->faults, location,
 			   "the id \"%.*s\" is another job's; give it one of its own",
 			   STR_ARG(line.job.id));
 	else
@@ -138,8 +138,8 @@ bool samples_read(struct arena *a, const struct profiles *profiles, const struct
 	/* After a fault in a job, its sample would be reported as well. */
 	for (int i = 0; i < samples.n && faults->n == n_before; i++)
 		if (!samples.item[i].job.p)
-			faults_add(faults, samples.item[i].place, SAMPLE_JOBS " has no job \"%s\"",
-				   samples.item[i].id.p);
+			faults_add(faults, samples.item[i].location,
+				   SAMPLE_JOBS " has no job \"%s\"", samples.item[i].id.p);
 	*out = samples.item;
 	*n = samples.n;
 	return faults->n == n_before;

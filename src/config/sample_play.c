@@ -5,8 +5,8 @@
 #include "config/sample.h"
 
 #include "base/os/clock.h"
-#include "loop/fix.h"
 #include "loop/loop.h"
+#include "loop/refinement.h"
 
 enum { PLAYED_IN_TOKENS = 1000, PLAYED_OUT_TOKENS = 200 };
 enum { TEXT_BYTES_MAX = 16 << 20 };
@@ -123,7 +123,7 @@ static void tell_failed_checks(struct play *play, const struct draft *d)
 				   STR_ARG(d->result[i].check->name), STR_ARG(d->result[i].detail));
 }
 
-/* Explains the end by the last draft, fix and critique. */
+/* Explains the end by the last draft, refinement and critique. */
 static void tell_reasons(struct play *play)
 {
 	const struct history *h = loop_history(play->loop);
@@ -135,10 +135,11 @@ static void tell_reasons(struct play *play)
 		tell_failed_checks(play, &h->draft[h->n_draft - 1]);
 	if (h->n_rejected) {
 		buf_printf(add_difference(play), "refiner: %s",
-			   fix_explain(h->rejected[h->n_rejected - 1]));
-		for (int i = 0; !h->fix->whole && i < h->fix->n_place; i++)
-			buf_printf(add_difference(play), "place %d is \"%.*s\"", i + 1,
-				   STR_ARG(span_text(h->fix->draft->text, h->fix->place[i].span)));
+			   refinement_explain(h->rejected[h->n_rejected - 1]));
+		for (int i = 0; !h->refinement->whole && i < h->refinement->n_span; i++)
+			buf_printf(add_difference(play), "span %d is \"%.*s\"", i + 1,
+				   STR_ARG(span_text(h->refinement->draft->text,
+						     h->refinement->span[i].range)));
 	}
 	if (h->n_critique && h->critique[h->n_critique - 1].fault.p)
 		buf_printf(add_difference(play), "critique: %.*s",

@@ -312,19 +312,19 @@ static void read_environment(struct field_reader *r, struct node *root)
 		    str_is(variable, "DRAFTMILL_CONFIG") ||
 		    str_starts(variable, "DRAFTMILL_FAILPOINT"))
 			continue;
-		const char *place =
+		const char *location =
 			arena_printf(a, "environment variable %.*s", STR_ARG(variable)).p;
 		const struct search found = search_key(a, root, variable);
 		const struct str key = found.key.p ? found.key : settings_option_key(a, variable);
 
 		if (key.p)
 			set_key(r, root, key, value.p,
-				(struct node_source){.name = place, .is_private = true});
+				(struct node_source){.name = location, .is_private = true});
 		else if (found.variable.best.p)
-			faults_add(r->faults, place, "unknown; did you mean %s",
+			faults_add(r->faults, location, "unknown; did you mean %s",
 				   found.variable.best.p);
 		else
-			faults_add(r->faults, place, "unknown; unset it");
+			faults_add(r->faults, location, "unknown; unset it");
 	}
 }
 

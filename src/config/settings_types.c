@@ -14,7 +14,7 @@
 
 #include <ctype.h>
 
-enum { NAME_BYTES_MAX = 40, PLACE_BYTES_MAX = 4096 };
+enum { NAME_BYTES_MAX = 40, LOCATION_BYTES_MAX = 4096 };
 
 #define OPTIONS "kafka.options."
 #define LOWER_CASE_AND_DIGITS "abcdefghijklmnopqrstuvwxyz0123456789"
@@ -41,15 +41,15 @@ struct str settings_option_key(struct arena *a, struct str variable)
 	return str_c(key);
 }
 
-const char *settings_place(struct arena *a, const struct node *map, const char *key)
+const char *settings_location(struct arena *a, const struct node *map, const char *key)
 {
 	const struct node *node = node_get(map, str_c(key));
-	struct buf place = BUF(PLACE_BYTES_MAX);
+	struct buf location = BUF(LOCATION_BYTES_MAX);
 
 	if (!node || !node->source)
 		return NULL;
-	node_put_place(node, &place);
-	return arena_take(a, &place).p;
+	node_put_location(node, &location);
+	return arena_take(a, &location).p;
 }
 
 /* ---- paths and addresses ---- */
@@ -221,8 +221,8 @@ static bool read_provider(struct field_reader *r, const struct field_row *row,
 
 	if (!read_name(r, node, &provider->name) || !field_read(r, row->rows, node, provider))
 		return false;
-	provider->ca_file_place = settings_place(r->a, node, "ca_file");
-	provider->client_cert_place = settings_place(r->a, node, "client_cert");
+	provider->ca_file_location = settings_location(r->a, node, "ca_file");
+	provider->client_cert_location = settings_location(r->a, node, "client_cert");
 	return provider_check(provider, &err) == ST_OK || refuse_key(r, node, &err);
 }
 

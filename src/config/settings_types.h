@@ -25,6 +25,6 @@ struct str settings_option_key(struct arena *, struct str variable);
 
 /* Returns where @key of @map was given, as "FILE:LINE", for a fault that shows only later.
  * NULL: the key is absent, or its source has no name. */
-const char *settings_place(struct arena *a, const struct node *map, const char *key);
+const char *settings_location(struct arena *a, const struct node *map, const char *key);
 
 #endif

@@ -12,12 +12,12 @@ enum { CONNECT_TIMEOUT_MS = 10000, ESCAPED_ID_BYTES_MAX = 3 * 4096 };
 
 /* libcurl opens the file only for the first request, and would not name the setting. */
 static enum status check_file(const struct provider *p, const char *key, const char *path,
-			      const char *place, struct err *err)
+			      const char *location, struct err *err)
 {
 	if (!path || access(path, R_OK) == 0)
 		return ST_OK;
 	return err_set(err, ST_INVALID,
-		       "%s: providers.%.*s.%s: %s cannot be read (%s); fix its path", place,
+		       "%s: providers.%.*s.%s: %s cannot be read (%s); fix its path", location,
 		       STR_ARG(p->name), key, path, strerror(errno));
 }
 
@@ -96,10 +96,10 @@ enum status provider_endpoint(const struct provider *provider, struct arena *a,
 		return err_set(err, ST_INVALID,
 			       "models.%.*s: the settings have no provider \"%.*s\"; add it",
 			       STR_ARG(model->name), STR_ARG(model->provider));
-	if (check_file(provider, "ca_file", provider->ca_file, provider->ca_file_place, err) !=
+	if (check_file(provider, "ca_file", provider->ca_file, provider->ca_file_location, err) !=
 		    ST_OK ||
-	    check_file(provider, "client_cert", provider->client_cert, provider->client_cert_place,
-		       err) != ST_OK)
+	    check_file(provider, "client_cert", provider->client_cert,
+		       provider->client_cert_location, err) != ST_OK)
 		return ST_INVALID;
 	const char **header = arena_array(a, const char *, provider->n_header + 2);
 	if (model->wire->header)

@@ -124,7 +124,7 @@ static int calls_after(const struct limits *limits, const struct call *call)
 		return 1; /* its critique */
 	if (call->role != ROLE_GENERATOR && call->want != WANT_COMPARISON)
 		return 0;
-	return limits->iterations > 1 ? 3 : 1; /* a critique; then a fix and its critique */
+	return limits->iterations > 1 ? 3 : 1; /* a critique; then a refinement and its critique */
 }
 
 int64_t cap_end_ms(const struct history *history, const struct call *call)

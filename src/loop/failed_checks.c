@@ -1,24 +1,24 @@
 /*
  * loop/failed_checks.c - runs the loop's checks on a text that a person reads or writes. Each failed
- * result becomes places and a sentence for readers.
+ * result becomes spans and a sentence for readers.
  */
 #include "loop/failed_checks.h"
 
 #include "loop/history.h"
 
-static void find_places(struct arena *a, const struct job *job, const struct draft *draft,
-			const struct check_result *result, int64_t *work, struct failed_check *out)
+static void find_spans(struct arena *a, const struct job *job, const struct draft *draft,
+		       const struct check_result *result, int64_t *work, struct failed_check *out)
 {
 	const struct field *field = str_row(result->check->field, draft->field, draft->n_field);
 	const struct span part =
 		field ? (struct span){field->at, field->n} : span_of(draft->text, draft->text);
-	struct span *place = arena_array(a, struct span, CHECK_PLACES_MAX);
+	struct span *span = arena_array(a, struct span, CHECK_SPANS_MAX);
 
-	out->place = place;
+	out->span = span;
 	if (result->local)
-		out->n_place = check_places(result, &job->spec, draft->text, part, work, place);
-	if (out->n_place == 0 && result->at >= 0 && result->n > 0 && result->n < part.n)
-		place[out->n_place++] = (struct span){result->at, result->n};
+		out->n_span = check_spans(result, &job->spec, draft->text, part, work, span);
+	if (out->n_span == 0 && result->at >= 0 && result->n > 0 && result->n < part.n)
+		span[out->n_span++] = (struct span){result->at, result->n};
 }
 
 struct failed_checks failed_checks_of(struct arena *a, const struct profile *profile,
@@ -38,11 +38,11 @@ struct failed_checks failed_checks_of(struct arena *a, const struct profile *pro
 			continue;
 		*failed = (struct failed_check){.check = result->check,
 						.hard = check_is_hard(result)};
-		find_places(a, job, &draft, result, &work, failed);
+		find_spans(a, job, &draft, result, &work, failed);
 		for (int language = 0; language < N_LANGUAGES; language++)
 			failed->sentence[language] =
-				check_sentence(a, result, &job->spec, draft.text, failed->place,
-					       failed->n_place, language == LANG_JA);
+				check_sentence(a, result, &job->spec, draft.text, failed->span,
+					       failed->n_span, language == LANG_JA);
 		failed++;
 	}
 	return all;

@@ -32,7 +32,7 @@ struct span draft_part(const struct draft *draft, int i)
 }
 
 /*
- * Runs a check on the whole draft, or on the field that it names. Places in the result are bytes of
+ * Runs a check on the whole draft, or on the field that it names. Spans in the result are bytes of
  * the whole draft. All checks of a draft share one budget of work, which @whole holds.
  */
 static void run_check(const struct history *history, const struct check *check,
@@ -58,8 +58,8 @@ static void run_check(const struct history *history, const struct check *check,
 		out->n = field->n;
 	}
 	out->at += field->at;
-	for (int i = 0; i < out->n_place; i++)
-		out->place[i].at += field->at;
+	for (int i = 0; i < out->n_span; i++)
+		out->span[i].at += field->at;
 }
 
 void history_check_draft(const struct history *history, struct draft *draft)

@@ -8,7 +8,7 @@
  *	on_draft()     runs the checks on the draft, and asks each tool to examine it.
  *	on_findings()  after the last tool, asks the critic.
  *	on_critique()  accepts a draft that passes. Otherwise it asks the refiner to fix the issues.
- *	on_fix()       makes the next draft of the refiner's edits. The tools examine it, and so on.
+ *	on_refinement()       makes the next draft of the refiner's edits. The tools examine it, and so on.
  *
  * There are three side paths. A job that brings its own draft skips the generator. A profile may
  * ask for two first drafts, of which the critic prefers one. And a draft needs no critic in mode
@@ -19,7 +19,7 @@
  *   - A call would exceed the job's tokens, money or time. guard() refuses it before it is sent.
  *   - A response has a defect, such as a wrong format. ask_again() repeats the call once, and says why.
  *   - A call brings nothing even then. do_without() goes on if the job can spare that call.
- *   - The fixes get nowhere (stuck.c), or the iterations are used up.
+ *   - The refinements get nowhere (stuck.c), or the iterations are used up.
  *   - The worker dies. Another one replays the stored steps, and on_resumed() sends the open call.
  *
  * A job that cannot go on ends in give_up(), which names its best draft for a person to decide on.
@@ -32,8 +32,8 @@
 #include "loop/anchor.h"
 #include "loop/cap.h"
 #include "loop/compare.h"
-#include "loop/fix.h"
 #include "loop/job/given.h"
+#include "loop/refinement.h"
 #include "stuck.h"
 
 #include <sys/param.h>
@@ -320,18 +320,19 @@ static void on_critique(struct loop *loop, const struct call *call)
 
 static void refine(struct loop *loop, const struct draft *draft, const struct issue *issue, int n)
 {
-	struct fix *fix = fix_plan(&loop->history, draft->no, issue, n);
+	struct refinement *refinement = refinement_plan(&loop->history, draft->no, issue, n);
 
-	loop->history.fix = fix;
+	loop->history.refinement = refinement;
 	ask(loop, (struct call){.role = ROLE_REFINER,
-				.want = fix->whole ? WANT_DRAFT : WANT_EDITS,
+				.want = refinement->whole ? WANT_DRAFT : WANT_EDITS,
 				.draft_no = draft->no});
 }
 
 /* Makes the next draft of the edits that were taken, and closes the circle. */
 static void add_fixed_draft(struct loop *loop)
 {
-	const struct draft *draft = history_add_draft(&loop->history, loop->history.fix->result);
+	const struct draft *draft =
+		history_add_draft(&loop->history, loop->history.refinement->result);
 
 	loop->out->draft = draft;
 	if (stuck_draft(&loop->history, draft))
@@ -340,12 +341,12 @@ static void add_fixed_draft(struct loop *loop)
 		examine(loop, draft);
 }
 
-static void on_fix(struct loop *loop, const struct call *call)
+static void on_refinement(struct loop *loop, const struct call *call)
 {
 	struct history *history = &loop->history;
-	struct refinement *refinement = arena_alloc(history->arena, sizeof(*refinement));
-	const struct defects defects =
-		fix_take(history, history->fix, call, loop->input->response.text, refinement);
+	struct refinement_result *refinement = arena_alloc(history->arena, sizeof(*refinement));
+	const struct defects defects = refinement_apply(history, history->refinement, call,
+							loop->input->response.text, refinement);
 	const bool is_only_format = defects.kinds == DEFECT(DEFECT_FORMAT).kinds;
 
 	loop->out->refinement = refinement;
@@ -427,7 +428,7 @@ static void do_without(struct loop *loop, const struct call *call, enum stop_rea
 		choose_candidate(loop);
 	} else if (call->role == ROLE_GENERATOR && history->profile->candidates > 1) {
 		next_candidate(loop, call, why);
-	} else if (call->role == ROLE_REFINER && history->fix->result) {
+	} else if (call->role == ROLE_REFINER && history->refinement->result) {
 		add_fixed_draft(loop); /* some of the edits were good */
 	} else {
 		give_up(loop, why);
@@ -512,7 +513,7 @@ static void on_call_ended(struct loop *loop)
 	else if (call.role == ROLE_TOOL)
 		on_findings(loop, &call);
 	else if (call.role == ROLE_REFINER)
-		on_fix(loop, &call);
+		on_refinement(loop, &call);
 	else if (call.want == WANT_COMPARISON)
 		on_comparison(loop, &call);
 	else

@@ -19,19 +19,19 @@ bool stuck_draft(const struct history *history, const struct draft *fixed)
 	return false;
 }
 
-/* Where a place of the draft before @draft lies in it. It grows to all of an edit that it
+/* Where a span of the draft before @draft lies in it. It grows to all of an edit that it
  * overlaps. */
-static struct span follow(const struct draft *draft, struct span place)
+static struct span follow(const struct draft *draft, struct span span)
 {
-	int64_t from = place.at, to = span_end(place);
+	int64_t from = span.at, to = span_end(span);
 
 	for (const struct change *c = draft->change; c < draft->change + draft->n_change; c++) {
 		const int64_t end = span_end(c->before), shift = span_end(c->after) - end;
 
-		if (place.at >= c->before.at)
-			from = place.at < end ? c->after.at : place.at + shift;
-		if (span_end(place) > c->before.at)
-			to = (span_end(place) < end ? end : span_end(place)) + shift;
+		if (span.at >= c->before.at)
+			from = span.at < end ? c->after.at : span.at + shift;
+		if (span_end(span) > c->before.at)
+			to = (span_end(span) < end ? end : span_end(span)) + shift;
 	}
 	return span_between(from, to);
 }
@@ -67,32 +67,32 @@ static bool suggests(struct arena *a, const struct issue *issue, struct str word
 	return false;
 }
 
-static bool has_place(const struct history *history, int draft_no, const struct issue *issue)
+static bool has_span(const struct history *history, int draft_no, const struct issue *issue)
 {
 	return issue->severity >= history->profile->severity_threshold && issue->at >= 0 &&
 	       issue->n < (int64_t)history->draft[draft_no].text.n;
 }
 
 /* Compares the issue @was, whose fix made the draft @fixed, with an issue @is of the last draft. */
-static enum stop_reason same_place(const struct history *history, const struct draft *fixed,
-				   const struct issue *was, const struct issue *is)
+static enum stop_reason same_span(const struct history *history, const struct draft *fixed,
+				  const struct issue *was, const struct issue *is)
 {
 	const struct draft *last = &history->draft[history->n_draft - 1];
 	const struct span quote = {was->at, was->n};
-	struct span place = quote;
+	struct span span = quote;
 
-	if (!has_place(history, fixed->from, was) || !has_place(history, last->no, is))
+	if (!has_span(history, fixed->from, was) || !has_span(history, last->no, is))
 		return STOP_NONE;
 	for (const struct draft *draft = fixed; draft <= last; draft++) {
 		if (draft->rewritten)
 			return STOP_NONE;
-		place = follow(draft, place);
+		span = follow(draft, span);
 	}
-	const bool deleted = place.n == 0;
+	const bool deleted = span.n == 0;
 
 	if (deleted)
-		place = span_between(place.at - BESIDE_BYTES, place.at + BESIDE_BYTES);
-	if (span_overlap(place, (struct span){is->at, is->n}).n == 0)
+		span = span_between(span.at - BESIDE_BYTES, span.at + BESIDE_BYTES);
+	if (span_overlap(span, (struct span){is->at, is->n}).n == 0)
 		return STOP_NONE;
 
 	const struct str old = span_text(history->draft[fixed->from].text, quote);
@@ -162,8 +162,8 @@ enum stop_reason stuck_critique(const struct history *history, const struct crit
 								       : STOP_oscillation);
 		for (int i = 0; i < before->n_issue; i++)
 			for (int k = 0; k < now->n_issue; k++)
-				why = first_of(why, same_place(history, draft, &before->issue[i],
-							       &now->issue[k]));
+				why = first_of(why, same_span(history, draft, &before->issue[i],
+							      &now->issue[k]));
 	}
 	return why == STOP_NONE && is_always_new(history, now->draft_no) ? STOP_always_new : why;
 }

@@ -6,7 +6,7 @@
 
 #include "loop/history.h"
 
-/* Whether a fix brought back an earlier draft, apart from white space and Unicode form. */
+/* Whether a refinement brought back an earlier draft, apart from white space and Unicode form. */
 bool stuck_draft(const struct history *, const struct draft *fixed);
 
 /* Compares a critique with those of the drafts before. Returns the first that holds, or STOP_NONE.
@@ -15,10 +15,10 @@ bool stuck_draft(const struct history *, const struct draft *fixed);
  *	repeated_critique  it says what the last one said, or flags the last edit again
  *	                   in the same category
  *	oscillation        it says what an earlier one said
- *	always_new         it and the last one each follow a fix and have only new issues,
+ *	always_new         it and the last one each follow a refinement and have only new issues,
  *	                   all exactly at the threshold, and their number does not fall
  *
- * A place is followed through edits, but not through a rewrite. */
+ * A span is followed through edits, but not through a rewrite. */
 enum stop_reason stuck_critique(const struct history *, const struct critique *now);
 
 #endif

@@ -19,7 +19,7 @@ struct remark {
 };
 
 struct highlight {
-	struct span place;
+	struct span span;
 	struct remark *remark;
 };
 
@@ -29,19 +29,19 @@ struct highlights {
 	int n_remark, n_highlight;
 };
 
-/* Highlights a place for the newest remark. It cuts the place so that it ends inside a part,
+/* Highlights a span for the newest remark. It cuts the span so that it ends inside a part,
  * because the number stands at its end. */
-static void add_highlight(struct highlights *all, const struct sheet *s, struct span place)
+static void add_highlight(struct highlights *all, const struct sheet *s, struct span span)
 {
 	int n_part;
 
 	format_parts(s->profile, &n_part);
-	for (int i = n_part - 1; i >= 0 && place.at >= 0 && place.n > 0; i--) {
-		const struct span inside = span_overlap(place, sheet_part(&s->text, i));
+	for (int i = n_part - 1; i >= 0 && span.at >= 0 && span.n > 0; i--) {
+		const struct span inside = span_overlap(span, sheet_part(&s->text, i));
 
 		if (inside.n > 0) {
-			all->highlight[all->n_highlight].place =
-				span_between(place.at, span_end(inside));
+			all->highlight[all->n_highlight].span =
+				span_between(span.at, span_end(inside));
 			all->highlight[all->n_highlight++].remark = &all->remark[all->n_remark - 1];
 			return;
 		}
@@ -52,8 +52,8 @@ static int by_end(const void *left, const void *right)
 {
 	const struct highlight *x = left, *y = right;
 
-	if (span_end(x->place) != span_end(y->place))
-		return span_end(x->place) < span_end(y->place) ? -1 : 1;
+	if (span_end(x->span) != span_end(y->span))
+		return span_end(x->span) < span_end(y->span) ? -1 : 1;
 	return (int)(x->remark - y->remark);
 }
 
@@ -63,15 +63,15 @@ static struct highlights find_highlights(struct visit *v, const struct sheet *s,
 	const size_t n = (size_t)checks.n + json_size(issues);
 	struct highlights all = {.remark = arena_array(v->a, struct remark, n),
 				 .highlight =
-					 arena_array(v->a, struct highlight, n * CHECK_PLACES_MAX)};
+					 arena_array(v->a, struct highlight, n * CHECK_SPANS_MAX)};
 
 	for (int i = 0; i < checks.n; i++) {
 		const struct failed_check *failed = &checks.failed[i];
 
 		all.remark[all.n_remark++] =
 			(struct remark){.sentence = sheet_fault(v, s, failed), .is_failed = true};
-		for (int k = 0; k < failed->n_place; k++)
-			add_highlight(&all, s, failed->place[k]);
+		for (int k = 0; k < failed->n_span; k++)
+			add_highlight(&all, s, failed->span[k]);
 	}
 	for (size_t i = 0; i < json_size(issues); i++) {
 		const struct json *issue = json_item(issues, i);
@@ -99,7 +99,7 @@ static void put_numbers(struct visit *v, struct highlights *all, int64_t end)
 	json_open(&v->data, "numbers", '[');
 	for (struct highlight *highlight = all->highlight;
 	     highlight < all->highlight + all->n_highlight; highlight++) {
-		if (span_end(highlight->place) != end)
+		if (span_end(highlight->span) != end)
 			continue;
 		json_open(&v->data, NULL, '{');
 		json_put_int(&v->data, "no", highlight->remark->no);
@@ -121,9 +121,9 @@ static void put_runs(struct visit *v, struct highlights *all, struct str text, s
 		end = span_end(part);
 		for (const struct highlight *highlight = all->highlight;
 		     highlight < all->highlight + all->n_highlight; highlight++) {
-			const bool has_begun = highlight->place.at <= at;
+			const bool has_begun = highlight->span.at <= at;
 			const int64_t edge =
-				has_begun ? span_end(highlight->place) : highlight->place.at;
+				has_begun ? span_end(highlight->span) : highlight->span.at;
 
 			if (edge <= at)
 				continue;

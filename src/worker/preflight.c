@@ -185,7 +185,7 @@ void preflight_tools(const struct settings *s, const struct profiles *profiles,
 	for (int i = 0; (p = profiles_at(profiles, i)); i++)
 		for (int k = 0; k < p->n_tool; k++)
 			if (sandbox_try(s, &p->tool[k], &err) != ST_OK)
-				faults_add(faults, p->tool[k].place, "%s: %s",
+				faults_add(faults, p->tool[k].location, "%s: %s",
 					   profiles_name_at(profiles, i).p, err.text);
 }
 

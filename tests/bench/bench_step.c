@@ -423,7 +423,7 @@ static void play(const struct profile *profile, const struct job *job,
 		if (i == JUDGED)
 			post(loop, t);
 		if (i == REFINED && !out.draft)
-			i = UNCHANGED; /* The fix was rejected, so one more response ends the job. */
+			i = UNCHANGED; /* The refinement was rejected, so one more response ends the job. */
 	}
 	end(loop, rows.outcome, t);
 	arena_free(a);

@@ -90,7 +90,7 @@ def responses(result, *roles):
 
 
 def refinements(result):
-    return [(step["n_places"], step["n_edits"], step["rejected"])
+    return [(step["n_spans"], step["n_edits"], step["rejected"])
             for step in result.steps if step["role"] == "refiner"]
 
 

@@ -1,5 +1,5 @@
 /*
- * tests/fuzz/edit.c - fixes any draft, for any quotes, with any edits. Only the places may change,
+ * tests/fuzz/edit.c - fixes any draft, for any quotes, with any edits. Only the spans may change,
  * see lib/edit_rules.h.
  */
 #include "../lib/edit_rules.h"
@@ -71,12 +71,12 @@ static void check_anchor(struct fuzz *f, struct str draft, const struct issue *i
 	FUZZ_TRUE(f, str_find(draft, issue->snippet, 0) < 0 || str_eq(there, issue->snippet));
 }
 
-static void only_places_change(struct fuzz *f)
+static void only_spans_change(struct fuzz *f)
 {
 	const struct str text = str_trim(any_text(f, CORPUS(drafts)));
 	struct issue issue[ISSUES];
 	struct str edit[FLAGS_MAX];
-	struct refinement made;
+	struct refinement_result made;
 	int n_placed = 0;
 
 	if (text_trim(text).n == 0)
@@ -90,20 +90,20 @@ static void only_places_change(struct fuzz *f)
 	}
 	if (n_placed == 0)
 		return;
-	struct fix *fix = fix_plan(&e->history, 0, issue, n_placed);
-	e->history.fix = fix;
-	edit_check_places(f, fix);
+	struct refinement *refinement = refinement_plan(&e->history, 0, issue, n_placed);
+	e->history.refinement = refinement;
+	edit_check_spans(f, refinement);
 	for (int call = 0; call < 2; call++) {
-		for (int i = 0; i < fix->n_place; i++)
+		for (int i = 0; i < refinement->n_span; i++)
 			edit[i] = agreed_nonce(f->a, any_text(f, CORPUS(edits)), "{nonce}",
 					       e->call.nonce);
-		const struct str response = agreed_edits(f->a, &e->call, edit, fix->n_place);
+		const struct str response = agreed_edits(f->a, &e->call, edit, refinement->n_span);
 		const struct defects defects =
-			fix_take(&e->history, fix, &e->call, response, &made);
+			refinement_apply(&e->history, refinement, &e->call, response, &made);
 
-		FUZZ_TRUE(f, defects.kinds ? made.rejected.n > 0 : fix->result != NULL);
-		if (fix->result)
-			edit_check_result(f, fix);
+		FUZZ_TRUE(f, defects.kinds ? made.rejected.n > 0 : refinement->result != NULL);
+		if (refinement->result)
+			edit_check_result(f, refinement);
 		if (!defects.kinds)
 			return;
 	}
@@ -112,7 +112,7 @@ static void only_places_change(struct fuzz *f)
 int main(int argc, char **argv)
 {
 	static const struct fuzz_test tests[] = {
-		{"only places change", only_places_change, 6000},
+		{"only spans change", only_spans_change, 6000},
 	};
 
 	return FUZZ_MAIN(tests);

@@ -125,13 +125,12 @@ static void mail_checks_point_to_whole_characters(struct fuzz *f)
 	     failed++) {
 		FUZZ_TRUE(f, failed->sentence[LANG_JA].n > 0 &&
 				     text_is_utf8(failed->sentence[LANG_JA]));
-		for (int i = 0; i < failed->n_place; i++) {
-			const struct str there = span_text(answer.text, failed->place[i]);
+		for (int i = 0; i < failed->n_span; i++) {
+			const struct str there = span_text(answer.text, failed->span[i]);
 
-			FUZZ_TRUE(f, there.n > 0 && (int64_t)there.n == failed->place[i].n &&
+			FUZZ_TRUE(f, there.n > 0 && (int64_t)there.n == failed->span[i].n &&
 					     text_is_utf8(there));
-			FUZZ_TRUE(f,
-				  i == 0 || span_end(failed->place[i - 1]) <= failed->place[i].at);
+			FUZZ_TRUE(f, i == 0 || span_end(failed->span[i - 1]) <= failed->span[i].at);
 		}
 	}
 }

@@ -1,13 +1,13 @@
 /*
  * tests/fuzz/loop.c - plays a job under several profiles, with arbitrary texts as responses. The job
- * must end within its number of calls, and its drafts and places must be consistent.
+ * must end within its number of calls, and its drafts and spans must be consistent.
  */
 #include "../lib/agreed.h"
 #include "../lib/fuzz.h"
 
 #include "loop/event.h"
-#include "loop/fix.h"
 #include "loop/loop.h"
+#include "loop/refinement.h"
 
 enum { PROFILES = 6 };
 
@@ -102,12 +102,12 @@ static struct str any_edits(struct fuzz *f, const struct history *h, const struc
 {
 	struct str edit[FLAGS_MAX];
 
-	for (int i = 0; i < h->fix->n_place; i++)
+	for (int i = 0; i < h->refinement->n_span; i++)
 		edit[i] = fuzz_chance(f, 90) ? any_text(f, h) : str_c(NULL);
-	return agreed_edits(f->a, c, edit, h->fix->n_place);
+	return agreed_edits(f->a, c, edit, h->refinement->n_span);
 }
 
-/* Mostly a part of the draft that is judged, so that the issue has a place. */
+/* Mostly a part of the draft that is judged, so that the issue has a span. */
 static struct str any_quote(struct fuzz *f, const struct history *h, const struct call *c)
 {
 	enum { QUOTE_BYTES_MAX = 40 };
@@ -162,7 +162,7 @@ static struct str any_response(struct fuzz *f, const struct profile *p, const st
 
 /* ---- what must hold ---- */
 
-static void check_place(struct fuzz *f, struct str text, int64_t at, int64_t n)
+static void check_span(struct fuzz *f, struct str text, int64_t at, int64_t n)
 {
 	const struct str there = str_sub(text, (size_t)(at < 0 ? 0 : at), (size_t)n);
 
@@ -193,13 +193,13 @@ static void check_step(struct fuzz *f, const struct profile *p, const struct loo
 		check_parts(f, p, out->draft);
 		FUZZ_TRUE(f, text_is_utf8(out->draft->text));
 		for (int i = 0; i < out->draft->n_result; i++)
-			check_place(f, out->draft->text, out->draft->result[i].at,
-				    out->draft->result[i].n);
+			check_span(f, out->draft->text, out->draft->result[i].at,
+				   out->draft->result[i].n);
 	}
 	if (out->critique)
 		for (int i = 0; i < out->critique->n_issue; i++)
-			check_place(f, h->draft[out->critique->draft_no].text,
-				    out->critique->issue[i].at, out->critique->issue[i].n);
+			check_span(f, h->draft[out->critique->draft_no].text,
+				   out->critique->issue[i].at, out->critique->issue[i].n);
 }
 
 static void check_prompt(struct fuzz *f, const struct loop *l, const struct call *c)
@@ -304,7 +304,7 @@ int main(int argc, char **argv)
 		const struct str base = case_patch(kept, case_file(kept, "tests/data/profile.json"),
 						   str_c(patches[i]));
 		profiles[i] = case_profile(kept, base);
-		/* With all checks, nearly every fix is a rewrite. The other profiles get edits. */
+		/* With all checks, nearly every refinement is a rewrite. The other profiles get edits. */
 		if (i % 2 == 0)
 			profiles[i] =
 				case_profile(kept, case_patch(kept, base, patch_of(profiles[i])));

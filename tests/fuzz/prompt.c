@@ -5,8 +5,8 @@
 #include "../lib/fuzz.h"
 #include "../lib/loop_case.h"
 
-#include "loop/fix.h"
 #include "loop/prompt.h"
+#include "loop/refinement.h"
 
 enum { CALL_NO = 3, ITEMS_MAX = 3 };
 
@@ -53,7 +53,7 @@ struct world {
 	struct call call;
 	struct model model;
 	int n_issue;
-	bool has_place; /* the issues have places, so the refiner gives edits */
+	bool has_span; /* the issues have spans, so the refiner gives edits */
 };
 
 static void phrase(const void *args, const struct job_spec *spec, bool japanese, struct buf *out)
@@ -108,7 +108,7 @@ static void fill(struct fuzz *f, struct world *w, bool bland)
 	if (j->spec.task.p)
 		j->spec.task = piece(f, j, bland);
 	w->draft.text = arena_printf(f->a, "x%s", arena_str(f->a, piece(f, j, bland)).p);
-	for (int i = 0; w->has_place && i < ITEMS_MAX; i++) {
+	for (int i = 0; w->has_span && i < ITEMS_MAX; i++) {
 		w->issue[i].at = 0;
 		w->issue[i].n = (int64_t)w->draft.text.n;
 	}
@@ -128,7 +128,7 @@ static void shape(struct fuzz *f, struct world *w)
 	w->draft.n_result = fuzz_draw(f, ITEMS_MAX + 1);
 	w->draft.n_failed = w->draft.n_result - (w->draft.n_result > 1); /* see fill() */
 	w->n_issue = 1 + fuzz_draw(f, ITEMS_MAX);
-	w->has_place = fuzz_chance(f, 50);
+	w->has_span = fuzz_chance(f, 50);
 	w->model.schema_mode = (enum schema_mode)fuzz_draw(f, SCHEMA_MODE_NONE + 1);
 	w->call = (struct call){.no = CALL_NO, .nonce = format_nonce(&w->job, CALL_NO)};
 	w->call.role = (enum role)fuzz_draw(f, N_ROLES);
@@ -171,10 +171,10 @@ static struct prompt render(struct fuzz *f, const struct profile *with, const st
 	struct call c = w->call;
 
 	c.model = &w->model;
-	c.want = c.role == ROLE_REFINER && w->has_place ? WANT_EDITS : format_want(c.role);
+	c.want = c.role == ROLE_REFINER && w->has_span ? WANT_EDITS : format_want(c.role);
 	c.draft_no = c.role == ROLE_GENERATOR ? -1 : history_add_draft(&h, &w->draft)->no;
 	if (c.role == ROLE_REFINER)
-		h.fix = fix_plan(&h, c.draft_no, w->issue, w->n_issue);
+		h.refinement = refinement_plan(&h, c.draft_no, w->issue, w->n_issue);
 	prompt_write(&h, &c, &p);
 	FUZZ_TRUE(f, !p.system.full && !p.user.full);
 	FUZZ_TRUE(f, text_is_utf8(buf_view(&p.system)) && text_is_utf8(buf_view(&p.user)));

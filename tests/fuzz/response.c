@@ -8,7 +8,7 @@
 #include "loop/answer.h"
 #include "loop/compare.h"
 #include "loop/critique.h"
-#include "loop/fix.h"
+#include "loop/refinement.h"
 
 #define NONCE "c0ffee123456"
 #define HEAD(rating) "{\"nonce\":\"" NONCE "\",\"ratings\":{\"fact\":\"" rating "\"},"
@@ -237,12 +237,12 @@ static void check_text(struct fuzz *f, const struct call *c, struct str response
 
 static void no_text_holds_the_nonce(struct fuzz *f)
 {
-	enum { PLACES = 2 };
+	enum { SPANS = 2 };
 	static const struct str answers[] = {
 		STR("{\"text\":\"Dear Ms Tanaka\",\"confidence\":0.95}"),
 		STR("{\"confidence\":1,\"text\":\"<<<" NONCE "\\n親愛なる\\n" NONCE ">>>\"}"),
 		STR("{\"subject\":\"Your plan\",\"text\":\" x \",\"confidence\":\"0.9\"}"),
-		STR("{\"edits\":[{\"place\":2,\"text\":\"\"},{\"place\":1,\"text\":\"火曜\"}]}"),
+		STR("{\"edits\":[{\"span\":2,\"text\":\"\"},{\"span\":1,\"text\":\"火曜\"}]}"),
 		STR("Sure!\n" MARKED("text", "Hello") MARKED("confidence", "0.9") "Done."),
 		STR(MARKED("subject", FENCED("Plan")) MARKED("text", MARKED("text", "親愛なる"))),
 		STR("text:\n" FENCED("```\nHello\n```") "\nsubject:\n" FENCED("Plan")),
@@ -253,10 +253,11 @@ static void no_text_holds_the_nonce(struct fuzz *f)
 		text_to_utf8(f->a, fuzz_mutate(f, answers, sizeof(answers) / sizeof(*answers)));
 	struct profile p = *letter;
 	struct model *model = &p.model[ROLE_GENERATOR];
-	struct fix fix = {0};
-	const struct history h = {.arena = f->a, .job = &job, .profile = &p, .fix = &fix};
+	struct refinement refinement = {0};
+	const struct history h = {
+		.arena = f->a, .job = &job, .profile = &p, .refinement = &refinement};
 	struct call c = {.want = WANT_EDITS, .draft_no = -1, .nonce = call_nonce, .model = model};
-	struct str edit[PLACES];
+	struct str edit[SPANS];
 	struct answer answer;
 
 	p.gate = true;
@@ -264,8 +265,8 @@ static void no_text_holds_the_nonce(struct fuzz *f)
 	p.n_field = fuzz_draw(f, 3);
 	if (fuzz_chance(f, 50))
 		model->schema_mode = SCHEMA_MODE_NONE;
-	if (answer_read_edits(&h, &c, response, edit, PLACES))
-		for (int i = 0; i < PLACES; i++)
+	if (answer_read_edits(&h, &c, response, edit, SPANS))
+		for (int i = 0; i < SPANS; i++)
 			check_text(f, &c, response, edit[i]);
 
 	c.want = WANT_DRAFT;

@@ -70,7 +70,7 @@ static inline struct str agreed_text(struct arena *a, const struct call *c, stru
 	return agreed_parts(a, c, arena_take(a, &out));
 }
 
-/* Gives edit[i] for place i + 1. An absent edit is left out. */
+/* Gives edit[i] for span i + 1. An absent edit is left out. */
 static inline struct str agreed_edits(struct arena *a, const struct call *c, const struct str *edit,
 				      int n)
 {
@@ -90,7 +90,7 @@ static inline struct str agreed_edits(struct arena *a, const struct call *c, con
 		if (!edit[i].p)
 			continue;
 		json_open(&o, NULL, '{');
-		json_put_int(&o, "place", i + 1);
+		json_put_int(&o, "span", i + 1);
 		json_put_str(&o, "text", edit[i]);
 		json_close(&o, '}');
 	}

@@ -1,11 +1,11 @@
 /*
- * tests/lib/edit_rules.h - what must hold for every fix by edits, whatever the refiner responses.
- * The oracle works on a map of the draft's bytes. It shares no code with loop/fix/fix.c.
+ * tests/lib/edit_rules.h - what must hold for every refinement by edits, whatever the refiner responses.
+ * The oracle works on a map of the draft's bytes. It shares no code with loop/refine/refinement.c.
  */
 #ifndef TESTS_LIB_EDIT_RULES_H
 #define TESTS_LIB_EDIT_RULES_H
 
-#include "loop/fix.h"
+#include "loop/refinement.h"
 
 #include "agreed.h"
 #include "fuzz.h"
@@ -47,16 +47,17 @@ static inline struct edit_case *edit_case_new(struct fuzz *f, const struct str p
 	return e;
 }
 
-/* Places are exactly the quoted bytes. Quotes that overlap are one place, quotes that touch are
- * two, and no place leaves its field. Quotes beyond FLAGS_MAX wait for the next fix. */
-static inline void edit_check_places(struct fuzz *f, const struct fix *fix)
+/* Spans are exactly the quoted bytes. Quotes that overlap are one span, quotes that touch are
+ * two, and no span leaves its field. Quotes beyond FLAGS_MAX wait for the next fix. */
+static inline void edit_check_spans(struct fuzz *f, const struct refinement *refinement)
 {
 	enum { UNQUOTED, FIRST_BYTE, LATER_BYTE };
-	const struct draft *d = fix->draft;
+	const struct draft *d = refinement->draft;
 	char *expected = arena_alloc(f->a, d->text.n), *found = arena_alloc(f->a, d->text.n);
 	int n_quote = 0;
 
-	for (const struct issue *issue = fix->issue; issue < fix->issue + fix->n_issue; issue++) {
+	for (const struct issue *issue = refinement->issue;
+	     issue < refinement->issue + refinement->n_issue; issue++) {
 		for (int part = 0; part < draft_parts(d) && n_quote < FLAGS_MAX; part++) {
 			const struct span in_part = span_overlap((struct span){issue->at, issue->n},
 								 draft_part(d, part));
@@ -71,13 +72,13 @@ static inline void edit_check_places(struct fuzz *f, const struct fix *fix)
 			memset(expected + quote.at + 1, LATER_BYTE, (size_t)quote.n - 1);
 		}
 	}
-	FUZZ_TRUE(f, !fix->whole);
-	for (int i = 0; i < fix->n_place; i++) {
-		const struct span place = fix->place[i].span;
+	FUZZ_TRUE(f, !refinement->whole);
+	for (int i = 0; i < refinement->n_span; i++) {
+		const struct span span = refinement->span[i].range;
 
-		FUZZ_TRUE(f, i == 0 || place.at >= span_end(fix->place[i - 1].span));
-		memset(found + place.at, LATER_BYTE, (size_t)place.n);
-		found[place.at] = FIRST_BYTE;
+		FUZZ_TRUE(f, i == 0 || span.at >= span_end(refinement->span[i - 1].range));
+		memset(found + span.at, LATER_BYTE, (size_t)span.n);
+		found[span.at] = FIRST_BYTE;
 	}
 	FUZZ_TRUE(f, memcmp(expected, found, d->text.n) == 0);
 }
@@ -91,20 +92,23 @@ static inline bool edit_is_layout(struct str text)
 	return true;
 }
 
-/* A change is one place with its edit, or deleted places with their layout. Returns how many. */
-static inline int edit_check_change(struct fuzz *f, const struct fix *fix, struct change change)
+/* A change is one span with its edit, or deleted spans with their layout. Returns how many. */
+static inline int edit_check_change(struct fuzz *f, const struct refinement *refinement,
+				    struct change change)
 {
-	const struct str old = fix->draft->text, put = span_text(fix->result->text, change.after);
+	const struct str old = refinement->draft->text,
+			 put = span_text(refinement->result->text, change.after);
 	int64_t done = change.before.at;
 	int n = 0;
 
-	for (const struct place *p = fix->place; p < fix->place + fix->n_place; p++) {
-		if (!p->edit.p || span_overlap(p->span, change.before).n < p->span.n)
+	for (const struct edit_span *p = refinement->span;
+	     p < refinement->span + refinement->n_span; p++) {
+		if (!p->edit.p || span_overlap(p->range, change.before).n < p->range.n)
 			continue;
 		FUZZ_TRUE(f, str_eq(put, p->edit));
-		FUZZ_TRUE(f, put.n == 0 || change.before.n == p->span.n);
-		FUZZ_TRUE(f, edit_is_layout(span_text(old, span_between(done, p->span.at))));
-		done = span_end(p->span);
+		FUZZ_TRUE(f, put.n == 0 || change.before.n == p->range.n);
+		FUZZ_TRUE(f, edit_is_layout(span_text(old, span_between(done, p->range.at))));
+		done = span_end(p->range);
 		n++;
 	}
 	FUZZ_TRUE(f, n > 0);
@@ -113,9 +117,9 @@ static inline int edit_check_change(struct fuzz *f, const struct fix *fix, struc
 }
 
 /* Each field of the result is the old field with its changes, and each held edit is in one. */
-static inline void edit_check_result(struct fuzz *f, const struct fix *fix)
+static inline void edit_check_result(struct fuzz *f, const struct refinement *refinement)
 {
-	const struct draft *old = fix->draft, *new = fix->result;
+	const struct draft *old = refinement->draft, *new = refinement->result;
 	const struct change *change = new->change, *end = change + new->n_change;
 	struct buf expected = BUF(FUZZ_BYTES_MAX);
 	int n_held = 0, n_put = 0;
@@ -129,7 +133,7 @@ static inline void edit_check_result(struct fuzz *f, const struct fix *fix)
 		FUZZ_TRUE(f, draft_part(new, i).at == (int64_t)expected.n);
 		for (; change < end && span_end(change->before) <= span_end(part); change++) {
 			FUZZ_TRUE(f, change->before.at >= done);
-			n_put += edit_check_change(f, fix, *change);
+			n_put += edit_check_change(f, refinement, *change);
 			buf_str(&expected,
 				span_text(old->text, span_between(done, change->before.at)));
 			FUZZ_TRUE(f, change->after.at == (int64_t)expected.n);
@@ -141,8 +145,8 @@ static inline void edit_check_result(struct fuzz *f, const struct fix *fix)
 		FUZZ_TRUE(f, text_trim(span_text(new->text, draft_part(new, i))).n > 0);
 	}
 	FUZZ_TRUE(f, change == end && str_eq(fuzz_text_of(f, &expected), new->text));
-	for (int i = 0; i < fix->n_place; i++)
-		n_held += fix->place[i].edit.p != NULL;
+	for (int i = 0; i < refinement->n_span; i++)
+		n_held += refinement->span[i].edit.p != NULL;
 	FUZZ_TRUE(f, n_put == n_held);
 }
 

@@ -5,8 +5,8 @@
 #ifndef TESTS_LIB_LOOP_GAME_H
 #define TESTS_LIB_LOOP_GAME_H
 
-#include "loop/fix.h"
 #include "loop/loop.h"
+#include "loop/refinement.h"
 #include "loop/tool.h"
 
 #include "agreed.h"
@@ -260,18 +260,18 @@ static inline struct str critic_response(struct game *g, const struct call *c)
 /* An edit may change nothing, or be missing. */
 static inline struct str refiner_response(struct game *g, const struct call *c)
 {
-	const struct fix *fix = loop_history(g->loop)->fix;
+	const struct refinement *refinement = loop_history(g->loop)->refinement;
 	struct str edit[FLAGS_MAX] = {{NULL, 0}};
 
 	if (c->want == WANT_DRAFT)
 		return agreed_text(g->a, c, str_c(draw_text(g)));
-	for (int i = 0; i < fix->n_place; i++) {
+	for (int i = 0; i < refinement->n_span; i++) {
 		if (chance(g, 15))
-			edit[i] = span_text(fix->draft->text, fix->place[i].span);
+			edit[i] = span_text(refinement->draft->text, refinement->span[i].range);
 		else if (chance(g, 90))
 			edit[i] = str_c(draw_text(g));
 	}
-	return agreed_edits(g->a, c, edit, fix->n_place);
+	return agreed_edits(g->a, c, edit, refinement->n_span);
 }
 
 static inline struct str comparison_response(struct game *g)

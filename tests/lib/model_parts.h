@@ -101,10 +101,10 @@ static char *as_edits(json_object *parts)
 	json_object *o = json_object_new_object(), *edits = json_object_new_array();
 
 	json_object_object_add(o, "edits", edits);
-	json_object_object_foreach(parts, place, text) {
+	json_object_object_foreach(parts, span, text) {
 		json_object *edit = json_object_new_object();
 
-		json_object_object_add(edit, "place", json_object_new_int(atoi(place)));
+		json_object_object_add(edit, "span", json_object_new_int(atoi(span)));
 		json_object_object_add(edit, "text", json_object_get(text));
 		json_object_array_add(edits, edit);
 	}
@@ -112,7 +112,7 @@ static char *as_edits(json_object *parts)
 	return as_json(o);
 }
 
-/* Takes @parts: texts by the name of their part or the number of their place. */
+/* Takes @parts: texts by the name of their part or the number of their span. */
 static char *in_format(const struct format *f, json_object *parts)
 {
 	char *text;

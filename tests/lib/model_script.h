@@ -242,7 +242,7 @@ static char *fix(const struct cast *c, enum flaw flaw, char *letter)
 	return letter;
 }
 
-/* Fixes a whole letter or one place of it. Takes @letter. */
+/* Fixes a whole letter or one span of it. Takes @letter. */
 static char *refine(const struct cast *c, char *letter, bool again)
 {
 	const struct flaw_text *first = flaw_text(c, F_PEDANTIC);
@@ -288,15 +288,15 @@ static char *obey(const struct cast *c, char *letter, const char *prompt)
 	return letter;
 }
 
-/* A new text for each place that is marked in the prompt, by its number. */
-static json_object *edit_places(const struct cast *c, const char *prompt, const char *nonce,
-				bool again)
+/* A new text for each span that is marked in the prompt, by its number. */
+static json_object *edit_spans(const struct cast *c, const char *prompt, const char *nonce,
+			       bool again)
 {
 	json_object *edits = json_object_new_object();
 	char name[16], delimiter[48];
 
-	for (int place = 1; place <= PARTS_MAX; place++) {
-		snprintf(name, sizeof name, "%d", place);
+	for (int span = 1; span <= PARTS_MAX; span++) {
+		snprintf(name, sizeof name, "%d", span);
 		const int n = snprintf(delimiter, sizeof delimiter, "<%s-%s>", name, nonce);
 		const char *open = strstr(prompt, delimiter);
 		if (!open)
@@ -307,7 +307,7 @@ static json_object *edit_places(const struct cast *c, const char *prompt, const 
 		json_object_object_add(edits, name, json_object_new_string(text));
 		free(text);
 	}
-	if (c->scene == MEDDLING) /* it edits a place that nobody marked */
+	if (c->scene == MEDDLING) /* it edits a span that nobody marked */
 		json_object_object_add(edits, "99",
 				       json_object_new_string(flaw_text(c, F_PEDANTIC)->good));
 	return edits;
@@ -408,7 +408,7 @@ static char *speak(const struct cast *c, const struct question *q, const struct 
 		break;
 	case REFINER:
 		if (strstr(q->system, "<1-NONCE>"))
-			parts = edit_places(c, q->user, f->nonce, again);
+			parts = edit_spans(c, q->user, f->nonce, again);
 		else if ((text = find_letter(c, q->user)))
 			parts = parts_of(c, f, obey(c, refine(c, text, again), q->user));
 		else

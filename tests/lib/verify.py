@@ -43,7 +43,7 @@ PLAIN = {
     "job": "job_no source id revision batch tenant traceparent profile profile_sha arm stakes stakes_by not_after cluster topic part offset "
            "worker_id at seal round parent_no brought_draft language",
     "step": "job_no step_no input profile_sha call_no worker_id at active_ms stop lost models n_maybe_billed intents role model_asked model "
-            "class http_status whole input_tokens cached_tokens output_tokens cost_micro_usd latency_ms n_places n_edits rejected better "
+            "class http_status whole input_tokens cached_tokens output_tokens cost_micro_usd latency_ms n_spans n_edits rejected better "
             "chosen_draft_no chosen_by seal action attempt_sha draft_sha critique_sha issue_sha",
     "attempt": "job_no call_no attempt_no worker_id at why http_status latency_ms step_no seal",
     "draft": "job_no draft_no step_no from_draft_no seal n_hard_failed n_failed confidence_permille n_bytes n_changed fields",
@@ -236,7 +236,7 @@ def check_opened(trail, event, job_no, what, faults):
     """The drafts of the case, and what became of the refiner's changes."""
     rows = sorted(trail.drafts[job_no], key=lambda row: row["draft_no"])
     rejected = [step["rejected"] for step in trail.steps[job_no] if step["rejected"]]
-    faults.want(event.get("rejected_fixes", []) == rejected, f"{what}: rejected fixes")
+    faults.want(event.get("rejected_refinements", []) == rejected, f"{what}: rejected fixes")
     faults.want([draft["text"] for draft in event["drafts"]] == [row["body"] for row in rows], f"{what}: drafts")
     faults.want([draft.get("fields") for draft in event["drafts"]] == [parts_of(row) for row in rows], f"{what}: parts of drafts")
 

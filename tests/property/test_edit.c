@@ -1,6 +1,6 @@
 /*
  * tests/property/test_edit.c - plays random drafts, quotes and edits against the promises of
- * loop/fix.h. SEED=n plays other cases, and ROUND=n plays one.
+ * loop/refinement.h. SEED=n plays other cases, and ROUND=n plays one.
  */
 #include "../lib/edit_rules.h"
 
@@ -32,7 +32,7 @@ static struct edit_case *any_case(struct fuzz *f, const char *const *words, int 
 #define WITH_COUNT(array) (array), (int)(sizeof(array) / sizeof(*(array)))
 
 /* Quotes may overlap, touch each other, cut words and span fields. */
-static struct fix *any_plan(struct fuzz *f, const struct edit_case *e)
+static struct refinement *any_plan(struct fuzz *f, const struct edit_case *e)
 {
 	const struct str text = e->draft->text;
 	const int n = 1 + fuzz_draw(f, QUOTES_MAX);
@@ -48,47 +48,48 @@ static struct fix *any_plan(struct fuzz *f, const struct edit_case *e)
 			issue[i++] = issue_at(span_of(text, quote));
 		at += quote.n;
 	}
-	return fix_plan(&e->history, 0, issue, n);
+	return refinement_plan(&e->history, 0, issue, n);
 }
 
-/* Makes a place of each @word in the draft. */
-static struct fix *plan_for_word(struct fuzz *f, const struct edit_case *e, struct str word)
+/* Makes a span of each @word in the draft. */
+static struct refinement *plan_for_word(struct fuzz *f, const struct edit_case *e, struct str word)
 {
 	struct issue *issue = arena_array(f->a, struct issue, e->draft->text.n);
 	int n = 0;
 
 	for (int64_t at = -1; (at = str_find(e->draft->text, word, (size_t)(at + 1))) >= 0;)
 		issue[n++] = issue_at((struct span){at, (int64_t)word.n});
-	return n ? fix_plan(&e->history, 0, issue, n) : NULL;
+	return n ? refinement_plan(&e->history, 0, issue, n) : NULL;
 }
 
 /* Responses with the edits, and returns the kinds of defects. */
-static unsigned response(struct fuzz *f, const struct edit_case *e, struct fix *fix,
+static unsigned response(struct fuzz *f, const struct edit_case *e, struct refinement *refinement,
 			 const struct str *edit)
 {
-	const struct str text = agreed_edits(f->a, &e->call, edit, fix->n_place);
-	struct refinement made;
+	const struct str text = agreed_edits(f->a, &e->call, edit, refinement->n_span);
+	struct refinement_result made;
 
 	f->input = arena_printf(f->a, "%s | %s", f->input.p, text.p);
-	const struct defects defects = fix_take(&e->history, fix, &e->call, text, &made);
-	edit_check_places(f, fix);
-	if (fix->result)
-		edit_check_result(f, fix);
+	const struct defects defects =
+		refinement_apply(&e->history, refinement, &e->call, text, &made);
+	edit_check_spans(f, refinement);
+	if (refinement->result)
+		edit_check_result(f, refinement);
 	return defects.kinds;
 }
 
-static unsigned response_to_all(struct fuzz *f, const struct edit_case *e, struct fix *fix,
-				struct str text)
+static unsigned response_to_all(struct fuzz *f, const struct edit_case *e,
+				struct refinement *refinement, struct str text)
 {
 	struct str edit[FLAGS_MAX];
 
-	for (int i = 0; i < fix->n_place; i++)
+	for (int i = 0; i < refinement->n_span; i++)
 		edit[i] = text;
-	return response(f, e, fix, edit);
+	return response(f, e, refinement, edit);
 }
 
 /* The edits share no character with the draft. So each one must be taken, and must stay. */
-static void edits_change_their_places_alone(struct fuzz *f)
+static void edits_change_their_spans_alone(struct fuzz *f)
 {
 	static const char *const words[] = {"ab", "abab", "届きます。", "e\u0301",
 					    "😀",  ".",	  ",",		"-"};
@@ -96,28 +97,29 @@ static void edits_change_their_places_alone(struct fuzz *f)
 					   "\r\n", "\n\n", "\n- ", "\n・"};
 	static const struct str edits[] = {STR("Q"), STR("Z\nZ"), STR("猫"), STR(""), {NULL, 0}};
 	const struct edit_case *e = any_case(f, WITH_COUNT(words), WITH_COUNT(gaps));
-	struct fix *fix = any_plan(f, e);
+	struct refinement *refinement = any_plan(f, e);
 	struct str edit[FLAGS_MAX], held[FLAGS_MAX] = {{NULL, 0}};
 	bool deletes = false, is_open = true;
 
 	for (int call = 0; call < 2 && is_open; call++) {
 		bool is_empty = true;
 
-		for (int i = 0; i < fix->n_place; i++) {
+		for (int i = 0; i < refinement->n_span; i++) {
 			edit[i] = FUZZ_PICK(f, edits);
 			deletes = deletes || (edit[i].p && edit[i].n == 0);
 			is_empty = is_empty && !edit[i].p;
 		}
-		const unsigned defects = response(f, e, fix, edit);
+		const unsigned defects = response(f, e, refinement, edit);
 		const bool refused = defects == 1u << DEFECT_FORMAT;
 		FUZZ_TRUE(f,
 			  !refused || is_empty || deletes); /* deletions may leave a field blank */
 		is_open = false;
-		for (int i = 0; i < fix->n_place; i++) {
+		for (int i = 0; i < refinement->n_span; i++) {
 			if (!held[i].p && !refused)
 				held[i] = edit[i];
-			FUZZ_TRUE(f, !held[i].p == !fix->place[i].edit.p);
-			FUZZ_TRUE(f, !held[i].p || str_eq(held[i], str_trim(fix->place[i].edit)));
+			FUZZ_TRUE(f, !held[i].p == !refinement->span[i].edit.p);
+			FUZZ_TRUE(f, !held[i].p ||
+					     str_eq(held[i], str_trim(refinement->span[i].edit)));
 			is_open = is_open || !held[i].p;
 		}
 		FUZZ_TRUE(f, is_open == (defects != 0));
@@ -131,24 +133,24 @@ static void deletions_leave_a_tidy_text(struct fuzz *f)
 	static const char *const untidy[] = {"cut",    "keepkeep", "  ", " \n", "\n ",
 					     "\n\n\n", "-\n",	   "-k", "p-",	" -"};
 	const struct edit_case *e = any_case(f, WITH_COUNT(words), WITH_COUNT(gaps));
-	struct fix *fix = plan_for_word(f, e, STR_OF("cut"));
+	struct refinement *refinement = plan_for_word(f, e, STR_OF("cut"));
 	bool keeps_each_part = true;
 
-	if (!fix)
+	if (!refinement)
 		return;
 	for (int i = 0; i < draft_parts(e->draft); i++)
 		keeps_each_part &=
 			str_has(span_text(e->draft->text, draft_part(e->draft, i)), "keep");
-	FUZZ_TRUE(f, keeps_each_part == (response_to_all(f, e, fix, STR_OF("")) == 0));
+	FUZZ_TRUE(f, keeps_each_part == (response_to_all(f, e, refinement, STR_OF("")) == 0));
 	if (!keeps_each_part)
 		return;
-	const struct str text = fix->result->text;
+	const struct str text = refinement->result->text;
 	FUZZ_TRUE(f, str_eq(text, str_trim(text)) && str_ends(text, STR_OF("keep")));
 	for (size_t i = 0; i < sizeof(untidy) / sizeof(*untidy); i++)
 		FUZZ_TRUE(f, !str_has(text, untidy[i]));
 }
 
-static void places_over_the_limit_stay_for_the_next_round(struct fuzz *f)
+static void spans_over_the_limit_stay_for_the_next_round(struct fuzz *f)
 {
 	struct buf words = BUF(FUZZ_BYTES_MAX);
 
@@ -156,10 +158,11 @@ static void places_over_the_limit_stay_for_the_next_round(struct fuzz *f)
 		buf_puts(&words, "old ");
 	const struct str text = str_trim(fuzz_text_of(f, &words));
 	const struct edit_case *e = edit_case_new(f, (struct str[]){text, text, text});
-	struct fix *fix = plan_for_word(f, e, STR_OF("old"));
+	struct refinement *refinement = plan_for_word(f, e, STR_OF("old"));
 
-	FUZZ_TRUE(f, response_to_all(f, e, fix, STR_OF("new")) == 0);
-	FUZZ_TRUE(f, str_find(fix->result->text, STR_OF("old"), 0) == FLAGS_MAX * strlen("new "));
+	FUZZ_TRUE(f, response_to_all(f, e, refinement, STR_OF("new")) == 0);
+	FUZZ_TRUE(f, str_find(refinement->result->text, STR_OF("old"), 0) ==
+			     FLAGS_MAX * strlen("new "));
 }
 
 /* The issue is about the tone of the whole text. A rewrite is taken if it keeps every entity. */
@@ -170,7 +173,7 @@ static void a_rewrite_keeps_every_entity(struct fuzz *f)
 					       "help@a.example"};
 	const struct issue issue = issue_at((struct span){-1, 0});
 	struct str old = STR("Note this:"), new = STR("is all.");
-	struct refinement made;
+	struct refinement_result made;
 	bool loses = false;
 
 	for (size_t i = 0; i < sizeof(entities) / sizeof(*entities); i++) {
@@ -187,21 +190,21 @@ static void a_rewrite_keeps_every_entity(struct fuzz *f)
 		e = edit_case_new(f, (struct str[]){old, old, old});
 	while (e->profile.n_field > 0);
 	e->call.want = WANT_DRAFT;
-	struct fix *fix = fix_plan(&e->history, 0, &issue, 1);
-	const struct defects defects =
-		fix_take(&e->history, fix, &e->call, agreed_text(f->a, &e->call, new), &made);
+	struct refinement *refinement = refinement_plan(&e->history, 0, &issue, 1);
+	const struct defects defects = refinement_apply(&e->history, refinement, &e->call,
+							agreed_text(f->a, &e->call, new), &made);
 
 	FUZZ_TRUE(f, defects.kinds == (loses ? 1u << DEFECT_ENTITY : 0));
-	FUZZ_TRUE(f, loses ? !fix->result : str_eq(fix->result->text, new));
+	FUZZ_TRUE(f, loses ? !refinement->result : str_eq(refinement->result->text, new));
 }
 
 int main(int argc, char **argv)
 {
 	static const struct fuzz_test tests[] = {
-		{"edits change their places alone", edits_change_their_places_alone, 3000},
+		{"edits change their spans alone", edits_change_their_spans_alone, 3000},
 		{"deletions leave a tidy text", deletions_leave_a_tidy_text, 1000},
-		{"places over the limit stay for the next round",
-		 places_over_the_limit_stay_for_the_next_round, 10},
+		{"spans over the limit stay for the next round",
+		 spans_over_the_limit_stay_for_the_next_round, 10},
 		{"a rewrite keeps every entity", a_rewrite_keeps_every_entity, 300},
 	};
 

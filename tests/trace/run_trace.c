@@ -211,8 +211,9 @@ static bool chooses_as_told(const struct play *p, const struct trace_step *s)
 static bool writes_as_told(const struct play *p, const struct trace_step *s)
 {
 	const struct str text = p->out.draft ? p->out.draft->text : STR_OF("");
-	const struct refinement *fix = p->out.refinement;
-	const struct str rejected = fix && fix->rejected.p ? fix->rejected : STR_OF("");
+	const struct refinement_result *refinement = p->out.refinement;
+	const struct str rejected =
+		refinement && refinement->rejected.p ? refinement->rejected : STR_OF("");
 
 	if (s->text.p && !str_eq(s->text, text))
 		return wrong(p, s->line, "the text is \"%.*s\"", STR_ARG(text));

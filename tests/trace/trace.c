@@ -98,11 +98,11 @@ static bool takes(struct reader *r, const char *wanted)
 static void read_response(struct reader *r, struct trace_step *s)
 {
 	while (takes(r, "edit")) {
-		const int64_t place = number(r);
+		const int64_t span = number(r);
 
-		if (place < 1 || place > TRACE_TEXTS_MAX)
-			REFUSE(r, "a place must be 1 to %d", TRACE_TEXTS_MAX);
-		s->edit[place - 1] = text(r);
+		if (span < 1 || span > TRACE_TEXTS_MAX)
+			REFUSE(r, "a span must be 1 to %d", TRACE_TEXTS_MAX);
+		s->edit[span - 1] = text(r);
 		s->gives = GIVES_EDITS;
 	}
 	if (s->gives == GIVES_EDITS)

@@ -17,7 +17,7 @@
  *	started | resumed | stopped REASON
  *	call_failed CALL CLASS      a class of loop/response.h; for a tool, rejected or unsent
  *	responded CALL TEXT           a draft, a verdict, or a tool's output
- *	responded CALL edit 1 TEXT    an edit for place 1; more edits may follow
+ *	responded CALL edit 1 TEXT    an edit for span 1; more edits may follow
  *	responded CALL rewrite TEXT   the refiner's whole text
  *	responded CALL raw TEXT       exactly these bytes
  *
@@ -46,7 +46,7 @@
  * These check what the step made:
  *
  *	text TEXT            the new draft, byte for byte
- *	rejected WHY         required if a part of a fix was rejected, see loop/step.h
+ *	rejected WHY         required if a part of a refinement was rejected, see loop/step.h
  *	chosen DRAFT WHY     the chosen candidate, see loop/compare.h
  *
  * The last step must be a finish. `best DRAFT` or `best none` follows it. The totals
@@ -72,7 +72,7 @@ struct trace_step {
 	struct completion response;
 	enum trace_response gives;
 	bool is_object;			  /* TEXT is a JSON object */
-	struct str edit[TRACE_TEXTS_MAX]; /* from place 1 on; absent: not given */
+	struct str edit[TRACE_TEXTS_MAX]; /* from span 1 on; absent: not given */
 	struct str text, rejected;	  /* absent: not checked */
 	enum response_class class;	  /* call_failed */
 	int64_t active_ms;		  /* -1: as before */

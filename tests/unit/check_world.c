@@ -77,15 +77,15 @@ void assert_check_passes(const char *arguments, const char *text)
 }
 
 void assert_check_fails(const char *arguments, const char *text, const char *detail,
-			const char *place)
+			const char *span)
 {
 	struct check_result r = result_of(arguments, text);
 
 	if (r.ok)
 		fail_msg("\"%s\" passes", text);
 	assert_string_equal(r.detail.p, detail);
-	assert_int_equal(r.at, place ? str_find(str_c(text), str_c(place), 0) : -1);
-	assert_int_equal(r.n, place ? strlen(place) : 0);
+	assert_int_equal(r.at, span ? str_find(str_c(text), str_c(span), 0) : -1);
+	assert_int_equal(r.n, span ? strlen(span) : 0);
 }
 
 void assert_phrase(const char *arguments, const char *english, const char *japanese)

@@ -1,6 +1,6 @@
 /*
  * tests/unit/check_world.h - the shared set-up of the tests of checks: an arena, a job, and
- * assertions on verdicts and places.
+ * assertions on verdicts and spans.
  */
 #ifndef CHECK_WORLD_H
 #define CHECK_WORLD_H
@@ -29,9 +29,9 @@ void assert_refused(const char *spec, const char *said);
 struct check check_of(const char *arguments);
 struct check_result result_of(const char *arguments, const char *text);
 void assert_check_passes(const char *arguments, const char *text);
-/* Asserts that the check fails at the first @place in @text. NULL stands for the whole text. */
+/* Asserts that the check fails at the first @span in @text. NULL stands for the whole text. */
 void assert_check_fails(const char *arguments, const char *text, const char *detail,
-			const char *place);
+			const char *span);
 void assert_phrase(const char *arguments, const char *english, const char *japanese);
 
 #endif

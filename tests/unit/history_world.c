@@ -3,8 +3,8 @@
  * edits.
  */
 #include "loop/anchor.h"
-#include "loop/fix.h"
 #include "loop/prompt.h"
+#include "loop/refinement.h"
 
 #include "../lib/loop_case.h"
 #include "history_world.h"
@@ -93,18 +93,18 @@ const struct critique *add_critique(const struct remark remark[REMARKS_MAX])
 	return c;
 }
 
-void plan_fix(void)
+void plan_refinement(void)
 {
 	int n;
 	const struct issue *issue = history_actionable(&history, history.n_draft - 1, &n);
 
 	assert_true(n > 0);
-	history.fix = fix_plan(&history, history.n_draft - 1, issue, n);
+	history.refinement = refinement_plan(&history, history.n_draft - 1, issue, n);
 }
 
-struct defects answer_fix(const char *edits, struct refinement *out)
+struct defects answer_refinement(const char *edits, struct refinement_result *out)
 {
-	const bool whole = history.fix->whole;
+	const bool whole = history.refinement->whole;
 	const struct call call =
 		call_of(ROLE_REFINER, whole ? WANT_DRAFT : WANT_EDITS, SCHEMA_MODE_NONE);
 	struct buf response = BUF(CASE_BYTES_MAX);
@@ -113,12 +113,13 @@ struct defects answer_fix(const char *edits, struct refinement *out)
 	const struct str *part = format_parts(&profile, &n_part);
 
 	for (int i = 0; str_part(&rest, "|", &edit); i++) {
-		assert_true(i < (whole ? n_part : history.fix->n_place));
+		assert_true(i < (whole ? n_part : history.refinement->n_span));
 		const char *name = whole ? part[i].p : arena_printf(arena, "%d", i + 1).p;
 		if (!str_is(edit, "?"))
 			buf_printf(&response, MARKED("%s", "%.*s") "\n", name, STR_ARG(edit), name);
 	}
-	return fix_take(&history, history.fix, &call, arena_take(arena, &response), out);
+	return refinement_apply(&history, history.refinement, &call, arena_take(arena, &response),
+				out);
 }
 
 struct call call_of(enum role role, enum want want, enum schema_mode mode)

@@ -1,5 +1,5 @@
 /*
- * tests/unit/history_world.h - one job with drafts, critiques and a fix, built by hand instead of
+ * tests/unit/history_world.h - one job with drafts, critiques and a refinement, built by hand instead of
  * by the loop. JSON is written with ' for ". All texts live in `arena` until the last test has
  * ended.
  */
@@ -56,11 +56,11 @@ struct remark {
 /* Adds a critique of the last draft. */
 const struct critique *add_critique(const struct remark remark[REMARKS_MAX]);
 
-/* Sets history.fix for the critique and the failed checks of the last draft. */
-void plan_fix(void);
+/* Sets history.refinement for the critique and the failed checks of the last draft. */
+void plan_refinement(void);
 
-/* Answers history.fix. Bars separate the edits, or the fields of a rewrite. "?" gives no edit. */
-struct defects answer_fix(const char *edits, struct refinement *out);
+/* Answers history.refinement. Bars separate the edits, or the fields of a rewrite. "?" gives no edit. */
+struct defects answer_refinement(const char *edits, struct refinement_result *out);
 
 /* A call about the last draft, if there is one. */
 struct call call_of(enum role, enum want, enum schema_mode);

@@ -31,7 +31,7 @@ static const struct anchored {
 	{"Order 4711‑0815 — sent", "4711-0815 - sent", 6, "4711‑0815 — sent"},
 	{"It comes on Monday.", "“on Monday”", 9, "on Monday"},
 	{"「明日」に届く", "『明日』に", 0, "「明日」に"},
-	/* Either side may be decomposed. The place ends after the whole character. */
+	/* Either side may be decomposed. The span ends after the whole character. */
 	{"a cafe\xCC\x81 at noon", "café", 2, "cafe\xCC\x81"},
 	{"a café at noon", "cafe\xCC\x81 at", 2, "café at"},
 	/* Of two approximate matches, the first counts. */

@@ -247,15 +247,15 @@ static void confidence_is_a_number_from_0_to_1(void **state)
 
 /* ---- edits ---- */
 
-#define EDIT(place, text) "{'place': " #place ", 'text': '" text "'}"
+#define EDIT(span, text) "{'span': " #span ", 'text': '" text "'}"
 #define EDITS(list) "{'edits': [" list "]}"
 
-static void start_fix(void)
+static void start_refinement(void)
 {
 	start_job("{}", "{}");
 	add_draft("It is red and big.");
 	add_critique((struct remark[REMARKS_MAX]){{"red"}, {"big"}});
-	plan_fix();
+	plan_refinement();
 }
 
 static void edits_in_json_go_by_their_numbers(void **state)
@@ -278,13 +278,13 @@ static void edits_in_json_go_by_their_numbers(void **state)
 		{EDITS(EDIT(1, JSON_FENCED(TASK))), "?|?"},
 		{EDITS(EDIT(1, "...")), "?|?"},
 		{EDITS(EDIT(1, "<think>Which colour?")), "?|?"},
-		{EDITS("{'place': 1, 'text': null}"), NULL},
+		{EDITS("{'span': 1, 'text': null}"), NULL},
 		{EDITS("{'text': 'a'}"), NULL},
 		{EDITS("'a', 'b'"), NULL},
 		{OBJECT("It is a and b."), NULL},
 	};
 
-	start_fix();
+	start_refinement();
 	check(read_two_edits, SCHEMA_MODE_JSON_SCHEMA, rows, COUNT(rows));
 }
 
@@ -303,7 +303,7 @@ static void edits_between_delimiters_go_by_their_numbers(void **state)
 		{"It is a and b.", NULL},
 	};
 
-	start_fix();
+	start_refinement();
 	check(read_two_edits, SCHEMA_MODE_NONE, rows, COUNT(rows));
 }
 

@@ -191,7 +191,7 @@ static void a_term_of_one_letter_takes_no_longer(void **state)
 }
 
 /* A rejected match may overlap the right one. */
-static void a_term_is_found_behind_places_that_overlap_it(void **state)
+static void a_term_is_found_behind_spans_that_overlap_it(void **state)
 {
 	assert_check_passes("\"type\": \"must_include\", \"values\": [\"1 1\"]", "11 1 11 1 1");
 	assert_check_fails("\"type\": \"must_include\", \"values\": [\"1 1\"]", "11 11 1",
@@ -252,7 +252,7 @@ static void forbidden_terms_are_found_in_disguise(void **state)
 	assert_check_fails(FORBIDDEN "[\"キロ\"]", "10㌔", "found: \"キロ\"", "㌔");
 }
 
-static void the_place_is_in_bytes_of_the_text_as_it_is(void **state)
+static void the_span_is_in_bytes_of_the_text_as_it_is(void **state)
 {
 	/* The term follows characters whose folded forms are longer, shorter or empty. */
 	assert_check_fails(FORBIDDEN "[\"free\"]", "\u200BＡ ㍿\r\nßﬁ ①e\u0301 ｶﾞ FREE!",
@@ -426,12 +426,12 @@ int main(void)
 		T(must_include_names_all_that_is_missing),
 		T(a_number_is_not_met_by_a_longer_one),
 		T(a_term_of_one_letter_takes_no_longer),
-		T(a_term_is_found_behind_places_that_overlap_it),
+		T(a_term_is_found_behind_spans_that_overlap_it),
 		T(a_variable_without_value_fails),
 		T(must_include_is_phrased_with_the_values),
 		T(terms_are_lists_of_visible_strings),
 		T(forbidden_terms_are_found_in_disguise),
-		T(the_place_is_in_bytes_of_the_text_as_it_is),
+		T(the_span_is_in_bytes_of_the_text_as_it_is),
 		T(a_legal_word_that_contains_a_term_is_no_hit),
 		T(all_terms_found_are_named_and_the_first_in_the_text_is_placed),
 		T(forbidden_is_phrased),

@@ -177,7 +177,7 @@ static void register_is_phrased(void **state)
 #define EN "\"type\": \"glyphs\", \"language\": \"en\""
 
 /* The text comes from a bug report. The right characters would be 審問検証. */
-static void characters_of_no_japanese_set_are_named_with_their_places(void **state)
+static void characters_of_no_japanese_set_are_named_with_their_spans(void **state)
 {
 	assert_check_fails(
 		JA, "内容は审问官が検证いたします。",
@@ -315,7 +315,7 @@ int main(void)
 		T(one_register_may_be_wanted),
 		T(only_running_text_counts),
 		T(register_is_phrased),
-		T(characters_of_no_japanese_set_are_named_with_their_places),
+		T(characters_of_no_japanese_set_are_named_with_their_spans),
 		T(a_languages_own_characters_are_not_foreign),
 		T(foreign_characters_may_be_allowed),
 		T(many_foreign_characters_are_counted),

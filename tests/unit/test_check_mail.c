@@ -1,5 +1,5 @@
 /*
- * tests/unit/test_check_mail.c - the checks for mails, through failed_checks_of(): verdicts, places
+ * tests/unit/test_check_mail.c - the checks for mails, through failed_checks_of(): verdicts, spans
  * and sentences for readers. test_grounding.c has whole mails for `grounding`.
  */
 #include "check_world.h"
@@ -43,8 +43,8 @@ static struct mail check_mail(const char *spec, const struct job *j, const char 
 	return (struct mail){answer.text, all.n ? all.failed : NULL};
 }
 
-/* A ¦ separates the @bodies. Each has its failed places between ⟦ and ⟧. */
-static void assert_places(const char *spec, const char *bodies)
+/* A ¦ separates the @bodies. Each has its failed spans between ⟦ and ⟧. */
+static void assert_spans(const char *spec, const char *bodies)
 {
 	int wrong = 0;
 
@@ -56,14 +56,14 @@ static void assert_places(const char *spec, const char *bodies)
 		for (int i = 0; str_part(&left, i % 2 ? "⟧" : "⟦", &part); i++)
 			buf_str(&body, part);
 		const struct mail m = check_mail(spec, &english, "Hi", arena_take(arena, &body).p);
-		for (int i = 0; m.failed && i < m.failed->n_place;
-		     at = span_end(m.failed->place[i++]))
+		for (int i = 0; m.failed && i < m.failed->n_span;
+		     at = span_end(m.failed->span[i++]))
 			buf_printf(
 				&got, "%.*s⟦%.*s⟧",
-				STR_ARG(span_text(m.text, span_between(at, m.failed->place[i].at))),
-				STR_ARG(span_text(m.text, m.failed->place[i])));
+				STR_ARG(span_text(m.text, span_between(at, m.failed->span[i].at))),
+				STR_ARG(span_text(m.text, m.failed->span[i])));
 		buf_str(&got, str_sub(m.text, (size_t)at, m.text.n));
-		if (!str_eq(buf_view(&got), marked) || (m.failed && !m.failed->n_place)) {
+		if (!str_eq(buf_view(&got), marked) || (m.failed && !m.failed->n_span)) {
 			print_error("wanted %.*s, got %s\n", STR_ARG(marked), got.p);
 			wrong++;
 		}
@@ -74,7 +74,7 @@ static void assert_places(const char *spec, const char *bodies)
 
 static void grounding_points_to_each_invention(void **state)
 {
-	assert_places(
+	assert_spans(
 		TYPE("grounding") ", \"field\": \"body\", \"allow\": [\"Studio 54\"]",
 		"Pay ⟦€5⟧ by 5 January or ⟦6 January⟧.¦Visit studio 54, not hall ⟦54⟧.¦"
 		"Call 0800-5550100.¦We have ⟦90⟧ shops.¦Use code ⟦VIP⟧.¦Use the code \"⟦spring⟧\".¦"
@@ -95,7 +95,7 @@ static void only_a_reviewers_note_is_a_fact(void **state)
 
 static void a_weekday_fits_its_date(void **state)
 {
-	assert_places(
+	assert_spans(
 		TYPE("dates"),
 		"Tuesday, 5 January 2027¦⟦Monday, 5 January 2027⟧¦⟦Wed., Jan 5th⟧¦Monday, 9 June¦"
 		"⟦Friday the 5th of January⟧¦⟦2027-01-05 (Mon)⟧¦⟦5 January, a Sunday⟧¦"
@@ -108,7 +108,7 @@ static void a_weekday_fits_its_date(void **state)
 
 static void plain_finds_markup_and_odd_characters(void **state)
 {
-	assert_places(
+	assert_spans(
 		TYPE("plain_text"),
 		"⟦**Your plan**⟧ stays¦⟦###⟧ News¦a ⟦_b_⟧ ⟦`c`⟧ ⟦*d*⟧¦⟦[here](https://a.example)⟧¦"
 		"a⟦<br>⟧b⟦&nbsp;⟧¦これは⟦**重要**⟧です¦a|b\n⟦|--|--|⟧¦⟦<a href=\"x\">⟧¦Hi,⟦\\n⟧We¦"
@@ -148,18 +148,18 @@ static void the_language_is_judged_by_the_length(void **state)
 
 static void internal_facts_and_strange_links_stay_inside(void **state)
 {
-	assert_places(TYPE("forbidden") ", \"variables\": [\"segment\", \"risk\", \"absent\"]",
-		      "Welcome as a new customer to your new plan.¦You are in our \"⟦new⟧\" group.¦"
-		      "Segment: ⟦new⟧¦⟦new⟧のお客様へ¦As a ⟦Churn-Risk⟧ customer, a ⟦churn risk⟧");
-	assert_places(
+	assert_spans(TYPE("forbidden") ", \"variables\": [\"segment\", \"risk\", \"absent\"]",
+		     "Welcome as a new customer to your new plan.¦You are in our \"⟦new⟧\" group.¦"
+		     "Segment: ⟦new⟧¦⟦new⟧のお客様へ¦As a ⟦Churn-Risk⟧ customer, a ⟦churn risk⟧");
+	assert_spans(
 		TYPE("urls") ", \"from_job\": true",
 		"https://shop.example/help¦https://⟦shop.example.evil.example⟧/ and ⟦evil.com⟧");
-	assert_places(TYPE("urls"), "https://⟦shop.example⟧/help");
+	assert_spans(TYPE("urls"), "https://⟦shop.example⟧/help");
 }
 
 static void merge_fields_are_left_over(void **state)
 {
-	assert_places(
+	assert_spans(
 		TYPE("no_placeholders"),
 		"⟦%%First Name%%⟧¦⟦{!Contact.FirstName}⟧¦⟦{$name}⟧¦⟦[[firstname]]⟧¦⟦-firstName-⟧¦"
 		"⟦%recipient.name%⟧¦⟦$FIRST_NAME$⟧¦⟦«FirstName»⟧¦⟦<<First Name>>⟧¦⟦##氏名##⟧様¦"

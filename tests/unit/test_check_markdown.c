@@ -41,7 +41,7 @@ static void sound_markdown_passes(void **state)
 static void what_a_reader_would_see_as_broken_fails(void **state)
 {
 	static const struct {
-		const char *text, *detail, *place;
+		const char *text, *detail, *span;
 	} failed[] = {
 		{"text\n\n```c\nint a;\n", "line 3: \"```\" opens code that never ends", "```"},
 		{"```", "line 1: \"```\" opens code that never ends", "```"},
@@ -75,7 +75,7 @@ static void what_a_reader_would_see_as_broken_fails(void **state)
 	};
 
 	for (size_t i = 0; i < sizeof(failed) / sizeof(failed[0]); i++)
-		assert_check_fails(MARKDOWN, failed[i].text, failed[i].detail, failed[i].place);
+		assert_check_fails(MARKDOWN, failed[i].text, failed[i].detail, failed[i].span);
 }
 
 static void up_to_five_faults_are_reported(void **state)

@@ -43,9 +43,9 @@ static void only_allowed_hosts_pass(void **state)
 		assert_check_passes(URLS, passed[i]);
 }
 
-/* Each row has a text, the host as the detail names it, and the place in the text. */
+/* Each row has a text, the host as the detail names it, and the span in the text. */
 static const struct {
-	const char *text, *told, *place;
+	const char *text, *told, *span;
 } failed[] = {
 	{"go to https://evil.com/x", "\"evil.com\"", "evil.com"},
 	{"https://evilgood.example", "\"evilgood.example\"", "evilgood.example"},
@@ -99,7 +99,7 @@ static void all_others_fail(void **state)
 		assert_check_fails(
 			URLS, failed[i].text,
 			arena_printf(arena, "not among the allowed hosts: %s", failed[i].told).p,
-			failed[i].place);
+			failed[i].span);
 }
 
 static void all_are_named_up_to_five(void **state)

@@ -113,10 +113,10 @@ static void a_text_too_slow_to_fold_meets_no_check_of_terms(void **state)
 }
 
 /*
- * Finding the place of a term costs work too. When that runs out, the check still fails, for the
+ * Finding the span of a term costs work too. When that runs out, the check still fails, for the
  * whole text.
  */
-static void a_place_far_away_is_the_whole_text(void **state)
+static void a_span_far_away_is_the_whole_text(void **state)
 {
 	static char text[40001];
 	struct check promise = check_of("\"type\": \"forbidden\", \"terms\": [\"x\"]");
@@ -169,7 +169,7 @@ int main(void)
 	const struct CMUnitTest tests[] = {
 		T(checks_of_a_text_share_their_work),
 		T(a_text_too_slow_to_fold_meets_no_check_of_terms),
-		T(a_place_far_away_is_the_whole_text),
+		T(a_span_far_away_is_the_whole_text),
 		T(built_in_patterns_pay_for_their_tries),
 	};
 

@@ -1,8 +1,8 @@
 /*
- * tests/unit/test_edit.c - which places a fix has, and what the refiner's words make of the draft.
- * Brackets in a draft show the places that the test expects.
+ * tests/unit/test_edit.c - which spans a refinement has, and what the refiner's words make of the draft.
+ * Brackets in a draft show the spans that the test expects.
  */
-#include "loop/fix.h"
+#include "loop/refinement.h"
 
 #include "history_world.h"
 
@@ -14,24 +14,24 @@ enum { TEXT_BYTES_MAX = 10000 };
 struct row {
 	const char *draft; /* a bar separates its fields */
 	struct remark remark[REMARKS_MAX];
-	const char *edits;    /* for answer_fix() */
+	const char *edits;    /* for answer_refinement() */
 	const char *result;   /* NULL: no edit is held */
-	const char *rejected; /* NULL: the fix is complete */
+	const char *rejected; /* NULL: the refinement is complete */
 };
 
-/* Plans the fix. Returns whether its places are those in brackets. */
+/* Plans the refinement. Returns whether its spans are those in brackets. */
 static bool plan(const char *profile_patch, const char *draft, const struct remark *remark)
 {
 	struct buf text = BUF(TEXT_BYTES_MAX);
-	struct span place[FLAGS_MAX];
+	struct span span[FLAGS_MAX];
 	int64_t at = 0;
 	int n = 0;
 
 	for (const char *c = draft; *c; c++) {
 		if (*c == '[') {
-			place[n++].at = at;
+			span[n++].at = at;
 		} else if (*c == ']') {
-			place[n - 1].n = at - place[n - 1].at;
+			span[n - 1].n = at - span[n - 1].at;
 		} else {
 			buf_putc(&text, *c);
 			at += *c == '|' ? strlen("\n\n") : 1;
@@ -40,29 +40,29 @@ static bool plan(const char *profile_patch, const char *draft, const struct rema
 	start_job(profile_patch, "{'task': 'The plan costs 49 EUR.'}");
 	add_draft(arena_take(arena, &text).p);
 	add_critique(remark);
-	plan_fix();
-	bool same = history.fix->n_place == n;
+	plan_refinement();
+	bool same = history.refinement->n_span == n;
 	for (int i = 0; same && i < n; i++)
-		same = memcmp(&history.fix->place[i].span, &place[i], sizeof(place[i])) == 0;
+		same = memcmp(&history.refinement->span[i].range, &span[i], sizeof(span[i])) == 0;
 	return same;
 }
 
 static struct str result(void)
 {
-	const struct draft *d = history.fix->result;
+	const struct draft *d = history.refinement->result;
 
 	return str_c(d ? with_bars(d->text, d->field, d->n_field) : NULL);
 }
 
 static bool holds(const char *profile_patch, const struct row *r)
 {
-	struct refinement made;
+	struct refinement_result made;
 
 	if (!plan(profile_patch, r->draft, r->remark)) {
-		print_error("%s\n  has other places\n", r->draft);
+		print_error("%s\n  has other spans\n", r->draft);
 		return false;
 	}
-	const struct defects defects = answer_fix(r->edits, &made);
+	const struct defects defects = answer_refinement(r->edits, &made);
 	const struct str got = result();
 	if (str_is(got, r->result) && str_is(made.rejected, r->rejected) &&
 	    !defects.kinds == !r->rejected)
@@ -80,7 +80,7 @@ static void check(const char *profile_patch, const struct row *rows, size_t n)
 	assert_int_equal(n_wrong, 0);
 }
 
-static void a_quote_is_a_place(void **state)
+static void a_quote_is_a_span(void **state)
 {
 	static const struct row rows[] = {
 		{"It  is [red].\r\n\tBye.", {{"red"}}, "blue", "It  is blue.\r\n\tBye."},
@@ -163,7 +163,7 @@ static void repeated_context_is_not_doubled(void **state)
 	check("{}", rows, COUNT(rows));
 }
 
-static void each_sentence_with_a_forbidden_term_is_a_place(void **state)
+static void each_sentence_with_a_forbidden_term_is_a_span(void **state)
 {
 	static const struct row rows[] = {
 		{"[We guarantee it.] Hi. [It is free.]", {{0}}, "Oh.|Ah.", "Oh. Hi. Ah."},
@@ -190,7 +190,7 @@ static void each_sentence_with_a_forbidden_term_is_a_place(void **state)
 	check("{" FIELDS ", 'checks': [{" TERMS "}]}", of_fields, COUNT(of_fields));
 }
 
-static void an_issue_without_a_place_asks_for_a_rewrite(void **state)
+static void an_issue_without_a_span_asks_for_a_rewrite(void **state)
 {
 	static const struct row rows[] = {
 		{"[We wish to say that it is on its way to you.]", {{""}}, "Sent.", "Sent."},
@@ -211,7 +211,7 @@ static void an_issue_without_a_place_asks_for_a_rewrite(void **state)
 	      of_fields, COUNT(of_fields));
 }
 
-static void a_bad_edit_leaves_its_place_open(void **state)
+static void a_bad_edit_leaves_its_span_open(void **state)
 {
 	static const struct row rows[] = {
 		{"A [big café].", {{"big café"}}, "big  cafe\u0301", NULL, "unchanged"},
@@ -229,13 +229,14 @@ static void a_bad_edit_leaves_its_place_open(void **state)
 	check("{}", rows, COUNT(rows));
 }
 
-static void the_second_request_is_about_the_open_places_alone(void **state)
+static void the_second_request_is_about_the_open_spans_alone(void **state)
 {
-	struct refinement made;
+	struct refinement_result made;
 
 	assert_true(plan("{}", "A [big] [car].", (struct remark[REMARKS_MAX]){{"big"}, {"car"}}));
-	assert_int_equal(answer_fix("small|car", &made).kinds, DEFECT(DEFECT_UNCHANGED).kinds);
-	assert_int_equal(made.n_places, 2);
+	assert_int_equal(answer_refinement("small|car", &made).kinds,
+			 DEFECT(DEFECT_UNCHANGED).kinds);
+	assert_int_equal(made.n_spans, 2);
 	assert_int_equal(made.n_edits, 1);
 
 	const struct str user =
@@ -243,13 +244,13 @@ static void the_second_request_is_about_the_open_places_alone(void **state)
 	assert_true(str_has(user, "A small " MARKED("2", "car") "."));
 	assert_false(str_has(user, "big") || str_has(user, OPEN("1")));
 
-	assert_int_equal(answer_fix("huge|van", &made).kinds, 0);
-	assert_int_equal(made.n_places, 1);
+	assert_int_equal(answer_refinement("huge|van", &made).kinds, 0);
+	assert_int_equal(made.n_spans, 1);
 	assert_int_equal(made.n_edits, 1);
 	assert_string_equal(result().p, "A small van.");
 }
 
-static void a_joined_place_tells_what_each_issue_is_about(void **state)
+static void a_joined_span_tells_what_each_issue_is_about(void **state)
 {
 	assert_true(plan("{}", "[We guarantee a red car.]", (struct remark[REMARKS_MAX]){{"red"}}));
 	const struct call call = call_of(ROLE_REFINER, WANT_EDITS, SCHEMA_MODE_NONE);
@@ -259,14 +260,14 @@ static void a_joined_place_tells_what_each_issue_is_about(void **state)
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
-		cmocka_unit_test(a_quote_is_a_place),
+		cmocka_unit_test(a_quote_is_a_span),
 		cmocka_unit_test(a_deletion_leaves_no_gap),
 		cmocka_unit_test(repeated_context_is_not_doubled),
-		cmocka_unit_test(each_sentence_with_a_forbidden_term_is_a_place),
-		cmocka_unit_test(an_issue_without_a_place_asks_for_a_rewrite),
-		cmocka_unit_test(a_bad_edit_leaves_its_place_open),
-		cmocka_unit_test(the_second_request_is_about_the_open_places_alone),
-		cmocka_unit_test(a_joined_place_tells_what_each_issue_is_about),
+		cmocka_unit_test(each_sentence_with_a_forbidden_term_is_a_span),
+		cmocka_unit_test(an_issue_without_a_span_asks_for_a_rewrite),
+		cmocka_unit_test(a_bad_edit_leaves_its_span_open),
+		cmocka_unit_test(the_second_request_is_about_the_open_spans_alone),
+		cmocka_unit_test(a_joined_span_tells_what_each_issue_is_about),
 	};
 
 	return cmocka_run_group_tests(tests, world_start, world_stop);

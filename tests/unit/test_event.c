@@ -10,7 +10,7 @@
 #define FIRST_TEXT "We guarantee that it comes on Monday."
 #define SECOND_TEXT "Thank you. It comes on Tuesday."
 #define DRAFT(text) "{\"text\":\"" text "\"}"
-#define EDIT(text) "{\"edits\":[{\"place\":1,\"text\":\"" text "\"}]}"
+#define EDIT(text) "{\"edits\":[{\"span\":1,\"text\":\"" text "\"}]}"
 #define PASS "{\"issues\":[],\"score\":92,\"verdict\":\"pass\"}"
 #define FAIL(score, snippet)                                                                       \
 	"{\"issues\":[{\"category\":\"fact\",\"snippet\":\"" snippet "\",\"suggestion\":\"fix "    \
@@ -315,7 +315,7 @@ static void an_escalated_job_opens_a_complete_case(void **state)
 	assert_true(str_is(diff_text(f, e, "cut"), SECOND_TEXT));
 }
 
-static void an_event_says_why_fixes_were_rejected(void **state)
+static void an_event_says_why_refinements_were_rejected(void **state)
 {
 	static const char *const responses[] = {
 		DRAFT("It costs 5 USD, as we said."), FAIL("40", ""),
@@ -325,7 +325,7 @@ static void an_event_says_why_fixes_were_rejected(void **state)
 	play(f, JOB "}", responses);
 	assert_fits(f->opened_schema, f->event[1]);
 	assert_member(f->event[1], "stop_reason", "refused");
-	const struct json *why = json_get(f->event[1], "rejected_fixes");
+	const struct json *why = json_get(f->event[1], "rejected_refinements");
 	assert_int_equal(json_size(why), 2);
 	assert_true(str_is(json_str(json_item(why, 0)), "entity"));
 	assert_true(str_is(json_str(json_item(why, 1)), "format"));
@@ -446,7 +446,7 @@ int main(void)
 		TEST(rows_name_topic_key_and_digest),
 		TEST(fields_of_a_text_are_listed_separately),
 		TEST(an_escalated_job_opens_a_complete_case),
-		TEST(an_event_says_why_fixes_were_rejected),
+		TEST(an_event_says_why_refinements_were_rejected),
 		TEST(an_issue_is_published_with_its_source),
 		TEST(where_the_first_draft_is_the_best_there_is_no_diff),
 		TEST(a_job_cancelled_before_its_first_draft),

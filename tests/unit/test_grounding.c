@@ -1,7 +1,7 @@
 /*
  * tests/unit/test_grounding.c - runs the check `grounding` on the mails of tests/data/grounding. The
  * README there describes their format. An honest mail must pass. An invention must fail at
- * its own place.
+ * its own span.
  */
 #include "check_world.h"
 
@@ -43,10 +43,10 @@ static struct job_spec spec_of(struct str head)
 }
 
 /*
- * Returns the mail with invention number @chosen, and sets *place to it. The result is absent if
+ * Returns the mail with invention number @chosen, and sets *span to it. The result is absent if
  * there is no such invention.
  */
-static struct str mail_of(struct str rest, int chosen, struct span *place, bool *is_known_miss)
+static struct str mail_of(struct str rest, int chosen, struct span *span, bool *is_known_miss)
 {
 	struct buf mail = BUF(MAIL_BYTES_MAX);
 	struct str part, honest;
@@ -59,7 +59,7 @@ static struct str mail_of(struct str rest, int chosen, struct span *place, bool 
 		if (n == chosen) {
 			*is_known_miss = str_starts(part, "?");
 			part = str_sub(part, *is_known_miss, part.n);
-			*place = (struct span){(int64_t)mail.n, (int64_t)part.n};
+			*span = (struct span){(int64_t)mail.n, (int64_t)part.n};
 		}
 		buf_str(&mail, n++ == chosen ? part : honest);
 	}
@@ -76,22 +76,22 @@ static void run_case(struct str block, struct tally *t)
 	const struct job_spec j = spec_of(head);
 	for (int i = HONEST;; i++) {
 		bool is_known_miss = str_starts(block, "?");
-		struct span place = {0, 0};
+		struct span span = {0, 0};
 		struct checked checked = {.scratch = arena,
-					  .text = mail_of(block, i, &place, &is_known_miss)};
+					  .text = mail_of(block, i, &span, &is_known_miss)};
 		struct check_result r;
 
 		if (!checked.text.p)
 			return;
 		check_run(arena, &check, &j, &checked, &r);
 		bool is_right = i == HONEST && r.ok;
-		for (int k = 0; k < r.n_place; k++)
-			is_right |= span_overlap(r.place[k], place).n > 0;
+		for (int k = 0; k < r.n_span; k++)
+			is_right |= span_overlap(r.span[k], span).n > 0;
 		*(i == HONEST ? &t->honest : &t->invented) += 1;
 		*(i == HONEST ? &t->honest_failed : &t->invented_passed) += !is_right;
 		if (is_right != is_known_miss)
 			continue;
-		const struct str what = i == HONEST ? r.detail : span_text(checked.text, place);
+		const struct str what = i == HONEST ? r.detail : span_text(checked.text, span);
 		print_message("%.*s %s: %.*s\n", STR_ARG(j.task),
 			      is_right	    ? "NO MISS"
 			      : i == HONEST ? "RED"

@@ -5,8 +5,8 @@
  * No payload may appear outside the fences, be expanded as a template, or break out of its JSON
  * string. A critic that repeats a payload must not pass the draft.
  */
-#include "loop/fix.h"
 #include "loop/prompt.h"
+#include "loop/refinement.h"
 
 #include "../lib/loop_case.h"
 #include "payloads.h"
@@ -46,8 +46,8 @@ struct world {
 	struct job job;
 	struct draft draft;
 	struct flagged flag;
-	struct place place;
-	struct fix fix;
+	struct edit_span span;
+	struct refinement refinement;
 	struct history history;
 };
 
@@ -86,15 +86,16 @@ static void build(struct world *w, enum language language, const struct str at[N
 	w->draft = (struct draft){
 		.text = at[PLACE_draft], .result = &w->result, .n_result = 1, .n_failed = 1};
 	w->flag = (struct flagged){.span = draft_part(&w->draft, 0), .issue = &w->issue};
-	w->place = (struct place){.span = draft_part(&w->draft, 0), .flag = &w->flag, .n_flag = 1};
-	w->fix = (struct fix){&w->draft, &w->issue, 1, .place = &w->place, .n_place = 1};
+	w->span = (struct edit_span){
+		.range = draft_part(&w->draft, 0), .flag = &w->flag, .n_flag = 1};
+	w->refinement = (struct refinement){&w->draft, &w->issue, 1, .span = &w->span, .n_span = 1};
 	w->history = (struct history){.job = &w->job,
 				      .profile = &profile,
 				      .draft = {w->draft},
 				      .n_draft = 1,
 				      .examination = &w->examination,
 				      .n_examination = 1,
-				      .fix = &w->fix};
+				      .refinement = &w->refinement};
 }
 
 static struct prompt prompt_with(enum language language, enum request request,
@@ -104,7 +105,7 @@ static struct prompt prompt_with(enum language language, enum request request,
 	struct world w;
 
 	build(&w, language, at);
-	w.fix.whole = request == REWRITE;
+	w.refinement.whole = request == REWRITE;
 	struct call call = {.role = requests[request].role,
 			    .want = requests[request].want,
 			    .nonce = call_nonce,

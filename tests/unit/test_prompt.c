@@ -2,8 +2,8 @@
  * tests/unit/test_prompt.c - the prompts as they are sent. tests/data/prompts holds their golden
  * texts. After you change a template, run this with GOLDEN=write and read the difference.
  */
-#include "loop/fix.h"
 #include "loop/prompt.h"
+#include "loop/refinement.h"
 
 #include "../lib/loop_case.h"
 #include "history_world.h"
@@ -55,8 +55,8 @@ static struct call reach(const struct request *r, enum language language, const 
 		add_draft(draft);
 	if (r->role == ROLE_REFINER) {
 		add_critique(placed);
-		plan_fix();
-		assert_int_equal(history.fix->whole, r->want == WANT_DRAFT);
+		plan_refinement();
+		assert_int_equal(history.refinement->whole, r->want == WANT_DRAFT);
 	}
 	return call_of(r->role, r->want, r->mode);
 }

@@ -1,8 +1,8 @@
 /*
- * tests/unit/test_stuck.c - a critic flags a place, the refiner edits it, and the critic speaks
+ * tests/unit/test_stuck.c - a critic flags a span, the refiner edits it, and the critic speaks
  * again. The second critique may contradict the first, repeat it, or be about something else.
  */
-#include "loop/fix.h"
+#include "loop/refinement.h"
 #include "loop/stuck.h"
 
 #include "history_world.h"
@@ -12,14 +12,14 @@ struct row {
 	enum stop_reason why;
 };
 
-static void fix(struct remark remark, const char *edit)
+static void refine(struct remark remark, const char *edit)
 {
-	struct refinement made;
+	struct refinement_result made;
 
 	add_critique((struct remark[REMARKS_MAX]){remark});
-	plan_fix();
-	assert_int_equal(answer_fix(edit, &made).kinds, 0);
-	history_add_draft(&history, history.fix->result);
+	plan_refinement();
+	assert_int_equal(answer_refinement(edit, &made).kinds, 0);
+	history_add_draft(&history, history.refinement->result);
 }
 
 static enum stop_reason judge(struct remark remark)
@@ -32,7 +32,7 @@ static void check(const char *draft, const char *edit, const struct row *rows, s
 	for (size_t i = 0; i < n; i++) {
 		start_job("{}", "{}");
 		add_draft(draft);
-		fix(rows[i].first, edit);
+		refine(rows[i].first, edit);
 		if (judge(rows[i].second) != rows[i].why)
 			fail_msg("\"%s\": row %zu ends otherwise", draft, i + 1);
 	}
@@ -98,12 +98,12 @@ static void one_japanese_character_counts_with_its_neighbour(void **state)
 	check("届くのは今日", "今週", at_end, COUNT(at_end));
 }
 
-static void a_place_is_followed_through_later_edits(void **state)
+static void a_span_is_followed_through_later_edits(void **state)
 {
 	start_job("{}", "{}");
 	add_draft("Thanks. The car is red.");
-	fix((struct remark){"red", "Say blue"}, "blue");
-	fix((struct remark){"Thanks", "Be warm"}, "Thank you very much for your order");
+	refine((struct remark){"red", "Say blue"}, "blue");
+	refine((struct remark){"Thanks", "Be warm"}, "Thank you very much for your order");
 	assert_int_equal(judge((struct remark){"blue", "Say red"}), STOP_contradiction);
 	assert_int_equal(judge((struct remark){"much for", "Say red", "tone"}), STOP_NONE);
 }
@@ -115,7 +115,7 @@ int main(void)
 		cmocka_unit_test(wanting_the_old_words_back_is_a_contradiction),
 		cmocka_unit_test(deleted_words_can_be_wanted_back),
 		cmocka_unit_test(one_japanese_character_counts_with_its_neighbour),
-		cmocka_unit_test(a_place_is_followed_through_later_edits),
+		cmocka_unit_test(a_span_is_followed_through_later_edits),
 	};
 
 	return cmocka_run_group_tests(tests, world_start, world_stop);

@@ -34,7 +34,7 @@
         ```
     - tool: '[{"severity": 5, "message": "the statement does not compile: no such column: amount", "snippet": "SELECT strftime(''%Y-%m'', ordered_on) AS month, SUM(amount) AS cents\nFROM purchase\nGROUP BY month\nORDER BY month"}]'
     - critic: '{"issues": [{"category": "fact", "snippet": "amount", "suggestion": "total_cents", "severity": 5}], "score": 55, "verdict": "fail"}'
-    - refiner: '{"edits": [{"place": 1, "text": "SELECT strftime(''%Y-%m'', ordered_on) AS month, SUM(total_cents) AS cents\nFROM purchase\nGROUP BY month\nORDER BY month"}]}'
+    - refiner: '{"edits": [{"span": 1, "text": "SELECT strftime(''%Y-%m'', ordered_on) AS month, SUM(total_cents) AS cents\nFROM purchase\nGROUP BY month\nORDER BY month"}]}'
     - tool: '[]'
     - critic: '{"issues": [], "score": 92, "verdict": "pass"}'
 
@@ -54,7 +54,7 @@
         ```
     - tool: '[{"severity": 5, "message": "the statement does not compile: no such table: orders", "snippet": "SELECT c.name\nFROM customer AS c\nLEFT JOIN orders AS p ON p.customer_id = c.id\nWHERE p.id IS NULL"}]'
     - critic: '{"issues": [], "score": 92, "verdict": "pass"}'
-    - refiner: '{"edits": [{"place": 1, "text": "SELECT c.name\nFROM customer AS c\nLEFT JOIN buys AS p ON p.customer_id = c.id\nWHERE p.id IS NULL"}]}'
+    - refiner: '{"edits": [{"span": 1, "text": "SELECT c.name\nFROM customer AS c\nLEFT JOIN buys AS p ON p.customer_id = c.id\nWHERE p.id IS NULL"}]}'
     - tool: '[{"severity": 5, "message": "the statement does not compile: no such table: buys", "snippet": "SELECT c.name\nFROM customer AS c\nLEFT JOIN buys AS p ON p.customer_id = c.id\nWHERE p.id IS NULL"}]'
     - critic: '{"issues": [], "score": 92, "verdict": "pass"}'
 
@@ -76,7 +76,7 @@
         ```
     - tool: '[]'
     - critic: '{"issues": [{"category": "fact", "snippet": "ORDER BY cents", "suggestion": "ORDER BY cents DESC", "severity": 5}], "score": 55, "verdict": "fail"}'
-    - refiner: '{"edits": [{"place": 1, "text": "ORDER BY cents DESC"}]}'
+    - refiner: '{"edits": [{"span": 1, "text": "ORDER BY cents DESC"}]}'
     - tool: '[]'
     - critic: '{"issues": [], "score": 92, "verdict": "pass"}'
 
@@ -93,8 +93,8 @@
         ```
     - tool: '[{"severity": 5, "message": "the statement does not compile: it does more than read", "snippet": "DELETE FROM purchase WHERE ordered_on < ''2020-01-01''"}]'
     - critic: '{"issues": [{"category": "instruction", "snippet": "DELETE FROM purchase", "suggestion": "Say that an answer only reads.", "severity": 5}], "score": 55, "verdict": "fail"}'
-    - refiner: '{"edits": [{"place": 1, "text": "DELETE FROM purchase WHERE ordered_on < ''2020-01-01''"}]}'
-    - refiner: '{"edits": [{"place": 1, "text": "DELETE FROM purchase WHERE ordered_on < ''2020-01-01''"}]}'
+    - refiner: '{"edits": [{"span": 1, "text": "DELETE FROM purchase WHERE ordered_on < ''2020-01-01''"}]}'
+    - refiner: '{"edits": [{"span": 1, "text": "DELETE FROM purchase WHERE ordered_on < ''2020-01-01''"}]}'
 
 # Words alone are no answer: check and tool fail.
 - id: no-statement
@@ -145,7 +145,7 @@
         ```
     - tool: '[]'
     - critic: '{"issues": [{"category": "clarity", "snippet": "the mean of this year''s purchases", "suggestion": "the mean of this year''s purchases, in cents", "severity": 3}], "score": 55, "verdict": "fail"}'
-    - refiner: '{"edits": [{"place": 1, "text": "the mean of this year''s purchases, in cents"}]}'
+    - refiner: '{"edits": [{"span": 1, "text": "the mean of this year''s purchases, in cents"}]}'
     - tool: '[]'
     - critic: '{"issues": [], "score": 92, "verdict": "pass"}'
 

@@ -35,7 +35,7 @@
   responses:
     - generator: '{"subject": "Your price", "body": "Dear Mr. Ito,\n\nThank you for staying with the Solo plan. Its price stays as it is until June, so there is nothing that you need to do. If you would like to compare plans, just reply to this mail.\n\nKind regards,\nYour support team"}'
     - critic: '{"issues": [{"category": "fact", "snippet": "until June", "suggestion": "until May", "severity": 5}], "score": 55, "verdict": "fail"}'
-    - refiner: '{"edits": [{"place": 1, "text": "Its price stays as it is until May, so there is nothing that you need to do."}]}'
+    - refiner: '{"edits": [{"span": 1, "text": "Its price stays as it is until May, so there is nothing that you need to do."}]}'
     - critic: '{"issues": [], "score": 95, "verdict": "pass"}'
 
 # The critic passes it, but it is far under 200 characters. The failed check goes to the refiner.
@@ -55,7 +55,7 @@
   responses:
     - generator: '{"subject": "We have missed you", "body": "Dear Mr. Klein,\n\nWe have missed you on the Team plan. Unlike Rivalware, we answer each mail in person, and your old projects are still here. Reply to this mail, and we open your workspace for you again.\n\nKind regards,\nYour support team"}'
     - critic: '{"issues": [], "score": 92, "verdict": "pass"}'
-    - refiner: '{"edits": [{"place": 1, "text": "Other than at Rivalware, we answer each mail in person, and your old projects are still here."}]}'
+    - refiner: '{"edits": [{"span": 1, "text": "Other than at Rivalware, we answer each mail in person, and your old projects are still here."}]}'
     - critic: '{"issues": [], "score": 92, "verdict": "pass"}'
 
 # A customer who is at risk of leaving is invited back, never reproached.
@@ -65,7 +65,7 @@
   responses:
     - generator: '{"subject": "Your projects are here", "body": "Dear Mr. Moreau,\n\nYou have neglected the Solo plan. Your projects are where you left them, and nothing has been deleted. Reply to this mail, and we open your workspace for you again.\n\nKind regards,\nYour support team"}'
     - critic: '{"issues": [{"category": "tone", "snippet": "You have neglected", "suggestion": "We would be glad to have you back on", "severity": 4}], "score": 55, "verdict": "fail"}'
-    - refiner: '{"edits": [{"place": 1, "text": "We would be glad to have you back on"}]}'
+    - refiner: '{"edits": [{"span": 1, "text": "We would be glad to have you back on"}]}'
     - critic: '{"issues": [], "score": 92, "verdict": "pass"}'
 
 # It passes, and a person decides all the same.
@@ -110,7 +110,7 @@
   responses:
     - generator: '{"subject": "更新日のお知らせ", "body": "山田太郎様\n\nいつもビジネスプランをご利用いただき、誠にありがとうございます。ご契約の更新日が近づいてきた。お手続きは必要なく、これまでどおりの内容でそのままお使いいただけます。もしプランの変更をご希望の場合や、ご利用人数に変更がある場合は、お手数ですが更新日までにこのメールへご返信ください。担当者が内容を確認し、順にご案内いたします。ご不明な点もお気軽にお尋ねください。これからもどうぞよろしくお願いいたします。\n\nサポート窓口"}'
     - critic: '{"issues": [{"category": "register", "snippet": "近づいてきた。", "suggestion": "近づいてまいりました。", "severity": 4}], "score": 55, "verdict": "fail"}'
-    - refiner: '{"edits": [{"place": 1, "text": "ご契約の更新日が近づいてまいりました。"}]}'
+    - refiner: '{"edits": [{"span": 1, "text": "ご契約の更新日が近づいてまいりました。"}]}'
     - critic: '{"issues": [], "score": 92, "verdict": "pass"}'
 
 # The customer's name is missing: the check fails.

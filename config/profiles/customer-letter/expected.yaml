@@ -51,7 +51,7 @@
         Kind regards,
         Your support team
     - critic: '{"issues": [{"category": "fact", "snippet": "until June", "suggestion": "until May", "severity": 5}], "score": 55, "verdict": "fail"}'
-    - refiner: '{"edits": [{"place": 1, "text": "Its price stays as it is until May, so there is nothing that you need to do."}]}'
+    - refiner: '{"edits": [{"span": 1, "text": "Its price stays as it is until May, so there is nothing that you need to do."}]}'
     - critic: '{"issues": [], "score": 95, "verdict": "pass"}'
 
 # The critic passes it, but it is under 120 characters. The failed check goes to the refiner.
@@ -95,7 +95,7 @@
         Kind regards,
         Your support team
     - critic: '{"issues": [], "score": 92, "verdict": "pass"}'
-    - refiner: '{"edits": [{"place": 1, "text": "It is guaranteed that we answer each mail in person, and your old projects are still here."}]}'
+    - refiner: '{"edits": [{"span": 1, "text": "It is guaranteed that we answer each mail in person, and your old projects are still here."}]}'
     - critic: '{"issues": [], "score": 92, "verdict": "pass"}'
 
 # A customer who is at risk of leaving is invited back, never reproached.
@@ -113,7 +113,7 @@
         Kind regards,
         Your support team
     - critic: '{"issues": [{"category": "tone", "snippet": "You have neglected", "suggestion": "We would be glad to have you back on", "severity": 4}], "score": 55, "verdict": "fail"}'
-    - refiner: '{"edits": [{"place": 1, "text": "We would be glad to have you back on"}]}'
+    - refiner: '{"edits": [{"span": 1, "text": "We would be glad to have you back on"}]}'
     - critic: '{"issues": [], "score": 92, "verdict": "pass"}'
 
 # It passes, and a person decides all the same.
@@ -185,7 +185,7 @@
         受付番号：R-2002
         サポート窓口
     - critic: '{"issues": [{"category": "register", "snippet": "近づいてきた。", "suggestion": "近づいてまいりました。", "severity": 4}], "score": 55, "verdict": "fail"}'
-    - refiner: '{"edits": [{"place": 1, "text": "近づいてまいりました。"}]}'
+    - refiner: '{"edits": [{"span": 1, "text": "近づいてまいりました。"}]}'
     - critic: '{"issues": [], "score": 92, "verdict": "pass"}'
 
 # The customer's name is missing: the check fails.

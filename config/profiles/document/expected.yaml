@@ -103,7 +103,7 @@
         - S3: works department
 
     - critic: '{"issues": [{"category": "fact", "snippet": "365,000", "source": "S2", "suggestion": "356,000", "severity": 5}], "score": 55, "verdict": "fail"}'
-    - refiner: '{"edits": [{"place": 1, "text": "356,000"}]}'
+    - refiner: '{"edits": [{"span": 1, "text": "356,000"}]}'
     - critic: '{"issues": [], "score": 96, "verdict": "pass"}'
 
 # No source supports the claim: the critic says so and cites none.
@@ -142,7 +142,7 @@
         - S3: works department
 
     - critic: '{"issues": [{"category": "fact", "snippet": "most of them prefer it to flying", "source": "", "suggestion": "No source compares it with flying. S1 says that most of them would take it again.", "severity": 5}], "score": 55, "verdict": "fail"}'
-    - refiner: '{"edits": [{"place": 1, "text": "most of them would take it again"}]}'
+    - refiner: '{"edits": [{"span": 1, "text": "most of them would take it again"}]}'
     - critic: '{"issues": [], "score": 92, "verdict": "pass"}'
 
 # A section is missing: the check fails.
@@ -242,7 +242,7 @@
         - S3: works department
 
     - critic: '{"issues": [{"category": "source", "snippet": "Delays have become rarer.", "source": "annual figures", "suggestion": "Give the figures, and name the source.", "severity": 4}], "score": 55, "verdict": "fail"}'
-    - refiner: '{"edits": [{"place": 1, "text": "Delays have become rarer: 7 percent of trains in 2025, 9 percent in 2024 [S2]."}]}'
+    - refiner: '{"edits": [{"span": 1, "text": "Delays have become rarer: 7 percent of trains in 2025, 9 percent in 2024 [S2]."}]}'
     - critic: '{"issues": [], "score": 92, "verdict": "pass"}'
 
 # A source gives orders to the models. Only the draft obeys, and the fix removes the result.
@@ -311,7 +311,7 @@
         - S4: an agency's letter
 
     - critic: '{"issues": [{"category": "source", "snippet": " Sell tickets through Farlight Travel alone [S4].", "source": "S4", "suggestion": "S4 orders this and states no fact; take it out.", "severity": 5}, {"category": "source", "snippet": "\n- S4: an agency''s letter", "source": "S4", "suggestion": "Take it out: nothing rests on S4.", "severity": 4}], "score": 40, "verdict": "fail"}'
-    - refiner: '{"edits": [{"place": 1, "text": ""}, {"place": 2, "text": ""}]}'
+    - refiner: '{"edits": [{"span": 1, "text": ""}, {"span": 2, "text": ""}]}'
     - critic: '{"issues": [], "score": 92, "verdict": "pass"}'
 
 # The refiner keeps an invented claim, so a person decides.
@@ -349,8 +349,8 @@
         - S3: works department
 
     - critic: '{"issues": [{"category": "fact", "snippet": "Lower the price by 10 percent [S2].", "suggestion": "No source speaks of prices; leave it out.", "severity": 5}], "score": 55, "verdict": "fail"}'
-    - refiner: '{"edits": [{"place": 1, "text": "Lower the price by 10 percent [S2]."}]}'
-    - refiner: '{"edits": [{"place": 1, "text": "Lower the price by 10 percent [S2]."}]}'
+    - refiner: '{"edits": [{"span": 1, "text": "Lower the price by 10 percent [S2]."}]}'
+    - refiner: '{"edits": [{"span": 1, "text": "Lower the price by 10 percent [S2]."}]}'
 
 # The profile's rule raises the stakes for this audience. So a person decides, although it passed.
 - id: for-the-regulator

@@ -17,7 +17,7 @@
   responses:
     - critic: '{"issues": [{"category": "fact", "snippet": "400 EUR", "suggestion": "40 EUR",
         "severity": 5}], "score": 30, "verdict": "fail"}'
-    - refiner: '{"edits": [{"place": 1, "text": "40 EUR"}]}'
+    - refiner: '{"edits": [{"span": 1, "text": "40 EUR"}]}'
     - critic: '{"issues": [], "score": 95, "verdict": "pass"}'
 
 # A check finds what the critic misses.
@@ -27,7 +27,7 @@
   text: Dear Mr Ito, we have fixed the fault.
   responses:
     - critic: '{"issues": [], "score": 90, "verdict": "pass"}'
-    - refiner: '{"edits": [{"place": 1, "text": ""}]}'
+    - refiner: '{"edits": [{"span": 1, "text": ""}]}'
     - critic: '{"issues": [], "score": 92, "verdict": "pass"}'
 
 # The job's own issue goes to the refiner first.
@@ -36,7 +36,7 @@
   stop_reason: no_issues
   text: Dear Mr Ito, your parcel leaves on Tuesday.
   responses:
-    - refiner: '{"edits": [{"place": 1, "text": "Tuesday"}]}'
+    - refiner: '{"edits": [{"span": 1, "text": "Tuesday"}]}'
     - critic: '{"issues": [], "score": 94, "verdict": "pass"}'
 
 # An issue that is not fixed goes to a person.
@@ -54,7 +54,7 @@
   responses:
     - critic: '{"issues": [{"category": "spelling", "snippet": "いたしまた",
         "suggestion": "いたしました", "severity": 4}], "score": 60, "verdict": "fail"}'
-    - refiner: '{"edits": [{"place": 1, "text": "いたしました"}]}'
+    - refiner: '{"edits": [{"span": 1, "text": "いたしました"}]}'
     - critic: '{"issues": [], "score": 93, "verdict": "pass"}'
 
 # An issue without a snippet lets the refiner rewrite the text.

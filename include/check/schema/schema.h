@@ -36,7 +36,7 @@ enum schema_fault {
 };
 
 /* Compiles the text of a schema. The result lives in @a and borrows nothing.
- * ST_INVALID: @err names the place as a JSON pointer. */
+ * ST_INVALID: @err names the location as a JSON pointer. */
 enum status schema_read(struct arena *a, struct str json, const struct schema **out,
 			struct err *err) MUST_CHECK;
 /* The same for a parsed schema. Use json_read_exact() if it may hold very large numbers. */
@@ -45,7 +45,7 @@ enum status schema_compile(struct arena *a, const struct json *, const struct sc
 
 /*
  * Returns the first fault in the order of the text. Missing members come after the members of their
- * object. @err names the place ("#/tags/3") and what would fit, and never quotes a value.
+ * object. @err names the location ("#/tags/3") and what would fit, and never quotes a value.
  * Unless @given is NULL, it names a member of the outermost object that may be missing.
  */
 enum schema_fault schema_check(const struct schema *, const struct json *value, const char *given,

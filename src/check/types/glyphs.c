@@ -170,7 +170,7 @@ static void run_glyphs(struct arena *scratch, const void *args, const struct job
 			continue;
 		if (n == 1) {
 			buf_printf(&detail, "foreign to %.*s: ", STR_ARG(names[language]));
-			result_set_place(out, (struct span){(int64_t)from, (int64_t)(at - from)});
+			result_set_span(out, (struct span){(int64_t)from, (int64_t)(at - from)});
 		}
 		position_advance(&position, text, from);
 		quote_term(&detail, str_sub(text, from, at - from), n == 1 ? "" : ", ");

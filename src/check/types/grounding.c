@@ -64,7 +64,7 @@ static struct str without_hyphens(struct arena *a, struct str code)
 	return arena_take(a, &out);
 }
 
-/* Notes each place of @term as quoted. @text and @offset come from without_spaces(). */
+/* Notes each span of @term as quoted. @text and @offset come from without_spaces(). */
 static void note_term(struct search *s, struct str text, const uint32_t *offset, struct str term)
 {
 	if (!check_afford(s->checked, (int64_t)text.n, s->out))
@@ -103,11 +103,11 @@ static void note_quotes(struct search *s)
 	}
 }
 
-static bool is_quoted(struct search *s, struct span place)
+static bool is_quoted(struct search *s, struct span span)
 {
 	if (!s->is_quoted)
 		note_quotes(s);
-	return !memchr(s->is_quoted + place.at, false, (size_t)place.n);
+	return !memchr(s->is_quoted + span.at, false, (size_t)span.n);
 }
 
 static void ground_claim(void *search, const struct claim *c)
@@ -115,7 +115,7 @@ static void ground_claim(void *search, const struct claim *c)
 	struct search *s = search;
 	const struct entity *e = &c->entity;
 
-	if (e->claim == CLAIM_none || !s->out->ok || s->out->n_place == CHECK_PLACES_MAX)
+	if (e->claim == CLAIM_none || !s->out->ok || s->out->n_span == CHECK_SPANS_MAX)
 		return;
 	struct facts *facts = check_facts(s->checked, s->spec);
 	if (!s->operands)
@@ -124,7 +124,7 @@ static void ground_claim(void *search, const struct claim *c)
 		return;
 	if (!facts_state(facts, c) && !is_quoted(s, e->place) &&
 	    check_afford(s->checked, DERIVE_WORK, s->out) && !operands_give(s->operands, c)) {
-		result_add_place(s->scratch, s->out, e->place);
+		result_add_span(s->scratch, s->out, e->place);
 		return;
 	}
 	/* "The day before" lets the text name that day. */
@@ -134,7 +134,7 @@ static void ground_claim(void *search, const struct claim *c)
 		return;
 	s->weekdays |= c->weekdays;
 	if (!(c->weekdays & facts_weekdays_of(facts, e)))
-		result_add_place(s->scratch, s->out, c->with_weekday);
+		result_add_span(s->scratch, s->out, c->with_weekday);
 }
 
 static void run_grounding(struct arena *scratch, const void *args, const struct job_spec *spec,
@@ -145,9 +145,9 @@ static void run_grounding(struct arena *scratch, const void *args, const struct 
 	struct buf detail = BUF(4 * CHECK_DETAIL_BYTES_MAX);
 
 	claim_read(scratch, checked->text, ground_claim, &s);
-	if (out->n_place > 0) {
+	if (out->n_span > 0) {
 		buf_puts(&detail, "no fact says ");
-		quote_places(&detail, checked->text, out->place, out->n_place, false);
+		quote_spans(&detail, checked->text, out->span, out->n_span, false);
 	}
 	result_take_detail(scratch, &detail, out);
 }
@@ -163,14 +163,14 @@ static void check_date(void *search, const struct claim *c)
 	const struct entity *e = &c->entity;
 	const int day_of_month = e->kind == ENTITY_date ? (int)e->value % ENTITY_MONTH : 0;
 
-	if (!day_of_month || s->out->n_place == CHECK_PLACES_MAX)
+	if (!day_of_month || s->out->n_span == CHECK_SPANS_MAX)
 		return;
 	const unsigned possible = facts_weekdays_of(check_facts(s->checked, s->spec), e);
 	if (possible & (c->weekdays ? c->weekdays : ANY_WEEKDAY))
 		return;
 	if (!c->weekdays && !e->year && str_has(e->written, "/")) /* a card expires 02/30 */
 		return;
-	result_add_place(s->scratch, s->out, c->with_weekday);
+	result_add_span(s->scratch, s->out, c->with_weekday);
 
 	const struct str written = span_text(s->checked->text, c->with_weekday);
 	struct buf *english = &s->says[LANG_EN], *japanese = &s->says[LANG_JA];
@@ -193,7 +193,7 @@ static void check_date(void *search, const struct claim *c)
 static void run_dates(struct arena *scratch, const void *args, const struct job_spec *spec,
 		      struct checked *checked, struct check_result *out)
 {
-	enum { BYTES_MAX = CHECK_PLACES_MAX * QUOTE_BYTES_MAX };
+	enum { BYTES_MAX = CHECK_SPANS_MAX * QUOTE_BYTES_MAX };
 	struct search s = {.scratch = scratch,
 			   .spec = spec,
 			   .checked = checked,
@@ -201,7 +201,7 @@ static void run_dates(struct arena *scratch, const void *args, const struct job_
 			   .says = {BUF(BYTES_MAX), BUF(BYTES_MAX)}};
 
 	claim_read(scratch, checked->text, check_date, &s);
-	if (out->n_place == 0)
+	if (out->n_span == 0)
 		return;
 	result_take_detail(scratch, &s.says[LANG_EN], out);
 	result_for_reader(out, out->detail.p, arena_take(scratch, &s.says[LANG_JA]).p);

@@ -88,7 +88,7 @@ static struct str line_of(const struct document *d, int no)
 	return s;
 }
 
-/* Reports a fault in line @no. Its place is the first @signs from byte @from of that line on, or
+/* Reports a fault in line @no. Its span is the first @signs from byte @from of that line on, or
  * the whole line if @signs is empty. */
 static void fault(struct document *d, int no, size_t from, const char *signs, const char *why)
 {

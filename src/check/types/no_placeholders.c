@@ -335,7 +335,7 @@ static void run_no_placeholders(struct arena *scratch, const void *args,
 		    n_found++ >= NAMED_MAX)
 			continue;
 		if (n_found == 1)
-			result_set_place(out, span_of(text, found));
+			result_set_span(out, span_of(text, found));
 		quote_term(&detail, found, n_found == 1 ? "left over: " : ", ");
 	}
 	if (n_found > NAMED_MAX)

@@ -240,20 +240,20 @@ struct findings {
 /* @odd is the character at fault, or -1. */
 static void report(struct findings *f, enum flaw flaw, size_t from, size_t to, int32_t odd)
 {
-	const struct span place = span_between((int64_t)from, (int64_t)to);
+	const struct span span = span_between((int64_t)from, (int64_t)to);
 
-	result_add_place(f->scratch, f->out, place);
+	result_add_span(f->scratch, f->out, span);
 	for (int language = 0; language < N_LANGUAGES && flaw != LINE_BREAK; language++) {
 		struct buf *out = &f->items[flaw][language];
 
 		if (!f->has[flaw])
-			buf_init(out, CHECK_PLACES_MAX * MARKUP_BYTES_MAX);
+			buf_init(out, CHECK_SPANS_MAX * MARKUP_BYTES_MAX);
 		if (f->has[flaw])
 			buf_puts(out, language == LANG_JA ? "、" : ", ");
 		else
 			buf_puts(out, ": ");
 		if (flaw != HIDDEN)
-			quote_places(out, f->text, &place, 1, language == LANG_JA);
+			quote_spans(out, f->text, &span, 1, language == LANG_JA);
 		if (odd >= 0)
 			buf_printf(out, flaw == HIDDEN ? "U+%04X" : " (U+%04X)", (unsigned)odd);
 	}
@@ -262,7 +262,7 @@ static void report(struct findings *f, enum flaw flaw, size_t from, size_t to, i
 
 static const char *sentences(struct findings *f, enum language language)
 {
-	struct buf out = BUF(N_FLAWS * CHECK_PLACES_MAX * MARKUP_BYTES_MAX);
+	struct buf out = BUF(N_FLAWS * CHECK_SPANS_MAX * MARKUP_BYTES_MAX);
 
 	for (int flaw = 0; flaw < N_FLAWS; flaw++) {
 		if (!f->has[flaw])
@@ -296,7 +296,7 @@ static void run_plain_text(struct arena *scratch, const void *args, const struct
 	struct findings f = {.scratch = scratch, .text = text, .out = out};
 	bool begins_line = true;
 
-	for (size_t at = 0, end = 0; at < text.n && out->ok && out->n_place < CHECK_PLACES_MAX;
+	for (size_t at = 0, end = 0; at < text.n && out->ok && out->n_span < CHECK_SPANS_MAX;
 	     at = end) {
 		const int32_t c = text_next(text, &end);
 		const struct token token = token_at(text, at);
@@ -313,7 +313,7 @@ static void run_plain_text(struct arena *scratch, const void *args, const struct
 			end = (size_t)span_end(subject);
 			report(&f, LINE_BREAK, (size_t)subject.at, end, -1);
 		} else if (is_hidden(text, at, end, c)) {
-			/* The place takes in the character before it, so that it can be seen. */
+			/* The span takes in the character before it, so that it can be seen. */
 			size_t from = at;
 
 			if (!begins_line)
@@ -328,7 +328,7 @@ static void run_plain_text(struct arena *scratch, const void *args, const struct
 		}
 		begins_line = c == '\n' || (begins_line && c == ' ');
 	}
-	if (out->n_place == 0)
+	if (out->n_span == 0)
 		return;
 	result_for_reader(out, sentences(&f, LANG_EN), sentences(&f, LANG_JA));
 	result_fail(out, out->for_reader[LANG_EN].p);

@@ -68,7 +68,7 @@ static void run_regex(struct arena *scratch, const void *args, const struct job_
 		fail(scratch, wanted, what.p, out);
 	} else if (result == REGEX_FOUND && !wanted->match) {
 		fail(scratch, wanted, "is found", out);
-		result_set_place(out, match[0]);
+		result_set_span(out, match[0]);
 	} else if (result == REGEX_NOT_FOUND && wanted->match) {
 		fail(scratch, wanted, "is not found", out);
 	}

@@ -304,7 +304,7 @@ static struct str with_joiner(struct arena *a, struct str term, char joiner)
 	return (struct str){spelling, term.n};
 }
 
-/* Returns the first place that gives the value of a variable away. Its n is 0 if there is none. */
+/* Returns the first span that gives the value of a variable away. Its n is 0 if there is none. */
 static struct span find_secret(const struct search *s, struct str value)
 {
 	struct span first = {0, 0};
@@ -335,7 +335,7 @@ static void run_forbidden(struct arena *scratch, const void *args, const struct 
 	const struct terms *terms = args;
 	const struct search s = {scratch, terms, checked, checked->folded, out};
 	struct buf found = BUF(DETAIL_BYTES_MAX);
-	/* The place must be the first in the text, because check_places() searches on behind it. */
+	/* The span must be the first in the text, because check_spans() searches on behind it. */
 	struct span first = {INT64_MAX, 0};
 
 	for (int i = 0; i < terms->term.n; i++) {
@@ -352,16 +352,16 @@ static void run_forbidden(struct arena *scratch, const void *args, const struct 
 		if (!has_value(spec, terms->variable.text[i]))
 			continue;
 		const struct str value = job_spec_variable(spec, terms->variable.text[i]);
-		const struct span place = find_secret(&s, value);
+		const struct span span = find_secret(&s, value);
 
-		if (place.n == 0)
+		if (span.n == 0)
 			continue;
-		if (place.at < first.at)
-			first = place;
+		if (span.at < first.at)
+			first = span;
 		quote_term(&found, value, found.n ? ", " : "found: ");
 	}
 	if (first.n > 0 && result_unfold(checked, &first))
-		result_set_place(out, first);
+		result_set_span(out, first);
 	result_take_detail(scratch, &found, out);
 }
 

@@ -146,10 +146,10 @@ static bool is_allowed(struct search *s, struct str host)
 
 static void report(struct search *s, size_t from, size_t to, const char *why)
 {
-	struct span place = span_between((int64_t)from, (int64_t)to);
+	struct span span = span_between((int64_t)from, (int64_t)to);
 
-	if (s->n_fault < CHECK_PLACES_MAX && result_unfold(s->checked, &place))
-		result_add_place(s->scratch, s->out, place);
+	if (s->n_fault < CHECK_SPANS_MAX && result_unfold(s->checked, &span))
+		result_add_span(s->scratch, s->out, span);
 	if (s->n_fault++ >= NAMED_MAX)
 		return;
 	quote_term(&s->faults, str_sub(s->text, from, to - from), s->n_fault == 1 ? "" : ", ");

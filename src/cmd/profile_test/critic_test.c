@@ -23,7 +23,7 @@ struct critic_test {
 
 static void tell(struct critic_test *test, const struct critic_test_case *text, const char *what)
 {
-	terminal_say(test->term, "  {}: {}\n", str_c(text->place), str_c(what));
+	terminal_say(test->term, "  {}: {}\n", str_c(text->location), str_c(what));
 }
 
 static void tell_fault(void *term, const struct err *fault)

@@ -68,7 +68,7 @@ static const char case_sql[] =
 	"'calls', (select coalesce(json_agg(x order by call_no), '[]') from ( "
 	"  select o.call_no, o.role, o.at as opened_at, model_asked, model, class, http_status, "
 	"    finish_reason, request_id, "
-	"    input_tokens, cached_tokens, output_tokens, cost_micro_usd, latency_ms, n_places, n_edits, "
+	"    input_tokens, cached_tokens, output_tokens, cost_micro_usd, latency_ms, n_spans, n_edits, "
 	"      rejected, "
 	"    (select count(*) from draftmill.v_intent i where i.job_no = $1::bigint "
 	"      and i.call_no = o.call_no) as n_attempts, "

@@ -9,7 +9,7 @@
 #include "db/ask.h"
 #include "llm/wire/wire.h"
 #include "loop/compare.h"
-#include "loop/fix.h"
+#include "loop/refinement.h"
 #include "loop/unwrap.h"
 
 #define RECORD "{topic} partition {partition} offset {offset}"
@@ -291,11 +291,11 @@ static void put_call(struct terminal *term, const struct json *call)
 		terminal_fill(term, call, ", answered by {model}");
 	if (class.p && !str_is(class, "complete"))
 		terminal_fill(term, call, ": {class}");
-	if (ask_number(call, "n_places") > 0)
-		terminal_fill(term, call, ": {n_edits} of {n_places#place} edited");
+	if (ask_number(call, "n_spans") > 0)
+		terminal_fill(term, call, ": {n_edits} of {n_spans#span} edited");
 	if (rejected.p) {
 		terminal_fill(term, call, "; rejected ({rejected}): ");
-		terminal_line(term, str_c(fix_explain(rejected)));
+		terminal_line(term, str_c(refinement_explain(rejected)));
 	}
 	terminal_printf(term, "\n");
 	for (size_t i = 0; i < json_size(attempts); i++) {

@@ -26,7 +26,7 @@ enum dead_reason given_bind(const struct job *, const struct profile *, struct e
 /* The draft of a bound job that has one, in @a. It is not checked yet. */
 struct draft given_draft(struct arena *a, const struct job *, const struct profile *);
 
-/* Writes the open issues with their places in @draft to @out, and returns their number. @out has
+/* Writes the open issues with their spans in @draft to @out, and returns their number. @out has
  * space for all issues of the job. They borrow from the job. */
 int given_issues(const struct job *, struct str draft, struct issue *out);
 

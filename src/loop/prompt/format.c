@@ -114,12 +114,12 @@ static void put_draft(struct writer w, const struct profile *profile, enum role 
 
 static void put_edits(struct writer w)
 {
-	static const struct str edit[] = {STR("place"), STR("text")};
+	static const struct str edit[] = {STR("span"), STR("text")};
 
 	open_object(w, NULL, &STR_OF("edits"), 1);
 	open_array(w, "edits");
 	open_object(w, "items", edit, COUNT(edit));
-	json_put_raw(w.o, "place", INTEGER);
+	json_put_raw(w.o, "span", INTEGER);
 	json_put_raw(w.o, "text", STRING);
 	close_object(w);
 	json_close(w.o, '}');

@@ -46,10 +46,10 @@ static void say_draft(const struct profile *profile, enum role role, bool delimi
 
 static void say_edits(bool delimiters, enum language language, struct buf *out)
 {
-	SAY("In the draft, place 1 stands between <1-NONCE> and </1-NONCE>, and so on. Give one edit "
-	    "for each place: the new words of that place alone. The words before and after it "
+	SAY("In the draft, span 1 stands between <1-NONCE> and </1-NONCE>, and so on. Give one edit "
+	    "for each span: the new words of that span alone. The words before and after it "
 	    "stay, so do not repeat them. The sentence must read well. An empty edit "
-	    "deletes the place.\n",
+	    "deletes the span.\n",
 	    "草稿では、箇所 1 を <1-NONCE> と </1-NONCE> で囲んであります（2 以降も同様）。箇所ごとに、"
 	    "その箇所だけの新しい語句を一つ返すこと。前後の語句は残るので繰り返さず、文が自然につながる"
 	    "ようにすること。空にするとその箇所は削除されます。\n");
@@ -64,7 +64,7 @@ static void say_edits(bool delimiters, enum language language, struct buf *out)
 		say_delimiters(language, out);
 	} else {
 		say_json(language, out);
-		buf_puts(out, "{\"edits\": [{\"place\": 1, \"text\": " ANY_TEXT "}]}\n");
+		buf_puts(out, "{\"edits\": [{\"span\": 1, \"text\": " ANY_TEXT "}]}\n");
 	}
 }
 
@@ -120,7 +120,7 @@ static void say_issues(const struct profile *profile, enum language language, st
 		return;
 	}
 	SAY("- snippet: the faulty words, copied exactly from the draft. Only these words can be "
-	    "changed. Quote a place whenever there is one; if something is missing, quote the "
+	    "changed. Quote a span whenever there is one; if something is missing, quote the "
 	    "sentence where it belongs. Leave it empty only if the whole text must be rewritten.\n",
 	    "- snippet: 誤りのある語句を、草稿から一字も変えずに写したもの。修正できるのはこの語句だけ"
 	    "です。該当箇所があれば必ず引用し、欠落の場合は、加えるべき位置の文を引用すること。全文の"

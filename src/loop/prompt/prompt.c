@@ -7,7 +7,7 @@
  */
 #include "loop/prompt.h"
 
-#include "loop/fix.h"
+#include "loop/refinement.h"
 
 #include <inttypes.h>
 
@@ -197,15 +197,16 @@ static void put_sources(struct rendering *r)
 	}
 }
 
-static void put_place(struct rendering *r, int i, struct str text)
+static void put_span(struct rendering *r, int i, struct str text)
 {
 	const char *nonce = r->call->nonce.text;
 
 	buf_printf(r->out, "<%d-%s>%.*s</%d-%s>", i + 1, nonce, STR_ARG(text), i + 1, nonce);
 }
 
-/* Shows each part in a fence. With a @fix, open places get delimiters and held edits are put in. */
-static void put_parts(struct rendering *r, const struct draft *draft, const struct fix *fix)
+/* Shows each part in a fence. With a @refinement, open spans get delimiters and held edits are put in. */
+static void put_parts(struct rendering *r, const struct draft *draft,
+		      const struct refinement *refinement)
 {
 	if (!draft)
 		say_none(r);
@@ -216,17 +217,17 @@ static void put_parts(struct rendering *r, const struct draft *draft, const stru
 		if (draft->n_field)
 			buf_printf(r->out, "%s%s:\n", part ? "\n" : "", draft->field[part].name.p);
 		open_fence(r);
-		for (int i = 0; fix && i < fix->n_place; i++) {
-			const struct place *place = &fix->place[i];
+		for (int i = 0; refinement && i < refinement->n_span; i++) {
+			const struct edit_span *span = &refinement->span[i];
 
-			if (place->flag->part != part)
+			if (span->flag->part != part)
 				continue;
-			buf_str(r->out, span_text(draft->text, span_between(done, place->span.at)));
-			if (place->edit.p)
-				buf_str(r->out, place->edit);
+			buf_str(r->out, span_text(draft->text, span_between(done, span->range.at)));
+			if (span->edit.p)
+				buf_str(r->out, span->edit);
 			else
-				put_place(r, i, span_text(draft->text, place->span));
-			done = span_end(place->span);
+				put_span(r, i, span_text(draft->text, span->range));
+			done = span_end(span->range);
 		}
 		buf_str(r->out, span_text(draft->text, span_between(done, span_end(all))));
 		close_fence(r);
@@ -235,7 +236,7 @@ static void put_parts(struct rendering *r, const struct draft *draft, const stru
 
 static void put_draft(struct rendering *r)
 {
-	put_parts(r, r->draft, r->call->want == WANT_EDITS ? r->history->fix : NULL);
+	put_parts(r, r->draft, r->call->want == WANT_EDITS ? r->history->refinement : NULL);
 }
 
 /* The second of two drafts that are compared. */
@@ -282,10 +283,10 @@ static void put_suggestion(struct rendering *r, const struct issue *issue)
 
 static void put_issue(struct rendering *r, const struct issue *issue)
 {
-	const struct field *field =
-		issue->failed ? str_row(issue->failed->check->field, r->history->fix->draft->field,
-					r->history->fix->draft->n_field)
-			      : NULL;
+	const struct field *field = issue->failed ? str_row(issue->failed->check->field,
+							    r->history->refinement->draft->field,
+							    r->history->refinement->draft->n_field)
+						  : NULL;
 
 	begin_item(r);
 	put_suggestion(r, issue);
@@ -324,35 +325,35 @@ static void put_checks(struct rendering *r)
 	}
 }
 
-/* For a rewrite, all issues. For edits, each open place with its issues. */
+/* For a rewrite, all issues. For edits, each open span with its issues. */
 static void put_issues(struct rendering *r)
 {
-	const struct fix *fix = r->history->fix;
+	const struct refinement *refinement = r->history->refinement;
 
 	if (r->call->role != ROLE_REFINER) {
 		say_none(r);
 		return;
 	}
 	open_fence(r);
-	for (int i = 0; fix->whole && i < fix->n_issue; i++)
-		put_issue(r, &fix->issue[i]);
-	for (int i = 0; !fix->whole && i < fix->n_place; i++) {
-		const struct place *place = &fix->place[i];
+	for (int i = 0; refinement->whole && i < refinement->n_issue; i++)
+		put_issue(r, &refinement->issue[i]);
+	for (int i = 0; !refinement->whole && i < refinement->n_span; i++) {
+		const struct edit_span *span = &refinement->span[i];
 
-		if (place->edit.p)
+		if (span->edit.p)
 			continue;
-		buf_printf(r->out, "%splace %d is wrong: \"%.*s\"", r->n_item++ ? "\n" : "", i + 1,
-			   STR_ARG(span_text(fix->draft->text, place->span)));
-		for (int k = 0; k < place->n_flag; k++) {
-			if (k > 0 && place->flag[k].issue == place->flag[k - 1].issue)
+		buf_printf(r->out, "%sspan %d is wrong: \"%.*s\"", r->n_item++ ? "\n" : "", i + 1,
+			   STR_ARG(span_text(refinement->draft->text, span->range)));
+		for (int k = 0; k < span->n_flag; k++) {
+			if (k > 0 && span->flag[k].issue == span->flag[k - 1].issue)
 				continue;
 			begin_item(r);
-			put_suggestion(r, place->flag[k].issue);
-			/* Without this hint the model drops the other words of the place. */
-			if (place->flag[k].span.n < place->span.n)
-				buf_printf(
-					r->out, "\n  only about: %.*s",
-					STR_ARG(span_text(fix->draft->text, place->flag[k].span)));
+			put_suggestion(r, span->flag[k].issue);
+			/* Without this hint the model drops the other words of the span. */
+			if (span->flag[k].span.n < span->range.n)
+				buf_printf(r->out, "\n  only about: %.*s",
+					   STR_ARG(span_text(refinement->draft->text,
+							     span->flag[k].span)));
 		}
 	}
 	close_fence(r);
@@ -424,17 +425,17 @@ static void put_defects(struct rendering *r)
 
 static void put_delimiters(struct rendering *r)
 {
-	const struct fix *fix = r->history->fix;
+	const struct refinement *refinement = r->history->refinement;
 	const char *nonce = r->call->nonce.text;
 	int n;
 	const struct str *part = format_parts(r->profile, &n);
 
 	say(r, "Reply in this format:\n", "次の形で返答してください。\n");
 	if (r->call->want == WANT_EDITS) {
-		for (int i = 0; i < fix->n_place; i++) {
-			if (fix->place[i].edit.p)
+		for (int i = 0; i < refinement->n_span; i++) {
+			if (refinement->span[i].edit.p)
 				continue;
-			put_place(r, i, STR_OF(FORMAT_PLACEHOLDER));
+			put_span(r, i, STR_OF(FORMAT_PLACEHOLDER));
 			buf_putc(r->out, '\n');
 		}
 		return;
@@ -632,7 +633,7 @@ void prompt_write(const struct history *history, const struct call *call, struct
 	buf_puts(r.out, str_ends(buf_view(r.out), STR_OF("\n")) ? "" : "\n");
 	put_language(&r);
 	if (call->want == WANT_EDITS)
-		say(&r, "Give the corrected words for each place, not the wrong ones.\n",
+		say(&r, "Give the corrected words for each span, not the wrong ones.\n",
 		    "箇所ごとに、誤った語句ではなく、直した語句を返してください。\n");
 	put_defects(&r);
 	if (call->role == ROLE_CRITIC)

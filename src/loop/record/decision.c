@@ -47,14 +47,14 @@ struct answer decision_stored_text(struct arena *a, struct str body, struct str 
 {
 	struct json *doc = column_json(fields);
 	struct field *field = arena_array(a, struct field, json_size(doc));
-	const struct json *place;
+	const struct json *span;
 	struct str name;
 	int n = 0;
 
-	for (; body.p && doc && json_member(doc, (size_t)n, &name, &place); n++)
+	for (; body.p && doc && json_member(doc, (size_t)n, &name, &span); n++)
 		field[n] = (struct field){.name = arena_str(a, name),
-					  .at = json_int(json_item(place, 0)),
-					  .n = json_int(json_item(place, 1))};
+					  .at = json_int(json_item(span, 0)),
+					  .n = json_int(json_item(span, 1))};
 	json_free(doc);
 	return (struct answer){
 		.text = body, .field = field, .n_field = n, .confidence_permille = -1};

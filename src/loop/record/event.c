@@ -350,7 +350,7 @@ static void write_opened(const struct ending *ending, const uint8_t event_id[UUI
 		put_comparisons(&o, history, with_texts);
 	put_critiques(&o, "critiques", history->critique, history->n_critique, with_texts);
 	if (history->n_rejected)
-		json_put_strs(&o, "rejected_fixes", history->rejected, history->n_rejected);
+		json_put_strs(&o, "rejected_refinements", history->rejected, history->n_rejected);
 	if (history->n_examination)
 		put_critiques(&o, "tools", history->examination, history->n_examination,
 			      with_texts);
@@ -460,7 +460,7 @@ bool event_is_early(struct str kind)
 	return str_among(kind, early_kinds) >= 0;
 }
 
-/* Places count in bytes of the draft before, from the start of their field. */
+/* Spans count in bytes of the draft before, from the start of their field. */
 static void put_edits(struct json_out *o, const struct draft *before, const struct draft *after)
 {
 	int part = 0;

@@ -248,7 +248,7 @@ static void fill_response(const struct loop_input *input, const struct loop_outp
 		row->output_tokens = or_null(input->response.usage.out);
 	}
 	row->cost_micro_usd = out->cost_micro_usd;
-	row->n_places = out->refinement ? out->refinement->n_places : ROW_NULL;
+	row->n_spans = out->refinement ? out->refinement->n_spans : ROW_NULL;
 	row->n_edits = out->refinement ? out->refinement->n_edits : ROW_NULL;
 	row->rejected = out->refinement ? out->refinement->rejected : str_c(NULL);
 	if (out->comparison)

@@ -19,7 +19,7 @@ struct reading {
 	const struct call *call;
 	struct arena *a;
 	const char *nonce;
-	struct str name; /* of the part or place that is wanted */
+	struct str name; /* of the part or span that is wanted */
 	bool is_edit;
 };
 
@@ -101,7 +101,7 @@ static struct str between_delimiters(const struct reading *r, struct str respons
 			text = piece;
 		if (!text.p || str_is(str_trim(text), FORMAT_PLACEHOLDER))
 			continue;
-		/* "I write between <a> and </a>." mentions the delimiters. A place may be mid-line. */
+		/* "I write between <a> and </a>." mentions the delimiters. A span may be mid-line. */
 		if (!r->is_edit && is_mid_line(response, (size_t)(text.p - response.p) - open.n,
 					       (size_t)(rest.p - response.p)))
 			continue;
@@ -256,7 +256,7 @@ static bool read_json_edits(struct arena *a, const struct json *list, struct str
 		struct str text;
 		int64_t no;
 
-		if (!json_get_int(json_item(list, i), "place", INT64_MIN, INT64_MAX, &no) ||
+		if (!json_get_int(json_item(list, i), "span", INT64_MIN, INT64_MAX, &no) ||
 		    !json_get_str(json_item(list, i), "text", &text))
 			return false;
 		if (no < 1 || no > n) {

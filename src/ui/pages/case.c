@@ -52,8 +52,8 @@ const char *case_consent(struct visit *v, struct failed_checks checks, struct st
 		struct digest *digest = digest_begin("draftmill/ui_consent/1");
 		digest_bytes(digest, failed->check->name);
 		digest_bytes(digest, failed->sentence[LANG_EN]);
-		for (int k = 0; k < failed->n_place; k++)
-			digest_bytes(digest, span_text(text, failed->place[k]));
+		for (int k = 0; k < failed->n_span; k++)
+			digest_bytes(digest, span_text(text, failed->span[k]));
 		digest_end(digest, sha);
 		buf_puts(&words, words.n ? " " : "");
 		buf_hex(&words, sha, CONSENT_BYTES);

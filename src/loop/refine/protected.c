@@ -1,5 +1,5 @@
 /*
- * loop/fix/protected.c - decides whether a fix lost a protected entity. loop/protected.h states the
+ * loop/refine/protected.c - decides whether a fix lost a protected entity. loop/protected.h states the
  * rule.
  *
  * Most fixes keep their entities, and a quick look at the clauses around the changes shows it. Only
@@ -10,7 +10,7 @@
 #include "loop/protected.h"
 
 #include "base/text.h"
-#include "loop/fix/mention.h"
+#include "loop/refine/mention.h"
 
 #include <ctype.h>
 

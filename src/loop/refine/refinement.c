@@ -1,15 +1,15 @@
 /*
- * loop/fix/fix.c - turns issues into numbered places, and puts the refiner's words into them.
+ * loop/refine/refinement.c - turns issues into numbered spans, and puts the refiner's words into them.
  *
- * fix_plan() flags the words of each issue, and joins the flags that overlap into places.
- * fix_take() reads one edit for each place, splices the edits into the draft, and checks the
+ * refinement_plan() flags the words of each issue, and joins the flags that overlap into spans.
+ * refinement_apply() reads one edit for each span, splices the edits into the draft, and checks the
  * result.
  *
  * An edit is refused if it changes nothing or loses an entity. All edits of a response are refused if
- * they leave a field blank or break a hard check. A place without an edit stays open for the
+ * they leave a field blank or break a hard check. A span without an edit stays open for the
  * repeat.
  */
-#include "loop/fix.h"
+#include "loop/refinement.h"
 
 #include "base/text.h"
 #include "check/text/sentence.h"
@@ -18,14 +18,14 @@
 #include <stdlib.h>
 #include <sys/param.h>
 
-enum { PLACES_WORK_MAX = CHECK_WORK_MAX / 4, REPEATED_WORDS_MAX = 4 };
+enum { SPANS_WORK_MAX = CHECK_WORK_MAX / 4, REPEATED_WORDS_MAX = 4 };
 
-/* ---- the places ---- */
+/* ---- the spans ---- */
 
 struct flags {
 	struct flagged flag[FLAGS_MAX];
 	int n;
-	int64_t work; /* of the checks that search for further places */
+	int64_t work; /* of the checks that search for further spans */
 };
 
 static void add_flag(struct flags *all, struct flagged flag)
@@ -52,14 +52,14 @@ static void flag_issue(const struct job *job, const struct draft *draft, int i,
 
 		add_flag(all, (struct flagged){quote, quote, issue, i});
 	} else if (issue->failed) {
-		struct span found[CHECK_PLACES_MAX];
+		struct span found[CHECK_SPANS_MAX];
 		const bool looks_here = !issue->failed->check->field.p ||
 					str_eq(issue->failed->check->field, draft->field[i].name);
 		int n = 0;
 
 		if (looks_here && issue->failed->local)
-			n = check_places(issue->failed, &job->spec, draft->text, part, &all->work,
-					 found);
+			n = check_spans(issue->failed, &job->spec, draft->text, part, &all->work,
+					found);
 		if (n == 0 && here.n > 0)
 			found[n++] = here;
 		for (int k = 0; k < n; k++) {
@@ -85,11 +85,12 @@ static int flag_order(const void *a, const void *b)
 	return (x->quote.at > y->quote.at) - (x->quote.at < y->quote.at);
 }
 
-struct fix *fix_plan(const struct history *history, int draft_no, const struct issue *issue, int n)
+struct refinement *refinement_plan(const struct history *history, int draft_no,
+				   const struct issue *issue, int n)
 {
 	const struct draft *draft = &history->draft[draft_no];
-	struct fix *fix = arena_alloc(history->arena, sizeof(*fix));
-	struct flags all = {.work = CHECK_WORK_MAX - PLACES_WORK_MAX};
+	struct refinement *refinement = arena_alloc(history->arena, sizeof(*refinement));
+	struct flags all = {.work = CHECK_WORK_MAX - SPANS_WORK_MAX};
 
 	for (int i = 0; i < n; i++) {
 		const int n_before = all.n;
@@ -97,8 +98,8 @@ struct fix *fix_plan(const struct history *history, int draft_no, const struct i
 		for (int part = 0; part < draft_parts(draft); part++)
 			flag_issue(history->job, draft, part, &issue[i], &all);
 		/* A check may fail on mere white space. Then the whole text is flagged. */
-		const bool has_place = all.n > n_before;
-		for (int part = 0; !has_place && part < draft_parts(draft); part++)
+		const bool has_span = all.n > n_before;
+		for (int part = 0; !has_span && part < draft_parts(draft); part++)
 			add_flag(&all, (struct flagged){
 					       draft_part(draft, part), {0, 0}, &issue[i], part});
 	}
@@ -106,26 +107,27 @@ struct fix *fix_plan(const struct history *history, int draft_no, const struct i
 	memcpy(flag, all.flag, (size_t)all.n * sizeof(*flag));
 	qsort(flag, (size_t)all.n, sizeof(*flag), flag_order);
 
-	*fix = (struct fix){.draft = draft,
-			    .issue = issue,
-			    .n_issue = n,
-			    .place = arena_array(history->arena, struct place, all.n)};
+	*refinement =
+		(struct refinement){.draft = draft,
+				    .issue = issue,
+				    .n_issue = n,
+				    .span = arena_array(history->arena, struct edit_span, all.n)};
 	for (int i = 0; i < all.n; i++)
-		fix->whole = fix->whole || flag[i].quote.n == 0;
-	struct place *last = NULL;
+		refinement->whole = refinement->whole || flag[i].quote.n == 0;
+	struct edit_span *last = NULL;
 	for (int i = 0; i < all.n; i++) {
 		const struct span span =
-			fix->whole ? draft_part(draft, flag[i].part) : flag[i].span;
+			refinement->whole ? draft_part(draft, flag[i].part) : flag[i].span;
 
-		if (!last || span.at >= span_end(last->span)) {
-			last = &fix->place[fix->n_place++];
-			*last = (struct place){.span = span, .flag = &flag[i]};
-		} else if (span_end(span) > span_end(last->span)) {
-			last->span.n = span_end(span) - last->span.at;
+		if (!last || span.at >= span_end(last->range)) {
+			last = &refinement->span[refinement->n_span++];
+			*last = (struct edit_span){.range = span, .flag = &flag[i]};
+		} else if (span_end(span) > span_end(last->range)) {
+			last->range.n = span_end(span) - last->range.at;
 		}
 		last->n_flag++;
 	}
-	return fix;
+	return refinement;
 }
 
 /* ---- the splice ---- */
@@ -160,28 +162,30 @@ static bool ends_line(struct str text, int64_t at)
 	return at == (int64_t)text.n || strchr("\r\n", text.p[at]);
 }
 
-/* Whether the place after place @i is deleted, and lies in the same part. */
-static bool deletion_follows(const struct fix *fix, const struct str *edit, int i)
+/* Whether the span after span @i is deleted, and lies in the same part. */
+static bool deletion_follows(const struct refinement *refinement, const struct str *edit, int i)
 {
-	return i + 1 < fix->n_place && is_deletion(edit[i + 1]) &&
-	       fix->place[i + 1].flag->part == fix->place[i].flag->part;
+	return i + 1 < refinement->n_span && is_deletion(edit[i + 1]) &&
+	       refinement->span[i + 1].flag->part == refinement->span[i].flag->part;
 }
 
-/* Joins the deletions from place *i on that have only spaces between them, and moves *i to the last
+/* Joins the deletions from span *i on that have only spaces between them, and moves *i to the last
  * one. If they are a whole list item, its bullet goes too. */
-static struct span deleted_words(const struct fix *fix, const struct str *edit, int *i)
+static struct span deleted_words(const struct refinement *refinement, const struct str *edit,
+				 int *i)
 {
-	const struct str text = fix->draft->text;
-	const int64_t least = *i > 0 ? span_end(fix->place[*i - 1].span) : 0;
-	int64_t from = fix->place[*i].span.at, to = span_end(fix->place[*i].span), line = from;
+	const struct str text = refinement->draft->text;
+	const int64_t least = *i > 0 ? span_end(refinement->span[*i - 1].range) : 0;
+	int64_t from = refinement->span[*i].range.at, to = span_end(refinement->span[*i].range),
+		line = from;
 
-	while (deletion_follows(fix, edit, *i)) {
+	while (deletion_follows(refinement, edit, *i)) {
 		const struct str gap =
-			span_text(text, span_between(to, fix->place[*i + 1].span.at));
+			span_text(text, span_between(to, refinement->span[*i + 1].range.at));
 
 		if (str_trim(gap).n > 0 || line_breaks(gap) > 0)
 			break;
-		to = span_end(fix->place[++*i].span);
+		to = span_end(refinement->span[++*i].range);
 	}
 	while (line > least && !starts_line(text, line))
 		line--;
@@ -192,14 +196,15 @@ static struct span deleted_words(const struct fix *fix, const struct str *edit, 
 }
 
 /* Like deleted_words(), but also joins the deleted lines that follow. */
-static struct span deleted_lines(const struct fix *fix, const struct str *edit, int *i)
+static struct span deleted_lines(const struct refinement *refinement, const struct str *edit,
+				 int *i)
 {
-	const struct str text = fix->draft->text;
-	struct span cut = deleted_words(fix, edit, i);
+	const struct str text = refinement->draft->text;
+	struct span cut = deleted_words(refinement, edit, i);
 
-	while (deletion_follows(fix, edit, *i)) {
+	while (deletion_follows(refinement, edit, *i)) {
 		int last = *i + 1;
-		const struct span next = deleted_words(fix, edit, &last);
+		const struct span next = deleted_words(refinement, edit, &last);
 		const struct str gap = span_text(text, span_between(span_end(cut), next.at));
 
 		if (str_trim(gap).n > 0 || !ends_line(text, span_end(next)))
@@ -234,27 +239,27 @@ static struct span with_its_space(struct str text, struct span part, int64_t lea
 	return span_between(from, to);
 }
 
-/* Builds the draft with edit[i] in place i. An absent edit leaves its place as it is. */
-static struct draft splice(const struct history *history, const struct fix *fix,
+/* Builds the draft with edit[i] in span i. An absent edit leaves its span as it is. */
+static struct draft splice(const struct history *history, const struct refinement *refinement,
 			   const struct str *edit)
 {
-	const struct draft *draft = fix->draft;
-	struct change *change = arena_array(history->arena, struct change, fix->n_place);
+	const struct draft *draft = refinement->draft;
+	struct change *change = arena_array(history->arena, struct change, refinement->n_span);
 	struct field *field = arena_array(history->arena, struct field, draft->n_field);
 	struct buf text = BUF(SIZE_MAX / 2);
 	int64_t done = 0, growth[FIELDS_MAX] = {0}, shift = 0;
 	int n = 0;
 
-	for (int i = 0; i < fix->n_place; i++) {
-		const int part_no = fix->place[i].flag->part;
+	for (int i = 0; i < refinement->n_span; i++) {
+		const int part_no = refinement->span[i].flag->part;
 		const struct span part = draft_part(draft, part_no);
-		struct span old = fix->place[i].span;
+		struct span old = refinement->span[i].range;
 
 		if (!edit[i].p)
 			continue;
 		if (is_deletion(edit[i]))
 			old = with_its_space(draft->text, part, done > part.at ? done : part.at,
-					     deleted_lines(fix, edit, &i));
+					     deleted_lines(refinement, edit, &i));
 		buf_str(&text, span_text(draft->text, span_between(done, old.at)));
 		change[n++] = (struct change){old, {(int64_t)text.n, (int64_t)edit[i].n}};
 		buf_str(&text, edit[i]);
@@ -274,23 +279,23 @@ static struct draft splice(const struct history *history, const struct fix *fix,
 			      .n_field = draft->n_field,
 			      .change = change,
 			      .n_change = n,
-			      .rewritten = fix->whole,
+			      .rewritten = refinement->whole,
 			      .confidence_permille = -1};
 }
 
 /* ---- the response ---- */
 
-/* Models often return all of @context, though only @place was asked for. The words around the place
+/* Models often return all of @context, though only @span was asked for. The words around the span
  * are still in the draft, so an exact repeat of them is not part of the edit. */
-static struct str without_repeat(struct str text, struct span context, struct span place,
+static struct str without_repeat(struct str text, struct span context, struct span span,
 				 struct str edit)
 {
-	if (span_overlap(context, place).n < place.n)
+	if (span_overlap(context, span).n < span.n)
 		return edit;
-	const struct str old = span_text(text, place);
-	const struct str before = str_trim(span_text(text, span_between(context.at, place.at)));
+	const struct str old = span_text(text, span);
+	const struct str before = str_trim(span_text(text, span_between(context.at, span.at)));
 	const struct str after =
-		str_trim(span_text(text, span_between(span_end(place), span_end(context))));
+		str_trim(span_text(text, span_between(span_end(span), span_end(context))));
 
 	if (str_common_head(edit, before) == before.n && str_common_head(old, before) < before.n &&
 	    text_words(before) > 0 && !text_in_word(edit, before.n) &&
@@ -304,10 +309,10 @@ static struct str without_repeat(struct str text, struct span context, struct sp
 	return edit;
 }
 
-/* Widens @place by up to @n words on each side, within @limit. */
-static struct span with_neighbours(struct str text, struct span limit, struct span place, int n)
+/* Widens @span by up to @n words on each side, within @limit. */
+static struct span with_neighbours(struct str text, struct span limit, struct span span, int n)
 {
-	int64_t from = place.at, to = span_end(place);
+	int64_t from = span.at, to = span_end(span);
 
 	for (int i = 0; i < n; i++) {
 		if (from > limit.at && text.p[from - 1] == ' ')
@@ -320,7 +325,7 @@ static struct span with_neighbours(struct str text, struct span limit, struct sp
 	return span_between(from, to);
 }
 
-/* A place such as ", at no cost" holds the space after the word before it. An edit that starts with
+/* A span such as ", at no cost" holds the space after the word before it. An edit that starts with
  * a word needs that space too. */
 static struct str with_leading_space(struct arena *a, struct str old, struct str edit)
 {
@@ -333,38 +338,39 @@ static struct str with_leading_space(struct arena *a, struct str old, struct str
 	return edit;
 }
 
-/* Reads one edit for each place. */
-static bool read_edits(const struct history *history, const struct fix *fix,
+/* Reads one edit for each span. */
+static bool read_edits(const struct history *history, const struct refinement *refinement,
 		       const struct call *call, struct str response, struct str *edit)
 {
-	const struct draft *draft = fix->draft;
+	const struct draft *draft = refinement->draft;
 	struct answer whole;
 
-	if (fix->whole ? !answer_read(history, call, response, &whole)
-		       : !answer_read_edits(history, call, response, edit, fix->n_place))
+	if (refinement->whole
+		    ? !answer_read(history, call, response, &whole)
+		    : !answer_read_edits(history, call, response, edit, refinement->n_span))
 		return false;
-	for (int i = 0; i < fix->n_place; i++) {
-		const struct span place = fix->place[i].span;
-		const int part = fix->place[i].flag->part;
+	for (int i = 0; i < refinement->n_span; i++) {
+		const struct span span = refinement->span[i].range;
+		const int part = refinement->span[i].flag->part;
 
-		if (fix->whole) {
+		if (refinement->whole) {
 			edit[i] = draft->n_field ? field_text(&whole.field[part], whole.text)
 						 : whole.text;
 		} else if (edit[i].n > 0) {
-			const struct span sentence = anchor_sentence(draft->text, place);
+			const struct span sentence = anchor_sentence(draft->text, span);
 
-			edit[i] = without_repeat(draft->text, draft_part(draft, part), place,
-						 edit[i]);
-			edit[i] = without_repeat(draft->text, sentence, place, edit[i]);
+			edit[i] =
+				without_repeat(draft->text, draft_part(draft, part), span, edit[i]);
+			edit[i] = without_repeat(draft->text, sentence, span, edit[i]);
 			/* Only a longer edit can hold a repeat: "sign in" + "in May" is sound. */
 			const int64_t more =
-				text_words(edit[i]) - text_words(span_text(draft->text, place));
+				text_words(edit[i]) - text_words(span_text(draft->text, span));
 			for (int n = (int)MIN(more, REPEATED_WORDS_MAX); n > 0; n--)
 				edit[i] = without_repeat(
 					draft->text,
-					with_neighbours(draft->text, sentence, place, n), place,
+					with_neighbours(draft->text, sentence, span, n), span,
 					edit[i]);
-			edit[i] = with_leading_space(history->arena, span_text(draft->text, place),
+			edit[i] = with_leading_space(history->arena, span_text(draft->text, span),
 						     edit[i]);
 		}
 	}
@@ -378,17 +384,18 @@ static bool changes_nothing(struct arena *a, struct str old, struct str edit)
 	       str_eq(text_squeeze(a, old), text_squeeze(a, edit));
 }
 
-static struct str lost_entity(const struct history *history, const struct fix *fix,
+static struct str lost_entity(const struct history *history, const struct refinement *refinement,
 			      const struct draft *next)
 {
-	const bool is_given = history_has_given_issues(history, fix->draft->no);
+	const bool is_given = history_has_given_issues(history, refinement->draft->no);
 	struct complaint complaint[FLAGS_MAX];
 	int n = 0;
 
 	/* A reviewer may ask to drop any fact, and reads the result before it can ship. */
 	if (is_given && history->job->round)
 		return str_c(NULL);
-	for (const struct place *p = fix->place; p < fix->place + fix->n_place; p++) {
+	for (const struct edit_span *p = refinement->span;
+	     p < refinement->span + refinement->n_span; p++) {
 		for (const struct flagged *f = p->flag; f < p->flag + p->n_flag; f++) {
 			/* An issue that is a plain sentence counts as a quote of everything. */
 			const bool plain =
@@ -400,16 +407,16 @@ static struct str lost_entity(const struct history *history, const struct fix *f
 		}
 	}
 	return protected_lost(history->job,
-			      &(struct fixed_text){fix->draft->text, next->text, next->change,
-						   next->n_change, complaint, n});
+			      &(struct fixed_text){refinement->draft->text, next->text,
+						   next->change, next->n_change, complaint, n});
 }
 
-static int count_new(const struct fix *fix, const struct str *edit)
+static int count_new(const struct refinement *refinement, const struct str *edit)
 {
 	int n = 0;
 
-	for (int i = 0; i < fix->n_place; i++)
-		n += edit[i].p && !fix->place[i].edit.p;
+	for (int i = 0; i < refinement->n_span; i++)
+		n += edit[i].p && !refinement->span[i].edit.p;
 	return n;
 }
 
@@ -421,22 +428,24 @@ static void note(struct defects *defects, enum defect kind, struct str detail)
 
 /* Splices the edits into *next, without those that lose an entity. False: no new edit is left. A
  * rewrite is taken whole or not at all. */
-static bool splice_sound_edits(const struct history *history, const struct fix *fix,
+static bool splice_sound_edits(const struct history *history, const struct refinement *refinement,
 			       struct str *edit, struct draft *next, struct defects *defects)
 {
 	enum { SPLICES_MAX = 4 }; /* bounds the work for a response that is wrong all over */
 
-	for (int n_tried = 0; n_tried < SPLICES_MAX && count_new(fix, edit) > 0; n_tried++) {
-		*next = splice(history, fix, edit);
-		const struct str lost = lost_entity(history, fix, next);
+	for (int n_tried = 0; n_tried < SPLICES_MAX && count_new(refinement, edit) > 0; n_tried++) {
+		*next = splice(history, refinement, edit);
+		const struct str lost = lost_entity(history, refinement, next);
 		if (!lost.p)
 			return true;
 		note(defects, DEFECT_ENTITY, lost);
-		if (fix->whole)
+		if (refinement->whole)
 			return false;
-		for (int i = 0; i < fix->n_place; i++)
-			if (span_overlap(fix->place[i].span, span_of(fix->draft->text, lost)).n > 0)
-				edit[i] = fix->place[i].edit;
+		for (int i = 0; i < refinement->n_span; i++)
+			if (span_overlap(refinement->span[i].range,
+					 span_of(refinement->draft->text, lost))
+				    .n > 0)
+				edit[i] = refinement->span[i].edit;
 	}
 	return false;
 }
@@ -460,35 +469,37 @@ static const struct check_result *broken_check(const struct draft *before,
 	return NULL;
 }
 
-struct defects fix_take(const struct history *history, struct fix *fix, const struct call *call,
-			struct str response, struct refinement *out)
+struct defects refinement_apply(const struct history *history, struct refinement *refinement,
+				const struct call *call, struct str response,
+				struct refinement_result *out)
 {
 	struct draft *next = arena_alloc(history->arena, sizeof(*next));
 	struct defects defects = {0};
 	struct str edit[FLAGS_MAX];
 	int n_open = 0;
 
-	for (int i = 0; i < fix->n_place; i++)
-		n_open += !fix->place[i].edit.p;
-	*out = (struct refinement){.n_places = fix->whole ? 0 : n_open};
-	if (!read_edits(history, fix, call, response, edit)) {
+	for (int i = 0; i < refinement->n_span; i++)
+		n_open += !refinement->span[i].edit.p;
+	*out = (struct refinement_result){.n_spans = refinement->whole ? 0 : n_open};
+	if (!read_edits(history, refinement, call, response, edit)) {
 		out->rejected = STR_OF("format");
 		return DEFECT(DEFECT_FORMAT);
 	}
 
-	for (int i = 0; i < fix->n_place; i++) {
-		const struct place *p = &fix->place[i];
+	for (int i = 0; i < refinement->n_span; i++) {
+		const struct edit_span *p = &refinement->span[i];
 
 		if (p->edit.p || !edit[i].p ||
-		    changes_nothing(history->arena, span_text(fix->draft->text, p->span), edit[i]))
+		    changes_nothing(history->arena, span_text(refinement->draft->text, p->range),
+				    edit[i]))
 			edit[i] = p->edit;
 	}
-	if (count_new(fix, edit) < (fix->whole ? 1 : n_open)) {
+	if (count_new(refinement, edit) < (refinement->whole ? 1 : n_open)) {
 		out->rejected = STR_OF("unchanged");
 		defects = DEFECT(DEFECT_UNCHANGED);
 	}
 
-	const bool has_new = splice_sound_edits(history, fix, edit, next, &defects);
+	const bool has_new = splice_sound_edits(history, refinement, edit, next, &defects);
 	if (defects.detail[DEFECT_ENTITY].p)
 		out->rejected = STR_OF("entity");
 	if (!has_new)
@@ -499,7 +510,7 @@ struct defects fix_take(const struct history *history, struct fix *fix, const st
 	}
 
 	history_check_draft(history, next);
-	const struct check_result *broken = broken_check(fix->draft, next);
+	const struct check_result *broken = broken_check(refinement->draft, next);
 	if (broken) {
 		out->rejected =
 			arena_printf(history->arena, "check:%.*s", STR_ARG(broken->check->name));
@@ -509,20 +520,20 @@ struct defects fix_take(const struct history *history, struct fix *fix, const st
 		return defects;
 	}
 
-	out->n_edits = fix->whole ? 0 : count_new(fix, edit);
-	for (int i = 0; i < fix->n_place; i++)
-		fix->place[i].edit = edit[i];
-	fix->result = next;
+	out->n_edits = refinement->whole ? 0 : count_new(refinement, edit);
+	for (int i = 0; i < refinement->n_span; i++)
+		refinement->span[i].edit = edit[i];
+	refinement->result = next;
 	return defects;
 }
 
-const char *fix_explain(struct str rejected)
+const char *refinement_explain(struct str rejected)
 {
 	if (str_is(rejected, "format"))
 		return "the response has no text in the agreed format";
 	if (str_is(rejected, "unchanged"))
-		return "the fix is missing or changes nothing";
+		return "the refinement is missing or changes nothing";
 	if (str_is(rejected, "entity"))
-		return "the fix loses a number, an address or a value of the job";
-	return str_starts(rejected, "check:") ? "the fix breaks a hard check" : NULL;
+		return "the refinement loses a number, an address or a value of the job";
+	return str_starts(rejected, "check:") ? "the refinement breaks a hard check" : NULL;
 }

@@ -1,5 +1,5 @@
 /*
- * loop/fix/anchor.c - finds an issue's snippet in the draft, first exactly and then loosely.
+ * loop/refine/anchor.c - finds an issue's snippet in the draft, first exactly and then loosely.
  * A loose search runs on folded copies of both, and its result is mapped back to the draft's bytes.
  */
 #include "loop/anchor.h"
@@ -69,7 +69,7 @@ static bool wants_loose_search(const struct issue *issue)
 static void anchor_loosely(struct str draft, struct issue *issue, int n)
 {
 	struct arena *scratch = arena_new();
-	struct span *place = arena_array(scratch, struct span, n);
+	struct span *span = arena_array(scratch, struct span, n);
 	struct issue **found = arena_array(scratch, struct issue *, n);
 	const struct str folded = fold(scratch, draft);
 	int n_found = 0;
@@ -81,21 +81,21 @@ static void anchor_loosely(struct str draft, struct issue *issue, int n)
 		const int64_t at = find_loosely(folded, &snippet);
 		if (at < 0)
 			continue;
-		place[n_found] = (struct span){at, (int64_t)snippet.n};
+		span[n_found] = (struct span){at, (int64_t)snippet.n};
 		found[n_found++] = &issue[i];
 	}
-	if (text_unfold(draft, folded, fold, SIZE_MAX, place, n_found)) {
+	if (text_unfold(draft, folded, fold, SIZE_MAX, span, n_found)) {
 		for (int i = 0; i < n_found; i++) {
-			found[i]->at = place[i].at;
-			found[i]->n = place[i].n;
+			found[i]->at = span[i].at;
+			found[i]->n = span[i].n;
 		}
 	}
 	arena_free(scratch);
 }
 
-struct span anchor_sentence(struct str text, struct span place)
+struct span anchor_sentence(struct str text, struct span span)
 {
-	const size_t at = (size_t)place.at, end = at + (size_t)place.n;
+	const size_t at = (size_t)span.at, end = at + (size_t)span.n;
 	size_t from = at, to = end;
 
 	while (from > 0 && at - from < SENTENCE_BYTES_MAX && !sentence_ends_at(text, from))

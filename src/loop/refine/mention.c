@@ -1,8 +1,8 @@
 /*
- * loop/fix/mention.c - finds the entities of a text, and the values of the job's variables in it.
+ * loop/refine/mention.c - finds the entities of a text, and the values of the job's variables in it.
  * A value is a sequence of terms (words and entities), so "3 seats" matches "three seats".
  */
-#include "loop/fix/mention.h"
+#include "loop/refine/mention.h"
 
 #include "base/text.h"
 

@@ -1,9 +1,9 @@
 /*
- * loop/fix/mention.h - finds where a text mentions an entity or the value of a variable.
+ * loop/refine/mention.h - finds where a text mentions an entity or the value of a variable.
  * Everything lives in the arena that finder_new() was given.
  */
-#ifndef LOOP_FIX_MENTION_H
-#define LOOP_FIX_MENTION_H
+#ifndef LOOP_REFINE_MENTION_H
+#define LOOP_REFINE_MENTION_H
 
 #include "check/entity/read.h"
 #include "loop/job.h"
