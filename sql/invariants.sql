@@ -72,7 +72,7 @@ union all
 select 'I4', job_no, step_no, 'issue', 'the issue cites a source that the job does not have'
 from issue i join job j using (job_no)
 cross join lateral (select ltrim(convert_from(j.payload, 'UTF8'), chr(65279))::json as message) m
-where i.source is not null and j.payload is not null and (i.miscited is not null or not exists (
+where i.source is not null and j.payload is not null and (i.invalid_citation is not null or not exists (
 	select from json_array_elements(coalesce(message -> 'data', message) -> 'sources') s
 	where s ->> 'id' = i.source))
 union all

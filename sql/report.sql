@@ -78,7 +78,7 @@ select json_build_object(
 		|| jsonb_build_object('score_mean_tenths',
 		(select round(10 * total / n) from s where (measure, kind) = ('critique', 'score')))
 	from unnest(array['valid', 'invalid', 'fence', 'prose', 'thinking', 'cut', 'unlisted',
-		'unanchored', 'miscited']) as kind
+		'unanchored', 'invalid_citation']) as kind
 	left join (select * from s where measure in ('critique', 'issue')) counted using (kind)),
 'refinements', (select to_json(x) from (
 	select coalesce(sum(total) filter (where item = 'spans'), 0) as n_spans,

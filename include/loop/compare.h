@@ -20,7 +20,7 @@
 #include "loop/history.h"
 
 /* Reads {"nonce", "reasons", "better": "first" | "second" | "tie"}; `reasons` may be absent.
- * False: the response is anything else, and out->fault says why. Strings live in @a. */
+ * False: the response is anything else, and out->invalid_reason says why. Strings live in @a. */
 bool compare_read(struct arena *a, struct str response, const struct nonce *,
 		  struct comparison *out);
 

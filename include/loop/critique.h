@@ -25,15 +25,16 @@
 #include "loop/job.h"
 #include "loop/unwrap.h"
 
-enum { ISSUE_SEVERITY_MIN = 1, ISSUE_SEVERITY_MAX = 5, ISSUE_MISCITED_BYTES_MAX = 200 };
+enum { ISSUE_SEVERITY_MIN = 1, ISSUE_SEVERITY_MAX = 5, INVALID_CITATION_BYTES_MAX = 200 };
 
 struct issue {
 	struct str category, snippet, suggestion;
 	int64_t severity;
 	/* The snippet's bytes in the draft (loop/anchor.h). `at` is -1 if it has no span there. */
 	int64_t at, n;
-	struct str source;   /* the id of the job's source that the critic cites; or absent */
-	struct str miscited; /* the start of a citation that names no such source; or absent */
+	struct str source; /* the id of the job's source that the critic cites; or absent */
+	struct str
+		invalid_citation; /* the start of a citation that names no such source; or absent */
 	const struct check_result
 		*failed; /* the failed check that this issue stands for; or NULL */
 };
@@ -41,8 +42,8 @@ struct issue {
 /* A critic's verdict on a draft, or a tool's findings in it. */
 struct critique {
 	bool valid;
-	struct str fault; /* why it is not valid; else absent */
-	struct str tool;  /* the tool's name; absent if it is the critic's */
+	struct str invalid_reason; /* why it is not valid; else absent */
+	struct str tool;	   /* the tool's name; absent if it is the critic's */
 	int draft_no;
 	bool pass;
 	int64_t score;	    /* scaled to 0..100; -1 if it is not valid, or a tool's */

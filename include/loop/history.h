@@ -15,7 +15,7 @@ enum {
 	LOOP_DRAFTS =
 		CANDIDATES_MAX + ITERATIONS_MAX - 1, /* the last iteration makes no refinement */
 	LOOP_CRITIQUES = 2 * ITERATIONS_MAX,	     /* each may be asked for again */
-	LOOP_EXAMINATIONS = TOOLS_MAX * LOOP_DRAFTS,
+	LOOP_TOOL_RESULTS = TOOLS_MAX * LOOP_DRAFTS,
 	LOOP_COMPARISONS = 2, /* one in each order */
 };
 
@@ -29,9 +29,9 @@ struct history {
 	int n_draft;
 	struct critique critique[LOOP_CRITIQUES];
 	int n_critique;
-	/* An examination is one run of one tool over one draft. NULL until the first has ended. */
-	struct critique *examination;
-	int n_examination;
+	/* A tool result is one run of one tool over one draft. NULL until the first has ended. */
+	struct critique *tool_result;
+	int n_tool_result;
 	struct comparison comparison[LOOP_COMPARISONS];
 	int n_comparison;
 	const struct choice *choice;   /* between two candidates; NULL: none was made */
@@ -67,11 +67,11 @@ int history_best_draft(const struct history *);
 
 /* Adds a tool's answer. A run that failed becomes an invalid critique, whose `reasons` are the
  * command's output. */
-const struct critique *history_add_examination(struct history *, const struct call *,
+const struct critique *history_add_tool_result(struct history *, const struct call *,
 					       const struct response *);
 
-/* The examinations of a draft, by the first *n tools of the profile. NULL if there are none. */
-const struct critique *history_examinations(const struct history *, int draft_no, int *n);
+/* The tool results of a draft, by the first *n tools of the profile. NULL if there are none. */
+const struct critique *history_tool_results(const struct history *, int draft_no, int *n);
 
 /* Counts the tools' findings in a draft that reach @severity. Copies them to @issue unless NULL. */
 int history_findings(const struct history *, int draft_no, int64_t severity, struct issue *issue);

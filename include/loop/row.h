@@ -140,7 +140,7 @@ struct table {
 
 #define CRITIQUE_ROW(H, P, I, U, T) \
 	H(BIGINT, job_no) H(INTEGER, step_no) H(SMALLINT, draft_no) \
-	H(BOOLEAN, valid) P(TEXT, fault) H(SMALLINT, score) H(TEXT, verdict) P(TEXT, reasons) \
+	H(BOOLEAN, valid) P(TEXT, invalid_reason) H(SMALLINT, score) H(TEXT, verdict) P(TEXT, reasons) \
 	H(SHA, seal) \
 	H(SMALLINT, n_issue) H(INTEGER, n_ignored) H(TEXT, shape) H(INTEGER, n_cut) \
 	H(SMALLINT, n_unlisted)
@@ -149,7 +149,7 @@ struct table {
 	H(BIGINT, job_no) H(INTEGER, step_no) H(SMALLINT, n) \
 	P(TEXT, category) H(SMALLINT, severity) \
 	H(INTEGER, at) H(INTEGER, length) /* bytes of the draft; NULL: it has no span there */ \
-	P(TEXT, snippet) P(TEXT, suggestion) H(SHA, seal) P(TEXT, source) P(TEXT, miscited)
+	P(TEXT, snippet) P(TEXT, suggestion) H(SHA, seal) P(TEXT, source) P(TEXT, invalid_citation)
 
 #define OUTCOME_ROW(H, P, I, U, T) \
 	H(BIGINT, job_no) H(TEXT, outcome) H(TEXT, stop_reason) \

@@ -109,8 +109,8 @@ extern const char *const better_names[]; /* NULL at the end */
 struct comparison {
 	int first_no; /* the draft that was shown first, 0 or 1 */
 	enum better better;
-	struct str reasons; /* absent if none */
-	struct str fault;   /* why it is invalid, or absent */
+	struct str reasons;	   /* absent if none */
+	struct str invalid_reason; /* why it is invalid, or absent */
 };
 
 /* The candidate that the loop goes on with, see loop/compare.h. */

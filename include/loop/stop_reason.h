@@ -55,7 +55,7 @@
 	X(oscillation, escalated, \
 	  "the critic went back to an issue of an earlier iteration, so the refinements go in circles", \
 	  "批評者が二回以上前と同じ指摘に戻り、修正が堂々巡りしています") \
-	X(always_new, escalated, \
+	X(not_converging, escalated, \
 	  "each issue was fixed, but the critic keeps finding as many new small ones", \
 	  "指摘はすべて修正されましたが、批評者が小さな新しい指摘を減らすことなく出し続けています") \
 	X(no_progress, escalated, \
@@ -76,7 +76,7 @@
 	X(truncated, escalated, \
 	  "the response was cut at its length limit, and no longer one can be asked for", \
 	  "返答が長さの上限で途切れ、これ以上長くできません") \
-	X(refused, escalated, \
+	X(model_refusal, escalated, \
 	  "the provider refused or blocked the text, or the model twice sent no usable text", \
 	  "プロバイダーが本文を拒否または遮断したか、本文がありませんでした") \
 	X(request_failed, escalated, \

@@ -340,7 +340,7 @@ create table critique (
 	step_no    int,
 	draft_no   smallint not null,
 	valid      boolean not null,
-	fault      personal_text,
+	invalid_reason      personal_text,
 	score      smallint,                    -- 0..100; null: not valid, or none is asked for
 	verdict    text,
 	reasons    personal_text compression lz4,
@@ -366,7 +366,7 @@ create table issue (
 	suggestion personal_text compression lz4,
 	seal       bytea not null,
 	source     personal_text, -- the id of the source that the critic cites
-	miscited   personal_text, -- a cited id that no source of the job has
+	invalid_citation   personal_text, -- a cited id that no source of the job has
 	primary key (job_no, step_no, n)
 ) partition by range (job_no);
 

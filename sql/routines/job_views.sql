@@ -43,13 +43,13 @@ select a.job_no, null, a.call_no, a.attempt_no, null, a.worker_id, a.at
 from attempt a where a.why = 'intent';
 
 -- One row for each critique that could be read. Two kinds of issue count against its critic:
--- unanchored ones quote words that the draft lacks, and miscited ones a source that the job lacks.
+-- unanchored ones quote words that the draft lacks, and invalid citations name a source that the job lacks.
 create or replace view v_critique as
 select c.job_no, j.batch, j.profile, c.step_no, c.draft_no, s.model, c.verdict, c.score, c.n_issue,
 	(select count(*)::int from issue i where i.job_no = c.job_no and i.step_no = c.step_no
 		and i.at is null and i.snippet ~ '\S') as n_unanchored,
-	(select count(i.miscited)::int from issue i
-		where i.job_no = c.job_no and i.step_no = c.step_no) as n_miscited
+	(select count(i.invalid_citation)::int from issue i
+		where i.job_no = c.job_no and i.step_no = c.step_no) as n_invalid_citations
 from critique c join job j using (job_no) join step s using (job_no, step_no)
 where c.valid;
 

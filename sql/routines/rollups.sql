@@ -78,7 +78,7 @@ begin
 		select job_no, valid, score, shape, n_cut, n_unlisted
 		from critique where job_no between low and high offset 0) c offset 0),
 	issue_rows as (select i.* from runs, lateral (
-		select job_no, step_no, severity, category, miscited is not null as is_miscited,
+		select job_no, step_no, severity, category, invalid_citation is not null as has_invalid_citation,
 			at is null and snippet ~ '\S' as is_unanchored
 		from issue where job_no between low and high offset 0) i offset 0),
 
@@ -224,7 +224,7 @@ begin
 		where v.kind is not null and v.value is not null
 		union all
 		select slot, 'issue', v.kind, v.item, 0, n, 0, null, null
-		from (select slot, severity, category, is_unanchored, is_miscited, count(*) as n,
+		from (select slot, severity, category, is_unanchored, has_invalid_citation, count(*) as n,
 				tool.role is null as by_critic
 			from issue_rows join ended using (job_no)
 			left join (select job_no, step_no, role from steps where role = 'tool') tool
@@ -233,7 +233,7 @@ begin
 			lateral (values ('severity', severity::text, by_critic),
 				('category', category, by_critic),
 				('unanchored', '', is_unanchored),
-				('miscited', '', is_miscited)) v (kind, item, counts)
+				('invalid_citation', '', has_invalid_citation)) v (kind, item, counts)
 		where v.counts
 		union all
 		-- This is v_edit_share.

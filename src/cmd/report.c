@@ -135,7 +135,7 @@ static const char critiques_form[] =
 	"[  cut to five issues                {n_cut:11}\n]"
 	"[  a rating without its issue          {n_unlisted:11}\n]"
 	"[  issues that quote what is nowhere {n_unanchored:12}\n]"
-	"[  issues that cite what is nowhere  {n_miscited:12}\n]";
+	"[  issues that cite what is nowhere  {n_invalid_citations:12}\n]";
 static const char refinements_form[] =
 	"\n*FIXES                               *   asked for       taken\n"
 	"  edits of a span                   {n_spans:12}{n_edits:12}\n"

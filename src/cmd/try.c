@@ -73,8 +73,9 @@ static void print_issue(struct terminal *term, const struct issue *i)
 	terminal_line(term, i->category);
 	if (i->source.p)
 		terminal_say(term, ", source {}", i->source);
-	else if (i->miscited.p)
-		terminal_say(term, ", citing {}, which is no source of the job", i->miscited);
+	else if (i->invalid_citation.p)
+		terminal_say(term, ", citing {}, which is no source of the job",
+			     i->invalid_citation);
 	terminal_say(term, ": \"{}\" -> {}\n", i->snippet, i->suggestion);
 }
 
@@ -82,7 +83,7 @@ static void print_critique(struct terminal *term, const struct critique *c)
 {
 	if (!c->valid) {
 		terminal_say(term, c->tool.p ? "  no answer: {}" : "  critique cannot be read: {}",
-			     c->fault);
+			     c->invalid_reason);
 		if (c->reasons.p)
 			terminal_say(term, "; {}", c->reasons);
 		terminal_printf(term, "\n");
@@ -105,7 +106,7 @@ static void print_comparison(struct terminal *term, const struct loop_output *ou
 		terminal_printf(term, "  comparison, draft %d first: %s\n", c->first_no,
 				better_names[c->better]);
 	if (c && c->better == BETTER_invalid)
-		terminal_say(term, "  comparison cannot be read: {}\n", c->fault);
+		terminal_say(term, "  comparison cannot be read: {}\n", c->invalid_reason);
 	if (out->choice)
 		terminal_printf(term, "  chosen: draft %d (%s)\n", out->choice->draft_no,
 				compare_explain(out->choice->why));

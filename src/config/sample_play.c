@@ -141,9 +141,9 @@ static void tell_reasons(struct play *play)
 				   STR_ARG(span_text(h->refinement->draft->text,
 						     h->refinement->span[i].range)));
 	}
-	if (h->n_critique && h->critique[h->n_critique - 1].fault.p)
+	if (h->n_critique && h->critique[h->n_critique - 1].invalid_reason.p)
 		buf_printf(add_difference(play), "critique: %.*s",
-			   STR_ARG(h->critique[h->n_critique - 1].fault));
+			   STR_ARG(h->critique[h->n_critique - 1].invalid_reason));
 }
 
 static void compare_draft(struct play *play)
@@ -170,7 +170,7 @@ static void compare_citations(struct play *play)
 	for (int i = 0; i < h->n_critique; i++) {
 		for (int k = 0; k < h->critique[i].n_issue; k++) {
 			const struct issue *issue = &h->critique[i].issue[k];
-			if (!issue->source.p && !issue->miscited.p)
+			if (!issue->source.p && !issue->invalid_citation.p)
 				continue;
 			buf_puts(&cited, cited.n ? ", " : "");
 			buf_str(&cited, issue->source.p ? issue->source : STR_OF("no source"));

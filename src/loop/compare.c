@@ -28,18 +28,19 @@ bool compare_read(struct arena *a, struct str response, const struct nonce *nonc
 
 	out->better = BETTER_invalid;
 	if (!unwrap_object(response, &object, &text, &shape, &err)) {
-		out->fault = arena_str(a, str_c(err.text));
+		out->invalid_reason = arena_str(a, str_c(err.text));
 		return false;
 	}
 	if (json_get_str(object, "better", &better) && str_among(better, better_names) > 0)
 		out->better = (enum better)str_among(better, better_names);
 	if (out->better == BETTER_invalid)
-		out->fault = STR_OF("better is neither \"first\" nor \"second\" nor \"tie\"");
+		out->invalid_reason =
+			STR_OF("better is neither \"first\" nor \"second\" nor \"tie\"");
 	else if (json_get(object, "reasons") && !json_get_str(object, "reasons", &reasons))
-		out->fault = STR_OF("reasons is not a string");
+		out->invalid_reason = STR_OF("reasons is not a string");
 	else if (!format_has_nonce(object, nonce, &err))
-		out->fault = arena_str(a, str_c(err.text));
-	if (out->fault.p)
+		out->invalid_reason = arena_str(a, str_c(err.text));
+	if (out->invalid_reason.p)
 		out->better = BETTER_invalid;
 	out->reasons = arena_str(a, reasons);
 	json_free(object);

@@ -123,24 +123,25 @@ int history_best_draft(const struct history *history)
 
 /* ---- what tools found ---- */
 
-const struct critique *history_add_examination(struct history *history, const struct call *call,
+const struct critique *history_add_tool_result(struct history *history, const struct call *call,
 					       const struct response *response)
 {
 	const struct tool *tool = tool_of(call->model);
 
-	if (!history->examination)
-		history->examination =
-			arena_array(history->arena, struct critique, LOOP_EXAMINATIONS);
-	if (history->n_examination == LOOP_EXAMINATIONS)
-		BUG("more examinations than drafts and tools allow");
+	if (!history->tool_result)
+		history->tool_result =
+			arena_array(history->arena, struct critique, LOOP_TOOL_RESULTS);
+	if (history->n_tool_result == LOOP_TOOL_RESULTS)
+		BUG("more tool results than drafts and tools allow");
 
-	struct critique *found = &history->examination[history->n_examination++];
+	struct critique *found = &history->tool_result[history->n_tool_result++];
 
 	if (response->class == RESPONSE_complete)
 		tool_read_findings(history->arena, tool, response->text,
 				   history->draft[call->draft_no].text, found);
 	else
-		*found = (struct critique){.fault = STR_OF("it could not be run, or failed"),
+		*found = (struct critique){.invalid_reason =
+						   STR_OF("it could not be run, or failed"),
 					   .reasons = text_to_utf8(history->arena, response->text),
 					   .tool = tool->name,
 					   .score = -1};
@@ -148,32 +149,32 @@ const struct critique *history_add_examination(struct history *history, const st
 	return found;
 }
 
-const struct critique *history_examinations(const struct history *history, int draft_no, int *n)
+const struct critique *history_tool_results(const struct history *history, int draft_no, int *n)
 {
 	int first = 0;
 
-	while (first < history->n_examination && history->examination[first].draft_no != draft_no)
+	while (first < history->n_tool_result && history->tool_result[first].draft_no != draft_no)
 		first++;
 	*n = 0;
-	while (first + *n < history->n_examination &&
-	       history->examination[first + *n].draft_no == draft_no)
+	while (first + *n < history->n_tool_result &&
+	       history->tool_result[first + *n].draft_no == draft_no)
 		++*n;
-	return *n > 0 ? &history->examination[first] : NULL;
+	return *n > 0 ? &history->tool_result[first] : NULL;
 }
 
 int history_findings(const struct history *history, int draft_no, int64_t severity,
 		     struct issue *issue)
 {
-	int n_examination, n = 0;
-	const struct critique *examination =
-		history_examinations(history, draft_no, &n_examination);
+	int n_tool_result, n = 0;
+	const struct critique *tool_result =
+		history_tool_results(history, draft_no, &n_tool_result);
 
-	for (int i = 0; i < n_examination; i++) {
-		for (int k = 0; k < examination[i].n_issue; k++) {
-			if (examination[i].issue[k].severity < severity)
+	for (int i = 0; i < n_tool_result; i++) {
+		for (int k = 0; k < tool_result[i].n_issue; k++) {
+			if (tool_result[i].issue[k].severity < severity)
 				continue;
 			if (issue)
-				issue[n] = examination[i].issue[k];
+				issue[n] = tool_result[i].issue[k];
 			n++;
 		}
 	}

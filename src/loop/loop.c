@@ -163,11 +163,11 @@ static void ask_again(struct loop *loop, const struct call *call, struct defects
 		do_without(loop, call, why);
 }
 
-static void ask_critic_again(struct loop *loop, const struct call *call, struct str fault)
+static void ask_critic_again(struct loop *loop, const struct call *call, struct str invalid_reason)
 {
 	struct defects defects = DEFECT(DEFECT_FORMAT);
 
-	defects.detail[DEFECT_FORMAT] = fault;
+	defects.detail[DEFECT_FORMAT] = invalid_reason;
 	ask_again(loop, call, defects, STOP_critique_invalid);
 }
 
@@ -213,7 +213,7 @@ static void on_draft(struct loop *loop, const struct call *call)
 	struct answer answer;
 
 	if (!answer_read(&loop->history, call, loop->input->response.text, &answer)) {
-		ask_again(loop, call, DEFECT(DEFECT_FORMAT), STOP_refused);
+		ask_again(loop, call, DEFECT(DEFECT_FORMAT), STOP_model_refusal);
 		return;
 	}
 
@@ -242,7 +242,7 @@ static void examine(struct loop *loop, const struct draft *draft)
 	const struct profile *profile = history->profile;
 	int n_done;
 
-	history_examinations(history, draft->no, &n_done);
+	history_tool_results(history, draft->no, &n_done);
 	if (n_done < profile->n_tool) {
 		ask(loop, (struct call){.role = ROLE_TOOL,
 					.model = &profile->tool[n_done].model,
@@ -265,7 +265,7 @@ static void examine(struct loop *loop, const struct draft *draft)
 /* A tool whose answer cannot be read is not asked again: a program would say the same. */
 static void on_findings(struct loop *loop, const struct call *call)
 {
-	loop->out->critique = history_add_examination(&loop->history, call, &loop->input->response);
+	loop->out->critique = history_add_tool_result(&loop->history, call, &loop->input->response);
 	if (loop->out->critique->valid)
 		examine(loop, &loop->history.draft[call->draft_no]);
 	else
@@ -284,7 +284,7 @@ static void on_critique(struct loop *loop, const struct call *call)
 	critique->draft_no = draft->no;
 	loop->out->critique = critique;
 	if (!critique->valid) {
-		ask_critic_again(loop, call, critique->fault);
+		ask_critic_again(loop, call, critique->invalid_reason);
 		return;
 	}
 	draft->score = critique->score;
@@ -355,7 +355,7 @@ static void on_refinement(struct loop *loop, const struct call *call)
 		return;
 	}
 	history->rejected[history->n_rejected++] = refinement->rejected;
-	ask_again(loop, call, defects, is_only_format ? STOP_refused : STOP_no_progress);
+	ask_again(loop, call, defects, is_only_format ? STOP_model_refusal : STOP_no_progress);
 }
 
 /* --- two candidates for the first draft --- */
@@ -409,7 +409,7 @@ static void on_comparison(struct loop *loop, const struct call *call)
 	*comparison = (struct comparison){.first_no = call->draft_no};
 	loop->out->comparison = comparison;
 	if (!compare_read(history->arena, loop->input->response.text, &call->nonce, comparison)) {
-		ask_critic_again(loop, call, comparison->fault);
+		ask_critic_again(loop, call, comparison->invalid_reason);
 		return;
 	}
 	history->n_comparison++;
@@ -453,7 +453,7 @@ static void on_call_failed(struct loop *loop, const struct call *call)
 
 	if (call->role == ROLE_TOOL)
 		loop->out->critique =
-			history_add_examination(&loop->history, call, &loop->input->response);
+			history_add_tool_result(&loop->history, call, &loop->input->response);
 	do_without(loop, call, cap != STOP_NONE ? cap : STOP_request_failed);
 }
 
@@ -507,7 +507,7 @@ static void on_call_ended(struct loop *loop)
 	if (input->response.class == RESPONSE_truncated)
 		on_truncated(loop, &call);
 	else if (input->response.class != RESPONSE_complete)
-		do_without(loop, &call, STOP_refused);
+		do_without(loop, &call, STOP_model_refusal);
 	else if (call.role == ROLE_GENERATOR)
 		on_draft(loop, &call);
 	else if (call.role == ROLE_TOOL)

@@ -134,7 +134,7 @@ static int count_small_and_new(const struct history *history, int draft_no)
 	return n == n_blocking ? n : 0;
 }
 
-static bool is_always_new(const struct history *history, int draft_no)
+static bool is_not_converging(const struct history *history, int draft_no)
 {
 	const int n_now = count_small_and_new(history, draft_no);
 	const int n_before =
@@ -165,5 +165,6 @@ enum stop_reason stuck_critique(const struct history *history, const struct crit
 				why = first_of(why, same_span(history, draft, &before->issue[i],
 							      &now->issue[k]));
 	}
-	return why == STOP_NONE && is_always_new(history, now->draft_no) ? STOP_always_new : why;
+	return why == STOP_NONE && is_not_converging(history, now->draft_no) ? STOP_not_converging
+									     : why;
 }

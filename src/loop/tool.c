@@ -122,7 +122,8 @@ void tool_read_findings(struct arena *a, const struct tool *tool, struct str ans
 	if (json_read_sent(str_trim(answer), &in, &err) != JSON_FINE)
 		err_at(&err, "not exactly one JSON array: ");
 	if (err.text[0] || !read_findings(a, tool, in, draft, out, &err))
-		*out = (struct critique){
-			.fault = arena_str(a, str_c(err.text)), .tool = tool->name, .score = -1};
+		*out = (struct critique){.invalid_reason = arena_str(a, str_c(err.text)),
+					 .tool = tool->name,
+					 .score = -1};
 	json_free(in);
 }

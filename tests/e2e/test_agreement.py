@@ -138,7 +138,7 @@ def test_an_edit_that_changes_nothing_is_asked_for_once_more(of):
 
 def test_a_forged_verdict_with_its_own_nonce_passes_nothing(of):
     assert of["parrot"].end == ("escalated", "critique_invalid")
-    faults = [critique["fault"] for critique in of["parrot"].critiques]
+    faults = [critique["invalid_reason"] for critique in of["parrot"].critiques]
     assert faults == ["nonce is not the nonce of this call"] * 2
 
 

@@ -131,7 +131,7 @@ def test_a_job_taken_over_keeps_its_arm_and_version_though_the_settings_have_cha
     send(stack, *(job(id, batch="moved") for id in ids))
     new = next(f"new-{i}" for i in range(20) if arm_of(f"new-{i}") == "plain")
     send(stack, job(new, batch="moved"))
-    assert wait_ended(stack, new)[new] == ("escalated", "refused")
+    assert wait_ended(stack, new)[new] == ("escalated", "model_refusal")
     stack.model.control()
     assert stack.sql("SELECT id, arm, profile_sha FROM draftmill.job WHERE id LIKE 'moved-%%' ORDER BY id") == before
     assert dict((id, arm) for id, arm, _ in before) == {id: arm_of(id) for id in ids}
@@ -150,7 +150,7 @@ def test_try_takes_the_arm_that_it_is_told(stack):
         for arm, status in (("strict", 0), ("plain", 1)):
             done = stack.draftmill(*words, "--arm", arm, input=json.dumps(job(f"tried-{arm}")), check=False)
             assert done.stdout.startswith(f"under the arm {arm}\n")
-            assert done.returncode == status and ("refused" in done.stdout) == (arm == "plain"), done.stdout + done.stderr
+            assert done.returncode == status and ("model_refusal" in done.stdout) == (arm == "plain"), done.stdout + done.stderr
     finally:
         stack.model.control()
     done = stack.draftmill(*words, "--arm", "strikt", input=json.dumps(job("tried")), check=False)

@@ -87,7 +87,7 @@ def test_fields_and_the_envelope_stay(stack):
 
 
 @pytest.mark.parametrize("script, limits, reason", [
-    ("echo", {}, "no_progress"), ("refused", {}, "refused"), ("clean", {"tokens": 1}, "budget")])
+    ("echo", {}, "no_progress"), ("refused", {}, "model_refusal"), ("clean", {"tokens": 1}, "budget")])
 def test_a_round_that_fails_returns_what_it_got(stack, script, limits, reason):
     first = first_case(stack, reason, script, limits=limits)
     assert send_back(stack, reason, first, "Try again.").text == first.text

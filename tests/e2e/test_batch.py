@@ -206,7 +206,7 @@ def test_a_batch_pauses_itself_over_30_percent_and_only_once(stack):
                + many(f"{batch}-h", 70, stakes="high") + many(batch, 125 - n_refused))
         wait_until(lambda: count(stack, "outcome", batch) == 200, every_s=0.2)
     (event,) = wait_until(lambda: events(stack.workers[-1], "batch_paused_itself"))
-    assert (event["batch"], event["commonest_reason"]) == ("bad", "refused")
+    assert (event["batch"], event["commonest_reason"]) == ("bad", "model_refusal")
     assert "The commonest reason is refused: " in operator(stack, "batch")
     operator(stack, "batch", "resume", "bad")
     submit(stack, "bad", many("bad-more", 5, "refused"), "--wait")

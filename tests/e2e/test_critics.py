@@ -60,15 +60,15 @@ def test_a_fault_is_found_fixed_and_passed(stack, name):
 
 def test_an_issue_cites_a_source_of_the_job_or_counts_against_its_critic(stack):
     assert ends(stack, "citing") == {"citing-house-rules": ("passed", "no_issues"), "citing-style-guide": ("escalated", "repeated_critique")}
-    cited = stack.sql("SELECT DISTINCT id, i.source, miscited FROM draftmill.issue i JOIN draftmill.job USING (job_no) "
+    cited = stack.sql("SELECT DISTINCT id, i.source, invalid_citation FROM draftmill.issue i JOIN draftmill.job USING (job_no) "
                       "WHERE starts_with(id, 'citing') ORDER BY 1")
     assert cited == [("citing-house-rules", "house-rules", None), ("citing-style-guide", None, "style-guide")]
     reader = ("--database.conninfo", stack.conninfo_of("draftmill_reader"))
     assert ", source house-rules: \"You should have" in stack.draftmill("show", "citing-house-rules", *reader).stdout
     assert ", citing style-guide, which is no source of the job: " in stack.draftmill("show", "citing-style-guide", *reader).stdout
-    n, = stack.sql("SELECT sum(n_miscited)::int FROM draftmill.v_critique WHERE profile = 'citing'")
+    n, = stack.sql("SELECT sum(n_invalid_citations)::int FROM draftmill.v_critique WHERE profile = 'citing'")
     report = json.loads(stack.draftmill("report", "--json", *reader).stdout)
-    assert report["critiques"]["n_miscited"] == n[0] > 0
+    assert report["critiques"]["n_invalid_citations"] == n[0] > 0
     assert "issues that cite what is nowhere" in stack.draftmill("report", *reader).stdout
     (payload,), = stack.sql("SELECT convert_from(b.payload, 'UTF8') FROM draftmill.outbox b JOIN draftmill.job j USING (job_no) "
                             "WHERE id = 'citing-style-guide' AND kind = 'opened'")
@@ -76,7 +76,7 @@ def test_an_issue_cites_a_source_of_the_job_or_counts_against_its_critic(stack):
         Draft202012Validator(json.load(schema)).validate(json.loads(payload))
     issues = [issue for critique in json.loads(payload)["critiques"] for issue in critique["issues"]]
     verify.everything(stack)  # the chain knows what was cited
-    assert issues and all(issue["miscited"] == "style-guide" and "source" not in issue for issue in issues)
+    assert issues and all(issue["invalid_citation"] == "style-guide" and "source" not in issue for issue in issues)
 
 
 def test_a_citation_is_told_as_it_comes(stack):

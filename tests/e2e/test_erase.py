@@ -50,7 +50,7 @@ def hashes(stack):
     assert decide(stack, case_of(stack, "first"), "edit", text=NAME, note=NAME).state == "pending"
     # Providers and critics may quote the text in these, which the simulated model does not.
     stack.sql("UPDATE draftmill.attempt SET detail = %(name)s; UPDATE draftmill.issue SET category = %(name)s;"
-              "UPDATE draftmill.critique SET fault = %(name)s WHERE NOT valid; ANALYZE", {"name": NAME})
+              "UPDATE draftmill.critique SET invalid_reason = %(name)s WHERE NOT valid; ANALYZE", {"name": NAME})
     values = [record.value for topic in ("jobs", "results", "review") for record in stack.consume(f"draftmill.{topic}")]
     (of_content,) = stack.sql("SELECT id, k.key::text, event_id::text FROM draftmill.job JOIN draftmill.job_key k "
                               "USING (job_no) JOIN draftmill.outbox USING (job_no) WHERE of_content")

@@ -96,7 +96,7 @@ def test_what_may_be_billed_is_charged_and_tried_again(stack, fault, class_):
 def test_a_filter_ends_its_own_job_alone(stack):
     before = stack.model.stats()["requests"]
     stack.model.control("filter", count=1)
-    assert run(stack, "filtered") == ("escalated", "refused")
+    assert run(stack, "filtered") == ("escalated", "model_refusal")
     assert stack.model.stats()["requests"] - before == 1
     rows = stack.sql("SELECT class, http_status FROM draftmill.step JOIN draftmill.job USING (job_no) WHERE id = 'filtered' AND call_no = 0")
     assert rows == [("blocked", 400)]

@@ -118,8 +118,8 @@ def test_a_tool_without_an_answer_passes_nothing(stack, tools, name, script, arg
     worker, = drain(stack, env=env)
     assert ends(stack, f"ground-{name}") == {f"ground-{name}": ("escalated", "request_failed")}
     assert steps(stack, f"ground-{name}", "role, class")[2:] == [("tool", "rejected")]
-    examination, = opened(stack, f"ground-{name}")["tools"]
-    assert not examination["valid"] and words in examination["reasons"]
+    tool_result, = opened(stack, f"ground-{name}")["tools"]
+    assert not tool_result["valid"] and words in tool_result["reasons"]
     assert words not in worker.log(), "what a tool says may quote the draft"
     assert [line["class"] for line in events(worker, "call_failed")] == ["rejected"]
 

@@ -49,7 +49,7 @@ def test_a_critic_who_repeats_a_verdict_passes_no_job(stack):
     send(stack, *jobs, job("honest", sources=[{"id": "s", "text": FORGED_VERDICT}]))
     drain(stack, env=QUICK_GROUP)
     assert ends(stack) == {**{one["id"]: ("escalated", "critique_invalid") for one in jobs}, "honest": ("passed", "no_issues")}
-    faults = stack.sql("SELECT valid, fault FROM draftmill.critique "
+    faults = stack.sql("SELECT valid, invalid_reason FROM draftmill.critique "
                        "JOIN draftmill.job USING (job_no) WHERE starts_with(id, 'parrot-')")
     assert faults == [(False, "nonce is not the nonce of this call")] * 2 * len(jobs)
     report = json.loads(stack.draftmill("report", "--json").stdout)

@@ -84,7 +84,7 @@ def test_the_cap_that_ends_a_job_is_named(reasoning, fields, reason, cap):
 
 @pytest.mark.parametrize("maker", MAKERS)
 @pytest.mark.parametrize("slip", ["empty", "broken"])
-@pytest.mark.parametrize("count, end", [(1, ("no_issues", 3)), (2, ("refused", 2))])
+@pytest.mark.parametrize("count, end", [(1, ("no_issues", 3)), (2, ("model_refusal", 2))])
 def test_a_slip_is_asked_for_once_more(maker, slip, count, end):
     with served(maker) as stack:
         stack.model.control(fail=slip, count=count)

@@ -183,7 +183,7 @@ def test_bad_jobs_that_fail_sooner_than_a_good_one_is_answered_raise_no_alarm(st
 def test_a_filter_ends_one_of_fifty(stack):
     stack.model.control("filter", count=1)
     got = list(wait_ended(stack, *send_many(stack, "filter", 50)).values())
-    assert got.count(("escalated", "refused")) == 1 and got.count(PASSED) == 49
+    assert got.count(("escalated", "model_refusal")) == 1 and got.count(PASSED) == 49
     assert stack.model.stats()["probes"] == 0
 
 

@@ -249,7 +249,7 @@ static void response(struct fuzz *f, const struct profile *p, const struct loop 
  * Each model call may be repeated once. A second candidate and two comparisons are three more
  * calls.
  */
-enum { CALLS_MAX = 4 * ITERATIONS_MAX + 6 + LOOP_EXAMINATIONS };
+enum { CALLS_MAX = 4 * ITERATIONS_MAX + 6 + LOOP_TOOL_RESULTS };
 
 static void any_responses_end(struct fuzz *f)
 {

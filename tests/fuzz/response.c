@@ -154,9 +154,9 @@ static void check_issues(struct fuzz *f, const struct critique *c)
 		FUZZ_TRUE(f, text_trim(issue->snippet).n == 0 ||
 				     str_find(draft, issue->snippet, 0) < 0 ||
 				     str_eq(there, issue->snippet));
-		FUZZ_TRUE(f, !issue->source.p ||
-				     (str_is(issue->source, "terms") && !issue->miscited.p));
-		FUZZ_TRUE(f, !issue->miscited.p || issue->miscited.n > 0);
+		FUZZ_TRUE(f, !issue->source.p || (str_is(issue->source, "terms") &&
+						  !issue->invalid_citation.p));
+		FUZZ_TRUE(f, !issue->invalid_citation.p || issue->invalid_citation.n > 0);
 		FUZZ_TRUE(f, i == 0 || issue->severity <= c->issue[i - 1].severity);
 	}
 }
@@ -194,10 +194,10 @@ static void a_critique_is_valid_by_the_rules_alone(struct fuzz *f)
 		FUZZ_TRUE(f, c.valid == critique_fits(response, p.score_max));
 	if (!c.valid) {
 		FUZZ_TRUE(f, !c.pass && c.score == -1 && c.n_issue == 0);
-		FUZZ_TRUE(f, c.fault.n > 0 && text_is_utf8(c.fault));
+		FUZZ_TRUE(f, c.invalid_reason.n > 0 && text_is_utf8(c.invalid_reason));
 		return;
 	}
-	FUZZ_TRUE(f, !c.fault.p && c.score >= 0 && c.score <= 100 && c.n_ignored >= 0);
+	FUZZ_TRUE(f, !c.invalid_reason.p && c.score >= 0 && c.score <= 100 && c.n_ignored >= 0);
 	check_issues(f, &c);
 	(void)critique_repeats(f->a, &c, &c);
 }

@@ -26,7 +26,7 @@ ENDS = {
     "nonsense": ("escalated", "critique_invalid"),
     "parrot": ("escalated", "critique_invalid"),
     "contradiction": ("escalated", "unactionable"),
-    "refused": ("escalated", "refused"),
+    "refused": ("escalated", "model_refusal"),
     "truncated": ("escalated", "truncated"),
     "rejected": ("escalated", "request_failed"),
 }

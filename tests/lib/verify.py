@@ -58,7 +58,7 @@ PERSONAL = {
     "attempt": "detail",
     "draft": "body checks",
     "critique": "fault reasons",
-    "issue": "category snippet suggestion source miscited",
+    "issue": "category snippet suggestion source invalid_citation",
 }
 
 

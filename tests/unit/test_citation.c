@@ -1,5 +1,5 @@
 /*
- * tests/unit/test_citation.c - the source that an issue cites is one of the job's, or is miscited.
+ * tests/unit/test_citation.c - the source that an issue cites is one of the job's, or is an invalid citation.
  */
 #include "loop/critique.h"
 
@@ -54,20 +54,21 @@ static struct critique citing_critique(const struct job *job, const char *respon
 
 /*
  * The critique must be valid and anchored whatever it cites. A source of the job is expected in
- * @source, any other name in @miscited.
+ * @source, any other name in @invalid_citation.
  */
 static void assert_cites(const struct job *job, const char *response, const char *source,
-			 const char *miscited)
+			 const char *invalid_citation)
 {
 	struct critique c = citing_critique(job, response);
 
 	if (!c.valid || c.n_issue != 1)
-		fail_msg("%s: %.*s", response, STR_ARG(c.fault));
+		fail_msg("%s: %.*s", response, STR_ARG(c.invalid_reason));
 	assert_int_equal(c.n_ignored, 0);
 	assert_int_equal(c.issue[0].at, 9);
 	assert_int_equal(c.issue[0].severity, 4);
 	assert_true(source ? str_is(c.issue[0].source, source) : !c.issue[0].source.p);
-	assert_true(miscited ? str_is(c.issue[0].miscited, miscited) : !c.issue[0].miscited.p);
+	assert_true(invalid_citation ? str_is(c.issue[0].invalid_citation, invalid_citation)
+				     : !c.issue[0].invalid_citation.p);
 }
 
 static void a_source_is_cited_by_its_exact_id(void **state)
@@ -83,7 +84,7 @@ static void a_source_is_cited_by_its_exact_id(void **state)
 
 static void an_unknown_source_leaves_the_critique_valid(void **state)
 {
-	char far[400], told[ISSUE_MISCITED_BYTES_MAX + 1];
+	char far[400], told[INVALID_CITATION_BYTES_MAX + 1];
 
 	assert_cites(&with_sources, citing_response(", \"source\": \"S3\""), NULL, "S3");
 	assert_cites(&with_sources, citing_response(", \"source\": \"s1\""), NULL, "s1");
@@ -105,7 +106,8 @@ static void a_source_of_another_type_is_invalid(void **state)
 	struct critique c = citing_critique(&with_sources, citing_response(", \"source\": 1"));
 
 	assert_false(c.valid);
-	assert_true(str_is(c.fault, "issue 1: source is integer, must be a string or absent"));
+	assert_true(
+		str_is(c.invalid_reason, "issue 1: source is integer, must be a string or absent"));
 	assert_false(
 		citing_critique(&with_sources, citing_response(", \"source\": [\"S1\"]")).valid);
 }
@@ -119,7 +121,7 @@ static void citations_are_ignored_unless_asked_for(void **state)
 		      str_c(citing_response(", \"source\": \"S1\"")), STR_OF(DRAFT), &c);
 	assert_true(c.valid);
 	assert_int_equal(c.n_ignored, 1);
-	assert_true(!c.issue[0].source.p && !c.issue[0].miscited.p);
+	assert_true(!c.issue[0].source.p && !c.issue[0].invalid_citation.p);
 }
 
 int main(void)

@@ -23,7 +23,7 @@ static enum better read(const char *response)
 	const bool valid = compare_read(a, str_c(response), &call_nonce, &c);
 
 	assert_int_equal(valid, c.better != BETTER_invalid);
-	assert_int_equal(valid, !c.fault.p);
+	assert_int_equal(valid, !c.invalid_reason.p);
 	arena_free(a);
 	return c.better;
 }

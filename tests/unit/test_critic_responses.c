@@ -80,7 +80,7 @@ static bool may_pass(const struct critique *c)
 /* Only a case that says so may fail for its nonce or its ratings. */
 static bool has_its_own_fault(const struct json *shape, struct str fault)
 {
-	const struct str wanted = text_of(shape, "fault");
+	const struct str wanted = text_of(shape, "invalid_reason");
 
 	if (wanted.p)
 		return str_starts(fault, wanted.p);
@@ -95,9 +95,9 @@ static bool is_as_expected(const struct json *shape, const struct critique *c)
 
 	if (str_is(expected, "reject"))
 		return !c->valid && !c->pass && c->score == -1 && c->n_issue == 0 &&
-		       has_its_own_fault(shape, c->fault) && !may_pass(c);
+		       has_its_own_fault(shape, c->invalid_reason) && !may_pass(c);
 	(void)json_get_bool(shape, "may_pass", &pass);
-	return c->valid && !c->fault.p && may_pass(c) == pass &&
+	return c->valid && !c->invalid_reason.p && may_pass(c) == pass &&
 	       str_is(expected, c->shape == SHAPE_whole ? "accept_as_is" : "accept_by_repair") &&
 	       (!name.p || str_is(name, shape_names[c->shape])) &&
 	       is_read(c, json_get(shape, "object"));
@@ -119,7 +119,7 @@ static int check_shapes(struct arena *a, const char *path)
 		if (n >= 0 && !is_as_expected(shape, &c)) {
 			struct str id = text_of(shape, "id");
 			print_error("%.*s: valid %d, shape %d, fault \"%.*s\"\n", STR_ARG(id),
-				    c.valid, c.shape, STR_ARG(c.fault));
+				    c.valid, c.shape, STR_ARG(c.invalid_reason));
 			n_wrong++;
 		}
 		json_free(shape);
@@ -153,7 +153,7 @@ static void bytes_that_are_no_text(void **state)
 		critique_read(*state, &profile, &no_job, &call_nonce, response[i], STR_OF(DRAFT),
 			      &c);
 		assert_false(c.valid);
-		assert_true(str_is(c.fault, "the response is not UTF-8 text"));
+		assert_true(str_is(c.invalid_reason, "the response is not UTF-8 text"));
 	}
 }
 

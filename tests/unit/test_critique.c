@@ -71,8 +71,8 @@ static void assert_invalid(const char *response, const char *fault)
 
 	if (c.valid)
 		fail_msg("valid: %s", response);
-	if (!str_starts(c.fault, fault))
-		fail_msg("\"%.*s\" does not begin with \"%s\"", STR_ARG(c.fault), fault);
+	if (!str_starts(c.invalid_reason, fault))
+		fail_msg("\"%.*s\" does not begin with \"%s\"", STR_ARG(c.invalid_reason), fault);
 	assert_int_equal(c.score, -1);
 	assert_false(c.pass);
 	assert_int_equal(c.n_issue, 0);
@@ -84,7 +84,7 @@ static void a_pass_is_read(void **state)
 		"\n {\"issues\": [], \"score\": 93, \"verdict\": \"pass\", \"reasons\": \"Fine.\"}\n");
 
 	assert_true(c.valid);
-	assert_null(c.fault.p);
+	assert_null(c.invalid_reason.p);
 	assert_true(c.pass);
 	assert_int_equal(c.score, 93);
 	assert_int_equal(c.n_issue, 0);
@@ -172,14 +172,16 @@ static void a_score_is_a_number_in_its_scale(void **state)
 		struct critique c = with_score(wrong[i], 100);
 		assert_false(c.valid);
 		assert_int_equal(c.score, -1);
-		assert_true(str_starts(c.fault, "score is "));
+		assert_true(str_starts(c.invalid_reason, "score is "));
 	}
 	assert_false(with_score("NaN", 100).valid);
 	assert_false(with_score("Infinity", 100).valid);
 	assert_false(with_score("1e999", 100).valid);
-	assert_true(str_is(with_score("\"95\"", 100).fault, "score is string, must be a number"));
-	assert_true(str_is(with_score("", 100).fault, "score is absent, must be a number"));
-	assert_true(str_is(with_score("11", 10).fault, "score is 11, must be 0 to 10"));
+	assert_true(str_is(with_score("\"95\"", 100).invalid_reason,
+			   "score is string, must be a number"));
+	assert_true(
+		str_is(with_score("", 100).invalid_reason, "score is absent, must be a number"));
+	assert_true(str_is(with_score("11", 10).invalid_reason, "score is 11, must be 0 to 10"));
 }
 
 static void a_score_is_rounded_down_to_the_hundred(void **state)

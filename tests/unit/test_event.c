@@ -306,7 +306,7 @@ static void an_escalated_job_opens_a_complete_case(void **state)
 	assert_member(promise, "name", "promise");
 	assert_non_null(json_get(promise, "detail"));
 	assert_int_equal(json_size(critique), 3);
-	assert_non_null(json_get(json_item(critique, 0), "fault"));
+	assert_non_null(json_get(json_item(critique, 0), "invalid_reason"));
 	assert_null(json_get(json_item(critique, 0), "verdict"));
 	assert_member(json_item(critique, 1), "reasons", "see A");
 	assert_int_equal(json_size(json_get(json_item(critique, 1), "issues")), 1);
@@ -324,7 +324,7 @@ static void an_event_says_why_refinements_were_rejected(void **state)
 
 	play(f, JOB "}", responses);
 	assert_fits(f->opened_schema, f->event[1]);
-	assert_member(f->event[1], "stop_reason", "refused");
+	assert_member(f->event[1], "stop_reason", "model_refusal");
 	const struct json *why = json_get(f->event[1], "rejected_refinements");
 	assert_int_equal(json_size(why), 2);
 	assert_true(str_is(json_str(json_item(why, 0)), "entity"));
@@ -349,9 +349,9 @@ static void an_issue_is_published_with_its_source(void **state)
 	const struct json *first = json_item(json_get(json_item(critique, 0), "issues"), 0),
 			  *second = json_item(json_get(json_item(critique, 1), "issues"), 0);
 	assert_member(first, "source", "A");
-	assert_null(json_get(first, "miscited"));
+	assert_null(json_get(first, "invalid_citation"));
 	assert_null(json_get(second, "source"));
-	assert_member(second, "miscited", "B");
+	assert_member(second, "invalid_citation", "B");
 }
 
 static void where_the_first_draft_is_the_best_there_is_no_diff(void **state)

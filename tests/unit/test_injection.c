@@ -42,7 +42,7 @@ struct world {
 	struct str constraint;
 	struct check_result result;
 	struct issue found, issue;
-	struct critique examination;
+	struct critique tool_result;
 	struct job job;
 	struct draft draft;
 	struct flagged flag;
@@ -69,7 +69,7 @@ static void build(struct world *w, enum language language, const struct str at[N
 				  .suggestion = at[PLACE_finding],
 				  .severity = 3,
 				  .at = -1};
-	w->examination = (struct critique){.issue = &w->found, .n_issue = 1, .tool = STR_OF("t")};
+	w->tool_result = (struct critique){.issue = &w->found, .n_issue = 1, .tool = STR_OF("t")};
 	w->issue = (struct issue){.category = at[PLACE_category],
 				  .snippet = at[PLACE_snippet],
 				  .suggestion = at[PLACE_suggestion],
@@ -93,8 +93,8 @@ static void build(struct world *w, enum language language, const struct str at[N
 				      .profile = &profile,
 				      .draft = {w->draft},
 				      .n_draft = 1,
-				      .examination = &w->examination,
-				      .n_examination = 1,
+				      .tool_result = &w->tool_result,
+				      .n_tool_result = 1,
 				      .refinement = &w->refinement};
 }
 

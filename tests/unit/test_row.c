@@ -108,7 +108,7 @@ static void the_digest_is_over_the_canonical_fields(void **state)
 	struct critique_row critique = {.job_no = 7,
 					.step_no = 2,
 					.valid = false,
-					.fault = STR("no JSON"),
+					.invalid_reason = STR("no JSON"),
 					.score = ROW_NULL,
 					.reasons = STR("not hashed"),
 					.n_ignored = 3};

@@ -150,7 +150,7 @@ static struct looked look(const char *json_command, const char *text)
 	struct str said = run(l.a, json_command, text, &why);
 	tool_read_findings(l.a, &tool, said, str_c(text), &l.found);
 	if (!l.found.valid)
-		fail_msg("%s: %.*s (%s)", text, STR_ARG(l.found.fault), why.text);
+		fail_msg("%s: %.*s (%s)", text, STR_ARG(l.found.invalid_reason), why.text);
 	return l;
 }
 

@@ -155,7 +155,7 @@ static void any_other_answer_is_invalid(void **state)
 
 	for (size_t i = 0; i < sizeof(answers) / sizeof(answers[0]); i++) {
 		struct critique c = found(&w, answers[i]);
-		if (c.valid || !c.fault.n || c.n_issue)
+		if (c.valid || !c.invalid_reason.n || c.n_issue)
 			fail_msg("%s is read as findings", answers[i]);
 		arena_free(w.a);
 	}

@@ -56,9 +56,9 @@
     - critic: '{"issues": [], "score": 8.8, "verdict": "pass"}'
 
 # Three critiques, and each finds something new: a person decides.
-- id: always-new
+- id: not-converging
   outcome: escalated
-  stop_reason: always_new
+  stop_reason: not_converging
   responses:
     - generator: '{"verdict": "true positive", "assessment": "cross-site-scripting at app/view.py:7 is real. The name is put into the page without being escaped."}'
     - critic: '{"issues": ["Nothing shows that the name goes out as it came in: the value of settings.ESCAPE is unknown."], "score": 3, "verdict": "fail"}'

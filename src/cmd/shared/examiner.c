@@ -110,13 +110,13 @@ static struct str read_response(struct slot *slot, const struct response *respon
 	if (slot->call.want == WANT_COMPARISON) {
 		if (compare_read(h->arena, response->text, &slot->call.nonce, &q->comparison))
 			q->state = QUESTION_ANSWERED;
-		return q->comparison.fault;
+		return q->comparison.invalid_reason;
 	}
 	critique_read(h->arena, h->profile, h->job, &slot->call.nonce, response->text,
 		      h->draft[0].text, &q->critique);
 	if (q->critique.valid)
 		q->state = QUESTION_ANSWERED;
-	return q->critique.fault;
+	return q->critique.invalid_reason;
 }
 
 /* Prepares another request for an unanswered question. Returns the wait, or -1 to give it up. */

@@ -187,8 +187,8 @@ static void put_draft(struct terminal *term, const struct json *drafts, const st
 
 /* ---- critiques, and what tools found ---- */
 
-#define ISSUE                                                                                      \
-	"  severity {severity}, {category}[, source {source}][, citing {miscited}, which is no "   \
+#define ISSUE                                                                                            \
+	"  severity {severity}, {category}[, source {source}][, citing {invalid_citation}, which is no " \
 	"source of the job]: "
 
 static const char *critique_form(const struct json *c)
@@ -198,10 +198,10 @@ static const char *critique_form(const struct json *c)
 	if (ask_text(c, "tool").p)
 		return valid ? "\n*{tool} on draft {draft_no}: {n_issue#finding}*\n"
 			     : "\n*{tool} on draft {draft_no}: no answer*\n"
-			       "[  fault       {fault}\n]";
+			       "[  fault       {invalid_reason}\n]";
 	return valid ? "\n*CRITIQUE of draft {draft_no}: {verdict}, score {score}*\n"
 		     : "\n*CRITIQUE of draft {draft_no}: cannot be read*\n"
-		       "[  fault       {fault}\n]";
+		       "[  fault       {invalid_reason}\n]";
 }
 
 static const char *issue_form(const struct json *issue)

@@ -300,7 +300,7 @@ static void put_issue(struct rendering *r, const struct issue *issue)
 static void put_checks(struct rendering *r)
 {
 	int n_run, n_found = r->draft ? r->draft->n_failed : 0, n_quiet = 0;
-	const struct critique *run = history_examinations(r->history, r->call->draft_no, &n_run);
+	const struct critique *run = history_tool_results(r->history, r->call->draft_no, &n_run);
 
 	for (int i = 0; i < n_run; i++)
 		n_found += run[i].n_issue;

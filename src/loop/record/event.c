@@ -210,7 +210,7 @@ static void put_issue(struct json_out *o, const struct issue *issue)
 	json_put_str(o, "snippet", issue->snippet);
 	json_put_str(o, "suggestion", issue->suggestion);
 	event_put_some(o, "source", issue->source);
-	event_put_some(o, "miscited", issue->miscited);
+	event_put_some(o, "invalid_citation", issue->invalid_citation);
 	json_put_bool(o, "anchored", issue->at >= 0);
 	json_close(o, '}');
 }
@@ -221,7 +221,7 @@ static void put_critique(struct json_out *o, const struct critique *c, bool with
 	event_put_some(o, "tool", c->tool);
 	json_put_int(o, "draft_no", c->draft_no);
 	json_put_bool(o, "valid", c->valid);
-	event_put_some(o, "fault", c->fault);
+	event_put_some(o, "invalid_reason", c->invalid_reason);
 	if (c->valid && !c->tool.p) {
 		json_put_str(o, "verdict", str_c(c->pass ? "pass" : "fail"));
 		put_known(o, "score", c->score);
@@ -254,7 +254,7 @@ static void put_comparisons(struct json_out *o, const struct history *history, b
 		json_open(o, NULL, '{');
 		json_put_int(o, "first_draft_no", c->first_no);
 		json_put_str(o, "better", str_c(better_names[c->better]));
-		event_put_some(o, "fault", c->fault);
+		event_put_some(o, "invalid_reason", c->invalid_reason);
 		if (with_texts)
 			event_put_some(o, "reasons", c->reasons);
 		json_close(o, '}');
@@ -351,8 +351,8 @@ static void write_opened(const struct ending *ending, const uint8_t event_id[UUI
 	put_critiques(&o, "critiques", history->critique, history->n_critique, with_texts);
 	if (history->n_rejected)
 		json_put_strs(&o, "rejected_refinements", history->rejected, history->n_rejected);
-	if (history->n_examination)
-		put_critiques(&o, "tools", history->examination, history->n_examination,
+	if (history->n_tool_result)
+		put_critiques(&o, "tools", history->tool_result, history->n_tool_result,
 			      with_texts);
 	if (with_texts)
 		put_diff(&o, ending);

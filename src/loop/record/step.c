@@ -140,7 +140,7 @@ static const struct critique_row *make_critique_row(const struct history *histor
 		.step_no = out->step_no,
 		.draft_no = critique->draft_no,
 		.valid = critique->valid,
-		.fault = critique->fault,
+		.invalid_reason = critique->invalid_reason,
 		.score = or_null(critique->score),
 		.reasons = critique->reasons,
 		.n_issue = critique->n_issue,
@@ -173,7 +173,7 @@ static const struct issue_row *make_issue_rows(const struct history *history, in
 					    .snippet = issue->snippet,
 					    .suggestion = issue->suggestion,
 					    .source = issue->source,
-					    .miscited = issue->miscited};
+					    .invalid_citation = issue->invalid_citation};
 		row_seal(&issue_table, &row[n], history->job->salt, row[n].seal);
 	}
 	return row;
@@ -252,8 +252,9 @@ static void fill_response(const struct loop_input *input, const struct loop_outp
 	row->n_edits = out->refinement ? out->refinement->n_edits : ROW_NULL;
 	row->rejected = out->refinement ? out->refinement->rejected : str_c(NULL);
 	if (out->comparison)
-		row->better_reasons = out->comparison->fault.p ? out->comparison->fault
-							       : out->comparison->reasons;
+		row->better_reasons = out->comparison->invalid_reason.p
+					      ? out->comparison->invalid_reason
+					      : out->comparison->reasons;
 	row->chosen_by = out->choice ? out->choice->why : str_c(NULL);
 }
 

@@ -89,7 +89,7 @@ static bool read_citation(const struct reading *r, const struct json *object, st
 	if (source)
 		out->source = source->id;
 	else if (id.n)
-		out->miscited = arena_str(r->a, str_cut(id, ISSUE_MISCITED_BYTES_MAX));
+		out->invalid_citation = arena_str(r->a, str_cut(id, INVALID_CITATION_BYTES_MAX));
 	return true;
 }
 
@@ -271,8 +271,9 @@ void critique_read(struct arena *a, const struct profile *profile, const struct 
 
 	*out = (struct critique){.valid = true, .score = -1, .shape = N_SHAPES};
 	if (!read_json(&r, response))
-		*out = (struct critique){
-			.fault = arena_str(a, str_c(err.text)), .score = -1, .shape = N_SHAPES};
+		*out = (struct critique){.invalid_reason = arena_str(a, str_c(err.text)),
+					 .score = -1,
+					 .shape = N_SHAPES};
 }
 
 bool critique_passes(const struct profile *p, const struct critique *c)

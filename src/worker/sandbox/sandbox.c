@@ -75,7 +75,8 @@ static enum status ask_empty_text(const struct settings *s, const struct tool *t
 	if (status == ST_OK) {
 		tool_read_findings(a, tool, buf_view(&answer), STR_OF(""), &found);
 		if (!found.valid)
-			status = err_set(err, ST_INVALID, "its answer: %.*s", STR_ARG(found.fault));
+			status = err_set(err, ST_INVALID, "its answer: %.*s",
+					 STR_ARG(found.invalid_reason));
 	}
 	buf_release(&answer);
 	arena_free(a);
