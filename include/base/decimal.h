@@ -19,16 +19,10 @@ struct decimal {
 /* @number must be a valid JSON number (RFC 8259). Fails if its exponent has over nine digits. */
 bool decimal_read(struct str number, struct decimal *out) MUST_CHECK;
 
-int decimal_cmp(const struct decimal *, const struct decimal *); /* returns -1, 0 or 1 */
-
 static inline bool decimal_is_integer(const struct decimal *d)
 {
 	return d->exponent >= 0;
 }
-
-/* @unit must be positive and have at most DECIMAL_UNIT_DIGITS digits. */
-enum { DECIMAL_UNIT_DIGITS = 18 };
-bool decimal_is_multiple(const struct decimal *d, const struct decimal *unit);
 
 /* Writes the normal form, which is the same for equal numbers: 1, 1.0 and 10e-1 become "1e0". */
 void decimal_put(const struct decimal *, struct buf *out);

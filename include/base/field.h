@@ -1,5 +1,5 @@
 /*
- * base/field.h - tables of keys, and the one reader of all configuration.
+ * base/field.h - tables of keys, and the one reader of configuration and messages.
  *
  * A row gives a key its name, type, sentence, place in a struct, default, range and unit:
  *
@@ -12,6 +12,10 @@
  *
  * A table has two forms. People write the given format. The program writes the stored form, whose
  * hash names a profile version. In the stored form, decimals and dates are their integers.
+ *
+ * A message (a job or a decision) is untrusted input. With `is_message`, the reader rejects regular
+ * expressions, keeps invalid values out of its errors because they may be personal data, and leaves
+ * a list or a map at its first error, so that rejecting a message costs no more than accepting it.
  */
 #ifndef BASE_FIELD_H
 #define BASE_FIELD_H
@@ -37,6 +41,8 @@ struct field_row {
 	const char *unit;
 	const char *const *choices;   /* the only words that fit; NULL at the end */
 	bool may_be_empty;	      /* "" is a value; otherwise it leaves an optional key out */
+	bool may_be_null;	      /* null is the same as leaving the key out */
+	bool counts_characters;	      /* max counts code points, as JSON Schema does, not bytes */
 	const struct field_row *rows; /* the keys of a map */
 
 	/* A list; see LIST(). Its array ends with one item of zeros. */
@@ -56,13 +62,19 @@ struct field_row {
 #define LIST(type, items, count) MEMBER(type, items), .count_offset = offsetof(type, count), \
 	.item_bytes = sizeof(*((type *)0)->items)
 #define RANGE(least, most) .min = (least), .max = (most)
+#define CHARACTERS(most) .max = (most), .counts_characters = true
 /* clang-format on */
+
+enum field_error { FIELD_BAD_VALUE, FIELD_WRONG_TYPE, FIELD_MISSING_KEY, FIELD_UNKNOWN_KEY };
 
 struct field_reader {
 	struct arena *a; /* holds what is read, which outlives the tree */
 	struct faults *faults;
 	bool is_stored;	     /* the tree has the stored form */
 	const char *context; /* stands before the key of each fault, as "arm b"; or NULL */
+
+	bool is_message;	      /* the tree is untrusted; see above */
+	enum field_error first_error; /* set by the reader: the kind of the first error, if any */
 };
 
 /* How a node becomes a member. A room may define types of its own. */
@@ -90,6 +102,8 @@ extern const struct field_type as_string;  /* the same as a const char * */
 extern const struct field_type as_name;	   /* struct str of a-z 0-9 - _ */
 extern const struct field_type as_map;	   /* a struct with `rows`; absent, it has defaults */
 extern const struct field_type as_node; /* const struct node *, borrowed, for the owner to read */
+/* struct regex (base/regex.h). A message cannot contain one. */
+extern const struct field_type as_pattern;
 
 /* Reads the keys of @map into the struct at @base, and refuses all other keys.
  * Returns false if it has added a fault. */
@@ -110,6 +124,16 @@ bool field_read_value(struct field_reader *, const struct field_row *, const str
  * deepest of these keys that is there. It returns false, for a type's read() to return. */
 bool field_refuse(struct field_reader *, const struct node *, const char *below, const char *format,
 		  ...) PRINTF_LIKE(4, 5);
+
+/* For a type's read(): marks a node as having the wrong type, where `kinds` is too coarse to tell,
+ * as with 1.5 for an integer. Returns false. */
+bool field_wrong_type(struct field_reader *);
+
+/* Whether the node is a JSON number with an integer value, such as 2 or 2.0. */
+bool field_is_json_integer(const struct node *);
+
+/* Whether the node's text is longer than the row's `max`. */
+bool field_is_too_long(const struct field_row *, const struct node *);
 
 /* Adds the stored form of the struct at @base to @map. It leaves out members without a value and
  * empty lists. Returns false if it has left out a required key. */

@@ -1,10 +1,11 @@
 /*
- * base/regex.h - regular expressions over untrusted texts and patterns, with PCRE2.
+ * base/regex.h - regular expressions over untrusted text, with PCRE2.
  *
  * PCRE2's own limits do not bound the time of a search. Its match limit starts anew at each
  * position and does not count long runs, so /[^x]*+[xy]/ takes quadratic time. So we also count
  * work, in the units of check/check.h: 400 for a call, 64 for a step through the pattern, and 1 for
- * each byte that the search moves over.
+ * each byte that the search moves over. That does not bound the cost of a single step or of
+ * compiling, so a pattern must come from a trusted source, never from a job.
  */
 #ifndef BASE_REGEX_H
 #define BASE_REGEX_H
@@ -17,7 +18,6 @@ enum { REGEX_PATTERN_BYTES_MAX = 4096 };
 
 struct regex {
 	struct str pattern;
-	int n_group;	  /* the number of capturing groups */
 	const void *code; /* PCRE2's compiled pattern */
 };
 
@@ -27,19 +27,14 @@ enum regex_result { REGEX_NOT_FOUND, REGEX_FOUND, REGEX_UNDECIDED };
  * in @a. ST_INVALID: @err tells what is wrong with the pattern, and at which byte. */
 enum status regex_compile(struct arena *a, struct str pattern, struct regex *out,
 			  struct err *err) MUST_CHECK;
-/* The same in PCRE2's ECMAScript mode, where \d, \w and \b know only ASCII. The mode is close to
- * ECMA-262, but not the same; check/schema/pattern.c deals with the differences. */
-enum status regex_compile_ecma(struct arena *a, struct str pattern, struct regex *out,
-			       struct err *err) MUST_CHECK;
 
 /*
  * Finds the first match at or after byte @from of @text, which must be valid UTF-8. It adds its
  * cost to *work. REGEX_UNDECIDED: *work passed @work_max, or PCRE2 met a limit; see @why.
- * Unless @match is NULL, match[0] gets the whole match and match[1] the first group. If that group
- * took no part, match[1].at is -1.
+ * REGEX_FOUND: *match is the span of the match.
  */
 enum regex_result regex_find(const struct regex *, struct str text, size_t from, int64_t *work,
-			     int64_t work_max, struct span match[2], struct err *why) MUST_CHECK;
+			     int64_t work_max, struct span *match, struct err *why) MUST_CHECK;
 
 /*
  * Compiles a pattern that is a constant of the program, so a fault in it is a bug. It is anchored

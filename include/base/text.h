@@ -57,8 +57,6 @@ bool text_in_word(struct str, size_t at);
 
 /* Removes white space of any script from both ends. */
 struct str text_trim(struct str);
-/* Removes all white space. */
-struct str text_close(struct arena *, struct str);
 /* Removes white space inside the text next to Han or kana: "5 月" becomes "5月". */
 struct str text_close_cjk(struct arena *, struct str);
 /* Lowers each letter by itself, without the rule for a final sigma. Only U+0130 becomes two code

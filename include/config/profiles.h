@@ -8,7 +8,6 @@
 #ifndef CONFIG_PROFILES_H
 #define CONFIG_PROFILES_H
 
-#include "check/schema/schema.h"
 #include "config/settings.h"
 
 struct profiles;
@@ -62,8 +61,5 @@ enum status profiles_pinned(struct profiles *, const uint8_t sha[SHA_BYTES], str
 /* ---- what comes with them ---- */
 
 const struct settings *profiles_settings(const struct profiles *);
-const struct schema *profiles_job_schema(const struct profiles *);
-/* Reads that schema into @a, for a command that opens no profiles. */
-const struct schema *job_schema_read(struct arena *a);
 
 #endif

@@ -18,10 +18,10 @@
 enum { N_CASE_ENDS = 9 };
 extern const char *const case_end_names[N_CASE_ENDS + 1];
 
-/* Reads a record of the decisions topic, and puts its decision into @a as a JSON object that fits
- * @schema. *job_no is its member "job_no". It fails as job_read() does. */
-enum dead_reason decision_read(struct arena *a, const struct record *, const struct schema *schema,
-			       struct str *json, struct str *job_no, struct err *err) MUST_CHECK;
+/* Reads a record of the decisions topic, and puts its decision into @a as a JSON object.
+ * *job_no is its member "job_no". It fails as job_read() does. */
+enum dead_reason decision_read(struct arena *a, const struct record *, struct str *json,
+			       struct str *job_no, struct err *err) MUST_CHECK;
 
 /* A stored text with its parts. @fields is the column of that name. The result borrows @body and
  * lives in @a. */

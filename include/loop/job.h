@@ -7,15 +7,12 @@
 #ifndef LOOP_JOB_H
 #define LOOP_JOB_H
 
-#include "check/schema/schema.h"
 #include "loop/message.h"
 #include "loop/profile.h"
 #include "loop/row.h"
 
 enum { JOB_TAGS_MAX = 8, JOB_ID_BYTES_MAX = 512, JOB_SALT_BYTES = SALT_BYTES };
 enum { JOB_VARIABLES_MAX = 200 }; /* counting only those that have a value */
-/* The schemas of all its checks together. Other jobs wait while they compile, for up to 5 ms. */
-enum { JOB_SCHEMA_BYTES_MAX = 16 << 10 };
 
 struct given_issue {
 	struct str snippet, suggestion; /* an empty snippet: it is about the whole draft */
@@ -50,27 +47,23 @@ struct job {
 
 	int64_t not_after_ms;		   /* Unix time; 0: none */
 	struct str batch, tenant, subject; /* each may be absent */
-	struct str tag[JOB_TAGS_MAX];
+	const struct str *tag;
 	int n_tag;
 	struct str attributes, traceparent; /* see struct message */
 	uint8_t salt[JOB_SALT_BYTES]; /* random; the caller draws it and stores it with the job */
 };
 
-extern const enum dead_reason dead_of_schema_fault[]; /* by enum schema_fault */
-
 /*
- * Reads a record into a job that lives in @a. The salt stays zero. @job_schema must be that of
- * config/schema, because the code relies on the types that it has checked.
+ * Reads a record into a job that lives in @a. The salt stays zero.
  *
  * Returns DEAD_NONE, or the reason for a dead letter; *err then names the location. After a failure
  * *out still has the source, id and subject, as far as they could be read.
  */
-enum dead_reason job_read(struct arena *a, const struct record *, const struct schema *job_schema,
-			  struct job *out, struct err *err) MUST_CHECK;
+enum dead_reason job_read(struct arena *a, const struct record *, struct job *out,
+			  struct err *err) MUST_CHECK;
 
 /* Reads a job again from its row, which also holds the salt and what the headers said. */
-enum dead_reason job_read_stored(struct arena *a, const struct job_row *,
-				 const struct schema *job_schema, struct job *out,
+enum dead_reason job_read_stored(struct arena *a, const struct job_row *, struct job *out,
 				 struct err *err) MUST_CHECK;
 
 /*

@@ -9,7 +9,7 @@
 #ifndef LOOP_MESSAGE_H
 #define LOOP_MESSAGE_H
 
-#include "base/json.h"
+#include "base/field.h"
 
 /* Why a message becomes a dead letter, in the order in which the reasons are tested. */
 #define DEAD_REASONS(X)                                                                            \
@@ -22,7 +22,7 @@
 	X(wrong_type)                                                                              \
 	X(missing_field) /* also a variable that a hard check of the profile needs */              \
 	X(unknown_field)                                                                           \
-	X(out_of_range) /* length, number, enum, time, or a check that does not compile */         \
+	X(out_of_range) /* length, number, enum, time, or a regular expression in a job */         \
 	X(unknown_profile)                                                                         \
 	X(limits_loosened) /* the job asks for more than its profile allows */                     \
 	X(conflict)	   /* its identity is known with other content */                          \
@@ -71,6 +71,17 @@ struct message {
 /* Returns DEAD_NONE, or the reason for a dead letter; *err then names the location. */
 enum dead_reason message_read(struct arena *a, const struct record *, struct message *out,
 			      struct err *err) MUST_CHECK;
+
+/* Reads a message's @body (node_of_json()) into the struct at @base, with the rules for untrusted
+ * input in base/field.h. What it reads lives in @a. It fails as message_read() does, and has then
+ * still read the members that are valid. */
+enum dead_reason message_read_members(struct arena *a, const struct field_row *rows,
+				      const struct node *body, void *base,
+				      struct err *err) MUST_CHECK;
+
+/* struct str: a job number of 1 to 19 digits. Messages hold it as a string, because many JSON
+ * readers round large integers. */
+extern const struct field_type as_job_no;
 
 /* Returns @s if it is a traceparent of W3C Trace Context level 1, version 00. Else absent. */
 struct str traceparent_read(struct str s);

@@ -1,15 +1,11 @@
 /*
- * base/decimal.c - compares and divides decimal numbers digit by digit, in the text that they were
- * read from.
+ * base/decimal.c - reads decimal numbers exactly, and writes them in a normal form.
  */
 #include "base/decimal.h"
 
 #include <inttypes.h>
 
 enum { EXPONENT_DIGITS_MAX = 9 };
-/* A unit is under 2^60, so it has fewer than 60 factors of 2 or 5. More trailing zeros than that
- * cannot change whether it divides a number. */
-enum { ZEROS_MAX = 60 };
 
 /* @text is what follows the `e`. It may be empty. */
 static bool read_exponent(struct str text, int64_t *out)
@@ -54,61 +50,6 @@ bool decimal_read(struct str number, struct decimal *out)
 	out->n_digit = (int64_t)(to - from) - ((int64_t)from < point && point < last);
 	out->exponent += last < point ? point - 1 - last : point - last;
 	return true;
-}
-
-/* Returns the next digit and skips the decimal point. Returns '\0' at the end. */
-static char next_digit(const struct decimal *d, size_t *at)
-{
-	if (*at < d->digits.n && d->digits.p[*at] == '.')
-		++*at;
-	return *at < d->digits.n ? d->digits.p[(*at)++] : '\0';
-}
-
-static int cmp_size(const struct decimal *a, const struct decimal *b)
-{
-	int64_t top_a = a->exponent + a->n_digit, top_b = b->exponent + b->n_digit;
-	size_t i = 0, j = 0;
-	char x, y;
-
-	if (top_a != top_b)
-		return top_a < top_b ? -1 : 1;
-	do {
-		x = next_digit(a, &i);
-		y = next_digit(b, &j);
-	} while (x == y && x);
-	return (x > y) - (x < y);
-}
-
-static int sign(const struct decimal *d)
-{
-	return d->negative ? -1 : d->n_digit > 0;
-}
-
-int decimal_cmp(const struct decimal *a, const struct decimal *b)
-{
-	if (sign(a) != sign(b) || sign(a) == 0)
-		return (sign(a) > sign(b)) - (sign(a) < sign(b));
-	return sign(a) * cmp_size(a, b);
-}
-
-bool decimal_is_multiple(const struct decimal *d, const struct decimal *unit)
-{
-	uint64_t divisor = 0, rest = 0;
-	int64_t zeros = d->exponent - unit->exponent;
-	size_t at = 0;
-	char c;
-
-	if (d->n_digit == 0)
-		return true;
-	if (zeros < 0) /* @d has a digit to the right of the unit's last one */
-		return false;
-	while ((c = next_digit(unit, &at)))
-		divisor = divisor * 10 + (uint64_t)(c - '0');
-	for (at = 0; (c = next_digit(d, &at));)
-		rest = (rest * 10 + (uint64_t)(c - '0')) % divisor;
-	for (int i = 0; i < zeros && i < ZEROS_MAX; i++)
-		rest = rest * 10 % divisor;
-	return rest == 0;
 }
 
 void decimal_put(const struct decimal *d, struct buf *out)

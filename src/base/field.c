@@ -35,7 +35,8 @@ static void describe_item(const struct field_row *row, struct buf *out)
 	}
 	buf_puts(out, row->type->name);
 	if (row->max && row->type->kinds & NODE_STRING) {
-		buf_printf(out, ", at most %lld bytes", (long long)row->max);
+		buf_printf(out, ", at most %lld %s", (long long)row->max,
+			   row->counts_characters ? "characters" : "bytes");
 	} else if (row->max) {
 		buf_puts(out, " from ");
 		buf_decimal(out, row->min, row->scale ? row->scale : 1);
@@ -77,6 +78,19 @@ void field_walk(const struct field_row *rows, const char *prefix, field_visit *v
 }
 
 /* ---- faults ---- */
+
+/* Records the kind of the error that is about to be added. */
+static void classify(struct field_reader *r, enum field_error kind)
+{
+	if (r->faults->n == 0)
+		r->first_error = kind;
+}
+
+bool field_wrong_type(struct field_reader *r)
+{
+	classify(r, FIELD_WRONG_TYPE);
+	return false;
+}
 
 bool field_refuse(struct field_reader *r, const struct node *node, const char *below,
 		  const char *format, ...)
@@ -123,6 +137,35 @@ static struct str shown(struct arena *a, const struct field_row *row, const stru
 	return node->kind == NODE_LITERAL ? node->text : arena_printf(a, "\"%s\"", node->text.p);
 }
 
+/* Says what is wrong with a value of a message, without quoting it. */
+static const char *problem_in_message(const struct field_reader *r, const struct field_row *row,
+				      const struct node *node)
+{
+	const bool is_wrong_type = r->first_error == FIELD_WRONG_TYPE;
+
+	switch (node->kind) {
+	case NODE_NULL:
+		return "is null";
+	case NODE_MAP:
+		return "is a map";
+	case NODE_LIST:
+		return is_wrong_type ? "is a list"
+				     : arena_printf(r->a, "has %d items", node->n_child).p;
+	case NODE_LITERAL:
+		if (str_is(node->text, "true") || str_is(node->text, "false"))
+			return "is a boolean";
+		if (!is_wrong_type)
+			return "is out of range";
+		return field_is_json_integer(node) ? "is an integer" : "is a decimal number";
+	default:
+		if (is_wrong_type)
+			return "is a string";
+		if (node->text.n == 0)
+			return "is empty";
+		return field_is_too_long(row, node) ? "is too long" : "is not valid";
+	}
+}
+
 static bool refuse_unfit(struct field_reader *r, const struct field_row *row,
 			 const struct node *node,
 			 void (*describe)(const struct field_row *, struct buf *))
@@ -130,6 +173,9 @@ static bool refuse_unfit(struct field_reader *r, const struct field_row *row,
 	struct buf wanted = BUF(PHRASE_BYTES_MAX);
 
 	describe(row, &wanted);
+	if (r->is_message)
+		return field_refuse(r, node, NULL, "%s; give %s", problem_in_message(r, row, node),
+				    arena_take(r->a, &wanted).p);
 	/* YAML takes the item `- Note: be brief` for a map. */
 	if (row->type->kinds & NODE_STRING && node->kind == NODE_MAP && node->n_child == 1 &&
 	    node->line && node->parent && node->parent->kind == NODE_LIST)
@@ -168,6 +214,29 @@ static const struct field_row *section_with(const struct field_row *rows, struct
 	return n_found == 1 ? found : NULL;
 }
 
+static void put_keys(const struct field_row *rows, struct buf *out)
+{
+	for (const struct field_row *row = rows; row && row->key; row++)
+		buf_printf(out, "%s%s", out->n ? ", " : "", row->key);
+}
+
+/* @meant is the most similar key, or absent. */
+static void refuse_unknown_in_message(struct field_reader *r, const struct field_row *rows,
+				      const struct field_row *more, const struct node *member,
+				      struct str meant)
+{
+	struct buf keys = BUF(PHRASE_BYTES_MAX);
+
+	put_keys(rows, &keys);
+	put_keys(more, &keys);
+	classify(r, FIELD_UNKNOWN_KEY);
+	if (meant.p)
+		field_refuse(r, member, NULL, "unknown; did you mean %s", meant.p);
+	else
+		field_refuse(r, member, NULL, "unknown; use only %s", keys.p);
+	buf_release(&keys);
+}
+
 void field_refuse_unknown(struct field_reader *r, const struct field_row *rows,
 			  const struct field_row *more, const struct node *map)
 {
@@ -176,6 +245,10 @@ void field_refuse_unknown(struct field_reader *r, const struct field_row *rows,
 
 		if (has_key(rows, r->is_stored, &meant) || has_key(more, r->is_stored, &meant))
 			continue;
+		if (r->is_message) {
+			refuse_unknown_in_message(r, rows, more, member, meant.best);
+			return;
+		}
 		const struct field_row *home =
 			member->line ? section_with(rows, member->key) : NULL;
 		if (home) {
@@ -205,11 +278,13 @@ static bool read_item(struct field_reader *r, const struct field_row *row, const
 	const int n_before = r->faults->n;
 	struct node empty_map;
 
-	if (node->kind == NODE_NULL && row->rows) {
+	if (node->kind == NODE_NULL && row->rows && !r->is_message) {
 		empty_map = *node;
 		empty_map.kind = NODE_MAP;
 		node = &empty_map;
 	}
+	if (!(node->kind & row->type->kinds))
+		classify(r, FIELD_WRONG_TYPE);
 	const bool fits = (node->kind & row->type->kinds) &&
 			  (!row->choices || str_among(node->text, row->choices) >= 0) &&
 			  row->type->read(r, row, node, member);
@@ -241,11 +316,14 @@ static const struct node *split_at_commas(struct arena *a, const struct node *wo
 static bool read_list(struct field_reader *r, const struct field_row *row, const struct node *list,
 		      char *base)
 {
-	const unsigned kinds = row->is_named ? NODE_MAP | NODE_NULL : NODE_LIST;
+	const unsigned kinds =
+		row->is_named ? NODE_MAP | (r->is_message ? 0 : NODE_NULL) : NODE_LIST;
 	const int n_before = r->faults->n;
 
 	if (row->has_commas && list->kind == NODE_WORD)
 		list = split_at_commas(r->a, list);
+	if (!(list->kind & kinds))
+		classify(r, FIELD_WRONG_TYPE);
 	if (!(list->kind & kinds) || list->n_child < row->min_items ||
 	    (row->max_items && list->n_child > row->max_items))
 		return refuse_unfit(r, row, list, field_describe);
@@ -261,6 +339,8 @@ static bool read_list(struct field_reader *r, const struct field_row *row, const
 		    str_row_of(*name, items, (size_t)node->index, row->item_bytes))
 			field_refuse(r, node, NULL, "\"%.*s\" is there twice; name it once",
 				     STR_ARG(*name));
+		if (r->is_message && r->faults->n > n_before)
+			break;
 	}
 	return r->faults->n == n_before;
 }
@@ -277,7 +357,7 @@ bool field_read_value(struct field_reader *r, const struct field_row *row, const
 static bool is_left_out(const struct field_reader *r, const struct field_row *row,
 			const struct node *node)
 {
-	if (!node || (r->is_stored && node->kind == NODE_NULL))
+	if (!node || ((r->is_stored || row->may_be_null) && node->kind == NODE_NULL))
 		return true;
 	return node->kind == NODE_WORD && node->text.n == 0 && !row->may_be_empty &&
 	       !row->fallback && !row->required;
@@ -294,12 +374,17 @@ bool field_read_known(struct field_reader *r, const struct field_row *rows, cons
 		if (!key)
 			continue;
 		const struct node *node = node_get(map, str_c(key));
-		if (!is_left_out(r, row, node)) {
+		if (r->is_message && row->type == &as_pattern && (node || row->required)) {
+			field_refuse(
+				r, map, key,
+				"a job cannot contain a regular expression; put this check into the profile");
+		} else if (!is_left_out(r, row, node)) {
 			field_read_value(r, row, node, base);
 		} else if (row->required) {
 			struct buf wanted = BUF(PHRASE_BYTES_MAX);
 
 			field_describe(row, &wanted);
+			classify(r, FIELD_MISSING_KEY);
 			field_refuse(r, map, key, "missing; give %s", arena_take(r->a, &wanted).p);
 		} else if (row->fallback || (row->type == &as_map && !row->item_bytes)) {
 			const struct node fallback = {.kind = row->fallback ? NODE_WORD : NODE_MAP,

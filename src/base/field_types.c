@@ -4,9 +4,12 @@
  */
 #include "base/decimal.h"
 #include "base/field.h"
+#include "base/regex.h"
+#include "base/text.h"
 #include "base/timestamp.h"
 
 #include <ctype.h>
+#include <stdlib.h>
 
 enum { LITERAL_KINDS = NODE_WORD | NODE_LITERAL, ALL_KINDS = 2 * NODE_MAP - 1 };
 
@@ -17,9 +20,22 @@ static struct node *integer_node(struct arena *a, int64_t value)
 	return node_new(a, NODE_LITERAL, arena_printf(a, "%lld", (long long)value));
 }
 
+bool field_is_json_integer(const struct node *node)
+{
+	struct decimal number;
+
+	return node->kind == NODE_LITERAL && !isalpha((unsigned char)node->text.p[0]) &&
+	       decimal_read(node->text, &number) && decimal_is_integer(&number);
+}
+
 static bool read_integer(struct field_reader *r, const struct field_row *row,
 			 const struct node *node, void *member)
 {
+	if (node->kind == NODE_LITERAL && !field_is_json_integer(node))
+		return field_wrong_type(r);
+	if (node->kind == NODE_LITERAL && strpbrk(node->text.p, ".eE")) /* 2.0 or 2e3 */
+		return str_to_int(arena_printf(r->a, "%.0f", strtod(node->text.p, NULL)), row->min,
+				  row->max, member);
 	return str_to_int(node->text, row->min, row->max, member);
 }
 
@@ -65,7 +81,7 @@ static bool read_bool(struct field_reader *r, const struct field_row *row, const
 		      void *member)
 {
 	*(bool *)member = str_is(node->text, "true");
-	return str_is(node->text, "true") || str_is(node->text, "false");
+	return str_is(node->text, "true") || str_is(node->text, "false") || field_wrong_type(r);
 }
 
 static struct node *write_bool(struct arena *a, const struct field_row *row, const void *member)
@@ -93,12 +109,17 @@ const struct field_type as_choice = {"a word", FIELD_TEXT_KINDS, read_choice, wr
 
 /* ---- texts ---- */
 
+bool field_is_too_long(const struct field_row *row, const struct node *node)
+{
+	return row->max && node->text.n > (size_t)row->max &&
+	       (!row->counts_characters || text_code_points(node->text) > row->max);
+}
+
 static bool read_text(struct field_reader *r, const struct field_row *row, const struct node *node,
 		      void *member)
 {
 	*(struct str *)member = arena_str(r->a, node->text);
-	return (node->text.n > 0 || row->may_be_empty) &&
-	       (!row->max || node->text.n <= (size_t)row->max);
+	return (node->text.n > 0 || row->may_be_empty) && !field_is_too_long(row, node);
 }
 
 struct node *field_write_text(struct arena *a, const struct field_row *row, const void *member)
@@ -142,6 +163,28 @@ const struct field_type as_line = {"a text", FIELD_TEXT_KINDS, read_line, field_
 const struct field_type as_string = {"a text", FIELD_TEXT_KINDS, read_string, NULL};
 const struct field_type as_name = {"a name of a-z 0-9 - _", FIELD_TEXT_KINDS, read_name,
 				   field_write_text};
+
+/* ---- regular expressions ---- */
+
+static bool read_pattern(struct field_reader *r, const struct field_row *row,
+			 const struct node *node, void *member)
+{
+	struct err err;
+
+	if (node->text.n == 0 || node->text.n > (size_t)row->max)
+		return false;
+	if (regex_compile(r->a, arena_str(r->a, node->text), member, &err) != ST_OK)
+		return field_refuse(r, node, NULL, "%s", err.text);
+	return true;
+}
+
+static struct node *write_pattern(struct arena *a, const struct field_row *row, const void *member)
+{
+	return field_write_text(a, row, &((const struct regex *)member)->pattern);
+}
+
+const struct field_type as_pattern = {"a regular expression", FIELD_TEXT_KINDS, read_pattern,
+				      write_pattern};
 
 /* ---- maps ---- */
 

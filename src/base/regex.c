@@ -11,7 +11,6 @@
 enum { MATCH_LIMIT = 1000000, DEPTH_LIMIT = 10000, HEAP_LIMIT_KIB = 20 << 10 };
 enum { STEP_WORK = 64, CALL_WORK = 400 }; /* for each item tried, and for each search */
 enum { ERROR_BYTES_MAX = 200 };
-enum { SPANS = 2 }; /* the whole match and the first group */
 
 static void *allocate(size_t size, void *arena)
 {
@@ -23,41 +22,28 @@ static void leave_to_arena(void *p, void *arena)
 {
 }
 
-static enum status compile(struct arena *a, struct str pattern, uint32_t options,
-			   uint32_t extra_options, struct regex *out, struct err *err)
+static enum status compile(struct arena *a, struct str pattern, uint32_t options, struct regex *out,
+			   struct err *err)
 {
 	pcre2_general_context *memory = pcre2_general_context_create(allocate, leave_to_arena, a);
 	pcre2_compile_context *context = pcre2_compile_context_create(memory);
 	char why[ERROR_BYTES_MAX];
 	int error;
-	uint32_t n_group;
 	size_t at;
 
 	options |= PCRE2_UTF | PCRE2_NEVER_BACKSLASH_C;
-	pcre2_set_compile_extra_options(context, extra_options);
 	out->pattern = arena_str(a, pattern);
 	out->code = pcre2_compile((PCRE2_SPTR)pattern.p, pattern.n, options, &error, &at, context);
 	if (!out->code) {
 		pcre2_get_error_message(error, (PCRE2_UCHAR *)why, sizeof(why));
 		return err_set(err, ST_INVALID, "%s, at byte %zu", why, at);
 	}
-	pcre2_pattern_info(out->code, PCRE2_INFO_CAPTURECOUNT, &n_group);
-	out->n_group = (int)n_group;
 	return ST_OK;
 }
 
 enum status regex_compile(struct arena *a, struct str pattern, struct regex *out, struct err *err)
 {
-	return compile(a, pattern, PCRE2_UCP | PCRE2_AUTO_CALLOUT, 0, out, err);
-}
-
-enum status regex_compile_ecma(struct arena *a, struct str pattern, struct regex *out,
-			       struct err *err)
-{
-	const uint32_t options = PCRE2_ALT_BSUX | PCRE2_DOLLAR_ENDONLY | PCRE2_ALLOW_EMPTY_CLASS |
-				 PCRE2_MATCH_UNSET_BACKREF | PCRE2_NEVER_UCP | PCRE2_AUTO_CALLOUT;
-
-	return compile(a, pattern, options, PCRE2_EXTRA_ALT_BSUX, out, err);
+	return compile(a, pattern, PCRE2_UCP | PCRE2_AUTO_CALLOUT, out, err);
 }
 
 struct walk {
@@ -76,22 +62,11 @@ static int count_work(pcre2_callout_block *step, void *data)
 	return *walk->work > walk->work_max ? PCRE2_ERROR_MATCHLIMIT : 0;
 }
 
-static void copy_match(pcre2_match_data *found, int n, struct span match[SPANS])
-{
-	const size_t *end = pcre2_get_ovector_pointer(found);
-
-	match[1] = (struct span){.at = -1};
-	for (int i = 0; i < n; i++)
-		if (end[2 * i] != PCRE2_UNSET)
-			match[i] = (struct span){(int64_t)end[2 * i],
-						 (int64_t)(end[2 * i + 1] - end[2 * i])};
-}
-
 enum regex_result regex_find(const struct regex *regex, struct str text, size_t from, int64_t *work,
-			     int64_t work_max, struct span match[SPANS], struct err *why)
+			     int64_t work_max, struct span *match, struct err *why)
 {
 	pcre2_match_context *limits = mem_must(pcre2_match_context_create(NULL));
-	pcre2_match_data *found = mem_must(pcre2_match_data_create(SPANS, NULL));
+	pcre2_match_data *found = mem_must(pcre2_match_data_create(1, NULL));
 	struct walk walk = {work, work_max, from};
 
 	*work += CALL_WORK;
@@ -101,9 +76,11 @@ enum regex_result regex_find(const struct regex *regex, struct str text, size_t 
 	pcre2_set_callout(limits, count_work, &walk);
 	int rc = pcre2_match(regex->code, (PCRE2_SPTR)text.p, text.n, from, PCRE2_NO_UTF_CHECK,
 			     found, limits);
-	if (rc >= 0 && match)
-		copy_match(found, rc ? rc : SPANS, match); /* 0 means more groups than SPANS */
-	else if (rc < 0)
+	const size_t *end = pcre2_get_ovector_pointer(found);
+
+	if (rc >= 0)
+		*match = (struct span){(int64_t)end[0], (int64_t)(end[1] - end[0])};
+	else
 		pcre2_get_error_message(rc, (PCRE2_UCHAR *)why->text, sizeof(why->text));
 	pcre2_match_data_free(found);
 	pcre2_match_context_free(limits);
@@ -117,7 +94,7 @@ const struct regex *regex_builtin(struct arena *a, const char *pattern)
 	struct regex *regex = arena_array(a, struct regex, 1);
 	struct err err;
 
-	if (compile(a, str_c(pattern), PCRE2_ANCHORED, 0, regex, &err) != ST_OK)
+	if (compile(a, str_c(pattern), PCRE2_ANCHORED, regex, &err) != ST_OK)
 		BUG("the pattern /%s/: %s", pattern, err.text);
 	return regex;
 }

@@ -275,11 +275,6 @@ struct str text_squeeze(struct arena *a, struct str s)
 	return replace_space(composed.p ? composed : arena_str(a, s), " ");
 }
 
-struct str text_close(struct arena *a, struct str s)
-{
-	return replace_space(arena_str(a, s), "");
-}
-
 struct str text_bare(struct arena *a, struct str s)
 {
 	return replace_space(text_fold(a, s), "");

@@ -14,7 +14,7 @@ enum { SEVERITY_MIN = 1, SEVERITY_MAX = 5, NAME_BYTES_MAX = 40 };
 	X(length) /* characters, words */                                                          \
 	X(terms)  /* must_include, forbidden */                                                    \
 	X(regex)                                                                                   \
-	X(json) /* json, json_schema */                                                            \
+	X(json)                                                                                    \
 	X(register)                                                                                \
 	X(glyphs)                                                                                  \
 	X(markdown)                                                                                \
@@ -82,7 +82,7 @@ const struct field_row check_rows[] = {
 	 MEMBER(struct check, hard), .fallback = "true"},
 	{"field", &as_text,
 	 "The field of the draft to check. Without it, the whole draft is checked.",
-	 MEMBER(struct check, field)},
+	 MEMBER(struct check, field), CHARACTERS(NAME_BYTES_MAX)},
 	{0},
 };
 

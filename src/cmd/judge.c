@@ -210,7 +210,7 @@ static enum status read_texts(const struct judge *judge, const struct pg_rows *r
 
 	if (profiles_pinned(profiles, sha, pg_text(rows, 0, COLUMN_PROFILE), &pinned, err) !=
 		    ST_OK ||
-	    job_read_stored(h->arena, &row, profiles_job_schema(profiles), job, err) != DEAD_NONE ||
+	    job_read_stored(h->arena, &row, job, err) != DEAD_NONE ||
 	    job_bind(job, pinned, err) != DEAD_NONE)
 		return ST_INVALID;
 	*profile = *pinned;

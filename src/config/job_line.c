@@ -68,18 +68,17 @@ enum dead_reason job_line_read(struct arena *a, const struct profiles *profiles,
 	out->value = is_event ? arena_str(a, line) : with_defaults(a, d, m.body, made_id);
 	out->arm = str_c(NULL);
 	json_free(m.doc);
-	reason = job_read(a, &(struct record){.value = out->value}, profiles_job_schema(profiles),
-			  job, err);
+	reason = job_read(a, &(struct record){.value = out->value}, job, err);
 	if (reason != DEAD_NONE)
 		return reason;
 	if (d->source.p && !str_eq(job->source, content_clean_id(a, d->source)))
 		return ERR_SET(err, DEAD_conflict,
-			       "#/source: is \"%.*s\", but --source says \"%.*s\"; send the lines "
+			       "source: is \"%.*s\", but --source says \"%.*s\"; send the lines "
 			       "that name a source apart, without the option",
 			       STR_ARG(job->source), STR_ARG(d->source));
 	out->profile = profiles_of_job(profiles, job->profile_name, job->id, &out->arm, err);
 	if (!out->profile) {
-		err_at(err, "#/profile: ");
+		err_at(err, "profile: ");
 		return DEAD_unknown_profile;
 	}
 	reason = job_bind(job, out->profile, err);
@@ -88,7 +87,7 @@ enum dead_reason job_line_read(struct arena *a, const struct profiles *profiles,
 	out->value = with_version(a, out);
 	if (out->value.n > MESSAGE_BYTES_MAX)
 		return ERR_SET(err, DEAD_too_large,
-			       "#: with its profile version it is over %d bytes; shorten it",
+			       "with its profile version, the job is over %d bytes; shorten it",
 			       MESSAGE_BYTES_MAX);
 	return reason;
 }

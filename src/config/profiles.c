@@ -4,7 +4,6 @@
  */
 #include "config/profiles.h"
 
-#include "base/embed.h"
 #include "base/os/clock.h"
 #include "base/os/file.h"
 #include "base/os/log.h"
@@ -15,8 +14,6 @@
 #include "loop/tool.h"
 
 enum { RETIREMENT_WARN_DAYS = 30 };
-
-EMBED(job_schema, "config/schema/job.schema.json");
 
 struct version {
 	struct version *next;
@@ -39,7 +36,6 @@ struct profiles {
 	uint8_t seen_sha[SHA_BYTES]; /* of all files at the last look */
 	struct version *versions;
 	struct kept_arena *arenas;
-	const struct schema *job_schema;
 };
 
 /* ---- versions ---- */
@@ -125,17 +121,6 @@ enum status profiles_pinned(struct profiles *p, const uint8_t sha[SHA_BYTES], st
 }
 
 /* ---- reading the files ---- */
-
-const struct schema *job_schema_read(struct arena *a)
-{
-	const struct schema *schema;
-	const struct str text = {job_schema, (size_t)(job_schema_end - job_schema)};
-	struct err err;
-
-	if (schema_read(a, text, &schema, &err) != ST_OK)
-		BUG("job.schema.json: %s", err.text);
-	return schema;
-}
 
 /* If @only is NULL, the faults of all profiles are added. */
 static void read_profiles(struct profiles *p, const char *only, struct faults *faults)
@@ -253,7 +238,6 @@ struct profiles *profiles_open(const struct settings *settings, const char *only
 	const int n_before = faults->n;
 
 	*p = (struct profiles){.a = a, .settings = settings};
-	p->job_schema = job_schema_read(p->a);
 	digest_files(settings->directory, p->read_sha);
 	read_profiles(p, only, faults);
 	if (faults->n > n_before) {
@@ -410,11 +394,6 @@ bool profiles_allow_tool(const struct profiles *p, const struct tool *tool)
 			if (has_same_command(&version->profile->tool[i], tool))
 				return true;
 	return false;
-}
-
-const struct schema *profiles_job_schema(const struct profiles *p)
-{
-	return p->job_schema;
 }
 
 const struct settings *profiles_settings(const struct profiles *p)

@@ -63,7 +63,7 @@ bool sheet_load(struct visit *v, const char *job_no, struct sheet *out)
 	*out = (struct sheet){.job_no = job_no, .row = row};
 	if (!stored.payload.p)
 		return false;
-	if (job_read_stored(v->a, &stored, v->desk->job_schema, &out->job, &err) == DEAD_NONE)
+	if (job_read_stored(v->a, &stored, &out->job, &err) == DEAD_NONE)
 		out->profile =
 			profile_read(v->a, ask_text(row, "version"), &(struct faults){.n = 0});
 	if (!out->profile) {

@@ -159,7 +159,6 @@ enum status ui_open(const struct ui_setup *setup, struct desk **out, struct err 
 
 	*desk = (struct desk){.setup = *setup, .a = a, .pool = pool_new(setup->conninfo)};
 	desk->tallies = tallies_new();
-	desk->job_schema = job_schema_read(a);
 	read_files(desk);
 
 	const enum status status = start(desk, err);

@@ -24,7 +24,6 @@ struct desk {
 	struct pool *pool;
 	struct tallies *tallies;
 	struct json *words; /* static/words.json */
-	const struct schema *job_schema;
 	struct str version; /* a hash of the style sheet and the script */
 	struct str key;	    /* the secret from which form tokens are made */
 	bool may_steer;	    /* the login may change batches */

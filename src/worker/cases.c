@@ -18,7 +18,6 @@
  */
 #include "cases.h"
 
-#include "base/embed.h"
 #include "base/memory.h"
 #include "base/os/clock.h"
 #include "base/os/failpoint.h"
@@ -28,8 +27,6 @@
 #include "round.h"
 
 #include <sys/queue.h>
-
-EMBED(decision_schema, "config/schema/decision.schema.json");
 
 enum {
 	CASES_AT_ONCE = 16,
@@ -64,8 +61,7 @@ typedef void answered_fn(struct cases *);
 struct cases {
 	struct cases_config config;
 	struct arena *lasting; /* outlives the transactions */
-	const struct schema *schema;
-	struct pg *pg; /* NULL before the first tick */
+	struct pg *pg;	       /* NULL before the first tick */
 	STAILQ_HEAD(, waiting) waiting;
 	int n_waiting;
 	size_t waiting_bytes;
@@ -233,8 +229,7 @@ static struct str check_edit(struct cases *cases, const struct taken *t, struct 
 	failpoint("edit", t->decision.body);
 	if (profiles_pinned(profiles, t->job.profile_sha, t->profile_json, &profile, err) !=
 		    ST_OK ||
-	    job_read_stored(cases->arena, &t->job, profiles_job_schema(profiles), &job, err) !=
-		    DEAD_NONE)
+	    job_read_stored(cases->arena, &t->job, &job, err) != DEAD_NONE)
 		return str_c(NULL);
 	return decision_failed_checks(cases->arena, profile, &job, &t->decision);
 }
@@ -455,8 +450,7 @@ void cases_message(struct cases *cases, const struct record *m)
 	struct err err = {""};
 
 	crash_note_set(cases->config.crash_note, m, 0);
-	const enum dead_reason reason =
-		decision_read(a, m, cases->schema, &w->json, &w->job_no, &err);
+	const enum dead_reason reason = decision_read(a, m, &w->json, &w->job_no, &err);
 	crash_note_set(cases->config.crash_note, NULL, 0);
 	if (reason != DEAD_NONE) {
 		runs_dead_letter(cases->config.runs, m, str_c(dead_names[reason]), str_c(err.text));
@@ -568,16 +562,11 @@ static void on_synced(void *owner, const struct pg_error *error)
 
 struct cases *cases_new(const struct cases_config *c)
 {
-	const struct str schema = {decision_schema,
-				   (size_t)(decision_schema_end - decision_schema)};
 	struct cases *cases = mem_new(struct cases);
-	struct err err;
 
 	cases->config = *c;
 	cases->lasting = arena_new();
 	STAILQ_INIT(&cases->waiting);
-	if (schema_read(cases->lasting, schema, &cases->schema, &err) != ST_OK)
-		BUG("decision.schema.json: %s", err.text);
 	return cases;
 }
 

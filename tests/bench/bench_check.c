@@ -30,7 +30,6 @@ static const char *const checks[] = {
 	"\"type\":\"urls\",\"hosts\":[\"a.com\"],\"mail\":true",
 	"\"type\":\"no_placeholders\"",
 	"\"type\":\"json\"",
-	"\"type\":\"json_schema\",\"schema\":\"{\\\"type\\\":\\\"array\\\"}\"",
 	"\"type\":\"language\"",
 };
 

@@ -434,7 +434,7 @@ def test_try_goes_on_after_a_row_that_is_no_job(only_model, tmp_path):
     path.write_text("task,customer,plan,reference\na,b\nTell.,Baker,,R-1\nTell.,Baker,Team,R-2\n")
     done = only_model.draftmill("try", *PROFILE, str(path), check=False)
     assert done.returncode == 65 and f"{path}:2: ragged" in done.stderr
-    assert f"{path}:3: missing_field: #/variables/plan" in done.stderr
+    assert f"{path}:3: missing_field: variables.plan" in done.stderr
     assert "1 tried: 1 passed or direct, 0 not; 2 invalid" in done.stdout
 
 

@@ -53,14 +53,14 @@ def test_the_recipe_does_what_it_says(stack):
 
 
 @pytest.mark.parametrize("more, message", [
-    ({"draft": "One text."}, "#/draft/subject: has no value"),
-    ({"draft": {"subject": "Hello", "body": "nan"}}, "#/draft/body: has no value"),
-    ({"draft": {"subject": "a", "body": "b", "footer": "c"}}, "#/draft/footer: the profile has no"),
-    ({"draft": {"subject": 1}}, "#/draft/subject"),
+    ({"draft": "One text."}, "draft.subject: has no value"),
+    ({"draft": {"subject": "Hello", "body": "nan"}}, "draft.body: has no value"),
+    ({"draft": {"subject": "a", "body": "b", "footer": "c"}}, "draft.footer: the profile has no"),
+    ({"draft": {"subject": 1}}, "draft.subject"),
     ({"profile": "proofread"}, "give the draft as one text"),
     ({"draft": " ", "task": None}, "or a task to write it from"),
     ({"draft": None, "issues": ["Shorter."]}, "the text that the issues are about"),
-    ({"issues": [{"snippet": "Monday", "suggestion": "Tuesday"}]}, "#/issues/0/snippet: is not in"),
+    ({"issues": [{"snippet": "Monday", "suggestion": "Tuesday"}]}, "issues[0].snippet: is not in"),
     ({"issues": [{"snippet": "Team"}]}, "suggestion"),
     ({"issues": ["Shorter."] * 21}, "send at most 20"),
     ({"round": 1}, "round"),

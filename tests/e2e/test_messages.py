@@ -50,7 +50,7 @@ BAD = {
     "an id of 1 MB": (body(id="i" * 1_000_000, variables={}), "out_of_range"),
     "an unknown stake": (body(id="bad-stakes", stakes="huge"), "out_of_range"),
     "no time": (body(id="bad-time", not_after="tomorrow"), "out_of_range"),
-    "a pattern that does not compile": (body(id="bad-regex", checks=[{"name": "r", "type": "regex", "pattern": "("}]), "out_of_range"),
+    "a regular expression": (body(id="bad-regex", checks=[{"name": "r", "type": "regex", "pattern": "("}]), "out_of_range"),
     "more tokens than the profile": (body(id="bad-limits", limits={"tokens": 50001}), "limits_loosened"),
     "more time than the profile": (body(id="bad-limits-2", limits={"active_ms": 240001}), "limits_loosened"),
     "an event of another version": (b'{"specversion":"0.3","id":"a","source":"s","type":"t","data":{}}', "out_of_range"),
@@ -144,7 +144,7 @@ def test_no_neighbour_is_affected(stack, trail):
 
 
 def test_the_detail_names_the_place(trail):
-    assert "#/id" in dead_letter_at(trail, *place_of("a list as id"))["detail"]
+    assert "id: is a list; give " in dead_letter_at(trail, *place_of("a list as id"))["detail"]
     assert "prioritiy" in dead_letter_at(trail, *place_of("an unknown field"))["detail"]
     assert "50000" in dead_letter_at(trail, *place_of("more tokens than the profile"))["detail"]
     assert "fixed" in dead_letter_at(trail, *place_of("an unknown profile"))["detail"]

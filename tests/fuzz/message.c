@@ -13,7 +13,7 @@ static const struct str corpus[] = {
 	    "\"tokens\":40000,\"micro_usd\":90000,\"active_ms\":1000},\"stakes\":\"high\",\"not_after\":\"2026-12-01T09:00:00+09:00\","
 	    "\"batch\":\"b\",\"tenant\":\"t\",\"subject\":\"s\",\"tags\":[\"x\",\"y\"]}"),
 	STR("{\"id\":\"a\",\"profile\":\"letter\",\"checks\":[{\"name\":\"w\",\"type\":\"words\",\"min\":1,\"max\":9,\"hard\":false,"
-	    "\"severity\":3},{\"name\":\"r\",\"type\":\"regex\",\"pattern\":\"^a+(b|c)*$\",\"match\":false,\"describe\":\"None.\"},"
+	    "\"severity\":3},{\"name\":\"r\",\"type\":\"urls\",\"hosts\":[\"example.com\"]},"
 	    "{\"name\":\"f\",\"type\":\"forbidden\",\"terms\":[\"絶対\",\"free\"]},{\"name\":\"j\",\"type\":\"json\"}]}"),
 	STR("{\"specversion\":\"1.0\",\"id\":\"e-1\",\"source\":\"/crm\",\"type\":\"job\",\"time\":\"2026-11-30T00:00:00Z\",\"n\":7,"
 	    "\"yes\":true,\"traceparent\":\"00-0af7651916cd43dd8448eb211c80319c-b7ad6b7169203331-01\","
@@ -40,7 +40,6 @@ static const struct str values[] = {
 };
 
 static struct arena *kept; /* lives through all rounds */
-static const struct schema *schema;
 static const struct profile *profile;
 
 static struct record any_record(struct fuzz *f)
@@ -124,7 +123,7 @@ static void check_stored(struct fuzz *f, const struct record *record, const stru
 				    .revision = job->revision,
 				    .attributes = job->attributes,
 				    .traceparent = job->traceparent};
-	FUZZ_TRUE(f, job_read_stored(f->a, &row, schema, &again, &err) == DEAD_NONE);
+	FUZZ_TRUE(f, job_read_stored(f->a, &row, &again, &err) == DEAD_NONE);
 	uint8_t key[UUID_BYTES], key_again[UUID_BYTES];
 	job_key(job, key);
 	job_key(&again, key_again);
@@ -140,7 +139,7 @@ static void a_record_is_a_job_or_has_a_reason(struct fuzz *f)
 	struct record record = any_record(f);
 	struct err err = {""};
 	struct job job;
-	enum dead_reason reason = job_read(f->a, &record, schema, &job, &err);
+	enum dead_reason reason = job_read(f->a, &record, &job, &err);
 
 	if (reason != DEAD_NONE) {
 		FUZZ_TRUE(f, reason <= DEAD_out_of_range && err.text[0]);
@@ -165,52 +164,11 @@ static void a_record_is_a_job_or_has_a_reason(struct fuzz *f)
 	FUZZ_TRUE(f, job.stakes >= profile->stakes && job.stakes_by.n > 0);
 }
 
-/* ---- the schema validator ---- */
-
-static void a_schema_holds_whatever_it_is_given(struct fuzz *f)
-{
-	static const struct str schemas[] = {
-		STR("{\"type\":\"object\",\"required\":[\"id\"],\"additionalProperties\":false,\"maxProperties\":3,"
-		    "\"properties\":{\"id\":{\"type\":[\"string\",\"null\"],\"minLength\":1,\"maxLength\":5},"
-		    "\"n\":{\"type\":\"integer\",\"minimum\":-1.5,\"maximum\":10},\"l\":{\"$ref\":\"#/$defs/list\"}},"
-		    "\"$defs\":{\"list\":{\"type\":\"array\",\"minItems\":1,\"maxItems\":2,\"items\":{\"$ref\":\"#\"}}}}"),
-		STR("{\"enum\":[1,\"a\",null,true,1.5],\"$comment\":\"x\",\"title\":\"t\"}"),
-		STR("{\"additionalProperties\":{\"const\":\"x\"},\"type\":[\"object\",\"number\"]}"),
-	};
-	static const struct str texts[] = {
-		STR("{\"id\":\"a\",\"n\":2.0,\"l\":[{\"id\":null}]}"),
-		STR("1.5"),
-		STR("{\"a\":\"x\"}"),
-		STR("\"a\""),
-		STR("[1,2,3]"),
-		STR("{\"id\":\"ああああああ\"}"),
-	};
-	const struct schema *mutated;
-	struct err err = {""};
-	struct json *doc;
-	struct str text = fuzz_mutate(f, texts, sizeof(texts) / sizeof(*texts));
-	struct str json = fuzz_mutate(f, schemas, sizeof(schemas) / sizeof(*schemas));
-
-	if (schema_read(f->a, json, &mutated, &err) != ST_OK) {
-		FUZZ_TRUE(f, err.text[0] && text_is_utf8(str_c(err.text)));
-		return;
-	}
-	if (json_read(text, &doc, &err) != JSON_FINE)
-		return;
-	err.text[0] = '\0';
-	bool fits = schema_check(mutated, doc, NULL, &err) == SCHEMA_FITS;
-	json_free(doc);
-	FUZZ_TRUE(f, fits || (err.text[0] == '#' || str_starts(str_c(err.text), "..")));
-	FUZZ_TRUE(f, text_is_utf8(str_c(err.text)));
-}
-
 int main(int argc, char **argv)
 {
 	static const struct fuzz_test tests[] = {
 		{"a record is a job or has a reason", a_record_is_a_job_or_has_a_reason, 12000},
-		{"a schema holds whatever it is given", a_schema_holds_whatever_it_is_given, 20000},
 	};
-	struct err err;
 
 	kept = arena_new();
 	profile = case_profile(
@@ -219,9 +177,6 @@ int main(int argc, char **argv)
 			kept, case_file(kept, "tests/data/profile.json"),
 			STR_OF("{\"stakes_rules\":[{\"variable\":\"customer\",\"one_of\":[\"3\"],"
 			       "\"stakes\":\"high\"}]}")));
-	if (schema_read(kept, case_file(kept, "config/schema/job.schema.json"), &schema, &err) !=
-	    ST_OK)
-		case_die("%s", err.text);
 	int status = FUZZ_MAIN(tests);
 	arena_free(kept);
 	return status;

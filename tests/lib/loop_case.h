@@ -121,11 +121,9 @@ static inline struct job *case_job(struct arena *a, const struct profile *profil
 {
 	const struct record record = {.value = json};
 	struct job *job = arena_alloc(a, sizeof(*job));
-	const struct schema *schema;
 	struct err err = {""};
 
-	if (schema_read(a, case_file(a, "config/schema/job.schema.json"), &schema, &err) != ST_OK ||
-	    job_read(a, &record, schema, job, &err) != DEAD_NONE ||
+	if (job_read(a, &record, job, &err) != DEAD_NONE ||
 	    job_bind(job, profile, &err) != DEAD_NONE)
 		case_die("the job: %s", err.text);
 	memset(job->salt, 7, sizeof(job->salt));

@@ -33,8 +33,8 @@ static void common_keys_are_read_strictly(void **state)
 		       "type: missing; give a type from `draftmill help checks`");
 	assert_refused("{\"name\": \"c\", \"type\": \"json\", \"severity\": 6}",
 		       "severity: 6 does not fit; give an integer from 1 to 5");
-	assert_refused("{\"name\": \"c\", \"type\": \"json\", \"severity\": 4.0}",
-		       "severity: 4.0 does not fit; give an integer from 1 to 5");
+	assert_refused("{\"name\": \"c\", \"type\": \"json\", \"severity\": 4.5}",
+		       "severity: 4.5 does not fit; give an integer from 1 to 5");
 	assert_refused("{\"name\": \"c\", \"type\": \"json\", \"hard\": 1}",
 		       "hard: 1 does not fit; give true or false");
 }

@@ -4,6 +4,7 @@
 #include "../lib/loop_case.h"
 
 #include <setjmp.h>
+#include <stdio.h>
 
 #include <cmocka.h>
 
@@ -21,7 +22,6 @@ struct fixture {
 	struct arena *a;
 	const char *patch; /* of the profile; NULL: none */
 	struct str arm;
-	const struct schema *outcome_schema, *opened_schema;
 	const struct job *job;
 	struct step_rows last;
 	const struct outbox_row *row;
@@ -29,48 +29,13 @@ struct fixture {
 	struct json *event[2]; /* parsed */
 };
 
-/* Writes @schema without the keyword `format`, which our validator does not support. */
-static void put_without_format(struct arena *a, const struct json *schema, const char *at,
-			       struct json_out *o)
-{
-	const struct json *value;
-	struct str key;
-
-	if (json_kind(schema) != JSON_OBJECT) {
-		case_put(o, at, schema);
-		return;
-	}
-	json_open(o, at, '{');
-	for (size_t i = 0; json_member(schema, i, &key, &value); i++) {
-		if (!str_is(key, "format"))
-			put_without_format(a, value, arena_str(a, key).p, o);
-	}
-	json_close(o, '}');
-}
-
-static const struct schema *read_schema(struct arena *a, const char *path)
-{
-	struct json *doc = case_json(case_file(a, path));
-	struct buf text = BUF(CASE_BYTES_MAX);
-	struct json_out o = {&text, false};
-	const struct schema *schema;
-	struct err err = {""};
-
-	put_without_format(a, doc, NULL, &o);
-	if (schema_read(a, buf_view(&text), &schema, &err) != ST_OK)
-		fail_msg("%s: %s", path, err.text);
-	buf_release(&text);
-	json_free(doc);
-	return schema;
-}
+static FILE *validator; /* the standard input of tests/lib/validate_events.py */
 
 static int set_up(void **state)
 {
 	static struct fixture f;
 
 	f = (struct fixture){.a = arena_new()};
-	f.outcome_schema = read_schema(f.a, "config/schema/outcome.schema.json");
-	f.opened_schema = read_schema(f.a, "config/schema/review-opened.schema.json");
 	*state = &f;
 	return 0;
 }
@@ -141,12 +106,23 @@ static void play(struct fixture *f, const char *job_json, const char *const *res
 	make_events(f, loop_history(loop));
 }
 
-static void assert_fits(const struct schema *schema, const struct json *event)
+/* The last test asserts the result, so that Python starts only once. */
+static void validate(const char *schema, const struct json *event)
 {
-	struct err err = {""};
+	struct buf text = BUF(2 * EVENT_BYTES_MAX);
 
-	if (schema_check(schema, event, NULL, &err) != SCHEMA_FITS)
-		fail_msg("%s", err.text);
+	if (!validator)
+		validator = popen("/usr/bin/python3 tests/lib/validate_events.py", "w");
+	assert_non_null(validator);
+	json_print(event, &text);
+	fprintf(validator, "%s %s\n", schema, text.p);
+	buf_release(&text);
+}
+
+static void all_events_matched_their_schemas(void **state)
+{
+	assert_non_null(validator);
+	assert_int_equal(pclose(validator), 0);
 }
 
 static void assert_member(const struct json *event, const char *key, const char *value)
@@ -175,7 +151,7 @@ static void a_passed_job_has_one_event_with_its_text(void **state)
 
 	play(f, JOB ",\"batch\":\"b\",\"tags\":[\"x\"]}", responses);
 	assert_int_equal(f->n_row, 1);
-	assert_fits(f->outcome_schema, f->event[0]);
+	validate("outcome", f->event[0]);
 	assert_member(f->event[0], "outcome", "passed");
 	assert_member(f->event[0], "stop_reason", "no_issues");
 	assert_member(f->event[0], "text", SECOND_TEXT);
@@ -202,7 +178,7 @@ static void an_event_names_the_arm(void **state)
 	json_free(f->event[0]);
 	f->arm = STR_OF("strict");
 	play(f, JOB "}", responses);
-	assert_fits(f->outcome_schema, f->event[0]);
+	validate("outcome", f->event[0]);
 	assert_member(json_get(f->event[0], "profile"), "arm", "strict");
 }
 
@@ -216,7 +192,7 @@ static void fields_of_a_text_are_listed_separately(void **state)
 
 	f->patch = "{\"fields\":[\"subject\",\"body\",\"end\"]}";
 	play(f, JOB "}", passed);
-	assert_fits(f->outcome_schema, f->event[0]);
+	validate("outcome", f->event[0]);
 	assert_member(f->event[0], "text", "Hello\n\nIt comes on Tuesday.\n\n敬具");
 	assert_member(json_get(f->event[0], "fields"), "subject", "Hello");
 	assert_member(json_get(f->event[0], "fields"), "body", "It comes on Tuesday.");
@@ -224,8 +200,8 @@ static void fields_of_a_text_are_listed_separately(void **state)
 	for (int i = 0; i < f->n_row; i++)
 		json_free(f->event[i]);
 	play(f, JOB ",\"limits\":{\"iterations\":1}}", opened);
-	assert_fits(f->outcome_schema, f->event[0]);
-	assert_fits(f->opened_schema, f->event[1]);
+	validate("outcome", f->event[0]);
+	validate("review-opened", f->event[1]);
 	assert_null(json_get(f->event[0], "fields"));
 	assert_member(json_get(f->event[0], "best_draft_fields"), "subject", "Hello");
 	assert_member(json_get(json_item(json_get(f->event[1], "drafts"), 0), "fields"), "body",
@@ -288,8 +264,8 @@ static void an_escalated_job_opens_a_complete_case(void **state)
 	     ",\"variables\":{\"day\":\"Tuesday\"},\"sources\":[{\"id\":\"A\",\"text\":\"t\"}]}",
 	     responses);
 	assert_int_equal(f->n_row, 2);
-	assert_fits(f->outcome_schema, f->event[0]);
-	assert_fits(f->opened_schema, f->event[1]);
+	validate("outcome", f->event[0]);
+	validate("review-opened", f->event[1]);
 	assert_member(f->event[0], "stop_reason", "max_iterations");
 	assert_member(f->event[0], "best_draft", SECOND_TEXT);
 	assert_null(json_get(f->event[0], "text"));
@@ -323,7 +299,7 @@ static void an_event_says_why_refinements_were_rejected(void **state)
 	struct fixture *f = *state;
 
 	play(f, JOB "}", responses);
-	assert_fits(f->opened_schema, f->event[1]);
+	validate("review-opened", f->event[1]);
 	assert_member(f->event[1], "stop_reason", "model_refusal");
 	const struct json *why = json_get(f->event[1], "rejected_refinements");
 	assert_int_equal(json_size(why), 2);
@@ -344,7 +320,7 @@ static void an_issue_is_published_with_its_source(void **state)
 
 	f->patch = "{\"cite_sources\":true,\"prompts\":{\"en\":{" SHOWS "},\"ja\":{" SHOWS "}}}";
 	play(f, JOB ",\"sources\":[{\"id\":\"A\",\"text\":\"t\"}]}", responses);
-	assert_fits(f->opened_schema, f->event[1]);
+	validate("review-opened", f->event[1]);
 	const struct json *critique = json_get(f->event[1], "critiques");
 	const struct json *first = json_item(json_get(json_item(critique, 0), "issues"), 0),
 			  *second = json_item(json_get(json_item(critique, 1), "issues"), 0);
@@ -361,7 +337,7 @@ static void where_the_first_draft_is_the_best_there_is_no_diff(void **state)
 	struct fixture *f = *state;
 
 	play(f, JOB "}", responses);
-	assert_fits(f->opened_schema, f->event[1]);
+	validate("review-opened", f->event[1]);
 	assert_int_equal(number(f->event[1], "best_draft_no"), 0);
 	assert_null(json_get(f->event[1], "diff"));
 }
@@ -373,7 +349,7 @@ static void a_job_cancelled_before_its_first_draft(void **state)
 
 	play(f, JOB ",\"language\":\"ja\",\"revision\":3}", none);
 	assert_int_equal(f->n_row, 1);
-	assert_fits(f->outcome_schema, f->event[0]);
+	validate("outcome", f->event[0]);
 	assert_member(f->event[0], "outcome", "failed");
 	assert_member(f->event[0], "why", "人が取り消しました");
 	assert_int_equal(number(json_get(f->event[0], "supersedes"), "revision"), 2);
@@ -394,8 +370,8 @@ static void texts_too_large_for_a_broker_are_left_out(void **state)
 
 	play(f, JOB "}", responses);
 	assert_int_equal(f->n_row, 2);
-	assert_fits(f->outcome_schema, f->event[0]);
-	assert_fits(f->opened_schema, f->event[1]);
+	validate("outcome", f->event[0]);
+	validate("review-opened", f->event[1]);
 	for (int i = 0; i < 2; i++) {
 		assert_member(f->event[i], "stop_reason", "budget");
 		assert_true(json_bool(json_get(f->event[i], "texts_omitted")));
@@ -452,6 +428,7 @@ int main(void)
 		TEST(a_job_cancelled_before_its_first_draft),
 		TEST(texts_too_large_for_a_broker_are_left_out),
 		cmocka_unit_test(event_ids_never_change),
+		cmocka_unit_test(all_events_matched_their_schemas),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);

@@ -31,8 +31,6 @@ static const struct broken {
 	{"\"type\":\"urls\",\"hosts\":[\"example.com\"]", "See https://other.example/x now.",
 	 "See https://example.com/x now."},
 	{"\"type\":\"json\"", "no JSON: ", "{}"},
-	{"\"type\":\"json_schema\",\"schema\":\"{\\\"type\\\":\\\"object\\\"}\"", "no object ",
-	 "{}"},
 };
 
 static bool holds(const char *check, const struct job_spec *with, struct str text)

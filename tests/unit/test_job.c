@@ -4,6 +4,8 @@
  */
 #include "loop/job.h"
 
+#include "base/os/file.h"
+
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stdio.h>
@@ -16,20 +18,15 @@
 
 struct fixture {
 	struct arena *a;
-	const struct schema *schema;
 	struct job job;
 	struct err err;
 };
-
-static struct buf schema_text = BUF(1 << 20);
 
 static int set_up(void **state)
 {
 	static struct fixture f;
 
 	f = (struct fixture){.a = arena_new()};
-	if (schema_read(f.a, buf_view(&schema_text), &f.schema, &f.err) != ST_OK)
-		fail_msg("%s", f.err.text);
 	*state = &f;
 	return 0;
 }
@@ -48,7 +45,7 @@ static enum dead_reason read_with(struct fixture *f, const char *value, const st
 	const struct record record = {.value = str_c(value), .header = header, .n_header = n};
 
 	f->err.text[0] = '\0';
-	return job_read(f->a, &record, f->schema, &f->job, &f->err);
+	return job_read(f->a, &record, &f->job, &f->err);
 }
 
 /* Returns the name of the reason. After a failure, the error text must not be empty. */
@@ -183,43 +180,46 @@ static void each_fault_has_its_reason(void **state)
 		{"{\"id\":\"a\\u0000\"}", "not_json", ""},
 		{"{\"id\":\"a\",\"id\":\"b\"" PROFILE "}", "duplicate_key", ""},
 		{"\"a\"", "wrong_type", ""},
-		{"{\"id\":true" PROFILE "}", "wrong_type", "#/id: "},
-		{"{\"id\":null" PROFILE "}", "wrong_type", "#/id: "},
-		{"{\"id\":\"\"" PROFILE "}", "out_of_range", "#/id: "},
-		{"{\"profile\":\"p\"}", "missing_field", "#/id: "},
-		{"{\"id\":\"a\"}", "missing_field", "#/profile: "},
-		{JOB("\"colour\":1"), "unknown_field", "#/colour: "},
-		{JOB("\"limits\":{\"calls\":1}"), "unknown_field", "#/limits/calls: "},
+		{"{\"id\":true" PROFILE "}", "wrong_type", "id: "},
+		{"{\"id\":null" PROFILE "}", "wrong_type", "id: "},
+		{"{\"id\":\"\"" PROFILE "}", "out_of_range", "id: "},
+		{"{\"profile\":\"p\"}", "missing_field", "id: "},
+		{"{\"id\":\"a\"}", "missing_field", "profile: "},
+		{JOB("\"colour\":1"), "unknown_field", "colour: "},
+		{JOB("\"varaibles\":{}"), "unknown_field",
+		 "varaibles: unknown; did you mean variables"},
+		{JOB("\"checks\":[{\"name\":\"a\",\"type\":\"regex\"}]"), "out_of_range",
+		 "checks[0].pattern: a job cannot contain a regular expression"},
+		{JOB("\"limits\":{\"calls\":1}"), "unknown_field", "limits.calls: "},
 		{JOB("\"sources\":[{\"id\":\"d\",\"text\":\"\",\"url\":\"\"}]"), "unknown_field",
-		 "#/sources/0/url: "},
-		{JOB("\"sources\":[{\"text\":\"\"}]"), "missing_field", "#/sources/0/id: "},
+		 "sources[0].url: "},
+		{JOB("\"sources\":[{\"text\":\"\"}]"), "missing_field", "sources[0].id: "},
 		{JOB("\"sources\":[{\"id\":\"d\",\"text\":\"\"},{\"id\":\" d\",\"text\":\"\"}]"),
-		 "out_of_range", "#/sources/1/id: "},
-		{JOB("\"revision\":-1"), "out_of_range", "#/revision: "},
-		{JOB("\"revision\":1.5"), "wrong_type", "#/revision: "},
-		{JOB("\"revision\":\"1\""), "wrong_type", "#/revision: "},
-		{JOB("\"revision\":9007199254740992"), "out_of_range", "#/revision: "},
-		{JOB("\"tags\":[1,2,3,4,5,6,7,8,9]"), "out_of_range",
-		 "#/tags: has 9 items, must have at most 8"},
-		{JOB("\"tags\":\"x\""), "wrong_type", "#/tags: "},
-		{JOB("\"tags\":[\"x\",2]"), "wrong_type", "#/tags/1: "},
-		{JOB("\"not_after\":\"tomorrow\""), "out_of_range", "#/not_after: "},
-		{JOB("\"not_after\":\"2026-11-30T12:00:00\""), "out_of_range", "#/not_after: "},
-		{JOB("\"variables\":{\"n\":[]}"), "wrong_type", "#/variables/n: "},
+		 "out_of_range", "sources[1].id: "},
+		{JOB("\"revision\":-1"), "out_of_range", "revision: "},
+		{JOB("\"revision\":1.5"), "wrong_type", "revision: "},
+		{JOB("\"revision\":\"1\""), "wrong_type", "revision: "},
+		{JOB("\"revision\":9007199254740992"), "out_of_range", "revision: "},
+		{JOB("\"tags\":[1,2,3,4,5,6,7,8,9]"), "out_of_range", "tags: has 9 items; give "},
+		{JOB("\"tags\":\"x\""), "wrong_type", "tags: "},
+		{JOB("\"tags\":[\"x\",2]"), "wrong_type", "tags[1]: "},
+		{JOB("\"not_after\":\"tomorrow\""), "out_of_range", "not_after: "},
+		{JOB("\"not_after\":\"2026-11-30T12:00:00\""), "out_of_range", "not_after: "},
+		{JOB("\"variables\":{\"n\":[]}"), "wrong_type", "variables.n: "},
 		{JOB("\"variables\":{\"n\":1e-99999}"), "not_json", "number out of range"},
-		{JOB("\"language\":\"Python\""), "out_of_range", "#/language: "},
-		{"{\"id\":\"nan\"" PROFILE "}", "missing_field", "#/id: "},
-		{"{\"id\":7.0" PROFILE "}", "out_of_range", "#/id: "},
-		{JOB("\"limits\":{\"tokens\":0}"), "out_of_range", "#/limits/tokens: "},
-		{JOB("\"limits\":{\"iterations\":6}"), "out_of_range", "#/limits/iterations: "},
-		{JOB("\"stakes\":\"medium\""), "out_of_range", "#/stakes: "},
-		{JOB("\"checks\":[{\"type\":\"words\"}]"), "missing_field", "#/checks/0/name: "},
+		{JOB("\"language\":\"Python\""), "out_of_range", "language: "},
+		{"{\"id\":\"nan\"" PROFILE "}", "missing_field", "id: "},
+		{"{\"id\":7.0" PROFILE "}", "out_of_range", "id: "},
+		{JOB("\"limits\":{\"tokens\":0}"), "out_of_range", "limits.tokens: "},
+		{JOB("\"limits\":{\"iterations\":6}"), "out_of_range", "limits.iterations: "},
+		{JOB("\"stakes\":\"medium\""), "out_of_range", "stakes: "},
+		{JOB("\"checks\":[{\"type\":\"words\"}]"), "missing_field", "checks[0].name: "},
 		{JOB("\"checks\":[{\"name\":\"a\",\"type\":\"sonnet\"}]"), "out_of_range",
-		 "#/checks/0/type: "},
+		 "checks[0].type: "},
 		{JOB("\"checks\":[{\"name\":\"a\",\"type\":\"regex\",\"pattern\":\"(\"}]"),
-		 "out_of_range", "#/checks/0: "},
+		 "out_of_range", "checks[0].pattern: a job cannot contain a regular expression"},
 		{JOB("\"checks\":[{\"name\":\"a\",\"type\":\"json\"},{\"name\":\"a\",\"type\":\"json\"}]"),
-		 "out_of_range", "#/checks/1/name: "},
+		 "out_of_range", "checks[1]: "},
 	};
 	struct fixture *f = *state;
 
@@ -256,7 +256,7 @@ static void an_id_has_512_bytes_at_most(void **state)
 	for (size_t i = 0; i < kana.n; i += 3)
 		memcpy((char *)(uintptr_t)kana.p + i, "あ", 3);
 	assert_string_equal(reason_of_id(f, kana), "out_of_range");
-	assert_string_equal(f->err.text, "#/id: must be 1 to 512 bytes");
+	assert_true(str_starts(str_c(f->err.text), "id: is too long; give "));
 	assert_string_equal(reason_of_id(f, str_sub(kana, 0, 510)), "none");
 }
 
@@ -293,7 +293,7 @@ static void the_envelope_gives_what_the_body_lacks(void **state)
 	assert_str(f->job.id, "a");
 	assert_str(f->job.source, "");
 	assert_int_equal(read_with(f, "{}", header, 3), DEAD_missing_field);
-	assert_string_equal(f->err.text, "#/profile: is missing");
+	assert_true(str_starts(str_c(f->err.text), "profile: missing; give "));
 	assert_int_equal(read_with(f, "{\"profile\":\"p\"}", only_source, 1), DEAD_missing_field);
 	assert_int_equal(read_with(f, "{\"profile\":\"p\"}", empty, 1), DEAD_out_of_range);
 }
@@ -340,7 +340,7 @@ static void a_stored_job_reads_as_it_was(void **state)
 			      .traceparent = STR_OF("trace"),
 			      .salt = {7, 8}};
 
-	assert_int_equal(job_read_stored(f->a, &row, f->schema, job, &f->err), DEAD_NONE);
+	assert_int_equal(job_read_stored(f->a, &row, job, &f->err), DEAD_NONE);
 	assert_str(job->source, "/s");
 	assert_str(job->id, "e");
 	assert_str(job->spec.task, "t");
@@ -348,7 +348,7 @@ static void a_stored_job_reads_as_it_was(void **state)
 	assert_str(job->traceparent, "trace");
 	assert_memory_equal(job->salt, row.salt, SALT_BYTES);
 	row.payload = STR_OF("{");
-	assert_int_equal(job_read_stored(f->a, &row, f->schema, job, &f->err), DEAD_not_json);
+	assert_int_equal(job_read_stored(f->a, &row, job, &f->err), DEAD_not_json);
 }
 
 static void a_job_may_tighten_its_profile_never_loosen_it(void **state)
@@ -372,31 +372,7 @@ static void a_job_may_tighten_its_profile_never_loosen_it(void **state)
 	assert_int_equal(job_bind(&high, &profile, &err), DEAD_NONE);
 	assert_int_equal(high.stakes, STAKES_HIGH);
 	assert_int_equal(job_bind(&more, &profile, &err), DEAD_limits_loosened);
-	assert_string_equal(err.text, "#/limits/active_ms: is 101, the profile allows at most 100");
-}
-
-/* The limit exists because other jobs wait while schemas are compiled. */
-static void the_schemas_of_a_job_share_a_size_limit(void **state)
-{
-	struct fixture *f = *state;
-	struct buf spaces = BUF(16 << 10);
-
-	while (spaces.n < 8 << 10)
-		buf_putc(&spaces, ' ');
-	for (int more = 0; more < 2; more++) {
-		const char *job =
-			arena_printf(
-				f->a,
-				"{\"id\":\"1\",\"profile\":\"p\",\"checks\":["
-				"{\"name\":\"a\",\"type\":\"json_schema\",\"schema\":\"{}%s\"},"
-				"{\"name\":\"b\",\"type\":\"json_schema\",\"schema\":\"{%s}\"}]}",
-				spaces.p + 2, spaces.p + 2 - more)
-				.p;
-		assert_string_equal(reason_of(f, job), more ? "out_of_range" : "none");
-	}
-	assert_true(str_starts(str_c(f->err.text),
-			       "#/checks/1/schema: the job's schemas exceed 16384"));
-	buf_release(&spaces);
+	assert_string_equal(err.text, "limits.active_ms: is 101, the profile allows at most 100");
 }
 
 static void a_check_may_not_take_the_name_of_its_profiles(void **state)
@@ -408,8 +384,8 @@ static void a_check_may_not_take_the_name_of_its_profiles(void **state)
 	struct err err;
 
 	assert_int_equal(job_bind(&same, &profile, &err), DEAD_out_of_range);
-	assert_string_equal(
-		err.text, "#/checks/0/name: the profile has a check of this name; choose another");
+	assert_string_equal(err.text,
+			    "checks[0].name: the profile has a check of this name; choose another");
 	assert_int_equal(job_bind(&own, &profile, &err), DEAD_NONE);
 }
 
@@ -437,7 +413,7 @@ static void a_variable_that_a_hard_check_wants_is_missing(void **state)
 	assert_int_equal(job_bind(&job, &profile, &err), DEAD_missing_field);
 	assert_string_equal(
 		err.text,
-		"#/variables/b: has no value, but the profile's check \"must\" wants it in the text");
+		"variables.b: has no value, but the profile's check \"must\" wants it in the text");
 	variable[1].value = STR_OF("2");
 	assert_int_equal(job_bind(&job, &profile, &err), DEAD_NONE);
 	job.spec.n_variable = 0;
@@ -468,9 +444,12 @@ static void the_schema_lists_the_check_types(void **state)
 {
 	struct json *doc;
 	const struct check_type *type;
+	struct fixture *f = *state;
+	struct str text;
 	size_t n = 0;
 
-	assert_int_equal(json_read(buf_view(&schema_text), &doc, NULL), JSON_FINE);
+	assert_int_equal(file_read(f->a, "config/schema/job.schema.json", &text, &f->err), ST_OK);
+	assert_int_equal(json_read(text, &doc, NULL), JSON_FINE);
 	const struct json *check = json_get(json_get(doc, "$defs"), "check");
 	const struct json *names =
 		json_get(json_get(json_get(check, "properties"), "type"), "enum");
@@ -478,31 +457,11 @@ static void the_schema_lists_the_check_types(void **state)
 		bool found = false;
 		for (size_t i = 0; i < json_size(names); i++)
 			found = found || str_is(json_str(json_item(names, i)), type->name);
-		if (!found)
-			fail_msg("job.schema.json lacks the check type %s", type->name);
+		if (found == !strcmp(type->name, "regex")) /* only a profile can have it */
+			fail_msg("job.schema.json is wrong about the check type %s", type->name);
 	}
-	assert_int_equal(n, json_size(names));
+	assert_int_equal(n - 1, json_size(names));
 	json_free(doc);
-}
-
-static int read_schema_text(void **state)
-{
-	FILE *file = fopen("config/schema/job.schema.json", "r");
-	char part[4096];
-	size_t n;
-
-	if (!file)
-		return -1; /* not run from the root of the work tree */
-	while ((n = fread(part, 1, sizeof(part), file)) > 0)
-		buf_put(&schema_text, part, n);
-	fclose(file);
-	return 0;
-}
-
-static int release_schema_text(void **state)
-{
-	buf_release(&schema_text);
-	return 0;
 }
 
 int main(void)
@@ -521,12 +480,11 @@ int main(void)
 		TEST(a_refused_job_keeps_its_identity),
 		TEST(a_stored_job_reads_as_it_was),
 		TEST(a_job_may_tighten_its_profile_never_loosen_it),
-		TEST(the_schemas_of_a_job_share_a_size_limit),
 		TEST(a_check_may_not_take_the_name_of_its_profiles),
 		TEST(a_variable_that_a_hard_check_wants_is_missing),
 		TEST(the_key_is_a_hash_of_the_identity),
 		TEST(the_schema_lists_the_check_types),
 	};
 
-	return cmocka_run_group_tests(tests, read_schema_text, release_schema_text);
+	return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -154,10 +154,10 @@ static void a_faulty_structured_event_is_a_dead_letter(void **state)
 	assert_int_equal(read_value(f, "{\"specversion\":1,\"data\":{}}"), DEAD_wrong_type);
 	assert_int_equal(read_value(f, "{\"specversion\":\"0.3\",\"data\":{}}"), DEAD_out_of_range);
 	assert_int_equal(read_value(f, "{\"specversion\":\"1.0\"}"), DEAD_missing_field);
-	assert_string_equal(f->err.text, "#/data: is missing");
+	assert_string_equal(f->err.text, "data: is missing");
 	assert_int_equal(read_value(f, "{\"specversion\":\"1.0\",\"data\":\"{}\"}"),
 			 DEAD_wrong_type);
-	assert_string_equal(f->err.text, "#/data is string, must be an object");
+	assert_string_equal(f->err.text, "data is string, must be an object");
 	assert_int_equal(read_value(f, "{\"specversion\":\"1.0\",\"data_base64\":\"e30=\"}"),
 			 DEAD_unknown_field);
 	assert_int_equal(read_value(f, "{\"specversion\":\"1.0\",\"id\":1,\"data\":{}}"),

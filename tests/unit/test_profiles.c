@@ -131,7 +131,6 @@ static void the_shipped_profile_is_fine(void **state)
 	assert_true(str_is(p->model[ROLE_REFINER].name, "drafting"));
 	assert_true(str_is(p->model[ROLE_CRITIC].name, "critiquing"));
 	assert_true(p->n_check > 0 && p->n_constraint > 0);
-	assert_non_null(profiles_job_schema(profiles));
 	profiles_free(profiles);
 }
 

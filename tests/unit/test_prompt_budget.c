@@ -140,7 +140,6 @@ static enum dead_reason reason_of(struct arena *a, const char *member, const cha
 {
 	const bool is_map = strstr(item, "%d") && item[0] == '"';
 	struct buf text = BUF(CASE_BYTES_MAX);
-	const struct schema *schema;
 	struct err err = {""};
 	struct job job;
 
@@ -157,9 +156,7 @@ static enum dead_reason reason_of(struct arena *a, const char *member, const cha
 	buf_printf(&text, "%c}", is_map ? '}' : ']');
 	const struct record record = {.value = arena_str(a, buf_view(&text))};
 	buf_release(&text);
-	if (schema_read(a, case_file(a, "config/schema/job.schema.json"), &schema, &err) != ST_OK)
-		case_die("%s", err.text);
-	return job_read(a, &record, schema, &job, &err);
+	return job_read(a, &record, &job, &err);
 }
 
 static void more_material_than_a_job_may_have_is_refused(void **state)

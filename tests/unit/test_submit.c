@@ -216,7 +216,7 @@ static void valid_lines_are_sent_and_the_others_named(void **state)
 	assert_string_equal(fake_broker.record[0].key, "1");
 	assert_string_equal(fake_broker.record[0].value, pinned(VALUE("1")));
 	assert_string_equal(fake_broker.record[1].value, pinned(VALUE("3")));
-	assert_non_null(strstr(r.said, ":3: wrong_type: #/id"));
+	assert_non_null(strstr(r.said, ":3: wrong_type: id"));
 	assert_non_null(strstr(r.said, ":5: conflict: "));
 	assert_non_null(strstr(r.said, ":1 has the same id with other content"));
 }
@@ -280,7 +280,7 @@ static void refuse(int dead_letter_no, int offset, const char *message, const ch
 	static const char sql[] =
 		"insert into draftmill.dead_letter (dead_letter_no, cluster, topic, part, \"offset\","
 		" value_sha, reason, detail, worker_id, at) values (%d, 'c', '" TOPIC "', 3, %d,"
-		" sha256('%s'), '%s', '#/profile: \"x\"', 1, now())";
+		" sha256('%s'), '%s', 'profile: \"x\"', 1, now())";
 
 	database_run(arena_printf(a, sql, dead_letter_no, offset, message, reason).p);
 }
@@ -343,7 +343,7 @@ static void waiting_counts_ended_and_known_jobs(void **state)
 	assert_int_equal(r.counts.n_outcome[OUTCOME_passed], 1);
 	assert_int_equal(r.counts.n_outcome[OUTCOME_escalated], 1);
 	assert_int_equal(r.counts.n_dead, 1);
-	assert_non_null(strstr(r.said, ":3: dead letter: unknown_profile: #/profile: \"x\"\n"));
+	assert_non_null(strstr(r.said, ":3: dead letter: unknown_profile: profile: \"x\"\n"));
 	assert_int_equal(r.counts.n_open, 1);
 	assert_true(clock_mono_ms() - start_ms >= 1200); /* its time limit */
 }

@@ -1,7 +1,8 @@
 /*
  * check/types/regex.c - the check `regex`: a pattern must be found in the text, or must not.
  *
- * The pattern may come from a job. A search that takes too much work makes the check fail.
+ * Only a profile can have this check, because the work budget cannot bound the time that a hostile
+ * pattern takes to compile and run. A search that exceeds the budget fails the check.
  */
 #include "check/types.h"
 
@@ -12,26 +13,6 @@ struct wanted {
 	bool match;	     /* true: it must be found; false: it must not */
 	struct str describe; /* the rule in words; may be absent */
 };
-
-static bool read_pattern(struct field_reader *r, const struct field_row *row,
-			 const struct node *node, void *member)
-{
-	struct err err;
-
-	if (node->text.n == 0 || node->text.n > (size_t)row->max)
-		return false;
-	if (regex_compile(r->a, arena_str(r->a, node->text), member, &err) != ST_OK)
-		return field_refuse(r, node, NULL, "%s", err.text);
-	return true;
-}
-
-static struct node *write_pattern(struct arena *a, const struct field_row *row, const void *member)
-{
-	return field_write_text(a, row, &((const struct regex *)member)->pattern);
-}
-
-static const struct field_type as_pattern = {"a regular expression", FIELD_TEXT_KINDS, read_pattern,
-					     write_pattern};
 
 /* @what completes "the pattern /x/ ...". People see only the description, never the pattern. */
 static void fail(struct arena *scratch, const struct wanted *wanted, const char *what,
@@ -55,11 +36,11 @@ static void run_regex(struct arena *scratch, const void *args, const struct job_
 		      struct checked *checked, struct check_result *out)
 {
 	const struct wanted *wanted = args;
-	struct span match[2];
+	struct span match;
 	struct err why;
 	const enum regex_result result =
 		regex_find(&wanted->regex, checked->text, 0, &checked->work,
-			   check_work_max(checked), match, &why);
+			   check_work_max(checked), &match, &why);
 
 	if (result == REGEX_UNDECIDED) {
 		const struct str what = arena_printf(
@@ -68,7 +49,7 @@ static void run_regex(struct arena *scratch, const void *args, const struct job_
 		fail(scratch, wanted, what.p, out);
 	} else if (result == REGEX_FOUND && !wanted->match) {
 		fail(scratch, wanted, "is found", out);
-		result_set_span(out, match[0]);
+		result_set_span(out, match);
 	} else if (result == REGEX_NOT_FOUND && wanted->match) {
 		fail(scratch, wanted, "is not found", out);
 	}

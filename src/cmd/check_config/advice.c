@@ -17,8 +17,7 @@ static bool is_given(struct arena *a, const struct profiles *profiles, const str
 	struct err err;
 
 	for (int i = 0; i < n; i++) {
-		if (job_read(a, &(struct record){.value = sample[i].job},
-			     profiles_job_schema(profiles), &job, &err) != DEAD_NONE)
+		if (job_read(a, &(struct record){.value = sample[i].job}, &job, &err) != DEAD_NONE)
 			continue;
 		if (job_spec_variable(&job.spec, near->wanted).p)
 			return true;

@@ -7,65 +7,44 @@
 #include "loop/anchor.h"
 #include "loop/content.h"
 
-static void read_draft(struct arena *a, const struct json *draft, struct job *job)
+static void add_part(struct arena *a, struct str name, struct str text, struct variable *part,
+		     struct job *job)
 {
-	struct variable *part = arena_array(a, struct variable, json_size(draft) + 1);
-	const struct json *text;
-	struct str name;
-	int n = 0;
+	/* A text that was sent back is not an export. It stays exactly as it was shown. */
+	const struct str value = job->round ? text : str_trim(text);
 
-	if (json_kind(draft) == JSON_STRING)
-		part[n++] = (struct variable){STR_OF("text"), json_str(draft)};
-	for (size_t i = 0; i < json_size(draft) && json_member(draft, i, &name, &text); i++)
-		part[n++] = (struct variable){name, json_str(text)};
+	if (job->round || !content_is_null(value))
+		part[job->n_draft_part++] =
+			(struct variable){arena_str(a, name), arena_str(a, value)};
+}
+
+static void read_draft(struct arena *a, const struct node *draft, struct job *job)
+{
+	struct variable *part = arena_array(a, struct variable, draft->n_child + 1);
 
 	job->draft = part;
-	for (int i = 0; i < n; i++) {
-		/* A text that was sent back is not an export. It stays exactly as it was shown. */
-		const struct str value = job->round ? part[i].value : str_trim(part[i].value);
-
-		if (job->round || !content_is_null(value))
-			part[job->n_draft_part++] =
-				(struct variable){arena_str(a, part[i].name), arena_str(a, value)};
-	}
+	if (draft->kind == NODE_STRING)
+		add_part(a, STR_OF("text"), draft->text, part, job);
+	for (const struct node *field = draft->child; field; field = field->next)
+		add_part(a, field->key, field->text, part, job);
 }
 
-static void read_issues(struct arena *a, const struct json *list, struct job *job)
-{
-	struct given_issue *issue = arena_array(a, struct given_issue, json_size(list));
-
-	job->issue = issue;
-	job->n_issue = (int)json_size(list);
-	for (int i = 0; i < job->n_issue; i++) {
-		const struct json *item = json_item(list, (size_t)i);
-		const bool is_plain = json_kind(item) == JSON_STRING;
-		struct str snippet = STR("");
-
-		(void)json_get_str(item, "snippet", &snippet);
-		issue[i].snippet = arena_str(a, snippet);
-		issue[i].suggestion =
-			content_text(a, is_plain ? item : json_get(item, "suggestion"));
-	}
-}
-
-enum dead_reason given_read(struct arena *a, const struct json *body, struct job *job,
+enum dead_reason given_read(struct arena *a, const struct node *draft, struct job *job,
 			    struct err *err)
 {
-	const struct json *draft = json_get(body, "draft");
-
-	read_draft(a, draft, job);
-	read_issues(a, json_get(body, "issues"), job);
+	if (draft)
+		read_draft(a, draft, job);
 	if (job->round) /* A reviewer may send back a case that has no text. */
 		return DEAD_NONE;
 	if (job->n_issue > GIVEN_ISSUES_MAX)
-		return ERR_SET(err, DEAD_out_of_range, "#/issues: there are %d; send at most %d",
+		return ERR_SET(err, DEAD_out_of_range, "issues: there are %d; send at most %d",
 			       job->n_issue, GIVEN_ISSUES_MAX);
 	if (!job->n_draft_part && job->n_issue)
 		return ERR_SET(err, DEAD_missing_field,
-			       "#/draft: has no value; give the text that the issues are about");
+			       "draft: has no value; give the text that the issues are about");
 	if (!job->n_draft_part && draft && !job->spec.task.p)
 		return ERR_SET(err, DEAD_missing_field,
-			       "#/draft: has no value; give the text, or a task to write it from");
+			       "draft: has no value; give the text, or a task to write it from");
 	return DEAD_NONE;
 }
 
@@ -78,13 +57,13 @@ static enum dead_reason check_parts(const struct job *job, const struct profile 
 	for (int i = 0; i < profile->n_field; i++)
 		if (!str_row(name[i], job->draft, job->n_draft_part))
 			return ERR_SET(err, DEAD_missing_field,
-				       "#/draft/%s: has no value; give the draft as an object with "
+				       "draft.%s: has no value; give the draft as an object with "
 				       "each field of the profile (CSV: a column draft.%s)",
 				       name[i].p, name[i].p);
 	for (int i = 0; i < job->n_draft_part; i++)
 		if (!str_row(job->draft[i].name, name, n))
 			return ERR_SET(err, DEAD_unknown_field,
-				       "#/draft/%.*s: the profile has no such field; %s",
+				       "draft.%.*s: the profile has no such field; %s",
 				       STR_ARG(job->draft[i].name),
 				       profile->n_field ? "take it out"
 							: "give the draft as one text");
@@ -105,7 +84,7 @@ enum dead_reason given_bind(const struct job *job, const struct profile *profile
 	for (int i = 0; i < n && reason == DEAD_NONE; i++)
 		if (issue_is_unanchored(&issue[i]))
 			reason = ERR_SET(err, DEAD_out_of_range,
-					 "#/issues/%d/snippet: is not in the draft; quote the "
+					 "issues[%d].snippet: is not in the draft; quote the "
 					 "draft exactly, or leave the snippet out",
 					 i);
 	arena_free(a);

@@ -14,9 +14,9 @@
 
 enum { GIVEN_ISSUES_MAX = 20 }; /* from the sender; each later round adds one */
 
-/* Reads the members `draft` and `issues` of a @body that fits the job schema, into @a. The job's
- * task must have been read. Fails as job_read() does. */
-enum dead_reason given_read(struct arena *a, const struct json *body, struct job *,
+/* Reads the member `draft`, which may be NULL, into @a, and checks that the job's issues have a
+ * draft to refer to. The task and the issues must have been read. Fails as job_read() does. */
+enum dead_reason given_read(struct arena *a, const struct node *draft, struct job *,
 			    struct err *err) MUST_CHECK;
 
 /* Checks that the draft has the profile's fields, and that each open issue quotes it correctly.

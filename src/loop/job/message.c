@@ -13,6 +13,7 @@
 
 enum { TRACE_ID_DIGITS = 32, PARENT_ID_DIGITS = 16, TRACE_FLAGS_DIGITS = 2 };
 enum { SCALAR_BYTES_MAX = 64 }; /* of an attribute that is a number or a boolean */
+enum { JOB_NO_DIGITS_MAX = 19 };
 
 #define X(name) #name,
 const char *const dead_names[] = {DEAD_REASONS(X) NULL};
@@ -127,11 +128,11 @@ static enum dead_reason read_structured(struct envelope *envelope, const struct 
 
 	if (json_kind(json_get(event, "specversion")) != JSON_STRING)
 		return ERR_SET(envelope->err, DEAD_wrong_type,
-			       "#/specversion: must be the string \"1.0\"");
+			       "specversion: must be the string \"1.0\"");
 	for (size_t i = 0; json_member(event, i, &key, &value) && reason == DEAD_NONE; i++)
 		if (str_is(key, "data_base64"))
 			reason = ERR_SET(envelope->err, DEAD_unknown_field,
-					 "#/data_base64: is not read; give the job as an object "
+					 "data_base64: is not read; give the job as an object "
 					 "in \"data\"");
 		else if (!str_is(key, "data"))
 			reason = read_member(envelope, key, value);
@@ -140,7 +141,7 @@ static enum dead_reason read_structured(struct envelope *envelope, const struct 
 	envelope->message->body = json_get(event, "data");
 	return envelope->message->body
 		       ? DEAD_NONE
-		       : ERR_SET(envelope->err, DEAD_missing_field, "#/data: is missing");
+		       : ERR_SET(envelope->err, DEAD_missing_field, "data: is missing");
 }
 
 static int by_key(const void *a, const void *b)
@@ -187,7 +188,7 @@ static enum dead_reason read_envelope(struct arena *a, const struct record *reco
 	if (reason != DEAD_NONE || json_kind(m->body) == JSON_OBJECT)
 		return reason;
 	return ERR_SET(err, DEAD_wrong_type, "%s is %s, must be an object",
-		       m->body == m->doc ? "the message" : "#/data",
+		       m->body == m->doc ? "the message" : "data",
 		       json_kind_names[json_kind(m->body)]);
 }
 
@@ -253,6 +254,33 @@ enum dead_reason message_read(struct arena *a, const struct record *record, stru
 	*out = (struct message){0};
 	return reason;
 }
+
+enum dead_reason message_read_members(struct arena *a, const struct field_row *rows,
+				      const struct node *body, void *base, struct err *err)
+{
+	static const enum dead_reason reasons[] = {
+		[FIELD_BAD_VALUE] = DEAD_out_of_range,
+		[FIELD_WRONG_TYPE] = DEAD_wrong_type,
+		[FIELD_MISSING_KEY] = DEAD_missing_field,
+		[FIELD_UNKNOWN_KEY] = DEAD_unknown_field,
+	};
+	struct faults faults = {0};
+	struct field_reader r = {.a = a, .faults = &faults, .is_message = true};
+
+	if (field_read(&r, rows, body, base))
+		return DEAD_NONE;
+	return ERR_SET(err, reasons[r.first_error], "%s", faults.first.text);
+}
+
+static bool read_job_no(struct field_reader *r, const struct field_row *row,
+			const struct node *node, void *member)
+{
+	return node->text.n <= JOB_NO_DIGITS_MAX && str_only(node->text, "0123456789") &&
+	       !str_starts(node->text, "0") && as_text.read(r, row, node, member);
+}
+
+const struct field_type as_job_no = {"a job number as a string, such as \"42\"", NODE_STRING,
+				     .read = read_job_no};
 
 const struct record *record_copy(struct arena *a, const struct record *record)
 {

@@ -9,25 +9,72 @@
 #include "loop/event.h"
 #include "loop/failed_checks.h"
 
+#include <ctype.h>
+
 const char *const case_end_names[N_CASE_ENDS + 1] = {"approve",	  "edit",    "reject",
 						     "back",	  "expired", "superseded",
 						     "cancelled", "erased",  "rerun"};
 
-enum dead_reason decision_read(struct arena *a, const struct record *record,
-			       const struct schema *schema, struct str *json, struct str *job_no,
-			       struct err *err)
+/* ---- its message ---- */
+
+/* decide() in the database takes the message as JSON, and checks what the values mean. */
+struct decision_message {
+	struct str decision_id, job_no, verdict, reviewer, shown, text, note;
+	struct str *field, *anyway;
+	int n_field, n_anyway;
+};
+
+/* Each hyphen of a UUID is optional. */
+static bool read_uuid(struct field_reader *r, const struct field_row *row, const struct node *node,
+		      void *member)
+{
+	const char *next = node->text.p;
+
+	for (const char *form = "xxxxxxxx-xxxx-xxxx-xxxx-xxxxxxxxxxxx"; *form; form++) {
+		if (*form == '-')
+			next += *next == '-';
+		else if (!isxdigit((unsigned char)*next++))
+			return false;
+	}
+	return !*next && as_text.read(r, row, node, member);
+}
+
+static const struct field_type as_uuid = {"a UUID", NODE_STRING, .read = read_uuid};
+
+#define STRING(member) &as_text, MEMBER(struct decision_message, member), .may_be_empty = true
+
+/* config/schema/decision.schema.json documents these members. */
+static const struct field_row decision_rows[] = {
+	{"decision_id", &as_uuid, MEMBER(struct decision_message, decision_id), .required = true},
+	{"job_no", &as_job_no, MEMBER(struct decision_message, job_no), .required = true},
+	{"verdict", STRING(verdict), .required = true},
+	{"reviewer", STRING(reviewer), .required = true},
+	{"shown", STRING(shown)},
+	{"text", STRING(text)},
+	{"fields", &as_text, LIST(struct decision_message, field, n_field), .is_named = true,
+	 .may_be_empty = true},
+	{"note", STRING(note)},
+	{"anyway", &as_text, LIST(struct decision_message, anyway, n_anyway), .may_be_empty = true},
+	{0},
+};
+
+enum dead_reason decision_read(struct arena *a, const struct record *record, struct str *json,
+			       struct str *job_no, struct err *err)
 {
 	struct buf text = BUF(SIZE_MAX / 2);
+	struct decision_message decision = {0};
 	struct message message;
 	enum dead_reason reason = message_read(a, record, &message, err);
 
 	if (reason != DEAD_NONE)
 		return reason;
-	reason = dead_of_schema_fault[schema_check(schema, message.body, NULL, err)];
+	struct arena *scratch = arena_new();
+	reason = message_read_members(scratch, decision_rows, node_of_json(scratch, message.body),
+				      &decision, err);
 	json_print(message.body, &text);
 	*json = arena_take(a, &text);
-	if (json_get_str(message.body, "job_no", job_no))
-		*job_no = arena_str(a, *job_no);
+	*job_no = arena_str(a, decision.job_no);
+	arena_free(scratch);
 	json_free(message.doc);
 	return reason;
 }

@@ -248,16 +248,16 @@ static enum dead_reason bind_profile(struct run *r, const struct stored_why *sto
 	if (!job->profile_version) {
 		r->profile = profiles_of_job(profiles, job->profile_name, job->id, &arm, err);
 		if (!r->profile) {
-			err_at(err, "#/profile: ");
+			err_at(err, "profile: ");
 			return DEAD_unknown_profile;
 		}
 	} else if (profiles_pinned(profiles, job->profile_version, stored->profile_json,
 				   &r->profile, err) != ST_OK) {
-		err_at(err, "#/profile_version: submit the job again or leave this out: ");
+		err_at(err, "profile_version: submit the job again or leave this out: ");
 		return DEAD_unknown_profile;
 	} else if (!str_eq(r->profile->name, job->profile_name)) {
 		return ERR_SET(err, DEAD_unknown_profile,
-			       "#/profile_version: is a version of \"%.*s\"; leave it out",
+			       "profile_version: is a version of \"%.*s\"; leave it out",
 			       STR_ARG(r->profile->name));
 	}
 	r->arm = arena_str(r->arena, arm);
@@ -332,8 +332,7 @@ static void read_message(struct run *r)
 	run_begin_processing(r);
 	r->job = arena_alloc(r->arena, sizeof(*r->job));
 	failpoint("parse", r->message->value);
-	reason = job_read(r->arena, r->message, profiles_job_schema(runs->config.profiles), r->job,
-			  &err);
+	reason = job_read(r->arena, r->message, r->job, &err);
 	run_end_processing(r);
 
 	const uint8_t *version = r->job->profile_version;

@@ -143,7 +143,7 @@ static enum status read_job(struct run *r, const struct orphan_job *o, struct er
 	if (profiles_pinned(profiles, row->profile_sha, o->profile_json, &profile, err) != ST_OK)
 		return ST_DIVERGED;
 	r->profile = profile;
-	if (job_read_stored(r->arena, row, profiles_job_schema(profiles), job, err) != DEAD_NONE ||
+	if (job_read_stored(r->arena, row, job, err) != DEAD_NONE ||
 	    job_bind(job, profile, err) != DEAD_NONE)
 		return ST_DIVERGED;
 	stakes_stored(r->arena, job, row);

@@ -1,0 +1,353 @@
+/*
+ * loop/job/read.c - reads a message into a job.
+ *
+ * `submit` and the worker both use it, so they reject the same jobs. The table job_rows checks the
+ * type and the range of each member, and the functions below it apply the rules that involve
+ * several members. config/schema/job.schema.json documents the members for senders, and
+ * tests/e2e/test_schemas.py tests that it agrees with the table.
+ */
+#include "loop/job.h"
+
+#include "base/text.h"
+#include "base/timestamp.h"
+#include "check/text/locale.h"
+#include "loop/content.h"
+#include "loop/job/given.h"
+
+#define EXACT_INTEGER_MAX ((INT64_C(1) << 53) - 1) /* every JSON reader can hold it exactly */
+
+enum { NAME_CHARACTERS_MAX = 100, LABEL_CHARACTERS_MAX = 256, ARM_BYTES_MAX = 40 };
+enum { LANGUAGE_NAME_MAX = 64, TIME_BYTES_MAX = 64, SOURCES_MAX = 100 };
+enum { LITERALS_MAX = 20, LITERAL_CHARACTERS_MAX = 200 };
+enum { CONSTRAINTS_MAX = 100, CONSTRAINT_CHARACTERS_MAX = 2000 };
+
+/* The job, and the members of its message that need more work before they go into it. */
+struct body {
+	struct job job;
+	struct str id, source, replaces, task, language;
+	struct variable *variable;
+	struct str *literal;
+	int n_variable, n_literal;
+	const struct node *draft;
+};
+
+/* ---- the types of the members ---- */
+
+static bool read_label(struct field_reader *r, const struct field_row *row, const struct node *node,
+		       void *member)
+{
+	if (node->kind == NODE_LITERAL && !field_is_json_integer(node))
+		return field_wrong_type(r);
+	return as_text.read(r, row, node, member);
+}
+
+/* An id is compared as text, so 7.0 would be a second job for 7. */
+static bool read_id(struct field_reader *r, const struct field_row *row, const struct node *node,
+		    void *member)
+{
+	if (field_is_json_integer(node) && strpbrk(node->text.p, ".eE"))
+		return field_refuse(
+			r, node, NULL,
+			"has a decimal point or an exponent; give only digits, or a string");
+	return read_label(r, row, node, member);
+}
+
+static bool read_version(struct field_reader *r, const struct field_row *row,
+			 const struct node *node, void *member)
+{
+	uint8_t *sha = arena_alloc(r->a, SHA_BYTES);
+
+	*(const uint8_t **)member = sha;
+	return hex_read(node->text, sha, SHA_BYTES);
+}
+
+static bool read_time(struct field_reader *r, const struct field_row *row, const struct node *node,
+		      void *member)
+{
+	return node->text.n <= TIME_BYTES_MAX && timestamp_read(node->text, member);
+}
+
+static bool read_variable(struct field_reader *r, const struct field_row *row,
+			  const struct node *node, void *member)
+{
+	*(struct variable *)member =
+		(struct variable){arena_str(r->a, node->key), arena_str(r->a, node->text)};
+	return true;
+}
+
+/* Checks the parts of a draft, and leaves the node for given_read(). */
+static bool read_draft(struct field_reader *r, const struct field_row *row, const struct node *node,
+		       void *member)
+{
+	for (const struct node *part = node->child; part; part = part->next) {
+		if (part->kind == NODE_STRING)
+			continue;
+		field_wrong_type(r);
+		return field_refuse(r, part, NULL, "is not a string; give the text of this field");
+	}
+	return as_node.read(r, row, node, member);
+}
+
+/* A string is short for an issue that has only a suggestion. */
+static bool read_issue(struct field_reader *r, const struct field_row *row, const struct node *node,
+		       void *member)
+{
+	struct given_issue *issue = member;
+
+	issue->snippet = STR_OF("");
+	if (node->kind == NODE_STRING)
+		return as_text.read(r, row, node, &issue->suggestion);
+	return field_read(r, row->rows, node, issue);
+}
+
+static const struct field_type as_label = {"a string or an integer", NODE_STRING | NODE_LITERAL,
+					   .read = read_label};
+static const struct field_type as_id = {"a string or an integer", NODE_STRING | NODE_LITERAL,
+					.read = read_id};
+static const struct field_type as_version = {"64 hexadecimal digits", NODE_STRING,
+					     .read = read_version};
+static const struct field_type as_time = {"a time like 2026-11-30T12:00:00Z (RFC 3339)",
+					  NODE_STRING, .read = read_time};
+static const struct field_type as_variable = {"a string, a number, a boolean or null",
+					      NODE_STRING | NODE_LITERAL | NODE_NULL,
+					      .read = read_variable};
+static const struct field_type as_draft = {"a string, or a map with a string for each field",
+					   NODE_STRING | NODE_MAP | NODE_NULL, .read = read_draft};
+static const struct field_type as_issue = {"a string, or a map with a suggestion",
+					   NODE_STRING | NODE_MAP, .read = read_issue};
+
+/* ---- the members ---- */
+
+static const struct field_row source_rows[] = {
+	{"id", &as_text, MEMBER(struct source, id), CHARACTERS(JOB_ID_BYTES_MAX), .required = true},
+	{"text", &as_text, MEMBER(struct source, text), .may_be_empty = true, .required = true},
+	{0},
+};
+
+static const struct field_row issue_rows[] = {
+	{"snippet", &as_text, MEMBER(struct given_issue, snippet), .may_be_empty = true},
+	{"suggestion", &as_text, MEMBER(struct given_issue, suggestion), .required = true},
+	{0},
+};
+
+static const struct field_row limit_rows[] = {
+	{"iterations", &as_integer, MEMBER(struct limits, iterations), RANGE(1, 5)},
+	{"tokens", &as_integer, MEMBER(struct limits, tokens), RANGE(1, EXACT_INTEGER_MAX)},
+	{"micro_usd", &as_integer, MEMBER(struct limits, micro_usd), RANGE(1, EXACT_INTEGER_MAX)},
+	{"active_ms", &as_integer, MEMBER(struct limits, active_ms), RANGE(1, EXACT_INTEGER_MAX)},
+	{0},
+};
+
+#define BODY(member) MEMBER(struct body, member)
+
+static const struct field_row job_rows[] = {
+	{"id", &as_id, BODY(id), .max = JOB_ID_BYTES_MAX}, /* the envelope may have it instead */
+	{"source", &as_text, BODY(source), .max = JOB_ID_BYTES_MAX, .may_be_empty = true},
+	{"revision", &as_integer, BODY(job.revision), RANGE(0, EXACT_INTEGER_MAX)},
+	{"replaces", &as_job_no, BODY(replaces)},
+	{"profile", &as_text, BODY(job.profile_name), CHARACTERS(NAME_CHARACTERS_MAX),
+	 .required = true},
+	{"profile_version", &as_version, BODY(job.profile_version)},
+	{"profile_arm", &as_name, BODY(job.profile_arm), .max = ARM_BYTES_MAX},
+	{"task", &as_text, BODY(task), .may_be_empty = true, .may_be_null = true},
+	{"language", &as_text, BODY(language), CHARACTERS(LANGUAGE_NAME_MAX), .may_be_empty = true,
+	 .may_be_null = true},
+	{"variables", &as_variable, LIST(struct body, variable, n_variable), .is_named = true},
+	{"literal", &as_text, LIST(struct body, literal, n_literal), .max_items = LITERALS_MAX,
+	 CHARACTERS(LITERAL_CHARACTERS_MAX), .may_be_empty = true},
+	{"constraints", &as_text, LIST(struct body, job.spec.constraint, job.spec.n_constraint),
+	 .max_items = CONSTRAINTS_MAX, CHARACTERS(CONSTRAINT_CHARACTERS_MAX)},
+	{"checks", &as_check, LIST(struct body, job.spec.check, job.spec.n_check),
+	 .max_items = CHECKS_MAX, .is_unique = true},
+	{"sources", &as_map, LIST(struct body, job.spec.sources, job.spec.n_source),
+	 .max_items = SOURCES_MAX, .rows = source_rows},
+	{"draft", &as_draft, BODY(draft)},
+	{"issues", &as_issue, LIST(struct body, job.issue, job.n_issue), .rows = issue_rows,
+	 .may_be_null = true},
+	{"limits", &as_map, BODY(job.limits), .rows = limit_rows},
+	{"stakes", &as_choice, BODY(job.stakes), .choices = stakes_names, .may_be_null = true},
+	{"not_after", &as_time, BODY(job.not_after_ms), .may_be_null = true},
+	{"batch", &as_text, BODY(job.batch), CHARACTERS(LABEL_CHARACTERS_MAX), .may_be_null = true},
+	{"tenant", &as_label, BODY(job.tenant), CHARACTERS(LABEL_CHARACTERS_MAX),
+	 .may_be_null = true},
+	{"subject", &as_label, BODY(job.subject), CHARACTERS(LABEL_CHARACTERS_MAX),
+	 .may_be_null = true},
+	{"tags", &as_text, LIST(struct body, job.tag, job.n_tag), .max_items = JOB_TAGS_MAX,
+	 CHARACTERS(NAME_CHARACTERS_MAX)},
+	{0},
+};
+
+/* ---- the rules that the table cannot express ---- */
+
+/* Whether @value means "no value". The member "literal" lists exceptions as NAME=VALUE. */
+static bool is_null(const struct body *body, struct str name, struct str value)
+{
+	if (!content_is_null(value))
+		return false;
+	for (int i = 0; value.n && i < body->n_literal; i++) {
+		struct str rest = body->literal[i], left;
+
+		if (str_part(&rest, "=", &left) && str_eq(left, name) && str_eq(rest, value))
+			return false;
+	}
+	return true;
+}
+
+/* Returns @text, or absent if it means "no value". Adds a word such as NULL to the list @null. */
+static struct str value_of(struct body *body, struct str name, struct str text,
+			   struct variable *null)
+{
+	if (!is_null(body, name, text))
+		return text;
+	if (text.n && text_trim(text).n)
+		null[body->job.n_null++] = (struct variable){name, text};
+	return str_c(NULL);
+}
+
+static enum dead_reason read_language(struct arena *a, struct str text, struct job *job,
+				      struct err *err)
+{
+	struct locale locale = {0};
+
+	if (text.p && !locale_read(a, text, &locale))
+		return ERR_SET(err, DEAD_out_of_range,
+			       "language: \"%.*s\" is not a known language; write it like de, "
+			       "pt-BR or Korean. If this column is a variable, rename it",
+			       STR_ARG(text));
+	job->spec.language_code = locale.code;
+	job->spec.language_name = locale.name;
+	job->spec.language = str_is(locale.code, "ja") ? LANG_JA : LANG_EN;
+	return DEAD_NONE;
+}
+
+/* Keeps the variables, the task and the language that have a value. */
+static enum dead_reason read_values(struct arena *a, struct body *body, struct err *err)
+{
+	struct job *job = &body->job;
+	/* The task and the language can be null too. */
+	struct variable *null = arena_array(a, struct variable, body->n_variable + 2);
+
+	job->spec.variable = body->variable;
+	job->null = null;
+	for (int i = 0; i < body->n_variable; i++) {
+		const struct variable variable = body->variable[i];
+
+		if (value_of(body, variable.name, variable.value, null).p)
+			body->variable[job->spec.n_variable++] = variable;
+	}
+	if (job->spec.n_variable > JOB_VARIABLES_MAX)
+		return ERR_SET(err, DEAD_out_of_range,
+			       "variables: %d have a value; send at most %d", job->spec.n_variable,
+			       JOB_VARIABLES_MAX);
+	job->spec.task = value_of(body, STR_OF("task"), body->task, null);
+	return read_language(a, value_of(body, STR_OF("language"), body->language, null), job, err);
+}
+
+/* A critic cites a source by its id, so the ids must differ in more than white space. */
+static enum dead_reason check_source_ids(const struct source *source, int n, struct err *err)
+{
+	for (int i = 0; i < n; i++)
+		for (int k = 0; k < i; k++)
+			if (str_eq(str_trim(source[k].id), str_trim(source[i].id)))
+				return ERR_SET(
+					err, DEAD_out_of_range,
+					"sources[%d].id: sources[%d] has the same id; give each source its own",
+					i, k);
+	return DEAD_NONE;
+}
+
+/* Takes source and id from the body, or else from the envelope. */
+static enum dead_reason read_identity(struct arena *a, const struct message *message,
+				      struct body *body, struct err *err)
+{
+	struct str id = body->id.p ? body->id : message->id;
+	struct str source = body->source.p ? body->source : message->source;
+
+	if (!id.p)
+		return ERR_SET(err, DEAD_missing_field, "id: missing; give %s", as_id.name);
+	if (id.n > JOB_ID_BYTES_MAX || source.n > JOB_ID_BYTES_MAX)
+		return ERR_SET(err, DEAD_out_of_range, "%s: is too long; give at most %d bytes",
+			       id.n > JOB_ID_BYTES_MAX ? "id" : "source", JOB_ID_BYTES_MAX);
+	id = content_clean_id(a, id);
+	source = content_clean_id(a, source.p ? source : STR_OF(""));
+	/* Normalization can make a string longer. */
+	if (id.n < 1 || id.n > JOB_ID_BYTES_MAX || source.n > JOB_ID_BYTES_MAX)
+		return ERR_SET(err, DEAD_out_of_range,
+			       "%s: give 1 to %d bytes of visible characters",
+			       source.n > JOB_ID_BYTES_MAX ? "source" : "id", JOB_ID_BYTES_MAX);
+	body->job.source = source;
+	body->job.id = id;
+	return DEAD_NONE;
+}
+
+static enum dead_reason finish_job(struct arena *a, const struct message *message,
+				   struct body *body, struct err *err)
+{
+	struct job *job = &body->job;
+
+	if (is_null(body, STR_OF("id"), job->id))
+		return ERR_SET(err, DEAD_missing_field,
+			       "id: \"%.*s\" means no value; give the row its id",
+			       STR_ARG(job->id));
+	if (body->replaces.p && !str_to_int(body->replaces, 1, INT64_MAX, &job->replaces))
+		return ERR_SET(err, DEAD_out_of_range, "replaces: is too large; give a job number");
+	if (!job->profile_version)
+		job->profile_arm = str_c(NULL);
+	job->has_stakes = json_kind(json_get(message->body, "stakes")) != JSON_NULL;
+	job->attributes = arena_str(a, message->attributes);
+	job->traceparent = arena_str(a, message->traceparent);
+
+	enum dead_reason reason = read_values(a, body, err);
+	if (reason == DEAD_NONE)
+		reason = check_source_ids(job->spec.sources, job->spec.n_source, err);
+	return reason == DEAD_NONE ? given_read(a, body->draft, job, err) : reason;
+}
+
+/* @row is the job's stored row, or NULL if the record is new. */
+static enum dead_reason read_record(struct arena *a, const struct record *record,
+				    const struct job_row *row, struct job *out, struct err *err)
+{
+	struct body body = {.job.round = row ? (int)row->round : 0};
+	struct message message;
+	enum dead_reason reason = message_read(a, record, &message, err);
+
+	*out = body.job;
+	if (reason != DEAD_NONE)
+		return reason;
+	if (row) {
+		message.id = row->id;
+		message.attributes = row->attributes;
+		message.traceparent = row->traceparent;
+	}
+	struct arena *scratch = arena_new();
+	reason = message_read_members(a, job_rows, node_of_json(scratch, message.body), &body, err);
+	if (reason == DEAD_NONE)
+		reason = read_identity(a, &message, &body, err);
+	else /* so that the dead letter can be found by its id */
+		(void)read_identity(a, &message, &body, NULL);
+	if (reason == DEAD_NONE)
+		reason = finish_job(a, &message, &body, err);
+	*out = body.job;
+	arena_free(scratch);
+	json_free(message.doc);
+	return reason;
+}
+
+enum dead_reason job_read(struct arena *a, const struct record *record, struct job *out,
+			  struct err *err)
+{
+	return read_record(a, record, NULL, out, err);
+}
+
+enum dead_reason job_read_stored(struct arena *a, const struct job_row *row, struct job *out,
+				 struct err *err)
+{
+	const struct record record = {.value = row->payload};
+	enum dead_reason reason = read_record(a, &record, row, out, err);
+
+	out->source = arena_str(a, row->source);
+	out->id = arena_str(a, row->id);
+	out->revision = row->revision;
+	memcpy(out->salt, row->salt, SALT_BYTES);
+	return reason;
+}
