@@ -10,8 +10,8 @@
 #include "loop/prompt.h"
 
 /* Some servers accept the mode json_object only if the prompt has the word JSON. */
-#define PROBE_SYSTEM "This is a connection test. Reply as briefly as you can."
-#define PROBE_USER "Reply with the shortest JSON object that is allowed."
+#define PROBE_SYSTEM "This is a connection test. Respond as briefly as possible."
+#define PROBE_USER "Respond with the shortest valid JSON object."
 
 struct probe probe_of(struct arena *a, const struct profile *profile, const struct call *call)
 {

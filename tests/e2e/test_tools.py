@@ -23,7 +23,7 @@ FORMATS = {  # The model reads the format of its response from the system messag
     "critic": '{"nonce": "...", "ratings": {"tone": "..."}, "score": N}\n- score: 0-100',
     "refiner": '{"text": "..."}',
 }
-AGAIN = "Your last response was not in the given format.\n"
+AGAIN = "Your last response was not in the required format.\n"
 
 
 @pytest.fixture(scope="module")

@@ -296,12 +296,12 @@ static void the_table_is_what_iconv_says(void **state)
 
 static void glyphs_are_phrased(void **state)
 {
-	assert_phrase(EN, "Use no letters but Latin ones, and no Chinese or Japanese punctuation.",
+	assert_phrase(EN, "Use only Latin letters, and no Chinese or Japanese punctuation.",
 		      "ラテン文字以外の文字や全角の約物を使わないこと。");
 	assert_phrase(
 		JA,
-		"Use only characters that are written in Japanese: no simplified Chinese or other "
-		"foreign characters.",
+		"Use only characters that are used in Japanese, with no Simplified Chinese or "
+		"other foreign characters.",
 		"日本語で使わない文字(簡体字やハングルなど)を使わないこと。");
 	assert_refused("{\"name\": \"c\", \"type\": \"glyphs\", \"language\": \"fr\"}",
 		       "language: \"fr\" does not fit; give en or ja");

@@ -104,8 +104,8 @@ static void a_slow_text_is_not_parsed(void **state)
 static void markdown_is_phrased(void **state)
 {
 	assert_phrase(MARKDOWN,
-		      "Must be sound Markdown: code and emphasis closed, links whole, no level of "
-		      "headings skipped.",
+		      "Must be valid Markdown: close all code and emphasis markers, write complete "
+		      "links, and do not skip heading levels.",
 		      "正しいMarkdownであること(閉じていないコードや強調、壊れたリンク、"
 		      "見出しの段飛ばしは不可)。");
 }

@@ -120,8 +120,7 @@ static void allowed_placeholders_pass(void **state)
 	assert_refused(
 		"{\"name\": \"c\", \"type\": \"no_placeholders\", \"allow\": []}",
 		"allow: an empty list does not fit; give a list of 1 or more items, each a text");
-	assert_phrase(NO_PLACEHOLDERS,
-		      "No placeholder is left over, such as {{name}}, [NAME] or TBD.",
+	assert_phrase(NO_PLACEHOLDERS, "Do not leave placeholders such as {{name}}, [NAME] or TBD.",
 		      "{{name}}、[NAME]、〇〇様、TBDのような未記入の箇所を残さないこと。");
 }
 

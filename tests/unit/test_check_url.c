@@ -158,7 +158,7 @@ static void a_listed_host_must_be_a_host_name(void **state)
 	assert_refused("{\"name\": \"c\", \"type\": \"urls\", \"hosts\": [\"\"]}",
 		       "hosts[0]: an empty value does not fit; give a text");
 	assert_phrase("\"type\": \"urls\", \"hosts\": [\"A.example\", \"b.example\"]",
-		      "URLs must be of these hosts or their sub-domains: \"a.example\", "
+		      "URLs must point to these hosts or their subdomains: \"a.example\", "
 		      "\"b.example\".",
 		      "URLに使えるホスト(サブドメインを含む): 「a.example」、「b.example」。");
 }

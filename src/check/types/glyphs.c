@@ -186,12 +186,12 @@ static void phrase_glyphs(const void *args, const struct job_spec *spec, bool ja
 			  struct buf *out)
 {
 	static const char *const sentences[][2] = {
-		{"Use no letters but Latin ones, and no Chinese or Japanese punctuation.",
+		{"Use only Latin letters, and no Chinese or Japanese punctuation.",
 		 "ラテン文字以外の文字や全角の約物を使わないこと。"},
-		{"Use only characters that are written in Japanese: no simplified Chinese or other "
-		 "foreign characters.",
+		{"Use only characters that are used in Japanese, with no Simplified Chinese or "
+		 "other foreign characters.",
 		 "日本語で使わない文字(簡体字やハングルなど)を使わないこと。"},
-		{"Use only characters that are written in the language of the text.",
+		{"Use only characters that are used in the language of the text.",
 		 "その言語で使わない文字を使わないこと。"},
 	};
 

@@ -211,8 +211,8 @@ const struct check_type check_grounding_types[] = {
 	{.name = "grounding",
 	 .byte_work = READ_WORK,
 	 .run = run_grounding,
-	 .says = {"Every number, price, date, time, duration, address and code needs a fact, "
-		  "even \"takes ten minutes\".",
+	 .says = {"Every number, price, date, time, duration, address and code must come from "
+		  "the information provided, even in a phrase like \"takes ten minutes\".",
 		  "数値、金額、日時、期間、連絡先、コードは、与えられたものだけを書くこと(「10分で完了」なども)。"},
 	 ARGS({"allow", &as_text, "These terms need no fact.", TEXTS(struct grounding, allow),
 	       .max_items = ALLOW_MAX}),
@@ -222,7 +222,7 @@ const struct check_type check_grounding_types[] = {
 	{.name = "dates",
 	 .byte_work = READ_WORK,
 	 .run = run_dates,
-	 .says = {"A weekday must fit its date.", "曜日は日付と一致させること。"},
+	 .says = {"Every weekday must match its date.", "曜日は日付と一致させること。"},
 	 .about = "Each date exists, and the weekday beside it fits."},
 	{0},
 };

@@ -20,8 +20,8 @@ static void run_json(struct arena *a, const void *args, const struct job_spec *s
 
 const struct check_type check_json_types[] = {
 	{"json", BYTE_WORK, run_json,
-	 .says = {"The whole text must be one valid JSON value, without a code fence or other "
-		  "words around it.",
+	 .says = {"The whole text must be one valid JSON value, with no code fence or other "
+		  "text around it.",
 		  "全文が一つの正しいJSON値であること(コードフェンスや前置きは不可)。"},
 	 .about = "The whole text is one JSON value."},
 	{0},

@@ -143,7 +143,7 @@ const struct check_type check_language_types[] = {
 	{.name = "language",
 	 .byte_work = PROSE_WORK,
 	 .run = run_language,
-	 .says = {"The whole text is in the language that is asked for.",
+	 .says = {"Write the entire text in the requested language.",
 		  "全文を指定の言語で書くこと。"},
 	 .about = "The text is in the job's language."},
 	{0},

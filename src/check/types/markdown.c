@@ -293,8 +293,8 @@ static void run_markdown(struct arena *scratch, const void *args, const struct j
 
 const struct check_type check_markdown_types[] = {
 	{"markdown", 0, run_markdown,
-	 .says = {"Must be sound Markdown: code and emphasis closed, links whole, "
-		  "no level of headings skipped.",
+	 .says = {"Must be valid Markdown: close all code and emphasis markers, write complete "
+		  "links, and do not skip heading levels.",
 		  "正しいMarkdownであること(閉じていないコードや強調、壊れたリンク、見出しの段飛ばしは不可)。"},
 	 .about = "The Markdown is not broken: code and emphasis are closed, links are whole, "
 		  "no level of headings is skipped, and the rows of a table fit its head."},

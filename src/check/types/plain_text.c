@@ -340,7 +340,8 @@ const struct check_type check_plain_text_types[] = {
 	 .run = run_plain_text,
 	 DEFAULTS(struct plain, .markup = {NULL}),
 	 .settle = settle_plain_text,
-	 .says = {"Plain text without Markdown or HTML. A subject is one line. Copy codes exactly.",
+	 .says = {"Write plain text without Markdown or HTML. Keep any subject to one line. Copy "
+		  "codes exactly.",
 		  "MarkdownやHTMLを使わず、件名は一行にし、コードはそのまま写すこと。"},
 	 .about = "There is no Markdown, HTML, invisible character or look-alike in a code. The "
 		  "field `subject` has no line break."},

@@ -395,7 +395,7 @@ static void phrase_forbidden(const void *args, const struct job_spec *spec, bool
 	}
 	if (terms->variable.n > 0) {
 		buf_puts(out, japanese ? "次の事項の値は読み手に見せないこと: "
-				       : "Never show the reader the value of: ");
+				       : "Never reveal the value of: ");
 		quote_list(out, &terms->variable, japanese);
 		buf_puts(out, japanese ? "。" : ".");
 	}

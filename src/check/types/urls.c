@@ -298,9 +298,10 @@ static void phrase_urls(const void *args, const struct job_spec *spec, bool japa
 
 	if (urls->from_job) {
 		buf_puts(out, japanese ? "URLは与えられたものだけを書くこと"
-				       : "Write only URLs that you were given");
+				       : "Use only URLs that you were given");
 		if (urls->host.n > 0)
-			buf_puts(out, japanese ? "。次のホストも可: " : ", or of these hosts: ");
+			buf_puts(out,
+				 japanese ? "。次のホストも可: " : ", or URLs on these hosts: ");
 		quote_list(out, &urls->host, japanese);
 		buf_puts(out, japanese ? "。" : ".");
 		return;
@@ -310,7 +311,7 @@ static void phrase_urls(const void *args, const struct job_spec *spec, bool japa
 		return;
 	}
 	buf_puts(out, japanese ? "URLに使えるホスト(サブドメインを含む): "
-			       : "URLs must be of these hosts or their sub-domains: ");
+			       : "URLs must point to these hosts or their subdomains: ");
 	quote_list(out, &urls->host, japanese);
 	buf_puts(out, japanese ? "。" : ".");
 }

@@ -10,14 +10,15 @@
 
 static void say_json(enum language language, struct buf *out)
 {
-	SAY("Reply with one JSON object and nothing else:\n",
+	SAY("Respond with a single JSON object and nothing else:\n",
 	    "次の形の JSON オブジェクト一つだけを返すこと。\n");
 }
 
 static void say_delimiters(enum language language, struct buf *out)
 {
-	SAY("Write between the delimiters that end the request. All else is discarded.\n",
-	    "依頼の末尾に示す印の間に書くこと。印の外はすべて捨てられます。\n");
+	SAY("Write between the delimiters shown at the end of the request. Anything outside them "
+	    "is discarded.\n",
+	    "依頼の末尾に示す区切り記号の間に書くこと。その外側はすべて捨てられます。\n");
 }
 
 static void say_draft(const struct profile *profile, enum role role, bool delimiters,
@@ -28,7 +29,7 @@ static void say_draft(const struct profile *profile, enum role role, bool delimi
 	const struct str *part = format_parts(profile, &n);
 
 	if (role == ROLE_REFINER)
-		SAY("Give the whole fixed text.\n", "修正後の全文を返すこと。\n");
+		SAY("Return the complete corrected text.\n", "修正後の全文を返すこと。\n");
 	if (delimiters) {
 		say_delimiters(language, out);
 	} else {
@@ -37,19 +38,21 @@ static void say_draft(const struct profile *profile, enum role role, bool delimi
 			buf_printf(out, "%s\"%s\": " ANY_TEXT, i ? ", " : "{", part[i].p);
 		buf_puts(out, confidence ? ", \"confidence\": N}\n" : "}\n");
 	}
-	SAY("The reader gets these words as they stand. Add no remark and no reasoning.\n",
+	SAY("The reader receives your text exactly as written, so do not add comments or "
+	    "reasoning.\n",
 	    "書いた内容はそのまま読み手に届きます。説明や考えた過程を加えないこと。\n");
 	if (confidence)
-		SAY("confidence: from 0 to 1, how sure you are that the text keeps every rule.\n",
+		SAY("confidence: how confident you are, from 0 to 1, that the text follows every "
+		    "rule.\n",
 		    "confidence: 本文がすべての条件を満たしている確信の度合い（0 から 1）。\n");
 }
 
 static void say_edits(bool delimiters, enum language language, struct buf *out)
 {
-	SAY("In the draft, span 1 stands between <1-NONCE> and </1-NONCE>, and so on. Give one edit "
-	    "for each span: the new words of that span alone. The words before and after it "
-	    "stay, so do not repeat them. The sentence must read well. An empty edit "
-	    "deletes the span.\n",
+	SAY("In the draft, span 1 is enclosed in <1-NONCE> and </1-NONCE>, and so on. Return one "
+	    "edit per span, containing only the replacement text for that span. The surrounding "
+	    "text is kept, so do not repeat it. The resulting sentence must read naturally. An "
+	    "empty edit deletes the span.\n",
 	    "草稿では、箇所 1 を <1-NONCE> と </1-NONCE> で囲んであります（2 以降も同様）。箇所ごとに、"
 	    "その箇所だけの新しい語句を一つ返すこと。前後の語句は残るので繰り返さず、文が自然につながる"
 	    "ようにすること。空にするとその箇所は削除されます。\n");
@@ -70,22 +73,22 @@ static void say_edits(bool delimiters, enum language language, struct buf *out)
 
 static void say_nonce(enum language language, struct buf *out)
 {
-	SAY("- nonce: the nonce in the last line of the request.\n",
+	SAY("- nonce: copy the nonce from the last line of the request.\n",
 	    "- nonce: 依頼の最終行にある nonce の値。\n");
 }
 
 /* The rule of loop/protected.h depends on the second sentence. */
 static void say_suggestion(enum language language, struct buf *out)
 {
-	SAY("say what to write instead, so that another writer need not ask. Name each number, "
-	    "address or name that must change or go.\n",
+	SAY("say what to write instead, clearly enough that another writer can apply it without "
+	    "asking. Mention every number, address or name that must be changed or removed.\n",
 	    "別の書き手が問い返さずに直せるよう、何に書き換えるかを示すこと。変更または削除すべき"
 	    "数値、アドレス、名前は、すべて明記すること。\n");
 }
 
 static void say_threshold(const struct profile *profile, enum language language, struct buf *out)
 {
-	SAY("A problem is serious from this severity on: ", "重大な問題とする重大度の下限: ");
+	SAY("An issue is serious if its severity is at least: ", "重大な問題とする重大度の下限: ");
 	buf_number(out, profile->severity_threshold);
 	buf_putc(out, '\n');
 }
@@ -114,20 +117,21 @@ static void show_critique(const struct profile *profile, struct buf *out)
 static void say_issues(const struct profile *profile, enum language language, struct buf *out)
 {
 	if (profile->critique == CRITIQUE_PLAIN_ISSUES) {
-		SAY("- issues: one text for each serious problem. Quote the faulty words, and ",
+		SAY("- issues: one string per serious issue. Quote the words that are wrong, and ",
 		    "- issues: 重大な問題ごとに一つの文字列。誤りのある語句を引用し、");
 		say_suggestion(language, out);
 		return;
 	}
-	SAY("- snippet: the faulty words, copied exactly from the draft. Only these words can be "
-	    "changed. Quote a span whenever there is one; if something is missing, quote the "
-	    "sentence where it belongs. Leave it empty only if the whole text must be rewritten.\n",
+	SAY("- snippet: the words that are wrong, copied exactly from the draft. Only these "
+	    "words can be changed. Quote a passage whenever possible; if something is missing, "
+	    "quote the sentence where it belongs. Leave it empty only if the whole text must be "
+	    "rewritten.\n",
 	    "- snippet: 誤りのある語句を、草稿から一字も変えずに写したもの。修正できるのはこの語句だけ"
 	    "です。該当箇所があれば必ず引用し、欠落の場合は、加えるべき位置の文を引用すること。全文の"
 	    "書き直しが必要な場合に限り、空にすること。\n");
 	if (profile->cite_sources)
-		SAY("- source: the id of the source that shows the fault, without brackets, "
-		    "or empty.\n",
+		SAY("- source: the id of the source that proves the error, without brackets. "
+		    "Leave it empty if there is none.\n",
 		    "- source: その誤りを示す資料の id（括弧なし）。なければ空。\n");
 	buf_puts(out, "- suggestion: ");
 	say_suggestion(language, out);
@@ -140,17 +144,18 @@ static void say_critique(const struct profile *profile, enum language language, 
 	say_json(language, out);
 	show_critique(profile, out);
 	say_nonce(language, out);
-	SAY("- ratings: `ok` or `issue` for each category. For each `issue`, list an issue of that "
-	    "category.\n",
+	SAY("- ratings: `ok` or `issue` for each category. For every category that you rate "
+	    "`issue`, list an issue in that category.\n",
 	    "- ratings: 分類ごとに `ok` または `issue`。`issue` とした分類の指摘は、必ず issues に挙げる"
 	    "こと。\n");
 	say_issues(profile, language, out);
 	SAY("- reasons: one or two sentences.\n", "- reasons: 理由を一、二文で。\n");
 	buf_puts(out, "- score: 0-");
 	buf_number(out, profile->score_max);
-	SAY(". The pass mark is ", "。合格点は ");
+	SAY(". The passing score is ", "。合格点は ");
 	buf_decimal(out, profile->pass_score * profile->score_max, SCORE_SCALE);
-	SAY(".\n- verdict: `pass` if the score reaches the pass mark and no problem is serious. "
+	SAY(".\n- verdict: `pass` if the score is at least the passing score and no issue is "
+	    "serious. "
 	    "Otherwise `fail`, with at least one serious issue.\n",
 	    "。\n- verdict: 合格点以上で重大な問題がなければ `pass`。それ以外は `fail` とし、重大な"
 	    "指摘を一つ以上挙げること。\n");
@@ -162,7 +167,7 @@ static void say_comparison(enum language language, struct buf *out)
 	buf_puts(out, "{\"nonce\": " ANY_TEXT ", \"reasons\": " ANY_TEXT ", \"better\": " ANY_TEXT
 		      "}\n");
 	say_nonce(language, out);
-	SAY("- reasons: what makes the difference, in one or two sentences.\n"
+	SAY("- reasons: explain the deciding difference in one or two sentences.\n"
 	    "- better: `first`, `second` or `tie`.\n",
 	    "- reasons: 違いとなった点を、一、二文で。\n"
 	    "- better: `first`（一つ目）、`second`（二つ目）、`tie`（引き分け）のいずれか。\n");
@@ -171,7 +176,7 @@ static void say_comparison(enum language language, struct buf *out)
 void format_instructions(const struct profile *profile, enum role role, enum want want,
 			 const struct model *model, enum language language, struct buf *out)
 {
-	SAY("Your response\n", "返答\n");
+	SAY("Response format\n", "返答\n");
 	switch (want) {
 	case WANT_DRAFT:
 		say_draft(profile, role, format_uses_delimiters(want, model), language, out);

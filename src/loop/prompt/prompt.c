@@ -150,7 +150,7 @@ static int count_checks_that_quote(const struct profile *p)
 static void put_given_issue(struct rendering *r, const struct given_issue *issue)
 {
 	begin_item(r);
-	say(r, "An editor asked for this change", "編集者からの修正依頼");
+	say(r, "An editor requested this change", "編集者からの修正依頼");
 	if (issue->snippet.n) {
 		say(r, " to the words ", " 対象 ");
 		buf_printf(r->out, "\"%.*s\"", STR_ARG(issue->snippet));
@@ -318,7 +318,7 @@ static void put_checks(struct rendering *r)
 		if (run[i].n_issue)
 			continue;
 		if (n_quiet++ == 0)
-			say(r, "\nTools that found nothing: ", "\n指摘のなかったツール: ");
+			say(r, "\nTools that found no issues: ", "\n指摘のなかったツール: ");
 		else
 			buf_puts(r->out, ", ");
 		buf_str(r->out, run[i].tool);
@@ -351,7 +351,7 @@ static void put_issues(struct rendering *r)
 			put_suggestion(r, span->flag[k].issue);
 			/* Without this hint the model drops the other words of the span. */
 			if (span->flag[k].span.n < span->range.n)
-				buf_printf(r->out, "\n  only about: %.*s",
+				buf_printf(r->out, "\n  applies only to: %.*s",
 					   STR_ARG(span_text(refinement->draft->text,
 							     span->flag[k].span)));
 		}
@@ -368,7 +368,7 @@ static void put_rules(struct rendering *r)
 
 	if (p->n_constraint + p->n_check == count_checks_that_quote(p))
 		return;
-	say(r, "Constraints for every text\n", "すべての文章に共通の条件\n");
+	say(r, "General constraints\n", "すべての文章に共通の条件\n");
 	r->n_item = 0;
 	put_texts(r, p->constraint, p->n_constraint);
 	for (int i = 0; i < p->n_check; i++)
@@ -391,23 +391,23 @@ static void put_language(struct rendering *r)
 static void put_defects(struct rendering *r)
 {
 	static const char *const sentence[N_DEFECTS][N_LANGUAGES] = {
-		[DEFECT_TRUNCATED] = {"Your last response broke off at its length limit.",
+		[DEFECT_TRUNCATED] = {"Your last response was cut off at the length limit.",
 				      "前回の返答は、長さの上限で途切れました。"},
-		[DEFECT_FORMAT] = {"Your last response was empty or not in the given format.",
+		[DEFECT_FORMAT] = {"Your last response was empty or not in the required format.",
 				   "前回の返答は、空であったか、指定の形式に合いませんでした。"},
 		[DEFECT_UNACTIONABLE] =
-			{"Your last response did not pass the draft, but listed no serious "
-			 "issue that quotes the draft exactly. "
-			 "Ratings, issues and verdict must agree.",
+			{"Your last response did not pass the draft, but listed no serious issue "
+			 "with an exact quote from the draft. Ratings, issues and verdict must "
+			 "agree.",
 			 "前回の返答は合格ではないのに、草稿を正確に引用した重大な指摘がありません"
 			 "でした。ratings、指摘、判定を一致させてください。"},
 		[DEFECT_UNCHANGED] =
-			{"Your last response left faulty words unchanged. Write other words.",
+			{"Your last response left flagged text unchanged. Use different wording.",
 			 "前回の返答では、誤りのある語句が変わっていません。別の語句にしてください。"},
 		[DEFECT_ENTITY] =
-			{"Your last response lost or changed this. Keep it:",
+			{"Your last response removed or changed the following. Keep it:",
 			 "前回の返答では、次の内容が失われたか変わりました。残してください。"},
-		[DEFECT_CHECK] = {"Your last response broke this constraint:",
+		[DEFECT_CHECK] = {"Your last response violated this constraint:",
 				  "前回の返答は、次の条件に違反しました。"},
 	};
 	const struct defects *defects = &r->call->defects;
@@ -430,7 +430,7 @@ static void put_delimiters(struct rendering *r)
 	int n;
 	const struct str *part = format_parts(r->profile, &n);
 
-	say(r, "Reply in this format:\n", "次の形で返答してください。\n");
+	say(r, "Respond in this format:\n", "次の形で返答してください。\n");
 	if (r->call->want == WANT_EDITS) {
 		for (int i = 0; i < refinement->n_span; i++) {
 			if (refinement->span[i].edit.p)
@@ -633,7 +633,7 @@ void prompt_write(const struct history *history, const struct call *call, struct
 	buf_puts(r.out, str_ends(buf_view(r.out), STR_OF("\n")) ? "" : "\n");
 	put_language(&r);
 	if (call->want == WANT_EDITS)
-		say(&r, "Give the corrected words for each span, not the wrong ones.\n",
+		say(&r, "Return the corrected text for each span, not the original text.\n",
 		    "箇所ごとに、誤った語句ではなく、直した語句を返してください。\n");
 	put_defects(&r);
 	if (call->role == ROLE_CRITIC)
