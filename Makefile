@@ -220,7 +220,7 @@ $T/obj/%.o: %.c $T/flags
 # Files that base/embed.h embeds into an object.
 embedder = $(call objects,$(BUILD),src/$(1)) $(call objects,$T,src/$(1))
 $(call embedder,check/text/language.c): src/check/text/language.data
-$(call embedder,db/migrate.c): $(wildcard sql/*.sql sql/*/*.sql)
+$(call embedder,db/schema.c): $(wildcard sql/*.sql sql/*/*.sql)
 $(call embedder,worker/sandbox/sandbox.c): src/worker/sandbox/sandbox.sh
 $(call embedder,cmd/report.c): sql/report.sql
 $(call embedder,ui/files.c): $(filter-out %.c %.h,$(wildcard src/ui/*/*))

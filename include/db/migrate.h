@@ -1,41 +1,51 @@
 /*
- * db/migrate.h - brings the database's schema up to date with the numbered files in sql/.
+ * db/migrate.h - brings the database schema up to date with the SQL files built into the program.
  *
- * Each file runs once, in its own transaction, and must not change afterwards. Several processes
- * may migrate at the same time: one does the work, and the others find it done.
+ * Migrations define tables; each runs once and must not change afterward. Routine files define
+ * functions, views and triggers, and are applied again when they change. Migrating is safe while
+ * workers run, and from several processes at once. See "Changing the schema" in sql/README.md.
  */
 #ifndef DB_MIGRATE_H
 #define DB_MIGRATE_H
 
 #include "base/buf.h"
-#include "base/digest.h"
 #include "base/err.h"
 #include "db/pg/pg.h"
 
-struct migration {
-	int version;	  /* from 1, without gaps */
-	const char *name; /* of the file */
-	struct str sql;
-	uint8_t sha[SHA_BYTES]; /* of the file; the database keeps it */
+struct sql_file {
+	const char *name; /* relative to sql/; NULL ends a list */
+	const char *sql;
 };
 
-/* The *n migrations that are built into this program. The list is allocated in @a. */
-const struct migration *migrations(struct arena *a, int *n);
+struct db_schema {
+	const struct sql_file *migrations; /* in order; the first one is version 1 */
+	const struct sql_file *routines;   /* in order; the last one holds the triggers */
+	const char *after_routines;	   /* SQL that runs after routine files were applied */
+	int routines_version;		   /* higher in each release that changes a routine file */
+};
+
+/* The schema that this program needs. */
+extern const struct db_schema program_schema;
+
+enum { MIGRATE_TIMEOUT_MS = 30000 };
 
 /*
- * Runs the migrations that the database lacks, and calls @done after each. Then it stores the
- * program's stop reasons. ST_INVALID has these causes: an error of the server, a file that changed
- * after it ran, a user without the right, or a database of a newer program. After a failure the
- * connection may be in a failed transaction, so free it.
+ * Applies pending migrations and changed routine files, and stores the program's stop reasons, all
+ * in one transaction. If a lock is not available, it rolls back and retries for up to @timeout_ms.
+ * @applied is set to the names of the files that were applied, one per line.
+ *
+ * ST_AGAIN: the time ran out, and @err names the blocking session. ST_DOWN: the connection is lost.
+ * ST_INVALID: a statement failed, a migration was modified after it ran, the user lacks privileges,
+ * or a newer program has migrated the database.
  */
-typedef void migrated_fn(void *owner, const struct migration *);
-enum status migrate_run(struct pg *, const struct migration *, int n, migrated_fn *done,
-			void *owner, struct err *err) MUST_CHECK;
+enum status migrate_run(struct pg *, const struct db_schema *, int64_t timeout_ms,
+			struct buf *applied, struct err *err) MUST_CHECK;
 
-/* Writes the same work as a script for psql. The script skips what the database has. */
-void migrate_print(const struct migration *, int n, struct buf *out);
+/* Writes the same transaction as a psql script. The script skips what is already applied, and does
+ * not retry. */
+void migrate_print(const struct db_schema *, struct buf *out);
 
-/* Checks that the database has these migrations; newer ones are fine. Any login may call it. */
-enum status migrate_check(struct pg *, const struct migration *, int n, struct err *err) MUST_CHECK;
+/* Returns ST_INVALID unless the database has this schema or a newer one. Any role may call it. */
+enum status migrate_check(struct pg *, const struct db_schema *, struct err *err) MUST_CHECK;
 
 #endif

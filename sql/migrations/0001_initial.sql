@@ -41,8 +41,8 @@ exception when insufficient_privilege then
 end $$;
 
 create schema draftmill authorization draftmill_owner;
-set role draftmill_owner;
-set search_path = draftmill;
+set local role draftmill_owner;
+set local search_path = draftmill;
 
 -- ---- personal columns ----
 -- A column of one of these types may hold a person's text, or a hash by which it can be guessed.

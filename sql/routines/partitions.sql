@@ -14,9 +14,10 @@ create or replace function keep_no_samples(of_table regclass) returns void langu
 declare
 	column_name name;
 begin
-	for column_name in select draftmill.personal_columns(of_table)
-		union select attname from pg_attribute where attrelid = of_table
-			and attname in ('id', 'key', 'first_key')
+	for column_name in select attname from pg_attribute
+		where attrelid = of_table and attstattarget is distinct from 0
+			and (attname in (select draftmill.personal_columns(of_table))
+				or attname in ('id', 'key', 'first_key'))
 	loop
 		execute format('alter table %s alter %I set statistics 0', of_table, column_name);
 	end loop;

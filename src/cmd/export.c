@@ -1,7 +1,7 @@
 /*
  * cmd/export.c - `draftmill export` writes the texts that may be sent, or lists who gets none.
  *
- * Each text falls into exactly one window of time. The migration of the table `release` explains
+ * Each text falls into exactly one window of time. The file sql/routines/outputs.sql explains
  * why. A window that ends in the future is refused and not shortened, because the next export
  * would then leave a gap.
  */

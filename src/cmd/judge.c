@@ -4,7 +4,7 @@
  * It draws a sample of finished jobs, and buys the verdicts that the database lacks for it. The
  * model sees the job and the texts, but no score, critique or check result. Each request is stored
  * at its worst cost before it is sent, so a kill cannot pass the budget, and a second run goes on
- * where the first has stopped. The tables and formulas are in the judge's migration in sql/.
+ * where the first has stopped. The formulas are in sql/routines/judge.sql.
  *
  * It refuses a model of the writer's family, and a second judge at the same time.
  */

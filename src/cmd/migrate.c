@@ -7,44 +7,37 @@
 
 #include <stdio.h>
 
-enum { SCRIPT_BYTES_MAX = 64 << 20 };
+enum { OUTPUT_BYTES_MAX = 64 << 20 };
 
-static void say_migrated(void *owner, const struct migration *m)
+static int migrate(const struct command *self, const struct command_line *line, struct buf *out)
 {
-	int *n_run = owner;
+	struct pg *pg = command_connect(self, line);
+	struct err err;
 
-	(*n_run)++;
-	printf("%s\n", m->name);
-}
-
-static int print_script(const struct migration *migration, int n)
-{
-	struct buf script = BUF(SCRIPT_BYTES_MAX);
-
-	migrate_print(migration, n, &script);
-	fwrite(buf_view(&script).p, 1, buf_view(&script).n, stdout);
-	buf_release(&script);
+	if (!pg)
+		return EXIT_UNAVAILABLE;
+	enum status status = migrate_run(pg, &program_schema, MIGRATE_TIMEOUT_MS, out, &err);
+	pg_free(pg);
+	if (status != ST_OK)
+		return command_fail(self, status == ST_INVALID ? EXIT_CONFIG : EXIT_UNAVAILABLE,
+				    err.text);
+	puts(buf_view(out).n ? "Updated the schema from these files:"
+			     : "The schema is up to date.");
 	return EXIT_DONE;
 }
 
 static int run(const struct command *self, const struct command_line *line)
 {
-	int n, n_run = 0;
-	const struct migration *migration = migrations(line->a, &n);
-	struct err err;
+	struct buf out = BUF(OUTPUT_BYTES_MAX);
+	int exit_status = EXIT_DONE;
 
 	if (command_value(line, "print"))
-		return print_script(migration, n);
-	struct pg *pg = command_connect(self, line);
-	if (!pg)
-		return EXIT_UNAVAILABLE;
-	enum status status = migrate_run(pg, migration, n, say_migrated, &n_run, &err);
-	pg_free(pg);
-	if (status != ST_OK)
-		return command_fail(self, status == ST_INVALID ? EXIT_CONFIG : EXIT_UNAVAILABLE,
-				    err.text);
-	printf("%d of %d migrations run; the schema is at %d\n", n_run, n, n);
-	return EXIT_DONE;
+		migrate_print(&program_schema, &out);
+	else
+		exit_status = migrate(self, line, &out);
+	printf("%.*s", STR_ARG(buf_view(&out)));
+	buf_release(&out);
+	return exit_status;
 }
 
 static const struct option options[] = {
@@ -58,6 +51,7 @@ const struct command migrate_command = {
 	.summary = "Creates or updates the tables and the database logins",
 	.option = options,
 	.run = run,
-	.notes = "Log in as a superuser or as the owner of the schema. It runs only the\n"
-		 "migrations that the database lacks.",
+	.notes = "Connect as a superuser or as a member of draftmill_owner. Pending migrations\n"
+		 "and changed functions and views are applied in one transaction. Workers can\n"
+		 "keep running.",
 };

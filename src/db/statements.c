@@ -107,7 +107,7 @@ static const char sent_gone_sql[] =
 	" where d.job_no = any($1) and d.job_no = t.job_no and d.what = t.what";
 
 static const char slice_sql[] =
-	"select t.n, d.*"
+	"select t.n, d.granted, d.has_drawn, d.cap, d.ceiling, d.unspent, d.is_cancelled"
 	" from unnest($1::bigint[], $2::bigint[], $3::bigint[], $4::text[], $5::bigint[],"
 	"             $6::bigint[], $7::bigint[], $8::bigint[], $9::boolean[], $10::boolean[])"
 	"      with ordinality as t (worker, slice_no, commit_no, batch, spent,"

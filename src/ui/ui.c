@@ -108,9 +108,7 @@ static enum status read_login(struct desk *desk, struct pg *pg, struct err *err)
 					 " 'reviewer', pg_has_role('draftmill_reviewer', 'usage'),"
 					 " 'operator', pg_has_role('draftmill_operator', 'usage'))";
 	struct json *rights = NULL, *key = NULL;
-	int n;
-	const struct migration *known = migrations(desk->a, &n);
-	enum status status = migrate_check(pg, known, n, err);
+	enum status status = migrate_check(pg, &program_schema, err);
 
 	if (status == ST_OK)
 		status = ask(pg, rights_sql, NULL, 0, &rights, err);

@@ -56,17 +56,6 @@ static enum status check_rights(struct pg *pg, struct err *err)
 	return status;
 }
 
-static enum status check_schema(struct pg *pg, struct err *err)
-{
-	struct arena *a = arena_new();
-	int n;
-	const struct migration *migration = migrations(a, &n);
-	enum status status = migrate_check(pg, migration, n, err);
-
-	arena_free(a);
-	return status;
-}
-
 void preflight_database(const struct settings *settings, struct faults *faults)
 {
 	struct pg *pg = NULL;
@@ -76,7 +65,8 @@ void preflight_database(const struct settings *settings, struct faults *faults)
 		faults_add(faults, "database", "%s; fix database.conninfo", err.text);
 	else if (pg_refuse_pooler(pg, &err) != ST_OK)
 		faults_add(faults, "database.conninfo", "%s", err.text);
-	else if (check_schema(pg, &err) != ST_OK || check_rights(pg, &err) != ST_OK)
+	else if (migrate_check(pg, &program_schema, &err) != ST_OK ||
+		 check_rights(pg, &err) != ST_OK)
 		faults_add(faults, "database", "%s", err.text);
 	pg_free(pg);
 }
@@ -91,7 +81,7 @@ static enum status check_database(const struct settings *s, struct err *err)
 	if (status != ST_OK)
 		err_at(err, "database.conninfo: ");
 	else
-		status = check_schema(pg, err);
+		status = migrate_check(pg, &program_schema, err);
 	pg_free(pg);
 	return status;
 }

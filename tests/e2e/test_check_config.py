@@ -32,7 +32,7 @@ def test_problems_are_told_until_there_is_none(stack):
     owner = ("--database.conninfo", stack.conninfo)
     (found,) = problems(stack)
     assert found.startswith("database: no connection") and 'role "draftmill_worker" does not exist' in found
-    assert problems(stack, *owner) == ["database: the schema lacks 0001_schema.sql; run `draftmill migrate`"]
+    assert problems(stack, *owner) == ["database: migrations/0001_initial.sql has not been applied; run `draftmill migrate`"]
     stack.migrate()
     assert problems(stack) == []
 
@@ -41,11 +41,14 @@ def test_a_worker_refuses_an_older_schema_and_takes_a_newer_one(stack):
     stack.migrate()
     stack.sql("INSERT INTO draftmill.migration (version, sha) VALUES (99, '')")
     assert problems(stack) == []
-    stack.sql("UPDATE draftmill.migration SET version = version + 1000 WHERE version >= 3")
+    stack.sql("DELETE FROM draftmill.migration WHERE version = 99")
+    stack.sql("UPDATE draftmill.routine_file SET sha = '' WHERE name = 'routines/queue.sql'")
     done = stack.draftmill("worker", *CONFIG, check=False)
-    assert done.returncode == 78 and "the schema lacks 0003_requeue.sql; run `draftmill migrate`" in done.stderr
-    stack.sql("DELETE FROM draftmill.migration WHERE version = 1099")
-    stack.sql("UPDATE draftmill.migration SET version = version - 1000 WHERE version > 1000")
+    assert done.returncode == 78 and "routines/queue.sql is out of date in the database; run `draftmill migrate`" in done.stderr
+    stack.sql("UPDATE draftmill.routine_file SET version = version + 1")
+    assert problems(stack) == []
+    stack.sql("UPDATE draftmill.routine_file SET version = version - 1")
+    stack.migrate()
 
 
 def test_a_user_with_other_rights_than_a_worker_is_refused(stack):
@@ -181,5 +184,5 @@ def test_the_printed_script_makes_the_same_schema(stack):
     script = stack.draftmill("migrate", "--print", *CONFIG).stdout
     for _ in ("all", "nothing more"):
         subprocess.run(["psql", "-qX", printed], input=script, text=True, check=True, stdout=subprocess.DEVNULL)
-    subprocess.run(["psql", "-qX", printed], text=True, check=True, input="drop function draftmill.requeue; delete from draftmill.migration where version = 3;" + script)
-    assert stack.draftmill("migrate", *CONFIG, "--database.conninfo", printed).stdout.startswith("0 of ")
+    subprocess.run(["psql", "-qX", printed], text=True, check=True, input="drop function draftmill.requeue; delete from draftmill.routine_file where name = 'routines/queue.sql';" + script)
+    assert stack.draftmill("migrate", *CONFIG, "--database.conninfo", printed).stdout == "The schema is up to date.\n"

@@ -277,11 +277,11 @@ def test_with_roles_made_beforehand_a_plain_user_does_the_rest():
         stack.conninfo += " dbname=draftmill"
         stack.settings["DRAFTMILL_DATABASE_CONNINFO"] = stack.conninfo_of("draftmill_worker")
         done = stack.draftmill("migrate", *CONFIG, "--database.conninfo", stack.conninfo_of("deployer"))
-        assert "migrations run" in done.stdout and done.stderr == ""
+        assert "migrations/0001_initial.sql" in done.stdout and done.stderr == ""
         printed = f"{stack.conninfo_of('deployer')} dbname=printed"
         script = stack.draftmill("migrate", "--print", *CONFIG).stdout
         subprocess.run(["psql", "-qX", printed], input=script, text=True, check=True, stdout=subprocess.DEVNULL)
-        assert stack.draftmill("migrate", *CONFIG, "--database.conninfo", printed).stdout.startswith("0 of ")
+        assert stack.draftmill("migrate", *CONFIG, "--database.conninfo", printed).stdout == "The schema is up to date.\n"
         assert stack.draftmill("check", "config", *CONFIG).returncode == 0
         send(stack, job("plain"))
         drain(stack)
@@ -341,7 +341,7 @@ def pooled(request):
 
 def test_commands_work_behind_pgbouncer(pooled):
     done = pooled.draftmill("migrate", *CONFIG, "--database.conninfo", pooled.through("postgres"))
-    assert re.search(r"^[1-9]\d* of \d+ migrations run", done.stdout, re.M)
+    assert "migrations/0001_initial.sql" in done.stdout
     pooled.draftmill("submit", "--profile", "customer-letter", "-", *CONFIG, input=json.dumps(job("pool")))
     pooled.settings["DRAFTMILL_DATABASE_CONNINFO"] = pooled.direct
     drain(pooled)

@@ -65,13 +65,12 @@ static void run(struct pg *pg, const char *sql)
 
 static void run_migrations(void)
 {
-	struct arena *a = arena_new();
-	int n;
-	const struct migration *m = migrations(a, &n);
+	struct buf applied = BUF(1 << 20);
+	struct err err = {""};
 
-	for (int i = 0; i < n; i++)
-		run(own, m[i].sql.p);
-	arena_free(a);
+	if (migrate_run(own, &program_schema, MIGRATE_TIMEOUT_MS, &applied, &err) != ST_OK)
+		fail_msg("%s", err.text);
+	buf_release(&applied);
 }
 
 static void create_database(const char *template)

@@ -1,10 +1,9 @@
 /*
- * tests/unit/test_migrate.c - applying and checking migrations. Each test starts with an empty
- * database. Most use two small migrations; the last two use the program's own.
+ * tests/unit/test_migrate.c - applying and checking a schema. Each test starts with an empty
+ * database and a small schema. tests/e2e/test_migrate.py covers the program's own SQL files.
  */
 #include "db/migrate.h"
 
-#include "base/os/file.h"
 #include "database.h"
 #include "loop/stop_reason.h"
 
@@ -13,233 +12,281 @@
 
 #include <cmocka.h>
 
-#include <stdio.h>
-#include <stdlib.h>
 #include <sys/wait.h>
 #include <unistd.h>
 
-enum { N = 2 };
-static struct arena *a;
-static struct migration m[N + 1];
-static int n_run;
+enum { FUNCTIONS, VIEWS, TRIGGERS };
+#define ALL_ROUTINES "functions.sql\nviews.sql\ntriggers.sql\n"
+#define ALL_FILES "0001.sql\n0002.sql\n" ALL_ROUTINES
 
-static void set(int i, const char *name, const char *sql)
-{
-	m[i] = (struct migration){.version = i + 1, .name = name, .sql = str_c(sql)};
-	sha256(m[i].sql, m[i].sha);
-}
+static struct arena *a;
+static struct sql_file migrations[4], routines[4];
+static struct db_schema schema;
+static struct buf applied = BUF(1000);
+static struct err err;
 
 static int set_up(void **state)
 {
 	database_run("drop schema if exists draftmill cascade");
 	a = arena_new();
-	set(0, "0001_first.sql",
-	    "create schema draftmill authorization draftmill_owner;"
-	    "set role draftmill_owner;"
-	    "create table draftmill.migration (version int primary key, sha bytea);"
-	    "create table draftmill.stop_reason (name text primary key, outcome text, rank int);"
-	    "grant usage on schema draftmill to draftmill_reader;"
-	    "grant select on draftmill.migration to draftmill_reader;"
-	    "reset role;");
-	set(1, "0002_second.sql", "create table draftmill.second ()");
+	migrations[0] = (struct sql_file){
+		"0001.sql",
+		"create schema draftmill authorization draftmill_owner;"
+		"set local role draftmill_owner; set local search_path = draftmill;"
+		"create table migration (version int primary key, sha bytea);"
+		"create table routine_file (name text primary key, version int, sha bytea,"
+		" at timestamptz default now());"
+		"create table stop_reason (name text primary key, outcome text, rank int);"
+		"grant usage on schema draftmill to draftmill_reader;"
+		"grant select on migration, routine_file to draftmill_reader;"};
+	migrations[1] = (struct sql_file){"0002.sql", "create table second (n int)"};
+	migrations[2] = (struct sql_file){.name = NULL};
+	routines[FUNCTIONS] = (struct sql_file){
+		"functions.sql", "create or replace function answer() returns int return 1"};
+	routines[VIEWS] = (struct sql_file){"views.sql",
+					    "create or replace view v_answer as select answer()"};
+	routines[TRIGGERS] = (struct sql_file){
+		"triggers.sql", "create or replace trigger quiet before update on second for each"
+				" row execute function suppress_redundant_updates_trigger()"};
+	schema = (struct db_schema){migrations, routines, "", 1};
 	return 0;
 }
 
 static int tear_down(void **state)
 {
+	buf_release(&applied);
 	arena_free(a);
 	return 0;
 }
 
-static struct pg *connect_as(const char *more)
+static struct pg *connect_as(const char *user)
 {
+	const char *conninfo = arena_printf(a, "%s user=%s", database_conninfo(), user).p;
 	struct pg *pg;
-	struct err err = {""};
 
-	const char *conninfo = arena_printf(a, "%s%s", database_conninfo(), more).p;
-	enum status status = pg_connect(conninfo, "test_migrate", &pg, &err);
-	assert_string_equal(err.text, "");
-	assert_int_equal(status, ST_OK);
+	err = (struct err){""};
+	if (pg_connect(conninfo, "test_migrate", &pg, &err) != ST_OK)
+		fail_msg("%s", err.text);
 	return pg;
 }
 
-static void count(void *owner, const struct migration *migration)
+static enum status migrate_as(const char *user, int64_t timeout_ms)
 {
-	n_run++;
-}
+	struct pg *pg = connect_as(user);
+	const enum status status = migrate_run(pg, &schema, timeout_ms, &applied, &err);
 
-static enum status migrate(int n_migration, struct err *err)
-{
-	struct pg *pg = connect_as("");
-
-	n_run = 0;
-	*err = (struct err){""};
-	enum status status = migrate_run(pg, m, n_migration, count, NULL, err);
 	pg_free(pg);
 	return status;
 }
 
-static void assert_migrate(int n_migration, int n_expected)
+static enum status migrate(void)
 {
-	struct err err;
-	enum status status = migrate(n_migration, &err);
+	return migrate_as("postgres", MIGRATE_TIMEOUT_MS);
+}
+
+static enum status check(void)
+{
+	struct pg *pg = connect_as("draftmill_reader");
+	const enum status status = migrate_check(pg, &schema, &err);
+
+	pg_free(pg);
+	return status;
+}
+
+static void assert_applies(const char *files)
+{
+	const enum status status = migrate();
 
 	assert_string_equal(err.text, "");
 	assert_int_equal(status, ST_OK);
-	assert_int_equal(n_run, n_expected);
+	assert_string_equal(arena_printf(a, "%.*s", STR_ARG(buf_view(&applied))).p, files);
 }
 
-static void each_file_is_run_once(void **state)
+static void assert_error_has(const char *text)
 {
-	assert_migrate(1, 1);
-	assert_migrate(N, N - 1);
-	assert_migrate(N, 0);
-	assert_int_equal(database_int("select count(*) from draftmill.migration"), N);
+	if (!strstr(err.text, text))
+		fail_msg("\"%s\" is not in \"%s\"", text, err.text);
+}
+
+static void assert_invalid(enum status status, const char *text)
+{
+	assert_error_has(text);
+	assert_int_equal(status, ST_INVALID);
+}
+
+static void change_function(void)
+{
+	routines[FUNCTIONS].sql = "create or replace function answer() returns int return 2";
+}
+
+static void each_migration_runs_once_and_all_routines_follow(void **state)
+{
+	assert_applies(ALL_FILES);
+	assert_applies("");
+	migrations[2] = (struct sql_file){"0003.sql", "drop view v_answer"};
+	assert_applies("0003.sql\n" ALL_ROUTINES);
+	assert_int_equal(database_int("select * from draftmill.v_answer"), 1);
+	assert_int_equal(database_int("select count(*) from draftmill.migration"), 3);
+}
+
+static void a_changed_file_is_applied_with_later_ones_except_triggers(void **state)
+{
+	assert_applies(ALL_FILES);
+	change_function();
+	assert_applies("functions.sql\nviews.sql\n");
+	assert_int_equal(database_int("select * from draftmill.v_answer"), 2);
+	routines[VIEWS].sql = "create or replace view v_answer as select answer(), 3 as more";
+	assert_applies("views.sql\n");
+	routines[TRIGGERS].sql = "drop trigger if exists quiet on second";
+	assert_applies("triggers.sql\n");
 }
 
 static void stop_reasons_are_those_of_the_program(void **state)
 {
-	assert_migrate(N, N);
+	assert_applies(ALL_FILES);
 	assert_int_equal(database_int("select count(*) from draftmill.stop_reason"),
 			 N_STOP_REASONS);
 	assert_int_equal(database_int("select rank from draftmill.stop_reason"
 				      " where name = 'oneshot' and outcome = 'direct'"),
 			 STOP_oneshot + 1);
 	database_run("update draftmill.stop_reason set rank = 99 where name = 'budget'");
-	assert_migrate(N, 0);
+	assert_applies("");
 	assert_int_equal(database_int("select count(*) from draftmill.stop_reason where rank = 99"),
 			 0);
 }
 
-static void a_changed_file_is_refused(void **state)
+static void a_modified_migration_is_rejected(void **state)
 {
-	struct err err;
-
-	assert_migrate(N, N);
-	set(1, "0002_second.sql", "select 1");
-	assert_int_equal(migrate(N, &err), ST_INVALID);
-	assert_non_null(
-		strstr(err.text, "0002_second.sql was changed after it was run; put it back"));
-	assert_int_equal(n_run, 0);
+	assert_applies(ALL_FILES);
+	migrations[1].sql = "select 1";
+	assert_invalid(migrate(), "0002.sql was modified after it was applied; restore it");
+	assert_invalid(check(), "0002.sql was modified");
 }
 
-static void a_failing_file_leaves_nothing_and_is_named(void **state)
+static void a_failing_file_is_named_and_rolls_everything_back(void **state)
 {
-	struct err err;
-
-	set(N, "0003_third.sql", "create table draftmill.third (); select 1 / 0");
-	assert_int_equal(migrate(N + 1, &err), ST_INVALID);
-	assert_int_equal(n_run, N);
-	assert_int_equal(strncmp(err.text, "0003_third.sql: ", 16), 0);
-	assert_non_null(strstr(err.text, "division by zero"));
+	assert_applies(ALL_FILES);
+	migrations[2] = (struct sql_file){"0003.sql", "create table third ()"};
+	routines[VIEWS].sql = "create function f() returns int language sql as 'select missing()'";
+	assert_invalid(migrate(), "views.sql: ");
+	assert_error_has("missing() does not exist");
+	assert_int_equal(buf_view(&applied).n, 0);
 	assert_int_equal(database_int("select count(*) from pg_class where relname = 'third'"), 0);
-	set(N, "0003_third.sql", "create table draftmill.third ()");
-	assert_migrate(N + 1, 1);
-	assert_int_equal(database_int("select count(*) from pg_class where relname = 'third'"), 1);
 }
 
-static void a_database_of_a_newer_program_is_refused(void **state)
+static void an_older_program_runs_but_does_not_downgrade(void **state)
 {
-	struct err err;
+	assert_applies(ALL_FILES);
+	const struct sql_file second = migrations[1], functions = routines[FUNCTIONS];
 
-	assert_migrate(N, N);
-	assert_int_equal(migrate(N - 1, &err), ST_INVALID);
-	assert_non_null(strstr(err.text, "the database is of a newer program"));
+	migrations[1].name = NULL;
+	assert_invalid(migrate(), "a newer version of draftmill has migrated this database");
+	assert_int_equal(check(), ST_OK);
+	migrations[1] = second;
+
+	change_function();
+	schema.routines_version = 2;
+	assert_applies("functions.sql\nviews.sql\n");
+	routines[FUNCTIONS] = functions;
+	schema.routines_version = 1;
+	assert_invalid(migrate(), "a newer version of draftmill has migrated this database");
+	assert_int_equal(check(), ST_OK);
+	assert_int_equal(database_int("select draftmill.answer()"), 2);
 }
 
-static void two_at_the_same_moment_both_succeed(void **state)
+static void a_newer_program_needs_migrate(void **state)
 {
-	pid_t child = fork();
+	assert_invalid(check(), "0001.sql has not been applied; run `draftmill migrate`");
+	assert_applies(ALL_FILES);
+	assert_int_equal(check(), ST_OK);
+	change_function();
+	assert_invalid(check(), "functions.sql is out of date in the database; run `draftmill");
+	migrations[2] = (struct sql_file){"0003.sql", ""};
+	assert_invalid(check(), "0003.sql has not been applied");
+}
 
-	if (child == 0) {
-		struct err err;
-		_exit(migrate(N, &err) == ST_OK ? n_run : 99);
-	}
+static void a_database_without_routine_files_must_be_recreated(void **state)
+{
+	assert_applies(ALL_FILES);
+	database_run("drop table draftmill.routine_file");
+	assert_invalid(migrate(), "cannot be upgraded; recreate the database");
+	assert_invalid(check(), "cannot be upgraded; recreate the database");
+}
+
+static void a_users_view_is_named_and_kept(void **state)
+{
+	assert_applies(ALL_FILES);
+	database_run("create view public.mine as select * from draftmill.v_answer");
+	routines[VIEWS].sql = "drop view if exists v_answer; create view v_answer as select 'x'";
+	assert_invalid(migrate(), "view public.mine depends on view v_answer; nothing was changed");
+	assert_null(strstr(err.text, "CASCADE"));
+	assert_int_equal(database_int("select * from public.mine"), 1);
+	database_run("drop view public.mine");
+	assert_applies("views.sql\n");
+}
+
+static struct pg *begin_with(const char *sql)
+{
+	struct pg *pg = connect_as("postgres");
+
+	assert_int_equal(pg_script(pg, arena_printf(a, "begin; %s", sql).p, &err), ST_OK);
+	return pg;
+}
+
+static void a_timeout_names_the_blocker_and_not_an_older_bystander(void **state)
+{
+	assert_applies(ALL_FILES);
+	struct pg *bystander = begin_with("select from draftmill.second");
+	database_run("begin; select from draftmill.v_answer");
+	const int pid = (int)database_int("select pg_backend_pid()");
+
+	change_function();
+	assert_int_equal(migrate_as("postgres", 500), ST_AGAIN);
+	assert_error_has(arena_printf(a, "views.sql: timed out because process %d (user", pid).p);
+	assert_error_has("holds a lock on v_answer");
+	database_run("commit");
+	assert_int_equal(database_int("select draftmill.answer()"), 1);
+	assert_applies("functions.sql\nviews.sql\n");
+
+	database_run("begin; insert into draftmill.second values (1)");
+	routines[TRIGGERS].sql = arena_printf(a, "%s;", routines[TRIGGERS].sql).p;
+	assert_int_equal(migrate_as("postgres", 0), ST_AGAIN);
+	assert_error_has(arena_printf(a, "triggers.sql: timed out because process %d (", pid).p);
+	database_run("commit");
+	pg_free(bystander);
+}
+
+/* A sequence is not rolled back, so only the first attempt fails. */
+static void a_deadlock_is_retried(void **state)
+{
+	assert_applies(ALL_FILES);
+	database_run("set role draftmill_owner; create sequence draftmill.attempts; reset role");
+	routines[TRIGGERS].sql = "do $$ begin if nextval('attempts') = 1 then"
+				 " raise deadlock_detected; end if; end $$";
+	assert_applies("triggers.sql\n");
+	assert_int_equal(database_int("select last_value from draftmill.attempts"), 2);
+}
+
+static void concurrent_runs_apply_each_file_once(void **state)
+{
+	const pid_t child = fork();
+	const enum status status = migrate();
 	int child_status;
-	struct err err;
-	enum status status = migrate(N, &err);
+
+	if (child == 0)
+		_exit(status == ST_OK ? (int)buf_view(&applied).n : 255);
 	assert_int_equal(waitpid(child, &child_status, 0), child);
 	assert_string_equal(err.text, "");
 	assert_int_equal(status, ST_OK);
 	assert_true(WIFEXITED(child_status));
-	assert_int_equal(n_run + WEXITSTATUS(child_status), N);
+	assert_int_equal(buf_view(&applied).n + WEXITSTATUS(child_status), strlen(ALL_FILES));
 }
 
-static enum status check(const char *user, int n_migration, struct err *err)
+static void only_the_owner_may_migrate(void **state)
 {
-	struct pg *pg = connect_as(user);
-
-	*err = (struct err){""};
-	enum status status = migrate_check(pg, m, n_migration, err);
-	pg_free(pg);
-	return status;
-}
-
-static void a_check_needs_no_right_to_write(void **state)
-{
-	struct err err;
-
-	assert_int_equal(check("", N, &err), ST_INVALID);
-	assert_non_null(strstr(err.text, "0001_first.sql; run `draftmill migrate`"));
-	assert_migrate(N, N);
-	assert_int_equal(check(" user=draftmill_reader", N, &err), ST_OK);
-	/* An older worker keeps running while the others are updated. */
-	assert_int_equal(check(" user=draftmill_reader", N - 1, &err), ST_OK);
-	set(0, "0001_first.sql", "select 1");
-	assert_int_equal(check(" user=draftmill_reader", N, &err), ST_INVALID);
-}
-
-static void a_role_without_rights_may_not_migrate(void **state)
-{
-	struct err err = {""};
-
-	assert_migrate(N, N);
-	struct pg *pg = connect_as(" user=draftmill_reader");
-	assert_int_equal(migrate_run(pg, m, N, count, NULL, &err), ST_INVALID);
-	assert_non_null(strstr(
-		err.text, "user draftmill_reader is no member of draftmill_owner; connect as"));
-	pg_free(pg);
-}
-
-/* A new file in sql/ needs a line in db/migrate.c. */
-static void every_migration_is_embedded(void **state)
-{
-	const char *const *name;
-	struct str text;
-	struct err err;
-	int n, n_file, n_number = 0;
-	const struct migration *own = migrations(a, &n);
-
-	assert_int_equal(file_list(a, "sql", ".sql", &name, &n_file, &err), ST_OK);
-	for (int i = 0; i < n_file; i++) {
-		const int number = atoi(name[i]); /* 0: not one of them */
-		if (!number)
-			continue;
-		assert_int_equal(number, ++n_number);
-		assert_in_range(number, 1, n);
-		assert_string_equal(own[number - 1].name, name[i]);
-		assert_int_equal(file_read(a, file_path(a, "sql", name[i]), &text, &err), ST_OK);
-		assert_true(str_eq(own[number - 1].sql, text));
-	}
-	assert_int_equal(n_number, n);
-}
-
-static void the_embedded_migrations_make_the_schema(void **state)
-{
-	struct err err = {""};
-	int n;
-	const struct migration *own = migrations(a, &n);
-	struct pg *pg = connect_as("");
-
-	n_run = 0;
-	enum status status = migrate_run(pg, own, n, count, NULL, &err);
-	assert_string_equal(err.text, "");
-	assert_int_equal(status, ST_OK);
-	assert_int_equal(n_run, n);
-	pg_free(pg);
-	pg = connect_as(" user=draftmill_worker");
-	assert_int_equal(migrate_check(pg, own, n, &err), ST_OK);
-	pg_free(pg);
+	assert_applies(ALL_FILES);
+	assert_invalid(migrate_as("draftmill_reader", 0),
+		       "user draftmill_reader is not a member of draftmill_owner");
 }
 
 #define TEST(f) cmocka_unit_test_setup_teardown(f, set_up, tear_down)
@@ -247,16 +294,19 @@ static void the_embedded_migrations_make_the_schema(void **state)
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
-		TEST(each_file_is_run_once),
+		TEST(each_migration_runs_once_and_all_routines_follow),
+		TEST(a_changed_file_is_applied_with_later_ones_except_triggers),
 		TEST(stop_reasons_are_those_of_the_program),
-		TEST(a_changed_file_is_refused),
-		TEST(a_failing_file_leaves_nothing_and_is_named),
-		TEST(a_database_of_a_newer_program_is_refused),
-		TEST(two_at_the_same_moment_both_succeed),
-		TEST(a_check_needs_no_right_to_write),
-		TEST(a_role_without_rights_may_not_migrate),
-		TEST(every_migration_is_embedded),
-		TEST(the_embedded_migrations_make_the_schema),
+		TEST(a_modified_migration_is_rejected),
+		TEST(a_failing_file_is_named_and_rolls_everything_back),
+		TEST(an_older_program_runs_but_does_not_downgrade),
+		TEST(a_newer_program_needs_migrate),
+		TEST(a_database_without_routine_files_must_be_recreated),
+		TEST(a_users_view_is_named_and_kept),
+		TEST(a_timeout_names_the_blocker_and_not_an_older_bystander),
+		TEST(a_deadlock_is_retried),
+		TEST(concurrent_runs_apply_each_file_once),
+		TEST(only_the_owner_may_migrate),
 	};
 
 	return cmocka_run_group_tests(tests, database_start_private, database_stop);

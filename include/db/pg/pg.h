@@ -25,6 +25,9 @@ struct pg_param {
 
 /* An error of the server. The SQLSTATE classes 22 and 23 blame the data. */
 #define PG_FENCED "DM001" /* the SQLSTATE of fence() in sql/routines/queue.sql */
+#define PG_LOCK_NOT_AVAILABLE "55P03"
+#define PG_DEADLOCK_DETECTED "40P01"
+#define PG_DEPENDENT_OBJECTS "2BP01"
 enum { PG_SQLSTATE_BYTES = 6, PG_MESSAGE_BYTES = 400 };
 struct pg_error {
 	char sqlstate[PG_SQLSTATE_BYTES]; /* "": the server gave none */
@@ -68,6 +71,8 @@ enum status pg_query(struct pg *, const char *sql, const char *const *param, int
 		     struct pg_rows **out, struct err *err) MUST_CHECK;
 /* Runs several statements and drops their results. It fails as pg_query() does. */
 enum status pg_script(struct pg *, const char *sql, struct err *err) MUST_CHECK;
+/* Whether the last pg_query() or pg_script() failed with this SQLSTATE. */
+bool pg_failed_with(const struct pg *, const char *sqlstate);
 /* ST_INVALID: the other end is a pooler, which shares sessions between its clients. */
 enum status pg_refuse_pooler(struct pg *, struct err *err) MUST_CHECK;
 

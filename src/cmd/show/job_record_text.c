@@ -340,7 +340,7 @@ static void put_waits(struct terminal *term, const struct json *file)
 
 	terminal_fill(term, file, "\n*STILL RUNNING*\n");
 	if (json_kind(waits) != JSON_OBJECT) {
-		terminal_printf(term, "  it is not in the queue: run sql/0003_requeue.sql\n");
+		terminal_printf(term, "  it is not in the queue: see requeue() in sql/README.md\n");
 		return;
 	}
 	if (ask_text(waits, "parked_for").p) {

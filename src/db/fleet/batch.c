@@ -25,7 +25,8 @@ static void tend_finish(struct fleet *f, struct op *op)
 
 /* $1: the numbers of the ended jobs. */
 static const char sample_sql[] =
-	"select * from draftmill.sample_batches(string_to_array(rtrim($1), ' ')::bigint[])";
+	"select name, percent, reason"
+	" from draftmill.sample_batches(string_to_array(rtrim($1), ' ')::bigint[])";
 
 static const struct op_kind tend = {
 	.name = "tend_batches",

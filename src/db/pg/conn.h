@@ -29,7 +29,8 @@ struct prepared {
 };
 
 struct pg {
-	PGconn *conn; /* NULL: there is none */
+	PGconn *conn;			  /* NULL: there is none */
+	char sqlstate[PG_SQLSTATE_BYTES]; /* of the last blocking call; "": no error */
 
 	/* The rest is used only on the event loop. */
 	struct reactor *reactor;

@@ -229,6 +229,8 @@ enum status pg_connect(const char *conninfo, const char *application_name, struc
 static enum status check(struct pg *pg, PGresult *r, struct pg_rows **rows, struct err *err)
 {
 	ExecStatusType status = PQresultStatus(r);
+
+	pg->sqlstate[0] = '\0';
 	if (status == PGRES_COMMAND_OK || status == PGRES_TUPLES_OK ||
 	    status == PGRES_EMPTY_QUERY) {
 		if (rows)
@@ -240,15 +242,14 @@ static enum status check(struct pg *pg, PGresult *r, struct pg_rows **rows, stru
 	char why[PG_MESSAGE_BYTES];
 	conn_copy_line(why, sizeof why, r ? PQresultErrorMessage(r) : PQerrorMessage(pg->conn));
 	const char *field = r ? PQresultErrorField(r, PG_DIAG_SQLSTATE) : NULL;
-	char sqlstate[PG_SQLSTATE_BYTES] = "";
 	if (field)
-		conn_copy_line(sqlstate, sizeof sqlstate, field);
+		conn_copy_line(pg->sqlstate, sizeof pg->sqlstate, field);
 	PQclear(r);
 	if (PQstatus(pg->conn) != CONNECTION_OK)
 		return err_set(err, ST_DOWN, "the connection to PostgreSQL is gone: %s", why);
 	/* These are invalid_schema_name and undefined_table. */
-	bool no_schema = strcmp(sqlstate, "3F000") == 0 || strcmp(sqlstate, "42P01") == 0;
-	return err_set(err, ST_INVALID, "PostgreSQL (%s): %s%s", sqlstate, why,
+	bool no_schema = pg_failed_with(pg, "3F000") || pg_failed_with(pg, "42P01");
+	return err_set(err, ST_INVALID, "PostgreSQL (%s): %s%s", pg->sqlstate, why,
 		       no_schema ? "; run `draftmill migrate`" : "");
 }
 
@@ -264,6 +265,11 @@ enum status pg_query(struct pg *pg, const char *sql, const char *const *param, i
 enum status pg_script(struct pg *pg, const char *sql, struct err *err)
 {
 	return check(pg, PQexec(pg->conn, sql), NULL, err);
+}
+
+bool pg_failed_with(const struct pg *pg, const char *sqlstate)
+{
+	return strcmp(pg->sqlstate, sqlstate) == 0;
 }
 
 /* When a client connects, a pooler gives it a made-up process id. */

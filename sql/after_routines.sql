@@ -1,0 +1,31 @@
+-- `draftmill migrate` runs this file after it has applied any routine file.
+
+-- PUBLIC may execute a new function, and `create or replace` keeps old grants. So this revokes
+-- everything from draftmill's roles, and `migrate` then repeats the grants of all routine files.
+-- Grants to other roles, and objects of other owners, are left alone.
+do $$
+declare
+	object text;
+begin
+	for object in
+		select 'routine ' || oid::regprocedure from pg_proc
+		where pronamespace = 'draftmill'::regnamespace
+			and proowner = 'draftmill_owner'::regrole
+		union all
+		select 'table ' || oid::regclass from pg_class
+		where relnamespace = 'draftmill'::regnamespace and relkind = 'v'
+			and relowner = 'draftmill_owner'::regrole
+	loop
+		execute format('revoke all on %s from public, draftmill_worker, '
+			'draftmill_operator, draftmill_reader, draftmill_reviewer', object);
+	end loop;
+end $$;
+
+-- New tables need these two steps, but a migration cannot call a routine.
+do $$
+begin
+	perform keep_no_samples(oid) from pg_class
+		where relnamespace = 'draftmill'::regnamespace and relkind in ('r', 'p')
+			and relowner = 'draftmill_owner'::regrole;
+	perform ensure_months();
+end $$;

@@ -1,0 +1,48 @@
+/*
+ * db/schema.c - embeds the migrations and routine files of sql/, in the order of their use.
+ */
+#include "db/migrate.h"
+
+#include "base/embed.h"
+
+/* Raise this with the first change to sql/routines after a release. See sql/released.txt. */
+enum { ROUTINES_VERSION = 1 };
+
+/* clang-format off */
+#define MIGRATIONS(X) \
+	X(migrations, 0001_initial)
+
+/* A view or an SQL function may use only what its own file or an earlier one defines. */
+#define ROUTINES(X) \
+	X(routines, jobs) \
+	X(routines, partitions) \
+	X(routines, queue) \
+	X(routines, budgets) \
+	X(routines, batches) \
+	X(routines, outputs) \
+	X(routines, reviews) \
+	X(routines, erasure) \
+	X(routines, job_views) \
+	X(routines, judge) \
+	X(routines, ui) \
+	X(routines, rollups) \
+	X(routines, dashboard) \
+	X(routines, alerts) \
+	X(routines, triggers)
+
+#define EMBED_FILE(folder, name) EMBED(sql_##name, "sql/" #folder "/" #name ".sql");
+MIGRATIONS(EMBED_FILE)
+ROUTINES(EMBED_FILE)
+EMBED(sql_after_routines, "sql/after_routines.sql");
+
+#define LIST_FILE(folder, name) {#folder "/" #name ".sql", sql_##name},
+static const struct sql_file migrations[] = {MIGRATIONS(LIST_FILE) {.name = NULL}};
+static const struct sql_file routines[] = {ROUTINES(LIST_FILE) {.name = NULL}};
+/* clang-format on */
+
+const struct db_schema program_schema = {
+	.migrations = migrations,
+	.routines = routines,
+	.after_routines = sql_after_routines,
+	.routines_version = ROUTINES_VERSION,
+};
