@@ -57,7 +57,7 @@ PERSONAL = {
     "step": "request_id finish_reason headers better_reasons response",
     "attempt": "detail",
     "draft": "body checks",
-    "critique": "fault reasons",
+    "critique": "invalid_reason reasons",
     "issue": "category snippet suggestion source invalid_citation",
 }
 
