@@ -136,5 +136,5 @@ select json_build_object(
 	from s where (measure, kind) = ('wall_time', 'elapsed')),
 'own', (select json_build_object('n', n_ended, 'p50_ms', max(p50_ms), 'p95_ms', max(p95_ms))
 	from s where (measure, kind) = ('wall_time', 'own')),
-'panels', draftmill.figures($1, null))
+'panels', draftmill.dashboard($1, null))
 from jobs

@@ -28,7 +28,7 @@ max_output_tokens:
 
 fields: [subject, body]
 
-labels:                         # what the desk calls the variables
+labels:                         # what the web UI calls the variables
   - {name: customer, ja: お客様}
   - {name: plan, ja: プラン}
   - {name: reference, ja: 受付番号}

@@ -49,7 +49,7 @@ max_output_tokens:
   critic: 800
   refiner: 1200
 
-labels:                         # what the desk calls the variables
+labels:                         # what the web UI calls the variables
   - {name: customer, ja: お客様}
   - {name: plan, ja: プラン}
   - {name: reference, ja: 受付番号}

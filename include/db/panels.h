@@ -1,8 +1,8 @@
 /*
- * db/panels.h - the five panels and the closing sentence, for `report` and for the desk.
+ * db/panels.h - the five panels and the closing sentence, for `report` and for the web UI.
  *
- * The SQL function figures() computes every number. This module only words them, so the terminal
- * and the desk cannot differ from the views or from each other.
+ * The SQL function dashboard() computes every number. This module only words them, so the terminal
+ * and the web UI cannot differ from the views or from each other.
  */
 #ifndef DB_PANELS_H
 #define DB_PANELS_H
@@ -44,14 +44,15 @@ struct panel {
 	int n_column, n_row;
 };
 
-/* @figures is the answer of the SQL function figures(). */
-const struct panel *panel_make(const struct wording *, const struct json *figures, enum panel_kind);
+/* @dashboard is the answer of the SQL function dashboard(). */
+const struct panel *panel_make(const struct wording *, const struct json *dashboard,
+			       enum panel_kind);
 
 /* One sentence: whether the loop is worth its money. */
-const char *panels_worth(const struct wording *, const struct json *figures);
+const char *panels_worth(const struct wording *, const struct json *dashboard);
 
 /* One sentence: what was spent in all, and how many texts took a person. */
-const char *panels_totals(const struct wording *, const struct json *figures);
+const char *panels_totals(const struct wording *, const struct json *dashboard);
 
 /* A value with its unit, rounded for people. NAN gives a dash. */
 const char *panel_value(const struct wording *, enum panel_unit, double value);

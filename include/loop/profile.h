@@ -58,7 +58,7 @@ struct candidate_texts {
 	struct str compare;		     /* template, see loop/prompt.h */
 };
 
-/* What the desk calls a variable or a field. */
+/* What the web UI calls a variable or a field. */
 struct name_label {
 	struct str name;
 	struct str text[N_LANGUAGES]; /* absent: the name itself */

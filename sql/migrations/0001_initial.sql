@@ -636,7 +636,7 @@ create table score (
 	primary key (job_no, score_id)
 ) partition by range (job_no);
 
--- The database keeps it, so an open form outlives a restart and works on a second desk.
+-- The database keeps it, so an open form outlives a restart and works on a second web UI.
 
 create table ui_secret (
 	secret uuid not null

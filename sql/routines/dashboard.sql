@@ -1,4 +1,4 @@
--- The five panels, and the other figures that `report` and the desk show. All read the sums by day.
+-- The five panels, and the other figures that `report` and the web UI show. All read the sums by day.
 --
 -- A panel is a function of a batch and a profile, where null means all, and a view of all jobs. It
 -- has rows for each week with jobs. Weeks begin on Monday, UTC. `changed` compares a week with the
@@ -242,7 +242,7 @@ $$;
 create or replace view v_worth as select * from worth();
 
 -- All of the above from one snapshot, newest week first, for src/db/panels.c.
-create or replace function figures(of_batch text, of_profile text) returns json
+create or replace function dashboard(of_batch text, of_profile text) returns json
 language plpgsql stable set search_path = draftmill set jit = off set work_mem = '32MB'
 set plan_cache_mode = force_custom_plan as $$
 begin
@@ -353,7 +353,7 @@ create or replace view v_critic_input as select * from critic_input(null);
 grant execute on routine arms, critic_input
 	to draftmill_worker, draftmill_operator, draftmill_reader;
 grant execute on routine margin_below, shares_differ, variance_of_mean, percentile, panel_ends,
-	panel_checks, panel_wins, panel_times, panel_cost, worth, figures
+	panel_checks, panel_wins, panel_times, panel_cost, worth, dashboard
 	to draftmill_worker, draftmill_operator, draftmill_reader, draftmill_reviewer;
 grant select on v_arm, v_critic_input to draftmill_worker, draftmill_operator, draftmill_reader;
 grant select on v_panel_ends, v_panel_checks, v_panel_wins, v_panel_times, v_panel_cost, v_worth

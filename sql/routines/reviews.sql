@@ -338,7 +338,7 @@ create or replace function failed_checks_message(checks text) returns text langu
 		|| '. Fix the text, or name them in `anyway`.'
 $$;
 
--- The desk, the topic and SQL all decide through this. It returns a refusal and does not raise it.
+-- The web UI, the topic and SQL all decide through this. It returns a refusal and does not raise it.
 -- @shown is v_case.shown. The same @decision_id again returns the state that it has by now.
 create or replace function decide(job_no bigint, verdict text, shown text,
 	reviewer text default null,

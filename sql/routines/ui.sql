@@ -179,7 +179,7 @@ end $$;
 
 -- ---- the key that signs forms ----
 
--- Each login gets another key, so a reviewer cannot make the tokens of an operator's desk.
+-- Each login gets another key, so a reviewer cannot make the tokens of an operator's web UI.
 create or replace function ui_key() returns text language sql stable
 security definer set search_path = draftmill, pg_temp as $$
 	select encode(hash_of('ui_key', uuid_send(secret), hash_field(session_user::text)), 'hex')

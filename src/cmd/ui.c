@@ -43,7 +43,7 @@ static enum status read_setup(const struct command_line *line, struct ui_setup *
 	if (setup->name && setup->name_header)
 		return err_set(err, ST_INVALID, "give --as or --name-header, not both");
 
-	/* Without a proxy, the one reviewer is whoever has started the desk. */
+	/* Without a proxy, the one reviewer is whoever has started the web UI. */
 	const bool has_proxy =
 		secret_file || setup->socket_path || setup->name_header || setup->origin;
 	const struct passwd *account = getpwuid(geteuid());
@@ -59,7 +59,7 @@ static enum status read_setup(const struct command_line *line, struct ui_setup *
 static int run(const struct command *self, const struct command_line *line)
 {
 	struct ui_setup setup;
-	struct desk *desk;
+	struct ui *ui;
 	struct err err;
 	sigset_t endings;
 
@@ -72,14 +72,14 @@ static int run(const struct command *self, const struct command_line *line)
 	sigprocmask(SIG_BLOCK, &endings, NULL);
 	signal(SIGPIPE, SIG_IGN);
 
-	const enum status status = ui_open(&setup, &desk, &err);
+	const enum status status = ui_open(&setup, &ui, &err);
 	if (status != ST_OK)
 		return command_fail(self, status == ST_DOWN ? EXIT_UNAVAILABLE : EXIT_CONFIG,
 				    err.text);
-	printf("The desk is open at %s\n", ui_address(desk));
+	printf("The web UI is open at %s\n", ui_address(ui));
 	fflush(stdout);
 	sigwait(&endings, &(int){0});
-	ui_free(desk);
+	ui_free(ui);
 	return EXIT_DONE;
 }
 
@@ -87,7 +87,7 @@ static const struct option options[] = {
 	{"as", "NAME", "the one reviewer (default: your account's name)"},
 	{"listen", "IP:PORT", "a loopback address (default: 127.0.0.1:8640)"},
 	{"socket", "PATH", "behind a proxy: listen on this Unix socket"},
-	{"secret-file", "FILE", "behind a proxy: the secret it sends in X-Desk-Secret"},
+	{"secret-file", "FILE", "behind a proxy: the secret it sends in X-Draftmill-Secret"},
 	{"name-header", "NAME", "behind a proxy: the reviewer's header (X-Reviewer)"},
 	{"origin", "URL", "behind a proxy: its address in the browser"},
 	{.name = NULL},
@@ -100,5 +100,5 @@ const struct command ui_command = {
 	.option = options,
 	.run = run,
 	.notes = "It needs the database login draftmill_reviewer. With draftmill_operator,\n"
-		 "everybody at this desk can also pause, resume and cancel batches.",
+		 "everybody at this web UI can also pause, resume and cancel batches.",
 };

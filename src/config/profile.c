@@ -182,7 +182,7 @@ const struct field_row profile_rows[] = {
 	 PROFILE(events), .fallback = "outcome", .choices = events_names},
 	{"undo_seconds", &as_integer, "A reviewer can undo a decision for so long. Without it, 30.",
 	 PROFILE(undo_seconds), RANGE(0, ONE_DAY_MS / 1000), .unit = "seconds"},
-	{"labels", &as_map, "What the desk calls variables and fields.",
+	{"labels", &as_map, "What the web UI calls variables and fields.",
 	 PROFILE_LIST(label), .rows = label_rows},
 	{"arms", &as_arm,
 	 "Versions for an A/B comparison. Each arm also has the keys in which it differs.",

@@ -1,6 +1,6 @@
 /*
  * db/panels.c - turns the rows of the panel views into tables and sentences.
- * Each English text in this file needs its entry in the desk's words.json.
+ * Each English text in this file needs its entry in the web UI's translations.json.
  */
 #include "db/panels.h"
 
@@ -150,10 +150,10 @@ static const char *day_name(const struct wording *w, int64_t day)
 	return arena_str(w->a, str_c(name)).p;
 }
 
-static const char *week_name(const struct wording *w, const struct json *figures, int64_t monday)
+static const char *week_name(const struct wording *w, const struct json *dashboard, int64_t monday)
 {
-	return monday == day_of(figures, "this_week") ? translate(w, "this week")
-						      : day_name(w, monday);
+	return monday == day_of(dashboard, "this_week") ? translate(w, "this week")
+							: day_name(w, monday);
 }
 
 /* ---- tables ---- */
@@ -185,15 +185,16 @@ static int list_weeks(const struct json *rows, int64_t monday[PANEL_WEEKS])
 	return n;
 }
 
-static void tabulate_ends(const struct wording *w, const struct json *figures,
+static void tabulate_ends(const struct wording *w, const struct json *dashboard,
 			  const int64_t *monday, struct panel *p)
 {
-	const struct json *rows = json_get(figures, layouts[PANEL_ENDS].member);
+	const struct json *rows = json_get(dashboard, layouts[PANEL_ENDS].member);
 
 	p->row_head = translate(w, "End");
 	for (; p->n_column < 2 && monday[p->n_column]; p->n_column++)
-		p->column[p->n_column] = (struct panel_column){
-			.head = week_name(w, figures, monday[p->n_column]), .unit = PANEL_PERCENT};
+		p->column[p->n_column] =
+			(struct panel_column){.head = week_name(w, dashboard, monday[p->n_column]),
+					      .unit = PANEL_PERCENT};
 	for (size_t i = 0; i < json_size(rows) && p->n_row < PANEL_ROWS; i++) {
 		const struct json *row = json_item(rows, i);
 		const char *reason = arena_str(w->a, ask_text(row, "stop_reason")).p;
@@ -208,11 +209,11 @@ static void tabulate_ends(const struct wording *w, const struct json *figures,
 	}
 }
 
-static void tabulate_weeks(const struct wording *w, const struct json *figures,
+static void tabulate_weeks(const struct wording *w, const struct json *dashboard,
 			   const struct layout *layout, const int64_t *monday, int n_week,
 			   struct panel *p)
 {
-	const struct json *rows = json_get(figures, layout->member);
+	const struct json *rows = json_get(dashboard, layout->member);
 
 	p->row_head = translate(w, "Week");
 	for (; p->n_column < PANEL_COLUMNS && layout->column[p->n_column].head; p->n_column++) {
@@ -223,7 +224,7 @@ static void tabulate_weeks(const struct wording *w, const struct json *figures,
 		struct panel_row *row = &p->row[p->n_row++];
 
 		row->day = monday[week];
-		row->name = week_name(w, figures, row->day);
+		row->name = week_name(w, dashboard, row->day);
 		for (int i = 0; i < p->n_column; i++)
 			row->value[i] =
 				number(find_row(rows, row->day, "stage", p->column[i].stage),
@@ -310,11 +311,11 @@ static const char *sentence(const struct wording *w, enum panel_kind kind, const
 	return then(w, fact, comparison(w, now, before, was));
 }
 
-const struct panel *panel_make(const struct wording *w, const struct json *figures,
+const struct panel *panel_make(const struct wording *w, const struct json *dashboard,
 			       enum panel_kind kind)
 {
 	const struct layout *layout = &layouts[kind];
-	const struct json *rows = json_get(figures, layout->member);
+	const struct json *rows = json_get(dashboard, layout->member);
 	const char *stage = layout->column[0].stage;
 	struct panel *p = arena_alloc(w->a, sizeof(*p));
 	int64_t monday[PANEL_WEEKS] = {0};
@@ -329,12 +330,12 @@ const struct panel *panel_make(const struct wording *w, const struct json *figur
 		return p;
 	}
 	if (kind == PANEL_ENDS)
-		tabulate_ends(w, figures, monday, p);
+		tabulate_ends(w, dashboard, monday, p);
 	else
-		tabulate_weeks(w, figures, layout, monday, n_week, p);
+		tabulate_weeks(w, dashboard, layout, monday, n_week, p);
 	p->sentence = sentence(w, kind, find_row(rows, monday[0], "stage", stage),
 			       find_row(rows, monday[1], "stage", stage));
-	if (monday[0] != day_of(figures, "this_week"))
+	if (monday[0] != day_of(dashboard, "this_week"))
 		p->sentence = phrase(w, "Week of {0}: {1}", day_name(w, monday[0]), p->sentence);
 	return p;
 }
@@ -379,9 +380,9 @@ static const char *worth_conclusion(const struct wording *w, const struct json *
 		      money(w, worth, "break_even_usd"));
 }
 
-const char *panels_worth(const struct wording *w, const struct json *figures)
+const char *panels_worth(const struct wording *w, const struct json *dashboard)
 {
-	const struct json *worth = json_get(figures, "worth");
+	const struct json *worth = json_get(dashboard, "worth");
 	const int64_t since = day_of(worth, "since");
 
 	if (!(number(worth, "n_texts") > 0))
@@ -394,9 +395,9 @@ const char *panels_worth(const struct wording *w, const struct json *figures)
 		      count(w, worth, "n_for_person"), worth_conclusion(w, worth));
 }
 
-const char *panels_totals(const struct wording *w, const struct json *figures)
+const char *panels_totals(const struct wording *w, const struct json *dashboard)
 {
 	return phrase(w, "In all, {0} texts cost {1}, and {2} of them took a person.",
-		      count(w, figures, "n_ended"), money(w, figures, "cost_usd"),
-		      count(w, figures, "n_for_person"));
+		      count(w, dashboard, "n_ended"), money(w, dashboard, "cost_usd"),
+		      count(w, dashboard, "n_for_person"));
 }

@@ -1,8 +1,8 @@
 /*
  * ui/access.c - keeps out other users of this machine, and other sites in a reviewer's browser.
  *
- * A desk for one person serves only the user who started it, and only under a loopback name.
- * A desk behind a proxy believes the proxy's header. Every POST needs our Origin and a token.
+ * A web UI for one person serves only the user who started it, and only under a loopback name.
+ * A web UI behind a proxy believes the proxy's header. Every POST needs our Origin and a token.
  */
 #include "access.h"
 
@@ -66,7 +66,7 @@ enum status access_check_setup(const struct ui_setup *setup, struct err *err)
 			       SECRET_BYTES_MIN);
 	if (setup->origin && host_of(str_c(setup->origin)).n == 0)
 		return err_set(err, ST_INVALID,
-			       "--origin: write it as https://desk.example.com, without a slash");
+			       "--origin: write it as https://ui.example.com, without a slash");
 	return ST_OK;
 }
 
@@ -111,18 +111,18 @@ static bool has_own_origin(const struct ui_setup *setup, struct exchange *x)
 
 const char *access_refusal(const struct ui_setup *setup, struct exchange *x)
 {
-	if (setup->secret.p && !is_same_secret(site_header(x, "X-Desk-Secret"), setup->secret))
-		return "The proxy must send the shared secret in X-Desk-Secret.";
+	if (setup->secret.p && !is_same_secret(site_header(x, "X-Draftmill-Secret"), setup->secret))
+		return "The proxy must send the shared secret in X-Draftmill-Secret.";
 	if (!setup->name && !is_name(site_header(x, setup->name_header)))
 		return arena_printf(x->a, "The proxy must send one name in %s.", setup->name_header)
 			.p;
 	if (setup->name) {
 		if (!is_loopback_host(site_header(x, "Host")))
-			return "Open this desk by the address that it printed at its start.";
+			return "Open this web UI by the address that it printed at its start.";
 		if (site_header(x, "X-Forwarded-For").p || site_header(x, "Forwarded").p)
-			return "Behind a proxy, start the desk with --socket or --secret-file.";
+			return "Behind a proxy, start the web UI with --socket or --secret-file.";
 		if (!is_own_user(site_peer_user(x)))
-			return "This desk serves only the user who started it.";
+			return "This web UI serves only the user who started it.";
 	}
 	if (strcmp(x->method, "POST") == 0 && !has_own_origin(setup, x))
 		return "The form comes from another address. Behind a proxy, set --origin.";
@@ -137,18 +137,18 @@ const char *access_reviewer(const struct ui_setup *setup, struct exchange *x)
 }
 
 /* Each field is hashed with its length, so nobody can extend a token to another name. */
-const char *access_token(const struct visit *v)
+const char *access_token(const struct ui_request *req)
 {
 	struct digest *digest = digest_begin("draftmill/ui_token/1");
 	uint8_t token[SHA_BYTES];
 
-	digest_bytes(digest, v->desk->key);
-	digest_bytes(digest, str_c(v->reviewer));
+	digest_bytes(digest, req->ui->key);
+	digest_bytes(digest, str_c(req->reviewer));
 	digest_end(digest, token);
-	return arena_hex(v->a, token, sizeof(token)).p;
+	return arena_hex(req->a, token, sizeof(token)).p;
 }
 
-bool access_has_token(const struct visit *v)
+bool access_has_token(const struct ui_request *req)
 {
-	return is_same_secret(str_c(visit_field(v, "token")), str_c(access_token(v)));
+	return is_same_secret(str_c(request_field(req, "token")), str_c(access_token(req)));
 }

@@ -1,10 +1,10 @@
 /*
- * ui/access.h - who may use the desk, and under which name.
+ * ui/access.h - who may use the web UI, and under which name.
  */
 #ifndef UI_ACCESS_H
 #define UI_ACCESS_H
 
-#include "visit.h"
+#include "request.h"
 
 /* ST_INVALID: the setup would let anybody choose a name, or a value has the wrong form. */
 enum status access_check_setup(const struct ui_setup *, struct err *err) MUST_CHECK;
@@ -15,7 +15,7 @@ const char *access_refusal(const struct ui_setup *, struct exchange *);
 /* These are for admitted requests. The strings live as long as the exchange. */
 const char *access_reviewer(const struct ui_setup *, struct exchange *);
 /* Each form carries this token, which another site cannot know. That prevents forged requests. */
-const char *access_token(const struct visit *);
-bool access_has_token(const struct visit *);
+const char *access_token(const struct ui_request *);
+bool access_has_token(const struct ui_request *);
 
 #endif

@@ -18,14 +18,14 @@
 	X(partials, hidden, html) \
 	X(partials, keys, html) \
 	X(partials, last, html) \
-	X(partials, mail, html) \
+	X(partials, email, html) \
 	X(partials, notice, html) \
 	X(partials, run, html) \
-	X(partials, trouble, html) \
+	X(partials, error, html) \
 	X(partials, verdict, html) \
 	X(static, ui, js) \
 	X(static, style, css) \
-	X(static, words, json)
+	X(static, translations, json)
 /* clang-format on */
 
 #define EMBED_FILE(folder, name, type) EMBED(file_##name, "src/ui/" #folder "/" #name "." #type);
@@ -46,5 +46,5 @@ struct str ui_file(const char *name)
 			return (struct str){files[i].begin,
 					    (size_t)(files[i].end - files[i].begin)};
 	}
-	BUG("the desk has no file %s", name);
+	BUG("the web UI has no file %s", name);
 }

@@ -1,5 +1,5 @@
 /*
- * ui/files.h - the templates and static files of the desk, which are built into the program.
+ * ui/files.h - the templates and static files of the web UI, which are built into the program.
  */
 #ifndef UI_FILES_H
 #define UI_FILES_H

@@ -2,7 +2,7 @@
  * ui/highlight.c - cuts a text into plain and highlighted runs, and numbers the remarks on it in
  * reading order. Highlights may overlap, and may reach from one part of a text into the next.
  */
-#include "sheet.h"
+#include "job_view.h"
 
 #include "loop/format.h"
 
@@ -31,13 +31,13 @@ struct highlights {
 
 /* Highlights a span for the newest remark. It cuts the span so that it ends inside a part,
  * because the number stands at its end. */
-static void add_highlight(struct highlights *all, const struct sheet *s, struct span span)
+static void add_highlight(struct highlights *all, const struct job_view *view, struct span span)
 {
 	int n_part;
 
-	format_parts(s->profile, &n_part);
+	format_parts(view->profile, &n_part);
 	for (int i = n_part - 1; i >= 0 && span.at >= 0 && span.n > 0; i--) {
-		const struct span inside = span_overlap(span, sheet_part(&s->text, i));
+		const struct span inside = span_overlap(span, job_view_part(&view->text, i));
 
 		if (inside.n > 0) {
 			all->highlight[all->n_highlight].span =
@@ -57,27 +57,27 @@ static int by_end(const void *left, const void *right)
 	return (int)(x->remark - y->remark);
 }
 
-static struct highlights find_highlights(struct visit *v, const struct sheet *s,
+static struct highlights find_highlights(struct ui_request *req, const struct job_view *view,
 					 struct failed_checks checks, const struct json *issues)
 {
 	const size_t n = (size_t)checks.n + json_size(issues);
-	struct highlights all = {.remark = arena_array(v->a, struct remark, n),
-				 .highlight =
-					 arena_array(v->a, struct highlight, n * CHECK_SPANS_MAX)};
+	struct highlights all = {
+		.remark = arena_array(req->a, struct remark, n),
+		.highlight = arena_array(req->a, struct highlight, n * CHECK_SPANS_MAX)};
 
 	for (int i = 0; i < checks.n; i++) {
 		const struct failed_check *failed = &checks.failed[i];
 
-		all.remark[all.n_remark++] =
-			(struct remark){.sentence = sheet_fault(v, s, failed), .is_failed = true};
+		all.remark[all.n_remark++] = (struct remark){
+			.sentence = job_view_check_message(req, view, failed), .is_failed = true};
 		for (int k = 0; k < failed->n_span; k++)
-			add_highlight(&all, s, failed->span[k]);
+			add_highlight(&all, view, failed->span[k]);
 	}
 	for (size_t i = 0; i < json_size(issues); i++) {
 		const struct json *issue = json_item(issues, i);
 
 		all.remark[all.n_remark++].sentence = ask_text(issue, "advice").p;
-		add_highlight(&all, s,
+		add_highlight(&all, view,
 			      (struct span){ask_number(issue, "at"), ask_number(issue, "length")});
 	}
 	qsort(all.highlight, (size_t)all.n_highlight, sizeof(*all.highlight), by_end);
@@ -94,27 +94,28 @@ static const char *kind_of(const struct remark *remark)
 }
 
 /* Adds the numbers of the highlights that end at byte @end. */
-static void put_numbers(struct visit *v, struct highlights *all, int64_t end)
+static void put_numbers(struct ui_request *req, struct highlights *all, int64_t end)
 {
-	json_open(&v->data, "numbers", '[');
+	json_open(&req->data, "numbers", '[');
 	for (struct highlight *highlight = all->highlight;
 	     highlight < all->highlight + all->n_highlight; highlight++) {
 		if (span_end(highlight->span) != end)
 			continue;
-		json_open(&v->data, NULL, '{');
-		json_put_int(&v->data, "no", highlight->remark->no);
-		visit_put(v, "kind", kind_of(highlight->remark));
-		json_put_bool(&v->data, "first", !highlight->remark->is_linked);
-		json_close(&v->data, '}');
+		json_open(&req->data, NULL, '{');
+		json_put_int(&req->data, "no", highlight->remark->no);
+		request_put(req, "kind", kind_of(highlight->remark));
+		json_put_bool(&req->data, "first", !highlight->remark->is_linked);
+		json_close(&req->data, '}');
 		highlight->remark->is_linked = true;
 	}
-	json_close(&v->data, ']');
+	json_close(&req->data, ']');
 }
 
 /* A run ends wherever a highlight begins or ends. Where two overlap, the failed one shows. */
-static void put_runs(struct visit *v, struct highlights *all, struct str text, struct span part)
+static void put_runs(struct ui_request *req, struct highlights *all, struct str text,
+		     struct span part)
 {
-	json_open(&v->data, "runs", '[');
+	json_open(&req->data, "runs", '[');
 	for (int64_t at = part.at, end; at < span_end(part); at = end) {
 		const char *kind = NULL;
 
@@ -132,30 +133,30 @@ static void put_runs(struct visit *v, struct highlights *all, struct str text, s
 			if (has_begun && (!kind || highlight->remark->is_failed))
 				kind = kind_of(highlight->remark);
 		}
-		json_open(&v->data, NULL, '{');
-		json_put_str(&v->data, "run", span_text(text, span_between(at, end)));
-		visit_put(v, "kind", kind);
-		put_numbers(v, all, end);
-		json_close(&v->data, '}');
+		json_open(&req->data, NULL, '{');
+		json_put_str(&req->data, "run", span_text(text, span_between(at, end)));
+		request_put(req, "kind", kind);
+		put_numbers(req, all, end);
+		json_close(&req->data, '}');
 	}
-	json_close(&v->data, ']');
+	json_close(&req->data, ']');
 }
 
-static void put_remarks(struct visit *v, const struct highlights *all, const char *key,
+static void put_remarks(struct ui_request *req, const struct highlights *all, const char *key,
 			bool is_failed)
 {
-	json_open(&v->data, key, '[');
+	json_open(&req->data, key, '[');
 	for (int no = 0; no <= all->n_remark; no++) {
 		for (const struct remark *r = all->remark; r < all->remark + all->n_remark; r++) {
 			if (r->no != no || r->is_failed != is_failed)
 				continue;
-			json_open(&v->data, NULL, '{');
-			json_put_int(&v->data, "no", no);
-			visit_put(v, "remark", r->sentence);
-			json_close(&v->data, '}');
+			json_open(&req->data, NULL, '{');
+			json_put_int(&req->data, "no", no);
+			request_put(req, "remark", r->sentence);
+			json_close(&req->data, '}');
 		}
 	}
-	json_close(&v->data, ']');
+	json_close(&req->data, ']');
 }
 
 /* Estimates the editor's height, for a browser that cannot fit it to the text. */
@@ -169,32 +170,33 @@ static int64_t count_rows(struct str text)
 	return n < ROWS_MAX ? (int64_t)n : ROWS_MAX;
 }
 
-void sheet_put_text(struct visit *v, const struct sheet *s, struct failed_checks checks,
-		    const struct json *issues, const struct answer *typed)
+void job_view_put_text(struct ui_request *req, const struct job_view *view,
+		       struct failed_checks checks, const struct json *issues,
+		       const struct answer *typed)
 {
 	static const char *const headings[] = {"subject", "title", NULL};
 	static const char *const bodies[] = {"body", "text", NULL};
-	struct highlights all = find_highlights(v, s, checks, issues);
+	struct highlights all = find_highlights(req, view, checks, issues);
 	int n_part;
-	const struct str *name = format_parts(s->profile, &n_part);
+	const struct str *name = format_parts(view->profile, &n_part);
 
-	json_put_bool(&v->data, "text", s->text.text.p != NULL);
-	json_open(&v->data, "parts", '[');
+	json_put_bool(&req->data, "text", view->text.text.p != NULL);
+	json_open(&req->data, "parts", '[');
 	for (int i = 0; i < n_part; i++) {
-		const struct str value = span_text(typed->text, sheet_part(typed, i));
+		const struct str value = span_text(typed->text, job_view_part(typed, i));
 		const bool is_line = str_among(name[i], headings) >= 0 && !str_has(value, "\n");
 
-		json_open(&v->data, NULL, '{');
-		json_put_str(&v->data, "name", name[i]);
-		visit_put(v, "label", sheet_label(v, s, name[i]));
-		json_put_bool(&v->data, "line", is_line);
-		json_put_bool(&v->data, "labelled", !is_line && str_among(name[i], bodies) < 0);
-		json_put_str(&v->data, "value", value);
-		json_put_int(&v->data, "rows", count_rows(value));
-		put_runs(v, &all, s->text.text, sheet_part(&s->text, i));
-		json_close(&v->data, '}');
+		json_open(&req->data, NULL, '{');
+		json_put_str(&req->data, "name", name[i]);
+		request_put(req, "label", job_view_label(req, view, name[i]));
+		json_put_bool(&req->data, "line", is_line);
+		json_put_bool(&req->data, "labelled", !is_line && str_among(name[i], bodies) < 0);
+		json_put_str(&req->data, "value", value);
+		json_put_int(&req->data, "rows", count_rows(value));
+		put_runs(req, &all, view->text.text, job_view_part(&view->text, i));
+		json_close(&req->data, '}');
 	}
-	json_close(&v->data, ']');
-	put_remarks(v, &all, "red", true);
-	put_remarks(v, &all, "issues", false);
+	json_close(&req->data, ']');
+	put_remarks(req, &all, "red", true);
+	put_remarks(req, &all, "issues", false);
 }

@@ -1,19 +1,19 @@
 /*
- * ui/pages.h - the list of the desk's pages.
+ * ui/pages.h - the list of the web UI's pages.
  *
  * A page is pages/NAME.c, which defines NAME_page, and its template pages/NAME.html.
  */
 #ifndef UI_PAGES_H
 #define UI_PAGES_H
 
-#include "visit.h"
+#include "request.h"
 
 /* One row for each page, in the order of the navigation. */
 /* clang-format off */
 #define PAGES(X) \
 	X(case) \
 	X(sample) \
-	X(figures) \
+	X(dashboard) \
 	X(batches)
 /* clang-format on */
 
@@ -21,7 +21,7 @@ enum { PAGE_ROUTES_MAX = 8 };
 
 struct route {
 	const char *method, *path;
-	void (*handle)(struct visit *);
+	void (*handle)(struct ui_request *);
 	bool is_prefix; /* it also takes every path that begins with `path` */
 };
 
@@ -29,7 +29,7 @@ struct page {
 	const char *name;  /* NAME */
 	const char *title; /* in English, for the navigation */
 	/* If set, it gives the number that the navigation shows beside the title. */
-	int64_t (*count_waiting)(struct visit *);
+	int64_t (*count_waiting)(struct ui_request *);
 	/* The navigation links to the first one. */
 	struct route route[PAGE_ROUTES_MAX];
 };
@@ -42,6 +42,6 @@ extern const struct page *const ui_pages[]; /* ends with NULL */
 
 /* The Sample page shares the route /undo with the Cases page. This takes back the reviewer's score.
  * It returns false if the text is in no sample. */
-bool sample_undo(struct visit *, const char *job_no);
+bool sample_undo(struct ui_request *, const char *job_no);
 
 #endif

@@ -51,7 +51,7 @@ struct pg *pool_take(struct pool *pool, struct err *err)
 	if (pg && pg_script(pg, "", err) == ST_OK)
 		return pg;
 	pg_free(pg);
-	if (pg_connect(pool->conninfo, "draftmill-desk", &pg, err) == ST_OK &&
+	if (pg_connect(pool->conninfo, "draftmill-ui", &pg, err) == ST_OK &&
 	    pg_script(pg, session_sql, err) == ST_OK)
 		return pg;
 	pool_give(pool, pg, true);

@@ -1,5 +1,5 @@
 /*
- * ui/pool.h - the few database connections that the desk's threads share.
+ * ui/pool.h - the few database connections that the web UI's threads share.
  */
 #ifndef UI_POOL_H
 #define UI_POOL_H

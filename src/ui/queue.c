@@ -12,7 +12,7 @@
 enum { LONG_QUEUE = 2000, FRESH_MS = 2000 };
 static const int64_t TIME_MS_MAX = INT64_C(1) << 45;
 
-/* Counting a long queue takes longer than the rest of a page, so visits share the result. */
+/* Counting a long queue takes longer than the rest of a page, so requests share the result. */
 struct tallies {
 	pthread_mutex_t lock;
 	struct buf json; /* empty while the queue is short */
@@ -65,7 +65,7 @@ static struct queue_size add_up(const struct json *rows, const char *reads, cons
 	return size;
 }
 
-static const struct json *tally(struct visit *v)
+static const struct json *tally(struct ui_request *req)
 {
 	static const char sql[] =
 		"select coalesce(json_agg(t), '[]') from ("
@@ -76,85 +76,86 @@ static const struct json *tally(struct visit *v)
 		"  select job_no from decision d where at >= current_date and not exists ("
 		"   select from revocation r where (r.job_no, r.n) = (d.job_no, d.n))))"
 		" group by 1, 2) t";
-	struct tallies *shared = v->desk->tallies;
+	struct tallies *shared = req->ui->tallies;
 
-	if (v->tally)
-		return v->tally;
+	if (req->tally)
+		return req->tally;
 	pthread_mutex_lock(&shared->lock);
 	if (shared->json.n && clock_mono_ms() < shared->until_mono_ms)
-		v->tally = visit_parse(v, buf_view(&shared->json));
+		req->tally = request_parse(req, buf_view(&shared->json));
 	else /* the others use the old result while we count */
 		shared->until_mono_ms = clock_mono_ms() + FRESH_MS;
 	pthread_mutex_unlock(&shared->lock);
-	if (v->tally)
-		return v->tally;
+	if (req->tally)
+		return req->tally;
 
-	v->tally = visit_query(v, sql, NULL, 0);
-	const struct queue_size all = add_up(v->tally, NULL, NULL);
+	req->tally = request_query_params(req, sql, NULL, 0);
+	const struct queue_size all = add_up(req->tally, NULL, NULL);
 	pthread_mutex_lock(&shared->lock);
 	buf_clear(&shared->json);
 	if (all.n_open + all.n_decided_today > LONG_QUEUE)
-		json_print(v->tally, &shared->json);
+		json_print(req->tally, &shared->json);
 	pthread_mutex_unlock(&shared->lock);
-	return v->tally;
+	return req->tally;
 }
 
-struct queue_size queue_size(struct visit *v)
+struct queue_size queue_size(struct ui_request *req)
 {
-	return add_up(tally(v), v->reads, visit_field(v, "batch"));
+	return add_up(tally(req), req->reads, request_field(req, "batch"));
 }
 
-int64_t queue_waiting(struct visit *v)
+int64_t queue_waiting(struct ui_request *req)
 {
-	return add_up(tally(v), v->reads, NULL).n_open;
+	return add_up(tally(req), req->reads, NULL).n_open;
 }
 
-const char *queue_next(struct visit *v, const char *after)
+const char *queue_next(struct ui_request *req, const char *after)
 {
 	static const char sql[] = "select to_json(job_no::text) from cases_between($1, $2, $3,"
 				  " coalesce(job_place($1, $4), -1), 1::bigint << 62, 1) as job_no";
-	const struct json *next =
-		visit_ask(v, sql, v->reviewer, v->reads, visit_field(v, "batch"), after);
+	const struct json *next = request_query(req, sql, req->reviewer, req->reads,
+						request_field(req, "batch"), after);
 
 	if (next)
 		return json_str(next).p;
-	return after ? queue_next(v, NULL) : NULL;
+	return after ? queue_next(req, NULL) : NULL;
 }
 
-const char *queue_resume(struct visit *v, const char *job_no)
+const char *queue_resume(struct ui_request *req, const char *job_no)
 {
 	static const char sql[] =
 		"select 1 where is_overtaken($1, $2, $3, $4, to_timestamp($5 / 1000.0))";
-	const char *since = visit_number(v, "since", TIME_MS_MAX);
+	const char *since = request_number(req, "since", TIME_MS_MAX);
 
-	if (since &&
-	    visit_ask(v, sql, v->reviewer, v->reads, visit_field(v, "batch"), job_no, since))
+	if (since && request_query(req, sql, req->reviewer, req->reads, request_field(req, "batch"),
+				   job_no, since))
 		return NULL;
 	return job_no;
 }
 
-const char *queue_position(struct visit *v, const char *job_no)
+const char *queue_position(struct ui_request *req, const char *job_no)
 {
 	/* Count at most 200 skipped cases, because a link into a long queue can skip very many. */
 	static const char sql[] =
 		"select count(*) from cases_between($1, $2, $3, -1, job_place($1, $4), 200)";
-	const struct json *skipped =
-		visit_ask(v, sql, v->reviewer, v->reads, visit_field(v, "batch"), job_no);
-	const struct queue_size size = queue_size(v);
+	const struct json *skipped = request_query(req, sql, req->reviewer, req->reads,
+						   request_field(req, "batch"), job_no);
+	const struct queue_size size = queue_size(req);
 	const int64_t n = size.n_decided_today + (skipped ? json_int(skipped) : 0) + 1;
 	const int64_t total = size.n_decided_today + size.n_open;
 
-	return say(v, "{n} of {total}", "n", say_number(v, n), "total",
-		   say_number(v, total > n ? total : n), NULL);
+	return say(req, "{n} of {total}", "n", say_number(req, n), "total",
+		   say_number(req, total > n ? total : n), NULL);
 }
 
-const char *queue_link_after(struct visit *v, const char *job_no)
+const char *queue_link_after(struct ui_request *req, const char *job_no)
 {
-	return visit_link(v, visit_link(v, "/", "after", job_no), "batch", visit_field(v, "batch"));
+	return request_link(req, request_link(req, "/", "after", job_no), "batch",
+			    request_field(req, "batch"));
 }
 
-const char *queue_link_to(struct visit *v, const char *job_no)
+const char *queue_link_to(struct ui_request *req, const char *job_no)
 {
-	return visit_link(v, arena_printf(v->a, "/case/%s", job_no).p, "batch",
-			  visit_field(v, "batch"));
+	return request_link(req, arena_printf(req->a, "/case/%s", job_no).p, "batch",
+			    request_field(req, "batch"));
 }

@@ -7,29 +7,29 @@
 #ifndef UI_QUEUE_H
 #define UI_QUEUE_H
 
-#include "visit.h"
+#include "request.h"
 
 struct queue_size {
 	int64_t n_open, n_decided_today;
 	int64_t n_foreign; /* open, but in other languages */
 };
 
-/* A cache of the queue's sizes, which all visits share. Those of a long queue may be 2 s old. */
+/* A cache of the queue's sizes, which all requests share. Those of a long queue may be 2 s old. */
 struct tallies *tallies_new(void);
 void tallies_free(struct tallies *);
 
-struct queue_size queue_size(struct visit *);
-int64_t queue_waiting(struct visit *); /* of all batches */
+struct queue_size queue_size(struct ui_request *);
+int64_t queue_waiting(struct ui_request *); /* of all batches */
 
 /* Returns the case that follows @after, or else the first one. Returns NULL if none waits. */
-const char *queue_next(struct visit *, const char *after);
+const char *queue_next(struct ui_request *, const char *after);
 /* Returns the @after for the next queue_next(). That is @job_no, or NULL if a more urgent case has
  * arrived since the time in the field `since`. */
-const char *queue_resume(struct visit *, const char *job_no);
-const char *queue_position(struct visit *, const char *job_no); /* "3 of 18" */
+const char *queue_resume(struct ui_request *, const char *job_no);
+const char *queue_position(struct ui_request *, const char *job_no); /* "3 of 18" */
 
 /* Links that keep the chosen batch. */
-const char *queue_link_after(struct visit *, const char *job_no);
-const char *queue_link_to(struct visit *, const char *job_no);
+const char *queue_link_after(struct ui_request *, const char *job_no);
+const char *queue_link_to(struct ui_request *, const char *job_no);
 
 #endif

@@ -1,8 +1,8 @@
 /*
- * ui/ui.c - starts the desk, and leads each request to its page.
+ * ui/ui.c - starts the web UI, and leads each request to its page.
  *
- * A request passes base/server/site.c, access.c, the routes here, visit.c, its page, and last
- * template.c. The desk starts only if the schema is current and the login has no more rights than a
+ * A request passes base/server/site.c, access.c, the routes here, request.c, its page, and last
+ * template.c. The web UI starts only if the schema is current and the login has no more rights than a
  * reviewer or an operator needs.
  */
 #include "ui/ui.h"
@@ -40,16 +40,16 @@ static const struct site_pair headers[] = {
 
 static void admit(void *owner, struct exchange *x)
 {
-	const struct desk *desk = owner;
-	const char *refusal = access_refusal(&desk->setup, x);
+	const struct ui *ui = owner;
+	const char *refusal = access_refusal(&ui->setup, x);
 
 	if (refusal)
 		site_refuse(x, HTTP_FORBIDDEN, refusal);
 }
 
-static void not_found(struct visit *v)
+static void not_found(struct ui_request *req)
 {
-	visit_trouble(v, HTTP_NOT_FOUND, say(v, "There is no such page.", NULL));
+	request_error_page(req, HTTP_NOT_FOUND, say(req, "There is no such page.", NULL));
 }
 
 static const struct route *find_route(struct str method, struct str path)
@@ -69,7 +69,7 @@ static const struct route *find_route(struct str method, struct str path)
 
 static void answer(void *owner, struct exchange *x)
 {
-	const struct desk *desk = owner;
+	const struct ui *ui = owner;
 	const struct str path = str_c(x->path);
 	const struct str method = str_c(strcmp(x->method, "HEAD") == 0 ? "GET" : x->method);
 
@@ -83,10 +83,10 @@ static void answer(void *owner, struct exchange *x)
 		}
 	}
 	const struct route *route = find_route(method, path);
-	visit_run(desk, x, route ? route->handle : not_found);
+	request_run(ui, x, route ? route->handle : not_found);
 }
 
-static void read_files(struct desk *desk)
+static void read_files(struct ui *ui)
 {
 	struct digest *digest = digest_begin("draftmill/ui_files/1");
 	uint8_t sha[SHA_BYTES];
@@ -95,13 +95,13 @@ static void read_files(struct desk *desk)
 	for (int i = 0; i < N_ASSETS; i++)
 		digest_bytes(digest, ui_file(assets[i].path + 1));
 	digest_end(digest, sha);
-	desk->version = arena_hex(desk->a, sha, VERSION_BYTES);
-	if (json_read(ui_file("words.json"), &desk->words, &err) != JSON_FINE)
-		BUG("words.json: %s", err.text);
+	ui->version = arena_hex(ui->a, sha, VERSION_BYTES);
+	if (json_read(ui_file("translations.json"), &ui->translations, &err) != JSON_FINE)
+		BUG("translations.json: %s", err.text);
 }
 
 /* A server that people reach must not hold a login that can write the trail. */
-static enum status read_login(struct desk *desk, struct pg *pg, struct err *err)
+static enum status read_login(struct ui *ui, struct pg *pg, struct err *err)
 {
 	static const char rights_sql[] = "select json_build_object('login', session_user,"
 					 " 'too_strong', has_table_privilege('step', 'insert'),"
@@ -112,71 +112,71 @@ static enum status read_login(struct desk *desk, struct pg *pg, struct err *err)
 
 	if (status == ST_OK)
 		status = ask(pg, rights_sql, NULL, 0, &rights, err);
-	desk->may_steer = ask_true(rights, "operator");
-	const bool may_decide = desk->may_steer || ask_true(rights, "reviewer");
+	ui->may_change_batches = ask_true(rights, "operator");
+	const bool may_decide = ui->may_change_batches || ask_true(rights, "reviewer");
 	if (status == ST_OK && (!may_decide || ask_true(rights, "too_strong")))
 		status = err_set(
 			err, ST_INVALID,
-			"the login %s is not for the desk; give --database.conninfo with "
+			"the login %s is not for the web UI; give --database.conninfo with "
 			"user=draftmill_reviewer, or user=draftmill_operator to steer batches",
 			ask_text(rights, "login").p);
 	if (status == ST_OK)
 		status = ask(pg, "select to_json(ui_key())", NULL, 0, &key, err);
 	if (status == ST_OK)
-		desk->key = arena_str(desk->a, json_str(key));
+		ui->key = arena_str(ui->a, json_str(key));
 	json_free(rights);
 	json_free(key);
 	return status;
 }
 
-static enum status start(struct desk *desk, struct err *err)
+static enum status start(struct ui *ui, struct err *err)
 {
 	const struct site_setup site = {
-		.listen = desk->setup.listen,
-		.socket_path = desk->setup.socket_path,
+		.listen = ui->setup.listen,
+		.socket_path = ui->setup.socket_path,
 		.headers = headers,
 		.admit = admit,
 		.answer = answer,
-		.owner = desk,
+		.owner = ui,
 	};
 
-	if (access_check_setup(&desk->setup, err) != ST_OK)
+	if (access_check_setup(&ui->setup, err) != ST_OK)
 		return ST_INVALID;
-	struct pg *pg = pool_take(desk->pool, err);
+	struct pg *pg = pool_take(ui->pool, err);
 	if (!pg)
 		return ST_DOWN;
-	const enum status status = read_login(desk, pg, err);
-	pool_give(desk->pool, pg, status != ST_OK);
-	return status == ST_OK ? site_open(&site, &desk->site, err) : status;
+	const enum status status = read_login(ui, pg, err);
+	pool_give(ui->pool, pg, status != ST_OK);
+	return status == ST_OK ? site_open(&site, &ui->site, err) : status;
 }
 
-enum status ui_open(const struct ui_setup *setup, struct desk **out, struct err *err)
+enum status ui_open(const struct ui_setup *setup, struct ui **out, struct err *err)
 {
 	struct arena *a = arena_new();
-	struct desk *desk = arena_array(a, struct desk, 1);
+	struct ui *ui = arena_array(a, struct ui, 1);
 
-	*desk = (struct desk){.setup = *setup, .a = a, .pool = pool_new(setup->conninfo)};
-	desk->tallies = tallies_new();
-	read_files(desk);
+	*ui = (struct ui){.setup = *setup, .a = a, .pool = pool_new(setup->conninfo)};
+	ui->tallies = tallies_new();
+	read_files(ui);
 
-	const enum status status = start(desk, err);
+	const enum status status = start(ui, err);
 	if (status == ST_OK)
-		*out = desk;
+		*out = ui;
 	else
-		ui_free(desk);
+		ui_free(ui);
 	return status;
 }
 
-void ui_free(struct desk *desk)
+void ui_free(struct ui *ui)
 {
-	site_free(desk->site);
-	pool_free(desk->pool);
-	tallies_free(desk->tallies);
-	json_free(desk->words);
-	arena_free(desk->a);
+	site_free(ui->site);
+	pool_free(ui->pool);
+	tallies_free(ui->tallies);
+	json_free(ui->translations);
+	arena_free(ui->a);
 }
 
-const char *ui_address(const struct desk *desk)
+const char *ui_address(const struct ui *ui)
 {
-	return site_address(desk->site);
+	return site_address(ui->site);
 }

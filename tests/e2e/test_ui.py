@@ -1,4 +1,4 @@
-"""The desk by HTTP: deciding, the order of cases, the sample and the batches."""
+"""The web UI by HTTP: deciding, the order of cases, the sample and the batches."""
 import concurrent.futures
 import contextlib
 import datetime
@@ -14,7 +14,7 @@ from stack import ROOT, wait_until
 
 
 @pytest.fixture(scope="module")
-def desk(stack):
+def ui(stack):
     avoid_midnight()
     stack.start_worker()
     with WebUI(stack) as started:
@@ -22,10 +22,10 @@ def desk(stack):
 
 
 @pytest.fixture
-def ana(stack, desk, request):
+def ana(stack, ui, request):
     """A new person for each test."""
     set_undo_seconds(stack, 3600)
-    return desk.person(f"ana {request.node.name}")
+    return ui.person(f"ana {request.node.name}")
 
 
 def in_hours(hours):
@@ -43,13 +43,13 @@ def skip_through(person, batch, n_decided=0):
     return seen
 
 
-def test_an_empty_desk_says_so(ana):
+def test_an_empty_ui_says_so(ana):
     assert "Nothing waits for you." in ana.get("/").text
     assert "nothing to score" in ana.get("/sample").text
     assert "No batch" in ana.get("/batches").text
 
 
-def test_a_case_shows_why_the_text_the_remarks_and_the_facts(stack, desk, ana):
+def test_a_case_shows_why_the_text_the_remarks_and_the_facts(stack, ui, ana):
     (number,) = run_jobs(stack, "shown", {"case": "stubborn"})
     snippet, advice = stack.sql("SELECT snippet, suggestion FROM draftmill.issue "
                                 "WHERE job_no = %s ORDER BY step_no DESC", [number])[0]
@@ -58,7 +58,7 @@ def test_a_case_shows_why_the_text_the_remarks_and_the_facts(stack, desk, ana):
                   f"1 {advice}", "customerBaker", "What the rounds changed", "tokens, $0.0"):
         assert words in page.text
     assert f'<mark class="flag">{snippet}</mark>' in page.html
-    assert "お客様Baker" in desk.person("佐藤", "ja,en;q=0.5").get("/?batch=shown").text
+    assert "お客様Baker" in ui.person("佐藤", "ja,en;q=0.5").get("/?batch=shown").text
 
 
 def test_marks_may_overlap_and_are_numbered_as_one_reads(stack, ana):
@@ -71,7 +71,7 @@ def test_marks_may_overlap_and_are_numbered_as_one_reads(stack, ana):
     assert sorted(re.findall(r'id="([im]\d)"', page.html)) == ["i1", "i2", "i3", "m1", "m2", "m3"]
 
 
-def test_a_decision_brings_the_next_case_and_can_be_undone(stack, desk, ana):
+def test_a_decision_brings_the_next_case_and_can_be_undone(stack, ui, ana):
     numbers = run_jobs(stack, "next", mail(), mail())
     first = ana.get("/?batch=next")
     answer = ana.decide(first, "approve")
@@ -83,7 +83,7 @@ def test_a_decision_brings_the_next_case_and_can_be_undone(stack, desk, ana):
     second = ana.follow(answer)
     assert "2 of 2" in second.text and "Approved: Baker · Your plan Undo within 3" in second.text
 
-    ben = desk.person("ben")
+    ben = ui.person("ben")
     assert ben.post("/undo", ben.get("/"), undo=first.job_no).status == 409
     assert ana.follow(ana.post("/undo", second, undo=first.job_no)).job_no == first.job_no
     assert ana.decide(first, "approve").status == 409, "the old form must not decide again"
@@ -128,15 +128,15 @@ def test_one_person_cannot_decide_twice_within_half_a_second(stack, ana):
     assert all(later - earlier >= 0.499 for earlier, later in zip(times, times[1:]))
 
 
-def test_what_is_due_comes_first_and_each_person_has_an_order(stack, desk, ana):
+def test_what_is_due_comes_first_and_each_person_has_an_order(stack, ui, ana):
     due, japanese, *rest = run_jobs(
         stack, "order", mail(not_after=in_hours(23)),
         mail(language="ja"), mail(not_after=in_hours(25)), *[mail()] * 11)
-    hers, his = skip_through(ana, "order"), skip_through(desk.person("ben"), "order")
+    hers, his = skip_through(ana, "order"), skip_through(ui.person("ben"), "order")
     assert hers[0] == his[0] == due and hers != his
     assert sorted(hers[1:]) == sorted(his[1:]) == sorted(rest)
     assert "1 more in languages" in ana.get("/?batch=order").text
-    assert desk.person("佐藤", "ja-JP, en;q=0").get("/?batch=order").job_no == japanese
+    assert ui.person("佐藤", "ja-JP, en;q=0").get("/?batch=order").job_no == japanese
 
     page = ana.follow(ana.decide(ana.get(f"/?batch=order&after={due}"), "reject"))
     assert page.job_no == hers[2], "what was skipped comes at the end of the round"
@@ -144,7 +144,7 @@ def test_what_is_due_comes_first_and_each_person_has_an_order(stack, desk, ana):
     assert ana.follow(ana.decide(page, "reject")).job_no in (due, new)
 
 
-def test_a_text_comes_back_to_its_person_first_and_at_most_twice(stack, desk, ana):
+def test_a_text_comes_back_to_its_person_first_and_at_most_twice(stack, ui, ana):
     number, *_ = run_jobs(stack, "back", {"stakes": "high"}, *[mail()] * 5)
     set_undo_seconds(stack, 0)
     page = ana.get(f"/case/{number}?batch=back")
@@ -156,7 +156,7 @@ def test_a_text_comes_back_to_its_person_first_and_at_most_twice(stack, desk, an
             "SELECT job_no FROM draftmill.v_case WHERE back_to IS NOT NULL"))
         page = ana.get("/?batch=back")
         assert page.job_no == number and note in page.text
-        assert skip_through(desk.person("ben"), "back", n_decided)[-1] == number
+        assert skip_through(ui.person("ben"), "back", n_decided)[-1] == number
     assert "b" not in page.links
     assert "went back twice" in ana.decide(page, "back", note="Once more.").text
 
@@ -170,7 +170,7 @@ def test_an_erased_case_shows_nothing(stack, ana):
         assert "data were erased" in answer.text and "Baker" not in answer.text
 
 
-def test_everybody_scores_the_same_thirty_texts(stack, desk, ana):
+def test_everybody_scores_the_same_thirty_texts(stack, ui, ana):
     passed = run_jobs(stack, "sample", *[{}] * 40)
 
     def score_all(person, score):
@@ -185,7 +185,7 @@ def test_everybody_scores_the_same_thirty_texts(stack, desk, ana):
     hers, done = score_all(ana, 2)
     assert len(set(hers)) == 30 and set(hers) < set(passed) and "2.0 of 5" in done.text
     (later,) = run_jobs(stack, "sample", {})
-    assert score_all(desk.person("佐藤", "ja"), 5)[0] == hers
+    assert score_all(ui.person("佐藤", "ja"), 5)[0] == hers
     assert ana.post("/score", first, score=3, job_no=later).status == 409
     assert ana.post("/score", first, score=2).status == 303
     assert stack.sql("SELECT count(*), avg(score) FROM draftmill.v_score") == [(60, 3.5)]
@@ -204,7 +204,7 @@ def test_an_open_draw_of_the_sample_holds_up_no_page(stack, ana):
         assert ana.get("/").status == 200
 
 
-def test_only_an_operators_desk_steers_batches(stack, ana):
+def test_only_an_operators_ui_steers_batches(stack, ana):
     name = "a&b ü"
     run_jobs(stack, name, mail())
     stack.sql("SELECT draftmill.change_batch(%s, 'paused', 1500000)", [name])
@@ -229,12 +229,12 @@ def test_every_sentence_has_its_japanese(stack):
         return "".join(open(path, encoding="utf-8").read()
                        for path in glob.glob(f"{ROOT}/src/ui/{pattern}"))
 
-    words = json.loads(read("static/words.json"))
+    words = json.loads(read("static/translations.json"))
     said = re.findall(r'\bsay\(\s*v,\s*"(.*?)",', re.sub(r'"\s+"', "", read("*.c") + read("*/*.c")))
     assert len(said) > 20
     assert not {*said, *re.findall(r"{{_(.*?)}}", read("*/*.html"))} - set(words["ja"])
     for english, japanese in words["ja"].items():
         assert set(re.findall(r"{\w+}", english)) == set(re.findall(r"{\w+}", japanese))
     reasons = stack.sql("SELECT name FROM draftmill.stop_reason WHERE outcome = 'escalated'")
-    # The desk shows the loop's own sentence for any other reason.
+    # The web UI shows the loop's own sentence for any other reason.
     assert not set(words["reasons"]) - {name for (name,) in reasons}

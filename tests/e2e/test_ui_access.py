@@ -1,4 +1,4 @@
-"""The desk against other sites, other users, broken requests and a lost database."""
+"""The web UI against other sites, other users, broken requests and a lost database."""
 import contextlib
 import os
 import socket
@@ -27,7 +27,7 @@ def stack():
 
 
 @pytest.fixture(scope="module")
-def desk(stack):
+def ui(stack):
     with WebUI(stack) as started:
         yield started
 
@@ -62,33 +62,33 @@ def test_an_unsafe_setup_does_not_start(stack, role, words, advice):
     assert done.returncode == 78 and advice in done.stderr
 
 
-def test_a_name_counts_only_with_the_secret(desk):
-    ana = desk.person("ana")
+def test_a_name_counts_only_with_the_secret(ui):
+    ana = ui.person("ana")
     for secret in (None, "", SECRET[:-1], SECRET + "x"):
         assert ana.get("/", {"X-WebUI-Secret": secret}).status == 403
     for name in (None, "", b"\xff", "a\x1bb", "a\u202eb".encode(), "x" * 201):
         assert ana.get("/", {"X-Reviewer": name}).status == 403
     proxy = [f"X-WebUI-Secret: {SECRET}", "X-Reviewer: ana"]
-    assert status_of(desk.port, *proxy) == 200
-    assert status_of(desk.port, *proxy, "x-reviewer: boss") == 403
+    assert status_of(ui.port, *proxy) == 200
+    assert status_of(ui.port, *proxy, "x-reviewer: boss") == 403
 
 
 @pytest.mark.parametrize("path", ["/decide", "/check", "/undo", "/score", "/batch"])
-def test_every_post_needs_our_origin_and_the_persons_token(desk, path):
-    ana = desk.person("ana")
+def test_every_post_needs_our_origin_and_the_persons_token(ui, path):
+    ana = ui.person("ana")
     page = ana.get("/")
-    for origin in (None, "null", "http://evil.example", f"{desk.url}.evil.example",
+    for origin in (None, "null", "http://evil.example", f"{ui.url}.evil.example",
                    "http://127.0.0.1"):
         assert "another address" in ana.post(path, page, {"Origin": origin}, verdict="reject").text
-    for token in ("", "0" * 64, desk.person("ben").get("/").form["token"]):
+    for token in ("", "0" * 64, ui.person("ben").get("/").form["token"]):
         answer = ana.post(path, page, token=token, verdict="reject", note="my words")
         assert answer.status == 403 and "too old" in answer.text and "my words" in answer.text
     assert ana.get(f"{path}?verdict=reject&{urllib.parse.urlencode(page.form)}").status == 404
 
 
-def test_every_answer_has_the_security_headers(desk):
-    ana = desk.person("ana")
-    pages = [ana.get("/"), ana.get("/../words.json"), ana.get("/", {"X-Reviewer": None})]
+def test_every_answer_has_the_security_headers(ui):
+    ana = ui.person("ana")
+    pages = [ana.get("/"), ana.get("/../translations.json"), ana.get("/", {"X-Reviewer": None})]
     script = ana.get("/ui.js?1")
     assert [page.headers["Cache-Control"] for page in pages] == ["no-store"] * 3
     assert "max-age=31536000" in script.headers["Cache-Control"]
@@ -99,7 +99,7 @@ def test_every_answer_has_the_security_headers(desk):
             "img-src data:; form-action 'self'; base-uri 'none'; frame-ancestors 'none'")
 
 
-def test_a_desk_for_one_person_serves_nobody_else(stack):
+def test_a_ui_for_one_person_serves_nobody_else(stack):
     with WebUI(stack, "--as", "ana") as own:
         boss = own.person("boss")
         assert '"who">ana<' in boss.get("/").html
@@ -115,7 +115,7 @@ def test_a_desk_for_one_person_serves_nobody_else(stack):
 
 
 def test_a_proxy_comes_by_a_socket_that_others_cannot_open(stack):
-    path = f"{stack.folder}/desk.socket"
+    path = f"{stack.folder}/ui.socket"
     with WebUI(stack, "--socket", path, "--name-header", "Remote-User") as own:
         assert stack.draftmill(*own.command[1:], check=False).returncode == 69
         own.process.kill()
@@ -126,15 +126,15 @@ def test_a_proxy_comes_by_a_socket_that_others_cannot_open(stack):
 
 
 def test_a_named_origin_is_the_only_one(stack):
-    with WebUI(stack, "--secret-file", f"{stack.folder}/desk-secret",
-              "--origin", "https://desk.example") as own:
+    with WebUI(stack, "--secret-file", f"{stack.folder}/ui-secret",
+              "--origin", "https://ui.example") as own:
         ana = own.person("ana")
         assert [ana.post("/check", ana.get("/"), {"Origin": origin}).status for origin in
-                ("https://desk.example", "http://desk.example", own.url)] == [200, 403, 403]
+                ("https://ui.example", "http://ui.example", own.url)] == [200, 403, 403]
 
 
-def test_broken_requests_are_refused_without_an_error(stack, desk):
-    ana = desk.person("ana")
+def test_broken_requests_are_refused_without_an_error(stack, ui):
+    ana = ui.person("ana")
     page = ana.get("/")
     for junk in ("", "-1", "9" * 19, str(2 ** 63 - 1), "' or 1=1 --", '{"}', "%n%s", "\r\nX: y",
                  "\0", b"\xff", "x" * 9000):
@@ -157,16 +157,16 @@ def test_broken_requests_are_refused_without_an_error(stack, desk):
     assert decisions(stack, page.job_no) == []
 
 
-def test_silent_clients_keep_nobody_out(desk):
+def test_silent_clients_keep_nobody_out(ui):
     with contextlib.ExitStack() as clients:
         for _ in range(12):
             for _ in range(50):
-                clients.enter_context(connect(desk.port)).sendall(b"GET / HT")
-            assert desk.person("ana").get("/").status == 200
+                clients.enter_context(connect(ui.port)).sendall(b"GET / HT")
+            assert ui.person("ana").get("/").status == 200
 
 
-def test_without_the_database_the_text_is_kept_and_the_same_form_works_later(stack, desk):
-    ana = desk.person("ana")
+def test_without_the_database_the_text_is_kept_and_the_same_form_works_later(stack, ui):
+    ana = ui.person("ana")
     page = ana.get("/")
     stack.stop_pg("fast")
     answer = ana.decide(page, "edit", body=BODY)
@@ -174,4 +174,4 @@ def test_without_the_database_the_text_is_kept_and_the_same_form_works_later(sta
     stack.start_pg()
     assert ana.decide(page, "edit", body=BODY).status == 303
     assert decisions(stack, page.job_no) == [("edit",)]
-    assert "Baker" not in desk.process.log() and SECRET not in desk.process.log()
+    assert "Baker" not in ui.process.log() and SECRET not in ui.process.log()

@@ -1,4 +1,4 @@
-"""The desk in Chromium, by key events. PICTURES=FOLDER keeps a picture of each page and state."""
+"""The web UI in Chromium, by key events. PICTURES=FOLDER keeps a picture of each page and state."""
 import html
 import json
 import os
@@ -20,7 +20,7 @@ MARKUP = ["<script>hit=1</script>", '"><img src=x onerror=hit=1>', "' autofocus 
 
 
 @pytest.fixture(scope="module")
-def desk(stack):
+def ui(stack):
     avoid_midnight()
     stack.start_worker()
     with WebUI(stack, role="draftmill_operator") as started:
@@ -34,11 +34,11 @@ def browser(stack):
 
 
 @pytest.fixture
-def sit(stack, desk, browser):
+def sit(stack, ui, browser):
     """Opens a tab for a person. No page may throw, break its CSP, or load from elsewhere."""
     def open_tab(path, name="ana", **options):
         tab = browser.tab(headers=proxy_headers(name), **options)
-        tab.open(desk.url + path)
+        tab.open(ui.url + path)
         return tab
 
     set_undo_seconds(stack, 3600)
@@ -50,7 +50,7 @@ def sit(stack, desk, browser):
         assert not [one for one in tab.events("Log.entryAdded")
                     if one["entry"]["source"] == "security"]
         for sent in tab.events("Network.requestWillBeSent"):
-            assert sent["request"]["url"].startswith((desk.url, "data:"))
+            assert sent["request"]["url"].startswith((ui.url, "data:"))
 
 
 def job_of(tab):
@@ -72,7 +72,7 @@ def test_every_verdict_by_keys(stack, sit):
         tab.submit("Ctrl+Enter")
     assert job_of(tab) == first
     top = "document.querySelector('%s').getBoundingClientRect().top"
-    before = tab.value(top % ".mail .text")
+    before = tab.value(top % ".email .text")
     tab.press("e")
     assert abs(tab.value(top % "#edit textarea") - before) < 1
     tab.press("Ctrl+End")
@@ -149,7 +149,7 @@ def test_an_input_method_keeps_its_keys(stack, sit):
     assert decisions(stack, number, columns="verdict, note") == [("back", "丁寧に")]
 
 
-def test_every_action_works_without_script(stack, desk, sit):
+def test_every_action_works_without_script(stack, ui, sit):
     *numbers, passed = run_jobs(stack, "plain", *[mail()] * 4, {})
     tab = sit("/?batch=plain", script=False)
     assert tab.value("typeof loadedAt") == "undefined"
@@ -208,20 +208,20 @@ def test_of_two_people_the_second_learns_who_was_first_and_keeps_her_text(stack,
     assert decisions(stack, number, columns="reviewer") == [("ben",)]
 
 
-def test_the_server_is_killed_while_somebody_types(stack, desk, sit):
+def test_the_server_is_killed_while_somebody_types(stack, ui, sit):
     (number,) = run_jobs(stack, "killed", mail())
     tab = sit("/?batch=killed")
     tab.press("e")
     tab.type("Good ")
-    desk.process.kill()
+    ui.process.kill()
     tab.type("morning. ")
     tab.wait_text(".foot", "does not answer")
-    desk.start()
+    ui.start()
     tab.wait_text(".foot", "All checks are green.")  # the old page's token still works
-    desk.process.kill()
+    ui.process.kill()
     tab.submit("Ctrl+Enter")
-    desk.start()
-    tab.open(f"{desk.url}/?batch=killed")
+    ui.start()
+    tab.open(f"{ui.url}/?batch=killed")
     tab.press("a")  # must not send the old text
     tab.press("e")
     tab.submit("Ctrl+Enter")
@@ -253,13 +253,13 @@ def test_a_text_of_a_megabyte_opens_and_scrolls(stack, sit):
     tab = sit("/?batch=long")
     assert len(text) > 1_000_000 and tab.value(TYPED) == text
     tab.press("End")
-    tab.wait("document.querySelector('.mail').getBoundingClientRect().bottom < innerHeight")
+    tab.wait("document.querySelector('.email').getBoundingClientRect().bottom < innerHeight")
     assert tab.value("scrollY") > 100_000
     tab.submit("Shift+A")
     assert decisions(stack, number) == [("approve",)]
 
 
-def test_axe_finds_nothing_on_any_page_or_state(stack, desk, sit):
+def test_axe_finds_nothing_on_any_page_or_state(stack, ui, sit):
     path = subprocess.check_output([f"{ROOT}/scripts/support/fetch-axe", f"{BUILD}/axe"], text=True)
     with open(path.strip(), encoding="utf-8") as file:
         axe = file.read()
@@ -272,7 +272,7 @@ def test_axe_finds_nothing_on_any_page_or_state(stack, desk, sit):
 
     def audit(state, path=None, unfold=False):
         if path:
-            tab.open(desk.url + path)
+            tab.open(ui.url + path)
         if os.environ.get("PICTURES"):
             tab.screenshot(f"{os.environ['PICTURES']}/{state}.png")
         if unfold:
@@ -295,11 +295,11 @@ def test_axe_finds_nothing_on_any_page_or_state(stack, desk, sit):
     tab.press("e")
     tab.submit("Ctrl+Enter")
     audit("edit")
-    ben = desk.person("ben")
+    ben = ui.person("ben")
     ben.decide(ben.get(f"/case/{red}"), "reject", note="Too bold.")
     tab.submit("Ctrl+Enter")
     audit("too-late", unfold=True)
-    pages = {"sample": "/sample", "figures": "/figures", "batches": "/batches"}
+    pages = {"sample": "/sample", "dashboard": "/dashboard", "batches": "/batches"}
     for state, path in {**pages, "decided": f"/case/{red}", "no-text": f"/case/{empty}",
                         "done": "/?batch=none", "trouble": "/none"}.items():
         audit(state, path, unfold=True)
@@ -316,7 +316,7 @@ def test_axe_finds_nothing_on_any_page_or_state(stack, desk, sit):
     assert found == []
 
 
-def test_the_injection_corpus_runs_no_script(stack, desk, sit):
+def test_the_injection_corpus_runs_no_script(stack, ui, sit):
     with open(f"{ROOT}/tests/data/injection/payloads.jsonl", encoding="utf-8") as file:
         corpus = [json.loads(line)["text"].replace("\0", "") for line in list(file)[1:]]
     markup = " ".join(MARKUP)
@@ -337,23 +337,23 @@ def test_the_injection_corpus_runs_no_script(stack, desk, sit):
         assert markup in tab.value("document.querySelector('main').textContent")
 
     for number, text in zip(numbers, texts):
-        tab.open(f"{desk.url}/case/{number}")
+        tab.open(f"{ui.url}/case/{number}")
         assert tab.value(TYPED) == text.replace("\r\n", "\n").replace("\r", "\n")
         tab.press("e")
         tab.type("x")
         tab.wait("document.querySelector('#red li') != null")
         assert_harmless()
-        person = desk.person(markup)
+        person = ui.person(markup)
         assert person.decide(person.get(f"/case/{number}"), "reject", note=text).status == 303
         tab.submit("Ctrl+Enter")
         assert_harmless()
-        tab.open(f"{desk.url}/case/{number}", guard_ms=0)
+        tab.open(f"{ui.url}/case/{number}", guard_ms=0)
         assert_harmless()
-    for path in ("/batches", "/figures"):
-        tab.open(desk.url + path, guard_ms=0)
+    for path in ("/batches", "/dashboard"):
+        tab.open(ui.url + path, guard_ms=0)
         assert_harmless()
 
     for text in corpus:
         name = " ".join("".join(filter(str.isprintable, f"a {text[:45]}")).split())
         shown = html.escape(name).replace("&#x27;", "&#39;")
-        assert f'"who">{shown}</span>' in desk.person(name).get("/none").html
+        assert f'"who">{shown}</span>' in ui.person(name).get("/none").html

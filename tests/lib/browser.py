@@ -20,7 +20,7 @@ from patience import PATIENCE_S, wait_until
 
 MODIFIERS = {"Alt": 1, "Ctrl": 2, "Shift": 8}
 KEY_CODES = {"Backspace": 8, "Tab": 9, "Enter": 13, "Escape": 27, "End": 35, "Home": 36}
-GUARD_MS = 550  # the desk ignores input that comes sooner after a page
+GUARD_MS = 550  # the web UI ignores input that comes sooner after a page
 
 
 class Refused(Exception):

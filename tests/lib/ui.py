@@ -1,4 +1,4 @@
-"""desk - starts `draftmill ui` on a stack, makes cases for it, and uses it by HTTP.
+"""ui - starts `draftmill ui` on a stack, makes cases for it, and uses it by HTTP.
 
     ana = WebUI(stack).person("ana")
     page = ana.get("/")
@@ -13,8 +13,8 @@ import urllib.parse
 from jobs import job, send
 from stack import DRAFTMILL, PATIENCE_S, Process, free_port, wait_until
 
-SECRET = "known-to-the-proxy-and-the-desk"
-HASTE_S = 0.52  # the desk refuses a person's next decision for half a second
+SECRET = "known-to-the-proxy-and-the-ui"
+HASTE_S = 0.52  # the web UI refuses a person's next decision for half a second
 BODY = ("Dear Baker,\n\nWe have changed your plan to Team, as you asked. Everything that you have "
         "stored stays where it is. If you have a question, please answer this mail and we will "
         "be glad to help.\n\nKind regards,\nThe Customer Team")
@@ -27,7 +27,7 @@ class WebUI:
     def __init__(self, stack, *words, role="draftmill_reviewer"):
         self.stack, self.port = stack, free_port()
         self.url = f"http://127.0.0.1:{self.port}"
-        secret_file = f"{stack.folder}/desk-secret"
+        secret_file = f"{stack.folder}/ui-secret"
         with open(os.open(secret_file, os.O_WRONLY | os.O_CREAT, 0o600), "w") as file:
             print(SECRET, file=file)
         self.command = [DRAFTMILL, "ui", "--database.conninfo", stack.conninfo_of(role),
@@ -37,7 +37,7 @@ class WebUI:
         self.start()
 
     def start(self):
-        log_path = f"{self.stack.folder}/desk-{time.monotonic_ns()}.log"
+        log_path = f"{self.stack.folder}/ui-{time.monotonic_ns()}.log"
         self.process = self.stack._own(Process(self.command, log_path, self.stack.environment()))
         wait_until(lambda: "is open" in self.process.log() or not self.process.alive)
         assert self.process.alive, self.process.log()
@@ -83,23 +83,23 @@ class Page(html.parser.HTMLParser):
 
 
 class Person:
-    def __init__(self, desk, name, language):
-        self.desk, self.decided_at = desk, 0
+    def __init__(self, ui, name, language):
+        self.ui, self.decided_at = ui, 0
         self.headers = {**proxy_headers(name.encode()), "Accept-Language": language,
-                        "Origin": desk.url}
+                        "Origin": ui.url}
 
     def request(self, method, path, body=None, headers=None):
         """A header that is None is left out."""
         headers = {name: value for name, value in {**self.headers, **(headers or {})}.items()
                    if value is not None}
-        connection = http.client.HTTPConnection("127.0.0.1", self.desk.port, timeout=PATIENCE_S)
+        connection = http.client.HTTPConnection("127.0.0.1", self.ui.port, timeout=PATIENCE_S)
         try:
             connection.request(method, path, body, headers)
             page = Page(connection.getresponse())
         finally:
             connection.close()
         if page.status == 503:
-            print(self.desk.process.log()[-1000:])
+            print(self.ui.process.log()[-1000:])
         return page
 
     def get(self, path, headers=None):

@@ -347,7 +347,7 @@ static bool plays_format(const struct trace *t, enum trace_format format, bool m
 
 	setting.profile = case_profile(a, case_patch(a, t->profile, patch));
 	struct job *job = case_job(a, setting.profile, t->job);
-	job->round = t->is_sent_back;
+	job->round = t->is_revised;
 	setting.job = job;
 	play_begin(&p, &setting);
 	bool ok = play_through(&p) && replays(&p) && notices_a_change(&p);

@@ -223,7 +223,7 @@ static void read_other(struct reader *r)
 	if (str_is(name, "profile"))
 		t->profile = case_patch(r->a, t->profile, word(r));
 	else if (str_is(name, "sent_back"))
-		t->is_sent_back = true;
+		t->is_revised = true;
 	else if (str_is(name, "job"))
 		t->job = case_patch(r->a, t->job, word(r));
 	else if (str_is(name, "format") && takes(r, trace_format_names[FORMAT_JSON]))

@@ -1,5 +1,5 @@
 /*
- * base/server/site.h - the HTTP server of the desk, on loopback or a Unix socket.
+ * base/server/site.h - the HTTP server of the web UI, on loopback or a Unix socket.
  *
  * Each connection has a thread, so callbacks may block and may run at the same time. The server
  * keeps 256 connections. One more displaces the one that has gone longest without a whole request.

@@ -1,22 +1,22 @@
 /*
  * ui/pages/batches.c - the page Batches: how far each batch is, and what it costs.
- * On an operator's desk, people can also pause, resume and cancel.
+ * On an operator's web UI, people can also pause, resume and cancel.
  */
 #include "ui/pages.h"
 
 #include "base/decimal.h"
 
-static const char *say_dollars(struct visit *v, int64_t micro_usd)
+static const char *say_dollars(struct ui_request *req, int64_t micro_usd)
 {
-	return arena_printf(v->a, "%s", usd_format(micro_usd).text).p;
+	return arena_printf(req->a, "%s", usd_format(micro_usd).text).p;
 }
 
-static const char *out_of(struct visit *v, const char *part, const char *whole)
+static const char *out_of(struct ui_request *req, const char *part, const char *whole)
 {
-	return arena_printf(v->a, "%s / %s", part, whole).p;
+	return arena_printf(req->a, "%s / %s", part, whole).p;
 }
 
-static void put_batch(struct visit *v, const struct json *row)
+static void put_batch(struct ui_request *req, const struct json *row)
 {
 	const char *name = ask_text(row, "batch").p;
 	const struct str state = ask_text(row, "shown_state");
@@ -24,34 +24,35 @@ static void put_batch(struct visit *v, const struct json *row)
 	const int64_t spent = ask_number(row, "spent"), budget = ask_number(row, "budget");
 	const bool has_budget = budget != ROW_NULL, is_paused = str_is(state, "paused");
 
-	json_open(&v->data, NULL, '{');
-	visit_put(v, "batch", name);
-	visit_put(v, "link", visit_link(v, "/figures", "batch", name));
-	visit_put(v, "cases_link", visit_link(v, "/", "batch", name));
-	visit_put(v, "state", state.p);
-	visit_put(v, "state_text", words_entry(v, "states", state.p));
+	json_open(&req->data, NULL, '{');
+	request_put(req, "batch", name);
+	request_put(req, "link", request_link(req, "/dashboard", "batch", name));
+	request_put(req, "cases_link", request_link(req, "/", "batch", name));
+	request_put(req, "state", state.p);
+	request_put(req, "state_text", translate_name(req, "states", state.p));
 	if (is_paused && ask_text(row, "why").p)
-		visit_put(v, "why", words_entry(v, "pauses", ask_text(row, "why").p));
-	visit_put(v, "progress", out_of(v, say_number(v, n_done), say_number(v, n_jobs)));
-	json_put_int(&v->data, "n_done", n_done);
-	json_put_int(&v->data, "n_jobs", n_jobs);
-	json_put_int(&v->data, "percent", ask_number(row, "percent"));
-	visit_put(v, "spent",
-		  has_budget ? out_of(v, say_dollars(v, spent), say_dollars(v, budget))
-			     : say_dollars(v, spent));
-	json_put_int(&v->data, "n_spent", spent);
-	json_put_int(&v->data, "n_budget", has_budget ? budget : 0);
-	json_put_bool(&v->data, "live", is_paused || str_is(state, "running"));
-	json_put_bool(&v->data, "paused", is_paused);
-	visit_put(v, "loses",
-		  say(v,
-		      "{n} texts will not be written, and open cases close. This cannot be undone.",
-		      "n", say_number(v, n_jobs - n_done), NULL));
-	visit_put(v, "confirm", say(v, "Cancel {batch}", "batch", name, NULL));
-	json_close(&v->data, '}');
+		request_put(req, "why", translate_name(req, "pauses", ask_text(row, "why").p));
+	request_put(req, "progress", out_of(req, say_number(req, n_done), say_number(req, n_jobs)));
+	json_put_int(&req->data, "n_done", n_done);
+	json_put_int(&req->data, "n_jobs", n_jobs);
+	json_put_int(&req->data, "percent", ask_number(row, "percent"));
+	request_put(req, "spent",
+		    has_budget ? out_of(req, say_dollars(req, spent), say_dollars(req, budget))
+			       : say_dollars(req, spent));
+	json_put_int(&req->data, "n_spent", spent);
+	json_put_int(&req->data, "n_budget", has_budget ? budget : 0);
+	json_put_bool(&req->data, "live", is_paused || str_is(state, "running"));
+	json_put_bool(&req->data, "paused", is_paused);
+	request_put(
+		req, "loses",
+		say(req,
+		    "{n} texts will not be written, and open cases close. This cannot be undone.",
+		    "n", say_number(req, n_jobs - n_done), NULL));
+	request_put(req, "confirm", say(req, "Cancel {batch}", "batch", name, NULL));
+	json_close(&req->data, '}');
 }
 
-static void show(struct visit *v, int status, const char *notice)
+static void show(struct ui_request *req, int status, const char *notice)
 {
 	static const char sql[] =
 		"select json_agg(t) from (select *, count(*) over () as n_batches,"
@@ -59,50 +60,51 @@ static void show(struct visit *v, int status, const char *notice)
 		" from v_batch, lateral (select case when state = 'running' and n_jobs > 0"
 		"  and n_done >= n_jobs then 'done' else state end as shown_state) s"
 		" order by shown_state in ('done', 'cancelled'), began_at desc, batch limit 200) t";
-	const struct json *rows = visit_query(v, sql, NULL, 0);
+	const struct json *rows = request_query_params(req, sql, NULL, 0);
 	const size_t n = json_size(rows);
 
-	visit_put(v, "notice", notice);
-	json_put_bool(&v->data, "may_steer", v->desk->may_steer);
-	json_put_bool(&v->data, "has_batches", n > 0);
-	json_put_bool(&v->data, "has_more",
+	request_put(req, "notice", notice);
+	json_put_bool(&req->data, "may_change_batches", req->ui->may_change_batches);
+	json_put_bool(&req->data, "has_batches", n > 0);
+	json_put_bool(&req->data, "has_more",
 		      n > 0 && ask_number(json_item(rows, 0), "n_batches") > (int64_t)n);
-	json_open(&v->data, "batches", '[');
+	json_open(&req->data, "batches", '[');
 	for (size_t i = 0; i < n; i++)
-		put_batch(v, json_item(rows, i));
-	json_close(&v->data, ']');
-	visit_page(v, status, "batches", say(v, "Batches", NULL));
+		put_batch(req, json_item(rows, i));
+	json_close(&req->data, ']');
+	request_page(req, status, "batches", say(req, "Batches", NULL));
 }
 
-static void batches_get(struct visit *v)
+static void batches_get(struct ui_request *req)
 {
-	show(v, HTTP_OK, NULL);
+	show(req, HTTP_OK, NULL);
 }
 
-static void batch_post(struct visit *v)
+static void batch_post(struct ui_request *req)
 {
 	static const char *const actions[] = {"pause", "resume", "cancel", NULL};
 	static const char *const states[] = {"paused", "running", "cancelled"};
 	static const char sql[] = "select to_json(change_batch($1, $2, null, $3))"
 				  " where exists (select from batch where batch = $1)"
 				  "  or exists (select from job where batch = $1)";
-	const int action = str_among(str_c(visit_field(v, "do")), actions);
+	const int action = str_among(str_c(request_field(req, "do")), actions);
 	const struct json *state = NULL;
 
-	if (!v->desk->may_steer) {
-		show(v, HTTP_FORBIDDEN,
-		     say(v, "Only an operator's desk can change a batch.", NULL));
+	if (!req->ui->may_change_batches) {
+		show(req, HTTP_FORBIDDEN,
+		     say(req, "Only an operator's desk can change a batch.", NULL));
 		return;
 	}
 	if (action >= 0)
-		state = visit_ask(v, sql, visit_field(v, "batch"), states[action], v->reviewer);
+		state = request_query(req, sql, request_field(req, "batch"), states[action],
+				      req->reviewer);
 	if (!state)
-		visit_bad_form(v);
+		request_bad_form(req);
 	else if (!str_is(json_str(state), states[action]))
-		show(v, HTTP_CONFLICT,
-		     say(v, "The batch was not changed. Here is its state.", NULL));
+		show(req, HTTP_CONFLICT,
+		     say(req, "The batch was not changed. Here is its state.", NULL));
 	else
-		visit_go(v, "/batches");
+		request_redirect(req, "/batches");
 }
 
 const struct page batches_page = {

@@ -25,21 +25,23 @@ static const char *const keys[] = {
 };
 /* clang-format on */
 
-const char *case_fate(struct visit *v, const struct sheet *s)
+const char *review_status_text(struct ui_request *req, const struct job_view *view)
 {
-	const char *verdict = ask_text(s->row, "verdict").p;
+	const char *verdict = ask_text(view->row, "verdict").p;
 
-	if (ask_true(s->row, "is_open"))
+	if (ask_true(view->row, "is_open"))
 		return NULL;
 	if (!verdict)
-		return words_entry(v, "closed", ask_text(s->row, "why_closed").p);
-	return say(v, words_entry(v, "decided_by", verdict), "who", ask_text(s->row, "reviewer").p,
-		   "text", sheet_caption(v, s->job_no), NULL);
+		return translate_name(req, "closed", ask_text(view->row, "why_closed").p);
+	return say(req, translate_name(req, "decided_by", verdict), "who",
+		   ask_text(view->row, "reviewer").p, "text", job_view_caption(req, view->job_no),
+		   NULL);
 }
 
 /* We hash each fault with its words. Consent by the check's name would also cover a forbidden term
  * that the person has not seen. */
-const char *case_consent(struct visit *v, struct failed_checks checks, struct str text)
+const char *review_override_token(struct ui_request *req, struct failed_checks checks,
+				  struct str text)
 {
 	struct buf words = BUF(PAGE_BYTES_MAX);
 
@@ -58,11 +60,11 @@ const char *case_consent(struct visit *v, struct failed_checks checks, struct st
 		buf_puts(&words, words.n ? " " : "");
 		buf_hex(&words, sha, CONSENT_BYTES);
 	}
-	return arena_take(v->a, &words).p;
+	return arena_take(req->a, &words).p;
 }
 
 /* Adds the reviewer's last decision of today, and whether it can still be undone. */
-static void put_last(struct visit *v)
+static void put_last(struct ui_request *req)
 {
 	static const char sql[] =
 		"select to_json(t) from (select job_no::text, verdict,"
@@ -72,7 +74,7 @@ static void put_last(struct visit *v)
 		" from decision d where reviewer = $1 and at > now() - interval '24 hours'"
 		"  and due_at >= current_date order by at desc) t"
 		" where reason is distinct from 'undone' limit 1";
-	const struct json *last = visit_ask(v, sql, v->reviewer);
+	const struct json *last = request_query(req, sql, req->reviewer);
 
 	if (!last)
 		return;
@@ -81,139 +83,150 @@ static void put_last(struct visit *v)
 	const char *verdict = is_refused ? "refused" : ask_text(last, "verdict").p;
 	const int64_t seconds = ask_number(last, "seconds");
 
-	json_open(&v->data, "last", '{');
-	visit_put(v, "last_job_no", job_no);
-	visit_put(v, "last_did", words_entry(v, "did", verdict));
-	visit_put(v, "last_text", sheet_caption(v, job_no));
-	visit_put(v, "last_link", queue_link_to(v, job_no));
-	visit_put(v, "afterwards", words_entry(v, "afterwards", verdict));
-	json_put_bool(&v->data, "stands", !is_refused);
-	json_put_bool(&v->data, "undo", !is_refused && ask_true(last, "is_ours") && seconds > 0);
-	json_put_int(&v->data, "seconds", seconds);
-	json_close(&v->data, '}');
+	json_open(&req->data, "last", '{');
+	request_put(req, "last_job_no", job_no);
+	request_put(req, "last_did", translate_name(req, "did", verdict));
+	request_put(req, "last_text", job_view_caption(req, job_no));
+	request_put(req, "last_link", queue_link_to(req, job_no));
+	request_put(req, "afterwards", translate_name(req, "afterwards", verdict));
+	json_put_bool(&req->data, "stands", !is_refused);
+	json_put_bool(&req->data, "undo", !is_refused && ask_true(last, "is_ours") && seconds > 0);
+	json_put_int(&req->data, "seconds", seconds);
+	json_close(&req->data, '}');
 }
 
 /* Adds what the page shows both with and without a case. */
-static void put_frame(struct visit *v, const char *notice)
+static void put_frame(struct ui_request *req, const char *notice)
 {
-	const int64_t n_foreign = queue_size(v).n_foreign;
+	const int64_t n_foreign = queue_size(req).n_foreign;
 
-	visit_put(v, "notice", notice);
-	visit_put(v, "only_batch", visit_field(v, "batch"));
+	request_put(req, "notice", notice);
+	request_put(req, "only_batch", request_field(req, "batch"));
 	if (n_foreign > 0)
-		visit_put(v, "foreign",
-			  say(v, "{n} more in languages that your browser does not ask for", "n",
-			      say_number(v, n_foreign), NULL));
-	visit_put_keys(v, keys);
-	put_last(v);
+		request_put(req, "foreign",
+			    say(req, "{n} more in languages that your browser does not ask for",
+				"n", say_number(req, n_foreign), NULL));
+	request_put_keys(req, keys);
+	put_last(req);
 }
 
-static void put_objections(struct visit *v, const struct sheet *s, const struct answer *typed)
+static void put_objections(struct ui_request *req, const struct job_view *view,
+			   const struct answer *typed)
 {
-	const bool has_text = s->text.text.p;
-	const struct json *issues = case_put_history(v, s);
+	const bool has_text = view->text.text.p;
+	const struct json *issues = case_put_history(req, view);
 	struct failed_checks checks = {.n = 0};
 
 	if (has_text)
-		checks = failed_checks_of(v->a, s->profile, &s->job, &s->text);
-	sheet_put_text(v, s, checks, issues, typed ? typed : &s->text);
-	visit_put(v, "consent", case_consent(v, checks, s->text.text));
-	json_put_bool(&v->data, "has_failed", checks.n > 0);
-	json_put_bool(&v->data, "to_fix", checks.n > 0 || !has_text);
-	json_put_bool(&v->data, "objections", json_size(issues) > 0);
+		checks = failed_checks_of(req->a, view->profile, &view->job, &view->text);
+	job_view_put_text(req, view, checks, issues, typed ? typed : &view->text);
+	request_put(req, "consent", review_override_token(req, checks, view->text.text));
+	json_put_bool(&req->data, "has_failed", checks.n > 0);
+	json_put_bool(&req->data, "to_fix", checks.n > 0 || !has_text);
+	json_put_bool(&req->data, "objections", json_size(issues) > 0);
 	if (has_text && checks.n == 0 && json_size(issues) == 0)
-		visit_put(
-			v, "nothing",
-			issues ? say(v, "All checks are green, and the critic names nothing.", NULL)
-			       : say(v, "All checks are green. No critic has judged it.", NULL));
+		request_put(
+			req, "nothing",
+			issues ? say(req, "All checks are green, and the critic names nothing.",
+				     NULL)
+			       : say(req, "All checks are green. No critic has judged it.", NULL));
 }
 
-static void put_decision(struct visit *v, const struct sheet *s)
+static void put_decision(struct ui_request *req, const struct job_view *view)
 {
-	json_put_str(&v->data, "their_note", ask_text(s->row, "note"));
-	if (ask_true(s->row, "is_final"))
-		visit_put(v, "consequence",
-			  words_entry(v, "afterwards", ask_text(s->row, "verdict").p));
+	json_put_str(&req->data, "their_note", ask_text(view->row, "note"));
+	if (ask_true(view->row, "is_final"))
+		request_put(req, "consequence",
+			    translate_name(req, "afterwards", ask_text(view->row, "verdict").p));
 }
 
-void case_show(struct visit *v, int status, const struct sheet *s, const struct answer *typed,
-	       const char *notice)
+void case_show(struct ui_request *req, int status, const struct job_view *view,
+	       const struct answer *typed, const char *notice)
 {
-	if (!ask_true(s->row, "is_case")) {
-		visit_trouble(v, HTTP_NOT_FOUND, say(v, "There is no such case.", NULL));
+	if (!ask_true(view->row, "is_case")) {
+		request_error_page(req, HTTP_NOT_FOUND, say(req, "There is no such case.", NULL));
 		return;
 	}
-	const char *fate = case_fate(v, s);
-	const char *now = ask_text(s->row, "now").p;
+	const char *status_text = review_status_text(req, view);
+	const char *now = ask_text(view->row, "now").p;
 
-	visit_put(v, "next", visit_link(v, queue_link_after(v, s->job_no), "since", now));
+	request_put(req, "next",
+		    request_link(req, queue_link_after(req, view->job_no), "since", now));
 	if (!typed)
-		visit_put_written(v);
-	if (!s->profile) {
+		request_put_written(req);
+	if (!view->profile) {
 		const char *why =
-			fate ? fate
-			     : say(v, "This version of the desk cannot read the case.", NULL);
+			status_text
+				? status_text
+				: say(req, "This version of the desk cannot read the case.", NULL);
 
-		visit_page(v, status, "trouble", notice ? say_both(v, notice, why) : why);
+		request_page(req, status, "error", notice ? say_both(req, notice, why) : why);
 		return;
 	}
-	const char *position = fate ? say(v, "Closed", NULL) : queue_position(v, s->job_no);
+	const char *position =
+		status_text ? say(req, "Closed", NULL) : queue_position(req, view->job_no);
 
-	put_frame(v, notice);
-	visit_put(v, "position", position);
-	visit_put(v, "why", fate ? fate : words_reason(v, ask_text(s->row, "stop_reason")));
-	visit_put(v, "here", queue_link_to(v, s->job_no));
-	visit_put(v, "since", now);
-	json_put_str(&v->data, "draft_no", ask_text(s->row, "draft_no"));
-	json_put_str(&v->data, "not_after", ask_text(s->row, "not_after"));
-	json_put_bool(&v->data, "open", !fate);
-	json_put_bool(&v->data, "editing", typed != NULL);
-	json_put_bool(&v->data, "may_go_back", s->job.round < ROUND_LAST);
-	sheet_put_request(v, s);
-	put_objections(v, s, typed);
-	put_decision(v, s);
-	visit_page(v, status, "case", arena_printf(v->a, "%s · %s", position, s->job.id.p).p);
+	put_frame(req, notice);
+	request_put(req, "position", position);
+	request_put(req, "why",
+		    status_text ? status_text
+				: translate_stop_reason(req, ask_text(view->row, "stop_reason")));
+	request_put(req, "here", queue_link_to(req, view->job_no));
+	request_put(req, "since", now);
+	json_put_str(&req->data, "draft_no", ask_text(view->row, "draft_no"));
+	json_put_str(&req->data, "not_after", ask_text(view->row, "not_after"));
+	json_put_bool(&req->data, "open", !status_text);
+	json_put_bool(&req->data, "editing", typed != NULL);
+	json_put_bool(&req->data, "may_revise", view->job.round < ROUND_LAST);
+	job_view_put_request(req, view);
+	put_objections(req, view, typed);
+	put_decision(req, view);
+	request_page(req, status, "case",
+		     arena_printf(req->a, "%s · %s", position, view->job.id.p).p);
 }
 
-void case_show_next(struct visit *v, int status, const char *after, const char *notice)
+void case_show_next(struct ui_request *req, int status, const char *after, const char *notice)
 {
 	static const char decided_sql[] =
 		"select count(*) from v_decision"
 		" where reviewer = $1 and at >= current_date and state in ('pending', 'final')";
-	struct sheet s;
+	struct job_view view;
 
 	/* Somebody may decide the case between our two queries. */
-	while ((after = queue_next(v, after))) {
-		sheet_load(v, after, &s);
-		if (!s.row || ask_true(s.row, "is_open")) {
+	while ((after = queue_next(req, after))) {
+		job_view_load(req, after, &view);
+		if (!view.row || ask_true(view.row, "is_open")) {
 			if (notice)
-				notice =
-					say_both(v, notice, say(v, "Here is the next case.", NULL));
-			case_show(v, status, &s, NULL, notice);
+				notice = say_both(req, notice,
+						  say(req, "Here is the next case.", NULL));
+			case_show(req, status, &view, NULL, notice);
 			return;
 		}
 	}
-	const struct json *n = visit_ask(v, decided_sql, v->reviewer);
+	const struct json *n = request_query(req, decided_sql, req->reviewer);
 
-	put_frame(v, notice);
-	visit_put_written(v);
-	visit_put(v, "done_text",
-		  say(v, "You decided {n} today.", "n", say_number(v, n ? json_int(n) : 0), NULL));
-	visit_page(v, status, "case", say(v, "Nothing waits for you.", NULL));
+	put_frame(req, notice);
+	request_put_written(req);
+	request_put(req, "done_text",
+		    say(req, "You decided {n} today.", "n", say_number(req, n ? json_int(n) : 0),
+			NULL));
+	request_page(req, status, "case", say(req, "Nothing waits for you.", NULL));
 }
 
-static void next_case_get(struct visit *v)
+static void next_case_get(struct ui_request *req)
 {
-	case_show_next(v, HTTP_OK, queue_resume(v, visit_number(v, "after", INT64_MAX)), NULL);
+	case_show_next(req, HTTP_OK, queue_resume(req, request_number(req, "after", INT64_MAX)),
+		       NULL);
 }
 
-static void case_get(struct visit *v)
+static void case_get(struct ui_request *req)
 {
-	const char *job_no = v->exchange->path + strlen("/case/");
-	struct sheet s;
+	const char *job_no = req->exchange->path + strlen("/case/");
+	struct job_view view;
 
-	sheet_load(v, str_to_int(str_c(job_no), 0, INT64_MAX, &(int64_t){0}) ? job_no : NULL, &s);
-	case_show(v, HTTP_OK, &s, NULL, NULL);
+	job_view_load(req, str_to_int(str_c(job_no), 0, INT64_MAX, &(int64_t){0}) ? job_no : NULL,
+		      &view);
+	case_show(req, HTTP_OK, &view, NULL, NULL);
 }
 
 const struct page case_page = {

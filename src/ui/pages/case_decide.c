@@ -1,7 +1,7 @@
 /*
  * ui/pages/case_decide.c - takes a decision, checks an edit as it is typed, and undoes.
  *
- * The SQL function decide() has the rule. The desk adds two guards against accidents: consent holds
+ * The SQL function decide() has the rule. The web UI adds two guards against accidents: consent holds
  * only for the faults that the person saw, and nobody decides twice within half a second. When a
  * form is turned down, the new page still holds what the person wrote.
  */
@@ -21,68 +21,73 @@ struct proposal {
 
 enum { EDIT_BYTES_MAX = 2000000 }; /* as in decide() */
 
-static struct proposal read_edit(struct visit *v, const struct sheet *s)
+static struct proposal read_edit(struct ui_request *req, const struct job_view *view)
 {
 	struct proposal edit = {.unfit = NULL};
 	struct str value[FIELDS_MAX];
 	int n;
-	const struct str *name = format_parts(s->profile, &n);
+	const struct str *name = format_parts(view->profile, &n);
 
 	for (int i = 0; i < n; i++) {
-		const char *typed = visit_field(v, arena_printf(v->a, "field.%s", name[i].p).p);
+		const char *typed =
+			request_field(req, arena_printf(req->a, "field.%s", name[i].p).p);
 
 		value[i] = str_trim(str_c(typed ? typed : ""));
 		if (!edit.unfit && text_trim(value[i]).n == 0)
-			edit.unfit = say(v, "{part}: This must not be empty.", "part",
-					 sheet_label(v, s, name[i]), NULL);
+			edit.unfit = say(req, "{part}: This must not be empty.", "part",
+					 job_view_label(req, view, name[i]), NULL);
 	}
-	answer_join(v->a, s->profile, value, &edit.text);
+	answer_join(req->a, view->profile, value, &edit.text);
 	if (edit.text.text.n > EDIT_BYTES_MAX)
-		edit.unfit = say(v, "The text is longer than 2 MB.", NULL);
+		edit.unfit = say(req, "The text is longer than 2 MB.", NULL);
 	else
-		edit.checks = failed_checks_of(v->a, s->profile, &s->job, &edit.text);
+		edit.checks = failed_checks_of(req->a, view->profile, &view->job, &edit.text);
 	return edit;
 }
 
 /* Adds the data of verdict.html. */
-static void put_verdict(struct visit *v, const struct sheet *s, const struct proposal *edit)
+static void put_verdict(struct ui_request *req, const struct job_view *view,
+			const struct proposal *edit)
 {
-	json_put_bool(&v->data, "checked", true);
-	json_put_bool(&v->data, "has_new_failed", edit->unfit || edit->checks.n > 0);
-	visit_put(v, "unfit", edit->unfit);
+	json_put_bool(&req->data, "checked", true);
+	json_put_bool(&req->data, "has_new_failed", edit->unfit || edit->checks.n > 0);
+	request_put(req, "unfit", edit->unfit);
 	if (!edit->unfit)
-		visit_put(v, "new_consent", case_consent(v, edit->checks, edit->text.text));
-	json_open(&v->data, "new_failed", '[');
+		request_put(req, "new_consent",
+			    review_override_token(req, edit->checks, edit->text.text));
+	json_open(&req->data, "new_failed", '[');
 	for (int i = 0; i < edit->checks.n; i++) {
-		json_open(&v->data, NULL, '{');
-		visit_put(v, "fault", sheet_fault(v, s, &edit->checks.failed[i]));
-		json_close(&v->data, '}');
+		json_open(&req->data, NULL, '{');
+		request_put(req, "fault",
+			    job_view_check_message(req, view, &edit->checks.failed[i]));
+		json_close(&req->data, '}');
 	}
-	json_close(&v->data, ']');
+	json_close(&req->data, ']');
 }
 
-void case_check_post(struct visit *v)
+void case_check_post(struct ui_request *req)
 {
-	struct sheet s;
-	const bool is_readable = sheet_load(v, visit_number(v, "job_no", INT64_MAX), &s);
+	struct job_view view;
+	const bool is_readable =
+		job_view_load(req, request_number(req, "job_no", INT64_MAX), &view);
 
-	if (!ask_true(s.row, "is_case")) {
-		visit_bad_form(v);
+	if (!ask_true(view.row, "is_case")) {
+		request_bad_form(req);
 		return;
 	}
 	if (is_readable) {
-		const struct proposal edit = read_edit(v, &s);
+		const struct proposal edit = read_edit(req, &view);
 
-		put_verdict(v, &s, &edit);
+		put_verdict(req, &view, &edit);
 	}
-	visit_put(v, "taken", case_fate(v, &s));
-	visit_piece(v, HTTP_OK, "verdict");
+	request_put(req, "taken", review_status_text(req, &view));
+	request_fragment(req, HTTP_OK, "verdict");
 }
 
-static bool has_consent(struct visit *v, const struct proposal *p)
+static bool has_consent(struct ui_request *req, const struct proposal *p)
 {
-	const struct str given = str_c(visit_field(v, "anyway"));
-	struct str needed = str_c(case_consent(v, p->checks, p->text.text)), word;
+	const struct str given = str_c(request_field(req, "anyway"));
+	struct str needed = str_c(review_override_token(req, p->checks, p->text.text)), word;
 
 	while (needed.n && str_part(&needed, " ", &word)) {
 		if (str_find(given, word, 0) < 0)
@@ -92,7 +97,7 @@ static bool has_consent(struct visit *v, const struct proposal *p)
 }
 
 /* Lists the names of the hard failed checks, with commas between them. */
-static const char *failed_names(struct visit *v, struct failed_checks checks)
+static const char *failed_names(struct ui_request *req, struct failed_checks checks)
 {
 	struct buf names = BUF(PAGE_BYTES_MAX);
 
@@ -101,10 +106,10 @@ static const char *failed_names(struct visit *v, struct failed_checks checks)
 			buf_printf(&names, "%s%.*s", names.n ? "," : "",
 				   STR_ARG(checks.failed[i].check->name));
 	}
-	return arena_take(v->a, &names).p;
+	return arena_take(req->a, &names).p;
 }
 
-static const char *fields_json(struct visit *v, const struct answer *text)
+static const char *fields_json(struct ui_request *req, const struct answer *text)
 {
 	struct buf json = BUF(PAGE_BYTES_MAX);
 	struct json_out out = {.buf = &json};
@@ -113,12 +118,12 @@ static const char *fields_json(struct visit *v, const struct answer *text)
 	for (int i = 0; i < text->n_field; i++)
 		json_put_pair(&out, text->field[i].name, field_text(&text->field[i], text->text));
 	json_close(&out, '}');
-	return arena_take(v->a, &json).p;
+	return arena_take(req->a, &json).p;
 }
 
 /* Returns the row of v_decision, or NULL if the person has just decided another case. */
-static const struct json *store(struct visit *v, const struct sheet *s, const struct proposal *p,
-				bool is_edit)
+static const struct json *store(struct ui_request *req, const struct job_view *view,
+				const struct proposal *p, bool is_edit)
 {
 	static const char sql[] =
 		"select to_json(decide($1, $2, $3, reviewer => $4, note => $5, text => $6,"
@@ -126,94 +131,102 @@ static const struct json *store(struct visit *v, const struct sheet *s, const st
 		" where not is_hasty($4, $9)";
 	const bool has_fields = p->text.n_field > 0;
 
-	return visit_ask(v, sql, s->job_no, visit_field(v, "verdict"), ask_text(s->row, "shown").p,
-			 v->reviewer, visit_field(v, "note"),
-			 is_edit && !has_fields ? p->text.text.p : NULL,
-			 is_edit && has_fields ? fields_json(v, &p->text) : NULL,
-			 failed_names(v, p->checks), visit_field(v, "decision_id"));
+	return request_query(req, sql, view->job_no, request_field(req, "verdict"),
+			     ask_text(view->row, "shown").p, req->reviewer,
+			     request_field(req, "note"),
+			     is_edit && !has_fields ? p->text.text.p : NULL,
+			     is_edit && has_fields ? fields_json(req, &p->text) : NULL,
+			     failed_names(req, p->checks), request_field(req, "decision_id"));
 }
 
 /* Answers a form that decided nothing. What the person wrote is on the new page. */
-static void turn_down(struct visit *v, int status, struct sheet *s, const struct proposal *edit,
-		      const char *why)
+static void turn_down(struct ui_request *req, int status, struct job_view *view,
+		      const struct proposal *edit, const char *why)
 {
-	sheet_load(v, s->job_no, s); /* somebody may have decided by now */
-	const char *fate = s->row ? case_fate(v, s) : NULL;
+	job_view_load(req, view->job_no, view); /* somebody may have decided by now */
+	const char *status_text = view->row ? review_status_text(req, view) : NULL;
 
-	if (fate) {
-		case_show_next(v, HTTP_CONFLICT, s->job_no,
-			       say_both(v, fate, say(v, "Your decision was not taken.", NULL)));
+	if (status_text) {
+		case_show_next(
+			req, HTTP_CONFLICT, view->job_no,
+			say_both(req, status_text, say(req, "Your decision was not taken.", NULL)));
 		return;
 	}
-	if (edit && s->profile)
-		put_verdict(v, s, edit);
-	case_show(v, status, s, edit ? &edit->text : NULL, why);
+	if (edit && view->profile)
+		put_verdict(req, view, edit);
+	case_show(req, status, view, edit ? &edit->text : NULL, why);
 }
 
-void case_decide_post(struct visit *v)
+void case_decide_post(struct ui_request *req)
 {
 	enum { APPROVE, EDIT, CHECK };
 	static const char *const verdicts[] = {"approve", "edit", "check", "reject", "back", NULL};
-	const int verdict = str_among(str_c(visit_field(v, "verdict")), verdicts);
-	struct sheet s;
-	const bool is_readable = sheet_load(v, visit_number(v, "job_no", INT64_MAX), &s);
+	const int verdict = str_among(str_c(request_field(req, "verdict")), verdicts);
+	struct job_view view;
+	const bool is_readable =
+		job_view_load(req, request_number(req, "job_no", INT64_MAX), &view);
 
-	if (verdict < 0 || !visit_uuid(v, "decision_id") || !ask_true(s.row, "is_case")) {
-		visit_bad_form(v);
+	if (verdict < 0 || !request_uuid(req, "decision_id") || !ask_true(view.row, "is_case")) {
+		request_bad_form(req);
 		return;
 	}
-	if (!is_readable || !str_is(ask_text(s.row, "draft_no"), visit_field(v, "draft_no"))) {
-		turn_down(v, HTTP_CONFLICT, &s, NULL, words_entry(v, "refusals", "other_text"));
+	if (!is_readable ||
+	    !str_is(ask_text(view.row, "draft_no"), request_field(req, "draft_no"))) {
+		turn_down(req, HTTP_CONFLICT, &view, NULL,
+			  translate_name(req, "refusals", "other_text"));
 		return;
 	}
-	struct proposal p = {.text = s.text};
+	struct proposal p = {.text = view.text};
 	const struct proposal *edit = verdict == EDIT || verdict == CHECK ? &p : NULL;
 
 	if (edit)
-		p = read_edit(v, &s);
-	else if (verdict == APPROVE && s.text.text.p)
-		p.checks = failed_checks_of(v->a, s.profile, &s.job, &s.text);
+		p = read_edit(req, &view);
+	else if (verdict == APPROVE && view.text.text.p)
+		p.checks = failed_checks_of(req->a, view.profile, &view.job, &view.text);
 	if (verdict == CHECK) {
-		turn_down(v, HTTP_OK, &s, edit, NULL);
+		turn_down(req, HTTP_OK, &view, edit, NULL);
 		return;
 	}
-	if (p.unfit || !has_consent(v, &p)) {
-		turn_down(v, HTTP_UNPROCESSABLE, &s, edit,
-			  words_entry(v, "refusals", "failed_check"));
+	if (p.unfit || !has_consent(req, &p)) {
+		turn_down(req, HTTP_UNPROCESSABLE, &view, edit,
+			  translate_name(req, "refusals", "failed_check"));
 		return;
 	}
 
-	const struct json *stored = store(v, &s, &p, verdict == EDIT);
+	const struct json *stored = store(req, &view, &p, verdict == EDIT);
 	const char *reason = ask_text(stored, "reason").p;
 
 	if (!stored)
-		turn_down(v, HTTP_TOO_MANY_REQUESTS, &s, edit, words_entry(v, "refusals", "hasty"));
+		turn_down(req, HTTP_TOO_MANY_REQUESTS, &view, edit,
+			  translate_name(req, "refusals", "hasty"));
 	else if (reason)
-		turn_down(v, HTTP_UNPROCESSABLE, &s, edit, words_entry(v, "refusals", reason));
+		turn_down(req, HTTP_UNPROCESSABLE, &view, edit,
+			  translate_name(req, "refusals", reason));
 	else if (str_is(ask_text(stored, "state"), "undone"))
-		turn_down(v, HTTP_CONFLICT, &s, edit, words_entry(v, "refusals", "id_in_use"));
+		turn_down(req, HTTP_CONFLICT, &view, edit,
+			  translate_name(req, "refusals", "id_in_use"));
 	else
-		visit_go(v, queue_link_after(v, queue_resume(v, s.job_no)));
+		request_redirect(req, queue_link_after(req, queue_resume(req, view.job_no)));
 }
 
-void case_undo_post(struct visit *v)
+void case_undo_post(struct ui_request *req)
 {
 	static const char sql[] =
 		"select to_json(undo(decision_id, reviewer)) from (select decision_id, reviewer"
 		" from decision where job_no = $1 and reviewer = $2 order by n desc limit 1) last";
-	const char *job_no = visit_number(v, "undo", INT64_MAX);
-	const struct json *undone = visit_ask(v, sql, job_no, v->reviewer);
-	struct sheet s;
+	const char *job_no = request_number(req, "undo", INT64_MAX);
+	const struct json *undone = request_query(req, sql, job_no, req->reviewer);
+	struct job_view view;
 
 	if (str_is(ask_text(undone, "state"), "undone")) {
-		visit_go(v, queue_link_to(v, job_no));
-	} else if (!undone && sample_undo(v, job_no)) {
-		visit_go(v, visit_link(v, "/sample", "job_no", job_no));
+		request_redirect(req, queue_link_to(req, job_no));
+	} else if (!undone && sample_undo(req, job_no)) {
+		request_redirect(req, request_link(req, "/sample", "job_no", job_no));
 	} else {
 		const bool is_foreign = !undone || str_is(ask_text(undone, "reason"), "not_yours");
 
-		sheet_load(v, job_no, &s);
-		case_show(v, HTTP_CONFLICT, &s, NULL,
-			  words_entry(v, "refusals", is_foreign ? "not_yours" : "too_late"));
+		job_view_load(req, job_no, &view);
+		case_show(req, HTTP_CONFLICT, &view, NULL,
+			  translate_name(req, "refusals", is_foreign ? "not_yours" : "too_late"));
 	}
 }

@@ -32,7 +32,7 @@ static const char history_sql[] =
 	"  from critique c where job_no = $1) r) as rounds"
 	" from outcome o where job_no = $1) t";
 
-static void put_changes(struct visit *v, struct str first, struct str shown)
+static void put_changes(struct ui_request *req, struct str first, struct str shown)
 {
 	static const char *const kind[] = {
 		[DIFF_KEPT] = "keep", [DIFF_CUT] = "cut", [DIFF_PUT] = "put"};
@@ -40,105 +40,106 @@ static void put_changes(struct visit *v, struct str first, struct str shown)
 
 	if (!first.p || !shown.p)
 		return;
-	const struct diff *run = diff_words(v->a, first, shown, &n);
-	json_put_bool(&v->data, "changes", true);
-	json_open(&v->data, "diff", '[');
+	const struct diff *run = diff_words(req->a, first, shown, &n);
+	json_put_bool(&req->data, "changes", true);
+	json_open(&req->data, "diff", '[');
 	for (int i = 0; i < n; i++) {
-		json_open(&v->data, NULL, '{');
-		json_put_str(&v->data, kind[run[i].kind], run[i].text);
-		json_close(&v->data, '}');
+		json_open(&req->data, NULL, '{');
+		json_put_str(&req->data, kind[run[i].kind], run[i].text);
+		json_close(&req->data, '}');
 	}
-	json_close(&v->data, ']');
+	json_close(&req->data, ']');
 }
 
-static void put_rules(struct visit *v, const struct str *rule, int n)
+static void put_rules(struct ui_request *req, const struct str *rule, int n)
 {
 	for (int i = 0; i < n; i++) {
-		json_open(&v->data, NULL, '{');
-		json_put_str(&v->data, "rule", rule[i]);
-		json_close(&v->data, '}');
+		json_open(&req->data, NULL, '{');
+		json_put_str(&req->data, "rule", rule[i]);
+		json_close(&req->data, '}');
 	}
 }
 
-static void put_sources(struct visit *v, const struct job *job)
+static void put_sources(struct ui_request *req, const struct job *job)
 {
-	json_put_bool(&v->data, "has_sources", job->spec.n_source > 0);
-	json_open(&v->data, "sources", '[');
+	json_put_bool(&req->data, "has_sources", job->spec.n_source > 0);
+	json_open(&req->data, "sources", '[');
 	for (int i = 0; i < job->spec.n_source; i++) {
-		json_open(&v->data, NULL, '{');
-		json_put_str(&v->data, "source", job->spec.sources[i].id);
-		json_put_str(&v->data, "source_text", job->spec.sources[i].text);
-		json_close(&v->data, '}');
+		json_open(&req->data, NULL, '{');
+		json_put_str(&req->data, "source", job->spec.sources[i].id);
+		json_put_str(&req->data, "source_text", job->spec.sources[i].text);
+		json_close(&req->data, '}');
 	}
-	json_close(&v->data, ']');
+	json_close(&req->data, ']');
 }
 
-static const char *say_round(struct visit *v, const struct json *round)
+static const char *say_round(struct ui_request *req, const struct json *round)
 {
 	const int64_t n_failed_checks = ask_number(round, "n_failed"),
 		      score = ask_number(round, "score");
 
 	if (n_failed_checks != ROW_NULL)
-		return say(v, "Draft {n}. Failed checks: {red}.", "n",
-			   say_number(v, ask_number(round, "draft_no") + 1), "red",
-			   say_number(v, n_failed_checks), NULL);
+		return say(req, "Draft {n}. Failed checks: {red}.", "n",
+			   say_number(req, ask_number(round, "draft_no") + 1), "red",
+			   say_number(req, n_failed_checks), NULL);
 	if (!ask_true(round, "valid"))
-		return say(v, "Critic: the answer could not be read.", NULL);
+		return say(req, "Critic: the answer could not be read.", NULL);
 	if (score == ROW_NULL)
-		return say(v, "Judged without a score.", NULL);
-	return say(v, "Critic: {score} of 100.", "score", say_number(v, score), NULL);
+		return say(req, "Judged without a score.", NULL);
+	return say(req, "Critic: {score} of 100.", "score", say_number(req, score), NULL);
 }
 
-static void put_rounds(struct visit *v, const struct json *rounds)
+static void put_rounds(struct ui_request *req, const struct json *rounds)
 {
-	json_open(&v->data, "rounds", '[');
+	json_open(&req->data, "rounds", '[');
 	for (size_t i = 0; i < json_size(rounds); i++) {
-		json_open(&v->data, NULL, '{');
-		visit_put(v, "round", say_round(v, json_item(rounds, i)));
-		json_put_str(&v->data, "said", ask_text(json_item(rounds, i), "said"));
-		json_close(&v->data, '}');
+		json_open(&req->data, NULL, '{');
+		request_put(req, "round", say_round(req, json_item(rounds, i)));
+		json_put_str(&req->data, "said", ask_text(json_item(rounds, i), "said"));
+		json_close(&req->data, '}');
 	}
-	json_close(&v->data, ']');
+	json_close(&req->data, ']');
 }
 
 /* Whoever judges a text that came back must see what was asked of the writer. */
-static void put_wish(struct visit *v, const struct sheet *s)
+static void put_wish(struct ui_request *req, const struct job_view *view)
 {
 	static const char sql[] =
 		"select to_json(t) from (select reviewer, note"
 		" from decision join case_end using (job_no, n)"
 		" where job_no = (select parent_no from job where job_no = $1)) t";
-	const struct json *back = s->job.round > 0 ? visit_ask(v, sql, s->job_no) : NULL;
+	const struct json *back =
+		view->job.round > 0 ? request_query(req, sql, view->job_no) : NULL;
 
-	visit_put(v, "wisher",
-		  say(v, "Sent back by {who}", "who", ask_text(back, "reviewer").p, NULL));
-	json_put_str(&v->data, "wish", ask_text(back, "note"));
+	request_put(req, "wisher",
+		    say(req, "Sent back by {who}", "who", ask_text(back, "reviewer").p, NULL));
+	json_put_str(&req->data, "wish", ask_text(back, "note"));
 }
 
-const struct json *case_put_history(struct visit *v, const struct sheet *s)
+const struct json *case_put_history(struct ui_request *req, const struct job_view *view)
 {
-	const struct json *history = visit_ask(v, history_sql, s->job_no);
-	const bool is_edited = str_is(ask_text(s->row, "verdict"), "edit");
+	const struct json *history = request_query(req, history_sql, view->job_no);
+	const bool is_edited = str_is(ask_text(view->row, "verdict"), "edit");
 
-	put_wish(v, s);
+	put_wish(req, view);
 	if (!is_edited)
-		put_changes(v, ask_text(history, "first_text"), s->text.text);
-	json_put_bool(&v->data, "has_rules",
-		      s->profile->n_constraint + s->job.spec.n_constraint > 0);
-	json_open(&v->data, "rules", '[');
-	put_rules(v, s->profile->constraint, s->profile->n_constraint);
-	put_rules(v, s->job.spec.constraint, s->job.spec.n_constraint);
-	json_close(&v->data, ']');
-	put_sources(v, &s->job);
-	put_rounds(v, json_get(history, "rounds"));
-	visit_put(v, "cost",
-		  say(v, "{calls} calls, {tokens} tokens, {cost}.", "calls",
-		      say_number(v, ask_number(history, "n_calls")), "tokens",
-		      say_number(v, ask_number(history, "tokens")), "cost",
-		      usd_format(ask_number(history, "cost_micro_usd")).text, NULL));
-	json_put_str(&v->data, "job_id", s->job.id);
-	json_put_str(&v->data, "batch", ask_text(s->row, "batch"));
-	json_put_str(&v->data, "profile", ask_text(s->row, "profile"));
-	json_put_str(&v->data, "ended", ask_text(history, "ended"));
+		put_changes(req, ask_text(history, "first_text"), view->text.text);
+	json_put_bool(&req->data, "has_rules",
+		      view->profile->n_constraint + view->job.spec.n_constraint > 0);
+	json_open(&req->data, "rules", '[');
+	put_rules(req, view->profile->constraint, view->profile->n_constraint);
+	put_rules(req, view->job.spec.constraint, view->job.spec.n_constraint);
+	json_close(&req->data, ']');
+	put_sources(req, &view->job);
+	put_rounds(req, json_get(history, "rounds"));
+	request_put(req, "cost",
+		    say(req, "{calls} calls, {tokens} tokens, {cost}.", "calls",
+			say_number(req, ask_number(history, "n_calls")), "tokens",
+			say_number(req, ask_number(history, "tokens")), "cost",
+			usd_format(ask_number(history, "cost_micro_usd")).text, NULL));
+	json_put_str(&req->data, "job_id", view->job.id);
+	json_put_str(&req->data, "batch", ask_text(view->row, "batch"));
+	json_put_str(&req->data, "profile", ask_text(view->row, "profile"));
+	json_put_str(&req->data, "ended", ask_text(history, "ended"));
 	return ask_true(history, "is_judged") && !is_edited ? json_get(history, "issues") : NULL;
 }

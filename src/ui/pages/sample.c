@@ -2,7 +2,7 @@
  * ui/pages/sample.c - the page Sample: people score today's passed texts from 1 to 5.
  * The page never shows the critic's score, which would sway them.
  */
-#include "ui/sheet.h"
+#include "ui/job_view.h"
 
 #include "base/text.h"
 #include "ui/pages.h"
@@ -20,26 +20,26 @@ static const char *const keys[] = {
 };
 /* clang-format on */
 
-static int64_t sample_waiting(struct visit *v)
+static int64_t sample_waiting(struct ui_request *req)
 {
-	const struct json *n =
-		visit_ask(v, "select count(*) from sample_of($1) where score is null", v->reviewer);
+	const struct json *n = request_query(
+		req, "select count(*) from sample_of($1) where score is null", req->reviewer);
 
 	return n ? json_int(n) : 0;
 }
 
-static void put_last(struct visit *v, const char *job_no)
+static void put_last(struct ui_request *req, const char *job_no)
 {
-	json_open(&v->data, "last", '{');
-	visit_put(v, "last_job_no", job_no);
-	visit_put(v, "last_did", words_entry(v, "did", "score"));
-	visit_put(v, "last_text", sheet_caption(v, job_no));
-	json_put_bool(&v->data, "stands", true);
-	json_put_bool(&v->data, "undo", true);
-	json_close(&v->data, '}');
+	json_open(&req->data, "last", '{');
+	request_put(req, "last_job_no", job_no);
+	request_put(req, "last_did", translate_name(req, "did", "score"));
+	request_put(req, "last_text", job_view_caption(req, job_no));
+	json_put_bool(&req->data, "stands", true);
+	json_put_bool(&req->data, "undo", true);
+	json_close(&req->data, '}');
 }
 
-static void sample_get(struct visit *v)
+static void sample_get(struct ui_request *req)
 {
 	static const char sql[] =
 		"select to_json(t) from (select count(*) as n, count(score) as n_scored,"
@@ -48,58 +48,61 @@ static void sample_get(struct visit *v)
 		"  hashint8(job_no)) filter (where score is null) as waiting,"
 		" (array_agg(job_no::text order by at desc) filter (where score > 0))[1] as last"
 		" from sample_of($1)) t";
-	const struct json *today =
-		visit_ask(v, sql, v->reviewer, v->reads, visit_number(v, "job_no", INT64_MAX));
+	const struct json *today = request_query(req, sql, req->reviewer, req->reads,
+						 request_number(req, "job_no", INT64_MAX));
 	const struct json *waiting = json_get(today, "waiting");
 	const int64_t n_scored = ask_number(today, "n_scored");
-	struct sheet s;
+	struct job_view view;
 
-	visit_put_keys(v, keys);
+	request_put_keys(req, keys);
 	if (n_scored > 0)
-		put_last(v, ask_text(today, "last").p);
+		put_last(req, ask_text(today, "last").p);
 	for (size_t i = 0; i < json_size(waiting); i++) {
-		if (!sheet_load(v, json_str(json_item(waiting, i)).p, &s))
+		if (!job_view_load(req, json_str(json_item(waiting, i)).p, &view))
 			continue;
-		const char *position = say(v, "{n} of {total}", "n", say_number(v, n_scored + 1),
-					   "total", say_number(v, ask_number(today, "n")), NULL);
+		const char *position =
+			say(req, "{n} of {total}", "n", say_number(req, n_scored + 1), "total",
+			    say_number(req, ask_number(today, "n")), NULL);
 
-		visit_put(v, "position", position);
-		sheet_put_request(v, &s);
-		sheet_put_text(v, &s, (struct failed_checks){.n = 0}, NULL, &s.text);
-		visit_page(v, HTTP_OK, "sample",
-			   arena_printf(v->a, "%s · %s", position, s.job.id.p).p);
+		request_put(req, "position", position);
+		job_view_put_request(req, &view);
+		job_view_put_text(req, &view, (struct failed_checks){.n = 0}, NULL, &view.text);
+		request_page(req, HTTP_OK, "sample",
+			     arena_printf(req->a, "%s · %s", position, view.job.id.p).p);
 		return;
 	}
 	if (n_scored > 0)
-		visit_put(v, "done_text",
-			  say(v, "You scored {n}, with {mean} of 5 on average.", "n",
-			      say_number(v, n_scored), "mean", ask_text(today, "mean").p, NULL));
-	visit_page(v, HTTP_OK, "sample",
-		   n_scored > 0 ? say(v, "Today's sample is done.", NULL)
-				: say(v, "There is nothing to score today.", NULL));
+		request_put(req, "done_text",
+			    say(req, "You scored {n}, with {mean} of 5 on average.", "n",
+				say_number(req, n_scored), "mean", ask_text(today, "mean").p,
+				NULL));
+	request_page(req, HTTP_OK, "sample",
+		     n_scored > 0 ? say(req, "Today's sample is done.", NULL)
+				  : say(req, "There is nothing to score today.", NULL));
 }
 
-static void score_post(struct visit *v)
+static void score_post(struct ui_request *req)
 {
-	const char *job_no = visit_number(v, "job_no", INT64_MAX);
-	const char *id = visit_uuid(v, "decision_id");
-	const char *score = visit_number(v, "score", SCORE_MAX);
-	const char *note = visit_field(v, "note");
+	const char *job_no = request_number(req, "job_no", INT64_MAX);
+	const char *id = request_uuid(req, "decision_id");
+	const char *score = request_number(req, "score", SCORE_MAX);
+	const char *note = request_field(req, "note");
 
 	if (!job_no || !id || !score || strcmp(score, "0") == 0 ||
 	    text_code_points(str_c(note)) > NOTE_CHARACTERS_MAX)
-		visit_bad_form(v);
-	else if (visit_ask(v, "select 1 where add_score($1, $2, $3, $4, $5)", job_no, id,
-			   v->reviewer, score, note))
-		visit_go(v, "/sample");
+		request_bad_form(req);
+	else if (request_query(req, "select 1 where add_score($1, $2, $3, $4, $5)", job_no, id,
+			       req->reviewer, score, note))
+		request_redirect(req, "/sample");
 	else
-		visit_trouble(v, HTTP_CONFLICT, say(v, "This text is not in the sample.", NULL));
+		request_error_page(req, HTTP_CONFLICT,
+				   say(req, "This text is not in the sample.", NULL));
 }
 
-bool sample_undo(struct visit *v, const char *job_no)
+bool sample_undo(struct ui_request *req, const char *job_no)
 {
-	return visit_ask(v, "select 1 where add_score($1, gen_random_uuid(), $2, null, null)",
-			 job_no, v->reviewer);
+	return request_query(req, "select 1 where add_score($1, gen_random_uuid(), $2, null, null)",
+			     job_no, req->reviewer);
 }
 
 const struct page sample_page = {

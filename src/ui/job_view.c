@@ -1,7 +1,7 @@
 /*
- * ui/sheet.c - loads an ended job from the trail, with its profile version and its text.
+ * ui/job_view.c - loads an ended job from the trail, with its profile version and its text.
  */
-#include "sheet.h"
+#include "job_view.h"
 
 #include "base/os/log.h"
 #include "config/profile.h"
@@ -29,16 +29,16 @@ static const char load_sql[] =
 	" to_char(j.not_after, 'YYYY-MM-DD HH24:MI \"UTC\"') as not_after,"
 	" floor(extract(epoch from now()) * 1000)::text as now" TEXT_SQL ") t";
 
-static void read_text(struct visit *v, struct sheet *s)
+static void read_text(struct ui_request *req, struct job_view *view)
 {
-	struct field *field = arena_array(v->a, struct field, s->profile->n_field);
+	struct field *field = arena_array(req->a, struct field, view->profile->n_field);
 
-	s->text.text = ask_text(s->row, "body");
-	s->text.field = field;
-	s->text.n_field = s->profile->n_field;
-	for (int i = 0; i < s->profile->n_field; i++) {
-		const struct str name = s->profile->field[i];
-		const struct json *place = json_get(json_get(s->row, "places"), name.p);
+	view->text.text = ask_text(view->row, "body");
+	view->text.field = field;
+	view->text.n_field = view->profile->n_field;
+	for (int i = 0; i < view->profile->n_field; i++) {
+		const struct str name = view->profile->field[i];
+		const struct json *place = json_get(json_get(view->row, "places"), name.p);
 
 		field[i].name = name;
 		if (json_size(place) == 2) {
@@ -48,9 +48,9 @@ static void read_text(struct visit *v, struct sheet *s)
 	}
 }
 
-bool sheet_load(struct visit *v, const char *job_no, struct sheet *out)
+bool job_view_load(struct ui_request *req, const char *job_no, struct job_view *out)
 {
-	const struct json *row = visit_ask(v, load_sql, job_no);
+	const struct json *row = request_query(req, load_sql, job_no);
 	const struct job_row stored = {
 		.source = ask_text(row, "source"),
 		.id = ask_text(row, "id"),
@@ -60,54 +60,57 @@ bool sheet_load(struct visit *v, const char *job_no, struct sheet *out)
 	};
 	struct err err;
 
-	*out = (struct sheet){.job_no = job_no, .row = row};
+	*out = (struct job_view){.job_no = job_no, .row = row};
 	if (!stored.payload.p)
 		return false;
-	if (job_read_stored(v->a, &stored, &out->job, &err) == DEAD_NONE)
+	if (job_read_stored(req->a, &stored, &out->job, &err) == DEAD_NONE)
 		out->profile =
-			profile_read(v->a, ask_text(row, "version"), &(struct faults){.n = 0});
+			profile_read(req->a, ask_text(row, "version"), &(struct faults){.n = 0});
 	if (!out->profile) {
 		log_error("ui_job_unreadable", L_STR("job_no", job_no),
 			  L_STR("fix", "run the same version of draftmill as the workers"));
 		return false;
 	}
-	read_text(v, out);
+	read_text(req, out);
 	return true;
 }
 
-struct span sheet_part(const struct answer *text, int i)
+struct span job_view_part(const struct answer *text, int i)
 {
 	if (text->n_field == 0)
 		return (struct span){.n = (int64_t)text->text.n};
 	return (struct span){.at = text->field[i].at, .n = text->field[i].n};
 }
 
-static const char *own_label(const struct visit *v, const struct sheet *s, struct str name)
+static const char *own_label(const struct ui_request *req, const struct job_view *view,
+			     struct str name)
 {
-	const struct name_label *label = str_row(name, s->profile->label, s->profile->n_label);
+	const struct name_label *label =
+		str_row(name, view->profile->label, view->profile->n_label);
 
-	return label ? label->text[v->language].p : NULL;
+	return label ? label->text[req->language].p : NULL;
 }
 
-const char *sheet_label(struct visit *v, const struct sheet *s, struct str name)
+const char *job_view_label(struct ui_request *req, const struct job_view *view, struct str name)
 {
-	const char *own = own_label(v, s, name);
+	const char *own = own_label(req, view, name);
 
-	return own ? own : words_entry(v, "parts", name.p);
+	return own ? own : translate_name(req, "parts", name.p);
 }
 
-const char *sheet_fault(struct visit *v, const struct sheet *s, const struct failed_check *failed)
+const char *job_view_check_message(struct ui_request *req, const struct job_view *view,
+				   const struct failed_check *failed)
 {
-	const struct str sentence = failed->sentence[v->language];
+	const struct str sentence = failed->sentence[req->language];
 
 	if (!failed->check->field.p)
-		return arena_str(v->a, sentence).p;
-	return arena_printf(v->a, "%s: %.*s", sheet_label(v, s, failed->check->field),
+		return arena_str(req->a, sentence).p;
+	return arena_printf(req->a, "%s: %.*s", job_view_label(req, view, failed->check->field),
 			    STR_ARG(sentence))
 		.p;
 }
 
-const char *sheet_caption(struct visit *v, const char *job_no)
+const char *job_view_caption(struct ui_request *req, const char *job_no)
 {
 	static const char sql[] =
 		"select to_json(concat_ws(' · ', left(coalesce(variables ->> 'customer',"
@@ -117,31 +120,31 @@ const char *sheet_caption(struct visit *v, const char *job_no)
 		"  ltrim(convert_from(j.payload, 'UTF8'), chr(65279))::json as message" TEXT_SQL
 		") t,"
 		" json_extract_path(coalesce(message -> 'data', message), 'variables') as variables";
-	const struct json *caption = visit_ask(v, sql, job_no);
+	const struct json *caption = request_query(req, sql, job_no);
 
 	return caption && json_str(caption).n ? json_str(caption).p : job_no;
 }
 
-void sheet_put_request(struct visit *v, const struct sheet *s)
+void job_view_put_request(struct ui_request *req, const struct job_view *view)
 {
-	const struct job *job = &s->job;
+	const struct job *job = &view->job;
 
-	json_put_bool(&v->data, "case", true);
-	visit_put(v, "job_no", s->job_no);
-	visit_put_form_id(v);
-	json_put_str(&v->data, "task", job->spec.task);
-	json_put_str(&v->data, "text_lang",
+	json_put_bool(&req->data, "case", true);
+	request_put(req, "job_no", view->job_no);
+	request_put_form_id(req);
+	json_put_str(&req->data, "task", job->spec.task);
+	json_put_str(&req->data, "text_lang",
 		     job->spec.language_code.p ? job->spec.language_code : str_c("en"));
-	json_put_bool(&v->data, "has_variables", job->spec.n_variable > 0);
-	json_open(&v->data, "variables", '[');
+	json_put_bool(&req->data, "has_variables", job->spec.n_variable > 0);
+	json_open(&req->data, "variables", '[');
 	for (int i = 0; i < job->spec.n_variable; i++) {
-		const char *label = own_label(v, s, job->spec.variable[i].name);
+		const char *label = own_label(req, view, job->spec.variable[i].name);
 
-		json_open(&v->data, NULL, '{');
-		json_put_str(&v->data, "variable",
+		json_open(&req->data, NULL, '{');
+		json_put_str(&req->data, "variable",
 			     label ? str_c(label) : job->spec.variable[i].name);
-		json_put_str(&v->data, "is", job->spec.variable[i].value);
-		json_close(&v->data, '}');
+		json_put_str(&req->data, "is", job->spec.variable[i].value);
+		json_close(&req->data, '}');
 	}
-	json_close(&v->data, ']');
+	json_close(&req->data, ']');
 }

@@ -129,20 +129,20 @@ def test_the_report_shows_the_views_cell_by_cell(stack):
             for table in tables] == cells_of_views(stack)
 
 
-def test_the_desk_shows_the_views_cell_by_cell_and_obeys_its_filter(stack):
-    with WebUI(stack) as desk:
-        ana = desk.person("ana")
-        tables = re.findall("<tbody>.*?</tbody>", ana.get("/figures").html, re.S)
+def test_the_ui_shows_the_views_cell_by_cell_and_obeys_its_filter(stack):
+    with WebUI(stack) as ui:
+        ana = ui.person("ana")
+        tables = re.findall("<tbody>.*?</tbody>", ana.get("/dashboard").html, re.S)
         assert [[re.findall("<td>(.*?)</td>", row.replace("\u00a0", " "))
                  for row in table.split("<tr>")[1:]] for table in tables] == cells_of_views(stack)
-        other = ana.get("/figures?batch=other").text
+        other = ana.get("/dashboard?batch=other").text
         assert sentences(stack, "other").split("HERE? ")[1] in other
         assert "In all, 240 texts cost" in other and "of 8 pairs" in other
-        letters = ana.get("/figures?profile=letters")
+        letters = ana.get("/dashboard?profile=letters")
         assert "draftmill judge asks one" in letters.text and letters.html.count("<svg") == 4
-        nothing = ana.get("/figures?batch=%3Cb%3E").html
+        nothing = ana.get("/dashboard?batch=%3Cb%3E").html
         assert "There are no figures yet." in nothing and "<b>" not in nothing
-        japanese = desk.person("aki", "ja").get("/figures").html
+        japanese = ui.person("aki", "ja").get("/dashboard").html
         shown = re.sub("<.*?>", "", japanese[japanese.index('<div class="panels">'):])
         assert "秒" in shown and "$0.0" in shown and not re.search("[a-z]", shown)
 
@@ -151,7 +151,7 @@ def test_every_sentence_of_the_panels_has_its_japanese():
     with open(f"{ROOT}/src/db/panels.c", encoding="utf-8") as source:
         code = re.sub(r'"\s+"', "", source.read())
     said = set(re.findall(r'(?:phrase|translate)\(\s*w,\s*"(.*?)"', code))
-    with open(f"{ROOT}/src/ui/static/words.json", encoding="utf-8") as words:
+    with open(f"{ROOT}/src/ui/static/translations.json", encoding="utf-8") as words:
         assert len(said) > 30 and not said - json.load(words)["ja"].keys()
 
 
@@ -363,7 +363,7 @@ def test_the_list_of_batches_agrees_with_the_tables(stack):
         where batch is not null group by 1 order by 1""")
 
 
-def test_one_key_turns_the_loop_off_and_leaves_results_desk_and_trail():
+def test_one_key_turns_the_loop_off_and_leaves_results_ui_and_trail():
     with Stack() as own:
         own.config = own_config(own.folder)
         path = pathlib.Path(own.folder, "config/profiles/customer-email.yaml")
@@ -381,4 +381,4 @@ def test_one_key_turns_the_loop_off_and_leaves_results_desk_and_trail():
         cost, = told["panels"]["cost"]
         assert cost["job_usd"] == cost["one_shot_usd"] > 0
         ana = WebUI(own).person("ana")
-        assert ana.get("/").job_no and "of 2 texts needed no person" in ana.get("/figures").text
+        assert ana.get("/").job_no and "of 2 texts needed no person" in ana.get("/dashboard").text

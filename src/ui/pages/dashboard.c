@@ -1,7 +1,7 @@
 /*
- * ui/pages/figures.c - the page Figures: it draws the panels of db/panels.h as charts.
+ * ui/pages/dashboard.c - the page Figures: it draws the panels of db/panels.h as charts.
  *
- * This file computes the coordinates, and figures.html turns them into SVG. All lengths are in the
+ * This file computes the coordinates, and dashboard.html turns them into SVG. All lengths are in the
  * units of a drawing that is 360 wide.
  */
 #include "ui/pages.h"
@@ -25,10 +25,10 @@ static const int n_lines[N_PANELS] = {
 enum { WINS_LOW = 1, WINS_HIGH = 2 }; /* columns */
 
 /* $1 is the batch and $2 the profile. The filter offers the 200 newest batches. */
-static const char figures_sql[] =
+static const char dashboard_sql[] =
 	"with known as (select batch, profile, max(day) as day"
 	" from draftmill.batch_sums('end') group by 1, 2)"
-	"select json_build_object('figures', draftmill.figures($1, $2),"
+	"select json_build_object('dashboard', draftmill.dashboard($1, $2),"
 	" 'profiles', array(select profile from draftmill.sums('end', null, null)"
 	"  union select $2 where $2 is not null order by 1),"
 	" 'batches', array(select batch from (select batch, day from known"
@@ -37,7 +37,7 @@ static const char figures_sql[] =
 	"  group by 1 order by max(day) desc, 1 limit 200))";
 
 struct chart {
-	struct visit *v;
+	struct ui_request *req;
 	const struct wording *wording;
 	const struct panel *panel;
 	enum panel_kind kind;
@@ -46,31 +46,32 @@ struct chart {
 
 static const char *translate(void *owner, const char *english)
 {
-	const struct visit *v = owner;
+	const struct ui_request *req = owner;
 
-	return words_find(v->desk->words, v->language, english);
+	return find_translation(req->ui->translations, req->language, english);
 }
 
-static void put_measure(struct visit *v, const char *name, double measure)
+static void put_measure(struct ui_request *req, const char *name, double measure)
 {
-	visit_put(v, name, arena_printf(v->a, "%.1f", measure).p);
+	request_put(req, name, arena_printf(req->a, "%.1f", measure).p);
 }
 
-static void put_caption(struct visit *v, double x, double y, const char *anchor, const char *text)
+static void put_caption(struct ui_request *req, double x, double y, const char *anchor,
+			const char *text)
 {
-	json_open(&v->data, NULL, '{');
-	put_measure(v, "x", x);
-	put_measure(v, "y", y);
-	visit_put(v, "anchor", anchor);
-	visit_put(v, "tick", text);
-	json_close(&v->data, '}');
+	json_open(&req->data, NULL, '{');
+	put_measure(req, "x", x);
+	put_measure(req, "y", y);
+	request_put(req, "anchor", anchor);
+	request_put(req, "tick", text);
+	json_close(&req->data, '}');
 }
 
 static const char *row_name(const struct chart *c, int row)
 {
 	const char *name = c->panel->row[row].name;
 
-	return c->kind == PANEL_ENDS ? words_entry(c->v, "short", name) : name;
+	return c->kind == PANEL_ENDS ? translate_name(c->req, "short", name) : name;
 }
 
 static const char *cell(const struct chart *c, int row, int column)
@@ -83,40 +84,40 @@ static const char *cell(const struct chart *c, int row, int column)
 
 static void draw_bars(const struct chart *c)
 {
-	struct visit *v = c->v;
+	struct ui_request *req = c->req;
 	const struct panel *p = c->panel;
 	const bool has_before = p->n_column > 1;
 	double y = TEXT_GAP;
 
-	json_open(&v->data, "bars", '[');
+	json_open(&req->data, "bars", '[');
 	for (int i = 0; i < p->n_row && i < BARS_MAX; i++, y += BAR_STEP) {
 		const double width = BAR_WIDTH * p->row[i].value[0] / 100;
 		const double before = BAR_WIDTH * p->row[i].value[1] / 100;
 
-		json_open(&v->data, NULL, '{');
-		visit_put(v, "bar", row_name(c, i));
-		visit_put(v, "amount", cell(c, i, 0));
-		put_measure(v, "x", BAR_X);
-		put_measure(v, "y", y);
-		put_measure(v, "w", width);
-		put_measure(v, "h", BAR_HEIGHT);
-		put_measure(v, "nx", BAR_X - TEXT_GAP);
-		put_measure(v, "vx", BAR_X + fmax(width, before) + TEXT_GAP);
-		put_measure(v, "ty", y + BAR_HEIGHT / 2.0 + BASELINE);
+		json_open(&req->data, NULL, '{');
+		request_put(req, "bar", row_name(c, i));
+		request_put(req, "amount", cell(c, i, 0));
+		put_measure(req, "x", BAR_X);
+		put_measure(req, "y", y);
+		put_measure(req, "w", width);
+		put_measure(req, "h", BAR_HEIGHT);
+		put_measure(req, "nx", BAR_X - TEXT_GAP);
+		put_measure(req, "vx", BAR_X + fmax(width, before) + TEXT_GAP);
+		put_measure(req, "ty", y + BAR_HEIGHT / 2.0 + BASELINE);
 		if (has_before) {
-			put_measure(v, "bx", BAR_X + before);
-			put_measure(v, "by1", y - TICK_OVER);
-			put_measure(v, "by2", y + BAR_HEIGHT + TICK_OVER);
+			put_measure(req, "bx", BAR_X + before);
+			put_measure(req, "by1", y - TICK_OVER);
+			put_measure(req, "by2", y + BAR_HEIGHT + TICK_OVER);
 		}
-		json_close(&v->data, '}');
+		json_close(&req->data, '}');
 	}
-	json_close(&v->data, ']');
-	json_open(&v->data, "ticks_x", '[');
+	json_close(&req->data, ']');
+	json_open(&req->data, "ticks_x", '[');
 	if (has_before)
-		put_caption(v, BAR_X, y + BAR_HEIGHT, "start",
-			    say(v, "▎week of {day}", "day", p->column[1].head, NULL));
-	json_close(&v->data, ']');
-	put_measure(v, "height", fmax(y + BAR_STEP, CHART_HEIGHT));
+		put_caption(req, BAR_X, y + BAR_HEIGHT, "start",
+			    say(req, "▎week of {day}", "day", p->column[1].head, NULL));
+	json_close(&req->data, ']');
+	put_measure(req, "height", fmax(y + BAR_STEP, CHART_HEIGHT));
 }
 
 /* ---- lines: a point for each week ---- */
@@ -152,52 +153,53 @@ static double y_of(const struct chart *c, double value)
 
 static void draw_axes(const struct chart *c)
 {
-	struct visit *v = c->v;
+	struct ui_request *req = c->req;
 	const int last = c->panel->n_row - 1;
 	const double middle = y_of(c, c->top / 2);
 
-	put_measure(v, "height", CHART_HEIGHT);
-	json_open(&v->data, "rules_y", '[');
+	put_measure(req, "height", CHART_HEIGHT);
+	json_open(&req->data, "rules_y", '[');
 	for (int half = 0; half <= 2; half++) {
 		const double value = c->top * half / 2;
 
-		json_open(&v->data, NULL, '{');
-		put_measure(v, "x1", LEFT);
-		put_measure(v, "x2", RIGHT);
-		put_measure(v, "y", y_of(c, value));
-		put_measure(v, "tx", LEFT - TEXT_GAP);
-		put_measure(v, "ty", y_of(c, value) + BASELINE);
-		visit_put(v, "tick", panel_value(c->wording, c->panel->column[0].unit, value));
-		json_close(&v->data, '}');
+		json_open(&req->data, NULL, '{');
+		put_measure(req, "x1", LEFT);
+		put_measure(req, "x2", RIGHT);
+		put_measure(req, "y", y_of(c, value));
+		put_measure(req, "tx", LEFT - TEXT_GAP);
+		put_measure(req, "ty", y_of(c, value) + BASELINE);
+		request_put(req, "tick", panel_value(c->wording, c->panel->column[0].unit, value));
+		json_close(&req->data, '}');
 	}
-	json_close(&v->data, ']');
-	json_open(&v->data, "ticks_x", '[');
+	json_close(&req->data, ']');
+	json_open(&req->data, "ticks_x", '[');
 	if (last > 0)
-		put_caption(v, LEFT, DATES_Y, "start", row_name(c, 0));
-	put_caption(v, RIGHT, DATES_Y, "end", row_name(c, last));
+		put_caption(req, LEFT, DATES_Y, "start", row_name(c, 0));
+	put_caption(req, RIGHT, DATES_Y, "end", row_name(c, last));
 	if (c->kind == PANEL_WINS &&
 	    fabs(y_of(c, c->panel->row[last].value[0]) - middle) >= LABEL_HEIGHT)
-		put_caption(v, LABEL_X, middle + BASELINE, "start", say(v, "no difference", NULL));
-	json_close(&v->data, ']');
+		put_caption(req, LABEL_X, middle + BASELINE, "start",
+			    say(req, "no difference", NULL));
+	json_close(&req->data, ']');
 }
 
 static void draw_intervals(const struct chart *c)
 {
-	struct visit *v = c->v;
+	struct ui_request *req = c->req;
 
-	json_open(&v->data, "spans", '[');
+	json_open(&req->data, "spans", '[');
 	for (int row = 0; row < c->panel->n_row; row++) {
 		const double *value = c->panel->row[row].value;
 
 		if (isnan(value[WINS_LOW]))
 			continue;
-		json_open(&v->data, NULL, '{');
-		put_measure(v, "x", x_of(c, row));
-		put_measure(v, "y1", y_of(c, value[WINS_LOW]));
-		put_measure(v, "y2", y_of(c, value[WINS_HIGH]));
-		json_close(&v->data, '}');
+		json_open(&req->data, NULL, '{');
+		put_measure(req, "x", x_of(c, row));
+		put_measure(req, "y1", y_of(c, value[WINS_LOW]));
+		put_measure(req, "y2", y_of(c, value[WINS_HIGH]));
+		json_close(&req->data, '}');
 	}
-	json_close(&v->data, ']');
+	json_close(&req->data, ']');
 }
 
 struct line_end {
@@ -239,79 +241,79 @@ static const char *path_of(const struct chart *c, int column)
 			buf_printf(&path, "%s%.1f %.1f", path.n ? " L" : "M", x_of(c, row),
 				   y_of(c, value));
 	}
-	return arena_take(c->v->a, &path).p;
+	return arena_take(c->req->a, &path).p;
 }
 
 static void draw_lines(const struct chart *c)
 {
-	struct visit *v = c->v;
+	struct ui_request *req = c->req;
 	struct line_end end[PANEL_COLUMNS];
 	const int n = find_ends(c, end);
 	double label_y = -LABEL_HEIGHT;
 
-	json_open(&v->data, "lines", '[');
+	json_open(&req->data, "lines", '[');
 	for (int i = 0; i < n; i++) {
 		const int column = end[i].column;
 
 		/* A label stays under the one before it, and leaves space for those after it. */
 		label_y = fmin(fmax(end[i].y, label_y + LABEL_HEIGHT),
 			       BOTTOM - LABEL_HEIGHT * (n - 1 - i));
-		json_open(&v->data, NULL, '{');
-		visit_put(v, "kind", line_classes[column]);
-		visit_put(v, "d", path_of(c, column));
-		put_measure(v, "cx", x_of(c, end[i].row));
-		put_measure(v, "cy", end[i].y);
-		put_measure(v, "lx", LABEL_X);
-		put_measure(v, "ly", label_y + BASELINE);
-		visit_put(v, "amount", cell(c, end[i].row, column));
-		visit_put(v, "label", c->panel->column[column].head);
-		json_close(&v->data, '}');
+		json_open(&req->data, NULL, '{');
+		request_put(req, "kind", line_classes[column]);
+		request_put(req, "d", path_of(c, column));
+		put_measure(req, "cx", x_of(c, end[i].row));
+		put_measure(req, "cy", end[i].y);
+		put_measure(req, "lx", LABEL_X);
+		put_measure(req, "ly", label_y + BASELINE);
+		request_put(req, "amount", cell(c, end[i].row, column));
+		request_put(req, "label", c->panel->column[column].head);
+		json_close(&req->data, '}');
 	}
-	json_close(&v->data, ']');
+	json_close(&req->data, ']');
 }
 
 /* ---- the page ---- */
 
-static void put_item(struct visit *v, const char *name, const char *text)
+static void put_item(struct ui_request *req, const char *name, const char *text)
 {
-	json_open(&v->data, NULL, '{');
-	visit_put(v, name, text);
-	json_close(&v->data, '}');
+	json_open(&req->data, NULL, '{');
+	request_put(req, name, text);
+	json_close(&req->data, '}');
 }
 
 static void put_table(const struct chart *c)
 {
-	struct visit *v = c->v;
+	struct ui_request *req = c->req;
 	const struct panel *p = c->panel;
 
-	json_open(&v->data, "heads", '[');
-	put_item(v, "head", p->row_head);
+	json_open(&req->data, "heads", '[');
+	put_item(req, "head", p->row_head);
 	for (int column = 0; column < p->n_column; column++)
-		put_item(v, "head", p->column[column].head);
-	json_close(&v->data, ']');
-	json_open(&v->data, "rows", '[');
+		put_item(req, "head", p->column[column].head);
+	json_close(&req->data, ']');
+	json_open(&req->data, "rows", '[');
 	for (int row = 0; row < p->n_row; row++) {
-		json_open(&v->data, NULL, '{');
-		visit_put(v, "row", row_name(c, row));
-		json_open(&v->data, "cells", '[');
+		json_open(&req->data, NULL, '{');
+		request_put(req, "row", row_name(c, row));
+		json_open(&req->data, "cells", '[');
 		for (int column = 0; column < p->n_column; column++)
-			put_item(v, "cell", cell(c, row, column));
-		json_close(&v->data, ']');
-		json_close(&v->data, '}');
+			put_item(req, "cell", cell(c, row, column));
+		json_close(&req->data, ']');
+		json_close(&req->data, '}');
 	}
-	json_close(&v->data, ']');
+	json_close(&req->data, ']');
 }
 
-static void put_panel(struct visit *v, const struct wording *wording, const struct json *figures,
-		      enum panel_kind kind)
+static void put_panel(struct ui_request *req, const struct wording *wording,
+		      const struct json *dashboard, enum panel_kind kind)
 {
-	const struct panel *p = panel_make(wording, figures, kind);
+	const struct panel *p = panel_make(wording, dashboard, kind);
 	const struct chart chart = {
-		.v = v, .wording = wording, .panel = p, .kind = kind, .top = top_of(p, kind)};
+		.req = req, .wording = wording, .panel = p, .kind = kind, .top = top_of(p, kind)};
 
-	json_put_int(&v->data, "panel", kind + 1);
-	visit_put(v, "heading", p->heading);
-	visit_put(v, "sentence", p->sentence);
+	json_put_int(&req->data, "panel", kind + 1);
+	request_put(req, "heading", p->heading);
+	request_put(req, "sentence", p->sentence);
 	if (p->n_row == 0)
 		return;
 	put_table(&chart);
@@ -325,47 +327,49 @@ static void put_panel(struct visit *v, const struct wording *wording, const stru
 		draw_intervals(&chart);
 }
 
-static void put_choices(struct visit *v, const struct json *answer, const char *name,
+static void put_choices(struct ui_request *req, const struct json *answer, const char *name,
 			const char *chosen)
 {
 	const struct json *choices = json_get(answer, name);
 
-	json_open(&v->data, name, '[');
+	json_open(&req->data, name, '[');
 	for (size_t i = 0; i < json_size(choices); i++) {
 		const struct str choice = json_str(json_item(choices, i));
 
-		json_open(&v->data, NULL, '{');
-		json_put_str(&v->data, "choice", choice);
-		json_put_bool(&v->data, "chosen", chosen && str_is(choice, chosen));
-		json_close(&v->data, '}');
+		json_open(&req->data, NULL, '{');
+		json_put_str(&req->data, "choice", choice);
+		json_put_bool(&req->data, "chosen", chosen && str_is(choice, chosen));
+		json_close(&req->data, '}');
 	}
-	json_close(&v->data, ']');
+	json_close(&req->data, ']');
 }
 
-static void figures_get(struct visit *v)
+static void dashboard_get(struct ui_request *req)
 {
-	const char *batch = visit_field(v, "batch"), *profile = visit_field(v, "profile");
-	const struct wording wording = {
-		.a = v->a, .translate = translate, .owner = v, .gap = translate(v, NO_BREAK_SPACE)};
-	const struct json *answer = visit_ask(v, figures_sql, batch, profile);
-	const struct json *figures = json_get(answer, "figures");
+	const char *batch = request_field(req, "batch"), *profile = request_field(req, "profile");
+	const struct wording wording = {.a = req->a,
+					.translate = translate,
+					.owner = req,
+					.gap = translate(req, NO_BREAK_SPACE)};
+	const struct json *answer = request_query(req, dashboard_sql, batch, profile);
+	const struct json *dashboard = json_get(answer, "dashboard");
 
-	put_choices(v, answer, "profiles", profile);
-	put_choices(v, answer, "batches", batch);
-	visit_put(v, "verdict", panels_worth(&wording, figures));
-	visit_put(v, "totals", panels_totals(&wording, figures));
-	json_open(&v->data, "panels", '[');
+	put_choices(req, answer, "profiles", profile);
+	put_choices(req, answer, "batches", batch);
+	request_put(req, "verdict", panels_worth(&wording, dashboard));
+	request_put(req, "totals", panels_totals(&wording, dashboard));
+	json_open(&req->data, "panels", '[');
 	for (enum panel_kind kind = 0; kind < N_PANELS; kind++) {
-		json_open(&v->data, NULL, '{');
-		put_panel(v, &wording, figures, kind);
-		json_close(&v->data, '}');
+		json_open(&req->data, NULL, '{');
+		put_panel(req, &wording, dashboard, kind);
+		json_close(&req->data, '}');
 	}
-	json_close(&v->data, ']');
-	visit_page(v, HTTP_OK, "figures", say(v, "Figures", NULL));
+	json_close(&req->data, ']');
+	request_page(req, HTTP_OK, "dashboard", say(req, "Figures", NULL));
 }
 
-const struct page figures_page = {
-	.name = "figures",
+const struct page dashboard_page = {
+	.name = "dashboard",
 	.title = "Figures",
-	.route[0] = {.method = "GET", .path = "/figures", .handle = figures_get},
+	.route[0] = {.method = "GET", .path = "/dashboard", .handle = dashboard_get},
 };

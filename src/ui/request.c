@@ -1,0 +1,256 @@
+/*
+ * ui/request.c - runs one request: it reads fields, asks the database, and renders the answer.
+ */
+#include "request.h"
+
+#include "access.h"
+#include "base/os/log.h"
+#include "pages.h"
+#include "pool.h"
+#include "template.h"
+
+#include <ctype.h>
+#include <stdlib.h>
+
+struct document {
+	struct json *root;
+	struct document *next;
+};
+
+/* ---- fields ---- */
+
+const char *request_field(const struct ui_request *req, const char *name)
+{
+	const char *value = site_field(req->exchange, name);
+
+	return value && *value ? value : NULL;
+}
+
+const char *request_number(const struct ui_request *req, const char *name, int64_t max)
+{
+	const char *value = request_field(req, name);
+
+	return str_to_int(str_c(value), 0, max, &(int64_t){0}) ? value : NULL;
+}
+
+const char *request_uuid(const struct ui_request *req, const char *name)
+{
+	static const char form[] = "xxxxxxxx-xxxx-xxxx-xxxx-xxxxxxxxxxxx";
+	const char *value = request_field(req, name);
+
+	for (size_t i = 0; value && i < sizeof(form); i++) {
+		if (form[i] == 'x' ? !isxdigit((unsigned char)value[i]) : value[i] != form[i])
+			return NULL;
+	}
+	return value;
+}
+
+/* ---- the database ---- */
+
+void request_fail(struct ui_request *req, const struct err *err)
+{
+	struct str text = str_c(err->text), summary;
+
+	str_part(&text, " DETAIL:", &summary); /* PostgreSQL's detail can quote a person's text */
+	if (!req->failed)
+		log_error("ui_failed", L_STR("path", req->exchange->path), L_STRN("why", summary));
+	req->failed = true;
+}
+
+const struct json *request_parse(struct ui_request *req, struct str text)
+{
+	struct document *document = arena_array(req->a, struct document, 1);
+	struct err err;
+
+	if (!text.p)
+		return NULL;
+	if (json_read(text, &document->root, &err) != JSON_FINE) {
+		request_fail(req, &err);
+		return NULL;
+	}
+	document->next = req->documents;
+	req->documents = document;
+	return document->root;
+}
+
+const struct json *request_query_params(struct ui_request *req, const char *sql,
+					const char *const *param, int n)
+{
+	struct pg_rows *rows;
+	struct err err;
+
+	if (req->failed)
+		return NULL;
+	if (pg_query(req->pg, sql, param, n, &rows, &err) != ST_OK) {
+		request_fail(req, &err);
+		return NULL;
+	}
+	const struct json *answer = pg_n(rows) ? request_parse(req, pg_text(rows, 0, 0)) : NULL;
+	pg_rows_free(rows);
+	return answer;
+}
+
+/* ---- the data of a page ---- */
+
+static void begin_data(struct ui_request *req)
+{
+	buf_clear(req->data.buf);
+	req->data.comma = false;
+	json_open(&req->data, NULL, '{');
+}
+
+void request_put(struct ui_request *req, const char *name, const char *text)
+{
+	json_put_str(&req->data, name, str_c(text));
+}
+
+void request_put_form_id(struct ui_request *req)
+{
+	uint8_t id[UUID_BYTES];
+	char text[UUID_TEXT + 1];
+
+	arc4random_buf(id, sizeof(id));
+	id[6] = 0x40 | (id[6] & 0x0f); /* version and variant of a random UUID (RFC 9562) */
+	id[8] = 0x80 | (id[8] & 0x3f);
+	uuid_text(id, text);
+	request_put(req, "decision_id", text);
+}
+
+void request_put_keys(struct ui_request *req, const char *const *pairs)
+{
+	json_open(&req->data, "keys", '[');
+	for (; *pairs; pairs += 2) {
+		json_open(&req->data, NULL, '{');
+		request_put(req, "key", pairs[0]);
+		request_put(req, "does", say(req, pairs[1], NULL));
+		json_close(&req->data, '}');
+	}
+	json_close(&req->data, ']');
+}
+
+static bool is_post(const struct ui_request *req)
+{
+	return strcmp(req->exchange->method, "POST") == 0;
+}
+
+void request_put_written(struct ui_request *req)
+{
+	struct buf written = BUF(PAGE_BYTES_MAX);
+
+	for (int i = 0; is_post(req) && i < req->exchange->n_field; i++) {
+		const struct site_pair *field = &req->exchange->field[i];
+
+		if (str_starts(str_c(field->name), "field.") || strcmp(field->name, "note") == 0)
+			buf_printf(&written, "%s%s", written.n ? "\n\n" : "", field->value);
+	}
+	json_put_str(&req->data, "kept_text", buf_view(&written));
+	buf_release(&written);
+}
+
+const char *request_link(struct ui_request *req, const char *link, const char *name,
+			 const char *value)
+{
+	struct buf out = BUF(PAGE_BYTES_MAX);
+
+	if (!value)
+		return link;
+	buf_printf(&out, "%s%c%s=", link, strchr(link, '?') ? '&' : '?', name);
+	for (const unsigned char *c = (const unsigned char *)value; *c; c++)
+		buf_printf(&out, isalnum(*c) || strchr("-._", *c) ? "%c" : "%%%02X", *c);
+	return arena_take(req->a, &out).p;
+}
+
+/* ---- answers ---- */
+
+void request_fragment(struct ui_request *req, int status, const char *template)
+{
+	const char *language = language_names[req->language];
+	struct buf html = BUF(PAGE_BYTES_MAX);
+
+	request_put(req, "lang", language);
+	json_close(&req->data, '}');
+	template_render(arena_printf(req->a, "{{>%s}}\n", template),
+			request_parse(req, buf_view(req->data.buf)),
+			json_get(req->ui->translations, language), &html);
+	if (html.full || req->data.buf->full)
+		request_fail(req, &(struct err){.text = "the page is too large"});
+	req->exchange->status = status;
+	req->exchange->type = "text/html; charset=utf-8";
+	req->exchange->body = arena_take(req->a, &html);
+}
+
+static void put_navigation(struct ui_request *req, const char *current)
+{
+	json_open(&req->data, "pages", '[');
+	for (int i = 0; ui_pages[i]; i++) {
+		const struct page *page = ui_pages[i];
+		const int64_t n = page->count_waiting ? page->count_waiting(req) : 0;
+
+		json_open(&req->data, NULL, '{');
+		request_put(req, "href", page->route[0].path);
+		request_put(req, "name", say(req, page->title, NULL));
+		request_put(req, "waiting", n > 0 ? say_number(req, n) : NULL);
+		json_put_bool(&req->data, "current", strcmp(page->name, current) == 0);
+		json_close(&req->data, '}');
+	}
+	json_close(&req->data, ']');
+}
+
+void request_page(struct ui_request *req, int status, const char *template, const char *title)
+{
+	request_put(req, "title", title);
+	request_put(req, "version", req->ui->version.p);
+	request_put(req, "reviewer", req->reviewer);
+	request_put(req, "token", access_token(req));
+	put_navigation(req, template);
+	request_fragment(req, status, template);
+}
+
+void request_error_page(struct ui_request *req, int status, const char *sentence)
+{
+	begin_data(req);
+	request_put_written(req);
+	req->exchange->location = NULL;
+	request_page(req, status, "error", sentence);
+}
+
+void request_bad_form(struct ui_request *req)
+{
+	request_error_page(req, HTTP_BAD_REQUEST,
+			   say(req, "The form is not valid. Nothing was changed.", NULL));
+}
+
+void request_redirect(struct ui_request *req, const char *location)
+{
+	req->exchange->status = HTTP_SEE_OTHER;
+	req->exchange->location = location;
+}
+
+void request_run(const struct ui *ui, struct exchange *x, void (*handle)(struct ui_request *))
+{
+	struct buf data = BUF(PAGE_BYTES_MAX);
+	struct ui_request *req =
+		&(struct ui_request){.ui = ui, .exchange = x, .a = x->a, .data.buf = &data};
+	struct err err;
+
+	req->reviewer = access_reviewer(&ui->setup, x);
+	choose_language(req);
+	begin_data(req);
+	req->pg = pool_take(ui->pool, &err);
+	if (!req->pg)
+		request_fail(req, &err);
+	else if (is_post(req) && !access_has_token(req))
+		request_error_page(req, HTTP_FORBIDDEN,
+				   say(req, "This page is too old. Nothing was changed.", NULL));
+	else
+		handle(req);
+	if (req->failed)
+		request_error_page(
+			req, HTTP_UNAVAILABLE,
+			say(req, "The database does not answer. Reload in a moment.", NULL));
+	if (req->pg)
+		pool_give(ui->pool, req->pg, req->failed);
+	for (struct document *document = req->documents; document; document = document->next)
+		json_free(document->root);
+	buf_release(&data);
+}

@@ -1,0 +1,106 @@
+/*
+ * ui/translations.c - finds the reader's languages, and says things in the language of the page.
+ * English stands in the code and in the templates. static/translations.json has the translations.
+ */
+#include "request.h"
+
+#include "loop/stop_reason.h"
+
+#include "base/text.h"
+#include "check/text/locale.h"
+
+#include <stdlib.h>
+
+enum { LANGUAGES_MAX = 32 };
+
+void choose_language(struct ui_request *req)
+{
+	struct str rest = site_header(req->exchange, "Accept-Language"), item, tag;
+	struct buf codes = BUF(PAGE_BYTES_MAX);
+	bool reads_all = false;
+	double best = 0;
+
+	for (int i = 0; i < LANGUAGES_MAX && str_part(&rest, ",", &item); i++) {
+		struct locale locale;
+
+		str_part(&item, ";", &tag);
+		tag = str_trim(tag);
+		item = str_trim(item);
+		const double weight = str_starts(item, "q=") ? strtod(item.p + 2, NULL) : 1;
+		if (!(weight > 0))
+			continue;
+		reads_all |= str_is(tag, "*");
+		if (!text_is_utf8(tag) || !locale_read(req->a, tag, &locale))
+			continue;
+		buf_printf(&codes, "%s%.*s", codes.n ? "," : "", STR_ARG(locale.code));
+		const int language = str_among(locale.code, language_names);
+		if (language >= 0 && weight > best) {
+			req->language = (enum language)language;
+			best = weight;
+		}
+	}
+	if (codes.n && !reads_all)
+		req->reads = arena_printf(req->a, "{%s}", codes.p).p;
+	buf_release(&codes);
+}
+
+const char *find_translation(const struct json *translations, enum language language,
+			     const char *english)
+{
+	const char *found = ask_text(json_get(translations, language_names[language]), english).p;
+
+	return found ? found : english;
+}
+
+const char *translate_name(const struct ui_request *req, const char *table, const char *name)
+{
+	const struct json *entry = json_get(json_get(req->ui->translations, table), name);
+
+	return entry ? json_str(json_item(entry, req->language)).p : name;
+}
+
+const char *translate_stop_reason(const struct ui_request *req, struct str name)
+{
+	const enum stop_reason reason = stop_reason_read(name);
+
+	if (reason == STOP_NONE || json_get(json_get(req->ui->translations, "reasons"), name.p))
+		return translate_name(req, "reasons", name.p);
+	return stop_reason_sentence(reason, req->language == LANG_JA);
+}
+
+const char *say(struct ui_request *req, const char *english, ...)
+{
+	struct str rest = str_c(find_translation(req->ui->translations, req->language, english)),
+		   text, hole;
+	struct buf out = BUF(PAGE_BYTES_MAX);
+
+	while (str_part(&rest, "{", &text)) {
+		va_list pairs;
+
+		buf_str(&out, text);
+		if (!str_part(&rest, "}", &hole))
+			break;
+		va_start(pairs, english);
+		for (const char *name; (name = va_arg(pairs, const char *));) {
+			const char *value = va_arg(pairs, const char *);
+
+			if (value && str_is(hole, name))
+				buf_puts(&out, value);
+		}
+		va_end(pairs);
+	}
+	return arena_take(req->a, &out).p;
+}
+
+const char *say_number(struct ui_request *req, int64_t n)
+{
+	struct buf out = BUF(PAGE_BYTES_MAX);
+
+	buf_number(&out, n > 0 ? n : 0);
+	return arena_take(req->a, &out).p;
+}
+
+const char *say_both(struct ui_request *req, const char *first, const char *second)
+{
+	return arena_printf(req->a, "%s%s%s", first, req->language == LANG_JA ? "" : " ", second).p;
+}
