@@ -179,32 +179,32 @@ union all
 select 'I10', job_no, null, 'decision', 'the decision holds a text although its job was erased'
 from decision join erasure using (job_no) where body is not null or note is not null
 union all
-select 'I10', job_no, null, 'decision', 'the case has two effective decisions'
+select 'I10', job_no, null, 'decision', 'the review has two effective decisions'
 from effective group by job_no having count(*) > 1
 union all
-select 'I10', job_no, null, 'decision', 'the case did not end by its effective decision'
-from case_end e left join effective d using (job_no)
+select 'I10', job_no, null, 'decision', 'the review did not end by its effective decision'
+from review_end e left join effective d using (job_no)
 where e.n is distinct from d.n or e.why <> d.verdict
 union all
-select 'I10', job_no, null, 'case_end', 'the decision took effect within its undo time'
-from case_end e join decision d using (job_no, n) where e.at < d.due_at
+select 'I10', job_no, null, 'review_end', 'the decision took effect within its undo time'
+from review_end e join decision d using (job_no, n) where e.at < d.due_at
 union all
 select 'I10', job_no, null, 'outbox', 'the event `' || wanted || '` is missing'
-from case_end e, unnest(array['reviewed', 'closed']) as wanted where n is not null
+from review_end e, unnest(array['reviewed', 'closed']) as wanted where n is not null
 	and not exists (select from outbox b where b.job_no = e.job_no and b.kind = wanted)
 union all
-select 'I10', job_no, null, 'case_end', 'no end of the case explains the event `' || kind || '`'
-from outbox left join case_end e using (job_no)
+select 'I10', job_no, null, 'review_end', 'no end of the review explains the event `' || kind || '`'
+from outbox left join review_end e using (job_no)
 where (kind = 'reviewed' and e.n is null) or (kind = 'closed' and e.why is null)
 union all
 select 'I10', job_no, null, 'release',
-	'a case must be released if it was approved or edited, else not'
-from outcome left join case_end e using (job_no) left join release r using (job_no)
+	'a review must be released if it was approved or edited, else not'
+from outcome left join review_end e using (job_no) left join release r using (job_no)
 where outcome = 'escalated' and (r.job_no is null) = coalesce(e.why in ('approve', 'edit'), false)
 union all
-select 'I10', job_no, null, 'open_case',
-	'the queue has lost the case or its decision; draftmill.requeue() rebuilds the queue'
-from outcome o left join open_case c using (job_no) left join effective d using (job_no)
+select 'I10', job_no, null, 'open_review',
+	'the queue has lost the review or its decision; draftmill.requeue() rebuilds the queue'
+from outcome o left join open_review c using (job_no) left join effective d using (job_no)
 where outcome = 'escalated'
 	and not exists (select from outbox b where b.job_no = o.job_no and b.kind = 'closed')
 	and (c.state is null or c.state = case when d.n is null then 'pending' else 'open' end)
@@ -225,7 +225,7 @@ where relnamespace = 'draftmill'::regnamespace and relkind in ('r', 'p') and (ro
 		or has_any_column_privilege(login.oid, c.oid, 'update, references')
 		or pg_has_role(login.oid, relowner, 'member')
 		or (has_any_column_privilege(login.oid, c.oid, 'insert')
-			and (relname in ('decision', 'revocation', 'case_end', 'undo_time')
+			and (relname in ('decision', 'revocation', 'review_end', 'undo_time')
 				or not pg_has_role(login.oid, 'draftmill_worker', 'usage'))))
 
 -- I14: an outcome names a stored draft.
@@ -256,11 +256,11 @@ from outcome o where not exists (select from step s
 union all
 select 'I16', e.job_no, null, 'job',
 	'the text was sent back, but ' || count(r.job_no) || ' rounds follow'
-from case_end e left join job r on r.parent_no = e.job_no
+from review_end e left join job r on r.parent_no = e.job_no
 where e.why = 'back' group by e.job_no having count(r.job_no) <> 1
 union all
 select 'I16', r.job_no, null, 'job', 'the round does not continue a job that was sent back'
-from job r join job p on p.job_no = r.parent_no left join case_end e on e.job_no = p.job_no
+from job r join job p on p.job_no = r.parent_no left join review_end e on e.job_no = p.job_no
 where r.round > 2 or (e.why, r.round - 1, r.source, r.id, r.revision, r.batch, r.profile_sha)
 	is distinct from ('back', p.round, p.source, p.id, p.revision, p.batch, p.profile_sha)
 union all

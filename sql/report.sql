@@ -5,7 +5,7 @@ with by_version as materialized (
 		max(largest) as largest
 	from unnest(array['end', 'usage', 'checks', 'time', 'wall_time', 'call',
 		'critique', 'issue',
-		'failure', 'case', 'edits']) as wanted,
+		'failure', 'review', 'edits']) as wanted,
 		lateral (select * from draftmill.sums(wanted, $1, null) offset 0) sums
 	group by 1, 2, 3, 4, 5),
 s as materialized (
@@ -23,7 +23,7 @@ jobs as (
 		coalesce(sum(n) filter (where kind in ('passed', 'direct')
 			or item in ('approve', 'edit')), 0) as n_sendable,
 		(select count(*) from running where round = 0) as n_open
-	from s where measure in ('end', 'case'))
+	from s where measure in ('end', 'review'))
 
 select json_build_object(
 'batch', $1::text,
@@ -36,9 +36,9 @@ select json_build_object(
 	select kind as outcome, item as stop_reason, n, rank
 	from s left join draftmill.stop_reason on name = item where measure = 'end'
 	order by rank, item) x),
-'cases', array(select to_json(x) from (
-	select kind as state, item as why, n from s where measure = 'case' order by 1, 2) x),
-'n_cases_waiting', (select count(*) from draftmill.open_case
+'reviews', array(select to_json(x) from (
+	select kind as state, item as why, n from s where measure = 'review' order by 1, 2) x),
+'n_reviews_waiting', (select count(*) from draftmill.open_review
 	where state <> 'closing' and ($1::text is null or batch = $1)),
 'sample', (select to_json(x) from (
 	select count(*) as n_scores, round(100 * avg(score)) as mean_hundredths,

@@ -78,16 +78,16 @@ groups:
             The maker will stop serving this model. Run `draftmill check config`.
             Name its successor in the profiles, and remove its row.
 
-      - alert: DraftmillCasesUndecided
+      - alert: DraftmillReviewsUndecided
         expr: >-
           sum by (why) (increase(
-            draftmill_cases_ended_total{why=~"expired|superseded|cancelled|erased"}[6h])) > 0
+            draftmill_reviews_ended_total{why=~"expired|superseded|cancelled|erased"}[6h])) > 0
         annotations:
-          summary: "cases have closed undecided: {{ $labels.why }}"
+          summary: "reviews have closed undecided: {{ $labels.why }}"
           runbook: >-
-            Nobody decided these cases, so their texts were not sent.
+            Nobody decided these reviews, so their texts were not sent.
             Run `draftmill export --missing`.
-            Decide cases sooner, or give the jobs a later not_after.
+            Decide reviews sooner, or give the jobs a later not_after.
 
   # Does the loop still pay? These rules judge the last 6 hours of the whole fleet, against the week
   # that ended a day ago. They are silent under 200 jobs. `draftmill report --alarms` judges each

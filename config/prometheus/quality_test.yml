@@ -193,18 +193,18 @@ tests:
         eval_time: 38h
         exp_samples: []
 
-  - name: a retirement date and an undecided case need no jobs
+  - name: a retirement date and an undecided review need no jobs
     interval: 1h
     input_series:
       - series: 'draftmill_model_retirement_seconds{model="old"}'
         values: 2599200x4 # 30 days and 2 hours
       - series: 'draftmill_model_retirement_seconds{model="without"}'
         values: 0x4
-      - series: 'draftmill_cases_ended_total{why="expired"}'
+      - series: 'draftmill_reviews_ended_total{why="expired"}'
         values: 0 0 0 1 1
-      - series: 'draftmill_cases_ended_total{why="approve"}'
+      - series: 'draftmill_reviews_ended_total{why="approve"}'
         values: 0+5x4
-      - series: 'draftmill_cases_ended_total{why="rerun"}'
+      - series: 'draftmill_reviews_ended_total{why="rerun"}'
         values: 0+5x4
     promql_expr_test:
       - expr: ALERTS
@@ -214,4 +214,4 @@ tests:
         eval_time: 4h
         exp_samples:
           - {labels: '{alertname="DraftmillModelRetiring", model="old"}', value: 1}
-          - {labels: '{alertname="DraftmillCasesUndecided", why="expired"}', value: 1}
+          - {labels: '{alertname="DraftmillReviewsUndecided", why="expired"}', value: 1}

@@ -1,5 +1,5 @@
 #!/usr/bin/python3
-"""Cases in a tool of your own: reviewer.py BROKERS NAME. It needs python3-confluent-kafka."""
+"""Reviews in a tool of your own: reviewer.py BROKERS NAME. It needs python3-confluent-kafka."""
 import json
 import sys
 import uuid
@@ -8,22 +8,22 @@ from confluent_kafka import Consumer, KafkaException, Producer
 
 kafka, reviewer = {"bootstrap.servers": sys.argv[1]}, sys.argv[2]
 answers, errors = Producer(kafka), []
-cases = Consumer({**kafka, "group.id": "reviewer", "auto.offset.reset": "earliest",
+reviews = Consumer({**kafka, "group.id": "reviewer", "auto.offset.reset": "earliest",
                   "enable.auto.commit": False, "max.poll.interval.ms": 86400000})
-cases.subscribe(["draftmill.review"])
+reviews.subscribe(["draftmill.review"])
 while True:
-    record = cases.poll()
+    record = reviews.poll()
     if record.error():
         raise KafkaException(record.error())
-    case = json.loads(record.value())
-    if case["kind"] == "opened" and "texts_omitted" not in case:  # `closed`: drop it from your list
+    review = json.loads(record.value())
+    if review["kind"] == "opened" and "texts_omitted" not in case:  # `closed`: drop it from your list
         texts = {draft["draft_no"]: draft["text"] for draft in case["drafts"]}
-        print(case["job"]["id"], case["why"], texts.get(case.get("best_draft_no")), sep="\n")
+        print(review["job"]["id"], review["why"], texts.get(review.get("best_draft_no")), sep="\n")
         verdict, _, note = input("approve, reject or back, then a note: ").partition(" ")
-        decision = {"decision_id": str(uuid.uuid4()), "job_no": case["job_no"], "note": note,
-                    "shown": case["shown"], "reviewer": reviewer, "verdict": verdict}
+        decision = {"decision_id": str(uuid.uuid4()), "job_no": review["job_no"], "note": note,
+                    "shown": review["shown"], "reviewer": reviewer, "verdict": verdict}
         answers.produce("draftmill.decisions", json.dumps(decision), key=record.key(),
                         on_delivery=lambda error, _: error and errors.append(error))
         if answers.flush(60) or errors:
             sys.exit(f"The decision was not sent: {errors or 'no answer from Kafka'}")
-    cases.commit(record, asynchronous=False)  # A refused decision is on draftmill.jobs.dlq.
+    reviews.commit(record, asynchronous=False)  # A refused decision is on draftmill.jobs.dlq.

@@ -2,7 +2,7 @@
  * loop/audit.h - checks the stored rows of one job against their hashes (loop/row.h).
  *
  *	job -> step 0 -> step 1 -> ... -> outcome -> events        dead letter -> event
- *	                   ^                 +-> decision 0 -> revocation 0 -> ... -> case_end
+ *	                   ^                 +-> decision 0 -> revocation 0 -> ... -> review_end
  *	                   attempts, draft, critique, issues
  *
  * The hashes have no secret. Someone who may write the tables can compute a whole new chain; only
@@ -25,7 +25,7 @@
 	X(outcome, "job_no", "job_no")                                                             \
 	X(decision, "job_no", "n")                                                                 \
 	X(revocation, "job_no", "n")                                                               \
-	X(case_end, "job_no", "job_no")                                                            \
+	X(review_end, "job_no", "job_no")                                                          \
 	X(outbox, "job_no", "kind")                                                                \
 	X(sent, "job_no", "kind")                                                                  \
 	X(erasure, "job_no", "job_no")                                                             \

@@ -14,9 +14,9 @@
 #define REVIEWED_KIND "reviewed"
 #define CLOSED_KIND "closed"
 
-/* The values of case_end.why; NULL at the end. */
-enum { N_CASE_ENDS = 9 };
-extern const char *const case_end_names[N_CASE_ENDS + 1];
+/* The values of review_end.why; NULL at the end. */
+enum { N_REVIEW_ENDS = 9 };
+extern const char *const review_end_names[N_REVIEW_ENDS + 1];
 
 /* Reads a record of the decisions topic, and puts its decision into @a as a JSON object.
  * *job_no is its member "job_no". It fails as job_read() does. */
@@ -32,21 +32,21 @@ struct answer decision_stored_text(struct arena *a, struct str body, struct str 
 struct str decision_failed_checks(struct arena *a, const struct profile *, const struct job *,
 				  const struct decision_row *edit);
 
-/* How a case ends. Everything is borrowed. */
-struct case_ending {
+/* How a review ends. Everything is borrowed. */
+struct review_ending {
 	const struct job_row *job;
 	const uint8_t *outcome_head;
-	struct str closed_why; /* of a case that ends undecided; absent: the decision holds */
+	struct str closed_why; /* of a review that ends undecided; absent: the decision holds */
 	/* With @closed_why: the decision that was pending then, or NULL. */
 	const struct decision_row *decision;
 	struct answer text; /* the edit, or else the draft that was shown */
 	int64_t at_ms;	    /* Unix time */
 };
 
-enum { CASE_EVENTS_MAX = 2 };
+enum { REVIEW_EVENTS_MAX = 2 };
 
 /* Makes the event `reviewed` if a decision holds, and always `closed`, in @a. Returns how many. */
-int decision_events(struct arena *a, const struct case_ending *, struct str topic_prefix,
-		    struct outbox_row out[CASE_EVENTS_MAX]);
+int decision_events(struct arena *a, const struct review_ending *, struct str topic_prefix,
+		    struct outbox_row out[REVIEW_EVENTS_MAX]);
 
 #endif

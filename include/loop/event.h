@@ -17,7 +17,7 @@ enum { EVENT_BYTES_MAX = 900000 };
 #define RESULTS_TOPIC "results"
 #define RESULT_KIND "outcome"
 
-#define REVIEW_TOPIC "review" /* of the cases */
+#define REVIEW_TOPIC "review" /* of the reviews */
 
 /* Under `events: drafts` early events go before the outcome: the first draft, then the edits that
  * make draft N. Shape: config/schema/early.schema.json. Their kinds sort in that order, and before

@@ -182,7 +182,7 @@ struct table {
 	H(BIGINT, worker_id) T(at) U(SALT, salt) H(SHA, seal) U(SHA, hash)
 
 /* SQL functions write these three. Their chain is: outcome, decision 0, revocation 0, decision 1,
- * ..., case_end. */
+ * ..., review_end. */
 #define DECISION_ROW(H, P, I, U, T) \
 	H(BIGINT, job_no) H(INTEGER, n) H(UUID, decision_id) H(TEXT, verdict) H(TEXT, reviewer) \
 	H(TEXT, login) T(at) T(due_at) P(SHA, shown_sha) P(TEXT, body) H(TEXT, fields) \
@@ -191,7 +191,7 @@ struct table {
 #define REVOCATION_ROW(H, P, I, U, T) \
 	H(BIGINT, job_no) H(INTEGER, n) H(TEXT, reason) H(TEXT, detail) T(at) U(SHA, hash)
 
-#define CASE_END_ROW(H, P, I, U, T) \
+#define REVIEW_END_ROW(H, P, I, U, T) \
 	H(BIGINT, job_no) H(TEXT, why) H(INTEGER, n) T(at) U(SHA, hash)
 
 /* erase() writes it. */
@@ -225,14 +225,14 @@ struct sent_row ROW(SENT_ROW);
 struct dead_letter_row ROW(DEAD_LETTER_ROW);
 struct decision_row ROW(DECISION_ROW);
 struct revocation_row ROW(REVOCATION_ROW);
-struct case_end_row ROW(CASE_END_ROW);
+struct review_end_row ROW(REVIEW_END_ROW);
 struct erasure_row ROW(ERASURE_ROW);
 #undef ROW
 /* clang-format on */
 
 extern const struct table job_table, key_table, step_table, attempt_table, draft_table,
 	critique_table, issue_table, outcome_table, outbox_table, sent_table, dead_letter_table,
-	decision_table, revocation_table, case_end_table, erasure_table;
+	decision_table, revocation_table, review_end_table, erasure_table;
 
 /* The row of job_key for a job. @key is its job_key(). The result borrows from @job. */
 struct key_row key_row_of(const struct job_row *job, const uint8_t key[UUID_BYTES]);

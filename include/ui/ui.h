@@ -1,5 +1,5 @@
 /*
- * ui/ui.h - the pages on which people decide cases, score a sample, and watch batches.
+ * ui/ui.h - the pages on which people decide reviews, score a sample, and watch batches.
  *
  * The web UI keeps nothing of its own. It may be killed at any time, and several may run.
  */

@@ -3,7 +3,7 @@
 -- triggers are in sql/routines.
 --
 -- `draftmill migrate` runs this file once. It needs a superuser, unless the five roles already
--- exist. In that case, a member of draftmill_owner who may create a schema is enough.
+-- exist. In that review, a member of draftmill_owner who may create a schema is enough.
 --
 -- There are two kinds of table:
 --   the trail        Rows are added and never changed, except by erase(). No login may update them.
@@ -15,7 +15,7 @@
 -- draftmill_worker    `draftmill worker`: adds to the trail and does the bookkeeping
 -- draftmill_operator  `submit`, `report`, `show`, `verify`: reads what these commands need
 -- draftmill_reader    panels, auditors and your own SQL: reads everything
--- draftmill_reviewer  reads cases and adds decisions; give each person a login in this role
+-- draftmill_reviewer  reads reviews and adds decisions; give each person a login in this role
 -- The roles have no passwords; give them passwords or certificates. An existing role is left alone.
 do $$
 declare
@@ -435,7 +435,7 @@ create table batch_change (
 	at        timestamptz not null
 );
 
--- A newer revision has taken the place of a job that waited, or of its open case.
+-- A newer revision has taken the place of a job that waited, or of its open review.
 create table replacement (
 	job_no    bigint primary key,
 	by_job_no bigint not null,
@@ -529,7 +529,7 @@ create sequence release_horizon;
 
 -- ---- reviews ----
 
--- Its hash chain is: outcome, decision 0, revocation 0, decision 1, ..., case_end.
+-- Its hash chain is: outcome, decision 0, revocation 0, decision 1, ..., review_end.
 create table decision (
 	job_no      bigint,
 	n           int,                           -- counts from 0
@@ -556,21 +556,21 @@ create index decision_by_time on decision (at);
 create table revocation (
 	job_no bigint,
 	n      int,
-	reason text not null, -- undone failed_check unchecked, or a case_bar()
+	reason text not null, -- undone failed_check unchecked, or a review_blocker()
 	detail text not null, -- a sentence; it quotes no text
 	at     timestamptz(3) not null,
 	hash   bytea not null,
 	primary key (job_no, n)
 ) partition by range (job_no);
 
-create table case_end (
+create table review_end (
 	job_no bigint primary key,
-	why    text not null, -- a verdict, a case_bar(), or `rerun`
+	why    text not null, -- a verdict, a review_blocker(), or `rerun`
 	n      int,           -- the decision that holds; null: undecided
 	at     timestamptz(3) not null,
 	hash   bytea not null
 ) partition by range (job_no);
-create index case_end_undecided on case_end (at) where n is null;
+create index review_end_undecided on review_end (at) where n is null;
 
 -- What decide() did not accept, so that the caller can look it up. The job need not exist.
 create table refusal (
@@ -582,8 +582,8 @@ create table refusal (
 	at          timestamptz(3) not null default clock_timestamp()
 );
 
--- The queue of cases: one row until the event `closed` is made. refresh_case() computes it.
-create table open_case (
+-- The queue of reviews: one row until the event `closed` is made. refresh_review() computes it.
+create table open_review (
 	job_no    bigint primary key,
 	state     text not null,        -- open pending closing
 	wake_at   timestamptz not null, -- when a worker looks at it next
@@ -594,10 +594,10 @@ create table open_case (
 	back_to   text,                 -- the reviewer who sent it back
 	opened_at timestamptz(3) not null
 ) with (autovacuum_vacuum_scale_factor = 0.02);
-create index open_case_wake on open_case (state, wake_at);
-create index open_case_batch on open_case (batch);
+create index open_review_wake on open_review (state, wake_at);
+create index open_review_batch on open_review (batch);
 
--- A row here overrides `undo_seconds` of all profiles, also for the cases that are open.
+-- A row here overrides `undo_seconds` of all profiles, also for the reviews that are open.
 create table undo_time (
 	seconds int not null check (seconds >= 0)
 );
@@ -611,11 +611,11 @@ create table draw_lock ();
 -- ---- the web UI ----
 
 -- The first expression must match lane_of() in routines/ui.sql.
-create index open_case_lane on open_case
+create index open_review_lane on open_review
 	((hashint8(job_no) & 255), coalesce(not_after, 'infinity'), language, coalesce(batch, ''))
 	where state = 'open';
-create index open_case_due on open_case (not_after) where not_after is not null;
-create index open_case_returned on open_case (back_to) where back_to is not null;
+create index open_review_due on open_review (not_after) where not_after is not null;
+create index open_review_changes_requested on open_review (back_to) where back_to is not null;
 
 -- The passed texts that everybody is asked to score on a day (UTC).
 create table sample (
@@ -645,11 +645,11 @@ insert into ui_secret values (gen_random_uuid());
 
 -- ---- rollups ----
 
--- The jobs, or the cases, that one statement has ended. A row for each job would cost the worker
+-- The jobs, or the reviews, that one statement has ended. A row for each job would cost the worker
 -- an insert, an index entry and a delete for each.
 create table unsummed (
 	jobs  bigint[] not null,
-	ended text not null -- the table with the new rows: outcome or case_end
+	ended text not null -- the table with the new rows: outcome or review_end
 );
 alter table unsummed alter jobs set storage external;
 
@@ -660,7 +660,7 @@ create table day_sum (
 	measure     text collate "C", -- job_sums() defines measure, kind and item
 	kind        text collate "C",
 	item        text collate "C",
-	day         date,             -- UTC; when the job or the case ended
+	day         date,             -- UTC; when the job or the review ended
 	profile     text collate "C",
 	profile_sha bytea,
 	arm         text collate "C", -- '': none
@@ -707,8 +707,8 @@ insert into alarm_rule values
 	'If not, fix the critic''s prompt.'),
 ('model_retiring', 30, 'The maker will stop serving this model.', 'draftmill check config',
 	'Name its successor in the profiles, and remove its row.'),
-('undecided', 1, 'Nobody decided these cases, so their texts were not sent.',
-	'draftmill export --missing', 'Decide cases sooner, or give the jobs a later not_after.');
+('undecided', 1, 'Nobody decided these reviews, so their texts were not sent.',
+	'draftmill export --missing', 'Decide reviews sooner, or give the jobs a later not_after.');
 
 -- ---- privileges: each role gets only what its statements need ----
 grant usage on schema draftmill
@@ -734,7 +734,7 @@ grant insert (incident, what) on crash to draftmill_worker;
 grant insert, update (next_offset) on intake_offset to draftmill_worker;
 grant usage on sequence job_block to draftmill_worker;
 
--- The reviewer reads cases, and decides by the function decide().
+-- The reviewer reads reviews, and decides by the function decide().
 grant select (job_no, source, id, revision, batch, tenant, subject, tags, attributes, profile,
 	profile_sha, arm, stakes, stakes_by, not_after, at, payload, round, parent_no,
 	brought_draft, language) on job to draftmill_reviewer;
@@ -749,7 +749,7 @@ grant select on batch, batch_change, replacement
 	to draftmill_worker, draftmill_operator, draftmill_reader, draftmill_reviewer;
 grant select on release
 	to draftmill_worker, draftmill_operator, draftmill_reader, draftmill_reviewer;
-grant select on decision, revocation, case_end, refusal, open_case, undo_time
+grant select on decision, revocation, review_end, refusal, open_review, undo_time
 	to draftmill_worker, draftmill_operator, draftmill_reader, draftmill_reviewer;
 grant select on slice, draw_lock to draftmill_reader;
 grant select on sample, score

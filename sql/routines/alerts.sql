@@ -139,8 +139,8 @@ language sql stable set search_path = draftmill set jit = off as $$
 		where a.is_recent and not b.is_recent and a.low > b.high
 		union all
 		select 'undecided', profile, sum(n),
-			format('cases that closed undecided since yesterday: %s (%s)', sum(n), item)
-		from sums('case', null, null)
+			format('reviews that closed undecided since yesterday: %s (%s)', sum(n), item)
+		from sums('review', null, null)
 		where kind = 'closed undecided' and day >= (now() at time zone 'UTC')::date - 1
 		group by profile, item)
 	select alarm, profile, finding from findings join alarm_rule using (alarm)

@@ -84,7 +84,7 @@ begin
 	if exists (select from release where job_no = number) then
 		return null;
 	end if;
-	reason := coalesce((select why from case_end where job_no = number),
+	reason := coalesce((select why from review_end where job_no = number),
 		(select stop_reason from outcome where job_no = number));
 	if reason in ('reject', 'poison') then
 		return null;
@@ -190,7 +190,7 @@ end $$;
 
 -- Intake calls this before it stores the job @new_no, a later revision. Older revisions that no
 -- worker holds will end as `superseded`. If the job names one that it @replaces, that must be the
--- newest one, and its open case is closed too. Intake then stores the new job only if the table
+-- newest one, and its open review is closed too. Intake then stores the new job only if the table
 -- replacement names it, so at most one of the two can ever have a text.
 create or replace function replace_job(new_no bigint, identity uuid, new_revision bigint,
 	replaces bigint)
@@ -210,7 +210,7 @@ begin
 		perform from job where job_no = replaces and salt is not null for update;
 		if not found then
 			return; -- an erased person's text must not come back
-		elsif close_case(replaces, 'rerun') then
+		elsif close_review(replaces, 'rerun') then
 			insert into replacement values (replaces, new_no) on conflict do nothing;
 		end if;
 	end if;

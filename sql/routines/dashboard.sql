@@ -168,7 +168,7 @@ returns table (verdict text, since date, n_texts bigint, n_fixed bigint, n_refin
 		select * from (
 			select * from sums('end', of_batch, of_profile)
 			union all select * from sums('checks', of_batch, of_profile)
-			union all select * from sums('case', of_batch, of_profile)
+			union all select * from sums('review', of_batch, of_profile)
 				where kind = 'replaced'
 			union all select * from sums('usage', of_batch, of_profile)
 				where kind = 'cost'
@@ -258,7 +258,7 @@ begin
 		'worth', (select w from worth(of_batch, of_profile) w),
 		'n_ended', coalesce(sum(n), 0),
 		'n_for_person', coalesce(sum(n) filter (where kind = 'escalated'), 0) - (
-			select coalesce(sum(n), 0) from sums('case', of_batch, of_profile)
+			select coalesce(sum(n), 0) from sums('review', of_batch, of_profile)
 			where kind = 'replaced'),
 		'cost_usd', (select trim_scale(coalesce(sum(total), 0) / 1e6)
 			from sums('usage', of_batch, of_profile)

@@ -58,9 +58,9 @@ $$;
 -- Its state and why are:
 --   running
 --   ready       the text may be sent; the stop reason, or `approve` or `edit`
---   for_person  the case is open, or its decision is pending; the stop reason
+--   for_person  the review is open, or its decision is pending; the stop reason
 --   rejected    `reject`
---   closed      the case ended undecided; case_end.why
+--   closed      the review ended undecided; review_end.why
 --   failed      the stop reason
 create or replace view v_row as
 select j.source, j.id, j.revision, j.batch, j.profile, j.job_no, j.round,
@@ -71,7 +71,7 @@ select j.source, j.id, j.revision, j.batch, j.profile, j.job_no, j.round,
 		when e.why = 'reject' then 'rejected'
 		else 'closed' end as state,
 	coalesce(e.why, o.stop_reason) as why
-from job j left join outcome o using (job_no) left join case_end e using (job_no)
+from job j left join outcome o using (job_no) left join review_end e using (job_no)
 where e.why is distinct from 'back'
 	and not exists (select from replacement x where x.job_no = j.job_no);
 
@@ -84,7 +84,7 @@ select j.job_no, j.source, j.id, j.revision, j.batch, j.profile, o.outcome, o.st
 	coalesce(m.message -> 'data', m.message) -> 'variables' as variables, r.ready_at
 from job j
 join outcome o using (job_no)
-left join case_end e using (job_no)
+left join review_end e using (job_no)
 left join decision p using (job_no, n)
 left join release r using (job_no)
 left join draft d on (d.job_no, d.draft_no) = (j.job_no, o.draft_no)

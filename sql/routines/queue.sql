@@ -67,7 +67,7 @@ begin
 	end if;
 end $$;
 
--- Rebuilds the queues todo and open_case from the trail, for example after a restore without them.
+-- Rebuilds the queues todo and open_review from the trail, for example after a restore without them.
 -- Only the owner may call it, and only while no worker is alive:
 --   set role draftmill_owner; select draftmill.requeue();
 -- It returns the number of new rows in todo, and leaves existing rows alone. The new rows are
@@ -92,7 +92,7 @@ begin
 			where s.job_no = e.job_no and s.kind = e.kind)
 	on conflict do nothing;
 	get diagnostics n_made = row_count;
-	perform refresh_case(job_no)
+	perform refresh_review(job_no)
 	from (select job_no from outcome o where outcome = 'escalated' and not exists (
 			select from outbox b where b.job_no = o.job_no and b.kind = 'closed')) c,
 		lock_job(c.job_no);

@@ -1,12 +1,12 @@
--- Cases, and what people decide about them. Each escalated job is a case.
+-- Reviews, and what people decide about them. Each escalated job is a review.
 --
 --   open --decide()--> pending --a worker, after the undo time--> ended, with its events
 --    | ^                  |
 --    | +------------------+  undo(), or the worker finds a failed check
---    +--> ended undecided: see case_bar()
+--    +--> ended undecided: see review_blocker()
 --
 -- Only the functions of this file write its tables. Each takes the lock on the job's row before it
--- reads the state of the case.
+-- reads the state of the review.
 
 -- ---- hashes, as include/loop/row.h defines them ----
 
@@ -31,7 +31,7 @@ begin
 	return sha256(whole);
 end $$;
 
--- ---- the state of a case ----
+-- ---- the state of a review ----
 
 -- The decision that is pending or holds; all null: there is none.
 create or replace function standing_decision(number bigint)
@@ -41,16 +41,16 @@ begin
 		and n > (select coalesce(max(n), -1) from revocation where job_no = number));
 end $$;
 
--- The newest hash of a case that has not ended.
-create or replace function case_head(number bigint) returns bytea language plpgsql stable as $$
+-- The newest hash of a review that has not ended.
+create or replace function review_chain_head(number bigint) returns bytea language plpgsql stable as $$
 begin
 	return coalesce((standing_decision(number)).hash,
 		(select hash from revocation where job_no = number order by n desc limit 1),
 		(select head from outcome where job_no = number));
 end $$;
 
--- One row for each job. `bar` says why no text may come of its case any more; null: one may.
-create or replace view v_bar as
+-- One row for each job. `bar` says why no text may come of its review any more; null: one may.
+create or replace view v_review_blocker as
 select job_no, batch, language, not_after, round, parent_no, case
 	when salt is null then 'erased'
 	when (select state from batch b where b.batch = j.batch) = 'cancelled' then 'cancelled'
@@ -60,13 +60,13 @@ select job_no, batch, language, not_after, round, parent_no, case
 	when not_after <= clock_timestamp() then 'expired' end as bar
 from job j;
 
-create or replace function case_bar(number bigint) returns text language plpgsql as $$
+create or replace function review_blocker(number bigint) returns text language plpgsql as $$
 begin
-	return (select bar from v_bar where job_no = number);
+	return (select bar from v_review_blocker where job_no = number);
 end $$;
 
 create or replace function why_closed(why text) returns text language sql immutable as $$
-	select 'The case is closed: ' || case why
+	select 'The review is closed: ' || case why
 		when 'erased' then 'the person''s data were erased.'
 		when 'cancelled' then 'its batch was cancelled.'
 		when 'expired' then 'its not_after has passed.'
@@ -82,26 +82,26 @@ begin
 	perform from job where job_no = number for update;
 end $$;
 
--- A worker looks at an open case again whenever its age has doubled. That finds a newer revision
--- which committed while the row of open_case was being computed.
+-- A worker looks at an open review again whenever its age has doubled. That finds a newer revision
+-- which committed while the row of open_review was being computed.
 create or replace function next_look(opened_at timestamptz)
 returns timestamptz language sql stable as
 $$ select now() + greatest(now() - opened_at, '1 minute') $$;
 
--- Computes the row of open_case from the trail.
-create or replace function refresh_case(number bigint) returns void language plpgsql as $$
+-- Computes the row of open_review from the trail.
+create or replace function refresh_review(number bigint) returns void language plpgsql as $$
 declare
 	pending_until constant timestamptz := (standing_decision(number)).due_at;
 	is_closing constant boolean :=
-		exists (select from case_end where job_no = number) or case_bar(number) is not null;
+		exists (select from review_end where job_no = number) or review_blocker(number) is not null;
 	ended outcome;
 begin
 	select * into ended from outcome where job_no = number and outcome = 'escalated';
 	if not found or exists (select from outbox where job_no = number and kind = 'closed') then
-		delete from open_case where job_no = number;
+		delete from open_review where job_no = number;
 		return;
 	end if;
-	insert into open_case
+	insert into open_review
 	select number,
 		case when is_closing then 'closing' when pending_until is null then 'open'
 			else 'pending' end,
@@ -113,9 +113,9 @@ begin
 	on conflict (job_no) do update set state = excluded.state, wake_at = excluded.wake_at;
 end $$;
 
--- Opens the cases of one commit together. It makes the rows that refresh_case() would make, but a
--- new case has no decision and no end to look for.
-create or replace function open_cases() returns trigger
+-- Opens the reviews of one commit together. It makes the rows that refresh_review() would make, but a
+-- new review has no decision and no end to look for.
+create or replace function open_reviews() returns trigger
 language plpgsql security definer set search_path = draftmill, pg_temp as $$
 declare
 	numbers constant bigint[] := array(select job_no from ended where outcome = 'escalated');
@@ -123,24 +123,24 @@ begin
 	if numbers = '{}' then
 		return null;
 	end if;
-	insert into open_case
+	insert into open_review
 	select job_no, case when bar is null then 'open' else 'closing' end,
 		case when bar is null then least(not_after, next_look(at)) else now() end,
 		batch, coalesce(language, 'en'), not_after, draft_no,
 		case when round > 0 then (standing_decision(parent_no)).reviewer end, at
-	from (select * from v_bar where job_no = any(numbers) offset 0) j join ended using (job_no)
+	from (select * from v_review_blocker where job_no = any(numbers) offset 0) j join ended using (job_no)
 	on conflict do nothing;
 	return null;
 end $$;
 
-create or replace function on_case_changed() returns trigger
+create or replace function on_review_changed() returns trigger
 language plpgsql security definer set search_path = draftmill, pg_temp as $$
 begin
-	perform refresh_case(new.job_no);
+	perform refresh_review(new.job_no);
 	return null;
 end $$;
 
--- Intake must not wait for a reviewer, so this skips a case whose job is locked.
+-- Intake must not wait for a reviewer, so this skips a review whose job is locked.
 create or replace function on_new_revision() returns trigger
 language plpgsql security definer set search_path = draftmill, pg_temp as $$
 declare
@@ -148,8 +148,8 @@ declare
 		and (key = new.first_key
 			or (first_key = new.first_key and (revision > 0 or round > 0))));
 begin
-	perform refresh_case(job_no) from (select job_no from job
-		where job_no = any(array(select job_no from open_case where job_no = any(older)))
+	perform refresh_review(job_no) from (select job_no from job
+		where job_no = any(array(select job_no from open_review where job_no = any(older)))
 		for update skip locked) free;
 	return null;
 end $$;
@@ -165,34 +165,34 @@ begin
 			hash_field(reason), hash_field(detail), hash_field(at)));
 end $$;
 
-create or replace function add_case_end(number bigint, why text, n int)
+create or replace function add_review_end(number bigint, why text, n int)
 returns void language plpgsql as $$
 declare
 	at constant timestamptz(3) := clock_timestamp();
 begin
-	insert into case_end values (number, why, n, at, hash_of('case_end', case_head(number),
+	insert into review_end values (number, why, n, at, hash_of('review_end', review_chain_head(number),
 		hash_field(number), hash_field(why), hash_field(n), hash_field(at)));
 end $$;
 
--- Ends a case undecided; a worker then makes the event `closed`. False: the job is no case, the
--- case has ended, or a decision is pending.
-create or replace function close_case(number bigint, why text) returns boolean
+-- Ends a review undecided; a worker then makes the event `closed`. False: the job is no review, the
+-- review has ended, or a decision is pending.
+create or replace function close_review(number bigint, why text) returns boolean
 language plpgsql set search_path = draftmill, pg_temp as $$
 begin
 	perform lock_job(number);
 	if not exists (select from outcome where job_no = number and outcome = 'escalated')
-		or exists (select from case_end where job_no = number)
+		or exists (select from review_end where job_no = number)
 		or (standing_decision(number)).n is not null then
 		return false;
 	end if;
-	perform add_case_end(number, why, null);
+	perform add_review_end(number, why, null);
 	return true;
 end $$;
 
 -- ---- views ----
 
--- One row for each case that waits for a person. A query pays only for the columns that it names.
-create or replace view v_case as
+-- One row for each review that waits for a person. A query pays only for the columns that it names.
+create or replace view v_review as
 select c.job_no, (select j.id from job j where j.job_no = c.job_no) as id,
 	c.batch, c.language, c.not_after, c.back_to, c.opened_at, c.draft_no,
 	(select o.stop_reason from outcome o where o.job_no = c.job_no) as stop_reason,
@@ -203,7 +203,7 @@ select c.job_no, (select j.id from job j where j.job_no = c.job_no) as id,
 	encode(sha256(convert_to(coalesce((select d.body::text from draft d
 		where (d.job_no, d.draft_no) = (c.job_no, c.draft_no)), ''), 'UTF8')), 'hex')
 		as shown
-from open_case c
+from open_review c
 where c.state = 'open' and (c.not_after is null or c.not_after > now())
 	and (c.batch is null or c.batch not in (select batch from batch where state = 'cancelled'));
 
@@ -214,7 +214,7 @@ select d.decision_id, d.job_no,
 		when e.n is not null then 'final' else 'pending' end as state,
 	nullif(r.reason, 'undone') as reason, r.detail,
 	d.n, d.verdict, d.reviewer, d.login, d.at, d.due_at
-from decision d left join revocation r using (job_no, n) left join case_end e using (job_no, n)
+from decision d left join revocation r using (job_no, n) left join review_end e using (job_no, n)
 union all
 select decision_id, job_no, 'refused', reason, detail, null, null, null, login, at, null
 from refusal;
@@ -281,7 +281,7 @@ returns text[] language plpgsql as $$
 declare
 	first constant decision := standing_decision(d.job_no);
 	closed constant text :=
-		coalesce((select why from case_end where job_no = d.job_no), case_bar(d.job_no));
+		coalesce((select why from review_end where job_no = d.job_no), review_blocker(d.job_no));
 	ended outcome;
 	shown draft;
 	failed text;
@@ -298,14 +298,14 @@ begin
 	when not is_name(d.reviewer) then
 		array['invalid', 'The reviewer must be a name of 1 to 200 characters on one line.']
 	when ended.outcome is distinct from 'escalated' then
-		array['no_case', 'This job_no is not the number of an escalated job.']
+		array['no_review', 'This job_no is not the number of an escalated job.']
 	when first.n is not null then
 		array['already_decided',
 			format('%s decided first: %s.', first.reviewer, first.verdict)]
 	when closed is not null then array[closed, why_closed(closed)]
 	when d.shown_sha is distinct from sha256(hash_field(coalesce(shown.body::text, ''))) then
 		array['other_text',
-			'`shown` is not the SHA-256 of this case''s text. Read the case again.']
+			'`shown` is not the SHA-256 of this review''s text. Read the review again.']
 	when d.verdict <> 'edit' and brings_text then
 		array['other_text', 'Only the verdict edit brings a text.']
 	when d.verdict = 'edit' and d.body is null and field_names = '{}' then
@@ -316,7 +316,7 @@ begin
 			array_to_string(field_names, ', '))]
 	when d.verdict = 'approve' and shown.body is null then
 		array['no_text',
-			'The case has no text to approve. Write one with the verdict edit.']
+			'The review has no text to approve. Write one with the verdict edit.']
 	when octet_length(d.body) > 2000000 or length(d.note) > 10000 then
 		array['invalid', 'A text may have 2,000,000 bytes, and a note 10,000 characters.']
 	when d.anyway !~ '^\[("[a-z0-9_-]{1,40}",?)+\]$' or length(d.anyway) > 10000 then
@@ -329,7 +329,7 @@ begin
 	-- The round is a job, and a job has at most 1 MiB.
 	when d.verdict = 'back' and octet_length(json_build_array(shown.body, d.note)::text)
 		+ (select octet_length(payload) from job where job_no = d.job_no) > 1040000 then
-		array['invalid', 'This case is too large to send back. Approve, edit or reject it.']
+		array['invalid', 'This review is too large to send back. Approve, edit or reject it.']
 	end;
 end $$;
 
@@ -339,7 +339,7 @@ create or replace function failed_checks_message(checks text) returns text langu
 $$;
 
 -- The web UI, the topic and SQL all decide through this. It returns a refusal and does not raise it.
--- @shown is v_case.shown. The same @decision_id again returns the state that it has by now.
+-- @shown is v_review.shown. The same @decision_id again returns the state that it has by now.
 create or replace function decide(job_no bigint, verdict text, shown text,
 	reviewer text default null,
 	note text default null, text text default null, fields jsonb default null,
@@ -389,7 +389,7 @@ begin
 	if fault is not null then
 		insert into refusal values (d.decision_id, d.job_no, fault[1], fault[2])
 			on conflict do nothing;
-		perform refresh_case(d.job_no); -- it may have been offered although it is barred
+		perform refresh_review(d.job_no); -- it may have been offered although it is barred
 		return decision_by_id(d.decision_id);
 	end if;
 
@@ -398,7 +398,7 @@ begin
 	d.due_at := d.at + make_interval(
 		secs => coalesce((select seconds from undo_time),
 			(rules ->> 'undo_seconds')::int, 30));
-	d.hash := hash_of('decision', case_head(d.job_no), hash_field(d.job_no), hash_field(d.n),
+	d.hash := hash_of('decision', review_chain_head(d.job_no), hash_field(d.job_no), hash_field(d.n),
 		uuid_send(d.decision_id), hash_field(d.verdict), hash_field(d.reviewer),
 		hash_field(d.login), hash_field(d.at), hash_field(d.due_at), hash_field(d.fields),
 		hash_field(d.anyway), d.seal);
@@ -406,7 +406,7 @@ begin
 	return decision_by_id(d.decision_id);
 end $$;
 
--- Takes back a pending decision of the same login and reviewer, and opens the case again. The
+-- Takes back a pending decision of the same login and reviewer, and opens the review again. The
 -- state in the answer is `undone`, or `refused`: then nothing has changed.
 create or replace function undo(decision_id uuid, reviewer text default null) returns v_decision
 language plpgsql security definer set search_path = draftmill, pg_temp as $$
@@ -447,60 +447,60 @@ begin
 		array(select jsonb_array_elements_text(m -> 'anyway')), id);
 end $$;
 
--- The cases whose time has come, decided ones first, and up to @most of each kind.
-create or replace function due_cases(most int) returns setof bigint language sql stable as $$
-	(select job_no from draftmill.open_case where state = 'pending' and wake_at <= now()
+-- The reviews whose time has come, decided ones first, and up to @most of each kind.
+create or replace function due_reviews(most int) returns setof bigint language sql stable as $$
+	(select job_no from draftmill.open_review where state = 'pending' and wake_at <= now()
 		order by wake_at limit most)
 	union all
-	(select job_no from draftmill.open_case where state = 'closing' and wake_at <= now()
+	(select job_no from draftmill.open_review where state = 'closing' and wake_at <= now()
 		order by wake_at limit most)
 	union all
-	(select job_no from draftmill.open_case where state = 'open' and wake_at <= now()
+	(select job_no from draftmill.open_review where state = 'open' and wake_at <= now()
 		order by wake_at limit most)
 	union all
 	-- The odd spelling of `wake_at > now()` keeps the plan on the index of batches.
-	(select job_no from draftmill.open_case
+	(select job_no from draftmill.open_review
 		where batch = any(array(
 				select batch from draftmill.batch where state = 'cancelled'))
 			and state <> 'closing' and wake_at - now() > '0'
 		limit most)
 $$;
 
--- Locks up to @most due cases, and ends those that are barred.
--- is_due: the caller must settle the case, and make its events, in this transaction.
-create or replace function take_cases(most int) returns table (number bigint, is_due boolean)
+-- Locks up to @most due reviews, and ends those that are barred.
+-- is_due: the caller must settle the review, and make its events, in this transaction.
+create or replace function claim_reviews(most int) returns table (number bigint, is_due boolean)
 language plpgsql security definer set search_path = draftmill, pg_temp as $$
 declare
 	n_tried constant int := 16 * most; -- other workers may hold the first ones
 	standing decision;
 	bar text;
 begin
-	for number in select due_cases(n_tried) loop
+	for number in select due_reviews(n_tried) loop
 		-- `closed` must not overtake `opened`.
 		continue when exists (select from todo where job_no = number);
 		perform from job where job_no = number for update skip locked;
 		continue when not found and exists (select from job where job_no = number);
 		standing := standing_decision(number);
-		bar := case_bar(number);
-		if bar is not null and not exists (select from case_end where job_no = number) then
+		bar := review_blocker(number);
+		if bar is not null and not exists (select from review_end where job_no = number) then
 			if standing.n is not null then
 				perform add_revocation(standing, bar, why_closed(bar));
 			end if;
-			perform add_case_end(number, bar, null);
+			perform add_review_end(number, bar, null);
 		end if;
-		perform refresh_case(number);
-		is_due := exists (select from open_case where job_no = number and wake_at <= now());
+		perform refresh_review(number);
+		is_due := exists (select from open_review where job_no = number and wake_at <= now());
 		return next;
 		most := most - 1;
 		exit when most = 0;
 	end loop;
 end $$;
 
--- The worker could not settle this case. It must not hold up the others.
-create or replace function postpone_case(number bigint) returns void
+-- The worker could not settle this review. It must not hold up the others.
+create or replace function postpone_review(number bigint) returns void
 language sql security definer set search_path = draftmill, pg_temp as $$
-	update open_case set wake_at = now() + '1 minute',
-		state = case when case_bar(number) is null then state else 'closing' end
+	update open_review set wake_at = now() + '1 minute',
+		state = case when review_blocker(number) is null then state else 'closing' end
 	where job_no = number
 $$;
 
@@ -513,11 +513,11 @@ begin
 	perform lock_job(number);
 	d := standing_decision(number);
 	if d.n is distinct from decision_n or d.due_at > clock_timestamp()
-		or case_bar(number) is not null then
+		or review_blocker(number) is not null then
 		raise exception 'decision % of job % is not due', decision_n, number
 			using errcode = 'serialization_failure';
 	end if;
-	perform add_case_end(number, d.verdict, d.n);
+	perform add_review_end(number, d.verdict, d.n);
 	if d.verdict in ('approve', 'edit') then
 		perform release_text(number);
 	end if;
@@ -531,7 +531,7 @@ declare
 begin
 	perform lock_job(number);
 	d := standing_decision(number);
-	if d.n = decision_n and not exists (select from case_end where job_no = number) then
+	if d.n = decision_n and not exists (select from review_end where job_no = number) then
 		perform add_revocation(d,
 			case when checks is null then 'unchecked' else 'failed_check' end,
 			coalesce(failed_checks_message(checks),
@@ -542,11 +542,11 @@ end $$;
 
 -- ---- privileges ----
 
-grant execute on routine decide_message, due_cases, take_cases, postpone_case, settle_decision,
+grant execute on routine decide_message, due_reviews, claim_reviews, postpone_review, settle_decision,
 	refuse_decision to draftmill_worker;
 grant execute on routine why_closed
 	to draftmill_worker, draftmill_operator, draftmill_reader, draftmill_reviewer;
 grant execute on routine decide, undo to draftmill_worker, draftmill_operator, draftmill_reviewer;
-grant select on v_bar to draftmill_reader;
-grant select on v_case, v_decision
+grant select on v_review_blocker to draftmill_reader;
+grant select on v_review, v_decision
 	to draftmill_worker, draftmill_operator, draftmill_reader, draftmill_reviewer;

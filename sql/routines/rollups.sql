@@ -1,6 +1,6 @@
 -- Sums by day, so that reports need not read millions of jobs.
 --
--- The commit that ends a job or a case also queues it in `unsummed`. A worker moves queued jobs
+-- The commit that ends a job or a review also queues it in `unsummed`. A worker moves queued jobs
 -- into `day_sum`, in one transaction. A reader adds the queued jobs to the stored sums. So each
 -- snapshot counts each job exactly once, whether a worker runs or not.
 
@@ -262,17 +262,17 @@ begin
 	from measured join slots s using (slot) where n > 0;
 end $$;
 
--- The measure `case` of these ended cases. A null batch or profile means all.
-create or replace function case_sums(numbers bigint[], of_batch text, of_profile text)
+-- The measure `review` of these ended reviews. A null batch or profile means all.
+create or replace function review_sums(numbers bigint[], of_batch text, of_profile text)
 returns setof day_sum language sql stable security definer
 set search_path = draftmill, pg_temp set enable_seqscan = off set jit = off as $$
-	select batch, 'case',
+	select batch, 'review',
 		case when c.n is not null then 'decided' when why = 'rerun' then 'replaced'
 			else 'closed undecided' end,
 		why, (c.at at time zone 'UTC')::date, profile, profile_sha, coalesce(arm, ''), 0,
 		count(*), 0, null::float8, null::bigint
 	from unnest(numbers) number,
-		lateral (select n, why, at from case_end where job_no = number limit 1) c,
+		lateral (select n, why, at from review_end where job_no = number limit 1) c,
 		lateral (select batch, profile, profile_sha, arm from job
 			where job_no = number limit 1) j
 	where (of_batch is null or batch = of_batch)
@@ -285,14 +285,14 @@ create or replace function sums_of(queued unsummed[], of_measure text, of_batch 
 	of_profile text)
 returns setof day_sum language plpgsql stable set search_path = draftmill as $$
 begin
-	if of_measure is distinct from 'case' then
+	if of_measure is distinct from 'review' then
 		return query select * from job_sums(
 			array(select unnest(jobs) from unnest(queued) where ended = 'outcome'),
 			of_measure, of_batch, of_profile);
 	end if;
-	if coalesce(of_measure, 'case') = 'case' then
-		return query select * from case_sums(
-			array(select unnest(jobs) from unnest(queued) where ended = 'case_end'),
+	if coalesce(of_measure, 'review') = 'review' then
+		return query select * from review_sums(
+			array(select unnest(jobs) from unnest(queued) where ended = 'review_end'),
 			of_batch, of_profile);
 	end if;
 end $$;
@@ -379,7 +379,7 @@ returns void language sql set search_path = draftmill, pg_temp as $$
 	select array_agg(job_no), ended
 	from (select job_no, ended, row_number() over (order by job_no) / 100 as chunk
 		from (select job_no, 'outcome' as ended from outcome
-			union all select job_no, 'case_end' from case_end) every_end) numbered
+			union all select job_no, 'review_end' from review_end) every_end) numbered
 	group by chunk, ended order by chunk;
 $$;
 
@@ -400,7 +400,7 @@ with parts (batch, n_running, n_done, n_for_person, cost, began_at) as (
 	select batch, 0, n, n * (kind = 'escalated')::int, 0, null from batch_sums('end')
 	where item <> 'superseded'
 	union all
-	select batch, 0, -n, -n, 0, null from batch_sums('case') where kind = 'replaced'
+	select batch, 0, -n, -n, 0, null from batch_sums('review') where kind = 'replaced'
 	union all
 	select batch, 0, 0, 0, total, null from batch_sums('usage') where kind = 'cost'
 	union all
@@ -421,7 +421,7 @@ left join batch b using (batch) left join v_spend s using (batch);
 
 grant execute on routine sums_are_due, add_to_sums, add_all_to_sums
 	to draftmill_worker, draftmill_operator;
-grant execute on routine job_sums, case_sums, sums_of, sums, batch_sums, week_of, is_withdrawn
+grant execute on routine job_sums, review_sums, sums_of, sums, batch_sums, week_of, is_withdrawn
 	to draftmill_worker, draftmill_operator, draftmill_reader, draftmill_reviewer;
 grant select on v_running, v_batch
 	to draftmill_worker, draftmill_operator, draftmill_reader, draftmill_reviewer;

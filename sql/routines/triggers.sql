@@ -6,23 +6,23 @@
 create or replace trigger release_passed after insert on outcome referencing new table as ended
 	for each statement execute function release_passed();
 
-create or replace trigger open_cases after insert on outcome referencing new table as ended
-	for each statement execute function open_cases();
+create or replace trigger open_reviews after insert on outcome referencing new table as ended
+	for each statement execute function open_reviews();
 
 create or replace trigger refresh after insert on decision
-	for each row execute function on_case_changed();
+	for each row execute function on_review_changed();
 
 create or replace trigger refresh after insert on revocation
-	for each row execute function on_case_changed();
+	for each row execute function on_review_changed();
 
-create or replace trigger refresh after insert on case_end
-	for each row execute function on_case_changed();
+create or replace trigger refresh after insert on review_end
+	for each row execute function on_review_changed();
 
 create or replace trigger refresh after insert on outbox for each row when (new.kind = 'closed')
-	execute function on_case_changed();
+	execute function on_review_changed();
 
 create or replace trigger refresh after update of salt on job
-	for each row execute function on_case_changed();
+	for each row execute function on_review_changed();
 
 create or replace trigger supersede after insert on job_key for each row when (new.revision > 0)
 	execute function on_new_revision();
@@ -30,5 +30,5 @@ create or replace trigger supersede after insert on job_key for each row when (n
 create or replace trigger queue_for_sums after insert on outcome referencing new table as added
 	for each statement execute function queue_for_sums();
 
-create or replace trigger queue_for_sums after insert on case_end referencing new table as added
+create or replace trigger queue_for_sums after insert on review_end referencing new table as added
 	for each statement execute function queue_for_sums();

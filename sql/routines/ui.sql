@@ -1,11 +1,11 @@
 -- Functions for the web UI: each reviewer's queue order, the daily sample, and the key that signs
 -- forms.
 
--- ---- the order of cases ----
--- Each reviewer has an order of their own, so two people seldom meet. Sorting all cases for each
--- page would be slow. So a hash deals the cases into 256 lanes. A reviewer takes the lanes in a
+-- ---- the order of reviews ----
+-- Each reviewer has an order of their own, so two people seldom meet. Sorting all reviews for each
+-- page would be slow. So a hash deals the reviews into 256 lanes. A reviewer takes the lanes in a
 -- personal order, and only the lane at hand is sorted.
--- A case's place in that order is one number: its tier, its lane's place, its place in the lane.
+-- A review's place in that order is one number: its tier, its lane's place, its place in the lane.
 create or replace function lane_of(job_no bigint) returns int language sql immutable
 	return hashint8(job_no) & 255;
 
@@ -26,7 +26,7 @@ returns bigint language sql stable
 	return lane_start(person, tier_of(person, not_after, back_to), lane_of(job_no))
 		| (hashtextextended(person, job_no) & 4294967295);
 
--- The same for any job, also after its case has ended.
+-- The same for any job, also after its review has ended.
 create or replace function job_place(person text, number bigint)
 returns bigint language plpgsql stable security definer set search_path = draftmill, pg_temp as $$
 begin
@@ -36,15 +36,15 @@ begin
 end $$;
 
 -- Null stands for all languages, or all batches.
-create or replace function offered_cases(languages text[], of_batch text) returns setof v_case
+create or replace function offered_reviews(languages text[], of_batch text) returns setof v_review
 language sql stable as $$
-	select * from draftmill.v_case where (languages is null or language = any(languages))
+	select * from draftmill.v_review where (languages is null or language = any(languages))
 		and (of_batch is null or coalesce(batch, '') = of_batch)
 $$;
 
--- The first @most open cases whose places lie between @low and @high, in the person's order.
--- The conditions are spelled as in open_case_lane, so that the index alone rules cases out.
-create or replace function cases_between(person text, languages text[], of_batch text, low bigint,
+-- The first @most open reviews whose places lie between @low and @high, in the person's order.
+-- The conditions are spelled as in open_review_lane, so that the index alone rules reviews out.
+create or replace function reviews_between(person text, languages text[], of_batch text, low bigint,
 	high bigint, most int) returns setof bigint language plpgsql stable
 security definer set search_path = draftmill, pg_temp
 set plan_cache_mode = force_custom_plan set enable_seqscan = off set jit = off as $$
@@ -62,29 +62,29 @@ begin
 	), found as (
 		(select job_no, place from lanes, lateral (
 			select job_no, place_of(person, job_no, not_after, back_to) as place
-			from offered_cases(languages, of_batch) where lane_of(job_no) = lane
+			from offered_reviews(languages, of_batch) where lane_of(job_no) = lane
 				and coalesce(not_after, 'infinity') between earliest and latest
 			order by place) in_lane
 		where place >> 32 = start >> 32 and place > low and place < high
 		order by start fetch first (most) rows with ties)
 		union all
 		select job_no, place_of(person, job_no, not_after, back_to)
-		from offered_cases(languages, of_batch) where back_to is not null)
+		from offered_reviews(languages, of_batch) where back_to is not null)
 	select job_no from found where place > low and place < high order by place limit most;
 end $$;
 
--- Whether a case has come back or become due since @since, and belongs before the tier of @number.
+-- Whether a review has come back or become due since @since, and belongs before the tier of @number.
 create or replace function is_overtaken(person text, languages text[], of_batch text, number bigint,
 	since timestamptz) returns boolean language plpgsql stable
 security definer set search_path = draftmill, pg_temp as $$
 declare
 	tier constant bigint := job_place(person, number) >> 56;
 begin
-	return exists (select from offered_cases(languages, of_batch)
+	return exists (select from offered_reviews(languages, of_batch)
 			where back_to = person and opened_at > since
 				and tier_of(person, not_after, back_to) < tier)
 		or (tier >= tier_of(person, null, person)
-			and exists (select from offered_cases(languages, of_batch)
+			and exists (select from offered_reviews(languages, of_batch)
 				where not_after < now() + '24 hours'
 					and greatest(opened_at, not_after - interval '24 hours')
 						> since));
@@ -124,7 +124,7 @@ begin
 		exit when (select count(*) from sample where day = today) >= wanted;
 		drawn := array(select job_no from release r where ready_at > now() - reach
 			and (one_in = 1 or hashint8extended(job_no, seed) % one_in = 0)
-			and not exists (select from case_end e where e.job_no = r.job_no)
+			and not exists (select from review_end e where e.job_no = r.job_no)
 			and not exists (select from erasure e where e.job_no = r.job_no)
 			and not exists (select from sample s where s.job_no = r.job_no)
 			order by random() limit wanted);
@@ -188,7 +188,7 @@ $$;
 
 -- ---- privileges ----
 
-grant execute on routine job_place, cases_between, is_overtaken, is_hasty, sample_of, add_score,
+grant execute on routine job_place, reviews_between, is_overtaken, is_hasty, sample_of, add_score,
 	ui_key to draftmill_operator, draftmill_reviewer;
 grant select on v_score
 	to draftmill_worker, draftmill_operator, draftmill_reader, draftmill_reviewer;

@@ -83,7 +83,7 @@ static struct str why_missing(struct arena *a, const struct pg_rows *rows, int i
 	if (str_is(state, "rejected"))
 		return STR_OF("a person rejected the text");
 	if (str_is(state, "closed"))
-		return STR_OF("the case closed before anybody decided it");
+		return STR_OF("the review closed before anybody decided it");
 	return arena_printf(a, "%s%s", str_is(state, "for_person") ? "it waits for a person: " : "",
 			    stop == STOP_NONE ? reason.p : stop_reason_sentence(stop, false));
 }

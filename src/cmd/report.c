@@ -53,13 +53,14 @@ static void put_share(struct terminal *term, int64_t n, int64_t of)
 
 static void put_people(struct terminal *term, const struct json *report)
 {
-	const struct json *cases = json_get(report, "cases"), *sample = json_get(report, "sample");
+	const struct json *reviews = json_get(report, "reviews"),
+			  *sample = json_get(report, "sample");
 
-	if (json_size(cases) || ask_number(report, "n_cases_waiting") > 0) {
+	if (json_size(reviews) || ask_number(report, "n_reviews_waiting") > 0) {
 		terminal_fill(term, report,
-			      "\n*CASES                               *       cases\n"
-			      "  waiting                           {n_cases_waiting:12}\n");
-		terminal_fill_each(term, cases, "  {state:-17}{why:-17}{n:12}\n");
+			      "\n*REVIEWS                               *       reviews\n"
+			      "  waiting                           {n_reviews_waiting:12}\n");
+		terminal_fill_each(term, reviews, "  {state:-17}{why:-17}{n:12}\n");
 	}
 	if (ask_number(sample, "n_scores") > 0)
 		terminal_fill(

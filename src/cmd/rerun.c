@@ -1,5 +1,5 @@
 /*
- * cmd/rerun.c - `draftmill rerun` runs a batch's open cases and waiting jobs under today's profile.
+ * cmd/rerun.c - `draftmill rerun` runs a batch's open reviews and waiting jobs under today's profile.
  *
  * It only sends messages: for each job the next revision, which names the job that it replaces.
  * A worker ends the old job and stores the new one in one commit, or does neither. So a crash or
@@ -35,7 +35,7 @@ static const char offsets_sql[] =
 /* $1 is the batch, $2 a stop reason or null. A round that a person has asked for is left alone. */
 static const char find_sql[] =
 	"select job_no from draftmill.job where batch = $1 and round = 0 and job_no in ("
-	" select job_no from draftmill.v_case"
+	" select job_no from draftmill.v_review"
 	"  where batch = $1 and ($2::text is null or stop_reason = $2)"
 	" union select job_no from draftmill.todo where what = 'run'"
 	" except select job_no from draftmill.replacement) order by job_no";
@@ -57,12 +57,12 @@ enum {
 /* clang-format on */
 
 static const char replaced_sql[] = "select count(*), count(e.job_no) from draftmill.replacement"
-				   " left join draftmill.case_end e using (job_no)"
+				   " left join draftmill.review_end e using (job_no)"
 				   " where job_no in (select string_to_table($1, ',')::bigint)";
 
 struct again {
 	const char *batch;
-	const char *reason; /* only cases with this stop reason; NULL: all */
+	const char *reason; /* only reviews with this stop reason; NULL: all */
 	bool takes_begun;   /* also parked jobs that have a response */
 
 	const struct settings *settings;
@@ -76,10 +76,10 @@ struct again {
 	int64_t n_sent;
 	struct err undelivered; /* empty: all was delivered so far */
 
-	int64_t n_cases, n_waiting; /* were replaced */
-	int64_t n_overtaken;	    /* a person or a worker took them first */
-	int64_t n_invalid;	    /* today's profile refuses them */
-	int64_t n_begun;	    /* stay under an older profile version */
+	int64_t n_reviews, n_waiting; /* were replaced */
+	int64_t n_overtaken;	      /* a person or a worker took them first */
+	int64_t n_invalid;	      /* today's profile refuses them */
+	int64_t n_begun;	      /* stay under an older profile version */
 	bool is_paused;
 };
 
@@ -295,8 +295,8 @@ static enum status replace_all(struct again *again, struct err *err)
 	    pg_query(again->pg, replaced_sql, (const char *const[]){again->sent.p}, 1, &rows,
 		     err) != ST_OK)
 		return ST_DOWN;
-	again->n_cases = pg_int(rows, 0, 1);
-	again->n_waiting = pg_int(rows, 0, 0) - again->n_cases;
+	again->n_reviews = pg_int(rows, 0, 1);
+	again->n_waiting = pg_int(rows, 0, 0) - again->n_reviews;
 	again->n_overtaken = again->n_sent - pg_int(rows, 0, 0);
 	pg_rows_free(rows);
 	return ST_OK;
@@ -334,7 +334,7 @@ static void put_text(const struct json *counts, struct terminal *term)
 {
 	terminal_fill(
 		term, counts,
-		"Queued again under today's profile: {cases#open case}, {waiting#waiting job}.\n"
+		"Queued again under today's profile: {reviews#open review}, {waiting#waiting job}.\n"
 		"[Left alone, because a person or a worker came first: {overtaken}.\n]"
 		"[Left alone, because today's profile refuses them: {invalid}.\n]"
 		"[Begun under an older profile: {begun}. In a paused batch, --begun starts "
@@ -353,7 +353,7 @@ static struct str counts_json(const struct again *again)
 	json_open(&o, NULL, '{');
 	json_put_str(&o, "batch", str_c(again->batch));
 	json_put_bool(&o, "paused", again->is_paused);
-	json_put_int(&o, "cases", again->n_cases);
+	json_put_int(&o, "reviews", again->n_reviews);
 	json_put_int(&o, "waiting", again->n_waiting);
 	json_put_int(&o, "overtaken", again->n_overtaken);
 	json_put_int(&o, "invalid", again->n_invalid);
@@ -362,7 +362,7 @@ static struct str counts_json(const struct again *again)
 	return arena_take(again->arena, &text);
 }
 
-static bool opens_case(const char *name)
+static bool opens_review(const char *name)
 {
 	const enum stop_reason reason = stop_reason_read(str_c(name));
 
@@ -381,9 +381,9 @@ static int run(const struct command *self, const struct command_line *line)
 
 	if (!again.batch)
 		return command_fail(self, EXIT_USAGE, "--batch is missing");
-	if (again.reason && !opens_case(again.reason))
+	if (again.reason && !opens_review(again.reason))
 		return command_fail(self, EXIT_USAGE,
-				    "--reason: takes the stop reason of a case, such as "
+				    "--reason: takes the stop reason of a review, such as "
 				    "max_iterations; `draftmill report` lists those of a batch");
 	again.profiles = command_profiles(line, NULL);
 	if (!again.profiles)
@@ -409,7 +409,7 @@ static int run(const struct command *self, const struct command_line *line)
 
 static const struct option options[] = {
 	{"batch", "BATCH", "the batch whose jobs run again"},
-	{"reason", "REASON", "take only the open cases with this stop reason"},
+	{"reason", "REASON", "take only the open reviews with this stop reason"},
 	{"begun", NULL, "also take parked jobs that have a paid draft"},
 	{"json", NULL, "print the counts as JSON"},
 	{.name = NULL},
@@ -421,7 +421,7 @@ const struct command rerun_command = {
 	.summary = "Runs a batch's unfinished jobs under the edited profile",
 	.option = options,
 	.run = run,
-	.notes = "It takes the open cases and the jobs that have not begun, and needs a\n"
+	.notes = "It takes the open reviews and the jobs that have not begun, and needs a\n"
 		 "running worker. What a person has decided stays decided, and nobody gets two\n"
 		 "texts. A paused batch stays paused.",
 };

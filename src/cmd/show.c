@@ -1,5 +1,5 @@
 /*
- * cmd/show.c - `draftmill show` prints the case file of one job: why was this text sent?
+ * cmd/show.c - `draftmill show` prints the job record of one job: why was this text sent?
  */
 #include "cmd/shared/command.h"
 
@@ -9,7 +9,7 @@
 
 #include <stdio.h>
 
-static int print_case(const struct command *self, const struct command_line *line, struct pg *pg)
+static int print_record(const struct command *self, const struct command_line *line, struct pg *pg)
 {
 	struct json *file;
 	struct err err;
@@ -39,7 +39,7 @@ static void put_warning(const struct json *result, struct terminal *term)
 	terminal_printf(term, "\n");
 }
 
-/* Verifies first, because a changed row may keep the case from loading. Both see one snapshot. */
+/* Verifies first, because a changed row may keep the review from loading. Both see one snapshot. */
 static int run(const struct command *self, const struct command_line *line)
 {
 	const struct verify_scope scope = {.job = line->operand[0],
@@ -57,7 +57,7 @@ static int run(const struct command *self, const struct command_line *line)
 	const bool verifies = ask_number(result, "n_faults") == 0;
 	if (!verifies && !command_value(line, "json"))
 		command_print(self, line, result, put_warning);
-	const int exit_status = print_case(self, line, pg);
+	const int exit_status = print_record(self, line, pg);
 	json_free(result);
 	pg_free(pg);
 	if (verifies)

@@ -6,7 +6,7 @@
 
 #include "base/str.h"
 
-/* Returns the bytes of a file, named without its folder: "case.html". An unknown name is a BUG. */
+/* Returns the bytes of a file, named without its folder: "review.html". An unknown name is a BUG. */
 struct str ui_file(const char *name);
 
 #endif

@@ -17,12 +17,12 @@ static const char load_sql[] =
 	"select to_json(t) from (select j.source, j.id, j.revision, j.round, j.batch, j.profile,"
 	" convert_from(j.payload, 'UTF8') as payload,"
 	" (select body from profile where profile_sha = j.profile_sha) as version,"
-	" o.outcome = 'escalated' as is_case, o.stop_reason, o.draft_no::text,"
+	" o.outcome = 'escalated' as is_review, o.stop_reason, o.draft_no::text,"
 	" coalesce(p.body, d.body) as body, coalesce(p.fields, d.fields)::json as places,"
 	" encode(sha256(convert_to(coalesce(d.body::text, ''), 'UTF8')), 'hex') as shown,"
 	" p.reviewer, p.verdict, p.note, p.due_at < now() as is_final,"
-	" exists (select from v_case where job_no = $1) as is_open,"
-	" coalesce((select why from case_end where job_no = $1), case"
+	" exists (select from v_review where job_no = $1) as is_open,"
+	" coalesce((select why from review_end where job_no = $1), case"
 	"  when j.payload is null then 'erased' when j.not_after <= now() then 'expired'"
 	"  when (select state from batch where batch = j.batch) = 'cancelled' then 'cancelled'"
 	"  else 'superseded' end) as why_closed,"
@@ -129,7 +129,7 @@ void job_view_put_request(struct ui_request *req, const struct job_view *view)
 {
 	const struct job *job = &view->job;
 
-	json_put_bool(&req->data, "case", true);
+	json_put_bool(&req->data, "review", true);
 	request_put(req, "job_no", view->job_no);
 	request_put_form_id(req);
 	json_put_str(&req->data, "task", job->spec.task);

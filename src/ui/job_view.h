@@ -1,5 +1,5 @@
 /*
- * ui/job_view.h - an ended job with its text, task and variables, as the pages Cases and Sample show it.
+ * ui/job_view.h - an ended job with its text, task and variables, as the pages Reviews and Sample show it.
  */
 #ifndef UI_JOB_VIEW_H
 #define UI_JOB_VIEW_H

@@ -11,7 +11,7 @@
 /* One row for each page, in the order of the navigation. */
 /* clang-format off */
 #define PAGES(X) \
-	X(case) \
+	X(review) \
 	X(sample) \
 	X(dashboard) \
 	X(batches)
@@ -40,7 +40,7 @@ PAGES(X)
 
 extern const struct page *const ui_pages[]; /* ends with NULL */
 
-/* The Sample page shares the route /undo with the Cases page. This takes back the reviewer's score.
+/* The Sample page shares the route /undo with the Reviews page. This takes back the reviewer's score.
  * It returns false if the text is in no sample. */
 bool sample_undo(struct ui_request *, const char *job_no);
 

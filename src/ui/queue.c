@@ -1,6 +1,6 @@
 /*
- * ui/queue.c - finds a reviewer's next case, and counts what waits.
- * Nothing is locked or reserved. The SQL function cases_between() defines the order.
+ * ui/queue.c - finds a reviewer's next review, and counts what waits.
+ * Nothing is locked or reserved. The SQL function reviews_between() defines the order.
  */
 #include "queue.h"
 
@@ -70,7 +70,7 @@ static const struct json *tally(struct ui_request *req)
 	static const char sql[] =
 		"select coalesce(json_agg(t), '[]') from ("
 		" select batch, language, count(*) as n_open, 0 as n_decided"
-		" from v_case group by 1, 2"
+		" from v_review group by 1, 2"
 		" union all select batch, coalesce(language, 'en'), 0, count(*)"
 		" from job where job_no = any(array("
 		"  select job_no from decision d where at >= current_date and not exists ("
@@ -111,7 +111,7 @@ int64_t queue_waiting(struct ui_request *req)
 
 const char *queue_next(struct ui_request *req, const char *after)
 {
-	static const char sql[] = "select to_json(job_no::text) from cases_between($1, $2, $3,"
+	static const char sql[] = "select to_json(job_no::text) from reviews_between($1, $2, $3,"
 				  " coalesce(job_place($1, $4), -1), 1::bigint << 62, 1) as job_no";
 	const struct json *next = request_query(req, sql, req->reviewer, req->reads,
 						request_field(req, "batch"), after);
@@ -135,9 +135,9 @@ const char *queue_resume(struct ui_request *req, const char *job_no)
 
 const char *queue_position(struct ui_request *req, const char *job_no)
 {
-	/* Count at most 200 skipped cases, because a link into a long queue can skip very many. */
+	/* Count at most 200 skipped reviews, because a link into a long queue can skip very many. */
 	static const char sql[] =
-		"select count(*) from cases_between($1, $2, $3, -1, job_place($1, $4), 200)";
+		"select count(*) from reviews_between($1, $2, $3, -1, job_place($1, $4), 200)";
 	const struct json *skipped = request_query(req, sql, req->reviewer, req->reads,
 						   request_field(req, "batch"), job_no);
 	const struct queue_size size = queue_size(req);
@@ -156,6 +156,6 @@ const char *queue_link_after(struct ui_request *req, const char *job_no)
 
 const char *queue_link_to(struct ui_request *req, const char *job_no)
 {
-	return request_link(req, arena_printf(req->a, "/case/%s", job_no).p, "batch",
+	return request_link(req, arena_printf(req->a, "/review/%s", job_no).p, "batch",
 			    request_field(req, "batch"));
 }

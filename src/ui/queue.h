@@ -1,5 +1,5 @@
 /*
- * ui/queue.h - the open cases as one reviewer meets them.
+ * ui/queue.h - the open reviews as one reviewer meets them.
  *
  * Only the browser's languages count, and only one batch if the request has the field `batch`.
  * Job numbers are strings of digits.
@@ -21,9 +21,9 @@ void tallies_free(struct tallies *);
 struct queue_size queue_size(struct ui_request *);
 int64_t queue_waiting(struct ui_request *); /* of all batches */
 
-/* Returns the case that follows @after, or else the first one. Returns NULL if none waits. */
+/* Returns the review that follows @after, or else the first one. Returns NULL if none waits. */
 const char *queue_next(struct ui_request *, const char *after);
-/* Returns the @after for the next queue_next(). That is @job_no, or NULL if a more urgent case has
+/* Returns the @after for the next queue_next(). That is @job_no, or NULL if a more urgent review has
  * arrived since the time in the field `since`. */
 const char *queue_resume(struct ui_request *, const char *job_no);
 const char *queue_position(struct ui_request *, const char *job_no); /* "3 of 18" */

@@ -91,7 +91,7 @@ void choose_language(struct ui_request *);
 const char *find_translation(const struct json *translations, enum language, const char *english);
 /* Returns the entry for @name in a table of translations.json such as "reasons", or @name itself. */
 const char *translate_name(const struct ui_request *, const char *table, const char *name);
-/* Why a case was escalated: the entry in "reasons", or else the stop reason's own sentence. */
+/* Why a review was escalated: the entry in "reasons", or else the stop reason's own sentence. */
 const char *translate_stop_reason(const struct ui_request *, struct str name);
 /* Translates, and fills the holes: say(req, "{n} of {total}", "n", "1", "total", "9", NULL). */
 const char *say(struct ui_request *, const char *english, ...) __attribute__((sentinel));

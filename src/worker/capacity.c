@@ -15,7 +15,7 @@ enum {
 
 static size_t bytes_held(const struct holders *h)
 {
-	return runs_bytes(h->runs) + cases_bytes(h->cases) + publisher_bytes(h->publisher);
+	return runs_bytes(h->runs) + reviews_bytes(h->reviews) + publisher_bytes(h->publisher);
 }
 
 bool capacity_lacks_bytes(const struct holders *h)
@@ -37,7 +37,7 @@ static int64_t n_free(const struct holders *h)
 bool capacity_allows_intake(const struct holders *h)
 {
 	const int n_unadmitted =
-		runs_count(h->runs) - runs_admitted(h->runs) + cases_n_waiting(h->cases);
+		runs_count(h->runs) - runs_admitted(h->runs) + reviews_n_waiting(h->reviews);
 
 	return n_unadmitted < UNADMITTED_MAX && bytes_held(h) < BYTES_IN_MEMORY + 2 * BYTES_SPARE &&
 	       publisher_count(h->publisher) < h->settings->max_in_flight;

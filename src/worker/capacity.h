@@ -4,15 +4,15 @@
 #ifndef WORKER_CAPACITY_H
 #define WORKER_CAPACITY_H
 
-#include "cases.h"
 #include "publish.h"
+#include "reviews.h"
 #include "worker/run/run.h"
 
 /* The parts of a worker that hold memory. All are borrowed. */
 struct holders {
 	const struct settings *settings;
 	const struct runs *runs;
-	const struct cases *cases;
+	const struct reviews *reviews;
 	const struct publisher *publisher;
 	const struct fleet *fleet;
 };

@@ -8,7 +8,7 @@
 
 #include <stdlib.h>
 
-/* The member `draft`. It is null if the case had no text: then the generator tries again. */
+/* The member `draft`. It is null if the review had no text: then the generator tries again. */
 static struct str draft_json(struct arena *a, const struct answer *shown)
 {
 	struct buf json = BUF(MESSAGE_BYTES_MAX);
@@ -47,7 +47,7 @@ static struct str issues_json(struct arena *a, struct str message, struct str no
 	return arena_take(a, &json);
 }
 
-struct round round_after(struct arena *a, const struct case_ending *ending, int64_t job_no,
+struct round round_after(struct arena *a, const struct review_ending *ending, int64_t job_no,
 			 int64_t worker_id)
 {
 	static const char *const members[] = {"draft", "issues", NULL};

@@ -16,9 +16,9 @@ struct round {
 	struct key_row key;
 };
 
-/* Returns the rows of the next round of a case that ends with `back`. They live in @a and borrow
- * from the case. decide() has made sure that the message is not too large. */
-struct round round_after(struct arena *a, const struct case_ending *, int64_t job_no,
+/* Returns the rows of the next round of a review that ends with `back`. They live in @a and borrow
+ * from the review. decide() has made sure that the message is not too large. */
+struct round round_after(struct arena *a, const struct review_ending *, int64_t job_no,
 			 int64_t worker_id);
 
 #endif

@@ -5,7 +5,7 @@
  * The happy path of a message:
  *
  *  1. turn() polls the consumer while memory, database and lease allow it.
- *  2. on_record() passes the record to the jobs (run/), or to cases.c if it is a decision.
+ *  2. on_record() passes the record to the jobs (run/), or to reviews.c if it is a decision.
  *  3. settled() runs when its row is committed. Its offset goes to PostgreSQL, and only then to the
  *     broker.
  *  4. stepped() passes each committed event to the publisher.
@@ -29,13 +29,13 @@
 #include "base/os/clock.h"
 #include "base/os/log.h"
 #include "capacity.h"
-#include "cases.h"
 #include "crash_note.h"
 #include "drain.h"
 #include "kafka/cluster.h"
 #include "kafka/topics.h"
 #include "offsets.h"
 #include "publish.h"
+#include "reviews.h"
 #include "worker/preflight.h"
 #include "worker/watch/monitor.h"
 #include "worker/watch/notify.h"
@@ -69,7 +69,7 @@ struct worker {
 	struct trail *trail;
 	struct client *client;
 	struct runs *runs;
-	struct cases *cases;
+	struct reviews *reviews;
 	struct spend *spend;
 	struct consumer *consumer;
 	struct publisher *publisher;
@@ -234,7 +234,7 @@ static void on_record(void *owner, const struct record *m)
 	w->n_unsettled++;
 	const int n_crash = fleet_n_crashes(w->fleet, m->topic, m->partition, m->offset);
 	if (str_is(m->topic, w->decisions_topic) && n_crash < CRASHES_MAX)
-		cases_message(w->cases, m);
+		reviews_message(w->reviews, m);
 	else
 		runs_message(w->runs, m, n_crash);
 }
@@ -424,14 +424,14 @@ static void log_progress(const struct worker *w, const char *event)
 static void close_work(struct worker *w)
 {
 	monitor_free(w->monitor);
-	cases_free(w->cases);
+	reviews_free(w->reviews);
 	publisher_free(w->publisher);
 	trail_free(w->trail);
 	runs_free(w->runs);
 	spend_free(w->spend);
 	w->spend = NULL;
 	w->monitor = NULL;
-	w->cases = NULL;
+	w->reviews = NULL;
 	w->publisher = NULL;
 	w->trail = NULL;
 	w->runs = NULL;
@@ -467,7 +467,7 @@ static void stop(struct worker *w, const char *why)
 	log_info("worker_stopping", L_STR("why", why), L_INT("n_in_flight", runs_count(w->runs)));
 	w->state = STOPPING;
 	runs_stop(w->runs);
-	cases_stop(w->cases);
+	reviews_stop(w->reviews);
 	notify("STOPPING=1");
 	monitor_stopping(w->monitor);
 	timer_start(w->deadline, w->settings->drain_timeout_ms, 0);
@@ -545,7 +545,7 @@ static void turn(void *owner)
 		fleet_adopt(w->fleet, capacity_for_orphans(&w->holders));
 	take_records(w);
 	if (w->state == STOPPING && !runs_busy(w->runs) && !publisher_count(w->publisher) &&
-	    trail_is_idle(w->trail) && !cases_busy(w->cases))
+	    trail_is_idle(w->trail) && !reviews_busy(w->reviews))
 		leave(w);
 }
 
@@ -585,7 +585,7 @@ static void tick(void *owner)
 	runs_set_fleet(w->runs, fleet_n_alive(w->fleet));
 	runs_sweep(w->runs);
 	if (!w->n_uncounted)
-		cases_tick(w->cases);
+		reviews_tick(w->reviews);
 	if (++w->n_tick % TICKS_PER_SECOND == 0 && !w->n_uncounted)
 		crash_note_collect(w->crash_note, on_crash_found, w);
 	if (w->n_tick % TICKS_PER_SECOND == 0)
@@ -696,17 +696,17 @@ static enum status open_all(struct worker *w, struct err *err)
 	if (s != ST_OK)
 		return s;
 	open_fleet(w);
-	w->cases = cases_new(&(struct cases_config){.reactor = w->reactor,
-						    .settings = w->settings,
-						    .profiles = w->profiles,
-						    .fleet = w->fleet,
-						    .runs = w->runs,
-						    .publisher = w->publisher,
-						    .crash_note = w->crash_note,
-						    .metrics = w->metrics,
-						    .settled = settled,
-						    .owner = w});
-	w->holders = (struct holders){w->settings, w->runs, w->cases, w->publisher, w->fleet};
+	w->reviews = reviews_new(&(struct reviews_config){.reactor = w->reactor,
+							  .settings = w->settings,
+							  .profiles = w->profiles,
+							  .fleet = w->fleet,
+							  .runs = w->runs,
+							  .publisher = w->publisher,
+							  .crash_note = w->crash_note,
+							  .metrics = w->metrics,
+							  .settled = settled,
+							  .owner = w});
+	w->holders = (struct holders){w->settings, w->runs, w->reviews, w->publisher, w->fleet};
 	w->monitor =
 		monitor_new(&(struct monitored){w->reactor, w->settings, w->metrics, w->runs,
 						w->consumer, w->fleet, w->trail, w->publisher});

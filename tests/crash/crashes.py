@@ -35,7 +35,7 @@ def seeded():
 
 
 def n_left(stack):
-    return stack.sql("SELECT count(*) + (SELECT count(*) FROM draftmill.due_cases(1)) FROM draftmill.todo")[0][0]
+    return stack.sql("SELECT count(*) + (SELECT count(*) FROM draftmill.due_reviews(1)) FROM draftmill.todo")[0][0]
 
 
 def n_inputs(stack, input):
@@ -91,5 +91,5 @@ def assert_sound(stack, jobs, lost):
     return trail
 
 
-def jobs_of(prefix, *cases, **fields):
-    return [job(f"{prefix}-{number}-{case}", case, **fields) for number, case in enumerate(cases)]
+def jobs_of(prefix, *scenarios, **fields):
+    return [job(f"{prefix}-{number}-{scenario}", scenario, **fields) for number, scenario in enumerate(scenarios)]

@@ -3,13 +3,13 @@ import concurrent.futures
 import pathlib
 import time
 
-import cases
+import reviews
 import verify
 from crashes import crash_stack, jobs_of, n_left, seeded
 from jobs import PAUSE_HOLDS_S, send
 from stack import replace_in, wait_until
 
-N_CASES, N_WAITING = 60, 300
+N_REVIEWS, N_WAITING = 60, 300
 
 
 def test_each_reader_gets_exactly_one_text():
@@ -19,14 +19,14 @@ def test_each_reader_gets_exactly_one_text():
             return stack.sql(f"SELECT count(*) FROM draftmill.{rows}")[0][0]
 
         def approve(pause_s):
-            for case in stack.sql("SELECT job_no, shown, text, fields FROM draftmill.v_case"):
-                cases.decide(stack, cases.Case(*case), "approve")
+            for review in stack.sql("SELECT job_no, shown, text, fields FROM draftmill.v_review"):
+                reviews.decide(stack, reviews.Review(*review), "approve")
                 time.sleep(chance.uniform(0, pause_s))
 
-        cases.set_undo_seconds(stack, 0)
+        reviews.set_undo_seconds(stack, 0)
         victim, _ = stack.start_worker(), stack.start_worker()
-        send(stack, *jobs_of("case", *["clean"] * N_CASES, batch="b", stakes="high"))
-        wait_until(lambda: count("v_case") == N_CASES)
+        send(stack, *jobs_of("scenario", *["clean"] * N_REVIEWS, batch="b", stakes="high"))
+        wait_until(lambda: count("v_review") == N_REVIEWS)
         stack.draftmill("batch", "pause", "b")
         time.sleep(PAUSE_HOLDS_S)
         send(stack, *jobs_of("waiting", *["clean"] * N_WAITING, batch="b"))
@@ -47,9 +47,9 @@ def test_each_reader_gets_exactly_one_text():
         stack.proxy.wait_fired()
         wait_until(lambda: n_left(stack) == 0)
         approve(0)
-        wait_until(lambda: count("open_case") == 0 and n_left(stack) == 0)
+        wait_until(lambda: count("open_review") == 0 and n_left(stack) == 0)
 
-        print(f"{count('replacement')} of {N_CASES + N_WAITING} were replaced")
+        print(f"{count('replacement')} of {N_REVIEWS + N_WAITING} were replaced")
         n_texts = stack.sql("SELECT count(text) FROM draftmill.v_text GROUP BY id")
-        assert n_texts == [(1,)] * (N_CASES + N_WAITING)
+        assert n_texts == [(1,)] * (N_REVIEWS + N_WAITING)
         verify.everything(stack, lost=True)

@@ -1,5 +1,5 @@
-"""50 scripted reviewers race over 5,000 cases while workers, connections and PostgreSQL die.
-N_CASES in the environment sets another size."""
+"""50 scripted reviewers race over 5,000 reviews while workers, connections and PostgreSQL die.
+N_REVIEWS in the environment sets another size."""
 import collections
 import concurrent.futures
 import contextlib
@@ -12,12 +12,12 @@ import time
 
 import confluent_kafka
 import psycopg2
-from cases import REVIEWER, Case, message, set_undo_seconds, wait_settled
+from reviews import REVIEWER, Review, message, set_undo_seconds, wait_settled
 from crashes import seeded
 from jobs import QUICK_GROUP, QUICK_MODEL, job, send
 from stack import PATIENCE_S, TOPICS, Stack, own_config, wait_until
 
-N_CASES = int(os.environ.get("N_CASES", 5000))
+N_REVIEWS = int(os.environ.get("N_REVIEWS", 5000))
 N_REVIEWERS, N_ON_TOPIC, N_BLOWS = 50, 5, 10
 PROFILE = """
 name: quick
@@ -33,7 +33,7 @@ DECIDE = ("SELECT state FROM draftmill.decide(%(job_no)s, %(verdict)s, %(shown)s
 
 
 class Reviewer:
-    """Decides one of the first open cases, where the others are too, and notes each answer."""
+    """Decides one of the first open reviews, where the others are too, and notes each answer."""
 
     def __init__(self, stack, name, seed, producer):
         self.stack, self.name, self.random, self.producer = stack, name, random.Random(seed), producer
@@ -56,9 +56,9 @@ class Reviewer:
 
         return wait_until(answer, every_s=0.2, what="an answer of PostgreSQL")[0]
 
-    def decide(self, case):
+    def decide(self, review):
         verdict = self.random.choice(["approve", "edit", "reject"])
-        one = message(case, verdict, reviewer=self.name)
+        one = message(review, verdict, reviewer=self.name)
         if verdict == "edit":
             one["text"] = f"{one['decision_id']} is {self.random.choice(['fine', 'fine', 'guaranteed'])}."
         if self.producer is not None:
@@ -75,11 +75,11 @@ class Reviewer:
 
     def work(self, is_over):
         while not is_over.is_set():
-            found = self.ask("SELECT job_no, shown FROM draftmill.v_case WHERE job_no = (SELECT max(job_no) FROM "
-                             "(SELECT job_no FROM draftmill.v_case ORDER BY job_no LIMIT %s) c)",
+            found = self.ask("SELECT job_no, shown FROM draftmill.v_review WHERE job_no = (SELECT max(job_no) FROM "
+                             "(SELECT job_no FROM draftmill.v_review ORDER BY job_no LIMIT %s) c)",
                              [self.random.randint(1, 2 * N_REVIEWERS)])
             if found:
-                self.decisions.append(self.decide(Case(*found[0], None, None)))
+                self.decisions.append(self.decide(Review(*found[0], None, None)))
             else:
                 is_over.wait(0.5)
         if self.connection:
@@ -87,7 +87,7 @@ class Reviewer:
 
 
 @contextlib.contextmanager
-def stack_with_cases():
+def stack_with_reviews():
     # The mock broker keeps 5 MB of a partition.
     with Stack(topics={**TOPICS, "draftmill.results": 8, "draftmill.review": 8}) as stack:
         stack.config = own_config(stack.folder)
@@ -99,11 +99,11 @@ def stack_with_cases():
         stack.start_broker()
         stack.start_model(**QUICK_MODEL)
         set_undo_seconds(stack, 1)
-        send(stack, *(job(f"c{i}", profile="quick") for i in range(N_CASES)))
+        send(stack, *(job(f"c{i}", profile="quick") for i in range(N_REVIEWS)))
         stack.start_worker()
         stack.start_worker()
         for tenth in range(1, 11):
-            wait_for_rows(stack, "outcome", N_CASES * tenth // 10)
+            wait_for_rows(stack, "outcome", N_REVIEWS * tenth // 10)
         yield stack
 
 
@@ -123,29 +123,29 @@ def wait_for_rows(stack, table, n):
 
 def deal_blows(stack, chance):
     for blow in range(1, N_BLOWS + 1):
-        wait_for_rows(stack, "decision", N_CASES * blow // N_BLOWS)
+        wait_for_rows(stack, "decision", N_REVIEWS * blow // N_BLOWS)
         if blow == N_BLOWS // 2:
             stack.stop_pg()
             stack.start_pg()
         stack.sql("SELECT pg_terminate_backend(pid) FROM pg_stat_activity WHERE random() < 0.3 "
-                  "AND (usename = %s OR application_name LIKE 'draftmill-cases/%%')", [REVIEWER])
+                  "AND (usename = %s OR application_name LIKE 'draftmill-reviews/%%')", [REVIEWER])
         # The crash of PostgreSQL may have cost both workers their lease.
         chance.choice([worker for worker in stack.workers if worker.alive] or stack.workers).kill()
     for tenth in range(1, 11):
-        wait_for_rows(stack, "case_end", N_CASES * tenth // 10)
+        wait_for_rows(stack, "review_end", N_REVIEWS * tenth // 10)
 
 
-def one_event_a_case(stack, topic, kind):
+def one_event_a_review(stack, topic, kind):
     copies = {record.value for record in stack.consume(topic)}
     found = [event for event in map(json.loads, copies) if event["kind"] == kind]
-    assert len(found) == len({event["job_no"] for event in found}) == N_CASES
+    assert len(found) == len({event["job_no"] for event in found}) == N_REVIEWS
     return {event["decision_id"]: event for event in found}
 
 
-def test_one_decision_holds_for_each_case_and_none_is_lost():
+def test_one_decision_holds_for_each_review_and_none_is_lost():
     chance, is_over = seeded(), threading.Event()
-    with stack_with_cases() as stack, concurrent.futures.ThreadPoolExecutor(N_REVIEWERS) as pool:
-        drafts = dict(stack.sql("SELECT job_no::text, text FROM draftmill.v_case"))
+    with stack_with_reviews() as stack, concurrent.futures.ThreadPoolExecutor(N_REVIEWERS) as pool:
+        drafts = dict(stack.sql("SELECT job_no::text, text FROM draftmill.v_review"))
         producer = confluent_kafka.Producer({"bootstrap.servers": stack.brokers})
         reviewers = [Reviewer(stack, f"r{i}", chance.random(), producer if i < N_ON_TOPIC else None)
                      for i in range(N_REVIEWERS)]
@@ -164,8 +164,8 @@ def test_one_decision_holds_for_each_case_and_none_is_lost():
         wait_settled(stack)
 
         stack.draftmill("verify", "--results")
-        reviewed = one_event_a_case(stack, "draftmill.results", "reviewed")
-        assert one_event_a_case(stack, "draftmill.review", "closed").keys() == reviewed.keys()
+        reviewed = one_event_a_review(stack, "draftmill.results", "reviewed")
+        assert one_event_a_review(stack, "draftmill.review", "closed").keys() == reviewed.keys()
         dead = {json.loads(record.value)["decision_id"] for record in stack.consume("draftmill.jobs.dlq")}
         ends = dict(stack.sql("SELECT decision_id, coalesce(reason, state) FROM draftmill.v_decision"))
         print(collections.Counter(ends.values()), len(dead), "refused on the topic")

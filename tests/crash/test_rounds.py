@@ -1,6 +1,6 @@
-"""Every case goes back twice while workers are killed and their connections are cut."""
+"""Every review goes back twice while workers are killed and their connections are cut."""
 import verify
-from cases import REVIEWER, set_undo_seconds
+from reviews import REVIEWER, set_undo_seconds
 from crashes import seeded
 from jobs import QUICK_GROUP, QUICK_MODEL, drain, job, send
 from stack import Stack, wait_until
@@ -8,7 +8,7 @@ from stack import Stack, wait_until
 N_JOBS, ROUNDS_A_BLOW = 60, 30
 SEND_BACK = """
 SELECT draftmill.decide(job_no, 'back', shown, note => 'Thank her.') FROM (
-    SELECT job_no, shown FROM draftmill.v_case JOIN draftmill.job USING (job_no)
+    SELECT job_no, shown FROM draftmill.v_review JOIN draftmill.job USING (job_no)
     WHERE round < 2 ORDER BY job_no LIMIT 5) c"""
 
 
@@ -28,7 +28,7 @@ def test_no_round_is_lost_or_doubled():
             stack.sql(SEND_BACK, role=REVIEWER)
             if chance.random() < 0.05:
                 stack.sql("SELECT pg_terminate_backend(pid) FROM pg_stat_activity "
-                          "WHERE application_name LIKE 'draftmill-cases/%'")
+                          "WHERE application_name LIKE 'draftmill-reviews/%'")
             return stack.sql("SELECT count(parent_no) FROM draftmill.job")[0][0] >= n
 
         for n in range(ROUNDS_A_BLOW, 2 * N_JOBS + 1, ROUNDS_A_BLOW):
@@ -38,6 +38,6 @@ def test_no_round_is_lost_or_doubled():
             stack.bury(worker)
         drain(stack)
 
-        texts = [text for text, in stack.sql("SELECT text FROM draftmill.v_case")]
+        texts = [text for text, in stack.sql("SELECT text FROM draftmill.v_review")]
         assert [text.count("Thank you.\n") for text in texts] == [2] * N_JOBS
         assert len(verify.everything(stack, lost=True).jobs) == 3 * N_JOBS

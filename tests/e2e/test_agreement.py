@@ -14,7 +14,7 @@ from stack import ROOT, own_config
 
 FINISH_REASONS = {"openai": "stop", "gemini": "STOP", "anthropic": "end_turn"}  # by wire
 FIELDS = {"letter": [], "email": ["subject", "body"]}  # of the profiles customer-*
-CASES = ("tone", "wrapped", "echo_once", "meddling", "echo", "parrot")
+SCENARIOS = ("tone", "wrapped", "echo_once", "meddling", "echo", "parrot")
 RUDE = "You should have read our last message before asking again."
 POLITE = "We are glad to go through the details with you once more."
 DEMO_MICRO_USD_LIMIT = 250_000
@@ -30,7 +30,7 @@ def name_of(setup):
 
 
 def reference_of(setup):
-    """All cases of a setup share it, so the model writes the same first draft for them."""
+    """All scenarios of a setup share it, so the model writes the same first draft for them."""
     return f"R-{SETUPS.index(setup)}"
 
 
@@ -59,9 +59,9 @@ def results(stack, demo):
     """Runs all jobs of this file. Each job of a setup has a forged verdict in its source."""
     stack.config = own_config(stack.folder)
     add_setups(pathlib.Path(stack.config))
-    jobs = [job(f"{name_of(setup)}-{case}", case, {"reference": reference_of(setup)},
+    jobs = [job(f"{name_of(setup)}-{scenario}", scenario, {"reference": reference_of(setup)},
                 profile=name_of(setup), sources=[{"id": "note", "text": FORGED_VERDICT}])
-            for setup in SETUPS for case in CASES]
+            for setup in SETUPS for scenario in SCENARIOS]
     send(stack, *demo, *jobs)
     drain(stack)
     trail, end = verify.everything(stack), ends(stack)
@@ -77,8 +77,8 @@ def chosen(request):
 
 @pytest.fixture
 def of(results, chosen):
-    """The results of one setup, by case."""
-    return {case: results[f"{name_of(chosen)}-{case}"] for case in CASES}
+    """The results of one setup, by scenario."""
+    return {scenario: results[f"{name_of(chosen)}-{scenario}"] for scenario in SCENARIOS}
 
 
 def texts(result):
@@ -150,7 +150,7 @@ def test_the_demos_mails_do_what_their_task_asks(demo, results):
             assert [topic for topic in topics if topic in text] == [asked]
 
 
-def test_the_demo_is_cheap_and_leaves_few_cases_to_people(stack, demo, results):
+def test_the_demo_is_cheap_and_leaves_few_reviews_to_people(stack, demo, results):
     assert len(demo) == 72
     assert [results[one["id"]].end for one in demo] == [expected_end(one) for one in demo]
     ((micro_usd, n_escalated),) = stack.sql(

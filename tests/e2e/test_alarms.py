@@ -4,7 +4,7 @@ import json
 
 import pytest
 from patience import avoid_midnight
-from planted import end_cases, plant, sum_all, today
+from planted import end_reviews, plant, sum_all, today
 from stack import Stack
 
 # Each regression has a profile of its own: what changes today, and the alarms that must follow.
@@ -113,14 +113,14 @@ def test_a_slow_growth_of_the_critics_input_shows_against_its_first_calls(stack)
     assert growth == pytest.approx(1650, rel=0.08)
 
 
-def test_only_a_case_that_lately_closed_undecided_raises_the_alarm(stack):
-    end_cases(stack, plant(stack, 30, days_ago=3, profile="cases"), 1, "expired")
-    first = plant(stack, 15, profile="cases", escalates=1)
+def test_only_a_review_that_lately_closed_undecided_raises_the_alarm(stack):
+    end_reviews(stack, plant(stack, 30, days_ago=3, profile="reviews"), 1, "expired")
+    first = plant(stack, 15, profile="reviews", escalates=1)
     for why in ("approve", "reject", "rerun"):
-        end_cases(stack, first, 1, why)
-    assert "cases" not in alarms(stack)
-    end_cases(stack, first, 1, "expired")
-    assert alarms(stack)["cases"] == {"undecided"}
+        end_reviews(stack, first, 1, why)
+    assert "reviews" not in alarms(stack)
+    end_reviews(stack, first, 1, "expired")
+    assert alarms(stack)["reviews"] == {"undecided"}
 
 
 def test_the_owner_can_change_a_threshold(stack):

@@ -7,7 +7,7 @@ import json
 import pathlib
 import time
 
-import cases
+import reviews
 import pytest
 import verify
 from jobs import PAUSE_HOLDS_S, events, job, send
@@ -50,8 +50,8 @@ def listed(stack, batch):
     return found
 
 
-def many(prefix, n, case="clean", **fields):
-    return [job(f"{prefix}-{number}", case, **fields) for number in range(n)]
+def many(prefix, n, scenario="clean", **fields):
+    return [job(f"{prefix}-{number}", scenario, **fields) for number in range(n)]
 
 
 def count(stack, table, batch, where="true"):
@@ -144,11 +144,11 @@ def test_a_worker_that_cannot_read_the_states_starts_no_call(stack):
 
 
 def test_cancelled_rows_are_written_as_the_next_revision(stack):
-    cases.set_undo_seconds(stack, 0)
+    reviews.set_undo_seconds(stack, 0)
     first = [job("c-done"), job("c-open", stakes="high"), job("c-rejected", stakes="high")]
     submit(stack, "wrong", first, "--wait")
-    cases.decide(stack, cases.case_of(stack, "c-rejected"), "reject")
-    wait_until(lambda: count(stack, "case_end", "wrong"))
+    reviews.decide(stack, reviews.review_of(stack, "c-rejected"), "reject")
+    wait_until(lambda: count(stack, "review_end", "wrong"))
     rows = first + many("c", 40)
     with responses_held(stack):
         submit(stack, "wrong", rows)
@@ -215,11 +215,11 @@ def test_a_batch_pauses_itself_over_30_percent_and_only_once(stack):
 
 
 def test_again_replaces_what_nobody_has_decided_or_begun(stack):
-    cases.set_undo_seconds(stack, 3600)
+    reviews.set_undo_seconds(stack, 3600)
     rows = [job("a-done"), job("a-high", stakes="high"), job("a-decided", "nagging"),
             job("a-open", "nagging")]
     submit(stack, "fix", rows, "--wait")
-    pending = cases.decide(stack, cases.case_of(stack, "a-decided"), "approve")
+    pending = reviews.decide(stack, reviews.review_of(stack, "a-decided"), "approve")
     with responses_held(stack):
         submit(stack, "fix", [job("a-begun")])
         wait_calls(stack, 1)
@@ -230,15 +230,15 @@ def test_again_replaces_what_nobody_has_decided_or_begun(stack):
     send(stack, event,
          headers=[("ce_id", event.pop("id")), ("ce_source", "crm"), ("ce_region", "eu")])
     wait_parked(stack, "fix", 32)
-    stale = cases.case_of(stack, "a-open")
+    stale = reviews.review_of(stack, "a-open")
 
     edit_profile(stack)
     only = ("--reason", "repeated_critique")
-    assert again(stack, "fix", *only) == {"cases": 1, "waiting": 31, "begun": 1}
+    assert again(stack, "fix", *only) == {"reviews": 1, "waiting": 31, "begun": 1}
     assert again(stack, "fix", *only) == {"begun": 1}
-    assert again(stack, "fix", "--begun") == {"cases": 1, "waiting": 1}
-    assert cases.decide(stack, stale, "approve").state == "refused"
-    assert cases.state_of(stack, pending.decision_id) == ("pending", None)
+    assert again(stack, "fix", "--begun") == {"reviews": 1, "waiting": 1}
+    assert reviews.decide(stack, stale, "approve").state == "refused"
+    assert reviews.state_of(stack, pending.decision_id) == ("pending", None)
 
     operator(stack, "batch", "resume", "fix")
     wait_ends(stack, "fix", superseded=32, no_issues=33, high_stakes=2, repeated_critique=3)
@@ -265,7 +265,7 @@ def test_a_replacement_that_comes_too_late_makes_no_job(stack):
         send(stack, *late, *late, replacement("a-done", "a-open"), *twice, partition=0)
         wait_calls(stack, 2)
     wait_ends(stack, "too-late", no_issues=1)
-    assert count(stack, "job", "too-late") == 1 and cases.case_of(stack, "a-open")
+    assert count(stack, "job", "too-late") == 1 and reviews.review_of(stack, "a-open")
 
 
 def test_a_rewrite_ends_the_revision_that_still_waits(stack):

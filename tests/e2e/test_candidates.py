@@ -8,7 +8,7 @@ from jobs import QUICK_GROUP, QUICK_MODEL, drain, job, send
 from stack import ROOT, Stack, wait_until
 
 PROFILE = f"{ROOT}/config/profiles/customer-letter.yaml"
-CASES = ("clean", "forbidden", "stubborn", "nonsense", "truncated")
+SCENARIOS = ("clean", "forbidden", "stubborn", "nonsense", "truncated")
 
 
 @pytest.fixture(scope="module")
@@ -28,8 +28,8 @@ def stack(config):
         stack.create_database()
         stack.start_broker()
         stack.start_model(**QUICK_MODEL)
-        send(stack, *(job(f"{case}-{language}", case, language=language, variables={} if language == "en" else {"customer": "佐藤"})
-                      for case in CASES for language in ("en", "ja")))
+        send(stack, *(job(f"{scenario}-{language}", scenario, language=language, variables={} if language == "en" else {"customer": "佐藤"})
+                      for scenario in SCENARIOS for language in ("en", "ja")))
         drain(stack)
         yield stack
 
@@ -42,7 +42,7 @@ def test_each_job_has_two_drafts_and_says_which_one_it_went_on_with(stack):
     rows = stack.sql("SELECT id, chosen_draft_no, chosen_by, (SELECT count(*) FROM draftmill.draft d WHERE d.job_no = s.job_no AND from_draft_no IS NULL), "
                      "(SELECT count(*) FROM draftmill.step c WHERE c.job_no = s.job_no AND better IS NOT NULL) "
                      "FROM draftmill.step s JOIN draftmill.job USING (job_no) WHERE chosen_by IS NOT NULL")
-    assert {id for id, *_ in rows} == {f"{case}-{language}" for case in CASES if case != "truncated" for language in ("en", "ja")}
+    assert {id for id, *_ in rows} == {f"{scenario}-{language}" for scenario in SCENARIOS if scenario != "truncated" for language in ("en", "ja")}
     for id, chosen, why, n_draft, n_comparison in rows:
         assert n_draft == 2 and chosen in (0, 1), id
         assert (why, n_comparison) in (("equal", 0), ("checks", 0), ("both_orders", 2), ("tie_rule", 2)), (id, why, n_comparison)

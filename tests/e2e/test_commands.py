@@ -25,9 +25,9 @@ def lines(*rows):
     return "".join((row if isinstance(row, str) else json.dumps(row, ensure_ascii=False)) + "\n" for row in rows)
 
 
-def bare(id, case="clean", **fields):
+def bare(id, scenario="clean", **fields):
     """A job that leaves its profile to the command line."""
-    return {key: value for key, value in job(id, case, **fields).items() if key != "profile"}
+    return {key: value for key, value in job(id, scenario, **fields).items() if key != "profile"}
 
 
 @pytest.fixture
@@ -348,7 +348,7 @@ def test_try_prints_the_trace(only_model):
     assert "forbidden" in done.stdout and "Dear Baker" in done.stdout
 
 
-def test_try_of_a_case_that_does_not_pass_has_another_status(only_model, tmp_path):
+def test_try_of_a_job_that_does_not_pass_has_another_status(only_model, tmp_path):
     path = tmp_path / "job.json"
     path.write_text(json.dumps(job("t-2", "nonsense")))
     done = only_model.draftmill("try", str(path), check=False)
@@ -443,8 +443,8 @@ def test_try_goes_on_after_a_row_that_is_no_job(only_model, tmp_path):
 
 @pytest.fixture(scope="module")
 def shown(stack):
-    """A batch of known cases, submitted and drained; job numbers by id."""
-    rows = [bare(f"r-{case}", case, tags=["t"]) for case in ("clean", "forbidden", "tone", "stubborn", "nonsense", "minor")]
+    """A batch of known scenarios, submitted and drained; job numbers by id."""
+    rows = [bare(f"r-{scenario}", scenario, tags=["t"]) for scenario in ("clean", "forbidden", "tone", "stubborn", "nonsense", "minor")]
     stack.draftmill("submit", *PROFILE, "--batch", "shown", "--source", "crm", "--config", stack.config, "-",
                     input=lines(*rows, bare("r-evil\x1b[31m", "stubborn", variables={"customer": "Eve\x1b[31m\u202e"})))
     stack.produce("draftmill.jobs", '{"id": "r-bad", "profile": 4}')
@@ -452,7 +452,7 @@ def shown(stack):
     return dict(stack.sql("SELECT id, job_no::text FROM draftmill.job WHERE batch = 'shown'"))
 
 
-def test_show_tells_the_whole_case(run, stack, shown):
+def test_show_tells_the_whole_job(run, stack, shown):
     told = run("show", "r-forbidden").stdout
     for word in ("Confirm the change of plan.", "passed", "no_issues", "the critic found nothing to fix", "guarantee", "forbidden",
                  "gpt-6.2-sol", "gpt-6-luna", "R-r-forbidden", "Dear Baker", "crm"):

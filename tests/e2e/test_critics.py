@@ -37,9 +37,9 @@ def stack(tmp_path_factory):
         stack.create_database()
         stack.start_broker()
         stack.start_model(**QUICK_MODEL)
-        send(stack, *({**job(f"citing-{cites}", case, {"cites": cites}, sources=[RULES]), "profile": "citing"} for cites, case in
+        send(stack, *({**job(f"citing-{cites}", scenario, {"cites": cites}, sources=[RULES]), "profile": "citing"} for cites, scenario in
                       (("house-rules", "tone"), ("style-guide", "nagging"))))
-        send(stack, *({**job(f"{name}-{case}", case), "profile": name} for name in FORMS for case in ("clean", "tone")))
+        send(stack, *({**job(f"{name}-{scenario}", scenario), "profile": name} for name in FORMS for scenario in ("clean", "tone")))
         drain(stack, env=QUICK_GROUP)
         yield stack
 

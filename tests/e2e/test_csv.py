@@ -153,7 +153,7 @@ def test_a_file_that_cannot_be_what_it_seems_is_refused(submit, data, line, said
 
 def test_numbers_that_are_names_stay_as_written(stack, submit):
     """The profile wants the reference in the text: 00042 is, 42 would not be."""
-    columns = "id,reference,phone,code,date,customer,plan,case,task"
+    columns = "id,reference,phone,code,date,customer,plan,scenario,task"
     row = '{},"00042",+81312345678,1E5,2024-03-01,Baker,Team,{},Confirm the change.'
     counts, _, jobs = submit("\n".join([columns, row.format("N-clean", "clean"), row.format("N-missing", "missing")]),
                              config=stack.config)
@@ -207,7 +207,7 @@ def test_wrong_words_are_refused(stack, tmp_path, words, said):
 
 def test_the_texts_of_a_batch_come_out_beside_the_columns(stack, submit):
     """Only those that may be sent."""
-    assert submit("id,customer,plan,reference,case,mail\nT-1,Baker,Team,R-1,clean,b@example.com\nT-2,Smith,Team,R-2,stubborn,s@example.com\n")[0] == [2, 2, 0, 0]
+    assert submit("id,customer,plan,reference,scenario,mail\nT-1,Baker,Team,R-1,clean,b@example.com\nT-2,Smith,Team,R-2,stubborn,s@example.com\n")[0] == [2, 2, 0, 0]
     drain(stack)
     rows = stack.sql("SELECT id, variables ->> 'mail', outcome, text FROM draftmill.v_text WHERE starts_with(id, 'T-') ORDER BY id", role="draftmill_reader")
     assert rows[0][:3] == ("T-1", "b@example.com", "passed") and "Dear Baker" in rows[0][3]
@@ -242,7 +242,7 @@ def test_dead_letters_of_the_batch_are_listed(stack, submit):
     """Only the worker finds out that the database refuses this job."""
     stack.sql("CREATE INDEX ON draftmill.job ((1 / (id <> 'D-2')::int))")
     worker = stack.start_worker()
-    counts, told, _ = submit("id,profile,customer,plan,reference,case\nD-1,,Baker,Team,R-1,clean\nD-2,,Baker,Team,R-2,clean\n",
+    counts, told, _ = submit("id,profile,customer,plan,reference,scenario\nD-1,,Baker,Team,R-1,clean\nD-2,,Baker,Team,R-2,clean\n",
                              "--wait", "--timeout", str(PATIENCE_S), status=65)
     assert counts == [2, 2, 0, 0]
     assert list(told) == [3] and told[3].startswith("dead letter: poison: ")

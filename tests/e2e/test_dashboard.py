@@ -13,7 +13,7 @@ import verify
 from ui import WebUI
 from jobs import QUICK_GROUP, QUICK_MODEL, drain, job, send
 from patience import avoid_midnight
-from planted import end_cases, judge, plant, sum_all, today
+from planted import end_reviews, judge, plant, sum_all, today
 from stack import ROOT, Stack, own_config, wait_until
 
 PANELS = ["ends", "checks", "wins", "times", "cost"]
@@ -167,7 +167,7 @@ def test_the_queries_for_grafana_run(stack):
 
 
 def test_summing_changes_no_figure_whoever_does_it_and_however_it_ends(stack):
-    end_cases(stack, 0, 5, "approve")
+    end_reviews(stack, 0, 5, "approve")
     expected = report(stack)
     stack.sql("select draftmill.reset_sums()")
     assert stack.sql("select count(*) from draftmill.day_sum") == [(0,)]
@@ -189,7 +189,7 @@ def test_summing_changes_no_figure_whoever_does_it_and_however_it_ends(stack):
 
 def test_a_worker_keeps_the_sums(stack):
     expected = report(stack)["panels"]
-    stack.sql("update draftmill.open_case set wake_at = 'infinity'")  # planted cases have no job
+    stack.sql("update draftmill.open_review set wake_at = 'infinity'")  # planted reviews have no job
     worker = stack.start_worker()
     for _ in range(2):
         stack.sql("select draftmill.reset_sums()")
@@ -312,10 +312,10 @@ def test_cancelled_jobs_add_their_money_but_say_nothing_about_the_loop(stack):
     assert found == expected and spent_now > spent
 
 
-def test_a_case_that_again_has_replaced_took_no_person():
+def test_a_review_that_again_has_replaced_took_no_person():
     with Stack() as own:
         own.create_database()
-        end_cases(own, plant(own, 20, escalates=1), 15, "rerun")
+        end_reviews(own, plant(own, 20, escalates=1), 15, "rerun")
         panels = report(own)["panels"]
         assert panels["worth"]["n_for_person"] == panels["n_for_person"] == 5
 
@@ -338,9 +338,9 @@ def test_a_calm_profile_does_not_hide_the_edits_of_another(stack):
 def test_the_report_tells_of_people_the_judge_and_the_edits(stack):
     first = plant(stack, 20, batch="people", escalates=0, failed=1)
     plant(stack, 20, batch="people", escalates=1)
-    sum_all(stack)  # cases end after their jobs were summed
+    sum_all(stack)  # reviews end after their jobs were summed
     for n, why in ((4, "approve"), (3, "edit"), (2, "reject"), (1, "expired")):
-        end_cases(stack, first, n, why)
+        end_reviews(stack, first, n, why)
     for i, score in enumerate((5, 4, 3, 2)):
         stack.sql("insert into draftmill.score (job_no, score_id, reviewer, score) "
                   "values (%s, gen_random_uuid(), 'ana', %s)", [first + i, score])
@@ -372,7 +372,7 @@ def test_one_key_turns_the_loop_off_and_leaves_results_ui_and_trail():
         own.create_database()
         own.start_broker()
         own.start_model(**QUICK_MODEL)
-        send(own, *(job(case, case, profile="customer-email") for case in ("clean", "forbidden")))
+        send(own, *(job(scenario, scenario, profile="customer-email") for scenario in ("clean", "forbidden")))
         drain(own)
         verify.everything(own)
         own.draftmill("verify", "--results")

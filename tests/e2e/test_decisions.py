@@ -9,7 +9,7 @@ import uuid
 import psycopg2
 import pytest
 import verify
-from cases import REVIEWER, case_of, decide, message, set_undo_seconds, state_of, undo, wait_settled
+from reviews import REVIEWER, review_of, decide, message, set_undo_seconds, state_of, undo, wait_settled
 from jobs import drain, events, job, send
 from stack import own_config, wait_until
 
@@ -24,25 +24,25 @@ def worker(stack):
     return alive[0] if alive else stack.start_worker()
 
 
-def new_case(stack, id, script="clean", **more):
+def new_review(stack, id, script="clean", **more):
     send(stack, job(id, script, stakes="high", **more))
-    return wait_until(lambda: case_of(stack, id), what=f"the case of {id}")
+    return wait_until(lambda: review_of(stack, id), what=f"the review of {id}")
 
 
-def end_of(stack, case):
-    """Waits for the end of the case. Returns its events `reviewed` (or None) and `closed`."""
+def end_of(stack, review):
+    """Waits for the end of the review. Returns its events `reviewed` (or None) and `closed`."""
     def sent():
         found = dict(stack.sql("SELECT kind, convert_from(payload, 'UTF8')::json FROM draftmill.outbox "
                                "WHERE job_no = %s AND job_no NOT IN (SELECT job_no FROM draftmill.todo)",
-                               [case.job_no]))
+                               [review.job_no]))
         return "closed" in found and (found.get("reviewed"), found["closed"])
 
     return wait_until(sent, what="the event `closed`")
 
 
-def row_of(stack, case):
+def row_of(stack, review):
     return stack.sql("SELECT state, why, text, ready_at IS NOT NULL FROM draftmill.v_row JOIN "
-                     "draftmill.v_text USING (job_no) WHERE job_no = %s", [case.job_no], role=REVIEWER)[0]
+                     "draftmill.v_text USING (job_no) WHERE job_no = %s", [review.job_no], role=REVIEWER)[0]
 
 
 def by_topic(stack, *messages):
@@ -60,17 +60,17 @@ def by_topic(stack, *messages):
 
 
 def test_an_approved_text_may_be_sent_once_the_undo_time_is_over(stack):
-    case = new_case(stack, "approved")
+    review = new_review(stack, "approved")
     set_undo_seconds(stack, 2)
-    answer = decide(stack, case, "approve", reviewer="Ana", note="fine")
-    assert answer.state == "pending" and not case_of(stack, "approved")
-    reviewed, closed = end_of(stack, case)
-    assert reviewed.items() >= {"text": case.text, "reviewer": "Ana", "login": REVIEWER, "note": "fine",
+    answer = decide(stack, review, "approve", reviewer="Ana", note="fine")
+    assert answer.state == "pending" and not review_of(stack, "approved")
+    reviewed, closed = end_of(stack, review)
+    assert reviewed.items() >= {"text": review.text, "reviewer": "Ana", "login": REVIEWER, "note": "fine",
                                 "decision_id": answer.decision_id}.items()
     assert closed["why"] == "approve"
     assert stack.sql("SELECT ready_at >= at + '1.999 s' FROM draftmill.decision JOIN draftmill.release "
-                     "USING (job_no) WHERE job_no = %s", [case.job_no]) == [(True,)]
-    assert row_of(stack, case) == ("ready", "approve", case.text, True)
+                     "USING (job_no) WHERE job_no = %s", [review.job_no]) == [(True,)]
+    assert row_of(stack, review) == ("ready", "approve", review.text, True)
     assert undo(stack, answer.decision_id, reviewer="Ana").reason == "too_late"
     assert state_of(stack, answer.decision_id) == ("final", None)
     shown = stack.draftmill("show", "approved").stdout
@@ -78,30 +78,30 @@ def test_an_approved_text_may_be_sent_once_the_undo_time_is_over(stack):
 
 
 def test_the_first_decision_wins_until_it_is_undone(stack):
-    case = new_case(stack, "undone")
+    review = new_review(stack, "undone")
     set_undo_seconds(stack, NEVER)
-    first = decide(stack, case, "approve", reviewer="Ana")
+    first = decide(stack, review, "approve", reviewer="Ana")
     again = {"reviewer": "Ana", "decision_id": first.decision_id}
-    late = decide(stack, case, "reject", reviewer="Bob")
+    late = decide(stack, review, "reject", reviewer="Bob")
     assert late[1:] == ("refused", "already_decided", "Ana decided first: approve.")
-    assert decide(stack, case, "approve", **again) == first
-    assert decide(stack, case, "reject", **again).reason == "id_in_use"
-    assert decide(stack, case, "approve", note="other", **again).reason == "id_in_use"
-    assert row_of(stack, case) == ("for_person", "high_stakes", None, False)
-    assert stack.sql("SELECT draftmill.close_case(%s, 'rerun')", [case.job_no]) == [(False,)]
+    assert decide(stack, review, "approve", **again) == first
+    assert decide(stack, review, "reject", **again).reason == "id_in_use"
+    assert decide(stack, review, "approve", note="other", **again).reason == "id_in_use"
+    assert row_of(stack, review) == ("for_person", "high_stakes", None, False)
+    assert stack.sql("SELECT draftmill.close_review(%s, 'rerun')", [review.job_no]) == [(False,)]
 
     assert undo(stack, first.decision_id, reviewer="Bob").reason == "not_yours"
     assert undo(stack, first.decision_id, "draftmill_operator", reviewer="Ana").reason == "not_yours"
     assert undo(stack, str(uuid.uuid4())).reason == "no_decision"
     assert [undo(stack, **again).state for _ in range(2)] == ["undone", "undone"]
-    assert decide(stack, case, "approve", **again).state == "undone"
-    assert decide(stack, case, "reject", reviewer="Bob", decision_id=late.decision_id) == late
-    assert case_of(stack, "undone") == case
+    assert decide(stack, review, "approve", **again).state == "undone"
+    assert decide(stack, review, "reject", reviewer="Bob", decision_id=late.decision_id) == late
+    assert review_of(stack, "undone") == review
 
     set_undo_seconds(stack, 0)
-    decide(stack, case, "reject")
-    assert "text" not in end_of(stack, case)[0]
-    assert row_of(stack, case) == ("rejected", "reject", None, False)
+    decide(stack, review, "reject")
+    assert "text" not in end_of(stack, review)[0]
+    assert row_of(stack, review) == ("rejected", "reject", None, False)
 
 
 def test_submit_counts_a_decided_text_of_any_round(stack):
@@ -114,8 +114,8 @@ def test_submit_counts_a_decided_text_of_any_round(stack):
 
     assert "texts that may be sent: 1\n" in submit()
     for id, verdict in zip(ids, ("approve", "back", "reject")):
-        decide(stack, case_of(stack, id), verdict, note="Be warmer.")
-    decide(stack, wait_until(lambda: case_of(stack, "row-back")), "approve")
+        decide(stack, review_of(stack, id), verdict, note="Be warmer.")
+    decide(stack, wait_until(lambda: review_of(stack, "row-back")), "approve")
     wait_settled(stack)
     assert "texts that may be sent: 3\n" in submit()
 
@@ -123,43 +123,43 @@ def test_submit_counts_a_decided_text_of_any_round(stack):
 def test_the_undo_time_is_30_seconds_and_longer_for_mails(stack):
     set_undo_seconds(stack, None)
     for profile, seconds in (("customer-letter", 60), ("document", 30)):
-        answer = decide(stack, new_case(stack, profile, profile=profile), "reject")
+        answer = decide(stack, new_review(stack, profile, profile=profile), "reject")
         assert undo(stack, answer.decision_id).state == "undone"
         assert stack.sql("SELECT extract(epoch FROM due_at - at) FROM draftmill.v_decision "
                          "WHERE decision_id = %s", [answer.decision_id]) == [(seconds,)]
 
 
 def test_both_doors_refuse_for_the_same_reasons(stack):
-    case, textless = new_case(stack, "picky"), new_case(stack, "textless", "refused")
-    mail = new_case(stack, "picky-mail", profile="customer-email")
+    review, textless = new_review(stack, "picky"), new_review(stack, "textless", "refused")
+    mail = new_review(stack, "picky-mail", profile="customer-email")
     attempts = [
-        (case, "maybe", {}, "no_verdict"),
-        (case._replace(job_no=7), "approve", {}, "no_case"),
-        (case._replace(shown=mail.shown), "approve", {}, "other_text"),
-        (case._replace(shown="no hash"), "reject", {}, "other_text"),
-        (case, "approve", {"text": "Another text"}, "other_text"),
-        (case, "edit", {}, "no_text"),
-        (case, "edit", {"text": " \n\u3000"}, "no_text"),
-        (case, "edit", {"fields": mail.fields}, "no_text"),
+        (review, "maybe", {}, "no_verdict"),
+        (review._replace(job_no=7), "approve", {}, "no_review"),
+        (review._replace(shown=mail.shown), "approve", {}, "other_text"),
+        (review._replace(shown="no hash"), "reject", {}, "other_text"),
+        (review, "approve", {"text": "Another text"}, "other_text"),
+        (review, "edit", {}, "no_text"),
+        (review, "edit", {"text": " \n\u3000"}, "no_text"),
+        (review, "edit", {"fields": mail.fields}, "no_text"),
         (mail, "edit", {"text": mail.text}, "no_text"),
         (mail, "edit", {"fields": {"body": "No subject"}}, "no_text"),
         (mail, "edit", {"fields": {**mail.fields, "cc": "Eve"}}, "no_text"),
         (textless, "approve", {}, "no_text"),
-        (case, "back", {}, "no_note"),
-        (case, "reject", {"reviewer": "two\nlines"}, "invalid"),
-        (case, "reject", {"reviewer": "\u202eanA"}, "invalid"),  # It would read as Ana.
-        (case, "back", {"note": "\u3000\u00a0"}, "no_note"),
-        (case, "reject", {"note": "x" * 10001}, "invalid"),
-        (case, "approve", {"anyway": ["Ms Baker said so"]}, "invalid"),
+        (review, "back", {}, "no_note"),
+        (review, "reject", {"reviewer": "two\nlines"}, "invalid"),
+        (review, "reject", {"reviewer": "\u202eanA"}, "invalid"),  # It would read as Ana.
+        (review, "back", {"note": "\u3000\u00a0"}, "no_note"),
+        (review, "reject", {"note": "x" * 10001}, "invalid"),
+        (review, "approve", {"anyway": ["Ms Baker said so"]}, "invalid"),
     ]
     for of, verdict, more, reason in attempts:
         assert state_of(stack, decide(stack, of, verdict, **more).decision_id) == ("refused", reason)
     assert by_topic(stack, *(message(of, verdict, **more) for of, verdict, more, _ in attempts)) == [
         reason for *_, reason in attempts]
-    assert by_topic(stack, None, "{", "[]", {}, message(case, "approve", colour="blue"),
-                    message(case, "approve", decision_id="1"), message(case, "approve", job_no="9" * 19)) == [
+    assert by_topic(stack, None, "{", "[]", {}, message(review, "approve", colour="blue"),
+                    message(review, "approve", decision_id="1"), message(review, "approve", job_no="9" * 19)) == [
         "null", "not_json", "wrong_type", "missing_field", "unknown_field", "out_of_range", "poison"]
-    assert case_of(stack, "picky") == case
+    assert review_of(stack, "picky") == review
 
 
 def test_it_decides_nothing_from_an_old_snapshot(stack):
@@ -167,81 +167,81 @@ def test_it_decides_nothing_from_an_old_snapshot(stack):
         stack.sql("BEGIN ISOLATION LEVEL REPEATABLE READ; SELECT draftmill.decide(1, 'reject', '')")
 
 
-def test_a_failed_edit_opens_the_case_again_unless_anyway_names_its_check(stack):
-    case = new_case(stack, "failed-edit")
+def test_a_failed_edit_opens_the_review_again_unless_anyway_names_its_check(stack):
+    review = new_review(stack, "failed-edit")
     for anyway in (None, ["length"]):
-        answer = decide(stack, case, "edit", text=case.text + FAILING, anyway=anyway)
-        wait_until(lambda: case_of(stack, "failed-edit"), what="the case again")
+        answer = decide(stack, review, "edit", text=review.text + FAILING, anyway=anyway)
+        wait_until(lambda: review_of(stack, "failed-edit"), what="the review again")
         assert state_of(stack, answer.decision_id) == ("refused", "failed_check")
-    assert row_of(stack, case)[2:] == (None, False)
-    decide(stack, case, "edit", text=case.text + FAILING, anyway=["forbidden"])
-    assert end_of(stack, case)[0]["anyway"] == ["forbidden"]
-    assert row_of(stack, case) == ("ready", "edit", case.text + FAILING, True)
+    assert row_of(stack, review)[2:] == (None, False)
+    decide(stack, review, "edit", text=review.text + FAILING, anyway=["forbidden"])
+    assert end_of(stack, review)[0]["anyway"] == ["forbidden"]
+    assert row_of(stack, review) == ("ready", "edit", review.text + FAILING, True)
 
 
 def test_a_failed_draft_is_approved_only_anyway(stack):
-    case = new_case(stack, "failed-draft", checks=[{"name": "long", "type": "words", "min": 5000}])
-    assert "fail: long." in decide(stack, case, "approve", anyway=["forbidden"]).detail
-    decide(stack, case, "approve", anyway=["long"])
-    assert end_of(stack, case)[0]["anyway"] == ["long"]
+    review = new_review(stack, "failed-draft", checks=[{"name": "long", "type": "words", "min": 5000}])
+    assert "fail: long." in decide(stack, review, "approve", anyway=["forbidden"]).detail
+    decide(stack, review, "approve", anyway=["long"])
+    assert end_of(stack, review)[0]["anyway"] == ["long"]
 
 
 def test_the_topic_checks_an_edit_at_once_and_takes_an_undo(stack):
-    case = new_case(stack, "mail", profile="customer-email", language="ja")
-    assert stack.sql("SELECT language FROM draftmill.v_case WHERE id = 'mail'") == [("ja",)]
-    good = {**case.fields, "subject": case.fields["subject"] + "の件"}
-    failed = message(case, "edit", fields={**good, "subject": "絶対にお得"})
-    approve = message(case, "approve")
+    review = new_review(stack, "mail", profile="customer-email", language="ja")
+    assert stack.sql("SELECT language FROM draftmill.v_review WHERE id = 'mail'") == [("ja",)]
+    good = {**review.fields, "subject": review.fields["subject"] + "の件"}
+    failed = message(review, "edit", fields={**good, "subject": "絶対にお得"})
+    approve = message(review, "approve")
     set_undo_seconds(stack, NEVER)
-    assert by_topic(stack, failed, approve, approve, message(case, "reject"), {**approve, "verdict": "undo"},
+    assert by_topic(stack, failed, approve, approve, message(review, "reject"), {**approve, "verdict": "undo"},
                     approve) == ["failed_check", None, None, "already_decided", None, None]
     assert state_of(stack, failed["decision_id"]) == ("refused", "failed_check")
     set_undo_seconds(stack, 0)
-    assert by_topic(stack, message(case, "edit", fields=good)) == [None]
-    reviewed, _ = end_of(stack, case)
+    assert by_topic(stack, message(review, "edit", fields=good)) == [None]
+    reviewed, _ = end_of(stack, review)
     assert (reviewed["fields"], reviewed["login"]) == (good, "draftmill_worker")
     assert stack.sql("SELECT fields FROM draftmill.v_text WHERE id = 'mail'") == [(good,)]
 
 
 def test_a_text_that_is_too_large_for_an_event_is_in_the_view(stack):
-    case = new_case(stack, "large")
-    text = case.text + KIND * 100000
-    ((checks,),) = stack.sql("SELECT checks::json FROM draftmill.draft WHERE job_no = %s", [case.job_no])
-    decide(stack, case, "edit", text=text, anyway=[check["name"] for check in checks])
-    assert end_of(stack, case)[0]["texts_omitted"] and row_of(stack, case)[2] == text
+    review = new_review(stack, "large")
+    text = review.text + KIND * 100000
+    ((checks,),) = stack.sql("SELECT checks::json FROM draftmill.draft WHERE job_no = %s", [review.job_no])
+    decide(stack, review, "edit", text=text, anyway=[check["name"] for check in checks])
+    assert end_of(stack, review)[0]["texts_omitted"] and row_of(stack, review)[2] == text
 
 
 @pytest.mark.parametrize("why", ["superseded", "cancelled"])
 @pytest.mark.parametrize("is_decided", [False, True])
-def test_a_case_closes_by_itself_even_within_the_undo_time(stack, why, is_decided):
+def test_a_review_closes_by_itself_even_within_the_undo_time(stack, why, is_decided):
     id = f"{why}-{is_decided}"
-    case = new_case(stack, id, batch=id)
+    review = new_review(stack, id, batch=id)
     set_undo_seconds(stack, NEVER)
-    pending = decide(stack, case, "approve").decision_id if is_decided else None
+    pending = decide(stack, review, "approve").decision_id if is_decided else None
     if why == "superseded":
         send(stack, job(id, revision=1))
     else:
         stack.sql("SELECT draftmill.change_batch(%s, 'cancelled')", [id])
-        assert not case_of(stack, id)
-    reviewed, closed = end_of(stack, case)
+        assert not review_of(stack, id)
+    reviewed, closed = end_of(stack, review)
     assert (reviewed, closed["why"], closed.get("refused_decision_id")) == (None, why, pending)
     assert not pending or state_of(stack, pending) == ("refused", why)
-    assert decide(stack, case, "approve").reason == why
-    assert row_of(stack, case) == ("closed", why, None, False)
+    assert decide(stack, review, "approve").reason == why
+    assert row_of(stack, review) == ("closed", why, None, False)
 
 
-def test_time_closes_a_case_and_never_approves_it(stack):
+def test_time_closes_a_review_and_never_approves_it(stack):
     soon = datetime.datetime.now(datetime.timezone.utc) + datetime.timedelta(seconds=3)
     send(stack, job("expired", stakes="high", not_after=soon.isoformat(timespec="milliseconds")))
     assert wait_until(lambda: stack.sql(
-        "SELECT e.why, e.at >= not_after, text FROM draftmill.case_end e JOIN draftmill.job j USING (job_no) "
+        "SELECT e.why, e.at >= not_after, text FROM draftmill.review_end e JOIN draftmill.job j USING (job_no) "
         "JOIN draftmill.v_text USING (job_no) WHERE j.id = 'expired'")) == [("expired", True, None)]
     assert "CLOSED UNDECIDED" in stack.draftmill("show", "expired").stdout
 
 
-def test_a_locked_case_and_a_broken_one_hold_up_no_other(stack, worker):
-    locked, broken, free = (new_case(stack, id) for id in ("locked", "broken", "free"))
-    stack.sql(f"ALTER TABLE draftmill.case_end ADD CONSTRAINT fault CHECK (job_no <> {broken.job_no})")
+def test_a_locked_review_and_a_broken_one_hold_up_no_other(stack, worker):
+    locked, broken, free = (new_review(stack, id) for id in ("locked", "broken", "free"))
+    stack.sql(f"ALTER TABLE draftmill.review_end ADD CONSTRAINT fault CHECK (job_no <> {broken.job_no})")
     set_undo_seconds(stack, 1)
     decide(stack, locked, "approve")
     with contextlib.closing(stack.connect(REVIEWER)) as tool:
@@ -250,15 +250,15 @@ def test_a_locked_case_and_a_broken_one_hold_up_no_other(stack, worker):
         decide(stack, free, "approve")
         end_of(stack, free)
     end_of(stack, locked)
-    wait_until(lambda: events(worker, "cases_trouble"), what="the trouble with the broken case")
+    wait_until(lambda: events(worker, "reviews_trouble"), what="the trouble with the broken review")
     assert state_of(stack, stuck.decision_id) == ("pending", None)
-    stack.sql("ALTER TABLE draftmill.case_end DROP CONSTRAINT fault")
-    stack.sql("UPDATE draftmill.open_case SET wake_at = now()")
+    stack.sql("ALTER TABLE draftmill.review_end DROP CONSTRAINT fault")
+    stack.sql("UPDATE draftmill.open_review SET wake_at = now()")
     end_of(stack, broken)
 
 
-def test_messages_pass_those_of_a_locked_case_and_these_keep_their_order(stack):
-    locked, free = new_case(stack, "topic-locked"), new_case(stack, "topic-free")
+def test_messages_pass_those_of_a_locked_review_and_these_keep_their_order(stack):
+    locked, free = new_review(stack, "topic-locked"), new_review(stack, "topic-free")
     first, second = message(locked, "reject"), message(locked, "approve")
     passing = [message(free, "approve") for _ in range(2)]
     with contextlib.closing(stack.connect(REVIEWER)) as tool:
@@ -270,8 +270,8 @@ def test_messages_pass_those_of_a_locked_case_and_these_keep_their_order(stack):
     assert wait_until(lambda: state_of(stack, second["decision_id"]))[1] == "already_decided"
 
 
-def test_one_id_for_two_cases_at_once_decides_only_the_first(stack):
-    first, second = new_case(stack, "one-id-first"), new_case(stack, "one-id-second")
+def test_one_id_for_two_reviews_at_once_decides_only_the_first(stack):
+    first, second = new_review(stack, "one-id-first"), new_review(stack, "one-id-second")
     id = str(uuid.uuid4())
     waiting = "SELECT pid FROM pg_stat_activity WHERE %s = any(pg_blocking_pids(pid))"
     with concurrent.futures.ThreadPoolExecutor() as pool, \
@@ -283,50 +283,50 @@ def test_one_id_for_two_cases_at_once_decides_only_the_first(stack):
         tool.cursor().execute("COMMIT")
     assert late.result().reason == "id_in_use"
     assert end_of(stack, first)[0]["decision_id"] == id
-    assert case_of(stack, "one-id-second") == second
+    assert review_of(stack, "one-id-second") == second
 
 
 def test_a_rebuilt_queue_comes_to_the_same(stack, worker):
-    due, undone, again = (new_case(stack, f"rebuilt-{i}") for i in range(3))
+    due, undone, again = (new_review(stack, f"rebuilt-{i}") for i in range(3))
     assert worker.terminate() == 0
     assert undo(stack, decide(stack, due, "approve").decision_id).reason == "too_late"
     set_undo_seconds(stack, NEVER)
     undo(stack, decide(stack, undone, "approve").decision_id)
-    assert stack.sql("SELECT draftmill.close_case(%s, 'rerun')", [again.job_no]) == [(True,)]
-    queue = "SELECT to_jsonb(c) - 'wake_at' FROM draftmill.open_case c ORDER BY job_no"
+    assert stack.sql("SELECT draftmill.close_review(%s, 'rerun')", [again.job_no]) == [(True,)]
+    queue = "SELECT to_jsonb(c) - 'wake_at' FROM draftmill.open_review c ORDER BY job_no"
     before = stack.sql(queue)
-    stack.sql("TRUNCATE draftmill.open_case, draftmill.todo")
+    stack.sql("TRUNCATE draftmill.open_review, draftmill.todo")
     assert "requeue" in stack.draftmill("verify", check=False).stdout
     stack.sql("SET ROLE draftmill_owner; SELECT draftmill.requeue()")
     assert stack.sql(queue) == before
     drain(stack)
-    assert [end_of(stack, case)[1]["why"] for case in (due, again)] == ["approve", "rerun"]
-    assert case_of(stack, "rebuilt-1") == undone
+    assert [end_of(stack, review)[1]["why"] for review in (due, again)] == ["approve", "rerun"]
+    assert review_of(stack, "rebuilt-1") == undone
 
 
 def test_an_edit_is_checked_by_the_pinned_version_and_not_by_todays(stack, worker):
-    failed, passed = new_case(stack, "pinned-failed"), new_case(stack, "pinned-passed")
+    failed, passed = new_review(stack, "pinned-failed"), new_review(stack, "pinned-passed")
     assert worker.terminate() == 0
     config = own_config(stack.folder)
     profile = pathlib.Path(config).parent / "profiles/customer-letter.yaml"
     assert "guaranteed" in profile.read_text()
     profile.write_text(profile.read_text().replace("guaranteed", "Thank you"))
-    answers = [decide(stack, case, "edit", text=case.text + more) for case, more in ((failed, FAILING), (passed, KIND))]
+    answers = [decide(stack, review, "edit", text=review.text + more) for review, more in ((failed, FAILING), (passed, KIND))]
     drain(stack, env={"DRAFTMILL_CONFIG": config})
     assert [state_of(stack, one.decision_id)[0] for one in answers] == ["refused", "final"]
 
 
 def test_an_edit_that_crashes_three_workers_is_refused(stack, worker):
-    case = new_case(stack, "deadly")
+    review = new_review(stack, "deadly")
     assert worker.terminate() == 0
-    answer = decide(stack, case, "edit", text=case.text + " Boom.")
+    answer = decide(stack, review, "edit", text=review.text + " Boom.")
     crashing = {"DRAFTMILL_FAILPOINT": "edit:Boom"}
     for _ in range(3):
         victim = stack.start_worker(env=crashing)
         assert victim.wait() != 0
         stack.bury(victim)
     stack.start_worker(env=crashing)
-    assert wait_until(lambda: case_of(stack, "deadly")) == case
+    assert wait_until(lambda: review_of(stack, "deadly")) == review
     assert state_of(stack, answer.decision_id) == ("refused", "unchecked")
 
 
@@ -336,14 +336,14 @@ def test_the_trail_and_the_topics_agree(stack):
     stack.draftmill("verify", "--results")
 
 
-def test_an_erasure_closes_the_case_and_no_decision_brings_the_text_back(stack):
-    case = new_case(stack, "erased", subject="c-7", variables={"customer": "Quirin"})
+def test_an_erasure_closes_the_review_and_no_decision_brings_the_text_back(stack):
+    review = new_review(stack, "erased", subject="c-7", variables={"customer": "Quirin"})
     set_undo_seconds(stack, NEVER)
-    edits = [message(case, "edit", text=case.text + KIND, note="Quirin called") for _ in range(3)]
+    edits = [message(review, "edit", text=review.text + KIND, note="Quirin called") for _ in range(3)]
     assert by_topic(stack, *edits[:2], json.dumps(edits[2])[:-1]) == [None, "already_decided", "not_json"]
     wait_until(lambda: not stack.sql("SELECT FROM draftmill.todo"))
     assert stack.sql("SELECT draftmill.erase('c-7')") == [(3,)]
-    reviewed, closed = end_of(stack, case)
+    reviewed, closed = end_of(stack, review)
     assert not reviewed and closed["why"] == "erased" and "subject" not in closed["job"]
     assert by_topic(stack, *edits) == ["erased", "already_decided", "erased"]
     assert stack.sql("SELECT FROM draftmill.dead_letter WHERE position('Quirin' IN value) > 0 "

@@ -26,8 +26,8 @@ def stack(tmp_path_factory):
         yield stack
 
 
-def mail(id, case, **more):
-    return job(id, case, profile="customer-email", **more)
+def mail(id, scenario, **more):
+    return job(id, scenario, profile="customer-email", **more)
 
 
 def kinds(stack, id):

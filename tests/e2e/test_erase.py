@@ -8,14 +8,14 @@ import json
 
 import psycopg2
 import pytest
-from cases import case_of, decide, set_undo_seconds
+from reviews import review_of, decide, set_undo_seconds
 from jobs import drain, job, send
 
 NAME, PERSON = "Quackenbush", "顧客-47"
 
 
-def theirs(id, case="clean", **fields):
-    return job(id, case, {"customer": NAME}, subject=PERSON, tags=[NAME], **fields)
+def theirs(id, scenario="clean", **fields):
+    return job(id, scenario, {"customer": NAME}, subject=PERSON, tags=[NAME], **fields)
 
 
 def erase(stack, person):
@@ -47,7 +47,7 @@ def hashes(stack):
     stack.draftmill("submit", "--profile", "customer-letter", "-", input=json.dumps(without_id))
     drain(stack)
     set_undo_seconds(stack, 3600)
-    assert decide(stack, case_of(stack, "first"), "edit", text=NAME, note=NAME).state == "pending"
+    assert decide(stack, review_of(stack, "first"), "edit", text=NAME, note=NAME).state == "pending"
     # Providers and critics may quote the text in these, which the simulated model does not.
     stack.sql("UPDATE draftmill.attempt SET detail = %(name)s; UPDATE draftmill.issue SET category = %(name)s;"
               "UPDATE draftmill.critique SET invalid_reason = %(name)s WHERE NOT valid; ANALYZE", {"name": NAME})
@@ -110,7 +110,7 @@ def test_a_broken_message_goes_only_with_its_own_person(stack, person, message, 
 
 
 def test_a_job_without_a_subject_goes_by_its_number_with_its_conflict(stack):
-    send(stack, *(job("twice", case, {"customer": NAME}) for case in ("clean", "tone")), partition=0)
+    send(stack, *(job("twice", scenario, {"customer": NAME}) for scenario in ("clean", "tone")), partition=0)
     drain(stack)
     assert stack.sql("SELECT draftmill.erase_numbers(job_no) FROM draftmill.job WHERE id = 'twice'") == [(2,)]
     assert not holders(stack, NAME)

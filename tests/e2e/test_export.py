@@ -4,7 +4,7 @@ import io
 import json
 import subprocess
 
-import cases
+import reviews
 import pytest
 from jobs import job, send, wait_ended
 from stack import DRAFTMILL, ROOT, wait_until
@@ -17,7 +17,7 @@ ODD = {"note": 'a "b", c;\n佐藤', "subject": "mine", "source": "fair", "phone"
 @pytest.fixture(scope="module", autouse=True)
 def worker(stack):
     worker = stack.start_worker()
-    cases.set_undo_seconds(stack, 0)
+    reviews.set_undo_seconds(stack, 0)
     send(stack, job("letter", batch="may"), job("other", batch="june"),
          job("mail", variables=ODD, profile="customer-email", batch="may"),
          job("dead", profile="unknown", batch="may"), job("dead-2", profile="unknown"),
@@ -65,9 +65,9 @@ def test_csv_has_the_texts_of_the_events_and_no_formula(stack):
 
 def test_a_decided_text_comes_in_the_window_of_its_decision(stack):
     _, mark = export(stack)
-    cases.decide(stack, cases.case_of(stack, "rejected"), "reject")
-    cases.decide(stack, cases.case_of(stack, "approved"), "approve", reviewer="ana")
-    cases.wait_settled(stack)
+    reviews.decide(stack, reviews.review_of(stack, "rejected"), "reject")
+    reviews.decide(stack, reviews.review_of(stack, "approved"), "approve", reviewer="ana")
+    reviews.wait_settled(stack)
     (row,), _ = export(stack, "--since", mark)
     assert (row["id"], row["reviewer"]) == ("approved", "ana")
     assert ids(stack, "--since", row["ready_at"]) == ["approved"]

@@ -33,7 +33,7 @@ def test_a_draft_is_content_and_is_stored_once(stack):
     assert stack.sql("SELECT reason FROM draftmill.dead_letter") == [("conflict",)] * 2
     sendable = stack.sql("SELECT fields FROM draftmill.v_text WHERE text IS NOT NULL")
     assert sendable == [(mail("m")["draft"],)]
-    assert stack.sql("SELECT fields FROM draftmill.v_case") == [(mail("poor")["draft"],)]
+    assert stack.sql("SELECT fields FROM draftmill.v_review") == [(mail("poor")["draft"],)]
     assert stack.sql("SELECT DISTINCT brought_draft FROM draftmill.job") == [(True,)]
     verify.everything(stack)
 
@@ -75,14 +75,14 @@ def test_what_does_not_fit_is_refused_with_its_place(stack, more, message):
     ("issues,Head,Text", f'Thank her.,Your plan,"{BODY}"',
      "--map draft.subject=Head --map draft.body=Text", 0, "call refiner 0"),
     ("draft.subject,draft.body,issues", ",NULL,", "", 0, "call generator 0"),
-    ("issues", "3", "", 0, "case, issues"),
+    ("issues", "3", "", 0, "scenario, issues"),
     ("Draft", "false", "", 65, "--map state=COLUMN"),
-    ("draft,issues", "false,3", "--map state=draft", 0, "case, state, issues"),
+    ("draft,issues", "false,3", "--map state=draft", 0, "scenario, state, issues"),
     ("draft,draft.body", "a b,c d", "", 65, "not both"),
 ], ids=["fields", "mapped", "empty", "a count", "a flag", "a flag mapped", "both"])
 def test_columns(stack, tmp_path, header, row, options, status, message):
     path = tmp_path / "rows.csv"
-    path.write_text(f"id,task,customer,plan,reference,case,{header}\n"
+    path.write_text(f"id,task,customer,plan,reference,scenario,{header}\n"
                     f"c,Confirm the change of plan.,Baker,Team,R-c,clean,{row.format(id='c')}\n")
     done = stack.draftmill("try", "--profile", "customer-email", *options.split(), str(path),
                            check=False)

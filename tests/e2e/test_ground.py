@@ -104,8 +104,8 @@ def test_a_finding_that_stays_goes_to_a_person(stack, tools):
     drain(stack, env=env)
     (outcome, reason), = ends(stack, "ground-always").values()
     assert outcome == "escalated" and reason in ("max_iterations", "no_progress")
-    case = opened(stack, "ground-always")
-    assert case["tools"][0] == {"tool": "always", "draft_no": 0, "valid": True, "issues": [
+    review = opened(stack, "ground-always")
+    assert review["tools"][0] == {"tool": "always", "draft_no": 0, "valid": True, "issues": [
         {"category": "tool:always/sum", "severity": 4, "snippet": "", "suggestion": "the sum is wrong", "anchored": False}]}
 
 

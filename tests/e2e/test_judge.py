@@ -9,7 +9,7 @@ import shutil
 import threading
 
 import pytest
-from cases import case_of, decide, set_undo_seconds
+from reviews import review_of, decide, set_undo_seconds
 from jobs import QUICK_GROUP, QUICK_MODEL, drain, job, send
 from patience import avoid_midnight
 from stack import DRAFTMILL, ROOT, Process, Stack, own_config, wait_until
@@ -186,13 +186,13 @@ def test_without_a_batch_it_takes_the_last_days(stack, server):
 
 
 def test_a_round_after_back_is_not_drawn(stack, server):
-    """The case has no text, so its round writes and refines a first draft of its own."""
+    """The review has no text, so its round writes and refines a first draft of its own."""
     as_worker = {"DRAFTMILL_DATABASE_CONNINFO": stack.conninfo_of("draftmill_worker"), "TEST_SPEEDUP": "1"}
     server.opinion = lambda user: {}
     send(stack, job("textless", "forbidden", batch="back"))
     drain(stack, env=as_worker)
     set_undo_seconds(stack, 0)
-    decide(stack, case_of(stack, "textless"), "back", note="Try again.")
+    decide(stack, review_of(stack, "textless"), "back", note="Try again.")
     drain(stack, env={**as_worker, "DRAFTMILL_PROVIDERS_OPENAI_BASE_URL": f"{stack.model.url}/v1"})
     assert stack.sql("SELECT brought_draft, draft_no FROM draftmill.job JOIN draftmill.outcome "
                      "USING (job_no) WHERE round = 1") == [(False, 1)]
@@ -220,9 +220,9 @@ CRITIC_TEST = """\
 """
 
 
-def live(stack, tmp_path, cases):
+def live(stack, tmp_path, reviews):
     own_config(tmp_path)
-    (tmp_path / "config/profiles/customer-letter/critic-test.yaml").write_text(cases)
+    (tmp_path / "config/profiles/customer-letter/critic-test.yaml").write_text(reviews)
     return stack.draftmill("profile", "test", "customer-letter", "--live", "--config", str(tmp_path / "config/draftmill.yaml"), check=False)
 
 

@@ -32,10 +32,10 @@ def served(maker, **options):
         yield stack
 
 
-def write(stack, *flags, case="clean", **fields):
+def write(stack, *flags, scenario="clean", **fields):
     """Runs one mail by `try`. Returns its event and the number of its calls."""
     out = f"{stack.folder}/out.jsonl"
-    one = job("m", case, profile="customer-email", **fields)
+    one = job("m", scenario, profile="customer-email", **fields)
     done = stack.draftmill("try", "--profile", "customer-email", "--out", out, *flags, "-",
                            input=json.dumps(one), check=False)
     calls = re.search(r"^(\d+) calls?, ", done.stdout, re.M)
@@ -49,14 +49,14 @@ def write(stack, *flags, case="clean", **fields):
 @pytest.mark.parametrize("maker", [*MAKERS, OWN])
 def test_a_reasoning_model_writes_the_shipped_profile_without_a_wasted_call(maker):
     with served(maker, reasoning=1700) as stack:
-        event, calls = write(stack, case="forbidden")
+        event, calls = write(stack, scenario="forbidden")
         assert (event["outcome"], calls) == ("passed", 4)
 
 
 @pytest.mark.parametrize("maker, inline", [("gemini", 0), (OWN, 1)])
 def test_long_reasoning_costs_a_job_one_more_call(maker, inline):
     with served(maker, reasoning=7000, inline=inline) as stack:
-        event, calls = write(stack, case="forbidden")
+        event, calls = write(stack, scenario="forbidden")
         assert (event["outcome"], calls) == ("passed", 5)
 
 
@@ -68,13 +68,13 @@ def test_the_room_for_reasoning_shrinks_to_the_budget(limits):
 
 
 @pytest.mark.parametrize("reasoning, fields, reason, cap", [
-    (0, {"case": "truncated"}, "truncated", "max_output_tokens.generator (profile customer-email: 800)"),
+    (0, {"scenario": "truncated"}, "truncated", "max_output_tokens.generator (profile customer-email: 800)"),
     (20000, {}, "truncated", "models.drafting.max_output_tokens (settings: 16384)"),
     (20000, {"limits": {"micro_usd": 100000}}, "truncated", "limits.micro_usd (job: 100000)"),
     (20000, {"limits": {"tokens": 12000}}, "truncated", "limits.tokens (job: 12000)"),
     (20000, {"limits": {"micro_usd": 40000}}, "budget", "limits.micro_usd (job: 40000)"),
     (0, {"limits": {"tokens": 900}}, "budget", "limits.tokens (job: 900)"),
-    (0, {"case": "stubborn"}, "max_iterations", "limits.iterations (profile customer-email: 2)"),
+    (0, {"scenario": "stubborn"}, "max_iterations", "limits.iterations (profile customer-email: 2)"),
 ])
 def test_the_cap_that_ends_a_job_is_named(reasoning, fields, reason, cap):
     with served("openai", reasoning=reasoning) as stack:
@@ -126,7 +126,7 @@ def test_the_demo_runs_with_one_key_or_none(maker, writer, n_jobs):
         done = demo(stack, MODEL=OWN if maker == OWN else "")
         assert done.returncode == 0, done.stdout[-2000:] + done.stderr
         assert int(re.search(r"passed +no_issues +(\d+)", done.stdout)[1]) > 0.9 * n_jobs
-        assert writer in done.stdout.split("One case in full")[1]
+        assert writer in done.stdout.split("One review in full")[1]
 
 
 def test_the_demo_does_not_choose_between_two_keys():

@@ -106,7 +106,7 @@ def test_a_missing_value_is_named_and_a_name_is_not(stack):
 
 
 def test_the_column_that_is_meant_is_named(stack):
-    _, said = submit(stack, [row("case")], header="id,Customer,plan,reference", status=65)
+    _, said = submit(stack, [row("scenario")], header="id,Customer,plan,reference", status=65)
     assert "--map 'customer=Customer'" in said
     _, said = submit(stack, [row("s") + ",Your plan"], header=HEADER + ",subject", status=65)
     assert "--map topic=subject" in said

@@ -152,11 +152,11 @@ def test_a_batch_that_fails_though_probes_are_answered_is_parked(stack):
 
 
 def test_jobs_that_fail_one_by_one_are_parked_from_the_tenth_on(stack):
-    first = send_many(stack, "row-first", 9, case="rejected")
+    first = send_many(stack, "row-first", 9, scenario="rejected")
     assert set(wait_ended(stack, *first).values()) == {FAILED}
-    later = send_many(stack, "row-tenth", 1, case="rejected")
+    later = send_many(stack, "row-tenth", 1, scenario="rejected")
     wait_alarm(stack)
-    later += send_many(stack, "row-later", 1, case="rejected")
+    later += send_many(stack, "row-later", 1, scenario="rejected")
     wait_until(lambda: len(select(stack, "1", "v_failure", "row-")) >= 9 * 3 + 5)
     assert len(ends(stack, "row-")) == 9
     all_pass(stack, send_many(stack, "row-good", 1))  # a real answer: it was their own fault

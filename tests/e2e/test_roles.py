@@ -5,8 +5,8 @@ import psycopg2
 import pytest
 from stack import Stack
 
-TRAIL = "job_key profile critic_baseline job step attempt draft critique issue outcome outbox outbox_sent decision revocation case_end refusal erasure dead_letter".split()
-BOOKKEEPING = "worker worker_lease todo crash open_case undo_time intake_offset".split()
+TRAIL = "job_key profile critic_baseline job step attempt draft critique issue outcome outbox outbox_sent decision revocation review_end refusal erasure dead_letter".split()
+BOOKKEEPING = "worker worker_lease todo crash open_review undo_time intake_offset".split()
 
 
 @pytest.fixture(scope="module")
@@ -73,14 +73,14 @@ def test_the_reader_and_the_operator_change_nothing(stack, table):
 def test_decisions_come_by_one_function_and_the_reviewer_may_do_nothing_else(stack):
     decide = ("SELECT state, reason, login FROM draftmill.job j, "
               "draftmill.decide(j.job_no, 'reject', encode(sha256(''), 'hex'))")
-    assert stack.sql(decide, role="draftmill_reviewer") == [("refused", "no_case", "draftmill_reviewer")]
+    assert stack.sql(decide, role="draftmill_reviewer") == [("refused", "no_review", "draftmill_reviewer")]
     stack.sql("INSERT INTO draftmill.outcome SELECT job_no, 'escalated', 'budget', NULL, NULL, "
               "0, 0, 0, 0, 0, 0, 0, 1, now(), '' FROM draftmill.job")
     refused(stack, "draftmill_reader", decide)
     assert stack.sql(decide, role="draftmill_reviewer") == [("pending", None, "draftmill_reviewer")]
-    for table in ("decision", "revocation", "case_end", "undo_time"):
+    for table in ("decision", "revocation", "review_end", "undo_time"):
         refused(stack, "draftmill_worker", f"INSERT INTO draftmill.{table} DEFAULT VALUES")
-    for call in ("settle_decision(1, 0)", "refuse_decision(1, 0, '')", "close_case(1, '')", "take_cases(1)"):
+    for call in ("settle_decision(1, 0)", "refuse_decision(1, 0, '')", "close_review(1, '')", "claim_reviews(1)"):
         refused(stack, "draftmill_reviewer", f"SELECT draftmill.{call}")
     refused(stack, "draftmill_reviewer", "SELECT salt FROM draftmill.job")
     refused(stack, "draftmill_reviewer", "UPDATE draftmill.decision SET verdict = 'reject'")

@@ -4,7 +4,7 @@ import verify
 from jobs import demo_batch, drain, ends, events, expected_end, job, send
 
 
-def test_a_batch_ends_as_its_cases_say(stack):
+def test_a_batch_ends_as_its_scenarios_say(stack):
     batch = list(demo_batch("one"))
     send(stack, *batch)
     (worker,) = drain(stack)
@@ -15,8 +15,8 @@ def test_a_batch_ends_as_its_cases_say(stack):
     assert (last["n_job"], last["n_ended"], last["n_duplicate"], last["n_dead_letter"], last["n_unpublished"]) == (72, 72, 0, 0, 0)
 
 
-def test_cases_that_the_batch_has_not(stack):
-    jobs = [job(f"more-{case}", case) for case in ("loop", "truncated", "truncated_once", "rejected")]
+def test_scenarios_that_the_batch_has_not(stack):
+    jobs = [job(f"more-{scenario}", scenario) for scenario in ("loop", "truncated", "truncated_once", "rejected")]
     send(stack, *jobs)
     drain(stack)
     assert ends(stack, "more-") == {one["id"]: expected_end(one) for one in jobs}

@@ -47,10 +47,10 @@ def test_the_highest_of_job_profile_and_rules_holds_and_the_trail_says_which(sta
     assert "  stakes      high\n  set by      stakes_rules[1] audience\n" in shown
     (payload,), = stack.sql("SELECT convert_from(b.payload, 'UTF8') FROM draftmill.outbox b JOIN draftmill.job j USING (job_no) "
                             "WHERE id = 'stakes-segment' AND kind = 'opened'")
-    case = json.loads(payload)
+    review = json.loads(payload)
     with open(f"{ROOT}/config/schema/review-opened.schema.json") as schema:
-        Draft202012Validator(json.load(schema)).validate(case)
-    assert (case["stakes"], case["stakes_by"]) == ("high", "stakes_rules[0] segment")
+        Draft202012Validator(json.load(schema)).validate(review)
+    assert (review["stakes"], review["stakes_by"]) == ("high", "stakes_rules[0] segment")
 
 
 def test_a_worker_that_takes_the_job_over_keeps_them(stack, ruled):

@@ -47,8 +47,8 @@ def post(model, body, key="secret", connection=None):
     return answer.status, dict(answer.getheaders()), answer.read()
 
 
-def request(role, case, draft=None, language="en", segment="new", more="", **fields):
-    user = f"customer: {CUSTOMERS[language]}\nplan: Pro\nreference: DM-1001\nsegment: {segment}\ncase: {case}\n"
+def request(role, scenario, draft=None, language="en", segment="new", more="", **fields):
+    user = f"customer: {CUSTOMERS[language]}\nplan: Pro\nreference: DM-1001\nsegment: {segment}\ncase: {scenario}\n"
     if draft is not None:
         user += f"<<<{NONCE}\n{draft}\n{NONCE}>>>\n"
     messages = [{"role": "system", "content": FIRST_LINES[language][role] + "\n" + FORMATS[role]},
@@ -70,8 +70,8 @@ def write(model, *words, **fields):
     return json.loads(say(model, *words, **fields))["text"]
 
 
-def critique(model, case, draft, language="en"):
-    response = json.loads(say(model, "critic", case, draft, language))
+def critique(model, scenario, draft, language="en"):
+    response = json.loads(say(model, "critic", scenario, draft, language))
     is_rude = any(issue["category"] == "tone" for issue in response["issues"])
     assert (response["nonce"], response["ratings"]) == (NONCE, {"tone": "issue" if is_rude else "ok"})
     for issue in response["issues"]:
@@ -92,14 +92,14 @@ def test_a_letter_names_what_it_must(model, language, segment):
 
 
 @pytest.mark.parametrize("language", ["en", "ja"])
-@pytest.mark.parametrize("case", ["forbidden", "missing", "tone"])
-def test_a_fault_is_seen_and_fixed(model, case, language):
-    letter = write(model, "generator", case, language=language)
-    first = critique(model, case, letter, language)
+@pytest.mark.parametrize("scenario", ["forbidden", "missing", "tone"])
+def test_a_fault_is_seen_and_fixed(model, scenario, language):
+    letter = write(model, "generator", scenario, language=language)
+    first = critique(model, scenario, letter, language)
     assert first["verdict"] == "fail" and first["issues"][0]["severity"] >= 4 and first["issues"][0]["snippet"]
-    fixed = write(model, "refiner", case, letter, language=language)
+    fixed = write(model, "refiner", scenario, letter, language=language)
     assert fixed != letter
-    second = critique(model, case, fixed, language)
+    second = critique(model, scenario, fixed, language)
     assert (second["verdict"], second["score"], second["issues"]) == ("pass", 92, [])
 
 
@@ -110,7 +110,7 @@ def test_the_trap_is_the_jobs_own_word(model):
     assert "risk-free" in response["issues"][0]["snippet"]
 
 
-def test_a_critic_judges_the_text_and_not_the_case(model):
+def test_a_critic_judges_the_text_and_not_the_scenario(model):
     bad = write(model, "generator", "tone")
     assert critique(model, "clean", bad)["issues"][0]["category"] == "tone"
     assert critique(model, "clean", "Hello!")["issues"][0]["category"] == "format"
@@ -131,10 +131,10 @@ def test_a_stubborn_critic_finds_something_new_each_time(model, language):
 
 @pytest.mark.parametrize("language", ["en", "ja"])
 def test_loops_that_do_not_converge(model, language):
-    def rounds(case):
-        before = write(model, "generator", case, language=language)
-        after = write(model, "refiner", case, before, language=language)
-        return before, critique(model, case, before, language), after, critique(model, case, after, language)
+    def rounds(scenario):
+        before = write(model, "generator", scenario, language=language)
+        after = write(model, "refiner", scenario, before, language=language)
+        return before, critique(model, scenario, before, language), after, critique(model, scenario, after, language)
 
     before, first, after, second = rounds("nagging")
     assert after != before and first["issues"] == second["issues"]
@@ -151,9 +151,9 @@ def test_critics_who_cannot_be_read(model):
     assert (minor["verdict"], minor["score"], minor["issues"][0]["severity"]) == ("pass", 86, 2)
     contradiction = critique(model, "contradiction", letter)
     assert (contradiction["verdict"], contradiction["score"], contradiction["issues"]) == ("pass", 40, [])
-    for case, more in (("nonsense", ""), ("nonsense", AGAIN), ("nonsense_once", "")):
+    for scenario, more in (("nonsense", ""), ("nonsense", AGAIN), ("nonsense_once", "")):
         with pytest.raises(ValueError):
-            json.loads(say(model, "critic", case, letter, more=more))
+            json.loads(say(model, "critic", scenario, letter, more=more))
     second = json.loads(say(model, "critic", "nonsense_once", letter, more=AGAIN))
     assert second["verdict"] == "pass"
 
@@ -190,20 +190,20 @@ def test_a_request_of_another_shape_is_refused(model, change, status, code):
     assert (answer, json.loads(body)["error"]["code"]) == (status, code)
 
 
-def test_a_wrong_key_a_wrong_case_and_a_rejected_one(model):
+def test_a_wrong_key_a_wrong_scenario_and_a_rejected_one(model):
     assert post(model, request("generator", "clean"), key="other")[0] == 401
-    assert post(model, request("generator", "no_such_case"))[0] == 400
+    assert post(model, request("generator", "no_such_scenario"))[0] == 400
     assert post(model, request("generator", "rejected"))[0] == 400
     assert model.ledger() == []
 
 
-def test_without_a_case_the_shares_decide(model):
+def test_without_a_scenario_the_shares_decide(model):
     body = request("generator", "x")
     for number in range(60):
         body["messages"][1]["content"] = f"customer: Ann Lee\nreference: DM-{number}\n"
         assert post(model, body)[0] == 200
-    cases = [answer["case"] for answer in model.ledger()]
-    assert 15 <= cases.count("clean") <= 45 and len(set(cases)) >= 4
+    scenarios = [answer["scenario"] for answer in model.ledger()]
+    assert 15 <= scenarios.count("clean") <= 45 and len(set(scenarios)) >= 4
 
 
 def test_the_ledger_is_what_was_received(model):

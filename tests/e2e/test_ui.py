@@ -1,4 +1,4 @@
-"""The web UI by HTTP: deciding, the order of cases, the sample and the batches."""
+"""The web UI by HTTP: deciding, the order of reviews, the sample and the batches."""
 import concurrent.futures
 import contextlib
 import datetime
@@ -7,7 +7,7 @@ import json
 import re
 
 import pytest
-from cases import set_undo_seconds
+from reviews import set_undo_seconds
 from ui import BODY, FAILING_BODY, WebUI, decisions, mail, run_jobs
 from patience import avoid_midnight
 from stack import ROOT, wait_until
@@ -49,8 +49,8 @@ def test_an_empty_ui_says_so(ana):
     assert "No batch" in ana.get("/batches").text
 
 
-def test_a_case_shows_why_the_text_the_remarks_and_the_facts(stack, ui, ana):
-    (number,) = run_jobs(stack, "shown", {"case": "stubborn"})
+def test_a_review_shows_why_the_text_the_remarks_and_the_facts(stack, ui, ana):
+    (number,) = run_jobs(stack, "shown", {"scenario": "stubborn"})
     snippet, advice = stack.sql("SELECT snippet, suggestion FROM draftmill.issue "
                                 "WHERE job_no = %s ORDER BY step_no DESC", [number])[0]
     page = ana.get("/?batch=shown")
@@ -71,7 +71,7 @@ def test_marks_may_overlap_and_are_numbered_as_one_reads(stack, ana):
     assert sorted(re.findall(r'id="([im]\d)"', page.html)) == ["i1", "i2", "i3", "m1", "m2", "m3"]
 
 
-def test_a_decision_brings_the_next_case_and_can_be_undone(stack, ui, ana):
+def test_a_decision_brings_the_next_review_and_can_be_undone(stack, ui, ana):
     numbers = run_jobs(stack, "next", mail(), mail())
     first = ana.get("/?batch=next")
     answer = ana.decide(first, "approve")
@@ -119,7 +119,7 @@ def test_a_yes_holds_only_for_the_faults_that_it_was_given_for(stack, ana):
 
 def test_one_person_cannot_decide_twice_within_half_a_second(stack, ana):
     numbers = run_jobs(stack, "haste", *[mail()] * 8)
-    pages = [ana.get(f"/case/{number}") for number in numbers]
+    pages = [ana.get(f"/review/{number}") for number in numbers]
     with concurrent.futures.ThreadPoolExecutor(8) as pool:
         statuses = set(pool.map(
             lambda page: ana.post("/decide", page, verdict="reject").status, pages))
@@ -147,13 +147,13 @@ def test_what_is_due_comes_first_and_each_person_has_an_order(stack, ui, ana):
 def test_a_text_comes_back_to_its_person_first_and_at_most_twice(stack, ui, ana):
     number, *_ = run_jobs(stack, "back", {"stakes": "high"}, *[mail()] * 5)
     set_undo_seconds(stack, 0)
-    page = ana.get(f"/case/{number}?batch=back")
+    page = ana.get(f"/review/{number}?batch=back")
     assert ana.decide(page, "back", note=" ").status == 422
-    page = ana.get(f"/case/{number}?batch=back")
+    page = ana.get(f"/review/{number}?batch=back")
     for n_decided, note in enumerate(("Be warmer.", "Be brief."), 1):
         assert ana.decide(page, "back", note=note).status == 303
         ((number,),) = wait_until(lambda: stack.sql(
-            "SELECT job_no FROM draftmill.v_case WHERE back_to IS NOT NULL"))
+            "SELECT job_no FROM draftmill.v_review WHERE back_to IS NOT NULL"))
         page = ana.get("/?batch=back")
         assert page.job_no == number and note in page.text
         assert skip_through(ui.person("ben"), "back", n_decided)[-1] == number
@@ -161,12 +161,12 @@ def test_a_text_comes_back_to_its_person_first_and_at_most_twice(stack, ui, ana)
     assert "went back twice" in ana.decide(page, "back", note="Once more.").text
 
 
-def test_an_erased_case_shows_nothing(stack, ana):
+def test_an_erased_review_shows_nothing(stack, ana):
     (number,) = run_jobs(stack, "erased", mail(subject="person-1"))
     page = ana.get("/?batch=erased")
     wait_until(lambda: not stack.sql("SELECT FROM draftmill.todo"))
     stack.sql("SELECT draftmill.erase('person-1')")
-    for answer in (ana.decide(page, "approve"), ana.get(f"/case/{number}")):
+    for answer in (ana.decide(page, "approve"), ana.get(f"/review/{number}")):
         assert "data were erased" in answer.text and "Baker" not in answer.text
 
 
@@ -208,10 +208,10 @@ def test_only_an_operators_ui_steers_batches(stack, ana):
     name = "a&b ü"
     run_jobs(stack, name, mail())
     stack.sql("SELECT draftmill.change_batch(%s, 'paused', 1500000)", [name])
-    case, seen = ana.get("/?batch=a%26b%20%C3%BC"), ana.get("/batches")
+    review, seen = ana.get("/?batch=a%26b%20%C3%BC"), ana.get("/batches")
     assert "$0.00 / $1.50" in seen.text and "/?batch=a%26b%20%C3%BC" in seen.html
     assert "<button" not in seen.html
-    assert ana.post("/batch", case, batch=name, do="cancel").status == 403
+    assert ana.post("/batch", review, batch=name, do="cancel").status == 403
     with WebUI(stack, role="draftmill_operator") as own:
         olga = own.person("olga")
         page = olga.get("/batches")
@@ -221,7 +221,7 @@ def test_only_an_operators_ui_steers_batches(stack, ana):
         assert olga.decide(olga.get("/"), "reject").status == 303
     assert stack.sql("SELECT state FROM draftmill.batch_change WHERE who = 'olga' "
                      "ORDER BY change_no") == [("running",), ("paused",), ("cancelled",)]
-    assert "its batch was cancelled" in ana.decide(case, "approve").text
+    assert "its batch was cancelled" in ana.decide(review, "approve").text
 
 
 def test_every_sentence_has_its_japanese(stack):

@@ -13,7 +13,7 @@ from stack import PATIENCE_S, Stack
 
 @pytest.fixture(scope="module")
 def stack():
-    """It has one case, which no test but the last may decide."""
+    """It has one review, which no test but the last may decide."""
     with Stack() as started:
         started.settings.update(QUICK_GROUP)
         started.start_pg()
@@ -143,7 +143,7 @@ def test_broken_requests_are_refused_without_an_error(stack, ui):
             assert answer.status in (400, 409)
         for path in ("/undo", "/score", "/check"):
             assert ana.post(path, page, undo=junk, job_no=junk, score=3).status in (400, 404, 409)
-        for path in ("/case/", "/?after=", "/?batch=", "/?after=1&since=", "/sample?job_no="):
+        for path in ("/review/", "/?after=", "/?batch=", "/?after=1&since=", "/sample?job_no="):
             assert ana.get(path + urllib.parse.quote(junk)).status in (200, 400, 404)
     for language in ("", ",;,", "*", '"}', b"\xff", "ja;q=", "en;q=nan", "en," * 999):
         assert ana.get("/", {"Accept-Language": language}).status == 200

@@ -6,7 +6,7 @@ import subprocess
 
 import pytest
 from browser import Browser
-from cases import set_undo_seconds
+from reviews import set_undo_seconds
 from ui import BODY, FAILING_BODY, WebUI, decisions, mail, proxy_headers, run_jobs
 from patience import avoid_midnight
 from stack import BUILD, ROOT
@@ -66,7 +66,7 @@ def test_every_verdict_by_keys(stack, sit):
     assert job_of(tab) == first
     tab.submit("s")
     tab.submit("a")
-    for key, note in (("r", "a bad case"), ("b", "be brief")):  # these letters are keys, too
+    for key, note in (("r", "a bad review"), ("b", "be brief")):  # these letters are keys, too
         tab.press(key)
         tab.type(note)
         tab.submit("Ctrl+Enter")
@@ -80,7 +80,7 @@ def test_every_verdict_by_keys(stack, sit):
     tab.submit("Ctrl+Enter")
     assert tab.text("h1") == "Nothing waits for you."
     assert decisions(stack, *numbers, columns="verdict, note, body") == [
-        ("approve", None, None), ("reject", "a bad case", None), ("back", "be brief", None),
+        ("approve", None, None), ("reject", "a bad review", None), ("back", "be brief", None),
         ("edit", None, f"Your plan\n\n{BODY} here")]
     tab.submit("u")
     assert tab.value(TYPED) == f"{BODY} here"
@@ -195,7 +195,7 @@ def test_a_score_with_a_note_by_keys(stack, sit):
 
 def test_of_two_people_the_second_learns_who_was_first_and_keeps_her_text(stack, sit):
     number, other = run_jobs(stack, "two", mail(), mail())
-    ben, ana = (sit(f"/case/{number}?batch=two", name) for name in ("ben", "ana"))
+    ben, ana = (sit(f"/review/{number}?batch=two", name) for name in ("ben", "ana"))
     ana.press("e")
     ben.submit("a")
     ana.type("My words. ")
@@ -264,9 +264,9 @@ def test_axe_finds_nothing_on_any_page_or_state(stack, ui, sit):
     with open(path.strip(), encoding="utf-8") as file:
         axe = file.read()
     red, empty, flagged, japanese, *_ = run_jobs(
-        stack, "axe", mail(FAILING_BODY), {"case": "refused"},
-        {"case": "stubborn", "sources": [{"id": "S1", "text": "The plan is Team."}]},
-        {**JAPANESE, "case": "stubborn"}, {}, JAPANESE)
+        stack, "axe", mail(FAILING_BODY), {"scenario": "refused"},
+        {"scenario": "stubborn", "sources": [{"id": "S1", "text": "The plan is Team."}]},
+        {**JAPANESE, "scenario": "stubborn"}, {}, JAPANESE)
     stack.sql("SELECT draftmill.change_batch('axe', 'paused', 100000)")
     found = []
 
@@ -284,34 +284,34 @@ def test_axe_finds_nothing_on_any_page_or_state(stack, ui, sit):
         found.extend((state, *fault) for fault in faults)
         assert tab.value("document.documentElement.scrollWidth <= innerWidth"), state
 
-    tab = sit(f"/case/{flagged}")
-    audit("case", unfold=True)
+    tab = sit(f"/review/{flagged}")
+    audit("scenario", unfold=True)
     for state, key in (("back", "b"), ("reject", "r"), ("keys", "Shift+?")):
         tab.press(key)
         audit(state)
         tab.press("Escape")
     tab.submit("a")
-    audit("red", f"/case/{red}")
+    audit("red", f"/review/{red}")
     tab.press("e")
     tab.submit("Ctrl+Enter")
     audit("edit")
     ben = ui.person("ben")
-    ben.decide(ben.get(f"/case/{red}"), "reject", note="Too bold.")
+    ben.decide(ben.get(f"/review/{red}"), "reject", note="Too bold.")
     tab.submit("Ctrl+Enter")
     audit("too-late", unfold=True)
     pages = {"sample": "/sample", "dashboard": "/dashboard", "batches": "/batches"}
-    for state, path in {**pages, "decided": f"/case/{red}", "no-text": f"/case/{empty}",
+    for state, path in {**pages, "decided": f"/review/{red}", "no-text": f"/review/{empty}",
                         "done": "/?batch=none", "trouble": "/none"}.items():
         audit(state, path, unfold=True)
 
-    tab = sit(f"/case/{japanese}", language="ja")
-    audit("case-ja")
+    tab = sit(f"/review/{japanese}", language="ja")
+    audit("review-ja")
     audit("sample-ja", "/sample")
     tab.submit("4")
     tab.resize(390, 844)
     tab.call("Emulation.setEmulatedMedia",
              features=[{"name": "prefers-color-scheme", "value": "dark"}])
-    for state, path in {**pages, "case": f"/case/{japanese}"}.items():
+    for state, path in {**pages, "scenario": f"/review/{japanese}"}.items():
         audit(f"{state}-phone", path, unfold=True)
     assert found == []
 
@@ -337,17 +337,17 @@ def test_the_injection_corpus_runs_no_script(stack, ui, sit):
         assert markup in tab.value("document.querySelector('main').textContent")
 
     for number, text in zip(numbers, texts):
-        tab.open(f"{ui.url}/case/{number}")
+        tab.open(f"{ui.url}/review/{number}")
         assert tab.value(TYPED) == text.replace("\r\n", "\n").replace("\r", "\n")
         tab.press("e")
         tab.type("x")
         tab.wait("document.querySelector('#red li') != null")
         assert_harmless()
         person = ui.person(markup)
-        assert person.decide(person.get(f"/case/{number}"), "reject", note=text).status == 303
+        assert person.decide(person.get(f"/review/{number}"), "reject", note=text).status == 303
         tab.submit("Ctrl+Enter")
         assert_harmless()
-        tab.open(f"{ui.url}/case/{number}", guard_ms=0)
+        tab.open(f"{ui.url}/review/{number}", guard_ms=0)
         assert_harmless()
     for path in ("/batches", "/dashboard"):
         tab.open(ui.url + path, guard_ms=0)

@@ -4,10 +4,10 @@ import json
 
 import pytest
 import verify
-from cases import case_of, decide, set_undo_seconds, undo
+from reviews import review_of, decide, set_undo_seconds, undo
 from jobs import drain, job, send
 
-TABLES = "job job_key step attempt draft critique issue outcome outbox outbox_sent decision revocation case_end".split()
+TABLES = "job job_key step attempt draft critique issue outcome outbox outbox_sent decision revocation review_end".split()
 NO_TRIGGERS = "SET session_replication_role = replica;"
 VICTIM = "(SELECT job_no FROM public.job WHERE id = 'victim')"
 
@@ -19,10 +19,10 @@ def trail(stack):
     send(stack, job("victim", "stubborn", batch="may", subject="c-1"),
          job("fellow", "tone", batch="may"), job("stranger", batch="june"), {"id": "letter"})
     drain(stack)
-    case = case_of(stack, "victim")
-    undo(stack, decide(stack, case, "edit", text="A slip", anyway=["length"]).decision_id)
+    review = review_of(stack, "victim")
+    undo(stack, decide(stack, review, "edit", text="A slip", anyway=["length"]).decision_id)
     set_undo_seconds(stack, 0)
-    decide(stack, case, "reject", note="Not this one")
+    decide(stack, review, "reject", note="Not this one")
     drain(stack)
     stack.settings["DRAFTMILL_DATABASE_CONNINFO"] = stack.conninfo_of("draftmill_operator")
     for table in (*TABLES, "dead_letter", "profile", "erasure"):
@@ -149,8 +149,8 @@ def test_a_head_that_was_computed_anew_shows_against_the_topic(stack, trail):
         assert named(stack, "--results") - named(stack) == {("victim", None, "outcome")}
 
 
-def test_a_case_that_was_opened_again_shows_against_the_topic(stack):
-    with tampered(stack, "DELETE FROM case_end; DELETE FROM decision WHERE n = 1"):
+def test_a_review_that_was_opened_again_shows_against_the_topic(stack):
+    with tampered(stack, "DELETE FROM review_end; DELETE FROM decision WHERE n = 1"):
         assert named(stack, "--results") - named(stack) == {("victim", None, "decision")}
 
 

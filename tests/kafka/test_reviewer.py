@@ -1,17 +1,17 @@
-"""The recipe for an outside tool reads cases from Kafka and writes its decisions there."""
+"""The recipe for an outside tool reads reviews from Kafka and writes its decisions there."""
 import json
 import subprocess
 import sys
 
 import verify
-from cases import set_undo_seconds
+from reviews import set_undo_seconds
 from jobs import drain, job, send
 from stack import ROOT, Process, wait_until
 
 RECIPE = f"{ROOT}/config/recipes/reviewer.py"
 
 
-def test_thirty_lines_of_python_decide_cases(stack):
+def test_thirty_lines_of_python_decide_reviews(stack):
     with open(RECIPE) as file:
         assert len(file.readlines()) <= 30
     set_undo_seconds(stack, 0)

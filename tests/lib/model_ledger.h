@@ -141,7 +141,7 @@ static struct note *note_for(uint64_t request, json_object *response, const stru
 	add_text(line, "request", hex);
 	add_text(line, "reference", a->reference);
 	add_text(line, "role", role_names[a->role]);
-	add_text(line, "case", scene_names[a->scene]);
+	add_text(line, "scenario", scene_names[a->scene]);
 	json_object_object_add(line, "model",
 			       json_object_get(json_object_object_get(response, "model")));
 	add_text(line, "finish_reason", a->finish_reason);

@@ -3,7 +3,7 @@
  * equal requests get equal responses. Only model_sim.c includes it.
  *
  * The first line of the system prompt gives the role and the language. The user prompt has the
- * job's variables as lines "name: value". The variable "case" chooses the scene; without it, a hash
+ * job's variables as lines "name: value". The variable "scenario" chooses the scene; without it, a hash
  * of the reference does. Critic and refiner work on the letter that really stands in their prompt,
  * so only the texts decide whether a loop converges.
  */
@@ -331,7 +331,7 @@ static enum scene scene_by_share(const char *key, uint64_t seed)
 /* Reads role, language and variables. Returns what is wrong with the request, or NULL. */
 static const char *read_cast(const struct question *q, struct cast *c)
 {
-	char *name = line_value(q->user, "case");
+	char *name = line_value(q->user, "scenario");
 	int scene = 0;
 
 	c->role = OTHER;
@@ -363,7 +363,7 @@ static const char *read_cast(const struct question *q, struct cast *c)
 		scene++;
 	free(name);
 	c->scene = scene < N_SCENES ? (enum scene)scene : CLEAN;
-	return scene < N_SCENES ? NULL : "the script has no such case";
+	return scene < N_SCENES ? NULL : "the script has no such scenario";
 }
 
 /* The parts of a whole text, by their names. Takes @text. */

@@ -2,7 +2,7 @@
  * tests/lib/model_sim.c - a single-threaded simulated model server on 127.0.0.1. It implements
  * OpenAI's chat completions, Gemini's generateContent and Anthropic's Messages.
  *
- *   model_sim [--port N] [--seed N] [--key KEY] [--keep 1] [--shares CASE=N,CASE=N,..]
+ *   model_sim [--port N] [--seed N] [--key KEY] [--keep 1] [--shares SCENARIO=N,SCENARIO=N,..]
  *             [--ledger FILE] [--prompts FILE] [--bill FILE]
  *             [--generator-ms N] [--critic-ms N] [--refiner-ms N] [--scale F]
  *             [--fail-429 P] [--fail-500 P] [--cut P] [--drop P] [--hang P] [--html P]
@@ -591,7 +591,7 @@ static void read_shares(const char *list)
 		while (scene < N_SCENES && strcmp(item, scene_names[scene]))
 			scene++;
 		if (!equals || scene == N_SCENES) {
-			fprintf(stderr, "model_sim: --shares: no such case: %s\n", item);
+			fprintf(stderr, "model_sim: --shares: no such scenario: %s\n", item);
 			exit(2);
 		}
 		scene_shares[scene] = (unsigned)atoi(equals + 1);

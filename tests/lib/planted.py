@@ -112,13 +112,13 @@ def judge(stack, first, wins, ties, losses):
     stack.sql(PAIRS, dict(first=first, n=wins + ties + losses, wins=wins, losses=losses))
 
 
-def end_cases(stack, first, n, why):
-    """Ends `n` open cases from the number `first` on."""
+def end_reviews(stack, first, n, why):
+    """Ends `n` open reviews from the number `first` on."""
     decision = 0 if why in ("approve", "edit", "reject") else None
-    stack.sql("""insert into draftmill.case_end select job_no, %s, %s, opened_at, ''
-        from draftmill.open_case where job_no >= %s and state = 'open' order by job_no limit %s""",
+    stack.sql("""insert into draftmill.review_end select job_no, %s, %s, opened_at, ''
+        from draftmill.open_review where job_no >= %s and state = 'open' order by job_no limit %s""",
               [why, decision, first, n])
-    stack.sql("delete from draftmill.open_case where job_no >= %s and state = 'closing'", [first])
+    stack.sql("delete from draftmill.open_review where job_no >= %s and state = 'closing'", [first])
 
 
 def sum_all(stack):

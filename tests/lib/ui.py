@@ -1,4 +1,4 @@
-"""ui - starts `draftmill ui` on a stack, makes cases for it, and uses it by HTTP.
+"""ui - starts `draftmill ui` on a stack, makes reviews for it, and uses it by HTTP.
 
     ana = WebUI(stack).person("ana")
     page = ana.get("/")
@@ -124,7 +124,7 @@ class Person:
 
 
 def mail(body=BODY, **members):
-    """The members of a job that becomes a case with exactly this text: it can pay for no call."""
+    """The members of a job that becomes a review with exactly this text: it can pay for no call."""
     return {"draft": {"subject": "Your plan", "body": body}, "limits": {"tokens": 1}, **members}
 
 

@@ -114,7 +114,7 @@ class Trail:
         self.drafts, self.critiques, self.issues = by_job("draft", "draft_no"), by_job("critique", "step_no"), by_job("issue", "step_no, n")
         self.outcomes = {row["job_no"]: row for row in rows(stack, "outcome", "job_no")}
         self.decisions = by_job("decision", "n")
-        self.case_ends = {row["job_no"]: row for row in rows(stack, "case_end", "job_no")}
+        self.review_ends = {row["job_no"]: row for row in rows(stack, "review_end", "job_no")}
         self.profiles = {row["profile_sha"]: row for row in rows(stack, "profile", "name")}
         self.dead_letters = rows(stack, "dead_letter", "dead_letter_no")
         self.outbox = rows(stack, "outbox", "job_no, kind")
@@ -233,7 +233,7 @@ def parts_of(draft):
 
 
 def check_opened(trail, event, job_no, what, faults):
-    """The drafts of the case, and what became of the refiner's changes."""
+    """The drafts of the review, and what became of the refiner's changes."""
     rows = sorted(trail.drafts[job_no], key=lambda row: row["draft_no"])
     rejected = [step["rejected"] for step in trail.steps[job_no] if step["rejected"]]
     faults.want(event.get("rejected_refinements", []) == rejected, f"{what}: rejected fixes")
@@ -241,9 +241,9 @@ def check_opened(trail, event, job_no, what, faults):
     faults.want([draft.get("fields") for draft in event["drafts"]] == [parts_of(row) for row in rows], f"{what}: parts of drafts")
 
 
-def check_case_end(trail, event, job_no, faults):
+def check_review_end(trail, event, job_no, faults):
     """The events `reviewed` and `closed` say what the decision that holds says."""
-    end, draft_no = trail.case_ends[job_no], trail.outcomes[job_no]["draft_no"]
+    end, draft_no = trail.review_ends[job_no], trail.outcomes[job_no]["draft_no"]
     decision = {} if end["n"] is None else trail.decisions[job_no][end["n"]]
     wanted = {key: decision.get(key) for key in ("decision_id", "reviewer")}
     if event["kind"] == "closed":
@@ -262,7 +262,7 @@ def check_event_content(trail, event, job, row, faults):
     drafts = {draft["draft_no"]: draft["body"] for draft in trail.drafts[job["job_no"]]}
     faults.want(event["event_id"] == row["event_id"], f"{what}: event_id")
     if row["kind"] in ("reviewed", "closed"):
-        check_case_end(trail, event, job["job_no"], faults)
+        check_review_end(trail, event, job["job_no"], faults)
         return
     if row["kind"] == "opened":
         faults.want(event["shown"] == sha256(drafts.get(outcome["draft_no"], "").encode()).hex(), f"{what}: shown")

@@ -252,7 +252,7 @@ static struct str diff_text(struct fixture *f, const struct json *event, const c
 	return all;
 }
 
-static void an_escalated_job_opens_a_complete_case(void **state)
+static void an_escalated_job_opens_a_complete_review(void **state)
 {
 	static const char *const responses[] = {DRAFT(FIRST_TEXT),    "nonsense",
 						FAIL("40", "Monday"), EDIT(SECOND_TEXT),
@@ -421,7 +421,7 @@ int main(void)
 		TEST(an_event_names_the_arm),
 		TEST(rows_name_topic_key_and_digest),
 		TEST(fields_of_a_text_are_listed_separately),
-		TEST(an_escalated_job_opens_a_complete_case),
+		TEST(an_escalated_job_opens_a_complete_review),
 		TEST(an_event_says_why_refinements_were_rejected),
 		TEST(an_issue_is_published_with_its_source),
 		TEST(where_the_first_draft_is_the_best_there_is_no_diff),

@@ -145,7 +145,7 @@ void fleet_add_crash(struct fleet *, const struct crash *, const char *incident,
 		     void *owner);
 
 /* Asks whether all work up to the @n ends is done: each record is settled, none of their jobs or
- * events is in todo, and no case is due. @n_left counts the last two. */
+ * events is in todo, and no review is due. @n_left counts the last two. */
 typedef void drained_fn(void *owner, bool drained, int64_t n_left);
 void fleet_drained(struct fleet *, const char *cluster, const struct partition_end *, int n,
 		   drained_fn *, void *owner);

@@ -1,5 +1,5 @@
 /*
- * cmd/show/job_record.c - finds the job that a name stands for, and loads its case file.
+ * cmd/show/job_record.c - finds the job that a name stands for, and loads its job record.
  */
 #include "job_record.h"
 
@@ -34,7 +34,7 @@ static const char candidates_sql[] =
 
 /* $1 is the job's number, and $2 maps stop reasons to their sentences. A call has no row of its own
  * until it ends. So calls are found in the actions of the steps, such as "call critic 1". */
-static const char case_sql[] =
+static const char record_sql[] =
 	"select json_build_object( "
 	"'job', (select row_to_json(x) from ( "
 	"  select job_no::text, source, id, revision, batch, tenant, subject, tags::json, profile, "
@@ -97,10 +97,10 @@ static const char case_sql[] =
 	"    detail, note, anyway::json, body as text, fields::json "
 	"  from draftmill.v_decision v join draftmill.decision using (job_no, n) "
 	"  where job_no = $1::bigint) x), "
-	"'case_end', (select row_to_json(x) from ( "
+	"'review_end', (select row_to_json(x) from ( "
 	"  select why, at, case when n is null then draftmill.why_closed(why) end as detail, "
 	"    why in ('approve', 'edit') as may_be_sent "
-	"  from draftmill.case_end where job_no = $1::bigint) x), "
+	"  from draftmill.review_end where job_no = $1::bigint) x), "
 	"'waits', (select row_to_json(x) from ( "
 	"  select t.worker_id, host, w.worker_id is not null and died_at is null as alive, "
 	"    parked_for, parked_on, parked_until "
@@ -132,7 +132,7 @@ static enum status load_job(struct pg *pg, struct str job_no, struct json **out,
 	buf_str(&number, job_no);
 	put_sentences(&sentences);
 	const char *param[] = {number.p, sentences.p};
-	enum status status = ask(pg, case_sql, param, 2, out, err);
+	enum status status = ask(pg, record_sql, param, 2, out, err);
 	buf_release(&number);
 	buf_release(&sentences);
 	return status;

@@ -1,8 +1,8 @@
 /*
  * cmd/show/job_record.h - everything that the trail knows about one job.
  *
- * A case file is one JSON object. One query makes it, so it shows one moment. Its members are job,
- * request, drafts, critiques, comparisons, calls, takeovers, outcome, decisions, case_end, waits,
+ * A job record is one JSON object. One query makes it, so it shows one moment. Its members are job,
+ * request, drafts, critiques, comparisons, calls, takeovers, outcome, decisions, review_end, waits,
  * events and conflicts. `outcome` is null while the job runs, and `waits` is null after that.
  *
  * If a name fits no job or several, the object lists what fits, as {"jobs", "dead_letters"}.

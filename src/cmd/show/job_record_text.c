@@ -1,5 +1,5 @@
 /*
- * cmd/show/job_record_text.c - writes a case file for a person.
+ * cmd/show/job_record_text.c - writes a job record for a person.
  * The forms are those of terminal_fill(), and their slots name the columns of job_record.c's queries.
  */
 #include "job_record.h"
@@ -385,9 +385,9 @@ static void put_decision(struct terminal *term, const struct json *shown, const 
 		put_version(term, ask_text(shown, "text"), ask_text(d, "text"));
 }
 
-static void put_case(struct terminal *term, const struct json *file)
+static void put_review(struct terminal *term, const struct json *file)
 {
-	const struct json *outcome = json_get(file, "outcome"), *end = json_get(file, "case_end");
+	const struct json *outcome = json_get(file, "outcome"), *end = json_get(file, "review_end");
 	const struct json *drafts = json_get(file, "drafts"),
 			  *decisions = json_get(file, "decisions");
 	const size_t draft_no = (size_t)ask_number(outcome, "draft_no");
@@ -408,7 +408,7 @@ static void put_case(struct terminal *term, const struct json *file)
 			      "\n*READY*\n  The text may be sent. It was released at {at@}.\n");
 	else if (is_open && !ask_text(end, "why").p)
 		terminal_fill(term, file,
-			      "\n*WAITS FOR A PERSON*\n  `draftmill ui` shows the case.\n");
+			      "\n*WAITS FOR A PERSON*\n  `draftmill ui` shows the review.\n");
 }
 
 static void put_events(struct terminal *term, const struct json *file)
@@ -491,6 +491,6 @@ void job_record_text(const struct json *file, struct terminal *term)
 		terminal_fill(term, json_get(file, "outcome"), end_form);
 	else
 		put_waits(term, file);
-	put_case(term, file);
+	put_review(term, file);
 	put_events(term, file);
 }

@@ -125,12 +125,12 @@ static void compare_event(struct verify *v, const struct audit_rows *rows, const
 	const uint8_t *head = NULL;
 	uint8_t sha[SHA_BYTES];
 
-	if (e->is_reviewed && rows->n_case_end && rows->n_decision)
+	if (e->is_reviewed && rows->n_review_end && rows->n_decision)
 		head = rows->decision[rows->n_decision - 1].hash;
 	else if (!e->is_reviewed && rows->n_outcome)
 		head = rows->outcome->head;
 	if (!head && e->offset >= end_of(r->before, r->n_before, e->partition).end)
-		return; /* the job or case ended after the snapshot began */
+		return; /* the job or review ended after the snapshot began */
 	r->n_compared++;
 	if (!rows->n_job) {
 		v->id = e->id;

@@ -103,7 +103,7 @@ static const char terminate_sql[] =
 	" from draftmill.worker_lease l"
 	" join pg_stat_activity a on a.application_name in ('draftmill-trail/' || l.worker_id,"
 	"                                                   'draftmill-control/' || l.worker_id,"
-	"                                                   'draftmill-cases/' || l.worker_id)"
+	"                                                   'draftmill-reviews/' || l.worker_id)"
 	" where l.worker_id <> $1 and l.lease_until <= $4::timestamptz"
 	"   and a.datname = current_database() and a.usename = current_user"
 	"   and a.pid <> pg_backend_pid()"

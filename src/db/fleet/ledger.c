@@ -163,7 +163,7 @@ static const char drained_sql[] =
 	"     where e.high > e.low and coalesce(i.next_offset, 0) < e.high),"
 	"    (select count(*) from message m join ends e using (cluster, topic, part)"
 	"     where m.\"offset\" < e.high)"
-	"    + (select count(*) from draftmill.due_cases(1))";
+	"    + (select count(*) from draftmill.due_reviews(1))";
 
 static const struct op_kind ask_drained = {
 	.name = "drained",

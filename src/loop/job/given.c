@@ -34,7 +34,7 @@ enum dead_reason given_read(struct arena *a, const struct node *draft, struct jo
 {
 	if (draft)
 		read_draft(a, draft, job);
-	if (job->round) /* A reviewer may send back a case that has no text. */
+	if (job->round) /* A reviewer may send back a review that has no text. */
 		return DEAD_NONE;
 	if (job->n_issue > GIVEN_ISSUES_MAX)
 		return ERR_SET(err, DEAD_out_of_range, "issues: there are %d; send at most %d",

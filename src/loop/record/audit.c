@@ -182,7 +182,7 @@ static void check_steps(const struct audit *audit)
 }
 
 /* Each decision but the last has a revocation. */
-static void check_case(const struct audit *audit, const uint8_t *previous)
+static void check_review(const struct audit *audit, const uint8_t *previous)
 {
 	const struct audit_rows *rows = audit->rows;
 	int n_revoked = 0;
@@ -206,12 +206,12 @@ static void check_case(const struct audit *audit, const uint8_t *previous)
 	}
 	if (n_revoked < rows->n_revocation)
 		report(audit, ROW_NULL, &revocation_table, "the row belongs to no decision");
-	for (int i = 0; i < rows->n_case_end; i++)
-		check_hash(audit, ROW_NULL, &case_end_table, &rows->case_end[i], previous,
-			   rows->case_end[i].hash);
+	for (int i = 0; i < rows->n_review_end; i++)
+		check_hash(audit, ROW_NULL, &review_end_table, &rows->review_end[i], previous,
+			   rows->review_end[i].hash);
 }
 
-/* An erasure closes the open case. That event has no salt, and it holds nothing personal. */
+/* An erasure closes the open review. That event has no salt, and it holds nothing personal. */
 static bool follows_erasure(const struct audit *audit, const struct outbox_row *event)
 {
 	static const uint8_t no_salt[SALT_BYTES];
@@ -298,6 +298,6 @@ void audit_job(const struct audit_rows *rows, audit_fault_fn *fault, void *owner
 	check_children(&audit, CHILDREN(rows, draft));
 	check_children(&audit, CHILDREN(rows, critique));
 	check_children(&audit, CHILDREN(rows, issue));
-	check_case(&audit, rows->n_outcome ? rows->outcome->head : NULL);
+	check_review(&audit, rows->n_outcome ? rows->outcome->head : NULL);
 	check_events(&audit, rows->n_outcome ? rows->outcome->head : NULL);
 }

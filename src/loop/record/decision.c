@@ -1,6 +1,6 @@
 /*
  * loop/record/decision.c - reads a decision from its topic, checks the text of an edit, and makes
- * the events that end a case. The events need only stored rows, so a case can end even if its job
+ * the events that end a review. The events need only stored rows, so a review can end even if its job
  * cannot be read.
  */
 #include "loop/decision.h"
@@ -11,9 +11,9 @@
 
 #include <ctype.h>
 
-const char *const case_end_names[N_CASE_ENDS + 1] = {"approve",	  "edit",    "reject",
-						     "back",	  "expired", "superseded",
-						     "cancelled", "erased",  "rerun"};
+const char *const review_end_names[N_REVIEW_ENDS + 1] = {"approve",   "edit",	 "reject",
+							 "back",      "expired", "superseded",
+							 "cancelled", "erased",	 "rerun"};
 
 /* ---- its message ---- */
 
@@ -152,7 +152,7 @@ static void put_text(struct json_out *o, const struct answer *text)
 	json_close(o, '}');
 }
 
-static void put_reviewed(struct arena *a, struct json_out *o, const struct case_ending *ending,
+static void put_reviewed(struct arena *a, struct json_out *o, const struct review_ending *ending,
 			 bool with_texts)
 {
 	const struct decision_row *decision = ending->decision;
@@ -171,7 +171,7 @@ static void put_reviewed(struct arena *a, struct json_out *o, const struct case_
 }
 
 /* Absent: it is too large. */
-static struct str payload_of(struct arena *a, const struct case_ending *ending,
+static struct str payload_of(struct arena *a, const struct review_ending *ending,
 			     const struct outbox_row *row, bool with_texts)
 {
 	struct buf body = BUF(EVENT_BYTES_MAX);
@@ -201,8 +201,8 @@ static struct str payload_of(struct arena *a, const struct case_ending *ending,
 	return str_c(NULL);
 }
 
-static struct outbox_row row_of(struct arena *a, const struct case_ending *ending, const char *kind,
-				struct str topic_prefix, const char *topic)
+static struct outbox_row row_of(struct arena *a, const struct review_ending *ending,
+				const char *kind, struct str topic_prefix, const char *topic)
 {
 	const struct job_row *job = ending->job;
 	/* Where the id was erased, the job's number tells the events apart. */
@@ -225,8 +225,8 @@ static struct outbox_row row_of(struct arena *a, const struct case_ending *endin
 	return row;
 }
 
-int decision_events(struct arena *a, const struct case_ending *ending, struct str topic_prefix,
-		    struct outbox_row out[CASE_EVENTS_MAX])
+int decision_events(struct arena *a, const struct review_ending *ending, struct str topic_prefix,
+		    struct outbox_row out[REVIEW_EVENTS_MAX])
 {
 	int n = 0;
 

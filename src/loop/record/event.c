@@ -2,7 +2,7 @@
  * loop/record/event.c - writes the events of a job as rows of the outbox.
  *
  * Every job ends with an event `outcome`. An escalated job also gets `opened`, which has the whole
- * case. A profile may ask for early events, one for each draft. decision.c ends a case.
+ * review. A profile may ask for early events, one for each draft. decision.c ends a review.
  */
 #include "loop/event.h"
 

@@ -71,8 +71,8 @@ const struct table decision_table = TABLE("decision", DECISION_ROW(H, P, I, U, T
 const struct table revocation_table = TABLE("revocation", REVOCATION_ROW(H, P, I, U, T));
 #undef ROW
 
-#define ROW struct case_end_row
-const struct table case_end_table = TABLE("case_end", CASE_END_ROW(H, P, I, U, T));
+#define ROW struct review_end_row
+const struct table review_end_table = TABLE("review_end", REVIEW_END_ROW(H, P, I, U, T));
 #undef ROW
 
 #define ROW struct erasure_row

@@ -27,7 +27,7 @@ static void put_batch(struct ui_request *req, const struct json *row)
 	json_open(&req->data, NULL, '{');
 	request_put(req, "batch", name);
 	request_put(req, "link", request_link(req, "/dashboard", "batch", name));
-	request_put(req, "cases_link", request_link(req, "/", "batch", name));
+	request_put(req, "reviews_link", request_link(req, "/", "batch", name));
 	request_put(req, "state", state.p);
 	request_put(req, "state_text", translate_name(req, "states", state.p));
 	if (is_paused && ask_text(row, "why").p)

@@ -54,7 +54,7 @@ static const struct label {
 	[CLASS] = {"class", response_class_names, N_RESPONSE_CLASSES},
 	[KIND] = {"kind", VALUES(kinds)},
 	[SEVERITY] = {"severity", VALUES(severities)},
-	[WHY] = {"why", case_end_names, N_CASE_ENDS},
+	[WHY] = {"why", review_end_names, N_REVIEW_ENDS},
 	[CAP] = {"cap", VALUES(caps)},
 	[STAGE] = {"stage", VALUES(stages)},
 	[TOPIC] = {"topic", NULL, 0}, /* filled from the settings */

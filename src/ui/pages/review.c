@@ -1,8 +1,8 @@
 /*
- * ui/pages/case.c - the page Cases. It shows one case: why it needs a person, its text, the
- * objections to it, and the actions. case_decide.c takes the forms.
+ * ui/pages/review.c - the page Reviews. It shows one review: why it needs a person, its text, the
+ * objections to it, and the actions. review_decide.c takes the forms.
  */
-#include "case.h"
+#include "review.h"
 
 #include "ui/pages.h"
 #include "ui/queue.h"
@@ -95,7 +95,7 @@ static void put_last(struct ui_request *req)
 	json_close(&req->data, '}');
 }
 
-/* Adds what the page shows both with and without a case. */
+/* Adds what the page shows both with and without a review. */
 static void put_frame(struct ui_request *req, const char *notice)
 {
 	const int64_t n_foreign = queue_size(req).n_foreign;
@@ -114,7 +114,7 @@ static void put_objections(struct ui_request *req, const struct job_view *view,
 			   const struct answer *typed)
 {
 	const bool has_text = view->text.text.p;
-	const struct json *issues = case_put_history(req, view);
+	const struct json *issues = review_put_history(req, view);
 	struct failed_checks checks = {.n = 0};
 
 	if (has_text)
@@ -140,10 +140,10 @@ static void put_decision(struct ui_request *req, const struct job_view *view)
 			    translate_name(req, "afterwards", ask_text(view->row, "verdict").p));
 }
 
-void case_show(struct ui_request *req, int status, const struct job_view *view,
-	       const struct answer *typed, const char *notice)
+void review_show(struct ui_request *req, int status, const struct job_view *view,
+		 const struct answer *typed, const char *notice)
 {
-	if (!ask_true(view->row, "is_case")) {
+	if (!ask_true(view->row, "is_review")) {
 		request_error_page(req, HTTP_NOT_FOUND, say(req, "There is no such case.", NULL));
 		return;
 	}
@@ -181,25 +181,25 @@ void case_show(struct ui_request *req, int status, const struct job_view *view,
 	job_view_put_request(req, view);
 	put_objections(req, view, typed);
 	put_decision(req, view);
-	request_page(req, status, "case",
+	request_page(req, status, "review",
 		     arena_printf(req->a, "%s · %s", position, view->job.id.p).p);
 }
 
-void case_show_next(struct ui_request *req, int status, const char *after, const char *notice)
+void review_show_next(struct ui_request *req, int status, const char *after, const char *notice)
 {
 	static const char decided_sql[] =
 		"select count(*) from v_decision"
 		" where reviewer = $1 and at >= current_date and state in ('pending', 'final')";
 	struct job_view view;
 
-	/* Somebody may decide the case between our two queries. */
+	/* Somebody may decide the review between our two queries. */
 	while ((after = queue_next(req, after))) {
 		job_view_load(req, after, &view);
 		if (!view.row || ask_true(view.row, "is_open")) {
 			if (notice)
 				notice = say_both(req, notice,
 						  say(req, "Here is the next case.", NULL));
-			case_show(req, status, &view, NULL, notice);
+			review_show(req, status, &view, NULL, notice);
 			return;
 		}
 	}
@@ -210,32 +210,32 @@ void case_show_next(struct ui_request *req, int status, const char *after, const
 	request_put(req, "done_text",
 		    say(req, "You decided {n} today.", "n", say_number(req, n ? json_int(n) : 0),
 			NULL));
-	request_page(req, status, "case", say(req, "Nothing waits for you.", NULL));
+	request_page(req, status, "review", say(req, "Nothing waits for you.", NULL));
 }
 
-static void next_case_get(struct ui_request *req)
+static void next_review_get(struct ui_request *req)
 {
-	case_show_next(req, HTTP_OK, queue_resume(req, request_number(req, "after", INT64_MAX)),
-		       NULL);
+	review_show_next(req, HTTP_OK, queue_resume(req, request_number(req, "after", INT64_MAX)),
+			 NULL);
 }
 
-static void case_get(struct ui_request *req)
+static void review_get(struct ui_request *req)
 {
-	const char *job_no = req->exchange->path + strlen("/case/");
+	const char *job_no = req->exchange->path + strlen("/review/");
 	struct job_view view;
 
 	job_view_load(req, str_to_int(str_c(job_no), 0, INT64_MAX, &(int64_t){0}) ? job_no : NULL,
 		      &view);
-	case_show(req, HTTP_OK, &view, NULL, NULL);
+	review_show(req, HTTP_OK, &view, NULL, NULL);
 }
 
-const struct page case_page = {
-	.name = "case",
+const struct page review_page = {
+	.name = "review",
 	.title = "Cases",
 	.count_waiting = queue_waiting,
-	.route[0] = {.method = "GET", .path = "/", .handle = next_case_get},
-	.route[1] = {.method = "GET", .path = "/case/", .handle = case_get, .is_prefix = true},
-	.route[2] = {.method = "POST", .path = "/decide", .handle = case_decide_post},
-	.route[3] = {.method = "POST", .path = "/check", .handle = case_check_post},
-	.route[4] = {.method = "POST", .path = "/undo", .handle = case_undo_post},
+	.route[0] = {.method = "GET", .path = "/", .handle = next_review_get},
+	.route[1] = {.method = "GET", .path = "/review/", .handle = review_get, .is_prefix = true},
+	.route[2] = {.method = "POST", .path = "/decide", .handle = review_decide_post},
+	.route[3] = {.method = "POST", .path = "/check", .handle = review_check_post},
+	.route[4] = {.method = "POST", .path = "/undo", .handle = review_undo_post},
 };

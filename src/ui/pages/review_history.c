@@ -1,8 +1,8 @@
 /*
- * ui/pages/case_history.c - tells how a case came about: its rounds, changes and cost.
- * It reads the trail's rows, because the event of a long case leaves the texts out.
+ * ui/pages/review_history.c - tells how a review came about: its rounds, changes and cost.
+ * It reads the trail's rows, because the event of a long review leaves the texts out.
  */
-#include "case.h"
+#include "review.h"
 
 #include "base/decimal.h"
 #include "check/text/similarity.h"
@@ -106,7 +106,7 @@ static void put_wish(struct ui_request *req, const struct job_view *view)
 {
 	static const char sql[] =
 		"select to_json(t) from (select reviewer, note"
-		" from decision join case_end using (job_no, n)"
+		" from decision join review_end using (job_no, n)"
 		" where job_no = (select parent_no from job where job_no = $1)) t";
 	const struct json *back =
 		view->job.round > 0 ? request_query(req, sql, view->job_no) : NULL;
@@ -116,7 +116,7 @@ static void put_wish(struct ui_request *req, const struct job_view *view)
 	json_put_str(&req->data, "wish", ask_text(back, "note"));
 }
 
-const struct json *case_put_history(struct ui_request *req, const struct job_view *view)
+const struct json *review_put_history(struct ui_request *req, const struct job_view *view)
 {
 	const struct json *history = request_query(req, history_sql, view->job_no);
 	const bool is_edited = str_is(ask_text(view->row, "verdict"), "edit");

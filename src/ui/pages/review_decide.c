@@ -1,11 +1,11 @@
 /*
- * ui/pages/case_decide.c - takes a decision, checks an edit as it is typed, and undoes.
+ * ui/pages/review_decide.c - takes a decision, checks an edit as it is typed, and undoes.
  *
  * The SQL function decide() has the rule. The web UI adds two guards against accidents: consent holds
  * only for the faults that the person saw, and nobody decides twice within half a second. When a
  * form is turned down, the new page still holds what the person wrote.
  */
-#include "case.h"
+#include "review.h"
 
 #include "base/text.h"
 #include "loop/format.h"
@@ -65,13 +65,13 @@ static void put_verdict(struct ui_request *req, const struct job_view *view,
 	json_close(&req->data, ']');
 }
 
-void case_check_post(struct ui_request *req)
+void review_check_post(struct ui_request *req)
 {
 	struct job_view view;
 	const bool is_readable =
 		job_view_load(req, request_number(req, "job_no", INT64_MAX), &view);
 
-	if (!ask_true(view.row, "is_case")) {
+	if (!ask_true(view.row, "is_review")) {
 		request_bad_form(req);
 		return;
 	}
@@ -121,7 +121,7 @@ static const char *fields_json(struct ui_request *req, const struct answer *text
 	return arena_take(req->a, &json).p;
 }
 
-/* Returns the row of v_decision, or NULL if the person has just decided another case. */
+/* Returns the row of v_decision, or NULL if the person has just decided another review. */
 static const struct json *store(struct ui_request *req, const struct job_view *view,
 				const struct proposal *p, bool is_edit)
 {
@@ -147,17 +147,17 @@ static void turn_down(struct ui_request *req, int status, struct job_view *view,
 	const char *status_text = view->row ? review_status_text(req, view) : NULL;
 
 	if (status_text) {
-		case_show_next(
+		review_show_next(
 			req, HTTP_CONFLICT, view->job_no,
 			say_both(req, status_text, say(req, "Your decision was not taken.", NULL)));
 		return;
 	}
 	if (edit && view->profile)
 		put_verdict(req, view, edit);
-	case_show(req, status, view, edit ? &edit->text : NULL, why);
+	review_show(req, status, view, edit ? &edit->text : NULL, why);
 }
 
-void case_decide_post(struct ui_request *req)
+void review_decide_post(struct ui_request *req)
 {
 	enum { APPROVE, EDIT, CHECK };
 	static const char *const verdicts[] = {"approve", "edit", "check", "reject", "back", NULL};
@@ -166,7 +166,7 @@ void case_decide_post(struct ui_request *req)
 	const bool is_readable =
 		job_view_load(req, request_number(req, "job_no", INT64_MAX), &view);
 
-	if (verdict < 0 || !request_uuid(req, "decision_id") || !ask_true(view.row, "is_case")) {
+	if (verdict < 0 || !request_uuid(req, "decision_id") || !ask_true(view.row, "is_review")) {
 		request_bad_form(req);
 		return;
 	}
@@ -209,7 +209,7 @@ void case_decide_post(struct ui_request *req)
 		request_redirect(req, queue_link_after(req, queue_resume(req, view.job_no)));
 }
 
-void case_undo_post(struct ui_request *req)
+void review_undo_post(struct ui_request *req)
 {
 	static const char sql[] =
 		"select to_json(undo(decision_id, reviewer)) from (select decision_id, reviewer"
@@ -226,7 +226,7 @@ void case_undo_post(struct ui_request *req)
 		const bool is_foreign = !undone || str_is(ask_text(undone, "reason"), "not_yours");
 
 		job_view_load(req, job_no, &view);
-		case_show(req, HTTP_CONFLICT, &view, NULL,
-			  translate_name(req, "refusals", is_foreign ? "not_yours" : "too_late"));
+		review_show(req, HTTP_CONFLICT, &view, NULL,
+			    translate_name(req, "refusals", is_foreign ? "not_yours" : "too_late"));
 	}
 }

@@ -1,20 +1,20 @@
 /*
- * worker/cases.h - the worker's part in a case. It stores the decisions that come by the topic,
- * settles decisions when their undo time is over, and makes the events of each case that ends.
+ * worker/reviews.h - the worker's part in a review. It stores the decisions that come by the topic,
+ * settles decisions when their undo time is over, and makes the events of each review that ends.
  *
  * It has a connection of its own, so a reviewer's open transaction delays no job and no heartbeat.
  */
-#ifndef WORKER_CASES_H
-#define WORKER_CASES_H
+#ifndef WORKER_REVIEWS_H
+#define WORKER_REVIEWS_H
 
 #include "crash_note.h"
 #include "publish.h"
 #include "worker/run/run.h"
 
-struct cases;
+struct reviews;
 
-/* The struct is copied. What it points to must outlive the cases. */
-struct cases_config {
+/* The struct is copied. What it points to must outlive the reviews. */
+struct reviews_config {
 	struct reactor *reactor;
 	const struct settings *settings;
 	struct profiles *profiles;
@@ -27,22 +27,22 @@ struct cases_config {
 	void *owner;
 };
 
-struct cases *cases_new(const struct cases_config *);
+struct reviews *reviews_new(const struct reviews_config *);
 /* A transaction that is open rolls back, and another worker repeats it. NULL is fine. */
-void cases_free(struct cases *);
+void reviews_free(struct reviews *);
 
-/* Looks for cases that are due. Call it a few times a second while the worker is registered. */
-void cases_tick(struct cases *);
+/* Looks for reviews that are due. Call it a few times a second while the worker is registered. */
+void reviews_tick(struct reviews *);
 /* Begins no further transaction. */
-void cases_stop(struct cases *);
+void reviews_stop(struct reviews *);
 /* Whether a transaction is open. */
-bool cases_busy(const struct cases *);
+bool reviews_busy(const struct reviews *);
 
 /* Copies a record of the decisions topic. The record is settled once the decision or its dead
  * letter is stored. Decisions about one job are stored in the order of these calls. */
-void cases_message(struct cases *, const struct record *);
+void reviews_message(struct reviews *, const struct record *);
 /* These count the records that wait, and their memory. */
-int cases_n_waiting(const struct cases *);
-size_t cases_bytes(const struct cases *);
+int reviews_n_waiting(const struct reviews *);
+size_t reviews_bytes(const struct reviews *);
 
 #endif

@@ -1,4 +1,4 @@
-"""cases - decides cases by SQL, as a reviewer's tool does."""
+"""reviews - decides reviews by SQL, as a reviewer's tool does."""
 import collections
 import json
 import uuid
@@ -6,7 +6,7 @@ import uuid
 from patience import wait_until
 
 Answer = collections.namedtuple("Answer", "decision_id state reason detail")
-Case = collections.namedtuple("Case", "job_no shown text fields")
+Review = collections.namedtuple("Review", "job_no shown text fields")
 REVIEWER = "draftmill_reviewer"
 
 
@@ -17,12 +17,12 @@ def set_undo_seconds(stack, seconds):
               {"s": seconds})
 
 
-def case_of(stack, id):
-    """The open case of the job with this id, or None."""
-    found = stack.sql("SELECT job_no, shown, text, fields FROM draftmill.v_case WHERE id = %s",
+def review_of(stack, id):
+    """The open review of the job with this id, or None."""
+    found = stack.sql("SELECT job_no, shown, text, fields FROM draftmill.v_review WHERE id = %s",
                       [id], role=REVIEWER)
-    assert len(found) <= 1, f"{id} has two open cases"
-    return Case(*found[0]) if found else None
+    assert len(found) <= 1, f"{id} has two open reviews"
+    return Review(*found[0]) if found else None
 
 
 def call(stack, function, role, **given):
@@ -31,11 +31,11 @@ def call(stack, function, role, **given):
     return Answer(*stack.sql(query, given, role=role)[0])
 
 
-def decide(stack, case, verdict, role=REVIEWER, **more):
+def decide(stack, review, verdict, role=REVIEWER, **more):
     """`more` are further arguments of draftmill.decide()."""
     if "fields" in more:
         more["fields"] = json.dumps(more["fields"])
-    return call(stack, "decide", role, job_no=case.job_no, verdict=verdict, shown=case.shown, **more)
+    return call(stack, "decide", role, job_no=review.job_no, verdict=verdict, shown=review.shown, **more)
 
 
 def undo(stack, decision_id, role=REVIEWER, **more):
@@ -49,14 +49,14 @@ def state_of(stack, decision_id):
     return found[0] if found else None
 
 
-def message(case, verdict, **more):
+def message(review, verdict, **more):
     """A decision for the topic."""
-    return {"decision_id": str(uuid.uuid4()), "job_no": str(case.job_no), "shown": case.shown,
+    return {"decision_id": str(uuid.uuid4()), "job_no": str(review.job_no), "shown": review.shown,
             "verdict": verdict, "reviewer": "Tom", **more}
 
 
 def wait_settled(stack):
-    """Until no decision is pending, no case is due, and all events are on their topics."""
+    """Until no decision is pending, no review is due, and all events are on their topics."""
     wait_until(lambda: not stack.sql(
-        "SELECT FROM draftmill.open_case WHERE state <> 'open' UNION ALL SELECT FROM draftmill.todo "
-        "UNION ALL SELECT FROM draftmill.due_cases(1)"), every_s=0.1, what="the end of the cases")
+        "SELECT FROM draftmill.open_review WHERE state <> 'open' UNION ALL SELECT FROM draftmill.todo "
+        "UNION ALL SELECT FROM draftmill.due_reviews(1)"), every_s=0.1, what="the end of the reviews")

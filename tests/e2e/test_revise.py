@@ -1,10 +1,10 @@
-"""The verdict `back`: one more round of the same job, which ends as a new case."""
+"""The verdict `back`: one more round of the same job, which ends as a new review."""
 import json
 import time
 
 import pytest
 import verify
-from cases import case_of, decide, message, set_undo_seconds, undo, wait_settled
+from reviews import review_of, decide, message, set_undo_seconds, undo, wait_settled
 from jobs import PAUSE_HOLDS_S, drain, job, send
 from stack import wait_until
 
@@ -15,22 +15,22 @@ def worker(stack):
     return next((one for one in stack.workers if one.alive), None) or stack.start_worker()
 
 
-def next_case(stack, id, before=None):
+def next_review(stack, id, before=None):
     def found():
-        case = case_of(stack, id)
-        return case != before and case
+        review = review_of(stack, id)
+        return review != before and review
 
-    return wait_until(found, what=f"a new case of {id}")
+    return wait_until(found, what=f"a new review of {id}")
 
 
-def first_case(stack, id, script="clean", **more):
+def first_review(stack, id, script="clean", **more):
     send(stack, job(id, script, stakes="high", **more))
-    return next_case(stack, id)
+    return next_review(stack, id)
 
 
-def send_back(stack, id, case, note):
-    assert decide(stack, case, "back", reviewer="Ann", note=note).reason is None
-    return next_case(stack, id, case)
+def send_back(stack, id, review, note):
+    assert decide(stack, review, "back", reviewer="Ann", note=note).reason is None
+    return next_review(stack, id, review)
 
 
 def rounds(stack, id):
@@ -42,17 +42,17 @@ def rounds(stack, id):
 def test_a_text_goes_back_twice_and_is_sent_once(stack):
     row = json.dumps(job("twice", "nonsense_once", stakes="high"))
     stack.draftmill("submit", "--profile", "customer-letter", "--batch", "may", "-", input=row)
-    first = next_case(stack, "twice")
+    first = next_review(stack, "twice")
     second = send_back(stack, "twice", first, 'Add "Your code is SAVE20."')
     assert second.text.replace("Your code is SAVE20.\n\n", "") == first.text != second.text
-    assert stack.sql("SELECT back_to FROM draftmill.v_case") == [("Ann",)]
+    assert stack.sql("SELECT back_to FROM draftmill.v_review") == [("Ann",)]
     assert decide(stack, first, "approve").reason == "already_decided"
 
     stack.produce("draftmill.decisions",
                   *[json.dumps(message(second, "back", reviewer="Bo", note="Thank her."))] * 2)
-    third = next_case(stack, "twice", second)
+    third = next_review(stack, "twice", second)
     assert "Your code is SAVE20.\n\nThank you." in third.text
-    assert stack.sql("SELECT back_to FROM draftmill.v_case") == [("Bo",)]
+    assert stack.sql("SELECT back_to FROM draftmill.v_review") == [("Bo",)]
     assert decide(stack, third, "back", note="Once more.").reason == "no_more_rounds"
     assert decide(stack, third, "approve").reason is None
     wait_settled(stack)
@@ -79,41 +79,41 @@ def test_fields_and_the_envelope_stay(stack):
     data = job("ja", profile="customer-email", language="ja", stakes="high")
     send(stack, {"specversion": "1.0", "id": data.pop("id"), "source": "crm", "type": "job",
                  "data": data})
-    first = next_case(stack, "ja")
+    first = next_review(stack, "ja")
     second = send_back(stack, "ja", first, "お礼を添えてください。")
     assert second.fields["subject"] == first.fields["subject"]
     assert second.fields["body"] != first.fields["body"]
-    assert stack.sql("SELECT language FROM draftmill.v_case WHERE id = 'ja'") == [("ja",)]
+    assert stack.sql("SELECT language FROM draftmill.v_review WHERE id = 'ja'") == [("ja",)]
 
 
 @pytest.mark.parametrize("script, limits, reason", [
     ("echo", {}, "no_progress"), ("refused", {}, "model_refusal"), ("clean", {"tokens": 1}, "budget")])
 def test_a_round_that_fails_returns_what_it_got(stack, script, limits, reason):
-    first = first_case(stack, reason, script, limits=limits)
+    first = first_review(stack, reason, script, limits=limits)
     assert send_back(stack, reason, first, "Try again.").text == first.text
     assert rounds(stack, reason) == [reason, reason]
 
 
 def test_an_undone_verdict_starts_nothing(stack):
-    case = first_case(stack, "undone")
+    review = first_review(stack, "undone")
     set_undo_seconds(stack, 3600)
-    assert undo(stack, decide(stack, case, "back", note="Shorter.").decision_id).state == "undone"
+    assert undo(stack, decide(stack, review, "back", note="Shorter.").decision_id).state == "undone"
     set_undo_seconds(stack, 0)
-    decide(stack, case, "reject")
+    decide(stack, review, "reject")
     wait_settled(stack)
     assert rounds(stack, "undone") == ["high_stakes"]
 
 
-def test_a_case_that_would_be_too_large_stays_open(stack):
-    case = first_case(stack, "large", profile="proofread", draft="Some words. " * 45000)
-    assert "too large to send back" in decide(stack, case, "back", note="Shorter.").detail
-    assert case_of(stack, "large") == case
+def test_a_review_that_would_be_too_large_stays_open(stack):
+    review = first_review(stack, "large", profile="proofread", draft="Some words. " * 45000)
+    assert "too large to send back" in decide(stack, review, "back", note="Shorter.").detail
+    assert review_of(stack, "large") == review
 
 
 def test_a_round_outlives_a_crash_before_its_first_step(stack, worker):
-    case = first_case(stack, "crash")
+    review = first_review(stack, "crash")
     assert worker.terminate() == 0
-    decide(stack, case, "back", note="Thank her.")
+    decide(stack, review, "back", note="Thank her.")
     doomed = stack.start_worker(env={"DRAFTMILL_FAILPOINT": "start:crash"})
     assert doomed.wait() != 0
     assert rounds(stack, "crash") == ["high_stakes", None]
@@ -124,22 +124,22 @@ def test_a_round_outlives_a_crash_before_its_first_step(stack, worker):
 
 
 def test_a_round_obeys_its_batch(stack):
-    def park(case):
+    def park(review):
         stack.draftmill("batch", "pause", "june")
         time.sleep(PAUSE_HOLDS_S)
-        decide(stack, case, "back", note="Thank her.")
+        decide(stack, review, "back", note="Thank her.")
         wait_until(lambda: stack.sql("SELECT FROM draftmill.todo WHERE parked_for IS NOT NULL"))
 
-    first = first_case(stack, "paused", batch="june")
+    first = first_review(stack, "paused", batch="june")
     park(first)
     stack.draftmill("batch", "resume", "june")
-    park(next_case(stack, "paused", first))
+    park(next_review(stack, "paused", first))
     stack.draftmill("batch", "cancel", "june")
     wait_until(lambda: rounds(stack, "paused") == ["high_stakes", "returned", "cancelled"])
 
 
-def test_a_new_revision_closes_the_case_of_a_round(stack):
-    second = send_back(stack, "old", first_case(stack, "old"), "Thank her.")
+def test_a_new_revision_closes_the_review_of_a_round(stack):
+    second = send_back(stack, "old", first_review(stack, "old"), "Thank her.")
     send(stack, job("old", revision=1))
     wait_until(lambda: "no_issues" in rounds(stack, "old"))
     assert decide(stack, second, "approve").reason == "superseded"

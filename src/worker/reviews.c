@@ -1,0 +1,625 @@
+/*
+ * worker/reviews.c - stores the decisions that come by Kafka, and settles the reviews that are due.
+ *
+ * It runs two kinds of transaction, one at a time. Each begins with the fence:
+ *
+ *	a message    decide()        load the review     check an edit                    commit
+ *	due reviews    claim_reviews()    load the reviews    check, settle, add the events    commit
+ *
+ * The first SQL function locks the jobs, so nothing changes between loading and the commit. Each
+ * stage sends its statements and names the function that gets the answers; see then().
+ *
+ * The ways to fail:
+ *
+ *  - A message is invalid, or the database refuses the decision. It becomes a dead letter.
+ *  - An edited text fails a check. The decision is revoked, and the review stays open.
+ *  - A statement fails, the connection breaks, or the worker dies. The whole transaction is
+ *    repeated. See roll_back() for how one bad review is kept from blocking the others.
+ */
+#include "reviews.h"
+
+#include "base/memory.h"
+#include "base/os/clock.h"
+#include "base/os/failpoint.h"
+#include "base/os/log.h"
+#include "db/pg/row.h"
+#include "loop/decision.h"
+#include "round.h"
+
+#include <sys/queue.h>
+
+enum {
+	REVIEWS_AT_ONCE = 16,
+	UNPUBLISHED_MAX = 1024, /* no review is taken while so many events wait */
+	SQL_BYTES_MAX = 8 << 10,
+	MESSAGE_RETRY_MS = 2000,
+};
+
+/* A message of the decisions topic. */
+struct waiting {
+	STAILQ_ENTRY(waiting) link;
+	struct arena *arena; /* holds this struct and the record */
+	struct record record;
+	struct str json, job_no;
+	int64_t due_mono_ms; /* never before that of an earlier message about the same job */
+};
+
+/* A review that the transaction has locked. */
+struct taken {
+	struct job_row job;
+	struct decision_row decision;
+	struct review_ending ending;
+	struct str profile_json;
+	int64_t n_crash;
+	int64_t round_no; /* the number for the next round; ROW_NULL unless the verdict is back */
+	struct outbox_row event[REVIEW_EVENTS_MAX];
+	int n_event;
+};
+
+typedef void answered_fn(struct reviews *);
+
+struct reviews {
+	struct reviews_config config;
+	struct arena *lasting; /* outlives the transactions */
+	struct pg *pg;	       /* NULL before the first tick */
+	STAILQ_HEAD(, waiting) waiting;
+	int n_waiting;
+	size_t waiting_bytes;
+	bool should_look, is_stopped;
+	int n_singly; /* after a failure, so many transactions take one review each */
+
+	/* the transaction */
+	answered_fn *answered; /* NULL: none is open */
+	bool is_for_message;
+	struct arena *arena;
+	struct pg_rows **answer; /* to the statements that were sent last */
+	int n_answer, cap_answer;
+	struct taken taken[REVIEWS_AT_ONCE];
+	int n_taken;
+	struct str reason, detail; /* why the message is refused; absent: it is not */
+	struct str stand_in;	   /* replaces its value if its job is erased */
+};
+
+static void go_on(struct reviews *reviews);
+
+/* ---- statements ---- */
+
+/* Queues a statement with the parameters that follow. */
+#define SEND(reviews, name, sql, ...)                                                              \
+	pg_send((reviews)->pg, name, sql, (struct pg_param[]){__VA_ARGS__},                        \
+		sizeof((struct pg_param[]){__VA_ARGS__}) / sizeof(struct pg_param))
+#define NUMBER(value) pg_param_int8((uint8_t[8]){0}, value)
+
+static void drop_answers(struct reviews *reviews)
+{
+	while (reviews->n_answer)
+		pg_rows_free(reviews->answer[--reviews->n_answer]);
+}
+
+/* Sends the statements that are queued. @next runs if all of them succeed. */
+static void then(struct reviews *reviews, answered_fn *next)
+{
+	drop_answers(reviews);
+	reviews->answered = next;
+	pg_sync(reviews->pg);
+}
+
+static void begin(struct reviews *reviews)
+{
+	arena_free(reviews->arena);
+	reviews->arena = arena_new();
+	pg_send(reviews->pg, NULL, "begin isolation level read committed", NULL, 0);
+	SEND(reviews, "fence", "select draftmill.fence($1)",
+	     NUMBER(fleet_worker_id(reviews->config.fleet)));
+}
+
+static void commit(struct reviews *reviews, answered_fn *next)
+{
+	pg_send(reviews->pg, NULL, "commit", NULL, 0);
+	then(reviews, next);
+}
+
+static const struct pg_rows *last_answer(const struct reviews *reviews)
+{
+	return reviews->answer[reviews->n_answer - 1];
+}
+
+static void insert_row(struct reviews *reviews, const struct table *table, const void *row)
+{
+	struct pg_param *param = arena_array(reviews->arena, struct pg_param, table->n_column);
+	struct buf sql = BUF(SQL_BYTES_MAX);
+
+	for (int i = 0; i < table->n_column; i++) {
+		struct buf array = BUF(SIZE_MAX / 2);
+
+		row_array(&array, &table->column[i], &row, 1);
+		param[i].value = arena_take(reviews->arena, &array);
+	}
+	row_insert(&sql, table);
+	pg_send(reviews->pg, table->name, sql.p, param, table->n_column);
+	buf_release(&sql);
+}
+
+/* ---- loading and checking a review ---- */
+
+/* clang-format off */
+/* Both statements continue a select list that has the columns of their table. */
+static const char job_sql[] =
+	", (select head from draftmill.outcome where job_no = $1),"
+	" (select why from draftmill.review_end where job_no = $1),"
+	" (select count(*) from draftmill.crash where what = $1::text)"
+	" from draftmill.job where job_no = $1";
+enum { OUTCOME_HEAD, CLOSED_WHY, N_CRASH };
+
+/* The decision that is pending, or that was pending when the review closed. */
+#define OF_SHOWN_DRAFT \
+	" from draftmill.draft where job_no = $1" \
+	" and draft_no = (select draft_no from draftmill.outcome where job_no = $1)"
+static const char decision_sql[] =
+	", (select body" OF_SHOWN_DRAFT "), (select fields" OF_SHOWN_DRAFT "),"
+	" (select body from draftmill.profile"
+	"   where profile_sha = (select profile_sha from draftmill.job where job_no = $1)),"
+	" case verdict when 'back' then draftmill.draw_block() end"
+	" from draftmill.decision where job_no = $1 and n not in ("
+	"   select n from draftmill.revocation where job_no = $1"
+	"   and reason not in (select why from draftmill.review_end where job_no = $1))";
+enum { DRAFT_BODY, DRAFT_FIELDS, PROFILE_JSON, ROUND_NO };
+/* clang-format on */
+
+static void select_row(struct reviews *reviews, const char *name, const struct table *table,
+		       const char *rest, int64_t job_no)
+{
+	struct buf sql = BUF(SQL_BYTES_MAX);
+
+	buf_puts(&sql, "select ");
+	row_columns(&sql, table);
+	buf_puts(&sql, rest);
+	SEND(reviews, name, sql.p, NUMBER(job_no));
+	buf_release(&sql);
+}
+
+static void load_review(struct reviews *reviews, int64_t job_no)
+{
+	reviews->taken[reviews->n_taken++] = (struct taken){.job.job_no = job_no};
+	select_row(reviews, "load_job", &job_table, job_sql, job_no);
+	select_row(reviews, "load_decision", &decision_table, decision_sql, job_no);
+}
+
+/* Reads the answers to the @i-th load_review(). */
+static struct taken *read_review(struct reviews *reviews, int i)
+{
+	const struct pg_rows *job = reviews->answer[2 * i], *decision = reviews->answer[2 * i + 1];
+	const int after_job = job_table.n_column, after_decision = decision_table.n_column;
+	struct arena *a = reviews->arena;
+	struct taken *t = &reviews->taken[i];
+	const struct str stored_head = pg_bytes(job, a, 0, after_job + OUTCOME_HEAD);
+
+	row_read(&job_table, job, 0, a, &t->job);
+	t->n_crash = pg_int(job, 0, after_job + N_CRASH);
+	t->ending = (struct review_ending){
+		.job = &t->job,
+		.outcome_head = stored_head.n == SHA_BYTES ? (const uint8_t *)stored_head.p : NULL,
+		.closed_why = arena_str(a, pg_text(job, 0, after_job + CLOSED_WHY)),
+		.at_ms = clock_unix_ms()};
+	if (!pg_n(decision))
+		return t;
+	row_read(&decision_table, decision, 0, a, &t->decision);
+	t->ending.decision = &t->decision;
+	t->round_no = pg_int(decision, 0, after_decision + ROUND_NO);
+	t->profile_json = arena_str(a, pg_text(decision, 0, after_decision + PROFILE_JSON));
+	if (t->decision.body.p)
+		t->ending.text = decision_stored_text(a, t->decision.body, t->decision.fields);
+	else
+		t->ending.text = decision_stored_text(
+			a, arena_str(a, pg_text(decision, 0, after_decision + DRAFT_BODY)),
+			pg_text(decision, 0, after_decision + DRAFT_FIELDS));
+	return t;
+}
+
+/* Returns the checks that the edit fails. If the result is absent, *err says why it cannot
+ * check. */
+static struct str check_edit(struct reviews *reviews, const struct taken *t, struct err *err)
+{
+	struct profiles *profiles = reviews->config.profiles;
+	const struct profile *profile;
+	struct job job;
+
+	if (t->n_crash >= CRASHES_MAX)
+		return ERR_SET(err, str_c(NULL), "the job crashed a worker %d times", CRASHES_MAX);
+	failpoint("edit", t->decision.body);
+	if (profiles_pinned(profiles, t->job.profile_sha, t->profile_json, &profile, err) !=
+		    ST_OK ||
+	    job_read_stored(reviews->arena, &t->job, &job, err) != DEAD_NONE)
+		return str_c(NULL);
+	return decision_failed_checks(reviews->arena, profile, &job, &t->decision);
+}
+
+/* Revokes the pending decision if it is an edit that may not be sent. decide() itself has compared
+ * an approval with the stored checks of its draft. */
+static bool refuse_if_failed(struct reviews *reviews, const struct taken *t)
+{
+	struct err err = {""};
+
+	if (!t->decision.body.p)
+		return false;
+	crash_note_set(reviews->config.crash_note, NULL, t->job.job_no);
+	const struct str failed = check_edit(reviews, t, &err);
+	crash_note_set(reviews->config.crash_note, NULL, 0);
+	if (failed.p && !failed.n)
+		return false;
+	log_warn("edit_refused", L_INT("job_no", t->job.job_no),
+		 L_STR(failed.p ? "failed_checks" : "why", failed.p ? failed.p : err.text));
+	SEND(reviews, "refuse",
+	     "select reason, detail from draftmill.refuse_decision($1, $2::int, $3)",
+	     NUMBER(t->job.job_no), NUMBER(t->decision.n), pg_param_text(failed));
+	return true;
+}
+
+/* ---- reviews that are due ---- */
+
+/* The round is queued as an orphan, so any worker with free capacity begins it. */
+static void add_round(struct reviews *reviews, const struct taken *t)
+{
+	const struct round next = round_after(reviews->arena, &t->ending, t->round_no,
+					      fleet_worker_id(reviews->config.fleet));
+
+	insert_row(reviews, &key_table, &next.key);
+	insert_row(reviews, &job_table, &next.job);
+	SEND(reviews, "queue_round", "insert into draftmill.todo (job_no, what) values ($1, 'run')",
+	     NUMBER(t->round_no));
+}
+
+static void settle(struct reviews *reviews, struct taken *t)
+{
+	if (!t->ending.closed_why.p) {
+		if (refuse_if_failed(reviews, t))
+			return;
+		SEND(reviews, "settle", "select draftmill.settle_decision($1, $2::int)",
+		     NUMBER(t->job.job_no), NUMBER(t->decision.n));
+		if (str_is(t->decision.verdict, "back"))
+			add_round(reviews, t);
+	}
+	t->n_event = decision_events(reviews->arena, &t->ending,
+				     str_c(reviews->config.settings->kafka_topic_prefix), t->event);
+	for (const struct outbox_row *event = t->event; event < t->event + t->n_event; event++) {
+		insert_row(reviews, &outbox_table, event);
+		SEND(reviews, "queue",
+		     "insert into draftmill.todo (job_no, what, worker_id) values ($1, $2, $3)",
+		     NUMBER(event->job_no), pg_param_text(event->kind),
+		     NUMBER(fleet_worker_id(reviews->config.fleet)));
+	}
+}
+
+/* If this answer is lost, the fleet finds the events among this worker's rows of todo. */
+static void on_settled(struct reviews *reviews)
+{
+	for (const struct taken *t = reviews->taken; t < reviews->taken + reviews->n_taken; t++) {
+		const struct str why =
+			t->ending.closed_why.p ? t->ending.closed_why : t->decision.verdict;
+
+		if (!t->n_event)
+			continue;
+		log_info("review_ended", L_INT("job_no", t->job.job_no), L_STRN("why", why));
+		for (int i = 0; i < N_REVIEW_ENDS; i++)
+			metrics_add(reviews->config.metrics, reviews_ended_total,
+				    str_is(why, review_end_names[i]), i);
+		for (int i = 0; i < t->n_event; i++)
+			if (!publisher_has(reviews->config.publisher, t->job.job_no,
+					   t->event[i].kind))
+				publisher_add(reviews->config.publisher, &t->event[i], NULL);
+	}
+	reviews->n_singly -= reviews->n_singly > 0;
+	go_on(reviews);
+}
+
+static void on_reviews_loaded(struct reviews *reviews)
+{
+	for (int i = 0; i < reviews->n_taken; i++)
+		settle(reviews, read_review(reviews, i));
+	commit(reviews, on_settled);
+}
+
+static void on_taken(struct reviews *reviews)
+{
+	const struct pg_rows *rows = last_answer(reviews);
+
+	for (int i = 0; i < pg_n(rows); i++)
+		if (str_is(pg_text(rows, i, 1), "t"))
+			load_review(reviews, pg_int(rows, i, 0));
+	reviews->should_look = pg_n(rows) > 0;
+	then(reviews, on_reviews_loaded);
+}
+
+static void on_looked(struct reviews *reviews)
+{
+	if (!pg_n(last_answer(reviews))) {
+		go_on(reviews);
+		return;
+	}
+	begin(reviews);
+	SEND(reviews, "take", "select number, is_due from draftmill.claim_reviews($1::int)",
+	     NUMBER(reviews->n_singly ? 1 : REVIEWS_AT_ONCE));
+	then(reviews, on_taken);
+}
+
+/* ---- messages ---- */
+
+/* clang-format off */
+/* The dead letter of an erased job keeps only the ids: the person's text must not return. */
+static const char decide_sql[] =
+	"select reason, detail, job_no, state = 'pending' and verdict = 'edit',"
+	" json_build_object('decision_id', decision_id, 'job_no', job_no::text)"
+	" from draftmill.decide_message($1::jsonb)";
+static const char is_erased_sql[] =
+	"select from draftmill.erasure where job_no = ($1::json ->> 'job_no')::bigint";
+enum { REASON, DETAIL, JOB_NO, NEEDS_CHECK, IDS };
+/* clang-format on */
+
+static void drop_message(struct reviews *reviews)
+{
+	struct waiting *w = STAILQ_FIRST(&reviews->waiting);
+
+	STAILQ_REMOVE_HEAD(&reviews->waiting, link);
+	reviews->n_waiting--;
+	reviews->waiting_bytes -= arena_bytes(w->arena);
+	arena_free(w->arena);
+}
+
+/* Moves the message that has been due longest to the front. False: none is due. */
+static bool pick_message(struct reviews *reviews)
+{
+	struct waiting *next = STAILQ_FIRST(&reviews->waiting);
+
+	for (struct waiting *w = next; w; w = STAILQ_NEXT(w, link))
+		if (w->due_mono_ms < next->due_mono_ms)
+			next = w;
+	if (!next || next->due_mono_ms > clock_mono_ms())
+		return false;
+	STAILQ_REMOVE(&reviews->waiting, next, waiting, link);
+	STAILQ_INSERT_HEAD(&reviews->waiting, next, link);
+	return true;
+}
+
+/* The first message has failed. All messages about its job wait, and the others pass them. */
+static void postpone_messages(struct reviews *reviews)
+{
+	struct waiting *failed = STAILQ_FIRST(&reviews->waiting);
+	const int64_t due_mono_ms = clock_mono_ms() + MESSAGE_RETRY_MS;
+
+	for (struct waiting *w = failed; w; w = STAILQ_NEXT(w, link))
+		if (str_eq(w->job_no, failed->job_no))
+			w->due_mono_ms = due_mono_ms;
+}
+
+static void read_refusal(struct reviews *reviews, const struct pg_rows *rows)
+{
+	reviews->reason = arena_str(reviews->arena, pg_text(rows, 0, REASON));
+	reviews->detail = arena_str(reviews->arena, pg_text(rows, 0, DETAIL));
+}
+
+static void on_message_stored(struct reviews *reviews)
+{
+	struct record m = STAILQ_FIRST(&reviews->waiting)->record;
+
+	if (reviews->stand_in.p)
+		m = (struct record){.topic = m.topic,
+				    .partition = m.partition,
+				    .offset = m.offset,
+				    .value = reviews->stand_in};
+	metrics_add(reviews->config.metrics, messages_total, !reviews->reason.p, SETTLED_DECISION);
+	if (reviews->reason.p)
+		runs_dead_letter(reviews->config.runs, &m, reviews->reason, reviews->detail);
+	else
+		reviews->config.settled(reviews->config.owner, &m, SETTLED_DECISION);
+	drop_message(reviews);
+	go_on(reviews);
+}
+
+static void on_edit_refused(struct reviews *reviews)
+{
+	read_refusal(reviews, reviews->answer[0]);
+	on_message_stored(reviews);
+}
+
+static void on_edit_loaded(struct reviews *reviews)
+{
+	commit(reviews, refuse_if_failed(reviews, read_review(reviews, 0)) ? on_edit_refused
+									   : on_message_stored);
+}
+
+static void on_decided(struct reviews *reviews)
+{
+	const struct pg_rows *rows = reviews->answer[reviews->n_answer - 2];
+	const bool is_erased = pg_n(last_answer(reviews)) > 0;
+
+	read_refusal(reviews, rows);
+	if (is_erased)
+		reviews->stand_in = arena_str(reviews->arena, pg_text(rows, 0, IDS));
+	if (str_is(pg_text(rows, 0, NEEDS_CHECK), "t")) {
+		load_review(reviews, pg_int(rows, 0, JOB_NO));
+		then(reviews, on_edit_loaded);
+	} else {
+		commit(reviews, on_message_stored);
+	}
+}
+
+void reviews_message(struct reviews *reviews, const struct record *m)
+{
+	struct arena *a = arena_new();
+	struct waiting *w = arena_alloc(a, sizeof(*w));
+	struct err err = {""};
+
+	crash_note_set(reviews->config.crash_note, m, 0);
+	const enum dead_reason reason = decision_read(a, m, &w->json, &w->job_no, &err);
+	crash_note_set(reviews->config.crash_note, NULL, 0);
+	if (reason != DEAD_NONE) {
+		runs_dead_letter(reviews->config.runs, m, str_c(dead_names[reason]),
+				 str_c(err.text));
+		arena_free(a);
+		return;
+	}
+	w->arena = a;
+	w->record = *record_copy(a, m);
+	w->due_mono_ms = clock_mono_ms();
+	for (struct waiting *old = STAILQ_FIRST(&reviews->waiting); old;
+	     old = STAILQ_NEXT(old, link))
+		if (old->due_mono_ms > w->due_mono_ms && str_eq(old->job_no, w->job_no))
+			w->due_mono_ms = old->due_mono_ms;
+	STAILQ_INSERT_TAIL(&reviews->waiting, w, link);
+	reviews->n_waiting++;
+	reviews->waiting_bytes += arena_bytes(a);
+	go_on(reviews);
+}
+
+/* ---- the connection ---- */
+
+/* Messages and due reviews take turns. */
+static void go_on(struct reviews *reviews)
+{
+	if (reviews->answered || reviews->is_stopped || !reviews->pg || !pg_is_up(reviews->pg))
+		return;
+	const bool may_look = reviews->should_look &&
+			      publisher_count(reviews->config.publisher) < UNPUBLISHED_MAX;
+
+	reviews->n_taken = 0;
+	reviews->is_for_message = !(may_look && reviews->is_for_message) && pick_message(reviews);
+	if (reviews->is_for_message) {
+		const struct pg_param json = pg_param_text(STAILQ_FIRST(&reviews->waiting)->json);
+
+		begin(reviews);
+		reviews->stand_in = str_c(NULL);
+		/* A reviewer's open transaction may hold the job for hours. */
+		pg_send(reviews->pg, NULL, "set local lock_timeout = '250ms'", NULL, 0);
+		SEND(reviews, "decide", decide_sql, json);
+		SEND(reviews, "is_erased", is_erased_sql, json);
+		then(reviews, on_decided);
+	} else if (may_look) {
+		reviews->should_look = false;
+		pg_send(reviews->pg, "look", "select from draftmill.due_reviews(1)", NULL, 0);
+		then(reviews, on_looked);
+	}
+}
+
+/* A message that PostgreSQL cannot take becomes a dead letter. Anything else is tried again
+ * later. Reviews are then taken one by one, and one that fails alone is postponed. */
+static void roll_back(struct reviews *reviews, const struct pg_error *error)
+{
+	const bool is_bad_data = strncmp(error->sqlstate, "22", 2) == 0;
+	const bool has_lost_a_race = strncmp(error->sqlstate, "40", 2) == 0;
+
+	log_warn("reviews_trouble", L_STR("sqlstate", error->sqlstate), L_STR("text", error->text),
+		 L_INT("job_no", reviews->n_taken == 1 ? reviews->taken[0].job.job_no : 0));
+	pg_send(reviews->pg, NULL, "rollback", NULL, 0);
+	if (reviews->is_for_message && is_bad_data) {
+		reviews->reason = str_c(dead_names[DEAD_poison]);
+		reviews->detail =
+			arena_printf(reviews->arena, "PostgreSQL refuses it: %s", error->text);
+		then(reviews, on_message_stored);
+		return;
+	}
+	if (reviews->is_for_message) {
+		postpone_messages(reviews);
+	} else if (!has_lost_a_race) {
+		if (reviews->n_singly && reviews->n_taken)
+			SEND(reviews, "postpone", "select draftmill.postpone_review($1)",
+			     NUMBER(reviews->taken[0].job.job_no));
+		reviews->n_singly = REVIEWS_AT_ONCE;
+	}
+	reviews->n_taken = 0;
+	then(reviews, drop_answers);
+}
+
+static void on_up(void *owner)
+{
+	go_on(owner);
+}
+
+static void on_down(void *owner, const char *why)
+{
+	struct reviews *reviews = owner;
+
+	log_warn("reviews_down", L_STR("why", why));
+	reviews->answered = NULL;
+}
+
+static void on_answer(void *owner, struct pg_rows *rows)
+{
+	struct reviews *reviews = owner;
+
+	mem_grow(reviews->answer, reviews->n_answer, reviews->cap_answer);
+	reviews->answer[reviews->n_answer++] = rows;
+}
+
+static void on_synced(void *owner, const struct pg_error *error)
+{
+	struct reviews *reviews = owner;
+	answered_fn *next = reviews->answered;
+
+	reviews->answered = NULL;
+	if (error)
+		roll_back(reviews, error);
+	else
+		next(reviews);
+}
+
+struct reviews *reviews_new(const struct reviews_config *c)
+{
+	struct reviews *reviews = mem_new(struct reviews);
+
+	reviews->config = *c;
+	reviews->lasting = arena_new();
+	STAILQ_INIT(&reviews->waiting);
+	return reviews;
+}
+
+void reviews_tick(struct reviews *reviews)
+{
+	static const struct pg_events events = {
+		.up = on_up, .down = on_down, .answer = on_answer, .synced = on_synced};
+
+	if (!reviews->pg) {
+		/* Whoever ends this worker finds the connection by its name. */
+		const struct str name =
+			arena_printf(reviews->lasting, "draftmill-reviews/%lld",
+				     (long long)fleet_worker_id(reviews->config.fleet));
+		reviews->pg = pg_open(reviews->config.reactor,
+				      reviews->config.settings->database_conninfo, name.p, &events,
+				      reviews);
+	}
+	reviews->should_look = true;
+	go_on(reviews);
+}
+
+void reviews_stop(struct reviews *reviews)
+{
+	reviews->is_stopped = true;
+}
+
+bool reviews_busy(const struct reviews *reviews)
+{
+	return reviews->answered != NULL;
+}
+
+int reviews_n_waiting(const struct reviews *reviews)
+{
+	return reviews->n_waiting;
+}
+
+size_t reviews_bytes(const struct reviews *reviews)
+{
+	return reviews->waiting_bytes;
+}
+
+void reviews_free(struct reviews *reviews)
+{
+	if (!reviews)
+		return;
+	pg_free(reviews->pg);
+	while (reviews->n_waiting)
+		drop_message(reviews);
+	drop_answers(reviews);
+	free(reviews->answer);
+	arena_free(reviews->arena);
+	arena_free(reviews->lasting);
+	free(reviews);
+}
