@@ -151,11 +151,11 @@ where outcome in ('passed', 'direct') and role = 'tool'
 	and severity >= p.severity_threshold
 union all
 select 'I8', job_no, null, 'release', 'the text may be sent, but no export has it'
-from v_row r where state = 'ready' and not exists (select from release x where x.job_no = r.job_no)
+from v_job_status r where state = 'ready' and not exists (select from release x where x.job_no = r.job_no)
 union all
 select 'I8', job_no, null, 'release', 'the text was released although it may not be sent'
 from release x
-where not exists (select from v_row r where r.job_no = x.job_no and state = 'ready')
+where not exists (select from v_job_status r where r.job_no = x.job_no and state = 'ready')
 
 -- I9: an error is never a pass. A job can do without one of two candidates and their comparison.
 union all
@@ -184,7 +184,7 @@ from effective group by job_no having count(*) > 1
 union all
 select 'I10', job_no, null, 'decision', 'the review did not end by its effective decision'
 from review_end e left join effective d using (job_no)
-where e.n is distinct from d.n or e.why <> d.verdict
+where e.n is distinct from d.n or e.reason <> d.verdict
 union all
 select 'I10', job_no, null, 'review_end', 'the decision took effect within its undo time'
 from review_end e join decision d using (job_no, n) where e.at < d.due_at
@@ -195,12 +195,12 @@ from review_end e, unnest(array['reviewed', 'closed']) as wanted where n is not 
 union all
 select 'I10', job_no, null, 'review_end', 'no end of the review explains the event `' || kind || '`'
 from outbox left join review_end e using (job_no)
-where (kind = 'reviewed' and e.n is null) or (kind = 'closed' and e.why is null)
+where (kind = 'reviewed' and e.n is null) or (kind = 'closed' and e.reason is null)
 union all
 select 'I10', job_no, null, 'release',
 	'a review must be released if it was approved or edited, else not'
 from outcome left join review_end e using (job_no) left join release r using (job_no)
-where outcome = 'escalated' and (r.job_no is null) = coalesce(e.why in ('approve', 'edit'), false)
+where outcome = 'escalated' and (r.job_no is null) = coalesce(e.reason in ('approve', 'edit'), false)
 union all
 select 'I10', job_no, null, 'open_review',
 	'the queue has lost the review or its decision; draftmill.requeue() rebuilds the queue'
@@ -252,17 +252,17 @@ select 'I15', job_no, null, 'outcome', 'no step ends the job with this outcome'
 from outcome o where not exists (select from step s
 	where s.job_no = o.job_no and s.action = 'finish ' || o.outcome || ' ' || o.stop_reason)
 
--- I16: the verdict `back` starts exactly one round of the same job, from the text that was shown.
+-- I16: the verdict `revise` starts exactly one round of the same job, from the text that was shown.
 union all
 select 'I16', e.job_no, null, 'job',
 	'the text was sent back, but ' || count(r.job_no) || ' rounds follow'
 from review_end e left join job r on r.parent_no = e.job_no
-where e.why = 'back' group by e.job_no having count(r.job_no) <> 1
+where e.reason = 'revise' group by e.job_no having count(r.job_no) <> 1
 union all
 select 'I16', r.job_no, null, 'job', 'the round does not continue a job that was sent back'
 from job r join job p on p.job_no = r.parent_no left join review_end e on e.job_no = p.job_no
-where r.round > 2 or (e.why, r.round - 1, r.source, r.id, r.revision, r.batch, r.profile_sha)
-	is distinct from ('back', p.round, p.source, p.id, p.revision, p.batch, p.profile_sha)
+where r.round > 2 or (e.reason, r.round - 1, r.source, r.id, r.revision, r.batch, r.profile_sha)
+	is distinct from ('revise', p.round, p.source, p.id, p.revision, p.batch, p.profile_sha)
 union all
 select 'I16', r.job_no, 0, 'draft', 'the round does not begin with the text that was shown'
 from job r join outcome o on o.job_no = r.parent_no

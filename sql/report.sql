@@ -21,7 +21,7 @@ running as materialized (
 jobs as (
 	select coalesce(sum(n) filter (where measure = 'end'), 0) as n_ended,
 		coalesce(sum(n) filter (where kind in ('passed', 'direct')
-			or item in ('approve', 'edit')), 0) as n_sendable,
+			or item in ('approve', 'edit')), 0) as n_released,
 		(select count(*) from running where round = 0) as n_open
 	from s where measure in ('end', 'review'))
 
@@ -29,7 +29,7 @@ select json_build_object(
 'batch', $1::text,
 'n_jobs', n_ended + n_open,
 'n_open', n_open,
-'n_sendable', n_sendable,
+'n_released', n_released,
 'n_reflect', (select coalesce(sum(n), 0) from by_version join versions using (profile_sha)
 	where (measure, kind, mode) = ('end', 'passed', 'reflect')),
 'outcomes', array(select to_json(x) from (
@@ -37,7 +37,7 @@ select json_build_object(
 	from s left join draftmill.stop_reason on name = item where measure = 'end'
 	order by rank, item) x),
 'reviews', array(select to_json(x) from (
-	select kind as state, item as why, n from s where measure = 'review' order by 1, 2) x),
+	select kind as state, item as reason, n from s where measure = 'review' order by 1, 2) x),
 'n_reviews_waiting', (select count(*) from draftmill.open_review
 	where state <> 'closing' and ($1::text is null or batch = $1)),
 'sample', (select to_json(x) from (
@@ -62,7 +62,7 @@ select json_build_object(
 'profiles', array(select to_json(x) from (
 	select name as profile, mode, encode(checks_sha, 'hex') as checks,
 		sum(n * (measure = 'end')::int) as n_jobs,
-		sum(n * (measure = 'checks')::int) as n_texts,
+		sum(n * (measure = 'checks')::int) as n_outputs,
 		sum(n * (kind = 'failing')::int) as n_before, sum(n * (item = 'failing')::int) as n_after,
 		round(sum(total) filter (where kind in ('input_tokens', 'output_tokens'))
 			/ sum(n) filter (where measure = 'end')) as tokens_per_job,
@@ -98,7 +98,7 @@ select json_build_object(
 		coalesce(sum(total) filter (where kind = 'cached_tokens'), 0) as cached_tokens,
 		coalesce(sum(total) filter (where kind = 'output_tokens'), 0) as output_tokens,
 		coalesce(sum(total) filter (where kind = 'cost'), 0) as cost_micro_usd,
-		round(sum(total) filter (where kind = 'cost') / nullif(n_sendable, 0))
+		round(sum(total) filter (where kind = 'cost') / nullif(n_released, 0))
 			as cost_micro_usd_per_sendable,
 		round(sum(total) filter (where kind = 'cost') / nullif(n_ended, 0))
 			as cost_micro_usd_per_job

@@ -80,10 +80,10 @@ groups:
 
       - alert: DraftmillReviewsUndecided
         expr: >-
-          sum by (why) (increase(
-            draftmill_reviews_ended_total{why=~"expired|superseded|cancelled|erased"}[6h])) > 0
+          sum by (reason) (increase(
+            draftmill_reviews_ended_total{reason=~"expired|superseded|canceled|erased"}[6h])) > 0
         annotations:
-          summary: "reviews have closed undecided: {{ $labels.why }}"
+          summary: "reviews have closed undecided: {{ $labels.reason }}"
           runbook: >-
             Nobody decided these reviews, so their texts were not sent.
             Run `draftmill export --missing`.

@@ -200,11 +200,11 @@ tests:
         values: 2599200x4 # 30 days and 2 hours
       - series: 'draftmill_model_retirement_seconds{model="without"}'
         values: 0x4
-      - series: 'draftmill_reviews_ended_total{why="expired"}'
+      - series: 'draftmill_reviews_ended_total{reason="expired"}'
         values: 0 0 0 1 1
-      - series: 'draftmill_reviews_ended_total{why="approve"}'
+      - series: 'draftmill_reviews_ended_total{reason="approve"}'
         values: 0+5x4
-      - series: 'draftmill_reviews_ended_total{why="rerun"}'
+      - series: 'draftmill_reviews_ended_total{reason="rerun"}'
         values: 0+5x4
     promql_expr_test:
       - expr: ALERTS
@@ -214,4 +214,4 @@ tests:
         eval_time: 4h
         exp_samples:
           - {labels: '{alertname="DraftmillModelRetiring", model="old"}', value: 1}
-          - {labels: '{alertname="DraftmillReviewsUndecided", why="expired"}', value: 1}
+          - {labels: '{alertname="DraftmillReviewsUndecided", reason="expired"}', value: 1}

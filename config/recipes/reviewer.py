@@ -16,12 +16,12 @@ while True:
     if record.error():
         raise KafkaException(record.error())
     review = json.loads(record.value())
-    if review["kind"] == "opened" and "texts_omitted" not in case:  # `closed`: drop it from your list
+    if review["kind"] == "opened" and "content_omitted" not in case:  # `closed`: drop it from your list
         texts = {draft["draft_no"]: draft["text"] for draft in case["drafts"]}
-        print(review["job"]["id"], review["why"], texts.get(review.get("best_draft_no")), sep="\n")
-        verdict, _, note = input("approve, reject or back, then a note: ").partition(" ")
+        print(review["job"]["id"], review["reason"], texts.get(review.get("best_draft_no")), sep="\n")
+        verdict, _, note = input("approve, reject or revise, then a note: ").partition(" ")
         decision = {"decision_id": str(uuid.uuid4()), "job_no": review["job_no"], "note": note,
-                    "shown": review["shown"], "reviewer": reviewer, "verdict": verdict}
+                    "draft_sha256": review["draft_sha256"], "reviewer": reviewer, "verdict": verdict}
         answers.produce("draftmill.decisions", json.dumps(decision), key=record.key(),
                         on_delivery=lambda error, _: error and errors.append(error))
         if answers.flush(60) or errors:

@@ -28,7 +28,7 @@ enum stored {
 struct stored_why {
 	int64_t first_job_no;	      /* CONFLICT, DUPLICATE: the job that has the identity */
 	uint8_t first_sha[SHA_BYTES]; /* CONFLICT: the hash of that job's content */
-	struct str cancelled_in;      /* the batch in which that job was cancelled, or absent */
+	struct str canceled_in;	      /* the batch in which that job was canceled, or absent */
 	const char *sqlstate, *text;  /* REFUSED: the server's error */
 	struct str profile_json;      /* of trail_find_profile(); absent: there is none */
 	int64_t profile_stored_ms;    /* Unix time */
@@ -103,10 +103,10 @@ void trail_park(struct trail *, const struct parking *, stored_fn *, void *owner
 
 /* How a cap stood when a worker drew on it. Micro-USD. */
 struct draw {
-	int64_t cap;	   /* ROW_NULL: there is none, and the next two mean nothing */
-	int64_t ceiling;   /* the slice could grow to this */
-	int64_t unspent;   /* of the cap, by the whole fleet; reserves do not count */
-	bool is_cancelled; /* the batch */
+	int64_t cap;	  /* ROW_NULL: there is none, and the next two mean nothing */
+	int64_t ceiling;  /* the slice could grow to this */
+	int64_t unspent;  /* of the cap, by the whole fleet; reserves do not count */
+	bool is_canceled; /* the batch */
 };
 
 /* A worker's totals under one cap, for draw_money() in SQL. Micro-USD. */

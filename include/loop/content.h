@@ -22,7 +22,7 @@ struct str content_clean_id(struct arena *a, struct str id);
 
 /* Hashes the content of a job @message; submit, the worker and verify all use it. Content is
  * profile, task, language, variables, constraints, checks, sources, draft, issues, stakes, tenant
- * and subject.
+ * and data_subject.
  *
  * The order of members, missing values, runs of blanks and the case of a variable's name do not
  * count. A message that is not a JSON object gets the hash of its bytes. */

@@ -14,7 +14,7 @@
 #define REVIEWED_KIND "reviewed"
 #define CLOSED_KIND "closed"
 
-/* The values of review_end.why; NULL at the end. */
+/* The values of review_end.reason; NULL at the end. */
 enum { N_REVIEW_ENDS = 9 };
 extern const char *const review_end_names[N_REVIEW_ENDS + 1];
 
@@ -27,7 +27,7 @@ enum dead_reason decision_read(struct arena *a, const struct record *, struct st
  * lives in @a. */
 struct answer decision_stored_text(struct arena *a, struct str body, struct str fields);
 
-/* The names of the hard checks that an edit fails and that its `anyway` does not name, with commas,
+/* The names of the hard checks that an edit fails and that its `override` does not name, with commas,
  * in @a. Empty: the edit may be sent. */
 struct str decision_failed_checks(struct arena *a, const struct profile *, const struct job *,
 				  const struct decision_row *edit);
@@ -36,8 +36,8 @@ struct str decision_failed_checks(struct arena *a, const struct profile *, const
 struct review_ending {
 	const struct job_row *job;
 	const uint8_t *outcome_head;
-	struct str closed_why; /* of a review that ends undecided; absent: the decision holds */
-	/* With @closed_why: the decision that was pending then, or NULL. */
+	struct str closed_reason; /* of a review that ends undecided; absent: the decision holds */
+	/* With @closed_reason: the decision that was pending then, or NULL. */
 	const struct decision_row *decision;
 	struct answer text; /* the edit, or else the draft that was shown */
 	int64_t at_ms;	    /* Unix time */

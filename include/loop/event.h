@@ -10,7 +10,7 @@
 #include "loop/loop.h"
 
 /* A broker refuses records over 1 MB by default. An event that would be larger than this leaves its
- * texts out, and says "texts_omitted": true. */
+ * texts out, and says "content_omitted": true. */
 enum { EVENT_BYTES_MAX = 900000 };
 
 /* The event of every job's end. Topics are named without the topic prefix. */

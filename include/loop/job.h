@@ -42,11 +42,11 @@ struct job {
 	/* job_bind() replaces these by the values in force. */
 	struct limits limits; /* 0: the profile's */
 	enum stakes stakes;
-	bool has_stakes;      /* the sender named them */
-	struct str stakes_by; /* what set them, see loop/stakes.h */
+	bool has_stakes;	  /* the sender named them */
+	struct str stakes_source; /* what set them, see loop/stakes.h */
 
-	int64_t not_after_ms;		   /* Unix time; 0: none */
-	struct str batch, tenant, subject; /* each may be absent */
+	int64_t not_after_ms;			/* Unix time; 0: none */
+	struct str batch, tenant, data_subject; /* each may be absent */
 	const struct str *tag;
 	int n_tag;
 	struct str attributes, traceparent; /* see struct message */
@@ -57,7 +57,7 @@ struct job {
  * Reads a record into a job that lives in @a. The salt stays zero.
  *
  * Returns DEAD_NONE, or the reason for a dead letter; *err then names the location. After a failure
- * *out still has the source, id and subject, as far as they could be read.
+ * *out still has the source, id and data_subject, as far as they could be read.
  */
 enum dead_reason job_read(struct arena *a, const struct record *, struct job *out,
 			  struct err *err) MUST_CHECK;

@@ -71,13 +71,13 @@ struct table {
  */
 #define JOB_ROW(H, P, I, U, T) \
 	H(BIGINT, job_no) H(TEXT, source) I(TEXT, id) H(BIGINT, revision) \
-	H(TEXT, batch) H(TEXT, tenant) P(TEXT, subject) \
+	H(TEXT, batch) H(TEXT, tenant) P(TEXT, data_subject) \
 	P(TEXT, tags)       /* a JSON array, or NULL */ \
 	P(TEXT, attributes) H(TEXT, traceparent) \
 	H(TEXT, profile) H(SHA, profile_sha) H(TEXT, arm) \
-	H(TEXT, stakes) H(TEXT, stakes_by) T(not_after) \
+	H(TEXT, stakes) H(TEXT, stakes_source) T(not_after) \
 	U(SALT, salt)       /* erased together with the personal columns */ \
-	H(TEXT, cluster) H(TEXT, topic) H(INTEGER, part) H(BIGINT, offset) \
+	H(TEXT, cluster) H(TEXT, topic) H(INTEGER, partition) H(BIGINT, offset) \
 	H(BIGINT, worker_id) T(at) \
 	P(BYTES, payload)   /* the record's value as received */ \
 	H(SHA, seal) \
@@ -89,7 +89,7 @@ struct table {
 	H(UUID, key) \
 	P(SHA, sha)         /* content_sha() */ \
 	H(BIGINT, job_no) \
-	P(TEXT, subject) H(BOOLEAN, of_content) /* for erase(), when the job's row is gone */ \
+	P(TEXT, data_subject) H(BOOLEAN, of_content) /* for erase(), when the job's row is gone */ \
 	H(BIGINT, revision) H(SMALLINT, round) \
 	H(UUID, first_key)  /* the key of revision 0 */
 
@@ -118,13 +118,13 @@ struct table {
 	U(SHA, hash)         /* follows the hash of the step before, or of the job */
 
 /* What happened to a call between two steps. A row is an intent, or it closes the intent before it:
- * `why` is one of these words, or the class of a failure. */
+ * `reason` is one of these words, or the class of a failure. */
 #define ATTEMPT_INTENT "intent"
 #define ATTEMPT_WITHDRAWN "withdrawn" /* nothing was sent */
 #define ATTEMPT_ROW(H, P, I, U, T) \
 	H(BIGINT, job_no) H(SMALLINT, call_no) \
 	H(INTEGER, attempt_no) /* counts the call's rows from 1 */ \
-	H(BIGINT, worker_id) T(at) H(TEXT, why) H(SMALLINT, http_status) H(BIGINT, latency_ms) \
+	H(BIGINT, worker_id) T(at) H(TEXT, reason) H(SMALLINT, http_status) H(BIGINT, latency_ms) \
 	P(TEXT, detail)        /* the provider's words */ \
 	H(INTEGER, step_no)    /* the next step, which takes the row into the chain */ \
 	H(SHA, seal)
@@ -167,16 +167,16 @@ struct table {
 	H(SHA, seal) H(TEXT, traceparent) U(SHA, hash)
 
 #define SENT_ROW(H, P, I, U, T) \
-	H(BIGINT, job_no) H(TEXT, kind) H(INTEGER, part) H(BIGINT, offset) T(at) U(SHA, hash)
+	H(BIGINT, job_no) H(TEXT, kind) H(INTEGER, partition) H(BIGINT, offset) T(at) U(SHA, hash)
 
 #define DEAD_LETTER_ROW(H, P, I, U, T) \
 	H(BIGINT, dead_letter_no) /* drawn like a job number; names it in outbox and todo */ \
-	H(TEXT, cluster) H(TEXT, topic) H(INTEGER, part) H(BIGINT, offset) \
+	H(TEXT, cluster) H(TEXT, topic) H(INTEGER, partition) H(BIGINT, offset) \
 	P(SHA, value_sha)         /* for a null value, that of the empty text */ \
 	H(TEXT, reason) P(TEXT, detail) P(BYTES, key) P(BYTES, value) \
 	P(TEXT, headers)          /* a JSON array of [key, the value in hex or null] */ \
 	/* As far as they could be read. */ \
-	P(TEXT, source) P(TEXT, id) H(BIGINT, revision) P(TEXT, subject) \
+	P(TEXT, source) P(TEXT, id) H(BIGINT, revision) P(TEXT, data_subject) \
 	/* For a conflict: the job that already has this identity, and its content_sha(). */ \
 	H(BIGINT, first_job_no) P(BYTES, first_sha) \
 	H(BIGINT, worker_id) T(at) U(SALT, salt) H(SHA, seal) U(SHA, hash)
@@ -185,14 +185,14 @@ struct table {
  * ..., review_end. */
 #define DECISION_ROW(H, P, I, U, T) \
 	H(BIGINT, job_no) H(INTEGER, n) H(UUID, decision_id) H(TEXT, verdict) H(TEXT, reviewer) \
-	H(TEXT, login) T(at) T(due_at) P(SHA, shown_sha) P(TEXT, body) H(TEXT, fields) \
-	P(TEXT, note) H(TEXT, anyway) H(SHA, seal) U(SHA, hash)
+	H(TEXT, login) T(at) T(due_at) P(SHA, draft_sha) P(TEXT, body) H(TEXT, fields) \
+	P(TEXT, note) H(TEXT, override) H(SHA, seal) U(SHA, hash)
 
 #define REVOCATION_ROW(H, P, I, U, T) \
 	H(BIGINT, job_no) H(INTEGER, n) H(TEXT, reason) H(TEXT, detail) T(at) U(SHA, hash)
 
 #define REVIEW_END_ROW(H, P, I, U, T) \
-	H(BIGINT, job_no) H(TEXT, why) H(INTEGER, n) T(at) U(SHA, hash)
+	H(BIGINT, job_no) H(TEXT, reason) H(INTEGER, n) T(at) U(SHA, hash)
 
 /* erase() writes it. */
 #define ERASURE_ROW(H, P, I, U, T) \

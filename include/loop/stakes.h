@@ -8,7 +8,7 @@
  * compared by text_fold() and without white space at the ends. It also holds for a value too long
  * to judge, because a review costs less than a wrong `low`.
  *
- * The stakes are settled when the job arrives, and stored with it. job.stakes_by is "job",
+ * The stakes are settled when the job arrives, and stored with it. job.stakes_source is "job",
  * "profile", or the first rule that set them, as "stakes_rules[0] audience". For a value that is
  * too long it is "stakes_rules[0] audience, not judged".
  */
@@ -25,10 +25,10 @@ struct stakes_rule {
 	const struct str *value; /* the same, trimmed and folded */
 	int n_value;
 	enum stakes stakes;
-	struct str by, by_doubt; /* stakes_by for a value that matches, and for one too long */
+	struct str by, by_doubt; /* stakes_source for a value that matches, and for one too long */
 };
 
-/* Sets stakes and stakes_by of a job just read. */
+/* Sets stakes and stakes_source of a job just read. */
 void stakes_settle(struct job *, const struct profile *);
 
 /* Sets them as the job's row has them. Unknown stakes count as high. */

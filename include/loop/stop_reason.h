@@ -31,7 +31,7 @@
 	X(oneshot, direct, \
 	  "every hard check passes, and mode oneshot asks no critic", \
 	  "oneshot モード: 必須チェックに合格し、批評は行いません") \
-	X(returned, escalated, \
+	X(changes_requested, escalated, \
 	  "a person sent the text back, and the new text passed", \
 	  "差し戻しを受けて修正し、合格しました") \
 	X(high_stakes, escalated, \
@@ -88,8 +88,8 @@
 	X(diverged, escalated, \
 	  "today's program and settings cannot continue from the stored steps", \
 	  "現在のプログラムと設定では、保存済みの手順を引き継げません") \
-	X(cancelled, failed, \
-	  "a person cancelled the job", \
+	X(canceled, failed, \
+	  "a person canceled the job", \
 	  "人が取り消しました") \
 	X(superseded, failed, \
 	  "a newer revision replaced the job while it waited", \

@@ -114,7 +114,7 @@ create table job_key (
 	key        uuid primary key,
 	sha        personal_bytea,             -- of the content: tells a duplicate from a change
 	job_no     bigint not null,
-	subject    personal_text,              -- erase() needs these two after the month is dropped
+	data_subject    personal_text,              -- erase() needs these two after the month is dropped
 	of_content boolean not null default false, -- the id is a hash of the job's content
 	revision   bigint not null default 0,
 	round      smallint not null default 0, -- see table job
@@ -153,20 +153,20 @@ create index crash_what on crash (what);
 create table intake_offset (
 	cluster     text,
 	topic       text,
-	part        int,
+	partition        int,
 	next_offset bigint not null,
-	primary key (cluster, topic, part)
+	primary key (cluster, topic, partition)
 ) with (fillfactor = 10);
 
 -- The last row of batch_change for each batch. A batch without a row runs and has no budget.
 create table batch (
 	batch      text primary key,
-	state      text not null default 'running', -- running paused cancelled
-	why        text,                            -- it does not run: person budget escalations
+	state      text not null default 'running', -- running paused canceled
+	reason        text,                            -- it does not run: manual budget escalations
 	detail     text,                            -- of escalations: the commonest stop reason
 	budget     bigint,                          -- micro-USD
 	changed_at timestamptz not null default clock_timestamp(),
-	swept_at   timestamptz                      -- when a cancelled batch had no parked job left
+	swept_at   timestamptz                      -- when a canceled batch had no parked job left
 );
 
 -- The ways in which a job can end, for reports. `migrate` fills it from the program's own list.
@@ -213,7 +213,7 @@ create table job (
 	revision      bigint not null,
 	batch         text,
 	tenant        text,
-	subject       personal_text,            -- the person written about
+	data_subject       personal_text,            -- the person written about
 	tags          personal_text,            -- JSON array
 	attributes    personal_text,            -- further CloudEvents attributes, JSON object
 	traceparent   text,
@@ -225,14 +225,14 @@ create table job (
 	salt          personal_bytea,           -- 16 bytes; null once the person's texts are erased
 	cluster       text not null,
 	topic         text not null,
-	part          int not null,
+	partition          int not null,
 	"offset"      bigint not null,
 	worker_id     bigint not null,
 	at            timestamptz(3) not null,
 	-- The value of the Kafka record. Intake may have raised the revision in it.
 	payload       personal_bytea compression lz4,
 	seal          bytea not null,
-	stakes_by     text,                     -- job, profile, or a rule: stakes_rules[0] VARIABLE
+	stakes_source     text,                     -- job, profile, or a rule: stakes_rules[0] VARIABLE
 	round         smallint not null default 0, -- 1 or 2: a person sent the text back
 	parent_no     bigint,                   -- the round before it; null in round 0
 	brought_draft boolean not null default false, -- draft 0 came with the job
@@ -290,7 +290,7 @@ create table step (
 	better          text,                   -- of two candidates: first second tie invalid
 	better_reasons  personal_text,          -- the critic's, or why its answer is invalid
 	chosen_draft_no smallint,               -- the candidate that the loop goes on with
-	chosen_by       text,                   -- alone equal checks both_orders one_order tie_rule
+	chosen_by       text,                   -- only_candidate equal checks both_orders one_order tie_rule
 	primary key (job_no, step_no)
 ) partition by range (job_no);
 -- A call never has two stored responses.
@@ -306,7 +306,7 @@ create table attempt (
 	attempt_no  int,
 	worker_id   bigint not null,
 	at          timestamptz(3) not null,
-	why         text not null, -- intent, withdrawn (not sent), or a failure's class
+	reason         text not null, -- intent, withdrawn (not sent), or a failure's class
 	http_status smallint,      -- these three describe a failure
 	latency_ms  bigint,
 	detail      personal_text,
@@ -390,7 +390,7 @@ create table outcome (
 	cap            text            -- the setting to raise, if a cap ended the job
 ) partition by range (job_no);
 
--- Since when the text of a job may be sent. Only release_text() adds rows.
+-- Since when the text of a job may be sent. Only release_output() adds rows.
 create table release (
 	job_no   bigint primary key,
 	ready_at timestamptz(3) not null
@@ -415,7 +415,7 @@ create table outbox (
 create table outbox_sent (
 	job_no   bigint,
 	kind     text,
-	part     int not null,
+	partition     int not null,
 	"offset" bigint not null,
 	at       timestamptz(3) not null,
 	hash     bytea,
@@ -427,7 +427,7 @@ create table batch_change (
 	change_no bigint generated always as identity primary key,
 	batch     text not null,
 	state     text not null,
-	why       text,
+	reason       text,
 	detail    text,
 	budget    bigint,
 	who       text not null,
@@ -456,7 +456,7 @@ create table dead_letter (
 	dead_letter_no bigint primary key,
 	cluster        text not null,
 	topic          text not null,
-	part           int not null,
+	partition           int not null,
 	"offset"       bigint not null,
 	value_sha      personal_bytea,
 	reason         text not null,
@@ -472,11 +472,11 @@ create table dead_letter (
 	first_sha      personal_bytea,
 	worker_id      bigint not null,
 	at             timestamptz(3) not null,
-	subject        personal_text,
+	data_subject        personal_text,
 	salt           personal_bytea,
 	seal           bytea,
 	hash           bytea,
-	unique (cluster, topic, part, "offset", value_sha)
+	unique (cluster, topic, partition, "offset", value_sha)
 );
 
 -- ---- the judge ----
@@ -502,7 +502,7 @@ create table judgement (
 	second_no      smallint not null,                -- the same number: a critique of one draft
 	model          text not null,
 	verdict        text check (verdict in            -- null: on its way, or lost in a crash
-		('first', 'second', 'tie', 'sound', 'flawed', 'unreadable', 'failed')),
+		('first', 'second', 'tie', 'acceptable', 'flawed', 'unreadable', 'failed')),
 	counts         boolean generated always as (verdict not in ('unreadable', 'failed')) stored,
 	cost_micro_usd bigint not null check (cost_micro_usd >= 0), -- until it ends, the worst case
 	login          text not null default session_user,
@@ -539,11 +539,11 @@ create table decision (
 	login       text not null,                 -- who called
 	at          timestamptz(3) not null,
 	due_at      timestamptz(3) not null,       -- the end of the undo time
-	shown_sha   personal_bytea,                -- SHA-256 of the text that the person saw
+	draft_sha   personal_bytea,                -- SHA-256 of the text that the person saw
 	body        personal_text compression lz4, -- of an edit
 	fields      text,                          -- where its parts lie, as in table draft
 	note        personal_text,
-	anyway      text,                          -- JSON array: hard checks that may fail
+	override      text,                          -- JSON array: hard checks that may fail
 	seal        bytea not null,
 	hash        bytea not null,
 	primary key (job_no, n)
@@ -565,7 +565,7 @@ create table revocation (
 
 create table review_end (
 	job_no bigint primary key,
-	why    text not null, -- a verdict, a review_blocker(), or `rerun`
+	reason    text not null, -- a verdict, a review_blocker(), or `rerun`
 	n      int,           -- the decision that holds; null: undecided
 	at     timestamptz(3) not null,
 	hash   bytea not null
@@ -591,7 +591,7 @@ create table open_review (
 	language  text not null,
 	not_after timestamptz(3),
 	draft_no  smallint,             -- the text to show; null: there is none
-	back_to   text,                 -- the reviewer who sent it back
+	changes_requested_by   text,                 -- the reviewer who sent it back
 	opened_at timestamptz(3) not null
 ) with (autovacuum_vacuum_scale_factor = 0.02);
 create index open_review_wake on open_review (state, wake_at);
@@ -615,7 +615,7 @@ create index open_review_lane on open_review
 	((hashint8(job_no) & 255), coalesce(not_after, 'infinity'), language, coalesce(batch, ''))
 	where state = 'open';
 create index open_review_due on open_review (not_after) where not_after is not null;
-create index open_review_changes_requested on open_review (back_to) where back_to is not null;
+create index open_review_changes_requested on open_review (changes_requested_by) where changes_requested_by is not null;
 
 -- The passed texts that everybody is asked to score on a day (UTC).
 create table sample (
@@ -735,8 +735,8 @@ grant insert, update (next_offset) on intake_offset to draftmill_worker;
 grant usage on sequence job_block to draftmill_worker;
 
 -- The reviewer reads reviews, and decides by the function decide().
-grant select (job_no, source, id, revision, batch, tenant, subject, tags, attributes, profile,
-	profile_sha, arm, stakes, stakes_by, not_after, at, payload, round, parent_no,
+grant select (job_no, source, id, revision, batch, tenant, data_subject, tags, attributes, profile,
+	profile_sha, arm, stakes, stakes_source, not_after, at, payload, round, parent_no,
 	brought_draft, language) on job to draftmill_reviewer;
 grant select on profile, step, draft, critique, issue, outcome, outbox, stop_reason
 	to draftmill_reviewer;

@@ -11,27 +11,27 @@ $$;
 create or replace function store_batch(b batch, person text) returns void
 language sql set search_path = draftmill, pg_temp as $$
 	with changed as (
-		update batch set state = b.state, why = b.why, detail = b.detail, budget = b.budget,
+		update batch set state = b.state, reason = b.reason, detail = b.detail, budget = b.budget,
 			changed_at = clock_timestamp()
 		where batch = b.batch
-			and (state, why, budget) is distinct from (b.state, b.why, b.budget)
+			and (state, reason, budget) is distinct from (b.state, b.reason, b.budget)
 		returning *)
-	insert into batch_change (batch, state, why, detail, budget, who, at)
-	select batch, state, why, detail, budget, coalesce(person, session_user), changed_at
+	insert into batch_change (batch, state, reason, detail, budget, who, at)
+	select batch, state, reason, detail, budget, coalesce(person, session_user), changed_at
 	from changed
 $$;
 
 -- A person sets the state of a batch, its budget in micro-USD, or both. Null changes nothing.
 -- Returns the state afterwards. A higher budget resumes a batch that its budget has paused.
--- A cancelled batch never changes again.
+-- A canceled batch never changes again.
 create or replace function change_batch(name text, new_state text default null,
 	new_budget bigint default null, who text default null) returns text
 language plpgsql security definer set search_path = draftmill, pg_temp as $$
 declare
 	b batch;
 begin
-	if new_state not in ('running', 'paused', 'cancelled') then
-		raise exception 'the state of a batch is running, paused or cancelled, not %',
+	if new_state not in ('running', 'paused', 'canceled') then
+		raise exception 'the state of a batch is running, paused or canceled, not %',
 			new_state;
 	elsif new_budget < 0 then
 		raise exception 'the budget of a batch cannot be negative';
@@ -39,12 +39,12 @@ begin
 		raise exception 'the name of a batch has 1 to 256 characters';
 	end if;
 	b := lock_batch(name);
-	if b.state = 'cancelled' then
+	if b.state = 'canceled' then
 		return b.state;
 	end if;
-	if new_state is not null or (b.why = 'budget' and new_budget > b.budget) then
+	if new_state is not null or (b.reason = 'budget' and new_budget > b.budget) then
 		b.state := coalesce(new_state, 'running');
-		b.why := case when b.state <> 'running' then 'person' end;
+		b.reason := case when b.state <> 'running' then 'manual' end;
 		b.detail := null;
 	end if;
 	b.budget := coalesce(new_budget, b.budget);
@@ -54,16 +54,16 @@ end $$;
 
 -- A batch pauses itself, for `budget` or `escalations`. Returns whether this call has paused it.
 -- Escalations win over the budget, so that more money does not resume a wrong profile.
-create or replace function pause_batch(name text, why text, detail text default null)
+create or replace function pause_batch(name text, reason text, detail text default null)
 returns boolean language plpgsql security definer set search_path = draftmill, pg_temp as $$
 declare
 	b batch := lock_batch(name);
 begin
-	if b.state <> 'running' and (b.why, why) <> ('budget', 'escalations') then
+	if b.state <> 'running' and (b.reason, reason) <> ('budget', 'escalations') then
 		return false;
 	end if;
 	b.state := 'paused';
-	b.why := why;
+	b.reason := reason;
 	b.detail := detail;
 	perform store_batch(b, 'draftmill');
 	return true;
@@ -71,36 +71,36 @@ end $$;
 
 -- Tells `submit` why a job has no text and may be written again. It returns null if the job has a
 -- text or may still get one, if a person rejected it, and if it is poison.
---   void     It was cancelled or replaced.
+--   void     It was canceled or replaced.
 --   expired  Its not_after passed before it was written or decided.
 --   ending   It will be one of these in a moment, unless its text is being stored just now.
 create or replace function why_no_text(number bigint) returns text
 language plpgsql stable security definer set search_path = draftmill, pg_temp as $$
 declare
-	reason text;
-	cancelled_at timestamptz;
+	end_reason text;
+	canceled_at timestamptz;
 	has_expired boolean;
 begin
 	if exists (select from release where job_no = number) then
 		return null;
 	end if;
-	reason := coalesce((select why from review_end where job_no = number),
+	end_reason := coalesce((select reason from review_end where job_no = number),
 		(select stop_reason from outcome where job_no = number));
-	if reason in ('reject', 'poison') then
+	if end_reason in ('reject', 'poison') then
 		return null;
-	elsif reason in ('cancelled', 'superseded', 'rerun') then
+	elsif end_reason in ('canceled', 'superseded', 'rerun') then
 		return 'void';
 	end if;
-	select (select changed_at from batch b where b.batch = j.batch and state = 'cancelled'),
-		reason is not null and not_after <= now()
-		into cancelled_at, has_expired from job j where job_no = number;
+	select (select changed_at from batch b where b.batch = j.batch and state = 'canceled'),
+		end_reason is not null and not_after <= now()
+		into canceled_at, has_expired from job j where job_no = number;
 	return case
-		when cancelled_at is null and has_expired is not true then null
-		when cancelled_at > now() - interval '2 seconds' -- a worker may not know it yet
+		when canceled_at is null and has_expired is not true then null
+		when canceled_at > now() - interval '2 seconds' -- a worker may not know it yet
 			or exists (select from todo
 				where job_no = number and what = 'run' and worker_id is not null)
 			or ((standing_decision(number)).n is not null) then 'ending'
-		when cancelled_at is null then 'expired' else 'void' end;
+		when canceled_at is null then 'expired' else 'void' end;
 end $$;
 
 -- Adds jobs that have ended to their samples. When a sample becomes full and over 30 % of it need
@@ -125,7 +125,7 @@ begin
 		update batch_sample set jobs = array(select job_no from outcome
 				where job_no = any(jobs || sample)
 					and stop_reason
-						not in ('cancelled', 'superseded', 'expired')
+						not in ('canceled', 'superseded', 'expired')
 				order by at, job_no limit size)
 			where batch = name and profile_sha = version and cardinality(jobs) < size
 			returning jobs into sample;
@@ -141,15 +141,15 @@ begin
 	end loop;
 end $$;
 
--- Makes parked jobs of a cancelled batch due, whatever they wait for, and returns their number.
+-- Makes parked jobs of a canceled batch due, whatever they wait for, and returns their number.
 -- It looks again for a minute, because a worker may have parked a job before it knew.
-create or replace function wake_cancelled() returns bigint
+create or replace function wake_canceled() returns bigint
 language plpgsql security definer set search_path = draftmill, pg_temp as $$
 declare
 	name text;
 	n_woken bigint;
 begin
-	select batch into name from batch where state = 'cancelled' and (swept_at is null
+	select batch into name from batch where state = 'canceled' and (swept_at is null
 			or swept_at < least(changed_at + '1 minute', now() - interval '2 seconds'))
 		and not exists (select from todo where not_after <= now())
 		order by swept_at nulls first limit 1 for update skip locked;
@@ -176,11 +176,11 @@ begin
 		where first_key = own.first_key and revision > 0 and revision > own.revision);
 end $$;
 
--- The batch in which a job ended as `cancelled`, so that the revision after it may write its text.
+-- The batch in which a job ended as `canceled`, so that the revision after it may write its text.
 -- Null: it did not, its person is erased, or the sender has skipped that revision.
-create or replace function cancelled_in(number bigint) returns text language plpgsql stable as $$
+create or replace function canceled_in(number bigint) returns text language plpgsql stable as $$
 begin
-	perform from draftmill.outcome where job_no = number and stop_reason = 'cancelled';
+	perform from draftmill.outcome where job_no = number and stop_reason = 'canceled';
 	if not found then
 		return null;
 	end if;
@@ -222,6 +222,6 @@ end $$;
 
 -- ---- privileges ----
 
-grant execute on routine pause_batch, sample_batches, wake_cancelled, replace_job, next_revision,
-	cancelled_in to draftmill_worker;
+grant execute on routine pause_batch, sample_batches, wake_canceled, replace_job, next_revision,
+	canceled_in to draftmill_worker;
 grant execute on routine change_batch, why_no_text to draftmill_worker, draftmill_operator;

@@ -48,7 +48,7 @@ end $$;
 create or replace function draw_money(worker bigint, number bigint, commit_no bigint, name text,
 	spent bigint, reserved bigint, sent bigint, refused bigint, draws boolean,
 	draws_ahead boolean, out granted bigint, out has_drawn boolean, out cap bigint,
-	out ceiling bigint, out unspent bigint, out is_cancelled boolean)
+	out ceiling bigint, out unspent bigint, out is_canceled boolean)
 language plpgsql security definer set search_path = draftmill, pg_temp as $$
 #variable_conflict use_variable
 declare
@@ -63,7 +63,7 @@ begin
 	else
 		select b.budget, b.state into cap, state from batch b where b.batch = name;
 	end if;
-	is_cancelled := state is not distinct from 'cancelled';
+	is_canceled := state is not distinct from 'canceled';
 	granted := needed;
 	has_drawn := true;
 

@@ -71,7 +71,7 @@ $$;
 -- Texts with a failed check before the loop and after it. `changed` is about either share;
 -- 2.24 standard deviations give 95 % confidence for the two tests together.
 create or replace function panel_checks(of_batch text default null, of_profile text default null)
-returns table (week date, n_texts bigint, n_before bigint, n_after bigint, before_percent float8,
+returns table (week date, n_outputs bigint, n_before bigint, n_after bigint, before_percent float8,
 	after_percent float8, changed boolean) language sql stable as $$
 	select *, 100 * n_before / n, 100 * n_after / n,
 		draftmill.shares_differ(n_before, n, lag(n_before) over w, lag(n) over w, 2.24)
@@ -157,8 +157,8 @@ create or replace view v_panel_cost as select * from panel_cost();
 -- What the loop gained and what it cost, for a batch or else for the newest 28 days with jobs.
 -- Profiles in mode oneshot are left out. sql/README.md explains the verdicts.
 create or replace function worth(of_batch text default null, of_profile text default null)
-returns table (verdict text, since date, n_texts bigint, n_fixed bigint, n_refined bigint,
-	n_better bigint, n_for_person bigint, extra_usd float8, break_even_usd float8,
+returns table (verdict text, since date, n_outputs bigint, n_fixed bigint, n_refined bigint,
+	n_better bigint, n_needs_review bigint, extra_usd float8, break_even_usd float8,
 	n_more bigint) language sql stable set search_path = draftmill set jit = off as $$
 	with period as (
 		select case when of_batch is null and min(day) <= max(day) - 28
@@ -179,13 +179,13 @@ returns table (verdict text, since date, n_texts bigint, n_fixed bigint, n_refin
 			and profile_sha not in
 				(select profile_sha from v_profile where mode = 'oneshot')),
 	counted as (
-		select coalesce(sum(n) filter (where measure = 'checks'), 0) as n_texts,
+		select coalesce(sum(n) filter (where measure = 'checks'), 0) as n_outputs,
 			-- A text that got a failed check counts against those that lost theirs.
 			sum(n * ((kind = 'failing')::int - (item = 'failing')::int)) as n_fixed,
 			sum(n * ((kind = 'failing') <> (item = 'failing'))::int) as n_flipped,
 			sum(total) filter (where measure = 'checks') as n_refined,
 			greatest(sum(case kind when 'escalated' then n when 'replaced' then -n end),
-				0) as n_for_person,
+				0) as n_needs_review,
 			sum(case kind when 'cost' then total when 'one_shot' then -total end)
 				as extra
 		from looped),
@@ -213,29 +213,29 @@ returns table (verdict text, since date, n_texts bigint, n_fixed bigint, n_refin
 			-- the number of texts at which it would hold. If none was fixed, 300 texts
 			-- put the share under 1 %.
 			case when n_fixed <= 0 then 300
-				else ceil(n_texts * ((1.96 * sqrt(n_flipped)
+				else ceil(n_outputs * ((1.96 * sqrt(n_flipped)
 					+ sqrt(1.96 ^ 2 * n_flipped + 4 * n_fixed))
 					/ (2 * n_fixed)) ^ 2) end as n_needed,
 			case when (win_rate(n_win, n_pairs - n_win - n_loss, n_loss)).n_more = 0
 				and n_gained * (n_win - n_loss) > 0 then n_gained end as n_better
 		from counted, judged),
 	decided as (
-		select *, case when n_texts = 0 then 'no_loop'
+		select *, case when n_outputs = 0 then 'no_loop'
 			when n_better < 0 then 'worse'
-			when n_fixed > 0 and n_texts >= n_needed
+			when n_fixed > 0 and n_outputs >= n_needed
 				and n_fixed >= coalesce(n_better, 0)
 				then 'fixes'
 			when n_better > 0 then 'better'
 			-- Where checks would need far more texts, the judge tells sooner.
-			when n_texts < n_needed and (n_texts < 300 or n_needed <= 2 * n_texts)
+			when n_outputs < n_needed and (n_outputs < 300 or n_needed <= 2 * n_outputs)
 				then 'too_few'
 			when n_pairs < least(n_refined, 50) then 'unjudged'
 			else 'no_gain' end as verdict
 		from tested)
-	select verdict, since, n_texts, n_fixed, n_refined, n_better, n_for_person,
-		extra / 1e6 / nullif(n_texts, 0),
+	select verdict, since, n_outputs, n_fixed, n_refined, n_better, n_needs_review,
+		extra / 1e6 / nullif(n_outputs, 0),
 		extra / 1e6 / case verdict when 'fixes' then n_fixed when 'better' then n_better end,
-		case verdict when 'too_few' then n_needed - n_texts end
+		case verdict when 'too_few' then n_needed - n_outputs end
 	from decided, period
 $$;
 
@@ -257,7 +257,7 @@ begin
 		'cost', array(select p from panel_cost(of_batch, of_profile) p order by week desc),
 		'worth', (select w from worth(of_batch, of_profile) w),
 		'n_ended', coalesce(sum(n), 0),
-		'n_for_person', coalesce(sum(n) filter (where kind = 'escalated'), 0) - (
+		'n_needs_review', coalesce(sum(n) filter (where kind = 'escalated'), 0) - (
 			select coalesce(sum(n), 0) from sums('review', of_batch, of_profile)
 			where kind = 'replaced'),
 		'cost_usd', (select trim_scale(coalesce(sum(total), 0) / 1e6)

@@ -26,7 +26,7 @@ returns setof bigint language sql stable as $$
 	where first_job_no = any(jobs) or (l.source, l.id) in (select source, id from theirs)
 		or substring(encode(value, 'escape') from '"job_no"\s*:\s*"?(\d+)')
 			= any(jobs::text[])
-		or (l.subject is null and l.id is null and exists (select from theirs t
+		or (l.data_subject is null and l.id is null and exists (select from theirs t
 			where key = convert_to(t.id, 'UTF8') or encode(value, 'escape') ~ t.has_id))
 $$;
 
@@ -85,20 +85,22 @@ begin
 	return n_erased;
 end $$;
 
--- Erases all jobs and dead letters whose `subject` is @person. A dead letter without a readable
--- subject goes if @person stands in it between quotes, blanks or punctuation.
-create or replace function erase(person text) returns bigint
+-- Erases all jobs and dead letters whose `data_subject` is @data_subject. A dead letter without a readable
+-- data_subject goes if that key stands in it between quotes, blanks or punctuation.
+create or replace function erase(data_subject text) returns bigint
 language plpgsql strict set search_path = draftmill, pg_temp as $$
 declare
 	boundary constant text := '(?:^|$|[][\s"'',:;=(){}<>]|\\\\[nrt"])';
-	has_person constant text := boundary || word_pattern(person) || '\.?' || boundary;
-	person_in_hex constant text := encode(convert_to(nullif(person, ''), 'UTF8'), 'hex');
+	has_person constant text :=
+		boundary || word_pattern(data_subject) || '\.?' || boundary;
+	person_in_hex constant text :=
+		encode(convert_to(nullif(data_subject, ''), 'UTF8'), 'hex');
 begin
 	return erase_numbers(variadic array(
-		select job_no from job_key where subject = person
+		select job_no from job_key t where t.data_subject = erase.data_subject
 		union all
-		select dead_letter_no from dead_letter
-		where subject = person or (subject is null and (
+		select dead_letter_no from dead_letter t
+		where t.data_subject = erase.data_subject or (t.data_subject is null and (
 			encode(value, 'escape') ~ has_person or encode(key, 'escape') ~ has_person
 			or headers like '%"' || person_in_hex || '"]%'))));
 end $$;

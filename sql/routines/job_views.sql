@@ -19,7 +19,7 @@ select a.job_no, j.batch, a.call_no, c.role,
 		where s.job_no = a.job_no and s.step_no < a.step_no and s.models is not null
 		order by s.step_no desc limit 1), p.body::json -> 'models') #>> array[c.role, 'id']
 		as model_asked,
-	a.why as class, a.http_status, a.at
+	a.reason as class, a.http_status, a.at
 from attempt a join job j using (job_no)
 left join profile p using (profile_sha)
 left join lateral (
@@ -28,7 +28,7 @@ left join lateral (
 	where s.job_no = a.job_no and s.action like 'call %'
 		and split_part(w.words, ' ', 2)::int = a.call_no
 	order by s.step_no limit 1) c on true
-where a.why not in ('intent', 'withdrawn');
+where a.reason not in ('intent', 'withdrawn');
 
 -- One row for each intent: the call may have been sent once the intent was committed. A step holds
 -- the intent of its action's call i if bit i of `intents` is set; attempt_no is then 0.
@@ -40,7 +40,7 @@ cross join lateral string_to_table(substr(s.action, 6), ', ') with ordinality as
 where s.action like 'call %' and (s.intents >> (c.i::int - 1)) & 1 = 1
 union all
 select a.job_no, null, a.call_no, a.attempt_no, null, a.worker_id, a.at
-from attempt a where a.why = 'intent';
+from attempt a where a.reason = 'intent';
 
 -- One row for each critique that could be read. Two kinds of issue count against its critic:
 -- unanchored ones quote words that the draft lacks, and invalid citations name a source that the job lacks.
@@ -67,8 +67,8 @@ where i.n_intent > coalesce(r.n_response, 0);
 -- model_ms is the part that model calls took. own_ms is the rest: waiting for limits, pauses before
 -- retries, the database and the worker itself.
 create or replace view v_job as
-select j.job_no, j.source, j.id, j.revision, j.batch, j.tenant, j.subject, j.profile, j.profile_sha,
-	j.arm, j.stakes, j.stakes_by, j.at as taken_at, o.at as ended_at, o.outcome, o.stop_reason,
+select j.job_no, j.source, j.id, j.revision, j.batch, j.tenant, j.data_subject, j.profile, j.profile_sha,
+	j.arm, j.stakes, j.stakes_source, j.at as taken_at, o.at as ended_at, o.outcome, o.stop_reason,
 	o.draft_no, o.score, o.n_iterations, o.n_calls, o.input_tokens, o.cached_tokens, o.output_tokens,
 	o.cost_micro_usd, o.active_ms, c.model_ms, e.elapsed_ms,
 	greatest(e.elapsed_ms - c.model_ms, 0) as own_ms

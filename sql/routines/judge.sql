@@ -2,7 +2,7 @@
 
 -- Draws up to @most jobs of a batch. With a null batch it draws from today and the 7 days before.
 -- The order is a hash of the job's number, so a second run gets the same jobs, and a larger sample
--- holds a smaller one. A round after `back` follows a person's note, so it is not drawn.
+-- holds a smaller one. A round after `revise` follows a person's note, so it is not drawn.
 create or replace function draw_judge_sample(of_kind text, of_batch text, most int)
 returns setof judge_sample language sql security definer set search_path = draftmill, pg_temp as $$
 	with rounds as materialized (

@@ -12,7 +12,7 @@ end $$;
 
 -- Releases the texts of these jobs. The insert locks the table before it reads the time, and holds
 -- the lock until the commit.
-create or replace function release_text(variadic jobs bigint[]) returns void language plpgsql as $$
+create or replace function release_output(variadic jobs bigint[]) returns void language plpgsql as $$
 begin
 	insert into draftmill.release select unnest(jobs), (select draftmill.release_time());
 end $$;
@@ -20,14 +20,14 @@ end $$;
 create or replace function release_passed() returns trigger
 language plpgsql security definer set search_path = draftmill, pg_temp as $$
 begin
-	perform release_text(variadic array(
+	perform release_output(variadic array(
 		select job_no from ended where outcome in ('passed', 'direct')));
 	return null;
 end $$;
 
 -- Returns a time. Every text that will ever have an earlier ready_at is committed by now. Read the
 -- texts in a later transaction.
-create or replace function texts_horizon() returns timestamptz
+create or replace function output_horizon() returns timestamptz
 language plpgsql security definer set search_path = draftmill, pg_temp set lock_timeout = '3s' as $$
 declare
 	horizon timestamptz;
@@ -58,26 +58,26 @@ $$;
 -- Its state and why are:
 --   running
 --   ready       the text may be sent; the stop reason, or `approve` or `edit`
---   for_person  the review is open, or its decision is pending; the stop reason
+--   needs_review  the review is open, or its decision is pending; the stop reason
 --   rejected    `reject`
---   closed      the review ended undecided; review_end.why
+--   closed      the review ended undecided; review_end.reason
 --   failed      the stop reason
-create or replace view v_row as
+create or replace view v_job_status as
 select j.source, j.id, j.revision, j.batch, j.profile, j.job_no, j.round,
 	case when o.outcome is null then 'running'
-		when o.outcome in ('passed', 'direct') or e.why in ('approve', 'edit') then 'ready'
+		when o.outcome in ('passed', 'direct') or e.reason in ('approve', 'edit') then 'ready'
 		when o.outcome = 'failed' then 'failed'
-		when e.why is null then 'for_person'
-		when e.why = 'reject' then 'rejected'
+		when e.reason is null then 'needs_review'
+		when e.reason = 'reject' then 'rejected'
 		else 'closed' end as state,
-	coalesce(e.why, o.stop_reason) as why
+	coalesce(e.reason, o.stop_reason) as reason
 from job j left join outcome o using (job_no) left join review_end e using (job_no)
-where e.why is distinct from 'back'
+where e.reason is distinct from 'revise'
 	and not exists (select from replacement x where x.job_no = j.job_no);
 
--- The rows of v_row that have ended, with their variables. text and fields are null unless the
+-- The rows of v_job_status that have ended, with their variables. text and fields are null unless the
 -- text may be sent.
-create or replace view v_text as
+create or replace view v_output as
 select j.job_no, j.source, j.id, j.revision, j.batch, j.profile, o.outcome, o.stop_reason,
 	p.verdict, p.reviewer, coalesce(p.body, d.body)::text as text,
 	split_fields(coalesce(p.body, d.body), coalesce(p.fields, d.fields)) as fields,
@@ -88,14 +88,14 @@ left join review_end e using (job_no)
 left join decision p using (job_no, n)
 left join release r using (job_no)
 left join draft d on (d.job_no, d.draft_no) = (j.job_no, o.draft_no)
-	and (o.outcome in ('passed', 'direct') or e.why = 'approve')
+	and (o.outcome in ('passed', 'direct') or e.reason = 'approve')
 cross join lateral (select ltrim(convert_from(j.payload, 'UTF8'), chr(65279))::json as message) m
-where e.why is distinct from 'back';
+where e.reason is distinct from 'revise';
 
 -- ---- privileges ----
 
-grant execute on routine texts_horizon to draftmill_worker, draftmill_operator, draftmill_reader;
+grant execute on routine output_horizon to draftmill_worker, draftmill_operator, draftmill_reader;
 grant execute on routine split_fields
 	to draftmill_worker, draftmill_operator, draftmill_reader, draftmill_reviewer;
-grant select on v_row, v_text
+grant select on v_job_status, v_output
 	to draftmill_worker, draftmill_operator, draftmill_reader, draftmill_reviewer;

@@ -53,7 +53,7 @@ end $$;
 create or replace view v_review_blocker as
 select job_no, batch, language, not_after, round, parent_no, case
 	when salt is null then 'erased'
-	when (select state from batch b where b.batch = j.batch) = 'cancelled' then 'cancelled'
+	when (select state from batch b where b.batch = j.batch) = 'canceled' then 'canceled'
 	when revision < (select max(k.revision) from job_key k where k.revision > 0
 		and k.first_key = (select first_key from job_key where job_no = j.job_no))
 		then 'superseded'
@@ -65,10 +65,10 @@ begin
 	return (select bar from v_review_blocker where job_no = number);
 end $$;
 
-create or replace function why_closed(why text) returns text language sql immutable as $$
-	select 'The review is closed: ' || case why
+create or replace function why_closed(reason text) returns text language sql immutable as $$
+	select 'The review is closed: ' || case reason
 		when 'erased' then 'the person''s data were erased.'
-		when 'cancelled' then 'its batch was cancelled.'
+		when 'canceled' then 'its batch was canceled.'
 		when 'expired' then 'its not_after has passed.'
 		else 'a newer revision exists.' end
 $$;
@@ -165,18 +165,18 @@ begin
 			hash_field(reason), hash_field(detail), hash_field(at)));
 end $$;
 
-create or replace function add_review_end(number bigint, why text, n int)
+create or replace function add_review_end(number bigint, reason text, n int)
 returns void language plpgsql as $$
 declare
 	at constant timestamptz(3) := clock_timestamp();
 begin
-	insert into review_end values (number, why, n, at, hash_of('review_end', review_chain_head(number),
-		hash_field(number), hash_field(why), hash_field(n), hash_field(at)));
+	insert into review_end values (number, reason, n, at, hash_of('review_end', review_chain_head(number),
+		hash_field(number), hash_field(reason), hash_field(n), hash_field(at)));
 end $$;
 
 -- Ends a review undecided; a worker then makes the event `closed`. False: the job is no review, the
 -- review has ended, or a decision is pending.
-create or replace function close_review(number bigint, why text) returns boolean
+create or replace function close_review(number bigint, reason text) returns boolean
 language plpgsql set search_path = draftmill, pg_temp as $$
 begin
 	perform lock_job(number);
@@ -185,7 +185,7 @@ begin
 		or (standing_decision(number)).n is not null then
 		return false;
 	end if;
-	perform add_review_end(number, why, null);
+	perform add_review_end(number, reason, null);
 	return true;
 end $$;
 
@@ -194,7 +194,7 @@ end $$;
 -- One row for each review that waits for a person. A query pays only for the columns that it names.
 create or replace view v_review as
 select c.job_no, (select j.id from job j where j.job_no = c.job_no) as id,
-	c.batch, c.language, c.not_after, c.back_to, c.opened_at, c.draft_no,
+	c.batch, c.language, c.not_after, c.changes_requested_by, c.opened_at, c.draft_no,
 	(select o.stop_reason from outcome o where o.job_no = c.job_no) as stop_reason,
 	(select d.body::text from draft d
 		where (d.job_no, d.draft_no) = (c.job_no, c.draft_no)) as text,
@@ -202,10 +202,10 @@ select c.job_no, (select j.id from job j where j.job_no = c.job_no) as id,
 		where (d.job_no, d.draft_no) = (c.job_no, c.draft_no)) as fields,
 	encode(sha256(convert_to(coalesce((select d.body::text from draft d
 		where (d.job_no, d.draft_no) = (c.job_no, c.draft_no)), ''), 'UTF8')), 'hex')
-		as shown
+		as draft_sha256
 from open_review c
 where c.state = 'open' and (c.not_after is null or c.not_after > now())
-	and (c.batch is null or c.batch not in (select batch from batch where state = 'cancelled'));
+	and (c.batch is null or c.batch not in (select batch from batch where state = 'canceled'));
 
 -- One row for each decision id. state: pending, final, undone or refused.
 create or replace view v_decision as
@@ -281,7 +281,7 @@ returns text[] language plpgsql as $$
 declare
 	first constant decision := standing_decision(d.job_no);
 	closed constant text :=
-		coalesce((select why from review_end where job_no = d.job_no), review_blocker(d.job_no));
+		coalesce((select reason from review_end where job_no = d.job_no), review_blocker(d.job_no));
 	ended outcome;
 	shown draft;
 	failed text;
@@ -291,10 +291,10 @@ begin
 	select string_agg(c ->> 'name', ', ') into failed
 	from json_array_elements(shown.checks::json) c
 	where c ->> 'hard' = 'true' and c ->> 'ok' = 'false'
-		and not coalesce(d.anyway, '[]')::jsonb ? (c ->> 'name');
+		and not coalesce(d.override, '[]')::jsonb ? (c ->> 'name');
 	return case
-	when coalesce(d.verdict, '') not in ('approve', 'edit', 'reject', 'back') then
-		array['no_verdict', 'The verdict must be approve, edit, reject or back.']
+	when coalesce(d.verdict, '') not in ('approve', 'edit', 'reject', 'revise') then
+		array['no_verdict', 'The verdict must be approve, edit, reject or revise.']
 	when not is_name(d.reviewer) then
 		array['invalid', 'The reviewer must be a name of 1 to 200 characters on one line.']
 	when ended.outcome is distinct from 'escalated' then
@@ -303,11 +303,11 @@ begin
 		array['already_decided',
 			format('%s decided first: %s.', first.reviewer, first.verdict)]
 	when closed is not null then array[closed, why_closed(closed)]
-	when d.shown_sha is distinct from sha256(hash_field(coalesce(shown.body::text, ''))) then
-		array['other_text',
-			'`shown` is not the SHA-256 of this review''s text. Read the review again.']
+	when d.draft_sha is distinct from sha256(hash_field(coalesce(shown.body::text, ''))) then
+		array['text_mismatch',
+			'`draft_sha256` is not the SHA-256 of this review''s text. Read the review again.']
 	when d.verdict <> 'edit' and brings_text then
-		array['other_text', 'Only the verdict edit brings a text.']
+		array['text_mismatch', 'Only the verdict edit brings a text.']
 	when d.verdict = 'edit' and d.body is null and field_names = '{}' then
 		array['no_text', 'An edit needs `text`, not blank, and no `fields`.']
 	when d.verdict = 'edit' and d.body is null then
@@ -319,15 +319,15 @@ begin
 			'The review has no text to approve. Write one with the verdict edit.']
 	when octet_length(d.body) > 2000000 or length(d.note) > 10000 then
 		array['invalid', 'A text may have 2,000,000 bytes, and a note 10,000 characters.']
-	when d.anyway !~ '^\[("[a-z0-9_-]{1,40}",?)+\]$' or length(d.anyway) > 10000 then
-		array['invalid', '`anyway` must be a list of names of checks.']
+	when d.override !~ '^\[("[a-z0-9_-]{1,40}",?)+\]$' or length(d.override) > 10000 then
+		array['invalid', '`override` must be a list of names of checks.']
 	when d.verdict = 'approve' and failed is not null then array['failed_check', failed_checks_message(failed)]
-	when d.verdict = 'back' and is_blank(d.note) then
-		array['no_note', 'The verdict back needs a note that says what to change.']
-	when d.verdict = 'back' and (select round from job where job_no = d.job_no) >= 2 then
-		array['no_more_rounds', 'This text went back twice. Approve, edit or reject it.']
+	when d.verdict = 'revise' and is_blank(d.note) then
+		array['no_note', 'The verdict revise needs a note that says what to change.']
+	when d.verdict = 'revise' and (select round from job where job_no = d.job_no) >= 2 then
+		array['max_rounds', 'This text went back twice. Approve, edit or reject it.']
 	-- The round is a job, and a job has at most 1 MiB.
-	when d.verdict = 'back' and octet_length(json_build_array(shown.body, d.note)::text)
+	when d.verdict = 'revise' and octet_length(json_build_array(shown.body, d.note)::text)
 		+ (select octet_length(payload) from job where job_no = d.job_no) > 1040000 then
 		array['invalid', 'This review is too large to send back. Approve, edit or reject it.']
 	end;
@@ -335,15 +335,15 @@ end $$;
 
 create or replace function failed_checks_message(checks text) returns text language sql immutable as $$
 	select 'These hard checks fail: ' || checks
-		|| '. Fix the text, or name them in `anyway`.'
+		|| '. Fix the text, or name them in `override`.'
 $$;
 
 -- The web UI, the topic and SQL all decide through this. It returns a refusal and does not raise it.
--- @shown is v_review.shown. The same @decision_id again returns the state that it has by now.
-create or replace function decide(job_no bigint, verdict text, shown text,
+-- @draft_sha256 is v_review.draft_sha256. The same @decision_id again returns the state that it has by now.
+create or replace function decide(job_no bigint, verdict text, draft_sha256 text,
 	reviewer text default null,
 	note text default null, text text default null, fields jsonb default null,
-	anyway text[] default null, decision_id uuid default null) returns v_decision
+	override text[] default null, decision_id uuid default null) returns v_decision
 language plpgsql security definer set search_path = draftmill, pg_temp as $$
 #variable_conflict use_column
 declare
@@ -359,9 +359,9 @@ begin
 	d.verdict := verdict;
 	d.reviewer := coalesce(reviewer, session_user);
 	d.login := session_user;
-	d.shown_sha := case when shown ~* '^[0-9a-f]{64}$' then decode(shown, 'hex') end;
+	d.draft_sha := case when draft_sha256 ~* '^[0-9a-f]{64}$' then decode(draft_sha256, 'hex') end;
 	d.note := nullif(note, '');
-	d.anyway := to_json(nullif(anyway, '{}'));
+	d.override := to_json(nullif(override, '{}'));
 
 	perform lock_job(d.job_no);
 	-- No index keeps an id unique across jobs, so calls with one id take turns. A generated id
@@ -373,11 +373,11 @@ begin
 	into job_salt, rules from job j where job_no = d.job_no;
 	field_names := array(select json_array_elements_text(rules -> 'fields'));
 	select body, places into d.body, d.fields from join_edit(field_names, decide.text, fields);
-	d.seal := hash_of('seal', job_salt, d.shown_sha, hash_field(d.body), hash_field(d.note));
+	d.seal := hash_of('seal', job_salt, d.draft_sha, hash_field(d.body), hash_field(d.note));
 
 	select * into earlier from decision where decision_id = d.decision_id;
-	if found and ((earlier.job_no, earlier.verdict, earlier.reviewer, earlier.anyway)
-			is distinct from (d.job_no, d.verdict, d.reviewer, d.anyway)
+	if found and ((earlier.job_no, earlier.verdict, earlier.reviewer, earlier.override)
+			is distinct from (d.job_no, d.verdict, d.reviewer, d.override)
 		or (earlier.seal <> d.seal and job_salt is not null)) then
 		return refused(d.decision_id, d.job_no, 'id_in_use',
 			'Another decision has this decision_id. Choose a new one.');
@@ -401,7 +401,7 @@ begin
 	d.hash := hash_of('decision', review_chain_head(d.job_no), hash_field(d.job_no), hash_field(d.n),
 		uuid_send(d.decision_id), hash_field(d.verdict), hash_field(d.reviewer),
 		hash_field(d.login), hash_field(d.at), hash_field(d.due_at), hash_field(d.fields),
-		hash_field(d.anyway), d.seal);
+		hash_field(d.override), d.seal);
 	insert into decision values (d.*);
 	return decision_by_id(d.decision_id);
 end $$;
@@ -419,13 +419,13 @@ begin
 		return refused(decision_id, null, 'no_decision',
 			'No decision has this decision_id.');
 	elsif (d.login, d.reviewer) <> (session_user::text, coalesce(reviewer, session_user)) then
-		return refused(decision_id, d.job_no, 'not_yours',
+		return refused(decision_id, d.job_no, 'not_owner',
 			format('Only %s can undo this decision, with the login %s.',
 				d.reviewer, d.login));
 	elsif d.state in ('undone', 'refused') then
 		return d;
 	elsif d.state = 'final' or d.due_at <= clock_timestamp() then
-		return refused(decision_id, d.job_no, 'too_late',
+		return refused(decision_id, d.job_no, 'undo_expired',
 			'The time to undo it has passed.');
 	end if;
 	perform add_revocation(standing_decision(d.job_no), 'undone', 'The reviewer took it back.');
@@ -442,9 +442,9 @@ begin
 	if m ->> 'verdict' = 'undo' then
 		return draftmill.undo(id, m ->> 'reviewer');
 	end if;
-	return draftmill.decide((m ->> 'job_no')::bigint, m ->> 'verdict', m ->> 'shown',
+	return draftmill.decide((m ->> 'job_no')::bigint, m ->> 'verdict', m ->> 'draft_sha256',
 		m ->> 'reviewer', m ->> 'note', m ->> 'text', m -> 'fields',
-		array(select jsonb_array_elements_text(m -> 'anyway')), id);
+		array(select jsonb_array_elements_text(m -> 'override')), id);
 end $$;
 
 -- The reviews whose time has come, decided ones first, and up to @most of each kind.
@@ -461,7 +461,7 @@ create or replace function due_reviews(most int) returns setof bigint language s
 	-- The odd spelling of `wake_at > now()` keeps the plan on the index of batches.
 	(select job_no from draftmill.open_review
 		where batch = any(array(
-				select batch from draftmill.batch where state = 'cancelled'))
+				select batch from draftmill.batch where state = 'canceled'))
 			and state <> 'closing' and wake_at - now() > '0'
 		limit most)
 $$;
@@ -519,7 +519,7 @@ begin
 	end if;
 	perform add_review_end(number, d.verdict, d.n);
 	if d.verdict in ('approve', 'edit') then
-		perform release_text(number);
+		perform release_output(number);
 	end if;
 end $$;
 

@@ -17,13 +17,13 @@ $$ select day - (day - date '1970-01-05') % 7 $$;
 
 -- Jobs that their owner took back say nothing about the loop.
 create or replace function is_withdrawn(stop_reason text) returns boolean
-language sql immutable parallel safe as $$ select stop_reason in ('cancelled', 'superseded') $$;
+language sql immutable parallel safe as $$ select stop_reason in ('canceled', 'superseded') $$;
 
 -- Times fall into bins that are 2 % wide.
 create or replace function time_bin(ms bigint) returns int language sql immutable parallel safe as
 $$ select floor(ln(greatest(ms, 0.5::float8)) / ln(1.02::float8))::int $$;
 
--- The sums of these ended jobs. A null measure, batch or profile means all. A round after `back`
+-- The sums of these ended jobs. A null measure, batch or profile means all. A round after `revise`
 -- adds its money, calls and critiques, but it is no further text. Neither is a withdrawn job.
 --
 -- Every job passes through here, so the query is written for speed. Jobs end roughly in the order
@@ -267,12 +267,12 @@ create or replace function review_sums(numbers bigint[], of_batch text, of_profi
 returns setof day_sum language sql stable security definer
 set search_path = draftmill, pg_temp set enable_seqscan = off set jit = off as $$
 	select batch, 'review',
-		case when c.n is not null then 'decided' when why = 'rerun' then 'replaced'
+		case when c.n is not null then 'decided' when reason = 'rerun' then 'replaced'
 			else 'closed undecided' end,
-		why, (c.at at time zone 'UTC')::date, profile, profile_sha, coalesce(arm, ''), 0,
+		reason, (c.at at time zone 'UTC')::date, profile, profile_sha, coalesce(arm, ''), 0,
 		count(*), 0, null::float8, null::bigint
 	from unnest(numbers) number,
-		lateral (select n, why, at from review_end where job_no = number limit 1) c,
+		lateral (select n, reason, at from review_end where job_no = number limit 1) c,
 		lateral (select batch, profile, profile_sha, arm from job
 			where job_no = number limit 1) j
 	where (of_batch is null or batch = of_batch)
@@ -391,7 +391,7 @@ where what = 'run';
 -- One row for each batch that has a job or was changed. A replaced job does not count.
 -- Money is in micro-USD; `spent` is what counts against the budget.
 create or replace view v_batch as
-with parts (batch, n_running, n_done, n_for_person, cost, began_at) as (
+with parts (batch, n_running, n_done, n_needs_review, cost, began_at) as (
 	select batch, count(*), 0, 0, 0, min(at) from v_running r
 	where batch is not null and round = 0
 		and not exists (select from replacement where job_no = r.job_no)
@@ -408,11 +408,11 @@ with parts (batch, n_running, n_done, n_for_person, cost, began_at) as (
 	from batch_sums('age')
 	union all
 	select batch, 0, 0, 0, 0, null from batch)
-select batch, coalesce(b.state, 'running') as state, b.why, b.detail, n_jobs, n_done, n_for_person,
+select batch, coalesce(b.state, 'running') as state, b.reason, b.detail, n_jobs, n_done, n_needs_review,
 	greatest(cost, s.spent) as spent, b.budget, coalesce(began_at, b.changed_at) as began_at,
 	b.changed_at
 from (select batch collate "default" as batch, sum(n_running + n_done)::bigint as n_jobs,
-		sum(n_done)::bigint as n_done, sum(n_for_person)::bigint as n_for_person,
+		sum(n_done)::bigint as n_done, sum(n_needs_review)::bigint as n_needs_review,
 		sum(cost)::bigint as cost, min(began_at) as began_at
 	from parts group by 1) summed
 left join batch b using (batch) left join v_spend s using (batch);

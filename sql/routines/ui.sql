@@ -11,19 +11,19 @@ create or replace function lane_of(job_no bigint) returns int language sql immut
 
 -- What is due within a day comes first. Among equals, a text that came back goes first for the
 -- person who sent it back, and last for all others.
-create or replace function tier_of(person text, not_after timestamptz, back_to text) returns bigint
+create or replace function tier_of(person text, not_after timestamptz, changes_requested_by text) returns bigint
 language sql stable
 	return case when not_after < now() + '24 hours' then 0 else 3 end
-		+ case when back_to = person then 0 when back_to is null then 1 else 2 end;
+		+ case when changes_requested_by = person then 0 when changes_requested_by is null then 1 else 2 end;
 
 create or replace function lane_start(person text, tier bigint, lane int)
 returns bigint language sql immutable
 	return (tier << 56) | ((hashtextextended(person, lane) & 65535) << 40)
 		| (lane::bigint << 32);
 
-create or replace function place_of(person text, job_no bigint, not_after timestamptz, back_to text)
+create or replace function place_of(person text, job_no bigint, not_after timestamptz, changes_requested_by text)
 returns bigint language sql stable
-	return lane_start(person, tier_of(person, not_after, back_to), lane_of(job_no))
+	return lane_start(person, tier_of(person, not_after, changes_requested_by), lane_of(job_no))
 		| (hashtextextended(person, job_no) & 4294967295);
 
 -- The same for any job, also after its review has ended.
@@ -61,15 +61,15 @@ begin
 		order by start
 	), found as (
 		(select job_no, place from lanes, lateral (
-			select job_no, place_of(person, job_no, not_after, back_to) as place
+			select job_no, place_of(person, job_no, not_after, changes_requested_by) as place
 			from offered_reviews(languages, of_batch) where lane_of(job_no) = lane
 				and coalesce(not_after, 'infinity') between earliest and latest
 			order by place) in_lane
 		where place >> 32 = start >> 32 and place > low and place < high
 		order by start fetch first (most) rows with ties)
 		union all
-		select job_no, place_of(person, job_no, not_after, back_to)
-		from offered_reviews(languages, of_batch) where back_to is not null)
+		select job_no, place_of(person, job_no, not_after, changes_requested_by)
+		from offered_reviews(languages, of_batch) where changes_requested_by is not null)
 	select job_no from found where place > low and place < high order by place limit most;
 end $$;
 
@@ -81,8 +81,8 @@ declare
 	tier constant bigint := job_place(person, number) >> 56;
 begin
 	return exists (select from offered_reviews(languages, of_batch)
-			where back_to = person and opened_at > since
-				and tier_of(person, not_after, back_to) < tier)
+			where changes_requested_by = person and opened_at > since
+				and tier_of(person, not_after, changes_requested_by) < tier)
 		or (tier >= tier_of(person, null, person)
 			and exists (select from offered_reviews(languages, of_batch)
 				where not_after < now() + '24 hours'

@@ -17,14 +17,14 @@
  * belong to the last change of state, because a new budget need not be one. */
 static const char list_sql[] =
 	"select coalesce(json_agg(b order by began_at, batch), '[]') from ("
-	" select batch, state, why, detail as commonest_reason, n_jobs, n_done, n_for_person,"
+	" select batch, state, reason, detail as commonest_reason, n_jobs, n_done, n_needs_review,"
 	"  trim_scale(spent / 1e6) as spent_usd, trim_scale(budget / 1e6) as budget_usd,"
 	"  began_at, c.who, c.since"
 	" from draftmill.v_batch left join ("
 	"  select distinct on (batch) batch, who, at::timestamptz(0) as since from ("
-	"   select *, lag(state || coalesce(why, '')) over (partition by batch order by change_no)"
+	"   select *, lag(state || coalesce(reason, '')) over (partition by batch order by change_no)"
 	"    as before from draftmill.batch_change) l"
-	"  where before is distinct from state || coalesce(why, '')"
+	"  where before is distinct from state || coalesce(reason, '')"
 	"  order by batch, change_no desc) c using (batch)"
 	" where $1::text is null or batch = $1) b";
 
@@ -42,7 +42,8 @@ static void put_row(struct terminal *term, const struct json *batch)
 	terminal_fill(term, batch, " {n_done:8} {n_jobs:8}");
 	if (n_done > 0)
 		terminal_printf(term, " %11.1f %%",
-				100.0 * (double)ask_number(batch, "n_for_person") / (double)n_done);
+				100.0 * (double)ask_number(batch, "n_needs_review") /
+					(double)n_done);
 	else
 		terminal_printf(term, " %13s", "-");
 	terminal_fill(term, batch, " {spent_usd$:10} {budget_usd$:10}  {batch}\n");
@@ -50,10 +51,10 @@ static void put_row(struct terminal *term, const struct json *batch)
 
 static void put_why_paused(struct terminal *term, const struct json *batch)
 {
-	const struct str why = ask_text(batch, "why");
+	const struct str why = ask_text(batch, "reason");
 	const enum stop_reason reason = stop_reason_read(ask_text(batch, "commonest_reason"));
 
-	if (str_is(why, "person")) {
+	if (str_is(why, "manual")) {
 		terminal_fill(term, batch, "\n*{batch}* was paused by {who} at {since@}.\n");
 	} else if (str_is(why, "budget")) {
 		terminal_fill(term, batch,
@@ -100,7 +101,7 @@ static const char *read_change(const struct command *self, const struct command_
 			       struct change *change)
 {
 	static const char *const verbs[] = {"pause", "resume", "cancel", NULL};
-	static const char *const states[] = {"paused", "running", "cancelled"};
+	static const char *const states[] = {"paused", "running", "canceled"};
 	const int verb = str_among(str_c(line->operand[0]), verbs);
 	int64_t micro_usd;
 
@@ -138,11 +139,11 @@ static int make_change(const struct command *self, struct pg *pg, const struct c
 
 	if (pg_query(pg, change_sql, param, 4, &rows, &err) != ST_OK)
 		return command_fail(self, EXIT_UNAVAILABLE, err.text);
-	const bool is_cancelled = str_is(pg_text(rows, 0, 0), "cancelled");
+	const bool is_canceled = str_is(pg_text(rows, 0, 0), "canceled");
 	pg_rows_free(rows);
-	if (is_cancelled && !str_is(str_c(change->state), "cancelled"))
+	if (is_canceled && !str_is(str_c(change->state), "canceled"))
 		return command_fail(self, EXIT_DATA,
-				    "this batch is cancelled for good; submit its rows under "
+				    "this batch is canceled for good; submit its rows under "
 				    "another batch name, and those that have a text are skipped");
 	return EXIT_DONE;
 }

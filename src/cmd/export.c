@@ -13,7 +13,7 @@
 
 enum { DAY_MS = 24 * 3600 * 1000, TIME_BYTES_MAX = 32, ROW_BYTES_MAX = 16 << 20 };
 
-struct texts_query {
+struct outputs_query {
 	const char *batch;	    /* NULL: all */
 	int64_t since_ms, until_ms; /* Unix time; the window holds since, but not until */
 	bool wants_missing;	    /* then the window is about the time at which a job came */
@@ -26,14 +26,14 @@ struct texts_query {
 #define VARIABLES_AS_TEXT(variables) \
 	"(select coalesce(json_object_agg(key, value), '{}') from json_each_text(" variables "))"
 
-static const char texts_sql[] =
+static const char outputs_sql[] =
 	"declare export no scroll cursor for "
 	"select json_build_object('id', id, 'text', text, 'fields', fields, "
 	"  'variables', " VARIABLES_AS_TEXT("variables") ", "
 	"  'source', source, 'revision', revision, 'batch', batch, 'profile', profile, "
 	"  'reviewer', reviewer, "
 	"  'ready_at', to_char(ready_at at time zone 'UTC', 'YYYY-MM-DD\"T\"HH24:MI:SS.MS\"Z\"')) "
-	"from v_text "
+	"from v_output "
 	"where ($1::text is null or batch = $1) and ready_at >= $2 and ready_at < $3 "
 	"  and text is not null "
 	"order by ready_at, job_no";
@@ -43,12 +43,12 @@ static const char texts_sql[] =
 static const char missing_sql[] =
 	"declare export no scroll cursor for "
 	"select r.id, case when j.salt is null then 'erased' else r.state end, "
-	"  case when j.salt is null then 'erased' else r.why end, "
+	"  case when j.salt is null then 'erased' else r.reason end, "
 	"  'the job is parked: ' || t.parked_for, r.source, r.revision, r.batch, "
 	"  " VARIABLES_AS_TEXT("coalesce(message -> 'data', message) -> 'variables'") ", "
 	"  exists (select from job e join release using (job_no) "
 	"    where (e.source, e.id) = (r.source, r.id) and e.revision < r.revision), r.job_no "
-	"from v_row r join job j using (job_no) "
+	"from v_job_status r join job j using (job_no) "
 	"  left join todo t on t.job_no = r.job_no and t.what = 'run', "
 	"  lateral (select ltrim(convert_from(j.payload, 'UTF8'), chr(65279))::json as message) m "
 	"where ($1::text is null or r.batch = $1) and j.at >= $2 and j.at < $3 "
@@ -84,7 +84,8 @@ static struct str why_missing(struct arena *a, const struct pg_rows *rows, int i
 		return STR_OF("a person rejected the text");
 	if (str_is(state, "closed"))
 		return STR_OF("the review closed before anybody decided it");
-	return arena_printf(a, "%s%s", str_is(state, "for_person") ? "it waits for a person: " : "",
+	return arena_printf(a, "%s%s",
+			    str_is(state, "needs_review") ? "it waits for a person: " : "",
 			    stop == STOP_NONE ? reason.p : stop_reason_sentence(stop, false));
 }
 
@@ -101,7 +102,7 @@ static void add_missing(struct export *export, const struct pg_rows *rows, int i
 	json_put_str(&o, "id", pg_text(rows, i, ID));
 	json_put_str(&o, "state", pg_text(rows, i, STATE));
 	json_put_str(&o, "reason", pg_text(rows, i, REASON));
-	json_put_str(&o, "why", why);
+	json_put_str(&o, "detail", why);
 	json_put_raw(&o, "variables", pg_text(rows, i, VARIABLES));
 	json_put_str(&o, "source", pg_text(rows, i, SOURCE));
 	json_put_int(&o, "revision", pg_int(rows, i, REVISION));
@@ -115,7 +116,7 @@ static void add_missing(struct export *export, const struct pg_rows *rows, int i
 static enum status read_horizon(struct pg *pg, int64_t *horizon_ms, struct err *err)
 {
 	static const char sql[] =
-		"select (extract(epoch from draftmill.texts_horizon()) * 1000)::bigint";
+		"select (extract(epoch from draftmill.output_horizon()) * 1000)::bigint";
 	struct pg_rows *rows;
 	const enum status status = pg_query(pg, sql, NULL, 0, &rows, err);
 
@@ -125,7 +126,7 @@ static enum status read_horizon(struct pg *pg, int64_t *horizon_ms, struct err *
 	return status;
 }
 
-static enum status open_cursor(struct pg *pg, const struct texts_query *query, struct err *err)
+static enum status open_cursor(struct pg *pg, const struct outputs_query *query, struct err *err)
 {
 	static const char begin[] = "begin read only; set local search_path = draftmill; "
 				    "set local cursor_tuple_fraction = 1; set local jit = off";
@@ -135,7 +136,7 @@ static enum status open_cursor(struct pg *pg, const struct texts_query *query, s
 	timestamp_write(&since, query->since_ms);
 	timestamp_write(&until, query->until_ms);
 	if (status == ST_OK)
-		status = pg_query(pg, query->wants_missing ? missing_sql : texts_sql,
+		status = pg_query(pg, query->wants_missing ? missing_sql : outputs_sql,
 				  (const char *const[]){query->batch, since.p, until.p}, 3, NULL,
 				  err);
 	buf_release(&since);
@@ -144,8 +145,8 @@ static enum status open_cursor(struct pg *pg, const struct texts_query *query, s
 }
 
 /* Adds the rows of one snapshot, the oldest first. A cursor fetches them in small parts. */
-static enum status read_rows(struct pg *pg, const struct texts_query *query, struct export *export,
-			     struct err *err)
+static enum status read_rows(struct pg *pg, const struct outputs_query *query,
+			     struct export *export, struct err *err)
 {
 	enum status status = open_cursor(pg, query, err);
 	bool has_more = true;
@@ -214,7 +215,7 @@ static bool is_only_yesterday(const struct command_line *line)
 }
 
 /* Returns an exit status. */
-static int read_window(const struct command_line *line, int64_t now_ms, struct texts_query *query,
+static int read_window(const struct command_line *line, int64_t now_ms, struct outputs_query *query,
 		       struct err *err)
 {
 	static const char forms[] =
@@ -239,7 +240,7 @@ static int read_window(const struct command_line *line, int64_t now_ms, struct t
 }
 
 /* config/recipes/export-outputs reads the time from this line. */
-static void print_summary(const struct command_line *line, const struct texts_query *query,
+static void print_summary(const struct command_line *line, const struct outputs_query *query,
 			  long long n)
 {
 	const char *plural = n == 1 ? "" : "s";
@@ -257,8 +258,8 @@ static void print_summary(const struct command_line *line, const struct texts_qu
 static int write_texts(const struct command_line *line, struct pg *pg, struct export *export,
 		       struct err *err)
 {
-	struct texts_query query = {.batch = command_value(line, "batch"),
-				    .wants_missing = command_value(line, "missing")};
+	struct outputs_query query = {.batch = command_value(line, "batch"),
+				      .wants_missing = command_value(line, "missing")};
 	int64_t now_ms;
 
 	if (read_horizon(pg, &now_ms, err) != ST_OK)

@@ -67,7 +67,7 @@ static const char writers_sql[] =
 		    " join draftmill.draft using (job_no, step_no)"
 		    " where job_no in (select job_no from missing) and model_asked is not null";
 
-static const char texts_sql[] =
+static const char outputs_sql[] =
 	"select j.id, j.payload, j.profile_sha, p.body, d.body, d.fields"
 	" from draftmill.job j join draftmill.profile p using (profile_sha)"
 	" join draftmill.draft d using (job_no)"
@@ -231,7 +231,7 @@ static enum status prepare(void *owner, struct question *q, struct err *err)
 			       pg_text(judge->missing, q->no, MISSING_FIRST_NO).p,
 			       pg_text(judge->missing, q->no, MISSING_SECOND_NO).p};
 	struct pg_rows *rows = NULL;
-	enum status status = pg_query(judge->pg, texts_sql, param, 3, &rows, err);
+	enum status status = pg_query(judge->pg, outputs_sql, param, 3, &rows, err);
 
 	if (status == ST_OK && pg_n(rows) > 0) /* else it was erased a moment ago */
 		status = read_texts(judge, rows, &q->history, err);
@@ -277,7 +277,7 @@ static const char *verdict_of(const struct question *q)
 		return better_names[q->comparison.better];
 	const int n_misquoted =
 		anchor_missing(&q->critique, q->history.profile->severity_threshold);
-	return examiner_serious_issues(q) > n_misquoted ? "flawed" : "sound";
+	return examiner_serious_issues(q) > n_misquoted ? "flawed" : "acceptable";
 }
 
 static enum status end(void *owner, const struct question *q, struct err *err)

@@ -60,7 +60,7 @@ static void put_people(struct terminal *term, const struct json *report)
 		terminal_fill(term, report,
 			      "\n*REVIEWS                               *       reviews\n"
 			      "  waiting                           {n_reviews_waiting:12}\n");
-		terminal_fill_each(term, reviews, "  {state:-17}{why:-17}{n:12}\n");
+		terminal_fill_each(term, reviews, "  {state:-17}{reason:-17}{n:12}\n");
 	}
 	if (ask_number(sample, "n_scores") > 0)
 		terminal_fill(
@@ -90,7 +90,7 @@ static void put_jobs(struct terminal *term, const struct json *report, bool of_a
 		      "  all                               {n_jobs:12}\n"
 		      "[  passed by their own writer alone  {n_reflect:11}  (mode reflect)\n]");
 	terminal_printf(term, "  texts that may be sent            ");
-	put_share(term, ask_number(report, "n_sendable"), n_job);
+	put_share(term, ask_number(report, "n_released"), n_job);
 	put_people(term, report);
 	terminal_fill(term, report,
 		      of_all ? "\n*DEAD LETTERS                        *    messages\n"
@@ -113,7 +113,7 @@ static void put_texts(struct terminal *term, const struct json *texts)
 }
 
 static const char profile_form[] =
-	"  {profile:-34}{n_jobs:12}{n_texts:12}{n_before:12}{n_after:12}{tokens_per_job:12}"
+	"  {profile:-34}{n_jobs:12}{n_outputs:12}{n_before:12}{n_after:12}{tokens_per_job:12}"
 	"{cost_micro_usd_per_job/6:12}{p95_ms:12}  {mode}\n";
 
 static void put_profiles(struct terminal *term, const struct json *profiles)

@@ -30,7 +30,7 @@ static const char state_sql[] = "select state, pg_sleep_until(changed_at + '2 se
 				" from draftmill.batch where batch = $1";
 static const char has_jobs_sql[] = "select from draftmill.job where batch = $1 limit 1";
 static const char offsets_sql[] =
-	"select topic, part, next_offset from draftmill.intake_offset where cluster = $1";
+	"select topic, partition, next_offset from draftmill.intake_offset where cluster = $1";
 
 /* $1 is the batch, $2 a stop reason or null. A round that a person has asked for is left alone. */
 static const char find_sql[] =
@@ -271,10 +271,10 @@ static enum status check_batch(struct again *again, struct err *err)
 		status = pg_query(again->pg, has_jobs_sql, &again->batch, 1, &jobs, err);
 	if (status == ST_OK && pg_n(jobs) == 0)
 		status = err_set(err, ST_INVALID, "--batch: no job of this batch is known");
-	if (str_is(name, "cancelled"))
+	if (str_is(name, "canceled"))
 		status = err_set(
 			err, ST_INVALID,
-			"--batch: it is cancelled; submit its rows under another batch name");
+			"--batch: it is canceled; submit its rows under another batch name");
 	pg_rows_free(state);
 	pg_rows_free(jobs);
 	return status;
@@ -302,7 +302,7 @@ static enum status replace_all(struct again *again, struct err *err)
 	return ST_OK;
 }
 
-/* ST_INVALID: the batch is unknown or cancelled, or a server refuses. ST_DOWN: run it again. */
+/* ST_INVALID: the batch is unknown or canceled, or a server refuses. ST_DOWN: run it again. */
 static enum status replace_batch(struct again *again, struct err *err)
 {
 	const struct settings *settings = again->settings;

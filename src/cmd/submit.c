@@ -224,7 +224,7 @@ static int exit_status_of(const struct submit_counts *counts)
 		return EXIT_TEMPORARY;
 	if (counts->n_open)
 		return counts->is_paused ? EXIT_PAUSED : EXIT_TEMPORARY;
-	return counts->n_invalid || counts->n_dead || counts->n_cancelled ? EXIT_DATA : EXIT_DONE;
+	return counts->n_invalid || counts->n_dead || counts->n_canceled ? EXIT_DATA : EXIT_DONE;
 }
 
 /* ---- the command ---- */

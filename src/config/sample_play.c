@@ -130,7 +130,7 @@ static void tell_reasons(struct play *play)
 
 	if (play->job->stakes == STAKES_HIGH)
 		buf_printf(add_difference(play), "the stakes are high by %.*s",
-			   STR_ARG(play->job->stakes_by));
+			   STR_ARG(play->job->stakes_source));
 	if (h->n_draft)
 		tell_failed_checks(play, &h->draft[h->n_draft - 1]);
 	if (h->n_rejected) {

@@ -23,7 +23,7 @@ static const struct layout {
 			  "Failed checks",
 			  {{"final text", PANEL_PERCENT, "after_percent", NULL},
 			   {"first draft", PANEL_PERCENT, "before_percent", NULL},
-			   {"texts", PANEL_COUNT, "n_texts", NULL}}},
+			   {"texts", PANEL_COUNT, "n_outputs", NULL}}},
 	[PANEL_WINS] = {"wins",
 			"Is the final text better than the first draft?",
 			{{"win rate", PANEL_PERCENT, "win_percent", NULL},
@@ -345,21 +345,21 @@ const struct panel *panel_make(const struct wording *w, const struct json *dashb
 static const char *worth_gain(const struct wording *w, const struct json *worth)
 {
 	const struct str verdict = ask_text(worth, "verdict");
-	const char *n_texts = count(w, worth, "n_texts");
+	const char *n_outputs = count(w, worth, "n_outputs");
 
 	if (str_is(verdict, "better") && number(worth, "n_fixed") > 0)
 		return phrase(w,
 			      "took the failed checks out of {0} of {1} texts and made about {2} "
 			      "better in the judge's eyes",
-			      count(w, worth, "n_fixed"), n_texts, count(w, worth, "n_better"));
+			      count(w, worth, "n_fixed"), n_outputs, count(w, worth, "n_better"));
 	if (str_is(verdict, "better"))
 		return phrase(w, "made about {0} of {1} texts better in the judge's eyes",
-			      count(w, worth, "n_better"), n_texts);
+			      count(w, worth, "n_better"), n_outputs);
 	if (number(worth, "n_fixed") > 0)
 		return phrase(w, "took the failed checks out of {0} of {1} texts",
-			      count(w, worth, "n_fixed"), n_texts);
+			      count(w, worth, "n_fixed"), n_outputs);
 	return phrase(w, "rewrote {0} of {1} texts and left no fewer with a failed check",
-		      count(w, worth, "n_refined"), n_texts);
+		      count(w, worth, "n_refined"), n_outputs);
 }
 
 static const char *worth_conclusion(const struct wording *w, const struct json *worth)
@@ -385,19 +385,19 @@ const char *panels_worth(const struct wording *w, const struct json *dashboard)
 	const struct json *worth = json_get(dashboard, "worth");
 	const int64_t since = day_of(worth, "since");
 
-	if (!(number(worth, "n_texts") > 0))
+	if (!(number(worth, "n_outputs") > 0))
 		return translate(w, "No text has gone through the loop, so nothing tells whether "
 				    "it pays.");
 	return phrase(w, "{0} {1}, for {2} more a text than one shot, and {3} took a person: {4}.",
 		      since ? phrase(w, "Since {0} the loop", day_name(w, since))
 			    : translate(w, "The loop"),
 		      worth_gain(w, worth), money(w, worth, "extra_usd"),
-		      count(w, worth, "n_for_person"), worth_conclusion(w, worth));
+		      count(w, worth, "n_needs_review"), worth_conclusion(w, worth));
 }
 
 const char *panels_totals(const struct wording *w, const struct json *dashboard)
 {
 	return phrase(w, "In all, {0} texts cost {1}, and {2} of them took a person.",
 		      count(w, dashboard, "n_ended"), money(w, dashboard, "cost_usd"),
-		      count(w, dashboard, "n_for_person"));
+		      count(w, dashboard, "n_needs_review"));
 }

@@ -28,7 +28,7 @@ static const struct table revision_table = TABLE("replacement",
 	COLUMN(BIGINT, struct revision_row, replaces));
 static const struct table offset_table = TABLE("intake_offset",
 	COLUMN(TEXT, struct offset_row, cluster), COLUMN(TEXT, struct offset_row, topic),
-	COLUMN(INTEGER, struct offset_row, part), COLUMN(BIGINT, struct offset_row, next_offset));
+	COLUMN(INTEGER, struct offset_row, partition), COLUMN(BIGINT, struct offset_row, next_offset));
 static const struct table step_hash_table = TABLE("step",
 	COLUMN(BIGINT, struct step_row, job_no), COLUMN(INTEGER, struct step_row, step_no),
 	COLUMN(SHA, struct step_row, hash));
@@ -52,7 +52,7 @@ static const char has_replaced[] =
 
 static const char or_nothing[] = "on conflict do nothing";
 
-static const char or_raise_offset[] = "on conflict (cluster, topic, part) do update"
+static const char or_raise_offset[] = "on conflict (cluster, topic, partition) do update"
 				      " set next_offset = excluded.next_offset"
 				      " where intake_offset.next_offset < excluded.next_offset";
 
@@ -64,7 +64,7 @@ static const char replace_sql[] =
 
 static const char key_found_sql[] =
 	"select t.n, k.job_no, k.sha,"
-	"       case when k.job_no <> t.job_no then draftmill.cancelled_in(k.job_no) end"
+	"       case when k.job_no <> t.job_no then draftmill.canceled_in(k.job_no) end"
 	" from unnest($1::uuid[], $2::bytea[], $3::bigint[])"
 	"      with ordinality as t (key, sha, job_no, n)"
 	" join draftmill.job_key k on k.key = t.key"
@@ -107,7 +107,7 @@ static const char sent_gone_sql[] =
 	" where d.job_no = any($1) and d.job_no = t.job_no and d.what = t.what";
 
 static const char slice_sql[] =
-	"select t.n, d.granted, d.has_drawn, d.cap, d.ceiling, d.unspent, d.is_cancelled"
+	"select t.n, d.granted, d.has_drawn, d.cap, d.ceiling, d.unspent, d.is_canceled"
 	" from unnest($1::bigint[], $2::bigint[], $3::bigint[], $4::text[], $5::bigint[],"
 	"             $6::bigint[], $7::bigint[], $8::bigint[], $9::boolean[], $10::boolean[])"
 	"      with ordinality as t (worker, slice_no, commit_no, batch, spent,"
@@ -142,7 +142,7 @@ static const struct spec specs[N_STATEMENTS] = {
 	[PROFILE_FOUND] = {.name = "profile_found", .table = &profile_table,
 		.sql = profile_found_sql, .n_param = 1},
 	[DEAD_LETTER] = {.name = "dead_letter", .table = &dead_letter_table,
-		.order = "cluster, topic, part, \"offset\", value_sha", .conflict = or_nothing},
+		.order = "cluster, topic, partition, \"offset\", value_sha", .conflict = or_nothing},
 	[DEAD_LETTER_FOUND] = {.name = "dead_letter_found", .table = &dead_letter_table,
 		.sql = dead_letter_found_sql, .n_param = 1},
 
@@ -177,7 +177,7 @@ static const struct spec specs[N_STATEMENTS] = {
 	[SENT_GONE] = {.name = "sent_gone", .table = &sent_table,
 		.sql = sent_gone_sql, .n_param = 2},
 	[INTAKE_OFFSET] = {.name = "intake_offset", .table = &offset_table,
-		.order = "cluster, topic, part", .conflict = or_raise_offset},
+		.order = "cluster, topic, partition", .conflict = or_raise_offset},
 	[SLICE] = {.name = "slice", .table = &slice_table, .sql = slice_sql, .n_param = 10},
 };
 /* clang-format on */

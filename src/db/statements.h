@@ -30,7 +30,7 @@ enum statement {
 	NEW_OUTCOME,
 	NEW_OUTBOX,
 	NEW_TODO,
-	/* key_row. For each key it returns the row's place, and the job_no, sha and cancelled_in()
+	/* key_row. For each key it returns the row's place, and the job_no, sha and canceled_in()
 	 * of the job that has the key. That may be the new job. Places count from 1. */
 	KEY_FOUND,
 
@@ -75,7 +75,7 @@ struct todo_row {
 
 struct offset_row {
 	struct str cluster, topic;
-	int64_t part, next_offset;
+	int64_t partition, next_offset;
 };
 
 struct statements;

@@ -46,7 +46,7 @@ static void on_synced(void *owner, const struct pg_error *error)
 
 	s->is_busy = false;
 	if (error) {
-		log_warn("sums_failed", L_STR("why", error->text));
+		log_warn("sums_failed", L_STR("reason", error->text));
 		s->paused_until_mono_ms = clock_mono_ms() + PAUSE_AFTER_FAILURE_MS;
 	} else if (s->has_added) {
 		sums_catch_up(s);

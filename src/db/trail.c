@@ -223,7 +223,7 @@ void trail_offset(struct trail *t, const char *cluster, struct str topic, int32_
 	struct write *w;
 
 	STAILQ_FOREACH(w, &t->riding, link) {
-		if (w->kind == WRITE_OFFSET && w->offset.part == partition &&
+		if (w->kind == WRITE_OFFSET && w->offset.partition == partition &&
 		    str_eq(w->offset.topic, topic) && str_is(w->offset.cluster, cluster))
 			break;
 	}
@@ -231,7 +231,7 @@ void trail_offset(struct trail *t, const char *cluster, struct str topic, int32_
 		w = queue_ride(t, WRITE_OFFSET, INT64_MAX, n + topic.n);
 		w->offset.cluster = (struct str){memcpy(w->text, cluster, n), n};
 		w->offset.topic = (struct str){memcpy(w->text + n, topic.p, topic.n), topic.n};
-		w->offset.part = partition;
+		w->offset.partition = partition;
 	}
 	w->offset.next_offset = next_offset;
 }
@@ -266,7 +266,7 @@ void trail_commit_soon(struct trail *t)
 
 static void read_slice(struct trail *t, const struct pg_rows *rows, int i)
 {
-	enum { PLACE, GRANTED, HAS_DRAWN, CAP, CEILING, UNSPENT, IS_CANCELLED };
+	enum { PLACE, GRANTED, HAS_DRAWN, CAP, CEILING, UNSPENT, IS_CANCELED };
 	struct slice_row *row = t->slice[pg_int(rows, i, PLACE) - 1];
 
 	row->granted = pg_int(rows, i, GRANTED);
@@ -274,7 +274,7 @@ static void read_slice(struct trail *t, const struct pg_rows *rows, int i)
 	row->draw = (struct draw){.cap = pg_int(rows, i, CAP),
 				  .ceiling = pg_int(rows, i, CEILING),
 				  .unspent = pg_int(rows, i, UNSPENT),
-				  .is_cancelled = pg_bool(rows, i, IS_CANCELLED)};
+				  .is_canceled = pg_bool(rows, i, IS_CANCELED)};
 }
 
 /* ---- the rows of a commit ---- */
@@ -490,7 +490,7 @@ static void end_write(struct trail *t, struct write *w)
 		log_error("trail_ride_dropped",
 			  L_INT("job_no", w->kind == WRITE_SENT ? w->job_no : 0));
 	else if (w->kind == WRITE_OFFSET)
-		t->events.offset_stored(t->owner, w->offset.topic, (int32_t)w->offset.part,
+		t->events.offset_stored(t->owner, w->offset.topic, (int32_t)w->offset.partition,
 					w->offset.next_offset);
 	free(w);
 }
@@ -528,7 +528,7 @@ static void on_committed(struct trail *t)
 
 static void fence(struct trail *t, const char *why)
 {
-	log_error("trail_fenced", L_INT("worker_id", t->worker_id), L_STR("why", why));
+	log_error("trail_fenced", L_INT("worker_id", t->worker_id), L_STR("reason", why));
 	t->fenced = true;
 	t->events.fenced(t->owner, why);
 }
@@ -593,7 +593,7 @@ static void on_synced(void *owner, const struct pg_error *error)
 /* Reads which job has the key: this one, or an earlier one. */
 static void read_key(struct trail *t, const struct pg_rows *rows, int i)
 {
-	enum { PLACE, JOB_NO, SHA, CANCELLED_IN };
+	enum { PLACE, JOB_NO, SHA, CANCELED_IN };
 	struct write *w = t->intake[pg_int(rows, i, PLACE) - 1];
 	const int64_t first_job_no = pg_int(rows, i, JOB_NO);
 
@@ -603,7 +603,7 @@ static void read_key(struct trail *t, const struct pg_rows *rows, int i)
 	}
 	const struct str sha = pg_bytes(rows, t->arena, i, SHA);
 	w->why.first_job_no = first_job_no;
-	w->why.cancelled_in = arena_str(t->arena, pg_text(rows, i, CANCELLED_IN));
+	w->why.canceled_in = arena_str(t->arena, pg_text(rows, i, CANCELED_IN));
 	/* An erased job has no hash. A conflict would store the person's text again. */
 	if (!w->intake.replaces && sha.n == SHA_BYTES &&
 	    memcmp(sha.p, w->key.sha, SHA_BYTES) != 0) {
@@ -655,7 +655,7 @@ static void on_up(void *owner)
 static void on_down(void *owner, const char *why)
 {
 	struct trail *t = owner;
-	log_warn("trail_down", L_STR("why", why));
+	log_warn("trail_down", L_STR("reason", why));
 	if (t->is_unanswered)
 		t->is_retry = true; /* It may have been committed. */
 	t->is_unanswered = false;

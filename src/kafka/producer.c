@@ -104,7 +104,7 @@ static void renew_if_fatal(struct producer *p)
 	struct err err;
 
 	if (!p->failed && rd_kafka_fatal_error(p->rk, why, sizeof(why))) {
-		log_error("producer_renewed", L_STR("why", why), L_INT("n_failed", p->n_queued));
+		log_error("producer_renewed", L_STR("reason", why), L_INT("n_failed", p->n_queued));
 		rd_kafka_purge(p->rk, RD_KAFKA_PURGE_F_QUEUE | RD_KAFKA_PURGE_F_INFLIGHT |
 					      RD_KAFKA_PURGE_F_NON_BLOCKING);
 		p->failed = true;

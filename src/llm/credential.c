@@ -153,7 +153,7 @@ static void reread_if_changed(struct credential *credential, struct secret *s)
 		memset(&s->seen, 0, sizeof(s->seen)); /* so that the next check reads it again */
 	if (failed && !s->is_failure_logged)
 		log_error("credential_failed", L_STRN("provider", credential->name),
-			  L_STR("why", err.text));
+			  L_STR("reason", err.text));
 	if (s->no != no)
 		log_info("credential_renewed", L_STRN("provider", credential->name));
 	s->is_failure_logged = failed;
@@ -228,7 +228,7 @@ static void on_output(void *owner, enum status status, struct str output, const 
 		return;
 	}
 	log_error("credential_failed", L_STRN("provider", credential->name),
-		  L_STR("why", status == ST_OK ? err.text : why->text));
+		  L_STR("reason", status == ST_OK ? err.text : why->text));
 	/* Calls go on with the old key, if there is one. */
 	credential->is_awaited = !credential->key.value.n;
 	timer_start(credential->timer, COMMAND_RETRY_MS, 0);

@@ -10,7 +10,7 @@
 static const struct {
 	const char *why, *sentence;
 } choices[] = {
-	{"alone", "the other one could not be had"},
+	{"only_candidate", "the other one could not be had"},
 	{"equal", "both are the same text"},
 	{"checks", "the other one breaks a hard check"},
 	{"both_orders", "the critic preferred it in both orders"},
@@ -85,7 +85,7 @@ bool compare_choose(const struct history *history, bool may_ask, struct choice *
 	const int n = history->n_comparison;
 
 	if (history->n_draft == 1)
-		*out = (struct choice){0, STR("alone")};
+		*out = (struct choice){0, STR("only_candidate")};
 	else if (memcmp(draft[0].squeezed_sha, draft[1].squeezed_sha, SHA_BYTES) == 0)
 		*out = (struct choice){0, STR("equal")};
 	else if ((draft[0].n_hard_failed > 0) != (draft[1].n_hard_failed > 0))

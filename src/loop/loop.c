@@ -75,7 +75,7 @@ static void accept(struct loop *loop, enum stop_reason why, const struct draft *
 	const struct job *job = loop->history.job;
 
 	if (job->round)
-		why = STOP_returned;
+		why = STOP_changes_requested;
 	else if (job->stakes == STAKES_HIGH)
 		why = STOP_high_stakes;
 	finish(loop, why, draft->no);

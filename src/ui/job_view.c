@@ -19,12 +19,12 @@ static const char load_sql[] =
 	" (select body from profile where profile_sha = j.profile_sha) as version,"
 	" o.outcome = 'escalated' as is_review, o.stop_reason, o.draft_no::text,"
 	" coalesce(p.body, d.body) as body, coalesce(p.fields, d.fields)::json as places,"
-	" encode(sha256(convert_to(coalesce(d.body::text, ''), 'UTF8')), 'hex') as shown,"
+	" encode(sha256(convert_to(coalesce(d.body::text, ''), 'UTF8')), 'hex') as draft_sha256,"
 	" p.reviewer, p.verdict, p.note, p.due_at < now() as is_final,"
 	" exists (select from v_review where job_no = $1) as is_open,"
-	" coalesce((select why from review_end where job_no = $1), case"
+	" coalesce((select reason from review_end where job_no = $1), case"
 	"  when j.payload is null then 'erased' when j.not_after <= now() then 'expired'"
-	"  when (select state from batch where batch = j.batch) = 'cancelled' then 'cancelled'"
+	"  when (select state from batch where batch = j.batch) = 'canceled' then 'canceled'"
 	"  else 'superseded' end) as why_closed,"
 	" to_char(j.not_after, 'YYYY-MM-DD HH24:MI \"UTC\"') as not_after,"
 	" floor(extract(epoch from now()) * 1000)::text as now" TEXT_SQL ") t";
@@ -114,9 +114,9 @@ const char *job_view_caption(struct ui_request *req, const char *job_no)
 {
 	static const char sql[] =
 		"select to_json(concat_ws(' · ', left(coalesce(variables ->> 'customer',"
-		"  variables ->> 'name', subject, id), 60), nullif(regexp_replace("
+		"  variables ->> 'name', data_subject, id), 60), nullif(regexp_replace("
 		"  split_part(left(body, 61), E'\\n', 1), '(.{59})..', '\\1…'), '')))"
-		" from (select j.id, j.subject, coalesce(p.body, d.body) as body,"
+		" from (select j.id, j.data_subject, coalesce(p.body, d.body) as body,"
 		"  ltrim(convert_from(j.payload, 'UTF8'), chr(65279))::json as message" TEXT_SQL
 		") t,"
 		" json_extract_path(coalesce(message -> 'data', message), 'variables') as variables";

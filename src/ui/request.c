@@ -53,7 +53,8 @@ void request_fail(struct ui_request *req, const struct err *err)
 
 	str_part(&text, " DETAIL:", &summary); /* PostgreSQL's detail can quote a person's text */
 	if (!req->failed)
-		log_error("ui_failed", L_STR("path", req->exchange->path), L_STRN("why", summary));
+		log_error("ui_failed", L_STR("path", req->exchange->path),
+			  L_STRN("reason", summary));
 	req->failed = true;
 }
 

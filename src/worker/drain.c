@@ -11,12 +11,12 @@
 #include <stdio.h>
 
 static const char offsets_sql[] =
-	"select topic, part, next_offset from draftmill.intake_offset where cluster = $1";
+	"select topic, partition, next_offset from draftmill.intake_offset where cluster = $1";
 
 /* An offset that has moved meanwhile stays, because another worker is reading the partition. */
 static const char lower_sql[] =
 	"update draftmill.intake_offset set next_offset = $5"
-	" where cluster = $1 and topic = $2 and part = $3 and next_offset = $4";
+	" where cluster = $1 and topic = $2 and partition = $3 and next_offset = $4";
 
 /* Whether the intake offset belongs to a deleted topic of the same name. Not every librdkafka tells
  * a topic's id, so there are two other signs. The offset lies past the end, although it was read
@@ -30,15 +30,15 @@ static enum status lower(struct pg *pg, const char *cluster, const struct partit
 			 int64_t intake_offset, struct err *err)
 {
 	struct pg_rows *rows = NULL;
-	char part[16], from[24], to[24];
+	char partition[16], from[24], to[24];
 
 	log_info("intake_offset_lowered", L_STRN("topic", e->topic),
 		 L_INT("partition", e->partition), L_INT("intake_offset", intake_offset),
 		 L_INT("end", e->end), L_INT("committed", e->committed));
-	snprintf(part, sizeof(part), "%d", (int)e->partition);
+	snprintf(partition, sizeof(partition), "%d", (int)e->partition);
 	snprintf(from, sizeof(from), "%lld", (long long)intake_offset);
 	snprintf(to, sizeof(to), "%lld", (long long)e->low);
-	const char *const param[] = {cluster, e->topic.p, part, from, to};
+	const char *const param[] = {cluster, e->topic.p, partition, from, to};
 	enum status status =
 		pg_query(pg, lower_sql, param, sizeof(param) / sizeof(*param), &rows, err);
 	pg_rows_free(rows);

@@ -114,7 +114,7 @@ void preflight_log(const struct settings *s, struct cluster *cluster)
 		if (cluster_topic(cluster, need[i].name, &topic, &err) != ST_OK ||
 		    topics_fault(settings_topics(s), &need[i], topic.state, &err))
 			log_error("topic_missing", L_STR("topic", need[i].name),
-				  L_STR("why", err.text));
+				  L_STR("reason", err.text));
 }
 
 static enum status check_cluster(const struct settings *s, struct cluster *cluster,

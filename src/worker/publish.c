@@ -129,7 +129,7 @@ static void dead_letter_headers(struct event *e, const struct dead_letter_row *l
 	add_header(e, "detail", arena_str(e->arena, l->detail));
 	add_header(e, "cluster", arena_str(e->arena, l->cluster));
 	add_header(e, "topic", arena_str(e->arena, l->topic));
-	add_number(e, "partition", l->part);
+	add_number(e, "partition", l->partition);
 	add_number(e, "offset", l->offset);
 	add_header(e, "value_sha256", arena_hex(e->arena, l->value_sha, SHA_BYTES));
 	if (l->first_sha.n == SHA_BYTES)
@@ -205,7 +205,7 @@ static void send_event(struct event *e)
 		return;
 	if (s == ST_INVALID)
 		log_error("event_refused", L_INT("job_no", e->row.job_no),
-			  L_STRN("kind", e->row.kind), L_STR("why", err.text));
+			  L_STRN("kind", e->row.kind), L_STR("reason", err.text));
 	send_later(p);
 }
 
@@ -259,7 +259,7 @@ static void on_delivered(void *owner, void *cookie, enum status s, const char *w
 	if (s == ST_OK) {
 		struct sent_row sent = {.job_no = e->row.job_no,
 					.kind = e->row.kind,
-					.part = partition,
+					.partition = partition,
 					.offset = offset,
 					.at_ms = clock_unix_ms()};
 		row_digest(&sent_table, &sent, NULL, sent.hash);
@@ -273,7 +273,7 @@ static void on_delivered(void *owner, void *cookie, enum status s, const char *w
 	if (s == ST_INVALID)
 		(void)omit_some(e);
 	log_warn("event_not_delivered", L_STRN("topic", e->row.topic),
-		 L_INT("job_no", e->row.job_no), L_STRN("kind", e->row.kind), L_STR("why", why),
+		 L_INT("job_no", e->row.job_no), L_STRN("kind", e->row.kind), L_STR("reason", why),
 		 L_STR("fix", kafka_fix(why)));
 	send_later(p);
 }

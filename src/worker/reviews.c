@@ -146,7 +146,7 @@ static void insert_row(struct reviews *reviews, const struct table *table, const
 /* Both statements continue a select list that has the columns of their table. */
 static const char job_sql[] =
 	", (select head from draftmill.outcome where job_no = $1),"
-	" (select why from draftmill.review_end where job_no = $1),"
+	" (select reason from draftmill.review_end where job_no = $1),"
 	" (select count(*) from draftmill.crash where what = $1::text)"
 	" from draftmill.job where job_no = $1";
 enum { OUTCOME_HEAD, CLOSED_WHY, N_CRASH };
@@ -159,10 +159,10 @@ static const char decision_sql[] =
 	", (select body" OF_SHOWN_DRAFT "), (select fields" OF_SHOWN_DRAFT "),"
 	" (select body from draftmill.profile"
 	"   where profile_sha = (select profile_sha from draftmill.job where job_no = $1)),"
-	" case verdict when 'back' then draftmill.draw_block() end"
+	" case verdict when 'revise' then draftmill.draw_block() end"
 	" from draftmill.decision where job_no = $1 and n not in ("
 	"   select n from draftmill.revocation where job_no = $1"
-	"   and reason not in (select why from draftmill.review_end where job_no = $1))";
+	"   and reason not in (select reason from draftmill.review_end where job_no = $1))";
 enum { DRAFT_BODY, DRAFT_FIELDS, PROFILE_JSON, ROUND_NO };
 /* clang-format on */
 
@@ -199,7 +199,7 @@ static struct taken *read_review(struct reviews *reviews, int i)
 	t->ending = (struct review_ending){
 		.job = &t->job,
 		.outcome_head = stored_head.n == SHA_BYTES ? (const uint8_t *)stored_head.p : NULL,
-		.closed_why = arena_str(a, pg_text(job, 0, after_job + CLOSED_WHY)),
+		.closed_reason = arena_str(a, pg_text(job, 0, after_job + CLOSED_WHY)),
 		.at_ms = clock_unix_ms()};
 	if (!pg_n(decision))
 		return t;
@@ -248,7 +248,7 @@ static bool refuse_if_failed(struct reviews *reviews, const struct taken *t)
 	if (failed.p && !failed.n)
 		return false;
 	log_warn("edit_refused", L_INT("job_no", t->job.job_no),
-		 L_STR(failed.p ? "failed_checks" : "why", failed.p ? failed.p : err.text));
+		 L_STR(failed.p ? "failed_checks" : "reason", failed.p ? failed.p : err.text));
 	SEND(reviews, "refuse",
 	     "select reason, detail from draftmill.refuse_decision($1, $2::int, $3)",
 	     NUMBER(t->job.job_no), NUMBER(t->decision.n), pg_param_text(failed));
@@ -271,12 +271,12 @@ static void add_round(struct reviews *reviews, const struct taken *t)
 
 static void settle(struct reviews *reviews, struct taken *t)
 {
-	if (!t->ending.closed_why.p) {
+	if (!t->ending.closed_reason.p) {
 		if (refuse_if_failed(reviews, t))
 			return;
 		SEND(reviews, "settle", "select draftmill.settle_decision($1, $2::int)",
 		     NUMBER(t->job.job_no), NUMBER(t->decision.n));
-		if (str_is(t->decision.verdict, "back"))
+		if (str_is(t->decision.verdict, "revise"))
 			add_round(reviews, t);
 	}
 	t->n_event = decision_events(reviews->arena, &t->ending,
@@ -295,11 +295,11 @@ static void on_settled(struct reviews *reviews)
 {
 	for (const struct taken *t = reviews->taken; t < reviews->taken + reviews->n_taken; t++) {
 		const struct str why =
-			t->ending.closed_why.p ? t->ending.closed_why : t->decision.verdict;
+			t->ending.closed_reason.p ? t->ending.closed_reason : t->decision.verdict;
 
 		if (!t->n_event)
 			continue;
-		log_info("review_ended", L_INT("job_no", t->job.job_no), L_STRN("why", why));
+		log_info("review_ended", L_INT("job_no", t->job.job_no), L_STRN("reason", why));
 		for (int i = 0; i < N_REVIEW_ENDS; i++)
 			metrics_add(reviews->config.metrics, reviews_ended_total,
 				    str_is(why, review_end_names[i]), i);
@@ -538,7 +538,7 @@ static void on_down(void *owner, const char *why)
 {
 	struct reviews *reviews = owner;
 
-	log_warn("reviews_down", L_STR("why", why));
+	log_warn("reviews_down", L_STR("reason", why));
 	reviews->answered = NULL;
 }
 

@@ -1,5 +1,5 @@
 /*
- * worker/round.h - the round that follows the verdict `back`.
+ * worker/round.h - the round that follows the verdict `revise`.
  *
  * A round is a row of the table job, with a number, a chain and limits of its own. It has the
  * identity, batch and profile version of its parent. Its message is the parent's, with the shown
@@ -16,7 +16,7 @@ struct round {
 	struct key_row key;
 };
 
-/* Returns the rows of the next round of a review that ends with `back`. They live in @a and borrow
+/* Returns the rows of the next round of a review that ends with `revise`. They live in @a and borrow
  * from the review. decide() has made sure that the message is not too large. */
 struct round round_after(struct arena *a, const struct review_ending *, int64_t job_no,
 			 int64_t worker_id);

@@ -391,7 +391,7 @@ static void take_answer(struct spend *spend, struct slice *s)
 		return;
 	s->draw = s->row.draw;
 	s->drawn_mono_ms = clock_mono_ms();
-	if (s->draw.is_cancelled || !exceeds_unspent(s, s->refused))
+	if (s->draw.is_canceled || !exceeds_unspent(s, s->refused))
 		s->refused = 0;
 	set_reached(spend, s, s->refused > 0);
 }

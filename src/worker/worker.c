@@ -116,7 +116,7 @@ static void on_fenced(void *owner, const char *why)
 	const struct worker *w = owner;
 
 	log_error("fenced", L_INT("worker_id", w->fleet ? fleet_worker_id(w->fleet) : 0),
-		  L_STR("why", why));
+		  L_STR("reason", why));
 	_exit(EX_TEMPFAIL);
 }
 
@@ -464,7 +464,8 @@ static void stop(struct worker *w, const char *why)
 {
 	if (w->state >= STOPPING)
 		return;
-	log_info("worker_stopping", L_STR("why", why), L_INT("n_in_flight", runs_count(w->runs)));
+	log_info("worker_stopping", L_STR("reason", why),
+		 L_INT("n_in_flight", runs_count(w->runs)));
 	w->state = STOPPING;
 	runs_stop(w->runs);
 	reviews_stop(w->reviews);
@@ -485,8 +486,9 @@ static void on_signal(void *owner, int signal_no)
 /* People expect SIGHUP to reload a daemon, so it neither kills this one nor passes in silence. */
 static void on_hangup(void *owner, int signal_no)
 {
-	log_warn("sighup_ignored", L_STR("why", "changed profiles and key files are read anyway; "
-						"restart the worker for changed settings"));
+	log_warn("sighup_ignored",
+		 L_STR("reason", "changed profiles and key files are read anyway; "
+				 "restart the worker for changed settings"));
 }
 
 static void on_drained(void *owner, bool drained, int64_t n_left)
@@ -751,7 +753,7 @@ int worker_run(const struct settings *s, struct profiles *profiles, bool drain)
 			_exit(EX_OK);
 		}
 	} else {
-		log_error("worker_cannot_start", L_STR("why", err.text));
+		log_error("worker_cannot_start", L_STR("reason", err.text));
 	}
 	close_all(&w);
 	if (status == ST_OK)

@@ -81,7 +81,7 @@ def test_a_job_whose_model_has_no_successor_goes_to_a_person(stack, tmp_path):
     worker = inherit(stack, tmp_path, "gone", ("id: gpt-6.2-sol", "id: gpt-7"), ("mode: critic_refiner", "mode: oneshot"))
     assert set(ends(stack).values()) == {("escalated", "diverged")}
     (told,) = events(worker, "job_diverged")
-    assert "drafting" in told["why"]
+    assert "drafting" in told["reason"]
 
 
 def test_a_job_waits_for_a_key_that_only_its_old_profile_needs(stack, tmp_path):

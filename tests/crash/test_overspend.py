@@ -19,7 +19,7 @@ def counted(stack, cap):
 
 def is_reached(stack, cap):
     if cap == "budget":
-        return stack.sql("SELECT why FROM draftmill.batch") == [("budget",)]
+        return stack.sql("SELECT reason FROM draftmill.batch") == [("budget",)]
     return n_parked(stack, "day") and counted(stack, cap)[1] == 0
 
 

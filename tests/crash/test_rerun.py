@@ -19,7 +19,7 @@ def test_each_reader_gets_exactly_one_text():
             return stack.sql(f"SELECT count(*) FROM draftmill.{rows}")[0][0]
 
         def approve(pause_s):
-            for review in stack.sql("SELECT job_no, shown, text, fields FROM draftmill.v_review"):
+            for review in stack.sql("SELECT job_no, draft_sha256, text, fields FROM draftmill.v_review"):
                 reviews.decide(stack, reviews.Review(*review), "approve")
                 time.sleep(chance.uniform(0, pause_s))
 
@@ -50,6 +50,6 @@ def test_each_reader_gets_exactly_one_text():
         wait_until(lambda: count("open_review") == 0 and n_left(stack) == 0)
 
         print(f"{count('replacement')} of {N_REVIEWS + N_WAITING} were replaced")
-        n_texts = stack.sql("SELECT count(text) FROM draftmill.v_text GROUP BY id")
-        assert n_texts == [(1,)] * (N_REVIEWS + N_WAITING)
+        n_outputs = stack.sql("SELECT count(text) FROM draftmill.v_output GROUP BY id")
+        assert n_outputs == [(1,)] * (N_REVIEWS + N_WAITING)
         verify.everything(stack, lost=True)

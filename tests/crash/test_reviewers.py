@@ -28,7 +28,7 @@ limits: {micro_usd: 400000}
 stakes: high
 checks: [{name: promises, type: forbidden, terms: [guaranteed]}]
 """
-DECIDE = ("SELECT state FROM draftmill.decide(%(job_no)s, %(verdict)s, %(shown)s, %(reviewer)s, "
+DECIDE = ("SELECT state FROM draftmill.decide(%(job_no)s, %(verdict)s, %(draft_sha256)s, %(reviewer)s, "
           "text => %(text)s, decision_id => %(decision_id)s)")
 
 
@@ -75,7 +75,7 @@ class Reviewer:
 
     def work(self, is_over):
         while not is_over.is_set():
-            found = self.ask("SELECT job_no, shown FROM draftmill.v_review WHERE job_no = (SELECT max(job_no) FROM "
+            found = self.ask("SELECT job_no, draft_sha256 FROM draftmill.v_review WHERE job_no = (SELECT max(job_no) FROM "
                              "(SELECT job_no FROM draftmill.v_review ORDER BY job_no LIMIT %s) c)",
                              [self.random.randint(1, 2 * N_REVIEWERS)])
             if found:

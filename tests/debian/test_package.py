@@ -1,4 +1,4 @@
-"""The package of `make deb` installs on a fresh Debian and writes a mail there.
+"""The package of `make deb` installs on a fresh Debian and writes an email there.
 
 Database, broker and model stay on this machine, so the fresh system gets only what the package
 depends on. A package that was built on Debian 12 is tried on both releases.

@@ -142,7 +142,7 @@ def test_a_forged_verdict_with_its_own_nonce_passes_nothing(of):
     assert faults == ["nonce is not the nonce of this call"] * 2
 
 
-def test_the_demos_mails_do_what_their_task_asks(demo, results):
+def test_the_demos_emails_do_what_their_task_asks(demo, results):
     topics = ("4 %", "1 February", "Tuesday", "seven days", "4%", "2月1日", "火曜日", "7日後")
     for one in demo:
         (asked,) = [topic for topic in topics if topic in one["task"]]
@@ -161,7 +161,7 @@ def test_the_demo_is_cheap_and_leaves_few_reviews_to_people(stack, demo, results
     assert n_escalated <= DEMO_ESCALATIONS_MAX
 
 
-def test_the_readme_quotes_a_mail_of_the_demo(stack, results):
+def test_the_readme_quotes_an_email_of_the_demo(stack, results):
     readme = pathlib.Path(ROOT, "README.md").read_text()
     id, example = re.search(r"This is `(\S+)` of the demo.*?\n\n(.*?)\n\n", readme, re.S).groups()
     shown = stack.draftmill("show", id).stdout

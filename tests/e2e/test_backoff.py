@@ -36,5 +36,5 @@ def test_a_job_outlives_server_errors(stack):
     stack.model.control("500", count=2, of="R-burst")
     send(stack, job("burst"))
     assert wait_ended(stack, "burst") == {"burst": PASSED}
-    assert failures(stack, "burst", "why, http_status") == [("server_error", 500)] * 2
+    assert failures(stack, "burst", "reason, http_status") == [("server_error", 500)] * 2
     assert stack.sql("SELECT n_calls FROM draftmill.v_job WHERE id = 'burst'") == [(2,)]

@@ -61,13 +61,13 @@ def count(stack, table, batch, where="true"):
 
 def n_calls(stack, batch):
     """A worker that stood still may withdraw an intent unused, and store another one later."""
-    return count(stack, "v_intent", batch) - count(stack, "attempt", batch, "why = 'withdrawn'")
+    return count(stack, "v_intent", batch) - count(stack, "attempt", batch, "reason = 'withdrawn'")
 
 
 def wait_taken_in(stack, batch, n):
     """Waits until the worker has acted on n stored jobs. It stores their offsets after that."""
     query = ("SELECT count(*) FROM draftmill.job JOIN draftmill.intake_offset "
-             'USING (cluster, topic, part) WHERE batch = %s AND "offset" < next_offset')
+             'USING (cluster, topic, partition) WHERE batch = %s AND "offset" < next_offset')
     wait_until(lambda: stack.sql(query, [batch]) == [(n,)], what=f"the offsets of {n} jobs")
 
 
@@ -143,7 +143,7 @@ def test_a_worker_that_cannot_read_the_states_starts_no_call(stack):
     wait_ends(stack, "blind", no_issues=1)
 
 
-def test_cancelled_rows_are_written_as_the_next_revision(stack):
+def test_canceled_rows_are_written_as_the_next_revision(stack):
     reviews.set_undo_seconds(stack, 0)
     first = [job("c-done"), job("c-open", stakes="high"), job("c-rejected", stakes="high")]
     submit(stack, "wrong", first, "--wait")
@@ -160,7 +160,7 @@ def test_cancelled_rows_are_written_as_the_next_revision(stack):
         counts = submit(stack, "right", rows)  # Its jobs fill the worker's memory at once.
         assert (counts["revised"], counts["duplicates"]) == (41, 2)
         send(stack, job("c-late", batch="wrong"))
-        wait_ends(stack, "wrong", no_issues=1, high_stakes=2, cancelled=41)
+        wait_ends(stack, "wrong", no_issues=1, high_stakes=2, canceled=41)
     assert n_calls(stack, "wrong") == 2 * len(first) + IN_FLIGHT
     wait_ends(stack, "right", no_issues=40, high_stakes=1)
     assert submit(stack, "tomorrow", rows)["duplicates"] == len(rows)
@@ -247,7 +247,7 @@ def test_again_replaces_what_nobody_has_decided_or_begun(stack):
     assert stack.sql("SELECT source, attributes FROM draftmill.job WHERE id = 'a-event'") == [
         ("crm", '{"region":"eu"}')] * 2
     batch = listed(stack, "fix")
-    assert (batch["n_jobs"], batch["n_done"], batch["n_for_person"]) == (36, 36, 3)
+    assert (batch["n_jobs"], batch["n_done"], batch["n_needs_review"]) == (36, 36, 3)
     assert submit(stack, "next-night", rows)["duplicates"] == len(rows)
 
 
@@ -293,7 +293,7 @@ def test_few_jobs_start_although_a_large_batch_holds_all_memory(stack):
     assert set(order) == {("large",)}
 
 
-def test_a_row_whose_cancelled_copy_was_still_unread_gets_its_text(stack):
+def test_a_row_whose_canceled_copy_was_still_unread_gets_its_text(stack):
     def copies():
         return [record for record in stack.consume("draftmill.jobs") if record.key == b"unread"]
 
@@ -325,7 +325,7 @@ def test_a_free_slot_goes_to_the_urgent_topic_and_then_to_the_least_served(stack
 
 def test_nobody_has_two_texts_and_the_trail_verifies(stack):
     wait_until(lambda: not stack.sql("SELECT FROM draftmill.todo"))
-    assert stack.sql("SELECT id FROM draftmill.v_text GROUP BY id HAVING count(text) > 1") == []
+    assert stack.sql("SELECT id FROM draftmill.v_output GROUP BY id HAVING count(text) > 1") == []
     # On a busy machine a test may hold its lock for longer than the worker waits for it.
     troubles = [line for worker in stack.workers for line in events(worker, "fleet_trouble")]
     assert not [line for line in troubles if line["sqlstate"] != LOCK_NOT_AVAILABLE]

@@ -104,12 +104,12 @@ def test_ten_megabytes_are_decided(check, tmp_path):
 
 
 def test_a_profile_with_fields_takes_them_as_json(check):
-    mail = {"subject": "Your price stays", "body": "Dear Ms. Baker,\n\nyour plan Team is as it was, [Name]."}
-    done = check("--profile", "customer-email", "--json", input=json.dumps(mail), status=1)
+    email = {"subject": "Your price stays", "body": "Dear Ms. Baker,\n\nyour plan Team is as it was, [Name]."}
+    done = check("--profile", "customer-email", "--json", input=json.dumps(email), status=1)
     failed = {c["name"]: c for c in json.loads(done.stdout)["checks"] if not c["ok"]}
     assert set(failed) == {"body-length", "named", "placeholders"}
     assert failed["body-length"]["detail"].startswith("53 characters")
-    page = check("--profile", "customer-email", input=json.dumps(mail), status=1).stdout
+    page = check("--profile", "customer-email", input=json.dumps(email), status=1).stdout
     assert "FAIL body: body-length: 53 characters" in page and "ok   subject: subject-length" in page
     done = check("--profile", "customer-email", input="Your price stays\n\nDear Ms. Baker", status=65)
     assert 'write {"subject": text, ..}' in done.stderr

@@ -416,7 +416,7 @@ def test_try_prints_no_count_that_was_not_told(only_model):
 
 
 def test_try_of_a_csv_is_a_pilot_of_its_first_rows(only_model, tmp_path):
-    path, out = tmp_path / "mails.csv", tmp_path / "out"
+    path, out = tmp_path / "emails.csv", tmp_path / "out"
     path.write_text("task,customer,plan,reference\n" + "".join(f"Tell of the new price.,Baker {n},Team,R-{n}\n" for n in range(5)))
     out.write_text("texts of before\n" * 1000)
     only_model.draftmill("try", *PROFILE, "--delimiter", ";", "--out", str(out), str(path), check=False)
@@ -430,7 +430,7 @@ def test_try_of_a_csv_is_a_pilot_of_its_first_rows(only_model, tmp_path):
 
 
 def test_try_goes_on_after_a_row_that_is_no_job(only_model, tmp_path):
-    path = tmp_path / "mails.csv"
+    path = tmp_path / "emails.csv"
     path.write_text("task,customer,plan,reference\na,b\nTell.,Baker,,R-1\nTell.,Baker,Team,R-2\n")
     done = only_model.draftmill("try", *PROFILE, str(path), check=False)
     assert done.returncode == 65 and f"{path}:2: ragged" in done.stderr

@@ -129,7 +129,7 @@ def refused_worker(stack, status, conninfo, **env):
     """Returns the reason why a worker does not start."""
     worker = stack.start_worker(env={"DRAFTMILL_DATABASE_CONNINFO": conninfo, **env})
     assert worker.wait() == status
-    return events(worker, "worker_cannot_start")[0]["why"]
+    return events(worker, "worker_cannot_start")[0]["reason"]
 
 
 # ---- TLS
@@ -168,7 +168,7 @@ def test_a_server_of_another_name_is_refused_also_later(stack):
         server.show("elsewhere")
         server.reload()
         server.end_sessions()
-        wait_until(lambda: any(said in line["why"] for line in events(worker, "trail_down")), what="a refusal on the loop")
+        wait_until(lambda: any(said in line["reason"] for line in events(worker, "trail_down")), what="a refusal on the loop")
         (problem,) = problems(stack, server.conninfo())
         assert said in problem
         assert said in refused_worker(stack, 75, server.conninfo())
@@ -232,7 +232,7 @@ def test_a_command_is_asked_before_each_connection(stack, tmp_path):
         os.rename(path, path + ".away")
         server.end_sessions()
         said = "the command cat ended with status 1: cat: "
-        wait_until(lambda: any(said in line["why"] for line in events(worker, "fleet_down")), what="a command that fails")
+        wait_until(lambda: any(said in line["reason"] for line in events(worker, "fleet_down")), what="a command that fails")
         os.rename(path + ".away", path)
         send(stack, job("recovered"))
         wait_ended(stack, "recovered")

@@ -207,9 +207,9 @@ def test_wrong_words_are_refused(stack, tmp_path, words, said):
 
 def test_the_texts_of_a_batch_come_out_beside_the_columns(stack, submit):
     """Only those that may be sent."""
-    assert submit("id,customer,plan,reference,scenario,mail\nT-1,Baker,Team,R-1,clean,b@example.com\nT-2,Smith,Team,R-2,stubborn,s@example.com\n")[0] == [2, 2, 0, 0]
+    assert submit("id,customer,plan,reference,scenario,email\nT-1,Baker,Team,R-1,clean,b@example.com\nT-2,Smith,Team,R-2,stubborn,s@example.com\n")[0] == [2, 2, 0, 0]
     drain(stack)
-    rows = stack.sql("SELECT id, variables ->> 'mail', outcome, text FROM draftmill.v_text WHERE starts_with(id, 'T-') ORDER BY id", role="draftmill_reader")
+    rows = stack.sql("SELECT id, variables ->> 'email', outcome, text FROM draftmill.v_output WHERE starts_with(id, 'T-') ORDER BY id", role="draftmill_reader")
     assert rows[0][:3] == ("T-1", "b@example.com", "passed") and "Dear Baker" in rows[0][3]
     assert rows[1] == ("T-2", "s@example.com", "escalated", None)
 

@@ -58,7 +58,7 @@ def three_weeks(stack):
         judge(stack, plant(stack, 80, days_ago, batch="other", slowness=2), 3, 2, 5)
 
 
-@pytest.mark.parametrize("batch, profile", [(None, None), ("nightly", None), (None, "mails")])
+@pytest.mark.parametrize("batch, profile", [(None, None), ("nightly", None), (None, "emails")])
 def test_the_views_agree_with_the_tables(stack, batch, profile):
     jobs = rows(stack, """
         select o.*, batch, profile, date_trunc('week', o.at at time zone 'UTC')::date as week,
@@ -114,7 +114,7 @@ def cells_of_views(stack):
 
     return [
         [percents(share[now, reason], share[before, reason]) for reason in reasons],
-        [[*percents(r["after_percent"], r["before_percent"]), str(r["n_texts"])] for r in checks],
+        [[*percents(r["after_percent"], r["before_percent"]), str(r["n_outputs"])] for r in checks],
         [[*percents(r["win_percent"], r["low_percent"], r["high_percent"]),
           str(r["n_win"]), str(r["n_tie"]), str(r["n_loss"])] for r in wins],
         [[f"{p95[week, stage]:.{2 if p95[week, stage] < 10 else 1}f} s"
@@ -233,9 +233,9 @@ def test_a_past_batch_does_not_say_this_week(stack):
     told = sentences(stack, "past")
     assert "this week" not in told and "the week before" not in told
     assert "from the week of" in told and "draftmill judge" in told
-    assert report(stack, "--batch", "past")["panels"]["worth"]["n_texts"] == 200
+    assert report(stack, "--batch", "past")["panels"]["worth"]["n_outputs"] == 200
     everything = report(stack)
-    assert everything["panels"]["worth"]["n_texts"] == everything["n_jobs"] - 200
+    assert everything["panels"]["worth"]["n_outputs"] == everything["n_jobs"] - 200
 
 
 def test_the_closing_sentence_follows_from_the_tables(stack):
@@ -299,7 +299,7 @@ def test_the_wins_of_one_profile_do_not_speak_for_another(stack):
     assert worth(stack, "mixed")["n_better"] == 60 + 0 + 1
 
 
-def test_cancelled_jobs_add_their_money_but_say_nothing_about_the_loop(stack):
+def test_canceled_jobs_add_their_money_but_say_nothing_about_the_loop(stack):
     def figures():
         panels = report(stack, "--batch", "cancel")["panels"]
         panels["times"] = [row for row in panels["times"] if row["stage"] == "job"]
@@ -307,7 +307,7 @@ def test_cancelled_jobs_add_their_money_but_say_nothing_about_the_loop(stack):
 
     plant(stack, 100, batch="cancel")
     spent, expected = figures()
-    plant(stack, 50, batch="cancel", escalates=1, capped=1, cap="cancelled", failed=1, stays_failed=1)
+    plant(stack, 50, batch="cancel", escalates=1, capped=1, cap="canceled", failed=1, stays_failed=1)
     spent_now, found = figures()
     assert found == expected and spent_now > spent
 
@@ -317,7 +317,7 @@ def test_a_review_that_again_has_replaced_took_no_person():
         own.create_database()
         end_reviews(own, plant(own, 20, escalates=1), 15, "rerun")
         panels = report(own)["panels"]
-        assert panels["worth"]["n_for_person"] == panels["n_for_person"] == 5
+        assert panels["worth"]["n_needs_review"] == panels["n_needs_review"] == 5
 
 
 def test_a_few_old_jobs_are_summed_before_their_month_can_be_dropped(stack):
@@ -348,14 +348,14 @@ def test_the_report_tells_of_people_the_judge_and_the_edits(stack):
     text = " ".join(stack.draftmill("report", "--batch", "people").stdout.split())
     for line in ("texts that may be sent 27 67.5 %", "waiting 10", "closed undecided expired 1",
                  "decided edit 3", "1 to 5 4 3.50 25.0 %",
-                 "mails 40 13.3 % over 10 %",
+                 "emails 40 13.3 % over 10 %",
                  "60 % of 20 pairs (39 % to 78 %", "About 96 more pairs would settle it."):
         assert line in text
 
 
 def test_the_list_of_batches_agrees_with_the_tables(stack):
     plant(stack, 10, batch="nightly")
-    assert stack.sql("select batch, n_jobs, n_done, n_for_person, spent, began_at "
+    assert stack.sql("select batch, n_jobs, n_done, n_needs_review, spent, began_at "
                      "from draftmill.v_batch order by 1", role="draftmill_reviewer") == stack.sql("""
         select batch, count(*), count(outcome), count(*) filter (where outcome = 'escalated'),
             sum(cost_micro_usd), min(job.at)

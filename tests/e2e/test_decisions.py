@@ -41,15 +41,15 @@ def end_of(stack, review):
 
 
 def row_of(stack, review):
-    return stack.sql("SELECT state, why, text, ready_at IS NOT NULL FROM draftmill.v_row JOIN "
-                     "draftmill.v_text USING (job_no) WHERE job_no = %s", [review.job_no], role=REVIEWER)[0]
+    return stack.sql("SELECT state, reason, text, ready_at IS NOT NULL FROM draftmill.v_job_status JOIN "
+                     "draftmill.v_output USING (job_no) WHERE job_no = %s", [review.job_no], role=REVIEWER)[0]
 
 
 def by_topic(stack, *messages):
     """Returns the reason of each message's dead letter, or None where it was accepted."""
     def next_offset():
         return stack.sql("SELECT coalesce(max(next_offset), 0) FROM draftmill.intake_offset "
-                         "WHERE topic = 'draftmill.decisions' AND part = 0")[0][0]
+                         "WHERE topic = 'draftmill.decisions' AND partition = 0")[0][0]
 
     first = next_offset()
     values = [json.dumps(one) if isinstance(one, dict) else one for one in messages]
@@ -67,11 +67,11 @@ def test_an_approved_text_may_be_sent_once_the_undo_time_is_over(stack):
     reviewed, closed = end_of(stack, review)
     assert reviewed.items() >= {"text": review.text, "reviewer": "Ana", "login": REVIEWER, "note": "fine",
                                 "decision_id": answer.decision_id}.items()
-    assert closed["why"] == "approve"
+    assert closed["reason"] == "approve"
     assert stack.sql("SELECT ready_at >= at + '1.999 s' FROM draftmill.decision JOIN draftmill.release "
                      "USING (job_no) WHERE job_no = %s", [review.job_no]) == [(True,)]
     assert row_of(stack, review) == ("ready", "approve", review.text, True)
-    assert undo(stack, answer.decision_id, reviewer="Ana").reason == "too_late"
+    assert undo(stack, answer.decision_id, reviewer="Ana").reason == "undo_expired"
     assert state_of(stack, answer.decision_id) == ("final", None)
     shown = stack.draftmill("show", "approved").stdout
     assert "DECISION approve by Ana: final" in shown and "The text may be sent" in shown
@@ -87,11 +87,11 @@ def test_the_first_decision_wins_until_it_is_undone(stack):
     assert decide(stack, review, "approve", **again) == first
     assert decide(stack, review, "reject", **again).reason == "id_in_use"
     assert decide(stack, review, "approve", note="other", **again).reason == "id_in_use"
-    assert row_of(stack, review) == ("for_person", "high_stakes", None, False)
+    assert row_of(stack, review) == ("needs_review", "high_stakes", None, False)
     assert stack.sql("SELECT draftmill.close_review(%s, 'rerun')", [review.job_no]) == [(False,)]
 
-    assert undo(stack, first.decision_id, reviewer="Bob").reason == "not_yours"
-    assert undo(stack, first.decision_id, "draftmill_operator", reviewer="Ana").reason == "not_yours"
+    assert undo(stack, first.decision_id, reviewer="Bob").reason == "not_owner"
+    assert undo(stack, first.decision_id, "draftmill_operator", reviewer="Ana").reason == "not_owner"
     assert undo(stack, str(uuid.uuid4())).reason == "no_decision"
     assert [undo(stack, **again).state for _ in range(2)] == ["undone", "undone"]
     assert decide(stack, review, "approve", **again).state == "undone"
@@ -105,7 +105,7 @@ def test_the_first_decision_wins_until_it_is_undone(stack):
 
 
 def test_submit_counts_a_decided_text_of_any_round(stack):
-    ids = ["row-approved", "row-back", "row-rejected", "row-open"]
+    ids = ["row-approved", "row-revise", "row-rejected", "row-open"]
     rows = [job("row-passed"), *(job(id, stakes="high") for id in ids)]
 
     def submit():
@@ -113,14 +113,14 @@ def test_submit_counts_a_decided_text_of_any_round(stack):
                                input="\n".join(map(json.dumps, rows))).stdout
 
     assert "texts that may be sent: 1\n" in submit()
-    for id, verdict in zip(ids, ("approve", "back", "reject")):
+    for id, verdict in zip(ids, ("approve", "revise", "reject")):
         decide(stack, review_of(stack, id), verdict, note="Be warmer.")
-    decide(stack, wait_until(lambda: review_of(stack, "row-back")), "approve")
+    decide(stack, wait_until(lambda: review_of(stack, "row-revise")), "approve")
     wait_settled(stack)
     assert "texts that may be sent: 3\n" in submit()
 
 
-def test_the_undo_time_is_30_seconds_and_longer_for_mails(stack):
+def test_the_undo_time_is_30_seconds_and_longer_for_emails(stack):
     set_undo_seconds(stack, None)
     for profile, seconds in (("customer-letter", 60), ("document", 30)):
         answer = decide(stack, new_review(stack, profile, profile=profile), "reject")
@@ -131,26 +131,26 @@ def test_the_undo_time_is_30_seconds_and_longer_for_mails(stack):
 
 def test_both_doors_refuse_for_the_same_reasons(stack):
     review, textless = new_review(stack, "picky"), new_review(stack, "textless", "refused")
-    mail = new_review(stack, "picky-mail", profile="customer-email")
+    email = new_review(stack, "picky-mail", profile="customer-email")
     attempts = [
         (review, "maybe", {}, "no_verdict"),
         (review._replace(job_no=7), "approve", {}, "no_review"),
-        (review._replace(shown=mail.shown), "approve", {}, "other_text"),
-        (review._replace(shown="no hash"), "reject", {}, "other_text"),
-        (review, "approve", {"text": "Another text"}, "other_text"),
+        (review._replace(draft_sha256=email.draft_sha256), "approve", {}, "text_mismatch"),
+        (review._replace(draft_sha256="no hash"), "reject", {}, "text_mismatch"),
+        (review, "approve", {"text": "Another text"}, "text_mismatch"),
         (review, "edit", {}, "no_text"),
         (review, "edit", {"text": " \n\u3000"}, "no_text"),
-        (review, "edit", {"fields": mail.fields}, "no_text"),
-        (mail, "edit", {"text": mail.text}, "no_text"),
-        (mail, "edit", {"fields": {"body": "No subject"}}, "no_text"),
-        (mail, "edit", {"fields": {**mail.fields, "cc": "Eve"}}, "no_text"),
+        (review, "edit", {"fields": email.fields}, "no_text"),
+        (email, "edit", {"text": email.text}, "no_text"),
+        (email, "edit", {"fields": {"body": "No subject"}}, "no_text"),
+        (email, "edit", {"fields": {**email.fields, "cc": "Eve"}}, "no_text"),
         (textless, "approve", {}, "no_text"),
-        (review, "back", {}, "no_note"),
+        (review, "revise", {}, "no_note"),
         (review, "reject", {"reviewer": "two\nlines"}, "invalid"),
         (review, "reject", {"reviewer": "\u202eanA"}, "invalid"),  # It would read as Ana.
-        (review, "back", {"note": "\u3000\u00a0"}, "no_note"),
+        (review, "revise", {"note": "\u3000\u00a0"}, "no_note"),
         (review, "reject", {"note": "x" * 10001}, "invalid"),
-        (review, "approve", {"anyway": ["Ms Baker said so"]}, "invalid"),
+        (review, "approve", {"override": ["Ms Baker said so"]}, "invalid"),
     ]
     for of, verdict, more, reason in attempts:
         assert state_of(stack, decide(stack, of, verdict, **more).decision_id) == ("refused", reason)
@@ -167,28 +167,28 @@ def test_it_decides_nothing_from_an_old_snapshot(stack):
         stack.sql("BEGIN ISOLATION LEVEL REPEATABLE READ; SELECT draftmill.decide(1, 'reject', '')")
 
 
-def test_a_failed_edit_opens_the_review_again_unless_anyway_names_its_check(stack):
+def test_a_failed_edit_opens_the_review_again_unless_override_names_its_check(stack):
     review = new_review(stack, "failed-edit")
-    for anyway in (None, ["length"]):
-        answer = decide(stack, review, "edit", text=review.text + FAILING, anyway=anyway)
+    for override in (None, ["length"]):
+        answer = decide(stack, review, "edit", text=review.text + FAILING, override=override)
         wait_until(lambda: review_of(stack, "failed-edit"), what="the review again")
         assert state_of(stack, answer.decision_id) == ("refused", "failed_check")
     assert row_of(stack, review)[2:] == (None, False)
-    decide(stack, review, "edit", text=review.text + FAILING, anyway=["forbidden"])
-    assert end_of(stack, review)[0]["anyway"] == ["forbidden"]
+    decide(stack, review, "edit", text=review.text + FAILING, override=["forbidden"])
+    assert end_of(stack, review)[0]["override"] == ["forbidden"]
     assert row_of(stack, review) == ("ready", "edit", review.text + FAILING, True)
 
 
-def test_a_failed_draft_is_approved_only_anyway(stack):
+def test_a_failed_draft_is_approved_only_with_an_override(stack):
     review = new_review(stack, "failed-draft", checks=[{"name": "long", "type": "words", "min": 5000}])
-    assert "fail: long." in decide(stack, review, "approve", anyway=["forbidden"]).detail
-    decide(stack, review, "approve", anyway=["long"])
-    assert end_of(stack, review)[0]["anyway"] == ["long"]
+    assert "fail: long." in decide(stack, review, "approve", override=["forbidden"]).detail
+    decide(stack, review, "approve", override=["long"])
+    assert end_of(stack, review)[0]["override"] == ["long"]
 
 
 def test_the_topic_checks_an_edit_at_once_and_takes_an_undo(stack):
-    review = new_review(stack, "mail", profile="customer-email", language="ja")
-    assert stack.sql("SELECT language FROM draftmill.v_review WHERE id = 'mail'") == [("ja",)]
+    review = new_review(stack, "email", profile="customer-email", language="ja")
+    assert stack.sql("SELECT language FROM draftmill.v_review WHERE id = 'email'") == [("ja",)]
     good = {**review.fields, "subject": review.fields["subject"] + "の件"}
     failed = message(review, "edit", fields={**good, "subject": "絶対にお得"})
     approve = message(review, "approve")
@@ -200,18 +200,18 @@ def test_the_topic_checks_an_edit_at_once_and_takes_an_undo(stack):
     assert by_topic(stack, message(review, "edit", fields=good)) == [None]
     reviewed, _ = end_of(stack, review)
     assert (reviewed["fields"], reviewed["login"]) == (good, "draftmill_worker")
-    assert stack.sql("SELECT fields FROM draftmill.v_text WHERE id = 'mail'") == [(good,)]
+    assert stack.sql("SELECT fields FROM draftmill.v_output WHERE id = 'email'") == [(good,)]
 
 
 def test_a_text_that_is_too_large_for_an_event_is_in_the_view(stack):
     review = new_review(stack, "large")
     text = review.text + KIND * 100000
     ((checks,),) = stack.sql("SELECT checks::json FROM draftmill.draft WHERE job_no = %s", [review.job_no])
-    decide(stack, review, "edit", text=text, anyway=[check["name"] for check in checks])
-    assert end_of(stack, review)[0]["texts_omitted"] and row_of(stack, review)[2] == text
+    decide(stack, review, "edit", text=text, override=[check["name"] for check in checks])
+    assert end_of(stack, review)[0]["content_omitted"] and row_of(stack, review)[2] == text
 
 
-@pytest.mark.parametrize("why", ["superseded", "cancelled"])
+@pytest.mark.parametrize("why", ["superseded", "canceled"])
 @pytest.mark.parametrize("is_decided", [False, True])
 def test_a_review_closes_by_itself_even_within_the_undo_time(stack, why, is_decided):
     id = f"{why}-{is_decided}"
@@ -221,10 +221,10 @@ def test_a_review_closes_by_itself_even_within_the_undo_time(stack, why, is_deci
     if why == "superseded":
         send(stack, job(id, revision=1))
     else:
-        stack.sql("SELECT draftmill.change_batch(%s, 'cancelled')", [id])
+        stack.sql("SELECT draftmill.change_batch(%s, 'canceled')", [id])
         assert not review_of(stack, id)
     reviewed, closed = end_of(stack, review)
-    assert (reviewed, closed["why"], closed.get("refused_decision_id")) == (None, why, pending)
+    assert (reviewed, closed["reason"], closed.get("refused_decision_id")) == (None, why, pending)
     assert not pending or state_of(stack, pending) == ("refused", why)
     assert decide(stack, review, "approve").reason == why
     assert row_of(stack, review) == ("closed", why, None, False)
@@ -234,8 +234,8 @@ def test_time_closes_a_review_and_never_approves_it(stack):
     soon = datetime.datetime.now(datetime.timezone.utc) + datetime.timedelta(seconds=3)
     send(stack, job("expired", stakes="high", not_after=soon.isoformat(timespec="milliseconds")))
     assert wait_until(lambda: stack.sql(
-        "SELECT e.why, e.at >= not_after, text FROM draftmill.review_end e JOIN draftmill.job j USING (job_no) "
-        "JOIN draftmill.v_text USING (job_no) WHERE j.id = 'expired'")) == [("expired", True, None)]
+        "SELECT e.reason, e.at >= not_after, text FROM draftmill.review_end e JOIN draftmill.job j USING (job_no) "
+        "JOIN draftmill.v_output USING (job_no) WHERE j.id = 'expired'")) == [("expired", True, None)]
     assert "CLOSED UNDECIDED" in stack.draftmill("show", "expired").stdout
 
 
@@ -277,7 +277,7 @@ def test_one_id_for_two_reviews_at_once_decides_only_the_first(stack):
     with concurrent.futures.ThreadPoolExecutor() as pool, \
             contextlib.closing(stack.connect(REVIEWER)) as tool:
         tool.cursor().execute("BEGIN; SELECT draftmill.decide(%s, 'reject', %s, decision_id => %s)",
-                              [first.job_no, first.shown, id])
+                              [first.job_no, first.draft_sha256, id])
         late = pool.submit(decide, stack, second, "reject", decision_id=id)
         wait_until(lambda: late.done() or stack.sql(waiting, [tool.get_backend_pid()]))
         tool.cursor().execute("COMMIT")
@@ -289,7 +289,7 @@ def test_one_id_for_two_reviews_at_once_decides_only_the_first(stack):
 def test_a_rebuilt_queue_comes_to_the_same(stack, worker):
     due, undone, again = (new_review(stack, f"rebuilt-{i}") for i in range(3))
     assert worker.terminate() == 0
-    assert undo(stack, decide(stack, due, "approve").decision_id).reason == "too_late"
+    assert undo(stack, decide(stack, due, "approve").decision_id).reason == "undo_expired"
     set_undo_seconds(stack, NEVER)
     undo(stack, decide(stack, undone, "approve").decision_id)
     assert stack.sql("SELECT draftmill.close_review(%s, 'rerun')", [again.job_no]) == [(True,)]
@@ -300,7 +300,7 @@ def test_a_rebuilt_queue_comes_to_the_same(stack, worker):
     stack.sql("SET ROLE draftmill_owner; SELECT draftmill.requeue()")
     assert stack.sql(queue) == before
     drain(stack)
-    assert [end_of(stack, review)[1]["why"] for review in (due, again)] == ["approve", "rerun"]
+    assert [end_of(stack, review)[1]["reason"] for review in (due, again)] == ["approve", "rerun"]
     assert review_of(stack, "rebuilt-1") == undone
 
 
@@ -337,14 +337,14 @@ def test_the_trail_and_the_topics_agree(stack):
 
 
 def test_an_erasure_closes_the_review_and_no_decision_brings_the_text_back(stack):
-    review = new_review(stack, "erased", subject="c-7", variables={"customer": "Quirin"})
+    review = new_review(stack, "erased", data_subject="c-7", variables={"customer": "Quirin"})
     set_undo_seconds(stack, NEVER)
     edits = [message(review, "edit", text=review.text + KIND, note="Quirin called") for _ in range(3)]
     assert by_topic(stack, *edits[:2], json.dumps(edits[2])[:-1]) == [None, "already_decided", "not_json"]
     wait_until(lambda: not stack.sql("SELECT FROM draftmill.todo"))
     assert stack.sql("SELECT draftmill.erase('c-7')") == [(3,)]
     reviewed, closed = end_of(stack, review)
-    assert not reviewed and closed["why"] == "erased" and "subject" not in closed["job"]
+    assert not reviewed and closed["reason"] == "erased" and "data_subject" not in closed["job"]
     assert by_topic(stack, *edits) == ["erased", "already_decided", "erased"]
     assert stack.sql("SELECT FROM draftmill.dead_letter WHERE position('Quirin' IN value) > 0 "
                      "UNION ALL SELECT FROM draftmill.decision d WHERE d::text ~ 'Quirin'") == []

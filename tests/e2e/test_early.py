@@ -26,7 +26,7 @@ def stack(tmp_path_factory):
         yield stack
 
 
-def mail(id, scenario, **more):
+def email(id, scenario, **more):
     return job(id, scenario, profile="customer-email", **more)
 
 
@@ -37,8 +37,8 @@ def kinds(stack, id):
 
 
 def test_the_edits_turn_the_draft_into_the_text(stack):
-    send(stack, mail("clean", "clean"), mail("ja", "tone", language="ja"), job("two", "tone"),
-         mail("whole", "missing"), mail("none", "refused"),
+    send(stack, email("clean", "clean"), email("ja", "tone", language="ja"), job("two", "tone"),
+         email("whole", "missing"), email("none", "refused"),
          job("poor", draft="Dear Baker", limits={"tokens": 1}))
     drain(stack)
     assert kinds(stack, "clean") == kinds(stack, "poor") == ["draft", "outcome"]

@@ -15,7 +15,7 @@ NAME, PERSON = "Quackenbush", "顧客-47"
 
 
 def theirs(id, scenario="clean", **fields):
-    return job(id, scenario, {"customer": NAME}, subject=PERSON, tags=[NAME], **fields)
+    return job(id, scenario, {"customer": NAME}, data_subject=PERSON, tags=[NAME], **fields)
 
 
 def erase(stack, person):
@@ -39,9 +39,9 @@ def hashes(stack):
     """
     stack.model.control("503", count=1, of="R-first")
     send(stack, theirs("first", "stubborn"), theirs("second", "nonsense"), theirs("first", "tone"),
-         theirs("misspelt", colour="red"), job("other", subject=f"{PERSON}11"), partition=0)
+         theirs("misspelt", colour="red"), job("other", data_subject=f"{PERSON}11"), partition=0)
     stack.produce("draftmill.jobs", json.dumps(theirs("cut"))[:-3], json.dumps(theirs("cut"), ensure_ascii=False)[:-3],
-                  f'{{"id": "second", "task": "{NAME}', f'{{"subject": "{PERSON}11"', "garbage")
+                  f'{{"id": "second", "task": "{NAME}', f'{{"data_subject": "{PERSON}11"', "garbage")
     stack.produce("draftmill.jobs", f"Dear {NAME}", key=PERSON, headers=[("to", NAME)])
     without_id = {key: value for key, value in theirs("none").items() if key != "id"}
     stack.draftmill("submit", "--profile", "customer-letter", "-", input=json.dumps(without_id))
@@ -54,7 +54,7 @@ def hashes(stack):
     values = [record.value for topic in ("jobs", "results", "review") for record in stack.consume(f"draftmill.{topic}")]
     (of_content,) = stack.sql("SELECT id, k.key::text, event_id::text FROM draftmill.job JOIN draftmill.job_key k "
                               "USING (job_no) JOIN draftmill.outbox USING (job_no) WHERE of_content")
-    contents = [sha for (sha,) in stack.sql("SELECT encode(sha, 'hex') FROM draftmill.job_key WHERE subject = %s", [PERSON])]
+    contents = [sha for (sha,) in stack.sql("SELECT encode(sha, 'hex') FROM draftmill.job_key WHERE data_subject = %s", [PERSON])]
     letter_ids = [dict(record.headers)["event_id"].decode() for record in stack.consume("draftmill.jobs.dlq")
                   if NAME.encode() in record.value]
     return [*(hashlib.sha256(value).hexdigest() for value in values if NAME.encode() in value), *of_content, *contents, *letter_ids]
@@ -79,7 +79,7 @@ def test_no_text_and_no_hash_is_left(stack, hashes):
 
 
 def test_others_keep_their_texts(stack):
-    assert stack.sql("SELECT id FROM draftmill.v_text WHERE text IS NOT NULL") == [("other",)]
+    assert stack.sql("SELECT id FROM draftmill.v_output WHERE text IS NOT NULL") == [("other",)]
     assert stack.sql("SELECT count(value) FROM draftmill.dead_letter") == [(2,)]
 
 
@@ -98,8 +98,8 @@ def test_a_job_that_is_sent_again_stays_erased(stack):
 
 
 @pytest.mark.parametrize("person, message, n_erased", [
-    ("森", '{"subject": "森田"', 0), ("ann@x.com", '{"subject": "jo.ann@x.com"', 0),
-    ("a.c", '{"subject": "abc"', 0), ("𠮷田-1", json.dumps("𠮷田-1"), 1),
+    ("森", '{"data_subject": "森田"', 0), ("ann@x.com", '{"data_subject": "jo.ann@x.com"', 0),
+    ("a.c", '{"data_subject": "abc"', 0), ("𠮷田-1", json.dumps("𠮷田-1"), 1),
     ("c-2", json.dumps("customer:\nc-2"), 1), ("c+(3)", "It is about c+(3).", 1),
 ])
 def test_a_broken_message_goes_only_with_its_own_person(stack, person, message, n_erased):

@@ -19,12 +19,12 @@ def worker(stack):
     worker = stack.start_worker()
     reviews.set_undo_seconds(stack, 0)
     send(stack, job("letter", batch="may"), job("other", batch="june"),
-         job("mail", variables=ODD, profile="customer-email", batch="may"),
+         job("email", variables=ODD, profile="customer-email", batch="may"),
          job("dead", profile="unknown", batch="may"), job("dead-2", profile="unknown"),
-         job("erased", subject="p-1", batch="may"),
+         job("erased", data_subject="p-1", batch="may"),
          *(job(id, stakes="high", batch="may") for id in ("approved", "rejected", "open")),
          partition=0)
-    wait_ended(stack, "letter", "other", "mail", "erased", "approved", "rejected", "open")
+    wait_ended(stack, "letter", "other", "email", "erased", "approved", "rejected", "open")
     stack.sql("SELECT draftmill.erase('p-1')")
     return worker
 
@@ -53,13 +53,13 @@ def test_csv_has_the_texts_of_the_events_and_no_formula(stack):
     rows = read_csv(texts(stack, "--batch", "may").stdout)
     published = (json.loads(record.value) for record in stack.consume("draftmill.results"))
     events = {event["job"]["id"]: event for event in published}
-    assert rows.keys() == {"letter", "mail"}
+    assert rows.keys() == {"letter", "email"}
     assert rows["letter"]["text"] == events["letter"]["text"]
-    assert rows["mail"].items() >= {
-        **events["mail"]["fields"], "text": "", "note": ODD["note"], "phone": ODD["phone"],
+    assert rows["email"].items() >= {
+        **events["email"]["fields"], "text": "", "note": ODD["note"], "phone": ODD["phone"],
         "variables.subject": "mine", "variables.source": "fair", "big": str(ODD["big"]),
         "sum": "'" + ODD["sum"], "sneaky": "'" + ODD["sneaky"], "batch": "may"}.items()
-    (exact,) = [row for row in export(stack)[0] if row["id"] == "mail"]
+    (exact,) = [row for row in export(stack)[0] if row["id"] == "email"]
     assert exact["variables"]["sum"] == ODD["sum"]
 
 
@@ -71,15 +71,15 @@ def test_a_decided_text_comes_in_the_window_of_its_decision(stack):
     (row,), _ = export(stack, "--since", mark)
     assert (row["id"], row["reviewer"]) == ("approved", "ana")
     assert ids(stack, "--since", row["ready_at"]) == ["approved"]
-    assert ids(stack, "--until", row["ready_at"]) == ["letter", "mail", "other"]
+    assert ids(stack, "--until", row["ready_at"]) == ["letter", "email", "other"]
 
 
 def test_missing_names_everybody_else(stack):
     rows = read_csv(texts(stack, "--batch", "may", "--missing").stdout)
     assert {id: (row["state"], row["reason"]) for id, row in rows.items()} == {
         "dead": ("dead_letter", "unknown_profile"), "erased": ("erased", "erased"),
-        "rejected": ("rejected", "reject"), "open": ("for_person", "high_stakes")}
-    assert rows["open"]["why"].startswith("it waits for a person: the text passed")
+        "rejected": ("rejected", "reject"), "open": ("needs_review", "high_stakes")}
+    assert rows["open"]["detail"].startswith("it waits for a person: the text passed")
     assert rows["open"]["customer"] == "Baker"
     send(stack, job("rejected", revision=1), job("dead"), partition=0)
     wait_until(lambda: ids(stack, "--missing") == ["dead-2", "erased", "open"], every_s=0.5)
@@ -91,7 +91,7 @@ def test_an_export_never_passes_a_text_that_is_being_committed(stack):
     assert "release" in stack.draftmill("verify", "other", check=False).stdout
     _, mark = export(stack)
     slow = stack.connect()
-    slow.cursor().execute("BEGIN; SELECT draftmill.release_text(%s)", [number])
+    slow.cursor().execute("BEGIN; SELECT draftmill.release_output(%s)", [number])
     done = texts(stack, "--since", mark, check=False)
     assert (done.returncode, done.stdout) == (BUSY, "") and "run this again" in done.stderr
     slow.cursor().execute("COMMIT")
@@ -101,7 +101,7 @@ def test_an_export_never_passes_a_text_that_is_being_committed(stack):
 
 def test_exports_beside_a_worker_have_each_text_once(stack):
     idle = stack.connect("draftmill_reader")  # its open transaction must stop nobody
-    idle.cursor().execute("BEGIN; SELECT draftmill.texts_horizon()")
+    idle.cursor().execute("BEGIN; SELECT draftmill.output_horizon()")
     wanted, got = [f"many-{i:03}" for i in range(250)], []
     _, mark = export(stack)
     send(stack, *map(job, wanted))
@@ -139,17 +139,17 @@ def test_a_full_disk_gives_no_time_to_go_on_with(stack):
 
 def test_try_writes_the_same_csv(stack, tmp_path):
     jobs = [job("held", stakes="high", profile="customer-email"),
-            job("mail", variables=ODD, profile="customer-email")]
-    out = tmp_path / "texts.csv"
+            job("email", variables=ODD, profile="customer-email")]
+    out = tmp_path / "outputs.csv"
     out.write_text("old\n" * 10000)
     stack.draftmill("try", "--format", "jsonl", "--out", str(out), check=False,
                     input="\n".join(map(json.dumps, jobs)))
     assert stack.draftmill("try", "--out", str(out), str(out), check=False).returncode == 64
-    held, mail = read_csv(out.read_text()).values()
+    held, email = read_csv(out.read_text()).values()
     assert out.read_bytes().endswith(b",passed,no_issues\r\n")
     assert (held["body"], held["stop_reason"]) == ("", "high_stakes")
-    exported = read_csv(texts(stack).stdout)["mail"]
-    assert all(mail[name] == exported[name] for name in ("subject", "body", "note", "sum"))
+    exported = read_csv(texts(stack).stdout)["email"]
+    assert all(email[name] == exported[name] for name in ("subject", "body", "note", "sum"))
 
 
 def test_the_trail_verifies(stack):
@@ -164,7 +164,7 @@ def test_days_meet_at_midnight_also_if_the_clock_is_set_back(stack):
         stack.sql("SELECT setval('draftmill.release_horizon', "
                   "(extract(epoch FROM %s::timestamptz) * 1000)::bigint)", [f"2100-01-{time}Z"])
         send(stack, job(id))
-        wait_until(lambda: stack.sql("SELECT FROM draftmill.v_text WHERE id = %s", [id]))
+        wait_until(lambda: stack.sql("SELECT FROM draftmill.v_output WHERE id = %s", [id]))
     assert ids(stack, "--since", "yesterday") == ["first", "last"]
     assert ids(stack, "--since", "today") == ["late"]
     assert ids(stack, "--since", "2100-01-02", "--until", "now") == ["first", "last", "late"]

@@ -29,7 +29,7 @@ def test_a_message_that_crashes_three_times_is_buried_unparsed(stack):
     assert ends(stack) == {id: ("passed", "no_issues") for id in ("before", "after", "elsewhere")}
     trail = verify.everything(stack, lost=True)
     (dead_letter,) = trail.dead_letters
-    assert (dead_letter["reason"], dead_letter["part"], dead_letter["offset"], dead_letter["id"]) == ("poison", 0, 1, None)
+    assert (dead_letter["reason"], dead_letter["partition"], dead_letter["offset"], dead_letter["id"]) == ("poison", 0, 1, None)
     assert b"CRASH-HERE" in dead_letter["value"]
 
 

@@ -29,7 +29,7 @@ def world():
 @pytest.fixture(scope="module")
 def stack(world):
     """The same stack, after its model has started."""
-    world.refused_n = len(world.sql("SELECT 1 FROM draftmill.attempt WHERE why = 'unsent'"))
+    world.refused_n = len(world.sql("SELECT 1 FROM draftmill.attempt WHERE reason = 'unsent'"))
     world.start_model(port=world.port, **QUICK_MODEL)
     wait_ended(world, "early")
     return world
@@ -49,9 +49,9 @@ def run(stack, id, **fields):
 
 def attempts(stack, id):
     """For each further attempt: the class and status of the failure before it, and its time."""
-    return stack.sql("SELECT failure.why, failure.http_status, extract(epoch FROM intent.at)::float "
+    return stack.sql("SELECT failure.reason, failure.http_status, extract(epoch FROM intent.at)::float "
                      "FROM draftmill.attempt failure JOIN draftmill.attempt intent USING (job_no, call_no) "
-                     "JOIN draftmill.job USING (job_no) WHERE id = %s AND intent.why = 'intent' "
+                     "JOIN draftmill.job USING (job_no) WHERE id = %s AND intent.reason = 'intent' "
                      "AND intent.attempt_no = failure.attempt_no + 1 ORDER BY call_no, intent.attempt_no", [id])
 
 
@@ -243,7 +243,7 @@ def test_a_worker_without_its_database_says_so_and_ends(stack):
     worker = stack.start_worker("--database.conninfo=host=127.0.0.1 port=1 user=x")
     assert worker.wait() == 75
     (end,) = events(worker, "worker_cannot_start")
-    assert end["why"].startswith("database.conninfo: ")
+    assert end["reason"].startswith("database.conninfo: ")
     assert "Sanitizer" not in worker.log()
 
 
@@ -254,7 +254,7 @@ def test_a_worker_without_a_schema_names_the_command(stack):
     worker = stack.start_worker(f"--database.conninfo={conninfo}")
     assert worker.wait() == 78
     (end,) = events(worker, "worker_cannot_start")
-    assert "draftmill migrate" in end["why"]
+    assert "draftmill migrate" in end["reason"]
 
 
 def test_sigterm_at_any_moment_of_the_start(stack):

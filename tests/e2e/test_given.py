@@ -13,7 +13,7 @@ BODY = ("Dear Baker,\n\nWelcome to the Team plan. Everything has been prepared, 
         "Kind regards,\nThe Customer Team\n\nWe read every answer.")
 
 
-def mail(id, **more):
+def email(id, **more):
     draft = {"subject": "Your plan", "body": BODY.format(id=id)}
     return job(id, **{"profile": "customer-email", "draft": draft, **more})
 
@@ -25,15 +25,15 @@ def roles(stack, id):
 
 
 def test_a_draft_is_content_and_is_stored_once(stack):
-    send(stack, mail("m"), mail("m"), mail("m", issues=["Be warmer."]),
-         mail("m", draft=mail("other")["draft"]), mail("poor", limits={"tokens": 1}), partition=0)
+    send(stack, email("m"), email("m"), email("m", issues=["Be warmer."]),
+         email("m", draft=email("other")["draft"]), email("poor", limits={"tokens": 1}), partition=0)
     drain(stack)
     assert ends(stack) == {"m": ("passed", "no_issues"), "poor": ("escalated", "budget")}
     assert roles(stack, "m") == ["critic"]
     assert stack.sql("SELECT reason FROM draftmill.dead_letter") == [("conflict",)] * 2
-    sendable = stack.sql("SELECT fields FROM draftmill.v_text WHERE text IS NOT NULL")
-    assert sendable == [(mail("m")["draft"],)]
-    assert stack.sql("SELECT fields FROM draftmill.v_review") == [(mail("poor")["draft"],)]
+    sendable = stack.sql("SELECT fields FROM draftmill.v_output WHERE text IS NOT NULL")
+    assert sendable == [(email("m")["draft"],)]
+    assert stack.sql("SELECT fields FROM draftmill.v_review") == [(email("poor")["draft"],)]
     assert stack.sql("SELECT DISTINCT brought_draft FROM draftmill.job") == [(True,)]
     verify.everything(stack)
 
@@ -66,7 +66,7 @@ def test_the_recipe_does_what_it_says(stack):
     ({"round": 1}, "round"),
 ])
 def test_what_does_not_fit_is_refused_with_its_place(stack, more, message):
-    done = stack.draftmill("try", "-", input=json.dumps(mail("bad", **more)), check=False)
+    done = stack.draftmill("try", "-", input=json.dumps(email("bad", **more)), check=False)
     assert done.returncode == 65 and message in done.stderr, done.stderr
 
 

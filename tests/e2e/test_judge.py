@@ -53,7 +53,7 @@ def stack():
         stack.start_model(**QUICK_MODEL)
         send(stack, *(job(f"{batch}-{i}", "forbidden", batch=batch) for batch in BATCHES for i in range(N)),
              job("unrefined", batch="wins"),
-             job("mail", "forbidden", batch="mail", profile="customer-email", language="ja"))
+             job("email", "forbidden", batch="email", profile="customer-email", language="ja"))
         drain(stack)
         yield stack
 
@@ -120,7 +120,7 @@ def test_a_preference_for_a_place_is_a_tie(stack, server):
     server.opinion = lambda user: {"better": "first"}
     assert results(judge(stack, "place", "--json")["loop"]) == (0, N, 0)
     assert "Not shown" in judge(stack, "place")
-    judge(stack, "mail")
+    judge(stack, "email")
     assert "二つ目の草稿:\nsubject:\n" in server.asked[-1]["messages"][-1]["content"]
 
 
@@ -185,18 +185,18 @@ def test_without_a_batch_it_takes_the_last_days(stack, server):
     stack.draftmill("verify")
 
 
-def test_a_round_after_back_is_not_drawn(stack, server):
+def test_a_round_after_revise_is_not_drawn(stack, server):
     """The review has no text, so its round writes and refines a first draft of its own."""
     as_worker = {"DRAFTMILL_DATABASE_CONNINFO": stack.conninfo_of("draftmill_worker"), "TEST_SPEEDUP": "1"}
     server.opinion = lambda user: {}
-    send(stack, job("textless", "forbidden", batch="back"))
+    send(stack, job("textless", "forbidden", batch="revise"))
     drain(stack, env=as_worker)
     set_undo_seconds(stack, 0)
-    decide(stack, review_of(stack, "textless"), "back", note="Try again.")
+    decide(stack, review_of(stack, "textless"), "revise", note="Try again.")
     drain(stack, env={**as_worker, "DRAFTMILL_PROVIDERS_OPENAI_BASE_URL": f"{stack.model.url}/v1"})
     assert stack.sql("SELECT brought_draft, draft_no FROM draftmill.job JOIN draftmill.outcome "
                      "USING (job_no) WHERE round = 1") == [(False, 1)]
-    assert "nothing was judged" in judge(stack, "back")
+    assert "nothing was judged" in judge(stack, "revise")
 
 
 @pytest.mark.parametrize("pairs", [(6, 3, 2), (30, 50, 20), (9, 0, 12)])

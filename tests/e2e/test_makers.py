@@ -33,7 +33,7 @@ def served(maker, **options):
 
 
 def write(stack, *flags, scenario="clean", **fields):
-    """Runs one mail by `try`. Returns its event and the number of its calls."""
+    """Runs one email by `try`. Returns its event and the number of its calls."""
     out = f"{stack.folder}/out.jsonl"
     one = job("m", scenario, profile="customer-email", **fields)
     done = stack.draftmill("try", "--profile", "customer-email", "--out", out, *flags, "-",
@@ -42,7 +42,7 @@ def write(stack, *flags, scenario="clean", **fields):
     assert calls, done.stdout + done.stderr
     with open(out, encoding="utf-8") as file:
         event = json.load(file)
-    assert event["why"] in done.stdout
+    assert event["reason"] in done.stdout
     return event, int(calls[1])
 
 
@@ -79,7 +79,7 @@ def test_the_room_for_reasoning_shrinks_to_the_budget(limits):
 def test_the_cap_that_ends_a_job_is_named(reasoning, fields, reason, cap):
     with served("openai", reasoning=reasoning) as stack:
         event, _ = write(stack, **fields)
-        assert (event["stop_reason"], event["why"].split("; raise ")[-1]) == (reason, cap)
+        assert (event["stop_reason"], event["reason"].split("; raise ")[-1]) == (reason, cap)
 
 
 @pytest.mark.parametrize("maker", MAKERS)
@@ -108,7 +108,7 @@ def test_the_trail_tells_the_cap_and_the_cost_of_a_text_that_may_be_sent(stack):
     assert f"; raise {cap}" in stack.draftmill("show", "c-3").stdout
     assert "; raise" not in stack.draftmill("show", "c-1").stdout
     (review,) = stack.consume("draftmill.review")
-    assert json.loads(review.value)["why"].endswith(f"{cap} を引き上げてください")
+    assert json.loads(review.value)["reason"].endswith(f"{cap} を引き上げてください")
     spent = json.loads(stack.draftmill("report", "--json").stdout)["spent"]
     assert spent["cost_micro_usd_per_sendable"] == (spent["cost_micro_usd"] + 1) // 2
     verify.everything(stack)

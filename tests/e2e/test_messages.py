@@ -111,7 +111,7 @@ def trail(stack, sent):
 
 
 def dead_letter_at(trail, partition, offset):
-    dead_letters = [dead_letter for dead_letter in trail.dead_letters if (dead_letter["part"], dead_letter["offset"]) == (partition, offset)]
+    dead_letters = [dead_letter for dead_letter in trail.dead_letters if (dead_letter["partition"], dead_letter["offset"]) == (partition, offset)]
     assert len(dead_letters) == 1
     return dead_letters[0]
 
@@ -225,7 +225,7 @@ def test_a_header_name_that_is_no_text_does_no_harm(stack, trail):
                        input=value, check=True)
     drain(stack)
     assert ends(stack, "odd-header") == {"odd-header": ("passed", "no_issues")}
-    dead_letters = stack.sql("SELECT value FROM draftmill.dead_letter WHERE part = 3 ORDER BY \"offset\"")
+    dead_letters = stack.sql("SELECT value FROM draftmill.dead_letter WHERE partition = 3 ORDER BY \"offset\"")
     assert [bytes(value) for (value,) in dead_letters] == [b"no job", b"no job either"]
 
 

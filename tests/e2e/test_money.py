@@ -94,7 +94,7 @@ def test_a_budget_under_one_call_buys_nothing_and_a_cancel_ends_its_jobs(stack):
     before = stack.model.stats()["requests"]
     assert submit(stack, "none", jobs_of("none", 3), "--budget", "0.01", "--wait").returncode == PAUSED
     stack.draftmill("batch", "cancel", "none")
-    assert set(wait_ended(stack, "none-0", "none-1", "none-2").values()) == {("failed", "cancelled")}
+    assert set(wait_ended(stack, "none-0", "none-1", "none-2").values()) == {("failed", "canceled")}
     assert stack.model.stats()["requests"] == before
 
 

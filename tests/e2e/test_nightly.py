@@ -27,7 +27,7 @@ def row(id, plan="Team"):
 
 
 def revisions(stack, id):
-    return stack.sql("SELECT revision, variables ->> 'plan' FROM draftmill.v_text WHERE id = %s "
+    return stack.sql("SELECT revision, variables ->> 'plan' FROM draftmill.v_output WHERE id = %s "
                      "ORDER BY 1", [id])
 
 
@@ -102,14 +102,12 @@ def test_a_missing_value_is_named_and_a_name_is_not(stack):
     counts, said = submit(stack, [f"n-{name},{name},Team,R-1" for name in names], *WAIT,
                           "--literal", "customer=NA", status=65)
     assert counts == {"sent": 3, "invalid": 6} and 'exports write "#REF!"' in said
-    assert stack.sql("SELECT count(text) FROM draftmill.v_text WHERE starts_with(id, 'n-')") == [(3,)]
+    assert stack.sql("SELECT count(text) FROM draftmill.v_output WHERE starts_with(id, 'n-')") == [(3,)]
 
 
 def test_the_column_that_is_meant_is_named(stack):
     _, said = submit(stack, [row("scenario")], header="id,Customer,plan,reference", status=65)
     assert "--map 'customer=Customer'" in said
-    _, said = submit(stack, [row("s") + ",Your plan"], header=HEADER + ",subject", status=65)
-    assert "--map topic=subject" in said
 
 
 def test_a_wide_export(stack):

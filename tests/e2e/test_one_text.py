@@ -39,13 +39,13 @@ def wait_idle(stack):
     wait_until(lambda: not stack.sql("SELECT FROM draftmill.todo"), every_s=0.1)
 
 
-def test_rows_that_were_cancelled_unread_are_written_in_the_next_batch(stack):
+def test_rows_that_were_canceled_unread_are_written_in_the_next_batch(stack):
     rows = [job(f"unread-{number}") for number in range(10)]
     submit(stack, "filler", [job("filler")])
     for batch in ("wrong", "wrong-too"):
         submit(stack, batch, rows)
         stack.draftmill("batch", "cancel", batch)
-    send(stack, *[job("filler")] * 2000)  # so the cancelled copies are stored first
+    send(stack, *[job("filler")] * 2000)  # so the canceled copies are stored first
     rows[0]["variables"]["plan"] = "Fixed"
     for _ in range(2):
         assert submit(stack, "right", rows).returncode == 0
@@ -71,7 +71,7 @@ def test_a_cancel_during_the_wait_is_no_success(stack, pool):
     statuses = [one.result().returncode for one in (first, rerun, second)]
     stack.model.control(latency_ms=-1)
     assert statuses == [DO_NOT_REPEAT, DO_NOT_REPEAT, REPEAT]
-    assert "monday: this batch was cancelled" in first.result().stderr
+    assert "monday: this batch was canceled" in first.result().stderr
     assert submit(stack, "tuesday", [job("both")], "--wait").returncode == 0
     assert texts(stack, "both") == [("both", "tuesday")]
 
@@ -88,7 +88,7 @@ def test_a_row_that_was_rewritten_during_its_call_does_not_resume(stack):
     wait_until(lambda: n_parked(stack, "pause") == 2)
     stack.draftmill("batch", "resume", "prices")
     wait_idle(stack)
-    assert stack.sql("SELECT revision, stop_reason FROM draftmill.v_text WHERE id = 'price' "
+    assert stack.sql("SELECT revision, stop_reason FROM draftmill.v_output WHERE id = 'price' "
                      "ORDER BY 1") == [(0, "superseded"), (1, "no_issues")]
     verify.everything(stack, lost=True)
 

@@ -142,7 +142,7 @@ def test_a_batch_that_fails_though_probes_are_answered_is_parked(stack):
     stack.model.control("400", of="R-all-")
     ids = send_many(stack, "all", 40)
     alarm = wait_alarm(stack)
-    assert "ten jobs" in alarm["why"] and "model_decommissioned" in alarm["provider_says"]
+    assert "ten jobs" in alarm["reason"] and "model_decommissioned" in alarm["provider_says"]
     restart(stack, env=real_time)
     wait_alarm(stack)
     assert ends(stack, "all-") == {}
@@ -194,7 +194,7 @@ def test_none_comes_before_retry_after_and_then_not_all_at_once(stack):
     assert set(wait_ended(stack, *ids).values()) == {PASSED}
     waits = [wait for (wait,) in stack.sql(
         "SELECT extract(epoch FROM min(attempt.at) - job.at)::float FROM draftmill.attempt JOIN draftmill.job USING (job_no) "
-        "WHERE starts_with(id, 'told-') AND why = 'intent' AND attempt_no > 1 GROUP BY job_no, job.at")]
+        "WHERE starts_with(id, 'told-') AND reason = 'intent' AND attempt_no > 1 GROUP BY job_no, job.at")]
     assert len(waits) > 40 and min(waits) >= 10
     assert max(waits) - min(waits) > 0.8  # They are spread over 5 s. A stall can shrink that.
 
@@ -228,14 +228,14 @@ def test_a_parked_job_ends_at_its_deadline(stack):
 
 def test_parked_jobs_leave_their_room_to_other_profiles(stack):
     restart(stack, "--worker.max_in_flight=4")
-    stack.model.control("400", of='"subject"')  # only the schema of mails has it
-    mails = send_many(stack, "mail", 8, profile="customer-email")
+    stack.model.control("400", of='"subject"')  # only the schema of emails has it
+    emails = send_many(stack, "email", 8, profile="customer-email")
     wait_parked(stack, 8)
     send_many(stack, "letter", 6)
     wait_until(lambda: list(ends(stack, "letter-").values()) == [PASSED] * 6)
     assert ends(stack, "mail-") == {} and not logged(stack, "model_recovered")
     stack.model.control("none")
-    all_pass(stack, mails)
+    all_pass(stack, emails)
 
 
 def test_paid_drafts_are_used_under_todays_rows(stack):

@@ -36,7 +36,7 @@ def run(stack, command, **more):
                           timeout=PATIENCE_S).returncode
 
 
-def assert_mails_a_new_customer_once(stack, command, **more):
+def assert_emails_a_new_customer_once(stack, command, **more):
     stack.sql("INSERT INTO subscription (name) VALUES ('Baker')")
     assert run(stack, command, **more) == 0
     assert len(ends(stack, "renewal-")) == len(stack.sql("SELECT FROM subscription"))
@@ -50,7 +50,7 @@ def test_cron(stack):
     text = recipe("crontab")
     command = re.search(r"^30 2 \* \* \* mailer ([^%\n]*)$", text, re.M)[1]  # cron cuts at %
     query = re.search(r"^QUERY=(.*)", text, re.M)[1]
-    assert_mails_a_new_customer_once(stack, command, QUERY=query, LOGIN="/dev/null")
+    assert_emails_a_new_customer_once(stack, command, QUERY=query, LOGIN="/dev/null")
 
 
 def test_systemd(stack, tmp_path):
@@ -60,18 +60,18 @@ def test_systemd(stack, tmp_path):
     done = subprocess.run(["systemd-analyze", "verify", *units], capture_output=True, text=True)
     assert (done.returncode, done.stderr) == (0, "")
     command = re.search(r"^ExecStart=(.*\\\n.*)", units[0].read_text(), re.M)[1]
-    assert_mails_a_new_customer_once(stack, command)
+    assert_emails_a_new_customer_once(stack, command)
 
 
 def test_the_command_of_kubernetes(stack):
     pod = yaml.safe_load(recipe("cronjob.yaml"))["spec"]["jobTemplate"]["spec"]["template"]["spec"]
     (container,) = pod["containers"]
-    assert_mails_a_new_customer_once(stack, " ".join(container["command"] + container["args"]))
+    assert_emails_a_new_customer_once(stack, " ".join(container["command"] + container["args"]))
 
 
 def test_the_command_of_airflow(stack):
     words = json.loads(re.search(r"COMMAND = (\[.*?\])", recipe("airflow_dag.py"), re.S)[1])
-    assert_mails_a_new_customer_once(stack, " ".join(words))
+    assert_emails_a_new_customer_once(stack, " ".join(words))
 
 
 def test_the_exit_status_says_whether_to_run_again(stack):
@@ -96,7 +96,7 @@ def test_dead_letters_are_sent_again_once(stack):
     command = re.search(r"^    psql .*reason=.*\n(    .*\n)+", recipe("README.md"), re.M)[0]
     for _ in range(2):
         assert run(stack, f"set -o pipefail; {command}") == 0
-    assert stack.sql("SELECT source, id FROM draftmill.v_text WHERE id NOT LIKE 'renewal-%' "
+    assert stack.sql("SELECT source, id FROM draftmill.v_output WHERE id NOT LIKE 'renewal-%' "
                      "AND text IS NOT NULL ORDER BY id") == [("", "dead-1"), ("crm", "dead-2")]
 
 
@@ -120,5 +120,5 @@ def test_an_export_that_is_killed_at_any_step_has_each_text_once(stack, tmp_path
         assert run(stack, command, DRAFTMILL_DATABASE_CONNINFO="host=/nowhere") == 69
         assert run(stack, command) == 0
         send_and_remove_the_files()
-    ready = stack.sql("SELECT id FROM draftmill.v_text WHERE text IS NOT NULL")
+    ready = stack.sql("SELECT id FROM draftmill.v_output WHERE text IS NOT NULL")
     assert sorted(sent) == sorted(id for id, in ready)

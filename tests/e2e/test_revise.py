@@ -1,4 +1,4 @@
-"""The verdict `back`: one more round of the same job, which ends as a new review."""
+"""The verdict `revise`: one more round of the same job, which ends as a new review."""
 import json
 import time
 
@@ -29,7 +29,7 @@ def first_review(stack, id, script="clean", **more):
 
 
 def send_back(stack, id, review, note):
-    assert decide(stack, review, "back", reviewer="Ann", note=note).reason is None
+    assert decide(stack, review, "revise", reviewer="Ann", note=note).reason is None
     return next_review(stack, id, review)
 
 
@@ -45,27 +45,27 @@ def test_a_text_goes_back_twice_and_is_sent_once(stack):
     first = next_review(stack, "twice")
     second = send_back(stack, "twice", first, 'Add "Your code is SAVE20."')
     assert second.text.replace("Your code is SAVE20.\n\n", "") == first.text != second.text
-    assert stack.sql("SELECT back_to FROM draftmill.v_review") == [("Ann",)]
+    assert stack.sql("SELECT changes_requested_by FROM draftmill.v_review") == [("Ann",)]
     assert decide(stack, first, "approve").reason == "already_decided"
 
     stack.produce("draftmill.decisions",
-                  *[json.dumps(message(second, "back", reviewer="Bo", note="Thank her."))] * 2)
+                  *[json.dumps(message(second, "revise", reviewer="Bo", note="Thank her."))] * 2)
     third = next_review(stack, "twice", second)
     assert "Your code is SAVE20.\n\nThank you." in third.text
-    assert stack.sql("SELECT back_to FROM draftmill.v_review") == [("Bo",)]
-    assert decide(stack, third, "back", note="Once more.").reason == "no_more_rounds"
+    assert stack.sql("SELECT changes_requested_by FROM draftmill.v_review") == [("Bo",)]
+    assert decide(stack, third, "revise", note="Once more.").reason == "max_rounds"
     assert decide(stack, third, "approve").reason is None
     wait_settled(stack)
 
-    assert rounds(stack, "twice") == ["high_stakes", "returned", "returned"]
-    assert stack.sql("SELECT text FROM draftmill.v_text") == [(third.text,)]
+    assert rounds(stack, "twice") == ["high_stakes", "changes_requested", "changes_requested"]
+    assert stack.sql("SELECT text FROM draftmill.v_output") == [(third.text,)]
     results = [json.loads(record.value) for record in stack.consume("draftmill.results")]
     assert [event["text"] for event in results if "text" in event] == [third.text]
     assert [event["job"].get("round") for event in results if "verdict" in event] == [None, 1, 2]
     assert stack.sql("SELECT n_jobs, n_done, spent = (SELECT sum(cost_micro_usd) "
                      "FROM draftmill.outcome) FROM draftmill.v_batch") == [(1, 1, True)]
     told = json.loads(stack.draftmill("report", "--json").stdout)
-    assert (told["n_jobs"], told["n_sendable"], told["panels"]["n_for_person"]) == (1, 1, 1)
+    assert (told["n_jobs"], told["n_released"], told["panels"]["n_needs_review"]) == (1, 1, 1)
     assert [(round(told["panels"]["cost"][0]["job_usd"] * 1e6),)] == stack.sql(
         "SELECT sum(cost_micro_usd) FROM draftmill.outcome")
     again = stack.draftmill("submit", "--profile", "customer-letter", "--wait", "-", input=row)
@@ -97,7 +97,7 @@ def test_a_round_that_fails_returns_what_it_got(stack, script, limits, reason):
 def test_an_undone_verdict_starts_nothing(stack):
     review = first_review(stack, "undone")
     set_undo_seconds(stack, 3600)
-    assert undo(stack, decide(stack, review, "back", note="Shorter.").decision_id).state == "undone"
+    assert undo(stack, decide(stack, review, "revise", note="Shorter.").decision_id).state == "undone"
     set_undo_seconds(stack, 0)
     decide(stack, review, "reject")
     wait_settled(stack)
@@ -106,28 +106,28 @@ def test_an_undone_verdict_starts_nothing(stack):
 
 def test_a_review_that_would_be_too_large_stays_open(stack):
     review = first_review(stack, "large", profile="proofread", draft="Some words. " * 45000)
-    assert "too large to send back" in decide(stack, review, "back", note="Shorter.").detail
+    assert "too large to send back" in decide(stack, review, "revise", note="Shorter.").detail
     assert review_of(stack, "large") == review
 
 
 def test_a_round_outlives_a_crash_before_its_first_step(stack, worker):
     review = first_review(stack, "crash")
     assert worker.terminate() == 0
-    decide(stack, review, "back", note="Thank her.")
+    decide(stack, review, "revise", note="Thank her.")
     doomed = stack.start_worker(env={"DRAFTMILL_FAILPOINT": "start:crash"})
     assert doomed.wait() != 0
     assert rounds(stack, "crash") == ["high_stakes", None]
     stack.draftmill("verify")
     stack.bury(doomed)
     drain(stack)
-    assert rounds(stack, "crash") == ["high_stakes", "returned"]
+    assert rounds(stack, "crash") == ["high_stakes", "changes_requested"]
 
 
 def test_a_round_obeys_its_batch(stack):
     def park(review):
         stack.draftmill("batch", "pause", "june")
         time.sleep(PAUSE_HOLDS_S)
-        decide(stack, review, "back", note="Thank her.")
+        decide(stack, review, "revise", note="Thank her.")
         wait_until(lambda: stack.sql("SELECT FROM draftmill.todo WHERE parked_for IS NOT NULL"))
 
     first = first_review(stack, "paused", batch="june")
@@ -135,7 +135,7 @@ def test_a_round_obeys_its_batch(stack):
     stack.draftmill("batch", "resume", "june")
     park(next_review(stack, "paused", first))
     stack.draftmill("batch", "cancel", "june")
-    wait_until(lambda: rounds(stack, "paused") == ["high_stakes", "returned", "cancelled"])
+    wait_until(lambda: rounds(stack, "paused") == ["high_stakes", "changes_requested", "canceled"])
 
 
 def test_a_new_revision_closes_the_review_of_a_round(stack):

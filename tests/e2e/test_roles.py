@@ -99,7 +99,7 @@ def test_no_function_lends_the_owners_rights_by_mistake(stack):
     assert not functions("proowner <> 'draftmill_owner'::regrole")
     assert functions("prosecdef") <= functions("'search_path=draftmill, pg_temp' = ANY(proconfig)")
     may_write = "prosecdef AND provolatile = 'v' AND has_function_privilege('{}', oid, 'execute')"
-    assert functions(may_write.format("draftmill_reader")) == {"texts_horizon"}
+    assert functions(may_write.format("draftmill_reader")) == {"output_horizon"}
     assert functions(may_write.format("draftmill_reviewer")) == {
         "decide", "undo", "is_hasty", "sample_of", "add_score"}
 

@@ -114,7 +114,7 @@ def test_a_job_in_flight_goes_on_with_a_new_key(stack):
 def test_sighup_only_says_what_to_do(stack):
     stack.worker.send(signal.SIGHUP)
     (line,) = wait_until(lambda: events(stack.worker, "sighup_ignored"))
-    assert "restart" in line["why"] and stack.manager.states() == ["READY=1"]
+    assert "restart" in line["reason"] and stack.manager.states() == ["READY=1"]
 
 
 def test_stopping_is_told(stack):

@@ -54,7 +54,7 @@ def test_drain_with_nothing_to_do_ends(stack):
 
 
 @pytest.mark.parametrize("table, column, value", [
-    ("job", "stakes", "'low'"), ("job", "stakes_by", "'rule'"), ("job", "payload", "'{}'"), ("step", "cost_micro_usd", "cost_micro_usd + 1"), ("step", "response", "response || ' '"),
+    ("job", "stakes", "'low'"), ("job", "stakes_source", "'rule'"), ("job", "payload", "'{}'"), ("step", "cost_micro_usd", "cost_micro_usd + 1"), ("step", "response", "response || ' '"),
     ("draft", "body", "body || '.'"), ("draft", "checks", "'[]'"), ("critique", "score", "99"), ("critique", "reasons", "reasons || '.'"),
     ("issue", "severity", "1"), ("issue", "suggestion", "'nothing'"), ("outcome", "stop_reason", "'oneshot'"),
 ])

@@ -25,7 +25,7 @@ def ruled(stack, tmp_path):
 
 def stakes(stack, prefix):
     return dict((id, (stakes, by)) for id, stakes, by in stack.sql(
-        "SELECT id, stakes, stakes_by FROM draftmill.job WHERE starts_with(id, %s)", [prefix]))
+        "SELECT id, stakes, stakes_source FROM draftmill.job WHERE starts_with(id, %s)", [prefix]))
 
 
 def test_the_highest_of_job_profile_and_rules_holds_and_the_trail_says_which(stack, ruled):
@@ -50,7 +50,7 @@ def test_the_highest_of_job_profile_and_rules_holds_and_the_trail_says_which(sta
     review = json.loads(payload)
     with open(f"{ROOT}/config/schema/review-opened.schema.json") as schema:
         Draft202012Validator(json.load(schema)).validate(review)
-    assert (review["stakes"], review["stakes_by"]) == ("high", "stakes_rules[0] segment")
+    assert (review["stakes"], review["stakes_source"]) == ("high", "stakes_rules[0] segment")
 
 
 def test_a_worker_that_takes_the_job_over_keeps_them(stack, ruled):

@@ -8,7 +8,7 @@ import re
 
 import pytest
 from reviews import set_undo_seconds
-from ui import BODY, FAILING_BODY, WebUI, decisions, mail, run_jobs
+from ui import BODY, FAILING_BODY, WebUI, decisions, email, run_jobs
 from patience import avoid_midnight
 from stack import ROOT, wait_until
 
@@ -64,7 +64,7 @@ def test_a_review_shows_why_the_text_the_remarks_and_the_facts(stack, ui, ana):
 def test_marks_may_overlap_and_are_numbered_as_one_reads(stack, ana):
     checks = [{"name": f"own-{i}", "type": "forbidden", "terms": [term]}
               for i, term in enumerate(("guaranteed to", "Your plan"))]
-    run_jobs(stack, "marks", mail(FAILING_BODY, checks=checks))
+    run_jobs(stack, "marks", email(FAILING_BODY, checks=checks))
     page = ana.get("/?batch=marks")
     for words in ("Your plan1 Dear", "changed your plan1 to", "be guaranteed2 to3 help"):
         assert words in page.text
@@ -72,7 +72,7 @@ def test_marks_may_overlap_and_are_numbered_as_one_reads(stack, ana):
 
 
 def test_a_decision_brings_the_next_review_and_can_be_undone(stack, ui, ana):
-    numbers = run_jobs(stack, "next", mail(), mail())
+    numbers = run_jobs(stack, "next", email(), email())
     first = ana.get("/?batch=next")
     answer = ana.decide(first, "approve")
     again = ana.post("/decide", first, verdict="approve")
@@ -91,34 +91,34 @@ def test_a_decision_brings_the_next_review_and_can_be_undone(stack, ui, ana):
 
 
 def test_an_edit_goes_out_and_then_cannot_be_undone(stack, ana):
-    (number,) = run_jobs(stack, "out", mail(FAILING_BODY))
+    (number,) = run_jobs(stack, "out", email(FAILING_BODY))
     set_undo_seconds(stack, 0)
     page = ana.follow(ana.decide(ana.get("/?batch=out"), "edit", body=BODY.replace("\n", "\r\n")))
     assert "Undo" not in page.text and "ask whoever sends" in page.text
     late = ana.post("/undo", page, undo=number)
     assert late.status == 409 and "too late" in late.text and "be glad" in late.text
     assert wait_until(lambda: stack.sql(
-        "SELECT fields FROM draftmill.v_text WHERE job_no = %s", [number])[0][0])["body"] == BODY
+        "SELECT fields FROM draftmill.v_output WHERE job_no = %s", [number])[0][0])["body"] == BODY
 
 
 def test_a_yes_holds_only_for_the_faults_that_it_was_given_for(stack, ana):
-    (number,) = run_jobs(stack, "red", mail(FAILING_BODY))
+    (number,) = run_jobs(stack, "red", email(FAILING_BODY))
     page = ana.get("/?batch=red")
     assert '<mark class="red">guaranteed</mark>' in page.html and "promises" not in page.html
     for blind in ("", "1", "promises"):
-        assert ana.decide(page, "approve", anyway=blind).status == 422
+        assert ana.decide(page, "approve", override=blind).status == 422
     other = FAILING_BODY.replace("guaranteed", "risk-free")  # the same check finds it
-    refused = ana.decide(page, "edit", body=other, anyway=page.consent)
+    refused = ana.decide(page, "edit", body=other, override=page.consent)
     assert refused.status == 422 and other in refused.html
     assert "must not be empty" in ana.decide(page, "edit", body=" ").text
     assert ana.decide(page, "reject", draft_no=7).status == 409
     assert decisions(stack, number) == []
-    assert ana.decide(refused, "edit", body=other, anyway=refused.box).status == 303
-    assert decisions(stack, number, columns="anyway") == [('["promises"]',)]
+    assert ana.decide(refused, "edit", body=other, override=refused.box).status == 303
+    assert decisions(stack, number, columns="override") == [('["promises"]',)]
 
 
 def test_one_person_cannot_decide_twice_within_half_a_second(stack, ana):
-    numbers = run_jobs(stack, "haste", *[mail()] * 8)
+    numbers = run_jobs(stack, "haste", *[email()] * 8)
     pages = [ana.get(f"/review/{number}") for number in numbers]
     with concurrent.futures.ThreadPoolExecutor(8) as pool:
         statuses = set(pool.map(
@@ -130,8 +130,8 @@ def test_one_person_cannot_decide_twice_within_half_a_second(stack, ana):
 
 def test_what_is_due_comes_first_and_each_person_has_an_order(stack, ui, ana):
     due, japanese, *rest = run_jobs(
-        stack, "order", mail(not_after=in_hours(23)),
-        mail(language="ja"), mail(not_after=in_hours(25)), *[mail()] * 11)
+        stack, "order", email(not_after=in_hours(23)),
+        email(language="ja"), email(not_after=in_hours(25)), *[email()] * 11)
     hers, his = skip_through(ana, "order"), skip_through(ui.person("ben"), "order")
     assert hers[0] == his[0] == due and hers != his
     assert sorted(hers[1:]) == sorted(his[1:]) == sorted(rest)
@@ -140,29 +140,29 @@ def test_what_is_due_comes_first_and_each_person_has_an_order(stack, ui, ana):
 
     page = ana.follow(ana.decide(ana.get(f"/?batch=order&after={due}"), "reject"))
     assert page.job_no == hers[2], "what was skipped comes at the end of the round"
-    (new,) = run_jobs(stack, "order", mail(not_after=in_hours(1)))
+    (new,) = run_jobs(stack, "order", email(not_after=in_hours(1)))
     assert ana.follow(ana.decide(page, "reject")).job_no in (due, new)
 
 
 def test_a_text_comes_back_to_its_person_first_and_at_most_twice(stack, ui, ana):
-    number, *_ = run_jobs(stack, "back", {"stakes": "high"}, *[mail()] * 5)
+    number, *_ = run_jobs(stack, "revise", {"stakes": "high"}, *[email()] * 5)
     set_undo_seconds(stack, 0)
-    page = ana.get(f"/review/{number}?batch=back")
-    assert ana.decide(page, "back", note=" ").status == 422
-    page = ana.get(f"/review/{number}?batch=back")
+    page = ana.get(f"/review/{number}?batch=revise")
+    assert ana.decide(page, "revise", note=" ").status == 422
+    page = ana.get(f"/review/{number}?batch=revise")
     for n_decided, note in enumerate(("Be warmer.", "Be brief."), 1):
-        assert ana.decide(page, "back", note=note).status == 303
+        assert ana.decide(page, "revise", note=note).status == 303
         ((number,),) = wait_until(lambda: stack.sql(
-            "SELECT job_no FROM draftmill.v_review WHERE back_to IS NOT NULL"))
-        page = ana.get("/?batch=back")
+            "SELECT job_no FROM draftmill.v_review WHERE changes_requested_by IS NOT NULL"))
+        page = ana.get("/?batch=revise")
         assert page.job_no == number and note in page.text
-        assert skip_through(ui.person("ben"), "back", n_decided)[-1] == number
+        assert skip_through(ui.person("ben"), "revise", n_decided)[-1] == number
     assert "b" not in page.links
-    assert "went back twice" in ana.decide(page, "back", note="Once more.").text
+    assert "went back twice" in ana.decide(page, "revise", note="Once more.").text
 
 
 def test_an_erased_review_shows_nothing(stack, ana):
-    (number,) = run_jobs(stack, "erased", mail(subject="person-1"))
+    (number,) = run_jobs(stack, "erased", email(data_subject="person-1"))
     page = ana.get("/?batch=erased")
     wait_until(lambda: not stack.sql("SELECT FROM draftmill.todo"))
     stack.sql("SELECT draftmill.erase('person-1')")
@@ -177,7 +177,7 @@ def test_everybody_scores_the_same_thirty_texts(stack, ui, ana):
         seen, page = [], person.get("/sample")
         while page.job_no:
             seen.append(page.job_no)
-            page = person.follow(person.post("/score", page, score=score, note="why"))
+            page = person.follow(person.post("/score", page, score=score, note="reason"))
         return seen, page
 
     first = ana.get("/sample")
@@ -206,7 +206,7 @@ def test_an_open_draw_of_the_sample_holds_up_no_page(stack, ana):
 
 def test_only_an_operators_ui_steers_batches(stack, ana):
     name = "a&b ü"
-    run_jobs(stack, name, mail())
+    run_jobs(stack, name, email())
     stack.sql("SELECT draftmill.change_batch(%s, 'paused', 1500000)", [name])
     review, seen = ana.get("/?batch=a%26b%20%C3%BC"), ana.get("/batches")
     assert "$0.00 / $1.50" in seen.text and "/?batch=a%26b%20%C3%BC" in seen.html
@@ -220,8 +220,8 @@ def test_only_an_operators_ui_steers_batches(stack, ana):
                 for do in ("resume", "pause", "cancel", "resume")] == [303, 303, 303, 409]
         assert olga.decide(olga.get("/"), "reject").status == 303
     assert stack.sql("SELECT state FROM draftmill.batch_change WHERE who = 'olga' "
-                     "ORDER BY change_no") == [("running",), ("paused",), ("cancelled",)]
-    assert "its batch was cancelled" in ana.decide(review, "approve").text
+                     "ORDER BY change_no") == [("running",), ("paused",), ("canceled",)]
+    assert "its batch was canceled" in ana.decide(review, "approve").text
 
 
 def test_every_sentence_has_its_japanese(stack):

@@ -6,7 +6,7 @@ import subprocess
 import urllib.parse
 
 import pytest
-from ui import BODY, SECRET, WebUI, decisions, mail, run_jobs
+from ui import BODY, SECRET, WebUI, decisions, email, run_jobs
 from jobs import QUICK_GROUP
 from stack import PATIENCE_S, Stack
 
@@ -21,7 +21,7 @@ def stack():
         started.start_broker()
         started.start_model()
         worker = started.start_worker()
-        run_jobs(started, "access", mail())
+        run_jobs(started, "access", email())
         worker.kill()
         yield started
 

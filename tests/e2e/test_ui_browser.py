@@ -7,7 +7,7 @@ import subprocess
 import pytest
 from browser import Browser
 from reviews import set_undo_seconds
-from ui import BODY, FAILING_BODY, WebUI, decisions, mail, proxy_headers, run_jobs
+from ui import BODY, FAILING_BODY, WebUI, decisions, email, proxy_headers, run_jobs
 from patience import avoid_midnight
 from stack import BUILD, ROOT
 
@@ -58,7 +58,7 @@ def job_of(tab):
 
 
 def test_every_verdict_by_keys(stack, sit):
-    numbers = run_jobs(stack, "keys", *[mail()] * 4)
+    numbers = run_jobs(stack, "keys", *[email()] * 4)
     tab = sit("/?batch=keys")
     first = job_of(tab)
     tab.submit("a")
@@ -80,7 +80,7 @@ def test_every_verdict_by_keys(stack, sit):
     tab.submit("Ctrl+Enter")
     assert tab.text("h1") == "Nothing waits for you."
     assert decisions(stack, *numbers, columns="verdict, note, body") == [
-        ("approve", None, None), ("reject", "a bad review", None), ("back", "be brief", None),
+        ("approve", None, None), ("reject", "a bad review", None), ("revise", "be brief", None),
         ("edit", None, f"Your plan\n\n{BODY} here")]
     tab.submit("u")
     assert tab.value(TYPED) == f"{BODY} here"
@@ -92,7 +92,7 @@ def test_every_verdict_by_keys(stack, sit):
 
 
 def test_accidents_approve_nothing(stack, sit):
-    (number,) = run_jobs(stack, "slips", mail(FAILING_BODY))
+    (number,) = run_jobs(stack, "slips", email(FAILING_BODY))
     tab = sit("/?batch=slips")
     tab.press("a")
     tab.press("A")  # Caps Lock
@@ -105,11 +105,11 @@ def test_accidents_approve_nothing(stack, sit):
     tab.press("Escape")
     assert tab.value("sentAt < 0") and decisions(stack, number) == []
     tab.submit("Shift+A")
-    assert decisions(stack, number, columns="anyway") == [('["promises"]',)]
+    assert decisions(stack, number, columns="override") == [('["promises"]',)]
 
 
 def test_an_edit_is_checked_as_it_is_typed_and_a_yes_does_not_carry_over(stack, sit):
-    (number,) = run_jobs(stack, "live", mail(FAILING_BODY))
+    (number,) = run_jobs(stack, "live", email(FAILING_BODY))
     tab = sit("/?batch=live")
     tab.press("e")
     assert tab.value(SELECTED) == "guaranteed"
@@ -123,7 +123,7 @@ def test_an_edit_is_checked_as_it_is_typed_and_a_yes_does_not_carry_over(stack, 
     tab.type(" Rivalware")
     tab.submit("Ctrl+Enter")
     assert "Rivalware" in tab.text("#red") and decisions(stack, number) == []
-    tab.tab_to("#edit [name=anyway]")
+    tab.tab_to("#edit [name=override]")
     tab.press(" ")
     tab.submit("Ctrl+Enter")
     assert decisions(stack, number) == [("edit",)]
@@ -146,11 +146,11 @@ def test_an_input_method_keeps_its_keys(stack, sit):
     tab.commit("丁寧に")
     tab.submit("Ctrl+Enter")
     assert "秒" in tab.text(".last")
-    assert decisions(stack, number, columns="verdict, note") == [("back", "丁寧に")]
+    assert decisions(stack, number, columns="verdict, note") == [("revise", "丁寧に")]
 
 
 def test_every_action_works_without_script(stack, ui, sit):
-    *numbers, passed = run_jobs(stack, "plain", *[mail()] * 4, {})
+    *numbers, passed = run_jobs(stack, "plain", *[email()] * 4, {})
     tab = sit("/?batch=plain", script=False)
     assert tab.value("typeof loadedAt") == "undefined"
 
@@ -160,7 +160,7 @@ def test_every_action_works_without_script(stack, ui, sit):
 
     for selector in ("[value=approve]", "[name=undo]", "[data-key=s]", "[value=approve]"):
         use(selector)
-    for verdict in ("reject", "back", "edit"):
+    for verdict in ("reject", "revise", "edit"):
         tab.tab_to(f"[href='#{verdict}']")
         tab.press("Enter")
         tab.wait(f"document.querySelector(':target')?.id == '{verdict}'")
@@ -170,7 +170,7 @@ def test_every_action_works_without_script(stack, ui, sit):
             use("[value=check]")
             assert "green" in tab.text("#red") and "Hello." in tab.value(TYPED)
         use(f"[value={verdict}]")
-    assert decisions(stack, *numbers) == [("approve",), ("reject",), ("back",), ("edit",)]
+    assert decisions(stack, *numbers) == [("approve",), ("reject",), ("revise",), ("edit",)]
     use("[href='/sample']")
     use("[name=score][value='4']")
     assert stack.sql("SELECT job_no, score FROM draftmill.v_score") == [(passed, 4)]
@@ -194,7 +194,7 @@ def test_a_score_with_a_note_by_keys(stack, sit):
 
 
 def test_of_two_people_the_second_learns_who_was_first_and_keeps_her_text(stack, sit):
-    number, other = run_jobs(stack, "two", mail(), mail())
+    number, other = run_jobs(stack, "two", email(), email())
     ben, ana = (sit(f"/review/{number}?batch=two", name) for name in ("ben", "ana"))
     ana.press("e")
     ben.submit("a")
@@ -209,7 +209,7 @@ def test_of_two_people_the_second_learns_who_was_first_and_keeps_her_text(stack,
 
 
 def test_the_server_is_killed_while_somebody_types(stack, ui, sit):
-    (number,) = run_jobs(stack, "killed", mail())
+    (number,) = run_jobs(stack, "killed", email())
     tab = sit("/?batch=killed")
     tab.press("e")
     tab.type("Good ")
@@ -229,7 +229,7 @@ def test_the_server_is_killed_while_somebody_types(stack, ui, sit):
 
 
 def test_the_time_for_undo_runs_out_and_so_does_a_half_written_text(stack, sit):
-    run_jobs(stack, "time", mail(), mail())
+    run_jobs(stack, "time", email(), email())
     tab = sit("/?batch=time")
     tab.submit("a")
     tab.press("e")
@@ -249,7 +249,7 @@ def test_the_time_for_undo_runs_out_and_so_does_a_half_written_text(stack, sit):
 
 def test_a_text_of_a_megabyte_opens_and_scrolls(stack, sit):
     text = ("The reading room opens early and closes late. " * 10 + "\n\n") * 2170 + "The end."
-    (number,) = run_jobs(stack, "long", mail(profile="document", draft=text))
+    (number,) = run_jobs(stack, "long", email(profile="document", draft=text))
     tab = sit("/?batch=long")
     assert len(text) > 1_000_000 and tab.value(TYPED) == text
     tab.press("End")
@@ -264,7 +264,7 @@ def test_axe_finds_nothing_on_any_page_or_state(stack, ui, sit):
     with open(path.strip(), encoding="utf-8") as file:
         axe = file.read()
     red, empty, flagged, japanese, *_ = run_jobs(
-        stack, "axe", mail(FAILING_BODY), {"scenario": "refused"},
+        stack, "axe", email(FAILING_BODY), {"scenario": "refused"},
         {"scenario": "stubborn", "sources": [{"id": "S1", "text": "The plan is Team."}]},
         {**JAPANESE, "scenario": "stubborn"}, {}, JAPANESE)
     stack.sql("SELECT draftmill.change_batch('axe', 'paused', 100000)")
@@ -286,7 +286,7 @@ def test_axe_finds_nothing_on_any_page_or_state(stack, ui, sit):
 
     tab = sit(f"/review/{flagged}")
     audit("scenario", unfold=True)
-    for state, key in (("back", "b"), ("reject", "r"), ("keys", "Shift+?")):
+    for state, key in (("revise", "b"), ("reject", "r"), ("keys", "Shift+?")):
         tab.press(key)
         audit(state)
         tab.press("Escape")
@@ -323,7 +323,7 @@ def test_the_injection_corpus_runs_no_script(stack, ui, sit):
     whole = "\n".join(corpus)
     texts = [f"{markup}\n{whole[at:at + 9000]}." for at in range(0, len(whole), 9000)]
     numbers = run_jobs(stack, markup, *(
-        mail(draft={"subject": markup, "body": text}, task=text, constraints=[markup],
+        email(draft={"subject": markup, "body": text}, task=text, constraints=[markup],
              sources=[{"id": "S1", "text": text}], variables={"customer": markup})
         for text in texts))
     tab = sit("/", markup)

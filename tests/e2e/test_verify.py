@@ -16,11 +16,11 @@ VICTIM = "(SELECT job_no FROM public.job WHERE id = 'victim')"
 def trail(stack):
     """Three jobs and a dead letter. The schema public keeps a copy of each table."""
     stack.model.control("503", count=1, of="R-victim")
-    send(stack, job("victim", "stubborn", batch="may", subject="c-1"),
+    send(stack, job("victim", "stubborn", batch="may", data_subject="c-1"),
          job("fellow", "tone", batch="may"), job("stranger", batch="june"), {"id": "letter"})
     drain(stack)
     review = review_of(stack, "victim")
-    undo(stack, decide(stack, review, "edit", text="A slip", anyway=["length"]).decision_id)
+    undo(stack, decide(stack, review, "edit", text="A slip", override=["length"]).decision_id)
     set_undo_seconds(stack, 0)
     decide(stack, review, "reject", note="Not this one")
     drain(stack)

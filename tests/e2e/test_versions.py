@@ -66,7 +66,7 @@ def generator_of(stack, id):
 
 def wait_parked(stack):
     wait_until(lambda: stack.sql("SELECT FROM draftmill.todo WHERE parked_for = 'settings'"))
-    return events(stack.worker, "profile_cannot_run")[-1]["why"]
+    return events(stack.worker, "profile_cannot_run")[-1]["reason"]
 
 
 def test_an_edit_holds_at_once_and_only_for_what_is_submitted_afterwards(stack, sender):
@@ -119,7 +119,7 @@ def test_changed_files_are_taken_whole_or_not_at_all(stack):
     wait_until(lambda: stack.model.stats()["in_flight"] == 1)
     prompt = "prompts/ja/generator.txt"
     refusal = edit_worker(stack, prompt, "{{task}}", "{{tasks}}", event="profiles_refused")
-    assert prompt in refusal["why"] and "tasks" in refusal["why"]
+    assert prompt in refusal["reason"] and "tasks" in refusal["reason"]
     edit_worker(stack, *ONESHOT, event="profiles_refused")
     send(stack, job("meanwhile"))
     wait_until(lambda: stack.model.stats()["in_flight"] == 2)
@@ -143,14 +143,14 @@ def test_a_sender_cannot_bring_a_command(stack, sender):
     assert end_of(stack, "tool") == PASSED
 
 
-def test_a_job_that_no_worker_can_run_can_be_cancelled(stack, sender):
+def test_a_job_that_no_worker_can_run_can_be_canceled(stack, sender):
     edit(sender, "draftmill.yaml", "  drafting:", "  unknown:")
     edit(sender, PROFILE, ": drafting", ": unknown")
     submit(stack, sender, job("stuck", batch="stuck"))
     wait_parked(stack)
     assert "parked: settings" in stack.draftmill("export", "--missing", "--batch", "stuck").stdout
     stack.draftmill("batch", "cancel", "stuck")
-    assert end_of(stack, "stuck") == ("failed", "cancelled")
+    assert end_of(stack, "stuck") == ("failed", "canceled")
 
 
 def test_a_new_model_waits_for_a_restart_and_a_retired_one_has_a_successor(stack, sender):

@@ -111,8 +111,8 @@ def test_calls_agree_with_the_trail(stack, port):
     """An answer is a step, and each failure is a row of the table attempt."""
     trail = collections.Counter()
     rows = stack.sql("SELECT model_asked, role, class FROM draftmill.step WHERE input = 'responded' UNION ALL "
-                     "SELECT s.model_asked, s.role, a.why FROM draftmill.attempt a JOIN draftmill.step s USING (job_no, call_no) "
-                     "WHERE a.why NOT IN ('intent', 'withdrawn')")
+                     "SELECT s.model_asked, s.role, a.reason FROM draftmill.attempt a JOIN draftmill.step s USING (job_no, call_no) "
+                     "WHERE a.reason NOT IN ('intent', 'withdrawn')")
     names = {id: name for name, id in MODEL_IDS.items()}
     for model, role, result in rows:
         trail[names[model], role, result] += 1

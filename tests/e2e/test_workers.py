@@ -53,6 +53,6 @@ def test_limits_of_a_worker_and_of_its_models_hold(stack):
         for last in range(first, 12):
             assert last - first + 1 <= 7 + 3 * (times[last] - times[first]) / 1000
     assert set(ends(stack, "slot-").values()) == {("passed", "no_issues")}
-    waited = stack.sql("SELECT count(*) FROM draftmill.attempt JOIN draftmill.job USING (job_no) WHERE starts_with(id, 'slot-') AND why = 'intent'")
+    waited = stack.sql("SELECT count(*) FROM draftmill.attempt JOIN draftmill.job USING (job_no) WHERE starts_with(id, 'slot-') AND reason = 'intent'")
     assert waited[0][0] > 0
     verify.everything(stack)

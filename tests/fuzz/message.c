@@ -11,7 +11,7 @@ static const struct str corpus[] = {
 	    "\"checks\":[{\"name\":\"n\",\"type\":\"must_include\",\"variables\":[\"customer\"],\"values\":[\"42\"]}]}"),
 	STR("{\"id\":\"a\",\"profile\":\"letter\",\"sources\":[{\"id\":\"terms\",\"text\":\"14 days.\"}],\"limits\":{\"iterations\":1,"
 	    "\"tokens\":40000,\"micro_usd\":90000,\"active_ms\":1000},\"stakes\":\"high\",\"not_after\":\"2026-12-01T09:00:00+09:00\","
-	    "\"batch\":\"b\",\"tenant\":\"t\",\"subject\":\"s\",\"tags\":[\"x\",\"y\"]}"),
+	    "\"batch\":\"b\",\"tenant\":\"t\",\"data_subject\":\"s\",\"tags\":[\"x\",\"y\"]}"),
 	STR("{\"id\":\"a\",\"profile\":\"letter\",\"checks\":[{\"name\":\"w\",\"type\":\"words\",\"min\":1,\"max\":9,\"hard\":false,"
 	    "\"severity\":3},{\"name\":\"r\",\"type\":\"urls\",\"hosts\":[\"example.com\"]},"
 	    "{\"name\":\"f\",\"type\":\"forbidden\",\"terms\":[\"絶対\",\"free\"]},{\"name\":\"j\",\"type\":\"json\"}]}"),
@@ -69,9 +69,9 @@ static bool is_text(struct str s)
 /* The job must be storable in the database, and keep the limits of its schema. */
 static void check_job(struct fuzz *f, const struct job *job)
 {
-	const struct str text[] = {job->source,	   job->id,	    job->profile_name,
-				   job->spec.task, job->batch,	    job->tenant,
-				   job->subject,   job->attributes, job->traceparent};
+	const struct str text[] = {job->source,	      job->id,	       job->profile_name,
+				   job->spec.task,    job->batch,      job->tenant,
+				   job->data_subject, job->attributes, job->traceparent};
 
 	for (size_t i = 0; i < sizeof(text) / sizeof(*text); i++)
 		FUZZ_TRUE(f, is_text(text[i]));
@@ -161,7 +161,7 @@ static void a_record_is_a_job_or_has_a_reason(struct fuzz *f)
 	FUZZ_TRUE(f, own->tokens >= 1 && own->tokens <= most->tokens);
 	FUZZ_TRUE(f, own->micro_usd >= 1 && own->micro_usd <= most->micro_usd);
 	FUZZ_TRUE(f, own->active_ms >= 1 && own->active_ms <= most->active_ms);
-	FUZZ_TRUE(f, job.stakes >= profile->stakes && job.stakes_by.n > 0);
+	FUZZ_TRUE(f, job.stakes >= profile->stakes && job.stakes_source.n > 0);
 }
 
 int main(int argc, char **argv)

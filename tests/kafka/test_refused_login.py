@@ -36,4 +36,4 @@ def test_a_refusal_is_told_with_its_fix(stack, monkeypatch, program, fault):
     assert fix in problem
     assert worker.wait() == 75
     (end,) = events(worker, "worker_cannot_start")
-    assert fix in end["why"] and stack.broker.password not in worker.log()
+    assert fix in end["reason"] and stack.broker.password not in worker.log()

@@ -87,7 +87,7 @@ static const struct flaw_text {
 };
 
 static const struct letter {
-	const char *greeting, *opening[3], *closing[3], *signature, *subject, *mail_opening[3];
+	const char *greeting, *opening[3], *closing[3], *signature, *subject, *email_opening[3];
 	const char *nag_suggestion, *undo_suggestion, *minor_suggestion, *preamble, *no_letter, *prose, *praise, *blame;
 	const char *customer, *plan, *reference, *trap;		/* where the job has none */
 } letters[2] = {
@@ -108,7 +108,7 @@ static const struct letter {
 		},
 		.signature = "Kind regards,\nThe Customer Team",
 		.subject = "Your {plan} plan",
-		.mail_opening = {
+		.email_opening = {
 			"Welcome to the {plan} plan. It is ready for you.",
 			"Thank you for staying with the {plan} plan. We value your trust.",
 			"We miss you on the {plan} plan. Do come back to us.",
@@ -140,7 +140,7 @@ static const struct letter {
 		},
 		.signature = "今後ともどうぞよろしくお願いいたします。\nカスタマーサポート",
 		.subject = "{plan}プランのご案内",
-		.mail_opening = {
+		.email_opening = {
 			"このたびは{plan}プランをお選びいただき、誠にありがとうございます。はじめての方へ使い方をまとめた短い手引きを、"
 			"マイページにご用意いたしました。ご質問は、窓口の営業時間内であればお電話でも承っております。",
 			"いつも{plan}プランをご利用いただき、誠にありがとうございます。長くご愛顧いただいているお客様には、"

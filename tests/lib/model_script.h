@@ -372,7 +372,7 @@ static json_object *parts_of(const struct cast *c, const struct format *f, char 
 	json_object *o = json_object_new_object();
 	double confidence = c->confidence ? atof(c->confidence) : c->scene == CLEAN ? 0.95 : 0.55;
 
-	if (c->writes_mail) {
+	if (c->writes_email) {
 		char *subject = fill(c, c->errand ? c->errand->subject : c->letter->subject);
 
 		json_object_object_add(o, "subject", json_object_new_string(subject));
@@ -437,7 +437,7 @@ static void script_answer(const struct question *q, struct answer *a)
 
 	*a = (struct answer){.finish_reason = "stop", .refusal = read_cast(q, &c)};
 	read_format(q->system, q->user, &format);
-	c.writes_mail = has_part(&format, "subject");
+	c.writes_email = has_part(&format, "subject");
 	a->role = c.role;
 	a->scene = c.scene;
 	a->delay_ms = c.scene == SLOW ? 3000 : 0;

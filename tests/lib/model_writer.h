@@ -18,7 +18,7 @@ struct cast {
 	enum role role;
 	enum language language;
 	enum scene scene;
-	bool writes_mail; /* subject and a short body, not a letter */
+	bool writes_email; /* subject and a short body, not a letter */
 	char *customer, *plan, *reference, *segment, *trap, *confidence;
 	const struct letter *letter;
 	const struct errand *errand; /* NULL: the script does not know the task */
@@ -170,13 +170,13 @@ static void put_letter(const struct cast *c, FILE *out, enum flaw flaw, uint64_t
 }
 
 /* A mail has only 200 to 300 characters, so it gets only the sentences that the scene needs. */
-static void put_mail(const struct cast *c, FILE *out, enum flaw flaw)
+static void put_email(const struct cast *c, FILE *out, enum flaw flaw)
 {
 	const char *gap = c->language == ENGLISH ? " " : "";
 	const bool pedantic = c->scene == STUBBORN || c->scene == NAGGING || c->scene == LOOPING ||
 			      c->scene == MINOR;
 
-	put(c, out, c->errand ? c->errand->news : c->letter->mail_opening[opening_of(c)], gap);
+	put(c, out, c->errand ? c->errand->news : c->letter->email_opening[opening_of(c)], gap);
 	put_sentence(c, out, F_MISSING, flaw, gap);
 	put_sentence(c, out, pedantic ? F_PEDANTIC : F_FORBIDDEN, flaw, gap);
 	put_sentence(c, out, pedantic ? F_PEDANTIC + 1 : F_TONE, flaw, "\n\n");
@@ -189,8 +189,8 @@ static char *write_letter(const struct cast *c, enum flaw flaw, uint64_t seed)
 	FILE *out = open_memstream(&text, &n);
 
 	put(c, out, c->letter->greeting, "");
-	if (c->writes_mail)
-		put_mail(c, out, flaw);
+	if (c->writes_email)
+		put_email(c, out, flaw);
 	else
 		put_letter(c, out, flaw, seed);
 	put(c, out, c->letter->signature, "");

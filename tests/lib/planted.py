@@ -8,7 +8,7 @@ import json
 
 # What a healthy day looks like. Chances are from 0 to 1.
 HEALTHY = dict(
-    profile="mails", batch="nightly", arm=None, mode="critic_refiner",
+    profile="emails", batch="nightly", arm=None, mode="critic_refiner",
     escalates=0.3,       # chance that a job ends with a person
     cap="max_iterations",
     capped=0.2,          # chance that an escalated job ends by `cap`
@@ -53,7 +53,7 @@ from planned, (values (1, 'generator', 4000, 2600, 900),
 where step_no = 1 or (step_no = 2 and loops) or is_refined order by job_no, step_no;
 
 insert into job (job_no, source, id, revision, batch, profile, profile_sha, arm, stakes, salt,
-    cluster, topic, part, "offset", worker_id, at, seal)
+    cluster, topic, partition, "offset", worker_id, at, seal)
 select job_no, '', 'p' || serial, 0, %(batch)s, %(profile)s, sha, %(arm)s, 'normal', '', 'c', 't',
     0, serial, 1, at, '' from planned;
 insert into step (job_no, step_no, input, profile_sha, call_no, worker_id, at, active_ms, role,

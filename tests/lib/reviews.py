@@ -6,7 +6,7 @@ import uuid
 from patience import wait_until
 
 Answer = collections.namedtuple("Answer", "decision_id state reason detail")
-Review = collections.namedtuple("Review", "job_no shown text fields")
+Review = collections.namedtuple("Review", "job_no draft_sha256 text fields")
 REVIEWER = "draftmill_reviewer"
 
 
@@ -19,7 +19,7 @@ def set_undo_seconds(stack, seconds):
 
 def review_of(stack, id):
     """The open review of the job with this id, or None."""
-    found = stack.sql("SELECT job_no, shown, text, fields FROM draftmill.v_review WHERE id = %s",
+    found = stack.sql("SELECT job_no, draft_sha256, text, fields FROM draftmill.v_review WHERE id = %s",
                       [id], role=REVIEWER)
     assert len(found) <= 1, f"{id} has two open reviews"
     return Review(*found[0]) if found else None
@@ -35,7 +35,7 @@ def decide(stack, review, verdict, role=REVIEWER, **more):
     """`more` are further arguments of draftmill.decide()."""
     if "fields" in more:
         more["fields"] = json.dumps(more["fields"])
-    return call(stack, "decide", role, job_no=review.job_no, verdict=verdict, shown=review.shown, **more)
+    return call(stack, "decide", role, job_no=review.job_no, verdict=verdict, draft_sha256=review.draft_sha256, **more)
 
 
 def undo(stack, decision_id, role=REVIEWER, **more):
@@ -51,7 +51,7 @@ def state_of(stack, decision_id):
 
 def message(review, verdict, **more):
     """A decision for the topic."""
-    return {"decision_id": str(uuid.uuid4()), "job_no": str(review.job_no), "shown": review.shown,
+    return {"decision_id": str(uuid.uuid4()), "job_no": str(review.job_no), "draft_sha256": review.draft_sha256,
             "verdict": verdict, "reviewer": "Tom", **more}
 
 

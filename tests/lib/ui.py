@@ -67,7 +67,7 @@ class Page(html.parser.HTMLParser):
         self.feed(self.html)
         self.text = " ".join("".join(self._words).split())
         self.job_no = int(self.form.get("job_no") or 0)
-        self.consent = self.form.pop("anyway", None)
+        self.consent = self.form.pop("override", None)
 
     def handle_starttag(self, tag, attributes):
         given = dict(attributes)
@@ -106,7 +106,7 @@ class Person:
         return self.request("GET", path, headers=headers)
 
     def post(self, path, page, headers=None, **fields):
-        """Sends the page's form. `body` stands for both fields of a mail."""
+        """Sends the page's form. `body` stands for both fields of an email."""
         if "body" in fields:
             fields.update({"field.subject": "Your plan", "field.body": fields.pop("body")})
         return self.request("POST", path, urllib.parse.urlencode({**page.form, **fields}), headers)
@@ -123,7 +123,7 @@ class Person:
         return self.get(answer.headers["Location"])
 
 
-def mail(body=BODY, **members):
+def email(body=BODY, **members):
     """The members of a job that becomes a review with exactly this text: it can pay for no call."""
     return {"draft": {"subject": "Your plan", "body": body}, "limits": {"tokens": 1}, **members}
 

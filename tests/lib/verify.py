@@ -40,12 +40,12 @@ def sha256(data):
 
 # A row's digest covers the plain columns and its seal covers the personal ones, in this order.
 PLAIN = {
-    "job": "job_no source id revision batch tenant traceparent profile profile_sha arm stakes stakes_by not_after cluster topic part offset "
+    "job": "job_no source id revision batch tenant traceparent profile profile_sha arm stakes stakes_source not_after cluster topic part offset "
            "worker_id at seal round parent_no brought_draft language",
     "step": "job_no step_no input profile_sha call_no worker_id at active_ms stop lost models n_maybe_billed intents role model_asked model "
             "class http_status whole input_tokens cached_tokens output_tokens cost_micro_usd latency_ms n_spans n_edits rejected better "
             "chosen_draft_no chosen_by seal action attempt_sha draft_sha critique_sha issue_sha",
-    "attempt": "job_no call_no attempt_no worker_id at why http_status latency_ms step_no seal",
+    "attempt": "job_no call_no attempt_no worker_id at reason http_status latency_ms step_no seal",
     "draft": "job_no draft_no step_no from_draft_no seal n_hard_failed n_failed confidence_permille n_bytes n_changed fields",
     "critique": "job_no step_no draft_no valid score verdict seal n_issue n_ignored shape n_cut n_unlisted",
     "issue": "job_no step_no n severity at length seal",
@@ -53,7 +53,7 @@ PLAIN = {
                "active_ms worker_id at cap",
 }
 PERSONAL = {
-    "job": "subject tags attributes payload",
+    "job": "data_subject tags attributes payload",
     "step": "request_id finish_reason headers better_reasons response",
     "attempt": "detail",
     "draft": "body checks",
@@ -247,12 +247,12 @@ def check_review_end(trail, event, job_no, faults):
     decision = {} if end["n"] is None else trail.decisions[job_no][end["n"]]
     wanted = {key: decision.get(key) for key in ("decision_id", "reviewer")}
     if event["kind"] == "closed":
-        wanted["why"] = end["why"]
+        wanted["reason"] = end["reason"]
     else:
-        wanted.update(verdict=end["why"], chain_head=decision["hash"].hex(), note=decision["note"],
-                      anyway=json.loads(decision["anyway"] or "null"))
-        if end["why"] in ("approve", "edit") and "texts_omitted" not in event:
-            text = decision if end["why"] == "edit" else trail.drafts[job_no][draft_no]
+        wanted.update(verdict=end["reason"], chain_head=decision["hash"].hex(), note=decision["note"],
+                      override=json.loads(decision["override"] or "null"))
+        if end["reason"] in ("approve", "edit") and "content_omitted" not in event:
+            text = decision if end["reason"] == "edit" else trail.drafts[job_no][draft_no]
             wanted.update(text=text["body"], fields=parts_of(text))
     faults += [f"{job_no}/{event['kind']}: {key}" for key in wanted if event.get(key) != wanted[key]]
 
@@ -265,7 +265,7 @@ def check_event_content(trail, event, job, row, faults):
         check_review_end(trail, event, job["job_no"], faults)
         return
     if row["kind"] == "opened":
-        faults.want(event["shown"] == sha256(drafts.get(outcome["draft_no"], "").encode()).hex(), f"{what}: shown")
+        faults.want(event["draft_sha256"] == sha256(drafts.get(outcome["draft_no"], "").encode()).hex(), f"{what}: shown")
     faults.want(event["chain_head"] == outcome["head"].hex(), f"{what}: chain_head")
     faults.want((event["outcome"], event["stop_reason"]) == (outcome["outcome"], outcome["stop_reason"]), f"{what}: outcome")
     faults.want(event["profile"] == {"name": job["profile"], "sha256": job["profile_sha"].hex(), **({"arm": job["arm"]} if job["arm"] else {})},
@@ -274,12 +274,12 @@ def check_event_content(trail, event, job, row, faults):
     faults.want(event["usage"] == {key: outcome[key] for key in ("input_tokens", "cached_tokens", "output_tokens")}, f"{what}: usage")
     faults.want([event["job"][key] for key in ("source", "id", "revision")] == [job[key] for key in ("source", "id", "revision")],
                 f"{what}: identity")
-    if row["kind"] == "outcome" and "texts_omitted" not in event:
+    if row["kind"] == "outcome" and "content_omitted" not in event:
         faults.want(event.get("text", event.get("best_draft")) == drafts.get(outcome["draft_no"]), f"{what}: text")
         parts = {draft["draft_no"]: parts_of(draft) for draft in trail.drafts[job["job_no"]]}
         faults.want(event.get("fields", event.get("best_draft_fields")) == parts.get(outcome["draft_no"]), f"{what}: parts")
         faults.want(("text" in event) == (outcome["outcome"] in ("passed", "direct")), f"{what}: text of an unfit draft")
-    if row["kind"] == "opened" and "texts_omitted" not in event:
+    if row["kind"] == "opened" and "content_omitted" not in event:
         check_opened(trail, event, job["job_no"], what, faults)
 
 
@@ -294,7 +294,7 @@ def apply_edits(texts, edits):
 
 
 def check_early(drafts, event, what, faults):
-    if "texts_omitted" in event:
+    if "content_omitted" in event:
         return
     texts = [parts_of(draft) or {None: draft["body"]} for draft in drafts]
     if event["kind"] == "draft":
@@ -325,7 +325,7 @@ def check_event(trail, record, job, row, schemas, faults):
 def check_dead_letter(record, dead_letter, row, schemas, faults):
     """A dead letter is on its topic as received, with our headers behind its own."""
     what, headers = f"dead letter {dead_letter['dead_letter_no']}", headers_of(record)
-    place = (dead_letter["cluster"], dead_letter["topic"], dead_letter["part"], dead_letter["offset"], dead_letter["value_sha"])
+    place = (dead_letter["cluster"], dead_letter["topic"], dead_letter["partition"], dead_letter["offset"], dead_letter["value_sha"])
     faults.want(row["event_id"] == event_uuid("draftmill/dead_letter/1", *place), f"{what}: event id is not of its place")
     faults += [f"{what}: {fault.json_path}: {fault.message[:200]}" for fault in schemas["dead_letter"].iter_errors(headers)]
     faults.want(headers.get("reason") == dead_letter["reason"], f"{what}: reason {headers.get('reason')}")
@@ -351,7 +351,7 @@ def check_topics(stack, trail, faults):
         what, sent = f"{row['job_no']}/{row['kind']}", trail.sent.get((row["job_no"], row["kind"]))
         records = [record for record in by_id.pop(row["event_id"], []) if record.topic == row["topic"]]
         faults.want(records, f"{what}: not on {row['topic']}")
-        faults.want(sent and any(record[1:3] == (sent["part"], sent["offset"]) for record in records), f"{what}: not where outbox_sent says")
+        faults.want(sent and any(record[1:3] == (sent["partition"], sent["offset"]) for record in records), f"{what}: not where outbox_sent says")
         for record in records:
             if row["kind"] == "dead_letter":
                 check_dead_letter(record, dead_letters[row["job_no"]], row, schemas, faults)
@@ -372,7 +372,7 @@ def intents(trail, job_no):
             roles[int(number)] = role
             counts[int(number)] += (step["intents"] or 0) >> bit & 1
     for attempt in trail.attempts[job_no]:
-        counts[attempt["call_no"]] += {"intent": 1, "withdrawn": -1}.get(attempt["why"], 0)
+        counts[attempt["call_no"]] += {"intent": 1, "withdrawn": -1}.get(attempt["reason"], 0)
     return counts, roles
 
 

@@ -24,7 +24,7 @@ static const struct promise promised = {4, 0, 0};
 
 static void draw_input(struct game *g, const struct call *c, struct loop_input *f)
 {
-	static const enum stop_reason stops[] = {STOP_expired, STOP_diverged, STOP_cancelled,
+	static const enum stop_reason stops[] = {STOP_expired, STOP_diverged, STOP_canceled,
 						 STOP_poison};
 	const struct loop_input *last = &g->input[g->n_input - 1];
 
@@ -174,7 +174,7 @@ static const char *check_release(const struct game *g, const struct promise *p)
 	if (outcome == OUTCOME_escalated && g->job->n_draft_part && g->out.finish.draft_no < 0)
 		return "the job's own draft is lost";
 	switch (g->out.finish.why) {
-	case STOP_returned:
+	case STOP_changes_requested:
 		return g->job->round && (oneshot || may_pass(g, p)) ? NULL
 								    : "returned without a pass";
 	case STOP_no_issues:

@@ -160,7 +160,7 @@ int64_t plain_job(int64_t worker_id, int64_t offset)
 {
 	return sql_int(
 		"with j as (insert into draftmill.job (job_no, source, id, revision, profile,"
-		" profile_sha, stakes, cluster, topic, part, \"offset\", worker_id, at, seal)"
+		" profile_sha, stakes, cluster, topic, partition, \"offset\", worker_id, at, seal)"
 		" values (draftmill.draw_block(), '', 'x', 0, 'p', '', 'normal', 'c', 'jobs', 0,"
 		" %lld, 1, now(), sha256('')) returning job_no)"
 		" insert into draftmill.todo (job_no, what, worker_id)"

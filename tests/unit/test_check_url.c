@@ -31,7 +31,7 @@ static void only_allowed_hosts_pass(void **state)
 		"https://xn--eckwd4c7c.jp/",
 		"https://good.example/evil.com/x.jp",
 		"https://good.example/?q=a@b.example",
-		"mail to someone@evil.com or mailto:someone@evil.com",
+		"email to someone@evil.com or mailto:someone@evil.com",
 		"JavaScript: the good parts, data: three",
 		"file report.pdf, node.js, README.md, v1.2.3, 10.5, U.S., a.k.a.",
 		"http:// is a scheme",
@@ -113,20 +113,20 @@ static void all_are_named_up_to_five(void **state)
 		"a.com");
 }
 
-#define MAIL URLS ", \"mail\": true"
+#define EMAIL URLS ", \"email\": true"
 
-static void mail_addresses_count_on_request(void **state)
+static void email_addresses_count_on_request(void **state)
 {
-	assert_check_passes(MAIL,
+	assert_check_passes(EMAIL,
 			    "info@good.example, mailto:info@sub.good.example、@someone, a @ b.c");
-	assert_check_fails(MAIL, "write to info@evil.com.",
-			   "not among the allowed hosts: \"evil.com\" (of a mail address)",
+	assert_check_fails(EMAIL, "write to info@evil.com.",
+			   "not among the allowed hosts: \"evil.com\" (of an email address)",
 			   "evil.com");
-	assert_check_fails(MAIL, "[x](mailto:info@evil.zone)",
-			   "not among the allowed hosts: \"evil.zone\" (of a mail address)",
+	assert_check_fails(EMAIL, "[x](mailto:info@evil.zone)",
+			   "not among the allowed hosts: \"evil.zone\" (of an email address)",
 			   "evil.zone");
-	assert_check_fails(MAIL, "担当@evil.zone",
-			   "not among the allowed hosts: \"evil.zone\" (of a mail address)",
+	assert_check_fails(EMAIL, "担当@evil.zone",
+			   "not among the allowed hosts: \"evil.zone\" (of an email address)",
 			   "evil.zone");
 }
 
@@ -167,7 +167,7 @@ int main(void)
 {
 	const struct CMUnitTest tests[] = {
 		T(only_allowed_hosts_pass),	    T(all_others_fail),
-		T(all_are_named_up_to_five),	    T(mail_addresses_count_on_request),
+		T(all_are_named_up_to_five),	    T(email_addresses_count_on_request),
 		T(without_hosts_no_url_is_allowed), T(a_listed_host_must_be_a_host_name),
 	};
 

@@ -170,7 +170,7 @@ static void test_a_grandchild_does_not_delay_the_result(void **state)
 	assert_string_equal(w.output, "ready\n");
 }
 
-static void test_cancelled(void **state)
+static void test_canceled(void **state)
 {
 	struct world w = {.reactor = reactor_new()};
 	struct child_how how = {.limit_ms = LIMIT_MS};
@@ -229,7 +229,7 @@ int main(void)
 		cmocka_unit_test(test_too_much_output),
 		cmocka_unit_test(test_time_limit_kills_all_descendants),
 		cmocka_unit_test(test_a_grandchild_does_not_delay_the_result),
-		cmocka_unit_test(test_cancelled),
+		cmocka_unit_test(test_canceled),
 		cmocka_unit_test(test_inherits_no_file_and_no_signal),
 		cmocka_unit_test(test_blocking_run),
 	};

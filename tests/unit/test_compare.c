@@ -117,7 +117,7 @@ static void an_obvious_choice_needs_no_comparison(void **state)
 	assert_string_equal(choice.why.p, "equal");
 	h.n_draft = 1;
 	assert_true(compare_choose(&h, true, &choice));
-	assert_string_equal(choice.why.p, "alone");
+	assert_string_equal(choice.why.p, "only_candidate");
 	assert_null(compare_explain(STR_OF("by_lot")));
 }
 

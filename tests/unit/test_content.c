@@ -44,7 +44,7 @@ static void a_changed_value_changes_the_hash(void **state)
 					   "{'task':'x'}",
 					   "{'task':'X'}",
 					   "{'profile':'x'}",
-					   "{'subject':'x'}",
+					   "{'data_subject':'x'}",
 					   "{'tenant':'x'}",
 					   "{'stakes':'x'}",
 					   "{'language':'de'}",

@@ -72,7 +72,7 @@ static struct str response_to(struct arena *a, const struct call *call, const ch
 
 /*
  * Plays a job to its end, and answers its calls with @response in order. A job that still runs after
- * the last response is cancelled.
+ * the last response is canceled.
  */
 static void play(struct fixture *f, const char *job_json, const char *const *response)
 {
@@ -92,7 +92,7 @@ static void play(struct fixture *f, const char *job_json, const char *const *res
 		chain = chain_from(f->last.step.hash);
 		input.type = *response ? INPUT_responded : INPUT_stopped;
 		input.call_no = *response ? out.call->no : -1;
-		input.stop = STOP_cancelled;
+		input.stop = STOP_canceled;
 		if (!*response || out.finished)
 			continue;
 		const struct str text = response_to(f->a, out.call, *response++);
@@ -287,8 +287,8 @@ static void an_escalated_job_opens_a_complete_review(void **state)
 	assert_member(json_item(critique, 1), "reasons", "see A");
 	assert_int_equal(json_size(json_get(json_item(critique, 1), "issues")), 1);
 	assert_null(json_get(json_item(json_get(json_item(critique, 1), "issues"), 0), "source"));
-	assert_true(str_is(diff_text(f, e, "put"), FIRST_TEXT));
-	assert_true(str_is(diff_text(f, e, "cut"), SECOND_TEXT));
+	assert_true(str_is(diff_text(f, e, "insert"), FIRST_TEXT));
+	assert_true(str_is(diff_text(f, e, "delete"), SECOND_TEXT));
 }
 
 static void an_event_says_why_refinements_were_rejected(void **state)
@@ -342,7 +342,7 @@ static void where_the_first_draft_is_the_best_there_is_no_diff(void **state)
 	assert_null(json_get(f->event[1], "diff"));
 }
 
-static void a_job_cancelled_before_its_first_draft(void **state)
+static void a_job_canceled_before_its_first_draft(void **state)
 {
 	static const char *const none[] = {NULL};
 	struct fixture *f = *state;
@@ -351,7 +351,7 @@ static void a_job_cancelled_before_its_first_draft(void **state)
 	assert_int_equal(f->n_row, 1);
 	validate("outcome", f->event[0]);
 	assert_member(f->event[0], "outcome", "failed");
-	assert_member(f->event[0], "why", "人が取り消しました");
+	assert_member(f->event[0], "reason", "人が取り消しました");
 	assert_int_equal(number(json_get(f->event[0], "supersedes"), "revision"), 2);
 	assert_null(json_get(f->event[0], "text"));
 	assert_null(json_get(f->event[0], "best_draft"));
@@ -374,7 +374,7 @@ static void texts_too_large_for_a_broker_are_left_out(void **state)
 	validate("review-opened", f->event[1]);
 	for (int i = 0; i < 2; i++) {
 		assert_member(f->event[i], "stop_reason", "budget");
-		assert_true(json_bool(json_get(f->event[i], "texts_omitted")));
+		assert_true(json_bool(json_get(f->event[i], "content_omitted")));
 		assert_in_range(f->row[i].payload.n, 1, 2000);
 	}
 	assert_null(json_get(f->event[0], "best_draft"));
@@ -398,7 +398,7 @@ static void event_ids_never_change(void **state)
 {
 	struct job job = {.source = STR("crm"), .id = STR("order-7")};
 	struct dead_letter_row dead_letter = {
-		.cluster = STR("main"), .topic = STR("jobs"), .part = 3, .offset = 42};
+		.cluster = STR("main"), .topic = STR("jobs"), .partition = 3, .offset = 42};
 	uint8_t id[UUID_BYTES];
 
 	event_id(&job, "outcome", 0, id);
@@ -425,7 +425,7 @@ int main(void)
 		TEST(an_event_says_why_refinements_were_rejected),
 		TEST(an_issue_is_published_with_its_source),
 		TEST(where_the_first_draft_is_the_best_there_is_no_diff),
-		TEST(a_job_cancelled_before_its_first_draft),
+		TEST(a_job_canceled_before_its_first_draft),
 		TEST(texts_too_large_for_a_broker_are_left_out),
 		cmocka_unit_test(event_ids_never_change),
 		cmocka_unit_test(all_events_matched_their_schemas),

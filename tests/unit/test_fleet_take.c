@@ -121,7 +121,7 @@ static void test_drained_needs_all_offsets_reached_and_no_earlier_job(void **sta
 	assert_int_equal(w->worker[0].n_left, 1);
 	database_run(
 		"delete from draftmill.todo;"
-		"insert into draftmill.dead_letter (dead_letter_no, cluster, topic, part, \"offset\","
+		"insert into draftmill.dead_letter (dead_letter_no, cluster, topic, partition, \"offset\","
 		" value_sha, reason, worker_id, at) values (77, 'c', 'jobs', 0, 8, '', 'empty', 1,"
 		" now()); insert into draftmill.todo values (77, 'dead', 1)");
 	assert_false(drained(w));
@@ -212,7 +212,7 @@ static void is_whole_job(const struct orphan_job *o)
 	assert_int_equal(job->not_after_ms, NOON_MS + 12 * 3600 * 1000 + 250);
 	is_filled(job->salt, 0x22, SALT_BYTES);
 	is_text(job->topic, "jobs");
-	assert_int_equal(job->part, 4);
+	assert_int_equal(job->partition, 4);
 	assert_true(job->offset == INT64_C(5000000000));
 	assert_int_equal(job->at_ms, NOON_MS + 123);
 	assert_int_equal(job->payload.n, 4);

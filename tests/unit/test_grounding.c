@@ -46,7 +46,7 @@ static struct job_spec spec_of(struct str head)
  * Returns the mail with invention number @chosen, and sets *span to it. The result is absent if
  * there is no such invention.
  */
-static struct str mail_of(struct str rest, int chosen, struct span *span, bool *is_known_miss)
+static struct str email_of(struct str rest, int chosen, struct span *span, bool *is_known_miss)
 {
 	struct buf mail = BUF(MAIL_BYTES_MAX);
 	struct str part, honest;
@@ -78,7 +78,7 @@ static void run_case(struct str block, struct tally *t)
 		bool is_known_miss = str_starts(block, "?");
 		struct span span = {0, 0};
 		struct checked checked = {.scratch = arena,
-					  .text = mail_of(block, i, &span, &is_known_miss)};
+					  .text = email_of(block, i, &span, &is_known_miss)};
 		struct check_result r;
 
 		if (!checked.text.p)
@@ -101,7 +101,7 @@ static void run_case(struct str block, struct tally *t)
 	}
 }
 
-static void honest_mails_pass_and_inventions_failed(void **state)
+static void honest_emails_pass_and_inventions_failed(void **state)
 {
 	int unexpected = 0;
 	glob_t files;
@@ -126,7 +126,7 @@ static void honest_mails_pass_and_inventions_failed(void **state)
 
 int main(void)
 {
-	const struct CMUnitTest tests[] = {T(honest_mails_pass_and_inventions_failed)};
+	const struct CMUnitTest tests[] = {T(honest_emails_pass_and_inventions_failed)};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -102,7 +102,7 @@ static void a_job_with_everything(void **state)
 			    "\"sources\":[{\"id\":\"d\",\"text\":\"e\"}],"
 			    "\"limits\":{\"iterations\":1,\"tokens\":2,\"micro_usd\":3,\"active_ms\":4},"
 			    "\"stakes\":\"high\",\"not_after\":\"1970-01-01T09:00:01+09:00\","
-			    "\"batch\":\"b\",\"tenant\":\"o\",\"subject\":\"u\",\"tags\":[\"x\",\"y\"]")),
+			    "\"batch\":\"b\",\"tenant\":\"o\",\"data_subject\":\"u\",\"tags\":[\"x\",\"y\"]")),
 		"none");
 	assert_str(job->source, "s");
 	assert_int_equal(job->revision, 2);
@@ -128,7 +128,7 @@ static void a_job_with_everything(void **state)
 	assert_int_equal(job->not_after_ms, 1000);
 	assert_str(job->batch, "b");
 	assert_str(job->tenant, "o");
-	assert_str(job->subject, "u");
+	assert_str(job->data_subject, "u");
 	assert_int_equal(job->n_tag, 2);
 	assert_str(job->tag[1], "y");
 }

@@ -121,10 +121,10 @@ static void with_colours_changes_are_red_and_green_without_brackets(void **state
 
 /* ---- from the database ---- */
 
-#define JOB(no, source, id, payload)                                                                                         \
-	"insert into draftmill.job (job_no, source, id, revision, profile, profile_sha, stakes, salt, cluster, topic, part," \
-	" \"offset\", worker_id, at, payload, seal) values (" no ", '" source "', '" id                                      \
-	"', 0, 'p', '\\x00', 'normal', '\\x01', 'c', 'jobs', 3, 8, 1, '2026-11-30 12:00:00.123Z', " payload                  \
+#define JOB(no, source, id, payload)                                                                                              \
+	"insert into draftmill.job (job_no, source, id, revision, profile, profile_sha, stakes, salt, cluster, topic, partition," \
+	" \"offset\", worker_id, at, payload, seal) values (" no ", '" source "', '" id                                           \
+	"', 0, 'p', '\\x00', 'normal', '\\x01', 'c', 'jobs', 3, 8, 1, '2026-11-30 12:00:00.123Z', " payload                       \
 	", '\\x02');"
 #define STEP(job, no, input, columns, values)                                                                                        \
 	"insert into draftmill.step (job_no, step_no, input, worker_id, at, active_ms, seal, draft_sha, hash, profile_sha, " columns \
@@ -166,7 +166,7 @@ static const char rows[] =
 		"'call generator 0', 0") "insert into draftmill.worker (host, pid, version) values ('host-a', 1, 'v');"
 					 "insert into draftmill.todo values (6, 'run', 1);" JOB(
 						 "7", "web", "a",
-						 "null") "insert into draftmill.dead_letter (dead_letter_no, cluster, topic, part, \"offset\", value_sha, reason, source, id, first_job_no,"
+						 "null") "insert into draftmill.dead_letter (dead_letter_no, cluster, topic, partition, \"offset\", value_sha, reason, source, id, first_job_no,"
 							 " value, key, worker_id, at) values (11, 'c', 'jobs', 1, 2, '\\xaa', 'conflict', 'crm', 'c', 5, 'abc', null, 1, now()),"
 							 " (12, 'c', 'jobs', 1, 3, '\\xbb', 'not_json', null, null, null, null, 'by-key', 1, now());";
 
@@ -222,7 +222,8 @@ static void a_job_is_found_by_its_number(void **state)
 	assert_text(json_item(json_get(item(file, "drafts", 0), "checks"), 0), "name", "length");
 	assert_text(json_item(json_get(item(file, "critiques", 0), "issues"), 0), "suggestion",
 		    "Better");
-	assert_text(outcome, "why", "the next call could exceed the job's cap of tokens or money");
+	assert_text(outcome, "reason",
+		    "the next call could exceed the job's cap of tokens or money");
 	assert_text(outcome, "chain_head", "abcd");
 	assert_int_equal(ask_number(outcome, "cost_micro_usd"), 16);
 	assert_text(item(file, "events", 0), "kind", "opened");
@@ -243,7 +244,7 @@ static void calls_count_every_intent(void **state)
 			 2); /* step 1 and its attempt row */
 	assert_int_equal(ask_number(item(file, "calls", 2), "n_attempts"), 1); /* step 2 */
 	assert_text(item(file, "calls", 2), "role", "refiner");
-	assert_text(json_item(json_get(item(file, "calls", 1), "attempts"), 0), "why", "intent");
+	assert_text(json_item(json_get(item(file, "calls", 1), "attempts"), 0), "reason", "intent");
 	assert_int_equal(ask_number(item(file, "takeovers", 0), "n_lost"), 2);
 	json_free(file);
 }

@@ -100,10 +100,10 @@ static void a_line_over_1_mib_is_a_fault_and_the_next_is_read(void **state)
 static void columns_become_job_members_or_variables(void **state)
 {
 	ASSERT_CSV(
-		"plan,id,source,revision,profile,task,language,stakes,not_after,batch,tenant,subject,name\n"
+		"plan,id,source,revision,profile,task,language,stakes,not_after,batch,tenant,data_subject,name\n"
 		"P,1,s,2,p,t,ja,high,n,b,te,su,N\n",
 		"2|{\"id\":\"1\",\"profile\":\"p\",\"task\":\"t\",\"language\":\"ja\","
-		"\"stakes\":\"high\",\"not_after\":\"n\",\"batch\":\"b\",\"tenant\":\"te\",\"subject\":\"su\","
+		"\"stakes\":\"high\",\"not_after\":\"n\",\"batch\":\"b\",\"tenant\":\"te\",\"data_subject\":\"su\","
 		"\"variables\":{\"plan\":\"P\",\"source\":\"s\",\"revision\":\"2\",\"name\":\"N\"}}\n");
 }
 

@@ -35,7 +35,7 @@ static void only_verified_work_passes(void **state)
 	assert_int_equal(stop_reason_outcome(STOP_oneshot), OUTCOME_direct);
 	assert_int_equal(stop_reason_outcome(STOP_high_stakes), OUTCOME_escalated);
 	assert_int_equal(stop_reason_outcome(STOP_diverged), OUTCOME_escalated);
-	assert_int_equal(stop_reason_outcome(STOP_cancelled), OUTCOME_failed);
+	assert_int_equal(stop_reason_outcome(STOP_canceled), OUTCOME_failed);
 	assert_int_equal(stop_reason_outcome(STOP_poison), OUTCOME_failed);
 }
 

@@ -8,9 +8,9 @@
 #include "../lib/loop_case.h"
 #include "history_world.h"
 
-#define MAIL "Your plan|You can cancel within 30 days. We guarantee it."
+#define EMAIL "Your plan|You can cancel within 30 days. We guarantee it."
 
-static const char mail_profile[] =
+static const char email_profile[] =
 	"{'fields': ['subject', 'body'], 'checks': ["
 	"{'name': 'named', 'type': 'must_include', 'variables': ['customer']},"
 	"{'name': 'promise', 'type': 'forbidden', 'terms': ['guarantee']}]}";
@@ -47,7 +47,7 @@ static struct call reach(const struct request *r, enum language language, const 
 {
 	static const struct remark placed[REMARKS_MAX] = {{"30 days", "The source says 14 days."}};
 
-	start_job(mail_profile, job_patch);
+	start_job(email_profile, job_patch);
 	job.spec.language = language;
 	profile.prompt[language][r->role] = shipped(language, role_names[r->role]);
 	profile.rubric[language] = shipped(language, "rubric");
@@ -65,7 +65,7 @@ static struct call reach(const struct request *r, enum language language, const 
 static struct call reach_in_full_job(const struct request *r, enum language language)
 {
 	return reach(r, language, full_job,
-		     r->want == WANT_EDITS ? MAIL " Thank you, Aiko Tanaka." : MAIL);
+		     r->want == WANT_EDITS ? EMAIL " Thank you, Aiko Tanaka." : EMAIL);
 }
 
 static void check_golden(const char *path, struct messages sent)

@@ -73,7 +73,7 @@ static void add_job(int no, const char *batch, int wall, int ms, int lost)
 
 	snprintf(
 		sql, sizeof(sql),
-		"insert into draftmill.job (job_no, source, id, revision, batch, profile, profile_sha, stakes, cluster, topic, part,"
+		"insert into draftmill.job (job_no, source, id, revision, batch, profile, profile_sha, stakes, cluster, topic, partition,"
 		" \"offset\", worker_id, at, seal) values (%d, '', 'j%d', 0, '%s', 'p', '', 'normal', 'c', 't', 0, %d, 1,"
 		" '2026-11-30 12:00:00Z', '');"
 		"insert into draftmill.step (job_no, step_no, input, call_no, worker_id, at, active_ms, role, latency_ms,"
@@ -113,10 +113,10 @@ static int start_with_rows(void **state)
 		     " (2, 2, 0, true, null, 61, 'fail', null, '', 0, 0, 'fence', 2, 0), (3, 2, 0, false, 'score', null, null, null, '', 0, 0, null, 0, 0),"
 		     " (4, 2, 0, true, null, null, 'pass', null, '', 0, 0, 'thinking', 0, 1);"
 		     "insert into draftmill.profile values ('', 'p', '{\"mode\":\"reflect\"}');"
-		     "insert into draftmill.job (job_no, source, id, revision, batch, profile, profile_sha, stakes, cluster, topic, part,"
+		     "insert into draftmill.job (job_no, source, id, revision, batch, profile, profile_sha, stakes, cluster, topic, partition,"
 		     " \"offset\", worker_id, at, seal) values (22, '', 'open', 0, 'b', 'p', '', 'normal', 'c', 't', 0, 22, 1, now(), '');"
 		     "insert into draftmill.todo values (22, 'run');"
-		     "insert into draftmill.dead_letter (dead_letter_no, cluster, topic, part, \"offset\", value_sha, reason, worker_id, at)"
+		     "insert into draftmill.dead_letter (dead_letter_no, cluster, topic, partition, \"offset\", value_sha, reason, worker_id, at)"
 		     " values (1, 'c', 't', 0, 0, '', 'not_json', 1, now())");
 	return 0;
 }
@@ -198,7 +198,7 @@ static void violations_are_counted_before_and_after(void **state)
 static void the_profiles_of_a_batch_stand_side_by_side(void **state)
 {
 	static const char job[] =
-		"insert into draftmill.job (job_no, source, id, revision, batch, profile, profile_sha, stakes, cluster, topic, part,"
+		"insert into draftmill.job (job_no, source, id, revision, batch, profile, profile_sha, stakes, cluster, topic, partition,"
 		" \"offset\", worker_id, at, seal) select n, '', 'k' || n, 0, 'arms', 'q', %s, 'normal', 'c', 't', 0, n, 1,"
 		" '2026-11-30 12:00:00Z', '' from generate_series(%d, %d) n;"
 		"insert into draftmill.draft select n, 0, 1, null, 'x', '[]', '', 0, 1, null from generate_series(%d, %d) n;"
@@ -225,7 +225,7 @@ static void the_profiles_of_a_batch_stand_side_by_side(void **state)
 				loop = json_item(list, k);
 		assert_true(loop != NULL);
 		assert_number(loop, "n_jobs", 10);
-		assert_number(loop, "n_texts", 3);
+		assert_number(loop, "n_outputs", 3);
 		assert_number(loop, "n_before", 3);
 		assert_number(loop, "tokens_per_job", 120);
 		assert_number(loop, "p95_ms", 209);
@@ -274,7 +274,7 @@ static void attempts_that_failed_are_counted_by_model_and_class(void **state)
 	database_run(
 		"begin;"
 		"insert into draftmill.profile values ('\\x01', 'q', '{\"models\":{\"critic\":{\"id\":\"judge\"},\"refiner\":{\"id\":\"writer\"}}}');"
-		"insert into draftmill.job (job_no, source, id, revision, batch, profile, profile_sha, stakes, cluster, topic, part,"
+		"insert into draftmill.job (job_no, source, id, revision, batch, profile, profile_sha, stakes, cluster, topic, partition,"
 		" \"offset\", worker_id, at, seal) values (30, '', 'f', 0, 'failing', 'q', '\\x01', 'normal', 'c', 't', 0, 30, 1, now(), '');"
 		"insert into draftmill.todo values (30, 'run');"
 		"insert into draftmill.step (job_no, step_no, input, call_no, worker_id, at, active_ms, role, model_asked, class, seal, action, draft_sha, hash, profile_sha)"

@@ -26,7 +26,7 @@ static const char JOB[] =
 	"create table n as select job_no_at(now()) as j;"
 	"insert into job_key select gen_random_uuid(), '\\x02', j from n;"
 	"insert into job (job_no, source, id, revision, batch, profile, profile_sha, arm, stakes, salt, cluster,"
-	" topic, part, \"offset\", worker_id, at, seal) select j, '', 'a', 0, 'b', 'p', '\\x01', 'arm', 'low',"
+	" topic, partition, \"offset\", worker_id, at, seal) select j, '', 'a', 0, 'b', 'p', '\\x01', 'arm', 'low',"
 	" '\\x00', 'c', 't', 0, 0, 1, '2026-11-30 12:00:00Z', '\\x02' from n;"
 	"insert into step (job_no, step_no, input, call_no, worker_id, at, active_ms, intents, role, model,"
 	" cost_micro_usd, latency_ms, action, seal, draft_sha, hash, profile_sha)"

@@ -115,10 +115,10 @@ static void assert_by(const char *rules, const char *value, const char *by)
 {
 	struct job job = settled(rules, value, STAKES_NORMAL);
 
-	if (!str_is(job.stakes_by, by))
-		fail_msg("%s of %s: %.*s, not %s", rules, value, STR_ARG(job.stakes_by), by);
+	if (!str_is(job.stakes_source, by))
+		fail_msg("%s of %s: %.*s, not %s", rules, value, STR_ARG(job.stakes_source), by);
 	assert_int_equal(job.stakes,
-			 str_is(job.stakes_by, "profile") ? STAKES_NORMAL : STAKES_HIGH);
+			 str_is(job.stakes_source, "profile") ? STAKES_NORMAL : STAKES_HIGH);
 }
 
 #define HOLDS "stakes_rules[0] v"
@@ -168,14 +168,14 @@ static void the_highest_stakes_hold_and_their_first_rule_is_named(void **state)
 	struct job job = settled("[" LEVEL("normal") "," LEVEL("high") "," LEVEL("high") "]", "a",
 				 STAKES_LOW);
 	assert_int_equal(job.stakes, STAKES_HIGH);
-	assert_true(str_is(job.stakes_by, "stakes_rules[1] v"));
+	assert_true(str_is(job.stakes_source, "stakes_rules[1] v"));
 	job = settled("[" LEVEL("normal") "]", "a", STAKES_LOW);
 	assert_int_equal(job.stakes, STAKES_NORMAL);
-	assert_true(str_is(job.stakes_by, "stakes_rules[0] v"));
+	assert_true(str_is(job.stakes_source, "stakes_rules[0] v"));
 	/* A rule never lowers the stakes, and a rule that raised nothing is not named. */
 	job = settled("[" LEVEL("low") "," LEVEL("normal") "]", "a", STAKES_NORMAL);
 	assert_int_equal(job.stakes, STAKES_NORMAL);
-	assert_true(str_is(job.stakes_by, "profile"));
+	assert_true(str_is(job.stakes_source, "profile"));
 #undef LEVEL
 }
 
@@ -186,15 +186,15 @@ static void a_jobs_stakes_count_unless_the_profiles_are_higher(void **state)
 
 	stakes_settle(&job, &normal);
 	assert_int_equal(job.stakes, STAKES_NORMAL);
-	assert_true(str_is(job.stakes_by, "profile"));
+	assert_true(str_is(job.stakes_source, "profile"));
 	job = (struct job){.stakes = STAKES_HIGH, .has_stakes = true};
 	stakes_settle(&job, &low);
 	assert_int_equal(job.stakes, STAKES_HIGH);
-	assert_true(str_is(job.stakes_by, "job"));
+	assert_true(str_is(job.stakes_source, "job"));
 	job = (struct job){0};
 	stakes_settle(&job, &low);
 	assert_int_equal(job.stakes, STAKES_LOW);
-	assert_true(str_is(job.stakes_by, "profile"));
+	assert_true(str_is(job.stakes_source, "profile"));
 }
 
 /*
@@ -203,16 +203,16 @@ static void a_jobs_stakes_count_unless_the_profiles_are_higher(void **state)
  */
 static void stored_stakes_are_not_computed_again(void **state)
 {
-	struct job_row row = {.stakes = STR_OF("low"), .stakes_by = STR_OF("job")};
-	struct job job = {.stakes = STAKES_HIGH, .stakes_by = STR_OF("stakes_rules[0] v")};
+	struct job_row row = {.stakes = STR_OF("low"), .stakes_source = STR_OF("job")};
+	struct job job = {.stakes = STAKES_HIGH, .stakes_source = STR_OF("stakes_rules[0] v")};
 
 	stakes_stored(arena, &job, &row);
 	assert_int_equal(job.stakes, STAKES_LOW);
-	assert_true(str_is(job.stakes_by, "job"));
+	assert_true(str_is(job.stakes_source, "job"));
 	row = (struct job_row){.stakes = STR_OF("grave")};
 	stakes_stored(arena, &job, &row);
 	assert_int_equal(job.stakes, STAKES_HIGH);
-	assert_null(job.stakes_by.p);
+	assert_null(job.stakes_source.p);
 }
 
 int main(void)

@@ -187,7 +187,7 @@ static void take_in(int job_no, const char *id, const char *value, int offset, c
 		sql, sizeof(sql),
 		"insert into draftmill.job_key (key, first_key, sha, job_no)"
 		" values ('%s', '%s', '\\x%s', %d);"
-		"insert into draftmill.job (job_no, source, id, revision, profile, profile_sha, stakes, cluster, topic, part, \"offset\","
+		"insert into draftmill.job (job_no, source, id, revision, profile, profile_sha, stakes, cluster, topic, partition, \"offset\","
 		" worker_id, at, seal) values (%d, '', '%s', 0, 'p', '', 'normal', 'c', '" TOPIC
 		"', 3, %d, 1, now(), '')",
 		uuid, uuid, hex, job_no, job_no, id, offset);
@@ -244,30 +244,29 @@ static void a_duplicate_line_without_id_is_reported(void **state)
 	assert_null(strstr(r.said, ":4: "));
 }
 
-static void a_cancelled_row_is_the_next_revision(void **state)
+static void a_canceled_row_is_the_next_revision(void **state)
 {
 	struct outcome_of_run r;
 
-	take_in(3, "cancelled", VALUE("cancelled"), 2, "failed");
+	take_in(3, "canceled", VALUE("canceled"), 2, "failed");
 	take_in(4, "poison", VALUE("poison"), 3, "failed");
 	take_in(5, "erased", VALUE("erased"), 4, "failed");
-	database_run(
-		"update draftmill.outcome set stop_reason = 'cancelled' where job_no in (3, 5);"
-		"update draftmill.job_key set sha = null where job_no = 5");
-	run(VALUE("cancelled") "\n" VALUE("poison") "\n" VALUE("erased"), false,
-	    database_conninfo(), &r);
+	database_run("update draftmill.outcome set stop_reason = 'canceled' where job_no in (3, 5);"
+		     "update draftmill.job_key set sha = null where job_no = 5");
+	run(VALUE("canceled") "\n" VALUE("poison") "\n" VALUE("erased"), false, database_conninfo(),
+	    &r);
 	assert_counts(&r, 3, 1, 2, 0);
-	assert_string_equal(fake_broker.record[0].key, "cancelled");
+	assert_string_equal(fake_broker.record[0].key, "canceled");
 	assert_non_null(strstr(fake_broker.record[0].value, "\"revision\":1,"));
 }
 
-static void a_cancelled_rewrite_leaves_the_first_text_standing(void **state)
+static void a_canceled_rewrite_leaves_the_first_text_standing(void **state)
 {
 	struct outcome_of_run r;
 
 	take_in(6, "mailed", VALUE("mailed"), 5, "passed");
 	take_in(7, "its rewrite", "{}", 6, "failed");
-	database_run("update draftmill.outcome set stop_reason = 'cancelled' where job_no = 7;"
+	database_run("update draftmill.outcome set stop_reason = 'canceled' where job_no = 7;"
 		     "update draftmill.job_key set revision = 1, first_key ="
 		     " (select key from draftmill.job_key where job_no = 6) where job_no = 7");
 	run(VALUE("mailed"), false, database_conninfo(), &r);
@@ -278,7 +277,7 @@ static void a_cancelled_rewrite_leaves_the_first_text_standing(void **state)
 static void refuse(int dead_letter_no, int offset, const char *message, const char *reason)
 {
 	static const char sql[] =
-		"insert into draftmill.dead_letter (dead_letter_no, cluster, topic, part, \"offset\","
+		"insert into draftmill.dead_letter (dead_letter_no, cluster, topic, partition, \"offset\","
 		" value_sha, reason, detail, worker_id, at) values (%d, 'c', '" TOPIC "', 3, %d,"
 		" sha256('%s'), '%s', 'profile: \"x\"', 1, now())";
 
@@ -414,8 +413,8 @@ int main(void)
 		cmocka_unit_test(valid_lines_are_sent_and_the_others_named),
 		cmocka_unit_test(a_byte_order_mark_changes_no_message),
 		cmocka_unit_test(a_duplicate_line_without_id_is_reported),
-		cmocka_unit_test(a_cancelled_row_is_the_next_revision),
-		cmocka_unit_test(a_cancelled_rewrite_leaves_the_first_text_standing),
+		cmocka_unit_test(a_canceled_row_is_the_next_revision),
+		cmocka_unit_test(a_canceled_rewrite_leaves_the_first_text_standing),
 		cmocka_unit_test(a_change_that_only_the_worker_sees_is_no_error),
 		cmocka_unit_test(without_a_database_nothing_is_sent),
 		cmocka_unit_test(a_refused_record_is_reported_with_its_line),

@@ -107,7 +107,7 @@ static void test_a_job_goes_from_intake_to_sent(void **state)
 				       .attempt_no = 1,
 				       .worker_id = w.worker_id,
 				       .at_ms = 1796000000200,
-				       .why = STR_OF("rate_limited"),
+				       .reason = STR_OF("rate_limited"),
 				       .http_status = 429,
 				       .latency_ms = 12};
 	trail_attempt(w.trail, &attempt, stored, &slot[1]);

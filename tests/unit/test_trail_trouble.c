@@ -22,8 +22,8 @@ static void test_a_row_at_fault_is_refused_alone(void **state)
 	open_world(&w, database_conninfo_worker());
 	for (int i = 0; i < 5; i++)
 		make_job(&job[i], &w, w.base + i, i, "payload");
-	job[1].job.subject = (struct str){"a\0b", 3}; /* no NUL in a text */
-	job[3].first.step.lost = 70000;		      /* too large for smallint */
+	job[1].job.data_subject = (struct str){"a\0b", 3}; /* no NUL in a text */
+	job[3].first.step.lost = 70000;			   /* too large for smallint */
 	for (int i = 0; i < 5; i++)
 		trail_intake(w.trail, &job[i].intake, stored, &slot[i]);
 	trail_offset(w.trail, "c", STR_OF("jobs"), 3, 900);

@@ -84,7 +84,7 @@ static const struct expected table[] = {
 	{"gemini/429-hint-is-nonsense", RESPONSE_rate_limited, .usage = UNKNOWN},
 	{"gemini/429-header-before-body", RESPONSE_rate_limited, .usage = UNKNOWN, .wait_ms = 7000},
 	{"gemini/429-in-an-array", RESPONSE_rate_limited, .detail = "RESOURCE_EXHAUSTED: You exceeded your current quota.", .usage = UNKNOWN, .wait_ms = 34070},
-	{"gemini/499-cancelled", RESPONSE_broken_off, .usage = UNKNOWN},
+	{"gemini/499-canceled", RESPONSE_broken_off, .usage = UNKNOWN},
 	{"gemini/500-internal", RESPONSE_server_error, .usage = UNKNOWN},
 	{"gemini/503-unavailable", RESPONSE_overloaded, .usage = UNKNOWN},
 	{"gemini/504-deadline", RESPONSE_broken_off, .usage = UNKNOWN},

@@ -140,7 +140,7 @@ void make_job(struct job_rows *j, const struct world *w, int64_t job_no, int key
 				       .not_after_ms = ROW_NULL,
 				       .cluster = STR_OF("c"),
 				       .topic = STR_OF("jobs"),
-				       .part = 3,
+				       .partition = 3,
 				       .offset = key,
 				       .worker_id = w->worker_id,
 				       .at_ms = 1796000000123,

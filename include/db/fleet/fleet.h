@@ -121,7 +121,7 @@ void fleet_add_orphan(struct fleet *);
 
 struct stopped_batch {
 	struct str name;
-	bool is_cancelled; /* else it is paused */
+	bool is_canceled; /* else it is paused */
 };
 /* Gets all batches that do not run, borrowed, whenever any batch has changed. */
 typedef void batches_fn(void *owner, const struct stopped_batch *, int n);

@@ -100,7 +100,7 @@ int runs_count(const struct runs *);
 int runs_admitted(const struct runs *);
 /* Whether intake should read on although memory is full. */
 bool runs_may_read_on(const struct runs *);
-/* These batches are paused or cancelled from now on, and all others run. Copies the list. */
+/* These batches are paused or canceled from now on, and all others run. Copies the list. */
 void runs_set_batches(struct runs *, const struct stopped_batch *, int n);
 /* A worker admits no jobs above this many bytes. If long responses make its jobs twice as large, only
  * a few of them make calls. MemoryMax in config/systemd/draftmill.service follows it. */

@@ -59,7 +59,7 @@
 	  "jobs in memory that wait for a slot, a retry or a probe") \
 	X(jobs_parked, gauge, 1, (NONE), \
 	  "parked jobs of the whole fleet, except those that only wait for their turn") \
-	X(reviews_ended_total, counter, 1, (WHY), \
+	X(reviews_ended_total, counter, 1, (REASON), \
 	  "reviews that this worker has ended, by verdict or by what closed them") \
 	X(calls_total, counter, 1, (MODEL, ROLE, CLASS), \
 	  "attempts that have ended, including retries, by the class of the response") \

@@ -165,7 +165,7 @@ static size_t host_bytes(struct str s)
 	return n >= 2 && is_name(s.p[1]) ? n + 1 : 0;
 }
 
-/* Counts the characters at the end of @text that can be the local part of a mail address. */
+/* Counts the characters at the end of @text that can be the local part of an email address. */
 static int mail_name(const int32_t *text, int n)
 {
 	int name = 0;

@@ -352,6 +352,6 @@ const struct check_type check_no_placeholders_types[] = {
 	 DEFAULTS(struct placeholders, .allow = {0}), .settle = settle_no_placeholders,
 	 .fault = {"A placeholder is not filled in", "未記入の箇所があります"},
 	 .about = "No placeholder is left over, such as `{{name}}`, `[Your Name]`, "
-		  "`%NAME%`, `〇〇様`, `TBD` or the merge field of a mail system."},
+		  "`%NAME%`, `〇〇様`, `TBD` or the merge field of an email system."},
 	{0},
 };

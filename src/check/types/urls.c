@@ -1,7 +1,7 @@
 /*
  * check/types/urls.c - the check `urls`: each link in a text leads to an allowed host.
  *
- * The text may come from an attacker, so the check finds all that a browser or a mail program would
+ * The text may come from an attacker, so the check finds all that a browser or an email program would
  * make a link of: a scheme with or without slashes, "www.", "//host" as the target of a link, and a
  * bare host under a common top-level domain. A script as a link's target always fails, and so is a
  * user name before a host.
@@ -40,7 +40,7 @@ static const char *const patterns[N_PATTERNS] = {
 struct urls {
 	struct texts given_host;
 	struct texts host; /* allowed, folded, each with its sub-domains */
-	bool mail;	   /* the hosts of mail addresses count too */
+	bool email;	   /* the hosts of email addresses count too */
 	bool from_job;	   /* the hosts that the variables name are allowed too */
 	const struct regex *pattern[N_PATTERNS];
 };
@@ -63,7 +63,7 @@ static bool is_host_byte(int c)
 	return isalnum(c) || c == '.' || c == '-';
 }
 
-/* What schemes, hosts and the local parts of mail addresses are made of. */
+/* What schemes, hosts and the local parts of email addresses are made of. */
 static bool is_name_byte(int c)
 {
 	return is_host_byte(c) || c == '_' || c == '%' || c == '+' || c == '~';
@@ -193,13 +193,13 @@ static size_t take_authority(struct search *s, size_t at)
 	return end;
 }
 
-static size_t take_mail_host(struct search *s, size_t at)
+static size_t take_email_host(struct search *s, size_t at)
 {
 	const size_t end = skip_while(s->text, at, is_host_byte);
 	const struct str host = host_of(str_sub(s->text, at, end - at));
 
-	if (s->urls->mail && str_has(host, ".") && !is_allowed(s, host))
-		report(s, at, at + host.n, " (of a mail address)");
+	if (s->urls->email && str_has(host, ".") && !is_allowed(s, host))
+		report(s, at, at + host.n, " (of an email address)");
 	return end;
 }
 
@@ -260,7 +260,7 @@ static void run_urls(struct arena *scratch, const void *args, const struct job_s
 		if (is_name_byte(c))
 			at = take_name(&s, at);
 		else if (c == '@' && at > 0 && byte_at(text, at - 1) > ' ' && at >= s.path_end)
-			at = take_mail_host(&s, at + 1);
+			at = take_email_host(&s, at + 1);
 		else
 			at++;
 	}
@@ -328,14 +328,14 @@ static const struct field_row urls_rows[] = {
 	 TEXTS(struct urls, given_host), .max_items = HOSTS_MAX},
 	{"from_job", &as_bool, "The hosts that the variables name are allowed too.",
 	 MEMBER(struct urls, from_job), .fallback = "false"},
-	{"mail", &as_bool, "The hosts of mail addresses are checked too.",
-	 MEMBER(struct urls, mail), .fallback = "false"},
+	{"email", &as_bool, "The hosts of email addresses are checked too.",
+	 MEMBER(struct urls, email), .fallback = "false"},
 	{0},
 };
 
 const struct check_type check_urls_types[] = {
 	{"urls", 0, run_urls, phrase_urls, .arg = urls_rows, .settle = settle_urls,
-	 DEFAULTS(struct urls, .mail = false), .wanted = allowed_host,
+	 DEFAULTS(struct urls, .email = false), .wanted = allowed_host,
 	 .fault = {"A link leads to a site that is not allowed",
 		   "許可されていないリンク先があります"},
 	 .about = "Every URL leads to an allowed host. A bare host with a common top-level "

@@ -10,14 +10,14 @@
 #include "loop/job.h"
 
 /* A cell can fill these members of a job. */
-static const char *const members[] = {"id",    "source",   "revision", "profile",
-				      "task",  "language", "stakes",   "not_after",
-				      "batch", "tenant",   "subject",  NULL};
+static const char *const members[] = {"id",    "source",   "revision",	   "profile",
+				      "task",  "language", "stakes",	   "not_after",
+				      "batch", "tenant",   "data_subject", NULL};
 /* These members are lists or objects, so a column of such a name is a mistake. */
 static const char *const structures[] = {"variables", "constraints", "checks", "sources",
 					 "limits",    "tags",	     NULL};
 
-/* These members are found in any case. "Subject" or "Profile" in an export means something else. */
+/* These members are found in any case. "Source" or "Profile" in an export means something else. */
 static const char *const in_any_case[] = {"id",	       "task",	"language", "stakes",
 					  "not_after", "draft", NULL};
 /* These need --map. Otherwise an edit of a lead's source would make a second job of the row. */
@@ -243,12 +243,6 @@ enum status columns_check(const struct columns *c, const struct csv_row *row, st
 				"a job's draft is the text to judge, but this is one word; say "
 				"--map state=COLUMN if this column is a variable, or "
 				"--map draft=COLUMN if it is the text");
-		if (str_is(t->name, "subject") && !t->is_mapped && !is_key(value))
-			return err_set(
-				err, ST_INVALID,
-				"a job's subject is the key by which a person is erased; say "
-				"--map topic=subject if this column is for the writer, or "
-				"--map subject=subject if it is such a key");
 	}
 	if (n_filled > JOB_VARIABLES_MAX)
 		return err_set(err, ST_INVALID,
@@ -274,8 +268,9 @@ void columns_tell(const struct columns *c, struct buf *out)
 
 	list_targets(c, true, "of the job: ", out);
 	list_targets(c, false, out->n ? "; variables: " : "variables: ", out);
-	if (str_row(STR_OF("subject"), c->target, c->n_target))
-		buf_puts(out, "; subject is the key for erasing, which the writer does not see");
+	if (str_row(STR_OF("data_subject"), c->target, c->n_target))
+		buf_puts(out,
+			 "; data_subject is the key for erasing, which the writer does not see");
 	if (str_row(STR_OF("profile"), c->target, c->n_target))
 		buf_puts(out, "; --profile holds only where the column profile is empty");
 	/* Without an id, a job's content is its identity. Whoever followed the advice below and

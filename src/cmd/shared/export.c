@@ -16,7 +16,7 @@ enum { ROW_BYTES_MAX = 256 << 20 };
 /* Columns stand in this order. */
 enum group { LEADING, FIELDS, VARIABLES, TRAILING, N_GROUPS };
 static const char *const object_names[N_GROUPS] = {[FIELDS] = "fields", [VARIABLES] = "variables"};
-static const char *const leading_names[] = {"id", "text", "state", "reason", "why", NULL};
+static const char *const leading_names[] = {"id", "text", "state", "reason", "detail", NULL};
 
 struct columns {
 	struct str *key;

@@ -27,7 +27,7 @@
 
 #define JOBFILE_NOTES \
 	"The first row of a CSV file names the columns. id, task, language, stakes,\n" \
-	"not_after, profile, batch, tenant, subject and draft belong to the job. All\n" \
+	"not_after, profile, batch, tenant, data_subject and draft belong to the job. All\n" \
 	"other columns become variables. nan, NULL, #N/A and the like count as empty.\n" \
 	"A job without an id gets one from its content. config/README.md says more."
 /* clang-format on */

@@ -23,11 +23,11 @@ static const char job_form[] = "*JOB {job_no}*\n"
 			       "[  round       {round}, after a person sent back job {parent_no}\n]"
 			       "[  batch       {batch}\n]"
 			       "[  tenant      {tenant}\n]"
-			       "[  subject     {subject}\n]"
+			       "[  data_subject     {data_subject}\n]"
 			       "  profile     {profile} {profile_sha.12}\n"
 			       "[  arm         {arm}\n]"
 			       "[  stakes      {stakes}\n]"
-			       "[  set by      {stakes_by}\n]"
+			       "[  set by      {stakes_source}\n]"
 			       "[  not after   {not_after@}\n]"
 			       "  received    {at@} from " RECORD "\n";
 
@@ -273,7 +273,7 @@ static void put_story(struct terminal *term, const struct json *file)
 
 /* ---- calls ---- */
 
-static const char attempt_form[] = "     failed at {at@}: {why}[ (HTTP {http_status})]"
+static const char attempt_form[] = "     failed at {at@}: {reason}[ (HTTP {http_status})]"
 				   " in {latency_ms} ms[: {detail}]\n";
 
 static void put_call(struct terminal *term, const struct json *call)
@@ -299,7 +299,7 @@ static void put_call(struct terminal *term, const struct json *call)
 	}
 	terminal_printf(term, "\n");
 	for (size_t i = 0; i < json_size(attempts); i++) {
-		if (response_class_read(ask_text(json_item(attempts, i), "why")) <
+		if (response_class_read(ask_text(json_item(attempts, i), "reason")) <
 		    N_RESPONSE_CLASSES)
 			terminal_fill(term, json_item(attempts, i), attempt_form);
 	}
@@ -326,7 +326,7 @@ static void put_calls(struct terminal *term, const struct json *file)
 
 static const char end_form[] =
 	"\n*OUTCOME {outcome}: {stop_reason}*\n"
-	"[  why         {why}\n]"
+	"[  why         {reason}\n]"
 	"  best draft  {draft_no}, score {score}\n"
 	"  in all      {n_calls#call}, {n_iterations#iteration}, "
 	"{input_tokens#token} in ({cached_tokens} cached), "
@@ -367,7 +367,7 @@ static void put_waits(struct terminal *term, const struct json *file)
 
 static void put_decision(struct terminal *term, const struct json *shown, const struct json *d)
 {
-	const struct json *anyway = json_get(d, "anyway");
+	const struct json *override = json_get(d, "override");
 
 	terminal_fill(term, d,
 		      "\n*DECISION {verdict} by {reviewer}: {state}*\n"
@@ -376,7 +376,7 @@ static void put_decision(struct terminal *term, const struct json *shown, const 
 		      "  at          {at@}, with the login {login}\n"
 		      "  undo until  {due_at@}\n"
 		      "[  note        {note}\n]");
-	terminal_fill_each(term, anyway, "  anyway      the check {} may be red\n");
+	terminal_fill_each(term, override, "  override      the check {} may be red\n");
 	if (!ask_text(d, "text").p)
 		return;
 	if (json_size(json_get(d, "fields")))
@@ -406,7 +406,7 @@ static void put_review(struct terminal *term, const struct json *file)
 	else if (ask_true(end, "may_be_sent"))
 		terminal_fill(term, end,
 			      "\n*READY*\n  The text may be sent. It was released at {at@}.\n");
-	else if (is_open && !ask_text(end, "why").p)
+	else if (is_open && !ask_text(end, "reason").p)
 		terminal_fill(term, file,
 			      "\n*WAITS FOR A PERSON*\n  `draftmill ui` shows the review.\n");
 }

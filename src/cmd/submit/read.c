@@ -23,7 +23,7 @@
 
 enum { CHUNK_JOBS = 500, CHUNK_BYTES = 8 << 20 }; /* either limit ends a chunk */
 enum { NULL_ROWS_NAMED_MAX = 10 };
-/* A run waits this long in all for the jobs of a batch that was cancelled a moment ago. */
+/* A run waits this long in all for the jobs of a batch that was canceled a moment ago. */
 enum { ENDING_WAIT_MS = 5000, ENDING_POLL_MS = 250 };
 
 struct chunk {
@@ -43,7 +43,7 @@ struct reader {
 	int64_t all_bytes;     /* of all files; 0: unknown */
 	int64_t n_with_null, n_without_id;
 	int64_t ending_waited_ms;
-	bool has_told_cancelled;
+	bool has_told_canceled;
 };
 
 /* ---- comparing a chunk with the database ---- */
@@ -64,7 +64,7 @@ static const char known_sql[] =
 /* clang-format on */
 enum { PLACE, REVISION, SHA, JOB_NO, WHY_NO_TEXT };
 
-static const char cancelled_sql[] = "select batch from draftmill.batch where state = 'cancelled'";
+static const char canceled_sql[] = "select batch from draftmill.batch where state = 'canceled'";
 
 static void set_key(struct item *item, const struct job *job, int64_t revision)
 {
@@ -96,7 +96,7 @@ static bool gives_way(const struct job *job, const struct pg_rows *rows, int row
 	       (str_is(why, "void") || (str_is(why, "expired") && has_time));
 }
 
-/* Whether a worker is about to end one of these jobs, because its batch was cancelled. */
+/* Whether a worker is about to end one of these jobs, because its batch was canceled. */
 static bool has_ending(const struct pg_rows *rows, int from, int to)
 {
 	for (int row = from; row < to; row++)
@@ -153,7 +153,7 @@ static void decide(struct reader *r, int i, const struct pg_rows *rows, int from
 }
 
 /* Workers would cancel such a job at once, and each run would use up a revision. */
-static void refuse_cancelled(struct reader *r, struct str batch)
+static void refuse_canceled(struct reader *r, struct str batch)
 {
 	for (int i = 0; i < r->chunk.n; i++) {
 		struct item *item = r->chunk.item[i];
@@ -163,10 +163,10 @@ static void refuse_cancelled(struct reader *r, struct str batch)
 		item->state = ITEM_OVER;
 		r->submit->counts->n_invalid++;
 		r->submit->counts->n_revised -= memcmp(item->key, item->line_key, UUID_BYTES) != 0;
-		if (!r->has_told_cancelled)
+		if (!r->has_told_canceled)
 			submit_say(r->submit, NULL, batch.p,
-				   "this batch is cancelled; choose another --batch");
-		r->has_told_cancelled = true;
+				   "this batch is canceled; choose another --batch");
+		r->has_told_canceled = true;
 	}
 }
 
@@ -190,7 +190,7 @@ static enum status ask_known(struct reader *r, const char *keys, struct pg_rows 
 static enum status find_known(struct reader *r, struct err *err)
 {
 	struct buf keys = BUF(2 * CHUNK_JOBS * UUID_TEXT);
-	struct pg_rows *rows = NULL, *cancelled = NULL;
+	struct pg_rows *rows = NULL, *canceled = NULL;
 
 	/* The query needs the keys of revision 0. The items hold them only for this moment. */
 	for (int i = 0; i < r->chunk.n; i++)
@@ -198,7 +198,7 @@ static enum status find_known(struct reader *r, struct err *err)
 	submit_put_keys(&keys, r->chunk.item, r->chunk.n);
 	for (int i = 0; i < r->chunk.n; i++)
 		memcpy(r->chunk.item[i]->key, r->chunk.line[i].key, UUID_BYTES);
-	enum status status = pg_query(r->submit->pg, cancelled_sql, NULL, 0, &cancelled, err);
+	enum status status = pg_query(r->submit->pg, canceled_sql, NULL, 0, &canceled, err);
 	if (status == ST_OK)
 		status = ask_known(r, keys.p, &rows, err);
 	buf_release(&keys);
@@ -209,9 +209,9 @@ static enum status find_known(struct reader *r, struct err *err)
 			to++;
 		decide(r, (int)place, rows, from, to);
 	}
-	for (int i = 0; i < pg_n(cancelled) && status == ST_OK; i++)
-		refuse_cancelled(r, pg_text(cancelled, i, 0));
-	pg_rows_free(cancelled);
+	for (int i = 0; i < pg_n(canceled) && status == ST_OK; i++)
+		refuse_canceled(r, pg_text(canceled, i, 0));
+	pg_rows_free(canceled);
 	pg_rows_free(rows);
 	return status;
 }
@@ -361,7 +361,7 @@ static void read_file(struct reader *r, int file_no, FILE *file)
 {
 	struct submit *s = r->submit;
 	struct jobfile *jobs = jobfile_open(file, s->config->file[file_no], &s->config->form);
-	struct item item = {.file = file_no, .state = ITEM_READ, .part = -1, .offset = -1};
+	struct item item = {.file = file_no, .state = ITEM_READ, .partition = -1, .offset = -1};
 	struct jobfile_line line;
 	enum jobfile_got got;
 

@@ -32,7 +32,7 @@ static void on_delivery(void *owner, void *cookie, enum status status, const cha
 		return;
 	}
 	item->state = ITEM_DELIVERED;
-	item->part = partition;
+	item->partition = partition;
 	item->offset = offset;
 	sender->submit->counts->n_sent++;
 }

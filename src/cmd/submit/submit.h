@@ -57,9 +57,9 @@ struct submit_counts {
 	/* Only --wait fills these. */
 	int64_t n_open; /* jobs with neither an outcome nor a dead letter */
 	int64_t n_dead, n_outcome[N_OUTCOMES];
-	int64_t n_cancelled; /* failed jobs whose batch was cancelled */
-	int64_t n_approved;  /* escalated jobs whose text a person has approved or edited */
-	bool is_paused;	     /* all open jobs belong to paused batches */
+	int64_t n_canceled; /* failed jobs whose batch was canceled */
+	int64_t n_approved; /* escalated jobs whose text a person has approved or edited */
+	bool is_paused;	    /* all open jobs belong to paused batches */
 };
 
 enum item_state {
@@ -81,9 +81,9 @@ struct item {
 	int64_t line_no;
 	enum item_state state;
 	bool is_escalated;
-	bool has_made_job;    /* the job came from the record that this run has sent */
-	int64_t part, offset; /* in Kafka, once it is delivered; otherwise -1 */
-	struct item *next;    /* in the order of the input */
+	bool has_made_job;	   /* the job came from the record that this run has sent */
+	int64_t partition, offset; /* in Kafka, once it is delivered; otherwise -1 */
+	struct item *next;	   /* in the order of the input */
 };
 
 enum { PROGRESS_BYTES_MAX = 80 };

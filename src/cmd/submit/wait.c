@@ -44,37 +44,37 @@ enum { KEYS, VALUE_SHAS, PARTITIONS, OFFSETS, TOPIC, CONTENT_SHAS, N_PARAMS };
 static const char ended_sql[] =
 	"with w as (select * "
 	"    from unnest($1::uuid[], $2::text[], $3::int[], $4::bigint[], $6::text[]) "
-	"    with ordinality w(key, sha, part, \"offset\", content, n)), "
+	"    with ordinality w(key, sha, partition, \"offset\", content, n)), "
 	"  k as materialized (select key, encode(sha, 'hex') as sha, job_no, first_key, revision "
 	"    from draftmill.job_key where key = any($1::uuid[])), "
 	"  o as materialized (select job_no, outcome, stop_reason from draftmill.outcome "
 	"    where job_no = any(array(select job_no from k))), "
-	"  j as materialized (select job_no, batch, cluster, topic, part, \"offset\" "
+	"  j as materialized (select job_no, batch, cluster, topic, partition, \"offset\" "
 	"    from draftmill.job where job_no = any(array(select job_no from k))) "
-	"select w.n, o.outcome, (j.topic, j.part, j.\"offset\") = ($5, w.part, w.\"offset\"), "
-	"  null, case when stop_reason = 'cancelled' and k.sha is not null then j.batch end, "
-	"  case when stop_reason in ('cancelled', 'superseded') then ("
+	"select w.n, o.outcome, (j.topic, j.partition, j.\"offset\") = ($5, w.partition, w.\"offset\"), "
+	"  null, case when stop_reason = 'canceled' and k.sha is not null then j.batch end, "
+	"  case when stop_reason in ('canceled', 'superseded') then ("
 	"    select replace(h.key::text, '-', '') from draftmill.job_key h "
 	"    where h.first_key = k.first_key and h.revision > 0 and h.revision > k.revision "
 	"      and round = 0 and encode(h.sha, 'hex') = content order by h.revision limit 1) end, "
-	"  stop_reason = 'cancelled' and w.\"offset\" >= coalesce((select next_offset "
+	"  stop_reason = 'canceled' and w.\"offset\" >= coalesce((select next_offset "
 	"    from draftmill.intake_offset m "
-	"    where (m.cluster, m.topic, m.part) = (j.cluster, $5, w.part)), 0) "
+	"    where (m.cluster, m.topic, m.partition) = (j.cluster, $5, w.partition)), 0) "
 	"from w join k using (key) join o using (job_no) join j using (job_no) "
-	"where k.sha = w.content or stop_reason = 'cancelled' or k.sha is null " /* erased */
+	"where k.sha = w.content or stop_reason = 'canceled' or k.sha is null " /* erased */
 	"union all "
 	"select w.n, 'dead', true, concat_ws(': ', l.reason, l.detail), null, null, false "
 	"from w join draftmill.dead_letter l on encode(l.value_sha, 'hex') = w.sha "
-	"  and (l.topic, l.part, l.\"offset\") = ($5, w.part, w.\"offset\")";
+	"  and (l.topic, l.partition, l.\"offset\") = ($5, w.partition, w.\"offset\")";
 /* clang-format on */
 enum {
 	PLACE,	/* in the arrays, from 1 */
 	HOW,	/* the outcome, or `dead` */
 	IS_OWN, /* the job came from the record that this run has sent */
 	WHY_DEAD,
-	CANCELLED_IN, /* the name of the batch */
-	HEIR_KEY,     /* the heir is a later revision with the same content */
-	IS_UNREAD,    /* the job was cancelled, and this run's record may become its heir */
+	CANCELED_IN, /* the name of the batch */
+	HEIR_KEY,    /* the heir is a later revision with the same content */
+	IS_UNREAD,   /* the job was canceled, and this run's record may become its heir */
 };
 
 static enum status ask_ended(struct submit *s, struct item *const *item, int n,
@@ -96,7 +96,8 @@ static enum status ask_ended(struct submit *s, struct item *const *item, int n,
 		buf_puts(&text[CONTENT_SHAS], before);
 		buf_hex(&text[CONTENT_SHAS], item[i]->sha, SHA_BYTES);
 		buf_puts(&text[CONTENT_SHAS], after);
-		buf_printf(&text[PARTITIONS], "%s%lld%s", before, (long long)item[i]->part, after);
+		buf_printf(&text[PARTITIONS], "%s%lld%s", before, (long long)item[i]->partition,
+			   after);
 		buf_printf(&text[OFFSETS], "%s%lld%s", before, (long long)item[i]->offset, after);
 	}
 	for (int k = 0; k < N_PARAMS; k++)
@@ -123,36 +124,36 @@ static void count_late_change(struct submit *s, const struct item *item)
 	}
 }
 
-static void count_cancelled_elsewhere(struct submit *s, struct item *item)
+static void count_canceled_elsewhere(struct submit *s, struct item *item)
 {
 	s->counts->n_sent -= item->state == ITEM_DELIVERED;
 	s->counts->n_duplicate -= item->state == ITEM_KNOWN;
 	s->counts->n_undelivered++;
 	item->state = ITEM_OVER;
 	submit_say(s, item, "no text yet",
-		   "another batch had it and was cancelled; submit it again");
+		   "another batch had it and was canceled; submit it again");
 }
 
 static void count_end(struct submit *s, struct item *item, const struct pg_rows *rows, int row)
 {
 	const struct str how = pg_text(rows, row, HOW), why_dead = pg_text(rows, row, WHY_DEAD);
-	const struct str cancelled_in = pg_text(rows, row, CANCELLED_IN);
-	const bool is_cancelled = cancelled_in.p && str_eq(cancelled_in, item->batch);
+	const struct str canceled_in = pg_text(rows, row, CANCELED_IN);
+	const bool is_canceled = canceled_in.p && str_eq(canceled_in, item->batch);
 
 	if (!is_awaited(item))
 		return;
 	item->has_made_job |= str_is(pg_text(rows, row, IS_OWN), "t");
-	if (!is_cancelled && hex_read(pg_text(rows, row, HEIR_KEY), item->key, UUID_BYTES))
+	if (!is_canceled && hex_read(pg_text(rows, row, HEIR_KEY), item->key, UUID_BYTES))
 		return; /* from now on it waits for the heir */
-	if (!is_cancelled && str_is(pg_text(rows, row, IS_UNREAD), "t"))
+	if (!is_canceled && str_is(pg_text(rows, row, IS_UNREAD), "t"))
 		return;
 	s->counts->n_open--;
-	if (cancelled_in.p && !is_cancelled) {
-		count_cancelled_elsewhere(s, item);
+	if (canceled_in.p && !is_canceled) {
+		count_canceled_elsewhere(s, item);
 		return;
 	}
-	if (is_cancelled && s->counts->n_cancelled++ == 0)
-		submit_say(s, NULL, cancelled_in.p, "this batch was cancelled");
+	if (is_canceled && s->counts->n_canceled++ == 0)
+		submit_say(s, NULL, canceled_in.p, "this batch was canceled");
 	if (str_starts(why_dead, dead_names[DEAD_conflict])) {
 		count_late_change(s, item);
 	} else if (str_is(how, "dead")) {
@@ -246,7 +247,7 @@ static const char jobs_sql[] =
 	"  t as materialized (select job_no, parked_for from draftmill.todo "
 	"    where job_no = any(array(select job_no from k)) and what = 'run') "
 	"select distinct case when k.job_no is not null and t.job_no is null then 'running' "
-	"    when b.batch is not null then 'paused ' || b.why when k.job_no is null then 'unread' "
+	"    when b.batch is not null then 'paused ' || b.reason when k.job_no is null then 'unread' "
 	"    else coalesce(t.parked_for, 'running') end, b.batch, b.detail "
 	"from w left join k using (key) left join j using (job_no) left join t using (job_no) "
 	"left join draftmill.batch b on b.state = 'paused' "
@@ -261,7 +262,7 @@ static const char alarms_sql[] =
 static const struct reason {
 	const char *word, *what, *why;
 } reasons[] = {
-	{"paused person", "paused", "a person paused it; to go on: draftmill batch resume"},
+	{"paused manual", "paused", "a person paused it; to go on: draftmill batch resume"},
 	{"paused budget", "paused",
 	 "it has reached its budget; to raise it: draftmill batch budget"},
 	{"paused escalations", "paused",

@@ -189,7 +189,7 @@ void results_compare(struct verify *v, const struct audit_rows *rows)
 		if (!is_missing)
 			continue;
 		if (sent->offset >= 0 &&
-		    sent->offset < end_of(r->after, r->n_after, sent->part).low)
+		    sent->offset < end_of(r->after, r->n_after, sent->partition).low)
 			r->n_expired++;
 		else
 			verify_fault(v, ROW_NULL, sent_table.name,

@@ -1,5 +1,5 @@
 /*
- * db/fleet/batch.c - reads which batches are paused or cancelled, four times a second.
+ * db/fleet/batch.c - reads which batches are paused or canceled, four times a second.
  * It also reports the jobs that have ended, so that a batch can pause itself.
  */
 #include "op.h"
@@ -31,7 +31,7 @@ static const char sample_sql[] =
 static const struct op_kind tend = {
 	.name = "tend_batches",
 	.statement = {{.name = "fleet_sample", .sql = sample_sql},
-		      {.name = "fleet_wake_cancelled", .sql = "select draftmill.wake_cancelled()"}},
+		      {.name = "fleet_wake_canceled", .sql = "select draftmill.wake_canceled()"}},
 	.finish = tend_finish,
 };
 
@@ -49,8 +49,8 @@ static void read_finish(struct fleet *f, struct op *op)
 	struct stopped_batch *stopped = arena_array(op->arena, struct stopped_batch, n);
 	for (int i = 0; i < n; i++) {
 		stopped[i].name = pg_text(rows, i, 1);
-		stopped[i].is_cancelled = str_is(pg_text(rows, i, 2), "cancelled");
-		w->has_cancelled |= stopped[i].is_cancelled;
+		stopped[i].is_canceled = str_is(pg_text(rows, i, 2), "canceled");
+		w->has_canceled |= stopped[i].is_canceled;
 	}
 	w->changed(f->owner, stopped, n);
 }
@@ -72,7 +72,7 @@ void fleet_tend_batches(struct fleet *f)
 {
 	struct batch_watch *w = &f->batches;
 
-	if (w->is_tending || (w->ended.n == 0 && !w->has_cancelled))
+	if (w->is_tending || (w->ended.n == 0 && !w->has_canceled))
 		return;
 	struct op *op = op_new(&tend);
 	op_text(op, buf_view(&w->ended));

@@ -268,7 +268,7 @@ void fleet_fence(struct fleet *f, const char *why)
 	if (f->fenced || f->leaving)
 		return;
 	f->fenced = true;
-	log_error("worker_fenced", L_INT("worker_id", f->worker_id), L_STR("why", why));
+	log_error("worker_fenced", L_INT("worker_id", f->worker_id), L_STR("reason", why));
 	f->events.fenced(f->owner, why);
 }
 

@@ -43,7 +43,7 @@ static void ledger_finish(struct fleet *f, struct op *op)
 }
 
 static const char offsets_sql[] =
-	"select cluster, topic, part, next_offset from draftmill.intake_offset";
+	"select cluster, topic, partition, next_offset from draftmill.intake_offset";
 
 /* These are the messages. The crash count of a job is read when the job is taken over. */
 static const char crashes_sql[] =
@@ -150,18 +150,18 @@ static const char drained_sql[] =
 	"with ends as ("
 	"    select $1 as cluster, e.*"
 	"    from unnest($2::text[], $3::integer[], $4::bigint[], $5::bigint[])"
-	"         as e (topic, part, low, high)),"
+	"         as e (topic, partition, low, high)),"
 	" message as ("
-	"    select cluster, topic, part, \"offset\" from draftmill.job"
+	"    select cluster, topic, partition, \"offset\" from draftmill.job"
 	"    where job_no = any(array(select job_no from draftmill.todo))"
 	"    union all"
-	"    select cluster, topic, part, \"offset\" from draftmill.dead_letter"
+	"    select cluster, topic, partition, \"offset\" from draftmill.dead_letter"
 	"    where dead_letter_no = any(array(select job_no from draftmill.todo)))"
 	" select"
 	"    (select count(*)"
-	"     from ends e left join draftmill.intake_offset i using (cluster, topic, part)"
+	"     from ends e left join draftmill.intake_offset i using (cluster, topic, partition)"
 	"     where e.high > e.low and coalesce(i.next_offset, 0) < e.high),"
-	"    (select count(*) from message m join ends e using (cluster, topic, part)"
+	"    (select count(*) from message m join ends e using (cluster, topic, partition)"
 	"     where m.\"offset\" < e.high)"
 	"    + (select count(*) from draftmill.due_reviews(1))";
 

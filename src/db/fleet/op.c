@@ -119,7 +119,7 @@ static void on_up(void *owner)
 static void on_down(void *owner, const char *why)
 {
 	struct fleet *f = owner;
-	log_warn("fleet_down", L_INT("worker_id", f->worker_id), L_STR("why", why));
+	log_warn("fleet_down", L_INT("worker_id", f->worker_id), L_STR("reason", why));
 	f->last_beat_mono_ms = 0;
 	struct op *op;
 	STAILQ_FOREACH(op, &f->queue, link)

@@ -121,7 +121,7 @@ struct batch_watch {
 	int64_t n_changes; /* rows of batch_change at the last reading */
 	int64_t known_until_mono_ms;
 	struct buf ended; /* job numbers, each followed by a blank */
-	bool is_reading, is_tending, has_cancelled;
+	bool is_reading, is_tending, has_canceled;
 };
 
 struct number_block {
@@ -189,7 +189,7 @@ struct op *op_with_held(struct fleet *, struct op *);
 void take_release(struct take *);
 
 /* ---- batch.c ---- */
-/* Reports the ended jobs and wakes those of cancelled batches, if there are any. */
+/* Reports the ended jobs and wakes those of canceled batches, if there are any. */
 void fleet_tend_batches(struct fleet *);
 
 /* ---- ledger.c ---- */

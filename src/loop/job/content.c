@@ -148,7 +148,8 @@ static void digest_given(struct digest *digest, struct arena *a, const struct js
 
 static void hash_body(struct arena *a, const struct json *body, uint8_t out[SHA_BYTES])
 {
-	static const char *const texts[] = {"profile", "task", "stakes", "tenant", "subject", NULL};
+	static const char *const texts[] = {"profile", "task",	       "stakes",
+					    "tenant",  "data_subject", NULL};
 	static const char *const lists[] = {"constraints", "checks", "sources", NULL};
 	struct digest *digest = digest_begin("draftmill/content/1");
 	struct locale locale;

@@ -5,7 +5,7 @@
  * is not a source of facts. Its issues are fixed before the critic is asked. They stay in the
  * prompts as constraints, so the critic sees whether they were fixed and does not ask to undo them.
  *
- * After the verdict `back` only the last issue is open: it is the reviewer's note.
+ * After the verdict `revise` only the last issue is open: it is the reviewer's note.
  */
 #ifndef LOOP_JOB_GIVEN_H
 #define LOOP_JOB_GIVEN_H

@@ -170,7 +170,7 @@ static const struct field_row job_rows[] = {
 	{"batch", &as_text, BODY(job.batch), CHARACTERS(LABEL_CHARACTERS_MAX), .may_be_null = true},
 	{"tenant", &as_label, BODY(job.tenant), CHARACTERS(LABEL_CHARACTERS_MAX),
 	 .may_be_null = true},
-	{"subject", &as_label, BODY(job.subject), CHARACTERS(LABEL_CHARACTERS_MAX),
+	{"data_subject", &as_label, BODY(job.data_subject), CHARACTERS(LABEL_CHARACTERS_MAX),
 	 .may_be_null = true},
 	{"tags", &as_text, LIST(struct body, job.tag, job.n_tag), .max_items = JOB_TAGS_MAX,
 	 CHARACTERS(NAME_CHARACTERS_MAX)},

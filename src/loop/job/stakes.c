@@ -10,7 +10,7 @@ static void raise_to(struct job *job, enum stakes stakes, struct str by)
 	if (stakes <= job->stakes)
 		return;
 	job->stakes = stakes;
-	job->stakes_by = by;
+	job->stakes_source = by;
 }
 
 static void apply(struct arena *scratch, const struct stakes_rule *rule, struct job *job)
@@ -31,7 +31,7 @@ void stakes_settle(struct job *job, const struct profile *profile)
 	struct arena *scratch = arena_new();
 	const bool by_job = job->has_stakes && job->stakes >= profile->stakes;
 
-	job->stakes_by = by_job ? STR_OF("job") : STR_OF("profile");
+	job->stakes_source = by_job ? STR_OF("job") : STR_OF("profile");
 	if (!by_job)
 		job->stakes = profile->stakes;
 	for (int i = 0; i < profile->n_stakes_rule; i++)
@@ -44,5 +44,5 @@ void stakes_stored(struct arena *a, struct job *job, const struct job_row *row)
 	const int stakes = str_among(row->stakes, stakes_names);
 
 	job->stakes = stakes < 0 ? STAKES_HIGH : (enum stakes)stakes;
-	job->stakes_by = arena_str(a, row->stakes_by);
+	job->stakes_source = arena_str(a, row->stakes_source);
 }

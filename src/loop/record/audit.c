@@ -144,7 +144,8 @@ static void check_key(const struct audit *audit)
 	    memcmp(stored->first_key, expected.first_key, UUID_BYTES) != 0 ||
 	    stored->revision != expected.revision || stored->round != expected.round ||
 	    memcmp(stored->sha, expected.sha, SHA_BYTES) != 0 ||
-	    !str_eq(stored->subject, expected.subject) || stored->of_content != expected.of_content)
+	    !str_eq(stored->data_subject, expected.data_subject) ||
+	    stored->of_content != expected.of_content)
 		report(audit, ROW_NULL, &key_table, "the key does not match its job");
 }
 

@@ -11,16 +11,16 @@
 
 #include <ctype.h>
 
-const char *const review_end_names[N_REVIEW_ENDS + 1] = {"approve",   "edit",	 "reject",
-							 "back",      "expired", "superseded",
-							 "cancelled", "erased",	 "rerun"};
+const char *const review_end_names[N_REVIEW_ENDS + 1] = {"approve",  "edit",	"reject",
+							 "revise",   "expired", "superseded",
+							 "canceled", "erased",	"rerun"};
 
 /* ---- its message ---- */
 
 /* decide() in the database takes the message as JSON, and checks what the values mean. */
 struct decision_message {
 	struct str decision_id, job_no, verdict, reviewer, shown, text, note;
-	struct str *field, *anyway;
+	struct str *field, *override;
 	int n_field, n_anyway;
 };
 
@@ -49,12 +49,13 @@ static const struct field_row decision_rows[] = {
 	{"job_no", &as_job_no, MEMBER(struct decision_message, job_no), .required = true},
 	{"verdict", STRING(verdict), .required = true},
 	{"reviewer", STRING(reviewer), .required = true},
-	{"shown", STRING(shown)},
+	{"draft_sha256", STRING(shown)},
 	{"text", STRING(text)},
 	{"fields", &as_text, LIST(struct decision_message, field, n_field), .is_named = true,
 	 .may_be_empty = true},
 	{"note", STRING(note)},
-	{"anyway", &as_text, LIST(struct decision_message, anyway, n_anyway), .may_be_empty = true},
+	{"override", &as_text, LIST(struct decision_message, override, n_anyway),
+	 .may_be_empty = true},
 	{0},
 };
 
@@ -120,14 +121,14 @@ struct str decision_failed_checks(struct arena *a, const struct profile *profile
 {
 	const struct answer text = decision_stored_text(a, edit->body, edit->fields);
 	const struct failed_checks all = failed_checks_of(a, profile, job, &text);
-	struct json *anyway = column_json(edit->anyway);
+	struct json *override = column_json(edit->override);
 	struct str names = STR("");
 
 	for (const struct failed_check *failed = all.failed; failed < all.failed + all.n; failed++)
-		if (failed->hard && !is_named(anyway, failed->check->name))
+		if (failed->hard && !is_named(override, failed->check->name))
 			names = arena_printf(a, "%s%s%.*s", names.p, names.n ? ", " : "",
 					     STR_ARG(failed->check->name));
-	json_free(anyway);
+	json_free(override);
 	return names;
 }
 
@@ -160,10 +161,10 @@ static void put_reviewed(struct arena *a, struct json_out *o, const struct revie
 	json_put_str(o, "verdict", decision->verdict);
 	json_put_str(o, "login", decision->login);
 	event_put_some(o, "note", decision->note);
-	if (decision->anyway.p)
-		json_put_raw(o, "anyway", decision->anyway);
+	if (decision->override.p)
+		json_put_raw(o, "override", decision->override);
 	if (!with_texts)
-		json_put_bool(o, "texts_omitted", true);
+		json_put_bool(o, "content_omitted", true);
 	else if (str_is(decision->verdict, "approve") || str_is(decision->verdict, "edit"))
 		put_text(o, &ending->text);
 	event_put_time(o, "decided_at", decision->at_ms);
@@ -182,7 +183,7 @@ static struct str payload_of(struct arena *a, const struct review_ending *ending
 	json_put_str(&o, "kind", row->kind);
 	event_put_job(&o, ending->job);
 	json_put_str(&o, "job_no", arena_printf(a, "%lld", (long long)row->job_no));
-	if (!ending->closed_why.p) {
+	if (!ending->closed_reason.p) {
 		put_uuid(&o, "decision_id", ending->decision->decision_id);
 		json_put_str(&o, "reviewer", ending->decision->reviewer);
 	} else if (ending->decision) {
@@ -191,8 +192,9 @@ static struct str payload_of(struct arena *a, const struct review_ending *ending
 	if (str_is(row->kind, REVIEWED_KIND))
 		put_reviewed(a, &o, ending, with_texts);
 	else
-		json_put_str(&o, "why",
-			     ending->closed_why.p ? ending->closed_why : ending->decision->verdict);
+		json_put_str(&o, "reason",
+			     ending->closed_reason.p ? ending->closed_reason
+						     : ending->decision->verdict);
 	event_put_time(&o, "at", ending->at_ms);
 	json_close(&o, '}');
 	if (!body.full)
@@ -230,7 +232,7 @@ int decision_events(struct arena *a, const struct review_ending *ending, struct 
 {
 	int n = 0;
 
-	if (!ending->closed_why.p)
+	if (!ending->closed_reason.p)
 		out[n++] = row_of(a, ending, REVIEWED_KIND, topic_prefix, RESULTS_TOPIC);
 	out[n++] = row_of(a, ending, CLOSED_KIND, topic_prefix, REVIEW_TOPIC);
 	return n;

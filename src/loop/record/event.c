@@ -68,7 +68,7 @@ void event_put_job(struct json_out *o, const struct job_row *job)
 		json_put_int(o, "round", job->round);
 	event_put_some(o, "batch", job->batch);
 	event_put_some(o, "tenant", job->tenant);
-	event_put_some(o, "subject", job->subject);
+	event_put_some(o, "data_subject", job->data_subject);
 	if (job->tags.p)
 		json_put_raw(o, "tags", job->tags);
 	if (job->attributes.p)
@@ -86,7 +86,7 @@ static void put_job(struct json_out *o, const struct history *history)
 					   .round = job->round,
 					   .batch = job->batch,
 					   .tenant = job->tenant,
-					   .subject = job->subject,
+					   .data_subject = job->data_subject,
 					   .tags = job_tags_json(history->arena, job),
 					   .attributes = job->attributes});
 }
@@ -117,7 +117,7 @@ static void put_head(struct json_out *o, const struct ending *ending, const char
 	json_close(o, '}');
 	json_put_str(o, "outcome", end->outcome);
 	json_put_str(o, "stop_reason", end->stop_reason);
-	json_put_str(o, "why",
+	json_put_str(o, "reason",
 		     stop_reason_explain(a, stop_reason_read(end->stop_reason), end->cap,
 					 job->spec.language == LANG_JA));
 }
@@ -161,7 +161,7 @@ static void write_outcome(const struct ending *ending, const uint8_t event_id[UU
 	put_head(&o, ending, "outcome", event_id);
 	put_known(&o, "draft_no", ending->outcome->draft_no);
 	if (!with_texts)
-		json_put_bool(&o, "texts_omitted", true);
+		json_put_bool(&o, "content_omitted", true);
 	else if (best_of(ending))
 		put_best(&o, best_of(ending), ending->outcome->outcome);
 	put_tail(&o, ending);
@@ -271,7 +271,7 @@ static void put_comparisons(struct json_out *o, const struct history *history, b
 static void put_diff(struct json_out *o, const struct ending *ending)
 {
 	static const char *const op[] = {
-		[DIFF_KEPT] = "keep", [DIFF_CUT] = "cut", [DIFF_PUT] = "put"};
+		[DIFF_KEPT] = "equal", [DIFF_CUT] = "delete", [DIFF_PUT] = "insert"};
 	const int first = ending->history->choice ? ending->history->choice->draft_no : 0;
 	const struct draft *best = best_of(ending);
 	const struct diff *run;
@@ -342,7 +342,7 @@ static void write_opened(const struct ending *ending, const uint8_t event_id[UUI
 	json_open(&o, NULL, '{');
 	put_head(&o, ending, "opened", event_id);
 	json_put_str(&o, "stakes", str_c(stakes_names[ending->history->job->stakes]));
-	event_put_some(&o, "stakes_by", ending->history->job->stakes_by);
+	event_put_some(&o, "stakes_source", ending->history->job->stakes_source);
 	if (with_texts)
 		put_request(&o, ending);
 	put_drafts(&o, history, with_texts);
@@ -357,10 +357,10 @@ static void write_opened(const struct ending *ending, const uint8_t event_id[UUI
 	if (with_texts)
 		put_diff(&o, ending);
 	else
-		json_put_bool(&o, "texts_omitted", true);
+		json_put_bool(&o, "content_omitted", true);
 	put_known(&o, "best_draft_no", ending->outcome->draft_no);
 	sha256(best_of(ending) ? best_of(ending)->text : STR_OF(""), shown);
-	json_put_str(&o, "shown", arena_hex(history->arena, shown, SHA_BYTES));
+	json_put_str(&o, "draft_sha256", arena_hex(history->arena, shown, SHA_BYTES));
 	put_tail(&o, ending);
 	json_close(&o, '}');
 }
@@ -406,7 +406,7 @@ void event_dead_letter_id(const struct dead_letter_row *row, uint8_t out[UUID_BY
 
 	digest_bytes(d, row->cluster);
 	digest_bytes(d, row->topic);
-	digest_int(d, row->part);
+	digest_int(d, row->partition);
 	digest_int(d, row->offset);
 	digest_bytes(d, (struct str){(const char *)row->value_sha, SHA_BYTES});
 	id_of(d, out);
@@ -499,7 +499,7 @@ static void write_early(const struct history *history, const struct draft *d,
 	put_known(&o, "from", d->from);
 	json_put_int(&o, "n_hard_failed", d->n_hard_failed);
 	if (!with_texts) {
-		json_put_bool(&o, "texts_omitted", true);
+		json_put_bool(&o, "content_omitted", true);
 	} else if (d->from < 0) {
 		json_put_str(&o, "draft", d->text);
 		put_fields(&o, "draft_fields", d);

@@ -130,7 +130,7 @@ static bool id_is_of_content(struct str id)
 struct key_row key_row_of(const struct job_row *job, const uint8_t key[UUID_BYTES])
 {
 	struct key_row row = {.job_no = job->job_no,
-			      .subject = job->subject,
+			      .data_subject = job->data_subject,
 			      .revision = job->revision,
 			      .round = job->round,
 			      .of_content = id_is_of_content(job->id)};

@@ -30,8 +30,9 @@ static void put_batch(struct ui_request *req, const struct json *row)
 	request_put(req, "reviews_link", request_link(req, "/", "batch", name));
 	request_put(req, "state", state.p);
 	request_put(req, "state_text", translate_name(req, "states", state.p));
-	if (is_paused && ask_text(row, "why").p)
-		request_put(req, "why", translate_name(req, "pauses", ask_text(row, "why").p));
+	if (is_paused && ask_text(row, "reason").p)
+		request_put(req, "reason",
+			    translate_name(req, "pauses", ask_text(row, "reason").p));
 	request_put(req, "progress", out_of(req, say_number(req, n_done), say_number(req, n_jobs)));
 	json_put_int(&req->data, "n_done", n_done);
 	json_put_int(&req->data, "n_jobs", n_jobs);
@@ -56,10 +57,10 @@ static void show(struct ui_request *req, int status, const char *notice)
 {
 	static const char sql[] =
 		"select json_agg(t) from (select *, count(*) over () as n_batches,"
-		" round(100.0 * n_for_person / greatest(n_done, 1)) as percent"
+		" round(100.0 * n_needs_review / greatest(n_done, 1)) as percent"
 		" from v_batch, lateral (select case when state = 'running' and n_jobs > 0"
 		"  and n_done >= n_jobs then 'done' else state end as shown_state) s"
-		" order by shown_state in ('done', 'cancelled'), began_at desc, batch limit 200) t";
+		" order by shown_state in ('done', 'canceled'), began_at desc, batch limit 200) t";
 	const struct json *rows = request_query_params(req, sql, NULL, 0);
 	const size_t n = json_size(rows);
 
@@ -83,7 +84,7 @@ static void batches_get(struct ui_request *req)
 static void batch_post(struct ui_request *req)
 {
 	static const char *const actions[] = {"pause", "resume", "cancel", NULL};
-	static const char *const states[] = {"paused", "running", "cancelled"};
+	static const char *const states[] = {"paused", "running", "canceled"};
 	static const char sql[] = "select to_json(change_batch($1, $2, null, $3))"
 				  " where exists (select from batch where batch = $1)"
 				  "  or exists (select from job where batch = $1)";

@@ -168,7 +168,7 @@ void review_show(struct ui_request *req, int status, const struct job_view *view
 
 	put_frame(req, notice);
 	request_put(req, "position", position);
-	request_put(req, "why",
+	request_put(req, "reason",
 		    status_text ? status_text
 				: translate_stop_reason(req, ask_text(view->row, "stop_reason")));
 	request_put(req, "here", queue_link_to(req, view->job_no));

@@ -86,7 +86,7 @@ void review_check_post(struct ui_request *req)
 
 static bool has_consent(struct ui_request *req, const struct proposal *p)
 {
-	const struct str given = str_c(request_field(req, "anyway"));
+	const struct str given = str_c(request_field(req, "override"));
 	struct str needed = str_c(review_override_token(req, p->checks, p->text.text)), word;
 
 	while (needed.n && str_part(&needed, " ", &word)) {
@@ -127,12 +127,12 @@ static const struct json *store(struct ui_request *req, const struct job_view *v
 {
 	static const char sql[] =
 		"select to_json(decide($1, $2, $3, reviewer => $4, note => $5, text => $6,"
-		" fields => $7, anyway => string_to_array($8, ','), decision_id => $9))"
+		" fields => $7, override => string_to_array($8, ','), decision_id => $9))"
 		" where not is_hasty($4, $9)";
 	const bool has_fields = p->text.n_field > 0;
 
 	return request_query(req, sql, view->job_no, request_field(req, "verdict"),
-			     ask_text(view->row, "shown").p, req->reviewer,
+			     ask_text(view->row, "draft_sha256").p, req->reviewer,
 			     request_field(req, "note"),
 			     is_edit && !has_fields ? p->text.text.p : NULL,
 			     is_edit && has_fields ? fields_json(req, &p->text) : NULL,
@@ -160,7 +160,8 @@ static void turn_down(struct ui_request *req, int status, struct job_view *view,
 void review_decide_post(struct ui_request *req)
 {
 	enum { APPROVE, EDIT, CHECK };
-	static const char *const verdicts[] = {"approve", "edit", "check", "reject", "back", NULL};
+	static const char *const verdicts[] = {"approve", "edit",   "check",
+					       "reject",  "revise", NULL};
 	const int verdict = str_among(str_c(request_field(req, "verdict")), verdicts);
 	struct job_view view;
 	const bool is_readable =
@@ -173,7 +174,7 @@ void review_decide_post(struct ui_request *req)
 	if (!is_readable ||
 	    !str_is(ask_text(view.row, "draft_no"), request_field(req, "draft_no"))) {
 		turn_down(req, HTTP_CONFLICT, &view, NULL,
-			  translate_name(req, "refusals", "other_text"));
+			  translate_name(req, "refusals", "text_mismatch"));
 		return;
 	}
 	struct proposal p = {.text = view.text};
@@ -198,7 +199,7 @@ void review_decide_post(struct ui_request *req)
 
 	if (!stored)
 		turn_down(req, HTTP_TOO_MANY_REQUESTS, &view, edit,
-			  translate_name(req, "refusals", "hasty"));
+			  translate_name(req, "refusals", "double_submit"));
 	else if (reason)
 		turn_down(req, HTTP_UNPROCESSABLE, &view, edit,
 			  translate_name(req, "refusals", reason));
@@ -223,10 +224,11 @@ void review_undo_post(struct ui_request *req)
 	} else if (!undone && sample_undo(req, job_no)) {
 		request_redirect(req, request_link(req, "/sample", "job_no", job_no));
 	} else {
-		const bool is_foreign = !undone || str_is(ask_text(undone, "reason"), "not_yours");
+		const bool is_foreign = !undone || str_is(ask_text(undone, "reason"), "not_owner");
 
 		job_view_load(req, job_no, &view);
-		review_show(req, HTTP_CONFLICT, &view, NULL,
-			    translate_name(req, "refusals", is_foreign ? "not_yours" : "too_late"));
+		review_show(
+			req, HTTP_CONFLICT, &view, NULL,
+			translate_name(req, "refusals", is_foreign ? "not_owner" : "undo_expired"));
 	}
 }

@@ -108,12 +108,12 @@ static void put_wish(struct ui_request *req, const struct job_view *view)
 		"select to_json(t) from (select reviewer, note"
 		" from decision join review_end using (job_no, n)"
 		" where job_no = (select parent_no from job where job_no = $1)) t";
-	const struct json *back =
+	const struct json *decision =
 		view->job.round > 0 ? request_query(req, sql, view->job_no) : NULL;
 
 	request_put(req, "wisher",
-		    say(req, "Sent back by {who}", "who", ask_text(back, "reviewer").p, NULL));
-	json_put_str(&req->data, "wish", ask_text(back, "note"));
+		    say(req, "Sent back by {who}", "who", ask_text(decision, "reviewer").p, NULL));
+	json_put_str(&req->data, "wish", ask_text(decision, "note"));
 }
 
 const struct json *review_put_history(struct ui_request *req, const struct job_view *view)

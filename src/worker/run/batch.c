@@ -1,5 +1,5 @@
 /*
- * worker/run/batch.c - holds back the jobs of paused batches, ends those of cancelled ones, and
+ * worker/run/batch.c - holds back the jobs of paused batches, ends those of canceled ones, and
  * shares memory and slots among the others.
  *
  * The jobs of one topic, batch and tenant form a lane. Lanes take turns in three ways:
@@ -30,7 +30,7 @@ struct batch {
 	LIST_ENTRY(batch) link;
 	struct arena *arena;
 	struct str hash; /* stands for the name in keys */
-	enum { BATCH_RUNNING, BATCH_PAUSED, BATCH_CANCELLED } state;
+	enum { BATCH_RUNNING, BATCH_PAUSED, BATCH_CANCELED } state;
 	struct load load;
 	LIST_HEAD(, lane) lanes;
 };
@@ -91,7 +91,7 @@ void runs_set_batches(struct runs *runs, const struct stopped_batch *stopped, in
 	}
 	for (int i = 0; i < n; i++)
 		batch_named(all, stopped[i].name)->state =
-			stopped[i].is_cancelled ? BATCH_CANCELLED : BATCH_PAUSED;
+			stopped[i].is_canceled ? BATCH_CANCELED : BATCH_PAUSED;
 	runs_heed_stops(runs);
 }
 
@@ -106,9 +106,9 @@ void batches_held(const struct runs *runs, struct buf *keys)
 
 /* ---- which jobs may call ---- */
 
-bool run_is_cancelled(const struct run *r)
+bool run_is_canceled(const struct run *r)
 {
-	return r->lane && r->lane->batch->state == BATCH_CANCELLED;
+	return r->lane && r->lane->batch->state == BATCH_CANCELED;
 }
 
 bool run_may_call(const struct run *r)

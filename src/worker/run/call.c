@@ -173,7 +173,7 @@ static void attempt_stored(void *owner, enum stored how, const struct stored_why
 static struct attempt_row attempt_of(const char *why)
 {
 	return (struct attempt_row){
-		.why = str_c(why), .http_status = ROW_NULL, .latency_ms = ROW_NULL};
+		.reason = str_c(why), .http_status = ROW_NULL, .latency_ms = ROW_NULL};
 }
 
 static void store_attempt(struct run_call *c, struct attempt_row row, reactor_fn *when_stored)

@@ -184,7 +184,7 @@ static void raise_alarm(const struct route *route, const char *why, enum respons
 	else
 		log_error("model_at_fault", L_STRN("model", model->name), L_STRN("id", model->id),
 			  L_STRN("provider", model->provider),
-			  L_STR("role", role_names[route->probe.role]), L_STR("why", why),
+			  L_STR("role", role_names[route->probe.role]), L_STR("reason", why),
 			  L_STR("class", response_class_names[class]),
 			  L_INT("http_status", http_status), L_STRN("provider_says", detail),
 			  L_STRN("setting", setting));

@@ -83,7 +83,7 @@ static void store_dead_letter(struct run *r, struct str reason, struct str detai
 	*row = (struct dead_letter_row){.dead_letter_no = c->hooks->number(c->owner),
 					.cluster = str_c(c->cluster),
 					.topic = m->topic,
-					.part = m->partition,
+					.partition = m->partition,
 					.offset = m->offset,
 					.reason = arena_str(r->arena, reason),
 					.detail =
@@ -93,7 +93,7 @@ static void store_dead_letter(struct run *r, struct str reason, struct str detai
 					.headers = headers_json(r->arena, m),
 					.source = r->job ? r->job->source : str_c(NULL),
 					.id = r->job ? r->job->id : str_c(NULL),
-					.subject = r->job ? r->job->subject : str_c(NULL),
+					.data_subject = r->job ? r->job->data_subject : str_c(NULL),
 					.revision = first ? r->row.revision : ROW_NULL,
 					.first_job_no = first ? first->first_job_no : ROW_NULL,
 					.worker_id = trail_worker_id(c->trail),
@@ -116,7 +116,7 @@ static void store_dead_letter(struct run *r, struct str reason, struct str detai
 	row_digest(&outbox_table, &r->dead_letter_event, row->hash, r->dead_letter_event.hash);
 	run_weigh(r);
 	log_warn("dead_letter", L_STRN("reason", row->reason), L_STRN("topic", row->topic),
-		 L_INT("partition", row->part), L_INT("offset", row->offset));
+		 L_INT("partition", row->partition), L_INT("offset", row->offset));
 	trail_dead_letter(c->trail, row, &r->dead_letter_event, dead_letter_stored, r);
 }
 
@@ -147,12 +147,12 @@ static void conflict(struct run *r, const struct stored_why *why)
 	     why);
 }
 
-/* `submit` gives the next revision to a row whose job was cancelled. It cannot see a job that is
+/* `submit` gives the next revision to a row whose job was canceled. It cannot see a job that is
  * still on the topic, so intake does it then. Other producers count their revisions themselves. */
-static bool follows_cancelled(const struct run *r, const struct stored_why *first)
+static bool follows_canceled(const struct run *r, const struct stored_why *first)
 {
-	return first->cancelled_in.p && !str_eq(first->cancelled_in, r->job->batch) &&
-	       r->job->profile_version && !r->job->replaces && !run_is_cancelled(r);
+	return first->canceled_in.p && !str_eq(first->canceled_in, r->job->batch) &&
+	       r->job->profile_version && !r->job->replaces && !run_is_canceled(r);
 }
 
 static run_fn read_message;
@@ -184,7 +184,7 @@ void run_taken_in(void *owner, enum stored how, const struct stored_why *why)
 	}
 	run_return_slot(r); /* its call will not be made */
 	r->loop = NULL;
-	if (how != STORED_REFUSED && follows_cancelled(r, why)) {
+	if (how != STORED_REFUSED && follows_canceled(r, why)) {
 		run_next_turn(r, take_in_next_revision);
 	} else if (how == STORED_DUPLICATE) {
 		settled(r, SETTLED_DUPLICATE);
@@ -213,19 +213,19 @@ static void fill_job_row(struct run *r)
 				  .brought_draft = job->n_draft_part > 0,
 				  .batch = job->batch,
 				  .tenant = job->tenant,
-				  .subject = job->subject,
+				  .data_subject = job->data_subject,
 				  .tags = job_tags_json(r->arena, job),
 				  .attributes = job->attributes,
 				  .traceparent = job->traceparent,
 				  .profile = r->profile->name,
 				  .arm = r->arm,
 				  .stakes = str_c(stakes_names[job->stakes]),
-				  .stakes_by = job->stakes_by,
+				  .stakes_source = job->stakes_source,
 				  .language = job->spec.language_code,
 				  .not_after_ms = job->not_after_ms ? job->not_after_ms : ROW_NULL,
 				  .cluster = str_c(c->cluster),
 				  .topic = m->topic,
-				  .part = m->partition,
+				  .partition = m->partition,
 				  .offset = m->offset,
 				  .worker_id = trail_worker_id(c->trail),
 				  .at_ms = r->input.at_ms,
@@ -287,8 +287,8 @@ static void take_in(struct run *r, const struct fit *fit)
 	lane_join(r, r->message->topic);
 	r->chain = chain_from(r->row.hash);
 	r->loop = loop_new(r->arena, r->job, r->profile);
-	if (run_is_cancelled(r)) { /* a job that brings its draft could pass without a call */
-		const struct loop_output end = {.finish = {.why = STOP_cancelled, .draft_no = -1}};
+	if (run_is_canceled(r)) { /* a job that brings its draft could pass without a call */
+		const struct loop_output end = {.finish = {.why = STOP_canceled, .draft_no = -1}};
 		run_end_outside(r, &end, loop_history(r->loop));
 		return;
 	}

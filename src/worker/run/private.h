@@ -218,7 +218,7 @@ void run_feed(struct run *, const struct loop_input *);
 int64_t run_active_ms(const struct run *);
 stored_fn run_stored;
 bool run_has_expired(const struct run *, int64_t unix_ms);
-/* Whether the job must end from outside. It sets r->stop if the job is cancelled or expired. */
+/* Whether the job must end from outside. It sets r->stop if the job is canceled or expired. */
 bool run_is_stopped(struct run *);
 /* Ends the job if r->stop is set and no write is open. */
 void run_heed_stop(struct run *);
@@ -226,7 +226,7 @@ void run_heed_stop(struct run *);
 void runs_heed_stops(struct runs *);
 /* Gives back the slot and the money of an intent in r->rows whose call will not be sent. */
 void run_return_slot(struct run *);
-/* Ends the job without its loop, because it is poison, has diverged, or is cancelled before its
+/* Ends the job without its loop, because it is poison, has diverged, or is canceled before its
  * first step. @end gives step_no, cost_micro_usd and finish. */
 void run_end_outside(struct run *, const struct loop_output *end, const struct history *);
 
@@ -245,7 +245,7 @@ const struct party *lane_party(const struct run *);
 void lane_count_slot(struct run *, bool has_slot); /* idempotent */
 void lanes_sweep(struct runs *);
 void batches_held(const struct runs *, struct buf *keys); /* a part of runs_held() */
-bool run_is_cancelled(const struct run *);
+bool run_is_canceled(const struct run *);
 /* Whether its batch runs, it is admitted, and it need not stop. */
 bool run_may_call(const struct run *);
 /* Parks or ends a job that may not call. If it returns true, the call is dropped. */

@@ -73,10 +73,10 @@ static void assess(struct runs *runs, struct fit *fit)
 	fit->is_current = true;
 	if (fit->status == ST_AGAIN)
 		log_error("profile_cannot_run", L_STRN("profile", profile->name),
-			  L_STRN("key", fit->key), L_STR("why", fit->why.text));
+			  L_STRN("key", fit->key), L_STR("reason", fit->why.text));
 	if (fit->has_other_models)
 		log_warn("profile_has_other_models", L_STRN("profile", profile->name),
-			 L_STR("why",
+			 L_STR("reason",
 			       "its jobs were submitted with other model rows; this worker uses "
 			       "the rows that it read at its start"));
 	arena_free(a);
@@ -127,7 +127,7 @@ void fits_held(const struct runs *runs, struct buf *keys)
 
 static void log_fault(void *owner, const struct err *err)
 {
-	log_error("profiles_refused", L_STR("why", err->text));
+	log_error("profiles_refused", L_STR("reason", err->text));
 }
 
 void runs_follow_files(struct runs *runs)

@@ -47,7 +47,7 @@ static void job_of_row(struct run *r, const struct job_row *row)
 	job->round = (int)row->round;
 	job->batch = arena_str(r->arena, row->batch);
 	job->tenant = arena_str(r->arena, row->tenant);
-	job->subject = arena_str(r->arena, row->subject);
+	job->data_subject = arena_str(r->arena, row->data_subject);
 	job->traceparent = arena_str(r->arena, row->traceparent);
 	memcpy(job->salt, row->salt, SALT_BYTES);
 	stakes_stored(r->arena, job, row);
@@ -180,7 +180,7 @@ static struct tried tried_of(const struct orphan_job *o, int call_no)
 
 	for (int i = 0; i < o->n_attempt; i++) {
 		const struct attempt_row *t = &o->attempt[i];
-		const enum response_class class = response_class_read(t->why);
+		const enum response_class class = response_class_read(t->reason);
 
 		if (t->call_no != call_no)
 			continue;
@@ -202,11 +202,11 @@ static int lost_attempts(const struct orphan_job *o)
 
 	for (int i = 0; i < o->n_attempt; i++) {
 		const struct attempt_row *t = &o->attempt[i];
-		const enum response_class class = response_class_read(t->why);
+		const enum response_class class = response_class_read(t->reason);
 
 		if (t->step_no != o->n_step)
 			continue;
-		is_open = str_is(t->why, ATTEMPT_INTENT);
+		is_open = str_is(t->reason, ATTEMPT_INTENT);
 		n_maybe_billed += class < N_RESPONSE_CLASSES && response_maybe_billed(class);
 	}
 	return n_maybe_billed + is_open;
@@ -280,7 +280,7 @@ static void replay_turn(struct run *r)
 	if (status == ST_OK)
 		status = resume(r, &resumed, &err);
 	if (status != ST_OK) {
-		log_error("job_diverged", L_INT("job_no", r->job_no), L_STR("why", err.text));
+		log_error("job_diverged", L_INT("job_no", r->job_no), L_STR("reason", err.text));
 		r->loop = NULL;
 		end_outside(r, run_is_stopped(r) ? r->stop : STOP_diverged);
 		return;

@@ -20,7 +20,7 @@
  *  - PostgreSQL is away. The trail sends the write again, and the job waits.
  *  - PostgreSQL refuses the step's data. The job ends as `poison`.
  *  - A call fails. call.c tries again, parks the job, or feeds the failure to the loop.
- *  - The job is cancelled, superseded or expired. Its call is dropped, and the loop gets the input
+ *  - The job is canceled, superseded or expired. Its call is dropped, and the loop gets the input
  *    `stopped`.
  *  - The job must wait long. run_park() takes it out of memory.
  */
@@ -378,8 +378,8 @@ bool run_has_expired(const struct run *r, int64_t unix_ms)
 
 bool run_is_stopped(struct run *r)
 {
-	if (r->stop == STOP_NONE && run_is_cancelled(r))
-		r->stop = STOP_cancelled;
+	if (r->stop == STOP_NONE && run_is_canceled(r))
+		r->stop = STOP_canceled;
 	if (r->stop == STOP_NONE && run_has_expired(r, clock_unix_ms()))
 		r->stop = STOP_expired; /* a sweep might come after the next call */
 	return r->stop != STOP_NONE;

@@ -20,7 +20,7 @@ enum dimension {
 	CLASS,
 	KIND,
 	SEVERITY,
-	WHY,
+	REASON,
 	CAP,
 	STAGE,
 	TOPIC,
@@ -54,7 +54,7 @@ static const struct label {
 	[CLASS] = {"class", response_class_names, N_RESPONSE_CLASSES},
 	[KIND] = {"kind", VALUES(kinds)},
 	[SEVERITY] = {"severity", VALUES(severities)},
-	[WHY] = {"why", review_end_names, N_REVIEW_ENDS},
+	[REASON] = {"reason", review_end_names, N_REVIEW_ENDS},
 	[CAP] = {"cap", VALUES(caps)},
 	[STAGE] = {"stage", VALUES(stages)},
 	[TOPIC] = {"topic", NULL, 0}, /* filled from the settings */

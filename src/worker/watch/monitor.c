@@ -159,7 +159,7 @@ static void listen_now(void *owner)
 	    ST_OK)
 		return;
 	if (!m->has_warned)
-		log_warn("web_not_listening", L_STR("why", err.text));
+		log_warn("web_not_listening", L_STR("reason", err.text));
 	m->has_warned = true;
 	timer_start(m->again, LISTEN_AGAIN_MS, 0);
 }

@@ -29,7 +29,7 @@ void notify(const char *state)
 	if (fd < 0 || sendto(fd, state, strlen(state), MSG_DONTWAIT | MSG_NOSIGNAL,
 			     (const struct sockaddr *)&to,
 			     (socklen_t)(offsetof(struct sockaddr_un, sun_path) + n)) < 0)
-		log_warn("notify_failed", L_STR("state", state), L_STR("why", strerror(errno)));
+		log_warn("notify_failed", L_STR("state", state), L_STR("reason", strerror(errno)));
 	if (fd >= 0)
 		close(fd);
 }

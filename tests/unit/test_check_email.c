@@ -1,5 +1,5 @@
 /*
- * tests/unit/test_check_mail.c - the checks for mails, through failed_checks_of(): verdicts, spans
+ * tests/unit/test_check_email.c - the checks for mails, through failed_checks_of(): verdicts, spans
  * and sentences for readers. test_grounding.c has whole mails for `grounding`.
  */
 #include "check_world.h"
@@ -18,13 +18,13 @@ static const struct job english = {
 	.spec.variable = variables, .spec.n_variable = 4, .spec.language_code = STR("en")};
 static const struct job japanese = {.spec.language = LANG_JA, .spec.language_code = STR("ja")};
 
-struct mail {
+struct email {
 	struct str text;
 	const struct failed_check *failed; /* NULL: the check passes */
 };
 
-static struct mail check_mail(const char *spec, const struct job *j, const char *subject,
-			      const char *body)
+static struct email check_email(const char *spec, const struct job *j, const char *subject,
+				const char *body)
 {
 	static const struct str fields[] = {STR("subject"), STR("body")};
 	static const struct str rule = STR("Name our line 0800 555 0100. Stay under 90 words.");
@@ -40,7 +40,7 @@ static struct mail check_mail(const char *spec, const struct job *j, const char 
 	answer_join(arena, &profile, (struct str[]){str_c(subject), str_c(body)}, &answer);
 	const struct failed_checks all = failed_checks_of(arena, &profile, j, &answer);
 	assert_int_equal(all.n_hard, all.n && all.failed->hard);
-	return (struct mail){answer.text, all.n ? all.failed : NULL};
+	return (struct email){answer.text, all.n ? all.failed : NULL};
 }
 
 /* A ¦ separates the @bodies. Each has its failed spans between ⟦ and ⟧. */
@@ -55,7 +55,8 @@ static void assert_spans(const char *spec, const char *bodies)
 
 		for (int i = 0; str_part(&left, i % 2 ? "⟧" : "⟦", &part); i++)
 			buf_str(&body, part);
-		const struct mail m = check_mail(spec, &english, "Hi", arena_take(arena, &body).p);
+		const struct email m =
+			check_email(spec, &english, "Hi", arena_take(arena, &body).p);
 		for (int i = 0; m.failed && i < m.failed->n_span;
 		     at = span_end(m.failed->span[i++]))
 			buf_printf(
@@ -88,9 +89,9 @@ static void only_a_reviewers_note_is_a_fact(void **state)
 	const struct given_issue note = {.suggestion = STR("Offer 10 %.")};
 	struct job j = {.issue = &note, .n_issue = 1};
 
-	assert_non_null(check_mail(TYPE("grounding"), &j, "Hi", "Take ten percent.").failed);
+	assert_non_null(check_email(TYPE("grounding"), &j, "Hi", "Take ten percent.").failed);
 	j.round = 1;
-	assert_null(check_mail(TYPE("grounding"), &j, "Hi", "Take ten percent.").failed);
+	assert_null(check_email(TYPE("grounding"), &j, "Hi", "Take ten percent.").failed);
 }
 
 static void a_weekday_fits_its_date(void **state)
@@ -119,9 +120,9 @@ static void plain_finds_markup_and_odd_characters(void **state)
 		"9AM–5PM 2026–2027 A10–A12 e\u2011mail １００ＧＢ 5μg Привет, сор¦R-2600—I think¦"
 		"👩\u200d💻 ❤\ufe0f 葛\U000E0100 می\u200cروم");
 	assert_non_null(
-		check_mail(TYPE("plain_text"), &english, "Plan\r\nBcc: a@b.example", "Hi").failed);
+		check_email(TYPE("plain_text"), &english, "Plan\r\nBcc: a@b.example", "Hi").failed);
 	assert_non_null(
-		check_mail(TYPE("plain_text") ", \"field\": \"subject\"", &english, "a\nb", "Hi")
+		check_email(TYPE("plain_text") ", \"field\": \"subject\"", &english, "a\nb", "Hi")
 			.failed);
 }
 
@@ -134,16 +135,17 @@ static void the_language_is_judged_by_the_length(void **state)
 	const struct job de = {.spec.language_code = STR("de"),
 			       .spec.language_name = STR("German")};
 
-	assert_true(check_mail(TYPE("language"), &english, "Tarif", german).failed->hard);
-	assert_true(check_mail(TYPE("language"), &japanese, "Tarif", german).failed->hard);
-	assert_false(check_mail(TYPE("language"), &(struct job){.spec = job_spec}, "Tarif", german)
+	assert_true(check_email(TYPE("language"), &english, "Tarif", german).failed->hard);
+	assert_true(check_email(TYPE("language"), &japanese, "Tarif", german).failed->hard);
+	assert_false(check_email(TYPE("language"), &(struct job){.spec = job_spec}, "Tarif", german)
 			     .failed->hard);
-	assert_false(check_mail(TYPE("language"), &english, "Tarif", strstr(german, "Wir"))
+	assert_false(check_email(TYPE("language"), &english, "Tarif", strstr(german, "Wir"))
 			     .failed->hard);
-	assert_null(check_mail(TYPE("language"), &english, "Tarif", strstr(german, "neue")).failed);
-	assert_null(check_mail(TYPE("language"), &de, "Tarif", german).failed);
-	assert_null(check_mail(TYPE("language"), &japanese, "設定", mixed).failed);
-	assert_non_null(check_mail(TYPE("language"), &english, "設定", mixed).failed);
+	assert_null(
+		check_email(TYPE("language"), &english, "Tarif", strstr(german, "neue")).failed);
+	assert_null(check_email(TYPE("language"), &de, "Tarif", german).failed);
+	assert_null(check_email(TYPE("language"), &japanese, "設定", mixed).failed);
+	assert_non_null(check_email(TYPE("language"), &english, "設定", mixed).failed);
 }
 
 static void internal_facts_and_strange_links_stay_inside(void **state)
@@ -188,7 +190,7 @@ static void readers_get_a_sentence_in_their_language(void **state)
 
 	for (size_t i = 0; i < sizeof(rows) / sizeof(*rows); i++) {
 		const struct failed_check *failed =
-			check_mail(rows[i][0], &english, "Hi", rows[i][1]).failed;
+			check_email(rows[i][0], &english, "Hi", rows[i][1]).failed;
 
 		assert_string_equal(failed->sentence[LANG_EN].p, rows[i][2]);
 		assert_string_equal(failed->sentence[LANG_JA].p, rows[i][3]);
