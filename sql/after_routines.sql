@@ -24,8 +24,8 @@ end $$;
 -- New tables need these two steps, but a migration cannot call a routine.
 do $$
 begin
-	perform keep_no_samples(oid) from pg_class
+	perform disable_statistics(oid) from pg_class
 		where relnamespace = 'draftmill'::regnamespace and relkind in ('r', 'p')
 			and relowner = 'draftmill_owner'::regrole;
-	perform ensure_months();
+	perform ensure_partitions();
 end $$;

@@ -17,19 +17,19 @@ effective as not materialized (
 	where not exists (select from revocation r where r.job_no = d.job_no and r.n = d.n))
 
 -- I2: a job has an outcome or waits in the queue.
-select 'I2' as invariant, job_no, null::int as step_no, 'todo' as "table",
+select 'I2' as invariant, job_no, null::int as step_no, 'queue' as "table",
 	'the job has no outcome and is not in the queue; draftmill.requeue() rebuilds the queue'
 		as breach
 from job j
 where not exists (select from outcome o where o.job_no = j.job_no)
-	and not exists (select from todo t where t.job_no = j.job_no and t.what = 'run')
+	and not exists (select from queue t where t.job_no = j.job_no and t.kind = 'run')
 	and not exists (select from step s where s.job_no = j.job_no and s.action like 'finish %')
 union all
-select 'I2', job_no, null, 'todo', 'the job has ended but is still in the queue'
-from todo join outcome using (job_no) where what = 'run'
+select 'I2', job_no, null, 'queue', 'the job has ended but is still in the queue'
+from queue join outcome using (job_no) where kind = 'run'
 union all
-select 'I2', job_no, null, 'todo', 'a parked job must have a key, a time and no worker'
-from todo where parked_for is not null and (what <> 'run' or worker_id is not null
+select 'I2', job_no, null, 'queue', 'a parked job must have a key, a time and no worker'
+from queue where parked_for is not null and (kind <> 'run' or worker_id is not null
 	or coalesce(parked_on, '') = '' or parked_until is null)
 
 -- I3: no response is stored twice, and all steps ran under the job's stored profile.
@@ -46,8 +46,9 @@ union all
 select 'I3', job_no, null, 'profile', 'the profile version of the job was changed or deleted'
 from job where (profile_sha, profile) not in (select profile_sha, name from version)
 union all
-select 'I3', null, null, 'critic_baseline', 'a baseline belongs to no profile version'
-from critic_baseline b where not exists (select from profile p where p.profile_sha = b.profile_sha)
+select 'I3', null, null, 'critic_input_baseline', 'a baseline belongs to no profile version'
+from critic_input_baseline b
+where not exists (select from profile p where p.profile_sha = b.profile_sha)
 
 -- I4: a critique judges a stored draft, and a draft is refined only for a reason.
 union all
@@ -58,7 +59,7 @@ union all
 select 'I4', job_no, step_no, 'draft', 'the draft was refined without a critique or a failed check'
 from draft d where from_draft_no is not null
 	and not exists (select from job j where j.job_no = d.job_no
-		and brought_draft and d.from_draft_no = 0)
+		and has_initial_draft and d.from_draft_no = 0)
 	and not exists (select from critique c
 		where c.job_no = d.job_no and c.draft_no = d.from_draft_no)
 	and not exists (select from draft f
@@ -72,7 +73,8 @@ union all
 select 'I4', job_no, step_no, 'issue', 'the issue cites a source that the job does not have'
 from issue i join job j using (job_no)
 cross join lateral (select ltrim(convert_from(j.payload, 'UTF8'), chr(65279))::json as message) m
-where i.source is not null and j.payload is not null and (i.invalid_citation is not null or not exists (
+where i.source is not null and j.payload is not null
+	and (i.invalid_citation is not null or not exists (
 	select from json_array_elements(coalesce(message -> 'data', message) -> 'sources') s
 	where s ->> 'id' = i.source))
 union all
@@ -107,7 +109,7 @@ union all
 select 'I7', job_no, step_no, 'outbox', 'the early event of draft ' || draft_no || ' is missing'
 from draft d join job using (job_no) join version using (profile_sha)
 where events = 'drafts' and round = 0
-	and (from_draft_no is not null or brought_draft or candidates is distinct from 2
+	and (from_draft_no is not null or has_initial_draft or candidates is distinct from 2
 		or exists (select from step s
 			where s.job_no = d.job_no and chosen_draft_no = draft_no))
 	and not exists (select from outbox b where b.job_no = d.job_no
@@ -117,7 +119,7 @@ union all
 select 'I7', job_no, null, 'outbox_sent', 'the event `' || kind || '` must be either sent or queued'
 from outbox b
 where exists (select from outbox_sent s where s.job_no = b.job_no and s.kind = b.kind)
-	= exists (select from todo t where t.job_no = b.job_no and t.what = b.kind)
+	= exists (select from queue t where t.job_no = b.job_no and t.kind = b.kind)
 union all
 select 'I7', job_no, null, 'outbox', 'the event `' || kind || '` was sent, but its row is missing'
 from outbox_sent s
@@ -125,7 +127,8 @@ where not exists (select from outbox b where b.job_no = s.job_no and b.kind = s.
 
 -- I8: a text ships only if it met all conditions.
 union all
-select 'I8', job_no, step_no, 'outcome', 'the text shipped with a failed hard check, or has no draft'
+select 'I8', job_no, step_no, 'outcome',
+	'the text shipped with a failed hard check, or has no draft'
 from outcome left join draft using (job_no, draft_no)
 where outcome in ('passed', 'direct') and n_hard_failed is distinct from 0
 union all
@@ -151,7 +154,8 @@ where outcome in ('passed', 'direct') and role = 'tool'
 	and severity >= p.severity_threshold
 union all
 select 'I8', job_no, null, 'release', 'the text may be sent, but no export has it'
-from v_job_status r where state = 'ready' and not exists (select from release x where x.job_no = r.job_no)
+from v_job_status r where state = 'ready'
+	and not exists (select from release x where x.job_no = r.job_no)
 union all
 select 'I8', job_no, null, 'release', 'the text was released although it may not be sent'
 from release x
@@ -200,7 +204,8 @@ union all
 select 'I10', job_no, null, 'release',
 	'a review must be released if it was approved or edited, else not'
 from outcome left join review_end e using (job_no) left join release r using (job_no)
-where outcome = 'escalated' and (r.job_no is null) = coalesce(e.reason in ('approve', 'edit'), false)
+where outcome = 'escalated'
+	and (r.job_no is null) = coalesce(e.reason in ('approve', 'edit'), false)
 union all
 select 'I10', job_no, null, 'open_review',
 	'the queue has lost the review or its decision; draftmill.requeue() rebuilds the queue'
@@ -220,12 +225,12 @@ where relnamespace = 'draftmill'::regnamespace and relkind in ('r', 'p') and (ro
 		or (pg_has_role(login.oid, ours, 'usage')
 			and not pg_has_role(login.oid, relowner, 'member')))
 	and not (pg_has_role(login.oid, 'draftmill_worker', 'usage')
-		and relname in ('worker', 'worker_lease', 'todo', 'intake_offset'))
+		and relname in ('worker', 'worker_lease', 'queue', 'intake_offset'))
 	and (has_table_privilege(login.oid, c.oid, 'delete, truncate, trigger')
 		or has_any_column_privilege(login.oid, c.oid, 'update, references')
 		or pg_has_role(login.oid, relowner, 'member')
 		or (has_any_column_privilege(login.oid, c.oid, 'insert')
-			and (relname in ('decision', 'revocation', 'review_end', 'undo_time')
+			and (relname in ('decision', 'revocation', 'review_end', 'undo_window')
 				or not pg_has_role(login.oid, 'draftmill_worker', 'usage'))))
 
 -- I14: an outcome names a stored draft.

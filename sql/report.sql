@@ -6,7 +6,7 @@ with by_version as materialized (
 	from unnest(array['end', 'usage', 'checks', 'time', 'wall_time', 'call',
 		'critique', 'issue',
 		'failure', 'review', 'edits']) as wanted,
-		lateral (select * from draftmill.sums(wanted, $1, null) offset 0) sums
+		lateral (select * from draftmill.rollups(wanted, $1, null) offset 0) rollups
 	group by 1, 2, 3, 4, 5),
 s as materialized (
 	select measure, kind, item, sum(n) as n, sum(total) as total,
@@ -63,7 +63,8 @@ select json_build_object(
 	select name as profile, mode, encode(checks_sha, 'hex') as checks,
 		sum(n * (measure = 'end')::int) as n_jobs,
 		sum(n * (measure = 'checks')::int) as n_outputs,
-		sum(n * (kind = 'failing')::int) as n_before, sum(n * (item = 'failing')::int) as n_after,
+		sum(n * (kind = 'failing')::int) as n_before,
+			sum(n * (item = 'failing')::int) as n_after,
 		round(sum(total) filter (where kind in ('input_tokens', 'output_tokens'))
 			/ sum(n) filter (where measure = 'end')) as tokens_per_job,
 		round(sum(total) filter (where kind = 'cost')
@@ -119,7 +120,7 @@ select json_build_object(
 	select kind as model, item as class, sum(n) as n
 	from (select kind, item, n from s where measure = 'failure'
 		union all
-		select coalesce(model_asked, role), class, 1
+		select coalesce(requested_model, role), class, 1
 		from (select job_no from running
 			where job_no in (select job_no from draftmill.attempt
 			where job_no >= (select min(job_no) from running))) r,

@@ -40,7 +40,7 @@ groups:
         expr: max(draftmill_jobs_parked) > 0
         for: 30m
         annotations:
-          summary: "jobs have been parked for 30 minutes; todo.parked_for says why"
+          summary: "jobs have been parked for 30 minutes; queue.parked_for says why"
           runbook: >-
             Jobs wait for a model, a batch or money. Run `draftmill batch`. Resume the batch or
             raise its cap.
@@ -90,7 +90,7 @@ groups:
             Decide reviews sooner, or give the jobs a later not_after.
 
   # Does the loop still pay? These rules judge the last 6 hours of the whole fleet, against the week
-  # that ended a day ago. They are silent under 200 jobs. `draftmill report --alarms` judges each
+  # that ended a day ago. They are silent under 200 jobs. `draftmill report --alerts` judges each
   # profile by itself, needs fewer jobs, and also sees one category of issues take over.
   - name: draftmill-quality
     interval: 2m

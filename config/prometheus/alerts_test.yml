@@ -72,7 +72,7 @@ tests:
         eval_time: 31m
         exp_alerts:
           - exp_annotations:
-              summary: "jobs have been parked for 30 minutes; todo.parked_for says why"
+              summary: "jobs have been parked for 30 minutes; queue.parked_for says why"
               runbook: >-
                 Jobs wait for a model, a batch or money. Run `draftmill batch`. Resume the batch or
                 raise its cap.

@@ -1,6 +1,6 @@
 /*
- * db/trail.h - a worker's writes to the trail. The same commits keep the queue `todo`, the
- * intake offsets and the slices of money.
+ * db/trail.h - a worker's writes to the trail. The same commits keep the table `queue`, the
+ * intake offsets and the grants of money.
  *
  * Writes are queued and committed together. One commit is under way at a time, and each begins with
  * the fence. A write is retried until it is stored or refused, so callers see no outage.
@@ -68,13 +68,13 @@ struct intake {
 	const struct step_rows *first; /* it may end the job at once */
 	const struct profile *profile; /* it is stored if the database lacks it */
 };
-/* Stores the key, the job, its row in todo and its first step. The struct itself is copied. */
+/* Stores the key, the job, its row in queue and its first step. The struct itself is copied. */
 void trail_intake(struct trail *, const struct intake *, stored_fn *, void *owner);
 
 /* Reads a profile version in the next commit. */
 void trail_find_profile(struct trail *, const uint8_t sha[SHA_BYTES], stored_fn *, void *owner);
 
-/* Stores a step with its rows. If it ends the job, its events take the job's place in todo. */
+/* Stores a step with its rows. If it ends the job, its events take the job's place in queue. */
 void trail_step(struct trail *, const struct step_rows *, stored_fn *, void *owner);
 
 /* Stores an intent that no step carries, or the end of an intent. */
@@ -98,25 +98,25 @@ struct parking {
 	int64_t until_ms;     /* Unix time; it resumes no sooner */
 	int64_t not_after_ms; /* Unix time; then it is taken over in any case. ROW_NULL: never */
 };
-/* The worker gives the job up. Only its todo row changes, so the trail does not grow. */
+/* The worker gives the job up. Only its queue row changes, so the trail does not grow. */
 void trail_park(struct trail *, const struct parking *, stored_fn *, void *owner);
 
 /* How a cap stood when a worker drew on it. Micro-USD. */
 struct draw {
 	int64_t cap;	  /* ROW_NULL: there is none, and the next two mean nothing */
-	int64_t ceiling;  /* the slice could grow to this */
+	int64_t ceiling;  /* the grant could grow to this */
 	int64_t unspent;  /* of the cap, by the whole fleet; reserves do not count */
 	bool is_canceled; /* the batch */
 };
 
-/* A worker's totals under one cap, for draw_money() in SQL. Micro-USD. */
-struct slice_row {
-	int64_t worker_id, slice_no, commit_no;
+/* A worker's totals under one cap, for acquire_budget_grant() in SQL. Micro-USD. */
+struct grant_row {
+	int64_t worker_id, grant_no, commit_no;
 	struct str batch; /* absent: the cap is the day's */
 	int64_t spent, reserved;
 	int64_t sent;	  /* the part of `reserved` that is on the wire */
 	int64_t refused;  /* the cheapest call that was parked for this cap; 0: none */
-	bool draws;	  /* even if the slice is large enough */
+	bool draws;	  /* even if the grant is large enough */
 	bool draws_ahead; /* more than it needs now */
 
 	/* The answer. It holds once the commit is acknowledged. */
@@ -124,10 +124,10 @@ struct slice_row {
 	bool has_drawn;
 	struct draw draw;
 };
-/* @add runs before each commit is sent or sent again, and calls trail_slice(). @stored runs after
+/* @add runs before each commit is sent or sent again, and calls trail_grant(). @stored runs after
  * the commit, before the callbacks of its writes. */
-void trail_carry_slices(struct trail *, reactor_fn *add, reactor_fn *stored, void *owner);
-void trail_slice(struct trail *, struct slice_row *); /* borrowed until either runs again */
+void trail_carry_grants(struct trail *, reactor_fn *add, reactor_fn *stored, void *owner);
+void trail_grant(struct trail *, struct grant_row *); /* borrowed until either runs again */
 /* Makes a commit even if no write waits. */
 void trail_commit_soon(struct trail *);
 
@@ -135,7 +135,7 @@ void trail_commit_soon(struct trail *);
 void trail_dead_letter(struct trail *, const struct dead_letter_row *, const struct outbox_row *,
 		       stored_fn *, void *owner);
 
-/* Stores that an event is on its topic, and deletes its row in todo. The row is copied. It goes
+/* Stores that an event is on its topic, and deletes its row in queue. The row is copied. It goes
  * with the next commit, and causes one only after 100 ms. */
 void trail_sent(struct trail *, const struct sent_row *);
 

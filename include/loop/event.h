@@ -25,7 +25,7 @@ enum { EVENT_BYTES_MAX = 900000 };
 extern const char *const early_kinds[LOOP_DRAFTS + 1];
 bool event_is_early(struct str kind);
 
-/* The topic of dead letters, and their kind in outbox and todo. */
+/* The topic of dead letters, and their kind in outbox and queue. */
 #define DEAD_LETTER_TOPIC "jobs.dlq"
 #define DEAD_LETTER_KIND "dead_letter"
 

@@ -81,7 +81,7 @@ struct table {
 	H(BIGINT, worker_id) T(at) \
 	P(BYTES, payload)   /* the record's value as received */ \
 	H(SHA, seal) \
-	H(SMALLINT, round) H(BIGINT, parent_no) H(BOOLEAN, brought_draft) H(TEXT, language) \
+	H(SMALLINT, round) H(BIGINT, parent_no) H(BOOLEAN, has_initial_draft) H(TEXT, language) \
 	U(SHA, hash)        /* the start of the chain */
 
 /* What makes a job unique. It follows from the job's row, and it outlives that row's month. */
@@ -89,7 +89,7 @@ struct table {
 	H(UUID, key) \
 	P(SHA, sha)         /* content_sha() */ \
 	H(BIGINT, job_no) \
-	P(TEXT, data_subject) H(BOOLEAN, of_content) /* for erase(), when the job's row is gone */ \
+	P(TEXT, data_subject) H(BOOLEAN, is_content_id) /* for erase(), when the job's row is gone */ \
 	H(BIGINT, revision) H(SMALLINT, round) \
 	H(UUID, first_key)  /* the key of revision 0 */
 
@@ -102,7 +102,7 @@ struct table {
 	H(SMALLINT, n_maybe_billed) \
 	H(SMALLINT, intents) /* 1: this row is the intent of the action's call */ \
 	/* The response. */ \
-	H(TEXT, role) H(TEXT, model_asked) H(TEXT, model) \
+	H(TEXT, role) H(TEXT, requested_model) H(TEXT, model) \
 	P(TEXT, request_id) H(TEXT, class) P(TEXT, finish_reason) \
 	H(SMALLINT, http_status) P(TEXT, headers) H(BOOLEAN, whole) \
 	H(BIGINT, input_tokens) H(BIGINT, cached_tokens) H(BIGINT, output_tokens) \
@@ -170,7 +170,7 @@ struct table {
 	H(BIGINT, job_no) H(TEXT, kind) H(INTEGER, partition) H(BIGINT, offset) T(at) U(SHA, hash)
 
 #define DEAD_LETTER_ROW(H, P, I, U, T) \
-	H(BIGINT, dead_letter_no) /* drawn like a job number; names it in outbox and todo */ \
+	H(BIGINT, dead_letter_no) /* drawn like a job number; names it in outbox and queue */ \
 	H(TEXT, cluster) H(TEXT, topic) H(INTEGER, partition) H(BIGINT, offset) \
 	P(SHA, value_sha)         /* for a null value, that of the empty text */ \
 	H(TEXT, reason) P(TEXT, detail) P(BYTES, key) P(BYTES, value) \

@@ -5,7 +5,7 @@
  *	spend_reserve() --> a commit of the trail --> spend_start() --> request --> spend_settle()
  *
  * The commit that stores a call's intent also stores what the worker has spent and reserved, and
- * draws a larger slice if it must. So the database knows the worst case before a request leaves.
+ * draws a larger grant if it must. So the database knows the worst case before a request leaves.
  *
  * Every function takes NULL for `struct spend`. Then nothing is capped, as in `draftmill try`.
  */
@@ -37,8 +37,8 @@ struct reservation {
 		RESERVATION_SENT
 	} state;
 	int64_t micro_usd;
-	struct slice *slice[N_CAP_KINDS];
-	int n_slice;
+	struct budget_grant *grant[N_CAP_KINDS];
+	int n_grant;
 	int64_t commit_no; /* the first commit that carries it */
 	TAILQ_ENTRY(reservation) link;
 	TAILQ_HEAD(reservations, reservation) * queue;

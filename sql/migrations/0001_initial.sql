@@ -53,7 +53,7 @@ create domain personal_uuid as uuid;
 
 -- ---- job numbers ----
 -- Workers allocate job numbers in blocks of 4096. routines/jobs.sql describes their format.
-create sequence job_block as bigint increment 4096 cache 1;
+create sequence job_no_block as bigint increment 4096 cache 1;
 
 -- ---- bookkeeping ----
 create table migration (
@@ -73,87 +73,90 @@ create table routine_file (
 -- One row for each start of a worker. It is updated once, when the worker ends. Each commit of the
 -- worker holds a share lock on the row, so no commit can follow its death: see fence().
 create table worker (
-	worker_id bigint generated always as identity primary key,
-	host      text not null,
-	pid       int not null,
-	version   text not null,
-	topics    text not null default '', -- the Kafka cluster and prefix that it publishes to
-	timeline  text not null default substr(pg_walfile_name(pg_current_wal_lsn()), 1, 8),
-	born_at   timestamptz not null default clock_timestamp(),
-	died_at   timestamptz,
-	died_of   text
+	worker_id  bigint generated always as identity primary key,
+	host       text not null,
+	pid        int not null,
+	version    text not null,
+	topics     text not null default '', -- the Kafka cluster and prefix that it publishes to
+	timeline   text not null default substr(pg_walfile_name(pg_current_wal_lsn()), 1, 8),
+	started_at timestamptz not null default clock_timestamp(),
+	ended_at   timestamptz,
+	end_reason text
 );
 
 -- The lease has a table of its own, so that a heartbeat never waits for a commit.
 create table worker_lease (
-	worker_id   bigint primary key,
-	lease_until timestamptz not null,
-	daily_cap     bigint,                  -- its spend.daily_cap_usd, in micro-USD
-	alarms      text not null default '' -- its models at fault, one a line
+	worker_id          bigint primary key,
+	lease_until        timestamptz not null,
+	daily_cap          bigint,                  -- its spend.daily_cap_usd, in micro-USD
+	unavailable_models text not null default '' -- its models at fault, one a line
 ) with (fillfactor = 10, autovacuum_vacuum_threshold = 50);
 
--- A worker's part of one cap, in micro-USD. draw_money() writes it in the commit that stores the
--- worker's steps and intents. It cannot be rebuilt, because probes leave no trail.
-create table slice (
+-- A worker's part of one cap, in micro-USD. acquire_budget_grant() writes it in the commit that
+-- stores the worker's steps and intents. It cannot be rebuilt, because probes leave no trail.
+create table budget_grant (
 	worker_id     bigint,                    -- 0: a command, see charge_day()
-	slice_no      bigint,
+	grant_no      bigint,
 	commit_no     bigint not null,
-	batch         text,                      -- null: it is a slice of the daily cap
+	batch         text,                      -- null: it is a grant of the daily cap
 	day           date not null,             -- of the last commit, UTC
 	spent         bigint not null,
 	spent_earlier bigint not null default 0, -- the part of it before that day
 	reserved      bigint not null,           -- the worst case of the open requests
 	granted       bigint not null,           -- spent and reserved stay within it
-	primary key (worker_id, slice_no)
+	primary key (worker_id, grant_no)
 ) with (fillfactor = 50);
-create index slice_batch on slice (batch, day);
+create index budget_grant_batch on budget_grant (batch, day);
 
 -- Makes sure that an identity (source, id, revision) becomes only one job. The key is 128 bits of
 -- the identity's SHA-256. The table is not partitioned, so a row outlives the month of its job.
 create table job_key (
-	key        uuid primary key,
-	sha        personal_bytea,             -- of the content: tells a duplicate from a change
-	job_no     bigint not null,
-	data_subject    personal_text,              -- erase() needs these two after the month is dropped
-	of_content boolean not null default false, -- the id is a hash of the job's content
-	revision   bigint not null default 0,
-	round      smallint not null default 0, -- see table job
-	first_key  uuid                        -- of revision 0; submit finds later ones by it
+	key           uuid primary key,
+	-- of the content: tells a duplicate from a change
+	sha           personal_bytea,
+	job_no        bigint not null,
+	-- erase() needs these two after the month is dropped
+	data_subject  personal_text,
+	is_content_id boolean not null default false, -- the id is a hash of the job's content
+	revision      bigint not null default 0,
+	round         smallint not null default 0,    -- see table job
+	-- of revision 0; submit finds later ones by it
+	first_key     uuid
 );
 create index job_key_job_no on job_key (job_no);
 create index job_key_first_key on job_key (first_key) where revision > 0 or round > 0;
 
--- The queue of work. `what` is 'run' for a job without an outcome. Otherwise it is the kind of an
+-- The queue of work. `kind` is 'run' for a job without an outcome. Otherwise it is the kind of an
 -- event that is not on its topic yet. requeue() can rebuild the table from the trail.
-create table todo (
+create table queue (
 	job_no       bigint,
-	what         text,
+	kind         text,
 	worker_id    bigint,         -- null: an orphan or parked
 	parked_for   text,           -- the reason; null: it is not parked
 	parked_on    text,           -- a key for what it waits on; kept afterwards
 	parked_until timestamptz(3), -- it resumes no sooner; kept afterwards
 	not_after    timestamptz(3), -- then a parked job is loaded, in order to end
-	primary key (job_no, what)
+	primary key (job_no, kind)
 ) with (fillfactor = 80);
-create index todo_orphan on todo (job_no) where worker_id is null and parked_for is null;
-create index todo_parked on todo (parked_on, parked_until) where parked_for is not null;
-create index todo_deadline on todo (not_after) where not_after is not null;
+create index queue_orphan on queue (job_no) where worker_id is null and parked_for is null;
+create index queue_parked on queue (parked_on, parked_until) where parked_for is not null;
+create index queue_deadline on queue (not_after) where not_after is not null;
 
 -- What a worker was processing when it crashed: a message as topic/partition/offset, or a job's
 -- number. After three crashes the message or job is poison.
 create table crash (
 	incident text primary key, -- one crash counts once
-	what     text not null,
+	target   text not null,
 	at       timestamptz not null default clock_timestamp()
 );
-create index crash_what on crash (what);
+create index crash_target on crash (target);
 
 -- This database has stored all records of a Kafka partition below next_offset. After a restore from
 -- a backup, intake starts again from there.
 create table intake_offset (
 	cluster     text,
 	topic       text,
-	partition        int,
+	partition   int,
 	next_offset bigint not null,
 	primary key (cluster, topic, partition)
 ) with (fillfactor = 10);
@@ -162,7 +165,7 @@ create table intake_offset (
 create table batch (
 	batch      text primary key,
 	state      text not null default 'running', -- running paused canceled
-	reason        text,                            -- it does not run: manual budget escalations
+	reason     text,                            -- it does not run: manual budget escalations
 	detail     text,                            -- of escalations: the commonest stop reason
 	budget     bigint,                          -- micro-USD
 	changed_at timestamptz not null default clock_timestamp(),
@@ -198,46 +201,51 @@ create table profile (
 
 -- How many input tokens a version's critic read in its first 20 calls. v_critic_input measures
 -- growth against this. The row stays when the months of those calls are dropped.
-create table critic_baseline (
-	profile_sha bytea primary key,
-	n_call      smallint not null, -- always 20
-	input_tokens   bigint not null,   -- the mean of those calls
-	at          timestamptz not null default clock_timestamp()
+create table critic_input_baseline (
+	profile_sha  bytea primary key,
+	n_call       smallint not null, -- always 20
+	input_tokens bigint not null,   -- the mean of those calls
+	at           timestamptz not null default clock_timestamp()
 );
 
 -- A job as it was taken in.
 create table job (
-	job_no        bigint primary key,
-	source        text not null,
-	id            text,                     -- null: it was a hash of the content and is erased
-	revision      bigint not null,
-	batch         text,
-	tenant        text,
-	data_subject       personal_text,            -- the person written about
-	tags          personal_text,            -- JSON array
-	attributes    personal_text,            -- further CloudEvents attributes, JSON object
-	traceparent   text,
-	profile       text not null,
-	profile_sha   bytea not null,
-	arm           text,                     -- of an A/B comparison; null: the profile has none
-	stakes        text not null,            -- low normal high
-	not_after     timestamptz(3),
-	salt          personal_bytea,           -- 16 bytes; null once the person's texts are erased
-	cluster       text not null,
-	topic         text not null,
-	partition          int not null,
-	"offset"      bigint not null,
-	worker_id     bigint not null,
-	at            timestamptz(3) not null,
+	job_no            bigint primary key,
+	source            text not null,
+	-- null: it was a hash of the content and is erased
+	id                text,
+	revision          bigint not null,
+	batch             text,
+	tenant            text,
+	data_subject      personal_text,                  -- the person written about
+	tags              personal_text,                  -- JSON array
+	-- further CloudEvents attributes, JSON object
+	attributes        personal_text,
+	traceparent       text,
+	profile           text not null,
+	profile_sha       bytea not null,
+	-- of an A/B comparison; null: the profile has none
+	arm               text,
+	stakes            text not null,                  -- low normal high
+	not_after         timestamptz(3),
+	-- 16 bytes; null once the person's texts are erased
+	salt              personal_bytea,
+	cluster           text not null,
+	topic             text not null,
+	partition         int not null,
+	"offset"          bigint not null,
+	worker_id         bigint not null,
+	at                timestamptz(3) not null,
 	-- The value of the Kafka record. Intake may have raised the revision in it.
-	payload       personal_bytea compression lz4,
-	seal          bytea not null,
-	stakes_source     text,                     -- job, profile, or a rule: stakes_rules[0] VARIABLE
-	round         smallint not null default 0, -- 1 or 2: a person sent the text back
-	parent_no     bigint,                   -- the round before it; null in round 0
-	brought_draft boolean not null default false, -- draft 0 came with the job
-	language      text,                     -- ISO 639 code; null: the job names none
-	hash          bytea                     -- the start of the chain
+	payload           personal_bytea compression lz4,
+	seal              bytea not null,
+	-- job, profile, or a rule: stakes_rules[0] VARIABLE
+	stakes_source     text,
+	round             smallint not null default 0,    -- 1 or 2: a person sent the text back
+	parent_no         bigint,                         -- the round before it; null in round 0
+	has_initial_draft boolean not null default false, -- draft 0 came with the job
+	language          text,                           -- ISO 639 code; null: the job names none
+	hash              bytea                           -- the start of the chain
 ) partition by range (job_no);
 create index job_batch on job (batch) where batch is not null;
 create index job_id on job (id text_pattern_ops); -- for `draftmill show ID`; it compares bytes
@@ -248,36 +256,40 @@ create index job_parent on job (parent_no) where parent_no is not null;
 create table step (
 	job_no          bigint,
 	step_no         int,
-	input            text not null,          -- started responded call_failed resumed stopped
-	profile_sha     bytea not null,         -- the same as its job's
+	-- started responded call_failed resumed stopped
+	input           text not null,
+	profile_sha     bytea not null,                 -- the same as its job's
 	call_no         smallint,
 	worker_id       bigint not null,
 	at              timestamptz(3) not null,
 	active_ms       bigint not null,
-	stop            text,                   -- stopped: why
-	lost            smallint,               -- resumed, stopped: lost attempts of the open call
-	models          text compression lz4,   -- resumed: the models from here on, as JSON
-	n_maybe_billed  smallint,               -- earlier attempts that may have been billed
-	intents         smallint,               -- bit i: the action's call i may now be sent
+	stop            text,                           -- stopped: why
+	-- resumed, stopped: lost attempts of the open call
+	lost            smallint,
+	models          text compression lz4,           -- resumed: the models from here on, as JSON
+	-- earlier attempts that may have been billed
+	n_maybe_billed  smallint,
+	-- bit i: the action's call i may now be sent
+	intents         smallint,
 	role            text,
-	model_asked     text,
-	model           text,                   -- the one that answered; it sets the price
+	requested_model text,
+	model           text,                           -- the one that answered; it sets the price
 	request_id      personal_text,
 	class           text,
 	finish_reason   personal_text,
 	http_status     smallint,
 	headers         personal_text,
 	whole           boolean not null default false,
-	input_tokens       bigint,
+	input_tokens    bigint,
 	cached_tokens   bigint,
-	output_tokens      bigint,
+	output_tokens   bigint,
 	cost_micro_usd  bigint,
 	latency_ms      bigint,
-	n_spans        int,                    -- given to the refiner; 0: the whole text
-	n_edits         int,                    -- taken from the refiner's response
+	n_spans         int,                            -- given to the refiner; 0: the whole text
+	n_edits         int,                            -- taken from the refiner's response
 	-- Why not all edits were taken: format, unchanged, entity or check:NAME.
 	rejected        text,
-	response           personal_bytea compression lz4, -- the body as received
+	response        personal_bytea compression lz4, -- the body as received
 	seal            bytea not null,
 	-- One of `call ROLE CALLNO[, ROLE CALLNO]`, `wait` and `finish OUTCOME REASON`.
 	action          text not null,
@@ -286,11 +298,15 @@ create table step (
 	critique_sha    bytea,
 	issue_sha       bytea,
 	attempt_sha     bytea,
-	hash            bytea not null,         -- the chain: covers this row and the hash before it
-	better          text,                   -- of two candidates: first second tie invalid
-	better_reasons  personal_text,          -- the critic's, or why its answer is invalid
-	chosen_draft_no smallint,               -- the candidate that the loop goes on with
-	chosen_by       text,                   -- only_candidate equal checks both_orders one_order tie_rule
+	-- the chain: covers this row and the hash before it
+	hash            bytea not null,
+	-- of two candidates: first second tie invalid
+	better          text,
+	-- the critic's, or why its answer is invalid
+	better_reasons  personal_text,
+	chosen_draft_no smallint,                       -- the candidate that the loop goes on with
+	-- only_candidate equal checks both_orders one_order tie_rule
+	chosen_by       text,
 	primary key (job_no, step_no)
 ) partition by range (job_no);
 -- A call never has two stored responses.
@@ -306,7 +322,7 @@ create table attempt (
 	attempt_no  int,
 	worker_id   bigint not null,
 	at          timestamptz(3) not null,
-	reason         text not null, -- intent, withdrawn (not sent), or a failure's class
+	reason      text not null, -- intent, withdrawn (not sent), or a failure's class
 	http_status smallint,      -- these three describe a failure
 	latency_ms  bigint,
 	detail      personal_text,
@@ -336,37 +352,37 @@ create table draft (
 
 -- The verdict of the critic, or of a tool, on one draft.
 create table critique (
-	job_no     bigint,
-	step_no    int,
-	draft_no   smallint not null,
-	valid      boolean not null,
-	invalid_reason      personal_text,
-	score      smallint,                    -- 0..100; null: not valid, or none is asked for
-	verdict    text,
-	reasons    personal_text compression lz4,
-	seal       bytea not null,
-	n_issue    smallint not null,
-	n_ignored  int not null,
-	shape      text,                        -- of the response: whole fence prose thinking
-	n_cut      int not null default 0,      -- issues over five
-	n_unlisted smallint not null default 0, -- marked categories without an issue
+	job_no         bigint,
+	step_no        int,
+	draft_no       smallint not null,
+	valid          boolean not null,
+	invalid_reason personal_text,
+	score          smallint,                    -- 0..100; null: not valid, or none is asked for
+	verdict        text,
+	reasons        personal_text compression lz4,
+	seal           bytea not null,
+	n_issue        smallint not null,
+	n_ignored      int not null,
+	shape          text,                        -- of the response: whole fence prose thinking
+	n_cut          int not null default 0,      -- issues over five
+	n_unlisted     smallint not null default 0, -- marked categories without an issue
 	primary key (job_no, step_no)
 ) partition by range (job_no);
 
 -- One fault that a critique names.
 create table issue (
-	job_no     bigint,
-	step_no    int,
-	n          smallint,
-	category   personal_text,
-	severity   smallint not null,
-	at         int,           -- span in the draft, bytes
-	length     int,
-	snippet    personal_text compression lz4,
-	suggestion personal_text compression lz4,
-	seal       bytea not null,
-	source     personal_text, -- the id of the source that the critic cites
-	invalid_citation   personal_text, -- a cited id that no source of the job has
+	job_no           bigint,
+	step_no          int,
+	n                smallint,
+	category         personal_text,
+	severity         smallint not null,
+	at               int,           -- span in the draft, bytes
+	length           int,
+	snippet          personal_text compression lz4,
+	suggestion       personal_text compression lz4,
+	seal             bytea not null,
+	source           personal_text, -- the id of the source that the critic cites
+	invalid_citation personal_text, -- a cited id that no source of the job has
 	primary key (job_no, step_no, n)
 ) partition by range (job_no);
 
@@ -379,9 +395,9 @@ create table outcome (
 	score          smallint,
 	n_iterations   smallint not null,
 	n_calls        smallint not null,
-	input_tokens      bigint not null,
+	input_tokens   bigint not null,
 	cached_tokens  bigint not null,
-	output_tokens     bigint not null,
+	output_tokens  bigint not null,
 	cost_micro_usd bigint not null,
 	active_ms      bigint not null,
 	worker_id      bigint not null,
@@ -413,24 +429,24 @@ create table outbox (
 
 -- Where an event lies on its topic.
 create table outbox_sent (
-	job_no   bigint,
-	kind     text,
-	partition     int not null,
-	"offset" bigint not null,
-	at       timestamptz(3) not null,
-	hash     bytea,
+	job_no    bigint,
+	kind      text,
+	partition int not null,
+	"offset"  bigint not null,
+	at        timestamptz(3) not null,
+	hash      bytea,
 	primary key (job_no, kind)
 ) partition by range (job_no);
 
--- A batch as it was after each change. `who` is the name that the caller gave; `login` is proven.
+-- A batch as it was after each change. `actor` is the name that the caller gave; `login` is proven.
 create table batch_change (
 	change_no bigint generated always as identity primary key,
 	batch     text not null,
 	state     text not null,
-	reason       text,
+	reason    text,
 	detail    text,
 	budget    bigint,
-	who       text not null,
+	actor     text not null,
 	login     text not null default session_user,
 	at        timestamptz not null
 );
@@ -456,7 +472,7 @@ create table dead_letter (
 	dead_letter_no bigint primary key,
 	cluster        text not null,
 	topic          text not null,
-	partition           int not null,
+	partition      int not null,
 	"offset"       bigint not null,
 	value_sha      personal_bytea,
 	reason         text not null,
@@ -472,7 +488,7 @@ create table dead_letter (
 	first_sha      personal_bytea,
 	worker_id      bigint not null,
 	at             timestamptz(3) not null,
-	data_subject        personal_text,
+	data_subject   personal_text,
 	salt           personal_bytea,
 	seal           bytea,
 	hash           bytea,
@@ -495,21 +511,23 @@ create table judge_sample (
 
 -- One request, stored before it is sent. It names drafts and not a kind, so two questions about
 -- the same pair share their verdicts.
-create table judgement (
-	judgement_no   bigint generated always as identity primary key,
+create table judgment (
+	judgment_no    bigint generated always as identity primary key,
 	job_no         bigint not null,
-	first_no       smallint not null,                -- the drafts in the order shown
-	second_no      smallint not null,                -- the same number: a critique of one draft
+	first_no       smallint not null,                           -- the drafts in the order shown
+	-- the same number: a critique of one draft
+	second_no      smallint not null,
 	model          text not null,
-	verdict        text check (verdict in            -- null: on its way, or lost in a crash
+	-- null: on its way, or lost in a crash
+	verdict        text check (verdict in
 		('first', 'second', 'tie', 'acceptable', 'flawed', 'unreadable', 'failed')),
 	counts         boolean generated always as (verdict not in ('unreadable', 'failed')) stored,
 	cost_micro_usd bigint not null check (cost_micro_usd >= 0), -- until it ends, the worst case
 	login          text not null default session_user,
 	at             timestamptz not null default clock_timestamp()
 );
-create index judgement_job on judgement (job_no);
-create unique index judgement_once on judgement (job_no, first_no, second_no) where counts;
+create index judgment_job on judgment (job_no);
+create unique index judgment_once on judgment (job_no, first_no, second_no) where counts;
 
 -- ---- batches ----
 
@@ -543,7 +561,7 @@ create table decision (
 	body        personal_text compression lz4, -- of an edit
 	fields      text,                          -- where its parts lie, as in table draft
 	note        personal_text,
-	override      text,                          -- JSON array: hard checks that may fail
+	override    text,                          -- JSON array: hard checks that may fail
 	seal        bytea not null,
 	hash        bytea not null,
 	primary key (job_no, n)
@@ -565,7 +583,7 @@ create table revocation (
 
 create table review_end (
 	job_no bigint primary key,
-	reason    text not null, -- a verdict, a review_blocker(), or `rerun`
+	reason text not null, -- a verdict, a review_blocker(), or `rerun`
 	n      int,           -- the decision that holds; null: undecided
 	at     timestamptz(3) not null,
 	hash   bytea not null
@@ -584,29 +602,29 @@ create table refusal (
 
 -- The queue of reviews: one row until the event `closed` is made. refresh_review() computes it.
 create table open_review (
-	job_no    bigint primary key,
-	state     text not null,        -- open pending closing
-	wake_at   timestamptz not null, -- when a worker looks at it next
-	batch     text,
-	language  text not null,
-	not_after timestamptz(3),
-	draft_no  smallint,             -- the text to show; null: there is none
-	changes_requested_by   text,                 -- the reviewer who sent it back
-	opened_at timestamptz(3) not null
+	job_no               bigint primary key,
+	state                text not null,        -- open pending closing
+	wake_at              timestamptz not null, -- when a worker looks at it next
+	batch                text,
+	language             text not null,
+	not_after            timestamptz(3),
+	draft_no             smallint,             -- the text to show; null: there is none
+	changes_requested_by text,                 -- the reviewer who sent it back
+	opened_at            timestamptz(3) not null
 ) with (autovacuum_vacuum_scale_factor = 0.02);
 create index open_review_wake on open_review (state, wake_at);
 create index open_review_batch on open_review (batch);
 
 -- A row here overrides `undo_seconds` of all profiles, also for the reviews that are open.
-create table undo_time (
+create table undo_window (
 	seconds int not null check (seconds >= 0)
 );
-create unique index undo_time_is_one_row on undo_time ((true));
+create unique index undo_window_is_one_row on undo_window ((true));
 
 -- ---- budgets ----
 
 -- Whoever draws locks this table. It has no rows, so no vacuum competes for the lock.
-create table draw_lock ();
+create table budget_lock ();
 
 -- ---- the web UI ----
 
@@ -615,7 +633,8 @@ create index open_review_lane on open_review
 	((hashint8(job_no) & 255), coalesce(not_after, 'infinity'), language, coalesce(batch, ''))
 	where state = 'open';
 create index open_review_due on open_review (not_after) where not_after is not null;
-create index open_review_changes_requested on open_review (changes_requested_by) where changes_requested_by is not null;
+create index open_review_changes_requested on open_review (changes_requested_by)
+where changes_requested_by is not null;
 
 -- The passed texts that everybody is asked to score on a day (UTC).
 create table sample (
@@ -647,17 +666,17 @@ insert into ui_secret values (gen_random_uuid());
 
 -- The jobs, or the reviews, that one statement has ended. A row for each job would cost the worker
 -- an insert, an index entry and a delete for each.
-create table unsummed (
+create table rollup_queue (
 	jobs  bigint[] not null,
 	ended text not null -- the table with the new rows: outcome or review_end
 );
-alter table unsummed alter jobs set storage external;
+alter table rollup_queue alter jobs set storage external;
 
 -- A row describes the values of one measure on one day. The table holds no personal data, and it
 -- outlives the months of the trail.
-create table day_sum (
+create table daily_rollup (
 	batch       text collate "C", -- '': all jobs, with a batch or without
-	measure     text collate "C", -- job_sums() defines measure, kind and item
+	measure     text collate "C", -- job_rollups() defines measure, kind and item
 	kind        text collate "C",
 	item        text collate "C",
 	day         date,             -- UTC; when the job or the review ended
@@ -674,15 +693,15 @@ create table day_sum (
 
 -- ---- alerts ----
 
--- The owner may change a threshold. Null switches the alarm off.
-create table alarm_rule (
-	alarm     text primary key,
+-- The owner may change a threshold. Null switches the alert off.
+create table quality_alert_rule (
+	alert     text primary key,
 	threshold float8,        -- a share, a factor, a count or days
 	meaning   text not null,
 	command   text not null, -- the first one to run
 	fix       text not null  -- the usual one
 );
-insert into alarm_rule values
+insert into quality_alert_rule values
 ('no_issues_high', 0.8, 'The critic may be too lenient.', 'draftmill judge --passed 50',
 	'Raise pass_score or lower severity_threshold. '
 	'If the texts are sound, raise this threshold.'),
@@ -716,7 +735,8 @@ grant usage on schema draftmill
 
 -- Reading. `show` and `verify` need the salts. A salt tells nothing to a login that can read the
 -- text beside it, and it is erased with that text.
-grant select on worker, job_key, todo, stop_reason, profile, critic_baseline, job, step, attempt,
+grant select on worker, job_key, queue, stop_reason, profile, critic_input_baseline, job, step,
+	attempt,
 	draft, critique, issue, outcome, outbox, outbox_sent, erasure, dead_letter
 	to draftmill_worker, draftmill_operator, draftmill_reader;
 grant select on worker_lease, crash, intake_offset to draftmill_worker, draftmill_reader;
@@ -725,37 +745,38 @@ grant select on worker_lease, crash, intake_offset to draftmill_worker, draftmil
 grant insert on job_key, job, step, attempt, draft, critique, issue, outcome, outbox, outbox_sent,
 	dead_letter to draftmill_worker;
 grant insert (profile_sha, name, body) on profile to draftmill_worker;
-grant insert (profile_sha, n_call, input_tokens) on critic_baseline to draftmill_worker;
-grant insert (host, pid, version, topics), update (died_at, died_of) on worker to draftmill_worker;
-grant insert, update (lease_until, alarms), delete on worker_lease to draftmill_worker;
-grant insert, update (worker_id, parked_for, parked_on, parked_until, not_after), delete on todo
+grant insert (profile_sha, n_call, input_tokens) on critic_input_baseline to draftmill_worker;
+grant insert (host, pid, version, topics), update (ended_at, end_reason) on worker
 	to draftmill_worker;
-grant insert (incident, what) on crash to draftmill_worker;
+grant insert, update (lease_until, unavailable_models), delete on worker_lease to draftmill_worker;
+grant insert, update (worker_id, parked_for, parked_on, parked_until, not_after), delete on queue
+	to draftmill_worker;
+grant insert (incident, target) on crash to draftmill_worker;
 grant insert, update (next_offset) on intake_offset to draftmill_worker;
-grant usage on sequence job_block to draftmill_worker;
+grant usage on sequence job_no_block to draftmill_worker;
 
 -- The reviewer reads reviews, and decides by the function decide().
 grant select (job_no, source, id, revision, batch, tenant, data_subject, tags, attributes, profile,
 	profile_sha, arm, stakes, stakes_source, not_after, at, payload, round, parent_no,
-	brought_draft, language) on job to draftmill_reviewer;
+	has_initial_draft, language) on job to draftmill_reviewer;
 grant select on profile, step, draft, critique, issue, outcome, outbox, stop_reason
 	to draftmill_reviewer;
 
 -- The remaining tables are written only through functions.
-grant select on judge_sample, judgement to draftmill_worker, draftmill_operator, draftmill_reader;
+grant select on judge_sample, judgment to draftmill_worker, draftmill_operator, draftmill_reader;
 grant select on batch_sample to draftmill_reader;
 grant select on intake_offset to draftmill_operator; -- `rerun` and `submit` wait for intake
 grant select on batch, batch_change, replacement
 	to draftmill_worker, draftmill_operator, draftmill_reader, draftmill_reviewer;
 grant select on release
 	to draftmill_worker, draftmill_operator, draftmill_reader, draftmill_reviewer;
-grant select on decision, revocation, review_end, refusal, open_review, undo_time
+grant select on decision, revocation, review_end, refusal, open_review, undo_window
 	to draftmill_worker, draftmill_operator, draftmill_reader, draftmill_reviewer;
-grant select on slice, draw_lock to draftmill_reader;
+grant select on budget_grant, budget_lock to draftmill_reader;
 grant select on sample, score
 	to draftmill_worker, draftmill_operator, draftmill_reader, draftmill_reviewer;
 grant select on migration, routine_file
 	to draftmill_worker, draftmill_operator, draftmill_reader, draftmill_reviewer;
-grant select on unsummed, day_sum
+grant select on rollup_queue, daily_rollup
 	to draftmill_worker, draftmill_operator, draftmill_reader, draftmill_reviewer;
-grant select on alarm_rule to draftmill_worker, draftmill_operator, draftmill_reader;
+grant select on quality_alert_rule to draftmill_worker, draftmill_operator, draftmill_reader;

@@ -1,15 +1,16 @@
 -- The quality alerts of `draftmill report`. Each profile is evaluated separately.
 
--- The two periods that the alarms compare, for each profile with jobs in the last 7 days.
+-- The two periods that the alerts compare, for each profile with jobs in the last 7 days.
 --   recent  its newest days that hold @n_wanted jobs together, or else all of the last 7 days
 --   before  the calendar week before them; if that had under 50 jobs, the 35 days before them
-create or replace function alarm_period(n_wanted int)
+create or replace function quality_alert_period(n_wanted int)
 returns table (profile text, since date, n_jobs bigint, has_enough boolean, before daterange)
 language sql stable set search_path = draftmill as $$
 	with days as (
 		select profile, day, sum(n) as n,
 			sum(sum(n)) over (partition by profile order by day desc) as n_since
-		from sums('end', null, null) where not is_withdrawn(item) group by 1, 2),
+		from rollups('end', null, null)
+			where not is_canceled_or_superseded(item) group by 1, 2),
 	recent as (
 		select profile, min(day) as since, sum(n)::bigint as n_jobs,
 			week_of(min(day)) as monday
@@ -24,13 +25,13 @@ language sql stable set search_path = draftmill as $$
 	from recent r
 $$;
 
-create or replace view v_alarm_period as select * from alarm_period(200);
+create or replace view v_quality_alert_period as select * from quality_alert_period(200);
 
--- One row for each alarm that is on. A share must be over its threshold with 95 % confidence. A
--- rise must be three standard deviations, because many figures are compared every day. The alarm
+-- One row for each alert that is on. A share must be over its threshold with 95 % confidence. A
+-- rise must be three standard deviations, because many figures are compared every day. The alert
 -- `model_retiring` is not here: only the settings know it.
-create or replace function alarms(n_wanted int)
-returns table (alarm text, profile text, finding text)
+create or replace function quality_alerts(n_wanted int)
+returns table (alert text, profile text, finding text)
 language sql stable set search_path = draftmill set jit = off as $$
 	with figures as (
 		select profile, day >= since as is_recent, measure, kind, item, profile_sha, bin,
@@ -40,9 +41,10 @@ language sql stable set search_path = draftmill set jit = off as $$
 				where mode = 'oneshot') as loops
 		from unnest(array['end', 'checks', 'cost', 'day_time', 'critic_input', 'issue'])
 			as wanted,
-			sums(wanted, null, null) join alarm_period(n_wanted) using (profile)
+			rollups(wanted, null, null) join quality_alert_period(n_wanted)
+				using (profile)
 		where has_enough and (day >= since or day <@ before) and day > current_date - 44
-			and not is_withdrawn(item)
+			and not is_canceled_or_superseded(item)
 		group by 1, 2, 3, 4, 5, 6, 7),
 	-- Shares of stop reasons, severities and categories: k of n now, and k0 of n0 before.
 	shares as (
@@ -56,7 +58,7 @@ language sql stable set search_path = draftmill set jit = off as $$
 	tested_shares as (
 		select *, k / n as share, k0 / nullif(n0, 0) as share0,
 			k / n - margin_below(k, n, 1.96) as low,
-			k * n0 > k0 * n and shares_differ(k, n, k0, n0, 3) as has_risen,
+			k * n0 > k0 * n and proportions_differ(k, n, k0, n0, 3) as has_risen,
 			format('%s %% of %s', round(100 * k / n), n) as now_text,
 			coalesce(', against ' || round(100 * k0 / nullif(n0, 0)) || ' % before', '')
 				as before_text
@@ -70,7 +72,7 @@ language sql stable set search_path = draftmill set jit = off as $$
 			variance_of_mean(sum(n), sum(total), sum(squares)) as variance,
 			sum(n * b.input_tokens) / sum(n) filter (where b.input_tokens is not null)
 				as baseline
-		from figures left join critic_baseline b using (profile_sha)
+		from figures left join critic_input_baseline b using (profile_sha)
 		where measure = 'critic_input'
 			or (measure, kind) = ('cost', 'job') group by 1, 2, 3),
 	-- Against its first calls, the critic's input also shows a growth that takes months.
@@ -92,7 +94,7 @@ language sql stable set search_path = draftmill set jit = off as $$
 				max(largest)) as high
 		from figures where measure = 'day_time' group by 1, 2, 3 having sum(n) >= 50),
 	-- Each finding with the level that is set against the threshold.
-	findings (alarm, profile, level, finding) as (
+	findings (alert, profile, level, finding) as (
 		select 'no_issues_high', profile, low,
 			now_text || ' jobs ended as no_issues' || before_text
 		from tested_shares where (topic, item) = ('end', 'no_issues')
@@ -139,24 +141,26 @@ language sql stable set search_path = draftmill set jit = off as $$
 		where a.is_recent and not b.is_recent and a.low > b.high
 		union all
 		select 'undecided', profile, sum(n),
-			format('reviews that closed undecided since yesterday: %s (%s)', sum(n), item)
-		from sums('review', null, null)
+			format('reviews that closed undecided since yesterday: %s (%s)', sum(n),
+				item)
+		from rollups('review', null, null)
 		where kind = 'closed undecided' and day >= (now() at time zone 'UTC')::date - 1
 		group by profile, item)
-	select alarm, profile, finding from findings join alarm_rule using (alarm)
+	select alert, profile, finding from findings join quality_alert_rule using (alert)
 		where level >= threshold
 $$;
 
 -- 200 jobs show a small change. 50 jobs show a large one on its first day, which the good days
 -- among the 200 would hide.
-create or replace view v_alarm as
-with wide as (select * from alarms(200))
+create or replace view v_quality_alert as
+with wide as (select * from quality_alerts(200))
 select * from wide
 union all
-select * from alarms(50) where (alarm, profile) not in (select alarm, profile from wide);
+select * from quality_alerts(50) where (alert, profile) not in (select alert, profile from wide);
 
 -- ---- privileges ----
 
-grant execute on routine alarm_period, alarms
+grant execute on routine quality_alert_period, quality_alerts
 	to draftmill_worker, draftmill_operator, draftmill_reader;
-grant select on v_alarm_period, v_alarm to draftmill_worker, draftmill_operator, draftmill_reader;
+grant select on v_quality_alert_period, v_quality_alert to draftmill_worker, draftmill_operator,
+	draftmill_reader;

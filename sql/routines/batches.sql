@@ -11,12 +11,13 @@ $$;
 create or replace function store_batch(b batch, person text) returns void
 language sql set search_path = draftmill, pg_temp as $$
 	with changed as (
-		update batch set state = b.state, reason = b.reason, detail = b.detail, budget = b.budget,
+		update batch set state = b.state, reason = b.reason, detail = b.detail,
+			budget = b.budget,
 			changed_at = clock_timestamp()
 		where batch = b.batch
 			and (state, reason, budget) is distinct from (b.state, b.reason, b.budget)
 		returning *)
-	insert into batch_change (batch, state, reason, detail, budget, who, at)
+	insert into batch_change (batch, state, reason, detail, budget, actor, at)
 	select batch, state, reason, detail, budget, coalesce(person, session_user), changed_at
 	from changed
 $$;
@@ -25,7 +26,7 @@ $$;
 -- Returns the state afterwards. A higher budget resumes a batch that its budget has paused.
 -- A canceled batch never changes again.
 create or replace function change_batch(name text, new_state text default null,
-	new_budget bigint default null, who text default null) returns text
+	new_budget bigint default null, actor text default null) returns text
 language plpgsql security definer set search_path = draftmill, pg_temp as $$
 declare
 	b batch;
@@ -48,7 +49,7 @@ begin
 		b.detail := null;
 	end if;
 	b.budget := coalesce(new_budget, b.budget);
-	perform store_batch(b, who);
+	perform store_batch(b, actor);
 	return b.state;
 end $$;
 
@@ -74,7 +75,7 @@ end $$;
 --   void     It was canceled or replaced.
 --   expired  Its not_after passed before it was written or decided.
 --   ending   It will be one of these in a moment, unless its text is being stored just now.
-create or replace function why_no_text(number bigint) returns text
+create or replace function missing_output_reason(number bigint) returns text
 language plpgsql stable security definer set search_path = draftmill, pg_temp as $$
 declare
 	end_reason text;
@@ -97,9 +98,9 @@ begin
 	return case
 		when canceled_at is null and has_expired is not true then null
 		when canceled_at > now() - interval '2 seconds' -- a worker may not know it yet
-			or exists (select from todo
-				where job_no = number and what = 'run' and worker_id is not null)
-			or ((standing_decision(number)).n is not null) then 'ending'
+			or exists (select from queue
+				where job_no = number and kind = 'run' and worker_id is not null)
+			or ((current_decision(number)).n is not null) then 'ending'
 		when canceled_at is null then 'expired' else 'void' end;
 end $$;
 
@@ -151,13 +152,13 @@ declare
 begin
 	select batch into name from batch where state = 'canceled' and (swept_at is null
 			or swept_at < least(changed_at + '1 minute', now() - interval '2 seconds'))
-		and not exists (select from todo where not_after <= now())
+		and not exists (select from queue where not_after <= now())
 		order by swept_at nulls first limit 1 for update skip locked;
 	if not found then
 		return 0;
 	end if;
-	update todo set not_after = date_trunc('second', now()) where ctid = any(array(
-		select ctid from todo
+	update queue set not_after = date_trunc('second', now()) where ctid = any(array(
+		select ctid from queue
 		where parked_for is not null
 			and job_no in (select job_no from job where batch = name)
 		limit 5000 for update skip locked));
@@ -215,8 +216,8 @@ begin
 		end if;
 	end if;
 	with woken as (
-		update todo set not_after = date_trunc('second', now())
-		where job_no = any(older) and what = 'run' and worker_id is null returning job_no)
+		update queue set not_after = date_trunc('second', now())
+		where job_no = any(older) and kind = 'run' and worker_id is null returning job_no)
 	insert into replacement select job_no, new_no from woken on conflict do nothing;
 end $$;
 
@@ -224,4 +225,5 @@ end $$;
 
 grant execute on routine pause_batch, sample_batches, wake_canceled, replace_job, next_revision,
 	canceled_in to draftmill_worker;
-grant execute on routine change_batch, why_no_text to draftmill_worker, draftmill_operator;
+grant execute on routine change_batch, missing_output_reason
+	to draftmill_worker, draftmill_operator;

@@ -2,19 +2,19 @@
 -- Workers acquire parts of a cap one at a time, and the parts never add up to more than the cap.
 -- Within its part, a worker spends without taking a lock. Amounts are in micro-USD.
 
--- Settles the slices of dead workers: their open requests count in full, and the rest is free.
+-- Settles the grants of dead workers: their open requests count in full, and the rest is free.
 -- A worker's lease is deleted only after the fence has stopped its commits.
-create or replace view v_slice as
-select worker_id, slice_no, batch, day, spent_earlier,
-	case when lives then spent else spent + reserved end as spent,
-	case when lives then reserved else 0 end as reserved,
-	case when lives then granted else spent + reserved end as granted
-from (select *, worker_id in (select worker_id from worker_lease) as lives from slice) s;
+create or replace view v_budget_grant as
+select worker_id, grant_no, batch, day, spent_earlier,
+	case when is_alive then spent else spent + reserved end as spent,
+	case when is_alive then reserved else 0 end as reserved,
+	case when is_alive then granted else spent + reserved end as granted
+from (select *, worker_id in (select worker_id from worker_lease) as is_alive from budget_grant) s;
 
 -- What counts against each batch's budget.
 create or replace view v_spend as
 select batch, sum(spent)::bigint as spent, sum(reserved)::bigint as reserved
-from v_slice where batch is not null group by batch;
+from v_budget_grant where batch is not null group by batch;
 
 create or replace function utc_day() returns date language sql volatile as
 $$ select (clock_timestamp() at time zone 'UTC')::date $$;
@@ -26,26 +26,29 @@ begin
 		where lease_until > '-infinity');
 end $$;
 
--- Adds up all slices but one of a batch's budget. With a null batch it adds those of today's cap.
--- `held` is the most that they can come to. A request that is open at midnight counts on both days.
-create or replace function other_slices(of_batch text, today date, but_worker bigint,
-	but_slice bigint,
-	out spent numeric, out reserved numeric, out held numeric) language plpgsql stable as $$
+-- Adds up all grants but one of a batch's budget. With a null batch it adds those of today's cap.
+-- `committed` is the most that they can come to. A request that is open at midnight counts on both
+-- days.
+create or replace function other_grants(of_batch text, today date, except_worker bigint,
+	except_grant bigint,
+	out spent numeric, out reserved numeric, out committed numeric)
+	language plpgsql stable as $$
 begin
 	select coalesce(sum(s.spent - earlier), 0), coalesce(sum(s.reserved), 0),
-		coalesce(sum(s.granted - earlier), 0) into spent, reserved, held
-	from (select v.*, 0 as earlier from draftmill.v_slice v where v.batch = of_batch
+		coalesce(sum(s.granted - earlier), 0) into spent, reserved, committed
+	from (select v.*, 0 as earlier from draftmill.v_budget_grant v where v.batch = of_batch
 		union all
 		select v.*, case when v.day < today then v.spent else v.spent_earlier end
-		from draftmill.v_slice v
+		from draftmill.v_budget_grant v
 		where of_batch is null and v.batch is null and v.day >= today - 1) s
-	where (s.worker_id, s.slice_no) <> (but_worker, but_slice);
+	where (s.worker_id, s.grant_no) <> (except_worker, except_grant);
 end $$;
 
--- The last statement of a worker's commit. It stores the totals of one slice, and draws if the
--- worker asks for that or the slice is too small. `struct slice_row` in include/db/trail.h
+-- The last statement of a worker's commit. It stores the totals of one grant, and draws if the
+-- worker asks for that or the grant is too small. `struct grant_row` in include/db/trail.h
 -- explains the arguments and the results. Totals are absolute, so a commit may be sent again.
-create or replace function draw_money(worker bigint, number bigint, commit_no bigint, name text,
+create or replace function acquire_budget_grant(worker bigint, number bigint, commit_no bigint,
+	name text,
 	spent bigint, reserved bigint, sent bigint, refused bigint, draws boolean,
 	draws_ahead boolean, out granted bigint, out has_drawn boolean, out cap bigint,
 	out ceiling bigint, out unspent bigint, out is_canceled boolean)
@@ -55,7 +58,7 @@ declare
 	needed constant bigint := spent + reserved;
 	today date := utc_day();
 	state text;
-	mine slice;
+	mine budget_grant;
 	rest record;
 begin
 	if name is null then
@@ -68,19 +71,20 @@ begin
 	has_drawn := true;
 
 	if cap is not null then
-		select * into mine from slice s where s.worker_id = worker and s.slice_no = number
+		select * into mine from budget_grant s where s.worker_id = worker
+			and s.grant_no = number
 			for update;
 		has_drawn := not found or draws or needed > mine.granted or mine.day < today;
 		granted := mine.granted;
 	end if;
 	if cap is not null and has_drawn then
-		lock table draw_lock in exclusive mode;
+		lock table budget_lock in exclusive mode;
 		today := utc_day();
-		rest := other_slices(name, today, worker, number);
+		rest := other_grants(name, today, worker, number);
 		ceiling := cap + case when name is not null or mine.day is null then 0
 			when mine.day < today then mine.spent else mine.spent_earlier end;
 		unspent := greatest(ceiling - rest.spent - spent, 0);
-		ceiling := greatest(ceiling - rest.held, 0);
+		ceiling := greatest(ceiling - rest.committed, 0);
 		-- Draw one more round of calls ahead, but leave most of the rest to others.
 		granted := least(ceiling, needed + case when draws_ahead
 			then least(reserved, greatest(ceiling - needed, 0) / 4) else 0 end);
@@ -94,11 +98,11 @@ begin
 		end if;
 	end if;
 
-	insert into slice as s
-		(worker_id, slice_no, commit_no, batch, day, spent, reserved, granted)
+	insert into budget_grant as s
+		(worker_id, grant_no, commit_no, batch, day, spent, reserved, granted)
 	values (worker, number, commit_no, name, today, spent,
 		least(needed, granted) - spent, granted)
-	on conflict on constraint slice_pkey do update set commit_no = excluded.commit_no,
+	on conflict on constraint budget_grant_pkey do update set commit_no = excluded.commit_no,
 		spent_earlier = case when s.day < today then s.spent else s.spent_earlier end,
 		day = greatest(s.day, today), spent = excluded.spent, reserved = excluded.reserved,
 		granted = excluded.granted
@@ -111,14 +115,15 @@ create or replace function charge_day(micro_usd bigint, on_day date default utc_
 	own_cap bigint default null) returns boolean
 language plpgsql set search_path = draftmill, pg_temp as $$
 begin
-	lock table draw_lock in exclusive mode;
-	if micro_usd > 0 and (other_slices(null, on_day, 0, 0)).held + micro_usd
+	lock table budget_lock in exclusive mode;
+	if micro_usd > 0 and (other_grants(null, on_day, 0, 0)).committed + micro_usd
 		> least(daily_cap(), own_cap) then
 		return false;
 	end if;
-	insert into slice as s (worker_id, slice_no, commit_no, day, spent, reserved, granted)
+	insert into budget_grant as s (worker_id, grant_no, commit_no, day, spent, reserved,
+		granted)
 	values (0, on_day - date '1970-01-01', 0, on_day, micro_usd, 0, micro_usd)
-	on conflict on constraint slice_pkey do update
+	on conflict on constraint budget_grant_pkey do update
 		set spent = s.spent + micro_usd, granted = s.granted + micro_usd;
 	return true;
 end $$;
@@ -128,13 +133,13 @@ create or replace view v_spend_today as
 select (select min(daily_cap) from worker_lease where lease_until > '-infinity') as cap,
 	coalesce(sum(spent - spent_earlier) filter (where day >= today), 0)::bigint as spent,
 	coalesce(sum(reserved), 0)::bigint as reserved
-from v_slice, cast(now() at time zone 'UTC' as date) as today
+from v_budget_grant, cast(now() at time zone 'UTC' as date) as today
 where batch is null and day >= today - 1;
 
 -- ---- privileges ----
 
-grant execute on routine draw_money to draftmill_worker;
-grant select on v_slice to draftmill_reader;
+grant execute on routine acquire_budget_grant to draftmill_worker;
+grant select on v_budget_grant to draftmill_reader;
 grant select on v_spend_today to draftmill_worker, draftmill_operator, draftmill_reader;
 grant select on v_spend
 	to draftmill_worker, draftmill_operator, draftmill_reader, draftmill_reviewer;

@@ -1,4 +1,5 @@
--- The five panels, and the other figures that `report` and the web UI show. All read the sums by day.
+-- The five panels, and the other figures that `report` and the web UI show. All read the daily
+-- rollups.
 --
 -- A panel is a function of a batch and a profile, where null means all, and a view of all jobs. It
 -- has rows for each week with jobs. Weeks begin on Monday, UTC. `changed` compares a week with the
@@ -16,7 +17,7 @@ $$;
 
 -- Whether the interval of the difference of two shares leaves out zero (Newcombe 1998, method 10).
 -- It is null if either has under 10 cases.
-create or replace function shares_differ(k1 float8, n1 float8, k2 float8, n2 float8,
+create or replace function proportions_differ(k1 float8, n1 float8, k2 float8, n2 float8,
 	z float8 default 1.96)
 returns boolean language sql immutable parallel safe set search_path = draftmill as $$
 	select case when n1 >= 10 and n2 >= 10 then
@@ -45,25 +46,26 @@ $$;
 
 -- ---- the five panels ----
 
--- How jobs end. n_alone of the week's n_jobs gave a text without a person; `changed` is about them.
-create or replace function panel_ends(of_batch text default null, of_profile text default null)
+-- How jobs end. n_automatic of the week's n_jobs gave a text without a person; `changed` is about
+-- them.
+create or replace function panel_outcomes(of_batch text default null, of_profile text default null)
 returns table (week date, outcome text, stop_reason text, n bigint, percent float8, n_jobs bigint,
-	n_alone bigint, alone_percent float8, changed boolean) language sql stable as $$
+	n_automatic bigint, automatic_percent float8, changed boolean) language sql stable as $$
 	with ends as (
 		select draftmill.week_of(day) as week, kind as outcome, item as stop_reason,
 			sum(n) as n
-		from draftmill.sums('end', of_batch, of_profile)
-		where not draftmill.is_withdrawn(item) group by 1, 2, 3),
+		from draftmill.rollups('end', of_batch, of_profile)
+		where not draftmill.is_canceled_or_superseded(item) group by 1, 2, 3),
 	weeks as (
 		select week, sum(n) as n_jobs,
-			sum(n * (outcome in ('passed', 'direct'))::int) as n_alone
+			sum(n * (outcome in ('passed', 'direct'))::int) as n_automatic
 		from ends group by 1)
-	select week, outcome, stop_reason, n, 100 * n / n_jobs, n_jobs, n_alone,
-		100 * n_alone / n_jobs,
+	select week, outcome, stop_reason, n, 100 * n / n_jobs, n_jobs, n_automatic,
+		100 * n_automatic / n_jobs,
 		changed
 	from ends join (
-		select *, draftmill.shares_differ(n_alone, n_jobs,
-			lag(n_alone) over w, lag(n_jobs) over w)
+		select *, draftmill.proportions_differ(n_automatic, n_jobs,
+			lag(n_automatic) over w, lag(n_jobs) over w)
 			as changed
 		from weeks window w as (order by week)) compared using (week)
 $$;
@@ -74,12 +76,13 @@ create or replace function panel_checks(of_batch text default null, of_profile t
 returns table (week date, n_outputs bigint, n_before bigint, n_after bigint, before_percent float8,
 	after_percent float8, changed boolean) language sql stable as $$
 	select *, 100 * n_before / n, 100 * n_after / n,
-		draftmill.shares_differ(n_before, n, lag(n_before) over w, lag(n) over w, 2.24)
-		or draftmill.shares_differ(n_after, n, lag(n_after) over w, lag(n) over w, 2.24)
+		draftmill.proportions_differ(n_before, n, lag(n_before) over w, lag(n) over w, 2.24)
+		or draftmill.proportions_differ(n_after, n, lag(n_after) over w, lag(n) over w,
+			2.24)
 	from (select draftmill.week_of(day) as week, sum(n) as n,
 			sum(n * (kind = 'failing')::int) as n_before,
 			sum(n * (item = 'failing')::int) as n_after
-		from draftmill.sums('checks', of_batch, of_profile) group by 1) weeks
+		from draftmill.rollups('checks', of_batch, of_profile) group by 1) weeks
 	window w as (order by week)
 $$;
 
@@ -90,7 +93,7 @@ returns table (week date, n_win bigint, n_tie bigint, n_loss bigint, win_percent
 	low_percent float8, high_percent float8, n_more bigint, changed boolean)
 language sql stable as $$
 	select weeks.*, r.rate / 10.0, r.low / 10.0, r.high / 10.0, r.n_more,
-		draftmill.shares_differ(n_win, n_win + n_loss, lag(n_win) over w,
+		draftmill.proportions_differ(n_win, n_win + n_loss, lag(n_win) over w,
 			lag(n_win + n_loss) over w)
 	from (select draftmill.week_of((at at time zone 'UTC')::date) as week,
 			count(*) filter (where result = 'win') as n_win,
@@ -105,7 +108,7 @@ $$;
 
 -- The 95th percentile of one call by role. The stage `job` is all active time of a job, so pauses
 -- and queues do not count. A change is at least a tenth, and the two intervals do not meet.
-create or replace function panel_times(of_batch text default null, of_profile text default null)
+create or replace function panel_latency(of_batch text default null, of_profile text default null)
 returns table (week date, stage text, n bigint, p95_ms bigint, changed boolean)
 language sql stable as $$
 	select week, stage, n, p95, case when n >= 30 and lag(n) over w >= 30 then
@@ -116,7 +119,8 @@ language sql stable as $$
 			draftmill.percentile(0.95, array_agg(n), array_agg(largest), -1.96) as low,
 			draftmill.percentile(0.95, array_agg(n), array_agg(largest), 1.96) as high
 		from (select day as week, kind as stage, sum(n) as n, max(largest) as largest
-			from draftmill.sums('time', of_batch, of_profile) group by 1, 2, bin) bins
+			from draftmill.rollups('time', of_batch, of_profile) group by 1, 2,
+				bin) bins
 		group by 1, 2) weeks
 	window w as (partition by stage order by week)
 $$;
@@ -137,18 +141,18 @@ returns table (week date, n_jobs bigint, job_usd float8, one_shot_usd float8,
 			draftmill.variance_of_mean(sum(n) filter (where kind = 'job'),
 				sum(total) filter (where kind = 'job'),
 				sum(squares) filter (where kind <> 'one_shot')) as variance
-		from draftmill.sums('cost', of_batch, of_profile) group by 1) weeks
+		from draftmill.rollups('cost', of_batch, of_profile) group by 1) weeks
 	where n > 0
 	window w as (order by week)
 $$;
 
-create or replace view v_panel_ends as select * from panel_ends();
+create or replace view v_panel_outcomes as select * from panel_outcomes();
 
 create or replace view v_panel_checks as select * from panel_checks();
 
 create or replace view v_panel_wins as select * from panel_wins();
 
-create or replace view v_panel_times as select * from panel_times();
+create or replace view v_panel_latency as select * from panel_latency();
 
 create or replace view v_panel_cost as select * from panel_cost();
 
@@ -156,26 +160,26 @@ create or replace view v_panel_cost as select * from panel_cost();
 
 -- What the loop gained and what it cost, for a batch or else for the newest 28 days with jobs.
 -- Profiles in mode oneshot are left out. sql/README.md explains the verdicts.
-create or replace function worth(of_batch text default null, of_profile text default null)
+create or replace function loop_roi(of_batch text default null, of_profile text default null)
 returns table (verdict text, since date, n_outputs bigint, n_fixed bigint, n_refined bigint,
 	n_better bigint, n_needs_review bigint, extra_usd float8, break_even_usd float8,
 	n_more bigint) language sql stable set search_path = draftmill set jit = off as $$
 	with period as (
 		select case when of_batch is null and min(day) <= max(day) - 28
 			then max(day) - 27 end as since
-		from sums('end', of_batch, of_profile)),
+		from rollups('end', of_batch, of_profile)),
 	looped as (
 		select * from (
-			select * from sums('end', of_batch, of_profile)
-			union all select * from sums('checks', of_batch, of_profile)
-			union all select * from sums('review', of_batch, of_profile)
+			select * from rollups('end', of_batch, of_profile)
+			union all select * from rollups('checks', of_batch, of_profile)
+			union all select * from rollups('review', of_batch, of_profile)
 				where kind = 'replaced'
-			union all select * from sums('usage', of_batch, of_profile)
+			union all select * from rollups('usage', of_batch, of_profile)
 				where kind = 'cost'
-			union all select * from sums('cost', of_batch, of_profile)
+			union all select * from rollups('cost', of_batch, of_profile)
 				where kind = 'one_shot') s
 		where day >= (select coalesce(since, '-infinity') from period)
-			and not is_withdrawn(item)
+			and not is_canceled_or_superseded(item)
 			and profile_sha not in
 				(select profile_sha from v_profile where mode = 'oneshot')),
 	counted as (
@@ -234,12 +238,13 @@ returns table (verdict text, since date, n_outputs bigint, n_fixed bigint, n_ref
 		from tested)
 	select verdict, since, n_outputs, n_fixed, n_refined, n_better, n_needs_review,
 		extra / 1e6 / nullif(n_outputs, 0),
-		extra / 1e6 / case verdict when 'fixes' then n_fixed when 'better' then n_better end,
+		extra / 1e6 / case verdict when 'fixes' then n_fixed when 'better'
+			then n_better end,
 		case verdict when 'too_few' then n_needed - n_outputs end
 	from decided, period
 $$;
 
-create or replace view v_worth as select * from worth();
+create or replace view v_loop_roi as select * from loop_roi();
 
 -- All of the above from one snapshot, newest week first, for src/db/panels.c.
 create or replace function dashboard(of_batch text, of_profile text) returns json
@@ -247,23 +252,23 @@ language plpgsql stable set search_path = draftmill set jit = off set work_mem =
 set plan_cache_mode = force_custom_plan as $$
 begin
 	return (select json_build_object('this_week', week_of((now() at time zone 'UTC')::date),
-		'ends', array(select p from panel_ends(of_batch, of_profile) p
+		'ends', array(select p from panel_outcomes(of_batch, of_profile) p
 			order by week desc, n desc, stop_reason),
 		'checks', array(select p from panel_checks(of_batch, of_profile) p
 			order by week desc),
 		'wins', array(select p from panel_wins(of_batch, of_profile) p order by week desc),
-		'times', array(select p from panel_times(of_batch, of_profile) p
+		'times', array(select p from panel_latency(of_batch, of_profile) p
 			order by week desc, stage),
 		'cost', array(select p from panel_cost(of_batch, of_profile) p order by week desc),
-		'worth', (select w from worth(of_batch, of_profile) w),
+		'loop_roi', (select w from loop_roi(of_batch, of_profile) w),
 		'n_ended', coalesce(sum(n), 0),
 		'n_needs_review', coalesce(sum(n) filter (where kind = 'escalated'), 0) - (
-			select coalesce(sum(n), 0) from sums('review', of_batch, of_profile)
+			select coalesce(sum(n), 0) from rollups('review', of_batch, of_profile)
 			where kind = 'replaced'),
 		'cost_usd', (select trim_scale(coalesce(sum(total), 0) / 1e6)
-			from sums('usage', of_batch, of_profile)
+			from rollups('usage', of_batch, of_profile)
 			where kind = 'cost'))
-	from sums('end', of_batch, of_profile) where not is_withdrawn(item));
+	from rollups('end', of_batch, of_profile) where not is_canceled_or_superseded(item));
 end $$;
 
 -- ---- versions side by side ----
@@ -282,10 +287,10 @@ language sql stable set search_path = draftmill set jit = off as $$
 		select profile, arm, profile_sha, measure, kind, item, sum(n) as n,
 			sum(total) as total,
 			max(largest) as largest
-		from (select * from sums('end', of_batch, null)
-			union all select * from sums('checks', of_batch, null)
-			union all select * from sums('usage', of_batch, null)
-			union all select * from sums('wall_time', of_batch, null)
+		from (select * from rollups('end', of_batch, null)
+			union all select * from rollups('checks', of_batch, null)
+			union all select * from rollups('usage', of_batch, null)
+			union all select * from rollups('wall_time', of_batch, null)
 				where kind = 'elapsed') s
 		where arm <> '' group by 1, 2, 3, 4, 5, 6, bin
 		union all
@@ -311,11 +316,12 @@ language sql stable set search_path = draftmill set jit = off as $$
 		from bins group by 1, 2, 3)
 	select profile, arm, profile_sha, n_ended + n_open, n_open, n_passed, n_direct, n_escalated,
 		n_failed, 1000 * (n_passed + n_direct) / nullif(n_ended, 0), d.low, d.high,
-		n_drafted, n_failed_before, n_failed_after, 1000 * n_failed_after / nullif(n_drafted, 0),
+		n_drafted, n_failed_before, n_failed_after,
+			1000 * n_failed_after / nullif(n_drafted, 0),
 		r.low, r.high, input_tokens, output_tokens, trim_scale(cost / 1e6),
 		round(cost / 1e6 / nullif(n_ended, 0), 6), p95_ms
-	from counted, share_interval(n_passed + n_direct, n_ended) d,
-		share_interval(n_failed_after, n_drafted) r
+	from counted, wilson_interval(n_passed + n_direct, n_ended) d,
+		wilson_interval(n_failed_after, n_drafted) r
 $$;
 
 create or replace view v_arm as select * from arms(null);
@@ -340,10 +346,11 @@ language sql stable set search_path = draftmill set jit = off as $$
 			round(sum(total) filter (where day = last_day)
 				/ sum(n) filter (where day = last_day)) as last_day_mean
 		from (select *, max(day) over (partition by profile_sha, arm) as last_day
-			from sums('critic_input', of_batch, null)) days
+			from rollups('critic_input', of_batch, null)) days
 		group by 1, 2, 3, 4) versions
-	left join critic_baseline stored using (profile_sha),
-		coalesce(stored.input_tokens, (first_critic_input(profile_sha)).input_tokens) as baseline
+	left join critic_input_baseline stored using (profile_sha),
+		coalesce(stored.input_tokens,
+			(first_critic_input(profile_sha)).input_tokens) as baseline
 $$;
 
 create or replace view v_critic_input as select * from critic_input(null);
@@ -352,9 +359,11 @@ create or replace view v_critic_input as select * from critic_input(null);
 
 grant execute on routine arms, critic_input
 	to draftmill_worker, draftmill_operator, draftmill_reader;
-grant execute on routine margin_below, shares_differ, variance_of_mean, percentile, panel_ends,
-	panel_checks, panel_wins, panel_times, panel_cost, worth, dashboard
+grant execute on routine margin_below, proportions_differ, variance_of_mean, percentile,
+	panel_outcomes,
+	panel_checks, panel_wins, panel_latency, panel_cost, loop_roi, dashboard
 	to draftmill_worker, draftmill_operator, draftmill_reader, draftmill_reviewer;
 grant select on v_arm, v_critic_input to draftmill_worker, draftmill_operator, draftmill_reader;
-grant select on v_panel_ends, v_panel_checks, v_panel_wins, v_panel_times, v_panel_cost, v_worth
+grant select on v_panel_outcomes, v_panel_checks, v_panel_wins, v_panel_latency, v_panel_cost,
+	v_loop_roi
 	to draftmill_worker, draftmill_operator, draftmill_reader, draftmill_reviewer;

@@ -41,7 +41,7 @@ $$;
 -- Erases the jobs and dead letters with these numbers, and the rounds and dead letters of those
 -- jobs. Returns how many were not erased yet. It erases all or nothing.
 -- Only the owner may call it.
-create or replace function erase_numbers(variadic numbers bigint[]) returns bigint
+create or replace function erase_jobs(variadic numbers bigint[]) returns bigint
 language plpgsql set search_path = draftmill, pg_temp as $$
 declare
 	content_id constant text := '^content-[0-9a-f]{32}$';
@@ -59,7 +59,7 @@ begin
 	perform from job where job_no = any(numbers) order by job_no for update;
 	-- That decision may have added a round.
 	numbers := numbers || array(select rounds_of(numbers));
-	busy := (select min(job_no) from todo where job_no = any(numbers));
+	busy := (select min(job_no) from queue where job_no = any(numbers));
 	if busy is not null then
 		raise exception 'nothing was erased: job or dead letter % is still under way', busy
 			using hint = 'let a worker finish it, then erase again';
@@ -70,7 +70,7 @@ begin
 		on conflict do nothing;
 	get diagnostics n_erased = row_count;
 	update job set id = null where job_no = any(numbers) and id ~ content_id;
-	delete from job_key where job_no = any(numbers) and of_content;
+	delete from job_key where job_no = any(numbers) and is_content_id;
 	for statement in
 		select format('update %I set %s where %I = any($1)', relname,
 			string_agg(format('%I = null', personal), ', '),
@@ -85,8 +85,8 @@ begin
 	return n_erased;
 end $$;
 
--- Erases all jobs and dead letters whose `data_subject` is @data_subject. A dead letter without a readable
--- data_subject goes if that key stands in it between quotes, blanks or punctuation.
+-- Erases all jobs and dead letters whose `data_subject` is @data_subject. A dead letter without a
+-- readable data_subject goes if that key stands in it between quotes, blanks or punctuation.
 create or replace function erase(data_subject text) returns bigint
 language plpgsql strict set search_path = draftmill, pg_temp as $$
 declare
@@ -96,7 +96,7 @@ declare
 	person_in_hex constant text :=
 		encode(convert_to(nullif(data_subject, ''), 'UTF8'), 'hex');
 begin
-	return erase_numbers(variadic array(
+	return erase_jobs(variadic array(
 		select job_no from job_key t where t.data_subject = erase.data_subject
 		union all
 		select dead_letter_no from dead_letter t

@@ -5,8 +5,10 @@
 -- One row for each call that has a stored response, or that the worker gave up.
 create or replace view v_call as
 select s.job_no, j.batch, j.profile, s.profile_sha, j.arm, s.call_no, s.step_no, s.input, s.role,
-	s.model_asked, s.model, s.class, s.finish_reason, s.http_status, s.request_id, s.latency_ms,
-	s.input_tokens, s.cached_tokens, s.output_tokens, s.cost_micro_usd, s.n_maybe_billed, s.worker_id,
+	s.requested_model, s.model, s.class, s.finish_reason, s.http_status, s.request_id,
+		s.latency_ms,
+	s.input_tokens, s.cached_tokens, s.output_tokens, s.cost_micro_usd, s.n_maybe_billed,
+		s.worker_id,
 	s.at, s.n_spans, s.n_edits, s.rejected, s.better, s.chosen_draft_no, s.chosen_by
 from step s join job j using (job_no)
 where s.call_no is not null;
@@ -18,7 +20,7 @@ select a.job_no, j.batch, a.call_no, c.role,
 	coalesce((select s.models::json from step s
 		where s.job_no = a.job_no and s.step_no < a.step_no and s.models is not null
 		order by s.step_no desc limit 1), p.body::json -> 'models') #>> array[c.role, 'id']
-		as model_asked,
+		as requested_model,
 	a.reason as class, a.http_status, a.at
 from attempt a join job j using (job_no)
 left join profile p using (profile_sha)
@@ -43,7 +45,8 @@ select a.job_no, null, a.call_no, a.attempt_no, null, a.worker_id, a.at
 from attempt a where a.reason = 'intent';
 
 -- One row for each critique that could be read. Two kinds of issue count against its critic:
--- unanchored ones quote words that the draft lacks, and invalid citations name a source that the job lacks.
+-- unanchored ones quote words that the draft lacks, and invalid citations name a source that the
+-- job lacks.
 create or replace view v_critique as
 select c.job_no, j.batch, j.profile, c.step_no, c.draft_no, s.model, c.verdict, c.score, c.n_issue,
 	(select count(*)::int from issue i where i.job_no = c.job_no and i.step_no = c.step_no
@@ -53,25 +56,29 @@ select c.job_no, j.batch, j.profile, c.step_no, c.draft_no, s.model, c.verdict, 
 from critique c join job j using (job_no) join step s using (job_no, step_no)
 where c.valid;
 
--- One row for each job that may have sent more requests than it has responses. The causes are retries
--- and calls that were lost in a crash.
+-- One row for each job that may have sent more requests than it has responses. The causes are
+-- retries and calls that were lost in a crash.
 create or replace view v_unanswered as
 select i.job_no, i.n_intent, coalesce(r.n_response, 0) as n_response,
 	i.n_intent - coalesce(r.n_response, 0) as n_unanswered
 from (select job_no, count(*) as n_intent from v_intent group by job_no) i
-left join (select job_no, count(*) as n_response from step where input = 'responded' group by job_no) r
+left join (select job_no, count(*) as n_response from step
+where input = 'responded' group by job_no) r
 	using (job_no)
 where i.n_intent > coalesce(r.n_response, 0);
 
 -- One row for each job, with its outcome if it has one. elapsed_ms runs from intake to the end.
--- model_ms is the part that model calls took. own_ms is the rest: waiting for limits, pauses before
--- retries, the database and the worker itself.
+-- model_ms is the part that model calls took. overhead_ms is the rest: waiting for limits, pauses
+-- before retries, the database and the worker itself.
 create or replace view v_job as
-select j.job_no, j.source, j.id, j.revision, j.batch, j.tenant, j.data_subject, j.profile, j.profile_sha,
-	j.arm, j.stakes, j.stakes_source, j.at as taken_at, o.at as ended_at, o.outcome, o.stop_reason,
-	o.draft_no, o.score, o.n_iterations, o.n_calls, o.input_tokens, o.cached_tokens, o.output_tokens,
+select j.job_no, j.source, j.id, j.revision, j.batch, j.tenant, j.data_subject, j.profile,
+	j.profile_sha,
+	j.arm, j.stakes, j.stakes_source, j.at as received_at, o.at as ended_at, o.outcome,
+		o.stop_reason,
+	o.draft_no, o.score, o.n_iterations, o.n_calls, o.input_tokens, o.cached_tokens,
+		o.output_tokens,
 	o.cost_micro_usd, o.active_ms, c.model_ms, e.elapsed_ms,
-	greatest(e.elapsed_ms - c.model_ms, 0) as own_ms
+	greatest(e.elapsed_ms - c.model_ms, 0) as overhead_ms
 from job j
 left join outcome o using (job_no)
 cross join lateral (select (extract(epoch from o.at - j.at) * 1000)::bigint as elapsed_ms) e
@@ -99,7 +106,7 @@ cross join lateral (
 	order by d.draft_no desc limit 1) last;
 
 -- The 95 % interval of the share k / n, in permille. It is Wilson's score interval (Wilson 1927).
-create or replace function share_interval(k bigint, n bigint, out low int, out high int)
+create or replace function wilson_interval(k bigint, n bigint, out low int, out high int)
 language sql immutable parallel safe as $$
 	select round(1000 * greatest(0, (centre - spread) / (1 + z * z / n)))::int,
 		round(1000 * least(1, (centre + spread) / (1 + z * z / n)))::int
@@ -112,7 +119,7 @@ $$;
 
 -- One row for each ended job with a draft: the bytes of its longest draft, and how many of them the
 -- edits changed. An edit counts from its first to its last difference.
-create or replace view v_edit_share as
+create or replace view v_edit_ratio as
 select job_no, max(n_bytes) as n_bytes, least(sum(n_changed), max(n_bytes)) as n_changed
 from draft join outcome using (job_no) join job using (job_no)
 where round = 0 group by job_no;
@@ -127,9 +134,9 @@ from profile;
 
 -- ---- privileges ----
 
-grant execute on routine share_interval
+grant execute on routine wilson_interval
 	to draftmill_worker, draftmill_operator, draftmill_reader, draftmill_reviewer;
 grant select on v_critique, v_failure, v_intent, v_unanswered, v_violation
 	to draftmill_worker, draftmill_operator, draftmill_reader;
-grant select on v_call, v_edit_share, v_job, v_profile
+grant select on v_call, v_edit_ratio, v_job, v_profile
 	to draftmill_worker, draftmill_operator, draftmill_reader, draftmill_reviewer;

@@ -13,8 +13,8 @@ $$ select to_timestamp(((n >> 20) + 1735689600000) / 1000.0) $$;
 
 -- Returns the first of 4096 new job numbers, based on the server's clock. The mask 1044480 is
 -- 255 * 4096, because 256 blocks fit into one millisecond.
-create or replace function draw_block() returns bigint language sql volatile as
-$$ select draftmill.job_no_at(clock_timestamp()) | (nextval('draftmill.job_block') & 1044480) $$;
+create or replace function allocate_job_numbers() returns bigint language sql volatile as
+$$ select draftmill.job_no_at(clock_timestamp()) | (nextval('draftmill.job_no_block') & 1044480) $$;
 
 -- Stores a version for `submit`. Views cast these members, so one bad row would break them for all.
 create or replace function store_profile(body text) returns void
@@ -32,7 +32,9 @@ begin
 end $$;
 
 -- The mean input tokens of a version's first critic calls. n_call is their number, at most 20.
-create or replace function first_critic_input(version bytea, out n_call int, out input_tokens bigint)
+create
+	or replace function first_critic_input(version bytea, out n_call int,
+		out input_tokens bigint)
 language sql stable as $$
 	select count(*)::int, round(avg(c.input_tokens))::bigint from (
 		select s.input_tokens from draftmill.step s
@@ -44,12 +46,12 @@ $$;
 
 -- Stores the baseline of each version that has had 20 critic calls, and returns their number.
 -- Workers call it once a day, so it runs before the month of those calls can be dropped.
-create or replace function note_baselines() returns bigint language sql volatile as $$
+create or replace function record_baselines() returns bigint language sql volatile as $$
 	with noted as (
-		insert into draftmill.critic_baseline (profile_sha, n_call, input_tokens)
+		insert into draftmill.critic_input_baseline (profile_sha, n_call, input_tokens)
 		select p.profile_sha, f.n_call, f.input_tokens
 		from draftmill.profile p, draftmill.first_critic_input(p.profile_sha) f
-		where f.n_call = 20 and not exists (select from draftmill.critic_baseline b
+		where f.n_call = 20 and not exists (select from draftmill.critic_input_baseline b
 			where b.profile_sha = p.profile_sha)
 		on conflict do nothing returning 1)
 	select count(*) from noted
@@ -57,7 +59,7 @@ $$;
 
 -- ---- privileges ----
 
-grant execute on routine draw_block, note_baselines to draftmill_worker;
+grant execute on routine allocate_job_numbers, record_baselines to draftmill_worker;
 grant execute on routine store_profile to draftmill_worker, draftmill_operator;
 grant execute on routine job_no_at, job_time, first_critic_input
 	to draftmill_worker, draftmill_operator, draftmill_reader;

@@ -1,9 +1,10 @@
 -- Draws samples for `draftmill judge`, records its requests, and computes win rates.
 
--- Draws up to @most jobs of a batch. With a null batch it draws from today and the 7 days before.
+-- Draws up to @max_rows jobs of a batch. With a null batch it draws from today and the 7 days
+-- before.
 -- The order is a hash of the job's number, so a second run gets the same jobs, and a larger sample
 -- holds a smaller one. A round after `revise` follows a person's note, so it is not drawn.
-create or replace function draw_judge_sample(of_kind text, of_batch text, most int)
+create or replace function draw_judge_sample(of_kind text, of_batch text, max_rows int)
 returns setof judge_sample language sql security definer set search_path = draftmill, pg_temp as $$
 	with rounds as materialized (
 		select profile_sha, (body::json -> 'limits' ->> 'iterations')::int as allowed
@@ -12,7 +13,7 @@ returns setof judge_sample language sql security definer set search_path = draft
 		select job_no, o.draft_no
 		from job j join outcome o using (job_no) join rounds r using (profile_sha)
 		where j.salt is not null and j.round = 0 and o.outcome <> 'failed'
-			and (of_kind = 'passed' or not j.brought_draft)
+			and (of_kind = 'passed' or not j.has_initial_draft)
 			and (j.batch = of_batch or (of_batch is null and job_no
 				>= job_no_at(date_trunc('day', now(), 'UTC') - interval '168 h')))
 			and case of_kind
@@ -33,14 +34,14 @@ returns setof judge_sample language sql security definer set search_path = draft
 			from draft where job_no = s.job_no) d
 		where case of_kind when 'loop' then s.draft_no <> d.first_no
 			when 'last_round' then d.first_no is not null else true end
-		order by md5(job_no::text) limit most),
+		order by md5(job_no::text) limit max_rows),
 	kept as (insert into judge_sample select * from drawn on conflict do nothing)
 	select * from drawn
 $$;
 
 -- Charges the day with a request's worst case, and returns the request's number. Null: it does not
 -- fit. @daily_cap_micro_usd is the caller's spend.daily_cap_usd, or 0.
-create or replace function begin_judgement(job bigint, first_draft int, second_draft int,
+create or replace function begin_judgment(job bigint, first_draft int, second_draft int,
 	model_id text, worst_micro_usd bigint, daily_cap_micro_usd bigint, out number bigint)
 language plpgsql security definer set search_path = draftmill, pg_temp as $$
 declare
@@ -48,21 +49,21 @@ declare
 begin
 	if charge_day(worst_micro_usd, (began at time zone 'UTC')::date,
 		nullif(daily_cap_micro_usd, 0)) then
-		insert into judgement (job_no, first_no, second_no, model, cost_micro_usd, at)
+		insert into judgment (job_no, first_no, second_no, model, cost_micro_usd, at)
 		values (job, first_draft, second_draft, model_id, worst_micro_usd, began)
-		returning judgement_no into number;
+		returning judgment_no into number;
 	end if;
 end $$;
 
 -- Stores how a request ended, once, and gives the day back what it did not cost.
-create or replace function end_judgement(number bigint, said text, micro_usd bigint) returns void
+create or replace function end_judgment(number bigint, said text, micro_usd bigint) returns void
 language plpgsql strict security definer set search_path = draftmill, pg_temp as $$
 declare
-	request judgement;
+	request judgment;
 begin
-	select * into strict request from judgement
-		where judgement_no = number and verdict is null and login = session_user for update;
-	update judgement set verdict = said, cost_micro_usd = micro_usd where judgement_no = number;
+	select * into strict request from judgment
+		where judgment_no = number and verdict is null and login = session_user for update;
+	update judgment set verdict = said, cost_micro_usd = micro_usd where judgment_no = number;
 	perform charge_day(micro_usd - request.cost_micro_usd,
 		(request.at at time zone 'UTC')::date);
 end $$;
@@ -76,9 +77,9 @@ select s.job_no, j.id, j.batch, j.profile, j.at, s.kind, s.earlier_no, s.later_n
 		else 'tie' end as result
 from judge_sample s
 join job j using (job_no)
-join judgement one on one.counts
+join judgment one on one.counts
 	and (one.job_no, one.first_no, one.second_no) = (s.job_no, s.later_no, s.earlier_no)
-join judgement other on other.counts
+join judgment other on other.counts
 	and (other.job_no, other.first_no, other.second_no) = (s.job_no, s.earlier_no, s.later_no);
 
 -- The win rate is the share of wins among the pairs that are not tied, in permille, with its 95 %
@@ -94,13 +95,13 @@ language sql immutable parallel safe as $$
 		case when n_win <> n_loss then greatest(0, ceil(6.0 * n / (n_win + n_loss)) - n,
 			floor(n * 1.959964 ^ 2 * (n_win + n_loss) / (n_win - n_loss) ^ 2)
 				+ 1 - n)::bigint end
-	from draftmill.share_interval(n_win, n_win + n_loss) i,
+	from draftmill.wilson_interval(n_win, n_win + n_loss) i,
 		(select n_win + n_tie + n_loss as n) pairs
 $$;
 
 -- ---- privileges ----
 
-grant execute on routine draw_judge_sample, begin_judgement, end_judgement
+grant execute on routine draw_judge_sample, begin_judgment, end_judgment
 	to draftmill_worker, draftmill_operator;
 grant execute on routine win_rate
 	to draftmill_worker, draftmill_operator, draftmill_reader, draftmill_reviewer;

@@ -12,7 +12,8 @@ end $$;
 
 -- Releases the texts of these jobs. The insert locks the table before it reads the time, and holds
 -- the lock until the commit.
-create or replace function release_output(variadic jobs bigint[]) returns void language plpgsql as $$
+create or replace function release_output(variadic jobs bigint[]) returns void
+language plpgsql as $$
 begin
 	insert into draftmill.release select unnest(jobs), (select draftmill.release_time());
 end $$;
@@ -55,7 +56,7 @@ returns json language sql stable strict as $$
 $$;
 
 -- One row for each (source, id, revision), with its last round, unless it was replaced.
--- Its state and why are:
+-- Its state and reason are:
 --   running
 --   ready       the text may be sent; the stop reason, or `approve` or `edit`
 --   needs_review  the review is open, or its decision is pending; the stop reason
@@ -65,7 +66,8 @@ $$;
 create or replace view v_job_status as
 select j.source, j.id, j.revision, j.batch, j.profile, j.job_no, j.round,
 	case when o.outcome is null then 'running'
-		when o.outcome in ('passed', 'direct') or e.reason in ('approve', 'edit') then 'ready'
+		when o.outcome in ('passed', 'direct') or e.reason in ('approve', 'edit')
+			then 'ready'
 		when o.outcome = 'failed' then 'failed'
 		when e.reason is null then 'needs_review'
 		when e.reason = 'reject' then 'rejected'
@@ -75,8 +77,8 @@ from job j left join outcome o using (job_no) left join review_end e using (job_
 where e.reason is distinct from 'revise'
 	and not exists (select from replacement x where x.job_no = j.job_no);
 
--- The rows of v_job_status that have ended, with their variables. text and fields are null unless the
--- text may be sent.
+-- The rows of v_job_status that have ended, with their variables. text and fields are null unless
+-- the text may be sent.
 create or replace view v_output as
 select j.job_no, j.source, j.id, j.revision, j.batch, j.profile, o.outcome, o.stop_reason,
 	p.verdict, p.reviewer, coalesce(p.body, d.body)::text as text,

@@ -10,7 +10,7 @@ $$;
 
 -- The planner's statistics keep sample values, which pg_stats would show after an erasure. An id
 -- and its key may be a hash of the job's content.
-create or replace function keep_no_samples(of_table regclass) returns void language plpgsql as $$
+create or replace function disable_statistics(of_table regclass) returns void language plpgsql as $$
 declare
 	column_name name;
 begin
@@ -26,7 +26,7 @@ end $$;
 -- Makes the missing partitions of this month and of the next @ahead months. Returns their number.
 -- A worker may call it, but may make no other table. It uses `like` and `attach`, because
 -- `partition of` would wait for every open reader and hold up all inserts meanwhile.
-create or replace function ensure_months(ahead int default 2) returns int
+create or replace function ensure_partitions(ahead int default 2) returns int
 language plpgsql security definer set search_path = draftmill, pg_temp as $$
 declare
 	month timestamp;
@@ -54,7 +54,7 @@ begin
 			execute format('create table %I (like %I including all, '
 				'constraint %I check (job_no >= %s and job_no < %s))',
 				child, parent, child || '_range', low, high);
-			perform keep_no_samples(child::regclass);
+			perform disable_statistics(child::regclass);
 			execute format('alter table %I attach partition %I '
 				'for values from (%s) to (%s)', parent, child, low, high);
 			execute format('alter table %I drop constraint %I',
@@ -67,4 +67,4 @@ end $$;
 
 -- ---- privileges ----
 
-grant execute on routine ensure_months to draftmill_worker;
+grant execute on routine ensure_partitions to draftmill_worker;

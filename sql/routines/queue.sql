@@ -4,32 +4,32 @@
 create or replace function timeline() returns text language sql volatile as
 $$ select substr(pg_walfile_name(pg_current_wal_lsn()), 1, 8) $$;
 
--- Returns up to 1,000 keys whose parked jobs may resume. It skips the keys in @held, one a line.
+-- Returns up to 1,000 keys whose parked jobs may resume. It skips the keys in @blocked, one a line.
 -- The key of a lane is lane/RANK/BATCH/TENANT, and a line with BATCH holds all lanes of that batch.
 -- It jumps from key to key in the index, so the number of held jobs does not matter.
-create or replace function due_keys(held text) returns text[] language plpgsql stable as $$
+create or replace function due_keys(blocked text) returns text[] language plpgsql stable as $$
 declare
-	passed_by constant text[] := string_to_array(held, E'\n');
+	skipped constant text[] := string_to_array(blocked, E'\n');
 	due text[] := '{}';
 	key text := '';
 	soonest timestamptz;
 begin
 	while cardinality(due) < 1000 loop
-		select parked_on, parked_until into key, soonest from draftmill.todo
+		select parked_on, parked_until into key, soonest from draftmill.queue
 			where parked_for is not null and parked_on > key
 			order by parked_on, parked_until limit 1;
 		exit when not found;
-		continue when soonest > now() or key = any(passed_by)
-			or (key like 'lane/%' and split_part(key, '/', 3) = any(passed_by));
+		continue when soonest > now() or key = any(skipped)
+			or (key like 'lane/%' and split_part(key, '/', 3) = any(skipped));
 		due := due || key;
 	end loop;
 	return due;
 end $$;
 
--- Locks up to @most parked jobs that a worker may resume. Lanes of a lower rank go first, and keys
--- of one rank get equal parts. Other keys share the last rank. A few jobs whose deadline has
+-- Locks up to @max_rows parked jobs that a worker may resume. Lanes of a lower rank go first, and
+-- keys of one rank get equal parts. Other keys share the last rank. A few jobs whose deadline has
 -- passed are added, held or not. They end at once, so they take no place in the worker's memory.
-create or replace function lock_due_jobs(held text, most bigint)
+create or replace function lock_due_jobs(blocked text, max_rows bigint)
 returns bigint[] language plpgsql as $$
 declare
 	due bigint[] := '{}';
@@ -40,17 +40,17 @@ begin
 		select k, row_number() over (partition by rank order by random()) as place
 		from (select k, coalesce(own_rank, max(own_rank) over ()) as rank
 			from (select k, substring(k, '^lane/(\d+)/') as own_rank
-				from unnest(draftmill.due_keys(held)) k) keys) ranked
+				from unnest(draftmill.due_keys(blocked)) k) keys) ranked
 		order by rank, place desc
 	loop
-		exit when cardinality(due) >= most;
-		due := due || array(select job_no from draftmill.todo
+		exit when cardinality(due) >= max_rows;
+		due := due || array(select job_no from draftmill.queue
 			where parked_for is not null and parked_on = key and parked_until <= now()
 			order by parked_until
-			limit ceil((most - cardinality(due))::numeric / n_keys_left)
+			limit ceil((max_rows - cardinality(due))::numeric / n_keys_left)
 			for update skip locked);
 	end loop;
-	return due || array(select job_no from draftmill.todo where not_after <= now()
+	return due || array(select job_no from draftmill.queue where not_after <= now()
 		order by not_after limit 64 for update skip locked);
 end $$;
 
@@ -60,30 +60,30 @@ end $$;
 create or replace function fence(id bigint) returns void language plpgsql as $$
 begin
 	perform from draftmill.worker w
-		where w.worker_id = id and w.died_at is null and w.timeline = draftmill.timeline()
+		where w.worker_id = id and w.ended_at is null and w.timeline = draftmill.timeline()
 		for share;
 	if not found then
 		raise exception 'worker % is fenced', id using errcode = 'DM001';
 	end if;
 end $$;
 
--- Rebuilds the queues todo and open_review from the trail, for example after a restore without them.
--- Only the owner may call it, and only while no worker is alive:
+-- Rebuilds the queues queue and open_review from the trail, for example after a restore without
+-- them. Only the owner may call it, and only while no worker is alive:
 --   set role draftmill_owner; select draftmill.requeue();
--- It returns the number of new rows in todo, and leaves existing rows alone. The new rows are
+-- It returns the number of new rows in queue, and leaves existing rows alone. The new rows are
 -- orphans, so the next workers take them over.
 create or replace function requeue() returns bigint
 language plpgsql set search_path = draftmill, pg_temp as $$
 declare
 	n_made bigint;
 begin
-	lock table todo in share row exclusive mode; -- This waits for the commits under way.
+	lock table queue in share row exclusive mode; -- This waits for the commits under way.
 	if exists (select from worker join worker_lease using (worker_id)
-		where died_at is null and lease_until > clock_timestamp()) then
+		where ended_at is null and lease_until > clock_timestamp()) then
 		raise exception 'a worker is alive' using hint =
 			'stop all workers first; a killed one counts until its lease has run out';
 	end if;
-	insert into todo (job_no, what)
+	insert into queue (job_no, kind)
 	select j.job_no, 'run' from job j
 		where not exists (select from outcome o where o.job_no = j.job_no)
 	union all
@@ -101,7 +101,7 @@ end $$;
 
 -- The workers that are alive, and what each says of models at fault.
 create or replace view v_worker as
-select worker_id, host, pid, version, born_at, daily_cap, alarms
+select worker_id, host, pid, version, started_at, daily_cap, unavailable_models
 from worker join worker_lease using (worker_id) where lease_until >= clock_timestamp();
 
 -- ---- privileges ----

@@ -34,7 +34,7 @@ end $$;
 -- ---- the state of a review ----
 
 -- The decision that is pending or holds; all null: there is none.
-create or replace function standing_decision(number bigint)
+create or replace function current_decision(number bigint)
 returns decision language plpgsql stable as $$
 begin
 	return (select d from decision d where job_no = number
@@ -42,14 +42,15 @@ begin
 end $$;
 
 -- The newest hash of a review that has not ended.
-create or replace function review_chain_head(number bigint) returns bytea language plpgsql stable as $$
+create or replace function review_chain_head(number bigint) returns bytea
+language plpgsql stable as $$
 begin
-	return coalesce((standing_decision(number)).hash,
+	return coalesce((current_decision(number)).hash,
 		(select hash from revocation where job_no = number order by n desc limit 1),
 		(select head from outcome where job_no = number));
 end $$;
 
--- One row for each job. `bar` says why no text may come of its review any more; null: one may.
+-- One row for each job. `blocker` says why no text may come of its review any more; null: one may.
 create or replace view v_review_blocker as
 select job_no, batch, language, not_after, round, parent_no, case
 	when salt is null then 'erased'
@@ -57,15 +58,15 @@ select job_no, batch, language, not_after, round, parent_no, case
 	when revision < (select max(k.revision) from job_key k where k.revision > 0
 		and k.first_key = (select first_key from job_key where job_no = j.job_no))
 		then 'superseded'
-	when not_after <= clock_timestamp() then 'expired' end as bar
+	when not_after <= clock_timestamp() then 'expired' end as blocker
 from job j;
 
 create or replace function review_blocker(number bigint) returns text language plpgsql as $$
 begin
-	return (select bar from v_review_blocker where job_no = number);
+	return (select blocker from v_review_blocker where job_no = number);
 end $$;
 
-create or replace function why_closed(reason text) returns text language sql immutable as $$
+create or replace function closed_message(reason text) returns text language sql immutable as $$
 	select 'The review is closed: ' || case reason
 		when 'erased' then 'the person''s data were erased.'
 		when 'canceled' then 'its batch was canceled.'
@@ -84,16 +85,17 @@ end $$;
 
 -- A worker looks at an open review again whenever its age has doubled. That finds a newer revision
 -- which committed while the row of open_review was being computed.
-create or replace function next_look(opened_at timestamptz)
+create or replace function next_check_at(opened_at timestamptz)
 returns timestamptz language sql stable as
 $$ select now() + greatest(now() - opened_at, '1 minute') $$;
 
 -- Computes the row of open_review from the trail.
 create or replace function refresh_review(number bigint) returns void language plpgsql as $$
 declare
-	pending_until constant timestamptz := (standing_decision(number)).due_at;
+	pending_until constant timestamptz := (current_decision(number)).due_at;
 	is_closing constant boolean :=
-		exists (select from review_end where job_no = number) or review_blocker(number) is not null;
+		exists (select from review_end where job_no = number)
+			or review_blocker(number) is not null;
 	ended outcome;
 begin
 	select * into ended from outcome where job_no = number and outcome = 'escalated';
@@ -106,15 +108,15 @@ begin
 		case when is_closing then 'closing' when pending_until is null then 'open'
 			else 'pending' end,
 		case when is_closing then now()
-			else least(not_after, coalesce(pending_until, next_look(ended.at))) end,
+			else least(not_after, coalesce(pending_until, next_check_at(ended.at))) end,
 		batch, coalesce(language, 'en'), not_after, ended.draft_no,
-		case when round > 0 then (standing_decision(parent_no)).reviewer end, ended.at
+		case when round > 0 then (current_decision(parent_no)).reviewer end, ended.at
 	from job where job_no = number
 	on conflict (job_no) do update set state = excluded.state, wake_at = excluded.wake_at;
 end $$;
 
--- Opens the reviews of one commit together. It makes the rows that refresh_review() would make, but a
--- new review has no decision and no end to look for.
+-- Opens the reviews of one commit together. It makes the rows that refresh_review() would make, but
+-- a new review has no decision and no end to look for.
 create or replace function open_reviews() returns trigger
 language plpgsql security definer set search_path = draftmill, pg_temp as $$
 declare
@@ -124,11 +126,12 @@ begin
 		return null;
 	end if;
 	insert into open_review
-	select job_no, case when bar is null then 'open' else 'closing' end,
-		case when bar is null then least(not_after, next_look(at)) else now() end,
+	select job_no, case when blocker is null then 'open' else 'closing' end,
+		case when blocker is null then least(not_after, next_check_at(at)) else now() end,
 		batch, coalesce(language, 'en'), not_after, draft_no,
-		case when round > 0 then (standing_decision(parent_no)).reviewer end, at
-	from (select * from v_review_blocker where job_no = any(numbers) offset 0) j join ended using (job_no)
+		case when round > 0 then (current_decision(parent_no)).reviewer end, at
+	from (select * from v_review_blocker where job_no = any(numbers) offset 0) j join ended
+		using (job_no)
 	on conflict do nothing;
 	return null;
 end $$;
@@ -170,7 +173,8 @@ returns void language plpgsql as $$
 declare
 	at constant timestamptz(3) := clock_timestamp();
 begin
-	insert into review_end values (number, reason, n, at, hash_of('review_end', review_chain_head(number),
+	insert into review_end values (number, reason, n, at,
+		hash_of('review_end', review_chain_head(number),
 		hash_field(number), hash_field(reason), hash_field(n), hash_field(at)));
 end $$;
 
@@ -182,7 +186,7 @@ begin
 	perform lock_job(number);
 	if not exists (select from outcome where job_no = number and outcome = 'escalated')
 		or exists (select from review_end where job_no = number)
-		or (standing_decision(number)).n is not null then
+		or (current_decision(number)).n is not null then
 		return false;
 	end if;
 	perform add_review_end(number, reason, null);
@@ -228,7 +232,7 @@ begin
 end $$;
 
 -- An answer that is not stored.
-create or replace function refused(id uuid, number bigint, reason text, detail text)
+create or replace function refusal_result(id uuid, number bigint, reason text, detail text)
 returns v_decision language plpgsql as $$
 declare
 	answer v_decision;
@@ -276,20 +280,21 @@ begin
 end $$;
 
 -- Why @d cannot be accepted, as {reason, sentence}; null: it can.
-create or replace function decision_fault(d decision, brings_text boolean, field_names text[])
+create or replace function validate_decision(d decision, brings_text boolean, field_names text[])
 returns text[] language plpgsql as $$
 declare
-	first constant decision := standing_decision(d.job_no);
+	first constant decision := current_decision(d.job_no);
 	closed constant text :=
-		coalesce((select reason from review_end where job_no = d.job_no), review_blocker(d.job_no));
+		coalesce((select reason from review_end where job_no = d.job_no),
+			review_blocker(d.job_no));
 	ended outcome;
-	shown draft;
+	reviewed draft;
 	failed text;
 begin
 	select * into ended from outcome where job_no = d.job_no;
-	select * into shown from draft where job_no = d.job_no and draft_no = ended.draft_no;
+	select * into reviewed from draft where job_no = d.job_no and draft_no = ended.draft_no;
 	select string_agg(c ->> 'name', ', ') into failed
-	from json_array_elements(shown.checks::json) c
+	from json_array_elements(reviewed.checks::json) c
 	where c ->> 'hard' = 'true' and c ->> 'ok' = 'false'
 		and not coalesce(d.override, '[]')::jsonb ? (c ->> 'name');
 	return case
@@ -302,10 +307,10 @@ begin
 	when first.n is not null then
 		array['already_decided',
 			format('%s decided first: %s.', first.reviewer, first.verdict)]
-	when closed is not null then array[closed, why_closed(closed)]
-	when d.draft_sha is distinct from sha256(hash_field(coalesce(shown.body::text, ''))) then
+	when closed is not null then array[closed, closed_message(closed)]
+	when d.draft_sha is distinct from sha256(hash_field(coalesce(reviewed.body::text, ''))) then
 		array['text_mismatch',
-			'`draft_sha256` is not the SHA-256 of this review''s text. Read the review again.']
+			'`draft_sha256` does not match the draft. Load the review again.']
 	when d.verdict <> 'edit' and brings_text then
 		array['text_mismatch', 'Only the verdict edit brings a text.']
 	when d.verdict = 'edit' and d.body is null and field_names = '{}' then
@@ -314,32 +319,37 @@ begin
 		array['no_text',
 			format('An edit needs `fields` with %s, none blank, and no `text`.',
 			array_to_string(field_names, ', '))]
-	when d.verdict = 'approve' and shown.body is null then
+	when d.verdict = 'approve' and reviewed.body is null then
 		array['no_text',
 			'The review has no text to approve. Write one with the verdict edit.']
 	when octet_length(d.body) > 2000000 or length(d.note) > 10000 then
 		array['invalid', 'A text may have 2,000,000 bytes, and a note 10,000 characters.']
 	when d.override !~ '^\[("[a-z0-9_-]{1,40}",?)+\]$' or length(d.override) > 10000 then
 		array['invalid', '`override` must be a list of names of checks.']
-	when d.verdict = 'approve' and failed is not null then array['failed_check', failed_checks_message(failed)]
+	when d.verdict = 'approve' and failed is not null then array['failed_check',
+		failed_checks_message(failed)]
 	when d.verdict = 'revise' and is_blank(d.note) then
 		array['no_note', 'The verdict revise needs a note that says what to change.']
 	when d.verdict = 'revise' and (select round from job where job_no = d.job_no) >= 2 then
 		array['max_rounds', 'This text went back twice. Approve, edit or reject it.']
 	-- The round is a job, and a job has at most 1 MiB.
-	when d.verdict = 'revise' and octet_length(json_build_array(shown.body, d.note)::text)
+	when d.verdict = 'revise' and octet_length(json_build_array(reviewed.body, d.note)::text)
 		+ (select octet_length(payload) from job where job_no = d.job_no) > 1040000 then
-		array['invalid', 'This review is too large to send back. Approve, edit or reject it.']
+		array['invalid',
+			'This review is too large to send back. Approve, edit or reject it.']
 	end;
 end $$;
 
-create or replace function failed_checks_message(checks text) returns text language sql immutable as $$
+create or replace function failed_checks_message(checks text) returns text
+language sql immutable as $$
 	select 'These hard checks fail: ' || checks
 		|| '. Fix the text, or name them in `override`.'
 $$;
 
--- The web UI, the topic and SQL all decide through this. It returns a refusal and does not raise it.
--- @draft_sha256 is v_review.draft_sha256. The same @decision_id again returns the state that it has by now.
+-- The web UI, the topic and SQL all decide through this. It returns a refusal and does not raise
+-- it.
+-- @draft_sha256 is v_review.draft_sha256. The same @decision_id again returns the state that it has
+-- by now.
 create or replace function decide(job_no bigint, verdict text, draft_sha256 text,
 	reviewer text default null,
 	note text default null, text text default null, fields jsonb default null,
@@ -359,7 +369,8 @@ begin
 	d.verdict := verdict;
 	d.reviewer := coalesce(reviewer, session_user);
 	d.login := session_user;
-	d.draft_sha := case when draft_sha256 ~* '^[0-9a-f]{64}$' then decode(draft_sha256, 'hex') end;
+	d.draft_sha := case when draft_sha256 ~* '^[0-9a-f]{64}$'
+		then decode(draft_sha256, 'hex') end;
 	d.note := nullif(note, '');
 	d.override := to_json(nullif(override, '{}'));
 
@@ -379,13 +390,13 @@ begin
 	if found and ((earlier.job_no, earlier.verdict, earlier.reviewer, earlier.override)
 			is distinct from (d.job_no, d.verdict, d.reviewer, d.override)
 		or (earlier.seal <> d.seal and job_salt is not null)) then
-		return refused(d.decision_id, d.job_no, 'id_in_use',
+		return refusal_result(d.decision_id, d.job_no, 'id_in_use',
 			'Another decision has this decision_id. Choose a new one.');
 	elsif found or exists (select from refusal where decision_id = d.decision_id) then
 		return decision_by_id(d.decision_id);
 	end if;
 
-	fault := decision_fault(d, num_nonnulls(decide.text, fields) > 0, field_names);
+	fault := validate_decision(d, num_nonnulls(decide.text, fields) > 0, field_names);
 	if fault is not null then
 		insert into refusal values (d.decision_id, d.job_no, fault[1], fault[2])
 			on conflict do nothing;
@@ -396,9 +407,10 @@ begin
 	d.n := (select count(*) from decision where job_no = d.job_no);
 	d.at := clock_timestamp();
 	d.due_at := d.at + make_interval(
-		secs => coalesce((select seconds from undo_time),
+		secs => coalesce((select seconds from undo_window),
 			(rules ->> 'undo_seconds')::int, 30));
-	d.hash := hash_of('decision', review_chain_head(d.job_no), hash_field(d.job_no), hash_field(d.n),
+	d.hash := hash_of('decision', review_chain_head(d.job_no), hash_field(d.job_no),
+		hash_field(d.n),
 		uuid_send(d.decision_id), hash_field(d.verdict), hash_field(d.reviewer),
 		hash_field(d.login), hash_field(d.at), hash_field(d.due_at), hash_field(d.fields),
 		hash_field(d.override), d.seal);
@@ -416,19 +428,19 @@ begin
 	perform lock_job(d.job_no);
 	d := decision_by_id(decision_id);
 	if d.n is null then
-		return refused(decision_id, null, 'no_decision',
+		return refusal_result(decision_id, null, 'no_decision',
 			'No decision has this decision_id.');
 	elsif (d.login, d.reviewer) <> (session_user::text, coalesce(reviewer, session_user)) then
-		return refused(decision_id, d.job_no, 'not_owner',
+		return refusal_result(decision_id, d.job_no, 'not_owner',
 			format('Only %s can undo this decision, with the login %s.',
 				d.reviewer, d.login));
 	elsif d.state in ('undone', 'refused') then
 		return d;
 	elsif d.state = 'final' or d.due_at <= clock_timestamp() then
-		return refused(decision_id, d.job_no, 'undo_expired',
+		return refusal_result(decision_id, d.job_no, 'undo_expired',
 			'The time to undo it has passed.');
 	end if;
-	perform add_revocation(standing_decision(d.job_no), 'undone', 'The reviewer took it back.');
+	perform add_revocation(current_decision(d.job_no), 'undone', 'The reviewer took it back.');
 	return decision_by_id(decision_id);
 end $$;
 
@@ -447,52 +459,54 @@ begin
 		array(select jsonb_array_elements_text(m -> 'override')), id);
 end $$;
 
--- The reviews whose time has come, decided ones first, and up to @most of each kind.
-create or replace function due_reviews(most int) returns setof bigint language sql stable as $$
+-- The reviews whose time has come, decided ones first, and up to @max_rows of each kind.
+create or replace function due_reviews(max_rows int) returns setof bigint language sql stable as $$
 	(select job_no from draftmill.open_review where state = 'pending' and wake_at <= now()
-		order by wake_at limit most)
+		order by wake_at limit max_rows)
 	union all
 	(select job_no from draftmill.open_review where state = 'closing' and wake_at <= now()
-		order by wake_at limit most)
+		order by wake_at limit max_rows)
 	union all
 	(select job_no from draftmill.open_review where state = 'open' and wake_at <= now()
-		order by wake_at limit most)
+		order by wake_at limit max_rows)
 	union all
 	-- The odd spelling of `wake_at > now()` keeps the plan on the index of batches.
 	(select job_no from draftmill.open_review
 		where batch = any(array(
 				select batch from draftmill.batch where state = 'canceled'))
 			and state <> 'closing' and wake_at - now() > '0'
-		limit most)
+		limit max_rows)
 $$;
 
--- Locks up to @most due reviews, and ends those that are barred.
+-- Locks up to @max_rows due reviews, and ends those that are barred.
 -- is_due: the caller must settle the review, and make its events, in this transaction.
-create or replace function claim_reviews(most int) returns table (number bigint, is_due boolean)
+create or replace function claim_reviews(max_rows int) returns table (number bigint, is_due boolean)
 language plpgsql security definer set search_path = draftmill, pg_temp as $$
 declare
-	n_tried constant int := 16 * most; -- other workers may hold the first ones
+	n_tried constant int := 16 * max_rows; -- other workers may hold the first ones
 	standing decision;
-	bar text;
+	blocker text;
 begin
 	for number in select due_reviews(n_tried) loop
 		-- `closed` must not overtake `opened`.
-		continue when exists (select from todo where job_no = number);
+		continue when exists (select from queue where job_no = number);
 		perform from job where job_no = number for update skip locked;
 		continue when not found and exists (select from job where job_no = number);
-		standing := standing_decision(number);
-		bar := review_blocker(number);
-		if bar is not null and not exists (select from review_end where job_no = number) then
+		standing := current_decision(number);
+		blocker := review_blocker(number);
+		if blocker is not null
+			and not exists (select from review_end where job_no = number) then
 			if standing.n is not null then
-				perform add_revocation(standing, bar, why_closed(bar));
+				perform add_revocation(standing, blocker, closed_message(blocker));
 			end if;
-			perform add_review_end(number, bar, null);
+			perform add_review_end(number, blocker, null);
 		end if;
 		perform refresh_review(number);
-		is_due := exists (select from open_review where job_no = number and wake_at <= now());
+		is_due := exists (select from open_review where job_no = number
+			and wake_at <= now());
 		return next;
-		most := most - 1;
-		exit when most = 0;
+		max_rows := max_rows - 1;
+		exit when max_rows = 0;
 	end loop;
 end $$;
 
@@ -511,7 +525,7 @@ declare
 	d decision;
 begin
 	perform lock_job(number);
-	d := standing_decision(number);
+	d := current_decision(number);
 	if d.n is distinct from decision_n or d.due_at > clock_timestamp()
 		or review_blocker(number) is not null then
 		raise exception 'decision % of job % is not due', decision_n, number
@@ -530,7 +544,7 @@ declare
 	d decision;
 begin
 	perform lock_job(number);
-	d := standing_decision(number);
+	d := current_decision(number);
 	if d.n = decision_n and not exists (select from review_end where job_no = number) then
 		perform add_revocation(d,
 			case when checks is null then 'unchecked' else 'failed_check' end,
@@ -542,9 +556,10 @@ end $$;
 
 -- ---- privileges ----
 
-grant execute on routine decide_message, due_reviews, claim_reviews, postpone_review, settle_decision,
+grant execute on routine decide_message, due_reviews, claim_reviews, postpone_review,
+	settle_decision,
 	refuse_decision to draftmill_worker;
-grant execute on routine why_closed
+grant execute on routine closed_message
 	to draftmill_worker, draftmill_operator, draftmill_reader, draftmill_reviewer;
 grant execute on routine decide, undo to draftmill_worker, draftmill_operator, draftmill_reviewer;
 grant select on v_review_blocker to draftmill_reader;

@@ -1,13 +1,14 @@
 -- Sums by day, so that reports need not read millions of jobs.
 --
--- The commit that ends a job or a review also queues it in `unsummed`. A worker moves queued jobs
--- into `day_sum`, in one transaction. A reader adds the queued jobs to the stored sums. So each
--- snapshot counts each job exactly once, whether a worker runs or not.
+-- The commit that ends a job or a review also queues it in `rollup_queue`. A worker moves queued
+-- jobs into `daily_rollup`, in one transaction. A reader adds the queued jobs to the stored
+-- rollups. So each snapshot counts each job exactly once, whether a worker runs or not.
 
-create or replace function queue_for_sums() returns trigger
+create or replace function enqueue_rollup() returns trigger
 language plpgsql security definer set search_path = draftmill, pg_temp as $$
 begin
-	insert into unsummed select array_agg(job_no), tg_table_name from added having count(*) > 0;
+	insert into rollup_queue select array_agg(job_no), tg_table_name
+		from added having count(*) > 0;
 	return null;
 end $$;
 
@@ -16,23 +17,24 @@ create or replace function week_of(day date) returns date language sql immutable
 $$ select day - (day - date '1970-01-05') % 7 $$;
 
 -- Jobs that their owner took back say nothing about the loop.
-create or replace function is_withdrawn(stop_reason text) returns boolean
+create or replace function is_canceled_or_superseded(stop_reason text) returns boolean
 language sql immutable parallel safe as $$ select stop_reason in ('canceled', 'superseded') $$;
 
 -- Times fall into bins that are 2 % wide.
 create or replace function time_bin(ms bigint) returns int language sql immutable parallel safe as
 $$ select floor(ln(greatest(ms, 0.5::float8)) / ln(1.02::float8))::int $$;
 
--- The sums of these ended jobs. A null measure, batch or profile means all. A round after `revise`
--- adds its money, calls and critiques, but it is no further text. Neither is a withdrawn job.
+-- The rollups of these ended jobs. A null measure, batch or profile means all. A round after
+-- `revise` adds its money, calls and critiques, but it is no further text. Neither is a withdrawn
+-- job.
 --
 -- Every job passes through here, so the query is written for speed. Jobs end roughly in the order
 -- of their numbers, so it reads each table once, by runs of consecutive numbers. It aggregates by
 -- a small number, the `slot`, before it names the measures. `offset 0` and the settings pin the
 -- plan: runs are found by index and joined by hash, however small the tables were at first.
-create or replace function job_sums(numbers bigint[], of_measure text, of_batch text,
+create or replace function job_rollups(numbers bigint[], of_measure text, of_batch text,
 	of_profile text)
-returns setof day_sum language plpgsql stable security definer
+returns setof daily_rollup language plpgsql stable security definer
 set search_path = draftmill, pg_temp set timezone = 'UTC' set work_mem = '32MB' set jit = off
 set plan_cache_mode = force_generic_plan set enable_seqscan = off set enable_bitmapscan = off
 set enable_nestloop = off set enable_mergejoin = off set enable_sort = off as $$
@@ -50,7 +52,7 @@ begin
 		group by run),
 	-- These six read the trail, each its own table.
 	job_rows as (select j.* from runs, lateral (
-		select job_no, batch, profile, profile_sha, arm, round, j.at as taken_at, o.at,
+		select job_no, batch, profile, profile_sha, arm, round, j.at as received_at, o.at,
 			outcome, stop_reason, draft_no, n_calls, input_tokens, cached_tokens,
 			output_tokens, cost_micro_usd as cost, active_ms
 		from job j join outcome o using (job_no)
@@ -65,8 +67,10 @@ begin
 			max(n_bytes) as n_bytes, least(sum(n_changed), max(n_bytes)) as n_changed
 		from draft where job_no between low and high group by job_no) d offset 0),
 	step_rows as (select s.* from runs, lateral (
-		select job_no, step_no, call_no, input = 'responded' as is_response, role, input_tokens,
-			output_tokens, cost_micro_usd as cost, latency_ms, n_spans, n_edits, rejected,
+		select job_no, step_no, call_no, input = 'responded' as is_response, role,
+			input_tokens,
+			output_tokens, cost_micro_usd as cost, latency_ms, n_spans, n_edits,
+				rejected,
 			chosen_draft_no
 		from step where job_no between low and high
 			and (call_no is not null or chosen_draft_no is not null)
@@ -78,24 +82,26 @@ begin
 		select job_no, valid, score, shape, n_cut, n_unlisted
 		from critique where job_no between low and high offset 0) c offset 0),
 	issue_rows as (select i.* from runs, lateral (
-		select job_no, step_no, severity, category, invalid_citation is not null as has_invalid_citation,
+		select job_no, step_no, severity, category,
+			invalid_citation is not null as has_invalid_citation,
 			at is null and snippet ~ '\S' as is_unanchored
 		from issue where job_no between low and high offset 0) i offset 0),
 
 	-- These join the rows to jobs. For one measure, only those that it needs are computed.
 	ended as materialized (
-		select *, is_withdrawn(stop_reason) as withdrawn,
+		select *, is_canceled_or_superseded(stop_reason) as is_excluded,
 			dense_rank() over (order by profile_sha, profile collate "C",
 				batch collate "C", arm collate "C", at::date) as slot
 		from job_rows),
 	slots as materialized (
 		select slot, batch, profile, profile_sha, arm, at::date as day, count(*) as n_jobs,
-			min(taken_at) as first_taken_at
+			min(received_at) as first_received_at
 		from ended group by 1, 2, 3, 4, 5, 6),
 	drafted as materialized (
-		select slot, job_no, round, withdrawn, cost, n_bytes, n_changed, first_no, failed_nos,
+		select slot, job_no, round, is_excluded, cost, n_bytes, n_changed, first_no,
+			failed_nos,
 			first_refined_no, drafted_in, coalesce(draft_no, last_no) as final_no,
-			(date_part('epoch', at - taken_at) * 1000)::bigint as elapsed_ms
+			(date_part('epoch', at - received_at) * 1000)::bigint as elapsed_ms
 		from ended left join draft_rows using (job_no)),
 	steps as materialized (
 		select slot, s.*, drafted_in from step_rows s join drafted using (job_no)),
@@ -110,9 +116,11 @@ begin
 				and input_tokens is not null))[2] as first_input
 		from steps group by job_no),
 	jobs as materialized (
-		select slot, round, withdrawn, cost, first_no, final_no, failed_nos, first_refined_no,
+		select slot, round, is_excluded, cost, first_no, final_no, failed_nos,
+			first_refined_no,
 			coalesce(chosen_no, 0) as chosen_no, one_shot, first_input, elapsed_ms,
-			elapsed_ms - coalesce(response_ms, 0) - coalesce(attempt_ms, 0) as own_ms
+			elapsed_ms - coalesce(response_ms, 0) - coalesce(attempt_ms,
+				0) as overhead_ms
 		from drafted left join job_steps using (job_no)
 			left join attempt_rows using (job_no)),
 	calls as materialized (
@@ -137,25 +145,29 @@ begin
 		union all
 		-- How many ms before the day's start its oldest job came. v_batch needs it.
 		select slot, 'age', '', '', 0, n_jobs, 0, null,
-			(extract(epoch from day::timestamptz - first_taken_at) * 1000)::bigint
+			(extract(epoch from day::timestamptz - first_received_at) * 1000)::bigint
 		from slots where 'age' like wanted
 		union all
 		select slot, 'usage', v.kind, item, 0, n, v.total, null, null
-		from (select slot, case when withdrawn then stop_reason else '' end as item,
+		from (select slot, case when is_excluded then stop_reason else '' end as item,
 				count(*) as n, sum(input_tokens) as input_tokens,
-				sum(cached_tokens) as cached_tokens, sum(output_tokens) as output_tokens,
+				sum(cached_tokens) as cached_tokens,
+					sum(output_tokens) as output_tokens,
 				sum(cost) as cost
 			from ended where 'usage' like wanted group by 1, 2) used,
-			lateral (values ('input_tokens', input_tokens), ('cached_tokens', cached_tokens),
+			lateral (values ('input_tokens', input_tokens),
+				('cached_tokens', cached_tokens),
 				('output_tokens', output_tokens), ('cost', cost)) v (kind, total)
 		union all
 		-- The checks of the first draft and of the final text. `total` counts fixed texts.
 		select slot, 'checks',
 			case when chosen_no = any(failed_nos) then 'failing' else 'passing' end,
-			case when final_no = any(failed_nos) then 'failing' else 'passing' end, 0, count(*),
+			case when final_no = any(failed_nos) then 'failing'
+				else 'passing' end, 0, count(*),
 			count(*) filter (where final_no >= first_refined_no), null, null
 		from jobs
-		where 'checks' like wanted and round = 0 and not withdrawn and first_no <= chosen_no
+		where 'checks' like wanted and round = 0 and not is_excluded
+			and first_no <= chosen_no
 		group by 1, 3, 4
 		union all
 		-- A job that never asked the generator has nothing to compare with.
@@ -163,7 +175,7 @@ begin
 		from (select slot, round > 0 as is_later, count(*) as n,
 				sum(one_shot) as one_shot, sum(cost) as cost,
 				sum(cost::float8 * cost) as squares
-			from jobs where 'cost' like wanted and not withdrawn
+			from jobs where 'cost' like wanted and not is_excluded
 				and (round > 0 or one_shot is not null)
 			group by 1, 2) paid,
 			lateral (values ('one_shot', false, one_shot, null),
@@ -172,7 +184,7 @@ begin
 				v (kind, is_later, total, squares)
 		where v.is_later = paid.is_later
 		union all
-		-- Times fill many bins, so `time` and `wall_time` are kept by week. Alarms need
+		-- Times fill many bins, so `time` and `wall_time` are kept by week. Alerts need
 		-- `day_time`.
 		select slot, measure, stage, '', bin, n, total, null, largest
 		from (select slot, role, bin, n, total_ms, largest_ms
@@ -180,22 +192,23 @@ begin
 			union all
 			select slot, 'job', time_bin(active_ms), count(*),
 				sum(active_ms), max(active_ms)
-			from ended where round = 0 and n_calls > 0 and not withdrawn group by 1, 3
+			from ended where round = 0 and n_calls > 0 and not is_excluded group by 1, 3
 			) times (slot, stage, bin, n, total, largest),
 			(values ('time'), ('day_time')) m (measure)
 		where wanted in ('%', 'time', 'day_time') and measure like wanted
 		union all
-		-- These are elapsed_ms and own_ms of v_job.
+		-- These are elapsed_ms and overhead_ms of v_job.
 		select slot, 'wall_time', kind, '', time_bin(ms), count(*), sum(ms), null, max(ms)
 		from (select slot, 'elapsed', greatest(elapsed_ms, 0) from jobs where round = 0
 			union all
-			select slot, 'own', greatest(own_ms, 0) from jobs where round = 0
+			select slot, 'own', greatest(overhead_ms, 0) from jobs where round = 0
 			) times (slot, kind, ms)
 		where 'wall_time' like wanted group by 1, 3, 5
 		union all
 		select slot, 'call', role, v.item, 0, sum(v.n)::bigint, sum(v.total), null, null
 		from calls, lateral (values ('cost', n, cost), ('failed', n_failed, n_failed),
-			('input_tokens', n_in, input_tokens), ('output_tokens', n_out, output_tokens),
+			('input_tokens', n_in, input_tokens),
+				('output_tokens', n_out, output_tokens),
 			('spans', n_asked, n_spans), ('edits', n_edited, n_edits),
 			('rewrites_taken', n_rewrites, n_taken)) v (item, n, total)
 		where 'call' like wanted group by 1, 3, 4
@@ -224,7 +237,8 @@ begin
 		where v.kind is not null and v.value is not null
 		union all
 		select slot, 'issue', v.kind, v.item, 0, n, 0, null, null
-		from (select slot, severity, category, is_unanchored, has_invalid_citation, count(*) as n,
+		from (select slot, severity, category, is_unanchored, has_invalid_citation,
+			count(*) as n,
 				tool.role is null as by_critic
 			from issue_rows join ended using (job_no)
 			left join (select job_no, step_no, role from steps where role = 'tool') tool
@@ -233,21 +247,22 @@ begin
 			lateral (values ('severity', severity::text, by_critic),
 				('category', category, by_critic),
 				('unanchored', '', is_unanchored),
-				('invalid_citation', '', has_invalid_citation)) v (kind, item, counts)
+				('invalid_citation', '', has_invalid_citation)) v (kind, item,
+					counts)
 		where v.counts
 		union all
-		-- This is v_edit_share.
+		-- This is v_edit_ratio.
 		select slot, 'edits', v.kind, '', 0, n, v.total, null, null
 		from (select slot, count(*) as n, sum(n_bytes) as bytes, sum(n_changed) as changed
 			from drafted
-			where 'edits' like wanted and round = 0 and not withdrawn and n_bytes > 0
+			where 'edits' like wanted and round = 0 and not is_excluded and n_bytes > 0
 			group by 1) edited,
 			lateral (values ('bytes', bytes), ('changed', changed)) v (kind, total)
 		union all
-		select slot, 'failure', coalesce(model_asked, role), class, 0,
+		select slot, 'failure', coalesce(requested_model, role), class, 0,
 			count(*), 0, null, null
 		from attempt_rows join ended e using (job_no),
-			lateral (select model_asked, role, class from v_failure
+			lateral (select requested_model, role, class from v_failure
 				where job_no = e.job_no offset 0) failed
 		where 'failure' like wanted group by 1, 3, 4)
 
@@ -263,8 +278,8 @@ begin
 end $$;
 
 -- The measure `review` of these ended reviews. A null batch or profile means all.
-create or replace function review_sums(numbers bigint[], of_batch text, of_profile text)
-returns setof day_sum language sql stable security definer
+create or replace function review_rollups(numbers bigint[], of_batch text, of_profile text)
+returns setof daily_rollup language sql stable security definer
 set search_path = draftmill, pg_temp set enable_seqscan = off set jit = off as $$
 	select batch, 'review',
 		case when c.n is not null then 'decided' when reason = 'rerun' then 'replaced'
@@ -280,80 +295,81 @@ set search_path = draftmill, pg_temp set enable_seqscan = off set jit = off as $
 	group by 1, 3, 4, 5, 6, 7, 8
 $$;
 
--- The sums of these rows of the queue. Several rows of the result may have the same key.
-create or replace function sums_of(queued unsummed[], of_measure text, of_batch text,
+-- The rollups of these rows of the queue. Several rows of the result may have the same key.
+create or replace function queued_rollups(queued rollup_queue[], of_measure text, of_batch text,
 	of_profile text)
-returns setof day_sum language plpgsql stable set search_path = draftmill as $$
+returns setof daily_rollup language plpgsql stable set search_path = draftmill as $$
 begin
 	if of_measure is distinct from 'review' then
-		return query select * from job_sums(
+		return query select * from job_rollups(
 			array(select unnest(jobs) from unnest(queued) where ended = 'outcome'),
 			of_measure, of_batch, of_profile);
 	end if;
 	if coalesce(of_measure, 'review') = 'review' then
-		return query select * from review_sums(
+		return query select * from review_rollups(
 			array(select unnest(jobs) from unnest(queued) where ended = 'review_end'),
 			of_batch, of_profile);
 	end if;
 end $$;
 
--- The sums of one measure as they are now, for a batch and a profile; null means all. Several rows
--- may have the same key.
-create or replace function sums(of_measure text, of_batch text, of_profile text)
-returns setof day_sum language sql stable as $$
-	select * from draftmill.day_sum
+-- The rollups of one measure as they are now, for a batch and a profile; null means all. Several
+-- rows may have the same key.
+create or replace function rollups(of_measure text, of_batch text, of_profile text)
+returns setof daily_rollup language sql stable as $$
+	select * from draftmill.daily_rollup
 	where batch = coalesce(of_batch, '') and measure = of_measure
 		and (of_profile is null or profile = of_profile)
 	union all
-	select * from draftmill.sums_of(array(select q from draftmill.unsummed q),
+	select * from draftmill.queued_rollups(array(select q from draftmill.rollup_queue q),
 		of_measure, of_batch, of_profile)
 $$;
 
 -- The same for each batch by itself.
-create or replace function batch_sums(of_measure text)
-returns setof day_sum language sql stable as $$
+create or replace function batch_rollups(of_measure text)
+returns setof daily_rollup language sql stable as $$
 	select * from (
-		select * from draftmill.day_sum where measure = of_measure
+		select * from draftmill.daily_rollup where measure = of_measure
 		union all
-		select * from draftmill.sums_of(array(select q from draftmill.unsummed q),
+		select *
+			from draftmill.queued_rollups(array(select q from draftmill.rollup_queue q),
 			of_measure, null, null)) s
 	where batch <> ''
 $$;
 
 -- Whether so many jobs are queued that readers would feel it, or one is over a day old. A job that
--- is still queued when its month is dropped would be missing from the sums.
-create or replace function sums_are_due() returns boolean language sql stable as $$
+-- is still queued when its month is dropped would be missing from the rollups.
+create or replace function rollup_is_due() returns boolean language sql stable as $$
 	select count(*) > 500
 		or coalesce(min(job_no) < draftmill.job_no_at(now() - interval '24 hours'), false)
-	from (select unnest(jobs) as job_no from draftmill.unsummed limit 501) queued
+	from (select unnest(jobs) as job_no from draftmill.rollup_queue limit 501) queued
 $$;
 
--- Moves about @most queued jobs into the sums, and returns their number. Several sessions may call
--- it at once: each takes other jobs, and all lock the sums in the same order.
-create or replace function add_to_sums(most int default 10000) returns int
+-- Moves about @max_rows queued jobs into the rollups, and returns their number. Several sessions
+-- may call it at once: each takes other jobs, and all lock the rollups in the same order.
+create or replace function process_rollup_queue(max_rows int default 10000) returns int
 language plpgsql security definer set search_path = draftmill, pg_temp
 set enable_nestloop = on set jit = off as $$
 declare
-	queue cursor for select * from unsummed for update skip locked;
-	taken unsummed[] := '{}';
+	entries cursor for select * from rollup_queue for update skip locked;
+	taken rollup_queue[] := '{}';
 	n_taken int := 0;
 begin
-	lock table day_sum in row exclusive mode; -- This waits for reset_sums().
-	for entry in queue loop
-		delete from unsummed where current of queue;
-		taken := taken || (entry.jobs, entry.ended)::unsummed;
+	lock table daily_rollup in row exclusive mode; -- This waits for reset_rollups().
+	for entry in entries loop
+		delete from rollup_queue where current of entries;
+		taken := taken || (entry.jobs, entry.ended)::rollup_queue;
 		n_taken := n_taken + cardinality(entry.jobs);
-		exit when n_taken >= most;
+		exit when n_taken >= max_rows;
 	end loop;
 
 	-- A job counts in its batch, and once more among all jobs.
-	insert into day_sum as old
+	insert into daily_rollup as old
 	select scope, measure, kind, item, day, profile, profile_sha, arm, bin,
 		sum(n), sum(total), sum(squares), max(largest)
-	from sums_of(taken, null, null, null), unnest(array['', nullif(batch, '')]) as scope
+	from queued_rollups(taken, null, null, null), unnest(array['', nullif(batch, '')]) as scope
 	where scope = '' or (scope is not null and measure <> 'day_time')
 	group by 1, 2, 3, 4, 5, 6, 7, 8, 9 order by 1, 2, 3, 4, 5, 6, 7, 8, 9
-	on conflict on constraint day_sum_pkey do update
+	on conflict on constraint daily_rollup_pkey do update
 	set n = old.n + excluded.n, total = old.total + excluded.total,
 		squares = old.squares + excluded.squares,
 		largest = greatest(old.largest, excluded.largest);
@@ -361,21 +377,22 @@ begin
 end $$;
 
 -- Does the workers' summing by hand, for example after a bulk load.
-create or replace procedure add_all_to_sums() language plpgsql as $$
+create or replace procedure drain_rollup_queue() language plpgsql as $$
 begin
-	while draftmill.add_to_sums() > 0 loop
+	while draftmill.process_rollup_queue() > 0 loop
 		commit;
 	end loop;
 end $$;
 
--- Forgets the sums and queues the whole trail again. Only the owner may call it. Workers may go on:
--- one statement empties and fills the queue, so it sees each of their commits whole or not at all.
-create or replace function reset_sums()
+-- Forgets the rollups and queues the whole trail again. Only the owner may call it. Workers may go
+-- on: one statement empties and fills the queue, so it sees each of their commits whole or not at
+-- all.
+create or replace function reset_rollups()
 returns void language sql set search_path = draftmill, pg_temp as $$
-	lock table day_sum in exclusive mode;
-	delete from day_sum;
-	with emptied as (delete from unsummed)
-	insert into unsummed
+	lock table daily_rollup in exclusive mode;
+	delete from daily_rollup;
+	with emptied as (delete from rollup_queue)
+	insert into rollup_queue
 	select array_agg(job_no), ended
 	from (select job_no, ended, row_number() over (order by job_no) / 100 as chunk
 		from (select job_no, 'outcome' as ended from outcome
@@ -385,43 +402,46 @@ $$;
 
 -- One row for each job that has not ended. It reads the queue, not all jobs.
 create or replace view v_running as
-select job_no, batch, profile, profile_sha, arm, round, at from todo join job using (job_no)
-where what = 'run';
+select job_no, batch, profile, profile_sha, arm, round, at from queue join job using (job_no)
+where kind = 'run';
 
 -- One row for each batch that has a job or was changed. A replaced job does not count.
 -- Money is in micro-USD; `spent` is what counts against the budget.
 create or replace view v_batch as
-with parts (batch, n_running, n_done, n_needs_review, cost, began_at) as (
+with parts (batch, n_running, n_done, n_needs_review, cost, started_at) as (
 	select batch, count(*), 0, 0, 0, min(at) from v_running r
 	where batch is not null and round = 0
 		and not exists (select from replacement where job_no = r.job_no)
 	group by batch
 	union all
-	select batch, 0, n, n * (kind = 'escalated')::int, 0, null from batch_sums('end')
+	select batch, 0, n, n * (kind = 'escalated')::int, 0, null from batch_rollups('end')
 	where item <> 'superseded'
 	union all
-	select batch, 0, -n, -n, 0, null from batch_sums('review') where kind = 'replaced'
+	select batch, 0, -n, -n, 0, null from batch_rollups('review') where kind = 'replaced'
 	union all
-	select batch, 0, 0, 0, total, null from batch_sums('usage') where kind = 'cost'
+	select batch, 0, 0, 0, total, null from batch_rollups('usage') where kind = 'cost'
 	union all
 	select batch, 0, 0, 0, 0, day::timestamp at time zone 'UTC' - largest * interval '1 ms'
-	from batch_sums('age')
+	from batch_rollups('age')
 	union all
 	select batch, 0, 0, 0, 0, null from batch)
-select batch, coalesce(b.state, 'running') as state, b.reason, b.detail, n_jobs, n_done, n_needs_review,
-	greatest(cost, s.spent) as spent, b.budget, coalesce(began_at, b.changed_at) as began_at,
+select batch, coalesce(b.state, 'running') as state, b.reason, b.detail, n_jobs, n_done,
+	n_needs_review,
+	greatest(cost, s.spent) as spent, b.budget,
+		coalesce(started_at, b.changed_at) as started_at,
 	b.changed_at
 from (select batch collate "default" as batch, sum(n_running + n_done)::bigint as n_jobs,
 		sum(n_done)::bigint as n_done, sum(n_needs_review)::bigint as n_needs_review,
-		sum(cost)::bigint as cost, min(began_at) as began_at
+		sum(cost)::bigint as cost, min(started_at) as started_at
 	from parts group by 1) summed
 left join batch b using (batch) left join v_spend s using (batch);
 
 -- ---- privileges ----
 
-grant execute on routine sums_are_due, add_to_sums, add_all_to_sums
+grant execute on routine rollup_is_due, process_rollup_queue, drain_rollup_queue
 	to draftmill_worker, draftmill_operator;
-grant execute on routine job_sums, review_sums, sums_of, sums, batch_sums, week_of, is_withdrawn
+grant execute on routine job_rollups, review_rollups, queued_rollups, rollups, batch_rollups,
+	week_of, is_canceled_or_superseded
 	to draftmill_worker, draftmill_operator, draftmill_reader, draftmill_reviewer;
 grant select on v_running, v_batch
 	to draftmill_worker, draftmill_operator, draftmill_reader, draftmill_reviewer;

@@ -27,8 +27,8 @@ create or replace trigger refresh after update of salt on job
 create or replace trigger supersede after insert on job_key for each row when (new.revision > 0)
 	execute function on_new_revision();
 
-create or replace trigger queue_for_sums after insert on outcome referencing new table as added
-	for each statement execute function queue_for_sums();
+create or replace trigger enqueue_rollup after insert on outcome referencing new table as added
+	for each statement execute function enqueue_rollup();
 
-create or replace trigger queue_for_sums after insert on review_end referencing new table as added
-	for each statement execute function queue_for_sums();
+create or replace trigger enqueue_rollup after insert on review_end referencing new table as added
+	for each statement execute function enqueue_rollup();

@@ -11,27 +11,30 @@ create or replace function lane_of(job_no bigint) returns int language sql immut
 
 -- What is due within a day comes first. Among equals, a text that came back goes first for the
 -- person who sent it back, and last for all others.
-create or replace function tier_of(person text, not_after timestamptz, changes_requested_by text) returns bigint
+create or replace function tier_of(person text, not_after timestamptz, changes_requested_by text)
+returns bigint
 language sql stable
 	return case when not_after < now() + '24 hours' then 0 else 3 end
-		+ case when changes_requested_by = person then 0 when changes_requested_by is null then 1 else 2 end;
+		+ case when changes_requested_by = person then 0 when changes_requested_by is null
+			then 1 else 2 end;
 
 create or replace function lane_start(person text, tier bigint, lane int)
 returns bigint language sql immutable
 	return (tier << 56) | ((hashtextextended(person, lane) & 65535) << 40)
 		| (lane::bigint << 32);
 
-create or replace function place_of(person text, job_no bigint, not_after timestamptz, changes_requested_by text)
+create or replace function review_position(person text, job_no bigint, not_after timestamptz,
+	changes_requested_by text)
 returns bigint language sql stable
 	return lane_start(person, tier_of(person, not_after, changes_requested_by), lane_of(job_no))
 		| (hashtextextended(person, job_no) & 4294967295);
 
 -- The same for any job, also after its review has ended.
-create or replace function job_place(person text, number bigint)
+create or replace function job_position(person text, number bigint)
 returns bigint language plpgsql stable security definer set search_path = draftmill, pg_temp as $$
 begin
-	return (select place_of(person, number, not_after,
-		case when round > 0 then (standing_decision(parent_no)).reviewer end)
+	return (select review_position(person, number, not_after,
+		case when round > 0 then (current_decision(parent_no)).reviewer end)
 		from job where job_no = number);
 end $$;
 
@@ -42,10 +45,10 @@ language sql stable as $$
 		and (of_batch is null or coalesce(batch, '') = of_batch)
 $$;
 
--- The first @most open reviews whose places lie between @low and @high, in the person's order.
+-- The first @max_rows open reviews whose places lie between @low and @high, in the person's order.
 -- The conditions are spelled as in open_review_lane, so that the index alone rules reviews out.
 create or replace function reviews_between(person text, languages text[], of_batch text, low bigint,
-	high bigint, most int) returns setof bigint language plpgsql stable
+	high bigint, max_rows int) returns setof bigint language plpgsql stable
 security definer set search_path = draftmill, pg_temp
 set plan_cache_mode = force_custom_plan set enable_seqscan = off set jit = off as $$
 declare
@@ -61,24 +64,28 @@ begin
 		order by start
 	), found as (
 		(select job_no, place from lanes, lateral (
-			select job_no, place_of(person, job_no, not_after, changes_requested_by) as place
+			select job_no,
+				review_position(person, job_no, not_after,
+					changes_requested_by) as place
 			from offered_reviews(languages, of_batch) where lane_of(job_no) = lane
 				and coalesce(not_after, 'infinity') between earliest and latest
 			order by place) in_lane
 		where place >> 32 = start >> 32 and place > low and place < high
-		order by start fetch first (most) rows with ties)
+		order by start fetch first (max_rows) rows with ties)
 		union all
-		select job_no, place_of(person, job_no, not_after, changes_requested_by)
+		select job_no, review_position(person, job_no, not_after, changes_requested_by)
 		from offered_reviews(languages, of_batch) where changes_requested_by is not null)
-	select job_no from found where place > low and place < high order by place limit most;
+	select job_no from found where place > low and place < high order by place limit max_rows;
 end $$;
 
--- Whether a review has come back or become due since @since, and belongs before the tier of @number.
-create or replace function is_overtaken(person text, languages text[], of_batch text, number bigint,
+-- Whether a review has come back or become due since @since, and belongs before the tier of
+-- @number.
+create or replace function has_higher_priority_review(person text, languages text[], of_batch text,
+	number bigint,
 	since timestamptz) returns boolean language plpgsql stable
 security definer set search_path = draftmill, pg_temp as $$
 declare
-	tier constant bigint := job_place(person, number) >> 56;
+	tier constant bigint := job_position(person, number) >> 56;
 begin
 	return exists (select from offered_reviews(languages, of_batch)
 			where changes_requested_by = person and opened_at > since
@@ -92,7 +99,7 @@ end $$;
 
 -- Whether the person made another decision within the last half second, as a double click does.
 -- The lock makes one person's decisions run one after the other.
-create or replace function is_hasty(person text, id uuid) returns boolean language plpgsql
+create or replace function is_double_submit(person text, id uuid) returns boolean language plpgsql
 security definer set search_path = draftmill, pg_temp as $$
 begin
 	perform pg_advisory_xact_lock(hashtextextended(ui_key() || person, 0));
@@ -188,7 +195,8 @@ $$;
 
 -- ---- privileges ----
 
-grant execute on routine job_place, reviews_between, is_overtaken, is_hasty, sample_of, add_score,
+grant execute on routine job_position, reviews_between, has_higher_priority_review,
+	is_double_submit, sample_of, add_score,
 	ui_key to draftmill_operator, draftmill_reviewer;
 grant select on v_score
 	to draftmill_worker, draftmill_operator, draftmill_reader, draftmill_reviewer;

@@ -13,15 +13,15 @@
 #include <stdlib.h>
 #include <unistd.h>
 
-/* $1 is a batch, or null for all. The newest comes last, next to the prompt. `who` and `since`
+/* $1 is a batch, or null for all. The newest comes last, next to the prompt. `actor` and `since`
  * belong to the last change of state, because a new budget need not be one. */
 static const char list_sql[] =
-	"select coalesce(json_agg(b order by began_at, batch), '[]') from ("
+	"select coalesce(json_agg(b order by started_at, batch), '[]') from ("
 	" select batch, state, reason, detail as commonest_reason, n_jobs, n_done, n_needs_review,"
 	"  trim_scale(spent / 1e6) as spent_usd, trim_scale(budget / 1e6) as budget_usd,"
-	"  began_at, c.who, c.since"
+	"  started_at, c.actor, c.since"
 	" from draftmill.v_batch left join ("
-	"  select distinct on (batch) batch, who, at::timestamptz(0) as since from ("
+	"  select distinct on (batch) batch, actor, at::timestamptz(0) as since from ("
 	"   select *, lag(state || coalesce(reason, '')) over (partition by batch order by change_no)"
 	"    as before from draftmill.batch_change) l"
 	"  where before is distinct from state || coalesce(reason, '')"
@@ -55,7 +55,7 @@ static void put_why_paused(struct terminal *term, const struct json *batch)
 	const enum stop_reason reason = stop_reason_read(ask_text(batch, "commonest_reason"));
 
 	if (str_is(why, "manual")) {
-		terminal_fill(term, batch, "\n*{batch}* was paused by {who} at {since@}.\n");
+		terminal_fill(term, batch, "\n*{batch}* was paused by {actor} at {since@}.\n");
 	} else if (str_is(why, "budget")) {
 		terminal_fill(term, batch,
 			      "\n*{batch}* has reached its budget. To go on, raise it:\n"

@@ -49,7 +49,7 @@ static const char missing_sql[] =
 	"  exists (select from job e join release using (job_no) "
 	"    where (e.source, e.id) = (r.source, r.id) and e.revision < r.revision), r.job_no "
 	"from v_job_status r join job j using (job_no) "
-	"  left join todo t on t.job_no = r.job_no and t.what = 'run', "
+	"  left join queue t on t.job_no = r.job_no and t.kind = 'run', "
 	"  lateral (select ltrim(convert_from(j.payload, 'UTF8'), chr(65279))::json as message) m "
 	"where ($1::text is null or r.batch = $1) and j.at >= $2 and j.at < $3 "
 	"  and (r.state <> 'ready' or j.salt is null) "

@@ -44,7 +44,7 @@ struct judge {
 	" wanted (job_no, first_no, second_no) as ("                                               \
 	"  select job_no, later_no, earlier_no from sample"                                        \
 	"  union select job_no, earlier_no, later_no from sample),"                                \
-	" asked as (select * from draftmill.judgement"                                             \
+	" asked as (select * from draftmill.judgment"                                              \
 	"  join wanted using (job_no, first_no, second_no)),"                                      \
 	" missing as (table wanted"                                                                \
 	"  except select job_no, first_no, second_no from asked where counts) "
@@ -52,7 +52,7 @@ struct judge {
 static const char draw_sql[] =
 	"select array(select draftmill.draw_judge_sample(kind, $1, n) from (values"
 	"  ('loop', $2::int), ('last_round', $2::int), ('passed', $3::int)) as q (kind, n))"
-	" where pg_try_advisory_lock('draftmill.judgement'::regclass::oid::bigint)";
+	" where pg_try_advisory_lock('draftmill.judgment'::regclass::oid::bigint)";
 
 /* In the order of the draw, so that a sample that the budget cuts short is still random.
  * Jobs whose requests have failed come last, so that they cannot stop every run. */
@@ -63,9 +63,9 @@ static const char missing_sql[] =
 enum { MISSING_JOB_NO, MISSING_FIRST_NO, MISSING_SECOND_NO, MISSING_SPENT };
 
 static const char writers_sql[] =
-	WITH_SAMPLE "select distinct model_asked from draftmill.step"
+	WITH_SAMPLE "select distinct requested_model from draftmill.step"
 		    " join draftmill.draft using (job_no, step_no)"
-		    " where job_no in (select job_no from missing) and model_asked is not null";
+		    " where job_no in (select job_no from missing) and requested_model is not null";
 
 static const char outputs_sql[] =
 	"select j.id, j.payload, j.profile_sha, p.body, d.body, d.fields"
@@ -95,11 +95,11 @@ static const char summary_sql[] = WITH_SAMPLE
 	"  trim_scale(cost_micro_usd / 1e6) as cost_usd,"
 	"  case when n_win > n_loss then round(cost_micro_usd / 1e6 / (n_win - n_loss), 6) end"
 	"   as cost_usd_per_gain,"
-	"  (draftmill.share_interval(n_win, n)).high as wins_at_most"
+	"  (draftmill.wilson_interval(n_win, n)).high as wins_at_most"
 	"  from counted, draftmill.win_rate(n_win, n_tie, n_loss) w),"
 	" passed as (select n, n_flawed, flawed, round(1000.0 * n_flawed / n) as rate, i.*,"
 	"  10 * n_flawed >= n as warns"
-	"  from counted, draftmill.share_interval(n_flawed, n) i where kind = 'passed')"
+	"  from counted, draftmill.wilson_interval(n_flawed, n) i where kind = 'passed')"
 	" select json_build_object('is_out_of_money', $2::boolean,"
 	"  'is_batch_known', $3::text is null"
 	"   or exists (select from draftmill.job where batch = $3),"
@@ -257,7 +257,7 @@ static enum status begin(void *owner, struct question *q, bool *fits, struct err
 			       digits(a, q->worst_micro_usd),
 			       digits(a, judge->settings->daily_cap_micro_usd)};
 	enum status status =
-		pg_query(judge->pg, "select draftmill.begin_judgement($1, $2, $3, $4, $5, $6)",
+		pg_query(judge->pg, "select draftmill.begin_judgment($1, $2, $3, $4, $5, $6)",
 			 param, 6, &rows, err);
 	if (status != ST_OK)
 		return status;
@@ -286,8 +286,8 @@ static enum status end(void *owner, const struct question *q, struct err *err)
 	struct arena *a = q->history.arena;
 	const char *param[] = {digits(a, q->ticket), verdict_of(q), digits(a, q->cost_micro_usd)};
 	struct pg_rows *rows = NULL;
-	enum status status = pg_query(judge->pg, "select draftmill.end_judgement($1, $2, $3)",
-				      param, 3, &rows, err);
+	enum status status = pg_query(judge->pg, "select draftmill.end_judgment($1, $2, $3)", param,
+				      3, &rows, err);
 
 	pg_rows_free(rows);
 	judge->spent_micro_usd += q->cost_micro_usd - q->worst_micro_usd;

@@ -1,6 +1,6 @@
 /*
  * cmd/report.c - `draftmill report` tells what became of a batch, whether the loop pays, and which
- * alarms are on.
+ * alerts are on.
  *
  * One query, sql/report.sql, gives all figures as JSON, so they are of one moment. sql/README.md
  * says what is counted. This file only lays them out.
@@ -20,14 +20,14 @@ enum { RETIREMENTS_BYTES_MAX = 1 << 20 };
 
 EMBED(report_sql, "sql/report.sql");
 
-/* Whether so many jobs are missing from the sums by day that the query will be slow. */
+/* Whether so many jobs are missing from the daily rollups that the query will be slow. */
 static bool will_be_slow(struct pg *pg)
 {
 	struct json *answer;
 	struct err err;
 
-	if (ask(pg, "select to_json(count(*) > 20000) from draftmill.unsummed, unnest(jobs)", NULL,
-		0, &answer, &err) != ST_OK)
+	if (ask(pg, "select to_json(count(*) > 20000) from draftmill.rollup_queue, unnest(jobs)",
+		NULL, 0, &answer, &err) != ST_OK)
 		return false; /* the report itself will tell the error */
 
 	const bool is_behind = json_bool(answer);
@@ -321,24 +321,24 @@ void report_text(const struct json *report, struct terminal *term)
 	put_panels(term, json_get(report, "panels"));
 }
 
-/* ---- alarms ---- */
+/* ---- alerts ---- */
 
 /* $1 maps the names of models to their retirements, in Unix milliseconds. */
-static const char alarms_sql[] =
+static const char alerts_sql[] =
 	"select json_build_object("
-	" 'profiles', array(select to_json(p) from draftmill.v_alarm_period p order by profile),"
-	" 'alarms', array(select to_json(x) from ("
-	"  select alarm, profile, finding, meaning, fix,"
+	" 'profiles', array(select to_json(p) from draftmill.v_quality_alert_period p order by profile),"
+	" 'alerts', array(select to_json(x) from ("
+	"  select alert, profile, finding, meaning, fix,"
 	"   replace(command, 'PROFILE', coalesce(profile, '')) as command"
-	"  from (select * from draftmill.v_alarm"
+	"  from (select * from draftmill.v_quality_alert"
 	"   union all"
-	"   select alarm, null, format('the retirement date of model %s is on %s', key, retirement_date::date)"
+	"   select alert, null, format('the retirement date of model %s is on %s', key, retirement_date::date)"
 	"   from json_each_text($1), to_timestamp(value::bigint / 1000) as retirement,"
-	"    draftmill.alarm_rule"
-	"   where alarm = 'model_retiring' and retirement < now() + threshold * interval '1 day') found"
-	"  join draftmill.alarm_rule using (alarm) order by profile, alarm, finding) x))";
+	"    draftmill.quality_alert_rule"
+	"   where alert = 'model_retiring' and retirement < now() + threshold * interval '1 day') found"
+	"  join draftmill.quality_alert_rule using (alert) order by profile, alert, finding) x))";
 
-static enum status load_alarms(struct pg *pg, const struct settings *settings, struct json **out,
+static enum status load_alerts(struct pg *pg, const struct settings *settings, struct json **out,
 			       struct err *err)
 {
 	struct buf retirements = BUF(RETIREMENTS_BYTES_MAX);
@@ -352,19 +352,19 @@ static enum status load_alarms(struct pg *pg, const struct settings *settings, s
 	json_close(&o, '}');
 
 	const enum status status =
-		ask(pg, alarms_sql, (const char *[]){retirements.p}, 1, out, err);
+		ask(pg, alerts_sql, (const char *[]){retirements.p}, 1, out, err);
 
 	buf_release(&retirements);
 	return status;
 }
 
-static void put_alarms(const struct json *answer, struct terminal *term)
+static void put_alerts(const struct json *answer, struct terminal *term)
 {
-	const struct json *alarms = json_get(answer, "alarms");
+	const struct json *alerts = json_get(answer, "alerts");
 	const struct json *profiles = json_get(answer, "profiles");
 
-	terminal_fill_each(term, alarms,
-			   "*ALARM {alarm}*[, profile {profile}]\n"
+	terminal_fill_each(term, alerts,
+			   "*ALERT {alert}*[, profile {profile}]\n"
 			   "  found  {finding}\n"
 			   "  means  {meaning}\n"
 			   "  first  {command}\n"
@@ -378,7 +378,7 @@ static void put_alarms(const struct json *answer, struct terminal *term)
 	}
 	if (!json_size(profiles))
 		terminal_printf(term, "No job has ended in the last 7 days.\n");
-	terminal_count(term, (int64_t)json_size(alarms), "alarm");
+	terminal_count(term, (int64_t)json_size(alerts), "alert");
 	terminal_printf(term, ".\n");
 }
 
@@ -387,14 +387,14 @@ static void put_alarms(const struct json *answer, struct terminal *term)
 static int run(const struct command *self, const struct command_line *line)
 {
 	const char *batch = command_value(line, "batch");
-	const bool wants_alarms = command_value(line, "alarms");
+	const bool wants_alerts = command_value(line, "alerts");
 	struct json *answer;
 	struct err err;
 	int exit_status;
 
-	if (batch && wants_alarms)
+	if (batch && wants_alerts)
 		return command_fail(self, EXIT_USAGE,
-				    "--alarms judges the newest jobs of all batches; drop --batch");
+				    "--alerts judges the newest jobs of all batches; drop --batch");
 
 	struct pg *pg = command_connect(self, line);
 
@@ -403,9 +403,9 @@ static int run(const struct command *self, const struct command_line *line)
 	if (will_be_slow(pg))
 		terminal_complain(NULL, 0, "draftmill report",
 				  "this is slow until a worker has summed the newest jobs; "
-				  "`call draftmill.add_all_to_sums()` in psql does that too");
+				  "`call draftmill.drain_rollup_queue()` in psql does that too");
 
-	const enum status status = wants_alarms ? load_alarms(pg, &line->settings, &answer, &err)
+	const enum status status = wants_alerts ? load_alerts(pg, &line->settings, &answer, &err)
 						: report_load(pg, batch, &answer, &err);
 
 	pg_free(pg);
@@ -416,8 +416,8 @@ static int run(const struct command *self, const struct command_line *line)
 			command_fail(self, EXIT_DATA, "--batch: no job of this batch is known");
 	else
 		exit_status =
-			command_print(self, line, answer, wants_alarms ? put_alarms : report_text);
-	if (exit_status == EXIT_DONE && json_size(json_get(answer, "alarms")))
+			command_print(self, line, answer, wants_alerts ? put_alerts : report_text);
+	if (exit_status == EXIT_DONE && json_size(json_get(answer, "alerts")))
 		exit_status = EXIT_NO;
 	json_free(answer);
 	return exit_status;
@@ -425,14 +425,14 @@ static int run(const struct command *self, const struct command_line *line)
 
 static const struct option options[] = {
 	{"batch", "BATCH", "report only on this batch"},
-	{"alarms", NULL, "print only the alarms; exit with 1 if one is on"},
+	{"alerts", NULL, "print only the alerts; exit with 1 if one is on"},
 	{"json", NULL, "print the answer as JSON"},
 	{.name = NULL},
 };
 
 const struct command report_command = {
 	.name = "report",
-	.usage = "[--batch BATCH | --alarms] [--json]",
+	.usage = "[--batch BATCH | --alerts] [--json]",
 	.summary = "Tells how texts end, what they cost, and whether it pays",
 	.option = options,
 	.run = run,

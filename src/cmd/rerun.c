@@ -37,7 +37,7 @@ static const char find_sql[] =
 	"select job_no from draftmill.job where batch = $1 and round = 0 and job_no in ("
 	" select job_no from draftmill.v_review"
 	"  where batch = $1 and ($2::text is null or stop_reason = $2)"
-	" union select job_no from draftmill.todo where what = 'run'"
+	" union select job_no from draftmill.queue where kind = 'run'"
 	" except select job_no from draftmill.replacement) order by job_no";
 
 /* $1 has job numbers. An erased job has no payload. */
@@ -46,7 +46,7 @@ static const char load_sql[] =
 	" profile_sha, attributes, traceparent, topic, t.job_no is null, t.worker_id is not null,"
 	" (select count(*) > 0 from draftmill.step s"
 	"  where s.job_no = j.job_no and input = 'responded'), j.job_no, id"
-	" from draftmill.job j left join draftmill.todo t on t.job_no = j.job_no and what = 'run'"
+	" from draftmill.job j left join draftmill.queue t on t.job_no = j.job_no and kind = 'run'"
 	" where j.job_no = any(string_to_array($1, ',')::bigint[]) and payload is not null"
 	" order by j.job_no";
 /* clang-format off */

@@ -285,8 +285,8 @@ static const char *sentence(const struct wording *w, enum panel_kind kind, const
 	switch (kind) {
 	case PANEL_ENDS:
 		fact = phrase(w, "{0} of {1} texts needed no person.",
-			      percent(w, now, "alone_percent"), count(w, now, "n_jobs"));
-		was = percent(w, before, "alone_percent");
+			      percent(w, now, "automatic_percent"), count(w, now, "n_jobs"));
+		was = percent(w, before, "automatic_percent");
 		break;
 	case PANEL_CHECKS:
 		fact = phrase(w, "{0} of first drafts had a failed check, {1} of final texts.",
@@ -342,57 +342,57 @@ const struct panel *panel_make(const struct wording *w, const struct json *dashb
 
 /* ---- is it worth it? ---- */
 
-static const char *worth_gain(const struct wording *w, const struct json *worth)
+static const char *worth_gain(const struct wording *w, const struct json *roi)
 {
-	const struct str verdict = ask_text(worth, "verdict");
-	const char *n_outputs = count(w, worth, "n_outputs");
+	const struct str verdict = ask_text(roi, "verdict");
+	const char *n_outputs = count(w, roi, "n_outputs");
 
-	if (str_is(verdict, "better") && number(worth, "n_fixed") > 0)
+	if (str_is(verdict, "better") && number(roi, "n_fixed") > 0)
 		return phrase(w,
 			      "took the failed checks out of {0} of {1} texts and made about {2} "
 			      "better in the judge's eyes",
-			      count(w, worth, "n_fixed"), n_outputs, count(w, worth, "n_better"));
+			      count(w, roi, "n_fixed"), n_outputs, count(w, roi, "n_better"));
 	if (str_is(verdict, "better"))
 		return phrase(w, "made about {0} of {1} texts better in the judge's eyes",
-			      count(w, worth, "n_better"), n_outputs);
-	if (number(worth, "n_fixed") > 0)
+			      count(w, roi, "n_better"), n_outputs);
+	if (number(roi, "n_fixed") > 0)
 		return phrase(w, "took the failed checks out of {0} of {1} texts",
-			      count(w, worth, "n_fixed"), n_outputs);
+			      count(w, roi, "n_fixed"), n_outputs);
 	return phrase(w, "rewrote {0} of {1} texts and left no fewer with a failed check",
-		      count(w, worth, "n_refined"), n_outputs);
+		      count(w, roi, "n_refined"), n_outputs);
 }
 
-static const char *worth_conclusion(const struct wording *w, const struct json *worth)
+static const char *worth_conclusion(const struct wording *w, const struct json *roi)
 {
-	const struct str verdict = ask_text(worth, "verdict");
+	const struct str verdict = ask_text(roi, "verdict");
 
 	if (str_is(verdict, "worse"))
 		return translate(w, "it does not pay, because the judge prefers the first drafts");
 	if (str_is(verdict, "too_few"))
 		return phrase(w, "about {0} more jobs would tell whether it pays",
-			      count(w, worth, "n_more"));
+			      count(w, roi, "n_more"));
 	if (str_is(verdict, "unjudged"))
 		return translate(w, "no gain is proven, and draftmill judge would tell whether the "
 				    "rewritten texts are better");
 	if (str_is(verdict, "no_gain"))
 		return translate(w, "no gain is proven, so consider mode: oneshot");
 	return phrase(w, "people's time aside, it pays if a bad text costs you more than {0}",
-		      money(w, worth, "break_even_usd"));
+		      money(w, roi, "break_even_usd"));
 }
 
 const char *panels_worth(const struct wording *w, const struct json *dashboard)
 {
-	const struct json *worth = json_get(dashboard, "worth");
-	const int64_t since = day_of(worth, "since");
+	const struct json *roi = json_get(dashboard, "loop_roi");
+	const int64_t since = day_of(roi, "since");
 
-	if (!(number(worth, "n_outputs") > 0))
+	if (!(number(roi, "n_outputs") > 0))
 		return translate(w, "No text has gone through the loop, so nothing tells whether "
 				    "it pays.");
 	return phrase(w, "{0} {1}, for {2} more a text than one shot, and {3} took a person: {4}.",
 		      since ? phrase(w, "Since {0} the loop", day_name(w, since))
 			    : translate(w, "The loop"),
-		      worth_gain(w, worth), money(w, worth, "extra_usd"),
-		      count(w, worth, "n_needs_review"), worth_conclusion(w, worth));
+		      worth_gain(w, roi), money(w, roi, "extra_usd"),
+		      count(w, roi, "n_needs_review"), worth_conclusion(w, roi));
 }
 
 const char *panels_totals(const struct wording *w, const struct json *dashboard)

@@ -15,10 +15,10 @@
 static const struct table profile_table = TABLE("profile",
 	COLUMN(SHA, struct profile_row, profile_sha), COLUMN(TEXT, struct profile_row, name),
 	COLUMN(TEXT, struct profile_row, body));
-static const struct table todo_table = TABLE("todo",
-	COLUMN(BIGINT, struct todo_row, job_no), COLUMN(TEXT, struct todo_row, what),
-	COLUMN(BIGINT, struct todo_row, worker_id));
-static const struct table park_table = TABLE("todo",
+static const struct table queue_table = TABLE("queue",
+	COLUMN(BIGINT, struct queue_row, job_no), COLUMN(TEXT, struct queue_row, kind),
+	COLUMN(BIGINT, struct queue_row, worker_id));
+static const struct table park_table = TABLE("queue",
 	COLUMN(BIGINT, struct parking, job_no), COLUMN(BIGINT, struct parking, worker_id),
 	COLUMN(TEXT, struct parking, reason), COLUMN(TEXT, struct parking, key),
 	COLUMN(TIME, struct parking, until_ms), COLUMN(TIME, struct parking, not_after_ms));
@@ -32,12 +32,12 @@ static const struct table offset_table = TABLE("intake_offset",
 static const struct table step_hash_table = TABLE("step",
 	COLUMN(BIGINT, struct step_row, job_no), COLUMN(INTEGER, struct step_row, step_no),
 	COLUMN(SHA, struct step_row, hash));
-static const struct table slice_table = TABLE("slice",
-	COLUMN(BIGINT, struct slice_row, worker_id), COLUMN(BIGINT, struct slice_row, slice_no),
-	COLUMN(BIGINT, struct slice_row, commit_no), COLUMN(TEXT, struct slice_row, batch),
-	COLUMN(BIGINT, struct slice_row, spent), COLUMN(BIGINT, struct slice_row, reserved),
-	COLUMN(BIGINT, struct slice_row, sent), COLUMN(BIGINT, struct slice_row, refused),
-	COLUMN(BOOLEAN, struct slice_row, draws), COLUMN(BOOLEAN, struct slice_row, draws_ahead));
+static const struct table grant_table = TABLE("budget_grant",
+	COLUMN(BIGINT, struct grant_row, worker_id), COLUMN(BIGINT, struct grant_row, grant_no),
+	COLUMN(BIGINT, struct grant_row, commit_no), COLUMN(TEXT, struct grant_row, batch),
+	COLUMN(BIGINT, struct grant_row, spent), COLUMN(BIGINT, struct grant_row, reserved),
+	COLUMN(BIGINT, struct grant_row, sent), COLUMN(BIGINT, struct grant_row, refused),
+	COLUMN(BOOLEAN, struct grant_row, draws), COLUMN(BOOLEAN, struct grant_row, draws_ahead));
 /* clang-format on */
 
 static const char has_key[] =
@@ -80,18 +80,18 @@ static const char dead_letter_found_sql[] =
 	"                    where l.dead_letter_no = any($1))";
 
 static const char run_gone_sql[] =
-	"delete from draftmill.todo where job_no = any($1::bigint[]) and what = 'run'";
+	"delete from draftmill.queue where job_no = any($1::bigint[]) and kind = 'run'";
 
 /* A retry must not take the job from a worker that has resumed it meanwhile. That may be this
  * worker; then the row still has the same time. */
 static const char park_sql[] =
-	"update draftmill.todo d"
+	"update draftmill.queue d"
 	" set worker_id = null, parked_for = t.reason, parked_on = t.key,"
 	"     parked_until = t.until, not_after = t.not_after"
 	" from unnest($1::bigint[], $2::bigint[], $3::text[], $4::text[],"
 	"             $5::timestamptz[], $6::timestamptz[])"
 	"      as t (job_no, worker_id, reason, key, until, not_after)"
-	" where d.job_no = any($1) and d.job_no = t.job_no and d.what = 'run'"
+	" where d.job_no = any($1) and d.job_no = t.job_no and d.kind = 'run'"
 	"   and d.worker_id = t.worker_id and d.parked_until is distinct from t.until";
 
 static const char step_differs_sql[] =
@@ -102,17 +102,17 @@ static const char step_differs_sql[] =
 	" where s.hash is distinct from t.hash";
 
 static const char sent_gone_sql[] =
-	"delete from draftmill.todo d"
-	" using unnest($1::bigint[], $2::text[]) as t (job_no, what)"
-	" where d.job_no = any($1) and d.job_no = t.job_no and d.what = t.what";
+	"delete from draftmill.queue d"
+	" using unnest($1::bigint[], $2::text[]) as t (job_no, kind)"
+	" where d.job_no = any($1) and d.job_no = t.job_no and d.kind = t.kind";
 
-static const char slice_sql[] =
+static const char grant_sql[] =
 	"select t.n, d.granted, d.has_drawn, d.cap, d.ceiling, d.unspent, d.is_canceled"
 	" from unnest($1::bigint[], $2::bigint[], $3::bigint[], $4::text[], $5::bigint[],"
 	"             $6::bigint[], $7::bigint[], $8::bigint[], $9::boolean[], $10::boolean[])"
-	"      with ordinality as t (worker, slice_no, commit_no, batch, spent,"
+	"      with ordinality as t (worker, grant_no, commit_no, batch, spent,"
 	"                            reserved, sent, refused, draws, ahead, n),"
-	"      draftmill.draw_money(worker, slice_no, commit_no, batch, spent,"
+	"      draftmill.acquire_budget_grant(worker, grant_no, commit_no, batch, spent,"
 	"                           reserved, sent, refused, draws, ahead) d";
 
 /* A statement is either @sql, or an insert of all columns of its table. */
@@ -151,13 +151,13 @@ static const struct spec specs[N_STATEMENTS] = {
 	[NEW_DRAFT] = {.name = "new_draft", .table = &draft_table, .where = has_key},
 	[NEW_OUTCOME] = {.name = "new_outcome", .table = &outcome_table, .where = has_key},
 	[NEW_OUTBOX] = {.name = "new_outbox", .table = &outbox_table, .where = has_key},
-	[NEW_TODO] = {.name = "new_todo", .table = &todo_table, .where = has_key},
+	[NEW_QUEUE] = {.name = "new_queue", .table = &queue_table, .where = has_key},
 	[KEY_FOUND] = {.name = "key_found", .table = &key_table,
 		.sql = key_found_sql, .n_param = 3},
 
 	[DEAD_LETTER_OUTBOX] = {.name = "dead_letter_outbox", .table = &outbox_table,
 		.where = has_dead_letter},
-	[DEAD_LETTER_TODO] = {.name = "dead_letter_todo", .table = &todo_table,
+	[DEAD_LETTER_QUEUE] = {.name = "dead_letter_queue", .table = &queue_table,
 		.where = has_dead_letter},
 
 	[STEP] = {.name = "step", .table = &step_table},
@@ -170,7 +170,7 @@ static const struct spec specs[N_STATEMENTS] = {
 	[RUN_GONE] = {.name = "run_gone", .table = &outcome_table,
 		.sql = run_gone_sql, .n_param = 1},
 	[PARK] = {.name = "park", .table = &park_table, .sql = park_sql, .n_param = 6},
-	[EVENT_TODO] = {.name = "todo", .table = &todo_table},
+	[EVENT_QUEUE] = {.name = "queue", .table = &queue_table},
 	[STEP_DIFFERS] = {.name = "step_differs", .table = &step_hash_table,
 		.sql = step_differs_sql, .n_param = 3, .is_only_for_retry = true},
 	[SENT] = {.name = "sent", .table = &sent_table, .conflict = or_nothing},
@@ -178,7 +178,7 @@ static const struct spec specs[N_STATEMENTS] = {
 		.sql = sent_gone_sql, .n_param = 2},
 	[INTAKE_OFFSET] = {.name = "intake_offset", .table = &offset_table,
 		.order = "cluster, topic, partition", .conflict = or_raise_offset},
-	[SLICE] = {.name = "slice", .table = &slice_table, .sql = slice_sql, .n_param = 10},
+	[GRANT] = {.name = "budget_grant", .table = &grant_table, .sql = grant_sql, .n_param = 10},
 };
 /* clang-format on */
 

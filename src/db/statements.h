@@ -29,14 +29,14 @@ enum statement {
 	NEW_DRAFT,
 	NEW_OUTCOME,
 	NEW_OUTBOX,
-	NEW_TODO,
+	NEW_QUEUE,
 	/* key_row. For each key it returns the row's place, and the job_no, sha and canceled_in()
 	 * of the job that has the key. That may be the new job. Places count from 1. */
 	KEY_FOUND,
 
 	/* These rows are stored only if their dead letter is. */
 	DEAD_LETTER_OUTBOX,
-	DEAD_LETTER_TODO,
+	DEAD_LETTER_QUEUE,
 
 	STEP,
 	ATTEMPT,
@@ -45,14 +45,14 @@ enum statement {
 	ISSUE,
 	OUTCOME,
 	OUTBOX,
-	RUN_GONE, /* outcome_row; it deletes the job's row `run` from todo */
+	RUN_GONE, /* outcome_row; it deletes the job's row `run` from queue */
 	PARK,	  /* parking */
-	EVENT_TODO,
+	EVENT_QUEUE,
 	STEP_DIFFERS, /* step_row; on a retry it returns those stored with another hash */
 	SENT,
-	SENT_GONE,     /* sent_row; it deletes the event's row from todo */
+	SENT_GONE,     /* sent_row; it deletes the event's row from queue */
 	INTAKE_OFFSET, /* offset_row; a lower offset changes nothing */
-	SLICE,	       /* slice_row; it comes last, because a draw blocks all other draws */
+	GRANT,	       /* grant_row; it comes last, because a draw blocks all other draws */
 	N_STATEMENTS
 };
 
@@ -67,9 +67,9 @@ struct revision_row { /* the arguments of replace_job() */
 	int64_t revision, replaces;
 };
 
-struct todo_row {
+struct queue_row {
 	int64_t job_no;
-	struct str what;
+	struct str kind;
 	int64_t worker_id;
 };
 

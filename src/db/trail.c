@@ -90,8 +90,8 @@ struct trail {
 	bool paused; /* before a retry, or to let writes gather */
 	int64_t retry_ms;
 
-	reactor_fn *add_slices, *slices_stored; /* may be NULL */
-	void *slices_owner;
+	reactor_fn *add_grants, *grants_stored; /* may be NULL */
+	void *grants_owner;
 
 	/* The versions that the database has. The last n_new_profile come with this commit. */
 	uint8_t (*profile)[SHA_BYTES];
@@ -105,8 +105,8 @@ struct trail {
 	struct arena *arena; /* of the rows that this file makes */
 	/* Answers name a row by its place in one of these lists. */
 	struct write *intake[COMMIT_WRITES], *dead_letter[COMMIT_WRITES];
-	struct slice_row **slice;
-	int n_intake, n_dead_letter, n_slice, cap_slice;
+	struct grant_row **grant;
+	int n_intake, n_dead_letter, n_grant, cap_grant;
 };
 
 /* ---- queueing ---- */
@@ -242,20 +242,20 @@ static void on_rides_due(void *owner)
 	t->rides_due = true;
 }
 
-/* ---- slices ---- */
+/* ---- grants ---- */
 
-void trail_carry_slices(struct trail *t, reactor_fn *add, reactor_fn *stored, void *owner)
+void trail_carry_grants(struct trail *t, reactor_fn *add, reactor_fn *stored, void *owner)
 {
-	t->add_slices = add;
-	t->slices_stored = stored;
-	t->slices_owner = owner;
+	t->add_grants = add;
+	t->grants_stored = stored;
+	t->grants_owner = owner;
 }
 
-void trail_slice(struct trail *t, struct slice_row *row)
+void trail_grant(struct trail *t, struct grant_row *row)
 {
-	mem_grow(t->slice, t->n_slice, t->cap_slice);
-	t->slice[t->n_slice++] = row;
-	statements_add(t->sql, SLICE, row);
+	mem_grow(t->grant, t->n_grant, t->cap_grant);
+	t->grant[t->n_grant++] = row;
+	statements_add(t->sql, GRANT, row);
 }
 
 void trail_commit_soon(struct trail *t)
@@ -264,10 +264,10 @@ void trail_commit_soon(struct trail *t)
 	reactor_again(t->reactor);
 }
 
-static void read_slice(struct trail *t, const struct pg_rows *rows, int i)
+static void read_grant(struct trail *t, const struct pg_rows *rows, int i)
 {
 	enum { PLACE, GRANTED, HAS_DRAWN, CAP, CEILING, UNSPENT, IS_CANCELED };
-	struct slice_row *row = t->slice[pg_int(rows, i, PLACE) - 1];
+	struct grant_row *row = t->grant[pg_int(rows, i, PLACE) - 1];
 
 	row->granted = pg_int(rows, i, GRANTED);
 	row->has_drawn = pg_bool(rows, i, HAS_DRAWN);
@@ -302,19 +302,19 @@ static void add_wanted_profile(struct trail *t, const uint8_t sha[SHA_BYTES])
 	statements_add(t->sql, PROFILE_FOUND, row);
 }
 
-static void add_todo(struct trail *t, enum statement which, int64_t job_no, struct str what)
+static void enqueue(struct trail *t, enum statement which, int64_t job_no, struct str kind)
 {
-	struct todo_row *row = arena_array(t->arena, struct todo_row, 1);
-	*row = (struct todo_row){job_no, what, t->worker_id};
+	struct queue_row *row = arena_array(t->arena, struct queue_row, 1);
+	*row = (struct queue_row){job_no, kind, t->worker_id};
 	statements_add(t->sql, which, row);
 }
 
 static void add_events(struct trail *t, const struct outbox_row *event, int n,
-		       enum statement outbox, enum statement todo)
+		       enum statement outbox, enum statement queue)
 {
 	for (int i = 0; i < n; i++) {
 		statements_add(t->sql, outbox, &event[i]);
-		add_todo(t, todo, event[i].job_no, event[i].kind);
+		enqueue(t, queue, event[i].job_no, event[i].kind);
 	}
 }
 
@@ -350,8 +350,8 @@ static void add_intake(struct trail *t, struct write *w)
 	if (first->outcome)
 		statements_add(t->sql, NEW_OUTCOME, first->outcome);
 	else
-		add_todo(t, NEW_TODO, job->job_no, STR_OF("run"));
-	add_events(t, first->event, first->n_event, NEW_OUTBOX, NEW_TODO);
+		enqueue(t, NEW_QUEUE, job->job_no, STR_OF("run"));
+	add_events(t, first->event, first->n_event, NEW_OUTBOX, NEW_QUEUE);
 }
 
 static void add_step(struct trail *t, const struct step_rows *rows)
@@ -368,7 +368,7 @@ static void add_step(struct trail *t, const struct step_rows *rows)
 		statements_add(t->sql, OUTCOME, rows->outcome);
 		statements_add(t->sql, RUN_GONE, rows->outcome);
 	}
-	add_events(t, rows->event, rows->n_event, OUTBOX, EVENT_TODO);
+	add_events(t, rows->event, rows->n_event, OUTBOX, EVENT_QUEUE);
 }
 
 static void add_dead_letter(struct trail *t, struct write *w)
@@ -377,7 +377,7 @@ static void add_dead_letter(struct trail *t, struct write *w)
 	statements_add(t->sql, DEAD_LETTER, w->dead_letter);
 	statements_add(t->sql, DEAD_LETTER_FOUND, w->dead_letter);
 	t->dead_letter[t->n_dead_letter++] = w;
-	add_events(t, w->event, 1, DEAD_LETTER_OUTBOX, DEAD_LETTER_TODO);
+	add_events(t, w->event, 1, DEAD_LETTER_OUTBOX, DEAD_LETTER_QUEUE);
 }
 
 static void add_write(struct trail *t, struct write *w)
@@ -472,9 +472,9 @@ static void send_commit(struct trail *t)
 	t->step_differs = false;
 	for (int i = 0; i < t->n_write; i++)
 		add_write(t, t->write[i]);
-	t->n_slice = 0;
-	if (t->add_slices)
-		t->add_slices(t->slices_owner);
+	t->n_grant = 0;
+	if (t->add_grants)
+		t->add_grants(t->grants_owner);
 	t->is_unanswered = true;
 	t->sent_mono_ms = clock_mono_ms();
 	statements_send(t->sql, t->pg, t->worker_id, t->is_retry);
@@ -521,8 +521,8 @@ static void on_committed(struct trail *t)
 	t->n_new_profile = 0;
 	if (t->events.committed)
 		t->events.committed(t->owner, n_awaited, clock_mono_ms() - t->sent_mono_ms);
-	if (t->slices_stored)
-		t->slices_stored(t->slices_owner);
+	if (t->grants_stored)
+		t->grants_stored(t->grants_owner);
 	end_commit(t);
 }
 
@@ -638,8 +638,8 @@ static void on_answer(void *owner, struct pg_rows *rows)
 			read_profile(t, rows, i);
 		else if (which == DEAD_LETTER_FOUND)
 			t->dead_letter[pg_int(rows, i, 0) - 1]->stored = STORED;
-		else if (which == SLICE)
-			read_slice(t, rows, i);
+		else if (which == GRANT)
+			read_grant(t, rows, i);
 		else if (which == STEP_DIFFERS)
 			t->step_differs = true;
 	}
@@ -759,7 +759,7 @@ void trail_free(struct trail *t)
 		free(t->write[i]);
 	arena_free(t->arena);
 	free(t->profile);
-	free(t->slice);
+	free(t->grant);
 	free(t->conninfo);
 	free(t);
 }

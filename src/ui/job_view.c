@@ -25,7 +25,7 @@ static const char load_sql[] =
 	" coalesce((select reason from review_end where job_no = $1), case"
 	"  when j.payload is null then 'erased' when j.not_after <= now() then 'expired'"
 	"  when (select state from batch where batch = j.batch) = 'canceled' then 'canceled'"
-	"  else 'superseded' end) as why_closed,"
+	"  else 'superseded' end) as closed_message,"
 	" to_char(j.not_after, 'YYYY-MM-DD HH24:MI \"UTC\"') as not_after,"
 	" floor(extract(epoch from now()) * 1000)::text as now" TEXT_SQL ") t";
 

@@ -111,8 +111,9 @@ int64_t queue_waiting(struct ui_request *req)
 
 const char *queue_next(struct ui_request *req, const char *after)
 {
-	static const char sql[] = "select to_json(job_no::text) from reviews_between($1, $2, $3,"
-				  " coalesce(job_place($1, $4), -1), 1::bigint << 62, 1) as job_no";
+	static const char sql[] =
+		"select to_json(job_no::text) from reviews_between($1, $2, $3,"
+		" coalesce(job_position($1, $4), -1), 1::bigint << 62, 1) as job_no";
 	const struct json *next = request_query(req, sql, req->reviewer, req->reads,
 						request_field(req, "batch"), after);
 
@@ -124,7 +125,7 @@ const char *queue_next(struct ui_request *req, const char *after)
 const char *queue_resume(struct ui_request *req, const char *job_no)
 {
 	static const char sql[] =
-		"select 1 where is_overtaken($1, $2, $3, $4, to_timestamp($5 / 1000.0))";
+		"select 1 where has_higher_priority_review($1, $2, $3, $4, to_timestamp($5 / 1000.0))";
 	const char *since = request_number(req, "since", TIME_MS_MAX);
 
 	if (since && request_query(req, sql, req->reviewer, req->reads, request_field(req, "batch"),
@@ -137,7 +138,7 @@ const char *queue_position(struct ui_request *req, const char *job_no)
 {
 	/* Count at most 200 skipped reviews, because a link into a long queue can skip very many. */
 	static const char sql[] =
-		"select count(*) from reviews_between($1, $2, $3, -1, job_place($1, $4), 200)";
+		"select count(*) from reviews_between($1, $2, $3, -1, job_position($1, $4), 200)";
 	const struct json *skipped = request_query(req, sql, req->reviewer, req->reads,
 						   request_field(req, "batch"), job_no);
 	const struct queue_size size = queue_size(req);

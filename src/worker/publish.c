@@ -2,7 +2,7 @@
  * worker/publish.c - gives events their Kafka headers, and sends each one until it is delivered.
  *
  * The happy path: publisher_add() hands the event to the producer. on_delivered() tells the trail,
- * which removes the event's row from todo.
+ * which removes the event's row from queue.
  *
  * The ways to fail:
  *

@@ -147,7 +147,7 @@ static void insert_row(struct reviews *reviews, const struct table *table, const
 static const char job_sql[] =
 	", (select head from draftmill.outcome where job_no = $1),"
 	" (select reason from draftmill.review_end where job_no = $1),"
-	" (select count(*) from draftmill.crash where what = $1::text)"
+	" (select count(*) from draftmill.crash where target = $1::text)"
 	" from draftmill.job where job_no = $1";
 enum { OUTCOME_HEAD, CLOSED_WHY, N_CRASH };
 
@@ -159,7 +159,7 @@ static const char decision_sql[] =
 	", (select body" OF_SHOWN_DRAFT "), (select fields" OF_SHOWN_DRAFT "),"
 	" (select body from draftmill.profile"
 	"   where profile_sha = (select profile_sha from draftmill.job where job_no = $1)),"
-	" case verdict when 'revise' then draftmill.draw_block() end"
+	" case verdict when 'revise' then draftmill.allocate_job_numbers() end"
 	" from draftmill.decision where job_no = $1 and n not in ("
 	"   select n from draftmill.revocation where job_no = $1"
 	"   and reason not in (select reason from draftmill.review_end where job_no = $1))";
@@ -265,8 +265,8 @@ static void add_round(struct reviews *reviews, const struct taken *t)
 
 	insert_row(reviews, &key_table, &next.key);
 	insert_row(reviews, &job_table, &next.job);
-	SEND(reviews, "queue_round", "insert into draftmill.todo (job_no, what) values ($1, 'run')",
-	     NUMBER(t->round_no));
+	SEND(reviews, "queue_round",
+	     "insert into draftmill.queue (job_no, kind) values ($1, 'run')", NUMBER(t->round_no));
 }
 
 static void settle(struct reviews *reviews, struct taken *t)
@@ -284,13 +284,13 @@ static void settle(struct reviews *reviews, struct taken *t)
 	for (const struct outbox_row *event = t->event; event < t->event + t->n_event; event++) {
 		insert_row(reviews, &outbox_table, event);
 		SEND(reviews, "queue",
-		     "insert into draftmill.todo (job_no, what, worker_id) values ($1, $2, $3)",
+		     "insert into draftmill.queue (job_no, kind, worker_id) values ($1, $2, $3)",
 		     NUMBER(event->job_no), pg_param_text(event->kind),
 		     NUMBER(fleet_worker_id(reviews->config.fleet)));
 	}
 }
 
-/* If this answer is lost, the fleet finds the events among this worker's rows of todo. */
+/* If this answer is lost, the fleet finds the events among this worker's rows of queue. */
 static void on_settled(struct reviews *reviews)
 {
 	for (const struct taken *t = reviews->taken; t < reviews->taken + reviews->n_taken; t++) {

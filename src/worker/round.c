@@ -60,7 +60,7 @@ struct round round_after(struct arena *a, const struct review_ending *ending, in
 	job.job_no = job_no;
 	job.parent_no = parent->job_no;
 	job.round = parent->round + 1;
-	job.brought_draft = ending->text.text.p != NULL;
+	job.has_initial_draft = ending->text.text.p != NULL;
 	job.payload = message_with_members(a, parent->payload, members, values);
 	job.worker_id = worker_id;
 	job.at_ms = ending->at_ms;

@@ -1,6 +1,6 @@
 /*
- * worker/spend.c - a worker's slices of the fleet's caps, and the calls that wait for money.
- * draw_money() in SQL keeps the sum of all slices within a cap. This file keeps within the slice.
+ * worker/spend.c - a worker's grants of the fleet's caps, and the calls that wait for money.
+ * acquire_budget_grant() in SQL keeps the sum of all grants within a cap. This file keeps within the grant.
  */
 #include "worker/spend.h"
 
@@ -15,7 +15,7 @@
 enum {
 	TICK_MS = 200,
 	REDRAW_MS = 1000,  /* so a changed cap holds soon, and unused money goes back */
-	FORGET_MS = 30000, /* an unused slice is freed after this time */
+	FORGET_MS = 30000, /* an unused grant is freed after this time */
 	KEY_SHA_BYTES = 16,
 };
 
@@ -23,8 +23,8 @@ enum {
  * not keep the day's other jobs parked. */
 #define OVER_A_DAY_KEY PARKED_FOR_DAY ":over"
 
-struct slice {
-	LIST_ENTRY(slice) link;
+struct budget_grant {
+	LIST_ENTRY(budget_grant) link;
 	struct arena *arena;
 	int64_t no;
 	struct str batch; /* absent: the day's */
@@ -41,7 +41,7 @@ struct slice {
 
 	bool has_changed;  /* since its row was made */
 	bool is_in_commit; /* its row is not known to be stored */
-	struct slice_row row;
+	struct grant_row row;
 	int64_t drawn_mono_ms, used_mono_ms;
 };
 
@@ -49,34 +49,35 @@ struct spend {
 	struct trail *trail;
 	struct metrics *metrics;
 	struct timer *tick;
-	LIST_HEAD(, slice) slices;
+	LIST_HEAD(, budget_grant) grants;
 	void *by_batch; /* those of batches, as a tree of <search.h> */
-	struct slice *day;
+	struct budget_grant *day;
 	int64_t n_made;
 	int64_t sent_no, stored_no;  /* of commits */
 	struct reservations waiting; /* for money or for a commit */
 };
 
-/* ---- slices ---- */
+/* ---- grants ---- */
 
 static int by_batch(const void *a, const void *b)
 {
-	return str_cmp(((const struct slice *)a)->batch, ((const struct slice *)b)->batch);
+	return str_cmp(((const struct budget_grant *)a)->batch,
+		       ((const struct budget_grant *)b)->batch);
 }
 
-/* A new slice knows no cap. Its first commit brings the cap before any request is sent. */
-static struct slice *slice_new(struct spend *spend, struct str batch)
+/* A new grant knows no cap. Its first commit brings the cap before any request is sent. */
+static struct budget_grant *grant_new(struct spend *spend, struct str batch)
 {
 	struct arena *a = arena_new();
-	struct slice *s = arena_alloc(a, sizeof(*s));
+	struct budget_grant *s = arena_alloc(a, sizeof(*s));
 	uint8_t sha[SHA_BYTES];
 
-	*s = (struct slice){.arena = a,
-			    .no = ++spend->n_made,
-			    .batch = arena_str(a, batch),
-			    .key = STR_OF(PARKED_FOR_DAY),
-			    .draw = {.cap = ROW_NULL}};
-	LIST_INSERT_HEAD(&spend->slices, s, link);
+	*s = (struct budget_grant){.arena = a,
+				   .no = ++spend->n_made,
+				   .batch = arena_str(a, batch),
+				   .key = STR_OF(PARKED_FOR_DAY),
+				   .draw = {.cap = ROW_NULL}};
+	LIST_INSERT_HEAD(&spend->grants, s, link);
 	if (batch.p) {
 		sha256(batch, sha);
 		s->key = arena_printf(a, PARKED_FOR_BUDGET ":%s",
@@ -86,7 +87,7 @@ static struct slice *slice_new(struct spend *spend, struct str batch)
 	return s;
 }
 
-static void slice_free(struct spend *spend, struct slice *s)
+static void grant_free(struct spend *spend, struct budget_grant *s)
 {
 	if (s->batch.p)
 		tdelete(s, &spend->by_batch, by_batch);
@@ -94,29 +95,29 @@ static void slice_free(struct spend *spend, struct slice *s)
 	arena_free(s->arena);
 }
 
-static bool is_capped(const struct slice *s)
+static bool is_capped(const struct budget_grant *s)
 {
 	return s->draw.cap != ROW_NULL;
 }
 
-static bool can_reserve(const struct slice *s, int64_t micro_usd)
+static bool can_reserve(const struct budget_grant *s, int64_t micro_usd)
 {
 	return !is_capped(s) || s->spent + s->reserved + micro_usd <= s->draw.ceiling;
 }
 
-static bool exceeds_unspent(const struct slice *s, int64_t micro_usd)
+static bool exceeds_unspent(const struct budget_grant *s, int64_t micro_usd)
 {
 	return is_capped(s) && micro_usd > s->draw.unspent;
 }
 
-static bool is_over_a_day(const struct slice *s, int64_t micro_usd)
+static bool is_over_a_day(const struct budget_grant *s, int64_t micro_usd)
 {
 	return !s->batch.p && micro_usd > s->draw.cap;
 }
 
 /* ---- reservations ---- */
 
-/* An empty reservation that names the slices which pay the bill. */
+/* An empty reservation that names the grants which pay the bill. */
 static struct reservation reservation_of(struct spend *spend, struct bill bill)
 {
 	struct reservation c = {.micro_usd = bill.micro_usd};
@@ -124,11 +125,11 @@ static struct reservation reservation_of(struct spend *spend, struct bill bill)
 	if (!spend || !bill.micro_usd)
 		return c;
 	if (bill.batch.p) {
-		struct slice **found =
-			tfind(&(struct slice){.batch = bill.batch}, &spend->by_batch, by_batch);
-		c.slice[c.n_slice++] = found ? *found : slice_new(spend, bill.batch);
+		struct budget_grant **found = tfind(&(struct budget_grant){.batch = bill.batch},
+						    &spend->by_batch, by_batch);
+		c.grant[c.n_grant++] = found ? *found : grant_new(spend, bill.batch);
 	}
-	c.slice[c.n_slice++] = spend->day;
+	c.grant[c.n_grant++] = spend->day;
 	c.commit_no = spend->sent_no + 1;
 	return c;
 }
@@ -161,8 +162,8 @@ bool spend_fits(struct spend *spend, struct bill bill)
 {
 	const struct reservation c = reservation_of(spend, bill);
 
-	for (int i = 0; i < c.n_slice; i++)
-		if (!can_reserve(c.slice[i], c.micro_usd))
+	for (int i = 0; i < c.n_grant; i++)
+		if (!can_reserve(c.grant[i], c.micro_usd))
 			return false;
 	return true;
 }
@@ -171,15 +172,15 @@ void spend_reserve(struct spend *spend, struct bill bill, struct reservation *c)
 {
 	open_reservation(spend, bill, c);
 	c->state = RESERVATION_RESERVED;
-	for (int i = 0; i < c->n_slice; i++) {
-		c->slice[i]->reserved += c->micro_usd;
-		c->slice[i]->has_changed = true;
+	for (int i = 0; i < c->n_grant; i++) {
+		c->grant[i]->reserved += c->micro_usd;
+		c->grant[i]->has_changed = true;
 	}
 }
 
 void spend_when_stored(struct spend *spend, struct reservation *c, reactor_fn *wake, void *owner)
 {
-	if (!c->n_slice) {
+	if (!c->n_grant) {
 		wake(owner);
 		return;
 	}
@@ -193,29 +194,29 @@ bool spend_start(struct spend *spend, struct reservation *c)
 {
 	if (c->state != RESERVATION_RESERVED)
 		BUG("a request without a reservation");
-	for (int i = 0; i < c->n_slice; i++) {
-		const struct slice *s = c->slice[i];
+	for (int i = 0; i < c->n_grant; i++) {
+		const struct budget_grant *s = c->grant[i];
 
-		/* A commit that is under way may shrink the slice. */
+		/* A commit that is under way may shrink the grant. */
 		if (c->commit_no > spend->stored_no || s->is_in_commit)
 			return false;
 		if (is_capped(s) && s->spent + s->sent + c->micro_usd > s->granted)
 			return false;
 	}
 	c->state = RESERVATION_SENT;
-	for (int i = 0; i < c->n_slice; i++)
-		c->slice[i]->sent += c->micro_usd;
+	for (int i = 0; i < c->n_grant; i++)
+		c->grant[i]->sent += c->micro_usd;
 	return true;
 }
 
 void spend_settle(struct reservation *c, int64_t micro_usd)
 {
-	if (c->n_slice && micro_usd > c->micro_usd)
+	if (c->n_grant && micro_usd > c->micro_usd)
 		log_warn("cost_over_bound", L_USD("cost_usd", micro_usd),
 			 L_USD("bound_usd", c->micro_usd),
 			 L_STR("fix", "check the model's id, max_tokens_field and tokens_per_kb"));
-	for (int i = 0; i < c->n_slice; i++) {
-		struct slice *s = c->slice[i];
+	for (int i = 0; i < c->n_grant; i++) {
+		struct budget_grant *s = c->grant[i];
 
 		if (c->state == RESERVATION_WAITING) {
 			s->n_waiting--;
@@ -244,8 +245,8 @@ void spend_wait(struct spend *spend, struct bill bill, bool goes_first, struct r
 	c->state = RESERVATION_WAITING;
 	c->wake = wake;
 	c->owner = owner;
-	for (int i = 0; i < c->n_slice; i++)
-		c->slice[i]->n_waiting++;
+	for (int i = 0; i < c->n_grant; i++)
+		c->grant[i]->n_waiting++;
 	join_queue(&spend->waiting, c, goes_first);
 }
 
@@ -256,13 +257,13 @@ static bool offer(const struct spend *spend, const struct reservation *c)
 
 	if (c->state == RESERVATION_RESERVED)
 		return c->commit_no <= spend->stored_no;
-	for (int i = 0; i < c->n_slice; i++) {
-		if (exceeds_unspent(c->slice[i], c->micro_usd))
+	for (int i = 0; i < c->n_grant; i++) {
+		if (exceeds_unspent(c->grant[i], c->micro_usd))
 			return true;
-		fits &= can_reserve(c->slice[i], c->slice[i]->offered + c->micro_usd);
+		fits &= can_reserve(c->grant[i], c->grant[i]->offered + c->micro_usd);
 	}
-	for (int i = 0; fits && i < c->n_slice; i++)
-		c->slice[i]->offered += c->micro_usd;
+	for (int i = 0; fits && i < c->n_grant; i++)
+		c->grant[i]->offered += c->micro_usd;
 	return fits;
 }
 
@@ -292,8 +293,8 @@ struct refusal spend_refuses(struct spend *spend, struct bill bill)
 {
 	const struct reservation c = reservation_of(spend, bill);
 
-	for (int i = 0; i < c.n_slice; i++) {
-		struct slice *s = c.slice[i];
+	for (int i = 0; i < c.n_grant; i++) {
+		struct budget_grant *s = c.grant[i];
 
 		if (!exceeds_unspent(s, c.micro_usd))
 			continue;
@@ -309,25 +310,25 @@ struct refusal spend_refuses(struct spend *spend, struct bill bill)
 
 void spend_held(const struct spend *spend, struct buf *keys)
 {
-	const struct slice *s;
+	const struct budget_grant *s;
 
 	if (!spend)
 		return;
 	if (spend->day->refused)
 		buf_puts(keys, OVER_A_DAY_KEY "\n");
-	LIST_FOREACH(s, &spend->slices, link)
+	LIST_FOREACH(s, &spend->grants, link)
 		if (s->refused && !is_over_a_day(s, s->refused))
 			buf_printf(keys, "%s\n", s->key.p);
 }
 
 /* ---- commits ---- */
 
-static bool is_stale(const struct slice *s, int64_t now_ms)
+static bool is_stale(const struct budget_grant *s, int64_t now_ms)
 {
 	return now_ms - s->drawn_mono_ms >= (s->n_waiting ? TICK_MS : REDRAW_MS);
 }
 
-static bool needs_commit(const struct slice *s, int64_t now_ms)
+static bool needs_commit(const struct budget_grant *s, int64_t now_ms)
 {
 	const bool has_spare = s->granted > s->spent + s->reserved;
 
@@ -339,14 +340,14 @@ static void add_rows(void *owner)
 {
 	struct spend *spend = owner;
 	const int64_t now_ms = clock_mono_ms();
-	struct slice *s;
+	struct budget_grant *s;
 
 	spend->sent_no++;
-	LIST_FOREACH(s, &spend->slices, link) {
+	LIST_FOREACH(s, &spend->grants, link) {
 		if (!needs_commit(s, now_ms))
 			continue;
-		s->row = (struct slice_row){.worker_id = trail_worker_id(spend->trail),
-					    .slice_no = s->no,
+		s->row = (struct grant_row){.worker_id = trail_worker_id(spend->trail),
+					    .grant_no = s->no,
 					    .commit_no = spend->sent_no,
 					    .batch = s->batch,
 					    .spent = s->spent,
@@ -359,11 +360,11 @@ static void add_rows(void *owner)
 		s->has_changed = false;
 		s->is_in_commit = true;
 		s->used_mono_ms = now_ms;
-		trail_slice(spend->trail, &s->row);
+		trail_grant(spend->trail, &s->row);
 	}
 }
 
-static void set_reached(struct spend *spend, struct slice *s, bool is_reached)
+static void set_reached(struct spend *spend, struct budget_grant *s, bool is_reached)
 {
 	const char *cap = s->batch.p ? "budget" : "spend.daily_cap_usd";
 	const char *fix =
@@ -383,7 +384,7 @@ static void set_reached(struct spend *spend, struct slice *s, bool is_reached)
 		log_info("cap_lifted", L_STR("cap", cap), L_STRN("batch", s->batch));
 }
 
-static void take_answer(struct spend *spend, struct slice *s)
+static void take_answer(struct spend *spend, struct budget_grant *s)
 {
 	s->is_in_commit = false;
 	s->granted = s->row.granted;
@@ -399,10 +400,10 @@ static void take_answer(struct spend *spend, struct slice *s)
 static void rows_stored(void *owner)
 {
 	struct spend *spend = owner;
-	struct slice *s;
+	struct budget_grant *s;
 
 	spend->stored_no = spend->sent_no;
-	LIST_FOREACH(s, &spend->slices, link) {
+	LIST_FOREACH(s, &spend->grants, link) {
 		s->offered = 0;
 		if (s->is_in_commit)
 			take_answer(spend, s);
@@ -410,20 +411,20 @@ static void rows_stored(void *owner)
 	wake_waiting(spend);
 }
 
-/* Slices are stored with the commits of jobs. This asks for a commit in case no job makes one. */
+/* Grants are stored with the commits of jobs. This asks for a commit in case no job makes one. */
 static void tick(void *owner)
 {
 	struct spend *spend = owner;
 	const int64_t now_ms = clock_mono_ms();
 
-	for (struct slice *s = LIST_FIRST(&spend->slices), *next; s; s = next) {
+	for (struct budget_grant *s = LIST_FIRST(&spend->grants), *next; s; s = next) {
 		const bool is_in_use = s == spend->day || s->reserved || s->n_waiting || s->refused;
 
 		next = LIST_NEXT(s, link);
 		if (needs_commit(s, now_ms))
 			trail_commit_soon(spend->trail);
 		else if (!is_in_use && now_ms - s->used_mono_ms > FORGET_MS)
-			slice_free(spend, s);
+			grant_free(spend, s);
 	}
 }
 
@@ -433,11 +434,11 @@ struct spend *spend_new(struct reactor *reactor, struct trail *trail, struct met
 
 	spend->trail = trail;
 	spend->metrics = metrics;
-	spend->day = slice_new(spend, str_c(NULL));
+	spend->day = grant_new(spend, str_c(NULL));
 	TAILQ_INIT(&spend->waiting);
 	spend->tick = timer_new(reactor, tick, spend);
 	timer_start(spend->tick, TICK_MS, TICK_MS);
-	trail_carry_slices(trail, add_rows, rows_stored, spend);
+	trail_carry_grants(trail, add_rows, rows_stored, spend);
 	return spend;
 }
 
@@ -446,7 +447,7 @@ void spend_free(struct spend *spend)
 	if (!spend)
 		return;
 	timer_close(spend->tick);
-	while (!LIST_EMPTY(&spend->slices))
-		slice_free(spend, LIST_FIRST(&spend->slices));
+	while (!LIST_EMPTY(&spend->grants))
+		grant_free(spend, LIST_FIRST(&spend->grants));
 	free(spend);
 }

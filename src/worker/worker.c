@@ -364,12 +364,12 @@ static void on_batches(void *owner, const struct stopped_batch *stopped, int n)
 		runs_set_batches(w->runs, stopped, n);
 }
 
-static void alarms(void *owner, struct buf *lines)
+static void unavailable_models(void *owner, struct buf *lines)
 {
 	const struct worker *w = owner;
 
 	if (w->runs)
-		runs_alarms(w->runs, lines);
+		runs_alerts(w->runs, lines);
 }
 
 static const struct fleet_events fleet_events = {
@@ -379,7 +379,7 @@ static const struct fleet_events fleet_events = {
 	.event = on_orphan_event,
 	.is_full = is_full,
 	.held = held,
-	.alarms = alarms,
+	.unavailable_models = unavailable_models,
 };
 
 static bool in_memory(void *owner, int64_t job_no, struct str what)

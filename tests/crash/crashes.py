@@ -35,7 +35,7 @@ def seeded():
 
 
 def n_left(stack):
-    return stack.sql("SELECT count(*) + (SELECT count(*) FROM draftmill.due_reviews(1)) FROM draftmill.todo")[0][0]
+    return stack.sql("SELECT count(*) + (SELECT count(*) FROM draftmill.due_reviews(1)) FROM draftmill.queue")[0][0]
 
 
 def n_inputs(stack, input):

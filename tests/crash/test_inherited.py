@@ -74,7 +74,7 @@ def test_a_job_goes_on_with_its_model_under_another_name(stack, tmp_path):
 def test_a_job_whose_model_was_replaced_goes_on_with_the_successor(stack, tmp_path):
     inherit(stack, tmp_path, "replaced", ("id: gpt-6.2-sol", "id: gpt-7"))
     assert set(ends(stack).values()) == {("passed", "no_issues")}
-    assert stack.sql("SELECT model_asked FROM draftmill.step WHERE role = 'generator'") == [("gpt-7",)]
+    assert stack.sql("SELECT requested_model FROM draftmill.step WHERE role = 'generator'") == [("gpt-7",)]
 
 
 def test_a_job_whose_model_has_no_successor_goes_to_a_person(stack, tmp_path):
@@ -89,7 +89,7 @@ def test_a_job_waits_for_a_key_that_only_its_old_profile_needs(stack, tmp_path):
     stack.model.control("400", of='"severity"')
     send(stack, *batch)
     worker = start(stack)
-    wait_until(lambda: stack.sql("SELECT FROM draftmill.todo WHERE parked_for = 'model'"))
+    wait_until(lambda: stack.sql("SELECT FROM draftmill.queue WHERE parked_for = 'model'"))
     end(worker)
     stack.model.control("none")
     for path in pathlib.Path(stack.config).parent.glob("profiles/*.yaml"):
@@ -100,8 +100,8 @@ def test_a_job_waits_for_a_key_that_only_its_old_profile_needs(stack, tmp_path):
     worker = stack.start_worker(f"--providers.other.key=file:{tmp_path}/key",
                                 f"--providers.other.base_url={stack.model.url}/v1",
                                 "--models.critiquing.provider=other")
-    (alarm,) = wait_until(lambda: events(worker, "model_at_fault"))
-    assert f"{tmp_path}/key" in alarm["provider_says"]
+    (alert,) = wait_until(lambda: events(worker, "model_at_fault"))
+    assert f"{tmp_path}/key" in alert["provider_says"]
     (tmp_path / "key").write_text("test-key")
     wait_all_ended(stack, batch)
     end(worker)

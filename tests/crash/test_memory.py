@@ -41,7 +41,7 @@ def test_jobs_of_a_megabyte(monkeypatch):
     with crash_stack() as stack:
         def n_held():
             """Intake parks the others, in order to read on."""
-            return stack.sql("SELECT count(*) FROM draftmill.todo WHERE worker_id IS NOT NULL")[0][0]
+            return stack.sql("SELECT count(*) FROM draftmill.queue WHERE worker_id IS NOT NULL")[0][0]
 
         task = "Confirm the change of plan. " * 35000
         for partition in range(N_JOBS // 4):
@@ -104,7 +104,7 @@ def test_small_jobs_stop_growing_by_long_responses():
         wait_until(lambda: n_drafts() > 400, every_s=0.5)
         settled(n_drafts)
         # A job that is parked after its 429 frees its memory, and another one may get a draft.
-        ((n_in_memory,),) = stack.sql("SELECT count(*) FROM draftmill.draft JOIN draftmill.todo USING (job_no)"
+        ((n_in_memory,),) = stack.sql("SELECT count(*) FROM draftmill.draft JOIN draftmill.queue USING (job_no)"
                                       " WHERE worker_id IS NOT NULL")
         assert n_in_memory < 1900 and peak_bytes(worker) < 768 * MIB
         print(f"{n_drafts()} drafts, peak {peak_bytes(worker) // MIB} MiB")

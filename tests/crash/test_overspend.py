@@ -63,6 +63,6 @@ def test_1000_jobs_that_force_every_retry_stay_under_the_cap(cap, broken):
         total = sum(counted(stack, cap))
         print(f"billed {billed(stack):.0f}, counted {total}, cap {CAP}")
         assert 0.7 * CAP < billed(stack) <= total <= CAP
-        assert total > CAP - WORST_CALL, "the unused part of a dead worker's slice is free again"
+        assert total > CAP - WORST_CALL, "the unused part of a dead worker's grant is free again"
         assert not any(events(worker, "cost_over_bound") for worker in stack.workers)
         stack.draftmill("verify")

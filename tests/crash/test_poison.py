@@ -59,6 +59,6 @@ def test_kills_during_slow_calls_poison_nobody(stack):
     worker = stack.start_worker()
     wait_all_ended(stack, batch)
     end(worker)
-    assert not [1 for crash in stack.sql("SELECT what FROM draftmill.crash WHERE what NOT LIKE '%/%'")
+    assert not [1 for crash in stack.sql("SELECT target FROM draftmill.crash WHERE target NOT LIKE '%/%'")
                 if crash[0] in {str(n) for (n,) in stack.sql("SELECT job_no FROM draftmill.job WHERE id LIKE 'slow-%'")}]
     assert_sound(stack, batch, lost=5 * len(batch) + 20)

@@ -17,15 +17,15 @@ def test_an_emptied_queue_is_rebuilt_from_the_trail(stack):
     wait_until(lambda: n_left(stack) == len(rest), what="the rest at work")
     for worker in workers:
         worker.kill()
-    before = set(stack.sql("SELECT job_no, what FROM draftmill.todo"))
+    before = set(stack.sql("SELECT job_no, kind FROM draftmill.queue"))
     assert len(before) == len(rest)
-    stack.sql("DELETE FROM draftmill.todo")
+    stack.sql("DELETE FROM draftmill.queue")
     # The database does not know yet that the workers are dead.
     with pytest.raises(psycopg2.Error, match="a worker is alive"):
         stack.sql("SELECT draftmill.requeue()")
     stack.bury(*workers)
     (n_made,) = stack.sql("SELECT draftmill.requeue()")[0]
-    assert n_made == len(before) and set(stack.sql("SELECT job_no, what FROM draftmill.todo")) == before
+    assert n_made == len(before) and set(stack.sql("SELECT job_no, kind FROM draftmill.queue")) == before
     stack.model.control(latency_ms=10)
     worker = stack.start_worker()
     wait_all_ended(stack, batch)

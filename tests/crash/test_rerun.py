@@ -30,7 +30,7 @@ def test_each_reader_gets_exactly_one_text():
         stack.draftmill("batch", "pause", "b")
         time.sleep(PAUSE_HOLDS_S)
         send(stack, *jobs_of("waiting", *["clean"] * N_WAITING, batch="b"))
-        wait_until(lambda: count("todo WHERE parked_for = 'pause'") == N_WAITING)
+        wait_until(lambda: count("queue WHERE parked_for = 'pause'") == N_WAITING)
         profile = pathlib.Path(stack.config).parent / "profiles/customer-letter.yaml"
         replace_in(profile, "pass_score: 80", "pass_score: 79")
 

@@ -34,7 +34,7 @@ def hold_calls(stack):
 
 def assert_all_survive(stack, workers, batch):
     wait_all_ended(stack, batch)
-    assert count(stack, "worker WHERE died_of = 'lease'") == 0
+    assert count(stack, "worker WHERE end_reason = 'lease'") == 0
     end(*workers)
     assert n_inputs(stack, "resumed") == 0
     assert_sound(stack, batch, lost=0)

@@ -104,8 +104,8 @@ def test_what_the_critic_reads_is_told_against_its_baseline(stack):
         assert abs(row["growth_permille"] - 1000 * row["last_day_mean"] / row["baseline"]) <= 0.5
     assert "CRITIC'S INPUT" in stack.draftmill("report").stdout
     assert stack.sql("SELECT count(*) FROM draftmill.v_critic_input", role="draftmill_reader") == [(2,)]
-    stack.sql("SELECT draftmill.note_baselines()", role="draftmill_worker")
-    assert stack.sql("SELECT count(*) FROM draftmill.critic_baseline")[0][0] == sum(row["n_calls"] >= 20 for row in rows)
+    stack.sql("SELECT draftmill.record_baselines()", role="draftmill_worker")
+    assert stack.sql("SELECT count(*) FROM draftmill.critic_input_baseline")[0][0] == sum(row["n_calls"] >= 20 for row in rows)
 
 
 def test_a_job_taken_over_keeps_its_arm_and_version_though_the_settings_have_changed(stack):

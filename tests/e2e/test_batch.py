@@ -72,7 +72,7 @@ def wait_taken_in(stack, batch, n):
 
 
 def wait_parked(stack, batch, n):
-    wait_until(lambda: count(stack, "todo", batch, "parked_for IS NOT NULL") == n,
+    wait_until(lambda: count(stack, "queue", batch, "parked_for IS NOT NULL") == n,
                every_s=0.1, what=f"{n} parked jobs")
 
 
@@ -127,7 +127,7 @@ def test_a_pause_starts_no_call_loses_nothing_and_holds_up_nobody(stack):
     operator(stack, "batch", "resume", name)
     wait_ends(stack, name, no_issues=50)
     assert n_calls(stack, name) == 2 * 50
-    assert stack.sql("SELECT state, who, login FROM draftmill.batch_change ORDER BY at") == [
+    assert stack.sql("SELECT state, actor, login FROM draftmill.batch_change ORDER BY at") == [
         ("paused", "ana", "draftmill_operator"), ("running", "ana", "draftmill_operator")]
 
 
@@ -154,7 +154,7 @@ def test_canceled_rows_are_written_as_the_next_revision(stack):
         submit(stack, "wrong", rows)
         wait_calls(stack, IN_FLIGHT)
         wait_parked(stack, "wrong", 40 - IN_FLIGHT)
-        stack.sql("UPDATE draftmill.todo SET parked_on = 'retry', parked_until = now() + '1 day' "
+        stack.sql("UPDATE draftmill.queue SET parked_on = 'retry', parked_until = now() + '1 day' "
                   "WHERE parked_for IS NOT NULL AND job_no % 2 = 0")
         operator(stack, "batch", "cancel", "wrong")
         counts = submit(stack, "right", rows)  # Its jobs fill the worker's memory at once.
@@ -324,7 +324,7 @@ def test_a_free_slot_goes_to_the_urgent_topic_and_then_to_the_least_served(stack
 
 
 def test_nobody_has_two_texts_and_the_trail_verifies(stack):
-    wait_until(lambda: not stack.sql("SELECT FROM draftmill.todo"))
+    wait_until(lambda: not stack.sql("SELECT FROM draftmill.queue"))
     assert stack.sql("SELECT id FROM draftmill.v_output GROUP BY id HAVING count(text) > 1") == []
     # On a busy machine a test may hold its lock for longer than the worker waits for it.
     troubles = [line for worker in stack.workers for line in events(worker, "fleet_trouble")]

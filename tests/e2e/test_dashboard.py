@@ -65,7 +65,7 @@ def test_the_views_agree_with_the_tables(stack, batch, profile):
             array(select s from draftmill.step s where job_no = o.job_no order by step_no) as steps,
             array(select n_failed from draftmill.draft where job_no = o.job_no order by draft_no)
                 as failed,
-            (select string_agg(verdict, ' ' order by first_no) from draftmill.judgement
+            (select string_agg(verdict, ' ' order by first_no) from draftmill.judgment
                 where job_no = o.job_no) as verdicts
         from draftmill.outcome o join draftmill.job using (job_no)""")
     for week in map(str, mondays()):
@@ -81,7 +81,7 @@ def test_the_views_agree_with_the_tables(stack, batch, profile):
         reasons = collections.Counter(job["stop_reason"] for job in own)
         assert {row["stop_reason"]: (row["n"], row["percent"]) for row in ends} == {
             reason: (n, mean([100 * n])) for reason, n in reasons.items()}
-        assert ends[0]["alone_percent"] == mean([100 * reasons["no_issues"]])
+        assert ends[0]["automatic_percent"] == mean([100 * reasons["no_issues"]])
         assert checks["before_percent"] == mean(100 * job["failed"][0] for job in own)
         assert checks["after_percent"] == mean(100 * job["failed"][job["draft_no"]] for job in own)
         verdicts = collections.Counter(job["verdicts"] for job in own)
@@ -169,15 +169,15 @@ def test_the_queries_for_grafana_run(stack):
 def test_summing_changes_no_figure_whoever_does_it_and_however_it_ends(stack):
     end_reviews(stack, 0, 5, "approve")
     expected = report(stack)
-    stack.sql("select draftmill.reset_sums()")
-    assert stack.sql("select count(*) from draftmill.day_sum") == [(0,)]
+    stack.sql("select draftmill.reset_rollups()")
+    assert stack.sql("select count(*) from draftmill.daily_rollup") == [(0,)]
     with contextlib.closing(stack.connect("draftmill_worker")) as cut_off:
-        cut_off.cursor().execute("begin; select draftmill.add_to_sums(500)")
+        cut_off.cursor().execute("begin; select draftmill.process_rollup_queue(500)")
         assert report(stack) == expected
 
     def sum_in_pieces():
-        while stack.sql("select count(*) from draftmill.unsummed") != [(0,)]:
-            stack.sql("select draftmill.add_to_sums(40)", role="draftmill_worker")
+        while stack.sql("select count(*) from draftmill.rollup_queue") != [(0,)]:
+            stack.sql("select draftmill.process_rollup_queue(40)", role="draftmill_worker")
 
     with concurrent.futures.ThreadPoolExecutor() as pool:
         summers = [pool.submit(sum_in_pieces) for _ in range(3)]
@@ -187,15 +187,15 @@ def test_summing_changes_no_figure_whoever_does_it_and_however_it_ends(stack):
     assert report(stack) == expected
 
 
-def test_a_worker_keeps_the_sums(stack):
+def test_a_worker_maintains_the_rollups(stack):
     expected = report(stack)["panels"]
     stack.sql("update draftmill.open_review set wake_at = 'infinity'")  # planted reviews have no job
     worker = stack.start_worker()
     for _ in range(2):
-        stack.sql("select draftmill.reset_sums()")
-        wait_until(lambda: stack.sql("select count(*) from draftmill.unsummed") == [(0,)])
+        stack.sql("select draftmill.reset_rollups()")
+        wait_until(lambda: stack.sql("select count(*) from draftmill.rollup_queue") == [(0,)])
         assert stack.sql("select pg_terminate_backend(pid) from pg_stat_activity where datname = "
-                         "current_database() and application_name = 'draftmill-sums'")
+                         "current_database() and application_name = 'draftmill-rollups'")
     assert worker.terminate() == 0
     assert report(stack)["panels"] == expected
 
@@ -203,7 +203,7 @@ def test_a_worker_keeps_the_sums(stack):
 def test_a_category_that_the_critic_made_up_is_not_kept(stack):
     plant(stack, 20, batch="made-up", category="rude to Ms Baker")
     sum_all(stack)
-    assert stack.sql("select distinct item from draftmill.day_sum "
+    assert stack.sql("select distinct item from draftmill.daily_rollup "
                      "where batch = 'made-up' and kind = 'category'") == [("",)]
 
 
@@ -224,7 +224,7 @@ def test_the_test_of_two_shares_matches_newcombes_examples(stack):
     """Newcombe 1998, table II: the intervals begin at 0.0524, 0.1705 and -0.0381."""
     for counts, differ in (((56, 70, 48, 80), True), ((3, 10, 9, 10), True),
                            ((5, 56, 0, 29), False)):
-        assert stack.sql("select draftmill.shares_differ(%s, %s, %s, %s)", counts) == [(differ,)]
+        assert stack.sql("select draftmill.proportions_differ(%s, %s, %s, %s)", counts) == [(differ,)]
 
 
 def test_a_past_batch_does_not_say_this_week(stack):
@@ -233,9 +233,9 @@ def test_a_past_batch_does_not_say_this_week(stack):
     told = sentences(stack, "past")
     assert "this week" not in told and "the week before" not in told
     assert "from the week of" in told and "draftmill judge" in told
-    assert report(stack, "--batch", "past")["panels"]["worth"]["n_outputs"] == 200
+    assert report(stack, "--batch", "past")["panels"]["loop_roi"]["n_outputs"] == 200
     everything = report(stack)
-    assert everything["panels"]["worth"]["n_outputs"] == everything["n_jobs"] - 200
+    assert everything["panels"]["loop_roi"]["n_outputs"] == everything["n_jobs"] - 200
 
 
 def test_the_closing_sentence_follows_from_the_tables(stack):
@@ -272,8 +272,8 @@ def test_the_closing_sentence_claims_no_gain_without_proof(stack, batch, n, chan
     assert sentences(stack, batch).endswith(end)
 
 
-def worth(stack, batch):
-    return rows(stack, "select * from draftmill.worth(%s)", batch)[0]
+def loop_roi(stack, batch):
+    return rows(stack, "select * from draftmill.loop_roi(%s)", batch)[0]
 
 
 @pytest.mark.parametrize("wins, losses", [(4, 0), (0, 5)])
@@ -281,14 +281,14 @@ def test_a_handful_of_pairs_proves_nothing(stack, wins, losses):
     """A coin shows one side five times running in one try of 16."""
     batch = f"handful-{wins}"
     judge(stack, plant(stack, 300, batch=batch, failed=0), wins, 0, losses)
-    assert worth(stack, batch)["verdict"] == "unjudged"
+    assert loop_roi(stack, batch)["verdict"] == "unjudged"
     assert f"About {6 - wins - losses} more pairs would settle it." in sentences(stack, batch)
 
 
 def test_one_fix_among_many_texts_points_to_the_judge(stack):
     plant(stack, 400, batch="rare", failed=0)
     plant(stack, 1, batch="rare", failed=1, stays_failed=0)
-    assert worth(stack, "rare")["verdict"] == "unjudged"
+    assert loop_roi(stack, "rare")["verdict"] == "unjudged"
 
 
 def test_the_wins_of_one_profile_do_not_speak_for_another(stack):
@@ -296,7 +296,7 @@ def test_the_wins_of_one_profile_do_not_speak_for_another(stack):
     judge(stack, plant(stack, 60, profile="small", **refined), 30, 0, 0)
     judge(stack, plant(stack, 300, profile="level", **refined), 10, 0, 10)
     judge(stack, plant(stack, 100, profile="glimpsed", **refined), 1, 0, 0)
-    assert worth(stack, "mixed")["n_better"] == 60 + 0 + 1
+    assert loop_roi(stack, "mixed")["n_better"] == 60 + 0 + 1
 
 
 def test_canceled_jobs_add_their_money_but_say_nothing_about_the_loop(stack):
@@ -317,15 +317,15 @@ def test_a_review_that_again_has_replaced_took_no_person():
         own.create_database()
         end_reviews(own, plant(own, 20, escalates=1), 15, "rerun")
         panels = report(own)["panels"]
-        assert panels["worth"]["n_needs_review"] == panels["n_needs_review"] == 5
+        assert panels["loop_roi"]["n_needs_review"] == panels["n_needs_review"] == 5
 
 
 def test_a_few_old_jobs_are_summed_before_their_month_can_be_dropped(stack):
     sum_all(stack)
     for age, is_due in (("1 hour", False), ("2 days", True)):
-        stack.sql("insert into draftmill.unsummed "
+        stack.sql("insert into draftmill.rollup_queue "
                   "values (array[draftmill.job_no_at(now() - %s::interval)], 'outcome')", [age])
-        assert stack.sql("select draftmill.sums_are_due()", role="draftmill_worker") == [(is_due,)]
+        assert stack.sql("select draftmill.rollup_is_due()", role="draftmill_worker") == [(is_due,)]
 
 
 def test_a_calm_profile_does_not_hide_the_edits_of_another(stack):
@@ -355,7 +355,7 @@ def test_the_report_tells_of_people_the_judge_and_the_edits(stack):
 
 def test_the_list_of_batches_agrees_with_the_tables(stack):
     plant(stack, 10, batch="nightly")
-    assert stack.sql("select batch, n_jobs, n_done, n_needs_review, spent, began_at "
+    assert stack.sql("select batch, n_jobs, n_done, n_needs_review, spent, started_at "
                      "from draftmill.v_batch order by 1", role="draftmill_reviewer") == stack.sql("""
         select batch, count(*), count(outcome), count(*) filter (where outcome = 'escalated'),
             sum(cost_micro_usd), min(job.at)

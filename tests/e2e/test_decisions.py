@@ -33,7 +33,7 @@ def end_of(stack, review):
     """Waits for the end of the review. Returns its events `reviewed` (or None) and `closed`."""
     def sent():
         found = dict(stack.sql("SELECT kind, convert_from(payload, 'UTF8')::json FROM draftmill.outbox "
-                               "WHERE job_no = %s AND job_no NOT IN (SELECT job_no FROM draftmill.todo)",
+                               "WHERE job_no = %s AND job_no NOT IN (SELECT job_no FROM draftmill.queue)",
                                [review.job_no]))
         return "closed" in found and (found.get("reviewed"), found["closed"])
 
@@ -295,7 +295,7 @@ def test_a_rebuilt_queue_comes_to_the_same(stack, worker):
     assert stack.sql("SELECT draftmill.close_review(%s, 'rerun')", [again.job_no]) == [(True,)]
     queue = "SELECT to_jsonb(c) - 'wake_at' FROM draftmill.open_review c ORDER BY job_no"
     before = stack.sql(queue)
-    stack.sql("TRUNCATE draftmill.open_review, draftmill.todo")
+    stack.sql("TRUNCATE draftmill.open_review, draftmill.queue")
     assert "requeue" in stack.draftmill("verify", check=False).stdout
     stack.sql("SET ROLE draftmill_owner; SELECT draftmill.requeue()")
     assert stack.sql(queue) == before
@@ -341,7 +341,7 @@ def test_an_erasure_closes_the_review_and_no_decision_brings_the_text_back(stack
     set_undo_seconds(stack, NEVER)
     edits = [message(review, "edit", text=review.text + KIND, note="Quirin called") for _ in range(3)]
     assert by_topic(stack, *edits[:2], json.dumps(edits[2])[:-1]) == [None, "already_decided", "not_json"]
-    wait_until(lambda: not stack.sql("SELECT FROM draftmill.todo"))
+    wait_until(lambda: not stack.sql("SELECT FROM draftmill.queue"))
     assert stack.sql("SELECT draftmill.erase('c-7')") == [(3,)]
     reviewed, closed = end_of(stack, review)
     assert not reviewed and closed["reason"] == "erased" and "data_subject" not in closed["job"]

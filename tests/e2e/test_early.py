@@ -51,7 +51,7 @@ def test_the_edits_turn_the_draft_into_the_text(stack):
 
 def test_the_share_counts_what_differs(stack):
     share = dict(stack.sql("SELECT id, array[n_changed, n_bytes] "
-                           "FROM draftmill.v_edit_share JOIN draftmill.job USING (job_no)"))
+                           "FROM draftmill.v_edit_ratio JOIN draftmill.job USING (job_no)"))
     assert share["poor"] == [0, len("Dear Baker")] and share["clean"][0] == 0
     assert share["two"][0] == len("You should have read our last message before asking again")
     assert 0 < share["whole"][0] < share["whole"][1] / 4
@@ -62,7 +62,7 @@ def test_the_order_holds_when_another_worker_has_the_earlier_events(stack, has_e
     id = f"split-{has_ended}"
 
     def queue():
-        return {what for what, in stack.sql("SELECT what FROM draftmill.todo")}
+        return {what for what, in stack.sql("SELECT kind FROM draftmill.queue")}
 
     # The first worker's producer refuses the long draft. The short edits must not overtake it.
     first = stack.start_worker(env={"DRAFTMILL_KAFKA_OPTIONS_MESSAGE_MAX_BYTES": "1500"})
@@ -73,7 +73,7 @@ def test_the_order_holds_when_another_worker_has_the_earlier_events(stack, has_e
     wait_until(lambda: len(events(first, "event_refused")) > n_refused)
     first.kill()
     assert kinds(stack, id) == []
-    stack.sql("UPDATE draftmill.todo SET worker_id = -1 WHERE what IN ('draft', 'edits.1')")
+    stack.sql("UPDATE draftmill.queue SET worker_id = -1 WHERE kind IN ('draft', 'edits.1')")
     stack.bury(first)
     stack.model.control(latency_ms=0)
     second = stack.start_worker()

@@ -52,17 +52,17 @@ def hashes(stack):
     stack.sql("UPDATE draftmill.attempt SET detail = %(name)s; UPDATE draftmill.issue SET category = %(name)s;"
               "UPDATE draftmill.critique SET invalid_reason = %(name)s WHERE NOT valid; ANALYZE", {"name": NAME})
     values = [record.value for topic in ("jobs", "results", "review") for record in stack.consume(f"draftmill.{topic}")]
-    (of_content,) = stack.sql("SELECT id, k.key::text, event_id::text FROM draftmill.job JOIN draftmill.job_key k "
-                              "USING (job_no) JOIN draftmill.outbox USING (job_no) WHERE of_content")
+    (is_content_id,) = stack.sql("SELECT id, k.key::text, event_id::text FROM draftmill.job JOIN draftmill.job_key k "
+                              "USING (job_no) JOIN draftmill.outbox USING (job_no) WHERE is_content_id")
     contents = [sha for (sha,) in stack.sql("SELECT encode(sha, 'hex') FROM draftmill.job_key WHERE data_subject = %s", [PERSON])]
     letter_ids = [dict(record.headers)["event_id"].decode() for record in stack.consume("draftmill.jobs.dlq")
                   if NAME.encode() in record.value]
-    return [*(hashlib.sha256(value).hexdigest() for value in values if NAME.encode() in value), *of_content, *contents, *letter_ids]
+    return [*(hashlib.sha256(value).hexdigest() for value in values if NAME.encode() in value), *is_content_id, *contents, *letter_ids]
 
 
 def test_it_erases_nothing_while_a_job_is_under_way(stack):
     with pytest.raises(psycopg2.errors.RaiseException, match="still under way"):
-        stack.sql("INSERT INTO draftmill.todo SELECT job_no, 'outcome' FROM draftmill.job WHERE id = 'first';"
+        stack.sql("INSERT INTO draftmill.queue SELECT job_no, 'outcome' FROM draftmill.job WHERE id = 'first';"
                   "SELECT draftmill.erase(%s)", [PERSON])
 
 
@@ -112,7 +112,7 @@ def test_a_broken_message_goes_only_with_its_own_person(stack, person, message, 
 def test_a_job_without_a_subject_goes_by_its_number_with_its_conflict(stack):
     send(stack, *(job("twice", scenario, {"customer": NAME}) for scenario in ("clean", "tone")), partition=0)
     drain(stack)
-    assert stack.sql("SELECT draftmill.erase_numbers(job_no) FROM draftmill.job WHERE id = 'twice'") == [(2,)]
+    assert stack.sql("SELECT draftmill.erase_jobs(job_no) FROM draftmill.job WHERE id = 'twice'") == [(2,)]
     assert not holders(stack, NAME)
 
 

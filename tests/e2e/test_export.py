@@ -153,7 +153,7 @@ def test_try_writes_the_same_csv(stack, tmp_path):
 
 
 def test_the_trail_verifies(stack):
-    wait_until(lambda: not stack.sql("SELECT FROM draftmill.todo"))
+    wait_until(lambda: not stack.sql("SELECT FROM draftmill.queue"))
     stack.draftmill("verify")
 
 

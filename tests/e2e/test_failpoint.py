@@ -14,7 +14,7 @@ pytestmark = pytest.mark.skipif(b"DRAFTMILL_FAILPOINT" not in open(DRAFTMILL, "r
 
 
 def crashes(stack):
-    return stack.sql("SELECT what, count(*) FROM draftmill.crash GROUP BY what")
+    return stack.sql("SELECT target, count(*) FROM draftmill.crash GROUP BY target")
 
 
 def test_a_message_that_crashes_three_times_is_buried_unparsed(stack):

@@ -34,7 +34,7 @@ def test_a_draft_is_content_and_is_stored_once(stack):
     sendable = stack.sql("SELECT fields FROM draftmill.v_output WHERE text IS NOT NULL")
     assert sendable == [(email("m")["draft"],)]
     assert stack.sql("SELECT fields FROM draftmill.v_review") == [(email("poor")["draft"],)]
-    assert stack.sql("SELECT DISTINCT brought_draft FROM draftmill.job") == [(True,)]
+    assert stack.sql("SELECT DISTINCT has_initial_draft FROM draftmill.job") == [(True,)]
     verify.everything(stack)
 
 

@@ -81,7 +81,7 @@ def test_each_draft_is_examined_before_the_critic(stack, tools):
     send(stack, job("ground-tone", "tone"))
     drain(stack, env=env)
     assert ends(stack, "ground-tone") == {"ground-tone": ("passed", "no_issues")}
-    assert steps(stack, "ground-tone", "role, model_asked, class, cost_micro_usd > 0, input_tokens IS NULL") == [
+    assert steps(stack, "ground-tone", "role, requested_model, class, cost_micro_usd > 0, input_tokens IS NULL") == [
         (None, None, None, False, True),
         ("generator", "gpt-6.2-sol", "complete", True, False),
         ("tool", "tool:tone", "complete", False, True), ("tool", "tool:sums", "complete", False, True),
@@ -143,7 +143,7 @@ def test_a_killed_worker_leaves_no_tool_and_no_stored_answer_is_asked_for_again(
     (tmp_path / "config/tools/not-yet").unlink()
     drain(stack, env=env)
     assert ends(stack, "ground-killed") == {"ground-killed": ("passed", "no_issues")}
-    asked = steps(stack, "ground-killed", "input, model_asked, action")
+    asked = steps(stack, "ground-killed", "input, requested_model, action")
     assert [row for row in asked if row[1] and row[1].startswith("tool:")] == [
         ("responded", "tool:quick", "call tool 2"), ("responded", "tool:waits", "call critic 3")]
     assert ("resumed", None, "call tool 2") in asked

@@ -140,7 +140,7 @@ def test_a_killed_judge_buys_only_the_lost_requests_again(stack, server):
         first.kill()
         held.set()
     wait_until(lambda: not stack.sql("SELECT 1 FROM pg_locks WHERE locktype = 'advisory' "
-                                     "AND objid = 'draftmill.judgement'::regclass"), what="its lock to go")
+                                     "AND objid = 'draftmill.judgment'::regclass"), what="its lock to go")
     summary = judge(stack, "kill", "--json")
     assert results(summary["loop"]) == (N, 0, 0) and len(server.asked) == 2 * N + 4
     assert round(summary["cost_usd"] * 1e6) > len(server.asked) * MICRO_USD_A_CALL
@@ -180,7 +180,7 @@ def test_the_stricter_critic_warns_from_a_tenth_on(stack, server):
 
 
 def test_without_a_batch_it_takes_the_last_days(stack, server):
-    stack.sql("SELECT draftmill.erase_numbers(job_no) FROM draftmill.job WHERE id = 'garbage-0'")
+    stack.sql("SELECT draftmill.erase_jobs(job_no) FROM draftmill.job WHERE id = 'garbage-0'")
     assert json.loads(stack.draftmill("judge", "--json").stdout)["loop"]["n"] == N * len(BATCHES)
     stack.draftmill("verify")
 
@@ -194,7 +194,7 @@ def test_a_round_after_revise_is_not_drawn(stack, server):
     set_undo_seconds(stack, 0)
     decide(stack, review_of(stack, "textless"), "revise", note="Try again.")
     drain(stack, env={**as_worker, "DRAFTMILL_PROVIDERS_OPENAI_BASE_URL": f"{stack.model.url}/v1"})
-    assert stack.sql("SELECT brought_draft, draft_no FROM draftmill.job JOIN draftmill.outcome "
+    assert stack.sql("SELECT has_initial_draft, draft_no FROM draftmill.job JOIN draftmill.outcome "
                      "USING (job_no) WHERE round = 1") == [(False, 1)]
     assert "nothing was judged" in judge(stack, "revise")
 

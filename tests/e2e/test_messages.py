@@ -61,7 +61,7 @@ RECORD_BYTES_MAX = 1_000_000  # the limit that brokers have by default; the mock
 HEADERS = [("trace", b"\xff\x00bytes"), ("reason", b"mine"), ("none", None), ("trace", b"again")]
 
 
-def place_of(name):
+def review_position(name):
     """Partition and offset of a bad message: good, bad, good, bad .. in partition 0."""
     return 0, 2 * list(BAD).index(name) + 1
 
@@ -125,7 +125,7 @@ def published(stack, trail, topic, id, revision=0):
 @pytest.mark.parametrize("name", BAD)
 def test_a_bad_message_becomes_a_dead_letter(trail, name):
     value, reason = BAD[name]
-    dead_letter = dead_letter_at(trail, *place_of(name))
+    dead_letter = dead_letter_at(trail, *review_position(name))
     assert (dead_letter["reason"], dead_letter["value"], dead_letter["key"]) == (reason, value, b"as received")
     assert dead_letter["detail"]
     event_id = next(row["event_id"] for row in trail.outbox if row["job_no"] == dead_letter["dead_letter_no"])
@@ -144,10 +144,10 @@ def test_no_neighbour_is_affected(stack, trail):
 
 
 def test_the_detail_names_the_place(trail):
-    assert "id: is a list; give " in dead_letter_at(trail, *place_of("a list as id"))["detail"]
-    assert "prioritiy" in dead_letter_at(trail, *place_of("an unknown field"))["detail"]
-    assert "50000" in dead_letter_at(trail, *place_of("more tokens than the profile"))["detail"]
-    assert "fixed" in dead_letter_at(trail, *place_of("an unknown profile"))["detail"]
+    assert "id: is a list; give " in dead_letter_at(trail, *review_position("a list as id"))["detail"]
+    assert "prioritiy" in dead_letter_at(trail, *review_position("an unknown field"))["detail"]
+    assert "50000" in dead_letter_at(trail, *review_position("more tokens than the profile"))["detail"]
+    assert "fixed" in dead_letter_at(trail, *review_position("an unknown profile"))["detail"]
 
 
 def test_plain_json_by_kcat_is_a_job(stack, trail):
@@ -230,9 +230,9 @@ def test_a_header_name_that_is_no_text_does_no_harm(stack, trail):
 
 
 def test_a_dead_letter_can_be_found_by_its_id(trail):
-    assert dead_letter_at(trail, *place_of("an unknown field"))["id"] == "bad-field"
-    assert dead_letter_at(trail, *place_of("an unknown profile"))["id"] == "late-profile"
-    assert dead_letter_at(trail, *place_of("a list as id"))["id"] is None
+    assert dead_letter_at(trail, *review_position("an unknown field"))["id"] == "bad-field"
+    assert dead_letter_at(trail, *review_position("an unknown profile"))["id"] == "late-profile"
+    assert dead_letter_at(trail, *review_position("a list as id"))["id"] is None
 
 
 def test_several_job_topics_may_be_named(stack, trail):

@@ -126,7 +126,7 @@ def test_reapplying_gives_the_same_schema_and_keeps_the_operators_changes(stack)
     assert sorted(applied) == [name(path) for path in MIGRATIONS + ROUTINES], "list each file in src/db/schema.c"
     psql(conninfo, "CREATE VIEW public.mine AS SELECT job_no FROM draftmill.v_job;"
                    "CREATE FUNCTION draftmill.mine() RETURNS int RETURN 1;"
-                   "UPDATE draftmill.alarm_rule SET threshold = 7")
+                   "UPDATE draftmill.quality_alert_rule SET threshold = 7")
     fresh = dump(conninfo)
     for stale in ("true", "name = 'routines/alerts.sql'"):
         psql(conninfo, "GRANT EXECUTE ON FUNCTION draftmill.erase TO PUBLIC, draftmill_reader;"
@@ -136,7 +136,7 @@ def test_reapplying_gives_the_same_schema_and_keeps_the_operators_changes(stack)
         assert dump(conninfo) != fresh
         stack.draftmill("migrate", "--database.conninfo", conninfo)
         assert dump(conninfo) == fresh
-    assert psql(conninfo, "SELECT DISTINCT threshold FROM draftmill.alarm_rule") == "7\n"
+    assert psql(conninfo, "SELECT DISTINCT threshold FROM draftmill.quality_alert_rule") == "7\n"
 
 
 def test_the_printed_script_matches_migrate_and_does_not_downgrade(stack):

@@ -128,7 +128,7 @@ def test_a_killed_worker_is_charged_its_open_calls_and_no_more(stack):
     stack.model.control(latency_ms=-1)
     start_worker(stack, "--spend.daily_cap_usd", "0.1")  # today's earlier jobs have used that up
     wait_until(lambda: n_parked(stack, "day") == 3, what="the take-over")
-    wait_until(lambda: stack.sql("SELECT sum(spent), sum(granted) FROM draftmill.v_slice "
+    wait_until(lambda: stack.sql("SELECT sum(spent), sum(granted) FROM draftmill.v_budget_grant "
                                  "WHERE batch = 'lost'") == [(reserved, reserved)], what="settling")
     assert 0 < billed(stack) - before < reserved
 
@@ -139,10 +139,10 @@ def test_the_days_cap_parks_until_the_next_day_or_a_higher_cap(stack):
     assert 'draftmill_caps_reached{cap="day"} 1' in metrics(stack)
     for day in (1, 2):
         before = billed(stack)
-        stack.sql("UPDATE draftmill.slice SET day = day - 1")
+        stack.sql("UPDATE draftmill.budget_grant SET day = day - 1")
         wait_until(lambda: sum(line["cap"] == "spend.daily_cap_usd"
                                for line in events(stack.worker, "cap_reached")) == day + 1)
-        wait_until(lambda: not stack.sql("SELECT FROM draftmill.todo WHERE worker_id > 0"))
+        wait_until(lambda: not stack.sql("SELECT FROM draftmill.queue WHERE worker_id > 0"))
         today = stack.sql("SELECT spent + reserved FROM draftmill.v_spend_today")[0][0]
         assert 30_000 < billed(stack) - before <= today <= 100_000
     assert stack.sql("SELECT draftmill.charge_day(100000), draftmill.charge_day(1)") == [(False, True)]

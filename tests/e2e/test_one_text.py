@@ -36,7 +36,7 @@ def wait_waiting(stack, n):
 
 
 def wait_idle(stack):
-    wait_until(lambda: not stack.sql("SELECT FROM draftmill.todo"), every_s=0.1)
+    wait_until(lambda: not stack.sql("SELECT FROM draftmill.queue"), every_s=0.1)
 
 
 def test_rows_that_were_canceled_unread_are_written_in_the_next_batch(stack):
@@ -96,13 +96,13 @@ def test_a_row_that_was_rewritten_during_its_call_does_not_resume(stack):
 def test_a_job_that_is_dearer_than_a_whole_day_holds_up_no_other(stack):
     avoid_midnight()
     assert stack.workers[-1].terminate() == 0
-    stack.sql("DELETE FROM draftmill.slice; SELECT draftmill.charge_day(100000)")
+    stack.sql("DELETE FROM draftmill.budget_grant; SELECT draftmill.charge_day(100000)")
     stack.start_worker("--spend.daily_cap_usd", "0.1", "--worker.max_in_flight", "2")
     submit(stack, "dear", [job("dear", sources=[{"id": "a", "text": "word " * 10000}])])
     wait_until(lambda: n_parked(stack, "day") == 1)
     submit(stack, "cheap", [job(f"cheap-{number}") for number in range(8)])
     wait_until(lambda: n_parked(stack, "day") == 9)
-    stack.sql("UPDATE draftmill.slice SET day = day - 1")
+    stack.sql("UPDATE draftmill.budget_grant SET day = day - 1")
     wait_until(lambda: len(ends(stack, "cheap")) == 8, what="the cheap jobs")
     wait_until(lambda: n_parked(stack, "day") == 1)
     assert len(texts(stack, "cheap")) == 8

@@ -54,12 +54,12 @@ def select(stack, columns, table, prefix, where="true"):
 
 
 def wait_parked(stack, n, reason="model"):
-    query = "SELECT count(*) FROM draftmill.todo WHERE parked_for = %s AND worker_id IS NULL"
+    query = "SELECT count(*) FROM draftmill.queue WHERE parked_for = %s AND worker_id IS NULL"
     wait_until(lambda: stack.sql(query, [reason]) == [(n,)], what=f"{n} parked jobs")
 
 
 def wait_alarm(stack):
-    return wait_until(lambda: logged(stack, "model_at_fault"), what="an alarm")[0]
+    return wait_until(lambda: logged(stack, "model_at_fault"), what="an alert")[0]
 
 
 def wait_probes(stack, n):
@@ -85,12 +85,12 @@ def restart(stack, *words, env=None):
     ("400", 100, "models.drafting (id "), ("401", 3, "providers.openai.key"),
     ("quota", 3, "credit"), ("429", 3, "quota"), ("503", 12, "providers.openai"),
     ("hang", 12, "models.drafting.timeout_ms"), ("html", 1, "providers.openai")])
-def test_a_model_at_fault_raises_one_alarm_and_escalates_nothing(stack, fault, n, setting):
+def test_a_model_at_fault_raises_one_alert_and_escalates_nothing(stack, fault, n, setting):
     stack.model.control(fault)
     ids = send_many(stack, f"{fault}-early", n)
-    alarm = wait_alarm(stack)
-    assert (alarm["level"], alarm["model"]) == ("error", "drafting") and setting in alarm["setting"]
-    assert fault != "400" or alarm["provider_says"].startswith("model_decommissioned: ")
+    alert = wait_alarm(stack)
+    assert (alert["level"], alert["model"]) == ("error", "drafting") and setting in alert["setting"]
+    assert fault != "400" or alert["provider_says"].startswith("model_decommissioned: ")
     ids += send_many(stack, f"{fault}-late", 3)
     wait_parked(stack, len(ids))
     assert select(stack, "call_no", "v_intent", f"{fault}-late") == []
@@ -122,7 +122,7 @@ def test_jobs_whose_budgets_give_them_different_caps_share_probes(stack):
     stack.model.control("400")
     send(stack, *(job(f"caps-{n}", limits={"micro_usd": 28000 + 50 * n}) for n in range(30)))
     wait_parked(stack, 30)
-    assert len(select(stack, "DISTINCT parked_on", "todo", "caps")) <= 4
+    assert len(select(stack, "DISTINCT parked_on", "queue", "caps")) <= 4
     stack.model.control("none")
     all_pass(stack, [f"caps-{n}" for n in range(30)])
 
@@ -141,8 +141,8 @@ def test_a_batch_that_fails_though_probes_are_answered_is_parked(stack):
     restart(stack, env=real_time)
     stack.model.control("400", of="R-all-")
     ids = send_many(stack, "all", 40)
-    alarm = wait_alarm(stack)
-    assert "ten jobs" in alarm["reason"] and "model_decommissioned" in alarm["provider_says"]
+    alert = wait_alarm(stack)
+    assert "ten jobs" in alert["reason"] and "model_decommissioned" in alert["provider_says"]
     restart(stack, env=real_time)
     wait_alarm(stack)
     assert ends(stack, "all-") == {}
@@ -171,7 +171,7 @@ def test_bad_jobs_that_fail_sooner_than_a_good_one_is_answered_raise_no_alarm(st
     stack.model.control(latency_ms=-1, only_new=True)
     bad = send_many(stack, "fast", 15)
     wait_until(lambda: len(select(stack, "DISTINCT id", "step", "fast")) == len(bad)
-               and not select(stack, "1", "todo", "fast", "parked_for IS NULL"),
+               and not select(stack, "1", "queue", "fast", "parked_for IS NULL"),
                what="bad jobs that are parked")
     time.sleep(1)  # A trial would be due many times over.
     stack.model.control(latency_ms=-1)
@@ -209,9 +209,9 @@ def test_a_job_told_to_wait_long_is_parked_until_then(stack):
     stack.model.control("429", count=1, retry_after="600")
     ids = send_many(stack, "long", 1)
     wait_parked(stack, 1, "retry")
-    assert select(stack, "parked_until > now() + '9 min'", "todo", "long") == [(True,)]
+    assert select(stack, "parked_until > now() + '9 min'", "queue", "long") == [(True,)]
     assert "parked (reason: retry)" in stack.draftmill("show", "long-0").stdout
-    stack.sql("UPDATE draftmill.todo SET parked_until = now()")
+    stack.sql("UPDATE draftmill.queue SET parked_until = now()")
     all_pass(stack, ids)
 
 
@@ -255,7 +255,7 @@ def test_paid_drafts_are_used_under_todays_rows(stack):
 
     stack.worker.kill()
     stack.bury(stack.worker)
-    stack.sql("DELETE FROM draftmill.todo")
+    stack.sql("DELETE FROM draftmill.queue")
     assert stack.sql("SELECT draftmill.requeue()") == [(12,)]
     today = ["--models.critiquing.id=successor", "--models.critiquing.wire=anthropic",
              "--models.critiquing.thinking=low", "--models.drafting.wire=gemini"]
@@ -268,10 +268,10 @@ def test_paid_drafts_are_used_under_todays_rows(stack):
     drain(stack, *today, n=2)
     all_pass(stack, ids)
     assert stack.model.stats()["roles"]["generator"] == 12
-    for asked, rows in select(stack, "model_asked, models", "step", "paid", "input = 'resumed'"):
+    for asked, rows in select(stack, "requested_model, models", "step", "paid", "input = 'resumed'"):
         assert (asked, json.loads(rows)["critic"]["wire"]) == ("successor", "anthropic")
     assert select(stack, "DISTINCT model", "step", "paid", "role = 'critic'") == [("successor",)]
-    assert select(stack, "DISTINCT model_asked", "v_failure", "paid") == [("retired",)]
+    assert select(stack, "DISTINCT requested_model", "v_failure", "paid") == [("retired",)]
 
 
 def test_a_worker_with_a_good_key_finishes_what_one_with_a_bad_key_has_parked(stack):

@@ -128,7 +128,7 @@ def test_a_round_obeys_its_batch(stack):
         stack.draftmill("batch", "pause", "june")
         time.sleep(PAUSE_HOLDS_S)
         decide(stack, review, "revise", note="Thank her.")
-        wait_until(lambda: stack.sql("SELECT FROM draftmill.todo WHERE parked_for IS NOT NULL"))
+        wait_until(lambda: stack.sql("SELECT FROM draftmill.queue WHERE parked_for IS NOT NULL"))
 
     first = first_review(stack, "paused", batch="june")
     park(first)
@@ -148,7 +148,7 @@ def test_a_new_revision_closes_the_review_of_a_round(stack):
 def test_the_trail_holds_and_one_erasure_takes_all_rounds(stack):
     wait_settled(stack)
     verify.everything(stack)
-    assert stack.sql("SELECT draftmill.erase_numbers(job_no) FROM draftmill.job "
+    assert stack.sql("SELECT draftmill.erase_jobs(job_no) FROM draftmill.job "
                      "WHERE id = 'twice' AND round = 1") == [(3,)]
     stack.draftmill("verify", "--results")
     stack.sql("DELETE FROM draftmill.job WHERE id = 'crash' AND round = 1")

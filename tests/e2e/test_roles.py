@@ -5,8 +5,8 @@ import psycopg2
 import pytest
 from stack import Stack
 
-TRAIL = "job_key profile critic_baseline job step attempt draft critique issue outcome outbox outbox_sent decision revocation review_end refusal erasure dead_letter".split()
-BOOKKEEPING = "worker worker_lease todo crash open_review undo_time intake_offset".split()
+TRAIL = "job_key profile critic_input_baseline job step attempt draft critique issue outcome outbox outbox_sent decision revocation review_end refusal erasure dead_letter".split()
+BOOKKEEPING = "worker worker_lease queue crash open_review undo_window intake_offset".split()
 
 
 @pytest.fixture(scope="module")
@@ -15,7 +15,7 @@ def stack():
     with Stack() as started:
         started.start_pg()
         started.migrate()
-        started.sql("INSERT INTO draftmill.job SELECT draftmill.draw_block(), '', 'j', 0, NULL, NULL, NULL, NULL, NULL, NULL, 'p', '', "
+        started.sql("INSERT INTO draftmill.job SELECT draftmill.allocate_job_numbers(), '', 'j', 0, NULL, NULL, NULL, NULL, NULL, NULL, 'p', '', "
                     "NULL, 'normal', NULL, 'salt', '', '', 0, 0, 1, now(), '{}', ''")
         yield started
 
@@ -52,9 +52,9 @@ def test_the_worker_cannot_change_a_month_of_the_trail_either(stack):
 @pytest.mark.parametrize("role", ["draftmill_worker", "draftmill_operator", "draftmill_reader", "draftmill_reviewer"])
 def test_nobody_but_the_owner_makes_or_drops(stack, role):
     for statement in ("CREATE TABLE draftmill.mine (x int)", "DROP TABLE draftmill.job", "ALTER TABLE draftmill.step ADD x int",
-                      "SELECT draftmill.erase('p')", "SELECT draftmill.erase_numbers(1)", "SELECT draftmill.requeue()",
+                      "SELECT draftmill.erase('p')", "SELECT draftmill.erase_jobs(1)", "SELECT draftmill.requeue()",
                       "UPDATE draftmill.worker SET host = ''", "INSERT INTO draftmill.erasure VALUES (1)",
-                      "SET ROLE draftmill_owner", "TRUNCATE draftmill.todo",
+                      "SET ROLE draftmill_owner", "TRUNCATE draftmill.queue",
                       "CREATE TRIGGER t BEFORE INSERT ON draftmill.step EXECUTE FUNCTION suppress_redundant_updates_trigger()"):
         refused(stack, role, statement)
     assert stack.sql("SELECT rolsuper OR rolbypassrls OR rolcreaterole OR rolcreatedb FROM pg_roles WHERE rolname = %s", [role]) == [(False,)]
@@ -78,7 +78,7 @@ def test_decisions_come_by_one_function_and_the_reviewer_may_do_nothing_else(sta
               "0, 0, 0, 0, 0, 0, 0, 1, now(), '' FROM draftmill.job")
     refused(stack, "draftmill_reader", decide)
     assert stack.sql(decide, role="draftmill_reviewer") == [("pending", None, "draftmill_reviewer")]
-    for table in ("decision", "revocation", "review_end", "undo_time"):
+    for table in ("decision", "revocation", "review_end", "undo_window"):
         refused(stack, "draftmill_worker", f"INSERT INTO draftmill.{table} DEFAULT VALUES")
     for call in ("settle_decision(1, 0)", "refuse_decision(1, 0, '')", "close_review(1, '')", "claim_reviews(1)"):
         refused(stack, "draftmill_reviewer", f"SELECT draftmill.{call}")
@@ -101,7 +101,7 @@ def test_no_function_lends_the_owners_rights_by_mistake(stack):
     may_write = "prosecdef AND provolatile = 'v' AND has_function_privilege('{}', oid, 'execute')"
     assert functions(may_write.format("draftmill_reader")) == {"output_horizon"}
     assert functions(may_write.format("draftmill_reviewer")) == {
-        "decide", "undo", "is_hasty", "sample_of", "add_score"}
+        "decide", "undo", "is_double_submit", "sample_of", "add_score"}
 
 
 def test_the_reader_sees_every_view(stack):

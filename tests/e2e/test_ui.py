@@ -164,7 +164,7 @@ def test_a_text_comes_back_to_its_person_first_and_at_most_twice(stack, ui, ana)
 def test_an_erased_review_shows_nothing(stack, ana):
     (number,) = run_jobs(stack, "erased", email(data_subject="person-1"))
     page = ana.get("/?batch=erased")
-    wait_until(lambda: not stack.sql("SELECT FROM draftmill.todo"))
+    wait_until(lambda: not stack.sql("SELECT FROM draftmill.queue"))
     stack.sql("SELECT draftmill.erase('person-1')")
     for answer in (ana.decide(page, "approve"), ana.get(f"/review/{number}")):
         assert "data were erased" in answer.text and "Baker" not in answer.text
@@ -219,7 +219,7 @@ def test_only_an_operators_ui_steers_batches(stack, ana):
         assert [olga.post("/batch", page, do=do).status
                 for do in ("resume", "pause", "cancel", "resume")] == [303, 303, 303, 409]
         assert olga.decide(olga.get("/"), "reject").status == 303
-    assert stack.sql("SELECT state FROM draftmill.batch_change WHERE who = 'olga' "
+    assert stack.sql("SELECT state FROM draftmill.batch_change WHERE actor = 'olga' "
                      "ORDER BY change_no") == [("running",), ("paused",), ("canceled",)]
     assert "its batch was canceled" in ana.decide(review, "approve").text
 

@@ -60,12 +60,12 @@ def version_of(stack, id):
 
 
 def generator_of(stack, id):
-    return stack.sql("SELECT model_asked, cost_micro_usd FROM draftmill.job JOIN draftmill.step "
+    return stack.sql("SELECT requested_model, cost_micro_usd FROM draftmill.job JOIN draftmill.step "
                      "USING (job_no) WHERE id = %s AND role = 'generator'", [id])[0]
 
 
 def wait_parked(stack):
-    wait_until(lambda: stack.sql("SELECT FROM draftmill.todo WHERE parked_for = 'settings'"))
+    wait_until(lambda: stack.sql("SELECT FROM draftmill.queue WHERE parked_for = 'settings'"))
     return events(stack.worker, "profile_cannot_run")[-1]["reason"]
 
 

@@ -91,7 +91,7 @@ def port(stack):
     send(stack, batch[0])
     stack.produce("draftmill.jobs", b"no job")
     wait_until(lambda: len(without_zeros(metrics(port)["messages_total"])) == 3)
-    wait_until(lambda: stack.sql("SELECT count(*) FROM draftmill.todo") == [(0,)])
+    wait_until(lambda: stack.sql("SELECT count(*) FROM draftmill.queue") == [(0,)])
     wait_until(lambda: metrics(port)["trail_waiting_bytes"] == {(): 0}, what="the answer to the last commit")
     return port
 
@@ -110,8 +110,8 @@ def test_ends_agree_with_the_trail(stack, port):
 def test_calls_agree_with_the_trail(stack, port):
     """An answer is a step, and each failure is a row of the table attempt."""
     trail = collections.Counter()
-    rows = stack.sql("SELECT model_asked, role, class FROM draftmill.step WHERE input = 'responded' UNION ALL "
-                     "SELECT s.model_asked, s.role, a.reason FROM draftmill.attempt a JOIN draftmill.step s USING (job_no, call_no) "
+    rows = stack.sql("SELECT requested_model, role, class FROM draftmill.step WHERE input = 'responded' UNION ALL "
+                     "SELECT s.requested_model, s.role, a.reason FROM draftmill.attempt a JOIN draftmill.step s USING (job_no, call_no) "
                      "WHERE a.reason NOT IN ('intent', 'withdrawn')")
     names = {id: name for name, id in MODEL_IDS.items()}
     for model, role, result in rows:
@@ -128,7 +128,7 @@ def test_tokens_and_money_agree_with_the_trail(stack, port):
     told = metrics(port)
     for name, id in MODEL_IDS.items():
         *tokens, cost = stack.sql("SELECT coalesce(sum(input_tokens), 0), coalesce(sum(cached_tokens), 0), coalesce(sum(output_tokens), 0), "
-                                  "coalesce(sum(cost_micro_usd), 0) FROM draftmill.step WHERE model_asked = %s", [id])[0]
+                                  "coalesce(sum(cost_micro_usd), 0) FROM draftmill.step WHERE requested_model = %s", [id])[0]
         assert [told["tokens_total"].get((name, kind), 0) for kind in ("input", "cached", "output")] == tokens
         assert told["cost_usd_total"][name,] * 1000000 == cost
     assert sum(told["cost_usd_total"].values()) * 1000000 == stack.sql("SELECT sum(cost_micro_usd) FROM draftmill.outcome")[0][0] > 0
@@ -147,7 +147,7 @@ def test_the_counters_of_quality_agree_with_the_trail_and_the_report(stack, port
         "SELECT severity, count(*) FROM draftmill.issue GROUP BY 1")}
     assert without_zeros(told["model_retirement_seconds"]) == {("drafting",): 4070908800}
     from_the_trail = stack.draftmill("report").stdout
-    stack.sql("CALL draftmill.add_all_to_sums()")
+    stack.sql("CALL draftmill.drain_rollup_queue()")
     assert stack.draftmill("report").stdout == from_the_trail
 
 
@@ -303,13 +303,13 @@ def test_a_taken_port_stops_no_worker(stack, port):
 
 
 def test_not_ready_without_months_broker_and_while_stopping(stack):
-    stack.sql("REVOKE EXECUTE ON FUNCTION draftmill.ensure_months(int) FROM draftmill_worker")
+    stack.sql("REVOKE EXECUTE ON FUNCTION draftmill.ensure_partitions(int) FROM draftmill_worker")
     worker = stack.start_worker()
     port = port_of(worker)
     wait_ready(port, 503, "database: ok", "months: next month's partitions are missing", "worker: starting")
     stack.broker.sigstop()
     try:
-        stack.sql("GRANT EXECUTE ON FUNCTION draftmill.ensure_months(int) TO draftmill_worker")
+        stack.sql("GRANT EXECUTE ON FUNCTION draftmill.ensure_partitions(int) TO draftmill_worker")
         wait_ready(port, 503, "broker: the group has assigned nothing yet", "months: ok", "worker: ok")
     finally:
         stack.broker.sigcont()

@@ -8,7 +8,7 @@ from stack import HELD_MS, wait_until
 
 
 def all_ended(stack, batch):
-    return len(ends(stack, batch[0]["batch"] + "-")) == len(batch) and not stack.sql("SELECT 1 FROM draftmill.todo LIMIT 1")
+    return len(ends(stack, batch[0]["batch"] + "-")) == len(batch) and not stack.sql("SELECT 1 FROM draftmill.queue LIMIT 1")
 
 
 @pytest.mark.parametrize("mode", ["fast", "immediate"])

@@ -96,7 +96,7 @@ def wait_ended(stack, *ids):
     """Until these jobs have their outcomes and all events are out; gives the outcomes."""
     def ended():
         got = ends(stack)
-        left = stack.sql("SELECT count(*) + (SELECT count(*) FROM draftmill.due_reviews(1)) FROM draftmill.todo")[0][0]
+        left = stack.sql("SELECT count(*) + (SELECT count(*) FROM draftmill.due_reviews(1)) FROM draftmill.queue")[0][0]
         return not left and all(id in got for id in ids) and {id: got[id] for id in ids}
 
     return wait_until(ended, every_s=0.1, what=f"the ends of {ids}")

@@ -36,4 +36,4 @@ def spent(stack, batch):
 
 
 def n_parked(stack, reason):
-    return stack.sql("SELECT count(*) FROM draftmill.todo WHERE parked_for = %s", [reason])[0][0]
+    return stack.sql("SELECT count(*) FROM draftmill.queue WHERE parked_for = %s", [reason])[0][0]

@@ -86,7 +86,7 @@ with drawn as (
     select job_no, row_number() over (order by job_no) as i from draftmill.outcome
     where job_no >= %(first)s and draft_no = 1 order by job_no limit %(n)s),
 sampled as (insert into draftmill.judge_sample select job_no, 'loop', 1, 0 from drawn)
-insert into draftmill.judgement (job_no, first_no, second_no, model, verdict, cost_micro_usd)
+insert into draftmill.judgment (job_no, first_no, second_no, model, verdict, cost_micro_usd)
 select job_no, shown, 1 - shown, 'judge', case when i > %(wins)s + %(losses)s then 'first'
     when (i <= %(wins)s) = (shown = 1) then 'first' else 'second' end, 100
 from drawn, generate_series(0, 1) shown
@@ -122,4 +122,4 @@ def end_reviews(stack, first, n, why):
 
 
 def sum_all(stack):
-    stack.sql("call draftmill.add_all_to_sums()", role="draftmill_operator")
+    stack.sql("call draftmill.drain_rollup_queue()", role="draftmill_operator")

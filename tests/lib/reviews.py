@@ -12,8 +12,8 @@ REVIEWER = "draftmill_reviewer"
 
 def set_undo_seconds(stack, seconds):
     """For the decisions from now on. None: as the profiles say."""
-    stack.sql("DELETE FROM draftmill.undo_time; "
-              "INSERT INTO draftmill.undo_time SELECT %(s)s WHERE %(s)s::int IS NOT NULL",
+    stack.sql("DELETE FROM draftmill.undo_window; "
+              "INSERT INTO draftmill.undo_window SELECT %(s)s WHERE %(s)s::int IS NOT NULL",
               {"s": seconds})
 
 
@@ -58,5 +58,5 @@ def message(review, verdict, **more):
 def wait_settled(stack):
     """Until no decision is pending, no review is due, and all events are on their topics."""
     wait_until(lambda: not stack.sql(
-        "SELECT FROM draftmill.open_review WHERE state <> 'open' UNION ALL SELECT FROM draftmill.todo "
+        "SELECT FROM draftmill.open_review WHERE state <> 'open' UNION ALL SELECT FROM draftmill.queue "
         "UNION ALL SELECT FROM draftmill.due_reviews(1)"), every_s=0.1, what="the end of the reviews")

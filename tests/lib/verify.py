@@ -41,8 +41,8 @@ def sha256(data):
 # A row's digest covers the plain columns and its seal covers the personal ones, in this order.
 PLAIN = {
     "job": "job_no source id revision batch tenant traceparent profile profile_sha arm stakes stakes_source not_after cluster topic part offset "
-           "worker_id at seal round parent_no brought_draft language",
-    "step": "job_no step_no input profile_sha call_no worker_id at active_ms stop lost models n_maybe_billed intents role model_asked model "
+           "worker_id at seal round parent_no has_initial_draft language",
+    "step": "job_no step_no input profile_sha call_no worker_id at active_ms stop lost models n_maybe_billed intents role requested_model model "
             "class http_status whole input_tokens cached_tokens output_tokens cost_micro_usd latency_ms n_spans n_edits rejected better "
             "chosen_draft_no chosen_by seal action attempt_sha draft_sha critique_sha issue_sha",
     "attempt": "job_no call_no attempt_no worker_id at reason http_status latency_ms step_no seal",
@@ -119,7 +119,7 @@ class Trail:
         self.dead_letters = rows(stack, "dead_letter", "dead_letter_no")
         self.outbox = rows(stack, "outbox", "job_no, kind")
         self.sent = {(row["job_no"], row["kind"]): row for row in rows(stack, "outbox_sent", "job_no")}
-        self.todo = rows(stack, "todo", "job_no")
+        self.queue = rows(stack, "queue", "job_no")
         self.crashes = rows(stack, "crash", "incident")
 
 
@@ -207,7 +207,7 @@ def check_trail(stack, trail, faults):
         faults.want(dead_letter["value_sha"] == sha256(dead_letter["value"]), f"dead letter {dead_letter['dead_letter_no']}: value_sha")
     # These two clocks are the same only in a test.
     faults += stack.sql("SELECT job_no, 'a step after its worker''s death' FROM draftmill.step "
-                        "JOIN draftmill.worker USING (worker_id) WHERE at > died_at")
+                        "JOIN draftmill.worker USING (worker_id) WHERE at > ended_at")
     if trail.jobs or trail.dead_letters:  # The command runs the invariants, and must raise no false alarm.
         done = stack.draftmill("verify", "--database.conninfo", stack.conninfo_of("draftmill_operator"), check=False)
         faults.want(done.returncode == 0, f"draftmill verify: {done.stdout}{done.stderr}")
@@ -418,7 +418,7 @@ def everything(stack, lost=False, drained=True):
     trail, faults = Trail(stack), Faults()
     check_trail(stack, trail, faults)
     if drained:
-        faults += [f"left in todo: {row}" for row in trail.todo]
+        faults += [f"left in queue: {row}" for row in trail.queue]
         check_topics(stack, trail, faults)
     trail.n_lost = check_ledger(stack, trail, lost, faults) if stack.model else 0
     faults.raise_any()

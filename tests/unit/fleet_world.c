@@ -123,7 +123,7 @@ int fleet_teardown(void **state)
 	timer_close(w->poll);
 	reactor_free(w->reactor);
 	free(w);
-	database_run("delete from draftmill.worker_lease; delete from draftmill.todo;"
+	database_run("delete from draftmill.worker_lease; delete from draftmill.queue;"
 		     "delete from draftmill.crash; delete from draftmill.intake_offset");
 	return 0;
 }
@@ -152,7 +152,7 @@ int64_t other_worker(bool expired)
 bool is_dead(int64_t worker_id)
 {
 	return sql_int("select count(*) from draftmill.worker where worker_id = %lld"
-		       " and died_at is not null",
+		       " and ended_at is not null",
 		       (long long)worker_id);
 }
 
@@ -161,16 +161,16 @@ int64_t plain_job(int64_t worker_id, int64_t offset)
 	return sql_int(
 		"with j as (insert into draftmill.job (job_no, source, id, revision, profile,"
 		" profile_sha, stakes, cluster, topic, partition, \"offset\", worker_id, at, seal)"
-		" values (draftmill.draw_block(), '', 'x', 0, 'p', '', 'normal', 'c', 'jobs', 0,"
+		" values (draftmill.allocate_job_numbers(), '', 'x', 0, 'p', '', 'normal', 'c', 'jobs', 0,"
 		" %lld, 1, now(), sha256('')) returning job_no)"
-		" insert into draftmill.todo (job_no, what, worker_id)"
+		" insert into draftmill.queue (job_no, kind, worker_id)"
 		" select job_no, 'run', nullif(%lld, 0) from j returning job_no",
 		(long long)offset, (long long)worker_id);
 }
 
 int64_t n_owned(int64_t worker_id)
 {
-	return sql_int("select count(*) from draftmill.todo where worker_id = %lld",
+	return sql_int("select count(*) from draftmill.queue where worker_id = %lld",
 		       (long long)worker_id);
 }
 

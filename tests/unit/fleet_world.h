@@ -60,7 +60,7 @@ int64_t other_worker(bool expired);
 bool is_dead(int64_t worker_id);
 /* Inserts a minimal job that belongs to @worker_id, or to nobody if that is 0. */
 int64_t plain_job(int64_t worker_id, int64_t offset);
-int64_t n_owned(int64_t worker_id); /* todo rows */
+int64_t n_owned(int64_t worker_id); /* queue rows */
 void cut_connections(void);	    /* those of the workers */
 
 #endif

@@ -45,7 +45,7 @@ static void test_workers_register_and_see_each_other(void **state)
 	assert_true(left_ms > 0 && left_ms <= LEASE_MS);
 	assert_int_equal(sql_int("select count(*) from draftmill.worker where worker_id = %lld and"
 				 " host = 'host-a' and version = '1.2.3' and pid = %d"
-				 " and died_at is null",
+				 " and ended_at is null",
 				 (long long)id, (int)getpid()),
 			 1);
 	assert_true(happens(w, two_alive, SOON_MS));
@@ -104,7 +104,7 @@ static void test_a_worker_marked_dead_is_fenced(void **state)
 {
 	struct world *w = *state;
 	start(w, 1);
-	sql_int("update draftmill.worker set died_at = now(), died_of = 'test' where worker_id = %lld"
+	sql_int("update draftmill.worker set ended_at = now(), end_reason = 'test' where worker_id = %lld"
 		" returning 1",
 		(long long)w->worker[0].worker_id);
 	assert_true(happens(w, is_fenced, SOON_MS));
@@ -289,11 +289,11 @@ static void test_leaving_orphans_what_is_left(void **state)
 	w->n = 1;
 	assert_true(happens(w, is_done, SOON_MS));
 	assert_int_equal(sql_int("select count(*) from draftmill.worker where worker_id = %lld"
-				 " and died_of = 'stopped'",
+				 " and end_reason = 'stopped'",
 				 (long long)id),
 			 1);
 	assert_int_equal(
-		database_int("select count(*) from draftmill.todo where worker_id is null"), 1);
+		database_int("select count(*) from draftmill.queue where worker_id is null"), 1);
 	assert_int_equal(database_int("select count(*) from draftmill.worker_lease"), 0);
 	assert_false(happens(w, never, LEASE_MS));
 	assert_int_equal(w->worker[0].n_done, 1);

@@ -120,13 +120,13 @@ static void test_drained_needs_all_offsets_reached_and_no_earlier_job(void **sta
 	assert_false(drained(w));
 	assert_int_equal(w->worker[0].n_left, 1);
 	database_run(
-		"delete from draftmill.todo;"
+		"delete from draftmill.queue;"
 		"insert into draftmill.dead_letter (dead_letter_no, cluster, topic, partition, \"offset\","
 		" value_sha, reason, worker_id, at) values (77, 'c', 'jobs', 0, 8, '', 'empty', 1,"
-		" now()); insert into draftmill.todo values (77, 'dead', 1)");
+		" now()); insert into draftmill.queue values (77, 'dead', 1)");
 	assert_false(drained(w));
 	assert_int_equal(w->worker[0].n_left, 1);
-	database_run("delete from draftmill.todo; delete from draftmill.dead_letter");
+	database_run("delete from draftmill.queue; delete from draftmill.dead_letter");
 	assert_true(drained(w));
 }
 
@@ -170,7 +170,7 @@ static const char WHOLE_JOB[] =
 	"insert into draftmill.attempt values"
 	" (%1$lld, 0, 2, 9, '2026-11-30 12:00:03+00', 'server_error', 503, 80, '過負荷'),"
 	" (%1$lld, 0, 1, 9, '2026-11-30 12:00:02+00', 'intent', null, null, null);"
-	"insert into draftmill.todo values (%1$lld, 'run', null)";
+	"insert into draftmill.queue values (%1$lld, 'run', null)";
 /* clang-format on */
 
 /* 2026-11-30 12:00:00 UTC, by date(1) */
@@ -235,7 +235,7 @@ static bool all_taken(struct world *w)
 static void test_an_orphan_job_comes_whole(void **state)
 {
 	struct world *w = *state;
-	run_sql(WHOLE_JOB, database_int("select draftmill.draw_block()"));
+	run_sql(WHOLE_JOB, database_int("select draftmill.allocate_job_numbers()"));
 	start(w, 1);
 	w->worker[0].check_job = is_whole_job;
 	fleet_adopt(w->worker[0].fleet, 1);
@@ -283,8 +283,8 @@ static void test_an_orphan_event_comes_with_its_payload(void **state)
 	run_sql("insert into draftmill.outbox values (%1$lld, 'outcome', repeat('ab', 16)::uuid,"
 		" 'draftmill.results', 'crm-1', '{}',"
 		" decode(repeat('33', 32), 'hex'), null);"
-		"insert into draftmill.todo values (%1$lld, 'outcome', null)",
-		database_int("select draftmill.draw_block()"));
+		"insert into draftmill.queue values (%1$lld, 'outcome', null)",
+		database_int("select draftmill.allocate_job_numbers()"));
 	start(w, 1);
 	w->worker[0].check_event = is_outcome;
 	fleet_adopt(w->worker[0].fleet, 0);
@@ -313,8 +313,8 @@ static void test_an_orphan_dead_letter_comes_with_what_was_received(void **state
 		" 'draftmill.jobs.dlq', 'k', null, '', null);"
 		"insert into draftmill.dead_letter values (%1$lld, 'c', 'jobs', 0, 1, '', 'not_json',"
 		" null, 'k', 'as received', '[]', null, null, null, null, null, 9, now());"
-		"insert into draftmill.todo values (%1$lld, 'dead_letter', null)",
-		database_int("select draftmill.draw_block()"));
+		"insert into draftmill.queue values (%1$lld, 'dead_letter', null)",
+		database_int("select draftmill.allocate_job_numbers()"));
 	start(w, 1);
 	w->worker[0].check_event = is_dead_letter;
 	fleet_adopt(w->worker[0].fleet, 0);
@@ -345,7 +345,7 @@ static void test_two_workers_share_orphans_out(void **state)
 	assert_int_equal(n_owned(k[0].worker_id), 3);
 	assert_int_equal(n_owned(k[1].worker_id), 6);
 	assert_int_equal(
-		database_int("select count(*) from draftmill.todo where worker_id is null"), 1);
+		database_int("select count(*) from draftmill.queue where worker_id is null"), 1);
 }
 
 /* ---- lost answers ---- */

@@ -164,7 +164,7 @@ static const char rows[] =
 	JOB("6", "", "b", "'{\"specversion\":\"1.0\",\"data\":{\"task\":\"Inner.\"}}'") STEP(
 		"6", "0", "started", "action, intents",
 		"'call generator 0', 0") "insert into draftmill.worker (host, pid, version) values ('host-a', 1, 'v');"
-					 "insert into draftmill.todo values (6, 'run', 1);" JOB(
+					 "insert into draftmill.queue values (6, 'run', 1);" JOB(
 						 "7", "web", "a",
 						 "null") "insert into draftmill.dead_letter (dead_letter_no, cluster, topic, partition, \"offset\", value_sha, reason, source, id, first_job_no,"
 							 " value, key, worker_id, at) values (11, 'c', 'jobs', 1, 2, '\\xaa', 'conflict', 'crm', 'c', 5, 'abc', null, 1, now()),"

@@ -115,7 +115,7 @@ static int start_with_rows(void **state)
 		     "insert into draftmill.profile values ('', 'p', '{\"mode\":\"reflect\"}');"
 		     "insert into draftmill.job (job_no, source, id, revision, batch, profile, profile_sha, stakes, cluster, topic, partition,"
 		     " \"offset\", worker_id, at, seal) values (22, '', 'open', 0, 'b', 'p', '', 'normal', 'c', 't', 0, 22, 1, now(), '');"
-		     "insert into draftmill.todo values (22, 'run');"
+		     "insert into draftmill.queue values (22, 'run');"
 		     "insert into draftmill.dead_letter (dead_letter_no, cluster, topic, partition, \"offset\", value_sha, reason, worker_id, at)"
 		     " values (1, 'c', 't', 0, 0, '', 'not_json', 1, now())");
 	return 0;
@@ -276,8 +276,8 @@ static void attempts_that_failed_are_counted_by_model_and_class(void **state)
 		"insert into draftmill.profile values ('\\x01', 'q', '{\"models\":{\"critic\":{\"id\":\"judge\"},\"refiner\":{\"id\":\"writer\"}}}');"
 		"insert into draftmill.job (job_no, source, id, revision, batch, profile, profile_sha, stakes, cluster, topic, partition,"
 		" \"offset\", worker_id, at, seal) values (30, '', 'f', 0, 'failing', 'q', '\\x01', 'normal', 'c', 't', 0, 30, 1, now(), '');"
-		"insert into draftmill.todo values (30, 'run');"
-		"insert into draftmill.step (job_no, step_no, input, call_no, worker_id, at, active_ms, role, model_asked, class, seal, action, draft_sha, hash, profile_sha)"
+		"insert into draftmill.queue values (30, 'run');"
+		"insert into draftmill.step (job_no, step_no, input, call_no, worker_id, at, active_ms, role, requested_model, class, seal, action, draft_sha, hash, profile_sha)"
 		" values (30, 0, 'started', null, 1, now(), 0, null, null, null, '', 'call critic 0', '', '', ''),"
 		" (30, 1, 'responded', 0, 1, now(), 0, 'critic', 'judge', 'complete', '', 'call critic 1, refiner 2', '', '', ''),"
 		" (30, 2, 'call_failed', 1, 1, now(), 0, 'critic', 'judge', 'broken_off', '', 'wait', '', '', '');"

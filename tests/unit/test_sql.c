@@ -49,7 +49,7 @@ static const char JOB[] =
 	"insert into outcome select j, 'passed', 'no_issues', 1, 90, 2, 4, 0, 0, 0, 30, 5500, 1,"
 	" '2026-11-30 12:00:10Z', '' from n;"
 	"insert into outbox select j, 'outcome', gen_random_uuid(), 'r', '', '', '' from n;"
-	"insert into todo select j, 'outcome', 1 from n;";
+	"insert into queue select j, 'outcome', 1 from n;";
 
 static int start(void **state)
 {
@@ -64,7 +64,7 @@ static void test_the_views_count_what_was_written(void **state)
 {
 	assert_int_equal(database_int("select model_ms from v_job"), 5500);
 	assert_int_equal(database_int("select elapsed_ms from v_job"), 10000);
-	assert_int_equal(database_int("select own_ms from v_job"), 4500);
+	assert_int_equal(database_int("select overhead_ms from v_job"), 4500);
 	assert_int_equal(database_int("select count(*) from v_call"), 4);
 	assert_int_equal(
 		database_int("select sum(cost_micro_usd) from v_call where role = 'critic'"), 10);
@@ -102,7 +102,7 @@ static void test_the_critics_input_is_compared_with_its_baseline(void **state)
 	database_run("begin; update step set input_tokens = 100 where step_no = 2;"
 		     "update step set input_tokens = 130 where step_no = 4");
 	assert_int_equal(database_int("select baseline from v_critic_input"), 115);
-	assert_int_equal(database_int("select note_baselines()"), 0); /* too few */
+	assert_int_equal(database_int("select record_baselines()"), 0); /* too few */
 	assert_int_equal(database_int("select first_mean * 1000 + later_mean from v_critic_input"),
 			 100130);
 	assert_int_equal(database_int("select last_day_mean from v_critic_input"), 115);
@@ -111,10 +111,11 @@ static void test_the_critics_input_is_compared_with_its_baseline(void **state)
 		"insert into step (job_no, step_no, input, call_no, worker_id, at, active_ms, role, input_tokens,"
 		" cost_micro_usd, action, seal, draft_sha, hash, profile_sha) select j, i, 'responded', i, 1, now(), 0,"
 		" 'critic', 200, 0, 'wait', '', '', '', '\\x01' from n, generate_series(10, 29) i");
-	assert_int_equal(database_int("select note_baselines()"), 1);
-	assert_int_equal(database_int("select note_baselines()"), 0); /* once */
-	assert_int_equal(database_int("select n_call * 1000 + input_tokens from critic_baseline"),
-			 20000 + (100 + 130 + 18 * 200) / 20 + 1);
+	assert_int_equal(database_int("select record_baselines()"), 1);
+	assert_int_equal(database_int("select record_baselines()"), 0); /* once */
+	assert_int_equal(
+		database_int("select n_call * 1000 + input_tokens from critic_input_baseline"),
+		20000 + (100 + 130 + 18 * 200) / 20 + 1);
 	database_run("delete from step where step_no < 10"); /* old steps go, the baseline stays */
 	assert_int_equal(database_int("select baseline from v_critic_input"), 192);
 	assert_int_equal(database_int("select growth_permille from critic_input('b')"), 1042);
@@ -125,14 +126,15 @@ static void test_the_critics_input_is_compared_with_its_baseline(void **state)
 /* tests/model/figures.py gives the same values. */
 static void test_the_interval_of_a_share_is_wilsons(void **state)
 {
-	assert_int_equal(database_int("select low * 10000 + high from share_interval(10, 10)"),
+	assert_int_equal(database_int("select low * 10000 + high from wilson_interval(10, 10)"),
 			 722 * 10000 + 1000);
-	assert_int_equal(database_int("select low * 10000 + high from share_interval(9, 10)"),
+	assert_int_equal(database_int("select low * 10000 + high from wilson_interval(9, 10)"),
 			 596 * 10000 + 982);
-	assert_int_equal(database_int("select low * 10000 + high from share_interval(50, 100)"),
+	assert_int_equal(database_int("select low * 10000 + high from wilson_interval(50, 100)"),
 			 404 * 10000 + 596);
-	assert_int_equal(database_int("select low * 10000 + high from share_interval(0, 10)"), 278);
-	assert_int_equal(database_int("select count(low) from share_interval(0, 0)"), 0);
+	assert_int_equal(database_int("select low * 10000 + high from wilson_interval(0, 10)"),
+			 278);
+	assert_int_equal(database_int("select count(low) from wilson_interval(0, 0)"), 0);
 }
 
 static void test_two_calls_of_one_action_have_an_intent_each(void **state)
@@ -186,11 +188,11 @@ static void test_each_breach_is_found_by_its_invariant(void **state)
 		{"select 1", ""},
 		{"delete from outcome; delete from release; delete from step where step_no = 4",
 		 "I2 "},
-		{"insert into draftmill.todo select j, 'run', 1 from draftmill.n", "I2 "},
+		{"insert into draftmill.queue select j, 'run', 1 from draftmill.n", "I2 "},
 		{"delete from draftmill.step where step_no = 0", "I15 "},
 		{"update draftmill.step set profile_sha = '\\x07' where step_no = 3", "I3 "},
 		{"delete from draftmill.profile", "I3 "},
-		{"insert into draftmill.critic_baseline values ('\\x07', 20, 900)", "I3 "},
+		{"insert into draftmill.critic_input_baseline values ('\\x07', 20, 900)", "I3 "},
 		{"delete from draftmill.critique where step_no = 2; update draftmill.draft set n_failed = 0",
 		 "I4 "},
 		{"delete from draftmill.issue", "I4 "},
@@ -204,10 +206,10 @@ static void test_each_breach_is_found_by_its_invariant(void **state)
 		{"update profile set body = 'no JSON'", "I3 "},
 		{"update draftmill.step set worker_id = 2 where step_no = 3", "I5 "},
 		{"update draftmill.step set cost_micro_usd = 11 where step_no = 1", "I6 "},
-		{"delete from draftmill.todo", "I7 "},
+		{"delete from draftmill.queue", "I7 "},
 		{"insert into draftmill.outbox_sent select j, 'outcome', 0, 0, now() from draftmill.n",
 		 "I7 "},
-		{"delete from draftmill.todo; delete from draftmill.outbox", "I7 "},
+		{"delete from draftmill.queue; delete from draftmill.outbox", "I7 "},
 		{"update draftmill.draft set n_hard_failed = 1 where draft_no = 1", "I8 "},
 		{"update draftmill.job set stakes = 'high'", "I8 "},
 		{"update draftmill.critique set score = 79 where step_no = 4", "I8 "},
@@ -261,11 +263,11 @@ static void test_requeue_makes_the_rows_that_the_trail_asks_for(void **state)
 		" null, 'low', null, '\\x00', 'c', 't', 0, 1, 1, now(), '', '' from n;"
 		"insert into outbox select j, 'sent', gen_random_uuid(), 'r', '', '', '' from n;"
 		"insert into outbox_sent select j, 'sent', 0, 0, now() from n;"
-		"create temp table before as select job_no, what from todo"
+		"create temp table before as select job_no, kind from queue"
 		" union all select j + 1, 'run' from n;"
-		"truncate todo");
+		"truncate queue");
 	assert_int_equal(database_int("select requeue()"), 2);
-	assert_int_equal(database_int("select count(*) from todo join before using (job_no, what)"
+	assert_int_equal(database_int("select count(*) from queue join before using (job_no, kind)"
 				      " where worker_id is null"),
 			 2);
 	assert_int_equal(database_int("select requeue()"), 0);

@@ -37,7 +37,7 @@ static void test_one_batch_tells_new_duplicate_and_conflict(void **state)
 	assert_memory_equal(w.why[4].first_sha, sha, SHA_BYTES);
 	assert_int_equal(count("job", &w), 3);
 	assert_int_equal(count("step", &w), 3);
-	assert_int_equal(count_todo(&w, "run"), 3);
+	assert_int_equal(count_queued(&w, "run"), 3);
 	assert_int_equal(database_int("select count(*) from draftmill.profile where name = 'email'"
 				      " and body = '{\"a\":1}'"),
 			 1);
@@ -63,8 +63,8 @@ static void test_a_first_step_may_end_the_job(void **state)
 	assert_int_equal(w.stored[1], STORED_DUPLICATE);
 	assert_int_equal(count("outcome", &w), 1);
 	assert_int_equal(count("outbox", &w), 1);
-	assert_int_equal(count_todo(&w, "run"), 0);
-	assert_int_equal(count_todo(&w, "outcome"), 1);
+	assert_int_equal(count_queued(&w, "run"), 0);
+	assert_int_equal(count_queued(&w, "outcome"), 1);
 	close_world(&w);
 }
 
@@ -88,7 +88,7 @@ static void test_two_racing_workers_share_the_jobs_out(void **state)
 		assert_int_equal(w.stored[i] + w.stored[2 * N - 1 - i], STORED + STORED_DUPLICATE);
 	assert_int_equal(count("job", &w), N);
 	assert_int_equal(count("step", &w), N);
-	assert_int_equal(count("todo", &w), N);
+	assert_int_equal(count("queue", &w), N);
 	trail_free(other);
 	close_world(&w);
 }
@@ -126,9 +126,9 @@ static void test_a_job_goes_from_intake_to_sent(void **state)
 	}
 	assert_int_equal(count("issue", &w), 2);
 	assert_int_equal(count("outbox", &w), 2);
-	assert_int_equal(count_todo(&w, "run"), 0);
-	assert_int_equal(count_todo(&w, "outcome"), 1);
-	assert_int_equal(count_todo(&w, "opened"), 1);
+	assert_int_equal(count_queued(&w, "run"), 0);
+	assert_int_equal(count_queued(&w, "outcome"), 1);
+	assert_int_equal(count_queued(&w, "opened"), 1);
 	char kind[] = "outcome";
 	struct sent_row sent = {w.base, str_c(kind), 1, 17, 1796000001000, {0}};
 	trail_sent(w.trail, &sent);
@@ -138,8 +138,8 @@ static void test_a_job_goes_from_intake_to_sent(void **state)
 	run(&w, 0); /* stops at the event of the intake offset */
 	assert_int_equal(w.stored_offset, 50);
 	assert_int_equal(count("outbox_sent", &w), 1);
-	assert_int_equal(count_todo(&w, "outcome"), 0);
-	assert_int_equal(count_todo(&w, "opened"), 1);
+	assert_int_equal(count_queued(&w, "outcome"), 0);
+	assert_int_equal(count_queued(&w, "opened"), 1);
 	close_world(&w);
 }
 
@@ -217,7 +217,7 @@ static void test_the_same_record_makes_one_dead_letter(void **state)
 	assert_int_equal(w.stored[0] + w.stored[1], STORED + STORED_DUPLICATE);
 	assert_int_equal(w.stored[2], STORED_DUPLICATE);
 	assert_int_equal(count("outbox", &w), 1);
-	assert_int_equal(count_todo(&w, "dead_letter"), 1);
+	assert_int_equal(count_queued(&w, "dead_letter"), 1);
 	close_world(&w);
 }
 
@@ -313,19 +313,19 @@ static void test_a_parking_sent_again_leaves_a_resumed_job_with_its_worker(void 
 	struct parking parking = {w.base, w.worker_id, STR("model"), STR("k"), 1000, ROW_NULL};
 	trail_park(w.trail, &parking, stored, &slot[1]);
 	run(&w, 2);
-	assert_int_equal(count_todo(&w, "run"), 0);
+	assert_int_equal(count_queued(&w, "run"), 0);
 	snprintf(resume, sizeof resume,
-		 "update draftmill.todo set worker_id = %lld, parked_for = null"
+		 "update draftmill.queue set worker_id = %lld, parked_for = null"
 		 " where parked_on = 'k'",
 		 (long long)w.worker_id);
 	database_run(resume);
 	trail_park(w.trail, &parking, stored, &slot[2]);
 	run(&w, 3);
-	assert_int_equal(count_todo(&w, "run"), 1);
+	assert_int_equal(count_queued(&w, "run"), 1);
 	parking.until_ms++;
 	trail_park(w.trail, &parking, stored, &slot[3]);
 	run(&w, 4);
-	assert_int_equal(count_todo(&w, "run"), 0);
+	assert_int_equal(count_queued(&w, "run"), 0);
 	close_world(&w);
 }
 

@@ -33,7 +33,7 @@ static void test_a_row_at_fault_is_refused_alone(void **state)
 	assert_string_equal(w.sqlstate[1], "22021");
 	assert_string_equal(w.sqlstate[3], "22P03");
 	assert_int_equal(count("job", &w), 3);
-	assert_int_equal(count("todo", &w), 3);
+	assert_int_equal(count("queue", &w), 3);
 	run(&w, 0); /* the intake offset was not lost */
 	assert_int_equal(w.stored_offset, 900);
 	close_world(&w);
@@ -41,7 +41,7 @@ static void test_a_row_at_fault_is_refused_alone(void **state)
 
 static void make_months(void *owner)
 {
-	database_run("select draftmill.ensure_months(8)");
+	database_run("select draftmill.ensure_partitions(8)");
 }
 
 /* Without the month's partition no row can be stored. That is not the row's fault. */
@@ -80,7 +80,7 @@ static void expect_fenced(const char *sql_end)
 
 static void test_a_dead_worker_stores_nothing(void **state)
 {
-	expect_fenced("died_at = now()");
+	expect_fenced("ended_at = now()");
 }
 
 static void test_a_worker_of_another_timeline_stores_nothing(void **state)
@@ -151,7 +151,7 @@ static void test_a_lost_answer_stores_each_write_once(void **state)
 	assert_int_equal(count("job", &w), 2);
 	assert_int_equal(count("step", &w), 4);
 	assert_int_equal(count("outcome", &w), 2);
-	assert_int_equal(count("todo", &w), 4);
+	assert_int_equal(count("queue", &w), 4);
 	close_world(&w);
 	relay_stop(relay);
 }

@@ -57,7 +57,7 @@ void open_world(struct world *w, const char *conninfo)
 {
 	*w = (struct world){.reactor = reactor_new(), .stored_offset = -1};
 	w->limit = timer_new(w->reactor, too_long, w);
-	w->base = database_int("select draftmill.draw_block()");
+	w->base = database_int("select draftmill.allocate_job_numbers()");
 	w->worker_id = new_worker();
 	w->trail = trail_open(w->reactor, conninfo, &world_events, w);
 	trail_start(w->trail, w->worker_id);
@@ -91,11 +91,11 @@ int64_t count(const char *table, const struct world *w)
 	return database_int(sql);
 }
 
-int64_t count_todo(const struct world *w, const char *what)
+int64_t count_queued(const struct world *w, const char *what)
 {
 	char sql[300];
 	snprintf(sql, sizeof sql,
-		 "select count(*) from draftmill.todo where what = '%s' and worker_id = %lld"
+		 "select count(*) from draftmill.queue where kind = '%s' and worker_id = %lld"
 		 " and job_no between %lld and %lld",
 		 what, (long long)w->worker_id, (long long)w->base, (long long)w->base + 4095);
 	return database_int(sql);

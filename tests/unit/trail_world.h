@@ -39,7 +39,7 @@ void run(struct world *, int n);
 
 /* Counts the rows of this test's jobs in @table. */
 int64_t count(const char *table, const struct world *);
-int64_t count_todo(const struct world *, const char *what); /* of its worker */
+int64_t count_queued(const struct world *, const char *what); /* of its worker */
 
 struct job_rows {
 	struct job_row job;

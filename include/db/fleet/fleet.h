@@ -77,7 +77,7 @@ struct fleet_events {
 	 * counts as an orphan once its time has come. May be NULL. */
 	void (*held)(void *owner, struct buf *keys);
 	/* Writes what is wrong with models, one a line, for `submit --wait`. May be NULL. */
-	void (*alarms)(void *owner, struct buf *lines);
+	void (*unavailable_models)(void *owner, struct buf *lines);
 };
 
 /* Frees the job, and lets the next one load. So only a few loaded trails are in memory. */
@@ -107,7 +107,7 @@ int64_t fleet_n_numbers(const struct fleet *); /* how many are left */
  * by the callbacks `job` and `event`. While they load, another call takes no more. */
 void fleet_adopt(struct fleet *, int n_jobs);
 /*
- * Sets the function that tells whether a row of todo is in memory. The fleet asks it about each of
+ * Sets the function that tells whether a row of queue is in memory. The fleet asks it about each of
  * this worker's rows, twice a minute and after each reconnect. A row that is unknown twice, 5 s
  * apart, was lost with the answer to its commit. It then arrives like an orphan.
  */
@@ -145,7 +145,7 @@ void fleet_add_crash(struct fleet *, const struct crash *, const char *incident,
 		     void *owner);
 
 /* Asks whether all work up to the @n ends is done: each record is settled, none of their jobs or
- * events is in todo, and no review is due. @n_left counts the last two. */
+ * events is in queue, and no review is due. @n_left counts the last two. */
 typedef void drained_fn(void *owner, bool drained, int64_t n_left);
 void fleet_drained(struct fleet *, const char *cluster, const struct partition_end *, int n,
 		   drained_fn *, void *owner);

@@ -124,7 +124,7 @@ bool runs_wait_for_profile(const struct runs *);
 /* Writes the keys of the parked jobs that cannot go on at this worker, one a line. */
 void runs_held(const struct runs *, struct buf *keys);
 /* Writes one line for each model at fault: what is wrong, and which setting to check. */
-void runs_alarms(const struct runs *, struct buf *lines);
+void runs_alerts(const struct runs *, struct buf *lines);
 
 /* Makes a job or a dead letter of a record, and copies what it keeps. @n_crash is the record's
  * crash count. */

@@ -16,7 +16,7 @@
 	X(DONE, 0, "done") \
 	X(NO, 1, "the answer is no: a text did not pass (`try`), a hard check fails " \
 	  "(`check text`), a sample or the critic failed (`profile test`), an " \
-	  "alarm is on (`report --alarms`), 10 % or more have real issues " \
+	  "alert is on (`report --alerts`), 10 % or more have real issues " \
 	  "(`judge --passed`), the trail does not verify (`verify`, `show`), or" \
 	  " a topic is denied (`topics`)") \
 	X(PAUSED, 3, "the batch is paused (`submit --wait`), or a cap is reached " \

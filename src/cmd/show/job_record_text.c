@@ -279,14 +279,14 @@ static const char attempt_form[] = "     failed at {at@}: {reason}[ (HTTP {http_
 static void put_call(struct terminal *term, const struct json *call)
 {
 	const struct json *attempts = json_get(call, "attempts");
-	struct str asked = ask_text(call, "model_asked"), answered = ask_text(call, "model");
+	struct str asked = ask_text(call, "requested_model"), answered = ask_text(call, "model");
 	struct str class = ask_text(call, "class"), rejected = ask_text(call, "rejected");
 
 	terminal_fill(term, call,
 		      "{call_no:4}  {role:-9}{input_tokens:10}{cached_tokens:7}{output_tokens:11}"
 		      "{cost_micro_usd:10}{latency_ms:8}{n_attempts:9}  ");
 	terminal_fill(term, call,
-		      class.p ? "{model_asked}" : "no answer yet, asked at {opened_at@}");
+		      class.p ? "{requested_model}" : "no answer yet, asked at {opened_at@}");
 	if (class.p && answered.p && !str_eq(asked, answered))
 		terminal_fill(term, call, ", answered by {model}");
 	if (class.p && !str_is(class, "complete"))
@@ -319,7 +319,7 @@ static void put_calls(struct terminal *term, const struct json *file)
 	terminal_fill_each(
 		term, json_get(file, "takeovers"),
 		"  worker {worker_id} took the job over at {at@}: {n_lost#attempt} lost, "
-		"{cost_micro_usd} micro-USD charged for them[; it asked {model_asked}]\n");
+		"{cost_micro_usd} micro-USD charged for them[; it asked {requested_model}]\n");
 }
 
 /* ---- the end ---- */

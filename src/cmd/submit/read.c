@@ -58,11 +58,11 @@ static const char known_sql[] =
 	"  r as (select *, first_value(job_no) over "
 	"    (partition by first_key, revision order by round desc) as last_round_no from k) "
 	"select w.n - 1, revision, encode(sha, 'hex'), job_no, "
-	"  draftmill.why_no_text(last_round_no) "
+	"  draftmill.missing_output_reason(last_round_no) "
 	"from unnest($1) with ordinality w(key, n) join r on r.first_key = w.key and round = 0 "
 	"order by w.n, revision desc";
 /* clang-format on */
-enum { PLACE, REVISION, SHA, JOB_NO, WHY_NO_TEXT };
+enum { PLACE, REVISION, SHA, JOB_NO, MISSING_OUTPUT_REASON };
 
 static const char canceled_sql[] = "select batch from draftmill.batch where state = 'canceled'";
 
@@ -89,7 +89,7 @@ static bool matches(const struct item *item, const struct pg_rows *rows, int row
 /* Whether a new revision may follow the known job. An expired job needs a new deadline for that. */
 static bool gives_way(const struct job *job, const struct pg_rows *rows, int row)
 {
-	const struct str why = pg_text(rows, row, WHY_NO_TEXT);
+	const struct str why = pg_text(rows, row, MISSING_OUTPUT_REASON);
 	const bool has_time = !job->not_after_ms || job->not_after_ms > clock_unix_ms();
 
 	return !is_erased(rows, row) &&
@@ -100,7 +100,7 @@ static bool gives_way(const struct job *job, const struct pg_rows *rows, int row
 static bool has_ending(const struct pg_rows *rows, int from, int to)
 {
 	for (int row = from; row < to; row++)
-		if (str_is(pg_text(rows, row, WHY_NO_TEXT), "ending"))
+		if (str_is(pg_text(rows, row, MISSING_OUTPUT_REASON), "ending"))
 			return true;
 	return false;
 }

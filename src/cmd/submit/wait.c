@@ -244,8 +244,8 @@ static const char jobs_sql[] =
 	"    where key = any(array(select key from w))), "
 	"  j as materialized (select job_no, batch from draftmill.job "
 	"    where job_no = any(array(select job_no from k))), "
-	"  t as materialized (select job_no, parked_for from draftmill.todo "
-	"    where job_no = any(array(select job_no from k)) and what = 'run') "
+	"  t as materialized (select job_no, parked_for from draftmill.queue "
+	"    where job_no = any(array(select job_no from k)) and kind = 'run') "
 	"select distinct case when k.job_no is not null and t.job_no is null then 'running' "
 	"    when b.batch is not null then 'paused ' || b.reason when k.job_no is null then 'unread' "
 	"    else coalesce(t.parked_for, 'running') end, b.batch, b.detail "
@@ -254,10 +254,10 @@ static const char jobs_sql[] =
 	"  and b.batch = case when k.job_no is null then w.batch else j.batch end "
 	"order by 1, 2";
 
-/* Without a row, no worker is alive. A worker without an alarm gives a null. */
-static const char alarms_sql[] =
+/* Without a row, no worker is alive. A worker without an alert gives a null. */
+static const char alerts_sql[] =
 	"select distinct line from draftmill.v_worker "
-	"left join string_to_table(rtrim(alarms, E'\\n'), E'\\n') as line on true order by 1";
+	"left join string_to_table(rtrim(unavailable_models, E'\\n'), E'\\n') as line on true order by 1";
 
 static const struct reason {
 	const char *word, *what, *why;
@@ -330,24 +330,26 @@ static void say_reason(struct submit *s, const struct pg_rows *jobs, int row)
 
 static void say_reasons(struct submit *s, const struct pg_rows *jobs)
 {
-	struct pg_rows *alarms;
+	struct pg_rows *unavailable_models;
 	struct err err;
 
-	if (pg_query(s->pg, alarms_sql, NULL, 0, &alarms, &err) != ST_OK) {
+	if (pg_query(s->pg, alerts_sql, NULL, 0, &unavailable_models, &err) != ST_OK) {
 		submit_say(s, NULL, "waiting", err.text);
 		return;
 	}
-	if (!pg_n(alarms))
+	if (!pg_n(unavailable_models))
 		submit_say(s, NULL, "waiting", "no worker is alive; start one: draftmill worker");
-	for (int i = 0; pg_n(alarms) && i < pg_n(jobs); i++) {
-		if (!str_is(pg_text(jobs, i, 0), PARKED_FOR_MODEL) || !pg_text(alarms, 0, 0).p) {
+	for (int i = 0; pg_n(unavailable_models) && i < pg_n(jobs); i++) {
+		if (!str_is(pg_text(jobs, i, 0), PARKED_FOR_MODEL) ||
+		    !pg_text(unavailable_models, 0, 0).p) {
 			say_reason(s, jobs, i);
 			continue;
 		}
-		for (int k = 0; k < pg_n(alarms) && pg_text(alarms, k, 0).p; k++)
-			submit_say(s, NULL, "waiting", pg_text(alarms, k, 0).p);
+		for (int k = 0; k < pg_n(unavailable_models) && pg_text(unavailable_models, k, 0).p;
+		     k++)
+			submit_say(s, NULL, "waiting", pg_text(unavailable_models, k, 0).p);
 	}
-	pg_rows_free(alarms);
+	pg_rows_free(unavailable_models);
 }
 
 /* Whether all open jobs are in paused batches. Then, or with @says_why, it says why they wait.

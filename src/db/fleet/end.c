@@ -7,7 +7,7 @@
  *               holds locks, and no time limit of the server would end them.
  *   declare     It declares the worker dead. From now on the fence stops its commits. If a commit
  *               is under way, the worker is skipped until the next heartbeat.
- *   orphan      It frees the worker's rows in todo. This needs a later snapshot, which sees all
+ *   orphan      It frees the worker's rows in queue. This needs a later snapshot, which sees all
  *               that the worker ever committed.
  *
  * The heartbeat that saw the expired lease gives the time to compare with. An outage may delay
@@ -38,11 +38,11 @@ static void orphan_finish(struct fleet *f, struct op *op)
 static const char orphan_sql[] = "with dead as ("
 				 "    select l.worker_id from draftmill.worker_lease l"
 				 "    where l.lease_until < clock_timestamp()"
-				 "      and (select w.died_at from draftmill.worker w"
+				 "      and (select w.ended_at from draftmill.worker w"
 				 "           where w.worker_id = l.worker_id) is not null"
 				 "    order by 1 for update skip locked),"
 				 " orphan as ("
-				 "    update draftmill.todo set worker_id = null"
+				 "    update draftmill.queue set worker_id = null"
 				 "    where worker_id = any(array(select worker_id from dead)))"
 				 " delete from draftmill.worker_lease"
 				 " where worker_id = any(array(select worker_id from dead))"
@@ -71,12 +71,12 @@ static const char declare_sql[] =
 	"with dead as ("
 	"    select l.worker_id from draftmill.worker_lease l"
 	"    join draftmill.worker w on w.worker_id = l.worker_id"
-	"    where l.worker_id <> $1 and l.lease_until <= $3::timestamptz and w.died_at is null"
+	"    where l.worker_id <> $1 and l.lease_until <= $3::timestamptz and w.ended_at is null"
 	"    order by 1 limit $2 for update skip locked),"
 	" lease as ("
 	"    update draftmill.worker_lease l set lease_until = '-infinity'"
 	"    from dead where l.worker_id = dead.worker_id)"
-	" update draftmill.worker w set died_at = clock_timestamp(), died_of = 'lease'"
+	" update draftmill.worker w set ended_at = clock_timestamp(), end_reason = 'lease'"
 	" from dead where w.worker_id = dead.worker_id";
 
 static const struct op_kind declare = {
@@ -158,8 +158,8 @@ static void stop_finish(struct fleet *f, struct op *op)
 static const char stop_sql[] =
 	"with lease as ("
 	"    update draftmill.worker_lease set lease_until = '-infinity' where worker_id = $1)"
-	" update draftmill.worker set died_at = clock_timestamp(), died_of = 'stopped'"
-	" where worker_id = $1 and died_at is null";
+	" update draftmill.worker set ended_at = clock_timestamp(), end_reason = 'stopped'"
+	" where worker_id = $1 and ended_at is null";
 
 static const struct op_kind stop = {
 	.name = "stop",

@@ -17,7 +17,7 @@
 #include "base/os/log.h"
 
 enum { BEAT_MS_MAX = 1000, DAY_MS = 24 * 3600 * 1000, ORPHANS_MAX = 10000 };
-enum { ALARMS_BYTES_MAX = 1 << 20 };
+enum { UNAVAILABLE_MODELS_BYTES_MAX = 1 << 20 };
 
 /* ---- numbers ---- */
 
@@ -32,7 +32,7 @@ static void draw_finish(struct fleet *f, struct op *op)
 
 static const struct op_kind draw = {
 	.name = "draw",
-	.statement = {{.name = "fleet_draw", .sql = "select draftmill.draw_block()"}},
+	.statement = {{.name = "fleet_draw", .sql = "select draftmill.allocate_job_numbers()"}},
 	.finish = draw_finish,
 };
 
@@ -110,31 +110,31 @@ static void beat_finish(struct fleet *f, struct op *op)
 }
 
 /*
- * $1: this worker; $2: the lease in ms; $3: where counting stops; $4: held keys; $5: alarms.
+ * $1: this worker; $2: the lease in ms; $3: where counting stops; $4: held keys; $5: unavailable_models.
  * Declaring a worker dead sets its lease to -infinity. So a heartbeat that waited for that commit
  * finds nothing to extend. It also names the session, which was opened without the worker's id.
  */
 static const char beat_sql[] =
 	"update draftmill.worker_lease"
-	" set lease_until = clock_timestamp() + $2 * interval '1 millisecond', alarms = $5"
+	" set lease_until = clock_timestamp() + $2 * interval '1 millisecond', unavailable_models = $5"
 	" where worker_id = $1 and lease_until > '-infinity'"
-	"   and (select w.died_at from draftmill.worker w where w.worker_id = $1) is null"
+	"   and (select w.ended_at from draftmill.worker w where w.worker_id = $1) is null"
 	" returning"
 	"    (select 1 + count(*) from draftmill.worker_lease o"
 	"     where o.worker_id <> $1 and o.lease_until >= clock_timestamp()) as n_alive,"
 	"    (select count(*) from draftmill.worker_lease o"
 	"     where o.worker_id <> $1 and o.lease_until < clock_timestamp()) as n_expired,"
 	"    (select count(*) from ("
-	"         select from draftmill.todo"
-	"         where worker_id is null and parked_for is null and what = 'run' limit $3) o)"
+	"         select from draftmill.queue"
+	"         where worker_id is null and parked_for is null and kind = 'run' limit $3) o)"
 	"    + (select count(*) from ("
-	"         select from draftmill.todo"
+	"         select from draftmill.queue"
 	"         where parked_for is not null and parked_until <= now()"
 	"           and parked_on = any((select draftmill.due_keys($4))::text[])"
 	"         limit $3) p) as n_orphans,"
-	"    exists (select from draftmill.todo where not_after <= now())"
-	"    or exists (select from draftmill.todo"
-	"               where worker_id is null and parked_for is null and what <> 'run'),"
+	"    exists (select from draftmill.queue where not_after <= now())"
+	"    or exists (select from draftmill.queue"
+	"               where worker_id is null and parked_for is null and kind <> 'run'),"
 	"    draftmill.timeline(),"
 	"    now(),"
 	"    set_config('application_name', 'draftmill-control/' || $1, false)";
@@ -149,12 +149,12 @@ static void queue_beat(struct fleet *f)
 {
 	struct op *op =
 		op_with_held(f, op_new(&beat, f->worker_id, f->lease_timeout_ms, ORPHANS_MAX));
-	struct buf alarms = BUF(ALARMS_BYTES_MAX);
+	struct buf unavailable_models = BUF(UNAVAILABLE_MODELS_BYTES_MAX);
 
-	if (f->events.alarms)
-		f->events.alarms(f->owner, &alarms);
-	op_text(op, buf_view(&alarms));
-	buf_release(&alarms);
+	if (f->events.unavailable_models)
+		f->events.unavailable_models(f->owner, &unavailable_models);
+	op_text(op, buf_view(&unavailable_models));
+	buf_release(&unavailable_models);
 	fleet_queue(f, op);
 }
 
@@ -169,7 +169,7 @@ static void months_finish(struct fleet *f, struct op *op)
 static const char months_sql[] =
 	"select extract(epoch from date_trunc('month', now() at time zone 'UTC')"
 	"                          + interval '2 months')::bigint * 1000"
-	" from draftmill.ensure_months(2), draftmill.note_baselines()";
+	" from draftmill.ensure_partitions(2), draftmill.record_baselines()";
 
 static const struct op_kind months = {
 	.name = "months",
@@ -284,7 +284,7 @@ struct fleet *fleet_open(struct reactor *reactor, const struct fleet_config *con
 	f->n_alive = 1;
 	STAILQ_INIT(&f->queue);
 	snprintf(name, sizeof name, "draftmill-control/%.32s:%d", config->host, (int)getpid());
-	f->sums = sums_new(reactor, config->conninfo);
+	f->rollups = rollups_new(reactor, config->conninfo);
 	f->pg = pg_open(reactor, config->conninfo, name, &fleet_connection, f);
 	int64_t beat_ms =
 		f->lease_timeout_ms / 3 < BEAT_MS_MAX ? f->lease_timeout_ms / 3 : BEAT_MS_MAX;
@@ -305,7 +305,7 @@ void fleet_free(struct fleet *f)
 	if (!f)
 		return;
 	pg_free(f->pg);
-	sums_free(f->sums);
+	rollups_free(f->rollups);
 	timer_close(f->tick);
 	timer_close(f->leave_limit);
 	op_queue_release(&f->queue);

@@ -25,7 +25,7 @@ static void read_crashes(struct ledger *l, const struct pg_rows *rows)
 	l->crash = arena_array(l->arena, struct crash_count, l->n_crash);
 	for (int i = 0; i < l->n_crash; i++)
 		l->crash[i] = (struct crash_count){
-			.what = arena_str(l->arena, pg_text(rows, i, 0)),
+			.target = arena_str(l->arena, pg_text(rows, i, 0)),
 			.n = pg_int(rows, i, 1),
 		};
 }
@@ -47,7 +47,7 @@ static const char offsets_sql[] =
 
 /* These are the messages. The crash count of a job is read when the job is taken over. */
 static const char crashes_sql[] =
-	"select what, count(*) from draftmill.crash where what like '%/%' group by what";
+	"select target, count(*) from draftmill.crash where target like '%/%' group by target";
 
 static const struct op_kind read_all = {
 	.name = "ledger",
@@ -84,7 +84,7 @@ int64_t fleet_offset(const struct fleet *f, const char *cluster, struct str topi
 /* ---- crashes ---- */
 
 /* Returns TOPIC/PARTITION/OFFSET, or a job's number. A topic's name has no slash. */
-static struct str crash_what(struct arena *a, struct str topic, int32_t partition, int64_t number)
+static struct str crash_target(struct arena *a, struct str topic, int32_t partition, int64_t number)
 {
 	if (!topic.p)
 		return arena_printf(a, "%lld", (long long)number);
@@ -98,9 +98,9 @@ int fleet_n_crashes(const struct fleet *f, struct str topic, int32_t partition, 
 	if (!l->n_crash)
 		return 0;
 	struct arena *a = arena_new();
-	const struct str what = crash_what(a, topic, partition, offset);
+	const struct str target = crash_target(a, topic, partition, offset);
 	for (int i = 0; i < l->n_crash; i++)
-		n += str_eq(l->crash[i].what, what) ? l->crash[i].n : 0;
+		n += str_eq(l->crash[i].target, target) ? l->crash[i].n : 0;
 	arena_free(a);
 	return (int)n;
 }
@@ -115,7 +115,7 @@ static void crash_finish(struct fleet *f, struct op *op)
 }
 
 static const char add_crash_sql[] =
-	"insert into draftmill.crash (incident, what) values ($1, $2) on conflict do nothing";
+	"insert into draftmill.crash (incident, target) values ($1, $2) on conflict do nothing";
 
 static const struct op_kind crash_once = {
 	.name = "crash",
@@ -128,7 +128,7 @@ void fleet_add_crash(struct fleet *f, const struct crash *s, const char *inciden
 {
 	struct op *op = op_new(&crash_once);
 	op_text(op, str_c(incident));
-	op_text(op, crash_what(op->arena, s->topic, s->partition, s->offset));
+	op_text(op, crash_target(op->arena, s->topic, s->partition, s->offset));
 	op->done = done;
 	op->owner = owner;
 	fleet_queue(f, op);
@@ -144,7 +144,7 @@ static void drained_finish(struct fleet *f, struct op *op)
 	op->drained(op->owner, n_behind == 0 && n_left == 0, n_left);
 }
 
-/* $1: the cluster; $2 to $5: the ends. The rows of todo are looked up by `= any`. The session
+/* $1: the cluster; $2 to $5: the ends. The rows of queue are looked up by `= any`. The session
  * allows no nested loop, and a hash join would read the whole trail. */
 static const char drained_sql[] =
 	"with ends as ("
@@ -153,10 +153,10 @@ static const char drained_sql[] =
 	"         as e (topic, partition, low, high)),"
 	" message as ("
 	"    select cluster, topic, partition, \"offset\" from draftmill.job"
-	"    where job_no = any(array(select job_no from draftmill.todo))"
+	"    where job_no = any(array(select job_no from draftmill.queue))"
 	"    union all"
 	"    select cluster, topic, partition, \"offset\" from draftmill.dead_letter"
-	"    where dead_letter_no = any(array(select job_no from draftmill.todo)))"
+	"    where dead_letter_no = any(array(select job_no from draftmill.queue)))"
 	" select"
 	"    (select count(*)"
 	"     from ends e left join draftmill.intake_offset i using (cluster, topic, partition)"

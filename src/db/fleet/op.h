@@ -10,7 +10,7 @@
 
 #include "db/fleet/fleet.h"
 #include "db/pg/row.h"
-#include "db/sums.h"
+#include "db/rollups.h"
 
 #include <sys/queue.h>
 
@@ -60,16 +60,16 @@ STAILQ_HEAD(op_queue, op); /* in the order of sending */
 
 /* ---- the state of a fleet, by the file that keeps it ---- */
 
-enum { NUMBER_BLOCK = 4096 }; /* what draw_block() gives */
+enum { NUMBER_BLOCK = 4096 }; /* what allocate_job_numbers() gives */
 
-struct todo_ref { /* a todo row's key */
+struct queue_ref { /* a queue row's key */
 	int64_t job_no;
-	struct str what;
+	struct str kind;
 	bool is_in_lane;
 };
-struct todo_list {
+struct queue_list {
 	struct arena *arena;
-	struct todo_ref *row;
+	struct queue_ref *row;
 	int n;
 };
 
@@ -79,17 +79,17 @@ struct take {
 	bool waits_for_memory;
 	bool wants_jobs; /* the last fleet_adopt() asked for jobs */
 
-	struct todo_list list; /* the rows to load */
-	int next;	       /* the first of them that is not asked for yet */
-	int n_loading;	       /* asked for, and not yet freed by their receiver */
-	int n_asked;	       /* of those, the jobs that the receiver has not got yet */
-	bool last_was_small;   /* the job that was loaded last */
+	struct queue_list list; /* the rows to load */
+	int next;		/* the first of them that is not asked for yet */
+	int n_loading;		/* asked for, and not yet freed by their receiver */
+	int n_asked;		/* of those, the jobs that the receiver has not got yet */
+	bool last_was_small;	/* the job that was loaded last */
 
 	fleet_known_fn *knows;
 	void *knows_owner;
-	struct todo_list suspect; /* ours but not in memory, at the last look */
-	int64_t looked_mono_ms;	  /* the last look */
-	int64_t look_mono_ms;	  /* the next look */
+	struct queue_list suspect; /* ours but not in memory, at the last look */
+	int64_t looked_mono_ms;	   /* the last look */
+	int64_t look_mono_ms;	   /* the next look */
 
 	int64_t n_parked;
 	int64_t count_mono_ms; /* when they are counted next */
@@ -101,7 +101,7 @@ struct intake_offset {
 };
 
 struct crash_count {
-	struct str what;
+	struct str target;
 	int64_t n;
 };
 
@@ -135,7 +135,7 @@ struct fleet {
 	void *owner;
 	struct pg *pg;
 	struct op_queue queue;
-	struct sums *sums;
+	struct rollups *rollups;
 	struct timer *tick;
 
 	int64_t worker_id; /* 0: not registered */

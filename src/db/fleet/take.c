@@ -4,7 +4,7 @@
  * They have two sources. Orphans and parked jobs that are due belong to nobody, and are adopted.
  * Lost rows belong to this worker already, but the answer to their commit never came.
  *
- * First one operation lists the rows of todo. Then each is loaded by an operation of its own, one
+ * First one operation lists the rows of queue. Then each is loaded by an operation of its own, one
  * at a time, so that memory holds only one more trail. Jobs from lanes load several at a time.
  */
 #include "op.h"
@@ -31,34 +31,35 @@ static void end_load(struct fleet *f)
 
 /* ---- lists ---- */
 
-static void list_init(struct todo_list *l, int n_max)
+static void list_init(struct queue_list *l, int n_max)
 {
 	arena_free(l->arena);
 	l->arena = arena_new();
-	l->row = arena_array(l->arena, struct todo_ref, n_max);
+	l->row = arena_array(l->arena, struct queue_ref, n_max);
 	l->n = 0;
 }
 
-static void list_add(struct todo_list *l, const struct pg_rows *rows, int i)
+static void list_add(struct queue_list *l, const struct pg_rows *rows, int i)
 {
-	l->row[l->n++] = (struct todo_ref){.job_no = pg_int(rows, i, 0),
-					   .what = arena_str(l->arena, pg_text(rows, i, 1)),
-					   .is_in_lane = str_starts(pg_text(rows, i, 2), LANE_KEY)};
+	l->row[l->n++] =
+		(struct queue_ref){.job_no = pg_int(rows, i, 0),
+				   .kind = arena_str(l->arena, pg_text(rows, i, 1)),
+				   .is_in_lane = str_starts(pg_text(rows, i, 2), LANE_KEY)};
 }
 
-static bool list_has(const struct todo_list *l, int64_t job_no, struct str what)
+static bool list_has(const struct queue_list *l, int64_t job_no, struct str kind)
 {
 	for (int i = 0; i < l->n; i++) {
-		if (l->row[i].job_no == job_no && str_eq(l->row[i].what, what))
+		if (l->row[i].job_no == job_no && str_eq(l->row[i].kind, kind))
 			return true;
 	}
 	return false;
 }
 
-static void list_release(struct todo_list *l)
+static void list_release(struct queue_list *l)
 {
 	arena_free(l->arena);
-	*l = (struct todo_list){0};
+	*l = (struct queue_list){0};
 }
 
 void take_release(struct take *t)
@@ -128,8 +129,8 @@ void orphan_free(struct orphan_job *o)
 static const char early_sql[] =
 	"select @ from draftmill.outbox"
 	" where job_no = $2 and kind < $3"
-	"   and kind = any(array(select what from draftmill.todo"
-	"                        where job_no = $2 and (what = 'draft' or what like 'edits.%')))"
+	"   and kind = any(array(select kind from draftmill.queue"
+	"                        where job_no = $2 and (kind = 'draft' or kind like 'edits.%')))"
 	" order by kind";
 
 static void send_early(struct fleet *f, struct op *op, int answer)
@@ -150,11 +151,11 @@ static void job_finish(struct fleet *f, struct op *op)
 		end_load(f);
 }
 
-/* Both loads take $1: this worker; $2: the job; $3: `what` of its row in todo. If that row is no
+/* Both loads take $1: this worker; $2: the job; $3: `kind` of its row in queue. If that row is no
  * longer ours, the first statement returns nothing. */
 #define IS_OURS                                                                                    \
-	"exists (select from draftmill.todo t"                                                     \
-	"        where t.job_no = $2 and t.what = $3 and t.worker_id = $1)"
+	"exists (select from draftmill.queue t"                                                    \
+	"        where t.job_no = $2 and t.kind = $3 and t.worker_id = $1)"
 
 static const char job_sql[] =
 	"select @,"
@@ -168,8 +169,8 @@ static const char attempts_sql[] =
 static const char drafts_sql[] =
 	"select @ from draftmill.draft where job_no = $2 order by draft_no";
 static const char state_sql[] =
-	"select (select count(*) from draftmill.crash where what = $2::text),"
-	"       (select max(parked_on) from draftmill.todo where job_no = $2),"
+	"select (select count(*) from draftmill.crash where target = $2::text),"
+	"       (select max(parked_on) from draftmill.queue where job_no = $2),"
 	"       (select count(*) from draftmill.replacement where job_no = $2)"
 	"       + num_nonnulls(draftmill.next_revision($2))";
 
@@ -226,8 +227,8 @@ static void load_next(struct fleet *f)
 	struct take *t = &f->take;
 
 	while (t->next < t->list.n && !f->leaving) {
-		const struct todo_ref *row = &t->list.row[t->next];
-		const bool is_job = str_is(row->what, "run");
+		const struct queue_ref *row = &t->list.row[t->next];
+		const bool is_job = str_is(row->kind, "run");
 
 		if (t->n_loading >= (row->is_in_lane && t->last_was_small ? LANE_LOADS_MAX : 1))
 			return;
@@ -235,7 +236,7 @@ static void load_next(struct fleet *f)
 		if (t->waits_for_memory)
 			return;
 		struct op *op = op_new(is_job ? &load_job : &load_event, f->worker_id, row->job_no);
-		op_text(op, row->what);
+		op_text(op, row->kind);
 		t->next++;
 		t->n_loading++;
 		t->n_asked += is_job;
@@ -266,12 +267,12 @@ static void count_finish(struct fleet *f, struct op *op)
 	f->take.n_parked = pg_int(op->rows[0], 0, 0);
 	f->take.count_mono_ms = clock_mono_ms() + COUNT_PARKED_MS;
 	if (pg_bool(op->rows[0], 0, 1))
-		sums_catch_up(f->sums);
+		rollups_catch_up(f->rollups);
 }
 
-/* The question about the sums goes along, because it is needed as often. */
-static const char count_sql[] = "select count(*), draftmill.sums_are_due()"
-				" from draftmill.todo where parked_for <> '" PARKED_FOR_TURN "'";
+/* The question about the rollups goes along, because it is needed as often. */
+static const char count_sql[] = "select count(*), draftmill.rollup_is_due()"
+				" from draftmill.queue where parked_for <> '" PARKED_FOR_TURN "'";
 
 static const struct op_kind count_parked = {
 	.name = "count_parked",
@@ -297,13 +298,13 @@ int64_t fleet_n_parked(const struct fleet *f)
 static void adopt_finish(struct fleet *f, struct op *op)
 {
 	const struct pg_rows *rows = op->rows[1]; /* The first answer is the fence's. */
-	struct todo_list *l = &f->take.list;
+	struct queue_list *l = &f->take.list;
 	list_init(l, pg_n(rows));
 	for (int i = 0; i < pg_n(rows); i++)
 		list_add(l, rows, i);
 	int n_orphans = 0;
 	for (int i = 0; i < l->n; i++) {
-		if (f->n_orphans > 0 && str_is(l->row[i].what, "run"))
+		if (f->n_orphans > 0 && str_is(l->row[i].kind, "run"))
 			f->n_orphans--;
 		if (!l->row[i].is_in_lane)
 			n_orphans++;
@@ -325,25 +326,25 @@ static void adopt_finish(struct fleet *f, struct op *op)
  */
 static const char adopt_sql[] =
 	"with job as ("
-	"    select ctid from draftmill.todo"
-	"    where worker_id is null and parked_for is null and what = 'run'"
+	"    select ctid from draftmill.queue"
+	"    where worker_id is null and parked_for is null and kind = 'run'"
 	"    order by job_no limit $2 for update skip locked),"
 	" parked as ("
-	"    select ctid from draftmill.todo"
+	"    select ctid from draftmill.queue"
 	"    where job_no = any(array(select unnest("
 	"              draftmill.lock_due_jobs($4, $2 - (select count(*) from job)))))"
-	"      and what = 'run' and worker_id is null"
+	"      and kind = 'run' and worker_id is null"
 	"    for update skip locked),"
 	" event as ("
-	"    select ctid from draftmill.todo"
-	"    where worker_id is null and parked_for is null and what <> 'run'"
+	"    select ctid from draftmill.queue"
+	"    where worker_id is null and parked_for is null and kind <> 'run'"
 	"    order by job_no limit $3 for update skip locked),"
 	" mine as ("
-	"    update draftmill.todo set worker_id = $1, parked_for = null, not_after = null"
+	"    update draftmill.queue set worker_id = $1, parked_for = null, not_after = null"
 	"    where ctid = any(array(table job) || array(table parked) || array(table event))"
-	"    returning job_no, what, parked_on, parked_until)"
-	" select job_no, what, parked_on from mine"
-	" order by case when parked_until is null then 0 else random() end, job_no, what";
+	"    returning job_no, kind, parked_on, parked_until)"
+	" select job_no, kind, parked_on from mine"
+	" order by case when parked_until is null then 0 else random() end, job_no, kind";
 
 static const struct op_kind adopt = {
 	.name = "adopt",
@@ -376,15 +377,15 @@ static void look_finish(struct fleet *f, struct op *op)
 {
 	struct take *t = &f->take;
 	const struct pg_rows *rows = op->rows[0];
-	struct todo_list unknown = {0};
+	struct queue_list unknown = {0};
 	list_init(&t->list, pg_n(rows));
 	list_init(&unknown, pg_n(rows));
 	for (int i = 0; i < pg_n(rows); i++) {
 		int64_t job_no = pg_int(rows, i, 0);
-		struct str what = pg_text(rows, i, 1);
-		if (t->knows(t->knows_owner, job_no, what))
+		struct str kind = pg_text(rows, i, 1);
+		if (t->knows(t->knows_owner, job_no, kind))
 			continue;
-		list_add(list_has(&t->suspect, job_no, what) ? &t->list : &unknown, rows, i);
+		list_add(list_has(&t->suspect, job_no, kind) ? &t->list : &unknown, rows, i);
 	}
 	list_release(&t->suspect);
 	t->suspect = unknown;
@@ -396,7 +397,7 @@ static void look_finish(struct fleet *f, struct op *op)
 }
 
 static const char mine_sql[] =
-	"select job_no, what, parked_on from draftmill.todo where worker_id = $1 order by 1, 2";
+	"select job_no, kind, parked_on from draftmill.queue where worker_id = $1 order by 1, 2";
 
 static const struct op_kind look = {
 	.name = "look",

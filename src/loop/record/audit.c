@@ -145,7 +145,7 @@ static void check_key(const struct audit *audit)
 	    stored->revision != expected.revision || stored->round != expected.round ||
 	    memcmp(stored->sha, expected.sha, SHA_BYTES) != 0 ||
 	    !str_eq(stored->data_subject, expected.data_subject) ||
-	    stored->of_content != expected.of_content)
+	    stored->is_content_id != expected.is_content_id)
 		report(audit, ROW_NULL, &key_table, "the key does not match its job");
 }
 

@@ -133,7 +133,7 @@ struct key_row key_row_of(const struct job_row *job, const uint8_t key[UUID_BYTE
 			      .data_subject = job->data_subject,
 			      .revision = job->revision,
 			      .round = job->round,
-			      .of_content = id_is_of_content(job->id)};
+			      .is_content_id = id_is_of_content(job->id)};
 
 	memcpy(row.key, key, UUID_BYTES);
 	job_key(&(struct job){.source = job->source, .id = job->id}, row.first_key);

@@ -233,7 +233,7 @@ static void fill_response(const struct loop_input *input, const struct loop_outp
 	row->input_tokens = row->cached_tokens = row->output_tokens = ROW_NULL;
 	if (about_call) {
 		row->role = str_c(role_names[out->role]);
-		row->model_asked = out->model->id;
+		row->requested_model = out->model->id;
 		row->class = str_c(response_class_names[input->response.class]);
 	}
 	if (has_http) {
@@ -312,7 +312,7 @@ void step_rows(const struct history *history, const struct loop_input *input,
 	if (input->models)
 		row->models = arena_str(history->arena, input->models_json);
 	if (input->models && out->call && out->call->role != ROLE_TOOL)
-		row->model_asked = out->call->model->id;
+		row->requested_model = out->call->model->id;
 	row->attempt_sha = arena_str(history->arena, fold_view(&chain->attempts));
 	row_seal(&step_table, row, history->job->salt, row->seal);
 	row_digest(&step_table, row, chain->hash, row->hash);

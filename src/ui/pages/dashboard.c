@@ -27,9 +27,9 @@ enum { WINS_LOW = 1, WINS_HIGH = 2 }; /* columns */
 /* $1 is the batch and $2 the profile. The filter offers the 200 newest batches. */
 static const char dashboard_sql[] =
 	"with known as (select batch, profile, max(day) as day"
-	" from draftmill.batch_sums('end') group by 1, 2)"
+	" from draftmill.batch_rollups('end') group by 1, 2)"
 	"select json_build_object('dashboard', draftmill.dashboard($1, $2),"
-	" 'profiles', array(select profile from draftmill.sums('end', null, null)"
+	" 'profiles', array(select profile from draftmill.rollups('end', null, null)"
 	"  union select $2 where $2 is not null order by 1),"
 	" 'batches', array(select batch from (select batch, day from known"
 	"   where $2 is null or profile = $2"

@@ -32,7 +32,7 @@ const char *review_status_text(struct ui_request *req, const struct job_view *vi
 	if (ask_true(view->row, "is_open"))
 		return NULL;
 	if (!verdict)
-		return translate_name(req, "closed", ask_text(view->row, "why_closed").p);
+		return translate_name(req, "closed", ask_text(view->row, "closed_message").p);
 	return say(req, translate_name(req, "decided_by", verdict), "who",
 		   ask_text(view->row, "reviewer").p, "text", job_view_caption(req, view->job_no),
 		   NULL);

@@ -128,7 +128,7 @@ static const struct json *store(struct ui_request *req, const struct job_view *v
 	static const char sql[] =
 		"select to_json(decide($1, $2, $3, reviewer => $4, note => $5, text => $6,"
 		" fields => $7, override => string_to_array($8, ','), decision_id => $9))"
-		" where not is_hasty($4, $9)";
+		" where not is_double_submit($4, $9)";
 	const bool has_fields = p->text.n_field > 0;
 
 	return request_query(req, sql, view->job_no, request_field(req, "verdict"),

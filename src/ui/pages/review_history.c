@@ -22,7 +22,7 @@ static const char history_sql[] =
 	"  from issue i where job_no = $1 and step_no in ("
 	"   select max(step_no) from critique join step using (job_no, step_no)"
 	"   where job_no = $1 and draft_no = o.draft_no and valid"
-	"   group by case when role = 'tool' then model_asked end)) as issues,"
+	"   group by case when role = 'tool' then requested_model end)) as issues,"
 	" (select json_agg(r order by step_no, n_failed is null) from ("
 	"  select step_no, draft_no, n_failed, null as valid, null as score, null as said"
 	"  from draft where job_no = $1"

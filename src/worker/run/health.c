@@ -162,7 +162,7 @@ static bool is_long(const struct streak *streak)
 	return streak->n_jobs >= STREAK_JOBS;
 }
 
-/* ---- the alarm: one for a model, however many of its routes fail ---- */
+/* ---- the alert: one for a model, however many of its routes fail ---- */
 
 static void raise_alarm(const struct route *route, const char *why, enum response_class class,
 			int http_status, struct str detail)
@@ -176,7 +176,7 @@ static void raise_alarm(const struct route *route, const char *why, enum respons
 	struct arena *a = arena_new();
 	const struct str setting = probe_setting(a, &route->probe, class, http_status);
 	const bool is_key = class == RESPONSE_credentials || http_status == HTTP_FORBIDDEN;
-	(void)err_set(&route->service->alarm, ST_DOWN, "%s: %.*s (%s); check %s",
+	(void)err_set(&route->service->alert, ST_DOWN, "%s: %.*s (%s); check %s",
 		      is_key ? "key refused" : "model down", STR_ARG(model->name),
 		      response_class_names[class], setting.p);
 	if (config->hooks->model_at_fault)
@@ -191,7 +191,7 @@ static void raise_alarm(const struct route *route, const char *why, enum respons
 	arena_free(a);
 }
 
-static void end_alarm_if_sound(struct runs *runs, struct service *service)
+static void end_alert_if_sound(struct runs *runs, struct service *service)
 {
 	const struct route *route;
 
@@ -205,13 +205,13 @@ static void end_alarm_if_sound(struct runs *runs, struct service *service)
 	log_info("model_recovered", L_STRN("model", service->model->name));
 }
 
-void runs_alarms(const struct runs *runs, struct buf *lines)
+void runs_alerts(const struct runs *runs, struct buf *lines)
 {
 	const struct service *service;
 
 	TAILQ_FOREACH(service, &runs->services, link)
 		if (service->is_at_fault)
-			buf_printf(lines, "%s\n", service->alarm.text);
+			buf_printf(lines, "%s\n", service->alert.text);
 }
 
 /* ---- probes ---- */
@@ -261,7 +261,7 @@ static void probe_answered(struct route *route)
 	if (route->is_down) {
 		route->is_down = false;
 		*streak = (struct streak){0}; /* the outage explains those failures */
-		end_alarm_if_sound(route->runs, route->service);
+		end_alert_if_sound(route->runs, route->service);
 	} else if (streak->trial_has_failed) {
 		raise_alarm(route,
 			    "ten jobs failed in a row; `draftmill show JOB` has each response",
@@ -433,7 +433,7 @@ static void plan_trial(struct streak *streak, enum trial_kind kind)
 		clock_mono_ms() + retry_pause_ms(++streak->n_trials[kind], streak->class, most_ms);
 }
 
-/* A provider may quote a job's text, which no log may show. So the alarm gets only the beginning
+/* A provider may quote a job's text, which no log may show. So the alert gets only the beginning
  * that the responses to all ten jobs have in common. */
 static void keep_common_prefix(struct streak *streak, struct str detail)
 {
@@ -480,7 +480,7 @@ void health_answered(const struct run_call *c)
 		route->n_failed = 0;
 		route->used_mono_ms = clock_mono_ms();
 	}
-	end_alarm_if_sound(c->run->runs, c->service);
+	end_alert_if_sound(c->run->runs, c->service);
 }
 
 /* ---- who may go on ---- */

@@ -210,7 +210,7 @@ static void fill_job_row(struct run *r)
 				  .id = job->id,
 				  .revision = job->revision,
 				  .parent_no = ROW_NULL,
-				  .brought_draft = job->n_draft_part > 0,
+				  .has_initial_draft = job->n_draft_part > 0,
 				  .batch = job->batch,
 				  .tenant = job->tenant,
 				  .data_subject = job->data_subject,

@@ -75,8 +75,8 @@ struct service {
 	struct limit *limit;	       /* shared by the rows of one provider and id */
 	bool owns_limit;
 	bool told_other;  /* the log has said that another model answers */
-	bool is_at_fault; /* its alarm is raised */
-	struct err alarm; /* what runs_alarms() says of it */
+	bool is_at_fault; /* its alert is raised */
+	struct err alert; /* what runs_alerts() says of it */
 	struct streak streak[N_ROLES];
 	int64_t answered_ms[N_ROLES]; /* Unix time of the last real answer */
 	int n_on_wire[ROLE_NONE];

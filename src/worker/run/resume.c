@@ -151,7 +151,7 @@ static enum status read_job(struct run *r, const struct orphan_job *o, struct er
 	return ST_OK;
 }
 
-static const struct model *model_asked(const struct loop *l, const struct step_row *s)
+static const struct model *requested_model(const struct loop *l, const struct step_row *s)
 {
 	const struct call *open = loop_open(l);
 
@@ -162,7 +162,7 @@ static enum status replay_step(struct run *r, const struct step_row *s, struct e
 {
 	struct loop_input input;
 
-	if (step_input(r->arena, s, model_asked(r->loop, s), &input, err) != ST_OK)
+	if (step_input(r->arena, s, requested_model(r->loop, s), &input, err) != ST_OK)
 		return ST_DIVERGED;
 	if (input.models_json.p && !(input.models = role_models_read(r->arena, input.models_json)))
 		return err_set(err, ST_DIVERGED, "step %d: its model rows cannot be read",

@@ -1,4 +1,4 @@
-"""`report --alarms` on trails with planted regressions, and on quiet ones."""
+"""`report --alerts` on trails with planted regressions, and on quiet ones."""
 import datetime
 import json
 
@@ -7,7 +7,7 @@ from patience import avoid_midnight
 from planted import end_reviews, plant, sum_all, today
 from stack import Stack
 
-# Each regression has a profile of its own: what changes today, and the alarms that must follow.
+# Each regression has a profile of its own: what changes today, and the alerts that must follow.
 REGRESSIONS = {
     "lenient": (dict(escalates=0.1), {"no_issues_high"}),
     "blind": (dict(escalates=0.005), {"no_issues_high", "all_pass"}),
@@ -31,26 +31,26 @@ def stack():
         yield started
 
 
-def alarms(stack, *words):
-    """The names of the alarms that are on, by profile."""
-    done = stack.draftmill("report", "--alarms", "--json", *words, check=False)
+def alerts(stack, *words):
+    """The names of the alerts that are on, by profile."""
+    done = stack.draftmill("report", "--alerts", "--json", *words, check=False)
     assert not done.stderr
     found = {}
-    for alarm in json.loads(done.stdout)["alarms"]:
-        found.setdefault(alarm["profile"], set()).add(alarm["alarm"])
+    for alert in json.loads(done.stdout)["alerts"]:
+        found.setdefault(alert["profile"], set()).add(alert["alert"])
     assert done.returncode == bool(found)
     return found
 
 
 def test_an_empty_trail_says_so(stack):
-    assert "No job has ended in the last 7 days." in stack.draftmill("report", "--alarms").stdout
-    assert stack.draftmill("report", "--alarms", "--batch", "b", check=False).returncode == 64
+    assert "No job has ended in the last 7 days." in stack.draftmill("report", "--alerts").stdout
+    assert stack.draftmill("report", "--alerts", "--batch", "b", check=False).returncode == 64
 
 
 def test_a_retirement_date_is_told_30_days_before(stack):
     for days, expected in ((32, {}), (29, {None: {"model_retiring"}}), (-1, {None: {"model_retiring"}})):
         day = today() + datetime.timedelta(days)
-        assert alarms(stack, "--models.drafting.retirement_date", str(day)) == expected
+        assert alerts(stack, "--models.drafting.retirement_date", str(day)) == expected
 
 
 def test_chance_and_harmless_changes_raise_no_alarm(stack):
@@ -66,7 +66,7 @@ def test_chance_and_harmless_changes_raise_no_alarm(stack):
     plant(stack, 400, days_ago=2, profile="fixed", price=3)
     plant(stack, 400, profile="fixed")
     sum_all(stack)
-    assert alarms(stack) == {}
+    assert alerts(stack) == {}
 
 
 def test_too_few_jobs_raise_no_alarm(stack):
@@ -74,18 +74,18 @@ def test_too_few_jobs_raise_no_alarm(stack):
         plant(stack, 400, days_ago=7, profile=profile)
         plant(stack, 40, profile=profile, **changes)
     sum_all(stack)
-    text = stack.draftmill("report", "--alarms").stdout
+    text = stack.draftmill("report", "--alerts").stdout
     assert f"Profile dear has 40 jobs since {today()}: too few to judge." in text
 
 
-def test_each_regression_raises_its_alarm_and_no_other(stack):
+def test_each_regression_raises_its_alert_and_no_other(stack):
     for profile, (changes, _) in REGRESSIONS.items():
         plant(stack, 360, profile=profile, **changes)
     expected = {profile: names for profile, (_, names) in REGRESSIONS.items()}
-    assert alarms(stack) == expected
+    assert alerts(stack) == expected
     sum_all(stack)
-    assert alarms(stack) == expected
-    text = stack.draftmill("report", "--alarms", check=False).stdout
+    assert alerts(stack) == expected
+    text = stack.draftmill("report", "--alerts", check=False).stdout
     assert "first  draftmill profile test blind --live" in text
 
 
@@ -93,21 +93,21 @@ def test_a_good_yesterday_does_not_hide_a_small_bad_day(stack):
     for days_ago in (8, 1):
         plant(stack, 1000, days_ago, profile="diluted")
     plant(stack, 80, profile="diluted", price=1.6, slowness=3)
-    assert alarms(stack)["diluted"] == {"cost_up", "slow"}
+    assert alerts(stack)["diluted"] == {"cost_up", "slow"}
 
 
 def test_all_pass_tells_a_loop_that_fixes_from_a_critic_that_sleeps(stack):
     plant(stack, 200, profile="fixing", escalates=0, failed=1)
-    assert stack.sql("select finding from draftmill.v_alarm "
-                     "where (alarm, profile) = ('all_pass', 'fixing')") == [
+    assert stack.sql("select finding from draftmill.v_quality_alert "
+                     "where (alert, profile) = ('all_pass', 'fixing')") == [
         ("200 of 200 texts passed in the end; the loop changed 200",)]
 
 
 def test_a_slow_growth_of_the_critics_input_shows_against_its_first_calls(stack):
     for days_ago, tokens in ((60, 1000), (7, 1550), (0, 1650)):
         plant(stack, 100, days_ago, profile="creeping", critic_tokens=tokens)
-    stack.sql("select draftmill.note_baselines()")
-    assert alarms(stack)["creeping"] == {"critic_input_up"}
+    stack.sql("select draftmill.record_baselines()")
+    assert alerts(stack)["creeping"] == {"critic_input_up"}
     (growth,), = stack.sql("select growth_permille from draftmill.v_critic_input "
                            "where profile = 'creeping'")
     assert growth == pytest.approx(1650, rel=0.08)
@@ -118,12 +118,12 @@ def test_only_a_review_that_lately_closed_undecided_raises_the_alarm(stack):
     first = plant(stack, 15, profile="reviews", escalates=1)
     for why in ("approve", "reject", "rerun"):
         end_reviews(stack, first, 1, why)
-    assert "reviews" not in alarms(stack)
+    assert "reviews" not in alerts(stack)
     end_reviews(stack, first, 1, "expired")
-    assert alarms(stack)["reviews"] == {"undecided"}
+    assert alerts(stack)["reviews"] == {"undecided"}
 
 
 def test_the_owner_can_change_a_threshold(stack):
-    stack.sql("update draftmill.alarm_rule set threshold = 2 where alarm = 'cost_up'")
-    stack.sql("update draftmill.alarm_rule set threshold = null where alarm = 'slow'")
-    assert not alarms(stack).keys() & {"dear", "slow"}
+    stack.sql("update draftmill.quality_alert_rule set threshold = 2 where alert = 'cost_up'")
+    stack.sql("update draftmill.quality_alert_rule set threshold = null where alert = 'slow'")
+    assert not alerts(stack).keys() & {"dear", "slow"}

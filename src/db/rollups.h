@@ -1,0 +1,20 @@
+/*
+ * db/rollups.h - keeps the daily rollups up to date, which make reports quick.
+ *
+ * It has a connection of its own, opened when it is first needed, so it never delays a heartbeat
+ * or a commit. A failure is logged and loses nothing: the jobs stay queued.
+ */
+#ifndef DB_ROLLUPS_H
+#define DB_ROLLUPS_H
+
+#include "base/os/reactor.h"
+
+struct rollups;
+
+struct rollups *rollups_new(struct reactor *, const char *conninfo); /* copies @conninfo */
+void rollups_free(struct rollups *);				     /* NULL is fine */
+
+/* Adds queued jobs to the rollups until few are left. It does nothing while that is under way. */
+void rollups_catch_up(struct rollups *);
+
+#endif
