@@ -87,6 +87,13 @@ def test_what_is_no_text_is_named_and_the_rest_is_checked(check, tmp_path):
     assert done.stdout == f"{tmp_path}/bom.txt: 0 of 1 checks failed\n  ok   no-comma\n"
 
 
+def test_a_job_cannot_bring_a_regular_expression(check, tmp_path):
+    path = tmp_path / "job.json"
+    path.write_text(json.dumps({"checks": [{"name": "r", "type": "regex", "pattern": "a"}]}))
+    said = check("--profile", "customer-letter", "--job", str(path), input="a", status=64).stderr
+    assert "checks[0].pattern: a job cannot contain a regular expression; put this check into the profile" in said
+
+
 def test_without_checks_or_with_an_unknown_profile_it_says_so(check):
     assert "give --profile, --job or --checks" in check(input="x", status=64).stderr
     assert "customer-letter" in check("--profile", "customer-leter", input="x", status=64).stderr

@@ -15,6 +15,7 @@
 
 enum { INSIDE_BYTES_MAX = 80, NAMED_MAX = 5, FILTER_SIZE = 1024 };
 enum { BYTE_WORK = 4, PAIR_WORK = 300, INSIDE_WORK = 40 /* for each byte that a rule looks at */ };
+enum { ALLOW_WORK = 8 }; /* to compare a placeholder with one that is allowed */
 
 /* ---- placeholders between signs ---- */
 
@@ -331,6 +332,8 @@ static void run_no_placeholders(struct arena *scratch, const void *args,
 		if (found.n == 0)
 			continue;
 		end = at + found.n;
+		if (!check_afford(checked, ALLOW_WORK * (int64_t)placeholders->allow.n, out))
+			break;
 		if (str_row(found, placeholders->allow.text, placeholders->allow.n) ||
 		    n_found++ >= NAMED_MAX)
 			continue;

@@ -211,6 +211,16 @@ static bool has_value(const struct job_spec *spec, struct str variable)
 	return str_trim(job_spec_variable(spec, variable)).n > 0;
 }
 
+/* Pays for looking up and trimming a variable, because a job can name a huge one many times. */
+static bool afford_variable(const struct search *s, const struct job_spec *spec, struct str name)
+{
+	const int64_t lookup = spec->n_variable * (int64_t)name.n;
+
+	return check_afford(s->checked, lookup, s->out) &&
+	       check_afford(s->checked, WALK_WORK * (int64_t)job_spec_variable(spec, name).n,
+			    s->out);
+}
+
 /* ---- must_include ---- */
 
 /* Makes checked->closed, in which 山田 太郎 is 山田太郎. False: the work is used up. */
@@ -270,6 +280,8 @@ static void run_must_include(struct arena *scratch, const void *args, const stru
 			quote_term(&missing, terms->term.text[i], missing.n ? ", " : "missing: ");
 	}
 	for (int i = 0; i < terms->variable.n; i++) {
+		if (!afford_variable(&s, spec, terms->variable.text[i]))
+			break;
 		const struct str name = terms->variable.text[i],
 				 value = job_spec_variable(spec, name);
 
@@ -349,6 +361,8 @@ static void run_forbidden(struct arena *scratch, const void *args, const struct 
 		quote_term(&found, terms->term.text[i], found.n ? ", " : "found: ");
 	}
 	for (int i = 0; i < terms->variable.n; i++) {
+		if (!afford_variable(&s, spec, terms->variable.text[i]))
+			break;
 		if (!has_value(spec, terms->variable.text[i]))
 			continue;
 		const struct str value = job_spec_variable(spec, terms->variable.text[i]);

@@ -1,0 +1,175 @@
+/*
+ * tests/unit/test_job_hostile.c - no job can stall a worker, whatever its checks contain.
+ *
+ * Each job here is close to the limits of a message (1 MiB and 10,000 values). The tests measure
+ * CPU time, so they also pass on a busy machine.
+ */
+#include "loop/job.h"
+
+#include "check_world.h"
+
+#include <time.h>
+
+/* A tenth of the default lease timeout. The test build is several times slower than a worker. */
+enum { CPU_MS_MAX = 1000 };
+enum { DRAFT_BYTES = 256 << 10, VALUES = JSON_VALUES_MAX - 600 };
+
+static int64_t cpu_ms(void)
+{
+	return (int64_t)clock() * 1000 / CLOCKS_PER_SEC;
+}
+
+static const char *repeat(const char *unit, size_t n)
+{
+	struct buf text = BUF(MESSAGE_BYTES_MAX);
+
+	while (n-- > 0)
+		buf_puts(&text, unit);
+	return arena_take(arena, &text).p;
+}
+
+/* Returns @n items with commas between them. Each is @before, its number and @after. */
+static const char *numbered(const char *before, const char *after, int n)
+{
+	struct buf text = BUF(MESSAGE_BYTES_MAX);
+
+	for (int i = 0; i < n; i++)
+		buf_printf(&text, "%s%s%d%s", i ? "," : "", before, i, after);
+	return arena_take(arena, &text).p;
+}
+
+/* Reads a job. If it is valid, this runs its checks on @draft and writes their rules. */
+static enum dead_reason process(struct str members, const char *draft, struct err *err)
+{
+	const struct record record = {
+		.value = arena_printf(arena, "{\"id\":\"a\",\"profile\":\"p\",%s}", members.p)};
+	struct checked checked = {.scratch = arena, .text = str_c(draft)};
+	struct buf rules = BUF(MESSAGE_BYTES_MAX);
+	struct check_result result;
+	struct job job;
+	const int64_t start = cpu_ms();
+	const enum dead_reason reason = job_read(arena, &record, &job, err);
+
+	for (int i = 0; reason == DEAD_NONE && i < job.spec.n_check; i++) {
+		check_run(arena, &job.spec.check[i], &job.spec, &checked, &result);
+		check_phrase(&job.spec.check[i], &job.spec, false, &rules);
+	}
+	buf_release(&rules);
+	const int64_t ms = cpu_ms() - start;
+	if (ms > CPU_MS_MAX)
+		fail_msg("%lld ms for %.100s", (long long)ms, members.p);
+	return reason;
+}
+
+/* This job of 14 KB once took 23 s of CPU time on every worker in turn. */
+static void a_regular_expression_is_rejected_before_it_is_compiled(void **state)
+{
+	const char *letters = repeat("a", 4999);
+	const struct str members = arena_printf(
+		arena,
+		"\"checks\":[{\"name\":\"slow\",\"type\":\"regex\",\"pattern\":\"[%s\\\\p{Ll}]{5000}\"}],"
+		"\"draft\":\"%s %s\"",
+		repeat("\\\\p{Han}", 500), letters, letters);
+	struct err err;
+
+	assert_int_equal(process(members, arena_printf(arena, "%s %s", letters, letters).p, &err),
+			 DEAD_out_of_range);
+	assert_string_equal(
+		err.text,
+		"checks[0].pattern: a job cannot contain a regular expression; put this check into the profile");
+}
+
+static void process_checks(int n, struct str arguments, const char *variables, const char *draft)
+{
+	const char *checks =
+		numbered("{\"name\":\"c", arena_printf(arena, "\",%s}", arguments.p).p, n);
+	struct err err;
+
+	if (process(arena_printf(arena, "\"checks\":[%s],\"variables\":{%s}", checks, variables),
+		    draft, &err) != DEAD_NONE)
+		fail_msg("%.100s: %s", arguments.p, err.text);
+}
+
+/* Most types compile their built-in patterns when a check is read. */
+static void the_most_checks_of_any_type_are_cheap(void **state)
+{
+	const char *draft = repeat("See {{a}} on 1 May, a.com. ", DRAFT_BYTES / 27);
+	const struct check_type *type;
+
+	for (size_t i = 0; (type = check_type_at(i)); i++) {
+		const char *key = type->arg ? type->arg->key : "";
+		const bool has_variables = !strcmp(key, "values") || !strcmp(key, "terms");
+
+		if (!strcmp(key, "pattern"))
+			continue;
+		process_checks(CHECKS_MAX,
+			       arena_printf(arena, "\"type\":\"%s\"%s", type->name,
+					    !strcmp(key, "min") ? ",\"min\":1"
+					    : has_variables	? ",\"variables\":[\"v\"]"
+								: ""),
+			       "\"v\":\"new\"", draft);
+	}
+}
+
+/* Tries the longest list that @n_check checks can have in the argument @row. */
+static void process_list(const struct check_type *type, const struct field_row *row, int n_check)
+{
+	const int most = VALUES / n_check;
+	const int n = row->max_items && row->max_items < most ? row->max_items : most;
+	const char *head = arena_printf(arena, "\"type\":\"%s\",\"%s\":", type->name, row->key).p;
+	const char *near_miss = arena_printf(arena, "\"%s", repeat("a", 60)).p;
+
+	/* Every value nearly matches at every position. */
+	process_checks(n_check,
+		       arena_printf(arena, "%s[%s]", head, numbered(near_miss, ".com\"", n)), "",
+		       repeat("a", DRAFT_BYTES));
+	/* One huge variable is named again and again. */
+	process_checks(n_check,
+		       arena_printf(arena, "%s[%s\"v\"]", head, repeat("\"v\",", (size_t)n - 1)),
+		       arena_printf(arena, "\"v\":\"%sx\"", repeat(" ", 500000)).p,
+		       repeat("v 1 ", DRAFT_BYTES / 4));
+	/* The draft has many placeholders, and only the last value allows them. */
+	if (strcmp(row->key, "allow") == 0)
+		process_checks(
+			n_check, arena_printf(arena, "%s[%s]", head, numbered("\"{{n", "}}\"", n)),
+			"", repeat(arena_printf(arena, "{{n%d}} ", n - 1).p, DRAFT_BYTES / 10));
+}
+
+static void the_longest_lists_of_values_are_cheap(void **state)
+{
+	const struct check_type *type;
+
+	for (size_t i = 0; (type = check_type_at(i)); i++)
+		for (const struct field_row *row = type->arg; row && row->key; row++)
+			if (row->item_bytes) {
+				process_list(type, row, 1);
+				process_list(type, row, CHECKS_MAX);
+			}
+}
+
+static void many_errors_are_cheap(void **state)
+{
+	struct err err;
+
+	assert_int_equal(process(str_c(numbered("\"profile_versio", "\":0", VALUES)), "", &err),
+			 DEAD_unknown_field);
+	assert_int_equal(
+		process(arena_printf(arena, "\"issues\":[%s]", numbered("", "", VALUES)), "", &err),
+		DEAD_wrong_type);
+	assert_int_equal(process(arena_printf(arena, "\"variables\":{%s}",
+					      numbered("\"v", "\":\"x\"", VALUES)),
+				 "", &err),
+			 DEAD_out_of_range);
+}
+
+int main(void)
+{
+	const struct CMUnitTest tests[] = {
+		T(a_regular_expression_is_rejected_before_it_is_compiled),
+		T(the_most_checks_of_any_type_are_cheap),
+		T(the_longest_lists_of_values_are_cheap),
+		T(many_errors_are_cheap),
+	};
+
+	return cmocka_run_group_tests(tests, NULL, NULL);
+}
