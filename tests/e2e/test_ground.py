@@ -176,3 +176,38 @@ def test_no_tool_runs_without_its_sandbox(stack, tools, wrapper, why):
 def test_no_setting_turns_the_sandbox_off(stack):
     done = stack.draftmill("check", "config", "--offline", "--tools.sandbox=env", check=False)
     assert done.returncode != 0 and "tools.sandbox" in done.stdout + done.stderr
+
+
+@needs_bubblewrap
+def test_a_draft_is_validated_against_a_json_schema(stack, tools, tmp_path):
+    with open(f"{ROOT}/config/tools/json_schema.py") as script:
+        env = tools(("order", script.read(), "{tools}/order.schema.json"))
+    schema = tmp_path / "config/tools/order.schema.json"
+    schema.write_text(json.dumps({"properties": {"price": {"$ref": "#/$defs/price"}}, "$defs": {"price": {"minimum": 1}}}))
+    schema.chmod(0o644)
+    for id, price in (("schema-valid", 1), ("schema-invalid", 0)):
+        note = f"Dear Baker, your plan Team has changed as you asked. Your reference is R-{id}. Write to us if you have a question."
+        send(stack, job(id, draft=json.dumps({"note": note, "price": price})))
+    drain(stack, env=env)
+    assert stack.sql("SELECT j.id, i.severity, i.suggestion FROM draftmill.issue i JOIN draftmill.critique c USING (job_no, step_no) "
+                     "JOIN draftmill.job j USING (job_no) WHERE category = 'tool:order' AND c.draft_no = 0") == [
+        ("schema-invalid", 5, "$.price: 0 is less than the minimum of 1")]
+    assert ("tool:order", "complete") in steps(stack, "schema-valid", "model_asked, class")
+    assert ends(stack, "schema-invalid")["schema-invalid"][0] == "escalated"
+
+
+@pytest.mark.parametrize("schema, text, status, said", [
+    ({"$ref": "https://example.com/order.json"}, "", 1, "is not in this file; copy it into $defs"),
+    ({"items": {"$id": "https://example.com/", "$ref": "#/x"}}, "", 1, "is not at the top level"),
+    ({"type": "text"}, "", 1, "$.type: "),
+    ({}, "```json\n{}\n```", 0, "must be one JSON value"),
+    ({}, '{"a": 1, "a": 2}', 0, "occurs twice"),
+    ({}, "NaN", 0, "NaN is not a JSON value"),
+    ({}, "[" * 100000, 0, "nested too deeply"),
+    ({"maxLength": 3}, json.dumps("x" * 5000), 0, "... is too long"),
+], ids=lambda value: str(value)[:20])
+def test_the_json_schema_tool_explains_bad_schemas_and_drafts(tmp_path, schema, text, status, said):
+    (tmp_path / "schema.json").write_text(json.dumps(schema))
+    done = subprocess.run(["/usr/bin/python3", "-B", f"{ROOT}/config/tools/json_schema.py", tmp_path / "schema.json"],
+                          input=text, capture_output=True, text=True)
+    assert done.returncode == status and said in (done.stderr if status else done.stdout)
