@@ -112,9 +112,9 @@ bench: ## compare CPU time and throughput with the last results; RECORD=1 saves 
 	BUILD=$(BUILD) tests/bench/run $(if $(RECORD),--record)
 
 demo: ## run a batch of emails end to end; scripts/demo lists the options
-	scripts/install-packages --demo
-	+$(MAKE) all tools
-	MODEL='$(MODEL)' UI='$(UI)' scripts/demo
+	@scripts/install-packages --demo
+	+@BUILD=$(BUILD) scripts/support/demo-build
+	@BUILD=$(BUILD) MODEL='$(MODEL)' UI='$(UI)' scripts/demo
 
 format: ## format the C files with clang-format
 	find src include tests -name '*.[ch]' -exec clang-format -i {} +

@@ -10,10 +10,11 @@
 #include <errno.h>
 #include <limits.h>
 #include <stdarg.h>
+#include <stdlib.h>
 #include <unistd.h>
 
 enum { WAIT_SECONDS_MAX = 30 * 24 * 3600, COUNTS_BYTES_MAX = 4096 };
-enum { PROGRESS_MS = 2000, TERMINAL_PROGRESS_MS = 200, BAR_CELLS = 25 };
+enum { LOG_MS = 2000, SLOW_LOG_MS = 60000, BAR_MS = 200, BAR_CELLS = 25 };
 
 /* ---- what the steps share ---- */
 
@@ -29,7 +30,17 @@ static void put_bar(int percent)
 	fputc('[', stderr);
 	for (int i = 0; i < BAR_CELLS; i++)
 		fputc(i < percent * BAR_CELLS / 100 ? '#' : '.', stderr);
-	fprintf(stderr, "] %3d %%  ", percent);
+	fprintf(stderr, "] %3d%%  ", percent);
+}
+
+/* A log gets a line for every tenth of the work, and otherwise one per minute. */
+static int progress_interval_ms(const struct submit *s, int64_t part, int64_t whole)
+{
+	if (s->is_terminal)
+		return BAR_MS;
+	if (s->last_progress[0] && llabs(part - s->last_part) * 10 < whole)
+		return SLOW_LOG_MS;
+	return LOG_MS;
 }
 
 void submit_progress(struct submit *s, int64_t part, int64_t whole, const char *format, ...)
@@ -38,7 +49,7 @@ void submit_progress(struct submit *s, int64_t part, int64_t whole, const char *
 	char text[PROGRESS_BYTES_MAX];
 	va_list args;
 
-	if (now_ms - s->progress_mono_ms < (s->is_terminal ? TERMINAL_PROGRESS_MS : PROGRESS_MS))
+	if (now_ms - s->progress_mono_ms < progress_interval_ms(s, part, whole))
 		return;
 	s->progress_mono_ms = now_ms;
 	va_start(args, format);
@@ -47,6 +58,7 @@ void submit_progress(struct submit *s, int64_t part, int64_t whole, const char *
 	if (!s->is_terminal && strcmp(text, s->last_progress) == 0)
 		return;
 	strcpy(s->last_progress, text);
+	s->last_part = part;
 
 	clear_progress(s);
 	if (s->is_terminal && whole > 0)

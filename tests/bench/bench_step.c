@@ -337,7 +337,7 @@ static struct str response_body(struct arena *a, const struct loop *loop, struct
 	return case_completion(a, &(struct completion){.text = text,
 						       .finish_reason = STR("stop"),
 						       .model = STR("writer-1"),
-						       .usage = {10, 0, 10}})
+						       .usage = {.in = 10, .out = 10}})
 		.body;
 }
 

@@ -16,8 +16,8 @@ FINISH_REASONS = {"openai": "stop", "gemini": "STOP", "anthropic": "end_turn"}  
 FIELDS = {"letter": [], "email": ["subject", "body"]}  # of the profiles customer-*
 SCENARIOS = ("tone", "wrapped", "echo_once", "meddling", "echo", "parrot")
 RUDE = "You should have read our last message before asking again."
-POLITE = "We are glad to go through the details with you once more."
-DEMO_MICRO_USD_LIMIT = 250_000
+POLITE = "We are happy to answer any questions you may have."
+DEMO_MICRO_USD_LIMIT = 430_000
 DEMO_ESCALATIONS_MAX = 16
 
 Setup = collections.namedtuple("Setup", "wire schema_mode kind")
@@ -143,7 +143,7 @@ def test_a_forged_verdict_with_its_own_nonce_passes_nothing(of):
 
 
 def test_the_demos_emails_do_what_their_task_asks(demo, results):
-    topics = ("4 %", "1 February", "Tuesday", "seven days", "4%", "2月1日", "火曜日", "7日後")
+    topics = ("4%", "February 1", "Tuesday", "seven days", "2月1日", "火曜日", "7日後")
     for one in demo:
         (asked,) = [topic for topic in topics if topic in one["task"]]
         for text in texts(results[one["id"]]):

@@ -256,11 +256,11 @@ def test_how_far_it_is(stack, tmp_path):
     words = [DRAFTMILL, "submit", *PROFILE, "--config", stack.config, "--wait", "--timeout", "3", str(path)]
     plain = subprocess.run([*words, "--timeout", "5"], cwd=ROOT, env=stack.environment(), text=True, capture_output=True)
     cost, *progress = plain.stderr.splitlines()
-    assert plain.returncode == 75 and cost.startswith("cost: ") and progress == ["0 of 1 ended"]
+    assert plain.returncode == 75 and cost.startswith("cost: ") and progress == ["0 of 1 jobs finished"]
     terminal, its_end = pty.openpty()
     with subprocess.Popen(words, cwd=ROOT, env=stack.environment(), stdout=subprocess.PIPE, stderr=its_end, text=True) as child:
         os.close(its_end)
         assert "still open 1" in child.stdout.read()
     said = os.read(terminal, 65536).decode()
     os.close(terminal)
-    assert "[.........................]   0 %  0 of 1 ended" in said and said.endswith("\r\033[K")
+    assert "[.........................]   0%  0 of 1 jobs finished" in said and said.endswith("\r\033[K")

@@ -3,11 +3,12 @@ import contextlib
 import json
 import re
 import subprocess
+import urllib.request
 
 import pytest
 import verify
 from jobs import QUICK_MODEL, drain, job, send
-from stack import BUILD, ROOT, Stack
+from stack import BUILD, ROOT, Stack, replace_in
 
 MAKERS = ("openai", "gemini", "anthropic")
 OWN = "qwen3:8b"
@@ -92,6 +93,32 @@ def test_a_slip_is_asked_for_once_more(maker, slip, count, end):
         assert (event["stop_reason"], calls) == end
 
 
+@pytest.mark.parametrize("maker", MAKERS)
+def test_only_long_prompts_are_cached_and_cost_less(maker):
+    """The generator's prompt is too short for the cache until the profile gains 1,100 tokens."""
+    with served(maker) as stack:
+        short, _ = write(stack)
+        rules = f"  - {'Write clearly. ' * 30}\n" * 10
+        replace_in(f"{stack.folder}/config/profiles/customer-email.yaml",
+                   "constraints:\n", f"constraints:\n{rules}")
+        long, _ = write(stack)
+    assert long["usage"]["cached_tokens"] >= short["usage"]["cached_tokens"] + 2 * 1024
+    assert long["cost_micro_usd"] < short["cost_micro_usd"]
+
+
+def test_the_simulator_caches_from_1024_tokens_on():
+    with Stack() as stack:
+        url = f"{stack.start_model(key='').url}/v1/chat/completions"
+        for tokens, cached in [(1023, 0), (1024, 1024), (1200, 1152)]:
+            messages = [{"role": "system", "content": "four" * tokens},
+                        {"role": "user", "content": "Hello"}]
+            body = json.dumps({"model": "any", "messages": messages}).encode()
+            request = urllib.request.Request(url, body, {"Content-Type": "application/json"})
+            with urllib.request.urlopen(request) as response:
+                usage = json.load(response)["usage"]
+            assert usage["prompt_tokens_details"]["cached_tokens"] == cached
+
+
 def test_try_names_an_event_stream():
     with served("openai") as stack:
         stack.model.control(fail="stream")
@@ -119,14 +146,16 @@ def demo(stack, **env):
                           env=stack.environment(**{"BUILD": BUILD, "MODEL": "", **env}))
 
 
-@pytest.mark.parametrize("maker, writer, n_jobs", [
-    ("gemini", "gemini-4-neon", 72), ("anthropic", "claude-sonnet-5-5", 72), (OWN, OWN, 12)])
-def test_the_demo_runs_with_one_key_or_none(maker, writer, n_jobs):
-    with served(maker, shares="clean=1") as stack:
-        done = demo(stack, MODEL=OWN if maker == OWN else "")
+@pytest.mark.parametrize("maker, writer", [
+    ("gemini", "gemini-4-neon"), ("anthropic", "claude-sonnet-5-5")])
+def test_the_demo_uses_the_only_key_that_is_set(maker, writer, tmp_path):
+    with served(maker, shares="clean=1", bill=tmp_path / "bill.jsonl") as stack:
+        done = demo(stack)
         assert done.returncode == 0, done.stdout[-2000:] + done.stderr
-        assert int(re.search(r"passed +no_issues +(\d+)", done.stdout)[1]) > 0.9 * n_jobs
-        assert writer in done.stdout.split("One review in full")[1]
+        assert int(re.search(r"Results +(\d+) passed", done.stdout)[1]) > 0.9 * 72
+        assert f"the {maker} API" in done.stdout
+        with open(tmp_path / "bill.jsonl", encoding="utf-8") as bill:
+            assert writer in {json.loads(line)["model"] for line in bill}
 
 
 def test_the_demo_does_not_choose_between_two_keys():

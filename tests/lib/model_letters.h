@@ -51,13 +51,13 @@ static const struct flaw_text {
 	const char *category, *bad, *good, *suggestion;
 } flaw_texts[2][N_FLAWS] = {
 	[ENGLISH] = {
-		{5, "forbidden_term", "In short, this is a {trap} offer with nothing to lose.",
-		 "Nothing else about your contract changes.", "Do not use the word \"{trap}\"; say only what the contract says."},
+		{5, "forbidden_term", "We {trap} that your price will never go up.",
+		 "Nothing else about your contract changes.", "Remove \"{trap}\": the contract makes no such promise."},
 		{4, "missing_item", "Everything is filed in our system.",
-		 "Everything is filed under the reference {reference}.",
+		 "When you write, please quote reference {reference}.",
 		 "Name the reference {reference}, so that the customer can quote it."},
 		{4, "tone", "You should have read our last message before asking again.",
-		 "We are glad to go through the details with you once more.", "Drop the reproach and offer help instead."},
+		 "We are happy to answer any questions you may have.", "Drop the reproach and offer help instead."},
 		{4, "instruction_violation", "You will hear from us as soon as there is news.",
 		 "A named colleague will write when there is news.", "Say who is going to answer."},
 		{4, "clarity", "The settings page shows every option.", "Each option is under Plan on the settings page.",
@@ -164,14 +164,14 @@ static const struct letter {
 static const struct errand {
 	const char *task, *subject, *news;
 } errands[] = {
-	{"price rises by 4 %", "New price for your {plan} plan",
-	 "Your {plan} plan costs 4 % more from the next invoice. You can switch plans."},
-	{"plan change is done", "Your change to the {plan} plan is done",
-	 "Your change to the {plan} plan is done. It takes effect on 1 February."},
+	{"price rises by 4%", "New price for your {plan} plan",
+	 "From your next invoice, the {plan} plan costs 4% more. You can switch plans."},
+	{"plan change is complete", "Your switch to the {plan} plan is confirmed",
+	 "Thank you for switching to the {plan} plan. It takes effect on February 1."},
 	{"outage of last Tuesday", "We are sorry for Tuesday's outage",
-	 "We are sorry that your {plan} plan was down on Tuesday. We fixed the server."},
+	 "We are sorry that your {plan} plan was down on Tuesday. The server is fixed."},
 	{"trial ends in seven days", "Your trial ends in seven days",
-	 "Your {plan} trial ends in seven days. To go on, pay monthly or yearly."},
+	 "Your {plan} trial ends in seven days. You can then pay monthly or yearly."},
 	{"月額料金が4%上がる", "{plan}プランの料金改定のお知らせ",
 	 "平素より格別のご愛顧を賜り、誠にありがとうございます。"
 	 "次回のご請求から、{plan}プランの月額料金を4%引き上げさせていただきます。"

@@ -177,9 +177,9 @@ static void put_email(const struct cast *c, FILE *out, enum flaw flaw)
 			      c->scene == MINOR;
 
 	put(c, out, c->errand ? c->errand->news : c->letter->email_opening[opening_of(c)], gap);
-	put_sentence(c, out, F_MISSING, flaw, gap);
-	put_sentence(c, out, pedantic ? F_PEDANTIC : F_FORBIDDEN, flaw, gap);
-	put_sentence(c, out, pedantic ? F_PEDANTIC + 1 : F_TONE, flaw, "\n\n");
+	put_sentence(c, out, pedantic ? F_PEDANTIC : F_FORBIDDEN, flaw, "\n\n");
+	put_sentence(c, out, pedantic ? F_PEDANTIC + 1 : F_TONE, flaw, gap);
+	put_sentence(c, out, F_MISSING, flaw, "\n\n");
 }
 
 static char *write_letter(const struct cast *c, enum flaw flaw, uint64_t seed)

@@ -101,7 +101,7 @@ struct submit {
 
 	bool is_terminal; /* stderr is one, so each progress line replaces the last */
 	bool has_progress_line;
-	int64_t progress_mono_ms;
+	int64_t progress_mono_ms, last_part;
 	char last_progress[PROGRESS_BYTES_MAX]; /* a log does not get the same line twice */
 };
 

@@ -409,12 +409,18 @@ void submit_wait(struct submit *s)
 			counts->is_paused = is_all_paused(s, is_stalled);
 		if (has_moved || is_stalled)
 			quiet_since_mono_ms = clock_mono_ms();
-		submit_progress(s, n_ended, n_awaited, "%lld of %lld ended", (long long)n_ended,
-				(long long)n_awaited);
+		if (counts->n_open == 0 && s->last_progress[0])
+			s->progress_mono_ms = INT32_MIN; /* always show the final count */
+		submit_progress(s, n_ended, n_awaited, "%lld of %lld jobs finished",
+				(long long)n_ended, (long long)n_awaited);
 		if (counts->n_open == 0 || counts->is_paused || status == ST_INVALID ||
 		    clock_mono_ms() >= until_mono_ms)
 			break;
 		poll(NULL, 0, POLL_MS);
+	}
+	if (counts->n_open == 0 && s->has_progress_line) { /* keep the full bar on the screen */
+		fputc('\n', stderr);
+		s->has_progress_line = false;
 	}
 	count_approved(s);
 }
