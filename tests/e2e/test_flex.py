@@ -29,13 +29,14 @@ def responses(stack, id, columns):
 
 def test_a_slow_answer_passes_the_time_limits_and_costs_half(stack):
     stack.model.control(latency_ms=HELD_MS)
-    send(stack, job("slow", limits={"active_ms": 1000}))
+    send(stack, job("slow", language="ja", limits={"active_ms": 1000}))
     wait_until(lambda: stack.model.stats()["in_flight"], what="the call")
     time.sleep(1.2)
     stack.model.control(latency_ms=-1)
     assert wait_ended(stack, "slow") == {"slow": PASSED}
     assert stack.model.stats()["requests"] == 2
     steps = responses(stack, "slow", "cost_micro_usd, input_tokens - cached_tokens, cached_tokens, output_tokens")
+    assert any(cached for _, _, cached, _ in steps)  # Japanese prompts are long enough to be cached
     for (cost, *tokens), prices in zip(steps, [(2, 0.1, 10), (0.1, 0.01, 0.5)], strict=True):
         assert cost == pytest.approx(sum(n * usd for n, usd in zip(tokens, prices)) / 2, abs=1)
 

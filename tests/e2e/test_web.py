@@ -126,6 +126,7 @@ def test_calls_agree_with_the_trail(stack, port):
 
 def test_tokens_and_money_agree_with_the_trail(stack, port):
     told = metrics(port)
+    assert told["tokens_total"]["critiquing", "cached"] > 0  # Japanese prompts are long enough
     for name, id in MODEL_IDS.items():
         *tokens, cost = stack.sql("SELECT coalesce(sum(input_tokens), 0), coalesce(sum(cached_tokens), 0), coalesce(sum(output_tokens), 0), "
                                   "coalesce(sum(cost_micro_usd), 0) FROM draftmill.step WHERE requested_model = %s", [id])[0]

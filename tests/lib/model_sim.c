@@ -318,6 +318,14 @@ static void reason(const struct question *q, struct answer *a)
 	}
 }
 
+/* Like the providers, caches a static prefix only from 1,024 tokens on, in steps of 128. */
+static long cached_tokens(const char *system_prompt)
+{
+	const long tokens = count_tokens(system_prompt);
+
+	return tokens < 1024 ? 0 : tokens / 128 * 128;
+}
+
 static json_object *completion(long number, const char *model, const struct question *q,
 			       const struct answer *a)
 {
@@ -344,9 +352,8 @@ static json_object *completion(long number, const char *model, const struct ques
 	add_int(usage, "prompt_tokens", prompt);
 	add_int(usage, "completion_tokens", response);
 	add_int(usage, "total_tokens", prompt + response);
-	/* The static part of the prompt is cached in steps of 128. A real cache begins at 1024. */
 	add_int(add_object(usage, "prompt_tokens_details"), "cached_tokens",
-		count_tokens(q->system) / 128 * 128);
+		cached_tokens(q->system));
 	add_int(add_object(usage, "completion_tokens_details"), "reasoning_tokens", 0);
 	json_object_object_add(root, "system_fingerprint", NULL);
 	free(id);
