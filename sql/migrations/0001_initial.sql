@@ -547,7 +547,7 @@ create sequence release_horizon;
 
 -- ---- reviews ----
 
--- Its hash chain is: outcome, decision 0, revocation 0, decision 1, ..., review_end.
+-- A review's hash chain is: outcome, decision 0, revocation 0, decision 1, ..., review_end.
 create table decision (
 	job_no      bigint,
 	n           int,                           -- counts from 0

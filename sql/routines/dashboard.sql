@@ -1,9 +1,8 @@
--- The five panels, and the other figures that `report` and the web UI show. All read the daily
--- rollups.
+-- The metrics that `draftmill report` and the dashboard show, computed from the daily rollups.
 --
--- A panel is a function of a batch and a profile, where null means all, and a view of all jobs. It
--- has rows for each week with jobs. Weeks begin on Monday, UTC. `changed` compares a week with the
--- last one before it that has rows, and is true only where chance is ruled out at 95 %.
+-- Each panel is a function of a batch and a profile (null means all), plus a view over all jobs.
+-- It returns rows for each week that has jobs. Weeks begin on Monday, UTC. `changed` is true if a
+-- week differs significantly, at the 95% level, from the most recent earlier week with data.
 
 -- ---- statistics: @z is the width of an interval in standard deviations ----
 

@@ -1,12 +1,12 @@
--- Reviews, and what people decide about them. Each escalated job is a review.
+-- Reviews and reviewers' decisions. Each escalated job opens a review.
 --
---   open --decide()--> pending --a worker, after the undo time--> ended, with its events
+--   open --decide()--> pending --a worker, after the undo period--> ended, with its events
 --    | ^                  |
 --    | +------------------+  undo(), or the worker finds a failed check
---    +--> ended undecided: see review_blocker()
+--    +--> ended without a decision: see review_blocker()
 --
--- Only the functions of this file write its tables. Each takes the lock on the job's row before it
--- reads the state of the review.
+-- Only the functions in this file write to the review tables. Each one locks the job's row before
+-- it reads the state of the review.
 
 -- ---- hashes, as include/loop/row.h defines them ----
 

@@ -1,8 +1,8 @@
--- Sums by day, so that reports need not read millions of jobs.
+-- Daily rollups, which let reports avoid reading millions of jobs.
 --
--- The commit that ends a job or a review also queues it in `rollup_queue`. A worker moves queued
--- jobs into `daily_rollup`, in one transaction. A reader adds the queued jobs to the stored
--- rollups. So each snapshot counts each job exactly once, whether a worker runs or not.
+-- The commit that ends a job or a review also queues it in `rollup_queue`. A worker later adds
+-- queued jobs to `daily_rollup` and dequeues them in one transaction. Readers add the queued jobs
+-- to the stored rollups, so every snapshot counts each job once, even if no worker is running.
 
 create or replace function enqueue_rollup() returns trigger
 language plpgsql security definer set search_path = draftmill, pg_temp as $$
