@@ -65,10 +65,10 @@ def test_an_unsafe_setup_does_not_start(stack, role, words, advice):
 def test_a_name_counts_only_with_the_secret(ui):
     ana = ui.person("ana")
     for secret in (None, "", SECRET[:-1], SECRET + "x"):
-        assert ana.get("/", {"X-WebUI-Secret": secret}).status == 403
+        assert ana.get("/", {"X-Draftmill-Secret": secret}).status == 403
     for name in (None, "", b"\xff", "a\x1bb", "a\u202eb".encode(), "x" * 201):
         assert ana.get("/", {"X-Reviewer": name}).status == 403
-    proxy = [f"X-WebUI-Secret: {SECRET}", "X-Reviewer: ana"]
+    proxy = [f"X-Draftmill-Secret: {SECRET}", "X-Reviewer: ana"]
     assert status_of(ui.port, *proxy) == 200
     assert status_of(ui.port, *proxy, "x-reviewer: boss") == 403
 

@@ -54,7 +54,7 @@ class WebUI:
 
 
 def proxy_headers(name):
-    return {"X-WebUI-Secret": SECRET, "X-Reviewer": name}
+    return {"X-Draftmill-Secret": SECRET, "X-Reviewer": name}
 
 
 class Page(html.parser.HTMLParser):

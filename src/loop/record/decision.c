@@ -19,9 +19,9 @@ const char *const review_end_names[N_REVIEW_ENDS + 1] = {"approve",  "edit",	"re
 
 /* decide() in the database takes the message as JSON, and checks what the values mean. */
 struct decision_message {
-	struct str decision_id, job_no, verdict, reviewer, shown, text, note;
+	struct str decision_id, job_no, verdict, reviewer, draft_sha256, text, note;
 	struct str *field, *override;
-	int n_field, n_anyway;
+	int n_field, n_override;
 };
 
 /* Each hyphen of a UUID is optional. */
@@ -49,12 +49,12 @@ static const struct field_row decision_rows[] = {
 	{"job_no", &as_job_no, MEMBER(struct decision_message, job_no), .required = true},
 	{"verdict", STRING(verdict), .required = true},
 	{"reviewer", STRING(reviewer), .required = true},
-	{"draft_sha256", STRING(shown)},
+	{"draft_sha256", STRING(draft_sha256)},
 	{"text", STRING(text)},
 	{"fields", &as_text, LIST(struct decision_message, field, n_field), .is_named = true,
 	 .may_be_empty = true},
 	{"note", STRING(note)},
-	{"override", &as_text, LIST(struct decision_message, override, n_anyway),
+	{"override", &as_text, LIST(struct decision_message, override, n_override),
 	 .may_be_empty = true},
 	{0},
 };
